@@ -2,6 +2,7 @@ package status
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -13,6 +14,8 @@ import (
 // own zone.
 type EventOptions struct {
 	Statistics, Timestamps bool
+	Full                   bool // a change names all fields
+	Diff                   bool // states are OLD->NEW
 	Now                    time.Time
 }
 
@@ -53,6 +56,31 @@ func Events2(prev, now []control.Resource, o EventOptions) []string {
 	for _, r := range prev {
 		if find(now, r.View.Name) == nil {
 			out = append(out, o.gone(objects(r, false), nil, r)...)
+		}
+	}
+	return out
+}
+
+// Events2Counters are the lines of --poll: a change for each object whose statistics are not as before.
+func Events2Counters(prev, now []control.Resource, o EventOptions) []string {
+	if !o.Statistics {
+		return nil
+	}
+	var before []object
+	for _, r := range prev {
+		before = append(before, objects(r, false)...)
+	}
+	var out []string
+	for _, r := range now {
+		for _, x := range objects(r, false) {
+			was := object{}
+			if old := findObject(before, x.key); old != nil {
+				was = *old
+			}
+			was.states = x.states // events have told of them
+			if !slices.Equal(was.counters, x.counters) || !slices.Equal(was.statistics, x.statistics) {
+				out = append(out, o.line("change", x, &was))
+			}
 		}
 	}
 	return out
@@ -166,21 +194,28 @@ func (x object) changed(old object) bool {
 func (o EventOptions) line(action string, x object, old *object) string {
 	var b strings.Builder
 	b.WriteString(o.stamp() + action + " " + x.key)
-	put := func(fields, before []counter) {
+	put := func(fields, before []counter, diff bool) {
 		for i, f := range fields {
-			if before == nil || before[i] != f {
-				b.WriteString(" " + f.name + ":" + f.value)
+			from := "UNKNOWN"
+			if before != nil {
+				if from = before[i].value; from == f.value && !o.Full {
+					continue
+				}
 			}
+			if diff {
+				f.value = from + "->" + f.value
+			}
+			b.WriteString(" " + f.name + ":" + f.value)
 		}
 	}
 	var was object
 	if old != nil {
 		was = *old
 	}
-	put(x.states, was.states)
+	put(x.states, was.states, o.Diff)
 	if o.Statistics {
-		put(x.counters, nil)
-		put(x.statistics, was.statistics)
+		put(x.counters, nil, false)
+		put(x.statistics, was.statistics, false)
 	}
 	return b.String()
 }

@@ -31,6 +31,9 @@ func CState(r control.Resource, vol int) string {
 	return stateOf(r, vol, func(v replica.VolumeView) string { return v.Conn.String() })
 }
 
+// CState9 is that of `cstate RESOURCE`, in the words of DRBD 9: "Connecting".
+func CState9(r control.Resource) string { return conn9(r.View.Conn) }
+
 // DState is the answer of `dstate`: "UpToDate/UpToDate".
 func DState(r control.Resource, vol int) string {
 	return stateOf(r, vol, func(v replica.VolumeView) string { return v.Disk.String() + "/" + v.Pdsk.String() })

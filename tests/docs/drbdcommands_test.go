@@ -78,7 +78,7 @@ func TestCommandsOfDrbdsetup(t *testing.T) {
 	usage := say(t, "drbdsetup")
 	_, list, _ := strings.Cut(usage, "Commands are:\n")
 	list, _, _ = strings.Cut(list, "\n\n")
-	known := strings.Fields(list)
+	known := append(strings.Fields(list), literals(t, "tools/drbdsetup/nine.go", behindName)...)
 	old := literals(t, "tools/drbdsetup/oldtable.go", firstOf("same", "ask"))
 	for _, n := range literals(t, "tools/drbdsetup/oldtable.go", behindName) {
 		// Of the names in literals those that are commands, not options.

@@ -21,22 +21,30 @@ func (t *tool) adjust(x target) (int, error) {
 	}
 	if running == nil {
 		t.plan.later(createRes, x, "new-resource", t.newResource)
-		for _, v := range x.res.Me.Volumes {
-			t.planVolume(target{res: x.res, vol: v})
-		}
-		t.plan.later(adjustNet, x, "connect", t.connect)
-		return 0, nil
+		return 0, t.adjustParts(x, &config.Resource{})
 	}
-	if err := t.adjustVolumes(x, running); err != nil {
+	if err := t.adjustParts(x, running); err != nil {
 		return 0, err
 	}
-	t.adjustNetwork(x, running)
 	args := t.conf.ResourceArgs(x.res)
 	if len(compare(t.chatter(), parsed(config.SectionOptions, args), running.Options)) > 0 {
 		words := append([]string{"resource-options", x.res.Name, "--set-defaults"}, args...)
 		t.plan.later(adjustRes, x, "resource-options", func(target) (int, error) { return t.call(t.setupCall(words...), short) })
 	}
 	return 0, nil
+}
+
+// adjustParts plans for the volumes and the connection, as far as they are not skipped.
+func (t *tool) adjustParts(x target, running *config.Resource) error {
+	if !t.skipDisk {
+		if err := t.adjustVolumes(x, running); err != nil {
+			return err
+		}
+	}
+	if !t.skipNet {
+		t.adjustNetwork(x, running)
+	}
+	return nil
 }
 
 // chatter is where comparisons tell what they find.

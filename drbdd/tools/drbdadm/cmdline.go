@@ -44,6 +44,7 @@ const (
 	styleLetter = 2 // proc --style
 	saveLetter  = 3 // split-brain --save
 	listLetter  = 4 // split-brain --list
+	nineLetter  = 5 // one of nineOptions
 )
 
 // longOptions are the general ones, then those of drbdsetup, command by
@@ -70,7 +71,10 @@ func longOptions() []getopt.Long {
 // options reads the command line: options first, wherever they stand, then the
 // command and its words.
 func (t *tool) options(args []string) error {
-	p := getopt.New(t.prog, args, shortOptions, longOptions()...)
+	if len(args) > 0 && t.refusesNine(args[0]) { // before its options, which are not known either
+		return exitUsage
+	}
+	p := getopt.New(t.prog, args, shortOptions, append(longOptions(), nineLong(args)...)...)
 	p.Stderr = t.err
 	var given []getopt.Opt // those of drbdsetup
 	var wantVersion, wantHelp bool
@@ -109,6 +113,8 @@ func (t *tool) options(args []string) error {
 		case setupLetter:
 			given = append(given, o)
 			t.opts = append(t.opts, setupWord(o))
+		case nineLetter:
+			given = append(given, o)
 		case styleLetter:
 			given = append(given, o)
 			t.style = o.Arg
@@ -172,6 +178,9 @@ func (t *tool) words(words []string, dashes bool, given []getopt.Opt, wantHelp b
 		return t.help(of, exit(0))
 	}
 	c := t.today(name)
+	if t.refusesNine(name) {
+		return exitUsage
+	}
 	if c == nil {
 		fmt.Fprintf(t.err, "%s: Unknown command '%s'\n", t.prog, name)
 		return exitUsage
@@ -224,7 +233,7 @@ func (t *tool) today(name string) *command {
 // foreign refuses options of drbdsetup that belong to another command.
 func (t *tool) foreign(given []getopt.Opt) error {
 	for _, o := range given {
-		if slices.ContainsFunc(t.cmd.options, func(s setupOption) bool { return s.name == o.Long }) {
+		if t.takeNine(o.Long) || slices.ContainsFunc(t.cmd.options, func(s setupOption) bool { return s.name == o.Long }) {
 			continue
 		}
 		fmt.Fprintf(t.err, "%s: unrecognized option '--%s'\ntry '%s help %s'\n", t.prog, o.Long, t.prog, t.cmd.name)

@@ -29,7 +29,7 @@ const (
 	shellGroup
 	handlerGroup
 	expert
-	unlisted // older names
+	unlisted // names of other versions
 	ours     // what the original does not have
 )
 
@@ -181,6 +181,9 @@ func init() {
 		&command{name: "syncer", group: ours, run: (*tool).syncer},
 		splitReport,
 		&command{name: "state", group: unlisted, as: "role", deprecated: true},
+		// Names of DRBD 9, which keeps the options of a resync for each peer.
+		&command{name: "peer-device-options", group: unlisted, as: "disk-options"},
+		&command{name: "sh-list-config-file", group: unlisted, scope: asGiven, run: (*tool).shConfigFile},
 		// Names of 0.7.
 		&command{name: "wait_connect", group: unlisted, as: "wait-connect"},
 		&command{name: "wait_con_int", group: unlisted, as: "wait-con-int"},

@@ -22,6 +22,7 @@ var differences = []difference{
 	{regexp.MustCompile(`-- --foo (attach|up|adjust) |attach .*--(size|on-io-error|disk-barrier)|--size 10M attach`),
 		"options on the command line are not for the apply-al before an attach: drbdmeta refuses what it does not know, and nothing could be attached that way"},
 	{regexp.MustCompile(`conf/two.conf \$ outdate all \| case .* rc=20;;`), "all volumes are outdated, also after one that could not be"},
+	{regexp.MustCompile(`-d status --statistics r1`), "an option of DRBD 9"},
 	{regexp.MustCompile(`role /dev/drbd`), "a device is a name, too"},
 	{regexp.MustCompile(`conf/after-missing.conf`), "what is wrong with a resync-after is said once"},
 	{regexp.MustCompile(`conf/after-many.conf`), "a resync-after that cannot be used matters where disk options are passed on, and is said once"},

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 
 	"example.org/classicha.git/drbdd/config"
 	"example.org/classicha.git/drbdd/config/sysenv"
@@ -26,6 +27,7 @@ type tool struct {
 	configFile, testFile string
 	peer, style          string
 	saveTo, listOf       string // split-brain
+	skipNet, skipDisk    bool   // adjust
 
 	setup, meta, proxyCtl string // programs
 	conf                  *config.Config
@@ -131,6 +133,9 @@ func (t *tool) allResources() (int, error) {
 	if t.cmd.all == nil && len(t.conf.Resources) == 0 {
 		return t.noResources()
 	}
+	if t.cmd.name == "status" && slices.Contains(t.opts, "--json") { // one document, not one for each resource
+		return t.call(t.setupCall("status", "all"), short)
+	}
 	here := t.here()
 	if t.cmd.all == nil && len(here) == 0 {
 		return t.nothingHere()
@@ -225,7 +230,7 @@ func (t *tool) one(x target) (int, error) {
 
 // choosePeer follows --peer. A command that needs no peer does without one.
 func (t *tool) choosePeer(r *config.Resource) {
-	if t.peer == "" && !t.cmd.needPeer {
+	if t.peer == "" && (!t.cmd.needPeer || r.Peer != nil) {
 		return
 	}
 	for _, f := range r.SetPeer(t.peer) {

@@ -21,6 +21,10 @@ func (t *tool) find(name string) (target, error) {
 		fmt.Fprint(t.err, "Resource name is empty.\n")
 		return target{}, exitUsage
 	}
+	name, err := t.withoutPeer(name)
+	if err != nil {
+		return target{}, err
+	}
 	x, err := t.lookUp(name)
 	if err != nil {
 		return x, err

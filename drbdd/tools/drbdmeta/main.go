@@ -156,6 +156,9 @@ func (t *tool) main(args []string) int {
 	if words = words[3:]; len(words) == 0 {
 		return t.fail(20, "command missing")
 	}
+	if words[0] == "dump-superblock" || words[0] == "forget-peer" {
+		return t.fail(20, fmt.Sprintf("There is no '%s' here; the drbdmeta of drbd-utils has it, and dump-md prints all of the meta data.", words[0]))
+	}
 	cmd := find(words[0])
 	if cmd == nil {
 		return t.fail(20, fmt.Sprintf("Unknown command '%s'.", words[0]))

@@ -40,7 +40,7 @@ func (t *tool) runCommand(cmd *command, args []string) error {
 	if len(words) > 0 {
 		return &failure{exit: exitUsage, out: "\n", err: excess(words)}
 	}
-	return cmd.run(t, c)
+	return c.cmd.run(t, c)
 }
 
 // excess has no newline, as there.
@@ -66,6 +66,9 @@ func (t *tool) objects(c *call, words []string) ([]string, error) {
 		if err := t.object(c); err != nil {
 			return nil, err
 		}
+	}
+	if c.cmd.peerID {
+		words = withoutPeerID(words)
 	}
 	if !c.cmd.endpoints {
 		return words, nil
@@ -99,7 +102,7 @@ func (t *tool) object(c *call) error {
 		return &failure{exit: exitUsage, out: t.usage() + "\ncommand does not accept argument 'all'\n"}
 	case kinds == objMinor:
 		n, ok := parseMinor(text)
-		if !ok {
+		if !ok && !t.named(c) {
 			return noMinor(text)
 		}
 		c.req.Minor = n

@@ -67,36 +67,6 @@ func events84(t *tool, c *call) error {
 	})
 }
 
-func events2(t *tool, c *call) error {
-	given := c.req.Options
-	o := status.EventOptions{Statistics: given["statistics"] != "", Timestamps: given["timestamps"] != ""}
-	if given["now"] != "" {
-		a, err := t.ask(c)
-		if err != nil {
-			return err
-		}
-		o.Now = clock(a)
-		t.lines(status.Events2Initial(a.Resources, o))
-		return nil
-	}
-	var prev []control.Resource
-	first := true
-	return t.follow(context.Background(), c, func(a control.Answer) bool {
-		o.Now = clock(a)
-		if a.Helper != nil {
-			t.lines([]string{status.Events2Helper(*a.Helper, prev, o)})
-			return true
-		}
-		if first {
-			t.lines(status.Events2Initial(a.Resources, o))
-		} else {
-			t.lines(status.Events2(prev, a.Resources, o))
-		}
-		prev, first = a.Resources, false
-		return true
-	})
-}
-
 // clock is the daemon's time of an answer.
 func clock(a control.Answer) time.Time {
 	if a.Now == 0 {

@@ -14,6 +14,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"path"
 
@@ -37,6 +38,7 @@ const (
 type tool struct {
 	prog           string // its name, as usage texts have it
 	socket         string
+	stdin          io.Reader
 	stdout, stderr io.Writer
 }
 
@@ -50,9 +52,9 @@ type failure struct {
 func (f *failure) Error() string { return f.err }
 
 // Main runs drbdsetup with the arguments behind its name argv0 and returns the exit
-// code. Nothing reads stdin; it is there because all tools have it.
-func Main(argv0 string, args []string, _ io.Reader, stdout, stderr io.Writer) int {
-	t := &tool{prog: path.Base(argv0), socket: control.Path(), stdout: stdout, stderr: stderr}
+// code. Only events2 --poll reads stdin.
+func Main(argv0 string, args []string, stdin io.Reader, stdout, stderr io.Writer) int {
+	t := &tool{prog: path.Base(argv0), socket: control.Path(), stdin: stdin, stdout: stdout, stderr: stderr}
 	return t.finish(t.run(args))
 }
 
@@ -89,6 +91,9 @@ func (t *tool) run(args []string) error {
 		if cmd = find(args[1]); cmd != nil {
 			rest = append([]string{args[0]}, args[2:]...)
 		}
+	}
+	if instead, ok := nineOnly[args[0]]; ok && cmd == nil {
+		return fmt.Errorf("'%s' is for the numbered peers of DRBD 9; write drbdsetup %s", args[0], instead)
 	}
 	if cmd == nil {
 		return &failure{exit: exitUsage, out: t.usage() + "\ninvalid command\n"}

@@ -138,6 +138,7 @@ func shStatus(t *tool, c *call) error {
 
 func showConfig(t *tool, c *call) error {
 	_, defaults := c.req.Options["show-defaults"]
+	_, asJSON := c.req.Options["json"]
 	a, err := t.ask(c)
 	if err != nil {
 		return err
@@ -145,6 +146,9 @@ func showConfig(t *tool, c *call) error {
 	rs := slices.Clone(a.Resources)
 	for i := range rs {
 		rs[i] = only(rs[i], c.req.Minor)
+	}
+	if asJSON {
+		return status.ShowJSON(t.stdout, rs, defaults)
 	}
 	t.show(func(w io.Writer) { status.Show(w, rs, defaults) })
 	return nil

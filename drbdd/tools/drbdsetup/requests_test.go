@@ -123,7 +123,7 @@ var requestTable = []struct{ line, want string }{
 	{"secondary 0", "secondary m0"},
 	{"secondary /dev/drbd1048575", "secondary m1048575"},
 	{"secondary /dev/drbd1048576", ""},
-	{"secondary r0", ""},
+	{"secondary r0", "status r:r0; secondary m0; secondary m3"},
 	{"secondary ''", ""},
 	{"invalidate 0", "invalidate m0"},
 	{"invalidate-remote 0", "invalidate-remote m0"},

@@ -1,6 +1,10 @@
 package drbdsetup
 
-import "example.org/classicha.git/drbdd/config"
+import (
+	"slices"
+
+	"example.org/classicha.git/drbdd/config"
+)
 
 // object is what the first argument of a command may be.
 type object uint8
@@ -18,6 +22,8 @@ type command struct {
 	object object // 0: none (new-minor, or the endpoints say it)
 	// endpoints: LOCAL and REMOTE follow.
 	endpoints bool
+	// peerID: the number of a peer may follow.
+	peerID bool
 	// args are further arguments, by name.
 	args []string
 	opts []option
@@ -149,7 +155,7 @@ func init() {
 		ask("dstate", objMinor, word),
 		ask("show-gi", objMinor, generation),
 		ask("get-gi", objMinor, generation),
-		ask("show", any, showConfig, option{name: "show-defaults", kind: flagOpt}),
+		ask("show", any, showConfig, option{name: "show-defaults", kind: flagOpt}, option{name: "json", kind: flagOpt, hidden: true}),
 		ask("status", objResource|objAll, showStatus,
 			option{name: "verbose", kind: flagOpt, short: 'v'}, option{name: "statistics", kind: flagOpt, short: 's'},
 			option{name: "color", kind: argOptional, short: 'c'}, option{name: "json", kind: flagOpt, hidden: true}),
@@ -157,7 +163,8 @@ func init() {
 		ask("events", any, events84),
 		ask("events2", objResource|objAll, events2,
 			option{name: "timestamps", kind: flagOpt, short: 'T'}, option{name: "statistics", kind: flagOpt, short: 's'},
-			option{name: "now", kind: flagOpt, short: 'n'}),
+			option{name: "now", kind: flagOpt, short: 'n'}, option{name: "poll", kind: flagOpt, hidden: true},
+			option{name: "full", kind: flagOpt, hidden: true}, option{name: "diff", kind: flagOpt, hidden: true}),
 		ask("wait-connect", objMinor, wait, waitOpts...),
 		ask("wait-sync", objMinor, wait, waitOpts...),
 		{name: "new-resource", object: objResource, opts: res, run: change},
@@ -177,7 +184,7 @@ func join(parts ...[]option) []option {
 
 // find looks a command up by its exact name.
 func find(name string) *command {
-	for _, c := range commands {
+	for _, c := range slices.Concat(commands, nineCommands) {
 		if c.name == name {
 			return c
 		}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"strconv"
+	"strings"
 	"time"
 
 	"example.org/classicha.git/drbdd/config"
@@ -81,7 +82,7 @@ func (w timeouts) applies(v replica.VolumeView) time.Duration {
 	return time.Duration(seconds) * time.Second
 }
 
-// wait is wait-connect and wait-sync.
+// wait is wait-connect and wait-sync, for a minor or a resource.
 func wait(t *tool, c *call) error {
 	w, err := waitTimeouts(c.options, timeouts{})
 	if err != nil {
@@ -89,6 +90,7 @@ func wait(t *tool, c *call) error {
 	}
 	w, said := w.ordered()
 	t.note(said)
+	c.req.Cmd = strings.TrimSuffix(c.req.Cmd, "-resource")
 	return t.wait(c, w)
 }
 
@@ -104,7 +106,11 @@ func (t *tool) wait(c *call, w timeouts) error {
 		if a.Helper != nil {
 			return true
 		}
-		r, vol, ok := volume(a, c.req.Minor)
+		minor := c.req.Minor
+		if minor < 0 {
+			minor = laggard(c.req.Cmd, a)
+		}
+		r, vol, ok := volume(a, minor)
 		if !ok {
 			vanished = true
 			return false
@@ -133,6 +139,10 @@ func (t *tool) wait(c *call, w timeouts) error {
 	switch {
 	case errors.Is(context.Cause(ctx), errWaited):
 		return &failure{exit: exitTimeout}
+	case vanished && c.req.Minor < 0:
+		return &failure{exit: exitUsage, err: c.object + ": the resource has no volumes to wait for\n"}
+	case c.req.Minor < 0:
+		return err
 	case vanished && started:
 		return &failure{exit: exitUsage, err: fmt.Sprintf("%s: minor %d is not there any more\n", c.object, c.req.Minor)}
 	case vanished, errors.As(err, &f) && f.exit == exitConfig && !started:
