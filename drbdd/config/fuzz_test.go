@@ -15,6 +15,7 @@ func FuzzParse(f *testing.F) {
 		f.Add(c.text(f))
 	}
 	f.Add(readSeed(f))
+	f.Add([]byte(nineHosts + "connection { net { fencing x; tls; } host alpha via proxy { } volume 0 { } } } require-drbd-module-version-ge 9.1.0;"))
 	f.Add([]byte("resource r { connection-mesh { hosts a b; } connection { path { host a port 1; } } on a { node-id 1; port 5; meta-index 2; }"))
 	f.Add([]byte("resource \"\\"))
 	f.Add([]byte("skip { \" } # }"))

@@ -35,7 +35,6 @@ func TestNineHarmless(t *testing.T) {
 func TestNineRefused(t *testing.T) {
 	for body, word := range map[string]string{
 		"options { quorum majority; }":                               "'quorum'",
-		"options { on-no-quorum io-error; }":                         "'on-no-quorum'",
 		"options { quorum-minimum-redundancy 2; }":                   "'quorum-minimum-redundancy'",
 		"options { on-suspended-primary-outdated force-secondary; }": "'on-suspended-primary-outdated'",
 		"net { transport rdma; }":                                    "'transport'",
@@ -126,5 +125,43 @@ func TestDiskNone(t *testing.T) {
 	}
 	if _, found := parse(`resource r0 { disk none; device /dev/drbd0; meta-disk internal; on alpha { address 10.0.0.1:7788; } on bravo { address 10.0.0.2:7788; } }`); !found.Refused() {
 		t.Error("one of the two must have a disk")
+	}
+}
+
+// nineHosts has no addresses: they stand in the connections, as programs write them.
+const nineHosts = "resource r0 { device minor 1; disk /dev/sda1; meta-disk internal; on alpha { node-id 0; } on bravo { node-id 1; }\n"
+
+// TestNineOneSentence: a refusal says the way out, and brings no others with it.
+func TestNineOneSentence(t *testing.T) {
+	const ends = "host alpha address 10.0.0.1:7000; host bravo address 10.0.0.2:7000;"
+	const pair = "connection { " + ends + " } "
+	for body, want := range map[string]string{
+		"on charlie { node-id 2; } " + pair + "connection { host alpha; host charlie; } connection { host bravo; host charlie; }":                    "keep two hosts",
+		"on charlie { node-id 2; disk none; } connection-mesh { hosts alpha bravo charlie; }":                                                        "keep two hosts",
+		"connection { path { " + ends + " } path { " + ends + " } }":                                                                                 "keep one path",
+		"connection { host alpha address 10.0.0.1:1 via proxy on alpha { inside 127.0.0.1:2; outside 10.0.0.1:3; } host bravo address 10.0.0.2:1; }": "DRBD Proxy",
+		"connection { " + ends + " volume 0 { disk { c-max-rate 1M; } } }":                                                                           "volume of each host",
+		pair + "options { quorum majority; on-no-quorum io-error; }":                                                                                 "write quorum off;",
+		pair + "net { tls yes; tls-keyring drbd; tls-privkey key; tls-certificate cert; }":                                                           "tunnel",
+		pair + `net { transport "rdma"; }`:                                                                                                           "write transport tcp;",
+		pair + "disk { block-size 4096; }":                                                                                                           "sectors",
+		pair + "} require-drbd-module-version-ge 9.1.0; common {":                                                                                    "counts as 8.4",
+	} {
+		_, found := parse(nineHosts + body + "}")
+		if said := found.AtLeast(config.Error).Lines(); strings.Count(said, "\n") != 1 || !strings.HasPrefix(said, "/etc/drbd.conf:2: ") || !strings.Contains(said, want) {
+			t.Errorf("%s: want one sentence with %q, got\n%s", body, want, said)
+		}
+	}
+}
+
+// TestNineMeanings: the options of a connection win wherever it stands, and what is lost is not called harmless.
+func TestNineMeanings(t *testing.T) {
+	conf, found := accepted(t, inResource(`connection { host alpha; host bravo; net { ping-int 7; fencing resource-only; } }
+		net { ping-int 9; fencing dont-care; } options { auto-promote yes; quorum off; on-no-quorum io-error; }`))
+	if r := conf.Resources[0]; last(t, r.Net, "ping-int") != "7" || last(t, r.Disk, "fencing") != "resource-only" {
+		t.Errorf("net %v, disk %v", r.Net, r.Disk)
+	}
+	if !mentions(found, config.Warn, "drbdadm primary") {
+		t.Errorf("auto-promote: %q", sentences(found))
 	}
 }

@@ -1,7 +1,9 @@
 package config
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 )
 
@@ -9,6 +11,7 @@ import (
 type nineWords struct {
 	meshes      []nineMesh
 	connections []*nineConnection
+	net, disk   []Option // of the connection: they win over those of the resource, wherever those stand
 }
 
 type nineMesh struct {
@@ -62,6 +65,11 @@ func (p *parser) nineOption(s Section, t token, w wanted) bool {
 		return false
 	}
 	at := p.accept9(w, t, "")
+	if strings.HasPrefix(t.text, moduleVersion) { // 9.1.0 is no word of 8.4
+		p.refuse9(at, t.text, word.Instead)
+		p.skipStatement()
+		return true
+	}
 	var values []string
 	v := p.next()
 	for ; v.kind == tokWord || v.kind == tokString || v.kind == tokInt; v = p.next() {
@@ -72,8 +80,12 @@ func (p *parser) nineOption(s Section, t token, w wanted) bool {
 	}
 	value := strings.Join(values, " ")
 	p.found[at].Text = fmt.Sprintf("'%s' is a DRBD 9 feature; %s changes nothing here and is ignored", t.text, strings.TrimSpace(t.text+" "+value))
-	if !word.harmless(value) {
-		p.refuse9(at, t.text, "leave it out")
+	switch instead := cmp.Or(word.Instead, "leave it out"); {
+	case word.harmless(value):
+	case word.Ignored:
+		p.found[at].Text, p.found[at].Remedy = fmt.Sprintf("'%s' is a DRBD 9 feature and is ignored", t.text), instead
+	default:
+		p.refuse9(at, t.text, instead)
 	}
 	return true
 }
@@ -104,8 +116,7 @@ func (p *parser) mesh(t token) {
 		case in.word("hosts"):
 			m.hosts = append(m.hosts, p.hosts()...)
 		case in.word("net"):
-			p.expect('{')
-			p.options(SectionNet, p.cur.section)
+			p.peerOptions(p.cur, SectionNet)
 		default:
 			p.fatal(wanted{"hosts | net", false}, in, "")
 		}
@@ -130,11 +141,14 @@ func (p *parser) connection(r *Resource, t token) {
 		case in.word("path"):
 			p.path(c)
 		case in.word("net"):
-			p.expect('{')
-			p.options(SectionNet, r.section)
+			p.peerOptions(r, SectionNet)
 		case in.word("disk"):
-			p.expect('{')
-			p.options(SectionDisk, r.section)
+			p.peerOptions(r, SectionDisk)
+		case in.word("skip"):
+			p.skip(in)
+		case in.word("volume"):
+			p.refuse9(p.accept9(wantResource, in, ""), "connection { volume }", "write its disk { } into that volume of each host")
+			p.skipStatement()
 		default:
 			if p.nineOption(SectionResource, in, wantResource) {
 				continue
@@ -146,6 +160,15 @@ func (p *parser) connection(r *Resource, t token) {
 			p.skipStatement()
 		}
 	}
+}
+
+// peerOptions reads a section of a connection, and puts its options aside until the resource is complete.
+func (p *parser) peerOptions(r *Resource, s Section) {
+	net, disk := len(r.Net), len(r.Disk)
+	p.expect('{')
+	p.options(s, r.section)
+	p.nine.net, r.Net = append(p.nine.net, r.Net[net:]...), r.Net[:net]
+	p.nine.disk, r.Disk = append(p.nine.disk, r.Disk[disk:]...), r.Disk[:disk]
 }
 
 func (p *parser) path(c *nineConnection) {
@@ -174,7 +197,10 @@ func (p *parser) nineHost(t token) nineHost {
 		h.port = p.port(in.pos)
 		in = p.next()
 	}
-	if !in.is(';') {
+	if in.word("via") {
+		p.refuse9(p.accept9(wantResource, in, ""), "via", "write addresses at which the hosts reach each other directly, without DRBD Proxy or NAT")
+		p.skipStatement()
+	} else if !in.is(';') {
 		p.fatal(wantPunct(';'), in, "write host NAME address A.B.C.D:PORT;")
 	}
 	return h
@@ -184,20 +210,42 @@ func (p *parser) nineHost(t token) nineHost {
 func (p *parser) settleNine(r *Resource) {
 	nine := p.nine
 	p.nine = nineWords{}
-	for _, m := range nine.meshes {
-		if len(m.hosts) != 2 || len(r.Hosts) != 2 || m.hosts[0] == m.hosts[1] || p.hostOf(r, m.hosts[0]) == nil || p.hostOf(r, m.hosts[1]) == nil {
-			p.refuse9(m.found, "connection-mesh", "it must name the two hosts of the resource")
+	r.Net, r.Disk = append(r.Net, nine.net...), append(r.Disk, nine.disk...)
+	if at, word, remedy := p.beyondTwo(r, nine); word != "" {
+		p.refuse9(at, word, remedy)
+		for _, h := range r.Hosts { // or the one reason would be lost among these
+			p.addressElsewhere(h)
 		}
+		return
 	}
-	for i, c := range nine.connections {
-		if i > 0 || c.paths > 1 || len(c.hosts) != 0 && len(c.hosts) != 2 {
-			p.refuse9(c.found, "connection", "one connection of two hosts with one path is possible")
-			continue
-		}
+	for _, c := range nine.connections {
 		for _, h := range c.hosts {
 			p.connect(r, h)
 		}
 	}
+}
+
+// beyondTwo finds the first block that is not one path between two hosts.
+func (p *parser) beyondTwo(r *Resource, nine nineWords) (found int, word, remedy string) {
+	remedy = "it must name the two hosts of the resource, once"
+	if len(r.Hosts) > 2 {
+		remedy = "keep two hosts and their connection, and take the others out, also those without a disk"
+	}
+	stranger := func(name string) bool { return p.hostOf(r, name) == nil }
+	for _, m := range nine.meshes {
+		if len(m.hosts) != 2 || len(r.Hosts) != 2 || m.hosts[0] == m.hosts[1] || slices.ContainsFunc(m.hosts, stranger) {
+			return m.found, "connection-mesh", remedy
+		}
+	}
+	for i, c := range nine.connections {
+		if c.paths > 1 {
+			return c.found, "connection", "keep one path, and bond the interfaces for a second cable"
+		}
+		if i > 0 || len(c.hosts) != 0 && len(c.hosts) != 2 {
+			return c.found, "connection", remedy
+		}
+	}
+	return 0, "", ""
 }
 
 func (p *parser) hostOf(r *Resource, name string) *Host {
@@ -230,11 +278,16 @@ func (p *parser) connect(r *Resource, c nineHost) {
 		p.uniqueAddress(to, h.Names)
 	}
 	if h.Address != nil {
-		for _, m := range p.missingAddress {
-			if m.host == h {
-				f := &p.found[m.at]
-				f.Level, f.Text = Note, fmt.Sprintf("the address of host %s stands in its connection", c.name)
-			}
+		p.addressElsewhere(h)
+	}
+}
+
+// addressElsewhere takes back that a host section lacks its address.
+func (p *parser) addressElsewhere(h *Host) {
+	for _, m := range p.missingAddress {
+		if m.host == h {
+			f := &p.found[m.at]
+			f.Level, f.Text, f.Remedy = Note, fmt.Sprintf("the address of host %s stands in its connection", h.Name()), ""
 		}
 	}
 }

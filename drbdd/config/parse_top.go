@@ -37,6 +37,9 @@ func (p *parser) statement() bool {
 	case "include":
 		p.include()
 	default:
+		if p.nineOption(SectionGlobal, t, wantTop) {
+			break
+		}
 		remedy := "a file consists of sections global, common and resource, and of skip and include"
 		if t.is('}') {
 			remedy = "there is one } too many here or above"

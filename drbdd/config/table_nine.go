@@ -9,6 +9,10 @@ type newWord struct {
 	// nothing otherwise.
 	Harmless bool
 	Values   []string
+	// Instead is the way out with any other value. That is refused, unless Ignored says that the data is as safe
+	// without it.
+	Instead string
+	Ignored bool
 }
 
 func (w newWord) harmless(value string) bool { return w.Harmless || slices.Contains(w.Values, value) }
@@ -17,38 +21,47 @@ func (w newWord) harmless(value string) bool { return w.Harmless || slices.Conta
 // (connection-mesh, connection) is in parse_nine.go.
 var drbd9 = map[Section]map[string]newWord{
 	SectionOptions: {
-		"auto-promote":                  {Harmless: true},
+		"auto-promote":                  {Values: []string{"no"}, Ignored: true, Instead: "run drbdadm primary before the device is opened"},
 		"auto-promote-timeout":          {Harmless: true},
 		"peer-ack-window":               {Harmless: true},
 		"peer-ack-delay":                {Harmless: true},
 		"twopc-timeout":                 {Harmless: true},
 		"twopc-retry-timeout":           {Harmless: true},
 		"max-io-depth":                  {Harmless: true},
-		"quorum":                        {Values: []string{"off"}},
+		"drbd8-api-compatibility":       {Harmless: true},
+		"quorum":                        {Values: []string{"off"}, Instead: "write quorum off; and guard the data by fencing resource-and-stonith with a handler fence-peer"},
 		"quorum-minimum-redundancy":     {Values: []string{"off"}},
-		"on-no-quorum":                  {},
-		"on-suspended-primary-outdated": {},
+		"on-no-quorum":                  {Harmless: true}, // a quorum itself is refused
+		"on-suspended-primary-outdated": {Values: []string{"disconnect"}},
 	},
 	SectionNet: {
-		"transport":             {Values: []string{"tcp"}},
-		"load-balance-paths":    {Values: []string{"no"}},
-		"allow-remote-read":     {Values: []string{"yes"}},
-		"tls":                   {Values: []string{"no"}},
+		"transport":             {Values: []string{"tcp", ""}, Instead: "write transport tcp; on both hosts"},
+		"load-balance-paths":    {Values: []string{"no"}, Instead: "leave it out on both hosts, and bond the interfaces"},
+		"allow-remote-read":     {Values: []string{"yes", ""}},
+		"tls":                   {Values: []string{"no"}, Instead: "write tls no; on both hosts, with the addresses of an encrypted tunnel between them"},
+		"tls-keyring":           {Harmless: true},
+		"tls-privkey":           {Harmless: true},
+		"tls-certificate":       {Harmless: true},
 		"rdma-ctrl-rcvbuf-size": {Harmless: true},
 		"rdma-ctrl-sndbuf-size": {Harmless: true},
+		"_name":                 {Harmless: true},
 	},
 	SectionDisk: {
-		"bitmap": {Values: []string{"yes"}},
+		"bitmap":                     {Values: []string{"yes", ""}},
+		"block-size":                 {Values: []string{"512"}, Instead: "leave it out if what is on the device can do with the sectors of the disks"},
+		"discard-granularity":        {Ignored: true},
+		"resync-without-replication": {Harmless: true},
+		"peer-tiebreaker":            {Harmless: true},
 	},
 	SectionHandlers: {
 		"quorum-lost":  {Harmless: true},
-		"disconnected": {Harmless: true},
+		"disconnected": {Ignored: true, Instead: "drbdsetup events2 tells of a lost connection"},
 	},
 	SectionHost: {
 		"node-id": {Harmless: true},
 	},
 	SectionResource: {
-		"template-file": {},
+		"template-file": {Instead: "write the sections of that file into the resource, or into common"},
 	},
 }
 
@@ -58,7 +71,7 @@ const moduleVersion = "require-drbd-module-version-"
 
 func lookup9(s Section, name string) (newWord, bool) {
 	if len(name) > len(moduleVersion) && name[:len(moduleVersion)] == moduleVersion {
-		return newWord{}, true
+		return newWord{Instead: "leave it out: drbdd counts as 8.4"}, true
 	}
 	w, ok := drbd9[s][name]
 	return w, ok
