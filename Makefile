@@ -24,7 +24,7 @@ COMMANDS = heartbeat cl_status hb_standby hb_takeover hb_cleanup hb_maint hb_lin
 
 DRBD_COMMANDS = drbdadm drbdsetup drbdsetup-84 drbdsetup-83 drbdmeta drbd-overview
 
-.PHONY: all build install install-heartbeatd install-drbdd packages clean demo demo-pair demo-drbd test check e2e pair interop soak soak-drbd bench bench-drbd fuzz vet unit sim units recipes needs lint
+.PHONY: all build install install-heartbeatd install-drbdd packages clean demo demo-pair demo-drbd test check e2e pair interop soak soak-drbd bench bench-drbd fuzz vet unit sim units recipes pacemaker needs lint
 
 all: build
 
@@ -114,6 +114,11 @@ units:
 recipes:
 	@tests/needs.sh recipes
 	HA_EMERGENCY=log INSTALL_RECIPES=1 go test -count=1 -timeout 30m -v -run 'TestAnsible|TestChef' ./tests/install
+
+# pacemaker: that of the distribution runs drbdd on two machines. Only they see it; nothing of it is installed.
+pacemaker:
+	@tests/needs.sh pacemaker
+	HA_EMERGENCY=log INTEROP_PACEMAKER=1 go test -count=1 -timeout 20m -v ./tests/drbd/pacemaker
 
 e2e: build
 	HA_EMERGENCY=log go test -timeout 10m -v ./tests/e2e

@@ -34,6 +34,9 @@ func files(to install.Places) (l install.List) {
 	l.MissingLinks(lib+"/drbd", "crm-fence-peer.sh", "crm-unfence-peer.sh", "crm-fence-peer.9.sh", "crm-unfence-peer.9.sh")
 	l.MissingLinks(lib+"/drbd", "snapshot-resync-target-lvm.sh", "unsnapshot-resync-target-lvm.sh")
 	l.MissingLinks(lib+"/drbd", "stonith_admin-fence-peer.sh", "rhcs_fence")
+	// Pacemaker's agent, also under the name that existing clusters have in their configuration.
+	l.Files(lib+"/ocf/resource.d/drbdd", etc.Drbd, "ocf/drbd")
+	l.Missing(lib+"/ocf/resource.d/linbit", etc.Drbd, "ocf/drbd")
 
 	l.Files(to.Sysconf+"/init.d", etc.Drbd, "init.d/*")
 	l.Files(to.Sysconf+"/logrotate.d", etc.Drbd, "logrotate.d/*")

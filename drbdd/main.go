@@ -15,6 +15,7 @@ import (
 	"example.org/classicha.git/drbdd/tools/drbdadm"
 	"example.org/classicha.git/drbdd/tools/drbdmeta"
 	"example.org/classicha.git/drbdd/tools/drbdsetup"
+	"example.org/classicha.git/drbdd/tools/ocf"
 	"example.org/classicha.git/drbdd/tools/overview"
 )
 
@@ -33,6 +34,7 @@ var commands = map[string]func(name string, args []string) int{
 	"drbd-overview": func(_ string, a []string) int {
 		return overview.Main(a, os.Stdout, os.Stderr, overview.System())
 	},
+	"ocf":    func(_ string, a []string) int { return ocf.Main(a, os.Stdout, os.Stderr, ocf.System()) },
 	"keeper": func(_ string, a []string) int { return keeper.Main(append([]string{"keeper"}, a...), os.Stderr) },
 }
 

@@ -10,5 +10,5 @@ var Heartbeat embed.FS
 
 // Drbd is for drbdd --install.
 //
-//go:embed default/drbdd drbd drbd.conf drbd.d drbdd.cf init.d/drbd logrotate.d/drbdd systemd/drbd*.service udev
+//go:embed default/drbdd drbd drbd.conf drbd.d drbdd.cf init.d/drbd logrotate.d/drbdd ocf systemd/drbd*.service udev
 var Drbd embed.FS

@@ -5,6 +5,7 @@ set -u
 case "${1:-test}" in
 demo) want="iproute2 iptables nftables apache2 redis-server e2fsprogs" ;;
 drbd) want="iproute2 nftables e2fsprogs fio drbd-utils qemu-utils qemu-system-common nbdkit" ;;
+pacemaker) want="iproute2 nftables e2fsprogs resource-agents psmisc" ;; # Pacemaker itself is fetched by the test, and not installed
 recipes) want="iproute2 openssh-server ansible-core python3-apt ruby" ;;
 units) want="systemd systemd-sysv e2fsprogs apache2 nginx postgresql redis-server openvpn" ;;
 kernel) # the kernel itself is fetched by the test, and not installed

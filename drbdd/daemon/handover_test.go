@@ -44,7 +44,7 @@ func TestHandOver(t *testing.T) {
 		}
 		return false
 	}
-	before, err := os.ReadFile(s.stateFile())
+	before, err := os.ReadFile(s.set.stateFile())
 	if err != nil || !strings.Contains(string(before), "Exposed") {
 		t.Fatalf("%v in %s", err, before)
 	}
@@ -65,7 +65,7 @@ func TestHandOver(t *testing.T) {
 	if l.lent != 2 || v.primary() || v.front != nil {
 		t.Errorf("handed over %d times; Primary %v, front end %v", l.lent, v.primary(), v.front)
 	}
-	after, err := os.ReadFile(s.stateFile())
+	after, err := os.ReadFile(s.set.stateFile())
 	if err != nil || string(after) != string(before) {
 		t.Errorf("%v; the state file is now\n%s\nit was\n%s", err, after, before)
 	}
@@ -82,11 +82,11 @@ func TestWaitingApplicationsAreNotForgotten(t *testing.T) {
 		t.Fatalf("new-minor: %+v", a)
 	}
 	s.save()
-	if b, err := os.ReadFile(s.stateFile()); err != nil || !strings.Contains(string(b), `"Exposed": 4661`) {
+	if b, err := os.ReadFile(s.set.stateFile()); err != nil || !strings.Contains(string(b), `"Exposed": 4661`) {
 		t.Errorf("%v; the state file is\n%s", err, b)
 	}
 	s.succeed(t, control.Request{Cmd: "secondary"})
-	if b, err := os.ReadFile(s.stateFile()); err != nil || strings.Contains(string(b), "Exposed") {
+	if b, err := os.ReadFile(s.set.stateFile()); err != nil || strings.Contains(string(b), "Exposed") {
 		t.Errorf("%v; nobody waits any more, and the state file is\n%s", err, b)
 	}
 }

@@ -49,10 +49,12 @@ its words are those of the options, see drbdd.cf(5).
              --uninstall removes them
 `
 
+const settingsFile = "/etc/drbdd.cf"
+
 // Main is the daemon.
 func Main(args []string, stdout, stderr io.Writer) int {
 	set := DefaultSettings()
-	file, given := "/etc/drbdd.cf", false
+	file, given := settingsFile, false
 	var words [][2]string
 	reexec, lost := false, ""
 	p := Options().Parse("drbdd", args)

@@ -35,7 +35,7 @@ type savedVolume struct {
 	Exposed            uint64            `json:",omitempty"` // UUID of the data that applications saw
 }
 
-func (s *Server) stateFile() string { return filepath.Join(s.set.RunDir, "state.json") }
+func (set Settings) stateFile() string { return filepath.Join(set.RunDir, "state.json") }
 
 // save writes the state file. While that of a predecessor is being restored it
 // stays as it is: we may be killed, too, before we have all of it.
@@ -63,7 +63,7 @@ func (s *Server) save() {
 	}
 	b, err := json.MarshalIndent(out, "", " ")
 	if err == nil {
-		err = writeFile(s.stateFile(), b, 0o600)
+		err = writeFile(s.set.stateFile(), b, 0o600)
 	}
 	if err != nil {
 		s.logf(replica.Error, "drbd", "the state file cannot be written, a successor of this daemon will not go on with its devices: %v", err)
@@ -74,7 +74,7 @@ func (s *Server) save() {
 // applications have open go on: their node becomes Primary again, as one that
 // crashed and is back.
 func (s *Server) restore() {
-	b, err := os.ReadFile(s.stateFile())
+	b, err := os.ReadFile(s.set.stateFile())
 	if errors.Is(err, fs.ErrNotExist) {
 		return
 	}

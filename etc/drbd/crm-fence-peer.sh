@@ -20,6 +20,10 @@ now() { date +%s; }
 begin=$(now)
 passed() { [ $(($(now) - begin)) -ge "$1" ]; }
 
+# The resource agent has options of its own for the calls that it makes.
+set -f
+# shellcheck disable=SC2086 # several
+set -- "$@" ${OCF_RESKEY_unfence_extra_args-}
 while [ $# -gt 0 ]; do
 	option=$1 value=
 	shift

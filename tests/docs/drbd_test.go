@@ -135,7 +135,9 @@ func TestEveryNameOfDrbddHasAPage(t *testing.T) {
 			}
 			continue
 		}
-		if name != "drbdd" && !slices.Contains(linked, name) {
+		if name == "ocf" { // no link: a script in Pacemaker's directory calls it
+			name = "drbdd-ocf"
+		} else if name != "drbdd" && !slices.Contains(linked, name) {
 			t.Errorf("make does not link %s", name)
 		}
 		file := filepath.Join(manDir, name+".8")

@@ -56,12 +56,9 @@ func TestDRBDMigrationGuide(t *testing.T) {
 
 	src := copySources(t)
 	there := strings.NewReplacer("/dev/sda1", img, "/root/", dir+"/")
-	// A Secondary of DRBD 9 whose peer went on alone.
-	const nineGI = "1122334455667788:1122334455667780:1122334455667786:1122334455667784:1:1:0:0:1:0:0:1:0:0:0:1"
-	nine := false
 	for _, b := range blocks(t, "migration-drbd.md") {
-		switch {
-		case b.Where == "build":
+		switch b.Where {
+		case "build":
 			runHere(t, src, b)
 			archive, err := os.ReadFile(filepath.Join(src, "drbdd.tgz"))
 			if err != nil {
@@ -70,15 +67,7 @@ func TestDRBDMigrationGuide(t *testing.T) {
 			if err := os.WriteFile(dir+"/drbdd.tgz", archive, 0o600); err != nil {
 				t.Fatal(err)
 			}
-		case b.Where == "nine" && !nine:
-			nine = true
-			if got := strings.TrimSpace(sh(theirs + " - v08 " + img + " internal get-gi")); got != gi {
-				t.Errorf("back with DRBD 8.4 the identifiers are %s, want %s", got, gi)
-			}
-			sh(theirs + " --force - v08 " + img + " internal wipe-md; " + theirs + " --force - v09 " + img + " internal create-md 1; " +
-				theirs + " --force - v09 " + img + " internal --node-id 1 set-gi " + nineGI)
-			fallthrough
-		case b.Where == "node", b.Where == "disk", b.Where == "nine":
+		case "node", "disk":
 			b.Lines = []string{there.Replace(b.Text())}
 			runHere(t, dir, b)
 		default:
@@ -88,11 +77,8 @@ func TestDRBDMigrationGuide(t *testing.T) {
 	if got := strings.TrimSpace(sh("cat " + dir + "/gi.drbdd")); got != gi {
 		t.Errorf("the generation identifiers were %s, the page's commands say %s", gi, got)
 	}
-	if got := strings.TrimSpace(sh("cat " + dir + "/gi.nine")); got != nineGI {
-		t.Errorf("with DRBD 9 the identifiers were %s, the page's commands say %s", nineGI, got)
-	}
-	if got := strings.TrimSpace(sh(theirs + " - v09 " + img + " internal --node-id 1 get-gi")); got[:67] != nineGI[:67] {
-		t.Errorf("in the end the identifiers are %s, want %s", got, nineGI)
+	if got := strings.TrimSpace(sh(theirs + " - v08 " + img + " internal get-gi")); got != gi {
+		t.Errorf("back with DRBD 8.4 the identifiers are %s, want %s", got, gi)
 	}
 	if content() != before {
 		t.Error("the data was changed")

@@ -206,7 +206,8 @@ func TestKept(t *testing.T) {
 	}
 	theirs := []string{"usr/sbin/drbdadm", "usr/bin/cl_status", "usr/libexec/heartbeat/findif", "usr/share/heartbeat/hb_takeover", "usr/share/man/man8/drbdadm.8",
 		"usr/share/man/man1/cl_status.1", "usr/lib/drbd/notify.sh", "etc/init.d/drbd", "etc/ha.d/harc", "etc/ha.d/resource.d/IPaddr2", "etc/systemd/system/drbd.service"}
-	left := []string{"etc/drbd.conf", "etc/default/heartbeat", "etc/default/drbdd", "etc/ha.d/ha.cf", "usr/lib/drbd/notify-split-brain.sh", "usr/lib/drbd/crm-fence-peer.sh", "usr/sbin/drbdmon"}
+	left := []string{"etc/drbd.conf", "etc/default/heartbeat", "etc/default/drbdd", "etc/ha.d/ha.cf", "usr/lib/drbd/notify-split-brain.sh", "usr/lib/drbd/crm-fence-peer.sh", "usr/sbin/drbdmon",
+		"usr/lib/ocf/resource.d/linbit/drbd"}
 	for _, f := range append(slices.Clone(theirs), left...) {
 		write(f, "theirs\n")
 	}

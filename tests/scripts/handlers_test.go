@@ -104,6 +104,18 @@ esac`)
 	h.program("crmadmin", `[ -e $D/reachable ] && echo "Controller on $4 in state S_IDLE: ok"`)
 }
 
+// TestOptionsOfTheAgent: the resource agent calls the handler at each monitor, and wants it quiet.
+func TestOptionsOfTheAgent(t *testing.T) {
+	h := newHandlers(t)
+	h.pacemaker("true", "")
+	for extra, want := range map[string]bool{"": true, "--flock-timeout 0 --quiet": false} {
+		t.Setenv("OCF_RESKEY_unfence_extra_args", extra)
+		if code, log := h.run("unfence-peer", "r0", "crm-unfence-peer.sh"); code != 0 || strings.Contains(log, "there is no constraint") != want {
+			t.Errorf("with %q: exit code %d, %q", extra, code, log)
+		}
+	}
+}
+
 // TestFencePacemaker: what crm-fence-peer.sh asks and answers.
 func TestFencePacemaker(t *testing.T) {
 	const (

@@ -34,20 +34,30 @@ func TestDiscardsAreBack(t *testing.T) {
 	r.A.Do(discard...)
 }
 
-// TestAgentOfPacemaker: the agent of drbd-utils, made ready as the guide says, watches and moves a resource.
+// TestAgentOfPacemaker: our agent watches and moves a resource. So does a copy of that of drbd-utils which does not
+// look for /proc/drbd, as clusters may have one.
 func TestAgentOfPacemaker(t *testing.T) {
 	need(t)
 	t.Parallel()
-	if _, err := os.Stat("/usr/lib/ocf/resource.d/linbit/drbd"); err != nil {
-		t.Skip(err)
+	ours, err := filepath.Abs("../../../etc/ocf/drbd")
+	if err != nil {
+		t.Fatal(err)
 	}
 	r := fresh(t, rig.Options{})
 	r.A.Do("drbdsetup", "new-current-uuid", "0", "--clear-bitmap")
-	r.A.Expect(secondaries, soon)
-	makeReady := agentCommands(t)
-	for _, n := range []*rig.Node{r.A, r.B} {
-		n.Do("sh", "-ec", "cp -a /usr/lib/ocf/resource.d /run/ocf; mount --bind /run/ocf /usr/lib/ocf/resource.d\n"+makeReady)
+	agentRound(t, r, ours)
+	if _, err := os.Stat("/usr/lib/ocf/resource.d/linbit/drbd"); err != nil {
+		t.Skip(err)
 	}
+	for _, n := range []*rig.Node{r.A, r.B} {
+		n.Do("sh", "-ec", "cp -a /usr/lib/ocf/resource.d/linbit /run/ocf; sed -i 's,test -f /proc/drbd,true,' /run/ocf/drbd")
+	}
+	agentRound(t, r, "/run/ocf/drbd")
+}
+
+func agentRound(t *testing.T, r *rig.Rig, agent string) {
+	t.Helper()
+	r.A.Expect(secondaries, soon)
 	const success, notRunning, runningMaster = 0, 7, 8
 	for _, c := range []struct {
 		node   *rig.Node
@@ -69,28 +79,9 @@ func TestAgentOfPacemaker(t *testing.T) {
 			"OCF_RESKEY_drbd_resource=r0", "OCF_RESKEY_CRM_meta_interval=10000", "OCF_RESKEY_CRM_meta_notify=true",
 			"OCF_RESKEY_CRM_meta_clone_max=2", "OCF_RESKEY_CRM_meta_clone_node_max=1",
 			"OCF_RESKEY_CRM_meta_master_max=1", "OCF_RESKEY_CRM_meta_master_node_max=1",
-			"/usr/lib/ocf/resource.d/drbdd/drbd", c.action)
+			agent, c.action)
 		if res.Code != c.want {
 			t.Errorf("%s on %s: exit code %d, want %d\n%s", c.action, c.node.Name(), res.Code, c.want, res.Out)
 		}
 	}
-}
-
-// agentCommands are those of the guide that make the agent ready.
-func agentCommands(t *testing.T) string {
-	t.Helper()
-	repo, err := rig.Repo()
-	if err != nil {
-		t.Fatal(err)
-	}
-	page, err := os.ReadFile(filepath.Join(repo, "docs/migration-drbd.md"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, rest, ok := strings.Cut(string(page), "```text\ncd /usr/lib/ocf/resource.d")
-	commands, _, closed := strings.Cut("cd /usr/lib/ocf/resource.d"+rest, "```")
-	if !ok || !closed {
-		t.Fatal("the guide has no commands for the agent")
-	}
-	return commands
 }
