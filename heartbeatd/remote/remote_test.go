@@ -62,3 +62,12 @@ func TestDiff(t *testing.T) {
 		}
 	}
 }
+
+// TestConnectionOfItsOwn: what is meant for one node does not go through the connection to one with a like name.
+func TestConnectionOfItsOwn(t *testing.T) {
+	s := Open(true)
+	defer s.Close()
+	if o := s.options("cluster-node2"); slices.Equal(o, s.options("cluster-node3")) {
+		t.Errorf("both are reached with %q", o)
+	}
+}

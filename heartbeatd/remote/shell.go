@@ -10,6 +10,7 @@ import (
 	"bytes"
 	"context"
 	"crypto/rand"
+	"crypto/sha256"
 	"encoding/hex"
 	"errors"
 	"fmt"
@@ -82,7 +83,8 @@ func (s *Shell) options(host string) []string {
 	case !s.ask:
 		o = append(o, "-o", "BatchMode=yes")
 	case s.shared != "":
-		path := filepath.Join(s.shared, hex.EncodeToString([]byte(host))[:min(16, 2*len(host))])
+		// The name of a socket is short, and ssh does not look to whom it leads.
+		path := filepath.Join(s.shared, fmt.Sprintf("%.8x", sha256.Sum256([]byte(host))))
 		o = append(o, "-o", "ControlMaster=auto", "-o", "ControlPersist=60", "-o", "ControlPath="+path)
 	}
 	return o

@@ -30,6 +30,7 @@ locked) echo "root@locked: Permission denied (publickey,password)." >&2; exit 25
 new) echo "Host key verification failed." >&2; exit 255 ;;
 nameless) echo "ssh: Could not resolve hostname nameless: Name or service not known" >&2; exit 255 ;;
 breaks) head -c 3000 >"$MACHINES/part"; exec <"$MACHINES/part"; host=serv-b ;; # half of a long script arrives
+edited) host=serv-b; [ "$(grep -c edited "$MACHINES/calls")" != "$AT_CALL" ] || echo "serv-b 10.0.0.4" >>"$EDITED" ;; # somebody else is at work
 falls) host=serv-b; [ "$(grep -c falls "$MACHINES/calls")" = 1 ] || fall=yes ;; # the second script does all, and nobody hears of it
 esac
 echo "Welcome to $host!"

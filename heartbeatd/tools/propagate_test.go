@@ -171,3 +171,22 @@ FAIL  ha.cf:6:1    this machine is "serv-x" (nodeinfo), which is not among the n
 	write(t, etc("serv-a", "ha.d", "ha.cf"), "deadtime x\n"+pairHA)
 	propagate(t, etc, 1, "ha_propagate: heartbeat would not start with the files here, so they stay here: /etc/ha.d/ha.cf:1:10: deadtime: \"x\" is not a time; write a number of seconds (2, 1.5) or a number followed by ms (500ms)\n", "-y")
 }
+
+// TestPropagateChangedMeanwhile: only what was shown is copied, and only over what was shown.
+func TestPropagateChangedMeanwhile(t *testing.T) {
+	for _, c := range []struct{ host, call, says, stays string }{
+		{"serv-a", "1", "haresources was changed here meanwhile; nothing was changed on edited", ""},
+		{"serv-b", "2", "edited: nothing was changed: haresources was changed there meanwhile", "serv-b 10.0.0.4\n"},
+	} {
+		etc := aPair(t)
+		write(t, etc("serv-a", "ha.d", "haresources"), "serv-a 10.0.0.3\n")
+		t.Setenv("EDITED", etc(c.host, "ha.d", "haresources"))
+		t.Setenv("AT_CALL", c.call)
+		propagate(t, etc, 1, "edited  haresources  -serv-a 10.0.0.3 apache2   +serv-a 10.0.0.3\nedited  ha.cf, authkeys agree\n"+
+			"ha_propagate: "+c.says+"; look at the differences again\n", "-y", "edited")
+		if got := text(etc("serv-b", "ha.d", "haresources")); got != "serv-a 10.0.0.3 apache2\n"+c.stays {
+			t.Errorf("changed on %s: serv-b has %q", c.host, got)
+		}
+		leftovers(t, etc("serv-b"))
+	}
+}
