@@ -73,6 +73,9 @@ func (a *Answers) AddNode(s string) error {
 	if err != nil || ip.IsLoopback() || ip.IsUnspecified() || ip.IsMulticast() {
 		return fmt.Errorf("%s: %q is no address of a machine; write one such as 10.0.0.1", name, addr)
 	}
+	if strings.HasPrefix(a.Address, ip.String()+"/") || strings.EqualFold(a.Witness, name) || a.Witness == ip.String() { // named first
+		return fmt.Errorf("%s=%s: the service or the witness has that already; write the machine's own name and address", name, ip)
+	}
 	for _, n := range a.Nodes {
 		if n.Name == name || n.Addr == ip {
 			return fmt.Errorf("%s=%s: %s has that already", name, ip, n.Name)
@@ -171,12 +174,17 @@ func (a *Answers) SetWitness(s string) error {
 	return nil
 }
 
+// Incomplete: a machine is missing, or something to serve.
+func (a *Answers) Incomplete() bool {
+	return len(a.Nodes) < 2 || a.Address == "" && len(a.Services) == 0 && a.Disk == "" && len(a.Groups) == 0
+}
+
 // Check looks at what belongs together.
 func (a *Answers) Check() error {
 	switch {
 	case len(a.Nodes) < 2:
 		return errors.New("a cluster has two machines; name both: --node serv-a=10.0.0.1 --node serv-b=10.0.0.2")
-	case a.Address == "" && len(a.Services) == 0 && a.Disk == "" && len(a.Groups) == 0:
+	case a.Incomplete():
 		return errors.New("there is nothing to serve; give it an address, --vip 10.0.0.3/24, or a service, --service apache2")
 	case a.Disk != "" && len(a.Nodes) > 2:
 		return errors.New("a mirrored disk has two machines; leave out --drbd, or the third node")

@@ -12,6 +12,7 @@ import (
 	"os"
 	"os/signal"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -39,7 +40,7 @@ var initUsageText = `usage: hb_init [--node NAME=ADDRESS]... [--vip IP/MASK[/NIC
                [--fence [NODE=]TYPE:PARAMETERS]... [--witness HOST] [--group LINE]... [--set LINE]... [-y] [-d DIR]
        hb_init --join HOST [-y]
 Writes the first configuration of a cluster: ha.cf, haresources, authkeys, haext.cf, and drbd.conf for a
-mirrored disk. Without options it asks six questions. The first node serves when all is well.
+mirrored disk. It asks for what is missing: six questions. The first node serves when all is well.
 
 ` + initOptions.Help(20) + `
 An existing file is kept as FILE.DATE. Exit code: 0 written; 1 not written; 2 wrong usage.
@@ -108,7 +109,9 @@ func HbInit(args []string, dir string, stdin io.Reader, stdout, stderr io.Writer
 		case o.Short == 'h':
 			_, _ = io.WriteString(stdout, initUsageText)
 			return initDone
-		case o.Short == 'd' && o.Arg != "":
+		case o.Arg == "" && (o.Short == 'd' || o.Long == "join"): // a variable that is not set must not mean the files in use
+			return i.fail(initUsage, errors.New("-d or --join is empty; write a name behind it, or leave it out"))
+		case o.Short == 'd':
 			i.dir, i.usual = o.Arg, filepath.Clean(o.Arg) == filepath.Clean(dir)
 		case o.Short == 'y':
 			i.yes = true
@@ -141,8 +144,8 @@ func HbInit(args []string, dir string, stdin io.Reader, stdout, stderr io.Writer
 			}
 		}
 	}
-	if len(given) == 0 && i.person {
-		if err := i.ask(&a); err != nil {
+	if i.person && a.Incomplete() && len(a.Nodes) != 1 { // no question mends half of an answer
+		if err := i.ask(&a, given); err != nil {
 			return i.fail(initNot, err)
 		}
 	}
@@ -159,9 +162,12 @@ func (i *initializing) fail(code int, err error) int {
 
 var errEnded = errors.New("interrupted; nothing was written")
 
-// ask puts the questions. An answer that cannot be used gets its sentence, and the question comes again.
-func (i *initializing) ask(a *setup.Answers) error {
+// ask puts the questions that no option has answered. An answer that cannot be used gets its sentence, and the question comes again.
+func (i *initializing) ask(a *setup.Answers, given [][2]string) error {
 	for n, q := range questions {
+		if slices.ContainsFunc(given, func(g [2]string) bool { return g[0] == q.option }) {
+			continue
+		}
 		_, _ = fmt.Fprintf(i.stdout, "%d of %d. %s", n+1, len(questions), q.text)
 		if !q.needed {
 			_, _ = io.WriteString(i.stdout, " (nothing: none)")
@@ -306,7 +312,7 @@ func (i *initializing) put(files []setup.File, nodes string) int {
 		for _, f := range files {
 			text := f.Text
 			if f.Name == config.AuthkeysName {
-				text = "(a new secret)\n"
+				text = "(secret, and not shown)\n"
 			}
 			_, _ = fmt.Fprintf(i.stdout, "# ==> %s\n%s", i.place(f.Name), text)
 		}
@@ -331,15 +337,21 @@ func (i *initializing) put(files []setup.File, nodes string) int {
 	return initDone
 }
 
+// deviceLine is a STONITH device with parameters, among which its password is.
+var deviceLine = regexp.MustCompile(`(?m)^\s*stonith_host([ \t]+\S+){3}`)
+
 func replaceFile(path string, f setup.File, date string) error {
 	mode := fs.FileMode(0o644)
-	if f.Name == config.AuthkeysName || strings.HasPrefix(f.Name, "drbd.") { // they have secrets
+	if f.Name == config.AuthkeysName || strings.HasPrefix(f.Name, "drbd.") || deviceLine.MatchString(f.Text) { // they have secrets
 		mode = 0o600
 	}
 	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
 		return err
 	}
 	err := os.Link(path, path+"."+date)
+	for n := 1; errors.Is(err, fs.ErrExist); n++ { // twice in a second
+		err = os.Link(path, fmt.Sprintf("%s.%s.%d", path, date, n))
+	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("%s cannot be kept: %w", path, err)
 	}

@@ -42,6 +42,11 @@ func TestHbInit(t *testing.T) {
 	if old, _ := filepath.Glob(dir + "/authkeys.*"); len(old) != 1 || text(old[0]) != keys || text(filepath.Join(dir, "authkeys")) == keys {
 		t.Errorf("the old keys are not kept: %q", old)
 	}
+	start(0, written, append(all, "-y", "--fence", "serv-a=fence_ipmilan:ip=10.0.1.1,password=secret", "--fence", "serv-b=fence_ipmilan:ip=10.0.1.2,password=secret")...)
+	if st, err := os.Stat(filepath.Join(dir, "ha.cf")); err != nil || st.Mode() != 0o600 {
+		t.Errorf("ha.cf with a password: %v %v", st, err)
+	}
+	start(2, "hb_init: -d or --join is empty; write a name behind it, or leave it out\n", append(all, "-y", "-d", "")...)
 	start(2, "hb_init: there is nothing to serve; give it an address, --vip 10.0.0.3/24, or a service, --service apache2\n", pair...)
 	start(2, "hb_init: a cluster has two machines; name both: --node serv-a=10.0.0.1 --node serv-b=10.0.0.2\n")
 	start(2, "hb_init: --service: \"my web\" is no service: the files take one word of letters, digits and simple signs; write the name of its script or unit, such as apache2\n", append(pair, "--service", "my web")...)
@@ -125,12 +130,26 @@ func TestInitQuestions(t *testing.T) {
 	}
 	got := out.String()
 	for _, want := range []string{"\n> a cluster has two machines; name both, with a blank between them\n> 2 of 6. ", "\n> 6 of 6. ", "# ==> " + dir + "/haresources\nserv-a 10.0.0.3/24 web db\n",
-		"authkeys\n(a new secret)\n", "Write them? [y/N] " + dir + "/ha.cf  haresources  authkeys  haext.cf: written for serv-a and serv-b\n"} {
+		"authkeys\n(secret, and not shown)\n", "Write them? [y/N] " + dir + "/ha.cf  haresources  authkeys  haext.cf: written for serv-a and serv-b\n"} {
 		if !strings.Contains(got, want) {
 			t.Errorf("%q is missing:\n%s", want, got)
 		}
 	}
 	if regexp.MustCompile(`sha1 [0-9a-f]{40}`).MatchString(got) {
 		t.Error("the secret is on the screen")
+	}
+}
+
+// TestInitAsksWhatIsMissing: what an option has said is not asked, and counts for the answers.
+func TestInitAsksWhatIsMissing(t *testing.T) {
+	tty, person := terminal(t)
+	if _, err := io.WriteString(person, "serv-a=10.0.0.1 serv-b=10.0.0.3\nserv-a=10.0.0.1 serv-b=10.0.0.2\nweb\n\n\n\n\x04"); err != nil {
+		t.Fatal(err)
+	}
+	dir := t.TempDir()
+	var out bytes.Buffer
+	code := HbInit([]string{"--vip=10.0.0.3/24", "-d", dir}, filepath.Join(dir, "usual"), tty, &out, &out)
+	if got := text(filepath.Join(dir, "haresources")); code != 0 || got != "serv-a 10.0.0.3/24 web\n" || strings.Contains(out.String(), "2 of 6") {
+		t.Errorf("exit code %d, haresources %q\n%s", code, got, &out)
 	}
 }
