@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"os"
 	"os/signal"
 	"slices"
@@ -23,14 +24,15 @@ import (
 
 var drillOptions = getopt.Table{
 	{Name: "url", Value: "URL", Help: "ask the service for this page ten times a second"},
-	{Name: "tcp", Value: "HOST:PORT", Help: "connect to it ten times a second"},
+	{Name: "tcp", Value: "[HOST:]PORT", Help: "connect to it ten times a second [HOST: the group's address]"},
+	{Name: "wait", Value: "TIME", Help: "how long it may need to answer after the move [1m]"},
 	{Name: "back", Help: "give it back afterwards"},
 	{Letter: 'y', Name: "yes", Help: "do it"},
 	{Letter: 'h', Name: "help", Help: "this text"},
 	{Name: "socket", Value: "PATH", Help: "control socket [" + config.ControlSocket + "]"},
 }
 
-var drillUsageText = `usage: hb_drill [--url=URL | --tcp=HOST:PORT] [--back] [-y] [GROUP]
+var drillUsageText = `usage: hb_drill [--url=URL | --tcp=[HOST:]PORT] [--wait=TIME] [--back] [-y] [GROUP]
 Rehearses a take-over: this node takes a group over from the other one, and says how long it was away.
 Without -y it only says whether that would go well. GROUP is the second word of a line of haresources.
 
@@ -47,8 +49,8 @@ const (
 	drillFailed = 3
 )
 
-// drillPatience is how long a move may take, drillComeBack how long the service may need after it. Tests are less patient.
-var drillPatience, drillComeBack = 10 * time.Minute, time.Minute
+// drillPatience is how long a move may take.
+const drillPatience = 10 * time.Minute
 
 // drill is one rehearsal.
 type drill struct {
@@ -57,12 +59,14 @@ type drill struct {
 	group, node    string // its key; this node
 	class          string // that moves with it
 	ask            func(ctx context.Context) error
+	port           string // of --tcp without a host, until the group is known
+	wait           time.Duration
 	stdout, stderr io.Writer
 }
 
 // HbDrill is hb_drill. args is without the program's name. It returns the exit code.
 func HbDrill(args []string, stdout, stderr io.Writer) int {
-	d := &drill{socket: config.ControlSocket, stdout: stdout, stderr: stderr}
+	d := &drill{socket: config.ControlSocket, wait: time.Minute, stdout: stdout, stderr: stderr}
 	yes, back := false, false
 	usage := func(format string, args ...any) int {
 		_, _ = fmt.Fprintf(stderr, "hb_drill: "+format+"\n", args...)
@@ -84,8 +88,14 @@ func HbDrill(args []string, stdout, stderr io.Writer) int {
 			back = true
 		case o.Long == "socket":
 			d.socket = o.Arg
-		case d.ask != nil:
+		case o.Long == "wait":
+			if d.wait, _ = time.ParseDuration(o.Arg); d.wait <= 0 {
+				return usage("--wait: %q is no time; write 30s or 5m", o.Arg)
+			}
+		case d.ask != nil || d.port != "":
 			return usage("--%s: there is another question already; write one", o.Long)
+		case o.Long == "tcp" && isPort(o.Arg):
+			d.port = o.Arg
 		default:
 			var err error
 			if d.ask, err = asker(o.Long, o.Arg); err != nil {
@@ -103,10 +113,7 @@ func HbDrill(args []string, stdout, stderr io.Writer) int {
 	d.ctx = ctx
 	v, err := ctl.View(ctx, d.socket)
 	if err != nil {
-		if errors.Is(err, ctl.ErrNotRunning) {
-			err = errors.New(hbmonSentence(hbmonOptions{socket: d.socket}, err))
-		}
-		_, _ = fmt.Fprintf(stderr, "hb_drill: %v\n", err)
+		_, _ = fmt.Fprintf(stderr, "hb_drill: %s\n", hbmonSentence(hbmonOptions{socket: d.socket}, err))
 		return drillNot
 	}
 	if !d.prepare(v) {
@@ -146,6 +153,13 @@ func (d *drill) prepare(v cluster.View) bool {
 		return no("%s runs on this machine; type it on the other one, which then takes it over", g.Key)
 	case g.State != "running":
 		return no("%s does not run: it is %s", g.Key, g.State)
+	}
+	if d.port != "" {
+		addr, ok := addressOf(g)
+		if !ok {
+			return no("--tcp=%s: %s has no address; write --tcp=HOST:%[1]s", d.port, g.Key)
+		}
+		d.ask = connects(net.JoinHostPort(addr.String(), d.port))
 	}
 	d.class = "foreign"
 	if g.Home == v.Node {
@@ -280,7 +294,7 @@ func (d *drill) move(here bool) (away string, err error) {
 			if p == nil {
 				return "for " + seconds(time.Since(began)) + " at most", nil
 			}
-			return p.result(d.ctx, drillComeBack)
+			return p.result(d.ctx, d.wait)
 		case v.Groups[i].State == "failed":
 			return "", fmt.Errorf("%s does not start: %s", d.group, v.Groups[i].Reason)
 		}

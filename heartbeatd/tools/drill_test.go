@@ -8,6 +8,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
@@ -40,6 +41,7 @@ func TestDrillLooksFirst(t *testing.T) {
 		want   string
 	}{
 		{func(*cluster.View) {}, "", 0, "serv-a -> serv-b: 10.0.0.1 web\nIt would go well, as far as can be seen; hb_drill -y does it.\n"},
+		{func(v *cluster.View) { v.Groups[0].Resources = []string{"web"} }, "--tcp 80", 1, "FAIL  --tcp=80: 10.0.0.1 has no address; write --tcp=HOST:80\n"},
 		{func(*cluster.View) {}, "web", 1, "FAIL  \"web\" is no group; there are 10.0.0.1\n"},
 		{func(v *cluster.View) { v.Groups[0].Owner = "serv-b" }, "", 1, "FAIL  10.0.0.1 runs on this machine; type it on the other one, which then takes it over\n"},
 		{func(v *cluster.View) { v.Groups[0].State = "failed" }, "10.0.0.1", 1, "FAIL  10.0.0.1 does not run: it is failed\n"},
@@ -59,35 +61,50 @@ func TestDrillLooksFirst(t *testing.T) {
 			t.Errorf("hb_drill %s: exit code %d, want %d\n%s\nwant\n%s", c.args, code, c.code, out.String(), c.want)
 		}
 	}
-	for _, args := range [][]string{{"--url=ftp://x"}, {"--tcp=10.0.0.1"}, {"--tcp=a:1", "--url=http://a/"}, {"a", "b"}, {"-x"}} {
+	for _, args := range [][]string{{"--url=ftp://x"}, {"--tcp=10.0.0.1"}, {"--tcp=a:1", "--url=http://a/"}, {"--tcp=0"}, {"--tcp=80", "--tcp=81"}, {"--wait=soon"}, {"a", "b"}, {"-x"}} {
 		if code := HbDrill(args, new(bytes.Buffer), new(bytes.Buffer)); code != 2 {
 			t.Errorf("hb_drill %q: exit code %d, want 2", args, code)
 		}
 	}
 }
 
-// TestProber: the time between the last good answer and the next one counts, and how many were missed.
+// TestProber: requests to an address that nobody has hang; the outage is not the longer for that. The clock is simulated.
 func TestProber(t *testing.T) {
-	var off atomic.Bool
-	srv := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-		if off.Load() {
-			w.WriteHeader(http.StatusBadGateway)
-		}
-	}))
+	for away, want := range map[time.Duration]string{
+		0:                       "less than 0.1 s (none of 214 requests)",
+		300 * time.Millisecond:  "0.3 s (3 of 214 requests)",
+		1300 * time.Millisecond: "1.3 s (13 of 214 requests)",
+		time.Hour:               "the service does not answer 1m0s after the move: context deadline exceeded",
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			gone := time.Now().Add(time.Second)
+			p := newProber(t.Context(), func(ctx context.Context) error {
+				if d := time.Since(gone); d >= 0 && d < away {
+					<-ctx.Done()
+				}
+				return ctx.Err()
+			})
+			defer p.stop()
+			time.Sleep(20250 * time.Millisecond)
+			got, err := p.result(t.Context(), time.Minute)
+			if err != nil {
+				got = err.Error()
+			}
+			if got != want {
+				t.Errorf("away for %s: %q, want %q", away, got, want)
+			}
+		})
+	}
+}
+
+func TestErrorPageIsNoAnswer(t *testing.T) {
+	srv := httptest.NewServer(http.NotFoundHandler())
 	defer srv.Close()
 	ask, err := asker("url", srv.URL)
 	if err != nil {
 		t.Fatal(err)
 	}
-	p := newProber(t.Context(), ask)
-	defer p.stop()
-	time.Sleep(300 * time.Millisecond)
-	off.Store(true)
-	time.Sleep(600 * time.Millisecond)
-	off.Store(false)
-	got, err := p.result(t.Context(), 20*time.Second)
-	p.stop()
-	if err != nil || p.away < 500*time.Millisecond || p.bad == 0 || p.bad >= p.all || !strings.Contains(got, " requests)") {
-		t.Errorf("%s %v: %+v", got, err, p.away)
+	if err := ask(t.Context()); err == nil || err.Error() != "404 Not Found" {
+		t.Errorf("got %v, want the status", err)
 	}
 }

@@ -6,9 +6,15 @@ import (
 	"fmt"
 	"net"
 	"net/http"
+	"net/netip"
 	"net/url"
+	"slices"
+	"strconv"
+	"strings"
 	"sync"
 	"time"
+
+	"example.org/classicha.git/heartbeatd/cluster"
 )
 
 // askEvery is how often a service is asked in a drill, askWait how long it may take to answer.
@@ -18,15 +24,9 @@ const askEvery, askWait = 100 * time.Millisecond, time.Second
 func asker(option, to string) (func(context.Context) error, error) {
 	if option == "tcp" {
 		if host, port, err := net.SplitHostPort(to); err != nil || host == "" || port == "" {
-			return nil, fmt.Errorf("%q is not HOST:PORT; write the service's address, as in 10.0.0.3:80", to)
+			return nil, fmt.Errorf("%q is no port; write 80, or 10.0.0.3:80", to)
 		}
-		return func(ctx context.Context) error {
-			c, err := new(net.Dialer).DialContext(ctx, "tcp", to)
-			if err != nil {
-				return err
-			}
-			return c.Close()
-		}, nil
+		return connects(to), nil
 	}
 	u, err := url.Parse(to)
 	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" {
@@ -53,58 +53,78 @@ func asker(option, to string) (func(context.Context) error, error) {
 	}, nil
 }
 
-// prober asks again and again until it is stopped.
+func connects(to string) func(context.Context) error {
+	return func(ctx context.Context) error {
+		c, err := new(net.Dialer).DialContext(ctx, "tcp", to)
+		if err != nil {
+			return err
+		}
+		return c.Close()
+	}
+}
+
+func isPort(s string) bool {
+	n, err := strconv.ParseUint(s, 10, 16)
+	return err == nil && n > 0
+}
+
+// addressOf is the first address that moves with a group.
+func addressOf(g cluster.GroupView) (netip.Addr, bool) {
+	for _, word := range g.Resources {
+		if script, arg, _ := strings.Cut(word, "::"); slices.Contains([]string{"IPaddr", "IPaddr2", "IPv6addr"}, script) {
+			word = arg
+		}
+		word, _, _ = strings.Cut(word, "/")
+		if a, err := netip.ParseAddr(word); err == nil {
+			return a, true
+		}
+	}
+	return netip.Addr{}, false
+}
+
+// prober asks again and again until it is stopped. No question waits for the one before it: an address that nobody has does not
+// refuse, and each outage would seem to last askWait.
 type prober struct {
 	cancel context.CancelFunc
 	ended  sync.WaitGroup
 
-	mu        sync.Mutex
-	all, bad  int
-	good      time.Time     // when it answered last
-	away      time.Duration // the longest time between two answers with a miss between them
-	missed    bool          // since the last answer
-	lastError error
+	mu    sync.Mutex
+	asked []request
+}
+
+// request is one question of a prober.
+type request struct {
+	at   time.Time
+	done bool
+	err  error
 }
 
 func newProber(ctx context.Context, ask func(context.Context) error) *prober {
 	ctx, cancel := context.WithCancel(ctx)
-	p := &prober{cancel: cancel, good: time.Now()}
-	p.ended.Add(1)
-	go func() {
-		defer p.ended.Done()
-		for next := time.Now(); ctx.Err() == nil; next = next.Add(askEvery) {
-			if late := time.Since(next); late > 0 {
-				next = next.Add(late) // an answer that took long is one question
-			}
+	p := &prober{cancel: cancel}
+	p.ended.Go(func() {
+		for tick := time.Tick(askEvery); ctx.Err() == nil; {
+			p.ended.Go(func() { p.one(ctx, ask) })
 			select {
-			case <-time.After(time.Until(next)):
+			case <-tick:
 			case <-ctx.Done():
-				return
-			}
-			one, done := context.WithTimeout(ctx, askWait)
-			err := ask(one)
-			done()
-			if ctx.Err() == nil {
-				p.note(err)
 			}
 		}
-	}()
+	})
 	return p
 }
 
-func (p *prober) note(err error) {
+func (p *prober) one(ctx context.Context, ask func(context.Context) error) {
+	p.mu.Lock()
+	n := len(p.asked)
+	p.asked = append(p.asked, request{at: time.Now()})
+	p.mu.Unlock()
+	ctx, cancel := context.WithTimeout(ctx, askWait)
+	defer cancel()
+	err := ask(ctx)
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.all++
-	if err != nil {
-		p.bad++
-		p.missed, p.lastError = true, err
-		return
-	}
-	if p.missed {
-		p.away = max(p.away, time.Since(p.good))
-	}
-	p.missed, p.good = false, time.Now()
+	p.asked[n].done, p.asked[n].err = true, err
 }
 
 func (p *prober) stop() {
@@ -112,26 +132,48 @@ func (p *prober) stop() {
 	p.ended.Wait()
 }
 
-// result waits until the service has answered for a second.
-func (p *prober) result(ctx context.Context, limit time.Duration) (string, error) {
-	for began, well := time.Now(), 0; ; time.Sleep(askEvery) {
-		p.mu.Lock()
-		missed, last := p.missed, p.lastError
-		text := fmt.Sprintf("%s (%d of %d requests)", seconds(p.away), p.bad, p.all)
-		if p.bad == 0 {
-			text = fmt.Sprintf("less than %s (none of %d requests)", seconds(askEvery), p.all)
-		}
-		p.mu.Unlock()
-		if well++; missed {
-			well = 0
-		}
+// tally is what the requests say, up to the first one that is still open.
+type tally struct {
+	all, bad int
+	away     time.Duration // the longest time from a miss to the next request that was answered
+	miss     request       // the last one
+	last     time.Time
+}
+
+func (p *prober) tally() (t tally) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	var gone time.Time
+	for _, r := range p.asked {
 		switch {
+		case !r.done:
+			return t
+		case r.err != nil:
+			t.bad, t.miss = t.bad+1, r
+			if gone.IsZero() {
+				gone = r.at
+			}
+		case !gone.IsZero():
+			t.away, gone = max(t.away, r.at.Sub(gone)), time.Time{}
+		}
+		t.all, t.last = t.all+1, r.at
+	}
+	return t
+}
+
+// result waits until the service has answered for a second, or misses a request after limit.
+func (p *prober) result(ctx context.Context, limit time.Duration) (string, error) {
+	for began := time.Now(); ; time.Sleep(askEvery) {
+		switch t := p.tally(); {
 		case ctx.Err() != nil:
 			return "", errors.New("interrupted; the group has moved")
-		case well >= int(time.Second/askEvery):
-			return text, nil
-		case time.Since(began) > limit:
-			return "", fmt.Errorf("the service does not answer %s after the move: %w", limit, last)
+		case t.miss.at.Sub(began) > limit:
+			return "", fmt.Errorf("the service does not answer %s after the move: %w", limit, t.miss.err)
+		case t.last.Sub(began) < time.Second || t.last.Sub(t.miss.at) < time.Second:
+		case t.bad == 0:
+			return fmt.Sprintf("less than %s (none of %d requests)", seconds(askEvery), t.all), nil
+		default:
+			return fmt.Sprintf("%s (%d of %d requests)", seconds(t.away), t.bad, t.all), nil
 		}
 	}
 }

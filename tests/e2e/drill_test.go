@@ -48,6 +48,6 @@ func TestDrill(t *testing.T) {
 	drill(p.B, 0, `^node1 -> node2: IPaddr2::192.168.77.100/24/eth0 page\nIt would go well, as far as can be seen; hb_drill -y does it.\n$`)
 	drill(p.B, 0, `\naway (less than )?[0-9.]+ s \([0-9a-z]+ of [0-9]+ requests\), back (less than )?[0-9.]+ s \([0-9a-z]+ of [0-9]+ requests\)\n$`, "-y", "--back")
 	must(t, p.B, "touch /run/broken")
-	drill(p.B, 3, `hb_drill: the service does not answer 1m0s after the move: .*\nhb_drill: it was sent home\n$`, "-y")
+	drill(p.B, 3, `hb_drill: the service does not answer 2s after the move: .*\nhb_drill: it was sent home\n$`, "-y", "--wait=2s")
 	p.Must(lab.Wait(bootLimit, "the page is served at home", func() bool { return p.B.Run("hb_drill", "--url=http://192.168.77.100/").Code == 0 }))
 }
