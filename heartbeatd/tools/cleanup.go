@@ -2,64 +2,43 @@ package tools
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"slices"
 	"strings"
 
 	"example.org/classicha.git/heartbeatd/cluster"
-	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/daemon/ctl"
-	"example.org/classicha.git/internal/getopt"
 )
-
-var cleanupOptions = getopt.Table{
-	{Letter: 'h', Name: "help", Help: "this text"},
-	{Name: "socket", Value: "PATH", Help: "control socket [" + config.ControlSocket + "]"},
-}
 
 var cleanupUsageText = `usage: hb_cleanup [RESOURCE]
 Forgets the failures of monitored services, on all nodes. A service that was given up on a node
 may run there again. RESOURCE is its word in haresources, or the name of its script.
 
-` + cleanupOptions.Help(24) + `
+` + askOptions.Help(24) + `
 Exit code: 0 forgotten; 1 there were none; 2 wrong usage; 3 heartbeat is not running or does not answer.
 `
 
 // Exit codes of hb_cleanup.
 const (
-	cleanupDone  = 0
-	cleanupNone  = 1
-	cleanupUsage = 2
-	cleanupNoAsk = 3
+	cleanupDone = 0
+	cleanupNone = 1
 )
 
 // HbCleanup is hb_cleanup [RESOURCE]. args is without the program's name. It returns the exit code.
 func HbCleanup(args []string, stdout, stderr io.Writer) int {
-	socket := config.ControlSocket
-	p := cleanupOptions.Parse("hb_cleanup", args)
-	p.Stderr = stderr
-	for o, ok := p.Next(); ok; o, ok = p.Next() {
-		switch {
-		case o.Err != nil:
-			_, _ = fmt.Fprintln(stderr, "Try 'hb_cleanup --help'.")
-			return cleanupUsage
-		case o.Short == 'h':
-			_, _ = io.WriteString(stdout, cleanupUsageText)
-			return cleanupDone
-		case o.Long == "socket":
-			socket = o.Arg
-		}
-	}
+	return asking("hb_cleanup", cleanupUsageText, args, stdout, stderr, cleanupCommand)
+}
+
+func cleanupCommand(socket string, words []string, stdout, stderr io.Writer) int {
 	resource := ""
-	switch words := p.Operands(); {
+	switch {
 	case len(words) > 1:
 		_, _ = fmt.Fprintf(stderr, "hb_cleanup: unexpected argument %q; name one resource, or none for all\n", words[1])
-		return cleanupUsage
+		return askUsage
 	case len(words) == 1 && (words[0] == "" || strings.ContainsAny(words[0], " \t\r\n\v\f")): // a variable that is not set does not mean all
 		_, _ = fmt.Fprintf(stderr, "hb_cleanup: %q is no resource; write one word of haresources, or nothing for all\n", words[0])
-		return cleanupUsage
+		return askUsage
 	case len(words) == 1:
 		resource = words[0]
 	}
@@ -67,14 +46,10 @@ func HbCleanup(args []string, stdout, stderr io.Writer) int {
 	done, err := ctl.Cleanup(ctx, socket, resource)
 	switch {
 	case err != nil:
-		if errors.Is(err, ctl.ErrNotRunning) {
-			err = errors.New(hbmonSentence(hbmonOptions{socket: socket}, err))
-		}
-		_, _ = fmt.Fprintf(stderr, "hb_cleanup: %v\n", err)
-		return cleanupNoAsk
+		return unanswered("hb_cleanup", socket, err, stderr)
 	case done.Unknown:
 		_, _ = fmt.Fprintf(stderr, "hb_cleanup: %q is no resource of haresources%s\n", resource, knownResources(ctx, socket))
-		return cleanupUsage
+		return askUsage
 	case len(done.Forgotten) == 0:
 		_, _ = fmt.Fprintln(stdout, "no failures are remembered")
 		return cleanupNone

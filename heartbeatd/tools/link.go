@@ -2,7 +2,6 @@ package tools
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -11,15 +10,8 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
-	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/daemon/ctl"
-	"example.org/classicha.git/internal/getopt"
 )
-
-var linkOptions = getopt.Table{
-	{Letter: 'h', Name: "help", Help: "this text"},
-	{Name: "socket", Value: "PATH", Help: "control socket [" + config.ControlSocket + "]"},
-}
 
 var linkUsageText = `usage: hb_link [reset [LINK]]
 Shows each link on which the other nodes are heard: whether it is up, how many packets were lost on it, and how much
@@ -28,72 +20,51 @@ That is a label: it is used as before.
 
 reset forgets labels and counts, on all nodes. LINK is its name in ha.cf; without it all are meant.
 
-` + linkOptions.Help(24) + `
+` + askOptions.Help(24) + `
 Exit code: 0 all are up, or reset; 1 one is down or FAULTY; 2 wrong usage; 3 heartbeat is not running or does not answer.
 `
 
 // Exit codes of hb_link.
 const (
-	linkFine  = 0
-	linkBad   = 1
-	linkUsage = 2
-	linkNoAsk = 3
+	linkFine = 0
+	linkBad  = 1
 )
 
 // HbLink is hb_link [reset [LINK]]. args is without the program's name. It returns the exit code.
 func HbLink(args []string, stdout, stderr io.Writer) int {
-	socket := config.ControlSocket
-	p := linkOptions.Parse("hb_link", args)
-	p.Stderr = stderr
-	for o, ok := p.Next(); ok; o, ok = p.Next() {
-		switch {
-		case o.Err != nil:
-			_, _ = fmt.Fprintln(stderr, "Try 'hb_link --help'.")
-			return linkUsage
-		case o.Short == 'h':
-			_, _ = io.WriteString(stdout, linkUsageText)
-			return linkFine
-		case o.Long == "socket":
-			socket = o.Arg
-		}
-	}
-	ctx, words := context.Background(), p.Operands()
+	return asking("hb_link", linkUsageText, args, stdout, stderr, linkCommand)
+}
+
+func linkCommand(socket string, words []string, stdout, stderr io.Writer) int {
+	ctx := context.Background()
 	switch {
 	case len(words) > 0 && words[0] != "reset":
 		_, _ = fmt.Fprintf(stderr, "hb_link: unexpected argument %q; write hb_link, or hb_link reset\n", words[0])
-		return linkUsage
+		return askUsage
 	case len(words) > 2:
 		_, _ = fmt.Fprintf(stderr, "hb_link: unexpected argument %q; name one link, or none for all\n", words[2])
-		return linkUsage
+		return askUsage
 	case len(words) == 2 && (words[1] == "" || strings.ContainsAny(words[1], " \t\r\n\v\f")): // a variable that is not set does not mean all
 		_, _ = fmt.Fprintf(stderr, "hb_link: %q is no link; write its name in ha.cf, or nothing for all\n", words[1])
-		return linkUsage
+		return askUsage
 	case len(words) > 0:
 		return linkReset(ctx, socket, strings.Join(words[1:], ""), stdout, stderr)
 	}
 	v, err := ctl.View(ctx, socket)
 	if err != nil {
-		return linkFail(socket, err, stderr)
+		return unanswered("hb_link", socket, err, stderr)
 	}
 	return linkTable(v, stdout)
-}
-
-func linkFail(socket string, err error, stderr io.Writer) int {
-	if errors.Is(err, ctl.ErrNotRunning) {
-		err = errors.New(hbmonSentence(hbmonOptions{socket: socket}, err))
-	}
-	_, _ = fmt.Fprintf(stderr, "hb_link: %v\n", err)
-	return linkNoAsk
 }
 
 func linkReset(ctx context.Context, socket, link string, stdout, stderr io.Writer) int {
 	done, err := ctl.ResetLinks(ctx, socket, link)
 	switch {
 	case err != nil:
-		return linkFail(socket, err, stderr)
+		return unanswered("hb_link", socket, err, stderr)
 	case done.Unknown:
 		_, _ = fmt.Fprintf(stderr, "hb_link: %q is no link%s\n", link, knownLinks(ctx, socket))
-		return linkUsage
+		return askUsage
 	case link == "":
 		link = "all links"
 	}

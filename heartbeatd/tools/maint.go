@@ -2,39 +2,29 @@ package tools
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"strings"
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
-	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/daemon/ctl"
-	"example.org/classicha.git/internal/getopt"
 )
-
-var maintOptions = getopt.Table{
-	{Letter: 'h', Name: "help", Help: "this text"},
-	{Name: "socket", Value: "PATH", Help: "control socket [" + config.ControlSocket + "]"},
-}
 
 var maintUsageText = `usage: hb_maint [on [REASON] | off]
 In maintenance this node starts, stops, checks and resets nothing, and takes nothing over. Only
 "off" ends it: then what the node holds and does not run is started. Without an argument it is
 shown, of all nodes.
 
-` + maintOptions.Help(24) + `
+` + askOptions.Help(24) + `
 Exit code: 0 done, or this node is not in maintenance; 1 refused, or (shown) it is in maintenance;
 2 wrong usage; 3 heartbeat is not running or does not answer.
 `
 
 // Exit codes of hb_maint.
 const (
-	maintDone  = 0
-	maintNot   = 1
-	maintUsage = 2
-	maintNoAsk = 3
+	maintDone = 0
+	maintNot  = 1
 )
 
 // maintPatience is how long "on" waits for scripts that run; maintAgain between two tries.
@@ -42,22 +32,10 @@ var maintPatience, maintAgain = time.Minute, 500 * time.Millisecond
 
 // HbMaint is hb_maint [on [REASON] | off]. args is without the program's name. It returns the exit code.
 func HbMaint(args []string, stdout, stderr io.Writer) int {
-	socket := config.ControlSocket
-	p := maintOptions.Parse("hb_maint", args)
-	p.Stderr = stderr
-	for o, ok := p.Next(); ok; o, ok = p.Next() {
-		switch {
-		case o.Err != nil:
-			_, _ = fmt.Fprintln(stderr, "Try 'hb_maint --help'.")
-			return maintUsage
-		case o.Short == 'h':
-			_, _ = io.WriteString(stdout, maintUsageText)
-			return maintDone
-		case o.Long == "socket":
-			socket = o.Arg
-		}
-	}
-	words := p.Operands()
+	return asking("hb_maint", maintUsageText, args, stdout, stderr, maintCommand)
+}
+
+func maintCommand(socket string, words []string, stdout, stderr io.Writer) int {
 	switch {
 	case len(words) == 0:
 		return showMaintenance(socket, stdout, stderr)
@@ -70,15 +48,7 @@ func HbMaint(args []string, stdout, stderr io.Writer) int {
 	default:
 		_, _ = fmt.Fprintf(stderr, "hb_maint: %q is neither on nor off; write hb_maint on [REASON], or hb_maint off\n", words[0])
 	}
-	return maintUsage
-}
-
-func maintFailed(socket string, err error, stderr io.Writer) int {
-	if errors.Is(err, ctl.ErrNotRunning) {
-		err = errors.New(hbmonSentence(hbmonOptions{socket: socket}, err))
-	}
-	_, _ = fmt.Fprintf(stderr, "hb_maint: %v\n", err)
-	return maintNoAsk
+	return askUsage
 }
 
 func maintain(socket string, on bool, reason string, stdout, stderr io.Writer) int {
@@ -86,7 +56,7 @@ func maintain(socket string, on bool, reason string, stdout, stderr io.Writer) i
 	for end := time.Now().Add(maintPatience); ; time.Sleep(maintAgain) {
 		var err error
 		if done, err = ctl.Maintain(context.Background(), socket, on, reason); err != nil {
-			return maintFailed(socket, err, stderr)
+			return unanswered("hb_maint", socket, err, stderr)
 		}
 		if !done.Busy || time.Now().After(end) {
 			break
@@ -117,7 +87,7 @@ func maintain(socket string, on bool, reason string, stdout, stderr io.Writer) i
 func showMaintenance(socket string, stdout, stderr io.Writer) int {
 	v, err := ctl.View(context.Background(), socket)
 	if err != nil {
-		return maintFailed(socket, err, stderr)
+		return unanswered("hb_maint", socket, err, stderr)
 	}
 	none := true
 	for _, n := range v.Nodes {
