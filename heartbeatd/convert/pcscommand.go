@@ -218,6 +218,10 @@ func (r *pcsCommands) clone(kind, of string, words []string, line int) {
 		c.ID = words[0]
 	}
 	c.What, c.Promoted = "clone "+c.ID, kind != "clone" || c.Meta.Is("promotable")
+	if slices.ContainsFunc(r.c.Clones, func(o *Clone) bool { return o.Of == of }) { // else two groups would want one disk
+		r.leave(line, c.What, of+" has a clone already")
+		return
+	}
 	r.c.Clones = append(r.c.Clones, c)
 }
 

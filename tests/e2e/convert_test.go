@@ -1,8 +1,11 @@
 package e2e
 
 import (
+	"os"
+	"strings"
 	"testing"
 
+	"example.org/classicha.git/tests/lab"
 	"example.org/classicha.git/tests/lab/pair"
 )
 
@@ -72,27 +75,50 @@ vrrp_instance VI_1 {
 `
 )
 
-// TestConverted: heartbeat accepts what hb_convert makes of Pacemaker's, pcs's and keepalived's configuration, and runs
-// the first of them as Pacemaker did: at home, and on the other node when its own is dead.
+// TestConverted: heartbeat accepts what hb_convert makes of Pacemaker's, pcs's and keepalived's configuration, and runs it
+// as they did: at home, and on the other node when its own is dead.
 func TestConverted(t *testing.T) {
 	t.Parallel()
 	oursOnly(t, "it has no hb_convert")
-	p := pair.New(t, pair.Config{Roles: [2]string{"ours", "ours"}, Resources: "node1 LabRsc::a\nnode2 LabRsc::b\n"})
-	for _, n := range p.Nodes {
-		for name, text := range map[string]string{"corosync.conf": labCorosync, "crm": labCRM, "pcs": labPCS, "keepalived.conf": labKeepalived} {
-			p.Must(n.Conf(name, text))
-		}
-		// Exit code 1 of the check is a warning: there is no STONITH device.
-		for _, files := range []string{"crm corosync.conf", "pcs corosync.conf", "keepalived.conf"} {
-			out := must(t, n, "cd /etc/ha.d && rm -rf /run/new && hb_convert -d /run/new "+files+" && cp authkeys /run/new/ && { heartbeatd --check -C /run/new || [ $? = 1 ]; }")
-			p.Step("%s: %s\n%s", n.Name(), files, out)
-		}
-		must(t, n, "cd /etc/ha.d && rm ha.cf haresources && hb_convert -d . crm corosync.conf && cat ha.cf haresources haext.cf")
+	for _, files := range []string{"crm corosync.conf", "pcs corosync.conf", "keepalived.conf"} {
+		t.Run(files, func(t *testing.T) {
+			t.Parallel()
+			p := pair.New(t, pair.Config{Roles: [2]string{"ours", "ours"}, Resources: "node1 LabRsc::a\nnode2 LabRsc::b\n",
+				Files: map[string]string{"corosync.conf": labCorosync, "crm": labCRM, "pcs": labPCS, "keepalived.conf": labKeepalived}})
+			for _, n := range p.Nodes {
+				// Exit code 1 of the check is a warning: there is no STONITH device.
+				p.Step("%s", must(t, n, "cd /etc/ha.d && rm ha.cf haresources && hb_convert -d . "+files+" && cat ha.cf haresources && { hb_check || [ $? = 1 ]; }"))
+			}
+			has := func(n *lab.Node) bool {
+				return strings.Contains(n.Run("ip", "addr", "show", "dev", "eth0").Out, "192.168.77.100/24")
+			}
+			serves := func(n *lab.Node) bool {
+				return has(n) && !has(p.Peer(n)) && (files == "keepalived.conf" || n.Runs("a"))
+			}
+			second := strings.HasPrefix(files, "crm") // it has a group for node2 as well
+			p.Start(p.A, p.B)
+			p.Must(lab.Wait(bootLimit, "node1 serves", func() bool { return serves(p.A) && p.B.Runs("b") == second && p.B.Sees("node1") == "active" }))
+			p.Cut(p.A)
+			p.Must(lab.Wait(bootLimit, "node2 serves", func() bool { return serves(p.B) }))
+		})
 	}
+}
+
+// TestConvertedSample: a file of keepalived's own documentation, with two instances for each machine.
+func TestConvertedSample(t *testing.T) {
+	t.Parallel()
+	oursOnly(t, "it has no hb_convert")
+	const sample = "/usr/share/doc/keepalived/samples/keepalived.conf.vrrp"
+	if _, err := os.Stat(sample); err != nil {
+		t.Skipf("package keepalived: %v", err)
+	}
+	p := pair.New(t, pair.Config{Roles: [2]string{"ours", "ours"}})
+	for _, n := range p.Nodes { // exit code 1: something is left, such as its address for mail
+		must(t, n, "cd /etc/ha.d && rm ha.cf haresources && { hb_convert -d . --node node1 --node node2 "+sample+" || [ $? = 1 ]; }")
+	}
+	addresses := func(n *lab.Node) int { return strings.Count(n.Run("ip", "-4", "addr").Out, "/32 ") }
 	p.Start(p.A, p.B)
-	p.Expect(pair.Home, bootLimit)
-	must(t, p.A, "ip addr show dev eth0 | grep -q 192.168.77.100/24")
-	p.Cut(p.A)
-	p.Expect(pair.AllB, takeoverLimit)
-	must(t, p.B, "ip addr show dev eth0 | grep -q 192.168.77.100/24")
+	p.Must(lab.Wait(bootLimit, "each has its six addresses", func() bool { return addresses(p.A) == 6 && addresses(p.B) == 6 }))
+	p.Stop(p.A)
+	p.Must(lab.Wait(moveLimit, "node2 has all", func() bool { return addresses(p.A) == 0 && addresses(p.B) == 12 }))
 }
