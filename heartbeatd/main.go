@@ -30,9 +30,10 @@ var commands = map[string]func(args []string) int{
 	"ha_propagate": func(a []string) int {
 		return tools.HaPropagate(a, daemon.DefaultPaths().Conf, os.Stdin, os.Stdout, os.Stderr)
 	},
-	"hb_sim": func(a []string) int { return hbsim.Main(a, daemon.DefaultPaths().Conf, os.Stdout, os.Stderr) },
+	"hb_sim": func(a []string) int { return hbsim.Main(a, daemon.DefaultPaths(), os.Stdout, os.Stderr) },
 	"hb_timeline": func(a []string) int {
-		return tools.HbTimeline(a, daemon.DefaultPaths().Conf, os.Stdin, os.Stdout, os.Stderr)
+		p := daemon.DefaultPaths()
+		return tools.HbTimeline(a, p.Conf, p.State, os.Stdin, os.Stdout, os.Stderr)
 	},
 	"hb_init": func(a []string) int {
 		return tools.HbInit(a, daemon.DefaultPaths().Conf, os.Stdin, os.Stdout, os.Stderr)

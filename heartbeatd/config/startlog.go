@@ -29,6 +29,9 @@ func SplitLevel(line string) (level, text string) {
 	return "", line
 }
 
+// Starting is the last line that a good configuration gives.
+const Starting = "Configuration validated. Starting heartbeat " + Version
+
 // StartLog returns the lines to log for the findings of all files, in the
 // order of the original's start, and whether the start may go on. The findings
 // may come in any order of files; within one stage their order is kept. A stage
@@ -65,7 +68,7 @@ func StartLog(fs Findings) (lines []LogLine, ok bool) {
 		general(notStarted)
 		return lines, false
 	}
-	general("info: **************************", "info: Configuration validated. Starting heartbeat "+Version)
+	general("info: **************************", "info: "+Starting)
 	if run(StageResources) {
 		general(notStarted)
 		return lines, false

@@ -122,6 +122,9 @@ func (d *Daemon) logCore(a cluster.Log) {
 	if a.Level == cluster.Debug && d.log.DebugLevel() == 0 {
 		return
 	}
+	if a.Level != cluster.Debug {
+		d.record.Said(a.Text)
+	}
 	log := d.log
 	if a.Source != "" {
 		log = log.As(a.Source, 0)
@@ -162,6 +165,7 @@ func (d *Daemon) publish() {
 	d.dirty, d.publishAt = false, now.Add(publishEvery)
 	v := d.snapshot()
 	d.view.Store(&v)
+	d.record.See(&v)
 	if d.control != nil {
 		d.control.Changed()
 	}

@@ -14,6 +14,7 @@ import (
 	"example.org/classicha.git/heartbeatd/daemon/ctl"
 	"example.org/classicha.git/heartbeatd/daemon/dopd"
 	"example.org/classicha.git/heartbeatd/daemon/notify"
+	"example.org/classicha.git/heartbeatd/daemon/record"
 	"example.org/classicha.git/heartbeatd/daemon/respawn"
 	"example.org/classicha.git/heartbeatd/daemon/rt"
 	"example.org/classicha.git/heartbeatd/daemon/state"
@@ -69,6 +70,7 @@ type Daemon struct {
 	respawn   *respawn.Supervisor
 	emergency *emergency.Actor
 	alerts    *alert.Queue
+	record    *record.Keeper
 	starter   rt.Starter
 	stamps    map[string]time.Time // of the configuration in use; the reloader's
 	reloading atomic.Bool

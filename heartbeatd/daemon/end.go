@@ -45,6 +45,7 @@ func (d *Daemon) finish() {
 	if d.runner != nil {
 		d.runner.Close()
 	}
+	d.record.Close()
 	d.closeMedia()
 	if d.stopTimer != nil {
 		d.stopTimer.Stop()

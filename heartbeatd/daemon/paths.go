@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 
 	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/timeline"
 )
 
 // Paths are the places that a daemon uses.
@@ -36,6 +37,7 @@ func (p Paths) generation() string { return filepath.Join(p.State, "hb_generatio
 func (p Paths) uuid() string       { return filepath.Join(p.State, "hb_uuid") }
 func (p Paths) fifo() string       { return filepath.Join(p.State, "fifo") }
 func (p Paths) held() string       { return filepath.Join(p.State, "held") }
+func (p Paths) record() string     { return filepath.Join(p.State, timeline.RecordName) }
 func (p Paths) mind() string       { return filepath.Join(p.State, "hb_quorum") }
 func (p Paths) lines() string      { return filepath.Join(p.State, "hb_no_quorum") }
 func (p Paths) confirmed() string  { return filepath.Join(p.Run, "confirmed") }

@@ -13,6 +13,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/daemon/record"
 	"example.org/classicha.git/heartbeatd/daemon/respawn"
 	"example.org/classicha.git/heartbeatd/daemon/rt"
 	"example.org/classicha.git/heartbeatd/daemon/state"
@@ -129,7 +130,9 @@ func (d *Daemon) start(sched rt.Status) error {
 	if err := state.MakeDirs(p.State, p.Run, ids); err != nil {
 		return err
 	}
+	d.record = record.Open(p.record(), ha.Node, d.log.Warnf)
 	if !d.opt.restart {
+		d.record.Note("heartbeat", config.Starting) // logged before there was a place for it
 		if err := state.ResetRsctmp(p.rsctmp()); err != nil {
 			d.log.Warnf("%v", err)
 		}

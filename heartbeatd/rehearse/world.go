@@ -91,6 +91,12 @@ func New(s Setting) *World {
 		m.boot()
 	}
 	w.Rest()
+	w.begin()
+	return w
+}
+
+// begin: the story is told from now on.
+func (w *World) begin() {
 	w.began, w.telling = w.Now(), true
 	for g := range w.groups {
 		w.groups[g] = fate{lost: -1}
@@ -98,7 +104,6 @@ func New(s Setting) *World {
 			w.groups[g].lost = w.Now()
 		}
 	}
-	return w
 }
 
 func (w *World) tell(m *machine, bad bool, format string, args ...any) {

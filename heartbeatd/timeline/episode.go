@@ -9,7 +9,7 @@ import (
 
 // Episode is what belongs together: a cause, and what the nodes did.
 type Episode struct {
-	Number int
+	Number int // that of the record, 0 if that lacks it; without any record episodes are counted
 	At     time.Time
 	Cause  string
 	Event  string // the same, as hb_sim takes it; "": it cannot be played
@@ -20,6 +20,9 @@ type Episode struct {
 	Since  bool // Away counts from when the loss was noticed; the service was gone before
 	Ended  bool // what was stopped, or lost, was started
 	Fine   bool // the logs have parts of a second
+
+	Before  *Scene   // by the record
+	Reasons []string // its lines from the cause to the first script
 }
 
 // Step is one resource that a node starts or stops.
@@ -44,8 +47,10 @@ var (
 	stopping = regexp.MustCompile(`^Heartbeat shutdown in progress`)
 	failed   = regexp.MustCompile(`^(\S+) of group \S+ has failed: (.*)$`)
 	starting = regexp.MustCompile(`^Configuration validated\. Starting heartbeat`)
+	back     = regexp.MustCompile(`^Heartbeat restart on node (\S+)$`)
 	notable  = regexp.MustCompile(`^(?:Cluster node \S+ returning after partition|node \S+ now reset|Host \S+ not reset|Resetting node|Return code [1-9]|CRIT|` +
-		`Both machines own our resources|both nodes run|this node is cut off|.*[Ss]plit-[Bb]rain detected|group \S+ is to leave|.* has failed for good|Giving up resources due to failure|the witness lets)`)
+		`Both machines own our resources|both nodes run|this node is cut off|.*[Ss]plit-[Bb]rain detected|group \S+ is to leave|.* has failed for good|Giving up resources due to failure|the witness lets|` +
+		`nothing is taken over|.*conn\( \w+ -> (?:NetworkFailure|Timeout|BrokenPipe|ProtocolError) \)|.*\bdisk\( \w+ -> Failed \))`)
 )
 
 const (
@@ -55,7 +60,7 @@ const (
 
 // Episodes finds what happened. The records are in the order of their time.
 func Episodes(records []Record) (all []*Episode) {
-	b := builder{last: map[string]pending{}}
+	b := builder{last: map[string]pending{}, left: map[string]bool{}}
 	for i, r := range records {
 		if i > 0 && slices.ContainsFunc(records[max(0, i-20):i], func(o Record) bool { // the same line in two files
 			return o.Text == r.Text && o.Node == r.Node && o.Program == r.Program && r.At.Sub(o.At) < time.Second && o.Fine != r.Fine
@@ -65,6 +70,11 @@ func Episodes(records []Record) (all []*Episode) {
 		b.read(r)
 	}
 	b.close()
+	if !slices.ContainsFunc(b.all, func(e *Episode) bool { return e.Number > 0 }) {
+		for i, e := range b.all {
+			e.Number = i + 1
+		}
+	}
 	return b.all
 }
 
@@ -74,6 +84,7 @@ type builder struct {
 	busy time.Time          // when something was done last
 	last map[string]pending // what each node is doing
 	gone time.Time          // when the first service went
+	left map[string]bool    // nodes that said goodbye: their silence is no news
 }
 
 // pending is a step that still runs, and the process that does it.
@@ -91,13 +102,43 @@ func (b *builder) open(r Record, within time.Duration) *Episode {
 	return b.now
 }
 
+// began is the cause of a start, before the names of the nodes.
+const began = "heartbeat is started on "
+
+// endsBy tells whether a further cause is a story of its own, however soon it comes.
+func (e *Episode) endsBy(event string) bool {
+	if e.Event == event || strings.Contains(e.Event, " fails ") && !strings.HasSuffix(event, " dies") {
+		return false
+	}
+	// A standby that follows a start is the failback.
+	ofStart := event == "" || strings.HasSuffix(event, " boots") || strings.HasSuffix(event, " standby foreign")
+	return len(e.Steps) > 0 || e.Cause != "" && strings.HasPrefix(e.Cause, began) != ofStart
+}
+
 // because gives the episode its cause, if it has none that came before.
 func (b *builder) because(r Record, cause, event string) {
-	if e := b.now; e != nil && len(e.Steps) > 0 && e.Event != event && !strings.Contains(e.Event, " fails ") { // that one has had its consequences
+	if b.now != nil && b.now.endsBy(event) {
 		b.close()
 	}
-	if e := b.open(r, atOnce); e.Cause == "" {
-		e.Cause, e.Event = cause, event
+	within := atOnce
+	if b.now != nil && b.now.Cause == "" { // DRBD misses its peer before heartbeat does
+		within = together
+	}
+	e := b.open(r, within)
+	if e.Cause == "" {
+		e.At, e.Cause, e.Event = r.At, cause, event
+	}
+	if e.Number == 0 {
+		e.Number, e.Before = r.Number, r.Before
+	}
+}
+
+// started: a node says so itself, or another one hears it again.
+func (b *builder) started(r Record, node, event string) {
+	delete(b.left, node)
+	b.because(r, began+node, event)
+	if names, ok := strings.CutPrefix(b.now.Cause, began); ok && !slices.Contains(strings.Split(names, " and "), node) {
+		b.now.Cause += " and " + node
 	}
 }
 
@@ -107,8 +148,8 @@ func (b *builder) read(r Record) {
 	switch {
 	case dead.MatchString(text):
 		m := dead.FindStringSubmatch(text)
-		if slices.ContainsFunc(b.all[max(0, len(b.all)-1):], func(e *Episode) bool { return e.Event == m[1]+" stops" }) || b.now != nil && b.now.Event == m[1]+" stops" {
-			return // it had said goodbye
+		if b.left[m[1]] {
+			return
 		}
 		b.because(r, m[1]+" was silent: "+r.Node+" takes it for dead", m[1]+" dies")
 		b.lost(r.At, true)
@@ -123,6 +164,7 @@ func (b *builder) read(r Record) {
 	case goodbye.MatchString(text):
 		m := goodbye.FindStringSubmatch(text)
 		b.because(r, "heartbeat was stopped on "+m[1], m[1]+" stops")
+		b.left[m[1]] = true
 	case stopping.MatchString(text):
 		b.because(r, "heartbeat was stopped on "+r.Node, r.Node+" stops")
 	case failed.MatchString(text):
@@ -130,12 +172,15 @@ func (b *builder) read(r Record) {
 		b.because(r, m[1]+" on "+r.Node+": \""+m[2]+"\"", m[1]+" fails on "+r.Node)
 		b.lost(r.At, true)
 	case starting.MatchString(text):
-		const began = "heartbeat is started on "
-		if b.because(r, began+r.Node, ""); strings.HasPrefix(b.now.Cause, began) && !strings.HasSuffix(b.now.Cause, r.Node) {
-			b.now.Cause += " and " + r.Node
-		}
+		b.started(r, r.Node, "")
+	case back.MatchString(text):
+		node := back.FindStringSubmatch(text)[1]
+		b.started(r, node, node+" boots")
 	case running.MatchString(text):
 		b.step(r)
+	}
+	if (r.Why || r.Number > 0) && b.now != nil && r.At.Sub(b.busy) <= together {
+		b.now.Reasons = append(b.now.Reasons, text)
 	}
 	if notable.MatchString(text) {
 		e := b.open(r, together)
@@ -196,7 +241,6 @@ func (b *builder) close() {
 		e.Away = s.At.Add(max(s.Took, 0)).Sub(b.gone)
 	}
 	if e.Cause != "" || len(e.Steps) > 0 || len(e.Notes) > 0 {
-		e.Number = len(b.all) + 1
 		b.all = append(b.all, e)
 	}
 	b.now, b.gone = nil, time.Time{}

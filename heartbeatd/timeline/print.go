@@ -23,7 +23,11 @@ func Print(w io.Writer, all []*Episode) (err error) {
 				cause = "something is wrong"
 			}
 		}
-		say("%3d  %s  %s", e.Number, e.At.Format("Jan _2 15:04:05"), cause)
+		number := "-"
+		if e.Number > 0 {
+			number = fmt.Sprint(e.Number)
+		}
+		say("%3s  %s  %s", number, e.At.Format("Jan _2 15:04:05"), cause)
 		for _, n := range e.Notes {
 			say("     !  %s", n)
 		}
@@ -35,7 +39,7 @@ func Print(w io.Writer, all []*Episode) (err error) {
 			}
 			say("%s", strings.TrimRight(line, " "))
 		}
-		if len(runs) == 0 && strings.HasSuffix(e.Cause, " for dead") {
+		if len(runs) == 0 && len(e.Notes) == 0 && strings.HasSuffix(e.Cause, " for dead") {
 			say("     nothing had to move")
 		}
 	}

@@ -2,7 +2,7 @@
 //
 // Lines of Heartbeat and of heartbeatd, of syslog and of log files become Records (record.go); the clocks of the nodes are
 // compared by what both of them log at the same moment (align.go); and what happens close together is an Episode
-// (episode.go). The package is pure.
+// (episode.go). The daemon keeps the lines that matter in a record of its own (entry.go). The package is pure.
 package timeline
 
 import (
@@ -20,6 +20,7 @@ type Record struct {
 	Process string // its number
 	Text    string // without the level in front of it
 	Fine    bool   // the time has parts of a second
+	Decision
 }
 
 var (
@@ -40,7 +41,7 @@ const scriptStamp = "2006/01/02_15:04:05"
 func Parse(line string, now time.Time, loc *time.Location) (r Record, ok bool) {
 	line = strings.TrimRight(line, "\r\n")
 	if strings.HasPrefix(line, "{") {
-		return parseJSON(line)
+		return parseJSON(line, loc)
 	}
 	var err error
 	if m := scriptLine.FindStringSubmatch(line); m != nil {
@@ -90,15 +91,15 @@ func stamp(s string, now time.Time, loc *time.Location) (at time.Time, fine bool
 	}
 }
 
-// parseJSON reads what heartbeatd writes with logformat json.
-func parseJSON(line string) (r Record, ok bool) {
+// parseJSON reads what heartbeatd writes with logformat json, and into its record.
+func parseJSON(line string, loc *time.Location) (r Record, ok bool) {
 	var j struct {
-		Time                       time.Time
-		Host, Entity, Script, Text string
+		Entry
+		Script string
 	}
 	if json.Unmarshal([]byte(line), &j) != nil || j.Time.IsZero() {
 		return r, false
 	}
 	program, _, _ := strings.Cut(j.Entity+j.Script, "(")
-	return Record{At: j.Time, Node: strings.ToLower(j.Host), Program: program, Text: levelWord.ReplaceAllString(j.Text, ""), Fine: true}, true
+	return Record{At: j.Time.In(loc), Node: strings.ToLower(j.Host), Program: program, Text: levelWord.ReplaceAllString(j.Text, ""), Fine: true, Decision: j.Decision}, true
 }

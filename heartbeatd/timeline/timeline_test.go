@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -73,6 +74,35 @@ func TestStories(t *testing.T) {
 	}
 }
 
+// TestOneLog: what a single node can tell, although it has each line in two files.
+func TestOneLog(t *testing.T) {
+	var file []Record
+	for line := range strings.Lines(`Dec 18 14:00:00 a heartbeat: [1]: info: Received shutdown notice from 'b'.
+Dec 18 14:00:10 a heartbeat: [1]: WARN: node b: is dead
+Dec 18 14:10:00 a heartbeat: [1]: info: Heartbeat restart on node b
+Dec 18 14:10:01 a heartbeat: [1]: info: a wants to go standby [foreign]
+Dec 18 14:10:01 a ResourceManager[2]: info: Running /etc/init.d/web  stop
+Dec 18 14:10:01 a ResourceManager[2]: info: Running /etc/init.d/web  stop
+Dec 18 14:20:00 a kernel: drbd r0: peer( Primary -> Unknown ) conn( Connected -> NetworkFailure )
+Dec 18 14:20:08 a heartbeat: [1]: WARN: node b: is dead
+Dec 18 14:20:09 a ResourceManager[3]: info: Running /etc/init.d/web  start
+`) {
+		r, _ := Parse(line, now, time.UTC)
+		file = append(file, r)
+	}
+	const want = `  1  Dec 18 14:00:00  heartbeat was stopped on b
+  2  Dec 18 14:10:00  heartbeat is started on b
+     14:10:01  a  stops web, web
+  3  Dec 18 14:20:08  b was silent: a takes it for dead
+     !  a: drbd r0: peer( Primary -> Unknown ) conn( Connected -> NetworkFailure )
+     14:20:09  a  starts web                                            away for about 1.0 s after that was noticed
+`
+	var got strings.Builder
+	if err := Print(&got, Episodes(Merge(slices.Clone(file), file))); err != nil || got.String() != want {
+		t.Errorf("%v got\n%swant\n%s", err, &got, want)
+	}
+}
+
 // TestParse: one line in every form that it is found in.
 func TestParse(t *testing.T) {
 	at := time.Date(2026, 12, 18, 14, 55, 2, 0, time.UTC)
@@ -109,6 +139,7 @@ func FuzzEpisodes(f *testing.F) {
 		}
 		f.Add(string(data))
 	}
+	f.Add(`{"time":"2026-12-18T14:55:02Z","host":"node1","text":"node b: is dead","number":17,"why":true,"before":{"groups":[{"key":"web"}]}}`)
 	f.Add("{}\nFeb 30 99:99:99 a b: c\nRunning /x/resource.d/ start")
 	f.Fuzz(func(t *testing.T, text string) {
 		var all []Record
@@ -116,6 +147,9 @@ func FuzzEpisodes(f *testing.F) {
 			if r, ok := Parse(line, now, time.UTC); ok {
 				all = append(all, r)
 			}
+		}
+		if n := len(all); len(Merge(slices.Clone(all), all)) != n {
+			t.Error("a file that is read twice has more lines")
 		}
 		Align(all, "node1")
 		if err := Print(new(strings.Builder), Episodes(all)); err != nil {

@@ -2,6 +2,7 @@ package tools
 
 import (
 	"bufio"
+	"bytes"
 	"compress/gzip"
 	"context"
 	"errors"
@@ -13,6 +14,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"golang.org/x/sys/unix"
 
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/config/sysenv"
@@ -34,6 +37,7 @@ const maxLogLines = 500_000
 // Logs are what is read for a story.
 type Logs struct {
 	Node    string // this one, in lower case
+	Record  string // the file that the daemon keeps
 	Since   time.Time
 	Records []timeline.Record
 	Read    []string // files
@@ -59,7 +63,7 @@ func (l *Logs) Files(files []string, stdin io.Reader) error {
 			}
 			in = z
 		}
-		if err := l.read(in, ""); err != nil {
+		if err := l.read(in, "", time.Local); err != nil {
 			return fmt.Errorf("%s: %w", name, err)
 		}
 		l.Read = append(l.Read, name)
@@ -67,13 +71,19 @@ func (l *Logs) Files(files []string, stdin io.Reader) error {
 	return nil
 }
 
-// Usual reads the logs that ha.cf names, and those of syslog, with the ones that were rotated last.
+// existing are those of the files that are there.
+func existing(files ...string) []string {
+	return slices.DeleteFunc(files, func(f string) bool {
+		st, err := os.Stat(f)
+		return err != nil || !st.Mode().IsRegular()
+	})
+}
+
+// Usual reads the record, the logs that ha.cf names, and those of syslog, with the ones that were rotated last.
 func (l *Logs) Usual(ha *config.HA) error {
-	var there []string
-	for _, f := range usualLogs(ha) {
-		if st, err := os.Stat(f); err == nil && st.Mode().IsRegular() {
-			there = append(there, f)
-		}
+	there := existing(l.usual(ha)...)
+	if open := slices.DeleteFunc(slices.Clone(there), func(f string) bool { return unix.Access(f, unix.R_OK) != nil }); len(open) > 0 {
+		there = open // who is not root gets the story of the rest
 	}
 	if len(there) == 0 {
 		return errors.New("there is no log: ha.cf names no logfile, or it does not exist, and syslog has no file in /var/log; try: journalctl -o short-iso | hb_timeline -")
@@ -81,8 +91,9 @@ func (l *Logs) Usual(ha *config.HA) error {
 	return l.Files(there, nil)
 }
 
-func usualLogs(ha *config.HA) (files []string) {
-	all := []string{ha.Log.LogFile, ha.Log.DebugFile}
+// usual has the files that tell most in front: their order of lines counts.
+func (l *Logs) usual(ha *config.HA) (files []string) {
+	all := []string{l.Record, ha.Log.DebugFile, ha.Log.LogFile}
 	if ha.Log.Facility != "" {
 		all = append(all, syslogFiles...)
 	}
@@ -97,31 +108,43 @@ func usualLogs(ha *config.HA) (files []string) {
 // Of reads the same files of another node.
 func (l *Logs) Of(ctx context.Context, shell *remote.Shell, host string, ha *config.HA) error {
 	var script strings.Builder
-	script.WriteString("say name; uname -n\nsay log\n")
-	for _, f := range usualLogs(ha) {
-		fmt.Fprintf(&script, "[ ! -r %[1]s ] || grep -a -E '%[2]s' %[1]s | tail -n %[3]d\n", remote.Quote(f), ofCluster, maxLogLines)
+	script.WriteString("say name; uname -n\nsay zone; date +%z\n")
+	for _, f := range l.usual(ha) {
+		fmt.Fprintf(&script, "say log; [ ! -r %[1]s ] || grep -a -E '%[2]s' %[1]s | tail -n %[3]d\n", remote.Quote(f), ofCluster, maxLogLines)
 	}
 	parts, err := shell.Run(ctx, host, script.String())
 	if err != nil {
 		return err
 	}
 	name, _ := parts.Find("name")
-	text, _ := parts.Find("log")
-	if len(text) == 0 {
+	zone, _ := parts.Find("zone")
+	loc := time.Local
+	if t, err := time.Parse("-0700", strings.TrimSpace(string(zone))); err == nil && t.Format("-0700") != time.Now().Format("-0700") {
+		_, offset := t.Zone()
+		loc = time.FixedZone("", offset)
+	}
+	parts = slices.DeleteFunc(parts, func(p remote.Part) bool { return p.Name != "log" || len(p.Text) == 0 })
+	if len(parts) == 0 {
 		return fmt.Errorf("%s: there is no log where ha.cf and syslog have theirs", host)
 	}
 	l.Read = append(l.Read, "the log of "+host)
-	return l.read(strings.NewReader(string(text)), strings.ToLower(strings.TrimSpace(string(name))))
+	for _, p := range parts {
+		if err := l.read(bytes.NewReader(p.Text), strings.ToLower(strings.TrimSpace(string(name))), loc); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
-// read takes the lines of one file. node is whose it is, if that is known.
-func (l *Logs) read(in io.Reader, node string) error {
+// read takes the lines of one file. node is whose it is, if that is known; loc is the time zone there.
+func (l *Logs) read(in io.Reader, node string, loc *time.Location) error {
 	var found []timeline.Record
 	count, now := map[string]int{}, time.Now()
 	r := bufio.NewReaderSize(in, 64<<10)
 	for {
 		line, err := r.ReadString('\n')
-		if rec, ok := timeline.Parse(line, now, time.Local); ok && ofClusterLine.MatchString(line) && !rec.At.Before(l.Since) {
+		if rec, ok := timeline.Parse(line, now, loc); ok && ofClusterLine.MatchString(line) && !rec.At.Before(l.Since) {
+			rec.At = rec.At.Local()
 			found = append(found, rec)
 			count[rec.Node]++
 			if len(found) > 2*maxLogLines {
@@ -149,7 +172,7 @@ func (l *Logs) read(in io.Reader, node string) error {
 			found[i].Node = node
 		}
 	}
-	l.Records = append(l.Records, found...)
+	l.Records = timeline.Merge(l.Records, found)
 	return nil
 }
 
@@ -159,26 +182,37 @@ func (l *Logs) Story() (all []*timeline.Episode, ahead map[string]time.Duration)
 	if !slices.ContainsFunc(l.Records, func(r timeline.Record) bool { return r.Node == ref }) && len(l.Records) > 0 {
 		ref = l.Records[0].Node
 	}
+	for i := range l.Records {
+		if l.Records[i].Node != ref { // its numbers mean other things here
+			l.Records[i].Decision = timeline.Decision{}
+		}
+	}
 	ahead = timeline.Align(l.Records, ref)
 	return timeline.Episodes(l.Records), ahead
 }
 
 // logsOf begins with the configuration in dir.
-func logsOf(dir string, since time.Time) (*Logs, *config.Config) {
+func logsOf(dir, state string, since time.Time) (*Logs, *config.Config) {
 	env := sysenv.Env(dir)
 	c, _ := config.Load(sysenv.Files(dir), env)
 	if c.HA == nil {
 		c.HA = &config.HA{}
 	}
-	return &Logs{Node: strings.ToLower(env.Hostname), Since: since}, c
+	return &Logs{Node: strings.ToLower(env.Hostname), Record: filepath.Join(state, timeline.RecordName), Since: since}, c
 }
 
-// UsualStory is that of the logs of this machine, for hb_sim.
-func UsualStory(dir string) ([]*timeline.Episode, error) {
-	l, c := logsOf(filepath.Clean(dir), time.Now().Add(-usualSince))
-	if err := l.Usual(c.HA); err != nil {
+// UsualStory is that of this machine, for hb_sim: all of the record, or without one what hb_timeline finds in the logs.
+func UsualStory(dir, state string) (all []*timeline.Episode, err error) {
+	l, c := logsOf(filepath.Clean(dir), state, time.Time{})
+	if kept := existing(l.Record+".1", l.Record); len(kept) > 0 {
+		err = l.Files(kept, nil)
+	} else {
+		l.Since = time.Now().Add(-usualSince)
+		err = l.Usual(c.HA)
+	}
+	if err != nil {
 		return nil, err
 	}
-	all, _ := l.Story()
+	all, _ = l.Story()
 	return all, nil
 }

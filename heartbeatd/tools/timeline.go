@@ -28,7 +28,7 @@ var timelineOptions = getopt.Table{
 
 var timelineUsageText = `usage: hb_timeline [-s SINCE] [--peer HOST|all] [FILE...]
 Tells what the logs say: who died, what was stopped and started where, and how long it was away.
-Without FILE it reads the logs of this machine that ha.cf names, and those of syslog. They may be of
+Without FILE it reads the record of the daemon, the logs that ha.cf names, and those of syslog. They may be of
 heartbeatd or of Heartbeat 3.0.6. FILE - is standard input.
 
 ` + timelineOptions.Help(22) + `
@@ -45,8 +45,9 @@ const (
 // usualSince is how far back the logs of this machine are read.
 const usualSince = 7 * 24 * time.Hour
 
-// HbTimeline is hb_timeline [-s SINCE] [--peer HOST] [FILE...]. dir is the directory of the configuration. It returns the exit code.
-func HbTimeline(args []string, dir string, stdin io.Reader, stdout, stderr io.Writer) int {
+// HbTimeline is hb_timeline [-s SINCE] [--peer HOST] [FILE...]. dir is the directory of the configuration, state that of the record.
+// It returns the exit code.
+func HbTimeline(args []string, dir, state string, stdin io.Reader, stdout, stderr io.Writer) int {
 	var since time.Time
 	var peers []string
 	fail := func(format string, args ...any) int {
@@ -76,7 +77,7 @@ func HbTimeline(args []string, dir string, stdin io.Reader, stdout, stderr io.Wr
 	if since.IsZero() && len(files) == 0 {
 		since = time.Now().Add(-usualSince)
 	}
-	l, c := logsOf(dir, since)
+	l, c := logsOf(dir, state, since)
 	var err error
 	if len(files) > 0 {
 		err = l.Files(files, stdin)

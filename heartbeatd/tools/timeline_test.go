@@ -23,7 +23,7 @@ func TestHbTimeline(t *testing.T) {
 	timeline := func(want int, args ...string) (string, string) {
 		t.Helper()
 		var out, errs bytes.Buffer
-		if code := HbTimeline(args, etc("serv-a", "ha.d"), strings.NewReader(""), &out, &errs); code != want {
+		if code := HbTimeline(args, etc("serv-a", "ha.d"), t.TempDir(), strings.NewReader(""), &out, &errs); code != want {
 			t.Errorf("hb_timeline %q: exit code %d, want %d\n%s%s", args, code, want, out.String(), errs.String())
 		}
 		return out.String(), errs.String()

@@ -10,7 +10,6 @@ import (
 	"io/fs"
 	"os"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -27,13 +26,13 @@ import (
 
 var options = getopt.Table{
 	{Letter: 'C', Name: "config", Value: "DIR", Help: "look in DIR"},
-	{Name: "replay", Value: "NUMBER", Help: "play what hb_timeline tells under this number, by the rules of today"},
+	{Name: "replay", Value: "NUMBER", Help: "explain what hb_timeline tells under this number, and play it again"},
 	{Letter: 'j', Name: "json", Help: "print one line of JSON"},
 	{Letter: 'h', Name: "help", Help: "this text"},
 }
 
 var usageText = `usage: hb_sim [-C DIR] [-j] EVENT...
-       hb_sim --replay=NUMBER
+       hb_sim [-C DIR] [-j] --replay=NUMBER
 Plays through what would happen, by the rules of heartbeat and the files in DIR (` + config.HADir + `).
 It starts, stops and changes nothing. At the beginning all nodes are up, and each group is at home.
 
@@ -56,9 +55,9 @@ func Line([]string) complete.Line {
 	return complete.Line{Options: options, Ways: rehearse.Ways(), Again: true}
 }
 
-// Main is hb_sim. args is without the program's name, dir the usual directory. It returns the exit code.
-func Main(args []string, dir string, stdout, stderr io.Writer) int {
-	asJSON, usual, replay := false, dir, ""
+// Main is hb_sim. args is without the program's name, usual where the daemon has its files. It returns the exit code.
+func Main(args []string, usual daemon.Paths, stdout, stderr io.Writer) int {
+	asJSON, dir, replay := false, usual.Conf, ""
 	p := options.Parse("hb_sim", args)
 	p.Stderr = stderr
 	for o, ok := p.Next(); ok; o, ok = p.Next() {
@@ -81,51 +80,59 @@ func Main(args []string, dir string, stdout, stderr io.Writer) int {
 		_, _ = fmt.Fprintf(stderr, "hb_sim: %v\n", err)
 		return wrongUsage
 	}
+	words := p.Operands()
+	if replay != "" && len(words) > 0 {
+		return fail(fmt.Errorf("--replay %s: that is the event; leave out %q", replay, words[0]))
+	}
 	c, err := read(dir)
 	if err != nil {
 		return fail(err)
 	}
-	s := rehearse.Setting{Config: daemon.CoreConfig(c)}
-	if c.HA.Watchdog != "" {
-		s.Watchdog = time.Duration(watchdog.Timeout(c.HA.Deadtime)) * time.Second
-	}
 	var past []*timeline.Episode
-	if dir == usual {
-		past, err = tools.UsualStory(dir) // without a log the times of scripts are assumed
-		s.Took = took(past)
+	if dir == usual.Conf || replay != "" {
+		past, err = tools.UsualStory(usual.Conf, usual.State) // without it the times of scripts are assumed
 	}
-	words := p.Operands()
+	var scene *timeline.Scene
+	head := ""
 	if replay != "" {
-		if words, err = event(past, err, replay, words); err != nil {
+		if err == nil {
+			past, err = upTo(past, replay)
+		}
+		if err != nil {
 			return fail(err)
 		}
+		e := past[len(past)-1]
+		words, scene, head = []string{e.Event}, e.Before, recorded(e, dir)
 	}
-	w := rehearse.New(s)
-	events, err := w.Parse(words)
+	if !asJSON { // also if the files of today cannot play it
+		_, _ = io.WriteString(stdout, head)
+	}
+	w, err := playThrough(c, past, scene, words)
+	if err == nil {
+		err = show(w, head, asJSON, stdout)
+	}
 	if err != nil {
-		return fail(err)
-	}
-	w.Play(events)
-	if err := show(w, asJSON, stdout); err != nil {
 		return fail(err)
 	}
 	return w.Verdict()
 }
 
-// event is what happened under a number of hb_timeline.
-func event(past []*timeline.Episode, err error, number string, words []string) ([]string, error) {
-	i := slices.IndexFunc(past, func(e *timeline.Episode) bool { return strconv.Itoa(e.Number) == number })
-	switch {
-	case len(words) > 0:
-		return nil, fmt.Errorf("--replay %s: that is the event; leave out %q", number, words[0])
-	case err != nil:
-		return nil, err
-	case i < 0:
-		return nil, fmt.Errorf("--replay %q: hb_timeline has no such number; there are %d", number, len(past))
-	case past[i].Event == "":
-		return nil, fmt.Errorf("--replay %s: %s: that is nothing that happens to a cluster by itself", number, past[i].Cause)
+// playThrough lets the events happen to a cluster that stands as in scene; nil is with all groups at home.
+func playThrough(c *config.Config, past []*timeline.Episode, scene *timeline.Scene, words []string) (*rehearse.World, error) {
+	s := rehearse.Setting{Config: daemon.CoreConfig(c), Took: took(past)}
+	if c.HA.Watchdog != "" {
+		s.Watchdog = time.Duration(watchdog.Timeout(c.HA.Deadtime)) * time.Second
 	}
-	return []string{past[i].Event}, nil
+	w := rehearse.New(s)
+	events, err := w.Parse(words)
+	if err != nil {
+		return nil, err
+	}
+	if scene != nil {
+		w.Arrange(scene)
+	}
+	w.Play(events)
+	return w, nil
 }
 
 // took is how long scripts ran the last time, by the logs.
@@ -174,7 +181,7 @@ func read(dir string) (*config.Config, error) {
 	return c, nil
 }
 
-func show(w *rehearse.World, asJSON bool, stdout io.Writer) error {
+func show(w *rehearse.World, recorded string, asJSON bool, stdout io.Writer) error {
 	if !asJSON {
 		return w.Print(stdout)
 	}
@@ -185,9 +192,10 @@ func show(w *rehearse.World, asJSON bool, stdout io.Writer) error {
 		Warning bool    `json:"warning,omitempty"`
 	}
 	out := struct {
-		Verdict int    `json:"verdict"`
-		Lines   []line `json:"lines"`
-	}{Verdict: w.Verdict()}
+		Verdict  int    `json:"verdict"`
+		Lines    []line `json:"lines"`
+		Recorded string `json:"recorded,omitempty"`
+	}{Verdict: w.Verdict(), Recorded: recorded}
 	for _, l := range w.Lines() {
 		out.Lines = append(out.Lines, line{float64(l.At.Milliseconds()) / 1000, l.Node, l.Text, l.Bad})
 	}

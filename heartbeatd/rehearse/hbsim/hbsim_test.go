@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"example.org/classicha.git/heartbeatd/daemon"
 )
 
 var update = flag.Bool("update", false, "write what hb_sim prints now into testdata, to be read as a diff")
@@ -22,6 +24,8 @@ func TestStories(t *testing.T) {
 	if err != nil || len(files) < 4 {
 		t.Fatalf("%q %v", files, err)
 	}
+	defer func(l *time.Location) { time.Local = l }(time.Local)
+	time.Local = time.UTC // the stories have times of day
 	for _, name := range files {
 		t.Run(strings.TrimSuffix(filepath.Base(name), ".txt"), func(t *testing.T) {
 			data, err := os.ReadFile(name)
@@ -65,7 +69,7 @@ func play(t *testing.T, text string) string {
 				}
 			}
 			var o bytes.Buffer
-			code := Main(append([]string{"-C", dir}, strings.Fields(strings.ReplaceAll(command, `"`, ""))...), "/etc/ha.d", &o, &o)
+			code := Main(append([]string{"-C", dir}, strings.Fields(strings.ReplaceAll(command, `"`, ""))...), daemon.Paths{Conf: filepath.Join(dir, "usual"), State: dir}, &o, &o)
 			fmt.Fprintf(&out, "%sexit code %d\n\n", strings.ReplaceAll(o.String(), dir, "/etc/ha.d"), code)
 			shown = true
 		case file != "":
@@ -104,11 +108,11 @@ func TestReplay(t *testing.T) {
 		{[]string{"serv-a", "dies"}, 0, "web start  (7.0 s the last time)\n"},
 		{[]string{"--replay=1"}, 0, "both run on serv-b; they were away for 14.0 s\n"},
 		{[]string{"--replay=2"}, 2, "hb_sim: --replay 2: heartbeat is started on serv-b: that is nothing that happens to a cluster by itself\n"},
-		{[]string{"--replay=3"}, 2, "hb_sim: --replay \"3\": hb_timeline has no such number; there are 2\n"},
+		{[]string{"--replay=3"}, 2, "hb_sim: --replay \"3\": there is no such number; write one that hb_timeline shows on this machine\n"},
 		{[]string{"--replay=1", "serv-a", "dies"}, 2, "hb_sim: --replay 1: that is the event; leave out \"serv-a\"\n"},
 	} {
 		var out bytes.Buffer
-		if code := Main(c.args, dir, &out, &out); code != c.code || !strings.Contains(out.String(), c.want) {
+		if code := Main(c.args, daemon.Paths{Conf: dir, State: dir}, &out, &out); code != c.code || !strings.Contains(out.String(), c.want) {
 			t.Errorf("hb_sim %q: exit code %d, want %d and %q\n%s", c.args, code, c.code, c.want, out.String())
 		}
 	}

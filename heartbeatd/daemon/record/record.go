@@ -1,0 +1,165 @@
+// Package record keeps the few lines of the log that tell what a node decided, each cause with a number and with the cluster as
+// it was before. hb_timeline and hb_sim --replay read them, wherever the log itself goes and however soon it is rotated.
+//
+// No decision depends on the record: nobody waits for it, and it is not synced.
+package record
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"os"
+	"time"
+
+	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/timeline"
+)
+
+const (
+	maxSize    = 512 << 10 // then the file becomes FILE.1: some hundred take-overs of a usual pair
+	maxWaiting = 1024      // lines; further ones are dropped while the disk stands still
+	maxReasons = 12        // lines after a cause, so that a flood of warnings does not push the past out
+	closeLimit = time.Second
+)
+
+// Keeper writes the record. A nil Keeper keeps nothing.
+type Keeper struct {
+	lines     chan line
+	end, done chan struct{}
+
+	scene *timeline.Scene // owned by who calls See and Said; replaced, never changed
+
+	// owned by run
+	path, host string
+	warn       func(format string, args ...any)
+	number     int  // of the last cause
+	reasons    int  // how many may still follow it
+	torn       bool // the file may end in the middle of a line
+	failing    bool
+}
+
+type line struct {
+	at           time.Time
+	entity, text string
+	before       *timeline.Scene // nil: a line of a script
+}
+
+// Open goes on with the record at path. warn hears once of each time in which it cannot be written.
+func Open(path, host string, warn func(format string, args ...any)) *Keeper {
+	k := &Keeper{lines: make(chan line, maxWaiting), end: make(chan struct{}), done: make(chan struct{}), path: path, host: host, warn: warn}
+	go k.run()
+	return k
+}
+
+// See takes the cluster as it is now, for the lines that follow.
+func (k *Keeper) See(v *cluster.View) {
+	if k != nil {
+		k.scene = sceneOf(v, k.scene)
+	}
+}
+
+// Said offers a line of the rules, from the goroutine that calls See.
+func (k *Keeper) Said(text string) {
+	if k != nil {
+		k.offer(line{time.Now(), "heartbeat", text, k.scene})
+	}
+}
+
+// Note offers any other line, from any goroutine.
+func (k *Keeper) Note(entity, text string) {
+	if k != nil {
+		k.offer(line{time.Now(), entity, text, nil})
+	}
+}
+
+func (k *Keeper) offer(l line) {
+	select {
+	case k.lines <- l:
+	default:
+	}
+}
+
+// Close writes what waits, unless the disk stands still.
+func (k *Keeper) Close() {
+	if k == nil {
+		return
+	}
+	close(k.end)
+	select {
+	case <-k.done:
+	case <-time.After(closeLimit):
+	}
+}
+
+func (k *Keeper) run() {
+	defer close(k.done)
+	k.resume()
+	for {
+		select {
+		case l := <-k.lines:
+			k.keep(l)
+		case <-k.end:
+			for len(k.lines) > 0 {
+				k.keep(<-k.lines)
+			}
+			return
+		}
+	}
+}
+
+// resume finds the number that the run before has given last.
+func (k *Keeper) resume() {
+	for _, path := range []string{k.path + ".1", k.path} {
+		data, _ := os.ReadFile(path) // without a past the count begins
+		k.torn = len(data) > 0 && data[len(data)-1] != '\n'
+		for l := range bytes.Lines(data) {
+			var e struct{ Number int }
+			if bytes.Contains(l, []byte(`"number"`)) && json.Unmarshal(l, &e) == nil {
+				k.number = max(k.number, e.Number)
+			}
+		}
+	}
+}
+
+func (k *Keeper) keep(l line) {
+	e := timeline.Entry{Time: l.at, Host: k.host, Entity: l.entity, Text: l.text}
+	switch part := timeline.PartOf(l.text); {
+	case part == timeline.Cause:
+		k.number++
+		e.Number, e.Before, k.reasons = k.number, l.before, maxReasons
+	case part == timeline.Script:
+		k.reasons = 0
+	case k.reasons > 0 && l.before != nil:
+		k.reasons--
+		e.Why = true
+	case part == timeline.Idle:
+		return
+	}
+	err := k.write(e)
+	if err != nil && !k.failing {
+		k.warn("the record for hb_timeline and hb_sim --replay is not kept: %v", err)
+	}
+	k.failing, k.torn = err != nil, err != nil
+}
+
+// write opens the file for each line, which is rare, so that it may be deleted at any time.
+func (k *Keeper) write(e timeline.Entry) error {
+	data, err := json.Marshal(e)
+	if err != nil {
+		return err
+	}
+	if k.torn {
+		data = append([]byte{'\n'}, data...)
+	}
+	if st, err := os.Stat(k.path); err == nil && st.Size() >= maxSize {
+		if err := os.Rename(k.path, k.path+".1"); err != nil {
+			return err
+		}
+	}
+	f, err := os.OpenFile(k.path, os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o600) // arguments of scripts may be secret
+	if err != nil {
+		return err
+	}
+	_, err = f.Write(append(data, '\n'))
+	return errors.Join(err, f.Close())
+}
