@@ -28,7 +28,7 @@ import (
 
 func main() {
 	real := flag.Bool("real", false, "run the real Heartbeat instead of ours")
-	both := flag.Bool("pair", false, "the whole article: heartbeatd and drbdd")
+	both := flag.Bool("pair", false, "a database, by heartbeatd and drbdd together")
 	all := flag.Bool("all", false, "one after the other, and a picture of both")
 	file := flag.String("record", "", "write what the picture is drawn from into this `FILE`, and draw none")
 	flag.Parse()

@@ -64,7 +64,7 @@ func (p *pair) run() error {
 }
 
 func (p *pair) build() {
-	p.out.title("The whole article: a database on two machines, by heartbeatd and drbdd")
+	p.out.title("A database on two machines, by heartbeatd and drbdd")
 	f, err := pairFiles()
 	p.must(err)
 	p.files = f
