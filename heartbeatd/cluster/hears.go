@@ -230,7 +230,7 @@ func (n *Node) deaf(p *peer, t string) bool {
 func (n *Node) confirmed() time.Time { return n.confirmedBy(func(*peer) bool { return true }) }
 
 func (n *Node) confirmedBy(counts func(*peer) bool) time.Time {
-	var at []time.Time
+	at := make([]time.Time, 0, 8) // on the stack: this is asked at each step
 	for _, p := range n.others {
 		switch {
 		case counts(p):

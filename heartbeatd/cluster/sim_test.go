@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"runtime/debug"
 	"strings"
 	"testing"
 	"time"
@@ -322,7 +321,6 @@ func TestSimulation(t *testing.T) {
 		}
 		return
 	}
-	debug.SetGCPercent(800)
 	failed := runSeeds(first, count, soundRules, 10)
 	for _, f := range failed {
 		t.Errorf("seed %d: %v\nrepeat: HB_SEED=%d go test -v -run 'TestSimulation$' ./heartbeatd/cluster", f.Seed, f.Err, f.Seed)

@@ -2,6 +2,7 @@ package message
 
 import (
 	"bytes"
+	"slices"
 	"strconv"
 )
 
@@ -16,7 +17,7 @@ var (
 // nests a message. Without keys neither is made and the fields go out as they are.
 func (m *Message) AppendNetstring(dst []byte, keys *Keys, inner bool) []byte {
 	begin := len(dst)
-	dst = append(dst, nsBegin...)
+	dst = append(slices.Grow(dst, 36*len(m.Fields)), nsBegin...) // room for what most messages are
 	dst = m.appendNetstringBody(dst, keys != nil)
 	if keys != nil && inner && !m.nests() {
 		// The text form that auth signs is built behind dst and cut off again.

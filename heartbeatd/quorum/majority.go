@@ -29,7 +29,8 @@ const (
 // Confirmed is when a node sent its last packet that more than half of all nodes have got, this node included. others has
 // such a time for each of the others; zero: none.
 func Confirmed(others []time.Time) time.Time {
-	newest := slices.SortedFunc(slices.Values(others), func(a, b time.Time) int { return b.Compare(a) })
+	newest := append(make([]time.Time, 0, 8), others...) // on the stack
+	slices.SortFunc(newest, func(a, b time.Time) int { return b.Compare(a) })
 	need := (len(others) + 1) / 2 // with this node that is more than half
 	if need == 0 {
 		return time.Time{}

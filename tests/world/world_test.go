@@ -3,7 +3,6 @@ package world_test
 import (
 	"fmt"
 	"os"
-	"runtime/debug"
 	"strings"
 	"sync"
 	"testing"
@@ -27,7 +26,6 @@ func TestWorld(t *testing.T) {
 		}
 		return
 	}
-	defer debug.SetGCPercent(debug.SetGCPercent(400))
 	start := time.Now()
 	bad, total := run(first, count, world.Sound, 25)
 	for _, f := range bad {

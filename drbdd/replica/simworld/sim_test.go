@@ -3,7 +3,6 @@ package simworld_test
 import (
 	"fmt"
 	"os"
-	"runtime/debug"
 	"strings"
 	"sync"
 	"testing"
@@ -31,7 +30,6 @@ func TestSimulation(t *testing.T) {
 		}
 		return
 	}
-	defer debug.SetGCPercent(debug.SetGCPercent(1600))
 	start := time.Now()
 	bad, total := run(first, count, core, 25)
 	for _, f := range bad {

@@ -9,6 +9,8 @@ import (
 	"runtime/debug"
 	"strconv"
 	"sync"
+
+	"golang.org/x/sys/unix"
 )
 
 // Number is a number from the environment, or std without it, and whether it was there. What
@@ -39,10 +41,18 @@ type Failed struct {
 	Err  error
 }
 
+// largePages asks for huge pages where the worlds will be. They sweep through all of the heap between two collections, and
+// in a virtual machine each miss of the TLB is dear.
+var largePages = sync.OnceFunc(func() {
+	_ = unix.Madvise(make([]byte, 256<<20), unix.MADV_HUGEPAGE) // a kernel without them is only slower
+	runtime.GC()
+})
+
 // Run calls one for each seed, on all processors, until limit of them failed.
 func Run(first, count uint64, limit int, one func(seed uint64) error) (bad []Failed) {
 	// A world is small and short-lived: collecting its garbage less often saves a fifth of the time.
 	defer debug.SetGCPercent(debug.SetGCPercent(800))
+	largePages()
 	var mu sync.Mutex
 	var wg sync.WaitGroup
 	next := first
