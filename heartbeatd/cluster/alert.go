@@ -93,7 +93,7 @@ func (n *Node) alert(a Alert) {
 		delete(n.alerts.told, n.alertKey(AlertSplit, a))
 	}
 	untold := a.Event != AlertMoved && slices.ContainsFunc(n.alerts.waiting, func(w waitingAlert) bool { return ended(w.key) })
-	n.alerts.waiting = slices.DeleteFunc(n.alerts.waiting, func(w waitingAlert) bool { return ended(w.key) || w.key == key })
+	n.alerts.waiting = slices.DeleteFunc(n.alerts.waiting, func(w waitingAlert) bool { return ended(w.key) || w.key == key && !untold })
 	if untold { // it was over before people heard of it; a node that has told them ends that itself
 		return
 	}

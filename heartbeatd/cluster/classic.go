@@ -444,7 +444,7 @@ func (c *classic) idle() bool {
 func (c *classic) saved() Saved {
 	// What an earlier run left behind, and was not settled yet, is no more ours for the next.
 	s := Saved{Held: c.held, Took: c.took, Found: c.adopted != HoldNone}
-	s.Groups = c.n.keysOf(c.n.runningGroups())
+	s.Groups = c.n.keysOf(c.n.groupsLeft())
 	return s
 }
 

@@ -79,8 +79,9 @@ type Config struct {
 	FenceDelay time.Duration
 	Ipfail     bool // the built-in ipfail runs
 	Left       []LeftRunning
-	Alerts     bool // people are told of changes
-	Pid        int  // only for the text of log lines
+	Promises   map[string]Promise // of the other nodes, as the last run knew them
+	Alerts     bool               // people are told of changes
+	Pid        int                // only for the text of log lines
 }
 
 // Saved is what a run hands to the next when the daemon executes itself again with

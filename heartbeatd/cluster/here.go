@@ -51,5 +51,8 @@ func (n *Node) groupsIn(states ...GroupState) (list []int) {
 	return list
 }
 
+// groupsLeft are those that the next run has to stop before another node gets them.
+func (n *Node) groupsLeft() []int { return n.groupsIn(GroupRunning, GroupStuck) }
+
 // runs: something of the group is here, or may be.
 func (s GroupState) runs() bool { return s != GroupStopped && s != GroupFailed }

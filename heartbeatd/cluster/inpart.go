@@ -13,7 +13,8 @@ func (n *Node) keepable(groups []int) (keep []int) {
 		for _, p := range n.others {
 			if p.alive() && n.allowed(p, g) {
 				others++
-				if n.stateThere(p, g) == GroupFailed {
+				untold := len(n.others) > 1 && !p.res.known // if it can start the group, the monitor sends it there
+				if untold || n.stateThere(p, g) == GroupFailed {
 					failed++
 				}
 			}

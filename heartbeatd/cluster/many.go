@@ -84,8 +84,7 @@ func newMany(n *Node, saved Saved) *many {
 			}
 		}
 		if slices.Contains(saved.Idle, g.Key) {
-			k.groups[i].held = true
-			k.had(n.self, i)
+			k.groups[i].held = true // on paper: another node may have had it since
 		}
 	}
 	return k

@@ -336,6 +336,9 @@ const maxGraces = 3
 // minSlack is how late a Step may always be.
 const minSlack = 20 * time.Millisecond
 
+// answerSlack is how late it may be without excusing a service: their time limits may be far below deadtime.
+const answerSlack = 100 * time.Millisecond
+
 // noticePause: if this Step comes much later than Next promised, it was we who stood
 // still (a stopped virtual machine, a stalled disk). The silence of the others is then
 // no evidence: every member gets time to be heard anew.
@@ -346,6 +349,9 @@ func (n *Node) noticePause() {
 	gap := n.now.Sub(n.promised)
 	if gap <= minSlack {
 		return
+	}
+	if gap > min(answerSlack, n.cfg.Deadtime/4) {
+		n.services.pauses++
 	}
 	slack := n.cfg.Deadtime / 4
 	for _, p := range n.peers {

@@ -56,8 +56,9 @@ type monitored struct {
 
 // services is what a node knows of the services of its groups.
 type services struct {
-	list  []monitored // as Config.Monitors
-	askID uint64
+	pauses int64       // how often this machine has stood still for so long that an answer may be late for that
+	list   []monitored // as Config.Monitors
+	askID  uint64
 }
 
 const (
@@ -100,7 +101,7 @@ func (n *Node) serviceTimers() {
 		if m.Due(n.now) {
 			n.services.askID++
 			m.ask, m.askedAt = n.services.askID, n.now
-			m.pauses = n.counters["own pauses"]
+			m.pauses = n.services.pauses
 			n.do(Ask{Monitor: i, ID: m.ask})
 		}
 	}
@@ -141,7 +142,7 @@ func (n *Node) answered(ev Answered) {
 	if ev.ID != m.ask || !m.Asked() {
 		return
 	}
-	if ev.Answer == monitor.Late && n.counters["own pauses"] != m.pauses {
+	if ev.Answer == monitor.Late && n.services.pauses != m.pauses {
 		ev.Answer = monitor.Stalled // it was we who were late
 	}
 	if ev.Answer == monitor.Stalled && n.broken == blameTheService {

@@ -158,6 +158,7 @@ const (
 	stopCounts         // the stop of what does not run is nothing that a node which is cut off has to end in time
 	shootWhoReturns    // a dead node that has just begun a new run is not reset for its old one
 	joinUnheard        // who went on alone takes part again only when the other one has heard it
+	forgetPromises     // a lost node is waited for by what it said, also after a restart
 )
 
 // New makes a node that has not sent anything yet; the first Step does.
@@ -222,6 +223,7 @@ func New(cfg Config, seed uint64, saved Saved) *Node {
 		n.policy = newClassic(n, saved)
 	}
 	n.recallLeft(cfg.Left)
+	n.recallPromises()
 	n.adaptGroups(saved)
 	n.initChanges(saved)
 	return n

@@ -50,8 +50,9 @@ type peer struct {
 	floor   uint64    // its generation when an earlier run of ours last heard it
 	early   []*message.Message
 
-	vote vote
-	told time.Time // that a group is ours and not p's: not again before
+	vote       vote
+	remembered Promise   // on the disk
+	told       time.Time // that a group is ours and not p's: not again before
 
 	picture    peerPicture
 	serves     bool      // something runs there, as it told last

@@ -56,7 +56,7 @@ func (n *Node) without(p *peer) quorum.Right {
 // heardSince: enough others have heard this node since the last death. One that is cut off from all others still counts them
 // when it calls the first one dead.
 func (n *Node) heardSince() bool {
-	at := n.confirmed()
+	at := n.confirmedBy(func(p *peer) bool { return !p.declaredDead() || p.res.left }) // not by the last packet of one that was reset
 	for _, p := range n.peers {
 		if !p.res.left && !at.After(p.vote.deadAt) {
 			return false
@@ -94,6 +94,7 @@ func (n *Node) quorumTimers() {
 	if !n.quorate() {
 		return
 	}
+	n.rememberPromises()
 	for _, p := range n.peers { // to the very end: a DRBD Primary may still ask
 		switch {
 		case !p.declaredDead():

@@ -328,6 +328,22 @@ func TestSimulation(t *testing.T) {
 	t.Logf("%d seeds, %d failed", count, len(failed))
 }
 
+// TestRareSeeds runs those that come to a corner which takes thousands of seeds to find.
+func TestRareSeeds(t *testing.T) {
+	for seed, corner := range map[uint64]string{
+		61011196: "the end of one partition waits to be told while another ends untold",
+		61012124: "a reload after a group could not be stopped",
+		61021725: "maintenance ends behind a cut, on a node that was reset in it",
+		61030992: "a group that fails everywhere is granted before the others have reported",
+		61042607: "the last status of a node arrives after its reset",
+		61022182: "the machine stands still for longer than a service has to answer, and much shorter than deadtime",
+	} {
+		if w := simulate(seed, soundRules, false); len(w.errs) > 0 {
+			t.Errorf("seed %d, %s: %s", seed, corner, w.errs[0])
+		}
+	}
+}
+
 // runSeeds stops early after limit failures.
 func runSeeds(first, count uint64, m mutation, limit int) []seeds.Failed {
 	return seeds.Run(first, count, limit, func(seed uint64) error {
@@ -341,7 +357,7 @@ func runSeeds(first, count uint64, m mutation, limit int) []seeds.Failed {
 // noticedAt is where the search for rare faults begins. When the simulation has changed it may find nothing there, and goes
 // on from the first seed; the log has the new number.
 var noticedAt = map[mutation]uint64{
-	deafIsAlone: 109, ignoreInitdead: 125, stuckIsReleased: 191, startOnPaper: 245, believeAnyFence: 874,
+	deafIsAlone: 109, ignoreInitdead: 125, stuckIsReleased: 191, startOnPaper: 245, believeAnyFence: 874, forgetPromises: 61005117,
 }
 
 // TestMutations takes one rule out at a time: the simulation must notice.
@@ -390,6 +406,7 @@ func TestMutations(t *testing.T) {
 		countWhoLeft:            "taking over by the word of a node that has left",
 		joinUnheard:             "taking part again before the other node has heard it",
 		shootWhoReturns:         "resetting a node that returns from its reset",
+		forgetPromises:          "forgetting at a restart that the other node stops nothing",
 		stopCounts:              "resetting a node that runs nothing, since its stop is late",
 	} {
 		t.Run(name, func(t *testing.T) {

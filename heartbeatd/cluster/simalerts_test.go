@@ -38,8 +38,19 @@ func (s *simAlerts) knows(n *simNode, dead string) {
 	s.know[simRun{n.i, n.boot, dead}] = true
 }
 
-// learns: n has got the word of where people were told that groups run.
+// learns: n has got the word of where people were told that groups run. While it waits for that of a death it
+// does not know that they were told.
 func (s *simAlerts) learns(n *simNode) {
+	for _, o := range n.w.nodes {
+		if n.core.alerts.changes.dead[o.i] && !n.core.alerts.told[string(AlertNodeDead)+" "+o.name].IsZero() {
+			s.knows(n, o.name)
+		}
+	}
+	for _, a := range n.core.alerts.waiting {
+		if a.Event == AlertNodeDead {
+			delete(s.know, simRun{n.i, n.boot, a.Node})
+		}
+	}
 	for group, on := range s.runs {
 		run := simRun{node: n.i, boot: n.boot}
 		if _, ok := n.core.alerts.told[string(AlertMoved)+" "+group+" "+on]; ok && !slices.Contains(s.saw[group], run) {

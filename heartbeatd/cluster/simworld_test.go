@@ -115,6 +115,7 @@ type simNode struct {
 
 	mind      quorum.Mind // on its disk
 	lines     *Quorum     // there, too: no_quorum and witness as they hold
+	promises  map[string]Promise
 	asker     quorum.Asker
 	confirmed time.Time     // of a daemon that was killed
 	joined    time.Duration // when it last took part again after it went on alone
@@ -214,7 +215,7 @@ func (n *simNode) startWith(saved Saved, again bool) {
 	c := w.base
 	c.Node, c.Generation, c.Known = n.name, n.gen, maps.Clone(n.known)
 	c.UUID[0] = byte(n.i + 1)
-	c.Left = n.maint.others
+	c.Left, c.Promises = n.maint.others, n.promises
 	n.readLines(&c)
 	c.Quorum.Mind = n.mind
 	n.asker = quorum.Asker{Node: n.name, Run: n.gen}
@@ -390,6 +391,8 @@ func (n *simNode) carryOut(a Action) {
 		n.known[a.Node] = a.Generation
 	case RememberLeft:
 		n.maint.others = a.List
+	case RememberPromises:
+		n.promises = a.Of
 	case MaintainDone:
 		n.maintained(a)
 	case Run:
@@ -503,7 +506,7 @@ func (n *simNode) run(a Run) {
 	w.note("%s: %s %v", n.name, a.Kind, a.Groups)
 	for _, g := range a.Groups {
 		if a.Kind == Adapt {
-			if !n.active[g] {
+			if !n.active[g] && !w.stuck[g] {
 				w.fail("%s completes group %d, which does not run there", n.name, g)
 			}
 			step(took(), func() {})

@@ -87,7 +87,9 @@ func (d *Daemon) perform(actions []cluster.Action) {
 		case cluster.Remember:
 			d.remember(a)
 		case cluster.RememberLeft:
-			d.rememberLeft(a)
+			d.keep(&d.maint.left, d.paths.left(), "which nodes were stopped in maintenance", a.List)
+		case cluster.RememberPromises:
+			d.keep(&d.promises, d.paths.promises(), "what the other nodes do without quorum", a.Of)
 		case cluster.MaintainDone:
 			if c := d.maint.asked[a.ID]; c != nil {
 				delete(d.maint.asked, a.ID)

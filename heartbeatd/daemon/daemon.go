@@ -84,8 +84,9 @@ type Daemon struct {
 
 	testing atomic.Pointer[state.TestOptions] // packets that are lost on purpose; nil: none
 
-	memory memory
-	maint  maintenance
+	memory   memory
+	maint    maintenance
+	promises keptFile
 
 	// loop
 	node       *cluster.Node

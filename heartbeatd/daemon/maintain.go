@@ -2,10 +2,8 @@ package daemon
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"strings"
 	"sync"
@@ -15,16 +13,12 @@ import (
 )
 
 func (p Paths) maintenance() string { return filepath.Join(p.State, "hb_maintenance") }
-func (p Paths) left() string        { return filepath.Join(p.State, "hb_left") }
 
 // maintenance is what the daemon needs for hb_maint.
 type maintenance struct {
 	asked map[uint64]chan<- cluster.MaintainDone // the loop's
 	mu    sync.Mutex                             // one command at a time, and its file
-
-	leftMu      sync.Mutex // guards hb_left and leftWritten
-	leftVersion int        // the loop's
-	leftWritten int
+	left  keptFile
 }
 
 // maintain answers the request of hb_maint: on [REASON...], off. What it answers is on the disk.
@@ -72,41 +66,4 @@ func (d *Daemon) maintained() (cluster.Maintenance, *state.Held) {
 func (d *Daemon) keepMaintenance(m cluster.Maintenance, s cluster.Saved) error {
 	h := d.heldBy(s)
 	return state.WriteMaintenance(d.paths.maintenance(), state.Maintenance{Since: m.Since, Reason: m.Reason, Left: &h})
-}
-
-// rememberLeft keeps which other nodes were stopped in maintenance. The loop does not wait for it.
-func (d *Daemon) rememberLeft(a cluster.RememberLeft) {
-	d.maint.leftVersion++
-	version := d.maint.leftVersion
-	d.spawn(func() {
-		d.maint.leftMu.Lock()
-		defer d.maint.leftMu.Unlock()
-		if version < d.maint.leftWritten {
-			return // a later one was faster
-		}
-		d.maint.leftWritten = version
-		b, err := json.Marshal(a.List)
-		if err == nil {
-			err = state.WriteDurably(d.paths.left(), append(b, '\n'), 0o600)
-		}
-		if err != nil {
-			d.log.Warnf("which nodes were stopped in maintenance cannot be kept: %v", err)
-		}
-	})
-}
-
-// recallLeft reads that back.
-func (d *Daemon) recallLeft() (list []cluster.LeftRunning) {
-	b, err := os.ReadFile(d.paths.left())
-	if errors.Is(err, os.ErrNotExist) {
-		return nil
-	}
-	if err == nil {
-		err = json.Unmarshal(b, &list)
-	}
-	if err != nil {
-		d.log.Warnf("%s is damaged, and is not used: %v", d.paths.left(), err)
-		return nil
-	}
-	return list
 }

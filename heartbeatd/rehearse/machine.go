@@ -27,11 +27,12 @@ type machine struct {
 	run   int           // counts its starts
 	has   []int         // how many resources of each group are there
 
-	known map[string]uint64 // what the daemon keeps on the disk
-	left  []cluster.LeftRunning
-	mind  quorum.Mind
-	lines *cluster.Quorum
-	asker quorum.Asker
+	known    map[string]uint64 // what the daemon keeps on the disk
+	left     []cluster.LeftRunning
+	promises map[string]cluster.Promise
+	mind     quorum.Mind
+	lines    *cluster.Quorum
+	asker    quorum.Asker
 }
 
 func (m *machine) serves(g int) bool {
@@ -57,6 +58,7 @@ func (m *machine) start(saved cluster.Saved) {
 	m.run++
 	c := m.w.s.Config
 	c.Node, c.Generation, c.Known, c.Left = m.name, uint64(100+m.run), map[string]uint64{}, m.left
+	c.Promises = m.promises
 	for n, g := range m.known {
 		c.Known[n] = g
 	}
@@ -173,6 +175,8 @@ func (m *machine) carryOut(a cluster.Action) {
 			m.known = map[string]uint64{}
 		}
 		m.known[a.Node] = a.Generation
+	case cluster.RememberPromises:
+		m.promises = a.Of
 	case cluster.RememberLeft:
 		m.left = a.List
 	case cluster.Run:
