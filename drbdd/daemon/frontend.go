@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 	"time"
 
 	"example.org/classicha.git/drbdd/blockdev"
@@ -25,12 +26,14 @@ const (
 	frontExport = "export"
 )
 
-// choose is which kinds to try, one after the other: what drbdd.cf says, else what the machine has. fuse comes first: before
-// Linux 6.16 a ublk device does not grow while it is open.
-func choose(setting string, fuse bool, ublk func() bool) (kinds []string) {
+// choose is which kinds to try, one after the other: what drbdd.cf says, else what the machine has. ublk comes first
+// where its devices grow while they are open, as those of fuse do.
+func choose(setting string, fuse bool, ublk, grows func() bool) (kinds []string) {
 	switch {
 	case setting != frontAuto:
 		return []string{setting}
+	case fuse && grows() && ublk():
+		return []string{frontUblk, frontFuse}
 	case fuse:
 		return []string{frontFuse}
 	case ublk():
@@ -39,10 +42,13 @@ func choose(setting string, fuse bool, ublk func() bool) (kinds []string) {
 	return []string{frontExport}
 }
 
+// ublkGrows is asked once: to load the driver in a container takes a second, for nothing.
+var ublkGrows = sync.OnceValue(ublk.Grows)
+
 // attachFront makes the device of a volume appear, or goes on with the one that a predecessor left: that stays what it
 // is, whatever would be chosen now.
 func (s *Server) attachFront(ctx context.Context, v *volume) (blockdev.FrontEnd, error) {
-	kinds := choose(s.set.FrontEnd, hasFuse(), func() bool { return !v.ublkLost && s.hasUblk(v) })
+	kinds := choose(s.set.FrontEnd, hasFuse(), func() bool { return !v.ublkLost && s.hasUblk(v) }, ublkGrows)
 	if kinds[0] != frontExport {
 		if f, err := s.goesOnWith(ctx, v); f != nil || err != nil {
 			return f, err

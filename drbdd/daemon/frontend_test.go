@@ -13,19 +13,21 @@ import (
 
 func TestChoose(t *testing.T) {
 	for _, c := range []struct {
-		setting    string
-		ublk, fuse bool
-		want       string
+		setting           string
+		ublk, fuse, grows bool
+		want              string
 	}{
-		{"auto", true, true, "fuse"},
-		{"auto", true, false, "ublk export"},
-		{"auto", false, true, "fuse"},
-		{"auto", false, false, "export"},
-		{"ublk", false, true, "ublk"},
-		{"fuse", true, false, "fuse"},
-		{"export", true, true, "export"},
+		{"auto", true, true, true, "ublk fuse"},
+		{"auto", false, true, true, "fuse"}, // the last one was removed
+		{"auto", true, true, false, "fuse"},
+		{"auto", true, false, false, "ublk export"},
+		{"auto", false, true, false, "fuse"},
+		{"auto", false, false, false, "export"},
+		{"ublk", false, true, false, "ublk"},
+		{"fuse", true, false, false, "fuse"},
+		{"export", true, true, false, "export"},
 	} {
-		if got := choose(c.setting, c.fuse, func() bool { return c.ublk }); !slices.Equal(got, strings.Fields(c.want)) {
+		if got := choose(c.setting, c.fuse, func() bool { return c.ublk }, func() bool { return c.grows }); !slices.Equal(got, strings.Fields(c.want)) {
 			t.Errorf("%s, ublk %v, fuse %v: %q, want %s", c.setting, c.ublk, c.fuse, got, c.want)
 		}
 	}

@@ -15,6 +15,7 @@ import (
 )
 
 // UblkEnv is set where machines shall have ublk, which the kernel must have. Without it they have FUSE and loop devices.
+// With the value auto drbdd has all of them, and chooses.
 const UblkEnv = "RIG_UBLK"
 
 // Node is a machine.

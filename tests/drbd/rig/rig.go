@@ -135,7 +135,7 @@ func (n *Node) files(opt Options) (map[string]string, error) {
 		}
 	}
 	cf := strings.Join(append([]string{"logfile /var/log/drbd.log"}, opt.Settings...), "\n") + "\n"
-	if os.Getenv(UblkEnv) != "" {
+	if v := os.Getenv(UblkEnv); v != "" && v != "auto" {
 		cf += "front-end ublk\n"
 	}
 	for name, text := range map[string]string{"drbd.conf": opt.Conf, "drbdd.cf": cf} {
