@@ -31,7 +31,7 @@
         remote_src: true
         src: "{{ heartbeatd_new.path }}/{{ item }}"
         dest: /etc/ha.d/{{ item }}
-        mode: "0644"
+        mode: "{{ '0600' if item == 'ha.cf' and heartbeatd_has_passwords else '0644' }}"
         backup: true
       loop: [ha.cf, haresources, haext.cf]
       no_log: "{{ heartbeatd_has_passwords }}"

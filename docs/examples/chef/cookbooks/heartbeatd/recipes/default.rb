@@ -24,7 +24,7 @@ written = nil
 %w(ha.cf haresources haext.cf).each do |name|
   file "/etc/ha.d/#{name}" do
     content(lazy { (written ||= Heartbeatd.files(answers))[name] })
-    mode '0644'
+    mode(name == 'ha.cf' && !answers['fence'].empty? ? '0600' : '0644')
     sensitive !answers['fence'].empty? # it has passwords
     only_if(&installed)
     notifies :reload, 'service[heartbeat]'
