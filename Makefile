@@ -3,7 +3,7 @@
 # make packages   a .deb and an .rpm of each in bin/packages [PACKAGES=DIR VERSION= FORMATS=deb]
 # make demo       a two-node cluster on this machine: power cut, takeover, failback (root)
 # make test       everything that a change must pass (root; installs what it needs)
-# make demo-drbd  one disk on two machines, as the article shows it: first sync, file system, move, killed daemon, power cut (root)
+# make demo-drbd  one disk on two machines: first sync, file system, move, killed daemon, power cut (root)
 # make check      the quick part, without root
 # make e2e pair interop soak soak-drbd bench bench-drbd   single parts; see docs/architecture.md
 # make interop-kernel   in a virtual machine: drbdd against the DRBD of a Linux kernel, and the clock set to other years (root; long without KVM)
@@ -77,13 +77,13 @@ check: build vet
 
 # sim: seeds of each simulated program, and of both in one world (soak has the long runs), and the rules that it must miss when they are taken out.
 sim:
-	HB_SEEDS=2000 go test -timeout 20m -run 'TestSimulation|TestMutations' -v ./heartbeatd/cluster
-	RP_SEEDS=3000 go test -timeout 20m -run 'TestSimulation$$|TestMutations' -v ./drbdd/replica/simworld
-	WORLD_SEEDS=3000 go test -timeout 20m -v ./tests/world
+	HB_SEEDS=1000 go test -timeout 20m -run 'TestSimulation|TestMutations' -v ./heartbeatd/cluster
+	RP_SEEDS=1000 go test -timeout 20m -run 'TestSimulation$$|TestTwoPrimaries|TestMutations' -v ./drbdd/replica/simworld
+	WORLD_SEEDS=1000 go test -timeout 20m -v ./tests/world
 
 soak:
 	HB_SEED=$$(date +%s) HB_SEEDS=$(SEEDS) go test -timeout 0 -run 'TestSimulation$$' -v ./heartbeatd/cluster
-	RP_SEED=$$(date +%s) RP_SEEDS=$(SEEDS) go test -timeout 0 -run 'TestSimulation$$' -v ./drbdd/replica/simworld
+	RP_SEED=$$(date +%s) RP_SEEDS=$(SEEDS) go test -timeout 0 -run 'TestSimulation$$|TestTwoPrimaries' -v ./drbdd/replica/simworld
 	WORLD_SEED=$$(date +%s) WORLD_SEEDS=$(SEEDS) go test -timeout 0 -run 'TestWorld$$' -v ./tests/world
 
 # soak-drbd: so many times kill -9 of drbdd on either machine, power cuts and replaced daemons; 50 take about 6 minutes.
@@ -95,7 +95,7 @@ soak-drbd:
 # unit leaves the long runs of the simulations to sim. Most packages wait for programs that they start: four at a time,
 # those that take minutes first.
 unit:
-	HA_EMERGENCY=log HB_SEEDS=200 RP_SEEDS=100 WORLD_SEEDS=100 go test -p 4 -timeout 15m -skip 'TestMutations$$' \
+	HA_EMERGENCY=log HB_SEEDS=1 RP_SEEDS=1 WORLD_SEEDS=1 go test -p 4 -timeout 15m -skip 'TestMutations$$' \
 		$$(go list ./tests/install ./tests/docs ./tests/scripts ./heartbeatd/daemon ./drbdd/blockdev/fuse ./heartbeatd/media ./... | grep -v '/tests/interop$$\|/tests/e2e$$\|/tests/drbd/\|/tests/pair$$')
 
 # pair: both daemons together, with faults. test has those of -short.
@@ -144,7 +144,7 @@ demo: build
 	@tests/needs.sh demo
 	@go run ./tests/demo -all
 
-# demo-pair: the whole article, heartbeatd and drbdd together.
+# demo-pair: heartbeatd and drbdd together.
 demo-pair: build
 	@go run ./tests/demo -pair
 

@@ -55,9 +55,8 @@ func (p *parser) checkCombinations(r *Resource) {
 	net := p.cfg.Merged(r, SectionNet)
 	disk := p.cfg.Merged(r, SectionDisk)
 	protocol := p.cfg.Protocol(r)
-	if o, ok := Last(net, "allow-two-primaries"); ok && o.Yes() {
-		p.later(o.Pos, "allow-two-primaries is not supported: connect refuses it, and the mirror stays without its peer",
-			"leave the option out, together with become-primary-on both")
+	if o, ok := Last(net, "allow-two-primaries"); ok && o.Yes() && protocol != "C" {
+		p.later(o.Pos, "allow-two-primaries with protocol "+protocol+" is refused", "use protocol C")
 	}
 	if o, ok := Last(disk, "fencing"); ok && o.Value == "resource-and-stonith" && protocol == "A" {
 		p.later(o.Pos, "fencing resource-and-stonith with protocol A is refused", "use protocol B or C")

@@ -11,8 +11,8 @@ import (
 // sense does not gets a warning with its line.
 func TestCombinations(t *testing.T) {
 	for body, want := range map[string]string{
-		"net { protocol A; allow-two-primaries; }":                    "/etc/drbd.conf:2: allow-two-primaries is not supported: connect refuses it",
-		"net { protocol C; allow-two-primaries yes; }":                "leave the option out",
+		"net { protocol A; allow-two-primaries; }":                    "/etc/drbd.conf:2: allow-two-primaries with protocol A is refused",
+		"net { protocol B; allow-two-primaries yes; }":                "use protocol C",
 		"net { protocol A; }\ndisk { fencing resource-and-stonith; }": "/etc/drbd.conf:3: fencing resource-and-stonith with protocol A",
 		"net { on-congestion pull-ahead; }":                           "on-congestion pull-ahead with protocol C",
 		"net { timeout 100; }":                                        "timeout 100 (1/10 seconds) is not less than connect-int 10",
@@ -34,7 +34,7 @@ func TestCombinations(t *testing.T) {
 			t.Errorf("%s: drbdadm accepts it", body)
 		}
 	}
-	if _, found := accepted(t, inResource("net { timeout 59; ping-int 6; protocol C; allow-two-primaries no; }")); len(found) != 0 {
+	if _, found := accepted(t, inResource("net { timeout 59; ping-int 6; protocol C; allow-two-primaries yes; }")); len(found) != 0 {
 		t.Errorf("nothing to say: %q", sentences(found))
 	}
 }

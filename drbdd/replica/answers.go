@@ -15,7 +15,7 @@ func (t *transferLog) find(v *volume, a wire.BlockAck) *appReq {
 	return q
 }
 
-// acked takes P_RECV_ACK, P_WRITE_ACK, P_RS_WRITE_ACK and P_NEG_ACK of a write.
+// acked takes the peer's answer to a write.
 func (r *Resource) acked(v *volume, cmd wire.Command, a wire.BlockAck) {
 	t := &r.tl
 	q := t.find(v, a)
@@ -25,6 +25,9 @@ func (r *Resource) acked(v *volume, cmd wire.Command, a wire.BlockAck) {
 		} else if v.dsk != nil && a.Size <= 128<<20 && inside(v, a.Sector, a.Size) {
 			v.dsk.oos(a.Sector, a.Size) // protocol A or B: the write was let go already
 			v.exposed.notOnPeer = v.exposed.notOnPeer || v.st.Role == wire.Primary && v.st.Disk != wire.UpToDate
+			if v.bothPrimary() && !v.dsk.gone() && v.st.Disk == wire.UpToDate {
+				v.nextGeneration() // see takeBack
+			}
 		}
 		return
 	}
@@ -42,6 +45,8 @@ func (r *Resource) acked(v *volume, cmd wire.Command, a wire.BlockAck) {
 			if !v.dsk.gone() && v.st.Disk == wire.UpToDate && v.st.Role == wire.Primary {
 				v.nextGeneration() // from now on only this disk has everything
 			}
+		case wire.CmdSuperseded, wire.CmdRetryWrite:
+			q.net = v.refused(q, cmd)
 		default:
 			q.net = partOK
 			q.inSync = cmd == wire.CmdRSWriteAck

@@ -25,6 +25,10 @@ func (v *volume) attach(id uint64, d Attach) {
 		r.failed(id, errStonithProtA)
 		return
 	}
+	if r.peer.dialect.Nine {
+		r.failed(id, errInvalidRequest, nineTakesNoDisk)
+		return
+	}
 	if rc := v.apply(state.SetDisk(wire.Attaching), false); !rc.Ok() {
 		r.reply(id, rc)
 		return
@@ -151,6 +155,7 @@ func (v *volume) newBacking(d Attach) (b *backing, err error) {
 	// See answerPing. A target that was not answered is on record as not good.
 	v.generation.peerSynced = false
 	v.generation.peerMayHave = gi.OfSync(s.UUIDs) && (v.unrecorded.peerSynced || !s.Flags.Has(metadata.PeerOutdated))
+	synced := v.unrecorded.peerSynced && v.generation.peerMayHave
 	v.unrecorded.peerSynced = false
 	b.opts.ALExtents = min(b.opts.ALExtents, uint32(s.Ring().MaxExtents()))
 	if b.al, err = newActivityLog(b); err != nil {
@@ -164,7 +169,7 @@ func (v *volume) newBacking(d Attach) (b *backing, err error) {
 	found := s.Find(v.st.Role == wire.Primary, v.r.suspNod)
 	b.crashed, b.degraded = found.CrashedPrimary, found.DegradedWait
 	b.attachPdsk = wire.DUnknown
-	if found.PeerOutdated {
+	if found.PeerOutdated && !synced {
 		b.attachPdsk = wire.Outdated
 	}
 	switch {

@@ -11,8 +11,10 @@ import (
 // checkNet are the refusals of connect and net-options.
 func (r *Resource) checkNet(o NetOptions) (code int, info []string) {
 	switch {
-	case o.TwoPrimaries:
-		return errInvalidRequest, []string{"allow-two-primaries is not supported: two nodes that write at a time need a cluster file system and a resolution of conflicts that drbdd does not promise; leave the option out"}
+	case !o.TwoPrimaries && r.bothPrimary():
+		return errNeedTwoPrimaries, nil
+	case o.TwoPrimaries && o.Protocol != 'C':
+		return errNotProtoC, nil
 	case o.DiscardMyData && r.role() == wire.Primary:
 		return errDiscard, nil
 	case r.fencePolicy() == ResourceAndStonith && o.Protocol == 'A':
@@ -69,7 +71,7 @@ func (r *Resource) netOptions(id uint64, o NetOptions) {
 	old := *r.net
 	o.DiscardMyData, o.Tentative = old.DiscardMyData, old.Tentative
 	told := o.Protocol != old.Protocol || o.IntegrityAlg != old.IntegrityAlg || o.AfterSB0P != old.AfterSB0P ||
-		o.AfterSB1P != old.AfterSB1P || o.AfterSB2P != old.AfterSB2P
+		o.AfterSB1P != old.AfterSB1P || o.AfterSB2P != old.AfterSB2P || o.TwoPrimaries != old.TwoPrimaries
 	if r.peer.up && told && r.peer.dialect.Version < 100 {
 		r.failed(id, errNeedAPV100)
 		return

@@ -19,7 +19,12 @@ func (v *volume) promote(force bool, done func(wire.Result)) {
 	}
 	p := &promotion{v: v, force: force, done: done, demotions: v.demotions}
 	v.r.ping(func(bool) {
-		v.whenArrived(func() { p.try(state.SetRole(wire.Primary)) })
+		try := func() { p.try(state.SetRole(wire.Primary)) }
+		if v.st.Peer == wire.Primary && v.r.twoPrimaries() {
+			try() // its writes need not ever end
+			return
+		}
+		v.whenArrived(try)
 	})
 }
 
@@ -144,7 +149,7 @@ func (p *promotion) promoted() {
 		v.sendUUIDs(0)
 	}
 	v.sendState()
-	if !p.forced {
+	if !p.forced && !r.peer.dialect.Nine { // which would have to be left, and fenced
 		v.syncMarked()
 	}
 	b.syncSuper(func() { p.done(wire.Success) })

@@ -8,31 +8,33 @@ import (
 
 // Configuration errors (drbd-cli 3.1).
 const (
-	errMinorInvalid    = 127
-	errMinorInUse      = 161
-	errMinorConfigured = 160
-	errDiskConfigured  = 124
-	errNetConfigured   = 125
-	errDiscard         = 123
-	errStonithProtA    = 154
-	errPullAheadProtA  = 155
-	errNoDisk          = 138
-	errDataNotCurrent  = 150
-	errImplicitShrink  = 170
-	errMDUnusable      = 119
-	errMetaIO          = 118
-	errDiskTooSmall    = 111
-	errNoMemory        = 140
-	errNeedAPV93       = 153
-	errPauseSet        = 134
-	errPauseClear      = 135
-	errPauseAfter      = 156
-	errPausePeer       = 157
-	errNotStandAlone   = 151
-	errResyncRunning   = 130
-	errNeedPrimary     = 131
-	errInvalidRequest  = 162
-	errNeedAPV100      = 163
+	errMinorInvalid     = 127
+	errMinorInUse       = 161
+	errMinorConfigured  = 160
+	errDiskConfigured   = 124
+	errNetConfigured    = 125
+	errDiscard          = 123
+	errNotProtoC        = 139
+	errNeedTwoPrimaries = 164
+	errStonithProtA     = 154
+	errPullAheadProtA   = 155
+	errNoDisk           = 138
+	errDataNotCurrent   = 150
+	errImplicitShrink   = 170
+	errMDUnusable       = 119
+	errMetaIO           = 118
+	errDiskTooSmall     = 111
+	errNoMemory         = 140
+	errNeedAPV93        = 153
+	errPauseSet         = 134
+	errPauseClear       = 135
+	errPauseAfter       = 156
+	errPausePeer        = 157
+	errNotStandAlone    = 151
+	errResyncRunning    = 130
+	errNeedPrimary      = 131
+	errInvalidRequest   = 162
+	errNeedAPV100       = 163
 )
 
 // patience is how long a command waits for a transient state to pass.

@@ -82,7 +82,8 @@ func (v *volume) lacksAwaited(c state.Change) bool {
 	case v.exposed.awaited == 0:
 		return false
 	case b.gone():
-		return v.peer.uuids == nil || !v.awaits(v.peer.uuids.Current)
+		u := v.peer.uuids
+		return u == nil || !v.awaits(u.Current) && !v.wentOnFromAwaited(v.st.Peer)
 	case v.exposed.awaited == onlyHere:
 		return false
 	case v.st.Disk >= wire.Consistent || c.Mask&wire.DiskMask != 0:
@@ -90,4 +91,10 @@ func (v *volume) lacksAwaited(c state.Change) bool {
 		return !v.awaits(u.Current) && !v.awaits(u.Bitmap)
 	}
 	return false
+}
+
+// wentOnFromAwaited tells that the peer is a second Primary, whose data began from what applications wait for here. With
+// two Primaries they expect that it changes.
+func (v *volume) wentOnFromAwaited(peer wire.Role) bool {
+	return v.exposed.awaited != 0 && v.r.twoPrimaries() && peer == wire.Primary && v.awaits(v.peer.uuids.Bitmap)
 }

@@ -182,6 +182,10 @@ func (v *volume) followFencing(os, ns state.State) {
 		return
 	}
 	if os.Conn >= wire.Connected && ns.Conn < wire.Connected && ns.PDisk >= wire.DUnknown {
+		// Two Primaries that meet again cannot make their disks equal, and the result of the handler would not count.
+		v.r.fenceFirst = v.r.fenceFirst || os.Peer == wire.Primary
+		v.r.soon(v.r.lostUnfenced)
+	} else if ns.SuspFen && !os.SuspFen { // by a disk that was attached
 		v.r.soon(v.r.lostUnfenced)
 	}
 }

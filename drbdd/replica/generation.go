@@ -31,12 +31,12 @@ func (v *volume) nextGeneration() {
 		return
 	}
 	// Suspended is our own application: a Primary without a disk goes on writing here.
-	if v.r.suspended() && v.st.Role == wire.Primary {
+	if v.r.suspended() && !v.peerMayWrite() {
 		v.generation.due = true
 		return
 	}
 	v.newCurrent()
-	if v.st.Role == wire.Primary || !v.r.peer.up {
+	if !v.peerMayWrite() || !v.r.peer.up {
 		v.sendUUIDs(0)
 		return
 	}
@@ -85,7 +85,7 @@ func (v *volume) recordCurrent(x uint64) {
 	v.logUUIDs("new current UUID")
 	v.gate.closed++
 	let := func() {}
-	if v.st.Role != wire.Primary && v.r.peer.up {
+	if v.peerMayWrite() && v.r.peer.up {
 		let = v.r.block()
 	}
 	b.syncSuper(func() {

@@ -45,12 +45,13 @@ func (r *Resource) gotProtocol(p wire.Protocol) {
 // adoptProtocol takes options over that the peer changed on a running
 // connection.
 func (r *Resource) adoptProtocol(p wire.Protocol) {
-	if p.Protocol < 1 || p.Protocol > 3 || p.TwoPrimaries != 0 {
+	if p.Protocol < 1 || p.Protocol > 3 || p.TwoPrimaries != 0 && p.Protocol != 3 || p.TwoPrimaries == 0 && r.bothPrimary() {
 		r.protocolError("unusable P_PROTOCOL_UPDATE: protocol %d, allow-two-primaries %d", p.Protocol, p.TwoPrimaries)
 		return
 	}
 	n := *r.net
 	n.Protocol = byte(p.Protocol-1) + 'A'
+	n.TwoPrimaries = p.TwoPrimaries != 0
 	n.AfterSB0P, n.AfterSB1P, n.AfterSB2P = p.AfterSB0P.Converted(), p.AfterSB1P.Converted(), p.AfterSB2P.Converted()
 	r.net = &n
 	if !p.NoIntegrity {
@@ -233,9 +234,15 @@ func (v *volume) handshaken(d gi.Decision, ps state.State, disk wire.DiskState) 
 		v.disagreed(ps, disk)
 		return
 	}
-	if why := v.keepsData(d); why != "" {
+	if d.Compare.Result == -1 && v.wentOnFromAwaited(ps.Role) {
+		v.exposed.awaited = v.peer.uuids.Current
+	}
+	if why := v.keepsData(d, ps); why != "" {
 		v.logf(Error, "%s", why)
 		v.r.disconnected()
+		return
+	}
+	if v.outranksNine(d) {
 		return
 	}
 	if d.FullSync {
@@ -271,8 +278,11 @@ func (v *volume) disagreed(ps state.State, disk wire.DiskState) {
 }
 
 // keepsData says why the own data must not be replaced by that of the peer, if it is to be.
-func (v *volume) keepsData(d gi.Decision) string {
+func (v *volume) keepsData(d gi.Decision, ps state.State) string {
 	switch {
+	case d.Conn == wire.Connected && v.st.Role == wire.Primary && ps.Role == wire.Primary && v.r.twoPrimaries() &&
+		v.dsk.bm.Count()+v.peer.uuids.DirtyBits > 0:
+		return "Both nodes are Primary and their disks may differ: make one Secondary, then connect both"
 	case d.Conn != wire.WFBitMapT:
 	case v.exposed.awaited != 0 && !v.awaits(v.peer.uuids.Current):
 		return fmt.Sprintf("Applications wait for %s: not replacing it until they are ended and the resource is made secondary", v.awaited())

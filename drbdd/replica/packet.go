@@ -160,7 +160,9 @@ func (r *Resource) metaPacket(p Packet) {
 	case wire.StateReply:
 		r.gotStateReply(v, b.Result)
 	case wire.BlockAck:
+		v.peer.numbers.ack = b.Seq
 		v.gotAck(p.Cmd, b)
+		v.contendAgain()
 	default:
 		r.lose(wire.NetworkFailure, "Unexpected meta packet "+p.Cmd.LogName())
 	}
@@ -248,7 +250,11 @@ func (v *volume) gotAck(cmd wire.Command, a wire.BlockAck) {
 	case wire.CmdRecvAck, wire.CmdWriteAck:
 		r.acked(v, cmd, a)
 	case wire.CmdSuperseded, wire.CmdRetryWrite:
-		r.protocolError("%s without two primaries", cmd.LogName())
+		if !r.twoPrimaries() {
+			r.protocolError("%s without two primaries", cmd.LogName())
+			return
+		}
+		r.acked(v, cmd, a)
 	default:
 		r.lose(wire.NetworkFailure, "Unexpected meta packet "+cmd.LogName())
 	}

@@ -12,6 +12,9 @@ type peerEpoch struct {
 	number uint32
 	end    func()     // unblocks the data socket
 	disks  []*backing // that were written to
+
+	writes   []*peerWrite // with two Primaries
+	unlisted bool         // some came before two were allowed
 }
 
 // gotBarrier closes the epoch. What follows on the socket waits until all of it
@@ -37,7 +40,7 @@ func (r *Resource) epochEnds(ep *peerEpoch, session uint64) {
 		if left--; left > 0 || !r.alive(session) {
 			return
 		}
-		if !good {
+		if !good && !ep.takeBack() {
 			// The peer has to remember what it sent: it may be lost here.
 			r.lose(wire.NetworkFailure, "writes of the peer cannot be made stable")
 			return
@@ -55,6 +58,25 @@ func (r *Resource) epochEnds(ep *peerEpoch, session uint64) {
 		}
 	}
 	flushed(true)
+}
+
+// takeBack tells another Primary of each write that went with a disk, so that it marks them and the connection can
+// stay: the application here has only the peer's disk now. A refusal without the number of a write does that.
+func (ep *peerEpoch) takeBack() bool {
+	if ep.unlisted || len(ep.writes) == 0 {
+		return false
+	}
+	for _, w := range ep.writes {
+		if !w.b.gone() && w.v.st.Disk != wire.UpToDate || w.v.st.Role != wire.Primary || !w.v.st.PeerServes() {
+			return false
+		}
+	}
+	for _, w := range ep.writes {
+		if w.b.gone() {
+			w.v.ackBlock(w.session, wire.CmdNegAck, wire.BlockAck{Sector: w.block.Sector, Size: w.block.Size})
+		}
+	}
+	return true
 }
 
 // wholeEpoch tells whether a write that is about to begin is all of its epoch, as the barrier is here, too, and the

@@ -1,8 +1,10 @@
 package replica_test
 
 import (
+	"strings"
 	"testing"
 
+	"example.org/classicha.git/drbdd/metadata"
 	"example.org/classicha.git/drbdd/replica"
 	"example.org/classicha.git/drbdd/wire"
 )
@@ -118,5 +120,56 @@ func TestNineIsSynced(t *testing.T) {
 	}
 	if v := h.r.View().Volumes[0]; v.Conn != wire.SyncSource {
 		t.Errorf("it is %s", v.Conn)
+	}
+}
+
+// DRBD 9.3.3 wants to be the source for a Primary that crashed, and so did this node.
+func TestCrashedPrimaryMeetsNine(t *testing.T) {
+	h := newHostOn(t, replica.DefaultDiskOptions(), 0, func(s *metadata.Superblock, bm *metadata.Bitmap) {
+		inSync(s, bm)
+		s.Flags |= metadata.CrashedPrimary
+		bm.Set(5, 1)
+	})
+	for _, want := range []wire.ConnState{wire.WFConnection, wire.WFBitMapS} {
+		h.step(replica.Up{Dialect: nine})
+		h.hear(wire.CmdProtocol, wire.Protocol{Protocol: 3})
+		h.hear(wire.CmdSizes, wire.Sizes{DSize: hostSectors, CSize: hostSectors, MaxBioSize: 1 << 20})
+		h.hear(wire.CmdUUIDs, wire.UUIDs{Current: 0x1234})
+		h.hear(wire.CmdState, secondary(wire.WFReportParams))
+		if v := h.r.View().Volumes[0]; v.Conn != want || v.UUIDs.Bitmap != 0x1234 {
+			t.Fatalf("it is %s with %+v, want %s and a generation after 1234", v.Conn, v.UUIDs, want)
+		}
+	}
+}
+
+func TestNoAttachBesideNine(t *testing.T) {
+	h, _ := meetsNine(t, replica.DontCare)
+	h.command(replica.DetachCmd{Force: true})
+	var said replica.Reply
+	h.watch = func(a replica.Action) {
+		if r, ok := a.(replica.Reply); ok {
+			said = r
+		}
+	}
+	h.command(backing(t, replica.DefaultDiskOptions(), inSync))
+	if v := h.r.View().Volumes[0]; said.Error == 0 || len(said.Info) != 1 || v.Disk != wire.Diskless || v.Conn != wire.Connected {
+		t.Errorf("the answer is %+v, and it is %s and %s", said, v.Conn, v.Disk)
+	}
+}
+
+func TestNineWithSeveralConnections(t *testing.T) {
+	h, told := newHost(t, true), false
+	h.step(replica.Up{Dialect: nine})
+	h.watch = func(a replica.Action) {
+		switch a := a.(type) {
+		case replica.Log:
+			told = told || strings.Contains(a.Text, "second connection")
+		case replica.Meta:
+			t.Error("metadata is written")
+		}
+	}
+	h.step(replica.Down{Cause: wire.BrokenPipe})
+	if !told {
+		t.Error("the log does not say why it may have left")
 	}
 }

@@ -50,6 +50,10 @@ func (v *volume) gotState(w wire.State) {
 		r.disconnected()
 		return
 	}
+	if v.due.newStorage && ps.Conn == wire.WFSyncUUID { // a role changed while they decided
+		r.lose(wire.NetworkFailure, "each node waits for new storage from the other; connecting again")
+		return
+	}
 	disk = newsOfDisk(os, ps, disk)
 	if v.considers(os, ps) {
 		v.handshake(ps, disk, os)
@@ -72,7 +76,11 @@ func met(c wire.ConnState) wire.ConnState {
 
 // endedByPeer ends a resync or verify that the peer says to be over, being Connected.
 func (v *volume) endedByPeer(os state.State, disk wire.DiskState) bool {
-	switch {
+	switch rs := v.rs; {
+	case rs != nil && rs.unanswered && !rs.newStorage && disk == wire.UpToDate:
+		// Either it said that before it agreed to a full sync on the other socket, or it takes no part in it.
+		v.r.lose(wire.NetworkFailure, "the peer calls its disk good before a full sync has begun there; connecting again")
+		return true
 	case os.Conn >= wire.SyncSource && os.Disk == wire.UpToDate && disk == wire.UpToDate && (os.PDisk == wire.Inconsistent || os.PDisk == wire.Consistent):
 		v.finishedByPeer(disk)
 		return true
@@ -142,7 +150,7 @@ func (v *volume) takeState(ps state.State, disk wire.DiskState, conn wire.ConnSt
 	if v.st.Conn >= wire.Connected && v.st.Conn != wire.WFBitMapT {
 		v.discarded() // a target has done it when the resync begins
 	}
-	if serves && v.st.Disk == wire.UpToDate && v.st.Role != wire.Primary && !v.dsk.gone() {
+	if serves && v.st.Disk == wire.UpToDate && v.peerMayWrite() && !v.dsk.gone() {
 		v.nextGeneration()
 	}
 	if os.Conn > wire.WFReportParams && conn > wire.Connected && ps.Conn <= wire.Connected && ps.Disk != wire.Negotiating && conn != os.Conn {
@@ -182,24 +190,26 @@ func (v *volume) ownDiskWith(ps state.State, conn wire.ConnState, serves bool) (
 	if v.due.newStorage && ps.Disk <= wire.Failed && ps.PDisk == wire.UpToDate {
 		c = state.Join(state.SetConn(wire.Connected), state.SetDisk(wire.UpToDate))
 	}
-	// What the Primary has marked may be missing here. It begins a resync before its I/O goes on.
-	if u := v.peer.uuids; (own == wire.Consistent || own == wire.Outdated) && ps.Role == wire.Primary && ps.Suspended() && u != nil && u.DirtyBits > 0 && conn == wire.Connected {
+	// What the Primary has marked may be missing here. It begins a resync before its I/O goes on. One that has outdated this
+	// disk may go on alone before it has heard of this meeting.
+	if u := v.peer.uuids; (own == wire.Consistent || own == wire.Outdated) && ps.Role == wire.Primary && ps.Suspended() && u != nil &&
+		(u.DirtyBits > 0 || ps.PDisk == wire.Outdated) && conn == wire.Connected {
 		v.provisional.was = own
 	}
 	return own, c
 }
 
-// begins tells which of two Secondaries with the same generation syncs what it has marked. If one disk was outdated
-// before they met, the other one was ahead of it. Else it is the only one that told of marks, which may be those of a
-// Primary that was frozen and then demoted; or, since the disks may have grown while they were apart, the one that
+// begins tells which of two Secondaries with the same generation syncs what it has marked: the only one that told of
+// marks, which may be those of a Primary that was frozen and then demoted. If both did and one disk was outdated before
+// they met, the other one was ahead of it. Else, since the disks may have grown while they were apart, it is the one that
 // breaks ties.
 func (v *volume) begins(own, peer wire.DiskState) bool {
-	if (own == wire.Outdated) != (peer == wire.Outdated) {
-		return peer == wire.Outdated
-	}
 	ownMarks, peerMarks := v.peer.dirtyTold > 0, v.peer.uuids != nil && v.peer.uuids.DirtyBits > 0
 	if ownMarks != peerMarks {
 		return ownMarks
+	}
+	if (own == wire.Outdated) != (peer == wire.Outdated) {
+		return peer == wire.Outdated
 	}
 	return v.r.peer.resolve
 }

@@ -15,6 +15,7 @@ type ranges struct{ list []*span }
 type span struct {
 	first, last uint64 // sectors, inclusive
 	read        bool
+	peers       bool // a write of the peer's application
 	running     bool
 	run         func()
 }
@@ -22,6 +23,8 @@ type span struct {
 func (a *span) conflicts(b *span) bool {
 	return a.first <= b.last && b.first <= a.last && !(a.read && b.read)
 }
+
+func (a *span) covers(b *span) bool { return a.first <= b.first && b.last <= a.last }
 
 // reading and writing are entries, for size bytes from sector on, that were not entered yet.
 func reading(sector uint64, size uint32) *span {

@@ -30,6 +30,15 @@ func (r *Resource) refence() {
 	default:
 		r.fence(nil)
 	}
+	r.dialAfterFence()
+}
+
+// dialAfterFence looks for a peer again that was Primary, once no handler runs for it.
+func (r *Resource) dialAfterFence() {
+	if r.fenceFirst && !r.fencing && !r.peer.up {
+		r.fenceFirst = false
+		r.settled()
+	}
 }
 
 // unfenced: a Primary whose peer may have the data and cannot be asked.
@@ -51,7 +60,6 @@ func (r *Resource) fenceEnded(was fenceEnd) {
 	switch was {
 	case fenceOK, fenceNot:
 		r.fenceDue, r.fenceFailed = false, false
-		return
 	case fenceFailed:
 		if !r.fenceDue || !r.unfenced() {
 			r.logf(Info, "fence-peer exit code %d: %s", r.fenceCode, fenceCodeText(r.fenceCode))

@@ -41,6 +41,7 @@ type Resource struct {
 	fencing                bool // the handler runs
 	fenceWaits             []fenceWait
 	fenceDue               bool   // a Primary lost its peer, and no result counted since
+	fenceFirst             bool   // that peer was Primary, too: it is not looked for before the handler has ended
 	fenceFailed            bool   // the handler is tried again: fenceCode was its last word
 	fenceCode              int    // of a handler that failed
 	fenceAgain             *timer // calls it again
@@ -230,7 +231,7 @@ func (r *Resource) env(v *volume) state.Env {
 		e.Version = r.peer.dialect.Version
 	}
 	if r.net != nil {
-		e.TwoPrimaries = r.net.TwoPrimaries
+		e.TwoPrimaries = r.twoPrimaries()
 		e.VerifyAlg = r.net.VerifyAlg != ""
 	}
 	for _, o := range r.vols {

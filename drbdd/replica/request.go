@@ -16,6 +16,7 @@ const (
 	partTaken               // the peer has it in memory, or the network has it (B, A)
 	partOK                  // written
 	partFailed              // failed, or the connection was lost
+	partRefused             // the peer wrote there itself: see conflict.go
 )
 
 // appIO is what the applications have under way.
@@ -88,6 +89,10 @@ func (v *volume) start(q *appReq) {
 		q.starting = true
 		q.peerSpan = writing(q.Sector, q.Size)
 		v.peerOrder.enter(q.peerSpan, func() {
+			if v.r.twoPrimaries() {
+				v.hotWrite(q)
+				return
+			}
 			q.diskSpan = writing(q.Sector, q.Size)
 			v.diskOrder.enter(q.diskSpan, func() { v.hotWrite(q) })
 		})
@@ -174,6 +179,7 @@ func (v *volume) tellsOutOfSync() bool {
 func (v *volume) hotWrite(q *appReq) {
 	if b := v.dsk; v.usable() && q.hotOn != b {
 		q.hotOn, q.starting = b, true // also one that begins anew, which other news must not end meanwhile
+		v.leaveDisk(q)
 		b.al.hold(q.Sector, q.Size, func() { v.write(q) })
 		return
 	}
@@ -183,7 +189,8 @@ func (v *volume) hotWrite(q *appReq) {
 // write sends a write to the disks, or has it wait until it is known which of them get it.
 func (v *volume) write(q *appReq) {
 	r := v.r
-	if r.suspended() || v.st.Unsettled() {
+	halfDone := q.net == partRefused && r.peer.up && !r.suspFen // the disks differ until it is made again
+	if r.suspended() && !halfDone || v.st.Unsettled() {
 		v.freeze(q) // until it is known what the disk is worth; then it gets the write, or a mark
 		return
 	}
@@ -205,6 +212,9 @@ func (v *volume) write(q *appReq) {
 		v.hotWrite(q)
 	case !local && !remote:
 		v.noData(q)
+	case q.diskSpan == nil: // with two Primaries its turn on the disk comes last
+		q.diskSpan, q.starting = writing(q.Sector, q.Size), true
+		v.diskOrder.enter(q.diskSpan, func() { v.write(q) })
 	default:
 		v.issue(q, local, remote)
 	}
@@ -259,6 +269,8 @@ func (v *volume) issue(q *appReq, local, remote bool) {
 			d.Op, d.Unmap = Zero, true
 		}
 		b.submit(d, func(done DiskDone) { v.localWritten(q, b, done.OK) })
+	} else {
+		v.leaveDisk(q)
 	}
 }
 
@@ -292,6 +304,7 @@ func (v *volume) localWritten(q *appReq, b *backing, ok bool) {
 		v.diskFailed(b, "WRITE", q.Sector, q.Size)
 	}
 	v.settled(q)
+	v.leaveDisk(q)
 	v.advance(q)
 }
 
@@ -321,6 +334,10 @@ func (q *appReq) netSatisfied() bool {
 // advance completes a write once both parts allow it.
 func (v *volume) advance(q *appReq) {
 	if q.done || q.frozen || q.starting || q.local == partPending {
+		return
+	}
+	if q.net == partRefused {
+		v.postpone(q)
 		return
 	}
 	if !q.netSatisfied() {
@@ -383,53 +400,5 @@ func (v *volume) markLost(q *appReq) {
 	if b := v.dsk; b != nil {
 		b.oos(q.Sector, q.Size)
 		q.marked = b
-	}
-}
-
-// flush makes what was completed stable here, and closes the epoch, so that the
-// peer does the same. Without a good disk here the word of the peer that has the data is
-// waited for.
-func (v *volume) flush(q *appReq) {
-	r := v.r
-	if v.st.Unsettled() {
-		v.freeze(q) // until it is known what the disk is worth: it may lack what its cache had
-		return
-	}
-	r.tl.next()
-	if v.usable() && v.st.Disk == wire.UpToDate {
-		v.dsk.flush(func(ok bool) {
-			if v.st.Disk != wire.UpToDate {
-				v.start(q)
-				return
-			}
-			err := OK
-			if !ok {
-				err = EIO
-			}
-			v.answer(q, err, 0)
-		})
-		return
-	}
-	if v.st.PDisk != wire.UpToDate {
-		v.noData(q)
-		return
-	}
-	if len(r.tl.reqs) == 0 {
-		v.flushedThere(q)
-		return
-	}
-	r.tl.whenPromised(func(ok bool) {
-		if ok && v.st.Disk != wire.UpToDate && v.st.Disk != wire.Negotiating && v.st.PDisk == wire.UpToDate {
-			v.flushedThere(q)
-		} else {
-			v.start(q) // a disk that came meanwhile counts as well, or only that
-		}
-	})
-}
-
-// flushedThere answers a flush by the word of the peer, when it is on record that only the peer has the data.
-func (v *volume) flushedThere(q *appReq) {
-	if !v.gate.keeps(q) {
-		v.answer(q, OK, 0)
 	}
 }

@@ -40,6 +40,7 @@ func (v *volume) gotResyncRequest(cmd wire.Command, q wire.BlockReq, digest []by
 		return
 	}
 	rs.unanswered = false
+	v.generation.peerMayHave = v.generation.peerMayHave && rs.fromAhead // who asks has the identifier of the resync
 	d := Disk{Op: Read, Sector: q.Sector, Size: q.Size, WantZeroes: cmd == wire.CmdRSThinReq}
 	if cmd == wire.CmdCsumRSRequest {
 		if d.Digest = r.net.CsumsAlg; d.Digest == "" {

@@ -91,7 +91,7 @@ func (v *volume) startSource() {
 			r.disconnected()
 			return
 		}
-		v.generation.peerMayHave = v.generation.peerMayHave || s.from == wire.Ahead && b.super.UUIDs.Bitmap == 0 // it has this generation until it hears of the resync
+		v.generation.peerMayHave = v.generation.peerMayHave || b.super.UUIDs.Bitmap == 0 // it has this generation until it hears of the resync
 		x := gi.StartAsSource(&b.super.UUIDs, gi.SyncUUID(b.super.UUIDs, r.rng.uuid()))
 		v.logUUIDs("updated sync UUID")
 		begin := func(ok bool) {
@@ -117,7 +117,7 @@ func (v *volume) beSource(x uint64, from wire.ConnState) {
 	v.peerKnows() // it has sent its marks
 	v.send(wire.CmdSyncUUID, wire.SyncUUID{UUID: x})
 	v.beginResync(false)
-	v.rs.newStorage = from == wire.Connected
+	v.rs.newStorage, v.rs.fromAhead = from == wire.Connected, from == wire.Ahead
 	// The target was in sync and nothing that it said shows that it knows better: one that asked for a full sync
 	// keeps a good disk if our consent gets lost.
 	v.rs.unanswered = v.rs.newStorage || from == wire.StartingSyncS
@@ -135,7 +135,11 @@ func (v *volume) beSource(x uint64, from wire.ConnState) {
 // The generation identifiers were left alone meanwhile, so the handshake found
 // nothing to do.
 func (v *volume) syncMarked() {
-	if v.st.Conn != wire.Connected || v.starting() || !v.unequal() {
+	if v.st.Conn != wire.Connected || v.starting() || !v.unequal() || v.bothPrimary() {
+		return
+	}
+	if v.r.peer.dialect.Nine {
+		v.meetNineAgain()
 		return
 	}
 	v.newCurrent()

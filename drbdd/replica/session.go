@@ -78,6 +78,12 @@ func (r *Resource) up(e Up) {
 		r.disconnected()
 		return
 	}
+	if e.Dialect.Nine {
+		r.logf(Info, "the peer is a DRBD 9 that speaks the protocol of 8.4: no disk can be attached here while it is connected")
+	}
+	if r.net.TwoPrimaries && !r.twoPrimaries() {
+		r.logf(Warn, "allow-two-primaries rests: the peer is older than DRBD 8.4, and cannot resolve concurrent writes")
+	}
 	r.peer.integrity[0] = r.net.IntegrityAlg
 	flags := uint32(0)
 	if r.net.DiscardMyData {
@@ -149,6 +155,9 @@ func (r *Resource) down(e Down) {
 	}
 	p := r.peer
 	r.peer = session{}
+	if p.dialect.Nine && !p.protocol {
+		r.logf(Warn, nineLeftAtOnce)
+	}
 	if r.cs == wire.WFReportParams {
 		r.setConn(e.Cause)
 	}
@@ -187,6 +196,7 @@ func (r *Resource) endSession(p session) {
 	r.tlLost()
 	for _, v := range r.vols {
 		v.restartReads()
+		v.contendAgain()
 	}
 	r.nextClusterChange()
 	r.soon(r.refence)
@@ -198,7 +208,7 @@ func (r *Resource) dial() {
 	r.setConn(wire.WFConnection)
 	r.dialing = true
 	for _, v := range r.vols {
-		if b := v.dsk; v.unstableData() && !b.settling && v.st.Role != wire.Primary {
+		if b := v.dsk; v.unstableData() && !b.settling && (v.st.Role != wire.Primary || r.twoPrimaries()) {
 			b.settling = true
 			b.makeStable(func(bool) {
 				b.settling = false
@@ -211,7 +221,7 @@ func (r *Resource) dial() {
 
 // settled goes on with dial when no disk has to be waited for any more.
 func (r *Resource) settled() {
-	if !r.dialing || r.cs != wire.WFConnection || r.net == nil {
+	if !r.dialing || r.fenceFirst || r.cs != wire.WFConnection || r.net == nil {
 		return
 	}
 	for _, v := range r.vols {

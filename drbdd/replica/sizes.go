@@ -99,11 +99,17 @@ func (v *volume) gotSizes(s wire.Sizes) {
 	if complaint != "" {
 		v.logf(Error, "%s", complaint)
 	}
+	if v.bitmaps.in != nil && metadata.Bits(sectors) != b.bm.Bits() { // its end would never come
+		v.setSize(sectors, true)
+		r.lose(wire.NetworkFailure, "the size of the device changed while a bitmap was received; connecting again")
+		return
+	}
 	// A peer that follows a part of the way, since its disk has grown once more meanwhile, has that part synced.
 	back := sectors < v.size && sectors <= v.sizing.grewFrom && s.CSize != 0 && v.st.Conn > wire.WFReportParams
 	grown := !back && (sectors > v.size && v.size != 0 || v.sizing.resize.grown)
 	// The answer to a resize from here may come without the flag.
 	clean := s.Flags&wire.DDSNoResync != 0 || v.sizing.resize.clean
+	answer := r.peer.dialect.Nine && sectors > v.size // it asks for none, and begins no resync without
 	v.setSize(sectors, !clean)
 	if n := min(s.MaxBioSize, 1<<20); b.super.LaPeerMaxBioSize != n {
 		b.super.LaPeerMaxBioSize = n
@@ -113,7 +119,7 @@ func (v *volume) gotSizes(s wire.Sizes) {
 		v.notGrown()
 	}
 	if v.st.Conn > wire.WFReportParams {
-		if s.CSize != v.size || v.sizing.told != v.offer() {
+		if answer || s.CSize != v.size || v.sizing.told != v.offer() {
 			v.sizing.told = v.offer()
 			v.sendSizes(s.Flags)
 		}

@@ -95,7 +95,8 @@ func (r *Resource) peerIsBack() {
 		}
 	}
 	for _, v := range r.vols {
-		v.generation.due = v.generation.due && v.st.PDisk <= wire.Failed // it came back without its disk
+		// Writes do not reach a peer that came back without its disk, or whose resync has not begun.
+		v.generation.due = v.generation.due && (v.st.PDisk <= wire.Failed || v.st.Conn == wire.WFBitMapS)
 	}
 	r.resume(wire.SuspFen)
 }

@@ -117,3 +117,19 @@ func TestMarksOfTwoSecondaries(t *testing.T) {
 		}
 	}
 }
+
+// A peer that crashed as Primary returns to a frozen one, whose writes go on before the resync begins. Without a new
+// generation the peer would be the source when they meet next as Secondaries.
+func TestCrashedPrimaryReturnsWhileFrozen(t *testing.T) {
+	f := primary(t, replica.ResourceAndStonith)
+	f.cut()
+	f.ends(20)
+	f.ev(replica.Up{Dialect: wire.Dialect{Version: 101, Features: wire.AllFeatures}},
+		replica.Packet{Sock: wire.DataSocket, Cmd: wire.CmdProtocol, Body: wire.Protocol{Protocol: 3}},
+		replica.Packet{Sock: wire.DataSocket, Cmd: wire.CmdSizes, Body: wire.Sizes{DSize: hostSectors, CSize: hostSectors, MaxBioSize: 1 << 20}},
+		replica.Packet{Sock: wire.DataSocket, Cmd: wire.CmdUUIDs, Body: wire.UUIDs{Current: 0x1234, Flags: wire.UUIDCrashedPrimary}})
+	f.says(wire.WFReportParams, wire.Outdated)
+	if v := f.r.View().Volumes[0]; v.Conn != wire.WFBitMapS || f.r.View().SuspFen || v.UUIDs.Bitmap == 0 {
+		t.Errorf("it is %s, frozen %v, with the identifiers %+v", v.Conn, f.r.View().SuspFen, v.UUIDs)
+	}
+}

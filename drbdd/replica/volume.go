@@ -31,6 +31,7 @@ type volume struct {
 
 	app       appIO
 	peerIO    peerIO
+	conflicts conflicts
 	demotions uint64 // that somebody wanted: each withdraws a promotion that is under way
 	diskOrder ranges // what touches the own disk
 	// peerOrder orders writes of the application and requests of a resync to this node,
@@ -54,6 +55,7 @@ type peerInfo struct {
 	dirtyTold  uint64         // dirty bits that our P_UUIDS told
 	owesAttach bool           // it was told of a disk that was attached here, and did not answer yet
 	seq        uint32         // of packets to it (section 9.1)
+	numbers    sequence       // of packets from it
 }
 
 // state is the state with the flags that belong to the resource.

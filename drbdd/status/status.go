@@ -115,6 +115,10 @@ func (p *statusPrinter) connection() {
 	if p.Verbose || congested {
 		p.field(6, "congested", yesNo(congested))
 	}
+	if v.Net != nil && v.Net.Dialect.Nine {
+		p.field(6, "peer-drbd", "9")
+		p.field(6, "attach", "only-disconnected")
+	}
 	p.newline()
 	if p.Verbose || p.Statistics || up {
 		for _, v := range v.Volumes {

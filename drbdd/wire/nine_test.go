@@ -49,7 +49,7 @@ func TestStreamsOfNine(t *testing.T) {
 			}
 		}
 	}
-	if streams != 27 {
-		t.Errorf("%d streams, want 27", streams)
+	if streams != 43 {
+		t.Errorf("%d streams, want 43", streams)
 	}
 }

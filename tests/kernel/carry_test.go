@@ -11,6 +11,7 @@ func (p *pair) swap() {
 	i := p.k.n
 	p.k.n, p.k.img, p.o.img = p.oursAt, p.o.img, p.k.img
 	p.oursAt = i
+	p.convert()
 }
 
 // A disk of the kernel goes on with drbdd, and one of drbdd with the kernel, and

@@ -110,7 +110,7 @@ func TestPauseAndWritesDuringResync(t *testing.T) {
 
 // The link breaks in the middle of a resync and again; it goes on where it was.
 func TestInterruptedResync(t *testing.T) {
-	opt := options{disk: []string{"--resync-rate=4000"}}
+	opt := options{disk: []string{"--resync-rate=4000", "--c-max-rate=4000"}} // DRBD 9 goes by the second
 	fromEach(t, opt, func(t *testing.T, p *pair, s side) {
 		p.connectBoth("Inconsistent/Inconsistent")
 		must(t, s, "primary", "0", "--force")

@@ -17,7 +17,7 @@ func TestDisklessPrimary(t *testing.T) {
 		p.writes(s)
 		p.load4(s)
 		p.reads(s)
-		p.attachDisk(s)
+		p.attachAgain(s)
 		p.resynced(2) // of all that the activity log of the Primary had
 		p.writes(s)
 		p.reads(s)
@@ -36,7 +36,7 @@ func TestDisklessSecondary(t *testing.T) {
 		state(t, primary, stateLimit, "Connected", "Primary/Secondary", "UpToDate/Diskless")
 		p.writes(primary)
 		p.load4(primary)
-		p.attachDisk(s)
+		p.attachAgain(s)
 		p.partial(2)
 		p.writes(primary)
 		must(t, primary, "secondary", "0")
@@ -62,7 +62,7 @@ func TestDisklessFromTheStart(t *testing.T) {
 		must(t, p.other(s), "primary", "0")
 		p.reads(p.other(s))
 		must(t, p.other(s), "secondary", "0")
-		p.attachDisk(s)
+		p.attachAgain(s)
 		p.finish()
 	})
 }

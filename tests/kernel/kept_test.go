@@ -47,7 +47,11 @@ func TestKilledDaemonWithADevice(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer unix.Munmap(b)
+	defer func() {
+		if !t.Failed() { // else the writer may still use it
+			_ = unix.Munmap(b)
+		}
+	}()
 
 	stop, done := make(chan struct{}), make(chan error, 1)
 	count := 0

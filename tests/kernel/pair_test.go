@@ -145,7 +145,7 @@ func (w *world) bare(t *testing.T, opt options) *pair {
 	}
 	p := &pair{t: t, w: w, opt: opt}
 	p.o = &ours{net: w.net, dir: dir, img: filepath.Join(dir, "disk")}
-	p.k = &theirs{m: w.m, n: w.next, img: w.files[w.next]}
+	p.k = &theirs{m: w.m, n: w.next, img: w.files[w.next], nine: &nine{}}
 	w.next++
 	if st, err := os.Stat(w.m.Console()); err == nil {
 		p.k.since = st.Size()

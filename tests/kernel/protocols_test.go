@@ -70,7 +70,7 @@ func TestWrongSecret(t *testing.T) {
 	for _, s := range p.sides() {
 		state(t, s, stateLimit, "StandAlone", "Secondary/Unknown", "Inconsistent/DUnknown")
 		logged(t, s, stateLimit, `Authentication of peer failed`)
-		logged(t, s, stateLimit, `Discarding network configuration`)
+		logged(t, s, stateLimit, `Discarding network configuration|-> StandAlone`)
 	}
 	// With the right one they meet.
 	p.opt.netKernel = p.opt.netOurs

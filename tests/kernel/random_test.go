@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"testing"
 	"time"
+
+	"example.org/classicha.git/tests/kernel/vm"
 )
 
 // Anything at any time for a while, one after the other, with one Primary that may
@@ -83,9 +85,13 @@ func (p *pair) event(r *rand.Rand, primary side) side {
 		t.Logf("%s is detached, a Secondary", secondary.name())
 		must(t, secondary, "detach", "0")
 		meanwhile()
-		p.attachDisk(secondary)
+		p.attachAgain(secondary)
 	case 5:
+		if vm.Nine() && primary == side(p.o) {
+			break // it would get its disk back only as a Secondary
+		}
 		t.Logf("%s is detached, the Primary", primary.name())
+		p.synced() // or there is no other good disk
 		must(t, primary, "detach", "0")
 		meanwhile()
 		p.attachDisk(primary)

@@ -16,6 +16,7 @@ type theirs struct {
 	img   string
 	at    int   // the minor that is written and read
 	since int64 // where the console was when this test began
+	nine  *nine
 }
 
 func (k *theirs) name() string  { return "kernel" }
@@ -31,11 +32,21 @@ func (k *theirs) run(limit time.Duration, args ...string) (string, int, error) {
 }
 
 func (k *theirs) setup(limit time.Duration, args ...string) (string, int, error) {
+	if vm.Nine() {
+		return k.setupNine(limit, args)
+	}
 	return k.run(limit, append([]string{"drbdsetup"}, args...)...)
 }
 
 func (k *theirs) meta(args ...string) (string, int, error) {
-	return k.run(setupLimit, append([]string{"drbdmeta", "0", "v08", k.disk(), "internal"}, args...)...)
+	format := "v08"
+	if vm.Nine() {
+		format = "v09"
+		if args[0] == "create-md" {
+			args = append([]string{args[0], "1"}, args[1:]...) // peers
+		}
+	}
+	return k.run(setupLimit, append([]string{"drbdmeta", fmt.Sprint(k.at), format, k.disk(), "internal"}, args...)...)
 }
 
 func (k *theirs) cat(path string) string {
@@ -43,7 +54,12 @@ func (k *theirs) cat(path string) string {
 	return r.Out
 }
 
-func (k *theirs) proc() string { return k.cat("/proc/drbd") }
+func (k *theirs) proc() string {
+	if vm.Nine() {
+		return k.procNine()
+	}
+	return k.cat("/proc/drbd")
+}
 
 func (k *theirs) log() string {
 	b, _ := os.ReadFile(k.m.Console())

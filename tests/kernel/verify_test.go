@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"example.org/classicha.git/tests/kernel/talk"
+	"example.org/classicha.git/tests/kernel/vm"
 )
 
 // spoil changes blocks of a side's disk behind its back.
@@ -52,7 +53,7 @@ func TestVerify(t *testing.T) {
 		t.Log("five blocks of the Secondary differ")
 		p.spoil(p.o, 1, 2, 100, 3000, p.size/4096-1)
 		must(t, starter, "verify", "0")
-		logged(t, starter, syncLimit, `Online verify found 5 4k block out of sync`)
+		logged(t, starter, syncLimit, `Online verify found 5 4k blocks? out of sync`)
 		for _, s := range p.sides() {
 			v := state(t, s, stateLimit, "Connected", "", "UpToDate/UpToDate")
 			if v.oosKiB != 20 {
@@ -60,6 +61,9 @@ func TestVerify(t *testing.T) {
 			}
 		}
 		p.disconnect(p.o)
+		if vm.Nine() { // it begins a generation only with a write, and forgets its marks without
+			p.write(p.k, 0, 4096, 4096, 1)
+		}
 		p.connect(p.o)
 		p.partial(2)
 
@@ -67,7 +71,7 @@ func TestVerify(t *testing.T) {
 		p.move(p.o)
 		p.spoil(p.k, 7, 1234)
 		must(t, starter, "verify", "0")
-		logged(t, starter, syncLimit, `Online verify found 2 4k block out of sync`)
+		logged(t, starter, syncLimit, `Online verify found 2 4k blocks? out of sync`)
 		state(t, p.k, stateLimit, "Connected", "", "")
 		p.disconnect(p.k)
 		p.connect(p.k)

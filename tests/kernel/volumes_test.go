@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"example.org/classicha.git/tests/kernel/talk"
+	"example.org/classicha.git/tests/kernel/vm"
 )
 
 // Two volumes of one resource share a connection, its epochs and its barriers: both
@@ -41,7 +42,9 @@ func TestTwoVolumes(t *testing.T) {
 			for i, s := range []side{p.k, p.o, p.k} {
 				if i > 0 {
 					must(t, p.other(s), "secondary", "0")
-					refused(t, s, 11, "primary", "0") // volume 1 is Primary over there
+					if !vm.Nine() || s == side(p.k) { // DRBD 9 has one role for all volumes
+						refused(t, s, 11, "primary", "0") // volume 1 is Primary over there
+					}
 					must(t, p.other(s), "secondary", "1")
 					must(t, s, "primary", "0")
 					must(t, s, "primary", "1")
@@ -104,7 +107,7 @@ func (p *pair) second() (*ours, *theirs) {
 			if s == side(&o) {
 				out, code, err = o.program(setupLimit, append([]string{"drbdmeta", "--force", "1", "v08", o.img, "internal"}, cmd...)...)
 			} else {
-				out, code, err = k.run(setupLimit, append([]string{"drbdmeta", "1", "v08", k.disk(), "internal"}, cmd...)...)
+				out, code, err = k.meta(cmd...)
 			}
 			if err != nil || code != 0 {
 				p.t.Fatalf("%s: drbdmeta 1 %v: %d %v %s", s.name(), cmd, code, err, out)

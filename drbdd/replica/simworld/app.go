@@ -35,6 +35,7 @@ type request struct {
 	first   []uint64 // Read: what it may return, by sector
 	also    []cell   // and what else
 	issued  uint64
+	there   bool // the other Primary has acknowledged it, and may have written over it since
 	again   bool // a killed daemon had it, too
 	at      time.Duration
 	then    func(err replica.Errno) // of reads of the final check, and of requests from outside
@@ -159,6 +160,7 @@ func (a *app) issue() {
 	w.lastID++
 	r.id = w.lastID
 	a.begin(r)
+	a.provoke(r)
 }
 
 // begin registers a request and gives it to the daemon.
@@ -177,6 +179,7 @@ func (a *app) begin(r *request) {
 		w.stats.Writes++
 		w.lastWrite = w.Now()
 		r.w = w.newWrite(r)
+		r.w.by = a
 		v.writeBegins(a, r)
 	}
 	a.open[r.id] = r
@@ -284,6 +287,7 @@ func (n *node) judge(v *volume, r *request, err replica.Errno, got payload) {
 	default:
 		v.writeEnds(n, r, true)
 	}
+	v.checkBoth(n, r)
 }
 
 // excuse: an error may reach the application only if the good disks had trouble.

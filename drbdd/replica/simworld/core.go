@@ -23,7 +23,7 @@ type Factory func(cfg replica.Config, seed uint64) Core
 type Violation struct {
 	Seed uint64
 	At   time.Duration // virtual time
-	Rule string        // D1...D7, contract, wire, live, panic
+	Rule string        // D1...D8, contract, wire, live, panic
 	Text string
 }
 
@@ -53,12 +53,15 @@ func Run(seed uint64, f Factory, verbose io.Writer) error {
 }
 
 // RunStats is Run with numbers.
-func RunStats(seed uint64, f Factory, verbose io.Writer) (st Stats, err error) {
-	w := newWorld(seed, f, verbose)
-	if verbose == nil {
+func RunStats(seed uint64, f Factory, verbose io.Writer) (Stats, error) {
+	return newWorld(seed, f, verbose, func(*world) {}).result()
+}
+
+func (w *world) result() (st Stats, err error) {
+	if w.out == nil {
 		defer func() {
 			if p := recover(); p != nil {
-				st, err = w.stats, &Violation{Seed: seed, At: w.Now(), Rule: "panic", Text: fmt.Sprint(p)}
+				st, err = w.stats, &Violation{Seed: w.seed, At: w.Now(), Rule: "panic", Text: fmt.Sprint(p)}
 			}
 		}()
 	}

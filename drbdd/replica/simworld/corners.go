@@ -26,6 +26,10 @@ const (
 	lateFlush
 	noBuffers
 	manyPackets
+	twoPrimaries
+	superseded
+	retried
+	primariesPart
 	corners
 )
 
@@ -34,6 +38,7 @@ var cornerNames = [corners]string{
 	"Primary without a disk loses its power", "attach to a node without a disk", "attach to a Primary without a disk",
 	"attach without a peer", "attach with a peer", "source of a resync loses its disk", "target of a resync loses its disk",
 	"last flush of a resync takes more than 10 s", "no buffers for what the peer sends", "packets wait in the core",
+	"two Primaries write", "a write is superseded", "a write is made again", "one of two Primaries goes on alone",
 }
 
 // Corners counts runs by the corners that they came to.

@@ -87,6 +87,8 @@ func (w *world) good() bool {
 		}
 		if n.app != nil && n.app.serving {
 			apps++
+		} else if n.app != nil && w.p.net.TwoPrimaries {
+			return false
 		}
 		v := n.look()
 		if v.Susp || v.SuspFen || v.SuspNod {
@@ -162,7 +164,7 @@ func (w *world) treat(n *node) {
 	if !n.ready {
 		return
 	}
-	if w.mend(n) {
+	if w.oneLeaves(n) || w.mend(n) {
 		return
 	}
 	if view.Net == nil {
@@ -203,7 +205,7 @@ func (w *world) treat(n *node) {
 // lastResort: nobody has good data, and nobody is about to get it. What one node has
 // is declared to be good.
 func (w *world) lastResort() {
-	bad, fresh := false, true
+	bad, fresh := false, w.primary().app == nil
 	for _, v := range w.vols {
 		fresh = fresh && v.lin[0].br == nil && v.lin[1].br == nil
 	}

@@ -114,6 +114,7 @@ func (v *volume) holders(n *node, r *request) {
 	if !h[n.i] && r.w != nil && v.wrote(n.i, r) {
 		h[n.i] = true // it was written here before the disk was taken away
 	}
+	h[1-n.i] = h[1-n.i] || r.there
 	if !h[0] && !h[1] {
 		h[1-n.i] = true // half of a disk has it: two faults at a time
 	}
@@ -257,6 +258,14 @@ func (w *world) diskless(n *node) {
 	}
 }
 
+// givesUp: a Primary without good data was demoted. With protocols A and B its failed disk may have had the last writes.
+func (n *node) givesUp() {
+	for _, v := range n.w.vols {
+		x := n.vol(v.nr)
+		v.orphan = v.orphan || x != nil && x.Disk != wire.UpToDate && x.Pdsk != wire.UpToDate
+	}
+}
+
 // promoted is called when a node became Primary: what it will serve from now on
 // has to be the newest there is (D1, D4, D5).
 func (n *node) promoted(force bool) {
@@ -356,6 +365,10 @@ func (v *volume) promoted(n *node, force bool) {
 		return
 	case n.app != nil:
 		v.checkContent(src, "its daemon was killed and has a successor", n.app)
+	case v.joins(n):
+		v.checkContent(src, "promoted as the second Primary", nil)
+		v.merge(src)
+		return
 	case n.peer().app != nil:
 		v.checkContent(src, "promoted beside another Primary", nil)
 		v.fork(src, secondPrimary, false)
@@ -366,7 +379,7 @@ func (v *volume) promoted(n *node, force bool) {
 		v.rebase(src)
 	}
 	if x.Conn < wire.Connected || x.Pdsk != wire.UpToDate {
-		if o := &v.lin[1-n.i]; o.br == v.lin[src].br {
+		if o := &v.lin[1-n.i]; o.br == v.lin[src].br && (!w.p.net.TwoPrimaries || n.peer().app == nil) { // else see parts
 			if o.current {
 				o.fell = w.next()
 			}

@@ -22,6 +22,7 @@ func (w *world) manage() {
 
 func (w *world) managed() {
 	w.resume()
+	w.promoteSecond()
 	if w.nodes[0].app != nil || w.nodes[1].app != nil || w.moving || w.over {
 		return
 	}
@@ -156,6 +157,7 @@ func (n *node) demote(then func(ok bool)) {
 		n.roles(0, func(nr int) replica.Verb { return replica.SecondaryCmd{Vol: nr} }, func(good bool) {
 			n.busy--
 			if good {
+				n.givesUp()
 				n.app = nil
 			} else {
 				a.resume()

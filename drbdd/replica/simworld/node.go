@@ -211,6 +211,7 @@ func (n *node) carryOut(a replica.Action) {
 			w.fail("contract", "%s: Send %s without a connection", n, a.Cmd)
 			return
 		}
+		n.answers(a)
 		n.end.send(a)
 	case replica.Disk:
 		if v := n.device(a.Vol, "Disk"); v != nil {

@@ -38,10 +38,10 @@ func (n *node) observe() {
 		v, old := w.vols[x.Vol], n.seen[x.Vol]
 		now := seen{x.Conn, x.Disk, x.Pdsk, x.Role}
 		n.seen[x.Vol] = now
-		if x.Role == wire.Primary && x.Peer == wire.Primary {
+		if x.Role == wire.Primary && x.Peer == wire.Primary && !w.p.net.TwoPrimaries {
 			w.fail("D5", "%s vol %d: Primary/Primary", n, v.nr)
 		}
-		if x.Role == wire.Primary && x.Conn >= wire.Connected {
+		if x.Role == wire.Primary && x.Conn >= wire.Connected && !w.p.net.TwoPrimaries {
 			p := n.peer()
 			if y := p.vol(v.nr); y != nil && y.Role == wire.Primary && y.Conn >= wire.Connected && n.end != nil && p.end != nil && p.end.c == n.end.c {
 				w.fail("D5", "vol %d: both nodes are Primary and %s/%s with each other", v.nr, x.Conn, y.Conn)
@@ -128,7 +128,7 @@ func (v *volume) becameTarget(n *node, c wire.ConnState, was wire.DiskState) {
 		if w.unruly && w.p.net.Protocol != 'C' && (w.outside != nil || s.br != nil && s.br != t.br && t.br.alone < s.br.born) {
 			wanted = true // it acknowledged before it noticed that it is alone, and died or lost its disk; the peer was Primary, too
 		}
-		if was == wire.Inconsistent && n.app == nil {
+		if was == wire.Inconsistent && (n.app == nil || t.br.last == 0 && t.br.parent == nil) {
 			wanted = true // "due to disk states": an I/O error made it so, and pass_on let it
 		}
 		if t.br.forced || s.br != nil && s.br.forced && s.br != t.br {
@@ -185,7 +185,9 @@ func (v *volume) claimed(n *node, connected bool) {
 		return
 	}
 	*t = lineage{br: s.br, current: true}
-	v.compare(0)
+	if x := p.vol(v.nr); x != nil && x.Disk == wire.UpToDate { // else it lacks the write under which it failed
+		v.compare(0)
+	}
 }
 
 // inSync tells whether both nodes say so of each other now.

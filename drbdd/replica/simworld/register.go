@@ -11,6 +11,7 @@ import (
 // write is something that changes data: a write, a discard, zeroes.
 type write struct {
 	id            uint32
+	by            *app
 	vol           int
 	op            replica.Op
 	sector        uint64
@@ -127,9 +128,11 @@ func (v *volume) readBegins(a *app, r *request) {
 			r.also = append(r.also, cell{uint32(i), c.val})
 		}
 	}
-	for _, o := range a.open {
-		if o.w != nil && o.vol == r.vol {
-			r.mayRead(o)
+	for _, b := range a.rivals() {
+		for _, o := range b.open {
+			if o.w != nil && o.vol == r.vol {
+				r.mayRead(o)
+			}
 		}
 	}
 }
@@ -159,9 +162,11 @@ func (v *volume) writeBegins(a *app, r *request) {
 			v.g.add(s / perBlock)
 		}
 	}
-	for _, o := range a.open {
-		if o.op == replica.Read && o.vol == r.vol {
-			o.mayRead(r)
+	for _, b := range a.rivals() {
+		for _, o := range b.open {
+			if o.op == replica.Read && o.vol == r.vol {
+				o.mayRead(r)
+			}
 		}
 	}
 }
@@ -172,6 +177,9 @@ func (v *volume) readEnds(n *node, r *request, got payload) {
 	if r.br != v.served(n) {
 		return // the data changed hands meanwhile, with the administrator's will
 	}
+	if r.br.why == secondPrimary && r.br != v.lin[n.i].br && v.alone[1-n.i] && n.peer().app != nil && (n.peer().end == nil || !n.peer().end.up) {
+		return // its source was promoted behind a cut that it has not noticed yet
+	}
 	for i := range r.sectors {
 		s := r.sector + uint64(i)
 		x := got.at(i)
@@ -180,6 +188,9 @@ func (v *volume) readEnds(n *node, r *request, got payload) {
 				w.name(x, s), w.names(r.allowed(i), s))
 			return
 		}
+	}
+	if w.p.net.TwoPrimaries {
+		return // a write of a Primary that has died may still be on its way
 	}
 	// Which of several possible values it is, is known now, if nothing else goes on there.
 	v.sectorsOf(r.sector, r.sectors, func(s uint64, slot, i int) {
@@ -212,6 +223,9 @@ func (v *volume) readEnds(n *node, r *request, got payload) {
 // writeEnds takes the acknowledgement of a write. A failed one changed nothing.
 func (v *volume) writeEnds(n *node, r *request, done bool) {
 	w := v.w
+	if done {
+		v.parts(n, r)
+	}
 	r.w.ended = w.next()
 	if !done {
 		return
@@ -244,13 +258,18 @@ func (v *volume) writeEnds(n *node, r *request, done bool) {
 func (v *volume) writeUnknown(r *request) {
 	w := v.w
 	r.w.ended = w.next()
+	for _, l := range v.lin {
+		if w.p.net.TwoPrimaries && l.br != nil {
+			v.mayHave(l.br, r)
+		}
+	}
 	for s := r.sector; s < r.end(); s++ {
 		slot := v.g.slot[s/perBlock]
 		if slot < 0 {
 			continue
 		}
 		cs := r.br.at(int(slot))
-		cs[s%perBlock] = known(cs[s%perBlock], r.w.val(s), r.w.ended)
+		cs[s%perBlock] = known(cs[s%perBlock], r.w.val(s), w.unknownSince(r.w))
 	}
 }
 
@@ -297,6 +316,9 @@ func (v *volume) durable(n *node, sector uint64, sectors uint32, what string, wa
 		}
 		if have == cs[0].val || have != 0 && w.writes[writeOf(have)].issued > w.writes[writeOf(cs[0].val)].issued {
 			return // that, or a later write
+		}
+		if x := w.writes[writeOf(cs[0].val)]; w.p.net.TwoPrimaries && (x.by != n.app || have != 0 && w.writes[writeOf(have)].crosses(x)) {
+			return // each Primary flushes for itself
 		}
 		w.fail("D1", "%s vol %d: after a %s on %s sector %d (block %d) is %s, but a power cut would leave %s", keeper, v.nr, what, n, s, s/perBlock,
 			w.name(cs[0].val, s), w.name(have, s))

@@ -2,6 +2,7 @@ package simworld_test
 
 import (
 	"fmt"
+	"io"
 	"os"
 	"strings"
 	"sync"
@@ -18,32 +19,67 @@ func core(cfg replica.Config, seed uint64) simworld.Core { return replica.New(cf
 
 // TestSimulation runs RP_SEEDS seeds (default 500) from RP_SEED on. With RP_SEED
 // alone it runs that one and prints what happened.
-func TestSimulation(t *testing.T) {
+func TestSimulation(t *testing.T) { simulate(t, simworld.RunStats) }
+
+// TestTwoPrimaries is the same with an application on each node.
+func TestTwoPrimaries(t *testing.T) { simulate(t, simworld.RunTwoPrimaries) }
+
+// TestRareSeeds runs those that come to a corner which takes thousands of seeds to find.
+func TestRareSeeds(t *testing.T) {
+	for seed, corner := range map[uint64]string{
+		61022667: "resume-io between the two halves of a handshake with an outdated peer",
+		61029798: "the source of a full sync that the target never began is promoted alone",
+		61052314: "the source has its disk back, which does not know that the target has ended the resync",
+		61035781: "the size goes back while a bitmap is received",
+	} {
+		if err := simworld.Run(seed, core, nil); err != nil {
+			t.Errorf("%s: %v", corner, err)
+		}
+	}
+	for seed, corner := range map[uint64]string{
+		1012:  "suspend-io while a refused write waits",
+		5712:  "a Primary without a good disk flushes what it wrote in the last connection",
+		13671: "the disk of a Primary fails under a write of the other",
+		35036: "only the outdated one of two equal disks has marks",
+		39214: "both are demoted while the device grows",
+		32764: "a state from before the consent to a full sync comes after its beginning",
+	} {
+		if _, err := simworld.RunTwoPrimaries(seed, core, nil); err != nil {
+			t.Errorf("%s: %v", corner, err)
+		}
+	}
+}
+
+// kind lives through one seed.
+type kind func(seed uint64, f simworld.Factory, verbose io.Writer) (simworld.Stats, error)
+
+func simulate(t *testing.T, one kind) {
+	t.Helper()
 	std := uint64(500)
 	if testing.Short() {
 		std = 100
 	}
 	first, count, show := seeds.Chosen("RP", std)
 	if show {
-		if err := simworld.Run(first, core, os.Stdout); err != nil {
+		if _, err := one(first, core, os.Stdout); err != nil {
 			t.Fatal(err)
 		}
 		return
 	}
 	start := time.Now()
-	bad, total := run(first, count, core, 25)
+	bad, total := run(one, first, count, core, 25)
 	for _, f := range bad {
-		t.Errorf("%v\nrepeat: RP_SEED=%d go test -run 'TestSimulation$' ./drbdd/replica/simworld", f.Err, f.Seed)
+		t.Errorf("%v\nrepeat: RP_SEED=%d go test -run '%s$' ./drbdd/replica/simworld", f.Err, f.Seed, t.Name())
 	}
 	t.Logf("%d seeds, %d failed, %s; %s", count, len(bad), time.Since(start).Round(time.Millisecond), total)
 }
 
 // run runs seeds until limit of them failed, and adds up what happened.
-func run(first, count uint64, f simworld.Factory, limit int) (bad []seeds.Failed, sum string) {
+func run(one kind, first, count uint64, f simworld.Factory, limit int) (bad []seeds.Failed, sum string) {
 	var mu sync.Mutex
 	var all simworld.Stats
 	bad = seeds.Run(first, count, limit, func(seed uint64) error {
-		st, err := simworld.RunStats(seed, f, nil)
+		st, err := one(seed, f, nil)
 		mu.Lock()
 		defer mu.Unlock()
 		all.Add(st)
@@ -55,10 +91,16 @@ func run(first, count uint64, f simworld.Factory, limit int) (bad []seeds.Failed
 // TestMutations takes one rule after the other out of the core: the world has to
 // notice each.
 func TestMutations(t *testing.T) {
+	mutate(t, simworld.RunStats, simworld.Mutations)
+	mutate(t, simworld.RunTwoPrimaries, simworld.TwoPrimariesMutations)
+}
+
+func mutate(t *testing.T, one kind, mutations []simworld.Mutation) {
+	t.Helper()
 	count, _ := seeds.Number("RP_MUTATION_SEEDS", 3000)
-	for _, m := range simworld.Mutations {
+	for _, m := range mutations {
 		t.Run(m.Name, func(t *testing.T) {
-			bad, _ := run(1, count, m.Wrap(core), 1)
+			bad, _ := run(one, 1, count, m.Wrap(core), 1)
 			if len(bad) == 0 {
 				t.Fatalf("not noticed in %d seeds", count)
 			}

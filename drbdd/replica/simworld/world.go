@@ -77,11 +77,12 @@ type volume struct {
 // drawn lets tests change what a seed drew.
 var drawn func(w *world)
 
-func newWorld(seed uint64, f Factory, out io.Writer) *world {
+func newWorld(seed uint64, f Factory, out io.Writer, adjust func(w *world)) *world {
 	return newWorldIn(sim.NewWorld(seed), seed, f, out, func(w *world) {
 		w.strict = sim.NewWorld(seed ^ 0x0bde5).Chance(0.25)
 		w.drawTheme()
 		w.sizes = drawSizes(seed)
+		adjust(w)
 		if drawn != nil {
 			w.sizes.grow = false
 			drawn(w)

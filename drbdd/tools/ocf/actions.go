@@ -181,7 +181,7 @@ func (a *agent) monitor() error {
 		a.rate(s)
 	}
 	switch {
-	case s.some(resuming) && s.some(peerPrimary):
+	case s.some(resuming) && s.some(peerPrimary) && a.meta("promoted_max") != "2":
 		return refuse(failedPromoted, "the peer became Primary of %s while drbdd was away here, and applications still wait", a.resource)
 	case s.some(primary):
 		return verdict{code: promoted}

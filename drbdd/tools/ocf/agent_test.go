@@ -179,7 +179,7 @@ func TestActions(t *testing.T) {
 		{"no name", serving, "start,drbd_resource=", errConfigured, "", "sh-resources"},
 		{"every name", serving, "stop,drbd_resource=all" + outdates + "bravo", success, "delete", ""},
 		{"no clone", node{}, "start,@clone_max=", errConfigured, "", "not in a clone"},
-		{"two Primaries", node{}, "start,@master_max=2", errConfigured, "", "write promoted-max=1"},
+		{"three Primaries", node{}, "start,@master_max=3", errConfigured, "", "write promoted-max=2"},
 		{"three nodes", node{}, "validate-all,@clone_max=3", errConfigured, "", "write clone-max=2"},
 		{"no notifications", alone, "promote,@notify=false", errConfigured, "", "notify=true"},
 		{"no notifications", alone, "promote,@notify=false,ignore_missing_notifications=true", success, "primary", ""},

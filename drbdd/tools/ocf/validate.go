@@ -57,10 +57,10 @@ func (a *agent) checkClone() error {
 	for _, limit := range []struct {
 		name string
 		most int
-	}{{"clone-max", 2}, {"clone-node-max", 1}, {"promoted-max", 1}, {"promoted-node-max", 1}} {
+	}{{"clone-max", 2}, {"clone-node-max", 1}, {"promoted-max", 2}, {"promoted-node-max", 1}} {
 		text := a.meta(strings.ReplaceAll(limit.name, "-", "_"))
 		if n, err := strconv.Atoi(text); text != "" && (err != nil || n > limit.most) {
-			return refuse(errConfigured, "the clone has %s=%s, and drbdd has two nodes with one Primary; write %[1]s=%[3]d", limit.name, text, limit.most)
+			return refuse(errConfigured, "the clone has %s=%s, and drbdd has two nodes with one instance each; write %[1]s=%[3]d", limit.name, text, limit.most)
 		}
 	}
 	if a.action != "start" && a.action != "promote" { // pcs validates before there is a clone

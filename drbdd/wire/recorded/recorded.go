@@ -8,7 +8,8 @@
 // and SCENARIO.kernel.txt, the messages of both kernels. Node a is
 // 198.51.100.11, node b 198.51.100.12. Streams above 300 KiB were cut at a packet.
 //
-// NineFiles has four scenarios more of that form, in which node b has DRBD 9.3.3.
+// NineFiles has four scenarios more of that form, in which node b has DRBD 9.3.3. In its four scenarios
+// nine_leads_*, node a is drbdd; blocks, their requests and answers, and barriers are left out, and there is no log.
 package recorded
 
 import (

@@ -98,11 +98,11 @@ func TestDrbdConfOfADirectory(t *testing.T) {
 func TestRefusedLater(t *testing.T) {
 	etc, had := articleTree(t, seed(t, "../../../tests/demo/seed/haresources"))
 	conf := seed(t, "../../../tests/demo/seed/drbd.conf")
-	put(t, etc+"/drbd.conf", "common { net { allow-two-primaries; } }\n"+conf, 0o644)
+	put(t, etc+"/drbd.conf", "common { net { on-congestion pull-ahead; } }\n"+conf, 0o644)
 	for _, f := range check.Files(sysenv.Files(had), sysenv.CheckEnv(had)) {
-		if f.Level == config.Fail && strings.HasPrefix(f.Sentence(), etc+"/drbd.conf:1:16: allow-two-primaries is not supported: connect refuses it") {
+		if f.Level == config.Fail && strings.HasPrefix(f.Sentence(), etc+"/drbd.conf:1:16: on-congestion pull-ahead with protocol") {
 			return
 		}
 	}
-	t.Error("nothing is said of allow-two-primaries")
+	t.Error("nothing is said of on-congestion")
 }

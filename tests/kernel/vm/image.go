@@ -92,9 +92,12 @@ func build(ctx context.Context, cache, dir, release string, logf func(string, ..
 	}
 	im := &Image{Kernel: k, Initrd: filepath.Join(dir, "initrd"), shared: shared}
 	var data []byte
-	if shared {
+	switch {
+	case shared:
 		data, err = k.initrd(guest, nil, sharedModules)
-	} else {
+	case Nine():
+		data, err = k.initrdNine(guest)
+	default:
 		data, err = k.initrd(guest, programs, modules)
 	}
 	if err != nil {

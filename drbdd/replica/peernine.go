@@ -1,0 +1,40 @@
+package replica
+
+import (
+	"example.org/classicha.git/drbdd/replica/gi"
+	"example.org/classicha.git/drbdd/wire"
+)
+
+// Where a DRBD 9 that speaks the old protocol decides otherwise than 8.4.
+
+// nineTakesNoDisk: it would never say what the disk is worth, and I/O waits for that.
+const nineTakesNoDisk = "the peer is a DRBD 9, which compares disks only when it connects; on this node type: drbdadm secondary, disconnect, attach, connect"
+
+const nineLeftAtOnce = "the peer, a DRBD 9, left before it said anything: it does so if its resource has a second connection; take that out of drbd.conf there"
+
+// outranksNine is called with the outcome of a handshake. Of two disks of one generation 8.4 takes that of a Primary
+// that crashed for the source, and DRBD 9 that of the survivor, by a flag that it does not send. Both agree
+// on a newer generation: so this node begins one, and they meet again.
+func (v *volume) outranksNine(d gi.Decision) bool {
+	r := v.r
+	crash := d.Compare.Rule == 40 || d.Compare.Rule == 41
+	if !r.peer.dialect.Nine || !crash || d.Conn != wire.WFBitMapS || v.st.Conn >= wire.Connected {
+		return false
+	}
+	v.meetNineAgain()
+	return true
+}
+
+// meetNineAgain makes this node the source for a DRBD 9, which begins no resync because the peer has.
+func (v *volume) meetNineAgain() {
+	b := v.dsk
+	old := b.super.UUIDs.Current
+	v.newCurrent()
+	next := b.super.UUIDs.Current
+	b.syncSuper(func() {
+		if !b.gone() && v.awaits(old) {
+			v.exposed.awaited = next // it is the same data
+		}
+	})
+	v.r.lose(wire.NetworkFailure, "the peer is a DRBD 9, which takes the marked blocks only from a newer generation: connecting again")
+}

@@ -1,0 +1,211 @@
+package simworld
+
+import (
+	"io"
+	"math"
+	"slices"
+	"time"
+
+	"example.org/classicha.git/drbdd/replica"
+	"example.org/classicha.git/drbdd/wire"
+)
+
+// A world with allow-two-primaries: applications on both nodes write to the same few blocks, and know nothing of each
+// other. They share one history until one of them is promised something that the other's good disk lacks.
+
+// RunTwoPrimaries is RunStats in such a world.
+func RunTwoPrimaries(seed uint64, f Factory, verbose io.Writer) (Stats, error) {
+	return newWorld(seed, f, verbose, (*world).allowTwoPrimaries).result()
+}
+
+func (w *world) allowTwoPrimaries() {
+	p := &w.p
+	p.net.TwoPrimaries, p.net.Protocol, p.net.OnCongestion = true, 'C', replica.Block
+	p.version = [2]uint32{max(100, p.version[0]), max(100, p.version[1])}
+	p.extents, p.chaos = min(p.extents, 4), min(p.chaos, 30*time.Second)
+	p.equal, p.skipSync = true, true
+	if w.Chance(0.4) {
+		p.disk.Fencing = replica.ResourceAndStonith
+	}
+}
+
+// promoteSecond starts an application beside the one that runs, as a manager would: where the nodes are connected.
+func (w *world) promoteSecond() {
+	n := w.primary().peer()
+	if !w.p.net.TwoPrimaries || w.calm || n.peer().app == nil || n.app != nil || n.core == nil || n.busy > 0 || n.asleep() {
+		return
+	}
+	for nr := range n.vols {
+		if x := n.vol(nr); x == nil || x.Peer != wire.Primary {
+			return
+		}
+	}
+	n.promote(false, nil)
+}
+
+// joins tells that n was promoted beside a Primary that it is connected with.
+func (v *volume) joins(n *node) bool {
+	return v.w.p.net.TwoPrimaries && n.peer().app != nil && n.vol(v.nr).Conn >= wire.Connected
+}
+
+// oneLeaves ends one of two applications that get along, when the faults are over.
+func (w *world) oneLeaves(n *node) bool {
+	x := n.vol(0)
+	if !w.p.net.TwoPrimaries || n.app == nil || n.peer().app == nil || x.Conn < wire.Connected || x.Peer != wire.Primary {
+		return false
+	}
+	if n.app.serving {
+		n.stopApp()
+	} else {
+		n.resign()
+	}
+	return true
+}
+
+// rivals are the applications that may see what a writes, itself too.
+func (a *app) rivals() []*app {
+	if o := a.n.peer().app; o != nil && a.n.w.p.net.TwoPrimaries {
+		return []*app{a, o}
+	}
+	return []*app{a}
+}
+
+// provoke has the other application go for the same place as r, at about the same time.
+func (a *app) provoke(r *request) {
+	w := a.n.w
+	if len(a.rivals()) < 2 || r.w == nil || !w.Chance(0.4) {
+		return
+	}
+	o := a.n.peer().app
+	q := &request{op: replica.Write, vol: r.vol, sector: r.sector, sectors: r.sectors, fua: w.Chance(w.p.fua)}
+	if w.Chance(0.6) {
+		q.sector += uint64(w.Intn(int(r.sectors)))
+		q.sectors = uint32(1 + w.Intn(int(r.sectors)))
+	}
+	if w.Chance(0.2) {
+		q.op, q.fua = replica.Read, false
+	}
+	w.After(w.Between(0, w.p.netMax+w.p.diskMax), func() {
+		x := o.n.vol(q.vol)
+		if x != nil && q.end() <= x.Size/perBlock*perBlock && o.alive && o.serving && o.pausing == nil && o.left < 0 && !o.n.asleep() && len(w.bad) == 0 {
+			w.lastID++
+			q.id = w.lastID
+			o.begin(q)
+		}
+	})
+}
+
+// parts is called before n is promised r. If the disk of the other application lacks that, it has a history of its own
+// from now on, with which that one may go on. What was under way may be in either.
+func (v *volume) parts(n *node, r *request) {
+	w, p := v.w, n.peer()
+	l, x := &v.lin[p.i], n.vol(v.nr)
+	if !w.p.net.TwoPrimaries || x == nil {
+		return
+	}
+	if own := &v.lin[n.i]; own.br != nil && own.br.parent == v.served(n) && own.br.last == 0 {
+		*own = lineage{br: v.served(n)} // it has gone on with the peer's disk instead
+	} else if own.br != nil && own.br != v.served(n) {
+		v.mayHave(own.br, r) // rr-conflict violently: it may come back to its own
+	}
+	if p.app == nil || x.Disk != wire.UpToDate || !l.current || l.br != v.served(n) || r.there || v.wrote(p.i, r) {
+		return
+	}
+	old := l.br
+	w.conns++
+	l.br = &branch{id: w.conns, why: secondPrimary, forced: old.forced, parent: old, born: w.next(), reg: slices.Clone(old.reg)}
+	for slot := range l.br.reg {
+		for k, cs := range l.br.reg[slot] {
+			l.br.reg[slot][k] = slices.Clone(cs)
+		}
+	}
+	v.mayHave(l.br, r)
+	for _, o := range n.app.open {
+		v.mayHave(l.br, o)
+	}
+	for _, o := range p.app.open {
+		if v.mayHave(old, o); o.br == old {
+			o.br = v.served(p)
+		}
+	}
+	w.at(primariesPart)
+	w.note("vol %d: history %d begins on %s: the other Primary goes on alone", v.nr, l.br.id, p)
+}
+
+// mayHave: a write of the other node may be in a history.
+func (v *volume) mayHave(br *branch, r *request) {
+	if r.w == nil || r.vol != v.nr {
+		return
+	}
+	v.sectorsOf(r.sector, r.sectors, func(s uint64, slot, k int) {
+		cs := br.at(slot)
+		cs[k] = known(cs[k], r.w.val(s), v.w.order)
+	})
+}
+
+// checkBoth is D2 after each write of two Primaries, and D8 after a flush: what the application wrote before is stable on
+// the other disk, too.
+func (v *volume) checkBoth(n *node, r *request) {
+	w := v.w
+	if len(n.app.rivals()) < 2 || !v.paired || !v.inSync() {
+		return
+	}
+	w.at(twoPrimaries)
+	if r.w != nil {
+		v.compare(0)
+	}
+	d := n.peer().vols[v.nr].disk
+	if r.op != replica.Flush || !w.p.lossy || d.everFailed {
+		return
+	}
+	for slot, b := range v.g.used {
+		st := d.at(slot)
+		for k, val := range st.cur {
+			if x := w.writes[writeOf(val)]; val != st.stable[k] && x != nil && x.by == n.app && x.acked && x.ended < r.issued && st.flying == 0 {
+				w.fail("D8", "%s vol %d: a flush was answered, but a power cut of %s would lose %s in block %d", n, v.nr, n.peer(), x, b)
+				return
+			}
+		}
+	}
+}
+
+// crosses tells that x is of another application than o, and may come behind it.
+func (x *write) crosses(o *write) bool {
+	return !x.garbage && x.by != o.by && (!x.acked || x.ended > o.issued)
+}
+
+// answers notes what n says to a write of another Primary.
+func (n *node) answers(s replica.Send) {
+	ack, ok := s.Body.(wire.BlockAck)
+	if !ok || !n.w.p.net.TwoPrimaries || n.peer().app == nil || ack.BlockID == wire.IDSyncer {
+		return
+	}
+	switch s.Cmd {
+	case wire.CmdRetryWrite:
+		n.w.at(retried)
+		return
+	case wire.CmdSuperseded:
+		n.w.at(superseded)
+	case wire.CmdWriteAck, wire.CmdRSWriteAck:
+	default:
+		return
+	}
+	var first *request // of the same place they go in their order
+	for _, r := range n.peer().app.open {
+		if r.w != nil && r.vol == s.Vol && r.sector == ack.Sector && r.sectors*512 == ack.Size && (first == nil || r.id < first.id) {
+			first = r
+		}
+	}
+	if first != nil {
+		first.there = true
+	}
+}
+
+// unknownSince is when a write that nobody will answer counts as made. With two Primaries the survivor may make it
+// behind writes of its own that began later.
+func (w *world) unknownSince(x *write) uint64 {
+	if w.p.net.TwoPrimaries {
+		return math.MaxUint64
+	}
+	return x.ended
+}
