@@ -35,6 +35,7 @@ type promotion struct {
 	forced bool // the data was declared to be good
 	tries  int
 	waited bool
+	alone  bool // the peer does not seem to have this volume
 	done   func(wire.Result)
 
 	demotions uint64 // wanted before
@@ -50,6 +51,9 @@ func (p *promotion) try(c state.Change) {
 	v, r := p.v, p.v.r
 	if p.withdrawn() {
 		p.done(wire.InTransientState)
+		return
+	}
+	if p.awaitsHandshake(c) {
 		return
 	}
 	if v.lacksAwaited(c) {
@@ -117,6 +121,26 @@ func (p *promotion) try(c state.Change) {
 	})
 }
 
+// awaitsHandshake has a promotion wait while the peer has told of another volume, and not yet of this one: it has compared
+// the identifiers as they were, and may take its disk for good.
+func (p *promotion) awaitsHandshake(c state.Change) bool {
+	v, r := p.v, p.v.r
+	if p.alone || v.st.Conn != wire.WFReportParams || r.peer.stateSent || !r.peer.up {
+		return false
+	}
+	r.retry(r.net.Timeout, func() bool {
+		if v.st.Conn == wire.WFReportParams {
+			return false
+		}
+		p.try(c)
+		return true
+	}, func() {
+		p.alone = true
+		p.try(c)
+	})
+	return true
+}
+
 // promoted records the new role. Writes come only when it is on disk.
 func (p *promotion) promoted() {
 	v, r, b := p.v, p.v.r, p.v.dsk
@@ -145,7 +169,7 @@ func (p *promotion) promoted() {
 	if v.st.Disk == wire.Inconsistent && v.peer.uuids != nil {
 		v.expose(v.peer.uuids.Current) // a sync target shows its peer's data, and has to find that again
 	}
-	if p.forced {
+	if p.forced || p.alone {
 		v.sendUUIDs(0)
 	}
 	v.sendState()

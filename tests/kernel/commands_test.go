@@ -78,7 +78,7 @@ func TestInvalidate(t *testing.T) {
 
 // A resync is paused and goes on, from each side; writes during it are in order.
 func TestPauseAndWritesDuringResync(t *testing.T) {
-	opt := options{disk: []string{"--resync-rate=2000"}}
+	opt := options{disk: []string{"--resync-rate=2000", "--c-max-rate=2000"}}
 	fromEach(t, opt, func(t *testing.T, p *pair, s side) {
 		p.connectBoth("Inconsistent/Inconsistent")
 		must(t, s, "primary", "0", "--force")
@@ -101,7 +101,7 @@ func TestPauseAndWritesDuringResync(t *testing.T) {
 		p.reads(p.other(s))
 		p.load4(p.other(s))
 		for _, x := range p.sides() {
-			must(t, x, "disk-options", "0", "--resync-rate=102400", "--c-plan-ahead=0")
+			must(t, x, "disk-options", "0", "--resync-rate=102400", "--c-max-rate=102400", "--c-plan-ahead=0")
 		}
 		must(t, p.other(s), "secondary", "0")
 		p.finish()

@@ -442,7 +442,7 @@ func (v *volume) underWay(br *branch, s uint64, val uint64) bool {
 			continue
 		}
 		for _, o := range n.app.open {
-			if o.w != nil && o.vol == v.nr && o.br == br && o.overlaps(s, 1) && o.w.val(s) == val {
+			if o.w != nil && o.vol == v.nr && (o.br == br || v.w.p.net.TwoPrimaries) && o.overlaps(s, 1) && o.w.val(s) == val {
 				return true
 			}
 		}
