@@ -118,7 +118,7 @@ func (v *volume) becameTarget(n *node, c wire.ConnState, was wire.DiskState) {
 			}
 		}
 		for b := t.br; b.last == 0 && b.parent != nil; b = b.parent {
-			if b.parent == s.br {
+			if b.parent == s.br || w.p.net.TwoPrimaries && s.br.descends(b.parent) {
 				wanted = true // a Primary that lost its disk before it could promise anything
 			}
 		}

@@ -132,6 +132,11 @@ func (v *volume) parts(n *node, r *request) {
 	w.note("vol %d: history %d begins on %s: the other Primary goes on alone", v.nr, l.br.id, p)
 }
 
+// descends tells that b began from another history, or from one that did.
+func (b *branch) descends(from *branch) bool {
+	return b != nil && (b == from || b.parent.descends(from))
+}
+
 // mayHave: a write of the other node may be in a history.
 func (v *volume) mayHave(br *branch, r *request) {
 	if r.w == nil || r.vol != v.nr {
