@@ -1,6 +1,8 @@
 package replica
 
 import (
+	"slices"
+
 	"example.org/classicha.git/drbdd/replica/state"
 	"example.org/classicha.git/drbdd/wire"
 )
@@ -83,6 +85,9 @@ func (r *Resource) fenced(policy Fencing, code int, sessions uint64) fenceEnd {
 	best := wire.Diskless // the best disk of ours
 	for _, v := range r.vols {
 		best = max(best, v.st.Disk)
+	}
+	if slices.ContainsFunc(r.vols, func(v *volume) bool { return v.st.Disk == wire.Consistent && v.st.Role != wire.Primary }) && !r.fenceDue {
+		best = wire.Consistent // a good disk of another volume says nothing of this one
 	}
 	var c state.Change
 	text := ""

@@ -148,6 +148,7 @@ func (v *volume) followDisk(os, ns state.State) {
 		os.Disk == wire.UpToDate && ns.Disk == wire.Inconsistent && os.Conn == ns.Conn && connected, // (l)
 		os.Disk < wire.UpToDate && os.Conn >= wire.SyncSource && ns.Conn == wire.Connected,          // (m)
 		os.Conn == wire.VerifyS && ns.Conn == wire.Connected && version >= 97 && version != 100,     // (n)
+		os.Conn == wire.WFSyncUUID && ns.Conn == wire.Connected && ns.Disk == wire.Outdated,         // it became that without a word
 	} {
 		if tell {
 			v.sendState()

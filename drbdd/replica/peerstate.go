@@ -166,6 +166,9 @@ func (v *volume) takeState(ps state.State, disk wire.DiskState, conn wire.ConnSt
 	if met && (v.st.Role == wire.Primary || v.st.Peer == wire.Secondary && v.begins(own, ps.Disk)) {
 		v.syncMarked()
 	}
+	if u := v.peer.uuids; met && v.st.Role == wire.Primary && r.twoPrimaries() && u != nil && u.DirtyBits > 0 && v.seemsEqual() {
+		v.syncFromHere() // the peer was Primary, too, and was demoted while both were frozen
+	}
 	r.peerIsBack()
 }
 

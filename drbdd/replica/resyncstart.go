@@ -135,7 +135,14 @@ func (v *volume) beSource(x uint64, from wire.ConnState) {
 // The generation identifiers were left alone meanwhile, so the handshake found
 // nothing to do.
 func (v *volume) syncMarked() {
-	if v.st.Conn != wire.Connected || v.starting() || !v.unequal() || v.bothPrimary() {
+	if v.unequal() {
+		v.syncFromHere()
+	}
+}
+
+// syncFromHere begins a resync of what either node has marked, between disks of one generation.
+func (v *volume) syncFromHere() {
+	if v.st.Conn != wire.Connected || v.starting() || v.bothPrimary() {
 		return
 	}
 	if v.r.peer.dialect.Nine {
@@ -152,9 +159,12 @@ func (v *volume) syncMarked() {
 }
 
 // unequal tells that blocks are marked that no resync is going to mend.
-func (v *volume) unequal() bool {
+func (v *volume) unequal() bool { return v.seemsEqual() && v.dsk.bm.Count() > 0 }
+
+// seemsEqual tells that both disks are good, and of one generation.
+func (v *volume) seemsEqual() bool {
 	b := v.dsk
-	return !b.gone() && v.st.Disk == wire.UpToDate && v.st.PDisk == wire.UpToDate && b.bm.Count() > 0 && b.super.UUIDs.Bitmap == 0
+	return !b.gone() && v.st.Disk == wire.UpToDate && v.st.PDisk == wire.UpToDate && b.super.UUIDs.Bitmap == 0
 }
 
 // gotSyncUUID begins a resync from the peer.

@@ -43,6 +43,9 @@ func TestRareSeeds(t *testing.T) {
 		35036:  "only the outdated one of two equal disks has marks",
 		39214:  "both are demoted while the device grows",
 		111059: "a second volume is promoted between the handshakes of the first and its own",
+		213399: "the source of new storage loses its disk, and is demoted",
+		307016: "the one of two frozen Primaries that has marks is demoted",
+		308063: "one volume is UpToDate and one Consistent when the peer is off",
 		32764:  "a state from before the consent to a full sync comes after its beginning",
 	} {
 		if _, err := simworld.RunTwoPrimaries(seed, core, nil); err != nil {
