@@ -65,7 +65,8 @@ func (k *many) unowned(i int, claimant *peer, asked []*peer) bool {
 		if p == claimant {
 			continue
 		}
-		if k.has(p, i) || !p.proved && p.alive() {
+		kept := p.isLeft() && k.n.runsThere(p, i) // it may have ended before it reported to this run
+		if kept || k.has(p, i) || !p.proved && p.alive() {
 			return false
 		}
 	}

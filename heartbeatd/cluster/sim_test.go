@@ -336,6 +336,7 @@ func TestRareSeeds(t *testing.T) {
 		61021725: "maintenance ends behind a cut, on a node that was reset in it",
 		61030992: "a group that fails everywhere is granted before the others have reported",
 		61042607: "the last status of a node arrives after its reset",
+		61059409: "a node starts in the last second of one that ends in maintenance",
 		61022182: "the machine stands still for longer than a service has to answer, and much shorter than deadtime",
 	} {
 		if w := simulate(seed, soundRules, false); len(w.errs) > 0 {
