@@ -337,7 +337,7 @@ func (v *volume) promoted(n *node, force bool) {
 		l.current = v.holdsAll(src, l.br) // see forget: its disk may have all the same
 	}
 	switch {
-	case l.br == nil && !force && w.skipped != nil && (v.lin[1-src].br == nil || w.unruly || w.p.disk.Fencing != replica.ResourceAndStonith):
+	case l.br == nil && !force && w.skipped != nil && (v.lin[1-src].br == nil || v.lin[1-src].br.forced || w.unruly || w.p.disk.Fencing != replica.ResourceAndStonith):
 		// The administrator declared both disks to be good, and they did not meet since.
 		w.unruly = w.unruly || v.lin[1-src].br != nil
 		v.fork(src, "declared to be good", false)
