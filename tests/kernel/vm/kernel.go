@@ -36,33 +36,57 @@ func FindKernel(ctx context.Context, cache, dir string, logf func(string, ...any
 
 // findKernel takes the kernel of a release of Debian; empty: that of this machine.
 func findKernel(ctx context.Context, cache, dir, release string, logf func(string, ...any)) (*Kernel, error) {
-	deb, err := download(ctx, cache, release, logf)
+	deb, err := download(ctx, cache, release, "", logf)
 	if err != nil {
 		return nil, err
 	}
 	k := &Kernel{Package: strings.TrimSuffix(filepath.Base(deb), ".deb"), Modules: map[string]string{}}
-	cmd := exec.CommandContext(ctx, "dpkg-deb", "--fsys-tarfile", deb)
-	var stderr strings.Builder
-	cmd.Stderr = &stderr
-	out, err := cmd.StdoutPipe()
+	needs, err := exec.CommandContext(ctx, "dpkg-deb", "--field", deb, "Depends").Output()
 	if err != nil {
-		return nil, err
+		return nil, fmt.Errorf("read %s: %w", deb, err)
 	}
-	if err := cmd.Start(); err != nil {
-		return nil, err
+	debs := []string{deb}
+	for _, name := range kernelParts.FindAllString(string(needs), -1) {
+		part, err := download(ctx, cache, release, name, logf)
+		if err != nil {
+			return nil, err
+		}
+		debs = append(debs, part)
 	}
-	if err := k.unpack(tar.NewReader(out), dir); err != nil {
-		_ = cmd.Process.Kill()
-		_ = cmd.Wait()
-		return nil, fmt.Errorf("unpack %s: %w %s", deb, err, stderr.String())
-	}
-	if err := cmd.Wait(); err != nil {
-		return nil, fmt.Errorf("unpack %s: %w %s", deb, err, stderr.String())
+	for _, d := range debs {
+		if err := k.unpackDeb(ctx, d, dir); err != nil {
+			return nil, err
+		}
 	}
 	if k.Image == "" || k.Modules["drbd"] == "" {
 		return nil, fmt.Errorf("%s has no kernel or no drbd module", deb)
 	}
 	return k, nil
+}
+
+// kernelParts are the packages that have the files of newer kernels.
+var kernelParts = regexp.MustCompile(`linux-(binary|modules)-[^ ,]+`)
+
+func (k *Kernel) unpackDeb(ctx context.Context, deb, dir string) error {
+	cmd := exec.CommandContext(ctx, "dpkg-deb", "--fsys-tarfile", deb)
+	var stderr strings.Builder
+	cmd.Stderr = &stderr
+	out, err := cmd.StdoutPipe()
+	if err != nil {
+		return err
+	}
+	if err := cmd.Start(); err != nil {
+		return err
+	}
+	if err := k.unpack(tar.NewReader(out), dir); err != nil {
+		_ = cmd.Process.Kill()
+		_ = cmd.Wait()
+		return fmt.Errorf("unpack %s: %w %s", deb, err, stderr.String())
+	}
+	if err := cmd.Wait(); err != nil {
+		return fmt.Errorf("unpack %s: %w %s", deb, err, stderr.String())
+	}
+	return nil
 }
 
 // moduleDirs are the parts of a kernel package where our modules can be.
@@ -81,7 +105,7 @@ func (k *Kernel) unpack(r *tar.Reader, dir string) error {
 		packed := strings.HasSuffix(base, ".ko.xz")
 		base = strings.TrimSuffix(base, ".xz")
 		module := strings.HasSuffix(base, ".ko") && moduleDirs.MatchString(h.Name)
-		if h.Typeflag != tar.TypeReg || !module && !strings.HasPrefix(base, "vmlinuz-") {
+		if h.Typeflag != tar.TypeReg || !module && !strings.HasPrefix(base, "vmlinuz") {
 			continue
 		}
 		to := filepath.Join(dir, base)
@@ -116,14 +140,13 @@ func moduleName(file string) string {
 	return strings.ReplaceAll(strings.TrimSuffix(file, ".ko"), "-", "_")
 }
 
-// download finds the package file in cache or fetches it with apt-get.
-func download(ctx context.Context, cache, release string, logf func(string, ...any)) (string, error) {
+// download finds the package file in cache or fetches it with apt-get. Without a name it is the kernel.
+func download(ctx context.Context, cache, release, name string, logf func(string, ...any)) (string, error) {
 	options, err := aptOptions(ctx, cache, release)
 	if err != nil {
 		return "", err
 	}
-	name := ""
-	if release == "" {
+	if release == "" && name == "" {
 		name = os.Getenv("INTEROP_KERNEL_PACKAGE")
 	}
 	if name == "" {
