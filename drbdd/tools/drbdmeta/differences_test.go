@@ -51,7 +51,7 @@ func TestDifferences(t *testing.T) {
 			want: &result{out: usageText, err: "drbdmeta: unrecognized option '--bogus'\n", code: 20}},
 		{args: "MINOR v09 DISK internal outdate", differs: "left to DRBD 9", want: exit(20, "With v09 there is no 'outdate' here; the drbdmeta of drbd-utils has it.\n")},
 		{args: "MINOR v07 DISK internal get-gi", differs: "v07 is converted only", want: exit(20, "Format 'v07' is not supported, only v08 and v09.\n")},
-		{args: plain + "forget-peer", differs: "a command of v09", want: exit(20, "Unknown command 'forget-peer'.\n")},
+		{args: plain + "forget-peer", differs: "a command of v09", want: exit(20, "There is no 'forget-peer' here; the drbdmeta of drbd-utils has it, and dump-md prints all of the meta data.\n")},
 
 		// Words that the original misreads.
 		{args: "--force minor99871x v08 DISK internal invalidate", img: made, differs: "the original takes it for minor -1, of which no disk is attached, and goes on",
