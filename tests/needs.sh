@@ -11,7 +11,7 @@ units) want="systemd systemd-sysv e2fsprogs apache2 nginx postgresql redis-serve
 kernel) # the kernel itself is fetched by the test, and not installed
 	want="qemu-system-x86 drbd-utils tcpdump iproute2 e2fsprogs fio xz-utils redis-server"
 	[ -e /usr/lib/qemu/virtiofsd ] || ! apt-cache show virtiofsd >/dev/null 2>&1 || want="$want virtiofsd" ;; # in QEMU 7, a package of its own since
-*) want="iproute2 iptables nftables apache2 redis-server heartbeat cluster-glue resource-agents keepalived e2fsprogs man-db mandoc iputils-arping drbd-utils fio libnbd-bin qemu-utils qemu-system-common nbdkit rpm logrotate shellcheck zsh fish" ;;
+*) want="iproute2 iptables nftables apache2 curl redis-server heartbeat cluster-glue resource-agents keepalived e2fsprogs man-db mandoc iputils-arping drbd-utils fio libnbd-bin qemu-utils qemu-system-common nbdkit rpm logrotate shellcheck zsh fish" ;;
 esac
 missing=
 for p in $want; do

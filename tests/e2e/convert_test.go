@@ -122,3 +122,41 @@ func TestConvertedSample(t *testing.T) {
 	p.Stop(p.A)
 	p.Must(lab.Wait(moveLimit, "node2 has all", func() bool { return addresses(p.A) == 0 && addresses(p.B) == 12 }))
 }
+
+// TestConvertedManuals: the commands of pcs(8) and of Pacemaker's "Clusters from Scratch", with the lab's network, nodes and files.
+func TestConvertedManuals(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		commands string
+		home     int
+		web      bool
+	}{
+		"pcs": {commands: "pcs resource create VirtualIP ocf:heartbeat:IPaddr2 ip=192.168.77.100 cidr_netmask=32 nic=eth0 op monitor interval=30s\n"},
+		"Pacemaker": {home: 1, web: true, commands: `pcs resource create ClusterIP ocf:heartbeat:IPaddr2 ip=192.168.77.100 cidr_netmask=24 op monitor interval=30s
+pcs resource create WebSite ocf:heartbeat:apache configfile=/etc/apache2/apache2.conf statusurl="http://127.0.0.1/server-status" op monitor interval=1min
+pcs constraint colocation add WebSite with ClusterIP INFINITY
+pcs constraint order ClusterIP then WebSite
+pcs constraint location WebSite prefers node2=50
+`},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			w := newWeb(t, "")
+			const status = "LoadModule status_module /usr/lib/apache2/modules/mod_status.so\n<Location /server-status>\nSetHandler server-status\n</Location>\n"
+			for _, n := range w.Nodes {
+				must(t, n, "cd /etc/ha.d && cat >web.conf <<'END'\n"+status+"END\ncat >commands <<'END'\n"+c.commands+"END\n")
+				w.Step("%s", must(t, n, "cd /etc/ha.d && rm -f ha.cf haresources haext.cf && { hb_convert -d . --node node1 --node node2 commands || [ $? = 1 ]; }"))
+			}
+			has := func(n *lab.Node) bool { return strings.Contains(n.Run("ip", "-4", "addr").Out, "192.168.77.100/") }
+			serves := func(n *lab.Node) bool {
+				started := strings.Count(n.Run("hb_mon", "-1").Out, "Started "+n.Name())
+				return started == strings.Count(c.commands, "resource create") && has(n) && !has(w.Peer(n)) && (len(w.processes(n)) > 0) == c.web
+			}
+			home := w.Nodes[c.home]
+			w.Start(w.A, w.B)
+			w.Must(lab.Wait(bootLimit, "it runs at home", func() bool { return serves(home) }))
+			w.Stop(home)
+			w.Must(lab.Wait(bootLimit, "it runs on the other node", func() bool { return serves(w.Peer(home)) }))
+		})
+	}
+}
