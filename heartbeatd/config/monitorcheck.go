@@ -1,8 +1,10 @@
 package config
 
 import (
+	"errors"
 	"fmt"
 	"net/netip"
+	"net/url"
 	"slices"
 	"strings"
 
@@ -48,23 +50,8 @@ func parseCheck(word string) (c monitor.Check, wrong, remedy string) {
 			return no(fmt.Sprintf("%q names no file", word), "write pid: and the whole path of the file with the number of the process, as in pid:/run/NAME.pid")
 		}
 	case monitor.HTTP:
-		c.Target = word
-		end := strings.IndexAny(rest, "/?")
-		if end < 0 {
-			end = len(rest)
-		}
-		scheme, path := strings.ToLower(word[:len(word)-len(rest)]), rest[end:]
-		host, port, ok := cutPort(rest[strings.LastIndexByte(rest[:end], '@')+1 : end])
-		switch {
-		case host == "":
-			return no(fmt.Sprintf("%q has no host", word), fmt.Sprintf("write %s127.0.0.1%s", scheme, path))
-		case !ok || !isHost(host):
-			return no(fmt.Sprintf("%q has no host that can be read", word), "write http://HOST:PORT/PATH, an IPv6 address in brackets")
-		case port != "" && !portNumber(port):
-			return no(fmt.Sprintf("%q is no port", port), "write a number from 1 to 65535")
-		case !escaped(rest):
-			return no(fmt.Sprintf("%q has a %% without two hexadecimal digits behind it", word), "write %25 for a %")
-		}
+		c.Target, wrong, remedy = parseURL(word, rest)
+		return c, wrong, remedy
 	case monitor.TCP:
 		addr := strings.TrimLeft(rest, "/")
 		host, port, ok := cutPort(addr)
@@ -89,6 +76,44 @@ func parseCheck(word string) (c monitor.Check, wrong, remedy string) {
 		}
 	}
 	return c, "", ""
+}
+
+// parseURL reads word, which has rest behind its scheme, and returns it as the probe can use it.
+func parseURL(word, rest string) (target, wrong, remedy string) {
+	end := strings.IndexAny(rest, "/?")
+	if end < 0 {
+		end = len(rest)
+	}
+	scheme, login := word[:len(word)-len(rest)], rest[:strings.LastIndexByte(rest[:end], '@')+1]
+	host, port, ok := cutPort(rest[len(login):end])
+	switch {
+	case host == "":
+		return word, fmt.Sprintf("%q has no host", word), fmt.Sprintf("write %s127.0.0.1%s", strings.ToLower(scheme), rest[end:])
+	case !ok || !isHost(host):
+		return word, fmt.Sprintf("%q has no host that can be read", word), "write http://HOST:PORT/PATH, an IPv6 address in brackets"
+	case port != "" && !portNumber(port):
+		return word, fmt.Sprintf("%q is no port", port), "write a number from 1 to 65535"
+	case !escaped(rest):
+		return word, fmt.Sprintf("%q has a %% without two hexadecimal digits behind it", word), "write %25 for a %"
+	}
+	target = scheme + escapeLogin(login) + rest[len(login):]
+	if _, err := url.Parse(target); err != nil {
+		return word, fmt.Sprintf("%q is no URL: %v", word, errors.Unwrap(err)), "write http://HOST:PORT/PATH, with %XX for unusual characters"
+	}
+	return target, "", ""
+}
+
+// escapeLogin writes as %XX what RFC 3986 does not allow in USER:PASSWORD@. People write a password as it is.
+func escapeLogin(login string) string {
+	var b strings.Builder
+	for i := range len(login) {
+		c := login[i : i+1]
+		if !strings.Contains("!$&'()*+,;=:%@", c) {
+			c = url.PathEscape(c)
+		}
+		b.WriteString(c)
+	}
+	return b.String()
 }
 
 // cutPort takes HOST:PORT or HOST apart; the address of IPv6 has brackets, which stay.

@@ -206,7 +206,7 @@ func TestMonitorWithoutHaresources(t *testing.T) {
 // when it is printed and read again.
 func FuzzMonitor(f *testing.F) {
 	for _, l := range []string{"all", "apache2 http://127.0.0.1:80/server-status?a=%20", "mysql tcp:[::1]:3306 restarts=0", "slapd interval = 10s /usr/lib/x -p 389 'a b' \"c'd\" ''",
-		"named action alert", "a/b pid:/run/x.pid fall 2 within=1d", "x op monitor", "x http://u:p@h/", "x '/a b/c' 'interval=1'", "x tcp:a: b", "x = = =", "serv-a/apache2 www.example.org/x", "serv-b/slap", "Filesystem timeout=1d"} {
+		"named action alert", "a/b pid:/run/x.pid fall 2 within=1d", "x op monitor", "x http://u:p@h/", "x http://|:p@h", "x '/a b/c' 'interval=1'", "x tcp:a: b", "x = = =", "serv-a/apache2 www.example.org/x", "serv-b/slap", "Filesystem timeout=1d"} {
 		f.Add(l)
 	}
 	f.Fuzz(func(t *testing.T, line string) {
@@ -272,4 +272,20 @@ func FuzzMonitor(f *testing.F) {
 			}
 		}
 	})
+}
+
+func TestPasswordInAURLIsTakenAsWritten(t *testing.T) {
+	for written, want := range map[string]string{"a|b": "a|b", "^{x}[1]<>": "^{x}[1]<>", "grün": "grün", "a@b:c": "a@b:c", "a%2Fb+": "a/b+"} {
+		e, found := config.ParseExt("haext.cf", []byte("monitor x http://me:"+written+"@127.0.0.1/"))
+		if len(e.Monitors) != 1 {
+			t.Fatalf("%s: %q", written, sentences(found))
+		}
+		u, err := url.Parse(e.Monitors[0].Check.Target)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got, _ := u.User.Password(); got != want || u.Host != "127.0.0.1" {
+			t.Errorf("%s: %q goes to %s, want %q to 127.0.0.1", written, got, u.Host, want)
+		}
+	}
 }

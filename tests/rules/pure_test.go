@@ -26,7 +26,7 @@ func init() {
 	for _, p := range []string{
 		"bufio", "bytes", "cmp", "compress/bzip2", "compress/zlib", "container/heap", "crypto/hmac", "crypto/md5",
 		"crypto/sha1", "crypto/sha256", "crypto/sha512", "crypto/subtle", "encoding/base64", "encoding/binary", "encoding/hex", "encoding/json",
-		"errors", "fmt", "hash", "hash/crc32", "io", "io/fs", "iter", "maps", "math", "math/bits", "net/netip", "path",
+		"errors", "fmt", "hash", "hash/crc32", "io", "io/fs", "iter", "maps", "math", "math/bits", "net/netip", "net/url", "path",
 		"regexp", "slices", "sort", "strconv", "strings", "text/tabwriter", "time", "unicode", "unicode/utf16", "unicode/utf8",
 	} {
 		allowed[p] = true
