@@ -175,10 +175,7 @@ func (c *classic) commUp() {
 
 // report says what we hold.
 func (c *classic) report(info string) {
-	stable := "0"
-	if c.state == resStable && c.standby.state == standbyNot && !c.n.jobs.releasing() {
-		stable = "1"
-	}
+	stable := c.state == resStable && c.standby.state == standbyNot && !c.n.jobs.releasing()
 	held := c.held
 	if c.standby.state == standbyNot {
 		held |= c.classOf(c.n.jobs.letting()...) // a node that starts just now does not know of the hand-over
@@ -186,11 +183,7 @@ func (c *classic) report(info string) {
 	if c.state == resShutdown {
 		held, info = HoldNone, "shutdown"
 	}
-	m := message.New("t", "resource", "rsc_hold", held.String(), "rtype", "full", "isstable", stable)
-	if info != "" {
-		m.Set("info", info)
-	}
-	m.Set(extension, "1")
+	m := newReport(held, stable, info)
 	m.Set("hbd_took", c.took.String())
 	if f := c.failedKeys(); f != "" {
 		m.Set("hbd_failed", f)

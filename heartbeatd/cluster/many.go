@@ -114,19 +114,11 @@ func (k *many) parse(s string) []bool {
 
 // report tells everything: our reports are absolute.
 func (k *many) report(info string) {
-	stable := "0"
-	if k.state == resStable {
-		stable = "1"
-	}
 	held := k.class()
 	if k.state == resShutdown {
 		held, info = HoldNone, "shutdown"
 	}
-	m := message.New("t", "resource", "rsc_hold", held.String(), "rtype", "full", "isstable", stable)
-	if info != "" {
-		m.Set("info", info)
-	}
-	m.Set(extension, "1")
+	m := newReport(held, k.state == resStable, info)
 	m.Set("hbd_groups", k.list(func(i int) bool { return k.groups[i].held }))
 	m.Set("hbd_took", k.list(func(i int) bool { return k.groups[i].held && k.groups[i].took }))
 	m.Set("hbd_away", k.list(func(i int) bool { return k.groups[i].away }))

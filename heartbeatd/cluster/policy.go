@@ -106,3 +106,16 @@ func (u *unmanaged) starting(p *peer, m *message.Message) {
 		u.n.send(message.New("t", "resource", "rsc_hold", "none", "rtype", "full", "isstable", "1"))
 	}
 }
+
+// newReport begins the message in which a node of ours says what it holds.
+func newReport(held Class, stable bool, info string) *message.Message {
+	m := message.New("t", "resource", "rsc_hold", held.String(), "rtype", "full", "isstable", "0")
+	if stable {
+		m.Set("isstable", "1")
+	}
+	if info != "" {
+		m.Set("info", info)
+	}
+	m.Set(extension, "1")
+	return m
+}

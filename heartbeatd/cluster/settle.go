@@ -280,6 +280,6 @@ func (c *classic) askHolding() {
 		c.report("partition")
 		return
 	}
-	c.n.send(message.New("t", "resource", "rsc_hold", c.held.String(), "rtype", "full", "isstable", "0", extension, "1"))
+	c.n.send(newReport(c.held, false, ""))
 	c.report("")
 }
