@@ -23,19 +23,12 @@ const (
 // asking reads their options, and leaves the other words to do. It returns the exit code.
 func asking(name, usage string, args []string, stdout, stderr io.Writer, do func(socket string, words []string, stdout, stderr io.Writer) int) int {
 	socket := config.ControlSocket
-	p := askOptions.Parse(name, args)
-	p.Stderr = stderr
-	for o, ok := p.Next(); ok; o, ok = p.Next() {
-		switch {
-		case o.Err != nil:
-			_, _ = fmt.Fprintf(stderr, "Try '%s --help'.\n", name)
-			return askUsage
-		case o.Short == 'h':
-			_, _ = io.WriteString(stdout, usage)
-			return 0
-		case o.Long == "socket":
-			socket = o.Arg
-		}
+	p := askOptions.Command(name, usage, args, stdout, stderr)
+	for o := range p.Options {
+		socket = o.Arg // --socket is the only one
+	}
+	if p.Done {
+		return p.Exit
 	}
 	return do(socket, p.Operands(), stdout, stderr)
 }

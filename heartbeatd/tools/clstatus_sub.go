@@ -15,6 +15,15 @@ func (s *clStatus) printf(format string, args ...any) {
 	fmt.Fprintf(s.stdout, format, args...)
 }
 
+// answer prints the bare value, or with -m a sentence.
+func (s *clStatus) answer(value, sentence string, args ...any) {
+	if s.human {
+		s.printf(sentence, args...)
+	} else {
+		s.printf("%s\n", value)
+	}
+}
+
 // hbStatus looks at the signon alone; a daemon whose API is not open yet counts
 // as stopped.
 func (s *clStatus) hbStatus(cmd clCommand, args []string, signon error) int {
@@ -120,11 +129,7 @@ func (s *clStatus) nodeStatus() int {
 	if s.note(err) {
 		return s.bad(incorrectNode)
 	}
-	if s.human {
-		s.printf("The cluster node %s is %s\n", s.words[0], st)
-	} else {
-		s.printf("%s\n", st)
-	}
+	s.answer(st, "The cluster node %s is %s\n", s.words[0], st)
 	if st == "dead" {
 		return clNegative
 	}
@@ -132,50 +137,27 @@ func (s *clStatus) nodeStatus() int {
 }
 
 func (s *clStatus) nodeType() int {
-	if len(s.words) < 1 {
-		return s.bad("No enough parameter.")
-	}
-	typ, err := s.c.NodeType(s.words[0])
-	if s.note(err) {
-		return s.bad(incorrectNode)
-	}
-	if s.human {
-		s.printf("The node %s's type: %s\n", s.words[0], typ)
-	} else {
-		s.printf("%s\n", typ)
-	}
-	return clOK
+	return s.nodeFact(s.c.NodeType, "The node %s's type: %s\n", "No enough parameter.", incorrectNode)
 }
 
 func (s *clStatus) nodeWeight() int {
-	if len(s.words) < 1 {
-		return s.bad("Not enough parameters.")
-	}
-	weight, err := s.c.NodeWeight(s.words[0])
-	if s.note(err) {
-		return s.bad("Error. Maybe due to incorrect node name.")
-	}
-	if s.human {
-		s.printf("The weight of the cluster node %s is %s\n", s.words[0], weight)
-	} else {
-		s.printf("%s\n", weight)
-	}
-	return clOK
+	return s.nodeFact(s.c.NodeWeight, "The weight of the cluster node %s is %s\n", "Not enough parameters.", "Error. Maybe due to incorrect node name.")
 }
 
 func (s *clStatus) nodeSite() int {
+	return s.nodeFact(s.c.NodeSite, "The site of the cluster node %s is %s\n", "Not enough parameters.", incorrectNode)
+}
+
+// nodeFact prints one fact of the named node. The original complains in other words for each.
+func (s *clStatus) nodeFact(ask func(node string) (string, error), sentence, noNode, unknownNode string) int {
 	if len(s.words) < 1 {
-		return s.bad("Not enough parameters.")
+		return s.bad(noNode)
 	}
-	site, err := s.c.NodeSite(s.words[0])
+	fact, err := ask(s.words[0])
 	if s.note(err) {
-		return s.bad(incorrectNode)
+		return s.bad(unknownNode)
 	}
-	if s.human {
-		s.printf("The site of the cluster node %s is %s\n", s.words[0], site)
-	} else {
-		s.printf("%s\n", site)
-	}
+	s.answer(fact, sentence, s.words[0], fact)
 	return clOK
 }
 
@@ -190,11 +172,7 @@ func (s *clStatus) linkStatus() int {
 		s.error("REASON: ") // the original has none
 		return clError
 	}
-	if s.human {
-		s.printf("The node %s's heartbeat link %s is %s\n", node, link, st)
-	} else {
-		s.printf("%s\n", st)
-	}
+	s.answer(st, "The node %s's heartbeat link %s is %s\n", node, link, st)
 	if st == "up" {
 		return clOK
 	}
@@ -231,11 +209,7 @@ func (s *clStatus) resources() int {
 		s.error("REASON: %v", err)
 		return clError
 	}
-	if s.human {
-		s.printf("This node is holding %s resources.\n", held)
-	} else {
-		s.printf("%s\n", held)
-	}
+	s.answer(held, "This node is holding %s resources.\n", held)
 	return clOK
 }
 
@@ -250,11 +224,7 @@ func (s *clStatus) parameter() int {
 		s.error("REASON: ")
 		return clNegative
 	}
-	if s.human {
-		s.printf("Heartbeat parameter %s's value: %s\n", s.param, value)
-	} else {
-		s.printf("%s\n", value)
-	}
+	s.answer(value, "Heartbeat parameter %s's value: %s\n", s.param, value)
 	return clOK
 }
 

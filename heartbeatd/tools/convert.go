@@ -37,23 +37,15 @@ Exit code: 0 all was converted; 1 something was left; 2 wrong usage, or a file t
 const (
 	convertAll  = 0
 	convertSome = 1
-	convertNot  = 2
 )
 
 // HbConvert is hb_convert. It returns the exit code.
 func HbConvert(args []string, m convert.Machine, stdin io.Reader, stdout, stderr io.Writer) int {
 	var opt convert.Options
 	dir := ""
-	p := convertOptions.Parse("hb_convert", args)
-	p.Stderr = stderr
-	for o, ok := p.Next(); ok; o, ok = p.Next() {
+	p := convertOptions.Command("hb_convert", convertUsageText, args, stdout, stderr)
+	for o := range p.Options {
 		switch {
-		case o.Err != nil:
-			_, _ = fmt.Fprintln(stderr, "Try 'hb_convert --help'.")
-			return convertNot
-		case o.Short == 'h':
-			_, _ = io.WriteString(stdout, convertUsageText)
-			return convertAll
 		case o.Short == 'd':
 			dir = o.Arg
 		case o.Short == 't':
@@ -62,21 +54,20 @@ func HbConvert(args []string, m convert.Machine, stdin io.Reader, stdout, stderr
 			opt.Nodes = append(opt.Nodes, o.Arg)
 		}
 	}
-	fail := func(err error) int {
-		_, _ = fmt.Fprintf(stderr, "hb_convert: %v\n", err)
-		return convertNot
+	if p.Done {
+		return p.Exit
 	}
 	if opt.Kind != "" && !slices.Contains(convert.Kinds, opt.Kind) {
-		return fail(fmt.Errorf("-t %q: the types are %s", opt.Kind, strings.Join(convert.Kinds, ", ")))
+		return p.Refuse("-t %q: the types are %s", opt.Kind, strings.Join(convert.Kinds, ", "))
 	}
 	sources, err := readSources(p.Operands(), stdin)
 	if err != nil {
-		return fail(err)
+		return p.Refuse("%v", err)
 	}
 	opt.Include = included
 	cluster, odd, err := convert.Read(sources, opt)
 	if err != nil {
-		return fail(err)
+		return p.Refuse("%v", err)
 	}
 	for _, o := range odd {
 		_, _ = fmt.Fprintf(stderr, "hb_convert: %s\n", o)
@@ -87,7 +78,7 @@ func HbConvert(args []string, m convert.Machine, stdin io.Reader, stdout, stderr
 			_, _ = fmt.Fprintf(stdout, "# ==> %s\n%s", f.Name, f.Text)
 		}
 	} else if err := writeNew(dir, files, stdout); err != nil {
-		return fail(err)
+		return p.Refuse("%v", err)
 	}
 	if left > 0 {
 		if dir != "" {

@@ -45,7 +45,6 @@ was sent home.
 const (
 	drillWell   = 0
 	drillNot    = 1
-	drillUsage  = 2
 	drillFailed = 3
 )
 
@@ -68,20 +67,9 @@ type drill struct {
 func HbDrill(args []string, stdout, stderr io.Writer) int {
 	d := &drill{socket: config.ControlSocket, wait: time.Minute, stdout: stdout, stderr: stderr}
 	yes, back := false, false
-	usage := func(format string, args ...any) int {
-		_, _ = fmt.Fprintf(stderr, "hb_drill: "+format+"\n", args...)
-		return drillUsage
-	}
-	p := drillOptions.Parse("hb_drill", args)
-	p.Stderr = stderr
-	for o, ok := p.Next(); ok; o, ok = p.Next() {
+	p := drillOptions.Command("hb_drill", drillUsageText, args, stdout, stderr)
+	for o := range p.Options {
 		switch {
-		case o.Err != nil:
-			_, _ = fmt.Fprintln(stderr, "Try 'hb_drill --help'.")
-			return drillUsage
-		case o.Short == 'h':
-			_, _ = io.WriteString(stdout, drillUsageText)
-			return drillWell
 		case o.Short == 'y':
 			yes = true
 		case o.Long == "back":
@@ -90,21 +78,24 @@ func HbDrill(args []string, stdout, stderr io.Writer) int {
 			d.socket = o.Arg
 		case o.Long == "wait":
 			if d.wait, _ = time.ParseDuration(o.Arg); d.wait <= 0 {
-				return usage("--wait: %q is no time; write 30s or 5m", o.Arg)
+				return p.Refuse("--wait: %q is no time; write 30s or 5m", o.Arg)
 			}
 		case d.ask != nil || d.port != "":
-			return usage("--%s: there is another question already; write one", o.Long)
+			return p.Refuse("--%s: there is another question already; write one", o.Long)
 		case o.Long == "tcp" && isPort(o.Arg):
 			d.port = o.Arg
 		default:
 			var err error
 			if d.ask, err = asker(o.Long, o.Arg); err != nil {
-				return usage("--%s: %v", o.Long, err)
+				return p.Refuse("--%s: %v", o.Long, err)
 			}
 		}
 	}
+	if p.Done {
+		return p.Exit
+	}
 	if words := p.Operands(); len(words) > 1 {
-		return usage("unexpected argument %q; one group is moved at a time", words[1])
+		return p.Refuse("unexpected argument %q; one group is moved at a time", words[1])
 	} else if len(words) == 1 {
 		d.group = words[0]
 	}

@@ -99,16 +99,9 @@ func HbInit(args []string, dir string, stdin io.Reader, stdout, stderr io.Writer
 	i := &initializing{dir: dir, usual: true, person: isPerson(stdin), in: bufio.NewReader(stdin), stdout: stdout, stderr: stderr}
 	var given [][2]string
 	join := ""
-	p := allInitOptions().Parse("hb_init", args)
-	p.Stderr = stderr
-	for o, ok := p.Next(); ok; o, ok = p.Next() {
+	p := allInitOptions().Command("hb_init", initUsageText, args, stdout, stderr)
+	for o := range p.Options {
 		switch {
-		case o.Err != nil:
-			_, _ = fmt.Fprintln(stderr, "Try 'hb_init --help'.")
-			return initUsage
-		case o.Short == 'h':
-			_, _ = io.WriteString(stdout, initUsageText)
-			return initDone
 		case o.Arg == "" && (o.Short == 'd' || o.Long == "join"): // a variable that is not set must not mean the files in use
 			return i.fail(initUsage, errors.New("-d or --join is empty; write a name behind it, or leave it out"))
 		case o.Short == 'd':
@@ -120,6 +113,9 @@ func HbInit(args []string, dir string, stdin io.Reader, stdout, stderr io.Writer
 		default:
 			given = append(given, [2]string{o.Long, o.Arg})
 		}
+	}
+	if p.Done {
+		return p.Exit
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, unix.SIGTERM, unix.SIGHUP)
 	defer stop()

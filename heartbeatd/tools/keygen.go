@@ -34,7 +34,6 @@ Exit code: 0 done; 1 it cannot be written; 2 wrong usage.
 const (
 	keygenDone   = 0
 	keygenFailed = 1
-	keygenUsage  = 2
 )
 
 // secretBytes make a secret as long as the digest of sha1: a longer one signs no better.
@@ -43,35 +42,28 @@ const secretBytes = 20
 // HbKeygen is hb_keygen [-n NUMBER] [-o FILE [-f]]. args is without the program's name. It returns the exit code.
 func HbKeygen(args []string, stdout, stderr io.Writer) int {
 	number, file, force := 1, "", false
-	p := keygenOptions.Parse("hb_keygen", args)
-	p.Stderr = stderr
-	for o, ok := p.Next(); ok; o, ok = p.Next() {
+	p := keygenOptions.Command("hb_keygen", keygenUsageText, args, stdout, stderr)
+	for o := range p.Options {
 		switch {
-		case o.Err != nil:
-			_, _ = fmt.Fprintln(stderr, "Try 'hb_keygen --help'.")
-			return keygenUsage
-		case o.Short == 'h':
-			_, _ = io.WriteString(stdout, keygenUsageText)
-			return keygenDone
 		case o.Short == 'f':
 			force = true
 		case o.Short == 'o' && o.Arg == "":
-			_, _ = fmt.Fprintln(stderr, "hb_keygen: -o \"\": there is no file without a name; write -o /etc/ha.d/authkeys")
-			return keygenUsage
+			return p.Refuse("-o \"\": there is no file without a name; write -o /etc/ha.d/authkeys")
 		case o.Short == 'o':
 			file = o.Arg
 		case o.Short == 'n':
 			n, err := strconv.ParseUint(o.Arg, 10, 8)
 			if err != nil || n > message.MaxKeyNum {
-				_, _ = fmt.Fprintf(stderr, "hb_keygen: -n %q is no number of a key; write one of 0 to %d\n", o.Arg, message.MaxKeyNum)
-				return keygenUsage
+				return p.Refuse("-n %q is no number of a key; write one of 0 to %d", o.Arg, message.MaxKeyNum)
 			}
 			number = int(n)
 		}
 	}
+	if p.Done {
+		return p.Exit
+	}
 	if words := p.Operands(); len(words) > 0 {
-		_, _ = fmt.Fprintf(stderr, "hb_keygen: unexpected argument %q; to write a file, -o %s\n", words[0], words[0])
-		return keygenUsage
+		return p.Refuse("unexpected argument %q; to write a file, -o %s", words[0], words[0])
 	}
 	text := newKeys(number)
 	if file == "" {

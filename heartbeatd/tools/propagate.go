@@ -35,9 +35,8 @@ Exit code: 0 all agree, or were copied; 1 something differs (-n), or was not cop
 
 // Exit codes of ha_propagate.
 const (
-	propagateDone  = 0
-	propagateNot   = 1
-	propagateUsage = 2
+	propagateDone = 0
+	propagateNot  = 1
 )
 
 // propagation is one call of ha_propagate.
@@ -59,33 +58,27 @@ type target struct {
 // the exit code.
 func HaPropagate(args []string, dir string, stdin io.Reader, stdout, stderr io.Writer) int {
 	compare, yes := false, false
-	p := propagateOptions.Parse("ha_propagate", args)
-	p.Stderr = stderr
-	for o, ok := p.Next(); ok; o, ok = p.Next() {
-		switch {
-		case o.Err != nil:
-			_, _ = fmt.Fprintln(stderr, "Try 'ha_propagate --help'.")
-			return propagateUsage
-		case o.Short == 'h':
-			_, _ = io.WriteString(stdout, propagateUsageText)
-			return propagateDone
-		case o.Short == 'n':
+	p := propagateOptions.Command("ha_propagate", propagateUsageText, args, stdout, stderr)
+	for o := range p.Options {
+		switch o.Short {
+		case 'n':
 			compare = true
-		case o.Short == 'y':
+		case 'y':
 			yes = true
 		}
+	}
+	if p.Done {
+		return p.Exit
 	}
 	say := func(format string, args ...any) { _, _ = fmt.Fprintf(stderr, "ha_propagate: "+format+"\n", args...) }
 	person := isPerson(stdin)
 	if !compare && !yes && !person {
-		say("there is no terminal to ask on; write -y to copy without a question, or -n to compare only")
-		return propagateUsage
+		return p.Refuse("there is no terminal to ask on; write -y to copy without a question, or -n to compare only")
 	}
 	c, found := config.Load(sysenv.Files(dir), sysenv.Env(dir))
 	hosts, err := otherNodes(c, p.Operands())
 	if err != nil {
-		say("%v", err)
-		return propagateUsage
+		return p.Refuse("%v", err)
 	}
 	if found.Refused() && !compare {
 		i := slices.IndexFunc(found, func(f config.Finding) bool { return f.Refuse })

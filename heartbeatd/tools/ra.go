@@ -34,7 +34,6 @@ Exit code: 0 found; 1 there is none; 2 wrong usage.
 const (
 	raFound = 0
 	raNone  = 1
-	raUsage = 2
 )
 
 // raClasses are in the order in which heartbeat looks for a name. It reaches ocf through the script OCF, and stonith from ha.cf.
@@ -48,27 +47,17 @@ type agent struct{ class, name, path string }
 
 // HbRa is hb_ra. dir is the directory of the configuration. It returns the exit code.
 func HbRa(args []string, dir string, stdout, stderr io.Writer) int {
-	p := raOptions.Parse("hb_ra", args)
-	p.Stderr = stderr
-	for o, ok := p.Next(); ok; o, ok = p.Next() {
-		switch {
-		case o.Err != nil:
-			_, _ = fmt.Fprintln(stderr, "Try 'hb_ra --help'.")
-			return raUsage
-		case o.Short == 'h':
-			_, _ = io.WriteString(stdout, raUsageText)
-			return raFound
-		}
+	p := raOptions.Command("hb_ra", raUsageText, args, stdout, stderr)
+	for range p.Options { // it has none but -h
 	}
-	usage := func(format string, args ...any) int {
-		_, _ = fmt.Fprintf(stderr, "hb_ra: "+format+"\n", args...)
-		return raUsage
+	if p.Done {
+		return p.Exit
 	}
 	words := append(p.Operands(), "")
 	switch {
 	case words[0] == "list" && len(words) <= 3:
 		if words[1] != "" && !slices.Contains(raClasses, words[1]) {
-			return usage("%q is no class; there are %s", words[1], strings.Join(raClasses, ", "))
+			return p.Refuse("%q is no class; there are %s", words[1], strings.Join(raClasses, ", "))
 		}
 		return raList(dir, words[1], stdout)
 	case words[0] == "info" && len(words) == 3:
@@ -76,7 +65,7 @@ func HbRa(args []string, dir string, stdout, stderr io.Writer) int {
 	case words[0] == "managed" && len(words) == 2:
 		return raManaged(dir, stdout, stderr)
 	}
-	return usage("write hb_ra list, hb_ra info NAME, or hb_ra managed")
+	return p.Refuse("write hb_ra list, hb_ra info NAME, or hb_ra managed")
 }
 
 // agents finds all that this machine has of a class, by name.

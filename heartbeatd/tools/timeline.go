@@ -39,7 +39,6 @@ Exit code: 0 there is a story; 1 nothing happened; 2 wrong usage, or a log that 
 const (
 	timelineStory = 0
 	timelineNone  = 1
-	timelineUsage = 2
 )
 
 // usualSince is how far back the logs of this machine are read.
@@ -50,28 +49,20 @@ const usualSince = 7 * 24 * time.Hour
 func HbTimeline(args []string, dir, state string, stdin io.Reader, stdout, stderr io.Writer) int {
 	var since time.Time
 	var peers []string
-	fail := func(format string, args ...any) int {
-		_, _ = fmt.Fprintf(stderr, "hb_timeline: "+format+"\n", args...)
-		return timelineUsage
-	}
-	p := timelineOptions.Parse("hb_timeline", args)
-	p.Stderr = stderr
-	for o, ok := p.Next(); ok; o, ok = p.Next() {
+	p := timelineOptions.Command("hb_timeline", timelineUsageText, args, stdout, stderr)
+	for o := range p.Options {
 		switch {
-		case o.Err != nil:
-			_, _ = fmt.Fprintln(stderr, "Try 'hb_timeline --help'.")
-			return timelineUsage
-		case o.Short == 'h':
-			_, _ = io.WriteString(stdout, timelineUsageText)
-			return timelineStory
 		case o.Short == 's':
 			var err error
 			if since, err = parseSince(o.Arg, time.Now()); err != nil {
-				return fail("%v", err)
+				return p.Refuse("%v", err)
 			}
 		case o.Long == "peer":
 			peers = append(peers, o.Arg)
 		}
+	}
+	if p.Done {
+		return p.Exit
 	}
 	files := p.Operands()
 	if since.IsZero() && len(files) == 0 {
@@ -85,11 +76,11 @@ func HbTimeline(args []string, dir, state string, stdin io.Reader, stdout, stder
 		err = l.Usual(c.HA)
 	}
 	if err != nil && len(peers) == 0 {
-		return fail("%v", err)
+		return p.Refuse("%v", err)
 	}
 	if len(peers) > 0 {
 		if err := readPeers(l, c, peers, isPerson(stdin), stderr); err != nil {
-			return fail("%v", err)
+			return p.Refuse("%v", err)
 		}
 	}
 	all, ahead := l.Story()
@@ -101,7 +92,7 @@ func HbTimeline(args []string, dir, state string, stdin io.Reader, stdout, stder
 		_, _ = fmt.Fprintf(stdout, "the clock of %s is %s; its times are corrected\n", n, aheadText(ahead[n]))
 	}
 	if err := timeline.Print(stdout, all); err != nil {
-		return fail("%v", err)
+		return p.Refuse("%v", err)
 	}
 	if n := l.Records[0].Node; !slices.ContainsFunc(l.Records, func(r timeline.Record) bool { return r.Node != n }) {
 		_, _ = fmt.Fprintf(stdout, "This is what %s knows; with --peer=all the others tell their part.\n", n)

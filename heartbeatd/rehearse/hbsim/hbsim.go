@@ -48,8 +48,6 @@ Exit code: 0 at the end each group runs once; 1 one runs nowhere; 2 wrong usage,
 refuses; 3 one ran twice.
 `
 
-const wrongUsage = 2
-
 // Line is the command line, for the shells that complete it.
 func Line([]string) complete.Line {
 	return complete.Line{Options: options, Ways: rehearse.Ways(), Again: true}
@@ -58,16 +56,9 @@ func Line([]string) complete.Line {
 // Main is hb_sim. args is without the program's name, usual where the daemon has its files. It returns the exit code.
 func Main(args []string, usual daemon.Paths, stdout, stderr io.Writer) int {
 	asJSON, dir, replay := false, usual.Conf, ""
-	p := options.Parse("hb_sim", args)
-	p.Stderr = stderr
-	for o, ok := p.Next(); ok; o, ok = p.Next() {
+	p := options.Command("hb_sim", usageText, args, stdout, stderr)
+	for o := range p.Options {
 		switch {
-		case o.Err != nil:
-			_, _ = fmt.Fprintln(stderr, "Try 'hb_sim --help'.")
-			return wrongUsage
-		case o.Short == 'h':
-			_, _ = io.WriteString(stdout, usageText)
-			return 0
 		case o.Short == 'C':
 			dir = o.Arg
 		case o.Short == 'j':
@@ -76,17 +67,16 @@ func Main(args []string, usual daemon.Paths, stdout, stderr io.Writer) int {
 			replay = o.Arg
 		}
 	}
-	fail := func(err error) int {
-		_, _ = fmt.Fprintf(stderr, "hb_sim: %v\n", err)
-		return wrongUsage
+	if p.Done {
+		return p.Exit
 	}
 	words := p.Operands()
 	if replay != "" && len(words) > 0 {
-		return fail(fmt.Errorf("--replay %s: that is the event; leave out %q", replay, words[0]))
+		return p.Refuse("--replay %s: that is the event; leave out %q", replay, words[0])
 	}
 	c, err := read(dir)
 	if err != nil {
-		return fail(err)
+		return p.Refuse("%v", err)
 	}
 	var past []*timeline.Episode
 	if dir == usual.Conf || replay != "" {
@@ -99,7 +89,7 @@ func Main(args []string, usual daemon.Paths, stdout, stderr io.Writer) int {
 			past, err = upTo(past, replay)
 		}
 		if err != nil {
-			return fail(err)
+			return p.Refuse("%v", err)
 		}
 		e := past[len(past)-1]
 		words, scene, head = []string{e.Event}, e.Before, recorded(e, dir)
@@ -112,7 +102,7 @@ func Main(args []string, usual daemon.Paths, stdout, stderr io.Writer) int {
 		err = show(w, head, asJSON, stdout)
 	}
 	if err != nil {
-		return fail(err)
+		return p.Refuse("%v", err)
 	}
 	return w.Verdict()
 }
