@@ -43,20 +43,11 @@ func (d *Daemon) perform(actions []cluster.Action) {
 				d.waitingRC = append(d.waitingRC, a)
 			}
 		case cluster.ByHandDone:
-			if c := d.hands[a.ID]; c != nil {
-				delete(d.hands, a.ID)
-				c <- a // has room for one
-			}
+			d.hands.tell(a.ID, a)
 		case cluster.CleanupDone:
-			if c := d.cleanups[a.ID]; c != nil {
-				delete(d.cleanups, a.ID)
-				c <- a // has room for one
-			}
+			d.cleanups.tell(a.ID, a)
 		case cluster.LinksReset:
-			if c := d.linkResets[a.ID]; c != nil {
-				delete(d.linkResets, a.ID)
-				c <- a // has room for one
-			}
+			d.linkResets.tell(a.ID, a)
 		case cluster.Alert:
 			d.alerts.Tell(a)
 		case cluster.Fence:
@@ -91,10 +82,7 @@ func (d *Daemon) perform(actions []cluster.Action) {
 		case cluster.RememberPromises:
 			d.keep(&d.promises, d.paths.promises(), "what the other nodes do without quorum", a.Of)
 		case cluster.MaintainDone:
-			if c := d.maint.asked[a.ID]; c != nil {
-				delete(d.maint.asked, a.ID)
-				c <- a // has room for one
-			}
+			d.maint.asked.tell(a.ID, a)
 		case cluster.CommUp:
 			d.commUp()
 		case cluster.StopClients:
@@ -111,10 +99,7 @@ func (d *Daemon) perform(actions []cluster.Action) {
 		case cluster.Reexec:
 			d.ending = &ending{again: &a.Saved}
 		case cluster.Answer:
-			if c := d.answers[a.ID]; c != nil {
-				delete(d.answers, a.ID)
-				c <- a // has room for one
-			}
+			d.answers.tell(a.ID, a)
 		}
 		d.dirty = true
 	}

@@ -1,6 +1,7 @@
 package daemon
 
 import (
+	"cmp"
 	"context"
 	"encoding/hex"
 	"errors"
@@ -90,27 +91,15 @@ func (b backend) FromClient(name string, m *message.Message) {
 // ClientStatus asks the core, which asks the other node.
 func (b backend) ClientStatus(ctx context.Context, node, client string) (bool, error) {
 	d := b.d
-	answer := make(chan cluster.Answer, 1)
 	id := fmt.Sprintf("hbd-%d", d.questions.Add(1))
-	ask := func() {
-		d.answers[id] = answer
-		d.step(cluster.AskClient{Node: node, Client: client, ID: id})
+	a, err := d.answers.ask(ctx, d, id, func() { d.step(cluster.AskClient{Node: node, Client: client, ID: id}) })
+	if err != nil {
+		return false, cmp.Or(ctx.Err(), err)
 	}
-	if !d.call(ask) {
-		return false, errors.New("heartbeat is stopping")
+	if a.Err != "" {
+		return false, errors.New(a.Err)
 	}
-	select {
-	case a := <-answer:
-		if a.Err != "" {
-			return false, errors.New(a.Err)
-		}
-		return a.Online, nil
-	case <-ctx.Done():
-		d.call(func() { delete(d.answers, id) })
-		return false, ctx.Err()
-	case <-d.done:
-		return false, errors.New("heartbeat is stopping")
-	}
+	return a.Online, nil
 }
 
 func (b backend) UUIDOf(node string) ([]byte, bool) {

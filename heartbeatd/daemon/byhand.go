@@ -2,8 +2,8 @@ package daemon
 
 import (
 	"bytes"
+	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"strconv"
@@ -37,29 +37,19 @@ func (d *Daemon) byHand(ctx context.Context, p ctl.Peer, verb string, args []str
 		return ctl.GroupReply{Verdict: cluster.HandRefused.String(),
 			Text: "heartbeat does not know group " + args[0] + " yet: \"heartbeat -r\" makes it read haresources again"}, nil
 	}
-	answer := make(chan cluster.ByHandDone, 1)
-	ask := func() {
+	a, err := d.hands.ask(ctx, d, ev.ID, func() {
 		switch {
 		case args[2] == "rc":
 			ev.From = cluster.FromRC
 		case d.jobRuns && (args[1] == d.jobMark() || args[1] == "-" && descends(p.PID, os.Getpid())):
 			ev.From = cluster.FromJob
 		}
-		d.hands[ev.ID] = answer
 		d.step(ev)
+	})
+	if err != nil {
+		return nil, cmp.Or(ctx.Err(), err)
 	}
-	if !d.call(ask) {
-		return nil, errors.New("heartbeat is stopping")
-	}
-	select {
-	case a := <-answer:
-		return ctl.GroupReply{Verdict: a.Verdict.String(), Text: a.Text, Exit: a.Exit}, nil
-	case <-ctx.Done():
-		d.call(func() { delete(d.hands, ev.ID) })
-		return nil, ctx.Err()
-	case <-d.done:
-		return nil, errors.New("heartbeat is stopping")
-	}
+	return ctl.GroupReply{Verdict: a.Verdict.String(), Text: a.Text, Exit: a.Exit}, nil
 }
 
 // jobMark is what the scripts of the running job have in their environment.

@@ -19,17 +19,5 @@ func (d *Daemon) cleanup(ctx context.Context, args []string) (any, error) {
 	} else {
 		d.spawn(d.fencer.Forgive)
 	}
-	answer := make(chan cluster.CleanupDone, 1)
-	if !d.call(func() { d.cleanups[ev.ID] = answer; d.step(ev) }) {
-		return nil, errors.New("heartbeat is stopping")
-	}
-	select {
-	case a := <-answer:
-		return a, nil
-	case <-ctx.Done():
-		d.call(func() { delete(d.cleanups, ev.ID) })
-		return nil, errors.New("heartbeat does not answer")
-	case <-d.done:
-		return nil, errors.New("heartbeat is stopping")
-	}
+	return d.cleanups.ask(ctx, d, ev.ID, func() { d.step(ev) })
 }

@@ -105,11 +105,11 @@ type Daemon struct {
 	watched    []*watched  // the monitors, as the core numbers them
 	mayRun     []string    // keys of groups that may run here
 	waitingRC  []cluster.RunRC
-	answers    map[string]chan<- cluster.Answer
+	answers    askers[string, cluster.Answer]
 	adapt      adaptation // what a changed haresources means for what runs here
-	hands      map[uint64]chan<- cluster.ByHandDone
-	cleanups   map[uint64]chan<- cluster.CleanupDone
-	linkResets map[uint64]chan<- cluster.LinksReset
+	hands      askers[uint64, cluster.ByHandDone]
+	cleanups   askers[uint64, cluster.CleanupDone]
+	linkResets askers[uint64, cluster.LinksReset]
 	apiOpen    bool
 	stopTimer  *time.Timer // a stop was asked for
 	ending     *ending

@@ -22,20 +22,27 @@ type keptFile struct {
 
 // keep writes a value as JSON. The loop does not wait for it.
 func (d *Daemon) keep(f *keptFile, path, what string, value any) {
+	d.writeBehind(f, what, func() error {
+		b, err := json.Marshal(value)
+		if err != nil {
+			return err
+		}
+		return state.WriteDurably(path, append(b, '\n'), 0o600)
+	})
+}
+
+// writeBehind runs write outside of the loop, unless a later one for the same file was faster.
+func (d *Daemon) writeBehind(f *keptFile, what string, write func() error) {
 	f.version++
 	version := f.version
 	d.spawn(func() {
 		f.mu.Lock()
 		defer f.mu.Unlock()
 		if version < f.written {
-			return // a later one was faster
+			return
 		}
 		f.written = version
-		b, err := json.Marshal(value)
-		if err == nil {
-			err = state.WriteDurably(path, append(b, '\n'), 0o600)
-		}
-		if err != nil {
+		if err := write(); err != nil {
 			d.log.Warnf("%s cannot be kept: %v", what, err)
 		}
 	})

@@ -16,17 +16,5 @@ func (d *Daemon) resetLinks(ctx context.Context, args []string) (any, error) {
 	if len(args) > 1 {
 		ev.Link = args[1]
 	}
-	answer := make(chan cluster.LinksReset, 1)
-	if !d.call(func() { d.linkResets[ev.ID] = answer; d.step(ev) }) {
-		return nil, errors.New("heartbeat is stopping")
-	}
-	select {
-	case a := <-answer:
-		return a, nil
-	case <-ctx.Done():
-		d.call(func() { delete(d.linkResets, ev.ID) })
-		return nil, errors.New("heartbeat does not answer")
-	case <-d.done:
-		return nil, errors.New("heartbeat is stopping")
-	}
+	return d.linkResets.ask(ctx, d, ev.ID, func() { d.step(ev) })
 }

@@ -16,8 +16,8 @@ func (p Paths) maintenance() string { return filepath.Join(p.State, "hb_maintena
 
 // maintenance is what the daemon needs for hb_maint.
 type maintenance struct {
-	asked map[uint64]chan<- cluster.MaintainDone // the loop's
-	mu    sync.Mutex                             // one command at a time, and its file
+	asked askers[uint64, cluster.MaintainDone] // the loop's
+	mu    sync.Mutex                           // one command at a time, and its file
 	left  keptFile
 }
 
@@ -29,25 +29,14 @@ func (d *Daemon) maintain(ctx context.Context, args []string) (any, error) {
 	d.maint.mu.Lock()
 	defer d.maint.mu.Unlock()
 	ev := cluster.Maintain{ID: d.questions.Add(1), On: args[0] == "on", Reason: strings.Join(args[1:], " ")}
-	answer := make(chan cluster.MaintainDone, 1)
-	if !d.call(func() { d.maint.asked[ev.ID] = answer; d.step(ev) }) {
-		return nil, errors.New("heartbeat is stopping")
+	a, err := d.maint.asked.ask(ctx, d, ev.ID, func() { d.step(ev) })
+	if err != nil || !a.Changed {
+		return a, err
 	}
-	select {
-	case a := <-answer:
-		if !a.Changed {
-			return a, nil
-		}
-		if err := d.keepMaintenance(a.Now, a.Holds); err != nil {
-			return nil, fmt.Errorf("maintenance is %s, but the next start of heartbeat will not know it: %w", args[0], err)
-		}
-		return a, nil
-	case <-ctx.Done():
-		d.call(func() { delete(d.maint.asked, ev.ID) })
-		return nil, errors.New("heartbeat does not answer")
-	case <-d.done:
-		return nil, errors.New("heartbeat is stopping")
+	if err := d.keepMaintenance(a.Now, a.Holds); err != nil {
+		return nil, fmt.Errorf("maintenance is %s, but the next start of heartbeat will not know it: %w", args[0], err)
 	}
+	return a, nil
 }
 
 // maintained is what an earlier run knew in maintenance. One that executed itself again has told it.

@@ -3,7 +3,6 @@ package daemon
 import (
 	"maps"
 	"path/filepath"
-	"sync"
 
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/daemon/state"
@@ -14,11 +13,8 @@ func (p Paths) peers() string { return filepath.Join(p.State, "hb_peers") }
 // memory is the generations of the other nodes on the disk. The loop never waits for the
 // disk: what is lost with the power a moment later was of no use yet.
 type memory struct {
-	known   map[string]uint64 // the loop's
-	version int               // the loop's
-
-	mu      sync.Mutex // guards the file and written
-	written int
+	known map[string]uint64 // the loop's
+	file  keptFile
 }
 
 // load reads what earlier runs knew of the configured nodes.
@@ -43,17 +39,6 @@ func (d *Daemon) remember(a cluster.Remember) {
 		m.known = map[string]uint64{}
 	}
 	m.known[a.Node] = a.Generation
-	m.version++
-	known, version := maps.Clone(m.known), m.version
-	d.spawn(func() {
-		m.mu.Lock()
-		defer m.mu.Unlock()
-		if version < m.written {
-			return // a later one was faster
-		}
-		m.written = version
-		if err := state.WritePeers(d.paths.peers(), known); err != nil {
-			d.log.Warnf("the generations of the other nodes cannot be kept: %v", err)
-		}
-	})
+	known := maps.Clone(m.known)
+	d.writeBehind(&m.file, "the generations of the other nodes", func() error { return state.WritePeers(d.paths.peers(), known) })
 }

@@ -103,9 +103,9 @@ func newDaemon(p Paths, o options, l loaded, log *hlog.Logger) *Daemon {
 	d := &Daemon{
 		paths: p, opt: o, conf: l.Config, stamps: l.stamps, log: log,
 		inbox: make(chan cluster.Event, inboxSize), calls: make(chan func(), callsSize), done: make(chan struct{}),
-		answers: map[string]chan<- cluster.Answer{}, hands: map[uint64]chan<- cluster.ByHandDone{},
-		cleanups: map[uint64]chan<- cluster.CleanupDone{}, linkResets: map[uint64]chan<- cluster.LinksReset{}, newMedium: media.New,
-		maint:     maintenance{asked: map[uint64]chan<- cluster.MaintainDone{}},
+		answers: askers[string, cluster.Answer]{}, hands: askers[uint64, cluster.ByHandDone]{},
+		cleanups: askers[uint64, cluster.CleanupDone]{}, linkResets: askers[uint64, cluster.LinksReset]{}, newMedium: media.New,
+		maint:     maintenance{asked: askers[uint64, cluster.MaintainDone]{}},
 		lookAgain: make(chan struct{}, 1),
 		mark:      strconv.FormatUint(rand.Uint64(), 36),
 		groups:    scriptGroups(l.Config),

@@ -146,12 +146,7 @@ func decode(line []byte, out any) error {
 
 // View asks the daemon at path for its view, once.
 func View(ctx context.Context, path string) (v cluster.View, err error) {
-	c, err := Dial(ctx, path)
-	if err != nil {
-		return v, err
-	}
-	defer c.Close()
-	err = c.Call(ctx, &v, "view")
+	err = Do(ctx, path, &v, "view")
 	return v, err
 }
 
