@@ -77,7 +77,6 @@ func (c *conn) notify() {
 
 // write sends what is queued until the queue is closed and empty.
 func (c *conn) write() {
-	defer c.s.wg.Done()
 	defer c.uc.Close()
 	for {
 		frames := c.q.take()
@@ -95,7 +94,6 @@ func (c *conn) write() {
 
 // read handles the client's messages until the connection ends.
 func (c *conn) read() {
-	defer c.s.wg.Done()
 	reason := c.end(c.serve(), drainTimeout)
 	// The name is free only after the backend knows: joined and left alternate.
 	if c.name != "" && c.s.ctx.Err() == nil {

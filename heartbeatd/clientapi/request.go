@@ -255,9 +255,7 @@ func (c *conn) askOther(node, client string) *badRequest {
 		return &busy
 	}
 	// The reader, which runs here, holds a count of wg: it is not zero.
-	c.s.wg.Add(1)
-	go func() {
-		defer c.s.wg.Done()
+	c.s.wg.Go(func() {
 		defer c.queries.Add(-1)
 		ctx, cancel := context.WithTimeout(c.s.ctx, queryTimeout)
 		defer cancel()
@@ -268,6 +266,6 @@ func (c *conn) askOther(node, client string) *badRequest {
 		frame := appendFrame(nil, message.New("t", "respond-cstatus", "dest", c.s.backend.View().Node,
 			"result", "OK", "cn", client, "to_id", c.name, "cs", onOff(online), "src", node))
 		c.q.put(frame, false) // a client that does not read has no use for it
-	}()
+	})
 	return noReply
 }

@@ -75,8 +75,7 @@ func (s *Server) Listen() error {
 		return fmt.Errorf("client API: %w", err)
 	}
 	s.ln = ln
-	s.wg.Add(1)
-	go s.accept()
+	s.wg.Go(s.accept)
 	return nil
 }
 
@@ -99,24 +98,7 @@ func (s *Server) Close() error {
 }
 
 func (s *Server) accept() {
-	defer s.wg.Done()
-	for {
-		uc, err := s.ln.AcceptUnix()
-		if err != nil {
-			if s.ctx.Err() != nil {
-				return
-			}
-			// Out of descriptors, most likely: do not spin.
-			s.opt.Log("WARN", "client API: accept: "+err.Error())
-			select {
-			case <-s.ctx.Done():
-				return
-			case <-time.After(100 * time.Millisecond):
-			}
-			continue
-		}
-		s.start(uc)
-	}
+	unixsock.Accept(s.ctx, s.ln, s.start, func(err error) { s.opt.Log("WARN", "client API: accept: "+err.Error()) })
 }
 
 func (s *Server) start(uc *net.UnixConn) {
@@ -143,9 +125,8 @@ func (s *Server) start(uc *net.UnixConn) {
 	}
 	s.all[c] = true
 	s.conns.Add(1)
-	s.wg.Add(2)
-	go c.read()
-	go c.write()
+	s.wg.Go(c.read)
+	s.wg.Go(c.write)
 }
 
 // Deliver queues a message of the cluster for every client that wants it. With

@@ -11,6 +11,7 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/netaddr"
 	"example.org/classicha.git/heartbeatd/resource"
+	"example.org/classicha.git/internal/pace"
 )
 
 // addressWatch looks after the service addresses of the groups that run here, and tells the core
@@ -80,10 +81,8 @@ func (w *addressWatch) run(ctx context.Context) {
 		case <-tick.C:
 			remind = true
 		case <-w.poke:
-			select {
-			case <-ctx.Done():
+			if !pace.Sleep(ctx, addressQuiet) {
 				return
-			case <-time.After(addressQuiet):
 			}
 		}
 		for _, ev := range w.check(remind) {

@@ -157,9 +157,5 @@ func (d *Daemon) call(f func()) bool {
 
 // spawn runs f in a goroutine that the end waits for.
 func (d *Daemon) spawn(f func()) {
-	d.wg.Add(1)
-	go func() {
-		defer d.wg.Done()
-		f()
-	}()
+	d.wg.Go(f)
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/fence"
+	"example.org/classicha.git/internal/pace"
 )
 
 // again is when devices are asked again at the latest while one does not work.
@@ -24,9 +25,7 @@ func (f *Fencer) Watch(ctx context.Context) {
 		if !f.Check(ctx) {
 			wait = min(wait, again)
 		}
-		select {
-		case <-time.After(wait):
-		case <-ctx.Done():
+		if !pace.Sleep(ctx, wait) {
 			return
 		}
 	}

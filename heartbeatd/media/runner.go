@@ -143,11 +143,9 @@ func (r *runner) start(recv func(Packet), persist bool) error {
 		r.lastError.Store(&reason)
 	}
 	r.recv, r.state, r.current = recv, running, c
-	r.wg.Add(1)
-	go r.keep(c)
+	r.wg.Go(func() { r.keep(c) })
 	if r.q != nil {
-		r.wg.Add(1)
-		go r.write()
+		r.wg.Go(r.write)
 	}
 	return err
 }
@@ -207,7 +205,6 @@ func (r *runner) setConn(c conn) {
 // keep is the keeper: it has one conn read after the other until the stop. It begins
 // with c, or by opening one.
 func (r *runner) keep(c conn) {
-	defer r.wg.Done()
 	if c == nil {
 		c = r.reopen()
 	}
@@ -304,7 +301,6 @@ func (r *runner) read(c conn) error {
 
 // write is the writer of a medium that may have to wait for its line.
 func (r *runner) write() {
-	defer r.wg.Done()
 	for {
 		frame, ok := r.q.next()
 		if !ok {

@@ -13,6 +13,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/monitor"
 
+	"example.org/classicha.git/internal/pace"
 	"golang.org/x/sys/unix"
 )
 
@@ -85,10 +86,8 @@ func (p *Process) lives() bool {
 func (p *Process) Ended(ctx context.Context) bool {
 	if p.f == nil {
 		for p.lives() {
-			select {
-			case <-ctx.Done():
+			if !pace.Sleep(ctx, time.Second) {
 				return false
-			case <-time.After(time.Second):
 			}
 		}
 		return true

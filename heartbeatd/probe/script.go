@@ -10,6 +10,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/monitor"
 	"example.org/classicha.git/heartbeatd/resource"
+	"example.org/classicha.git/internal/pace"
 )
 
 // unitLook is how often a unit that is on its way is looked at.
@@ -60,10 +61,8 @@ func (p *Prober) unit(ctx context.Context, unit string, patience time.Duration) 
 		case word != resource.Moving || time.Now().After(end):
 			return bad("%s is %s", unit, text)
 		}
-		select {
-		case <-ctx.Done():
+		if !pace.Sleep(ctx, unitLook) {
 			return bad("%s is %s", unit, text)
-		case <-time.After(unitLook):
 		}
 	}
 }

@@ -4,6 +4,8 @@ import (
 	"context"
 	"fmt"
 	"time"
+
+	"example.org/classicha.git/internal/pace"
 )
 
 // GroupOptions are the differences between the ways to a group operation.
@@ -177,10 +179,8 @@ func (r *Runner) stopOne(ctx context.Context, res Resource, dir string, env []st
 		if run.OK() || (r.o.StopRetryMax > 0 && retries >= r.o.StopRetryMax) {
 			return run, nil
 		}
-		select {
-		case <-ctx.Done():
+		if !pace.Sleep(ctx, r.o.StopRetryWait) {
 			return run, ctx.Err()
-		case <-time.After(r.o.StopRetryWait):
 		}
 		r.log(entityRM, "info", fmt.Sprintf("Retrying failed stop operation [%s]", res.Word))
 	}

@@ -113,8 +113,7 @@ func New(o Options) (*Runner, error) {
 	ctx, cancel := context.WithCancel(context.Background())
 	r.stop = cancel
 	r.rc.init(o.RCQueue)
-	r.ended.Add(1)
-	go r.rcWorker(ctx)
+	r.ended.Go(func() { r.rcWorker(ctx) })
 	return r, nil
 }
 

@@ -98,7 +98,6 @@ func (q *rcQueue) next() (rcJob, bool) {
 }
 
 func (r *Runner) rcWorker(ctx context.Context) {
-	defer r.ended.Done()
 	for {
 		j, ok := r.rc.next()
 		if !ok {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/resource/systemd"
+	"example.org/classicha.git/internal/pace"
 )
 
 // settleTime is how often a unit that is on its way is looked at.
@@ -180,10 +181,7 @@ func (r *Runner) stopped(ctx context.Context, t target, res Result, limit time.D
 			res.TimedOut = true
 			return res.fail(124, fmt.Errorf("%w (%s): %s", errTimeLimit, limit, text))
 		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(settleTime):
-		}
+		pace.Sleep(ctx, settleTime)
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/daemon/ctl"
 	"example.org/classicha.git/heartbeatd/tools/hbmonview"
+	"example.org/classicha.git/internal/pace"
 	"example.org/classicha.git/internal/screen"
 )
 
@@ -84,10 +85,7 @@ func hbmonFeed(ctx context.Context, o hbmonOptions, updates chan<- hbmonUpdate) 
 		if send(hbmonUpdate{err: err}) != nil {
 			return
 		}
-		select {
-		case <-time.After(hbmonRetry):
-		case <-ctx.Done():
-		}
+		pace.Sleep(ctx, hbmonRetry)
 	}
 }
 

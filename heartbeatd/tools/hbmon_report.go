@@ -12,6 +12,7 @@ import (
 	"example.org/classicha.git/heartbeatd/daemon/ctl"
 	"example.org/classicha.git/heartbeatd/daemon/state"
 	"example.org/classicha.git/heartbeatd/tools/hbmonview"
+	"example.org/classicha.git/internal/pace"
 )
 
 // Exit codes of hb_mon -s: those of a Nagios plugin.
@@ -84,10 +85,7 @@ func hbmonHTML(ctx context.Context, o hbmonOptions, stderr io.Writer) int {
 		if unwritten != nil {
 			return hbmonFail(o, unwritten, stderr)
 		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(min(page.Renewed, 5*time.Second)):
-		}
+		pace.Sleep(ctx, min(page.Renewed, 5*time.Second))
 	}
 	return hbmonFine
 }

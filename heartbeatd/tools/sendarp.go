@@ -19,6 +19,7 @@ import (
 	"example.org/classicha.git/heartbeatd/netaddr"
 	"example.org/classicha.git/internal/getopt"
 	"example.org/classicha.git/internal/hlog"
+	"example.org/classicha.git/internal/pace"
 )
 
 const sendArpUsage = `send_arp: sends out custom ARP packet.
@@ -102,10 +103,8 @@ func announceRepeatedly(ctx context.Context, a sendArpArgs, ip netip.Addr, hw ne
 	sent, last := 0, ""
 	for i := range 2 * a.count {
 		if i > 0 {
-			select {
-			case <-ctx.Done():
+			if !pace.Sleep(ctx, a.interval/2) {
 				return 0
-			case <-time.After(a.interval / 2):
 			}
 		}
 		form := netaddr.Request

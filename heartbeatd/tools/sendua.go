@@ -15,6 +15,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/netaddr"
 	"example.org/classicha.git/internal/getopt"
+	"example.org/classicha.git/internal/pace"
 )
 
 // tentativeWait bounds how long send_ua waits for duplicate address detection.
@@ -94,10 +95,8 @@ func advertise(ctx context.Context, iface string, ip netip.Addr, interval time.D
 		if i == count {
 			break
 		}
-		select {
-		case <-ctx.Done():
+		if !pace.Sleep(ctx, pause) {
 			return nil
-		case <-time.After(pause):
 		}
 	}
 	return nil

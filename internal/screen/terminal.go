@@ -58,9 +58,8 @@ func Open(stdin, stdout *os.File) (*Terminal, error) {
 		t.Close()
 		return nil, err
 	}
-	t.wg.Add(2)
-	go t.readKeys()
-	go t.readSignals()
+	t.wg.Go(t.readKeys)
+	t.wg.Go(t.readSignals)
 	return t, nil
 }
 
@@ -114,7 +113,6 @@ func (t *Terminal) Close() error {
 // readKeys waits with poll, because a read of a terminal cannot be ended, and
 // making it non-blocking would change it for the shell too.
 func (t *Terminal) readKeys() {
-	defer t.wg.Done()
 	buf := make([]byte, 256)
 	fds := []unix.PollFd{{Fd: int32(t.stdin), Events: unix.POLLIN}, {Fd: int32(t.wake[0]), Events: unix.POLLIN}}
 	for {
@@ -138,7 +136,6 @@ func (t *Terminal) readKeys() {
 }
 
 func (t *Terminal) readSignals() {
-	defer t.wg.Done()
 	c := make(chan os.Signal, 4)
 	signal.Notify(c, syscall.SIGWINCH, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGINT)
 	defer signal.Stop(c)

@@ -5,6 +5,7 @@ package unixsock
 
 import (
 	"bufio"
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -14,6 +15,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"example.org/classicha.git/internal/pace"
 )
 
 // ErrInUse means that somebody answers on the socket.
@@ -85,6 +88,23 @@ func ReadLine(r *bufio.Reader, limit int) ([]byte, error) {
 			return nil, io.ErrUnexpectedEOF
 		default:
 			return nil, err
+		}
+	}
+}
+
+// Accept hands each connection to take, until l is closed. After another error, most
+// likely for want of descriptors, it tells failed and lets others go first.
+func Accept(ctx context.Context, l *net.UnixListener, take func(*net.UnixConn), failed func(error)) {
+	for {
+		c, err := l.AcceptUnix()
+		switch {
+		case err == nil:
+			take(c)
+		case ctx.Err() != nil || errors.Is(err, net.ErrClosed):
+			return
+		default:
+			failed(err)
+			pace.Sleep(ctx, 100*time.Millisecond)
 		}
 	}
 }

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"time"
+
+	"example.org/classicha.git/internal/pace"
 )
 
 // GroupReply answers the requests takegroup and givegroup.
@@ -32,9 +34,7 @@ func Group(ctx context.Context, path, verb, key, mark, caller string) (r GroupRe
 		if err = Do(ctx, path, &r, verb, key, or(mark), or(caller)); err != nil || r.Verdict != "busy" {
 			return r, err
 		}
-		select {
-		case <-time.After(busyPause):
-		case <-ctx.Done():
+		if !pace.Sleep(ctx, busyPause) {
 			return r, errors.New("heartbeat is busy")
 		}
 	}

@@ -73,9 +73,8 @@ func Listen(o Options) (*Server, error) {
 	}
 	s := &Server{o: o, ln: ln, hub: newHub(), conns: make(map[*net.UnixConn]bool)}
 	s.ctx, s.stop = context.WithCancel(context.Background())
-	s.wg.Add(2)
-	go s.accept()
-	go s.publish()
+	s.wg.Go(func() { unixsock.Accept(s.ctx, ln, s.take, func(error) {}) })
+	s.wg.Go(s.publish)
 	return s, nil
 }
 
@@ -95,27 +94,16 @@ func (s *Server) Close() error {
 	return err
 }
 
-func (s *Server) accept() {
-	defer s.wg.Done()
-	for {
-		c, err := s.ln.AcceptUnix()
-		switch {
-		case s.ctx.Err() != nil || errors.Is(err, net.ErrClosed):
-			if err == nil {
-				c.Close()
-			}
-			return
-		case err != nil: // out of descriptors or the like: others must go first
-			if !s.pause(100 * time.Millisecond) {
-				return
-			}
-		case !s.admit(c):
-			s.reply(c, nil, errors.New("too many connections"))
-			c.Close()
-		default:
-			s.wg.Add(1)
-			go s.serve(c)
-		}
+// take serves a new connection, or turns it away.
+func (s *Server) take(c *net.UnixConn) {
+	switch {
+	case s.ctx.Err() != nil:
+		_ = c.Close()
+	case !s.admit(c):
+		_ = s.reply(c, nil, errors.New("too many connections"))
+		_ = c.Close()
+	default:
+		s.wg.Go(func() { s.serve(c) })
 	}
 }
 
@@ -130,7 +118,6 @@ func (s *Server) admit(c *net.UnixConn) bool {
 }
 
 func (s *Server) serve(c *net.UnixConn) {
-	defer s.wg.Done()
 	defer func() {
 		c.Close()
 		s.mu.Lock()
@@ -201,18 +188,6 @@ func (s *Server) reply(c net.Conn, v any, err error) error {
 	_ = c.SetWriteDeadline(time.Now().Add(writeLimit))
 	_, err = c.Write(append(b, '\n'))
 	return err
-}
-
-// pause sleeps; false when the server ends.
-func (s *Server) pause(d time.Duration) bool {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-		return true
-	case <-s.ctx.Done():
-		return false
-	}
 }
 
 func peerOf(c *net.UnixConn) Peer {

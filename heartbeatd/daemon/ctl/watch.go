@@ -7,6 +7,8 @@ import (
 	"net"
 	"strconv"
 	"time"
+
+	"example.org/classicha.git/internal/pace"
 )
 
 const (
@@ -101,14 +103,13 @@ func (s *Server) fetch(ctx context.Context) ([]byte, error) {
 
 // publish makes one line per burst of changes for all watchers.
 func (s *Server) publish() {
-	defer s.wg.Done()
 	for {
 		select {
 		case <-s.hub.wake:
 		case <-s.ctx.Done():
 			return
 		}
-		if !s.pause(settle) {
+		if !pace.Sleep(s.ctx, settle) {
 			return
 		}
 		// Changes from here on wake again.

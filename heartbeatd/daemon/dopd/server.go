@@ -237,33 +237,22 @@ func (s *Server) perform(a outdate.Action) {
 }
 
 func (s *Server) accept() {
-	for {
-		c, err := s.ln.AcceptUnix()
-		if err != nil {
-			if s.ctx.Err() != nil {
-				return
-			}
-			s.log(hlog.Warn, "accept: "+err.Error())
-			select {
-			case <-s.ctx.Done():
-				return
-			case <-time.After(100 * time.Millisecond): // out of descriptors, most likely
-			}
-			continue
-		}
-		uid := uidOf(c)
-		s.mu.Lock()
-		if s.full(uid) || s.ctx.Err() != nil {
-			s.mu.Unlock()
-			c.Close()
-			continue
-		}
-		s.last++
-		id := s.last
-		s.clients[id] = client{c, uid}
-		s.mu.Unlock()
-		s.wg.Go(func() { s.serve(id, c) })
+	unixsock.Accept(s.ctx, s.ln, s.admit, func(err error) { s.log(hlog.Warn, "accept: "+err.Error()) })
+}
+
+// admit serves a new client, if there is room for it.
+func (s *Server) admit(c *net.UnixConn) {
+	uid := uidOf(c)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.full(uid) || s.ctx.Err() != nil {
+		_ = c.Close()
+		return
 	}
+	s.last++
+	id := s.last
+	s.clients[id] = client{c, uid}
+	s.wg.Go(func() { s.serve(id, c) })
 }
 
 // full: there is no room for one more connection of a user.

@@ -10,6 +10,7 @@ import (
 
 	"example.org/classicha.git/internal/hlog"
 
+	"example.org/classicha.git/internal/pace"
 	"golang.org/x/sys/unix"
 )
 
@@ -37,7 +38,7 @@ func (c *client) run() {
 	for first := true; ; first = false {
 		if !first {
 			c.announce()
-			if !sleep(c.ctx, c.o.Delay) {
+			if !pace.Sleep(c.ctx, c.o.Delay) {
 				return
 			}
 		}
@@ -167,15 +168,4 @@ func (c *client) signal(sig syscall.Signal) bool {
 	c.o.logf(hlog.Info, "killing %s process group %d with signal %d", c.Command, c.pid, sig)
 	_ = syscall.Kill(-c.pid, sig) // fails only if all ended just now
 	return true
-}
-
-func sleep(ctx context.Context, d time.Duration) bool {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-		return true
-	case <-ctx.Done():
-		return false
-	}
 }

@@ -115,11 +115,7 @@ func (s *Supervisor) Start() {
 	s.started = true
 	for _, c := range s.clients {
 		c.announce()
-		s.wg.Add(1)
-		go func() {
-			defer s.wg.Done()
-			c.run()
-		}()
+		s.wg.Go(c.run)
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/ipaddr"
 	"example.org/classicha.git/heartbeatd/netaddr"
+	"example.org/classicha.git/internal/pace"
 )
 
 // contest asks whether other machines answer for the addresses that were taken over. A start
@@ -51,10 +52,7 @@ func (c *contest) ask(w ipaddr.Word, log func(string)) {
 // run goes on until nobody waits.
 func (c *contest) run() {
 	for {
-		select {
-		case <-c.ctx.Done():
-		case <-time.After(firstAnswers):
-		}
+		pace.Sleep(c.ctx, firstAnswers)
 		c.mu.Lock()
 		claims := c.waiting
 		c.waiting = nil

@@ -11,6 +11,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"example.org/classicha.git/internal/pace"
 )
 
 // Path is where the text is served.
@@ -52,10 +54,7 @@ func (p *Page) Serve(ctx context.Context) {
 			told = true
 			p.Log(true, fmt.Sprintf("no metrics are served at %s: %s; it is tried again every %v", p.Address, reason(err), listenWait))
 		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(listenWait):
-		}
+		pace.Sleep(ctx, listenWait)
 	}
 }
 
