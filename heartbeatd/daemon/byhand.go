@@ -1,16 +1,14 @@
 package daemon
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"fmt"
 	"os"
-	"strconv"
-	"strings"
 
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/daemon/ctl"
+	"example.org/classicha.git/internal/proc"
 )
 
 // This file brings "ResourceManager takegroup" and "givegroup" to the core, with what only
@@ -64,17 +62,7 @@ func descends(pid, from int) bool {
 		if pid <= 1 {
 			return false
 		}
-		b, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
-		if err != nil {
-			return false
-		}
-		f := strings.Fields(string(b[bytes.LastIndexByte(b, ')')+1:])) // the name before may have blanks
-		if len(f) < 2 {
-			return false
-		}
-		if pid, err = strconv.Atoi(f[1]); err != nil {
-			return false
-		}
+		_, pid = proc.Stat(pid)
 	}
 	return false
 }

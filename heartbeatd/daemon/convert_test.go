@@ -13,6 +13,7 @@ import (
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/media"
 	"example.org/classicha.git/heartbeatd/message"
+	"example.org/classicha.git/internal/proc"
 )
 
 // parse reads ha.cf and haresources as a machine called node1 would, nothing on it checked.
@@ -112,7 +113,7 @@ func TestChildEnv(t *testing.T) {
 		"HA_LOGFACILITY": "local0", "HA_LOGFILE": "/dev/null", "HA_DEBUGLOG": "/var/log/ha-debug", "HA_LOGD": "no", "HA_COMPRESSION": "zlib",
 		"HA_keepalive": "2", "HA_auto_failback": "on", "HA_hopfudge": "1", "HA_SITE": "a", "HA_FIFO": "",
 	} {
-		if got := lookupEnv(env, name); got != want {
+		if got := proc.Getenv(env, name); got != want {
 			t.Errorf("%s is %q, want %q", name, got, want)
 		}
 	}

@@ -52,16 +52,6 @@ func childEnv(c *config.Config, p Paths) []string {
 	return env
 }
 
-// lookupEnv returns the last value of a name.
-func lookupEnv(env []string, name string) string {
-	for i := len(env) - 1; i >= 0; i-- {
-		if v, ok := strings.CutPrefix(env[i], name+"="); ok {
-			return v
-		}
-	}
-	return ""
-}
-
 // modeEnv is added for scripts that ask in which mode they run.
 func modeEnv(c *config.Config, status string) []string {
 	env := []string{"HA_OSTATUS=" + status}

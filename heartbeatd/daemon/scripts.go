@@ -13,6 +13,7 @@ import (
 	"example.org/classicha.git/heartbeatd/resource"
 	"example.org/classicha.git/heartbeatd/tools"
 	"example.org/classicha.git/internal/hlog"
+	"example.org/classicha.git/internal/proc"
 )
 
 // run works through a job in a goroutine. The core has one at a time.
@@ -66,7 +67,7 @@ func (d *Daemon) job(a cluster.Run, groups []int, env []string, atOnce int) clus
 		}
 	}
 	for home := range homes {
-		nice := lookupEnv(env, "HA_NICEFAILBACK") == "yes"
+		nice := proc.Getenv(env, "HA_NICEFAILBACK") == "yes"
 		d.runner.MachDownDone(home, nice)
 	}
 	return done

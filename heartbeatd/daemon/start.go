@@ -27,6 +27,7 @@ import (
 	"example.org/classicha.git/internal/emergency"
 	"example.org/classicha.git/internal/hlog"
 
+	"example.org/classicha.git/internal/proc"
 	"golang.org/x/sys/unix"
 )
 
@@ -268,7 +269,7 @@ func (d *Daemon) startScripts() error {
 		StartTimeout: ext.StartTimeout, StopTimeout: ext.StopTimeout, FenceTimeout: ext.StonithTime,
 		Emergency: d.emergency.Act, Start: d.starter.Start,
 	}
-	if n, err := strconv.Atoi(lookupEnv(env, "HA_STOPRETRYMAX")); err == nil {
+	if n, err := strconv.Atoi(proc.Getenv(env, "HA_STOPRETRYMAX")); err == nil {
 		if o.StopRetryMax = n; n == 0 {
 			o.StopRetryMax = -1 // for ever, as anything below 1
 		}

@@ -2,13 +2,14 @@ package probe
 
 import (
 	"context"
-	"errors"
 	"os"
 	"os/exec"
 	"syscall"
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"example.org/classicha.git/internal/proc"
 )
 
 const (
@@ -32,21 +33,15 @@ func (p *Prober) run(ctx context.Context, path string, args, env []string) (exit
 		return 0, "", "", err
 	}
 	defer func() { _ = remarks.f.Close() }()
-	launch := func(path string, args ...string) (*exec.Cmd, error) {
-		cmd := exec.Command(path, args...)
+	cmd, err := proc.StartScript(path, args, func(cmd *exec.Cmd) error {
 		cmd.Env, cmd.Dir, cmd.Stdout, cmd.Stderr = env, "/", out.f, remarks.f
-		cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
-		return cmd, p.start(cmd)
-	}
-	cmd, err := launch(path, args...)
-	if errors.Is(err, syscall.ENOEXEC) { // no "#!" line: the shell runs it itself
-		cmd, err = launch("/bin/sh", append([]string{path}, args...)...)
-	}
+		return p.start(cmd)
+	})
 	if err != nil {
 		return 0, "", "", err
 	}
 	err = await(ctx, cmd, func() { out.cut(); remarks.cut() })
-	return status(cmd.ProcessState), out.text(), remarks.text(), err
+	return proc.ExitStatus(cmd.ProcessState), out.text(), remarks.text(), err
 }
 
 // await waits for the end of a program and ends what is left of its group. As long as the program
@@ -86,13 +81,6 @@ func await(ctx context.Context, cmd *exec.Cmd, look func()) error {
 	}
 }
 
-func status(st *os.ProcessState) int {
-	if ws, ok := st.Sys().(syscall.WaitStatus); ok && ws.Signaled() {
-		return 128 + int(ws.Signal())
-	}
-	return st.ExitCode()
-}
-
 // capture is the output of a program, in a file in memory: a pipe would kill a service that the
 // program has started when it prints later.
 type capture struct {
@@ -101,14 +89,8 @@ type capture struct {
 }
 
 func newCapture() (*capture, error) {
-	fd, err := unix.MemfdCreate("check-output", unix.MFD_CLOEXEC)
-	if err == nil {
-		_, err = unix.FcntlInt(uintptr(fd), unix.F_SETFL, unix.O_APPEND) // writers go on at the new end of an emptied file
-	}
-	if err != nil {
-		return nil, err
-	}
-	return &capture{f: os.NewFile(uintptr(fd), "check-output")}, nil
+	f, err := proc.MemFile("check-output")
+	return &capture{f: f}, err
 }
 
 // cut drops all but the beginning of what has become too much.
@@ -125,7 +107,5 @@ func (c *capture) text() string {
 	if c.head != "" {
 		return c.head
 	}
-	b := make([]byte, headMax)
-	n, _ := c.f.ReadAt(b, 0)
-	return string(b[:n])
+	return proc.ReadHead(c.f, headMax)
 }

@@ -5,6 +5,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"example.org/classicha.git/internal/proc"
 )
 
 // Places that scripts know through their environment (heartbeat-behaviour 2.2).
@@ -19,16 +21,6 @@ const (
 	// defaultDateFmt is the one of scripts run without the daemon.
 	defaultDateFmt = "%b %d %T "
 )
-
-// lookupEnv returns the last value of name, as execve's receivers mostly see it.
-func lookupEnv(env []string, name string) string {
-	for _, kv := range slices.Backward(env) {
-		if k, v, ok := strings.Cut(kv, "="); ok && k == name {
-			return v
-		}
-	}
-	return ""
-}
 
 // scriptEnv is the environment of a resource script: what ResourceManager would
 // have set and what shellfuncs adds. dir is HA_DIR's value in the directory
@@ -46,7 +38,7 @@ func scriptEnv(base []string, o *Options, dir string, extra []string) []string {
 	env = append(env, extra...)
 	add := func(k, v string) { env = append(env, k+"="+v) }
 	def := func(k, v string) {
-		if lookupEnv(env, k) == "" {
+		if proc.Getenv(env, k) == "" {
 			add(k, v)
 		}
 	}
@@ -64,7 +56,7 @@ func scriptEnv(base []string, o *Options, dir string, extra []string) []string {
 	def("HA_DEBUGLOG", "/dev/null")
 	def("OCF_ROOT", ocfRoot)
 	def("OCF_AGENTS", ocfAgents)
-	add("PATH", scriptPath(lookupEnv(base, "PATH"), lookupEnv(env, "HA_BIN"), lookupEnv(env, "HA_NOARCHBIN")))
+	add("PATH", scriptPath(proc.Getenv(base, "PATH"), proc.Getenv(env, "HA_BIN"), proc.Getenv(env, "HA_NOARCHBIN")))
 	return env
 }
 

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"example.org/classicha.git/heartbeatd/fence"
+	"example.org/classicha.git/internal/proc"
 )
 
 // FenceBadHost is the exit status of the stonith program for a host that the
@@ -149,9 +150,9 @@ func (r *Runner) fenceRun(ctx context.Context, d fence.Device, op fenceOp, node 
 	} else {
 		res = r.run(ctx, p)
 	}
-	res.Output = readAll(own, most)
+	res.Output = proc.ReadHead(own, most)
 	if op == fenceList && !res.OK() {
-		res.Output += readAll(p.stderr, tailMax)
+		res.Output += proc.ReadHead(p.stderr, tailMax)
 	}
 	return res
 }

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"sync"
 
-	"golang.org/x/sys/unix"
+	"example.org/classicha.git/internal/proc"
 )
 
 const (
@@ -83,15 +83,11 @@ type output struct {
 }
 
 func memfile(name string) (*os.File, error) {
-	fd, err := unix.MemfdCreate(name, unix.MFD_CLOEXEC)
+	f, err := proc.MemFile(name)
 	if err != nil {
 		return nil, fmt.Errorf("memory file for script output: %w", err)
 	}
-	if _, err := unix.FcntlInt(uintptr(fd), unix.F_SETFL, unix.O_APPEND); err != nil {
-		unix.Close(fd)
-		return nil, fmt.Errorf("memory file for script output: %w", err)
-	}
-	return os.NewFile(uintptr(fd), name), nil
+	return f, nil
 }
 
 func newOutput(debug io.Writer) (*output, error) {
@@ -139,13 +135,6 @@ func (o *output) collect(tail *bytes.Buffer) {
 			o.pos = 0
 		}
 	}
-}
-
-// readAll returns the beginning of a memory file, at most limit bytes.
-func readAll(f *os.File, limit int) string {
-	b := make([]byte, limit)
-	n, _ := f.ReadAt(b, 0)
-	return string(b[:n])
 }
 
 // Lines splits output into lines for the log: no empty ones, no control

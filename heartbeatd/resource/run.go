@@ -10,6 +10,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"example.org/classicha.git/internal/proc"
 )
 
 // Result is the end of one run. A run that could not be started, was cut off or
@@ -73,7 +75,7 @@ func (r *Runner) run(ctx context.Context, p program) Result {
 		res.Duration = time.Since(begin)
 		return res
 	}
-	cmd, err := r.start(p)
+	cmd, err := proc.StartScript(p.path, p.args, func(cmd *exec.Cmd) error { return r.start(cmd, p) })
 	if err != nil {
 		res.Err = err
 		if errors.Is(err, syscall.EACCES) {
@@ -89,7 +91,7 @@ func (r *Runner) run(ctx context.Context, p program) Result {
 		p.out.collect(&tail)
 	}
 	res.Output = tail.String()
-	res.Exit = exitStatus(cmd.ProcessState)
+	res.Exit = proc.ExitStatus(cmd.ProcessState)
 	if err != nil {
 		res.Err = err
 		res.TimedOut = errors.Is(err, errTimeLimit)
@@ -106,7 +108,7 @@ func (r *Runner) byItself(p program, res *Result) bool {
 	if r.o.Addresses == nil {
 		return false
 	}
-	done, ok := r.o.Addresses.Run(p.path, p.args, func(name string) string { return lookupEnv(p.env, name) })
+	done, ok := r.o.Addresses.Run(p.path, p.args, func(name string) string { return proc.Getenv(p.env, name) })
 	if !ok {
 		return false
 	}
@@ -122,16 +124,7 @@ func (r *Runner) byItself(p program, res *Result) bool {
 	return true
 }
 
-func (r *Runner) start(p program) (*exec.Cmd, error) {
-	cmd, err := r.startOnce(p.path, p.args, p)
-	if errors.Is(err, syscall.ENOEXEC) { // no "#!" line: the shell runs it itself
-		return r.startOnce("/bin/sh", append([]string{p.path}, p.args...), p)
-	}
-	return cmd, err
-}
-
-func (r *Runner) startOnce(path string, args []string, p program) (*exec.Cmd, error) {
-	cmd := exec.Command(path, args...)
+func (r *Runner) start(cmd *exec.Cmd, p program) error {
 	cmd.Env = p.env
 	cmd.Dir = r.o.Dir
 	cmd.Stdout, cmd.Stderr = p.out.f, p.out.f
@@ -147,12 +140,11 @@ func (r *Runner) startOnce(path string, args []string, p program) (*exec.Cmd, er
 			cmd.Stderr = p.stderr
 		}
 	}
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	if r.o.Prepare != nil {
 		r.o.Prepare(cmd)
 		cmd.SysProcAttr.Setpgid = true
 	}
-	return cmd, r.o.Start(cmd)
+	return r.o.Start(cmd)
 }
 
 // wait returns nil when the program ended by itself.
@@ -201,14 +193,4 @@ func (r *Runner) end(cmd *exec.Cmd, ended <-chan struct{}) {
 		syscall.Kill(-pgid, syscall.SIGKILL)
 		<-ended
 	}
-}
-
-func exitStatus(st *os.ProcessState) int {
-	if st == nil {
-		return 127
-	}
-	if ws, ok := st.Sys().(syscall.WaitStatus); ok && ws.Signaled() {
-		return 128 + int(ws.Signal())
-	}
-	return st.ExitCode()
 }

@@ -4,6 +4,8 @@ import (
 	"context"
 	"fmt"
 	"strings"
+
+	"example.org/classicha.git/internal/proc"
 )
 
 // Running judges the printed text of a status run by the patterns of the original
@@ -67,7 +69,7 @@ func (r *Runner) status(ctx context.Context, t target, env []string) (state, str
 	defer own.Close()
 	p := program{path: t.path, args: withOp(t.pre, "status"), env: append(env, agentEnv(r.o.StatusTimeout)...), own: own, limit: r.o.StatusTimeout}
 	res := r.run(ctx, p)
-	out := readAll(own, statusMax)
+	out := proc.ReadHead(own, statusMax)
 	switch {
 	case res.Err != nil:
 		return unknown, out, fmt.Errorf("%s %s: %w", t.shown, strings.Join(p.args, " "), res.Err)

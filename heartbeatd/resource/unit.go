@@ -9,6 +9,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/resource/systemd"
 	"example.org/classicha.git/internal/pace"
+	"example.org/classicha.git/internal/proc"
 )
 
 // settleTime is how often a unit that is on its way is looked at.
@@ -27,7 +28,7 @@ func (r *Runner) systemctl(ctx context.Context, args ...string) (string, error) 
 	}
 	defer func() { _ = own.Close() }()
 	res := r.run(ctx, program{path: "systemctl", args: args, env: r.env(r.o.HaDir, nil), own: own, limit: r.o.StatusTimeout})
-	return readAll(own, statusMax), res.Err
+	return proc.ReadHead(own, statusMax), res.Err
 }
 
 // showAll asks systemd about units. The answers are in the order of the questions.
@@ -95,7 +96,7 @@ func (r *Runner) dead(ctx context.Context, u systemd.Unit) bool {
 	defer func() { _ = own.Close() }()
 	env := append(r.env(r.o.HaDir, nil), systemd.OwnWork()...)
 	res := r.run(ctx, program{path: script, args: []string{"status"}, env: env, own: own, both: true, limit: r.o.StatusTimeout})
-	return res.Err == nil && systemd.SaysDead(res.Exit, readAll(own, statusMax))
+	return res.Err == nil && systemd.SaysDead(res.Exit, proc.ReadHead(own, statusMax))
 }
 
 // startable prepares the start of a unit: systemd must not refuse it because of what was

@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 
 	"example.org/classicha.git/drbdd/metadata"
+	"example.org/classicha.git/internal/durable"
 )
 
 // Dir is where the files are.
@@ -47,20 +48,7 @@ func Save(path string, lk metadata.LastKnown) error {
 	if err != nil {
 		return err
 	}
-	_, err = f.WriteString(lk.String())
-	err = errors.Join(err, f.Sync(), f.Close())
-	if err == nil {
-		err = os.Rename(path+".new", path)
-	}
-	if err != nil {
-		_ = os.Remove(path + ".new")
-		return err
-	}
-	d, err := os.Open(filepath.Dir(path))
-	if err != nil {
-		return err
-	}
-	return errors.Join(d.Sync(), d.Close())
+	return durable.Replace(path, f, []byte(lk.String()))
 }
 
 // Delete removes a file, if there is one.

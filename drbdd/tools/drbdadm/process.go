@@ -38,16 +38,10 @@ const waitDelay = 2 * time.Second
 
 func startProcess(c Call) (Process, error) {
 	cmd := exec.Command(c.Argv[0], c.Argv[1:]...)
-	cmd.Args[0] = c.Argv[0]
 	if len(c.Env) > 0 {
 		cmd.Env = append(os.Environ(), c.Env...)
 	}
-	cmd.Stdout, cmd.Stderr = c.Stdout, c.Stderr
-	if f, ok := c.Stdin.(*os.File); ok {
-		cmd.Stdin = f // anything else would be read to its end by a goroutine
-	} else if c.Stdin != nil {
-		cmd.Stdin = c.Stdin
-	}
+	cmd.Stdin, cmd.Stdout, cmd.Stderr = c.Stdin, c.Stdout, c.Stderr
 	cmd.WaitDelay = waitDelay
 	if err := cmd.Start(); err != nil {
 		return nil, err

@@ -8,6 +8,8 @@ import (
 	"os"
 	"os/exec"
 	"time"
+
+	"example.org/classicha.git/internal/proc"
 )
 
 // Env is what surrounds a run; tests replace it.
@@ -49,7 +51,7 @@ func dstate(minor int) ([]byte, int, error) {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), toolTimeout)
 	defer cancel()
-	out := limited{n: answerSize}
+	out := proc.Head{Limit: answerSize}
 	cmd := exec.CommandContext(ctx, path, fmt.Sprint(minor), "dstate")
 	cmd.Args[0] = "drbdsetup"
 	cmd.Stdout = &out
@@ -59,9 +61,9 @@ func dstate(minor int) ([]byte, int, error) {
 		return nil, 0, fmt.Errorf("drbdsetup %d dstate did not end within %s", minor, toolTimeout)
 	}
 	if x := (*exec.ExitError)(nil); errors.As(err, &x) {
-		return out.b, x.ExitCode(), nil // -1 after a signal: its output decides
+		return out.Bytes, x.ExitCode(), nil // -1 after a signal: its output decides
 	}
-	return out.b, 0, err
+	return out.Bytes, 0, err
 }
 
 // pvSize runs pvs with the arguments.
@@ -76,15 +78,4 @@ func pvSize(args []string) (string, string) {
 		fmt.Fprintf(&e, "pvs: not found\n")
 	}
 	return o.String(), e.String()
-}
-
-// limited keeps the first n bytes.
-type limited struct {
-	b []byte
-	n int
-}
-
-func (l *limited) Write(p []byte) (int, error) {
-	l.b = append(l.b, p[:min(len(p), l.n-len(l.b))]...)
-	return len(p), nil
 }

@@ -2,7 +2,6 @@ package alert
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -16,6 +15,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/internal/hlog"
+	"example.org/classicha.git/internal/proc"
 )
 
 const (
@@ -72,16 +72,10 @@ func (q *Queue) run(ctx context.Context, path string, args, env []string, input 
 	}
 	first := make(chan string, 1)
 	go listen(out, first)
-	launch := func(path string, args ...string) (*exec.Cmd, error) {
-		cmd := exec.Command(path, args...)
+	cmd, err := proc.StartScript(path, args, func(cmd *exec.Cmd) error {
 		cmd.Env, cmd.Dir, cmd.Stdin, cmd.Stdout, cmd.Stderr = append(env, mark), "/", stdin, stdout, stdout
-		cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
-		return cmd, q.o.Start(cmd)
-	}
-	cmd, err := launch(path, args...)
-	if errors.Is(err, syscall.ENOEXEC) { // no "#!" line: the shell runs it itself
-		cmd, err = launch("/bin/sh", append([]string{path}, args...)...)
-	}
+		return q.o.Start(cmd)
+	})
 	stdout.Close()
 	if err != nil {
 		return "", err

@@ -8,7 +8,6 @@
 package dopd
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -26,6 +25,7 @@ import (
 	"example.org/classicha.git/heartbeatd/outdate"
 	"example.org/classicha.git/heartbeatd/quorum"
 	"example.org/classicha.git/internal/hlog"
+	"example.org/classicha.git/internal/proc"
 	"example.org/classicha.git/internal/unixsock"
 )
 
@@ -385,7 +385,7 @@ func (s *Server) command(limit time.Duration, args ...string) (string, error) {
 	cmd := exec.Command(prog, args...)
 	cmd.Args[0] = "drbdadm"
 	cmd.Env, cmd.Dir = s.o.Env, "/"
-	var out limited
+	out := proc.Head{Limit: maxOutput}
 	cmd.Stdout, cmd.Stderr = &out, &out
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	cmd.WaitDelay = killedAfter
@@ -396,7 +396,7 @@ func (s *Server) command(limit time.Duration, args ...string) (string, error) {
 	go func() { ended <- cmd.Wait() }()
 	select {
 	case err = <-ended:
-		return out.b.String(), err
+		return string(out.Bytes), err
 	case <-ctx.Done():
 	}
 	_ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL)
@@ -407,25 +407,13 @@ func (s *Server) command(limit time.Duration, args ...string) (string, error) {
 	return "", fmt.Errorf("killed after %v", limit)
 }
 
-// limited keeps the beginning of what a program prints.
-type limited struct{ b bytes.Buffer }
-
+// maxOutput is how many bytes are kept of what a program prints.
 const maxOutput = 4096
-
-func (l *limited) Write(p []byte) (int, error) {
-	l.b.Write(p[:max(0, min(len(p), maxOutput-l.b.Len()))])
-	return len(p), nil
-}
 
 // lookPath looks for a program in the PATH of an environment, and then where the
 // administrator's programs are.
 func lookPath(name string, env []string) (string, error) {
-	path := ""
-	for _, kv := range env {
-		if v, ok := strings.CutPrefix(kv, "PATH="); ok {
-			path = v
-		}
-	}
+	path := proc.Getenv(env, "PATH")
 	for _, dir := range append(filepath.SplitList(path), "/usr/sbin", "/sbin", "/usr/local/sbin") {
 		if !filepath.IsAbs(dir) {
 			continue

@@ -7,6 +7,8 @@ import (
 	"os"
 	"path/filepath"
 	"time"
+
+	"example.org/classicha.git/internal/durable"
 )
 
 // Maintenance is hb_maint on: it outlives the daemon and the machine's boots.
@@ -48,7 +50,7 @@ func WriteMaintenance(path string, m Maintenance) error {
 		if err := os.Remove(path); err != nil && !errors.Is(err, os.ErrNotExist) {
 			return err
 		}
-		return syncDir(filepath.Dir(path))
+		return durable.SyncDir(filepath.Dir(path))
 	}
 	if m.Left != nil {
 		m.Left.PID, m.Left.Boot = os.Getpid(), bootID()

@@ -10,6 +10,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"example.org/classicha.git/internal/proc"
 )
 
 // PIDState is what a pid file says about a running daemon.
@@ -109,12 +111,7 @@ func (p *PIDFile) Close() error { return p.f.Close() }
 // "heartbeat: master control process".
 func isDaemon(pid int) bool {
 	dir := filepath.Join("/proc", strconv.Itoa(pid))
-	st, err := os.ReadFile(filepath.Join(dir, "stat"))
-	if err != nil {
-		return false
-	}
-	// PID (COMMAND) STATE ...: the command may have blanks and brackets.
-	if _, after, ok := cutLast(string(st), ") "); !ok || strings.HasPrefix(after, "Z") || strings.HasPrefix(after, "X") {
+	if state, _ := proc.Stat(pid); state == "" || state == "Z" || state == "X" {
 		return false
 	}
 	exe, err := os.Readlink(filepath.Join(dir, "exe"))
@@ -146,11 +143,4 @@ func daemonName(cmdline string) bool {
 func daemonBase(path string) bool {
 	b := filepath.Base(path)
 	return b == "heartbeat" || b == "heartbeatd"
-}
-
-func cutLast(s, sep string) (before, after string, ok bool) {
-	if i := strings.LastIndex(s, sep); i >= 0 {
-		return s[:i], s[i+len(sep):], true
-	}
-	return s, "", false
 }
