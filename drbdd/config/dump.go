@@ -80,9 +80,9 @@ const (
 
 func (d *dumper) field() int { return max(nameField-4*d.depth, 0) }
 
-// quote puts a value into quotes if the original does: characters other than
+// Quote puts a value into quotes if the original does: characters other than
 // letters, digits and / . _ -, more than 80 of them, or none.
-func quote(s string) string {
+func Quote(s string) string {
 	if s != "" && len(s) <= 80 && span(s, isWordByte) == len(s) {
 		return s
 	}
@@ -134,9 +134,9 @@ func (d *dumper) resource(r *Resource) {
 	if r.Stacked {
 		stacked = "stacked"
 	}
-	d.printf("# resource %s on %s: %s, %s\n", quote(r.Name), d.hostname, ignored, stacked)
+	d.printf("# resource %s on %s: %s, %s\n", Quote(r.Name), d.hostname, ignored, stacked)
 	d.printf("# defined at %s\n", r.Defined)
-	d.open("resource %s", quote(r.Name))
+	d.open("resource %s", Quote(r.Name))
 	for _, h := range r.Hosts {
 		d.host(r, h)
 	}
@@ -176,7 +176,7 @@ func (d *dumper) options(name string, opts []Option) {
 
 func (d *dumper) optionLines(opts []Option) {
 	for _, o := range opts {
-		d.printf("%-*s %*s;\n", d.field(), o.Name, valueField, quote(o.Value))
+		d.printf("%-*s %*s;\n", d.field(), o.Name, valueField, Quote(o.Value))
 	}
 }
 
@@ -227,7 +227,7 @@ func (d *dumper) host(r *Resource, h *Host) {
 	case Floating:
 		d.open("floating %s", h.Address)
 	case Stacked:
-		d.open("stacked-on-top-of %s", quote(h.Lower))
+		d.open("stacked-on-top-of %s", Quote(h.Lower))
 		d.printf("# on %s \n", h.NameList())
 	default:
 		d.open("on %s", h.NameList())
@@ -275,14 +275,14 @@ func (d *dumper) volume(r *Resource, h *Host, v *Volume) {
 	d.options("disk", d.volumeOptions(r, v))
 	d.device(v)
 	if h.Kind != Stacked {
-		d.printf("%-*s %s;\n", d.field(), "disk", quote(v.Disk))
+		d.printf("%-*s %s;\n", d.field(), "disk", Quote(v.Disk))
 		switch v.MetaIndex {
 		case MetaInternal, "":
-			d.printf("%-*s %s;\n", d.field(), "meta-disk", quote(v.MetaDisk))
+			d.printf("%-*s %s;\n", d.field(), "meta-disk", Quote(v.MetaDisk))
 		case MetaFlexible:
-			d.printf("%-*s %s;\n", addrField, "meta-disk", quote(v.MetaDisk))
+			d.printf("%-*s %s;\n", addrField, "meta-disk", Quote(v.MetaDisk))
 		default:
-			d.printf("%-*s %s [%s];\n", addrField, "meta-disk", quote(v.MetaDisk), v.MetaIndex)
+			d.printf("%-*s %s [%s];\n", addrField, "meta-disk", Quote(v.MetaDisk), v.MetaIndex)
 		}
 	}
 	if !v.Implicit {
@@ -295,7 +295,7 @@ func (d *dumper) device(v *Volume) {
 	case v.Device == "" && !d.merged():
 		d.printf("%-*s minor %d;\n", d.field(), "device", v.Minor)
 	default:
-		d.printf("%-*s %s minor %d;\n", d.field(), "device", quote(v.DeviceName()), v.Minor)
+		d.printf("%-*s %s minor %d;\n", d.field(), "device", Quote(v.DeviceName()), v.Minor)
 	}
 }
 

@@ -3,6 +3,8 @@ package config
 import (
 	"fmt"
 	"strings"
+
+	"example.org/classicha.git/internal/wording"
 )
 
 // nearest finds the word that was probably meant: the only one within two
@@ -11,7 +13,7 @@ func nearest(s string, words ...string) string {
 	best, bestAt := "", 3
 	low := strings.ToLower(s)
 	for _, w := range words {
-		d := distance(low, w, bestAt)
+		d := wording.Distance(low, w, 2, bestAt)
 		if d < bestAt && d < max(len(w)/2, 1) {
 			best, bestAt = w, d
 		}
@@ -24,31 +26,6 @@ func nearest(s string, words ...string) string {
 		}
 	}
 	return best
-}
-
-// distance counts letters to change, insert or leave out; from limit on it does
-// not count exactly.
-func distance(a, b string, limit int) int {
-	if d := len(a) - len(b); d >= limit || -d >= limit {
-		return limit
-	}
-	row := make([]int, len(b)+1)
-	for j := range row {
-		row[j] = j
-	}
-	for i := range len(a) {
-		diag := row[0]
-		row[0] = i + 1
-		for j := range len(b) {
-			cost := diag
-			if a[i] != b[j] {
-				cost++
-			}
-			diag = row[j+1]
-			row[j+1] = min(cost, row[j]+1, diag+1)
-		}
-	}
-	return row[len(b)]
 }
 
 // suggest says what could have been meant by an unknown word.

@@ -140,8 +140,10 @@ func yesNo(b bool) string {
 	return "no"
 }
 
-// shellEscape protects a value in a line NAME=VALUE that a shell reads.
-func shellEscape(s string) string {
+// ShellWord makes a word that a shell reads back as it was. The original puts a
+// backslash before every byte that is not a letter, a digit or one of these
+// (seen), beyond ASCII too.
+func ShellWord(s string) string {
 	var b strings.Builder
 	for _, c := range []byte(s) {
 		clean := c >= '0' && c <= '9' || c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z' || strings.IndexByte("%+-./:=@_", c) >= 0

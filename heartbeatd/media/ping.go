@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"example.org/classicha.git/internal/wording"
 )
 
 // NewPing is a ping node: each frame sent goes to the host as the payload of an
@@ -57,7 +59,7 @@ func newPing(s Spec, link []string, six bool) (Medium, error) {
 		}
 		return c, nil
 	}
-	r.sendText = func(_ int, err error) string { return "glib: Error sending packet: " + osText(err) }
+	r.sendText = func(_ int, err error) string { return "glib: Error sending packet: " + wording.Strerror(err) }
 	return r, nil
 }
 

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/message"
+	"example.org/classicha.git/internal/wording"
 	tarm "github.com/tarm/serial"
 	"golang.org/x/sys/unix"
 )
@@ -45,7 +46,7 @@ func NewSerial(s Spec) (Medium, error) {
 		if errors.Is(err, os.ErrDeadlineExceeded) {
 			return fmt.Sprintf("glib: TTY write timeout on [%s] (no connection or bad cable? [see documentation])", s.TTY)
 		}
-		return fmt.Sprintf("glib: TTY write failure on [%s]: %s", s.TTY, osText(err))
+		return fmt.Sprintf("glib: TTY write failure on [%s]: %s", s.TTY, wording.Strerror(err))
 	}
 	return r, nil
 }
@@ -85,11 +86,11 @@ func (c *serialConn) open(baud int) (err error) {
 	// The read timeout only matters in that tarm asks for one; nobody reads there.
 	c.port, err = tarm.OpenPort(&tarm.Config{Name: c.path, Baud: baud, ReadTimeout: 100 * time.Millisecond})
 	if err != nil {
-		return fmt.Errorf("cannot open %s: %w", c.path, pathless(err))
+		return fmt.Errorf("cannot open %s: %w", c.path, wording.Pathless(err))
 	}
 	c.f, err = os.OpenFile(c.path, unix.O_RDWR|unix.O_NOCTTY|unix.O_NONBLOCK, 0)
 	if err != nil {
-		return fmt.Errorf("cannot open %s: %w", c.path, pathless(err))
+		return fmt.Errorf("cannot open %s: %w", c.path, wording.Pathless(err))
 	}
 	if err := c.f.SetDeadline(time.Time{}); err != nil {
 		return fmt.Errorf("%s cannot be waited for: %w", c.path, err)
@@ -194,7 +195,7 @@ func (c *serialConn) write(frame []byte) error {
 			if errors.Is(err, os.ErrDeadlineExceeded) {
 				c.control(func(fd int) error { return unix.IoctlSetInt(fd, unix.TCFLSH, unix.TCIOFLUSH) })
 			}
-			return pathless(err)
+			return wording.Pathless(err)
 		}
 	}
 	return nil
@@ -208,13 +209,4 @@ func (c *serialConn) sleep(d time.Duration) bool {
 	case <-c.closed:
 		return false
 	}
-}
-
-// pathless takes the reason out of an error that names the path, too.
-func pathless(err error) error {
-	var pe *os.PathError
-	if errors.As(err, &pe) {
-		return pe.Err
-	}
-	return err
 }

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"example.org/classicha.git/internal/wording"
 )
 
 // udpConn is a pair of sockets, one for each direction, as the original has it:
@@ -145,16 +147,6 @@ func resolve(host string, six bool, within time.Duration) (netip.Addr, error) {
 // udpSendText is the original's line for a failed send.
 func udpSendText(s Spec, dest string) func(int, error) string {
 	return func(size int, err error) string {
-		return fmt.Sprintf("glib: %s_write: Unable to send HBcomm packet %s%s len=%d [-1]: %v", s.Kind, s.Interface, dest, size, osText(err))
+		return fmt.Sprintf("glib: %s_write: Unable to send HBcomm packet %s%s len=%d [-1]: %v", s.Kind, s.Interface, dest, size, wording.Strerror(err))
 	}
-}
-
-// osText is the system's text for an error as C programs print it: Go's begins
-// with a small letter.
-func osText(err error) string {
-	b := []byte(err.Error())
-	if len(b) > 0 && 'a' <= b[0] && b[0] <= 'z' {
-		b[0] -= 'a' - 'A'
-	}
-	return string(b)
 }

@@ -12,6 +12,7 @@ import (
 	"sync"
 
 	"example.org/classicha.git/internal/proc"
+	"example.org/classicha.git/internal/wording"
 )
 
 const (
@@ -142,13 +143,7 @@ func (o *output) collect(tail *bytes.Buffer) {
 func Lines(out string, max int) []string {
 	var lines []string
 	for l := range strings.SplitSeq(out, "\n") {
-		l = strings.Map(func(r rune) rune {
-			if r < ' ' || r == 0x7f {
-				return ' '
-			}
-			return r
-		}, l)
-		if l = strings.TrimRight(l, " "); l != "" {
+		if l = strings.TrimRight(wording.OneLine(l), " "); l != "" {
 			lines = append(lines, l)
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/internal/wording"
 )
 
 // Line is one that stands in ha.cf or haext.cf as it was given.
@@ -24,7 +25,7 @@ var media = []string{"bcast", "ucast", "mcast", "ucast6", "mcast6", "serial"}
 
 // oneLine refuses what would become more than a line.
 func oneLine(s, instead string) error {
-	if strings.TrimSpace(s) == "" || strings.ContainsFunc(s, func(r rune) bool { return r < ' ' || r == 0x7f }) {
+	if strings.TrimSpace(s) == "" || strings.ContainsFunc(s, wording.IsControl) {
 		return fmt.Errorf("%q is not one line; write %s", s, instead)
 	}
 	return nil

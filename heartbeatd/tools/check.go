@@ -16,6 +16,7 @@ import (
 	"example.org/classicha.git/heartbeatd/resource"
 	"example.org/classicha.git/heartbeatd/witness"
 	"example.org/classicha.git/internal/screen"
+	"example.org/classicha.git/internal/wording"
 )
 
 // Check reads the configuration in dir and prints everything that can be said
@@ -137,10 +138,7 @@ func pad(l screen.Line, col int) screen.Line {
 }
 
 func plural(n int, what string) string {
-	if n == 1 {
-		return "1 " + what
-	}
-	return fmt.Sprintf("%d %ss", n, what)
+	return wording.Count(n, what, what+"s")
 }
 
 // fold cuts text at blanks into parts of at most width columns; a width below 20

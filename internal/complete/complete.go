@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"example.org/classicha.git/internal/getopt"
+	"example.org/classicha.git/internal/wording"
 )
 
 // Word can come next.
@@ -77,13 +78,11 @@ func (p Program) Next(words []string) (next []Word, files string) {
 	}
 	seen := map[string]bool{}
 	return slices.DeleteFunc(next, func(w Word) bool {
-		drop := seen[w.Text] || !strings.HasPrefix(w.Text, typed) || typed == "" && strings.HasPrefix(w.Text, "-") || strings.ContainsFunc(w.Text, isControl)
+		drop := seen[w.Text] || !strings.HasPrefix(w.Text, typed) || typed == "" && strings.HasPrefix(w.Text, "-") || strings.ContainsFunc(w.Text, wording.IsControl)
 		seen[w.Text] = true
 		return drop
 	}), files
 }
-
-func isControl(r rune) bool { return r < ' ' || r == 0x7f }
 
 // question is about one place of one command line.
 type question struct {

@@ -16,7 +16,7 @@ import (
 var pure = []string{
 	"heartbeatd/cluster", "heartbeatd/message", "heartbeatd/config", "heartbeatd/config/check", "heartbeatd/monitor", "heartbeatd/metrics", "heartbeatd/fence", "heartbeatd/outdate", "heartbeatd/quorum", "heartbeatd/rehearse", "heartbeatd/timeline", "heartbeatd/setup", "heartbeatd/convert", "heartbeatd/ipaddr",
 	"drbdd/replica", "drbdd/replica/state", "drbdd/replica/gi", "drbdd/replica/rate", "drbdd/replica/size", "drbdd/peer/meet", "drbdd/wire", "drbdd/wire/digest", "drbdd/metadata", "drbdd/metadata/v09", "drbdd/verbatim", "drbdd/config",
-	"internal/filetext", "internal/metrics", "internal/random", "internal/sim",
+	"internal/filetext", "internal/metrics", "internal/random", "internal/sim", "internal/wording",
 }
 
 // allowed is every import a pure package may have, besides pure packages of ours.

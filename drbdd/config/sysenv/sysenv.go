@@ -2,10 +2,8 @@
 package sysenv
 
 import (
-	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"net"
 	"net/netip"
 	"os"
@@ -19,6 +17,7 @@ import (
 	"golang.org/x/term"
 
 	"example.org/classicha.git/drbdd/config"
+	"example.org/classicha.git/internal/wording"
 )
 
 // MainFiles are the names under which drbdadm 8.4 looks for its configuration,
@@ -98,14 +97,7 @@ func Load(name string, stdin io.Reader, env config.Env) (*config.Config, config.
 
 // cannotOpen is worded as drbdadm does for its default file.
 func cannotOpen(name string, err error) config.Findings {
-	var reason error = err
-	if pe := (*fs.PathError)(nil); errors.As(err, &pe) {
-		reason = pe.Err
-	}
-	text := reason.Error()
-	if text != "" {
-		text = strings.ToUpper(text[:1]) + text[1:]
-	}
+	text := wording.Strerror(wording.Pathless(err))
 	return config.Findings{{Level: config.Error, Pos: config.Pos{File: name}, Original: fmt.Sprintf("Can not open '%s': %s\n", name, text),
 		Exit: config.ExitInvalid, Stops: true}}
 }

@@ -5,6 +5,8 @@ import (
 	"os/exec"
 	"strings"
 	"testing"
+
+	"example.org/classicha.git/drbdd/status"
 )
 
 // FuzzCommandLine: no command line crashes us, and a dry run calls nothing but
@@ -40,9 +42,9 @@ func FuzzQuote(f *testing.F) {
 		if word == "" || strings.ContainsAny(word, "\x00\n") {
 			return // no argument has a zero, and no value of drbd.conf a newline
 		}
-		out, err := exec.Command(sh, "-c", "printf %s "+quoteWord(word)).Output()
+		out, err := exec.Command(sh, "-c", "printf %s "+status.ShellWord(word)).Output()
 		if err != nil || string(out) != word {
-			t.Errorf("%q as %s is read as %q, %v", word, quoteWord(word), out, err)
+			t.Errorf("%q as %s is read as %q, %v", word, status.ShellWord(word), out, err)
 		}
 	})
 }

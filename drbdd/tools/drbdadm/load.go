@@ -1,15 +1,14 @@
 package drbdadm
 
 import (
-	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
 
 	"example.org/classicha.git/drbdd/config"
+	"example.org/classicha.git/internal/wording"
 )
 
 // load reads the configuration and says what is to be said about it.
@@ -95,12 +94,7 @@ func (t *tool) read(name string) ([]byte, error) {
 
 // cannotOpen is an error about a file as a whole.
 func (t *tool) cannotOpen(name string, err error, code exit) error {
-	reason := err
-	if pe := (*fs.PathError)(nil); errors.As(err, &pe) {
-		reason = pe.Err
-	}
-	text := reason.Error()
-	fmt.Fprintf(t.err, "Can not open '%s': %s\n", name, strings.ToUpper(text[:1])+text[1:])
+	_, _ = fmt.Fprintf(t.err, "Can not open '%s': %s\n", name, wording.Strerror(wording.Pathless(err)))
 	return code
 }
 

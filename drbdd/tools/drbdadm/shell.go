@@ -3,6 +3,8 @@ package drbdadm
 import (
 	"fmt"
 	"strings"
+
+	"example.org/classicha.git/drbdd/config"
 )
 
 // Answers for shell scripts, from the configuration alone.
@@ -32,7 +34,7 @@ func (t *tool) shNop() (int, error) { return 0, nil }
 func (t *tool) shResources() (int, error) {
 	var names []string
 	for _, r := range t.here() {
-		names = append(names, quoteName(r.Name))
+		names = append(names, config.Quote(r.Name))
 	}
 	if len(names) > 0 {
 		fmt.Fprintln(t.out, strings.Join(names, " "))

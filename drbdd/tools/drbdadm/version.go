@@ -19,5 +19,5 @@ var buildTag = status.Build + " " + release.Version
 
 func (t *tool) printVersion() {
 	fmt.Fprintf(t.out, "DRBDADM_BUILDTAG=%s\nDRBDADM_API_VERSION=%d\nDRBD_KERNEL_VERSION_CODE=0x%06x\nDRBDADM_VERSION_CODE=0x%06x\nDRBDADM_VERSION=%s\n",
-		quoteWord(buildTag), apiVersion, versionCode, versionCode, version)
+		status.ShellWord(buildTag), apiVersion, versionCode, versionCode, version)
 }

@@ -5,13 +5,13 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"strings"
 	"syscall"
 	"unsafe"
 
 	"golang.org/x/sys/unix"
 
 	"example.org/classicha.git/drbdd/metadata"
+	"example.org/classicha.git/internal/wording"
 )
 
 // device is the opened metadata device. Package disk is not used: it serves requests
@@ -84,8 +84,7 @@ func strerror(err error) string {
 	case !errors.As(err, &no):
 		return err.Error()
 	}
-	s := no.Error()
-	return strings.ToUpper(s[:1]) + s[1:]
+	return wording.Strerror(no)
 }
 
 // openDevice opens t.device and finds out its size. It prints what is wrong.

@@ -11,6 +11,8 @@ import (
 	"syscall"
 
 	"golang.org/x/sys/unix"
+
+	"example.org/classicha.git/internal/wording"
 )
 
 // drbdMajor is the major number of DRBD's block devices.
@@ -88,7 +90,7 @@ func backing(path string) (string, error) {
 		if !errors.As(err, &errno) {
 			return "", fail("Can not open device '%s': %v\n", path, err)
 		}
-		return "", fail("Can not open device '%s': %s\n", path, errnoText(errno))
+		return "", fail("Can not open device '%s': %s\n", path, wording.Strerror(errno))
 	}
 	defer f.Close()
 	fi, err := f.Stat()
@@ -99,10 +101,4 @@ func backing(path string) (string, error) {
 		return "", fail("%s is not a block device!\n", path)
 	}
 	return filepath.Abs(path)
-}
-
-// errnoText is strerror's sentence: Go's begins with a small letter.
-func errnoText(e syscall.Errno) string {
-	s := e.Error()
-	return strings.ToUpper(s[:1]) + s[1:]
 }

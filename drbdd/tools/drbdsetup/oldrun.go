@@ -13,6 +13,7 @@ import (
 	"example.org/classicha.git/drbdd/control/options"
 	"example.org/classicha.git/drbdd/status"
 
+	"example.org/classicha.git/internal/wording"
 	"golang.org/x/sys/unix"
 )
 
@@ -229,7 +230,7 @@ func (c *oldCall) report(a control.Answer) error {
 	}
 	for _, k := range kernel07 {
 		if a.State == k.state && a.State != 0 || a.Error == k.code && a.Error != 0 {
-			return &failure{exit: k.exit, err: "ioctl(,SET_STATE,) failed: " + errnoText(k.errno) + "\n" + k.text + "\n"}
+			return &failure{exit: k.exit, err: "ioctl(,SET_STATE,) failed: " + wording.Strerror(k.errno) + "\n" + k.text + "\n"}
 		}
 	}
 	var f *failure

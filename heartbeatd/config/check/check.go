@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/internal/wording"
 )
 
 // Files is what heartbeatd --check prints: the findings of all parsers, then
@@ -116,10 +117,7 @@ func (k *checker) summaries(files config.Files) {
 
 // count is "2 nodes (a, b)".
 func count(n int, what string, names []string) string {
-	s := fmt.Sprintf("%d %s", n, what)
-	if n != 1 {
-		s = fmt.Sprintf("%d %s", n, strings.Replace(what+"s", "mediums", "media", 1))
-	}
+	s := wording.Count(n, what, strings.Replace(what+"s", "mediums", "media", 1))
 	if len(names) > 0 {
 		s += " (" + strings.Join(names, ", ") + ")"
 	}

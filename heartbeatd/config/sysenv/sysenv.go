@@ -23,6 +23,7 @@ import (
 	"example.org/classicha.git/heartbeatd/config/check"
 	"example.org/classicha.git/heartbeatd/media"
 	"example.org/classicha.git/internal/filetext"
+	"example.org/classicha.git/internal/wording"
 )
 
 // Env fills a config.Env for the configuration directory dir.
@@ -86,13 +87,7 @@ func read(dir, name string) config.File {
 		f.Mode = info.Mode()
 		f.Data, err = os.ReadFile(filepath.Join(dir, name))
 	}
-	if err != nil {
-		// The place is named by the finding already.
-		if pe, ok := err.(*os.PathError); ok {
-			err = pe.Err
-		}
-		f.Err = err
-	}
+	f.Err = wording.Pathless(err) // the place is named by the finding already
 	return f
 }
 

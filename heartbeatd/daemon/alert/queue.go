@@ -17,6 +17,7 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/internal/hlog"
+	"example.org/classicha.git/internal/wording"
 )
 
 const (
@@ -173,11 +174,6 @@ const mostReason = 1000
 
 // oneLine makes a reason fit for a variable and for the head of a mail: a script's output may be in it.
 func oneLine(s string) string {
-	s = strings.Map(func(r rune) rune {
-		if r < ' ' || r == 0x7f {
-			return ' '
-		}
-		return r
-	}, s)
+	s = wording.OneLine(s)
 	return strings.ToValidUTF8(s[:min(len(s), mostReason)], "")
 }

@@ -5,6 +5,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/internal/screen"
+	"example.org/classicha.git/internal/wording"
 )
 
 // checksOf are the monitored resources of a group that have something to say: not well, or with failures.
@@ -30,7 +31,7 @@ func checkText(c cluster.CheckView) string {
 		text += " on " + c.Node
 	}
 	if c.FailCount > 0 {
-		text += ", " + count(c.FailCount, "failure", "failures")
+		text += ", " + wording.Count(c.FailCount, "failure", "failures")
 	}
 	if c.Reason != "" {
 		text += ": " + c.Reason

@@ -6,6 +6,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/internal/screen"
+	"example.org/classicha.git/internal/wording"
 )
 
 // Severity is how bad things are.
@@ -89,7 +90,7 @@ func Summary(v cluster.View) (Severity, string) {
 		}
 	}
 	if links > 0 {
-		troubles = append(troubles, fmt.Sprintf("%s dead", count(links, "link is", "links are")))
+		troubles = append(troubles, fmt.Sprintf("%s dead", wording.Count(links, "link is", "links are")))
 		worse(Warning)
 	}
 	if v.Shutdown {
@@ -116,12 +117,12 @@ func Summary(v cluster.View) (Severity, string) {
 		worse(Warning)
 	}
 
-	text := fmt.Sprintf("%d of %s active", active, count(nodes, "node", "nodes"))
+	text := fmt.Sprintf("%d of %s active", active, wording.Count(nodes, "node", "nodes"))
 	if len(away) > 0 {
 		text += " (" + strings.Join(away, ", ") + ")"
 	}
 	if len(v.Groups) > 0 {
-		text += fmt.Sprintf(", %d of %s running", running, count(len(v.Groups), "group", "groups"))
+		text += fmt.Sprintf(", %d of %s running", running, wording.Count(len(v.Groups), "group", "groups"))
 	}
 	if troubles = append(worst, troubles...); len(troubles) > 0 {
 		text = strings.Join(troubles, "; ") + "; " + text
@@ -170,11 +171,4 @@ func stateWord(state string) string {
 		return "cannot be stopped"
 	}
 	return state
-}
-
-func count(n int, one, many string) string {
-	if n == 1 {
-		return "1 " + one
-	}
-	return fmt.Sprintf("%d %s", n, many)
 }
