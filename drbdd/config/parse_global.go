@@ -14,11 +14,7 @@ func (p *parser) global(t token) {
 	g := &p.cfg.Global
 	words := []string{"usage-count", "minor-count", "dialog-refresh", "disable-ip-verification", "udev-always-use-vnr",
 		"cmd-timeout-short", "cmd-timeout-medium", "cmd-timeout-long"}
-	for {
-		t := p.next()
-		if t.is('}') {
-			return
-		}
+	for t := range p.statements {
 		switch name := p.keyword(t, wantGlobal, words...); name {
 		case "usage-count":
 			p.usageCount(g)

@@ -9,21 +9,7 @@ var hostWords = []string{"disk", "device", "address", "alternate-link-address", 
 
 // on reads "on NAME {NAME} { ... }".
 func (p *parser) on(r *Resource) {
-	h := &Host{Kind: On}
-	for {
-		t := p.plain(wantNames, p.next())
-		if t.is('{') && len(h.Names) > 0 {
-			break
-		}
-		if !t.isString() {
-			w := wantNames
-			if t.is('{') {
-				w = wantString
-			}
-			p.fatal(w, t, "write the name of a host, as uname -n prints it")
-		}
-		h.Names = append(h.Names, t.text)
-	}
+	h := &Host{Kind: On, Names: p.hostNames('{', wantNames, "write the name of a host, as uname -n prints it")}
 	p.addHost(r, h)
 	p.hostBody(r, h, hostWords, wantHost)
 }
@@ -80,14 +66,10 @@ func (p *parser) showHost(r *Resource, k HostKind, name string) {
 }
 
 func (p *parser) hostBody(r *Resource, h *Host, words []string, w wanted) {
-	for {
-		t := p.next()
-		if t.is('}') {
-			p.hostEnd(r, h)
-			return
-		}
+	for t := range p.statements {
 		p.hostStatement(r, h, t, words, w)
 	}
+	p.hostEnd(r, h)
 }
 
 func (p *parser) hostStatement(r *Resource, h *Host, t token, words []string, w wanted) {

@@ -114,7 +114,7 @@ func (p *parser) mesh(t token) {
 			p.nine.meshes = append(p.nine.meshes, m)
 			return
 		case in.word("hosts"):
-			m.hosts = append(m.hosts, p.hosts()...)
+			m.hosts = append(m.hosts, p.hostNames(';', wantHosts, "write host names with blanks between them, and a semicolon")...)
 		case in.word("net"):
 			p.peerOptions(p.cur, SectionNet)
 		default:
@@ -174,11 +174,7 @@ func (p *parser) peerOptions(r *Resource, s Section) {
 func (p *parser) path(c *nineConnection) {
 	c.paths++
 	p.expect('{')
-	for {
-		in := p.next()
-		if in.is('}') {
-			return
-		}
+	for in := range p.statements {
 		if !in.word("host") {
 			p.fatal(wanted{"host", false}, in, "")
 		}

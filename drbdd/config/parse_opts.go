@@ -13,11 +13,7 @@ func (p *parser) options(s Section, into func(Section) *[]Option) {
 	if s == SectionSyncer {
 		w = wantSyncer
 	}
-	for {
-		t := p.next()
-		if t.is('}') {
-			return
-		}
+	for t := range p.statements {
 		p.option(s, t, w, into)
 	}
 }

@@ -1,34 +1,19 @@
 package config
 
-import "fmt"
+import (
+	"fmt"
+	"strings"
+)
 
 // proxy reads "proxy on NAME {NAME} { inside ADDR; outside ADDR; ... }".
 func (p *parser) proxy(r *Resource, h *Host, t token) {
 	if on := p.next(); !on.word("on") {
 		p.fatal(wantOn, on, "write proxy on HOST { }")
 	}
-	x := &Proxy{}
-	for {
-		t := p.plain(wantNames, p.next())
-		if t.is('{') && len(x.Names) > 0 {
-			break
-		}
-		if !t.isString() {
-			w := wantNames
-			if t.is('{') {
-				w = wantString
-			}
-			p.fatal(w, t, "write the name of a host")
-		}
-		x.Names = append(x.Names, t.text)
-	}
+	x := &Proxy{Names: p.hostNames('{', wantNames, "write the name of a host")}
 	x.Pos = p.here()
 	h.Proxy = x
-	for {
-		t := p.next()
-		if t.is('}') {
-			break
-		}
+	for t := range p.statements {
 		switch p.keyword(t, wantProxy, "inside", "outside", "options") {
 		case "inside":
 			x.Inside = p.address(h, t, x.Names)
@@ -56,11 +41,7 @@ func (p *parser) proxy(r *Resource, h *Host, t token) {
 
 // proxyOptions reads the options of the proxy, which has a block of plugins.
 func (p *parser) proxyOptions(opts *[]Option, plugins *[]string) {
-	for {
-		t := p.next()
-		if t.is('}') {
-			return
-		}
+	for t := range p.statements {
 		if p.keyword(t, wantOption, "plugin") != "" {
 			*plugins = p.plugins()
 			continue
@@ -77,29 +58,24 @@ func (p *parser) plugins() []string {
 	if t := p.next(); !t.is('{') {
 		fail(t.pos, `expected "{" after "proxy" keyword`, "write plugin { NAME; }")
 	}
-	var out []string
-	line, words := "", 0
+	var out, words []string
 	for {
 		t := p.next()
 		switch {
 		case t.kind == tokEOF:
 			fail(t.pos, "Unexpected end-of-file", "the plugin section has no }")
 		case t.is('}'):
-			if words > 0 {
+			if len(words) > 0 {
 				fail(t.pos, `Missing ";" before  "}"`, "")
 			}
 			return out
 		case t.is(';'):
-			if words > 0 {
-				out = append(out, line)
+			if len(words) > 0 {
+				out = append(out, strings.Join(words, " "))
 			}
-			line, words = "", 0
+			words = nil
 		default:
-			if words > 0 {
-				line += " "
-			}
-			line += t.text
-			words++
+			words = append(words, t.text)
 		}
 	}
 }

@@ -123,14 +123,10 @@ func (p *parser) section(r *Resource, t token, name string) {
 
 // startup reads the section of that name, which has two statements of its own.
 func (p *parser) startup(r *Resource) {
-	for {
-		t := p.next()
-		if t.is('}') {
-			return
-		}
+	for t := range p.statements {
 		switch p.keyword(t, wantOption, "become-primary-on", "stacked-timeouts") {
 		case "become-primary-on":
-			r.BecomePrimaryOn = p.hosts() // the last statement counts (seen)
+			r.BecomePrimaryOn = p.hostNames(';', wantHosts, "write host names with blanks between them, and a semicolon") // the last statement counts (seen)
 		case "stacked-timeouts":
 			r.StackedTimeouts = true
 			p.expect(';')
@@ -140,29 +136,19 @@ func (p *parser) startup(r *Resource) {
 	}
 }
 
-// hosts reads host names up to the semicolon.
-func (p *parser) hosts() []string {
-	first := p.next()
-	if !first.is(';') {
-		first = p.plain(wantHosts, first)
-	}
-	if !first.isString() {
-		w := wantHosts
-		if first.is(';') {
-			w = wantString
-		}
-		p.fatal(w, first, "write host names with blanks between them, and a semicolon")
-	}
-	names := []string{first.text}
+// hostNames reads one name or more, and the sign that ends them.
+func (p *parser) hostNames(end byte, w wanted, remedy string) (names []string) {
 	for {
-		t := p.plain(wantHosts, p.next())
-		if t.is(';') {
+		switch t := p.plain(w, p.next()); {
+		case t.isString():
+			names = append(names, t.text)
+		case !t.is(end):
+			p.fatal(w, t, remedy)
+		case len(names) == 0:
+			p.fatal(wantString, t, remedy)
+		default:
 			return names
 		}
-		if !t.isString() {
-			p.fatal(wantHosts, t, "write host names with blanks between them, and a semicolon")
-		}
-		names = append(names, t.text)
 	}
 }
 

@@ -20,11 +20,7 @@ func (p *parser) volume(list *[]*Volume, h *Host) {
 	if h != nil && h.Kind == Stacked {
 		words = []string{"device"}
 	}
-	for {
-		t := p.next()
-		if t.is('}') {
-			break
-		}
+	for t := range p.statements {
 		name := p.keyword(t, wantVolume, words...)
 		if name == "" {
 			p.fatal(wantVolume, t, suggest(t.text, words))

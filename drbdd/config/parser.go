@@ -83,6 +83,15 @@ func (p *parser) next() token {
 	return t
 }
 
+// statements yields the first token of each statement of a section, and reads the brace that ends it.
+func (p *parser) statements(yield func(token) bool) {
+	for {
+		if t := p.next(); t.is('}') || !yield(t) {
+			return
+		}
+	}
+}
+
 func (p *parser) lexFailed(e *lexError) {
 	p.fail(Finding{Level: Error, Pos: e.pos, Original: e.original(), Remedy: e.remedy, Exit: ExitInvalid, Stops: true})
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"example.org/classicha.git/heartbeatd/ipaddr"
 	"example.org/classicha.git/internal/filetext"
 )
 
@@ -34,17 +35,7 @@ func (g Group) Line() string {
 
 // MissingHaresources is the finding for a haresources that cannot be read.
 func MissingHaresources(name string, err error) Findings {
-	o := origName(name)
-	return Findings{{
-		Level: Fail, Refuse: true, Stage: StageResources, Pos: Pos{File: plainName(name)},
-		Text:   fmt.Sprintf("cannot be read: %v", err),
-		Remedy: "copy it from the other node; an empty file will do for a start",
-		Original: []string{
-			"ERROR: Cannot open resources file [" + o + "]",
-			"info: An annotated sample " + o + " file is provided in the documentation.",
-			"info: Please copy it to " + o + ", read it, customize it, and try again.",
-		},
-	}}
+	return missingFile(StageResources, "resources", name, err, "copy it from the other node; an empty file will do for a start")
 }
 
 // groupWord is a word of haresources with its place.
@@ -161,7 +152,7 @@ func (p *haresParser) extend(line []groupWord) {
 // on with the line above. A misspelt node name must not end up as a resource.
 func (p *haresParser) looksLikeResource(line []groupWord) bool {
 	first := line[0].text
-	if strings.Contains(first, "::") || isIPv4Word(first) || len(line) > 1 && strings.HasPrefix(line[1].text, "::") {
+	if strings.Contains(first, "::") || ipaddr.LooksLikeIPv4(first) || len(line) > 1 && strings.HasPrefix(line[1].text, "::") {
 		return true
 	}
 	name, _ := p.scriptName(first)
@@ -232,7 +223,7 @@ func (p *haresParser) resource(w groupWord) (Resource, bool) {
 		p.warn(w.pos, fmt.Sprintf("%s: the %s at the end is part of the word", w.text, w.text[len(bare):]), "write "+bare)
 	}
 	switch head, _, _ := strings.Cut(w.text, "::"); {
-	case isIPv4Word(w.text):
+	case ipaddr.LooksLikeIPv4(w.text):
 		_, r.Args, _ = splitResource("IPaddr::" + w.text)
 		r.Script = "IPaddr"
 	case isIPv6Word(w.text):

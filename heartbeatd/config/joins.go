@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"example.org/classicha.git/heartbeatd/ipaddr"
 )
 
 // join puts words of a group together that a blank has cut by mistake: each piece
@@ -45,7 +47,7 @@ func (p *haresParser) cutAt(before, word string) string {
 	case !isAddress(before):
 	case len(word) > 1 && (word[0] == '/' || word[0] == ':'):
 		return "before " + word
-	case strings.HasSuffix(before, "/") && !strings.Contains(word, "::") && !isIPv4Word(word):
+	case strings.HasSuffix(before, "/") && !strings.Contains(word, "::") && !ipaddr.LooksLikeIPv4(word):
 		return `behind "/"`
 	}
 	return ""
@@ -54,7 +56,7 @@ func (p *haresParser) cutAt(before, word string) string {
 // isResource reports whether a word behind a "::" can stand alone: with arguments of
 // its own, or as the name of a script.
 func (p *haresParser) isResource(word string) bool {
-	if isIPv4Word(word) || isIPv6Word(word) || strings.HasPrefix(word, "/") {
+	if ipaddr.LooksLikeIPv4(word) || isIPv6Word(word) || strings.HasPrefix(word, "/") {
 		return false
 	}
 	name, _ := p.scriptName(word)
@@ -78,7 +80,7 @@ func (p *haresParser) twoInOne(r Resource) {
 // isAddress reports whether a word is a resource whose only argument is an address.
 func isAddress(word string) bool {
 	script, args, _ := splitResource(word)
-	return isIPv4Word(word) || len(args) == 1 && slices.Contains(ipScripts, strings.ToLower(script))
+	return ipaddr.LooksLikeIPv4(word) || len(args) == 1 && slices.Contains(ipScripts, strings.ToLower(script))
 }
 
 // meant says what to write for a word whose script does not exist because it was

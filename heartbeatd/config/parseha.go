@@ -47,13 +47,18 @@ func plainName(name string) string {
 
 // MissingHA is the finding for an ha.cf that cannot be read.
 func MissingHA(name string, err error) Findings {
+	return missingFile(StageLines, "config", name, err, "write it (the sample in the documentation is a start) or copy it from the other node")
+}
+
+// missingFile refuses the start; kind is the original's word for the file.
+func missingFile(stage Stage, kind, name string, err error, remedy string) Findings {
 	o := origName(name)
 	return Findings{{
-		Level: Fail, Refuse: true, Stage: StageLines, Pos: Pos{File: plainName(name)},
+		Level: Fail, Refuse: true, Stage: stage, Pos: Pos{File: plainName(name)},
 		Text:   fmt.Sprintf("cannot be read: %v", err),
-		Remedy: "write it (the sample in the documentation is a start) or copy it from the other node",
+		Remedy: remedy,
 		Original: []string{
-			"ERROR: Cannot open config file [" + o + "]",
+			"ERROR: Cannot open " + kind + " file [" + o + "]",
 			"info: An annotated sample " + o + " file is provided in the documentation.",
 			"info: Please copy it to " + o + ", read it, customize it, and try again.",
 		},

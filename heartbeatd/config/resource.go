@@ -24,21 +24,6 @@ type Resource struct {
 // one argument.
 var ipScripts = []string{"ipaddr", "ipaddr2", "ipv6addr", "ipsrcaddr"}
 
-// isIPv4Word reports whether a word is the short form of IPaddr: the shell
-// pattern [0-9]*.[0-9]*.[0-9]*.[0-9]* (heartbeat-config 5).
-func isIPv4Word(w string) bool {
-	if w == "" || w[0] < '0' || w[0] > '9' {
-		return false
-	}
-	dots := 0
-	for i := 1; i+1 < len(w); i++ {
-		if w[i] == '.' && w[i+1] >= '0' && w[i+1] <= '9' {
-			dots++
-		}
-	}
-	return dots >= 3
-}
-
 // splitResource takes a word apart. The original cuts at every "::", so that an
 // IPv6 address falls into pieces; sixes are the addresses that we kept whole.
 //

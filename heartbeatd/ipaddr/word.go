@@ -98,3 +98,19 @@ func bits(text string) int {
 func startsLikeIPv4(s string) bool {
 	return s != "" && s[0] >= '0' && s[0] <= '9' && strings.Count(s, ".") >= 3
 }
+
+// LooksLikeIPv4 is the shell pattern [0-9]*.[0-9]*.[0-9]*.[0-9]*: a digit at the
+// start and three dots, each followed by a digit, with anything between.
+func LooksLikeIPv4(s string) bool {
+	digit := func(i int) bool { return i < len(s) && s[i] >= '0' && s[i] <= '9' }
+	if !digit(0) {
+		return false
+	}
+	dots := 0
+	for i := 1; i < len(s) && dots < 3; i++ {
+		if s[i] == '.' && digit(i+1) {
+			dots++
+		}
+	}
+	return dots == 3
+}

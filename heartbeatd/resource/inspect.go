@@ -54,7 +54,7 @@ func (r *Runner) UnitProblems(ctx context.Context, g Group) []check.UnitProblem 
 			add("systemctl disable --now "+s, " is started by %s as well, whoever runs the group", s)
 		}
 		for _, dir := range mounts {
-			if setting, allow := u.Forbids(dir, realPath); setting != "" {
+			if setting, allow := u.Forbids(dir, RealPath); setting != "" {
 				add(fmt.Sprintf("systemctl edit %s, and write [Service] and %s on two lines", t.unit, allow), " may not write to %s: it has %s", dir, setting)
 			}
 		}
@@ -89,7 +89,8 @@ func (r *Runner) starters(ctx context.Context, u systemd.Unit, own []string) (bo
 	return boot, also
 }
 
-func realPath(name string) string {
+// RealPath is a name with its links resolved, or as it is if that fails.
+func RealPath(name string) string {
 	if real, err := filepath.EvalSymlinks(name); err == nil {
 		return real
 	}

@@ -1,6 +1,10 @@
 package resource
 
-import "strings"
+import (
+	"strings"
+
+	"example.org/classicha.git/heartbeatd/ipaddr"
+)
 
 // Resource is one word of a haresources line, already split.
 type Resource struct {
@@ -40,7 +44,7 @@ func (g Group) Words() string {
 // the configuration parser forgives.
 func ParseWord(word string) Resource {
 	r := Resource{Word: word}
-	if looksLikeIPv4(word) {
+	if ipaddr.LooksLikeIPv4(word) {
 		r.Script = "IPaddr"
 		r.Args = splitArgs(word)
 		return r
@@ -58,22 +62,6 @@ func splitArgs(s string) []string {
 		}
 	}
 	return args
-}
-
-// looksLikeIPv4 is the shell pattern [0-9]*.[0-9]*.[0-9]*.[0-9]*: a digit at the
-// start and three dots, each followed by a digit, with anything between.
-func looksLikeIPv4(s string) bool {
-	digit := func(i int) bool { return i < len(s) && s[i] >= '0' && s[i] <= '9' }
-	if !digit(0) {
-		return false
-	}
-	dots := 0
-	for i := 1; i < len(s) && dots < 3; i++ {
-		if s[i] == '.' && digit(i+1) {
-			dots++
-		}
-	}
-	return dots == 3
 }
 
 // argText is the middle of "Running SCRIPT ARGS start": joined by one blank.

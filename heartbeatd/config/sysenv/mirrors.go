@@ -12,6 +12,7 @@ import (
 	drbdenv "example.org/classicha.git/drbdd/config/sysenv"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/outdate"
+	"example.org/classicha.git/heartbeatd/resource"
 )
 
 // drbdConf is the drbd.conf that belongs to a configuration directory: one in it,
@@ -84,9 +85,9 @@ func mirror(conf *drbd.Config, r *drbd.Resource) config.Mirror {
 	var meta []string
 	for _, v := range h.Volumes {
 		out.Devices = append(out.Devices, v.DeviceName())
-		out.Disks = append(out.Disks, realPath(v.Disk))
+		out.Disks = append(out.Disks, resource.RealPath(v.Disk))
 		if v.MetaDisk != "" && v.MetaDisk != drbd.MetaInternal {
-			meta = append(meta, realPath(v.MetaDisk))
+			meta = append(meta, resource.RealPath(v.MetaDisk))
 		}
 	}
 	out.Disks = append(out.Disks, meta...) // behind those that have a device each
@@ -128,13 +129,6 @@ func outdaterTime(command string) time.Duration {
 		}
 	}
 	return t
-}
-
-func realPath(name string) string {
-	if real, err := filepath.EvalSymlinks(name); err == nil {
-		return real
-	}
-	return name
 }
 
 // uname is the name by which drbd.conf knows this machine: uname -n, whatever

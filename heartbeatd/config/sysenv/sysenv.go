@@ -22,6 +22,7 @@ import (
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/config/check"
 	"example.org/classicha.git/heartbeatd/media"
+	"example.org/classicha.git/heartbeatd/resource"
 	"example.org/classicha.git/internal/filetext"
 	"example.org/classicha.git/internal/wording"
 )
@@ -49,7 +50,7 @@ func Env(dir string) config.Env {
 		StonithNames: stonithNames,
 		FenceAgent:   fenceAbility,
 		ReadFile:     os.ReadFile,
-		RealPath:     realPath,
+		RealPath:     resource.RealPath,
 		CorePattern:  firstLine("/proc/sys/kernel/core_pattern"),
 		CoreUsesPID:  firstLine("/proc/sys/kernel/core_uses_pid"),
 	}
