@@ -22,9 +22,8 @@ func NewBcast(s Spec) (Medium, error) {
 			return udpPlan{}, err
 		}
 		return udpPlan{
-			domain: unix.AF_INET,
-			to:     netip.AddrPortFrom(to, uint16(s.Port)),
-			bind:   netip.AddrPortFrom(netip.IPv4Unspecified(), uint16(s.Port)),
+			to:   to,
+			bind: netip.IPv4Unspecified(),
 			send: []option{
 				intOption("SO_BROADCAST", unix.SOL_SOCKET, unix.SO_BROADCAST, 1),
 				intOption("SO_DONTROUTE", unix.SOL_SOCKET, unix.SO_DONTROUTE, 1),

@@ -28,9 +28,8 @@ func NewMcast(s Spec) (Medium, error) {
 		mreq := &unix.IPMreqn{Multiaddr: group.As4(), Ifindex: int32(index)}
 		out := &unix.IPMreqn{Ifindex: int32(index)}
 		return udpPlan{
-			domain: unix.AF_INET,
-			to:     netip.AddrPortFrom(group, uint16(s.Port)),
-			bind:   netip.AddrPortFrom(group, uint16(s.Port)),
+			to:   group,
+			bind: group,
 			send: []option{
 				{"IP_MULTICAST_IF", func(fd int) error { return unix.SetsockoptIPMreqn(fd, unix.SOL_IP, unix.IP_MULTICAST_IF, out) }},
 				intOption("IP_MULTICAST_LOOP", unix.SOL_IP, unix.IP_MULTICAST_LOOP, bit(s.Loop)),
@@ -59,9 +58,8 @@ func NewMcast6(s Spec) (Medium, error) {
 	r.open = udpOpener(s, func(index int) (udpPlan, error) {
 		mreq := &unix.IPv6Mreq{Multiaddr: group.As16(), Interface: uint32(index)}
 		return udpPlan{
-			domain: unix.AF_INET6,
-			to:     netip.AddrPortFrom(group, uint16(s.Port)),
-			bind:   netip.AddrPortFrom(group, uint16(s.Port)),
+			to:   group,
+			bind: group,
 			send: append([]option{
 				intOption("IPV6_MULTICAST_IF", unix.SOL_IPV6, unix.IPV6_MULTICAST_IF, index),
 				intOption("IPV6_MULTICAST_LOOP", unix.SOL_IPV6, unix.IPV6_MULTICAST_LOOP, bit(s.Loop)),

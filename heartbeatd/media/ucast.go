@@ -37,9 +37,8 @@ func NewUcast(s Spec) (Medium, error) {
 			return udpPlan{}, fmt.Errorf("ucast: cannot resolve hostname: %w", err)
 		}
 		return udpPlan{
-			domain: unix.AF_INET,
-			to:     netip.AddrPortFrom(to, uint16(s.Port)),
-			bind:   netip.AddrPortFrom(netip.IPv4Unspecified(), uint16(s.Port)),
+			to:   to,
+			bind: netip.IPv4Unspecified(),
 			send: []option{
 				intOption("IP_TOS", unix.SOL_IP, unix.IP_TOS, iptosLowdelay),
 				bindToDevice(s.Interface),
@@ -85,9 +84,8 @@ func NewUcast6(s Spec) (Medium, error) {
 			return udpPlan{}, fmt.Errorf("getaddrinfo([%s]:%d): %w", s.Address, s.Port, err)
 		}
 		return udpPlan{
-			domain: unix.AF_INET6,
-			to:     netip.AddrPortFrom(to, uint16(s.Port)),
-			bind:   netip.AddrPortFrom(netip.IPv6Unspecified(), uint16(s.Port)),
+			to:     to,
+			bind:   netip.IPv6Unspecified(),
 			send:   append([]option{bindToDevice(s.Interface)}, ipv6Buffers...),
 			listen: append([]option{ipv6Only, reuseAddr, bindToDevice(s.Interface), reusePort, noMcast6}, ipv6Buffers...),
 		}, nil

@@ -53,9 +53,7 @@ func (c *udpConn) close() {
 
 // udpPlan is what the kinds of UDP media differ in.
 type udpPlan struct {
-	domain       int
-	to           netip.AddrPort
-	bind         netip.AddrPort
+	to, bind     netip.Addr // both with the medium's port
 	send, listen []option
 	check        func() error // in addition to sameInterface
 }
@@ -84,11 +82,15 @@ func udpOpener(s Spec, plan func(index int) (udpPlan, error)) func() (conn, erro
 }
 
 func openUDP(s Spec, p udpPlan, index int) (*udpConn, error) {
-	out, err := newSock(p.domain, unix.SOCK_DGRAM, 0, nil, p.send...)
+	domain, port := unix.AF_INET, uint16(s.Port)
+	if p.bind.Is6() {
+		domain = unix.AF_INET6
+	}
+	out, err := newSock(domain, unix.SOCK_DGRAM, 0, nil, p.send...)
 	if err != nil {
 		return nil, err
 	}
-	in, err := newSock(p.domain, unix.SOCK_DGRAM, 0, sockaddr(p.bind, index), p.listen...)
+	in, err := newSock(domain, unix.SOCK_DGRAM, 0, sockaddr(netip.AddrPortFrom(p.bind, port), index), p.listen...)
 	if err != nil {
 		out.close()
 		return nil, err
@@ -104,7 +106,7 @@ func openUDP(s Spec, p udpPlan, index int) (*udpConn, error) {
 			return nil
 		})
 	}
-	return &udpConn{in: in, out: out, to: sockaddr(p.to, index), buf: make([]byte, maxDatagram), good: check}, nil
+	return &udpConn{in: in, out: out, to: sockaddr(netip.AddrPortFrom(p.to, port), index), buf: make([]byte, maxDatagram), good: check}, nil
 }
 
 // sockaddr is the system's form of an address. Link-local IPv6 addresses get the

@@ -119,6 +119,11 @@ func arpFrame(ifiHW net.HardwareAddr, ip netip.Addr, hw net.HardwareAddr, form F
 	if err != nil {
 		return nil, err
 	}
+	return toEverybody(ifiHW, p)
+}
+
+// toEverybody puts a packet into a broadcast frame.
+func toEverybody(ifiHW net.HardwareAddr, p *arp.Packet) ([]byte, error) {
 	body, err := p.MarshalBinary()
 	if err != nil {
 		return nil, err

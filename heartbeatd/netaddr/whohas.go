@@ -208,12 +208,7 @@ func probeFrame(hw net.HardwareAddr, ip netip.Addr) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	body, err := p.MarshalBinary()
-	if err != nil {
-		return nil, err
-	}
-	f := ethernet.Frame{Destination: broadcastHW, Source: hw, EtherType: ethernet.EtherTypeARP, Payload: body}
-	return f.MarshalBinary()
+	return toEverybody(hw, p)
 }
 
 // claim reads from a frame which machine says that it has which address. Requests

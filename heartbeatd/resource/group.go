@@ -88,8 +88,7 @@ func (r *Runner) TakeGroup(ctx context.Context, g Group, o GroupOptions) GroupRe
 func (r *Runner) takeOne(ctx context.Context, res Resource, dir string, env []string) (run Result, started bool) {
 	t, err := r.locate(ctx, res, dir)
 	if err != nil {
-		r.log(entityRM, "ERROR", "Cannot locate resource script "+res.Script)
-		return Result{Path: res.Script, Args: withOp(res.Args, "start"), Exit: 1, Err: err}, false
+		return r.noScript(res, "start", err), false
 	}
 	st, _, err := r.status(ctx, t, env)
 	if err != nil {
@@ -172,8 +171,7 @@ func (r *Runner) stopOne(ctx context.Context, res Resource, dir string, env []st
 	for retries := 0; ; retries++ {
 		t, err := r.locate(ctx, res, dir)
 		if err != nil {
-			r.log(entityRM, "ERROR", "Cannot locate resource script "+res.Script)
-			return Result{Path: res.Script, Args: withOp(res.Args, "stop"), Exit: 1, Err: err}, nil
+			return r.noScript(res, "stop", err), nil
 		}
 		run := r.doScript(ctx, t, "stop", env)
 		if run.OK() || (r.o.StopRetryMax > 0 && retries >= r.o.StopRetryMax) {

@@ -21,10 +21,15 @@ func (r *Runner) Stop(ctx context.Context, res Resource) Result {
 func (r *Runner) operate(ctx context.Context, res Resource, op, dir string, extra []string) Result {
 	t, err := r.locate(ctx, res, dir)
 	if err != nil {
-		r.log(entityRM, "ERROR", "Cannot locate resource script "+res.Script)
-		return Result{Path: res.Script, Args: withOp(res.Args, op), Exit: 1, Err: err}
+		return r.noScript(res, op, err)
 	}
 	return r.doScript(ctx, t, op, r.env(dir, extra))
+}
+
+// noScript logs that a resource has no script, and is the result of the operation.
+func (r *Runner) noScript(res Resource, op string, err error) Result {
+	r.log(entityRM, "ERROR", "Cannot locate resource script "+res.Script)
+	return Result{Path: res.Script, Args: withOp(res.Args, op), Exit: 1, Err: err}
 }
 
 // doScript is one run of start or stop with the lines around it. The blank after

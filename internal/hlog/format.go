@@ -18,48 +18,31 @@ func (f formatter) Format(e *logrus.Entry) ([]byte, error) {
 	return f(nil, r), nil
 }
 
-// lineStyle is the form of daemon lines in files and on standard error.
-func lineStyle(c Config) formatter {
-	if c.SyslogMsgFmt {
-		return func(b []byte, r *record) []byte { return r.appendSyslogStyle(b, c.Host) }
+func logFileStyle(c Config) formatter   { return fileStyle(c, (*record).appendScriptLog) }
+func debugFileStyle(c Config) formatter { return fileStyle(c, (*record).appendScriptDebug) }
+func stderrStyle(c Config) formatter    { return lineStyle(c, (*record).appendScriptStderr) }
+
+// scriptForm appends the line of a script; each destination has its own form for these.
+type scriptForm func(*record, []byte) []byte
+
+// lineStyle is the form of lines of text, in files and on standard error.
+func lineStyle(c Config, script scriptForm) formatter {
+	return func(b []byte, r *record) []byte {
+		switch {
+		case r.tag != "":
+			return script(r, b)
+		case c.SyslogMsgFmt:
+			return r.appendSyslogStyle(b, c.Host)
+		}
+		return r.appendClassic(b)
 	}
-	return func(b []byte, r *record) []byte { return r.appendClassic(b) }
 }
 
-func logFileStyle(c Config) formatter {
+func fileStyle(c Config, script scriptForm) formatter {
 	if c.JSON {
 		return jsonStyle(c)
 	}
-	daemon := lineStyle(c)
-	return func(b []byte, r *record) []byte {
-		if r.tag != "" {
-			return r.appendScriptLog(b)
-		}
-		return daemon(b, r)
-	}
-}
-
-func debugFileStyle(c Config) formatter {
-	if c.JSON {
-		return jsonStyle(c)
-	}
-	daemon := lineStyle(c)
-	return func(b []byte, r *record) []byte {
-		if r.tag != "" {
-			return r.appendScriptDebug(b)
-		}
-		return daemon(b, r)
-	}
-}
-
-func stderrStyle(c Config) formatter {
-	daemon := lineStyle(c)
-	return func(b []byte, r *record) []byte {
-		if r.tag != "" {
-			return r.appendScriptStderr(b)
-		}
-		return daemon(b, r)
-	}
+	return lineStyle(c, script)
 }
 
 func syslogStyle(c Config) formatter {

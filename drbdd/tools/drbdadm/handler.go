@@ -20,12 +20,11 @@ func (t *tool) handler(x target) (int, error) {
 		return 0, nil
 	}
 	argv[2] = t.findOutdater(command)
-	p, err := t.env.Start(Call{Argv: argv, Env: t.handlerEnv(x), Stdin: t.in, Stdout: t.out, Stderr: t.err})
-	if err != nil {
-		fmt.Fprintf(t.err, "Can not exec %s: %v\n", argv[0], err)
+	done := t.inBackground(argv, t.handlerEnv(x))
+	if done == nil {
 		return int(exitExec), nil
 	}
-	code, err := t.report(argv, none, ended{Ended: p.Wait()})
+	code, err := t.report(argv, none, ended{Ended: <-done})
 	if code == notFound || code == notExecutable {
 		code = t.missing(argv[2], code)
 	}

@@ -1,6 +1,7 @@
 package drbdadm
 
 import (
+	"fmt"
 	"io"
 	"os"
 	"os/exec"
@@ -29,6 +30,27 @@ type Process interface {
 type Ended struct {
 	Code   int
 	Signal syscall.Signal
+}
+
+// exitCode is ours after a program that did the waiting for us.
+func (e Ended) exitCode() int {
+	if e.Signal != 0 {
+		return int(exitExec)
+	}
+	return e.Code
+}
+
+// inBackground starts a program on our streams; the channel tells its end. If it cannot
+// be started, that is said, and the channel is nil.
+func (t *tool) inBackground(argv, env []string) <-chan Ended {
+	p, err := t.env.Start(Call{Argv: argv, Env: env, Stdin: t.in, Stdout: t.out, Stderr: t.err})
+	if err != nil {
+		_, _ = fmt.Fprintf(t.err, "Can not exec %s: %v\n", argv[0], err)
+		return nil
+	}
+	done := make(chan Ended, 1)
+	go func() { done <- p.Wait() }()
+	return done
 }
 
 type osProcess struct{ cmd *exec.Cmd }

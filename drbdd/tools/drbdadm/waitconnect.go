@@ -23,18 +23,12 @@ func (t *tool) waitConnect(x target) (int, error) {
 	}
 	if !t.env.IsTerminal(t.out) || t.env.Status == nil {
 		e := t.run(argv, none, t.in, t.out, t.err)
-		if e.Signal != 0 {
-			return int(exitExec), nil
-		}
-		return e.Code, nil
+		return e.exitCode(), nil
 	}
-	p, err := t.env.Start(Call{Argv: argv, Stdin: t.in, Stdout: t.out, Stderr: t.err})
-	if err != nil {
-		fmt.Fprintf(t.err, "Can not exec %s: %v\n", argv[0], err)
+	done := t.inBackground(argv, nil)
+	if done == nil {
 		return int(exitExec), nil
 	}
-	done := make(chan Ended, 1)
-	go func() { done <- p.Wait() }()
 	name := fmt.Sprintf("%s/%d", x.res.Name, x.vol.Number)
 	began := time.Now()
 	second := time.NewTicker(time.Second)
@@ -47,10 +41,7 @@ func (t *tool) waitConnect(x target) (int, error) {
 			if drawn {
 				fmt.Fprintln(t.out)
 			}
-			if e.Signal != 0 {
-				return int(exitExec), nil
-			}
-			return e.Code, nil
+			return e.exitCode(), nil
 		case <-second.C:
 			if limit == nil {
 				if v, ok := t.volumeNow(x.vol.Minor); ok {

@@ -21,13 +21,10 @@ func (t *tool) waitSync(x target) (int, error) {
 	if t.dry {
 		return 0, nil
 	}
-	p, err := t.env.Start(Call{Argv: argv, Env: t.callEnv(), Stdin: t.in, Stdout: t.out, Stderr: t.err})
-	if err != nil {
-		fmt.Fprintf(t.err, "Can not exec %s: %v\n", argv[0], err)
+	done := t.inBackground(argv, t.callEnv())
+	if done == nil {
 		return int(exitExec), nil
 	}
-	done := make(chan Ended, 1)
-	go func() { done <- p.Wait() }()
 	if !t.env.IsTerminal(t.out) || t.env.Status == nil {
 		return t.synced(<-done)
 	}
@@ -91,8 +88,5 @@ func (t *tool) synced(e Ended) (int, error) {
 	if e.Signal != 0 && e.Signal != syscall.SIGINT {
 		fmt.Fprintf(t.err, "Command '%s wait-sync' was ended by a signal: %v\n", t.setup, e.Signal)
 	}
-	if e.Signal != 0 {
-		return int(exitExec), nil
-	}
-	return e.Code, nil
+	return e.exitCode(), nil
 }
