@@ -5,6 +5,7 @@ package main
 
 import (
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -70,10 +71,6 @@ func run(name string, args []string) int {
 	return daemon.Main(args, os.Stdout, os.Stderr)
 }
 
-func names() (out []string) {
-	for n := range commands {
-		out = append(out, n)
-	}
-	slices.Sort(out)
-	return out
+func names() []string {
+	return slices.Sorted(maps.Keys(commands))
 }

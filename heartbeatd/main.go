@@ -5,6 +5,7 @@ package main
 
 import (
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -124,10 +125,5 @@ func check(args []string) int {
 }
 
 func names() []string {
-	var out []string
-	for n := range commands {
-		out = append(out, n)
-	}
-	slices.Sort(out)
-	return out
+	return slices.Sorted(maps.Keys(commands))
 }

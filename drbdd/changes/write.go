@@ -1,6 +1,7 @@
 package changes
 
 import (
+	"bytes"
 	"crypto/sha256"
 	"encoding/binary"
 	"fmt"
@@ -54,12 +55,7 @@ func (w *Writer) put(p []byte) error {
 }
 
 func zero(p []byte) bool {
-	for _, c := range p {
-		if c != 0 {
-			return false
-		}
-	}
-	return true
+	return bytes.Count(p, []byte{0}) == len(p)
 }
 
 // Runs writes the next runs, in ascending order.

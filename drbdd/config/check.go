@@ -2,6 +2,7 @@ package config
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 )
 
@@ -217,12 +218,7 @@ func (p *parser) isMe(h *Host) bool {
 		if h.LowerRes == nil {
 			return false
 		}
-		for _, lh := range h.LowerRes.Hosts {
-			if lh.Kind != Stacked && p.isMe(lh) {
-				return true
-			}
-		}
-		return false
+		return slices.ContainsFunc(h.LowerRes.Hosts, func(lh *Host) bool { return lh.Kind != Stacked && p.isMe(lh) })
 	}
 	return h.Has(p.env.Hostname)
 }

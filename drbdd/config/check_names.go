@@ -2,6 +2,7 @@ package config
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 )
 
@@ -115,12 +116,7 @@ func (p *parser) lostOptions(r *Resource) {
 }
 
 func namesHost(r *Resource, name string) bool {
-	for _, h := range r.Hosts {
-		if h.Has(name) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(r.Hosts, func(h *Host) bool { return h.Has(name) })
 }
 
 func hostNames(r *Resource) string {

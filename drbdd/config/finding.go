@@ -1,7 +1,9 @@
 package config
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 )
 
@@ -102,12 +104,7 @@ type Findings []Finding
 
 // Refused reports whether the configuration must not be used.
 func (fs Findings) Refused() bool {
-	for _, f := range fs {
-		if f.Level == Error {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(fs, func(f Finding) bool { return f.Level == Error })
 }
 
 // ExitCode is ours: 0, or that of the last error up to the one at which the
@@ -118,9 +115,7 @@ func (fs Findings) ExitCode() int {
 		if f.Level != Error {
 			continue
 		}
-		if exit = f.Exit; exit == 0 {
-			exit = ExitInvalid
-		}
+		exit = cmp.Or(f.Exit, ExitInvalid)
 		if f.Stops {
 			break
 		}

@@ -106,9 +106,7 @@ func (e *lexError) original() string {
 // cut is how much of a token the original shows: 20 bytes, and none behind a
 // NUL.
 func cut(s string) string {
-	if i := strings.IndexByte(s, 0); i >= 0 {
-		s = s[:i]
-	}
+	s, _, _ = strings.Cut(s, "\x00")
 	return s[:min(len(s), 20)]
 }
 

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 )
@@ -142,10 +143,7 @@ func (p *parser) hostOther(h *Host, t token, words []string, w wanted) {
 		p.skip(t)
 		return
 	}
-	remedy := elsewhere(SectionHost, t.text)
-	if remedy == "" {
-		remedy = suggest(t.text, words)
-	}
+	remedy := cmp.Or(elsewhere(SectionHost, t.text), suggest(t.text, words))
 	p.fatal(w, t, remedy)
 }
 

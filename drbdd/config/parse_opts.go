@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -49,10 +50,7 @@ func (p *parser) option(s Section, t token, w wanted, into func(Section) *[]Opti
 	if p.oldOption(s, t, w, into) || p.nineOption(s, t, w) {
 		return
 	}
-	remedy := elsewhere(s, t.text)
-	if remedy == "" {
-		remedy = suggest(t.text, optionNames(s))
-	}
+	remedy := cmp.Or(elsewhere(s, t.text), suggest(t.text, optionNames(s)))
 	p.syntax(w, t, remedy)
 	if t.kind == tokEOF || t.is('{') {
 		panic(stop{})

@@ -1,6 +1,9 @@
 package config
 
-import "fmt"
+import (
+	"cmp"
+	"fmt"
+)
 
 // resourceWords are the statements of a resource (drbd-config 3).
 var resourceWords = []string{"protocol", "on", "floating", "stacked-on-top-of", "ignore-on", "_this_host", "_remote_host",
@@ -88,10 +91,7 @@ func (p *parser) resourceOther(r *Resource, t token) {
 	if p.nineResource(r, t) {
 		return
 	}
-	remedy := elsewhere(SectionResource, t.text)
-	if remedy == "" {
-		remedy = suggest(t.text, resourceWords)
-	}
+	remedy := cmp.Or(elsewhere(SectionResource, t.text), suggest(t.text, resourceWords))
 	p.fatal(wantResource, t, remedy)
 }
 

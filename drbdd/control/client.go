@@ -2,6 +2,7 @@ package control
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -25,10 +26,7 @@ var (
 
 // Path is where the daemon listens: DRBDD_SOCKET, or Socket.
 func Path() string {
-	if p := os.Getenv("DRBDD_SOCKET"); p != "" {
-		return p
-	}
-	return Socket
+	return cmp.Or(os.Getenv("DRBDD_SOCKET"), Socket)
 }
 
 // Call sends a command and returns its answer. Without a deadline in ctx it waits
@@ -97,12 +95,10 @@ func talk(ctx context.Context, socket string, req Request, each func(Answer) boo
 
 // unreachable makes one short sentence of what the system said.
 func unreachable(socket string, err error) error {
-	var op *net.OpError
-	if errors.As(err, &op) {
+	if op, ok := errors.AsType[*net.OpError](err); ok {
 		err = op.Err
 	}
-	var sys *os.SyscallError
-	if errors.As(err, &sys) {
+	if sys, ok := errors.AsType[*os.SyscallError](err); ok {
 		err = sys.Err
 	}
 	return fmt.Errorf("%w at %s: %w", ErrUnreachable, socket, err)

@@ -28,8 +28,7 @@ func Listen(path string) (net.Listener, error) {
 }
 
 func unwrapped(what string, err error) error {
-	var sys *os.SyscallError
-	if errors.As(err, &sys) {
+	if sys, ok := errors.AsType[*os.SyscallError](err); ok {
 		err = sys.Err
 	}
 	return fmt.Errorf("%s: %w", what, err)

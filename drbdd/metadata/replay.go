@@ -1,6 +1,7 @@
 package metadata
 
 import (
+	"cmp"
 	"encoding/binary"
 
 	"slices"
@@ -110,13 +111,7 @@ func ReadAL(area []byte, s *Superblock) Replay {
 
 // order compares transaction numbers, which wrap, by their distance from base.
 func order(base, a, b uint32) int {
-	switch x, y := int32(a-base), int32(b-base); {
-	case x < y:
-		return -1
-	case x > y:
-		return 1
-	}
-	return 0
+	return cmp.Compare(int32(a-base), int32(b-base))
 }
 
 // table is a slot table that grows as needed.

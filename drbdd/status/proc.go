@@ -80,9 +80,7 @@ func (d device) print(w io.Writer, s Style) {
 	if s == Style80 {
 		roles = "st"
 	}
-	if letter == 0 {
-		letter = ' '
-	}
+	letter = cmp.Or(letter, ' ')
 	fmt.Fprintf(w, "%2d: cs:%s %s:%s/%s ds:%s/%s %c %s\n", v.Minor, v.Conn, roles, v.Role, v.Peer, v.Disk, v.Pdsk, letter, d.flags(s))
 	c := v.Counters
 	fmt.Fprintf(w, "    ns:%d nr:%d dw:%d dr:%d al:%d bm:%d lo:%d pe:%d ua:%d ap:%d",

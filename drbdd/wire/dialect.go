@@ -1,6 +1,7 @@
 package wire
 
 import (
+	"cmp"
 	"encoding/binary"
 	"fmt"
 	"strings"
@@ -64,9 +65,7 @@ var Initial = Dialect{Version: FirstVersion}
 // Agree computes the dialect from our own and the peer's announcement. The error
 // has the text that the kernel logs before it gives up.
 func Agree(own, peer Features) (Dialect, error) {
-	if peer.Max == 0 {
-		peer.Max = peer.Min
-	}
+	peer.Max = cmp.Or(peer.Max, peer.Min)
 	if own.Max < peer.Min || own.Min > peer.Max {
 		return Dialect{}, errorf(Incompatible, CmdFeatures,
 			"incompatible DRBD dialects: I support %d-%d, peer supports %d-%d", own.Min, own.Max, peer.Min, peer.Max)

@@ -119,10 +119,7 @@ func cString(b []byte) string {
 	if len(b) == 0 {
 		return ""
 	}
-	b = b[:len(b)-1]
-	if i := bytes.IndexByte(b, 0); i >= 0 {
-		b = b[:i]
-	}
+	b, _, _ = bytes.Cut(b[:len(b)-1], []byte{0})
 	return string(b)
 }
 

@@ -2,6 +2,7 @@ package clientapi
 
 import (
 	"bufio"
+	"cmp"
 	"errors"
 	"fmt"
 	"net"
@@ -50,9 +51,7 @@ const signoffTime = 300 * time.Millisecond
 // Dial signs on. id is the client's name; empty means a casual client. All
 // that is done with the Client must end before deadline.
 func Dial(path, id string, deadline time.Time) (*Client, error) {
-	if path == "" {
-		path = DefaultPath
-	}
+	path = cmp.Or(path, DefaultPath)
 	uc, err := net.DialUnix("unix", nil, &net.UnixAddr{Name: path, Net: "unix"})
 	if err != nil {
 		return nil, ErrNoDaemon

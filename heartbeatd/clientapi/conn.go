@@ -2,6 +2,7 @@ package clientapi
 
 import (
 	"bufio"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -162,10 +163,7 @@ func (c *conn) handle(m *message.Message) (reason string) {
 }
 
 func (c *conn) label() string {
-	if c.name == "" {
-		return "?"
-	}
-	return c.name
+	return cmp.Or(c.name, "?")
 }
 
 // reply queues an answer; it waits while the queue is full.

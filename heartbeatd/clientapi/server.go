@@ -1,11 +1,13 @@
 package clientapi
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"net"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"sync"
 	"sync/atomic"
@@ -53,9 +55,7 @@ type Server struct {
 
 // NewServer makes a Server; Listen starts it.
 func NewServer(opt Options, backend Backend) *Server {
-	if opt.Path == "" {
-		opt.Path = DefaultPath
-	}
+	opt.Path = cmp.Or(opt.Path, DefaultPath)
 	if opt.Log == nil {
 		opt.Log = func(string, string) {}
 	}
@@ -188,17 +188,7 @@ func (s *Server) rule(name string) (Rule, bool) {
 }
 
 func (r Rule) allows(uid, gid uint32) bool {
-	for _, u := range r.UIDs {
-		if u == int(uid) {
-			return true
-		}
-	}
-	for _, g := range r.GIDs {
-		if g == int(gid) {
-			return true
-		}
-	}
-	return false
+	return slices.Contains(r.UIDs, int(uid)) || slices.Contains(r.GIDs, int(gid))
 }
 
 // register enters a client under its name, unless that is taken. A client that

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 
 	"example.org/classicha.git/heartbeatd/message"
 )
@@ -34,12 +35,7 @@ func appendFrame(dst []byte, m *message.Message) []byte {
 }
 
 func nests(m *message.Message) bool {
-	for i := range m.Fields {
-		if m.Fields[i].Child != nil {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(m.Fields, func(f message.Field) bool { return f.Child != nil })
 }
 
 // readFrame reads one message. The body's buffer grows with what arrives, not

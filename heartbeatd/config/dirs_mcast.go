@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"fmt"
 	"net/netip"
 	"strings"
@@ -117,9 +118,7 @@ func setSerial(p *haParser, d *Directive, a token) {
 	}
 	baud, latched := p.latched["serial"]
 	if !latched {
-		if baud = p.ha.Baud; baud == 0 {
-			baud = defaultBaud
-		}
+		baud = cmp.Or(p.ha.Baud, defaultBaud)
 		p.latched["serial"] = baud // for all serial lines, as seen with the real daemon
 	}
 	p.addMedium(a, MediaSpec{Kind: "serial", Link: a.text, Baud: baud})

@@ -2,6 +2,7 @@ package config
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 )
 
@@ -96,12 +97,7 @@ type Findings []Finding
 
 // Refused reports whether one of them keeps the daemon from starting.
 func (fs Findings) Refused() bool {
-	for _, f := range fs {
-		if f.Refuse {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(fs, func(f Finding) bool { return f.Refuse })
 }
 
 // Worst is the highest level among them, Info if there are none.

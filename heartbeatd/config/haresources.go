@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -278,10 +279,7 @@ func (p *haresParser) findScript(r *Resource) {
 	case !p.missing[r.Script]:
 		p.missing[r.Script] = true
 		text := fmt.Sprintf("there is no resource script %q: starting the group would fail", r.Script)
-		dir := p.env.ScriptDir
-		if dir == "" {
-			dir = HADir + "/" + ResourceDirName
-		}
+		dir := cmp.Or(p.env.ScriptDir, HADir+"/"+ResourceDirName)
 		remedy := "put it into " + dir + " or /etc/init.d, make it executable, or correct the name"
 		if meant := p.meant(r); meant != "" {
 			remedy = meant

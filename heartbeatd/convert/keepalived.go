@@ -1,6 +1,7 @@
 package convert
 
 import (
+	"cmp"
 	"net/netip"
 	"path"
 	"slices"
@@ -338,9 +339,7 @@ func (m *vrrpMachine) script(name string, b *block) {
 		m.leave(b.num, "vrrp_script "+name, "it has no program that can be called; write its whole path behind monitor in haext.cf")
 		return
 	}
-	if timeout == "" {
-		timeout = interval
-	}
+	timeout = cmp.Or(timeout, interval)
 	op.Options = Settings{{Name: "interval", Value: interval}, {Name: "timeout", Value: timeout}, {Name: "fall", Value: fall}, {Name: "restarts", Value: "0"}}
 	m.checks[name] = op
 }

@@ -5,9 +5,11 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"slices"
 
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/daemon/ctl"
+	"example.org/classicha.git/heartbeatd/resource"
 	"example.org/classicha.git/internal/proc"
 )
 
@@ -24,11 +26,8 @@ func (d *Daemon) byHand(ctx context.Context, p ctl.Peer, verb string, args []str
 		ev.Kind = cluster.Release
 	}
 	for i, g := range d.groups {
-		for _, r := range g.Resources {
-			if r.Word == args[0] {
-				ev.Groups = append(ev.Groups, i)
-				break
-			}
+		if slices.ContainsFunc(g.Resources, func(r resource.Resource) bool { return r.Word == args[0] }) {
+			ev.Groups = append(ev.Groups, i)
 		}
 	}
 	if len(ev.Groups) == 0 {

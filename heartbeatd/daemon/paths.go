@@ -1,6 +1,7 @@
 package daemon
 
 import (
+	"cmp"
 	"os"
 	"path/filepath"
 
@@ -19,17 +20,11 @@ type Paths struct {
 // DefaultPaths are the classic places. HA_CONFDIR, HA_VARLIB, HA_VARRUN and
 // HA_PIDFILE replace them, for several daemons on one machine in tests.
 func DefaultPaths() Paths {
-	or := func(name, def string) string {
-		if v := os.Getenv(name); v != "" {
-			return v
-		}
-		return def
-	}
 	return Paths{
-		Conf:  or("HA_CONFDIR", config.HADir),
-		State: or("HA_VARLIB", config.StateDir),
-		Run:   or("HA_VARRUN", config.RunDir),
-		PID:   or("HA_PIDFILE", config.PIDFile),
+		Conf:  cmp.Or(os.Getenv("HA_CONFDIR"), config.HADir),
+		State: cmp.Or(os.Getenv("HA_VARLIB"), config.StateDir),
+		Run:   cmp.Or(os.Getenv("HA_VARRUN"), config.RunDir),
+		PID:   cmp.Or(os.Getenv("HA_PIDFILE"), config.PIDFile),
 	}
 }
 

@@ -2,6 +2,7 @@ package daemon
 
 import (
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -124,14 +125,10 @@ func (d *Daemon) noteUnread() {
 		return // a reload is just reading them
 	}
 	defer d.reloading.Store(false)
-	var names []string
-	for name := range changed(d.stamps, stamps(d.paths.Conf)) {
-		names = append(names, name)
-	}
+	names := slices.Sorted(maps.Keys(changed(d.stamps, stamps(d.paths.Conf))))
 	if len(names) == 0 {
 		d.unread.Store(nil)
 	} else {
-		slices.Sort(names)
 		text := strings.Join(names, ", ")
 		d.unread.Store(&text)
 	}

@@ -1,6 +1,7 @@
 package daemon
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"math/rand/v2"
@@ -275,9 +276,7 @@ func (d *Daemon) startScripts() error {
 		}
 	}
 	ao := netaddr.Options{Refresh: ext.ARPRepeat, Log: d.log.Log}
-	if ao.Refresh == 0 {
-		ao.Refresh = -1
-	}
+	ao.Refresh = cmp.Or(ao.Refresh, -1)
 	d.announcer = netaddr.NewAnnouncer(ao)
 	d.scripts = &addrscript.Agent{Announcer: d.announcer, Log: func(script, instance, text string) {
 		d.log.Script(hlog.ScriptTag(script, instance, os.Getpid()), text)

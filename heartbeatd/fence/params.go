@@ -1,7 +1,9 @@
 package fence
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 )
 
@@ -62,9 +64,7 @@ func ReadFile(typ string, names []string, text string) (params []Param, line int
 			continue
 		}
 		all = append(all, l)
-		if first == 0 {
-			first = line
-		}
+		first = cmp.Or(first, line)
 		if unnamed == 0 && firstUnnamed(strings.Fields(l)) > 0 {
 			unnamed = line
 		}
@@ -119,10 +119,5 @@ func firstUnnamed(words []string) int {
 }
 
 func contains(names []string, name string) bool {
-	for _, n := range names {
-		if strings.EqualFold(n, name) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(names, func(n string) bool { return strings.EqualFold(n, name) })
 }

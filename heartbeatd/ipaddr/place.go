@@ -1,6 +1,7 @@
 package ipaddr
 
 import (
+	"cmp"
 	"net/netip"
 	"strconv"
 	"strings"
@@ -50,12 +51,8 @@ func (w Word) Place(s Script, routes []Route) (Word, bool) {
 	}
 	switch {
 	case best.Bits >= 0:
-		if w.Interface == "" {
-			w.Interface = best.Interface
-		}
-		if w.Bits == 0 {
-			w.Bits = best.Bits
-		}
+		w.Interface = cmp.Or(w.Interface, best.Interface)
+		w.Bits = cmp.Or(w.Bits, best.Bits)
 	case w.Interface == "":
 		return w, false
 	case w.Bits == 0:

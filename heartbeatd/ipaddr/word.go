@@ -1,6 +1,7 @@
 package ipaddr
 
 import (
+	"encoding/binary"
 	"net/netip"
 	"strconv"
 	"strings"
@@ -84,8 +85,7 @@ func bits(text string) int {
 	if err != nil || !a.Is4() {
 		return 0
 	}
-	b := a.As4()
-	v := uint32(b[0])<<24 | uint32(b[1])<<16 | uint32(b[2])<<8 | uint32(b[3])
+	v := binary.BigEndian.Uint32(a.AsSlice())
 	for n := 1; n <= 32; n++ {
 		if v == ^uint32(0)<<(32-n) {
 			return n

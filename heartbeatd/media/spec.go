@@ -1,6 +1,7 @@
 package media
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 
@@ -56,18 +57,10 @@ func New(s Spec) (Medium, error) {
 // complete fills in what was left open.
 func (s Spec) complete(kind string) Spec {
 	s.Kind = kind
-	if s.Port == 0 {
-		s.Port = DefaultPort
-	}
-	if s.Baud == 0 {
-		s.Baud = DefaultBaud
-	}
-	if s.LockDir == "" {
-		s.LockDir = DefaultLockDir
-	}
-	if s.PID == 0 {
-		s.PID = os.Getpid()
-	}
+	s.Port = cmp.Or(s.Port, DefaultPort)
+	s.Baud = cmp.Or(s.Baud, DefaultBaud)
+	s.LockDir = cmp.Or(s.LockDir, DefaultLockDir)
+	s.PID = cmp.Or(s.PID, os.Getpid())
 	if s.Log == nil {
 		s.Log = func(hlog.Level, string) {}
 	}

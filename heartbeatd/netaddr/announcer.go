@@ -1,6 +1,7 @@
 package netaddr
 
 import (
+	"cmp"
 	"errors"
 	"net"
 	"net/netip"
@@ -61,9 +62,7 @@ func NewAnnouncer(opt Options) *Announcer {
 	if opt.Bursts == nil {
 		opt.Bursts = defaultBursts
 	}
-	if opt.Refresh == 0 {
-		opt.Refresh = DefaultRefresh
-	}
+	opt.Refresh = cmp.Or(opt.Refresh, DefaultRefresh)
 	if opt.Enter == nil {
 		opt.Enter = func(f func() error) error { return f() }
 	}

@@ -70,8 +70,7 @@ func ndpSource(ifi *net.Interface, ip netip.Addr) (*ndp.Conn, error) {
 // unwrapOp takes the reason out of a net.OpError, whose own text repeats
 // addresses and calls that say nothing here.
 func unwrapOp(err error) error {
-	var op *net.OpError
-	if errors.As(err, &op) && op.Err != nil {
+	if op, ok := errors.AsType[*net.OpError](err); ok && op.Err != nil {
 		return op.Err
 	}
 	return err

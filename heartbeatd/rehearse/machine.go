@@ -1,6 +1,7 @@
 package rehearse
 
 import (
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -59,9 +60,7 @@ func (m *machine) start(saved cluster.Saved) {
 	c := m.w.s.Config
 	c.Node, c.Generation, c.Known, c.Left = m.name, uint64(100+m.run), map[string]uint64{}, m.left
 	c.Promises = m.promises
-	for n, g := range m.known {
-		c.Known[n] = g
-	}
+	maps.Copy(c.Known, m.known)
 	c.UUID = [16]byte{byte(m.i + 1)}
 	if m.lines != nil && !m.lines.SameLines(c.Quorum) {
 		next := c.Quorum

@@ -31,12 +31,7 @@ var meant = map[string]string{
 func (m *machine) log(a cluster.Log) {
 	w := m.w
 	has := func(list []string) bool {
-		for _, s := range list {
-			if strings.Contains(a.Text, s) {
-				return true
-			}
-		}
-		return false
+		return slices.ContainsFunc(list, func(s string) bool { return strings.Contains(a.Text, s) })
 	}
 	dead, isDead := strings.CutSuffix(a.Text, ": is dead")
 	dead = strings.TrimPrefix(dead, "node ")

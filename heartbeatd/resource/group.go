@@ -3,6 +3,7 @@ package resource
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"example.org/classicha.git/internal/pace"
@@ -123,8 +124,7 @@ func (r *Runner) GiveGroup(ctx context.Context, g Group, o GroupOptions) GroupRe
 func (r *Runner) release(ctx context.Context, g Group, dir string, env []string) GroupResult {
 	out := GroupResult{Group: g, OK: true}
 	r.log(entityRM, "info", "Releasing resource group: "+g.Words())
-	for i := len(g.Resources) - 1; i >= 0; i-- {
-		res := g.Resources[i]
+	for _, res := range slices.Backward(g.Resources) {
 		run, err := r.stopOne(ctx, res, dir, env)
 		if err != nil {
 			out.OK, out.Failed, out.Result, out.Err = false, res, run, err

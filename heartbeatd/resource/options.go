@@ -1,6 +1,7 @@
 package resource
 
 import (
+	"cmp"
 	"context"
 	"io"
 	"os"
@@ -127,15 +128,10 @@ func (r *Runner) Close() error {
 }
 
 func (o *Options) setDefaults() {
-	set := func(p *string, v string) {
-		if *p == "" {
-			*p = v
-		}
-	}
-	set(&o.HaDir, "/etc/ha.d")
-	set(&o.InitDir, "/etc/init.d")
-	set(&o.Dir, "/")
-	set(&o.SystemdDir, "/run/systemd/system")
+	o.HaDir = cmp.Or(o.HaDir, "/etc/ha.d")
+	o.InitDir = cmp.Or(o.InitDir, "/etc/init.d")
+	o.Dir = cmp.Or(o.Dir, "/")
+	o.SystemdDir = cmp.Or(o.SystemdDir, "/run/systemd/system")
 	if o.Cgroup == "" {
 		text, _ := os.ReadFile("/proc/self/cgroup")
 		o.Cgroup = string(text)
@@ -144,21 +140,14 @@ func (o *Options) setDefaults() {
 	if o.UnitDirs == nil {
 		o.UnitDirs = systemd.Dirs
 	}
-	limit := func(p *time.Duration, v time.Duration) {
-		if *p == 0 {
-			*p = v
-		}
-	}
-	limit(&o.StatusTimeout, DefaultStatusTimeout)
-	limit(&o.StartTimeout, DefaultStartTimeout)
-	limit(&o.StopTimeout, DefaultStopTimeout)
-	limit(&o.RCTimeout, DefaultRCTimeout)
-	limit(&o.FenceTimeout, DefaultFenceTimeout)
-	limit(&o.KillGrace, DefaultKillGrace)
-	limit(&o.StopRetryWait, DefaultStopRetryWait)
-	if o.StopRetryMax == 0 {
-		o.StopRetryMax = DefaultStopRetryMax
-	}
+	o.StatusTimeout = cmp.Or(o.StatusTimeout, DefaultStatusTimeout)
+	o.StartTimeout = cmp.Or(o.StartTimeout, DefaultStartTimeout)
+	o.StopTimeout = cmp.Or(o.StopTimeout, DefaultStopTimeout)
+	o.RCTimeout = cmp.Or(o.RCTimeout, DefaultRCTimeout)
+	o.FenceTimeout = cmp.Or(o.FenceTimeout, DefaultFenceTimeout)
+	o.KillGrace = cmp.Or(o.KillGrace, DefaultKillGrace)
+	o.StopRetryWait = cmp.Or(o.StopRetryWait, DefaultStopRetryWait)
+	o.StopRetryMax = cmp.Or(o.StopRetryMax, DefaultStopRetryMax)
 	if o.RCQueue <= 0 {
 		o.RCQueue = 256
 	}

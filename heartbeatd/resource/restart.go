@@ -2,6 +2,7 @@ package resource
 
 import (
 	"context"
+	"slices"
 	"strings"
 	"time"
 )
@@ -26,8 +27,7 @@ func (r *Runner) RestartGroup(ctx context.Context, g Group, from int, o GroupOpt
 }
 
 func (r *Runner) restart(ctx context.Context, part Group, env []string, out *GroupResult) {
-	for i := len(part.Resources) - 1; i >= 0; i-- {
-		res := part.Resources[i]
+	for _, res := range slices.Backward(part.Resources) {
 		if run := r.stopAgain(context.WithoutCancel(ctx), res, env); !run.OK() { // half a stop helps nobody
 			out.Failed, out.Result, out.StopFailed = res, run, true
 			return

@@ -1,6 +1,7 @@
 package resource
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -188,9 +189,7 @@ func (r *Runner) stopped(ctx context.Context, t target, res Result, limit time.D
 
 // fail turns a run into a failure, which it may have been already.
 func (r Result) fail(exit int, err error) Result {
-	if r.Exit == 0 {
-		r.Exit = exit
-	}
+	r.Exit = cmp.Or(r.Exit, exit)
 	r.Err = err
 	return r
 }

@@ -1,6 +1,7 @@
 package tools
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -69,10 +70,7 @@ func writeMessage(f *os.File, m *message.Message) error {
 }
 
 func envOr(name, def string) string {
-	if v := os.Getenv(name); v != "" {
-		return v
-	}
-	return def
+	return cmp.Or(os.Getenv(name), def)
 }
 
 // fail prints one sentence and returns the exit code for it.

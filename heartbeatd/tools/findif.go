@@ -1,6 +1,8 @@
 package tools
 
 import (
+	"cmp"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
@@ -59,9 +61,7 @@ func FindIf(args []string, stdout, stderr io.Writer) int {
 		fmt.Fprintf(stderr, "ERROR: %v\n", err)
 		return findIfNoRoute
 	}
-	if nic == "" {
-		nic = a.Interface
-	}
+	nic = cmp.Or(nic, a.Interface)
 	mask, broadcast := strconv.Itoa(a.Prefix.Bits()), ""
 	if a.IP().Is4() {
 		broadcast = a.Broadcast.String()
@@ -119,8 +119,7 @@ func dottedBits(s string) int {
 	if err != nil || !a.Is4() {
 		return -1
 	}
-	b := a.As4()
-	v := uint32(b[0])<<24 | uint32(b[1])<<16 | uint32(b[2])<<8 | uint32(b[3])
+	v := binary.BigEndian.Uint32(a.AsSlice())
 	if v == 0 {
 		return -1
 	}

@@ -62,10 +62,7 @@ func PeerOutdater(args []string, stdout, stderr io.Writer) int {
 		fmt.Fprintf(stderr, "%s: %s\n", outdate.Outdater, text)
 		log.Log(level, text)
 	}
-	run := os.Getenv("HA_VARRUN")
-	if run == "" {
-		run = config.RunDir
-	}
+	run := envOr("HA_VARRUN", config.RunDir)
 	p := peerOutdater{path: run + "/dopd/outdater", timeout: outdate.DefaultTime, say: say}
 	p.request = outdate.Request{Peer: os.Getenv("DRBD_PEER"), Resource: os.Getenv("DRBD_RESOURCE")}
 	if code, ok := p.options(args, stdout, stderr); !ok {
@@ -78,10 +75,7 @@ func PeerOutdater(args []string, stdout, stderr io.Writer) int {
 // mustKnow tells whether ha.cf has a STONITH device, or haext.cf no_quorum, which matters where no dopd
 // is there to say it.
 func mustKnow() bool {
-	dir := os.Getenv("HA_DIR")
-	if dir == "" {
-		dir = config.HADir
-	}
+	dir := envOr("HA_DIR", config.HADir)
 	b, _ := os.ReadFile(filepath.Join(dir, config.HACfName))
 	for line := range strings.Lines(string(b)) {
 		if w := strings.Fields(line); len(w) > 1 && (strings.EqualFold(w[0], "stonith") || strings.EqualFold(w[0], "stonith_host")) {

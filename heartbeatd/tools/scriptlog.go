@@ -1,6 +1,7 @@
 package tools
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"os"
@@ -44,9 +45,7 @@ func scriptLog(name, text string, stderr io.Writer) {
 // scriptDate is the date by the format of HA_DATEFMT, as far as the daemon and
 // the shell functions use it.
 func scriptDate(now time.Time, format string) string {
-	if format == "" {
-		format = "%b %d %T "
-	}
+	format = cmp.Or(format, "%b %d %T ")
 	r := strings.NewReplacer("%Y", now.Format("2006"), "%m", now.Format("01"), "%d", now.Format("02"),
 		"%b", now.Format("Jan"), "%T", now.Format("15:04:05"), "%H", now.Format("15"), "%M", now.Format("04"), "%S", now.Format("05"))
 	return strings.Join(strings.Fields(r.Replace(format)), " ")

@@ -1,6 +1,7 @@
 package tools
 
 import (
+	"cmp"
 	"context"
 	"encoding/hex"
 	"errors"
@@ -164,9 +165,7 @@ func parseSendArp(args []string, stderr io.Writer) (a sendArpArgs, err error) {
 		return a, errUsage
 	}
 	a.device, a.ip, a.hw = words[0], words[1], words[2]
-	if a.pidFile == "" {
-		a.pidFile = sendArpPids + a.ip
-	}
+	a.pidFile = cmp.Or(a.pidFile, sendArpPids+a.ip)
 	return a, nil
 }
 

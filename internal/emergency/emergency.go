@@ -4,6 +4,7 @@
 package emergency
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"os/exec"
@@ -66,10 +67,7 @@ type Actor struct {
 // Act logs the reason at EMERG and does what the policy says. It returns with
 // Log, and when Kill is replaced.
 func (a *Actor) Act(reason string) {
-	program := a.Program
-	if program == "" {
-		program = "heartbeat"
-	}
+	program := cmp.Or(a.Program, "heartbeat")
 	switch a.Policy {
 	case Log:
 		a.Log.Log(hlog.Emerg, fmt.Sprintf("%s: HA_EMERGENCY=log, nothing is done", reason))

@@ -1,6 +1,7 @@
 package hlog
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"os"
@@ -58,9 +59,7 @@ type shared struct {
 
 // New starts a logger; Close ends it.
 func New(o Options, c Config) *Logger {
-	if o.PID == 0 {
-		o.PID = os.Getpid()
-	}
+	o.PID = cmp.Or(o.PID, os.Getpid())
 	if o.Queue <= 0 {
 		o.Queue = defaultQueue
 	}
@@ -76,9 +75,7 @@ func New(o Options, c Config) *Logger {
 // As returns a logger for another entity or process number (a child whose
 // lines we write); pid 0 keeps ours.
 func (l *Logger) As(entity string, pid int) *Logger {
-	if pid == 0 {
-		pid = l.pid
-	}
+	pid = cmp.Or(pid, l.pid)
 	return &Logger{shared: l.shared, entity: entity, pid: pid}
 }
 

@@ -2,6 +2,7 @@ package hlog
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"strconv"
@@ -28,9 +29,7 @@ const (
 // ScriptTag is the tag of a script's lines: NAME(INSTANCE)[PID]. An empty
 // instance is "default", as the daemon's environment sets it.
 func ScriptTag(name, instance string, pid int) string {
-	if instance == "" {
-		instance = "default"
-	}
+	instance = cmp.Or(instance, "default")
 	return name + "(" + instance + ")[" + strconv.Itoa(pid) + "]"
 }
 

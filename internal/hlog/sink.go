@@ -1,6 +1,7 @@
 package hlog
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 
@@ -100,10 +101,7 @@ func newSinks(c Config) []*sink {
 		out = append(out, newSink(c.LogFile, logFileStyle(c), &file{path: c.LogFile, own: own}, noDebug))
 	}
 	if c.Facility != NoFacility {
-		path := c.SyslogSocket
-		if path == "" {
-			path = "/dev/log"
-		}
+		path := cmp.Or(c.SyslogSocket, "/dev/log")
 		out = append(out, newSink(path, syslogStyle(c), &syslogWriter{path: path}, everything))
 	}
 	return out

@@ -1,6 +1,7 @@
 package install
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -72,12 +73,8 @@ func (p Program) Main(args []string, stdout, stderr io.Writer) int {
 	if to.Dest != "" && filepath.Clean(to.Dest) == "/" {
 		to.Dest = ""
 	}
-	if to.Unit == "" {
-		to.Unit = to.Sysconf + "/systemd/system"
-	}
-	if to.Udev == "" {
-		to.Udev = to.Sysconf + "/udev/rules.d"
-	}
+	to.Unit = cmp.Or(to.Unit, to.Sysconf+"/systemd/system")
+	to.Udev = cmp.Or(to.Udev, to.Sysconf+"/udev/rules.d")
 	do := p.install
 	if args[0] == "--uninstall" {
 		do = p.uninstall

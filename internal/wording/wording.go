@@ -27,8 +27,7 @@ func Strerror(err error) string {
 
 // Pathless is an error without the name of its file, for a sentence that has it already.
 func Pathless(err error) error {
-	var pe *fs.PathError
-	if errors.As(err, &pe) {
+	if pe, ok := errors.AsType[*fs.PathError](err); ok {
 		return pe.Err
 	}
 	return err

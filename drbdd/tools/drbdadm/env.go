@@ -70,13 +70,11 @@ func System() Env {
 	return Env{
 		Config: sysenv.System(), Pretending: os.Getenv(sysenv.NodeVariable) != "",
 		ConfigFiles: sysenv.MainFiles, StateDir: stateDir, ProcFile: procFile, Executable: self,
-		LookPath: lookPath, NotSetuid: sysenv.NotSetuid, Readlink: os.Readlink, Start: startProcess, Status: askDaemon, SaveChanges: saveChanges,
+		LookPath: exec.LookPath, NotSetuid: sysenv.NotSetuid, Readlink: os.Readlink, Start: startProcess, Status: askDaemon, SaveChanges: saveChanges,
 		IsTerminal: isTerminal, Width: width, Console: openConsole,
 		Random: rand.Uint64, PID: os.Getpid(), Note: control.HelperNote(),
 	}
 }
-
-func lookPath(program string) (string, error) { return exec.LookPath(program) }
 
 func askDaemon(ctx context.Context) ([]control.Resource, error) {
 	a, err := control.Call(ctx, control.Path(), control.Request{Cmd: "status", All: true, Minor: -1})

@@ -42,8 +42,7 @@ func Main(argv0 string, args []string, stdin io.Reader, stdout, stderr io.Writer
 		fmt.Fprintf(stderr, "\n   found %s in environment\n   PRETENDING that I am >>%s<<\n\n", sysenv.NodeVariable, env.Config.Hostname)
 	}
 	code, err := t.main(args)
-	var e exit
-	if errors.As(err, &e) {
+	if e, ok := errors.AsType[exit](err); ok {
 		return int(e)
 	}
 	return code

@@ -1,6 +1,7 @@
 package drbdadm
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 	"time"
@@ -27,9 +28,7 @@ func (s *split) line(format string, a ...any) { fmt.Fprintf(&s.b, format+"\n", a
 
 // report is the text and the exit code.
 func (s *split) report() (string, int) {
-	if s.peer == "" {
-		s.peer = "the peer"
-	}
+	s.peer = cmp.Or(s.peer, "the peer")
 	code := s.judge()
 	return s.b.String(), code
 }

@@ -44,11 +44,7 @@ func (t *tool) createMD() int {
 	if code := t.checkData(l); code != 0 {
 		return code
 	}
-	o := metadata.CreateOptions{}
-	if t.opt.maxBio != nil {
-		o.PeerMaxBioSize = uint32(*t.opt.maxBio)
-	}
-	sb := l.Create(o)
+	sb := l.Create(metadata.CreateOptions{PeerMaxBioSize: t.maxBio(0)})
 	if code := t.withdraw(); code != 0 {
 		return code
 	}

@@ -2,6 +2,7 @@ package drbdmeta
 
 import (
 	"bytes"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
@@ -247,9 +248,7 @@ func fill(bm *metadata.Bitmap, at, count, word uint64) {
 		return
 	}
 	var b [8]byte
-	for i := range b {
-		b[i] = byte(word >> (8 * i))
-	}
+	binary.LittleEndian.PutUint64(b[:], word)
 	for ; count > 0 && at*64 < bm.Bits(); at, count = at+1, count-1 {
 		bm.OrWords(at, b[:])
 	}

@@ -1,6 +1,7 @@
 package drbdmeta
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 
@@ -89,10 +90,7 @@ func (t *tool) lookBehind() int {
 		t.say(1, "no last-known offset information available.")
 		return 0
 	}
-	name := lk.Device
-	if name == "" {
-		name = "-unknown device name-"
-	}
+	name := cmp.Or(lk.Device, "-unknown device name-")
 	t.say(1, " last known info: %d %s", lk.Bytes, name)
 	if lk.DeviceUUID != 0 {
 		t.say(1, " last known uuid: %016X", lk.DeviceUUID)

@@ -2,6 +2,7 @@ package drbdmeta
 
 import (
 	"fmt"
+	"strconv"
 	"strings"
 
 	"example.org/classicha.git/drbdd/metadata"
@@ -128,18 +129,8 @@ func (t *tool) number(text string, unit uint64) (uint64, int) {
 	if digits == "" {
 		return 0, t.fail(20, text+" is not a valid number")
 	}
-	if negative {
-		return largest, 0
-	}
-	n := uint64(0)
-	for _, c := range digits {
-		d := uint64(c - '0')
-		if n > (largest-d)/10 {
-			return largest, 0
-		}
-		n = n*10 + d
-	}
-	if n > largest/unit {
+	n, err := strconv.ParseUint(digits, 10, 64)
+	if negative || err != nil || n > largest/unit {
 		return largest, 0
 	}
 	return n * unit, 0

@@ -1,6 +1,7 @@
 package drbdsetup
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -90,8 +91,5 @@ func unique(name, word, typed string, opts []option) error {
 
 // meaning is the name of the option that this one is.
 func (o *option) meaning() string {
-	if o.as != "" {
-		return o.as
-	}
-	return o.name
+	return cmp.Or(o.as, o.name)
 }

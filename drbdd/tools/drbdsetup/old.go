@@ -1,6 +1,7 @@
 package drbdsetup
 
 import (
+	"cmp"
 	"os"
 	"slices"
 	"strconv"
@@ -266,9 +267,7 @@ func (t *tool) resource(c *oldCall) (r control.Resource, ok bool, err error) {
 // request is one for the minor by today's name of the command.
 func (c *oldCall) request() control.Request {
 	req := control.Request{Cmd: c.cmd.now, Minor: c.minor, Options: c.values[none]}
-	if req.Cmd == "" {
-		req.Cmd = c.cmd.name
-	}
+	req.Cmd = cmp.Or(req.Cmd, c.cmd.name)
 	return req
 }
 

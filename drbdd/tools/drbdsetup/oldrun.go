@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"strconv"
 	"strings"
 	"syscall"
@@ -42,9 +43,7 @@ func oldAttach(t *tool, c *oldCall) error {
 // oldConnect is net.
 func oldConnect(t *tool, c *oldCall) error {
 	opts := map[string]string{"protocol": c.args[2]}
-	for k, v := range c.values[config.SectionNet] {
-		opts[k] = v
-	}
+	maps.Copy(opts, c.values[config.SectionNet])
 	name, err := t.ensure(c)
 	if err != nil {
 		return err
@@ -233,8 +232,7 @@ func (c *oldCall) report(a control.Answer) error {
 			return &failure{exit: k.exit, err: "ioctl(,SET_STATE,) failed: " + wording.Strerror(k.errno) + "\n" + k.text + "\n"}
 		}
 	}
-	var f *failure
-	if errors.As(err, &f) {
+	if f, ok := errors.AsType[*failure](err); ok {
 		f.exit = exitUsage
 	}
 	return err

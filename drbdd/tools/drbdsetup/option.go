@@ -60,8 +60,7 @@ func values(found []given) (map[string]string, error) {
 
 func optionFailure(err error) error {
 	f := &failure{exit: exitUsage, err: err.Error() + "\n"}
-	var e *options.Error
-	if errors.As(err, &e) {
+	if e, ok := errors.AsType[*options.Error](err); ok {
 		f.exit = e.Exit
 	}
 	return f

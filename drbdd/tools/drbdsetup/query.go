@@ -186,12 +186,7 @@ func showStatus(t *tool, c *call) error {
 }
 
 func hasArgument(c *call, name string) bool {
-	for _, g := range c.options {
-		if g.opt.name == name && g.has {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(c.options, func(g given) bool { return g.opt.name == name && g.has })
 }
 
 // terminal tells whether standard output is one, and how wide; 0 where it does not

@@ -125,17 +125,17 @@ func init() {
 		minor("primary", force, overwrite),
 		minor("secondary"),
 		{name: "attach", object: objMinor, args: []string{"lower_dev", "meta_data_dev", "meta_data_index"},
-			opts: join(tableOpts(config.SectionDisk, attachOnly...), disk), run: change},
-		minor("disk-options", join([]option{setDefaults}, disk)...),
+			opts: slices.Concat(tableOpts(config.SectionDisk, attachOnly...), disk), run: change},
+		minor("disk-options", slices.Concat([]option{setDefaults}, disk)...),
 		minor("detach", force),
-		{name: "connect", object: objResource, endpoints: true, opts: join(connectOnly, net), run: change},
-		{name: "net-options", endpoints: true, opts: join([]option{setDefaults}, net), run: change},
+		{name: "connect", object: objResource, endpoints: true, opts: slices.Concat(connectOnly, net), run: change},
+		{name: "net-options", endpoints: true, opts: slices.Concat([]option{setDefaults}, net), run: change},
 		{name: "disconnect", endpoints: true, opts: []option{force}, run: change},
 		minor("resize", sizeOpt,
 			option{name: "assume-peer-has-space", kind: boolOpt}, option{name: "assume-clean", kind: boolOpt},
 			option{name: "al-stripes", kind: numberOpt, min: 1, max: 1024, deflt: "1", unit: config.Plain},
 			option{name: "al-stripe-size-kB", kind: numberOpt, min: 4, max: 16 << 20, deflt: "32", unit: config.KiB}),
-		{name: "resource-options", object: objResource, opts: join([]option{setDefaults}, res), run: change},
+		{name: "resource-options", object: objResource, opts: slices.Concat([]option{setDefaults}, res), run: change},
 		minor("new-current-uuid", option{name: "clear-bitmap", kind: boolOpt}),
 		minor("invalidate"),
 		minor("invalidate-remote"),
@@ -172,14 +172,6 @@ func init() {
 		minor("del-minor"),
 		{name: "del-resource", object: objResource, run: change},
 	}
-}
-
-func join(parts ...[]option) []option {
-	var out []option
-	for _, p := range parts {
-		out = append(out, p...)
-	}
-	return out
 }
 
 // find looks a command up by its exact name.

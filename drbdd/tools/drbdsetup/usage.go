@@ -1,6 +1,7 @@
 package drbdsetup
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -135,10 +136,7 @@ func (o *option) numbers() (lo, hi, deflt, prefix, unit string, ok bool) {
 
 // unitPrefix is what the description calls the unit: 1 for one.
 func unitPrefix(u config.Unit) string {
-	if s := u.Suffix(); s != "" {
-		return s
-	}
-	return "1"
+	return cmp.Or(u.Suffix(), "1")
 }
 
 func (o *option) usage() string {

@@ -1,6 +1,7 @@
 package overview
 
 import (
+	"cmp"
 	"regexp"
 	"strconv"
 	"strings"
@@ -134,14 +135,8 @@ func (d devices) proc(text string) {
 		}
 	}
 	for _, x := range d {
-		if x.conn == "" {
-			x.conn = "Unconfigured"
-		}
-		if x.role == "" {
-			x.role = "."
-		}
-		if x.dstate == "" {
-			x.dstate = "."
-		}
+		x.conn = cmp.Or(x.conn, "Unconfigured")
+		x.role = cmp.Or(x.role, ".")
+		x.dstate = cmp.Or(x.dstate, ".")
 	}
 }

@@ -1,6 +1,7 @@
 package overview
 
 import (
+	"maps"
 	"regexp"
 	"slices"
 	"strconv"
@@ -50,10 +51,5 @@ func (d devices) match(text []byte, re *regexp.Regexp, f func([]string) []string
 
 // minors in order.
 func (d devices) minors() []int {
-	var all []int
-	for minor := range d {
-		all = append(all, minor)
-	}
-	slices.Sort(all)
-	return all
+	return slices.Sorted(maps.Keys(d))
 }

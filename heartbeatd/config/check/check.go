@@ -5,6 +5,7 @@
 package check
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -59,9 +60,7 @@ type checker struct {
 }
 
 func (k *checker) add(level config.Level, pos config.Pos, text, remedy string) {
-	if pos.File == "" {
-		pos.File = k.file
-	}
+	pos.File = cmp.Or(pos.File, k.file)
 	k.found = append(k.found, config.Finding{Level: level, Stage: config.StageCheck, Pos: pos, Text: text, Remedy: remedy})
 }
 

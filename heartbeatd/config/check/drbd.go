@@ -1,6 +1,7 @@
 package check
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -161,10 +162,7 @@ func (s *storage) promoted(m mount, r config.Mirror) {
 			return
 		}
 	}
-	name := r.Name
-	if name == "" {
-		name = "RESOURCE"
-	}
+	name := cmp.Or(r.Name, "RESOURCE")
 	word := "drbddisk::" + name
 	if r.Stacked {
 		word = "drbdupper::" + name

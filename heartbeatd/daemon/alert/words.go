@@ -1,6 +1,7 @@
 package alert
 
 import (
+	"cmp"
 	"fmt"
 	"mime"
 	"path/filepath"
@@ -47,10 +48,7 @@ func crm(a cluster.Alert) []string {
 		return env
 	}
 	operation := func(task, rc, desc string) []string {
-		rsc := a.Resource
-		if rsc == "" {
-			rsc = a.Group
-		}
+		rsc := cmp.Or(a.Resource, a.Group)
 		return set("kind", "resource", "rsc", rsc, "task", task, "interval", "0", "target_rc", "0", "rc", rc, "status", "0", "desc", desc)
 	}
 	attribute := func(name, value string) []string {
@@ -77,9 +75,7 @@ func crm(a cluster.Alert) []string {
 	if a.Resource != "" {
 		name += "-" + a.Resource
 	}
-	if value == "" {
-		value = a.Reason
-	}
+	value = cmp.Or(value, a.Reason)
 	return attribute(name, value)
 }
 

@@ -1,6 +1,7 @@
 package ctl
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"time"
@@ -24,14 +25,8 @@ const busyPause = 300 * time.Millisecond
 // Group asks the daemon at path to start (takegroup) or stop (givegroup) a group, and again as
 // long as it is busy. mark is that of the job in whose scripts we run, caller "rc" for one of rc.d.
 func Group(ctx context.Context, path, verb, key, mark, caller string) (r GroupReply, err error) {
-	or := func(s string) string {
-		if s == "" {
-			return "-"
-		}
-		return s
-	}
 	for {
-		if err = Do(ctx, path, &r, verb, key, or(mark), or(caller)); err != nil || r.Verdict != "busy" {
+		if err = Do(ctx, path, &r, verb, key, cmp.Or(mark, "-"), cmp.Or(caller, "-")); err != nil || r.Verdict != "busy" {
 			return r, err
 		}
 		if !pace.Sleep(ctx, busyPause) {

@@ -8,6 +8,7 @@
 package dopd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -101,9 +102,7 @@ type client struct {
 
 // Listen starts dopd.
 func Listen(o Options) (*Server, error) {
-	if o.Limit == 0 {
-		o.Limit = time.Minute
-	}
+	o.Limit = cmp.Or(o.Limit, time.Minute)
 	if o.Start == nil {
 		o.Start = (*exec.Cmd).Start
 	}

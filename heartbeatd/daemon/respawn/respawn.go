@@ -8,6 +8,7 @@
 package respawn
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -82,14 +83,9 @@ type Supervisor struct {
 
 // New makes a Supervisor for the clients in the order of ha.cf.
 func New(o Options, clients []Client) *Supervisor {
-	set := func(d *time.Duration, def time.Duration) {
-		if *d == 0 {
-			*d = def
-		}
-	}
-	set(&o.Delay, time.Second)
-	set(&o.Fast, 30*time.Second)
-	set(&o.KillAfter, 10*time.Second)
+	o.Delay = cmp.Or(o.Delay, time.Second)
+	o.Fast = cmp.Or(o.Fast, 30*time.Second)
+	o.KillAfter = cmp.Or(o.KillAfter, 10*time.Second)
 	if o.Start == nil {
 		o.Start = (*exec.Cmd).Start
 	}

@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"crypto/rand"
 	"encoding/hex"
 )
@@ -51,9 +52,7 @@ func UUIDFromName(name string) (id [uuidSize]byte, seed int32) {
 // feedback generator over 31 words with a linear congruential start.
 func glibcRand(seed uint32) func() uint32 {
 	const degree, sep, discard = 31, 3, 310
-	if seed == 0 {
-		seed = 1
-	}
+	seed = cmp.Or(seed, 1)
 	var r [degree]uint32
 	r[0] = seed
 	word := int64(int32(seed))

@@ -5,6 +5,7 @@ package watch
 
 import (
 	"fmt"
+	"maps"
 	"path/filepath"
 	"slices"
 	"time"
@@ -83,12 +84,8 @@ func (w *Watcher) run(names []string, quiet time.Duration, changed func([]string
 			}
 			timer.Reset(quiet)
 		case <-timer.C:
-			var list []string
-			for n := range pending {
-				list = append(list, n)
-			}
+			list := slices.Sorted(maps.Keys(pending))
 			clear(pending)
-			slices.Sort(list)
 			changed(list)
 		}
 	}

@@ -2,6 +2,7 @@ package addrscript
 
 import (
 	"bytes"
+	"cmp"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -16,10 +17,7 @@ type environment func(name string) string
 
 // or is the value of a variable, or what the scripts take when there is none.
 func (e environment) or(name, fallback string) string {
-	if v := e(name); v != "" {
-		return v
-	}
-	return fallback
+	return cmp.Or(e(name), fallback)
 }
 
 func (e environment) bin() string { return e.or("HA_BIN", "/usr/libexec/heartbeat") }

@@ -1,6 +1,7 @@
 package hbmonview
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -134,10 +135,7 @@ func state(v cluster.View, o Options) []screen.Line {
 }
 
 func holdsText(v cluster.View) string {
-	holds := v.Holds
-	if holds == "" {
-		holds = "unknown"
-	}
+	holds := cmp.Or(v.Holds, "unknown")
 	switch {
 	case v.ResState == "legacy":
 		return holds + ", legacy mode"

@@ -60,8 +60,7 @@ func (p *Page) Serve(ctx context.Context) {
 
 // reason is an error without the address, which stands in front of it already.
 func reason(err error) string {
-	var op *net.OpError
-	if errors.As(err, &op) {
+	if op, ok := errors.AsType[*net.OpError](err); ok {
 		err = op.Err
 	}
 	return strings.TrimPrefix(err.Error(), "bind: ")
