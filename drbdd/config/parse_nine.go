@@ -114,7 +114,7 @@ func (p *parser) mesh(t token) {
 			p.nine.meshes = append(p.nine.meshes, m)
 			return
 		case in.word("hosts"):
-			m.hosts = append(m.hosts, p.hostNames(';', wantHosts, "write host names with blanks between them, and a semicolon")...)
+			m.hosts = append(m.hosts, p.hosts()...)
 		case in.word("net"):
 			p.peerOptions(p.cur, SectionNet)
 		default:

@@ -126,7 +126,7 @@ func (p *parser) startup(r *Resource) {
 	for t := range p.statements {
 		switch p.keyword(t, wantOption, "become-primary-on", "stacked-timeouts") {
 		case "become-primary-on":
-			r.BecomePrimaryOn = p.hostNames(';', wantHosts, "write host names with blanks between them, and a semicolon") // the last statement counts (seen)
+			r.BecomePrimaryOn = p.hosts() // the last statement counts (seen)
 		case "stacked-timeouts":
 			r.StackedTimeouts = true
 			p.expect(';')
@@ -134,6 +134,11 @@ func (p *parser) startup(r *Resource) {
 			p.option(SectionStartup, t, wantOption, r.section)
 		}
 	}
+}
+
+// hosts reads host names up to the semicolon.
+func (p *parser) hosts() []string {
+	return p.hostNames(';', wantHosts, "write host names with blanks between them, and a semicolon")
 }
 
 // hostNames reads one name or more, and the sign that ends them.

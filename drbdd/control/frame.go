@@ -20,12 +20,8 @@ const (
 // readRequest reads the one request of a connection.
 func readRequest(r *bufio.Reader) (Request, error) {
 	req := Request{Minor: -1}
-	line, err := unixsock.ReadLine(r, maxRequest)
-	if err != nil {
+	if err := readJSON(r, maxRequest, "a request", &req); err != nil {
 		return req, err
-	}
-	if err := json.Unmarshal(line, &req); err != nil {
-		return req, fmt.Errorf("not a request: %w", err)
 	}
 	if req.Cmd == "" {
 		return req, errors.New("not a request: it has no command")
@@ -36,14 +32,20 @@ func readRequest(r *bufio.Reader) (Request, error) {
 // readAnswer reads one answer.
 func readAnswer(r *bufio.Reader) (Answer, error) {
 	var a Answer
-	line, err := unixsock.ReadLine(r, maxAnswer)
+	err := readJSON(r, maxAnswer, "an answer", &a)
+	return a, err
+}
+
+// readJSON reads one line into v; what says what it should be.
+func readJSON(r *bufio.Reader, limit int, what string, v any) error {
+	line, err := unixsock.ReadLine(r, limit)
 	if err != nil {
-		return a, err
+		return err
 	}
-	if err := json.Unmarshal(line, &a); err != nil {
-		return a, fmt.Errorf("not an answer: %w", err)
+	if err := json.Unmarshal(line, v); err != nil {
+		return fmt.Errorf("not %s: %w", what, err)
 	}
-	return a, nil
+	return nil
 }
 
 // appendLine makes a line of a request or an answer.
