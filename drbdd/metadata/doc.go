@@ -23,12 +23,11 @@ const (
 	BlockSize   = 4096 // bytes of storage for one bit; all metadata I/O is in such blocks
 	SuperSize   = 4096 // bytes of a super block
 	ExtentSize  = 4 << 20
-	ExtentBits  = ExtentSize / BlockSize  // bits of one activity-log extent
-	SlotSize    = 128 << 20               // bytes of one slot of indexed metadata
-	ResyncBits  = (16 << 20) / BlockSize  // bits of one resync extent
-	extentBytes = ExtentBits / 8          // bitmap bytes of one activity-log extent
-	secPerBit   = BlockSize / SectorSize  // sectors of one bit
-	secPerExt   = ExtentSize / SectorSize // sectors of one activity-log extent
+	ExtentBits  = ExtentSize / BlockSize // bits of one activity-log extent
+	SlotSize    = 128 << 20              // bytes of one slot of indexed metadata
+	ResyncBits  = (16 << 20) / BlockSize // bits of one resync extent
+	extentBytes = ExtentBits / 8         // bitmap bytes of one activity-log extent
+	secPerBit   = BlockSize / SectorSize // sectors of one bit
 )
 
 // MaxSectors is the largest device of the format, in sectors (section 3).

@@ -9,15 +9,14 @@ import (
 
 // Versions that we speak, and the one assumed before the feature handshake.
 const (
-	MinVersion    = 86
-	MaxVersion    = 101
-	FirstVersion  = 80
-	SocketBuffer  = 4096 // a packet without data fits, header included
-	maxDigest     = 64   // bytes of the longest digest
-	maxSector     = 1 << 51
-	maxAlgName    = 64 // bytes of an algorithm's name, NUL included
-	challengeSize = 64
-	maxChallenge  = 128
+	MinVersion   = 86
+	MaxVersion   = 101
+	FirstVersion = 80
+	SocketBuffer = 4096 // a packet without data fits, header included
+	maxDigest    = 64   // bytes of the longest digest
+	maxSector    = 1 << 51
+	maxAlgName   = 64 // bytes of an algorithm's name, NUL included
+	maxChallenge = 128
 )
 
 // Feature is a set of the flags of the feature handshake (section 4).

@@ -27,7 +27,6 @@ type hbmonUpdate struct {
 // hbmonScreen is the state of the live display. It belongs to one goroutine.
 type hbmonScreen struct {
 	o      hbmonOptions
-	colour bool
 	last   hbmonUpdate
 	seen   bool // last has a view or an error
 	offset int  // lines scrolled up
@@ -49,7 +48,7 @@ func hbmonLive(o hbmonOptions, colour bool, stdin, stdout *os.File, stderr io.Wr
 	}()
 	defer func() { cancel(); <-ended }()
 
-	s := hbmonScreen{o: o, colour: colour}
+	s := hbmonScreen{o: o}
 	for {
 		w, h := term.Size()
 		if term.Draw(s.frame(w, h), colour) != nil {

@@ -129,14 +129,6 @@ func (l *Logger) SetDebug(n int) int {
 // AdjustDebug adds delta (USR1: +1, USR2: -1) and returns the new level.
 func (l *Logger) AdjustDebug(delta int) int { return l.SetDebug(l.DebugLevel() + delta) }
 
-// Configure replaces all destinations; lines logged before go to the old ones.
-func (l *Logger) Configure(c Config) {
-	l.q.put(item{job: func() {
-		closeSinks(l.sinks)
-		l.cfg, l.sinks = c, newSinks(c)
-	}})
-}
-
 // Detach stops writing to standard error; the rest stays.
 func (l *Logger) Detach() {
 	l.q.put(item{job: func() {

@@ -332,20 +332,13 @@ func TestLimiter(t *testing.T) {
 	}
 }
 
-func TestConfigureKeepsTheOrder(t *testing.T) {
-	dir := t.TempDir()
-	a, b := filepath.Join(dir, "a"), filepath.Join(dir, "b")
-	l := New(Options{Entity: "heartbeat", PID: 1, Now: fixed}, Config{LogFile: a, Facility: NoFacility})
-	l.Infof("first")
-	l.Configure(Config{LogFile: b, DebugFile: b, Facility: NoFacility})
-	l.Infof("second")
+func TestFileNamedTwice(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "ha-log")
+	l := New(Options{Entity: "heartbeat", PID: 1, Now: fixed}, Config{LogFile: path, DebugFile: path, Facility: NoFacility})
+	l.Infof("once")
 	l.Close()
-	const p = "heartbeat[1]: 2026/11/21_00:25:43 info: "
-	if got := read(t, a); got != p+"first\n" {
-		t.Errorf("a: %q", got)
-	}
-	if got := read(t, b); got != p+"second\n" {
-		t.Errorf("b: %q, want one line though the file is named twice", got)
+	if got := read(t, path); got != "heartbeat[1]: 2026/11/21_00:25:43 info: once\n" {
+		t.Errorf("%q, want one line though the file is named twice", got)
 	}
 }
 

@@ -15,10 +15,9 @@ const (
 
 // Offsets in the super block (section 9.1).
 const (
-	peersAt    = 112
-	peerSize   = 32
-	historyAt  = peersAt + Nodes*peerSize
-	usedOfDisk = historyAt + 8*Nodes
+	peersAt   = 112
+	peerSize  = 32
+	historyAt = peersAt + Nodes*peerSize
 )
 
 // Superblock is the super block. The zero value is not valid; Create makes a new one.

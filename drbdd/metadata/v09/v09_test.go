@@ -95,6 +95,7 @@ func TestPeer(t *testing.T) {
 
 // FuzzSuperblock: what is read is written again, stays within the device, and can be said in v08 or not.
 func FuzzSuperblock(f *testing.F) {
+	const usedOfDisk = historyAt + 8*Nodes
 	l := layout(f)
 	for _, shape := range []Shape{Single, {Peers: 31, BytesPerBit: 1 << 20}} {
 		s := Create(l, shape, 4096)
