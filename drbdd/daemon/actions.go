@@ -6,16 +6,26 @@ import (
 	"example.org/classicha.git/drbdd/wire"
 )
 
-// begin gives a request of a front end its numbers.
-func (r *resource) begin(s submission) replica.Event {
-	r.lastReq++
-	a := &appRequest{req: s.req}
-	if s.req.Op.HasData() {
-		a.buf = r.bufs.add(s.req.Data, nil)
+// begin is what the core is told of a request of a front end. One number names the request and its memory.
+func (r *resource) begin(vol int, req *blockdev.Request) replica.Request {
+	n := r.bufs.addRequest(req)
+	e := replica.Request{Vol: vol, ID: uint64(n), Sector: uint64(req.Off) / 512, Size: uint32(req.Len), FUA: req.Flags&blockdev.FUA != 0}
+	if req.Op.HasData() {
+		e.Buf = n
 	}
-	r.requests[r.lastReq] = a
-	s.e.ID, s.e.Buf = r.lastReq, a.buf
-	return s.e
+	switch req.Op {
+	case blockdev.Read:
+		e.Op = replica.Read
+	case blockdev.Write:
+		e.Op = replica.Write
+	case blockdev.Flush:
+		e.Op = replica.Flush
+	case blockdev.Discard:
+		e.Op = replica.Discard
+	case blockdev.WriteZeroes:
+		e.Op, e.Unmap = replica.Zero, req.Flags&blockdev.Unmap != 0
+	}
+	return e
 }
 
 // act carries out an action of the core. It is called in the loop.
@@ -32,7 +42,7 @@ func (r *resource) act(a replica.Action) {
 	case replica.Send:
 		r.send(a)
 	case replica.Free:
-		r.bufs.free(a.Buf, nil)
+		r.bufs.free(a.Buf)
 	case replica.Log:
 		r.s.logf(a.Level, r.logName(a.Vol), "%s", a.Text)
 	case replica.Reply:
@@ -76,26 +86,22 @@ func (r *resource) logName(vol int) string {
 // complete answers a request of a front end, once nothing uses its memory any
 // more.
 func (r *resource) complete(a replica.Complete) {
-	q := r.requests[a.ID]
-	if q == nil {
+	n := replica.Buf(a.ID)
+	x := r.bufs.m[n]
+	if x == nil {
 		return
-	}
-	delete(r.requests, a.ID)
-	if x := r.bufs.m[a.From]; x != nil && a.Err == replica.OK {
-		copy(q.req.Data, x.data)
 	}
 	if a.From != 0 {
-		r.bufs.free(a.From, nil)
+		if from := r.bufs.m[a.From]; from != nil && a.Err == replica.OK {
+			copy(x.data, from.data)
+		}
+		r.bufs.free(a.From)
 	}
-	if a.Err == replica.ENOTSUP && q.req.Op == blockdev.WriteZeroes && q.req.Flags&blockdev.Fast == 0 {
-		r.writeZeroes(a.Vol, q.req)
-		return
+	if req := x.req; a.Err == replica.ENOTSUP && req.Op == blockdev.WriteZeroes && req.Flags&blockdev.Fast == 0 {
+		x.req = nil // it ends with its last piece
+		r.writeZeroes(a.Vol, req)
 	}
-	if q.buf == 0 {
-		q.req.Complete(errno(a.Err))
-		return
-	}
-	r.bufs.free(q.buf, func() { q.req.Complete(errno(a.Err)) })
+	r.bufs.end(n, x, errno(a.Err))
 }
 
 func (r *resource) volumeStore(vol int) *store {
@@ -129,13 +135,11 @@ func (r *resource) send(a replica.Send) {
 		r.s.logf(replica.Error, r.logName(a.Vol), "internal error: packet %s without its data", a.Cmd)
 		return
 	}
-	n := r.sess
-	release := func() { r.loop.post(func(*replica.Resource) { x.unuse() }) }
 	if head, ok := a.Body.(wire.Data); ok {
-		n.SendData(a.Vol, a.Cmd, head, x.data[:a.Size], release, a.Token)
+		r.sess.SendData(a.Vol, a.Cmd, head, x.data[:a.Size], x.sent, a.Token)
 		return
 	}
-	n.Send(a.Sock, a.Vol, a.Cmd, a.Body, x.data[:a.Size], release, a.Token)
+	r.sess.Send(a.Sock, a.Vol, a.Cmd, a.Body, x.data[:a.Size], x.sent, a.Token)
 }
 
 // pause holds the data socket of the session, or lets it go on.

@@ -11,6 +11,10 @@
 // application costs no change of threads on its way to the disk and to the
 // socket.
 //
+// A request changes its form twice: the front end's blockdev.Request is told to the
+// core in numbers (resource.begin), and what the core wants of the disk becomes a
+// blockdev.Request again (store.submit). Neither step allocates.
+//
 // What a restart needs is in a state file: with it, the devices that the keeper
 // holds, and the metadata on the disks, a successor of a killed daemon goes on
 // where that one stood.

@@ -4,6 +4,7 @@ import (
 	"sync"
 	"time"
 
+	"example.org/classicha.git/drbdd/blockdev"
 	"example.org/classicha.git/drbdd/replica"
 )
 
@@ -11,25 +12,38 @@ import (
 // posts while it is idle.
 type loop struct {
 	core *replica.Resource
-	do   func(replica.Action) // carries out an action; must not wait
-	done func()               // after each batch of events
+	r    *resource
 
 	mu    sync.Mutex
-	held  bool  // see hold
-	queue []any // replica.Event, or func(*replica.Resource) to be called in the loop
-	spare []any
+	held  bool // see hold
+	queue []posted
+	spare []posted
 	busy  bool
 	timer *time.Timer
 	at    time.Time // of the timer; zero: it is not set
 }
 
-func newLoop(core *replica.Resource) *loop { return &loop{core: core} }
+// posted is a place in the queue. Requests and their ends stand there as the pointers that they are, which
+// takes no memory.
+type posted struct {
+	what any // see take
+	vol  int // of a request
+}
+
+func newLoop(r *resource, core *replica.Resource) *loop { return &loop{r: r, core: core} }
 
 // post hands an event, or a function to be called in the loop, to the core. It
 // may run the core, and everything that waits for it, before it returns.
 func (l *loop) post(ev any) {
 	l.mu.Lock()
-	l.queue = append(l.queue, ev)
+	l.queue = append(l.queue, posted{what: ev})
+	l.run()
+}
+
+// submit posts a request of a front end.
+func (l *loop) submit(vol int, req *blockdev.Request) {
+	l.mu.Lock()
+	l.queue = append(l.queue, posted{req, vol})
 	l.run()
 }
 
@@ -66,46 +80,47 @@ func (l *loop) run() {
 		l.mu.Unlock()
 		now := time.Now()
 		for i, ev := range evs {
-			evs[i] = nil
-			switch e := ev.(type) {
-			case func(*replica.Resource):
-				e(l.core)
-				continue
-			case submission:
-				for _, a := range l.core.Step(now, e.r.begin(e)) {
-					l.do(a)
-				}
-			case diskEnd:
-				e.x.unuse()
-				for _, a := range l.core.Step(now, e.done) {
-					l.do(a)
-				}
-			case received:
-				if p, ok := e.take(); ok {
-					if i+1 < len(evs) {
-						next, another := evs[i+1].(received)
-						p.More = another && next.l == e.l
-					}
-					for _, a := range l.core.Step(now, p) {
-						l.do(a)
-					}
-				}
-			case handed:
-				if e.l.r.dials == e.l.n {
-					for _, a := range l.core.Step(now, replica.Sent{Token: e.token}) {
-						l.do(a)
-					}
-				}
-			case replica.Event:
-				for _, a := range l.core.Step(now, e) {
-					l.do(a)
-				}
-			}
+			l.take(now, ev, evs[i+1:])
 		}
-		l.done()
+		clear(evs)
+		l.r.batchDone()
 		l.arm()
 		l.mu.Lock()
 		l.spare = evs
+	}
+}
+
+// take works off one place of the queue; rest is what came together with it, and is next.
+func (l *loop) take(now time.Time, ev posted, rest []posted) {
+	switch e := ev.what.(type) {
+	case *blockdev.Request:
+		l.step(now, l.r.begin(ev.vol, e))
+	case *diskCall:
+		l.step(now, l.r.diskDone(e))
+	case *payload:
+		l.r.bufs.unuse(e)
+	case received:
+		if p, ok := e.take(); ok {
+			if len(rest) > 0 {
+				next, another := rest[0].what.(received)
+				p.More = another && next.l == e.l
+			}
+			l.step(now, p)
+		}
+	case handed:
+		if l.r.dials == e.l.n {
+			l.step(now, replica.Sent{Token: e.token})
+		}
+	case func(*replica.Resource):
+		e(l.core)
+	case replica.Event:
+		l.step(now, e)
+	}
+}
+
+func (l *loop) step(now time.Time, ev replica.Event) {
+	for _, a := range l.core.Step(now, ev) {
+		l.r.act(a)
 	}
 }
 

@@ -170,7 +170,7 @@ func (e received) take() (replica.Packet, bool) {
 		r.heard(e.p)
 	}
 	if e.payload != nil {
-		e.p.Buf = r.bufs.add(e.payload.B, e.payload)
+		e.p.Buf = r.bufs.addBuffer(e.payload)
 	}
 	return e.p, true
 }

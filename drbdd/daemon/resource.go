@@ -22,17 +22,16 @@ type resource struct {
 	loop *loop
 
 	// What follows belongs to the loop.
-	bufs     payloads
-	requests map[uint64]*appRequest
-	lastReq  uint64
-	replies  map[uint64]func(replica.Reply)
-	lastCmd  uint64
-	conn     *peer.Connector
-	sess     *peer.Session
-	dirty    bool   // something was queued for the session
-	dials    uint64 // searches and sessions begun or given up; see link
-	changes  uint64
-	exposed  uint64
+	bufs    payloads
+	calls   []*diskCall // spare ones
+	replies map[uint64]func(replica.Reply)
+	lastCmd uint64
+	conn    *peer.Connector
+	sess    *peer.Session
+	dirty   bool   // something was queued for the session
+	dials   uint64 // searches and sessions begun or given up; see link
+	changes uint64
+	exposed uint64
 
 	// What was configured; guarded by mu.
 	mu            sync.Mutex
@@ -49,19 +48,12 @@ type resource struct {
 	cancel             context.CancelFunc
 }
 
-// appRequest is a request of a front end on its way through the core.
-type appRequest struct {
-	req *blockdev.Request
-	buf replica.Buf
-}
-
 func newResource(s *Server, name string, o replica.ResourceOptions) (*resource, error) {
 	var seed [8]byte
 	if _, err := rand.Read(seed[:]); err != nil {
 		return nil, err
 	}
-	r := &resource{s: s, name: name, requests: map[uint64]*appRequest{}, replies: map[uint64]func(replica.Reply){}}
-	r.bufs.m = map[replica.Buf]*payload{}
+	r := &resource{s: s, name: name, replies: map[uint64]func(replica.Reply){}}
 	r.ctx, r.cancel = context.WithCancel(context.Background())
 	var err error
 	if r.recvPool, err = blockdev.NewPool(s.set.Buffers); err == nil {
@@ -70,9 +62,8 @@ func newResource(s *Server, name string, o replica.ResourceOptions) (*resource, 
 	if err != nil {
 		return nil, fmt.Errorf("buffers of resource %s: %w", name, err)
 	}
-	r.loop = newLoop(replica.New(replica.Config{Name: name, Options: o, StrictOrder: s.set.Strict}, binary.LittleEndian.Uint64(seed[:])))
-	r.loop.do = r.act
-	r.loop.done = r.batchDone
+	r.loop = newLoop(r, replica.New(replica.Config{Name: name, Options: o, StrictOrder: s.set.Strict}, binary.LittleEndian.Uint64(seed[:])))
+	r.bufs = payloads{post: r.loop.post, m: map[replica.Buf]*payload{}}
 	r.loop.call(func(c *replica.Resource) { r.view = c.View() })
 	if r.ring, err = uring.Start(uring.Options{Before: r.loop.hold, After: r.loop.release, Poll: s.set.Poll}); err != nil {
 		s.noRing.Do(func() {
@@ -108,18 +99,6 @@ func (r *resource) volume(nr int) *volume {
 		}
 	}
 	return nil
-}
-
-// submit hands a request of a front end to the core.
-func (r *resource) submit(e replica.Request, req *blockdev.Request) {
-	r.loop.post(submission{e, req, r})
-}
-
-// submission is a request before it has its numbers, which are given in the loop.
-type submission struct {
-	e   replica.Request
-	req *blockdev.Request
-	r   *resource
 }
 
 // command gives the core a command and waits for its end, or for ctx.

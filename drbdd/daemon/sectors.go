@@ -67,7 +67,7 @@ func (m mirror) Info() blockdev.Info {
 	return i
 }
 
-func (m mirror) Submit(req *blockdev.Request) { m.v.r.submit(m.v.request(req), req) }
+func (m mirror) Submit(req *blockdev.Request) { m.v.r.loop.submit(m.v.nr, req) }
 
 // settled waits for the requests that came before anybody completed some: a sector that is read and
 // written back must not undo one of them.
@@ -78,15 +78,10 @@ func (v *volume) settled() {
 		}
 		time.Sleep(time.Millisecond)
 	}
-	var last uint64
-	v.r.loop.call(func(*replica.Resource) { last = v.r.lastReq })
+	var last replica.Buf
+	v.r.loop.call(func(*replica.Resource) { last = v.r.bufs.last })
 	for busy := true; busy; {
-		busy = false
-		v.r.loop.call(func(*replica.Resource) {
-			for id := range v.r.requests {
-				busy = busy || id <= last
-			}
-		})
+		v.r.loop.call(func(*replica.Resource) { busy = v.r.bufs.unanswered(last) })
 		if busy {
 			time.Sleep(time.Millisecond)
 		}

@@ -178,17 +178,18 @@ func (st *store) submit(r *resource, a replica.Disk) {
 		r.later(replica.DiskDone{ID: a.ID})
 		return
 	}
-	q := &blockdev.Request{ID: a.ID, Off: int64(a.Sector) * 512, Len: int64(a.Size)}
+	if a.Op == replica.Read && a.Buf == 0 {
+		st.readNew(r, a)
+		return
+	}
+	q := pop(&r.calls)
+	q.ID, q.Off, q.Len = a.ID, int64(a.Sector)*512, int64(a.Size)
 	if a.FUA {
 		q.Flags |= blockdev.FUA
 	}
 	switch a.Op {
 	case replica.Read:
 		q.Op = blockdev.Read
-		if a.Buf == 0 {
-			st.readNew(r, a, q)
-			return
-		}
 	case replica.Write:
 		q.Op = blockdev.Write
 	case replica.Flush:
@@ -201,28 +202,41 @@ func (st *store) submit(r *resource, a replica.Disk) {
 			q.Flags |= blockdev.Unmap
 		}
 	}
-	x := r.bufs.use(a.Buf)
-	if x != nil {
-		q.Data = x.data[:a.Size]
+	if q.x = r.bufs.use(a.Buf); q.x != nil {
+		q.Data = q.x.data[:a.Size]
 	}
-	q.Done = func(_ *blockdev.Request, err error) {
-		r.loop.post(diskEnd{r, x, replica.DiskDone{ID: a.ID, OK: err == nil}})
-	}
+	q.loop, q.Ctx, q.Done = r.loop, q, diskCallDone
 	q.Start()
-	st.io.Submit(q)
+	st.io.Submit(&q.Request)
 }
 
-// diskEnd is the end of a Disk action: the payload is let go before the core
-// hears of it.
-type diskEnd struct {
-	r    *resource
-	x    *payload
-	done replica.DiskDone
+// diskCall is a Disk action on its way to the disk, and back to the loop.
+type diskCall struct {
+	blockdev.Request
+	loop *loop
+	x    *payload // nil: it has no data
+	ok   bool
+}
+
+func diskCallDone(req *blockdev.Request, err error) {
+	q := req.Ctx.(*diskCall)
+	q.ok = err == nil
+	q.loop.post(q)
+}
+
+// diskDone ends a call in the loop: the payload is let go before the core hears of it.
+func (r *resource) diskDone(q *diskCall) replica.DiskDone {
+	done := replica.DiskDone{ID: q.ID, OK: q.ok}
+	r.bufs.unuse(q.x)
+	*q = diskCall{}
+	r.calls = append(r.calls, q)
+	return done
 }
 
 // readNew reads into memory of ours; when there is none at the moment it waits
 // beside the loop.
-func (st *store) readNew(r *resource, a replica.Disk, q *blockdev.Request) {
+func (st *store) readNew(r *resource, a replica.Disk) {
+	q := &blockdev.Request{ID: a.ID, Op: blockdev.Read, Off: int64(a.Sector) * 512, Len: int64(a.Size)}
 	start := func(b *blockdev.Buffer) {
 		q.Data, q.Buf = b.B, b
 		end := func(err error) {
@@ -239,7 +253,7 @@ func (st *store) readNew(r *resource, a replica.Disk, q *blockdev.Request) {
 				done.Zeroes = zero(b.B)
 			}
 			r.loop.post(func(*replica.Resource) {
-				done.Buf = r.bufs.add(b.B, b)
+				done.Buf = r.bufs.addBuffer(b)
 				r.later(done)
 			})
 		}

@@ -65,25 +65,7 @@ func (v *volume) Submit(req *blockdev.Request) {
 		d.Submit(req)
 		return
 	}
-	v.r.submit(v.request(req), req)
-}
-
-// request is what the core is told of one.
-func (v *volume) request(req *blockdev.Request) replica.Request {
-	e := replica.Request{Vol: v.nr, Sector: uint64(req.Off) / 512, Size: uint32(req.Len), FUA: req.Flags&blockdev.FUA != 0}
-	switch req.Op {
-	case blockdev.Read:
-		e.Op = replica.Read
-	case blockdev.Write:
-		e.Op = replica.Write
-	case blockdev.Flush:
-		e.Op = replica.Flush
-	case blockdev.Discard:
-		e.Op = replica.Discard
-	case blockdev.WriteZeroes:
-		e.Op, e.Unmap = replica.Zero, req.Flags&blockdev.Unmap != 0
-	}
-	return e
+	v.r.loop.submit(v.nr, req)
 }
 
 // open makes the device appear. It is called without locks of the loop.

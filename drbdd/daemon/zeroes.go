@@ -51,7 +51,7 @@ func (j *zeroJob) advance() {
 		j.begun += n
 		j.flying++
 		p.Start()
-		j.v.r.loop.post(submission{j.v.request(p), p, j.v.r})
+		j.v.r.loop.submit(j.v.nr, p)
 	}
 	if j.flying == 0 {
 		j.req.Complete(j.err)
