@@ -5,7 +5,7 @@
 # make test       everything that a change must pass (root; installs what it needs)
 # make demo-drbd  one disk on two machines: first sync, file system, move, killed daemon, power cut (root)
 # make check      the quick part, without root
-# make e2e pair interop soak soak-drbd bench bench-drbd   single parts; see docs/architecture.md
+# make e2e pair interop soak soak-drbd bench bench-drbd bench-kernel   single parts; see docs/architecture.md
 # make interop-kernel   in a virtual machine: drbdd against the DRBD of a Linux kernel, and the clock set to other years (root; long without KVM)
 
 PREFIX     = /usr
@@ -24,7 +24,7 @@ COMMANDS = heartbeat cl_status hb_standby hb_takeover hb_cleanup hb_maint hb_lin
 
 DRBD_COMMANDS = drbdadm drbdsetup drbdsetup-84 drbdsetup-83 drbdmeta drbd-overview
 
-.PHONY: all build install install-heartbeatd install-drbdd packages clean demo demo-pair demo-drbd test check e2e pair interop soak soak-drbd bench bench-drbd fuzz vet unit sim units recipes pacemaker needs lint
+.PHONY: all build install install-heartbeatd install-drbdd packages clean demo demo-pair demo-drbd test check e2e pair interop soak soak-drbd bench bench-drbd bench-kernel fuzz vet unit sim units recipes pacemaker needs lint
 
 all: build
 
@@ -160,3 +160,8 @@ bench: build bench-drbd
 bench-drbd:
 	@tests/needs.sh drbd
 	@go run ./tests/drbd/bench
+
+# bench-kernel: the front ends and the kernel's DRBD, in virtual machines with the kernel of Debian 13.
+bench-kernel:
+	@tests/needs.sh kernel
+	@go run ./tests/drbd/bench -parts guests,slow-disks

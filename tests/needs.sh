@@ -9,7 +9,7 @@ pacemaker) want="iproute2 nftables e2fsprogs resource-agents psmisc" ;; # Pacema
 recipes) want="iproute2 openssh-server ansible-core python3-apt ruby" ;;
 units) want="systemd systemd-sysv e2fsprogs apache2 nginx postgresql redis-server openvpn" ;;
 kernel) # the kernel itself is fetched by the test, and not installed
-	want="qemu-system-x86 drbd-utils tcpdump iproute2 e2fsprogs fio xz-utils redis-server"
+	want="qemu-system-x86 drbd-utils tcpdump iproute2 e2fsprogs fio xz-utils redis-server nbd-client"
 	[ -e /usr/lib/qemu/virtiofsd ] || ! apt-cache show virtiofsd >/dev/null 2>&1 || want="$want virtiofsd" ;; # in QEMU 7, a package of its own since
 *) want="iproute2 iptables nftables apache2 curl redis-server heartbeat cluster-glue resource-agents keepalived e2fsprogs man-db mandoc iputils-arping drbd-utils fio libnbd-bin qemu-utils qemu-system-common nbdkit rpm logrotate shellcheck zsh fish" ;;
 esac

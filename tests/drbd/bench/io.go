@@ -35,37 +35,52 @@ type result struct {
 	cpu  time.Duration
 }
 
+// results has a value of each round, by subject and job.
+type results map[[2]string][]result
+
+func (rs results) of(subject string, j job) []result { return rs[[2]string{subject, j.name}] }
+
+func (rs results) add(subject string, j job, r result) {
+	rs[[2]string{subject, j.name}] = append(rs.of(subject, j), r)
+}
+
 // io measures all jobs on all subjects, in turn.
 func (b *bench) io() {
-	got := map[string][]result{} // subject and job -> a value of each round
-	key := func(s string, j job) string { return s + " " + j.name }
+	got := results{}
 	for round := range b.rounds {
 		for _, s := range b.on {
 			dev := b.device(s)
 			progress(fmt.Sprintf("round %d of %d: %s", round+1, b.rounds, s))
 			for _, j := range jobs {
-				got[key(s, j)] = append(got[key(s, j)], b.fio(dev, j))
+				got.add(s, j, b.fio(dev, j))
 			}
 		}
 	}
 	fmt.Printf("\nI/Os a second (or MB/s), medians of %d rounds of %v (smallest–largest); ratio to the first;\n"+
 		"processor time of an I/O in the programs of both machines\n", b.rounds, b.each)
-	tab := newTable(append([]string{""}, b.on...)...)
+	got.table(b.on, b.on[0], true).print()
+}
+
+// table has medians, spread and the ratio to base, and the processor time if cpu is set.
+func (rs results) table(on []string, base string, cpu bool) *table {
+	tab := newTable(append([]string{""}, on...)...)
 	for _, j := range jobs {
 		row, spread, ratios, cost := []string{j.name}, []string{""}, []string{""}, []string{""}
-		for _, s := range b.on {
-			v, us := rates(got[key(s, j)]), micros(got[key(s, j)])
+		for _, s := range on {
+			v, us := rates(rs.of(s, j)), micros(rs.of(s, j))
 			row = append(row, fmt.Sprintf("%.0f", median(v)))
 			spread = append(spread, fmt.Sprintf("(%.0f–%.0f)", least(v), most(v)))
-			ratios = append(ratios, fmt.Sprintf("%.2f", median(v)/median(rates(got[key(b.on[0], j)]))))
+			ratios = append(ratios, fmt.Sprintf("%.2f", median(v)/median(rates(rs.of(base, j)))))
 			cost = append(cost, fmt.Sprintf("%.0f us", median(us)))
 		}
 		tab.row(row...)
 		tab.row(spread...)
 		tab.row(ratios...)
-		tab.row(cost...)
+		if cpu {
+			tab.row(cost...)
+		}
 	}
-	tab.print()
+	return tab
 }
 
 func rates(rs []result) (v []float64) {
@@ -84,29 +99,55 @@ func micros(rs []result) (v []float64) {
 
 // fio runs a job on a device of serv-a.
 func (b *bench) fio(dev string, j job) result {
-	args := append([]string{
-		"fio", "--name=j", "--filename=" + dev, "--direct=1", "--ioengine=libaio", "--time_based", "--randrepeat=0", "--norandommap", "--output-format=json",
-		fmt.Sprintf("--runtime=%dms", b.each.Milliseconds()), fmt.Sprint("--size=", b.size*3/4),
-	}, j.args...)
 	before := b.used()
-	out := b.A.Do(args...)
+	out := b.A.Do(append([]string{"fio", "--output-format=json"}, j.section(b.plan, dev)...)...)
 	used := b.used() - before
-	type side struct {
+	b.A.Do("sync", dev) // else the next job that flushes pays for what this one left in caches
+	reports, err := parseFio(out, 1)
+	if err != nil {
+		b.Fatalf("%s: %v", dev, err)
+	}
+	return j.result(reports[0], used)
+}
+
+// section is the job on fio's command line.
+func (j job) section(p plan, dev string) []string {
+	return append([]string{
+		"--name=j", "--filename=" + dev, "--direct=1", "--ioengine=libaio", "--time_based", "--randrepeat=0", "--norandommap",
+		fmt.Sprintf("--runtime=%dms", p.each.Milliseconds()), fmt.Sprint("--size=", p.size*3/4),
+	}, j.args...)
+}
+
+// report is what fio says of a job.
+type report struct {
+	Read, Write struct {
 		IOPS  float64 `json:"iops"`
 		BW    float64 `json:"bw_bytes"`
 		Total float64 `json:"total_ios"`
 	}
-	var r struct{ Jobs []struct{ Read, Write side } }
-	i := strings.Index(out, "{")
-	if err := json.Unmarshal([]byte(out[max(i, 0):]), &r); err != nil || len(r.Jobs) != 1 {
-		b.Fatalf("fio on %s: %v\n%s", dev, err, out)
+}
+
+// parseFio wants n jobs that did something.
+func parseFio(out string, n int) ([]report, error) {
+	var all struct{ Jobs []report }
+	if err := json.Unmarshal([]byte(out[max(strings.Index(out, "{"), 0):]), &all); err != nil {
+		return nil, fmt.Errorf("output of fio: %w\n%s", err, out)
 	}
-	s := r.Jobs[0].Write
+	if len(all.Jobs) != n {
+		return nil, fmt.Errorf("fio tells of %d jobs, not of %d", len(all.Jobs), n)
+	}
+	for i, r := range all.Jobs {
+		if r.Read.Total+r.Write.Total == 0 {
+			return nil, fmt.Errorf("no I/O ended in job %d of fio", i+1)
+		}
+	}
+	return all.Jobs, nil
+}
+
+func (j job) result(r report, used time.Duration) result {
+	s := r.Write
 	if j.read {
-		s = r.Jobs[0].Read
-	}
-	if s.Total == 0 {
-		b.Fatalf("fio on %s: no I/O ended in %v", dev, b.each)
+		s = r.Read
 	}
 	res := result{rate: s.IOPS, cpu: time.Duration(float64(used) / s.Total)}
 	if j.mbs {

@@ -5,7 +5,7 @@
 // (namespaces, veth), and on a mirror made with QEMU, in the same run and in turn;
 // then a full resync against one TCP stream into the peer's disk.
 //
-//	go run ./tests/drbd/bench [-quick] [-rounds N] [-each TIME] [-size MiB] [-on raw,alone,A,B,C,qemu] [-jobs TEXT] [-parts io,resync]
+//	go run ./tests/drbd/bench [-quick] [-rounds N] [-each TIME] [-size MiB] [-on raw,alone,A,B,C,qemu] [-jobs TEXT] [-parts io,resync,guests,slow-disks]
 //
 // The table of -parts io takes some 4 minutes; less with fewer rounds, subjects (-on) or jobs (-jobs depth).
 //
@@ -14,6 +14,9 @@
 // with a loop device on it. C-no-flushes, if asked for by -on, is protocol C with disk-flushes no, as for a disk with a battery.
 // It prints medians and ratios and judges nothing. Both machines share one disk and all processors, so a saturated mirror
 // can reach half of the raw device at best.
+//
+// The parts guests and slow-disks run only if asked for (make bench-kernel), and take no -on and -size: the same jobs in two
+// virtual machines with the kernel of Debian 13, over fuse, ublk, the kernel's NBD client on our export, and the kernel's DRBD.
 package main
 
 import (
@@ -24,6 +27,7 @@ import (
 	"runtime"
 	"slices"
 	"strings"
+	"sync"
 	"syscall"
 	"time"
 
@@ -86,13 +90,15 @@ func main() {
 	fmt.Printf("drbdd: %s, %d processors, %s\n", kernel(), runtime.NumCPU(), time.Now().Format("2006-01-02 15:04"))
 	s := rig.NewScript(progress)
 	err := s.Run(func() {
-		b := newBench(s, p)
+		b := sync.OnceValue(func() *bench { return newBench(s, p) })
 		for _, part := range strings.Split(*parts, ",") {
 			switch part {
 			case "io":
-				b.io()
+				b().io()
 			case "resync":
-				b.resync()
+				b().resync()
+			case "guests", "slow-disks":
+				inGuests(s, p, guestParts[part])
 			default:
 				s.Fatalf("no measurement %q", part)
 			}

@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 )
 
@@ -79,7 +80,16 @@ func BuildShared(ctx context.Context, cache, dir string, logf func(string, ...an
 	return build(ctx, cache, dir, "", logf, true)
 }
 
-func build(ctx context.Context, cache, dir, release string, logf func(string, ...any), shared bool) (*Image, error) {
+// BuildSharedOn does so with the kernel of a release of Debian, and more modules.
+func BuildSharedOn(ctx context.Context, release, dir string, logf func(string, ...any), more ...string) (*Image, error) {
+	cache, err := os.UserCacheDir()
+	if err != nil {
+		cache = os.TempDir()
+	}
+	return build(ctx, filepath.Join(cache, "classicha-kernel"), dir, release, logf, true, more...)
+}
+
+func build(ctx context.Context, cache, dir, release string, logf func(string, ...any), shared bool, more ...string) (*Image, error) {
 	k, err := findKernel(ctx, cache, dir, release, logf)
 	if err != nil {
 		return nil, err
@@ -94,7 +104,7 @@ func build(ctx context.Context, cache, dir, release string, logf func(string, ..
 	var data []byte
 	switch {
 	case shared:
-		data, err = k.initrd(guest, nil, sharedModules)
+		data, err = k.initrd(guest, nil, slices.Concat(sharedModules, more))
 	case Nine():
 		data, err = k.initrdNine(guest)
 	default:

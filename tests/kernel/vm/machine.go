@@ -32,7 +32,7 @@ type Machine struct {
 	net   *Network
 	n     int
 	dir   string
-	disks []string // image files: /dev/vda, /dev/vdb, ...
+	disks []string // what QEMU is told of /dev/vda, /dev/vdb, ...
 
 	mu      sync.Mutex // guards what follows
 	cmd     *exec.Cmd  // nil while it is down
@@ -46,7 +46,17 @@ type Machine struct {
 // NewMachine describes machine n; it has no power yet. dir gets its console and
 // socket; its name must be short, as names of unix sockets are.
 func NewMachine(im *Image, w *Network, n int, dir string, disks ...string) *Machine {
-	return &Machine{image: im, net: w, n: n, dir: dir, disks: disks, waiting: map[uint64]chan talk.Reply{}}
+	m := &Machine{image: im, net: w, n: n, dir: dir, waiting: map[uint64]chan talk.Reply{}}
+	for _, d := range disks {
+		m.disks = append(m.disks, "file="+d+",cache=writeback")
+	}
+	return m
+}
+
+// AddScratchDisk adds a disk for measurements before Boot: its flushes do not reach the disk of this computer,
+// and it reads and writes at most ops times a second, unless that is 0.
+func (m *Machine) AddScratchDisk(path string, ops int) {
+	m.disks = append(m.disks, fmt.Sprintf("file=%s,cache=unsafe,throttling.iops-total=%d", path, ops))
 }
 
 // Console is the file with what the kernel logged, of all boots.
@@ -142,7 +152,7 @@ func (m *Machine) power(ctl string) error {
 		"-device", "virtio-serial-pci", "-chardev", "socket,id=ctl,path="+ctl, "-device", "virtserialport,chardev=ctl,name="+talk.Port,
 		"-netdev", "tap,id=n0,ifname="+tap+",script=no,downscript=no", "-device", fmt.Sprintf("virtio-net-pci,netdev=n0,mac=52:54:00:88:00:%02x", m.n))
 	for i, d := range m.disks {
-		args = append(args, "-drive", fmt.Sprintf("file=%s,if=none,id=d%d,format=raw,cache=writeback,discard=unmap,detect-zeroes=off,file.locking=off", d, i),
+		args = append(args, "-drive", fmt.Sprintf("%s,if=none,id=d%d,format=raw,discard=unmap,detect-zeroes=off,file.locking=off", d, i),
 			"-device", fmt.Sprintf("virtio-blk-pci,drive=d%d", i))
 	}
 	cmd := exec.Command("nice", append([]string{"-n", "10", "qemu-system-x86_64"}, args...)...)

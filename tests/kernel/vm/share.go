@@ -65,11 +65,7 @@ func RunShared(ctx context.Context, dir string, limit time.Duration, logf func(s
 
 // RunSharedOn does so with the kernel of a release of Debian, such as Trixie.
 func RunSharedOn(ctx context.Context, release, dir string, limit time.Duration, logf func(string, ...any), args ...string) (talk.Reply, error) {
-	cache, err := os.UserCacheDir()
-	if err != nil {
-		cache = os.TempDir()
-	}
-	image, err := build(ctx, filepath.Join(cache, "classicha-kernel"), dir, release, logf, true)
+	image, err := BuildSharedOn(ctx, release, dir, logf)
 	if err != nil {
 		return talk.Reply{}, err
 	}
@@ -83,11 +79,16 @@ func RunSharedOn(ctx context.Context, release, dir string, limit time.Duration, 
 		return talk.Reply{}, err
 	}
 	defer m.Kill()
+	logf("the machine is up")
+	return m.Run(limit, args...)
+}
+
+// Run runs a program in a machine with our file system, in the directory we are in. NAME=VALUE may come first.
+func (m *Machine) Run(limit time.Duration, args ...string) (talk.Reply, error) {
 	here, err := os.Getwd()
 	if err != nil {
 		return talk.Reply{}, err
 	}
-	logf("the machine is up")
 	env := []string{"/usr/bin/env", "-C", here, "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "HOME=/root", "HA_EMERGENCY=log"}
 	r, err := m.Call(limit, talk.Request{Op: talk.OpRun, Args: append(env, args...)})
 	if err != nil {
