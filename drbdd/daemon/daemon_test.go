@@ -3,13 +3,16 @@ package daemon
 import (
 	"bytes"
 	"context"
+	"errors"
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
 	"example.org/classicha.git/drbdd/blockdev"
+	"example.org/classicha.git/drbdd/blockdev/blocktest"
 	"example.org/classicha.git/drbdd/control"
 	"example.org/classicha.git/drbdd/disk"
 	"example.org/classicha.git/drbdd/metadata"
@@ -181,12 +184,11 @@ func TestUnknownErrorIsAnError(t *testing.T) {
 	}
 }
 
-// TestZeroesAsData: with data-integrity-alg zeroes cannot be announced to the peer. They are written,
-// unless whoever asks would rather do that itself; both disks have them.
-func TestZeroesAsData(t *testing.T) {
+// mirrored is the volume of a Primary that is connected with these options, and the files of both disks.
+func mirrored(t *testing.T, net map[string]string) (v *volume, disks [2]string) {
+	t.Helper()
 	const size = 8 << 20
 	var s [2]*Server
-	var disks [2]string
 	addr := [2]string{"ipv4:127.0.0.1:17788", "ipv4:127.0.0.2:17788"}
 	for i := range s {
 		s[i], disks[i] = testServer(t), image(t, size)
@@ -194,7 +196,7 @@ func TestZeroesAsData(t *testing.T) {
 		s[i].succeed(t, control.Request{Cmd: "attach", Args: []string{disks[i], disks[i], "internal"}})
 		s[i].succeed(t, control.Request{
 			Cmd: "connect", Resource: "r0", Args: []string{addr[i], addr[1-i]},
-			Options: map[string]string{"protocol": "C", "data-integrity-alg": "sha1"},
+			Options: net,
 		})
 	}
 	wait := func(what string, ok func(w replica.VolumeView) bool) {
@@ -211,7 +213,79 @@ func TestZeroesAsData(t *testing.T) {
 	wait("both disks are good", func(w replica.VolumeView) bool {
 		return w.Conn == wire.Connected && w.Disk == wire.UpToDate && w.Pdsk == wire.UpToDate
 	})
-	v := s[0].minor(0)
+	return s[0].minor(0), disks
+}
+
+// Writers that use their memory again as soon as they have the answer: both disks get what each wrote, also where the
+// packet is sent after the own disk has begun (A), and nothing follows the last write that would push it out.
+func TestWritesReachBothDisks(t *testing.T) {
+	const share = 1 << 20
+	sizes := []int{4 << 10, 8 << 10, 64 << 10, 256 << 10}
+	want := make([]byte, len(sizes)*share)
+	for i := range want {
+		want[i] = byte(i>>12 + i>>20 + i)
+	}
+	for _, protocol := range []string{"A", "B", "C"} {
+		t.Run(protocol, func(t *testing.T) {
+			v, disks := mirrored(t, map[string]string{"protocol": protocol})
+			var writers sync.WaitGroup
+			for i, size := range sizes {
+				writers.Go(func() { writeInTurn(t, v, want[i*share:][:share], i*share, size) })
+			}
+			writers.Wait()
+			for _, path := range disks {
+				for end := time.Now().Add(20 * time.Second); !holds(t, path, want); time.Sleep(20 * time.Millisecond) {
+					if time.Now().After(end) {
+						t.Fatalf("%s lacks writes that were answered", path)
+					}
+				}
+			}
+		})
+	}
+}
+
+// writeInTurn writes data in pieces, all with one request and one buffer.
+func writeInTurn(t *testing.T, v *volume, data []byte, off, size int) {
+	done := make(chan error, 1)
+	r := &blockdev.Request{Op: blockdev.Write, Len: int64(size), Data: blocktest.Aligned(size)}
+	r.Done = func(_ *blockdev.Request, err error) { done <- err }
+	limit := time.After(20 * time.Second)
+	for at := 0; at < len(data); at += size {
+		copy(r.Data, data[at:])
+		r.Off = int64(off + at)
+		r.Start()
+		v.Submit(r)
+		select {
+		case err := <-done:
+			if err != nil {
+				t.Errorf("%s: %v", r, err)
+			}
+		case <-limit:
+			t.Errorf("%s: no answer in time", r)
+			return
+		}
+	}
+}
+
+// holds tells whether a disk begins with want. It reads past the page cache, as the daemon writes.
+func holds(t *testing.T, path string, want []byte) bool {
+	t.Helper()
+	d, err := disk.Open(path, disk.Options{ReadOnly: true})
+	if err != nil {
+		t.Fatal(err)
+	}
+	got := blocktest.Aligned(len(want))
+	_, err = d.ReadAt(got, 0)
+	if err := errors.Join(err, d.Close()); err != nil {
+		t.Fatal(err)
+	}
+	return bytes.Equal(got, want)
+}
+
+// TestZeroesAsData: with data-integrity-alg zeroes cannot be announced to the peer. They are written,
+// unless whoever asks would rather do that itself; both disks have them.
+func TestZeroesAsData(t *testing.T) {
+	v, disks := mirrored(t, map[string]string{"protocol": "C", "data-integrity-alg": "sha1"})
 	submit := func(op blockdev.Op, flags blockdev.Flags, off, n int64) error {
 		done := make(chan error, 2)
 		r := &blockdev.Request{ID: 1, Op: op, Flags: flags, Off: off, Len: n, Done: func(_ *blockdev.Request, err error) { done <- err }}

@@ -22,16 +22,17 @@ type resource struct {
 	loop *loop
 
 	// What follows belongs to the loop.
-	bufs    payloads
-	calls   []*diskCall // spare ones
-	replies map[uint64]func(replica.Reply)
-	lastCmd uint64
-	conn    *peer.Connector
-	sess    *peer.Session
-	dirty   bool   // something was queued for the session
-	dials   uint64 // searches and sessions begun or given up; see link
-	changes uint64
-	exposed uint64
+	bufs      payloads
+	calls     []*diskCall // spare ones
+	replies   map[uint64]func(replica.Reply)
+	lastCmd   uint64
+	conn      *peer.Connector
+	sess      *peer.Session
+	dirty     bool   // something was queued for the session
+	diskFirst bool   // a write among it waits for no answer of the peer: see flush
+	dials     uint64 // searches and sessions begun or given up; see link
+	changes   uint64
+	exposed   uint64
 
 	// What was configured; guarded by mu.
 	mu            sync.Mutex
@@ -124,10 +125,7 @@ func (r *resource) later(ev any) { r.loop.post(ev) }
 // batchDone follows each batch of events: what was queued goes out in one call,
 // and who follows the states is told of changes.
 func (r *resource) batchDone() {
-	if r.sess != nil && r.dirty {
-		r.dirty = false
-		r.sess.Flush()
-	}
+	r.flush()
 	if n := r.loop.core.Changes(); n != r.changes {
 		r.changes = n
 		w := r.loop.core.View()
