@@ -46,9 +46,10 @@ up() {
 
 # connect FRONT MINOR HERE THERE
 connect() {
-	setup "$1" connect "r$2" "ipv4:$3:$((7788 + $2))" "ipv4:$4:$((7788 + $2))" \
-		--protocol=C --max-buffers=8000 --max-epoch-size=8000 --connect-int=2 --ping-timeout=50
+	setup "$1" connect "r$2" "$3" "$4" --protocol=C --max-buffers=8000 --max-epoch-size=8000 --ping-timeout=50
 }
+
+disconnect() { setup "$1" disconnect "$3" "$4"; }
 
 connected() { [ "$(setup "$1" cstate "$2")" = Connected ]; }
 
@@ -63,7 +64,7 @@ level() {
 
 # primary makes /dev/benchMINOR, and writes it once: the activity log has all of it then.
 primary() {
-	setup "$1" primary "$2" --force
+	setup "$1" primary "$2"
 	device=/dev/drbd$2
 	if [ "$1" = nbd ]; then
 		device=/dev/nbd$2

@@ -134,18 +134,16 @@ func (g *guests) boot(n int) error {
 	for i, s := range g.settings {
 		for f, front := range fronts {
 			m := minor(i, f)
-			if n == 0 || s.mirrored {
-				up = append(up, fmt.Sprintf("up %s %d %s", front, m, vm.Device(m)))
+			ends := fmt.Sprintf("%s %d ipv4:%s:%d ipv4:%s:%[4]d", front, m, vm.Addr(1+n), 7788+m, vm.Addr(2-n))
+			up = append(up, fmt.Sprintf("up %s %d %s", front, m, vm.Device(m)), "connect "+ends)
+			if n != 0 {
+				continue
 			}
-			if s.mirrored {
-				up = append(up, fmt.Sprintf("connect %s %d %s %s", front, m, vm.Addr(1+n), vm.Addr(2-n)))
+			primary = append(primary, fmt.Sprintf("level %s %d", front, m))
+			if !s.mirrored { // only now: the kernel's DRBD cuts requests into 4 KiB until it has seen a peer
+				primary = append(primary, "disconnect "+ends)
 			}
-			if n == 0 && s.mirrored {
-				primary = append(primary, fmt.Sprintf("level %s %d", front, m))
-			}
-			if n == 0 {
-				primary = append(primary, fmt.Sprintf("primary %s %d", front, m))
-			}
+			primary = append(primary, fmt.Sprintf("primary %s %d", front, m))
 		}
 	}
 	_, err := g.run(n, slices.Concat(up, primary)...)

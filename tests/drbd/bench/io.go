@@ -5,10 +5,10 @@ package main
 import (
 	"encoding/json"
 	"fmt"
-	"os"
-	"strconv"
 	"strings"
 	"time"
+
+	"golang.org/x/sys/unix"
 
 	"example.org/classicha.git/tests/lab"
 )
@@ -161,15 +161,17 @@ func (j job) result(r report, used time.Duration) result {
 func (b *bench) used() (sum time.Duration) {
 	for _, n := range []*lab.Node{b.A.Node, b.B.Node} {
 		for _, p := range n.Processes() {
-			tasks, _ := os.ReadDir(fmt.Sprintf("/proc/%d/task", p.Pid))
-			for _, t := range tasks {
-				raw, _ := os.ReadFile(fmt.Sprintf("/proc/%d/task/%s/schedstat", p.Pid, t.Name()))
-				if f := strings.Fields(string(raw)); len(f) > 0 {
-					ns, _ := strconv.ParseInt(f[0], 10, 64)
-					sum += time.Duration(ns)
-				}
-			}
+			sum += processTime(p.Pid)
 		}
 	}
 	return sum
+}
+
+// processTime is what a process has used, also in threads that have ended; 0 if it is gone.
+func processTime(pid int) time.Duration {
+	var t unix.Timespec
+	if unix.ClockGettime(int32(^pid<<3|2), &t) != nil { // the number that clock_getcpuclockid(3) makes
+		return 0
+	}
+	return time.Duration(t.Nano())
 }

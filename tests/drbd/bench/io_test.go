@@ -3,6 +3,7 @@
 package main
 
 import (
+	"os"
 	"slices"
 	"testing"
 )
@@ -34,5 +35,11 @@ func TestRatiosAreOfMediansToTheBase(t *testing.T) {
 	row := got.table([]string{"ublk", "kernel"}, "kernel", false).rows[3]
 	if want := []string{"", "0.75", "1.00"}; !slices.Equal(row, want) {
 		t.Errorf("ratios %q, want %q", row, want)
+	}
+}
+
+func TestProcessTime(t *testing.T) {
+	if used := processTime(os.Getpid()); used <= 0 {
+		t.Errorf("this process has used %v", used)
 	}
 }
