@@ -117,9 +117,7 @@ func (b *backing) syncSuper(f func()) {
 	marks := b.logMarks()
 	over, led := false, false
 	j.stage = func() bool {
-		// The activity log counts as long as PRIMARY_IND stands. Before it goes, what
-		// the log covered is marked.
-		if b.recorded.Has(metadata.PrimaryInd) && !b.super.Flags.Has(metadata.PrimaryInd) && marks() {
+		if marks() {
 			return true
 		}
 		if over {
@@ -134,13 +132,14 @@ func (b *backing) syncSuper(f func()) {
 	b.push(j)
 }
 
-// logMarks makes the stages that write the marks of what the activity log covers, also those
-// that come while the disk is flushed for the others.
+// logMarks makes the stages before PRIMARY_IND goes, without which the activity log does not count. They write the marks
+// of what the log covers, also those that come while the disk is flushed for the others.
 func (b *backing) logMarks() func() bool {
+	goes := func() bool { return b.recorded.Has(metadata.PrimaryInd) && !b.super.Flags.Has(metadata.PrimaryInd) }
 	var w *bitmapWriter
 	upto := b.logged + 1 // nothing is written yet
 	return func() bool {
-		for w != nil || upto != b.logged {
+		for w != nil || goes() && upto != b.logged {
 			if w == nil {
 				w, upto = &bitmapWriter{b: b}, b.logged
 			}
@@ -191,6 +190,7 @@ func (b *backing) syncBitmap(f func()) {
 // bitmapWriter writes what changed of the bitmap, piece by piece. The bytes of a
 // piece are taken before the disk is flushed for it: a bit that is cleared later
 // is not covered by that flush. The disk is flushed also when nothing changed.
+// Who begins one has to end it: a piece counts as written once it is taken.
 type bitmapWriter struct {
 	b     *backing
 	at    int // next block, -1 at the end

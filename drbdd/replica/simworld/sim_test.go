@@ -30,6 +30,7 @@ func TestRareSeeds(t *testing.T) {
 		61022667: "resume-io between the two halves of a handshake with an outdated peer",
 		61029798: "the source of a full sync that the target never began is promoted alone",
 		61052314: "the source has its disk back, which does not know that the target has ended the resync",
+		71007264: "a Primary gets a disk and loses it again while the peer writes its marks",
 		61035781: "the size goes back while a bitmap is received",
 	} {
 		if err := simworld.Run(seed, core, nil); err != nil {
