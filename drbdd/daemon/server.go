@@ -241,7 +241,15 @@ func (s *Server) minor(n int) *volume {
 // describe is a resource for the tools.
 func (r *resource) describe() control.Resource {
 	var w replica.View
-	r.loop.call(func(c *replica.Resource) { w = c.View() })
+	r.loop.call(func(c *replica.Resource) {
+		w = c.View()
+		if w.Net != nil && r.sess != nil && r.sess.Congested() {
+			w.Net.Congested = true
+			for i := range w.Volumes {
+				w.Volumes[i].NetCongested = true
+			}
+		}
+	})
 	r.s.splits.see(w)
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -247,6 +247,9 @@ func TestStalled(t *testing.T) {
 			sa.Flush()
 		}
 	}
+	if sa.Congested() {
+		t.Error("congested before anything is sent")
+	}
 	send(n)
 	a.await("three stalls", func() bool {
 		k := 0
@@ -259,6 +262,9 @@ func TestStalled(t *testing.T) {
 	})
 	if q := sa.QueuedBytes(wire.DataSocket); q == 0 {
 		t.Error("nothing is queued")
+	}
+	if !sa.Congested() {
+		t.Error("not congested, though the peer reads nothing")
 	}
 	open()
 	b.received(n)

@@ -29,7 +29,7 @@ type View struct {
 type NetView struct {
 	Options   NetOptions
 	Dialect   wire.Dialect // zero while not connected
-	Congested bool
+	Congested bool         // the daemon fills it in, and NetCongested: it has the socket
 }
 
 // VolumeView describes a volume.
