@@ -49,6 +49,12 @@ func (v *volume) attach(id uint64, d Attach) {
 	} else {
 		v.apply(state.Join(state.SetDisk(b.attachDisk), state.SetPDisk(b.attachPdsk)), true)
 	}
+	v.recordAttach(id, b)
+}
+
+// recordAttach answers the command when the super block says that the disk is in use.
+func (v *volume) recordAttach(id uint64, b *backing) {
+	r := v.r
 	// A disk that fails at once is closed before the command ends.
 	gone := func() bool {
 		switch {

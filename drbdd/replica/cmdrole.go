@@ -305,12 +305,7 @@ func (v *volume) invalidate(id uint64) {
 			r.reply(id, rc)
 			return
 		}
-		rc = v.apply(state.SetDisk(wire.Inconsistent), false)
-		if !rc.Ok() || b.gone() {
-			r.reply(id, rc)
-			return
-		}
-		b.setAll(func() { r.reply(id, rc) })
+		b.invalidated(id, v.apply(state.SetDisk(wire.Inconsistent), false))
 	})
 }
 
@@ -326,13 +321,17 @@ func (v *volume) invalidateRemote(id uint64) {
 			r.reply(id, rc)
 			return
 		}
-		rc = v.apply(state.SetPDisk(wire.Inconsistent), false)
-		if !rc.Ok() || b.gone() {
-			r.reply(id, rc)
-			return
-		}
-		b.setAll(func() { r.reply(id, rc) })
+		b.invalidated(id, v.apply(state.SetPDisk(wire.Inconsistent), false))
 	})
+}
+
+// invalidated answers the command that gave a disk up without the peer, once all blocks are marked.
+func (b *backing) invalidated(id uint64, rc wire.Result) {
+	if !rc.Ok() || b.gone() {
+		b.v.r.reply(id, rc)
+		return
+	}
+	b.setAll(func() { b.v.r.reply(id, rc) })
 }
 
 // pauseSync sets or clears the user's pause.

@@ -57,7 +57,7 @@ func (v *volume) newCurrent() {
 	if b.gone() {
 		return
 	}
-	x := v.r.rng.uuid()
+	x := v.r.randomUUID()
 	if v.generation.peerSynced || v.generation.peerMayHave {
 		v.generation.compared()
 		b.super.UUIDs.ClearBitmap() // kept as history: the peer has it if it did not end the resync
@@ -72,7 +72,7 @@ func (v *volume) newCurrent() {
 // the middle of a resync or without a disk, finds by the identifier that others have written since. The bitmap
 // keeps its base, which is what the peer's disk has; no disk has the generation that ends.
 func (v *volume) replaceCurrent() {
-	x := v.r.rng.uuid()
+	x := v.r.randomUUID()
 	v.dsk.super.UUIDs.SetCurrent(x, v.st.Role == wire.Primary)
 	v.recordCurrent(x)
 }

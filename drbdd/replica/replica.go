@@ -7,6 +7,7 @@ import (
 
 	"example.org/classicha.git/drbdd/replica/state"
 	"example.org/classicha.git/drbdd/wire"
+	"example.org/classicha.git/internal/random"
 )
 
 // Resource is one resource: volumes that share a connection. One owner; no locks.
@@ -14,7 +15,7 @@ type Resource struct {
 	name   string
 	strict bool // see epoch.go
 	opts   ResourceOptions
-	rng    rng
+	dice   random.Source
 
 	now     time.Time
 	out     []Action
@@ -55,7 +56,7 @@ type Resource struct {
 // (generation identifiers): it has to differ each time.
 func New(cfg Config, seed uint64) *Resource {
 	r := &Resource{
-		name: cfg.Name, strict: cfg.StrictOrder, opts: cfg.Options, rng: rng(seed),
+		name: cfg.Name, strict: cfg.StrictOrder, opts: cfg.Options, dice: random.Source(seed),
 		disks: map[uint64]func(DiskDone){}, metas: map[uint64]func(bool){},
 		helpers: map[uint64]func(int){}, sent: map[uint64]func(){},
 	}
@@ -250,21 +251,10 @@ func (r *Resource) env(v *volume) state.Env {
 	return e
 }
 
-// rng is a small generator (splitmix64).
-type rng uint64
-
-func (g *rng) next() uint64 {
-	*g += 0x9e3779b97f4a7c15
-	z := uint64(*g)
-	z = (z ^ z>>30) * 0xbf58476d1ce4e5b9
-	z = (z ^ z>>27) * 0x94d049bb133111eb
-	return z ^ z>>31
-}
-
-// uuid is a random generation identifier: none that means something else.
-func (g *rng) uuid() uint64 {
+// randomUUID is a generation identifier that means nothing else.
+func (r *Resource) randomUUID() uint64 {
 	for {
-		if x := g.next(); x&^1 != 0 && x&^1 != 4 {
+		if x := r.dice.Uint64(); x&^1 != 0 && x&^1 != 4 {
 			return x
 		}
 	}

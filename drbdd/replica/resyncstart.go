@@ -92,7 +92,7 @@ func (v *volume) startSource() {
 			return
 		}
 		v.generation.peerMayHave = v.generation.peerMayHave || b.super.UUIDs.Bitmap == 0 // it has this generation until it hears of the resync
-		x := gi.StartAsSource(&b.super.UUIDs, gi.SyncUUID(b.super.UUIDs, r.rng.uuid()))
+		x := gi.StartAsSource(&b.super.UUIDs, gi.SyncUUID(b.super.UUIDs, r.randomUUID()))
 		v.logUUIDs("updated sync UUID")
 		begin := func(ok bool) {
 			if over() && ok {

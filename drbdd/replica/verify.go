@@ -27,7 +27,6 @@ type verify struct {
 	locks   map[uint64]*span // ranges that are kept until the result, by sector
 	pace    *rate.Controller
 	turn    *timer
-	paused  time.Duration
 	over    bool
 }
 
@@ -281,7 +280,7 @@ func (v *volume) verifyDone() {
 		return
 	}
 	v.logDiffering()
-	v.logDone("Online verify done", o.began, o.paused, max(o.stop, o.start)-o.start)
+	v.logDone("Online verify done", o.began, 0, max(o.stop, o.start)-o.start)
 	if o.source && o.stop < v.dsk.bm.Bits() {
 		v.logf(Info, "Online Verify reached sector %d", o.stop*8)
 	}

@@ -64,7 +64,7 @@ func (v *volume) progress() *Progress {
 		return p
 	}
 	if o := v.ov; o != nil {
-		p := &Progress{Verify: true, Left: o.left, Started: o.began, Paused: o.paused, Marks: slices.Clone(o.marks), Now: now}
+		p := &Progress{Verify: true, Left: o.left, Started: o.began, Marks: slices.Clone(o.marks), Now: now}
 		p.Total = max(o.stop, o.start) - o.start
 		if !o.source && v.dsk != nil {
 			p.Total = v.dsk.bm.Bits() - o.start
