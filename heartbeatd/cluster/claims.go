@@ -391,11 +391,10 @@ func (k *many) ask(p *peer, m *message.Message) {
 	var give []int
 	for i := range k.groups {
 		g := &k.groups[i]
-		local := k.n.cfg.Groups[i].Home == k.n.cfg.Node
 		if g.held && k.stays(i) {
 			continue
 		}
-		if g.held && !g.busy && (local && class&HoldLocal != 0 || !local && class&HoldForeign != 0) {
+		if g.held && !g.busy && class&k.n.classAt(p, i) != 0 {
 			g.away = true
 			give = append(give, i)
 		}
@@ -416,8 +415,7 @@ func (k *many) takeoverRequest(p *peer, m *message.Message) {
 	var give []int
 	for i := range k.groups {
 		g := &k.groups[i]
-		local := k.n.cfg.Groups[i].Home == p.name
-		if !(local && class&HoldLocal != 0 || !local && class&HoldForeign != 0) {
+		if class&k.n.classAt(p, i) == 0 {
 			continue
 		}
 		if p == k.n.self {

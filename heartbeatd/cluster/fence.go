@@ -96,7 +96,7 @@ func (n *Node) fenceDone(ev FenceDone) {
 			return
 		}
 		// Its last packets were sent before the reset.
-		n.markDead(p)
+		n.becomeDead(p)
 	}
 	if p.gen != s.gen {
 		n.startFence(p) // another node told us of a later run

@@ -65,13 +65,13 @@ func (n *Node) status(p *peer, m *message.Message) {
 	if wasDead && p.declaredGen == p.gen {
 		// Same run, declared dead, alive: there was a partition (heartbeat-wire 14).
 		p.declared, p.wasReset = false, false
-		n.changeStatus(p, st, m)
+		n.becomeAnnounced(p, st, m)
 		n.returnedAfterPartition(p, m)
 		return
 	}
 	p.declared = false
 	if st != p.status || !p.announced {
-		n.changeStatus(p, st, m)
+		n.becomeAnnounced(p, st, m)
 	}
 }
 
@@ -79,7 +79,8 @@ func (n *Node) status(p *peer, m *message.Message) {
 // failure detection off for good.
 const maxAnnounced = time.Hour
 
-func (n *Node) changeStatus(p *peer, st Status, m *message.Message) {
+// becomeAnnounced is the one way of a member into the status that it announces.
+func (n *Node) becomeAnnounced(p *peer, st Status, m *message.Message) {
 	p.status, p.announced = st, true
 	n.log(Info, "Status update for node %s: status %s", p.name, st)
 	n.do(RunRC{Type: "status", Msg: m})
@@ -194,7 +195,7 @@ func (n *Node) membershipTimers() {
 
 // declareDead: the peer was silent for its dead time.
 func (n *Node) declareDead(p *peer) {
-	n.markDead(p)
+	n.becomeDead(p)
 	p.res.recovered, p.wasReset = false, false // a reset before its last sign of life is not for this death
 	if s := n.fence.wait[p]; s != nil && !s.running {
 		delete(n.fence.wait, p) // it was for an earlier death
@@ -202,7 +203,8 @@ func (n *Node) declareDead(p *peer) {
 	n.recover(p)
 }
 
-func (n *Node) markDead(p *peer) {
+// becomeDead is the one way of a member into the status dead by our word.
+func (n *Node) becomeDead(p *peer) {
 	n.log(Warn, "node %s: is dead", p.name)
 	n.log(Info, "%s", n.lastHeard(p))
 	p.status, p.declared, p.announced, p.declaredGen = StatusDead, true, true, p.gen

@@ -119,3 +119,11 @@ func newReport(held Class, stable bool, info string) *message.Message {
 	m.Set(extension, "1")
 	return m
 }
+
+// classAt is what group g is to p: local or foreign.
+func (n *Node) classAt(p *peer, g int) Class {
+	if n.cfg.Groups[g].Home == p.name {
+		return HoldLocal
+	}
+	return HoldForeign
+}

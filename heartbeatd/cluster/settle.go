@@ -133,11 +133,7 @@ func (c *classic) fixed() Class {
 // classOf is the classes that groups belong to.
 func (c *classic) classOf(groups ...int) (cl Class) {
 	for _, g := range groups {
-		if c.n.cfg.Groups[g].Home == c.n.cfg.Node {
-			cl |= HoldLocal
-		} else {
-			cl |= HoldForeign
-		}
+		cl |= c.n.classAt(c.n.self, g)
 	}
 	return cl
 }
