@@ -1,0 +1,49 @@
+package e2e
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+
+	"example.org/classicha.git/tests/drbd/rig"
+)
+
+// TestReleaseUpgrade: a mirror that an earlier release made is upgraded under a mounted file system, one machine after
+// the other, and each version is Primary beside the other. HB_RELEASE names what "make install DESTDIR=" of that release left.
+func TestReleaseUpgrade(t *testing.T) {
+	root := os.Getenv("HB_RELEASE")
+	if root == "" {
+		t.Skip("HB_RELEASE names no earlier release")
+	}
+	need(t, "mkfs.ext4", "e2fsck")
+	r := rig.New(t, rig.Options{Conf: conf("", ""), Disks: rig.FileDisks(64 * mib), Etc: initScript(t)})
+	for _, n := range []*rig.Node{r.A, r.B} {
+		n.Do("sh", "-ec", `PATH=$0:$PATH; drbdadm -- --force create-md all; drbdd </dev/null >>/var/log/drbdd.out 2>&1 &`, filepath.Join(root, "usr/sbin"))
+		n.Answers()
+		if out := n.Do("sh", "-c", `readlink /proc/[0-9]*/exe | grep -cF "$0" || true`, root); out[0] == '0' {
+			t.Fatalf("%s does not run the drbdd of %s", n.Name(), root)
+		}
+		n.Do("drbdadm", "up", "all")
+	}
+	r.A.Expect("Connected Secondary/Secondary Inconsistent/Inconsistent", soon)
+	r.A.Do("drbdadm", "primary", "--force", "r0")
+	r.A.Do("mkfs.ext4", "-q", "/dev/drbd0")
+
+	write := func(n *rig.Node) {
+		n.Expect(primary, syncLimit)
+		n.Do("sh", "-ec", `cd /run/data; f=$(mktemp -p .); head -c 4M /dev/urandom >$f; sha256sum $f >>sums; sync -f .; sha256sum -c sums`)
+	}
+	for _, n := range []*rig.Node{r.A, r.B} {
+		n.Do("sh", "-ec", "drbdadm primary r0; mkdir -p /run/data; mount /dev/drbd0 /run/data")
+		write(n)
+		r.Step("%s is upgraded", n.Name())
+		old := n.Daemon()
+		n.Start("--reexec")
+		r.Wait(soon, "another process serves", func() bool { p := n.Daemon(); return p != 0 && p != old })
+		n.Answers()
+		write(n)
+		n.Do("sh", "-ec", "umount /run/data; e2fsck -fn /dev/drbd0; drbdadm secondary r0")
+		r.B.Expect(secondaries, soon)
+		r.Equal("sda1", n.DeviceSize(0))
+	}
+}
