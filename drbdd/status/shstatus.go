@@ -83,7 +83,7 @@ func ShStatus(w io.Writer, r control.Resource, vol int) {
 	if !ok {
 		return
 	}
-	fmt.Fprintf(w, "_minor=%d\n_res_name=%s\n_volume=%d\n", v.Minor, ShellWord(r.View.Name), v.Vol)
+	_, _ = fmt.Fprintf(w, "_minor=%d\n_res_name=%s\n_volume=%d\n", v.Minor, ShellWord(r.View.Name), v.Vol)
 	if unconfigured(v) && v.Role != wire.Primary {
 		shUnconfigured(w, Unconfigured)
 		return
