@@ -100,21 +100,33 @@ func (v *volume) gotSyncParam(p wire.SyncParam) {
 	}
 }
 
+// needsPeer tells that applications here could work with the peer's disk only.
+func (v *volume) needsPeer() bool {
+	return v.st.Disk <= wire.Failed || v.st.Disk == wire.Inconsistent || v.st.Disk == wire.Negotiating && v.dsk.attachDisk == wire.Inconsistent
+}
+
+// refusesData ends the connection if applications would have to go on with a disk of the peer that was not there, and
+// has other data than they know. The original asks that of a Primary without a disk only.
+func (v *volume) refusesData(u *wire.UUIDs) bool {
+	met := v.st.Conn < wire.Connected || v.st.PDisk <= wire.Failed
+	switch {
+	case !met || v.st.Role != wire.Primary || !v.needsPeer():
+		return false
+	case v.exposed.uuid&^1 != u.Current&^1:
+		v.logf(Error, "Can only connect to data with current UUID=%016X", v.exposed.uuid)
+	case v.exposed.notOnPeer:
+		v.logf(Error, "The peer lacks data that only the failed disk has. Attach it again, or become Secondary and give it up.")
+	default:
+		return false
+	}
+	v.r.disconnected()
+	return true
+}
+
 // gotUUIDs takes the peer's generation identifiers.
 func (v *volume) gotUUIDs(u wire.UUIDs) {
-	r := v.r
-	// The application goes on with the data that it knows, or not at all. The
-	// original asks that of a Primary without a disk only.
-	alone := v.st.Disk <= wire.Failed || v.st.Disk == wire.Inconsistent || v.st.Disk == wire.Negotiating && v.dsk.attachDisk == wire.Inconsistent
-	met := v.st.Conn < wire.Connected || v.st.PDisk <= wire.Failed // a disk that was not there
-	if alone && v.st.Role == wire.Primary && v.exposed.uuid&^1 != u.Current&^1 && met {
-		v.logf(Error, "Can only connect to data with current UUID=%016X", v.exposed.uuid)
-		r.disconnected()
-		return
-	}
-	if v.exposed.notOnPeer && alone && v.st.Role == wire.Primary && met {
-		v.logf(Error, "The peer lacks data that only the failed disk has. Attach it again, or become Secondary and give it up.")
-		r.disconnected()
+	r, alone := v.r, v.needsPeer()
+	if v.refusesData(&u) {
 		return
 	}
 	// A peer that declares both disks to be good does not know of one that is being attached: its answer follows.

@@ -172,3 +172,20 @@ func TestBarrierOfAnOlderPeer(t *testing.T) {
 		t.Fatalf("completed with %d", done)
 	}
 }
+
+// A Primary that went on alone loses its disk between the identifiers and the state of the peer. Its application
+// does not go on with the peer's older data.
+func TestDiskFailsWithinTheHandshake(t *testing.T) {
+	h := newHost(t, true)
+	h.command(replica.PrimaryCmd{})
+	h.meet(0x1234)
+	h.command(replica.DetachCmd{Force: true})
+	if v := h.r.View().Volumes[0]; v.Role != wire.Primary || v.Disk != wire.Diskless || v.Conn != wire.WFReportParams {
+		t.Fatalf("before the peer's state: %s %s %s", v.Conn, v.Role, v.Disk)
+	}
+	peer := wire.State(0).WithRole(wire.Secondary).WithConn(wire.WFReportParams).WithDisk(wire.UpToDate).WithPdsk(wire.DUnknown)
+	h.hear(wire.CmdState, wire.StateInfo{State: peer})
+	if v := h.r.View().Volumes[0]; v.Conn != wire.StandAlone || v.Pdsk == wire.UpToDate {
+		t.Errorf("%s, the peer's disk %s; want it refused", v.Conn, v.Pdsk)
+	}
+}

@@ -129,6 +129,10 @@ func (v *volume) considers(os, ps state.State) bool {
 // takeState goes on with the peer's state when it is known who syncs whom (10.5, steps 8 and 9).
 func (v *volume) takeState(ps state.State, disk wire.DiskState, conn wire.ConnState) {
 	r := v.r
+	// The own disk may have failed since the identifiers came: a handler can take long.
+	if u := v.peer.uuids; u != nil && ps.Disk >= wire.Negotiating && v.refusesData(u) {
+		return
+	}
 	v.due.consider = false
 	v.peer.disk = ps.Disk
 	if ps.Disk <= wire.Outdated {

@@ -38,16 +38,17 @@ func TestRareSeeds(t *testing.T) {
 		}
 	}
 	for seed, corner := range map[uint64]string{
-		1012:   "suspend-io while a refused write waits",
-		5712:   "a Primary without a good disk flushes what it wrote in the last connection",
-		13671:  "the disk of a Primary fails under a write of the other",
-		35036:  "only the outdated one of two equal disks has marks",
-		39214:  "both are demoted while the device grows",
-		111059: "a second volume is promoted between the handshakes of the first and its own",
-		213399: "the source of new storage loses its disk, and is demoted",
-		307016: "the one of two frozen Primaries that has marks is demoted",
-		308063: "one volume is UpToDate and one Consistent when the peer is off",
-		32764:  "a state from before the consent to a full sync comes after its beginning",
+		1012:     "suspend-io while a refused write waits",
+		5712:     "a Primary without a good disk flushes what it wrote in the last connection",
+		13671:    "the disk of a Primary fails under a write of the other",
+		35036:    "only the outdated one of two equal disks has marks",
+		39214:    "both are demoted while the device grows",
+		111059:   "a second volume is promoted between the handshakes of the first and its own",
+		213399:   "the source of new storage loses its disk, and is demoted",
+		307016:   "the one of two frozen Primaries that has marks is demoted",
+		308063:   "one volume is UpToDate and one Consistent when the peer is off",
+		71010019: "the disk of a Primary fails while its handler of split brain runs",
+		32764:    "a state from before the consent to a full sync comes after its beginning",
 	} {
 		if _, err := simworld.RunTwoPrimaries(seed, core, nil); err != nil {
 			t.Errorf("%s: %v", corner, err)
