@@ -151,18 +151,23 @@ func (n *Node) alertTimers() {
 		}
 		w := n.alerts.waiting[i]
 		n.alerts.waiting = slices.Delete(n.alerts.waiting, i, i+1)
-		n.do(w.Alert)
-		wants := func(p *peer) bool { return p.alive() && (p.picture.tells || !p.res.known) } // or has not said yet
-		if slices.ContainsFunc(n.others, wants) {
-			n.send(message.New("t", typeTold, "hbd_event", w.key))
-		}
+		n.tellPeople(w)
+	}
+}
+
+// tellPeople tells it, and the other nodes that they need not.
+func (n *Node) tellPeople(w waitingAlert) {
+	n.do(w.Alert)
+	wants := func(p *peer) bool { return p.alive() && (p.picture.tells || !p.res.known) } // or has not said yet
+	if slices.ContainsFunc(n.others, wants) {
+		n.send(message.New("t", typeTold, "hbd_event", w.key))
 	}
 }
 
 // tellWaiting is for the end of this run, which cannot wait for the others.
 func (n *Node) tellWaiting() {
 	for _, w := range n.alerts.waiting {
-		n.do(w.Alert)
+		n.tellPeople(w)
 	}
 	n.alerts.waiting = nil
 }
