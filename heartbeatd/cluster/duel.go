@@ -149,6 +149,11 @@ func (n *Node) patienceOfSides(p *peer) int {
 	beyond := func(q *peer) bool {
 		return q != n.self && (q == p || q.lastStatus.Sub(p.lastStatus).Abs() < n.cfg.Deadtime/2)
 	}
+	// Who has begun to reset the other side goes on, whatever has stopped here since: one that is left would shoot back.
+	begun := func(q *peer) bool { return q != p && beyond(q) && q.shotAt.After(q.lastStatus) }
+	if !p.lastStatus.IsZero() && slices.ContainsFunc(n.peers, begun) && n.broken != stopHalfWay {
+		return 0
+	}
 	told := p.lastStatus // what was said a keepalive before is known on both sides
 	for _, q := range n.peers {
 		if beyond(q) {

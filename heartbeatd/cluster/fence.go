@@ -55,7 +55,7 @@ func (n *Node) startFence(p *peer) {
 		s.running, s.retry = false, again
 		return
 	}
-	s.running = true
+	s.running, p.shotAt = true, n.now
 	n.fence.lastID++
 	s.id, s.gen = n.fence.lastID, p.gen
 	n.do(Fence{Node: p.name, ID: s.id})

@@ -57,6 +57,7 @@ type peer struct {
 	picture    peerPicture
 	serves     bool      // something runs there, as it told last
 	beganAt    time.Time // since when
+	shotAt     time.Time // when this node last began to reset it
 	stoppedAt  time.Time // when that ended
 	knowsMaint bool      // it tells whether it is in maintenance
 	refused    refusal

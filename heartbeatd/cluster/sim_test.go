@@ -337,6 +337,9 @@ func TestRareSeeds(t *testing.T) {
 		61030992: "a group that fails everywhere is granted before the others have reported",
 		61042607: "the last status of a node arrives after its reset",
 		61059409: "a node starts in the last second of one that ends in maintenance",
+		71017505: "a standby is under way when the first of two nodes behind a cut is reset",
+		71017929: "a standby between the resets of two nodes behind a cut",
+		71018072: "a node stops while it waits for another to tell of a death",
 		61022182: "the machine stands still for longer than a service has to answer, and much shorter than deadtime",
 	} {
 		if w := simulate(seed, soundRules, false); len(w.errs) > 0 {
@@ -359,6 +362,7 @@ func runSeeds(first, count uint64, m mutation, limit int) []seeds.Failed {
 // on from the first seed; the log has the new number.
 var noticedAt = map[mutation]uint64{
 	deafIsAlone: 109, ignoreInitdead: 125, stuckIsReleased: 191, startOnPaper: 245, believeAnyFence: 874, forgetPromises: 61005117,
+	stopHalfWay: 71017929,
 }
 
 // TestMutations takes one rule out at a time: the simulation must notice.
@@ -408,6 +412,7 @@ func TestMutations(t *testing.T) {
 		joinUnheard:             "taking part again before the other node has heard it",
 		shootWhoReturns:         "resetting a node that returns from its reset",
 		forgetPromises:          "forgetting at a restart that the other node stops nothing",
+		stopHalfWay:             "resetting only a part of the other side",
 		stopCounts:              "resetting a node that runs nothing, since its stop is late",
 	} {
 		t.Run(name, func(t *testing.T) {
