@@ -232,11 +232,11 @@ func (k *many) claim(want []int) {
 // won starts the groups that everybody granted.
 func (k *many) won() {
 	var got []int
-	asked := k.asked()
+	asked, ended := k.asked(), false
 	for i := range k.groups {
 		g := &k.groups[i]
 		if g.claim != 0 && len(g.waiting) == 0 {
-			g.claim, g.waiting = 0, nil
+			g.claim, g.waiting, ended = 0, nil, true
 			if k.state == resStable && k.unowned(i, nil, asked) {
 				k.had(k.n.self, i)
 				g.held, g.took, g.lost, g.away, g.offered = true, g.lost, false, false, nil
@@ -244,10 +244,9 @@ func (k *many) won() {
 			}
 		}
 	}
-	if len(got) == 0 {
-		return
+	if ended {
+		k.report("") // also if a group has found an owner meanwhile: who granted it keeps it for us until he is told
 	}
-	k.report("")
 	for _, i := range got {
 		k.acquire(i)
 	}
