@@ -61,7 +61,7 @@ func (w *simWorld) excused(a, b *simNode) bool {
 // heardLog notes which death was declared wrongly, and when such an error ended.
 func (w *simWorld) heardLog(n *simNode, text string) {
 	for _, o := range w.nodes {
-		if o == n {
+		if o == n || !strings.Contains(text, o.name) {
 			continue
 		}
 		switch text {

@@ -92,7 +92,7 @@ type simNode struct {
 	paused time.Duration     // stopped until then
 	downAt time.Duration     // when the power went last
 	inbox  []func()
-	tick   *sim.Event
+	tick   *sim.Timer
 
 	active    []bool          // group g is or may be active on this machine
 	crashed   []bool          // was active when the power went, nobody made sure it is gone
@@ -194,7 +194,7 @@ func (w *simWorld) draw() {
 		n := &simNode{w: w, i: i, name: c.Nodes[i], gen: 100, known: map[string]uint64{}, liars: map[int]bool{}, used: map[int]int{},
 			active: make([]bool, len(c.Groups)), crashed: make([]bool, len(c.Groups)),
 			gone: make([]bool, len(c.Groups)), watched: make([]bool, len(c.Groups))}
-		n.apart = make([]time.Duration, count)
+		n.apart, n.tick = make([]time.Duration, count), w.NewTimer(n.ticks)
 		n.clock = sim.Clock{Start: time.Unix(1700000000+int64(w.Intn(1000000)), 0), Drift: (w.Float() - 0.5) * 0.02}
 		w.nodes = append(w.nodes, n)
 	}
@@ -279,7 +279,7 @@ func (n *simNode) step(ev Event) {
 		panic(fmt.Sprintf("seed %d: %s spins: now %s next %s", n.w.seed, n.name, n.core.now, n.core.Next()))
 	}
 	now := n.clock.Read(n.w.Now())
-	acts := append([]Action(nil), n.core.Step(now, ev)...)
+	acts := append(make([]Action, 0, 8), n.core.Step(now, ev)...)
 	n.w.alerts.learns(n)
 	ended := false
 	for _, a := range acts {
@@ -301,8 +301,7 @@ func (n *simNode) step(ev Event) {
 }
 
 func (n *simNode) schedule() {
-	n.tick.Cancel()
-	n.tick = nil
+	n.tick.Stop()
 	if n.core == nil {
 		return
 	}
@@ -310,16 +309,17 @@ func (n *simNode) schedule() {
 	if next.IsZero() {
 		return
 	}
-	boot := n.boot
 	late := time.Duration(0)
 	if !n.w.heldBack {
 		late = n.w.Between(0, 2*time.Millisecond)
 	}
-	n.tick = n.w.After(n.clock.Until(n.w.Now(), next)+late, func() {
-		if n.boot == boot && n.core != nil && n.paused <= n.w.Now() {
-			n.step(Tick{})
-		}
-	})
+	n.tick.Reset(n.clock.Until(n.w.Now(), next) + late)
+}
+
+func (n *simNode) ticks() {
+	if n.paused <= n.w.Now() {
+		n.step(Tick{})
+	}
 }
 
 // pause stops the machine: packets wait, time goes on.
@@ -570,7 +570,7 @@ func (n *simNode) kill(down time.Duration) {
 		n.confirmed = n.core.lastConfirmed()
 	}
 	n.core = nil
-	n.tick.Cancel()
+	n.tick.Stop()
 	n.boot++
 	boot := n.boot
 	n.watchdog(down)
@@ -612,7 +612,7 @@ func (n *simNode) crash(off time.Duration) {
 	n.confirmed = time.Time{}
 	n.power, n.core, n.paused, n.reexec, n.downAt = false, nil, 0, false, w.Now()
 	n.maint.powerOff()
-	n.tick.Cancel()
+	n.tick.Stop()
 	n.boot++
 	if off > 0 {
 		w.After(off, func() { n.powerOn() })

@@ -18,6 +18,7 @@ type World struct {
 	Rand
 	now    time.Duration
 	events queue
+	timers []*Timer
 	order  uint64
 }
 
@@ -61,14 +62,22 @@ func (w *World) After(d time.Duration, call func()) *Event {
 
 // RunUntil lets everything happen up to time t.
 func (w *World) RunUntil(t time.Duration) {
-	for len(w.events) > 0 && w.events[0].at <= t {
-		e := w.events.pop()
+	for {
+		var e entry
+		switch timer := w.firstTimer(); {
+		case timer != nil && timer.due.at <= t:
+			e, timer.set = timer.due, false
+		case len(w.events) > 0 && w.events[0].at <= t:
+			e = w.events.pop()
+		default:
+			w.now = t
+			return
+		}
 		w.now = e.at
 		if e.call != nil {
 			e.call()
 		}
 	}
-	w.now = t
 }
 
 // entry is an event in the queue.

@@ -196,7 +196,7 @@ func (a *app) submit(r *request) {
 	case replica.Read:
 		r.buf = n.bufs.give(payload{sectors: r.sectors}, int(ev.Size), r.id)
 	case replica.Write:
-		p := payload{sectors: r.sectors}
+		p := payload{sectors: r.sectors, cells: make([]cell, 0, r.sectors)}
 		for i := range r.sectors {
 			p.cells = append(p.cells, cell{i, value(r.w.id, r.sector+uint64(i))})
 		}

@@ -78,7 +78,7 @@ func (d *disk) start(a replica.Disk) {
 			return
 		}
 	}
-	b := d.n.bufs.use(a.Buf, "Disk "+a.Op.String())
+	b := d.n.bufs.use(a.Buf, a.Op.String())
 	switch a.Op {
 	case replica.Write:
 		if b == nil {

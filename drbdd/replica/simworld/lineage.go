@@ -80,7 +80,7 @@ func (v *volume) rebase(i int) {
 	for slot := range v.g.used {
 		cs := b.at(slot)
 		for k := range cs {
-			cs[k] = []cand{{val: d.at(slot).cur[k]}}
+			cs[k] = append(cs[k][:0], cand{val: d.at(slot).cur[k]})
 		}
 		if d.at(slot).flying > 0 {
 			d.surviving(slot, func(x block) {

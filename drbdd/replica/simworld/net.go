@@ -148,7 +148,7 @@ func (e *end) send(a replica.Send) {
 	switch a.Cmd {
 	case wire.CmdData, wire.CmdDataReply, wire.CmdRSDataReply:
 		x.bulk = true
-		b := e.n.bufs.use(a.Buf, "Send "+a.Cmd.String())
+		b := e.n.bufs.use(a.Buf, a.Cmd.String())
 		if b == nil || uint32(b.size) < a.Size || a.Size == 0 {
 			w.fail("contract", "%s: Send %s of %d bytes, buffer %d", e.n, a.Cmd, a.Size, a.Buf)
 			return
@@ -168,7 +168,7 @@ func (e *end) send(a replica.Send) {
 		w.fail("wire", "%s: %s for volume %d in version %d", e.n, a.Cmd, a.Vol, e.c.dialect.Version)
 	}
 	d := e.c.dialect
-	x.head = append(d.AppendHead(nil, p, x.size+len(a.Extra)), a.Extra...)
+	x.head = append(d.AppendHead(make([]byte, 0, 48), p, x.size+len(a.Extra)), a.Extra...)
 	l := e.out[a.Sock]
 	if l == nil {
 		w.fail("contract", "%s: Send %s on socket %d", e.n, a.Cmd, a.Sock)

@@ -21,7 +21,7 @@ type node struct {
 	paused  time.Duration // stopped until then
 	starved time.Duration // has no buffers for the data socket until then
 	inbox   []func()
-	tick    *sim.Event
+	tick    *sim.Timer
 
 	version  uint32 // newest protocol it speaks
 	features wire.Feature
@@ -69,7 +69,7 @@ func newNode(w *world, i int) *node {
 	n := &node{w: w, i: i, power: true}
 	n.clock = sim.Clock{Start: time.Unix(1700000000+int64(w.Intn(1000000)), 0), Drift: (w.Float() - 0.5) * 0.01}
 	n.version, n.features = w.p.version[i], w.p.features[i]
-	n.net = w.p.net
+	n.net, n.tick = w.p.net, w.NewTimer(n.ticks)
 	return n
 }
 
@@ -96,6 +96,10 @@ func (n *node) post(f func()) {
 
 // event gives the core of today an event.
 func (n *node) event(ev replica.Event) {
+	if !n.asleep() { // spares the closure
+		n.step(ev)
+		return
+	}
 	boot := n.boot
 	n.post(func() {
 		if n.boot == boot {
@@ -169,8 +173,7 @@ func (n *node) vol(nr int) *replica.VolumeView {
 
 // schedule lets the core tick when it wants to, or a little later.
 func (n *node) schedule() {
-	n.tick.Cancel()
-	n.tick = nil
+	n.tick.Stop()
 	if n.core == nil {
 		return
 	}
@@ -183,12 +186,13 @@ func (n *node) schedule() {
 	if !w.calm {
 		d += w.Between(0, time.Millisecond)
 	}
-	boot := n.boot
-	n.tick = w.After(d, func() {
-		if n.boot == boot && !n.asleep() {
-			n.step(replica.Tick{})
-		}
-	})
+	n.tick.Reset(d)
+}
+
+func (n *node) ticks() {
+	if !n.asleep() {
+		n.step(replica.Tick{})
+	}
 }
 
 // carryOut does what the core wants.

@@ -331,16 +331,16 @@ func (w *world) checkMarked(v *volume, slot int, why string) {
 	if x.flying == 0 && y.flying == 0 && len(x.pend) == 0 && len(y.pend) == 0 && x.stable == y.stable {
 		return
 	}
+	bit := v.g.used[slot]
+	if !within(bit, min(a.meta.agreed, b.meta.agreed)) || a.meta.marked(bit) || b.meta.marked(bit) {
+		return
+	}
 	one := x.stable
 	same := true
 	both := func(z block) { same = same && z == one }
 	a.disk.surviving(slot, both)
 	b.disk.surviving(slot, both)
 	if same {
-		return
-	}
-	bit := v.g.used[slot]
-	if a.meta.marked(bit) || b.meta.marked(bit) || !within(bit, min(a.meta.agreed, b.meta.agreed)) {
 		return
 	}
 	w.fail("D3", "vol %d: block %d (extent %d) may differ after a power cut and is marked nowhere, when %s; alpha: %s; bravo: %s; flags %s, %s",

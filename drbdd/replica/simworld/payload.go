@@ -26,6 +26,9 @@ type cell struct {
 
 // at is the content of one sector.
 func (p payload) at(off uint32) uint64 {
+	if len(p.cells) > int(off) && p.cells[off].off == off { // no zeroes before it
+		return p.cells[off].val
+	}
 	lo, hi := 0, len(p.cells)
 	for lo < hi {
 		if m := (lo + hi) / 2; p.cells[m].off < off {

@@ -40,7 +40,7 @@ func (n *node) stop(power bool) {
 		v.paired = false
 		v.followers[n.i].shaken = true
 	}
-	n.tick.Cancel()
+	n.tick.Stop()
 	n.inbox, n.paused = nil, 0
 	n.dial = nil
 	if n.end != nil {

@@ -1,6 +1,10 @@
 package simworld
 
-import "example.org/classicha.git/internal/sim"
+import (
+	"slices"
+
+	"example.org/classicha.git/internal/sim"
+)
 
 // geometry is what the two disks of a volume have in common: which blocks were
 // ever used. Only those have a slot in the stores; all others are zero.
@@ -151,6 +155,7 @@ func (d *store) read(sector uint64, sectors uint32) payload {
 	d.each(sector, p, func(slot int, lo, hi uint64, _ []cell) {
 		s := d.at(slot)
 		base := d.g.used[slot] * perBlock
+		p.cells = slices.Grow(p.cells, perBlock)
 		for i := lo; i < hi; i++ {
 			if v := s.cur[i]; v != 0 {
 				p.cells = append(p.cells, cell{uint32(base + i - sector), v})
