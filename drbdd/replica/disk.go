@@ -195,6 +195,7 @@ func (v *volume) discardDisk(b *backing) {
 				return
 			}
 			b.super.Flags &^= metadata.WasUpToDate
+			b.super.Flags |= b.recorded & metadata.PrimaryInd // the marks that replace the activity log were not written
 			b.writeMeta([]MetaWrite{b.superWrite()})
 			b.whenIdle(func() {
 				v.openGate()

@@ -33,3 +33,14 @@ func TestMarksAreWrittenThoughThePrimaryIsBack(t *testing.T) {
 	}
 	t.Error("the mark is not written after the flush")
 }
+
+// A disk fails after the demotion, before its marks are written. Its last super block leaves the activity log in force.
+func TestFailedDiskKeepsItsActivityLog(t *testing.T) {
+	r := New(Config{Name: "r0"}, 1)
+	b := &backing{v: &volume{r: r}, recorded: metadata.PrimaryInd | metadata.Consistent}
+	b.v.discardDisk(b)
+	r.Step(r.now, Tick{})
+	if len(r.metas) != 1 || !b.super.Flags.Has(metadata.PrimaryInd) {
+		t.Errorf("%d super blocks are written, flags %s; want one with PRIMARY_IND", len(r.metas), b.super.Flags)
+	}
+}
