@@ -113,7 +113,7 @@ func (v *volume) followConn(os, ns state.State) {
 	}
 }
 
-// followDisk lets a disk go that has failed, and tells the peer when the own disk got worse or is not worked at any more.
+// followDisk lets a disk go that has failed, and tells the peer when the own disk is worth less, or more, or is not worked at any more.
 func (v *volume) followDisk(os, ns state.State) {
 	b, connected := v.dsk, ns.Conn >= wire.Connected
 	if os.Disk > wire.Failed && ns.Disk == wire.Failed && b != nil { // (k)
@@ -143,12 +143,13 @@ func (v *volume) followDisk(os, ns state.State) {
 			})
 		}
 	}
-	version := v.r.peer.dialect.Version
+	version, better := v.r.peer.dialect.Version, os.Disk == wire.Consistent && ns.Disk == wire.UpToDate
 	for _, tell := range [...]bool{
 		os.Disk == wire.UpToDate && ns.Disk == wire.Inconsistent && os.Conn == ns.Conn && connected, // (l)
 		os.Disk < wire.UpToDate && os.Conn >= wire.SyncSource && ns.Conn == wire.Connected,          // (m)
 		os.Conn == wire.VerifyS && ns.Conn == wire.Connected && version >= 97 && version != 100,     // (n)
 		os.Conn == wire.WFSyncUUID && ns.Conn == wire.Connected && ns.Disk == wire.Outdated,         // it became that without a word
+		os.Conn == wire.Connected && ns.PDisk <= wire.Failed && better,                              // a Primary goes on with it
 	} {
 		if tell {
 			v.sendState()

@@ -112,6 +112,8 @@ func newsOfDisk(os, ps state.State, disk wire.DiskState) wire.DiskState {
 		if ps.Conn > wire.SyncSource || os.Disk == wire.UpToDate && ps.PDisk == wire.Inconsistent {
 			return wire.UpToDate
 		}
+	case os.Role == wire.Primary && os.Disk <= wire.Failed && os.PeerServes() && disk == wire.Consistent:
+		return wire.UpToDate // it has yet to hear that the application goes on with its disk: see ownDiskWith
 	}
 	return disk
 }

@@ -82,6 +82,8 @@ func (n *node) observe() {
 				v.claimed(n, true)
 			case now.conn < wire.Connected && old.disk == wire.Inconsistent:
 				v.claimed(n, false) // it was over, and the link was given up in the same step
+			case old.conn == wire.WFSyncUUID && now.pdsk <= wire.Failed:
+				v.claimed(n, false) // the source of new storage lost its disk before it began
 			}
 		}
 		if now.conn == wire.VerifyS && old.conn != wire.VerifyS {

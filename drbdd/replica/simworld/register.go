@@ -232,13 +232,15 @@ func (v *volume) writeEnds(n *node, r *request, done bool) {
 	}
 	r.w.acked = true
 	r.br = v.served(n)
-	r.br.last = r.w.ended
+	if !r.there || r.issued > r.br.born { // else the Primaries parted later, and both have it
+		r.br.last = r.w.ended
+	}
 	if x := n.vol(v.nr); x == nil || x.Conn < wire.Connected {
 		r.br.alone = r.w.ended
 	}
 	v.sectorsOf(r.sector, r.sectors, func(s uint64, slot, i int) {
 		cs := r.br.at(slot)
-		kept := cs[i][:0:0]
+		kept := cs[i][:0]
 		for _, c := range cs[i] {
 			// Older values are gone, unless the write may have come first of two; what a discard
 			// leaves is up to the device.

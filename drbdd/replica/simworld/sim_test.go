@@ -48,6 +48,8 @@ func TestRareSeeds(t *testing.T) {
 		307016:   "the one of two frozen Primaries that has marks is demoted",
 		308063:   "one volume is UpToDate and one Consistent when the peer is off",
 		71010019: "the disk of a Primary fails while its handler of split brain runs",
+		81000955: "a write that both disks have is answered after the Primaries have parted",
+		81002773: "the target of new storage serves a Primary that lost its disk, and boots",
 		32764:    "a state from before the consent to a full sync comes after its beginning",
 	} {
 		if _, err := simworld.RunTwoPrimaries(seed, core, nil); err != nil {
