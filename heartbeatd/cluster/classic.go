@@ -386,7 +386,7 @@ func (c *classic) acquired(failed []int) {
 // run of it, unless it failed with them too.
 func (c *classic) giveUp() {
 	c.giveUpAt = time.Time{}
-	if c.other == nil || c.state != resStable {
+	if c.other == nil || c.state == resShutdown {
 		return
 	}
 	var cl Class

@@ -341,6 +341,7 @@ func TestRareSeeds(t *testing.T) {
 		71017929: "a standby between the resets of two nodes behind a cut",
 		71018072: "a node stops while it waits for another to tell of a death",
 		71032805: "the last grant comes when the group has an owner again",
+		81005317: "a group fails to start before the node is stable",
 		61022182: "the machine stands still for longer than a service has to answer, and much shorter than deadtime",
 	} {
 		if w := simulate(seed, soundRules, false); len(w.errs) > 0 {
