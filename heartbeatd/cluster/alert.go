@@ -189,6 +189,7 @@ func (n *Node) toldElsewhere(p *peer, m *message.Message) {
 	if ends := noticed[AlertEvent(event)]; string(ends) != event {
 		delete(n.alerts.told, string(ends)+" "+about)
 	}
+	n.hearOfNode(p, AlertEvent(event), about)
 	if group, ok := strings.CutSuffix(about, " "+p.name); ok && AlertEvent(event) == AlertMoved {
 		n.hearMove(p, group, seq)
 	}

@@ -16,6 +16,7 @@ type changes struct {
 	begun    bool
 	late     bool        // another node was active before this one: it has told who was missing
 	dead     []bool      // of each node
+	hearsay  []hearsay   // of each node
 	back     []moment    // of each node: the message with which it came back from the last partition
 	differ   []time.Time // of each node: since when its files differ from ours
 	drift    []bool      // and that was told
@@ -42,7 +43,7 @@ const driftAfter = 10 * time.Minute
 func (n *Node) initChanges(saved Saved) {
 	c := &n.alerts.changes
 	n.alerts.told = map[string]time.Time{}
-	c.back = make([]moment, len(n.peers))
+	c.back, c.hearsay = make([]moment, len(n.peers)), make([]hearsay, len(n.peers))
 	c.dead, c.differ, c.drift = make([]bool, len(n.peers)), make([]time.Time, len(n.peers)), make([]bool, len(n.peers))
 	c.had, c.failed = make([]*peer, len(n.cfg.Groups)), make([]bool, len(n.cfg.Groups))
 	c.services = make([]illness, len(n.services.list))
@@ -91,6 +92,9 @@ func (n *Node) noticeChanges() {
 
 func (n *Node) noticeNode(p *peer) {
 	dead := &n.alerts.changes.dead[p.index]
+	if h := &n.alerts.changes.hearsay[p.index]; *dead || h.orphaned() && p.lastStatus.After(h.at.Add(n.cfg.Deadtime)) {
+		*dead, *h = true, hearsay{}
+	}
 	switch {
 	case *dead && p.active() && !p.res.left:
 		*dead = false

@@ -342,6 +342,7 @@ func TestRareSeeds(t *testing.T) {
 		71018072: "a node stops while it waits for another to tell of a death",
 		71032805: "the last grant comes when the group has an owner again",
 		81005317: "a group fails to start before the node is stable",
+		81009048: "the only node that saw a death tells of it, and stops",
 		61022182: "the machine stands still for longer than a service has to answer, and much shorter than deadtime",
 	} {
 		if w := simulate(seed, soundRules, false); len(w.errs) > 0 {
