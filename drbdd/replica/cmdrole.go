@@ -56,6 +56,10 @@ func (p *promotion) try(c state.Change) {
 	if p.awaitsHandshake(c) {
 		return
 	}
+	if !p.forced && v.st.Disk != wire.Consistent { // the peer may have outdated it while it was being fenced itself
+		c.Mask &^= wire.DiskMask
+		c.Val &^= wire.DiskMask
+	}
 	if v.lacksAwaited(c) {
 		v.logf(Error, "Applications wait for %s, which is not there", v.awaited())
 		p.done(wire.NoUpToDateDisk)

@@ -41,3 +41,26 @@ func TestSecondaryWithdrawsAPromotion(t *testing.T) {
 		t.Errorf("the next promotion: %s, %d", v.Role, codes[f.id])
 	}
 }
+
+// Two Consistent nodes fence each other. The one that is outdated before its own handler ends does not go on.
+func TestOutdatedWhileFencing(t *testing.T) {
+	for _, code := range []int{3, 4, 7} {
+		o := replica.DefaultDiskOptions()
+		o.Fencing = replica.ResourceAndStonith
+		h := newHostWith(t, true, o)
+		var handler uint64
+		h.run(func(a replica.Action) bool {
+			run, ok := a.(replica.RunHandler)
+			handler = max(handler, run.ID)
+			return ok
+		}, replica.Command{ID: 99, Do: replica.PrimaryCmd{}})
+		if handler == 0 {
+			t.Fatal("the peer is not fenced")
+		}
+		h.command(replica.Outdate{})
+		h.step(replica.HandlerDone{ID: handler, Code: code})
+		if v := h.r.View().Volumes[0]; v.Role != wire.Secondary || v.Disk != wire.Outdated {
+			t.Errorf("fence-peer ends with %d: %s and %s", code, v.Role, v.Disk)
+		}
+	}
+}

@@ -231,6 +231,9 @@ func (v *volume) writeEnds(n *node, r *request, done bool) {
 		return
 	}
 	r.w.acked = true
+	if w.p.net.TwoPrimaries && r.br != v.served(n) {
+		v.mayHave(r.br, r) // it was begun on the other disk
+	}
 	r.br = v.served(n)
 	if !r.there || r.issued > r.br.born { // else the Primaries parted later, and both have it
 		r.br.last = r.w.ended

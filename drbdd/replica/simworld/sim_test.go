@@ -50,6 +50,8 @@ func TestRareSeeds(t *testing.T) {
 		71010019: "the disk of a Primary fails while its handler of split brain runs",
 		81000955: "a write that both disks have is answered after the Primaries have parted",
 		81002773: "the target of new storage serves a Primary that lost its disk, and boots",
+		81006085: "a write to the peer's disk is made again on the own one",
+		81008363: "the first Primary dies within the promotion of the second",
 		32764:    "a state from before the consent to a full sync comes after its beginning",
 	} {
 		if _, err := simworld.RunTwoPrimaries(seed, core, nil); err != nil {

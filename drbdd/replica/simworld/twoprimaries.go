@@ -43,9 +43,10 @@ func (w *world) promoteSecond() {
 	n.promote(false, nil)
 }
 
-// joins tells that n was promoted beside a Primary that it is connected with.
+// joins tells that n was promoted beside a Primary that it is connected with. If that has just died, its writes may still wait here.
 func (v *volume) joins(n *node) bool {
-	return v.w.p.net.TwoPrimaries && n.peer().app != nil && n.vol(v.nr).Conn >= wire.Connected
+	x := n.vol(v.nr)
+	return v.w.p.net.TwoPrimaries && (n.peer().app != nil || x.Peer == wire.Primary) && x.Conn >= wire.Connected
 }
 
 // oneLeaves ends one of two applications that get along, when the faults are over.
