@@ -13,7 +13,7 @@ func (n *Node) dispatch(p *peer, m *message.Message) {
 	case "repnodes":
 		n.repnodes(p, m)
 	case "starting":
-		if p != n.self {
+		if p != n.self && n.newestReport(p, m) { // one that is sent again may come when the node is stopping
 			p.res.left, p.res.leaving = false, false
 		}
 		n.policy.starting(p, m)

@@ -343,6 +343,7 @@ func TestRareSeeds(t *testing.T) {
 		71032805: "the last grant comes when the group has an owner again",
 		81005317: "a group fails to start before the node is stable",
 		81009048: "the only node that saw a death tells of it, and stops",
+		81014301: "the starting of a node is sent again while it stops",
 		61022182: "the machine stands still for longer than a service has to answer, and much shorter than deadtime",
 	} {
 		if w := simulate(seed, soundRules, false); len(w.errs) > 0 {
