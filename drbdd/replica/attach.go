@@ -128,8 +128,11 @@ func (v *volume) takeDisk(d Attach) (b *backing, refusal int, info []string) {
 // sizeWith is how large the device is with the disk, unless the application knows other data or a larger device.
 func (v *volume) sizeWith(d Attach) (sectors uint64, refusal int) {
 	s := &d.Super
-	if v.st.Role == wire.Primary && v.exposed.uuid&^1 != s.UUIDs.Current&^1 && !v.st.PeerServes() {
+	if v.st.Role == wire.Primary && !v.exposed.onDisk(s) && !v.st.PeerServes() {
 		v.logf(Error, "Can only attach to data with current UUID=%016X", v.exposed.uuid)
+		if v.exposed.notHere {
+			v.logf(Error, "The disk lacks what was written to the peer since it failed. Connect first, or become Secondary.")
+		}
 		return 0, errDataNotCurrent
 	}
 	sectors, complaint := size.Agreed(size.Limits{Own: d.Usable, Peer: v.peer.size, Last: s.LaSizeSect, User: d.Options.Size})

@@ -173,7 +173,7 @@ func (p *promotion) promoted() {
 	if v.st.Disk == wire.Inconsistent && v.peer.uuids != nil {
 		v.expose(v.peer.uuids.Current) // a sync target shows its peer's data, and has to find that again
 	}
-	if p.forced || p.alone {
+	if p.forced || p.alone || v.st.PDisk <= wire.Failed { // a peer without a disk may work with this generation next
 		v.sendUUIDs(0)
 	}
 	v.sendState()

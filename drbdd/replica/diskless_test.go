@@ -3,6 +3,7 @@ package replica_test
 import (
 	"testing"
 
+	"example.org/classicha.git/drbdd/metadata"
 	"example.org/classicha.git/drbdd/replica"
 	"example.org/classicha.git/drbdd/wire"
 )
@@ -40,5 +41,68 @@ func TestConsistentPeerTellsThatItServes(t *testing.T) {
 	h.state(wire.Connected, wire.Diskless, wire.UpToDate)
 	if told != wire.UpToDate {
 		t.Errorf("the Primary was last told %s", told)
+	}
+}
+
+// The peer's new generation is not heard of in time, and the application writes on. The old disk is not what it knows.
+func TestOldDiskAfterWritesToThePeer(t *testing.T) {
+	h := newHost(t, true)
+	h.primaryBy('C', dialect)
+	h.command(replica.DetachCmd{Force: true})
+	h.tick(replica.DefaultNetOptions().Timeout)
+	var ack wire.BlockAck
+	written := false
+	h.watch = func(a replica.Action) {
+		switch a := a.(type) {
+		case replica.Complete:
+			written = a.Err == replica.OK
+		case replica.Send:
+			if d, ok := a.Body.(wire.Data); ok {
+				ack = wire.BlockAck{BlockID: d.BlockID, Size: a.Size}
+			}
+		}
+	}
+	h.step(replica.Request{ID: 99, Op: replica.Write, Size: 4096, Buf: 1<<40 + 1})
+	h.step(replica.Packet{Sock: wire.MetaSocket, Cmd: wire.CmdWriteAck, Body: ack})
+	h.step(replica.Down{Cause: wire.BrokenPipe})
+	h.command(backing(t, replica.DefaultDiskOptions(), inSync))
+	if v := h.r.View().Volumes[0]; !written || v.Disk != wire.Diskless {
+		t.Errorf("written: %v; the old disk is %s", written, v.Disk)
+	}
+}
+
+// A peer without a disk has to know which data it works with when it becomes Primary itself.
+func TestDisklessPeerHearsOfThePromotionsGeneration(t *testing.T) {
+	h := newHost(t, true)
+	h.meet(0)
+	h.hear(wire.CmdState, wire.StateInfo{State: wire.State(0).WithRole(wire.Secondary).WithConn(wire.WFConnection).WithPdsk(wire.DUnknown)})
+	var told uint64
+	h.watch = func(a replica.Action) {
+		if s, ok := a.(replica.Send); ok && s.Cmd == wire.CmdUUIDs {
+			told = s.Body.(wire.UUIDs).Current
+		}
+	}
+	h.command(replica.PrimaryCmd{})
+	h.step(replica.Packet{Sock: wire.MetaSocket, Cmd: wire.CmdPingAck})
+	h.step(replica.Packet{Sock: wire.MetaSocket, Cmd: wire.CmdStateChgReply, Body: wire.StateReply{Result: wire.Success}})
+	if u := h.r.View().Volumes[0].UUIDs; u.Bitmap == 0 || told != u.Current {
+		t.Errorf("the peer was told %X of %X", told, u)
+	}
+}
+
+// The peer is Primary without a disk. If this one outdated itself, the peer's old disk could be promoted later.
+func TestNewerDataIsNotOutdatedForAnActivePeer(t *testing.T) {
+	o := replica.DefaultDiskOptions()
+	o.Fencing = replica.ResourceOnly
+	for ahead, want := range map[uint64]wire.DiskState{0: wire.Outdated, 0x1000: wire.Consistent} {
+		h := newHostOn(t, o, 0, func(s *metadata.Superblock, bm *metadata.Bitmap) {
+			inSync(s, bm)
+			s.UUIDs.Bitmap = ahead
+		})
+		h.fencing = 6
+		h.command(replica.PrimaryCmd{})
+		if v := h.r.View().Volumes[0]; v.Role != wire.Secondary || v.Disk != want {
+			t.Errorf("bitmap UUID %X: %s and %s, want Secondary and %s", ahead, v.Role, v.Disk, want)
+		}
 	}
 }

@@ -16,7 +16,13 @@ type exposed struct {
 	unwritten uint64 // a generation that is not on disk, as far as is known
 	before    uint64 // what was seen before that
 	notOnPeer bool   // the peer lacks some of it, which only a disk that failed has
+	notHere   bool   // the disk that failed lacks some of it, whether the peer has told of a new generation or not
 	awaited   uint64 // seen() of a predecessor whose applications wait, until the first promotion
+}
+
+// onDisk tells whether the own disk has that data when it is attached again.
+func (e *exposed) onDisk(s *metadata.Superblock) bool {
+	return e.uuid&^1 == s.UUIDs.Current&^1 && !e.notHere
 }
 
 // expose tells that applications see the generation x from now on.

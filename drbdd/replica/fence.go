@@ -145,9 +145,13 @@ func (r *Resource) fenced(policy Fencing, code int, sessions uint64) fenceEnd {
 }
 
 // peerActive is what c becomes of it that the peer is active: nobody outdates the disk
-// under a Primary.
+// under a Primary, or one that has more than the peer's.
 func (r *Resource) peerActive(c state.Change) state.Change {
 	for _, v := range r.vols {
+		if why := v.newer(); why != "" && v.st.Disk == wire.Consistent { // the peer may be a Primary that has lost its disk
+			v.logf(Warn, "Peer is primary, but not outdating the only good data: %s", why)
+			return state.Change{}
+		}
 		if !v.would(c).Ok() {
 			what := "this node goes on too"
 			if r.suspFen {

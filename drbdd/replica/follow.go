@@ -28,7 +28,7 @@ func (v *volume) recordState(ns state.State) {
 		return
 	}
 	if ns.Disk == wire.UpToDate {
-		v.exposed.notOnPeer = false
+		v.exposed.notOnPeer, v.exposed.notHere = false, false
 		b.crashed = b.crashed && ns.PDisk != wire.UpToDate
 	}
 	f := state.MetaFlags(b.super.Flags, ns, b.crashed)

@@ -184,7 +184,7 @@ func (v *volume) ownDiskWith(ps state.State, conn wire.ConnState, serves bool) (
 	own = was
 	if was == wire.Negotiating && (conn == wire.Connected || conn == wire.WFBitMapS) {
 		own = v.dsk.attachDisk
-		if ps.Disk <= wire.Failed && v.st.Role == wire.Primary && v.exposed.uuid&^1 != v.dsk.super.UUIDs.Current&^1 {
+		if ps.Disk <= wire.Failed && v.st.Role == wire.Primary && !v.exposed.onDisk(&v.dsk.super) {
 			// It was attached to be synced from the peer, whose disk is gone by now. The application knows newer data.
 			v.logf(Error, "The own disk is older than the data with current UUID=%016X, which only the peer had", v.exposed.uuid)
 			own = min(own, wire.Outdated)

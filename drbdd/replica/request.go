@@ -374,6 +374,7 @@ func (v *volume) advance(q *appReq) {
 		v.r.tl.close()
 	}
 	q.onOwnDisk = q.local == partOK && v.st.Disk == wire.UpToDate
+	v.exposed.notHere = v.exposed.notHere || q.local != partOK && v.dsk.gone()
 	v.answerWrite(q, OK)
 }
 

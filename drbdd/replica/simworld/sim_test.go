@@ -52,6 +52,7 @@ func TestRareSeeds(t *testing.T) {
 		81002773: "the target of new storage serves a Primary that lost its disk, and boots",
 		81006085: "a write to the peer's disk is made again on the own one",
 		81008363: "the first Primary dies within the promotion of the second",
+		81017976: "a write ends between the growth of the device and the resync of it",
 		32764:    "a state from before the consent to a full sync comes after its beginning",
 	} {
 		if _, err := simworld.RunTwoPrimaries(seed, core, nil); err != nil {

@@ -157,7 +157,7 @@ func (v *volume) checkBoth(n *node, r *request) {
 		return
 	}
 	w.at(twoPrimaries)
-	if r.w != nil {
+	if newStorage := w.sizes.grow && n.vol(v.nr).OOS > 0; r.w != nil && !newStorage { // its resync is about to begin
 		v.compare(0)
 	}
 	d := n.peer().vols[v.nr].disk
