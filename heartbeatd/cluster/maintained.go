@@ -149,6 +149,8 @@ func (k *many) aside(p *peer) {
 	case p.picture.maint.Left:
 	case k.n.cfg.Fencing:
 		k.waitReset(p)
+	case k.n.votes() && !p.res.left && !k.n.inherits(p): // this node still grants groups, and p may run them
+		p.vote.waits = true
 	default:
 		k.takeOver(p)
 	}
