@@ -65,8 +65,9 @@ type alerts struct {
 
 type waitingAlert struct {
 	Alert
-	key string
-	at  time.Time // told then, if no other node has
+	key    string
+	at     time.Time // told then, if no other node has
+	before int       // nodes that are waited for
 }
 
 const (
@@ -101,7 +102,7 @@ func (n *Node) alert(a Alert) {
 	if until := n.alerts.told[key]; n.now.Before(until) && n.broken != tellTwice || before > 0 && n.broken == leaveToFirst {
 		return
 	}
-	n.alerts.waiting = append(n.alerts.waiting, waitingAlert{a, key, n.now.Add(time.Duration(before) * alertWait)})
+	n.alerts.waiting = append(n.alerts.waiting, waitingAlert{a, key, n.now.Add(time.Duration(before) * alertWait), before})
 }
 
 // alertKey is the same on all nodes that notice a change.
@@ -141,6 +142,12 @@ func (n *Node) tellsBefore(a Alert) (before int) {
 func (n *Node) alertTimers() {
 	if len(n.acts) > 0 { // a packet that led to nothing changed hardly anything; our next heartbeat is soon enough
 		n.noticeChanges()
+	}
+	for i := range n.alerts.waiting { // a node that has just started may say only now that it tells, too
+		w := &n.alerts.waiting[i]
+		if more := n.tellsBefore(w.Alert) - w.before; more > 0 {
+			w.at, w.before = w.at.Add(time.Duration(more)*alertWait), w.before+more
+		}
 	}
 	for len(n.alerts.waiting) > 0 {
 		i := slices.IndexFunc(n.alerts.waiting, func(w waitingAlert) bool {
