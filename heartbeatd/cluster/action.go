@@ -1,6 +1,10 @@
 package cluster
 
-import "example.org/classicha.git/heartbeatd/message"
+import (
+	"time"
+
+	"example.org/classicha.git/heartbeatd/message"
+)
 
 // Action is something the daemon must do. Actions are carried out in order.
 type Action interface{ action() }
@@ -129,7 +133,9 @@ type (
 	StopClients struct{}
 
 	// Alive pets the watchdog: our own status went through the whole daemon.
-	Alive struct{}
+	Alive struct {
+		Within time.Duration // if the daemon hangs, the machine has to be reset in this time; 0: in the usual one
+	}
 
 	// DisarmWatchdog closes the watchdog properly.
 	DisarmWatchdog struct{}

@@ -52,12 +52,32 @@ func (n *Node) lastConfirmed() time.Time {
 // stopLimit is when everything must have stopped here, unless another status of ours is confirmed before.
 func (n *Node) stopLimit() time.Time { return n.lastConfirmed().Add(n.within()) }
 
-func (n *Node) haltTimers() {
-	if n.cfg.Quorum.Policy != quorum.Stop || !n.votes() || n.mayGoOn() || !n.runsSomething() || n.broken == goOnAlone {
-		return
+// mustStop tells that others take what runs here when stopLimit is over. They do not if they know of the maintenance here.
+func (n *Node) mustStop() bool {
+	if n.cfg.Quorum.Policy != quorum.Stop || !n.votes() || !n.runsSomething() {
+		return false
 	}
-	if n.handsOff() && n.lastConfirmed().After(n.maint.Since) {
-		return // the others know that nothing is stopped here, and take nothing
+	return !n.handsOff() || !n.lastConfirmed().After(n.maint.Since)
+}
+
+// timeLeft is for the watchdog. Its usual time would end behind stopLimit if the daemon hangs some time after a cut.
+func (n *Node) timeLeft() time.Duration {
+	if !n.mustStop() || n.broken == watchdogAsUsual {
+		return 0
+	}
+	left := n.stopLimit().Sub(n.now)
+	switch {
+	case !n.mayGoOn():
+		return max(left, time.Nanosecond)
+	case n.partner() == nil: // it may not know yet that it is cut off; if it is not, it has to live to see its next status
+		return max(left, n.cfg.Keepalive+2*time.Second)
+	}
+	return 0
+}
+
+func (n *Node) haltTimers() {
+	if n.mayGoOn() || !n.mustStop() || n.broken == goOnAlone {
+		return
 	}
 	limit := n.stopLimit()
 	p := n.partner()

@@ -35,7 +35,7 @@ func (n *Node) status(p *peer, m *message.Message) {
 		return
 	}
 	if p == n.self {
-		n.do(Alive{})
+		n.do(Alive{Within: n.timeLeft()})
 		return
 	}
 	seq, _ := hexField(m, "seq")

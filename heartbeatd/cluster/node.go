@@ -157,6 +157,7 @@ const (
 	countWhoLeft       // a node that has left lets nobody take over
 	stopCounts         // the stop of what does not run is nothing that a node which is cut off has to end in time
 	stopHalfWay        // who has begun to reset the other side resets all of it
+	watchdogAsUsual    // behind a cut the watchdog has only the time that is left
 	shootWhoReturns    // a dead node that has just begun a new run is not reset for its old one
 	joinUnheard        // who went on alone takes part again only when the other one has heard it
 	forgetPromises     // a lost node is waited for by what it said, also after a restart

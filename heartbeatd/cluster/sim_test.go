@@ -344,6 +344,9 @@ func TestRareSeeds(t *testing.T) {
 		81005317: "a group fails to start before the node is stable",
 		81009048: "the only node that saw a death tells of it, and stops",
 		81014301: "the starting of a node is sent again while it stops",
+		81027337: "a node in maintenance is asked for the group of one that has not had to stop yet",
+		81025716: "two nodes count differently who tells before them",
+		81028102: "a node that is cut off hangs before it has stopped",
 		61022182: "the machine stands still for longer than a service has to answer, and much shorter than deadtime",
 	} {
 		if w := simulate(seed, soundRules, false); len(w.errs) > 0 {
@@ -366,7 +369,7 @@ func runSeeds(first, count uint64, m mutation, limit int) []seeds.Failed {
 // on from the first seed; the log has the new number.
 var noticedAt = map[mutation]uint64{
 	deafIsAlone: 109, ignoreInitdead: 125, stuckIsReleased: 191, startOnPaper: 245, believeAnyFence: 874, forgetPromises: 61005117,
-	stopHalfWay: 71017929,
+	stopHalfWay: 71017929, watchdogAsUsual: 81028102,
 }
 
 // TestMutations takes one rule out at a time: the simulation must notice.
@@ -417,6 +420,7 @@ func TestMutations(t *testing.T) {
 		shootWhoReturns:         "resetting a node that returns from its reset",
 		forgetPromises:          "forgetting at a restart that the other node stops nothing",
 		stopHalfWay:             "resetting only a part of the other side",
+		watchdogAsUsual:         "giving the watchdog its usual time behind a cut",
 		stopCounts:              "resetting a node that runs nothing, since its stop is late",
 	} {
 		t.Run(name, func(t *testing.T) {

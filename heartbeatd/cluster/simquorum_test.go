@@ -93,9 +93,21 @@ func (w *simWorld) watchdogTime() time.Duration {
 	return w.base.Deadtime.Truncate(time.Second) + time.Second
 }
 
+// pet sets the watchdog, which goes by the clock of its machine.
+func (n *simNode) pet(a Alive) {
+	n.bites = 0
+	if now := n.w.Now(); a.Within > 0 {
+		n.bites = now + n.clock.Until(now, n.clock.Read(now).Add(a.Within))
+	}
+}
+
 // watchdog resets the machine if the daemon does nothing for so long.
 func (n *simNode) watchdog(still time.Duration) {
-	if limit := n.w.watchdogTime(); n.w.quorum != nil && still > limit {
+	limit := n.w.watchdogTime()
+	if n.bites > 0 {
+		limit = min(limit, n.bites-n.w.Now())
+	}
+	if n.w.quorum != nil && still > limit {
 		boot := n.boot
 		n.w.After(limit, func() {
 			if n.boot == boot && n.power {

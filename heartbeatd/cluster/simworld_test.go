@@ -118,6 +118,7 @@ type simNode struct {
 	promises  map[string]Promise
 	asker     quorum.Asker
 	confirmed time.Time     // of a daemon that was killed
+	bites     time.Duration // when the watchdog resets it at the latest; 0: in its usual time
 	joined    time.Duration // when it last took part again after it went on alone
 	began     time.Duration // when its daemon started
 }
@@ -376,6 +377,8 @@ func (n *simNode) carryOut(a Action) {
 				w.note("%s: sends %s", n.name, m)
 			}
 		}
+	case Alive:
+		n.pet(a)
 	case Echo:
 		if n.deaf <= w.Now() {
 			w.After(w.Between(time.Millisecond, 5*time.Millisecond), func() { n.event(Packet{Link: a.Node, Frame: a.Frame}) })

@@ -23,7 +23,7 @@ func (d *Daemon) perform(actions []cluster.Action) {
 			}
 			continue
 		case cluster.Alive:
-			d.watchdog.Pet()
+			d.watchdog.PetWithin(a.Within)
 			d.service.Alive(time.Now())
 			d.noteConfirmed()
 			continue

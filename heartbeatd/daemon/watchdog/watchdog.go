@@ -37,12 +37,17 @@ type Device struct {
 	fd   int
 	log  Logger
 
+	usual, seconds int // its timeout, and that which it has now
+
 	noWayOut bool // it cannot be disarmed
 	leaving  bool // it would have been, if it could
 }
 
 // sysfs is /sys; tests have one of their own.
 var sysfs = "/sys"
+
+// setTimeout asks the driver; tests have one of their own.
+var setTimeout = func(fd, seconds int) error { return unix.IoctlSetPointerInt(fd, unix.WDIOC_SETTIMEOUT, seconds) }
 
 // longest are the times in seconds that are tried for a device that is left running, from that of
 // softdog down to what old hardware takes.
@@ -68,7 +73,8 @@ func Open(path string, deadtime time.Duration, log Logger) *Device {
 	d := &Device{path: path, fd: fd, log: log}
 	log.Log(hlog.Info, fmt.Sprintf("Using watchdog device: %s", path))
 	sec := Timeout(deadtime)
-	if err := unix.IoctlSetPointerInt(fd, unix.WDIOC_SETTIMEOUT, sec); err != nil {
+	d.usual, d.seconds = sec, sec
+	if err := setTimeout(fd, sec); err != nil {
 		log.Log(hlog.Error, fmt.Sprintf("WDIOC_SETTIMEOUT: Failed to set watchdog timer to %d seconds.", sec))
 	} else {
 		log.Log(hlog.Info, fmt.Sprintf("Set watchdog timer to %d seconds.", sec))
@@ -99,6 +105,25 @@ func (d *Device) Pet() {
 		d.log.Log(hlog.Crit, fmt.Sprintf("Watchdog write failure: closing %s!", d.path))
 		d.close()
 	}
+}
+
+// PetWithin is Pet for a machine that has to be reset within a time if nothing more comes; 0 is the usual one. A driver
+// that does not take so short a time keeps the one that it has.
+func (d *Device) PetWithin(within time.Duration) {
+	if !d.Armed() {
+		return
+	}
+	seconds := d.usual
+	if within > 0 {
+		seconds = min(seconds, int(within/time.Second))
+	}
+	if seconds == 0 {
+		return // the last one runs out
+	}
+	if seconds != d.seconds && setTimeout(d.fd, seconds) == nil {
+		d.seconds = seconds
+	}
+	d.Pet()
 }
 
 // Disarm writes the magic character and closes the device: the machine is not
@@ -132,7 +157,7 @@ func (d *Device) Leave() {
 	}
 	when := "a short time"
 	for _, sec := range longest {
-		if unix.IoctlSetPointerInt(d.fd, unix.WDIOC_SETTIMEOUT, sec) == nil {
+		if setTimeout(d.fd, sec) == nil {
 			when = (time.Duration(sec) * time.Second).String()
 			break
 		}

@@ -138,3 +138,28 @@ func TestFailures(t *testing.T) {
 		t.Errorf("V refused: %q", log)
 	}
 }
+
+func TestTimeoutFollowsTheTimeThatIsLeft(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "watchdog")
+	if err := os.WriteFile(path, nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	var set []int
+	driver := setTimeout
+	defer func() { setTimeout = driver }()
+	setTimeout = func(_, seconds int) error {
+		set = append(set, seconds)
+		return nil
+	}
+	d := Open(path, 3*time.Second, new(lines))
+	for _, ms := range []time.Duration{0, 9000, 3900, 3100, 1000, 900, 0} {
+		d.PetWithin(ms * time.Millisecond)
+	}
+	d.Disarm()
+	if want := []int{4, 3, 1, 4}; !reflect.DeepEqual(set, want) {
+		t.Errorf("timeouts %v, want %v", set, want)
+	}
+	if got, err := os.ReadFile(path); err != nil || string(got) != strings.Repeat("\x00", 6)+"V" {
+		t.Errorf("written: %q, %v; want nothing in the last second", got, err)
+	}
+}
