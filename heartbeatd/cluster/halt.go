@@ -76,7 +76,7 @@ func (n *Node) timeLeft() time.Duration {
 }
 
 func (n *Node) haltTimers() {
-	if n.mayGoOn() || !n.mustStop() || n.broken == goOnAlone {
+	if !n.mustStop() || n.mayGoOn() || n.broken == goOnAlone {
 		return
 	}
 	limit := n.stopLimit()
