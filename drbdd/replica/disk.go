@@ -66,27 +66,40 @@ func (b *backing) submit(d Disk, f func(DiskDone)) {
 			v.forceDetach(b)
 		})
 	}
-	r.disks[d.ID] = func(done DiskDone) {
-		late.stop()
-		b.pending--
-		v.count.Local--
-		switch d.Op {
-		case Read:
-			if done.OK {
-				v.count.ReadKiB += uint64(d.Size) / 1024
-			}
-		case Write, Discard, Zero:
-			if done.OK {
-				v.count.WrittenKiB += uint64(d.Size) / 1024
-			}
-			if !d.FUA || !done.OK { // of a failed write a part may be in the cache
-				b.dirtyWrites++
-			}
-		}
-		f(done)
-		b.idle()
-	}
+	r.disks[d.ID] = diskIO{b: b, op: d.Op, fua: d.FUA, size: d.Size, late: late, then: f}
 	r.do(d)
+}
+
+// diskIO is a Disk action under way.
+type diskIO struct {
+	b    *backing
+	op   Op
+	fua  bool
+	size uint32
+	late *timer // disk-timeout
+	then func(DiskDone)
+}
+
+func (io *diskIO) ended(done DiskDone) {
+	b, v := io.b, io.b.v
+	io.late.stop()
+	b.pending--
+	v.count.Local--
+	switch io.op {
+	case Read:
+		if done.OK {
+			v.count.ReadKiB += uint64(io.size) / 1024
+		}
+	case Write, Discard, Zero:
+		if done.OK {
+			v.count.WrittenKiB += uint64(io.size) / 1024
+		}
+		if !io.fua || !done.OK { // of a failed write a part may be in the cache
+			b.dirtyWrites++
+		}
+	}
+	io.then(done)
+	b.idle()
 }
 
 // idle ends what waits for the disk to be quiet.

@@ -52,7 +52,9 @@ func (rs *ranges) free(i int) bool { return !slices.ContainsFunc(rs.list[:i], rs
 
 // leave removes an entry, also one that still waits, and runs those that may run now.
 func (rs *ranges) leave(s *span) {
-	rs.list = slices.DeleteFunc(rs.list, func(o *span) bool { return o == s })
+	if i := slices.Index(rs.list, s); i >= 0 {
+		rs.list = slices.Delete(rs.list, i, i+1)
+	}
 	var ready []*span
 	for i, o := range rs.list {
 		if !o.running && o.conflicts(s) && rs.free(i) {

@@ -21,7 +21,7 @@ type Resource struct {
 	out     []Action
 	timers  timers
 	lastID  uint64
-	disks   map[uint64]func(DiskDone)
+	disks   map[uint64]diskIO
 	metas   map[uint64]func(ok bool)
 	helpers map[uint64]func(code int)
 	sent    map[uint64]func()
@@ -57,7 +57,7 @@ type Resource struct {
 func New(cfg Config, seed uint64) *Resource {
 	r := &Resource{
 		name: cfg.Name, strict: cfg.StrictOrder, opts: cfg.Options, dice: random.Source(seed),
-		disks: map[uint64]func(DiskDone){}, metas: map[uint64]func(bool){},
+		disks: map[uint64]diskIO{}, metas: map[uint64]func(bool){},
 		helpers: map[uint64]func(int){}, sent: map[uint64]func(){},
 	}
 	r.tl.reset()
@@ -76,9 +76,9 @@ func (r *Resource) Step(now time.Time, ev Event) []Action {
 	case Request:
 		r.request(e)
 	case DiskDone:
-		if f := r.disks[e.ID]; f != nil {
+		if io, ok := r.disks[e.ID]; ok {
 			delete(r.disks, e.ID)
-			f(e)
+			io.ended(e)
 		}
 	case MetaDone:
 		if f := r.metas[e.ID]; f != nil {

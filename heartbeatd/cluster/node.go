@@ -41,10 +41,11 @@ func parseStatus(s string) (Status, bool) {
 
 // Node is one member of the cluster. Its methods are not safe for concurrent use.
 type Node struct {
-	cfg    Config
-	dice   random.Source
-	broken mutation // a rule left out on purpose, by tests only
-	parse  parser
+	cfg     Config
+	dice    random.Source
+	broken  mutation // a rule left out on purpose, by tests only
+	parse   parser
+	encoded func(m *message.Message, s Send) // tells a simulation what is in a frame; else nil
 
 	now  time.Time
 	acts []Action

@@ -50,6 +50,9 @@ func (n *Node) send(m *message.Message) {
 	}
 	m.Set("ttl", strconv.Itoa(n.cfg.HopFudge+len(n.peers)+len(n.pings)))
 	s := n.encode(t, m)
+	if n.encoded != nil {
+		n.encoded(m, s)
+	}
 	if !ns {
 		n.history.add(seq, s, n.now)
 		n.loop = append(n.loop, m)

@@ -51,6 +51,9 @@ func (s *simAlerts) learns(n *simNode) {
 			delete(s.know, simRun{n.i, n.boot, a.Node})
 		}
 	}
+	if len(n.core.alerts.told) == 0 {
+		return
+	}
 	for group, on := range s.runs {
 		run := simRun{node: n.i, boot: n.boot}
 		if _, ok := n.core.alerts.told[string(AlertMoved)+" "+group+" "+on]; ok && !slices.Contains(s.saw[group], run) {

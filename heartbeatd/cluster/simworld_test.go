@@ -244,6 +244,8 @@ func (n *simNode) startWith(saved Saved, again bool) {
 	n.placementBegins(saved)
 	n.core, n.began = New(c, w.Uint64(), saved), w.Now()
 	n.core.broken, n.core.parse = w.mutation, w.reader.parse
+	core := n.core
+	core.encoded = func(m *message.Message, s Send) { w.reader.sent(m, s, core.cfg.Keys) }
 	n.silent = max(n.silent, w.Now())
 	w.note("%s: daemon starts, generation %d %+v", n.name, n.gen, saved)
 	n.event(Tick{})
@@ -280,7 +282,7 @@ func (n *simNode) step(ev Event) {
 		panic(fmt.Sprintf("seed %d: %s spins: now %s next %s", n.w.seed, n.name, n.core.now, n.core.Next()))
 	}
 	now := n.clock.Read(n.w.Now())
-	acts := append(make([]Action, 0, 8), n.core.Step(now, ev)...)
+	acts := append(make([]Action, 0, 8), n.core.Step(now, ev)...) // what they cause may step the core again
 	n.w.alerts.learns(n)
 	ended := false
 	for _, a := range acts {

@@ -20,6 +20,7 @@ type World struct {
 	events queue
 	timers []*Timer
 	order  uint64
+	spare  []Event // allocated together: a simulation makes little else as often
 }
 
 // NewWorld makes an empty world at time 0.
@@ -55,7 +56,11 @@ func (w *World) After(d time.Duration, call func()) *Event {
 		d = 0
 	}
 	w.order++
-	e := &Event{call: call}
+	if len(w.spare) == 0 {
+		w.spare = make([]Event, 64)
+	}
+	e := &w.spare[0]
+	w.spare, e.call = w.spare[1:], call
 	w.events.push(entry{w.now + d, w.order, e})
 	return e
 }

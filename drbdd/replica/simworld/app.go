@@ -231,6 +231,7 @@ func (n *node) complete(c replica.Complete) {
 		}
 		got = b.data
 		delete(n.bufs.live, r.buf)
+		n.bufs.spare = append(n.bufs.spare, b)
 	}
 	if c.From != 0 {
 		b := n.bufs.use(c.From, "Complete")

@@ -10,8 +10,9 @@ import (
 // from the event that names it until the core frees it or completes the request
 // it came with.
 type buffers struct {
-	n    *node
-	live map[replica.Buf]*buffer
+	n     *node
+	live  map[replica.Buf]*buffer
+	spare []*buffer // that were freed
 }
 
 type buffer struct {
@@ -24,7 +25,14 @@ type buffer struct {
 func (b *buffers) give(p payload, size int, req uint64) replica.Buf {
 	b.n.w.lastBuf++
 	id := replica.Buf(b.n.w.lastBuf)
-	b.live[id] = &buffer{data: p, size: size, req: req}
+	var x *buffer
+	if n := len(b.spare); n > 0 {
+		x, b.spare = b.spare[n-1], b.spare[:n-1]
+	} else {
+		x = &buffer{}
+	}
+	*x = buffer{data: p, size: size, req: req}
+	b.live[id] = x
 	return id
 }
 
@@ -49,6 +57,8 @@ func (b *buffers) free(id replica.Buf, what string) {
 		b.n.w.fail("contract", "%s: %s gives back buffer %d, which is not the core's (any more)", b.n, what, id)
 	case x.req != 0:
 		b.n.w.fail("contract", "%s: %s gives back buffer %d, which belongs to request %d", b.n, what, id, x.req)
+	default:
+		b.spare = append(b.spare, x)
 	}
 	delete(b.live, id)
 }

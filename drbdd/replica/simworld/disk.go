@@ -24,6 +24,8 @@ type disk struct {
 	writeErr   float64
 	lastErr    time.Duration // when an error was given last
 	everFailed bool
+
+	spare []*diskIO // that have ended
 }
 
 // diskIO is a Disk action under way.
@@ -33,6 +35,25 @@ type diskIO struct {
 	seq   uint64  // of the store when it began, for a flush
 	done  *sim.Event
 	slots []int
+	boot  int    // of the daemon that began it
+	ends  func() // when its time has come
+}
+
+// newIO is an I/O that has not begun. Most of what a world allocates would be these.
+func (d *disk) newIO(a replica.Disk) (io *diskIO) {
+	if n := len(d.spare); n > 0 {
+		io, d.spare = d.spare[n-1], d.spare[:n-1]
+	} else {
+		io = &diskIO{}
+		io.ends = func() {
+			if d.n.boot == io.boot {
+				d.finish(io)
+			}
+		}
+	}
+	io.a, io.seq, io.boot, io.slots = a, d.seq, d.n.boot, io.slots[:0]
+	io.data = payload{sectors: a.Size / 512}
+	return io
 }
 
 func (io *diskIO) writes() bool {
@@ -70,8 +91,7 @@ func (d *disk) latency() time.Duration {
 // start begins a Disk action.
 func (d *disk) start(a replica.Disk) {
 	w := d.n.w
-	io := &diskIO{a: a, seq: d.seq}
-	io.data.sectors = a.Size / 512
+	io := d.newIO(a)
 	if a.Op != replica.Flush {
 		if a.Size == 0 || a.Size%512 != 0 || a.Sector+uint64(a.Size/512) > d.size {
 			w.fail("contract", "%s: %s at %d+%d beyond a disk of %d sectors", d.n, a.Op, a.Sector, a.Size, d.size)
@@ -114,19 +134,14 @@ func (d *disk) start(a replica.Disk) {
 	}
 	d.flying[a.ID] = io
 	for _, s := range io.slots {
-		w.checkMarked(d.v, s, "a write to it began on "+d.n.String())
+		w.checkMarked(d.v, s, d.n.beginsWrite)
 	}
-	boot := d.n.boot
 	late := d.latency()
 	if a.Op == replica.Flush && !w.calm {
 		late += d.flushes
 		d.n.lateFlush(d.v.nr, late)
 	}
-	io.done = w.After(late, func() {
-		if d.n.boot == boot {
-			d.finish(io)
-		}
-	})
+	io.done = w.After(late, io.ends)
 }
 
 // hurry ends soon what was to take long.
@@ -136,15 +151,10 @@ func (d *disk) hurry() {
 		ids = append(ids, id)
 	}
 	sortIDs(ids)
-	boot := d.n.boot
 	for _, id := range ids {
 		io := d.flying[id]
 		io.done.Cancel()
-		io.done = d.n.w.After(d.latency(), func() {
-			if d.n.boot == boot {
-				d.finish(io)
-			}
-		})
+		io.done = d.n.w.After(d.latency(), io.ends)
 	}
 }
 
@@ -190,6 +200,7 @@ func (d *disk) finish(io *diskIO) {
 	default:
 		d.land(io, func() bool { return ok || w.Chance(0.5) }, ok && io.a.FUA)
 	}
+	d.spare = append(d.spare, io)
 	d.n.event(ev)
 }
 

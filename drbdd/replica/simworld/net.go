@@ -27,7 +27,7 @@ type end struct {
 	up     bool // Up was delivered
 	full   bool // the core takes no more from the data socket
 	closed bool // nothing may come any more: HangUp, Down, or the process is gone
-	out    map[wire.Socket]*link
+	out    [wire.MetaSocket + 1]*link
 	// What Integrity said.
 	sendAlg, recvAlg string
 	timeout          time.Duration
@@ -46,6 +46,7 @@ type link struct {
 	last     time.Duration // when the newest arrives
 	progress time.Duration // when something was handed to the network last
 	wake     *sim.Event
+	woken    func()
 	stall    *sim.Event
 }
 
@@ -53,6 +54,7 @@ type link struct {
 // travels as versions.
 type parcel struct {
 	head  []byte
+	room  [48]byte // for most heads
 	bulk  bool
 	data  payload
 	size  int
@@ -62,6 +64,14 @@ type parcel struct {
 }
 
 func (p *parcel) bytes() int { return len(p.head) + p.size }
+
+// behindFirst is a queue without its oldest parcel. Most have no other, and keep their memory.
+func behindFirst(q []*parcel) []*parcel {
+	if len(q) == 1 {
+		return q[:0]
+	}
+	return q[1:]
+}
 
 var sockets = [...]wire.Socket{wire.DataSocket, wire.MetaSocket}
 
@@ -111,12 +121,17 @@ func (w *world) connect() {
 	c := &connection{w: w, nr: w.conns, dialect: d}
 	resolve := w.Intn(2)
 	for i, n := range w.nodes {
-		c.ends[i] = &end{c: c, n: n, boot: n.boot, out: map[wire.Socket]*link{}, timeout: n.dial.Timeout}
+		c.ends[i] = &end{c: c, n: n, boot: n.boot, timeout: n.dial.Timeout}
 		n.end = c.ends[i]
 	}
 	for i, e := range c.ends {
 		for _, s := range sockets {
-			e.out[s] = &link{c: c, from: e, to: c.ends[1-i], sock: s, room: w.p.netRoom}
+			l := &link{c: c, from: e, to: c.ends[1-i], sock: s, room: w.p.netRoom}
+			l.woken = func() {
+				l.wake = nil
+				l.deliver()
+			}
+			e.out[s] = l
 		}
 	}
 	w.open = append(w.open, c)
@@ -168,15 +183,15 @@ func (e *end) send(a replica.Send) {
 		w.fail("wire", "%s: %s for volume %d in version %d", e.n, a.Cmd, a.Vol, e.c.dialect.Version)
 	}
 	d := e.c.dialect
-	x.head = append(d.AppendHead(make([]byte, 0, 48), p, x.size+len(a.Extra)), a.Extra...)
-	l := e.out[a.Sock]
-	if l == nil {
+	x.head = append(d.AppendHead(x.room[:0], p, x.size+len(a.Extra)), a.Extra...)
+	if a.Sock != wire.DataSocket && a.Sock != wire.MetaSocket {
 		w.fail("contract", "%s: Send %s on socket %d", e.n, a.Cmd, a.Sock)
 		return
 	}
 	if w.out != nil {
-		w.note("%s >%s %s size=%d", e.n, a.Sock, p, a.Size)
+		w.note("%s >%s %s size=%d", e.n, a.Sock, p.String(), a.Size)
 	}
+	l := e.out[a.Sock]
 	l.queue = append(l.queue, x)
 	l.pump()
 	l.watch()
@@ -190,7 +205,7 @@ func (l *link) pump() {
 		if len(l.net) > 0 && l.bytes+x.bytes() > l.room {
 			return
 		}
-		l.queue = l.queue[1:]
+		l.queue = behindFirst(l.queue)
 		if l.c.broken {
 			l.handed(x)
 			continue
@@ -216,12 +231,7 @@ func (l *link) handed(x *parcel) {
 }
 
 // arm waits for the oldest packet under way.
-func (l *link) arm() {
-	l.wake = l.c.w.After(l.net[0].at-l.c.w.Now(), func() {
-		l.wake = nil
-		l.deliver()
-	})
-}
+func (l *link) arm() { l.wake = l.c.w.After(l.net[0].at-l.c.w.Now(), l.woken) }
 
 // watch tells the core when sending makes no progress.
 func (l *link) watch() {
@@ -242,13 +252,19 @@ func (l *link) watch() {
 
 // event gives an event of the connection to the core, if it is still its.
 func (e *end) event(ev replica.Event) {
-	e.n.post(func() {
-		if !e.closed && e.n.boot == e.boot {
-			e.n.step(ev)
-		} else if p, ok := ev.(replica.Packet); ok && p.Buf != 0 && e.n.boot == e.boot {
-			delete(e.n.bufs.live, p.Buf) // it never got there
-		}
-	})
+	if e.n.asleep() {
+		e.n.post(func() { e.arrives(ev) })
+		return
+	}
+	e.arrives(ev)
+}
+
+func (e *end) arrives(ev replica.Event) {
+	if !e.closed && e.n.boot == e.boot {
+		e.n.step(ev)
+	} else if p, ok := ev.(replica.Packet); ok && p.Buf != 0 && e.n.boot == e.boot {
+		delete(e.n.bufs.live, p.Buf) // it never got there
+	}
 }
 
 // deliver hands the oldest packet to the receiver, if it is time and somebody is
@@ -278,7 +294,7 @@ func (l *link) deliver() {
 	if !l.to.up || l.to.n.asleep() || l.sock == wire.DataSocket && (l.to.full || l.to.n.starved > w.Now()) {
 		return // kick
 	}
-	l.net = l.net[1:]
+	l.net = behindFirst(l.net)
 	l.bytes -= x.bytes()
 	l.pump()
 	if len(l.net) > 0 && l.wake == nil {

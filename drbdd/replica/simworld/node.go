@@ -15,6 +15,8 @@ type node struct {
 	i     int
 	clock sim.Clock
 
+	beginsWrite string // for reports, made once
+
 	core    Core // nil: the daemon does not run
 	boot    int  // counts starts and ends of the daemon
 	power   bool
@@ -70,6 +72,7 @@ func newNode(w *world, i int) *node {
 	n.clock = sim.Clock{Start: time.Unix(1700000000+int64(w.Intn(1000000)), 0), Drift: (w.Float() - 0.5) * 0.01}
 	n.version, n.features = w.p.version[i], w.p.features[i]
 	n.net, n.tick = w.p.net, w.NewTimer(n.ticks)
+	n.beginsWrite = "a write to it began on " + n.String()
 	return n
 }
 
