@@ -34,6 +34,7 @@ type promotion struct {
 	force  bool
 	forced bool // the data was declared to be good
 	tries  int
+	began  uint64 // generations that had begun before the last try
 	waited bool
 	alone  bool // the peer does not seem to have this volume
 	done   func(wire.Result)
@@ -70,6 +71,7 @@ func (p *promotion) try(c state.Change) {
 		c.Val &^= wire.PdskMask
 	}
 	p.tries++
+	p.began = v.generation.begun
 	v.request(c, func(rc wire.Result) {
 		has := func(m wire.State) bool { return c.Mask&m != 0 }
 		again := func(c state.Change) {
@@ -163,6 +165,8 @@ func (p *promotion) promoted() {
 	}
 	u := &b.super.UUIDs
 	switch alone := v.st.Conn < wire.Connected || v.st.PDisk <= wire.Failed; {
+	case p.forced && p.began != v.generation.begun && v.st.Conn < wire.Connected:
+		// The peer was declared outdated with it. A second generation would drop the one that both have in common.
 	case p.forced || alone && v.shared():
 		v.newCurrent()
 	case v.st.Conn < wire.Connected:

@@ -2,6 +2,7 @@ package replica
 
 import (
 	"example.org/classicha.git/drbdd/metadata"
+	"example.org/classicha.git/drbdd/replica/gi"
 	"example.org/classicha.git/drbdd/replica/state"
 	"example.org/classicha.git/drbdd/wire"
 )
@@ -10,9 +11,10 @@ import (
 // although they say that it lacks blocks: then whoever goes on alone begins the next one, or nobody would
 // find out that both did.
 type generation struct {
-	peerSynced  bool // the target of our resync was told that nothing is left, and may have ended it
-	peerMayHave bool // as far as the disk tells: this node forgot; or the peer has not heard yet of a resync
-	due         bool // the next one begins before I/O goes on
+	peerSynced  bool   // the target of our resync was told that nothing is left, and may have ended it
+	peerMayHave bool   // as far as the disk tells: this node forgot; or the peer has not heard yet of a resync
+	due         bool   // the next one begins before I/O goes on
+	begun       uint64 // how many have, in this life of the volume
 }
 
 // compared tells that it is known what the peer has.
@@ -70,16 +72,17 @@ func (v *volume) newCurrent() {
 
 // replaceCurrent begins a new generation of data that the peer lacks already. A Primary that lost it, in
 // the middle of a resync or without a disk, finds by the identifier that others have written since. The bitmap
-// keeps its base, which is what the peer's disk has; no disk has the generation that ends.
+// keeps its base, which is what the peer's disk has.
 func (v *volume) replaceCurrent() {
 	x := v.r.randomUUID()
-	v.dsk.super.UUIDs.SetCurrent(x, v.st.Role == wire.Primary)
+	gi.ReplaceCurrent(&v.dsk.super.UUIDs, x, v.st.Role == wire.Primary)
 	v.recordCurrent(x)
 }
 
 // recordCurrent puts the generation x on disk.
 func (v *volume) recordCurrent(x uint64) {
 	b := v.dsk
+	v.generation.begun++
 	v.exposed.before, v.exposed.unwritten = v.seen(), x
 	v.expose(b.super.UUIDs.Current)
 	v.logUUIDs("new current UUID")

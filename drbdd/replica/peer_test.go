@@ -189,3 +189,31 @@ func TestDiskFailsWithinTheHandshake(t *testing.T) {
 		t.Errorf("%s, the peer's disk %s; want it refused", v.Conn, v.Pdsk)
 	}
 }
+
+// A write of the last connection is still in the disk. The peer is looked for when it has ended and is stable.
+func TestNoConnectionBeforeOldWritesAreStable(t *testing.T) {
+	h := newHost(t, true)
+	h.meet(0x1235)
+	h.state(wire.WFConnection, wire.UpToDate, wire.DUnknown)
+	h.state(wire.Connected, wire.UpToDate, wire.UpToDate)
+	var open []replica.Disk
+	hangs := func(a replica.Action) bool {
+		d, ok := a.(replica.Disk)
+		if ok {
+			open = append(open, d)
+		}
+		return ok
+	}
+	h.run(hangs, replica.Packet{Sock: wire.DataSocket, Cmd: wire.CmdData, Buf: h.buf(), Size: 4096, Body: wire.Data{BlockID: 7, Seq: 1}})
+	h.dialing = false
+	h.run(hangs, replica.Down{Cause: wire.BrokenPipe})
+	var ended []replica.Op
+	for len(open) > 0 && !h.dialing {
+		d := open[0]
+		open, ended = open[1:], append(ended, d.Op)
+		h.run(hangs, replica.DiskDone{ID: d.ID, OK: true})
+	}
+	if len(ended) == 0 || !h.dialing || ended[len(ended)-1] != replica.Flush {
+		t.Errorf("looks for the peer: %v, after %v; want it after the write and a flush", h.dialing, ended)
+	}
+}

@@ -28,9 +28,9 @@ func (v *volume) gotState(w wire.State) {
 	if ps.Conn == wire.SyncTarget && v.rs != nil && !v.rs.target {
 		v.generation.peerMayHave = false // its data has the identifier of the resync now
 	}
-	if v.peer.owesAttach && os.Disk == wire.Negotiating && (ps.Disk >= wire.Negotiating || disk != os.PDisk) {
+	if v.peer.owesAttach && os.Disk == wire.Negotiating && (ps.Disk >= wire.Negotiating || disk != os.PDisk || ps.PDisk <= wire.Failed) {
 		// It does not know of this disk yet: its answer begins with identifiers. Nor does one that tells of the loss of
-		// its own disk. What it says of ours is of before it was detached; the answer follows when it hears that
+		// its own disk, or of ours. What it says of ours is of before it was attached; the answer follows when it hears that
 		// there is one again.
 		if ps.Disk < wire.Negotiating {
 			v.apply(state.SetPDisk(disk), true)
@@ -159,6 +159,9 @@ func (v *volume) takeState(ps state.State, disk wire.DiskState, conn wire.ConnSt
 	if serves && v.st.Disk == wire.UpToDate && v.peerMayWrite() && !v.dsk.gone() {
 		v.nextGeneration()
 	}
+	if serves && v.st.Disk == wire.Outdated {
+		v.sendState() // it would go on writing to a disk that nobody may read
+	}
 	if os.Conn > wire.WFReportParams && conn > wire.Connected && ps.Conn <= wire.Connected && ps.Disk != wire.Negotiating && conn != os.Conn {
 		// We want a resync, and the peer does not know it yet.
 		v.sendUUIDs(0)
@@ -187,7 +190,7 @@ func (v *volume) ownDiskWith(ps state.State, conn wire.ConnState, serves bool) (
 		if ps.Disk <= wire.Failed && v.st.Role == wire.Primary && !v.exposed.onDisk(&v.dsk.super) {
 			// It was attached to be synced from the peer, whose disk is gone by now. The application knows newer data.
 			v.logf(Error, "The own disk is older than the data with current UUID=%016X, which only the peer had", v.exposed.uuid)
-			own = min(own, wire.Outdated)
+			own, serves = min(own, wire.Outdated), false // whatever the other Primary takes it for
 		}
 		c = state.SetDisk(own)
 	}

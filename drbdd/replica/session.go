@@ -202,21 +202,38 @@ func (r *Resource) endSession(p session) {
 	r.soon(r.refence)
 }
 
-// dial looks for the peer. What an earlier connection left in the cache of a disk is made stable first: the
-// peer may have no good disk, and has no other way to make good on a flush of its applications.
+// dial looks for the peer. What an earlier connection left on the way to a disk, or in its cache, is made stable first: the
+// peer may have no good disk, and has no other way to make good on a flush of its applications. And as the target of a
+// resync it forgets the marks of what it reads here.
 func (r *Resource) dial() {
 	r.setConn(wire.WFConnection)
 	r.dialing = true
 	for _, v := range r.vols {
-		if b := v.dsk; v.unstableData() && !b.settling && (v.st.Role != wire.Primary || r.twoPrimaries()) {
-			b.settling = true
-			b.makeStable(func(bool) {
-				b.settling = false
-				r.settled()
-			})
+		if v.usable() && !v.dsk.settling && (v.st.Role != wire.Primary || r.twoPrimaries()) {
+			v.settleDisk()
 		}
 	}
 	r.settled()
+}
+
+// settleDisk holds dial back until the writes of the peer have ended, and are stable.
+func (v *volume) settleDisk() {
+	b := v.dsk
+	if v.peerIO.writes == 0 && !v.unstableData() {
+		return
+	}
+	b.settling = true
+	over := func(bool) {
+		b.settling = false
+		v.r.settled()
+	}
+	v.whenArrived(func() {
+		if v.dsk == b && v.unstableData() {
+			b.makeStable(over)
+			return
+		}
+		over(true)
+	})
 }
 
 // settled goes on with dial when no disk has to be waited for any more.

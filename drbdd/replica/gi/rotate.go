@@ -29,7 +29,22 @@ func SyncUUID(own metadata.UUIDs, random uint64) uint64 {
 // as the source, and not the former current one. Of 65536 others one is taken for it.
 func OfSync(own metadata.UUIDs) bool {
 	x := own.Bitmap &^ primaryBit
-	return x != 0 && (x == own.History0&^primaryBit+SyncOffset || x/SyncOffset == (own.Current+SyncOffset)/SyncOffset)
+	return x != 0 && x == own.History0&^primaryBit+SyncOffset || ofSyncFromCurrent(own)
+}
+
+// ofSyncFromCurrent tells that the bitmap identifier is that of a resync between disks of the current generation.
+func ofSyncFromCurrent(own metadata.UUIDs) bool {
+	return own.Bitmap&^primaryBit != 0 && own.Bitmap/SyncOffset == (own.Current+SyncOffset)/SyncOffset
+}
+
+// ReplaceCurrent begins the generation x, and leaves the bitmap its base. No other disk has the generation that ends,
+// unless a resync began from it of which the target never heard: then it is kept as history, or that disk would seem
+// to have data of its own.
+func ReplaceCurrent(own *metadata.UUIDs, x uint64, primary bool) {
+	if ofSyncFromCurrent(*own) {
+		own.History1, own.History0 = own.History0, own.Current
+	}
+	own.SetCurrent(x, primary)
 }
 
 // StartAsTarget begins a resync from the peer that sent x in P_SYNC_UUID: until it

@@ -3,6 +3,7 @@ package simworld
 import (
 	"time"
 
+	"example.org/classicha.git/drbdd/metadata"
 	"example.org/classicha.git/drbdd/replica"
 	"example.org/classicha.git/drbdd/wire"
 )
@@ -110,6 +111,11 @@ func (n *node) attach(nr int, then func(r replica.Reply)) {
 	}
 	w.checkAllMarked(w.vols[nr], "the log was applied on "+n.String())
 	v.attached = true
+	if v.fencedIn != 0 && v.fencedIn != n.boot && s.Super.Flags.Has(metadata.WasUpToDate) && s.Super.Flags.Has(metadata.PeerOutdated) {
+		// Only the memory of that daemon knew of it: a limit that docs/differences.md names.
+		w.unruly = true
+	}
+	v.fencedIn = 0
 	o := w.p.disk
 	o.ALExtents = min(o.ALExtents, 919)
 	g := w.vols[nr]

@@ -234,9 +234,11 @@ func (n *node) administrate() {
 	case 10:
 		n.order(replica.SuspendIO{Vol: nr, On: true}, nil)
 		w.After(w.Between(0, 5*time.Second), func() {
-			if n.core != nil && !n.frozen() {
-				n.order(replica.SuspendIO{Vol: nr}, nil)
-			}
+			n.post(func() { // a machine that stands still shows nobody that it is frozen
+				if n.core != nil && !n.frozen() {
+					n.order(replica.SuspendIO{Vol: nr}, nil)
+				}
+			})
 		})
 	case 12:
 		o := n.net

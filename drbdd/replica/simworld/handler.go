@@ -141,6 +141,9 @@ func (n *node) outdated(done func(code int)) {
 				if answered {
 					return
 				}
+				if v := n.vol(nr); v != nil && v.Disk == wire.Diskless {
+					n.vols[nr].fencedIn = boot
+				}
 				switch v := n.vol(nr); {
 				case v != nil && (v.Disk == wire.Inconsistent || v.Disk == wire.Diskless):
 					worst = worseOutdate(worst, 3)

@@ -175,6 +175,9 @@ func (w *world) treat(n *node) {
 			n.powerOff(time.Second)
 			return
 		}
+		if n.app != nil && !n.app.serving {
+			n.resign() // as the log says, each time that the peer's data is refused
+		}
 		n.connectCmd()
 		n.ready = false
 		return
@@ -195,6 +198,9 @@ func (w *world) treat(n *node) {
 			if n.app != nil {
 				n.stopApp() // it would lose its data
 				return
+			}
+			if view.Role == wire.Primary { // of a promotion that got no further than some volumes
+				n.roles(0, func(nr int) replica.Verb { return replica.SecondaryCmd{Vol: nr} }, func(bool) {})
 			}
 			n.order(replica.Disconnect{}, nil)
 			return

@@ -332,12 +332,15 @@ func (v *volume) promoted(n *node, force bool) {
 		// application goes on with, maybe beside another Primary: two histories.
 		src = n.i
 	}
+	if y := n.peer().vol(v.nr); force && x.Conn < wire.Connected && y != nil && y.Role == wire.Primary {
+		w.unruly = true // the administrator's split brain, with a peer whose promotion is about to end
+	}
 	l := &v.lin[src]
 	if l.br != nil && !l.current && w.p.net.Protocol != 'C' && n.peer().app == nil {
 		l.current = v.holdsAll(src, l.br) // see forget: its disk may have all the same
 	}
 	switch {
-	case l.br == nil && !force && w.skipped != nil && (v.lin[1-src].br == nil || v.lin[1-src].br.forced || w.unruly || w.p.disk.Fencing != replica.ResourceAndStonith):
+	case l.br == nil && !force && (w.skipped != nil || v.declared) && (v.lin[1-src].br == nil || v.lin[1-src].br.forced || w.unruly || w.p.disk.Fencing != replica.ResourceAndStonith):
 		// The administrator declared both disks to be good, and they did not meet since.
 		w.unruly = w.unruly || v.lin[1-src].br != nil
 		v.fork(src, "declared to be good", false)

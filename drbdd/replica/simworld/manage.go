@@ -112,6 +112,7 @@ func (w *world) first() bool {
 	}
 	if connected && w.p.skipSync {
 		for _, v := range w.vols {
+			v.declared = true
 			n.order(replica.NewCurrentUUID{Vol: v.nr, Clear: true}, func(r replica.Reply) {
 				if ok(r) {
 					w.skipped = n

@@ -62,6 +62,7 @@ type nodeVol struct {
 	lastBad   time.Duration // when it was seen not to be good
 	led       bool          // it became Primary with good data
 	taken     time.Duration // when a command took its disk away, whatever the node was doing
+	fencedIn  int           // the run of the daemon that was to outdate the disk while it was away, 0: none
 	refused   int           // attaches in a row that failed
 	tries     int           // attach commands of the administrator since it was in sync
 	halfSince time.Duration // since when a resync is over that failed

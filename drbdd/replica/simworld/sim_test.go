@@ -32,6 +32,8 @@ func TestRareSeeds(t *testing.T) {
 		61052314: "the source has its disk back, which does not know that the target has ended the resync",
 		71007264: "a Primary gets a disk and loses it again while the peer writes its marks",
 		61035781: "the size goes back while a bitmap is received",
+		81047894: "a write of the last connection hangs in the disk of the source until the resync has begun",
+		81068517: "the source of a resync that the target never heard of is promoted alone, and the generation that both have ends",
 	} {
 		if err := simworld.Run(seed, core, nil); err != nil {
 			t.Errorf("%s: %v", corner, err)
@@ -53,6 +55,14 @@ func TestRareSeeds(t *testing.T) {
 		81006085: "a write to the peer's disk is made again on the own one",
 		81008363: "the first Primary dies within the promotion of the second",
 		81017976: "a write ends between the growth of the device and the resync of it",
+		81036841: "two Primaries lose their disks at once, and attach them behind cuts",
+		81056454: "the node that declares both disks to be good dies before it has that on record",
+		81061202: "one node is promoted by force while the other one fences it",
+		81083485: "resume-io waits on a machine that stands still, and loses its peer meanwhile",
+		81085186: "a Primary without a disk answers a write that its disk still took",
+		81088282: "a node without its disk is fenced, and boots",
+		81093632: "a promotion that got no further than one volume stands in the way of a resync",
+		81098966: "applications wait for data that the peer has gone on from",
 		32764:    "a state from before the consent to a full sync comes after its beginning",
 	} {
 		if _, err := simworld.RunTwoPrimaries(seed, core, nil); err != nil {

@@ -104,7 +104,7 @@ func (v *volume) parts(n *node, r *request) {
 	if !w.p.net.TwoPrimaries || x == nil {
 		return
 	}
-	if own := &v.lin[n.i]; own.br != nil && own.br.parent == v.served(n) && own.br.last == 0 {
+	if own := &v.lin[n.i]; own.br != nil && own.br.parent == v.served(n) && own.br.last == 0 && !v.wrote(n.i, r) {
 		*own = lineage{br: v.served(n)} // it has gone on with the peer's disk instead
 	} else if own.br != nil && own.br != v.served(n) {
 		v.mayHave(own.br, r) // rr-conflict violently: it may come back to its own

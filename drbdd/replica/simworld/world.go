@@ -65,6 +65,7 @@ type volume struct {
 	canDiscard [2]bool
 	lin        [2]lineage
 	forced     [2]bool // a promotion by force was asked for, which may have failed for another volume
+	declared   bool    // both disks were to be declared good: the peer may have heard it, though the command never ended
 	remote     [2]bool // the good data that a node had last was its peer's
 	orphan     bool    // the peer's data followed that of its last Primary without an application: whoever is next has that, as after a takeover
 	paired     bool    // both sides say Connected UpToDate/UpToDate

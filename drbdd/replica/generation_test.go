@@ -1,0 +1,51 @@
+package replica_test
+
+import (
+	"testing"
+
+	"example.org/classicha.git/drbdd/metadata"
+	"example.org/classicha.git/drbdd/replica"
+	"example.org/classicha.git/drbdd/replica/gi"
+	"example.org/classicha.git/drbdd/wire"
+)
+
+// compared is what the handshake finds between the disk of h and another.
+func (h *host) compared(peer metadata.UUIDs) int {
+	return gi.Compare(gi.CompareInput{Self: h.r.View().Volumes[0].UUIDs, Peer: peer, Version: dialect.Version}).Result
+}
+
+// The source of a resync between disks of one generation crashed at its beginning, and is promoted alone, twice. Its data
+// is the newer, whether the target has heard of that resync or not.
+func TestPromotedAfterAResyncThatHardlyBegan(t *testing.T) {
+	var resync uint64
+	h := newHostOn(t, replica.DefaultDiskOptions(), 0, func(s *metadata.Superblock, bm *metadata.Bitmap) {
+		inSync(s, bm)
+		resync = gi.StartAsSource(&s.UUIDs, gi.SyncUUID(s.UUIDs, 0x4711))
+		s.Flags |= metadata.PeerOutdated
+	})
+	for range 2 {
+		h.command(replica.PrimaryCmd{})
+		if got := h.compared(metadata.UUIDs{Current: resync}); got != 1 {
+			t.Errorf("a target that has heard of it: %d, want a resync of what is marked", got)
+		}
+		if got := h.compared(metadata.UUIDs{Current: 0x1234}); got != 2 {
+			t.Errorf("a target that has not: %d, want a full resync", got)
+		}
+		h.command(replica.SecondaryCmd{})
+	}
+}
+
+// Force makes an outdated disk good and the peer's outdated, in one step. The generation that both began from is kept.
+func TestForcedPromotionBeginsOneGeneration(t *testing.T) {
+	o := replica.DefaultDiskOptions()
+	o.Fencing = replica.ResourceOnly
+	h := newHostOn(t, o, 0, outdatedBy)
+	h.fencing = 20
+	h.command(replica.PrimaryCmd{Force: true})
+	if v := h.r.View().Volumes[0]; v.Role != wire.Primary {
+		t.Fatalf("%s %s/%s", v.Role, v.Disk, v.Pdsk)
+	}
+	if got := h.compared(metadata.UUIDs{Current: 0x9876, Bitmap: 0x1234}); got != gi.SplitBrain {
+		t.Errorf("with a peer that went on, too: %d, want a split brain that a policy may resolve", got)
+	}
+}
