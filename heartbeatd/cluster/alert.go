@@ -79,17 +79,12 @@ const (
 
 // alert tells people of a change, here or on another node that notices it, too.
 func (n *Node) alert(a Alert) {
-	ends, shared := noticed[a.Event]
-	if !shared {
+	if _, shared := noticed[a.Event]; !shared {
 		n.do(a)
 		return
 	}
-	key, over := n.alertKey(a.Event, a), n.alertKey(ends, a)
-	ended := func(k string) bool { return k == over && k != key }
-	if a.Event == AlertMoved {
-		ended = func(k string) bool { return k != key && strings.HasPrefix(k, string(AlertMoved)+" "+a.Group+" ") }
-	}
-	maps.DeleteFunc(n.alerts.told, func(k string, _ time.Time) bool { return ended(k) })
+	key, ended := n.alertKey(a.Event, a), n.endedBy(a)
+	n.forgetTold(ended)
 	if a.Event == AlertNodeDead { // what was told of the last partition does not tell the end of this one
 		delete(n.alerts.told, n.alertKey(AlertSplit, a))
 	}
@@ -103,6 +98,20 @@ func (n *Node) alert(a Alert) {
 		return
 	}
 	n.alerts.waiting = append(n.alerts.waiting, waitingAlert{a, key, n.now.Add(time.Duration(before) * alertWait), before})
+}
+
+// endedBy tells of a key that what it stands for is over with a.
+func (n *Node) endedBy(a Alert) func(key string) bool {
+	key, over := n.alertKey(a.Event, a), n.alertKey(noticed[a.Event], a)
+	if a.Event == AlertMoved {
+		return func(k string) bool { return k != key && strings.HasPrefix(k, string(AlertMoved)+" "+a.Group+" ") }
+	}
+	return func(k string) bool { return k == over && k != key }
+}
+
+// forgetTold: what has ended is news again when it comes back.
+func (n *Node) forgetTold(ended func(key string) bool) {
+	maps.DeleteFunc(n.alerts.told, func(k string, _ time.Time) bool { return ended(k) })
 }
 
 // alertKey is the same on all nodes that notice a change.
@@ -165,6 +174,7 @@ func (n *Node) alertTimers() {
 // tellPeople tells it, and the other nodes that they need not.
 func (n *Node) tellPeople(w waitingAlert) {
 	n.do(w.Alert)
+	n.forgetTold(n.endedBy(w.Alert))                                                      // by another node, while this one waited
 	wants := func(p *peer) bool { return p.alive() && (p.picture.tells || !p.res.known) } // or has not said yet
 	if slices.ContainsFunc(n.others, wants) {
 		n.send(message.New("t", typeTold, "hbd_event", w.key))

@@ -397,3 +397,17 @@ func TestAlertOfDrift(t *testing.T) {
 	w.pass(driftAfter)
 	w.expect("for fifteen", "node1: drift node2")
 }
+
+// Node2 waits to tell that a group is on node1, and hears meanwhile that people were told it is on node2. After its own
+// word they believe node1: when the group comes to node2, that is news.
+func TestAlertAfterOneThatWaited(t *testing.T) {
+	w := newParty(t, 2, nil)
+	n, group := w.nodes[1], w.cfg.Groups[0].Key
+	n.alert(Alert{Event: AlertMoved, Group: group, From: "node2", To: "node1", Reason: "there"})
+	n.toldElsewhere(n.byName["node1"], message.New("hbd_event", "moved "+group+" node2"))
+	w.pass(2 * alertWait)
+	w.told = nil
+	n.alert(Alert{Event: AlertMoved, Group: group, From: "node1", To: "node2", Reason: "here"})
+	w.pass(time.Second)
+	w.expect("the group moves", "node2: moved "+group+" node1 node2")
+}

@@ -155,6 +155,7 @@ func (n *Node) noticeGroup(g int) {
 	switch had := c.had[g]; {
 	case state == GroupStopping, state == GroupStuck: // it is here as long as it may run
 	case runs == nil:
+	case state == GroupStarting && had == n.self: // again, after a partition: the other node is about to give it up
 	case had != nil && had != runs && n.stillRuns(had, g): // both do, and people know of the one
 	case had != nil && had != runs:
 		why := ""

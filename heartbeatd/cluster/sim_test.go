@@ -347,6 +347,8 @@ func TestRareSeeds(t *testing.T) {
 		81027337: "a node in maintenance is asked for the group of one that has not had to stop yet",
 		81025716: "two nodes count differently who tells before them",
 		81028102: "a node that is cut off hangs before it has stopped",
+		81051184: "a group is slow to start again on the node that kept it through a partition",
+		81054990: "the word of a death is lost, and the daemon that told it is killed",
 		61022182: "the machine stands still for longer than a service has to answer, and much shorter than deadtime",
 	} {
 		if w := simulate(seed, soundRules, false); len(w.errs) > 0 {

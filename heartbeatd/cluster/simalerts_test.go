@@ -45,6 +45,9 @@ func (s *simAlerts) learns(n *simNode) {
 		if n.core.alerts.changes.dead[o.i] && !n.core.alerts.told[string(AlertNodeDead)+" "+o.name].IsZero() {
 			s.knows(n, o.name)
 		}
+		if n.w.lossy && o != n && n.core.alerts.changes.hearsay[o.i].by != nil {
+			s.knows(n, o.name)
+		}
 	}
 	for _, a := range n.core.alerts.waiting {
 		if a.Event == AlertNodeDead {
@@ -81,7 +84,8 @@ func (w *simWorld) heardAlert(n *simNode, a Alert) {
 	case AlertNodeDead:
 		s.dead[a.Node] = true
 		for _, o := range w.nodes {
-			if o == n || o.name != a.Node && o.core != nil && o.core.commUp && (w.side == nil || w.side[o.i] == w.side[n.i]) {
+			// Where packets get lost, the word may end with the node that would send it again.
+			if o == n || !w.lossy && o.name != a.Node && o.core != nil && o.core.commUp && (w.side == nil || w.side[o.i] == w.side[n.i]) {
 				s.knows(o, a.Node)
 			}
 		}
