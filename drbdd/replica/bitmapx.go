@@ -84,7 +84,7 @@ func (v *volume) gotBitmap(p Packet) {
 	}
 	v.bitmaps.in = nil
 	if v.st.Conn == wire.WFBitMapS {
-		v.provisional.source = false
+		v.provisional.source = 0
 		v.peer.disk = min(v.peer.disk, wire.Outdated) // it knows that it is behind, or would not have sent it
 		r.peerIsBack()
 		v.startSource()

@@ -264,7 +264,10 @@ func (v *volume) handshaken(d gi.Decision, ps state.State, disk wire.DiskState) 
 	if own == wire.Negotiating {
 		own = b.attachDisk
 	}
-	v.provisional.source = d.Conn == wire.WFBitMapS && d.Compare.Result < 0 && own == wire.Outdated
+	v.provisional.source = 0
+	if d.Conn == wire.WFBitMapS && d.Compare.Result < 0 && (own == wire.Outdated || own == wire.Consistent) {
+		v.provisional.source = own
+	}
 	v.takeState(ps, disk, d.Conn)
 }
 

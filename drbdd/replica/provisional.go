@@ -9,16 +9,16 @@ import (
 // provisional tells that the disk is called UpToDate only thanks to a peer that is there. It is recorded as what it
 // is without, and is that again when the peer is lost.
 type provisional struct {
-	source bool           // it is Outdated, and the peer has not agreed yet to be synced from it
+	source wire.DiskState // before it met newer data on a disk with errors, whose node has not agreed yet to be synced from it; 0: that is over
 	was    wire.DiskState // before it met a Primary whose I/O is frozen, and which may have newer blocks; 0: that is over
 }
 
 // flags are those of the super block while the node is not Primary.
 func (p provisional) flags(f metadata.Flags) metadata.Flags {
-	if p.source {
+	if p.source != 0 {
 		f &^= metadata.PeerOutdated
 	}
-	if p.source || p.was == wire.Outdated {
+	if p.source == wire.Outdated || p.was == wire.Outdated {
 		f &^= metadata.WasUpToDate
 	}
 	return f
@@ -27,8 +27,8 @@ func (p provisional) flags(f metadata.Flags) metadata.Flags {
 // endProvisional is called when the peer is lost.
 func (v *volume) endProvisional() {
 	alone := v.st.Role != wire.Primary && !v.dsk.gone()
-	if v.provisional.source && alone {
-		v.apply(state.Join(state.SetDisk(wire.Outdated), state.SetPDisk(wire.DUnknown)), true)
+	if v.provisional.source != 0 && alone {
+		v.apply(state.Join(state.SetDisk(v.provisional.source), state.SetPDisk(wire.DUnknown)), true)
 	}
 	if v.provisional.was != 0 && alone && v.st.Disk == wire.UpToDate {
 		v.apply(state.SetDisk(v.provisional.was), true)

@@ -179,30 +179,37 @@ func TestPrimaryIsCutOffBeforeTheResync(t *testing.T) {
 	}
 }
 
-// The peer has the newer data on a disk with errors, and this one is outdated: it is to be the source, if the peer
-// agrees. That one does not, since applications wait there; what is here is as old as before.
-func TestOutdatedSourceThatIsNotWanted(t *testing.T) {
-	var flags metadata.Flags
-	h := newHostOn(t, replica.DefaultDiskOptions(), 0, outdatedBy)
-	h.watch = func(a replica.Action) {
-		if m, ok := a.(replica.Meta); ok {
-			for _, w := range m.Writes {
-				if sb, err := metadata.ParseSuperblock(w.Data); err == nil {
-					flags = sb.Flags
+// The peer has the newer data on a disk with errors, and this one is outdated, or does not know: it is to be the source, if the
+// peer agrees. That one does not, since applications wait there; what is here is worth as little as before.
+func TestOlderSourceThatIsNotWanted(t *testing.T) {
+	o := replica.DefaultDiskOptions()
+	o.Fencing = replica.ResourceOnly
+	for was, prepare := range map[wire.DiskState]func(*metadata.Superblock, *metadata.Bitmap){wire.Outdated: outdatedBy, wire.Consistent: inSync} {
+		var flags metadata.Flags
+		h := newHostOn(t, o, 0, prepare)
+		h.watch = func(a replica.Action) {
+			if m, ok := a.(replica.Meta); ok {
+				for _, w := range m.Writes {
+					if sb, err := metadata.ParseSuperblock(w.Data); err == nil {
+						flags = sb.Flags
+					}
 				}
 			}
 		}
-	}
-	h.meet(0)
-	h.hear(wire.CmdUUIDs, wire.UUIDs{Current: 0x9876, Bitmap: 0x1234})
-	s := wire.State(0).WithRole(wire.Secondary).WithDisk(wire.Inconsistent)
-	h.hear(wire.CmdState, wire.StateInfo{State: s.WithConn(wire.WFReportParams)})
-	if v := h.r.View().Volumes[0]; v.Conn != wire.WFBitMapS || flags.Has(metadata.WasUpToDate) {
-		t.Fatalf("it is %s, on record %s", v.Conn, flags)
-	}
-	h.step(replica.Down{Cause: wire.NetworkFailure})
-	if v := h.r.View().Volumes[0]; v.Disk != wire.Outdated || flags.Has(metadata.WasUpToDate) || flags.Has(metadata.PeerOutdated) {
-		t.Errorf("it is %s, on record %s", v.Disk, flags)
+		asBefore := func() bool {
+			return flags.Has(metadata.WasUpToDate) == (was == wire.Consistent) && !flags.Has(metadata.PeerOutdated)
+		}
+		h.meet(0)
+		h.hear(wire.CmdUUIDs, wire.UUIDs{Current: 0x9876, Bitmap: 0x1234})
+		s := wire.State(0).WithRole(wire.Secondary).WithDisk(wire.Inconsistent)
+		h.hear(wire.CmdState, wire.StateInfo{State: s.WithConn(wire.WFReportParams)})
+		if v := h.r.View().Volumes[0]; v.Conn != wire.WFBitMapS || !asBefore() {
+			t.Fatalf("it was %s and is %s, on record %s", was, v.Conn, flags)
+		}
+		h.step(replica.Down{Cause: wire.NetworkFailure})
+		if v := h.r.View().Volumes[0]; v.Disk != was || !asBefore() {
+			t.Errorf("it was %s and is %s, on record %s", was, v.Disk, flags)
+		}
 	}
 }
 

@@ -63,6 +63,7 @@ func TestRareSeeds(t *testing.T) {
 		81088282: "a node without its disk is fenced, and boots",
 		81093632: "a promotion that got no further than one volume stands in the way of a resync",
 		81098966: "applications wait for data that the peer has gone on from",
+		91050805: "a Consistent disk is to be the source for newer data with errors, whose applications wait",
 		32764:    "a state from before the consent to a full sync comes after its beginning",
 	} {
 		if _, err := simworld.RunTwoPrimaries(seed, core, nil); err != nil {
