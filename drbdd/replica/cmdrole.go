@@ -57,6 +57,9 @@ func (p *promotion) try(c state.Change) {
 	if p.awaitsHandshake(c) {
 		return
 	}
+	if v.st.Disk == wire.UpToDate || v.st.PeerServes() {
+		p.forced = false // the peer came while it was being fenced: a generation of this node alone would look like a split brain
+	}
 	if !p.forced && v.st.Disk != wire.Consistent { // the peer may have outdated it while it was being fenced itself
 		c.Mask &^= wire.DiskMask
 		c.Val &^= wire.DiskMask

@@ -49,3 +49,18 @@ func TestForcedPromotionBeginsOneGeneration(t *testing.T) {
 		t.Errorf("with a peer that went on, too: %d, want a split brain that a policy may resolve", got)
 	}
 }
+
+// The peer is met while the handler of a forced promotion runs, and the disk is good without force. Both go on with the
+// generation that they have.
+func TestForceThatIsNotNeededAnyMore(t *testing.T) {
+	o := replica.DefaultDiskOptions()
+	o.Fencing = replica.ResourceOnly
+	f := &slow{host: newHostOn(t, o, 0, outdatedBy)}
+	f.do(replica.PrimaryCmd{Force: true})
+	f.meets()
+	f.ends(6)
+	f.ev(replica.Packet{Sock: wire.MetaSocket, Cmd: wire.CmdStateChgReply, Body: wire.StateReply{Result: wire.Success}})
+	if v := f.r.View().Volumes[0]; v.Role != wire.Primary || v.Pdsk != wire.UpToDate || v.UUIDs != (metadata.UUIDs{Current: 0x1235}) {
+		t.Errorf("%s %s/%s %X; want a Primary in sync, of the same generation", v.Role, v.Disk, v.Pdsk, v.UUIDs)
+	}
+}

@@ -112,8 +112,10 @@ func newsOfDisk(os, ps state.State, disk wire.DiskState) wire.DiskState {
 		if ps.Conn > wire.SyncSource || os.Disk == wire.UpToDate && ps.PDisk == wire.Inconsistent {
 			return wire.UpToDate
 		}
-	case os.Role == wire.Primary && os.Disk <= wire.Failed && os.PeerServes() && disk == wire.Consistent:
-		return wire.UpToDate // it has yet to hear that the application goes on with its disk: see ownDiskWith
+	case os.Conn == wire.Connected && os.PDisk == wire.UpToDate && disk == wire.Consistent:
+		// It has yet to hear what came of its attach, or that an application goes on with its disk: see ownDiskWith. A disk
+		// that is taken for Consistent would get no writes.
+		return wire.UpToDate
 	}
 	return disk
 }

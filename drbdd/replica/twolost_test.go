@@ -51,3 +51,18 @@ func TestOlderDiskStaysOutdatedForAnotherPrimary(t *testing.T) {
 		t.Errorf("the disk is %s, the peer was told %s; want Outdated", disk, told.Disk())
 	}
 }
+
+// The peer tells its state once more before it has heard what its attach came to. Its disk stays good, and gets the writes.
+func TestPeerRepeatsThatItAttaches(t *testing.T) {
+	h := newHost(t, true)
+	h.meet(0)
+	h.hear(wire.CmdState, wire.StateInfo{State: wire.State(0).WithRole(wire.Secondary).WithConn(wire.WFReportParams).WithDisk(wire.Diskless)})
+	h.hear(wire.CmdUUIDs, wire.UUIDs{Current: 0x1234})
+	attaching := wire.State(0).WithPeer(wire.Secondary).WithConn(wire.Connected).WithDisk(wire.Negotiating).WithPdsk(wire.UpToDate)
+	for _, role := range []wire.Role{wire.Secondary, wire.Primary} {
+		h.hear(wire.CmdState, wire.StateInfo{State: attaching.WithRole(role)})
+		if v := h.r.View().Volumes[0]; v.Conn != wire.Connected || v.Pdsk != wire.UpToDate {
+			t.Errorf("the peer is %s: %s, its disk %s", role, v.Conn, v.Pdsk)
+		}
+	}
+}

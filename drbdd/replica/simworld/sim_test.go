@@ -64,6 +64,8 @@ func TestRareSeeds(t *testing.T) {
 		81093632: "a promotion that got no further than one volume stands in the way of a resync",
 		81098966: "applications wait for data that the peer has gone on from",
 		91050805: "a Consistent disk is to be the source for newer data with errors, whose applications wait",
+		91064127: "a forced promotion waits for its fence-peer until the disk is synced",
+		91064976: "a node is promoted between its attach and the peer's answer",
 		32764:    "a state from before the consent to a full sync comes after its beginning",
 	} {
 		if _, err := simworld.RunTwoPrimaries(seed, core, nil); err != nil {
