@@ -64,3 +64,18 @@ func TestForceThatIsNotNeededAnyMore(t *testing.T) {
 		t.Errorf("%s %s/%s %X; want a Primary in sync, of the same generation", v.Role, v.Disk, v.Pdsk, v.UUIDs)
 	}
 }
+
+// A script skips the first sync on both nodes at the same moment. They do not go on as if they had one generation.
+func TestBothSkipTheFirstSync(t *testing.T) {
+	h := newHost(t, false)
+	h.meet(metadata.JustCreated)
+	h.hear(wire.CmdState, wire.StateInfo{State: wire.State(0).WithRole(wire.Secondary).WithConn(wire.WFReportParams).WithDisk(wire.Inconsistent)})
+	h.command(replica.NewCurrentUUID{Clear: true})
+	if v := h.r.View().Volumes[0]; v.Conn != wire.Connected || v.Pdsk != wire.UpToDate {
+		t.Fatalf("%s %s/%s", v.Conn, v.Disk, v.Pdsk)
+	}
+	h.hear(wire.CmdUUIDs, wire.UUIDs{Current: 0x9876, Bitmap: metadata.JustCreated, Flags: wire.UUIDSkipInitialSync})
+	if conn := h.r.View().Volumes[0].Conn; conn != wire.StandAlone {
+		t.Errorf("%s, want StandAlone", conn)
+	}
+}

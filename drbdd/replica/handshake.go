@@ -146,6 +146,11 @@ func (v *volume) gotUUIDs(u wire.UUIDs) {
 			v.apply(state.Join(state.SetDisk(wire.UpToDate), state.SetPDisk(wire.UpToDate)), true)
 			b.syncSuper(nil)
 			v.sendState()
+		} else if u.Flags&wire.UUIDSkipInitialSync != 0 && v.st.Disk == wire.UpToDate && u.Current&^1 != b.super.UUIDs.Current&^1 {
+			// They would mirror with two generations, until the next connection takes that for a split brain.
+			v.logf(Error, "Both nodes have skipped the initial sync at once: connect again, one of them with --discard-my-data")
+			r.disconnected()
+			return
 		}
 	}
 	if alone && v.st.PeerServes() {

@@ -40,6 +40,7 @@ type appReq struct {
 	net       part
 	proto     byte // protocol it was sent with
 	since     time.Time
+	disk      *backing // that the volume had when it was issued
 	hotOn     *backing // holds extents of its activity log
 	inSync    bool     // P_RS_WRITE_ACK: both may clear the bits
 	clears    *rsBlock // sent during a resync
@@ -246,7 +247,7 @@ func (v *volume) issue(q *appReq, local, remote bool) {
 	if q.inTL {
 		r.tl.ghost(q)
 	}
-	q.starting, q.issued = false, true
+	q.starting, q.issued, q.disk = false, true, b
 	q.local, q.net, q.done, q.since, q.inSync, q.lostThere, q.marked = partNone, partNone, false, r.now, false, false, nil
 	if remote {
 		q.net = partPending
@@ -387,7 +388,9 @@ func (v *volume) finish(q *appReq) {
 	if b == nil {
 		return
 	}
-	if !(q.local == partOK && q.net == partOK) && q.local+q.net != 2*partNone && q.marked != b {
+	// A disk that came later was compared with the peer's since: its resync may be over, and a mark would stay.
+	both, neither := q.local == partOK && q.net == partOK, q.local+q.net == 2*partNone
+	if !both && !neither && q.marked != b && q.disk == b {
 		b.oos(q.Sector, q.Size)
 	}
 	if q.hotOn == b {

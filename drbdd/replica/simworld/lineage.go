@@ -336,8 +336,8 @@ func (v *volume) promoted(n *node, force bool) {
 		w.unruly = true // the administrator's split brain, with a peer whose promotion is about to end
 	}
 	l := &v.lin[src]
-	if l.br != nil && !l.current && w.p.net.Protocol != 'C' && n.peer().app == nil {
-		l.current = v.holdsAll(src, l.br) // see forget: its disk may have all the same
+	if l.br != nil && !l.current && (w.p.net.Protocol != 'C' && n.peer().app == nil || v.remote[1-src]) {
+		l.current = v.holdsAll(src, l.br) // see forget, or a resync that never began: its disk may have all the same
 	}
 	switch {
 	case l.br == nil && !force && (w.skipped != nil || v.declared) && (v.lin[1-src].br == nil || v.lin[1-src].br.forced || w.unruly || w.p.disk.Fencing != replica.ResourceAndStonith):
@@ -381,6 +381,9 @@ func (v *volume) promoted(n *node, force bool) {
 	default:
 		v.checkContent(src, "promoted", nil)
 		v.rebase(src)
+		if own := &v.lin[n.i]; src != n.i && own.br == l.br && own.current && !v.holdsAll(n.i, l.br) {
+			own.current, own.loss, own.fell = false, nil, w.next() // the disk that it lost has a part of a write that failed
+		}
 	}
 	if x.Conn < wire.Connected || x.Pdsk != wire.UpToDate {
 		if o := &v.lin[1-n.i]; o.br == v.lin[src].br && (!w.p.net.TwoPrimaries || n.peer().app == nil) { // else see parts

@@ -111,6 +111,9 @@ func (w *world) first() bool {
 		connected = connected && x != nil && x.Conn == wire.Connected && x.Disk == wire.Inconsistent && x.Pdsk == wire.Inconsistent
 	}
 	if connected && w.p.skipSync {
+		if n.peer().busy > 0 {
+			return true // it is being done there
+		}
 		for _, v := range w.vols {
 			v.declared = true
 			n.order(replica.NewCurrentUUID{Vol: v.nr, Clear: true}, func(r replica.Reply) {

@@ -133,6 +133,10 @@ func (v *volume) becameTarget(n *node, c wire.ConnState, was wire.DiskState) {
 		if was == wire.Inconsistent && (n.app == nil || t.br.last == 0 && t.br.parent == nil) {
 			wanted = true // "due to disk states": an I/O error made it so, and pass_on let it
 		}
+		if x, y := n.vol(v.nr), n.peer().vol(v.nr); w.p.net.Protocol != 'C' && was == wire.Outdated && n.app == nil && y != nil &&
+			x.UUIDs.Current&^1 == y.UUIDs.Current&^1 {
+			wanted = true // the last writes of a Primary that lost its disk and died: no generation tells of them
+		}
 		if t.br.forced || s.br != nil && s.br.forced && s.br != t.br {
 			wanted = true // somebody forced a Primary: he knew
 		}

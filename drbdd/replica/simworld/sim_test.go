@@ -24,6 +24,9 @@ func TestSimulation(t *testing.T) { simulate(t, simworld.RunStats) }
 // TestTwoPrimaries is the same with an application on each node.
 func TestTwoPrimaries(t *testing.T) { simulate(t, simworld.RunTwoPrimaries) }
 
+// TestCrowded has few writes, and many faults and commands.
+func TestCrowded(t *testing.T) { simulate(t, simworld.RunCrowded) }
+
 // TestRareSeeds runs those that come to a corner which takes thousands of seeds to find.
 func TestRareSeeds(t *testing.T) {
 	for seed, corner := range map[uint64]string{
@@ -69,6 +72,16 @@ func TestRareSeeds(t *testing.T) {
 		32764:    "a state from before the consent to a full sync comes after its beginning",
 	} {
 		if _, err := simworld.RunTwoPrimaries(seed, core, nil); err != nil {
+			t.Errorf("%s: %v", corner, err)
+		}
+	}
+	for seed, corner := range map[uint64]string{
+		2362:  "both disks go before a resync begins, and the target's comes back",
+		13903: "a write that failed waits for its barrier until both disks are back and in sync",
+		14201: "protocol A, and both disks are outdated and of one generation",
+		33525: "a node is promoted with the peer's disk, and later with its own",
+	} {
+		if _, err := simworld.RunCrowded(seed, core, nil); err != nil {
 			t.Errorf("%s: %v", corner, err)
 		}
 	}

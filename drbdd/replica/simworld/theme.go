@@ -20,6 +20,7 @@ type theme struct {
 	// blows are drawn from when a volume enters one of the states.
 	states []wire.ConnState
 	blows  []func(n *node, nr int)
+	often  bool // more than twice as many blows
 }
 
 // themed is how many of the runs have a theme.
@@ -116,7 +117,10 @@ func (w *world) scheduleTheme() {
 func (n *node) strikes(nr int, old, now seen) {
 	w := n.w
 	t := w.theme
-	if t == nil || w.calm || w.outside != nil || old.conn == now.conn && old.disk == now.disk || !slices.Contains(t.states, now.conn) || !w.Chance(0.15) {
+	if t == nil || w.calm || w.outside != nil || old.conn == now.conn && old.disk == now.disk || !slices.Contains(t.states, now.conn) {
+		return
+	}
+	if !w.Chance(0.15) && (!t.often || !w.Chance(0.3)) {
 		return
 	}
 	blow := t.blows[w.Intn(len(t.blows))]
