@@ -45,11 +45,17 @@ func (v *volume) request(c state.Change, done func(wire.Result)) {
 }
 
 // agreed makes a change that the peer has consented to. The disks may have been lost meanwhile: a Primary without
-// any would go on with the next one that is attached, and that may be older than what this node had.
+// any would go on with the next one that is attached, and that may be older than what this node had. Nor does it let go
+// of a disk that has become the only good one.
 func (v *volume) agreed(c state.Change) wire.Result {
 	ns, rc, _ := state.Decide(v.state(), c, v.r.env(v), true)
-	if rc.Ok() && promotes(c) && ns.Disk < wire.UpToDate && ns.PDisk < wire.UpToDate {
+	switch {
+	case !rc.Ok() || ns.Role != wire.Primary || ns.Disk == wire.UpToDate || ns.PDisk == wire.UpToDate:
+	case promotes(c):
 		v.logf(Error, "The data was lost while the peer was asked")
+		return wire.NoUpToDateDisk
+	case v.st.Disk == wire.UpToDate && ns.Disk == wire.Failed:
+		v.logf(Error, "Not detaching: the peer lost data while it was asked")
 		return wire.NoUpToDateDisk
 	}
 	if rc = v.apply(c, true); rc == wire.NothingToDo {

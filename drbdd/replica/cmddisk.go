@@ -39,6 +39,7 @@ func (v *volume) detachThen(force bool, done func(wire.Result)) {
 		ask := func() {
 			v.request(c, func(rc wire.Result) {
 				if !rc.Ok() {
+					b.leaving = false
 					v.r.notOutdated()
 					done(rc)
 					return
@@ -56,6 +57,7 @@ func (v *volume) detachThen(force bool, done func(wire.Result)) {
 		if v.st.PeerServes() && b.super.Flags.Has(metadata.WasUpToDate) {
 			// The peer goes on alone as soon as it hears of it, and its answer may get lost.
 			b.super.Flags &^= metadata.WasUpToDate
+			b.leaving = true
 			b.syncSuper(func() {
 				if v.dsk != b || b.failed {
 					done(wire.Success)

@@ -50,6 +50,7 @@ func TestOldDiskAfterWritesToThePeer(t *testing.T) {
 	h.primaryBy('C', dialect)
 	h.command(replica.DetachCmd{Force: true})
 	h.tick(replica.DefaultNetOptions().Timeout)
+	h.step(replica.Packet{Sock: wire.MetaSocket, Cmd: wire.CmdPingAck})
 	var ack wire.BlockAck
 	written := false
 	h.watch = func(a replica.Action) {

@@ -42,14 +42,22 @@ func (v *volume) openGate() {
 
 // untilPeerRecords holds back what only the peer has, since the own disk failed, until the peer
 // says that it has begun a new generation: that is on record there when it says so. One that
-// has begun one before does not, nor one that is lost.
+// has begun one before does not say so: after a timeout it is enough that it still answers.
 func (v *volume) untilPeerRecords() {
 	u := v.peer.uuids
 	if v.gate.peerRecords != nil || v.st.Role != wire.Primary || !v.st.PeerServes() || u == nil || u.Bitmap != 0 {
 		return
 	}
 	v.gate.closed++
-	v.gate.peerRecords = v.r.after(v.r.net.Timeout, v.peerRecorded)
+	var wait *timer
+	wait = v.r.after(v.r.net.Timeout, func() {
+		v.r.ping(func(bool) {
+			if v.gate.peerRecords == wait {
+				v.peerRecorded()
+			}
+		})
+	})
+	v.gate.peerRecords = wait
 }
 
 // peerRecorded ends that, whether the peer has said so or is not waited for any more.

@@ -358,10 +358,10 @@ func TestPrimaryWaitsForThePeersGeneration(t *testing.T) {
 			t.Errorf("answered with %d", f.got)
 		}
 	})
-	t.Run("a peer that says nothing", func(t *testing.T) {
+	t.Run("a peer that only answers a ping", func(t *testing.T) {
 		f, done := write(t)
 		f.wait(replica.DefaultNetOptions().Timeout)
-		f.ev(replica.Tick{})
+		f.ev(replica.Tick{}, replica.Packet{Sock: wire.MetaSocket, Cmd: wire.CmdPingAck})
 		if !done() {
 			t.Errorf("answered with %d", f.got)
 		}

@@ -194,6 +194,10 @@ func (v *volume) ownDiskWith(ps state.State, conn wire.ConnState, serves bool) (
 			v.logf(Error, "The own disk is older than the data with current UUID=%016X, which only the peer had", v.exposed.uuid)
 			own, serves = min(own, wire.Outdated), false // whatever the other Primary takes it for
 		}
+		if u := v.peer.uuids; ps.Disk <= wire.Failed && u != nil && u.Bitmap != 0 && u.Bitmap&^1 == v.dsk.super.UUIDs.Current&^1 {
+			v.logf(Error, "The own disk is older than the data with current UUID=%016X, which the peer had on the disk that it lost", u.Current)
+			own, serves = min(own, wire.Outdated), false
+		}
 		c = state.SetDisk(own)
 	}
 	if serves && (own == wire.Consistent || own == wire.Outdated && was == wire.Negotiating) {

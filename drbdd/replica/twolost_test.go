@@ -2,7 +2,9 @@ package replica_test
 
 import (
 	"testing"
+	"time"
 
+	"example.org/classicha.git/drbdd/metadata"
 	"example.org/classicha.git/drbdd/replica"
 	"example.org/classicha.git/drbdd/wire"
 )
@@ -14,6 +16,18 @@ func (h *host) lastState(told *wire.State) {
 			*told = s.Body.(wire.StateInfo).State
 		}
 	}
+}
+
+// beginsWrite has the application write, and returns what the peer's answer to that names.
+func (f *slow) beginsWrite() (sent wire.BlockAck) {
+	f.got = unanswered
+	f.watch = func(a replica.Action) {
+		if s, ok := a.(replica.Send); ok && s.Cmd == wire.CmdData {
+			sent = wire.BlockAck{BlockID: s.Body.(wire.Data).BlockID, Size: s.Size}
+		}
+	}
+	f.ev(replica.Request{ID: 999, Op: replica.Write, Size: 4096, Buf: 1<<40 + 1})
+	return sent
 }
 
 // Both disks are gone, and this one comes back. What the Primary said before it heard of that is no answer.
@@ -64,5 +78,46 @@ func TestPeerRepeatsThatItAttaches(t *testing.T) {
 		if v := h.r.View().Volumes[0]; v.Conn != wire.Connected || v.Pdsk != wire.UpToDate {
 			t.Errorf("the peer is %s: %s, its disk %s", role, v.Conn, v.Pdsk)
 		}
+	}
+}
+
+// The peer refuses a write while it is asked whether this disk may go: its own is gone, as a state will tell that waits
+// behind data. This one stays.
+func TestNoDetachOfWhatHasBecomeTheOnlyDisk(t *testing.T) {
+	f := primary(t, replica.DontCare)
+	sent := f.beginsWrite()
+	f.do(replica.DetachCmd{})
+	f.ev(replica.Packet{Sock: wire.MetaSocket, Cmd: wire.CmdNegAck, Body: sent})
+	f.ev(replica.Packet{Sock: wire.MetaSocket, Cmd: wire.CmdStateChgReply, Body: wire.StateReply{Result: wire.Success}})
+	if v := f.r.View().Volumes[0]; v.Disk != wire.UpToDate || !v.Flags.Has(metadata.WasUpToDate) {
+		t.Errorf("the disk is %s, on record %s", v.Disk, v.Flags)
+	}
+}
+
+// The Primary told of a new generation, and then lost its disk. It would go on with this one, which is of the old.
+func TestDiskOlderThanWhatThePeerLost(t *testing.T) {
+	h := newHost(t, true)
+	h.meet(0x1234)
+	h.state(wire.WFConnection, wire.UpToDate, wire.DUnknown)
+	h.state(wire.Connected, wire.UpToDate, wire.UpToDate)
+	h.command(replica.DetachCmd{Force: true})
+	h.command(backing(t, replica.DefaultDiskOptions(), outdatedBy))
+	h.goesOn()
+	h.state(wire.Connected, wire.Failed, wire.UpToDate)
+	if disk := h.r.View().Volumes[0].Disk; disk != wire.Outdated {
+		t.Errorf("the disk is %s, want Outdated", disk)
+	}
+}
+
+// A Primary loses its disk; the peer acknowledges a write, and falls silent: nothing tells that
+// it has begun a generation. The write is not answered as done, however long that takes.
+func TestSilentPeerHasRecordedNothing(t *testing.T) {
+	f := primary(t, replica.DontCare)
+	f.do(replica.DetachCmd{Force: true})
+	sent := f.beginsWrite()
+	f.ev(replica.Packet{Sock: wire.MetaSocket, Cmd: wire.CmdWriteAck, Body: sent})
+	f.wait(time.Minute)
+	if f.got != replica.EIO {
+		t.Errorf("the write ends with %d, want EIO", f.got)
 	}
 }

@@ -332,9 +332,6 @@ func (v *volume) promoted(n *node, force bool) {
 		// application goes on with, maybe beside another Primary: two histories.
 		src = n.i
 	}
-	if y := n.peer().vol(v.nr); force && x.Conn < wire.Connected && y != nil && y.Role == wire.Primary {
-		w.unruly = true // the administrator's split brain, with a peer whose promotion is about to end
-	}
 	l := &v.lin[src]
 	if l.br != nil && !l.current && (w.p.net.Protocol != 'C' && n.peer().app == nil || v.remote[1-src]) {
 		l.current = v.holdsAll(src, l.br) // see forget, or a resync that never began: its disk may have all the same

@@ -280,6 +280,7 @@ func (n *node) carryOut(a replica.Action) {
 	case replica.Resized:
 		n.resized(a)
 	case replica.Log:
+		w.unruly = w.unruly || a.Text == "Forced into split brain situation!" // by the administrator, whatever becomes of his command
 	default:
 		w.fail("contract", "%s: unknown action %T", n, a)
 	}

@@ -80,6 +80,10 @@ func TestRareSeeds(t *testing.T) {
 		13903: "a write that failed waits for its barrier until both disks are back and in sync",
 		14201: "protocol A, and both disks are outdated and of one generation",
 		33525: "a node is promoted with the peer's disk, and later with its own",
+		57180: "a node is forced beside a newer disk on which nothing was written",
+		62813: "a Primary detaches while the peer, whose state it has not heard yet, refuses its writes",
+		63465: "a Primary loses its disk behind a cut, under a write that the peer has acknowledged",
+		65593: "a node dies within its forced promotion",
 	} {
 		if _, err := simworld.RunCrowded(seed, core, nil); err != nil {
 			t.Errorf("%s: %v", corner, err)
