@@ -43,11 +43,13 @@ func (v *volume) attach(id uint64, d Attach) {
 	if v.st.Conn == wire.Connected {
 		v.apply(state.SetDisk(wire.Negotiating), true)
 		v.peer.owesAttach = true
+	} else {
+		v.apply(state.Join(state.SetDisk(b.attachDisk), state.SetPDisk(b.attachPdsk)), true)
+	}
+	if v.st.Conn >= wire.WFReportParams { // within the handshake, too: the peer was told that there is no disk
 		v.sendSizes(0)
 		v.sendUUIDs(0)
 		v.sendState()
-	} else {
-		v.apply(state.Join(state.SetDisk(b.attachDisk), state.SetPDisk(b.attachPdsk)), true)
 	}
 	v.recordAttach(id, b)
 }

@@ -156,7 +156,7 @@ func (p *promotion) promoted() {
 	for _, o := range r.vols {
 		o.discarded()
 	}
-	v.exposed.awaited = 0
+	v.exposed.awaited, v.provisional.source = 0, 0
 	if b.gone() {
 		v.exposed.notOnPeer = false // it goes on with what the peer has
 		if v.peer.uuids != nil {
@@ -279,6 +279,10 @@ func (v *volume) outdate(id uint64) {
 			}, func() { v.r.reply(id, rc) })
 			return
 		}
+		if rc.Ok() && v.st.Conn == wire.WFReportParams {
+			// The peer has given this connection up. What it said on it before would make the disk good again.
+			v.r.lose(wire.NetworkFailure, "outdated within the handshake; connecting again")
+		}
 		if b := v.dsk; rc.Ok() && !b.gone() {
 			b.syncSuper(func() { v.r.reply(id, rc) })
 			return
@@ -303,7 +307,7 @@ func (v *volume) newer() string {
 }
 
 // invalidate gives the own data up: all of it is synced from the peer, now or
-// when it is there.
+// when it is there. Who counted on a peer that is lost while the command waits is refused.
 func (v *volume) invalidate(id uint64) {
 	r := v.r
 	b := v.dsk
@@ -311,8 +315,9 @@ func (v *volume) invalidate(id uint64) {
 		r.failed(id, errNoDisk)
 		return
 	}
+	connected := v.st.Conn >= wire.Connected
 	v.request(state.SetConn(wire.StartingSyncT), func(rc wire.Result) {
-		if rc != wire.NeedConnection {
+		if rc != wire.NeedConnection || connected {
 			r.reply(id, rc)
 			return
 		}
@@ -320,15 +325,16 @@ func (v *volume) invalidate(id uint64) {
 	})
 }
 
-// invalidateRemote gives the peer's data up.
+// invalidateRemote gives the peer's data up. Without the peer that ends its fencing, so it must be what was asked for.
 func (v *volume) invalidateRemote(id uint64) {
 	r, b := v.r, v.dsk
 	if b.gone() {
 		r.failed(id, errNoDisk)
 		return
 	}
+	connected := v.st.Conn >= wire.Connected
 	v.request(state.SetConn(wire.StartingSyncS), func(rc wire.Result) {
-		if rc != wire.NeedConnection || v.st.Role != wire.Primary {
+		if rc != wire.NeedConnection || connected || v.st.Role != wire.Primary {
 			r.reply(id, rc)
 			return
 		}

@@ -65,6 +65,7 @@ func (v *volume) followData(os, ns state.State) {
 	if os.Disk == wire.Inconsistent && os.PDisk == wire.Inconsistent && os.Peer == wire.Secondary && ns.Peer == wire.Primary {
 		v.due.consider = true // the peer was forced: its data counts now
 	}
+	v.growWithPeer()
 	if os.PDisk >= wire.Inconsistent && os.PDisk != wire.DUnknown && ns.PDisk <= wire.Failed {
 		v.peerDiskLost()
 	}

@@ -9,7 +9,7 @@ import (
 // provisional tells that the disk is called UpToDate only thanks to a peer that is there. It is recorded as what it
 // is without, and is that again when the peer is lost.
 type provisional struct {
-	source wire.DiskState // before it met newer data on a disk with errors, whose node has not agreed yet to be synced from it; 0: that is over
+	source wire.DiskState // before it met a peer that has not agreed yet to be synced from it; 0: that is over
 	was    wire.DiskState // before it met a Primary whose I/O is frozen, and which may have newer blocks; 0: that is over
 }
 

@@ -177,6 +177,10 @@ func (v *volume) gotSyncUUID(x uint64) {
 		v.due.uuid = x // the source may be ready before its consent has arrived on the other socket
 		return
 	}
+	if v.rs != nil && !v.rs.target { // a role changed while a handler held the handshake up
+		r.lose(wire.NetworkFailure, "each node has begun a resync to the other; connecting again")
+		return
+	}
 	if v.st.Conn != wire.WFSyncUUID && v.st.Conn != wire.Behind {
 		v.ignoreSync()
 		return

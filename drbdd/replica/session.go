@@ -179,6 +179,9 @@ func (r *Resource) endSession(p session) {
 		t.stop()
 	}
 	clear(r.sent)
+	for _, v := range r.vols {
+		v.endProvisional() // before a promotion goes on that waits for the peer
+	}
 	for _, q := range p.queue {
 		r.free(q.Buf)
 	}

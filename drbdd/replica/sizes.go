@@ -59,7 +59,7 @@ func (v *volume) maxIO() uint32 {
 // gotSizes takes the peer's sizes (section 8).
 func (v *volume) gotSizes(s wire.Sizes) {
 	r := v.r
-	v.peer.size, v.peer.maxBio = s.DSize, s.MaxBioSize
+	v.peer.size, v.peer.maxBio, v.peer.grown = s.DSize, s.MaxBioSize, 0
 	v.gotBlock(s)
 	b := v.dsk
 	if b.gone() || v.st.Disk < wire.Negotiating {
@@ -204,8 +204,17 @@ func (v *volume) gotSizesDiskless(s wire.Sizes) {
 		v.r.disconnected()
 	case warning != "":
 		v.logf(Warn, "%s", warning)
+	case sectors > v.sizing.shown && v.st.Role == wire.Primary && !v.st.PeerServes():
+		v.peer.grown = sectors // it may refuse that disk, and its own would be too small then
 	case sectors != 0:
 		v.setSize(sectors, false)
+	}
+}
+
+// growWithPeer gives the device of a Primary without a disk the size of the peer's, once it goes on with that.
+func (v *volume) growWithPeer() {
+	if v.peer.grown > v.sizing.shown && v.dsk.gone() && v.st.PeerServes() {
+		v.setSize(v.peer.grown, false)
 	}
 }
 

@@ -50,6 +50,7 @@ type volume struct {
 type peerInfo struct {
 	uuids      *wire.UUIDs // nil: not told
 	size       uint64      // d_size, sectors
+	grown      uint64      // sectors that the device gets: see growWithPeer
 	maxBio     uint32
 	disk       wire.DiskState // as in its last P_STATE
 	dirtyTold  uint64         // dirty bits that our P_UUIDS told
@@ -175,7 +176,6 @@ func (v *volume) lostPeer() {
 	v.peerKnows()
 	v.peerRecorded()
 	v.due.starts, v.due.uuid = nil, 0
-	v.endProvisional()
 	v.peer = peerInfo{}
 	v.count.Pending -= len(v.clearing.sent)
 	v.bitmaps, v.clearing.sent = bitmaps{}, nil

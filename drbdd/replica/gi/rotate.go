@@ -29,19 +29,24 @@ func SyncUUID(own metadata.UUIDs, random uint64) uint64 {
 // as the source, and not the former current one. Of 65536 others one is taken for it.
 func OfSync(own metadata.UUIDs) bool {
 	x := own.Bitmap &^ primaryBit
-	return x != 0 && x == own.History0&^primaryBit+SyncOffset || ofSyncFromCurrent(own)
+	return x != 0 && (x == own.History0&^primaryBit+SyncOffset || syncsSinceCurrent(own) == 1)
 }
 
-// ofSyncFromCurrent tells that the bitmap identifier is that of a resync between disks of the current generation.
-func ofSyncFromCurrent(own metadata.UUIDs) bool {
-	return own.Bitmap&^primaryBit != 0 && own.Bitmap/SyncOffset == (own.Current+SyncOffset)/SyncOffset
+// syncsSinceCurrent is how many resyncs began between disks of the current generation, if the bitmap identifier is
+// that of the last one. Else it is any number below 65536.
+func syncsSinceCurrent(own metadata.UUIDs) uint16 {
+	return uint16(own.Bitmap/SyncOffset - own.Current/SyncOffset)
 }
+
+// maxUnheardSyncs is how many beginnings in a row a target may miss. To take other identifiers for such costs an entry of
+// the history.
+const maxUnheardSyncs = 64
 
 // ReplaceCurrent begins the generation x, and leaves the bitmap its base. No other disk has the generation that ends,
-// unless a resync began from it of which the target never heard: then it is kept as history, or that disk would seem
+// unless resyncs began from it of which the target never heard: then it is kept as history, or that disk would seem
 // to have data of its own.
 func ReplaceCurrent(own *metadata.UUIDs, x uint64, primary bool) {
-	if ofSyncFromCurrent(*own) {
+	if n := syncsSinceCurrent(*own); own.Bitmap != 0 && n >= 1 && n <= maxUnheardSyncs {
 		own.History1, own.History0 = own.History0, own.Current
 	}
 	own.SetCurrent(x, primary)

@@ -347,9 +347,9 @@ func (v *volume) promoted(n *node, force bool) {
 			return
 		}
 		// The very first has to be forced. Beside a peer that is there it excuses nothing
-		// later; without one it may be meant against a peer that is good.
+		// later; without one, or its disk, it may be meant against a peer that is good.
 		beside := v.lin[1-src].br != nil
-		v.fork(src, "the first Primary", beside || x.Conn < wire.Connected)
+		v.fork(src, "the first Primary", beside || x.Conn < wire.Connected || x.Pdsk <= wire.Failed)
 		if beside {
 			// Forced on both nodes: each may be told that the other is fenced, and both
 			// are right. This is the administrator's split brain.

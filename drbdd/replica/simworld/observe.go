@@ -3,6 +3,8 @@ package simworld
 import (
 	"time"
 
+	"example.org/classicha.git/drbdd/metadata"
+	"example.org/classicha.git/drbdd/replica"
 	"example.org/classicha.git/drbdd/wire"
 )
 
@@ -74,7 +76,13 @@ func (n *node) observe() {
 			if was == wire.Negotiating {
 				was = now.disk // as it is on record
 			}
+			// A Primary that works with the peer's disk attaches one that is of no use.
+			useless := old.disk == wire.Negotiating && old.pdsk == wire.UpToDate && !n.vols[v.nr].meta.flags.Has(metadata.Consistent)
+			v.lin[n.i].spent = v.lin[n.i].spent || useless
 			v.becameTarget(n, now.conn, was)
+		}
+		if now.conn == wire.WFBitMapS && old.disk == wire.Outdated && n.app != nil {
+			v.goesBack(n)
 		}
 		if isTarget(old.conn) && now.disk == wire.UpToDate {
 			switch {
@@ -159,8 +167,22 @@ func (v *volume) becameTarget(n *node, c wire.ConnState, was wire.DiskState) {
 	if s.current {
 		v.merge(1 - n.i)
 	}
+	if t.current && same {
+		t.fell = w.next() // until it is written to, it may as well be the source next time
+	}
 	t.current, t.loss = false, nil
 	v.paired = false
+}
+
+// goesBack: a Primary that was to be the target of a resync goes on with its own disk, as the source.
+func (v *volume) goesBack(n *node) {
+	l := &v.lin[n.i]
+	if l.br == nil || l.current {
+		return
+	}
+	if l.current = v.holdsAll(n.i, l.br); !l.current && v.w.p.policies() && v.w.p.net.RRConflict == replica.RRViolently {
+		v.fork(n.i, "the policy has chosen the other disk this time", false)
+	}
 }
 
 // flatters: the source of a resync calls it finished while its target is still at it. That one's

@@ -76,14 +76,28 @@ func TestRareSeeds(t *testing.T) {
 		}
 	}
 	for seed, corner := range map[uint64]string{
-		2362:  "both disks go before a resync begins, and the target's comes back",
-		13903: "a write that failed waits for its barrier until both disks are back and in sync",
-		14201: "protocol A, and both disks are outdated and of one generation",
-		33525: "a node is promoted with the peer's disk, and later with its own",
-		57180: "a node is forced beside a newer disk on which nothing was written",
-		62813: "a Primary detaches while the peer, whose state it has not heard yet, refuses its writes",
-		63465: "a Primary loses its disk behind a cut, under a write that the peer has acknowledged",
-		65593: "a node dies within its forced promotion",
+		2362:     "both disks go before a resync begins, and the target's comes back",
+		13903:    "a write that failed waits for its barrier until both disks are back and in sync",
+		14201:    "protocol A, and both disks are outdated and of one generation",
+		33525:    "a node is promoted with the peer's disk, and later with its own",
+		57180:    "a node is forced beside a newer disk on which nothing was written",
+		62813:    "a Primary detaches while the peer, whose state it has not heard yet, refuses its writes",
+		63465:    "a Primary loses its disk behind a cut, under a write that the peer has acknowledged",
+		65593:    "a node dies within its forced promotion",
+		92009379: "a node is demoted while its handler of split brain runs, and both become the source",
+		92011616: "invalidate-remote waits behind a detach until the peer is lost",
+		92015297: "each node is forced while the disk of the other is away",
+		92020573: "a Primary that was to be synced goes on with its own disk",
+		92021402: "an outdated disk is to be the source, and a Primary refuses it",
+		92046506: "a target misses the beginning of two resyncs, and the source is promoted alone",
+		92047949: "a Primary that works with the peer's disk attaches its own, which has errors and another history",
+		92070554: "a policy chooses one Primary's disk, and then the other's",
+		92073748: "a node is outdated while the handshake of a lost connection waits for buffers",
+		92084299: "two crashed and outdated disks, and the tie is broken first one way, then the other",
+		92086294: "a Primary without a disk refuses a peer whose disk has grown",
+		92078854: "a Primary's disk fails before its new size is on record, and it refuses the peer",
+		92098089: "a promotion waits for the peer that an outdated disk was to sync, and that is lost",
+		92113644: "a second volume is attached between the handshakes of the first and its own",
 	} {
 		if _, err := simworld.RunCrowded(seed, core, nil); err != nil {
 			t.Errorf("%s: %v", corner, err)
