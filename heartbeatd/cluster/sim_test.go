@@ -349,6 +349,8 @@ func TestRareSeeds(t *testing.T) {
 		81028102: "a node that is cut off hangs before it has stopped",
 		81051184: "a group is slow to start again on the node that kept it through a partition",
 		81054990: "the word of a death is lost, and the daemon that told it is killed",
+		91040967: "a group that is to leave for its service does not stop, and leaves later",
+		91046942: "a node that is cut off stands still while its last script ends",
 		61022182: "the machine stands still for longer than a service has to answer, and much shorter than deadtime",
 	} {
 		if w := simulate(seed, soundRules, false); len(w.errs) > 0 {

@@ -541,7 +541,10 @@ func (n *simNode) run(a Run) {
 		} else if w.Chance(w.stuckP/2) && w.quorum == nil {
 			// It does not stop, and HA_EMERGENCY is log: it goes on running here.
 			step(0, func() { n.watched[g] = false })
-			step(took(), func() { w.note("%s: group %d does not stop", n.name, g) })
+			step(took(), func() {
+				w.note("%s: group %d does not stop", n.name, g)
+				w.forgetMoves() // this was none
+			})
 			failed = append(failed, g)
 			w.commands, w.stuck[g] = true, true
 		} else {
