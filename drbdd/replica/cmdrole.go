@@ -177,8 +177,8 @@ func (p *promotion) promoted() {
 	}
 	u.Current |= 1
 	v.expose(u.Current)
-	if v.st.Disk == wire.Inconsistent && v.peer.uuids != nil {
-		v.expose(v.peer.uuids.Current) // a sync target shows its peer's data, and has to find that again
+	if v.st.Disk < wire.UpToDate && v.peer.uuids != nil {
+		v.expose(v.peer.uuids.Current) // a sync target, or a node that attaches, shows its peer's data, and has to find that again
 	}
 	if p.forced || p.alone || v.st.PDisk <= wire.Failed { // a peer without a disk may work with this generation next
 		v.sendUUIDs(0)

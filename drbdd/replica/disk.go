@@ -32,6 +32,7 @@ type backing struct {
 	moving  bool             // bitmap and log are not at the new place yet
 	pending int              // Disk and Meta actions under way
 	failed  bool             // no I/O is begun any more
+	inUse   bool             // the attach has ended: it is worth what the state says
 	leaving bool             // it is good, and on record as outdated only since the peer is asked whether it may be detached
 	ioError bool             // the data could not be read or written
 	metaBad bool             // metadata cannot be written

@@ -61,9 +61,9 @@ func (v *volume) diskLost(b *backing) {
 }
 
 // peerLacks tells that the good disk b of a Primary has marked blocks. Only this disk has them: the
-// peer's copy has the same identifier and is not what the application saw.
+// peer's copy has the same identifier and is not what the application saw. A disk that is still being compared tells nothing.
 func (v *volume) peerLacks(b *backing) bool {
-	return v.st.Role == wire.Primary && b.bm.Count() > 0 && (b.super.Flags.Has(metadata.WasUpToDate) || b.leaving)
+	return v.st.Role == wire.Primary && b.inUse && b.bm.Count() > 0 && (b.super.Flags.Has(metadata.WasUpToDate) || b.leaving)
 }
 
 // awaits tells whether x is the generation that applications wait for since a predecessor.

@@ -27,6 +27,7 @@ func (v *volume) recordState(ns state.State) {
 	if b == nil || ns.Disk < wire.Negotiating {
 		return
 	}
+	b.inUse = b.inUse || ns.Disk > wire.Negotiating
 	if ns.Disk == wire.UpToDate {
 		v.exposed.notOnPeer, v.exposed.notHere = false, false
 		b.crashed = b.crashed && ns.PDisk != wire.UpToDate

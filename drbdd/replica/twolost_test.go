@@ -121,3 +121,20 @@ func TestSilentPeerHasRecordedNothing(t *testing.T) {
 		t.Errorf("the write ends with %d, want EIO", f.got)
 	}
 }
+
+// A Primary that works with the peer's disk attaches one of another history. That is refused, and the application goes on.
+func TestRefusedDiskSaysNothingOfThePeers(t *testing.T) {
+	f := primary(t, replica.DontCare)
+	f.do(replica.DetachCmd{Force: true})
+	f.goesOn()
+	f.do(backing(t, replica.DefaultDiskOptions(), func(s *metadata.Superblock, bm *metadata.Bitmap) {
+		inSync(s, bm)
+		s.UUIDs.Current, s.UUIDs.Bitmap = 0x5678, 0x1234
+		bm.Set(0, 1)
+	}))
+	f.goesOn()
+	f.says(wire.Connected, wire.UpToDate)
+	if v := f.r.View().Volumes[0]; v.Disk != wire.Diskless || v.Pdsk != wire.UpToDate || v.Exposed != 0x9876 {
+		t.Errorf("%s/%s, applications know %X; want the peer's data", v.Disk, v.Pdsk, v.Exposed)
+	}
+}

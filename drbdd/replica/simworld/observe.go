@@ -68,32 +68,7 @@ func (n *node) observe() {
 		if now.role == wire.Primary && old.role != wire.Primary {
 			n.vols[v.nr].led = now.disk == wire.UpToDate || now.conn >= wire.Connected && now.pdsk == wire.UpToDate
 		}
-		if isTarget(now.conn) || now.role == wire.Primary {
-			v.followers[n.i].since = 0
-		}
-		if isTarget(now.conn) && !isTarget(old.conn) {
-			was := old.disk
-			if was == wire.Negotiating {
-				was = now.disk // as it is on record
-			}
-			// A Primary that works with the peer's disk attaches one that is of no use.
-			useless := old.disk == wire.Negotiating && old.pdsk == wire.UpToDate && !n.vols[v.nr].meta.flags.Has(metadata.Consistent)
-			v.lin[n.i].spent = v.lin[n.i].spent || useless
-			v.becameTarget(n, now.conn, was)
-		}
-		if now.conn == wire.WFBitMapS && old.disk == wire.Outdated && n.app != nil {
-			v.goesBack(n)
-		}
-		if isTarget(old.conn) && now.disk == wire.UpToDate {
-			switch {
-			case now.conn == wire.Connected && now.pdsk == wire.UpToDate:
-				v.claimed(n, true)
-			case now.conn < wire.Connected && old.disk == wire.Inconsistent:
-				v.claimed(n, false) // it was over, and the link was given up in the same step
-			case old.conn == wire.WFSyncUUID && now.pdsk <= wire.Failed:
-				v.claimed(n, false) // the source of new storage lost its disk before it began
-			}
-		}
+		v.followSync(n, old, now)
 		if now.conn == wire.VerifyS && old.conn != wire.VerifyS {
 			w.stats.Verifies++
 		}
@@ -107,6 +82,39 @@ func (n *node) observe() {
 		v.pairing()
 		n.corner(v.nr, old, now)
 		n.strikes(v.nr, old, now)
+	}
+}
+
+// followSync notes which history a disk is of when a resync begins or ends.
+func (v *volume) followSync(n *node, old, now seen) {
+	if isTarget(now.conn) || now.role == wire.Primary {
+		v.followers[n.i].since = 0
+	}
+	if isTarget(now.conn) && !isTarget(old.conn) {
+		was := old.disk
+		if was == wire.Negotiating {
+			was = now.disk // as it is on record
+		}
+		// A Primary that works with the peer's disk attaches one that is of no use.
+		useless := old.disk == wire.Negotiating && old.pdsk == wire.UpToDate && !n.vols[v.nr].meta.flags.Has(metadata.Consistent)
+		v.lin[n.i].spent = v.lin[n.i].spent || useless
+		v.becameTarget(n, now.conn, was)
+	}
+	if now.conn == wire.WFBitMapS && old.disk == wire.Outdated && n.app != nil {
+		v.goesBack(n)
+	}
+	if isTarget(old.conn) && now.disk == wire.UpToDate {
+		switch {
+		case now.conn == wire.Connected && now.pdsk == wire.UpToDate:
+			v.claimed(n, true)
+		case now.conn < wire.Connected && old.disk == wire.Inconsistent:
+			v.claimed(n, false) // it was over, and the link was given up in the same step
+		case old.conn == wire.WFSyncUUID && now.pdsk <= wire.Failed:
+			v.claimed(n, false) // the source of new storage lost its disk before it began
+		}
+	}
+	if old.disk == wire.Negotiating && now.disk == wire.UpToDate && v.lin[n.i].br == nil {
+		v.claimed(n, false) // its first sync was on record when it was lost
 	}
 }
 

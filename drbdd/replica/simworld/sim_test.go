@@ -98,6 +98,9 @@ func TestRareSeeds(t *testing.T) {
 		92078854: "a Primary's disk fails before its new size is on record, and it refuses the peer",
 		92098089: "a promotion waits for the peer that an outdated disk was to sync, and that is lost",
 		92113644: "a second volume is attached between the handshakes of the first and its own",
+		92177317: "a Primary that works with the peer's disk attaches one of another history, and its daemon is killed",
+		92193367: "a node is promoted while it attaches a disk of another history",
+		92198105: "both disks are lost when the end of the first sync is on record, and not told yet",
 	} {
 		if _, err := simworld.RunCrowded(seed, core, nil); err != nil {
 			t.Errorf("%s: %v", corner, err)
