@@ -26,6 +26,13 @@ DRBD_COMMANDS = drbdadm drbdsetup drbdsetup-84 drbdsetup-83 drbdmeta drbd-overvi
 
 .PHONY: all build install install-heartbeatd install-drbdd packages clean demo demo-pair demo-drbd test check e2e pair interop soak soak-drbd bench bench-drbd bench-kernel fuzz vet unit sim units recipes pacemaker needs lint
 
+# Tests, vet and lint build as "make" does, so that each package is compiled once, and once for all clones. No result comes from the
+# cache: it does not know of the programs that tests build and start.
+TESTS     = test check vet lint unit sim fuzz e2e interop pair soak soak-drbd
+TESTFLAGS := $(shell go env GOFLAGS 2>/dev/null) -trimpath -ldflags=-s -vet=off -count=1
+$(TESTS): export CGO_ENABLED = 0
+$(TESTS): export GOFLAGS = $(TESTFLAGS)
+
 all: build
 
 build:
@@ -78,19 +85,19 @@ check: build vet
 # sim: seeds of each simulated program, and of both in one world (soak has the long runs), and the rules that it must miss when they are taken out.
 sim:
 	HB_SEEDS=1000 go test -timeout 20m -run 'TestSimulation|TestMutations' -v ./heartbeatd/cluster
-	RP_SEEDS=1000 go test -timeout 20m -run 'TestSimulation$$|TestTwoPrimaries|TestMutations' -v ./drbdd/replica/simworld
+	RP_SEEDS=1000 go test -timeout 20m -run 'TestSimulation$$|TestTwoPrimaries|TestCrowded|TestMutations' -v ./drbdd/replica/simworld
 	WORLD_SEEDS=1000 go test -timeout 20m -v ./tests/world
 
 soak:
 	HB_SEED=$$(date +%s) HB_SEEDS=$(SEEDS) go test -timeout 0 -run 'TestSimulation$$' -v ./heartbeatd/cluster
-	RP_SEED=$$(date +%s) RP_SEEDS=$(SEEDS) go test -timeout 0 -run 'TestSimulation$$|TestTwoPrimaries' -v ./drbdd/replica/simworld
+	RP_SEED=$$(date +%s) RP_SEEDS=$(SEEDS) go test -timeout 0 -run 'TestSimulation$$|TestTwoPrimaries|TestCrowded' -v ./drbdd/replica/simworld
 	WORLD_SEED=$$(date +%s) WORLD_SEEDS=$(SEEDS) go test -timeout 0 -run 'TestWorld$$' -v ./tests/world
 
 # soak-drbd: so many times kill -9 of drbdd on either machine, power cuts and replaced daemons; 50 take about 6 minutes.
 CRASHES = 50
 soak-drbd:
 	@tests/needs.sh drbd
-	HA_EMERGENCY=log DRBD_CRASHES=$(CRASHES) go test -count=1 -timeout 0 -v ./tests/drbd/crash
+	HA_EMERGENCY=log DRBD_CRASHES=$(CRASHES) go test -timeout 0 -v ./tests/drbd/crash
 
 # unit leaves the long runs of the simulations to sim. Most packages wait for programs that they start: four at a time,
 # those that take minutes first.
@@ -102,7 +109,7 @@ unit:
 SCHEDULES = 50
 pair: build
 	@tests/needs.sh test
-	HA_EMERGENCY=log PAIR_SCHEDULES=$(SCHEDULES) go test -count=1 -timeout 60m -v ./tests/pair
+	HA_EMERGENCY=log PAIR_SCHEDULES=$(SCHEDULES) go test -timeout 60m -v ./tests/pair
 
 # units: the packages, and services of the distribution, on machines that a systemd of their own boots.
 units:
@@ -136,9 +143,10 @@ interop-kernel:
 fuzz:
 	tests/fuzz.sh 2
 
-# The simulations and the fuzz targets compute, the other tests mostly wait for something.
-test: needs build vet
-	tests/beside.sh '$(MAKE) sim fuzz lint' '$(MAKE) unit e2e interop'
+# The simulations, the fuzz targets and the linters compute; the other tests mostly wait for something, those with the real
+# Heartbeat most of all.
+test: needs build
+	tests/beside.sh -n '$(MAKE) vet lint sim fuzz' '$(MAKE) unit && tests/beside.sh "$(MAKE) interop" "$(MAKE) e2e"'
 
 demo: build
 	@tests/needs.sh demo
