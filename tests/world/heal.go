@@ -56,8 +56,13 @@ func (w *World) heal() {
 	w.finish()
 }
 
-// good: every group runs once, and both disks are in sync.
+// good: every group runs once, and both disks are in sync. A machine that stands still shows what was.
 func (w *World) good() bool {
+	for _, m := range w.machines {
+		if m.asleep() {
+			return false
+		}
+	}
 	for _, p := range w.pairs {
 		if !p.InSync() {
 			return false

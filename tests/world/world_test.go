@@ -34,6 +34,18 @@ func TestWorld(t *testing.T) {
 	t.Logf("%d seeds, %d failed, %s; %+v", count, len(bad), time.Since(start).Round(time.Millisecond), total)
 }
 
+// TestRareSeeds runs those that come to a corner which takes thousands of seeds to find.
+func TestRareSeeds(t *testing.T) {
+	for seed, corner := range map[uint64]string{
+		93002852: "both machines stand still when the faults end",
+		93013411: "a Primary that stood still hears after the takeover that the peer has its last write",
+	} {
+		if _, err := world.Run(world.Draw(seed), nil); err != nil {
+			t.Errorf("%s: %v", corner, err)
+		}
+	}
+}
+
 // run runs seeds until limit of them failed, and adds up what happened.
 func run(first, count uint64, m world.Mutation, limit int) (bad []seeds.Failed, total world.Stats) {
 	var mu sync.Mutex

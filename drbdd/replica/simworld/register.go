@@ -235,7 +235,7 @@ func (v *volume) writeEnds(n *node, r *request, done bool) {
 		v.mayHave(r.br, r) // it was begun on the other disk
 	}
 	r.br = v.served(n)
-	if !r.there || r.issued > r.br.born { // else the Primaries parted later, and both have it
+	if (!r.there || r.issued > r.br.born) && !v.tookAlong(n, r) { // else the Primaries parted later, and both have it
 		r.br.last = r.w.ended
 	}
 	if x := n.vol(v.nr); x == nil || x.Conn < wire.Connected {
@@ -257,6 +257,13 @@ func (v *volume) writeEnds(n *node, r *request, done bool) {
 	if r.fua {
 		v.durable(n, r.sector, r.sectors, "FUA", func(slot, i int) bool { return true })
 	}
+}
+
+// tookAlong tells that the peer acknowledged r and then began a history of its own, while n stood still.
+func (v *volume) tookAlong(n *node, r *request) bool {
+	x, theirs := n.vol(v.nr), v.lin[1-n.i].br
+	return v.w.p.net.Protocol == 'C' && x != nil && x.Conn == wire.Connected && x.Pdsk == wire.UpToDate &&
+		theirs != nil && theirs.parent == r.br && theirs.born > r.issued
 }
 
 // writeUnknown: nobody knows whether the write was made.
