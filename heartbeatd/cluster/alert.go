@@ -174,7 +174,8 @@ func (n *Node) alertTimers() {
 // tellPeople tells it, and the other nodes that they need not.
 func (n *Node) tellPeople(w waitingAlert) {
 	n.do(w.Alert)
-	n.forgetTold(n.endedBy(w.Alert))                                                      // by another node, while this one waited
+	// Another node may have told the opposite while this one waited.
+	n.forgetTold(n.endedBy(w.Alert))
 	wants := func(p *peer) bool { return p.alive() && (p.picture.tells || !p.res.known) } // or has not said yet
 	if slices.ContainsFunc(n.others, wants) {
 		n.send(message.New("t", typeTold, "hbd_event", w.key))

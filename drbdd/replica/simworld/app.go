@@ -31,6 +31,7 @@ type request struct {
 	unmap   bool
 	w       *write // Write, Zero, Discard
 	buf     replica.Buf
+	block   uint64 // its number on the wire, with two Primaries
 	br      *branch
 	first   []uint64 // Read: what it may return, by sector
 	also    []cell   // and what else

@@ -345,6 +345,9 @@ func (w *world) mend(n *node) bool {
 		return true
 	}
 	n.discard = true
+	for _, v := range w.vols {
+		v.lin[n.i].spent = true // also when another volume is in sync before this one is compared
+	}
 	n.ready = false
 	n.connectCmd()
 	return true

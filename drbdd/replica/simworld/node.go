@@ -219,6 +219,7 @@ func (n *node) carryOut(a replica.Action) {
 			w.fail("contract", "%s: Send %s without a connection", n, a.Cmd)
 			return
 		}
+		n.numbers(a)
 		n.answers(a)
 		n.end.send(a)
 	case replica.Disk:

@@ -69,6 +69,8 @@ func TestRareSeeds(t *testing.T) {
 		91050805: "a Consistent disk is to be the source for newer data with errors, whose applications wait",
 		91064127: "a forced promotion waits for its fence-peer until the disk is synced",
 		91064976: "a node is promoted between its attach and the peer's answer",
+		93001628: "one volume is in sync before the other's split brain is resolved by hand",
+		93011247: "a write that is made again is overtaken by a later one to the same place",
 		32764:    "a state from before the consent to a full sync comes after its beginning",
 	} {
 		if _, err := simworld.RunTwoPrimaries(seed, core, nil); err != nil {

@@ -196,14 +196,30 @@ func (n *node) answers(s replica.Send) {
 	default:
 		return
 	}
-	var first *request // of the same place they go in their order
+	var first *request // those without data have no number that is known here: of the same place they go in their order
 	for _, r := range n.peer().app.open {
-		if r.w != nil && r.vol == s.Vol && r.sector == ack.Sector && r.sectors*512 == ack.Size && (first == nil || r.id < first.id) {
+		switch {
+		case r.w == nil || r.vol != s.Vol || r.sector != ack.Sector || r.sectors*512 != ack.Size:
+		case r.block == ack.BlockID:
+			r.there = true
+			return
+		case r.buf == 0 && (first == nil || r.id < first.id):
 			first = r
 		}
 	}
 	if first != nil {
 		first.there = true
+	}
+}
+
+// numbers notes under which number a write goes to the other Primary. One that is made again overtakes none, but is overtaken.
+func (n *node) numbers(s replica.Send) {
+	d, ok := s.Body.(wire.Data)
+	if !ok || s.Cmd != wire.CmdData || !n.w.p.net.TwoPrimaries || n.app == nil {
+		return
+	}
+	if b := n.bufs.live[s.Buf]; b != nil && n.app.open[b.req] != nil {
+		n.app.open[b.req].block = d.BlockID
 	}
 }
 
