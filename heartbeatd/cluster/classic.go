@@ -43,14 +43,15 @@ func (o *classes) becomeFree(cl Class) { o.held, o.took = o.held&^cl, o.took&^cl
 
 // classicTimes is when the policy looks at something again; zero: it need not.
 type classicTimes struct {
-	decideAt   time.Time // a start ends, if somebody stable was heard or not
-	againAt    time.Time // starting is sent again, if nothing came of it
-	failbackAt time.Time
-	askAt      time.Time // the other is asked what it holds
-	orphanAt   time.Time // a class that nobody owns
-	checkAt    time.Time // a real node that returned from a partition should have restarted by then
-	alienAt    time.Time // a real node does not run its own class: then we do
-	giveUpAt   time.Time // groups that failed here are offered to the other node
+	decideAt    time.Time // a start ends, if somebody stable was heard or not
+	againAt     time.Time // starting is sent again, if nothing came of it
+	failbackAt  time.Time
+	yieldsUntil time.Time // the failback of the other node comes first
+	askAt       time.Time // the other is asked what it holds
+	orphanAt    time.Time // a class that nobody owns
+	checkAt     time.Time // a real node that returned from a partition should have restarted by then
+	alienAt     time.Time // a real node does not run its own class: then we do
+	giveUpAt    time.Time // groups that failed here are offered to the other node
 }
 
 // resState is the state of our own resources.

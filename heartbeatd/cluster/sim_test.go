@@ -351,6 +351,7 @@ func TestRareSeeds(t *testing.T) {
 		81054990: "the word of a death is lost, and the daemon that told it is killed",
 		91040967: "a group that is to leave for its service does not stop, and leaves later",
 		91046942: "a node that is cut off stands still while its last script ends",
+		91074369: "each of two nodes holds the class of the other, and both want to give it back at once",
 		61022182: "the machine stands still for longer than a service has to answer, and much shorter than deadtime",
 	} {
 		if w := simulate(seed, soundRules, false); len(w.errs) > 0 {

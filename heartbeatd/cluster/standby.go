@@ -16,6 +16,7 @@ type standby struct {
 	class    Class  // seen from the node that goes, as on the wire
 	working  bool   // scripts run, or have run, for it: the other side's turn has not come
 	asked    bool   // we said done and wait for the taker's
+	crossed  bool   // the other one asked at the same time, and each has ignored the other
 	since    uint64 // number of the other's message that began it: an older done belongs to an older hand-over
 	deadline time.Time
 }
@@ -152,6 +153,9 @@ func (c *classic) ignored(info string, p *peer) {
 }
 
 func (c *classic) askMe(p *peer, own bool, class Class, seq uint64) {
+	if s := &c.standby; !own && s.state == standbyMe && !s.working {
+		s.crossed = true
+	}
 	if class == HoldNone || c.refused(p, own) {
 		return
 	}
@@ -248,6 +252,9 @@ func (c *classic) standbyTimers() {
 	}
 	if s.state == standbyMe && !s.working {
 		c.n.log(Warn, "No reply to standby request.  Standby request cancelled.")
+		if s.crossed && c.n.cfg.Node > c.other.name { // or both would try again, and meet again, for ever
+			c.yieldsUntil = c.n.now.Add(2 * standbyReply)
+		}
 	} else if s.state == standbyDone && s.ours && c.other.res.holds.swap()&s.class == s.class {
 		c.n.log(Info, "Other node completed standby takeover of %s resources.", s.class)
 	} else {
@@ -269,6 +276,10 @@ func (c *classic) considerFailback() {
 	if !c.quiet() || c.contested || c.other.res.holds&HoldLocal != 0 {
 		c.n.log(Debug, "Auto failback delayed.")
 		c.failbackAt = c.n.now.Add(time.Second)
+		return
+	}
+	if c.n.now.Before(c.yieldsUntil) {
+		c.failbackAt = c.yieldsUntil
 		return
 	}
 	if !c.n.mayReturn(c.other, c.groups(HoldForeign)) {
