@@ -93,6 +93,11 @@ func (n *Node) fill() error {
 	if err := n.spec.Image.tree("/etc/ha.d", had); err != nil {
 		return err
 	}
+	if n.spec.Image == Real {
+		if err := wholeMessages(filepath.Join(had, "shellfuncs")); err != nil {
+			return err
+		}
+	}
 	if n.image == nil {
 		lib := filepath.Join(n.dir, "lib")
 		if err := n.spec.Image.tree("/var/lib/heartbeat", lib); err != nil {
@@ -109,6 +114,22 @@ func (n *Node) fill() error {
 		}
 	}
 	return nil
+}
+
+// wholeMessages has the scripts of a real node write each message to the FIFO at once. They write it in pieces, and 3.0.6 has
+// an alarm each second that ends its reading: between two pieces it logs "Message with zero fields", and the command is lost.
+func wholeMessages(shellfuncs string) error {
+	text, err := os.ReadFile(shellfuncs)
+	if err != nil {
+		return err
+	}
+	if err := os.Remove(shellfuncs); err != nil { // it may be a link to this machine's own
+		return err
+	}
+	const atOnce = `
+ha_clustermsg() { printf '>>>\n%s\n<<<\n' "$(cat)" | dd bs=64k iflag=fullblock status=none >>"$HA_FIFO"; }
+`
+	return os.WriteFile(shellfuncs, append(text, atOnce...), 0o644)
 }
 
 // Conf writes a file below the node's /etc/ha.d, with the mode that fits it.

@@ -151,9 +151,7 @@ var usual = []string{
 }
 
 // severeLines are the errors that a node logged and that are not allowed. On a
-// real node our mistakes show there, but not before a node of ours was started:
-// now and then 3.0.6 stumbles over a message of its own ("Message with zero
-// fields") while it starts.
+// real node our mistakes show there, but not before a node of ours was started.
 func (p *Pair) severeLines() []string {
 	var found []string
 	for _, n := range p.Nodes {
