@@ -373,8 +373,10 @@ func runSeeds(first, count uint64, m mutation, limit int) []seeds.Failed {
 // noticedAt is where the search for rare faults begins. When the simulation has changed it may find nothing there, and goes
 // on from the first seed; the log has the new number.
 var noticedAt = map[mutation]uint64{
-	deafIsAlone: 109, ignoreInitdead: 125, stuckIsReleased: 191, startOnPaper: 245, believeAnyFence: 874, forgetPromises: 61005117,
-	stopHalfWay: 71017929, watchdogAsUsual: 81028102,
+	deafIsAlone: 109, ignoreInitdead: 95, stuckIsReleased: 193, startOnPaper: 245, believeAnyFence: 209, forgetPromises: 61005117,
+	stopHalfWay: 71017929, watchdogAsUsual: 81028102, restoreWhatLeft: 198, believeOldNumbers: 377, believeRecordings: 346,
+	believeOldRuns: 98, ignoreIsStable: 61, believeUnsigned: 49, anywhere: 46, judgeOnce: 36, takeoverWithoutDeadtime: 36,
+	hearingIsEnough: 34, ignoreRefusal: 34, joinUnheard: 34, goOnAlone: 34, leaveToFirst: 30,
 }
 
 // TestMutations takes one rule out at a time: the simulation must notice.
