@@ -47,9 +47,9 @@ func TestHandlers(t *testing.T) {
 	r.Step("the cable is cut: the cluster manager resets the peer")
 	r.Cut(true)
 	r.A.Expect("WFConnection Primary/Unknown UpToDate/Outdated", soon)
-	if want := "fence-peer helper returned 7 (peer was stonithed)"; !strings.Contains(logOf(t, r.A), want) {
-		t.Errorf("the log of %s does not say %q", r.A.Name(), want)
-	}
+	// The log is written beside the state, and may come after it.
+	const line = "fence-peer helper returned 7 (peer was stonithed)"
+	r.Wait(soon, "the log line "+line, func() bool { return strings.Contains(logOf(t, r.A), line) })
 
 	r.Step("it comes back, and a snapshot of its disk is made before the sync")
 	r.A.Do("dd", "if=/dev/urandom", "of=/dev/drbd0", "bs=64k", "count=16", "oflag=direct", "status=none")
