@@ -162,6 +162,7 @@ const (
 	shootWhoReturns    // a dead node that has just begun a new run is not reset for its old one
 	joinUnheard        // who went on alone takes part again only when the other one has heard it
 	forgetPromises     // a lost node is waited for by what it said, also after a restart
+	neverYield         // of two failbacks that have crossed, one waits
 )
 
 // New makes a node that has not sent anything yet; the first Step does.

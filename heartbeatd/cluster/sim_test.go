@@ -377,6 +377,7 @@ var noticedAt = map[mutation]uint64{
 	stopHalfWay: 71017929, watchdogAsUsual: 81028102, restoreWhatLeft: 198, believeOldNumbers: 377, believeRecordings: 346,
 	believeOldRuns: 98, ignoreIsStable: 61, believeUnsigned: 49, anywhere: 46, judgeOnce: 36, takeoverWithoutDeadtime: 36,
 	hearingIsEnough: 34, ignoreRefusal: 34, joinUnheard: 34, goOnAlone: 34, leaveToFirst: 30,
+	neverYield: 91074369,
 }
 
 // TestMutations takes one rule out at a time: the simulation must notice.
@@ -429,6 +430,7 @@ func TestMutations(t *testing.T) {
 		stopHalfWay:             "resetting only a part of the other side",
 		watchdogAsUsual:         "giving the watchdog its usual time behind a cut",
 		stopCounts:              "resetting a node that runs nothing, since its stop is late",
+		neverYield:              "two failbacks that cross again and again",
 	} {
 		t.Run(name, func(t *testing.T) {
 			failed := runSeeds(noticedAt[m], 1, m, 1)

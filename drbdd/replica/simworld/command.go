@@ -53,6 +53,9 @@ func (n *node) replied(a replica.Reply) {
 		return
 	}
 	delete(n.cmds, a.ID)
+	if o, is := c.do.(replica.Outdate); is && ok(a) {
+		n.checkOutdated(o.Vol)
+	}
 	boot := n.boot
 	if c.then != nil {
 		// The tool hears of it after everything that the same Step wanted.
@@ -61,6 +64,13 @@ func (n *node) replied(a replica.Reply) {
 				c.then(a)
 			}
 		})
+	}
+}
+
+// checkOutdated is a part of D5: the peer goes on as soon as outdate has answered, so the disk has to know it after a power cut.
+func (n *node) checkOutdated(nr int) {
+	if v := n.vol(nr); v != nil && v.Disk == wire.Outdated && n.vols[nr].meta.flags.Has(metadata.WasUpToDate) {
+		n.w.fail("D5", "%s vol %d: outdate has ended, and the super block says that the data is up to date", n, nr)
 	}
 }
 

@@ -1,6 +1,7 @@
 package simworld
 
 import (
+	"slices"
 	"time"
 
 	"example.org/classicha.git/drbdd/metadata"
@@ -49,6 +50,15 @@ func (m *mutant) vol(nr int) *mutantVol {
 		m.vols[nr] = v
 	}
 	return v
+}
+
+// view is that of one volume; zero if there is none of that number.
+func (m *mutant) view(nr int) replica.VolumeView {
+	vols := m.View().Volumes
+	if i := slices.IndexFunc(vols, func(v replica.VolumeView) bool { return v.Vol == nr }); i >= 0 {
+		return vols[i]
+	}
+	return replica.VolumeView{}
 }
 
 // Step steps the core under the mutation.

@@ -1,6 +1,8 @@
 package simworld
 
 import (
+	"slices"
+
 	"example.org/classicha.git/drbdd/replica"
 	"example.org/classicha.git/drbdd/wire"
 )
@@ -20,26 +22,23 @@ func endEarly(m *mutant) {
 
 // servesInSecret: a node that has the only disk of a Primary elsewhere keeps its super block as it was.
 func servesInSecret(m *mutant) {
+	m.keepSuper(func(v replica.VolumeView) bool {
+		return v.Role != wire.Primary && v.Peer == wire.Primary && v.Pdsk < wire.Inconsistent
+	})
+}
+
+// keepSuper leaves the super block of a volume unwritten while it looks so.
+func (m *mutant) keepSuper(while func(replica.VolumeView) bool) {
 	m.action = func(a replica.Action, out func(replica.Action), in func(replica.Event)) {
 		x, ok := a.(replica.Meta)
-		if !ok {
+		if !ok || !while(m.view(x.Vol)) {
 			out(a)
 			return
 		}
-		for _, v := range m.View().Volumes {
-			if v.Vol != x.Vol || v.Role == wire.Primary || v.Peer != wire.Primary || v.Pdsk >= wire.Inconsistent {
-				continue
-			}
-			var kept []replica.MetaWrite
-			for _, w := range x.Writes {
-				if w.Off != m.vol(x.Vol).layout.Super {
-					kept = append(kept, w)
-				}
-			}
-			if x.Writes = kept; len(kept) == 0 {
-				in(replica.MetaDone{ID: x.ID, OK: true})
-				return
-			}
+		super := func(w replica.MetaWrite) bool { return w.Off == m.vol(x.Vol).layout.Super }
+		if x.Writes = slices.DeleteFunc(slices.Clone(x.Writes), super); len(x.Writes) == 0 {
+			in(replica.MetaDone{ID: x.ID, OK: true})
+			return
 		}
 		out(x)
 	}

@@ -153,6 +153,7 @@ func run(one kind, first, count uint64, f simworld.Factory, limit int) (bad []se
 func TestMutations(t *testing.T) {
 	mutate(t, simworld.RunStats, simworld.Mutations)
 	mutate(t, simworld.RunTwoPrimaries, simworld.TwoPrimariesMutations)
+	mutate(t, simworld.RunCrowded, simworld.CrowdedMutations)
 }
 
 func mutate(t *testing.T, one kind, mutations []simworld.Mutation) {
