@@ -28,6 +28,9 @@ func (v *volume) gotState(w wire.State) {
 	if ps.Conn == wire.SyncTarget && v.rs != nil && !v.rs.target {
 		v.generation.peerMayHave = false // its data has the identifier of the resync now
 	}
+	if v.attachMayBeOld(os, ps) {
+		v.peer.owesAttach = true
+	}
 	if v.peer.owesAttach && os.Disk == wire.Negotiating && (ps.Disk >= wire.Negotiating || disk != os.PDisk || ps.PDisk <= wire.Failed) {
 		// It does not know of this disk yet: its answer begins with identifiers. Nor does one that tells of the loss of
 		// its own disk, or of ours. What it says of ours is of before it was attached; the answer follows when it hears that
@@ -64,6 +67,17 @@ func (v *volume) gotState(w wire.State) {
 		conn = wire.Behind
 	}
 	v.takeState(ps, disk, conn)
+}
+
+// attachMayBeOld tells that the peer reports an attach of the generation which a Primary here attaches, too. The report may have
+// been held up, and the peer's disk have taken writes of the application since: only its answer tells. Two Primaries cannot both
+// wait for that, so beside one it takes a write that was answered.
+func (v *volume) attachMayBeOld(os, ps state.State) bool {
+	u := v.peer.uuids
+	if os.Role != wire.Primary || os.Disk != wire.Negotiating || ps.Disk != wire.Negotiating || u == nil {
+		return false
+	}
+	return u.Current&^1 == v.dsk.super.UUIDs.Current&^1 && (ps.Role != wire.Primary || v.exposed.notHere)
 }
 
 // met is the state of a connection when its handshake is over.

@@ -138,3 +138,23 @@ func TestRefusedDiskSaysNothingOfThePeers(t *testing.T) {
 		t.Errorf("%s/%s, applications know %X; want the peer's data", v.Disk, v.Pdsk, v.Exposed)
 	}
 }
+
+// The application has written to the peer alone. What the peer said of an attach before that arrives only now, behind data
+// that was held up: the generation in it is the one of this disk, which lacks the write all the same.
+func TestOldAttachOfThePeerIsNoAnswer(t *testing.T) {
+	f := primary(t, replica.DontCare)
+	f.do(replica.DetachCmd{Force: true})
+	f.ev(replica.Packet{Sock: wire.MetaSocket, Cmd: wire.CmdWriteAck, Body: f.beginsWrite()})
+	f.ev(replica.Command{ID: 5000, Do: backing(t, replica.DefaultDiskOptions(), outdatedBy)})
+	f.says(wire.Connected, wire.Diskless)
+	f.hear(wire.CmdUUIDs, wire.UUIDs{Current: 0x1234})
+	f.says(wire.Connected, wire.Negotiating)
+	if v := f.r.View().Volumes[0]; v.Disk != wire.Negotiating {
+		t.Fatalf("the disk is %s by the old generation, want Negotiating", v.Disk)
+	}
+	f.hear(wire.CmdUUIDs, wire.UUIDs{Current: 0x5678, Bitmap: 0x1234, DirtyBits: 1})
+	f.says(wire.WFBitMapS, wire.UpToDate)
+	if v := f.r.View().Volumes[0]; v.Conn != wire.WFBitMapT {
+		t.Errorf("%s %s/%s after the answer, want WFBitMapT", v.Conn, v.Disk, v.Pdsk)
+	}
+}
