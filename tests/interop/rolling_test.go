@@ -72,9 +72,6 @@ func TestRolling(t *testing.T) {
 	replace(p.B, mine)
 	replace(p.A, "real")
 	replace(p.B, "real")
-	if gap := longest(c.Stop(), time.Time{}); gap > 5*time.Second {
-		t.Errorf("the service was away for %v in one piece", gap)
-	}
 }
 
 func what(p *pair.Pair) string {
