@@ -413,7 +413,7 @@ func (v *volume) checkContent(i int, why string, a *app) {
 				good = good || x == cur[k]
 			}
 			if !good {
-				good = v.underWay(l.br, s, cur[k])
+				good = v.underWay(l.br, s, cur[k]) || v.takenBack(b, cs[k])
 			}
 			if !good && d.at(slot).flying > 0 {
 				d.surviving(slot, func(x block) { good = good || has(cs[k], x[k]) })

@@ -199,6 +199,13 @@ func (v *volume) usable() uint64 {
 	return n
 }
 
+// takenBack tells that the device had a block only until the peer refused to grow, and that nobody wrote its sector, which may
+// hold any of cs.
+func (v *volume) takenBack(b uint64, cs []cand) bool {
+	written := func(c cand) bool { return c.val == 0 || !v.w.writes[writeOf(c.val)].garbage }
+	return !within(b, v.usable()) && !slices.ContainsFunc(cs, written)
+}
+
 // checkSizes: at rest both nodes give the device the same size and have it on record, which says how much
 // of the disks D3 looks at, and each knows the other's sectors.
 func (v *volume) checkSizes() {
