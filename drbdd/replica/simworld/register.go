@@ -291,8 +291,8 @@ func (v *volume) flushed(n *node, r *request) {
 	for slot := range v.g.used {
 		base := v.g.used[slot] * perBlock
 		v.durable(n, base, perBlock, "flush", func(slot, i int) bool {
-			cs := r.br.at(slot)[i]
-			return len(cs) == 1 && cs[0].since < r.issued && cs[0].since > 0
+			cs, now := r.br.at(slot)[i], v.served(n).at(slot)[i] // another history may have begun while the flush took its time
+			return len(cs) == 1 && cs[0].since < r.issued && cs[0].since > 0 && has(now, cs[0].val)
 		})
 		if len(v.w.bad) > 0 {
 			return

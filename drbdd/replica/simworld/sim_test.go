@@ -72,6 +72,7 @@ func TestRareSeeds(t *testing.T) {
 		93001628: "one volume is in sync before the other's split brain is resolved by hand",
 		93011247: "a write that is made again is overtaken by a later one to the same place",
 		95049687: "the peer follows the first of two resizes only, and the device is smaller again",
+		95055087: "a flush outlasts the parting of two Primaries, and writes after that",
 		32764:    "a state from before the consent to a full sync comes after its beginning",
 	} {
 		if _, err := simworld.RunTwoPrimaries(seed, core, nil); err != nil {
