@@ -201,12 +201,12 @@ func (n *Node) noticeGroup(g int) {
 	}
 }
 
-// hearMove: p has told people that it runs a group. If this node runs it, too, they are to be told when p does so no more:
-// it may die before it says anything.
+// hearMove: p has told people that it runs a group. If another node runs it, too, they are to be told when p does so no more:
+// it may die before it says anything, and the other one may have missed the word.
 func (n *Node) hearMove(p *peer, group string, seq uint64) {
 	p.picture.word = max(p.picture.word, seq)
 	for g := range n.cfg.Groups {
-		if n.cfg.Groups[g].Key == group && n.here[g].state == GroupRunning && n.stillRuns(p, g) {
+		if n.cfg.Groups[g].Key == group && n.stillRuns(p, g) {
 			n.alerts.changes.had[g] = p
 		}
 	}

@@ -352,6 +352,7 @@ func TestRareSeeds(t *testing.T) {
 		91040967: "a group that is to leave for its service does not stop, and leaves later",
 		91046942: "a node that is cut off stands still while its last script ends",
 		91074369: "each of two nodes holds the class of the other, and both want to give it back at once",
+		95030610: "of two nodes that run a group one has missed what the other told, and that one dies",
 		61022182: "the machine stands still for longer than a service has to answer, and much shorter than deadtime",
 	} {
 		if w := simulate(seed, soundRules, false); len(w.errs) > 0 {
