@@ -254,6 +254,14 @@ func (n *Node) majorityStays() bool {
 	return n.fresh(n.confirmedBy(func(p *peer) bool { return !p.res.left || n.broken == countWhoLeft }))
 }
 
+// majorityIsAsked: the same, without nodes that are lost, either. Their last word counts for a while, but no claim goes to them:
+// only two majorities of nodes that are asked have one in common, which grants a group once.
+func (n *Node) majorityIsAsked() bool {
+	return n.fresh(n.confirmedBy(func(p *peer) bool {
+		return (!p.res.left || n.broken == countWhoLeft) && (!p.declaredDead() || n.broken == countWhoIsLost)
+	}))
+}
+
 func (n *Node) fresh(at time.Time) bool {
 	return !at.IsZero() && n.now.Sub(at) < n.cfg.Deadtime+raisedBy
 }

@@ -163,6 +163,7 @@ const (
 	joinUnheard        // who went on alone takes part again only when the other one has heard it
 	forgetPromises     // a lost node is waited for by what it said, also after a restart
 	neverYield         // of two failbacks that have crossed, one waits
+	countWhoIsLost     // nothing is started by the last word of a node that is lost
 )
 
 // New makes a node that has not sent anything yet; the first Step does.

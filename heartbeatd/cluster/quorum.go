@@ -133,7 +133,7 @@ func (n *Node) mayStart() bool {
 	case !n.votes():
 		return true
 	case p == nil:
-		return n.majorityStays()
+		return n.majorityIsAsked()
 	case p.together():
 		return !n.baton.mind.Yields(p.vote.mind, n.self.index == 0)
 	}

@@ -353,6 +353,7 @@ func TestRareSeeds(t *testing.T) {
 		91046942: "a node that is cut off stands still while its last script ends",
 		91074369: "each of two nodes holds the class of the other, and both want to give it back at once",
 		95030610: "of two nodes that run a group one has missed what the other told, and that one dies",
+		95033342: "a node that has just lost both others takes back a group that it gave up",
 		61022182: "the machine stands still for longer than a service has to answer, and much shorter than deadtime",
 	} {
 		if w := simulate(seed, soundRules, false); len(w.errs) > 0 {
@@ -378,7 +379,7 @@ var noticedAt = map[mutation]uint64{
 	stopHalfWay: 71017929, watchdogAsUsual: 81028102, restoreWhatLeft: 198, believeOldNumbers: 377, believeRecordings: 346,
 	believeOldRuns: 98, ignoreIsStable: 61, believeUnsigned: 49, anywhere: 46, judgeOnce: 36, takeoverWithoutDeadtime: 36,
 	hearingIsEnough: 34, ignoreRefusal: 34, joinUnheard: 34, goOnAlone: 34, leaveToFirst: 30,
-	neverYield: 91074369,
+	neverYield: 91074369, countWhoIsLost: 95033342,
 }
 
 // TestMutations takes one rule out at a time: the simulation must notice.
@@ -432,6 +433,7 @@ func TestMutations(t *testing.T) {
 		watchdogAsUsual:         "giving the watchdog its usual time behind a cut",
 		stopCounts:              "resetting a node that runs nothing, since its stop is late",
 		neverYield:              "two failbacks that cross again and again",
+		countWhoIsLost:          "starting by the last word of a node that is lost",
 	} {
 		t.Run(name, func(t *testing.T) {
 			failed := runSeeds(noticedAt[m], 1, m, 1)
