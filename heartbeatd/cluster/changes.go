@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -208,6 +209,9 @@ func (n *Node) hearMove(p *peer, group string, seq uint64) {
 	for g := range n.cfg.Groups {
 		if n.cfg.Groups[g].Key == group && n.stillRuns(p, g) {
 			n.alerts.changes.had[g] = p
+			ended := n.endedBy(Alert{Event: AlertMoved, Group: group, To: p.name})
+			n.forgetTold(ended)
+			n.alerts.waiting = slices.DeleteFunc(n.alerts.waiting, func(w waitingAlert) bool { return ended(w.key) })
 		}
 	}
 }

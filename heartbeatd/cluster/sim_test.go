@@ -354,6 +354,7 @@ func TestRareSeeds(t *testing.T) {
 		91074369: "each of two nodes holds the class of the other, and both want to give it back at once",
 		95030610: "of two nodes that run a group one has missed what the other told, and that one dies",
 		95033342: "a node that has just lost both others takes back a group that it gave up",
+		95034512: "a node waits to tell of a move when it gets the word of the next",
 		61022182: "the machine stands still for longer than a service has to answer, and much shorter than deadtime",
 	} {
 		if w := simulate(seed, soundRules, false); len(w.errs) > 0 {
