@@ -79,3 +79,30 @@ func TestBothSkipTheFirstSync(t *testing.T) {
 		t.Errorf("%s, want StandAlone", conn)
 	}
 }
+
+// The node that crashed as Primary is to be the source, and is promoted before the resync has begun. What it writes now the peer
+// does not get, and if both have crashed a tie would decide who is the source next time.
+func TestPromotedBeforeItsResyncBegins(t *testing.T) {
+	f := &slow{host: newHostOn(t, replica.DefaultDiskOptions(), 0, func(s *metadata.Superblock, bm *metadata.Bitmap) {
+		inSync(s, bm)
+		s.Flags |= metadata.PrimaryInd
+	})}
+	f.shakes()
+	f.says(wire.WFReportParams, wire.UpToDate)
+	var told wire.UUIDs
+	f.watch = func(a replica.Action) {
+		if s, ok := a.(replica.Send); ok && s.Cmd == wire.CmdUUIDs {
+			told, _ = s.Body.(wire.UUIDs)
+		}
+	}
+	f.do(replica.PrimaryCmd{})
+	f.ev(replica.Packet{Sock: wire.MetaSocket, Cmd: wire.CmdPingAck},
+		replica.Packet{Sock: wire.MetaSocket, Cmd: wire.CmdStateChgReply, Body: wire.StateReply{Result: wire.Success}})
+	v := f.r.View().Volumes[0]
+	if v.Role != wire.Primary || v.Conn != wire.WFBitMapS {
+		t.Fatalf("%s %s, want Primary WFBitMapS", v.Role, v.Conn)
+	}
+	if v.UUIDs.Bitmap&^1 != 0x1234 || told.Current != v.UUIDs.Current {
+		t.Errorf("%+v, the peer was told %+v; want a generation that began from 1234 on both", v.UUIDs, told)
+	}
+}
