@@ -229,6 +229,24 @@ func (k *many) claim(want []int) {
 	k.won()
 }
 
+// answersNoMore: p has left, or is dead and gone. With no_quorum a claim that waited for it is made again: those who have
+// granted it may be no majority, and p may have been the only one that knew the owner.
+func (k *many) answersNoMore(p *peer) {
+	dropped := false
+	for i := range k.groups {
+		g := &k.groups[i]
+		if g.waiting[p] && k.n.votes() && k.n.broken != silenceGrants {
+			k.dropClaim(g)
+			dropped = true
+		}
+		delete(g.waiting, p)
+	}
+	if dropped {
+		k.report("") // frees what others granted us
+	}
+	k.won()
+}
+
 // won starts the groups that everybody granted.
 func (k *many) won() {
 	var got []int

@@ -327,13 +327,12 @@ func (k *many) takeOver(p *peer) {
 		if g.offered == p {
 			g.offered = nil
 		}
-		delete(g.waiting, p)
 	}
 	p.res = peerResources{left: p.res.left, seq: p.res.seq, recovered: true}
 	if k.n.cfg.Fencing && k.state != resInit && k.state != resShutdown {
 		k.report("") // who missed the word of the reset hears of it
 	}
-	k.won()
+	k.answersNoMore(p)
 	k.soon()
 }
 
@@ -347,9 +346,8 @@ func (k *many) left(p *peer) {
 		if g.offered == p {
 			g.offered = nil
 		}
-		delete(g.waiting, p)
 	}
-	k.won()
+	k.answersNoMore(p)
 	k.soon()
 }
 

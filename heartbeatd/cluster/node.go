@@ -164,6 +164,7 @@ const (
 	forgetPromises     // a lost node is waited for by what it said, also after a restart
 	neverYield         // of two failbacks that have crossed, one waits
 	countWhoIsLost     // nothing is started by the last word of a node that is lost
+	silenceGrants      // who goes without an answer has granted nothing
 )
 
 // New makes a node that has not sent anything yet; the first Step does.
