@@ -3,7 +3,6 @@ package daemon
 import (
 	"example.org/classicha.git/drbdd/blockdev"
 	"example.org/classicha.git/drbdd/replica"
-	"example.org/classicha.git/drbdd/wire"
 )
 
 // begin is what the core is told of a request of a front end. One number names the request and its memory.
@@ -109,38 +108,6 @@ func (r *resource) volumeStore(vol int) *store {
 		return v.disk
 	}
 	return nil
-}
-
-// send gives a packet to the session; what belongs to a session that is gone is
-// dropped.
-func (r *resource) send(a replica.Send) {
-	if r.sess == nil {
-		return
-	}
-	r.dirty = true
-	if a.Buf == 0 {
-		if ack, ok := a.Body.(wire.BlockAck); ok {
-			r.sess.SendAck(a.Vol, a.Cmd, ack)
-			return
-		}
-		data := a.Extra
-		if a.Digest != nil {
-			data = a.Digest
-		}
-		r.sess.Send(a.Sock, a.Vol, a.Cmd, a.Body, data, nil, a.Token)
-		return
-	}
-	x := r.bufs.use(a.Buf)
-	if x == nil {
-		r.s.logf(replica.Error, r.logName(a.Vol), "internal error: packet %s without its data", a.Cmd)
-		return
-	}
-	if head, ok := a.Body.(wire.Data); ok {
-		r.diskFirst = r.diskFirst || a.Token != 0
-		r.sess.SendData(a.Vol, a.Cmd, head, x.data[:a.Size], x.sent, a.Token)
-		return
-	}
-	r.sess.Send(a.Sock, a.Vol, a.Cmd, a.Body, x.data[:a.Size], x.sent, a.Token)
 }
 
 // flush sends what a batch of events has queued. Of the two ways of a write the longer one begins first. That is the

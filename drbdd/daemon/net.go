@@ -76,7 +76,7 @@ func (r *resource) hangUp() {
 	if r.sess != nil {
 		r.sess.Flush()
 		r.sess.Close()
-		r.sess = nil
+		r.forgetSession()
 	}
 	r.dials++ // what comes from before does not count
 }
@@ -192,7 +192,7 @@ func (l *link) Stalled(_ *peer.Session, sock wire.Socket) {
 // Down implements peer.Handler.
 func (l *link) Down(s *peer.Session, _ wire.Socket, cause wire.ConnState, line string) {
 	l.post(func(r *resource) {
-		r.sess = nil
+		r.forgetSession()
 		r.dials++
 		if cause == wire.Disconnecting {
 			r.later(replica.GiveUp{Line: line})

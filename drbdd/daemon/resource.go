@@ -28,9 +28,10 @@ type resource struct {
 	lastCmd   uint64
 	conn      *peer.Connector
 	sess      *peer.Session
-	dirty     bool   // something was queued for the session
-	diskFirst bool   // a write among it waits for no answer of the peer: see flush
-	dials     uint64 // searches and sessions begun or given up; see link
+	turn      bitmapTurn // of that session
+	dirty     bool       // something was queued for the session
+	diskFirst bool       // a write among it waits for no answer of the peer: see flush
+	dials     uint64     // searches and sessions begun or given up; see link
 	changes   uint64
 	exposed   uint64
 

@@ -81,6 +81,7 @@ type Send struct {
 	Size   uint32
 	Digest []byte // of P_CSUM_RS_REQUEST and P_OV_REPLY
 	Extra  []byte // bitmap
+	More   bool   // of that bitmap follows, and the shell lets nothing come between on its socket
 	Token  uint64
 }
 

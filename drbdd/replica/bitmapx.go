@@ -20,35 +20,35 @@ type bitmapOut struct {
 // bitmapBatch is the number of packets that are under way at a time.
 const bitmapBatch = 32
 
-// sendBitmap sends the bitmap and then calls then.
+// sendBitmap sends the bitmap and then calls then. Nothing but the end of the connection breaks that off, not the loss of a
+// disk, either: a kernel waits for the rest.
 func (v *volume) sendBitmap(then func()) {
-	o := &bitmapOut{s: wire.NewBitmapSender(v.r.peer.dialect, v.dsk.bm, v.r.net.UseRLE), then: then}
-	v.bitmaps.out = o
-	v.moreBitmap(o)
-}
-
-func (v *volume) moreBitmap(o *bitmapOut) {
-	r := v.r
-	if v.bitmaps.out != o || !r.peer.up || v.dsk.gone() {
+	if v.bitmaps.out != nil {
+		v.r.lose(wire.NetworkFailure, "the bitmap of an earlier handshake is still being sent; connecting again")
 		return
 	}
-	for i := range bitmapBatch {
-		p, ok := o.s.Next(make([]byte, 0, 4096), uint16(v.nr))
-		if !ok {
-			v.bitmaps.out = nil
-			if o.s.Stats.Worth() {
-				v.logf(Info, "send %s", o.s.Stats)
-			}
-			o.then()
-			return
-		}
-		s := Send{Sock: wire.DataSocket, Vol: v.nr, Cmd: p.Cmd, Body: p.Body, Extra: p.Payload, Size: uint32(len(p.Payload))}
-		if i == bitmapBatch-1 {
+	v.bitmaps.out = &bitmapOut{s: wire.NewBitmapSender(v.r.peer.dialect, v.dsk.bm, v.r.net.UseRLE), then: then}
+	v.moreBitmap()
+}
+
+func (v *volume) moreBitmap() {
+	r, o := v.r, v.bitmaps.out
+	for i := 1; !o.s.Done(); i++ {
+		p, _ := o.s.Next(make([]byte, 0, 4096), uint16(v.nr))
+		s := Send{Sock: wire.DataSocket, Vol: v.nr, Cmd: p.Cmd, Body: p.Body, Extra: p.Payload, Size: uint32(len(p.Payload)), More: !o.s.Done()}
+		if i == bitmapBatch && s.More {
 			s.Token = r.id()
-			r.sent[s.Token] = func() { v.moreBitmap(o) }
+			r.sent[s.Token] = v.moreBitmap
+			r.do(s)
+			return
 		}
 		r.do(s)
 	}
+	v.bitmaps.out = nil
+	if o.s.Stats.Worth() {
+		v.logf(Info, "send %s", o.s.Stats)
+	}
+	o.then()
 }
 
 // startBitmapSource sends the bitmap to the node that will be the target.
@@ -96,7 +96,11 @@ func (v *volume) gotBitmap(p Packet) {
 	n, unblock := r.peer.number, r.block()
 	b.syncBitmap(func() {
 		if r.alive(n) && v.st.Conn == wire.WFBitMapT && !b.gone() {
-			v.sendBitmap(func() { v.apply(state.SetConn(wire.WFSyncUUID), true) })
+			v.sendBitmap(func() {
+				if v.st.Conn == wire.WFBitMapT && !b.gone() {
+					v.apply(state.SetConn(wire.WFSyncUUID), true)
+				}
+			})
 		}
 		unblock()
 	})

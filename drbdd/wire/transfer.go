@@ -94,6 +94,9 @@ func (s *BitmapSender) Next(buf []byte, volume uint16) (Packet, bool) {
 	return Packet{Cmd: CmdBitmap, Volume: volume, Payload: payload}, true
 }
 
+// Done tells that the last packet was made.
+func (s *BitmapSender) Done() bool { return s.done }
+
 // BitmapReceiver merges the packets of one transfer into a bitmap.
 type BitmapReceiver struct {
 	Stats BitmapStats

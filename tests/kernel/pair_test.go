@@ -25,18 +25,25 @@ type world struct {
 	m     *vm.Machine
 	dir   string
 	files []string
+	size  int64 // of each disk
 	next  int
 }
 
 // newWorld boots the machine.
 func newWorld(t *testing.T) *world {
 	t.Helper()
+	return newWorldOf(t, diskSize)
+}
+
+// newWorldOf boots it with disks of so many bytes, which take no room until they are written.
+func newWorldOf(t *testing.T, size int64) *world {
+	t.Helper()
 	prepare(t)
 	dir, err := os.MkdirTemp(lab.dir, "")
 	if err != nil {
 		t.Fatal(err)
 	}
-	w := &world{t: t, dir: dir}
+	w := &world{t: t, dir: dir, size: size}
 	if w.net, err = vm.NewNetwork(); err != nil {
 		t.Fatal(err)
 	}
@@ -45,7 +52,7 @@ func newWorld(t *testing.T) *world {
 		f := filepath.Join(dir, fmt.Sprintf("k%d.img", i))
 		err := os.WriteFile(f, nil, 0o644)
 		if err == nil {
-			err = os.Truncate(f, diskSize)
+			err = os.Truncate(f, size)
 		}
 		if err != nil {
 			t.Fatal(err)
@@ -153,7 +160,7 @@ func (w *world) bare(t *testing.T, opt options) *pair {
 	if err := os.WriteFile(p.o.img, nil, 0o644); err != nil {
 		t.Fatal(err)
 	}
-	if err := os.Truncate(p.o.img, diskSize); err != nil {
+	if err := os.Truncate(p.o.img, w.size); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(p.end)
