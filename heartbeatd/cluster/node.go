@@ -165,6 +165,7 @@ const (
 	neverYield         // of two failbacks that have crossed, one waits
 	countWhoIsLost     // nothing is started by the last word of a node that is lost
 	silenceGrants      // who goes without an answer has granted nothing
+	speakForAll        // nothing is granted past a living node that has not said what it holds
 )
 
 // New makes a node that has not sent anything yet; the first Step does.

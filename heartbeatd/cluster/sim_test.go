@@ -356,6 +356,7 @@ func TestRareSeeds(t *testing.T) {
 		95033342: "a node that has just lost both others takes back a group that it gave up",
 		95034512: "a node waits to tell of a move when it gets the word of the next",
 		95040392: "the only node that hears both owner and claimant stops before it has answered the claim",
+		96091927: "the only node that hears both owner and claimant has just been reloaded",
 		61022182: "the machine stands still for longer than a service has to answer, and much shorter than deadtime",
 	} {
 		if w := simulate(seed, soundRules, false); len(w.errs) > 0 {
@@ -381,7 +382,7 @@ var noticedAt = map[mutation]uint64{
 	stopHalfWay: 71017929, watchdogAsUsual: 81028102, restoreWhatLeft: 198, believeOldNumbers: 377, believeRecordings: 346,
 	believeOldRuns: 98, ignoreIsStable: 61, believeUnsigned: 49, anywhere: 46, judgeOnce: 36, takeoverWithoutDeadtime: 36,
 	hearingIsEnough: 34, ignoreRefusal: 34, joinUnheard: 34, goOnAlone: 34, leaveToFirst: 30,
-	neverYield: 91074369, countWhoIsLost: 95033342, silenceGrants: 95040392,
+	neverYield: 91074369, countWhoIsLost: 95033342, silenceGrants: 95040392, speakForAll: 96091927,
 }
 
 // TestMutations takes one rule out at a time: the simulation must notice.
@@ -437,6 +438,7 @@ func TestMutations(t *testing.T) {
 		neverYield:              "two failbacks that cross again and again",
 		countWhoIsLost:          "starting by the last word of a node that is lost",
 		silenceGrants:           "taking the goodbye of a node for its grant",
+		speakForAll:             "granting past a node that has not said what it holds",
 	} {
 		t.Run(name, func(t *testing.T) {
 			failed := runSeeds(noticedAt[m], 1, m, 1)
