@@ -100,6 +100,9 @@ func (v *volume) resize(id uint64, d Resize) {
 	case b.gone():
 		r.failed(id, errNoDisk)
 		return
+	case v.st.Conn == wire.WFReportParams:
+		v.resizeWhenMet(id, d)
+		return
 	case v.st.Conn > wire.Connected:
 		r.failed(id, errResyncRunning)
 		return
@@ -168,4 +171,20 @@ func (v *volume) resize(id uint64, d Resize) {
 		v.takeSize(sectors, false) // the metadata may move to where data was
 	}
 	v.moveMeta(b, d.Layout, d.Backing, apply)
+}
+
+// resizeWhenMet lets a resize wait for the end of the handshake: the peer reckons with the size that it was told at its beginning.
+func (v *volume) resizeWhenMet(id uint64, d Resize) {
+	r, b := v.r, v.dsk
+	r.retry(patience, func() bool {
+		switch {
+		case v.dsk != b:
+			r.failed(id, errNoDisk)
+		case v.st.Conn == wire.WFReportParams:
+			return false
+		default:
+			v.resize(id, d)
+		}
+		return true
+	}, func() { r.reply(id, wire.InTransientState) })
 }

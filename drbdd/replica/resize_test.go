@@ -632,3 +632,23 @@ func TestRefusedResync(t *testing.T) {
 		}
 	}
 }
+
+// The peer was told the old size at the beginning of the handshake, and its own disk has grown. A resize that came between would
+// give the two nodes different sizes.
+func TestResizeWaitsForTheHandshake(t *testing.T) {
+	h := newHost(t, true)
+	h.step(replica.Up{Dialect: dialect})
+	if code := h.result(grownTo(t, 2*hostSectors)); code != 0 {
+		t.Fatalf("resize is answered %d within the handshake", code)
+	}
+	h.hear(wire.CmdProtocol, wire.Protocol{Protocol: 3})
+	h.hear(wire.CmdSizes, wire.Sizes{DSize: 2 * hostSectors, CSize: hostSectors, MaxBioSize: 1 << 20})
+	h.hear(wire.CmdUUIDs, wire.UUIDs{Current: 0x1234})
+	if size := h.r.View().Volumes[0].Size; size != hostSectors {
+		t.Fatalf("%d sectors before the peer knows of them", size)
+	}
+	h.state(wire.WFConnection, wire.UpToDate, wire.DUnknown)
+	if size := h.r.View().Volumes[0].Size; size != 2*hostSectors {
+		t.Errorf("%d sectors after the handshake, want %d", size, 2*hostSectors)
+	}
+}
