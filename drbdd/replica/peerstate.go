@@ -172,6 +172,9 @@ func (v *volume) takeState(ps state.State, disk wire.DiskState, conn wire.ConnSt
 	if v.st.Conn >= wire.Connected && v.st.Conn != wire.WFBitMapT {
 		v.discarded() // a target has done it when the resync begins
 	}
+	if os.Conn != wire.WFBitMapS && v.st.Conn == wire.WFBitMapS && v.st.Role == wire.Primary && ps.Disk == wire.UpToDate {
+		v.untilPeerKnows() // it gets no writes for now, and was not fenced if this node had no disk when it lost it
+	}
 	if serves && v.st.Disk == wire.UpToDate && v.peerMayWrite() && !v.dsk.gone() {
 		v.nextGeneration()
 	}
