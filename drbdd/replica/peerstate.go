@@ -178,7 +178,7 @@ func (v *volume) takeState(ps state.State, disk wire.DiskState, conn wire.ConnSt
 	if serves && v.st.Disk == wire.UpToDate && v.peerMayWrite() && !v.dsk.gone() {
 		v.nextGeneration()
 	}
-	if serves && v.st.Disk == wire.Outdated {
+	if serves && v.st.Disk == wire.Outdated || os.Disk == wire.UpToDate && v.st.Disk == v.provisional.was {
 		v.sendState() // it would go on writing to a disk that nobody may read
 	}
 	if os.Conn > wire.WFReportParams && conn > wire.Connected && ps.Conn <= wire.Connected && ps.Disk != wire.Negotiating && conn != os.Conn {
@@ -219,6 +219,9 @@ func (v *volume) ownDiskWith(ps state.State, conn wire.ConnState, serves bool) (
 	}
 	if serves && (own == wire.Consistent || own == wire.Outdated && was == wire.Negotiating) {
 		c = state.SetDisk(wire.UpToDate)
+	}
+	if back := v.provisional.withoutPeersDisk(v.state(), ps); back != 0 {
+		c = state.SetDisk(back)
 	}
 	// The source of new storage lost its disk before it began. The peer goes on with this one, which has
 	// everything that was written: what the new storage had before is nobody's data.

@@ -24,6 +24,15 @@ func (p provisional) flags(f metadata.Flags) metadata.Flags {
 	return f
 }
 
+// withoutPeersDisk is what the disk is again when the frozen Primary has lost its own before it took this one for good: what it
+// had marked was never sent. 0: that is not so.
+func (p provisional) withoutPeersDisk(self, peer state.State) wire.DiskState {
+	if self.Role == wire.Primary || self.Disk != wire.UpToDate || peer.Disk > wire.Failed || peer.PDisk == wire.UpToDate {
+		return 0
+	}
+	return p.was
+}
+
 // endProvisional is called when the peer is lost.
 func (v *volume) endProvisional() {
 	alone := v.st.Role != wire.Primary && !v.dsk.gone()
