@@ -65,7 +65,7 @@ func (k *many) unowned(i int, claimant *peer, asked []*peer) bool {
 		if p == claimant {
 			continue
 		}
-		kept := p.isLeft() && k.n.runsThere(p, i) // it may have ended before it reported to this run
+		kept := k.n.mayHaveReturned(p) && k.alone(asked) || p.isLeft() && k.n.runsThere(p, i) // it may have ended before it reported to this run
 		// Nobody speaks for a living node that the claimant does not ask, and that has not told this one what it holds.
 		untold := p.alive() && p.ours && !p.res.known && !p.res.left && !slices.Contains(asked, p) && k.n.broken != speakForAll
 		if kept || untold || k.has(p, i) || !p.proved && p.alive() {
@@ -74,6 +74,9 @@ func (k *many) unowned(i int, claimant *peer, asked []*peer) bool {
 	}
 	return !k.blocked(i, asked)
 }
+
+// alone: the nodes that are asked are no majority, and may all have been down.
+func (k *many) alone(asked []*peer) bool { return 2*len(asked) <= len(k.n.peers) }
 
 // reserved: somebody released group i for a certain living node.
 func (k *many) reserved(i int) *peer {

@@ -340,7 +340,7 @@ func (c *classic) otherHas(cl Class) bool {
 	if c.other == nil || c.other.res.holds.swap()&cl != 0 {
 		return c.other != nil
 	}
-	return c.other.isLeft() && slices.ContainsFunc(c.groups(cl), func(g int) bool {
+	return c.n.mayHaveReturned(c.other) || c.other.isLeft() && slices.ContainsFunc(c.groups(cl), func(g int) bool {
 		s := c.n.stateThere(c.other, g)
 		return s != GroupStopped && s != GroupFailed
 	})

@@ -133,3 +133,35 @@ func TestEndOfMaintenanceStartsWhatTheOtherGivesUp(t *testing.T) {
 	k.pass(5*time.Second, "active")
 	k.expect("RUN acquire [0]")
 }
+
+// The last run heard that heartbeat was stopped on node2 in maintenance. It may have come back since, have reset this node, and
+// run its group behind a cut.
+func TestLeftInMaintenanceIsOldNews(t *testing.T) {
+	begin := func(t *testing.T) *talk {
+		t.Helper()
+		k := newTalk(t, FailbackOff)
+		cfg := k.n.cfg
+		cfg.Fencing = true
+		cfg.Left = []LeftRunning{{Node: "node2", Maint: Maintenance{Since: t0, Left: true}, Holds: "none"}}
+		k.n = New(cfg, 1, Saved{})
+		k.take(k.n.Step(k.now, Tick{}))
+		k.pass(10*time.Minute, "")
+		k.refuse("RUN")
+		k.refuse("FENCE")
+		k.logged("node2 may have taken more while heartbeat was down here")
+		return k
+	}
+	t.Run("hb_takeover", func(t *testing.T) {
+		k := begin(t)
+		k.take(k.n.Step(k.now, FromScript{Frame: []byte(">>>\nt=hb_takeover\nrsc_hold=all\n<<<\n")}))
+		k.expect("FENCE node2")
+	})
+	t.Run("it is heard", func(t *testing.T) {
+		k := begin(t)
+		k.hear("status", "st", "active")
+		k.hear("resource", "rsc_hold", "local", "rtype", "full", "isstable", "1")
+		k.pass(time.Minute, "active")
+		k.refuse("FENCE")
+		k.expect("RUN acquire [0]")
+	})
+}

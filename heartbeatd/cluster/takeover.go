@@ -29,6 +29,9 @@ func (n *Node) recover(p *peer) {
 	}
 	if p.isLeft() {
 		n.log(Warn, "heartbeat was stopped on %s in maintenance: what runs there is left alone; \"hb_takeover\" on this node takes it", p.name)
+		if n.mayHaveReturned(p) {
+			n.log(Warn, "%s may have taken more while heartbeat was down here: groups wait until it is heard, or until \"hb_takeover\" has reset it", p.name)
+		}
 		n.policy.aside(p)
 		return
 	}
