@@ -358,6 +358,7 @@ func TestRareSeeds(t *testing.T) {
 		95040392: "the only node that hears both owner and claimant stops before it has answered the claim",
 		96091927: "the only node that hears both owner and claimant has just been reloaded",
 		98046661: "a node that was left running has come back and reset the other, which boots behind a cut",
+		98053277: "a daemon in maintenance is killed while it stops behind a cut",
 		61022182: "the machine stands still for longer than a service has to answer, and much shorter than deadtime",
 	} {
 		if w := simulate(seed, soundRules, false); len(w.errs) > 0 {

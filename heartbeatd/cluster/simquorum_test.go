@@ -286,8 +286,10 @@ func (n *simNode) checkFence(t *simNode) {
 
 // checkEmergency: a node that went on alone had the right to, and does not end when the other one is back. One that runs
 // nothing needs no reset, unless it has stood still until now: the end of its scripts may be the next thing that it hears.
+// Nor can a daemon know that begins in maintenance, with the record of one that was killed while it stopped.
 func (n *simNode) checkEmergency() {
-	if !slices.Contains(n.active, true) && n.paused < n.w.Now() {
+	byRecord := n.maint.On() && n.began == n.w.Now()
+	if !slices.Contains(n.active, true) && n.paused < n.w.Now() && !byRecord {
 		n.w.fail("Q2: %s resets itself, and runs nothing", n.name)
 	}
 	if n.joined > 0 && n.w.Now()-n.joined < n.w.base.Keepalive {
