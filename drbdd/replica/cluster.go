@@ -34,7 +34,13 @@ func (v *volume) request(c state.Change, done func(wire.Result)) {
 		r.cwQueue = append(r.cwQueue, func() { v.request(c, done) })
 		return
 	}
+	b := v.dsk
 	r.cluster(v, c, func(rc wire.Result) {
+		if rc.Ok() && c.Mask&wire.ConnMask != 0 && v.dsk != b && v.dsk != nil {
+			// The peer ends that verify or resync when it hears of the loss. Here it would make the new disk good unseen.
+			v.logf(Error, "The disk was replaced while the peer was asked")
+			rc = wire.InTransientState
+		}
 		if rc.Ok() {
 			if rc = v.agreed(c); !rc.Ok() && promotes(c) {
 				v.sendState() // the peer takes this node for Primary

@@ -158,3 +158,15 @@ func TestOldAttachOfThePeerIsNoAnswer(t *testing.T) {
 		t.Errorf("%s %s/%s after the answer, want WFBitMapT", v.Conn, v.Disk, v.Pdsk)
 	}
 }
+
+// The consent to a verify is late, and the disk has been away meanwhile. It is worth what the comparison with the peer's says.
+func TestVerifyIsNotForADiskThatCameLater(t *testing.T) {
+	f := primary(t, replica.DontCare)
+	f.do(replica.Verify{})
+	f.do(replica.DetachCmd{Force: true})
+	f.do(backing(t, replica.DefaultDiskOptions(), outdatedBy))
+	f.ev(replica.Packet{Sock: wire.MetaSocket, Cmd: wire.CmdStateChgReply, Body: wire.StateReply{Result: wire.Success}})
+	if v := f.r.View().Volumes[0]; v.Conn != wire.Connected || v.Disk != wire.Negotiating {
+		t.Errorf("%s %s, want Connected Negotiating", v.Conn, v.Disk)
+	}
+}
