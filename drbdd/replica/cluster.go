@@ -36,9 +36,8 @@ func (v *volume) request(c state.Change, done func(wire.Result)) {
 	}
 	b := v.dsk
 	r.cluster(v, c, func(rc wire.Result) {
-		if rc.Ok() && c.Mask&wire.ConnMask != 0 && v.dsk != b && v.dsk != nil {
-			// The peer ends that verify or resync when it hears of the loss. Here it would make the new disk good unseen.
-			v.logf(Error, "The disk was replaced while the peer was asked")
+		if rc.Ok() && v.overtaken(c, b) {
+			v.logf(Error, "A disk was attached while the peer was asked")
 			rc = wire.InTransientState
 		}
 		if rc.Ok() {
@@ -48,6 +47,15 @@ func (v *volume) request(c state.Change, done func(wire.Result)) {
 		}
 		done(rc)
 	})
+}
+
+// overtaken tells that a verify or full sync was asked for with other disks: b is not the own one any more, or the peer's has come
+// back and is being synced. The loss of the disk has ended it on the peer. Here it would make the new one good unseen.
+func (v *volume) overtaken(c state.Change, b *backing) bool {
+	if c.Mask&wire.ConnMask == 0 {
+		return false
+	}
+	return v.dsk != b && v.dsk != nil || c.Val.Conn() == wire.VerifyS && v.st.Conn > wire.Connected
 }
 
 // agreed makes a change that the peer has consented to. The disks may have been lost meanwhile: a Primary without
