@@ -194,8 +194,8 @@ func (n *Node) tellWaiting() {
 func (n *Node) toldElsewhere(p *peer, m *message.Message) {
 	key := m.Get("hbd_event")
 	seq, _ := hexField(m, "seq")
-	if at := n.alerts.changes.back[p.index]; key == string(AlertSplit) && at.gen == p.gen && seq < at.seq {
-		return // the word got lost in this partition, and is of the one before
+	if at := n.alerts.changes.back[p.index]; at.gen == p.gen && seq < at.seq && n.toldOtherwiseSince(key) {
+		return // the word got lost in the partition that has just ended
 	}
 	n.alerts.waiting = slices.DeleteFunc(n.alerts.waiting, func(w waitingAlert) bool { return w.key == key })
 	for k, until := range n.alerts.told {
@@ -214,6 +214,13 @@ func (n *Node) toldElsewhere(p *peer, m *message.Message) {
 	if len(n.alerts.told) < maxTold {
 		n.alerts.told[key] = n.now.Add(alertRecent)
 	}
+}
+
+// toldOtherwiseSince tells that a late word is none of what waits here under its key: it is of the partition before, or of a
+// move after which this node has taken the group, and told so.
+func (n *Node) toldOtherwiseSince(key string) bool {
+	again := func(w waitingAlert) bool { return w.key == key && w.Event == AlertMoved && w.From == n.cfg.Node }
+	return key == string(AlertSplit) || slices.ContainsFunc(n.alerts.waiting, again)
 }
 
 func (n *Node) nextAlert() time.Time {
