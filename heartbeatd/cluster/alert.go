@@ -194,8 +194,8 @@ func (n *Node) tellWaiting() {
 func (n *Node) toldElsewhere(p *peer, m *message.Message) {
 	key := m.Get("hbd_event")
 	seq, _ := hexField(m, "seq")
-	if at := n.alerts.changes.back[p.index]; at.gen == p.gen && seq < at.seq && n.toldOtherwiseSince(key) {
-		return // the word got lost in the partition that has just ended
+	if at := n.alerts.changes.back[p.index]; (at.gen == p.gen && seq < at.seq || p.declaredDead()) && n.toldOtherwiseSince(key) {
+		return // the word is older than the status that ends this partition
 	}
 	n.alerts.waiting = slices.DeleteFunc(n.alerts.waiting, func(w waitingAlert) bool { return w.key == key })
 	for k, until := range n.alerts.told {
