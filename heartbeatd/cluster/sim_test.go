@@ -361,6 +361,7 @@ func TestRareSeeds(t *testing.T) {
 		98053277: "a daemon in maintenance is killed while it stops behind a cut",
 		98081616: "the word of a move is lost in a partition, and comes when the group has moved there again",
 		98122144: "the word of a partition comes again between the next death and its end",
+		98129500: "the word that a node is back comes when it has died again",
 		61022182: "the machine stands still for longer than a service has to answer, and much shorter than deadtime",
 	} {
 		if w := simulate(seed, soundRules, false); len(w.errs) > 0 {
