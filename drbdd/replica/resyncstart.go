@@ -177,7 +177,7 @@ func (v *volume) gotSyncUUID(x uint64) {
 		v.due.uuid = x // the source may be ready before its consent has arrived on the other socket
 		return
 	}
-	if v.rs != nil && !v.rs.target { // a role changed while a handler held the handshake up
+	if v.rs != nil && !v.rs.target || v.starting() { // a role changed while a handler held the handshake up, or the device grew
 		r.lose(wire.NetworkFailure, "each node has begun a resync to the other; connecting again")
 		return
 	}
