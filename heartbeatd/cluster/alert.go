@@ -114,6 +114,14 @@ func (n *Node) forgetTold(ended func(key string) bool) {
 	maps.DeleteFunc(n.alerts.told, func(k string, _ time.Time) bool { return ended(k) })
 }
 
+// forgetEarlierReturn: p begins a run. A word that it is back is of the one before, unless it has only just come.
+func (n *Node) forgetEarlierReturn(p *peer) {
+	key := n.alertKey(AlertNodeBack, Alert{Node: p.name})
+	if came := n.alerts.told[key].Add(-alertRecent); n.now.Sub(came) > n.cfg.Deadtime {
+		delete(n.alerts.told, key)
+	}
+}
+
 // alertKey is the same on all nodes that notice a change.
 func (n *Node) alertKey(e AlertEvent, a Alert) string {
 	switch e {

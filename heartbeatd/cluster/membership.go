@@ -228,7 +228,7 @@ func (n *Node) peerRestarted(p *peer) {
 	p.lastStatus = time.Time{}
 	p.dt = 0
 	p.res.seq = 0
-	delete(n.alerts.told, n.alertKey(AlertNodeBack, Alert{Node: p.name})) // a late word, of the run before
+	n.forgetEarlierReturn(p)
 	left := p.isLeft()
 	p.picture = peerPicture{}
 	if left {

@@ -362,6 +362,7 @@ func TestRareSeeds(t *testing.T) {
 		98081616: "the word of a move is lost in a partition, and comes when the group has moved there again",
 		98122144: "the word of a partition comes again between the next death and its end",
 		98129500: "the word that a node is back comes when it has died again",
+		98153994: "the word that a node is back overtakes the first status of its new run",
 		61022182: "the machine stands still for longer than a service has to answer, and much shorter than deadtime",
 	} {
 		if w := simulate(seed, soundRules, false); len(w.errs) > 0 {
