@@ -241,13 +241,16 @@ func (v *volume) writeEnds(n *node, r *request, done bool) {
 	if x := n.vol(v.nr); x == nil || x.Conn < wire.Connected {
 		r.br.alone = r.w.ended
 	}
+	// The peer's acknowledgement may outlive its power, and with it the only cache that had the write.
+	x := n.vol(v.nr)
+	lost := w.p.lossy && !r.fua && !n.peer().power && x != nil && x.Disk != wire.UpToDate
 	v.sectorsOf(r.sector, r.sectors, func(s uint64, slot, i int) {
 		cs := r.br.at(slot)
 		kept := cs[i][:0]
 		for _, c := range cs[i] {
 			// Older values are gone, unless the write may have come first of two; what a discard
 			// leaves is up to the device.
-			if c.since > r.issued || r.op == replica.Discard {
+			if c.since > r.issued || r.op == replica.Discard || lost {
 				kept = append(kept, c)
 			}
 		}

@@ -76,6 +76,7 @@ func TestRareSeeds(t *testing.T) {
 		95072600: "of two crashed Primaries the source is promoted before its resync begins, writes, and crashes again",
 		97003278: "the consent to a verify comes when the disk has been detached and attached",
 		97030123: "the second node is promoted while the device grows, and each is the source of the new storage",
+		97049431: "a Primary that has lost its disk gets the acknowledgement of a peer that has lost its power",
 		32764:    "a state from before the consent to a full sync comes after its beginning",
 	} {
 		if _, err := simworld.RunTwoPrimaries(seed, core, nil); err != nil {
