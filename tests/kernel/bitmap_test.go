@@ -47,7 +47,7 @@ func beginningOf(t *testing.T, path string, size int) []byte {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer f.Close()
+	defer func() { _ = f.Close() }()
 	b := make([]byte, size)
 	if _, err := io.ReadFull(f, b); err != nil {
 		t.Fatal(err)
