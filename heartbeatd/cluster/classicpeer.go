@@ -81,7 +81,9 @@ func (c *classic) left(p *peer) {
 		c.n.log(Info, "Standby resource acquisition done [all].")
 		c.initialDone("mach_down")
 		if c.state == resStable && c.standby.state == standbyNot {
-			c.n.send(message.New("t", "ask_resources", "rsc_hold", "all", "info", "done"))
+			if p.res.left { // a new run of it would take that for the end of a hand-over which this node has just asked for
+				c.n.send(message.New("t", "ask_resources", "rsc_hold", "all", "info", "done"))
+			}
 			c.report("")
 			c.n.send(message.New("t", "resource", "rsc_hold", "foreign", "info", "mach_down"))
 			c.n.log(Info, "mach_down takeover complete.")
