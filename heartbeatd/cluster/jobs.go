@@ -73,7 +73,11 @@ func (n *Node) startJob() {
 	for n.jobs.running == nil && len(n.jobs.queue) > 0 && !n.stopping {
 		j := n.jobs.queue[0]
 		if n.shutdown.phase == lingering && j.kind == Release {
-			j.groups = nil // the end has stopped everything, and said so
+			// The end has stopped what it could, and said so. The rest is not free for being asked for again.
+			n.jobs.queue = n.jobs.queue[1:]
+			j.done(slices.DeleteFunc(slices.Clone(j.groups), func(g int) bool { return !n.here[g].state.runs() }))
+			n.drainLoop()
+			continue
 		}
 		if j.kind == Acquire && len(j.groups) > 0 && !n.mayStart() {
 			if n.shutdown.phase == running {

@@ -364,6 +364,7 @@ func TestRareSeeds(t *testing.T) {
 		98129500: "the word that a node is back comes when it has died again",
 		98153994: "the word that a node is back overtakes the first status of its new run",
 		98232897: "a service fails in the take-over from a node that was stopped, and is back already",
+		98269545: "a group that did not stop at the end of heartbeat is asked for in its last second",
 		61022182: "the machine stands still for longer than a service has to answer, and much shorter than deadtime",
 	} {
 		if w := simulate(seed, soundRules, false); len(w.errs) > 0 {
