@@ -202,8 +202,8 @@ func (n *Node) tellWaiting() {
 func (n *Node) toldElsewhere(p *peer, m *message.Message) {
 	key := m.Get("hbd_event")
 	seq, _ := hexField(m, "seq")
-	if at := n.alerts.changes.back[p.index]; (at.gen == p.gen && seq < at.seq || p.declaredDead()) && n.toldOtherwiseSince(key) {
-		return // the word is older than the status that ends this partition
+	if n.comesLate(p, key, seq) {
+		return
 	}
 	n.alerts.waiting = slices.DeleteFunc(n.alerts.waiting, func(w waitingAlert) bool { return w.key == key })
 	for k, until := range n.alerts.told {
@@ -224,11 +224,15 @@ func (n *Node) toldElsewhere(p *peer, m *message.Message) {
 	}
 }
 
-// toldOtherwiseSince tells that a late word is none of what waits here under its key: it is of the partition before, or of a
-// move after which this node has taken the group, and told so.
-func (n *Node) toldOtherwiseSince(key string) bool {
+// comesLate tells that a word may have got lost in a partition, and be none of what is to be told here under its key: it is of the
+// partition before, or of a move after which this node has taken the group, and told so. People rather hear a thing twice.
+func (n *Node) comesLate(p *peer, key string, seq uint64) bool {
+	if key == string(AlertSplit) {
+		return p.declaredDead() || seq < p.statusSeq
+	}
+	at := n.alerts.changes.back[p.index]
 	again := func(w waitingAlert) bool { return w.key == key && w.Event == AlertMoved && w.From == n.cfg.Node }
-	return key == string(AlertSplit) || slices.ContainsFunc(n.alerts.waiting, again)
+	return (p.declaredDead() || at.gen == p.gen && seq < at.seq) && slices.ContainsFunc(n.alerts.waiting, again)
 }
 
 func (n *Node) nextAlert() time.Time {
