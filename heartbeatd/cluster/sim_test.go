@@ -366,6 +366,7 @@ func TestRareSeeds(t *testing.T) {
 		98232897: "a service fails in the take-over from a node that was stopped, and is back already",
 		98269545: "a group that did not stop at the end of heartbeat is asked for in its last second",
 		98275970: "a recorded status ends a partition, and the word of the one before is sent again",
+		98332321: "a slow start goes on where a device has lied, and the node that believed it is dead",
 		61022182: "the machine stands still for longer than a service has to answer, and much shorter than deadtime",
 	} {
 		if w := simulate(seed, soundRules, false); len(w.errs) > 0 {

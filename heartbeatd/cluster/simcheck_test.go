@@ -28,7 +28,7 @@ func (w *simWorld) activate(n *simNode, g int) {
 				w.fail("H1: group %d is started on %s while it is active on %s", g, n.name, o.name)
 			}
 		}
-		unreset := w.base.Fencing && !w.liedAbout[o.i]
+		unreset := w.base.Fencing && !w.liedAbout[o.i] && !w.liedAbout[n.i] // or n has had the group all along
 		if w.quorum != nil {
 			unreset = n.lines.Policy == quorum.Freeze // who has to stop by himself need not be reset
 		}
