@@ -333,8 +333,8 @@ func (v *volume) promoted(n *node, force bool) {
 		src = n.i
 	}
 	l := &v.lin[src]
-	if l.br != nil && !l.current && (w.p.net.Protocol != 'C' && n.peer().app == nil || v.remote[1-src]) {
-		l.current = v.holdsAll(src, l.br) // see forget, or a resync that never began: its disk may have all the same
+	if l.br != nil && !l.current && (w.p.net.Protocol != 'C' && n.peer().app == nil || v.remote[1-src] || l.br.last < l.fell && n.peer().app == nil) {
+		l.current = v.holdsAll(src, l.br) // see forget, a resync that never began, a Primary that promised nothing: its disk may have all the same
 	}
 	switch {
 	case l.br == nil && !force && (w.skipped != nil || v.declared) && (v.lin[1-src].br == nil || v.lin[1-src].br.forced || w.unruly || w.p.disk.Fencing != replica.ResourceAndStonith):

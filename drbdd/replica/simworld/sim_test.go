@@ -113,6 +113,7 @@ func TestRareSeeds(t *testing.T) {
 		97024338: "a resize between the sizes that a node has told and those that it hears",
 		97025874: "a Primary that lost the peer without a disk has one again, and is the source before the peer has heard of that",
 		97068871: "a frozen Primary attaches a disk with marks beside an outdated one, and loses it at once",
+		99014201: "a frozen Primary is promoted once more, and dies before it has written anything",
 		95060605: "a policy chooses a disk that was forced to be good, though no application began on it",
 	} {
 		if _, err := simworld.RunCrowded(seed, core, nil); err != nil {
