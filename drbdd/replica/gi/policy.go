@@ -121,7 +121,15 @@ func (h *handshake) recover1() int {
 }
 
 func (h *handshake) recover2() int {
-	switch h.in.AfterSB[2] {
+	policy := h.in.AfterSB[2]
+	if h.in.Attaches && (policy == ViolentlyAs0P || policy == CallPriLostAfterSB) {
+		// Both Primaries work with one disk: only the other one, which is being attached, can be given up.
+		if r := h.recover0(); r == sign(h.in.Disk != wire.Negotiating) {
+			return r
+		}
+		return HardSplitBrain
+	}
+	switch policy {
 	case Disconnect:
 		return HardSplitBrain
 	case ViolentlyAs0P:

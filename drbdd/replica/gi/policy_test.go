@@ -138,6 +138,23 @@ func TestPoliciesWhileAPrimaryAttaches(t *testing.T) {
 	}
 }
 
+// The same beside a second Primary, whose disk both work with.
+func TestPoliciesWhileOneOfTwoPrimariesAttaches(t *testing.T) {
+	attaches := func(i *Input) { i.Attaches, i.AttachDisk = true, wire.Consistent }
+	for _, p := range []wire.Policy{ViolentlyAs0P, CallPriLostAfterSB} {
+		for zero, want := range map[wire.Policy]string{DiscardLocal: "WFBitMapT", DiscardRemote: "fail"} {
+			own := Decide(input(split, primary, peerPrimary, attaches, disks(wire.Negotiating, wire.UpToDate), asb(0, zero), asb(2, p)))
+			if got := what(own); !strings.HasSuffix(got, "= "+want) {
+				t.Errorf("%s, %s: %s, want %s", p, zero, got, want)
+			}
+			other := Decide(input(split, primary, peerPrimary, attaches, disks(wire.UpToDate, wire.Consistent), asb(0, zero.Converted()), asb(2, p)))
+			if other.OK != own.OK || own.OK && other.Conn != wire.WFBitMapS {
+				t.Errorf("%s, %s: the other node: %s", p, zero, what(other))
+			}
+		}
+	}
+}
+
 // call-pri-lost-after-sb: two passes, whose steps are one story.
 func TestDemotionFirst(t *testing.T) {
 	for n, peers := range map[int][]func(*Input){1: {primary}, 2: {primary, peerPrimary}} {

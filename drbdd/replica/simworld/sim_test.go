@@ -114,6 +114,7 @@ func TestRareSeeds(t *testing.T) {
 		97025874: "a Primary that lost the peer without a disk has one again, and is the source before the peer has heard of that",
 		97068871: "a frozen Primary attaches a disk with marks beside an outdated one, and loses it at once",
 		99014201: "a frozen Primary is promoted once more, and dies before it has written anything",
+		99022165: "the second Primary attaches a disk of another history, which a policy prefers",
 		95060605: "a policy chooses a disk that was forced to be good, though no application began on it",
 	} {
 		if _, err := simworld.RunCrowded(seed, core, nil); err != nil {
