@@ -64,7 +64,7 @@ func (v *volume) gotBitmap(p Packet) {
 	if b.gone() {
 		return
 	}
-	if v.st.Conn != wire.WFBitMapS && v.st.Conn != wire.WFBitMapT {
+	if v.st.Conn != wire.WFBitMapS && v.st.Conn != wire.WFBitMapT && v.st.Conn != wire.WFSyncUUID {
 		v.logf(Info, "unexpected cstate (%s) in receive_bitmap", v.st.Conn)
 		return
 	}
@@ -83,6 +83,9 @@ func (v *volume) gotBitmap(p Packet) {
 		v.logf(Info, "receive %s", v.bitmaps.in.Stats)
 	}
 	v.bitmaps.in = nil
+	if v.st.Conn == wire.WFSyncUUID {
+		return // the first was for a disk that has been detached and attached since; ours answers both
+	}
 	if v.st.Conn == wire.WFBitMapS {
 		v.provisional.source = 0
 		v.peer.disk = min(v.peer.disk, wire.Outdated) // it knows that it is behind, or would not have sent it

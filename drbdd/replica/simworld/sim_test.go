@@ -115,6 +115,7 @@ func TestRareSeeds(t *testing.T) {
 		97068871: "a frozen Primary attaches a disk with marks beside an outdated one, and loses it at once",
 		99014201: "a frozen Primary is promoted once more, and dies before it has written anything",
 		99022165: "the second Primary attaches a disk of another history, which a policy prefers",
+		99077714: "a Primary attaches its disk twice behind a cut, and gets two bitmaps",
 		95060605: "a policy chooses a disk that was forced to be good, though no application began on it",
 	} {
 		if _, err := simworld.RunCrowded(seed, core, nil); err != nil {
