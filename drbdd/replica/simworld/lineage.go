@@ -20,6 +20,14 @@ type lineage struct {
 	fell uint64
 }
 
+// mayRead adds to loss.
+func (l *lineage) mayRead(at int, val uint64) {
+	if l.loss == nil {
+		l.loss = map[int][]uint64{}
+	}
+	l.loss[at] = append(l.loss[at], val)
+}
+
 // holdsAll tells whether a disk has what its history says in every sector, though it
 // was thought to have missed something (protocols A and B: see forget).
 func (v *volume) holdsAll(i int, br *branch) bool {
@@ -46,7 +54,7 @@ func (v *volume) served(n *node) *branch {
 	own, other := v.lin[n.i].br, v.lin[1-n.i].br
 	x := n.vol(v.nr)
 	remote := x != nil && x.Disk != wire.UpToDate &&
-		(x.Disk <= wire.Failed && v.remote[n.i] || x.Conn >= wire.Connected && x.Pdsk == wire.UpToDate)
+		((x.Disk <= wire.Failed || x.Disk == wire.Inconsistent) && v.remote[n.i] || x.Conn >= wire.Connected && x.Pdsk == wire.UpToDate)
 	switch {
 	case remote && other != nil, own == nil && other != nil:
 		return other
@@ -188,12 +196,9 @@ func (w *world) lostData(v *volume, n *node, slot int, before, after block) {
 			return
 		}
 	}
-	if l.loss == nil {
-		l.loss = map[int][]uint64{}
-	}
 	for i := range before {
 		if before[i] != after[i] {
-			l.loss[slot*perBlock+i] = append(l.loss[slot*perBlock+i], after[i])
+			l.mayRead(slot*perBlock+i, after[i])
 		}
 	}
 }

@@ -281,7 +281,8 @@ func (n *node) carryOut(a replica.Action) {
 	case replica.Resized:
 		n.resized(a)
 	case replica.Log:
-		w.unruly = w.unruly || a.Text == "Forced into split brain situation!" // by the administrator, whatever becomes of his command
+		// By the administrator, whatever becomes of his command, and also if the peer was lost just as he gave it.
+		w.unruly = w.unruly || a.Text == "Forced into split brain situation!" || a.Text == "I/O goes on by command, and the peer was not fenced"
 	default:
 		w.fail("contract", "%s: unknown action %T", n, a)
 	}

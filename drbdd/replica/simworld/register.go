@@ -215,9 +215,23 @@ func (v *volume) readEnds(n *node, r *request, got payload) {
 			}
 		}
 		if has(cs[i], x) {
+			v.keepsOther(r.br, slot, i, x)
 			cs[i] = []cand{{val: x}}
 		}
 	})
+}
+
+// keepsOther: of a write that failed, a disk that is not mirrored to may have another outcome than the x that was read.
+func (v *volume) keepsOther(br *branch, slot, i int, x uint64) {
+	if v.inSync() {
+		return
+	}
+	for _, n := range v.w.nodes {
+		l, have := &v.lin[n.i], n.vols[v.nr].disk.at(slot).cur[i]
+		if l.current && l.br == br && have != x && has(br.at(slot)[i], have) {
+			l.mayRead(slot*perBlock+i, have)
+		}
+	}
 }
 
 // writeEnds takes the acknowledgement of a write. A failed one changed nothing.
