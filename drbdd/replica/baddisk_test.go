@@ -287,3 +287,30 @@ func TestFailedWriteIsToldBeforeTheBarrier(t *testing.T) {
 		t.Errorf("it said %v", said)
 	}
 }
+
+// The Primary reads here behind a write of its own that fails. The disk is kept, but does not answer with what it had before.
+func TestNoReadOfWhatAFailedWriteHasLeft(t *testing.T) {
+	o := replica.DefaultDiskOptions()
+	o.OnIOError = replica.PassOn
+	h := newHostWith(t, true, o)
+	h.meet(0x1235)
+	h.state(wire.WFConnection, wire.UpToDate, wire.DUnknown)
+	h.state(wire.Connected, wire.UpToDate, wire.UpToDate)
+	var write uint64
+	var answer wire.Command
+	h.watch = func(a replica.Action) {
+		if s, ok := a.(replica.Send); ok && (s.Cmd == wire.CmdDataReply || s.Cmd == wire.CmdNegDReply) {
+			answer = s.Cmd
+		}
+	}
+	h.run(func(a replica.Action) bool {
+		d, ok := a.(replica.Disk)
+		write = max(write, d.ID)
+		return ok
+	}, replica.Packet{Sock: wire.DataSocket, Cmd: wire.CmdData, Buf: h.buf(), Size: 4096, Body: wire.Data{BlockID: 7, Seq: 1}},
+		replica.Packet{Sock: wire.DataSocket, Cmd: wire.CmdDataRequest, Body: wire.BlockReq{BlockID: 8, Size: 4096}})
+	h.step(replica.DiskDone{ID: write})
+	if disk := h.r.View().Volumes[0].Disk; disk != wire.Inconsistent || answer != wire.CmdNegDReply {
+		t.Errorf("the disk is %s, the read is answered with %s", disk, answer)
+	}
+}

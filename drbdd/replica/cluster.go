@@ -60,10 +60,14 @@ func (v *volume) overtaken(c state.Change, b *backing) bool {
 
 // agreed makes a change that the peer has consented to. The disks may have been lost meanwhile: a Primary without
 // any would go on with the next one that is attached, and that may be older than what this node had. Nor does it let go
-// of a disk that has become the only good one.
+// of a disk that has become the only good one. And the peer may have been given leave to be Primary: a state that this node
+// sent behind its request made the peer forget that it had consented.
 func (v *volume) agreed(c state.Change) wire.Result {
 	ns, rc, _ := state.Decide(v.state(), c, v.r.env(v), true)
 	switch {
+	case rc.Ok() && promotes(c) && ns.Peer == wire.Primary && !v.r.twoPrimaries():
+		v.logf(Error, "The peer became Primary while it was asked")
+		return wire.TwoPrimaries
 	case !rc.Ok() || ns.Role != wire.Primary || ns.Disk == wire.UpToDate || ns.PDisk == wire.UpToDate:
 	case promotes(c):
 		v.logf(Error, "The data was lost while the peer was asked")

@@ -106,3 +106,20 @@ func TestWriteOfALeavingPeer(t *testing.T) {
 		t.Errorf("%d writes, refused %v", writes, refused)
 	}
 }
+
+// The peer consents to a promotion, forgets that over a state that was sent meanwhile, and asks for its own.
+func TestCrossedPromotionsMakeOnePrimary(t *testing.T) {
+	h := newHost(t, true)
+	h.meet(0x1234)
+	h.hear(wire.CmdState, secondary(wire.WFReportParams))
+	h.hear(wire.CmdState, secondary(wire.Connected))
+	h.command(replica.PrimaryCmd{})
+	h.step(replica.Packet{Sock: wire.MetaSocket, Cmd: wire.CmdPingAck})
+	if got := h.promotesPeer(); got != wire.Success {
+		t.Fatalf("the node that breaks ties is answered %d", got)
+	}
+	h.step(replica.Packet{Sock: wire.MetaSocket, Cmd: wire.CmdStateChgReply, Body: wire.StateReply{Result: wire.Success}})
+	if v := h.r.View().Volumes[0]; v.Role != wire.Secondary || v.Peer != wire.Primary {
+		t.Errorf("%s/%s, want Secondary/Primary", v.Role, v.Peer)
+	}
+}

@@ -36,6 +36,8 @@ type backing struct {
 	leaving bool             // it is good, and on record as outdated only since the peer is asked whether it may be detached
 	ioError bool             // the data could not be read or written
 	metaBad bool             // metadata cannot be written
+	// freesPeer tells that it has failed, and that its last write says that the peer's is not outdated: see answerPing.
+	freesPeer bool
 	// dirtyWrites counts completed writes, stableWrites those of them that a flush
 	// covered.
 	dirtyWrites, stableWrites uint64
@@ -194,6 +196,9 @@ func (v *volume) discardDisk(b *backing) {
 	old := v.st.PeerServes() && b.super.Flags.Has(metadata.WasUpToDate)
 	worse := b.recorded&^b.super.Flags&(metadata.Consistent|metadata.WasUpToDate) != 0
 	old = !b.metaBad && (old || worse)
+	if b.freesPeer = !b.metaBad && b.super.Flags.Has(metadata.PeerOutdated) && v.targetMayEnd(b); b.freesPeer {
+		b.super.Flags &^= metadata.PeerOutdated
+	}
 	if old {
 		v.gate.closed++
 	}
@@ -205,15 +210,19 @@ func (v *volume) discardDisk(b *backing) {
 	r.soon(func() {
 		b.al.release()
 		b.whenIdle(func() {
-			if !old {
+			if !old && !b.freesPeer {
 				leave()
 				return
 			}
-			b.super.Flags &^= metadata.WasUpToDate
+			if old {
+				b.super.Flags &^= metadata.WasUpToDate
+			}
 			b.super.Flags |= b.recorded & metadata.PrimaryInd // the marks that replace the activity log were not written
 			b.writeMeta([]MetaWrite{b.superWrite()})
 			b.whenIdle(func() {
-				v.openGate()
+				if old {
+					v.openGate()
+				}
 				leave()
 			})
 		})
@@ -227,6 +236,7 @@ func (v *volume) closeDisk() {
 		return
 	}
 	b.failed = true
+	b.taint(0, b.bm.Bits()) // what is acknowledged late says nothing of the marks of the next disk
 	v.dsk, v.provisional.was = nil, 0
 	v.rs = nil
 	v.ov = nil

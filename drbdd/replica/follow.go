@@ -68,6 +68,7 @@ func (v *volume) followData(os, ns state.State) {
 	}
 	v.growWithPeer()
 	if os.PDisk >= wire.Inconsistent && os.PDisk != wire.DUnknown && ns.PDisk <= wire.Failed {
+		v.due.starts = nil // they were for that disk: the next one is compared
 		v.peerDiskLost()
 	}
 }

@@ -194,6 +194,10 @@ func (r *Resource) answerPing() {
 		if b.gone() && v.st.PDisk == wire.Inconsistent {
 			v.unrecorded.peerSynced = true
 		}
+		if b != nil && b.freesPeer {
+			wait++
+			v.whenClosed = append(v.whenClosed, answer)
+		}
 		if rs == nil || rs.target || b.gone() || b.bm.Count() > rs.failed {
 			continue
 		}

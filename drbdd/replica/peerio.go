@@ -72,7 +72,8 @@ func (v *volume) gotDataRequest(q wire.BlockReq) {
 		return
 	}
 	v.count.Unacked++
-	v.readForPeer(b, Disk{Op: Read, Sector: q.Sector, Size: q.Size}, nil, func(d DiskDone) {
+	good := func() bool { return v.st.Disk == wire.UpToDate } // a write that it waits for may fail
+	v.readForPeer(b, Disk{Op: Read, Sector: q.Sector, Size: q.Size}, good, func(d DiskDone) {
 		if r.alive(n) {
 			v.count.Unacked--
 		}

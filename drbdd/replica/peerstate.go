@@ -40,7 +40,9 @@ func (v *volume) gotState(w wire.State) {
 		}
 		return
 	}
-	if ps.Conn == wire.Connected && v.endedByPeer(os, disk) {
+	before := v.peer.said
+	v.peer.said = ps
+	if ps.Conn == wire.Connected && !v.crossesNewStorage(before, ps) && v.endedByPeer(os, disk) {
 		return
 	}
 	if os.Conn == ps.Conn && (os.Conn == wire.WFBitMapS && ps.Disk == wire.UpToDate || os.Conn == wire.WFBitMapT) {
@@ -86,6 +88,13 @@ func met(c wire.ConnState) wire.ConnState {
 		return wire.Connected
 	}
 	return c
+}
+
+// crossesNewStorage tells that the peer reports a new role or pause, perhaps before it has heard of the resync of new
+// storage. One that takes no part in that resync says so with a state of its own.
+func (v *volume) crossesNewStorage(before, ps state.State) bool {
+	news := ps.Role != before.Role || ps.UserISP != before.UserISP || ps.AftrISP != before.AftrISP
+	return news && v.rs != nil && v.rs.newStorage && v.rs.unanswered
 }
 
 // endedByPeer ends a resync or verify that the peer says to be over, being Connected.

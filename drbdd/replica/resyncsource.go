@@ -137,6 +137,19 @@ func (v *volume) resyncAcked(a wire.BlockAck, ok bool) {
 	v.checkSource()
 }
 
+// targetMayEnd tells that all which is marked on b is on its way to the target, which can end the resync without that disk.
+func (v *volume) targetMayEnd(b *backing) bool {
+	if v.rs == nil || v.rs.target {
+		return false
+	}
+	var sent uint64
+	for _, x := range slices.Concat(v.clearing.sent, v.clearing.writes) {
+		_, n := metadata.Covering(x.sector, x.size)
+		sent += n
+	}
+	return b.bm.Count() <= sent
+}
+
 // checkSource finishes when the target has everything.
 func (v *volume) checkSource() {
 	rs := v.rs

@@ -58,6 +58,69 @@ func TestSourceForgetsThatTheTargetWasOutdated(t *testing.T) {
 	}
 }
 
+// sendsLastBlock is a source whose outdated target has asked for the only block that it lacks.
+func sendsLastBlock(t *testing.T) *slow {
+	t.Helper()
+	f := primary(t, replica.ResourceAndStonith)
+	f.cut()
+	f.ends(4)
+	f.ev(replica.Request{ID: 999, Op: replica.Write, Size: 4096, Buf: 1<<40 + 1})
+	f.shakes()
+	f.says(wire.WFReportParams, wire.Outdated)
+	f.ev(replica.Packet{Sock: wire.DataSocket, Cmd: wire.CmdBitmap, Payload: make([]byte, hostSectors/64)},
+		replica.Packet{Sock: wire.DataSocket, Cmd: wire.CmdBitmap})
+	f.says(wire.SyncTarget, wire.Inconsistent)
+	f.ev(replica.Packet{Sock: wire.DataSocket, Cmd: wire.CmdRSDataRequest, Body: wire.BlockReq{Sector: 0, BlockID: wire.IDSyncer, Size: 4096}})
+	return f
+}
+
+var lastBlockArrived = replica.Packet{Sock: wire.MetaSocket, Cmd: wire.CmdRSWriteAck, Body: wire.BlockAck{BlockID: wire.IDSyncer, Size: 4096}}
+
+// The source loses its disk, and the target ends the resync with what is on its way. It gets the answer to its last ping when
+// that disk does not call it outdated any more.
+func TestLostSourceForgetsThatTheTargetWasOutdated(t *testing.T) {
+	f := sendsLastBlock(t)
+	var writes []replica.Event
+	outdated, ponged := true, false
+	f.watch = func(a replica.Action) {
+		s, sent := a.(replica.Send)
+		ponged = ponged || sent && s.Cmd == wire.CmdPingAck
+	}
+	f.run(func(a replica.Action) bool {
+		m, ok := a.(replica.Meta)
+		if !ok {
+			return false
+		}
+		writes = append(writes, replica.MetaDone{ID: m.ID, OK: true})
+		sb, err := metadata.ParseSuperblock(m.Writes[0].Data)
+		outdated = err != nil || sb.Flags.Has(metadata.PeerOutdated)
+		return true
+	}, replica.Command{ID: 5000, Do: replica.DetachCmd{Force: true}}, lastBlockArrived, replica.Packet{Sock: wire.MetaSocket, Cmd: wire.CmdPing})
+	if ponged || outdated {
+		t.Fatalf("while the super block is written: answered %v, outdated %v", ponged, outdated)
+	}
+	f.ev(writes...)
+	if v := f.r.View().Volumes[0]; !ponged || v.Disk != wire.Diskless {
+		t.Errorf("when it is stable: answered %v, %s", ponged, v.Disk)
+	}
+}
+
+// A block is acknowledged when the source has lost its disk and has it again. The mark may be of a later write, and stays.
+func TestLateAcknowledgementClearsNoMarkOfTheNextDisk(t *testing.T) {
+	f := sendsLastBlock(t)
+	seen := f.r.View().Volumes[0].UUIDs.Current
+	f.do(replica.DetachCmd{Force: true})
+	f.do(backing(t, replica.DefaultDiskOptions(), func(s *metadata.Superblock, bm *metadata.Bitmap) {
+		inSync(s, bm)
+		s.UUIDs.Current = seen
+		bm.Set(0, 1)
+	}))
+	f.ev(lastBlockArrived)
+	if v := f.r.View().Volumes[0]; v.Disk != wire.Negotiating || v.OOS == 0 {
+		t.Errorf("%s, %d out of sync", v.Disk, v.OOS)
+	}
+}
+
 // The disk of the source fails while the answer to a ping of the target waits for it. The ping cannot be answered, and the
 // next answer would be taken for this one: the connection is made anew.
 func TestPingThatADiskCannotAnswer(t *testing.T) {
@@ -68,17 +131,8 @@ func TestPingThatADiskCannotAnswer(t *testing.T) {
 			f.ev(replica.MetaDone{ID: id, OK: true})
 		},
 	} {
-		f := primary(t, replica.ResourceAndStonith)
-		f.cut()
-		f.ends(4)
-		f.ev(replica.Request{ID: 999, Op: replica.Write, Size: 4096, Buf: 1<<40 + 1})
-		f.shakes()
-		f.says(wire.WFReportParams, wire.Outdated)
-		f.ev(replica.Packet{Sock: wire.DataSocket, Cmd: wire.CmdBitmap, Payload: make([]byte, hostSectors/64)},
-			replica.Packet{Sock: wire.DataSocket, Cmd: wire.CmdBitmap})
-		f.says(wire.SyncTarget, wire.Inconsistent)
-		f.ev(replica.Packet{Sock: wire.DataSocket, Cmd: wire.CmdRSDataRequest, Body: wire.BlockReq{Sector: 0, BlockID: wire.IDSyncer, Size: 4096}},
-			replica.Packet{Sock: wire.MetaSocket, Cmd: wire.CmdRSWriteAck, Body: wire.BlockAck{Sector: 0, BlockID: wire.IDSyncer, Size: 4096}})
+		f := sendsLastBlock(t)
+		f.ev(lastBlockArrived)
 		left, ponged := false, false
 		f.watch = func(a replica.Action) {
 			_, left1 := a.(replica.HangUp)

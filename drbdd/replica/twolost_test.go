@@ -170,3 +170,17 @@ func TestVerifyIsNotForADiskThatCameLater(t *testing.T) {
 		t.Errorf("%s %s, want Connected Negotiating", v.Conn, v.Disk)
 	}
 }
+
+// A suspended Primary has fenced its peer and loses its disk, which has that on record. It does not go on with the peer's,
+// though both are equal: after a boot its own would be promoted without a question.
+func TestNoGoingOnWithADiskThatTheLostOneCallsOutdated(t *testing.T) {
+	f := primary(t, replica.ResourceAndStonith)
+	f.do(replica.SuspendIO{On: true})
+	f.cut()
+	f.ends(4)
+	f.do(replica.DetachCmd{Force: true})
+	f.shakes()
+	if v := f.r.View().Volumes[0]; v.Conn != wire.StandAlone {
+		t.Errorf("%s, want the peer refused", v.Conn)
+	}
+}
