@@ -114,10 +114,10 @@ func (n *Node) forgetTold(ended func(key string) bool) {
 	maps.DeleteFunc(n.alerts.told, func(k string, _ time.Time) bool { return ended(k) })
 }
 
-// forgetEarlierReturn: p begins a run. A word that it is back is of the one before, unless it has only just come.
+// forgetEarlierReturn: p begins a run. A word that it is back is of the one before, unless it names this one or has only just come.
 func (n *Node) forgetEarlierReturn(p *peer) {
 	key := n.alertKey(AlertNodeBack, Alert{Node: p.name})
-	if came := n.alerts.told[key].Add(-alertRecent); n.now.Sub(came) > n.cfg.Deadtime {
+	if came := n.alerts.told[key].Add(-alertRecent); n.now.Sub(came) > n.cfg.Deadtime && n.alerts.changes.toldBack[p.index] != p.gen {
 		delete(n.alerts.told, key)
 	}
 }
@@ -185,9 +185,14 @@ func (n *Node) tellPeople(w waitingAlert) {
 	// Another node may have told the opposite while this one waited.
 	n.forgetTold(n.endedBy(w.Alert))
 	wants := func(p *peer) bool { return p.alive() && (p.picture.tells || !p.res.known) } // or has not said yet
-	if slices.ContainsFunc(n.others, wants) {
-		n.send(message.New("t", typeTold, "hbd_event", w.key))
+	if !slices.ContainsFunc(n.others, wants) {
+		return
 	}
+	word := []string{"t", typeTold, "hbd_event", w.key}
+	if p := n.byName[w.Node]; p != nil && w.Event == AlertNodeBack {
+		word = append(word, extension+"_gen", hex(p.gen))
+	}
+	n.send(message.New(word...))
 }
 
 // tellWaiting is for the end of this run, which cannot wait for the others.
@@ -216,8 +221,11 @@ func (n *Node) toldElsewhere(p *peer, m *message.Message) {
 		delete(n.alerts.told, string(ends)+" "+about)
 	}
 	n.hearOfNode(p, AlertEvent(event), about)
-	if group, ok := strings.CutSuffix(about, " "+p.name); ok && AlertEvent(event) == AlertMoved {
-		n.hearMove(p, group, seq)
+	if q := n.byName[about]; q != nil && !q.ping && AlertEvent(event) == AlertNodeBack {
+		n.alerts.changes.toldBack[q.index], _ = hexField(m, extension+"_gen")
+	}
+	if group, ok := strings.CutSuffix(about, " "+p.name); ok && AlertEvent(event) == AlertMoved && n.hearMove(p, group, seq) {
+		return
 	}
 	if len(n.alerts.told) < maxTold {
 		n.alerts.told[key] = n.now.Add(alertRecent)
@@ -230,9 +238,14 @@ func (n *Node) comesLate(p *peer, key string, seq uint64) bool {
 	if key == string(AlertSplit) {
 		return p.declaredDead() || seq < p.statusSeq
 	}
-	at := n.alerts.changes.back[p.index]
 	again := func(w waitingAlert) bool { return w.key == key && w.Event == AlertMoved && w.From == n.cfg.Node }
-	return (p.declaredDead() || at.gen == p.gen && seq < at.seq) && slices.ContainsFunc(n.alerts.waiting, again)
+	return n.saidApart(p, seq) && slices.ContainsFunc(n.alerts.waiting, again)
+}
+
+// saidApart tells that p sent a message before the end of its last partition from this node.
+func (n *Node) saidApart(p *peer, seq uint64) bool {
+	at := n.alerts.changes.back[p.index]
+	return p.declaredDead() || at.gen == p.gen && seq < at.seq
 }
 
 func (n *Node) nextAlert() time.Time {

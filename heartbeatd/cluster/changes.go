@@ -19,9 +19,11 @@ type changes struct {
 	dead     []bool      // of each node
 	hearsay  []hearsay   // of each node
 	back     []moment    // of each node: the message with which it came back from the last partition
+	toldBack []uint64    // of each node: the run of which another one has told that it is back
 	differ   []time.Time // of each node: since when its files differ from ours
 	drift    []bool      // and that was told
 	had      []*peer     // of each group: who had it last, as far as this node knows
+	unsure   []bool      // of each group: this node and another one run it, and either may have told so last
 	failed   []bool      // of each group: it does not start or stop here
 	services []illness   // of each monitor
 }
@@ -47,6 +49,7 @@ func (n *Node) initChanges(saved Saved) {
 	c.back, c.hearsay = make([]moment, len(n.peers)), make([]hearsay, len(n.peers))
 	c.dead, c.differ, c.drift = make([]bool, len(n.peers)), make([]time.Time, len(n.peers)), make([]bool, len(n.peers))
 	c.had, c.failed = make([]*peer, len(n.cfg.Groups)), make([]bool, len(n.cfg.Groups))
+	c.toldBack, c.unsure = make([]uint64, len(n.peers)), make([]bool, len(n.cfg.Groups))
 	c.services = make([]illness, len(n.services.list))
 	for _, name := range saved.Dead {
 		if p := n.byName[name]; p != nil && !p.ping {
@@ -152,6 +155,9 @@ func (n *Node) noticeGroup(g int) {
 	if state == GroupRunning {
 		runs = n.self
 	}
+	if c.unsure[g] && state != GroupRunning { // that it is on the other one is told once more
+		c.had[g], c.unsure[g] = n.self, false
+	}
 	moved := false
 	switch had := c.had[g]; {
 	case state == GroupStopping, state == GroupStuck: // it is here as long as it may run
@@ -168,7 +174,7 @@ func (n *Node) noticeGroup(g int) {
 		}
 		n.alert(Alert{Event: AlertMoved, Node: runs.name, Group: key, From: had.name, To: runs.name,
 			Reason: fmt.Sprintf("group %s runs on %s; it was on %s%s", key, runs.name, had.name, why)})
-		c.had[g], moved = runs, true
+		c.had[g], c.unsure[g], moved = runs, false, true
 	default:
 		c.had[g] = runs
 	}
@@ -203,17 +209,21 @@ func (n *Node) noticeGroup(g int) {
 }
 
 // hearMove: p has told people that it runs a group. If another node runs it, too, they are to be told when p does so no more:
-// it may die before it says anything, and the other one may have missed the word.
-func (n *Node) hearMove(p *peer, group string, seq uint64) {
+// it may die before it says anything, and the other one may have missed the word. The result tells that this node may have
+// told them of itself since.
+func (n *Node) hearMove(p *peer, group string, seq uint64) (unsure bool) {
 	p.picture.word = max(p.picture.word, seq)
 	for g := range n.cfg.Groups {
 		if n.cfg.Groups[g].Key == group && n.stillRuns(p, g) {
-			n.alerts.changes.had[g] = p
+			c := &n.alerts.changes
+			unsure = n.here[g].state == GroupRunning && n.saidApart(p, seq)
+			c.had[g], c.unsure[g] = p, unsure
 			ended := n.endedBy(Alert{Event: AlertMoved, Group: group, To: p.name})
 			n.forgetTold(ended)
 			n.alerts.waiting = slices.DeleteFunc(n.alerts.waiting, func(w waitingAlert) bool { return ended(w.key) })
 		}
 	}
+	return unsure
 }
 
 // stillRuns: p runs a group, by its last report or by a word that has overtaken it.

@@ -181,6 +181,11 @@ func (n *Node) patienceOfSides(p *peer) int {
 			known = known || q.serves && n.servesSomething(q) && q.beganAt.Before(told)
 		}
 	}
+	// A node of this side that has booted since the cut may have been reset by the other side, which goes on then.
+	booted := func(q *peer) bool { return q != p && q.restartedAt.After(p.lastStatus.Add(n.cfg.Deadtime)) }
+	if !p.lastStatus.IsZero() && slices.ContainsFunc(n.others, booted) && n.broken != shootBack {
+		return 2 + second
+	}
 	if serves[0] && !known && n.broken != judgeOnce {
 		serves[0], stopped = false, true
 	}

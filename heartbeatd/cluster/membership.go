@@ -225,7 +225,7 @@ func (n *Node) becomeDead(p *peer) {
 func (n *Node) peerRestarted(p *peer) {
 	p.statusSeq, p.ipfailSeq = 0, 0
 	p.announced = false
-	p.lastStatus = time.Time{}
+	p.lastStatus, p.restartedAt = time.Time{}, n.now
 	p.dt = 0
 	p.res.seq = 0
 	n.forgetEarlierReturn(p)

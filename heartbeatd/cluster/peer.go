@@ -27,6 +27,7 @@ type peer struct {
 	statusSeq   uint64 // number of its newest status
 	ipfailSeq   uint64
 	lastStatus  time.Time
+	restartedAt time.Time // when it was seen to begin a new run
 	activeAt    time.Time // since when it is active, without the time in maintenance
 	stillAt     time.Time // that began then
 	heardAt     time.Time // when something came that was not there before, a status or not

@@ -69,6 +69,9 @@ func (n *simNode) byHand(k JobKind, g int, from Caller, tries int) {
 		}
 	}
 	w.note("%s: somebody (%d) wants to %s group %d", n.name, from, k, g)
+	if k == Release && w.services != nil {
+		delete(w.services.leaving, g) // it is not the monitor that stops it
+	}
 	n.event(ByHand{ID: id, Kind: k, Groups: []int{g}, From: from})
 }
 
