@@ -62,11 +62,8 @@ func (v *volume) diskLost(b *backing) {
 
 // peerLacks tells that the good disk b of a Primary has marked blocks. Only this disk has them: the
 // peer's copy has the same identifier and is not what the application saw. A disk that is still being compared tells nothing.
-// One that has the peer's on record as outdated counts as marked: after a boot it would be promoted unasked, whatever was
-// written to the peer's since.
 func (v *volume) peerLacks(b *backing) bool {
-	good := v.st.Role == wire.Primary && b.inUse && (b.super.Flags.Has(metadata.WasUpToDate) || b.leaving)
-	return good && (b.bm.Count() > 0 || b.super.Flags.Has(metadata.PeerOutdated))
+	return v.st.Role == wire.Primary && b.inUse && b.bm.Count() > 0 && (b.super.Flags.Has(metadata.WasUpToDate) || b.leaving)
 }
 
 // awaits tells whether x is the generation that applications wait for since a predecessor.

@@ -32,13 +32,7 @@ func (v *volume) recordState(ns state.State) {
 		v.exposed.notOnPeer, v.exposed.notHere = false, false
 		b.crashed = b.crashed && ns.PDisk != wire.UpToDate
 	}
-	f := state.MetaFlags(b.super.Flags, ns, b.crashed)
-	if v.peerMayBeGood() {
-		f &^= metadata.PeerOutdated // see answerPing
-	}
-	if ns.Role != wire.Primary {
-		f = v.provisional.flags(f)
-	}
+	f := v.flagsIn(ns)
 	if f == b.super.Flags {
 		return
 	}
@@ -50,6 +44,22 @@ func (v *volume) recordState(ns state.State) {
 	} else {
 		v.superSoon()
 	}
+}
+
+// flagsIn are those of the super block in a state.
+func (v *volume) flagsIn(s state.State) metadata.Flags {
+	b := v.dsk
+	f := state.MetaFlags(b.super.Flags, s, b.crashed)
+	// An outdated peer of this generation is good again as soon as it hears of this disk, or of a Primary that has lost it, and
+	// there may be no chance to take the word back. So it goes on record with the next generation.
+	early := s.PDisk == wire.Outdated && v.shared() && !b.super.Flags.Has(metadata.PeerOutdated)
+	if early || v.peerMayBeGood() { // see answerPing
+		f &^= metadata.PeerOutdated
+	}
+	if s.Role != wire.Primary {
+		f = v.provisional.flags(f)
+	}
+	return f
 }
 
 // followData looks where the good data is.

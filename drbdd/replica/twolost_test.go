@@ -171,16 +171,24 @@ func TestVerifyIsNotForADiskThatCameLater(t *testing.T) {
 	}
 }
 
-// A suspended Primary has fenced its peer and loses its disk, which has that on record. It does not go on with the peer's,
-// though both are equal: after a boot its own would be promoted without a question.
-func TestNoGoingOnWithADiskThatTheLostOneCallsOutdated(t *testing.T) {
+// A suspended Primary has fenced its peer, whose disk is as good as its own, and would be UpToDate by any handshake. A node that
+// boots with the word that it is outdated is promoted without a question: so that is recorded with the next generation.
+func TestPeerIsOnRecordAsOutdatedWithTheNextGeneration(t *testing.T) {
 	f := primary(t, replica.ResourceAndStonith)
 	f.do(replica.SuspendIO{On: true})
+	var last metadata.Superblock
+	f.watch = func(a replica.Action) {
+		if m, ok := a.(replica.Meta); ok {
+			last, _ = metadata.ParseSuperblock(m.Writes[0].Data)
+			if last.Flags.Has(metadata.PeerOutdated) && last.UUIDs.Bitmap == 0 {
+				t.Errorf("outdated within the generation: %+v", last.UUIDs)
+			}
+		}
+	}
 	f.cut()
 	f.ends(4)
-	f.do(replica.DetachCmd{Force: true})
-	f.shakes()
-	if v := f.r.View().Volumes[0]; v.Conn != wire.StandAlone {
-		t.Errorf("%s, want the peer refused", v.Conn)
+	f.do(replica.SuspendIO{})
+	if !last.Flags.Has(metadata.PeerOutdated) {
+		t.Errorf("I/O goes on, and the flags are %s", last.Flags)
 	}
 }

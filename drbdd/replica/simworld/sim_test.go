@@ -124,12 +124,13 @@ func TestRareSeeds(t *testing.T) {
 		99014201:  "a frozen Primary is promoted once more, and dies before it has written anything",
 		99022165:  "the second Primary attaches a disk of another history, which a policy prefers",
 		99077714:  "a Primary attaches its disk twice behind a cut, and gets two bitmaps",
-		100015390: "a frozen Primary loses the disk that has the peer's on record as outdated, and is offered that one",
+		100015390: "a frozen Primary outdates its peer, loses its disk, and is offered that of the peer",
 		100067004: "the source loses its disk when the last block is on its way, and boots later",
 		100077212: "a write that failed was read, and the peer, which never got it, takes over",
 		100078334: "a suspended Primary has outdated its peer, both disks go, and the peer's comes back",
 		100087011: "a state overtakes the consent to a promotion, and the other node asks for its own",
 		101001677: "resume-io comes in the moment in which the peer is lost",
+		101099716: "a node outdates its peer for a promotion that fails, meets it, and dies within the handshake",
 		95060605:  "a policy chooses a disk that was forced to be good, though no application began on it",
 	} {
 		if _, err := simworld.RunCrowded(seed, core, nil); err != nil {
