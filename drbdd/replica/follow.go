@@ -51,8 +51,9 @@ func (v *volume) flagsIn(s state.State) metadata.Flags {
 	b := v.dsk
 	f := state.MetaFlags(b.super.Flags, s, b.crashed)
 	// An outdated peer of this generation is good again as soon as it hears of this disk, or of a Primary that has lost it, and
-	// there may be no chance to take the word back. So it goes on record with the next generation.
-	early := s.PDisk == wire.Outdated && v.shared() && !b.super.Flags.Has(metadata.PeerOutdated)
+	// there may be no chance to take the word back. So it goes on record with the next generation. What fence-peer calls
+	// inconsistent may be outdated, too: it has one word for all volumes.
+	early := (s.PDisk == wire.Outdated || s.Conn < wire.Connected) && v.shared() && !b.super.Flags.Has(metadata.PeerOutdated)
 	if early || v.peerMayBeGood() { // see answerPing
 		f &^= metadata.PeerOutdated
 	}

@@ -239,8 +239,9 @@ func (v *volume) ownDiskWith(ps state.State, conn wire.ConnState, serves bool) (
 	}
 	// What the Primary has marked may be missing here. It begins a resync before its I/O goes on. One that has outdated this
 	// disk may go on alone before it has heard of this meeting.
+	fenced := ps.PDisk == wire.Outdated || ps.PDisk == wire.Inconsistent // fence-peer has one word for all volumes
 	if u := v.peer.uuids; (own == wire.Consistent || own == wire.Outdated) && ps.Role == wire.Primary && ps.Suspended() && u != nil &&
-		(u.DirtyBits > 0 || ps.PDisk == wire.Outdated) && conn == wire.Connected {
+		(u.DirtyBits > 0 || fenced) && conn == wire.Connected {
 		v.provisional.was = own
 	}
 	return own, c

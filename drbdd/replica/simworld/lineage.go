@@ -54,7 +54,7 @@ func (v *volume) served(n *node) *branch {
 	own, other := v.lin[n.i].br, v.lin[1-n.i].br
 	x := n.vol(v.nr)
 	remote := x != nil && x.Disk != wire.UpToDate &&
-		((x.Disk <= wire.Failed || x.Disk == wire.Inconsistent) && v.remote[n.i] || x.Conn >= wire.Connected && x.Pdsk == wire.UpToDate)
+		(x.Disk <= wire.Failed && v.remote[n.i] || x.Conn >= wire.Connected && x.Pdsk == wire.UpToDate)
 	switch {
 	case remote && other != nil, own == nil && other != nil:
 		return other
@@ -113,8 +113,9 @@ func (v *volume) holders(n *node, r *request) {
 	h[n.i] = x.Disk == wire.UpToDate
 	h[1-n.i] = x.Conn >= wire.Connected && (x.Pdsk == wire.UpToDate ||
 		x.Pdsk >= wire.Inconsistent && x.Conn >= wire.WFBitMapT && x.Conn < wire.Ahead) // both get the write
-	if d := v.w.nodes[1-n.i].vols[v.nr].disk; h[1-n.i] && r.w != nil && d.lastErr > r.at && !v.has(1-n.i, r) {
-		h[1-n.i] = false // it could not write, and has not said yet what it thinks of its disk
+	y := n.peer().vol(v.nr)
+	if failed := n.peer().vols[v.nr].disk.lastErr > r.at || y != nil && y.Disk <= wire.Failed; failed && r.w != nil && !v.has(1-n.i, r) {
+		h[1-n.i] = false // it could not write, and what it thinks of its disk is not known here yet
 	}
 	if !h[1-n.i] && r.w != nil && v.has(1-n.i, r) {
 		h[1-n.i] = true // it got it before the connection broke

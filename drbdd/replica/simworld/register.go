@@ -177,6 +177,9 @@ func (v *volume) readEnds(n *node, r *request, got payload) {
 	if r.br != v.served(n) {
 		return // the data changed hands meanwhile, with the administrator's will
 	}
+	if theirs := v.lin[1-n.i].br; v.remote[n.i] && theirs != nil && theirs != r.br {
+		return // so it did, and the peer's disk is lost in the step that brought the answer
+	}
 	if r.br.why == secondPrimary && r.br != v.lin[n.i].br && v.alone[1-n.i] && n.peer().app != nil && (n.peer().end == nil || !n.peer().end.up) {
 		return // its source was promoted behind a cut that it has not noticed yet
 	}

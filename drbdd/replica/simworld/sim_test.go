@@ -131,6 +131,10 @@ func TestRareSeeds(t *testing.T) {
 		100087011: "a state overtakes the consent to a promotion, and the other node asks for its own",
 		101001677: "resume-io comes in the moment in which the peer is lost",
 		101099716: "a node outdates its peer for a promotion that fails, meets it, and dies within the handshake",
+		101106390: "a Primary has not heard yet that the peer lost its metadata, and the peer takes over with that disk",
+		101127938: "fence-peer calls an outdated disk inconsistent, and the frozen Primary dies within the next handshake",
+		101147629: "fence-peer calls an outdated disk inconsistent, and the Primary is resumed within the next handshake",
+		101176012: "an outdated Primary reads from the other one, whose disk goes right after that",
 		95060605:  "a policy chooses a disk that was forced to be good, though no application began on it",
 	} {
 		if _, err := simworld.RunCrowded(seed, core, nil); err != nil {
