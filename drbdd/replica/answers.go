@@ -67,9 +67,9 @@ func (q *appReq) acknowledged() bool {
 	return q.proto != 'A' && (r.peer.dialect.Version >= 100 || r.net.Protocol != 'A')
 }
 
-// unpromised tells that the application was answered, and the peer may lose the write
+// unpromised tells that the application relies on a write, and the peer may lose it
 // with the session: protocol A or B.
-func (q *appReq) unpromised() bool { return q.done && q.net != partOK }
+func (q *appReq) unpromised() bool { return q.relied && q.net != partOK }
 
 // miss is called when the peer does not keep what it was sent, or may not: what is not stable there
 // is lost with its power. Then no good disk is sure to have a write that the application relies on,

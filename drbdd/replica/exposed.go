@@ -32,8 +32,22 @@ func (v *volume) expose(x uint64) { v.exposed.uuid = x }
 // applications saw of it. No disk has this identifier.
 const onlyHere = 1
 
+// ownDisk is set in a generation that applications saw on the own disk, which may have gone on from it since. If they saw it on the
+// peer's, what the own one made of it is other data.
+const ownDisk = 1
+
+// goesOn is called when the own disk begins the generation x.
+func (e *exposed) goesOn(seen, x uint64) {
+	if seen != 0 && seen&^1 == e.uuid&^1 {
+		seen |= ownDisk
+	}
+	if e.before, e.unwritten = seen, x; e.awaited != 0 {
+		e.awaited = seen
+	}
+}
+
 // seen is what applications know, here or left waiting by a predecessor. A successor
-// looks for that: a generation that may not get to the disk is none.
+// looks for that: a generation that may not get to the disk is none. The last bit tells that it is the own disk's.
 func (v *volume) seen() uint64 {
 	switch {
 	case v.exposed.awaited != 0:
@@ -42,6 +56,8 @@ func (v *volume) seen() uint64 {
 		return onlyHere
 	case v.exposed.unwritten != 0 && v.exposed.uuid&^1 == v.exposed.unwritten&^1:
 		return v.exposed.before
+	case v.st.Disk != wire.UpToDate:
+		return v.exposed.uuid &^ ownDisk
 	}
 	return v.exposed.uuid
 }
@@ -81,7 +97,7 @@ func (v *volume) awaited() string {
 
 // lacksAwaited tells that a promotion by c would go on with other data than what
 // applications have open since the last daemon ended: this disk may be good, but
-// it was the peer's that they saw. This disk may be a generation ahead of what is
+// it was the peer's that they saw. If it was this one, it may be a generation ahead of what is
 // known of it, which began from that.
 func (v *volume) lacksAwaited(c state.Change) bool {
 	switch b := v.dsk; {
@@ -94,7 +110,7 @@ func (v *volume) lacksAwaited(c state.Change) bool {
 		return false
 	case v.st.Disk >= wire.Consistent || c.Mask&wire.DiskMask != 0:
 		u := b.super.UUIDs
-		return !v.awaits(u.Current) && !v.awaits(u.Bitmap)
+		return !v.awaits(u.Current) && (v.exposed.awaited&ownDisk == 0 || !v.awaits(u.Bitmap))
 	}
 	return false
 }

@@ -84,7 +84,7 @@ func (v *volume) recordCurrent(x uint64) {
 	b := v.dsk
 	v.generation.begun++
 	b.super.Flags |= v.flagsIn(v.state()) & metadata.PeerOutdated
-	v.exposed.before, v.exposed.unwritten = v.seen(), x
+	v.exposed.goesOn(v.seen(), x)
 	v.expose(b.super.UUIDs.Current)
 	v.logUUIDs("new current UUID")
 	v.gate.closed++

@@ -458,3 +458,18 @@ func TestOldNewsWhenTheFirstSyncIsSkipped(t *testing.T) {
 		t.Errorf("its disk has errors, and is %s", v.Pdsk)
 	}
 }
+
+// Applications saw a generation on the peer's disk while this one was gone, which has gone on from it by itself. That is
+// other data. Had they seen it here, it would be theirs.
+func TestSuccessorTellsWhoseGenerationWasSeen(t *testing.T) {
+	for seen, want := range map[uint64]wire.Role{0x1234: wire.Secondary, 0x1235: wire.Primary} {
+		h := newHostOn(t, replica.DefaultDiskOptions(), seen, func(s *metadata.Superblock, bm *metadata.Bitmap) {
+			inSync(s, bm)
+			s.UUIDs.Current, s.UUIDs.Bitmap = 0x5678, 0x1234
+		})
+		h.command(replica.PrimaryCmd{})
+		if got := h.r.View().Volumes[0].Role; got != want {
+			t.Errorf("applications wait for %#x: %s, want %s", seen, got, want)
+		}
+	}
+}

@@ -47,6 +47,7 @@ type appReq struct {
 	counted   bool     // counts as one that the peer has to answer
 	inTL      bool
 	done      bool     // the application was answered
+	relied    bool     // with success
 	onOwnDisk bool     // and the own disk, which was good then, has it
 	frozen    bool     // in appIO.frozen
 	starting  bool     // begun, and not sent to the disks yet
@@ -102,7 +103,7 @@ func (v *volume) start(q *appReq) {
 
 // answer completes a request to the application.
 func (v *volume) answer(q *appReq, err Errno, from Buf) {
-	q.done, q.starting = true, false
+	q.done, q.relied, q.starting = true, err == OK, false
 	v.count.Application--
 	v.r.do(Complete{Vol: v.nr, ID: q.ID, Err: err, From: from})
 }

@@ -85,6 +85,7 @@ func TestRareSeeds(t *testing.T) {
 		97049431:  "a Primary that has lost its disk gets the acknowledgement of a peer that has lost its power",
 		101001225: "a read is answered by the peer's disk, which fails before the own one is synced",
 		101015212: "the target of new storage is promoted before it has heard of the new size",
+		101065895: "applications wait for the peer's older data, and the successor has a disk that went on from it",
 		32764:     "a state from before the consent to a full sync comes after its beginning",
 	} {
 		if _, err := simworld.RunTwoPrimaries(seed, core, nil); err != nil {
