@@ -78,6 +78,24 @@ func TestTwoTargetsPart(t *testing.T) {
 	}
 }
 
+// A Primary that leaves has its writes refused: what it reads here would lack them.
+func TestReadOfALeavingPeer(t *testing.T) {
+	h := newHost(t, true)
+	h.meet(0x1234)
+	h.state(wire.WFConnection, wire.UpToDate, wire.DUnknown)
+	h.state(wire.Connected, wire.UpToDate, wire.UpToDate)
+	h.hear(wire.CmdStateChgReq, wire.StateReq{Mask: wire.ConnMask, Val: wire.State(0).WithConn(wire.Disconnecting)})
+	refused := false
+	h.watch = func(a replica.Action) {
+		s, sent := a.(replica.Send)
+		refused = refused || sent && s.Cmd == wire.CmdNegDReply
+	}
+	h.hear(wire.CmdDataRequest, wire.BlockReq{BlockID: 7, Size: 4096})
+	if v := h.r.View().Volumes[0]; v.Disk != wire.UpToDate || !refused {
+		t.Errorf("%s, %s; refused %v", v.Conn, v.Disk, refused)
+	}
+}
+
 // A Primary that has lost its disk leaves, and writes once more before it has the answer: this disk is outdated,
 // and no mark tells of the write.
 func TestWriteOfALeavingPeer(t *testing.T) {

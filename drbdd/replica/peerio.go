@@ -66,7 +66,7 @@ func (v *volume) gotDataRequest(q wire.BlockReq) {
 		return
 	}
 	a := wire.BlockAck{Sector: q.Sector, BlockID: q.BlockID, Size: q.Size}
-	if v.st.Disk != wire.UpToDate || b.gone() {
+	if v.st.Disk != wire.UpToDate || b.gone() || v.st.Conn == wire.TearDown { // its writes are refused then
 		v.logf(Error, "Can not satisfy peer's read request, no local data.")
 		v.ackBlock(n, wire.CmdNegDReply, a)
 		return
