@@ -111,6 +111,9 @@ func (v *volume) followConn(os, ns state.State) {
 	if os.Conn < wire.Connected && ns.Conn >= wire.Connected { // (h)
 		v.sendState()
 	}
+	if v.due.newStorage && ns.Conn == wire.WFSyncUUID && os.Peer != ns.Peer && v.givesNewStorage() {
+		v.sendState() // in its new role the peer may wait, too: see gotState
+	}
 	if os.Conn == ns.Conn {
 		return
 	}

@@ -306,14 +306,17 @@ func (v *volume) takeSize(sectors uint64, set bool) (changed bool) {
 	return changed
 }
 
-// resyncAfterGrow starts the resync of the storage that both disks gained. The
-// Primary is the source, else the node that breaks ties.
-func (v *volume) resyncAfterGrow() {
-	source := v.r.peer.resolve
+// givesNewStorage tells whether this node is the source of new storage: the Primary is, else the node that breaks ties.
+func (v *volume) givesNewStorage() bool {
 	if v.st.Role != v.st.Peer {
-		source = v.st.Role == wire.Primary
+		return v.st.Role == wire.Primary
 	}
-	if source {
+	return v.r.peer.resolve
+}
+
+// resyncAfterGrow starts the resync of the storage that both disks gained.
+func (v *volume) resyncAfterGrow() {
+	if v.givesNewStorage() {
 		v.startSource()
 		return
 	}
