@@ -86,10 +86,13 @@ func (n *Node) haltTimers() {
 	case n.now.Add(n.cfg.Keepalive).After(limit): // the next look would be too late
 		n.do(Emergency{Reason: "this node is cut off, and not everything could be stopped in time"})
 	case n.shutdown.phase != running:
-	case refused, n.now.After(limit.Add(-n.timeToStop())):
+	case refused, n.lateForStop():
 		n.halt()
 	}
 }
+
+// lateForStop: the scripts have to begin now if they are to end in time.
+func (n *Node) lateForStop() bool { return n.now.After(n.stopLimit().Add(-n.timeToStop())) }
 
 // timeToStop is what of the time of no_quorum is left for the scripts: before, the witness is asked. A node that has just
 // started counts as lost a little later.

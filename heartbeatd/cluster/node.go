@@ -159,6 +159,7 @@ const (
 	stopCounts         // the stop of what does not run is nothing that a node which is cut off has to end in time
 	stopHalfWay        // who has begun to reset the other side resets all of it
 	shootBack          // a side of which a node has been reset does not hurry to reset the other
+	startUnheard       // nothing is started that would have to be stopped at once
 	watchdogAsUsual    // behind a cut the watchdog has only the time that is left
 	shootWhoReturns    // a dead node that has just begun a new run is not reset for its old one
 	joinUnheard        // who went on alone takes part again only when the other one has heard it

@@ -135,7 +135,8 @@ func (n *Node) mayStart() bool {
 	case p == nil:
 		return n.majorityIsAsked()
 	case p.together():
-		return !n.baton.mind.Yields(p.vote.mind, n.self.index == 0)
+		stops := n.cfg.Quorum.Policy == quorum.Stop && !n.mayGoOn() && n.lateForStop() // p is heard, but has not heard this node for long
+		return !n.baton.mind.Yields(p.vote.mind, n.self.index == 0) && (!stops || n.broken == startUnheard)
 	}
 	return n.mayGoOn()
 }

@@ -373,6 +373,7 @@ func TestRareSeeds(t *testing.T) {
 		100021763: "the node that was to reset the other side is reset, and the next one knows more",
 		100036006: "the word of a move is sent again after a partition in which the group was taken",
 		100060762: "a node is back for one of the others, and a deadtime later for the second",
+		101096382: "a node that is cut off hears a recorded status that it had missed, and has a start waiting",
 		61022182:  "the machine stands still for longer than a service has to answer, and much shorter than deadtime",
 	} {
 		if w := simulate(seed, soundRules, false); len(w.errs) > 0 {
@@ -398,7 +399,7 @@ var noticedAt = map[mutation]uint64{
 	stopHalfWay: 71017929, watchdogAsUsual: 81028102, restoreWhatLeft: 198, believeOldNumbers: 377, believeRecordings: 346,
 	believeOldRuns: 98, ignoreIsStable: 61, believeUnsigned: 49, anywhere: 46, judgeOnce: 36, takeoverWithoutDeadtime: 36,
 	hearingIsEnough: 34, ignoreRefusal: 34, joinUnheard: 34, goOnAlone: 34, leaveToFirst: 30,
-	neverYield: 91074369, countWhoIsLost: 95033342, silenceGrants: 95040392, speakForAll: 96091927, shootBack: 100021763,
+	neverYield: 91074369, countWhoIsLost: 95033342, silenceGrants: 95040392, speakForAll: 96091927, shootBack: 100021763, startUnheard: 101096382,
 }
 
 // TestMutations takes one rule out at a time: the simulation must notice.
@@ -450,6 +451,7 @@ func TestMutations(t *testing.T) {
 		forgetPromises:          "forgetting at a restart that the other node stops nothing",
 		stopHalfWay:             "resetting only a part of the other side",
 		shootBack:               "resetting the other side when it has begun to reset this one",
+		startUnheard:            "starting by the word of a node that has not heard this one for long",
 		watchdogAsUsual:         "giving the watchdog its usual time behind a cut",
 		stopCounts:              "resetting a node that runs nothing, since its stop is late",
 		neverYield:              "two failbacks that cross again and again",
