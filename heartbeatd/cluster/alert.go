@@ -236,7 +236,8 @@ func (n *Node) toldElsewhere(p *peer, m *message.Message) {
 // partition before, or of a move after which this node has taken the group, and told so. People rather hear a thing twice.
 func (n *Node) comesLate(p *peer, key string, seq uint64) bool {
 	if key == string(AlertSplit) {
-		return p.declaredDead() || seq < p.statusSeq
+		parted := n.alerts.changes.back[p.index].gen == p.gen // else one status has merely overtaken it
+		return p.declaredDead() || seq < p.formerSeq || parted && seq < p.statusSeq
 	}
 	again := func(w waitingAlert) bool { return w.key == key && w.Event == AlertMoved && w.From == n.cfg.Node }
 	return n.saidApart(p, seq) && slices.ContainsFunc(n.alerts.waiting, again)

@@ -42,7 +42,7 @@ func (n *Node) status(p *peer, m *message.Message) {
 	if seq < p.statusSeq && n.broken != believeOldNumbers {
 		return // sent again on request: older than what we know
 	}
-	p.statusSeq = seq
+	p.formerSeq, p.statusSeq = p.statusSeq, seq
 	n.hearPicture(p, m)
 	if v, err := strconv.ParseUint(m.Get("dt"), 16, 40); err == nil && v > 0 {
 		p.dt = time.Duration(v) * time.Millisecond
@@ -223,7 +223,7 @@ func (n *Node) becomeDead(p *peer) {
 // peerRestarted: a status of a higher generation came. What the old run held is gone
 // or, after a quick restart, reported again by the new one.
 func (n *Node) peerRestarted(p *peer) {
-	p.statusSeq, p.ipfailSeq = 0, 0
+	p.formerSeq, p.statusSeq, p.ipfailSeq = 0, 0, 0
 	p.announced = false
 	p.lastStatus, p.restartedAt = time.Time{}, n.now
 	p.dt = 0

@@ -25,6 +25,7 @@ type peer struct {
 	declared    bool   // we declared it dead
 	declaredGen uint64 // its generation then
 	statusSeq   uint64 // number of its newest status
+	formerSeq   uint64 // and of the one before
 	ipfailSeq   uint64
 	lastStatus  time.Time
 	restartedAt time.Time // when it was seen to begin a new run

@@ -374,6 +374,7 @@ func TestRareSeeds(t *testing.T) {
 		100036006: "the word of a move is sent again after a partition in which the group was taken",
 		100060762: "a node is back for one of the others, and a deadtime later for the second",
 		101096382: "a node that is cut off hears a recorded status that it had missed, and has a start waiting",
+		101105706: "the word of a partition is overtaken by the next status",
 		61022182:  "the machine stands still for longer than a service has to answer, and much shorter than deadtime",
 	} {
 		if w := simulate(seed, soundRules, false); len(w.errs) > 0 {
