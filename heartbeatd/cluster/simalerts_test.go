@@ -84,8 +84,9 @@ func (w *simWorld) heardAlert(n *simNode, a Alert) {
 	case AlertNodeDead:
 		s.dead[a.Node] = true
 		for _, o := range w.nodes {
-			// Where packets get lost, the word may end with the node that would send it again.
-			if o == n || !w.lossy && o.name != a.Node && o.core != nil && o.core.commUp && (w.side == nil || w.side[o.i] == w.side[n.i]) {
+			// Where packets get lost, the word may end with the node that would send it again. None is sent for who seems dead.
+			hears := !w.lossy && o.core != nil && o.core.commUp && n.core != nil && n.core.peers[o.i].alive()
+			if o == n || hears && o.name != a.Node && (w.side == nil || w.side[o.i] == w.side[n.i]) {
 				s.knows(o, a.Node)
 			}
 		}
