@@ -376,6 +376,7 @@ func TestRareSeeds(t *testing.T) {
 		101096382: "a node that is cut off hears a recorded status that it had missed, and has a start waiting",
 		101105706: "the word of a partition is overtaken by the next status",
 		101156814: "the only node that knows of a death is killed while it waits to tell of the return",
+		101191096: "a class is given up after a partition while a hand-over still starts it",
 		61022182:  "the machine stands still for longer than a service has to answer, and much shorter than deadtime",
 	} {
 		if w := simulate(seed, soundRules, false); len(w.errs) > 0 {

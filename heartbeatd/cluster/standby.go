@@ -212,8 +212,8 @@ func (c *classic) take(p *peer) {
 	j := n.queueJob(Acquire, c.groups(class.swap()), false, func(failed []int) {
 		n.log(Info, "Standby resource acquisition done [%s].", class)
 		if c.standby.state != standbyDone || c.standby.ours {
-			// Cancelled: the other died or restarted meanwhile; what runs here is ours.
-			c.becomeOurs(class.swap(), HoldNone)
+			// Cancelled: the other died or restarted meanwhile; what runs here is ours, unless it has been given up since.
+			c.becomeOurs(class.swap()&^c.classOf(n.jobs.letting()...), HoldNone)
 			c.report("")
 		} else {
 			n.send(message.New("t", "ask_resources", "rsc_hold", class.String(), "info", "done"))
