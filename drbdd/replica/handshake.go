@@ -247,7 +247,7 @@ func (v *volume) handshaken(d gi.Decision, ps state.State, disk wire.DiskState) 
 	if f := d.Compare.FixPeer; f != nil {
 		v.setPeerUUIDs(*f)
 	}
-	if !d.OK {
+	if !d.OK || v.sameEnd(d.Conn, ps) {
 		v.disagreed(ps, disk)
 		return
 	}

@@ -45,13 +45,7 @@ func (v *volume) gotState(w wire.State) {
 	if ps.Conn == wire.Connected && !v.crossesNewStorage(before, ps) && v.endedByPeer(os, disk) {
 		return
 	}
-	if os.Conn == ps.Conn && (os.Conn == wire.WFBitMapS && ps.Disk == wire.UpToDate || os.Conn == wire.WFBitMapT) {
-		// A policy for split brain that only one of them could follow.
-		end := "source"
-		if os.Conn == wire.WFBitMapT {
-			end = "target"
-		}
-		v.logf(Error, "Both nodes want to be the %s of the resync", end)
+	if v.sameEnd(os.Conn, ps) {
 		r.disconnected()
 		return
 	}
@@ -69,6 +63,22 @@ func (v *volume) gotState(w wire.State) {
 		conn = wire.Behind
 	}
 	v.takeState(ps, disk, conn)
+}
+
+// sameEnd tells, and logs, that the peer waits at the same end of a resync as a node in the state own: by a policy for split
+// brain that only one of them could follow, or that they fed with other numbers.
+func (v *volume) sameEnd(own wire.ConnState, ps state.State) bool {
+	switch {
+	case own != ps.Conn:
+		return false
+	case own == wire.WFBitMapT:
+		v.logf(Error, "Both nodes want to be the target of the resync")
+	case own == wire.WFBitMapS && ps.Disk == wire.UpToDate:
+		v.logf(Error, "Both nodes want to be the source of the resync")
+	default:
+		return false
+	}
+	return true
 }
 
 // attachMayBeOld tells that the peer reports an attach of the generation which a Primary here attaches, too. The report may have
