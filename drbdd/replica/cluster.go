@@ -68,6 +68,9 @@ func (v *volume) agreed(c state.Change) wire.Result {
 	case rc.Ok() && promotes(c) && ns.Peer == wire.Primary && !v.r.twoPrimaries():
 		v.logf(Error, "The peer became Primary while it was asked")
 		return wire.TwoPrimaries
+	case rc.Ok() && promotes(c) && v.st.Disk < ns.Disk && v.st.PeerServes():
+		v.logf(Error, "The peer's data was declared to be good while it was asked")
+		return wire.InTransientState
 	case !rc.Ok() || ns.Role != wire.Primary || ns.Disk == wire.UpToDate || ns.PDisk == wire.UpToDate:
 	case promotes(c):
 		v.logf(Error, "The data was lost while the peer was asked")
@@ -201,11 +204,8 @@ func (r *Resource) gotStateReq(v *volume, q wire.StateReq) {
 // demotion in this way once for all volumes.
 func (r *Resource) applyForPeer(vols []*volume, c state.Change) wire.Result {
 	for _, v := range vols {
-		if v.exposed.awaited != 0 && c.Mask&wire.PeerMask == wire.PeerMask && c.Val.Peer() == wire.Primary {
-			// What its predecessor served is still open here and goes on soon: with a file system that
-			// knows nothing of what another Primary would write.
-			v.logf(Warn, "The peer wants to become Primary, but applications wait here since the last daemon ended")
-			return wire.TwoPrimaries
+		if rc := v.objection(c); !rc.Ok() {
+			return rc
 		}
 	}
 	if len(vols) > 1 {
@@ -227,6 +227,26 @@ func (r *Resource) applyForPeer(vols []*volume, c state.Change) wire.Result {
 		}
 	}
 	return result
+}
+
+// objection is what speaks against a promotion that the peer wants, beyond the rules for states.
+func (v *volume) objection(c state.Change) wire.Result {
+	switch {
+	case c.Mask&wire.PeerMask != wire.PeerMask || c.Val.Peer() != wire.Primary:
+	case v.exposed.awaited != 0:
+		// What its predecessor served is still open here and goes on soon: with a file system that
+		// knows nothing of what another Primary would write.
+		v.logf(Warn, "The peer wants to become Primary, but applications wait here since the last daemon ended")
+		return wire.TwoPrimaries
+	case c.Mask&wire.PdskMask != 0 && c.Val.Pdsk() == wire.UpToDate && v.st.PDisk == wire.Inconsistent && v.st.Disk == wire.UpToDate:
+		// Both were forced at once: they would pass for equal.
+		v.logf(Warn, "The peer wants to declare its data to be good, but that of this node is")
+		return wire.InTransientState
+	case v.st.Conn == wire.WFBitMapS && v.peer.disk == wire.UpToDate:
+		v.logf(Warn, "The peer wants to become Primary, but has not heard yet that its disk lacks blocks")
+		return wire.InTransientState
+	}
+	return wire.Success
 }
 
 // wideChange applies a change to the connection and all volumes as a fact.

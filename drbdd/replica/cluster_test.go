@@ -141,3 +141,24 @@ func TestCrossedPromotionsMakeOnePrimary(t *testing.T) {
 		t.Errorf("%s/%s, want Secondary/Primary", v.Role, v.Peer)
 	}
 }
+
+// Both nodes are forced at once, and this one is the first. The other disk does not become good by its owner's word.
+func TestSecondForcedPromotionIsRefused(t *testing.T) {
+	h := newHost(t, false)
+	h.command(replica.Disconnect{Force: true})
+	o := replica.DefaultNetOptions()
+	o.TwoPrimaries = true
+	h.command(replica.Connect{Options: o})
+	h.step(replica.Up{Dialect: dialect})
+	h.hear(wire.CmdProtocol, wire.Protocol{Protocol: 3, TwoPrimaries: 1})
+	h.hear(wire.CmdSizes, wire.Sizes{DSize: hostSectors, CSize: hostSectors, MaxBioSize: 1 << 20})
+	h.hear(wire.CmdUUIDs, wire.UUIDs{Current: 4})
+	h.hear(wire.CmdState, wire.StateInfo{State: wire.State(0).WithRole(wire.Secondary).WithConn(wire.WFReportParams).WithDisk(wire.Inconsistent)})
+	h.command(replica.PrimaryCmd{Force: true})
+	h.step(replica.Packet{Sock: wire.MetaSocket, Cmd: wire.CmdPingAck})
+	h.step(replica.Packet{Sock: wire.MetaSocket, Cmd: wire.CmdStateChgReply, Body: wire.StateReply{Result: wire.Success}})
+	h.hear(wire.CmdStateChgReq, wire.StateReq{Mask: wire.RoleMask | wire.DiskMask, Val: wire.State(0).WithRole(wire.Primary).WithDisk(wire.UpToDate)})
+	if v := h.r.View().Volumes[0]; v.Role != wire.Primary || v.Peer != wire.Secondary || v.Pdsk != wire.Inconsistent {
+		t.Errorf("%s/%s, the peer's disk is %s", v.Role, v.Peer, v.Pdsk)
+	}
+}

@@ -139,6 +139,8 @@ func TestRareSeeds(t *testing.T) {
 		101147629: "fence-peer calls an outdated disk inconsistent, and the Primary is resumed within the next handshake",
 		101176012: "an outdated Primary reads from the other one, whose disk goes right after that",
 		102009317: "a disk grows by its attach, and each node finds that it has the least changes",
+		102022846: "both of two nodes that may be Primary together are forced at once",
+		102076132: "a node asks to be the second Primary before it has heard that the frozen first one has marks",
 		95060605:  "a policy chooses a disk that was forced to be good, though no application began on it",
 	} {
 		if _, err := simworld.RunCrowded(seed, core, nil); err != nil {
