@@ -55,8 +55,9 @@ func (n *Node) saved() Saved {
 // isLeft: p's services go on without heartbeat.
 func (p *peer) isLeft() bool { return p.picture.maint.Left }
 
-// mayHaveReturned: that p was left running is known from an earlier run only. It may have been started since, have reset this
-// node and taken everything, and be behind a cut now. Who has fencing does not want to find that out by starting a group.
+// mayHaveReturned: p was left running, and has not proved itself to this run: the word may be of an earlier one. It may have been
+// started since, have reset this node and taken everything, and be behind a cut now. Who has fencing does not want to find that
+// out by starting a group.
 func (n *Node) mayHaveReturned(p *peer) bool { return n.cfg.Fencing && p.isLeft() && !p.proved }
 
 // rememberLeft tells the daemon after a change.

@@ -155,6 +155,10 @@ func TestLeftInMaintenanceIsOldNews(t *testing.T) {
 		k := begin(t)
 		k.take(k.n.Step(k.now, FromScript{Frame: []byte(">>>\nt=hb_takeover\nrsc_hold=all\n<<<\n")}))
 		k.expect("FENCE node2")
+		k.refuse("RUN")
+		k.take(k.n.Step(k.now, FenceDone{Node: "node2", ID: k.n.fence.lastID, OK: true}))
+		k.pass(time.Second, "")
+		k.expect("RUN acquire [0 1]")
 	})
 	t.Run("it is heard", func(t *testing.T) {
 		k := begin(t)

@@ -271,6 +271,9 @@ func (w *world) lastResort() {
 	if w.victim >= 0 {
 		w.victim = 1 - best.i
 	}
+	if view := best.look(); view.SuspFen && view.Role == wire.Primary { // in some volumes; its promotion is refused with that advice
+		best.order(replica.SuspendIO{}, nil)
+	}
 	best.promote(true, nil)
 }
 

@@ -141,6 +141,7 @@ func TestRareSeeds(t *testing.T) {
 		102009317: "a disk grows by its attach, and each node finds that it has the least changes",
 		102022846: "both of two nodes that may be Primary together are forced at once",
 		102076132: "a node asks to be the second Primary before it has heard that the frozen first one has marks",
+		102190077: "one volume is Primary and frozen, and nobody has good data of the other",
 		95060605:  "a policy chooses a disk that was forced to be good, though no application began on it",
 	} {
 		if _, err := simworld.RunCrowded(seed, core, nil); err != nil {
