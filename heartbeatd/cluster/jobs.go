@@ -17,7 +17,8 @@ type job struct {
 	groups  []int
 	taking  bool
 	direct  bool
-	from    int // Restart: the first resource, and the monitor that wants it
+	waited  bool // for the quorum
+	from    int  // Restart: the first resource, and the monitor that wants it
 	monitor int
 	done    func(failed []int)
 	still   func() bool // nil, or asked when its turn comes: false drops the groups
@@ -79,8 +80,9 @@ func (n *Node) startJob() {
 			n.drainLoop()
 			continue
 		}
-		if j.kind == Acquire && len(j.groups) > 0 && !n.mayStart() {
+		if j.kind == Acquire && len(j.groups) > 0 && (!n.mayStart() || j.waited && n.takenMeanwhile(j.groups)) {
 			if n.shutdown.phase == running {
+				j.waited = true
 				return
 			}
 			j.groups = nil

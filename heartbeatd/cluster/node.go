@@ -160,6 +160,7 @@ const (
 	stopHalfWay        // who has begun to reset the other side resets all of it
 	shootBack          // a side of which a node has been reset does not hurry to reset the other
 	startUnheard       // nothing is started that would have to be stopped at once
+	startWhatWaited    // a start that has waited for the quorum looks whether the other node has the group by now
 	watchdogAsUsual    // behind a cut the watchdog has only the time that is left
 	shootWhoReturns    // a dead node that has just begun a new run is not reset for its old one
 	joinUnheard        // who went on alone takes part again only when the other one has heard it

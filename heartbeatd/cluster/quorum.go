@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"slices"
 	"time"
 
 	"example.org/classicha.git/heartbeatd/message"
@@ -139,4 +140,14 @@ func (n *Node) mayStart() bool {
 		return !n.baton.mind.Yields(p.vote.mind, n.self.index == 0) && (!stops || n.broken == startUnheard)
 	}
 	return n.mayGoOn()
+}
+
+// takenMeanwhile: one of the groups runs on the partner, which may have gone on alone while their start waited here. It is
+// settled who keeps it, and that waits for its stop.
+func (n *Node) takenMeanwhile(groups []int) bool {
+	p := n.partner()
+	return p != nil && n.broken != startWhatWaited && slices.ContainsFunc(groups, func(g int) bool {
+		state := n.groupAt(p, g)
+		return state.runs() && state != GroupStuck
+	})
 }

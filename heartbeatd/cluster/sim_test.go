@@ -377,6 +377,7 @@ func TestRareSeeds(t *testing.T) {
 		101105706: "the word of a partition is overtaken by the next status",
 		101156814: "the only node that knows of a death is killed while it waits to tell of the return",
 		101191096: "a class is given up after a partition while a hand-over still starts it",
+		103012557: "a start waits behind a cut, on a node that takes the other for stopped in maintenance",
 		61022182:  "the machine stands still for longer than a service has to answer, and much shorter than deadtime",
 	} {
 		if w := simulate(seed, soundRules, false); len(w.errs) > 0 {
@@ -402,7 +403,8 @@ var noticedAt = map[mutation]uint64{
 	stopHalfWay: 71017929, watchdogAsUsual: 81028102, restoreWhatLeft: 198, believeOldNumbers: 377, believeRecordings: 346,
 	believeOldRuns: 98, ignoreIsStable: 61, believeUnsigned: 49, anywhere: 46, judgeOnce: 36, takeoverWithoutDeadtime: 36,
 	hearingIsEnough: 34, ignoreRefusal: 34, joinUnheard: 34, goOnAlone: 34, leaveToFirst: 30,
-	neverYield: 91074369, countWhoIsLost: 95033342, silenceGrants: 95040392, speakForAll: 96091927, shootBack: 100021763, startUnheard: 101096382,
+	neverYield: 91074369, countWhoIsLost: 95033342, silenceGrants: 95040392, speakForAll: 96091927, shootBack: 100021763,
+	startUnheard: 101096382, startWhatWaited: 103012557,
 }
 
 // TestMutations takes one rule out at a time: the simulation must notice.
@@ -455,6 +457,7 @@ func TestMutations(t *testing.T) {
 		stopHalfWay:             "resetting only a part of the other side",
 		shootBack:               "resetting the other side when it has begun to reset this one",
 		startUnheard:            "starting by the word of a node that has not heard this one for long",
+		startWhatWaited:         "starting after a partition what the other node took meanwhile",
 		watchdogAsUsual:         "giving the watchdog its usual time behind a cut",
 		stopCounts:              "resetting a node that runs nothing, since its stop is late",
 		neverYield:              "two failbacks that cross again and again",
