@@ -146,7 +146,8 @@ func (v *volume) becameTarget(n *node, c wire.ConnState, was wire.DiskState) {
 		if w.unruly && w.p.net.Protocol != 'C' && (w.outside != nil || s.br != nil && s.br != t.br && t.br.alone < s.br.born) {
 			wanted = true // it acknowledged before it noticed that it is alone, and died or lost its disk; the peer was Primary, too
 		}
-		if was == wire.Inconsistent && (n.app == nil || t.br.last == 0 && t.br.parent == nil) {
+		idle := n.app == nil || n.app.serving && n.vol(v.nr).Role != wire.Primary // its demotion is about to be answered
+		if was == wire.Inconsistent && (idle || t.br.last == 0 && t.br.parent == nil) {
 			wanted = true // "due to disk states": an I/O error made it so, and pass_on let it
 		}
 		if x, y := n.vol(v.nr), n.peer().vol(v.nr); w.p.net.Protocol != 'C' && was == wire.Outdated && n.app == nil && y != nil &&

@@ -88,6 +88,7 @@ func TestRareSeeds(t *testing.T) {
 		101001225: "a read is answered by the peer's disk, which fails before the own one is synced",
 		101015212: "the target of new storage is promoted before it has heard of the new size",
 		101065895: "applications wait for the peer's older data, and the successor has a disk that went on from it",
+		103079611: "a Primary whose disk has errors is the target between its demotion and the answer to that",
 		32764:     "a state from before the consent to a full sync comes after its beginning",
 	} {
 		if _, err := simworld.RunTwoPrimaries(seed, core, nil); err != nil {
