@@ -269,6 +269,12 @@ func (v *volume) outdate(id uint64) {
 		v.r.reply(id, wire.NoUpToDateDisk)
 		return
 	}
+	if rs := v.rs; rs != nil && rs.target && rs.finishes {
+		// Who hears that the disk is inconsistent goes on alone, and the resync needs nobody any more to make it good.
+		v.r.lose(wire.NetworkFailure, "outdated at the end of a resync; connecting again")
+		v.dsk.syncSuper(func() { v.outdate(id) })
+		return
+	}
 	v.unrecorded.outdated = v.unrecorded.outdated || v.dsk.gone()
 	v.request(state.SetDisk(wire.Outdated), func(rc wire.Result) {
 		if rc == wire.InTransientState && v.st.Disk == wire.Negotiating {

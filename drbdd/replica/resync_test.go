@@ -157,3 +157,34 @@ func TestPeerThatWasAheadIsTheSource(t *testing.T) {
 		t.Errorf("the older data is the source: %s", v.Conn)
 	}
 }
+
+// The source has given the connection up, and hears from outdate that this disk is inconsistent. The last flush of the
+// resync does not make it good after that.
+func TestOutdateDuringTheLastFlush(t *testing.T) {
+	var asked []wire.BlockReq
+	h := target(t, &asked)
+	for range 1000 {
+		reqs := asked
+		asked = nil
+		if h.answer(reqs); h.r.View().Volumes[0].OOS == 0 {
+			break
+		}
+		h.tick(100 * time.Millisecond)
+	}
+	var flushes []replica.Event
+	h.run(func(a replica.Action) bool {
+		d, ok := a.(replica.Disk)
+		if ok {
+			flushes = append(flushes, replica.DiskDone{ID: d.ID, OK: true})
+		}
+		return ok
+	}, replica.Packet{Sock: wire.MetaSocket, Cmd: wire.CmdPingAck})
+	if len(flushes) != 1 {
+		t.Fatalf("%d flushes at the end of the resync", len(flushes))
+	}
+	code := h.result(replica.Outdate{})
+	h.run(nil, flushes...)
+	if disk := h.r.View().Volumes[0].Disk; code != wire.LowerThanOutdated || disk != wire.Inconsistent {
+		t.Errorf("outdate is answered %d, and then the disk is %s", code, disk)
+	}
+}
