@@ -85,7 +85,8 @@ func (w *simWorld) heardAlert(n *simNode, a Alert) {
 		s.dead[a.Node] = true
 		for _, o := range w.nodes {
 			// Where packets get lost, the word may end with the node that would send it again. None is sent for who seems dead.
-			hears := !w.lossy && o.core != nil && o.core.commUp && n.core != nil && n.core.peers[o.i].alive()
+			p := n.core.byName[o.name]
+			hears := !w.lossy && o.core != nil && o.core.commUp && (p == nil || p.alive())
 			if o == n || hears && o.name != a.Node && (w.side == nil || w.side[o.i] == w.side[n.i]) {
 				s.knows(o, a.Node)
 			}
