@@ -47,7 +47,7 @@ type appReq struct {
 	counted   bool     // counts as one that the peer has to answer
 	inTL      bool
 	done      bool     // the application was answered
-	relied    bool     // with success
+	relied    bool     // and with success: it relies on the data
 	onOwnDisk bool     // and the own disk, which was good then, has it
 	frozen    bool     // in appIO.frozen
 	starting  bool     // begun, and not sent to the disks yet

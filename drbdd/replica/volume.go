@@ -53,7 +53,7 @@ type peerInfo struct {
 	grown      uint64      // sectors that the device gets: see growWithPeer
 	maxBio     uint32
 	disk       wire.DiskState // as in its last P_STATE
-	said       state.State    // that
+	said       state.State    // its last P_STATE that was news: see crossesNewStorage
 	dirtyTold  uint64         // dirty bits that our P_UUIDS told
 	owesAttach bool           // it was told of a disk that was attached here, and did not answer yet
 	seq        uint32         // of packets to it (section 9.1)
