@@ -190,43 +190,47 @@ func (v *volume) discardDisk(b *backing) {
 	v.diskLost(b)
 	v.untilPeerRecords()
 	b.dropJobs()
-	// While the peer goes on alone this copy gets old, and has to know that if the
-	// peer is not there the next time. Until it is on record, nothing is promised
-	// that only the peer has. The same if it got worse before that, which is not on record yet.
-	old := v.st.PeerServes() && b.super.Flags.Has(metadata.WasUpToDate)
-	worse := b.recorded&^b.super.Flags&(metadata.Consistent|metadata.WasUpToDate) != 0
-	old = !b.metaBad && (old || worse)
+	old := v.leavesOld(b)
+	if old {
+		v.gate.closed++ // until that is on record, nothing is promised that only the peer has
+	}
 	if b.freesPeer = !b.metaBad && b.super.Flags.Has(metadata.PeerOutdated) && v.targetMayEnd(b); b.freesPeer {
 		b.super.Flags &^= metadata.PeerOutdated
 	}
-	if old {
-		v.gate.closed++
-	}
+	r.soon(func() {
+		b.al.release()
+		b.whenIdle(func() { v.leaveFailed(b, old) })
+	})
+}
+
+// leavesOld tells that the failed disk b has to record that it is not up to date: the peer goes on alone, and may not be
+// there to say so the next time; or it got worse before it failed, which is not on record yet.
+func (v *volume) leavesOld(b *backing) bool {
+	behind := v.st.PeerServes() && b.super.Flags.Has(metadata.WasUpToDate)
+	worse := b.recorded&^b.super.Flags&(metadata.Consistent|metadata.WasUpToDate) != 0
+	return !b.metaBad && (behind || worse)
+}
+
+// leaveFailed makes the failed and quiet disk b Diskless, after a last write if it has something to record.
+func (v *volume) leaveFailed(b *backing, old bool) {
 	leave := func() {
+		if old {
+			v.openGate()
+		}
 		if v.dsk == b {
 			v.apply(state.SetDisk(wire.Diskless), true)
 		}
 	}
-	r.soon(func() {
-		b.al.release()
-		b.whenIdle(func() {
-			if !old && !b.freesPeer {
-				leave()
-				return
-			}
-			if old {
-				b.super.Flags &^= metadata.WasUpToDate
-			}
-			b.super.Flags |= b.recorded & metadata.PrimaryInd // the marks that replace the activity log were not written
-			b.writeMeta([]MetaWrite{b.superWrite()})
-			b.whenIdle(func() {
-				if old {
-					v.openGate()
-				}
-				leave()
-			})
-		})
-	})
+	if !old && !b.freesPeer {
+		leave()
+		return
+	}
+	if old {
+		b.super.Flags &^= metadata.WasUpToDate
+	}
+	b.super.Flags |= b.recorded & metadata.PrimaryInd // the marks that replace the activity log were not written
+	b.writeMeta([]MetaWrite{b.superWrite()})
+	b.whenIdle(leave)
 }
 
 // closeDisk is the end of a disk that nothing uses any more.

@@ -29,21 +29,12 @@ func TestSourceForgetsThatTheTargetWasOutdated(t *testing.T) {
 			}
 		}
 	}
-	f.cut()
-	f.ends(4)
-	f.got = unanswered
-	f.ev(replica.Request{ID: 999, Op: replica.Write, Size: 4096, Buf: 1<<40 + 1})
-	f.shakes()
-	f.says(wire.WFReportParams, wire.Outdated)
-	f.ev(replica.Packet{Sock: wire.DataSocket, Cmd: wire.CmdBitmap, Payload: make([]byte, hostSectors/64)},
-		replica.Packet{Sock: wire.DataSocket, Cmd: wire.CmdBitmap})
-	f.says(wire.SyncTarget, wire.Inconsistent)
+	f.becomesSource()
 	if v := f.r.View().Volumes[0]; v.Conn != wire.SyncSource || !outdated {
 		t.Fatalf("%s, outdated %v", v.Conn, outdated)
 	}
-	f.ev(replica.Packet{Sock: wire.DataSocket, Cmd: wire.CmdRSDataRequest, Body: wire.BlockReq{Sector: 0, BlockID: wire.IDSyncer, Size: 4096}})
-	f.ev(replica.Packet{Sock: wire.MetaSocket, Cmd: wire.CmdRSWriteAck, Body: wire.BlockAck{Sector: 0, BlockID: wire.IDSyncer, Size: 4096}},
-		replica.Packet{Sock: wire.MetaSocket, Cmd: wire.CmdPing})
+	f.ev(lastBlockAsked)
+	f.ev(lastBlockArrived, replica.Packet{Sock: wire.MetaSocket, Cmd: wire.CmdPing})
 	if v := f.r.View().Volumes[0]; v.OOS > 0 || !ponged || outdated {
 		t.Fatalf("%d out of sync, ping answered %v, outdated %v", v.OOS, ponged, outdated)
 	}
@@ -58,23 +49,32 @@ func TestSourceForgetsThatTheTargetWasOutdated(t *testing.T) {
 	}
 }
 
-// sendsLastBlock is a source whose outdated target has asked for the only block that it lacks.
-func sendsLastBlock(t *testing.T) *slow {
-	t.Helper()
-	f := primary(t, replica.ResourceAndStonith)
+// becomesSource lets a Primary write one block while its peer is away and outdated, and meet it again.
+func (f *slow) becomesSource() {
 	f.cut()
 	f.ends(4)
+	f.got = unanswered
 	f.ev(replica.Request{ID: 999, Op: replica.Write, Size: 4096, Buf: 1<<40 + 1})
 	f.shakes()
 	f.says(wire.WFReportParams, wire.Outdated)
 	f.ev(replica.Packet{Sock: wire.DataSocket, Cmd: wire.CmdBitmap, Payload: make([]byte, hostSectors/64)},
 		replica.Packet{Sock: wire.DataSocket, Cmd: wire.CmdBitmap})
 	f.says(wire.SyncTarget, wire.Inconsistent)
-	f.ev(replica.Packet{Sock: wire.DataSocket, Cmd: wire.CmdRSDataRequest, Body: wire.BlockReq{Sector: 0, BlockID: wire.IDSyncer, Size: 4096}})
+}
+
+// sendsLastBlock is a source whose outdated target has asked for the only block that it lacks.
+func sendsLastBlock(t *testing.T) *slow {
+	t.Helper()
+	f := primary(t, replica.ResourceAndStonith)
+	f.becomesSource()
+	f.ev(lastBlockAsked)
 	return f
 }
 
-var lastBlockArrived = replica.Packet{Sock: wire.MetaSocket, Cmd: wire.CmdRSWriteAck, Body: wire.BlockAck{BlockID: wire.IDSyncer, Size: 4096}}
+var (
+	lastBlockAsked   = replica.Packet{Sock: wire.DataSocket, Cmd: wire.CmdRSDataRequest, Body: wire.BlockReq{BlockID: wire.IDSyncer, Size: 4096}}
+	lastBlockArrived = replica.Packet{Sock: wire.MetaSocket, Cmd: wire.CmdRSWriteAck, Body: wire.BlockAck{BlockID: wire.IDSyncer, Size: 4096}}
+)
 
 // The source loses its disk, and the target ends the resync with what is on its way. It gets the answer to its last ping when
 // that disk does not call it outdated any more.
