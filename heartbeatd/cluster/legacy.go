@@ -15,6 +15,7 @@ type legacy struct {
 	stops  bool
 	asking map[int]time.Time // own groups asked for and not answered: when to ask again
 	giving map[int]bool      // groups being stopped for the other
+	parted bool              // the other returned after a partition while this node was in maintenance
 }
 
 const legacyAskAgain = 10 * time.Second
@@ -183,18 +184,28 @@ func (l *legacy) restarted(p *peer) {
 func (l *legacy) returned(p *peer) {
 	p.res = peerResources{seq: p.res.seq}
 	if l.n.handsOff() {
+		l.parted = true
 		return
 	}
-	foreign := l.n.cfg.groupsNotOf(l.n.cfg.Node)
+	l.giveWay(p, l.yieldsTo(p))
+}
+
+// yieldsTo is the groups that p keeps if both nodes run them.
+func (l *legacy) yieldsTo(p *peer) []int {
+	groups := l.n.cfg.groupsNotOf(l.n.cfg.Node)
 	if p.inMaintenance() { // it gives up nothing
 		for _, g := range l.n.cfg.groupsOf(l.n.cfg.Node) {
 			if l.n.runsThere(p, g) {
-				foreign = append(foreign, g)
+				groups = append(groups, g)
 			}
 		}
 	}
+	return groups
+}
+
+func (l *legacy) giveWay(p *peer, groups []int) {
 	l.n.log(Crit, "both nodes may run the same resources: %s gives up those of %s", l.n.cfg.Node, p.name)
-	l.n.queueJob(Release, foreign, false, func([]int) {
+	l.n.queueJob(Release, groups, false, func([]int) {
 		l.n.do(Announce{Groups: l.n.runningGroups()})
 	})
 }

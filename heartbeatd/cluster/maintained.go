@@ -208,8 +208,18 @@ func (l *legacy) aside(p *peer) {
 	}
 }
 
+// resume also makes up for a return after a partition: the other node may not have missed this one, and asks for nothing then.
 func (l *legacy) resume() {
-	l.n.queueJob(Acquire, l.n.runningGroups(), false, func([]int) {})
+	stay := l.n.runningGroups()
+	if p := l.other; l.parted && p.alive() && !p.res.left && l.n.broken != forgetReturn {
+		twice := slices.DeleteFunc(l.yieldsTo(p), func(g int) bool { return l.n.here[g].state == GroupStopped || !l.n.runsThere(p, g) })
+		if len(twice) > 0 {
+			l.giveWay(p, twice)
+		}
+		stay = slices.DeleteFunc(stay, func(g int) bool { return slices.Contains(twice, g) })
+	}
+	l.parted = false
+	l.n.queueJob(Acquire, stay, false, func([]int) {})
 	if l.other != nil && l.other.res.left {
 		l.takeAll(l.other)
 	} else if l.other == nil || l.other.status != StatusDead {

@@ -134,6 +134,35 @@ func TestEndOfMaintenanceStartsWhatTheOtherGivesUp(t *testing.T) {
 	k.expect("RUN acquire [0]")
 }
 
+// Only this node has missed the other one, which so asks for nothing, and hears it again in maintenance. What both run is
+// given up when that ends.
+func TestEndOfMaintenanceSettlesAPartition(t *testing.T) {
+	k := maintained(t, FailbackLegacy)
+	k.take(k.n.Step(k.now, Maintain{}))
+	for range 60 {
+		k.now = k.now.Add(time.Second)
+		k.take(k.n.Step(k.now, Tick{}))
+		for len(k.job) > 0 {
+			k.finish()
+		}
+	}
+	if got := k.n.runningGroups(); len(got) != 2 {
+		t.Fatalf("after the other's death groups %v run", got)
+	}
+	k.take(k.n.Step(k.now, Maintain{On: true}))
+	k.sent = nil
+	k.pass(time.Second, "active")
+	k.refuse("RUN")
+	k.take(k.n.Step(k.now, Maintain{}))
+	k.expect("RUN release [1]")
+	for len(k.job) > 0 {
+		k.finish()
+	}
+	if got := k.n.runningGroups(); len(got) != 1 || got[0] != 0 {
+		t.Errorf("groups %v run, want only the own one", got)
+	}
+}
+
 // The last run heard that heartbeat was stopped on node2 in maintenance. It may have come back since, have reset this node, and
 // run its group behind a cut.
 func TestLeftInMaintenanceIsOldNews(t *testing.T) {

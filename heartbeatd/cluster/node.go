@@ -159,6 +159,7 @@ const (
 	stopCounts         // the stop of what does not run is nothing that a node which is cut off has to end in time
 	stopHalfWay        // who has begun to reset the other side resets all of it
 	shootBack          // a side of which a node has been reset does not hurry to reset the other
+	forgetReturn       // what both nodes run after a partition is settled when maintenance ends
 	startUnheard       // nothing is started that would have to be stopped at once
 	startWhatWaited    // a start that has waited for the quorum looks whether the other node has the group by now
 	watchdogAsUsual    // behind a cut the watchdog has only the time that is left

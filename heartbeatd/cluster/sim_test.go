@@ -378,6 +378,7 @@ func TestRareSeeds(t *testing.T) {
 		101156814: "the only node that knows of a death is killed while it waits to tell of the return",
 		101191096: "a class is given up after a partition while a hand-over still starts it",
 		103012557: "a start waits behind a cut, on a node that takes the other for stopped in maintenance",
+		104009441: "auto_failback legacy: a partition that only one node saw ends while that is in maintenance",
 		61022182:  "the machine stands still for longer than a service has to answer, and much shorter than deadtime",
 	} {
 		if w := simulate(seed, soundRules, false); len(w.errs) > 0 {
@@ -404,7 +405,7 @@ var noticedAt = map[mutation]uint64{
 	believeOldRuns: 98, ignoreIsStable: 61, believeUnsigned: 49, anywhere: 46, judgeOnce: 36, takeoverWithoutDeadtime: 36,
 	hearingIsEnough: 34, ignoreRefusal: 34, joinUnheard: 34, goOnAlone: 34, leaveToFirst: 30,
 	neverYield: 91074369, countWhoIsLost: 95033342, silenceGrants: 95040392, speakForAll: 96091927, shootBack: 100021763,
-	startUnheard: 101096382, startWhatWaited: 103012557,
+	startUnheard: 101096382, startWhatWaited: 103012557, forgetReturn: 104009441,
 }
 
 // TestMutations takes one rule out at a time: the simulation must notice.
@@ -456,6 +457,7 @@ func TestMutations(t *testing.T) {
 		forgetPromises:          "forgetting at a restart that the other node stops nothing",
 		stopHalfWay:             "resetting only a part of the other side",
 		shootBack:               "resetting the other side when it has begun to reset this one",
+		forgetReturn:            "forgetting a partition that ended in maintenance",
 		startUnheard:            "starting by the word of a node that has not heard this one for long",
 		startWhatWaited:         "starting after a partition what the other node took meanwhile",
 		watchdogAsUsual:         "giving the watchdog its usual time behind a cut",
