@@ -379,6 +379,7 @@ func TestRareSeeds(t *testing.T) {
 		101191096: "a class is given up after a partition while a hand-over still starts it",
 		103012557: "a start waits behind a cut, on a node that takes the other for stopped in maintenance",
 		104009441: "auto_failback legacy: a partition that only one node saw ends while that is in maintenance",
+		105063289: "a board that lies answers when maintenance has ended the wait for it",
 		61022182:  "the machine stands still for longer than a service has to answer, and much shorter than deadtime",
 	} {
 		if w := simulate(seed, soundRules, false); len(w.errs) > 0 {

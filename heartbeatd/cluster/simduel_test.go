@@ -179,10 +179,11 @@ func (w *simWorld) mirrors(connection string) {
 	}
 }
 
-// toldLie: a board says to n that it has reset the target.
+// toldLie: a board says to n that it has reset the target. Only who still waits for that answer, and knows for which run
+// it is, can find it out.
 func (w *simWorld) toldLie(n, target *simNode) {
 	w.liedAbout[target.i] = true
-	if p := n.core.byName[target.name]; p.hasGen { // else nobody can know in which run it was
+	if p := n.core.byName[target.name]; p.hasGen && n.core.fencePending(p) {
 		w.lied[[2]int{n.i, target.i}] = w.Now()
 	}
 }
