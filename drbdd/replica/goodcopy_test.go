@@ -117,10 +117,9 @@ func TestOutdate(t *testing.T) {
 	}
 }
 
-// A sync target that becomes Primary shows its peer's data. When the source was away it is
-// that data which is looked for, not the generation of the sync.
-func TestPrimarySyncTargetMeetsItsSourceAgain(t *testing.T) {
-	h := newHost(t, false)
+// becomesPrimaryTarget promotes a host without data while it is synced from a peer with the generation current.
+func (h *host) becomesPrimaryTarget(current uint64) {
+	h.t.Helper()
 	source := func(conn wire.ConnState, pdsk wire.DiskState) {
 		peer := wire.RoleUnknown
 		if conn >= wire.Connected {
@@ -128,7 +127,6 @@ func TestPrimarySyncTargetMeetsItsSourceAgain(t *testing.T) {
 		}
 		h.hear(wire.CmdState, wire.StateInfo{State: wire.State(0).WithRole(wire.Secondary).WithPeer(peer).WithConn(conn).WithDisk(wire.UpToDate).WithPdsk(pdsk)})
 	}
-	const current = 0x5678
 	h.meet(current)
 	source(wire.WFReportParams, wire.DUnknown)
 	source(wire.WFBitMapS, wire.Consistent)
@@ -136,18 +134,64 @@ func TestPrimarySyncTargetMeetsItsSourceAgain(t *testing.T) {
 	h.step(replica.Packet{Sock: wire.DataSocket, Cmd: wire.CmdBitmap})
 	h.hear(wire.CmdSyncUUID, wire.SyncUUID{UUID: 0x9abc})
 	if v := h.r.View().Volumes[0]; v.Conn != wire.SyncTarget || v.Disk != wire.Inconsistent {
-		t.Fatalf("%s %s", v.Conn, v.Disk)
+		h.t.Fatalf("%s %s", v.Conn, v.Disk)
 	}
 	h.command(replica.PrimaryCmd{})
 	h.step(replica.Packet{Sock: wire.MetaSocket, Cmd: wire.CmdPingAck})
 	h.step(replica.Packet{Sock: wire.MetaSocket, Cmd: wire.CmdStateChgReply, Body: wire.StateReply{Result: wire.Success}})
 	if v := h.r.View().Volumes[0]; v.Role != wire.Primary {
-		t.Fatalf("it is %s", v.Role)
+		h.t.Fatalf("it is %s", v.Role)
 	}
+}
+
+// A sync target that becomes Primary shows its peer's data. When the source was away it is
+// that data which is looked for, not the generation of the sync.
+func TestPrimarySyncTargetMeetsItsSourceAgain(t *testing.T) {
+	h := newHost(t, false)
+	const current = 0x5678
+	h.becomesPrimaryTarget(current)
 	h.step(replica.Down{Cause: wire.BrokenPipe, Line: "the source loses its power"})
 	h.meet(current)
 	if v := h.r.View().Volumes[0]; v.Conn != wire.WFReportParams {
 		t.Errorf("the source is back, and the connection is %s", v.Conn)
+	}
+}
+
+// A block is in sync, and then a write to it fails on the target of a resync (pass_on). Only the peer has it from its
+// acknowledgement on, long before the promise.
+func TestPrimarySyncTargetDoesNotReadWhatItCouldNotWrite(t *testing.T) {
+	o := replica.DefaultDiskOptions()
+	o.OnIOError = replica.PassOn
+	h := newHostWith(t, false, o)
+	h.becomesPrimaryTarget(0x5678)
+	const sector = hostSectors - 8
+	var block uint64
+	fails, readHere := false, false
+	disk := func(a replica.Action) bool {
+		switch a := a.(type) {
+		case replica.Send:
+			if d, ok := a.Body.(wire.Data); ok {
+				block = d.BlockID
+			}
+		case replica.Disk:
+			readHere = readHere || a.Op == replica.Read
+			if fails && a.Op == replica.Write {
+				h.todo = append(h.todo, replica.DiskDone{ID: a.ID})
+				return true
+			}
+		}
+		return false
+	}
+	for i, bad := range []bool{false, true} {
+		fails, readHere = bad, false
+		id := 100 + 2*uint64(i)
+		h.run(disk, replica.Request{ID: id, Op: replica.Write, Sector: sector, Size: 4096, Buf: 1<<40 + 1})
+		ack := wire.BlockAck{Sector: sector, BlockID: block, Size: 4096, Seq: uint32(i + 1)}
+		h.run(disk, replica.Packet{Sock: wire.MetaSocket, Cmd: wire.CmdRSWriteAck, Body: ack})
+		h.run(disk, replica.Request{ID: id + 1, Op: replica.Read, Sector: sector, Size: 4096, Buf: 1<<40 + 2})
+		if readHere == bad {
+			t.Errorf("the write failed: %v; the block is read from this disk: %v", bad, readHere)
+		}
 	}
 }
 

@@ -304,6 +304,9 @@ func (v *volume) localWritten(q *appReq, b *backing, ok bool) {
 	if !ok {
 		q.local = partFailed
 		v.diskFailed(b, "WRITE", q.Sector, q.Size)
+		if !b.gone() {
+			b.oos(q.Sector, q.Size) // before the peer's promise: a target of a resync reads what has no mark, and ends without any
+		}
 	}
 	v.settled(q)
 	v.leaveDisk(q)
