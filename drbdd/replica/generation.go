@@ -51,6 +51,14 @@ func (v *volume) nextGeneration() {
 	})
 }
 
+// writesBeforeResync is called for a write that the peer does not get. Between disks of one generation a resync that has
+// not begun is on record nowhere, and the next comparison may turn it round: the peer may have crashed as Primary.
+func (v *volume) writesBeforeResync() {
+	if v.st.Conn == wire.WFBitMapS && v.dsk.super.UUIDs.Bitmap == 0 {
+		v.nextGeneration()
+	}
+}
+
 // newCurrent begins a new generation of the data, and holds back what relies on
 // it until that is on disk: writes of the own application, and those of a peer that has
 // no disk for them.

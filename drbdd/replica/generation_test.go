@@ -14,6 +14,34 @@ func (h *host) compared(peer metadata.UUIDs) int {
 	return gi.Compare(gi.CompareInput{Self: h.r.View().Volumes[0].UUIDs, Peer: peer, Version: dialect.Version}).Result
 }
 
+// A Primary with an outdated disk meets one that has crashed with the same generation, and writes before the resync begins.
+// Its data is the newer by the identifiers then: as a Secondary it would be the target next time.
+func TestWriteBeforeAResyncBeginsAGeneration(t *testing.T) {
+	f := primary(t, replica.DontCare)
+	f.do(replica.DetachCmd{Force: true})
+	f.cut()
+	f.do(backing(t, replica.DefaultDiskOptions(), func(s *metadata.Superblock, bm *metadata.Bitmap) {
+		inSync(s, bm)
+		s.Flags &^= metadata.WasUpToDate
+	}))
+	knowsCrashes := dialect
+	knowsCrashes.Features |= wire.FeatWSame
+	f.step(replica.Up{Dialect: knowsCrashes})
+	f.hear(wire.CmdProtocol, wire.Protocol{Protocol: 3})
+	f.hear(wire.CmdSizes, wire.Sizes{DSize: hostSectors, CSize: hostSectors, MaxBioSize: 1 << 20})
+	f.hear(wire.CmdUUIDs, wire.UUIDs{Current: 0x1234, Flags: wire.UUIDCrashedPrimary})
+	f.says(wire.WFReportParams, wire.Outdated)
+	peer := metadata.UUIDs{Current: 0x1234}
+	if v := f.r.View().Volumes[0]; v.Role != wire.Primary || v.Conn != wire.WFBitMapS || f.compared(peer) != 0 {
+		t.Fatalf("%s %s %+v", v.Role, v.Conn, v.UUIDs)
+	}
+	f.got = unanswered
+	f.ev(replica.Request{ID: 999, Op: replica.Write, Size: 4096, Buf: 1<<40 + 1})
+	if got := f.compared(peer); f.got != replica.OK || got != +1 {
+		t.Errorf("the write is answered %v, and the comparison is %d, want +1", f.got, got)
+	}
+}
+
 // The source of a resync between disks of one generation crashed at its beginning, and is promoted alone, twice. Its data
 // is the newer, whether the target has heard of that resync or not.
 func TestPromotedAfterAResyncThatHardlyBegan(t *testing.T) {

@@ -145,6 +145,7 @@ func TestRareSeeds(t *testing.T) {
 		102022846: "both of two nodes that may be Primary together are forced at once",
 		102076132: "a node asks to be the second Primary before it has heard that the frozen first one has marks",
 		102190077: "one volume is Primary and frozen, and nobody has good data of the other",
+		106056068: "a Primary writes before the resync to a crashed one begins, and is demoted",
 		95060605:  "a policy chooses a disk that was forced to be good, though no application began on it",
 	} {
 		if _, err := simworld.RunCrowded(seed, core, nil); err != nil {
