@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -162,7 +163,9 @@ func (w *simWorld) checkRest() {
 			continue
 		}
 		if len(on) == 0 {
-			w.fail("H2: group %d runs nowhere at the end", g)
+			if !w.waitsForPerson(g) {
+				w.fail("H2: group %d runs nowhere at the end", g)
+			}
 			continue
 		}
 		home := w.base.AutoFailback == FailbackLegacy || w.base.AutoFailback == FailbackOn
@@ -170,4 +173,9 @@ func (w *simWorld) checkRest() {
 			w.fail("H2: group %d runs on %s at the end, its home is %s", g, on[0], gr.Home)
 		}
 	}
+}
+
+// waitsForPerson: a stop of the group has failed, and a node shows that. It cannot know that nothing of it runs.
+func (w *simWorld) waitsForPerson(g int) bool {
+	return w.stuck[g] && slices.ContainsFunc(w.nodes, func(n *simNode) bool { return n.core != nil && n.core.here[g].state == GroupStuck })
 }
