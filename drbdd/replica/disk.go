@@ -139,6 +139,7 @@ func (v *volume) diskFailed(b *backing, what string, sector uint64, size uint32)
 		if v.st.Disk > wire.Inconsistent {
 			v.diskLost(b)
 			v.apply(state.SetDisk(wire.Inconsistent), true)
+			v.untilErrorsRecorded(b)
 		}
 		if v.st.Disk <= wire.Inconsistent || b.failed {
 			return

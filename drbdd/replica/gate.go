@@ -69,6 +69,15 @@ func (v *volume) peerRecorded() {
 	}
 }
 
+// untilErrorsRecorded holds back what only the peer has, since the own disk became Inconsistent by an error, until that disk
+// says so. The peer begins no generation for it, and a Primary that crashed with a good disk is the source of the next resync.
+func (v *volume) untilErrorsRecorded(b *backing) {
+	if v.st.Role == wire.Primary && v.st.Disk == wire.Inconsistent {
+		v.gate.closed++
+		b.syncSuper(v.openGate)
+	}
+}
+
 // untilPeerKnows holds back what only this disk has, where the peer would be fenced for it: the peer may think that
 // its own disk is good.
 func (v *volume) untilPeerKnows() {

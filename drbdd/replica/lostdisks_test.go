@@ -238,6 +238,48 @@ func TestFailingDiskRecordsThatItGotWorse(t *testing.T) {
 	}
 }
 
+// A write that failed here (pass_on) is answered when this disk says that it is not good: after a crash it would be the source.
+func TestWriteThatOnlyThePeerHasWaitsForTheRecord(t *testing.T) {
+	f := primary(t, replica.DontCare)
+	o := replica.DefaultDiskOptions()
+	o.OnIOError = replica.PassOn
+	f.do(replica.DiskOptionsCmd{Options: o})
+	var write, block uint64
+	var records []replica.Event
+	failed, answered := false, false
+	held := func(a replica.Action) bool {
+		switch a := a.(type) {
+		case replica.Complete:
+			answered = a.Err == replica.OK
+		case replica.Send:
+			if d, ok := a.Body.(wire.Data); ok {
+				block = d.BlockID
+			}
+		case replica.Disk:
+			if a.Op == replica.Write {
+				write = a.ID
+				return true
+			}
+		case replica.Meta:
+			if failed {
+				records = append(records, replica.MetaDone{ID: a.ID, OK: true})
+			}
+			return failed
+		}
+		return false
+	}
+	f.run(held, replica.Request{ID: 999, Op: replica.Write, Size: 4096, Buf: 1<<40 + 1})
+	failed = true
+	f.run(held, replica.Packet{Sock: wire.MetaSocket, Cmd: wire.CmdWriteAck, Body: wire.BlockAck{BlockID: block, Size: 4096, Seq: 1}}, replica.DiskDone{ID: write})
+	if v := f.r.View().Volumes[0]; answered || v.Disk != wire.Inconsistent {
+		t.Fatalf("before the record: answered %v, %s", answered, v.Disk)
+	}
+	failed = false
+	if f.run(held, records...); !answered {
+		t.Error("not answered after the record")
+	}
+}
+
 // A Primary that went on with the peer's data does not take its own older disk when the peer's is
 // gone, connected or not.
 func TestOlderDiskOfAPrimaryIsRefused(t *testing.T) {

@@ -146,6 +146,7 @@ func TestRareSeeds(t *testing.T) {
 		102076132: "a node asks to be the second Primary before it has heard that the frozen first one has marks",
 		102190077: "one volume is Primary and frozen, and nobody has good data of the other",
 		106056068: "a Primary writes before the resync to a crashed one begins, and is demoted",
+		107005188: "a Primary loses its power just after a write has failed on its disk",
 		95060605:  "a policy chooses a disk that was forced to be good, though no application began on it",
 	} {
 		if _, err := simworld.RunCrowded(seed, core, nil); err != nil {
