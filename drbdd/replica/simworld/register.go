@@ -261,13 +261,15 @@ func (v *volume) writeEnds(n *node, r *request, done bool) {
 	// The peer's acknowledgement may outlive its power, and with it the only cache that had the write.
 	x := n.vol(v.nr)
 	lost := w.p.lossy && !r.fua && !n.peer().power && x != nil && x.Disk != wire.UpToDate
+	// A history that began from the peer's disk when that had the write may have a later one of the other Primary in its place.
+	early := w.p.net.TwoPrimaries && r.there && r.br.why == secondPrimary && r.issued < r.br.born
 	v.sectorsOf(r.sector, r.sectors, func(s uint64, slot, i int) {
 		cs := r.br.at(slot)
 		kept := cs[i][:0]
 		for _, c := range cs[i] {
 			// Older values are gone, unless the write may have come first of two; what a discard
 			// leaves is up to the device.
-			if c.since > r.issued || r.op == replica.Discard || lost {
+			if c.since > r.issued || r.op == replica.Discard || lost || early {
 				kept = append(kept, c)
 			}
 		}

@@ -147,6 +147,7 @@ func TestRareSeeds(t *testing.T) {
 		102190077: "one volume is Primary and frozen, and nobody has good data of the other",
 		106056068: "a Primary writes before the resync to a crashed one begins, and is demoted",
 		107005188: "a Primary loses its power just after a write has failed on its disk",
+		108051859: "the answer to a write of a Primary without a disk comes when the other has overwritten it and gone on alone",
 		95060605:  "a policy chooses a disk that was forced to be good, though no application began on it",
 	} {
 		if _, err := simworld.RunCrowded(seed, core, nil); err != nil {
