@@ -1,6 +1,7 @@
 package replica_test
 
 import (
+	"slices"
 	"testing"
 
 	"example.org/classicha.git/drbdd/metadata"
@@ -41,6 +42,34 @@ func TestConsistentPeerTellsThatItServes(t *testing.T) {
 	h.state(wire.Connected, wire.Diskless, wire.UpToDate)
 	if told != wire.UpToDate {
 		t.Errorf("the Primary was last told %s", told)
+	}
+}
+
+// A Primary without a disk writes before it has heard that the other one is not good any more. Nobody would keep that write.
+func TestBadDiskRefusesWritesOfADisklessPrimary(t *testing.T) {
+	o := replica.DefaultDiskOptions()
+	o.OnIOError = replica.PassOn
+	h := newHostWith(t, true, o)
+	h.meet(0)
+	h.state(wire.WFConnection, wire.Diskless, wire.DUnknown)
+	h.state(wire.Connected, wire.Diskless, wire.UpToDate)
+	var answers []wire.Command
+	for seq := range uint32(2) {
+		data := wire.Data{BlockID: uint64(seq + 7), Seq: seq + 1, Flags: wire.DPSendWriteAck}
+		h.run(func(a replica.Action) bool {
+			if s, ok := a.(replica.Send); ok && s.Sock == wire.MetaSocket {
+				answers = append(answers, s.Cmd)
+			}
+			d, ok := a.(replica.Disk)
+			fails := ok && d.Op == replica.Write && seq == 0
+			if fails {
+				h.todo = append(h.todo, replica.DiskDone{ID: d.ID})
+			}
+			return fails
+		}, replica.Packet{Sock: wire.DataSocket, Cmd: wire.CmdData, Buf: h.buf(), Size: 4096, Body: data})
+	}
+	if v := h.r.View().Volumes[0]; v.Disk != wire.Inconsistent || !slices.Equal(answers, []wire.Command{wire.CmdNegAck, wire.CmdNegAck}) {
+		t.Errorf("%s %s, answers %v", v.Conn, v.Disk, answers)
 	}
 }
 
