@@ -51,10 +51,11 @@ func (v *volume) nextGeneration() {
 	})
 }
 
-// writesBeforeResync is called for a write that the peer does not get. Between disks of one generation a resync that has
-// not begun is on record nowhere, and the next comparison may turn it round: the peer may have crashed as Primary.
-func (v *volume) writesBeforeResync() {
-	if v.st.Conn == wire.WFBitMapS && v.dsk.super.UUIDs.Bitmap == 0 {
+// writesAlone is called for a write that a connected peer does not get, as its resync has not begun or it has no disk. If the
+// generation is still that of the peer's disk, the next comparison would not show the write: the peer may have crashed as
+// Primary, or have begun a generation of which it could not tell.
+func (v *volume) writesAlone() {
+	if (v.st.Conn == wire.WFBitMapS || v.st.Conn == wire.Connected && v.st.PDisk <= wire.Failed) && v.dsk.super.UUIDs.Bitmap == 0 {
 		v.nextGeneration()
 	}
 }

@@ -42,6 +42,21 @@ func TestWriteBeforeAResyncBeginsAGeneration(t *testing.T) {
 	}
 }
 
+// A Primary has its disk back when the peer has lost its own, which may have gone on from that generation unheard.
+func TestWriteBesideADisklessPeerBeginsAGeneration(t *testing.T) {
+	f := primary(t, replica.DontCare)
+	f.do(replica.DetachCmd{Force: true})
+	f.says(wire.Connected, wire.Diskless)
+	f.do(backing(t, replica.DefaultDiskOptions(), inSync))
+	f.hear(wire.CmdState, wire.StateInfo{State: wire.State(0).WithRole(wire.Secondary).WithPeer(wire.Primary).WithConn(wire.Connected).
+		WithDisk(wire.Diskless).WithPdsk(wire.Consistent)})
+	f.got = unanswered
+	f.ev(replica.Request{ID: 999, Op: replica.Write, Size: 4096, Buf: 1<<40 + 1})
+	if got := f.compared(metadata.UUIDs{Current: 0x5678, Bitmap: 0x1234}); f.got != replica.OK || got != gi.SplitBrain {
+		t.Errorf("the write is answered %v, and the comparison is %d, want a split brain", f.got, got)
+	}
+}
+
 // The source of a resync between disks of one generation crashed at its beginning, and is promoted alone, twice. Its data
 // is the newer, whether the target has heard of that resync or not.
 func TestPromotedAfterAResyncThatHardlyBegan(t *testing.T) {

@@ -256,7 +256,7 @@ func (v *volume) issue(q *appReq, local, remote bool) {
 	} else {
 		r.tl.next()
 		if b != nil {
-			v.writesBeforeResync()
+			v.writesAlone()
 			b.oos(q.Sector, q.Size)
 		}
 		if v.tellsOutOfSync() {
