@@ -2,6 +2,7 @@ package simworld
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"example.org/classicha.git/drbdd/replica"
@@ -168,7 +169,8 @@ func (w *world) treat(n *node) {
 		return
 	}
 	if view.Net == nil {
-		if n.connects > 30 && n.app != nil && n.vol(0).Disk != wire.UpToDate {
+		bad := func(x replica.VolumeView) bool { return x.Disk != wire.UpToDate }
+		if n.connects > 30 && n.app != nil && slices.ContainsFunc(view.Volumes, bad) {
 			// It may only connect to what its application has seen, and that is gone.
 			w.note("%s: no good data for its application, the machine is restarted", n)
 			n.connects = 0

@@ -1,6 +1,8 @@
 package simworld
 
 import (
+	"slices"
+
 	"time"
 
 	"example.org/classicha.git/drbdd/metadata"
@@ -281,7 +283,10 @@ func (v *volume) pairing() {
 	for i := range l {
 		l[i] = lineage{br: br, current: true}
 		n := w.nodes[i]
-		n.sawSplit, n.discard, n.discardPeer, n.connects = false, false, false, 0
+		n.sawSplit, n.discard, n.discardPeer = false, false, false
+		if !w.calm || !slices.ContainsFunc(w.vols, func(o *volume) bool { return !o.inSync() }) { // else another volume may end each connection
+			n.connects = 0
+		}
 		n.vols[v.nr].tries = 0
 	}
 	w.victim = -1
