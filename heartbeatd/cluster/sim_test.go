@@ -381,6 +381,7 @@ func TestRareSeeds(t *testing.T) {
 		104009441: "auto_failback legacy: a partition that only one node saw ends while that is in maintenance",
 		105063289: "a board that lies answers when maintenance has ended the wait for it",
 		106006079: "the stop of a group fails where it does not run",
+		106025922: "a daemon is killed while it stands still",
 		61022182:  "the machine stands still for longer than a service has to answer, and much shorter than deadtime",
 	} {
 		if w := simulate(seed, soundRules, false); len(w.errs) > 0 {

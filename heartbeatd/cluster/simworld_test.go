@@ -577,7 +577,7 @@ func (n *simNode) kill(down time.Duration) {
 	if n.w.quorum != nil {
 		n.confirmed = n.core.lastConfirmed()
 	}
-	n.core = nil
+	n.core, n.paused = nil, 0 // the next process does not stand still
 	n.tick.Stop()
 	n.boot++
 	boot := n.boot
