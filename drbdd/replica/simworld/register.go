@@ -180,7 +180,7 @@ func (v *volume) readEnds(n *node, r *request, got payload) {
 	if theirs := v.lin[1-n.i].br; v.remote[n.i] && theirs != nil && theirs != r.br {
 		return // so it did, and the peer's disk is lost in the step that brought the answer
 	}
-	if r.br.why == secondPrimary && r.br != v.lin[n.i].br && v.alone[1-n.i] && n.peer().app != nil && (n.peer().end == nil || !n.peer().end.up) {
+	if r.br.why == secondPrimary && r.br != v.lin[n.i].br && v.alone[1-n.i] && (n.peer().end == nil || !n.peer().end.up) {
 		return // its source was promoted behind a cut that it has not noticed yet
 	}
 	for i := range r.sectors {

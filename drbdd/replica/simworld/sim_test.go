@@ -151,6 +151,7 @@ func TestRareSeeds(t *testing.T) {
 		108062423: "a Primary without a disk is promoted and writes while the word that the other disk is outdated is held up",
 		109033759: "a Primary has its disk back, and the peer has lost its own with a generation of which it has not told",
 		110009827: "a frozen Primary has old data in its second volume only",
+		111012516: "the source of a Primary is promoted behind a cut, writes and dies before that is noticed",
 		95060605:  "a policy chooses a disk that was forced to be good, though no application began on it",
 	} {
 		if _, err := simworld.RunCrowded(seed, core, nil); err != nil {
