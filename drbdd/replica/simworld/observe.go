@@ -156,6 +156,9 @@ func (v *volume) becameTarget(n *node, c wire.ConnState, was wire.DiskState) {
 			x.UUIDs.Current&^1 == y.UUIDs.Current&^1 {
 			wanted = true // the last writes of a Primary that lost its disk and died: no generation tells of them
 		}
+		if s.br == nil && v.declared && t.br.parent == nil && t.br.last == 0 {
+			wanted = true // both disks were declared to be good, and nothing was promised since
+		}
 		if t.br.forced || s.br != nil && s.br.forced && s.br != t.br {
 			wanted = true // somebody forced a Primary: he knew
 		}

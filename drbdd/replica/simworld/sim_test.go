@@ -152,6 +152,7 @@ func TestRareSeeds(t *testing.T) {
 		109033759: "a Primary has its disk back, and the peer has lost its own with a generation of which it has not told",
 		110009827: "a frozen Primary has old data in its second volume only",
 		111012516: "the source of a Primary is promoted behind a cut, writes and dies before that is noticed",
+		111022430: "the first Primary has no disk, and the other one fails before it writes",
 		95060605:  "a policy chooses a disk that was forced to be good, though no application began on it",
 	} {
 		if _, err := simworld.RunCrowded(seed, core, nil); err != nil {
