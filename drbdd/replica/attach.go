@@ -81,6 +81,7 @@ func (v *volume) recordAttach(id uint64, b *backing) {
 	v.logUUIDs("attached to UUIDs")
 	b.syncSuper(func() {
 		if !gone() {
+			v.unrecorded.outdated = false
 			r.reply(id, wire.Success)
 		}
 	})
@@ -88,8 +89,8 @@ func (v *volume) recordAttach(id uint64, b *backing) {
 
 // takeDisk makes the disk that of the volume, or says why it cannot be.
 func (v *volume) takeDisk(d Attach) (b *backing, refusal int, info []string) {
+	recorded := d.Super.Flags
 	if v.unrecorded.outdated {
-		v.unrecorded.outdated = false
 		d.Super.Flags &^= metadata.WasUpToDate
 	}
 	sectors, refusal := v.sizeWith(d)
@@ -100,7 +101,7 @@ func (v *volume) takeDisk(d Attach) (b *backing, refusal int, info []string) {
 	if err != nil {
 		return nil, errMDUnusable, []string{err.Error()}
 	}
-	v.dsk = b
+	v.dsk, b.recorded = b, recorded
 	v.logf(Info, "max BIO size = %d", b.maxBio)
 	last := d.Super.LaSizeSect
 	known := sectors // the bitmap may have room for all of the disk: behind the device nothing is marked yet
@@ -161,7 +162,7 @@ func (v *volume) newBacking(d Attach) (b *backing, err error) {
 		v: v, opts: d.Options, super: s, layout: d.Layout, bm: d.Bitmap, size: d.Backing, place: d.Backing, usable: d.Usable, marked: s.LaSizeSect,
 		limits: d.Limits, maxBio: max(4096, min(d.MaxBioSize, 1<<20)), discard: d.CanDiscard, zeroes: d.DiscardZeroes, name: d.Name,
 		dirtyWrites: 1, // what a former process wrote may still be in the disk's cache only
-		recorded:    s.Flags, led: s.Flags.Has(metadata.PrimaryInd),
+		led:         s.Flags.Has(metadata.PrimaryInd),
 	}
 	// See answerPing. A target that was not answered is on record as not good.
 	v.generation.peerSynced = false

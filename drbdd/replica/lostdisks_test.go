@@ -533,3 +533,33 @@ func TestRefusedWriteIsAnsweredOnce(t *testing.T) {
 		t.Errorf("%d answers", answers)
 	}
 }
+
+// A node is outdated without its disk, whose next attach fails. The disk gets the word if it takes a last write, and the
+// node keeps it for the attach after that.
+func TestOutdateOutlivesAnAttachThatFails(t *testing.T) {
+	h := newHost(t, true)
+	h.command(replica.DetachCmd{})
+	h.command(replica.Outdate{})
+	good := true
+	h.run(func(a replica.Action) bool {
+		switch a := a.(type) {
+		case replica.Disk:
+			h.todo = append(h.todo, replica.DiskDone{ID: a.ID})
+			return true
+		case replica.Meta:
+			sb, err := metadata.ParseSuperblock(a.Writes[0].Data)
+			good = err != nil || sb.Flags.Has(metadata.WasUpToDate)
+		}
+		return false
+	}, replica.Command{ID: 5000, Do: backing(t, replica.DefaultDiskOptions(), func(s *metadata.Superblock, bm *metadata.Bitmap) {
+		inSync(s, bm)
+		s.Flags |= metadata.PrimaryInd // its data is flushed before that goes
+	})})
+	if v := h.r.View().Volumes[0]; v.Disk != wire.Diskless || good {
+		t.Errorf("the flush fails: %s, good on record: %v", v.Disk, good)
+	}
+	h.command(backing(t, replica.DefaultDiskOptions(), inSync))
+	if v := h.r.View().Volumes[0]; v.Disk != wire.Outdated {
+		t.Errorf("attached again it is %s", v.Disk)
+	}
+}

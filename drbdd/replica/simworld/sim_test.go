@@ -153,6 +153,7 @@ func TestRareSeeds(t *testing.T) {
 		110009827: "a frozen Primary has old data in its second volume only",
 		111012516: "the source of a Primary is promoted behind a cut, writes and dies before that is noticed",
 		111022430: "the first Primary has no disk, and the other one fails before it writes",
+		111063705: "a node is outdated without its disk, and the flush of the next attach fails",
 		95060605:  "a policy chooses a disk that was forced to be good, though no application began on it",
 	} {
 		if _, err := simworld.RunCrowded(seed, core, nil); err != nil {
