@@ -54,7 +54,7 @@ func (v *volume) flagsIn(s state.State) metadata.Flags {
 	// there may be no chance to take the word back. So it goes on record with the next generation. What fence-peer calls
 	// inconsistent may be outdated, too: it has one word for all volumes.
 	early := (s.PDisk == wire.Outdated || s.Conn < wire.Connected) && v.shared() && !b.super.Flags.Has(metadata.PeerOutdated)
-	if early || v.peerMayBeGood() { // see answerPing
+	if early || v.peerMayBeGood() || v.peerCallsItselfGood() { // see answerPing
 		f &^= metadata.PeerOutdated
 	}
 	if s.Role != wire.Primary {
@@ -180,6 +180,17 @@ func (v *volume) peerMayBeGood() bool {
 	return v.rs != nil && (v.generation.peerSynced || v.rs.unanswered)
 }
 
+// peerCallsItselfGood: it can be promoted, also if its data is of no use to the applications here.
+func (v *volume) peerCallsItselfGood() bool {
+	return v.st.Conn == wire.Connected && v.st.PDisk == wire.Outdated && v.peer.said.Disk == wire.UpToDate
+}
+
+// peerUnfenced tells that a peer which is taken for outdated may not be. One of this generation is good again at the end of its
+// part of the handshake, whether this node gets that far or not.
+func (v *volume) peerUnfenced() bool {
+	return v.peerCallsItselfGood() || v.st.Conn == wire.WFReportParams && v.st.Disk > wire.Inconsistent && v.dsk.super.UUIDs.Bitmap == 0
+}
+
 // superSoon writes the super block after the present event.
 func (v *volume) superSoon() {
 	b := v.dsk
@@ -204,7 +215,8 @@ func (v *volume) followFencing(os, ns state.State) {
 		// Two Primaries that meet again cannot make their disks equal, and the result of the handler would not count.
 		v.r.fenceFirst = v.r.fenceFirst || os.Peer == wire.Primary
 		v.r.soon(v.r.lostUnfenced)
-	} else if ns.SuspFen && !os.SuspFen { // by a disk that was attached
+	} else if ns.SuspFen && !os.SuspFen || os.Conn == wire.WFReportParams && os.PDisk <= wire.Outdated && ns.PDisk == wire.DUnknown {
+		// By a disk that was attached, or by a handshake that has undone the fencing.
 		v.r.soon(v.r.lostUnfenced)
 	}
 }

@@ -246,7 +246,7 @@ func (r *Resource) env(v *volume) state.Env {
 		e.AttachDisk, e.AttachPDisk = b.attachDisk, b.attachPdsk
 	}
 	e.ExposedUUID = v.exposed.uuid
-	e.PeerMayBeGood = v.peerMayBeGood()
+	e.PeerMayBeGood, e.PeerUnfenced = v.peerMayBeGood(), v.peerUnfenced()
 	e.PeerLacks = v.exposed.notOnPeer || !v.dsk.gone() && v.peerLacks(v.dsk)
 	return e
 }

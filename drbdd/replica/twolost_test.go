@@ -192,3 +192,19 @@ func TestPeerIsOnRecordAsOutdatedWithTheNextGeneration(t *testing.T) {
 		t.Errorf("I/O goes on, and the flags are %s", last.Flags)
 	}
 }
+
+// The fenced peer of a suspended Primary connects, and is good again by its part of the handshake. The link breaks before this
+// node has heard its state: it is fenced anew.
+func TestBrokenHandshakeUndoesTheFencing(t *testing.T) {
+	for _, policy := range []replica.Fencing{replica.ResourceOnly, replica.ResourceAndStonith} {
+		f := primary(t, policy)
+		f.do(replica.SuspendIO{On: true})
+		f.cut()
+		f.ends(4)
+		f.shakes()
+		f.cut()
+		if v := f.r.View().Volumes[0]; v.Pdsk != wire.DUnknown || len(f.open) != 1 {
+			t.Errorf("policy %v: the peer's disk is %s, and %d handlers run", policy, v.Pdsk, len(f.open))
+		}
+	}
+}

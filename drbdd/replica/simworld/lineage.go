@@ -56,6 +56,9 @@ func (v *volume) served(n *node) *branch {
 	remote := x != nil && x.Disk != wire.UpToDate &&
 		(x.Disk <= wire.Failed && v.remote[n.i] || x.Conn >= wire.Connected && x.Pdsk == wire.UpToDate)
 	switch {
+	case remote && other == nil && v.forced[1-n.i]:
+		v.fork(1-n.i, "forced to be good in one of several volumes", true)
+		return v.lin[1-n.i].br
 	case remote && other != nil, own == nil && other != nil:
 		return other
 	case own == nil:
@@ -114,7 +117,7 @@ func (v *volume) holders(n *node, r *request) {
 	h[1-n.i] = x.Conn >= wire.Connected && (x.Pdsk == wire.UpToDate ||
 		x.Pdsk >= wire.Inconsistent && x.Conn >= wire.WFBitMapT && x.Conn < wire.Ahead) // both get the write
 	y := n.peer().vol(v.nr)
-	if failed := n.peer().vols[v.nr].disk.lastErr > r.at || y != nil && y.Disk <= wire.Failed; failed && r.w != nil && !v.has(1-n.i, r) {
+	if failed := n.peer().vols[v.nr].disk.lastErr > r.at || y != nil && y.Disk <= wire.Negotiating; failed && r.w != nil && !v.has(1-n.i, r) {
 		h[1-n.i] = false // it could not write, and what it thinks of its disk is not known here yet
 	}
 	if !h[1-n.i] && r.w != nil && v.has(1-n.i, r) {

@@ -154,6 +154,10 @@ func TestRareSeeds(t *testing.T) {
 		111012516: "the source of a Primary is promoted behind a cut, writes and dies before that is noticed",
 		111022430: "the first Primary has no disk, and the other one fails before it writes",
 		111063705: "a node is outdated without its disk, and the flush of the next attach fails",
+		112012007: "a disk that is still being compared refuses writes, and is promoted when the Primary leaves",
+		112020395: "a Primary without a disk works with one that was forced in one volume only",
+		112041473: "a Primary attaches its disk beside a peer that it calls outdated, and that calls itself good",
+		112057732: "a fenced peer is good again by a handshake that the other node does not finish",
 		95060605:  "a policy chooses a disk that was forced to be good, though no application began on it",
 	} {
 		if _, err := simworld.RunCrowded(seed, core, nil); err != nil {

@@ -32,6 +32,8 @@ type Env struct {
 	// PeerMayBeGood: the peer was told that it has everything of a resync. If the
 	// connection is lost now it may call its disk good, though it did not say so yet.
 	PeerMayBeGood bool
+	// PeerUnfenced: what this node thinks of the peer's disk does not bind the peer, and is forgotten with the session.
+	PeerUnfenced bool
 
 	// PeerLacks: the own disk has, or had when it failed, what the peer's copy of the same
 	// generation lacks.

@@ -91,6 +91,9 @@ func Sanitize(os, ns State, env Env) (_ State, warn string) {
 		if ns.PDisk > wire.DUnknown || ns.PDisk < wire.Inconsistent || env.PeerMayBeGood && ns.PDisk == wire.Inconsistent && os.Conn >= wire.Connected {
 			ns.PDisk = wire.DUnknown
 		}
+		if env.PeerUnfenced && ns.Conn != wire.WFReportParams && ns.PDisk == os.PDisk {
+			ns.PDisk = wire.DUnknown
+		}
 	}
 	if ns.Conn == wire.StandAlone && ns.Disk == wire.Diskless && ns.Role == wire.Secondary {
 		ns.AftrISP = false
