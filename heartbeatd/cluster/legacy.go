@@ -140,14 +140,22 @@ func (l *legacy) requested(p *peer, key string) {
 		return
 	}
 	l.giving[g] = true
-	l.n.queueJob(Release, []int{g}, false, func(stuck []int) {
+	own := "no"
+	j := l.n.queueJob(Release, []int{g}, false, func(stuck []int) {
 		l.giving[g] = false
 		if len(stuck) > 0 {
 			l.n.log(Crit, "group %s could not be stopped: %s is not told that it is free", key, p.name)
 			return
 		}
-		answer("yes")
+		answer(own)
 	})
+	// It may only have waited for other scripts. A stop that fails would leave a group here that runs on the other node.
+	j.still = func() bool {
+		if l.n.here[g].state != GroupStopped {
+			own = "yes"
+		}
+		return own == "yes"
+	}
 }
 
 func (l *legacy) mayHold(p *peer) bool { return !p.res.left }

@@ -382,6 +382,7 @@ func TestRareSeeds(t *testing.T) {
 		105063289: "a board that lies answers when maintenance has ended the wait for it",
 		106006079: "the stop of a group fails where it does not run",
 		106025922: "a daemon is killed while it stands still",
+		107059877: "auto_failback legacy: a node is asked for a group that it does not run, while its scripts are busy",
 		61022182:  "the machine stands still for longer than a service has to answer, and much shorter than deadtime",
 	} {
 		if w := simulate(seed, soundRules, false); len(w.errs) > 0 {
