@@ -342,7 +342,7 @@ func (v *volume) promoted(n *node, force bool) {
 		src = n.i
 	}
 	l := &v.lin[src]
-	if l.br != nil && !l.current && (w.p.net.Protocol != 'C' && n.peer().app == nil || v.remote[1-src] || l.br.last < l.fell && n.peer().app == nil) {
+	if l.br != nil && !l.current && ((w.p.net.Protocol != 'C' || l.br.last < l.fell) && n.peer().app == nil || v.remote[1-src] || l.br.last == 0) {
 		l.current = v.holdsAll(src, l.br) // see forget, a resync that never began, a Primary that promised nothing: its disk may have all the same
 	}
 	switch {
