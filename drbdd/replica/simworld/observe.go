@@ -162,7 +162,7 @@ func (v *volume) becameTarget(n *node, c wire.ConnState, was wire.DiskState) {
 		if t.br.forced || s.br != nil && s.br.forced && s.br != t.br {
 			wanted = true // somebody forced a Primary: he knew
 		}
-		if (s.br != nil || v.forced[1-n.i]) && w.p.policies() && (s.br != t.br || v.alone[0] && v.alone[1]) {
+		if (s.br != nil || v.forced[1-n.i] || v.declared) && w.p.policies() && (s.br != t.br || v.alone[0] && v.alone[1]) {
 			wanted = true // an after-sb policy may decide
 		}
 		if !wanted {

@@ -159,6 +159,7 @@ func TestRareSeeds(t *testing.T) {
 		112041473: "a Primary attaches its disk beside a peer that it calls outdated, and that calls itself good",
 		112057732: "a fenced peer is good again by a handshake that the other node does not finish",
 		112088762: "an invalidate crosses the promotion of a node that loses its disk before it writes",
+		113070813: "a policy decides for a disk that was declared good and never written",
 		95060605:  "a policy chooses a disk that was forced to be good, though no application began on it",
 	} {
 		if _, err := simworld.RunCrowded(seed, core, nil); err != nil {
