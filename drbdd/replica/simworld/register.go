@@ -162,9 +162,13 @@ func (v *volume) writeBegins(a *app, r *request) {
 			v.g.add(s / perBlock)
 		}
 	}
-	for _, b := range a.rivals() {
-		for _, o := range b.open {
-			if o.op == replica.Read && o.vol == r.vol {
+	for _, n := range v.w.nodes {
+		if n.app == nil {
+			continue
+		}
+		rival := slices.Contains(a.rivals(), n.app)
+		for _, o := range n.app.open {
+			if o.op == replica.Read && o.vol == r.vol && (rival || o.br == r.br) { // it may wait behind a cut for this disk
 				o.mayRead(r)
 			}
 		}
