@@ -306,6 +306,9 @@ func (v *volume) keepsData(d gi.Decision, ps state.State) string {
 	case d.Conn != wire.WFBitMapT:
 	case v.exposed.awaited != 0 && !v.awaits(v.peer.uuids.Current):
 		return fmt.Sprintf("Applications wait for %s: not replacing it until they are ended and the resource is made secondary", v.awaited())
+	case v.st.Role == wire.Primary && v.st.Disk == wire.Outdated && v.exposed.notOnPeer:
+		// The peer began its generation when this disk failed, before it had all that the application was promised.
+		return "The peer lacks data that only this disk has: not replacing it. Become Secondary to give it up."
 	case d.Compare.Result > 0 && v.st.Role == wire.Primary && v.st.Disk == wire.Inconsistent:
 		// By the states of the disks the peer is the source; by the identifiers it has
 		// older data than the application here.

@@ -563,3 +563,24 @@ func TestOutdateOutlivesAnAttachThatFails(t *testing.T) {
 		t.Errorf("attached again it is %s", v.Disk)
 	}
 }
+
+// With protocol A a write is answered, and both disks fail before the peer has it. The peer's comes back with a new generation,
+// and does not replace the only one that has the write.
+func TestNewerPeerThatLacksAWriteIsRefused(t *testing.T) {
+	h := newHost(t, true)
+	h.primaryBy('A', dialect)
+	h.step(replica.Request{ID: 999, Op: replica.Write, Size: 4096, Buf: 1<<40 + 1})
+	h.command(replica.DetachCmd{Force: true})
+	peer := wire.State(0).WithRole(wire.Secondary).WithPeer(wire.Primary).WithConn(wire.Connected)
+	h.hear(wire.CmdState, wire.StateInfo{State: peer.WithDisk(wire.Diskless).WithPdsk(wire.Diskless)})
+	h.command(backing(t, replica.DefaultDiskOptions(), outdatedBy))
+	h.hear(wire.CmdState, wire.StateInfo{State: peer.WithDisk(wire.Diskless).WithPdsk(wire.Consistent)})
+	if v := h.r.View().Volumes[0]; v.Disk != wire.Outdated {
+		t.Fatalf("attached again it is %s", v.Disk)
+	}
+	h.hear(wire.CmdUUIDs, wire.UUIDs{Current: 0x5678, Bitmap: 0x1234})
+	h.hear(wire.CmdState, wire.StateInfo{State: peer.WithDisk(wire.Negotiating).WithPdsk(wire.Consistent)})
+	if v := h.r.View().Volumes[0]; v.Conn >= wire.Connected {
+		t.Errorf("%s %s/%s", v.Conn, v.Disk, v.Pdsk)
+	}
+}

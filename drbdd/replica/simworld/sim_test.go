@@ -46,6 +46,7 @@ func TestRareSeeds(t *testing.T) {
 		101040456: "the Primary is demoted between its resize and the answer, and each node waits for new storage",
 		103078881: "a target is fenced as inconsistent during the last flush of its resync",
 		104065141: "a write fails on the disk of a Primary that is being synced, and is read before the peer's promise",
+		113019750: "protocol A: both disks fail and come back, and the newer one lacks a write",
 		81068517:  "the source of a resync that the target never heard of is promoted alone, and the generation that both have ends",
 	} {
 		if err := simworld.Run(seed, core, nil); err != nil {
