@@ -176,6 +176,9 @@ func (v *volume) checkFenced(n *node) {
 	if x := p.vol(v.nr); x == nil || x.Disk != wire.UpToDate || x.Role == wire.Primary && p.forcing > 0 {
 		return // or it is good by force, and its other volumes are still to come
 	}
+	if v.forced[p.i] && v.lin[p.i].br == nil {
+		return // it was forced without any data, and died before its other volumes were
+	}
 	if sb, err := metadata.ParseSuperblock(p.vols[v.nr].meta.pages[p.vols[v.nr].meta.layout.Super]); err == nil && !sb.Flags.Has(metadata.WasUpToDate) {
 		return // it has agreed, and has that on record
 	}

@@ -162,6 +162,7 @@ func TestRareSeeds(t *testing.T) {
 		112088762: "an invalidate crosses the promotion of a node that loses its disk before it writes",
 		113070813: "a policy decides for a disk that was declared good and never written",
 		113096465: "a read of a Primary without a disk waits behind a cut while the other node is forced and writes",
+		115005211: "a node without data is forced in one volume, and dies before the other",
 		95060605:  "a policy chooses a disk that was forced to be good, though no application began on it",
 	} {
 		if _, err := simworld.RunCrowded(seed, core, nil); err != nil {
