@@ -60,7 +60,10 @@ func TestVerify(t *testing.T) {
 		}
 	}
 	r.A.Do("drbdadm", "verify", "r0")
-	r.Wait(syncLimit, "verify ends", func() bool { return r.A.Logged("Online verify done") > 0 && r.A.State(0) == primary })
+	for _, n := range []*rig.Node{r.A, r.B} { // each ends by itself, and its log comes later still
+		r.Wait(syncLimit, "verify ends on "+n.Name(), func() bool { return n.Logged("Online verify found") > 0 })
+	}
+	r.A.Expect(primary, soon)
 	if v := r.A.Volume(0); v.OOS != 3 {
 		t.Errorf("verify found %d blocks, 3 are wrong", v.OOS)
 	}
