@@ -54,7 +54,7 @@ func (v *volume) flagsIn(s state.State) metadata.Flags {
 	// there may be no chance to take the word back. So it goes on record with the next generation. What fence-peer calls
 	// inconsistent may be outdated, too: it has one word for all volumes.
 	early := (s.PDisk == wire.Outdated || s.Conn < wire.Connected) && v.shared() && !b.super.Flags.Has(metadata.PeerOutdated)
-	if early || v.peerMayBeGood() || v.peerCallsItselfGood() { // see answerPing
+	if early || v.peerMayBeGood() || v.peerCallsItselfGood() {
 		f &^= metadata.PeerOutdated
 	}
 	if s.Role != wire.Primary {
@@ -185,7 +185,7 @@ func (v *volume) peerCallsItselfGood() bool {
 	return v.st.Conn == wire.Connected && v.st.PDisk == wire.Outdated && v.peer.said.Disk == wire.UpToDate
 }
 
-// peerUnfenced tells that a peer which is taken for outdated may not be. One of this generation is good again at the end of its
+// peerUnfenced tells that a peer which is taken for outdated or worse may not be. One of this generation is good again at the end of its
 // part of the handshake, whether this node gets that far or not.
 func (v *volume) peerUnfenced() bool {
 	return v.peerCallsItselfGood() || v.st.Conn == wire.WFReportParams && v.st.Disk > wire.Inconsistent && v.dsk.super.UUIDs.Bitmap == 0

@@ -2,7 +2,6 @@ package simworld
 
 import (
 	"slices"
-
 	"time"
 
 	"example.org/classicha.git/drbdd/metadata"
