@@ -81,6 +81,12 @@ func (s *Server) succeed(t *testing.T, q control.Request) {
 // image makes a backing file with fresh metadata, filled with a pattern.
 func image(t *testing.T, size int64) string {
 	t.Helper()
+	return imageWith(t, size, metadata.Internal)
+}
+
+// imageWith is image with the metadata at the place that index names.
+func imageWith(t *testing.T, size int64, index metadata.Index) string {
+	t.Helper()
 	path := filepath.Join(t.TempDir(), "disk")
 	if err := os.WriteFile(path, bytes.Repeat([]byte{0xa5}, int(size)), 0o600); err != nil {
 		t.Fatal(err)
@@ -90,7 +96,7 @@ func image(t *testing.T, size int64) string {
 		t.Skipf("no direct I/O here: %v", err)
 	}
 	defer d.Close()
-	l, err := metadata.NewLayout(metadata.Internal, size, metadata.DefaultRing)
+	l, err := metadata.NewLayout(index, size, metadata.DefaultRing)
 	if err == nil {
 		_, err = mdiotest.Create(d, l, size, metadata.CreateOptions{DeviceUUID: 1})
 	}

@@ -70,11 +70,25 @@ func openStore(ring *uring.Thread, where whereabouts, meta, index string, o repl
 			return nil, at, err
 		}
 	}
-	if err = st.read(&at); err != nil {
+	if err = st.flushEarlierWrites(o); err == nil {
+		err = st.read(&at)
+	}
+	if err != nil {
 		st.close()
 		return nil, at, err
 	}
 	return st, at, nil
+}
+
+// flushEarlierWrites makes stable what the disk was left with when it failed, or its daemon died: see replica.Attach.
+func (st *store) flushEarlierWrites(o replica.DiskOptions) error {
+	if !o.Flushes {
+		return nil
+	}
+	if err := st.data.Sync(); err != nil {
+		return &storeError{code: control.ErrOpenDisk, info: []string{err.Error()}}
+	}
+	return nil
 }
 
 // indexOf takes the words of attach: internal, flexible (or flex-external), or a

@@ -161,7 +161,7 @@ func (v *volume) newBacking(d Attach) (b *backing, err error) {
 	b = &backing{
 		v: v, opts: d.Options, super: s, layout: d.Layout, bm: d.Bitmap, size: d.Backing, place: d.Backing, usable: d.Usable, marked: s.LaSizeSect,
 		limits: d.Limits, maxBio: max(4096, min(d.MaxBioSize, 1<<20)), discard: d.CanDiscard, zeroes: d.DiscardZeroes, name: d.Name,
-		dirtyWrites: 1, // what a former process wrote may still be in the disk's cache only
+		dirtyWrites: 1, // without disk-flushes, what a former user wrote may still be in the disk's cache only
 		led:         s.Flags.Has(metadata.PrimaryInd),
 	}
 	// See answerPing. A target that was not answered is on record as not good.

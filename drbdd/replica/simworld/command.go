@@ -127,6 +127,9 @@ func (n *node) attach(nr int, then func(r replica.Reply)) {
 	}
 	v.fencedIn = 0
 	o := w.p.disk
+	if o.Flushes {
+		v.disk.flush(v.disk.seq)
+	}
 	o.ALExtents = min(o.ALExtents, 919)
 	g := w.vols[nr]
 	n.command(replica.Attach{
