@@ -25,7 +25,7 @@ func (n *Node) adaptGroups(s Saved) {
 	}
 	var changed []int
 	for i, g := range n.cfg.Groups {
-		if slices.Contains(s.Changed, g.Key) && n.policy.keeps(i) {
+		if slices.Contains(s.Changed, g.Key) && n.policy.keeps(i) && n.here[i].state != GroupStuck {
 			changed = append(changed, i)
 		}
 		if moved := slices.Contains(s.Moved, g.Key); moved || slices.Contains(s.New, g.Key) {

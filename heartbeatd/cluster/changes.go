@@ -59,6 +59,9 @@ func (n *Node) initChanges(saved Saved) {
 	for _, g := range n.runningGroups() {
 		c.had[g] = n.self
 	}
+	for _, g := range n.groupsIn(GroupStuck) {
+		c.had[g], c.failed[g] = n.self, true
+	}
 }
 
 // deadNodes are those that people know to be dead.

@@ -122,7 +122,7 @@ func (c *classic) becomeShutdown() {
 // releaseAliens stops groups that are no longer in a held class: haresources has changed.
 func (c *classic) releaseAliens() {
 	var alien []int
-	for _, g := range c.n.runningGroups() {
+	for _, g := range c.n.groupsLeft() {
 		if c.held&c.classOf(g) == 0 {
 			alien = append(alien, g)
 		}
@@ -140,7 +140,7 @@ func (c *classic) tidy() {
 		return // completeAdopted starts what is missing
 	}
 	for _, g := range c.groups(c.held) {
-		if c.n.here[g].state != GroupRunning && !c.n.isNew(g) {
+		if !c.n.here[g].state.runs() && !c.n.isNew(g) {
 			// It failed before, or haresources has changed: then the other node may still run
 			// it by the old file, so nobody but a person can say where it belongs.
 			c.n.log(Warn, "group %s does not run after the restart: \"/usr/share/heartbeat/ResourceManager takegroup %s\" starts it, once it is stopped everywhere else",

@@ -92,6 +92,7 @@ type Saved struct {
 	Groups []string // keys of the groups that run
 	Found  bool     // nobody handed them over: their scripts say that they run
 
+	Stuck    []SavedStuck   // those of Groups that could not be stopped
 	Services []SavedService // with failures that count
 	Dead     []string       // nodes that people know to be dead
 
@@ -104,6 +105,13 @@ type Saved struct {
 	New       []string // keys of groups that no other node can know of yet
 	Moved     []string // keys of groups that another node may run by the file as it was
 	Leftovers bool     // something runs here that no group has any more
+}
+
+// SavedStuck is a group whose stop has failed. Some of it may be stopped, so it must not pass for running.
+type SavedStuck struct {
+	Group  string // its key
+	Time   time.Time
+	Reason string
 }
 
 func (c *Config) groupsOf(home string) (own []int) {

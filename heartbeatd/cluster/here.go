@@ -27,10 +27,28 @@ func (n *Node) initHere(saved Saved) {
 	n.here = make([]groupHere, len(n.cfg.Groups))
 	for i, g := range n.cfg.Groups {
 		n.here[i].halted = len(g.Resources)
-		if slices.Contains(saved.Groups, g.Key) && !n.cfg.NoResources {
-			n.here[i].become(GroupRunning, "")
+		if !slices.Contains(saved.Groups, g.Key) || n.cfg.NoResources {
+			continue
+		}
+		n.here[i].become(GroupRunning, "")
+		for _, s := range saved.Stuck {
+			if s.Group == g.Key {
+				n.here[i].become(GroupStuck, s.Reason)
+				n.here[i].failed = failure{s.Time, s.Reason}
+			}
 		}
 	}
+}
+
+// savedStuck is what initHere has to be told of failed stops.
+func (n *Node) savedStuck() (list []SavedStuck) {
+	if n.broken == forgetStuck {
+		return nil
+	}
+	for _, g := range n.groupsIn(GroupStuck) {
+		list = append(list, SavedStuck{Group: n.cfg.Groups[g].Key, Time: n.here[g].failed.at, Reason: n.here[g].reason})
+	}
+	return list
 }
 
 func (n *Node) allGroups() []int {

@@ -48,7 +48,7 @@ func (n *Node) leaveRunning() {
 func (n *Node) saved() Saved {
 	s := n.policy.saved()
 	s.Services, s.Maintenance, s.Dead = n.savedServices(), n.maint, n.deadNodes()
-	s.Confirmed = n.LastConfirmed()
+	s.Stuck, s.Confirmed = n.savedStuck(), n.LastConfirmed()
 	return s
 }
 

@@ -25,7 +25,7 @@ func (c *classic) settleAsIs() {
 }
 
 func (c *classic) asFound() {
-	c.held = c.classOf(c.n.runningGroups()...)
+	c.held = c.classOf(c.n.groupsLeft()...)
 	c.took, c.adopted = c.held, c.held
 }
 
@@ -138,7 +138,7 @@ func (k *many) rest() {
 
 func (k *many) asFound() {
 	for i := range k.groups {
-		k.groups[i].held = k.n.here[i].state == GroupRunning
+		k.groups[i].held = k.n.here[i].state.runs()
 		k.groups[i].took = k.groups[i].held
 	}
 }

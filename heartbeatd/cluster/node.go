@@ -170,6 +170,7 @@ const (
 	countWhoIsLost     // nothing is started by the last word of a node that is lost
 	silenceGrants      // who goes without an answer has granted nothing
 	speakForAll        // nothing is granted past a living node that has not said what it holds
+	forgetStuck        // a group that could not be stopped is no better after a reload
 )
 
 // New makes a node that has not sent anything yet; the first Step does.

@@ -83,7 +83,7 @@ func (w *simWorld) faults(chaos time.Duration) {
 			}
 		}
 	}
-	if w.Chance(0.2) {
+	if w.Chance(0.2) || w.mutation == forgetStuck {
 		w.stuckP = 0.1
 	}
 	w.hangs = w.Chance(0.1)
@@ -469,6 +469,7 @@ func TestMutations(t *testing.T) {
 		neverYield:              "two failbacks that cross again and again",
 		countWhoIsLost:          "starting by the last word of a node that is lost",
 		silenceGrants:           "taking the goodbye of a node for its grant",
+		forgetStuck:             "calling a group running after a reload that could not be stopped",
 		speakForAll:             "granting past a node that has not said what it holds",
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -91,3 +91,12 @@ func (w *simWorld) checkPicture() {
 		}
 	}
 }
+
+// checkStillStuck: a reload starts nothing again of groups whose stop has failed half way.
+func (n *simNode) checkStillStuck(groups []int) {
+	for _, g := range groups {
+		if n.core != nil && n.core.here[g].state == GroupRunning {
+			n.w.fail("H6: %s shows group %d as running after a reload, though its stop has failed", n.name, g)
+		}
+	}
+}

@@ -236,7 +236,8 @@ func (n *simNode) startWith(saved Saved, again bool) {
 		}
 	}
 	for g := range n.watched {
-		n.watched[g] = slices.Contains(saved.Groups, c.Groups[g].Key)
+		key := c.Groups[g].Key
+		n.watched[g] = slices.Contains(saved.Groups, key) && !slices.ContainsFunc(saved.Stuck, func(s SavedStuck) bool { return s.Group == key })
 	}
 	for _, dead := range saved.Dead {
 		w.alerts.knows(n, dead)
@@ -460,6 +461,7 @@ func (n *simNode) carryOut(a Action) {
 				w.byHandStopped[g] = true // the log says how to start it
 			}
 		}
+		stuck := n.core.groupsIn(GroupStuck)
 		n.core, n.reexec = nil, true
 		boot := n.boot
 		w.After(w.Between(20*time.Millisecond, 300*time.Millisecond), func() {
@@ -474,6 +476,7 @@ func (n *simNode) carryOut(a Action) {
 					}
 				}
 				n.startWith(a.Saved, true)
+				n.checkStillStuck(stuck)
 			}
 		})
 	}
@@ -547,6 +550,9 @@ func (n *simNode) run(a Run) {
 			})
 			failed = append(failed, g)
 			w.commands, w.stuck[g] = true, true
+			if w.mutation == forgetStuck {
+				w.After(w.Between(at, at+5*time.Second), func() { n.event(Reload{}) })
+			}
 		} else {
 			step(0, func() { n.watched[g] = false })
 			step(took(), func() {

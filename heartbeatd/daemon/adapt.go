@@ -17,6 +17,7 @@ import (
 // alone: that node may run it until it reads the new file too.
 type adaptation struct {
 	running []string                       // keys of the groups that run here
+	stuck   []cluster.SavedStuck           // those of them that could not be stopped
 	changed []string                       // those of them of which something is to be started
 	fresh   []string                       // keys of new groups
 	moved   []string                       // keys of groups that another node had, and may run still
@@ -69,6 +70,9 @@ func adapt(was []state.HeldGroup, is []resource.Group) adaptation {
 		case was[old].Runs:
 			runs = append(runs, g)
 			a.running = append(a.running, g.Key())
+			if f := was[old].Stuck; f != nil {
+				a.stuck = append(a.stuck, cluster.SavedStuck{Group: g.Key(), Time: f.Time, Reason: f.Reason})
+			}
 			for _, r := range g.Resources {
 				kept[r.Word] = true
 			}
@@ -121,6 +125,9 @@ func (d *Daemon) heldBy(s cluster.Saved) state.Held {
 		for _, r := range g.Resources {
 			line.Resources = append(line.Resources, state.HeldResource(r))
 		}
+		if i := slices.IndexFunc(s.Stuck, func(x cluster.SavedStuck) bool { return x.Group == g.Key() }); i >= 0 {
+			line.Stuck = &state.HeldFailure{Time: s.Stuck[i].Time, Reason: s.Stuck[i].Reason}
+		}
 		h.Lines = append(h.Lines, line)
 	}
 	for _, v := range s.Services {
@@ -143,7 +150,8 @@ func savedServices(list []state.HeldService) (out []cluster.SavedService) {
 func (d *Daemon) changedGroups(was []state.HeldGroup, s *cluster.Saved) {
 	a := adapt(was, d.groups)
 	d.adapt = a
-	s.Groups, s.Changed, s.New, s.Moved, s.Leftovers = a.running, a.changed, a.fresh, a.moved, len(a.stops) > 0
+	s.Groups, s.Stuck = a.running, a.stuck
+	s.Changed, s.New, s.Moved, s.Leftovers = a.changed, a.fresh, a.moved, len(a.stops) > 0
 	for _, word := range a.others {
 		d.log.Warnf("%s is not started: another node may run it by its old haresources; let that node read the new one, then start it here with "+
 			"\"/usr/share/heartbeat/ResourceManager takegroup %s\"", word, word)

@@ -86,6 +86,12 @@ func words(rs []resource.Resource) string {
 // reloadWith changes haresources and reloads, as a process that executes itself again does.
 func (n *testNode) reloadWith(lines string) {
 	n.t.Helper()
+	n.reloadSaving(lines, func(*cluster.Saved) {})
+}
+
+// reloadSaving is reloadWith of a run that has more to tell the next one.
+func (n *testNode) reloadSaving(lines string, more func(*cluster.Saved)) {
+	n.t.Helper()
 	n.rewrite("haresources", func(string) string { return lines })
 	_ = os.Remove(filepath.Join(n.dir, "calls"))
 	d := n.d
@@ -94,6 +100,7 @@ func (n *testNode) reloadWith(lines string) {
 	if e.again == nil {
 		n.t.Fatalf("ended with %+v, want another execution", e)
 	}
+	more(e.again)
 	if err := state.SaveHeld(n.paths.held(), d.heldBy(*e.again)); err != nil {
 		n.t.Fatal(err)
 	}
@@ -168,4 +175,17 @@ func TestReloadOfAGroupThatMoves(t *testing.T) {
 	if v := a.view(); v.Holds != cluster.HoldLocal.String() {
 		t.Errorf("node1 holds %s", v.Holds)
 	}
+}
+
+// Half of a group was stopped before its stop failed. The next run does not take it for running, also if its first word has
+// changed: as the other node has nothing of it, it starts what is missing.
+func TestReloadRemembersAFailedStop(t *testing.T) {
+	a, _, _ := bootPair(t)
+	if err := os.Remove(filepath.Join(a.dir, "up-a2")); err != nil {
+		t.Fatal(err)
+	}
+	a.reloadSaving("node1 Rsc::first Rsc::a Rsc::a2\nnode2 Rsc::b\n", func(s *cluster.Saved) {
+		s.Stuck = []cluster.SavedStuck{{Group: "Rsc::a", Reason: "stop of Rsc::a: exit code 1"}}
+	})
+	a.expectCalls("first start, a2 start")
 }

@@ -44,6 +44,13 @@ type HeldGroup struct {
 	Home      string         `json:"home"`
 	Runs      bool           `json:"runs"` // here
 	Resources []HeldResource `json:"resources"`
+	Stuck     *HeldFailure   `json:"stuck,omitempty"` // its stop has failed; none from earlier versions
+}
+
+// HeldFailure is when and why a script failed.
+type HeldFailure struct {
+	Time   time.Time `json:"time"`
+	Reason string    `json:"reason"`
 }
 
 // HeldResource is a word of it, read.
