@@ -383,6 +383,7 @@ func TestRareSeeds(t *testing.T) {
 		106006079: "the stop of a group fails where it does not run",
 		106025922: "a daemon is killed while it stands still",
 		107059877: "auto_failback legacy: a node is asked for a group that it does not run, while its scripts are busy",
+		118026444: "a standby of what both nodes run fails in a class that was not held",
 		61022182:  "the machine stands still for longer than a service has to answer, and much shorter than deadtime",
 	} {
 		if w := simulate(seed, soundRules, false); len(w.errs) > 0 {
@@ -409,7 +410,7 @@ var noticedAt = map[mutation]uint64{
 	believeOldRuns: 98, ignoreIsStable: 61, believeUnsigned: 49, anywhere: 46, judgeOnce: 36, takeoverWithoutDeadtime: 36,
 	hearingIsEnough: 34, ignoreRefusal: 34, joinUnheard: 34, goOnAlone: 34, leaveToFirst: 30,
 	neverYield: 91074369, countWhoIsLost: 95033342, silenceGrants: 95040392, speakForAll: 96091927, shootBack: 100021763,
-	startUnheard: 101096382, startWhatWaited: 103012557, forgetReturn: 104009441,
+	startUnheard: 101096382, startWhatWaited: 103012557, forgetReturn: 104009441, holdWhatStopped: 118026444,
 }
 
 // TestMutations takes one rule out at a time: the simulation must notice.
@@ -470,6 +471,7 @@ func TestMutations(t *testing.T) {
 		countWhoIsLost:          "starting by the last word of a node that is lost",
 		silenceGrants:           "taking the goodbye of a node for its grant",
 		forgetStuck:             "calling a group running after a reload that could not be stopped",
+		holdWhatStopped:         "holding a class again that was stopped for a standby, and runs on the other node",
 		speakForAll:             "granting past a node that has not said what it holds",
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -180,14 +180,7 @@ func (c *classic) release() {
 	class := s.class
 	n.queueJob(Release, c.groups(class), false, func(stuck []int) {
 		if len(stuck) > 0 {
-			n.log(Crit, "standby cancelled: not all resources could be stopped here")
-			c.becomeOurs(before, beforeTook) // beside what was taken over meanwhile
-			if c.other.alive() {
-				before &^= c.other.res.holds.swap()
-			}
-			again := slices.DeleteFunc(c.groups(before), func(g int) bool { return slices.Contains(stuck, g) })
-			n.queueJob(Acquire, again, false, func(failed []int) { c.acquired(failed) }) // what was ours and did stop
-			c.endStandby()
+			c.takeBack(before, beforeTook, stuck)
 			return
 		}
 		n.log(Info, "%s HA resource release completed (standby).", class)
@@ -199,6 +192,24 @@ func (c *classic) release() {
 		}
 		n.send(message.New("t", "ask_resources", "rsc_hold", class.String(), "info", "done"))
 	})
+}
+
+// takeBack ends a standby in which groups could not be stopped: what was held is held again, beside what was taken over
+// meanwhile, and what did stop is started. A class that the other node holds, too, is not started; if all of it is stopped
+// here it stays there, or the other node would give way to a class that does not run.
+func (c *classic) takeBack(held, took Class, stuck []int) {
+	c.n.log(Crit, "standby cancelled: not all resources could be stopped here")
+	var there Class
+	if c.other.alive() {
+		there = c.other.res.holds.swap()
+	}
+	if c.n.broken != holdWhatStopped {
+		held &^= there &^ c.stuck()
+	}
+	c.becomeOurs(held, took&held)
+	again := slices.DeleteFunc(c.groups(held&^there), func(g int) bool { return slices.Contains(stuck, g) })
+	c.n.queueJob(Acquire, again, false, func(failed []int) { c.acquired(failed) })
+	c.endStandby()
 }
 
 // take is our side of the other's "done": start the class and say so when it has ended.
