@@ -69,6 +69,9 @@ func (n *node) observe() {
 		if now.role == wire.Primary && old.role != wire.Primary {
 			n.vols[v.nr].led = now.disk == wire.UpToDate || now.conn >= wire.Connected && now.pdsk == wire.UpToDate
 		}
+		if old.conn >= wire.Connected && now.conn < wire.Connected {
+			v.lostPeer[n.i] = w.order
+		}
 		v.followSync(n, old, now)
 		if now.conn == wire.VerifyS && old.conn != wire.VerifyS {
 			w.stats.Verifies++
@@ -226,6 +229,8 @@ func (v *volume) claimed(n *node, connected bool) {
 		// The source died at this moment: it may have acknowledged more.
 		if v.holdsAll(n.i, s.br) {
 			*t = lineage{br: s.br, current: true}
+		} else {
+			v.leftBehind(n)
 		}
 		return
 	}

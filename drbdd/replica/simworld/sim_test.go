@@ -92,6 +92,8 @@ func TestRareSeeds(t *testing.T) {
 		101015212: "the target of new storage is promoted before it has heard of the new size",
 		101065895: "applications wait for the peer's older data, and the successor has a disk that went on from it",
 		103079611: "a Primary whose disk has errors is the target between its demotion and the answer to that",
+		117077760: "a Primary hears of the end of its resync when the source has lost it, and written alone",
+		117099068: "a Primary stands still in the last write of its resync, and the source goes on alone",
 		32764:     "a state from before the consent to a full sync comes after its beginning",
 	} {
 		if _, err := simworld.RunTwoPrimaries(seed, core, nil); err != nil {

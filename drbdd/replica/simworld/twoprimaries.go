@@ -133,6 +133,32 @@ func (v *volume) parts(n *node, r *request) {
 	w.note("vol %d: history %d begins on %s: the other Primary goes on alone", v.nr, l.br.id, p)
 }
 
+// leftBehind: the Primary n ends a resync whose source has lost it meanwhile, and has gone on alone. Without STONITH nothing
+// stops either. The disk of n has a history of its own, which lacks only what the source was promised since.
+func (v *volume) leftBehind(n *node) {
+	w, p := v.w, n.peer()
+	if !w.p.net.TwoPrimaries || n.app == nil || w.p.disk.Fencing == replica.ResourceAndStonith {
+		return
+	}
+	br, d := v.lin[p.i].br, n.vols[v.nr].disk
+	later := func(c cand) bool { return c.since > v.lostPeer[p.i] }
+	for slot, b := range v.g.used {
+		cs := br.at(slot)
+		for k, x := range d.at(slot).cur {
+			s := b*perBlock + uint64(k)
+			if within(b, v.sectors) && !has(cs[k], x) && !v.underWay(br, s, x) && !slices.ContainsFunc(cs[k], later) {
+				return // it lacks more, and is held to the history of the source
+			}
+		}
+	}
+	v.lin[n.i].br = br
+	v.fork(n.i, secondPrimary, br.forced)
+	for _, o := range n.app.open {
+		v.mayHave(v.lin[n.i].br, o)
+	}
+	w.at(primariesPart)
+}
+
 // descends tells that b began from another history, or from one that did.
 func (b *branch) descends(from *branch) bool {
 	return b != nil && (b == from || b.parent.descends(from))

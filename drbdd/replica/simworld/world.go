@@ -64,13 +64,14 @@ type volume struct {
 	fresh      []uint64 // those that it will, of storage that the device does not have yet
 	canDiscard [2]bool
 	lin        [2]lineage
-	forced     [2]bool // a promotion by force was asked for, which may have failed for another volume
-	declared   bool    // both disks were to be declared good: the peer may have heard it, though the command never ended
-	remote     [2]bool // the good data that a node had last was its peer's
-	orphan     bool    // the peer's data followed that of its last Primary without an application: whoever is next has that, as after a takeover
-	paired     bool    // both sides say Connected UpToDate/UpToDate
-	alone      [2]bool // was Primary without the peer since both were in sync
-	based      bool    // D3 counts: they were equal once
+	forced     [2]bool   // a promotion by force was asked for, which may have failed for another volume
+	declared   bool      // both disks were to be declared good: the peer may have heard it, though the command never ended
+	remote     [2]bool   // the good data that a node had last was its peer's
+	orphan     bool      // the peer's data followed that of its last Primary without an application: whoever is next has that, as after a takeover
+	paired     bool      // both sides say Connected UpToDate/UpToDate
+	alone      [2]bool   // was Primary without the peer since both were in sync
+	lostPeer   [2]uint64 // order when it last lost the connection
+	based      bool      // D3 counts: they were equal once
 	followers  [2]follower
 	flushes    []flushed // since both were in sync, in the order of their ends
 }
