@@ -24,12 +24,19 @@ type changes struct {
 	drift    []bool      // and that was told
 	had      []*peer     // of each group: who had it last, as far as this node knows
 	unsure   []bool      // of each group: this node and another one run it, and either may have told so last
+	moves    []lastMove  // of each group
 	failed   []bool      // of each group: it does not start or stop here
 	services []illness   // of each monitor
 }
 
 // moment is a place in what a node says.
 type moment struct{ gen, seq uint64 }
+
+// lastMove is the last move of a group that this node has noticed: from whom, and how much that node had said by then.
+type lastMove struct {
+	from *peer
+	moment
+}
 
 // illness is what people know of a service.
 type illness uint8
@@ -50,6 +57,7 @@ func (n *Node) initChanges(saved Saved) {
 	c.dead, c.differ, c.drift = make([]bool, len(n.peers)), make([]time.Time, len(n.peers)), make([]bool, len(n.peers))
 	c.had, c.failed = make([]*peer, len(n.cfg.Groups)), make([]bool, len(n.cfg.Groups))
 	c.toldBack, c.unsure = make([]uint64, len(n.peers)), make([]bool, len(n.cfg.Groups))
+	c.moves = make([]lastMove, len(n.cfg.Groups))
 	c.services = make([]illness, len(n.services.list))
 	for _, name := range saved.Dead {
 		if p := n.byName[name]; p != nil && !p.ping {
@@ -177,6 +185,7 @@ func (n *Node) noticeGroup(g int) {
 		}
 		n.alert(Alert{Event: AlertMoved, Node: runs.name, Group: key, From: had.name, To: runs.name,
 			Reason: fmt.Sprintf("group %s runs on %s; it was on %s%s", key, runs.name, had.name, why)})
+		c.moves[g] = lastMove{had, moment{had.gen, had.rx.last}}
 		c.had[g], c.unsure[g], moved = runs, false, true
 	default:
 		c.had[g] = runs
@@ -217,7 +226,7 @@ func (n *Node) noticeGroup(g int) {
 func (n *Node) hearMove(p *peer, group string, seq uint64) (unsure bool) {
 	p.picture.word = max(p.picture.word, seq)
 	for g := range n.cfg.Groups {
-		if n.cfg.Groups[g].Key == group && n.stillRuns(p, g) {
+		if n.cfg.Groups[g].Key == group && (n.stillRuns(p, g) || n.missedMove(p, g, seq)) {
 			c := &n.alerts.changes
 			unsure = n.here[g].state == GroupRunning && n.saidApart(p, seq)
 			c.had[g], c.unsure[g] = p, unsure
@@ -227,6 +236,14 @@ func (n *Node) hearMove(p *peer, group string, seq uint64) (unsure bool) {
 		}
 	}
 	return unsure
+}
+
+// missedMove: the word that p runs a group comes when it has given it up, and this node runs it and has not told so since. p
+// would, after a while, but it may die first.
+func (n *Node) missedMove(p *peer, g int, seq uint64) bool {
+	last := n.alerts.changes.moves[g]
+	noticed := last.from == p && last.gen == p.gen && last.seq >= seq
+	return n.here[g].state == GroupRunning && !noticed && n.broken != overhearMoves
 }
 
 // stillRuns: p runs a group, by its last report or by a word that has overtaken it.

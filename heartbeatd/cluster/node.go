@@ -172,6 +172,7 @@ const (
 	speakForAll        // nothing is granted past a living node that has not said what it holds
 	forgetStuck        // a group that could not be stopped is no better after a reload
 	holdWhatStopped    // a standby that fails leaves to the other node what that has, and has stopped here
+	overhearMoves      // who hears late of a move that is over tells that it is
 )
 
 // New makes a node that has not sent anything yet; the first Step does.

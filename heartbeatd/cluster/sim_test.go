@@ -69,6 +69,9 @@ func (w *simWorld) dump() {
 	}
 }
 
+// Seeds from crowdedFrom on have three times the faults, and come to rare corners sooner.
+const crowdedFrom = 1_000_000_000_000
+
 // faults draws how bad this seed is and spreads the faults over the time.
 func (w *simWorld) faults(chaos time.Duration) {
 	loss := []float64{0, 0, 0.02, 0.2, 0.4}[w.Intn(5)]
@@ -90,7 +93,11 @@ func (w *simWorld) faults(chaos time.Duration) {
 	if w.Chance(0.15) {
 		w.broken[fmt.Sprint(w.Intn(len(w.nodes)), "/", w.Intn(len(w.base.Groups)))] = true
 	}
-	for range w.Intn(12) {
+	count := w.Intn(12)
+	if w.seed >= crowdedFrom {
+		count += 10
+	}
+	for range count {
 		at := w.Between(0, chaos)
 		kind := w.Intn(18)
 		if w.mutation == ignoreOwnPauses && w.Chance(0.5) {
@@ -384,6 +391,7 @@ func TestRareSeeds(t *testing.T) {
 		106025922: "a daemon is killed while it stands still",
 		107059877: "auto_failback legacy: a node is asked for a group that it does not run, while its scripts are busy",
 		118026444: "a standby of what both nodes run fails in a class that was not held",
+		119018056: "the word of a move comes when it is over, and who told it is killed before it has told that",
 		61022182:  "the machine stands still for longer than a service has to answer, and much shorter than deadtime",
 	} {
 		if w := simulate(seed, soundRules, false); len(w.errs) > 0 {
@@ -411,6 +419,7 @@ var noticedAt = map[mutation]uint64{
 	hearingIsEnough: 34, ignoreRefusal: 34, joinUnheard: 34, goOnAlone: 34, leaveToFirst: 30,
 	neverYield: 91074369, countWhoIsLost: 95033342, silenceGrants: 95040392, speakForAll: 96091927, shootBack: 100021763,
 	startUnheard: 101096382, startWhatWaited: 103012557, forgetReturn: 104009441, holdWhatStopped: 118026444,
+	overhearMoves: 119018056,
 }
 
 // TestMutations takes one rule out at a time: the simulation must notice.
@@ -472,6 +481,7 @@ func TestMutations(t *testing.T) {
 		silenceGrants:           "taking the goodbye of a node for its grant",
 		forgetStuck:             "calling a group running after a reload that could not be stopped",
 		holdWhatStopped:         "holding a class again that was stopped for a standby, and runs on the other node",
+		overhearMoves:           "leaving people with a move of which this node has heard only after its end",
 		speakForAll:             "granting past a node that has not said what it holds",
 	} {
 		t.Run(name, func(t *testing.T) {
