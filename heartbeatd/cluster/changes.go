@@ -225,10 +225,13 @@ func (n *Node) noticeGroup(g int) {
 // told them of itself since.
 func (n *Node) hearMove(p *peer, group string, seq uint64) (unsure bool) {
 	p.picture.word = max(p.picture.word, seq)
+	c := &n.alerts.changes
 	for g := range n.cfg.Groups {
-		if n.cfg.Groups[g].Key == group && (n.stillRuns(p, g) || n.missedMove(p, g, seq)) {
-			c := &n.alerts.changes
-			unsure = n.here[g].state == GroupRunning && n.saidApart(p, seq)
+		if n.cfg.Groups[g].Key != group {
+			continue
+		}
+		unsure = (n.here[g].state == GroupRunning || c.had[g] == n.self) && n.saidApart(p, seq) // also while it gives the group up
+		if n.stillRuns(p, g) || n.missedMove(p, g, seq) {
 			c.had[g], c.unsure[g] = p, unsure
 			ended := n.endedBy(Alert{Event: AlertMoved, Group: group, To: p.name})
 			n.forgetTold(ended)

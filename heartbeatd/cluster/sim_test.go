@@ -394,6 +394,8 @@ func TestRareSeeds(t *testing.T) {
 		119018056:     "the word of a move comes when it is over, and who told it is killed before it has told that",
 		1000000004210: "a partition ends in the last second of a node that has said goodbye",
 		1000000012628: "a node that stops tells of a death while the first one is about to notice it",
+		120008614:     "the word of a move is sent again while the node that has told its own gives the group up",
+		120008512:     "the word of a move is sent again by a node that stops, and that has the group in its next run",
 		61022182:      "the machine stands still for longer than a service has to answer, and much shorter than deadtime",
 	} {
 		if w := simulate(seed, soundRules, false); len(w.errs) > 0 {
