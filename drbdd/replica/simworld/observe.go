@@ -94,6 +94,9 @@ func (v *volume) followSync(n *node, old, now seen) {
 	if isTarget(now.conn) || now.role == wire.Primary {
 		v.followers[n.i].since = 0
 	}
+	if v.waitsInVain(n, &old, now) {
+		return
+	}
 	if isTarget(now.conn) && !isTarget(old.conn) {
 		was := old.disk
 		if was == wire.Negotiating {

@@ -159,6 +159,22 @@ func (v *volume) leftBehind(n *node) {
 	w.at(primariesPart)
 }
 
+// waitsInVain: n has gone on alone by the refusals of a failed disk, and only then reads of a resize that the other Primary asked
+// for before. It waits for new storage until it reads of the failure, too. That replaces nothing; if a resync begins all the same,
+// it counts as begun from old, which is set to a connected node.
+func (v *volume) waitsInVain(n *node, old *seen, now seen) bool {
+	if v.inVain[n.i] && old.conn == wire.WFSyncUUID {
+		if v.inVain[n.i] = now.conn == wire.WFSyncUUID; !v.inVain[n.i] {
+			old.conn = wire.Connected
+		}
+		return v.inVain[n.i]
+	}
+	x := n.peer().vol(v.nr)
+	v.inVain[n.i] = v.w.p.net.TwoPrimaries && old.conn == wire.Connected && now.conn == wire.WFSyncUUID &&
+		x != nil && x.Disk <= wire.Failed && v.lin[0].br != v.lin[1].br
+	return v.inVain[n.i]
+}
+
 // descends tells that b began from another history, or from one that did.
 func (b *branch) descends(from *branch) bool {
 	return b != nil && (b == from || b.parent.descends(from))

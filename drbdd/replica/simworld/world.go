@@ -71,6 +71,7 @@ type volume struct {
 	paired     bool      // both sides say Connected UpToDate/UpToDate
 	alone      [2]bool   // was Primary without the peer since both were in sync
 	lostPeer   [2]uint64 // order when it last lost the connection
+	inVain     [2]bool   // see waitsInVain
 	based      bool      // D3 counts: they were equal once
 	followers  [2]follower
 	flushes    []flushed // since both were in sync, in the order of their ends
