@@ -374,7 +374,9 @@ func (v *volume) advance(q *appReq) {
 		return
 	}
 	if (q.local != partOK || q.net != partOK && q.net != partTaken) && v.gate.keeps(q) {
-		return // only one disk has it: that has to be on record before anyone relies on it
+		// Only one disk has it: that has to be on record before anyone relies on it.
+		v.markWhileKept(q)
+		return
 	}
 	if q.inTL && q.epoch == v.r.tl.cur && v.endsEpoch(q) {
 		v.r.tl.close()
@@ -409,5 +411,13 @@ func (v *volume) markLost(q *appReq) {
 	if b := v.dsk; b != nil {
 		b.oos(q.Sector, q.Size)
 		q.marked = b
+	}
+}
+
+// markWhileKept makes the last mark of a write that the peer never got, and whose answer has to wait. A whole resync may pass
+// meanwhile, and a mark that finish made then would stay.
+func (v *volume) markWhileKept(q *appReq) {
+	if q.net == partNone && q.local == partOK && q.marked == nil && q.disk == v.dsk {
+		v.markLost(q)
 	}
 }
