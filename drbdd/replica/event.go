@@ -140,7 +140,7 @@ type (
 	// read: the activity log is applied and initialized on disk, Bitmap is what is
 	// there for the whole of Layout.Usable; the core takes it over. With Options.Flushes
 	// the disk's cache is flushed: a peer without a disk relies on what it wrote there
-	// earlier as soon as it hears of this one. If it is refused
+	// earlier as soon as it hears of this one. If the command is refused
 	// the shell closes the disk, unless CloseDisk told so already.
 	Attach struct {
 		Vol     int

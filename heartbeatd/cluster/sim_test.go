@@ -69,7 +69,7 @@ func (w *simWorld) dump() {
 	}
 }
 
-// Seeds from crowdedFrom on have three times the faults, and come to rare corners sooner.
+// Seeds from crowdedFrom on have ten more faults each, and come to rare corners sooner.
 const crowdedFrom = 1_000_000_000_000
 
 // faults draws how bad this seed is and spreads the faults over the time.

@@ -92,7 +92,7 @@ func (w *simWorld) checkPicture() {
 	}
 }
 
-// checkStillStuck: a reload starts nothing again of groups whose stop has failed half way.
+// checkStillStuck: a reload alone does not make groups pass for running whose stop has failed half way.
 func (n *simNode) checkStillStuck(groups []int) {
 	for _, g := range groups {
 		if n.core != nil && n.core.here[g].state == GroupRunning {
