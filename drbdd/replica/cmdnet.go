@@ -141,7 +141,7 @@ func (r *Resource) outdated(f func()) {
 func (r *Resource) notOutdated() {
 	for _, v := range r.vols {
 		if b := v.dsk; !b.gone() {
-			b.super.Flags = state.MetaFlags(b.super.Flags, v.state(), b.crashed)
+			b.super.Flags = v.flagsIn(v.state())
 			v.superSoon()
 		}
 	}

@@ -49,6 +49,26 @@ func TestSourceForgetsThatTheTargetWasOutdated(t *testing.T) {
 	}
 }
 
+// Nor does a disconnect that the target refuses after its last ping.
+func TestRefusedDisconnectDoesNotOutdateTheTarget(t *testing.T) {
+	f := sendsLastBlock(t)
+	writes, outdated := 0, true
+	f.watch = func(a replica.Action) {
+		if m, ok := a.(replica.Meta); ok {
+			if sb, err := metadata.ParseSuperblock(m.Writes[0].Data); err == nil {
+				writes, outdated = writes+1, sb.Flags.Has(metadata.PeerOutdated)
+			}
+		}
+	}
+	f.do(replica.Disconnect{})
+	f.ev(lastBlockArrived, replica.Packet{Sock: wire.MetaSocket, Cmd: wire.CmdPing})
+	writes = 0
+	f.ev(replica.Packet{Sock: wire.MetaSocket, Cmd: wire.CmdConnStChgReply, Body: wire.StateReply{Result: wire.ConcurrentStateChange}})
+	if v := f.r.View().Volumes[0]; writes == 0 || outdated || v.Conn != wire.SyncSource {
+		t.Errorf("after %d writes of the super block: outdated %v, %s", writes, outdated, v.Conn)
+	}
+}
+
 // becomesSource lets a Primary write one block while its peer is away and outdated, and meet it again.
 func (f *slow) becomesSource() {
 	f.cut()
