@@ -34,6 +34,9 @@ func (b *backing) oos(sector uint64, size uint32) {
 	first, n := metadata.Covering(sector, size)
 	b.bm.Set(first, n)
 	b.taint(first, n)
+	if rs := b.v.rs; rs != nil {
+		rs.remarked += n
+	}
 	if b.super.Flags.Has(metadata.PrimaryInd) {
 		b.logged++
 	}

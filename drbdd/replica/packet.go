@@ -190,7 +190,7 @@ func (r *Resource) answerPing() {
 		}
 	}
 	for _, v := range r.vols {
-		b, rs := v.dsk, v.rs
+		b := v.dsk
 		if b.gone() && v.st.PDisk == wire.Inconsistent {
 			v.unrecorded.peerSynced = true
 		}
@@ -198,7 +198,7 @@ func (r *Resource) answerPing() {
 			wait++
 			v.whenClosed = append(v.whenClosed, answer)
 		}
-		if rs == nil || rs.target || b.gone() || b.bm.Count() > rs.failed {
+		if !v.targetMayHaveAll() {
 			continue
 		}
 		v.generation.peerSynced = true

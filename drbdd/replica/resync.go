@@ -18,6 +18,7 @@ type resync struct {
 
 	total, failed uint64 // bits
 	same          uint64 // bits whose checksums were equal
+	remarked      uint64 // bits that were marked since it began, of which the target may not know
 	began         time.Time
 	paused        time.Duration
 	pausedAt      time.Time

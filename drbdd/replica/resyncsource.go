@@ -139,15 +139,24 @@ func (v *volume) resyncAcked(a wire.BlockAck, ok bool) {
 
 // targetMayEnd tells that all which is marked on b is on its way to the target, which can end the resync without that disk.
 func (v *volume) targetMayEnd(b *backing) bool {
-	if v.rs == nil || v.rs.target {
-		return false
-	}
-	var sent uint64
-	for _, x := range slices.Concat(v.clearing.sent, v.clearing.writes) {
+	return v.rs != nil && !v.rs.target && b.bm.Count() <= covered(v.clearing.sent)+v.onlyMarkedHere()
+}
+
+// targetMayHaveAll tells that a ping of the target may be the last one of the resync. Its answers to the blocks came before.
+func (v *volume) targetMayHaveAll() bool {
+	return v.rs != nil && !v.rs.target && !v.dsk.gone() && v.dsk.bm.Count() <= v.rs.failed+v.onlyMarkedHere()
+}
+
+// onlyMarkedHere is how many marks of a source its target lacks, at most. It clears those of a write without waiting for this disk.
+func (v *volume) onlyMarkedHere() uint64 { return v.rs.remarked + covered(v.clearing.writes) }
+
+// covered counts the bits of blocks.
+func covered(blocks []*rsBlock) (bits uint64) {
+	for _, x := range blocks {
 		_, n := metadata.Covering(x.sector, x.size)
-		sent += n
+		bits += n
 	}
-	return b.bm.Count() <= sent
+	return bits
 }
 
 // checkSource finishes when the target has everything.

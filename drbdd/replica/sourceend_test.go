@@ -69,6 +69,25 @@ func TestRefusedDisconnectDoesNotOutdateTheTarget(t *testing.T) {
 	}
 }
 
+// The target has got its last block by a write of the application, and ends the resync while the source's disk still works at that.
+func TestTargetEndsBeforeTheSourceHasWritten(t *testing.T) {
+	f := primary(t, replica.ResourceAndStonith)
+	f.becomesSource()
+	var sent wire.BlockAck
+	f.run(func(a replica.Action) bool {
+		if s, ok := a.(replica.Send); ok && s.Cmd == wire.CmdData {
+			sent = wire.BlockAck{BlockID: s.Body.(wire.Data).BlockID, Size: s.Size}
+		}
+		d, ok := a.(replica.Disk)
+		return ok && d.Op == replica.Write
+	}, replica.Request{ID: 1000, Op: replica.Write, Size: 4096, Buf: 1<<40 + 2})
+	f.ev(replica.Packet{Sock: wire.MetaSocket, Cmd: wire.CmdRSWriteAck, Body: sent}, replica.Packet{Sock: wire.MetaSocket, Cmd: wire.CmdPing})
+	f.cut()
+	if v := f.r.View().Volumes[0]; v.OOS == 0 || v.Pdsk != wire.DUnknown || len(f.open) != 1 {
+		t.Errorf("the link is lost: %d out of sync, the peer is %s, %d handlers", v.OOS, v.Pdsk, len(f.open))
+	}
+}
+
 // becomesSource lets a Primary write one block while its peer is away and outdated, and meet it again.
 func (f *slow) becomesSource() {
 	f.cut()

@@ -169,6 +169,7 @@ func TestRareSeeds(t *testing.T) {
 		116087964: "a disk is attached again with a write of the peer in its cache, when the peer is looked for already",
 		118045799: "a whole resync passes while writes that the peer did not get wait for their answer",
 		123003346: "the target refuses a disconnect when its last ping has been answered",
+		124016077: "a target ends its resync while the source has marks that it never had",
 		95060605:  "a policy chooses a disk that was forced to be good, though no application began on it",
 	} {
 		if _, err := simworld.RunCrowded(seed, core, nil); err != nil {
