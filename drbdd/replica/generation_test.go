@@ -149,3 +149,23 @@ func TestPromotedBeforeItsResyncBegins(t *testing.T) {
 		t.Errorf("%+v, the peer was told %+v; want a generation that began from 1234 on both", v.UUIDs, told)
 	}
 }
+
+// A node that was reset wins a split brain, but the peer, which has gone on, does not agree. The disk is no better than before.
+func TestWinnerOfASplitBrainNeedsThePeersConsent(t *testing.T) {
+	o := replica.DefaultDiskOptions()
+	o.Fencing = replica.ResourceAndStonith
+	h := newHostOn(t, o, 0, func(s *metadata.Superblock, bm *metadata.Bitmap) {
+		inSync(s, bm)
+		s.UUIDs.Current, s.UUIDs.Bitmap = 0x2000, 0x1234
+	})
+	h.meet(0)
+	h.hear(wire.CmdUUIDs, wire.UUIDs{Current: 0x3000, Bitmap: 0x1234, Flags: wire.UUIDDiscardMyData})
+	h.state(wire.WFConnection, wire.UpToDate, wire.Outdated)
+	if v := h.r.View().Volumes[0]; v.Conn != wire.WFBitMapS {
+		t.Fatalf("it has not won: %s, %s", v.Conn, v.Disk)
+	}
+	h.step(replica.Down{Cause: wire.BrokenPipe})
+	if v := h.r.View().Volumes[0]; v.Disk != wire.Consistent {
+		t.Errorf("without the peer the disk is %s", v.Disk)
+	}
+}

@@ -270,7 +270,8 @@ func (v *volume) handshaken(d gi.Decision, ps state.State, disk wire.DiskState) 
 		own = b.attachDisk
 	}
 	v.provisional.source = 0
-	if d.Conn == wire.WFBitMapS && v.st.Role != wire.Primary && (own == wire.Outdated || own == wire.Consistent && d.Compare.Result < 0) {
+	peerWentOn := d.Compare.Result < 0 || d.Compare.Result == gi.SplitBrain
+	if d.Conn == wire.WFBitMapS && v.st.Role != wire.Primary && (own == wire.Outdated || own == wire.Consistent && peerWentOn) {
 		v.provisional.source = own
 	}
 	v.takeState(ps, disk, d.Conn)

@@ -15,6 +15,8 @@ type lineage struct {
 	loss map[int][]uint64
 	// spent tells that a command gave the data up: it may be overwritten by any.
 	spent bool
+	// overwritten tells that a resync to it has begun, and was not seen to end.
+	overwritten bool
 	// fell is when a takeover elsewhere made it older: it is not, as long as nothing was
 	// acknowledged there.
 	fell uint64
@@ -175,6 +177,9 @@ func (v *volume) checkFenced(n *node) {
 	p := n.peer()
 	if x := p.vol(v.nr); x == nil || x.Disk != wire.UpToDate || x.Role == wire.Primary && p.forcing > 0 {
 		return // or it is good by force, and its other volumes are still to come
+	}
+	if x := p.vol(v.nr); x.Role != wire.Primary && x.Conn == wire.WFBitMapS && n.vol(v.nr).Conn < wire.Connected {
+		return // a policy has let it win: it is promoted only if this node agrees, and is Consistent again without it
 	}
 	if v.forced[p.i] && v.lin[p.i].br == nil {
 		return // it was forced without any data, and died before its other volumes were

@@ -123,6 +123,17 @@ func (v *volume) followSync(n *node, old, now seen) {
 	if old.disk == wire.Negotiating && now.disk == wire.UpToDate && v.lin[n.i].br == nil {
 		v.claimed(n, false) // its first sync was on record when it was lost
 	}
+	v.syncedUnseen(n, old, now)
+}
+
+// syncedUnseen: a disk that was lost as the target of a resync comes back consistent. The end was on record, and not shown yet.
+func (v *volume) syncedUnseen(n *node, old, now seen) {
+	t, s := &v.lin[n.i], v.lin[1-n.i]
+	t.overwritten = t.overwritten || now.conn == wire.SyncTarget
+	back := old.disk <= wire.Negotiating && now.disk >= wire.Outdated
+	if back && t.overwritten && s.current && s.br != t.br && v.holdsAll(n.i, s.br) {
+		*t = lineage{br: s.br, current: true}
+	}
 }
 
 // becameTarget: the data of n is to be replaced by its peer's. D4: the newest data
