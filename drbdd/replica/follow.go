@@ -177,7 +177,7 @@ func (v *volume) followDisk(os, ns state.State) {
 // peerMayBeGood tells that the target of a resync may call its disk good, though we do not: it has ended
 // the resync (see answerPing), or does not know yet that one has begun.
 func (v *volume) peerMayBeGood() bool {
-	return v.rs != nil && (v.generation.peerSynced || v.rs.unanswered)
+	return v.rs != nil && (v.rs.mayBeOver || v.rs.unanswered)
 }
 
 // peerCallsItselfGood: it can be promoted, also if its data is of no use to the applications here.

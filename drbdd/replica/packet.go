@@ -201,7 +201,7 @@ func (r *Resource) answerPing() {
 		if !v.targetMayHaveAll() {
 			continue
 		}
-		v.generation.peerSynced = true
+		v.generation.peerSynced, v.rs.mayBeOver = true, true
 		if b.unstable() {
 			stable := after(b)
 			b.flush(func(ok bool) {

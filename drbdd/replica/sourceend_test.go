@@ -88,12 +88,34 @@ func TestTargetEndsBeforeTheSourceHasWritten(t *testing.T) {
 	}
 }
 
+// A generation was due while I/O was suspended. By resume-io the target may have taken over the present one, and gets all writes.
+func TestResumeAtTheEndOfAResync(t *testing.T) {
+	f := primary(t, replica.ResourceAndStonith)
+	f.beginsWrite()
+	f.do(replica.SuspendIO{On: true})
+	f.cut()
+	f.ends(4)
+	f.syncsOutdatedPeer()
+	f.ev(lastBlockAsked)
+	f.ev(lastBlockArrived, replica.Packet{Sock: wire.MetaSocket, Cmd: wire.CmdPing})
+	before := f.r.View().Volumes[0]
+	f.do(replica.SuspendIO{})
+	if v := f.r.View().Volumes[0]; before.Conn != wire.SyncSource || v.UUIDs != before.UUIDs {
+		t.Errorf("as %s the identifiers %x have become %x", before.Conn, before.UUIDs, v.UUIDs)
+	}
+}
+
 // becomesSource lets a Primary write one block while its peer is away and outdated, and meet it again.
 func (f *slow) becomesSource() {
 	f.cut()
 	f.ends(4)
 	f.got = unanswered
 	f.ev(replica.Request{ID: 999, Op: replica.Write, Size: 4096, Buf: 1<<40 + 1})
+	f.syncsOutdatedPeer()
+}
+
+// syncsOutdatedPeer meets it, up to the begin of the resync.
+func (f *slow) syncsOutdatedPeer() {
 	f.shakes()
 	f.says(wire.WFReportParams, wire.Outdated)
 	f.ev(replica.Packet{Sock: wire.DataSocket, Cmd: wire.CmdBitmap, Payload: make([]byte, hostSectors/64)},

@@ -113,7 +113,7 @@ func (r *Resource) resume(flags wire.State) {
 		for _, v := range r.vols {
 			if v.generation.due {
 				v.generation.due = false
-				back := v.st.PeerServes() // the peer, in sync as it was
+				back := v.st.PeerServes() || v.rs != nil // the peer, in sync as it was, or on its way there
 				if v.dsk != nil && v.shared() && v.st.Disk == wire.UpToDate && !back {
 					v.newCurrent()
 					v.sendUUIDs(0)
