@@ -1,6 +1,8 @@
 package simworld
 
 import (
+	"slices"
+
 	"example.org/classicha.git/drbdd/metadata"
 	"example.org/classicha.git/drbdd/replica"
 	"example.org/classicha.git/drbdd/wire"
@@ -34,13 +36,17 @@ func (l *lineage) mayRead(at int, val uint64) {
 // was thought to have missed something (protocols A and B: see forget).
 func (v *volume) holdsAll(i int, br *branch) bool {
 	d := v.w.nodes[i].vols[v.nr].disk
+	var lost map[int][]uint64 // never flushed
+	if l := v.lin[i]; l.br == br && !l.current {
+		lost = l.loss
+	}
 	for slot, b := range v.g.used {
 		if !within(b, v.sectors) {
 			continue
 		}
 		cs := br.at(slot)
 		for k, x := range d.at(slot).cur {
-			if !has(cs[k], x) && !v.underWay(br, b*perBlock+uint64(k), x) {
+			if !has(cs[k], x) && !v.underWay(br, b*perBlock+uint64(k), x) && !slices.Contains(lost[slot*perBlock+k], x) {
 				return false
 			}
 		}
@@ -196,7 +202,7 @@ func (w *world) lostData(v *volume, n *node, slot int, before, after block) {
 		w.outside.lost(n, v.g.used[slot])
 	}
 	l := &v.lin[n.i]
-	if !l.current {
+	if !l.current && n.app == nil { // a Primary that waits for its resync writes to its own disk, too, and may be the source next time
 		return
 	}
 	p := n.peer()

@@ -201,6 +201,7 @@ func (m *metaDev) land(lets func() bool) {
 		}
 	}
 	m.landed(io, all)
+	m.v.sourceRecorded(m.n)
 }
 
 // stop ends the action under way because the daemon or the power is gone.

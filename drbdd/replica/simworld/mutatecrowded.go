@@ -9,6 +9,7 @@ import (
 var CrowdedMutations = []Mutation{
 	{"the peer is looked for while its last writes are in the cache", "D1 D3", dialUnsettled},
 	{"a disk is outdated in memory only", "D5", outdatedInMemory},
+	{"a source keeps on record that its target is outdated", "D5", sourceRemembers},
 }
 
 // dialUnsettled: a Secondary does not flush between two connections.
@@ -27,4 +28,9 @@ func dialUnsettled(m *mutant) {
 // outdatedInMemory keeps the super block of an outdated disk as it was.
 func outdatedInMemory(m *mutant) {
 	m.keepSuper(func(v replica.VolumeView) bool { return v.Disk == wire.Outdated })
+}
+
+// sourceRemembers keeps the super block of a source as it was when all is sent.
+func sourceRemembers(m *mutant) {
+	m.keepSuper(func(v replica.VolumeView) bool { return v.Conn == wire.SyncSource && v.OOS == 0 })
 }

@@ -73,6 +73,7 @@ func (n *node) observe() {
 			v.lostPeer[n.i] = w.order
 		}
 		v.followSync(n, old, now)
+		v.followSource(n, old, now)
 		if now.conn == wire.VerifyS && old.conn != wire.VerifyS {
 			w.stats.Verifies++
 		}

@@ -72,6 +72,7 @@ type volume struct {
 	alone      [2]bool   // was Primary without the peer since both were in sync
 	lostPeer   [2]uint64 // order when it last lost the connection
 	inVain     [2]bool   // see waitsInVain
+	synced     [2]bool   // has ended a resync as its target, of which the source has not heard
 	based      bool      // D3 counts: they were equal once
 	followers  [2]follower
 	flushes    []flushed // since both were in sync, in the order of their ends
