@@ -182,6 +182,33 @@ func TestLateAcknowledgementClearsNoMarkOfTheNextDisk(t *testing.T) {
 	}
 }
 
+// The target would take the answer to a later ping for that to the last one of its resync.
+func TestPingsAreAnsweredInOrder(t *testing.T) {
+	f := sendsLastBlock(t)
+	f.ev(lastBlockArrived)
+	pongs := 0
+	f.watch = func(a replica.Action) {
+		if s, ok := a.(replica.Send); ok && s.Cmd == wire.CmdPingAck {
+			pongs++
+		}
+	}
+	var writes []replica.Event
+	ping := replica.Packet{Sock: wire.MetaSocket, Cmd: wire.CmdPing}
+	f.run(func(a replica.Action) bool {
+		m, ok := a.(replica.Meta)
+		if ok {
+			writes = append(writes, replica.MetaDone{ID: m.ID, OK: true})
+		}
+		return ok
+	}, ping, ping)
+	if pongs > 0 {
+		t.Fatalf("%d answers while the super block is written", pongs)
+	}
+	if f.ev(writes...); pongs != 2 {
+		t.Errorf("%d answers when it is stable", pongs)
+	}
+}
+
 // The disk of the source fails while the answer to a ping of the target waits for it. The ping cannot be answered, and the
 // next answer would be taken for this one: the connection is made anew.
 func TestPingThatADiskCannotAnswer(t *testing.T) {

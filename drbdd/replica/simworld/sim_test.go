@@ -174,6 +174,7 @@ func TestRareSeeds(t *testing.T) {
 		125064724: "both disks are taken away when the end of a resync is on record, and not yet said",
 		126050758: "resume-io when the target has ended its resync, and a generation was due",
 		127077908: "a Primary that was to get a full sync loses what it had not flushed, and is the source",
+		128004186: "a second ping comes while the answer to the last one of a resync waits for the disk",
 		95060605:  "a policy chooses a disk that was forced to be good, though no application began on it",
 	} {
 		if _, err := simworld.RunCrowded(seed, core, nil); err != nil {
