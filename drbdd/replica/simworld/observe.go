@@ -53,6 +53,7 @@ func (n *node) observe() {
 		if x.Role == wire.Primary && x.Conn < wire.Connected {
 			v.alone[n.i] = true
 		}
+		v.wentOn[n.i] = v.wentOn[n.i] || v.alone[n.i] || x.Peer == wire.Primary && x.Pdsk <= wire.Failed
 		if now == old {
 			continue
 		}
@@ -179,7 +180,7 @@ func (v *volume) becameTarget(n *node, c wire.ConnState, was wire.DiskState) {
 		if t.br.forced || s.br != nil && s.br.forced && s.br != t.br {
 			wanted = true // somebody forced a Primary: he knew
 		}
-		if (s.br != nil || v.forced[1-n.i] || v.declared) && w.p.policies() && (s.br != t.br || v.alone[0] && v.alone[1]) {
+		if (s.br != nil || v.forced[1-n.i] || v.declared) && w.p.policies() && (s.br != t.br || v.wentOn[0] && v.wentOn[1]) {
 			wanted = true // an after-sb policy may decide
 		}
 		if !wanted {
@@ -279,7 +280,7 @@ func (v *volume) pairing() {
 		return
 	}
 	v.paired = true
-	v.alone = [2]bool{}
+	v.alone, v.wentOn = [2]bool{}, [2]bool{}
 	l := &v.lin
 	from := 0
 	switch {

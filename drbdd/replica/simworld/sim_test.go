@@ -175,6 +175,7 @@ func TestRareSeeds(t *testing.T) {
 		126050758: "resume-io when the target has ended its resync, and a generation was due",
 		127077908: "a Primary that was to get a full sync loses what it had not flushed, and is the source",
 		128004186: "a second ping comes while the answer to the last one of a resync waits for the disk",
+		129001065: "a policy decides against the disk that has served a Primary without one",
 		95060605:  "a policy chooses a disk that was forced to be good, though no application began on it",
 	} {
 		if _, err := simworld.RunCrowded(seed, core, nil); err != nil {
