@@ -405,7 +405,7 @@ func (v *volume) promoted(n *node, force bool) {
 			own.current, own.loss, own.fell = false, nil, w.next() // the disk that it lost has a part of a write that failed
 		}
 	}
-	if x.Conn < wire.Connected || x.Pdsk != wire.UpToDate {
+	if x.Conn < wire.Connected || x.Pdsk != wire.UpToDate && !v.synced[1-n.i] {
 		if o := &v.lin[1-n.i]; o.br == v.lin[src].br && (!w.p.net.TwoPrimaries || n.peer().app == nil) { // else see parts
 			if o.current {
 				o.fell = w.next()
