@@ -25,7 +25,11 @@ func (n *Node) adaptGroups(s Saved) {
 	}
 	var changed []int
 	for i, g := range n.cfg.Groups {
-		if slices.Contains(s.Changed, g.Key) && n.policy.keeps(i) && n.here[i].state != GroupStuck {
+		switch {
+		case !slices.Contains(s.Changed, g.Key):
+		case n.here[i].state == GroupStuck:
+			n.unadapted = append(n.unadapted, i)
+		case n.policy.keeps(i):
 			changed = append(changed, i)
 		}
 		if moved := slices.Contains(s.Moved, g.Key); moved || slices.Contains(s.New, g.Key) {
@@ -45,6 +49,13 @@ func (n *Node) adaptGroups(s Saved) {
 	if !n.handsOff() {
 		n.adaptLater()
 		n.adaptLater = nil
+	}
+}
+
+// tellUnadapted says what adaptGroups has left out.
+func (n *Node) tellUnadapted() {
+	for _, g := range n.unadapted {
+		n.log(Warn, "group %s could not be stopped before the reload: what is new in it waits for its next start", n.cfg.Groups[g].Key)
 	}
 }
 

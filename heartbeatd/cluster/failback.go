@@ -19,6 +19,9 @@ func (n *Node) mayReturn(home *peer, groups []int) bool {
 	if n.cfg.FailbackDelay == 0 {
 		return true
 	}
+	if n.now.Before(home.graceUntil) && n.broken != returnUnheard { // this node stood still: the home may have booted meanwhile
+		return false
+	}
 	if (n.now.Before(n.ripeAt(home)) || !n.wholeFor(groups)) && n.broken != returnAtOnce {
 		return false
 	}

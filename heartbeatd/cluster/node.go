@@ -76,6 +76,7 @@ type Node struct {
 
 	newGroups   []newGroup // not started yet
 	newGroupsAt time.Time
+	unadapted   []int // have changed, and are stuck
 
 	baton     baton
 	linesWait bool // it was said that changed lines of haext.cf wait
@@ -172,6 +173,7 @@ const (
 	speakForAll        // nothing is granted past a living node that has not said what it holds
 	forgetStuck        // a group that could not be stopped is no better after a reload
 	holdWhatStopped    // a standby that fails leaves to the other node what that has, and has stopped here
+	returnUnheard      // a node that stood still gives nothing back by what it knew before
 	overhearMoves      // who hears late of a move that is over tells that it is
 )
 
@@ -250,6 +252,7 @@ func (n *Node) Step(now time.Time, ev Event) []Action {
 	n.now = now
 	if first {
 		n.begin()
+		n.tellUnadapted()
 	}
 	n.noticePause()
 	switch ev := ev.(type) {

@@ -396,6 +396,7 @@ func TestRareSeeds(t *testing.T) {
 		1000000012628: "a node that stops tells of a death while the first one is about to notice it",
 		120008614:     "the word of a move is sent again while the node that has told its own gives the group up",
 		120008512:     "the word of a move is sent again by a node that stops, and that has the group in its next run",
+		123040636:     "a home boots while the node that has its group stands still",
 		61022182:      "the machine stands still for longer than a service has to answer, and much shorter than deadtime",
 	} {
 		if w := simulate(seed, soundRules, false); len(w.errs) > 0 {
@@ -423,7 +424,7 @@ var noticedAt = map[mutation]uint64{
 	hearingIsEnough: 34, ignoreRefusal: 34, joinUnheard: 34, goOnAlone: 34, leaveToFirst: 30,
 	neverYield: 91074369, countWhoIsLost: 95033342, silenceGrants: 95040392, speakForAll: 96091927, shootBack: 100021763,
 	startUnheard: 101096382, startWhatWaited: 103012557, forgetReturn: 104009441, holdWhatStopped: 118026444,
-	overhearMoves: 119018056,
+	overhearMoves: 119018056, returnUnheard: 123040636,
 }
 
 // TestMutations takes one rule out at a time: the simulation must notice.
@@ -486,6 +487,7 @@ func TestMutations(t *testing.T) {
 		forgetStuck:             "calling a group running after a reload that could not be stopped",
 		holdWhatStopped:         "holding a class again that was stopped for a standby, and runs on the other node",
 		overhearMoves:           "leaving people with a move of which this node has heard only after its end",
+		returnUnheard:           "giving groups back by what a node knew before it stood still",
 		speakForAll:             "granting past a node that has not said what it holds",
 	} {
 		t.Run(name, func(t *testing.T) {
