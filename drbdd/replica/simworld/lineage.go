@@ -208,7 +208,8 @@ func (w *world) lostData(v *volume, n *node, slot int, before, after block) {
 	p := n.peer()
 	second := w.p.net.TwoPrimaries && v.nr < len(n.seen) && n.seen[v.nr].role == wire.Primary // its application has not begun yet
 	if n.app == nil && p.app != nil && !second {
-		if x := p.vol(v.nr); p.core == nil && v.lin[p.i].current || x != nil && x.Disk == wire.UpToDate {
+		good := v.lin[p.i].current && p.vols[v.nr].meta.flags.Has(metadata.WasUpToDate) // for the successor of its daemon
+		if x := p.vol(v.nr); p.core == nil && good || x != nil && x.Disk == wire.UpToDate {
 			l.current, l.loss = false, nil
 			w.note("vol %d: %s lost data that its Primary has", v.nr, n)
 			return

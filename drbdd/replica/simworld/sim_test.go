@@ -177,6 +177,7 @@ func TestRareSeeds(t *testing.T) {
 		128004186: "a second ping comes while the answer to the last one of a resync waits for the disk",
 		129001065: "a policy decides against the disk that has served a Primary without one",
 		129042530: "a source is promoted and writes before it has heard that its target is good",
+		130064978: "the only disk of a Primary whose daemon is killed loses its power",
 		95060605:  "a policy chooses a disk that was forced to be good, though no application began on it",
 	} {
 		if _, err := simworld.RunCrowded(seed, core, nil); err != nil {
