@@ -53,7 +53,7 @@ func (n *node) observe() {
 		if x.Role == wire.Primary && x.Conn < wire.Connected {
 			v.alone[n.i] = true
 		}
-		v.wentOn[n.i] = v.wentOn[n.i] || v.alone[n.i] || x.Peer == wire.Primary && x.Pdsk <= wire.Failed
+		v.wentOn[n.i] = v.wentOn[n.i] || v.alone[n.i] || x.Disk == wire.UpToDate && x.UUIDs.Bitmap != 0
 		if now == old {
 			continue
 		}

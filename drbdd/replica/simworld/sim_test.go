@@ -178,6 +178,7 @@ func TestRareSeeds(t *testing.T) {
 		129001065: "a policy decides against the disk that has served a Primary without one",
 		129042530: "a source is promoted and writes before it has heard that its target is good",
 		130064978: "the only disk of a Primary whose daemon is killed loses its power",
+		132036063: "a Secondary begins a generation for its marks on a connection that is over, and wins by a policy",
 		95060605:  "a policy chooses a disk that was forced to be good, though no application began on it",
 	} {
 		if _, err := simworld.RunCrowded(seed, core, nil); err != nil {

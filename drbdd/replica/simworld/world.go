@@ -70,7 +70,7 @@ type volume struct {
 	orphan     bool      // the peer's data followed that of its last Primary without an application: whoever is next has that, as after a takeover
 	paired     bool      // both sides say Connected UpToDate/UpToDate
 	alone      [2]bool   // was Primary without the peer since both were in sync
-	wentOn     [2]bool   // that, or had the only disk of a Primary on the other node
+	wentOn     [2]bool   // that, or has begun a generation: for a Primary without a disk, or for a resync of its marks
 	lostPeer   [2]uint64 // order when it last lost the connection
 	inVain     [2]bool   // see waitsInVain
 	synced     [2]bool   // has ended a resync as its target, of which the source has not heard
