@@ -15,6 +15,9 @@ func (v *volume) congestion() {
 		v.st.Conn < wire.Connected || v.st.Conn >= wire.Ahead || r.peer.dialect.Version < 96 || !v.replicates() {
 		return
 	}
+	if r.net.OnCongestion == PullAhead && (v.rs != nil && v.rs.mayBeOver || v.targetMayEnd(b)) {
+		return // the target would end its resync unnoticed, and be good while it is on record as outdated
+	}
 	what := ""
 	switch {
 	case r.net.CongFill > 0 && r.tl.sectors >= r.net.CongFill:

@@ -179,6 +179,7 @@ func TestRareSeeds(t *testing.T) {
 		129042530: "a source is promoted and writes before it has heard that its target is good",
 		130064978: "the only disk of a Primary whose daemon is killed loses its power",
 		132036063: "a Secondary begins a generation for its marks on a connection that is over, and wins by a policy",
+		133045684: "the link is congested when the last blocks of a resync are on their way",
 		95060605:  "a policy chooses a disk that was forced to be good, though no application began on it",
 	} {
 		if _, err := simworld.RunCrowded(seed, core, nil); err != nil {
