@@ -46,8 +46,7 @@ func simulate(seed uint64, m mutation, tracing bool) *simWorld {
 	if w.quorum != nil {
 		rest += 3*(w.base.Deadtime+w.base.Quorum.Time) + 60*time.Second
 	}
-	w.RunUntil(rest + w.base.FailbackDelay)
-	w.checkRest()
+	w.rest(rest + w.base.FailbackDelay)
 	w.duel()
 	if tracing {
 		w.dump()
@@ -306,7 +305,7 @@ func (w *simWorld) heal() {
 			n.endMaintenance()
 		}
 		if w.Now() < 400*time.Second {
-			w.After(2*time.Second, again)
+			w.World.After(2*time.Second, again)
 		}
 	}
 	w.After(time.Second, again)

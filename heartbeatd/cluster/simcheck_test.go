@@ -91,7 +91,7 @@ func (w *simWorld) heardLog(n *simNode, text string) {
 		case fmt.Sprintf("Heartbeat restart on node %s", o.name):
 			// Settling takes as long as the scripts take.
 			k := [2]int{n.i, o.i}
-			w.After(60*time.Second, func() {
+			w.World.After(60*time.Second, func() {
 				if at, ok := w.false_[k]; ok && w.Now()-at >= 60*time.Second {
 					delete(w.false_, k)
 				}

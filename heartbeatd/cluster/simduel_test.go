@@ -106,8 +106,7 @@ func (w *simWorld) parting() {
 	}
 	w.side, w.hit = nil, [2]bool{}
 	w.part(false)
-	w.RunUntil(w.Now() + 60*time.Second + 2*w.base.Initdead + w.base.FailbackDelay)
-	w.checkRest()
+	w.rest(w.Now() + 60*time.Second + 2*w.base.Initdead + w.base.FailbackDelay)
 }
 
 // wrongSide: the side was reset that serves while the other one does not. If none serves, either may be.

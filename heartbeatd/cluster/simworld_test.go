@@ -24,6 +24,8 @@ type simWorld struct {
 	base     Config
 	media    []string
 	chaos    time.Duration   // when the faults end
+	worked   time.Duration   // when a node last did something beside its routine
+	planned  time.Duration   // when the last thing is to happen that the world has planned
 	heldBack bool            // no more faults
 	broken   map[string]bool // node/group: start fails there
 	stuck    map[int]bool    // groups that could not be stopped once: only a person can end that
@@ -352,6 +354,7 @@ func (n *simNode) pause(d time.Duration) {
 
 func (n *simNode) carryOut(a Action) {
 	w := n.w
+	w.noteWork(a)
 	switch a := a.(type) {
 	case Send:
 		w.countSend(n)

@@ -1,0 +1,84 @@
+package cluster
+
+import (
+	"slices"
+	"time"
+
+	"example.org/classicha.git/heartbeatd/monitor"
+)
+
+// This file ends the rest after the faults when the cluster has settled. It is long enough for the slowest case, and in most
+// seeds three quarters of all work would be keepalives of nodes that have nothing more to do.
+
+// Seeds from briefFrom to crowdedFrom do so, but for each 11th: what goes wrong after a long quiet shows in those.
+const briefFrom = 135_000_000
+
+// quietFor is longer than a node waits in silence for the word of another.
+const quietFor = alertWait + 2*time.Second
+
+// After also notes that the world has plans. Short delays are those of routine answers.
+func (w *simWorld) After(d time.Duration, call func()) {
+	if d > time.Second {
+		w.planned = max(w.planned, w.Now()+d)
+	}
+	w.World.After(d, call)
+}
+
+// noteWork notes what a node does beside its routine.
+func (w *simWorld) noteWork(a Action) {
+	switch a := a.(type) {
+	case Send:
+		if a.Type == "status" || a.Type == "NS_ackmsg" {
+			return
+		}
+	case Log:
+		if a.Level == Debug {
+			return
+		}
+	case Run, Alert, Fence:
+	default:
+		return
+	}
+	w.worked = w.Now()
+}
+
+// rest lets time pass until end at most, and checks that all is well.
+func (w *simWorld) rest(end time.Duration) {
+	brief := w.seed >= briefFrom && w.seed < crowdedFrom && w.seed%11 != 0
+	for w.worked = w.Now(); brief && w.Now()+time.Second < end; {
+		if w.RunUntil(w.Now() + time.Second); w.settled() && w.wellAlready() {
+			return
+		}
+	}
+	w.RunUntil(end)
+	w.checkRest()
+}
+
+// settled: nothing has happened for long, and nothing is known to be due.
+func (w *simWorld) settled() bool {
+	since := w.Now() - 2*w.base.Deadtime // what happened before has been noticed
+	waits := func(n *simNode) bool {
+		c := n.core
+		return c == nil || since < max(n.deaf, n.booting) || !c.jobs.idle() || !c.nextAlert().IsZero() || !c.waitAt.IsZero() || hasIllService(c)
+	}
+	return w.Now() > w.worked+quietFor+w.base.FailbackDelay && since > w.planned && !slices.ContainsFunc(w.nodes, waits)
+}
+
+// hasIllService: its group may be about to leave.
+func hasIllService(n *Node) bool {
+	for i := range n.services.list {
+		if m := &n.services.list[i]; m.ill && m.State != monitor.Off {
+			return true
+		}
+	}
+	return false
+}
+
+// wellAlready tries the checks of the end. What they find may pass in the time that is left.
+func (w *simWorld) wellAlready() bool {
+	errs, trace := len(w.errs), len(w.trace)
+	w.checkRest()
+	well := len(w.errs) == errs
+	w.errs, w.trace = w.errs[:errs], w.trace[:trace]
+	return well
+}
