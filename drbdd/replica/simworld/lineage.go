@@ -379,7 +379,7 @@ func (v *volume) promoted(n *node, force bool) {
 			// are right. This is the administrator's split brain.
 			w.unruly = true
 		}
-	case !l.current && (force || w.unruly || src != n.i || w.p.disk.Fencing != replica.ResourceAndStonith):
+	case !l.current && (force || w.unruly || src != n.i || w.p.disk.Fencing != replica.ResourceAndStonith || v.spoilt(1-n.i)):
 		if !force && !w.unruly {
 			w.note("%s vol %d: promoted with old data; nobody forbade it", n, v.nr)
 		}
@@ -414,6 +414,12 @@ func (v *volume) promoted(n *node, force bool) {
 			o.current, o.loss = false, nil
 		}
 	}
+}
+
+// spoilt tells that the newest data is on a disk which an I/O error has made Inconsistent. fence-peer says that, and the older is what is left.
+func (v *volume) spoilt(i int) bool {
+	x := v.w.nodes[i].vols[v.nr]
+	return v.lin[i].current && x.disk.everFailed && !x.meta.flags.Has(metadata.Consistent)
 }
 
 // checkContent compares what a disk holds with what it has to hold: D1 when a node

@@ -180,6 +180,7 @@ func TestRareSeeds(t *testing.T) {
 		130064978: "the only disk of a Primary whose daemon is killed loses its power",
 		132036063: "a Secondary begins a generation for its marks on a connection that is over, and wins by a policy",
 		133045684: "the link is congested when the last blocks of a resync are on their way",
+		134003495: "the disk of a Primary that is alone gets Inconsistent, and its old peer is promoted",
 		95060605:  "a policy chooses a disk that was forced to be good, though no application began on it",
 	} {
 		if _, err := simworld.RunCrowded(seed, core, nil); err != nil {
