@@ -396,6 +396,7 @@ func TestRareSeeds(t *testing.T) {
 		120008614:     "the word of a move is sent again while the node that has told its own gives the group up",
 		120008512:     "the word of a move is sent again by a node that stops, and that has the group in its next run",
 		123040636:     "a home boots while the node that has its group stands still",
+		136011172:     "a node is reloaded while the word of a return is on its way",
 		61022182:      "the machine stands still for longer than a service has to answer, and much shorter than deadtime",
 	} {
 		if w := simulate(seed, soundRules, false); len(w.errs) > 0 {

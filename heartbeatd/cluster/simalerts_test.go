@@ -120,8 +120,8 @@ func (s *simAlerts) nothingOn(node string) {
 // calm: two nodes have heard each other for long.
 func (w *simWorld) calm(a, b *simNode) bool {
 	since := max(w.trouble, a.silent, b.silent, a.apart[b.i])
-	if b.core == nil || a.core.shutdown.phase != running || b.core.shutdown.phase != running {
-		return false // who stops tells out of turn: it has no time to wait
+	if b.core == nil || a.core.stopping || a.core.shutdown.phase != running || b.core.shutdown.phase != running {
+		return false // who stops or reloads tells out of turn: it has no time to wait
 	}
 	return !w.lossy && w.Now()-since > 2*w.base.Deadtime+alertWait
 }
