@@ -126,6 +126,9 @@ func (v *volume) followSync(n *node, old, now seen) {
 		v.claimed(n, false) // its first sync was on record when it was lost
 	}
 	v.syncedUnseen(n, old, now)
+	if now.conn == wire.SyncTarget && old.conn == wire.WFSyncUUID {
+		v.mayLoseOpenWrites(n)
+	}
 }
 
 // syncedUnseen: a disk that was lost as the target of a resync comes back consistent. The end was on record, and not shown yet.

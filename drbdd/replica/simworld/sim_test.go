@@ -95,6 +95,7 @@ func TestRareSeeds(t *testing.T) {
 		117077760: "a Primary hears of the end of its resync when the source has lost it, and written alone",
 		117099068: "a Primary stands still in the last write of its resync, and the source goes on alone",
 		118058642: "a Primary hears the refusals of a failed disk before the resize that the other one had asked for",
+		134045973: "a resync takes a write back that the application of a killed Primary still waits for",
 		32764:     "a state from before the consent to a full sync comes after its beginning",
 	} {
 		if _, err := simworld.RunTwoPrimaries(seed, core, nil); err != nil {

@@ -254,6 +254,15 @@ func (n *node) answers(s replica.Send) {
 	}
 }
 
+// mayLoseOpenWrites: a resync to n begins. The disk of a killed Primary may lack writes that n had, and that are not answered yet.
+func (v *volume) mayLoseOpenWrites(n *node) {
+	if a := n.peer().app; a != nil && !a.serving {
+		for _, r := range a.open {
+			r.there = r.there && r.vol != v.nr
+		}
+	}
+}
+
 // numbers notes under which number a write goes to the other Primary. One that is made again overtakes none, but is overtaken.
 func (n *node) numbers(s replica.Send) {
 	d, ok := s.Body.(wire.Data)
