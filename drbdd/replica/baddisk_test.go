@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"example.org/classicha.git/drbdd/metadata"
 	"example.org/classicha.git/drbdd/replica"
 	"example.org/classicha.git/drbdd/wire"
 )
@@ -312,5 +313,38 @@ func TestNoReadOfWhatAFailedWriteHasLeft(t *testing.T) {
 	h.step(replica.DiskDone{ID: write})
 	if disk := h.r.View().Volumes[0].Disk; disk != wire.Inconsistent || answer != wire.CmdNegDReply {
 		t.Errorf("the disk is %s, the read is answered with %s", disk, answer)
+	}
+}
+
+// A disk is outdated and then fails while all of it is being marked. What it writes last still says that a full sync is due.
+func TestFailedDiskKeepsFullSync(t *testing.T) {
+	h := newHost(t, true)
+	h.command(replica.DetachCmd{})
+	var last metadata.Flags
+	h.watch = func(a replica.Action) {
+		if m, ok := a.(replica.Meta); ok {
+			if sb, err := metadata.ParseSuperblock(m.Writes[0].Data); err == nil {
+				last = sb.Flags
+			}
+		}
+	}
+	var flushes []replica.Event
+	hangs := func(a replica.Action) bool {
+		d, ok := a.(replica.Disk)
+		if ok {
+			flushes = append(flushes, replica.DiskDone{ID: d.ID, OK: true})
+		}
+		return ok
+	}
+	attach := backing(t, replica.DefaultDiskOptions(), func(s *metadata.Superblock, bm *metadata.Bitmap) {
+		inSync(s, bm)
+		s.Flags |= metadata.FullSync
+	})
+	for i, verb := range []replica.Verb{attach, replica.Outdate{}, replica.DetachCmd{Force: true}} {
+		h.run(hangs, replica.Command{ID: uint64(5000 + i), Do: verb})
+	}
+	h.step(flushes[0])
+	if v := h.r.View().Volumes[0]; v.Disk != wire.Diskless || last.Has(metadata.WasUpToDate) || !last.Has(metadata.FullSync) {
+		t.Errorf("the disk is %s, and has %s on record", v.Disk, last)
 	}
 }

@@ -226,7 +226,9 @@ func (b *backing) setAll(f func()) {
 	b.super.Flags |= metadata.FullSync
 	b.syncSuper(nil)
 	b.syncBitmap(func() {
-		b.super.Flags &^= metadata.FullSync
+		if !b.gone() { // else the marks were not written, and the last write of a failed disk must keep the word for them
+			b.super.Flags &^= metadata.FullSync
+		}
 		b.syncSuper(f)
 	})
 }

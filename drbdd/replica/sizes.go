@@ -253,7 +253,7 @@ func (v *volume) setSize(sectors uint64, set bool) {
 	}
 	n := b.sizings
 	b.syncBitmap(func() {
-		if b.sizings == n {
+		if !b.gone() && b.sizings == n {
 			b.marked = b.super.LaSizeSect
 		}
 	})

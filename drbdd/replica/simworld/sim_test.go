@@ -96,6 +96,7 @@ func TestRareSeeds(t *testing.T) {
 		117099068: "a Primary stands still in the last write of its resync, and the source goes on alone",
 		118058642: "a Primary hears the refusals of a failed disk before the resize that the other one had asked for",
 		134045973: "a resync takes a write back that the application of a killed Primary still waits for",
+		134063638: "a disk fails while a full sync is put on record, and writes its super block once more",
 		32764:     "a state from before the consent to a full sync comes after its beginning",
 	} {
 		if _, err := simworld.RunTwoPrimaries(seed, core, nil); err != nil {
