@@ -119,8 +119,9 @@ func (r *Resource) disconnect(force bool, done func(wire.Result)) {
 }
 
 // outdated puts on record that the own disks are going to be old, before the peer
-// is told to go on alone. A state that does not follow sets it right again.
+// is told to go on alone. It holds until the peer refuses, or the connection ends.
 func (r *Resource) outdated(f func()) {
+	r.peer.outdating = true
 	wait := 1
 	over := func() {
 		if wait--; wait == 0 {
@@ -160,7 +161,12 @@ func (r *Resource) graceful(c state.Change, end func(state.Change), done func(wi
 		case rc == wire.OutdateWoConn:
 			r.graceful(conn, end, done, 2)
 		case rc == wire.CWFailedByPeer && tries == 0 && r.peer.up:
-			r.outdated(func() { r.graceful(state.Join(conn, state.SetDisk(wire.Outdated)), end, done, 3) })
+			refused := func(rc wire.Result) {
+				r.peer.outdating = false
+				r.notOutdated()
+				done(rc)
+			}
+			r.outdated(func() { r.graceful(state.Join(conn, state.SetDisk(wire.Outdated)), end, refused, 3) })
 		case rc == wire.CWFailedByPeer && !r.peer.up && tries == 3:
 			end(c) // the peer may have heard it, and go on alone
 		case rc == wire.CWFailedByPeer && !r.peer.up: // it was lost meanwhile
@@ -189,9 +195,6 @@ func (r *Resource) graceful(c state.Change, end func(state.Change), done func(wi
 				done(rc)
 			})
 		default:
-			if tries == 3 {
-				r.notOutdated()
-			}
 			done(rc)
 		}
 	})

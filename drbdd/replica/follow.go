@@ -57,6 +57,9 @@ func (v *volume) flagsIn(s state.State) metadata.Flags {
 	if early || v.peerMayBeGood() || v.peerCallsItselfGood() {
 		f &^= metadata.PeerOutdated
 	}
+	if b.leaving || v.r.peer.outdating { // the peer goes on alone as soon as it has the request
+		f &^= metadata.WasUpToDate
+	}
 	if s.Role != wire.Primary {
 		f = v.provisional.flags(f)
 	}

@@ -83,6 +83,36 @@ func TestDetachIsOnRecordFirst(t *testing.T) {
 	}
 }
 
+// The word that the disk is old stays on record while the peer is asked, whatever else changes meanwhile.
+func TestLeavingDiskStaysOutdatedOnRecord(t *testing.T) {
+	refusal := replica.Packet{Sock: wire.MetaSocket, Cmd: wire.CmdConnStChgReply, Body: wire.StateReply{Result: wire.PrimaryNop}}
+	for name, leave := range map[string]func(*host){
+		"detach":     func(h *host) { h.command(replica.DetachCmd{}) },
+		"disconnect": func(h *host) { h.command(replica.Disconnect{}); h.step(refusal) },
+	} {
+		o := replica.DefaultDiskOptions()
+		o.Fencing = replica.ResourceOnly
+		h := newHostWith(t, true, o)
+		h.meet(0x1235)
+		h.state(wire.WFConnection, wire.UpToDate, wire.DUnknown)
+		h.state(wire.Connected, wire.UpToDate, wire.UpToDate)
+		good := true
+		h.watch = func(a replica.Action) {
+			if m, ok := a.(replica.Meta); ok {
+				if sb, err := metadata.ParseSuperblock(m.Writes[0].Data); err == nil {
+					good = sb.Flags.Has(metadata.WasUpToDate)
+				}
+			}
+		}
+		leave(h)
+		paused := wire.State(0).WithRole(wire.Primary).WithPeer(wire.Secondary).WithConn(wire.Connected).WithDisk(wire.UpToDate).WithPdsk(wire.UpToDate)
+		h.hear(wire.CmdState, wire.StateInfo{State: paused | wire.UserISP})
+		if good {
+			t.Errorf("%s: the disk is on record as good", name)
+		}
+	}
+}
+
 // A disk of which nobody knows whether it is the newest does not get better because a
 // Primary without a disk is met: only when that one goes on with it.
 func TestPrimaryWithoutDisk(t *testing.T) {

@@ -17,6 +17,7 @@ type session struct {
 	stateSent bool // P_STATE of the handshake was sent, the peer's was not handled yet
 	protocol  bool // the peer's P_PROTOCOL was accepted
 	tentative bool // the peer only tries
+	outdating bool // the own disks are on record as outdated, and the peer is asked to go on alone
 
 	// blocked counts what the data socket waits for; its packets stay in queue.
 	blocked int
