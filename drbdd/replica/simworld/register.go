@@ -296,18 +296,18 @@ func (v *volume) tookAlong(n *node, r *request) bool {
 func (v *volume) writeUnknown(r *request) {
 	w := v.w
 	r.w.ended = w.next()
+	histories := []*branch{r.br}
 	for _, l := range v.lin {
-		if w.p.net.TwoPrimaries && l.br != nil {
+		if w.p.net.TwoPrimaries && l.br != nil { // the other Primary may have it waiting, whatever its history is by now
 			v.mayHave(l.br, r)
+			histories = append(histories, l.br)
 		}
 	}
-	for s := r.sector; s < r.end(); s++ {
-		slot := v.g.slot[s/perBlock]
-		if slot < 0 {
-			continue
-		}
-		cs := r.br.at(int(slot))
-		cs[s%perBlock] = known(cs[s%perBlock], r.w.val(s), w.unknownSince(r.w))
+	for _, br := range histories {
+		v.sectorsOf(r.sector, r.sectors, func(s uint64, slot, i int) {
+			cs := br.at(slot)
+			cs[i] = known(cs[i], r.w.val(s), w.unknownSince(r.w))
+		})
 	}
 }
 
