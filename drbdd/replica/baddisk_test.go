@@ -320,14 +320,7 @@ func TestNoReadOfWhatAFailedWriteHasLeft(t *testing.T) {
 func TestFailedDiskKeepsFullSync(t *testing.T) {
 	h := newHost(t, true)
 	h.command(replica.DetachCmd{})
-	var last metadata.Flags
-	h.watch = func(a replica.Action) {
-		if m, ok := a.(replica.Meta); ok {
-			if sb, err := metadata.ParseSuperblock(m.Writes[0].Data); err == nil {
-				last = sb.Flags
-			}
-		}
-	}
+	last := h.watchFlags(0)
 	var flushes []replica.Event
 	hangs := func(a replica.Action) bool {
 		d, ok := a.(replica.Disk)
@@ -345,6 +338,6 @@ func TestFailedDiskKeepsFullSync(t *testing.T) {
 	}
 	h.step(flushes[0])
 	if v := h.r.View().Volumes[0]; v.Disk != wire.Diskless || last.Has(metadata.WasUpToDate) || !last.Has(metadata.FullSync) {
-		t.Errorf("the disk is %s, and has %s on record", v.Disk, last)
+		t.Errorf("the disk is %s, and has %s on record", v.Disk, *last)
 	}
 }

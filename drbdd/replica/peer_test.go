@@ -23,6 +23,18 @@ func (h *host) hear(c wire.Command, b wire.Body) {
 	h.step(replica.Packet{Sock: wire.DataSocket, Cmd: c, Body: b})
 }
 
+// watchFlags follows the flags of the super block that was written last; they are from until one is.
+func (h *host) watchFlags(from metadata.Flags) *metadata.Flags {
+	h.watch = func(a replica.Action) {
+		if m, ok := a.(replica.Meta); ok {
+			if sb, err := metadata.ParseSuperblock(m.Writes[0].Data); err == nil {
+				from = sb.Flags
+			}
+		}
+	}
+	return &from
+}
+
 // state is what a peer that is Primary says of itself and of us.
 func (h *host) state(conn wire.ConnState, disk, pdsk wire.DiskState) {
 	peer := wire.RoleUnknown
@@ -96,18 +108,11 @@ func TestLeavingDiskStaysOutdatedOnRecord(t *testing.T) {
 		h.meet(0x1235)
 		h.state(wire.WFConnection, wire.UpToDate, wire.DUnknown)
 		h.state(wire.Connected, wire.UpToDate, wire.UpToDate)
-		good := true
-		h.watch = func(a replica.Action) {
-			if m, ok := a.(replica.Meta); ok {
-				if sb, err := metadata.ParseSuperblock(m.Writes[0].Data); err == nil {
-					good = sb.Flags.Has(metadata.WasUpToDate)
-				}
-			}
-		}
+		last := h.watchFlags(metadata.WasUpToDate)
 		leave(h)
 		paused := wire.State(0).WithRole(wire.Primary).WithPeer(wire.Secondary).WithConn(wire.Connected).WithDisk(wire.UpToDate).WithPdsk(wire.UpToDate)
 		h.hear(wire.CmdState, wire.StateInfo{State: paused | wire.UserISP})
-		if good {
+		if last.Has(metadata.WasUpToDate) {
 			t.Errorf("%s: the disk is on record as good", name)
 		}
 	}

@@ -7,13 +7,13 @@ import (
 	"example.org/classicha.git/heartbeatd/monitor"
 )
 
-// This file ends the rest after the faults when the cluster has settled. It is long enough for the slowest case, and in most
-// seeds three quarters of all work would be keepalives of nodes that have nothing more to do.
+// This file ends the rest after the faults when the cluster has settled. Its full length is for the slowest case: in most
+// seeds the nodes would only exchange keepalives.
 
 // Seeds from briefFrom to crowdedFrom do so, but for each 11th: what goes wrong after a long quiet shows in those.
 const briefFrom = 135_000_000
 
-// quietFor is longer than a node waits in silence for the word of another.
+// quietFor is longer than an alert waits for the word of one other node.
 const quietFor = alertWait + 2*time.Second
 
 // After also notes that the world has plans. Short delays are those of routine answers.
