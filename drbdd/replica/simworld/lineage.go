@@ -17,8 +17,8 @@ type lineage struct {
 	loss map[int][]uint64
 	// spent tells that a command gave the data up: it may be overwritten by any.
 	spent bool
-	// overwritten tells that a resync to it has begun, and was not seen to end.
-	overwritten bool
+	// overwritten is when it was last seen as the target of a resync that was not seen to end.
+	overwritten uint64
 	// fell is when a takeover elsewhere made it older: it is not, as long as nothing was
 	// acknowledged there.
 	fell uint64

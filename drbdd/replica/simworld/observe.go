@@ -134,10 +134,16 @@ func (v *volume) followSync(n *node, old, now seen) {
 // syncedUnseen: a disk that was lost as the target of a resync comes back consistent. The end was on record, and not shown yet.
 func (v *volume) syncedUnseen(n *node, old, now seen) {
 	t, s := &v.lin[n.i], v.lin[1-n.i]
-	t.overwritten = t.overwritten || now.conn == wire.SyncTarget
+	if now.conn == wire.SyncTarget || old.conn == wire.SyncTarget && now.disk <= wire.Failed {
+		t.overwritten = v.w.order
+	}
 	back := old.disk <= wire.Negotiating && now.disk >= wire.Outdated
-	if back && t.overwritten && s.current && s.br != t.br && v.holdsAll(n.i, s.br) {
+	switch {
+	case !back || t.overwritten == 0 || !s.current || s.br == t.br:
+	case v.holdsAll(n.i, s.br):
 		*t = lineage{br: s.br, current: true}
+	default:
+		v.leftBehind(n, t.overwritten)
 	}
 }
 
@@ -249,7 +255,7 @@ func (v *volume) claimed(n *node, connected bool) {
 		if v.holdsAll(n.i, s.br) {
 			*t = lineage{br: s.br, current: true}
 		} else {
-			v.leftBehind(n)
+			v.leftBehind(n, v.lostPeer[p.i])
 		}
 		return
 	}

@@ -99,6 +99,7 @@ func TestRareSeeds(t *testing.T) {
 		134063638: "a disk fails while a full sync is put on record, and writes its super block once more",
 		134068501: "the peer is promoted while this node outdates itself to leave",
 		134092804: "a write of a Primary that has lost a split brain and died waits behind the winner's handler",
+		134145104: "a Primary loses its disk when the end of its resync is on record, and goes on with it when the source has gone on",
 		32764:     "a state from before the consent to a full sync comes after its beginning",
 	} {
 		if _, err := simworld.RunTwoPrimaries(seed, core, nil); err != nil {

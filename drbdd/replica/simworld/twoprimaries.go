@@ -133,15 +133,15 @@ func (v *volume) parts(n *node, r *request) {
 	w.note("vol %d: history %d begins on %s: the other Primary goes on alone", v.nr, l.br.id, p)
 }
 
-// leftBehind: the Primary n ends a resync whose source has lost it meanwhile, and has gone on alone. Without STONITH nothing
-// stops either. The disk of n has a history of its own, which lacks only what the source was promised since.
-func (v *volume) leftBehind(n *node) {
+// leftBehind: the Primary n has ended a resync whose source has lost that disk at parted, and has gone on alone. Without STONITH
+// nothing stops either. The disk of n has a history of its own, which lacks only what the source was promised since.
+func (v *volume) leftBehind(n *node, parted uint64) {
 	w, p := v.w, n.peer()
 	if !w.p.net.TwoPrimaries || n.app == nil || w.p.disk.Fencing == replica.ResourceAndStonith {
 		return
 	}
 	br, d := v.lin[p.i].br, n.vols[v.nr].disk
-	later := func(c cand) bool { return c.since > v.lostPeer[p.i] }
+	later := func(c cand) bool { return c.since > parted }
 	for slot, b := range v.g.used {
 		cs := br.at(slot)
 		for k, x := range d.at(slot).cur {
