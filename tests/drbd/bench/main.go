@@ -5,7 +5,7 @@
 // (namespaces, veth), and on a mirror made with QEMU, in the same run and in turn;
 // then a full resync against one TCP stream into the peer's disk.
 //
-//	go run ./tests/drbd/bench [-quick] [-rounds N] [-each TIME] [-size MiB] [-on raw,alone,A,B,C,qemu] [-jobs TEXT] [-parts io,resync,guests,slow-disks]
+//	go run ./tests/drbd/bench [-quick] [-rounds N] [-each TIME] [-size MiB] [-dir DIR] [-on raw,alone,A,B,C,qemu] [-jobs TEXT] [-parts io,resync,guests,slow-disks]
 //
 // The table of -parts io takes some 4 minutes; less with fewer rounds, subjects (-on) or jobs (-jobs depth).
 //
@@ -13,9 +13,9 @@
 // on the other machine (which acknowledges from its page cache), exported by FUSE,
 // with a loop device on it. C-no-flushes, if asked for by -on, is protocol C with disk-flushes no, as for a disk with a battery.
 // It prints medians and ratios and judges nothing. Both machines share one disk and all processors, so a saturated mirror
-// can reach half of the raw device at best.
+// can reach half of the raw device at best. With -dir /dev/shm the disks are memory: what is left is the cost of programs and kernel.
 //
-// The parts guests and slow-disks run only if asked for (make bench-kernel), and take no -on and -size: the same jobs in two
+// The parts guests and slow-disks run only if asked for (make bench-kernel), and take no -on, -dir and -size: the same jobs in two
 // virtual machines with the kernel of Debian 13, over fuse, ublk, the kernel's NBD client on our export, and the kernel's DRBD.
 package main
 
@@ -39,6 +39,7 @@ type plan struct {
 	rounds int
 	each   time.Duration // of each fio job
 	size   int64         // bytes of each disk
+	dir    string        // of the files that are the disks; "": that of the machine
 	on     []string
 }
 
@@ -61,6 +62,7 @@ func main() {
 	flag.IntVar(&p.rounds, "rounds", 5, "rounds; the result is the median")
 	flag.DurationVar(&p.each, "each", 800*time.Millisecond, "time of each fio job")
 	mib := flag.Int64("size", 384, "MiB of each disk")
+	flag.StringVar(&p.dir, "dir", "", "directory for the files that are the disks")
 	on := flag.String("on", strings.Join(subjects, ","), "what to measure")
 	only := flag.String("jobs", "", "only those fio jobs whose name has this in it")
 	parts := flag.String("parts", "io,resync", "which measurements")

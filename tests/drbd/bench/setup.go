@@ -3,6 +3,7 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -47,11 +48,7 @@ func newBench(s *rig.Script, p plan) *bench {
 			if !wanted {
 				continue
 			}
-			path := filepath.Join(dir, name)
-			d, err := rig.NewFileDisk(path, p.size)
-			if err == nil {
-				err = fill(path, p.size)
-			}
+			d, err := newDisk(cmp.Or(p.dir, dir), p.size)
 			if err != nil {
 				return nil, err
 			}
@@ -71,6 +68,21 @@ func newBench(s *rig.Script, p plan) *bench {
 	r.A.Do("drbdadm", "primary", "r0")
 	r.A.Expect(inSync, limit)
 	return b
+}
+
+// newDisk makes a disk of a file in dir. It has no name, so that it goes with this process however that ends.
+func newDisk(dir string, size int64) (rig.Disk, error) {
+	own, err := os.MkdirTemp(dir, "bench-")
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = os.RemoveAll(own) }()
+	path := filepath.Join(own, "disk")
+	d, err := rig.NewFileDisk(path, size)
+	if err != nil {
+		return nil, err
+	}
+	return d, fill(path, size)
 }
 
 // fill gives a file its blocks, so that no first write has to find them.
