@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
+	"time"
 
 	"example.org/classicha.git/heartbeatd/resource/systemd"
 )
@@ -21,9 +23,8 @@ func (r *Runner) Order(ctx context.Context, groups ...Group) {
 	defer r.ordering.Unlock()
 	units := r.units(ctx, groups)
 	left := false
-	files, _ := filepath.Glob(r.orderFile("*"))
-	for _, file := range files {
-		if unit := strings.TrimSuffix(filepath.Base(filepath.Dir(file)), ".d"); !slices.Contains(units, unit) {
+	for _, unit := range r.ordered() {
+		if !slices.Contains(units, unit) {
 			left = r.unorder(unit) || left
 		}
 	}
@@ -94,6 +95,15 @@ func (r *Runner) order(ctx context.Context, units []string) bool {
 	return len(done) > 0
 }
 
+// ordered are the units that have an order.
+func (r *Runner) ordered() []string {
+	units, _ := filepath.Glob(r.orderFile("*"))
+	for i, file := range units {
+		units[i] = strings.TrimSuffix(filepath.Base(filepath.Dir(file)), ".d")
+	}
+	return units
+}
+
 // unorder removes the order of a unit, and tells whether it had one.
 func (r *Runner) unorder(unit string) bool {
 	file := r.orderFile(unit)
@@ -148,6 +158,55 @@ func (r *Runner) freeToStop(ctx context.Context, t target) bool {
 		r.reload(ctx)
 	}
 	return already
+}
+
+// blockedAfter is how often an operation that has not ended is suspected of waiting for our own stop.
+const blockedAfter = time.Second
+
+// unblocking watches an operation on a unit until end is called. The stop of our own service may come at any
+// moment of it, and waits for it; systemd lets no job of an ordered unit begin before that stop has ended, not even a start.
+func (r *Runner) unblocking(ctx context.Context, unit string) (end func()) {
+	if r.own == "" {
+		return func() {}
+	}
+	over := make(chan struct{})
+	var watcher sync.WaitGroup
+	watcher.Go(func() {
+		for {
+			select {
+			case <-over:
+				return
+			case <-time.After(blockedAfter):
+				r.unblock(ctx, unit)
+			}
+		}
+	})
+	return func() {
+		close(over)
+		watcher.Wait()
+	}
+}
+
+// unblock takes the order from a unit, and from those that wait to be started with it, if our own service is being stopped.
+// Others that run keep theirs: at power-off systemd would stop them at once.
+func (r *Runner) unblock(ctx context.Context, unit string) {
+	if own, err := r.show(ctx, r.own); err != nil || !own.Job || own.Active != "deactivating" {
+		return
+	}
+	r.ordering.Lock()
+	defer r.ordering.Unlock()
+	freed := r.unorder(unit)
+	if others := r.ordered(); len(others) > 0 {
+		list, _ := r.showAll(ctx, others...) // asked again at the next look
+		for i, u := range list {
+			if u.Job && !u.Running() {
+				freed = r.unorder(others[i]) || freed
+			}
+		}
+	}
+	if freed {
+		r.reload(ctx)
+	}
 }
 
 // reload has systemd read its files again.

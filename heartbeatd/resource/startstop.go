@@ -69,6 +69,7 @@ func (r *Runner) carryOut(ctx context.Context, t target, op string, p program) R
 	if t.unit == "" {
 		return r.run(ctx, p)
 	}
+	defer r.unblocking(ctx, t.unit)()
 	if op == "stop" {
 		if r.freeToStop(ctx, t) {
 			return Result{Path: p.path, Args: p.args}

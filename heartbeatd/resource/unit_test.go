@@ -353,6 +353,36 @@ func TestOrderAtPowerOff(t *testing.T) {
 	}
 }
 
+// Our own stop may begin when an operation has: systemd then holds that back, until the order is gone.
+func TestOwnStopDuringAnOperation(t *testing.T) {
+	for op, want := range map[string]string{"start": "active", "stop": "inactive"} {
+		t.Run(op, func(t *testing.T) {
+			e := withSystemd(t, Options{})
+			e.r.own = "heartbeat.service"
+			e.unit("heartbeat.service", "LoadState=loaded\nActiveState=active\n")
+			e.unit("db@needed.service", "LoadState=loaded\nActiveState=inactive\nJob=14\n")
+			e.unit("db@running.service", "LoadState=loaded\nActiveState=active\nJob=15\n")
+			e.unit("db@idle.service", "LoadState=loaded\nActiveState=inactive\n")
+			e.r.Order(t.Context(), group("node1", "web", "db::needed", "db::running", "db::idle"))
+			if op == "stop" {
+				e.unit("web.service", "LoadState=loaded\nActiveState=active\n")
+			}
+			e.unit("web.service."+op, `printf 'LoadState=loaded\nActiveState=deactivating\nJob=12\n' >$d/heartbeat.service
+for _ in $(seq 300); do
+	if [ $(grep -c daemon-reload $CALLS) = 2 ]; then state $u `+want+`; exit; fi
+	sleep 0.1
+done
+false`)
+			if res := e.r.operate(t.Context(), ParseWord("web"), op, e.r.o.HaDir, nil); !res.OK() {
+				t.Errorf("it waited in vain: %+v", res)
+			}
+			if got, keep := e.r.ordered(), []string{"db@idle.service", "db@running.service"}; !slices.Equal(got, keep) {
+				t.Errorf("ordered are %q, want %q", got, keep)
+			}
+		})
+	}
+}
+
 // Agents hear our limits in milliseconds.
 func TestAgentsKnowTheLimit(t *testing.T) {
 	e := newEnv(t, Options{StartTimeout: 2 * time.Minute, StopTimeout: 90 * time.Second, StatusTimeout: -1})

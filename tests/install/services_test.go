@@ -178,6 +178,14 @@ systemctl daemon-reload`, "sh", version)
 	}
 	b.must("systemctl", "unmask", "nginx")
 
+	// A stop that comes while services are being started waits for them, so they must not wait for it.
+	b.must("sh", "-c", `mkdir -p $1 && printf '[Service]\nExecStartPre=/bin/sleep 3\n' >$1/slow.conf && systemctl daemon-reload`,
+		"sh", "/etc/systemd/system/apache2.service.d")
+	b.must("systemctl", "start", "heartbeat")
+	b.await("activating", "systemctl", "is-active", "apache2")
+	b.must("systemctl", "stop", "heartbeat")
+	all("inactive")
+
 	b.must("systemctl", "start", "heartbeat")
 	all("active")
 	b.must("systemctl", "start", "storage")

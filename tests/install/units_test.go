@@ -116,6 +116,7 @@ func (b *booted) try(args ...string) (string, error) {
 	defer cancel()
 	cmd := exec.CommandContext(ctx, "nsenter", append([]string{"-t", strconv.Itoa(b.pid), "-m", "-u", "-i", "-n", "-p", "-C", "-r", "-w", "--"}, args...)...)
 	cmd.Env = environment
+	cmd.WaitDelay = time.Second // only nsenter is killed at the limit, and its child holds the pipe
 	out, err := cmd.CombinedOutput()
 	return string(bytes.TrimSpace(out)), err
 }
