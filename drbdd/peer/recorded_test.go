@@ -193,6 +193,10 @@ func play(t *testing.T, tp tape) int {
 	go meta.Write(rest(tp.outMeta, wire.CmdInitialMeta))
 
 	want := bytes.TrimPrefix(tp.wantData[:end], wire.Initial.AppendHeader(nil, wire.CmdInitialData, 0, 0))
+	own := wire.OwnFeatures(wire.AllFeatures)
+	kernels := own
+	kernels.Ordered = false // all that is ours alone
+	want = bytes.Replace(want, kernels.Append(nil), own.Append(nil), 1)
 	have := make([]byte, len(want))
 	_ = data.SetReadDeadline(time.Now().Add(5 * time.Second))
 	if _, err := io.ReadFull(data, have); err != nil || !bytes.Equal(have, want) {

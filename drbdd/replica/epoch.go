@@ -16,7 +16,8 @@ import (
 // they hold extents of the activity log, and are marked when the peer is lost.
 //
 // It stays as strict as that of DRBD while the own disk is not good: the application lives on when the peer, with the
-// only good disk, loses what is in its cache.
+// only good disk, loses what is in its cache. And with protocols A and B beside a kernel, which gives all writes of an epoch to
+// its disk at once: of two to one block, the earlier could be the one that stays.
 const (
 	epochTime = 100 * time.Millisecond
 	epochRoom = 32 << 11 // sectors
@@ -51,6 +52,9 @@ func (t *transferLog) begin(r *Resource) {
 // the peer before it is.
 func (v *volume) endsEpoch(q *appReq) bool {
 	if v.r.strict || v.st.Disk != wire.UpToDate {
+		return true
+	}
+	if q.net == partTaken && !v.r.peer.dialect.Ordered {
 		return true
 	}
 	return q.FUA && (q.net != partOK || v.r.peer.dialect.Version < 95) // else the peer wrote it through its cache

@@ -11,12 +11,18 @@ import (
 
 // newRelaxed is a Primary whose peer is in sync, with the order of epochs that is the default of drbdd.
 func newRelaxed(t *testing.T, protocol byte, extents uint32) *held {
+	d := dialect
+	d.Ordered = true
+	return newRelaxedWith(t, protocol, extents, d)
+}
+
+func newRelaxedWith(t *testing.T, protocol byte, extents uint32, d wire.Dialect) *held {
 	strictOrder = false
 	defer func() { strictOrder = true }()
 	o := replica.DefaultDiskOptions()
 	o.ALExtents = extents
 	f := &held{host: newHostWith(t, true, o), got: map[uint64]replica.Errno{}}
-	f.primaryBy(protocol, dialect)
+	f.primaryBy(protocol, d)
 	return f
 }
 
@@ -86,6 +92,28 @@ func TestEpochEndsWithFUA(t *testing.T) {
 		f.answered(i+1, replica.OK, "received,")
 	}
 	f.promise(1)
+}
+
+// A kernel may write the blocks of an epoch in any order: one that it may not have written yet is written again only behind a barrier.
+func TestEpochEndsForAPeerThatReorders(t *testing.T) {
+	twice := func(f *held, ack wire.Command) {
+		for id := range uint64(2) {
+			f.writes(id+1, 8, false)
+			f.acks(ack, 8)
+			f.answered(id+1, replica.OK, "acknowledged,")
+		}
+	}
+	f := newRelaxedWith(t, 'B', 61, dialect)
+	twice(f, wire.CmdRecvAck)
+	f.promise(1)
+
+	f = newRelaxedWith(t, 'C', 61, dialect)
+	twice(f, wire.CmdWriteAck)
+	f.promises(0)
+
+	f = newRelaxed(t, 'B', 61)
+	twice(f, wire.CmdRecvAck)
+	f.promises(0)
 }
 
 // Until the peer has flushed, what it lacks after a power cut is on record, though both disks have it.

@@ -53,6 +53,8 @@ type Dialect struct {
 	// Nine tells that the peer is a DRBD 9 that speaks an older version with us: see
 	// StateReq.ToNine.
 	Nine bool
+	// Ordered tells that both sides have announced Features.Ordered.
+	Ordered bool
 	// Digest is the number of bytes of the data-integrity digest in this direction,
 	// 0 = none.
 	Digest int
@@ -69,7 +71,10 @@ func Agree(own, peer Features) (Dialect, error) {
 		return Dialect{}, errorf(Incompatible, CmdFeatures,
 			"incompatible DRBD dialects: I support %d-%d, peer supports %d-%d", own.Min, own.Max, peer.Min, peer.Max)
 	}
-	return Dialect{Version: int(min(own.Max, peer.Max)), Features: own.Flags & peer.Flags, Nine: peer.Max > MaxVersion}, nil
+	return Dialect{
+		Version: int(min(own.Max, peer.Max)), Features: own.Flags & peer.Flags,
+		Nine: peer.Max > MaxVersion, Ordered: own.Ordered && peer.Ordered,
+	}, nil
 }
 
 // HeaderSize is the number of bytes of an ordinary header.
@@ -104,15 +109,22 @@ func (d Dialect) BitmapRoom() int { return SocketBuffer - d.HeaderSize() }
 
 const featuresSize = 72
 
+// orderedMark ends the packet of a node that announces Features.Ordered. No kernel sets or reads these bytes.
+const orderedMark = "drbdd:o1"
+
 // Features is P_CONNECTION_FEATURES. Its reserved fields are zero when sent and
-// ignored when received.
+// ignored when received, but for orderedMark.
 type Features struct {
 	Min, Max uint32 // protocol versions
 	Flags    Feature
+	// Ordered: the node writes what overlaps in the order in which it came, also within an epoch.
+	Ordered bool
 }
 
 // OwnFeatures is our announcement with those flags.
-func OwnFeatures(f Feature) Features { return Features{Min: MinVersion, Max: MaxVersion, Flags: f} }
+func OwnFeatures(f Feature) Features {
+	return Features{Min: MinVersion, Max: MaxVersion, Flags: f, Ordered: true}
+}
 
 // Append appends the 72 bytes.
 func (f Features) Append(b []byte) []byte {
@@ -120,7 +132,11 @@ func (f Features) Append(b []byte) []byte {
 	b = be.AppendUint32(b, f.Min)
 	b = be.AppendUint32(b, uint32(f.Flags))
 	b = be.AppendUint32(b, f.Max)
-	return append(b, make([]byte, featuresSize-12)...)
+	b = append(b, make([]byte, featuresSize-12)...)
+	if f.Ordered {
+		copy(b[len(b)-len(orderedMark):], orderedMark)
+	}
+	return b
 }
 
 // ParseFeatures reads the 72 bytes.
@@ -129,7 +145,8 @@ func ParseFeatures(_ Dialect, b []byte) (Features, error) {
 		return Features{}, wrongSize(CmdFeatures, featuresSize, len(b))
 	}
 	be := binary.BigEndian
-	return Features{Min: be.Uint32(b), Flags: Feature(be.Uint32(b[4:])), Max: be.Uint32(b[8:])}, nil
+	ordered := string(b[featuresSize-len(orderedMark):]) == orderedMark
+	return Features{Min: be.Uint32(b), Flags: Feature(be.Uint32(b[4:])), Max: be.Uint32(b[8:]), Ordered: ordered}, nil
 }
 
 func (f Features) String() string {

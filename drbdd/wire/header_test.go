@@ -94,8 +94,8 @@ func TestAgree(t *testing.T) {
 		feat    Feature
 		err     string
 	}{
-		{Features{86, 101, 0xf}, 101, 0xf, ""},
-		{Features{86, 100, 0x15}, 100, 0x5, ""},
+		{Features{Min: 86, Max: 101, Flags: 0xf}, 101, 0xf, ""},
+		{Features{Min: 86, Max: 100, Flags: 0x15}, 100, 0x5, ""},
 		{Features{Min: 86, Max: 0}, 86, 0, ""},
 		{Features{Min: 80, Max: 90, Flags: 1}, 90, 1, ""},
 		{Features{Min: 86, Max: 122, Flags: 0xff}, 101, 0xf, ""},
@@ -114,6 +114,20 @@ func TestAgree(t *testing.T) {
 	} {
 		if f.String() != want {
 			t.Errorf("%q, want %q", f, want)
+		}
+	}
+}
+
+// Only a peer that says so keeps the order within an epoch; a kernel sends zeroes there.
+func TestOrderedIsAnnounced(t *testing.T) {
+	own := OwnFeatures(AllFeatures)
+	for want, b := range map[bool][]byte{true: own.Append(nil), false: append(own.Append(nil)[:12], make([]byte, featuresSize-12)...)} {
+		peer, err := ParseFeatures(Initial, b)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if d, err := Agree(own, peer); err != nil || d.Ordered != want {
+			t.Errorf("% x: %+v, %v", b, d, err)
 		}
 	}
 }

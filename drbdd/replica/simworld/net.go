@@ -105,8 +105,8 @@ func (w *world) tryConnect() {
 
 // connect makes a connection; each side hears of it in its own time.
 func (w *world) connect() {
-	d, err := wire.Agree(wire.Features{Min: 86, Max: w.nodes[0].version, Flags: w.nodes[0].features},
-		wire.Features{Min: 86, Max: w.nodes[1].version, Flags: w.nodes[1].features})
+	d, err := wire.Agree(wire.Features{Min: 86, Max: w.nodes[0].version, Flags: w.nodes[0].features, Ordered: true},
+		wire.Features{Min: 86, Max: w.nodes[1].version, Flags: w.nodes[1].features, Ordered: true})
 	if err != nil {
 		panic(err)
 	}
