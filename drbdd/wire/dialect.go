@@ -109,7 +109,8 @@ func (d Dialect) BitmapRoom() int { return SocketBuffer - d.HeaderSize() }
 
 const featuresSize = 72
 
-// orderedMark ends the packet of a node that announces Features.Ordered. No kernel sets or reads these bytes.
+// orderedMark ends the packet of a node that announces Features.Ordered.
+// DRBD reserves these bytes; 8.4 sends zeroes there and takes the mark.
 const orderedMark = "drbdd:o1"
 
 // Features is P_CONNECTION_FEATURES. Its reserved fields are zero when sent and
