@@ -112,6 +112,9 @@ func attachLoop(file *os.File, sector, flags uint32) (*os.File, int, error) {
 			return nil, 0, fmt.Errorf("no free loop device: %w", err)
 		}
 		f, err := os.OpenFile(fmt.Sprintf("/dev/loop%d", n), os.O_RDWR, 0)
+		if errors.Is(err, unix.ENXIO) || errors.Is(err, unix.ENOENT) {
+			continue // a drbdd has just removed its loop device
+		}
 		if err != nil {
 			return nil, 0, err
 		}
