@@ -119,7 +119,7 @@ func (d *Device) Handover(ctx context.Context) error {
 
 func (d *Device) closeLoop() {
 	if d.lp != nil {
-		d.lp.f.Close()
+		d.lp.release()
 		d.lp = nil
 	}
 }
@@ -168,7 +168,7 @@ func Clean(file, node string) error {
 		if l, err := openLoop(n); err == nil {
 			devnode.Leave(node, l.dev)
 			l.clear()
-			l.f.Close()
+			l.release()
 		}
 	}
 	if there {

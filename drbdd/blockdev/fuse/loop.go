@@ -21,23 +21,16 @@ type loop struct {
 	f      *os.File
 	number int
 	dev    uint64 // as stat has it
+
+	madeNode bool // we created /dev/loopN, so the kernel does not remove it
 }
 
 func (l *loop) path() string { return fmt.Sprintf("/dev/loop%d", l.number) }
 
 // attachLoop finds a free loop device and puts it on the opened file, with direct I/O.
 func attachLoop(file int, name string, info blockdev.Info) (*loop, error) {
-	ctl, err := os.OpenFile("/dev/loop-control", os.O_RDWR, 0)
-	if err != nil {
-		return nil, fmt.Errorf("no loop devices: %w", err)
-	}
-	defer ctl.Close()
 	for range 50 {
-		n, err := unix.IoctlRetInt(int(ctl.Fd()), unix.LOOP_CTL_GET_FREE)
-		if err != nil {
-			return nil, fmt.Errorf("no free loop device: %w", err)
-		}
-		l, err := openLoop(n)
+		l, err := unusedLoop()
 		if err != nil {
 			return nil, err
 		}
@@ -55,8 +48,11 @@ func attachLoop(file int, name string, info blockdev.Info) (*loop, error) {
 		if err == nil {
 			err = l.wantDirect()
 		}
+		if err == nil && !info.ReadOnly { // a read-only loop device has no write cache
+			err = l.resetQueue()
+		}
 		if err != nil {
-			l.f.Close()
+			l.release()
 			return nil, fmt.Errorf("attach %s: %w", l.path(), err)
 		}
 		return l, nil
@@ -75,6 +71,7 @@ func openLoop(n int) (*loop, error) {
 		if err := unix.Mknod(l.path(), unix.S_IFBLK|0o660, int(dev)); err != nil {
 			return nil, fmt.Errorf("make %s: %w", l.path(), err)
 		}
+		l.madeNode = true
 	}
 	if !devnode.IsDevice(l.path(), dev) { // one that was made by hand
 		return nil, fmt.Errorf("%s is not loop device %d, whose number is %s: remove it", l.path(), n, devnode.Number(dev))

@@ -1,0 +1,109 @@
+package fuse
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"strings"
+
+	"golang.org/x/sys/unix"
+
+	"example.org/classicha.git/drbdd/blockdev/devnode"
+)
+
+// A loop device keeps its queue settings and its partitions when it is detached. One that an earlier user
+// set to "write through" drops every flush, so each device gets a loop device that is created for it.
+// The numbers are far above those that losetup hands out, which always takes the lowest free one.
+const (
+	firstOwnLoop = 1000
+	lastOwnLoop  = 4095 // with the largest loop.max_part, the minors end here
+)
+
+const loopControl = "/dev/loop-control"
+
+// createLoop is newLoop; a test replaces it to stand for a container that may only use existing devices.
+var createLoop = newLoop
+
+// unusedLoop opens a loop device that is not attached: a new one if possible, else any free one.
+func unusedLoop() (*loop, error) {
+	ctl, err := os.OpenFile(loopControl, os.O_RDWR, 0)
+	if err != nil {
+		return nil, fmt.Errorf("no loop devices: %w", err)
+	}
+	defer func() { _ = ctl.Close() }()
+	if l, err := createLoop(int(ctl.Fd())); err == nil {
+		return l, nil
+	}
+	n, err := unix.IoctlRetInt(int(ctl.Fd()), unix.LOOP_CTL_GET_FREE)
+	if err != nil {
+		return nil, fmt.Errorf("no free loop device: %w", err)
+	}
+	return openLoop(n)
+}
+
+// newLoop creates a loop device and opens it. An unused device in our range was left by a process that
+// was killed; it is removed and created again, so such devices do not accumulate.
+func newLoop(ctl int) (*loop, error) {
+	for n := firstOwnLoop; n <= lastOwnLoop; n++ {
+		err := unix.IoctlSetInt(ctl, unix.LOOP_CTL_ADD, n)
+		if errors.Is(err, unix.EEXIST) && unix.IoctlSetInt(ctl, unix.LOOP_CTL_REMOVE, n) == nil {
+			err = unix.IoctlSetInt(ctl, unix.LOOP_CTL_ADD, n)
+		}
+		if errors.Is(err, unix.EEXIST) {
+			continue
+		}
+		if err != nil {
+			return nil, err
+		}
+		l, err := openLoop(n)
+		if errors.Is(err, unix.ENXIO) || errors.Is(err, os.ErrNotExist) {
+			continue // another drbdd took it for a leftover
+		}
+		if err != nil {
+			_ = unix.IoctlSetInt(ctl, unix.LOOP_CTL_REMOVE, n)
+		}
+		return l, err
+	}
+	return nil, errors.New("all loop device numbers are in use")
+}
+
+// release closes the loop device and removes it if it is one of ours. The kernel refuses the removal
+// while the device is open or attached; newLoop removes it later.
+func (l *loop) release() {
+	_ = l.f.Close()
+	if l.number < firstOwnLoop {
+		return
+	}
+	ctl, err := os.OpenFile(loopControl, os.O_RDWR, 0)
+	if err != nil {
+		return
+	}
+	defer func() { _ = ctl.Close() }()
+	if unix.IoctlSetInt(int(ctl.Fd()), unix.LOOP_CTL_REMOVE, l.number) == nil && l.madeNode {
+		_ = os.Remove(l.path())
+	}
+}
+
+// resetQueue undoes what an earlier user or a udev rule has set. Only the write cache decides whether
+// data is safe, so only that setting can fail.
+func (l *loop) resetQueue() error {
+	dir := "/sys/dev/block/" + devnode.Number(l.dev) + "/queue/"
+	get := func(name string) string {
+		b, _ := os.ReadFile(dir + name)
+		return strings.TrimSpace(string(b))
+	}
+	set := func(name, value string) error { return os.WriteFile(dir+name, []byte(value), 0o600) }
+	if most := get("discard_max_hw_bytes"); most != get("discard_max_bytes") {
+		_ = set("discard_max_bytes", most) // refused if it is 0: the device then offers no discards
+	}
+	if l.number < firstOwnLoop && set("max_sectors_kb", "0") != nil { // 0 is the default, since Linux 6.3
+		_ = set("max_sectors_kb", get("max_hw_sectors_kb"))
+	}
+	if get("write_cache") != "write through" {
+		return nil
+	}
+	if err := set("write_cache", "write back"); err != nil {
+		return fmt.Errorf("it is set to \"write through\" and would drop every flush (%w); on the host, run: echo write back >%swrite_cache", err, dir)
+	}
+	return nil
+}
