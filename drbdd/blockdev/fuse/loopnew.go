@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"strconv"
 	"strings"
 
 	"golang.org/x/sys/unix"
@@ -94,7 +95,9 @@ func (l *loop) resetQueue() error {
 	}
 	set := func(name, value string) error { return os.WriteFile(dir+name, []byte(value), 0o600) }
 	if most := get("discard_max_hw_bytes"); most != get("discard_max_bytes") {
-		_ = set("discard_max_bytes", most) // refused if it is 0: the device then offers no discards
+		// The kernel wants a multiple of the granularity. It refuses any value after a 0, so discards then stay off.
+		n, _ := strconv.ParseUint(most, 10, 64)
+		_ = set("discard_max_bytes", strconv.FormatUint(n&^(1<<20-1), 10))
 	}
 	if l.number < firstOwnLoop && set("max_sectors_kb", "0") != nil { // 0 is the default, since Linux 6.3
 		_ = set("max_sectors_kb", get("max_hw_sectors_kb"))
