@@ -40,6 +40,11 @@ const (
 	FUA   Flags = 1 << iota // Write, Discard, WriteZeroes: complete only when this is stable
 	Unmap                   // WriteZeroes: the space may be given back, as long as it reads as zeroes
 	Fast                    // WriteZeroes: ErrUnsupported rather than writing zeroes as data, which whoever asks can do as well
+	// Hole, on WriteZeroes with Unmap, says that the request may stand for a discard, so it must not allocate space.
+	// A mirror refuses it where it refuses discards. A disk that cannot unmap overwrites only blocks that hold data.
+	Hole
+	Trim    // with Hole: a disk may use discards that do not guarantee zeroes, and then checks the result
+	Trusted // with Trim: aligned discards are known to read as zeroes, so the check is left out
 )
 
 // Errors of requests are errnos, because that is what the kernel, NBD and DRBD's
@@ -128,6 +133,9 @@ func (r *Request) String() string {
 	}
 	if r.Flags&Fast != 0 {
 		s += " fast"
+	}
+	if r.Flags&Hole != 0 {
+		s += " hole"
 	}
 	return s
 }

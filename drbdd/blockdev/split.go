@@ -99,6 +99,9 @@ func (j *splitJob) piece() *Request {
 	c.Off, c.Len = p.Off+j.begun, min(j.limit, p.Len-j.begun)
 	if p.Op.HasData() {
 		c.Data = p.Data[j.begun : j.begun+c.Len]
+	} else {
+		// Cut at multiples of the limit: a thin volume does not free a chunk that two pieces share.
+		c.Len = min(c.Len, j.limit-c.Off%j.limit)
 	}
 	j.begun += c.Len
 	return c

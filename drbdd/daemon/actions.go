@@ -23,6 +23,7 @@ func (r *resource) begin(vol int, req *blockdev.Request) replica.Request {
 		e.Op = replica.Discard
 	case blockdev.WriteZeroes:
 		e.Op, e.Unmap = replica.Zero, req.Flags&blockdev.Unmap != 0
+		e.Hole = req.Flags&blockdev.Hole != 0
 	}
 	return e
 }

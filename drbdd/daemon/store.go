@@ -166,14 +166,8 @@ func (st *store) read(at *replica.Attach) error {
 	st.where.uuid = md.Super.DeviceUUID
 	i := st.data.Info()
 	at.MaxBioSize = uint32(i.IOLimit())
-	at.CanDiscard, at.DiscardZeroes = i.Discard, i.DiscardZeroes
+	at.CanDiscard, at.DiscardZeroes, at.DiscardGranularity = i.Discard, i.DiscardZeroes, uint32(st.data.DiscardGranularity())
 	at.Limits = wire.QueueLimits{PhysicalBlock: uint32(i.BlockSize), LogicalBlock: uint32(i.BlockSize), IOMin: uint32(i.BlockSize)}
-	if i.Discard {
-		at.Limits.Discard = 1
-	}
-	if i.DiscardZeroes {
-		at.Limits.DiscardZeroes = 1
-	}
 	return nil
 }
 
@@ -212,9 +206,8 @@ func (st *store) submit(r *resource, a replica.Disk) {
 		q.Op = blockdev.Discard
 	case replica.Zero:
 		q.Op = blockdev.WriteZeroes
-		if a.Unmap {
-			q.Flags |= blockdev.Unmap
-		}
+		q.Flags |= zeroFlags(a)
+		q.zeroing = st.data
 	}
 	if q.x = r.bufs.use(a.Buf); q.x != nil {
 		q.Data = q.x.data[:a.Size]
@@ -230,6 +223,8 @@ type diskCall struct {
 	loop *loop
 	x    *payload // nil: it has no data
 	ok   bool
+
+	zeroing *disk.Disk // the disk of a Zero action
 }
 
 func diskCallDone(req *blockdev.Request, err error) {
@@ -240,7 +235,7 @@ func diskCallDone(req *blockdev.Request, err error) {
 
 // diskDone ends a call in the loop: the payload is let go before the core hears of it.
 func (r *resource) diskDone(q *diskCall) replica.DiskDone {
-	done := replica.DiskDone{ID: q.ID, OK: q.ok}
+	done := replica.DiskDone{ID: q.ID, OK: q.ok, DiscardLeftData: q.zeroing != nil && q.zeroing.DiscardLeftData()}
 	r.bufs.unuse(q.x)
 	*q = diskCall{}
 	r.calls = append(r.calls, q)

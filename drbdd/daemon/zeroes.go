@@ -6,7 +6,22 @@ import (
 	"golang.org/x/sys/unix"
 
 	"example.org/classicha.git/drbdd/blockdev"
+	"example.org/classicha.git/drbdd/replica"
 )
+
+// zeroFlags are the flags of the disk request for a Zero action.
+func zeroFlags(a replica.Disk) blockdev.Flags {
+	f := [...]blockdev.Flags{
+		replica.NotSparse:      0,
+		replica.SparseCompared: blockdev.Hole,
+		replica.SparseChecked:  blockdev.Hole | blockdev.Trim,
+		replica.SparseTrusted:  blockdev.Hole | blockdev.Trim | blockdev.Trusted,
+	}[a.Sparse]
+	if a.Unmap {
+		f |= blockdev.Unmap
+	}
+	return f
+}
 
 // zeroWindow is how many pieces of a zeroing that is written as data are under way.
 const zeroWindow = 4

@@ -45,6 +45,9 @@ type Disk struct {
 	block bool
 	align int // of memory, offsets and lengths
 
+	discards discardLimits
+	leftData atomic.Bool // see DiscardLeftData
+
 	mu   sync.Mutex
 	info blockdev.Info
 

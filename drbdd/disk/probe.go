@@ -25,19 +25,12 @@ func (d *Disk) probe(opt Options) error {
 			return fmt.Errorf("ask for the block size: %w", err)
 		}
 		info.BlockSize, d.align = n, n
-		// Zeroing with unmap gives discarded ranges a content that both replicas share, so it
-		// is preferred; the kernel says whether the device does it by itself.
-		info.DiscardZeroes = d.queueLimit("write_zeroes_max_bytes") > 0
-		info.Discard = info.DiscardZeroes || d.queueLimit("discard_max_bytes") > 0
 		if ro, err := unix.IoctlGetInt(d.fd, unix.BLKROGET); err == nil && ro != 0 {
 			info.ReadOnly = true
 		}
-	} else {
-		if !opt.Buffered {
-			d.align = fileAlign(d.fd)
-			info.BlockSize = max(info.BlockSize, d.align)
-		}
-		info.Discard, info.DiscardZeroes = true, true
+	} else if !opt.Buffered {
+		d.align = fileAlign(d.fd)
+		info.BlockSize = max(info.BlockSize, d.align)
 	}
 	if opt.BlockSize > info.BlockSize {
 		info.BlockSize = opt.BlockSize
@@ -50,6 +43,7 @@ func (d *Disk) probe(opt Options) error {
 	if err := info.Valid(); err != nil {
 		return err
 	}
+	d.probeDiscards(&info)
 	d.info = info
 	return nil
 }
@@ -66,20 +60,25 @@ func fileAlign(fd int) int {
 
 // queueLimit reads a setting of the device's queue; 0 when there is none.
 func (d *Disk) queueLimit(name string) int64 {
+	n, ok := d.sysfsNumber("queue/" + name)
+	if !ok {
+		n, _ = d.sysfsNumber("../queue/" + name) // a partition has its disk's queue
+	}
+	return n
+}
+
+// sysfsNumber reads a number from a file in the device's directory in sysfs.
+func (d *Disk) sysfsNumber(name string) (n int64, ok bool) {
 	var st unix.Stat_t
 	if unix.Fstat(d.fd, &st) != nil {
-		return 0
+		return 0, false
 	}
-	dir := fmt.Sprintf("/sys/dev/block/%d:%d", unix.Major(st.Rdev), unix.Minor(st.Rdev))
-	for _, sub := range []string{"/queue/", "/../queue/"} { // a partition has its disk's queue
-		b, err := os.ReadFile(dir + sub + name)
-		if err != nil {
-			continue
-		}
-		n, _ := strconv.ParseInt(strings.TrimSpace(string(b)), 10, 64)
-		return n
+	b, err := os.ReadFile(fmt.Sprintf("/sys/dev/block/%d:%d/%s", unix.Major(st.Rdev), unix.Minor(st.Rdev), name))
+	if err != nil {
+		return 0, false
 	}
-	return 0
+	n, err = strconv.ParseInt(strings.TrimSpace(string(b)), 10, 64)
+	return n, err == nil
 }
 
 func (d *Disk) size() (int64, error) {

@@ -21,14 +21,15 @@ func (d *Disk) carryOut(r *blockdev.Request) error {
 		return d.pread(r.Data, r.Off)
 	case blockdev.Write:
 		return d.pwrite(r.Data, r.Off, r.Flags&blockdev.FUA != 0)
-	case blockdev.Discard:
-		if err := d.discard(r.Off, r.Len); err != nil {
-			return err
-		}
-	case blockdev.WriteZeroes:
-		if err := d.zero(r.Off, r.Len, r.Flags&blockdev.Unmap != 0); err != nil {
-			return err
-		}
+	}
+	var err error
+	if r.Op == blockdev.Discard || r.Flags&blockdev.Hole != 0 {
+		err = d.free(r)
+	} else {
+		err = d.zero(r.Off, r.Len, r.Flags&blockdev.Unmap != 0)
+	}
+	if err != nil {
+		return err
 	}
 	if r.Flags&blockdev.FUA != 0 {
 		return d.fdatasync()
@@ -110,24 +111,6 @@ func (d *Disk) fallocate(mode uint32, off, n int64) error {
 	}
 }
 
-// discard gives space back. A hole in a file and an unmapped range of a device that zeroes
-// read as zeroes; only a device that cannot do that gets the bare command.
-func (d *Disk) discard(off, n int64) error {
-	if d.Info().DiscardZeroes {
-		if err := d.fallocate(unix.FALLOC_FL_PUNCH_HOLE, off, n); !refused(err) {
-			return err
-		}
-		// Discard was promised to read as zeroes; what the device cannot unmap is written.
-		return d.zero(off, n, false)
-	}
-	arg := [2]uint64{uint64(off), uint64(n)}
-	_, _, e := unix.Syscall(unix.SYS_IOCTL, uintptr(d.fd), ioctlDiscard, uintptr(unsafe.Pointer(&arg)))
-	if e != 0 {
-		return e
-	}
-	return nil
-}
-
 // zero makes the range read as zeroes: as a hole when it may and can be, by the device's
 // or file system's own means, or by writing.
 func (d *Disk) zero(off, n int64, unmap bool) error {
@@ -139,6 +122,11 @@ func (d *Disk) zero(off, n int64, unmap bool) error {
 	if err := d.fallocate(unix.FALLOC_FL_ZERO_RANGE, off, n); !refused(err) {
 		return err
 	}
+	return d.writeZeroes(off, n)
+}
+
+// writeZeroes writes zeroes as data.
+func (d *Disk) writeZeroes(off, n int64) error {
 	for n > 0 {
 		k := min(n, int64(len(zeroes)))
 		if err := d.pwrite(zeroes[:k], off, false); err != nil {

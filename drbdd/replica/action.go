@@ -41,6 +41,7 @@ type Disk struct {
 	Size       uint32 // bytes
 	FUA        bool
 	Unmap      bool
+	Sparse     Sparse // Zero
 	Buf        Buf
 	Digest     string
 	WantZeroes bool

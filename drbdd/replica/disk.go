@@ -23,9 +23,9 @@ type backing struct {
 	sized   int    // sizings, when the size was recorded last
 	limits  wire.QueueLimits
 	maxBio  uint32
-	discard bool // discards work
-	zeroes  bool // what was discarded reads as zeroes
 	name    string
+
+	discards discards
 
 	grown   *metadata.Layout // where the metadata belongs on the disk that has grown
 	shrunk  *Capacity        // what is left of the disk: its metadata may be cut off
@@ -102,6 +102,7 @@ func (io *diskIO) ended(done DiskDone) {
 			b.dirtyWrites++
 		}
 	}
+	b.noteDiscard(done)
 	io.then(done)
 	b.idle()
 }

@@ -39,6 +39,7 @@ type Request struct {
 	Size   uint32 // bytes
 	FUA    bool
 	Unmap  bool // Zero
+	Hole   bool // Zero with Unmap: it may stand for a discard (see discard.go)
 	Buf    Buf  // Write: the data; Read: the room for it
 }
 
@@ -51,6 +52,8 @@ type DiskDone struct {
 	Buf    Buf
 	Digest []byte
 	Zeroes bool
+	// DiscardLeftData reports that a checked discard on this disk did not read as zeroes.
+	DiscardLeftData bool
 }
 
 // MetaDone is the end of action Meta: all its writes are stable, or not OK.
@@ -157,6 +160,8 @@ type (
 		MaxBioSize uint32
 		// DiscardZeroes: what is discarded reads as zeroes. CanDiscard: discard works.
 		CanDiscard, DiscardZeroes bool
+		// DiscardGranularity is the smallest range that a discard frees, in bytes; 0 if unknown.
+		DiscardGranularity uint32
 		// Name is for the log: sda1.
 		Name string
 	}

@@ -203,7 +203,7 @@ func (v *volume) write(q *appReq) {
 	if v.replicates() && q.Size > r.sendLimit(q.Op) && v.oversized(q) {
 		return
 	}
-	if r.peer.up && v.st.Conn >= wire.Connected && !r.canSend(q.Op) {
+	if r.peer.up && v.st.Conn >= wire.Connected && !r.canSend(q.Op) || v.refusesDiscard(q) {
 		v.answerWrite(q, ENOTSUP)
 		return
 	}
@@ -266,12 +266,7 @@ func (v *volume) issue(q *appReq, local, remote bool) {
 	}
 	if local {
 		q.local = partPending
-		d := Disk{Op: q.Op, Sector: q.Sector, Size: q.Size, FUA: q.FUA, Unmap: q.Unmap, Buf: q.Buf}
-		if q.Op == Discard && !(b.discard && b.zeroes) {
-			// Both disks have to read the same afterwards.
-			d.Op, d.Unmap = Zero, true
-		}
-		b.submit(d, func(done DiskDone) { v.localWritten(q, b, done.OK) })
+		b.submit(q.diskAction(b), func(done DiskDone) { v.localWritten(q, b, done.OK) })
 	} else {
 		v.leaveDisk(q)
 	}

@@ -56,7 +56,12 @@ func (v *volume) askFor(n int) {
 			rs.next = bit + 1
 			continue
 		}
-		size := v.piece(bit, min(uint64(n)-sent, limit-rs.pages))
+		var size uint32
+		if thin := v.thinBlocks(); thin == 0 {
+			size = v.piece(bit, min(uint64(n)-sent, limit-rs.pages))
+		} else if size = v.thinPiece(bit, thin); rs.pages > 0 && rs.pages+uint64(size)/4096 > limit {
+			break // wait for room, because a part of the piece could not be discarded
+		}
 		rs.next = bit + (uint64(size)+4095)/4096
 		v.ask(bit*8, size)
 		sent += (uint64(size) + 4095) / 4096
@@ -64,13 +69,29 @@ func (v *volume) askFor(n int) {
 	rs.pace.Sent(int(sent))
 }
 
+// maxPiece is the size in bytes of the largest resync request.
+func (v *volume) maxPiece() uint64 {
+	if v.peer.maxBio >= 4096 {
+		return uint64(min(v.maxIO(), v.peer.maxBio))
+	}
+	return uint64(v.maxIO())
+}
+
+// thinPiece is how many bytes from a set bit on are requested at once with rs-discard-granularity. The piece ends at
+// the next multiple of thin blocks, even if the rate allows fewer: the target can only discard whole units.
+func (v *volume) thinPiece(bit, thin uint64) uint32 {
+	bm := v.dsk.bm
+	end := min(bit-bit%thin+thin, bit+v.maxPiece()/4096, (bit|4095)+1, bm.Bits()) // not beyond a resync extent
+	next := bit + 1
+	for next < end && bm.Test(next) && !v.rs.skip[next] {
+		next++
+	}
+	return uint32(min((next-bit)*4096, (v.size-bit*8)*512))
+}
+
 // piece is how many bytes from a set bit on are asked for at once (section 13).
 func (v *volume) piece(bit, pages uint64) uint32 {
-	b := v.dsk
-	maxBio := uint64(v.maxIO())
-	if v.peer.maxBio >= 4096 {
-		maxBio = min(maxBio, uint64(v.peer.maxBio))
-	}
+	b, maxBio := v.dsk, v.maxPiece()
 	size, align := uint64(4096), uint(1)
 	for size+4096 <= maxBio && size/4096 < pages {
 		if bit*8&(1<<(align+3)-1) != 0 {
@@ -132,7 +153,7 @@ func (v *volume) requestBlock(x *rsBlock) {
 		return
 	}
 	cmd := wire.CmdRSDataRequest
-	if g := b.opts.RSDiscard; g > 0 && size == g && d.Features&wire.FeatThinResync != 0 && d.Version >= 101 {
+	if v.thinBlocks() > 0 {
 		cmd = wire.CmdRSThinReq
 	}
 	v.send(cmd, req)
@@ -164,7 +185,7 @@ func (v *volume) gotResyncData(p Packet, d wire.Data) {
 	v.writeSynced(n, d.Sector, p.Size, Disk{Op: Write, Sector: d.Sector, Size: p.Size, Buf: p.Buf}, b)
 }
 
-// gotDeallocated zeroes what is zero on the source.
+// gotDeallocated frees what is zero on the source.
 func (v *volume) gotDeallocated(d wire.BlockDesc) {
 	if !inside(v, d.Sector, d.Size) {
 		v.r.protocolError("P_RS_DEALLOCATED beyond end of local disk: %ds + %d", d.Sector, d.Size)
@@ -173,7 +194,11 @@ func (v *volume) gotDeallocated(d wire.BlockDesc) {
 	if rs := v.rs; rs != nil {
 		rs.arrived += uint64(d.Size / 512)
 	}
-	v.writeSynced(v.r.peer.number, d.Sector, d.Size, Disk{Op: Zero, Unmap: true, Sector: d.Sector, Size: d.Size}, v.dsk)
+	disk := Disk{Sector: d.Sector, Size: d.Size}
+	if b := v.dsk; !b.gone() {
+		disk = b.freeing(disk, true)
+	}
+	v.writeSynced(v.r.peer.number, d.Sector, d.Size, disk, v.dsk)
 }
 
 // writeSynced writes a block of the source, clears its bits and tells the

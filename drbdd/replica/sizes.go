@@ -60,6 +60,7 @@ func (v *volume) maxIO() uint32 {
 func (v *volume) gotSizes(s wire.Sizes) {
 	r := v.r
 	v.peer.size, v.peer.maxBio, v.peer.grown = s.DSize, s.MaxBioSize, 0
+	v.peer.sizes = s
 	v.gotBlock(s)
 	b := v.dsk
 	if b.gone() || v.st.Disk < wire.Negotiating {

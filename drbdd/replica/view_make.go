@@ -37,7 +37,7 @@ func (v *volume) view() VolumeView {
 		w.OOS = b.bm.Count()
 		w.Degraded, w.PeerWasOutdated = b.degraded, b.attachPdsk == wire.Outdated
 		w.ALSuspended = b.al.off
-		w.CanDiscard = b.discard
+		w.CanDiscard = v.noDiscards() == ""
 		if !b.opts.Flushes {
 			w.WriteOrdering = 'd'
 			if !b.opts.Drain {
@@ -45,7 +45,7 @@ func (v *volume) view() VolumeView {
 			}
 		}
 	} else {
-		w.CanDiscard = v.r.peer.up && v.r.peer.dialect.Features&wire.FeatTrim != 0
+		w.CanDiscard = v.r.peer.up && v.noDiscards() == ""
 	}
 	w.Progress = v.progress()
 	return w

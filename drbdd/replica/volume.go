@@ -19,6 +19,8 @@ type volume struct {
 	count         Counters
 	discardMyData bool // after a split brain: see discarded
 
+	discardsRefused string // why the last discard was refused, so that each cause is logged once
+
 	dsk        *backing
 	whenClosed []func() // commands that wait for the disk to be gone
 	unrecorded unrecorded
@@ -48,6 +50,8 @@ type volume struct {
 
 // peerInfo is what the peer told of its volume on this connection.
 type peerInfo struct {
+	sizes wire.Sizes // its last P_SIZES
+
 	uuids      *wire.UUIDs // nil: not told
 	size       uint64      // d_size, sectors
 	grown      uint64      // sectors that the device gets: see growWithPeer

@@ -209,8 +209,8 @@ func (s *session) reply(unique uint64, errno syscall.Errno, out []byte) {
 }
 
 // fallocate: the loop device sends PUNCH_HOLE for discards, but also for those write-zeroes
-// that may unmap. So a hole must read as zeroes, and only zeroes may be asked for. Where there is
-// no short way the kernel writes the zeroes itself, and a discard, which has no need of them, ends.
+// that may unmap. So a hole must read as zeroes, and it must not allocate space (blockdev.Hole). If the
+// backend refuses it, the kernel writes explicit zeroes itself, and a discard ends without effect.
 //
 // The loop driver of Linux 6.10 and later does not ask again then, until the device is made again; writing the zeroes
 // instead would send all the free space of a file system to the peer, each time that fstrim runs. (It cannot be
@@ -218,7 +218,7 @@ func (s *session) reply(unique uint64, errno syscall.Errno, out []byte) {
 func (s *session) fallocate(unique uint64, a fallocArgs) {
 	switch a.mode {
 	case fallocKeepSize | fallocPunchHole:
-		s.submit(unique, blockdev.WriteZeroes, blockdev.Unmap|blockdev.Fast, a.off, a.length, nil)
+		s.submit(unique, blockdev.WriteZeroes, blockdev.Unmap|blockdev.Fast|blockdev.Hole, a.off, a.length, nil)
 	case fallocKeepSize | fallocZeroRange:
 		s.submit(unique, blockdev.WriteZeroes, blockdev.Fast, a.off, a.length, nil)
 	default:
@@ -278,7 +278,7 @@ func completed(r *blockdev.Request, err error) {
 	errno := blockdev.Errno(err)
 	if errno == syscall.EOPNOTSUPP && r.Flags&blockdev.Fast != 0 {
 		s.refused.Do(func() {
-			s.log("a discard was refused: the peer cannot be told of zeroes (data-integrity-alg, or an old release). Discards and fstrim work again when it can, after the next secondary and primary")
+			s.log("a discard was refused: the peer cannot be told of zeroes (data-integrity-alg, or an old release), or a backing device cannot discard. Discards and fstrim work again when it can, after the next secondary and primary")
 		})
 	}
 	switch {

@@ -215,7 +215,7 @@ func (q *queue) errno(op blockdev.Op, err error) syscall.Errno {
 	no := blockdev.Errno(err)
 	if no == syscall.EOPNOTSUPP && op == blockdev.Discard {
 		q.refused.Do(func() {
-			q.log("a discard was refused: the peer's release is too old to be told of it. Discards and fstrim work again with a newer one")
+			q.log("a discard was refused: the peer's release is too old to be told of it, or a backing device cannot discard. Discards and fstrim work again when both nodes support them")
 		})
 	}
 	return no

@@ -1,0 +1,139 @@
+package disk
+
+import (
+	"bytes"
+	"errors"
+	"unsafe"
+
+	"golang.org/x/sys/unix"
+
+	"example.org/classicha.git/drbdd/blockdev"
+)
+
+// discardLimits describes the discards of a block device.
+type discardLimits struct {
+	granularity int64 // bytes of the unit that the device frees; it may ignore parts of a unit
+	alignment   int64 // offset of the first unit; not 0 in a partition that begins within a unit
+	plainThin   bool  // a dm-thin volume without an external origin: a discarded unit reads as zeroes
+}
+
+// aligned is the part of a range that consists of whole units. It is empty, at the end of the range, if there is none.
+func (l discardLimits) aligned(off, n int64) (from, to int64) {
+	g := l.granularity
+	from = off + ((l.alignment-off)%g+g)%g
+	to = from + (off+n-from)/g*g
+	if to <= from {
+		return off + n, off + n
+	}
+	return from, to
+}
+
+// probeDiscards finds out whether the device frees space, and whether it guarantees zeroes there.
+func (d *Disk) probeDiscards(info *blockdev.Info) {
+	d.discards.granularity = int64(info.BlockSize)
+	if !d.block {
+		// A hole after the end of the file changes nothing, and shows whether the file system has holes.
+		info.Discard = info.ReadOnly || !refused(d.fallocate(unix.FALLOC_FL_PUNCH_HOLE, info.Size+int64(info.BlockSize), 1))
+		info.DiscardZeroes = info.Discard
+		return
+	}
+	// WRITE ZEROES alone frees nothing. Together with discards it unmaps, and guarantees zeroes.
+	info.Discard = d.queueLimit("discard_max_bytes") > 0
+	info.DiscardZeroes = info.Discard && d.queueLimit("write_zeroes_max_bytes") > 0
+	if g := d.queueLimit("discard_granularity"); g > 0 && g%int64(info.BlockSize) == 0 {
+		d.discards.granularity = g
+		d.discards.alignment, _ = d.sysfsNumber("discard_alignment")
+	}
+	d.discards.plainThin = info.Discard && !info.DiscardZeroes && d.isPlainThin()
+}
+
+// DiscardGranularity is the size in bytes of the smallest range that a discard frees.
+func (d *Disk) DiscardGranularity() int64 { return d.discards.granularity }
+
+// DiscardLeftData reports whether a range was ever found not to read as zeroes after it was discarded.
+func (d *Disk) DiscardLeftData() bool { return d.leftData.Load() }
+
+// free carries out a Discard, or a WriteZeroes with the flag Hole. It writes only over blocks that hold data, so it
+// allocates nothing.
+func (d *Disk) free(r *blockdev.Request) error {
+	info := d.Info()
+	if info.DiscardZeroes {
+		if err := d.fallocate(unix.FALLOC_FL_PUNCH_HOLE, r.Off, r.Len); !refused(err) {
+			return err
+		}
+	}
+	from, to := d.discards.aligned(r.Off, r.Len)
+	trim := r.Op == blockdev.Discard || r.Flags&blockdev.Trim != 0
+	if !trim || !d.block || !info.Discard || from == to {
+		_, err := d.clear(r.Off, r.End())
+		return err
+	}
+	_, head := d.clear(r.Off, from)
+	_, tail := d.clear(to, r.End())
+	if err := errors.Join(head, tail); err != nil {
+		return err
+	}
+	trusted := r.Op == blockdev.Discard || r.Flags&blockdev.Trusted != 0 || d.discards.plainThin
+	return d.discardUnits(from, to, trusted)
+}
+
+// discardUnits discards whole units. Unless the device is trusted, it reads them back and zeroes what is left.
+func (d *Disk) discardUnits(from, to int64, trusted bool) error {
+	arg := [2]uint64{uint64(from), uint64(to - from)}
+	_, _, errno := unix.Syscall(unix.SYS_IOCTL, uintptr(d.fd), ioctlDiscard, uintptr(unsafe.Pointer(&arg)))
+	switch {
+	case errno == 0 && trusted:
+		return nil
+	case errno != 0 && !refused(errno):
+		return errno
+	}
+	wrote, err := d.clear(from, to)
+	if wrote {
+		d.leftData.Store(true)
+	}
+	return err
+}
+
+// clearStep is how many bytes clear reads at a time.
+const clearStep = 1 << 20
+
+// clear makes a range read as zeroes by overwriting the blocks that do not. It reports whether there were any.
+func (d *Disk) clear(from, to int64) (wrote bool, err error) {
+	if from == to {
+		return false, nil
+	}
+	buf := alignedBytes(int(min(to-from, clearStep)))
+	block := max(d.Info().BlockSize, blockdev.PageSize)
+	for ; from < to; from += clearStep {
+		b := buf[:min(to-from, clearStep)]
+		start, end := 0, len(b) // what cannot be read is overwritten, which also repairs a bad sector
+		if d.pread(b, from) == nil {
+			start, end = nextData(b, 0, block)
+		} else {
+			clear(b)
+		}
+		for ; start < end; start, end = nextData(b, end, block) {
+			wrote = true
+			if err := d.writeZeroes(from+int64(start), int64(end-start)); err != nil {
+				return true, err
+			}
+		}
+	}
+	return wrote, nil
+}
+
+// nextData finds the next run of blocks in b, from offset at, that are not all zeroes. It is empty if there is none.
+func nextData(b []byte, at, block int) (start, end int) {
+	skip := func(i int, zero bool) int {
+		for i < len(b) {
+			n := min(block, len(b)-i)
+			if bytes.Equal(b[i:i+n], zeroes[:n]) != zero {
+				break
+			}
+			i += n
+		}
+		return i
+	}
+	start = skip(at, true)
+	return start, skip(start, false)
+}
