@@ -92,10 +92,11 @@ func (q *appReq) answered() {
 // barrierAck takes the peer's promise of an epoch.
 func (r *Resource) barrierAck(a wire.BarrierAck) {
 	t, want := &r.tl, sentEpoch{}
-	if len(t.open) > 0 {
-		want = t.open[0]
+	i := slices.IndexFunc(t.open, func(e sentEpoch) bool { return !e.acked })
+	if i >= 0 {
+		want = t.open[i]
 	}
-	if len(t.open) == 0 || want.epoch != a.Number || want.writes != a.SetSize {
+	if i < 0 || want.epoch != a.Number || want.writes != a.SetSize {
 		r.protocolError("BAD! BarrierAck #%d received with n_writes=%d, expected n_writes=%d!", a.Number, a.SetSize, want.writes)
 		return
 	}
@@ -109,8 +110,17 @@ func (r *Resource) barrierAck(a wire.BarrierAck) {
 			return
 		}
 	}
-	t.open = slices.Delete(t.open, 0, 1)
-	r.promisedEpoch(want.epoch)
+	t.open[i].acked = true
+	r.releaseStableEpochs()
+}
+
+// releaseStableEpochs releases the writes of the oldest epochs, as far as the peer has acknowledged and flushed them.
+func (r *Resource) releaseStableEpochs() {
+	for t := &r.tl; len(t.open) > 0 && t.open[0].acked && !t.open[0].flushing; {
+		epoch := t.open[0].epoch
+		t.open = slices.Delete(t.open, 0, 1)
+		r.promisedEpoch(epoch)
+	}
 }
 
 // promisedEpoch lets the writes of an epoch go.

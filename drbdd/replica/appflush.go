@@ -33,21 +33,23 @@ func (v *volume) flush(q *appReq) {
 	})
 }
 
-// flushHere is a flush with a good disk. If two Primaries lose their power, the data of either may be what both go on
-// with: so the peer's promise is waited for, too.
+// flushHere is a flush with an UpToDate local disk. Under protocol C it also waits until the peer has flushed, because
+// either node may be the only one that returns after a power cut. The two flushes run in parallel.
+//
+// If the peer is lost meanwhile, the flush begins again: I/O may be suspended now. The gate then delays the answer
+// until the metadata says that only this disk has the data.
 func (v *volume) flushHere(q *appReq) {
-	two := v.r.twoPrimaries()
 	left, err, promised := 1, OK, true
 	over := func() {
 		switch left--; {
 		case left > 0:
 		case v.st.Disk != wire.UpToDate || !promised:
 			v.start(q)
-		case !two || !v.gate.keeps(q):
+		case v.st.PeerServes() && !v.r.twoPrimaries(), !v.gate.keeps(q):
 			v.answer(q, err, 0)
 		}
 	}
-	if two {
+	if v.r.synchronous() {
 		left++
 		v.r.tl.whenPromised(func(ok bool) {
 			promised = ok
@@ -60,6 +62,15 @@ func (v *volume) flushHere(q *appReq) {
 		}
 		over()
 	})
+}
+
+// synchronous reports whether the resource replicates with protocol C.
+func (r *Resource) synchronous() bool { return r.net != nil && r.net.Protocol == 'C' }
+
+// awaitsPeerFlush reports whether a FUA write must wait for the barrier of its epoch. Before protocol version 95
+// the peer cannot be asked to write through its cache.
+func (q *appReq) awaitsPeerFlush() bool {
+	return q.FUA && q.inTL && q.v.r.peer.dialect.Version < 95 && (q.proto == 'C' || q.v.st.Disk != wire.UpToDate)
 }
 
 // flushedThere answers a flush by the word of the peer, when it is on record that only the peer has the data.

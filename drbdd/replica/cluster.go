@@ -8,9 +8,10 @@ import (
 // clusterChange is a change that waits for the peer's consent (section 10.3).
 // There is one at a time.
 type clusterChange struct {
-	v    *volume // nil: of the whole connection
-	done func(wire.Result)
-	over *timer
+	v      *volume // nil: of the whole connection
+	done   func(wire.Result)
+	over   *timer
+	behind int // replies to whenPeerHasRead that will arrive before the reply to this request
 }
 
 // request asks for a change of a volume, of the peer too if that is needed, and
@@ -100,7 +101,7 @@ func (r *Resource) cluster(v *volume, c state.Change, done func(wire.Result)) {
 		done(wire.CWFailedByPeer)
 		return
 	}
-	r.cw = &clusterChange{v: v, done: done}
+	r.cw = &clusterChange{v: v, done: done, behind: len(r.peer.roundTrips)}
 	r.cw.over = r.after(r.net.Timeout+r.net.PingTimeout, func() {
 		r.lose(wire.NetworkFailure, "the peer did not answer a state change request")
 	})
@@ -167,6 +168,10 @@ func (r *Resource) gotStateReq(v *volume, q wire.StateReq) {
 			vol = v.nr
 		}
 		r.send(wire.MetaSocket, vol, cmd, wire.StateReply{Result: rc})
+	}
+	if q.Mask == 0 { // see whenPeerHasRead
+		reply(wire.NothingToDo)
+		return
 	}
 	if r.peer.resolve && r.cw != nil {
 		reply(wire.ConcurrentStateChange)

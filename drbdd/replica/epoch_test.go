@@ -64,8 +64,8 @@ func TestEpochEndsWithAFlush(t *testing.T) {
 	}
 	f.promises(0)
 	f.ev(replica.Request{ID: 10, Op: replica.Flush})
-	f.answered(10, replica.OK, "flushed here,")
 	f.promise(5)
+	f.answered(10, replica.OK, "flushed on both disks,")
 	f.acked(11, 8, false)
 	f.ev(replica.Tick{})
 	f.promises(0)

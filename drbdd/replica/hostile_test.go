@@ -35,6 +35,8 @@ type host struct {
 	dialing bool
 	fencing int                  // what handlers end with
 	watch   func(replica.Action) // sees everything that the core wants
+
+	busyPeer bool // the test answers round trips itself
 }
 
 func newHost(t *testing.T, good bool) *host {
@@ -151,6 +153,9 @@ func (h *host) done(a replica.Action) {
 	case replica.Send:
 		if a.Token != 0 {
 			h.todo = append(h.todo, replica.Sent{Token: a.Token})
+		}
+		if isRoundTrip(a) && !h.busyPeer {
+			h.todo = append(h.todo, roundTripReply)
 		}
 	case replica.Free:
 		h.free(a.Buf)

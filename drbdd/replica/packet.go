@@ -156,7 +156,9 @@ func (r *Resource) metaPacket(p Packet) {
 	}
 	switch b := p.Body.(type) {
 	case wire.StateReply:
-		r.gotStateReply(v, b.Result)
+		if !r.endsRoundTrip() {
+			r.gotStateReply(v, b.Result)
+		}
 	case wire.BlockAck:
 		v.peer.numbers.ack = b.Seq
 		v.gotAck(p.Cmd, b)

@@ -364,7 +364,7 @@ func (v *volume) advance(q *appReq) {
 		v.noData(q)
 		return
 	}
-	if q.FUA && q.inTL && v.st.Disk != wire.UpToDate && v.r.peer.dialect.Version < 95 {
+	if q.awaitsPeerFlush() {
 		v.r.tl.next() // it was not told to write through its cache: its promise counts
 		return
 	}

@@ -29,6 +29,9 @@ type session struct {
 	promises []wire.BarrierAck
 	owed     int
 	usual    uint32 // writes of the last epoch
+	withheld int    // failed disks that the peer must know about before the promises are sent
+
+	roundTrips []func() // see whenPeerHasRead; in the order of the requests
 
 	pings    []func(ok bool) // waiting for P_PING_ACK, in order
 	pingAt   time.Time       // of the oldest of them

@@ -77,6 +77,10 @@ func Agree(own, peer Features) (Dialect, error) {
 	}, nil
 }
 
+// AcksBeforeFlush reports whether the peer may send P_BARRIER_ACK before it has flushed its disk. The DRBD of mainline
+// Linux does, and the handshake does not distinguish it from LINBIT's 8.4, which flushes first as DRBD 9 and drbdd do.
+func (d Dialect) AcksBeforeFlush() bool { return !d.Ordered && !d.Nine }
+
 // HeaderSize is the number of bytes of an ordinary header.
 func (d Dialect) HeaderSize() int {
 	if d.Version >= 100 {
