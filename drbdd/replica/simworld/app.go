@@ -290,6 +290,7 @@ func (n *node) judge(v *volume, r *request, err replica.Errno, got payload) {
 		v.writeEnds(n, r, true)
 	}
 	v.checkBoth(n, r)
+	v.checkDurable(n, r)
 }
 
 // excuse: an error may reach the application only if the good disks had trouble.

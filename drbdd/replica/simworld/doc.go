@@ -20,7 +20,7 @@
 //	D5  one Primary, unless two are allowed; nobody serves data that is not UpToDate without force
 //	D6  reads return the last completed write, or one that was under way
 //	D7  a Secondary that lost its power has no write without those that were flushed before it
-//	D8  with two Primaries, what one has flushed is stable on both disks
+//	D8  protocol C: what was flushed, or written with FUA, is stable on both disks
 //
 // and the contract of package replica: who owns a buffer, one answer for each
 // request, action and command, packets that the dialect allows, nothing left

@@ -102,6 +102,8 @@ var Mutations = []Mutation{
 	{"the source ends a resync that its target has not ended", "D2", endEarly},
 	{"a write overtakes the barrier before it", "D7", overtake},
 	{"no record of a Primary without a disk that writes here", "D1 D3 D4 D5 D6", servesInSecret},
+	{"a flush does not wait for the peer", "D8", flushAlone},
+	{"the peer ignores FUA", "D7 D8", peerIgnoresFUA},
 }
 
 // ackEarly completes a write as soon as the own disk has it.

@@ -105,7 +105,7 @@ func (w *world) tryConnect() {
 
 // connect makes a connection; each side hears of it in its own time.
 func (w *world) connect() {
-	d, err := wire.Agree(wire.Features{Min: 86, Max: w.nodes[0].version, Flags: w.nodes[0].features, Ordered: true},
+	d, err := wire.Agree(wire.Features{Min: 86, Max: w.nodes[0].version, Flags: w.nodes[0].features, Ordered: !w.mainline},
 		wire.Features{Min: 86, Max: w.nodes[1].version, Flags: w.nodes[1].features, Ordered: true})
 	if err != nil {
 		panic(err)

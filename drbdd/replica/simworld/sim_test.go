@@ -27,6 +27,9 @@ func TestTwoPrimaries(t *testing.T) { simulate(t, simworld.RunTwoPrimaries) }
 // TestCrowded has few writes, and many faults and commands.
 func TestCrowded(t *testing.T) { simulate(t, simworld.RunCrowded) }
 
+// TestMainlinePeer has Secondaries that acknowledge a barrier before they flush.
+func TestMainlinePeer(t *testing.T) { simulate(t, simworld.RunMainline) }
+
 // TestRareSeeds runs those that come to a corner which takes thousands of seeds to find.
 func TestRareSeeds(t *testing.T) {
 	for seed, corner := range map[uint64]string{
@@ -238,6 +241,7 @@ func TestMutations(t *testing.T) {
 	mutate(t, simworld.RunStats, simworld.Mutations)
 	mutate(t, simworld.RunTwoPrimaries, simworld.TwoPrimariesMutations)
 	mutate(t, simworld.RunCrowded, simworld.CrowdedMutations)
+	mutate(t, simworld.RunMainline, simworld.MainlineMutations)
 }
 
 func mutate(t *testing.T, one kind, mutations []simworld.Mutation) {

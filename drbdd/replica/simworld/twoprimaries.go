@@ -191,8 +191,7 @@ func (v *volume) mayHave(br *branch, r *request) {
 	})
 }
 
-// checkBoth is D2 after each write of two Primaries, and D8 after a flush: what the application wrote before is stable on
-// the other disk, too.
+// checkBoth is D2 after each write of two Primaries.
 func (v *volume) checkBoth(n *node, r *request) {
 	w := v.w
 	if len(n.app.rivals()) < 2 || !v.paired || !v.inSync() {
@@ -201,19 +200,6 @@ func (v *volume) checkBoth(n *node, r *request) {
 	w.at(twoPrimaries)
 	if newStorage := w.sizes.grow && n.vol(v.nr).OOS > 0; r.w != nil && !newStorage { // its resync is about to begin
 		v.compare(0)
-	}
-	d := n.peer().vols[v.nr].disk
-	if r.op != replica.Flush || !w.p.lossy || d.everFailed {
-		return
-	}
-	for slot, b := range v.g.used {
-		st := d.at(slot)
-		for k, val := range st.cur {
-			if x := w.writes[writeOf(val)]; val != st.stable[k] && x != nil && x.by == n.app && x.acked && x.ended < r.issued && st.flying == 0 {
-				w.fail("D8", "%s vol %d: a flush was answered, but a power cut of %s would lose %s in block %d", n, v.nr, n.peer(), x, b)
-				return
-			}
-		}
 	}
 }
 

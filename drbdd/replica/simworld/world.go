@@ -20,6 +20,7 @@ type world struct {
 	// strict is the order in which the cores have their peers write: see order.go.
 	strict     bool
 	disorderly bool // they know no order
+	mainline   bool // the nodes take each other for a kernel: see mainline.go
 	bad        []error
 	stats      Stats
 
