@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"example.org/classicha.git/drbdd/blockdev"
@@ -46,7 +47,7 @@ func (d *CrashDisk) Stall(on bool) {
 	s.on, s.held = on, nil
 	s.mu.Unlock()
 	for _, q := range held {
-		s.Submit(q)
+		s.pass(q)
 	}
 }
 
@@ -56,10 +57,24 @@ type staller struct {
 	mu   sync.Mutex
 	on   bool
 	held []*blockdev.Request
+
+	flushTime atomic.Int64 // a time.Duration
 }
+
+// FlushTime sets how long a flush takes from now on. Nothing becomes stable before that time is over.
+func (d *CrashDisk) FlushTime(t time.Duration) { d.staller.flushTime.Store(int64(t)) }
 
 // Submit implements blockdev.Backend.
 func (s *staller) Submit(q *blockdev.Request) {
+	if t := time.Duration(s.flushTime.Load()); t > 0 && q.Op == blockdev.Flush {
+		time.AfterFunc(t, func() { s.pass(q) })
+		return
+	}
+	s.pass(q)
+}
+
+// pass gives a request to the disk, or holds it while the disk is stalled.
+func (s *staller) pass(q *blockdev.Request) {
 	s.mu.Lock()
 	if s.on {
 		s.held = append(s.held, q)
@@ -84,7 +99,22 @@ func (d *CrashDisk) Plug() (int, error) {
 	if _, err := fmt.Sscanf(f.Loop(), "/dev/loop%d", &n); err != nil {
 		return 0, err
 	}
+	// A recycled loop device keeps "write through" from its last user, and the kernel then drops all flushes.
+	cache := fmt.Sprintf("/sys/block/loop%d/queue/write_cache", n)
+	if mode, err := os.ReadFile(cache); err == nil && string(mode) != "write back\n" {
+		if err := os.WriteFile(cache, []byte("write back"), 0); err != nil {
+			return 0, err
+		}
+	}
 	return n, autoclear(n)
+}
+
+// blackout cuts the power of a stalled disk. The requests that it held fail.
+func (d *CrashDisk) blackout() {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.cuts = append(d.cuts, d.PowerCut(d.seed))
+	d.Stall(false)
 }
 
 // Unplug implements Disk.

@@ -94,6 +94,10 @@ func pkg(program string) string {
 		return "qemu-utils"
 	case "mkfs.ext3", "mkfs.ext4", "e2fsck", "resize2fs":
 		return "e2fsprogs"
+	case "mkfs.xfs", "xfs_repair":
+		return "xfsprogs"
+	case "pg_ctlcluster":
+		return "postgresql"
 	case "losetup", "mount", "fsfreeze", "blkdiscard":
 		return "util-linux"
 	}

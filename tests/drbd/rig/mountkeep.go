@@ -30,7 +30,7 @@ const keeperScript = `
 mount -t proc proc ` + private + ` && mount -t fusectl none /sys/fs/fuse/connections || exit
 abort() {
 	while read -r _ _ dev _ at _; do
-		case $at in /run/*) echo 1 >/sys/fs/fuse/connections/${dev#*:}/abort ;; esac
+		case "$dev $at" in 0:*" /run/"*) echo 1 >/sys/fs/fuse/connections/${dev#*:}/abort ;; esac
 	done <` + private + `/self/mountinfo 2>/dev/null
 	for d in /run/drbdd/ublkb*; do
 		[ ! -f "$d" ] || drbdd --give-up="$(cat "$d")"

@@ -2,7 +2,6 @@ package rig
 
 import (
 	"context"
-	"crypto/md5"
 	"errors"
 	"fmt"
 	"io"
@@ -107,7 +106,7 @@ func (r *Rig) Differ(disk string, bytes int64) (blocks []int64, err error) {
 		}
 		for i := int64(0); i < n; i += 4096 {
 			j := min(i+4096, n)
-			if md5.Sum(p[i:j]) != md5.Sum(q[i:j]) {
+			if string(p[i:j]) != string(q[i:j]) {
 				blocks = append(blocks, (off+i)>>12)
 			}
 		}
