@@ -75,7 +75,13 @@ func between(rnd *rand.Rand, a, b time.Duration) time.Duration {
 // pair makes two machines in sync, the first Primary.
 func pair(t *testing.T, disks func(int, string) (map[string]rig.Disk, error)) *rig.Rig {
 	t.Helper()
-	r := rig.New(t, rig.Options{Conf: conf, Disks: disks})
+	return pairWith(t, rig.Options{Conf: conf, Disks: disks})
+}
+
+// pairWith is pair with another configuration.
+func pairWith(t *testing.T, opt rig.Options) *rig.Rig {
+	t.Helper()
+	r := rig.New(t, opt)
 	for _, n := range []*rig.Node{r.A, r.B} {
 		n.Start()
 		n.Do("drbdadm", "--", "--force", "create-md", "r0")
