@@ -103,7 +103,7 @@ func (d *Disk) clear(from, to int64) (wrote bool, err error) {
 		return false, nil
 	}
 	buf := alignedBytes(int(min(to-from, clearStep)))
-	block := max(d.Info().BlockSize, blockdev.PageSize)
+	block := d.Info().BlockSize
 	for ; from < to; from += clearStep {
 		b := buf[:min(to-from, clearStep)]
 		start, end := 0, len(b) // what cannot be read is overwritten, which also repairs a bad sector
@@ -122,18 +122,19 @@ func (d *Disk) clear(from, to int64) (wrote bool, err error) {
 	return wrote, nil
 }
 
-// nextData finds the next run of blocks in b, from offset at, that are not all zeroes. It is empty if there is none.
+// nextData finds the next run of blocks in b, from offset at, that begins and ends with data. It is empty if there is
+// none. A run includes gaps of zeroes that are smaller than a page, because those cannot be unallocated.
 func nextData(b []byte, at, block int) (start, end int) {
-	skip := func(i int, zero bool) int {
-		for i < len(b) {
-			n := min(block, len(b)-i)
-			if bytes.Equal(b[i:i+n], zeroes[:n]) != zero {
-				break
-			}
-			i += n
-		}
-		return i
+	isZero := func(i int) bool { return bytes.Equal(b[i:i+block], zeroes[:block]) }
+	start = at
+	for start < len(b) && isZero(start) {
+		start += block
 	}
-	start = skip(at, true)
-	return start, skip(start, false)
+	end = start
+	for i := start; i < len(b) && i-end < blockdev.PageSize; i += block {
+		if !isZero(i) {
+			end = i + block
+		}
+	}
+	return start, end
 }
