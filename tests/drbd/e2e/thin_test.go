@@ -1,0 +1,111 @@
+package e2e
+
+import (
+	"fmt"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"testing"
+
+	"golang.org/x/sys/unix"
+
+	"example.org/classicha.git/tests/drbd/rig"
+)
+
+// sparseDisks makes a sparse file the disk of each machine, and stores the paths in files. A machine in noDiscard has
+// its file on ramfs, where a loop device has neither discards nor WRITE ZEROES.
+func sparseDisks(t *testing.T, files *[2]string, noDiscard [2]bool) func(int, string) (map[string]rig.Disk, error) {
+	return func(machine int, dir string) (map[string]rig.Disk, error) {
+		if noDiscard[machine] {
+			dir = t.TempDir()
+			if err := unix.Mount("none", dir, "ramfs", 0, ""); err != nil {
+				return nil, err
+			}
+			t.Cleanup(func() { _ = unix.Unmount(dir, unix.MNT_DETACH) })
+		}
+		files[machine] = filepath.Join(dir, "sparse")
+		d, err := rig.NewFileDisk(files[machine], 64*mib)
+		return map[string]rig.Disk{"sda1": d}, err
+	}
+}
+
+func allocatedBytes(t *testing.T, file string) int64 {
+	t.Helper()
+	var st unix.Stat_t
+	if err := unix.Stat(file, &st); err != nil {
+		t.Fatal(err)
+	}
+	return st.Blocks * 512
+}
+
+// writtenBytes is how much was written or zeroed on a machine's disk.
+func writtenBytes(t *testing.T, n *rig.Node) int64 {
+	t.Helper()
+	var st unix.Stat_t
+	if err := unix.Stat(n.Path("/dev/sda1"), &st); err != nil {
+		t.Fatal(err)
+	}
+	fields := strings.Fields(n.Do("cat", fmt.Sprintf("/sys/dev/block/%d:%d/stat", unix.Major(st.Rdev), unix.Minor(st.Rdev))))
+	sectors, err := strconv.ParseInt(fields[6], 10, 64)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return sectors * 512
+}
+
+// TestDiscardIsNotWritten: if either disk cannot discard, a discard is refused and not turned into writes. Explicit
+// zeroes still reach both disks.
+func TestDiscardIsNotWritten(t *testing.T) {
+	need(t, "blkdiscard")
+	for name, c := range map[string]struct {
+		noDiscard [2]bool
+		log       string
+	}{
+		"Primary":   {[2]bool{true, false}, "discards are refused: the backing device does not support discards"},
+		"Secondary": {[2]bool{false, true}, "discards are refused: the peer's backing device does not support discards"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			var files [2]string
+			r := synced(t, rig.Options{Disks: sparseDisks(t, &files, c.noDiscard)})
+			r.A.Do("dd", "if=/dev/urandom", "of=/dev/drbd0", "bs=1M", "count=8", "oflag=direct")
+			before := [2]int64{writtenBytes(t, r.A), writtenBytes(t, r.B)}
+			r.A.Run("blkdiscard", "--force", "/dev/drbd0") // whether the refusal is reported depends on the kernel
+			for i, n := range []*rig.Node{r.A, r.B} {
+				if got := writtenBytes(t, n) - before[i]; got > mib {
+					t.Errorf("the discard wrote %d bytes on %s", got, n.Name())
+				}
+			}
+			r.Wait(soon, "the cause is logged once", func() bool { return r.A.Logged(c.log) == 1 })
+			r.A.Do("blkdiscard", "--force", "--zeroout", "--length", "4M", "/dev/drbd0")
+			r.A.Do("cmp", "--bytes=4M", "/dev/drbd0", "/dev/zero")
+			r.Equal("sda1", r.A.DeviceSize(0))
+		})
+	}
+}
+
+// TestResyncKeepsTheTargetThin: with rs-discard-granularity, a full resync frees what is zero on the source, whatever
+// the rate controller allows in one turn.
+func TestResyncKeepsTheTargetThin(t *testing.T) {
+	need(t)
+	for name, options := range map[string]string{
+		"fixed rate":      "c-plan-ahead 0; resync-rate 41M; rs-discard-granularity 65536;",
+		"rate controller": "c-plan-ahead 20; c-fill-target 1M; resync-rate 33M; rs-discard-granularity 65536;",
+		"odd granularity": "c-plan-ahead 0; resync-rate 41M; rs-discard-granularity 100000;",
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			var files [2]string
+			text := strings.Replace(conf("", options), "c-plan-ahead 0; ", "", 1)
+			r := fresh(t, rig.Options{Conf: text, Disks: sparseDisks(t, &files, [2]bool{})})
+			r.A.Do("dd", "if=/dev/urandom", "of=/dev/sda1", "bs=1M", "seek=3", "count=2", "oflag=direct")
+			r.B.Do("dd", "if=/dev/urandom", "of=/dev/sda1", "bs=1M", "seek=20", "count=8", "oflag=direct")
+			r.A.Do("drbdadm", "primary", "--force", "r0")
+			r.A.Expect(primary, syncLimit)
+			if source, target := allocatedBytes(t, files[0]), allocatedBytes(t, files[1]); target > source+mib/2 {
+				t.Errorf("the target has %d bytes allocated, and the source %d", target, source)
+			}
+			r.Equal("sda1", r.A.DeviceSize(0))
+		})
+	}
+}
