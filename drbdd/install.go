@@ -1,11 +1,7 @@
 package main
 
 import (
-	"fmt"
 	"os"
-	"path/filepath"
-	"strconv"
-	"strings"
 
 	"example.org/classicha.git/docs"
 	"example.org/classicha.git/drbdd/daemon"
@@ -57,15 +53,7 @@ var itself = install.Program{
 }
 
 // running is the process of the daemon, 0 if there is none.
-func running() int {
-	text, _ := os.ReadFile(filepath.Join(daemon.DefaultSettings().RunDir, "drbdd.pid"))
-	pid, _ := strconv.Atoi(strings.TrimSpace(string(text)))
-	exe, _ := os.Readlink(fmt.Sprintf("/proc/%d/exe", pid))
-	if !strings.HasPrefix(filepath.Base(exe), "drbdd") {
-		return 0 // its number belongs to another program now
-	}
-	return pid
-}
+func running() int { return daemon.MachineSettings().Running() }
 
 func next(old bool) string {
 	reload, start, restart := "", "/etc/init.d/drbd start", "setsid drbdd --reexec &"

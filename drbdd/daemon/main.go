@@ -104,14 +104,11 @@ func Main(args []string, stdout, stderr io.Writer) int {
 			return 0
 		}
 	}
-	if err == nil && reexec {
-		err = replace(set)
-	}
 	if err != nil {
 		fmt.Fprintln(stderr, "drbdd:", err)
 		return 1
 	}
-	return run(set, stderr)
+	return run(set, reexec, stderr)
 }
 
 func noOption(word string, stderr io.Writer) int {
@@ -121,7 +118,7 @@ func noOption(word string, stderr io.Writer) int {
 
 func ownVersion() string { return release.Line("drbdd", "DRBD "+Version) }
 
-func run(set Settings, stderr io.Writer) int {
+func run(set Settings, reexec bool, stderr io.Writer) int {
 	facility, ok := hlog.ParseFacility(set.Facility)
 	if !ok {
 		fmt.Fprintf(stderr, "drbdd: logfacility %q is not known\n", set.Facility)
@@ -131,10 +128,11 @@ func run(set Settings, stderr io.Writer) int {
 	defer log.Close()
 	s := NewServer(set, log)
 	s.protect()
-	if err := s.lockPID(); err != nil {
+	if err := s.lockPID(reexec); err != nil {
 		fmt.Fprintln(stderr, "drbdd:", err)
 		return 1
 	}
+	defer s.writePID("")
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, syscall.SIGINT)
 	defer stop()
 	s.logf(replica.Info, "drbd", "initialized. Version: %s (api:1/proto:86-101)", Version)

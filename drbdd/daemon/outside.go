@@ -1,12 +1,11 @@
 package daemon
 
 import (
-	"encoding/json"
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"slices"
+	"strings"
 )
 
 // What a cluster manager has to know of a daemon that does not answer.
@@ -22,16 +21,16 @@ func MachineSettings() Settings {
 
 // Remembers tells whether the next daemon will go on with a resource that the last one had.
 func (set Settings) Remembers(name string) (bool, error) {
-	data, err := os.ReadFile(set.stateFile())
-	if errors.Is(err, fs.ErrNotExist) {
+	in, err := set.readState()
+	if errors.Is(err, fs.ErrNotExist) && !set.hadDevices() {
 		return false, nil
 	}
-	var in saved
-	if err == nil {
-		err = json.Unmarshal(data, &in)
-	}
-	if err != nil {
-		return false, fmt.Errorf("read %s: %w", set.stateFile(), err)
-	}
-	return slices.ContainsFunc(in.Resources, func(r savedResource) bool { return r.Name == name }), nil
+	return slices.ContainsFunc(in.Resources, func(r savedResource) bool { return r.Name == name }), err
+}
+
+// hadDevices reports whether a daemon has had a block device since the boot. If there is no state
+// file then, it could not be written, and applications may still wait on the device.
+func (set Settings) hadDevices() bool {
+	files, _ := os.ReadDir(set.RunDir) // without the directory there was no daemon
+	return slices.ContainsFunc(files, func(f fs.DirEntry) bool { return f.Name() == "keeper" || strings.HasPrefix(f.Name(), "ublkb") })
 }

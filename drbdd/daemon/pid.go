@@ -7,62 +7,130 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
-	"syscall"
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"example.org/classicha.git/drbdd/replica"
 )
 
-// pidFile is kept open and locked as long as the daemon lives.
+// pidFile is kept open and locked as long as the daemon lives. The lock says which process is the
+// daemon. The PID in the file is for operators only: after kill -9 it may be that of any process.
 func (set Settings) pidFile() string { return filepath.Join(set.RunDir, "drbdd.pid") }
 
-// lockPID makes sure that there is one daemon, and says which. A predecessor
-// that was just killed may need a moment to be gone.
-func (s *Server) lockPID() error {
+// lockPoll is the time between two attempts to take the lock.
+const lockPoll = 20 * time.Millisecond
+
+// lockGrace is how long a start waits for the lock: a predecessor that was just killed needs a moment to be gone.
+const lockGrace = time.Second
+
+// lockPID makes this process the only daemon. With reexec it replaces a daemon that is running.
+func (s *Server) lockPID(reexec bool) error {
 	if err := os.MkdirAll(s.set.RunDir, 0o755); err != nil {
 		return err
 	}
 	f, err := os.OpenFile(s.set.pidFile(), os.O_RDWR|os.O_CREATE, 0o644)
 	if err != nil {
+		return fmt.Errorf("%w; make %s writable, or name another directory with --run-dir", err, s.set.RunDir)
+	}
+	if reexec {
+		err = s.replace(f)
+	} else {
+		err = s.set.lock(f)
+	}
+	if err != nil {
+		_ = f.Close()
 		return err
 	}
-	for i := 0; ; i++ {
-		err = unix.Flock(int(f.Fd()), unix.LOCK_EX|unix.LOCK_NB)
-		if err == nil || !errors.Is(err, unix.EWOULDBLOCK) || i == 20 {
-			break
-		}
-		time.Sleep(50 * time.Millisecond)
-	}
-	if err != nil {
-		b := make([]byte, 16)
-		n, _ := f.ReadAt(b, 0)
-		f.Close()
-		return fmt.Errorf("drbdd runs already, with process number %s", strings.TrimSpace(string(b[:n])))
-	}
-	f.Truncate(0)
-	_, err = f.WriteAt([]byte(strconv.Itoa(os.Getpid())+"\n"), 0)
 	s.pid = f
-	return err
+	s.writePID(strconv.Itoa(os.Getpid()))
+	s.splits.load(s) // again: a predecessor may have written until now
+	return nil
 }
 
-// replace ends the running daemon so that this one can go on with its devices.
-func replace(set Settings) error {
-	b, err := os.ReadFile(set.pidFile())
+// writePID overwrites the PID file in place, which works on a full file system as long as the
+// file keeps its block. So a daemon that ends leaves an empty line, not an empty file.
+func (s *Server) writePID(pid string) {
+	n, err := s.pid.WriteAt([]byte(pid+"\n"), 0)
 	if err != nil {
-		return fmt.Errorf("there is no running drbdd to replace: %w", err)
+		n = 0
 	}
-	pid, err := strconv.Atoi(strings.TrimSpace(string(b)))
-	if err != nil || pid <= 1 {
-		return fmt.Errorf("%s does not hold a process number", set.pidFile())
+	if err = errors.Join(err, s.pid.Truncate(int64(n))); err != nil && pid != "" {
+		s.logf(replica.Warn, "drbd", "cannot write the PID file: %v", err)
 	}
-	if err := syscall.Kill(pid, syscall.SIGTERM); err != nil {
-		return fmt.Errorf("process %d: %w", pid, err)
-	}
-	for range 200 {
-		if syscall.Kill(pid, 0) != nil {
-			return nil
+}
+
+// lock takes the lock of the PID file, or says who has it.
+func (set Settings) lock(f *os.File) error {
+	for end := time.Now().Add(lockGrace); time.Now().Before(end); time.Sleep(lockPoll) {
+		if locked, err := tryLock(f); locked || err != nil {
+			return err
 		}
-		time.Sleep(50 * time.Millisecond)
 	}
-	return fmt.Errorf("process %d does not end", pid)
+	if pid := set.Running(); pid != 0 {
+		return fmt.Errorf("drbdd runs already, with process number %d; drbdd --reexec replaces it", pid)
+	}
+	return fmt.Errorf("drbdd runs already in another PID namespace, or another program has locked %s; lslocks shows the process to end", f.Name())
+}
+
+// tryLock reports false without an error if another process has the lock.
+func tryLock(f *os.File) (bool, error) {
+	switch err := unix.Flock(int(f.Fd()), unix.LOCK_EX|unix.LOCK_NB); {
+	case err == nil:
+		return true, nil
+	case errors.Is(err, unix.EWOULDBLOCK):
+		return false, nil
+	default:
+		return false, fmt.Errorf("lock %s: %w", f.Name(), err)
+	}
+}
+
+// Running is the PID of the daemon that has these settings, or 0 if none is visible to the caller.
+func (set Settings) Running() int {
+	procs, _ := os.ReadDir("/proc") // without /proc no process is visible
+	for _, p := range procs {
+		if pid, err := strconv.Atoi(p.Name()); err == nil && set.isDaemon(pid) {
+			return pid
+		}
+	}
+	return 0
+}
+
+// isDaemon reports whether a process is a drbdd that has locked the PID file. A zombie has no lock.
+func (set Settings) isDaemon(pid int) bool {
+	dir := filepath.Join("/proc", strconv.Itoa(pid))
+	name, _ := os.ReadFile(dir + "/comm")
+	if !strings.Contains(string(name), "drbdd") {
+		return false
+	}
+	file, err := os.Stat(set.pidFile())
+	if err != nil {
+		return false
+	}
+	fds, _ := os.ReadDir(dir + "/fdinfo")
+	for _, fd := range fds {
+		// The lock is looked at first, because stat can hang on the other files of a daemon.
+		info, _ := os.ReadFile(dir + "/fdinfo/" + fd.Name())
+		if locker(string(info)) != pid {
+			continue
+		}
+		if open, err := os.Stat(dir + "/fd/" + fd.Name()); err == nil && os.SameFile(open, file) {
+			return true
+		}
+	}
+	return false
+}
+
+// locker is the PID of the process that took an exclusive flock on a descriptor, or 0. A child shares the
+// descriptor between fork and exec, but did not take the lock. In /proc/PID/fdinfo/FD the line is like
+//
+//	lock:	1: FLOCK  ADVISORY  WRITE 412 00:19:1043 0 EOF
+func locker(fdinfo string) int {
+	for line := range strings.Lines(fdinfo) {
+		var id, pid int
+		if _, err := fmt.Sscanf(line, "lock: %d: FLOCK ADVISORY WRITE %d", &id, &pid); err == nil {
+			return pid
+		}
+	}
+	return 0
 }

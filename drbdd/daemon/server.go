@@ -1,6 +1,7 @@
 package daemon
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"os"
@@ -37,6 +38,7 @@ type Server struct {
 	watchers  map[chan event]bool
 	saving    sync.Mutex
 	splits    splits
+	files     *statusFiles
 	keepState atomic.Bool // the state file stays as it is
 
 	config   sync.Mutex // commands that change what is configured, one after the other
@@ -62,6 +64,7 @@ func NewServer(set Settings, log *hlog.Logger) *Server {
 		s.logf(replica.Warn, "drbd", "%v", err)
 	}
 	s.emergency = &emergency.Actor{Policy: policy, Program: "drbdd", Log: log, Flush: func() { log.Flush(logFlush) }}
+	s.files = newStatusFiles(s)
 	s.splits.load(s)
 	return s
 }
@@ -77,6 +80,7 @@ func (s *Server) Run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	s.changed() // replaces the text that a killed predecessor left
 	go s.follow()
 	s.restore()
 	go s.serveMetrics(ctx)
@@ -89,7 +93,8 @@ func (s *Server) Run(ctx context.Context) error {
 	ln.Close()
 	s.handOver()
 	s.stop()
-	os.Remove(s.set.ProcFile) // as /proc/drbd goes with the module
+	s.files.retry()
+	s.files.proc.retire() // as /proc/drbd goes with the module
 	return err
 }
 
@@ -155,7 +160,6 @@ func (s *Server) watch() (<-chan event, func()) {
 func (s *Server) follow() {
 	t := time.NewTicker(time.Second)
 	defer t.Stop()
-	last := ""
 	for {
 		quick := false
 		select {
@@ -169,18 +173,16 @@ func (s *Server) follow() {
 			s.dependencies()
 			s.tell(event{})
 		}
-		var b strings.Builder
+		var b bytes.Buffer
 		rs := s.describeAll()
 		status.Proc(&b, rs, s.set.Style, status.Build)
-		if text := b.String(); text != last {
-			last = text
-			if err := writeFile(s.set.ProcFile, []byte(text), 0o644); err != nil {
-				s.logf(replica.Warn, "drbd", "%s: %v", s.set.ProcFile, err)
-			}
+		if s.files.proc.differs(b.Bytes()) {
+			s.files.proc.publish(b.Bytes())
 			if !quick && syncing(rs) {
 				s.tell(event{})
 			}
 		}
+		s.files.retry()
 		if quick { // not more often than some times a second
 			select {
 			case <-s.ctx.Done():
@@ -200,15 +202,6 @@ func syncing(rs []control.Resource) bool {
 		}
 	}
 	return false
-}
-
-// writeFile replaces a file as a whole.
-func writeFile(path string, data []byte, mode os.FileMode) error {
-	tmp := path + ".new"
-	if err := os.WriteFile(tmp, data, mode); err != nil {
-		return err
-	}
-	return os.Rename(tmp, path)
 }
 
 func (s *Server) all() []*resource {

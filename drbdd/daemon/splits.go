@@ -26,13 +26,13 @@ type splits struct {
 	watched map[string]bool          // its disk was there the last time, so that a change is seen when it happens
 }
 
-func (x *splits) file() string { return filepath.Join(x.s.set.RunDir, "splits.json") }
+func (set Settings) splitsFile() string { return filepath.Join(set.RunDir, "splits.json") }
 
 func volumeKey(name string, vol int) string { return fmt.Sprintf("%s/%d", name, vol) }
 
 func (x *splits) load(s *Server) {
 	x.s, x.m, x.watched = s, map[string]control.Split{}, map[string]bool{}
-	b, err := os.ReadFile(x.file())
+	b, err := os.ReadFile(s.set.splitsFile())
 	if errors.Is(err, fs.ErrNotExist) {
 		return
 	}
@@ -48,12 +48,11 @@ func (x *splits) load(s *Server) {
 // write is called with mu.
 func (x *splits) write() {
 	b, err := json.MarshalIndent(x.m, "", " ")
-	if err == nil {
-		err = writeFile(x.file(), b, 0o600)
-	}
 	if err != nil {
 		x.s.logf(replica.Notice, "drbd", "when the data of the devices changed cannot be noted: %v", err)
+		return
 	}
+	x.s.files.splits.publish(b)
 }
 
 func (x *splits) of(name string, vol int) control.Split {

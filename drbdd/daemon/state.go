@@ -62,28 +62,34 @@ func (s *Server) save() {
 		out.Resources = append(out.Resources, x)
 	}
 	b, err := json.MarshalIndent(out, "", " ")
+	if err != nil {
+		panic(err) // saved has only strings and numbers
+	}
+	s.files.state.publish(b)
+}
+
+// readState reads the state file. Without one the error is fs.ErrNotExist.
+func (set Settings) readState() (in saved, err error) {
+	b, err := os.ReadFile(set.stateFile())
 	if err == nil {
-		err = writeFile(s.set.stateFile(), b, 0o600)
+		err = json.Unmarshal(b, &in)
 	}
 	if err != nil {
-		s.logf(replica.Error, "drbd", "the state file cannot be written, a successor of this daemon will not go on with its devices: %v", err)
+		return saved{}, fmt.Errorf("read %s: %w", set.stateFile(), err)
 	}
+	return in, nil
 }
 
 // restore sets up what a predecessor had that was killed. Devices that
 // applications have open go on: their node becomes Primary again, as one that
 // crashed and is back.
 func (s *Server) restore() {
-	b, err := os.ReadFile(s.set.stateFile())
-	if errors.Is(err, fs.ErrNotExist) {
+	in, err := s.set.readState()
+	if errors.Is(err, fs.ErrNotExist) && !s.set.hadDevices() {
 		return
 	}
-	var in saved
-	if err == nil {
-		err = json.Unmarshal(b, &in)
-	}
 	if err != nil {
-		s.logf(replica.Error, "drbd", "the state of the last drbdd cannot be read, nothing of it is set up again: %v", err)
+		s.logf(replica.Error, "drbd", "the state of the last drbdd cannot be read, nothing of it is set up again: %v; drbdadm up all brings the resources up", err)
 		return
 	}
 	s.keepState.Store(true)

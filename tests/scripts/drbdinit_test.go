@@ -65,7 +65,7 @@ func stageDrbd(t *testing.T) {
 	put(t, "/run/dr/sh-status", drbdShStatus)
 	note := "#!/bin/sh\necho \"${0##*/} $*\" >>" + calls + "\n"
 	put(t, "/run/dr/drbdd", "#!/bin/sh\n[ ! -e /run/dr/bad ] || { echo 'drbdd: /etc/drbdd.cf:3: no' >&2; exit 1; }\n"+
-		"echo $$ >/run/dr/run/drbdd.pid\necho \"drbdd $*\" >>"+calls+"\ntrap 'exit 0' TERM\nwhile :; do sleep 0.1; done\n")
+		"exec 9>>/run/dr/run/drbdd.pid; flock 9\necho $$ >/run/dr/run/drbdd.pid\necho \"drbdd $*\" >>"+calls+"\ntrap 'exit 0' TERM\nwhile :; do sleep 0.1; done\n")
 	put(t, "/run/dr/drbdsetup", `#!/bin/sh
 alive() { [ -e /run/dr/run/drbdd.pid ] && kill -0 $(cat /run/dr/run/drbdd.pid) 2>/dev/null; }
 alive || exit 20

@@ -224,6 +224,7 @@ func TestProc(t *testing.T) {
 		t.Fatal(err)
 	}
 	b.env.ConfigFiles = []string{"/nonexistent"} // it needs none
+	b.env.Status = func(context.Context) ([]control.Resource, error) { return nil, nil }
 	b.expect(t, "proc", 0)
 	if b.out.String() != text {
 		t.Errorf("the file: %q", &b.out)

@@ -6,6 +6,7 @@ import (
 	"os"
 	"time"
 
+	"example.org/classicha.git/drbdd/control"
 	"example.org/classicha.git/drbdd/status"
 )
 
@@ -15,12 +16,20 @@ var styles = map[string]status.Style{"0.7": status.Style07, "8.0": status.Style8
 // procLimit bounds asking the daemon.
 const procLimit = 5 * time.Second
 
+// daemonGone reports whether no daemon listens. A file that a killed daemon left is out of date.
+func (t *tool) daemonGone() bool {
+	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
+	defer cancel()
+	_, err := t.env.Status(ctx)
+	return control.NotRunning(err)
+}
+
 // proc prints the text of /proc/drbd: that which the daemon keeps in a file, or
 // with --style that of another version.
 func (t *tool) proc() (int, error) {
 	if t.style == "" {
 		data, err := os.ReadFile(t.env.ProcFile)
-		if err == nil {
+		if err == nil && len(data) > 0 && !t.daemonGone() {
 			t.out.Write(data)
 			return 0, nil
 		}

@@ -50,6 +50,11 @@ func Main(args []string, stdout, stderr io.Writer, env Env) int {
 		}
 	}
 	text, err := env.ReadFile(file)
+	if len(text) == 0 && file == ProcFile { // a running daemon may be unable to write it
+		if text = env.output("drbdadm", "proc"); strings.HasPrefix(string(text), "version:") {
+			err = nil
+		}
+	}
 	if err != nil {
 		fmt.Fprint(stdout, "drbd not loaded\n")
 		return 0

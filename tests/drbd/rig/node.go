@@ -108,11 +108,15 @@ func (n *Node) Restore() {
 // Start starts drbdd and waits until it answers.
 func (n *Node) Start(words ...string) {
 	n.r.Helper()
-	cmd := "exec drbdd -f " + filepath.Join(n.dir, "drbdd.cf") + " " + strings.Join(words, " ") + " </dev/null >>/var/log/drbdd.out 2>&1"
-	if r := n.Run("sh", "-c", "( "+cmd+" ) &"); r.Code != 0 {
+	if r := n.Run("sh", "-c", "( exec "+n.DaemonCommand(words...)+" </dev/null >>/var/log/drbdd.out 2>&1 ) &"); r.Code != 0 {
 		n.r.Fatalf("%s: start drbdd: %s", n.Name(), r.Out)
 	}
 	n.Answers()
+}
+
+// DaemonCommand is the shell command that runs drbdd with the machine's drbdd.cf.
+func (n *Node) DaemonCommand(words ...string) string {
+	return "drbdd -f " + filepath.Join(n.dir, "drbdd.cf") + " " + strings.Join(words, " ")
 }
 
 // SetConf changes /etc/drbd.conf.

@@ -1,0 +1,180 @@
+package daemon
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"net"
+	"os"
+	"path/filepath"
+	"syscall"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"example.org/classicha.git/drbdd/blockdev/ublk"
+	"example.org/classicha.git/drbdd/control"
+	"example.org/classicha.git/drbdd/replica"
+	"example.org/classicha.git/internal/unixsock"
+)
+
+const (
+	// firstReminder is when the log says that the wait for the lock goes on. The interval then doubles.
+	firstReminder = 2 * handoverPatience
+	// exitGrace bounds the wait for a predecessor that has released the lock and still closes its disks and sockets.
+	exitGrace = 5 * time.Second
+)
+
+// replace ends the running daemon and takes the lock of the PID file f. Whatever can be
+// refused is refused before the signal; after it, this process does not give up while there is no daemon.
+func (s *Server) replace(f *os.File) error {
+	pid := s.set.Running()
+	if pid == 0 {
+		s.logf(replica.Info, "drbd", "--reexec found no running drbdd to replace")
+		return s.set.lock(f)
+	}
+	// The handle is a pidfd (Linux 5.3 and later). The process is examined again once the handle is
+	// open, so the signal cannot reach another process that has got the same PID.
+	old, err := os.FindProcess(pid)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = old.Release() }()
+	if !s.set.isDaemon(pid) {
+		return s.set.lock(f)
+	}
+	if err = s.set.canFollow(pid); err == nil {
+		err = old.Signal(syscall.SIGTERM)
+	}
+	if err != nil && !errors.Is(err, os.ErrProcessDone) {
+		err = fmt.Errorf("%w; the running drbdd (process %d) was left alone: correct this and repeat drbdd --reexec", err, pid)
+		s.logf(replica.Error, "drbd", "%v", err)
+		return err
+	}
+	s.logf(replica.Info, "drbd", "--reexec: waiting for the running drbdd (process %d) to end", pid)
+	if err := s.awaitLock(f, pid); err != nil {
+		s.logf(replica.Error, "drbd", "%v", err)
+		return err
+	}
+	awaitExit(old)
+	return nil
+}
+
+// awaitLock waits for the lock as long as it takes, unless another new daemon gets it first.
+func (s *Server) awaitLock(f *os.File, old int) error {
+	began, remind := time.Now(), firstReminder
+	for ; ; time.Sleep(lockPoll) {
+		if locked, err := tryLock(f); locked || err != nil {
+			return err
+		}
+		holder := fmt.Sprintf("the running drbdd (process %d) to end; kill -9 %[1]d ends it at once, at the price of a resync", old)
+		if !s.set.isDaemon(old) {
+			if other := s.set.Running(); other != 0 {
+				return fmt.Errorf("drbdd runs already, with process number %d: it has replaced process %d first", other, old)
+			}
+			holder = "the lock on " + f.Name() + "; lslocks shows which process has it"
+		}
+		if time.Since(began) >= remind {
+			s.logf(replica.Warn, "drbd", "--reexec: after %v still waiting for %s", remind, holder)
+			remind *= 2
+		}
+	}
+}
+
+// awaitExit waits until a process has closed all its files. Its pidfd is readable then, also if it stays a zombie.
+func awaitExit(p *os.Process) {
+	_ = p.WithHandle(func(pidfd uintptr) { // without a pidfd the lock has to do
+		fds := []unix.PollFd{{Fd: int32(pidfd), Events: unix.POLLIN}}
+		for end := time.Now().Add(exitGrace); time.Now().Before(end); {
+			if n, _ := unix.Poll(fds, int(lockPoll.Milliseconds())); n > 0 {
+				return
+			}
+		}
+	})
+}
+
+// canFollow finds what would keep a daemon with these settings from starting, or from
+// going on with the devices, once the daemon with the given PID has ended.
+func (set Settings) canFollow(pid int) error {
+	// On a full or read-only file system the running daemon cannot have saved its latest state.
+	if err := writable(set.RunDir); err != nil {
+		return fmt.Errorf("run-dir: %w", err)
+	}
+	state, err := set.readState()
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	if err := set.canServe(state); err != nil {
+		return err
+	}
+	if err := set.canListen(pid); err != nil {
+		return fmt.Errorf("socket: %w", err)
+	}
+	if err := os.MkdirAll(filepath.Dir(set.ProcFile), 0o755); err != nil {
+		return fmt.Errorf("proc-file: %w", err)
+	}
+	return nil
+}
+
+// canServe checks the front end, and that it can take over the devices of Primary volumes.
+func (set Settings) canServe(state saved) error {
+	switch set.FrontEnd {
+	case frontUblk:
+		if err := ublk.Available(); err != nil {
+			return fmt.Errorf("front-end ublk: %w", err)
+		}
+	case frontFuse:
+		if !hasFuse() {
+			return errors.New("front-end fuse needs /dev/fuse and /dev/loop-control")
+		}
+	}
+	for _, r := range state.Resources {
+		for _, v := range r.Volumes {
+			name := fmt.Sprintf("drbd%d", v.Minor)
+			if _, err := os.Stat(filepath.Join(set.RunDir, name+".sock")); v.Exposed == 0 || err == nil {
+				continue // it has no block device
+			}
+			if set.FrontEnd == frontExport {
+				return fmt.Errorf("front-end export cannot go on with the block device %s, which needs drbdadm secondary %s first", name, r.Name)
+			}
+			if _, err := os.Stat(set.DevDir); err != nil {
+				return fmt.Errorf("dev-dir: %w", err)
+			}
+		}
+	}
+	return nil
+}
+
+// canListen checks that the control socket is free or belongs to the daemon with the given PID.
+func (set Settings) canListen(pid int) error {
+	conn, err := net.DialTimeout("unix", set.Socket, time.Second)
+	if errors.Is(err, syscall.EAGAIN) { // the queue of a daemon that hangs is full
+		return writable(filepath.Dir(set.Socket))
+	}
+	if err != nil {
+		ln, err := control.Listen(set.Socket)
+		if err != nil {
+			return err
+		}
+		return ln.Close()
+	}
+	defer func() { _ = conn.Close() }()
+	peer, err := unixsock.Peer(conn)
+	if err != nil {
+		return err
+	}
+	if int(peer.Pid) != pid {
+		return fmt.Errorf("process %d listens on %s", peer.Pid, set.Socket)
+	}
+	return writable(filepath.Dir(set.Socket))
+}
+
+// writable checks that a new file in dir can be written.
+func writable(dir string) error {
+	f, err := os.CreateTemp(dir, ".probe-")
+	if err != nil {
+		return err
+	}
+	_, err = f.WriteString("\n")
+	return errors.Join(err, f.Close(), os.Remove(f.Name()))
+}
