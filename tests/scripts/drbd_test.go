@@ -20,6 +20,7 @@ func answering(t *testing.T) {
 "state r0") exit 20;;
 "sh-minor r0") echo 0; echo 1;;
 sh-nop) [ ! -e /run/drbd.broken ] || exit 10;;
+proc) [ ! -e /run/drbd.asked ] || echo " 0: cs:Connected ro:Primary/Secondary";;
 primary*|secondary*) [ ! -e /run/drbd.busy ] || exit 11;;
 esac`)
 	t.Cleanup(func() { command(t, "sh", "-c", "rm -rf /run/drbd.* /run/drbd") })
@@ -199,6 +200,7 @@ func TestDrbddiskStop(t *testing.T) {
 		{"no answer", "", "20", "", "", false, "drbdadm secondary r0\n"},
 		{"broken drbd.conf, nothing runs", "", "10", " 0: cs:Connected ro:Secondary/Secondary\n", "broken", false, ""},
 		{"broken drbd.conf, something runs", "", "10", " 0: cs:Connected ro:Primary/Secondary\n", "broken busy", true, "drbdadm secondary r0\n"},
+		{"the same, and drbdd cannot write its text", "", "10", "", "broken busy asked", true, "drbdadm secondary r0\n"},
 	} {
 		answer(t, c.roles, c.exit)
 		put(t, "/run/drbd/proc", c.proc)
