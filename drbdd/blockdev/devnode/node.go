@@ -6,7 +6,9 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"os/user"
 	"path/filepath"
+	"strconv"
 
 	"golang.org/x/sys/unix"
 )
@@ -78,8 +80,8 @@ func kindOf(st os.FileInfo) string {
 	return "a pipe or socket"
 }
 
-// Make makes the node of a device that is served, by its number, with the owner and mode of the node that the kernel
-// made for it.
+// Make makes the node of a device that is served, by its number, with the owner and mode of a disk: root:disk 0660.
+// On a host without that group it takes the group of kernels, the node that the kernel made for the device.
 func Make(path string, dev uint64, kernels string, log func(format string, args ...any)) error {
 	if err := MoveAside(path, log); err != nil {
 		return err
@@ -87,25 +89,21 @@ func Make(path string, dev uint64, kernels string, log func(format string, args 
 	return replace(path, dev, kernels)
 }
 
-// replace makes a node or changes the number of one, so that there always is one. Owner and mode are those
-// of another.
+// replace makes a node or changes the number of one, so that there always is one. The node like only
+// matters where there is no group "disk".
 func replace(path string, dev uint64, like string) error {
 	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
 		return err
 	}
-	mode, gid := uint32(0o660), 0
-	var st unix.Stat_t
-	if unix.Stat(like, &st) == nil {
-		mode, gid = st.Mode&0o777, int(st.Gid)
-	}
+	const mode = 0o660
 	tmp := filepath.Join(filepath.Dir(path), fmt.Sprintf(".%s.%d", filepath.Base(path), os.Getpid()))
 	os.Remove(tmp)
 	if err := unix.Mknod(tmp, unix.S_IFBLK|mode, int(dev)); err != nil {
 		return fmt.Errorf("make %s: %w", path, err)
 	}
-	err := os.Chmod(tmp, os.FileMode(mode)) // mknod obeys the umask
+	err := os.Chmod(tmp, mode) // mknod obeys the umask
 	if err == nil {
-		err = os.Chown(tmp, 0, gid)
+		err = os.Chown(tmp, 0, diskGroup(like))
 	}
 	if err == nil {
 		err = os.Rename(tmp, path)
@@ -114,6 +112,21 @@ func replace(path string, dev uint64, like string) error {
 		os.Remove(tmp)
 	}
 	return err
+}
+
+// diskGroup returns the group that udev gives to disks. The kernel's node is only a fallback: it belongs to root
+// until udev has handled the new device.
+func diskGroup(fallback string) int {
+	if group, err := user.LookupGroup("disk"); err == nil {
+		if gid, err := strconv.Atoi(group.Gid); err == nil {
+			return gid
+		}
+	}
+	var st unix.Stat_t
+	if unix.Stat(fallback, &st) == nil {
+		return int(st.Gid)
+	}
+	return 0
 }
 
 // Leave ends what the node of a device says: whoever opens it finds no device. A node that is not that
