@@ -324,13 +324,13 @@ func TestDrbdUnits(t *testing.T) {
 
 // The rules of udev know the daemon's directory, and set what they are there for.
 func TestDrbdUdevRules(t *testing.T) {
-	text := read(root + "/etc/udev/65-drbdd.rules")
+	text := read(root+"/etc/udev/59-drbdd-no-probe.rules") + read(root+"/etc/udev/65-drbdd.rules")
 	for _, want := range []string{
-		`ATTR{loop/backing_file}=="` + daemon.DefaultSettings().RunDir + `/drbd*"`, `TEST=="` + daemon.DefaultSettings().RunDir + `/%k"`, `OPTIONS+="nowatch"`,
+		`ATTR{loop/backing_file}=="` + daemon.DefaultSettings().RunDir + `/drbd*"`, `TEST=="` + daemon.DefaultSettings().RunDir + `/%k"`, `OPTIONS:="nowatch"`,
 		`SYMLINK+="drbd/by-res/$env{RESOURCE}"`, `LABEL="drbdd_end"`,
 	} {
 		if !strings.Contains(text, want) {
-			t.Errorf("65-drbdd.rules has no line %s", want)
+			t.Errorf("the udev rules have no line %s", want)
 		}
 	}
 }
