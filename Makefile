@@ -2,10 +2,13 @@
 # make install    install both [DESTDIR= PREFIX=/usr SYSCONFDIR=/etc]; make install-heartbeatd, install-drbdd: one
 # make packages   a .deb and an .rpm of each in bin/packages [PACKAGES=DIR VERSION= FORMATS=deb]
 # make demo       a two-node cluster on this machine: power cut, takeover, failback (root)
-# make test       everything that a change must pass (root; installs what it needs)
+# make test       linters, simulations, unit and end-to-end tests (root; installs what it needs)
+# make test-system   the kernel's DRBD and udev, systemd, upgrades, databases, the race detector, apidiff (root; installs what it needs)
+#                 CI (.ci/run) runs both. Parts of test-system: make apidiff units interop-config upgrade race databases kernel-subset
 # make demo-drbd  one disk on two machines: first sync, file system, move, killed daemon, power cut (root)
 # make check      the quick part, without root
-# make e2e pair interop soak soak-drbd bench bench-drbd bench-kernel   single parts; see docs/architecture.md
+# make soak       long random runs: simulations and fuzzing; make soak-drbd soak-databases: killed daemons and power cuts (root)
+# make e2e pair interop fuzz bench bench-drbd bench-kernel   single parts; see docs/architecture.md
 # make interop-kernel   in a virtual machine: drbdd against the DRBD of a Linux kernel, and the clock set to other years (root; long without KVM)
 
 PREFIX     = /usr
@@ -24,14 +27,21 @@ COMMANDS = heartbeat cl_status hb_standby hb_takeover hb_cleanup hb_maint hb_lin
 
 DRBD_COMMANDS = drbdadm drbdsetup drbdsetup-84 drbdsetup-83 drbdmeta drbd-overview
 
-.PHONY: all build install install-heartbeatd install-drbdd packages clean demo demo-pair demo-drbd test check e2e pair interop soak soak-drbd bench bench-drbd bench-kernel fuzz vet unit sim units recipes pacemaker needs lint
+.PHONY: all build install install-heartbeatd install-drbdd packages clean demo demo-pair demo-drbd test check e2e pair interop soak soak-drbd bench bench-drbd bench-kernel fuzz vet unit sim units recipes pacemaker needs lint \
+	test-system apidiff interop-config upgrade race databases kernel-subset soak-databases interop-kernel
 
 # Tests, vet and lint build as "make" does, so that each package is compiled once, and once for all clones. No result comes from the
 # cache: it does not know of the programs that tests build and start.
-TESTS     = test check vet lint unit sim fuzz e2e interop pair soak soak-drbd
+TESTS     = test check vet lint unit sim fuzz e2e interop pair soak soak-drbd test-system apidiff units interop-config upgrade race databases kernel-subset soak-databases
 TESTFLAGS := $(shell go env GOFLAGS 2>/dev/null) -trimpath -ldflags=-s -vet=off -count=1
 $(TESTS): export CGO_ENABLED = 0
 $(TESTS): export GOFLAGS = $(TESTFLAGS)
+
+# CI puts tests/internal/testlog here, which records the skipped tests.
+GOTEST ?= go test
+
+# The last release. Upgrade tests and apidiff compare with it.
+RELEASED = 0e8be240d667c873b9bdf2767212cbf7bfd45b3b
 
 all: build
 
@@ -78,75 +88,120 @@ lint:
 
 # check: no root, no packages, under two minutes.
 check: build vet
-	HB_SEEDS=100 RP_SEEDS=100 go test -short -skip TestMutations ./heartbeatd/cluster ./heartbeatd/message ./heartbeatd/config/... \
+	HB_SEEDS=100 RP_SEEDS=100 $(GOTEST) -short -skip TestMutations ./heartbeatd/cluster ./heartbeatd/message ./heartbeatd/config/... \
 		./drbdd/replica/... ./drbdd/wire/... ./drbdd/peer ./drbdd/metadata ./drbdd/metadata/v09 ./drbdd/config ./drbdd/control/... ./drbdd/status ./drbdd/changes \
 		./internal/... ./tests/rules
 
 # sim: seeds of each simulated program, and of both in one world (soak has the long runs), and the rules that it must miss when they are taken out.
 sim:
-	HB_SEEDS=1000 go test -timeout 20m -run 'TestSimulation|TestMutations' -v ./heartbeatd/cluster
-	RP_SEEDS=1000 go test -timeout 20m -run 'TestSimulation$$|TestTwoPrimaries|TestCrowded|TestMutations' -v ./drbdd/replica/simworld
-	WORLD_SEEDS=1000 go test -timeout 20m -v ./tests/world
+	HB_SEEDS=1000 $(GOTEST) -timeout 20m -run 'TestSimulation|TestMutations' -v ./heartbeatd/cluster
+	RP_SEEDS=1000 $(GOTEST) -timeout 20m -run 'TestSimulation$$|TestTwoPrimaries|TestCrowded|TestMutations' -v ./drbdd/replica/simworld
+	WORLD_SEEDS=1000 $(GOTEST) -timeout 20m -v ./tests/world
 
 soak:
-	HB_SEED=$$(date +%s) HB_SEEDS=$(SEEDS) go test -timeout 0 -run 'TestSimulation$$' -v ./heartbeatd/cluster
-	RP_SEED=$$(date +%s) RP_SEEDS=$(SEEDS) go test -timeout 0 -run 'TestSimulation$$|TestTwoPrimaries|TestCrowded' -v ./drbdd/replica/simworld
-	WORLD_SEED=$$(date +%s) WORLD_SEEDS=$(SEEDS) go test -timeout 0 -run 'TestWorld$$' -v ./tests/world
+	HB_SEED=$$(date +%s) HB_SEEDS=$(SEEDS) $(GOTEST) -timeout 0 -run 'TestSimulation$$' -v ./heartbeatd/cluster
+	RP_SEED=$$(date +%s) RP_SEEDS=$(SEEDS) $(GOTEST) -timeout 0 -run 'TestSimulation$$|TestTwoPrimaries|TestCrowded' -v ./drbdd/replica/simworld
+	WORLD_SEED=$$(date +%s) WORLD_SEEDS=$(SEEDS) $(GOTEST) -timeout 0 -run 'TestWorld$$' -v ./tests/world
+	$(MAKE) fuzz
 
 # soak-drbd: so many times kill -9 of drbdd on either machine, power cuts and replaced daemons; 50 take about 6 minutes.
 CRASHES = 50
 soak-drbd:
 	@tests/needs.sh drbd
-	HA_EMERGENCY=log DRBD_CRASHES=$(CRASHES) go test -timeout 0 -v ./tests/drbd/crash
+	HA_EMERGENCY=log DRBD_CRASHES=$(CRASHES) $(GOTEST) -timeout 0 -v ./tests/drbd/crash
+
+# databases: PostgreSQL and SQLite lose no acknowledged commit in CUTS power cuts.
+CUTS = 8
+databases:
+	@tests/needs.sh databases
+	HA_EMERGENCY=log DRBD_CUTS=$(CUTS) $(GOTEST) -timeout $$((10 + $(CUTS)))m -v -run '^TestDatabases$$' ./tests/drbd/crash
+
+soak-databases:
+	$(MAKE) databases CUTS=200
 
 # unit leaves the long runs of the simulations to sim. Most packages wait for programs that they start: four at a time,
 # those that take minutes first.
 unit:
-	HA_EMERGENCY=log HB_SEEDS=1 RP_SEEDS=1 WORLD_SEEDS=1 go test -p 4 -timeout 15m -skip 'TestMutations$$' \
-		$$(go list ./tests/install ./tests/docs ./tests/scripts ./heartbeatd/daemon ./drbdd/blockdev/fuse ./heartbeatd/media ./... | grep -v '/tests/interop$$\|/tests/e2e$$\|/tests/drbd/\|/tests/pair$$')
+	HA_EMERGENCY=log HB_SEEDS=1 RP_SEEDS=1 WORLD_SEEDS=1 $(GOTEST) -p 4 -timeout 15m -skip 'TestMutations$$' \
+		$$(go list ./tests/install ./tests/docs ./tests/scripts ./heartbeatd/daemon ./drbdd/blockdev/fuse ./heartbeatd/media ./... | grep -v '/tests/interop$$\|/tests/e2e$$\|/tests/drbd/\(e2e\|crash\|outdate\)$$\|/tests/pair$$')
 
 # pair: both daemons together, with faults. test has those of -short.
 SCHEDULES = 50
 pair: build
 	@tests/needs.sh test
-	HA_EMERGENCY=log PAIR_SCHEDULES=$(SCHEDULES) go test -timeout 60m -v ./tests/pair
+	HA_EMERGENCY=log PAIR_SCHEDULES=$(SCHEDULES) $(GOTEST) -timeout 60m -v ./tests/pair
 
 # units: the packages, and services of the distribution, on machines that a systemd of their own boots.
 units:
 	@tests/needs.sh test
 	@tests/needs.sh units
-	HA_EMERGENCY=log INSTALL_SYSTEMD=1 go test -count=1 -timeout 20m -v -run 'TestUnits$$|TestServices$$' ./tests/install
+	HA_EMERGENCY=log INSTALL_SYSTEMD=1 $(GOTEST) -count=1 -timeout 20m -v -run 'TestUnits$$|TestServices$$' ./tests/install
 
 # recipes: those of docs/examples, for Ansible and Chef, each on two machines.
 recipes:
 	@tests/needs.sh recipes
-	HA_EMERGENCY=log INSTALL_RECIPES=1 go test -count=1 -timeout 30m -v -run 'TestAnsible|TestChef' ./tests/install
+	HA_EMERGENCY=log INSTALL_RECIPES=1 $(GOTEST) -count=1 -timeout 30m -v -run 'TestAnsible|TestChef' ./tests/install
 
 # pacemaker: that of the distribution runs drbdd on two machines. Only they see it; nothing of it is installed.
 pacemaker:
 	@tests/needs.sh pacemaker
-	HA_EMERGENCY=log INTEROP_PACEMAKER=1 go test -count=1 -timeout 20m -v ./tests/drbd/pacemaker
+	HA_EMERGENCY=log INTEROP_PACEMAKER=1 $(GOTEST) -count=1 -timeout 20m -v ./tests/drbd/pacemaker
 
 e2e: build
-	HA_EMERGENCY=log go test -timeout 10m -v ./tests/e2e
-	HA_EMERGENCY=log go test -timeout 10m -v ./tests/drbd/e2e ./tests/drbd/crash ./tests/drbd/outdate
-	HA_EMERGENCY=log go test -timeout 10m -short -v ./tests/pair
+	HA_EMERGENCY=log $(GOTEST) -timeout 10m -v ./tests/e2e
+	HA_EMERGENCY=log $(GOTEST) -timeout 10m -v ./tests/drbd/e2e ./tests/drbd/crash ./tests/drbd/outdate
+	HA_EMERGENCY=log $(GOTEST) -timeout 10m -short -v ./tests/pair
 
 interop: build
-	HA_EMERGENCY=log go test -timeout 15m -v ./tests/interop
+	HA_EMERGENCY=log $(GOTEST) -timeout 15m -v ./tests/interop
+
+# interop-config: the real Heartbeat accepts and refuses the same configuration files as heartbeatd.
+interop-config:
+	@tests/needs.sh test
+	HA_EMERGENCY=log HB_INTEROP=1 $(GOTEST) -timeout 10m -v -run '^TestReal' ./heartbeatd/config
 
 interop-kernel:
 	@tests/needs.sh kernel
-	HA_EMERGENCY=log INTEROP_KERNEL=1 go test -count=1 -timeout 90m -v ./tests/kernel
-	HA_EMERGENCY=log INTEROP_KERNEL=1 go test -count=1 -timeout 30m -v -run '^(TestClockStep|TestShortMemory)$$' ./tests/pair
+	HA_EMERGENCY=log INTEROP_KERNEL=1 $(GOTEST) -count=1 -timeout 90m -v ./tests/kernel
+	HA_EMERGENCY=log INTEROP_KERNEL=1 $(GOTEST) -count=1 -timeout 30m -v -run '^(TestClockStep|TestShortMemory)$$' ./tests/pair
 
+# kernel-subset: the part of interop-kernel that CI runs.
+kernel-subset:
+	@tests/needs.sh kernel
+	HA_EMERGENCY=log INTEROP_KERNEL=1 $(GOTEST) -timeout 20m -v -run '^Test(InitialSync|Verify|Overwritten|Ublk|Udev)$$' ./tests/kernel
+
+upgrade:
+	@tests/needs.sh test
+	tests/upgrade.sh $(RELEASED)
+
+race:
+	@tests/needs.sh test
+	@tests/needs.sh race
+	tests/race.sh
+
+apidiff:
+	tests/apidiff.sh $(RELEASED)
+
+# fuzz: random inputs, FUZZTIME seconds for each target. make test runs only the committed corpus, so that its result depends on the commit alone.
+FUZZTIME = 30
 fuzz:
-	tests/fuzz.sh 2
+	tests/fuzz.sh $(FUZZTIME)
 
-# The simulations, the fuzz targets and the linters compute; the other tests mostly wait for something, those with the real
+# The simulations and the linters compute; the other tests mostly wait for something, those with the real
 # Heartbeat most of all.
 test: needs build
-	tests/beside.sh -n '$(MAKE) vet lint sim fuzz' '$(MAKE) unit && tests/beside.sh "$(MAKE) interop" "$(MAKE) e2e"'
+	tests/beside.sh -n '$(MAKE) vet lint sim' '$(MAKE) unit && tests/beside.sh "$(MAKE) interop" "$(MAKE) e2e"'
+
+# The systemd and upgrade tests mostly wait. The other parts need the processors and run one at a time: an emulated machine
+# on a busy host misses its timeouts.
+test-system: build
+	@tests/needs.sh test
+	@tests/needs.sh system
+	$(MAKE) apidiff
+	tests/beside.sh '$(MAKE) units interop-config' '$(MAKE) upgrade'
+	$(MAKE) race
+	$(MAKE) databases
+	$(MAKE) kernel-subset
 
 demo: build
 	@tests/needs.sh demo

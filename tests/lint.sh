@@ -8,8 +8,8 @@ version=2.12.2
 go mod tidy -diff
 
 if ! git cat-file -e "$since^{commit}" 2>/dev/null; then
-	echo "lint: this clone does not have $since: nothing to compare with, so nothing is linted"
-	exit 0
+	echo "lint: this clone does not have the base commit $since; run: git fetch --unshallow" >&2
+	exit 1
 fi
 
 # Built by somebody is a second's work, built here takes minutes.
@@ -24,4 +24,4 @@ fi
 
 git diff --name-only --diff-filter=A "$since" | while read -r file; do
 	if head -n 1 "$file" | grep -q '^#!.*sh$'; then echo "$file"; fi
-done | if command -v shellcheck >/dev/null; then xargs -r shellcheck; else echo "lint: without shellcheck, these are not looked at:"; cat; fi
+done | if [ -n "${CI:-}" ] || command -v shellcheck >/dev/null; then xargs -r shellcheck; else echo "lint: without shellcheck, these are not looked at:"; cat; fi

@@ -1,17 +1,24 @@
 #!/bin/sh
 # Installs what the tests and the demo need from the distribution: said first, then done.
-# Without root or without apt-get nothing is installed; tests that lack something say so.
+# Without root or without apt-get nothing is installed; tests that lack something say so. In CI that is a failure.
 set -u
+units="systemd systemd-sysv e2fsprogs apache2 nginx postgresql redis-server openvpn"
+databases="iproute2 nftables e2fsprogs xfsprogs postgresql sqlite3"
+race="gcc libc6-dev"
+# The kernel itself is fetched by the test, and not installed.
+kernel="qemu-system-x86 drbd-utils tcpdump iproute2 e2fsprogs fio xz-utils redis-server nbd-client udev lvm2 mdadm btrfs-progs bcache-tools systemd"
+[ -e /usr/lib/qemu/virtiofsd ] || ! apt-cache show virtiofsd >/dev/null 2>&1 || kernel="$kernel virtiofsd" # in QEMU 7, a package of its own since
 case "${1:-test}" in
 demo) want="iproute2 iptables nftables apache2 redis-server e2fsprogs" ;;
 drbd) want="iproute2 nftables e2fsprogs fio drbd-utils qemu-utils qemu-system-common nbdkit" ;;
 pacemaker) want="iproute2 nftables e2fsprogs resource-agents psmisc" ;; # Pacemaker itself is fetched by the test, and not installed
 recipes) want="iproute2 openssh-server ansible-core python3-apt ruby" ;;
-units) want="systemd systemd-sysv e2fsprogs apache2 nginx postgresql redis-server openvpn" ;;
-kernel) # the kernel itself is fetched by the test, and not installed
-	want="qemu-system-x86 drbd-utils tcpdump iproute2 e2fsprogs fio xz-utils redis-server nbd-client"
-	[ -e /usr/lib/qemu/virtiofsd ] || ! apt-cache show virtiofsd >/dev/null 2>&1 || want="$want virtiofsd" ;; # in QEMU 7, a package of its own since
-*) want="iproute2 iptables nftables apache2 curl redis-server heartbeat cluster-glue resource-agents keepalived e2fsprogs man-db mandoc iputils-arping drbd-utils fio libnbd-bin qemu-utils qemu-system-common nbdkit rpm logrotate shellcheck zsh fish" ;;
+units) want=$units ;;
+databases) want=$databases ;;
+race) want=$race ;;
+kernel) want=$kernel ;;
+system) want="$units $databases $race $kernel" ;;
+*) want="iproute2 iptables nftables apache2 curl redis-server heartbeat cluster-glue resource-agents fence-agents keepalived e2fsprogs man-db mandoc iputils-arping drbd-utils fio libnbd-bin qemu-utils qemu-system-common nbdkit rpm logrotate shellcheck zsh fish" ;;
 esac
 missing=
 for p in $want; do
@@ -20,7 +27,8 @@ done
 [ -n "$missing" ] || exit 0
 if [ "$(id -u)" != 0 ] || ! command -v apt-get >/dev/null; then
 	echo "not installed, and only root on a Debian system can install it:$missing"
-	exit 0
+	[ -z "${CI:-}" ]
+	exit
 fi
 echo "installing from the distribution:$missing"
 tmp=$(mktemp -d) policy=
@@ -57,13 +65,15 @@ if [ ! -e /usr/sbin/policy-rc.d ]; then
 fi
 export DEBIAN_FRONTEND=noninteractive
 # shellcheck disable=SC2086
-get() { apt-get install -y -q --no-install-recommends -o APT::Status-Fd=3 $missing; }
+get() { apt-get install -y -q --no-install-recommends -o DPkg::Lock::Timeout=300 -o APT::Status-Fd=3 $missing; }
 progress &
-{ get || { apt-get update -q && get; }; } >"$tmp/said" 2>&1 3>"$tmp/status" || failed=1
+# The lists must be current for the kernel tests too, which download a package. An unreachable source may not matter.
+{ apt-get update -q; get; } >"$tmp/said" 2>&1 3>"$tmp/status" || failed=1
 : >"$tmp/end"
 wait
 [ -z "${failed:-}" ] || {
 	tail -n 5 "$tmp/said"
-	echo "could not install everything: tests that need it are skipped and say so"
+	echo "could not install:$missing; fix the error of apt-get above and run this again"
+	[ "${1:-}" = demo ] || exit 1 # The demo leaves out the services that it cannot find.
 }
 exit 0

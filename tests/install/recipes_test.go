@@ -48,7 +48,7 @@ func newSite(t *testing.T, packages []string, mounts ...string) site {
 		s := &system{t, filepath.Join(dir, name)}
 		if i == 0 {
 			if err := makeBase(s.dir, packages...); err != nil {
-				t.Skipf("no machines to manage: %v", err)
+				t.Fatalf("no machines to manage: %v", err)
 			}
 			s.write("/usr/sbin/init", "", 0o755) // no init: it is no machine for invoke-rc.d
 			s.write("/etc/default/heartbeat", "HA_EMERGENCY=log\n", 0o644)

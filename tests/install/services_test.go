@@ -18,7 +18,7 @@ func serviceSystem(t *testing.T, dir string, services ...string) *system {
 	s := &system{t, filepath.Join(dir, "root")}
 	base := []string{"systemd", "systemd-sysv", "e2fsprogs"}
 	if err := makeBase(s.dir, slices.Concat(base, services)...); err != nil {
-		t.Skipf("no system with services: %v", err)
+		t.Fatalf("no system with services: %v", err)
 	}
 	old, err := closure(base)
 	if err != nil {

@@ -202,7 +202,7 @@ func TestUnits(t *testing.T) {
 	}
 	s := &system{t, filepath.Join(dir, "root")}
 	if err := makeBase(s.dir, "systemd", "systemd-sysv", "e2fsprogs"); err != nil {
-		t.Skipf("no system with systemd: %v", err)
+		t.Fatalf("no system with systemd: %v", err)
 	}
 	s.install(pack(t, "heartbeatd", "deb"), pack(t, "drbdd", "deb"))
 	for file, text := range map[string]string{

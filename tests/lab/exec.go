@@ -14,7 +14,11 @@ import (
 
 // env is the environment of everything that the lab starts in a node.
 func (n *Node) env() []string {
-	return []string{"PATH=" + n.spec.Image.path(), "HOME=/root", "TERM=dumb", "LANG=C", "HA_EMERGENCY=log"}
+	env := []string{"PATH=" + n.spec.Image.path(), "HOME=/root", "TERM=dumb", "LANG=C", "HA_EMERGENCY=log"}
+	if options := os.Getenv("GORACE"); options != "" { // tests/race.sh collects the reports of the daemons.
+		env = append(env, "GORACE="+options)
+	}
+	return env
 }
 
 // Command prepares a program to run inside the node.

@@ -199,7 +199,7 @@ func TestIPsrcaddrOfAnAdvertisedRoute(t *testing.T) {
 	announcers(t)
 	command(t, "ip", "-6", "route", "add", "default", "via", "fe80::9", "dev", "eth0", "proto", "ra", "metric", "100", "expires", "1799", "pref", "medium")
 	defer command(t, "ip", "-6", "route", "del", "default")
-	if out := command(t, "ip", "-6", "route", "list", "default"); !strings.Contains(out, "expires 1799sec") && !strings.Contains(out, "expires 1798sec") {
+	if out := command(t, "ip", "-6", "route", "list", "default"); !strings.Contains(out, " expires ") {
 		t.Skipf("ip prints no expiry here: %s", out)
 	}
 	run(t, "IPaddr2", "fd88::50/64/eth0", "start").ok(t)

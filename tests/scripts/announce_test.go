@@ -22,7 +22,7 @@ func TestAnnouncementIsHeard(t *testing.T) {
 	build.Dir = root
 	build.Env = append(os.Environ(), "CGO_ENABLED=0")
 	if out, err := build.CombinedOutput(); err != nil {
-		t.Skipf("heartbeatd cannot be built: %s", out)
+		t.Fatalf("heartbeatd cannot be built: %s", out)
 	}
 	for _, name := range []string{"send_arp", "send_ua"} {
 		if err := os.Symlink(bin, "/run/bin/"+name); err != nil {

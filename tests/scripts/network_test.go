@@ -35,7 +35,7 @@ func ownPrograms(t *testing.T, names ...string) (bin string) {
 		}
 	})
 	if heartbeatd.err != nil {
-		t.Skipf("heartbeatd cannot be built: %v", heartbeatd.err)
+		t.Fatalf("heartbeatd cannot be built: %v", heartbeatd.err)
 	}
 	for _, name := range names {
 		if err := os.Symlink(heartbeatd.bin, "/run/bin/"+name); err != nil {

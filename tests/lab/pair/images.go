@@ -26,6 +26,9 @@ func Image(role string) (*lab.Image, error) {
 	case "real":
 		return lab.Real, nil
 	case "ours":
+		if root := os.Getenv("HB_INSTALLED"); root != "" { // A tree that is installed already, such as a build with -race.
+			return &lab.Image{Name: "ours", Root: root}, nil
+		}
 		ours.Do(func() {
 			var dir string
 			if dir, ours.remove, ours.err = lab.Scratch("hb-ours-"); ours.err == nil {

@@ -1,0 +1,100 @@
+package main
+
+import (
+	"bufio"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strings"
+)
+
+// module is left out of the names of packages.
+const module = "example.org/classicha.git/"
+
+// testID names a test or a subtest. An empty Test stands for the package itself.
+type testID struct{ Package, Test string }
+
+// result is a test that passed or was skipped. A failure ends CI before the check and is not recorded.
+type result struct {
+	testID
+	Skipped bool
+	Reason  string // the last message of a skipped test
+}
+
+// event is a line of "go test -json"; see "go doc test2json".
+type event struct {
+	testID
+	Action, Output string
+	Elapsed        float64
+}
+
+// follow reads the events of "go test -json". It prints the result of each package and the output of each
+// test that failed or never ended. With verbose it also prints the result of each top-level test.
+func follow(events io.Reader, out io.Writer, verbose bool) ([]result, error) {
+	var results []result
+	running := map[testID][]string{} // output so far
+	in := bufio.NewReader(events)
+	for {
+		line, err := in.ReadBytes('\n')
+		if errors.Is(err, io.EOF) && len(line) == 0 {
+			return results, nil
+		}
+		if err != nil && !errors.Is(err, io.EOF) {
+			return nil, err
+		}
+		var e event
+		if json.Unmarshal(line, &e) != nil {
+			e = event{Output: string(line)}
+		}
+		e.Package = strings.TrimPrefix(e.Package, module)
+		switch {
+		case e.Test == "" && e.Action == "fail":
+			printUnfinished(out, running, e.Package)
+		case e.Test == "":
+			_, _ = io.WriteString(out, e.Output)
+		case e.Action == "output" && !strings.HasPrefix(e.Output, "=== "):
+			running[e.testID] = append(running[e.testID], e.Output)
+		case e.Action == "fail":
+			_, _ = io.WriteString(out, strings.Join(running[e.testID], ""))
+			delete(running, e.testID)
+		case e.Action == "pass" || e.Action == "skip":
+			r := result{testID: e.testID, Skipped: e.Action == "skip"}
+			if r.Skipped {
+				r.Reason = lastMessage(running[e.testID])
+			}
+			results = append(results, r)
+			delete(running, e.testID)
+			if verbose && !strings.Contains(e.Test, "/") {
+				_, _ = fmt.Fprintf(out, "--- %s: %s (%.2fs)\n", strings.ToUpper(e.Action), e.Test, e.Elapsed)
+			}
+		}
+	}
+}
+
+// printUnfinished prints the output of the tests that a panic or a timeout cut short.
+func printUnfinished(out io.Writer, running map[testID][]string, pkg string) {
+	for _, id := range slices.SortedFunc(maps.Keys(running), func(a, b testID) int { return strings.Compare(a.Test, b.Test) }) {
+		if id.Package == pkg {
+			_, _ = fmt.Fprintf(out, "--- UNFINISHED: %s\n%s", id.Test, strings.Join(running[id], ""))
+			delete(running, id)
+		}
+	}
+}
+
+// lastMessage returns the last message of a test as one line. Package testing indents the first line of a
+// message by four spaces and its other lines by eight.
+func lastMessage(output []string) string {
+	message := ""
+	for line := range strings.Lines(strings.Join(output, "")) {
+		switch {
+		case strings.HasPrefix(line, "        "):
+			message += line
+		case strings.HasPrefix(line, "    "):
+			message = line
+		}
+	}
+	return strings.Join(strings.Fields(message), " ")
+}

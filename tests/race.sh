@@ -1,0 +1,27 @@
+#!/bin/sh
+# Runs the race detector on the packages that have goroutines, and on each daemon in one end-to-end test.
+set -eu
+cd "$(dirname "$0")/.."
+export CGO_ENABLED=1 HA_EMERGENCY=log
+gotest=${GOTEST:-go test}
+tmp=$(mktemp -d)
+trap 'rm -rf "$tmp"' EXIT
+trap 'exit 130' HUP INT TERM
+chmod 755 "$tmp" # Nodes run some programs as the user hacluster.
+
+go build -race -o "$tmp" ./heartbeatd ./drbdd
+$gotest -race -p 2 -timeout 15m ./heartbeatd/daemon/... ./drbdd/daemon/... ./drbdd/peer/... ./drbdd/blockdev/... \
+	./heartbeatd/media/... ./heartbeatd/clientapi/...
+
+# A daemon goes on after a race, and no test reads its standard error. So each process writes its reports to a file.
+"$tmp/heartbeatd" --install DESTDIR="$tmp/root" >/dev/null
+mkdir -m 1777 "$tmp/reports"
+status=0
+CGO_ENABLED=0 GORACE="log_path=$tmp/reports/race atexit_sleep_ms=0" HB_INSTALLED=$tmp/root DRBD_RIG_DRBDD=$tmp/drbdd \
+	$gotest -timeout 10m -v -run '^(TestTruePicture|TestArticle)$' ./tests/e2e ./tests/drbd/e2e || status=1
+for report in "$tmp"/reports/*; do
+	[ -e "$report" ] || continue
+	cat "$report"
+	status=1
+done
+exit "$status"
