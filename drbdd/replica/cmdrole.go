@@ -219,7 +219,12 @@ func (v *volume) demoteFor(waits bool, done func(wire.Result)) {
 		done(wire.DeviceInUse)
 		return
 	}
+	withdrawals := v.withdrawals
 	finish := func() {
+		if v.withdrawals != withdrawals {
+			done(wire.InTransientState)
+			return
+		}
 		if v.count.Application > 0 {
 			done(wire.DeviceInUse)
 			return

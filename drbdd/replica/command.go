@@ -91,6 +91,16 @@ func (r *Resource) command(c Command) {
 		})
 	case SecondaryCmd:
 		vol(d.Vol, func(v *volume) { v.demoteFor(d.Waits, func(rc wire.Result) { r.reply(id, rc) }) })
+	case AbandonIO:
+		vol(d.Vol, func(v *volume) {
+			v.abandonFrozen()
+			r.reply(id, wire.Success)
+		})
+	case KeepPrimary:
+		vol(d.Vol, func(v *volume) {
+			v.withdrawals++
+			r.reply(id, wire.Success)
+		})
 	case Invalidate:
 		vol(d.Vol, func(v *volume) { v.invalidate(id) })
 	case InvalidateRemote:

@@ -31,11 +31,12 @@ type volume struct {
 	provisional provisional
 	gate        gate
 
-	app       appIO
-	peerIO    peerIO
-	conflicts conflicts
-	demotions uint64 // that somebody wanted: each withdraws a promotion that is under way
-	diskOrder ranges // what touches the own disk
+	app         appIO
+	peerIO      peerIO
+	conflicts   conflicts
+	withdrawals uint64 // of demotions: see KeepPrimary
+	demotions   uint64 // that somebody wanted: each withdraws a promotion that is under way
+	diskOrder   ranges // what touches the own disk
 	// peerOrder orders writes of the application and requests of a resync to this node,
 	// when it is Primary and the target: what the source reads for it must not be
 	// older than what is written here.
