@@ -18,6 +18,7 @@ func answering(t *testing.T) {
 	tool(t, "drbdadm", `case "$*" in
 "role r0") cat /run/drbd.answer; exit $(cat /run/drbd.exit);;
 "state r0") exit 20;;
+"status r0") [ ! -e /run/drbd.primary ] || echo "r0 role:Primary";;
 "sh-minor r0") echo 0; echo 1;;
 sh-nop) [ ! -e /run/drbd.broken ] || exit 10;;
 proc) [ ! -e /run/drbd.asked ] || echo " 0: cs:Connected ro:Primary/Secondary";;
@@ -194,6 +195,9 @@ func TestDrbddiskStop(t *testing.T) {
 		{"Secondary, or about to be Primary", "Secondary/Secondary\n", "0", "", "", false, "drbdadm secondary r0\n"},
 		{"one of two", "Secondary/Secondary\nUnconfigured\n", "0", "", "busy", false, "drbdadm secondary r0\n"},
 		{"none", "Unconfigured\n", "0", "", "", false, ""},
+		{"Primary without disk and peer", "Unconfigured\n", "0", " 0: cs:StandAlone ro:Primary/Unknown\n", "", false, "drbdadm secondary r0\n"},
+		{"the same in use", "Unconfigured\n", "0", " 0: cs:StandAlone ro:Primary/Unknown\n", "busy", true, "drbdadm secondary r0\n"},
+		{"the same without /proc/drbd", "Unconfigured\n", "0", "", "primary", false, "drbdadm secondary r0\n"},
 		{"not configured", "", "10", "", "", false, ""},
 		{"Primary", "Primary/Secondary\n", "0", "", "", false, "drbdadm secondary r0\n"},
 		{"in use", "Primary/Secondary\n", "0", "", "busy", true, "drbdadm secondary r0\n"},
@@ -204,7 +208,7 @@ func TestDrbddiskStop(t *testing.T) {
 	} {
 		answer(t, c.roles, c.exit)
 		put(t, "/run/drbd/proc", c.proc)
-		command(t, "rm", "-f", "/run/drbd.busy", "/run/drbd.broken")
+		command(t, "rm", "-f", "/run/drbd.busy", "/run/drbd.broken", "/run/drbd.primary")
 		for _, f := range strings.Fields(c.more) {
 			put(t, "/run/drbd."+f, "")
 		}
