@@ -83,6 +83,10 @@ func TestFrontEnd(t *testing.T, start func(t *testing.T, b blockdev.Backend) Ope
 			t.Errorf("flush %s was submitted before the write was completed", log[f].Describe())
 		}
 	})
+	t.Run("flush and FUA wait for the backend", func(t *testing.T) {
+		m, _, d, _ := begin(t)
+		testStable(t, m, d)
+	})
 	t.Run("busy while it is open", func(t *testing.T) {
 		_, o, d, end := begin(t)
 		var busy *blockdev.BusyError

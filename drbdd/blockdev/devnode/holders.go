@@ -11,11 +11,30 @@ import (
 	"golang.org/x/sys/unix"
 
 	"example.org/classicha.git/drbdd/blockdev"
+	"example.org/classicha.git/drbdd/blockdev/internal/child"
 )
 
-// Holders finds out who uses a device, other than the processes in except. It is for messages: whether the
-// device is busy is the kernel's to say. Processes in other PID namespaces are not seen.
-func Holders(dev uint64, except map[int]bool) (h []blockdev.Holder, err error) {
+// Holders finds out who uses a device or one of its partitions, other than the processes in except. The list
+// may be incomplete: it lacks the processes of other PID namespaces, and most users inside the kernel.
+func Holders(dev uint64, except map[int]bool) ([]blockdev.Holder, error) {
+	h, err := holdersOf(dev, except)
+	if err != nil {
+		return nil, err
+	}
+	for _, p := range partitions(dev) {
+		users, err := holdersOf(p.dev, nil)
+		if err != nil {
+			return nil, err
+		}
+		for _, u := range users {
+			u.What += " (partition " + p.name + ")"
+			h = append(h, u)
+		}
+	}
+	return h, nil
+}
+
+func holdersOf(dev uint64, except map[int]bool) (h []blockdev.Holder, err error) {
 	procs, err := processes()
 	if err != nil {
 		return nil, err
@@ -36,8 +55,14 @@ func Holders(dev uint64, except map[int]bool) (h []blockdev.Holder, err error) {
 				h = append(h, blockdev.Holder{PID: pid, Name: processName(p), What: elsewhere(pid, m)})
 			}
 		}
-		if !except[pid] && opens(p, dev) {
-			h = append(h, blockdev.Holder{PID: pid, Name: processName(p), What: "open"})
+		switch {
+		case except[pid]:
+		case opens(p, dev):
+			if !child.Is(p) {
+				h = append(h, blockdev.Holder{PID: pid, Name: processName(p), What: "open"})
+			}
+		case maps(p, dev):
+			h = append(h, blockdev.Holder{PID: pid, Name: processName(p), What: "mapped"})
 		}
 	}
 	if b, err := os.ReadFile("/proc/swaps"); err == nil {
@@ -57,7 +82,18 @@ func Holders(dev uint64, except map[int]bool) (h []blockdev.Holder, err error) {
 			h = append(h, blockdev.Holder{Name: "device", What: strings.Split(l, "/")[3]})
 		}
 	}
-	return unique(h), nil
+	return unique(append(h, nvmeTargets(dev)...)), nil
+}
+
+// nvmeTargets lists the enabled namespaces of the kernel's NVMe target that export the device.
+func nvmeTargets(dev uint64) (h []blockdev.Holder) {
+	dirs, _ := filepath.Glob("/sys/kernel/config/nvmet/subsystems/*/namespaces/*")
+	for _, dir := range dirs {
+		if path := attribute(dir + "/device_path"); attribute(dir+"/enable") == "1" && mayBeNode(path) && IsDevice(path, dev) {
+			h = append(h, blockdev.Holder{Name: "NVMe target", What: "(echo 0 >" + dir + "/enable)"})
+		}
+	}
+	return h
 }
 
 // processes are the numbers of all, the oldest first as far as numbers tell.
@@ -112,10 +148,30 @@ func opens(proc string, dev uint64) bool {
 	for _, fd := range fds {
 		name := proc + "/fd/" + fd.Name()
 		to, err := os.Readlink(name)
-		if err != nil || !strings.HasPrefix(to, "/dev/") && !strings.Contains(to, "drbd") {
+		if err != nil || !mayBeNode(to) {
 			continue
 		}
 		if IsDevice(name, dev) {
+			return true
+		}
+	}
+	return false
+}
+
+func mayBeNode(path string) bool {
+	return strings.HasPrefix(path, "/dev/") || strings.Contains(path, "drbd")
+}
+
+// maps reports whether a process has the device mapped. A mapping keeps it open without a descriptor.
+func maps(proc string, dev uint64) bool {
+	b, _ := os.ReadFile(proc + "/maps")
+	for line := range strings.Lines(string(b)) {
+		i := strings.IndexByte(line, '/')
+		if i < 0 || !mayBeNode(line[i:]) {
+			continue
+		}
+		var from, to uint64 // map_files has them without leading zeroes
+		if _, err := fmt.Sscanf(line, "%x-%x", &from, &to); err == nil && IsDevice(fmt.Sprintf("%s/map_files/%x-%x", proc, from, to), dev) {
 			return true
 		}
 	}

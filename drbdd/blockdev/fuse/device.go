@@ -5,14 +5,17 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"sync"
+	"time"
 
 	"golang.org/x/sys/unix"
 
 	"example.org/classicha.git/drbdd/blockdev"
 	"example.org/classicha.git/drbdd/blockdev/devnode"
+	"example.org/classicha.git/drbdd/blockdev/internal/child"
 	"example.org/classicha.git/drbdd/uring"
 )
 
@@ -40,6 +43,12 @@ type Options struct {
 	Keeper   Keeper
 	Ring     *uring.Thread                    // reads requests and submits them; nil: a goroutine does
 	Log      func(format string, args ...any) // must not block
+
+	// Flow reports whether the backend carries out requests; nil means that it always does.
+	Flow func() Flow
+	// Abandon makes the backend fail the requests that it has suspended. Close calls it once the device
+	// is detached, so no application gets these errors.
+	Abandon func()
 }
 
 // DefaultPool is enough for 32 requests of 512 KiB, or 4096 of 4 KiB, beside what is being read.
@@ -64,6 +73,7 @@ type Device struct {
 	gone    bool
 	kept    bool // the keeper has copies
 	aborted bool
+	writing *child.Call // a writeback that has not been seen to end
 }
 
 func (o *Options) defaults() {
@@ -74,6 +84,12 @@ func (o *Options) defaults() {
 	o.PoolSize = max(o.PoolSize, 4*blockdev.MaxBuffer)
 	if o.Log == nil {
 		o.Log = func(string, ...any) {}
+	}
+	if o.Flow == nil {
+		o.Flow = func() Flow { return Flowing }
+	}
+	if o.Abandon == nil {
+		o.Abandon = func() {}
 	}
 }
 
@@ -127,21 +143,31 @@ func Resume(b blockdev.Backend, opt Options, st []byte, files []*os.File) (*Devi
 	return d, nil
 }
 
-// resume returns an error and a Device when that is to be aborted.
-func resume(b blockdev.Backend, opt Options, st []byte, files []*os.File) (*Device, error) {
-	var s state
-	if err := json.Unmarshal(st, &s); err != nil || len(files) != 2 {
+// inherit checks what the keeper had of a device. If it fails, it has closed the files.
+func inherit(st []byte, files []*os.File) (s state, l *loop, err error) {
+	var lo unix.Stat_t
+	if err = json.Unmarshal(st, &s); err != nil || len(files) != 2 {
+		err = fmt.Errorf("the keeper's state %.200q with %d descriptors is not ours: %v", st, len(files), err)
+	} else {
+		err = unix.Fstat(int(files[1].Fd()), &lo)
+	}
+	if err != nil {
 		for _, f := range files {
 			f.Close()
 		}
-		return nil, fmt.Errorf("the keeper's state %.200q with %d descriptors is not ours: %v", st, len(files), err)
+		return s, nil, err
+	}
+	return s, &loop{f: files[1], number: s.Loop, dev: lo.Rdev}, nil
+}
+
+// resume returns an error and a Device when that is to be aborted.
+func resume(b blockdev.Backend, opt Options, st []byte, files []*os.File) (*Device, error) {
+	s, lp, err := inherit(st, files)
+	if err != nil {
+		return nil, err
 	}
 	opt.File, opt.Node = s.File, s.Node
-	var lo unix.Stat_t
-	fd, err := -1, unix.Fstat(int(files[1].Fd()), &lo)
-	if err == nil {
-		fd, err = unix.FcntlInt(files[0].Fd(), unix.F_DUPFD_CLOEXEC, 3)
-	}
+	fd, err := unix.FcntlInt(files[0].Fd(), unix.F_DUPFD_CLOEXEC, 3)
 	files[0].Close()
 	if err != nil {
 		files[1].Close()
@@ -154,12 +180,12 @@ func resume(b blockdev.Backend, opt Options, st []byte, files []*os.File) (*Devi
 		files[1].Close()
 		return nil, err
 	}
-	d.lp, d.kept, d.s.resend = &loop{f: files[1], number: s.Loop, dev: lo.Rdev}, opt.Keeper != nil, true
+	d.lp, d.kept, d.s.resend = lp, opt.Keeper != nil, true
 	if err := d.s.repeat(); err != nil {
 		return d, err // the connection is dead: nothing can be saved
 	}
 	d.s.start()
-	if _, err := d.lp.status(); err != nil {
+	if err := d.lp.wantDirect(); err != nil {
 		return d, fmt.Errorf("%s was detached meanwhile: %w", d.lp.path(), err)
 	}
 	if !devnode.Is(opt.Node, d.lp.dev) {
@@ -187,29 +213,15 @@ func newDevice(fd int, b blockdev.Backend, opt Options, st state) (*Device, erro
 }
 
 // bring does the rest of Attach, from INIT to the node.
-func (d *Device) bring() error {
+func (d *Device) bring() (err error) {
 	if err := d.s.handshake(); err != nil {
 		return err
 	}
+	d.s.attaching.Store(true)
 	d.s.start()
-	flags := os.O_RDWR
-	if d.backend.Info().ReadOnly {
-		flags = os.O_RDONLY
-	}
-	// Not by os.OpenFile: that asks the kernel to poll the file, the kernel asks us, and our
-	// runtime, which should notice the question, waits for the answer.
-	fd, err := unix.Open(d.st.File, flags|unix.O_DIRECT|unix.O_CLOEXEC, 0)
+	d.lp, err = attachLoop(d.st.File, d.backend.Info())
+	d.s.attaching.Store(false)
 	if err != nil {
-		return fmt.Errorf("open %s: %w", d.st.File, err)
-	}
-	defer unix.Close(fd)
-	// The file is the root of its mount, which is never looked up: kernels whose loop device does
-	// not ask for the size (seen on Linux 6.1) take the one they know, and that is 0 until somebody asked.
-	var st unix.Stat_t
-	if err := unix.Fstat(fd, &st); err != nil {
-		return fmt.Errorf("size of %s: %w", d.st.File, err)
-	}
-	if d.lp, err = attachLoop(fd, d.st.File, d.backend.Info()); err != nil {
 		return err
 	}
 	d.st.Loop = d.lp.number
@@ -277,6 +289,9 @@ func (d *Device) holders() ([]blockdev.Holder, error) {
 	return devnode.Holders(d.lp.dev, except)
 }
 
+// resizeLimit bounds the wait for a new size, whose request may queue behind frozen I/O.
+const resizeLimit = 30 * time.Second
+
 // Resize tells the kernel of a new size.
 func (d *Device) Resize() error {
 	d.mu.Lock()
@@ -284,14 +299,18 @@ func (d *Device) Resize() error {
 	if d.lp == nil {
 		return os.ErrClosed
 	}
+	if size, err := d.lp.f.Seek(0, io.SeekEnd); err == nil && size == d.backend.Info().Size {
+		return nil
+	}
 	if err := d.s.send(invalAttr()); err != nil {
 		return fmt.Errorf("%s: new size: %w", d.opt.Name, err)
 	}
-	var st unix.Stat_t
-	if err := unix.Stat(d.st.File, &st); err != nil { // makes the kernel ask
-		return fmt.Errorf("%s: new size: %w", d.opt.Name, err)
+	ctx, cancel := context.WithTimeout(context.Background(), resizeLimit)
+	defer cancel()
+	if err := child.ResizeLoop(d.lp.f, d.st.File).Wait(ctx); err != nil {
+		return fmt.Errorf("new size of %s: %w", d.lp.path(), err)
 	}
-	return d.lp.grow()
+	return nil
 }
 
 // node makes the node of the loop device.

@@ -301,7 +301,7 @@ func TestHoldersAreNamed(t *testing.T) {
 	if err := d.lp.detach(); !errors.Is(err, unix.EBUSY) {
 		t.Errorf("detach of a mounted device: got %v, want EBUSY", err)
 	}
-	if _, err := d.lp.status(); err != nil {
+	if err := d.lp.wantDirect(); err != nil {
 		t.Errorf("after the refused detach: %v, want no trace of it", err)
 	}
 	if err := unix.Unmount(dir, 0); err != nil {

@@ -31,8 +31,13 @@ func (d *Device) selfOpen() bool {
 	return n > 1
 }
 
+// lostWrites is the log line for cached writes that a detach discards.
+const lostWrites = "writes to %s that no application had synced are lost: %v"
+
 // Close implements blockdev.FrontEnd. While somebody has the device open or mounted it
-// returns a *BusyError.
+// returns a *BusyError. It needs the backend only for writes that wait in the page cache: see Flow.
+//
+// If ctx ends after the loop device was detached, Close returns nil although the backend still has requests.
 func (d *Device) Close(ctx context.Context) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -40,32 +45,97 @@ func (d *Device) Close(ctx context.Context) error {
 		return nil
 	}
 	if d.lp != nil {
-		h, err := d.holders()
-		if err != nil {
-			return err
-		}
-		if len(h) > 0 {
-			return &blockdev.BusyError{Device: d.st.Node, Holders: h}
-		}
-		// From here on nobody finds the device by its name; the kernel has the last word.
-		devnode.Leave(d.st.Node, d.lp.dev)
-		if err := d.lp.detachPatiently(); err != nil {
-			if e := d.node(); e != nil {
-				d.opt.Log("%s: %v", d.opt.Name, e)
-			}
-			if errors.Is(err, unix.EBUSY) {
-				h, _ := d.holders()
-				return &blockdev.BusyError{Device: d.st.Node, Holders: h}
-			}
+		if err := d.detach(ctx); err != nil {
 			return err
 		}
 	}
-	d.drop()
-	d.closeLoop()
-	if err := d.s.pause(ctx); err != nil {
+	d.disconnect()
+	d.gone = true
+	err := unmount(d.st.File)
+	if d.drain(ctx) == nil {
+		d.pool.Close()
 		return err
 	}
-	return d.finish()
+	go func() {
+		_ = d.drain(context.Background())
+		d.pool.Close()
+	}()
+	return err
+}
+
+// detach takes the loop device away from applications. If it fails, the device is as it was.
+func (d *Device) detach(ctx context.Context) error {
+	h, err := d.holders()
+	if err != nil {
+		return err
+	}
+	if len(h) > 0 {
+		return &blockdev.BusyError{Device: d.st.Node, Holders: h}
+	}
+	// udev and blkid open a device that changed, and close it again: they get a moment.
+	for range 10 {
+		if err = d.detachOnce(ctx); !errors.Is(err, unix.EBUSY) {
+			return err
+		}
+		time.Sleep(30 * time.Millisecond)
+	}
+	h, _ = d.holders()
+	return &blockdev.BusyError{Device: d.st.Node, Holders: h}
+}
+
+func (d *Device) detachOnce(ctx context.Context) error {
+	lost, err := d.saveCache(ctx)
+	if err != nil {
+		return fmt.Errorf("write back the page cache of %s: %w", d.st.Node, err)
+	}
+	// From here on nobody finds the device by its name; the kernel has the last word.
+	devnode.Leave(d.st.Node, d.lp.dev)
+	if err := d.lp.detach(); err != nil {
+		if e := d.node(); e != nil {
+			d.opt.Log("%s: %v", d.opt.Name, e)
+		}
+		return err
+	}
+	if lost != nil {
+		d.opt.Log(lostWrites, d.st.Node, lost)
+	}
+	return nil
+}
+
+// disconnect ends the FUSE connection and then closes the loop device. In the other order that close, which
+// waits for the device's requests, would wait for this process. Requests in the backend go on, for their
+// buffers are ours; their answers go nowhere.
+func (d *Device) disconnect() {
+	d.drop()
+	if err := d.s.close(); err != nil {
+		d.opt.Log("%s: close /dev/fuse: %v", d.opt.Name, err)
+	}
+	if d.writing != nil { // it ends now that its requests fail, and it has the loop device open
+		ctx, cancel := context.WithTimeout(context.Background(), time.Second)
+		defer cancel()
+		_ = d.writing.Wait(ctx)
+	}
+	if d.lp != nil {
+		if err := d.lp.clear(); err != nil {
+			d.opt.Log("%s: %v", d.opt.Name, err)
+		}
+		d.lp.release()
+		d.lp = nil
+	}
+}
+
+// drain waits for the requests that the backend still has of a detached device: readahead, or a writeback.
+func (d *Device) drain(ctx context.Context) error {
+	for d.s.gate.InFlight() > 0 {
+		if err := ctx.Err(); err != nil {
+			return err
+		}
+		d.opt.Abandon()
+		wait, cancel := context.WithTimeout(ctx, flowInterval)
+		_ = d.s.gate.Drain(wait)
+		cancel()
+	}
+	return nil
 }
 
 // Abort implements blockdev.FrontEnd: everything that waits in the kernel fails with EIO.
@@ -77,21 +147,10 @@ func (d *Device) Abort(ctx context.Context) error {
 	}
 	if !d.aborted {
 		d.aborted = true
-		d.drop()
 		if d.lp != nil {
 			devnode.Leave(d.st.Node, d.lp.dev)
 		}
-		// The last copy of the descriptor: closing it ends the connection. Requests in the backend
-		// go on, for their buffers are ours; their answers go nowhere.
-		if err := d.s.close(); err != nil {
-			d.opt.Log("%s: close /dev/fuse: %v", d.opt.Name, err)
-		}
-		if d.lp != nil {
-			if err := d.lp.clear(); err != nil {
-				d.opt.Log("%s: %v", d.opt.Name, err)
-			}
-		}
-		d.closeLoop()
+		d.disconnect()
 	}
 	if err := d.s.gate.Drain(ctx); err != nil {
 		return err
@@ -112,16 +171,10 @@ func (d *Device) Handover(ctx context.Context) error {
 	}
 	d.gone = true
 	d.s.close()
-	d.closeLoop()
+	_ = d.lp.f.Close() // the keeper has it open, too
+	d.lp = nil
 	d.pool.Close()
 	return d.opt.Keeper.Release(d.opt.Name)
-}
-
-func (d *Device) closeLoop() {
-	if d.lp != nil {
-		d.lp.release()
-		d.lp = nil
-	}
 }
 
 // drop takes the copies back from the keeper: after that our end is the device's end.

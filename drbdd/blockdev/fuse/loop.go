@@ -1,15 +1,16 @@
 package fuse
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"os"
-	"time"
 
 	"golang.org/x/sys/unix"
 
 	"example.org/classicha.git/drbdd/blockdev"
 	"example.org/classicha.git/drbdd/blockdev/devnode"
+	"example.org/classicha.git/drbdd/blockdev/internal/child"
 )
 
 const loopMajor = 7
@@ -27,26 +28,27 @@ type loop struct {
 
 func (l *loop) path() string { return fmt.Sprintf("/dev/loop%d", l.number) }
 
-// attachLoop finds a free loop device and puts it on the opened file, with direct I/O.
-func attachLoop(file int, name string, info blockdev.Info) (*loop, error) {
+// attachLoop puts a loop device on the file, with direct I/O.
+func attachLoop(file string, info blockdev.Info) (*loop, error) {
+	flags := uint32(unix.LO_FLAGS_DIRECT_IO | unix.LO_FLAGS_AUTOCLEAR)
+	if info.ReadOnly {
+		flags |= unix.LO_FLAGS_READ_ONLY
+	}
 	for range 50 {
 		l, err := unusedLoop()
 		if err != nil {
 			return nil, err
 		}
-		cfg := unix.LoopConfig{Fd: uint32(file), Size: uint32(info.BlockSize)}
-		cfg.Info.Flags = unix.LO_FLAGS_DIRECT_IO | unix.LO_FLAGS_AUTOCLEAR
-		if info.ReadOnly {
-			cfg.Info.Flags |= unix.LO_FLAGS_READ_ONLY
-		}
-		copy(cfg.Info.File_name[:len(cfg.Info.File_name)-1], name)
-		err = unix.IoctlLoopConfigure(int(l.f.Fd()), &cfg)
+		err = child.ConfigureLoop(l.f, file, uint32(info.BlockSize), flags).Wait(context.Background())
 		if errors.Is(err, unix.EBUSY) {
 			l.f.Close() // somebody else was faster
 			continue
 		}
 		if err == nil {
 			err = l.wantDirect()
+		}
+		if err == nil {
+			err = devnode.DeletePartitions(l.f, l.dev)
 		}
 		if err == nil && !info.ReadOnly { // a read-only loop device has no write cache
 			err = l.resetQueue()
@@ -101,46 +103,28 @@ func deviceNumber(n int) (uint64, error) {
 	return unix.Mkdev(major, minor), nil
 }
 
-// wantDirect checks that direct I/O is on: through the page cache a killed server would
-// lose what it acknowledged.
+// wantDirect makes sure that direct I/O is on: through the page cache a killed server would
+// lose what it acknowledged. It fails with ENXIO if the device is detached or going away.
+//
+// That makes it the way to ask for the state, too. LOOP_GET_STATUS may send a request to our own file.
 func (l *loop) wantDirect() error {
-	st, err := l.status()
-	if err == nil && st.Flags&unix.LO_FLAGS_DIRECT_IO == 0 {
-		err = unix.IoctlSetInt(int(l.f.Fd()), unix.LOOP_SET_DIRECT_IO, 1)
-	}
-	if err != nil {
-		unix.IoctlSetInt(int(l.f.Fd()), unix.LOOP_CLR_FD, 0)
+	if err := unix.IoctlSetInt(int(l.f.Fd()), unix.LOOP_SET_DIRECT_IO, 1); err != nil {
 		return fmt.Errorf("direct I/O: %w", err)
 	}
 	return nil
 }
 
-func (l *loop) status() (*unix.LoopInfo64, error) { return unix.IoctlLoopGetStatus64(int(l.f.Fd())) }
-
-// grow makes the device as long as the file is now.
-func (l *loop) grow() error {
-	if err := unix.IoctlSetInt(int(l.f.Fd()), unix.LOOP_SET_CAPACITY, 0); err != nil {
-		return fmt.Errorf("new size of %s: %w", l.path(), err)
-	}
-	return nil
-}
-
 // detach takes the device from the file if nobody but us has it open; the device is free
-// when l.f is closed. Otherwise it returns EBUSY and nothing has changed.
+// when l.f is closed. Otherwise it returns EBUSY and nothing has changed. It does no I/O.
 //
-// LOOP_CLR_FD succeeds on a busy device as well: it only marks it, as it is already. Of what it did
-// the status tells: a device that is going away has none (ENXIO), and nobody can open it any
-// more. A mount and any other opener count alike.
+// LOOP_CLR_FD succeeds on a busy device as well: it only marks it, as it is already. A device that is
+// going away answers ENXIO, and nobody can open it any more. A mount, an open partition and any other
+// opener count alike.
 func (l *loop) detach() error {
-	fd := int(l.f.Fd())
-	// What others wrote through the page cache and did not sync is ours to pass on.
-	if err := unix.Fsync(fd); err != nil {
-		return fmt.Errorf("flush %s: %w", l.path(), err)
-	}
 	if err := l.clear(); err != nil {
 		return err
 	}
-	switch _, err := l.status(); {
+	switch err := l.wantDirect(); {
 	case errors.Is(err, unix.ENXIO):
 		return nil
 	case err != nil:
@@ -156,16 +140,4 @@ func (l *loop) clear() error {
 		return fmt.Errorf("detach %s: %w", l.path(), err)
 	}
 	return nil
-}
-
-// detachPatiently tries for a moment: udev and blkid open a device that changed, and go.
-func (l *loop) detachPatiently() error {
-	var err error
-	for range 10 {
-		if err = l.detach(); !errors.Is(err, unix.EBUSY) {
-			return err
-		}
-		time.Sleep(30 * time.Millisecond)
-	}
-	return err
 }

@@ -71,6 +71,7 @@ func newLoop(ctl int) (*loop, error) {
 // release closes the loop device and removes it if it is one of ours. The kernel refuses the removal
 // while the device is open or attached; newLoop removes it later.
 func (l *loop) release() {
+	_ = devnode.DeletePartitions(l.f, l.dev) // one that is open stays; attachLoop deletes it
 	_ = l.f.Close()
 	if l.number < firstOwnLoop {
 		return

@@ -71,8 +71,9 @@ func TestQueueSettingsAreNotInherited(t *testing.T) {
 	wantDefaults(t, attach(t, m, options(t)), m)
 }
 
-// TestRecycledLoopDeviceIsReset covers a host on which no loop device can be created.
-func TestRecycledLoopDeviceIsReset(t *testing.T) {
+// recycleLoop makes all devices of the test share one loop device, as on a host on which none can be created.
+func recycleLoop(t *testing.T) {
+	t.Helper()
 	needDevices(t)
 	const number = firstOwnLoop - 1 // losetup of other tests does not get this far
 	ctl, err := os.OpenFile(loopControl, os.O_RDWR, 0)
@@ -86,6 +87,10 @@ func TestRecycledLoopDeviceIsReset(t *testing.T) {
 	})
 	_ = unix.IoctlSetInt(int(ctl.Fd()), unix.LOOP_CTL_ADD, number)
 	createLoop = func(int) (*loop, error) { return openLoop(number) }
+}
+
+func TestRecycledLoopDeviceIsReset(t *testing.T) {
+	recycleLoop(t)
 	m := blocktest.NewMem(4 << 20)
 	defer m.Close()
 	first := attach(t, m, options(t))

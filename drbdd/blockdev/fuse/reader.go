@@ -19,6 +19,8 @@ const readGroup = 64
 
 // reading is the state of the reader: of a goroutine, or of the ring's thread.
 type reading struct {
+	attaching atomic.Bool // the loop device is being attached, which flushes the file
+
 	watch  *uring.Watch // of the ring
 	ended  bool         // the connection ended, or the session is halted
 	head   []byte
@@ -207,6 +209,10 @@ func (s *session) next() error {
 		}
 		return s.write(h.unique, off, size)
 	case opFsync:
+		if s.attaching.Load() { // nothing was written yet, and the backend may be suspended
+			s.reply(h.unique, 0, nil)
+			break
+		}
 		s.submit(h.unique, blockdev.Flush, 0, 0, 0, nil)
 	case opFallocate:
 		s.fallocate(h.unique, parseFallocate(arg))

@@ -73,13 +73,17 @@ func server(args []string) int {
 		}
 		ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
 		defer cancel()
+		var b blockdev.Backend = slow{back}
+		if os.Getenv("FUSE_TEST_HANG") != "" {
+			b = hanging{back}
+		}
 		var d *Device
 		st, files, err := k.Take(ctx, name)
 		switch {
 		case errors.Is(err, keeper.ErrNone):
-			d, err = Attach(slow{back}, opt)
+			d, err = Attach(b, opt)
 		case err == nil:
-			d, err = Resume(slow{back}, opt, st, files)
+			d, err = Resume(b, opt, st, files)
 		}
 		if err != nil {
 			return err

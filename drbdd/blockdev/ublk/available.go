@@ -27,13 +27,7 @@ func Available() error {
 }
 
 // Grows tells that there can be devices here, and that their size can change while they are open (Linux 6.16).
-func Grows() bool {
-	if Available() != nil {
-		return false
-	}
-	have, err := features(kernel{})
-	return err == nil && have&featSize != 0
-}
+func Grows() bool { return Available() == nil && has(kernel{}, featSize) }
 
 // ErrNone is why a kernel has none.
 var ErrNone = errors.New("this kernel has no ublk: its module ublk_drv is missing")

@@ -1,6 +1,7 @@
 package ublk
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"path/filepath"
@@ -14,6 +15,7 @@ import (
 
 	"example.org/classicha.git/drbdd/blockdev"
 	"example.org/classicha.git/drbdd/blockdev/devnode"
+	"example.org/classicha.git/drbdd/blockdev/internal/child"
 	"example.org/classicha.git/drbdd/uring"
 )
 
@@ -31,12 +33,19 @@ type driver interface {
 	all() []uint32
 	// serve begins to take requests of a device.
 	serve(d *Device, i info) error
+	// claim fails with EBUSY while a device has an exclusive user.
+	claim(ctx context.Context, dev uint32) error
 }
 
 // kernel is the real driver.
 type kernel struct{}
 
 func (kernel) do(command uint32, c ctrl, buf []byte, limit time.Duration) error {
+	if command == cmdStop || command == cmdTryStop {
+		if err := stopInChild(command, c, limit); !errors.Is(err, child.ErrStart) {
+			return err
+		}
+	}
 	fd, err := unix.Open(controlPath, unix.O_RDWR|unix.O_CLOEXEC, 0)
 	if err != nil {
 		return fmt.Errorf("open %s: %w", controlPath, err)
@@ -132,7 +141,8 @@ func look(k driver, dev uint32) (info, error) {
 func features(k driver) (uint64, error) {
 	b := make([]byte, 8)
 	err := k.do(cmdFeatures, ctrl{dev: anyNumber}, b, patience)
-	if errors.Is(err, unix.EOPNOTSUPP) || errors.Is(err, unix.EINVAL) { // it does not know the question
+	// An old driver does not know the command. Linux 6.1 looks for the device first, and answers ENODEV.
+	if errors.Is(err, unix.EOPNOTSUPP) || errors.Is(err, unix.EINVAL) || errors.Is(err, unix.ENODEV) {
 		return 0, errOld
 	}
 	return ne.Uint64(b), err

@@ -90,21 +90,7 @@ func clean(k driver, opt Options) error {
 	if !ok {
 		return nil
 	}
-	if i.state == live {
-		return fmt.Errorf("%s is served by another process, %d", blockPath(i.dev), i.server)
-	}
-	if n, err := numbersOf(k, i.dev); err == nil {
-		devnode.Leave(opt.Node, n.block)
-	}
-	_ = os.Remove(notePath(opt.File, i.dev))
-	err := stop(k, i.dev)
-	if err == nil {
-		err = remove(k, i.dev)
-	}
-	if err != nil {
-		return fmt.Errorf("remove %s, which the last drbdd left: %w", blockPath(i.dev), err)
-	}
-	return nil
+	return discard(k, i, notePath(opt.File, i.dev), opt.Node)
 }
 
 // bring does the rest of attach, from the parameters to the node.
@@ -282,7 +268,7 @@ func (d *Device) Resize() error {
 	case size == d.size:
 		return nil
 	}
-	if have, err := features(d.k); err != nil || have&featSize == 0 {
+	if !has(d.k, featSize) {
 		return &blockdev.FixedSizeError{Device: d.opt.Node, Size: d.size}
 	}
 	if err := d.k.do(cmdSize, ctrl{dev: d.dev, data: uint64(size) >> 9}, nil, patience); err != nil {

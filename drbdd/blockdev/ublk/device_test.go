@@ -203,7 +203,7 @@ func TestMounted(t *testing.T) {
 		t.Errorf("close of a mounted device: %v", err)
 	}
 	// The kernel alone knows it, too.
-	if err := d.sync(t.Context()); !errors.As(err, &busy) {
+	if err := d.stopUnused(t.Context()); !errors.Is(err, unix.EBUSY) {
 		t.Errorf("claim of a mounted device: %v", err)
 	}
 	if err := os.WriteFile(filepath.Join(dir, "file"), []byte("content"), 0o600); err != nil {

@@ -25,35 +25,24 @@ func (d *Device) Close(ctx context.Context) error {
 		if err := d.claim(ctx); err != nil {
 			return err
 		}
+		d.aborted = true // it is stopped: a later call has only to finish
 	}
 	return d.finish(ctx)
 }
 
-// claim makes sure that nobody has the device open, and takes its node away.
+// claim stops the device if nobody has it open, and takes its node away. udev and blkid open a device that
+// changed, and close it again: they get a moment.
 func (d *Device) claim(ctx context.Context) error {
-	if err := d.free(); err != nil {
-		return err
-	}
-	// From here on nobody finds the device by its name.
-	devnode.Leave(d.opt.Node, d.number)
-	err := d.sync(ctx)
-	if err == nil {
-		err = d.free()
-	}
-	if err != nil {
-		if e := devnode.Make(d.opt.Node, d.number, blockPath(d.dev), d.opt.Log); e != nil {
-			d.opt.Log("%s: %v", d.opt.Name, e)
-		}
-	}
-	return err
-}
-
-// free says who has the device open. udev and blkid open a device that changed, and go: they get a moment.
-func (d *Device) free() error {
 	for tries := 0; ; tries++ {
 		h, err := devnode.Holders(d.number, nil)
-		if err != nil || len(h) == 0 {
+		if err != nil {
 			return err
+		}
+		// A request in flight has a user, perhaps one that is in its last close and has no descriptor any more.
+		if len(h) == 0 && d.q.gate.InFlight() == 0 {
+			if err := d.stopUnused(ctx); !errors.Is(err, unix.EBUSY) {
+				return err
+			}
 		}
 		if tries == 10 {
 			return &blockdev.BusyError{Device: d.opt.Node, Holders: h}
@@ -62,30 +51,18 @@ func (d *Device) free() error {
 	}
 }
 
-// sync has what others wrote through the page cache passed on. It claims the device for that, which the kernel refuses
-// while it is mounted or part of another device, whoever sees that.
-func (d *Device) sync(ctx context.Context) error {
-	over := make(chan error, 1)
-	go func() { // I/O may be frozen
-		fd, err := unix.Open(blockPath(d.dev), unix.O_RDONLY|unix.O_EXCL|unix.O_CLOEXEC, 0)
-		if err == nil {
-			err = unix.Fsync(fd)
-			_ = unix.Close(fd)
+func (d *Device) stopUnused(ctx context.Context) error {
+	// From here on nobody finds the device by its name.
+	devnode.Leave(d.opt.Node, d.number)
+	d.q.mode.CompareAndSwap(serving, closing)
+	err := stopUnused(ctx, d.k, d.dev)
+	if err != nil {
+		d.q.mode.CompareAndSwap(closing, serving)
+		if e := devnode.Make(d.opt.Node, d.number, blockPath(d.dev), d.opt.Log); e != nil {
+			d.opt.Log("%s: %v", d.opt.Name, e)
 		}
-		over <- err
-	}()
-	select {
-	case err := <-over:
-		if errors.Is(err, unix.EBUSY) {
-			return &blockdev.BusyError{Device: d.opt.Node}
-		}
-		if err != nil {
-			return fmt.Errorf("flush %s: %w", blockPath(d.dev), err)
-		}
-		return nil
-	case <-ctx.Done():
-		return fmt.Errorf("flush %s: %w", blockPath(d.dev), ctx.Err())
 	}
+	return err
 }
 
 // Abort implements blockdev.FrontEnd: everything that waits in the kernel fails with EIO.
@@ -105,13 +82,20 @@ func (d *Device) Abort(ctx context.Context) error {
 	return d.finish(ctx)
 }
 
+// started reports whether the device has appeared. One that has not is "dead" to the kernel, too, but keeps
+// its tags until it is stopped.
+func (d *Device) started() bool { return d.number != 0 }
+
 // finish removes the device, which nobody uses or which fails, and frees what is left when nothing is in flight any
 // more.
 func (d *Device) finish(ctx context.Context) error {
 	if d.q != nil {
 		d.q.mode.CompareAndSwap(serving, closing)
 	}
-	err := stop(d.k, d.dev)
+	var err error
+	if i, e := look(d.k, d.dev); e != nil || i.state != dead || !d.started() {
+		err = stop(d.k, d.dev)
+	}
 	if err == nil && d.q != nil {
 		if err = d.q.ended(patience); err == nil {
 			err = d.q.gate.Drain(ctx)

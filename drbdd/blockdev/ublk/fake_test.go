@@ -1,6 +1,7 @@
 package ublk
 
 import (
+	"context"
 	"errors"
 	"os"
 	"path/filepath"
@@ -27,10 +28,14 @@ type fake struct {
 var names = map[uint32]string{
 	cmdAdd: "add", cmdSetParams: "parameters", cmdStart: "start", cmdStop: "stop", cmdDelete: "delete", cmdDeleteLater: "delete",
 	cmdStartRecovery: "begin recovery", cmdEndRecovery: "end recovery", cmdSize: "size", cmdServe: "serve",
+	cmdTryStop: "try to stop", cmdClaim: "claim",
 }
 
 // cmdServe stands for the beginning of service among the commands.
 const cmdServe = 1
+
+// cmdClaim stands for an exclusive open.
+const cmdClaim = 2
 
 func newFake() *fake {
 	return &fake{devs: map[uint32]*info{}, flags: needed, fails: map[uint32][]error{}}
@@ -68,7 +73,7 @@ func (f *fake) do(command uint32, c ctrl, buf []byte, _ time.Duration) error {
 		copy(buf, d.put())
 	case cmdStart, cmdEndRecovery:
 		d.state, d.server = live, int32(c.data)
-	case cmdStop:
+	case cmdStop, cmdTryStop:
 		d.state = dead
 	case cmdDelete, cmdDeleteLater:
 		delete(f.devs, c.dev)
@@ -89,6 +94,10 @@ func (f *fake) all() (devs []uint32) {
 }
 
 func (f *fake) serve(*Device, info) error { return f.do(cmdServe, ctrl{}, nil, 0) }
+
+func (f *fake) claim(_ context.Context, dev uint32) error {
+	return f.do(cmdClaim, ctrl{dev: dev}, nil, 0)
+}
 
 // fakeOptions are those of devices whose nodes are in a directory of the test.
 func fakeOptions(t *testing.T) Options {

@@ -43,6 +43,7 @@ const (
 	cmdFeatures      = read | 0x13
 	cmdDeleteLater   = read | 0x14
 	cmdSize          = both | 0x15
+	cmdTryStop       = both | 0x17
 
 	ioFetch  = forIO | 0x20
 	ioAnswer = forIO | 0x21 // and fetch
@@ -54,6 +55,7 @@ const (
 	featReissue  = 1 << 4
 	featIoctl    = 1 << 6
 	featSize     = 1 << 10 // the size of a device in use can change
+	featSafeStop = 1 << 17 // there is cmdTryStop
 
 	needed = featRecovery | featReissue | featIoctl
 )

@@ -37,7 +37,7 @@ func (s slow) Submit(r *blockdev.Request) {
 }
 
 // server is the daemon of these tests, a process of its own: a disk behind a device. It attaches, or goes on where
-// its predecessor was. A line on its input ends it: "close", "handover".
+// its predecessor was. A line on its input ends it: "close", "handover", "sync".
 func server(args []string) int {
 	err := func() error {
 		name, image, fast := args[0], args[1], args[2] == "fast"
@@ -54,11 +54,13 @@ func server(args []string) int {
 			Name: name, File: filepath.Join(base, name), Node: filepath.Join(base, name+".node"), Ring: ring,
 			Log: func(f string, a ...any) { fmt.Fprintf(os.Stderr, f+"\n", a...) },
 		}
-		ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
-		defer cancel()
+		ctx := context.Background() // the test decides how long a server lives
 		var b blockdev.Backend = slow{back}
 		if fast {
 			b = back
+		}
+		if args[2] == "hanging" {
+			b = hanging{back}
 		}
 		var d *Device
 		if Left(opt.File) {
@@ -74,9 +76,12 @@ func server(args []string) int {
 		if err != nil {
 			return err
 		}
-		if word == "handover\n" {
+		switch word {
+		case "handover\n":
 			err = d.Handover(ctx)
-		} else {
+		case "sync\n":
+			err = syncOwnDevice(d)
+		default:
 			err = d.Close(ctx)
 		}
 		if err == nil {
