@@ -12,6 +12,7 @@ import (
 
 	"example.org/classicha.git/drbdd/blockdev"
 	"example.org/classicha.git/drbdd/blockdev/devnode"
+	"example.org/classicha.git/drbdd/blockdev/fuse"
 	"example.org/classicha.git/drbdd/config"
 	"example.org/classicha.git/drbdd/control"
 	"example.org/classicha.git/drbdd/control/options"
@@ -256,18 +257,15 @@ func (s *Server) remove(r *resource) {
 // down ends everything of a resource.
 func (s *Server) down(ctx context.Context, r *resource) control.Answer {
 	vols := r.volumes()
-	for _, v := range vols {
-		if a := s.closeFront(ctx, v); a != nil {
-			a.Info = append(a.Info, "failed to demote")
-			return *a
-		}
+	if a := s.demote(ctx, vols...); !succeeded(a) {
+		a.Info = append(a.Info, "failed to demote")
+		return a
 	}
 	a := result(r.command(ctx, replica.DownCmd{}))
 	if a.Error != 0 || a.State != 0 || a.Usage != "" {
 		return a
 	}
 	for _, v := range vols {
-		v.stopResuming()
 		devnode.Unreserve(s.node(v))
 	}
 	r.mu.Lock()
@@ -290,9 +288,12 @@ func (s *Server) closeFront(ctx context.Context, v *volume) *control.Answer {
 			a.Info = append(a.Info, fmt.Sprintf("%s is held by %s", busy.Device, h))
 		}
 		if len(busy.Holders) == 0 {
-			a.Info = append(a.Info, busy.Device+" is held by somebody who is not seen from here: a process of a container, or a mount namespace that no process has any more (lsns -t mnt)")
+			a.Info = append(a.Info, busy.Device+" is held by somebody who is not seen from here: a process of a container, or a mount namespace that no process has any more (lsns -t mnt); or by a process that waits for its last writes, or a target or a guest that the kernel serves")
 		}
 		return &a
+	}
+	if errors.Is(err, fuse.ErrPaused) {
+		return &control.Answer{State: int(wire.DeviceInUse), Info: []string{fmt.Sprintf("%v; run drbdadm resume-io %s first", err, v.r.name)}}
 	}
 	return &control.Answer{Usage: fmt.Sprintf("cannot take %s away: %v", v.name(), err)}
 }

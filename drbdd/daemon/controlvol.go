@@ -45,6 +45,9 @@ func (s *Server) changeVolume(ctx context.Context, v *volume, q control.Request)
 	case "pause-sync", "resume-sync":
 		return do(replica.PauseSync{Vol: v.nr, On: q.Cmd == "pause-sync"})
 	case "suspend-io", "resume-io":
+		if q.Cmd == "suspend-io" {
+			r.writeBack(ctx)
+		}
 		return do(replica.SuspendIO{Vol: v.nr, On: q.Cmd == "suspend-io"})
 	case "outdate":
 		return do(replica.Outdate{Vol: v.nr})
@@ -66,34 +69,8 @@ func (s *Server) withdraw(v *volume) {
 	if v.isResuming() {
 		return // it is wanted all the same
 	}
-	ctx, stop := context.WithTimeout(s.ctx, 5*time.Second)
-	defer stop()
 	s.logf(replica.Warn, v, "nobody waits for the promotion any more: it is withdrawn")
-	s.demote(ctx, v)
-}
-
-// demote makes the node Secondary, and the device go.
-func (s *Server) demote(ctx context.Context, v *volume) control.Answer {
-	defer s.save()
-	resuming := v.stopResuming()
-	if a := s.closeFront(ctx, v); a != nil {
-		if resuming != nil {
-			s.goOn(v, resuming.connected)
-		}
-		return *a
-	}
-	a := result(v.r.command(ctx, replica.SecondaryCmd{Vol: v.nr}))
-	switch {
-	case a.Error == 0 && a.State == 0 && a.Usage == "":
-	case resuming != nil:
-		s.goOn(v, resuming.connected) // applications wait for it
-	case a.State != 0 || a.Usage != "":
-		// Still Primary: the device comes back.
-		if err := v.open(ctx); err != nil {
-			a.Info = append(a.Info, err.Error())
-		}
-	}
-	return a
+	s.demote(s.ctx, v)
 }
 
 // promote makes the node Primary, and the device appear.
@@ -108,6 +85,10 @@ func (s *Server) promote(ctx context.Context, v *volume, force bool) control.Ans
 			time.Sleep(20 * time.Millisecond)
 		}
 	}
+	if err := v.lockPrimary(ctx); err != nil {
+		return control.Answer{Usage: err.Error()}
+	}
+	defer v.unlockRole()
 	if err := v.open(ctx); err != nil {
 		back := result(v.r.command(ctx, replica.SecondaryCmd{Vol: v.nr}))
 		s.logf(replica.Error, v, "the device cannot be made: %v", err)
@@ -219,8 +200,10 @@ func (s *Server) diskOptions(ctx context.Context, v *volume, q control.Request) 
 
 func (s *Server) delMinor(ctx context.Context, v *volume) control.Answer {
 	defer s.save()
-	if a := s.closeFront(ctx, v); a != nil {
-		return *a
+	if !v.primary() { // the core refuses a Primary, which has to keep its device
+		if a := s.closeFront(ctx, v); a != nil {
+			return *a
+		}
 	}
 	a := result(v.r.command(ctx, replica.DelMinor{Vol: v.nr}))
 	if a.Error == 0 && a.Usage == "" {

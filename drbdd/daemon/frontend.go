@@ -27,12 +27,12 @@ const (
 )
 
 // choose is which kinds to try, one after the other: what drbdd.cf says, else what the machine has. ublk comes first
-// where its devices grow while they are open, as those of fuse do.
-func choose(setting string, fuse bool, ublk, grows func() bool) (kinds []string) {
+// where it can do all that fuse can.
+func choose(setting string, fuse bool, ublk, preferred func() bool) (kinds []string) {
 	switch {
 	case setting != frontAuto:
 		return []string{setting}
-	case fuse && grows() && ublk():
+	case fuse && preferred() && ublk():
 		return []string{frontUblk, frontFuse}
 	case fuse:
 		return []string{frontFuse}
@@ -42,13 +42,22 @@ func choose(setting string, fuse bool, ublk, grows func() bool) (kinds []string)
 	return []string{frontExport}
 }
 
-// ublkGrows is asked once: to load the driver in a container takes a second, for nothing.
-var ublkGrows = sync.OnceValue(ublk.Grows)
+// ublkPreferred reports whether a ublk device grows while it is open, refuses to go while it is open, and cannot
+// outlive a container. It is asked once: to load the driver takes a second.
+var ublkPreferred = sync.OnceValue(func() bool { return !inPIDNamespace() && ublk.Grows() && ublk.SeesOpeners() })
+
+// inPIDNamespace reports whether drbdd runs outside the first PID namespace. When such a namespace ends, its last
+// process unmounts the file systems, and on a ublk device it would wait for ever for a server.
+func inPIDNamespace() bool {
+	const first = "pid:[4026531836]" // PROC_PID_INIT_INO
+	ns, err := os.Readlink("/proc/self/ns/pid")
+	return err == nil && ns != first
+}
 
 // attachFront makes the device of a volume appear, or goes on with the one that a predecessor left: that stays what it
 // is, whatever would be chosen now.
 func (s *Server) attachFront(ctx context.Context, v *volume) (blockdev.FrontEnd, error) {
-	kinds := choose(s.set.FrontEnd, hasFuse(), func() bool { return !v.ublkLost && s.hasUblk(v) }, ublkGrows)
+	kinds := choose(s.set.FrontEnd, hasFuse(), func() bool { return !v.ublkLost && s.hasUblk(v) }, ublkPreferred)
 	if kinds[0] != frontExport {
 		if f, err := s.goesOnWith(ctx, v); f != nil || err != nil {
 			return f, err
@@ -84,6 +93,9 @@ func (s *Server) makeFront(v *volume, kind string) (blockdev.FrontEnd, error) {
 			var d *ublk.Device
 			if d, err = ublk.Attach(v, s.ublkOptions(v)); err == nil {
 				s.logf(replica.Info, v, "front end ublk: %s is %s", d.Device(), d.Kernel())
+				if !ublk.SeesOpeners() {
+					s.logf(replica.Notice, v, "before Linux 7.0, ublk does not report every user inside the kernel, such as a Xen guest: stop those before a demotion, or set front-end fuse")
+				}
 				return d, nil
 			}
 		}
@@ -106,7 +118,7 @@ func (s *Server) makeFront(v *volume, kind string) (blockdev.FrontEnd, error) {
 func (s *Server) fuseOptions(v *volume) fuse.Options {
 	opt := fuse.Options{
 		Name: v.name(), File: filepath.Join(s.set.RunDir, v.name()), Node: s.node(v), Log: s.warn(v),
-		Ring: v.r.ring,
+		Ring: v.r.ring, Flow: v.flow, Abandon: v.abandon,
 	}
 	k, err := s.keeperClient()
 	if err != nil {

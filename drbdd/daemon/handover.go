@@ -29,6 +29,7 @@ func (s *Server) handOver() {
 func (r *resource) handOver(s *Server) {
 	ctx, stop := context.WithTimeout(context.Background(), handoverPatience)
 	defer stop()
+	r.writeBack(ctx)
 	for _, v := range r.volumes() {
 		if !v.primary() {
 			continue

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strconv"
+	"strings"
 
 	"example.org/classicha.git/drbdd/blockdev"
 	"example.org/classicha.git/drbdd/blockdev/fuse"
@@ -99,13 +101,50 @@ func (s *Server) kept() map[string]bool {
 	return m
 }
 
-// giveUp removes a ublk device that nobody serves, whoever has it open.
+// giveUp removes a ublk device that nobody serves, whoever has it open. The name is drbdN, or the kernel's
+// ublkbN, which also finds a device whose run-dir is gone.
 func giveUp(set Settings, name string) error {
+	var refusal string
 	file := filepath.Join(set.RunDir, name)
-	if !ublk.Left(file) {
-		return fmt.Errorf("no drbdd has left a ublk device %s; of a loop device, echo 1 >/sys/fs/fuse/connections/N/abort ends what waits", name)
+	digits, kernels := strings.CutPrefix(name, "ublkb")
+	switch n, err := strconv.ParseUint(digits, 10, 31); {
+	case kernels && err == nil:
+		if err := ublk.GiveUp(uint32(n), set.RunDir, set.DevDir); !errors.Is(err, os.ErrNotExist) {
+			return err
+		}
+		refusal = "there is no ublk device " + name
+	case ublk.Left(file):
+		return ublk.Forget(ublk.Options{Name: name, File: file, Node: filepath.Join(set.DevDir, name)})
+	default:
+		refusal = "no drbdd has left a ublk device " + name
 	}
-	return ublk.Forget(ublk.Options{Name: name, File: file, Node: filepath.Join(set.DevDir, name)})
+	if orphans := ublk.Orphans(); len(orphans) > 0 {
+		return fmt.Errorf("%s; ublk devices without a server: %s (drbdd --give-up=%s)", refusal, strings.Join(orphans, ", "), orphans[0])
+	}
+	return fmt.Errorf("%s; of a loop device, echo 1 >/sys/fs/fuse/connections/N/abort ends what waits", refusal)
+}
+
+// forget removes the device that a predecessor left of a volume. While it is open, the error is a
+// *blockdev.BusyError.
+func (s *Server) forget(ctx context.Context, v *volume) error {
+	if err := s.waitedFor(v); err != nil {
+		return err
+	}
+	if s.left(v.name()) != frontFuse {
+		return ublk.ForgetUnused(ctx, s.ublkOptions(v))
+	}
+	k, err := s.keeperClient()
+	if err != nil {
+		return err
+	}
+	st, files, err := k.Take(ctx, v.name())
+	if errors.Is(err, keeper.ErrNone) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	return fuse.Forget(fuse.Options{Name: v.name(), Keeper: k, Log: s.warn(v)}, st, files)
 }
 
 // waitedFor is a *blockdev.BusyError if applications have the device of a volume open that a

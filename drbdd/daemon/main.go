@@ -26,7 +26,7 @@ func Options() getopt.Table {
 	t := getopt.Table{
 		{Letter: 'f', Value: "FILE", Help: "read FILE instead of /etc/drbdd.cf"},
 		{Name: "reexec", Help: "the running drbdd gives way to this program; devices in use pause"},
-		{Name: "give-up", Value: "DEVICE", Help: "I/O that waits for a drbdd that is gone ends with errors (drbd0)"},
+		{Name: "give-up", Value: "DEVICE", Help: "I/O that waits for a drbdd that is gone ends with errors (drbd0, ublkb0)"},
 		{Letter: 'V', Name: "version", Help: "what it behaves as, and its own version"},
 		{Letter: 'h', Name: "help", Help: "this text"},
 	}
@@ -44,7 +44,8 @@ Serves the devices that drbdadm and drbdsetup configure. FILE is /etc/drbdd.cf;
 its words are those of the options, see drbdd.cf(5).
 
   --reexec   the running drbdd gives way to this program; devices in use pause
-  --give-up  I/O that waits for a drbdd that is gone ends with errors (drbd0)
+  --give-up  I/O that waits for a drbdd that is gone ends with errors
+             (DEVICE is drbd0, or the kernel's name ublkb0)
   --install  puts this file, its links, scripts and units in place;
              --uninstall removes them
 `

@@ -29,6 +29,8 @@ type volume struct {
 
 	resuming *resuming // after the end of a predecessor
 
+	roleLock chan struct{} // holds a token during a demotion: see lockRole
+
 	mu    sync.Mutex // of front
 	front blockdev.FrontEnd
 	place atomic.Pointer[place] // of the device, nil while there is none
@@ -40,7 +42,7 @@ type volume struct {
 type place struct{ path, kind string }
 
 func newVolume(r *resource, nr, minor int) *volume {
-	v := &volume{r: r, nr: nr, minor: minor}
+	v := &volume{r: r, nr: nr, minor: minor, roleLock: make(chan struct{}, 1)}
 	v.info.Store(&blockdev.Info{BlockSize: 512})
 	return v
 }
@@ -101,11 +103,7 @@ func (v *volume) close(ctx context.Context) error {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	if v.front == nil {
-		err := v.r.s.waitedFor(v)
-		if err == nil {
-			err = ublk.Forget(v.r.s.ublkOptions(v))
-		}
-		return err
+		return v.r.s.forget(ctx, v)
 	}
 	if err := v.front.Close(ctx); err != nil {
 		return err
