@@ -33,7 +33,7 @@ func (d *Device) Close(ctx context.Context) error {
 // claim stops the device if nobody has it open, and takes its node away. udev and blkid open a device that
 // changed, and close it again: they get a moment.
 func (d *Device) claim(ctx context.Context) error {
-	for tries := 0; ; tries++ {
+	for tries, began := 1, time.Now(); ; tries++ {
 		h, err := devnode.Holders(d.number, nil)
 		if err != nil {
 			return err
@@ -44,7 +44,7 @@ func (d *Device) claim(ctx context.Context) error {
 				return err
 			}
 		}
-		if tries == 10 {
+		if tries > 1 && time.Since(began) > 500*time.Millisecond {
 			return &blockdev.BusyError{Device: d.opt.Node, Holders: h}
 		}
 		time.Sleep(30 * time.Millisecond)

@@ -80,9 +80,9 @@ func (h hanging) Submit(r *blockdev.Request) {
 	fmt.Println("hangs")
 }
 
-// syncOwnDevice does what a server must not do, and what the previous release did during a demotion.
-func syncOwnDevice(d *Device) error {
-	f, err := os.Open(d.Kernel())
+// syncDevice makes a thread of the server wait for another device.
+func syncDevice(path string) error {
+	f, err := os.Open(path)
 	if err != nil {
 		return err
 	}
@@ -125,18 +125,24 @@ func TestGiveUpByKernelName(t *testing.T) {
 	}
 }
 
-// TestGiveUpZombie: the killed server cannot end, because one of its threads waits for its own device.
+// TestGiveUpZombie: the killed server cannot end, because one of its threads waits for a hanging disk.
 func TestGiveUpZombie(t *testing.T) {
 	needDevices(t)
-	d := startDaemon(t, "zombie", newImage(t, 4<<20), "hanging")
-	_, _ = io.WriteString(d.in, "sync\n")
-	_, _ = d.out.ReadString('\n')
+	m := blocktest.NewMem(4 << 20)
+	defer m.Close()
+	disk := attachReal(t, m, options(t))
+	d := startDaemon(t, "zombie", newImage(t, 4<<20), "fast")
+	m.Hold()
+	_, _ = io.WriteString(d.in, disk.Kernel()+"\n")
+	m.WaitHeld(1)
 	_ = d.cmd.Process.Kill()
+	defer d.kill()
+	defer m.ReleaseHeld(nil)
 	awaitOrphan(t, d.device)
-	if err := Forget(Options{File: filepath.Join(base, "zombie"), Node: filepath.Join(base, "zombie.node")}); err != nil {
-		t.Fatal(err)
+	opt := Options{File: filepath.Join(base, "zombie"), Node: filepath.Join(base, "zombie.node")}
+	if err := Forget(opt); err != nil || Left(opt.File) {
+		t.Errorf("the device is still there: %v", err)
 	}
-	_ = d.cmd.Wait()
 }
 
 // TestForgetUnused: the driver has the last word on a device that a predecessor left.

@@ -81,6 +81,10 @@ func discard(k driver, i info, note string, nodes ...string) error {
 	}
 	_ = os.Remove(note)
 	err := stop(k, i.dev)
+	if errors.Is(err, unix.ETIMEDOUT) && i.state == live {
+		return fmt.Errorf("the kernel keeps the requests of %s until process %d has ended, and a thread of that process waits for I/O "+
+			"(cat /proc/%[2]d/task/*/stack). Restore the disk that it waits for; if it waits for %[1]s itself, reboot", blockPath(i.dev), i.server)
+	}
 	if err == nil {
 		err = remove(k, i.dev)
 	}

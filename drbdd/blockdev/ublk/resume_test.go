@@ -37,7 +37,7 @@ func (s slow) Submit(r *blockdev.Request) {
 }
 
 // server is the daemon of these tests, a process of its own: a disk behind a device. It attaches, or goes on where
-// its predecessor was. A line on its input ends it: "close", "handover", "sync".
+// its predecessor was. A line on its input ends it: "close", "handover", or a device to flush.
 func server(args []string) int {
 	err := func() error {
 		name, image, fast := args[0], args[1], args[2] == "fast"
@@ -76,11 +76,11 @@ func server(args []string) int {
 		if err != nil {
 			return err
 		}
-		switch word {
-		case "handover\n":
+		switch {
+		case word == "handover\n":
 			err = d.Handover(ctx)
-		case "sync\n":
-			err = syncOwnDevice(d)
+		case strings.HasPrefix(word, "/dev/"):
+			err = syncDevice(strings.TrimSpace(word))
 		default:
 			err = d.Close(ctx)
 		}
