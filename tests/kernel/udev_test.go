@@ -161,6 +161,8 @@ func testNothingIsActivated(t *testing.T) {
 		}
 	}
 	script(t, `for link in by-res/r0 by-disk/loop99; do [ $(stat -Lc %r /dev/drbd/$link) = $(stat -c %r /dev/drbd0) ]; done`)
+	// "mount LABEL=" and the Filesystem script still find the device, because libblkid scans where udev has no link.
+	script(t, `[ $(stat -Lc %r "$(blkid -L guest)") = $(stat -c %r /dev/drbd0) ]`)
 }
 
 // testPartitionIsNotProbed adds a partition by hand, as partx and partprobe do.

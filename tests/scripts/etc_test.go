@@ -72,13 +72,17 @@ func TestUnitLeavesServicesAlone(t *testing.T) {
 
 func TestUnitFile(t *testing.T) {
 	needs(t, "systemd-analyze")
-	// verify wants the programs to exist.
-	for _, p := range []string{"/usr/libexec/heartbeat/heartbeat", "/usr/share/heartbeat/ResourceManager", "/usr/sbin/heartbeatd"} {
-		if _, err := os.Stat(p); err != nil {
-			t.Skipf("%s is not installed", p)
+	// verify wants the programs to exist, and ours are not installed here.
+	programs := strings.NewReplacer("/usr/libexec/heartbeat/heartbeat ", "/bin/true ", "/usr/share/heartbeat/ResourceManager", "/bin/true", "/usr/sbin/heartbeatd", "/bin/true")
+	args := []string{"systemd-analyze", "verify", "--man=no"}
+	for _, unit := range []string{"heartbeat.service", "heartbeat-witness.service"} {
+		copied := t.TempDir() + "/" + unit
+		if err := os.WriteFile(copied, []byte(programs.Replace(read(root+"/etc/systemd/"+unit))), 0o644); err != nil {
+			t.Fatal(err)
 		}
+		args = append(args, copied)
 	}
-	out, err := execOut("systemd-analyze", "verify", "--man=no", root+"/etc/systemd/heartbeat.service", root+"/etc/systemd/heartbeat-witness.service")
+	out, err := execOut(args...)
 	if err != nil || strings.Contains(out, "heartbeat") {
 		t.Errorf("systemd-analyze: %v\n%s", err, out)
 	}
