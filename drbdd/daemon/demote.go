@@ -131,7 +131,7 @@ func (r *resource) writeBack(ctx context.Context) {
 			continue // the device is being made or removed
 		}
 		if d, ok := v.front.(*fuse.Device); ok {
-			_ = d.WriteBack(ctx) // Close tries again, and reports what is lost
+			_ = d.WriteBack(ctx) // Close tries again
 		}
 		v.mu.Unlock()
 	}

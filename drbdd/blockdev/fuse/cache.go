@@ -34,7 +34,7 @@ var errFrozen = errors.New("I/O is frozen")
 const flowInterval = 100 * time.Millisecond
 
 // WriteBack passes the writes that wait in the page cache on to the backend. It does not wait for
-// suspended I/O.
+// suspended I/O. Writes that fail are logged, and are no error.
 func (d *Device) WriteBack(ctx context.Context) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -42,17 +42,6 @@ func (d *Device) WriteBack(ctx context.Context) error {
 		return nil
 	}
 	return d.writeBack(ctx)
-}
-
-// saveCache is the writeback before a detach. An I/O error does not keep the device in place: lost
-// is then the reason why cached writes will be lost.
-func (d *Device) saveCache(ctx context.Context) (lost, refusal error) {
-	err := d.writeBack(ctx)
-	var errno unix.Errno
-	if errors.Is(err, errFrozen) || errors.As(err, &errno) && !errors.Is(err, child.ErrStart) {
-		return err, nil
-	}
-	return nil, err
 }
 
 func (d *Device) writeBack(ctx context.Context) error {
@@ -76,6 +65,10 @@ func (d *Device) awaitWriteBack(ctx context.Context) error {
 		case <-d.writing.Done():
 			err := d.writing.Wait(context.Background())
 			d.writing = nil
+			if errno := unix.Errno(0); errors.As(err, &errno) && !errors.Is(err, child.ErrStart) {
+				d.opt.Log(lostWrites, d.st.Node, err) // the kernel does not try these pages again
+				return nil
+			}
 			return err
 		case <-ctx.Done():
 			return ctx.Err()

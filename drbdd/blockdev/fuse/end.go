@@ -31,7 +31,7 @@ func (d *Device) selfOpen() bool {
 	return n > 1
 }
 
-// lostWrites is the log line for cached writes that a detach discards.
+// lostWrites is the log line for cached writes that cannot be written.
 const lostWrites = "writes to %s that no application had synced are lost: %v"
 
 // Close implements blockdev.FrontEnd. While somebody has the device open or mounted it
@@ -84,8 +84,9 @@ func (d *Device) detach(ctx context.Context) error {
 }
 
 func (d *Device) detachOnce(ctx context.Context) error {
-	lost, err := d.saveCache(ctx)
-	if err != nil {
+	err := d.writeBack(ctx)
+	frozen := errors.Is(err, errFrozen)
+	if err != nil && !frozen {
 		return fmt.Errorf("write back the page cache of %s: %w", d.st.Node, err)
 	}
 	// From here on nobody finds the device by its name; the kernel has the last word.
@@ -96,8 +97,8 @@ func (d *Device) detachOnce(ctx context.Context) error {
 		}
 		return err
 	}
-	if lost != nil {
-		d.opt.Log(lostWrites, d.st.Node, lost)
+	if frozen {
+		d.opt.Log(lostWrites, d.st.Node, errFrozen)
 	}
 	return nil
 }
