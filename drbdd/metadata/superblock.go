@@ -43,10 +43,12 @@ type Superblock struct {
 	LaPeerMaxBioSize uint32 // bytes, 0 = unknown
 	ALStripes        uint32 // as on disk; see Ring
 	ALStripeSize4k   uint32
+	// Differences lists the blocks that verify marked, as Differences.Encode returns them. DRBD has no such field.
+	Differences string `json:"-"`
 }
 
 // Append appends the 4096 bytes of s. The bytes after the last field are zero, as
-// the kernel writes them.
+// the kernel writes them, unless there are Differences.
 func (s *Superblock) Append(b []byte) []byte {
 	n := len(b)
 	be := binary.BigEndian
@@ -60,7 +62,9 @@ func (s *Superblock) Append(b []byte) []byte {
 	} {
 		b = be.AppendUint32(b, v)
 	}
-	return append(b, make([]byte, SuperSize-(len(b)-n))...)
+	b = append(b, make([]byte, SuperSize-(len(b)-n))...)
+	putRecord(b[n:], s.Differences)
+	return b
 }
 
 // ParseSuperblock reads a super block. It checks the magic number only; whether
@@ -93,6 +97,7 @@ func ParseSuperblock(b []byte) (Superblock, error) {
 	s.LaPeerMaxBioSize = be.Uint32(b[84:])
 	s.ALStripes = be.Uint32(b[88:])
 	s.ALStripeSize4k = be.Uint32(b[92:])
+	s.Differences = recordOf(b)
 	return s, nil
 }
 
@@ -142,4 +147,5 @@ func (s *Superblock) Outdate() error {
 // Invalidate marks the data as unusable until a full sync from the peer.
 func (s *Superblock) Invalidate() {
 	s.Flags = s.Flags&^(Consistent|WasUpToDate) | FullSync
+	s.Differences = ""
 }
