@@ -38,10 +38,8 @@ func (s *Server) changeVolume(ctx context.Context, v *volume, q control.Request)
 		return a
 	case "secondary":
 		return s.demote(ctx, v)
-	case "invalidate":
-		return do(replica.Invalidate{Vol: v.nr})
-	case "invalidate-remote":
-		return do(replica.InvalidateRemote{Vol: v.nr})
+	case "invalidate", "invalidate-remote":
+		return do(invalidation(v.nr, q))
 	case "pause-sync", "resume-sync":
 		return do(replica.PauseSync{Vol: v.nr, On: q.Cmd == "pause-sync"})
 	case "suspend-io", "resume-io":
@@ -61,6 +59,18 @@ func (s *Server) changeVolume(ctx context.Context, v *volume, q control.Request)
 		return do(replica.NewCurrentUUID{Vol: v.nr, Clear: q.Options["clear-bitmap"] == "yes"})
 	}
 	return control.Answer{Usage: fmt.Sprintf("drbdd has no command %q", q.Cmd)}
+}
+
+// invalidation is the core's command for invalidate or invalidate-remote.
+func invalidation(vol int, q control.Request) replica.Verb {
+	remote := q.Cmd == "invalidate-remote"
+	switch {
+	case q.Options["reset-bitmap"] == "no":
+		return replica.ResyncMarked{Vol: vol, KeepLocal: remote}
+	case remote:
+		return replica.InvalidateRemote{Vol: vol}
+	}
+	return replica.Invalidate{Vol: vol}
 }
 
 // withdraw ends a promotion that nobody waits for any more: who wanted it was killed, or has

@@ -113,6 +113,7 @@ func (v *volume) takeDisk(d Attach) (b *backing, refusal int, info []string) {
 			return nil, errNoMemory, []string{err.Error()}
 		}
 	}
+	b.loadUndecided()
 	v.setSize(sectors, true)
 	if last == 0 {
 		v.logf(Info, "Writing the whole bitmap, size changed")

@@ -157,6 +157,7 @@ func (p *promotion) promoted() {
 		o.discarded()
 	}
 	v.exposed.awaited, v.provisional.source = 0, 0
+	v.cancelReconnect()
 	if b.gone() {
 		v.exposed.notOnPeer = false // it goes on with what the peer has
 		if v.peer.uuids != nil {
@@ -235,6 +236,7 @@ func (v *volume) demoteFor(waits bool, done func(wire.Result)) {
 			done(rc)
 			return
 		}
+		v.cancelReconnect()
 		if waits {
 			v.exposed.awaited = seen
 		}
@@ -328,6 +330,9 @@ func (v *volume) invalidate(id uint64) {
 		r.failed(id, errNoDisk)
 		return
 	}
+	if v.refusesFullSync(id, false) {
+		return
+	}
 	connected := v.st.Conn >= wire.Connected
 	v.request(state.SetConn(wire.StartingSyncT), func(rc wire.Result) {
 		if rc != wire.NeedConnection || connected {
@@ -343,6 +348,9 @@ func (v *volume) invalidateRemote(id uint64) {
 	r, b := v.r, v.dsk
 	if b.gone() {
 		r.failed(id, errNoDisk)
+		return
+	}
+	if v.refusesFullSync(id, true) {
 		return
 	}
 	connected := v.st.Conn >= wire.Connected
@@ -361,6 +369,7 @@ func (b *backing) invalidated(id uint64, rc wire.Result) {
 		b.v.r.reply(id, rc)
 		return
 	}
+	b.forgetAll()
 	b.setAll(func() { b.v.r.reply(id, rc) })
 }
 
@@ -424,6 +433,7 @@ func (v *volume) newCurrentCmd(id uint64, clear bool) {
 		return
 	}
 	b.bm.ClearAll()
+	b.forgetAll()
 	b.syncBitmap(nil)
 	if skip {
 		v.sendUUIDs(wire.UUIDSkipInitialSync)

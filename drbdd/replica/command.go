@@ -80,7 +80,15 @@ func (r *Resource) command(c Command) {
 	case NetOptionsCmd:
 		r.netOptions(id, d.Options)
 	case Disconnect:
-		r.disconnect(d.Force, func(rc wire.Result) { r.reply(id, rc) })
+		r.noteDisconnect()
+		r.disconnect(d.Force, func(rc wire.Result) {
+			if !rc.Ok() {
+				for _, v := range r.vols {
+					v.cancelReconnect()
+				}
+			}
+			r.reply(id, rc)
+		})
 	case PrimaryCmd:
 		vol(d.Vol, func(v *volume) {
 			if d.Force && v.st.Role == wire.Primary && r.suspFen && !r.peer.up {
@@ -105,6 +113,8 @@ func (r *Resource) command(c Command) {
 		vol(d.Vol, func(v *volume) { v.invalidate(id) })
 	case InvalidateRemote:
 		vol(d.Vol, func(v *volume) { v.invalidateRemote(id) })
+	case ResyncMarked:
+		vol(d.Vol, func(v *volume) { v.resyncMarked(id, d.KeepLocal) })
 	case PauseSync:
 		vol(d.Vol, func(v *volume) { v.pauseSync(id, d.On) })
 	case PauseAfter:

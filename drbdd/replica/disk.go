@@ -27,6 +27,8 @@ type backing struct {
 
 	discards discards
 
+	undecided undecided
+
 	grown   *metadata.Layout // where the metadata belongs on the disk that has grown
 	shrunk  *Capacity        // what is left of the disk: its metadata may be cut off
 	moving  bool             // bitmap and log are not at the new place yet

@@ -226,8 +226,8 @@ func (v *volume) handshaken(d gi.Decision, ps state.State, disk wire.DiskState) 
 		v.takeState(ps, disk, wire.Connected)
 		return
 	}
-	if d.Why != "" {
-		v.logf(Info, "%s", d.Why)
+	if why := v.resyncReason(d, ps); why != "" {
+		v.logf(Info, "%s", why)
 	}
 	if f := d.Compare.FixSelf; f != nil {
 		fix := func() {

@@ -97,6 +97,7 @@ func (b *backing) superWrite() MetaWrite {
 func (b *backing) superWith(flags metadata.Flags) MetaWrite {
 	s := b.super
 	s.Flags, s.LaSizeSect = flags, min(s.LaSizeSect, b.marked)
+	s.Differences, _ = b.undecided.blocks.Encode()
 	return MetaWrite{Off: b.layout.Super, Data: s.Append(make([]byte, 0, metadata.SuperSize))}
 }
 

@@ -17,13 +17,15 @@ func (r *Resource) OutOfSync(vol int, from uint64, runs []Run) []Run {
 	if v == nil || v.dsk.gone() {
 		return runs
 	}
-	bm := v.dsk.bm
-	for len(runs) < cap(runs) {
+	bm, undecided := v.dsk.bm, &v.dsk.undecided.blocks
+	for len(runs) < cap(runs) && from < bm.Bits() {
 		first := bm.NextSet(from)
-		if first >= bm.Bits() {
+		if d := undecided.Within(from, first-from); len(d) > 0 {
+			first = max(from, d[0].First)
+			from = d[0].End()
+		} else if from = bm.NextClear(first); first >= bm.Bits() {
 			break
 		}
-		from = bm.NextClear(first)
 		runs = append(runs, Run{first, from - first})
 	}
 	return runs
@@ -90,6 +92,9 @@ func (v *volume) cleared(x *rsBlock, ok bool) {
 // marked since it was sent.
 func (b *backing) clear(x *rsBlock) (cleared uint64) {
 	first, n := metadata.Inside(x.sector, x.size, b.v.size)
+	if !x.skipped {
+		b.undecided.copied += b.forget(first, n)
+	}
 	if len(x.kept) == 0 {
 		return b.bm.Clear(first, n)
 	}
@@ -113,5 +118,6 @@ func (v *volume) gotOutOfSync(d wire.BlockDesc) {
 	}
 	if b := v.dsk; !b.gone() {
 		b.oos(d.Sector, d.Size)
+		b.unprotect(metadata.Covering(d.Sector, d.Size))
 	}
 }

@@ -91,7 +91,7 @@ func (v *volume) dataPacket(p Packet) {
 	case wire.CmdSizes:
 		v.gotSizes(p.Body.(wire.Sizes))
 	case wire.CmdUUIDs:
-		v.gotUUIDs(p.Body.(wire.UUIDs))
+		v.gotUUIDs(v.takeUUIDFlags(p.Body.(wire.UUIDs)))
 	case wire.CmdState:
 		v.gotState(p.Body.(wire.StateInfo).State)
 	case wire.CmdStateChgReq:

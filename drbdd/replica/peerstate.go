@@ -188,6 +188,7 @@ func (v *volume) takeState(ps state.State, disk wire.DiskState, conn wire.ConnSt
 		r.disconnected()
 		return
 	}
+	v.followDecision(os)
 	if v.st.Conn >= wire.Connected && v.st.Conn != wire.WFBitMapT {
 		v.discarded() // a target has done it when the resync begins
 	}
@@ -214,7 +215,7 @@ func (v *volume) takeState(ps state.State, disk wire.DiskState, conn wire.ConnSt
 		v.syncMarked()
 	}
 	if u := v.peer.uuids; met && v.st.Role == wire.Primary && r.twoPrimaries() && u != nil && u.DirtyBits > 0 && v.seemsEqual() {
-		v.syncFromHere() // the peer was Primary, too, and was demoted while both were frozen
+		v.syncFromHere(0) // the peer was Primary, too, and was demoted while both were frozen
 	}
 	r.peerIsBack()
 }

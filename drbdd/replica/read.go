@@ -10,7 +10,7 @@ func (v *volume) read(q *appReq) {
 	remote := v.st.PeerServes() && v.r.peer.up && q.Size <= v.r.sendLimit(Write)
 	local := v.dsk.readable(q.Sector, q.Size)
 	switch {
-	case local && remote && q.tries == 0 && v.balance(q):
+	case local && remote && q.tries == 0 && v.balance(q) && !v.dsk.isUndecided(q.Sector, q.Size):
 		v.remoteRead(q)
 	case local && q.tries&1 == 0:
 		v.localRead(q)

@@ -217,6 +217,8 @@ func (v *volume) write(q *appReq) {
 	case q.diskSpan == nil: // with two Primaries its turn on the disk comes last
 		q.diskSpan, q.starting = writing(q.Sector, q.Size), true
 		v.diskOrder.enter(q.diskSpan, func() { v.write(q) })
+	case local && v.dsk.delaysWrite(q.Sector, q.Size, func() { v.write(q) }):
+		q.starting = true
 	default:
 		v.issue(q, local, remote)
 	}

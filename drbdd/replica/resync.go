@@ -49,6 +49,8 @@ type rsBlock struct {
 	size   uint32
 	span   *span  // of the target's request, in volume.peerOrder
 	kept   []bits // marked meanwhile: these bits stay
+
+	skipped bool // both nodes keep their copy: see undecided
 }
 
 func (rs *resync) find(sector uint64, size uint32) *rsBlock {

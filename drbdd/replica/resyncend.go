@@ -26,6 +26,7 @@ func (v *volume) finishResync() {
 	if rs.failed > 0 {
 		v.logf(Error, "            %d failed blocks", rs.failed)
 	}
+	v.logCopied()
 	if !rs.target {
 		v.finishSource(rs)
 		return

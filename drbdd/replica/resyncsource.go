@@ -19,6 +19,7 @@ type syncRead struct {
 	digest  []byte
 	block   *rsBlock
 	ack     wire.BlockAck
+	offered bool // the target has offered to keep its copy: see wire.IDUndecided
 }
 
 // gotResyncRequest reads a block for the target.
@@ -31,6 +32,9 @@ func (v *volume) gotResyncRequest(cmd wire.Command, q wire.BlockReq, digest []by
 	x := &syncRead{v: v, rs: rs, session: r.peer.number, cmd: cmd, digest: bytes.Clone(digest), block: &rsBlock{sector: q.Sector, size: q.Size},
 		// The number of the request belongs to the target: 8.4 has all ones there, DRBD 9 its own.
 		ack: wire.BlockAck{Sector: q.Sector, BlockID: q.BlockID, Size: q.Size}}
+	if v.peer.keepsUndecided && q.BlockID == wire.IDUndecided {
+		x.offered, x.ack.BlockID = true, wire.IDSyncer
+	}
 	if v.st.Conn == wire.Ahead {
 		x.cancel()
 		return
@@ -74,6 +78,13 @@ func (x *syncRead) answer(d DiskDone) {
 		v.ackBlock(x.session, wire.CmdNegRSDReply, a)
 		v.sourceOver(x.block)
 		rs.failed += bits
+		v.checkSource()
+	case x.agreesToKeep():
+		r.free(d.Buf)
+		v.sourceOver(x.block)
+		x.block.skipped, a.BlockID = true, wire.IDUndecided
+		v.dsk.clear(x.block)
+		v.ackBlock(x.session, wire.CmdRSIsInSync, a)
 		v.checkSource()
 	case x.cmd == wire.CmdCsumRSRequest && bytes.Equal(d.Digest, x.digest):
 		r.free(d.Buf)

@@ -14,6 +14,7 @@ func (v *volume) startFullSync(c wire.ConnState) {
 	if v.dsk.gone() {
 		return
 	}
+	v.dsk.forgetAll()
 	unblock := func() {}
 	if c == wire.StartingSyncT {
 		unblock = v.r.block() // the source may be ready before us
@@ -133,15 +134,15 @@ func (v *volume) beSource(x uint64, from wire.ConnState) {
 // syncMarked begins a resync to a peer that came back while I/O was frozen, if
 // anything is marked: writes that it had acknowledged and may have lost since.
 // The generation identifiers were left alone meanwhile, so the handshake found
-// nothing to do.
+// nothing to do. Blocks that verify marked have no bit and do not count: see undecided.
 func (v *volume) syncMarked() {
 	if v.unequal() {
-		v.syncFromHere()
+		v.syncFromHere(0)
 	}
 }
 
-// syncFromHere begins a resync of what either node has marked, between disks of one generation.
-func (v *volume) syncFromHere() {
+// syncFromHere begins a resync of what either node has marked, between disks of one generation. flags go into P_UUIDS.
+func (v *volume) syncFromHere(flags uint64) {
 	if v.st.Conn != wire.Connected || v.starting() || v.bothPrimary() {
 		return
 	}
@@ -149,8 +150,11 @@ func (v *volume) syncFromHere() {
 		v.meetNineAgain()
 		return
 	}
+	if flags&wire.UUIDDecided == 0 {
+		v.logf(Info, "the marked blocks are copied from this node: both disks have the same generation, but blocks are out of sync")
+	}
 	v.newCurrent()
-	v.sendUUIDs(0)
+	v.sendUUIDs(flags)
 	if v.apply(state.SetConn(wire.WFBitMapS), true).Ok() {
 		v.peer.disk = wire.UpToDate // so it thinks, until it has heard of this
 		v.sendState()
@@ -236,7 +240,7 @@ func (v *volume) beginResync(target bool) {
 	v.endResync()
 	v.generation.peerSynced = false
 	v.generation.peerMayHave = v.generation.peerMayHave && !target
-	v.due.starts = nil
+	v.due.starts, v.peer.decided = nil, false
 	b := v.dsk
 	v.rs = &resync{target: target, total: b.bm.Count(), began: v.r.now, skip: map[uint64]bool{}, crash: v.peer.uuids != nil && (b.crashed || v.peer.uuids.Flags&wire.UUIDCrashedPrimary != 0)}
 	v.rs.marks = []Mark{{v.r.now, v.rs.total}}
@@ -251,6 +255,7 @@ func (v *volume) began() {
 		as = wire.SyncTarget
 	}
 	v.logf(Info, "Began resync as %s (will sync %d KB [%d bits set]).", as, v.rs.total*4, v.rs.total)
+	v.logUnprotected()
 	if v.st.Paused() {
 		v.rs.pausedAt = v.r.now
 	}

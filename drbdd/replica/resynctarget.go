@@ -62,6 +62,7 @@ func (v *volume) askFor(n int) {
 		} else if size = v.thinPiece(bit, thin); rs.pages > 0 && rs.pages+uint64(size)/4096 > limit {
 			break // wait for room, because a part of the piece could not be discarded
 		}
+		size = v.beforeOffer(bit, size)
 		rs.next = bit + (uint64(size)+4095)/4096
 		v.ask(bit*8, size)
 		sent += (uint64(size) + 4095) / 4096
@@ -130,6 +131,11 @@ func (v *volume) requestBlock(x *rsBlock) {
 	req := wire.BlockReq{Sector: sector, BlockID: wire.IDSyncer, Size: size}
 	n := r.peer.number
 	d := r.peer.dialect
+	if size <= metadata.BlockSize && v.offersToKeep(sector/8) {
+		req.BlockID = wire.IDUndecided
+		v.send(wire.CmdRSDataRequest, req)
+		return
+	}
 	if alg := r.net.CsumsAlg; alg != "" && d.Version >= 89 && (!r.net.CsumsCrash || rs.crash) {
 		s := reading(sector, size)
 		v.diskOrder.enter(s, func() {
@@ -277,7 +283,9 @@ func (v *volume) resyncEqual(a wire.BlockAck) {
 	if rs == nil || !rs.target {
 		return
 	}
-	if x := rs.find(a.Sector, a.Size); x != nil {
+	if x := rs.find(a.Sector, a.Size); x != nil && a.BlockID == wire.IDUndecided {
+		v.keptByBoth(x)
+	} else if x != nil {
 		rs.arrived += uint64(a.Size / 512)
 		_, n := metadata.Covering(a.Sector, a.Size)
 		rs.same += n

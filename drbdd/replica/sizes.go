@@ -285,6 +285,7 @@ func (v *volume) takeSize(sectors uint64, set bool) (changed bool) {
 				v.fail(b)
 				return false
 			}
+			b.clipUndecided()
 			v.logf(Info, "resync bitmap: bits=%d words=%d pages=%d", n, (n+63)/64, (n+32767)/32768)
 			changed = true
 		}

@@ -2,8 +2,10 @@ package replica
 
 import (
 	"bytes"
+	"slices"
 	"time"
 
+	"example.org/classicha.git/drbdd/metadata"
 	"example.org/classicha.git/drbdd/replica/rate"
 	"example.org/classicha.git/drbdd/replica/state"
 	"example.org/classicha.git/drbdd/wire"
@@ -191,7 +193,10 @@ func (v *volume) gotVerifyReply(q wire.BlockReq, digest []byte) {
 			r.free(d.Buf)
 			same := d.OK && bytes.Equal(d.Digest, digest)
 			if !d.OK {
+				v.unreadable(b, q.Sector, q.Size)
 				v.diskFailed(b, "READ", q.Sector, q.Size)
+			} else if !same && !b.gone() && !slices.ContainsFunc(digest, func(c byte) bool { return c != 0 }) {
+				b.oos(q.Sector, q.Size) // the peer could not read the block
 			}
 			if !same {
 				a.BlockID = wire.OVDiffers
@@ -212,6 +217,19 @@ func (v *volume) gotVerifyReply(q wire.BlockReq, digest []byte) {
 	})
 }
 
+// unreadable handles a block that verify could not read here. The peer's copy is the only one, so the block needs no decision:
+// it is marked in the bitmap of both nodes, and the resync of this disk rewrites it.
+func (v *volume) unreadable(b *backing, sector uint64, size uint32) {
+	if b.gone() {
+		return
+	}
+	b.oos(sector, size)
+	b.unprotect(metadata.Covering(sector, size))
+	if v.peer.keepsUndecided {
+		v.send(wire.CmdOutOfSync, wire.BlockDesc{Sector: sector, Size: size})
+	}
+}
+
 // gotVerifyResult is the outcome on the side that was asked.
 func (v *volume) gotVerifyResult(a wire.BlockAck) {
 	o := v.ov
@@ -226,20 +244,24 @@ func (v *volume) gotVerifyResult(a wire.BlockAck) {
 	}
 }
 
-// verified counts a result; differing blocks are marked, nothing is synced.
+// verified counts a result; differing blocks become undecided, nothing is synced.
 func (v *volume) verified(sector uint64, size uint32, same bool) {
 	o := v.ov
 	if o.left > 0 {
 		o.left--
+	}
+	switch b := v.dsk; {
+	case b.gone() || !inside(v, sector, size):
+	case same:
+		b.forget(metadata.Inside(sector, size, v.size))
+	default:
+		b.differs(sector, size)
 	}
 	if same {
 		v.logDiffering()
 		return
 	}
 	n := uint64(size / 512)
-	if !v.dsk.gone() && inside(v, sector, size) {
-		v.dsk.oos(sector, size)
-	}
 	o.found++
 	if o.oosLen > 0 && o.oosAt+o.oosLen == sector {
 		o.oosLen += n
@@ -287,6 +309,7 @@ func (v *volume) verifyDone() {
 	found := o.found
 	if found > 0 {
 		v.logf(Alert, "Online verify found %d 4k block out of sync!", found)
+		v.logUndecided()
 	}
 	v.apply(state.SetConn(wire.Connected), true)
 	if found > 0 {

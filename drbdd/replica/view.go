@@ -59,7 +59,9 @@ type VolumeView struct {
 
 	Counters Counters
 	OOS      uint64 // out of sync, in bits
-	Progress *Progress
+	// Undecided is the part of OOS that verify marked, and that is not copied until the operator chooses the direction.
+	Undecided uint64
+	Progress  *Progress
 	// ALSuspended, NetCongested and so on are the flags 5 and 6 of /proc/drbd.
 	DiskCongested, NetCongested, ALCongested, ALSuspended bool
 	// WriteOrdering is 'f' flush, 'd' drain, 'n' none.

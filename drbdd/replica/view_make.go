@@ -34,7 +34,8 @@ func (v *volume) view() VolumeView {
 	if b := v.dsk; b != nil {
 		w.HasDisk = true
 		w.Options, w.UUIDs, w.Flags, w.Super = b.opts, b.super.UUIDs, b.super.Flags, b.super
-		w.OOS = b.bm.Count()
+		waiting, withoutBit := b.countUndecided()
+		w.OOS, w.Undecided = b.bm.Count()+withoutBit, waiting
 		w.Degraded, w.PeerWasOutdated = b.degraded, b.attachPdsk == wire.Outdated
 		w.ALSuspended = b.al.off
 		w.CanDiscard = v.noDiscards() == ""

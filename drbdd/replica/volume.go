@@ -63,6 +63,9 @@ type peerInfo struct {
 	owesAttach bool           // it was told of a disk that was attached here, and did not answer yet
 	seq        uint32         // of packets to it (section 9.1)
 	numbers    sequence       // of packets from it
+
+	keepsUndecided bool // it has announced wire.UUIDKeepsUndecided
+	decided        bool // it has announced wire.UUIDDecided, and that resync has not started yet
 }
 
 // state is the state with the flags that belong to the resource.
@@ -97,7 +100,7 @@ func (v *volume) sendUUIDs(flags uint64) {
 	u := wire.UUIDs{
 		Current: b.super.UUIDs.Current, Bitmap: b.super.UUIDs.Bitmap,
 		History0: b.super.UUIDs.History0, History1: b.super.UUIDs.History1,
-		DirtyBits: v.peer.dirtyTold, Flags: flags,
+		DirtyBits: v.peer.dirtyTold, Flags: v.ownUUIDFlags(flags),
 	}
 	if v.discardMyData {
 		u.Flags |= wire.UUIDDiscardMyData

@@ -81,6 +81,39 @@ func TestVerify(t *testing.T) {
 	})
 }
 
+// Beside a kernel, what verify marked survives role changes, and both commands of drbdd choose the direction.
+func TestVerifyDecision(t *testing.T) {
+	fromEach(t, options{net: []string{"--verify-alg=sha1"}}, func(t *testing.T, p *pair, primary side) {
+		if vm.Nine() {
+			t.Skip("DRBD 9 starts no resync at the peer's request")
+		}
+		p.fullSync(primary)
+		p.writes(primary)
+		secondary := p.other(primary)
+		p.spoil(secondary, 7, 1234)
+		must(t, primary, "verify", "0")
+		for _, s := range p.sides() {
+			logged(t, s, syncLimit, `Online verify found 2 4k blocks? out of sync`)
+			state(t, s, stateLimit, "Connected", "", "UpToDate/UpToDate")
+		}
+		p.move(secondary)
+		p.move(primary)
+		for _, s := range p.sides() {
+			if v := state(t, s, stateLimit, "Connected", "", "UpToDate/UpToDate"); v.oosKiB != 8 {
+				t.Fatalf("%s: %d KiB are out of sync after two switchovers, want 8\n%s", s.name(), v.oosKiB, v.text)
+			}
+		}
+		command := "invalidate"
+		if primary == side(p.o) {
+			command = "invalidate-remote"
+		}
+		must(t, p.o, command, "0", "--reset-bitmap=no")
+		p.partial(2)
+		must(t, primary, "secondary", "0")
+		p.finish()
+	})
+}
+
 // A resync with checksums sends only what differs of the marked blocks.
 func TestChecksumResync(t *testing.T) {
 	opt := options{net: []string{"--csums-alg=sha1"}}

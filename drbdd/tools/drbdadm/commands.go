@@ -96,6 +96,7 @@ var (
 	netOptions     = setupOptions(config.SectionNet, netNames...)
 	connectOptions = append([]setupOption{{"tentative", true}, {"discard-my-data", true}, {"alternate-address", false}, {"alternate-peer-address", false}}, netOptions...)
 	resOptions     = setupOptions(config.SectionOptions, "cpu-mask", "on-no-data-accessible")
+	resetOption    = []setupOption{{"reset-bitmap", true}}
 	clearOption    = []setupOption{{"clear-bitmap", true}}
 )
 
@@ -117,8 +118,8 @@ func init() {
 		{name: "down", scope: whole, run: simpleResource("down", medium)},
 		{name: "primary", run: simple("primary", medium), options: forceOption},
 		{name: "secondary", run: simple("secondary", medium)},
-		{name: "invalidate", run: fallback("invalidate")},
-		{name: "invalidate-remote", run: simple("invalidate-remote", medium), checkIP: true},
+		{name: "invalidate", run: (*tool).invalidate, options: resetOption, secretOptions: true},
+		{name: "invalidate-remote", run: simple("invalidate-remote", medium), options: resetOption, secretOptions: true, checkIP: true},
 		{name: "outdate", run: (*tool).outdate, worse: worseOutdate},
 		{name: "resize", run: (*tool).resize, checkIP: true},
 		{name: "verify", run: simple("verify", short), checkIP: true},

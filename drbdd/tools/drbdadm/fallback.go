@@ -3,6 +3,7 @@ package drbdadm
 import (
 	"bytes"
 	"slices"
+	"strings"
 )
 
 // State errors of drbdsetup that are the answer, and not a sign that the device
@@ -37,6 +38,15 @@ func (t *tool) deviceOrDisk(x target, name string, final ...int) (int, error) {
 		}
 	}
 	return t.onDisk(x, name, t.opts...)
+}
+
+// invalidate falls back to the metadata only if the whole disk is given up: drbdmeta cannot give up just the marked blocks.
+func (t *tool) invalidate(x target) (int, error) {
+	if slices.ContainsFunc(t.opts, func(o string) bool { return strings.HasPrefix(o, "--reset-bitmap=") && o != "--reset-bitmap=yes" }) {
+		return simple("invalidate", medium)(t, x)
+	}
+	t.opts = slices.DeleteFunc(t.opts, func(o string) bool { return strings.HasPrefix(o, "--reset-bitmap") }) // the default
+	return fallback("invalidate")(t, x)
 }
 
 // outdate says nothing when it was refused: a fence-peer script asks for the exit

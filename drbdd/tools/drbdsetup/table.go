@@ -90,6 +90,7 @@ const maxSectors = 1 << 41
 var (
 	setDefaults = option{name: "set-defaults", kind: flagOpt}
 	force       = option{name: "force", kind: boolOpt}
+	resetBitmap = option{name: "reset-bitmap", kind: boolOpt, hidden: true} // of DRBD 9; the help is that of 8.4
 	sizeOpt     = option{name: "size", kind: numberOpt, max: maxSectors, deflt: "0", unit: config.Sector}
 	waitOpts    = []option{
 		{name: "wfc-timeout", kind: argNeeded, short: 't'},
@@ -137,8 +138,8 @@ func init() {
 			option{name: "al-stripe-size-kB", kind: numberOpt, min: 4, max: 16 << 20, deflt: "32", unit: config.KiB}),
 		{name: "resource-options", object: objResource, opts: slices.Concat([]option{setDefaults}, res), run: change},
 		minor("new-current-uuid", option{name: "clear-bitmap", kind: boolOpt}),
-		minor("invalidate"),
-		minor("invalidate-remote"),
+		minor("invalidate", resetBitmap),
+		minor("invalidate-remote", resetBitmap),
 		minor("pause-sync"),
 		minor("resume-sync"),
 		minor("suspend-io"),

@@ -1,0 +1,16 @@
+package wire
+
+// Extensions for blocks that an online verify marked. Only drbdd sends them, and only to another drbdd. The flags of P_UUIDS
+// are far above those that DRBD 8.4 and 9 define; earlier releases of drbdd ignore them.
+const (
+	// UUIDKeepsUndecided announces that the sender understands UUIDDecided and IDUndecided.
+	UUIDKeepsUndecided uint64 = 1 << 62
+	// UUIDDecided announces that the operator has chosen the direction on the sender, and that the resync which the
+	// sender starts next copies the blocks that verify marked.
+	UUIDDecided uint64 = 1 << 61
+
+	// IDUndecided is the block ID of a P_RS_DATA_REQUEST for one block that verify marked, and that was not written on the
+	// target since. If the same holds on the source, it answers P_RS_IS_IN_SYNC with this ID, and both nodes keep their copy.
+	// Otherwise it answers as if the ID were IDSyncer.
+	IDUndecided = IDSyncer - 1
+)
