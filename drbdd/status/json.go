@@ -96,6 +96,7 @@ func (j *jsonWriter) resource(r control.Resource) {
 		j.is("client", false)
 		j.is("quorum", true)
 		j.counters(deviceCounters(d))
+		j.undecided(v.Name, d)
 		j.close('}')
 	}
 	j.close(']')

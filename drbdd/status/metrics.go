@@ -17,8 +17,8 @@ var (
 	ofDevice     = []string{"name", "volume", "minor"}
 )
 
-// MetricsTable is what drbdd serves: the names and labels of drbd-reactor 1.9, and the split brain of
-// ha_cluster_exporter. Of drbd-reactor's it lacks what an 8.4 does not count: the score of a promotion, bytes in flight,
+// MetricsTable is what drbdd serves: the names and labels of drbd-reactor 1.9, the split brain of
+// ha_cluster_exporter, and our own gauge of blocks that verify marked. Of drbd-reactor's it lacks what an 8.4 does not count: the score of a promotion, bytes in flight,
 // whether a device is open.
 var MetricsTable = []metrics.Family{
 	{Name: "drbdreactor_up", Type: "gauge", Help: "always 1; Grafana's board finds the machines by it"},
@@ -45,6 +45,7 @@ var MetricsTable = []metrics.Family{
 	{Name: "drbd_device_upperpending", Type: "gauge", Help: "requests of applications that are not answered yet", Labels: ofDevice},
 	{Name: "drbd_device_lowerpending", Type: "gauge", Help: "requests to the disk that are not answered yet", Labels: ofDevice},
 	{Name: "drbd_device_alsuspended", Type: "gauge", Help: "1: the activity log is suspended", Labels: ofDevice},
+	{Name: "drbd_device_verify_undecided_bytes", Type: "gauge", Help: "data that verify found to differ, and for which the operator has to choose the good copy", Labels: ofDevice},
 	{Name: "ha_cluster_drbd_split_brain", Type: "gauge", Help: "1: both copies changed after the nodes lost each other", Labels: []string{"resource", "volume"}},
 }
 
@@ -117,6 +118,7 @@ func (m metricsWriter) device(name string, d replica.VolumeView) {
 	m.Add("drbd_device_upperpending", float64(c.Application), of...)
 	m.Add("drbd_device_lowerpending", float64(c.Local), of...)
 	m.Is("drbd_device_alsuspended", d.ALSuspended, of...)
+	m.Add("drbd_device_verify_undecided_bytes", float64(d.Undecided)*kibPerBit*1024, of...)
 }
 
 // mayPromote: "drbdadm primary" would find good data here, and no other Primary.

@@ -89,6 +89,7 @@ func (p *statusPrinter) device(v replica.VolumeView) {
 		p.field(6, "blocked", b)
 	}
 	p.newline()
+	p.undecided(v)
 }
 
 // frontEnd is the kind of device that applications have, where it is not the usual one.

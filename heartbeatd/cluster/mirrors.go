@@ -14,6 +14,8 @@ type MirrorView struct {
 	PeerDisk   string  `json:"peer_disk"`
 	Percent    float64 `json:"percent,omitempty"` // of a resync
 	Problem    string  `json:"problem,omitempty"` // why nothing is known of it
+	// Undecided is how many KiB a verify found to differ, for which the operator has to choose the good copy.
+	Undecided uint64 `json:"undecided_kib,omitempty"`
 }
 
 // Mirrors tells how the mirrors are, when that has changed.
@@ -45,6 +47,9 @@ func (n *Node) mirrorTroubles(of func(group int) bool) (list []Trouble) {
 		g := slices.IndexFunc(n.cfg.Groups, func(g Group) bool { return g.Key == m.Group })
 		if g >= 0 && !m.Whole() && of(g) {
 			list = append(list, Trouble{Text: m.String()})
+		}
+		if g >= 0 && m.Undecided > 0 && of(g) {
+			list = append(list, Trouble{Text: fmt.Sprintf("mirror %s: verify found %d KiB that differ, decision pending", m.Name, m.Undecided)})
 		}
 	}
 	return list

@@ -37,6 +37,7 @@ type volume struct {
 	role             string
 	conn, disk, peer string
 	percent          float64
+	undecided        uint64 // KiB
 }
 
 // mirrorUse is a drbddisk of a group.
@@ -104,7 +105,8 @@ func mirrorViews(uses []mirrorUse, read func() ([]volume, error)) (list []cluste
 				continue
 			}
 			found = true
-			list = append(list, cluster.MirrorView{Group: u.group, Name: v.name(volumes), Connection: v.conn, Disk: v.disk, PeerDisk: v.peer, Percent: v.percent})
+			list = append(list, cluster.MirrorView{Group: u.group, Name: v.name(volumes), Connection: v.conn, Disk: v.disk, PeerDisk: v.peer, Percent: v.percent,
+				Undecided: v.undecided})
 		}
 		if !found {
 			m := cluster.MirrorView{Group: u.group, Name: u.resource, Problem: "it is not up"}
@@ -163,6 +165,7 @@ func drbddVolumes(a control.Answer) (out []volume) {
 	for _, r := range a.Resources {
 		for _, v := range r.View.Volumes {
 			x := volume{resource: r.View.Name, number: v.Vol, role: v.Role.String(), conn: v.Conn.String(), disk: v.Disk.String(), peer: v.Pdsk.String()}
+			x.undecided = v.Undecided * 4
 			if p := v.Progress; p != nil && !p.Verify && p.Total > 0 {
 				x.percent = percent(100 * float64(p.Total-min(p.Left, p.Total)) / float64(p.Total))
 			}

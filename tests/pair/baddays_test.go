@@ -1,6 +1,7 @@
 package pair
 
 import (
+	"bytes"
 	"errors"
 	"testing"
 
@@ -37,9 +38,18 @@ func TestBadDays(t *testing.T) {
 			c.B.Do("drbdadm", "secondary", "r0")
 			mend()
 		},
-		"the disk of serv-a is dead":                  func() { d := c.disk[0]; d.Bad(0, d.Size(), true, true, errors.New("bad")) },
-		"serv-a has a new disk":                       func() { c.disk[0].Mend(); wipe(t, c.disk[0]) },
-		"the new disk has everything":                 synced,
+		"the disk of serv-a is dead":  func() { d := c.disk[0]; d.Bad(0, d.Size(), true, true, errors.New("bad")) },
+		"serv-a has a new disk":       func() { c.disk[0].Mend(); wipe(t, c.disk[0]) },
+		"the new disk has everything": synced,
+		"a verify has found a corrupt block on serv-b": func() {
+			synced()
+			c.A.Do("drbdadm", "net-options", "--verify-alg=md5", "r0")
+			_, err := c.disk[1].WriteAt(bytes.Repeat([]byte("corrupt!"), 512), c.B.DeviceSize(0)&^4095-4096)
+			c.Must(err)
+			c.A.Do("drbdadm", "verify", "r0")
+			c.Wait(limit, "the end of the verify", func() bool { return c.B.Logged("Online verify found") > 0 })
+			synced()
+		},
 		"both lose their power and are started again": func() { synced(); c.cut(c.A); c.cut(c.B); c.restart(c.A, c.B) },
 		"serv-b alone is started again, the other later was Primary": func() {
 			c.movedTo(c.A)

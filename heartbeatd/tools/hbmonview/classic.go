@@ -198,6 +198,9 @@ func (c *classic) ours() {
 		}
 		c.line("%-8s %s %s", title, m.Name, state)
 	}
+	for _, text := range decisions(c.v) {
+		c.line("%s", text)
+	}
 }
 
 // fencing names the devices in the order in which they are tried.

@@ -331,6 +331,9 @@ func mirrors(v cluster.View, o Options) []screen.Line {
 		last := r[len(r)-1]
 		out = append(out, row(" ", screen.Plain, r, w).Add(screen.Clean(last.text), last.style))
 	}
+	for _, text := range decisions(v) {
+		out = append(out, screen.Line{}.Add("  "+screen.Clean(text), screen.Yellow))
+	}
 	return out
 }
 
