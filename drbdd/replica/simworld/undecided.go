@@ -1,0 +1,293 @@
+package simworld
+
+import (
+	"io"
+	"maps"
+	"slices"
+	"time"
+
+	"example.org/classicha.git/drbdd/metadata"
+	"example.org/classicha.git/drbdd/replica"
+	"example.org/classicha.git/drbdd/wire"
+)
+
+// RunUndecided is RunCrowded with silent corruption, frequent verifies, and an operator who sometimes chooses a direction.
+//
+// The corruption exists only in the digests that the second node computes. The simulated disks stay equal, so D1 to D8 apply
+// to the corrupt blocks too, and notice a resync that skips a block which was written. In addition D10 is checked: no resync
+// overwrites a block that a verify has found, unless an application has written to it or the operator has chosen a direction.
+func RunUndecided(seed uint64, f Factory, verbose io.Writer) (Stats, error) {
+	c := &corruption{blocks: map[volumeBlock]*corruptBlock{}}
+	c.w = newWorld(seed, func(cfg replica.Config, seed uint64) Core {
+		return &corruptCore{Core: f(cfg, seed), c: c, reads: map[uint64]volumeBlock{}, supers: map[uint64][]*corruptBlock{}}
+	}, verbose, func(w *world) {
+		w.crowd()
+		p := &w.p
+		p.version, p.net.VerifyAlg = [2]uint32{101, 101}, "md5"
+		p.equal, p.skipSync, p.pace, p.admin = true, true, 8*time.Second, 3
+		if w.Chance(0.5) {
+			w.theme = nil // only the usual faults, so that the nodes are in sync more often
+		}
+	})
+	c.operate()
+	return c.w.result()
+}
+
+type volumeBlock struct {
+	vol int
+	nr  uint64
+}
+
+// corruptBlock is a block that differs, as far as verify can tell.
+type corruptBlock struct {
+	at volumeBlock
+	// used: applications may write to it. D10 is checked for the other blocks only.
+	used bool
+	// persisted: the node has written its super block since it learned of the difference.
+	persisted [2]bool
+}
+
+// corruption is the state of all corrupt blocks of a world.
+type corruption struct {
+	w      *world
+	blocks map[volumeBlock]*corruptBlock
+}
+
+// operate corrupts blocks and verifies them, or chooses a direction, every second or so.
+func (c *corruption) operate() {
+	w := c.w
+	w.After(w.Between(100*time.Millisecond, 2*time.Second), func() {
+		if w.calm {
+			return
+		}
+		c.operate()
+		n, v := w.nodes[w.Intn(2)], w.vols[w.Intn(len(w.vols))]
+		if n.busy > 0 || n.asleep() || !v.paired {
+			return
+		}
+		if w.Chance(0.15) {
+			c.decide(n, v)
+			if w.Chance(0.3) {
+				c.decide(n.peer(), v)
+			}
+			return
+		}
+		first := v.hotspots[w.Intn(len(v.hotspots))]
+		for nr := first; nr < first+24; nr++ {
+			if at := (volumeBlock{v.nr, nr}); c.blocks[at] == nil && w.Chance(0.4) {
+				c.blocks[at] = &corruptBlock{at: at, used: slices.Contains(v.hotspots, nr)}
+			}
+		}
+		n.order(replica.Verify{Vol: v.nr, Start: first * perBlock, Stop: (first + 24) * perBlock}, nil)
+	})
+}
+
+// decide chooses a direction at random. Like invalidate, that gives up the data of the target.
+func (c *corruption) decide(n *node, v *volume) {
+	keepLocal, target := c.w.Chance(0.5), n
+	if keepLocal {
+		target = n.peer()
+	}
+	if target.app == nil {
+		v.lin[target.i].spent = true
+	}
+	n.order(replica.ResyncMarked{Vol: v.nr, KeepLocal: keepLocal}, nil)
+}
+
+// release lets every block be overwritten until a verify has found it again.
+func (c *corruption) release() {
+	for _, b := range c.blocks {
+		b.persisted = [2]bool{}
+	}
+}
+
+// each calls f for the corrupt blocks of a range, in ascending order.
+func (c *corruption) each(vol int, sector uint64, size uint32, f func(*corruptBlock)) {
+	first, n := metadata.Covering(sector, size)
+	for nr := first; nr < first+n; nr++ {
+		if b := c.blocks[volumeBlock{vol, nr}]; b != nil {
+			f(b)
+		}
+	}
+}
+
+// corruptCore is a core on a disk with corrupt blocks.
+type corruptCore struct {
+	Core
+	c      *corruption
+	reads  map[uint64]volumeBlock     // of a verify, under way
+	found  []*corruptBlock            // since the last write of the super block began
+	supers map[uint64][]*corruptBlock // writes of the super block under way, with what was found before
+}
+
+// node is the index of the node that runs this core.
+func (x *corruptCore) node() int {
+	if x.c.w.nodes[0].core == Core(x) {
+		return 0
+	}
+	return 1
+}
+
+// View hides the undecided blocks from the check that nothing is out of sync at rest.
+func (x *corruptCore) View() replica.View {
+	view := x.Core.View()
+	for i := range view.Volumes {
+		if v := &view.Volumes[i]; v.Conn == wire.Connected {
+			v.OOS -= v.Undecided
+		}
+	}
+	return view
+}
+
+// Step changes the digests of corrupt blocks, and checks D10.
+func (x *corruptCore) Step(now time.Time, ev replica.Event) []replica.Action {
+	if x.deciding() {
+		x.c.release()
+		x.found = nil
+		clear(x.supers)
+	}
+	actions := x.Core.Step(now, x.follow(ev))
+	for _, a := range actions {
+		switch a := a.(type) {
+		case replica.Disk:
+			if a.Digest != "" && x.node() == 1 {
+				x.reads[a.ID] = volumeBlock{a.Vol, a.Sector / perBlock}
+			}
+		case replica.Send:
+			x.result(a.Vol, a.Cmd, a.Body, wire.VerifyS)
+		}
+	}
+	for _, a := range actions {
+		if m, ok := a.(replica.Meta); ok && len(m.Writes) == 1 && m.Writes[0].Off == x.c.w.nodes[x.node()].vols[m.Vol].meta.layout.Super {
+			x.found = slices.DeleteFunc(x.found, func(b *corruptBlock) bool {
+				if b.at.vol == m.Vol {
+					x.supers[m.ID] = append(x.supers[m.ID], b)
+				}
+				return b.at.vol == m.Vol
+			})
+		}
+	}
+	return actions
+}
+
+// deciding reports whether a command that may choose a direction is under way on either node.
+func (x *corruptCore) deciding() bool {
+	for _, n := range x.c.w.nodes {
+		for c := range maps.Values(n.cmds) {
+			switch c.do.(type) {
+			case replica.ResyncMarked, replica.Invalidate, replica.InvalidateRemote, replica.Disconnect, replica.NewCurrentUUID:
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// follow looks at an event, and returns it as the core gets it.
+func (x *corruptCore) follow(ev replica.Event) replica.Event {
+	c := x.c
+	switch e := ev.(type) {
+	case replica.Request:
+		if e.Op != replica.Read && e.Op != replica.Flush {
+			c.each(e.Vol, e.Sector, e.Size, func(b *corruptBlock) { b.used = true })
+		}
+	case replica.Command:
+		if a, ok := e.Do.(replica.Attach); ok && a.Super.LaSizeSect == 0 { // new metadata
+			c.release()
+		}
+	case replica.MetaDone:
+		for _, b := range x.supers[e.ID] {
+			b.persisted[x.node()] = e.OK
+		}
+		delete(x.supers, e.ID)
+	case replica.DiskDone:
+		at, ok := x.reads[e.ID]
+		delete(x.reads, e.ID)
+		if !e.OK {
+			c.release() // a block that cannot be read needs no decision
+			x.found = nil
+		} else if ok && c.blocks[at] != nil {
+			e.Digest = slices.Clone(e.Digest)
+			e.Digest[0] ^= 0x55
+			return e
+		}
+	case replica.Packet:
+		x.result(e.Vol, e.Cmd, e.Body, wire.VerifyT)
+		if e.Cmd == wire.CmdRSDataReply {
+			c.each(e.Vol, e.Body.(wire.Data).Sector, e.Size, x.overwritten)
+		}
+	}
+	return ev
+}
+
+// result notes the difference that a P_OV_RESULT reports, if this node takes part in the verify in the given state.
+func (x *corruptCore) result(vol int, cmd wire.Command, body wire.Body, as wire.ConnState) {
+	if cmd != wire.CmdOVResult || x.deciding() {
+		return
+	}
+	a, vols := body.(wire.BlockAck), x.Core.View().Volumes
+	if a.BlockID == wire.OVDiffers && vol < len(vols) && vols[vol].Conn == as && vols[vol].Progress != nil {
+		x.c.each(vol, a.Sector, a.Size, func(b *corruptBlock) { x.found = append(x.found, b) })
+	}
+}
+
+// overwritten is D10 for a block that a resync brings to this node.
+func (x *corruptCore) overwritten(b *corruptBlock) {
+	if !b.used && b.persisted[0] && b.persisted[1] {
+		x.c.w.fail("D10", "%s vol %d: a resync overwrites block %d, which verify marked, and no direction was chosen", x.c.w.nodes[x.node()], b.at.vol, b.at.nr)
+	}
+	delete(x.c.blocks, b.at)
+}
+
+// UndecidedMutations are the rules that RunUndecided must miss when they are taken out.
+var UndecidedMutations = []Mutation{
+	{"the blocks that verify marked are forgotten at a restart", "D10", forgetUndecided},
+	{"a resync skips no block that verify marked", "D10", neverSkip},
+	{"a block that verify marked stays protected on disk when it is written", "D1 D2 D3 D6", staysProtected},
+}
+
+func forgetUndecided(m *mutant) {
+	m.event = func(ev replica.Event) replica.Event {
+		if c, ok := ev.(replica.Command); ok {
+			if a, ok := c.Do.(replica.Attach); ok {
+				a.Super.Differences = ""
+				c.Do = a
+				return c
+			}
+		}
+		return ev
+	}
+}
+
+func neverSkip(m *mutant) {
+	m.action = func(a replica.Action, out func(replica.Action), _ func(replica.Event)) {
+		if s, ok := a.(replica.Send); ok && s.Cmd == wire.CmdRSDataRequest {
+			q := s.Body.(wire.BlockReq)
+			q.BlockID = wire.IDSyncer
+			s.Body = q
+			a = s
+		}
+		out(a)
+	}
+}
+
+// staysProtected writes super blocks in which every block that was ever protected still is.
+func staysProtected(m *mutant) {
+	ever := map[int]*metadata.Differences{}
+	m.action = func(a replica.Action, out func(replica.Action), _ func(replica.Event)) {
+		if w, ok := a.(replica.Meta); ok && len(w.Writes) == 1 {
+			if s, err := metadata.ParseSuperblock(w.Writes[0].Data); err == nil {
+				if ever[w.Vol] == nil {
+					ever[w.Vol] = &metadata.Differences{}
+				}
+				now, _ := metadata.ParseDifferences(s.Differences)
+				for _, d := range now.Runs() {
+					ever[w.Vol].Add(metadata.Difference{First: d.First, N: d.N, Protected: true})
+				}
+				s.Differences, _ = ever[w.Vol].Encode()
+				w.Writes[0].Data = s.Append(nil)
+			}
+		}
+		out(a)
+	}
+}
