@@ -50,7 +50,7 @@ func (v *volume) resyncMarked(id uint64, keepLocal bool) {
 			v.startDecided(id, keepLocal)
 			return
 		}
-		if v.st.Conn == wire.Connected && v.seemsEqual() {
+		if v.seemsEqual() && !v.starting() { // otherwise a resync or an attach ends the announcement
 			v.sendUUIDs(0)
 		}
 	})

@@ -19,6 +19,7 @@ func undecidedHost(t *testing.T, peer wire.Role) *host {
 		d.Add(metadata.Difference{First: 7, N: 2, Protected: true})
 		s.Differences, _ = d.Encode()
 	})
+	h.busyPeer = true
 	d := dialect
 	d.Ordered = true
 	h.step(replica.Up{Dialect: d, Resolve: true})
