@@ -39,7 +39,7 @@ func startClient(r *rig.Rig, n *rig.Node, e engine, session string, after int, p
 	go func() {
 		defer close(c.ended)
 		err := c.converse(in, bufio.NewScanner(out), session, sql)
-		in.Close()
+		_ = in.Close() // the client may be gone already
 		if exit := cmd.Wait(); err != nil {
 			c.err = fmt.Errorf("%w (%v): %s", err, exit, &stderr)
 		}

@@ -20,8 +20,9 @@ const databaseLimit = 2 * time.Minute
 
 // databaseConf has timeouts that a busy machine does not reach: a Primary that has lost its peer
 // commits alone, and those commits are rightly missing after a failover. The small activity log
-// keeps the resync after a crash short, and makes cuts hit its updates.
-var databaseConf = strings.NewReplacer("timeout 20; ping-timeout 5;", "timeout 100; ping-timeout 50;", "al-extents 67", "al-extents 7").Replace(conf)
+// keeps the resync after a crash short, and makes cuts hit its updates. Without socket-check-timeout,
+// each new connection would wait for the whole ping-timeout.
+var databaseConf = strings.NewReplacer("timeout 20; ping-timeout 5;", "timeout 100; ping-timeout 50; socket-check-timeout 3;", "al-extents 67", "al-extents 7").Replace(conf)
 
 // outage says which nodes lose their power.
 type outage string
