@@ -62,6 +62,7 @@ func (p *Pool) grow() {
 			if short {
 				x.cold = append(x.cold, pages[:i+1]...)
 				x.again = time.Now().Add(growPause)
+				time.AfterFunc(growPause, p.retry)
 			} else {
 				x.ready++
 				p.push(pages[i], maxOrder)
@@ -78,9 +79,16 @@ func (p *Pool) grow() {
 		if x.timer == nil && x.ready > reserve {
 			x.timer = time.AfterFunc(shrinkAfter, p.shrink)
 		}
-		p.serve() // a refusal is tried again by who gives a buffer back
+		p.serve()
 		p.unmap()
 	}()
+}
+
+// retry asks for memory again after a refusal. Those who hold the buffers may be waiting for another one themselves.
+func (p *Pool) retry() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.serve()
 }
 
 // shrink gives memory back that was not needed since the last look.
