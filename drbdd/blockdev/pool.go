@@ -41,6 +41,7 @@ type Pool struct {
 	used    int // pages
 	closed  bool
 	extent  extent
+	spill   spill
 }
 
 type waiter struct {
@@ -169,7 +170,7 @@ func (p *Pool) take(n int) *Buffer {
 		o++
 	}
 	if o > maxOrder {
-		return nil
+		return p.takeSpill(n)
 	}
 	i := p.free[o]
 	p.unlink(i, o)
@@ -194,6 +195,11 @@ func (b *Buffer) Release() {
 	}
 	b.owned, b.B = false, nil
 	i, o := b.page, b.order
+	if i == onHeap {
+		p.spill.pages -= 1 << o
+		p.serve()
+		return
+	}
 	p.used -= 1 << o
 	for o < maxOrder {
 		buddy := i ^ 1<<o

@@ -81,6 +81,9 @@ type Request struct {
 	Data  []byte // Read, Write: the payload, inside of Buf when there is one
 	Buf   *Buffer
 
+	// Lender is the owner of Data if there is no Buf. It may be nil; see CanStrand.
+	Lender Lender
+
 	// Done is called by Complete. It must not block; it may submit other requests.
 	Done func(r *Request, err error)
 	// Ctx is the front end's; nobody else looks at it.

@@ -80,7 +80,7 @@ func deep(b *testing.B, d *Disk, op blockdev.Op) {
 	b.ReportAllocs()
 	b.ResetTimer()
 	for i := range depth {
-		r := &blockdev.Request{Op: op, Off: int64(i) * 4096, Len: 4096, Data: alignedBytes(4096)}
+		r := &blockdev.Request{Op: op, Off: int64(i) * 4096, Len: 4096, Data: blockdev.Aligned(4096)}
 		r.Done = func(r *blockdev.Request, err error) {
 			if err != nil {
 				b.Error(err)

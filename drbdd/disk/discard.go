@@ -102,7 +102,7 @@ func (d *Disk) clear(from, to int64) (wrote bool, err error) {
 	if from == to {
 		return false, nil
 	}
-	buf := alignedBytes(int(min(to-from, clearStep)))
+	buf := blockdev.Aligned(int(min(to-from, clearStep)))
 	block := d.Info().BlockSize
 	for ; from < to; from += clearStep {
 		b := buf[:min(to-from, clearStep)]

@@ -252,21 +252,21 @@ func TestUnalignedMemory(t *testing.T) { engines(t, testUnalignedMemory) }
 func testUnalignedMemory(t *testing.T, ring *uring.Thread) {
 	d := mustOpen(t, newFile(t, 1<<20), Options{Ring: ring})
 	defer d.Close()
-	b := alignedBytes(4096 + 1)[1:]
+	b := blockdev.Aligned(4096 + 1)[1:]
 	for i := range b {
 		b[i] = byte(i * 7)
 	}
 	if _, err := d.WriteAt(b, 4096); err != nil {
 		t.Fatal(err)
 	}
-	got := alignedBytes(4096 + 3)[3:]
+	got := blockdev.Aligned(4096 + 3)[3:]
 	if _, err := d.ReadAt(got, 4096); err != nil || !bytes.Equal(got, b) {
 		t.Errorf("read into an odd address: %v, equal %v", err, bytes.Equal(got, b))
 	}
 	done := make(chan error, 1)
 	r := &blockdev.Request{Done: func(_ *blockdev.Request, err error) { done <- err }}
 	for _, op := range []blockdev.Op{blockdev.Write, blockdev.Read} {
-		p := alignedBytes(4096 + 5)[5:]
+		p := blockdev.Aligned(4096 + 5)[5:]
 		if op == blockdev.Write {
 			copy(p, b)
 		}

@@ -29,7 +29,7 @@ func (d *Disk) ReadAt(p []byte, off int64) (int, error) {
 	first, last := off&^(bs-1), (off+int64(len(p))+bs-1)&^(bs-1)
 	b := p
 	if first != off || last != off+int64(len(p)) {
-		b = alignedBytes(int(last - first))
+		b = blockdev.Aligned(int(last - first))
 	}
 	if err := d.pread(b, first); err != nil {
 		return 0, fmt.Errorf("read %d bytes of %s at %d: %w", len(b), d.path, first, err)

@@ -44,7 +44,7 @@ func (d *Disk) aligned(b []byte) bool {
 // pread fills b. What does not begin at an aligned address goes through a buffer that does.
 func (d *Disk) pread(b []byte, off int64) error {
 	if !d.aligned(b) {
-		tmp := alignedBytes(len(b))
+		tmp := blockdev.Aligned(len(b))
 		if err := d.pread(tmp, off); err != nil {
 			return err
 		}
@@ -69,7 +69,7 @@ func (d *Disk) pread(b []byte, off int64) error {
 // pwrite stores b; stable makes it return only when the device has it for good (FUA).
 func (d *Disk) pwrite(b []byte, off int64, stable bool) error {
 	if !d.aligned(b) {
-		tmp := alignedBytes(len(b))
+		tmp := blockdev.Aligned(len(b))
 		copy(tmp, b)
 		b = tmp
 	}
@@ -138,11 +138,5 @@ func (d *Disk) writeZeroes(off, n int64) error {
 }
 
 // zeroes is written where nothing better works; never changed.
-var zeroes = alignedBytes(128 << 10)
+var zeroes = blockdev.Aligned(128 << 10)
 
-// alignedBytes allocates n bytes that begin at a page.
-func alignedBytes(n int) []byte {
-	b := make([]byte, n+blockdev.PageSize)
-	skip := -int(uintptr(unsafe.Pointer(unsafe.SliceData(b)))) & (blockdev.PageSize - 1)
-	return b[skip : skip+n : skip+n]
-}

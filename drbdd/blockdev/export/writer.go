@@ -137,7 +137,9 @@ func (c *conn) stream(p *piece) error {
 		}
 		r.Start()
 		c.backend.Submit(r)
-		if err := <-done; err != nil {
+		err := <-done
+		p.buf = r.Buf // the backend may have replaced it: see Request.Strand
+		if err != nil {
 			return err
 		}
 		if err := c.send(net.Buffers{r.Data}); err != nil {

@@ -32,8 +32,9 @@ type queue struct {
 	log     func(format string, args ...any)
 	gate    blockdev.Gate // requests that were taken
 	mode    atomic.Int32
-	refused sync.Once // told that discards are
-	lost    func()    // the kernel has ended the device
+	strands atomic.Int32 // buffers that a hanging disk still uses
+	refused sync.Once    // told that discards are
+	lost    func()       // the kernel has ended the device
 
 	// What follows belongs to the thread.
 	tags []tag
@@ -185,7 +186,7 @@ func (t *tag) take() {
 	q.gate.Enter()
 	r := &t.req
 	r.ID, r.Op, r.Flags, r.Off, r.Len = uint64(t.nr), op, flags, off, n
-	r.Data, r.Done, r.Ctx = nil, completed, t
+	r.Data, r.Lender, r.Done, r.Ctx = nil, t, completed, t
 	if op.HasData() {
 		r.Data = t.buf[:n]
 	}
@@ -265,7 +266,7 @@ func (q *queue) close() {
 	if q.descs != nil {
 		_ = unix.Munmap(q.descs)
 	}
-	_ = unix.Munmap(q.memory)
+	q.releaseMemory()
 	_ = unix.Close(q.fd)
 }
 
