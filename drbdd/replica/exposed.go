@@ -120,3 +120,15 @@ func (v *volume) lacksAwaited(c state.Change) bool {
 func (v *volume) wentOnFromAwaited(peer wire.Role) bool {
 	return v.exposed.awaited != 0 && v.r.twoPrimaries() && peer == wire.Primary && v.awaits(v.peer.uuids.Bitmap)
 }
+
+// peerWentOnUnseen reports whether this Primary meets a peer whose generation began while the two were apart. The peer
+// may have begun it because this disk failed, or as a Primary that wrote other data; the identifiers look the same. A
+// Primary whose disk is at least Consistent is left to rr-conflict.
+func (v *volume) peerWentOnUnseen() bool {
+	own := v.st.Disk
+	if own == wire.Negotiating {
+		own = v.dsk.attachDisk
+	}
+	meets := v.st.Role == wire.Primary && v.st.Conn < wire.Connected
+	return meets && own < wire.Consistent && v.exposed.uuid&^1 != v.peer.uuids.Current&^1
+}

@@ -134,6 +134,9 @@ func (v *volume) gotUUIDs(u wire.UUIDs) {
 	if u.Current&^1 != v.exposed.uuid&^1 {
 		v.r.soon(v.peerRecorded)
 	}
+	if v.st.Conn >= wire.Connected && v.wentOnFromAwaited(v.st.Peer) {
+		v.exposed.awaited = u.Current // the other Primary has resumed first, before the resync to this node began
+	}
 	b := v.dsk
 	if !b.gone() {
 		if v.st.Conn == wire.Connected && v.st.Disk >= wire.Inconsistent && gi.MaySkipInitialSync(b.super.UUIDs, r.peer.dialect.Version, u.Flags) {
@@ -310,6 +313,9 @@ func (v *volume) keepsData(d gi.Decision, ps state.State) string {
 	case v.st.Role == wire.Primary && v.st.Disk == wire.Outdated && v.exposed.notOnPeer:
 		// The peer began its generation when this disk failed, before it had all that the application was promised.
 		return "The peer lacks data that only this disk has: not replacing it. Become Secondary to give it up."
+	case v.peerWentOnUnseen():
+		return fmt.Sprintf("Applications use data with current UUID=%016X, and the peer may have changed it since: not replacing it under them. "+
+			"Stop them, then run drbdadm secondary and drbdadm connect on this node.", v.exposed.uuid)
 	case d.Compare.Result > 0 && v.st.Role == wire.Primary && v.st.Disk == wire.Inconsistent:
 		// By the states of the disks the peer is the source; by the identifiers it has
 		// older data than the application here.

@@ -3,6 +3,7 @@ package e2e
 import (
 	"fmt"
 	"sync"
+	"syscall"
 	"testing"
 	"time"
 
@@ -84,4 +85,37 @@ func TestOneOfTwoPrimariesLosesItsDaemon(t *testing.T) {
 	r.B.Expect(bothPrimary, time.Minute)
 	r.B.Do("sh", "-c", "dd if=/dev/drbd0 bs=4k count=1 iflag=direct | grep -qa meanwhile && kill $(cat /run/holder)")
 	r.Equal("sda1", r.A.DeviceSize(0))
+}
+
+// Both daemons end at the same time while both devices are open. Both successors become Primary again.
+func TestBothPrimariesRestart(t *testing.T) {
+	need(t)
+	t.Parallel()
+	r := onePrimary(t, "allow-two-primaries;")
+	r.B.Do("drbdadm", "primary", "r0")
+	nodes := []*rig.Node{r.A, r.B}
+	for _, n := range nodes {
+		n.Do("sh", "-c", "exec 3</dev/drbd0; sleep 600 >/dev/null 2>&1 & echo $! >/run/holder")
+	}
+	for round, signal := range []syscall.Signal{syscall.SIGKILL, syscall.SIGTERM, syscall.SIGKILL} {
+		for i, n := range nodes {
+			put(n, 1024*i+round, "data")
+		}
+		pids := []int{r.A.Daemon(), r.B.Daemon()}
+		for _, s := range []syscall.Signal{syscall.SIGSTOP, signal, syscall.SIGCONT} {
+			for _, pid := range pids {
+				_ = syscall.Kill(pid, s) // it may have ended before SIGCONT
+			}
+		}
+		r.Wait(soon, "both daemons have ended", func() bool { return r.A.Daemon() == 0 && r.B.Daemon() == 0 })
+		for _, n := range nodes {
+			n.Start()
+		}
+		r.A.Expect(bothPrimary, time.Minute)
+		r.B.Expect(bothPrimary, time.Minute)
+		r.Equal("sda1", r.A.DeviceSize(0))
+	}
+	for _, n := range nodes {
+		n.Do("sh", "-c", "kill $(cat /run/holder)")
+	}
 }
