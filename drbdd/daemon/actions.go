@@ -61,6 +61,8 @@ func (r *resource) act(a replica.Action) {
 	case replica.RunHandler:
 		go r.runHandler(a)
 	case replica.Resized:
+	case replica.AbandonDisk:
+		r.volumeStore(a.Vol).abandon(r)
 	case replica.CloseDisk:
 		if v := r.volume(a.Vol); v != nil && v.disk != nil {
 			st := v.disk

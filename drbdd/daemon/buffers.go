@@ -15,6 +15,8 @@ type payload struct {
 	uses  int               // Disk and Send actions under way
 	freed bool              // the core is done with it
 	sent  func()            // posts it; for any goroutine
+
+	giveBack func() // releases memory that was stranded: see strand
 }
 
 // payloads are those of one resource. A number is never given twice; the records are used again.
@@ -38,12 +40,18 @@ func (p *payloads) addRequest(req *blockdev.Request) replica.Buf {
 }
 
 func (p *payloads) add() *payload {
+	x := p.record()
+	p.last++
+	p.m[p.last] = x
+	return x
+}
+
+// record returns an empty payload without a number.
+func (p *payloads) record() *payload {
 	x := pop(&p.spare)
 	if x.sent == nil {
 		x.sent = func() { p.post(x) }
 	}
-	p.last++
-	p.m[p.last] = x
 	return x
 }
 
@@ -94,11 +102,14 @@ func (p *payloads) end(b replica.Buf, x *payload, err error) {
 }
 
 func (p *payloads) release(x *payload) {
-	buf, req, err := x.buf, x.req, x.err
+	buf, req, err, giveBack := x.buf, x.req, x.err, x.giveBack
 	*x = payload{sent: x.sent}
 	p.spare = append(p.spare, x)
 	if buf != nil {
 		buf.Release()
+	}
+	if giveBack != nil {
+		giveBack()
 	}
 	if req != nil {
 		req.Complete(err)

@@ -2,6 +2,7 @@ package daemon
 
 import (
 	"errors"
+	"slices"
 	"testing"
 
 	"example.org/classicha.git/drbdd/blockdev"
@@ -23,11 +24,19 @@ type heldDisk struct{ req *blockdev.Request }
 func (*heldDisk) Info() blockdev.Info            { return blockdev.Info{} }
 func (d *heldDisk) Submit(req *blockdev.Request) { d.req = req }
 
+// heapLender owns request memory on the heap, as a front end without a pool does.
+type heapLender struct{}
+
+func (heapLender) Strand(r *blockdev.Request) func() {
+	r.Data = slices.Clone(r.Data)
+	return func() {}
+}
+
 // The front end uses the memory of a request again as soon as it has the answer.
 func TestAnswerWaitsForDiskAndSocket(t *testing.T) {
 	r, d := bareResource(), &heldDisk{}
 	var answers []error
-	req := &blockdev.Request{Op: blockdev.Write, Len: 512, Data: make([]byte, 512)}
+	req := &blockdev.Request{Op: blockdev.Write, Len: 512, Data: make([]byte, 512), Lender: heapLender{}}
 	req.Done = func(_ *blockdev.Request, err error) { answers = append(answers, err) }
 	for _, result := range []replica.Errno{replica.EIO, replica.OK} { // the second has the records of the first
 		answers = nil
@@ -54,7 +63,7 @@ func TestAnswerWaitsForDiskAndSocket(t *testing.T) {
 func TestDiskCallKeepsNothingOfTheLast(t *testing.T) {
 	r, d := bareResource(), &heldDisk{}
 	st := &store{io: d}
-	e := r.begin(0, &blockdev.Request{Op: blockdev.Write, Len: 512, Data: make([]byte, 512)})
+	e := r.begin(0, &blockdev.Request{Op: blockdev.Write, Len: 512, Data: make([]byte, 512), Lender: heapLender{}})
 	st.submit(r, replica.Disk{ID: 1, Op: replica.Write, Sector: 8, Size: 512, FUA: true, Buf: e.Buf})
 	d.req.Complete(nil)
 	st.submit(r, replica.Disk{ID: 2, Op: replica.Flush})
@@ -66,7 +75,7 @@ func TestDiskCallKeepsNothingOfTheLast(t *testing.T) {
 func TestShellAllocatesNothingForARequest(t *testing.T) {
 	r, d := bareResource(), &heldDisk{}
 	st := &store{io: d}
-	req := &blockdev.Request{Op: blockdev.Write, Len: 512, Data: make([]byte, 512), Done: func(*blockdev.Request, error) {}}
+	req := &blockdev.Request{Op: blockdev.Write, Len: 512, Data: make([]byte, 512), Lender: heapLender{}, Done: func(*blockdev.Request, error) {}}
 	n := testing.AllocsPerRun(100, func() {
 		req.Start()
 		e := r.begin(0, req)

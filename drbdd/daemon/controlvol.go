@@ -135,7 +135,7 @@ func (s *Server) attach(ctx context.Context, v *volume, q control.Request) contr
 	st, at, err := openStore(v.r.ring, s.whereabouts(v, q.Args[0]), q.Args[1], q.Args[2], o)
 	if err != nil {
 		if e, ok := err.(*storeError); ok && e.usage == "" {
-			return refused(e.code, e.info...)
+			return refused(e.code, append(e.info, s.hung.explain(q.Args[0], q.Args[1])...)...)
 		}
 		return control.Answer{Usage: err.Error()}
 	}

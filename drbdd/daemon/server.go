@@ -28,6 +28,8 @@ const logFlush = time.Second
 
 // Server is the daemon.
 type Server struct {
+	hung hungDevices
+
 	set  Settings
 	log  *hlog.Logger
 	stop context.CancelFunc

@@ -9,6 +9,8 @@ import (
 	"syscall"
 	"time"
 
+	"golang.org/x/sync/errgroup"
+
 	"example.org/classicha.git/drbdd/blockdev"
 	"example.org/classicha.git/drbdd/blockdev/align"
 	"example.org/classicha.git/drbdd/control"
@@ -29,6 +31,9 @@ type store struct {
 	flushMeta  bool // md-flushes
 	where      whereabouts
 	movedFrom  int64 // bytes of the disk when its metadata was put where the attach found it; 0: in its place
+
+	calls  *diskCall // the list of those under way; belongs to the loop
+	closed func()    // nil, or what to call once abandoned I/O has ended
 }
 
 // storeError is why a disk could not be opened: an error of drbd-cli 3.1, or a
@@ -178,6 +183,9 @@ func (st *store) close() {
 	if st.data != nil {
 		st.data.Close()
 	}
+	if st.closed != nil {
+		st.closed()
+	}
 }
 
 // submit starts a Disk action.
@@ -210,8 +218,12 @@ func (st *store) submit(r *resource, a replica.Disk) {
 		q.zeroing = st.data
 	}
 	if q.x = r.bufs.use(a.Buf); q.x != nil {
-		q.Data = q.x.data[:a.Size]
+		q.buf, q.Data = a.Buf, q.x.data[:a.Size]
+		if q.x.req != nil && !q.x.req.CanStrand() {
+			q.bounce(r.readPool)
+		}
 	}
+	st.add(q)
 	q.loop, q.Ctx, q.Done = r.loop, q, diskCallDone
 	q.Start()
 	st.io.Submit(&q.Request)
@@ -225,6 +237,10 @@ type diskCall struct {
 	ok   bool
 
 	zeroing *disk.Disk // the disk of a Zero action
+
+	buf        replica.Buf // the number of x
+	store      *store
+	prev, next *diskCall // in store.calls
 }
 
 func diskCallDone(req *blockdev.Request, err error) {
@@ -236,6 +252,8 @@ func diskCallDone(req *blockdev.Request, err error) {
 // diskDone ends a call in the loop: the payload is let go before the core hears of it.
 func (r *resource) diskDone(q *diskCall) replica.DiskDone {
 	done := replica.DiskDone{ID: q.ID, OK: q.ok, DiscardLeftData: q.zeroing != nil && q.zeroing.DiscardLeftData()}
+	q.store.remove(q)
+	q.unbounce()
 	r.bufs.unuse(q.x)
 	*q = diskCall{}
 	r.calls = append(r.calls, q)
@@ -306,13 +324,10 @@ func (st *store) writeMeta(r *resource, a replica.Meta) {
 		return
 	}
 	go func() {
-		ok := true
-		for _, w := range a.Writes {
-			if _, err := st.meta.WriteAt(w.Data, w.Off); err != nil {
-				ok = false
-				r.s.logf(replica.Error, r.logName(a.Vol), "metadata at %d: %v", w.Off, err)
-				break
-			}
+		err := st.writeAll(a.Writes)
+		ok := err == nil
+		if !ok {
+			r.s.logf(replica.Error, r.logName(a.Vol), "%v", err)
 		}
 		if ok && st.flushMeta {
 			if err := st.meta.Sync(); err != nil {
@@ -322,4 +337,26 @@ func (st *store) writeMeta(r *resource, a replica.Meta) {
 		}
 		r.loop.post(replica.MetaDone{ID: a.ID, OK: ok})
 	}()
+}
+
+// metaWriters is how many writes of one Meta action are under way at a time.
+const metaWriters = 16
+
+// writeAll carries out the writes of a Meta action, which have no order among each other.
+func (st *store) writeAll(ws []replica.MetaWrite) error {
+	write := func(w replica.MetaWrite) error {
+		if _, err := st.meta.WriteAt(w.Data, w.Off); err != nil {
+			return fmt.Errorf("metadata at %d: %w", w.Off, err)
+		}
+		return nil
+	}
+	if len(ws) == 1 { // an application may be waiting for it: spare the goroutine
+		return write(ws[0])
+	}
+	var g errgroup.Group
+	g.SetLimit(metaWriters)
+	for _, w := range ws {
+		g.Go(func() error { return write(w) })
+	}
+	return g.Wait()
 }

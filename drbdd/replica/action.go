@@ -123,8 +123,15 @@ type RunHandler struct {
 // Emergency asks for what on-io-error panic does: the machine ends at once.
 type Emergency struct{ Reason string }
 
+// AbandonDisk says that the core no longer waits for the Disk and Meta actions of the volume that are under way, and
+// ignores their results. It may complete their requests and free their buffers. The shell must keep the memory that
+// these actions use away from other requests, and must not attach the disk again, until they have really ended.
+type AbandonDisk struct{ Vol int }
+
+func (AbandonDisk) action() {}
+
 // CloseDisk tells that no Disk or Meta action of the volume will come any more
-// until the next Attach, and none is under way.
+// until the next Attach, and none is under way unless it was abandoned.
 type CloseDisk struct{ Vol int }
 
 // Resized tells that the size of the device changed. Larger it is when that is on record: what

@@ -136,7 +136,7 @@ func (al *activityLog) wake() {
 	al.queued = true
 	t := &alTransaction{al: al}
 	steps := []func() bool{t.plan, t.writeMarks, t.write}
-	al.b.push(&metaJob{done: []func(){t.done}, stage: func() bool {
+	al.b.push(&metaJob{log: true, done: []func(){t.done}, stage: func() bool {
 		for len(steps) > 0 {
 			step := steps[0]
 			steps = steps[1:]
@@ -208,7 +208,7 @@ func (t *alTransaction) place(e uint32) (replaces bool) {
 		delete(al.slots, old.extent)
 		s.slot, replaces = old.slot, true
 		if i := metadata.BlocksOfExtent(old.extent); i < al.b.bm.Blocks() && al.b.bm.Dirty(i) {
-			t.marks = append(t.marks, al.b.bitmapWrite(i))
+			t.marks = append(t.marks, al.b.bitmapWrite(i, 1))
 		}
 	}
 	al.slots[e] = s

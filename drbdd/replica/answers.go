@@ -26,7 +26,7 @@ func (r *Resource) acked(v *volume, cmd wire.Command, a wire.BlockAck) {
 			v.dsk.oos(a.Sector, a.Size) // protocol A or B: the write was let go already
 			v.exposed.notOnPeer = v.exposed.notOnPeer || v.st.Role == wire.Primary && v.st.Disk != wire.UpToDate
 			if v.bothPrimary() && !v.dsk.gone() && v.st.Disk == wire.UpToDate {
-				v.nextGeneration() // see takeBack
+				v.nextGeneration() // see reportLoss
 			}
 		}
 		return

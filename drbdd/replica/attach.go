@@ -10,8 +10,7 @@ import (
 
 // unrecorded is what happened while there was no disk: the next one that is attached has to know it.
 type unrecorded struct {
-	outdated   bool // the peer went on without this node
-	peerSynced bool // the target of a resync from here may have ended it
+	outdated bool // the peer went on without this node
 }
 
 // attach gives the volume its disk (drbd-metadata 6).
@@ -167,9 +166,7 @@ func (v *volume) newBacking(d Attach) (b *backing, err error) {
 	}
 	// See answerPing. A target that was not answered is on record as not good.
 	v.generation.peerSynced = false
-	v.generation.peerMayHave = gi.OfSync(s.UUIDs) && (v.unrecorded.peerSynced || !s.Flags.Has(metadata.PeerOutdated))
-	synced := v.unrecorded.peerSynced && v.generation.peerMayHave
-	v.unrecorded.peerSynced = false
+	v.generation.peerMayHave = gi.OfSync(s.UUIDs) && !s.Flags.Has(metadata.PeerOutdated)
 	b.opts.ALExtents = min(b.opts.ALExtents, uint32(s.Ring().MaxExtents()))
 	if b.al, err = newActivityLog(b); err != nil {
 		return nil, err
@@ -182,7 +179,7 @@ func (v *volume) newBacking(d Attach) (b *backing, err error) {
 	found := s.Find(v.st.Role == wire.Primary, v.r.suspNod)
 	b.crashed, b.degraded = found.CrashedPrimary, found.DegradedWait
 	b.attachPdsk = wire.DUnknown
-	if found.PeerOutdated && !synced {
+	if found.PeerOutdated {
 		b.attachPdsk = wire.Outdated
 	}
 	switch {

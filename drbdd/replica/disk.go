@@ -24,6 +24,7 @@ type backing struct {
 	limits  wire.QueueLimits
 	maxBio  uint32
 	name    string
+	grace   *timer // not nil once disk-timeout or detach --force has given the disk up: see hang.go
 
 	discards discards
 
@@ -38,8 +39,6 @@ type backing struct {
 	leaving bool             // it is good, and on record as outdated only since the peer is asked whether it may be detached
 	ioError bool             // the data could not be read or written
 	metaBad bool             // metadata cannot be written
-	// freesPeer tells that it has failed, and that its last write says that the peer's is not outdated: see answerPing.
-	freesPeer bool
 	// dirtyWrites counts completed writes, stableWrites those of them that a flush
 	// covered.
 	dirtyWrites, stableWrites uint64
@@ -65,14 +64,7 @@ func (b *backing) submit(d Disk, f func(DiskDone)) {
 	d.Vol, d.ID = v.nr, r.id()
 	b.pending++
 	v.count.Local++
-	var late *timer
-	if t := b.opts.DiskTimeout; t > 0 {
-		late = r.after(t, func() {
-			v.logf(Error, "Local backing device failed to meet the disk-timeout")
-			v.forceDetach(b)
-		})
-	}
-	r.disks[d.ID] = diskIO{b: b, op: d.Op, fua: d.FUA, size: d.Size, late: late, then: f}
+	r.disks[d.ID] = diskIO{b: b, op: d.Op, fua: d.FUA, size: d.Size, late: b.watchIO(), then: f}
 	r.do(d)
 }
 
@@ -166,13 +158,6 @@ func (v *volume) metaFailed(b *backing) {
 	v.fail(b)
 }
 
-// forceDetach gives the disk up without waiting for it.
-func (v *volume) forceDetach(b *backing) {
-	if v.dsk == b && !b.failed {
-		v.fail(b)
-	}
-}
-
 // fail takes the disk out of use; when its I/O has ended it is Diskless.
 func (v *volume) fail(b *backing) {
 	v.apply(state.SetDisk(wire.Failed), true)
@@ -186,7 +171,6 @@ func (v *volume) fail(b *backing) {
 func (v *volume) discardDisk(b *backing) {
 	b.failed = true
 	r := v.r
-	r.noAnswer(b)
 	r.soon(r.settled)
 	if b.ioError && b.opts.OnIOError == CallLocalIOError {
 		r.helper("local-io-error", v.nr, nil)
@@ -197,9 +181,6 @@ func (v *volume) discardDisk(b *backing) {
 	old := v.leavesOld(b)
 	if old {
 		v.gate.closed++ // until that is on record, nothing is promised that only the peer has
-	}
-	if b.freesPeer = !b.metaBad && b.super.Flags.Has(metadata.PeerOutdated) && v.targetMayEnd(b); b.freesPeer {
-		b.super.Flags &^= metadata.PeerOutdated
 	}
 	r.soon(func() {
 		b.al.release()
@@ -225,15 +206,16 @@ func (v *volume) leaveFailed(b *backing, old bool) {
 			v.apply(state.SetDisk(wire.Diskless), true)
 		}
 	}
-	if !old && !b.freesPeer {
+	if !old || b.metaBad {
 		leave()
 		return
 	}
-	if old {
-		b.super.Flags &^= metadata.WasUpToDate
-	}
+	b.super.Flags &^= metadata.WasUpToDate
 	b.super.Flags |= b.recorded & metadata.PrimaryInd // the marks that replace the activity log were not written
 	b.writeMeta([]MetaWrite{b.superWrite()})
+	if b.grace != nil {
+		b.startGrace()
+	}
 	b.whenIdle(leave)
 }
 
@@ -244,6 +226,7 @@ func (v *volume) closeDisk() {
 		return
 	}
 	b.failed = true
+	b.grace.stop()
 	b.taint(0, b.bm.Bits()) // what is acknowledged late says nothing of the marks of the next disk
 	v.dsk, v.provisional.was = nil, 0
 	v.rs = nil

@@ -154,7 +154,6 @@ func (v *volume) followDisk(os, ns state.State) {
 		if b != nil {
 			// Some ways to this state do not wait for what is under way.
 			b.failed = true
-			v.r.noAnswer(b)
 			b.dropJobs()
 			b.whenIdle(func() {
 				if v.dsk == b {

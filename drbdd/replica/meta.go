@@ -1,19 +1,26 @@
 package replica
 
-import "example.org/classicha.git/drbdd/metadata"
+import (
+	"slices"
+
+	"example.org/classicha.git/drbdd/metadata"
+)
 
 // metaQueue writes metadata of one disk, one job after the other. A job goes
 // through stages; each is a flush of the data or a Meta action, and the next
 // begins when it is stable. That is how orders are kept that a crash must not
 // break: data, then bitmap, then activity log, then what refers to them.
 type metaQueue struct {
-	jobs []*metaJob
-	busy bool
+	jobs    []*metaJob
+	busy    bool
+	writing uint64 // ID of the Meta action under way, or 0
 }
 
 // metaJob is one job. stage starts the I/O of the next stage; it returns false when there are no more.
 type metaJob struct {
-	super bool // writes the super block and nothing else
+	super bool          // writes the super block and nothing else
+	log   bool          // is a transaction of the activity log
+	bits  *bitmapWriter // not nil if the job writes the bitmap: transactions may run between its pieces
 	began bool
 	stage func() bool
 	done  []func()
@@ -33,6 +40,7 @@ func (b *backing) pump() {
 			b.dropJobs()
 			return
 		}
+		b.letTransactionPass()
 		j := q.jobs[0]
 		q.busy, j.began = true, true
 		if j.stage() {
@@ -43,6 +51,24 @@ func (b *backing) pump() {
 		for _, f := range j.done {
 			f()
 		}
+	}
+}
+
+// letTransactionPass moves a waiting transaction of the activity log ahead of a bitmap job that is between two pieces.
+// The whole bitmap of a large disk takes seconds to write, and applications wait for the transaction. One transaction
+// passes per piece, so the bitmap job still ends. None passes before PRIMARY_IND is on disk, because a restart would
+// ignore the activity log until then.
+func (b *backing) letTransactionPass() {
+	jobs := b.meta.jobs
+	w := jobs[0].bits
+	if w == nil || !w.between || !b.led {
+		return
+	}
+	w.between = false
+	if i := slices.IndexFunc(jobs, func(j *metaJob) bool { return j.log }); i > 0 {
+		t := jobs[i]
+		copy(jobs[1:i+1], jobs[:i])
+		jobs[0] = t
 	}
 }
 
@@ -69,10 +95,13 @@ func (b *backing) dropJobs() {
 // writeMeta starts a Meta action as a stage.
 func (b *backing) writeMeta(ws []MetaWrite) {
 	v, r := b.v, b.v.r
-	id := r.id()
+	id, late := r.id(), b.watchIO()
 	b.pending++
+	b.meta.writing = id
 	r.metas[id] = func(ok bool) {
+		late.stop()
 		b.pending--
+		b.meta.writing = 0
 		if !ok {
 			b.v.metaFailed(b)
 		}
@@ -153,27 +182,35 @@ func (b *backing) logMarks() func() bool {
 	}
 }
 
-// bitmapRoom is how many bitmap blocks one Meta action takes.
-const bitmapRoom = 256
+// bitmapRoom is how many bitmap blocks one Meta action takes: 4 MiB, the bitmap of 128 GiB.
+const bitmapRoom = 1024
 
-// bitmapWrites takes up to bitmapRoom changed blocks from block i on; next is -1
+// bitmapWrites takes up to bitmapRoom changed blocks from block i on, and joins neighbours into one write. next is -1
 // when there are no more.
 func (b *backing) bitmapWrites(i int) (ws []MetaWrite, next int) {
-	for len(ws) < bitmapRoom {
-		i = b.bm.NextDirty(i)
-		if i < 0 {
+	for room := bitmapRoom; room > 0; {
+		if i = b.bm.NextDirty(i); i < 0 {
 			return ws, -1
 		}
-		ws = append(ws, b.bitmapWrite(i))
-		i++
+		n := 1
+		for n < room && i+n < b.bm.Blocks() && b.bm.Dirty(i+n) {
+			n++
+		}
+		ws = append(ws, b.bitmapWrite(i, n))
+		i, room = i+n, room-n
 	}
 	return ws, i
 }
 
-func (b *backing) bitmapWrite(i int) MetaWrite {
-	b.bm.MarkWritten(i)
-	b.v.count.BMWrites++
-	return MetaWrite{Off: b.layout.BM + int64(i)*metadata.ALBlockSize, Data: b.bm.AppendBlock(make([]byte, 0, 4096), i)}
+// bitmapWrite takes n blocks of the bitmap from block first on.
+func (b *backing) bitmapWrite(first, n int) MetaWrite {
+	data := make([]byte, 0, n*metadata.BlockSize)
+	for i := first; i < first+n; i++ {
+		b.bm.MarkWritten(i)
+		b.v.count.BMWrites++
+		data = b.bm.AppendBlock(data, i)
+	}
+	return MetaWrite{Off: b.layout.BM + int64(first)*metadata.BlockSize, Data: data}
 }
 
 // syncBitmap writes all of the bitmap that changed and calls f when it is
@@ -181,7 +218,7 @@ func (b *backing) bitmapWrite(i int) MetaWrite {
 // promises it.
 func (b *backing) syncBitmap(f func()) {
 	w := bitmapWriter{b: b}
-	j := &metaJob{stage: w.next}
+	j := &metaJob{stage: w.next, bits: &w}
 	if f != nil {
 		j.done = append(j.done, f)
 	}
@@ -197,10 +234,13 @@ type bitmapWriter struct {
 	at    int // next block, -1 at the end
 	ws    []MetaWrite
 	taken bool // ws is what the last flush covers
+
+	between bool // the last stage wrote a piece, and more may follow
 }
 
 // next starts the next stage; it returns false when nothing is left.
 func (w *bitmapWriter) next() bool {
+	w.between = false
 	if !w.taken {
 		if w.at < 0 {
 			return false
@@ -215,6 +255,7 @@ func (w *bitmapWriter) next() bool {
 	if len(w.ws) == 0 {
 		return w.next()
 	}
+	w.between = w.at >= 0
 	w.b.writeMeta(w.ws)
 	return true
 }

@@ -36,7 +36,7 @@ func (v *volume) moveMeta(b *backing, to metadata.Layout, size uint64, then func
 		steps = []func() bool{m.announce, m.writeLog, m.writeBitmap, m.complete}
 	}
 	total := len(steps)
-	b.push(&metaJob{done: []func(){then}, stage: func() bool {
+	b.push(&metaJob{bits: &m.bits, done: []func(){then}, stage: func() bool {
 		if !m.finished && m.to == b.layout && len(steps) == total {
 			return false // it is there: it was wanted twice
 		}

@@ -1,6 +1,10 @@
 package replica
 
-import "example.org/classicha.git/drbdd/wire"
+import (
+	"slices"
+
+	"example.org/classicha.git/drbdd/wire"
+)
 
 // peerEpoch counts the writes between two barriers of the peer, over all volumes
 // (section 9.4).
@@ -13,8 +17,14 @@ type peerEpoch struct {
 	end    func()     // unblocks the data socket
 	disks  []*backing // that were written to
 
-	writes   []*peerWrite // with two Primaries
-	unlisted bool         // some came before two were allowed
+	writes []epochWrite // only for a peer that is not a drbdd: see reportLoss
+}
+
+// epochWrite is a write that was started on a disk.
+type epochWrite struct {
+	b      *backing
+	sector uint64
+	size   uint32
 }
 
 // gotBarrier closes the epoch. What follows on the socket waits until all of it
@@ -34,22 +44,14 @@ func (r *Resource) epochEnds(ep *peerEpoch, session uint64) {
 	if !ep.closed || ep.active > 0 || !r.alive(session) {
 		return
 	}
-	left, good := 1, true
-	flushed := func(ok bool) {
-		good = good && ok
+	left := 1
+	flushed := func(bool) {
 		if left--; left > 0 || !r.alive(session) {
 			return
 		}
-		if !good && !ep.takeBack() {
-			// The peer has to remember what it sent: it may be lost here.
-			r.lose(wire.NetworkFailure, "writes of the peer cannot be made stable")
-			return
-		}
+		r.reportLoss(ep)
 		r.peer.promises = append(r.peer.promises, wire.BarrierAck{Number: ep.number, SetSize: ep.size})
 		ep.end()
-	}
-	for _, b := range ep.disks {
-		good = good && !b.gone() // what it did not make stable is lost
 	}
 	for _, v := range r.vols {
 		if v.unstableData() {
@@ -60,23 +62,34 @@ func (r *Resource) epochEnds(ep *peerEpoch, session uint64) {
 	flushed(true)
 }
 
-// takeBack tells another Primary of each write that went with a disk, so that it marks them and the connection can
-// stay: the application here has only the peer's disk now. A refusal without the number of a write does that.
-func (ep *peerEpoch) takeBack() bool {
-	if ep.unlisted || len(ep.writes) == 0 {
-		return false
-	}
-	for _, w := range ep.writes {
-		if !w.b.gone() && w.v.st.Disk != wire.UpToDate || w.v.st.Role != wire.Primary || !w.v.st.PeerServes() {
-			return false
+// reportLoss handles the disks that failed with writes of an epoch in their cache. The barrier is still acknowledged,
+// because a lost connection would make the Primary fence this node. But the Primary must first mark these writes, and
+// must not take the acknowledgement for a flush.
+//
+// drbdd does both when it reads that the disk has failed, so the acknowledgement waits until then. A kernel marks a
+// write that it has completed only if it gets a P_NEG_ACK without a block ID.
+func (r *Resource) reportLoss(ep *peerEpoch) {
+	for _, b := range ep.disks {
+		if b.gone() {
+			r.peer.withheld++
+			b.v.whenPeerHasRead(func() { r.peer.withheld-- })
 		}
 	}
 	for _, w := range ep.writes {
 		if w.b.gone() {
-			w.v.ackBlock(w.session, wire.CmdNegAck, wire.BlockAck{Sector: w.block.Sector, Size: w.block.Size})
+			w.b.v.ackBlock(r.peer.number, wire.CmdNegAck, wire.BlockAck{Sector: w.sector, Size: w.size})
 		}
 	}
-	return true
+}
+
+// add records that a write of the epoch goes to a disk.
+func (ep *peerEpoch) add(w *peerWrite) {
+	if !slices.Contains(ep.disks, w.b) {
+		ep.disks = append(ep.disks, w.b)
+	}
+	if !w.v.r.peer.dialect.Ordered {
+		ep.writes = append(ep.writes, epochWrite{w.b, w.block.Sector, w.block.Size})
+	}
 }
 
 // wholeEpoch tells whether a write that is about to begin is all of its epoch, as the barrier is here, too, and the
@@ -106,6 +119,9 @@ func (r *Resource) expectBarrier(ep *peerEpoch) {
 
 // promise sends the answers to barriers that wait for company.
 func (r *Resource) promise() {
+	if r.peer.withheld > 0 {
+		return
+	}
 	for _, a := range r.peer.promises {
 		r.send(wire.MetaSocket, 0, wire.CmdBarrierAck, a)
 	}

@@ -1,8 +1,6 @@
 package replica
 
 import (
-	"slices"
-
 	"example.org/classicha.git/drbdd/metadata"
 	"example.org/classicha.git/drbdd/wire"
 )
@@ -24,6 +22,9 @@ func (r *Resource) sendPongs() {
 // about to be good and forgets what was marked: before that this node must not
 // have it on record as outdated any more, and what it sent has to be stable
 // here too (a Secondary may have it from a Primary that died before a barrier).
+//
+// If the source has lost its disk, it can do neither. The answer then waits until the target has read the state that
+// reports the loss, which aborts the resync there.
 func (r *Resource) answerPing() {
 	n, p := r.peer.number, &pong{waits: 1}
 	r.peer.pongs = append(r.peer.pongs, p)
@@ -34,34 +35,27 @@ func (r *Resource) answerPing() {
 	}
 	after := func(b *backing) func() {
 		p.waits++
-		r.peer.asked = append(r.peer.asked, b)
 		return func() {
-			if i := slices.Index(r.peer.asked, b); i >= 0 && r.alive(n) {
-				r.peer.asked = slices.Delete(r.peer.asked, i, i+1)
+			if b.gone() && r.alive(n) {
+				b.v.whenPeerHasRead(answer)
+				return
 			}
 			answer()
 		}
 	}
 	for _, v := range r.vols {
-		b := v.dsk
-		if b.gone() && v.st.PDisk == wire.Inconsistent {
-			v.unrecorded.peerSynced = true
-		}
-		if b != nil && b.freesPeer {
+		if v.st.Disk <= wire.Negotiating && v.st.PDisk == wire.Inconsistent {
 			p.waits++
-			v.whenClosed = append(v.whenClosed, answer)
+			v.whenPeerHasRead(answer)
 		}
 		if !v.targetMayHaveAll() {
 			continue
 		}
+		b := v.dsk
 		v.generation.peerSynced, v.rs.mayBeOver = true, true
 		if b.unstable() {
-			stable := after(b)
-			b.flush(func(ok bool) {
-				if ok {
-					stable()
-				}
-			})
+			flushed := after(b)
+			b.flush(func(bool) { flushed() })
 		}
 		if (b.recorded | b.super.Flags).Has(metadata.PeerOutdated) { // or it is being written
 			b.super.Flags &^= metadata.PeerOutdated
@@ -69,16 +63,4 @@ func (r *Resource) answerPing() {
 		}
 	}
 	answer()
-}
-
-// noAnswer is called for a disk that takes no I/O any more. A ping that waits for it cannot be answered, and without an
-// answer the peer would take that to its next ping for this one: the nodes begin anew.
-func (r *Resource) noAnswer(b *backing) {
-	if n := r.peer.number; slices.Contains(r.peer.asked, b) {
-		r.soon(func() {
-			if r.alive(n) {
-				r.lose(wire.NetworkFailure, "the disk has failed that the answer to a ping waits for")
-			}
-		})
-	}
 }

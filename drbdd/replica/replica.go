@@ -76,15 +76,9 @@ func (r *Resource) Step(now time.Time, ev Event) []Action {
 	case Request:
 		r.request(e)
 	case DiskDone:
-		if io, ok := r.disks[e.ID]; ok {
-			delete(r.disks, e.ID)
-			io.ended(e)
-		}
+		r.diskDone(e)
 	case MetaDone:
-		if f := r.metas[e.ID]; f != nil {
-			delete(r.metas, e.ID)
-			f(e.OK)
-		}
+		r.metaDone(e)
 	case Packet:
 		r.packet(e)
 	case Sent:

@@ -36,7 +36,6 @@ type session struct {
 	pings    []func(ok bool) // waiting for P_PING_ACK, in order
 	pingAt   time.Time       // of the oldest of them
 	pongs    []*pong         // for the pings of the peer, in order
-	asked    []*backing      // disks that a ping of the peer waits for
 	received time.Time       // last packet on either socket
 	idle     *timer
 	overdue  *timer

@@ -137,35 +137,6 @@ var (
 	lastBlockArrived = replica.Packet{Sock: wire.MetaSocket, Cmd: wire.CmdRSWriteAck, Body: wire.BlockAck{BlockID: wire.IDSyncer, Size: 4096}}
 )
 
-// The source loses its disk, and the target ends the resync with what is on its way. It gets the answer to its last ping when
-// that disk does not call it outdated any more.
-func TestLostSourceForgetsThatTheTargetWasOutdated(t *testing.T) {
-	f := sendsLastBlock(t)
-	var writes []replica.Event
-	outdated, ponged := true, false
-	f.watch = func(a replica.Action) {
-		s, sent := a.(replica.Send)
-		ponged = ponged || sent && s.Cmd == wire.CmdPingAck
-	}
-	f.run(func(a replica.Action) bool {
-		m, ok := a.(replica.Meta)
-		if !ok {
-			return false
-		}
-		writes = append(writes, replica.MetaDone{ID: m.ID, OK: true})
-		sb, err := metadata.ParseSuperblock(m.Writes[0].Data)
-		outdated = err != nil || sb.Flags.Has(metadata.PeerOutdated)
-		return true
-	}, replica.Command{ID: 5000, Do: replica.DetachCmd{Force: true}}, lastBlockArrived, replica.Packet{Sock: wire.MetaSocket, Cmd: wire.CmdPing})
-	if ponged || outdated {
-		t.Fatalf("while the super block is written: answered %v, outdated %v", ponged, outdated)
-	}
-	f.ev(writes...)
-	if v := f.r.View().Volumes[0]; !ponged || v.Disk != wire.Diskless {
-		t.Errorf("when it is stable: answered %v, %s", ponged, v.Disk)
-	}
-}
-
 // A block is acknowledged when the source has lost its disk and has it again. The mark may be of a later write, and stays.
 func TestLateAcknowledgementClearsNoMarkOfTheNextDisk(t *testing.T) {
 	f := sendsLastBlock(t)
@@ -209,38 +180,37 @@ func TestPingsAreAnsweredInOrder(t *testing.T) {
 	}
 }
 
-// The disk of the source fails while the answer to a ping of the target waits for it. The ping cannot be answered, and the
-// next answer would be taken for this one: the connection is made anew.
-func TestPingThatADiskCannotAnswer(t *testing.T) {
-	for _, fails := range []func(f *slow, id uint64){
-		func(f *slow, id uint64) { f.ev(replica.MetaDone{ID: id}) },
-		func(f *slow, id uint64) {
-			f.do(replica.DetachCmd{Force: true})
-			f.ev(replica.MetaDone{ID: id, OK: true})
-		},
+// The source of a resync loses a disk whose metadata says "peer outdated", and may be unable to correct that. The target
+// must not become UpToDate then. So it gets the answer to its last ping only after it has read about the loss, and the
+// connection stays up.
+func TestLostSourceKeepsItsTargetFromFinishing(t *testing.T) {
+	ping := replica.Packet{Sock: wire.MetaSocket, Cmd: wire.CmdPing}
+	detach := replica.Command{ID: 5000, Do: replica.DetachCmd{Force: true}}
+	for name, events := range map[string][]replica.Event{
+		"the disk is lost before the ping":      {detach, lastBlockArrived, ping},
+		"the metadata write for the ping fails": {lastBlockArrived, ping},
+		"the disk is detached after the ping":   {lastBlockArrived, ping, detach},
 	} {
 		f := sendsLastBlock(t)
-		f.ev(lastBlockArrived)
-		left, ponged := false, false
+		f.busyPeer = true
+		ponged := false
 		f.watch = func(a replica.Action) {
-			_, left1 := a.(replica.HangUp)
 			s, sent := a.(replica.Send)
-			left, ponged = left || left1, ponged || sent && s.Cmd == wire.CmdPingAck
+			ponged = ponged || sent && s.Cmd == wire.CmdPingAck
 		}
-		var writes []uint64
 		f.run(func(a replica.Action) bool {
 			m, ok := a.(replica.Meta)
 			if ok {
-				writes = append(writes, m.ID)
+				f.todo = append(f.todo, replica.MetaDone{ID: m.ID})
 			}
 			return ok
-		}, replica.Packet{Sock: wire.MetaSocket, Cmd: wire.CmdPing})
-		if len(writes) != 1 || ponged || left {
-			t.Fatalf("%d writes, answered %v, left %v", len(writes), ponged, left)
+		}, events...)
+		if ponged {
+			t.Errorf("%s: the ping was answered before the target knew of the loss", name)
 		}
-		fails(f, writes[0])
-		if v := f.r.View().Volumes[0]; !left || ponged || v.Conn >= wire.Connected {
-			t.Errorf("left %v, answered %v, %s %s", left, ponged, v.Conn, v.Disk)
+		f.ev(roundTripReply)
+		if v := f.r.View().Volumes[0]; !ponged || v.Conn != wire.Connected || v.Disk != wire.Diskless {
+			t.Errorf("%s: ping answered: %v, state %s %s; want an answer, Connected Diskless", name, ponged, v.Conn, v.Disk)
 		}
 	}
 }

@@ -212,28 +212,3 @@ func TestOlderSourceThatIsNotWanted(t *testing.T) {
 		}
 	}
 }
-
-// The source of a resync loses its disk when the last ping of the target comes. That one is good after the
-// answer, which the record of the lost disk does not know: attached again, and alone, it goes on with a
-// generation of its own.
-func TestSourceLosesItsDiskAtTheEnd(t *testing.T) {
-	for _, pinged := range []bool{true, false} {
-		h := newHost(t, true)
-		h.primaryBy('C', dialect)
-		h.command(replica.DetachCmd{Force: true})
-		h.hear(wire.CmdState, wire.StateInfo{State: wire.State(0).WithRole(wire.Secondary).WithPeer(wire.Primary).WithConn(wire.Connected).WithDisk(wire.Inconsistent)})
-		if pinged {
-			h.step(replica.Packet{Sock: wire.MetaSocket, Cmd: wire.CmdPing})
-		}
-		u := metadata.UUIDs{Current: 0x1235, Bitmap: 0x6001 + gi.SyncOffset, History0: 0x6001}
-		h.step(replica.Down{Cause: wire.NetworkFailure})
-		h.command(backing(t, replica.DefaultDiskOptions(), func(s *metadata.Superblock, bm *metadata.Bitmap) {
-			inSync(s, bm)
-			s.UUIDs = u
-			s.Flags |= metadata.PeerOutdated
-		}))
-		if now := h.r.View().Volumes[0].UUIDs; (now.Current != u.Current) != pinged {
-			t.Errorf("pinged %v: alone it goes on with %+v", pinged, now)
-		}
-	}
-}

@@ -111,7 +111,13 @@ func (n *node) configure() {
 // attach opens the disk, reads its metadata and hands it to the core.
 func (n *node) attach(nr int, then func(r replica.Reply)) {
 	w, v := n.w, n.vols[nr]
-	if v.attached || v.meta.fly != nil || len(v.disk.flying) > 0 {
+	if v.attached {
+		return
+	}
+	if v.meta.fly != nil || len(v.disk.flying) > 0 { // abandoned I/O still holds the device
+		if then != nil {
+			then(replica.Reply{Code: wire.UnknownError})
+		}
 		return
 	}
 	s, bm, err := v.meta.attach()

@@ -37,6 +37,8 @@ type diskIO struct {
 	slots []int
 	boot  int    // of the daemon that began it
 	ends  func() // when its time has come
+
+	abandoned bool // the core no longer waits for it
 }
 
 // newIO is an I/O that has not begun. Most of what a world allocates would be these.
@@ -52,7 +54,7 @@ func (d *disk) newIO(a replica.Disk) (io *diskIO) {
 		}
 	}
 	io.a, io.seq, io.boot, io.slots = a, d.seq, d.n.boot, io.slots[:0]
-	io.data = payload{sectors: a.Size / 512}
+	io.data, io.abandoned = payload{sectors: a.Size / 512}, false
 	return io
 }
 

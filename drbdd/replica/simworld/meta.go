@@ -45,6 +45,8 @@ type metaIO struct {
 	super   *metadata.Superblock  // if it writes one
 	updates []metadata.SlotUpdate // of its transaction
 	hot     []bool                // extents hot with and without its transaction, nil: it has none
+
+	abandoned bool // the core no longer waits for it
 }
 
 // ReadAt reads whole pages.
@@ -151,6 +153,9 @@ func (m *metaDev) start(a replica.Meta) {
 	d := w.Between(w.p.diskMin, w.p.diskMax)
 	if !w.calm && w.Chance(m.n.vols[m.v.nr].disk.slow) {
 		d *= 20
+	}
+	if hang := m.n.vols[m.v.nr].disk.hang; !w.calm && w.p.internal && hang > w.Now() {
+		d += hang - w.Now() // internal metadata is on the disk that hangs
 	}
 	io.done = w.After(d, func() {
 		if m.n.boot == boot {

@@ -265,6 +265,10 @@ func (n *node) carryOut(a replica.Action) {
 		n.powerOff(w.Between(5*time.Second, 30*time.Second))
 	case replica.CloseDisk:
 		n.closeDisk(a.Vol)
+	case replica.AbandonDisk:
+		if v := n.device(a.Vol, "AbandonDisk"); v != nil {
+			v.abandon()
+		}
 	case replica.Pause:
 		if n.end == nil || !n.end.up {
 			w.fail("contract", "%s: Pause without a connection", n)
@@ -302,7 +306,7 @@ func (n *node) closeDisk(nr int) {
 	if v == nil {
 		return
 	}
-	if len(v.disk.flying) > 0 || v.meta.fly != nil {
+	if v.awaitsIO() {
 		n.w.fail("contract", "%s: CloseDisk of volume %d while %d Disk actions are under way (Meta: %v)", n, nr, len(v.disk.flying), v.meta.fly != nil)
 	}
 	v.attached = false

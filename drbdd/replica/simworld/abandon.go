@@ -1,0 +1,24 @@
+package simworld
+
+// abandon carries out an AbandonDisk action. The I/O continues and may still change the disk much later. To the core it
+// has failed, so the checkers treat the disk like one that returned an error.
+func (v *nodeVol) abandon() {
+	d := v.disk
+	d.lastErr, d.everFailed = d.n.w.Now(), true
+	for _, io := range d.flying {
+		io.abandoned = true
+	}
+	if v.meta.fly != nil {
+		v.meta.fly.abandoned = true
+	}
+}
+
+// awaitsIO reports whether the core must still wait for a Disk or Meta action.
+func (v *nodeVol) awaitsIO() bool {
+	for _, io := range v.disk.flying {
+		if !io.abandoned {
+			return true
+		}
+	}
+	return v.meta.fly != nil && !v.meta.fly.abandoned
+}
