@@ -36,7 +36,6 @@ func (v *volume) checkSource(n *node) {
 	w, x, target := v.w, n.vol(v.nr), n.peer().vol(v.nr)
 	switch {
 	case !v.synced[1-n.i] || target == nil || target.Disk != wire.UpToDate || w.p.disk.Fencing == replica.DontCare || w.unruly:
-	case n.vols[v.nr].disk.everFailed && (x == nil || x.Disk <= wire.Negotiating): // its metadata may not take the word back
 	case n.vols[v.nr].meta.flags&alone == alone:
 		w.fail("D5", "%s vol %d: has on record that %s is outdated, which has ended its resync", n, v.nr, n.peer())
 	case x != nil && x.Disk == wire.UpToDate && x.Conn < wire.Connected && x.Pdsk <= wire.Outdated:
