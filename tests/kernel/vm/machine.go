@@ -48,15 +48,20 @@ type Machine struct {
 func NewMachine(im *Image, w *Network, n int, dir string, disks ...string) *Machine {
 	m := &Machine{image: im, net: w, n: n, dir: dir, waiting: map[uint64]chan talk.Reply{}}
 	for _, d := range disks {
-		m.disks = append(m.disks, "file="+d+",cache=writeback")
+		m.disks = append(m.disks, "file="+d+",file.locking=off,cache=writeback")
 	}
 	return m
+}
+
+// AddNBDDisk adds a disk before Boot that an NBD server offers on a unix socket.
+func (m *Machine) AddNBDDisk(socket string) {
+	m.disks = append(m.disks, "file=nbd:unix:"+socket+",cache=writeback")
 }
 
 // AddScratchDisk adds a disk for measurements before Boot: its flushes do not reach the disk of this computer,
 // and it reads and writes at most ops times a second, unless that is 0.
 func (m *Machine) AddScratchDisk(path string, ops int) {
-	m.disks = append(m.disks, fmt.Sprintf("file=%s,cache=unsafe,throttling.iops-total=%d", path, ops))
+	m.disks = append(m.disks, fmt.Sprintf("file=%s,file.locking=off,cache=unsafe,throttling.iops-total=%d", path, ops))
 }
 
 // Console is the file with what the kernel logged, of all boots.
@@ -152,7 +157,7 @@ func (m *Machine) power(ctl string) error {
 		"-device", "virtio-serial-pci", "-chardev", "socket,id=ctl,path="+ctl, "-device", "virtserialport,chardev=ctl,name="+talk.Port,
 		"-netdev", "tap,id=n0,ifname="+tap+",script=no,downscript=no", "-device", fmt.Sprintf("virtio-net-pci,netdev=n0,mac=52:54:00:88:00:%02x", m.n))
 	for i, d := range m.disks {
-		args = append(args, "-drive", fmt.Sprintf("%s,if=none,id=d%d,format=raw,discard=unmap,detect-zeroes=off,file.locking=off", d, i),
+		args = append(args, "-drive", fmt.Sprintf("%s,if=none,id=d%d,format=raw,discard=unmap,detect-zeroes=off", d, i),
 			"-device", fmt.Sprintf("virtio-blk-pci,drive=d%d", i))
 	}
 	cmd := exec.Command("nice", append([]string{"-n", "10", "qemu-system-x86_64"}, args...)...)
