@@ -218,8 +218,11 @@ func TestSlowWatcherSkips(t *testing.T) {
 	var seen []uint64
 	enough := errors.New("enough")
 	done := make(chan error)
+	// The watch lasts for all 30 calls below, which are slow under the race detector.
+	watching, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
+	defer cancel()
 	go func() {
-		done <- c.Watch(within(t), 0, func(_ []byte, v cluster.View) error {
+		done <- c.Watch(watching, 0, func(_ []byte, v cluster.View) error {
 			if len(seen) == 0 {
 				<-release
 			}

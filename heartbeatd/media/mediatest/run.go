@@ -91,7 +91,7 @@ func Run(t *testing.T, prepare func(t *testing.T) Pair) {
 		for range 2000 {
 			p.A.Send(frame)
 		}
-		if took := time.Since(start); took > 200*time.Millisecond {
+		if took := time.Since(start); took > 2*time.Second { // The race detector slows each send down.
 			t.Errorf("2000 sends into a cut link took %v; Send must not wait", took)
 		}
 		b.expectNothing(t)
