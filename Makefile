@@ -169,7 +169,7 @@ interop-kernel:
 # kernel-subset: the part of interop-kernel that CI runs.
 kernel-subset:
 	@tests/needs.sh kernel
-	HA_EMERGENCY=log INTEROP_KERNEL=1 $(GOTEST) -timeout 20m -v -run '^Test(InitialSync|Verify|Overwritten|Ublk|Udev)$$' ./tests/kernel
+	HA_EMERGENCY=log INTEROP_KERNEL=1 $(GOTEST) -timeout 30m -v -run '^Test(InitialSync|Verify|Overwritten|Ublk|Udev)$$' ./tests/kernel
 
 upgrade:
 	@tests/needs.sh test

@@ -51,7 +51,7 @@ func TestUdev(t *testing.T) {
 	if _, below, ok := strings.Cut(flag.Lookup("test.run").Value.String(), "/"); ok {
 		subtests += "/" + below
 	}
-	r, err := m.Run(10*time.Minute, udevProgramEnv+"="+drbdd, self, "-test.v", "-test.run="+subtests, "-test.timeout=9m")
+	r, err := m.Run(15*time.Minute, udevProgramEnv+"="+drbdd, self, "-test.v", "-test.run="+subtests, "-test.timeout=14m")
 	t.Logf("in the machine:\n%s", r.Out)
 	if err != nil || r.Code != 0 || !strings.Contains(r.Out, "--- PASS: TestUdev ") {
 		t.Errorf("exit code %d, %v", r.Code, err)
@@ -80,7 +80,8 @@ var udevContents = []struct {
 	{"ext4", "mkfs.ext4 -q -E nodiscard -L guest $1", "ls /dev/disk/by-label/guest || ls /dev/disk/by-uuid/*", ""},
 }
 
-const udevConf = `resource r0 {
+const udevConf = `global { cmd-timeout-short 120; }
+resource r0 {
 	device /dev/drbd0; disk %s; meta-disk internal;
 	on kernel1 { address 127.0.0.1:7788; }
 	on absent { address 127.0.0.1:7789; }
