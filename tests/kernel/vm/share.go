@@ -65,7 +65,11 @@ func RunShared(ctx context.Context, dir string, limit time.Duration, logf func(s
 
 // RunSharedOn does so with the kernel of a release of Debian, such as Trixie.
 func RunSharedOn(ctx context.Context, release, dir string, limit time.Duration, logf func(string, ...any), args ...string) (talk.Reply, error) {
-	image, err := BuildSharedOn(ctx, release, dir, logf)
+	var more []string
+	if release != "" {
+		more = []string{"nvmet"} // the tests of ublk need a user inside the kernel
+	}
+	image, err := BuildSharedOn(ctx, release, dir, logf, more...)
 	if err != nil {
 		return talk.Reply{}, err
 	}
