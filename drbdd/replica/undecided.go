@@ -17,6 +17,9 @@ type undecided struct {
 	blocks metadata.Differences
 	// unsaved are ranges that are no longer protected, but may still be so in the super block on disk. Oldest first.
 	unsaved []Run
+	// found are blocks that become protected after the next flush of the disk, flushing those that wait for the present one.
+	found    metadata.Differences
+	flushing *metadata.Differences
 	// copied counts the blocks that the running resync has made equal.
 	copied uint64
 	// reconnect is set when the operator disconnects beside a Primary: see Resource.noteDisconnect.
@@ -45,8 +48,42 @@ func (b *backing) clipUndecided() {
 // differs records a block in which verify found a difference.
 func (b *backing) differs(sector uint64, size uint32) {
 	first, n := metadata.Covering(sector, size)
-	b.undecided.blocks.Add(metadata.Difference{First: first, N: n, Protected: b.bm.CountRange(first, n) == 0})
+	u := &b.undecided
+	if u.blocks.Protects(first, n) {
+		return
+	}
+	u.blocks.Add(metadata.Difference{First: first, N: n})
 	b.superSoon()
+	if b.bm.CountRange(first, n) == 0 {
+		u.found.Add(metadata.Difference{First: first, N: n, Protected: true})
+		b.protectFound()
+	}
+}
+
+// protectFound protects what verify has found, once the disk's cache is flushed. A power cut could otherwise undo an earlier
+// write to such a block, and the resync that should repair that would skip it.
+func (b *backing) protectFound() {
+	u := &b.undecided
+	if u.flushing != nil || len(u.found.Runs()) == 0 || b.gone() {
+		return
+	}
+	batch := u.found
+	u.found, u.flushing = metadata.Differences{}, &batch
+	protect := func(ok bool) {
+		u.flushing = nil
+		for _, d := range batch.Runs() {
+			if ok && d.Protected {
+				u.blocks.Add(d)
+			}
+		}
+		b.superSoon()
+		b.protectFound()
+	}
+	if b.unstable() {
+		b.flush(protect)
+	} else {
+		protect(true)
+	}
 }
 
 // superSoon persists a change of the undecided blocks.
@@ -59,6 +96,10 @@ func (b *backing) superSoon() {
 // unprotect lets a resync copy the undecided blocks of a range.
 func (b *backing) unprotect(first, n uint64) {
 	u := &b.undecided
+	u.found.Remove(first, n)
+	if u.flushing != nil {
+		u.flushing.Remove(first, n)
+	}
 	if !u.blocks.Protects(first, n) {
 		return
 	}

@@ -164,3 +164,60 @@ func TestResyncOnAnEstablishedConnectionBlamesNoLostNode(t *testing.T) {
 		t.Errorf("the log gives the wrong reason:\n%s", log)
 	}
 }
+
+// A write that is still in the disk's cache may be lost, and then the resync after the power cut has to copy the block.
+func TestDifferenceIsProtectedOnlyAfterAFlush(t *testing.T) {
+	h := undecidedHost(t, wire.Primary)
+	var flushes []replica.Event
+	var stored metadata.Differences
+	hold := func(a replica.Action) bool {
+		if m, ok := a.(replica.Meta); ok {
+			if s, err := metadata.ParseSuperblock(m.Writes[0].Data); err == nil {
+				stored, _ = metadata.ParseDifferences(s.Differences)
+			}
+		}
+		d, ok := a.(replica.Disk)
+		if ok = ok && d.Op == replica.Flush; ok {
+			flushes = append(flushes, replica.DiskDone{ID: d.ID, OK: true})
+		}
+		return ok
+	}
+	data := func(cmd wire.Command, body wire.Body) replica.Packet {
+		return replica.Packet{Sock: wire.DataSocket, Cmd: cmd, Body: body}
+	}
+	write := data(wire.CmdData, wire.Data{Sector: 20 * 8, BlockID: 1, Seq: 1})
+	write.Size, write.Buf = 512, h.buf()
+	h.run(hold, write)
+	h.run(hold, data(wire.CmdStateChgReq, wire.StateReq{Mask: wire.ConnMask, Val: wire.State(0).WithConn(wire.VerifyS)}))
+	h.run(hold, data(wire.CmdOVRequest, wire.BlockReq{Sector: 20 * 8, BlockID: wire.IDSyncer, Size: 4096}))
+	h.run(hold, replica.Packet{Sock: wire.MetaSocket, Cmd: wire.CmdOVResult, Body: wire.BlockAck{Sector: 20 * 8, BlockID: wire.OVDiffers, Size: 4096}})
+	if len(stored.Within(20, 1)) == 0 || stored.Protects(20, 1) {
+		t.Fatalf("stored before the flush: %v; want block 20 without protection", stored.Runs())
+	}
+	h.run(hold, flushes...)
+	if !stored.Protects(20, 1) {
+		t.Errorf("stored after the flush: %v; want block 20 protected", stored.Runs())
+	}
+}
+
+func TestAbortedVerifyDoesNotCallBlocksEqual(t *testing.T) {
+	h := undecidedHost(t, wire.Primary)
+	var result wire.BlockAck
+	h.watch = func(a replica.Action) {
+		if s, ok := a.(replica.Send); ok && s.Cmd == wire.CmdOVResult {
+			result = s.Body.(wire.BlockAck)
+		}
+	}
+	block := wire.BlockReq{Sector: 7 * 8, BlockID: wire.IDSyncer, Size: 4096}
+	h.step(replica.Packet{Sock: wire.DataSocket, Cmd: wire.CmdOVReply, Body: block, Digest: []byte{1, 2, 3, 4}}) // no verify runs any more
+
+	// The peer gets that answer while it still verifies.
+	peer := undecidedHost(t, wire.Primary)
+	peer.hear(wire.CmdStateChgReq, wire.StateReq{Mask: wire.ConnMask, Val: wire.State(0).WithConn(wire.VerifyS)})
+	peer.hear(wire.CmdOVRequest, block)
+	peer.step(replica.Packet{Sock: wire.MetaSocket, Cmd: wire.CmdOVResult, Body: result})
+	if result.Sector != block.Sector {
+		t.Fatalf("the result is %+v", result)
+	}
+	peer.wantUndecided(wire.VerifyT, 2)
+}

@@ -178,6 +178,9 @@ func (v *volume) gotVerifyReply(q wire.BlockReq, digest []byte) {
 	}
 	a := wire.BlockAck{Sector: q.Sector, BlockID: wire.OVSame, Size: q.Size}
 	if o == nil || !o.source || b.gone() || o.locks[q.Sector] == nil {
+		if v.peer.keepsUndecided {
+			a.BlockID = wire.OVNotCompared
+		}
 		v.ackBlock(n, wire.CmdOVResult, a)
 		return
 	}
@@ -195,8 +198,8 @@ func (v *volume) gotVerifyReply(q wire.BlockReq, digest []byte) {
 			if !d.OK {
 				v.unreadable(b, q.Sector, q.Size)
 				v.diskFailed(b, "READ", q.Sector, q.Size)
-			} else if !same && !b.gone() && !slices.ContainsFunc(digest, func(c byte) bool { return c != 0 }) {
-				b.oos(q.Sector, q.Size) // the peer could not read the block
+			} else if !same && !b.gone() && isZero(digest) && !b.isUndecided(q.Sector, q.Size) {
+				b.oos(q.Sector, q.Size) // the peer could not read the block, or has lost its disk
 			}
 			if !same {
 				a.BlockID = wire.OVDiffers
@@ -208,13 +211,17 @@ func (v *volume) gotVerifyReply(q wire.BlockReq, digest []byte) {
 			}
 			o.flying--
 			v.count.Pending--
-			v.verified(q.Sector, q.Size, same)
+			v.verified(a)
 			o.unlock(v, q.Sector) // what waited for it may end the verify
 			if v.ov == o {
 				v.checkVerify()
 			}
 		})
 	})
+}
+
+func isZero(digest []byte) bool {
+	return !slices.ContainsFunc(digest, func(c byte) bool { return c != 0 })
 }
 
 // unreadable handles a block that verify could not read here. The peer's copy is the only one, so the block needs no decision:
@@ -237,7 +244,7 @@ func (v *volume) gotVerifyResult(a wire.BlockAck) {
 		return
 	}
 	v.count.Pending--
-	v.verified(a.Sector, a.Size, a.BlockID != wire.OVDiffers)
+	v.verified(a)
 	o.unlock(v, a.Sector)
 	if o.left == 0 && len(o.locks) == 0 {
 		v.verifyDone()
@@ -245,13 +252,14 @@ func (v *volume) gotVerifyResult(a wire.BlockAck) {
 }
 
 // verified counts a result; differing blocks become undecided, nothing is synced.
-func (v *volume) verified(sector uint64, size uint32, same bool) {
-	o := v.ov
+func (v *volume) verified(result wire.BlockAck) {
+	o, sector, size := v.ov, result.Sector, result.Size
+	same := result.BlockID != wire.OVDiffers
 	if o.left > 0 {
 		o.left--
 	}
 	switch b := v.dsk; {
-	case b.gone() || !inside(v, sector, size):
+	case b.gone() || !inside(v, sector, size) || result.BlockID == wire.OVNotCompared:
 	case same:
 		b.forget(metadata.Inside(sector, size, v.size))
 	default:

@@ -3,7 +3,7 @@ package wire
 // Extensions for blocks that an online verify marked. Only drbdd sends them, and only to another drbdd. The flags of P_UUIDS
 // are far above those that DRBD 8.4 and 9 define; earlier releases of drbdd ignore them.
 const (
-	// UUIDKeepsUndecided announces that the sender understands UUIDDecided and IDUndecided.
+	// UUIDKeepsUndecided announces that the sender understands the other extensions.
 	UUIDKeepsUndecided uint64 = 1 << 62
 	// UUIDDecided announces that the operator has chosen the direction on the sender, and that the resync which the
 	// sender starts next copies the blocks that verify marked.
@@ -13,4 +13,7 @@ const (
 	// target since. If the same holds on the source, it answers P_RS_IS_IN_SYNC with this ID, and both nodes keep their copy.
 	// Otherwise it answers as if the ID were IDSyncer.
 	IDUndecided = IDSyncer - 1
+	// OVNotCompared is the block ID of a P_OV_RESULT that follows the abort of a verify. OVSame would make the peer forget
+	// that an earlier verify marked the block.
+	OVNotCompared = IDSyncer - 2
 )
