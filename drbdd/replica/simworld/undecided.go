@@ -41,9 +41,7 @@ type volumeBlock struct {
 // corruptBlock is a block that differs, as far as verify can tell.
 type corruptBlock struct {
 	at volumeBlock
-	// used: applications may write to it. D10 is checked for the other blocks only.
-	used bool
-	// persisted: the node has written its super block since it learned of the difference.
+	// persisted: the node has stored the block as protected since a verify reported it.
 	persisted [2]bool
 }
 
@@ -51,6 +49,8 @@ type corruptBlock struct {
 type corruption struct {
 	w      *world
 	blocks map[volumeBlock]*corruptBlock
+	// writes are all that applications have requested. One may reach the disk long after a verify that began later.
+	writes []replica.Request
 }
 
 // operate corrupts blocks and verifies them, or chooses a direction, every second or so.
@@ -75,7 +75,7 @@ func (c *corruption) operate() {
 		first := v.hotspots[w.Intn(len(v.hotspots))]
 		for nr := first; nr < first+24; nr++ {
 			if at := (volumeBlock{v.nr, nr}); c.blocks[at] == nil && w.Chance(0.4) {
-				c.blocks[at] = &corruptBlock{at: at, used: slices.Contains(v.hotspots, nr)}
+				c.blocks[at] = &corruptBlock{at: at}
 			}
 		}
 		n.order(replica.Verify{Vol: v.nr, Start: first * perBlock, Stop: (first + 24) * perBlock}, nil)
@@ -116,8 +116,8 @@ type corruptCore struct {
 	Core
 	c      *corruption
 	reads  map[uint64]volumeBlock     // of a verify, under way
-	found  []*corruptBlock            // since the last write of the super block began
-	supers map[uint64][]*corruptBlock // writes of the super block under way, with what was found before
+	found  []*corruptBlock            // by a verify, and not stored yet
+	supers map[uint64][]*corruptBlock // writes of the super block under way, with the blocks that they store
 }
 
 // node is the index of the node that runs this core.
@@ -158,16 +158,30 @@ func (x *corruptCore) Step(now time.Time, ev replica.Event) []replica.Action {
 		}
 	}
 	for _, a := range actions {
-		if m, ok := a.(replica.Meta); ok && len(m.Writes) == 1 && m.Writes[0].Off == x.c.w.nodes[x.node()].vols[m.Vol].meta.layout.Super {
-			x.found = slices.DeleteFunc(x.found, func(b *corruptBlock) bool {
-				if b.at.vol == m.Vol {
-					x.supers[m.ID] = append(x.supers[m.ID], b)
-				}
-				return b.at.vol == m.Vol
-			})
+		if m, ok := a.(replica.Meta); ok && len(m.Writes) == 1 {
+			x.persists(m)
 		}
 	}
 	return actions
+}
+
+// persists notes which of the differences that were found a write of the super block protects.
+func (x *corruptCore) persists(m replica.Meta) {
+	s, err := metadata.ParseSuperblock(m.Writes[0].Data)
+	if err != nil {
+		return
+	}
+	stored, err := metadata.ParseDifferences(s.Differences)
+	if err != nil {
+		x.c.w.fail("contract", "vol %d: %v", m.Vol, err)
+	}
+	x.found = slices.DeleteFunc(x.found, func(b *corruptBlock) bool {
+		protected := b.at.vol == m.Vol && stored.Protects(b.at.nr, 1)
+		if protected {
+			x.supers[m.ID] = append(x.supers[m.ID], b)
+		}
+		return protected
+	})
 }
 
 // deciding reports whether a command that may choose a direction is under way on either node.
@@ -189,7 +203,7 @@ func (x *corruptCore) follow(ev replica.Event) replica.Event {
 	switch e := ev.(type) {
 	case replica.Request:
 		if e.Op != replica.Read && e.Op != replica.Flush {
-			c.each(e.Vol, e.Sector, e.Size, func(b *corruptBlock) { b.used = true })
+			c.writes = append(c.writes, e)
 		}
 	case replica.Command:
 		if a, ok := e.Do.(replica.Attach); ok && a.Super.LaSizeSect == 0 { // new metadata
@@ -233,7 +247,11 @@ func (x *corruptCore) result(vol int, cmd wire.Command, body wire.Body, as wire.
 
 // overwritten is D10 for a block that a resync brings to this node.
 func (x *corruptCore) overwritten(b *corruptBlock) {
-	if !b.used && b.persisted[0] && b.persisted[1] {
+	writes := func(q replica.Request) bool {
+		first, n := metadata.Covering(q.Sector, q.Size)
+		return q.Vol == b.at.vol && first <= b.at.nr && b.at.nr < first+n
+	}
+	if b.persisted[0] && b.persisted[1] && !slices.ContainsFunc(x.c.writes, writes) {
 		x.c.w.fail("D10", "%s vol %d: a resync overwrites block %d, which verify marked, and no direction was chosen", x.c.w.nodes[x.node()], b.at.vol, b.at.nr)
 	}
 	delete(x.c.blocks, b.at)
