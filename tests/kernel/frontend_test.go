@@ -31,7 +31,7 @@ func TestFrontEnd(t *testing.T) {
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("build the tests: %v: %s", err, out)
 	}
-	r, err := vm.RunShared(ctx, dir, 5*time.Minute, t.Logf, "TMPDIR=/run", prog, "-test.v", "-test.timeout=4m", "-test.run=^(TestFrontEnd|TestBlockSizeAndReadOnly|TestDiscardBeyond4GiB|TestDepth|TestBuffersUsedUp|TestHoldersAreNamed|TestAbortUnderMount|TestAttachCleansUp)$")
+	r, err := vm.RunShared(ctx, dir, 5*time.Minute, t.Logf, "TMPDIR=/run", prog, "-test.v", "-test.timeout=4m", "-test.run=^(TestFrontEnd|TestBlockSizeAndReadOnly|TestDiscardBeyond4GiB|TestDepth|TestBuffersUsedUp|TestHoldersAreNamed|TestAbortUnderMount|TestAttachCleansUp|TestCloseWhateverTheBackendDoes|TestUsers|TestQueueSettingsAreNotInherited)$")
 	t.Logf("in the machine:\n%s", r.Out)
 	if err != nil || r.Code != 0 || !strings.Contains(r.Out, "--- PASS: TestFrontEnd ") {
 		t.Errorf("exit code %d, %v", r.Code, err)

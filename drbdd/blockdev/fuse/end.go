@@ -73,7 +73,7 @@ func (d *Device) detach(ctx context.Context) error {
 		return &blockdev.BusyError{Device: d.st.Node, Holders: h}
 	}
 	// udev and blkid open a device that changed, and close it again: they get a moment.
-	for range 10 {
+	for tries, began := 0, time.Now(); tries < 2 || time.Since(began) < 500*time.Millisecond; tries++ {
 		if err = d.detachOnce(ctx); !errors.Is(err, unix.EBUSY) {
 			return err
 		}
@@ -111,11 +111,7 @@ func (d *Device) disconnect() {
 	if err := d.s.close(); err != nil {
 		d.opt.Log("%s: close /dev/fuse: %v", d.opt.Name, err)
 	}
-	if d.writing != nil { // it ends now that its requests fail, and it has the loop device open
-		ctx, cancel := context.WithTimeout(context.Background(), time.Second)
-		defer cancel()
-		_ = d.writing.Wait(ctx)
-	}
+	awaitEnd(d.writing)
 	if d.lp != nil {
 		if err := d.lp.clear(); err != nil {
 			d.opt.Log("%s: %v", d.opt.Name, err)

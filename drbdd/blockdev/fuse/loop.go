@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"time"
 
 	"golang.org/x/sys/unix"
 
@@ -23,7 +24,8 @@ type loop struct {
 	number int
 	dev    uint64 // as stat has it
 
-	madeNode bool // we created /dev/loopN, so the kernel does not remove it
+	madeNode bool        // we created /dev/loopN, so the kernel does not remove it
+	clearing *child.Call // the last LOOP_CLR_FD of detach
 }
 
 func (l *loop) path() string { return fmt.Sprintf("/dev/loop%d", l.number) }
@@ -115,14 +117,29 @@ func (l *loop) wantDirect() error {
 }
 
 // detach takes the device from the file if nobody but us has it open; the device is free
-// when l.f is closed. Otherwise it returns EBUSY and nothing has changed. It does no I/O.
+// when l.f is closed. Otherwise it returns EBUSY and nothing has changed. It does not wait for I/O.
 //
 // LOOP_CLR_FD succeeds on a busy device as well: it only marks it, as it is already. A device that is
 // going away answers ENXIO, and nobody can open it any more. A mount, an open partition and any other
 // opener count alike.
 func (l *loop) detach() error {
-	if err := l.clear(); err != nil {
-		return err
+	l.clearing = child.ClearLoop(l.f)
+	for waiting := true; waiting; {
+		select {
+		case <-l.clearing.Done():
+			waiting = false
+		case <-time.After(flowInterval):
+			if errors.Is(l.wantDirect(), unix.ENXIO) {
+				return nil // an older kernel waits for the last requests, which end with the FUSE connection
+			}
+		}
+	}
+	err := l.clearing.Wait(context.Background())
+	if errors.Is(err, child.ErrStart) { // a lack of memory must not keep the node Primary
+		err = l.clear()
+	}
+	if err != nil && !errors.Is(err, unix.ENXIO) {
+		return fmt.Errorf("detach %s: %w", l.path(), err)
 	}
 	switch err := l.wantDirect(); {
 	case errors.Is(err, unix.ENXIO):
@@ -133,7 +150,8 @@ func (l *loop) detach() error {
 	return unix.EBUSY
 }
 
-// clear detaches now or, while others have the device open, at their end.
+// clear detaches now or, while others have the device open, at their end. It may wait for the requests
+// of the device, so the FUSE connection should have ended.
 func (l *loop) clear() error {
 	err := unix.IoctlSetInt(int(l.f.Fd()), unix.LOOP_CLR_FD, 0)
 	if err != nil && !errors.Is(err, unix.ENXIO) {

@@ -1,15 +1,18 @@
 package fuse
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"os"
 	"strconv"
 	"strings"
+	"time"
 
 	"golang.org/x/sys/unix"
 
 	"example.org/classicha.git/drbdd/blockdev/devnode"
+	"example.org/classicha.git/drbdd/blockdev/internal/child"
 )
 
 // A loop device keeps its queue settings and its partitions when it is detached. One that an earlier user
@@ -68,9 +71,20 @@ func newLoop(ctl int) (*loop, error) {
 	return nil, errors.New("all loop device numbers are in use")
 }
 
+// awaitEnd gives a child that has the loop device open a moment to end, after the FUSE connection has ended.
+func awaitEnd(c *child.Call) {
+	if c == nil {
+		return
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
+	defer cancel()
+	_ = c.Wait(ctx)
+}
+
 // release closes the loop device and removes it if it is one of ours. The kernel refuses the removal
 // while the device is open or attached; newLoop removes it later.
 func (l *loop) release() {
+	awaitEnd(l.clearing)
 	_ = devnode.DeletePartitions(l.f, l.dev) // one that is open stays; attachLoop deletes it
 	_ = l.f.Close()
 	if l.number < firstOwnLoop {
@@ -94,7 +108,7 @@ func (l *loop) resetQueue() error {
 		b, _ := os.ReadFile(dir + name)
 		return strings.TrimSpace(string(b))
 	}
-	set := func(name, value string) error { return os.WriteFile(dir+name, []byte(value), 0o600) }
+	set := func(name, value string) error { return child.Set(dir+name, value).Wait(context.Background()) }
 	if most := get("discard_max_hw_bytes"); most != get("discard_max_bytes") {
 		// The kernel wants a multiple of the granularity. It refuses any value after a 0, so discards then stay off.
 		n, _ := strconv.ParseUint(most, 10, 64)

@@ -17,6 +17,8 @@ var calls = map[string]func(args []string) error{
 	"claim":          takes(1, claim),
 	"configure-loop": takes(3, configureLoop),
 	"resize-loop":    takes(1, resizeLoop),
+	"clear-loop":     takes(0, clearLoop),
+	"set":            takes(2, set),
 	"command":        takes(3, command),
 }
 
@@ -93,6 +95,16 @@ func resizeLoop(args []string) error {
 	}
 	return unix.IoctlSetInt(deviceFD, unix.LOOP_SET_CAPACITY, 0)
 }
+
+// ClearLoop is LOOP_CLR_FD. Linux 6.1 waits in it for the requests of the device.
+func ClearLoop(loop *os.File) *Call { return start(loop, "clear-loop") }
+
+func clearLoop([]string) error { return unix.IoctlSetInt(deviceFD, unix.LOOP_CLR_FD, 0) }
+
+// Set writes a queue setting in /sys. The kernel waits for the requests of the device first.
+func Set(path, value string) *Call { return start(nil, "set", path, value) }
+
+func set(args []string) error { return os.WriteFile(args[0], []byte(args[1]), 0o600) }
 
 // Command is uring.Command on the control device at path. The argument must not point to memory.
 func Command(path string, op uint32, arg [uring.CommandSize]byte) *Call {
