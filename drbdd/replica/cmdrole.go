@@ -276,6 +276,10 @@ func (v *volume) outdate(id uint64) {
 		v.r.reply(id, wire.NoUpToDateDisk)
 		return
 	}
+	if v.st.Conn == wire.VerifyS || v.st.Conn == wire.VerifyT {
+		v.r.reply(id, wire.ConnectedOutdates) // these states keep the disk UpToDate, and the request would pass for done
+		return
+	}
 	if rs := v.rs; rs != nil && rs.target && rs.finishes {
 		// Who hears that the disk is inconsistent goes on alone, and the resync needs nobody any more to make it good.
 		v.r.lose(wire.NetworkFailure, "outdated at the end of a resync; connecting again")

@@ -30,3 +30,13 @@ func TestVerifyOutlivesOldNews(t *testing.T) {
 		t.Errorf("asked for a block it is %s, and reads %d", v.Conn, reads)
 	}
 }
+
+// A fence-peer handler takes success to mean that the disk is outdated. During a verify the disk stays UpToDate.
+func TestOutdateDuringVerifyIsRefusedAsWhenConnected(t *testing.T) {
+	h := undecidedHost(t, wire.Primary)
+	want := h.result(replica.Outdate{})
+	h.hear(wire.CmdStateChgReq, wire.StateReq{Mask: wire.ConnMask, Val: wire.State(0).WithConn(wire.VerifyS)})
+	if got := h.result(replica.Outdate{}); got.Ok() || got != want {
+		t.Errorf("outdate ends with %d, want %d; the disk is %s", got, want, h.r.View().Volumes[0].Disk)
+	}
+}
