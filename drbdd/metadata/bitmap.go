@@ -3,6 +3,7 @@ package metadata
 import (
 	"fmt"
 	"math/bits"
+	"slices"
 )
 
 const (
@@ -98,7 +99,26 @@ func mask(w, from, to uint64) uint64 {
 	return m
 }
 
+// fullBlock is a block with all bits set.
+var fullBlock = slices.Repeat([]uint64{^uint64(0)}, blockWords)
+
+// changeBlock sets or clears a whole block. Marking a large disk word by word would stop its I/O noticeably.
+func (b *Bitmap) changeBlock(blk uint64, set bool) (changed uint64) {
+	words, count := b.words[blk*blockWords:][:blockWords], uint64(b.count[blk])
+	if set {
+		copy(words, fullBlock)
+		return blockBits - count
+	}
+	if count > 0 {
+		clear(words)
+	}
+	return count
+}
+
 func (b *Bitmap) changeWords(from, to uint64, set bool) (changed uint64) {
+	if to-from == blockBits {
+		return b.changeBlock(from/blockBits, set)
+	}
 	for w := from / 64; w*64 < to; w++ {
 		m, old := mask(w, from, to), b.words[w]
 		if set {

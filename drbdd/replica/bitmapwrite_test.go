@@ -68,3 +68,20 @@ func TestWriteDoesNotWaitForTheWholeBitmap(t *testing.T) {
 		}
 	}
 }
+
+// A full sync starts as soon as FULL_SYNC is on disk. The peer's writes would wait for the whole bitmap otherwise.
+func TestFullSyncDoesNotWaitForTheBitmap(t *testing.T) {
+	b := largeDisk(t)
+	var flagged bool
+	b.setAll(func() {
+		flagged = b.recorded.Has(metadata.FullSync)
+		b.syncMarks(nil)
+	})
+	want := []string{"super", "bitmap", "super", "bitmap", "bitmap", "super"}
+	if got := metaOrder(b.v.r); !slices.Equal(got, want) {
+		t.Errorf("metadata writes %v, want %v", got, want)
+	}
+	if !flagged || b.recorded.Has(metadata.FullSync) {
+		t.Errorf("FULL_SYNC on disk: %v at the start, flags %s at the end", flagged, b.recorded)
+	}
+}

@@ -13,14 +13,15 @@ import (
 type metaQueue struct {
 	jobs    []*metaJob
 	busy    bool
-	writing uint64 // ID of the Meta action under way, or 0
+	writing uint64        // ID of the Meta action under way, or 0
+	filling *bitmapWriter // of the latest setAll, until it has ended
 }
 
 // metaJob is one job. stage starts the I/O of the next stage; it returns false when there are no more.
 type metaJob struct {
 	super bool          // writes the super block and nothing else
 	log   bool          // is a transaction of the activity log
-	bits  *bitmapWriter // not nil if the job writes the bitmap: transactions may run between its pieces
+	bits  *bitmapWriter // not nil if the job writes the bitmap: other jobs may run between its pieces
 	began bool
 	stage func() bool
 	done  []func()
@@ -40,7 +41,7 @@ func (b *backing) pump() {
 			b.dropJobs()
 			return
 		}
-		b.letTransactionPass()
+		b.letOthersPass()
 		j := q.jobs[0]
 		q.busy, j.began = true, true
 		if j.stage() {
@@ -54,18 +55,22 @@ func (b *backing) pump() {
 	}
 }
 
-// letTransactionPass moves a waiting transaction of the activity log ahead of a bitmap job that is between two pieces.
-// The whole bitmap of a large disk takes seconds to write, and applications wait for the transaction. One transaction
-// passes per piece, so the bitmap job still ends. None passes before PRIMARY_IND is on disk, because a restart would
-// ignore the activity log until then.
-func (b *backing) letTransactionPass() {
+// letOthersPass reorders the queue when a bitmap job is between two pieces, because the whole bitmap of a large disk
+// takes seconds to write. Nothing depends on the job of setAll, so it goes to the end of the queue. Any other lets one
+// transaction of the activity log pass, for which applications wait; but not before PRIMARY_IND is on disk, because a
+// restart would ignore the activity log until then.
+func (b *backing) letOthersPass() {
 	jobs := b.meta.jobs
-	w := jobs[0].bits
-	if w == nil || !w.between || !b.led {
+	first := jobs[0]
+	if first.bits == nil || !first.bits.between {
 		return
 	}
-	w.between = false
-	if i := slices.IndexFunc(jobs, func(j *metaJob) bool { return j.log }); i > 0 {
+	first.bits.between = false
+	if first.bits == b.meta.filling {
+		b.meta.jobs = append(jobs[1:], first)
+		return
+	}
+	if i := slices.IndexFunc(jobs, func(j *metaJob) bool { return j.log }); i > 0 && b.led {
 		t := jobs[i]
 		copy(jobs[1:i+1], jobs[:i])
 		jobs[0] = t
@@ -260,17 +265,37 @@ func (w *bitmapWriter) next() bool {
 	return true
 }
 
-// setAll marks the whole disk as out of sync and writes that; FULL_SYNC stands in
-// the super block as long as the bitmap is not complete on disk.
+// setAll marks the whole disk as out of sync, and calls f when that is on disk. The flag FULL_SYNC in the super block
+// is enough for that, so the bitmap follows in the background, and the flag is cleared when it is complete.
 func (b *backing) setAll(f func()) {
 	b.bm.SetAll()
 	b.taint(0, b.bm.Bits())
 	b.super.Flags |= metadata.FullSync
-	b.syncSuper(nil)
-	b.syncBitmap(func() {
-		if !b.gone() { // else the marks were not written, and the last write of a failed disk must keep the word for them
+	b.syncSuper(f)
+	w := &bitmapWriter{b: b}
+	b.meta.filling = w
+	b.push(&metaJob{stage: w.next, bits: w, done: []func(){func() { b.filled(w) }}})
+}
+
+// filled ends a setAll, unless a later one has taken its place.
+func (b *backing) filled(w *bitmapWriter) {
+	if b.meta.filling != w {
+		return
+	}
+	b.meta.filling = nil
+	b.syncBitmap(func() { // blocks that have changed again since w passed them
+		if b.meta.filling == nil && !b.gone() { // the last write of a failed disk must keep the flag
 			b.super.Flags &^= metadata.FullSync
+			b.syncSuper(nil)
 		}
-		b.syncSuper(f)
 	})
+}
+
+// syncMarks calls f when the super block and all bits that are set now are on disk. While FULL_SYNC stands for them it
+// does not wait for the bitmap.
+func (b *backing) syncMarks(f func()) {
+	if b.meta.filling == nil {
+		b.syncBitmap(nil)
+	}
+	b.syncSuper(f)
 }

@@ -217,8 +217,7 @@ func (v *volume) gotSyncUUID(x uint64) {
 		// What differs, and that the disk is of no use alone from now on, has to be on
 		// record before anything of it is overwritten: if this node crashes in the
 		// middle, the source has forgotten what it sent.
-		b.syncBitmap(nil)
-		b.syncSuper(func() {
+		b.syncMarks(func() {
 			unblock()
 			if v.rs == rs && !b.gone() {
 				rs.ready = true
