@@ -95,13 +95,13 @@ check: build vet
 # sim: seeds of each simulated program, and of both in one world (soak has the long runs), and the rules that it must miss when they are taken out.
 sim:
 	HB_SEEDS=1000 $(GOTEST) -timeout 20m -run 'TestSimulation|TestMutations' -v ./heartbeatd/cluster
-	RP_SEEDS=1000 $(GOTEST) -timeout 20m -run 'TestSimulation$$|TestTwoPrimaries|TestCrowded|TestMutations' -v ./drbdd/replica/simworld
-	RP_SEEDS=300 $(GOTEST) -timeout 20m -run 'TestMainlinePeer' -v ./drbdd/replica/simworld
+	RP_SEEDS=1000 $(GOTEST) -timeout 20m -run 'TestSimulation$$|TestTwoPrimaries|TestCrowded|Mutations$$' -v ./drbdd/replica/simworld
+	RP_SEEDS=300 $(GOTEST) -timeout 20m -run 'TestMainlinePeer|TestUndecided$$' -v ./drbdd/replica/simworld
 	WORLD_SEEDS=1000 $(GOTEST) -timeout 20m -v ./tests/world
 
 soak:
 	HB_SEED=$$(date +%s) HB_SEEDS=$(SEEDS) $(GOTEST) -timeout 0 -run 'TestSimulation$$' -v ./heartbeatd/cluster
-	RP_SEED=$$(date +%s) RP_SEEDS=$(SEEDS) $(GOTEST) -timeout 0 -run 'TestSimulation$$|TestTwoPrimaries|TestCrowded|TestMainlinePeer' -v ./drbdd/replica/simworld
+	RP_SEED=$$(date +%s) RP_SEEDS=$(SEEDS) $(GOTEST) -timeout 0 -run 'TestSimulation$$|TestTwoPrimaries|TestCrowded|TestMainlinePeer|TestUndecided$$' -v ./drbdd/replica/simworld
 	WORLD_SEED=$$(date +%s) WORLD_SEEDS=$(SEEDS) $(GOTEST) -timeout 0 -run 'TestWorld$$' -v ./tests/world
 	$(MAKE) fuzz
 

@@ -14,7 +14,7 @@ import (
 // RunUndecided is RunCrowded with silent corruption, frequent verifies, and an operator who sometimes chooses a direction.
 //
 // The corruption exists only in the digests that the second node computes. The simulated disks stay equal, so D1 to D8 apply
-// to the corrupt blocks too, and notice a resync that skips a block which was written. In addition D10 is checked: no resync
+// to the corrupt blocks too, and notice a resync that skips a block which was written. In addition D9 is checked: no resync
 // overwrites a block that a verify has found, unless an application has written to it or the operator has chosen a direction.
 func RunUndecided(seed uint64, f Factory, verbose io.Writer) (Stats, error) {
 	c := &corruption{blocks: map[volumeBlock]*corruptBlock{}}
@@ -139,7 +139,7 @@ func (x *corruptCore) View() replica.View {
 	return view
 }
 
-// Step changes the digests of corrupt blocks, and checks D10.
+// Step changes the digests of corrupt blocks, and checks D9.
 func (x *corruptCore) Step(now time.Time, ev replica.Event) []replica.Action {
 	if x.deciding() {
 		x.c.release()
@@ -245,22 +245,22 @@ func (x *corruptCore) result(vol int, cmd wire.Command, body wire.Body, as wire.
 	}
 }
 
-// overwritten is D10 for a block that a resync brings to this node.
+// overwritten is D9 for a block that a resync brings to this node.
 func (x *corruptCore) overwritten(b *corruptBlock) {
 	writes := func(q replica.Request) bool {
 		first, n := metadata.Covering(q.Sector, q.Size)
 		return q.Vol == b.at.vol && first <= b.at.nr && b.at.nr < first+n
 	}
 	if b.persisted[0] && b.persisted[1] && !slices.ContainsFunc(x.c.writes, writes) {
-		x.c.w.fail("D10", "%s vol %d: a resync overwrites block %d, which verify marked, and no direction was chosen", x.c.w.nodes[x.node()], b.at.vol, b.at.nr)
+		x.c.w.fail("D9", "%s vol %d: a resync overwrites block %d, which verify marked, and no direction was chosen", x.c.w.nodes[x.node()], b.at.vol, b.at.nr)
 	}
 	delete(x.c.blocks, b.at)
 }
 
 // UndecidedMutations are the rules that RunUndecided must miss when they are taken out.
 var UndecidedMutations = []Mutation{
-	{"the blocks that verify marked are forgotten at a restart", "D10", forgetUndecided},
-	{"a resync skips no block that verify marked", "D10", neverSkip},
+	{"the blocks that verify marked are forgotten at a restart", "D9", forgetUndecided},
+	{"a resync skips no block that verify marked", "D9", neverSkip},
 	{"a block that verify marked stays protected on disk when it is written", "D1 D2 D3 D6", staysProtected},
 }
 
