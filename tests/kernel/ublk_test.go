@@ -70,6 +70,12 @@ func runOnTrixie(t *testing.T, dir string, pass []string, args ...string) {
 	if err != nil || r.Code != 0 {
 		t.Errorf("exit code %d, %v", r.Code, err)
 	}
+	// CI's check of skips cannot see into the machine. Only growing may be skipped: it needs Linux 6.16.
+	for line := range strings.Lines(r.Out) {
+		if strings.Contains(line, "--- SKIP: ") && !strings.Contains(line, "/grow ") {
+			t.Errorf("in the machine: %s", strings.TrimSpace(line))
+		}
+	}
 	for _, name := range pass {
 		if !strings.Contains(r.Out, "--- PASS: "+name+" ") {
 			t.Errorf("%s did not pass there", name)
