@@ -139,4 +139,3 @@ func (d *Disk) writeZeroes(off, n int64) error {
 
 // zeroes is written where nothing better works; never changed.
 var zeroes = blockdev.Aligned(128 << 10)
-
