@@ -2,7 +2,7 @@ package disk
 
 import (
 	"bytes"
-	"errors"
+	"cmp"
 	"unsafe"
 
 	"golang.org/x/sys/unix"
@@ -68,24 +68,23 @@ func (d *Disk) free(r *blockdev.Request) error {
 		_, err := d.clear(r.Off, r.End())
 		return err
 	}
+	start := from
+	if d.discards.alignment != 0 {
+		// Linux cuts a discard at the first multiple of the granularity, without regard to the alignment of a stacked
+		// device. The first unit may be cut in two and then ignored, so it counts as part of the edge. Starting early
+		// lets the cut fall before that unit where possible.
+		start, from = r.Off, from+d.discards.granularity
+	}
+	arg := [2]uint64{uint64(start), uint64(to - start)}
+	_, _, errno := unix.Syscall(unix.SYS_IOCTL, uintptr(d.fd), ioctlDiscard, uintptr(unsafe.Pointer(&arg)))
+	if errno != 0 && !refused(errno) {
+		return errno
+	}
 	_, head := d.clear(r.Off, from)
 	_, tail := d.clear(to, r.End())
-	if err := errors.Join(head, tail); err != nil {
-		return err
-	}
 	trusted := r.Op == blockdev.Discard || r.Flags&blockdev.Trusted != 0 || d.discards.plainThin
-	return d.discardUnits(from, to, trusted)
-}
-
-// discardUnits discards whole units. Unless the device is trusted, it reads them back and zeroes what is left.
-func (d *Disk) discardUnits(from, to int64, trusted bool) error {
-	arg := [2]uint64{uint64(from), uint64(to - from)}
-	_, _, errno := unix.Syscall(unix.SYS_IOCTL, uintptr(d.fd), ioctlDiscard, uintptr(unsafe.Pointer(&arg)))
-	switch {
-	case errno == 0 && trusted:
-		return nil
-	case errno != 0 && !refused(errno):
-		return errno
+	if err := cmp.Or(head, tail); err != nil || trusted && errno == 0 {
+		return err
 	}
 	wrote, err := d.clear(from, to)
 	if wrote {

@@ -48,7 +48,7 @@ func TestFreeingWithoutWriteZeroes(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			engines(t, func(t *testing.T, ring *uring.Thread) {
 				d := mustOpen(t, loopOn(t, size), Options{Ring: ring})
-				defer d.Close()
+				defer func() { _ = d.Close() }()
 				d.info.DiscardZeroes, d.discards.granularity = false, unit
 				want := append(bytes.Repeat([]byte{0xa5}, data), make([]byte, size-data)...)
 				if _, err := d.WriteAt(want[:data], 0); err != nil {

@@ -26,7 +26,7 @@ func (d *Disk) isPlainThin() bool {
 	if err != nil {
 		return false
 	}
-	defer control.Close()
+	defer func() { _ = control.Close() }()
 	var t dmTable
 	t.head = unix.DmIoctl{
 		Version: [3]uint32{unix.DM_VERSION_MAJOR}, Flags: unix.DM_STATUS_TABLE_FLAG, Dev: uint64(st.Rdev),
