@@ -124,10 +124,33 @@ func TestThinVariants(t *testing.T) {
 	if runInThinMachine(t, "") {
 		return
 	}
+	t.Run("a thin volume is not read back", testThinIsNotReadBack)
 	t.Run("a partition that begins within a chunk", testThinPartition)
 	t.Run("discard-zeroes-if-aligned no on the Primary", func(t *testing.T) { testThinOptionOff(t, "fuse", 0) })
 	t.Run("discard-zeroes-if-aligned no behind a kernel", func(t *testing.T) { testThinOptionOff(t, "kernel", 1) })
 	t.Run("a disk whose discards leave data", testThinOrigin)
+}
+
+// Reading back what was discarded would make mkfs take hours on a large thin volume.
+func testThinIsNotReadBack(t *testing.T) {
+	a, b := newThinNode(t, "fuse", 0), newThinNode(t, "fuse", 1)
+	dev := startThinPair(t, a, b)
+	readSectors := func() (sectors int) {
+		number := mustRun(t, "dmsetup", "info", "--columns", "--noheadings", "--options", "major,minor", b.volume.name)
+		stat, err := os.ReadFile("/sys/dev/block/" + number + "/stat")
+		if err == nil {
+			_, err = fmt.Sscan(string(stat), new(int), new(int), &sectors)
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		return sectors
+	}
+	before := readSectors()
+	mustRun(t, "blkdiscard", "--force", dev)
+	if got := (readSectors() - before) * 512; got > 2*thinChunk {
+		t.Errorf("the discard read %d bytes, want at most its two edges", got)
+	}
 }
 
 // A linear mapping hides that the disk is a thin volume, so it looks like an SSD with TRIM and without WRITE ZEROES.

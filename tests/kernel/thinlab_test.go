@@ -141,7 +141,7 @@ func readDirect(t *testing.T, path string, off int64, n int) []byte {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer d.Close()
+	defer func() { _ = d.Close() }()
 	b := make([]byte, n)
 	if _, err := d.ReadAt(b, off); err != nil {
 		t.Fatal(err)
@@ -156,7 +156,7 @@ func fillRange(t *testing.T, path string, off int64, n int) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer d.Close()
+	defer func() { _ = d.Close() }()
 	if _, err := d.WriteAt(bytes.Repeat([]byte{0xa5}, n), off); err != nil {
 		t.Fatal(err)
 	}
