@@ -197,7 +197,6 @@ func (v *volume) gotVerifyReply(q wire.BlockReq, digest []byte) {
 			same := d.OK && bytes.Equal(d.Digest, digest)
 			if !d.OK {
 				v.unreadable(b, q.Sector, q.Size)
-				v.diskFailed(b, "READ", q.Sector, q.Size)
 			} else if !same && !b.gone() && isZero(digest) && !b.isUndecided(q.Sector, q.Size) {
 				b.oos(q.Sector, q.Size) // the peer could not read the block, or has lost its disk
 			}
@@ -230,10 +229,14 @@ func (v *volume) unreadable(b *backing, sector uint64, size uint32) {
 	if b.gone() {
 		return
 	}
-	b.oos(sector, size)
 	b.unprotect(metadata.Covering(sector, size))
-	if v.peer.keepsUndecided {
+	if v.peer.keepsUndecided && v.r.peer.dialect.Version >= 96 {
 		v.send(wire.CmdOutOfSync, wire.BlockDesc{Sector: sector, Size: size})
+	}
+	// The bit comes last. One that is set when a Primary's disk fails means that the peer lacks data, and stops all I/O.
+	v.diskFailed(b, "READ", sector, size)
+	if !b.gone() {
+		b.oos(sector, size)
 	}
 }
 
