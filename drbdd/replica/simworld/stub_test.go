@@ -329,7 +329,7 @@ func (s *stub) data(p replica.Packet, b wire.Data) {
 		return
 	}
 	s.sector = b.Sector
-	s.io(replica.Disk{Op: replica.Write, Sector: b.Sector, Size: p.Size, Buf: p.Buf}, func(bool, replica.DiskDone) {
+	s.io(replica.Disk{Op: replica.Write, Sector: b.Sector, Size: p.Size, Buf: p.Buf, FUA: p.Cmd == wire.CmdData}, func(bool, replica.DiskDone) {
 		if p.Cmd == wire.CmdData {
 			s.ack(b, p.Size)
 		} else {
@@ -445,6 +445,10 @@ func (s *stub) command(c replica.Command) {
 			s.super.Flags &^= metadata.FullSync
 		}
 		s.meta(func() {
+			if s.peer == wire.Primary { // the peer was promoted while the disk hung
+				reply(wire.TwoPrimaries)
+				return
+			}
 			s.role = wire.Primary
 			if s.up {
 				s.send(wire.DataSocket, wire.CmdState, s.state())
