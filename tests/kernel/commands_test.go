@@ -126,6 +126,7 @@ func TestInterruptedResync(t *testing.T) {
 			state(t, s, stateLimit, "WFConnection", "Primary/Unknown", "")
 			p.connect(p.other(s))
 			state(t, s, stateLimit, "SyncSource", "", "")
+			state(t, p.other(s), stateLimit, "SyncTarget", "", "")
 		}
 		p.load(s)
 		p.writes(s)
