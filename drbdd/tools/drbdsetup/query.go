@@ -146,6 +146,9 @@ func showConfig(t *tool, c *call) error {
 	rs := slices.Clone(a.Resources)
 	for i := range rs {
 		rs[i] = only(rs[i], c.req.Minor)
+		if rs[i].View.Net == nil { // StandAlone after a refused handshake: adjust must see that it has to connect
+			rs[i].Net, rs[i].Local, rs[i].Remote = nil, "", ""
+		}
 	}
 	if asJSON {
 		return status.ShowJSON(t.stdout, rs, defaults)
