@@ -29,6 +29,7 @@ func (st *store) abandon(r *resource) {
 			recv()
 			read()
 			forget()
+			r.s.save()
 		}
 	}
 }
@@ -96,6 +97,15 @@ func (h *hungDevices) add(st *store) (forget func()) {
 		defer h.mu.Unlock()
 		h.stores = slices.DeleteFunc(h.stores, func(o *store) bool { return o == st })
 	}
+}
+
+func (h *hungDevices) paths() (paths []string) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	for _, st := range h.stores {
+		paths = append(paths, st.data.Path())
+	}
+	return paths
 }
 
 // explain returns a line for the refusal of an attach if one of the paths is such a disk.

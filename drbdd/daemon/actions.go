@@ -32,6 +32,7 @@ func (r *resource) begin(vol int, req *blockdev.Request) replica.Request {
 func (r *resource) act(a replica.Action) {
 	switch a := a.(type) {
 	case replica.Complete:
+		r.followCore() // the next daemon must know which data applications have seen, before they see it
 		r.complete(a)
 	case replica.Disk:
 		r.volumeStore(a.Vol).submit(r, a)
@@ -70,6 +71,7 @@ func (r *resource) act(a replica.Action) {
 			r.mu.Lock()
 			v.lower, v.meta, v.index, v.options = "", "", "", nil
 			r.mu.Unlock()
+			r.s.save() // the next daemon must not attach a disk that has failed
 			go st.close()
 		}
 	case replica.Emergency:

@@ -18,12 +18,13 @@ const handoverPatience = 5 * time.Second
 // So the successor is no crashed Primary, whose peer would have to be synced, and would have
 // no good data until that has ended.
 func (s *Server) handOver() {
-	s.keepState.Store(true) // with what was Primary
 	var wg sync.WaitGroup
 	for _, r := range s.all() {
 		wg.Go(func() { r.handOver(s) })
 	}
 	wg.Wait()
+	s.save() // a disk may have failed under the last requests
+	s.keepState.Store(true)
 }
 
 func (r *resource) handOver(s *Server) {

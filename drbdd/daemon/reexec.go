@@ -104,6 +104,10 @@ func (set Settings) canFollow(pid int) error {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
+	if len(state.Hung) > 0 {
+		return fmt.Errorf("%s still has not answered I/O from before it was detached, and drbdd cannot exit until it does; "+
+			"repair the device, or switch over and reboot this node", state.Hung[0])
+	}
 	if err := set.canServe(state); err != nil {
 		return err
 	}

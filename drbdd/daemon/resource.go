@@ -12,7 +12,6 @@ import (
 	"example.org/classicha.git/drbdd/peer"
 	"example.org/classicha.git/drbdd/replica"
 	"example.org/classicha.git/drbdd/uring"
-	"example.org/classicha.git/drbdd/wire"
 )
 
 // resource is the shell of one resource.
@@ -33,7 +32,6 @@ type resource struct {
 	diskFirst bool       // a write among it waits for no answer of the peer: see flush
 	dials     uint64     // searches and sessions begun or given up; see link
 	changes   uint64
-	exposed   uint64
 
 	// What was configured; guarded by mu.
 	mu            sync.Mutex
@@ -127,39 +125,31 @@ func (r *resource) later(ev any) { r.loop.post(ev) }
 // and who follows the states is told of changes.
 func (r *resource) batchDone() {
 	r.flush()
-	if n := r.loop.core.Changes(); n != r.changes {
-		r.changes = n
-		w := r.loop.core.View()
-		r.s.splits.see(w)
-		r.mu.Lock()
-		r.view = w
-		vols := append([]*volume(nil), r.vols...)
-		r.mu.Unlock()
-		for _, v := range vols {
-			for _, x := range w.Volumes {
-				if x.Vol == v.nr {
-					v.refresh(x)
-				}
-			}
-		}
-		r.s.changed()
-		if e := exposed(w); e != r.exposed {
-			// A successor has to know what the applications saw: not later than they see
-			// anything else.
-			r.exposed = e
-			r.s.save()
-		}
-	}
+	r.followCore()
 }
 
-// exposed sums up the data that applications see.
-func exposed(w replica.View) (sum uint64) {
-	for _, v := range w.Volumes {
-		if v.Role == wire.Primary || v.Waits {
-			sum = sum*31 + v.Exposed + 1
+// followCore takes over the view of the core if it has changed, and saves the state for the next daemon.
+func (r *resource) followCore() {
+	n := r.loop.core.Changes()
+	if n == r.changes {
+		return
+	}
+	r.changes = n
+	w := r.loop.core.View()
+	r.s.splits.see(w)
+	r.mu.Lock()
+	r.view = w
+	vols := append([]*volume(nil), r.vols...)
+	r.mu.Unlock()
+	for _, v := range vols {
+		for _, x := range w.Volumes {
+			if x.Vol == v.nr {
+				v.refresh(x)
+			}
 		}
 	}
-	return sum
+	r.s.changed()
+	r.s.save()
 }
 
 // errno is what a front end is told.

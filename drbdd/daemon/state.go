@@ -17,6 +17,7 @@ import (
 // again. It lives below /run, so it does not outlive a boot.
 type saved struct {
 	Resources []savedResource
+	Hung      []string `json:",omitempty"` // detached disks whose I/O has not ended: the daemon cannot exit
 }
 
 type savedResource struct {
@@ -25,6 +26,7 @@ type savedResource struct {
 	Net           map[string]string `json:",omitempty"`
 	Connected     bool              // has a network configuration
 	Local, Remote string            `json:",omitempty"`
+	Suspended     bool              `json:",omitempty"` // by suspend-io
 	Volumes       []savedVolume
 }
 
@@ -45,10 +47,11 @@ func (s *Server) save() {
 	}
 	s.saving.Lock()
 	defer s.saving.Unlock()
-	var out saved
+	out := saved{Hung: s.hung.paths()}
 	for _, r := range s.all() {
 		r.mu.Lock()
 		x := savedResource{Name: r.name, Options: r.options, Net: r.net, Connected: r.net != nil && r.view.Net != nil, Local: r.local, Remote: r.remote}
+		x.Suspended = r.view.Susp
 		for _, v := range r.vols {
 			y := savedVolume{Vol: v.nr, Minor: v.minor, Lower: v.lower, Meta: v.meta, Index: v.index, Options: v.options}
 			for _, w := range r.view.Volumes {
@@ -65,7 +68,9 @@ func (s *Server) save() {
 	if err != nil {
 		panic(err) // saved has only strings and numbers
 	}
-	s.files.state.publish(b)
+	if s.files.state.differs(b) {
+		s.files.state.publish(b)
+	}
 }
 
 // readState reads the state file. Without one the error is fs.ErrNotExist.
@@ -112,6 +117,10 @@ func (s *Server) restore() {
 				continue
 			}
 			s.must(x.Name, "attach", s.attach(ctx, v, control.Request{Args: []string{y.Lower, y.Meta, y.Index}, Options: y.Options}))
+		}
+		if x.Suspended && len(x.Volumes) > 0 {
+			s.logf(replica.Warn, "drbd "+x.Name, "I/O stays suspended until drbdadm resume-io %s", x.Name)
+			s.must(x.Name, "suspend-io", result(r.command(ctx, replica.SuspendIO{Vol: x.Volumes[0].Vol, On: true})))
 		}
 		if x.Connected {
 			s.must(x.Name, "connect", s.connect(ctx, r, control.Request{Args: []string{x.Local, x.Remote}, Options: x.Net}))

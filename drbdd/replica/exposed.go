@@ -18,6 +18,7 @@ type exposed struct {
 	notOnPeer bool   // the peer lacks some of it, which only a disk that failed has
 	notHere   bool   // the disk that failed lacks some of it, whether the peer has told of a new generation or not
 	awaited   uint64 // seen() of a predecessor whose applications wait, until the first promotion
+	published uint64 // seen() after the last Step
 }
 
 // onDisk tells whether the own disk has that data when it is attached again.
@@ -60,6 +61,15 @@ func (v *volume) seen() uint64 {
 		return v.exposed.uuid &^ ownDisk
 	}
 	return v.exposed.uuid
+}
+
+// publishSeen counts a change of seen as a change of the view, whatever caused it. The shell then saves it for the next
+// daemon, which would otherwise resume the applications on a disk that lacks their latest writes.
+func (v *volume) publishSeen() {
+	if s := v.seen(); s != v.exposed.published {
+		v.exposed.published = s
+		v.r.changes++
+	}
 }
 
 // peerMayLack tells whether a peer of the same generation may lack what was completed: with

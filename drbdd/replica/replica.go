@@ -106,6 +106,9 @@ func (r *Resource) Step(now time.Time, ev Event) []Action {
 	case Tick:
 	}
 	r.settle()
+	for _, v := range r.vols {
+		v.publishSeen()
+	}
 	if p, ok := ev.(Packet); r.peer.owed == 0 && !(ok && p.More) {
 		r.promise()
 	}

@@ -76,6 +76,7 @@ func TestAbandonedWriteKeepsItsData(t *testing.T) {
 	for block := 1; block < 20; block++ {
 		put(r.A, block, "later")
 	}
+	r.A.Fails(1, []string{"/dev/sda1 still has not answered", "was left alone"}, "sh", "-c", "timeout 20 "+r.A.DaemonCommand("--reexec"))
 	r.A.Do("timeout", "20", "drbdadm", "secondary", "r0")
 	r.A.Do("timeout", "20", "drbdadm", "down", "r0")
 	disk.Stall(false)
@@ -138,7 +139,7 @@ func TestOutdatedPrimaryKeepsItsData(t *testing.T) {
 	r.A.Expect("StandAlone Primary/Unknown Outdated/DUnknown", soon)
 
 	r.A.Do("drbdadm", "secondary", "r0")
-	r.A.Do("drbdadm", "connect", "r0")
+	r.A.Do("drbdadm", "adjust", "r0") // connects, also after a refused handshake
 	r.A.Expect(secondaries, syncLimit)
 	r.Equal("sda1", r.A.DeviceSize(0))
 }
