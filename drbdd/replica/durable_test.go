@@ -97,3 +97,15 @@ func TestRoundTripBeforeAStateChange(t *testing.T) {
 		t.Errorf("the state is %s after the peer has agreed", v.Conn)
 	}
 }
+
+// A new daemon finds that the peer has newer data than the applications here wait for. It must not resume them.
+func TestSuccessorDoesNotResumeBesideNewerData(t *testing.T) {
+	h := newSuccessor(t, true, replica.DefaultDiskOptions(), 0x1235)
+	h.meet(0)
+	h.hear(wire.CmdUUIDs, wire.UUIDs{Current: 0x9876, Bitmap: 0x1234})
+	h.hear(wire.CmdState, wire.StateInfo{State: wire.State(0).WithRole(wire.Secondary).WithConn(wire.WFReportParams).WithDisk(wire.UpToDate)})
+	h.command(replica.PrimaryCmd{})
+	if v := h.r.View().Volumes[0]; v.Role != wire.Secondary || v.Disk != wire.Outdated || v.Conn != wire.StandAlone {
+		t.Errorf("the node is %s %s %s, want StandAlone Secondary Outdated", v.Conn, v.Role, v.Disk)
+	}
+}

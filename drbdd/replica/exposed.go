@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"example.org/classicha.git/drbdd/metadata"
+	"example.org/classicha.git/drbdd/replica/gi"
 	"example.org/classicha.git/drbdd/replica/state"
 	"example.org/classicha.git/drbdd/wire"
 )
@@ -141,4 +142,14 @@ func (v *volume) peerWentOnUnseen() bool {
 	}
 	meets := v.st.Role == wire.Primary && v.st.Conn < wire.Connected
 	return meets && own < wire.Consistent && v.exposed.uuid&^1 != v.peer.uuids.Current&^1
+}
+
+// outdateOvertaken is called when a new daemon has refused the peer's data because applications wait for this disk's.
+// If the peer's is newer, resuming them here would knowingly start a split brain, so the disk becomes Outdated.
+func (v *volume) outdateOvertaken(d gi.Decision) {
+	older := d.Compare.Result == -1 || d.Compare.Result == -2
+	waits := v.exposed.awaited != 0 && v.exposed.awaited != onlyHere
+	if older && waits && v.st.Role != wire.Primary && v.st.Disk > wire.Outdated {
+		v.apply(state.SetDisk(wire.Outdated), true)
+	}
 }

@@ -260,6 +260,7 @@ func (v *volume) handshaken(d gi.Decision, ps state.State, disk wire.DiskState) 
 	if why := v.keepsData(d, ps); why != "" {
 		v.logf(Error, "%s", why)
 		v.r.disconnected()
+		v.outdateOvertaken(d)
 		return
 	}
 	if v.outranksNine(d) {
