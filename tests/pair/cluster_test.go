@@ -197,6 +197,10 @@ func (c *cluster) watch() {
 			if err != nil {
 				continue
 			}
+			if !n.Up() { // it has lost a fencing race; honouring its request as well would leave no node
+				_ = os.Remove(n.LogPath("power-off"))
+				continue
+			}
 			victim := c.A
 			if strings.TrimSpace(string(name)) == c.B.Name() {
 				victim = c.B
