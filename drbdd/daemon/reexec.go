@@ -70,7 +70,7 @@ func (s *Server) awaitLock(f *os.File, old int) error {
 		holder := fmt.Sprintf("the running drbdd (process %d) to end; kill -9 %[1]d ends it at once, at the price of a resync", old)
 		if !s.set.isDaemon(old) {
 			if other := s.set.Running(); other != 0 {
-				return fmt.Errorf("drbdd runs already, with process number %d: it has replaced process %d first", other, old)
+				return fmt.Errorf("drbdd runs already: PID %d has replaced PID %d first", other, old)
 			}
 			holder = "the lock on " + f.Name() + "; lslocks shows which process has it"
 		}

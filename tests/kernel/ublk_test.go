@@ -30,6 +30,15 @@ func TestUblkPair(t *testing.T) {
 		prog, "-test.v", "-test.timeout=8m", "-test.run=^TestKillPrimary$")
 }
 
+// TestUblkHangingDisk gives up a hanging disk below a ublk device, whose tags get new buffers then.
+func TestUblkHangingDisk(t *testing.T) {
+	dir := onTrixie(t)
+	drbdd := compile(t, dir, "build", "./drbdd")
+	prog := compile(t, dir, "test", "-c", "./tests/drbd/e2e")
+	runOnTrixie(t, dir, []string{"TestAbandonedReadGetsThePeersData", "TestAbandonedWriteKeepsItsData"}, rig.ProgramEnv+"="+drbdd, rig.UblkEnv+"=1",
+		prog, "-test.v", "-test.timeout=8m", "-test.parallel=1", "-test.run=^TestAbandoned")
+}
+
 // onTrixie is a directory for a machine with the kernel of Debian 13.
 func onTrixie(t *testing.T) string {
 	t.Helper()

@@ -3,6 +3,7 @@ package e2e
 import (
 	"bytes"
 	"fmt"
+	"strings"
 	"sync"
 	"syscall"
 	"testing"
@@ -88,6 +89,26 @@ func TestAbandonedWriteKeepsItsData(t *testing.T) {
 	if string(got) != "hangs" {
 		t.Errorf("block 0 of the disk has %q", got)
 	}
+}
+
+// A read that hangs is answered with the peer's data. Its buffer is replaced for that, and later requests use the new one.
+func TestAbandonedReadGetsThePeersData(t *testing.T) {
+	need(t)
+	t.Parallel()
+	r := synced(t, rig.Options{Conf: conf("", "disk-timeout 30;"), Disks: crashDisks(16 * mib)})
+	words := []string{"zero", "one"}
+	for block, word := range words {
+		put(r.A, block, word)
+	}
+	r.A.Disks["sda1"].(*rig.CrashDisk).Stall(true)
+	for block, word := range words {
+		got := r.A.Do("timeout", "20", "dd", "if=/dev/drbd0", "bs=4k", fmt.Sprint("skip=", block), "count=1", "iflag=direct", "status=none")
+		if !strings.HasPrefix(got, word+"\x00") {
+			t.Errorf("block %d reads as %.8q, want %q", block, got, word)
+		}
+	}
+	r.A.Expect("Connected Primary/Secondary Diskless/UpToDate", soon)
+	r.A.Disks["sda1"].(*rig.CrashDisk).Stall(false)
 }
 
 // put writes a word into a block of the device.
