@@ -42,7 +42,7 @@ func noHolding(m *mutant) {
 // flushAlone answers a flush when the own disk is through with it.
 func flushAlone(m *mutant) {
 	var asked *replica.Request
-	byDisk, early := map[uint64]replica.Request{}, map[uint64]bool{}
+	byDisk, answered := map[uint64]replica.Request{}, map[uint64]bool{}
 	var due []replica.Action
 	m.event = func(ev replica.Event) replica.Event {
 		asked = nil
@@ -52,8 +52,8 @@ func flushAlone(m *mutant) {
 				asked = &e
 			}
 		case replica.DiskDone:
-			if r, ok := byDisk[e.ID]; ok && e.OK {
-				early[r.ID] = true
+			if r, ok := byDisk[e.ID]; ok && e.OK && !answered[r.ID] {
+				answered[r.ID] = true
 				due = append(due, replica.Complete{Vol: r.Vol, ID: r.ID})
 			}
 		}
@@ -67,8 +67,12 @@ func flushAlone(m *mutant) {
 		if d, ok := a.(replica.Disk); ok && d.Op == replica.Flush && asked != nil {
 			byDisk[d.ID] = *asked
 		}
-		if c, ok := a.(replica.Complete); !ok || !early[c.ID] {
-			out(a)
+		if c, ok := a.(replica.Complete); ok {
+			if answered[c.ID] {
+				return
+			}
+			answered[c.ID] = true
 		}
+		out(a)
 	}
 }
