@@ -3,10 +3,12 @@
 package seeds
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"runtime"
 	"runtime/debug"
+	"slices"
 	"strconv"
 	"sync"
 
@@ -76,5 +78,7 @@ func Run(first, count uint64, limit int, one func(seed uint64) error) (bad []Fai
 		})
 	}
 	wg.Wait()
+	// The lowest failing seed comes first, whichever run ended first.
+	slices.SortFunc(bad, func(a, b Failed) int { return cmp.Compare(a.Seed, b.Seed) })
 	return bad
 }
