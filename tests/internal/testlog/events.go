@@ -90,6 +90,7 @@ func lastMessage(output []string) string {
 	message := ""
 	for line := range strings.Lines(strings.Join(output, "")) {
 		switch {
+		case strings.HasPrefix(strings.TrimSpace(line), "--- SKIP: "): // with -v, the result of a subtest is indented too
 		case strings.HasPrefix(line, "        "):
 			message += line
 		case strings.HasPrefix(line, "    "):

@@ -75,6 +75,12 @@ func TestSkipNeedsAPassOrAnAllowance(t *testing.T) {
 	expect("other * is not installed", "TestTool/real")
 }
 
+func TestResultLineOfASubtestIsNoReason(t *testing.T) {
+	if got := lastMessage([]string{"    a_test.go:5: too slow\n", "    --- SKIP: TestA/b (0.00s)\n"}); got != "a_test.go:5: too slow" {
+		t.Errorf("the reason is %q", got)
+	}
+}
+
 func TestRunFails(t *testing.T) {
 	enterSample(t)
 	dir := t.TempDir()
