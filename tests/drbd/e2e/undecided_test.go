@@ -146,7 +146,7 @@ func TestResyncOfWrittenBlocksSkipsUndecidedBlocks(t *testing.T) {
 	d.untouched()
 	d.has(written, "two", "two")
 
-	d.Step("an undecided block is written without the peer, and the other one with it")
+	d.Step("one undecided block is written while disconnected, and a second one while connected")
 	d.A.Do("drbdadm", "down", "r0")
 	d.write(d.B, badOnA, "three")
 	d.A.Do("drbdadm", "up", "r0")
