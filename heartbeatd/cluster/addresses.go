@@ -180,5 +180,6 @@ func (n *Node) ails() (list []Trouble) {
 		list = append(list, Trouble{Text: text, Critical: true})
 	}
 	list = append(list, n.serviceTroubles()...)
+	list = append(list, n.host.all()...)
 	return append(list, n.mirrorTroubles(func(g int) bool { return n.here[g].state == GroupRunning })...)
 }

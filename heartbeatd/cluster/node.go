@@ -96,6 +96,7 @@ type Node struct {
 	picture  picture
 	services services
 	mirrors  []MirrorView
+	host     hostTroubles
 	alerts   alerts
 
 	from        netip.Addr // the sender of the packet that is handled, if its medium knows it
@@ -287,6 +288,8 @@ func (n *Node) Step(now time.Time, ev Event) []Action {
 		n.jobDone(ev)
 	case Mirrors:
 		n.mirrors = ev.List
+	case HostTroubles:
+		n.host.set(ev)
 	case Addresses:
 		n.addressesSeen(ev)
 	case Answered:

@@ -54,6 +54,10 @@ type Trouble struct {
 	Node     string `json:"node"` // which node told it, or is meant
 	Text     string `json:"text"`
 	Critical bool   `json:"critical"` // the service suffers now
+	// Kind names the class of the problem in snake_case, such as state_unwritable. Subject is the group, node, mirror or
+	// device that has it. Both stay the same while the problem lasts, whereas Text may change.
+	Kind    string `json:"kind,omitempty"`
+	Subject string `json:"subject,omitempty"`
 }
 
 // runs is the letters of our groups. What waits for its turn is starting or stopping.
