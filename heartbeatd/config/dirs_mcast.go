@@ -107,6 +107,8 @@ func setSerial(p *haParser, d *Directive, a token) {
 	case !strings.HasPrefix(a.text, "/"):
 		why, text = "Serial port not full pathname ["+a.text+"] in config file", fmt.Sprintf("serial: %q is not a full path", a.text)
 		remedy = "write /dev/" + a.text
+	case info.Kind == NoFile && p.env.Late >= LateDevice:
+		p.warn(a, fmt.Sprintf("serial: %s does not exist now: heartbeat waits for it", a.text), "connect the device again")
 	case info.Kind == NoFile:
 		why, text = "Nonexistent serial port ["+a.text+"] in config file", fmt.Sprintf("serial: %s does not exist", a.text)
 	case info.Kind != CharDevice:

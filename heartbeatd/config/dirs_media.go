@@ -202,7 +202,7 @@ func setUcast(p *haParser, d *Directive, rest token) {
 	dev, host := args[0].text, args[1].text
 	var addr netip.Addr
 	if six {
-		if _, ok := p.env.NIC(dev); !ok {
+		if _, ok := p.env.NIC(dev); !ok && !p.lateInterface(args[0], kind, false) {
 			p.fail(args[0], fmt.Sprintf("ucast6: there is no interface %q", dev), p.env.NameInterface(dev, "name an interface that `ip addr` shows"),
 				"ERROR: glib: ucast6 device ["+dev+"] is invalid or not set up properly")
 			return
@@ -220,7 +220,7 @@ func setUcast(p *haParser, d *Directive, rest token) {
 				"ERROR: glib: ucast: cannot resolve hostname", "ERROR: glib: ucast: interface ["+dev+"] does not exist")
 			return
 		}
-		if _, ok := p.env.NIC(dev); !ok {
+		if _, ok := p.env.NIC(dev); !ok && !p.lateInterface(args[0], kind, false) {
 			// The original notices only when it opens the medium, and does not start then either.
 			p.add(Finding{Level: Fail, Pos: p.pos(args[0]), Text: fmt.Sprintf("ucast: there is no interface %q now; the start will fail when it is opened", dev),
 				Remedy: p.env.NameInterface(dev, "name an interface that `ip -4 addr` shows")})

@@ -52,11 +52,13 @@ type Late uint8
 
 // LateNothing is the original's way: a start without the network fails. LateAddress is for an
 // interface without an address (DHCP, a slow switch), LateNetwork for a machine that boots: an
-// interface or the name of a host may be missing, too.
+// interface or the name of a host may be missing, too. LateDevice is for a restart in place: so
+// may a serial device.
 const (
 	LateNothing Late = iota
 	LateAddress
 	LateNetwork
+	LateDevice
 )
 
 // Env answers what parsing must know about the machine. A nil function means

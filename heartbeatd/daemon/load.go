@@ -17,11 +17,17 @@ type loaded struct {
 
 // load reads all files of a directory. Stamps are taken before, so that a change in the
 // meantime counts as one later.
-func load(dir string) (loaded, config.Findings) {
+func load(dir string) (loaded, config.Findings) { return loadFor(dir, options{}) }
+
+// loadFor is load for a daemon with these options. Groups may be running during a restart in
+// place, so a missing interface, serial device or host name must not end the daemon then.
+func loadFor(dir string, o options) (loaded, config.Findings) {
 	l := loaded{stamps: stamps(dir)}
 	var found config.Findings
 	env := sysenv.Env(dir)
-	if booting() {
+	if o.restart {
+		env.Late = config.LateDevice
+	} else if booting() {
 		env.Late = config.LateNetwork
 	}
 	l.Config, found = config.Load(sysenv.Files(dir), env)

@@ -7,6 +7,7 @@ import (
 	"os"
 	"reflect"
 	"slices"
+	"strings"
 
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
@@ -19,7 +20,7 @@ import (
 // mediumSpec translates a medium of ha.cf.
 func mediumSpec(m config.MediaSpec, log func(hlog.Level, string)) media.Spec {
 	host := func(name string, a netip.Addr) string {
-		if a.IsValid() {
+		if a.IsValid() && !isHostName(name) {
 			return a.String()
 		}
 		return name
@@ -36,9 +37,20 @@ func mediumSpec(m config.MediaSpec, log func(hlog.Level, string)) media.Spec {
 			s.Hosts = append(s.Hosts, host(h.Host, h.Addr))
 		}
 	default:
-		s.Interface, s.Address = m.Link, host(m.Host, m.Addr)
+		s.Interface, s.Address = m.Link, m.Host
+		if m.Addr.IsValid() {
+			s.Address = m.Addr.String()
+		}
+		if isHostName(m.Host) {
+			s.HostName = m.Host
+		}
 	}
 	return s
+}
+
+// isHostName is false for addresses, including short forms such as 10.1 that only the parser reads.
+func isHostName(host string) bool {
+	return strings.Trim(host, "0123456789.") != "" && !strings.Contains(host, ":")
 }
 
 // openMedia opens all media of the configuration and logs it as the original does. The

@@ -19,6 +19,7 @@ import (
 	"example.org/classicha.git/heartbeatd/daemon/rt"
 	"example.org/classicha.git/heartbeatd/daemon/state"
 	"example.org/classicha.git/heartbeatd/daemon/watchdog"
+	"example.org/classicha.git/heartbeatd/internal/resolve"
 	"example.org/classicha.git/heartbeatd/media"
 	"example.org/classicha.git/heartbeatd/monitor"
 	"example.org/classicha.git/heartbeatd/netaddr"
@@ -34,7 +35,8 @@ import (
 
 // run is the daemon's process: start, loop, end.
 func run(p Paths, o options, args []string) int {
-	l, found := load(p.Conf)
+	resolve.Default.KeepAcrossExec()
+	l, found := loadFor(p.Conf, o)
 	lines, ok := config.StartLog(found)
 	if !ok {
 		sayOnce(l.Config, os.Stderr, lines)

@@ -22,7 +22,7 @@ func NewBcast(s Spec) (Medium, error) {
 			return udpPlan{}, err
 		}
 		return udpPlan{
-			to:   to,
+			to:   []netip.Addr{to},
 			bind: netip.IPv4Unspecified(),
 			send: []option{
 				intOption("SO_BROADCAST", unix.SOL_SOCKET, unix.SO_BROADCAST, 1),
@@ -43,7 +43,7 @@ func NewBcast(s Spec) (Medium, error) {
 	r.sendText = func(size int, err error) string {
 		to := ""
 		if c, ok := r.conn().(*udpConn); ok {
-			to = netip.AddrFrom4(c.to.(*unix.SockaddrInet4).Addr).String()
+			to = netip.AddrFrom4(c.to[0].(*unix.SockaddrInet4).Addr).String()
 		}
 		return udpSendText(s, fmt.Sprintf(" %s:%d", to, s.Port))(size, err)
 	}

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"os"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
@@ -200,18 +199,3 @@ func FuzzLockHolder(f *testing.F) {
 }
 
 func writeFile(path string, b []byte) error { return os.WriteFile(path, b, 0o644) }
-
-// A host of a group that had no address gets its place when it has one.
-func TestAbsentHostIsFound(t *testing.T) {
-	c := &pingConn{absent: []string{"fd00::1", "10.0.0.1"}}
-	if err := c.check(); err != nil {
-		t.Errorf("an IPv6 address for a host of IPv4: %v", err)
-	}
-	if err := c.check(); err != nil {
-		t.Errorf("asked again at once: %v", err)
-	}
-	c.asked = time.Time{}
-	if err := c.check(); !isLost(err) || !strings.Contains(err.Error(), "10.0.0.1") {
-		t.Errorf("got %v, want the medium to be opened again", err)
-	}
-}

@@ -28,7 +28,7 @@ func NewMcast(s Spec) (Medium, error) {
 		mreq := &unix.IPMreqn{Multiaddr: group.As4(), Ifindex: int32(index)}
 		out := &unix.IPMreqn{Ifindex: int32(index)}
 		return udpPlan{
-			to:   group,
+			to:   []netip.Addr{group},
 			bind: group,
 			send: []option{
 				{"IP_MULTICAST_IF", func(fd int) error { return unix.SetsockoptIPMreqn(fd, unix.SOL_IP, unix.IP_MULTICAST_IF, out) }},
@@ -58,7 +58,7 @@ func NewMcast6(s Spec) (Medium, error) {
 	r.open = udpOpener(s, func(index int) (udpPlan, error) {
 		mreq := &unix.IPv6Mreq{Multiaddr: group.As16(), Interface: uint32(index)}
 		return udpPlan{
-			to:   group,
+			to:   []netip.Addr{group},
 			bind: group,
 			send: append([]option{
 				intOption("IPV6_MULTICAST_IF", unix.SOL_IPV6, unix.IPV6_MULTICAST_IF, index),

@@ -5,8 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
+	"slices"
 	"sync"
-	"time"
 
 	"golang.org/x/sys/unix"
 
@@ -71,21 +71,15 @@ type pingConn struct {
 	s     *sock
 	six   bool
 	id    uint16
-	hosts []host
+	hosts []resolved
+	addrs []netip.Addr // of all hosts, without zones
+	to    []unix.Sockaddr
 	buf   []byte // of the reader
-
-	absent []string  // hosts of a group that have no address
-	asked  time.Time // when the keeper looked for them last
 
 	mu   sync.Mutex // guards what is below
 	out  []byte
 	seq  uint16
 	sent [pingMemory]echo
-}
-
-type host struct {
-	addr netip.Addr
-	to   unix.Sockaddr
 }
 
 // pingMemory is how many requests back a reply is recognised: at a keepalive of
@@ -95,23 +89,21 @@ const pingMemory = 128
 func openPing(s Spec, six bool) (*pingConn, error) {
 	c := &pingConn{six: six, id: uint16(s.PID), buf: make([]byte, maxDatagram)}
 	for _, name := range s.Hosts {
-		a, err := resolve(name, six, resolveTimeout)
-		if err != nil && s.Kind == KindPingGroup {
-			c.absent, c.asked = append(c.absent, name), time.Now()
-			continue
-		}
-		if err != nil {
+		h, err := s.lookUp(name, six)
+		if err != nil && s.Kind != KindPingGroup { // a group goes on with its other hosts
 			return nil, fmt.Errorf("unknown host: %s: %w", name, err)
 		}
-		h := host{addr: a.WithZone(""), to: sockaddr(netip.AddrPortFrom(a, 0), 0)}
-		if a.Zone() != "" {
-			index, err := ifIndex(a.Zone())
-			if err != nil {
-				return nil, fmt.Errorf("unknown host: %s: %w", name, err)
-			}
-			h.to = sockaddr(netip.AddrPortFrom(a, 0), index)
-		}
 		c.hosts = append(c.hosts, h)
+		for _, a := range h.addrs {
+			index := 0
+			if a.Zone() != "" {
+				if index, err = ifIndex(a.Zone()); err != nil {
+					return nil, fmt.Errorf("unknown host: %s: %w", name, err)
+				}
+			}
+			c.addrs = append(c.addrs, a.WithZone(""))
+			c.to = append(c.to, sockaddr(netip.AddrPortFrom(a, 0), index))
+		}
 	}
 	domain, proto := unix.AF_INET, unix.IPPROTO_ICMP
 	// Only echo replies are let through to the socket: a filter bit that is set
@@ -137,25 +129,14 @@ func openPing(s Spec, six bool) (*pingConn, error) {
 	return c, nil
 }
 
-// askAgain is how often hosts of a group that had no address are looked for. A stop
-// waits for that no longer than askTime.
-const (
-	askAgain = 30 * time.Second
-	askTime  = 500 * time.Millisecond
-)
-
-// check looks for the hosts that are left out; there is no interface to look at.
+// check notices a host whose addresses have changed.
 func (c *pingConn) check() error {
-	if len(c.absent) == 0 || time.Since(c.asked) < askAgain {
-		return nil
+	for _, h := range c.hosts {
+		if err := h.unchanged(); err != nil {
+			return err
+		}
 	}
-	c.asked = time.Now()
-	name := c.absent[0]
-	c.absent = append(c.absent[1:], name)
-	if _, err := resolve(name, c.six, askTime); err != nil {
-		return nil
-	}
-	return lost("host " + name + " has an address now")
+	return nil
 }
 
 func (c *pingConn) close() { c.s.close() }
@@ -188,12 +169,7 @@ func (c *pingConn) ours(from unix.Sockaddr) bool {
 	case *unix.SockaddrInet6:
 		a = netip.AddrFrom16(sa.Addr)
 	}
-	for _, h := range c.hosts {
-		if h.addr == a {
-			return true
-		}
-	}
-	return false
+	return slices.Contains(c.addrs, a)
 }
 
 func (c *pingConn) wasSent(e echo) bool {
@@ -211,18 +187,5 @@ func (c *pingConn) write(frame []byte) error {
 	c.seq++
 	c.sent[e.seq%pingMemory] = e
 	c.out = e.appendRequest(c.out[:0], c.six)
-	var first error
-	failed := 0
-	for _, h := range c.hosts {
-		if err := c.s.send(c.out, h.to); err != nil {
-			failed++
-			if first == nil {
-				first = err
-			}
-		}
-	}
-	if failed < len(c.hosts) {
-		return nil
-	}
-	return first
+	return c.s.sendAll(c.out, c.to)
 }

@@ -1,6 +1,7 @@
 package media
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"sync/atomic"
@@ -109,6 +110,20 @@ func (s *sock) send(b []byte, to unix.Sockaddr) (err error) {
 		return true
 	})
 	return s.result(werr, err)
+}
+
+// sendAll sends a datagram to every destination. It fails only if none of them could be sent to.
+func (s *sock) sendAll(b []byte, to []unix.Sockaddr) error {
+	var first error
+	sent := false
+	for _, dest := range to {
+		err := s.send(b, dest)
+		sent, first = sent || err == nil, cmp.Or(first, err)
+	}
+	if sent {
+		return nil
+	}
+	return first
 }
 
 func (s *sock) close() {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 
+	"example.org/classicha.git/heartbeatd/internal/resolve"
 	"example.org/classicha.git/internal/hlog"
 )
 
@@ -22,6 +23,7 @@ type Spec struct {
 
 	Interface string // bcast, ucast, mcast and the IPv6 twins
 	Address   string // ucast: address or name of the peer; mcast: the group
+	HostName  string // ucast: the name that Address was resolved from; all its addresses are used
 	Port      int    // UDP, 0: DefaultPort
 	TTL       int    // mcast: TTL or hop limit
 	Loop      bool   // mcast: a node hears itself
@@ -39,6 +41,8 @@ type Spec struct {
 	// Enter runs a function where sockets shall be made and interfaces looked
 	// up, such as another network namespace. nil: here.
 	Enter func(f func() error) error
+
+	names *resolve.Cache // nil: resolve.Default
 }
 
 // New makes a medium of the kind that the spec names. The medium is not open
@@ -61,6 +65,7 @@ func (s Spec) complete(kind string) Spec {
 	s.Baud = cmp.Or(s.Baud, DefaultBaud)
 	s.LockDir = cmp.Or(s.LockDir, DefaultLockDir)
 	s.PID = cmp.Or(s.PID, os.Getpid())
+	s.names = cmp.Or(s.names, resolve.Default)
 	if s.Log == nil {
 		s.Log = func(hlog.Level, string) {}
 	}

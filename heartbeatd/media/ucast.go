@@ -1,6 +1,7 @@
 package media
 
 import (
+	"cmp"
 	"fmt"
 	"net/netip"
 
@@ -32,13 +33,14 @@ func NewUcast(s Spec) (Medium, error) {
 		fmt.Sprintf("glib: ucast: started on port %d interface %s to %s", s.Port, s.Interface, s.Address),
 	}
 	r.open = udpOpener(s, func(int) (udpPlan, error) {
-		to, err := resolve(s.Address, false, resolveTimeout)
+		to, err := s.lookUp(cmp.Or(s.HostName, s.Address), false)
 		if err != nil {
 			return udpPlan{}, fmt.Errorf("ucast: cannot resolve hostname: %w", err)
 		}
 		return udpPlan{
-			to:   to,
-			bind: netip.IPv4Unspecified(),
+			to:    to.addrs,
+			check: to.unchanged,
+			bind:  netip.IPv4Unspecified(),
 			send: []option{
 				intOption("IP_TOS", unix.SOL_IP, unix.IP_TOS, iptosLowdelay),
 				bindToDevice(s.Interface),
@@ -79,12 +81,13 @@ func NewUcast6(s Spec) (Medium, error) {
 		fmt.Sprintf("glib: ucast6: heartbeat started for [%s]:%d on interface %s", s.Address, s.Port, s.Interface),
 	}
 	r.open = udpOpener(s, func(int) (udpPlan, error) {
-		to, err := resolve(s.Address, true, resolveTimeout)
+		to, err := s.lookUp(cmp.Or(s.HostName, s.Address), true)
 		if err != nil {
 			return udpPlan{}, fmt.Errorf("getaddrinfo([%s]:%d): %w", s.Address, s.Port, err)
 		}
 		return udpPlan{
-			to:     to,
+			to:     to.addrs,
+			check:  to.unchanged,
 			bind:   netip.IPv6Unspecified(),
 			send:   append([]option{bindToDevice(s.Interface)}, ipv6Buffers...),
 			listen: append([]option{ipv6Only, reuseAddr, bindToDevice(s.Interface), reusePort, noMcast6}, ipv6Buffers...),

@@ -2,11 +2,8 @@ package media
 
 import (
 	"bytes"
-	"context"
 	"fmt"
-	"net"
 	"net/netip"
-	"time"
 
 	"golang.org/x/sys/unix"
 
@@ -17,7 +14,7 @@ import (
 // the sender is not bound to the port, so that its packets come from another one.
 type udpConn struct {
 	in, out *sock
-	to      unix.Sockaddr
+	to      []unix.Sockaddr
 	buf     []byte
 	from    unix.Sockaddr // of the last frame; the reader's
 	good    func() error  // nil while the interface is the same
@@ -43,7 +40,7 @@ func (c *udpConn) source() netip.Addr {
 	return netip.Addr{}
 }
 
-func (c *udpConn) write(frame []byte) error { return c.out.send(frame, c.to) }
+func (c *udpConn) write(frame []byte) error { return c.out.sendAll(frame, c.to) }
 func (c *udpConn) check() error             { return c.good() }
 
 func (c *udpConn) close() {
@@ -53,7 +50,8 @@ func (c *udpConn) close() {
 
 // udpPlan is what the kinds of UDP media differ in.
 type udpPlan struct {
-	to, bind     netip.Addr // both with the medium's port
+	to           []netip.Addr // every frame goes to all of them, at the medium's port
+	bind         netip.Addr
 	send, listen []option
 	check        func() error // in addition to sameInterface
 }
@@ -106,7 +104,11 @@ func openUDP(s Spec, p udpPlan, index int) (*udpConn, error) {
 			return nil
 		})
 	}
-	return &udpConn{in: in, out: out, to: sockaddr(netip.AddrPortFrom(p.to, port), index), buf: make([]byte, maxDatagram), good: check}, nil
+	c := &udpConn{in: in, out: out, buf: make([]byte, maxDatagram), good: check}
+	for _, a := range p.to {
+		c.to = append(c.to, sockaddr(netip.AddrPortFrom(a, port), index))
+	}
+	return c, nil
 }
 
 // sockaddr is the system's form of an address. Link-local IPv6 addresses get the
@@ -120,30 +122,6 @@ func sockaddr(a netip.AddrPort, index int) unix.Sockaddr {
 		sa.ZoneId = uint32(index)
 	}
 	return sa
-}
-
-// resolveTimeout bounds the look-up of a name in ha.cf.
-const resolveTimeout = 5 * time.Second
-
-// resolve turns an address or a name into an address of the wanted family.
-func resolve(host string, six bool, within time.Duration) (netip.Addr, error) {
-	network := "ip4"
-	if six {
-		network = "ip6"
-	}
-	if a, err := netip.ParseAddr(host); err == nil {
-		if a = a.Unmap(); a.Is6() != six {
-			return netip.Addr{}, fmt.Errorf("%s is no %s address", host, network)
-		}
-		return a, nil
-	}
-	ctx, cancel := context.WithTimeout(context.Background(), within)
-	defer cancel()
-	list, err := net.DefaultResolver.LookupNetIP(ctx, network, host)
-	if err != nil {
-		return netip.Addr{}, err
-	}
-	return list[0].Unmap(), nil
 }
 
 // udpSendText is the original's line for a failed send.

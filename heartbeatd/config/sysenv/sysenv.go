@@ -5,6 +5,7 @@ package sysenv
 
 import (
 	"bufio"
+	"context"
 	"fmt"
 	"net"
 	"net/netip"
@@ -21,6 +22,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/config/check"
+	"example.org/classicha.git/heartbeatd/internal/resolve"
 	"example.org/classicha.git/heartbeatd/media"
 	"example.org/classicha.git/heartbeatd/resource"
 	"example.org/classicha.git/internal/filetext"
@@ -40,7 +42,7 @@ func Env(dir string) config.Env {
 		LookupGroup:  lookupGroup,
 		Service:      func(name, proto string) (int, bool) { return service(name, proto) },
 		ServiceAt:    serviceAt,
-		Resolve:      resolve,
+		Resolve:      firstAddress,
 		Stat:         stat,
 		Script:       func(name string) (string, bool) { return script(dir, name) },
 		Scripts:      func() []string { return scripts(dir, units()) },
@@ -207,16 +209,12 @@ func eachService(f func(names []string, port int, proto string) (more bool)) {
 	}
 }
 
-func resolve(network, host string) (netip.Addr, error) {
-	a, err := net.ResolveIPAddr(network, host)
+func firstAddress(network, host string) (netip.Addr, error) {
+	addrs, err := resolve.Default.Lookup(context.Background(), network, host)
 	if err != nil {
 		return netip.Addr{}, fmt.Errorf("%w: %v", config.ErrUnknownHost, err)
 	}
-	addr, ok := netip.AddrFromSlice(a.IP)
-	if !ok {
-		return netip.Addr{}, config.ErrUnknownHost
-	}
-	return addr.Unmap().WithZone(a.Zone), nil
+	return addrs[0], nil
 }
 
 // memoryMajor is the number of the driver of /dev/null, /dev/zero, and /dev/random.
