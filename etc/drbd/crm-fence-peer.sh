@@ -142,7 +142,9 @@ ask() {
 			sleep 1
 		done
 		# shellcheck disable=SC2016
-		peer=$(of '/<nvpair / && attr("name") ~ /^stonith[-_]enabled$/ { stonith = attr("value") !~ /^(no|n|false|0|off)$/; told = 1 }
+		peer=$(of '/<nvpair / && attr("name") ~ /^(stonith|fencing)[-_]enabled$/ && !(newer && attr("name") ~ /^stonith/) {
+				stonith = tolower(attr("value")) !~ /^(no|n|false|0|off)$/; told = 1; newer = attr("name") ~ /^fencing/
+			}
 			/<node_state / && attr("uname") == ENVIRON["DRBD_PEER"] { crmd = attr("crmd"); member = attr("in_ccm"); expected = attr("expected") }
 			END {
 				on = crmd == "online" || crmd + 0 > 0; in_it = member == "true" || member + 0 > 0
@@ -154,7 +156,10 @@ ask() {
 		case $peer in
 		fenced | unreachable) return ;;
 		online)
-			case $(crmadmin -t 5 -S "${DRBD_PEER-}" 2>/dev/null) in *': ok' | *'(ok)'*)
+			# Up to Pacemaker 2.0.5 the timeout is in milliseconds, and 2.0.5 refuses a unit. Later the default is seconds.
+			answer_time=5000ms
+			crmadmin -t "$answer_time" --version >/dev/null 2>&1 || answer_time=5000
+			case $(crmadmin -t "$answer_time" -S "${DRBD_PEER-}" 2>/dev/null) in *': ok' | *'(ok)'*)
 				peer=reachable
 				return
 				;;

@@ -116,6 +116,34 @@ func TestOptionsOfTheAgent(t *testing.T) {
 	}
 }
 
+// Each version of crmadmin must get five seconds, in the form that it understands.
+func TestCrmadminTimeoutUnit(t *testing.T) {
+	for version, timeout := range map[string]string{
+		"2.0.4": `ms=${2%ms}`,
+		"2.0.5": `case $2 in *[!0-9]*) exit 64 ;; esac; ms=$2`,
+		"2.1":   `case $2 in *ms) ms=${2%ms} ;; *) ms=${2}000 ;; esac`,
+	} {
+		h := newHandlers(t)
+		h.pacemaker("true", `in_ccm="true" crmd="online" join="member" expected="member"`)
+		h.program("crmadmin", timeout+`; [ "$3" != --version ] || exit 0; [ $ms = 5000 ] && echo "Controller on $4 in state S_IDLE: ok"`)
+		h.put("disks", "UpToDate/DUnknown\n")
+		if code, log := h.run("fence-peer", "r0", "crm-fence-peer.sh --timeout 1"); code != 4 {
+			t.Errorf("Pacemaker %s: exit code %d, want 4 for a reachable peer\n%s", version, code, log)
+		}
+	}
+}
+
+// Pacemaker 3 calls the property fencing-enabled. Without fencing, the handler does not wait for the peer to be fenced.
+func TestFencingEnabledProperty(t *testing.T) {
+	h := newHandlers(t)
+	h.pacemaker("false", `in_ccm="false" crmd="offline" join="down" expected="member"`)
+	h.put("cib", strings.Replace(h.file("cib"), "stonith-enabled", "fencing-enabled", 1))
+	h.put("disks", "UpToDate/DUnknown\n")
+	if _, log := h.run("fence-peer", "r0", "crm-fence-peer.sh --timeout 1"); !strings.Contains(log, "the peer is unreachable") {
+		t.Errorf("the handler waited for fencing:\n%s", log)
+	}
+}
+
 // TestFencePacemaker: what crm-fence-peer.sh asks and answers.
 func TestFencePacemaker(t *testing.T) {
 	const (
