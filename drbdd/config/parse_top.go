@@ -1,9 +1,10 @@
 package config
 
 import (
+	"errors"
 	"fmt"
+	"io/fs"
 	"path"
-	"slices"
 	"strings"
 )
 
@@ -132,7 +133,7 @@ func (p *parser) include() {
 	at := p.here()
 	names := p.env.glob(p.dir, pattern.text)
 	if len(names) == 0 && !strings.ContainsAny(pattern.text, "*?[") {
-		p.includeFailed(at, pattern.text)
+		p.includeFailed(at, pattern.text, nil)
 	}
 	for _, name := range names {
 		p.includeFile(at, name)
@@ -143,16 +144,16 @@ func (p *parser) include() {
 // directory (seen).
 func (p *parser) includeFile(at Pos, name string) {
 	real := p.env.realPath(p.dir, name)
-	if slices.Contains(p.read, real) {
+	if p.read[real] {
 		return
 	}
-	p.read = append(p.read, real)
+	p.read[real] = true
 	if p.env.ReadFile == nil {
-		p.includeFailed(at, name)
+		p.includeFailed(at, name, nil)
 	}
 	data, err := p.env.ReadFile(p.dir, name)
 	if err != nil {
-		p.includeFailed(at, name)
+		p.includeFailed(at, name, err)
 	}
 	dir, abs := p.dir, p.absFile
 	full := join(p.dir, name)
@@ -161,7 +162,11 @@ func (p *parser) includeFile(at Pos, name string) {
 	p.dir, p.absFile = dir, abs
 }
 
-func (p *parser) includeFailed(at Pos, name string) {
+func (p *parser) includeFailed(at Pos, name string, err error) {
+	remedy := fmt.Sprintf("names are relative to %s; a pattern (*.res) may match nothing", p.dir)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		remedy = err.Error()
+	}
 	p.fail(Finding{Level: Error, Pos: at, Original: fmt.Sprintf("%s: Failed to open include file '%s'.\n", at, name),
-		Remedy: fmt.Sprintf("names are relative to %s; a pattern (*.res) may match nothing", p.dir), Exit: ExitInvalid, Stops: true})
+		Remedy: remedy, Exit: ExitInvalid, Stops: true})
 }

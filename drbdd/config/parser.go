@@ -18,10 +18,10 @@ type parser struct {
 	errors int // among found
 
 	lx      *lexer
-	back    *token   // a token given back
-	dir     string   // of the file that is being read: includes are relative to it
-	read    []string // real names of what was included
-	absFile string   // absolute name of the file that is being read
+	back    *token          // a token given back
+	dir     string          // of the file that is being read: includes are relative to it
+	read    map[string]bool // real names of the main file and of what was included
+	absFile string          // absolute name of the file that is being read
 
 	cur                         *Resource  // being read
 	sectionAt                   Pos        // where the last section opened
@@ -54,7 +54,8 @@ func newParser(name string, env *Env) *parser {
 	abs := env.abs(name)
 	return &parser{
 		env: env, dir: path.Dir(abs), absFile: abs, uniq: map[string]Pos{},
-		cfg: &Config{File: abs, Global: Global{DialogRefresh: 1, CmdTimeoutShort: 5, CmdTimeoutMedium: 600}},
+		read: map[string]bool{env.realPath(path.Dir(abs), path.Base(abs)): true},
+		cfg:  &Config{File: abs, Global: Global{DialogRefresh: 1, CmdTimeoutShort: 5, CmdTimeoutMedium: 600}},
 	}
 }
 
@@ -105,6 +106,8 @@ func (p *parser) add(f Finding) {
 	p.found = append(p.found, f)
 	if f.Level == Error {
 		if p.errors++; p.errors >= maxErrors {
+			p.found = append(p.found, Finding{Level: Error, Pos: f.Pos, Exit: f.Exit,
+				Text: fmt.Sprintf("stopped after %d errors; the rest of the configuration was not checked", maxErrors)})
 			panic(stop{})
 		}
 	}

@@ -17,6 +17,7 @@ import (
 	"example.org/classicha.git/drbdd/replica"
 	"example.org/classicha.git/internal/getopt"
 	"example.org/classicha.git/internal/hlog"
+	"example.org/classicha.git/internal/infile"
 	"example.org/classicha.git/internal/memlock"
 	"example.org/classicha.git/internal/release"
 )
@@ -85,7 +86,7 @@ func Main(args []string, stdout, stderr io.Writer) int {
 	if rest := p.Operands(); len(rest) > 0 {
 		return noOption(rest[0], stderr)
 	}
-	data, err := os.ReadFile(file)
+	data, err := infile.Read(file, infile.Config)
 	if err == nil {
 		var warnings []string
 		warnings, err = ReadSettings(file, data, &set)

@@ -6,6 +6,8 @@ import (
 	"os"
 	"slices"
 	"strings"
+
+	"example.org/classicha.git/internal/infile"
 )
 
 // What a cluster manager has to know of a daemon that does not answer.
@@ -13,7 +15,7 @@ import (
 // MachineSettings are those of a daemon that is started without options.
 func MachineSettings() Settings {
 	set := DefaultSettings()
-	if data, err := os.ReadFile(settingsFile); err == nil {
+	if data, err := infile.Read(settingsFile, infile.Config); err == nil {
 		_, _ = ReadSettings(settingsFile, data, &set) // a mistake is told by the daemon, which does not start with it
 	}
 	return set

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"sync"
 	"time"
@@ -13,6 +12,7 @@ import (
 	"example.org/classicha.git/drbdd/control"
 	"example.org/classicha.git/drbdd/replica"
 	"example.org/classicha.git/drbdd/wire"
+	"example.org/classicha.git/internal/infile"
 )
 
 // splits is what was seen of the generations of the data of each volume: when this
@@ -32,7 +32,7 @@ func volumeKey(name string, vol int) string { return fmt.Sprintf("%s/%d", name, 
 
 func (x *splits) load(s *Server) {
 	x.s, x.m, x.watched = s, map[string]control.Split{}, map[string]bool{}
-	b, err := os.ReadFile(s.set.splitsFile())
+	b, err := infile.Read(s.set.splitsFile(), infile.State)
 	if errors.Is(err, fs.ErrNotExist) {
 		return
 	}

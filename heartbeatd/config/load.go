@@ -7,12 +7,14 @@ import (
 )
 
 // File is one configuration file as it was found. Err is why it could not be
-// read; a haext.cf with Err is absent.
+// read.
 type File struct {
 	Name string // with directory
 	Data []byte
 	Mode fs.FileMode
 	Err  error
+	// Refused is set with Err if the file exists but exceeds the size limit or has no end.
+	Refused bool
 }
 
 // Pos is the whole file as a place.
@@ -53,6 +55,8 @@ func Load(files Files, env Env) (*Config, Findings) {
 	if files.Ext.Err == nil {
 		c.Ext, fs = ParseExt(files.Ext.Name, files.Ext.Data)
 		all = append(all, fs...)
+	} else {
+		all = append(all, unreadableExt(files.Ext)...)
 	}
 	all = append(all, fenceSettings(c)...)
 	if c.HA != nil && !all.stage(StageExt).Refused() {
@@ -71,4 +75,14 @@ func Load(files Files, env Env) (*Config, Findings) {
 		}
 	}
 	return c, all
+}
+
+// unreadableExt reports a haext.cf that was refused. Starting without it would disable its monitors and its quorum rules
+// in silence. The file is optional, so every other error means that it is absent.
+func unreadableExt(f File) Findings {
+	if !f.Refused {
+		return nil
+	}
+	return Findings{{Level: Fail, Refuse: true, Stage: StageExt, Pos: f.Pos(), Text: "cannot be read: " + f.Err.Error(),
+		Remedy: "replace it with the file of the other node, or remove it"}}
 }

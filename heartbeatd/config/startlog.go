@@ -78,7 +78,7 @@ func StartLog(fs Findings) (lines []LogLine, ok bool) {
 
 func (fs Findings) lines() []LogLine {
 	var out []LogLine
-	for _, f := range fs {
+	for _, f := range fs.Capped() {
 		for _, o := range f.Original {
 			level, text := SplitLevel(o)
 			out = append(out, LogLine{Level: level, Text: text})

@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"example.org/classicha.git/internal/infile"
 )
 
 // unfinished is how long a lock file without a readable process number may be
@@ -58,7 +60,7 @@ func lockTTY(dir, tty string, pid int) (*uucpLock, error) {
 // lockHolder tells who holds a lock file and whether it is stale. A lock of our own
 // process is not: two media on one line would mix their frames.
 func lockHolder(path string, now time.Time) (holder string, stale bool) {
-	b, err := os.ReadFile(path)
+	b, err := infile.Read(path, infile.State)
 	if err != nil {
 		return "", errors.Is(err, fs.ErrNotExist) // gone meanwhile: try again
 	}
@@ -75,7 +77,7 @@ func lockHolder(path string, now time.Time) (holder string, stale bool) {
 
 // release removes the lock if it is still ours.
 func (l *uucpLock) release() {
-	b, err := os.ReadFile(l.path)
+	b, err := infile.Read(l.path, infile.State)
 	if err == nil && string(bytes.TrimSpace(b)) == strconv.Itoa(l.pid) {
 		os.Remove(l.path)
 	}

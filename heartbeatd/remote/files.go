@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/internal/infile"
 )
 
 // File is a configuration file of a node.
@@ -58,7 +59,7 @@ func Here(dir string) (s Set) {
 		st, err := os.Stat(path)
 		if err == nil {
 			f.Mode = st.Mode().Perm()
-			f.Data, err = os.ReadFile(path)
+			f.Data, err = infile.Read(path, infile.Config)
 		}
 		if errors.Is(err, fs.ErrNotExist) {
 			return

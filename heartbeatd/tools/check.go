@@ -96,8 +96,10 @@ func checkReport(dir, node string, found config.Findings, width int) []screen.Li
 		textCol = max(textCol, len("FAIL  ")+len(place(f))+2)
 	}
 	counts := map[config.Level]int{}
-	for _, f := range shown {
+	for _, f := range found {
 		counts[f.Level]++
+	}
+	for _, f := range shown {
 		head := screen.Text(f.Level.String(), levelStyle[f.Level]).Pad(len("FAIL  ")).Add(place(f), screen.Plain)
 		for i, part := range fold(f.Text, width-textCol) {
 			if i > 0 {
@@ -187,5 +189,5 @@ func shownFindings(found config.Findings) config.Findings {
 		return cmp.Or(cmp.Compare(file(a), file(b)), cmp.Compare(fileOf(a), fileOf(b)),
 			cmp.Compare(first(a), first(b)), cmp.Compare(a.Pos.Line, b.Pos.Line), cmp.Compare(a.Pos.Col, b.Pos.Col))
 	})
-	return shown
+	return shown.Capped()
 }

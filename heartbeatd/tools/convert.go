@@ -14,6 +14,7 @@ import (
 	"example.org/classicha.git/heartbeatd/config/sysenv"
 	"example.org/classicha.git/heartbeatd/convert"
 	"example.org/classicha.git/internal/getopt"
+	"example.org/classicha.git/internal/infile"
 )
 
 var convertOptions = getopt.Table{
@@ -106,12 +107,12 @@ func readSources(names []string, stdin io.Reader) (sources []convert.Source, err
 		s := convert.Source{Name: name}
 		if name == "-" {
 			s.Name = "standard input"
-			s.Data, err = io.ReadAll(io.LimitReader(stdin, mostSource+1))
+			s.Data, err = infile.ReadAll(stdin, mostSource)
 		} else {
 			s.Data, err = readSource(name)
 		}
-		if err == nil && len(s.Data) > mostSource {
-			err = fmt.Errorf("%s is too large for a configuration", s.Name)
+		if infile.IsTooLarge(err) {
+			err = fmt.Errorf("%s is too large for a configuration: the limit is %s", s.Name, infile.Size(mostSource))
 		}
 		if err != nil {
 			return nil, err
@@ -122,12 +123,12 @@ func readSources(names []string, stdin io.Reader) (sources []convert.Source, err
 }
 
 func readSource(name string) ([]byte, error) {
-	f, err := os.Open(name)
+	f, err := infile.Open(name, mostSource)
 	if err != nil {
 		return nil, err
 	}
 	defer func() { _ = f.Close() }()
-	return io.ReadAll(io.LimitReader(f, mostSource+1))
+	return infile.ReadAll(f, mostSource)
 }
 
 // included reads what a keepalived.conf includes: a path, or a pattern, from the directory of the file on.

@@ -17,6 +17,7 @@ import (
 	"example.org/classicha.git/heartbeatd/quorum"
 	"example.org/classicha.git/internal/getopt"
 	"example.org/classicha.git/internal/hlog"
+	"example.org/classicha.git/internal/infile"
 )
 
 // Exit codes of drbd-peer-outdater besides those that dopd gives (package outdate).
@@ -76,13 +77,13 @@ func PeerOutdater(args []string, stdout, stderr io.Writer) int {
 // is there to say it.
 func mustKnow() bool {
 	dir := envOr("HA_DIR", config.HADir)
-	b, _ := os.ReadFile(filepath.Join(dir, config.HACfName))
+	b, _ := infile.Read(filepath.Join(dir, config.HACfName), infile.Config)
 	for line := range strings.Lines(string(b)) {
 		if w := strings.Fields(line); len(w) > 1 && (strings.EqualFold(w[0], "stonith") || strings.EqualFold(w[0], "stonith_host")) {
 			return true
 		}
 	}
-	b, _ = os.ReadFile(filepath.Join(dir, config.ExtName))
+	b, _ = infile.Read(filepath.Join(dir, config.ExtName), infile.Config)
 	ext, _ := config.ParseExt(config.ExtName, b)
 	return ext.Quorum.Policy != quorum.Ignore
 }

@@ -17,6 +17,7 @@ import (
 	"example.org/classicha.git/heartbeatd/config/sysenv"
 	"example.org/classicha.git/heartbeatd/resource/systemd"
 	"example.org/classicha.git/internal/getopt"
+	"example.org/classicha.git/internal/infile"
 )
 
 var raOptions = getopt.Table{{Letter: 'h', Name: "help", Help: "this text"}}
@@ -185,7 +186,7 @@ func (a agent) describe() (write string, about []string) {
 		}
 		return a.name, about
 	case "systemd":
-		text, _ := os.ReadFile(a.path)
+		text, _ := infile.Read(a.path, infile.Config)
 		for l := range strings.Lines(string(text)) {
 			if d, ok := strings.CutPrefix(l, "Description="); ok {
 				about = []string{strings.TrimSpace(d)}

@@ -3,6 +3,7 @@ package filetext
 import (
 	"bytes"
 	"encoding/binary"
+	"fmt"
 	"strings"
 	"unicode/utf16"
 )
@@ -58,12 +59,19 @@ func (f File) Join() string {
 	return b.String()
 }
 
+// MaxLines limits the lines of a file. Each line, and each finding about it, takes far more memory than its text.
+const MaxLines = 200_000
+
 // Read takes a file apart. Any bytes give lines or the mark that says why not.
 func Read(data []byte, s Syntax) File {
 	r := &reader{syntax: s}
 	text, ok := r.decode(data)
 	if !ok {
 		return File{Marks: r.marks, Unreadable: true}
+	}
+	if max(strings.Count(text, "\n"), strings.Count(text, "\r")) > MaxLines {
+		return File{Unreadable: true, Marks: []Mark{{Text: fmt.Sprintf("is too large: the limit is %d lines", MaxLines),
+			Remedy: "check that this is the right file"}}}
 	}
 	r.lines(text)
 	r.settle()

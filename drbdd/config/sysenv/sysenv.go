@@ -17,6 +17,7 @@ import (
 	"golang.org/x/term"
 
 	"example.org/classicha.git/drbdd/config"
+	"example.org/classicha.git/internal/infile"
 	"example.org/classicha.git/internal/wording"
 )
 
@@ -76,7 +77,7 @@ func abs(name string) string {
 // it from being opened is a finding too.
 func Load(name string, stdin io.Reader, env config.Env) (*config.Config, config.Findings) {
 	if name == "-" {
-		data, err := io.ReadAll(stdin)
+		data, err := infile.ReadAll(stdin, infile.Config)
 		if err != nil {
 			return nil, cannotOpen("STDIN", err)
 		}
@@ -88,7 +89,7 @@ func Load(name string, stdin io.Reader, env config.Env) (*config.Config, config.
 		}
 		return config.Parse("STDIN", data, env)
 	}
-	data, err := os.ReadFile(name)
+	data, err := infile.Read(name, infile.Config)
 	if err != nil {
 		return nil, cannotOpen(name, err)
 	}
@@ -132,7 +133,7 @@ func glob(dir, pattern string) []string {
 	return out
 }
 
-func readFile(dir, name string) ([]byte, error) { return os.ReadFile(in(dir, name)) }
+func readFile(dir, name string) ([]byte, error) { return infile.Read(in(dir, name), infile.Config) }
 
 func realPath(dir, name string) string {
 	full := in(dir, name)

@@ -12,6 +12,7 @@ import (
 
 	"example.org/classicha.git/drbdd/metadata"
 	"example.org/classicha.git/internal/durable"
+	"example.org/classicha.git/internal/infile"
 )
 
 // Dir is where the files are.
@@ -24,7 +25,7 @@ func Path(dir string, minor int) string {
 
 // Load reads a file. Without one the error is fs.ErrNotExist; *ParseError is for one that says nothing.
 func Load(path string) (metadata.LastKnown, error) {
-	text, err := os.ReadFile(path)
+	text, err := infile.Read(path, infile.State)
 	if err != nil {
 		return metadata.LastKnown{}, err
 	}

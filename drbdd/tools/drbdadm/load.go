@@ -2,12 +2,14 @@ package drbdadm
 
 import (
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
 	"strings"
 
+	"golang.org/x/sys/unix"
+
 	"example.org/classicha.git/drbdd/config"
+	"example.org/classicha.git/internal/infile"
 	"example.org/classicha.git/internal/wording"
 )
 
@@ -24,7 +26,7 @@ func (t *tool) load() error {
 	if t.testFile != "" {
 		test, err := filepath.Abs(t.testFile)
 		if err == nil {
-			_, err = os.ReadFile(test)
+			_, err = infile.Read(test, infile.Config)
 		}
 		if err != nil {
 			return t.cannotOpen(t.testFile, err, exitExec)
@@ -65,7 +67,13 @@ func (t *tool) say(found config.Findings) {
 	if t.cmd.all != nil {
 		level = config.Note
 	}
+	warnings := 0
 	for _, f := range found {
+		if f.Level != config.Error && t.cmd.loud && f.Level >= level {
+			if warnings++; warnings > maxWarnings {
+				continue
+			}
+		}
 		switch {
 		case f.Level == config.Error, t.cmd.loud && f.Level >= level:
 			fmt.Fprint(t.err, f.Lines())
@@ -74,10 +82,16 @@ func (t *tool) say(found config.Findings) {
 			fmt.Fprint(t.err, f.Original)
 		}
 		if f.Level == config.Error && f.Stops {
-			return
+			break
 		}
 	}
+	if warnings > maxWarnings {
+		_, _ = fmt.Fprintf(t.err, "%s: and %d more warnings\n", t.prog, warnings-maxWarnings)
+	}
 }
+
+// maxWarnings is how many warnings about the configuration are printed.
+const maxWarnings = 100
 
 // aboutResources tells warnings of the original about one resource from those
 // about the file.
@@ -87,9 +101,9 @@ func aboutResources(text string) bool {
 
 func (t *tool) read(name string) ([]byte, error) {
 	if name == "-" {
-		return io.ReadAll(t.in)
+		return infile.ReadAll(t.in, infile.Config)
 	}
-	return os.ReadFile(name)
+	return infile.Read(name, infile.Config)
 }
 
 // cannotOpen is an error about a file as a whole.
@@ -110,8 +124,7 @@ func (t *tool) chooseFile() (name string, missing exit) {
 		}
 	}
 	for _, name := range t.env.ConfigFiles {
-		if f, err := os.Open(name); err == nil {
-			f.Close()
+		if unix.Access(name, unix.R_OK) == nil {
 			return name, exitInvalid
 		}
 	}

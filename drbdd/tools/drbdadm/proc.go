@@ -3,11 +3,11 @@ package drbdadm
 import (
 	"context"
 	"fmt"
-	"os"
 	"time"
 
 	"example.org/classicha.git/drbdd/control"
 	"example.org/classicha.git/drbdd/status"
+	"example.org/classicha.git/internal/infile"
 )
 
 // styles of /proc/drbd by the version whose text it is.
@@ -28,7 +28,7 @@ func (t *tool) daemonGone() bool {
 // with --style that of another version.
 func (t *tool) proc() (int, error) {
 	if t.style == "" {
-		data, err := os.ReadFile(t.env.ProcFile)
+		data, err := infile.Read(t.env.ProcFile, infile.State)
 		if err == nil && len(data) > 0 && !t.daemonGone() {
 			t.out.Write(data)
 			return 0, nil

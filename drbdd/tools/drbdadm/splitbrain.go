@@ -3,13 +3,13 @@ package drbdadm
 import (
 	"context"
 	"fmt"
-	"os"
 	"path/filepath"
 	"strings"
 	"time"
 
 	"example.org/classicha.git/drbdd/changes"
 	"example.org/classicha.git/drbdd/control"
+	"example.org/classicha.git/internal/infile"
 )
 
 // splitReport is split-brain for people. The daemon, as the kernel module, calls a
@@ -105,7 +105,7 @@ func (t *tool) listChanges() (int, error) {
 		fmt.Fprintf(t.err, "%s: split-brain: %s: %v\n", t.prog, t.listOf, err)
 		return 0, exitExec
 	}
-	f, err := os.Open(t.listOf)
+	f, err := infile.Open(t.listOf, infile.Unlimited)
 	if err != nil {
 		return bad(err)
 	}

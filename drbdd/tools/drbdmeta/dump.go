@@ -11,6 +11,7 @@ import (
 
 	"example.org/classicha.git/drbdd/metadata"
 	"example.org/classicha.git/drbdd/metadata/mdio"
+	"example.org/classicha.git/internal/infile"
 )
 
 // dumpMD prints the metadata as text, also from its last known place.
@@ -87,17 +88,24 @@ func (i *inserter) Write(p []byte) (int, error) {
 // input opens the text of a dump: the named file, or standard input. It is read
 // more than once, so a pipe is kept in a temporary file.
 func (t *tool) input() (*os.File, int) {
+	var pipe io.Reader = t.lines
 	if t.hasArg {
-		f, err := os.Open(t.arg)
-		if err != nil {
+		f, err := infile.Open(t.arg, maxDump)
+		if infile.IsRefused(err) {
+			return nil, t.fail(20, err.Error())
+		} else if err != nil {
 			return nil, t.fail(20, fmt.Sprintf("open of '%s' failed.", t.arg))
 		}
-		return f, 0
+		if info, err := f.Stat(); err == nil && (info.Mode().IsRegular() || info.IsDir()) {
+			return f, 0
+		}
+		defer func() { _ = f.Close() }()
+		pipe = f
 	}
 	f, err := os.CreateTemp("", "drbdmeta")
 	if err == nil {
 		os.Remove(f.Name())
-		_, err = io.Copy(f, t.lines)
+		err = copyDump(f, pipe)
 	}
 	if err == nil {
 		_, err = f.Seek(0, io.SeekStart)
@@ -109,6 +117,23 @@ func (t *tool) input() (*os.File, int) {
 		return nil, t.fail(10, "read the dump: "+strerror(err))
 	}
 	return f, 0
+}
+
+// maxDump limits the text of a dump. It is enough for the bitmap of a 512 TiB disk without any repeated word.
+const maxDump = 64 << 30
+
+// copyDump copies a dump up to its first syntax error, so that an endless input does not fill the disk. The caller finds
+// that error when it parses the copy.
+func copyDump(to io.Writer, from io.Reader) error {
+	from = infile.Limit(from, maxDump)
+	_, err := metadata.ParseDump(io.TeeReader(from, to), func(uint64, uint64) error { return nil })
+	if _, syntax := errors.AsType[*metadata.DumpError](err); syntax {
+		return nil
+	}
+	if err == nil {
+		_, err = io.Copy(to, from)
+	}
+	return err
 }
 
 // parseDump reads all of a dump and judges it as far as this is possible without

@@ -5,6 +5,8 @@ import (
 	"os"
 	"os/exec"
 	"time"
+
+	"example.org/classicha.git/internal/infile"
 )
 
 // Env is the machine. Run gives what a command writes to its standard output.
@@ -21,7 +23,7 @@ func System() Env { return system(timeLimit) }
 
 func system(limit time.Duration) Env {
 	return Env{
-		ReadFile: os.ReadFile,
+		ReadFile: func(path string) ([]byte, error) { return infile.Read(path, infile.State) },
 		Run: func(name string, args ...string) ([]byte, error) {
 			ctx, cancel := context.WithTimeout(context.Background(), limit)
 			defer cancel()

@@ -26,6 +26,7 @@ import (
 	"example.org/classicha.git/heartbeatd/media"
 	"example.org/classicha.git/heartbeatd/resource"
 	"example.org/classicha.git/internal/filetext"
+	"example.org/classicha.git/internal/infile"
 	"example.org/classicha.git/internal/wording"
 )
 
@@ -51,7 +52,7 @@ func Env(dir string) config.Env {
 		StonithTypes: stonithTypes,
 		StonithNames: stonithNames,
 		FenceAgent:   fenceAbility,
-		ReadFile:     os.ReadFile,
+		ReadFile:     func(path string) ([]byte, error) { return infile.Read(path, infile.Config) },
 		RealPath:     resource.RealPath,
 		CorePattern:  firstLine("/proc/sys/kernel/core_pattern"),
 		CoreUsesPID:  firstLine("/proc/sys/kernel/core_uses_pid"),
@@ -88,15 +89,16 @@ func read(dir, name string) config.File {
 	info, err := os.Stat(filepath.Join(dir, name))
 	if err == nil {
 		f.Mode = info.Mode()
-		f.Data, err = os.ReadFile(filepath.Join(dir, name))
+		f.Data, err = infile.Read(filepath.Join(dir, name), infile.Config)
 	}
+	f.Refused = infile.IsRefused(err)
 	f.Err = wording.Pathless(err) // the place is named by the finding already
 	return f
 }
 
 // hostname is uname -n, or the first line of nodeinfo (heartbeat-config 1).
 func hostname(dir string) (name string, fromFile bool) {
-	if b, err := os.ReadFile(filepath.Join(dir, config.NodeinfoName)); err == nil {
+	if b, err := infile.Read(filepath.Join(dir, config.NodeinfoName), infile.Config); err == nil {
 		if lines := filetext.Read(b, filetext.Words).Lines; len(lines) > 0 && strings.TrimSpace(lines[0].Text) != "" {
 			return strings.TrimSpace(lines[0].Text), true
 		}

@@ -13,6 +13,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/timeline"
+	"example.org/classicha.git/internal/infile"
 )
 
 const (
@@ -110,7 +111,7 @@ func (k *Keeper) run() {
 // resume finds the number that the run before has given last.
 func (k *Keeper) resume() {
 	for _, path := range []string{k.path + ".1", k.path} {
-		data, _ := os.ReadFile(path) // without a past the count begins
+		data, _ := infile.Read(path, infile.State) // without a past the count begins
 		k.torn = len(data) > 0 && data[len(data)-1] != '\n'
 		for l := range bytes.Lines(data) {
 			var e struct{ Number int }
