@@ -12,6 +12,9 @@ import (
 
 // eligible: p could run group i. Who gave it up, or had a service of it fail, is asked only when nobody else is left.
 func (k *many) eligible(p *peer, i int, awayToo bool) bool {
+	if k.n.beingFenced(p) {
+		return false
+	}
 	if p == k.n.self {
 		return k.state == resStable && k.n.allowed(p, i) && !k.n.handsOff() && k.n.here[i].state != GroupFailed && (awayToo || !k.groups[i].away && !k.n.markedAt(p, i))
 	}
@@ -355,7 +358,7 @@ func (k *many) judge(p *peer, m *message.Message) {
 	yielded := false
 	asked := k.peersOf(m.Get("hbd_asked"))
 	for i, w := range wanted {
-		if !w || k.state == resInit || !k.unowned(i, p, asked) {
+		if !w || k.state == resInit || k.n.beingFenced(p) || !k.unowned(i, p, asked) {
 			continue
 		}
 		g := &k.groups[i]
@@ -413,7 +416,7 @@ func (k *many) ask(p *peer, m *message.Message) {
 	var give []int
 	for i := range k.groups {
 		g := &k.groups[i]
-		if g.held && k.stays(i) {
+		if g.held && (k.stays(i) || k.onlyFencedTakers(i)) {
 			continue
 		}
 		if g.held && !g.busy && class&k.n.classAt(p, i) != 0 {
@@ -431,7 +434,7 @@ func (k *many) ask(p *peer, m *message.Message) {
 // forgets what kept it from running them.
 func (k *many) takeoverRequest(p *peer, m *message.Message) {
 	class, ok := ParseClass(m.Get("rsc_hold"))
-	if !ok || k.state != resStable || k.refuses() || p.inMaintenance() {
+	if !ok || k.state != resStable || k.refuses() || p.inMaintenance() || k.n.refusesTarget(p) {
 		return
 	}
 	var give []int

@@ -398,7 +398,7 @@ func (c *classic) giveUp() {
 		if !c.other.active() || c.other.inMaintenance() {
 			continue // its return sets the clock again
 		}
-		if !c.quiet() {
+		if !c.mayGive() {
 			c.giveUpAt = c.n.now.Add(giveUpDelay)
 			return
 		}

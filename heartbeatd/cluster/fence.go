@@ -57,11 +57,12 @@ func (n *Node) startFence(p *peer) {
 	}
 	s.running, p.shotAt = true, n.now
 	n.fence.lastID++
-	s.id, s.gen = n.fence.lastID, p.gen
+	s.id, s.gen, p.fencing.agent = n.fence.lastID, p.gen, n.fence.lastID
 	n.do(Fence{Node: p.name, ID: s.id})
 }
 
 func (n *Node) fenceDone(ev FenceDone) {
+	n.agentEnded(ev)
 	p := n.byName[ev.Node]
 	s := n.fence.wait[p]
 	if p == nil || s == nil || !s.running || s.id != ev.ID && n.broken != believeAnyFence {

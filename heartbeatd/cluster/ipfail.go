@@ -173,7 +173,7 @@ func (n *Node) ipfailTimers() {
 	if !ok || c.held&n.ipfail.class == HoldNone {
 		return
 	}
-	if !c.quiet() || n.ipfail.class == HoldForeign && !n.mayReturn(c.other, c.groups(HoldForeign)) {
+	if !c.mayGive() || n.ipfail.class == HoldForeign && !n.mayReturn(c.other, c.groups(HoldForeign)) {
 		n.ipfail.retryAt = n.now.Add(ipfailUnstable)
 		return
 	}

@@ -10,7 +10,7 @@ func (c *classic) together(g int) []int { return c.groups(c.classOf(g)) }
 // couldLeave: two nodes hand over whole classes.
 func (c *classic) couldLeave(g int) bool {
 	p, cl := c.other, c.classOf(g)
-	if c.held&cl == 0 || c.contested || !c.quiet() || p.inMaintenance() || c.otherHas(cl) {
+	if c.held&cl == 0 || c.contested || !c.mayGive() || p.inMaintenance() || c.otherHas(cl) {
 		return false
 	}
 	if !p.ours && c.offers[g] == p.gen {

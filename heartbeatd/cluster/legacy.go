@@ -139,6 +139,9 @@ func (l *legacy) requested(p *peer, key string) {
 		l.n.complain("asked in maintenance", "asked "+key, Warn, "%s wants group %s, which is not given away: %s", p.name, key, l.n.maintenanceText(l.n.self))
 		return
 	}
+	if l.n.here[g].state == GroupRunning && l.n.refusesTarget(p) {
+		return // it asks again
+	}
 	l.giving[g] = true
 	own := "no"
 	j := l.n.queueJob(Release, []int{g}, false, func(stuck []int) {

@@ -44,6 +44,7 @@ func (n *Node) status(p *peer, m *message.Message) {
 	}
 	p.formerSeq, p.statusSeq = p.statusSeq, seq
 	n.hearPicture(p, m)
+	n.receiveFencing(p, m)
 	if v, err := strconv.ParseUint(m.Get("dt"), 16, 40); err == nil && v > 0 {
 		p.dt = time.Duration(v) * time.Millisecond
 		if p.dt > maxAnnounced {

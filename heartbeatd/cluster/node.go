@@ -273,7 +273,7 @@ func (n *Node) Step(now time.Time, ev Event) []Action {
 	case Load:
 		n.load = ev.Text
 	case Stop:
-		n.beginShutdown()
+		n.requestStop()
 	case Reload:
 		n.beginReload()
 	case NewKeys:

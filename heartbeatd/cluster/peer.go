@@ -63,6 +63,7 @@ type peer struct {
 	stoppedAt  time.Time // when that ended
 	knowsMaint bool      // it tells whether it is in maintenance
 	refused    refusal
+	fencing    fenceTarget
 
 	res  peerResources
 	prev endedRun // the run before this one, if we knew it

@@ -85,8 +85,9 @@ func (n *Node) encode(t string, m *message.Message) Send {
 func (n *Node) sendStatus() { n.sendStatusDT(n.announcedDT()) }
 
 func (n *Node) sendStatusDT(dt time.Duration) {
-	n.send(message.New("t", "status", "st", n.self.status.String(),
-		"dt", hex(millis(dt)), "protocol", "1", extension, "1"))
+	status := message.New("t", "status", "st", n.self.status.String(), "dt", hex(millis(dt)), "protocol", "1", extension, "1")
+	n.reportFencing(status)
+	n.send(status)
 	for i, p := range n.pings {
 		info := n.cfg.Ping[i].info()
 		m := message.New("t", "NS_st", "st", "ping", "info", info, "src", p.name, "ts", hex(uint64(n.now.Unix())))

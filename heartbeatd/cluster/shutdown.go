@@ -14,7 +14,10 @@ type shutdown struct {
 	reload   bool // a restart in place waits for a quiet moment
 	stuck    bool // something could not be released
 	raisedDT bool
-	keeps    bool // maintenance: what runs goes on without us
+
+	postponed bool // a graceful stop waits for the end of a fencing (beingfenced.go)
+
+	keeps bool // maintenance: what runs goes on without us
 
 	halt      bool      // this node is cut off: it stops everything and begins anew
 	leaveBy   time.Time // it says goodbye then, whatever was agreed on
@@ -100,6 +103,7 @@ func (n *Node) released(stuck []int) {
 }
 
 func (n *Node) shutdownTimers() {
+	n.resumeStop()
 	if !n.due(n.shutdown.at) {
 		return
 	}
@@ -144,7 +148,7 @@ func (n *Node) shutdownTimers() {
 // beginReload waits until nothing moves, then executes the program again with its
 // resources running.
 func (n *Node) beginReload() {
-	if n.shutdown.phase != running {
+	if n.shutdown.phase != running || n.shutdown.postponed {
 		return
 	}
 	n.log(Info, "Heartbeat restart triggered.")

@@ -35,6 +35,7 @@ func (n *Node) View() View {
 	n.warn(&v)
 	n.viewPicture(&v)
 	n.viewSilence(&v)
+	n.viewFencing(&v)
 	v.Drift, v.Disks = n.drift(), []DiskView{}
 	v.Failures = n.failures(&v)
 	n.viewWait(&v)
@@ -122,7 +123,7 @@ func (c *classic) view(v *View) {
 		v.Warnings = append(v.Warnings, "node "+c.other.name+" was started again without having stopped: its earlier resources may still run there")
 	}
 	if c.contested {
-		v.Warnings = append(v.Warnings, "both nodes may run the same resources")
+		v.addTrouble(Trouble{Node: c.n.cfg.Node, Kind: "ownership_contested", Subject: c.other.name, Critical: true, Text: "both nodes may run the same resources"})
 	}
 	for i := range v.Nodes {
 		nv := &v.Nodes[i]

@@ -132,6 +132,7 @@ func (c *classic) refused(p *peer, own bool) bool {
 		n.log(Warn, "%s: it takes nothing over; \"hb_maint off\" there ends that", n.maintenanceText(c.other))
 	case own && (c.other == nil || !c.other.active()):
 		n.log(Warn, "No other node is active.  Standby request cancelled.")
+	case own && n.refusesTarget(c.other), !own && n.refusesTarget(n.self):
 	case s.state != standbyNot:
 		n.log(Warn, "Standby in progress- new request from %s ignored [%d seconds left]", p.name, int(s.deadline.Sub(n.now).Seconds()))
 	case c.state != resStable || !n.jobs.idle():
@@ -284,7 +285,7 @@ func (c *classic) considerFailback() {
 		return
 	}
 	// After a partition both hold everything: that is settled elsewhere, not by a hand-over.
-	if !c.quiet() || c.contested || c.other.res.holds&HoldLocal != 0 {
+	if !c.mayGive() || c.contested || c.other.res.holds&HoldLocal != 0 {
 		c.n.log(Debug, "Auto failback delayed.")
 		c.failbackAt = c.n.now.Add(time.Second)
 		return

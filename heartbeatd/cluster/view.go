@@ -64,6 +64,7 @@ type NodeView struct {
 	Reset  bool       `json:"reset,omitempty"` // it is dead and was reset some seconds ago (STONITH)
 
 	Maintenance *Maintenance `json:"maintenance,omitempty"` // hb_maint on
+	FencedBy    string       `json:"fenced_by,omitempty"`   // the node that is fencing it now
 
 	Without quorum.Right `json:"-"` // what our node may do if this one is lost; for dopd
 }

@@ -113,13 +113,7 @@ func showMaintenance(socket string, stdout, stderr io.Writer) int {
 }
 
 // refusedByMaintenance says why a hand-over comes to nothing; "": nothing is in its way, as far as known.
-func refusedByMaintenance(socket string) string {
-	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Second)
-	defer cancel()
-	v, err := ctl.View(ctx, socket)
-	if err != nil {
-		return ""
-	}
+func refusedByMaintenance(v *cluster.View) string {
 	if v.Maintenance {
 		return v.Node + " is in maintenance: it gives nothing away and takes nothing over; \"hb_maint off\" ends that"
 	}

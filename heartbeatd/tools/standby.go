@@ -1,13 +1,16 @@
 package tools
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"slices"
 	"strings"
+	"time"
 
+	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/daemon/ctl"
 	"example.org/classicha.git/heartbeatd/message"
@@ -22,7 +25,7 @@ func HbStandby(args []string, stdout, stderr io.Writer) int {
 	if !ok {
 		return 1
 	}
-	if why := refusedByMaintenance(config.ControlSocket); why != "" {
+	if why := switchoverRefusal(config.ControlSocket, false); why != "" {
 		return fail(stderr, "hb_standby", errors.New(why))
 	}
 	if class == "failback" {
@@ -50,13 +53,39 @@ func HbTakeover(args []string, stdout, stderr io.Writer) int {
 	if !ok {
 		return 1
 	}
-	if why := refusedByMaintenance(config.ControlSocket); why != "" {
+	if why := switchoverRefusal(config.ControlSocket, true); why != "" {
 		return fail(stderr, "hb_takeover", errors.New(why))
 	}
 	if err := clusterMessage(message.New("t", "hb_takeover", "rsc_hold", class)); err != nil {
 		return fail(stderr, "hb_takeover", err)
 	}
 	return 0
+}
+
+// switchoverRefusal says why the daemon would refuse a switchover, to this node or away from it. It is empty when no
+// reason is known.
+func switchoverRefusal(socket string, toThisNode bool) string {
+	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Second)
+	defer cancel()
+	v, err := ctl.View(ctx, socket)
+	if err != nil {
+		return ""
+	}
+	return cmp.Or(refusedByMaintenance(&v), refusedByFencing(&v, toThisNode))
+}
+
+// refusedByFencing refuses a switchover if every node that could get the groups is being fenced.
+func refusedByFencing(v *cluster.View, toThisNode bool) (why string) {
+	for _, n := range v.Nodes {
+		switch {
+		case n.Type == "ping" || (n.Name == v.Node) != toThisNode:
+		case n.FencedBy != "":
+			why = n.Name + " is being fenced by " + n.FencedBy + " and cannot take over; try again when the fencing has ended"
+		case n.Status == "active":
+			return ""
+		}
+	}
+	return why
 }
 
 // takeoverFromOff is hb_takeover --off NODE: a person has looked, and the lost node is off. Without quorum nobody takes

@@ -1,0 +1,155 @@
+package cluster
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"example.org/classicha.git/heartbeatd/message"
+)
+
+// This file keeps groups away from a node that is being fenced. Such a node may be heard again while the fence agent
+// is still running, and it looks healthy until it loses its power. Every switchover and failback asks beingFenced.
+
+// fieldFencing lists the nodes that the sender of a status is fencing. It is absent when there are none.
+const fieldFencing = "hbd_fencing"
+
+// abandonedFenceLimit is how long a running fence agent still counts after its result has become irrelevant, because
+// the target has restarted or maintenance mode has begun. The agent can still cut the power, but one that waits for an
+// operator may never end. It also limits how long a graceful stop waits.
+const abandonedFenceLimit = 2 * time.Minute
+
+// fenceTarget is what this node knows about the fencing of one node, and by it.
+type fenceTarget struct {
+	agent   uint64   // ID of our last Fence action for it, until its FenceDone; 0: no agent runs
+	targets []string // the nodes that it is fencing, according to its last status
+}
+
+// agentRuns reports whether a fence agent of this node may be about to cut the power of p.
+func (n *Node) agentRuns(p *peer) bool {
+	return p.fencing.agent != 0 && n.now.Sub(p.shotAt) < abandonedFenceLimit
+}
+
+// fencerOf returns the node that is fencing p, or nil. p may be this node.
+func (n *Node) fencerOf(p *peer) *peer {
+	if n.fencePending(p) || n.agentRuns(p) {
+		return n.self
+	}
+	for _, q := range n.others {
+		if q.alive() && !q.res.left && slices.Contains(q.fencing.targets, p.name) {
+			return q
+		}
+	}
+	return nil
+}
+
+// beingFenced reports whether p must not be given any group now.
+func (n *Node) beingFenced(p *peer) bool { return n.fencerOf(p) != nil }
+
+// refusesTarget is beingFenced for a request that is not repeated: it logs why the request is refused.
+func (n *Node) refusesTarget(p *peer) bool {
+	by := n.fencerOf(p)
+	if by != nil {
+		n.log(Warn, "switchover refused: %s is being fenced by %s; try again when the fencing has ended", p.name, by.name)
+	}
+	return by != nil
+}
+
+// mayGive reports whether a switchover to the peer can begin now.
+func (c *classic) mayGive() bool { return c.quiet() && !c.n.beingFenced(c.other) }
+
+// onlyFencedTakers reports whether every other node that could run group i is being fenced, and logs it.
+func (k *many) onlyFencedTakers(i int) bool {
+	var fenced *peer
+	for _, p := range k.n.others {
+		switch {
+		case k.eligible(p, i, true):
+			return false
+		case p.alive() && k.n.allowed(p, i) && k.n.beingFenced(p):
+			fenced = p
+		}
+	}
+	return fenced != nil && k.n.refusesTarget(fenced)
+}
+
+// reportFencing adds fieldFencing to a status, so that the target and third nodes know of it.
+func (n *Node) reportFencing(m *message.Message) {
+	var targets []*peer
+	for _, p := range n.others {
+		if n.fencerOf(p) == n.self {
+			targets = append(targets, p)
+		}
+	}
+	if len(targets) > 0 {
+		m.Set(fieldFencing, names(targets))
+	}
+}
+
+// receiveFencing reads fieldFencing from the newest status of p.
+func (n *Node) receiveFencing(p *peer, m *message.Message) {
+	if p.proved {
+		p.fencing.targets = strings.Fields(m.Get(fieldFencing))
+	}
+}
+
+// fencedTaker returns a node that would take over after a graceful stop of this node and then lose its power.
+func (n *Node) fencedTaker() *peer {
+	if n.handsOff() || !n.runsSomething() {
+		return nil
+	}
+	for _, p := range n.others {
+		if p.alive() && n.agentRuns(p) {
+			return p
+		}
+	}
+	return nil
+}
+
+// requestStop begins a graceful stop, or postpones it until the fencing of a live peer has ended.
+func (n *Node) requestStop() {
+	p := n.fencedTaker()
+	if p == nil || n.shutdown.phase != running {
+		n.shutdown.postponed = false
+		n.beginShutdown()
+		return
+	}
+	if !n.shutdown.postponed {
+		n.log(Warn, "shutdown delayed: %s is being fenced and must not take over; the groups keep running until the fencing has ended", p.name)
+	}
+	n.shutdown.postponed, n.shutdown.reload, n.shutdown.at = true, false, time.Time{}
+}
+
+// resumeStop begins a postponed stop as soon as that is possible.
+func (n *Node) resumeStop() {
+	if n.shutdown.postponed {
+		n.requestStop()
+	}
+}
+
+// agentEnded notes the end of a fence agent, even if its result is no longer needed.
+func (n *Node) agentEnded(ev FenceDone) {
+	if p := n.byName[ev.Node]; p != nil && p.fencing.agent == ev.ID {
+		p.fencing.agent = 0
+		n.resumeStop() // first, so that no failover begins on a node that is about to stop
+	}
+}
+
+// viewFencing marks the nodes that are being fenced. The fencing node itself has a warning from pendingReset.
+func (n *Node) viewFencing(v *View) {
+	for i, p := range n.peers {
+		by := n.fencerOf(p)
+		if by == nil {
+			continue
+		}
+		v.Nodes[i].FencedBy = by.name
+		if p.alive() && !n.fencePending(p) {
+			v.addTrouble(Trouble{Node: p.name, Kind: "node_being_fenced", Subject: p.name,
+				Text: p.name + " is being fenced by " + by.name + ": it gets no groups until the fencing has ended"})
+		}
+	}
+}
+
+// addTrouble shows a problem on this node only.
+func (v *View) addTrouble(t Trouble) {
+	v.Troubles, v.Warnings = append(v.Troubles, t), append(v.Warnings, t.Text)
+}
