@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/daemon/state"
 	"example.org/classicha.git/internal/hlog"
 	"example.org/classicha.git/internal/release"
 )
@@ -78,9 +79,9 @@ func (d *Daemon) perform(actions []cluster.Action) {
 		case cluster.Remember:
 			d.remember(a)
 		case cluster.RememberLeft:
-			d.keep(&d.maint.left, d.paths.left(), "which nodes were stopped in maintenance", a.List)
+			d.keep(d.paths.left(), "which nodes were stopped in maintenance", a.List)
 		case cluster.RememberPromises:
-			d.keep(&d.promises, d.paths.promises(), "what the other nodes do without quorum", a.Of)
+			d.keep(d.paths.promises(), "what the other nodes do without quorum", a.Of)
 		case cluster.MaintainDone:
 			d.maint.asked.tell(a.ID, a)
 		case cluster.CommUp:
@@ -93,7 +94,7 @@ func (d *Daemon) perform(actions []cluster.Action) {
 			d.quorumTaken()
 		case cluster.Exit:
 			if a.Left == nil {
-				_ = os.Remove(d.paths.lines()) // after a stop those of haext.cf count
+				d.discard(state.SmallFile(d.paths.lines())) // after a stop those of haext.cf count
 			}
 			d.ending = &ending{code: a.Code, left: a.Left}
 		case cluster.Reexec:

@@ -46,6 +46,7 @@ type Daemon struct {
 	opt   options
 	conf  *config.Config
 	log   *hlog.Logger
+	often *hlog.Limiter // for errors that repeat
 
 	inbox chan cluster.Event // what happened
 	calls chan func()        // what the loop shall do itself, such as handing out a View
@@ -84,9 +85,8 @@ type Daemon struct {
 
 	testing atomic.Pointer[state.TestOptions] // packets that are lost on purpose; nil: none
 
-	memory   memory
-	maint    maintenance
-	promises keptFile
+	memory memory
+	maint  maintenance
 
 	// loop
 	node       *cluster.Node

@@ -10,6 +10,7 @@ import (
 	"example.org/classicha.git/heartbeatd/daemon/state"
 	"example.org/classicha.git/internal/hlog"
 
+	"example.org/classicha.git/internal/writer"
 	"golang.org/x/sys/unix"
 )
 
@@ -46,6 +47,7 @@ func (d *Daemon) finish() {
 		d.runner.Close()
 	}
 	d.record.Close()
+	writer.Settle(hlogFlush)
 	d.closeMedia()
 	if d.stopTimer != nil {
 		d.stopTimer.Stop()
@@ -72,6 +74,7 @@ func (d *Daemon) execAgain(args []string, s cluster.Saved) int {
 		d.log.Errorf("%v", err)
 	}
 	d.log.Flush(hlogFlush)
+	writer.Abandon(hlogFlush)
 	argv := append(slices.Clone(os.Args[:len(os.Args)-len(args)]), d.opt.again(s.Held.String())...)
 	err := unix.Exec(executable(), argv, os.Environ())
 	d.log.Log(hlog.Crit, fmt.Sprintf("cannot execute %s again: %v", executable(), err))

@@ -5,53 +5,64 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
-	"sync"
 
 	"example.org/classicha.git/heartbeatd/daemon/state"
+	"example.org/classicha.git/heartbeatd/fencer"
+	"example.org/classicha.git/internal/durable"
+	"example.org/classicha.git/internal/hlog"
+	"example.org/classicha.git/internal/writer"
 )
 
 func (p Paths) left() string     { return filepath.Join(p.State, "hb_left") }
 func (p Paths) promises() string { return filepath.Join(p.State, "hb_promises") }
 
-// keptFile orders the writes of something that the core knows of other nodes, and that its next run has to know.
-type keptFile struct {
-	version int        // the loop's
-	mu      sync.Mutex // guards the file and written
-	written int
+// reserveState preallocates the state files, so that they can be written when the disk has filled up.
+func (d *Daemon) reserveState() {
+	p := d.paths
+	writer.Reserve(
+		state.SmallFile(p.mind()), state.SmallFile(p.lines()), state.SmallFile(p.peers()),
+		state.JSONFile(p.left()), state.JSONFile(p.promises()), state.JSONFile(p.maintenance()),
+		state.JSONFile(filepath.Join(p.State, fencer.FileName)),
+	)
 }
 
-// keep writes a value as JSON. The loop does not wait for it.
-func (d *Daemon) keep(f *keptFile, path, what string, value any) {
-	d.writeBehind(f, what, func() error {
-		b, err := json.Marshal(value)
-		if err != nil {
-			return err
-		}
-		return state.WriteDurably(path, append(b, '\n'), 0o600)
-	})
+// keep writes a value as JSON, as persist does.
+func (d *Daemon) keep(path, what string, value any) {
+	b, err := json.Marshal(value)
+	if err != nil {
+		d.log.Errorf("%s cannot be encoded: %v", what, err)
+		return
+	}
+	d.persist(state.JSONFile(path), what, append(b, '\n'))
 }
 
-// writeBehind runs write outside of the loop, unless a later one for the same file was faster.
-func (d *Daemon) writeBehind(f *keptFile, what string, write func() error) {
-	f.version++
-	version := f.version
+// persist writes a state file in the background. If the disk is sick, the content stays in memory, also across a restart
+// in place, and is written when the disk has recovered.
+func (d *Daemon) persist(f durable.File, what string, data []byte) {
+	d.logUnsaved(what, writer.Keep(writer.Request{Op: writer.OpWrite, File: f, Data: data}))
+}
+
+// discard removes a state file in the same way.
+func (d *Daemon) discard(f durable.File) {
+	d.logUnsaved("the removal of "+f.Path, writer.Keep(writer.Request{Op: writer.OpRemove, File: f}))
+}
+
+func (d *Daemon) logUnsaved(what string, result <-chan error) {
 	d.spawn(func() {
-		f.mu.Lock()
-		defer f.mu.Unlock()
-		if version < f.written {
-			return
-		}
-		f.written = version
-		if err := write(); err != nil {
-			d.log.Warnf("%s cannot be kept: %v", what, err)
+		select {
+		case err := <-result:
+			if err != nil && !errors.Is(err, writer.ErrReplaced) {
+				d.often.Log(what, hlog.Warn, what+" cannot be kept: "+err.Error())
+			}
+		case <-d.done:
 		}
 	})
 }
 
-// recall reads it back.
+// recall reads back what keep has written.
 func recall[T any](d *Daemon, path string) (none T) {
 	var value T
-	b, err := os.ReadFile(path)
+	b, err := writer.ReadFile(path)
 	if err == nil {
 		err = json.Unmarshal(b, &value)
 	}

@@ -10,6 +10,7 @@ import (
 	"example.org/classicha.git/heartbeatd/resource"
 	"example.org/classicha.git/internal/hlog"
 
+	"example.org/classicha.git/internal/writer"
 	"golang.org/x/sys/unix"
 )
 
@@ -94,18 +95,10 @@ func (d *Daemon) logScript(l resource.Line) {
 	d.log.Script(hlog.ScriptTag(l.Entity, "", os.Getpid()), l.String())
 }
 
-// appendFile is the debug file as a place for what scripts print. It is opened for each
-// write, which is rare, so that rotation needs no care.
-type appendFile string
-
-func (a appendFile) Write(p []byte) (int, error) {
-	if a == "" || len(p) == 0 {
-		return len(p), nil
+// scriptOutput is the debug file as a place for what scripts print.
+func scriptOutput(debugFile string) io.Writer {
+	if debugFile == "" {
+		return io.Discard
 	}
-	f, err := os.OpenFile(string(a), os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o644)
-	if err != nil {
-		return 0, err
-	}
-	defer f.Close()
-	return f.Write(p)
+	return &writer.Log{Path: debugFile, Mode: 0o644}
 }

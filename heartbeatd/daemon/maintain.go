@@ -18,7 +18,6 @@ func (p Paths) maintenance() string { return filepath.Join(p.State, "hb_maintena
 type maintenance struct {
 	asked askers[uint64, cluster.MaintainDone] // the loop's
 	mu    sync.Mutex                           // one command at a time, and its file
-	left  keptFile
 }
 
 // maintain answers the request of hb_maint: on [REASON...], off. What it answers is on the disk.

@@ -15,6 +15,8 @@ import (
 	"example.org/classicha.git/heartbeatd/quorum"
 	"example.org/classicha.git/heartbeatd/witness"
 
+	"example.org/classicha.git/internal/hlog"
+	"example.org/classicha.git/internal/writer"
 	"golang.org/x/sys/unix"
 )
 
@@ -31,7 +33,7 @@ func (d *Daemon) startQuorum(core *cluster.Config) error {
 		d.quorum = d.conf.Ext.Quorum
 	}
 	if core.Quorum.Policy != quorum.Ignore {
-		b, err := os.ReadFile(d.paths.mind())
+		b, err := writer.ReadFile(d.paths.mind())
 		switch mind, ok := quorum.ParseMind(string(b)); {
 		case errors.Is(err, fs.ErrNotExist):
 		case err != nil:
@@ -48,7 +50,7 @@ func (d *Daemon) startQuorum(core *cluster.Config) error {
 
 // linesBefore are the lines that held in the run before this one. After a stop of heartbeat those of haext.cf count at once.
 func (d *Daemon) linesBefore() config.QuorumLines {
-	b, err := os.ReadFile(d.paths.lines())
+	b, err := writer.ReadFile(d.paths.lines())
 	if errors.Is(err, fs.ErrNotExist) {
 		if d.opt.restart {
 			return config.QuorumLines{} // ignore is not kept
@@ -85,14 +87,12 @@ func (d *Daemon) useQuorum() (err error) {
 			d.confirmed.Close()
 			d.confirmed = nil
 		}
-		for _, name := range []string{d.paths.lines(), d.paths.mind(), d.paths.confirmed()} {
-			_ = os.Remove(name)
-		}
+		d.discard(state.SmallFile(d.paths.lines()))
+		d.discard(state.SmallFile(d.paths.mind()))
+		_ = os.Remove(d.paths.confirmed())
 		return nil
 	}
-	if err := state.WriteDurably(d.paths.lines(), []byte(q.String()), 0o644); err != nil {
-		return err
-	}
+	d.persist(state.SmallFile(d.paths.lines()), "the no_quorum settings in force", []byte(q.String()))
 	if text := d.unguarded(); text != "" {
 		d.log.Warnf("%s", text)
 	}
@@ -127,9 +127,9 @@ func (d *Daemon) unguarded() string {
 // keepMind writes the word behind the loop's back. The core has one written at a time.
 func (d *Daemon) keepMind(a cluster.KeepMind) {
 	d.spawn(func() {
-		err := state.WriteDurably(d.paths.mind(), []byte(a.Mind.String()+"\n"), 0o644)
+		err := writer.Write(state.SmallFile(d.paths.mind()), []byte(a.Mind.String()+"\n"))
 		if err != nil {
-			d.log.Errorf("%v", err)
+			d.often.Log("hb_quorum", hlog.Error, err.Error())
 		}
 		d.post(cluster.MindKept{ID: a.ID, OK: err == nil})
 	})

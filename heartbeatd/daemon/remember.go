@@ -14,7 +14,6 @@ func (p Paths) peers() string { return filepath.Join(p.State, "hb_peers") }
 // disk: what is lost with the power a moment later was of no use yet.
 type memory struct {
 	known map[string]uint64 // the loop's
-	file  keptFile
 }
 
 // load reads what earlier runs knew of the configured nodes.
@@ -39,6 +38,5 @@ func (d *Daemon) remember(a cluster.Remember) {
 		m.known = map[string]uint64{}
 	}
 	m.known[a.Node] = a.Generation
-	known := maps.Clone(m.known)
-	d.writeBehind(&m.file, "the generations of the other nodes", func() error { return state.WritePeers(d.paths.peers(), known) })
+	d.persist(state.SmallFile(d.paths.peers()), "the generations of the other nodes", state.FormatPeers(m.known))
 }

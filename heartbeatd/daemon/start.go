@@ -30,6 +30,7 @@ import (
 	"example.org/classicha.git/internal/hlog"
 
 	"example.org/classicha.git/internal/proc"
+	"example.org/classicha.git/internal/writer"
 	"golang.org/x/sys/unix"
 )
 
@@ -54,10 +55,15 @@ func run(p Paths, o options, args []string) int {
 	// Executed through /proc/self/exe we would be listed as "exe": ps, pidof and killall
 	// shall find the name they know.
 	_ = os.WriteFile("/proc/self/comm", []byte("heartbeat"), 0)
+	writerErr := writer.Start(rt.Starter{}.Start)
+	defer writer.Abandon(hlogFlush)
 	log := hlog.New(hlog.Options{Entity: "heartbeat"}, logConfig(l.Config, os.Stderr))
 	defer log.Close()
 	log.SetDebug(l.HA.Log.Debug + o.debug)
 	logStart(log, os.Stderr, lines)
+	if writerErr != nil {
+		log.Warnf("%v; a file system that hangs can block a reload", writerErr)
+	}
 	if o.dump {
 		dumpConfig(log, l.Config)
 	}
@@ -105,7 +111,7 @@ func run(p Paths, o options, args []string) int {
 
 func newDaemon(p Paths, o options, l loaded, log *hlog.Logger) *Daemon {
 	d := &Daemon{
-		paths: p, opt: o, conf: l.Config, stamps: l.stamps, log: log,
+		paths: p, opt: o, conf: l.Config, stamps: l.stamps, log: log, often: hlog.NewLimiter(log, repeatErrorsEvery),
 		inbox: make(chan cluster.Event, inboxSize), calls: make(chan func(), callsSize), done: make(chan struct{}),
 		answers: askers[string, cluster.Answer]{}, hands: askers[uint64, cluster.ByHandDone]{},
 		cleanups: askers[uint64, cluster.CleanupDone]{}, linkResets: askers[uint64, cluster.LinksReset]{}, newMedium: media.New,
@@ -134,6 +140,7 @@ func (d *Daemon) start(sched rt.Status) error {
 	if err := state.MakeDirs(p.State, p.Run, ids); err != nil {
 		return err
 	}
+	d.reserveState()
 	d.record = record.Open(p.record(), ha.Node, d.log.Warnf)
 	if !d.opt.restart {
 		d.record.Note("heartbeat", config.Starting) // logged before there was a place for it
@@ -202,6 +209,7 @@ func (d *Daemon) start(sched rt.Status) error {
 		d.spawn(d.awaitNetwork)
 	}
 	d.watchConf()
+	d.watchDirectories()
 	d.serveMetrics()
 	if len(ha.Stonith) > 0 {
 		d.spawn(func() { d.fencer.Watch(d.ctx) })
@@ -268,7 +276,7 @@ func (d *Daemon) startScripts() error {
 	env, ext := append(childEnv(d.conf, d.paths), "HA_NOARCHBIN="+d.commandsDir()), extOf(d.conf)
 	o := resource.Options{
 		HaDir: d.paths.Conf, Node: d.conf.HA.Node, Env: env,
-		Log: d.logScript, Debug: appendFile(d.conf.HA.Log.DebugFile),
+		Log: d.logScript, Debug: scriptOutput(d.conf.HA.Log.DebugFile),
 		StartTimeout: ext.StartTimeout, StopTimeout: ext.StopTimeout, FenceTimeout: ext.StonithTime,
 		Emergency: d.emergency.Act, Start: d.starter.Start,
 	}

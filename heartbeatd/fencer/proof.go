@@ -16,6 +16,7 @@ import (
 	"example.org/classicha.git/heartbeatd/daemon/state"
 	"example.org/classicha.git/heartbeatd/fence"
 	"example.org/classicha.git/heartbeatd/resource"
+	"example.org/classicha.git/internal/writer"
 )
 
 // FileName is the file, below the directory of the daemon's state.
@@ -62,6 +63,9 @@ const maxProofs = 1 << 20
 
 // read is nil for a file that is missing or damaged: then nothing is proven.
 func read(path string) (proofs map[string]proof) {
+	if b, pending, _ := writer.Pending(path); pending {
+		return parse(b)
+	}
 	if i, err := os.Stat(path); err != nil || i.Size() > maxProofs {
 		return nil
 	}
@@ -95,7 +99,7 @@ func (f *Fencer) change(edit func(proofs map[string]proof)) {
 	if f.file != "" {
 		b, err := json.MarshalIndent(known, "", " ")
 		if err == nil {
-			err = state.WriteDurably(f.file, append(b, '\n'), 0o600)
+			err = writer.KeepAndWait(writer.Request{Op: writer.OpWrite, File: state.JSONFile(f.file), Data: append(b, '\n')})
 		}
 		if err != nil {
 			f.log.Warnf("what is known of the STONITH devices cannot be kept: %v", err)

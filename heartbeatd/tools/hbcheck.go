@@ -80,6 +80,9 @@ func HbCheck(args []string, at CheckPlaces, stdin io.Reader, stdout, stderr io.W
 		state = at.State // what is known of devices is that of the configuration in use
 	}
 	more := []Finder{Fencing(state, filepath.Join(at.Run, "ctl"), ask)}
+	if state != "" {
+		more = append(more, writableDirs(at.State, at.Run))
+	}
 	if len(peers) > 0 {
 		more = append(more, Peers(dir, peers, ask, isPerson(stdin)))
 	}

@@ -91,11 +91,11 @@ func TestFileModeAndOwner(t *testing.T) {
 		t.Errorf("mode %v, want 0644", st.Mode())
 	}
 	own := lookupOwner("hacluster")
-	if os.Getuid() != 0 || own.uid < 0 {
+	if os.Getuid() != 0 || own == nil {
 		t.Skip("needs root and the user hacluster")
 	}
-	if uid, gid := ownerOf(st); uid != own.uid || gid != own.gid {
-		t.Errorf("file belongs to %d:%d, want hacluster's %d:%d (heartbeat-behaviour 1.1)", uid, gid, own.uid, own.gid)
+	if uid, gid := ownerOf(st); uid != own.UID || gid != own.GID {
+		t.Errorf("file belongs to %d:%d, want hacluster's %d:%d (heartbeat-behaviour 1.1)", uid, gid, own.UID, own.GID)
 	}
 }
 

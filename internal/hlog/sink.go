@@ -92,13 +92,13 @@ func newSinks(c Config) []*sink {
 	own := lookupOwner(c.Owner)
 	var out []*sink
 	if c.Stderr != nil {
-		out = append(out, newSink("standard error", stderrStyle(c), stream{c.Stderr}, everything))
+		out = append(out, newSink("standard error", stderrStyle(c), standardError(c.Stderr), everything))
 	}
 	if isFile(c.DebugFile) {
-		out = append(out, newSink(c.DebugFile, debugFileStyle(c), &file{path: c.DebugFile, own: own}, everything))
+		out = append(out, newSink(c.DebugFile, debugFileStyle(c), newFile(c.DebugFile, own), everything))
 	}
 	if isFile(c.LogFile) && c.LogFile != c.DebugFile {
-		out = append(out, newSink(c.LogFile, logFileStyle(c), &file{path: c.LogFile, own: own}, noDebug))
+		out = append(out, newSink(c.LogFile, logFileStyle(c), newFile(c.LogFile, own), noDebug))
 	}
 	if c.Facility != NoFacility {
 		path := cmp.Or(c.SyslogSocket, "/dev/log")

@@ -7,13 +7,12 @@ package record
 import (
 	"bytes"
 	"encoding/json"
-	"errors"
-	"os"
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/timeline"
 	"example.org/classicha.git/internal/infile"
+	"example.org/classicha.git/internal/writer"
 )
 
 const (
@@ -32,6 +31,7 @@ type Keeper struct {
 
 	// owned by run
 	path, host string
+	file       *writer.Log
 	warn       func(format string, args ...any)
 	number     int  // of the last cause
 	reasons    int  // how many may still follow it
@@ -48,6 +48,7 @@ type line struct {
 // Open goes on with the record at path. warn hears once of each time in which it cannot be written.
 func Open(path, host string, warn func(format string, args ...any)) *Keeper {
 	k := &Keeper{lines: make(chan line, maxWaiting), end: make(chan struct{}), done: make(chan struct{}), path: path, host: host, warn: warn}
+	k.file = &writer.Log{Path: path, Mode: 0o600, RotateAt: maxSize} // arguments of scripts may be secret
 	go k.run()
 	return k
 }
@@ -152,15 +153,6 @@ func (k *Keeper) write(e timeline.Entry) error {
 	if k.torn {
 		data = append([]byte{'\n'}, data...)
 	}
-	if st, err := os.Stat(k.path); err == nil && st.Size() >= maxSize {
-		if err := os.Rename(k.path, k.path+".1"); err != nil {
-			return err
-		}
-	}
-	f, err := os.OpenFile(k.path, os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o600) // arguments of scripts may be secret
-	if err != nil {
-		return err
-	}
-	_, err = f.Write(append(data, '\n'))
-	return errors.Join(err, f.Close())
+	_, err = k.file.Write(append(data, '\n'))
+	return err
 }

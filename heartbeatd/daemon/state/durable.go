@@ -9,7 +9,8 @@ import (
 )
 
 // WriteDurably replaces path by data: after a crash at any moment the file has
-// its old or its new content, and after the return it has the new one.
+// its old or its new content, and after the return it has the new one. It needs free disk
+// space and may hang, so it is for commands. Daemons use package writer.
 func WriteDurably(path string, data []byte, mode os.FileMode) error {
 	dir := filepath.Dir(path)
 	tmp, err := os.CreateTemp(dir, "."+filepath.Base(path)+".")

@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"example.org/classicha.git/internal/writer"
 )
 
 // generationWidth is the width of the number in hb_generation; with the
@@ -29,7 +31,7 @@ func NextGeneration(path string, now time.Time) (gen uint64, warning string, err
 		warning = fmt.Sprintf("No Previous generation - starting at %d", gen)
 	}
 	line := fmt.Sprintf("%*d\n", generationWidth, gen)
-	if err := WriteDurably(path, []byte(line), 0o644); err != nil {
+	if err := writer.Write(SmallFile(path), []byte(line)); err != nil {
 		return 0, "", err
 	}
 	return gen, warning, nil
@@ -43,7 +45,7 @@ func TimeGeneration(path string, now time.Time) uint64 {
 	if last, ok := readGeneration(path); ok && last >= gen {
 		gen = last + 1
 	}
-	_ = WriteDurably(path, fmt.Appendf(nil, "%*d\n", generationWidth, gen), 0o644)
+	_ = writer.Write(SmallFile(path), fmt.Appendf(nil, "%*d\n", generationWidth, gen))
 	return gen
 }
 
@@ -69,6 +71,9 @@ func parseGeneration(b []byte) (uint64, bool) {
 
 // readSmall reads at most max bytes; a larger file is an error.
 func readSmall(path string, max int64) ([]byte, error) {
+	if data, pending, err := writer.Pending(path); pending {
+		return data, err
+	}
 	st, err := os.Stat(path)
 	if err != nil {
 		return nil, err

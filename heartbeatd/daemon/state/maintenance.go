@@ -5,10 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
 	"time"
 
-	"example.org/classicha.git/internal/durable"
+	"example.org/classicha.git/internal/writer"
 )
 
 // Maintenance is hb_maint on: it outlives the daemon and the machine's boots.
@@ -47,10 +46,7 @@ func ReadMaintenance(path string) (m Maintenance, err error) {
 // WriteMaintenance replaces the file, or removes it if it is over.
 func WriteMaintenance(path string, m Maintenance) error {
 	if m.Since.IsZero() {
-		if err := os.Remove(path); err != nil && !errors.Is(err, os.ErrNotExist) {
-			return err
-		}
-		return durable.SyncDir(filepath.Dir(path))
+		return writer.KeepAndWait(writer.Request{Op: writer.OpRemove, File: JSONFile(path)})
 	}
 	if m.Left != nil {
 		m.Left.PID, m.Left.Boot = os.Getpid(), bootID()
@@ -59,5 +55,5 @@ func WriteMaintenance(path string, m Maintenance) error {
 	if err != nil {
 		return err
 	}
-	return WriteDurably(path, append(b, '\n'), 0o600)
+	return writer.KeepAndWait(writer.Request{Op: writer.OpWrite, File: JSONFile(path), Data: append(b, '\n')})
 }

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"example.org/classicha.git/internal/writer"
 )
 
 // maxPeersFile bounds what is read of hb_peers.
@@ -38,9 +40,14 @@ func ParsePeers(data []byte) map[string]uint64 {
 
 // WritePeers replaces the file durably.
 func WritePeers(path string, known map[string]uint64) error {
+	return writer.Write(SmallFile(path), FormatPeers(known))
+}
+
+// FormatPeers returns the content of the file.
+func FormatPeers(known map[string]uint64) []byte {
 	var b []byte
 	for _, name := range slices.Sorted(maps.Keys(known)) {
 		b = fmt.Appendf(b, "%s %d\n", name, known[name])
 	}
-	return WriteDurably(path, b, 0o644)
+	return b
 }

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"crypto/rand"
 	"encoding/hex"
+
+	"example.org/classicha.git/internal/writer"
 )
 
 // uuidSize is the size of hb_uuid: the raw bytes, nothing else.
@@ -22,7 +24,7 @@ func UUID(path string) (id [uuidSize]byte, made bool, err error) {
 	rand.Read(id[:])          // never fails
 	id[6] = id[6]&0x0f | 0x40 // version 4 and variant as libuuid makes them
 	id[8] = id[8]&0x3f | 0x80
-	if err := WriteDurably(path, id[:], 0o644); err != nil {
+	if err := writer.Write(SmallFile(path), id[:]); err != nil {
 		return id, false, err
 	}
 	return id, true, nil

@@ -1,0 +1,35 @@
+package daemon
+
+import (
+	"time"
+
+	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/daemon/state"
+	"example.org/classicha.git/internal/writer"
+)
+
+// repeatErrorsEvery is how often an error that persists is logged again.
+const repeatErrorsEvery = 10 * time.Minute
+
+// watchDirectories reports a state or run directory that cannot be written, before a failover needs it.
+func (d *Daemon) watchDirectories() {
+	for _, dir := range []string{d.paths.State, d.paths.Run} {
+		d.spawn(func() {
+			writer.Watch(d.ctx, dir, func(err error) { d.directoryTried(dir, err) })
+		})
+	}
+}
+
+func (d *Daemon) directoryTried(dir string, err error) {
+	report := cluster.HostTroubles{Source: "directory " + dir}
+	if err == nil {
+		d.log.Infof("%s can be written again", dir)
+		d.reserveState()
+	} else {
+		cause, remedy := state.Unwritable(err)
+		text := d.conf.HA.Node + " cannot write to " + dir + ": " + cause + "; " + remedy
+		d.log.Warnf("%s", text)
+		report.List = []cluster.Trouble{{Kind: "state_unwritable", Subject: dir, Text: text}}
+	}
+	d.post(report)
+}

@@ -1,0 +1,59 @@
+package writer
+
+import (
+	"encoding/json"
+	"errors"
+	"io"
+	"io/fs"
+	"os"
+	"os/signal"
+	"sync"
+	"syscall"
+)
+
+// processName is the name under which a program serves as the writer process.
+const processName = "ha-writer"
+
+// The writer process branches off here, so that it works in every program that links this package and never runs the
+// program's main function.
+func init() {
+	if len(os.Args) != 1 || os.Args[0] != processName {
+		return
+	}
+	_ = os.WriteFile("/proc/self/comm", []byte(processName), 0)
+	// It must outlive the daemon when a whole service or session is signalled, or the daemon's last writes are lost.
+	signal.Ignore(syscall.SIGTERM, syscall.SIGINT, syscall.SIGHUP, syscall.SIGPIPE)
+	serve(os.Stdin)
+	syscall.Exit(0)
+}
+
+// serve carries out requests until the daemon closes the connection, and then finishes the queued log lines.
+func serve(conn io.ReadWriter) {
+	qs := queues{shared: true, stderr: os.Stderr}
+	var replying sync.Mutex
+	dec, enc := json.NewDecoder(conn), json.NewEncoder(conn)
+	for {
+		var r numbered
+		if dec.Decode(&r) != nil {
+			break
+		}
+		qs.submit(r.Request, func(err error) {
+			replying.Lock()
+			defer replying.Unlock()
+			_ = enc.Encode(replyTo(r.ID, err)) // the daemon may have ended
+		})
+	}
+	qs.orphaned.Store(true)
+	qs.busy.Wait()
+}
+
+func replyTo(id uint64, err error) reply {
+	r := reply{ID: id}
+	if pe, ok := errors.AsType[*fs.PathError](err); ok {
+		r.Op, err = pe.Op, pe.Err
+	}
+	if err != nil && !errors.As(err, &r.Errno) {
+		r.Text = err.Error()
+	}
+	return r
+}

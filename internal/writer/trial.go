@@ -1,0 +1,102 @@
+package writer
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"syscall"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"example.org/classicha.git/internal/durable"
+)
+
+const (
+	// trialEvery is the interval of the quick trial, which writes nothing.
+	trialEvery = time.Second
+	// writeEvery is the interval of the trial write while the quick trial finds nothing. It is longer to spare flash memory.
+	writeEvery = 30 * time.Second
+	// lowSpace is the number of free bytes below which the quick trial also writes.
+	lowSpace = 1 << 20
+
+	trialName = ".trial"
+)
+
+// Try creates, syncs and removes a small file in dir. It returns the cause of a failure without a path: a syscall.Errno
+// such as ENOSPC or EROFS, or ErrHangs after Timeout.
+func Try(ctx context.Context, dir string) error { return try(ctx, opTrial, dir) }
+
+func try(ctx context.Context, op Op, dir string) error {
+	ctx, cancel := context.WithTimeout(ctx, Timeout)
+	defer cancel()
+	err := Do(ctx, Request{Op: op, File: durable.File{Path: filepath.Join(dir, trialName)}})
+	if pe, ok := errors.AsType[*fs.PathError](err); ok {
+		return pe.Err
+	}
+	if errors.Is(err, ErrHangs) {
+		return ErrHangs
+	}
+	return err
+}
+
+// Watch tries dir periodically until ctx ends. It calls report with the result of Try whenever that changes, so with nil
+// when the directory has recovered. It also repeats the unsaved requests of Keep.
+func Watch(ctx context.Context, dir string, report func(error)) {
+	tick := time.NewTicker(trialEvery)
+	defer tick.Stop()
+	var last error
+	var written time.Time
+	for {
+		op := opQuickTry
+		if last != nil || time.Since(written) >= writeEvery {
+			op, written = opTrial, time.Now()
+		}
+		err := try(ctx, op, dir)
+		if ctx.Err() != nil {
+			return
+		}
+		if (err == nil) != (last == nil) || err != nil && err.Error() != last.Error() {
+			report(err)
+		}
+		last = err
+		if err == nil {
+			retry()
+		}
+		select {
+		case <-tick.C:
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+func trialWrite(path string) error {
+	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_TRUNC|syscall.O_NOFOLLOW|syscall.O_NONBLOCK, 0o600)
+	if err != nil {
+		return err
+	}
+	_ = os.Remove(path)
+	if _, err = f.Write(make([]byte, os.Getpagesize())); err == nil {
+		err = f.Sync()
+	}
+	return errors.Join(err, f.Close())
+}
+
+// quickTrial removes a file that does not exist. The kernel first asks for write access to the file system, so the call
+// fails on a read-only one and hangs on a frozen one.
+func quickTrial(path string) error {
+	if err := unix.Unlink(path); err != nil && !errors.Is(err, unix.ENOENT) {
+		return err
+	}
+	var st unix.Statfs_t
+	if err := unix.Statfs(filepath.Dir(path), &st); err != nil {
+		return err
+	}
+	if st.Blocks > 0 && st.Bavail*uint64(st.Bsize) < lowSpace || st.Files > 0 && st.Ffree == 0 {
+		return trialWrite(path)
+	}
+	return nil
+}
