@@ -26,6 +26,19 @@ type party struct {
 	baton  quorum.Baton // at a witness that always answers
 	asks   []quorum.Asker
 	resets int
+
+	witnessRun  string // changes when the witness restarts
+	witnessDisk string
+	noWitness   [3]bool // the node does not reach it
+	disks       [3]partyDisk
+	emergencies int
+}
+
+// partyDisk is the hb_quorum of a node.
+type partyDisk struct {
+	mind         quorum.Mind
+	unwritten    *Unwritten
+	fails, hangs bool
 }
 
 func newParty(t *testing.T, nodes int, change func(c *Config)) *party {
@@ -48,6 +61,10 @@ func (w *party) boot(i int, s Saved) {
 	c.UUID[0] = byte(i + 1)
 	w.boots++
 	c.Generation += w.boots
+	if s.Confirmed.IsZero() { // not a restart in place
+		w.disks[i].unwritten = nil
+	}
+	c.Quorum.Mind, c.Quorum.Unwritten = w.disks[i].mind, w.disks[i].unwritten
 	w.nodes[i] = New(c, w.boots, s)
 	w.asks[i] = quorum.Asker{Node: c.Node, Run: c.Generation}
 }
@@ -90,16 +107,29 @@ func (w *party) step(i int, ev Event) {
 			if w.resets++; w.resets < 20 { // else it would never end
 				w.step(i, FenceDone{Node: a.Node, ID: a.ID, OK: true})
 			}
+		case Emergency:
+			w.emergencies++
+		case NoteUnwritten:
+			w.disks[i].unwritten = a.State
 		case KeepMind:
-			w.step(i, MindKept{ID: a.ID, OK: true})
+			if d := &w.disks[i]; !d.hangs {
+				if !d.fails {
+					d.mind = a.Mind
+				}
+				w.step(i, MindKept{ID: a.ID, OK: !d.fails})
+			}
 		case AskWitness:
-			said := w.baton.Handle(w.asks[i].Ask(a.ID, a.Do), "run")
+			if w.noWitness[i] {
+				continue
+			}
+			w.asks[i].Word = a.Word
+			said := w.baton.Handle(w.asks[i].Ask(a.ID, a.Do), "run"+w.witnessRun)
 			id, again := w.asks[i].Hear(said)
 			if again != nil {
-				said = w.baton.Handle(*again, "run")
+				said = w.baton.Handle(*again, "run"+w.witnessRun)
 				id, _ = w.asks[i].Hear(said)
 			}
-			w.step(i, WitnessSaid{ID: id, Holder: said.Holder})
+			w.step(i, WitnessSaid{ID: id, Holder: said.Holder, Waiting: said.Waiting, Disk: w.witnessDisk})
 		}
 	}
 }

@@ -14,15 +14,20 @@ type (
 	AskWitness struct {
 		ID uint64
 		Do quorum.Op
+		// Word is the state of this node, for quorum.Asker.Word. A witness that has restarted needs it.
+		Word string
 	}
 
 	// WitnessSaid is its answer: who has the baton, "" nobody.
 	WitnessSaid struct {
 		ID     uint64
 		Holder string
+		// Waiting and Disk are those of quorum.Answer.
+		Waiting bool
+		Disk    string
 	}
 
-	// KeepMind writes the word of this node; MindKept ends it. Nothing is done with it before.
+	// KeepMind writes the word of this node; MindKept ends it.
 	KeepMind struct {
 		ID   uint64
 		Mind quorum.Mind
@@ -42,13 +47,8 @@ func (MindKept) event()    {}
 
 // baton is what this node has to do with the witness.
 type baton struct {
-	mind quorum.Mind // on the disk
-
-	next    quorum.Mind // being written
-	writing bool
-	writeID uint64
-	writeAt time.Time // not tried again before, after a failure
-	then    func()    // once it is written
+	mind quorum.Mind // the state that this node acts on
+	disk quorumDisk
 
 	askID   uint64
 	asked   quorum.Op // the question under way
@@ -58,6 +58,11 @@ type baton struct {
 	took    time.Duration
 	holder  string
 	lost    bool // it was said that the witness does not answer
+
+	held        bool      // the witness has named this node as the holder since it became alone
+	waiting     time.Time // since when the witness says that it cannot vote yet; zero: it can
+	witnessDisk string    // what the witness says is wrong with its disk
+	apart       time.Time // since when the nodes hear each other and are not ready to ask for the vote
 }
 
 const batonAgain = 500 * time.Millisecond // the question of a split, or a write that failed, is repeated
@@ -84,65 +89,40 @@ func (b *baton) patience(n *Node) time.Duration { return max(n.cfg.Deadtime, 3*b
 // every is how often the witness is looked at while all is well.
 func (b *baton) every(n *Node) time.Duration { return max(n.cfg.Keepalive, n.cfg.Deadtime/4) }
 
-// write keeps a mind on the disk and then goes on. While it is written nothing else is decided.
-func (n *Node) write(m quorum.Mind, then func()) {
-	b := &n.baton
-	b.writeID++
-	b.next, b.writing, b.then = m, true, then
-	n.do(KeepMind{ID: b.writeID, Mind: m})
-}
-
-func (n *Node) mindKept(ev MindKept) {
-	b := &n.baton
-	if !b.writing || ev.ID != b.writeID {
-		return
-	}
-	if !ev.OK {
-		b.writing, b.then = false, nil
-		b.writeAt = n.now.Add(batonAgain)
-		n.complain("word not written", "word not written", Error, "the word about the other node cannot be written: nothing is decided before it is")
-		return
-	}
-	n.minded()
-}
-
-func (n *Node) minded() {
-	b := &n.baton
-	was, then := b.mind, b.then
-	b.mind, b.writing, b.then = b.next, false, nil
-	if was.Word != b.mind.Word {
-		n.log(Info, "quorum: %s -> %s", was.Word, b.mind.Word)
-	}
-	if p := n.partner(); p.vote.known && p.vote.mind.Word == quorum.Both && b.mind.Word == quorum.Both {
-		p.vote.joined = true
-	}
-	if then != nil {
-		then()
-	}
-	if n.shutdown.phase != lingering && !n.stopping {
-		n.sendStatus() // the other one follows
-	}
-}
-
 // together: the two nodes hear each other.
 func (p *peer) together() bool {
 	return p.alive() && p.proved && p.vote.known && p.vote.hearsUs && !p.res.left
 }
 
+// gone reports whether the peer is dead or has said goodbye.
+func (p *peer) gone() bool { return !p.vote.deadAt.IsZero() || p.res.left }
+
 func (n *Node) batonTimers() {
 	p, b := n.partner(), &n.baton
-	if p == nil || !n.quorate() || b.writing || n.now.Before(b.writeAt) {
+	if p == nil || !n.quorate() {
 		return
 	}
 	if n.rests() {
 		if b.mind.Word != quorum.Alone && p.alive() { // it takes no part: nobody has to ask for anything
-			n.write(b.mind.Won(), nil)
+			n.become(b.mind.Won())
 		}
 		return
 	}
+	n.agree(p)
 	n.watchWitness(p)
+	switch ready := b.mind.MayAsk() && p.vote.mind.MayAsk(); {
+	case ready || !p.together():
+		b.apart = time.Time{}
+	case b.apart.IsZero():
+		b.apart = n.now
+	}
+}
+
+// agree moves the quorum state one step towards what is known about the peer.
+func (n *Node) agree(p *peer) {
+	b := &n.baton
 	if p.vote.off && !b.mind.Takes() && (b.mind.Word == quorum.Both || p.vote.sworn) {
-		n.write(b.mind.Won(), nil)
+		n.become(b.mind.Won())
 		return
 	}
 	if p.together() && !n.shutdown.goodbye {
@@ -155,7 +135,7 @@ func (n *Node) batonTimers() {
 			return // its last status that the other one is known to have got is an old one: with that word it would count as cut off, and stop
 		}
 		if want != b.mind {
-			n.write(want, nil)
+			n.become(want)
 		}
 	}
 }
@@ -180,9 +160,9 @@ func (n *Node) watchWitness(p *peer) {
 	switch both := b.mind.Word == quorum.Both; {
 	case p.vote.deadAt.IsZero() && both && p.together() && p.vote.mind.Word == quorum.Both && b.holder == n.cfg.Node:
 		do, every = quorum.Free, batonAgain
-	case !p.vote.deadAt.IsZero() && b.mind.MayAsk() && !n.handsOff():
+	case p.gone() && b.mind.MayAsk() && !n.handsOff():
 		from := p.vote.deadAt
-		if !n.runsSomething() {
+		if !n.runsSomething() && !p.res.left {
 			from = from.Add(2 * n.cfg.Keepalive)
 		}
 		if n.now.Before(from) {
@@ -190,11 +170,14 @@ func (n *Node) watchWitness(p *peer) {
 			return
 		}
 		do, every = quorum.Take, batonAgain
+	case b.mind.Word == quorum.Alone && !p.together():
+		// Claim the vote again and again: the witness may have lost its state, or may never have been asked.
+		do = quorum.Take
 	}
 	if do != b.asked || n.due(b.askAt) || b.askAt.IsZero() || b.askAt.After(n.now.Add(every)) {
 		b.askID++
 		b.asked, b.askedAt, b.askAt = do, n.now, n.now.Add(every)
-		n.do(AskWitness{ID: b.askID, Do: do})
+		n.do(AskWitness{ID: b.askID, Do: do, Word: b.mind.Word.String()})
 	}
 }
 
@@ -204,16 +187,39 @@ func (n *Node) witnessSaid(ev WitnessSaid) {
 		return
 	}
 	b.heard, b.took, b.holder = n.now, n.now.Sub(b.askedAt), ev.Holder
-	if b.asked != quorum.Take || p.vote.deadAt.IsZero() || !b.mind.MayAsk() || b.writing {
-		return
+	b.witnessDisk = ev.Disk
+	if !ev.Waiting {
+		b.waiting = time.Time{}
+	} else if b.waiting.IsZero() {
+		b.waiting = n.now
 	}
 	switch {
+	case b.asked != quorum.Take:
+	case b.mind.Word == quorum.Alone:
+		n.checkVote(p)
+	case !p.gone() || !b.mind.MayAsk():
 	case ev.Holder == n.cfg.Node || n.broken == ignoreRefusal:
 		n.log(Info, "the witness lets this node go on without %s", p.name)
-		n.write(b.mind.Won(), nil)
+		n.become(b.mind.Won())
+		b.held = true
 	case ev.Holder != "":
 		n.log(Warn, "the witness lets %s go on: this node takes nothing over", ev.Holder)
-		n.write(b.mind.Refused(), nil)
+		n.become(b.mind.Refused())
+	}
+}
+
+// checkVote handles the answer to the claim of a node that is alone. If the vote was this node's and is now the peer's, a
+// witness of an earlier release has lost its state and voted again. The peer is about to take over, so this node yields.
+// A peer that has held the vote all along proves nothing: it has since been fenced, has left, or was declared off.
+func (n *Node) checkVote(p *peer) {
+	b := &n.baton
+	switch {
+	case b.holder == n.cfg.Node:
+		b.held = true
+	case b.holder == p.name && b.held && !p.together():
+		n.log(Crit, "the witness has lost its state and has given its vote to %s: this node must not go on alone", p.name)
+		n.shutdown.confirmed = n.now // The time to stop the services starts now.
+		n.setMind(b.mind.Refused())
 	}
 }
 
@@ -229,20 +235,22 @@ func (n *Node) leaves() (later bool) {
 	}
 	s.at = n.now.Add(reloadPoll) // shutdownTimers asks again
 	agreed := b.mind.Word == quorum.Both && p.vote.mind.Word == quorum.Both
-	switch {
-	case n.due(s.leaveBy.Add(n.cfg.Deadtime)) && b.mind.Left() != b.mind:
-		n.log(Error, "the word about the other node cannot be written: it is not told that this node leaves")
-		s.silent = true
-		return false
-	case b.writing:
-	case !s.goodbye && p.together() && !agreed && !n.due(s.leaveBy):
-	case b.mind.Left() == b.mind:
-		return false
-	default:
-		s.goodbye = true
-		if !n.now.Before(b.writeAt) {
-			n.write(b.mind.Left(), func() { n.released(nil) })
-		}
+	if !s.goodbye && p.together() && !agreed && !n.due(s.leaveBy) {
+		return true
 	}
-	return true
+	s.goodbye = true
+	switch left := b.mind.Left(); {
+	case b.disk.holds(left):
+		if left != b.mind {
+			n.setMind(left)
+		}
+	case n.due(s.leaveBy.Add(n.cfg.Deadtime)), b.disk.behindFor(n.now, goodbyeWait) && b.hears(n):
+		// A goodbye in the state both makes the peer ask the witness, which is safe whatever the disk holds. With
+		// out, the peer would go on without a vote, and this node might boot as both and get it.
+		n.log(Warn, "hb_quorum cannot be written: %s needs the vote of the witness to go on", p.name)
+		s.silent = b.mind.Word == quorum.Out
+	default:
+		return true // quorumTimers writes it
+	}
+	return false
 }

@@ -31,6 +31,8 @@ type Quorum struct {
 	Time    time.Duration // after deadtime: by then all has stopped here
 	Witness string        // of two nodes: the third machine, which has the baton; "": none
 	Mind    quorum.Mind   // what the disk has
+
+	Unwritten *Unwritten // from the last NoteUnwritten since the machine booted
 }
 
 // vote is what a node of ours told about quorum.

@@ -1,6 +1,9 @@
 package cluster
 
-import "slices"
+import (
+	"slices"
+	"time"
+)
 
 // This file is about a heartbeat that is stopped in maintenance: its services go on, and the other nodes leave them
 // alone until it is there again, or until somebody takes them over by hand.
@@ -24,12 +27,17 @@ func (n *Node) mayKeep() bool {
 	for _, name := range names {
 		n.log(Warn, "%s does not know of maintenance, and would take over: the services of this node are stopped", name)
 	}
-	decided := n.partner() != nil && n.mayTake() // the witness lets nobody else go on
-	if n.votes() && !decided && n.confirmed().Before(n.maint.Since) {
+	if !n.statusConfirmed(n.maint.Since) {
 		n.log(Warn, "no other node has heard of the maintenance, and they would take over (no_quorum): the services of this node are stopped")
 		return false
 	}
 	return len(names) == 0
+}
+
+// statusConfirmed reports whether no_quorum lets this node rely on what it has been sending since a time: enough nodes have
+// confirmed such a status, or no other node could take over anyway.
+func (n *Node) statusConfirmed(since time.Time) bool {
+	return !n.votes() || n.partner() != nil && n.mayTake() || !n.confirmed().Before(since)
 }
 
 // leaveRunning ends the daemon, and nothing else.

@@ -38,6 +38,9 @@ type (
 		Busy    bool     // scripts run, or a hand-over is under way: ask again
 		Refused string   // why it is not possible at all
 		Unaware []string // living nodes that do not know of maintenance
+		// Unconfirmed: the other nodes have not confirmed the maintenance yet, so no_quorum would still stop the
+		// services of this node if heartbeat were stopped now. Ask again.
+		Unconfirmed bool
 	}
 )
 
@@ -74,6 +77,7 @@ func (n *Node) maintain(ev Maintain) {
 		}
 	}
 	done.Now, done.Holds, done.Unaware = n.maint, n.saved(), n.unaware()
+	done.Unconfirmed = n.maint.On() && !n.statusConfirmed(n.maint.Since.Add(time.Nanosecond)) // mustStop needs a later status
 	n.do(done)
 	switch {
 	case done.Changed && !ev.On:

@@ -57,7 +57,7 @@ func (n *Node) newQuorumTimers() {
 		return
 	}
 	if n.broken != takeLinesAtOnce {
-		if !n.commUp || n.shutdown.phase != running || b.writing || !n.allHear() {
+		if !n.commUp || n.shutdown.phase != running || b.disk.writing != nil && !b.disk.behindFor(n.now, diskSlow) || !n.allHear() {
 			if !n.linesWait && n.due(n.started.Add(n.cfg.Deadtime)) {
 				n.linesWait = true
 				n.log(Warn, "%s", linesWait)
@@ -72,7 +72,7 @@ func (n *Node) newQuorumTimers() {
 		n.shutdown.confirmed = n.now
 	}
 	if next.Witness != n.cfg.Quorum.Witness {
-		*b = baton{mind: b.mind, askID: b.askID, writeID: b.writeID, heard: n.now}
+		*b = baton{mind: b.mind, askID: b.askID, disk: b.disk, heard: n.now}
 	}
 	n.cfg.Quorum, n.cfg.NextQuorum = *next, nil
 	n.log(Info, "the changed lines no_quorum and witness of haext.cf hold: no_quorum %s", next.Policy)

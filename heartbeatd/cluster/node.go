@@ -219,7 +219,7 @@ func New(cfg Config, seed uint64, saved Saved) *Node {
 		n.pings = append(n.pings, p)
 		n.byName[g.Name] = p
 	}
-	n.baton.mind = cfg.Quorum.Mind
+	n.initQuorumDisk()
 	n.shutdown.confirmed = saved.Confirmed
 	n.initHere(saved)
 	n.maint = saved.Maintenance

@@ -108,6 +108,11 @@ func (n *Node) quorumTimers() {
 		return
 	}
 	n.batonTimers()
+	if n.shutdown.goodbye {
+		left := n.baton.mind.Left()
+		n.baton.disk.wanted = &left
+	}
+	n.syncQuorumDisk()
 	for _, p := range n.others {
 		v, lost := &p.vote, p.declaredDead()
 		switch {

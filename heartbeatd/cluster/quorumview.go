@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"fmt"
+	"time"
 
 	"example.org/classicha.git/heartbeatd/quorum"
 )
@@ -63,8 +64,11 @@ func (n *Node) viewQuorum(v *View) {
 			q.Votes++
 		}
 	}
-	add := func(critical bool, format string, a ...any) {
-		t := Trouble{Node: n.cfg.Node, Text: fmt.Sprintf(format, a...), Critical: critical}
+	critical := func(kind, subject, format string, a ...any) Trouble {
+		return Trouble{Kind: kind, Subject: subject, Text: fmt.Sprintf(format, a...), Critical: true}
+	}
+	add := func(t Trouble) {
+		t.Node = n.cfg.Node
 		v.Troubles, v.Warnings = append(v.Troubles, t), append(v.Warnings, t.Text)
 	}
 	v.Quorum = q
@@ -79,7 +83,9 @@ func (n *Node) viewQuorum(v *View) {
 		}
 		if b.hears(n) && !b.heard.IsZero() {
 			q.Witness.Status = "up"
-			q.Votes++
+			if b.waiting.IsZero() {
+				q.Votes++
+			}
 		}
 	}
 	switch {
@@ -87,27 +93,74 @@ func (n *Node) viewQuorum(v *View) {
 		v.Warnings = append(v.Warnings, "no_quorum rests: not every node knows it")
 	case !n.commUp:
 	case p == nil && !q.Have:
-		add(true, "%s hears less than half of the nodes: it takes nothing over (no_quorum %s)", n.cfg.Node, q.Policy)
-	case p == nil:
-	case p.declaredDead() && !p.res.recovered && !n.mayTake():
-		n.viewWaiting(p, add)
-	case !n.baton.hears(n):
-		add(false, "the witness does not answer: if a node is lost now, nobody takes over")
-	case p.together() && p.vote.witness && !n.sharesWitness(p):
-		add(false, "%s asks another witness, %s: if a node is lost now, nobody takes over", p.name, p.vote.names)
+		add(critical("no_quorum", n.cfg.Node, "%s hears less than half of the nodes: it takes nothing over (no_quorum %s)", n.cfg.Node, q.Policy))
+	case p != nil:
+		for _, t := range n.witnessTroubles(p) {
+			add(t)
+		}
+	}
+	for _, o := range n.others {
+		if n.commUp && n.awaitsOperator(o) {
+			add(critical("takeover_blocked", o.name, "%s: nothing is taken over; if %s is off, type \"hb_takeover --off %s\"", n.whyWaiting(o), o.name, o.name))
+		}
 	}
 }
 
-// viewWaiting says why nobody takes over from the other one of two nodes, and what a person can do.
-func (n *Node) viewWaiting(p *peer, add func(critical bool, format string, a ...any)) {
-	why := p.name + " was lost while the witness was away"
-	switch b := &n.baton; {
-	case b.mind.Word == quorum.Out:
-		why = p.name + " went on without " + n.cfg.Node + " and has the newer data"
-	case b.mind.MayAsk() && b.hears(n):
-		return // it is being asked
-	case b.mind.MayAsk():
-		why = "neither " + p.name + " nor the witness answers"
+// witnessTroubles lists the reasons why the loss of a node would not be handled properly now.
+func (n *Node) witnessTroubles(p *peer) (list []Trouble) {
+	b, witness := &n.baton, n.cfg.Quorum.Witness
+	add := func(kind, subject, format string, a ...any) {
+		list = append(list, Trouble{Kind: kind, Subject: subject, Text: fmt.Sprintf(format, a...)})
 	}
-	add(true, "%s: nothing is taken over; if %s is off, type \"hb_takeover --off %s\"", why, p.name, p.name)
+	lasts := func(since time.Time) bool { return !since.IsZero() && n.now.Sub(since) >= b.patience(n) }
+	switch {
+	case !b.hears(n):
+		add("witness_unreachable", witness, "the witness does not answer: if a node is lost now, nobody takes over")
+	case p.together() && p.vote.names != "" && p.vote.names != witness:
+		add("witness_differs", p.name, "%s asks another witness, %s: if a node is lost now, nobody takes over", p.name, p.vote.names)
+	case p.together() && !p.vote.witness:
+		add("witness_unreachable", p.name, "the witness does not answer %s: if a node is lost now, nobody takes over", p.name)
+	case lasts(b.waiting):
+		add("witness_cannot_vote", witness, "the witness has restarted and cannot vote until it has heard from both nodes: if a node is lost now, nobody takes over")
+	case lasts(b.apart):
+		add("quorum_not_agreed", p.name, "%s and %s have not agreed to use the witness, so a failover would not work now; check that both can write /var/lib/heartbeat", n.cfg.Node, p.name)
+	case b.mind.Word == quorum.Alone && b.holder == p.name && p.declaredDead() && !p.vote.off:
+		add("witness_vote_elsewhere", p.name, "%s goes on alone, but %s has the vote of the witness: keep %s off until the two can reach each other", n.cfg.Node, p.name, p.name)
+	}
+	if b.hears(n) && b.witnessDisk != "" {
+		add("witness_disk", witness, "the witness still votes, but its disk needs repair: %s", b.witnessDisk)
+	}
+	if b.disk.behindFor(n.now, diskSlow) {
+		add("quorum_state_unwritable", n.cfg.Node, "%s cannot write hb_quorum, so after a reboot it would not know who served last; repair /var/lib/heartbeat", n.cfg.Node)
+	}
+	return list
+}
+
+// awaitsOperator reports whether the groups of the lost node p wait for something that time alone does not bring.
+func (n *Node) awaitsOperator(p *peer) bool {
+	b := &n.baton
+	switch {
+	case !n.votes() || !p.declaredDead() || p.res.recovered:
+		return false
+	case n.mayTake(): // The peer has not promised to stop, and cannot be fenced.
+		return p.vote.waits && !n.cfg.Fencing && n.stoppedBy(p).IsZero()
+	case n.partner() == nil:
+		return false // The lack of a majority is reported.
+	}
+	return !b.mind.MayAsk() || !b.hears(n) || !b.waiting.IsZero() // Otherwise the witness is being asked.
+}
+
+// whyWaiting gives the reason for awaitsOperator.
+func (n *Node) whyWaiting(p *peer) string {
+	switch b := &n.baton; {
+	case n.mayTake():
+		return p.name + " may still run its groups (no_quorum freeze, or maintenance) and no fence device is configured"
+	case b.mind.Word == quorum.Out:
+		return p.name + " went on without " + n.cfg.Node + " and has the newer data"
+	case b.mind.MayAsk() && b.hears(n):
+		return "the witness has restarted and has not heard from " + p.name + " since"
+	case b.mind.MayAsk():
+		return "neither " + p.name + " nor the witness answers"
+	}
+	return p.name + " was lost while the witness was away"
 }

@@ -149,7 +149,7 @@ func (w *simWorld) quorumFaults(chaos time.Duration) {
 			case 0:
 				w.note("the witness is off for %s", d)
 				q.off = true
-				w.After(d, func() { q.off, q.run, q.baton = false, q.run+1, quorum.Baton{Holder: q.baton.Holder} })
+				w.After(d, func() { q.off, q.run, q.baton = false, q.run+1, quorum.Recovering(q.baton.Holder) })
 			case 1:
 				w.note("%s: does not reach the witness for %s", n.name, d)
 				q.cut[n.i] = w.Now() + d
@@ -160,8 +160,9 @@ func (w *simWorld) quorumFaults(chaos time.Duration) {
 			case 3:
 				w.cut(n, true, true, true, d)
 				w.After(near, func() {
-					w.note("the witness forgets everything but its disk")
-					q.run, q.baton = q.run+1, quorum.Baton{Holder: q.baton.Holder}
+					holder := []string{q.baton.Holder, "", n.name}[near%3]
+					w.note("the witness restarts, and its file names %q", holder)
+					q.run, q.baton = q.run+1, quorum.Recovering(holder)
 				})
 			case 4:
 				w.middleLeaves(d)
@@ -234,6 +235,7 @@ func (n *simNode) readLines(c *Config) {
 }
 
 func (n *simNode) askWitness(a AskWitness) {
+	n.asker.Word = a.Word
 	n.toWitness(n.core.cfg.Quorum.Witness, n.asker.Ask(a.ID, a.Do))
 }
 
@@ -269,7 +271,7 @@ func (n *simNode) toWitness(name string, r quorum.Request) {
 				if again != nil {
 					n.toWitness(name, *again)
 				} else if id != 0 {
-					n.event(WitnessSaid{ID: id, Holder: a.Holder})
+					n.event(WitnessSaid{ID: id, Holder: a.Holder, Waiting: a.Waiting})
 				}
 			})
 		})

@@ -119,6 +119,7 @@ type simNode struct {
 	lines     *Quorum     // there, too: no_quorum and witness as they hold
 	promises  map[string]Promise
 	asker     quorum.Asker
+	unwritten *Unwritten    // in /run
 	confirmed time.Time     // of a daemon that was killed
 	bites     time.Duration // when the watchdog resets it at the latest; 0: in its usual time
 	joined    time.Duration // when it last took part again after it went on alone
@@ -220,7 +221,7 @@ func (n *simNode) startWith(saved Saved, again bool) {
 	c.UUID[0] = byte(n.i + 1)
 	c.Left, c.Promises = n.maint.others, n.promises
 	n.readLines(&c)
-	c.Quorum.Mind = n.mind
+	c.Quorum.Mind, c.Quorum.Unwritten = n.mind, n.unwritten
 	n.asker = quorum.Asker{Node: n.name, Run: n.gen}
 	if saved.Confirmed.IsZero() {
 		saved.Confirmed = n.confirmed
@@ -436,6 +437,8 @@ func (n *simNode) carryOut(a Action) {
 		n.liars[n.used[w.node(a.Node).i]] = true
 	case AskWitness:
 		n.askWitness(a)
+	case NoteUnwritten:
+		n.unwritten = a.State
 	case KeepMind:
 		n.keepMind(a)
 	case Emergency:
@@ -626,7 +629,7 @@ func (n *simNode) crash(off time.Duration) {
 			delete(w.false_, k) // it believes nothing any more, and is as dead as others believe
 		}
 	}
-	n.confirmed = time.Time{}
+	n.confirmed, n.unwritten = time.Time{}, nil
 	n.power, n.core, n.paused, n.reexec, n.downAt = false, nil, 0, false, w.Now()
 	n.maint.powerOff()
 	n.tick.Stop()

@@ -57,8 +57,10 @@ func (d *Daemon) perform(actions []cluster.Action) {
 			d.spawn(func() { d.fencer.Lied(a.Node) })
 		case cluster.AskWitness:
 			if d.witness != nil {
-				d.witness.Ask(a.ID, a.Do)
+				d.witness.AskAs(a.ID, a.Do, a.Word)
 			}
+		case cluster.NoteUnwritten:
+			d.noteUnwritten(a.State)
 		case cluster.KeepMind:
 			d.keepMind(a)
 		case cluster.Emergency:
@@ -176,9 +178,6 @@ func (d *Daemon) snapshot() cluster.View {
 	d.history.See(&v)
 	if v.Quorum != nil && v.Quorum.Witness != nil {
 		v.Quorum.Witness.Host = d.quorum.Witness
-	}
-	if text := d.unguarded(); text != "" {
-		v.Warnings = append(v.Warnings, text)
 	}
 	if names := d.unread.Load(); names != nil {
 		v.Warnings = append(v.Warnings, fmt.Sprintf("changed since heartbeat read it: %s; \"heartbeat -r\" makes it count", *names))

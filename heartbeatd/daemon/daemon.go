@@ -94,6 +94,7 @@ type Daemon struct {
 	media      []media.Medium
 	pings      map[string]media.Medium // by the ping node's name
 	watchdog   *watchdog.Device
+	unguarded  string // the problem of the watchdog that was reported last
 	service    notify.Manager
 	now        time.Time // of the last Step
 	next       time.Time // what the core's Next said after it
@@ -123,6 +124,7 @@ type Daemon struct {
 	// no_quorum and witness, see quorum.go
 	quorum     config.QuorumLines // as they hold
 	confirmed  *os.File
+	unresolved string          // the problem with the witness's name that was reported last
 	witness    *witness.Client // nil: there is none
 	asks       string          // its address
 	endWitness context.CancelFunc

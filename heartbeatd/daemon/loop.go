@@ -73,6 +73,8 @@ func (d *Daemon) turn(first cluster.Event) {
 		d.sampleLoad(now)
 		d.perform(d.stepAt(now, cluster.Tick{}))
 	}
+	d.reportWatchdog()
+	d.reportWitnessName()
 	d.releaseRC()
 	d.publish()
 }

@@ -45,7 +45,9 @@ func (d *Daemon) startQuorum(core *cluster.Config) error {
 		}
 	}
 	d.keys, d.generation = core.Keys, core.Generation
-	return d.useQuorum()
+	err := d.useQuorum()
+	core.Quorum.Unwritten = d.recallUnwritten()
+	return err
 }
 
 // linesBefore are the lines that held in the run before this one. After a stop of heartbeat those of haext.cf count at once.
@@ -71,6 +73,7 @@ func (d *Daemon) quorumTaken() {
 	if err := d.useQuorum(); err != nil {
 		d.log.Errorf("no_quorum: %v", err)
 	}
+	d.recallUnwritten()
 }
 
 // useQuorum keeps the lines that hold, for the next run, and has what they need. Without no_quorum the word of this node is
@@ -93,9 +96,6 @@ func (d *Daemon) useQuorum() (err error) {
 		return nil
 	}
 	d.persist(state.SmallFile(d.paths.lines()), "the no_quorum settings in force", []byte(q.String()))
-	if text := d.unguarded(); text != "" {
-		d.log.Warnf("%s", text)
-	}
 	if d.confirmed == nil {
 		if d.confirmed, err = os.OpenFile(d.paths.confirmed(), os.O_RDWR|os.O_CREATE, 0o600); err != nil {
 			return err
@@ -104,8 +104,8 @@ func (d *Daemon) useQuorum() (err error) {
 	if rules.Witness == "" || d.witness != nil {
 		return nil
 	}
-	w, err := witness.NewClient(q.WitnessAddr(), d.conf.HA.Cluster, d.conf.HA.Node, d.generation, d.keys, func(id uint64, holder string) {
-		d.post(cluster.WitnessSaid{ID: id, Holder: holder})
+	w, err := witness.Dial(q.WitnessAddr(), d.conf.HA.Cluster, d.conf.HA.Node, d.generation, d.keys, func(id uint64, a quorum.Answer) {
+		d.post(cluster.WitnessSaid{ID: id, Holder: a.Holder, Waiting: a.Waiting, Disk: a.Disk})
 	})
 	if err != nil {
 		return fmt.Errorf("witness: %w", err)
@@ -116,12 +116,23 @@ func (d *Daemon) useQuorum() (err error) {
 	return nil
 }
 
-// unguarded says what no_quorum stop lacks here: the others take over in the belief that a node that hangs was reset.
-func (d *Daemon) unguarded() string {
-	if d.quorum.Policy != quorum.Stop || d.watchdog != nil {
-		return ""
+// reportWitnessName tells the core when the witness's name ceases or begins to resolve. It runs in the loop.
+func (d *Daemon) reportWitnessName() {
+	problem := ""
+	if d.witness != nil {
+		problem = d.witness.NameProblem()
 	}
-	return "no_quorum stop: no watchdog is open here: if this node hangs, its services may run twice; hb_check says what to do"
+	if problem == d.unresolved || d.ending != nil {
+		return
+	}
+	d.unresolved = problem
+	report := cluster.HostTroubles{Source: "witness name"}
+	if problem != "" {
+		text := fmt.Sprintf("%s cannot resolve the witness %s: %s; known addresses are used until heartbeat stops; repair DNS or use /etc/hosts", d.conf.HA.Node, d.quorum.Witness, problem)
+		d.log.Warnf("%s", text)
+		report.List = []cluster.Trouble{{Kind: "witness_name_unresolved", Subject: d.quorum.Witness, Text: text}}
+	}
+	d.step(report)
 }
 
 // keepMind writes the word behind the loop's back. The core has one written at a time.
@@ -161,7 +172,7 @@ func (d *Daemon) lastConfirmed() time.Time {
 	if d.confirmed == nil {
 		return time.Time{}
 	}
-	if _, err := d.confirmed.ReadAt(b[:], 0); err != nil {
+	if _, err := d.confirmed.ReadAt(b[:], 0); err != nil || b == [8]byte{} {
 		return time.Time{}
 	}
 	ago := sinceBoot() - time.Duration(binary.LittleEndian.Uint64(b[:]))

@@ -3,6 +3,7 @@ package daemon
 import (
 	"net"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 
@@ -28,9 +29,9 @@ func TestNoQuorumStopWithoutAWatchdog(t *testing.T) {
 	a := newTestNode(t, mediatest.NewHub(1), "node1")
 	a.write("haext.cf", "no_quorum stop\nwitness "+silentWitness(t)+"\n", 0o644)
 	a.boot(options{})
-	a.logged("no watchdog is open here")
+	a.logged("no watchdog is open on node1")
 	a.until("warning in the view", func() bool {
-		return strings.Contains(strings.Join(a.view().Warnings, ""), "no watchdog is open here")
+		return strings.Contains(strings.Join(a.view().Warnings, ""), "no watchdog is open on node1")
 	})
 }
 
@@ -124,4 +125,28 @@ func TestQuorumAfterAStop(t *testing.T) {
 	if v := n.view().Quorum; v != nil {
 		t.Errorf("after a stop the old lines hold: %+v", v)
 	}
+}
+
+// A regular file plays a driver that refuses its timeout.
+func TestNoQuorumStopWithAWatchdogThatRefusesItsTimeout(t *testing.T) {
+	a := newTestNode(t, mediatest.NewHub(1), "node1")
+	a.write("watchdog", "", 0o600)
+	a.rewrite("ha.cf", func(s string) string { return s + "watchdog " + a.paths.Conf + "/watchdog\n" })
+	a.write("haext.cf", "no_quorum stop\nwitness "+silentWitness(t)+"\n", 0o644)
+	a.boot(options{})
+	a.until("a trouble in the view", func() bool {
+		return slices.ContainsFunc(a.view().Troubles, func(t cluster.Trouble) bool {
+			return t.Kind == "watchdog_unguarded" && strings.Contains(t.Text, "refused its timeout")
+		})
+	})
+}
+
+func FuzzUnwritten(f *testing.F) {
+	f.Add("boot=1 true alone 0 2   ")
+	f.Add("boot=2 false both 2 a")
+	f.Fuzz(func(t *testing.T, note string) {
+		if u := parseUnwritten(note, "boot=1"); u != nil && !strings.HasPrefix(note, "boot=1 ") {
+			t.Errorf("%q is a note of another boot, but gives %+v", note, u)
+		}
+	})
 }

@@ -14,4 +14,6 @@
 // Never do both nodes run the same: the baton has one value, so from both at most one of them gets to alone; the other
 // one has stopped when the wait of the first is over (majority.go has the times), and leaves out only by hearing the
 // first, which then is alone no longer. explore_test.go goes through all states.
+//
+// A witness that has lost its state is the subject of recovery.go, a node that cannot write its disk of unwritten.go.
 package quorum

@@ -3,6 +3,7 @@ package quorum
 import (
 	"flag"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -18,6 +19,7 @@ type modelNode struct {
 	up, run, dead, waited bool // dead: the other was declared dead; waited: long enough to start its group
 	heard, lately         bool // since the other was declared dead; both took part in this run
 	he                    Mind
+	disk                  Mind // what a boot finds; it differs from Mind only on the node with the sick disk
 }
 
 type modelState struct {
@@ -26,6 +28,33 @@ type modelState struct {
 	w    [2]bool // the witness is heard
 	r    uint8   // the baton: 0 free, else the number of its holder + 1
 	late [2]bool // a message that gives it back is still on its way
+
+	// Faults that are explored by runs of their own, since all of them together make too many states.
+	sick    [2]bool // writes of this node may fail
+	forgets bool    // the witness may restart with any holder in its file
+
+	waiting  bool    // the witness has restarted and cannot vote yet
+	notAlone [2]bool // what it has heard since
+}
+
+// set changes the state of a node whose disk works.
+func (m *modelNode) set(next Mind) { m.Mind, m.disk = next, next }
+
+// ask gives a request to the real Baton, and reports the holder that the answer names.
+func (s *modelState) ask(x int, do Op) uint8 {
+	names := [...]string{"", "1", "2"}
+	b := Baton{Holder: names[s.r]}
+	if s.waiting {
+		b = Recovering(b.Holder)
+		for i, heard := range s.notAlone {
+			if heard {
+				b.notAlone[names[i+1]] = true
+			}
+		}
+	}
+	a := b.Handle(Request{Node: names[x+1], Do: do, Number: 1, Word: s.n[x].Word.String()}, "")
+	s.r, s.waiting, s.notAlone = uint8(slices.Index(names[:], b.Holder)), b.Waiting(), [2]bool{b.notAlone["1"], b.notAlone["2"]}
+	return uint8(slices.Index(names[:], a.Holder))
 }
 
 // rule is one that a test leaves out.
@@ -42,6 +71,8 @@ const (
 	ordersInOrder
 	resetWithBatonOnly
 	writtenBeforeDone
+	waitAfterRestart
+	onlyHarmlessDisks
 	rules
 )
 
@@ -49,6 +80,11 @@ func (s *modelState) next(broken rule, add func(what string, x int, t modelState
 	c := *s
 	c.conn = !s.conn
 	add("link", 0, c)
+	for r := uint8(0); s.forgets && r < 3; r++ {
+		c := *s
+		c.r, c.late, c.notAlone, c.waiting = r, [2]bool{}, [2]bool{}, broken != waitAfterRestart
+		add("the witness restarts with another file", 0, c)
+	}
 	for x := range 2 {
 		y := 1 - x
 		me, he := s.n[x], s.n[y]
@@ -56,6 +92,19 @@ func (s *modelState) next(broken rule, add func(what string, x int, t modelState
 			c := *s
 			f(&c, &c.n[x])
 			add(what, x, c)
+			for z, sick := range s.sick { // The same step without the write, and the write without the step.
+				was, next := s.n[z], c.n[z].Mind
+				if !sick || !c.n[z].up || next == was.Mind || c.n[z].disk != next {
+					continue
+				}
+				unwritten, failed := c, *s
+				unwritten.n[z].disk, failed.n[z].disk = was.disk, next
+				if was.MayPrecedeDisk(next, was.disk.Harmless() || broken == onlyHarmlessDisks) {
+					add(what+", only in memory", x, unwritten)
+				} else {
+					add(what+": the write is reported as failed, but is on the disk", x, failed)
+				}
+			}
 		}
 		do("witness link", func(c *modelState, m *modelNode) { c.w[x] = !c.w[x] })
 		if s.late[x] {
@@ -66,7 +115,7 @@ func (s *modelState) next(broken rule, add func(what string, x int, t modelState
 				}
 			})
 		}
-		off := func(m *modelNode) { *m = modelNode{Mind: m.Mind} }
+		off := func(m *modelNode) { *m = modelNode{Mind: m.disk, disk: m.disk} }
 		if !me.up {
 			do("boot", func(c *modelState, m *modelNode) { m.up = true })
 			continue
@@ -74,9 +123,19 @@ func (s *modelState) next(broken rule, add func(what string, x int, t modelState
 		do("crash", func(c *modelState, m *modelNode) {
 			off(m)
 			if broken == writtenBeforeDone { // the level was not on the disk yet
-				m.Level, m.Number = Decides, 0
+				m.set(Mind{Word: m.Word})
 			}
 		})
+		if s.waiting && s.w[x] {
+			do("send its state to the witness", func(c *modelState, m *modelNode) {
+				op := Look
+				if m.Word == Alone {
+					op = Take
+				}
+				c.late[x] = false
+				c.ask(x, op)
+			})
+		}
 		together := s.conn && he.up
 		switch {
 		case together && (he.dead || me.dead): // heard again: nobody is dead any more
@@ -95,7 +154,7 @@ func (s *modelState) next(broken rule, add func(what string, x int, t modelState
 				was := m.Mind
 				off(m)
 				if broken != outBeforeGoodbye {
-					m.Mind = was.Left()
+					m.set(was.Left())
 				}
 			}
 			do("leave unheard", func(c *modelState, m *modelNode) { gone(m) })
@@ -103,7 +162,8 @@ func (s *modelState) next(broken rule, add func(what string, x int, t modelState
 				do("leave", func(c *modelState, m *modelNode) {
 					gone(m)
 					o := &c.n[y]
-					o.Mind, o.dead, o.waited, o.heard, o.he = o.Won(), true, true, false, Mind{}
+					o.set(o.Won())
+					o.dead, o.waited, o.heard, o.he = true, true, false, Mind{}
 				})
 			}
 		}
@@ -117,8 +177,11 @@ func (s *modelState) next(broken rule, add func(what string, x int, t modelState
 			if broken == levelsStepByStep && lost && want.Level == Between {
 				want.Level = Nobody
 			}
-			if want != me.Mind {
-				do(fmt.Sprint(me.Mind, " -> ", want), func(c *modelState, m *modelNode) { m.Mind = want })
+			// A node takes part again only if the peer has heard it recently, so the peer's wait cannot be over. Only a
+			// witness that has lost its state relies on that.
+			late := s.forgets && me.Word == Alone && want.Word == Both && he.waited
+			if want != me.Mind && !late {
+				do(fmt.Sprint(me.Mind, " -> ", want), func(c *modelState, m *modelNode) { m.set(want) })
 			}
 			if me.Word == Both && me.he.Word == Both && s.r == uint8(x+1) && s.w[x] {
 				do("give the baton back", func(c *modelState, m *modelNode) { c.late[x] = true })
@@ -142,16 +205,12 @@ func (s *modelState) next(broken rule, add func(what string, x int, t modelState
 					if broken != ordersInOrder {
 						c.late[x] = false // the witness takes no order that is older than this one
 					}
-					got := c.r == 0 || c.r == uint8(x+1)
-					if got {
-						c.r = uint8(x + 1)
-					}
-					switch {
-					case lost:
-					case got:
-						m.Mind = m.Won()
+					switch holder := c.ask(x, Take); {
+					case lost, holder == 0:
+					case holder == uint8(x+1):
+						m.set(m.Won())
 					default:
-						m.Mind = m.Refused()
+						m.set(m.Refused())
 					}
 				})
 			}
@@ -160,7 +219,8 @@ func (s *modelState) next(broken rule, add func(what string, x int, t modelState
 		if me.Takes() || me.Keeps() && me.lately || broken == resetWithBatonOnly {
 			do("reset the other", func(c *modelState, m *modelNode) {
 				off(&c.n[y])
-				m.Mind, m.waited = m.Won(), true
+				m.set(m.Won())
+				m.waited = true
 			})
 		}
 		if me.run && !me.Keeps() {
@@ -187,9 +247,12 @@ func (s *modelState) pack() (k uint64) {
 		}
 	}
 	mind := func(m Mind) { add(uint64(m.Word), 2); add(uint64(m.Level), 2); add(m.Number, 3) }
-	bit(true, s.conn, s.w[0], s.w[1], s.late[0], s.late[1])
+	bit(true, s.conn, s.w[0], s.w[1], s.late[0], s.late[1], s.waiting, s.notAlone[0], s.notAlone[1])
 	add(uint64(s.r), 2)
-	for _, n := range s.n {
+	for x, n := range s.n {
+		if s.sick[x] {
+			mind(n.disk)
+		}
 		bit(n.up, n.run, n.dead, n.waited, n.heard, n.lately)
 		mind(n.Mind)
 		mind(n.he)
@@ -234,6 +297,13 @@ func (w *ways) add(k, from uint64) bool {
 
 // explore returns the way to a state with the group on both nodes; nil: there is none.
 func explore(start modelState, broken rule, visit func(s *modelState)) (way []string, states int) {
+	limit := *maxNum
+	switch { // These faults multiply the states.
+	case start.forgets:
+		limit -= 2
+	case start.sick != [2]bool{}:
+		limit--
+	}
 	var came ways
 	came.add(start.pack(), 0)
 	queue, spare := []modelState{start}, []modelState(nil)
@@ -245,7 +315,7 @@ func explore(start modelState, broken rule, visit func(s *modelState)) (way []st
 			}
 			from, found := s.pack(), uint64(0)
 			s.next(broken, func(_ string, _ int, t modelState) {
-				if t.n[0].Number > *maxNum || t.n[1].Number > *maxNum {
+				if t.n[0].Number > limit || t.n[1].Number > limit {
 					return
 				}
 				if k := t.pack(); came.add(k, from) {
@@ -286,7 +356,7 @@ func retrace(start modelState, to uint64, came *ways, broken rule) (way []string
 func modelStart() modelState {
 	s := modelState{conn: true, w: [2]bool{true, true}}
 	for x := range s.n {
-		s.n[x] = modelNode{Mind: Mind{Word: Both}, up: true}
+		s.n[x] = modelNode{Mind: Mind{Word: Both}, disk: Mind{Word: Both}, up: true}
 	}
 	return s
 }
@@ -307,9 +377,12 @@ func (s modelState) healed() (modelState, bool) {
 	return s, a == b && a.Word == Both && a.Level == Decides && s.r == 0
 }
 
-func TestNeverBoth(t *testing.T) {
+func TestNeverBoth(t *testing.T) { exploreAll(t, modelStart()) }
+
+func exploreAll(t *testing.T, start modelState) {
+	t.Helper()
 	seen, stuck := 0, 0
-	way, states := explore(modelStart(), allRules, func(s *modelState) {
+	way, states := explore(start, allRules, func(s *modelState) {
 		if seen++; seen%16 != 0 || stuck > 5 {
 			return
 		}
@@ -324,9 +397,27 @@ func TestNeverBoth(t *testing.T) {
 	t.Logf("%d states", states)
 }
 
+// No state has two owners either when the witness loses its state or a node cannot write its own, and the nodes agree again
+// once all is repaired.
+func TestNeverBothWithLostState(t *testing.T) {
+	for name, fault := range map[string]func(s *modelState){
+		"witness":     func(s *modelState) { s.forgets = true },
+		"first node":  func(s *modelState) { s.sick[0] = true },
+		"second node": func(s *modelState) { s.sick[1] = true },
+	} {
+		t.Run(name, func(t *testing.T) {
+			start := modelStart()
+			fault(&start)
+			exploreAll(t, start)
+		})
+	}
+}
+
 func TestEachRuleIsNeeded(t *testing.T) {
 	for r := allRules + 1; r < rules; r++ {
-		if way, states := explore(modelStart(), r, nil); way == nil {
+		start := modelStart()
+		start.forgets, start.sick[0] = r == waitAfterRestart, r == onlyHarmlessDisks
+		if way, states := explore(start, r, nil); way == nil {
 			t.Errorf("without rule %d nothing happens in %d states", r, states)
 		} else {
 			t.Logf("without rule %d:\n  %s", r, strings.Join(way, "\n  "))

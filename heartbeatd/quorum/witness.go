@@ -15,6 +15,7 @@ type Request struct {
 	Do          Op
 	Run, Number uint64
 	Witness     string // its run, as it said with its last answer; "": not known
+	Word        string // the node's state, as Word.String gives it; "" from hb_check and from earlier releases
 }
 
 // Answer is that of the witness. Holder has the baton; "": nobody.
@@ -22,16 +23,20 @@ type Answer struct {
 	Run, Number uint64 // of the request
 	Witness     string // the run of the witness
 	Holder      string
-	Done        bool // false: the request was of another time, and is to be repeated
+	Done        bool   // false: the request was of another time, and is to be repeated
+	Waiting     bool   // the witness cannot vote yet; see Recovering
+	Disk        string // what is wrong with the witness's disk; "": nothing
 }
 
 // Baton is what the witness knows of one cluster. Only the holder is kept on the disk.
 type Baton struct {
 	Holder string
 	newest map[string][2]uint64 // the last request of each node
+
+	notAlone map[string]bool // the nodes that have said so since the start; nil once the witness can vote
 }
 
-// Handle answers a request. What it changes must be on the disk before the answer goes out. An order counts only in the run
+// Handle answers a request. An order counts only in the run
 // of the witness that it was made for, and only if it is the newest one of its node: neither a recording nor a
 // packet that was late moves the baton.
 func (b *Baton) Handle(r Request, run string) Answer {
@@ -44,13 +49,19 @@ func (b *Baton) Handle(r Request, run string) Answer {
 		b.newest = map[string][2]uint64{}
 	}
 	b.newest[r.Node] = [2]uint64{r.Run, r.Number}
+	if b.Waiting() {
+		b.recover(r)
+	}
 	switch {
-	case r.Do == Take && b.Holder == "":
+	case r.Do == Take && b.Holder == "" && !b.Waiting():
 		b.Holder = r.Node
 	case r.Do == Free && b.Holder == r.Node:
 		b.Holder = ""
 	}
-	a.Holder, a.Done = b.Holder, true
+	a.Holder, a.Done, a.Waiting = b.Holder, true, b.Waiting()
+	if a.Waiting {
+		a.Holder = b.holderWhileWaiting(r)
+	}
 	return a
 }
 
@@ -58,6 +69,7 @@ func (b *Baton) Handle(r Request, run string) Answer {
 type Asker struct {
 	Node string
 	Run  uint64
+	Word string // for Request.Word; set it before each Ask
 
 	number  uint64
 	witness string
@@ -73,7 +85,7 @@ func (a *Asker) Ask(id uint64, do Op) Request {
 
 func (a *Asker) request() Request {
 	a.number++
-	return Request{Node: a.Node, Do: a.do, Run: a.Run, Number: a.number, Witness: a.witness}
+	return Request{Node: a.Node, Do: a.do, Run: a.Run, Number: a.number, Witness: a.witness, Word: a.Word}
 }
 
 // Hear takes an answer. With again it is to be asked once more, since the witness is in another run; id is the

@@ -26,7 +26,7 @@ const (
 	Nobody               // the witness is away. Nobody may ask; who serves goes on, nobody takes over
 )
 
-// Mind is what a node keeps on its disk: it is there before the node acts on it, or tells it.
+// Mind is what a node keeps on its disk. It is there before the node acts on it or sends it, except as MayPrecedeDisk allows.
 type Mind struct {
 	Word   Word
 	Level  Level
@@ -92,6 +92,8 @@ func (m Mind) level(he Mind, first, lost bool) Mind {
 		return m.raise(Between, he, first) // the other led in the meantime
 	case first && same && lost && m.Level < Nobody:
 		return m.raise(m.Level+1, he, first)
+	case first && !lost && m.Level == Between && he.Level == Decides:
+		return m.raise(Decides, he, first) // The peer never followed, perhaps because it cannot write its disk.
 	case first && same && !lost && m.Level > Decides:
 		return m.raise(m.Level-1, he, first)
 	}

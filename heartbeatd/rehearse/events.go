@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/quorum"
 )
 
 // Event is something that a person wants to see happen.
@@ -198,7 +199,9 @@ func (w *World) happens(e Event) {
 		w.nodes[e.node].happens(e)
 	case e.subject == "witness":
 		w.tell(nil, false, "the witness %s", e.verb)
-		w.witness = e.verb == "returns"
+		if w.witness = e.verb == "returns"; !w.witness {
+			w.baton = quorum.Recovering(w.baton.Holder)
+		}
 	case slices.Contains(linkVerbs, e.verb):
 		verb := "is"
 		if e.subject == "all links" {

@@ -185,6 +185,7 @@ func (m *machine) carryOut(a cluster.Action) {
 	case cluster.Fence:
 		w.reset(m, a)
 	case cluster.AskWitness:
+		m.asker.Word = a.Word
 		m.toWitness(m.asker.Ask(a.ID, a.Do))
 	case cluster.KeepMind:
 		m.later(moment, func() {
@@ -272,7 +273,7 @@ func (m *machine) toWitness(r quorum.Request) {
 		if id, again := m.asker.Hear(answer); again != nil {
 			m.toWitness(*again)
 		} else if id != 0 {
-			m.event(cluster.WitnessSaid{ID: id, Holder: answer.Holder})
+			m.event(cluster.WitnessSaid{ID: id, Holder: answer.Holder, Waiting: answer.Waiting})
 		}
 	})
 }

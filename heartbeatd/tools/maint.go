@@ -27,7 +27,7 @@ const (
 	maintNot  = 1
 )
 
-// maintPatience is how long "on" waits for scripts that run; maintAgain between two tries.
+// maintPatience is how long "on" waits for scripts that run and for the other nodes; maintAgain between two tries.
 var maintPatience, maintAgain = time.Minute, 500 * time.Millisecond
 
 // HbMaint is hb_maint [on [REASON] | off]. args is without the program's name. It returns the exit code.
@@ -58,7 +58,7 @@ func maintain(socket string, on bool, reason string, stdout, stderr io.Writer) i
 		if done, err = ctl.Maintain(context.Background(), socket, on, reason); err != nil {
 			return unanswered("hb_maint", socket, err, stderr)
 		}
-		if !done.Busy || time.Now().After(end) {
+		if unconfirmed := on && done.Unconfirmed && done.Refused == ""; !done.Busy && !unconfirmed || time.Now().After(end) {
 			break
 		}
 	}
@@ -68,6 +68,10 @@ func maintain(socket string, on bool, reason string, stdout, stderr io.Writer) i
 		return maintNot
 	case done.Busy:
 		_, _ = fmt.Fprintln(stderr, "hb_maint: heartbeat is starting or stopping resources; try again when hb_mon shows that it has ended")
+		return maintNot
+	case on && done.Unconfirmed:
+		_, _ = fmt.Fprintln(stderr, "hb_maint: this node is in maintenance, but the other nodes have not confirmed it: if heartbeat is stopped now, "+
+			"no_quorum stops the services too; check the links with hb_mon, then repeat hb_maint on")
 		return maintNot
 	case !on && !done.Changed:
 		_, _ = fmt.Fprintln(stdout, "this node is not in maintenance")

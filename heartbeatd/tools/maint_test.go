@@ -18,7 +18,7 @@ func TestHbMaint(t *testing.T) {
 	maintPatience, maintAgain = 200*time.Millisecond, time.Millisecond
 	since := time.Date(2026, 12, 18, 14, 2, 0, 0, time.Local)
 	var view cluster.View
-	busy := 0
+	busy, slow := 0, 0
 	path := filepath.Join(t.TempDir(), "ctl")
 	srv, err := ctl.Listen(ctl.Options{Path: path,
 		View: func(context.Context) (cluster.View, error) { return view, nil },
@@ -31,6 +31,11 @@ func TestHbMaint(t *testing.T) {
 			case "maintain on soon":
 				busy++
 				return cluster.MaintainDone{Busy: busy < 3}, nil
+			case "maintain on slow":
+				slow++
+				return cluster.MaintainDone{Unconfirmed: slow < 3}, nil
+			case "maintain on unheard":
+				return cluster.MaintainDone{Unconfirmed: true}, nil
 			case "maintain on never":
 				return cluster.MaintainDone{Busy: true}, nil
 			case "maintain on stopping":
@@ -57,6 +62,9 @@ func TestHbMaint(t *testing.T) {
 	}{
 		{"on", serving, 0, on, ""},
 		{"on new disks", serving, 0, on, ""},
+		{"on slow", serving, 0, on, ""},
+		{"on unheard", serving, 1, "", "hb_maint: this node is in maintenance, but the other nodes have not confirmed it: if heartbeat is stopped now, " +
+			"no_quorum stops the services too; check the links with hb_mon, then repeat hb_maint on\n"},
 		{"on soon", serving, 0, on, ""},
 		{"on old", serving, 0, on + "serv-b does not know of it (Heartbeat 3.0.6, or an earlier heartbeatd): hb_standby there gets no answer, and if heartbeat is stopped here, its services stop too and serv-b takes them over\n", ""},
 		{"on never", serving, 1, "", "hb_maint: heartbeat is starting or stopping resources; try again when hb_mon shows that it has ended\n"},

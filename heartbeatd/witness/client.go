@@ -1,24 +1,29 @@
 package witness
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"math/rand/v2"
 	"net"
+	"net/netip"
 	"sync"
 	"time"
 
 	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/internal/resolve"
 	"example.org/classicha.git/heartbeatd/message"
 	"example.org/classicha.git/heartbeatd/quorum"
 )
 
 // Client asks a witness. Its methods never wait for the network.
 type Client struct {
-	addr    string
+	host    string
+	port    uint16
 	cluster string
 	nonce   string
-	said    func(id uint64, holder string)
+	said    func(id uint64, a quorum.Answer)
+	names   *resolve.Cache
 
 	mu    sync.Mutex // guards the rest
 	keys  *message.Keys
@@ -28,25 +33,42 @@ type Client struct {
 	conn net.PacketConn
 }
 
-// resolveAgain: a witness that does not answer may have another address.
-const resolveAgain = 5 * time.Second
+// firstLookup is how often a question that could not be sent looks whether the witness's name has been resolved.
+const firstLookup = 20 * time.Millisecond
 
-// NewClient makes one for a node, whose run is a number that grows. said is called with each answer.
+// NewClient is Dial for a caller that needs only the holder of each answer.
 func NewClient(addr, cluster, node string, run uint64, keys *message.Keys, said func(id uint64, holder string)) (*Client, error) {
+	return Dial(addr, cluster, node, run, keys, func(id uint64, a quorum.Answer) { said(id, a.Holder) })
+}
+
+// Dial makes a client for a node, whose run is a number that grows. addr is HOST:PORT. said is called with each answer.
+func Dial(addr, cluster, node string, run uint64, keys *message.Keys, said func(id uint64, a quorum.Answer)) (*Client, error) {
+	host, service, err := net.SplitHostPort(addr)
+	if err != nil {
+		return nil, err
+	}
+	port, err := net.LookupPort("udp", service)
+	if err != nil {
+		return nil, err
+	}
 	conn, err := net.ListenPacket("udp", ":0")
 	if err != nil {
 		return nil, err
 	}
-	return &Client{addr: addr, cluster: cluster, nonce: hex(rand.Uint64()), said: said, keys: keys, conn: conn,
-		asker: quorum.Asker{Node: node, Run: run}, send: make(chan quorum.Request, 1)}, nil
+	return &Client{host: host, port: uint16(port), cluster: cluster, nonce: hex(rand.Uint64()), said: said, names: resolve.Default,
+		keys: keys, conn: conn, asker: quorum.Asker{Node: node, Run: run}, send: make(chan quorum.Request, 1)}, nil
 }
 
 // SetKeys replaces authkeys.
 func (c *Client) SetKeys(k *message.Keys) { c.mu.Lock(); c.keys = k; c.mu.Unlock() }
 
 // Ask puts a question; the one before it is over.
-func (c *Client) Ask(id uint64, do quorum.Op) {
+func (c *Client) Ask(id uint64, do quorum.Op) { c.AskAs(id, do, "") }
+
+// AskAs is Ask with the node's state, for quorum.Request.Word.
+func (c *Client) AskAs(id uint64, do quorum.Op, word string) {
 	c.mu.Lock()
+	c.asker.Word = word
 	r := c.asker.Ask(id, do)
 	c.mu.Unlock()
 	c.put(r)
@@ -70,47 +92,49 @@ func (c *Client) put(r quorum.Request) {
 func (c *Client) Run(ctx context.Context) {
 	done := make(chan struct{})
 	go func() { c.receive(); close(done) }()
-	var to net.Addr
-	var at time.Time
+	var r quorum.Request
+	var retry <-chan time.Time
 	for {
 		select {
 		case <-ctx.Done():
 			_ = c.conn.Close()
 			<-done
 			return
-		case r := <-c.send:
-			if to == nil || time.Since(at) > resolveAgain {
-				at = time.Now()
-				if a, err := resolve(ctx, c.addr); err == nil {
-					to = a
-				}
-			}
-			if to != nil {
-				c.mu.Lock()
-				frame := appendAsk(c.cluster, c.nonce, r, c.keys)
-				c.mu.Unlock()
-				_, _ = c.conn.WriteTo(frame, to) // no answer tells it
-			}
+		case r = <-c.send:
+		case <-retry:
+		}
+		if retry = nil; !c.sendToAll(r) {
+			retry = time.After(firstLookup)
 		}
 	}
 }
 
-func resolve(ctx context.Context, addr string) (net.Addr, error) {
-	ctx, cancel := context.WithTimeout(ctx, resolveAgain)
-	defer cancel()
-	host, port, err := net.SplitHostPort(addr)
-	if err != nil {
-		return nil, err
+// sendToAll sends a request to every known address of the witness, which acts on the first copy only. It never waits for a
+// name server, and returns false if no address is known.
+func (c *Client) sendToAll(r quorum.Request) bool {
+	addrs := c.names.Known("ip", c.host)
+	if len(addrs) == 0 {
+		return false
 	}
-	ips, err := net.DefaultResolver.LookupIPAddr(ctx, host)
-	if err != nil {
-		return nil, err
+	c.mu.Lock()
+	frame := appendAsk(c.cluster, c.nonce, r, c.keys)
+	c.mu.Unlock()
+	for _, a := range addrs {
+		_, _ = c.conn.WriteTo(frame, net.UDPAddrFromAddrPort(netip.AddrPortFrom(a, c.port))) // The missing answer shows a failure.
 	}
-	n, err := net.DefaultResolver.LookupPort(ctx, "udp", port)
-	if err != nil {
-		return nil, err
+	return true
+}
+
+// NameProblem says why the last lookup of the witness's name failed, or returns "".
+func (c *Client) NameProblem() string {
+	dns, failed := errors.AsType[*net.DNSError](c.names.Failure("ip", c.host))
+	switch {
+	case !failed:
+		return ""
+	case dns.IsNotFound:
+		return "the name is not known"
 	}
-	return &net.UDPAddr{IP: ips[0].IP, Zone: ips[0].Zone, Port: n}, nil
+	return "no answer from the name server " + cmp.Or(dns.Server, "in /etc/resolv.conf")
 }
 
 func (c *Client) receive() {
@@ -136,7 +160,7 @@ func (c *Client) receive() {
 		case again != nil:
 			c.put(*again)
 		case id != 0:
-			c.said(id, a.Holder)
+			c.said(id, a)
 		}
 	}
 }

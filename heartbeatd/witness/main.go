@@ -1,17 +1,21 @@
 package witness
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
 	"net"
 	"os"
+	"os/exec"
 	"os/signal"
 	"path/filepath"
 	"strconv"
+	"time"
 
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/internal/hlog"
+	"example.org/classicha.git/internal/writer"
 
 	"golang.org/x/sys/unix"
 )
@@ -35,9 +39,15 @@ func Main(args []string, conf, varlib string, stderr io.Writer) int {
 		_, _ = fmt.Fprint(stderr, usage)
 		return 2
 	}
+	// A write to a frozen disk would keep this process from ending, and its port from a new witness.
+	writerErr := writer.Start((*exec.Cmd).Start)
+	defer writer.Stop(time.Second)
 	host, _ := os.Hostname()
 	log := hlog.New(hlog.Options{Entity: "witness"}, hlog.Config{Facility: hlog.NoFacility, SyslogMsgFmt: true, Stderr: stderr, Host: host})
 	defer log.Close()
+	if writerErr != nil {
+		log.Warnf("%v", writerErr)
+	}
 	conn, err := net.ListenPacket("udp", addr)
 	if err != nil {
 		log.Errorf("%v: is another witness, or a node of a cluster, on this port?", err)
@@ -47,6 +57,7 @@ func Main(args []string, conf, varlib string, stderr io.Writer) int {
 	defer stop()
 	context.AfterFunc(ctx, func() { _ = conn.Close() })
 	s := &Server{Conf: filepath.Join(conf, "witness"), State: filepath.Join(varlib, "witness"), Log: log}
+	s.Memory = memoryDir(filepath.Join(cmp.Or(os.Getenv("HA_VARRUN"), config.RunDir), "witness"))
 	log.Infof("witness on %s, clusters in %s", conn.LocalAddr(), s.Conf)
 	if found, _ := filepath.Glob(filepath.Join(s.Conf, "*", config.AuthkeysName)); len(found) == 0 {
 		log.Warnf("no cluster is known yet: copy its authkeys to %s/CLUSTER/%s", s.Conf, config.AuthkeysName)

@@ -3,6 +3,7 @@ package witness
 import (
 	"errors"
 	"fmt"
+	"io/fs"
 	"math/rand/v2"
 	"net"
 	"os"
@@ -11,7 +12,6 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/daemon/state"
 	"example.org/classicha.git/heartbeatd/message"
 	"example.org/classicha.git/heartbeatd/quorum"
 	"example.org/classicha.git/internal/hlog"
@@ -22,16 +22,29 @@ type Server struct {
 	Conf  string // has a directory for each cluster: /etc/ha.d/witness
 	State string // has a file for each that says who has the baton: /var/lib/heartbeat/witness
 	Log   *hlog.Logger
+	// Memory is a directory in a tmpfs for copies of those files: /run/heartbeat/witness. It may be "".
+	Memory string
 
 	run      string
 	clusters map[string]*cluster
+
+	confDisk, stateDisk reader
 }
 
 type cluster struct {
 	baton quorum.Baton
 	keys  *message.Keys
 	stamp time.Time // of authkeys
+	store store
+	disk  string // the problem of the disk that was logged last
 }
+
+const (
+	// keysWait is how long a question waits for a look at authkeys. After that the known keys are used.
+	keysWait = 200 * time.Millisecond
+	// stateWait is how long the first question of a cluster waits for its file.
+	stateWait = time.Second
+)
 
 // maxClusters bounds what strangers can make us remember.
 const maxClusters = 1024
@@ -45,6 +58,9 @@ func (s *Server) Serve(c net.PacketConn) error {
 	for {
 		n, from, err := c.ReadFrom(buf)
 		if errors.Is(err, net.ErrClosed) {
+			for _, c := range s.clusters {
+				c.store.wait(hangsAfter)
+			}
 			return nil
 		}
 		if err != nil {
@@ -63,7 +79,7 @@ func (s *Server) Serve(c net.PacketConn) error {
 	}
 }
 
-// answer does what a packet asks for. What changes is on the disk before it is told.
+// answer does what a packet asks for.
 func (s *Server) answer(frame []byte) (answer []byte, name string, err error) {
 	m, _, err := message.Parse(frame, nil) // only to know whose keys to take
 	if err != nil {
@@ -81,23 +97,36 @@ func (s *Server) answer(frame []byte) (answer []byte, name string, err error) {
 	if err != nil {
 		return nil, name, fmt.Errorf("cluster %s: signed with another secret than %s has", name, s.authkeys(name))
 	}
-	was := c.baton.Holder
+	was, waited := c.baton.Holder, c.baton.Waiting()
 	a := c.baton.Handle(r, s.run)
-	if c.baton.Holder != was {
-		if err := s.keep(name, c.baton.Holder); err != nil {
-			c.baton.Holder = was
-			return nil, name, err
-		}
-		s.Log.Infof("cluster %s: %s", name, tell(was, c.baton.Holder))
+	if holder := c.baton.Holder; !c.baton.Waiting() && (holder != was || waited) {
+		remember(s.copy(name), holder)
 	}
+	c.store.save(c.baton.Holder)
+	a.Disk = c.store.trouble()
+	s.logChanges(name, c, was, waited, a.Disk)
 	return appendSay(nonce, a, c.keys), name, nil
 }
 
-func tell(was, is string) string {
-	if is == "" {
-		return "both nodes take part again; " + was + " gave the baton back"
+func (s *Server) logChanges(name string, c *cluster, was string, waited bool, disk string) {
+	if waited && !c.baton.Waiting() {
+		s.Log.Infof("cluster %s: the nodes have reported their state; this witness can vote", name)
 	}
-	return is + " has the baton: it goes on without the other node"
+	switch holder := c.baton.Holder; holder {
+	case was:
+	case "":
+		s.Log.Infof("cluster %s: both nodes take part again; %s gave the baton back", name, was)
+	default:
+		s.Log.Infof("cluster %s: %s has the baton: it goes on without the other node", name, holder)
+	}
+	switch disk {
+	case c.disk:
+	case "":
+		s.Log.Infof("cluster %s: the disk of %s works again", name, c.store.path)
+	default:
+		s.Log.Warnf("cluster %s: the disk of %s needs repair: %s; this witness still votes", name, c.store.path, disk)
+	}
+	c.disk = disk
 }
 
 // plain: a name that is a directory of ours and nothing else.
@@ -109,51 +138,92 @@ func (s *Server) authkeys(name string) string {
 	return filepath.Join(s.Conf, name, config.AuthkeysName)
 }
 
-func (s *Server) holder(name string) string { return filepath.Join(s.State, name) }
+// copy is the path of a cluster's file in Memory, or "".
+func (s *Server) copy(name string) string {
+	if s.Memory == "" {
+		return ""
+	}
+	return filepath.Join(s.Memory, name)
+}
 
-// cluster reads the keys when they are new.
+// cluster returns a cluster with its current keys. If the disk fails or hangs, the keys that were read last stay in use.
 func (s *Server) cluster(name string) (*cluster, error) {
-	path := s.authkeys(name)
-	st, err := os.Stat(path)
-	if err != nil {
-		return nil, fmt.Errorf("cluster %s is not known: copy its authkeys to %s", name, path)
+	c, path := s.clusters[name], s.authkeys(name)
+	var known time.Time
+	if c != nil {
+		known = c.stamp
 	}
-	c := s.clusters[name]
-	if c != nil && c.stamp.Equal(st.ModTime()) {
+	var read struct {
+		keys  *message.Keys
+		stamp time.Time
+		err   error
+	}
+	ended := s.confDisk.within(keysWait, func() { read.keys, read.stamp, read.err = readKeys(path, known) })
+	var diskErr *fs.PathError
+	switch {
+	case !ended && c == nil:
+		return nil, fmt.Errorf("reading %s hangs", path)
+	case !ended:
 		return c, nil
-	}
-	data, err := os.ReadFile(path)
-	if err != nil {
-		return nil, err
-	}
-	keys, found := config.ParseAuthkeys(path, data, st.Mode())
-	if keys == nil || found.Refused() {
-		for _, f := range found {
-			if f.Refuse {
-				return nil, errors.New(f.Sentence())
-			}
-		}
-		return nil, fmt.Errorf("%s has no key", path)
-	}
-	if c == nil {
-		if len(s.clusters) >= maxClusters {
-			return nil, errors.New("there are too many clusters")
-		}
-		b, err := os.ReadFile(s.holder(name))
-		if err != nil && !errors.Is(err, os.ErrNotExist) {
-			return nil, err // who has the baton is not known: nobody gets it
-		}
-		c = &cluster{baton: quorum.Baton{Holder: strings.TrimSpace(string(b))}}
+	case errors.Is(read.err, fs.ErrNotExist):
+		return nil, fmt.Errorf("cluster %s is not known: copy its authkeys to %s", name, path)
+	case c != nil && errors.As(read.err, &diskErr):
+		return c, nil
+	case read.err != nil:
+		return nil, read.err
+	case c == nil && len(s.clusters) >= maxClusters:
+		return nil, errors.New("there are too many clusters")
+	case c == nil:
+		c = s.load(name)
 		s.clusters[name] = c
-		s.Log.Infof("cluster %s asks this witness", name)
 	}
-	c.keys, c.stamp = keys, st.ModTime()
+	if read.keys != nil {
+		c.keys, c.stamp = read.keys, read.stamp
+	}
 	return c, nil
 }
 
-func (s *Server) keep(name, holder string) error {
-	if err := os.MkdirAll(s.State, 0o755); err != nil {
-		return err
+// readKeys returns no keys if the file's modification time is still the known one.
+func readKeys(path string, known time.Time) (*message.Keys, time.Time, error) {
+	st, err := os.Stat(path)
+	if err != nil || st.ModTime().Equal(known) {
+		return nil, known, err
 	}
-	return state.WriteDurably(s.holder(name), []byte(holder+"\n"), 0o644)
+	data, err := os.ReadFile(path)
+	if err != nil {
+		return nil, known, err
+	}
+	keys, found := config.ParseAuthkeys(path, data, st.Mode())
+	for _, f := range found {
+		if f.Refuse {
+			return nil, known, errors.New(f.Sentence())
+		}
+	}
+	if keys == nil {
+		return nil, known, fmt.Errorf("%s has no key", path)
+	}
+	return keys, st.ModTime(), nil
+}
+
+// load reads the state of a cluster at its first question.
+func (s *Server) load(name string) *cluster {
+	c := &cluster{store: store{path: filepath.Join(s.State, name)}}
+	s.Log.Infof("cluster %s asks this witness", name)
+	var holder string
+	var err error
+	switch {
+	case !s.stateDisk.within(stateWait, func() { holder, err = readHolder(c.store.path) }):
+		s.Log.Warnf("cluster %s: reading %s hangs", name, c.store.path)
+	case err == nil && remembered(s.copy(name), holder):
+		c.baton.Holder, c.store.holder = holder, holder
+		return c
+	case err == nil:
+		c.store.holder = holder
+	case !errors.Is(err, fs.ErrNotExist):
+		s.Log.Warnf("cluster %s: %v", name, err)
+	}
+	_ = os.Remove(s.copy(name))
+	c.baton = quorum.Recovering(c.store.holder)
+	s.Log.Infof("cluster %s: no vote is given until both nodes have reported, or the one that goes on alone", name)
+	return c
 }

@@ -29,6 +29,9 @@ func appendAsk(cluster, nonce string, r quorum.Request, keys *message.Keys) []by
 	if r.Witness != "" {
 		m.Set("witness", r.Witness)
 	}
+	if r.Word != "" {
+		m.Set("word", r.Word)
+	}
 	return m.AppendNetstring(nil, keys, false)
 }
 
@@ -38,7 +41,7 @@ func parseAsk(frame []byte, keys *message.Keys) (r quorum.Request, nonce string,
 		return r, "", err
 	}
 	run, number, err := numbers(m)
-	r = quorum.Request{Node: m.Get("src"), Do: quorum.Op(m.Get("do")), Run: run, Number: number, Witness: m.Get("witness")}
+	r = quorum.Request{Node: m.Get("src"), Do: quorum.Op(m.Get("do")), Run: run, Number: number, Witness: m.Get("witness"), Word: m.Get("word")}
 	if err != nil || m.Get("t") != typeAsk || r.Node == "" || len(r.Node) > 255 || r.Do != quorum.Look && r.Do != quorum.Take && r.Do != quorum.Free {
 		return r, "", errWire
 	}
@@ -53,6 +56,12 @@ func appendSay(nonce string, a quorum.Answer, keys *message.Keys) []byte {
 	if a.Done {
 		m.Set("done", "1")
 	}
+	if a.Waiting {
+		m.Set("waiting", "1")
+	}
+	if a.Disk != "" {
+		m.Set("disk", a.Disk)
+	}
 	return m.AppendNetstring(nil, keys, false)
 }
 
@@ -65,7 +74,8 @@ func parseSay(frame []byte, keys *message.Keys) (a quorum.Answer, nonce string, 
 	if err != nil || m.Get("t") != typeSay {
 		return a, "", errWire
 	}
-	return quorum.Answer{Run: run, Number: number, Witness: m.Get("witness"), Holder: m.Get("holder"), Done: m.Get("done") == "1"}, m.Get("nonce"), nil
+	return quorum.Answer{Run: run, Number: number, Witness: m.Get("witness"), Holder: m.Get("holder"), Done: m.Get("done") == "1",
+		Waiting: m.Get("waiting") == "1", Disk: m.Get("disk")}, m.Get("nonce"), nil
 }
 
 func numbers(m *message.Message) (run, number uint64, err error) {

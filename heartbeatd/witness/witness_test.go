@@ -24,6 +24,8 @@ type lab struct {
 	addr string
 	conn net.PacketConn
 	over chan struct{}
+
+	memory string
 }
 
 func keysOf(secret string) *message.Keys {
@@ -38,7 +40,7 @@ func (l *lab) start() {
 	}
 	l.conn, l.addr, l.over = conn, conn.LocalAddr().String(), make(chan struct{})
 	log := hlog.New(hlog.Options{Entity: "witness"}, hlog.Config{Facility: hlog.NoFacility, Stderr: io.Discard})
-	s := &Server{Conf: filepath.Join(l.dir, "conf"), State: filepath.Join(l.dir, "state"), Log: log}
+	s := &Server{Conf: filepath.Join(l.dir, "conf"), State: filepath.Join(l.dir, "state"), Memory: l.memory, Log: log}
 	go func() { _ = s.Serve(conn); log.Close(); close(l.over) }()
 }
 
@@ -84,7 +86,7 @@ func (l *lab) node(cluster, name, secret string, run uint64) func(do quorum.Op) 
 
 // TestBatonOfTwoClusters: one baton for each, which outlives the witness.
 func TestBatonOfTwoClusters(t *testing.T) {
-	l := &lab{t: t, dir: t.TempDir()}
+	l := &lab{t: t, dir: t.TempDir(), memory: t.TempDir()}
 	l.cluster("web", "one")
 	l.cluster("db", "two")
 	l.start()
@@ -96,6 +98,9 @@ func TestBatonOfTwoClusters(t *testing.T) {
 			t.Errorf("%s: the baton is with %q, want %q", what, got, want)
 		}
 	}
+	a(quorum.Free) // A new witness votes when it has heard both nodes.
+	b(quorum.Free)
+	l.node("db", "serv-a", "two", 1)(quorum.Free)
 	want("at first", b(quorum.Look), "")
 	want("serv-a takes it", a(quorum.Take), "serv-a")
 	want("serv-b wants it, too", b(quorum.Take), "serv-a")
@@ -125,6 +130,9 @@ func TestRecording(t *testing.T) {
 	do := func(number uint64, op quorum.Op, run string) []byte {
 		return appendAsk("web", "n", quorum.Request{Node: "serv-a", Do: op, Run: 1, Number: number, Witness: run}, keysOf("one"))
 	}
+	if _, _, err := s.answer(appendAsk("web", "n", quorum.Request{Node: "serv-b", Do: quorum.Free, Number: 1, Witness: "x"}, keysOf("one"))); err != nil {
+		t.Fatal(err)
+	}
 	take, free := do(1, quorum.Take, "x"), do(2, quorum.Free, "x")
 	for i, c := range []struct {
 		frame []byte
@@ -137,6 +145,8 @@ func TestRecording(t *testing.T) {
 			t.Errorf("packet %d: the baton is with %q, want %q", i, got, c.want)
 		}
 	}
+	s.clusters["web"].store.wait(time.Minute)
+	defer func() { s.clusters["web"].store.wait(time.Minute) }()
 	s.run, s.clusters = "y", map[string]*cluster{}
 	if _, _, err := s.answer(free); err != nil || s.clusters["web"].baton.Holder != "serv-a" {
 		t.Errorf("a recording moved the baton after a restart (%v)", err)

@@ -85,6 +85,8 @@ func (k *checker) quorum() {
 			k.add(config.Fail, q.Pos, "no_quorum stop: ha.cf has no watchdog: a node that hangs would go on serving", "add watchdog /dev/watchdog to ha.cf")
 		case k.env.FileAt(ha.Watchdog, config.CharDevice).Kind != config.CharDevice:
 			k.add(config.Fail, q.Pos, fmt.Sprintf("no_quorum stop: the watchdog device %s does not exist: a node that hangs would go on serving", ha.Watchdog), "load the driver of the watchdog, or softdog")
+		default:
+			k.watchdogTimeout()
 		}
 		if k.c.Ext.Emergency != "reboot" {
 			k.add(config.Fail, q.Pos, "no_quorum stop: emergency is "+k.c.Ext.Emergency+": what does not stop in time would run twice", "write emergency reboot")

@@ -18,6 +18,7 @@ import (
 	"path/filepath"
 	"strings"
 	"time"
+	"unsafe"
 
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/internal/hlog"
@@ -37,7 +38,15 @@ type Device struct {
 	fd   int
 	log  Logger
 
-	usual, seconds int // its timeout, and that which it has now
+	// Timeouts in seconds. A driver may round or refuse a request, and 0 means that it does not report its timeout.
+	usual, granted int // what is requested in normal operation, and what the driver made of that
+	asked, seconds int // the same for the last request
+
+	expires  time.Time // when the machine resets without another Pet
+	deadline time.Time // of the last PetWithin
+
+	refused bool // the driver did not accept the usual timeout
+	failed  bool // it was closed after a failed write
 
 	noWayOut bool // it cannot be disarmed
 	leaving  bool // it would have been, if it could
@@ -46,8 +55,26 @@ type Device struct {
 // sysfs is /sys; tests have one of their own.
 var sysfs = "/sys"
 
-// setTimeout asks the driver; tests have one of their own.
-var setTimeout = func(fd, seconds int) error { return unix.IoctlSetPointerInt(fd, unix.WDIOC_SETTIMEOUT, seconds) }
+// timeoutIoctl sends WDIOC_SETTIMEOUT or WDIOC_GETTIMEOUT and returns the timeout that the driver reports. Tests replace it.
+var timeoutIoctl = func(fd int, request uint, seconds int) (int, error) {
+	v := int32(seconds)
+	if _, _, errno := unix.Syscall(unix.SYS_IOCTL, uintptr(fd), uintptr(request), uintptr(unsafe.Pointer(&v))); errno != 0 {
+		return 0, errno
+	}
+	return int(max(v, 0)), nil
+}
+
+// setTimeout requests a timeout, and notes the one that holds afterwards.
+func (d *Device) setTimeout(seconds int) (err error) {
+	d.asked = seconds
+	if d.seconds, err = timeoutIoctl(d.fd, unix.WDIOC_SETTIMEOUT, seconds); err != nil {
+		d.seconds, _ = timeoutIoctl(d.fd, unix.WDIOC_GETTIMEOUT, 0)
+	}
+	if seconds == d.usual {
+		d.granted, d.refused = d.seconds, err != nil
+	}
+	return err
+}
 
 // longest are the times in seconds that are tried for a device that is left running, from that of
 // softdog down to what old hardware takes.
@@ -73,11 +100,14 @@ func Open(path string, deadtime time.Duration, log Logger) *Device {
 	d := &Device{path: path, fd: fd, log: log}
 	log.Log(hlog.Info, fmt.Sprintf("Using watchdog device: %s", path))
 	sec := Timeout(deadtime)
-	d.usual, d.seconds = sec, sec
-	if err := setTimeout(fd, sec); err != nil {
+	d.usual = sec
+	if err := d.setTimeout(sec); err != nil {
 		log.Log(hlog.Error, fmt.Sprintf("WDIOC_SETTIMEOUT: Failed to set watchdog timer to %d seconds.", sec))
 	} else {
 		log.Log(hlog.Info, fmt.Sprintf("Set watchdog timer to %d seconds.", sec))
+	}
+	if d.granted != 0 && d.granted != sec {
+		log.Log(hlog.Warn, fmt.Sprintf("The driver of %s uses a timeout of %d seconds instead", path, d.granted))
 	}
 	if d.noWayOut = noWayOut(path); d.noWayOut {
 		log.Log(hlog.Warn, fmt.Sprintf("The driver of %s has nowayout: it cannot be disarmed, and resets this machine some time after heartbeat was stopped", path))
@@ -104,7 +134,9 @@ func (d *Device) Pet() {
 	if err := d.write(0); err != nil && err != unix.EAGAIN {
 		d.log.Log(hlog.Crit, fmt.Sprintf("Watchdog write failure: closing %s!", d.path))
 		d.close()
+		d.failed = true
 	}
+	d.expires = time.Now().Add(time.Duration(d.seconds) * time.Second)
 }
 
 // PetWithin is Pet for a machine that has to be reset within a time if nothing more comes; 0 is the usual one. A driver
@@ -120,11 +152,23 @@ func (d *Device) PetWithin(within time.Duration) {
 	if seconds == 0 {
 		return // the last one runs out
 	}
-	if seconds != d.seconds && setTimeout(d.fd, seconds) == nil {
-		d.seconds = seconds
+	// A driver that cannot go as short is no longer fed once the deadline has stopped moving and its timer ends in time.
+	// Setting a timeout would restart that timer, too.
+	deadline := time.Now().Add(within)
+	fixed := deadline.Sub(d.deadline).Abs() < sameDeadline
+	d.deadline = deadline
+	inflexible := d.seconds > d.asked
+	if within > 0 && fixed && inflexible && time.Duration(d.seconds)*time.Second > within && !d.expires.After(deadline) {
+		return
+	}
+	if seconds != d.asked {
+		_ = d.setTimeout(seconds) // Unguarded reports a refusal of the usual timeout.
 	}
 	d.Pet()
 }
+
+// sameDeadline allows for the time between the daemon's look at the clock and that of PetWithin.
+const sameDeadline = 50 * time.Millisecond
 
 // Disarm writes the magic character and closes the device: the machine is not
 // reset because of us any more. A second call does nothing. A device with nowayout
@@ -157,10 +201,12 @@ func (d *Device) Leave() {
 	}
 	when := "a short time"
 	for _, sec := range longest {
-		if setTimeout(d.fd, sec) == nil {
-			when = (time.Duration(sec) * time.Second).String()
+		if d.setTimeout(sec) == nil {
 			break
 		}
+	}
+	if d.seconds > 0 {
+		when = (time.Duration(d.seconds) * time.Second).String()
 	}
 	d.Pet()
 	_ = d.close()

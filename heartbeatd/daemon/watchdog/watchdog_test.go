@@ -145,12 +145,10 @@ func TestTimeoutFollowsTheTimeThatIsLeft(t *testing.T) {
 		t.Fatal(err)
 	}
 	var set []int
-	driver := setTimeout
-	defer func() { setTimeout = driver }()
-	setTimeout = func(_, seconds int) error {
+	fakeDriver(t, func(_ uint, seconds int) (int, error) {
 		set = append(set, seconds)
-		return nil
-	}
+		return seconds, nil
+	})
 	d := Open(path, 3*time.Second, new(lines))
 	for _, ms := range []time.Duration{0, 9000, 3900, 3100, 1000, 900, 0} {
 		d.PetWithin(ms * time.Millisecond)

@@ -52,6 +52,7 @@ type name struct{ network, host string }
 type entry struct {
 	addrs   []netip.Addr  // from the last lookup that succeeded
 	err     error         // why there are no addresses; nil until the first lookup has ended
+	failure error         // of the last lookup, even if older addresses are known
 	started time.Time     // of the last lookup; zero if it was made before the exec
 	running chan struct{} // closed when the lookup in progress ends; nil if there is none
 }
@@ -100,6 +101,16 @@ func (c *Cache) Lookup(ctx context.Context, network, host string) ([]netip.Addr,
 		e.err = noAnswer(host)
 	}
 	return nil, e.err
+}
+
+// Failure returns the error of the last lookup of host, or nil. It never waits.
+func (c *Cache) Failure(network, host string) error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if e := c.entries[name{network, host}]; e != nil {
+		return e.failure
+	}
+	return nil
 }
 
 // await releases the lock while it waits for the lookup in progress.
@@ -152,10 +163,11 @@ func (c *Cache) refresh(n name, e *entry) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	close(e.running)
-	e.running = nil
+	e.running, e.failure = nil, nil
 	switch {
 	case len(addrs) == 0:
 		e.err = asDNSError(n.host, err)
+		e.failure = e.err
 	case !sameSet(addrs, e.addrs): // A name server that rotates its answers changes nothing.
 		e.addrs = addrs
 		c.publish()

@@ -1,0 +1,26 @@
+package watchdog
+
+import (
+	"fmt"
+	"time"
+)
+
+// Unguarded says why a machine that hangs would not surely be reset within limit, or returns "". A device that was
+// disarmed for a stop of the daemon has no problem.
+func (d *Device) Unguarded(limit time.Duration) string {
+	switch {
+	case d == nil:
+		return "no watchdog is open"
+	case d.failed:
+		return "the watchdog was closed after a failed write"
+	case d.granted == 0 && d.refused:
+		return "the watchdog refused its timeout and reports none"
+	case d.granted == 0:
+		return "the watchdog does not report its timeout"
+	case time.Duration(d.granted)*time.Second > limit:
+		return fmt.Sprintf("the watchdog needs %d s, but only %d s are allowed", d.granted, limit/time.Second)
+	case d.refused:
+		return fmt.Sprintf("the watchdog refused its timeout and keeps %d s", d.granted)
+	}
+	return ""
+}
