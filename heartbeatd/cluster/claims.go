@@ -285,7 +285,9 @@ func (k *many) acquire(i int) {
 		g.busy = false
 		if len(failed) > 0 {
 			k.n.log(Error, "group %s could not be started on %s", k.n.cfg.Groups[i].Key, k.n.cfg.Node)
-			g.held, g.took = false, false
+			if !k.n.here[i].state.runs() { // a start that could not be undone keeps the claim
+				g.held, g.took = false, false
+			}
 		}
 		if k.state != resShutdown {
 			k.report("")

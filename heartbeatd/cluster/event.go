@@ -61,6 +61,7 @@ type (
 		Job    uint64
 		Failed []int
 		Parts  []Part
+		Stuck  []int // Acquire: those of Failed that could not be stopped again either, and may still run
 		Reason string
 		Exit   int // of the first script that failed
 	}

@@ -160,6 +160,9 @@ func (n *Node) jobDone(ev JobDone) {
 			n.here[g].marked = n.here[g].marked || bad == GroupFailed && n.monitored(g)
 		}
 	}
+	for _, g := range ev.Stuck {
+		n.here[g].become(GroupStuck, ev.Reason)
+	}
 	for _, p := range ev.Parts {
 		n.startedInPart(p, ev.Reason)
 	}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 )
 
 // shareDir is where Heartbeat has its shell commands, and we have links of the same names.
@@ -19,12 +20,20 @@ var shareCommands = []string{"ResourceManager", "mach_down", "req_resource", "hb
 func (d *Daemon) commandsDir() string {
 	own := filepath.Join(d.paths.State, "commands")
 	if ourCommands(shareDir) {
-		_ = os.RemoveAll(own)
+		if !d.opt.restart { // a restart in place must not wait for the disk
+			_ = os.RemoveAll(own)
+		}
 		return shareDir
 	}
 	if _, err := os.Stat(filepath.Join(shareDir, shareCommands[0])); err == nil {
 		d.log.Warnf("%s/%s is not heartbeatd's: who calls it by this path starts and stops groups without asking the cluster; "+
 			"scripts of heartbeat get %s", shareDir, shareCommands[0], own)
+	}
+	if hasLinks(own) {
+		return own
+	}
+	if d.opt.restart && d.logDirs.Check(d.paths.State) != nil {
+		return shareDir
 	}
 	if err := linkCommands(own); err != nil {
 		d.log.Errorf("scripts have no commands of heartbeatd: %v", err)
@@ -46,6 +55,19 @@ func ourCommands(dir string) bool {
 		}
 	}
 	return true
+}
+
+// hasLinks reports whether linkCommands would change nothing in dir.
+func hasLinks(dir string) bool {
+	st, err := os.Lstat(dir)
+	if err != nil || !st.IsDir() || st.Mode().Perm()&0o022 != 0 {
+		return false
+	}
+	entries, _ := os.ReadDir(dir)
+	return len(entries) == len(shareCommands) && !slices.ContainsFunc(shareCommands, func(name string) bool {
+		target, _ := os.Readlink(filepath.Join(dir, name))
+		return target != executable()
+	})
 }
 
 // linkCommands makes the directory anew; only root may write there.

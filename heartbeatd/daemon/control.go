@@ -18,10 +18,11 @@ import (
 // listenControl opens our own socket, for hb_mon and people.
 func (d *Daemon) listenControl(ids state.IDs) error {
 	s, err := ctl.Listen(ctl.Options{Path: d.paths.control(), GID: ids.GID, View: d.freshView, Handle: d.handle})
-	if err == nil {
-		d.control = s
+	if err != nil {
+		return fmt.Errorf("control socket: %w", err)
 	}
-	return err
+	d.control = s
+	return nil
 }
 
 // MediumStatus is a medium as the request "media" shows it.
@@ -37,7 +38,7 @@ type MediumStatus struct {
 //	debug [LEVEL]     the debug level, or a new one
 //	standby CLASS     as hb_standby
 //	takeover CLASS    as hb_takeover
-//	reload            as SIGHUP
+//	reload            as SIGHUP, but a refusal is the reply
 //	takegroup, givegroup KEY MARK CALLER   as ResourceManager, see byhand.go
 //	fences            what hb_check --fence has noted of the STONITH devices is read
 //	off NODE          as hb_takeover --off
@@ -103,8 +104,7 @@ func (d *Daemon) handle(ctx context.Context, p ctl.Peer, verb string, args []str
 		d.post(cluster.IsOff{Node: args[0]})
 		return nil, nil
 	case "reload":
-		d.reload()
-		return nil, nil
+		return nil, d.reloadNow()
 	}
 	return nil, fmt.Errorf("unknown request %q", verb)
 }

@@ -31,6 +31,7 @@ import (
 	"example.org/classicha.git/heartbeatd/witness"
 	"example.org/classicha.git/internal/emergency"
 	"example.org/classicha.git/internal/hlog"
+	"example.org/classicha.git/internal/writer"
 )
 
 // Sizes of the queues into the loop. A full queue holds the sender up: a media reader
@@ -73,8 +74,8 @@ type Daemon struct {
 	alerts    *alert.Queue
 	record    *record.Keeper
 	starter   rt.Starter
-	stamps    map[string]time.Time // of the configuration in use; the reloader's
-	reloading atomic.Bool
+	stamps    map[string]time.Time                   // of the configuration in use; the reloader's
+	reloading sync.Mutex                             // held by the reloader
 	newMedium func(media.Spec) (media.Medium, error) // media.New; tests have media in memory
 	questions atomic.Uint64                          // numbers of AskClient, ByHand and Cleanup
 	mark      string                                 // of this run, for the scripts of its jobs
@@ -84,6 +85,11 @@ type Daemon struct {
 	changed atomic.Pointer[time.Time]          // when the newest file of the configuration in use was
 
 	testing atomic.Pointer[state.TestOptions] // packets that are lost on purpose; nil: none
+
+	source         atomic.Pointer[configSource] // what the next incarnation shall parse
+	reloadAccepted atomic.Bool
+	uuid           [16]byte
+	logDirs        writer.Checker
 
 	memory memory
 	maint  maintenance

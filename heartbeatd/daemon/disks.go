@@ -20,11 +20,22 @@ func (d *Daemon) watchDirectories() {
 	}
 }
 
+// reopenEndpoints opens what a restart in place had to do without because of a sick file system. It runs on the loop.
+func (d *Daemon) reopenEndpoints() {
+	if d.fifo == nil {
+		_ = d.tolerate(d.openFIFO())
+	}
+	if d.control == nil {
+		_ = d.tolerate(d.listenControl(state.ClusterIDs()))
+	}
+}
+
 func (d *Daemon) directoryTried(dir string, err error) {
 	report := cluster.HostTroubles{Source: "directory " + dir}
 	if err == nil {
 		d.log.Infof("%s can be written again", dir)
 		d.reserveState()
+		d.call(d.reopenEndpoints)
 	} else {
 		cause, remedy := state.Unwritable(err)
 		text := d.conf.HA.Node + " cannot write to " + dir + ": " + cause + "; " + remedy

@@ -1,17 +1,7 @@
 package daemon
 
 import (
-	"errors"
-	"fmt"
-	"os"
-	"slices"
-
-	"example.org/classicha.git/heartbeatd/cluster"
-	"example.org/classicha.git/heartbeatd/daemon/state"
-	"example.org/classicha.git/internal/hlog"
-
 	"example.org/classicha.git/internal/writer"
-	"golang.org/x/sys/unix"
 )
 
 // finish ends everything that was started, whatever that is.
@@ -21,6 +11,9 @@ func (d *Daemon) finish() {
 	}
 	if d.respawn != nil {
 		d.stopClients()
+	}
+	if d.ending == nil || d.ending.again == nil {
+		d.reserveGenerations(0)
 	}
 	d.spawn(d.alerts.Close)
 	close(d.done)
@@ -66,21 +59,4 @@ func (d *Daemon) finish() {
 			d.log.Errorf("what this node holds cannot be kept for the next start: %v", err)
 		}
 	}
-}
-
-// execAgain executes the program again in this process; resources go on running.
-func (d *Daemon) execAgain(args []string, s cluster.Saved) int {
-	if err := state.SaveHeld(d.paths.held(), d.heldBy(s)); err != nil {
-		d.log.Errorf("%v", err)
-	}
-	d.log.Flush(hlogFlush)
-	writer.Abandon(hlogFlush)
-	argv := append(slices.Clone(os.Args[:len(os.Args)-len(args)]), d.opt.again(s.Held.String())...)
-	err := unix.Exec(executable(), argv, os.Environ())
-	d.log.Log(hlog.Crit, fmt.Sprintf("cannot execute %s again: %v", executable(), err))
-	if errors.Is(err, os.ErrNotExist) {
-		err = unix.Exec("/proc/self/exe", argv, os.Environ())
-	}
-	d.log.Log(hlog.Crit, fmt.Sprintf("heartbeat ends, its resources go on running without it: %v", err))
-	return 1
 }

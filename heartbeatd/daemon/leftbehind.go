@@ -38,7 +38,7 @@ func (d *Daemon) jobEnded(ev cluster.JobDone) {
 	}
 	for _, i := range d.lastRun.Groups {
 		failed := slices.Contains(ev.Failed, i)
-		if failed == (d.lastRun.Kind == cluster.Acquire) {
+		if failed == (d.lastRun.Kind == cluster.Acquire) && !slices.Contains(ev.Stuck, i) {
 			key := d.groups[i].Key()
 			d.mayRun = slices.DeleteFunc(d.mayRun, func(k string) bool { return k == key })
 		}

@@ -1,6 +1,7 @@
 package daemon
 
 import (
+	"maps"
 	"os"
 	"path/filepath"
 	"time"
@@ -13,6 +14,7 @@ import (
 type loaded struct {
 	*config.Config
 	stamps map[string]time.Time
+	source *configSource
 }
 
 // load reads all files of a directory. Stamps are taken before, so that a change in the
@@ -30,7 +32,14 @@ func loadFor(dir string, o options) (loaded, config.Findings) {
 	} else if booting() {
 		env.Late = config.LateNetwork
 	}
-	l.Config, found = config.Load(sysenv.Files(dir), env)
+	var previous *configSource
+	if o.handover != nil {
+		previous = o.handover.Config
+	}
+	files := sysenv.Files(dir)
+	l.source = previous.replay(&files, &env, l.stamps)
+	l.stamps = maps.Clone(l.stamps)
+	l.Config, found = config.Load(files, env)
 	return l, found
 }
 

@@ -44,6 +44,8 @@ type options struct {
 	foreground bool   // -f
 	restart    bool   // -R: the daemon executed itself again
 	held       string // -C
+
+	handover *handover // from the previous incarnation, with -R; nil if there is none
 }
 
 const usageText = `

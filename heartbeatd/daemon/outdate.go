@@ -20,7 +20,7 @@ func (d *Daemon) startDopd() {
 	if err == nil {
 		d.dopd, err = dopd.Listen(dopd.Options{
 			Path: path, Node: d.conf.HA.Node, Cluster: dopdCluster{d}, Fencing: len(d.conf.HA.Stonith) > 0, Log: d.log.As("dopd", 0).Log,
-			Env: childEnv(d.conf, d.paths), Start: d.starter.Start,
+			Env: childEnv(d.conf, d.paths), Start: d.startScript,
 		})
 	}
 	if err != nil {

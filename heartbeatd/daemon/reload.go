@@ -1,6 +1,8 @@
 package daemon
 
 import (
+	"cmp"
+	"errors"
 	"fmt"
 	"maps"
 	"os"
@@ -19,36 +21,47 @@ import (
 // reload reads again what has changed (SIGHUP, heartbeat-config 6): ha.cf, haresources
 // and haext.cf by a restart in place that keeps the resources, authkeys at once. Unlike
 // the original a broken file changes nothing: the findings are logged and the node goes on.
-// It runs outside of the loop; one at a time.
 func (d *Daemon) reload() {
-	if !d.reloading.CompareAndSwap(false, true) {
-		return
-	}
-	d.spawn(func() {
-		defer d.reloading.Store(false)
-		d.log.Reopen()
-		if err := d.readTesting(); err != nil {
-			d.log.Errorf("%v", err)
-		}
-		is := stamps(d.paths.Conf)
-		what := changed(d.stamps, is)
-		switch {
-		case len(what) == 0:
-			d.unread.Store(nil)
-			d.log.Log(hlog.Info, "Configuration unchanged.")
-		case what[config.HACfName] || what[config.HaresourcesName] || what[config.ExtName]:
-			if d.usable(config.HACfName) {
-				d.call(d.service.Reloading)
-				d.post(cluster.Reload{})
-			}
-		default:
-			d.reloadKeys(is)
-		}
-	})
+	d.spawn(func() { _ = d.reloadNow() }) // it logs a refusal
 }
 
-// usable checks the files as a start would, and logs what is wrong.
-func (d *Daemon) usable(name string) bool {
+// reloadNow runs outside of the loop. The error says why the reload was refused.
+func (d *Daemon) reloadNow() error {
+	d.reloading.Lock()
+	defer d.reloading.Unlock()
+	d.log.Reopen()
+	if err := d.readTesting(); err != nil {
+		d.log.Errorf("%v", err)
+	}
+	is := stamps(d.paths.Conf)
+	what := changed(d.stamps, is)
+	switch {
+	case len(what) == 0:
+		d.unread.Store(nil)
+		d.log.Log(hlog.Info, "Configuration unchanged.")
+		return nil
+	case !what[config.HACfName] && !what[config.HaresourcesName] && !what[config.ExtName]:
+		return d.reloadKeys(is)
+	}
+	source, err := d.usable()
+	if err != nil {
+		return err
+	}
+	if err := d.restartable(); err != nil {
+		d.log.Errorf("The reload is refused, and heartbeat goes on with the configuration that it has: %v", err)
+		return err
+	}
+	d.source.Store(source)
+	d.reloadAccepted.Store(true)
+	d.call(d.service.Reloading)
+	d.post(cluster.Reload{})
+	return nil
+}
+
+func saysNotStarted(l config.LogLine) bool { return strings.Contains(l.Text, "not started") }
+
+// usable checks the files as a start would, and logs what is wrong. It returns what it has checked, or the first error.
+func (d *Daemon) usable() (*configSource, error) {
 	d.log.Infof("Checking the changed configuration before it is used.")
 	next, found := load(d.paths.Conf)
 	lines, ok := config.StartLog(found)
@@ -63,18 +76,22 @@ func (d *Daemon) usable(name string) bool {
 		}
 	}
 	if ok {
-		return true
+		return next.source, nil
 	}
+	reason := ""
 	for _, l := range lines {
-		if level, known := hlog.ParseLevel(l.Level); known && level <= hlog.Warn && !strings.Contains(l.Text, "not started") {
+		if level, known := hlog.ParseLevel(l.Level); known && level <= hlog.Warn && !saysNotStarted(l) {
 			d.log.Log(level, l.Text)
+			if level <= hlog.Error {
+				reason = cmp.Or(reason, l.Text)
+			}
 		}
 	}
 	d.log.Errorf("The changed configuration has errors: heartbeat goes on with the one that it has.")
-	return false
+	return nil, errors.New(cmp.Or(reason, "the changed configuration has errors"))
 }
 
-func (d *Daemon) reloadKeys(is map[string]time.Time) {
+func (d *Daemon) reloadKeys(is map[string]time.Time) error {
 	d.log.Log(hlog.Info, "Rereading authentication file.")
 	f := sysenv.Files(d.paths.Conf).Authkeys
 	var keys, found = config.ParseAuthkeys(f.Name, f.Data, f.Mode)
@@ -88,8 +105,9 @@ func (d *Daemon) reloadKeys(is map[string]time.Time) {
 			}
 		}
 		d.log.Errorf("Authentication reparsing error: heartbeat goes on with the keys that it has.")
-		return
+		return errors.New(f.Name + " has errors; see the log")
 	}
+	d.source.Store(d.source.Load().withKeys(f, is[config.AuthkeysName]))
 	d.stamps[config.AuthkeysName] = is[config.AuthkeysName]
 	at := newest(d.stamps)
 	d.changed.Store(&at)
@@ -100,6 +118,7 @@ func (d *Daemon) reloadKeys(is map[string]time.Time) {
 			d.witness.SetKeys(keys)
 		}
 	})
+	return nil
 }
 
 // watchConf says in the log that changed files wait for a reload. It does not act on them.
@@ -121,10 +140,10 @@ func (d *Daemon) watchConf() {
 // noteUnread keeps the warning of the status outputs up to date: which files are not as
 // they were when they were read. The time stamps in use change only in reloads.
 func (d *Daemon) noteUnread() {
-	if !d.reloading.CompareAndSwap(false, true) {
+	if !d.reloading.TryLock() {
 		return // a reload is just reading them
 	}
-	defer d.reloading.Store(false)
+	defer d.reloading.Unlock()
 	names := slices.Sorted(maps.Keys(changed(d.stamps, stamps(d.paths.Conf))))
 	if len(names) == 0 {
 		d.unread.Store(nil)

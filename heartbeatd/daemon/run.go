@@ -1,10 +1,12 @@
 package daemon
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"syscall"
 	"time"
@@ -14,6 +16,8 @@ import (
 	"example.org/classicha.git/heartbeatd/tools"
 	"example.org/classicha.git/internal/hlog"
 
+	"example.org/classicha.git/heartbeatd/daemon/ctl"
+	"example.org/classicha.git/internal/writer"
 	"golang.org/x/sys/unix"
 )
 
@@ -90,6 +94,9 @@ func alreadyRunning(pid int) []config.LogLine {
 
 // sayOnce logs lines of a process that will not become a daemon.
 func sayOnce(c *config.Config, stderr io.Writer, lines []config.LogLine) {
+	if writer.Start((*exec.Cmd).Start) == nil { // a log file on a frozen file system must not block the command
+		defer writer.Stop(hlogFlush)
+	}
 	log := hlog.New(hlog.Options{Entity: "heartbeat"}, logConfig(c, stderr))
 	logStart(log, stderr, lines)
 	log.Close()
@@ -160,11 +167,33 @@ func reloadOther(p Paths, o options, pid int, stderr io.Writer) int {
 		return config.ExitReloadError
 	}
 	sayOnce(l.Config, stderr, []config.LogLine{{Level: "info", Text: fmt.Sprintf("Signalling heartbeat pid %d to reread config files", pid)}})
+	if reached, refusal := requestReload(p); refusal != nil {
+		_, _ = fmt.Fprintf(stderr, "ERROR: heartbeat [pid %d] has refused the reload and goes on as before: %v\n", pid, refusal)
+		return config.ExitReloadError
+	} else if reached {
+		return 0
+	}
 	if err := syscall.Kill(pid, syscall.SIGHUP); err != nil {
 		fmt.Fprintf(stderr, "ERROR: Cannot signal heartbeat [pid %d]: %v\n", pid, err)
 		return exitNoRight
 	}
 	return 0
+}
+
+// requestReload uses the control socket, which returns a refusal as a signal cannot.
+func requestReload(p Paths) (reached bool, refusal error) {
+	if os.Geteuid() != 0 {
+		return false, nil
+	}
+	c, err := ctl.Dial(context.Background(), p.control())
+	if err != nil {
+		return false, nil
+	}
+	defer func() { _ = c.Close() }()
+	if err := c.Call(context.Background(), nil, "reload"); !errors.Is(err, ctl.ErrLost) { // the restart may close the socket first
+		refusal = err
+	}
+	return true, refusal
 }
 
 // executable is the program to execute again: the one that stands where we were called

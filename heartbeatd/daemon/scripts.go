@@ -24,6 +24,7 @@ func (d *Daemon) run(a cluster.Run) {
 	env := append(modeEnv(d.conf, d.ownStatus()), tools.JobEnv+"="+d.jobMark())
 	checks, atOnce := d.droppedChecks(groups), extOf(d.conf).GroupsAtOnce
 	d.spawn(func() {
+		defer d.watchJob()()
 		awaitChecks(checks)
 		d.post(d.job(a, groups, env, atOnce))
 	})
@@ -61,6 +62,9 @@ func (d *Daemon) job(a cluster.Run, groups []int, env []string, atOnce int) clus
 			done.Parts = append(done.Parts, cluster.Part{Group: groups[n], From: res.Part})
 		} else if !res.OK {
 			done.Failed = append(done.Failed, groups[n])
+		}
+		if a.Kind == cluster.Acquire && res.StopFailed {
+			done.Stuck = append(done.Stuck, groups[n])
 		}
 		if !res.OK && done.Reason == "" {
 			done.Reason, done.Exit = failure(a.Kind, res), res.Result.Exit
@@ -111,7 +115,9 @@ func (d *Daemon) take(a cluster.Run, i int, o resource.GroupOptions) resource.Gr
 	if res.Part > 0 {
 		g.Resources = g.Resources[:res.Part]
 	}
-	if !res.OK && res.Part == 0 {
+	if res.StopFailed {
+		state = cluster.GroupStuck
+	} else if !res.OK && res.Part == 0 {
 		state = cluster.GroupFailed
 	} else {
 		d.announcer.Keep(addresses(g)...)

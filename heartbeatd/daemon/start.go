@@ -37,9 +37,14 @@ import (
 // run is the daemon's process: start, loop, end.
 func run(p Paths, o options, args []string) int {
 	resolve.Default.KeepAcrossExec()
+	var handoverErr error
+	passed := openHandover()
+	if o.restart {
+		o.handover, handoverErr = readHandover(passed, p)
+	}
 	l, found := loadFor(p.Conf, o)
 	lines, ok := config.StartLog(found)
-	if !ok {
+	if !ok && (!o.restart || !complete(l.Config)) {
 		sayOnce(l.Config, os.Stderr, lines)
 		return exitConfig
 	}
@@ -47,7 +52,11 @@ func run(p Paths, o options, args []string) int {
 	if l.HA.Realtime && !o.noRealtime {
 		prio = l.HA.RTPrio
 	}
+	inherit(passed, true)
 	sched := rt.Realtime(prio) // may execute us again
+	_ = passed.Close()
+	_ = os.Unsetenv(handoverEnv)
+	proc.ReapInherited()
 	good := takeVerdict()
 	rt.LimitGC()
 	rt.TakeTurns()
@@ -60,7 +69,14 @@ func run(p Paths, o options, args []string) int {
 	log := hlog.New(hlog.Options{Entity: "heartbeat"}, logConfig(l.Config, os.Stderr))
 	defer log.Close()
 	log.SetDebug(l.HA.Log.Debug + o.debug)
+	if !ok {
+		lines = append(slices.DeleteFunc(lines, saysNotStarted), config.LogLine{Level: "ERROR",
+			Text: "The configuration has errors, but groups may be running: heartbeat goes on with the parts that it could read."})
+	}
 	logStart(log, os.Stderr, lines)
+	if handoverErr != nil {
+		log.Errorf("%v", handoverErr)
+	}
 	if writerErr != nil {
 		log.Warnf("%v; a file system that hangs can block a reload", writerErr)
 	}
@@ -69,6 +85,8 @@ func run(p Paths, o options, args []string) int {
 	}
 	pid, other, err := state.AcquirePID(p.PID, os.Getpid())
 	switch {
+	case o.restart && pid == nil && (err != nil || other <= 0 || other == os.Getpid()):
+		log.Errorf("%s cannot be locked again: %v", p.PID, cmp.Or(err, error(unix.EWOULDBLOCK)))
 	case err != nil:
 		log.Errorf("%v", err)
 		return exitNoRight
@@ -83,7 +101,9 @@ func run(p Paths, o options, args []string) int {
 		logStart(log, os.Stderr, alreadyRunning(other))
 		return 0
 	}
-	defer pid.Close()
+	if pid != nil {
+		defer pid.Close()
+	}
 	d := newDaemon(p, o, l, log)
 	if err := d.start(sched); err != nil {
 		log.Errorf("%v", err)
@@ -102,10 +122,10 @@ func run(p Paths, o options, args []string) int {
 	}
 	d.service.Ready()
 	end := d.guardedLoop()
-	d.finish()
 	if end.again != nil {
 		return d.execAgain(args, *end.again)
 	}
+	d.finish()
 	return end.code
 }
 
@@ -120,6 +140,7 @@ func newDaemon(p Paths, o options, l loaded, log *hlog.Logger) *Daemon {
 		mark:      strconv.FormatUint(rand.Uint64(), 36),
 		groups:    scriptGroups(l.Config),
 	}
+	d.source.Store(l.source)
 	at := newest(l.stamps)
 	d.changed.Store(&at)
 	d.ctx, d.stop = context.WithCancel(context.Background())
@@ -137,8 +158,13 @@ func (d *Daemon) start(sched rt.Status) error {
 	d.log.Infof("heartbeat: version %s", config.Version)
 	d.log.Infof("%s", ownVersion())
 	ids := state.ClusterIDs()
-	if err := state.MakeDirs(p.State, p.Run, ids); err != nil {
+	if err := d.tolerate(state.MakeDirs(p.State, p.Run, ids)); err != nil {
 		return err
+	}
+	if h := d.opt.handover; h != nil {
+		for _, r := range h.Unsaved {
+			writer.Keep(r)
+		}
 	}
 	d.reserveState()
 	d.record = record.Open(p.record(), ha.Node, d.log.Warnf)
@@ -153,11 +179,8 @@ func (d *Daemon) start(sched rt.Status) error {
 		return err
 	}
 	core.FailedStay = d.failedStay()
-	if err := d.readTesting(); err != nil {
-		if !d.opt.restart { // then resources run here, and somebody must look after them
-			return err
-		}
-		d.log.Errorf("%v", err)
+	if err := d.tolerate(d.readTesting()); err != nil {
+		return err
 	}
 	if ha.UseApphbd {
 		d.log.Warnf("use_apphbd is accepted but has no effect")
@@ -175,7 +198,7 @@ func (d *Daemon) start(sched rt.Status) error {
 	}
 	d.watchServices(core.Monitors, checks)
 	core.Ways = ways(ha)
-	if err := d.startQuorum(&core); err != nil {
+	if err := d.tolerate(d.startQuorum(&core)); err != nil {
 		return err
 	}
 	saved := d.saved(core)
@@ -185,23 +208,16 @@ func (d *Daemon) start(sched rt.Status) error {
 	if d.waker, err = newWaker(); err != nil {
 		return err
 	}
-	made, err := state.MakeFIFO(p.fifo())
-	if err != nil {
-		return err
-	}
-	if made {
-		d.log.Infof("Creating FIFO %s.", p.fifo())
-	}
 	d.catchSignals()
 	if err := d.openMedia(); err != nil {
 		return err
 	}
-	if d.fifo, err = state.OpenFIFO(p.fifo(), func(frame []byte) { d.post(cluster.FromScript{Frame: frame}) }); err != nil {
+	if err := d.tolerate(d.openFIFO()); err != nil {
 		return err
 	}
 	d.clients = newClients(d)
-	if err := d.listenControl(ids); err != nil {
-		return fmt.Errorf("control socket: %w", err)
+	if err := d.tolerate(d.listenControl(ids)); err != nil {
+		return err
 	}
 	d.watchAddresses(saved.Groups)
 	d.watchMirrors()
@@ -210,6 +226,9 @@ func (d *Daemon) start(sched rt.Status) error {
 	}
 	d.watchConf()
 	d.watchDirectories()
+	if d.opt.handover != nil {
+		d.spawn(d.noteUnread)
+	}
 	d.serveMetrics()
 	if len(ha.Stonith) > 0 {
 		d.spawn(func() { d.fencer.Watch(d.ctx) })
@@ -219,37 +238,17 @@ func (d *Daemon) start(sched rt.Status) error {
 	return nil
 }
 
-// identity adds what makes this run unique. The generation is on the disk before the
-// first packet: peers drop one that goes back (heartbeat-wire 15).
-func (d *Daemon) identity(core cluster.Config) (cluster.Config, error) {
-	var err error
-	var made bool
-	if d.conf.HA.UUIDFromName {
-		var seed int32
-		core.UUID, seed = state.UUIDFromName(core.Node)
-		d.log.Infof("seed is %d", seed)
-	} else if core.UUID, made, err = state.UUID(d.paths.uuid()); err != nil {
-		return core, err
-	} else if made {
-		d.log.Infof("No uuid found for current node - generating a new uuid.")
+// openFIFO opens the FIFO through which scripts and commands send messages.
+func (d *Daemon) openFIFO() error {
+	made, err := state.MakeFIFO(d.paths.fifo())
+	if err != nil {
+		return err
 	}
-	if d.conf.HA.GenerationTime {
-		core.Generation = state.TimeGeneration(d.paths.generation(), time.Now())
-	} else {
-		var warning string
-		core.Generation, warning, err = state.NextGeneration(d.paths.generation(), time.Now())
-		if err != nil {
-			return core, err
-		}
-		if warning != "" {
-			d.log.Warnf("%s", warning)
-		}
+	if made {
+		d.log.Infof("Creating FIFO %s.", d.paths.fifo())
 	}
-	d.log.Infof("Heartbeat generation: %d", core.Generation)
-	core.Known = d.memory.load(d.paths.peers(), core.Nodes)
-	core.Left = recall[[]cluster.LeftRunning](d, d.paths.left())
-	core.Promises = recall[map[string]cluster.Promise](d, d.paths.promises())
-	return core, nil
+	d.fifo, err = state.OpenFIFO(d.paths.fifo(), func(frame []byte) { d.post(cluster.FromScript{Frame: frame}) })
+	return err
 }
 
 // priorities makes us prompt and our children normal.
@@ -278,7 +277,7 @@ func (d *Daemon) startScripts() error {
 		HaDir: d.paths.Conf, Node: d.conf.HA.Node, Env: env,
 		Log: d.logScript, Debug: scriptOutput(d.conf.HA.Log.DebugFile),
 		StartTimeout: ext.StartTimeout, StopTimeout: ext.StopTimeout, FenceTimeout: ext.StonithTime,
-		Emergency: d.emergency.Act, Start: d.starter.Start,
+		Emergency: d.emergency.Act, Start: d.startScript, Hung: d.callsHang,
 	}
 	if n, err := strconv.Atoi(proc.Getenv(env, "HA_STOPRETRYMAX")); err == nil {
 		if o.StopRetryMax = n; n == 0 {
@@ -295,6 +294,9 @@ func (d *Daemon) startScripts() error {
 	var err error
 	if d.runner, err = resource.New(o); err != nil {
 		return err
+	}
+	if h := d.opt.handover; h != nil {
+		d.runner.Adopt(h.Abandoned...)
 	}
 	d.startAlerts(env)
 	d.newFencer()
@@ -325,7 +327,7 @@ func (d *Daemon) saved(core cluster.Config) cluster.Saved {
 	var s cluster.Saved
 	maint, left := d.maintained()
 	if !d.opt.restart {
-		os.Remove(d.paths.held()) // of a restart that did not succeed
+		_, _, _ = state.TakeHeld(d.paths.held()) // of a restart that did not succeed
 		if left == nil {
 			s = d.leftBehind()
 			s.Maintenance = maint
@@ -336,6 +338,11 @@ func (d *Daemon) saved(core cluster.Config) cluster.Saved {
 	h, ok := state.Held{}, true
 	if left != nil {
 		h = *left
+	} else if d.opt.handover != nil {
+		h = d.opt.handover.Held
+		if _, err := os.Lstat(d.paths.held()); err == nil {
+			d.discard(state.JSONFile(d.paths.held()))
+		}
 	} else {
 		var err error
 		if h, ok, err = state.TakeHeld(d.paths.held()); err != nil {
@@ -371,9 +378,13 @@ func (d *Daemon) saved(core cluster.Config) cluster.Saved {
 	}
 	d.log.Infof("restarted in place, holding %s resources: %s", s.Held, strings.Join(s.Groups, " "))
 	if maint.On() && len(s.Groups) == 0 { // what is on record was stopped since
-		if err := d.keepMaintenance(maint, s); err != nil {
-			d.log.Errorf("what this node holds cannot be kept for the next start: %v", err)
-		}
+		d.maint.mu.Lock()
+		d.spawn(func() {
+			defer d.maint.mu.Unlock()
+			if err := d.keepMaintenance(maint, s); err != nil {
+				d.log.Errorf("what this node holds cannot be kept for the next start: %v", err)
+			}
+		})
 	}
 	return s
 }

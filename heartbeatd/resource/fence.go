@@ -132,6 +132,7 @@ func (r *Runner) fenceRun(ctx context.Context, d fence.Device, op fenceOp, node 
 		return Result{Path: d.Type, Exit: 1, Err: err}
 	}
 	defer closeIn()
+	p.name, p.exclusive = "fence device "+d.Type, fmt.Sprintf("fence %q %q %v %q", d.Type, d.Params, op, node)
 	p.own, p.both, p.limit = own, true, r.o.FenceTimeout
 	if d.Person() && op == fenceReset {
 		p.limit = 0

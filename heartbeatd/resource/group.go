@@ -1,6 +1,7 @@
 package resource
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -168,6 +169,7 @@ func (r *Runner) release(ctx context.Context, g Group, dir string, env []string)
 // stopOne stops one resource with the retries. A script that cannot be found is
 // not tried again: it will not appear by waiting. err: ctx ended.
 func (r *Runner) stopOne(ctx context.Context, res Resource, dir string, env []string) (Result, error) {
+	begin := time.Now()
 	for retries := 0; ; retries++ {
 		t, err := r.locate(ctx, res, dir)
 		if err != nil {
@@ -176,6 +178,9 @@ func (r *Runner) stopOne(ctx context.Context, res Resource, dir string, env []st
 		run := r.doScript(ctx, t, "stop", env)
 		if run.OK() || (r.o.StopRetryMax > 0 && retries >= r.o.StopRetryMax) {
 			return run, nil
+		}
+		if retries == 0 { // the retries may take hours, or never end
+			defer r.reportAfter(operationName(t, "stop"), begin, cmp.Or(max(r.o.StopTimeout, 0), HungWithoutTimeout))()
 		}
 		if !pace.Sleep(ctx, r.o.StopRetryWait) {
 			return run, ctx.Err()

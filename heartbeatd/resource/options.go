@@ -80,6 +80,9 @@ type Options struct {
 	// Addresses does the work of our address scripts, where they are unchanged; nil: they run.
 	Addresses *addrscript.Agent
 
+	// Hung receives all calls that hang, whenever that list changes. It may be nil, and must not call the Runner.
+	Hung func([]HungCall)
+
 	RCDone  func(RCResult) // told of every finished rc.d job; may be nil
 	RCQueue int            // bound of the queue of rc.d jobs; 256
 }
@@ -90,8 +93,10 @@ type Runner struct {
 	outs   outputs
 	groups chan struct{} // held by the one group operation that runs
 	rc     rcQueue
-	own    string // our own service, where systemd started us
+	own    string          // our own service, where systemd started us
+	open   context.Context // ends with Close
 	stop   context.CancelFunc
+	hung   hungCalls
 	ended  sync.WaitGroup
 
 	ordering  sync.Mutex // one at a time writes the order of units
@@ -112,7 +117,7 @@ func New(o Options) (*Runner, error) {
 		r.own = systemd.OwnService(o.Cgroup)
 	}
 	ctx, cancel := context.WithCancel(context.Background())
-	r.stop = cancel
+	r.open, r.stop = ctx, cancel
 	r.rc.init(o.RCQueue)
 	r.ended.Go(func() { r.rcWorker(ctx) })
 	return r, nil

@@ -44,6 +44,9 @@ func (r Result) String() string {
 
 var errTimeLimit = errors.New("time limit exceeded")
 
+// exitTimedOut is the exit status of a run that was cut off and has no other, as in timeout(1).
+const exitTimedOut = 124
+
 // program is one thing to run.
 type program struct {
 	path  string
@@ -54,16 +57,26 @@ type program struct {
 	both  bool          // standard error goes to own too
 	limit time.Duration // <=0: none
 
+	name string // in reports of a hung call; "" is the command line
+	// exclusive names what the program acts on. While an abandoned call for the same thing exists, the run fails at once.
+	exclusive string
+
 	stderr *os.File // with both: standard error goes here instead
 	out    *output  // the common output, set by run
 }
 
 // run starts p in a process group of its own and waits for it. When the time is
 // up or ctx ends, the group gets TERM and, KillGrace later, KILL. Otherwise the
-// group is left alone: services that a script starts live in it.
+// group is left alone: services that a script starts live in it. What outlives KILL
+// is abandoned, and the run counts as cut off.
 func (r *Runner) run(ctx context.Context, p program) Result {
 	res := Result{Path: p.path, Args: p.args, Exit: 127}
 	begin := time.Now()
+	if err := r.awaitAbandoned(ctx, p); err != nil {
+		res.Exit, res.Err, res.TimedOut = exitTimedOut, err, errors.Is(err, errTimeLimit)
+		return res
+	}
+	defer r.reportAfter(p.shownName(), begin, r.hungAfter(p))()
 	out, err := r.outs.take()
 	if err != nil {
 		res.Err = err
@@ -85,18 +98,17 @@ func (r *Runner) run(ctx context.Context, p program) Result {
 		return res
 	}
 	var tail bytes.Buffer
-	err = r.wait(ctx, cmd, p, &tail)
+	res.Exit, err = r.wait(ctx, cmd, p, &tail)
 	res.Duration = time.Since(begin)
 	if !p.both {
 		p.out.collect(&tail)
 	}
 	res.Output = tail.String()
-	res.Exit = proc.ExitStatus(cmd.ProcessState)
 	if err != nil {
 		res.Err = err
-		res.TimedOut = errors.Is(err, errTimeLimit)
+		res.TimedOut = errors.Is(err, errTimeLimit) || errors.Is(err, proc.ErrUnkillable)
 		if res.Exit == 0 { // it trapped the signal and said all is well
-			res.Exit = 124
+			res.Exit = exitTimedOut
 		}
 	}
 	return res
@@ -147,8 +159,8 @@ func (r *Runner) start(cmd *exec.Cmd, p program) error {
 	return r.o.Start(cmd)
 }
 
-// wait returns nil when the program ended by itself.
-func (r *Runner) wait(ctx context.Context, cmd *exec.Cmd, p program, tail *bytes.Buffer) error {
+// wait returns the exit status, and no error when the program ended by itself.
+func (r *Runner) wait(ctx context.Context, cmd *exec.Cmd, p program, tail *bytes.Buffer) (exit int, err error) {
 	ended := make(chan struct{})
 	go func() {
 		cmd.Wait() // the state is read from cmd.ProcessState
@@ -165,32 +177,51 @@ func (r *Runner) wait(ctx context.Context, cmd *exec.Cmd, p program, tail *bytes
 	for {
 		select {
 		case <-ended:
-			return nil
+			return proc.ExitStatus(cmd.ProcessState), nil
 		case <-tick.C:
 			if !p.both {
 				p.out.collect(tail)
 			}
 		case <-late:
-			r.end(cmd, ended)
-			return fmt.Errorf("%w (%s)", errTimeLimit, p.limit)
+			return r.end(cmd, p, ended, fmt.Errorf("%w (%s)", errTimeLimit, p.limit))
 		case <-ctx.Done():
-			r.end(cmd, ended)
-			return context.Cause(ctx)
+			return r.end(cmd, p, ended, context.Cause(ctx))
 		}
 	}
 }
 
-// end stops the process group of a run that has not been waited for yet, so its
-// number cannot belong to anyone else.
-func (r *Runner) end(cmd *exec.Cmd, ended <-chan struct{}) {
+// end stops the process group of a run, and abandons it if even KILL does not end it. After a timeout the whole group must
+// end, because what hangs is usually a command that the script has started.
+func (r *Runner) end(cmd *exec.Cmd, p program, ended <-chan struct{}, why error) (exit int, err error) {
 	pgid := cmd.Process.Pid
-	syscall.Kill(-pgid, syscall.SIGTERM)
-	t := time.NewTimer(r.o.KillGrace)
-	defer t.Stop()
-	select {
-	case <-ended:
-	case <-t.C:
-		syscall.Kill(-pgid, syscall.SIGKILL)
-		<-ended
+	gone := func() bool {
+		select {
+		case <-ended:
+			return !errors.Is(why, errTimeLimit) || !proc.GroupRuns(pgid)
+		default:
+			return false
+		}
 	}
+	for _, step := range []struct {
+		signal syscall.Signal
+		wait   time.Duration
+	}{{syscall.SIGTERM, r.o.KillGrace}, {syscall.SIGKILL, proc.KillWait}} {
+		_ = syscall.Kill(-pgid, step.signal)
+		for pause, end := time.Millisecond, time.Now().Add(step.wait); time.Now().Before(end); pause = min(2*pause, abandonedPoll) {
+			time.Sleep(min(pause, time.Until(end)))
+			if gone() {
+				return proc.ExitStatus(cmd.ProcessState), why
+			}
+		}
+	}
+	r.Adopt(HungCall{Name: p.shownName(), Group: pgid, Key: p.key()})
+	return exitTimedOut, fmt.Errorf("%w, and %w: it probably waits for a disk", why, proc.ErrUnkillable)
+}
+
+// hungAfter is when a run should have ended or been abandoned.
+func (r *Runner) hungAfter(p program) time.Duration {
+	if p.limit <= 0 {
+		return HungWithoutTimeout
+	}
+	return p.limit + r.o.KillGrace + 2*proc.KillWait
 }

@@ -1,8 +1,11 @@
 package resource
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"path/filepath"
+	"strings"
 )
 
 const entityRM = "ResourceManager"
@@ -47,6 +50,7 @@ func (r *Runner) doScript(ctx context.Context, t target, op string, env []string
 		p.args = []string{op, t.unit}
 		call = "systemctl " + op + " " + t.unit
 	}
+	p.name, p.exclusive = operationName(t, op), fmt.Sprintf("resource %q %q %q", filepath.Clean(t.path), t.unit, t.pre)
 	r.log(entityRM, "info", "Running "+call)
 	r.log(entityRM, "debug", "Starting "+call)
 	res := r.carryOut(ctx, t, op, p)
@@ -61,6 +65,11 @@ func (r *Runner) doScript(ctx context.Context, t target, op string, env []string
 		}
 	}
 	return res
+}
+
+// operationName names a start or stop for the operator.
+func operationName(t target, op string) string {
+	return op + " of " + strings.Join(append([]string{cmp.Or(t.unit, filepath.Base(t.path))}, t.pre...), "::")
 }
 
 // carryOut runs the program of an operation. Where systemd runs the service, its word

@@ -5,11 +5,13 @@ package emergency
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
 	"strings"
 	"syscall"
+	"time"
 
 	"example.org/classicha.git/internal/hlog"
 )
@@ -101,10 +103,24 @@ func (a *Actor) flush() {
 	}
 }
 
+// commandLimit bounds a reboot command, which may hang when it writes to a log on a dead disk.
+const commandLimit = 2 * time.Second
+
+func runBriefly(program string, args ...string) error {
+	ended := make(chan error, 1)
+	go func() { ended <- exec.Command(program, args...).Run() }()
+	select {
+	case err := <-ended:
+		return err
+	case <-time.After(commandLimit):
+		return os.ErrDeadlineExceeded
+	}
+}
+
 func rebootMachine() error {
-	err := exec.Command("/sbin/reboot", "-nf").Run()
-	if err != nil {
-		err = exec.Command("/sbin/init", "6").Run()
+	err := runBriefly("/sbin/reboot", "-nf")
+	if err != nil && !errors.Is(err, os.ErrDeadlineExceeded) { // an orderly reboot would hang as well
+		err = runBriefly("/sbin/init", "6")
 	}
 	if err != nil { // the disk with the programs may be the one that failed
 		err = syscall.Reboot(syscall.LINUX_REBOOT_CMD_RESTART)

@@ -101,7 +101,7 @@ func newSinks(c Config) []*sink {
 		out = append(out, newSink(c.LogFile, logFileStyle(c), newFile(c.LogFile, own), noDebug))
 	}
 	if c.Facility != NoFacility {
-		path := cmp.Or(c.SyslogSocket, "/dev/log")
+		path := cmp.Or(c.SyslogSocket, SyslogSocket)
 		out = append(out, newSink(path, syslogStyle(c), &syslogWriter{path: path}, everything))
 	}
 	return out

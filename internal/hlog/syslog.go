@@ -3,8 +3,11 @@ package hlog
 import (
 	"errors"
 	"net"
+	"os"
 	"syscall"
 	"time"
+
+	"golang.org/x/sys/unix"
 )
 
 // syslogTimeout bounds a write to a syslog daemon that does not read.
@@ -13,6 +16,23 @@ const syslogTimeout = 500 * time.Millisecond
 // syslogMax is the longest message sent when the socket refuses a longer one.
 const syslogMax = 2000
 
+// SyslogSocket is where the syslog daemon listens.
+const SyslogSocket = "/dev/log"
+
+// SyslogIsStalled reports whether the queue of the syslog socket is full, so that a program such as logger would block.
+func SyslogIsStalled(path string) bool {
+	fd, err := unix.Socket(unix.AF_UNIX, unix.SOCK_DGRAM|unix.SOCK_CLOEXEC|unix.SOCK_NONBLOCK, 0)
+	if err != nil {
+		return false
+	}
+	defer func() { _ = unix.Close(fd) }()
+	if unix.Connect(fd, &unix.SockaddrUnix{Name: path}) != nil {
+		return false
+	}
+	n, err := unix.Poll([]unix.PollFd{{Fd: int32(fd), Events: unix.POLLOUT}}, 0)
+	return err == nil && n == 0
+}
+
 // syslogWriter sends each line as one message to the local syslog socket. Go's
 // log/syslog cannot be used: it always writes `tag[pid]: text`. After a restart
 // of the syslog daemon it connects again and repeats the line that failed.
@@ -20,10 +40,16 @@ type syslogWriter struct {
 	path   string
 	conn   net.Conn
 	stream bool
+	// stalled means that the last write timed out. Until the daemon reads again, lines are dropped without waiting, so that
+	// the log files keep up.
+	stalled bool
 }
 
 // Write sends one message.
 func (w *syslogWriter) Write(p []byte) (int, error) {
+	if w.stalled && SyslogIsStalled(w.path) {
+		return 0, os.ErrDeadlineExceeded
+	}
 	if w.conn != nil {
 		err := w.send(p)
 		if err == nil {
@@ -67,6 +93,7 @@ func (w *syslogWriter) send(p []byte) error {
 	if errors.Is(err, syscall.EMSGSIZE) && len(p) > syslogMax {
 		_, err = w.conn.Write(p[:syslogMax])
 	}
+	w.stalled = isTimeout(err)
 	return err
 }
 

@@ -45,6 +45,8 @@ type Options struct {
 
 // Queue is the alerts that wait. Its methods may be called from anywhere, also of a nil Queue, which tells nobody.
 type Queue struct {
+	killed map[string]int // the process groups that have outlived SIGKILL, by program; owned by the worker
+
 	o    Options
 	ctx  context.Context // ends what runs
 	stop context.CancelFunc

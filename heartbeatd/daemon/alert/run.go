@@ -35,6 +35,11 @@ func (q *Queue) tell(l config.AlertLine, a told) {
 		}
 		args, input = letter(path, l.Address, q.o.Node, a)
 	}
+	if pgid, ok := q.killed[path]; ok && proc.GroupRuns(pgid) {
+		q.o.Log.Log(hlog.Warn, fmt.Sprintf("alert: %s is not run, because its previous call cannot be killed (%s)", path, a.Reason))
+		return
+	}
+	delete(q.killed, path)
 	ctx, cancel := context.WithTimeout(q.ctx, q.o.limit)
 	defer cancel()
 	said, err := q.run(ctx, path, args, append(slices.Clone(q.o.Env), environ(l, q.o.Node, a)...), input)
@@ -95,6 +100,12 @@ func (q *Queue) run(ctx context.Context, path string, args, env []string, input 
 				break
 			}
 			time.Sleep(10 * time.Millisecond)
+		}
+		if !proc.GroupEnds(cmd.Process.Pid, killGrace) {
+			if q.killed == nil {
+				q.killed = map[string]int{}
+			}
+			q.killed[path] = cmd.Process.Pid
 		}
 		return "", ctx.Err()
 	}

@@ -11,6 +11,7 @@ import (
 	"example.org/classicha.git/internal/hlog"
 
 	"example.org/classicha.git/internal/pace"
+	"example.org/classicha.git/internal/proc"
 	"golang.org/x/sys/unix"
 )
 
@@ -141,21 +142,28 @@ func (c *client) ended(cmd *exec.Cmd) bool {
 }
 
 // stop ends the running process; cancel was called before.
-func (c *client) stop() {
+func (c *client) stop() (ended bool) {
 	if !c.signal(syscall.SIGTERM) {
 		c.o.logf(hlog.Info, "client [%s] is not running.", c.Command)
 		<-c.done
-		return
+		return true
 	}
 	t := time.NewTimer(c.o.KillAfter)
 	defer t.Stop()
 	select {
 	case <-c.done:
-		return
+		return true
 	case <-t.C:
 	}
 	c.signal(syscall.SIGKILL)
-	<-c.done
+	t.Reset(proc.KillWait)
+	select {
+	case <-c.done:
+	case <-t.C:
+		c.o.logf(hlog.Error, "Client %s cannot be killed and is left behind: it probably waits for a disk", c.Command)
+		return false
+	}
+	return true
 }
 
 // signal sends to the process group; false if there is no process.

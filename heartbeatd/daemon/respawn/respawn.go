@@ -123,14 +123,25 @@ func (s *Supervisor) Stop() {
 	started := s.started
 	s.stopped = true
 	s.mu.Unlock()
+	allEnded := true
 	for i := len(s.clients) - 1; i >= 0; i-- {
 		c := s.clients[i]
 		c.cancel()
-		if started {
-			c.stop()
+		if started && !c.stop() {
+			allEnded = false
 		}
 	}
-	s.wg.Wait()
+	if allEnded {
+		s.wg.Wait()
+	}
+}
+
+// Kill sends SIGKILL to all clients and does not wait. It is for a caller that cannot wait for the end of Stop.
+func (s *Supervisor) Kill() {
+	for _, c := range s.clients {
+		c.cancel()
+		c.signal(syscall.SIGKILL)
+	}
 }
 
 // State is what a client does now, for status outputs.

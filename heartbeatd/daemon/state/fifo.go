@@ -20,6 +20,9 @@ const (
 // "Creating FIFO /var/lib/heartbeat/fifo."
 func MakeFIFO(path string) (made bool, err error) {
 	st, err := os.Lstat(path)
+	if err == nil && st.Mode() == os.ModeNamedPipe|0o600 && st.Sys().(*syscall.Stat_t).Uid == uint32(os.Getuid()) {
+		return false, nil // changing nothing also works on a read-only or frozen file system
+	}
 	if err == nil && st.Mode().Type() != os.ModeNamedPipe {
 		if err := os.Remove(path); err != nil {
 			return false, fmt.Errorf("make FIFO: %w", err)

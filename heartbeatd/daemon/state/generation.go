@@ -7,6 +7,8 @@ import (
 	"strings"
 	"time"
 
+	"example.org/classicha.git/internal/durable"
+	"example.org/classicha.git/internal/infile"
 	"example.org/classicha.git/internal/writer"
 )
 
@@ -28,10 +30,14 @@ func NextGeneration(path string, now time.Time) (gen uint64, warning string, err
 		gen = last + 1
 	} else {
 		gen = fromClock(now) + 1
+	}
+	if limit, ok := readGeneration(GenerationLimitFile(path).Path); ok {
+		gen = max(gen, limit+1)
+	}
+	if !ok {
 		warning = fmt.Sprintf("No Previous generation - starting at %d", gen)
 	}
-	line := fmt.Sprintf("%*d\n", generationWidth, gen)
-	if err := writer.Write(SmallFile(path), []byte(line)); err != nil {
+	if err := writer.Write(SmallFile(path), FormatGeneration(gen)); err != nil {
 		return 0, "", err
 	}
 	return gen, warning, nil
@@ -45,8 +51,34 @@ func TimeGeneration(path string, now time.Time) uint64 {
 	if last, ok := readGeneration(path); ok && last >= gen {
 		gen = last + 1
 	}
-	_ = writer.Write(SmallFile(path), fmt.Appendf(nil, "%*d\n", generationWidth, gen))
+	_ = writer.Write(SmallFile(path), FormatGeneration(gen))
 	return gen
+}
+
+// FormatGeneration returns the content of hb_generation. Its length never changes, so it is overwritten in place.
+func FormatGeneration(gen uint64) []byte { return fmt.Appendf(nil, "%*d\n", generationWidth, gen) }
+
+// StoredGeneration is the number in the file, or 0.
+func StoredGeneration(path string) uint64 {
+	gen, _ := readGeneration(path)
+	return gen
+}
+
+// ReservedGenerations is how many restarts in place a daemon can make while its disk cannot be written.
+const ReservedGenerations = 100
+
+// GenerationLimitFile is the file beside hb_generation that holds the highest generation that a daemon may have used without
+// writing it down. NextGeneration continues above it. A daemon that stops cleanly lowers it to its own generation.
+func GenerationLimitFile(path string) durable.File { return SmallFile(path + "_limit") }
+
+// NextGenerationIsSafe is false if the generation gen has not reached the disk and the one after it is not reserved there.
+func NextGenerationIsSafe(path string, gen uint64) bool {
+	if _, pending, _ := writer.Pending(path); !pending {
+		return true
+	}
+	b, _ := infile.Read(GenerationLimitFile(path).Path, infile.State)
+	limit, _ := parseGeneration(b)
+	return gen < limit
 }
 
 // fromClock keeps a clock before 1970 from giving an enormous generation.

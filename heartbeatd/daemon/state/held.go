@@ -1,11 +1,15 @@
 package state
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
 	"time"
+
+	"example.org/classicha.git/internal/durable"
+	"example.org/classicha.git/internal/writer"
 )
 
 // Held is what a run leaves to the next when the daemon executes itself again
@@ -68,14 +72,16 @@ func (g HeldGroup) Key() string {
 	return g.Resources[0].Word
 }
 
-// SaveHeld writes the file; pid and boot are filled in.
+// SaveHeld writes the file for a release that takes no handover in memory; pid and boot are filled in.
 func SaveHeld(path string, h Held) error {
 	h.PID, h.Boot = os.Getpid(), bootID()
 	b, err := json.Marshal(h)
 	if err != nil {
 		return err
 	}
-	return WriteDurably(path, append(b, '\n'), 0o600)
+	ctx, cancel := context.WithTimeout(context.Background(), time.Second) // the peers are waiting for the restart
+	defer cancel()
+	return writer.Do(ctx, writer.Request{Op: writer.OpWrite, File: durable.File{Path: path, Mode: 0o600}, Data: append(b, '\n')})
 }
 
 // TakeHeld reads the file and removes it, so that it is used once. ok is false
@@ -86,7 +92,7 @@ func TakeHeld(path string) (h Held, ok bool, err error) {
 	if errors.Is(err, os.ErrNotExist) {
 		return Held{}, false, nil
 	}
-	os.Remove(path)
+	_ = writer.Remove(JSONFile(path))
 	if err != nil {
 		return Held{}, false, err
 	}

@@ -1,0 +1,139 @@
+package daemon
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"os/exec"
+	"slices"
+	"time"
+
+	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/daemon/state"
+	"example.org/classicha.git/internal/hlog"
+	"example.org/classicha.git/internal/proc"
+	"example.org/classicha.git/internal/writer"
+
+	"golang.org/x/sys/unix"
+)
+
+const (
+	ownImage = "/proc/self/exe"
+	// reloadFinishLimit bounds the cleanup before a reload. The peers extend the deadtime by only 10 s for it.
+	reloadFinishLimit = 5 * time.Second
+	// restartFinishLimit bounds the cleanup before other restarts in place, when no group is running here.
+	restartFinishLimit = 30 * time.Second
+	// tryProgramLimit is how long an upgraded program may take to print its version.
+	tryProgramLimit = 5 * time.Second
+)
+
+// execAgain cleans up and executes the program again in this process. Resources go on running. Only a reload starts an
+// upgraded program and uses changed files; any other restart in place continues with what is running now.
+func (d *Daemon) execAgain(args []string, s cluster.Saved) int {
+	program, limit := ownImage, restartFinishLimit
+	if d.reloadAccepted.Load() {
+		program = executable()
+	}
+	if d.reloadAccepted.Load() || len(s.Groups) > 0 {
+		limit = reloadFinishLimit
+	}
+	d.finishWithin(limit)
+	held := d.heldBy(s)
+	if !isOwnImage(program) { // an earlier release knows only the file
+		if err := state.SaveHeld(d.paths.held(), held); err != nil {
+			d.log.Warnf("%v", err)
+		}
+	}
+	d.log.Flush(hlogFlush)
+	writer.Abandon(hlogFlush / 10)
+	argv := append(slices.Clone(os.Args[:len(os.Args)-len(args)]), d.opt.again(s.Held.String())...)
+	var err error
+	for _, program := range []string{program, ownImage} {
+		err = d.exec(program, argv, held)
+		d.log.Log(hlog.Crit, fmt.Sprintf("cannot execute %s again: %v", program, err))
+	}
+	d.log.Log(hlog.Crit, fmt.Sprintf("heartbeat ends, its resources go on running without it: %v", err))
+	return 1
+}
+
+// exec returns only if it fails. Without a handover the next incarnation still learns from argv which class it holds.
+func (d *Daemon) exec(program string, argv []string, held state.Held) error {
+	env, file, err := d.handover(held, isOwnImage(program)).pack()
+	if err != nil {
+		d.log.Errorf("the state cannot be passed to the next incarnation: %v", err)
+	} else {
+		defer func() { _ = file.Close() }()
+	}
+	return unix.Exec(program, argv, env)
+}
+
+// handover collects the state for the next incarnation. Another program gets no configuration: an earlier release would
+// leak the descriptor, and with it keys and passwords, to every script.
+func (d *Daemon) handover(held state.Held, sameProgram bool) *handover {
+	h := &handover{PID: os.Getpid(), Generation: d.generation, UUID: d.uuid, Held: held, Unsaved: writer.Unsaved()}
+	if d.runner != nil {
+		h.Abandoned = d.runner.Abandoned()
+	}
+	if h.Config = d.source.Load(); !sameProgram {
+		h.Config = &configSource{Hostname: h.Config.Hostname}
+	}
+	return h
+}
+
+// finishWithin is finish with a time limit. The exec ends whatever has not finished by then.
+func (d *Daemon) finishWithin(limit time.Duration) {
+	finished := make(chan struct{})
+	go func() {
+		d.finish()
+		close(finished)
+	}()
+	select {
+	case <-finished:
+	case <-time.After(limit):
+		d.log.Warnf("the cleanup has not finished in %v: heartbeat restarts without waiting for it", limit)
+		d.respawn.Kill()
+	}
+}
+
+func isOwnImage(program string) bool {
+	own, err1 := os.Stat(ownImage)
+	other, err2 := os.Stat(program)
+	return err1 == nil && err2 == nil && os.SameFile(own, other)
+}
+
+// restartable returns why a restart in place would fail or be unsafe now.
+func (d *Daemon) restartable() error {
+	if !d.conf.HA.GenerationTime && !state.NextGenerationIsSafe(d.paths.generation(), d.generation) {
+		return fmt.Errorf("%s cannot be written, and no reserved generation is left; repair the file system first", d.paths.generation())
+	}
+	program := executable()
+	if isOwnImage(program) {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(d.ctx, tryProgramLimit)
+	defer cancel()
+	cmd := exec.CommandContext(ctx, program, "-V")
+	cmd.Args[0] = "heartbeat"
+	err := d.starter.Start(cmd)
+	if err == nil {
+		err = proc.Wait(ctx, cmd)
+	}
+	if err != nil {
+		return fmt.Errorf("the installed program %s does not run (%w); install it again", program, err)
+	}
+	return nil
+}
+
+// tolerate turns an error of the start into a log line after a restart in place. Groups may be running then, and a daemon
+// that ended would leave them to be started a second time by its peer.
+func (d *Daemon) tolerate(err error) error {
+	if err == nil || !d.opt.restart {
+		return err
+	}
+	d.log.Errorf("%v", err)
+	return nil
+}
+
+// complete reports whether a configuration with errors still has all the parts that a daemon needs.
+func complete(c *config.Config) bool { return c.HA != nil && c.Keys != nil && c.Resources != nil }
