@@ -2,6 +2,23 @@
 groups:
   - name: heartbeatd
     rules:
+      - alert: ClusterCritical
+        expr: heartbeat_problem{severity="CRITICAL"} == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.kind }} {{ $labels.subject }} on {{ $labels.node }}; run hb_mon on {{ $labels.instance }}"
+      - alert: ClusterWarning
+        expr: heartbeat_problem{severity="WARNING", kind!="maintenance"} == 1
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.kind }} {{ $labels.subject }} on {{ $labels.node }}; run hb_mon on {{ $labels.instance }}"
+      - alert: ClusterInMaintenance
+        expr: heartbeat_problem{kind="maintenance"} == 1
+        for: 4h
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.node }} is still in maintenance mode, so there is no failover"
       - alert: ClusterNotWatched
         expr: up{instance=~".+:(9664|9942)"} == 0 or heartbeat_up == 0
         for: 1m
@@ -56,6 +73,23 @@ groups:
           summary: "{{ $labels.file }} is not the same on {{ $labels.instance }} and {{ $labels.node }}"
   - name: drbdd
     rules:
+      - alert: MirrorSuspended
+        expr: drbd_resource_suspended == 1
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "I/O on {{ $labels.name }} is suspended on {{ $labels.instance }}; drbdadm status gives the reason"
+      - alert: MirrorReplicationLost
+        expr: drbd_resource_suspended unless on(instance, name) drbd_connection_state{drbd_connection_state="Connected"} == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.name }} on {{ $labels.instance }} is not connected to its peer, so new data has only one copy"
+      - alert: MirrorVerifyFoundDifferences
+        expr: drbd_device_verify_undecided_bytes > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "verify found {{ $value | humanize1024 }}B of {{ $labels.name }} that differ; choose the good copy"
       - alert: MirrorSplitBrain
         expr: ha_cluster_drbd_split_brain == 1
         labels: {severity: critical}

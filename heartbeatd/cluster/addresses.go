@@ -181,5 +181,5 @@ func (n *Node) ails() (list []Trouble) {
 	}
 	list = append(list, n.serviceTroubles()...)
 	list = append(list, n.host.all()...)
-	return append(list, n.mirrorTroubles(func(g int) bool { return n.here[g].state == GroupRunning })...)
+	return append(list, n.ownMirrorTroubles()...)
 }

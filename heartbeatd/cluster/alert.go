@@ -45,6 +45,8 @@ type Alert struct {
 	Resource string // its word in haresources, or a link
 	From, To string // nodes, of a group that moved
 	Reason   string // a sentence for people; it stands alone
+	// Kind and Severity are set if the alert is about a Problem of the health verdict.
+	Kind, Severity string
 }
 
 func (Alert) action() {}

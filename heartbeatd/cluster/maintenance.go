@@ -222,7 +222,7 @@ func (n *Node) viewMaintenance(v *View) {
 		if m.Left {
 			text = "heartbeat was stopped on " + p.name + " in maintenance: what runs there is left alone; \"hb_takeover\" here takes it over"
 		}
-		v.Warnings = append(v.Warnings, text)
+		v.Warn(KindMaintenance, p.name, text)
 	}
 }
 

@@ -1,9 +1,6 @@
 package cluster
 
-import (
-	"fmt"
-	"slices"
-)
+import "fmt"
 
 // MirrorView is a volume of a DRBD resource that a group uses (drbddisk), as this node sees it.
 type MirrorView struct {
@@ -16,6 +13,10 @@ type MirrorView struct {
 	Problem    string  `json:"problem,omitempty"` // why nothing is known of it
 	// Undecided is how many KiB a verify found to differ, for which the operator has to choose the good copy.
 	Undecided uint64 `json:"undecided_kib,omitempty"`
+	// OutOfSync is how many KiB differ although the mirror is connected and no resync runs, as after a verify by a kernel.
+	OutOfSync  uint64     `json:"out_of_sync_kib,omitempty"`
+	SplitBrain bool       `json:"split_brain,omitempty"`
+	Suspended  Suspension `json:"suspended,omitempty"` // why applications wait
 }
 
 // Mirrors tells how the mirrors are, when that has changed.
@@ -38,19 +39,4 @@ func (m MirrorView) String() string {
 		text += fmt.Sprintf(" %.1f %%", m.Percent)
 	}
 	return text + fmt.Sprintf(", this disk %s, the other %s", m.Disk, m.PeerDisk)
-}
-
-// mirrorTroubles are those of mirrors that are broken or behind. Who runs the group tells them;
-// for a node that does not tell such things, its peer does.
-func (n *Node) mirrorTroubles(of func(group int) bool) (list []Trouble) {
-	for _, m := range n.mirrors {
-		g := slices.IndexFunc(n.cfg.Groups, func(g Group) bool { return g.Key == m.Group })
-		if g >= 0 && !m.Whole() && of(g) {
-			list = append(list, Trouble{Text: m.String()})
-		}
-		if g >= 0 && m.Undecided > 0 && of(g) {
-			list = append(list, Trouble{Text: fmt.Sprintf("mirror %s: verify found %d KiB that differ, decision pending", m.Name, m.Undecided)})
-		}
-	}
-	return list
 }

@@ -275,7 +275,7 @@ func (n *Node) sendAway(i int) bool {
 
 // mirrorsWhole: the other node has all data of a group, and of those that move with it.
 func (n *Node) mirrorsWhole(g int) bool {
-	return len(n.mirrorTroubles(func(o int) bool { return o == g || slices.Contains(n.policy.together(g), o) })) == 0
+	return n.mirrorsInSync(func(o int) bool { return o == g || slices.Contains(n.policy.together(g), o) })
 }
 
 // markedAt: node p gave group g up since a service in it failed there.

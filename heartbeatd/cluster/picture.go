@@ -40,6 +40,7 @@ type peerPicture struct {
 	ails   []Trouble // without a node
 	differ []difference
 	health string      // as fieldHealth, "" as runs
+	checks string      // as fieldChecks
 	fails  []CheckView // services that failed there
 	maint  Maintenance
 	tells  bool // people are told of changes there
@@ -58,6 +59,8 @@ type Trouble struct {
 	// device that has it. Both stay the same while the problem lasts, whereas Text may change.
 	Kind    string `json:"kind,omitempty"`
 	Subject string `json:"subject,omitempty"`
+	// Relayed is set if Node found the problem itself, and sends alerts for the problems that it finds.
+	Relayed bool `json:"-"`
 }
 
 // runs is the letters of our groups. What waits for its turn is starting or stopping.
@@ -84,18 +87,19 @@ func (n *Node) tellPicture(t string, m *message.Message) {
 	if t != "status" && t != "resource" {
 		return
 	}
-	runs, ails := n.runs(), writeTroubles(n.ails())
+	troubles := n.troublesToSend()
+	runs, ails, kinds, checks := n.runs(), writeTroubles(troubles), writeKinds(troubles), n.checkLetters()
 	for i := range runs {
 		n.noteTried(i, n.cfg.Node, runs[i])
 	}
 	n.noteServes(n.self)
 	health, fails, maint := n.healths(), n.writeFails(), n.writeMaintenance()
-	said := runs + ails + health + fails + maint
+	said := runs + ails + checks + health + fails + maint
 	if t == "status" && said == n.picture.said && n.now.Before(n.picture.at) && !n.shutdown.keeps {
 		return
 	}
 	m.Set(fieldSame, n.same())
-	for _, f := range [][2]string{{fieldRuns, runs}, {fieldAils, ails}, {fieldHealth, health}, {fieldFails, fails}, {fieldMaintenance, maint}} {
+	for _, f := range [][2]string{{fieldRuns, runs}, {fieldAils, ails}, {fieldKinds, kinds}, {fieldChecks, checks}, {fieldHealth, health}, {fieldFails, fails}, {fieldMaintenance, maint}} {
 		if f[1] != "" { // a field without a value is rare: nobody knows what becomes of it elsewhere
 			m.Set(f[0], f[1])
 		}
@@ -118,7 +122,8 @@ func (n *Node) hearPicture(p *peer, m *message.Message) {
 	pic := &p.picture
 	pic.seq, pic.at, pic.runs = seq, n.now, runs
 	pic.ails = readTroubles(m.Get(fieldAils))
-	pic.health = m.Get(fieldHealth)
+	readKinds(m.Get(fieldKinds), pic.ails)
+	pic.health, pic.checks = m.Get(fieldHealth), m.Get(fieldChecks)
 	pic.tells = slices.Contains(strings.Fields(same), sameAlerts)
 	n.compare(p, same)
 	if len(runs) != len(n.cfg.Groups) || pic.differs(sameResources) {
@@ -207,13 +212,15 @@ func (n *Node) viewPicture(v *View) {
 			g.FailedOn = slices.Clone(n.here[i].tried)
 		}
 		if g.State == GroupFailed.String() && len(g.FailedOn) > 0 {
-			v.Warnings = append(v.Warnings, "group "+g.Key+" runs nowhere: it could not be started on "+strings.Join(g.FailedOn, " and "))
+			v.Warn(KindGroupFailed, g.Key, "group "+g.Key+" runs nowhere: it could not be started on "+strings.Join(g.FailedOn, " and "))
 		}
 	}
 	n.viewLeft(v)
+	n.viewEvidence(v)
 	v.Mirrors = slices.Clone(n.mirrors)
 	v.Checks = n.checks()
-	for _, t := range append(n.ails(), n.mirrorTroubles(func(g int) bool { return v.Groups[g].Assumed })...) {
+	unreported := func(g int) bool { return v.Groups[g].Assumed || v.Groups[g].Owner == "" }
+	for _, t := range append(n.ails(), n.mirrorTroubles(unreported)...) {
 		t.Node = n.cfg.Node
 		v.Troubles = append(v.Troubles, t)
 		v.Warnings = append(v.Warnings, t.Text)
@@ -223,12 +230,12 @@ func (n *Node) viewPicture(v *View) {
 			continue
 		}
 		for _, t := range p.picture.ails {
-			t.Node = p.name
+			t.Node, t.Relayed = p.name, p.picture.tells && t.Kind != ""
 			v.Troubles = append(v.Troubles, t)
 			v.Warnings = append(v.Warnings, p.name+": "+t.Text)
 		}
 		for _, d := range p.picture.differ {
-			t := Trouble{Node: p.name, Text: n.sentence(p, d)}
+			t := Trouble{Node: p.name, Kind: KindDrift, Subject: d.file(), Text: n.sentence(p, d)}
 			v.Troubles, v.Warnings = append(v.Troubles, t), append(v.Warnings, t.Text)
 		}
 	}

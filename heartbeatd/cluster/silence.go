@@ -140,12 +140,12 @@ func (n *Node) viewSilence(v *View) {
 		if text == "" || p.isLeft() {
 			continue
 		}
-		v.Warnings = append(v.Warnings, text)
+		v.Warn(kindNeverHeard, p.name, text)
 		switch {
 		case n.refusedNow(p):
-			v.Troubles = append(v.Troubles, Trouble{Node: p.name, Text: p.name + " signs with another secret"})
+			v.Troubles = append(v.Troubles, Trouble{Node: p.name, Kind: kindNeverHeard, Subject: p.name, Text: p.name + " signs with another secret"})
 		case !p.heard:
-			v.Troubles = append(v.Troubles, Trouble{Node: p.name, Text: "nothing was ever heard from " + p.name})
+			v.Troubles = append(v.Troubles, Trouble{Node: p.name, Kind: kindNeverHeard, Subject: p.name, Text: "nothing was ever heard from " + p.name})
 		}
 	}
 }

@@ -46,7 +46,7 @@ func (n *Node) View() View {
 
 func (n *Node) nodeView(p *peer) NodeView {
 	nv := NodeView{Name: p.name, Type: "normal", Status: p.status.String(), Ours: p.ours, Weight: 100,
-		Holds: "unknown", LastMS: -1, Stable: p.res.stable, Left: p.res.left, Reset: n.resetInThisDeath(p)}
+		Holds: "unknown", LastMS: -1, Stable: p.res.stable, Left: p.res.left, Reset: n.resetInThisDeath(p), Alerts: p.picture.tells}
 	if p.ping {
 		nv.Type = "ping"
 		nv.Holds = ""
@@ -69,15 +69,15 @@ func (n *Node) nodeView(p *peer) NodeView {
 }
 
 func (n *Node) warn(v *View) {
-	add := func(format string, args ...any) { v.Warnings = append(v.Warnings, fmt.Sprintf(format, args...)) }
+	add := func(kind, subject, format string, args ...any) { v.Warn(kind, subject, fmt.Sprintf(format, args...)) }
 	for _, p := range n.others {
 		if p.status == StatusDead && p.isLeft() { // viewMaintenance tells it
 			continue
 		}
 		if p.status == StatusDead {
-			add("node %s is dead", p.name)
+			add(KindNodeDead, p.name, "node %s is dead", p.name)
 		} else if !p.proved && p.proofs >= 5 {
-			add("node %s is heard but does not answer: what it says is not believed", p.name)
+			add("node_unverified", p.name, "node %s is heard but does not answer: what it says is not believed", p.name)
 		} else if p.heard {
 			var down []string
 			for i := range p.links {
@@ -86,29 +86,29 @@ func (n *Node) warn(v *View) {
 				}
 			}
 			if len(down) > 0 {
-				add("nothing is heard from node %s on %s", p.name, strings.Join(down, ", "))
+				add(KindLinkDead, p.name, "nothing is heard from node %s on %s", p.name, strings.Join(down, ", "))
 			}
 		}
 		for i := range p.links {
 			if l := &p.links[i]; !l.faulty.IsZero() {
-				add("link %s to node %s is FAULTY: it went down %d times; when it is mended, \"hb_link reset\"", l.name, p.name, l.times)
+				add(KindLinkFaulty, p.name+" "+l.name, "link %s to node %s is FAULTY: it went down %d times; when it is mended, \"hb_link reset\"", l.name, p.name, l.times)
 			}
 		}
 		if n.fencePending(p) {
-			add("%s", n.pendingReset(p))
+			add("fence_pending", p.name, "%s", n.pendingReset(p))
 		}
 	}
 	for _, p := range n.pings {
 		if p.status == StatusDead {
-			add("ping node %s does not answer", p.name)
+			add(KindPingDead, p.name, "ping node %s does not answer", p.name)
 		}
 	}
 	for i := range n.here {
 		switch n.here[i].state {
 		case GroupFailed:
-			add("group %s could not be started here", n.cfg.Groups[i].Key)
+			add(KindGroupFailed, n.cfg.Groups[i].Key, "group %s could not be started here", n.cfg.Groups[i].Key)
 		case GroupStuck:
-			add("group %s could not be stopped here", n.cfg.Groups[i].Key)
+			add(KindStopFailed, n.cfg.Groups[i].Key, "group %s could not be stopped here", n.cfg.Groups[i].Key)
 		}
 	}
 }
@@ -120,7 +120,7 @@ func (c *classic) view(v *View) {
 		v.Standby = s.state.String() + " " + s.class.String()
 	}
 	if c.doubtful() != HoldNone {
-		v.Warnings = append(v.Warnings, "node "+c.other.name+" was started again without having stopped: its earlier resources may still run there")
+		v.Warn("peer_restarted", c.other.name, "node "+c.other.name+" was started again without having stopped: its earlier resources may still run there")
 	}
 	if c.contested {
 		v.addTrouble(Trouble{Node: c.n.cfg.Node, Kind: "ownership_contested", Subject: c.other.name, Critical: true, Text: "both nodes may run the same resources"})

@@ -39,6 +39,11 @@ type View struct {
 	Warnings     []string         `json:"warnings"`      // conditions that stand now
 	Counters     map[string]int64 `json:"counters"`      // dropped frames by cause, retransmissions, ...
 
+	// Health is the verdict on everything else in the View. The daemon sets it.
+	Health *Health `json:"health,omitempty"`
+	// Causes classifies those of Warnings that are not also in Troubles. It is only used to make Health.
+	Causes []Trouble `json:"-"`
+
 	Drift     []DriftView    `json:"drift"`
 	Disks     []DiskView     `json:"disks"`                   // of drbdd, or of the kernel's DRBD; set by the daemon
 	Takeovers []TakeoverView `json:"takeovers,omitempty"`     // to this node since the daemon was started; set by it
@@ -65,6 +70,7 @@ type NodeView struct {
 
 	Maintenance *Maintenance `json:"maintenance,omitempty"` // hb_maint on
 	FencedBy    string       `json:"fenced_by,omitempty"`   // the node that is fencing it now
+	Alerts      bool         `json:"alerts,omitempty"`      // another node that has reported an alert line in its haext.cf
 
 	Without quorum.Right `json:"-"` // what our node may do if this one is lost; for dopd
 }
@@ -95,6 +101,8 @@ type GroupView struct {
 	Failback  *FailbackView `json:"failback,omitempty"`  // with failback_delay
 	Assumed   bool          `json:"assumed,omitempty"`   // running as far as known: its owner tells no more than that it holds it
 	OutageMS  int64         `json:"outage_ms,omitempty"` // how long it was away the last time, 0 if that is not known; set by the daemon
+	AlsoOn    []string      `json:"also_on,omitempty"`   // nodes other than Owner that report it as running
+	Check     CheckResult   `json:"check,omitempty"`     // what its monitors say on Owner
 }
 
 // DiskView is a volume of a DRBD resource of this machine, whether a group uses it or not.

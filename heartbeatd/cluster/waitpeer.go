@@ -62,6 +62,6 @@ func (n *Node) viewWait(v *View) {
 		}
 		v.Warnings = append(v.Warnings, n.waitText(p))
 		idle := len(n.groupsIn(GroupStopped)) > 0
-		v.Troubles = append(v.Troubles, Trouble{Node: p.name, Text: n.waitText(p), Critical: idle && len(n.peers) == 2})
+		v.Troubles = append(v.Troubles, Trouble{Node: p.name, Kind: "waiting_for_peer", Subject: p.name, Text: n.waitText(p), Critical: idle && len(n.peers) == 2})
 	}
 }

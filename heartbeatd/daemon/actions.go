@@ -7,6 +7,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/daemon/state"
+	"example.org/classicha.git/heartbeatd/internal/health"
 	"example.org/classicha.git/internal/hlog"
 	"example.org/classicha.git/internal/release"
 )
@@ -145,21 +146,28 @@ func (d *Daemon) stopClients() {
 
 // publish copies the View for the status outputs if it changed, but not too often.
 func (d *Daemon) publish() {
-	if !d.dirty {
+	now := time.Now()
+	if now.Before(d.nextPublish()) {
 		return
 	}
-	now := time.Now()
-	if now.Before(d.publishAt) {
+	v := d.snapshot()
+	d.view.Store(&v)
+	if changed := d.reportVerdict(now, &v); !changed && !d.dirty {
 		return
 	}
 	d.dirty, d.publishAt = false, now.Add(publishEvery)
-	v := d.snapshot()
-	d.view.Store(&v)
 	d.record.See(&v)
 	if d.control != nil {
 		d.control.Changed()
 	}
 	d.service.Status(statusLine(&v))
+}
+
+func (d *Daemon) nextPublish() time.Time {
+	if d.dirty {
+		return d.publishAt
+	}
+	return d.verdicts.next
 }
 
 // snapshot is the core's View with what only the daemon knows.
@@ -180,13 +188,14 @@ func (d *Daemon) snapshot() cluster.View {
 		v.Quorum.Witness.Host = d.quorum.Witness
 	}
 	if names := d.unread.Load(); names != nil {
-		v.Warnings = append(v.Warnings, fmt.Sprintf("changed since heartbeat read it: %s; \"heartbeat -r\" makes it count", *names))
+		v.Warn("reload_needed", v.Node, fmt.Sprintf("changed since heartbeat read it: %s; \"heartbeat -r\" makes it count", *names))
 	}
 	for _, m := range d.media {
 		if s := m.Stats(); !s.Open {
-			v.Warnings = append(v.Warnings, fmt.Sprintf("%s %s is not open: %s", m.Kind(), m.Link(), s.LastError))
+			v.Warn("link_not_open", m.Link(), fmt.Sprintf("%s %s is not open: %s", m.Kind(), m.Link(), s.LastError))
 		}
 	}
+	d.verdicts.judge(&v)
 	return v
 }
 
@@ -196,9 +205,9 @@ func statusLine(v *cluster.View) string {
 	if !v.Stable {
 		s += " (in transition)"
 	}
-	if n := len(v.Warnings); n > 0 {
-		s += fmt.Sprintf("; %s", v.Warnings[0])
-		if n > 1 {
+	if list := health.NeedOperator(*v); len(list) > 0 {
+		s += fmt.Sprintf("; %s: %s", list[0].Severity, list[0].Text)
+		if n := len(list); n > 1 {
 			s += fmt.Sprintf(" and %d more", n-1)
 		}
 	}

@@ -62,7 +62,7 @@ func (d *Daemon) freshView(ctx context.Context) (cluster.View, error) {
 
 func (d *Daemon) lastView() (cluster.View, error) {
 	if v := d.view.Load(); v != nil {
-		return *v, nil
+		return outdated(*v, time.Now()), nil
 	}
 	return cluster.View{}, errors.New("heartbeat is starting")
 }

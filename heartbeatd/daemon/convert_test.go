@@ -158,7 +158,7 @@ func TestStatusLine(t *testing.T) {
 		t.Errorf("got %q", got)
 	}
 	v.Stable, v.Warnings = false, []string{"node node2 is dead", "x"}
-	if got := statusLine(&v); got != "node1 is active, holds all resources (in transition); node node2 is dead and 1 more" {
+	if got := statusLine(&v); got != "node1 is active, holds all resources (in transition); WARNING: node node2 is dead and 1 more" {
 		t.Errorf("got %q", got)
 	}
 }

@@ -122,6 +122,7 @@ type Daemon struct {
 	ending     *ending
 	dirty      bool // the published View is old
 	history    metrics.History
+	verdicts   verdicts
 	publishAt  time.Time
 	stopClient sync.Once
 	wantDopd   bool

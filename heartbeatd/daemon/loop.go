@@ -49,9 +49,7 @@ func (d *Daemon) patience(now time.Time) time.Duration {
 			wait = noProgress
 		}
 	}
-	if d.dirty {
-		wait = min(wait, d.publishAt.Sub(now))
-	}
+	wait = min(wait, d.nextPublish().Sub(now))
 	if len(d.waitingRC) > 0 && !d.jobRuns {
 		wait = min(wait, d.jobEndedAt.Add(firstAnswers).Sub(now))
 	}

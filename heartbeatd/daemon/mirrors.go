@@ -38,6 +38,11 @@ type volume struct {
 	conn, disk, peer string
 	percent          float64
 	undecided        uint64 // KiB
+	outOfSync        uint64 // KiB
+	splitBrain       bool
+	suspended        cluster.Suspension
+	pending          int    // requests of applications
+	moved            uint64 // KiB read, written, sent and received
 }
 
 // mirrorUse is a drbddisk of a group.
@@ -65,16 +70,23 @@ func (d *Daemon) watchMirrors() {
 	d.spawn(func() {
 		var told []cluster.MirrorView
 		closely := 0
+		var stalls stallWatch
+		untold := false
 		for {
 			volumes, err := readMirrors(d.ctx, d.paths.Conf)
 			d.noteDisks(volumes)
+			stalling := stalls.mark(time.Now(), volumes)
+			if !untold && len(uses) > 0 && errors.Is(err, errUntold) {
+				untold = true
+				d.post(untoldMirrors(d.conf.HA.Node))
+			}
 			list := mirrorViews(uses, func() ([]volume, error) { return volumes, err })
 			if !reflect.DeepEqual(list, told) {
 				told = list
 				d.post(cluster.Mirrors{List: list})
 			}
 			wait := mirrorEvery
-			if slices.ContainsFunc(list, func(m cluster.MirrorView) bool { return !m.Whole() }) {
+			if stalling || slices.ContainsFunc(list, func(m cluster.MirrorView) bool { return !m.Whole() || m.Suspended != "" }) {
 				wait = mirrorSoon
 			}
 			if closely > 0 {
@@ -106,12 +118,15 @@ func mirrorViews(uses []mirrorUse, read func() ([]volume, error)) (list []cluste
 			}
 			found = true
 			list = append(list, cluster.MirrorView{Group: u.group, Name: v.name(volumes), Connection: v.conn, Disk: v.disk, PeerDisk: v.peer, Percent: v.percent,
-				Undecided: v.undecided})
+				Undecided: v.undecided, OutOfSync: v.differing(), SplitBrain: v.splitBrain, Suspended: v.suspended})
 		}
 		if !found {
 			m := cluster.MirrorView{Group: u.group, Name: u.resource, Problem: "it is not up"}
 			if err != nil {
 				m.Problem = err.Error()
+			}
+			if errors.Is(err, errDrbddSilent) || errors.Is(err, errDrbddGone) {
+				m.Suspended = cluster.SuspendedNoDaemon
 			}
 			list = append(list, m)
 		}
@@ -150,11 +165,11 @@ func readMirrors(ctx context.Context, confDir string) ([]volume, error) {
 		return drbddVolumes(answer), nil
 	}
 	if !control.NotRunning(err) {
-		return nil, errors.New("drbdd does not answer")
+		return nil, errDrbddSilent
 	}
 	text, err := os.ReadFile(kernelProc)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, errors.New("drbdd does not run")
+		return nil, errDrbddGone
 	} else if err != nil {
 		return nil, err
 	}
@@ -163,9 +178,9 @@ func readMirrors(ctx context.Context, confDir string) ([]volume, error) {
 
 func drbddVolumes(a control.Answer) (out []volume) {
 	for _, r := range a.Resources {
-		for _, v := range r.View.Volumes {
+		for i, v := range r.View.Volumes {
 			x := volume{resource: r.View.Name, number: v.Vol, role: v.Role.String(), conn: v.Conn.String(), disk: v.Disk.String(), peer: v.Pdsk.String()}
-			x.undecided = v.Undecided * 4
+			x.readFaults(r, i)
 			if p := v.Progress; p != nil && !p.Verify && p.Total > 0 {
 				x.percent = percent(100 * float64(p.Total-min(p.Left, p.Total)) / float64(p.Total))
 			}
@@ -192,12 +207,15 @@ func kernelVolumes(text []byte, conf config.Mirrors) (out []volume, err error) {
 	for s := bufio.NewScanner(bytes.NewReader(text)); s.Scan(); {
 		if m := procVolume.FindStringSubmatch(s.Text()); m != nil {
 			v := volume{role: m[3], conn: m[2], disk: m[4], peer: m[5]}
+			v.readProcFlags(s.Text())
 			if v.resource, v.number, known = byMinor(conf, m[1]); known {
 				out = append(out, v)
 			}
 		} else if m := procSynced.FindStringSubmatch(s.Text()); m != nil && known {
 			f, _ := strconv.ParseFloat(m[1], 64)
 			out[len(out)-1].percent = percent(f)
+		} else if known {
+			out[len(out)-1].readProcCounters(s.Text())
 		}
 	}
 	if conf.Missing || conf.Problem != "" {

@@ -18,6 +18,8 @@ var Table = []metrics.Family{
 	{Name: "ha_cluster_corosync_quorum_votes", Type: "gauge", Help: "votes by type: expected_votes, highest_expected, total_votes (there now), quorum (more than half); the witness has one", Labels: []string{"type"}},
 	{Name: "heartbeat_up", Type: "gauge", Help: "1: heartbeatd runs"},
 	{Name: "heartbeat_info", Type: "gauge", Help: "always 1", Labels: []string{"version", "generation"}},
+	{Name: "heartbeat_health", Type: "gauge", Help: "1: the cluster has this severity, which is the first word of hb_mon", Labels: []string{"severity"}},
+	{Name: "heartbeat_problem", Type: "gauge", Help: "1: the cluster has this problem; hb_mon(8) lists the kinds", Labels: []string{"severity", "kind", "subject", "node"}},
 	{Name: "heartbeat_link_late_seconds", Type: "histogram", Help: "how much later than the keepalive a heartbeat came", Labels: []string{"node", "link"}},
 	{Name: "heartbeat_link_lost_total", Type: "counter", Help: "packets of a node that did not come on this link", Labels: []string{"node", "link"}},
 	{Name: "heartbeat_takeovers_total", Type: "counter", Help: "how often a group came to this node, since heartbeatd was started; the cause is dead, standby, monitor or failback", Labels: []string{"group", "cause"}},

@@ -18,6 +18,7 @@ func Text(v cluster.View, agent func(word string) string) string {
 	if !v.Changed.IsZero() {
 		t.Add("ha_cluster_pacemaker_config_last_change", float64(v.Changed.Unix()))
 	}
+	t.health()
 	t.nodes()
 	t.rings()
 	t.groups(agent)

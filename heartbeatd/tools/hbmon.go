@@ -54,7 +54,7 @@ Shows this node's view of the cluster: nodes, links, resource groups, warnings.
 Without -1, -s, -j, --metrics and --html the display is live: q or Ctrl-C leaves, c shows or hides the
 counters, the arrow and page keys scroll, Ctrl-L draws it again.
 Exit code: 0 fine; 1 heartbeat is not running or does not answer; 2 wrong usage.
-With -s: 0 OK or BUSY, 1 WARNING, 2 CRITICAL, 3 nothing is known.
+With -s: 0 OK or BUSY, 1 WARNING, 2 CRITICAL, 3 unknown or wrong usage.
 `
 
 // hbmonOptions is the command line.
@@ -105,6 +105,9 @@ func hbmonParse(args []string, stdout, stderr io.Writer) (o hbmonOptions, exit i
 			fmt.Fprintf(stderr, "hb_mon: "+format+"\n", a...)
 		}
 		fmt.Fprintln(stderr, "Try 'hb_mon --help'.")
+		if hbmonIsPlugin(args) {
+			return o, pluginUnknown, true
+		}
 		return o, hbmonUsage, true
 	}
 	for opt, ok := p.Next(); ok; opt, ok = p.Next() {

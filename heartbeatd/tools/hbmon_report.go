@@ -40,6 +40,19 @@ func hbmonStatus(o hbmonOptions, stdout io.Writer) int {
 	return map[hbmonview.Severity]int{hbmonview.Warning: pluginWarning, hbmonview.Critical: pluginCritical}[sev]
 }
 
+// hbmonIsPlugin reports whether a command line has -s, before or after a mistake. A plugin must not answer wrong usage
+// with 2, which Nagios reads as CRITICAL.
+func hbmonIsPlugin(args []string) bool {
+	p := hbmonTable.Parse("hb_mon", args)
+	p.Stderr = io.Discard
+	for opt, ok := p.Next(); ok; opt, ok = p.Next() {
+		if opt.Err == nil && opt.Short == 's' {
+			return true
+		}
+	}
+	return false
+}
+
 // hbmonOriginal: the original runs, which nobody can ask for a view.
 func hbmonOriginal(o hbmonOptions) bool {
 	if o.socket != config.ControlSocket {

@@ -137,8 +137,17 @@ func TestHbMonNotRunning(t *testing.T) {
 	}
 }
 
+func TestHbMonWrongUsageIsUnknownForNagios(t *testing.T) {
+	for _, args := range [][]string{{"-s", "-1"}, {"-sw"}, {"-Z", "-s"}, {"--status", "extra"}} {
+		var out, errs bytes.Buffer
+		if code := HbMon(args, nil, &out, &errs); code != 3 || !strings.HasPrefix(errs.String(), "hb_mon: ") {
+			t.Errorf("%q: exit code %d, %q; want 3 and an error message", args, code, errs.String())
+		}
+	}
+}
+
 func TestHbMonUsage(t *testing.T) {
-	for _, args := range [][]string{{"-Z"}, {"-1", "-j"}, {"-w"}, {"-i"}, {"-i", "x"}, {"-i", "0"}, {"-i", "NaN"}, {"-C", "blue"}, {"serv-a"}, {"-s", "-1"}, {"--html="}, {"--html=x", "-j"}, {"-sw"}} {
+	for _, args := range [][]string{{"-Z"}, {"-1", "-j"}, {"-w"}, {"-i"}, {"-i", "x"}, {"-i", "0"}, {"-i", "NaN"}, {"-C", "blue"}, {"serv-a"}, {"--html="}, {"--html=x", "-j"}} {
 		var out, errs bytes.Buffer
 		if code := HbMon(args, nil, &out, &errs); code != 2 || out.Len() != 0 || !strings.HasPrefix(errs.String(), "hb_mon: ") {
 			t.Errorf("%q: exit %d, %q %q, want 2 and a complaint", args, code, out.String(), errs.String())

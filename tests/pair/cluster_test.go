@@ -3,6 +3,7 @@ package pair
 import (
 	"context"
 	"fmt"
+	"maps"
 	"net/netip"
 	"os"
 	"path/filepath"
@@ -47,6 +48,7 @@ type options struct {
 	slow  bool   // in an emulated machine: more patience, fewer records
 	allow []string
 	size  [2]int64
+	files map[string]string // further files of /etc/ha.d
 }
 
 // newCluster brings up the service on serv-a, with the client writing.
@@ -65,9 +67,11 @@ func newCluster(t *testing.T, opt options) *cluster {
 		timing, drbdConf = slowTiming, strings.Replace(drbdConf, net, slowNet, 1)
 		pause, patience, first = 100*time.Millisecond, 5*time.Second, 10
 	}
+	files := map[string]string{"ha.cf": timing + haCf + opt.haCf, "authkeys": "auth 1\n1 sha1 secret\n", "haresources": haresources}
+	maps.Copy(files, opt.files)
 	c.Rig = rig.New(t, rig.Options{
 		Image: rig.Pair, Conf: drbdConf, Own: machineFiles, Allow: opt.allow,
-		Cluster: map[string]string{"ha.cf": timing + haCf + opt.haCf, "authkeys": "auth 1\n1 sha1 secret\n", "haresources": haresources},
+		Cluster: files,
 		Segments: []lab.Segment{
 			{Prefix: netip.MustParsePrefix("130.66.201.0/24"), Hub: 254},
 			{Prefix: netip.MustParsePrefix("10.0.8.0/24"), Hub: 254},

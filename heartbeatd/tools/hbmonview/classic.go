@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/internal/health"
 	"example.org/classicha.git/internal/screen"
 )
 
@@ -305,7 +306,7 @@ func (c *classic) failures() {
 		if op == "" {
 			continue
 		}
-		for _, n := range failedOn(g, c.v.Node) {
+		for _, n := range health.FailedOn(g, c.v.Node) {
 			add(g.Key+op, n, 1, "unknown error", g.Reason)
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"unicode"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/internal/health"
 )
 
 //go:embed page.html
@@ -15,7 +16,8 @@ var pageText string
 
 var pageTemplate = template.Must(template.New("page").Funcs(template.FuncMap{
 	"holds": nodeHolds, "lists": listsMore, "colour": colour,
-	"checks": func(v *cluster.View, g cluster.GroupView) []cluster.CheckView { return checksOf(*v, g) }, "checktext": checkText, "checkcolour": checkColour,
+	"groupcolour": groupSeverity,
+	"checks":      func(v *cluster.View, g cluster.GroupView) []cluster.CheckView { return checksOf(*v, g) }, "checktext": checkText, "checkcolour": checkColour,
 }).Parse(pageText))
 
 // PageOptions say how a page is made.
@@ -43,7 +45,11 @@ func page(sev Severity, text string, now time.Time, v *cluster.View, o PageOptio
 		Severity, Summary, Written string
 		Renewed                    int // seconds
 		View                       *cluster.View
-	}{sev.String(), text, now.In(o.Zone).Format("Mon Jan _2 15:04:05 MST 2006"), int(o.Renewed.Round(time.Second) / time.Second), v}
+		Problems                   []cluster.Problem
+	}{sev.String(), text, now.In(o.Zone).Format("Mon Jan _2 15:04:05 MST 2006"), int(o.Renewed.Round(time.Second) / time.Second), v, nil}
+	if v != nil {
+		data.Problems = health.NeedOperator(*v)
+	}
 	var b bytes.Buffer
 	err := pageTemplate.Execute(&b, data)
 	return bytes.Map(func(r rune) rune {

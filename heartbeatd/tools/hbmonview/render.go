@@ -8,7 +8,9 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/internal/health"
 	"example.org/classicha.git/internal/screen"
+	"example.org/classicha.git/internal/wording"
 )
 
 // Options say how to lay out.
@@ -102,7 +104,7 @@ func state(v cluster.View, o Options) []screen.Line {
 	add("Keepalive", seconds(v.KeepaliveMS), screen.Plain)
 	add("Deadtime", seconds(v.DeadtimeMS), screen.Plain)
 	if !v.Started.IsZero() {
-		add("Running for", age(v.Now.Sub(v.Started)), screen.Plain)
+		add("Running for", wording.Age(v.Now.Sub(v.Started)), screen.Plain)
 	}
 	add("Generation", fmt.Sprint(v.Generation), screen.Plain)
 	if v.Program != "" {
@@ -233,7 +235,7 @@ func heard(n cluster.NodeView, v cluster.View) cell {
 	case n.LastMS < 1000:
 		return cell{"just now", screen.Plain}
 	}
-	c := cell{age(time.Duration(n.LastMS)*time.Millisecond) + " ago", screen.Plain}
+	c := cell{wording.Age(time.Duration(n.LastMS)*time.Millisecond) + " ago", screen.Plain}
 	if v.DeadtimeMS > 0 && n.LastMS > v.DeadtimeMS/2 && n.Status != "dead" {
 		c.style = screen.Yellow
 	}
@@ -278,6 +280,9 @@ func groups(v cluster.View, o Options) []screen.Line {
 			out = append(out, flow(screen.Text("    ", screen.Plain), 4, words(text), 1, o.Width)...)
 		}
 		out = append(out, checkLines(v, g, o)...)
+		if g.Check == cluster.CheckNone && !g.Assumed {
+			out = append(out, flow(screen.Text("    ", screen.Plain), 4, words("not monitored: a failure of this group would go unnoticed"), 1, o.Width)...)
+		}
 		if g.Assumed && !slices.Contains(silent, g.Owner) {
 			silent = append(silent, g.Owner)
 		}
@@ -299,7 +304,7 @@ func failback(g cluster.GroupView, v cluster.View) string {
 	case !v.Now.Before(f.At):
 		return "goes back to " + f.To + " now"
 	default:
-		return "goes back to " + f.To + " in " + age(f.At.Sub(v.Now))
+		return "goes back to " + f.To + " in " + wording.Age(f.At.Sub(v.Now))
 	}
 }
 
@@ -345,12 +350,13 @@ func diskCell(state string) cell {
 }
 
 func warnings(v cluster.View, o Options) []screen.Line {
-	if len(v.Warnings) == 0 {
+	list := health.NeedOperator(v)
+	if len(list) == 0 {
 		return nil
 	}
 	out := section("Warnings")
-	for _, w := range v.Warnings {
-		out = append(out, flow(screen.Text("! ", screen.Yellow|screen.Bold), indent, words(w), 1, o.Width)...)
+	for _, p := range list {
+		out = append(out, flow(screen.Text("! ", Severity(health.Rank(p.Severity)).style()), indent, words(cmp.Or(p.Detail, p.Text)), 1, o.Width)...)
 	}
 	return out
 }
@@ -412,18 +418,4 @@ func seconds(ms int64) string {
 		return fmt.Sprintf("%d ms", ms)
 	}
 	return strings.TrimSuffix(strings.TrimRight(fmt.Sprintf("%d.%03d", ms/1000, ms%1000), "0"), ".") + " s"
-}
-
-// age prints a duration with its two largest units.
-func age(d time.Duration) string {
-	s := max(int64(d/time.Second), 0)
-	switch {
-	case s < 60:
-		return fmt.Sprintf("%d s", s)
-	case s < 3600:
-		return fmt.Sprintf("%d min %d s", s/60, s%60)
-	case s < 86400:
-		return fmt.Sprintf("%d h %d min", s/3600, s/60%60)
-	}
-	return fmt.Sprintf("%d d %d h", s/86400, s/3600%24)
 }

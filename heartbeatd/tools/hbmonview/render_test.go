@@ -45,7 +45,8 @@ func afterFailure() cluster.View {
 	v.Nodes[1].Status, v.Nodes[1].LastMS, v.Nodes[1].Holds = "dead", 185000, "none"
 	v.Nodes[1].Links[0].Status, v.Nodes[1].Links[1].Status = "dead", "dead"
 	v.Groups[1].Owner, v.Groups[1].State, v.Groups[1].Reason = "serv-a", "failed", "/etc/ha.d/resource.d/mysql-debian start ended with exit code 1 after 30 s"
-	v.Warnings = []string{"node serv-b is dead", "group mysql-debian could not be started here"}
+	v.Warn(cluster.KindNodeDead, "serv-b", "node serv-b is dead")
+	v.Warn(cluster.KindGroupFailed, "mysql-debian", "group mysql-debian could not be started here")
 	return v
 }
 
@@ -57,7 +58,8 @@ func transition() cluster.View {
 	v.Nodes[1].Links[1].Status = "dead"
 	v.Nodes[2].Status = "dead"
 	v.Nodes[1].LastMS = 6200
-	v.Warnings = []string{"nothing is heard from node serv-b on /dev/ttyS0", "ping node 130.66.201.254 does not answer"}
+	v.Warn(cluster.KindLinkDead, "serv-b", "nothing is heard from node serv-b on /dev/ttyS0")
+	v.Warn(cluster.KindPingDead, "130.66.201.254", "ping node 130.66.201.254 does not answer")
 	return v
 }
 

@@ -1,0 +1,124 @@
+package cluster
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// Suspension is the reason why applications wait for a mirror. It is empty while they do not.
+type Suspension string
+
+// Reasons for a suspension.
+const (
+	SuspendedFencing  Suspension = "fencing"  // until the peer is fenced
+	SuspendedNoData   Suspension = "no-data"  // neither node has a usable disk
+	SuspendedByUser   Suspension = "user"     // drbdadm suspend-io
+	SuspendedByKernel Suspension = "kernel"   // /proc/drbd does not give the reason
+	SuspendedStalled  Suspension = "stalled"  // requests wait and none completes
+	SuspendedNoDaemon Suspension = "no-drbdd" // drbdd has ended or hangs; this matters only where the device is in use
+)
+
+// Kinds of problems of a mirror. Their subject is the mirror's name.
+const (
+	KindMirrorSuspended    = "mirror_io_suspended"
+	KindMirrorNoData       = "mirror_no_data"
+	KindMirrorSplitBrain   = "mirror_split_brain"
+	KindMirrorDiskFailed   = "mirror_disk_failed"
+	KindMirrorDisconnected = "mirror_replication_lost"
+	KindMirrorResync       = "mirror_resync"
+	KindMirrorDifferences  = "mirror_verify_differences"
+	KindMirrorUnknown      = "mirror_unknown"
+)
+
+// mirrorsOf are the mirrors of the selected groups.
+func (n *Node) mirrorsOf(selected func(group int) bool) (list []MirrorView) {
+	for _, m := range n.mirrors {
+		if g := slices.IndexFunc(n.cfg.Groups, func(g Group) bool { return g.Key == m.Group }); g >= 0 && selected(g) {
+			list = append(list, m)
+		}
+	}
+	return list
+}
+
+// mirrorsInSync reports whether both nodes have all data of the selected groups.
+func (n *Node) mirrorsInSync(selected func(group int) bool) bool {
+	return !slices.ContainsFunc(n.mirrorsOf(selected), func(m MirrorView) bool { return !m.Whole() || m.Undecided > 0 })
+}
+
+// ownMirrorTroubles are the problems that this node reports to its peers. The active node reports the state of a mirror.
+// A split brain is reported by any node, because the handshake may have shown it to only one of them.
+func (n *Node) ownMirrorTroubles() (list []Trouble) {
+	for _, m := range n.mirrorsOf(func(g int) bool { return n.here[g].state != GroupStopped && n.here[g].state != GroupFailed }) {
+		list = append(append(list, m.outage(n.cfg.Node)...), m.lostRedundancy()...)
+	}
+	for _, m := range n.mirrors {
+		if m.SplitBrain {
+			list = append(list, m.trouble(KindMirrorSplitBrain, true,
+				"mirror %[1]s has a split brain: both copies have changed (run \"drbdadm split-brain %[1]s\")", m.Name))
+		}
+	}
+	return list
+}
+
+// mirrorTroubles is the lost redundancy of groups for which no active node reports it.
+func (n *Node) mirrorTroubles(selected func(group int) bool) (list []Trouble) {
+	for _, m := range n.mirrorsOf(selected) {
+		list = append(list, m.lostRedundancy()...)
+	}
+	return list
+}
+
+func (m MirrorView) trouble(kind string, critical bool, format string, args ...any) Trouble {
+	return Trouble{Kind: kind, Subject: m.Name, Critical: critical, Text: fmt.Sprintf(format, args...)}
+}
+
+var suspensionTexts = map[Suspension]string{
+	SuspendedFencing:  `until the peer is fenced (if the peer is off, run "drbdadm resume-io NAME")`,
+	SuspendedNoData:   `because no disk has current data (attach the disk or connect the peer)`,
+	SuspendedByUser:   `by "drbdadm suspend-io" (run "drbdadm resume-io NAME")`,
+	SuspendedByKernel: `by the kernel's DRBD (if the peer is off, run "drbdadm resume-io NAME")`,
+	SuspendedStalled:  `because a disk or the peer hangs: no request completes (see "drbdadm status NAME")`,
+	SuspendedNoDaemon: `because drbdd has ended or hangs (start drbdd again)`,
+}
+
+// outage lists what keeps applications on the active node from using the mirror.
+func (m MirrorView) outage(node string) []Trouble {
+	switch {
+	case m.Suspended != "":
+		why := strings.ReplaceAll(suspensionTexts[m.Suspended], "NAME", m.Name)
+		return []Trouble{m.trouble(KindMirrorSuspended, true, "I/O on %s is suspended on %s %s", m.Name, node, why)}
+	case failedDisk(m.Disk) && m.PeerDisk != "UpToDate":
+		return []Trouble{m.trouble(KindMirrorNoData, true, "I/O on %s fails on %s: its disk is %s and the peer's is %s", m.Name, node, m.Disk, m.PeerDisk)}
+	}
+	return nil
+}
+
+func failedDisk(state string) bool { return state == "Diskless" || state == "Failed" }
+
+// lostRedundancy lists why the two nodes do not hold the same current data.
+func (m MirrorView) lostRedundancy() (list []Trouble) {
+	if !m.Whole() {
+		list = append(list, m.trouble(m.degradation(), false, "%s", m))
+	}
+	switch {
+	case m.Undecided > 0:
+		list = append(list, m.trouble(KindMirrorDifferences, false, "mirror %s: verify found %d KiB that differ, decision pending", m.Name, m.Undecided))
+	case m.OutOfSync > 0:
+		list = append(list, m.trouble(KindMirrorDifferences, false, "mirror %s: the copies differ in %d KiB, and no resync is running", m.Name, m.OutOfSync))
+	}
+	return list
+}
+
+// degradation is the kind of problem of a mirror that is not Whole.
+func (m MirrorView) degradation() string {
+	switch {
+	case m.Problem != "":
+		return KindMirrorUnknown
+	case failedDisk(m.Disk) || failedDisk(m.PeerDisk):
+		return KindMirrorDiskFailed
+	case strings.Contains(m.Connection, "Sync") || strings.HasPrefix(m.Connection, "WFBitMap"):
+		return KindMirrorResync
+	}
+	return KindMirrorDisconnected
+}

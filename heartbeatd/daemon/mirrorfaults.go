@@ -1,0 +1,120 @@
+package daemon
+
+import (
+	"errors"
+	"regexp"
+	"strconv"
+	"strings"
+	"time"
+
+	"example.org/classicha.git/drbdd/control"
+	drbdstatus "example.org/classicha.git/drbdd/status"
+	"example.org/classicha.git/heartbeatd/cluster"
+)
+
+// This file finds the faults of a mirror that its connection and disk states do not show.
+
+var (
+	errDrbddSilent = errors.New("drbdd does not answer")
+	errDrbddGone   = errors.New("drbdd does not run")
+)
+
+// untoldMirrors is the report of a node whose kernel has DRBD 9.
+func untoldMirrors(node string) cluster.HostTroubles {
+	text := "the state of the mirrors on " + node + " is unknown: DRBD 9 does not report it in " + kernelProc
+	return cluster.HostTroubles{Source: "mirrors", List: []cluster.Trouble{{Kind: "mirrors_not_reported", Subject: node, Text: text}}}
+}
+
+// readFaults takes them from drbdd's status of volume i of a resource.
+func (v *volume) readFaults(r control.Resource, i int) {
+	const kibPerBit = 4
+	view := r.View.Volumes[i]
+	c := view.Counters
+	v.undecided, v.outOfSync = view.Undecided*kibPerBit, view.OOS*kibPerBit
+	v.pending, v.moved = c.Application, c.ReadKiB+c.WrittenKiB+c.SentKiB+c.RecvKiB
+	v.splitBrain = i < len(r.Volumes) && drbdstatus.IsSplit(view, r.Volumes[i].Split)
+	switch {
+	case r.View.SuspFen:
+		v.suspended = cluster.SuspendedFencing
+	case r.View.SuspNod:
+		v.suspended = cluster.SuspendedNoData
+	case r.View.Susp:
+		v.suspended = cluster.SuspendedByUser
+	}
+}
+
+// procSuspended matches the first line of a device in /proc/drbd whose first I/O flag is s (drbd-cli 5.1).
+var procSuspended = regexp.MustCompile(` ds:\S+ +(?:[ABC] +)?s\S+ *$`)
+
+func (v *volume) readProcFlags(line string) {
+	if procSuspended.MatchString(line) {
+		v.suspended = cluster.SuspendedByKernel
+	}
+}
+
+// readProcCounters takes the counters from the second line of a device in /proc/drbd, and ignores other lines.
+func (v *volume) readProcCounters(line string) {
+	if !strings.HasPrefix(strings.TrimSpace(line), "ns:") {
+		return
+	}
+	for field := range strings.FieldsSeq(line) {
+		name, text, _ := strings.Cut(field, ":")
+		value, _ := strconv.ParseUint(text, 10, 63)
+		switch name {
+		case "ns", "nr", "dw", "dr":
+			v.moved += value
+		case "ap":
+			v.pending = int(min(value, 1<<30))
+		case "oos":
+			v.outOfSync = value
+		}
+	}
+}
+
+// differing is how many KiB are out of sync while nothing is going to copy them.
+func (v volume) differing() uint64 {
+	if v.conn != "Connected" || v.disk != "UpToDate" || v.peer != "UpToDate" {
+		return 0
+	}
+	return v.outOfSync
+}
+
+// stallLimit is how long requests may wait without any data being moved before the mirror counts as suspended.
+const stallLimit = 15 * time.Second
+
+// stallWatch notices a disk or a peer that hangs. DRBD has no state for that unless disk-timeout or ko-count is set.
+type stallWatch map[volumeID]stall
+
+type volumeID struct {
+	resource string
+	number   int
+}
+
+type stall struct {
+	since time.Time
+	moved uint64
+}
+
+// mark suspends the volumes that have stalled for stallLimit, and reports whether a volume may be stalling.
+func (w *stallWatch) mark(now time.Time, volumes []volume) (stalling bool) {
+	next := stallWatch{}
+	for i := range volumes {
+		v := &volumes[i]
+		if v.pending == 0 || v.suspended != "" {
+			continue
+		}
+		id := volumeID{v.resource, v.number}
+		s, ok := (*w)[id]
+		if ok && s.moved == v.moved {
+			stalling = true
+		} else {
+			s = stall{now, v.moved}
+		}
+		next[id] = s
+		if now.Sub(s.since) >= stallLimit {
+			v.suspended = cluster.SuspendedStalled
+		}
+	}
+	*w = next
+	return stalling
+}

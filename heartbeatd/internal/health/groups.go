@@ -1,0 +1,113 @@
+package health
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/internal/wording"
+)
+
+const kindGroupStopped = "group_runs_nowhere"
+
+func (j *judge) groups() {
+	for _, g := range j.v.Groups {
+		nodes := FailedOn(g, j.v.Node)
+		switch where := strings.Join(nodes, " and "); g.State {
+		case "running":
+			j.secondOwner(g)
+			j.checks(g)
+		case "failed":
+			j.add(byText, Critical, cluster.KindGroupFailed, g.Key, nodes[0], fmt.Sprintf("group %s failed on %s", g.Key, where))
+		case "stuck":
+			j.add(byText, Critical, cluster.KindStopFailed, g.Key, nodes[0], fmt.Sprintf("group %s cannot be stopped on %s", g.Key, where))
+		case "starting", "stopping":
+			j.moving(g, g.State+" on "+nodes[0])
+		default:
+			j.stopped(g)
+		}
+	}
+}
+
+// FailedOn returns the nodes on which a group has failed, its owner first. A group without an owner failed on this node.
+func FailedOn(g cluster.GroupView, thisNode string) []string {
+	nodes := []string{cmp.Or(g.Owner, thisNode)}
+	for _, n := range g.FailedOn {
+		if n != nodes[0] {
+			nodes = append(nodes, n)
+		}
+	}
+	return nodes
+}
+
+// secondOwner judges a group that several nodes report as running. The report of the previous owner may be one heartbeat
+// old, so the group counts as running twice only after two heartbeats.
+func (j *judge) secondOwner(g cluster.GroupView) {
+	if len(g.AlsoOn) == 0 {
+		return
+	}
+	m, severity := byCount, Busy
+	if j.history.age(condition{runsTwice, g.Key}) > 2*time.Duration(j.v.KeepaliveMS)*time.Millisecond {
+		m, severity = byText, Critical
+	}
+	j.add(m, severity, cluster.KindGroupTwice, g.Key, j.v.Node,
+		fmt.Sprintf("group %s runs on %s and on %s", g.Key, g.Owner, strings.Join(g.AlsoOn, " and ")))
+}
+
+// checks judges the evidence that a running group works. The active node reports failed and unknown checks as troubles.
+func (j *judge) checks(g cluster.GroupView) {
+	switch {
+	case g.Check == cluster.CheckPending:
+		j.moving(g, "waiting for its first successful check on "+g.Owner)
+	case g.Check == cluster.CheckRetrying:
+		j.add(byText, Warning, "check_retrying", g.Key, g.Owner, fmt.Sprintf("the last check of group %s failed on %s and is being repeated", g.Key, g.Owner))
+	case g.Check == cluster.CheckUnknown && g.Assumed:
+		j.add(ifOnlyCause, Warning, "check_not_reported", g.Key, g.Owner,
+			fmt.Sprintf("the health of group %s is unknown: %s does not report the results of monitors", g.Key, g.Owner))
+	}
+}
+
+// moving judges a group on which a node is working.
+func (j *judge) moving(g cluster.GroupView, doing string) {
+	if age := j.history.age(condition{unavailable, g.Key}); age > outageLimit {
+		j.add(byText, Warning, "group_slow", g.Key, g.Owner, fmt.Sprintf("group %s has been unavailable for %s and is %s", g.Key, wording.Age(age), doing))
+		return
+	}
+	j.add(byCount, Busy, "group_moving", g.Key, g.Owner, fmt.Sprintf("group %s is %s", g.Key, doing))
+}
+
+// stopped judges a group that no node runs or starts. A transition excuses that for outageLimit.
+func (j *judge) stopped(g cluster.GroupView) {
+	inTransition := !j.v.Stable || j.v.Shutdown
+	if inTransition && j.history.age(condition{unavailable, g.Key}) <= outageLimit {
+		j.add(byCount, Busy, "group_moving", g.Key, j.v.Node, fmt.Sprintf("group %s is waiting to be started", g.Key))
+		return
+	}
+	j.add(byText, Critical, kindGroupStopped, g.Key, j.v.Node, fmt.Sprintf("group %s runs nowhere", g.Key)+whyStopped(j.v))
+}
+
+func whyStopped(v cluster.View) string {
+	if i := slices.IndexFunc(v.Nodes, func(n cluster.NodeView) bool { return n.Maintenance != nil && !n.Maintenance.Left }); i >= 0 {
+		return fmt.Sprintf(" (\"hb_maint off\" on %s lets it start)", v.Nodes[i].Name)
+	}
+	if v.Status == "init" || v.Status == "up" {
+		return fmt.Sprintf(" (%s is waiting for the other nodes until initdead is over)", v.Node)
+	}
+	return ""
+}
+
+func groupCount(v cluster.View) string {
+	if len(v.Groups) == 0 {
+		return ""
+	}
+	running := 0
+	for _, g := range v.Groups {
+		if g.State == "running" {
+			running++
+		}
+	}
+	return fmt.Sprintf(", %d of %s running", running, wording.Count(len(v.Groups), "group", "groups"))
+}

@@ -1,0 +1,114 @@
+package health
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/internal/wording"
+)
+
+func (j *judge) pingNodes() {
+	for _, n := range j.v.Nodes {
+		if n.Type == "ping" && n.Status == "dead" {
+			j.add(byText, Warning, cluster.KindPingDead, n.Name, j.v.Node, fmt.Sprintf("ping node %s does not answer", n.Name))
+		}
+	}
+}
+
+func (j *judge) nodes() {
+	for _, n := range j.v.Nodes {
+		if n.Type == "ping" {
+			continue
+		}
+		switch state := "node " + n.Name + " is " + nodeState(n); {
+		case n.Status == "dead":
+			j.add(byCount, Warning, cluster.KindNodeDead, n.Name, n.Name, state)
+		case n.Status != "active":
+			j.add(byCount, Busy, "node_starting", n.Name, n.Name, state)
+		case j.late(n):
+			j.add(ifOnlyCause, Warning, kindNodeLate, n.Name, n.Name,
+				fmt.Sprintf("no heartbeat has come from %s for %s", n.Name, wording.Age(time.Duration(n.LastMS)*time.Millisecond)))
+		}
+		if m := n.Maintenance; m != nil && !m.Left {
+			text := n.Name + " is in maintenance for " + wording.Age(j.v.Now.Sub(m.Since))
+			if m.Reason != "" {
+				text += " (" + m.Reason + ")"
+			}
+			j.add(byText, Warning, cluster.KindMaintenance, n.Name, n.Name, text)
+		}
+	}
+	for _, n := range j.v.Nodes {
+		if dead := deadLinksTo(j.v, n); len(dead) > 0 {
+			j.add(byCount, Warning, cluster.KindLinkDead, n.Name, j.v.Node,
+				fmt.Sprintf("%s receives no heartbeats from %s on %s", j.v.Node, n.Name, strings.Join(dead, ", ")))
+		}
+	}
+}
+
+const kindNodeLate = "heartbeat_late"
+
+// late reports whether the last status of a node is too old to count as evidence, although the node is not dead yet.
+func (j *judge) late(n cluster.NodeView) bool {
+	return j.v.DeadtimeMS > 0 && n.LastMS > max(j.v.DeadtimeMS/2, 2*j.v.KeepaliveMS)
+}
+
+// transition covers a node that is stopping, and a negotiation between the nodes that does not end.
+func (j *judge) transition() {
+	v := j.v
+	if v.Shutdown {
+		j.add(byText, Busy, "node_stopping", v.Node, v.Node, v.Node+" is stopping")
+	}
+	switch age := j.history.age(unsettled); {
+	case age > transitionLimit:
+		j.add(ifOnlyCause, Warning, "transition_stalled", v.Node, v.Node, fmt.Sprintf("the cluster has been in transition for %s", wording.Age(age)))
+	case !v.Stable || v.Standby != "":
+		j.add(byCount, Busy, "transition", v.Node, v.Node, "the nodes are settling which of them runs each group")
+	}
+}
+
+func nodeState(n cluster.NodeView) string {
+	if n.Maintenance != nil && n.Maintenance.Left {
+		return "stopped in maintenance"
+	}
+	return n.Status
+}
+
+func deadLinksTo(v cluster.View, n cluster.NodeView) (names []string) {
+	if n.Status == "dead" || n.Type == "ping" || n.Name == v.Node {
+		return nil
+	}
+	for _, l := range n.Links {
+		if l.Status != "up" {
+			names = append(names, l.Name)
+		}
+	}
+	return names
+}
+
+func deadLinks(v cluster.View) (count int) {
+	for _, n := range v.Nodes {
+		count += len(deadLinksTo(v, n))
+	}
+	return count
+}
+
+func nodeCount(v cluster.View) string {
+	members := 0
+	var away []string
+	for _, n := range v.Nodes {
+		if n.Type == "ping" {
+			continue
+		}
+		members++
+		if n.Status != "active" {
+			away = append(away, n.Name+" is "+nodeState(n))
+		}
+	}
+	text := fmt.Sprintf("%d of %s active", members-len(away), wording.Count(members, "node", "nodes"))
+	if len(away) > 0 {
+		text += " (" + strings.Join(away, ", ") + ")"
+	}
+	return text
+}
