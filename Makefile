@@ -8,6 +8,7 @@
 # make demo-drbd  one disk on two machines: first sync, file system, move, killed daemon, power cut (root)
 # make check      the quick part, without root
 # make soak       long random runs: simulations and fuzzing; make soak-drbd soak-databases: killed daemons and power cuts (root)
+# make campaign   random faults on machines with systemd, PostgreSQL and nginx; a client judges the status [SCHEDULES=50 SEED=1] (root)
 # make e2e pair interop fuzz bench bench-drbd bench-kernel   single parts; see docs/architecture.md
 # make interop-kernel   in a virtual machine: drbdd against the DRBD of a Linux kernel, and the clock set to other years (root; long without KVM)
 
@@ -28,11 +29,11 @@ COMMANDS = heartbeat cl_status hb_standby hb_takeover hb_cleanup hb_maint hb_lin
 DRBD_COMMANDS = drbdadm drbdsetup drbdsetup-84 drbdsetup-83 drbdmeta drbd-overview
 
 .PHONY: all build install install-heartbeatd install-drbdd packages clean demo demo-pair demo-drbd test check e2e pair interop soak soak-drbd bench bench-drbd bench-kernel fuzz vet unit sim units recipes pacemaker needs lint \
-	test-system apidiff interop-config upgrade race databases kernel-subset soak-databases interop-kernel
+	test-system apidiff interop-config upgrade race databases kernel-subset soak-databases interop-kernel campaign
 
 # Tests, vet and lint build as "make" does, so that each package is compiled once, and once for all clones. No result comes from the
 # cache: it does not know of the programs that tests build and start.
-TESTS     = test check vet lint unit sim fuzz e2e interop pair soak soak-drbd test-system apidiff units interop-config upgrade race databases kernel-subset soak-databases
+TESTS     = test check vet lint unit sim fuzz e2e interop pair soak soak-drbd test-system apidiff units interop-config upgrade race databases kernel-subset soak-databases campaign
 TESTFLAGS := $(shell go env GOFLAGS 2>/dev/null) -trimpath -ldflags=-s -vet=off -count=1
 $(TESTS): export CGO_ENABLED = 0
 $(TESTS): export GOFLAGS = $(TESTFLAGS)
@@ -137,6 +138,16 @@ units:
 	@tests/needs.sh test
 	@tests/needs.sh units
 	HA_EMERGENCY=log INSTALL_SYSTEMD=1 $(GOTEST) -count=1 -timeout 20m -v -run 'TestUnits$$|TestServices$$' ./tests/install
+
+# campaign: random faults on clusters that systemd boots, judged by an outside client. SCHEDULES=fixed runs those of test-system,
+# ONLY=NAME one of them. COMMIT tests the packages of another commit.
+SEED     = 1
+CLUSTERS = 4
+campaign:
+	@tests/needs.sh test
+	@tests/needs.sh units
+	HA_EMERGENCY=log INSTALL_SYSTEMD=1 CAMPAIGN_SCHEDULES=$(SCHEDULES) CAMPAIGN_SEED=$(SEED) CAMPAIGN_CLUSTERS=$(CLUSTERS) CAMPAIGN_COMMIT=$(COMMIT) \
+		$(GOTEST) -timeout $$((20 + 2 * $(SCHEDULES:fixed=0)))m -v -run '^TestCampaign$$/$(ONLY)' ./tests/install
 
 # recipes: those of docs/examples, for Ansible and Chef, each on two machines.
 recipes:
