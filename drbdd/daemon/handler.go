@@ -13,11 +13,15 @@ import (
 	"example.org/classicha.git/drbdd/control"
 	"example.org/classicha.git/drbdd/replica"
 	"example.org/classicha.git/internal/emergency"
+	"example.org/classicha.git/internal/proc"
 )
 
 // handlerLimit bounds a handler: one that hangs must not keep the resource
 // waiting for ever. The original has no limit.
 const handlerLimit = 10 * time.Minute
+
+// exitKilled is the exit code of a handler that did not end by itself.
+const exitKilled = 255
 
 // runHandler runs the helper program for a handler (drbd-cli 7).
 func (r *resource) runHandler(a replica.RunHandler) {
@@ -44,6 +48,14 @@ func (r *resource) runHandler(a replica.RunHandler) {
 // runHelper returns the exit code, and logs what the helper has to say unless it said that before. A helper that cannot be run counts as 0, as
 // the original has it.
 func (r *resource) runHelper(prog, name, target string, again bool) int {
+	call := name + " " + target
+	if pgid, ok := r.s.unkillable.Load(call); ok && proc.GroupRuns(pgid.(int)) {
+		if !again {
+			r.s.logf(replica.Error, "drbd "+r.name, "handler %s is not run: its previous call (process group %d) cannot be killed", name, pgid)
+		}
+		return exitKilled
+	}
+	r.s.unkillable.Delete(call)
 	ctx, cancel := context.WithTimeout(r.ctx, handlerLimit)
 	defer cancel()
 	args := []string{name, target}
@@ -78,16 +90,24 @@ func (r *resource) runHelper(prog, name, target string, again bool) int {
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
 	cmd.WaitDelay = time.Second
-	err = cmd.Run()
+	if err = cmd.Start(); err == nil {
+		err = proc.Wait(ctx, cmd)
+		if ctx.Err() != nil && !proc.GroupEnds(cmd.Process.Pid, proc.KillWait) {
+			r.s.unkillable.Store(call, cmd.Process.Pid)
+			r.s.logf(replica.Error, "drbd "+r.name, "handler %s cannot be killed and counts as failed: it probably waits for a disk", name)
+		}
+	}
 	var exit *exec.ExitError
 	switch {
 	case err == nil, errors.Is(err, exec.ErrWaitDelay):
 		return 0
+	case errors.Is(err, proc.ErrUnkillable):
+		return exitKilled
 	case errors.As(err, &exit):
 		if c := exit.ExitCode(); c >= 0 {
 			return c
 		}
-		return 255
+		return exitKilled
 	}
 	r.s.logf(replica.Error, "drbd "+r.name, "helper %s cannot be run: %v", prog, err)
 	return 0

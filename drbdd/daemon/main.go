@@ -7,6 +7,7 @@ import (
 	"io"
 	"io/fs"
 	"os"
+	"os/exec"
 	"os/signal"
 	"strings"
 	"syscall"
@@ -20,6 +21,7 @@ import (
 	"example.org/classicha.git/internal/infile"
 	"example.org/classicha.git/internal/memlock"
 	"example.org/classicha.git/internal/release"
+	"example.org/classicha.git/internal/writer"
 )
 
 // Options are those of the daemon, and the words of drbdd.cf.
@@ -126,9 +128,14 @@ func run(set Settings, reexec bool, stderr io.Writer) int {
 		fmt.Fprintf(stderr, "drbdd: logfacility %q is not known\n", set.Facility)
 		return 1
 	}
+	writerErr := writer.Start((*exec.Cmd).Start)
+	defer writer.Abandon(logFlush)
 	log := hlog.New(hlog.Options{Entity: "drbd"}, hlog.Config{Facility: facility, LogFile: set.LogFile, Stderr: terminal(stderr), Owner: "root"})
 	defer log.Close()
 	s := NewServer(set, log)
+	if writerErr != nil {
+		s.logf(replica.Warn, "drbd", "%v; a file system that hangs can keep drbdd from ending", writerErr)
+	}
 	s.protect()
 	if err := s.lockPID(reexec); err != nil {
 		fmt.Fprintln(stderr, "drbdd:", err)

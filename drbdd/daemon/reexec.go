@@ -43,7 +43,8 @@ func (s *Server) replace(f *os.File) error {
 	if !s.set.isDaemon(pid) {
 		return s.set.lock(f)
 	}
-	if err = s.set.canFollow(pid); err == nil {
+	s.inherited = openStateMemory(pid)
+	if err = s.set.canFollow(pid, s.inherited); err == nil {
 		err = old.Signal(syscall.SIGTERM)
 	}
 	if err != nil && !errors.Is(err, os.ErrProcessDone) {
@@ -95,14 +96,18 @@ func awaitExit(p *os.Process) {
 
 // canFollow finds what would keep a daemon with these settings from starting, or from
 // going on with the devices, once the daemon with the given PID has ended.
-func (set Settings) canFollow(pid int) error {
-	// On a full or read-only file system the running daemon cannot have saved its latest state.
-	if err := writable(set.RunDir); err != nil {
+func (set Settings) canFollow(pid int, memory *os.File) error {
+	state, inMemory := readStateMemory(memory)
+	// On a full file system, a daemon without a copy in memory may not have saved its latest state.
+	if err := writable(set.RunDir, !inMemory); err != nil {
 		return fmt.Errorf("run-dir: %w", err)
 	}
-	state, err := set.readState()
+	inFile, err := set.readState()
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
+	}
+	if !inMemory {
+		state = inFile
 	}
 	if len(state.Hung) > 0 {
 		return fmt.Errorf("%s still has not answered I/O from before it was detached, and drbdd cannot exit until it does; "+
@@ -153,7 +158,7 @@ func (set Settings) canServe(state saved) error {
 func (set Settings) canListen(pid int) error {
 	conn, err := net.DialTimeout("unix", set.Socket, time.Second)
 	if errors.Is(err, syscall.EAGAIN) { // the queue of a daemon that hangs is full
-		return writable(filepath.Dir(set.Socket))
+		return writable(filepath.Dir(set.Socket), false)
 	}
 	if err != nil {
 		ln, err := control.Listen(set.Socket)
@@ -170,15 +175,17 @@ func (set Settings) canListen(pid int) error {
 	if int(peer.Pid) != pid {
 		return fmt.Errorf("process %d listens on %s", peer.Pid, set.Socket)
 	}
-	return writable(filepath.Dir(set.Socket))
+	return writable(filepath.Dir(set.Socket), false)
 }
 
-// writable checks that a new file in dir can be written.
-func writable(dir string) error {
+// writable checks that a file can be created in dir and, if needSpace is set, that data can be written to it.
+func writable(dir string, needSpace bool) error {
 	f, err := os.CreateTemp(dir, ".probe-")
 	if err != nil {
 		return err
 	}
-	_, err = f.WriteString("\n")
+	if needSpace {
+		_, err = f.WriteString("\n")
+	}
 	return errors.Join(err, f.Close(), os.Remove(f.Name()))
 }

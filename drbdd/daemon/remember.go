@@ -10,6 +10,8 @@ import (
 	"example.org/classicha.git/drbdd/metadata/lastknown"
 	"example.org/classicha.git/drbdd/metadata/mdio"
 	"example.org/classicha.git/drbdd/replica"
+	"example.org/classicha.git/internal/durable"
+	"example.org/classicha.git/internal/writer"
 )
 
 // whereabouts is the record of where the metadata of a disk stands: what drbdmeta goes by when the
@@ -31,20 +33,24 @@ func (s *Server) whereabouts(v *volume, lower string) whereabouts {
 // save records for which sizes of the disk, in bytes, metadata was placed. Metadata on a device of
 // its own does not move.
 func (w whereabouts) save(x metadata.Index, size, also int64) error {
+	file := durable.File{Path: w.path, Mode: 0o644}
 	switch {
 	case w.path == "":
 		return nil
 	case x != metadata.Internal:
-		return lastknown.Delete(w.path)
+		if _, err := os.Lstat(w.path); err != nil {
+			return nil
+		}
+		return writer.Remove(file)
 	}
 	lk := metadata.LastKnown{Bytes: size, Device: w.device, DeviceUUID: w.uuid, Kept: true, Also: also}
 	if old, err := lastknown.Load(w.path); err == nil && old == lk {
 		return nil
 	}
-	err := lastknown.Save(w.path, lk)
+	err := writer.Write(file, []byte(lk.String()))
 	if errors.Is(err, fs.ErrNotExist) {
 		if err = os.MkdirAll(filepath.Dir(w.path), 0o755); err == nil {
-			err = lastknown.Save(w.path, lk)
+			err = writer.Write(file, []byte(lk.String()))
 		}
 	}
 	return err

@@ -42,6 +42,10 @@ type Server struct {
 	splits    splits
 	files     *statusFiles
 	keepState atomic.Bool // the state file stays as it is
+	memory    stateMemory
+	inherited *os.File // the stateMemory of the daemon that --reexec has replaced, until it is restored
+
+	unkillable sync.Map // the process groups of handlers that have outlived SIGKILL, by handler and target
 
 	config   sync.Mutex // commands that change what is configured, one after the other
 	keeperMu sync.Mutex

@@ -64,11 +64,16 @@ func (s *Server) save() {
 		r.mu.Unlock()
 		out.Resources = append(out.Resources, x)
 	}
+	s.publishState(out)
+}
+
+func (s *Server) publishState(out saved) {
 	b, err := json.MarshalIndent(out, "", " ")
 	if err != nil {
 		panic(err) // saved has only strings and numbers
 	}
 	if s.files.state.differs(b) {
+		s.memory.store(b)
 		s.files.state.publish(b)
 	}
 }
@@ -89,7 +94,7 @@ func (set Settings) readState() (in saved, err error) {
 // applications have open go on: their node becomes Primary again, as one that
 // crashed and is back.
 func (s *Server) restore() {
-	in, err := s.set.readState()
+	in, err := s.predecessorState()
 	if errors.Is(err, fs.ErrNotExist) && !s.set.hadDevices() {
 		return
 	}

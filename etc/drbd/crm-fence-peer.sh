@@ -11,7 +11,7 @@ prog=${0##*/}
 facility=local5 prefix=drbd-fence-by-handler role=Master attribute='#uname' timeout=90 dc_timeout=20 hiccup=0
 lock_dir=/var/lock/drbd lock_file='' lock_wait=120 lock_needed='' quiet='' owner_only='' forced='' master=''
 
-say() { logger -t "${prog}[$$]" -p "$facility.info" -- "$1" 2>/dev/null || echo "$1" >&2; }
+say() { timeout 2 logger -t "${prog}[$$]" -p "$facility.info" -- "$1" 2>/dev/null || echo "$1" >&2; }
 die() {
 	say "$1"
 	exit 1

@@ -26,7 +26,7 @@ while [ $# -gt 0 ]; do
 done
 to=${to:- root}
 
-say() { logger -t "${0##*/}[$$]" -p "$facility.info" -- "$1" 2>/dev/null || echo "$1" >&2; }
+say() { timeout 2 logger -t "${0##*/}[$$]" -p "$facility.info" -- "$1" 2>/dev/null || echo "$1" >&2; }
 
 if [ -z "${DRBD_RESOURCE-}" ]; then
 	say "DRBD_RESOURCE is not set: this is a handler of drbd.conf, which drbdadm runs"

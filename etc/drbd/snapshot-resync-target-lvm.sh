@@ -10,7 +10,7 @@
 
 export LC_ALL=C
 facility=local5
-say() { logger -t "${0##*/}[$$]" -p "$facility.info" -- "$1" 2>/dev/null || echo "$1" >&2; }
+say() { timeout 2 logger -t "${0##*/}[$$]" -p "$facility.info" -- "$1" 2>/dev/null || echo "$1" >&2; }
 # Nothing that is missing here holds up a sync.
 without() {
 	say "the sync goes on without a snapshot: $1"

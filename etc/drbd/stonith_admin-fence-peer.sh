@@ -6,7 +6,7 @@
 # resource by DRBD_RESOURCE, DRBD_PEERS and DRBD_CONF. Exit codes: 7 the peer was reset, 1 it was not, and
 # applications go on waiting.
 
-say() { logger -t "${0##*/}[$$]" -p daemon.warning -- "$1" 2>/dev/null || echo "$1" >&2; }
+say() { timeout 2 logger -t "${0##*/}[$$]" -p daemon.warning -- "$1" 2>/dev/null || echo "$1" >&2; }
 die() {
 	say "$1"
 	exit 1

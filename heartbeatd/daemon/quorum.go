@@ -98,7 +98,7 @@ func (d *Daemon) useQuorum() (err error) {
 	d.persist(state.SmallFile(d.paths.lines()), "the no_quorum settings in force", []byte(q.String()))
 	if d.confirmed == nil {
 		if d.confirmed, err = os.OpenFile(d.paths.confirmed(), os.O_RDWR|os.O_CREATE, 0o600); err != nil {
-			return err
+			d.log.Warnf("%v", err) // only a daemon that follows a killed one reads it
 		}
 	}
 	if rules.Witness == "" || d.witness != nil {

@@ -7,8 +7,11 @@ import (
 	"io/fs"
 	"os"
 	"os/signal"
+	"strconv"
 	"sync"
 	"syscall"
+
+	"golang.org/x/sys/unix"
 )
 
 // processName is the name under which a program serves as the writer process.
@@ -23,8 +26,20 @@ func init() {
 	_ = os.WriteFile("/proc/self/comm", []byte(processName), 0)
 	// It must outlive the daemon when a whole service or session is signalled, or the daemon's last writes are lost.
 	signal.Ignore(syscall.SIGTERM, syscall.SIGINT, syscall.SIGHUP, syscall.SIGPIPE)
+	leaveRealTime()
 	serve(os.Stdin)
 	syscall.Exit(0)
+}
+
+// leaveRealTime gives all threads the normal scheduling class. A real-time daemon resets only the first thread of a child,
+// and a thread that stayed real-time could starve the others.
+func leaveRealTime() {
+	threads, _ := os.ReadDir("/proc/self/task")
+	for _, t := range threads {
+		if tid, err := strconv.Atoi(t.Name()); err == nil {
+			_ = unix.SchedSetAttr(tid, &unix.SchedAttr{Size: unix.SizeofSchedAttr, Policy: unix.SCHED_NORMAL}, 0)
+		}
+	}
 }
 
 // serve carries out requests until the daemon closes the connection, and then finishes the queued log lines.

@@ -111,7 +111,7 @@ func (h heartbeat) ready(l *lab.Lab) bool {
 func (h heartbeat) deadText(dead *lab.Node) string   { return "node " + dead.Name() + ": is dead" }
 func (h heartbeat) deadAfter(t timers) time.Duration { return t.dead }
 func (h heartbeat) packets(f lab.Frame) bool         { return lab.Heartbeats(f) }
-func (h heartbeat) own(p lab.Process) bool           { return p.IsHeartbeat() }
+func (h heartbeat) own(p lab.Process) bool           { return p.IsHeartbeat() || p.IsWriter() }
 
 // keepalived keeps one address by VRRP version 3, without preemption.
 type keepalived struct{}

@@ -82,8 +82,13 @@ type Process struct {
 	Exe  string // base name of the program file
 }
 
-// IsHeartbeat says whether this is one of Heartbeat's own processes, real or ours.
-func (p Process) IsHeartbeat() bool { return p.Exe == "heartbeat" || p.Exe == "heartbeatd" }
+// IsHeartbeat says whether this is one of Heartbeat's own processes, real or ours. The process that writes our files is not.
+func (p Process) IsHeartbeat() bool {
+	return (p.Exe == "heartbeat" || p.Exe == "heartbeatd") && !p.IsWriter()
+}
+
+// IsWriter says whether this is the process that writes the files of heartbeatd or drbdd.
+func (p Process) IsWriter() bool { return p.Args == "ha-writer" }
 
 // Processes lists what runs on the node besides process 1.
 func (n *Node) Processes() []Process {

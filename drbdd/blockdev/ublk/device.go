@@ -159,7 +159,13 @@ func notePath(file string, dev uint32) string {
 }
 
 func (d *Device) note() error {
-	return os.WriteFile(notePath(d.opt.File, d.dev), []byte(filepath.Base(d.opt.Node)+"\n"), 0o600)
+	path := notePath(d.opt.File, d.dev)
+	err := os.WriteFile(path, []byte(filepath.Base(d.opt.Node)+"\n"), 0o600)
+	if errors.Is(err, unix.ENOSPC) && unix.Access(path, unix.F_OK) == nil {
+		d.opt.Log("%v", err) // an empty note also keeps udev from probing, so a full /run does not prevent a promotion
+		return nil
+	}
+	return err
 }
 
 // Resume goes on with the device that a predecessor left, if Left says so. That one's process may still be

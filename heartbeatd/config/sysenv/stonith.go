@@ -2,6 +2,7 @@ package sysenv
 
 import (
 	"context"
+	"errors"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -10,6 +11,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/daemon/rt"
 	"example.org/classicha.git/heartbeatd/fence"
+	"example.org/classicha.git/internal/proc"
 )
 
 // askLimit is for programs that only tell about themselves. Agents are written in Python, and
@@ -55,7 +57,10 @@ func ask(dirs []string, name, input string, args ...string) (string, error) {
 		cmd.Stdin, cmd.Stdout = strings.NewReader(input), &out
 		cmd.WaitDelay = time.Second
 		if err = (rt.Starter{}).Start(cmd); err == nil { // the daemon reads its configuration again, too
-			err = cmd.Wait()
+			err = proc.Wait(ctx, cmd)
+		}
+		if errors.Is(err, proc.ErrUnkillable) {
+			return "", err
 		}
 		return out.String(), err
 	}

@@ -6,7 +6,7 @@
 // the PIDFile and the FIFO, which hold descriptors. Functions are called from
 // the daemon's start, before the loop runs; only the FIFO has a goroutine.
 //
-// What must not be lost is on the disk (file and directory synced) when the
-// function returns: a generation is used only after it was written, since
-// peers drop a node whose generation went back as a replay attack.
+// What must not be lost is on the disk when the function returns without an
+// error. Files are written through package writer, in preallocated space, so a
+// full disk does not fail a write and a frozen one delays it only until a timeout.
 package state

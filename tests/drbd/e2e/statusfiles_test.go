@@ -6,6 +6,7 @@ import (
 	"syscall"
 	"testing"
 
+	"example.org/classicha.git/internal/sickfs"
 	"example.org/classicha.git/tests/drbd/rig"
 )
 
@@ -41,7 +42,7 @@ func fill(n *rig.Node, dir string) {
 	n.Fails(1, []string{"No space left"}, "sh", "-c", "cat /dev/zero >>"+dir+"/filler")
 }
 
-// The space of the old content is enough to keep each file current, also for a successor.
+// The space of the old content is enough to keep each file current, and --reexec works even without that space.
 func TestStatusFilesOnFullFileSystem(t *testing.T) {
 	r, n := onSmallFileSystems(t)
 	fill(n, "/run/drbd")
@@ -51,7 +52,17 @@ func TestStatusFilesOnFullFileSystem(t *testing.T) {
 	awaitText(r, n, stateFile, "Exposed")
 	awaitText(r, n, "/run/drbdd/splits.json", `: -1`) // Primary until further notice
 
-	n.Fails(1, []string{"no space left", "was left alone"}, "sh", "-c", "timeout 20 "+n.DaemonCommand("--reexec"))
+	// The hard link keeps the removal of the state file from freeing its space, so only the copy in memory is current.
+	n.Do("sh", "-ec", "cd /run/drbdd; for f in *.json; do ln $f $f.link; done")
+	fill(n, "/run/drbdd")
+	n.Do("drbdadm", "disconnect", "r0")
+	r.Wait(soon, "the state file is withdrawn", func() bool { return contents(n, stateFile) == "" })
+	awaitDaemon(r, n, spawn(n, n.DaemonCommand("--reexec")))
+	r.Wait(soon, "the successor goes on", func() bool {
+		state := n.State(0)
+		return strings.Contains(state, "StandAlone") && strings.Contains(state, "Primary")
+	})
+	n.Do("sh", "-c", "rm /run/drbdd/*.link")
 	n.Do("drbdadm", "down", "r0")
 	n.Signal(syscall.SIGTERM)
 	r.Wait(soon, "the daemon ends", func() bool { return n.Daemon() == 0 })
@@ -109,4 +120,20 @@ func TestProcTextOfKilledDaemon(t *testing.T) {
 	r.Wait(soon, "the text of the killed daemon is withdrawn", func() bool { return contents(n, procFile) == "" })
 	n.Do("mount", "-o", "remount,rw", "/run/drbd")
 	awaitText(r, n, procFile, "version: ")
+}
+
+// A log file and a state directory that hang hold up neither role changes, nor a reconnect, nor --reexec.
+func TestFrozenVar(t *testing.T) {
+	need(t)
+	disk := sickfs.Ext4(t, t.TempDir())
+	r, n := idle(t)
+	words := []string{"--logfile=" + disk.Dir + "/log"}
+	n.Do("sh", "-ec", "mkdir -p /var/lib/drbd; mount --bind "+disk.Dir+" /var/lib/drbd")
+	n.Start(words...)
+	n.Do("sh", "-ec", "drbdadm -- --force create-md r0; drbdadm up r0; drbdadm primary --force r0")
+	disk.Freeze()
+	defer disk.Thaw()
+	n.Do("sh", "-ec", "drbdadm secondary r0; drbdadm disconnect r0; drbdadm connect r0; drbdadm primary r0")
+	awaitDaemon(r, n, spawn(n, n.DaemonCommand(append(words, "--reexec")...)))
+	r.Wait(soon, "the successor goes on", func() bool { return strings.Contains(n.State(0), "Primary") })
 }
