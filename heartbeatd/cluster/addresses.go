@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 )
@@ -179,6 +180,7 @@ func (n *Node) ails() (list []Trouble) {
 		}
 		list = append(list, Trouble{Text: text, Critical: true})
 	}
+	list = slices.Concat(list, n.cloneTroubles(), n.strayTroubles(), n.interruptedTroubles())
 	list = append(list, n.serviceTroubles()...)
 	list = append(list, n.host.all()...)
 	return append(list, n.ownMirrorTroubles()...)

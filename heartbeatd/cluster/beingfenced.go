@@ -121,7 +121,7 @@ func (n *Node) requestStop() {
 
 // resumeStop begins a postponed stop as soon as that is possible.
 func (n *Node) resumeStop() {
-	if n.shutdown.postponed {
+	if n.shutdown.postponed && n.withdrawn == "" {
 		n.requestStop()
 	}
 }

@@ -140,6 +140,7 @@ func (n *Node) keysOf(groups []int) (keys []string) {
 func (n *Node) stoppedByHand(groups []int) {
 	for _, g := range groups {
 		n.here[g].become(GroupStopped, "stopped by hand (ResourceManager givegroup)")
+		n.here[g].interrupted = false
 	}
 }
 

@@ -124,6 +124,8 @@ func (k *many) timers() {
 	for i := range k.groups {
 		g := &k.groups[i]
 		switch {
+		case g.held && !g.busy && n.here[i].interrupted:
+			k.completeInterrupted(i)
 		case g.held && !g.busy:
 			k.considerFailback(i)
 		case g.claim != 0 || g.busy || !k.unowned(i, nil, asked) || n.now.Before(g.retryAt) || k.awaits(i):

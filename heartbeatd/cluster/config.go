@@ -48,6 +48,7 @@ type Config struct {
 	Node       string
 	UUID       [16]byte
 	Generation uint64
+	Host       string            // differs between machines and between boots (clones.go); "": clones are not detected
 	Nodes      []string          // normal nodes in the order of ha.cf, ours included
 	Known      map[string]uint64 // generations of the others as earlier runs remembered them
 	Ping       []PingNode
@@ -64,6 +65,7 @@ type Config struct {
 	WaitForPeer   time.Duration
 	Groups        []Group
 	Monitors      []Monitor
+	FindStrays    bool // the shell answers Probe (strays.go)
 	FailedStay    bool // a service that fails never makes its group move
 	NoResources   bool // -M: resources are not managed
 
@@ -92,9 +94,10 @@ type Saved struct {
 	Groups []string // keys of the groups that run
 	Found  bool     // nobody handed them over: their scripts say that they run
 
-	Stuck    []SavedStuck   // those of Groups that could not be stopped
-	Services []SavedService // with failures that count
-	Dead     []string       // nodes that people know to be dead
+	Stuck       []SavedStuck   // those of Groups that could not be stopped
+	Interrupted []string       // those of Groups that a killed daemon has left partly started or stopped
+	Services    []SavedService // with failures that count
+	Dead        []string       // nodes that people know to be dead
 
 	Maintenance Maintenance
 	Idle        []string  // in maintenance: keys of groups that are held and do not run (three nodes and more)

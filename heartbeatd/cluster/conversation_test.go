@@ -19,6 +19,7 @@ type talk struct {
 	sent   []string // what node1 sent and did since the last expect
 	logs   []string
 	job    []Run
+	probes []Probe
 	mute   bool                               // the others do not answer the question whether they live
 	speaks func(node, t string, kv ...string) // more than one other node: hear from this one
 }
@@ -56,6 +57,8 @@ func (k *talk) take(acts []Action) {
 		case Run:
 			k.sent = append(k.sent, fmt.Sprintf("RUN %s %v", a.Kind, a.Groups))
 			k.job = append(k.job, a)
+		case Probe:
+			k.probes = append(k.probes, a)
 		case Log:
 			k.logs = append(k.logs, a.Text)
 		case Exit:

@@ -41,6 +41,10 @@ func (n *Node) dispatch(p *peer, m *message.Message) {
 			p.res.left = true
 			n.goodbye(p, m)
 		}
+	case typeCompare:
+		n.compareRequested(p, m)
+	case typeCompared:
+		n.compared(p, m)
 	case typeCleanup:
 		if p != n.self {
 			n.forget(m.Get("resource"))

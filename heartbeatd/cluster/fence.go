@@ -37,7 +37,7 @@ func (f *fencing) next() time.Time {
 
 // startFence resets p, or waits until it may be.
 func (n *Node) startFence(p *peer) {
-	if n.handsOff() || n.awaited(p) {
+	if n.handsOff() || n.awaited(p) || n.withdrawn != "" {
 		return
 	}
 	if n.fence.wait == nil {

@@ -14,6 +14,8 @@ type groupHere struct {
 	marked bool     // it was given up here since a service in it failed, or did not start
 	tried  []string // nodes that could not start it, until one does
 	lost   lostAddresses
+
+	interrupted bool // GroupStarting without a job: a killed daemon left it incomplete (interrupted.go)
 }
 
 // become: why tells what keeps it from running; "" is nothing.
@@ -70,7 +72,11 @@ func (n *Node) groupsIn(states ...GroupState) (list []int) {
 }
 
 // groupsLeft are those that the next run has to stop before another node gets them.
-func (n *Node) groupsLeft() []int { return n.groupsIn(GroupRunning, GroupStuck) }
+func (n *Node) groupsLeft() []int {
+	return slices.DeleteFunc(n.groupsIn(GroupRunning, GroupStuck, GroupStarting), func(g int) bool {
+		return n.here[g].state == GroupStarting && !n.here[g].interrupted
+	})
+}
 
 // runs: something of the group is here, or may be.
 func (s GroupState) runs() bool { return s != GroupStopped && s != GroupFailed }

@@ -60,7 +60,7 @@ func (n *Node) groupChanged(ev GroupChanged) {
 
 // queueJob asks for a job; done is called in the Step in which it ended.
 func (n *Node) queueJob(kind JobKind, groups []int, taking bool, done func(failed []int)) *job {
-	if kind == Acquire && n.shutdown.phase != running {
+	if kind == Acquire && n.shutdown.phase != running || kind != Release && n.withdrawn != "" {
 		groups = nil // it would run when we have said that all is free
 	}
 	n.jobs.lastID++
@@ -115,6 +115,7 @@ func (n *Node) startJob() {
 			}
 		}
 		n.leaveGroupsAlone(j.groups)
+		n.dropStrays(j.groups)
 		run := Run{Job: j.id, Kind: j.kind, Groups: j.groups, Taking: j.taking, Direct: j.direct, From: j.from}
 		if j.kind == Acquire {
 			run.Keep = n.keepable(j.groups)
@@ -150,7 +151,7 @@ func (n *Node) jobDone(ev JobDone) {
 	for _, g := range j.groups {
 		n.here[g].become(good, "")
 		if j.kind != Adapt {
-			n.here[g].halted = len(n.cfg.Groups[g].Resources)
+			n.here[g].halted, n.here[g].interrupted = len(n.cfg.Groups[g].Resources), false
 		}
 	}
 	for _, g := range ev.Failed {

@@ -161,7 +161,7 @@ func (k *many) resume() {
 	for i := range k.groups {
 		g := &k.groups[i]
 		switch s := k.n.here[i].state; {
-		case !g.held || g.busy || s == GroupStuck:
+		case !g.held || g.busy || s == GroupStuck || k.n.here[i].interrupted:
 		case s == GroupRunning || k.n.broken == startOnPaper:
 			k.acquire(i)
 		default:

@@ -41,6 +41,8 @@ type (
 		// Unconfirmed: the other nodes have not confirmed the maintenance yet, so no_quorum would still stop the
 		// services of this node if heartbeat were stopped now. Ask again.
 		Unconfirmed bool
+		// Unchecked lists the nodes whose resources could not be compared before the end of maintenance mode.
+		Unchecked []string
 	}
 )
 
@@ -69,6 +71,7 @@ func (n *Node) maintain(ev Maintain) {
 		}
 	case ev.On && (!n.jobs.idle() || n.policy.moving()):
 		done.Busy = true
+	case !ev.On && on && !n.compareBeforeEnd(&done):
 	case ev.On != on:
 		done.Changed = true
 		n.maint = Maintenance{}
@@ -101,6 +104,7 @@ func (n *Node) beginMaintenance() {
 func (n *Node) endMaintenance() {
 	n.log(Info, "maintenance of %s is over: what it holds and does not run is started", n.cfg.Node)
 	n.remindAt = time.Time{}
+	n.probeSoon()
 	n.sendStatus()
 	if n.adaptLater != nil {
 		n.adaptLater()

@@ -70,6 +70,8 @@ type Node struct {
 	commUp      bool
 	stopping    bool // the daemon will exit or execute itself again
 
+	withdrawn string // why this machine has left its name to another one (withdrawn.go); "": it has not
+
 	join joining
 	jobs jobs
 	here []groupHere // in the order of haresources
@@ -93,11 +95,13 @@ type Node struct {
 	waited     bool      // for nodes that were never heard
 	waitAt     time.Time // that ends then
 
-	picture  picture
-	services services
-	mirrors  []MirrorView
-	host     hostTroubles
-	alerts   alerts
+	picture    picture
+	services   services
+	finder     strayFinder
+	comparison comparison
+	mirrors    []MirrorView
+	host       hostTroubles
+	alerts     alerts
 
 	from        netip.Addr // the sender of the packet that is handled, if its medium knows it
 	refusedFrom int        // senders with a counter of their own
@@ -204,7 +208,7 @@ func New(cfg Config, seed uint64, saved Saved) *Node {
 		if name == cfg.Node {
 			n.self, p.proved = p, true
 			p.uuid, p.hasUUID, p.ours = cfg.UUID, true, true
-			p.gen, p.hasGen = cfg.Generation, true
+			p.gen, p.hasGen, p.claimants.host = cfg.Generation, true, cfg.Host
 		} else {
 			n.others = append(n.others, p)
 		}
@@ -222,6 +226,7 @@ func New(cfg Config, seed uint64, saved Saved) *Node {
 	n.initQuorumDisk()
 	n.shutdown.confirmed = saved.Confirmed
 	n.initHere(saved)
+	n.initInterrupted(saved)
 	n.maint = saved.Maintenance
 	if n.maint.On() {
 		n.remindAt = n.maint.Since // at once
@@ -256,6 +261,9 @@ func (n *Node) Step(now time.Time, ev Event) []Action {
 		n.tellUnadapted()
 	}
 	n.noticePause()
+	if n.withdrawn != "" {
+		ev = n.whileWithdrawn(ev)
+	}
 	switch ev := ev.(type) {
 	case Tick:
 	case Packet:
@@ -294,6 +302,8 @@ func (n *Node) Step(now time.Time, ev Event) []Action {
 		n.addressesSeen(ev)
 	case Answered:
 		n.answered(ev)
+	case Probed:
+		n.probed(ev)
 	case Cleanup:
 		n.cleanup(ev)
 	case Maintain:
@@ -349,6 +359,10 @@ func (n *Node) drainLoop() {
 
 // timers does everything that is due at n.now.
 func (n *Node) timers() {
+	if n.withdrawn != "" {
+		n.withdrawnTimers()
+		return
+	}
 	n.membershipTimers()
 	n.joinTimers()
 	n.retransmitTimers()
@@ -363,6 +377,7 @@ func (n *Node) timers() {
 	n.ipfailTimers()
 	n.addressTimers()
 	n.serviceTimers()
+	n.strayTimers()
 	n.maintenanceTimers()
 	n.failbackTimers()
 	n.waitTimers()
@@ -374,6 +389,9 @@ func (n *Node) timers() {
 func (n *Node) Next() time.Time {
 	if n.started.IsZero() {
 		return time.Time{}
+	}
+	if n.withdrawn != "" && !n.stopping {
+		return n.keepaliveAt
 	}
 	var t earliest
 	t.add(n.shutdown.at)

@@ -64,6 +64,7 @@ type peer struct {
 	knowsMaint bool      // it tells whether it is in maintenance
 	refused    refusal
 	fencing    fenceTarget
+	claimants  claimants
 
 	res  peerResources
 	prev endedRun // the run before this one, if we knew it

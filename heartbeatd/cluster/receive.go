@@ -45,6 +45,9 @@ func (n *Node) receive(linkName string, frame []byte) {
 		n.complain("dropped: no seq", "noseq", Error, "process_clustermsg: %s: iface %s, missing seqno", src, linkName)
 		return
 	}
+	if n.screenClones(linkName, t, src, m) {
+		return
+	}
 	p := n.sender(m, src)
 	if p == nil {
 		n.complain("dropped: unknown node", "unknown", Error, "process_status_message: bad node [%.64s] in message", src)
@@ -111,6 +114,7 @@ func (n *Node) receive(linkName string, frame []byte) {
 		return
 	}
 	p.heardAt = n.now
+	p.follow(m, linkName, n.from)
 	n.acknowledge(p, seq)
 	if !n.forUs(m) {
 		if t == "ip-request-resp" && m.Get("dest") == p.name && p.proved {

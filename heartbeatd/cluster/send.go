@@ -36,6 +36,9 @@ func (n *Node) send(m *message.Message) {
 	}
 	m.Set("src", n.cfg.Node)
 	m.SetBin("srcuuid", n.cfg.UUID[:])
+	if n.cfg.Host != "" {
+		m.Set(fieldHost, n.cfg.Host)
+	}
 	ns := isNS(t)
 	var seq uint64
 	if !ns {
@@ -57,7 +60,9 @@ func (n *Node) send(m *message.Message) {
 		n.history.add(seq, s, n.now)
 		n.loop = append(n.loop, m)
 	}
-	n.do(s)
+	if n.withdrawn == "" || t == typeHere {
+		n.do(s)
+	}
 }
 
 // encode makes both forms of a message: the datagram of UDP media and the text of

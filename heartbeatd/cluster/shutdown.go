@@ -15,7 +15,7 @@ type shutdown struct {
 	stuck    bool // something could not be released
 	raisedDT bool
 
-	postponed bool // a graceful stop waits for the end of a fencing (beingfenced.go)
+	postponed bool // a graceful stop waits: for the end of a fencing, or for the last job of a withdrawn machine
 
 	keeps bool // maintenance: what runs goes on without us
 

@@ -218,7 +218,7 @@ func (n *simNode) startWith(saved Saved, again bool) {
 	n.inbox = nil
 	c := w.base
 	c.Node, c.Generation, c.Known = n.name, n.gen, maps.Clone(n.known)
-	c.UUID[0] = byte(n.i + 1)
+	c.UUID[0], c.Host = byte(n.i+1), fmt.Sprint(n.name, "@", int64(n.downAt))
 	c.Left, c.Promises = n.maint.others, n.promises
 	n.readLines(&c)
 	c.Quorum.Mind, c.Quorum.Unwritten = n.mind, n.unwritten
@@ -288,6 +288,9 @@ func (n *simNode) step(ev Event) {
 	now := n.clock.Read(n.w.Now())
 	acts := append(make([]Action, 0, 8), n.core.Step(now, ev)...) // what they cause may step the core again
 	n.w.alerts.learns(n)
+	if n.core.withdrawn != "" {
+		n.w.fail("%s takes itself for a clone", n.name)
+	}
 	ended := false
 	for _, a := range acts {
 		if ended {

@@ -37,6 +37,8 @@ type Ext struct {
 	WaitForPeer   time.Duration // nothing is taken over from a node that was never heard, for so long after a start
 	Prefer        []PreferLine
 
+	RunsEverywhere []Word // resources that are not reported when they run on a node that does not own them
+
 	Quorum QuorumLines
 
 	Statements []Statement
@@ -62,6 +64,7 @@ var ExtDirectives = []Directive{
 	{Name: "no_quorum", Once: true, Whole: true, Syntax: "ignore|freeze|stop [TIME]", Default: "ignore", Doc: "what a node does that has lost most of the others, or the baton of the witness"},
 	{Name: "witness", Once: true, Whole: true, Syntax: "HOST[:PORT]", Doc: "a third machine with heartbeatd --witness, which says which of two nodes goes on"},
 	{Name: "monitor", Whole: true, Syntax: "RESOURCE|all [OPTION=VALUE...] [CHECK]", Doc: "ask a resource for its state, start it again when it fails, and move its group when that does not help"},
+	{Name: "runs_everywhere", Whole: true, Syntax: "RESOURCE...", Doc: "these resources may also run on a node that does not own their group"},
 	{Name: "alert", Whole: true, Syntax: "ADDRESS|/PROGRAM [ARGUMENT...]", Doc: "tell people of changes in the cluster, by mail or by a program"},
 }
 
@@ -95,7 +98,8 @@ var extLines = map[string]func(e *Ext, word, rest token, at func(token) Pos) (ar
 		e.Monitors = append(e.Monitors, *m)
 		return m.words(), fs
 	},
-	"metrics": parseMetrics,
+	"metrics":         parseMetrics,
+	"runs_everywhere": parseRunsEverywhere,
 	"alert": func(e *Ext, word, rest token, at func(token) Pos) ([]string, Findings) {
 		l, fs := parseAlert(word, rest, at)
 		if l == nil {

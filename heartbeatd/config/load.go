@@ -33,6 +33,8 @@ type Config struct {
 	Ext       *Ext
 	Monitors  []Monitor // in the order of haresources
 	Prefer    []Prefer
+
+	RunsEverywhere []string // words of haresources that haext.cf allows on all nodes
 }
 
 // Load parses all files. The findings of all of them are returned; whether the
@@ -69,6 +71,8 @@ func Load(files Files, env Env) (*Config, Findings) {
 		all = append(all, fs...)
 		if !fs.Refused() { // else the resources are not known
 			c.Monitors, fs = resolveMonitors(c.Ext, c.Resources, c.HA.Nodes)
+			all = append(all, fs...)
+			c.RunsEverywhere, fs = resolveRunsEverywhere(c.Ext, c.Resources)
 			all = append(all, fs...)
 			c.Prefer, fs = resolvePrefer(c.Ext, c.Resources, c.HA.Nodes)
 			all = append(all, fs...)

@@ -27,6 +27,8 @@ type Mirror struct {
 	// Alone says that drbd.conf itself makes it Primary here (become-primary-on):
 	// then no drbddisk is needed.
 	Alone bool
+	// TwoPrimaries says that allow-two-primaries is set.
+	TwoPrimaries bool
 	// Freezes says that its option fencing lets writes wait for the handler fence-peer (resource-and-stonith).
 	Freezes bool
 	// Outdater says that its handler fence-peer is drbd-peer-outdater.

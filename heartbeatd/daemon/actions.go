@@ -19,6 +19,9 @@ func (d *Daemon) perform(actions []cluster.Action) {
 		case cluster.Send:
 			d.send(a)
 			continue
+		case cluster.SendTo:
+			d.sendTo(a)
+			continue
 		case cluster.Echo:
 			if m := d.pings[a.Node]; m != nil {
 				d.put(m, a.Frame)
@@ -38,6 +41,8 @@ func (d *Daemon) perform(actions []cluster.Action) {
 			d.run(a)
 		case cluster.Ask:
 			d.ask(a)
+		case cluster.Probe:
+			d.probe(a)
 		case cluster.DropAsk:
 			d.dropAsk(a.ID)
 		case cluster.RunRC:

@@ -111,6 +111,7 @@ type Daemon struct {
 	lastRun    cluster.Run // the job that runs, or ran last
 	watched    []*watched  // the monitors, as the core numbers them
 	mayRun     []string    // keys of groups that may run here
+	unfinished unfinished  // those of them that are not whole
 	waitingRC  []cluster.RunRC
 	answers    askers[string, cluster.Answer]
 	adapt      adaptation // what a changed haresources means for what runs here

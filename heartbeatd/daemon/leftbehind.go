@@ -2,9 +2,11 @@ package daemon
 
 import (
 	"encoding/json"
+	"errors"
 	"os"
 	"path/filepath"
 	"slices"
+	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/resource"
@@ -17,29 +19,38 @@ import (
 
 func (p Paths) running() string { return filepath.Join(p.Run, "running") }
 
-// jobBegins notes that the groups of a job may run from now on.
+// jobBegins notes that the groups of a job may run from now on, and are not whole until it has ended.
 func (d *Daemon) jobBegins(a cluster.Run) {
 	d.lastRun = a
-	if a.Kind != cluster.Acquire {
+	if a.Kind == cluster.Restore {
 		return
 	}
 	for _, i := range a.Groups {
-		if key := d.groups[i].Key(); !slices.Contains(d.mayRun, key) {
+		key := d.groups[i].Key()
+		if a.Kind == cluster.Acquire && !slices.Contains(d.mayRun, key) {
 			d.mayRun = append(d.mayRun, key)
 		}
+		d.unfinished[key] = nil
 	}
 	d.saveRunning()
 }
 
-// jobEnded forgets the groups that surely do not run.
+// jobEnded forgets the groups that surely do not run, and notes the stops that have failed.
 func (d *Daemon) jobEnded(ev cluster.JobDone) {
-	if ev.Job != d.lastRun.Job || d.lastRun.Kind != cluster.Acquire && d.lastRun.Kind != cluster.Release {
+	kind := d.lastRun.Kind
+	if ev.Job != d.lastRun.Job || kind == cluster.Restore {
 		return
 	}
 	for _, i := range d.lastRun.Groups {
-		failed := slices.Contains(ev.Failed, i)
-		if failed == (d.lastRun.Kind == cluster.Acquire) && !slices.Contains(ev.Stuck, i) {
-			key := d.groups[i].Key()
+		key, failed := d.groups[i].Key(), slices.Contains(ev.Failed, i)
+		delete(d.unfinished, key)
+		switch {
+		case kind == cluster.Release && failed, slices.Contains(ev.Stuck, i):
+			d.unfinished[key] = &cluster.SavedStuck{Group: key, Time: time.Now(), Reason: ev.Reason}
+			if !slices.Contains(d.mayRun, key) {
+				d.mayRun = append(d.mayRun, key)
+			}
+		case kind == cluster.Acquire && failed, kind == cluster.Release:
 			d.mayRun = slices.DeleteFunc(d.mayRun, func(k string) bool { return k == key })
 		}
 	}
@@ -49,7 +60,7 @@ func (d *Daemon) jobEnded(ev cluster.JobDone) {
 // saveRunning replaces the file. /run is memory: a rename is enough.
 func (d *Daemon) saveRunning() {
 	path := d.paths.running()
-	b, err := json.Marshal(d.mayRun)
+	b, err := json.Marshal(slices.Concat(d.mayRun, d.unfinished.entries()))
 	if err == nil {
 		err = os.WriteFile(path+".new", append(b, '\n'), 0o600)
 	}
@@ -61,38 +72,53 @@ func (d *Daemon) saveRunning() {
 	}
 }
 
-// some: a resource of the group runs, or nobody knows. The first says so as a rule, but not always:
-// drbddisk does not when drbdd was killed, too, with the file system still mounted on its device.
-func (d *Daemon) some(g resource.Group) bool {
+// readRunning reads what saveRunning has written.
+func (d *Daemon) readRunning() (entries []string, err error) {
+	b, err := os.ReadFile(d.paths.running())
+	if err == nil {
+		err = json.Unmarshal(b, &entries)
+	}
+	return entries, err
+}
+
+// statusOf reports whether some resource of a group runs or has no answer, and whether all of them run. The first
+// resource is not enough: drbddisk is stopped if drbdd was killed too, while the file system is still mounted.
+func (d *Daemon) statusOf(g resource.Group) (some, all bool) {
+	all = true
 	for _, r := range g.Resources {
-		if running, _, err := d.runner.Status(d.ctx, r); running || err != nil {
-			return true
+		running, _, err := d.runner.Status(d.ctx, r)
+		some, all = some || running || err != nil, all && running
+		if some && !all {
+			break
 		}
 	}
-	return false
+	return some, all
 }
 
 // leftBehind looks for groups of a killed daemon: those of the list of which a resource says
 // that it runs.
 func (d *Daemon) leftBehind() cluster.Saved {
 	var saved cluster.Saved
-	b, err := os.ReadFile(d.paths.running())
-	if err != nil || d.runner == nil {
+	keys, err := d.readRunning()
+	if errors.Is(err, os.ErrNotExist) || d.runner == nil {
 		return saved
 	}
-	var keys []string
-	if err := json.Unmarshal(b, &keys); err != nil {
+	if err != nil {
 		d.log.Warnf("%s is damaged: resources of an earlier heartbeat may run here", d.paths.running())
 		return saved
 	}
 	for _, g := range d.groups {
-		if !slices.Contains(keys, g.Key()) || len(g.Resources) == 0 {
+		if !slices.Contains(keys, g.Key()) {
 			continue
 		}
-		if d.some(g) {
-			d.log.Warnf("group %s still runs here: an earlier heartbeat was killed", g.Key())
-			saved.Groups = append(saved.Groups, g.Key())
-			saved.Found = true
+		some, all := d.statusOf(g)
+		if !some {
+			continue
+		}
+		d.log.Warnf("group %s still runs here: an earlier heartbeat was killed", g.Key())
+		saved.Groups, saved.Found = append(saved.Groups, g.Key()), true
+		if !all {
+			saved.Interrupted = append(saved.Interrupted, g.Key())
 		}
 	}
 	d.mayRun = slices.Clone(saved.Groups)

@@ -135,10 +135,11 @@ func newDaemon(p Paths, o options, l loaded, log *hlog.Logger) *Daemon {
 		inbox: make(chan cluster.Event, inboxSize), calls: make(chan func(), callsSize), done: make(chan struct{}),
 		answers: askers[string, cluster.Answer]{}, hands: askers[uint64, cluster.ByHandDone]{},
 		cleanups: askers[uint64, cluster.CleanupDone]{}, linkResets: askers[uint64, cluster.LinksReset]{}, newMedium: media.New,
-		maint:     maintenance{asked: askers[uint64, cluster.MaintainDone]{}},
-		lookAgain: make(chan struct{}, 1),
-		mark:      strconv.FormatUint(rand.Uint64(), 36),
-		groups:    scriptGroups(l.Config),
+		maint:      maintenance{asked: askers[uint64, cluster.MaintainDone]{}},
+		unfinished: unfinished{},
+		lookAgain:  make(chan struct{}, 1),
+		mark:       strconv.FormatUint(rand.Uint64(), 36),
+		groups:     scriptGroups(l.Config),
 	}
 	d.source.Store(l.source)
 	at := newest(l.stamps)
@@ -178,7 +179,7 @@ func (d *Daemon) start(sched rt.Status) error {
 	if err != nil {
 		return err
 	}
-	core.FailedStay = d.failedStay()
+	core.FailedStay, core.Host, core.FindStrays = d.failedStay(), hostID(p), true
 	if err := d.tolerate(d.readTesting()); err != nil {
 		return err
 	}
@@ -202,6 +203,7 @@ func (d *Daemon) start(sched rt.Status) error {
 		return err
 	}
 	saved := d.saved(core)
+	d.recallUnfinished(&saved)
 	saved.Confirmed = d.lastConfirmed()
 	d.node = cluster.New(core, rand.Uint64(), saved)
 	d.loadFile, _ = os.Open("/proc/loadavg")
@@ -220,6 +222,7 @@ func (d *Daemon) start(sched rt.Status) error {
 		return err
 	}
 	d.watchAddresses(saved.Groups)
+	d.spawn(d.watchContested)
 	d.watchMirrors()
 	if !d.opt.restart {
 		d.spawn(d.awaitNetwork)
@@ -337,6 +340,7 @@ func (d *Daemon) saved(core cluster.Config) cluster.Saved {
 	s.Maintenance = maint
 	h, ok := state.Held{}, true
 	if left != nil {
+		d.forgetStopped(left)
 		h = *left
 	} else if d.opt.handover != nil {
 		h = d.opt.handover.Held

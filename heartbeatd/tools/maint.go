@@ -78,6 +78,9 @@ func maintain(socket string, on bool, reason string, stdout, stderr io.Writer) i
 		return maintDone
 	case !on:
 		_, _ = fmt.Fprintln(stdout, "maintenance is over: what this node holds and does not run is being started")
+		for _, n := range done.Unchecked {
+			_, _ = fmt.Fprintf(stdout, "the resources on %s could not all be checked: make sure that nothing was started there by hand\n", n)
+		}
 		return maintDone
 	}
 	_, _ = fmt.Fprintln(stdout, "this node is in maintenance: heartbeat keeps its hands off until \"hb_maint off\"")

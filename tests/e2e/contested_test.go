@@ -39,6 +39,9 @@ func TestDeadNodeStillAnswers(t *testing.T) {
 	if _, err := p.B.WaitLog(at, vip+" is answered by another machine too, "+mac+" on eth0", 5*time.Second); err != nil {
 		t.Error(err)
 	}
+	p.Must(lab.Wait(takeoverLimit, "the contested address in hb_mon", func() bool {
+		return strings.Contains(p.B.Run("hb_mon", "-1").Out, "virtual IP "+vip+" of node2 is answered by another machine too, "+mac)
+	}))
 	p.Cut(p.A)
 	p.Tolerate(false)
 }

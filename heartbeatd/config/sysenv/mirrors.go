@@ -76,6 +76,9 @@ func mirror(conf *drbd.Config, r *drbd.Resource) config.Mirror {
 	handler, _ := conf.Handler(r, "fence-peer")
 	out.Outdater = strings.Contains(handler, "drbd-peer-outdater")
 	out.OutdaterTime = outdaterTime(handler)
+	if two, ok := drbd.Last(conf.Merged(r, drbd.SectionNet), "allow-two-primaries"); ok {
+		out.TwoPrimaries = two.Value != "no"
+	}
 	if f, ok := drbd.Last(conf.Merged(r, drbd.SectionDisk), "fencing"); ok {
 		out.Freezes = f.Value == "resource-and-stonith"
 		if f.Value != "dont-care" && strangeFence(handler) {

@@ -1,0 +1,103 @@
+package daemon
+
+import (
+	"context"
+	"net"
+	"net/netip"
+	"slices"
+	"strings"
+	"time"
+
+	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/config/sysenv"
+	"example.org/classicha.git/heartbeatd/resource"
+)
+
+// probeLimit bounds one Probe, so that hb_maint gets an answer even if a status script hangs.
+const probeLimit = 25 * time.Second
+
+// statelessScripts run no service. Their status only says whether start was called last, or what the firewall or the
+// routing table looks like, so "running" on a standby is no second owner.
+var statelessScripts = []string{"AudibleAlarm", "Delay", "IPsrcaddr", "MailTo", "portblock", "SendArp", "WakeOnLan", "WinPopup"}
+
+// sharedFilesystems may be mounted on several nodes at once.
+var sharedFilesystems = []string{"ceph", "cifs", "gfs", "gfs2", "glusterfs", "lustre", "nfs", "nfs4", "ocfs2", "smb3", "smbfs", "tmpfs"}
+
+// probe carries out a Probe outside the loop.
+func (d *Daemon) probe(a cluster.Probe) {
+	d.spawn(func() {
+		ctx, cancel := context.WithTimeout(d.ctx, probeLimit)
+		defer cancel()
+		done := cluster.Probed{ID: a.ID}
+		for _, at := range a.Resources {
+			r := d.groups[at.Group].Resources[at.Resource]
+			if runsEverywhere(r) || slices.Contains(d.conf.RunsEverywhere, r.Word) {
+				continue
+			}
+			switch running, out, err := d.runner.Status(ctx, r); {
+			case err != nil:
+				done.Unknown = append(done.Unknown, at)
+			case running && !strings.Contains(strings.ToLower(out), "usage") && !d.harmless(r):
+				done.Running = append(done.Running, at)
+			}
+		}
+		d.post(done)
+	})
+}
+
+// runsEverywhere reports whether a resource is by its nature no second owner.
+func runsEverywhere(r resource.Resource) bool {
+	name := r.Script
+	if name == "OCF" && len(r.Args) > 0 {
+		name = r.Args[0][strings.LastIndex(r.Args[0], ":")+1:]
+	}
+	shared := func(arg string) bool { return slices.Contains(sharedFilesystems, strings.TrimPrefix(arg, "fstype=")) }
+	return slices.Contains(statelessScripts, name) || name == "Filesystem" && slices.ContainsFunc(r.Args, shared)
+}
+
+// harmless reports whether a running resource is meant to run here as well: one of two DRBD primaries, or a virtual IP
+// that a real server of a load balancer has on its loopback interface.
+func (d *Daemon) harmless(r resource.Resource) bool {
+	if ip, _, ok := resource.Address(r); ok {
+		nic := interfaceWith(ip)
+		return nic != nil && nic.Flags&net.FlagLoopback != 0
+	}
+	uses := mirrorUses([]resource.Group{{Resources: []resource.Resource{r}}})
+	return len(uses) > 0 && dualPrimary(uses[0].resource, sysenv.Mirrors(d.paths.Conf).List)
+}
+
+// dualPrimary reports whether every DRBD resource that the argument of drbddisk names allows two primaries.
+func dualPrimary(arg string, mirrors []config.Mirror) (allowed bool) {
+	name, _, _ := strings.Cut(arg, "/")
+	for _, m := range mirrors {
+		if !m.Here || name != "all" && name != m.Name {
+			continue
+		}
+		if allowed = m.TwoPrimaries; !allowed {
+			break
+		}
+	}
+	return allowed
+}
+
+// interfaceWith returns the interface that has an address, or nil. The loopback interface comes last.
+func interfaceWith(ip netip.Addr) (found *net.Interface) {
+	nics, _ := net.Interfaces()
+	for i := range nics {
+		if slices.Contains(addressesOf(&nics[i]), ip) && (found == nil || found.Flags&net.FlagLoopback != 0) {
+			found = &nics[i]
+		}
+	}
+	return found
+}
+
+func addressesOf(nic *net.Interface) (ips []netip.Addr) {
+	list, _ := nic.Addrs()
+	for _, a := range list {
+		if prefix, err := netip.ParsePrefix(a.String()); err == nil {
+			ips = append(ips, prefix.Addr())
+		}
+	}
+	return ips
+}
