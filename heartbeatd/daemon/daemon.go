@@ -129,6 +129,8 @@ type Daemon struct {
 	wantDopd   bool
 	dopd       *dopd.Server
 
+	runningSaved <-chan struct{} // see persistRunning; nil before the first write
+
 	// no_quorum and witness, see quorum.go
 	quorum     config.QuorumLines // as they hold
 	confirmed  *os.File

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"time"
 
 	"example.org/classicha.git/heartbeatd/daemon/state"
 	"example.org/classicha.git/heartbeatd/fencer"
@@ -22,8 +23,35 @@ func (d *Daemon) reserveState() {
 	writer.Reserve(
 		state.SmallFile(p.mind()), state.SmallFile(p.lines()), state.SmallFile(p.peers()),
 		state.JSONFile(p.left()), state.JSONFile(p.promises()), state.JSONFile(p.maintenance()),
-		state.JSONFile(filepath.Join(p.State, fencer.FileName)),
+		state.JSONFile(filepath.Join(p.State, fencer.FileName)), d.runningFile(p.running()),
 	)
+}
+
+// runningFile is the list of the groups that may run, with room for all groups and a failed stop of each.
+func (d *Daemon) runningFile(path string) durable.File {
+	const perGroup = 1 << 10
+	f := state.JSONFile(path)
+	f.Size = max(f.Size, perGroup*len(d.groups))
+	return f
+}
+
+// runningWait is how long a job waits for that list to be written before it runs its scripts.
+const runningWait = time.Second
+
+// persistRunning writes that list. The channel is closed when the write has ended or runningWait has passed.
+func (d *Daemon) persistRunning(path string, list []byte) <-chan struct{} {
+	result, over := writer.Keep(writer.Request{Op: writer.OpWrite, File: d.runningFile(path), Data: append(list, '\n')}), make(chan struct{})
+	d.spawn(func() {
+		defer close(over)
+		select {
+		case err := <-result:
+			if err != nil && !errors.Is(err, writer.ErrReplaced) {
+				d.often.Log(path, hlog.Warn, "the list of running groups cannot be kept: "+err.Error())
+			}
+		case <-time.After(runningWait):
+		}
+	})
+	return over
 }
 
 // keep writes a value as JSON, as persist does.

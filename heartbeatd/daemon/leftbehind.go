@@ -10,6 +10,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/resource"
+	"example.org/classicha.git/internal/writer"
 )
 
 // A daemon that is killed leaves its resources running. The next one on the same boot
@@ -57,24 +58,20 @@ func (d *Daemon) jobEnded(ev cluster.JobDone) {
 	d.saveRunning()
 }
 
-// saveRunning replaces the file. /run is memory: a rename is enough.
+// saveRunning replaces the file in the background.
 func (d *Daemon) saveRunning() {
 	path := d.paths.running()
 	b, err := json.Marshal(slices.Concat(d.mayRun, d.unfinished.entries()))
 	if err == nil {
-		err = os.WriteFile(path+".new", append(b, '\n'), 0o600)
-	}
-	if err == nil {
-		err = os.Rename(path+".new", path)
-	}
-	if err != nil {
+		d.runningSaved = d.persistRunning(path, b)
+	} else {
 		d.log.Warnf("the list of running groups cannot be kept: %v", err)
 	}
 }
 
 // readRunning reads what saveRunning has written.
 func (d *Daemon) readRunning() (entries []string, err error) {
-	b, err := os.ReadFile(d.paths.running())
+	b, err := writer.ReadFile(d.paths.running())
 	if err == nil {
 		err = json.Unmarshal(b, &entries)
 	}

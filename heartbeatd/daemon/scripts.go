@@ -23,8 +23,12 @@ func (d *Daemon) run(a cluster.Run) {
 	groups := append([]int(nil), a.Groups...)
 	env := append(modeEnv(d.conf, d.ownStatus()), tools.JobEnv+"="+d.jobMark())
 	checks, atOnce := d.droppedChecks(groups), extOf(d.conf).GroupsAtOnce
+	listed := d.runningSaved
 	d.spawn(func() {
 		defer d.watchJob()()
+		if listed != nil {
+			<-listed
+		}
 		awaitChecks(checks)
 		d.post(d.job(a, groups, env, atOnce))
 	})

@@ -101,6 +101,25 @@ func TestAReloadNeedsNoDisk(t *testing.T) {
 	}
 }
 
+func TestAKilledDaemonFindsAGroupThatStartedWithAFullRun(t *testing.T) {
+	t.Parallel()
+	hub := mediatest.NewHub(1)
+	a, b := newTestNode(t, hub, "node1"), newTestNode(t, hub, "node2")
+	disk := sickfs.Tmpfs(t, a.paths.Run)
+	a.boot(options{})
+	b.boot(options{})
+	a.runsOnly("a", "a2")
+	b.runsOnly("b")
+	a.settled()
+	disk.Fill()
+	b.halt()
+	a.runsOnly("a", "a2", "b")
+	a.halt()
+	if list, err := os.ReadFile(a.paths.running()); !strings.Contains(string(list), "Rsc::b") {
+		t.Errorf("the next daemon would find the groups %s (%v), want Rsc::b among them", strings.TrimSpace(string(list)), err)
+	}
+}
+
 func TestAStartOnAFullDisk(t *testing.T) {
 	t.Parallel()
 	n := newCommandNode(t)

@@ -63,7 +63,11 @@ func (f File) Write(data []byte) error {
 		return f.overwrite(f.Path, padded)
 	}
 	spare, _ := f.spares()
-	if err := f.overwrite(spare, padded); err != nil {
+	err = f.overwrite(spare, padded)
+	if st, statErr := os.Stat(spare); isFull(err) && statErr == nil && st.Size() >= int64(len(data)) && st.Size() < int64(f.Size) {
+		err = f.overwrite(spare, File{Size: int(st.Size())}.padded(data)) // Size has grown since the space was reserved
+	}
+	if err != nil {
 		if oneSector && isFull(err) && bytes.HasSuffix(data, []byte("\n")) {
 			return f.overwriteSector(data, int(old.Size()))
 		}

@@ -36,6 +36,9 @@ func TestAReservedFileIsWrittenOnAFullDisk(t *testing.T) {
 					writeAndCheck(t, small, strings.Repeat("s", n))
 					writeAndCheck(t, large, strings.Repeat("l", 15*n))
 				}
+				grown := large
+				grown.Size *= 2
+				writeAndCheck(t, grown, "fits into the old space")
 				for _, f := range []File{small, large} {
 					if err := f.Remove(); err != nil {
 						t.Fatal(err)

@@ -82,7 +82,7 @@ func TestManyDaemonsOnAFewProcessors(t *testing.T) {
 // processorTime is what the processes of the daemon have used on a node.
 func processorTime(n *lab.Node) (used time.Duration) {
 	for _, p := range n.Processes() {
-		if p.Exe != "heartbeatd" || p.IsWriter() {
+		if p.Exe != "heartbeatd" {
 			continue
 		}
 		stats, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/schedstat", p.Pid))

@@ -50,7 +50,7 @@ func TestShortMemory(t *testing.T) {
 	}
 	seen := 0
 	for _, p := range r.A.Processes() {
-		if p.Exe != "drbdd" {
+		if p.Exe != "drbdd" || p.IsWriter() { // no I/O of a device waits for the writer
 			continue
 		}
 		seen++
