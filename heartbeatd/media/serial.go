@@ -66,7 +66,7 @@ type serialConn struct {
 }
 
 func openSerial(s Spec) (*serialConn, error) {
-	lock, err := lockTTY(s.LockDir, s.TTY, os.Getpid())
+	lock, err := lockTTYIfPossible(s.LockDir, s.TTY, os.Getpid())
 	if err != nil {
 		return nil, err
 	}
