@@ -37,6 +37,7 @@ func (Cleanup) event()      {}
 func (CleanupDone) action() {}
 
 func (n *Node) cleanup(ev Cleanup) {
+	ev.Resource = n.cfg.Secrets.Resolve(ev.Resource)
 	done := CleanupDone{ID: ev.ID, Unknown: ev.Resource != ""}
 	for _, g := range n.cfg.Groups {
 		done.Unknown = done.Unknown && !slices.ContainsFunc(g.Resources, func(r string) bool { return meant(ev.Resource, r) })
@@ -57,7 +58,7 @@ func (n *Node) cleanup(ev Cleanup) {
 		if told {
 			m := message.New("t", typeCleanup)
 			if ev.Resource != "" { // a field without a value is rare on the wire
-				m.Set("resource", ev.Resource)
+				m.Set("resource", n.cfg.Secrets.Text(ev.Resource))
 			}
 			n.send(m)
 		}
@@ -67,6 +68,7 @@ func (n *Node) cleanup(ev Cleanup) {
 
 // forget drops what is remembered here of a resource's failures.
 func (n *Node) forget(resource string) (list []Forgotten) {
+	resource = n.cfg.Secrets.Resolve(resource)
 	for i := range n.services.list {
 		name, key := n.serviceName(i)
 		if !meant(resource, name) {

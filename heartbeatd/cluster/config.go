@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/message"
+	"example.org/classicha.git/internal/redact"
 )
 
 // Failback is the auto_failback setting.
@@ -84,6 +85,9 @@ type Config struct {
 	Promises   map[string]Promise // of the other nodes, as the last run knew them
 	Alerts     bool               // people are told of changes
 	Pid        int                // only for the text of log lines
+
+	// Secrets gives the public names of resources. It may be nil.
+	Secrets *redact.Set
 }
 
 // Saved is what a run hands to the next when the daemon executes itself again with

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/message"
+	"example.org/classicha.git/internal/redact"
 )
 
 // This file is what nodes of ours tell each other beside what Heartbeat knows: what really
@@ -180,7 +181,7 @@ func oneField(text string) string {
 			return ' '
 		}
 		return r
-	}, text)
+	}, redact.Text(text))
 	if len(text) <= maxTrouble {
 		return strings.ToValidUTF8(text, "")
 	}

@@ -8,6 +8,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/message"
 	"example.org/classicha.git/internal/filetext"
+	"example.org/classicha.git/internal/redact"
 )
 
 // MissingAuthkeys is the finding for an authkeys that cannot be read.
@@ -101,9 +102,10 @@ func (p *authParser) readLine(l sourceLine) {
 		return
 	}
 	pos := Pos{File: p.file, Line: l.Num, Col: args[0].col}
-	quoted := l.text + l.End // as the original quotes it
+	shown := redactAuthLine(l.text)
+	quoted := shown + l.End // as the original quotes it, but without the key
 	if l.CR {
-		quoted = l.text + "\r" + l.End
+		quoted = shown + "\r" + l.End
 	}
 	if args[0].text[0] == 'a' {
 		// The blank between the two may be missing: the original's scanf does not need it.
@@ -113,7 +115,7 @@ func (p *authParser) readLine(l sourceLine) {
 		}
 		n, isNum := scanInt(word)
 		if !ok || !isNum {
-			p.fail(pos, fmt.Sprintf("%q is not \"auth\" with the number of a key", strings.TrimSpace(l.text)), "write auth 1",
+			p.fail(pos, fmt.Sprintf("%q is not \"auth\" with the number of a key", strings.TrimSpace(shown)), "write auth 1",
 				"ERROR: Invalid auth line ["+quoted+"] in "+p.orig)
 			return
 		}
@@ -147,19 +149,23 @@ func (p *authParser) readLine(l sourceLine) {
 func (p *authParser) keyLine(args []token, pos Pos) {
 	num, ok := scanInt(args[0].text)
 	if !ok || num < 0 || num > message.MaxKeyNum {
-		p.fail(pos, fmt.Sprintf("key number %s is not one of 0 to %d", args[0].text, message.MaxKeyNum), "renumber the key, here and in the auth line",
-			"ERROR: Invalid authnum ["+args[0].text+"] in "+p.orig)
+		shown := redactAuthLine(args[0].text)
+		if joined := args[1].col == args[0].col+len(args[0].text); joined && redactAuthLine(args[1].text) != args[1].text {
+			shown = redact.Mark // the first digits of a key
+		}
+		p.fail(pos, fmt.Sprintf("key number %s is not one of 0 to %d", shown, message.MaxKeyNum), "renumber the key, here and in the auth line",
+			"ERROR: Invalid authnum ["+shown+"] in "+p.orig)
 		return
 	}
 	word := args[1]
 	method, err := message.ParseMethod(word.text)
 	if err != nil {
-		remedy := "use sha1, md5 or crc"
+		remedy, shown := "use sha1, md5 or crc", redactAuthLine(word.text)
 		if near := Nearest(word.text, []string{"sha1", "md5", "crc"}); near != "" {
-			remedy = "write " + near
+			remedy, shown = "write "+near, word.text
 		}
-		p.fail(Pos{p.file, pos.Line, word.col}, fmt.Sprintf("%q is not an authentication method (keys that are not used are checked as well)", word.text), remedy,
-			"ERROR: Invalid authtype ["+word.text+"]")
+		p.fail(Pos{p.file, pos.Line, word.col}, fmt.Sprintf("%q is not an authentication method (keys that are not used are checked as well)", shown), remedy,
+			"ERROR: Invalid authtype ["+shown+"]")
 		return
 	}
 	var secret []byte

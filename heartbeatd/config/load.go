@@ -78,7 +78,7 @@ func Load(files Files, env Env) (*Config, Findings) {
 			all = append(all, fs...)
 		}
 	}
-	return c, all
+	return c, all.redacted(c)
 }
 
 // unreadableExt reports a haext.cf that was refused. Starting without it would disable its monitors and its quorum rules

@@ -87,6 +87,8 @@ func parseURL(word, rest string) (target, wrong, remedy string) {
 	scheme, login := word[:len(word)-len(rest)], rest[:strings.LastIndexByte(rest[:end], '@')+1]
 	host, port, ok := cutPort(rest[len(login):end])
 	switch {
+	case strings.Contains(rest[end:], "@") && port != "" && !portNumber(port): // what looks like a port is part of a password
+		return word, "the URL has a / or ? before its @", "write %2F for a / and %3F for a ? in the password"
 	case host == "":
 		return word, fmt.Sprintf("%q has no host", word), fmt.Sprintf("write %s127.0.0.1%s", strings.ToLower(scheme), rest[end:])
 	case !ok || !isHost(host):

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/internal/redact"
 )
 
 // agent is an OCF agent that has a script in resource.d.
@@ -183,7 +184,7 @@ func (w *writer) ocfWord(r *Resource) (string, bool) {
 		switch quoted, ok := confValue(p.Value); {
 		case name != "" || p.Name == "":
 			w.leave(r.At, r.What+" "+plain(p.Name), "no agent can have a parameter of that name")
-		case isPlain(p.Name+"="+p.Value) && !strings.Contains(p.Value, "::") && !strings.HasSuffix(p.Value, ":") && !isSecret(p.Name):
+		case isPlain(p.Name+"="+p.Value) && !strings.Contains(p.Value, "::") && !strings.HasSuffix(p.Value, ":") && !isSecret(p.Name) && !redact.IsSecret(p.Name, p.Value):
 			out = append(out, p.Name+"="+p.Value)
 		case ok:
 			conf += p.Name + "=" + quoted + "\n"

@@ -213,6 +213,9 @@ func (w *writer) print() []File {
 		}
 		out[2].Text += "# left: " + remark(place+l.What+": "+l.Why) + "\n"
 	}
+	for i, f := range out {
+		out[i].Private = f.Private || config.HasSecrets(f.Name, f.Text)
+	}
 	return append(out, w.more...)
 }
 

@@ -50,13 +50,13 @@ func (d *Daemon) perform(actions []cluster.Action) {
 				d.waitingRC = append(d.waitingRC, a)
 			}
 		case cluster.ByHandDone:
-			d.hands.tell(a.ID, a)
+			d.hands.tell(a.ID, public(d.secrets, a))
 		case cluster.CleanupDone:
-			d.cleanups.tell(a.ID, a)
+			d.cleanups.tell(a.ID, public(d.secrets, a))
 		case cluster.LinksReset:
 			d.linkResets.tell(a.ID, a)
 		case cluster.Alert:
-			d.alerts.Tell(a)
+			d.alerts.Tell(public(d.secrets, a))
 		case cluster.Fence:
 			d.fence(a.Node, a.ID)
 		case cluster.ResetLied:
@@ -119,7 +119,7 @@ func (d *Daemon) logCore(a cluster.Log) {
 		return
 	}
 	if a.Level != cluster.Debug {
-		d.record.Said(a.Text)
+		d.record.Said(d.secrets.Text(a.Text))
 	}
 	log := d.log
 	if a.Source != "" {
@@ -201,7 +201,7 @@ func (d *Daemon) snapshot() cluster.View {
 		}
 	}
 	d.verdicts.judge(&v)
-	return v
+	return public(d.secrets, v)
 }
 
 // statusLine is for systemctl status.

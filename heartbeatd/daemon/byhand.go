@@ -26,13 +26,13 @@ func (d *Daemon) byHand(ctx context.Context, p ctl.Peer, verb string, args []str
 		ev.Kind = cluster.Release
 	}
 	for i, g := range d.groups {
-		if slices.ContainsFunc(g.Resources, func(r resource.Resource) bool { return r.Word == args[0] }) {
+		if slices.ContainsFunc(g.Resources, func(r resource.Resource) bool { return r.Word == d.secrets.Resolve(args[0]) }) {
 			ev.Groups = append(ev.Groups, i)
 		}
 	}
 	if len(ev.Groups) == 0 {
 		return ctl.GroupReply{Verdict: cluster.HandRefused.String(),
-			Text: "heartbeat does not know group " + args[0] + " yet: \"heartbeat -r\" makes it read haresources again"}, nil
+			Text: "heartbeat does not know group " + d.secrets.Text(args[0]) + " yet: \"heartbeat -r\" makes it read haresources again"}, nil
 	}
 	a, err := d.hands.ask(ctx, d, ev.ID, func() {
 		switch {

@@ -52,9 +52,9 @@ func (d *Daemon) handle(ctx context.Context, p ctl.Peer, verb string, args []str
 		for _, m := range d.media { // fixed before the socket opens
 			out = append(out, MediumStatus{m.Kind(), m.Link(), m.Stats()})
 		}
-		return out, nil
+		return public(d.secrets, out), nil
 	case "clients":
-		return append([]respawn.State{}, d.respawn.States()...), nil
+		return public(d.secrets, append([]respawn.State{}, d.respawn.States()...)), nil
 	}
 	if p.UID != 0 {
 		return nil, errors.New("only root may do that")

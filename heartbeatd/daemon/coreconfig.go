@@ -23,7 +23,7 @@ func coreConfig(c *config.Config, o options, pid int) cluster.Config {
 		NoResources: o.noManage,
 		Keys:        c.Keys, Netstring: ha.Netstring, LogBadPack: ha.LogBadpack,
 		Settings: extOf(c).Shared(), Fencing: len(ha.Stonith) > 0, FenceDelay: extOf(c).StonithDelay, Pid: pid,
-		Alerts: len(extOf(c).Alerts) > 0,
+		Alerts: len(extOf(c).Alerts) > 0, Secrets: c.Secrets(),
 	}
 	cc.Quorum = quorumRules(&c.Ext.Quorum)
 	switch ha.AutoFailback {

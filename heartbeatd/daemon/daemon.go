@@ -31,6 +31,7 @@ import (
 	"example.org/classicha.git/heartbeatd/witness"
 	"example.org/classicha.git/internal/emergency"
 	"example.org/classicha.git/internal/hlog"
+	"example.org/classicha.git/internal/redact"
 	"example.org/classicha.git/internal/writer"
 )
 
@@ -48,6 +49,8 @@ type Daemon struct {
 	conf  *config.Config
 	log   *hlog.Logger
 	often *hlog.Limiter // for errors that repeat
+
+	secrets *redact.Set // of conf
 
 	inbox chan cluster.Event // what happened
 	calls chan func()        // what the loop shall do itself, such as handing out a View

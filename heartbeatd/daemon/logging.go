@@ -17,7 +17,7 @@ import (
 // logConfig says where lines go. A configuration that could not be read at all
 // leaves standard error.
 func logConfig(c *config.Config, stderr io.Writer) hlog.Config {
-	lc := hlog.Config{Facility: hlog.NoFacility, SyslogMsgFmt: true, Stderr: stderr, Owner: "hacluster"}
+	lc := hlog.Config{Facility: hlog.NoFacility, SyslogMsgFmt: true, Stderr: stderr, Owner: "hacluster", Secrets: c.Secrets()}
 	if c.HA == nil {
 		lc.Host, _ = os.Hostname()
 		return lc
@@ -83,6 +83,7 @@ func coreLevel(l cluster.Level) hlog.Level {
 // logScript writes a line of the script runner: in the name of the script that would
 // have written it, or as our own.
 func (d *Daemon) logScript(l resource.Line) {
+	l.Text = d.secrets.Text(l.Text)
 	d.record.Note(l.Entity, l.Text) // the end of a script is a debug line
 	if l.Level == "debug" && d.log.DebugLevel() == 0 {
 		return

@@ -110,7 +110,7 @@ func (d *Daemon) step(ev cluster.Event) {
 	default:
 		d.dirty = true
 	}
-	d.perform(d.stepAt(now, ev))
+	d.perform(d.stepAt(now, cleanEvent(d.secrets, ev)))
 }
 
 // stepAt never lets the core's time run backwards.

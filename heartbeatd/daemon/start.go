@@ -131,7 +131,7 @@ func run(p Paths, o options, args []string) int {
 
 func newDaemon(p Paths, o options, l loaded, log *hlog.Logger) *Daemon {
 	d := &Daemon{
-		paths: p, opt: o, conf: l.Config, stamps: l.stamps, log: log, often: hlog.NewLimiter(log, repeatErrorsEvery),
+		paths: p, opt: o, conf: l.Config, stamps: l.stamps, log: log, secrets: l.Secrets(), often: hlog.NewLimiter(log, repeatErrorsEvery),
 		inbox: make(chan cluster.Event, inboxSize), calls: make(chan func(), callsSize), done: make(chan struct{}),
 		answers: askers[string, cluster.Answer]{}, hands: askers[uint64, cluster.ByHandDone]{},
 		cleanups: askers[uint64, cluster.CleanupDone]{}, linkResets: askers[uint64, cluster.LinksReset]{}, newMedium: media.New,
@@ -278,7 +278,7 @@ func (d *Daemon) startScripts() error {
 	env, ext := append(childEnv(d.conf, d.paths), "HA_NOARCHBIN="+d.commandsDir()), extOf(d.conf)
 	o := resource.Options{
 		HaDir: d.paths.Conf, Node: d.conf.HA.Node, Env: env,
-		Log: d.logScript, Debug: scriptOutput(d.conf.HA.Log.DebugFile),
+		Log: d.logScript, Debug: d.secrets.Writer(scriptOutput(d.conf.HA.Log.DebugFile)),
 		StartTimeout: ext.StartTimeout, StopTimeout: ext.StopTimeout, FenceTimeout: ext.StonithTime,
 		Emergency: d.emergency.Act, Start: d.startScript, Hung: d.callsHang,
 	}
@@ -410,7 +410,7 @@ func (d *Daemon) guardedLoop() *ending {
 
 // dumpConfig is -v.
 func dumpConfig(log *hlog.Logger, c *config.Config) {
-	for _, text := range []string{c.HA.Format(), c.Resources.Format()} {
+	for _, text := range []string{config.RedactFile(config.HACfName, c.HA.Format()), c.Resources.Format()} {
 		for _, line := range strings.Split(strings.TrimSpace(text), "\n") {
 			log.Infof("%s", line)
 		}

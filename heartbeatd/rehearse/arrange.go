@@ -47,7 +47,7 @@ func (w *World) Arrange(s *timeline.Scene) {
 
 // wrongOwner is the machine that has the group instead of the recorded one, or nil.
 func (w *World) wrongOwner(p timeline.Placed) *machine {
-	g := slices.IndexFunc(w.s.Config.Groups, func(g cluster.Group) bool { return g.Key == p.Key && g.Home == p.Home })
+	g := slices.IndexFunc(w.s.Config.Groups, func(g cluster.Group) bool { return g.Key == w.s.Config.Secrets.Resolve(p.Key) && g.Home == p.Home })
 	if g < 0 || p.Owner == "" {
 		return nil
 	}

@@ -133,7 +133,8 @@ func (w *World) resourceOf(name string) (place, error) {
 		for r, word := range group.Resources {
 			script, _, _ := strings.Cut(word, "::")
 			all = append(all, script)
-			if slices.Contains([]string{word, script, group.Home + "/" + word, group.Home + "/" + script}, name) {
+			shown := w.s.Config.Secrets.Text(word)
+			if slices.Contains([]string{word, shown, script, group.Home + "/" + word, group.Home + "/" + shown, group.Home + "/" + script}, name) {
 				found = append(found, place{group: g, resource: r})
 			}
 		}

@@ -3,6 +3,7 @@ package remote
 import (
 	"bytes"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -14,10 +15,11 @@ type Difference struct {
 	Name    string
 	Missing bool // there
 	Only    bool // there, and not here
+	Exposed bool // it says the same there, but has secrets and a more open mode
 	Changes []Change
 }
 
-// Change is a line that goes, or one that comes.
+// Change is a line that goes, or one that comes. Its secrets are redacted.
 type Change struct {
 	Comes bool
 	Text  string
@@ -37,9 +39,12 @@ func Compare(here, there Set) (differ []Difference, agree []string) {
 		if f.Name == config.HACfName {
 			a, b = withoutUcast(a, b)
 		}
-		if changes := diff(a, b); len(changes) > 0 {
-			differ = append(differ, Difference{Name: f.Name, Changes: changes})
-		} else {
+		switch changes := diff(a, b); {
+		case len(changes) > 0:
+			differ = append(differ, Difference{Name: f.Name, Changes: redacted(changes, f, *o)})
+		case o.Mode&^f.Mode&0o044 != 0 && config.HasSecrets(f.Name, string(o.Data)):
+			differ = append(differ, Difference{Name: f.Name, Exposed: true})
+		default:
 			agree = append(agree, f.Name)
 		}
 	}
@@ -59,6 +64,9 @@ func statements(name string, data []byte) (out []string) {
 			if strings.HasPrefix(strings.TrimSpace(line), "#") { // elsewhere it can be a part of a word
 				continue
 			}
+		case quotedStonithLine.MatchString(line): // in quotes, # and spaces belong to the value
+			out = append(out, strings.Join(stonithWord.FindAllString(beforeComment.FindString(line), -1), " "))
+			continue
 		default:
 			line, _, _ = strings.Cut(line, "#")
 		}
@@ -67,6 +75,32 @@ func statements(name string, data []byte) (out []string) {
 		}
 	}
 	return out
+}
+
+var (
+	quotedStonithLine = regexp.MustCompile(`(?i)^\s*stonith_host\s[^#]*["']`)
+	beforeComment     = regexp.MustCompile(`^(?:"(?:[^"\\]|\\.)*"|'[^']*'|[^#])*`)
+	stonithWord       = regexp.MustCompile(`(?:"(?:[^"\\]|\\.)*"|'[^']*'|\S)+`)
+)
+
+// redacted hides the secrets in changed lines. It needs the whole files, because the name of a secret may stand on the
+// line before its value.
+func redacted(changes []Change, files ...File) []Change {
+	shown := map[string]string{}
+	for _, f := range files {
+		lines := strings.Split(string(f.Data), "\n")
+		for i, line := range strings.Split(config.RedactFile(f.Name, string(f.Data)), "\n") {
+			if line != lines[i] {
+				shown[strings.Join(statements(f.Name, []byte(lines[i])), "")] = strings.Join(statements(f.Name, []byte(line)), "")
+			}
+		}
+	}
+	for i, c := range changes {
+		if text, ok := shown[c.Text]; ok {
+			changes[i].Text = text
+		}
+	}
+	return changes
 }
 
 func isUcast(line string) bool {

@@ -5,8 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"os/user"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 
 	"example.org/classicha.git/heartbeatd/config"
@@ -80,13 +82,22 @@ same() { # NAME PATH SUM: still the file that was compared
 	[ ! -f "$2" ] || now=$(cksum <"$2")
 	[ "$now" = "$3" ] || refuse "$1 was changed there meanwhile; look at the differences again"
 }
-ready() { # NAME PATH MODE
+limit() { # FILE MODE GROUP: prints the mode of FILE without the permissions that the source lacks
+	mode=$((0$(stat -c %a "$1") & 0$2))
+	[ "$(stat -c %G "$1")" = "$3" ] || mode=$((mode & (0707 | (0$2 & 7) << 3)))
+	printf '%03o\n' "$mode"
+}
+ready() { # NAME PATH MODE GROUP: the new file is private until it has its final mode
 	at=$(real "$2")
 	mkdir -p "$(dirname "$at")" || refuse "the directory of $2 cannot be made"
 	if [ -f "$at" ]; then
-		cp -p "$at" "$at.new-$$" && cat "$stage/$1" >"$at.new-$$"
+		cat "$stage/$1" >"$at.new-$$" && chown "$(stat -c %u:%g "$at")" "$at.new-$$" && chmod "$(limit "$at" "$3" "$4")" "$at.new-$$"
 	else
-		cat "$stage/$1" >"$at.new-$$" && chmod "$3" "$at.new-$$"
+		cat "$stage/$1" >"$at.new-$$" && if chgrp "$4" "$at.new-$$" 2>/dev/null; then
+			chmod "$3" "$at.new-$$"
+		else
+			chmod "$(printf %o $((0$3 & (0707 | (0$3 & 7) << 3))))" "$at.new-$$"
+		fi
 	fi || { refuse "$1 cannot be written there; is the disk full?"; }
 	sync "$at.new-$$" 2>/dev/null
 }
@@ -98,6 +109,10 @@ turn() { # NAME PATH [away]: the old one gets its date, the new one its place
 	fi
 	if [ -n "$3" ]; then rm -f "$at"; else mv -f "$at.new-$$" "$at"; fi
 }
+guard() { # PATH MODE GROUP: the old file may have the same secrets as the new one
+	at=$(real "$1").$date
+	[ ! -f "$at" ] || chmod "$(limit "$at" "$2" "$3")" "$at"
+}
 back() { # PATH
 	at=$(real "$1")
 	if [ -f "$at.$date" ]; then mv -f "$at.$date" "$at"; fi
@@ -106,7 +121,7 @@ back() { # PATH
 
 // copyScript compares again, writes, checks, and only then replaces.
 func copyScript(dir string, here, old Set, differ []Difference) string {
-	var same, write, ready, turn, back, clean []string
+	var same, write, ready, turn, guard, back, clean []string
 	drbd := false
 	for _, d := range differ {
 		if !d.Mended() {
@@ -134,7 +149,8 @@ func copyScript(dir string, here, old Set, differ []Difference) string {
 		}
 		drbd = drbd || strings.HasPrefix(d.Name, "drbd")
 		write = append(write, fmt.Sprintf("{\n%s\n} >\"$stage\"/%s || refuse 'the disk is full there'", Print(data), name))
-		ready = append(ready, fmt.Sprintf("ready %s %s %03o", name, path, mode))
+		access := fmt.Sprintf("%s %03o %s", path, mode, Quote(groupName(f.GID)))
+		ready, guard = append(ready, "ready "+name+" "+access), append(guard, "guard "+access)
 		turn = append(turn, fmt.Sprintf("turn %s %s", name, path))
 	}
 	etc := Quote(filepath.Dir(dir))
@@ -158,6 +174,7 @@ func copyScript(dir string, here, old Set, differ []Difference) string {
 	lines = slices.Concat(lines, ready, same, []string{
 		"trap '' HUP INT TERM PIPE", // from here on it ends one way or the other
 		"if " + strings.Join(turn, " && ") + "; then",
+		strings.Join(guard, "\n"),
 		`say done; echo "$date"`,
 		`say notes; printf '%s\n' "$notes" | grep '^FAIL'`,
 		"else"}, back, []string{
@@ -165,6 +182,14 @@ func copyScript(dir string, here, old Set, differ []Difference) string {
 		"fi",
 	})
 	return strings.Join(lines, "\n")
+}
+
+// groupName returns the name by which another node knows a group. Its number may differ there.
+func groupName(gid int) string {
+	if g, err := user.LookupGroupId(strconv.Itoa(gid)); err == nil {
+		return g.Name
+	}
+	return "root"
 }
 
 // checkThere asks heartbeatd; Heartbeat 3.0.6 cannot check a file without using it.

@@ -7,7 +7,9 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
+	"syscall"
 
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/internal/infile"
@@ -18,7 +20,8 @@ type File struct {
 	Name string // as people call it: ha.cf, drbd.d/r0.res
 	Path string
 	Data []byte
-	Mode fs.FileMode // of a file here
+	Mode fs.FileMode // its permissions
+	GID  int         // of a file here
 	Sum  string      // of a file there: what cksum said before it was read
 	Err  error       // it exists, and cannot be read
 }
@@ -58,8 +61,8 @@ func Here(dir string) (s Set) {
 		f := File{Name: name, Path: path}
 		st, err := os.Stat(path)
 		if err == nil {
-			f.Mode = st.Mode().Perm()
 			f.Data, err = infile.Read(path, infile.Config)
+			f.Mode, f.GID = st.Mode().Perm(), int(st.Sys().(*syscall.Stat_t).Gid)
 		}
 		if errors.Is(err, fs.ErrNotExist) {
 			return
@@ -90,6 +93,7 @@ func readScript(dir string) string {
 	[ -f "$2" ] || return
 	if [ ! -r "$2" ]; then say "closed $1"; return; fi
 	say "sum $1"; cksum <"$2"
+	say "mode $1"; stat -Lc %a "$2"
 	say "file $1"; cat "$2"
 }
 `)
@@ -119,7 +123,12 @@ func there(parts Parts, dir string) (s Set) {
 			s = append(s, File{Name: name, Path: path(name), Err: fs.ErrPermission})
 		case "file":
 			sum, _ := parts.Find("sum " + name)
-			s = append(s, File{Name: name, Path: path(name), Data: p.Text, Sum: strings.TrimSpace(string(sum))})
+			text, _ := parts.Find("mode " + name)
+			mode, err := strconv.ParseUint(strings.TrimSpace(string(text)), 8, 12)
+			if err != nil {
+				mode = 0o600 // a copy of it is safe with this
+			}
+			s = append(s, File{Name: name, Path: path(name), Data: p.Text, Mode: fs.FileMode(mode).Perm(), Sum: strings.TrimSpace(string(sum))})
 		}
 	}
 	return s

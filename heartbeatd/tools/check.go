@@ -61,7 +61,8 @@ func findings(dir string, more ...Finder) (found config.Findings, host string, e
 	}
 	env.Witness = witness.Reached
 	found = check.Files(sysenv.Files(dir), env)
-	if c, _ := config.Load(sysenv.Files(dir), env.Env); !found.Refused() {
+	c, _ := config.Load(sysenv.Files(dir), env.Env)
+	if !found.Refused() {
 		for _, find := range more {
 			found = append(found, find(c, found)...)
 		}
@@ -69,6 +70,10 @@ func findings(dir string, more ...Finder) (found config.Findings, host string, e
 	if _, err := state.ReadTestOptions(filepath.Join(dir, "OnlyForTesting")); err != nil {
 		found = append(found, config.Finding{Level: config.Fail, Refuse: true, Stage: config.StageCheck, Pos: config.Pos{File: filepath.Join(dir, "OnlyForTesting")},
 			Text: err.Error(), Remedy: "correct it, or remove the file: it is for tests"})
+	}
+	secrets := c.Secrets()
+	for i, f := range found {
+		found[i].Text, found[i].Remedy = secrets.Text(wording.OneLine(f.Text)), secrets.Text(wording.OneLine(f.Remedy))
 	}
 	return found, env.Hostname, nil
 }

@@ -138,6 +138,8 @@ func fileFindings(here, there *remote.Facts, host, name string) (fs config.Findi
 			text = fmt.Sprintf("%s has no %s", name, d.Name)
 		case d.Only:
 			text = fmt.Sprintf("%s has a file %s, and %s has none", name, d.Name, here.Name)
+		case d.Exposed:
+			level, text = config.Warn, fmt.Sprintf("%s has secrets, and more users can read it on %s than on %s", d.Name, name, here.Name)
 		case d.Name == config.AuthkeysName:
 			text = fmt.Sprintf("authkeys has other keys on %s: the nodes do not hear each other", name)
 		default:

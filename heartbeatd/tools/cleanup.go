@@ -9,6 +9,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/daemon/ctl"
+	"example.org/classicha.git/internal/redact"
 )
 
 var cleanupUsageText = `usage: hb_cleanup [RESOURCE]
@@ -48,7 +49,7 @@ func cleanupCommand(socket string, words []string, stdout, stderr io.Writer) int
 	case err != nil:
 		return unanswered("hb_cleanup", socket, err, stderr)
 	case done.Unknown:
-		_, _ = fmt.Fprintf(stderr, "hb_cleanup: %q is no resource of haresources%s\n", resource, knownResources(ctx, socket))
+		_, _ = fmt.Fprintf(stderr, "hb_cleanup: %q is no resource of haresources%s\n", redact.Word(resource), knownResources(ctx, socket))
 		return askUsage
 	case len(done.Forgotten) == 0:
 		_, _ = fmt.Fprintln(stdout, "no failures are remembered")

@@ -87,8 +87,9 @@ func Kinds(dir string) map[string]complete.Kind {
 		},
 		"GROUP": func(given []getopt.Opt) (names []string) {
 			_, r := read(given)
+			secrets := (&config.Config{Resources: r}).Secrets()
 			for _, g := range r.Groups {
-				names = append(names, g.Key)
+				names = append(names, secrets.Text(g.Key))
 			}
 			return names
 		},

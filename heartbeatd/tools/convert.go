@@ -15,6 +15,7 @@ import (
 	"example.org/classicha.git/heartbeatd/convert"
 	"example.org/classicha.git/internal/getopt"
 	"example.org/classicha.git/internal/infile"
+	"example.org/classicha.git/internal/redact"
 )
 
 var convertOptions = getopt.Table{
@@ -71,7 +72,7 @@ func HbConvert(args []string, m convert.Machine, stdin io.Reader, stdout, stderr
 		return p.Refuse("%v", err)
 	}
 	for _, o := range odd {
-		_, _ = fmt.Fprintf(stderr, "hb_convert: %s\n", o)
+		_, _ = fmt.Fprintf(stderr, "hb_convert: %s\n", redact.Text(fmt.Sprint(o)))
 	}
 	files, left := cluster.Files(m)
 	if dir == "" {

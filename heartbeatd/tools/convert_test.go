@@ -96,3 +96,25 @@ unknown hush5
 		}
 	}
 }
+
+func TestConvertFindsSecretsInsideValues(t *testing.T) {
+	const source = `node a
+node b
+primitive fs Filesystem params device="//nas/share" directory="/mnt" fstype=cifs options="username=u,password=hush"
+primitive db pgsql params primary_conninfo_opt="password=hush"
+primitive api ocf:local:api params api_key=hush
+primitive web apache params configfile=/etc/apache2/apache2.conf statusurl="http://mon:hush@127.0.0.1/server-status" op monitor interval=10s
+group g fs db api web
+`
+	dir := filepath.Join(t.TempDir(), "new")
+	var o bytes.Buffer
+	if code := HbConvert([]string{"-d", dir, "-"}, convert.Machine{}, strings.NewReader(source), &o, &o); code > 1 || strings.Contains(o.String(), "hush") {
+		t.Errorf("exit code %d\n%s", code, &o)
+	}
+	for _, name := range []string{"haresources", "haext.cf", "conf/OCF/pgsql/db", "conf/OCF/api/api"} {
+		if !strings.Contains(text(filepath.Join(dir, name)), "hush") {
+			t.Errorf("%s has lost its secret", name)
+		}
+		wantMode(t, filepath.Join(dir, name), 0o600)
+	}
+}

@@ -124,6 +124,7 @@ func (d *drill) prepare(v cluster.View) bool {
 		_, _ = fmt.Fprintf(d.stdout, "FAIL  "+format+"\n", args...)
 		return false
 	}
+	d.group = publicName(d.group)
 	i := slices.IndexFunc(v.Groups, func(g cluster.GroupView) bool { return g.Key == d.group || g.Home+"/"+g.Key == d.group })
 	var keys []string
 	for _, g := range v.Groups {

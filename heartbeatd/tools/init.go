@@ -25,6 +25,7 @@ import (
 	"example.org/classicha.git/heartbeatd/remote"
 	"example.org/classicha.git/heartbeatd/setup"
 	"example.org/classicha.git/internal/getopt"
+	"example.org/classicha.git/internal/redact"
 )
 
 var initOptions = getopt.Table{
@@ -92,6 +93,8 @@ type initializing struct {
 	in             *bufio.Reader
 	stdout, stderr io.Writer
 	ctx            context.Context
+
+	closed map[string]fs.FileMode // with --join: the permissions that each file lacks on the other node
 }
 
 // HbInit is hb_init. dir is the directory that heartbeat reads. It returns the exit code.
@@ -152,7 +155,7 @@ func HbInit(args []string, dir string, stdin io.Reader, stdout, stderr io.Writer
 }
 
 func (i *initializing) fail(code int, err error) int {
-	_, _ = fmt.Fprintf(i.stderr, "hb_init: %v\n", err)
+	_, _ = fmt.Fprintf(i.stderr, "hb_init: %s\n", redact.Text(err.Error()))
 	return code
 }
 
@@ -185,7 +188,7 @@ func (i *initializing) ask(a *setup.Answers, given [][2]string) error {
 			if err == nil {
 				break
 			}
-			_, _ = fmt.Fprint(i.stdout, err)
+			_, _ = fmt.Fprint(i.stdout, redact.Text(err.Error()))
 		}
 	}
 	return nil
@@ -275,8 +278,10 @@ func (i *initializing) join(host string) int {
 		return i.fail(initNot, fmt.Errorf("%s is no node in ha.cf of %s (%s); add \"node %[1]s\" there, and try again", own, host, strings.Join(c.Nodes, ", ")))
 	}
 	var files []setup.File
+	i.closed = map[string]fs.FileMode{}
 	for _, f := range set {
 		files = append(files, setup.File{Name: f.Name, Text: string(f.Data)})
+		i.closed[f.Name] = fs.ModePerm &^ f.Mode
 	}
 	if code := i.put(files, strings.Join(c.Nodes, " and ")); code != initDone {
 		return code
@@ -306,7 +311,7 @@ func (i *initializing) put(files []setup.File, nodes string) int {
 			return i.fail(initUsage, errors.New("there is no terminal to ask on; write -y to write the files without a question, or -d DIR for a new directory"))
 		}
 		for _, f := range files {
-			text := f.Text
+			text := config.RedactFile(f.Name, f.Text)
 			if f.Name == config.AuthkeysName {
 				text = "(secret, and not shown)\n"
 			}
@@ -323,7 +328,7 @@ func (i *initializing) put(files []setup.File, nodes string) int {
 	date := time.Now().Format("20060102-150405")
 	var names []string
 	for _, f := range files {
-		if err := replaceFile(i.place(f.Name), f, date); err != nil {
+		if err := replaceFile(i.place(f.Name), f, fileMode(f)&^i.closed[f.Name], date); err != nil {
 			return i.fail(initNot, fmt.Errorf("%w; written so far: %s", err, strings.Join(append(names, "nothing else"), ", ")))
 		}
 		names = append(names, f.Name)
@@ -336,11 +341,15 @@ func (i *initializing) put(files []setup.File, nodes string) int {
 // deviceLine is a STONITH device with parameters, among which its password is.
 var deviceLine = regexp.MustCompile(`(?m)^\s*stonith_host([ \t]+\S+){3}`)
 
-func replaceFile(path string, f setup.File, date string) error {
-	mode := fs.FileMode(0o644)
-	if f.Name == config.AuthkeysName || strings.HasPrefix(f.Name, "drbd.") || deviceLine.MatchString(f.Text) { // they have secrets
-		mode = 0o600
+// fileMode keeps a file with secrets from other users.
+func fileMode(f setup.File) fs.FileMode {
+	if f.Name == config.AuthkeysName || strings.HasPrefix(f.Name, "drbd.") || deviceLine.MatchString(f.Text) || config.HasSecrets(f.Name, f.Text) {
+		return 0o600
 	}
+	return 0o644
+}
+
+func replaceFile(path string, f setup.File, mode fs.FileMode, date string) error {
 	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
 		return err
 	}

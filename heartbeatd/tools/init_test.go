@@ -153,3 +153,31 @@ func TestInitAsksWhatIsMissing(t *testing.T) {
 		t.Errorf("exit code %d, haresources %q\n%s", code, got, &out)
 	}
 }
+
+func TestInitJoinIsNoMoreOpenThanItsSource(t *testing.T) {
+	etc := aPair(t)
+	chmod(t, 0o640, etc("serv-b", "ha.d", "ha.cf"))
+	chmod(t, 0o600, etc("serv-b", "ha.d", "haresources"))
+	var out bytes.Buffer
+	if code := HbInit([]string{"--join", "serv-b", "-y"}, etc("serv-a", "ha.d"), strings.NewReader(""), &out, &out); code != 0 {
+		t.Fatalf("exit code %d\n%s", code, &out)
+	}
+	wantMode(t, etc("serv-a", "ha.d", "ha.cf"), 0o640)
+	wantMode(t, etc("serv-a", "ha.d", "haresources"), 0o600)
+}
+
+func TestInitShowsNoSecret(t *testing.T) {
+	tty, person := terminal(t)
+	if _, err := io.WriteString(person, "y\n"); err != nil {
+		t.Fatal(err)
+	}
+	dir := filepath.Join(t.TempDir(), "ha.d")
+	var out bytes.Buffer
+	code := HbInit([]string{"--node=serv-a=10.0.0.1", "--node=serv-b=10.0.0.2", "--service=web", "--drbd=/dev/sdb1:/data",
+		"--fence=serv-a=fence_ipmilan:ip=10.0.1.1,password=s3cr3t", "--fence=serv-b=fence_ipmilan:ip=10.0.1.2,password=s3cr3t",
+		"--set=monitor web http://u:s3cr3t@127.0.0.1/", "--group=serv-b web::token=s3cr3t"}, dir, tty, &out, &out)
+	if code != 0 || !strings.Contains(out.String(), `shared-secret "REDACTED"`) || regexp.MustCompile(`s3cr3t|[0-9a-f]{40}`).Match(out.Bytes()) {
+		t.Errorf("exit code %d; want 0, and the files without their secrets:\n%s", code, &out)
+	}
+	wantMode(t, dir+"/*", 0o600)
+}

@@ -17,6 +17,7 @@ import (
 	"example.org/classicha.git/heartbeatd/config/sysenv"
 	"example.org/classicha.git/heartbeatd/remote"
 	"example.org/classicha.git/internal/getopt"
+	"example.org/classicha.git/internal/wording"
 )
 
 var propagateOptions = getopt.Table{
@@ -179,6 +180,8 @@ func printDifference(w io.Writer, host string, d remote.Difference) {
 		_, _ = fmt.Fprintln(w, head+"is there and not here: it would be put aside")
 	case d.Only:
 		_, _ = fmt.Fprintln(w, head+"is there and not here: it stays")
+	case d.Exposed:
+		_, _ = fmt.Fprintln(w, head+"has the same contents, but more users can read its secrets there than here")
 	case d.Name == config.AuthkeysName:
 		_, _ = fmt.Fprintln(w, head+"has other keys (they are secret, and not shown)")
 	case len(d.Changes) == 2 && !d.Changes[0].Comes && d.Changes[1].Comes:
@@ -192,10 +195,7 @@ func printDifference(w io.Writer, host string, d remote.Difference) {
 }
 
 func changeText(c remote.Change) string {
-	text := c.Text
-	if before, _, secret := strings.Cut(text, "shared-secret"); secret { // of drbd.conf
-		text = before + "shared-secret (not shown)"
-	}
+	text := wording.OneLine(c.Text)
 	if c.Comes {
 		return "+" + text
 	}

@@ -190,3 +190,58 @@ func TestPropagateChangedMeanwhile(t *testing.T) {
 		leftovers(t, etc("serv-b"))
 	}
 }
+
+func chmod(t *testing.T, mode os.FileMode, paths ...string) {
+	t.Helper()
+	for _, path := range paths {
+		if err := os.Chmod(path, mode); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+func wantMode(t *testing.T, pattern string, want os.FileMode) {
+	t.Helper()
+	paths, _ := filepath.Glob(pattern)
+	if len(paths) == 0 {
+		t.Errorf("there is no %s", pattern)
+	}
+	for _, path := range paths {
+		if st, err := os.Stat(path); err != nil || st.Mode() != want {
+			t.Errorf("%s: mode %v (%v), want %v", path, st.Mode(), err, want)
+		}
+	}
+}
+
+func TestPropagateKeepsSecretsPrivate(t *testing.T) {
+	etc := aPair(t)
+	files := map[string][2]string{
+		"ha.d/ha.cf":       {pairHA + "stonith_host other fence_x password=\"old # s3cr3t\"\n", pairHA + "stonith_host other fence_x password=\"old # s3cr3t2\"\n"},
+		"ha.d/haext.cf":    {"", "monitor apache2 http://u:s3cr3t@127.0.0.1/\n"},
+		"ha.d/haresources": {"serv-a apache2::token=s3cr3t\n", "serv-a apache2::token=s3cr3t\n"},
+		"drbd.d/r0.res":    {"net { shared-secret\n\"old-s3cr3t\"; }\n", "net { shared-secret\n\"new-s3cr3t\"; }\n"},
+	}
+	for name, texts := range files {
+		write(t, etc("serv-b", name), texts[0])
+		write(t, etc("serv-a", name), texts[1])
+		chmod(t, 0o644, etc("serv-b", name))
+		chmod(t, 0o600, etc("serv-a", name))
+	}
+	write(t, etc("serv-a", "drbd.conf"), "global { }\n")
+	write(t, etc("serv-b", "drbd.conf"), "")
+	chmod(t, 0o644, etc("serv-a", "drbd.conf"))
+	chmod(t, 0o640, etc("serv-b", "drbd.conf"))
+
+	var out bytes.Buffer
+	code := HaPropagate([]string{"-y"}, etc("serv-a", "ha.d"), strings.NewReader(""), &out, &out)
+	if code != 0 || strings.Contains(out.String(), "s3cr3t") || !strings.Contains(out.String(), "+stonith_host other fence_x password=REDACTED") {
+		t.Fatalf("exit code %d; want 0, and the differences without secrets:\n%s", code, &out)
+	}
+	for name, texts := range files {
+		wantMode(t, etc("serv-b", name+"*"), 0o600) // the old file too
+		if got := text(etc("serv-b", name)); got != texts[1] {
+			t.Errorf("%s: %q, want %q", name, got, texts[1])
+		}
+	}
+	wantMode(t, etc("serv-b", "drbd.conf"), 0o640) // a stricter mode stays
+}

@@ -17,7 +17,7 @@ func ReqResource(args []string, stdout, stderr io.Writer) int {
 		fmt.Fprintf(stderr, "usage: %s resource-group\n", scriptName("req_resource"))
 		return 1
 	}
-	key := args[0]
+	key := newManager(stdout, stderr).secrets.Resolve(args[0])
 	if ResourceManager([]string{"status", key}, io.Discard, stderr) == 0 {
 		return 0
 	}

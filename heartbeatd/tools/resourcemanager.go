@@ -5,10 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"os"
 	"os/exec"
 	"os/signal"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -18,6 +20,7 @@ import (
 	"example.org/classicha.git/heartbeatd/resource"
 	"example.org/classicha.git/internal/emergency"
 	"example.org/classicha.git/internal/hlog"
+	"example.org/classicha.git/internal/redact"
 )
 
 // ResourceManager is the original's tool for resource groups, run from the
@@ -37,7 +40,10 @@ func ResourceManager(args []string, stdout, stderr io.Writer) int {
 		verb = args[0]
 	}
 	if len(args) > 1 {
-		arg = args[1]
+		arg = m.secrets.Resolve(args[1])
+	}
+	if m.unreadable != nil && slices.Contains(verbsThatReadGroups, verb) {
+		return fail(stderr, "ResourceManager", m.unreadable)
 	}
 	switch verb {
 	case "listkeys":
@@ -68,7 +74,12 @@ func ResourceManager(args []string, stdout, stderr io.Writer) int {
 	return 1
 }
 
+// verbsThatReadGroups would take a haresources that cannot be read for an empty one, and report success.
+var verbsThatReadGroups = []string{"listkeys", "allkeys", "ourkeys", "otherkeys", "takegroup", "givegroup", "statgroup", "verifyallidle"}
+
 type manager struct {
+	unreadable     error // why haresources cannot be read, if it exists
+	secrets        *redact.Set
 	dir            string
 	node           string
 	file           *config.Haresources
@@ -95,6 +106,10 @@ func newManager(stdout, stderr io.Writer) *manager {
 	if m.file == nil {
 		m.file = &config.Haresources{}
 	}
+	if err := files.Haresources.Err; err != nil && !errors.Is(err, fs.ErrNotExist) {
+		m.unreadable = fmt.Errorf("cannot read %s/%s: %w", m.dir, config.HaresourcesName, err)
+	}
+	m.secrets = (&config.Config{Resources: m.file}).Secrets()
 	m.ext = config.DefaultExt()
 	if files.Ext.Err == nil {
 		m.ext, _ = config.ParseExt(files.Ext.Name, files.Ext.Data)
@@ -163,7 +178,7 @@ func (m *manager) withRunner(f func(context.Context) int) int {
 	if path := os.Getenv("HA_DEBUGLOG"); path != "" && path != "/dev/null" {
 		if w, err := os.OpenFile(path, os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o644); err == nil {
 			defer w.Close()
-			debug = w
+			debug = m.secrets.Writer(w)
 		}
 	}
 	retries, err := strconv.Atoi(os.Getenv("HA_STOPRETRYMAX"))
@@ -200,7 +215,7 @@ func (m *manager) line(l resource.Line) {
 	m.log(l.String())
 }
 
-func (m *manager) log(text string) { scriptLog("ResourceManager", text, m.stderr) }
+func (m *manager) log(text string) { scriptLog("ResourceManager", m.secrets.Text(text), m.stderr) }
 
 // Log makes the manager the emergency's logger.
 func (m *manager) Log(level hlog.Level, text string) { m.log("CRIT: " + text) }
@@ -309,7 +324,7 @@ func (m *manager) verifyAllIdle(ctx context.Context) int {
 			continue
 		}
 		n++
-		active := fmt.Sprintf("CRITICAL: Resource %s is active, and should not be!", g.Key)
+		active := fmt.Sprintf("CRITICAL: Resource %s is active, and should not be!", m.secrets.Text(g.Key))
 		danger := "CRITICAL: Non-idle resources can affect data integrity!"
 		help := "info: If you don't know what this means, then get help!"
 		m.log(active)

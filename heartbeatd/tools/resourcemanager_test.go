@@ -204,3 +204,18 @@ func TestReqResource(t *testing.T) {
 		t.Errorf("a group that runs was asked for: %q", b)
 	}
 }
+
+func TestResourceManagerReportsUnreadableHaresources(t *testing.T) {
+	path := filepath.Join(rmDir(t), "haresources")
+	if err := os.Remove(path); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.Mkdir(path, 0o700); err != nil { // not even root can read this
+		t.Fatal(err)
+	}
+	for _, verb := range []string{"takegroup", "givegroup", "statgroup", "listkeys", "allkeys", "ourkeys", "otherkeys", "verifyallidle"} {
+		if code, out, errs := runRM(verb, "LabRsc::a"); code == 0 || out != "" || !strings.Contains(errs, "cannot read "+path) {
+			t.Errorf("%s: exit code %d, output %q, errors %q; want a failure that names the file", verb, code, out, errs)
+		}
+	}
+}

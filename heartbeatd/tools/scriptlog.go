@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/internal/hlog"
+	"example.org/classicha.git/internal/redact"
 
 	"golang.org/x/sys/unix"
 )
@@ -18,6 +19,7 @@ import (
 // the places that the daemon's environment names, and without those to
 // standard error with a date.
 func scriptLog(name, text string, stderr io.Writer) {
+	text = redact.Text(text)
 	if _, err := unix.IoctlGetTermios(0, unix.TCGETS); err == nil {
 		if tag := os.Getenv("HA_LOGTAG"); tag != "" {
 			text = tag + ": " + text

@@ -91,7 +91,11 @@ func HbTimeline(args []string, dir, state string, stdin io.Reader, stdout, stder
 	for _, n := range slices.Sorted(maps.Keys(ahead)) {
 		_, _ = fmt.Fprintf(stdout, "the clock of %s is %s; its times are corrected\n", n, aheadText(ahead[n]))
 	}
-	if err := timeline.Print(stdout, all); err != nil {
+	var story strings.Builder // the logs of scripts and of other releases may contain secrets
+	if err = timeline.Print(&story, all); err == nil {
+		_, err = io.WriteString(stdout, c.Secrets().Lines(story.String()))
+	}
+	if err != nil {
 		return p.Refuse("%v", err)
 	}
 	if n := l.Records[0].Node; !slices.ContainsFunc(l.Records, func(r timeline.Record) bool { return r.Node != n }) {

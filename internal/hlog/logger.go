@@ -7,6 +7,8 @@ import (
 	"os"
 	"sync/atomic"
 	"time"
+
+	"example.org/classicha.git/internal/redact"
 )
 
 // defaultQueue is the number of lines that may wait: about a second of the
@@ -29,6 +31,9 @@ type Config struct {
 	Stderr       io.Writer // before detaching and in tools; nil: none
 	Owner        string    // user who gets new files, normally "hacluster"
 	SyslogSocket string    // "" is /dev/log
+
+	// Secrets are removed from every line. Without them, secrets are still recognised by their context.
+	Secrets *redact.Set
 }
 
 // Options are fixed for the life of a Logger.
@@ -200,6 +205,7 @@ func (l *Logger) run() {
 // write gives a record to every sink, and the reports of failing sinks to the
 // others. Reports of reports are not made: each sink reports an outage once.
 func (l *Logger) write(r *record) {
+	r.redact(l.cfg.Secrets)
 	var reports []string
 	for _, s := range l.sinks {
 		if rep := s.put(r); rep != "" {

@@ -5,8 +5,13 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strconv"
 	"time"
+	"unicode/utf8"
+
+	"example.org/classicha.git/internal/redact"
+	"example.org/classicha.git/internal/wording"
 )
 
 // record is one line on its way to the sinks.
@@ -162,20 +167,34 @@ func (r *record) appendText(b []byte) []byte {
 	return b
 }
 
-// appendSafe shows control characters in escaped form, except the tab; bytes
-// above 0x7f stay, since node names and scripts may use any encoding.
+// redact removes the secrets from everything that a line shows.
+func (r *record) redact(secrets *redact.Set) {
+	r.tag, r.text, r.kv = secrets.Text(r.tag), secrets.Text(r.text), slices.Clone(r.kv)
+	for i := 0; i+1 < len(r.kv); i += 2 {
+		if r.kv[i+1] = secrets.Text(r.kv[i+1]); redact.IsSecret(r.kv[i], r.kv[i+1]) {
+			r.kv[i+1] = redact.Mark
+		}
+	}
+}
+
+// appendSafe escapes unprintable characters, except the tab, and bytes that are not valid UTF-8. The log stays a text
+// file with one entry in each line.
 func appendSafe(b []byte, s string) []byte {
-	for i := 0; i < len(s); i++ {
-		switch c := s[i]; {
+	for len(s) > 0 {
+		c, size := utf8.DecodeRuneInString(s)
+		switch {
 		case c == '\n':
 			b = append(b, `\n`...)
 		case c == '\r':
 			b = append(b, `\r`...)
-		case c < 0x20 && c != '\t', c == 0x7f:
-			b = fmt.Appendf(b, `\x%02x`, c)
+		case wording.IsUnprintable(c) && c != '\t', c == utf8.RuneError && size == 1:
+			for i := range size {
+				b = fmt.Appendf(b, `\x%02x`, s[i])
+			}
 		default:
-			b = append(b, c)
+			b = append(b, s[:size]...)
 		}
+		s = s[size:]
 	}
 	return b
 }

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"strings"
 )
 
 // Count is a number with its noun: "1 node", "2 nodes".
@@ -35,16 +34,6 @@ func Pathless(err error) error {
 
 // IsControl tells whether r is a control character of ASCII.
 func IsControl(r rune) bool { return r < ' ' || r == 0x7f }
-
-// OneLine has blanks for the control characters of a text that may come from anywhere.
-func OneLine(s string) string {
-	return strings.Map(func(r rune) rune {
-		if IsControl(r) {
-			return ' '
-		}
-		return r
-	}, s)
-}
 
 // Distance says how far two words are apart, for "did you mean": an insertion, a deletion
 // and a replacement count 1, two neighbours that changed places count exchange. It is limit at most.

@@ -8,6 +8,8 @@ import (
 	"sync"
 	"syscall"
 	"time"
+
+	"example.org/classicha.git/internal/redact"
 )
 
 // limit is how long a program may take (drbd-cli 2.2); the configuration may say
@@ -33,8 +35,11 @@ func (t *tool) seconds(l limit) int {
 	return 0
 }
 
-// printCall prints a call for -d and -v.
+// printCall prints a call for -d and -v. Only -d shows the shared secret, because its output is meant to be run.
 func (t *tool) printCall(argv []string) {
+	if !t.dry {
+		argv, _ = replaceSecret(argv, redact.Mark)
+	}
 	if t.dry || t.verbose > 0 {
 		fmt.Fprintln(t.out, quoteLine(argv))
 	}
@@ -60,6 +65,7 @@ const lateCode = 256
 
 // report says what went wrong with a call, and makes an exit code of it.
 func (t *tool) report(argv []string, l limit, e ended) (int, error) {
+	argv, _ = replaceSecret(argv, redact.Mark)
 	line := strings.Join(argv, " ")
 	switch {
 	case e.late && t.plan.progress:

@@ -69,14 +69,14 @@ func compare(w io.Writer, conf, running []config.Option) map[string]bool {
 		want, set := config.Last(conf, o.Name)
 		switch {
 		case !set && meaning(o) != defaultOf(o.Def):
-			c.note(o.Name, "Only in running config %s: %s\n", o.Name, o.Value)
+			c.note(o.Name, "Only in running config %s: %s\n", o.Name, shownValue(o.Name, o.Value))
 		case set && meaning(o) != meaning(want):
-			c.note(o.Name, "Value of '%s' differs: r=%s c=%s\n", o.Name, o.Value, want.Value)
+			c.note(o.Name, "Value of '%s' differs: r=%s c=%s\n", o.Name, shownValue(o.Name, o.Value), shownValue(o.Name, want.Value))
 		}
 	}
 	for _, o := range last(conf) {
 		if _, set := config.Last(running, o.Name); !set && meaning(o) != defaultOf(o.Def) {
-			c.note(o.Name, "Only in config file %s: %s\n", o.Name, o.Value)
+			c.note(o.Name, "Only in config file %s: %s\n", o.Name, shownValue(o.Name, o.Value))
 		}
 	}
 	return c.differs

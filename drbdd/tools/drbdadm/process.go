@@ -59,6 +59,7 @@ type osProcess struct{ cmd *exec.Cmd }
 const waitDelay = 2 * time.Second
 
 func startProcess(c Call) (Process, error) {
+	c = withSecretInEnv(c)
 	cmd := exec.Command(c.Argv[0], c.Argv[1:]...)
 	if len(c.Env) > 0 {
 		cmd.Env = append(os.Environ(), c.Env...)

@@ -1,7 +1,9 @@
 package drbdadm
 
 import (
+	"regexp"
 	"slices"
+	"strings"
 	"testing"
 )
 
@@ -36,6 +38,10 @@ func TestReal(t *testing.T) {
 		now[key] = want
 		got := w.ours(c)
 		got.Err = withoutAdvice(got.Err, want.Err)
+		want.Err = recordedSecret.ReplaceAllString(want.Err, redactedSecret)
+		if strings.Contains(got.Out, redactedSecret) { // with -v
+			want.Out = recordedSecret.ReplaceAllString(want.Out, redactedSecret)
+		}
 		reason := differenceOf(key)
 		switch same := got.equal(want); {
 		case same: // some of what a difference is about is the same all the same
@@ -58,6 +64,11 @@ func TestReal(t *testing.T) {
 	}
 	t.Logf("%d trials, %d differ that should not", len(trials), failed)
 }
+
+// The original prints the shared secret in its messages, and we do not.
+var recordedSecret = regexp.MustCompile(`--shared-secret=s3\\? cret(\\?'x)?`)
+
+const redactedSecret = "--shared-secret=REDACTED"
 
 // everyNth trial is also made with the real one, if it is here: all of them take
 // long, and -record makes all.

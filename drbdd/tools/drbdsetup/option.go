@@ -2,9 +2,11 @@ package drbdsetup
 
 import (
 	"errors"
+	"os"
 	"strconv"
 
 	"example.org/classicha.git/drbdd/config"
+	"example.org/classicha.git/drbdd/control"
 	"example.org/classicha.git/drbdd/control/options"
 	"example.org/classicha.git/drbdd/verbatim"
 )
@@ -12,6 +14,9 @@ import (
 // value converts an option as it was written to what a request has.
 func (g given) value() (string, error) {
 	o := g.opt
+	if secret := os.Getenv(control.SecretEnv); secret != "" && g.text == control.SecretFromEnv && o.meaning() == "shared-secret" {
+		g.text = secret
+	}
 	switch o.kind {
 	case flagOpt:
 		return "yes", nil

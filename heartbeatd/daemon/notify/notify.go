@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/coreos/go-systemd/v22/daemon"
+
+	"example.org/classicha.git/internal/wording"
 )
 
 // Manager speaks to systemd. The zero value is ready; it belongs to one
@@ -26,7 +28,7 @@ func (m *Manager) Ready() { send(daemon.SdNotifyReady) }
 func (m *Manager) Status(line string) {
 	if line != m.last {
 		m.last = line
-		send("STATUS=" + oneLine(line))
+		send("STATUS=" + wording.OneLine(line))
 	}
 }
 
@@ -66,13 +68,3 @@ func (m *Manager) WatchdogInterval() time.Duration {
 }
 
 func send(state string) { _, _ = daemon.SdNotify(false, state) }
-
-func oneLine(s string) string {
-	b := []byte(s)
-	for i, c := range b {
-		if c < ' ' {
-			b[i] = ' '
-		}
-	}
-	return string(b)
-}

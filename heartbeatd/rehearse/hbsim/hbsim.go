@@ -22,6 +22,7 @@ import (
 	"example.org/classicha.git/heartbeatd/tools"
 	"example.org/classicha.git/internal/complete"
 	"example.org/classicha.git/internal/getopt"
+	"example.org/classicha.git/internal/redact"
 )
 
 var options = getopt.Table{
@@ -92,7 +93,7 @@ func Main(args []string, usual daemon.Paths, stdout, stderr io.Writer) int {
 			return p.Refuse("%v", err)
 		}
 		e := past[len(past)-1]
-		words, scene, head = []string{e.Event}, e.Before, recorded(e, dir)
+		words, scene, head = []string{e.Event}, e.Before, c.Secrets().Lines(recorded(e, dir))
 	}
 	if !asJSON { // also if the files of today cannot play it
 		_, _ = io.WriteString(stdout, head)
@@ -102,14 +103,14 @@ func Main(args []string, usual daemon.Paths, stdout, stderr io.Writer) int {
 		err = show(w, head, asJSON, stdout)
 	}
 	if err != nil {
-		return p.Refuse("%v", err)
+		return p.Refuse("%s", c.Secrets().Text(err.Error()))
 	}
 	return w.Verdict()
 }
 
 // playThrough lets the events happen to a cluster that stands as in scene; nil is with all groups at home.
 func playThrough(c *config.Config, past []*timeline.Episode, scene *timeline.Scene, words []string) (*rehearse.World, error) {
-	s := rehearse.Setting{Config: daemon.CoreConfig(c), Took: took(past)}
+	s := rehearse.Setting{Config: daemon.CoreConfig(c), Took: took(past, c.Secrets())}
 	if c.HA.Watchdog != "" {
 		s.Watchdog = time.Duration(watchdog.Timeout(c.HA.Deadtime)) * time.Second
 	}
@@ -126,17 +127,17 @@ func playThrough(c *config.Config, past []*timeline.Episode, scene *timeline.Sce
 }
 
 // took is how long scripts ran the last time, by the logs.
-func took(past []*timeline.Episode) func(resource, op string) (time.Duration, bool) {
+func took(past []*timeline.Episode, secrets *redact.Set) func(resource, op string) (time.Duration, bool) {
 	known := map[string]time.Duration{}
 	for _, e := range past {
 		for _, s := range e.Steps {
 			if s.Took >= 0 {
-				known[s.Op+" "+strings.TrimSpace(s.Resource+" "+s.Args)] = s.Took
+				known[s.Op+" "+secrets.Text(strings.TrimSpace(s.Resource+" "+s.Args))] = s.Took
 			}
 		}
 	}
 	return func(resource, op string) (time.Duration, bool) {
-		words := strings.ReplaceAll(resource, "::", " ")
+		words := secrets.Text(strings.ReplaceAll(resource, "::", " "))
 		for _, name := range []string{words, "IPaddr " + words} { // a bare address belongs to IPaddr
 			if d, ok := known[op+" "+name]; ok {
 				return d, true
