@@ -12,6 +12,8 @@ import (
 	"golang.org/x/sys/unix"
 
 	"example.org/classicha.git/drbdd/replica"
+	"example.org/classicha.git/internal/lockfile"
+	"example.org/classicha.git/internal/proc"
 )
 
 // pidFile is kept open and locked as long as the daemon lives. The lock says which process is the
@@ -29,20 +31,20 @@ func (s *Server) lockPID(reexec bool) error {
 	if err := os.MkdirAll(s.set.RunDir, 0o755); err != nil {
 		return err
 	}
-	f, err := os.OpenFile(s.set.pidFile(), os.O_RDWR|os.O_CREATE, 0o644)
+	l, err := s.set.openLock()
 	if err != nil {
 		return fmt.Errorf("%w; make %s writable, or name another directory with --run-dir", err, s.set.RunDir)
 	}
 	if reexec {
-		err = s.replace(f)
+		err = s.replace(l)
 	} else {
-		err = s.set.lock(f)
+		err = s.set.lock(l)
 	}
 	if err != nil {
-		_ = f.Close()
+		l.close()
 		return err
 	}
-	s.pid = f
+	s.pid = l
 	s.writePID(strconv.Itoa(os.Getpid()))
 	s.splits.load(s) // again: a predecessor may have written until now
 	return nil
@@ -51,26 +53,29 @@ func (s *Server) lockPID(reexec bool) error {
 // writePID overwrites the PID file in place, which works on a full file system as long as the
 // file keeps its block. So a daemon that ends leaves an empty line, not an empty file.
 func (s *Server) writePID(pid string) {
-	n, err := s.pid.WriteAt([]byte(pid+"\n"), 0)
+	n, err := s.pid.file.WriteAt([]byte(pid+"\n"), 0)
 	if err != nil {
 		n = 0
 	}
-	if err = errors.Join(err, s.pid.Truncate(int64(n))); err != nil && pid != "" {
+	if err = errors.Join(err, s.pid.file.Truncate(int64(n))); err != nil && pid != "" {
 		s.logf(replica.Warn, "drbd", "cannot write the PID file: %v", err)
 	}
 }
 
 // lock takes the lock of the PID file, or says who has it.
-func (set Settings) lock(f *os.File) error {
+func (set Settings) lock(l *pidLock) error {
 	for end := time.Now().Add(lockGrace); time.Now().Before(end); time.Sleep(lockPoll) {
-		if locked, err := tryLock(f); locked || err != nil {
+		if locked, err := l.try(false); locked || err != nil {
 			return err
 		}
+	}
+	if locked, err := l.try(true); locked || err != nil {
+		return err
 	}
 	if pid := set.Running(); pid != 0 {
 		return fmt.Errorf("drbdd runs already, with process number %d; drbdd --reexec replaces it", pid)
 	}
-	return fmt.Errorf("drbdd runs already in another PID namespace, or another program has locked %s; lslocks shows the process to end", f.Name())
+	return fmt.Errorf("drbdd runs already in another PID namespace, or another program has locked %s; lslocks shows the process to end", set.pidFile())
 }
 
 // tryLock reports false without an error if another process has the lock.
@@ -98,20 +103,26 @@ func (set Settings) Running() int {
 
 // isDaemon reports whether a process is a drbdd that has locked the PID file. A zombie has no lock.
 func (set Settings) isDaemon(pid int) bool {
+	name, _ := os.ReadFile(filepath.Join("/proc", strconv.Itoa(pid), "comm"))
+	return strings.Contains(string(name), "drbdd") && set.holdsLock(pid, func(locker int) bool { return locker == pid })
+}
+
+// holdsLock reports whether a process of root, or of the PID file's owner, has the file open with an exclusive lock.
+// took judges the PID of the process that took the lock.
+func (set Settings) holdsLock(pid int, took func(locker int) bool) bool {
 	dir := filepath.Join("/proc", strconv.Itoa(pid))
-	name, _ := os.ReadFile(dir + "/comm")
-	if !strings.Contains(string(name), "drbdd") {
-		return false
-	}
 	file, err := os.Stat(set.pidFile())
 	if err != nil {
+		return false
+	}
+	if uid := proc.User(pid); uid != 0 && uid != lockfile.Owner(file) {
 		return false
 	}
 	fds, _ := os.ReadDir(dir + "/fdinfo")
 	for _, fd := range fds {
 		// The lock is looked at first, because stat can hang on the other files of a daemon.
 		info, _ := os.ReadFile(dir + "/fdinfo/" + fd.Name())
-		if locker(string(info)) != pid {
+		if !strings.Contains(string(info), " WRITE ") || !took(locker(string(info))) {
 			continue
 		}
 		if open, err := os.Stat(dir + "/fd/" + fd.Name()); err == nil && os.SameFile(open, file) {

@@ -25,13 +25,13 @@ const (
 	exitGrace = 5 * time.Second
 )
 
-// replace ends the running daemon and takes the lock of the PID file f. Whatever can be
+// replace ends the running daemon and takes the lock of the PID file. Whatever can be
 // refused is refused before the signal; after it, this process does not give up while there is no daemon.
-func (s *Server) replace(f *os.File) error {
+func (s *Server) replace(l *pidLock) error {
 	pid := s.set.Running()
 	if pid == 0 {
 		s.logf(replica.Info, "drbd", "--reexec found no running drbdd to replace")
-		return s.set.lock(f)
+		return s.set.lock(l)
 	}
 	// The handle is a pidfd (Linux 5.3 and later). The process is examined again once the handle is
 	// open, so the signal cannot reach another process that has got the same PID.
@@ -41,7 +41,7 @@ func (s *Server) replace(f *os.File) error {
 	}
 	defer func() { _ = old.Release() }()
 	if !s.set.isDaemon(pid) {
-		return s.set.lock(f)
+		return s.set.lock(l)
 	}
 	s.inherited = openStateMemory(pid)
 	if err = s.set.canFollow(pid, s.inherited); err == nil {
@@ -53,7 +53,7 @@ func (s *Server) replace(f *os.File) error {
 		return err
 	}
 	s.logf(replica.Info, "drbd", "--reexec: waiting for the running drbdd (process %d) to end", pid)
-	if err := s.awaitLock(f, pid); err != nil {
+	if err := s.awaitLock(l, pid); err != nil {
 		s.logf(replica.Error, "drbd", "%v", err)
 		return err
 	}
@@ -62,18 +62,20 @@ func (s *Server) replace(f *os.File) error {
 }
 
 // awaitLock waits for the lock as long as it takes, unless another new daemon gets it first.
-func (s *Server) awaitLock(f *os.File, old int) error {
+func (s *Server) awaitLock(l *pidLock, old int) error {
 	began, remind := time.Now(), firstReminder
-	for ; ; time.Sleep(lockPoll) {
-		if locked, err := tryLock(f); locked || err != nil {
+	for lastSeen := began; ; time.Sleep(lockPoll) {
+		if locked, err := l.try(time.Since(lastSeen) > lockGrace); locked || err != nil {
 			return err
 		}
 		holder := fmt.Sprintf("the running drbdd (process %d) to end; kill -9 %[1]d ends it at once, at the price of a resync", old)
-		if !s.set.isDaemon(old) {
+		if s.set.isDaemon(old) {
+			lastSeen = time.Now()
+		} else {
 			if other := s.set.Running(); other != 0 {
 				return fmt.Errorf("drbdd runs already: PID %d has replaced PID %d first", other, old)
 			}
-			holder = "the lock on " + f.Name() + "; lslocks shows which process has it"
+			holder = "the lock on " + s.set.pidFile() + "; lslocks shows which process has it"
 		}
 		if time.Since(began) >= remind {
 			s.logf(replica.Warn, "drbd", "--reexec: after %v still waiting for %s", remind, holder)

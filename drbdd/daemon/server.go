@@ -54,7 +54,7 @@ type Server struct {
 	emergency *emergency.Actor
 	noRing    sync.Once     // told that there is no io_uring
 	noUblk    sync.Once     // told why ublk is of no use
-	pid       *os.File      // locked
+	pid       *pidLock      // locked
 	poke      chan struct{} // something changed
 }
 

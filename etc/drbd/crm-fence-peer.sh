@@ -9,7 +9,7 @@
 
 prog=${0##*/}
 facility=local5 prefix=drbd-fence-by-handler role=Master attribute='#uname' timeout=90 dc_timeout=20 hiccup=0
-lock_dir=/var/lock/drbd lock_file='' lock_wait=120 lock_needed='' quiet='' owner_only='' forced='' master=''
+lock_dir=/run/drbd/lock lock_file='' lock_wait=120 lock_needed='' quiet='' owner_only='' forced='' master=''
 
 say() { timeout 2 logger -t "${prog}[$$]" -p "$facility.info" -- "$1" 2>/dev/null || echo "$1" >&2; }
 die() {
@@ -63,12 +63,12 @@ done
 export DRBD_RESOURCE
 command -v cibadmin >/dev/null || die "there is no Pacemaker here: cibadmin is not installed. Nobody was fenced"
 
-# One of a resource at a time.
+# One of a resource at a time. The lock file is private, because any user who can open it can delay fencing.
 case ${lock_file:=fence.$(echo "$DRBD_RESOURCE" | tr / _)} in
 NONE | /*) ;;
 *) lock_file=$lock_dir/$lock_file ;;
 esac
-lock() { mkdir -p "${lock_file%/*}" && true >>"$lock_file" && exec 9>>"$lock_file" && flock -w "$lock_wait" 9; }
+lock() { mkdir -p "${lock_file%/*}" && (umask 077 && true >>"$lock_file") && exec 9>>"$lock_file" && flock -w "$lock_wait" 9; }
 [ "$lock_file" = NONE ] || lock 2>/dev/null || [ -z "$lock_needed" ] || die "$lock_file is locked: nobody is fenced"
 
 # disks has a line OURS/PEER for each volume; all tells whether each is like that.

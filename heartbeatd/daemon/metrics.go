@@ -6,6 +6,7 @@ import (
 	"example.org/classicha.git/heartbeatd/metrics"
 	"example.org/classicha.git/heartbeatd/tools"
 	"example.org/classicha.git/internal/hlog"
+	"example.org/classicha.git/internal/metrics/httppage"
 	"example.org/classicha.git/internal/metrics/page"
 )
 
@@ -15,7 +16,7 @@ func (d *Daemon) serveMetrics() {
 	if address == "" {
 		return
 	}
-	p := page.Page{Address: address,
+	p := page.Page{Address: address, Server: httppage.Serve,
 		Text: func(ctx context.Context) string {
 			v, err := d.freshView(ctx)
 			if err != nil {

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"maps"
 	"os"
-	"path/filepath"
 	"slices"
 	"time"
 
@@ -16,6 +15,7 @@ import (
 	"example.org/classicha.git/heartbeatd/daemon/state"
 	"example.org/classicha.git/heartbeatd/fence"
 	"example.org/classicha.git/heartbeatd/resource"
+	"example.org/classicha.git/internal/lockfile"
 	"example.org/classicha.git/internal/writer"
 )
 
@@ -83,9 +83,9 @@ func parse(b []byte) (proofs map[string]proof) {
 // change edits what is known of devices, here and in the file, which hb_check may write at the same time.
 func (f *Fencer) change(edit func(proofs map[string]proof)) {
 	if f.file != "" {
-		if dir, err := os.Open(filepath.Dir(f.file)); err == nil {
-			defer func() { _ = dir.Close() }()
-			_ = unix.Flock(int(dir.Fd()), unix.LOCK_EX)
+		if lock, err := lockfile.Open(f.file + ".lock"); err == nil {
+			defer func() { _ = lock.Close() }()
+			_ = unix.Flock(int(lock.Fd()), unix.LOCK_EX)
 		}
 		f.Reread()
 	}

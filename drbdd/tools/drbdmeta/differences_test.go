@@ -179,7 +179,7 @@ func TestConvert07(t *testing.T) {
 	copy(log[504:], be32(0xffffffff^12))        // 61 times all ones and one 12
 	m.put(old+4096, log)
 	e := DefaultEnv()
-	e.LockDir, e.StateDir = t.TempDir(), t.TempDir()
+	e.LockDir, e.StateDir, e.privateLockDir = t.TempDir(), t.TempDir(), t.TempDir()
 	run := func(args ...string) (string, string) {
 		var o, er bytes.Buffer
 		if code := e.Main(append([]string{"--force", "-", "v08", m.path, "internal"}, args...), os.Stdin, &o, &er); code != 0 {

@@ -25,12 +25,14 @@ type Env struct {
 	Now      func() time.Time
 	Resource string // whom drbdadm calls us for; empty: somebody else does
 	Hostname func() (string, error)
+
+	privateLockDir string // in which only root can create files
 }
 
 // DefaultEnv is the machine that we run on.
 func DefaultEnv() Env {
 	return Env{
-		LockDir: "/var/lock", StateDir: "/var/lib/drbd",
+		LockDir: "/var/lock", StateDir: "/var/lib/drbd", privateLockDir: "/run/drbd",
 		DState: dstate, PVSize: pvSize, Now: time.Now, Hostname: os.Hostname, Resource: os.Getenv("DRBD_RESOURCE"),
 	}
 }

@@ -51,7 +51,7 @@ type tool struct {
 	arg      string    // of the command
 	hasArg   bool
 
-	lock  io.Closer
+	locks []io.Closer
 	dev   *device
 	store *mdio.Store // valid metadata at its place
 	nine  *mdio.Nine  // the same, if the format is v09
@@ -276,8 +276,8 @@ func (t *tool) close() {
 	if t.dev != nil {
 		t.dev.Close()
 	}
-	if t.lock != nil {
-		t.lock.Close()
+	for _, lock := range t.locks {
+		_ = lock.Close()
 	}
 }
 

@@ -16,6 +16,7 @@ import (
 	"golang.org/x/term"
 
 	"example.org/classicha.git/drbdd/verbatim"
+	"example.org/classicha.git/internal/lockfile"
 )
 
 // maxMinor is the largest minor number that Linux has.
@@ -46,17 +47,36 @@ const (
 	lockPoll = 20 * time.Millisecond
 )
 
+// takeLock locks the minor. Every user can create files in the usual lock directory, so a lock file there that is not
+// ours is ignored. The lock in the private directory keeps our own commands apart in that case too.
 func (t *tool) takeLock() int {
-	path := filepath.Join(t.env.LockDir, fmt.Sprintf("drbd-147-%d", t.minor))
-	f, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o600)
-	if err != nil {
+	name := fmt.Sprintf("drbd-147-%d", t.minor)
+	if dir := t.env.privateLockDir; dir != "" && os.MkdirAll(dir, 0o755) == nil {
+		// Only root can use this directory, and a full /run must not stop a command.
+		if f, err := lockfile.Open(filepath.Join(dir, name+".lock")); err == nil {
+			if code := t.awaitLock(f); code != 0 {
+				return code
+			}
+		}
+	}
+	path := filepath.Join(t.env.LockDir, name)
+	f, err := lockfile.Open(path)
+	switch {
+	case errors.Is(err, lockfile.ErrForeign):
+		return 0
+	case err != nil:
 		return t.fail(20, fmt.Sprintf("open(%s): %s", path, strerror(err)))
 	}
+	return t.awaitLock(f)
+}
+
+func (t *tool) awaitLock(f *os.File) int {
+	path := f.Name()
 	for until := time.Now().Add(lockWait); ; time.Sleep(lockPoll) {
 		lk := unix.Flock_t{Type: unix.F_WRLCK}
 		err := unix.FcntlFlock(f.Fd(), unix.F_SETLK, &lk)
 		if err == nil {
-			t.lock = f
+			t.locks = append(t.locks, f)
 			return 0
 		}
 		if errors.Is(err, unix.EACCES) || errors.Is(err, unix.EAGAIN) || errors.Is(err, unix.EINTR) {

@@ -17,7 +17,7 @@ import (
 // env is an environment in a directory of the test's own, where no disk is attached.
 func env(t testing.TB) Env {
 	e := DefaultEnv()
-	e.LockDir, e.StateDir = t.TempDir(), t.TempDir()
+	e.LockDir, e.StateDir, e.privateLockDir = t.TempDir(), t.TempDir(), t.TempDir()
 	e.DState = func(int) ([]byte, int, error) { return nil, 10, nil }
 	e.PVSize = func([]string) (string, string) { return "", "no LVM in tests\n" }
 	e.Now = func() time.Time { return time.Unix(1e9, 0).UTC() }

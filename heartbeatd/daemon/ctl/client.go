@@ -108,6 +108,9 @@ func (c *Client) send(verb string, args []string) error {
 		return fmt.Errorf("request is longer than %d bytes", maxRequest)
 	}
 	_, err := c.c.Write([]byte(line))
+	if errors.Is(err, syscall.EPIPE) {
+		return nil // the server has refused the connection, and its reason is waiting to be read
+	}
 	return err
 }
 

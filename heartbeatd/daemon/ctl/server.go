@@ -19,7 +19,6 @@ import (
 // Bounds of what clients can make the server hold or wait for.
 const (
 	maxRequest = 4096             // bytes of a request line with its newline
-	maxClients = 64               // connections
 	idleLimit  = 30 * time.Second // between two requests
 	callLimit  = 10 * time.Second // for a handler
 	writeLimit = 10 * time.Second // for a reply
@@ -50,7 +49,8 @@ type Server struct {
 	hub  *hub
 
 	mu    sync.Mutex
-	conns map[*net.UnixConn]bool
+	conns map[*net.UnixConn]slot
+	slots slots
 }
 
 // ErrInUse means that another server answers on the socket.
@@ -71,7 +71,7 @@ func Listen(o Options) (*Server, error) {
 			return nil, err
 		}
 	}
-	s := &Server{o: o, ln: ln, hub: newHub(), conns: make(map[*net.UnixConn]bool)}
+	s := &Server{o: o, ln: ln, hub: newHub(), conns: make(map[*net.UnixConn]slot)}
 	s.ctx, s.stop = context.WithCancel(context.Background())
 	s.wg.Go(func() { unixsock.Accept(s.ctx, ln, s.take, func(error) {}) })
 	s.wg.Go(s.publish)
@@ -99,21 +99,25 @@ func (s *Server) take(c *net.UnixConn) {
 	switch {
 	case s.ctx.Err() != nil:
 		_ = c.Close()
-	case !s.admit(c):
-		_ = s.reply(c, nil, errors.New("too many connections"))
+	case !s.admit(c, slot{uid: peerOf(c).UID}):
+		_ = s.reply(c, nil, errTooMany)
 		_ = c.Close()
 	default:
 		s.wg.Go(func() { s.serve(c) })
 	}
 }
 
-func (s *Server) admit(c *net.UnixConn) bool {
+// admit gives a connection a slot, in place of the one that it had.
+func (s *Server) admit(c *net.UnixConn, at slot) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if len(s.conns) >= maxClients {
+	if !s.slots.take(at) {
 		return false
 	}
-	s.conns[c] = true
+	if old, ok := s.conns[c]; ok {
+		s.slots.add(old, -1)
+	}
+	s.conns[c] = at
 	return true
 }
 
@@ -121,6 +125,7 @@ func (s *Server) serve(c *net.UnixConn) {
 	defer func() {
 		c.Close()
 		s.mu.Lock()
+		s.slots.add(s.conns[c], -1)
 		delete(s.conns, c)
 		s.mu.Unlock()
 	}()
@@ -140,6 +145,10 @@ func (s *Server) serve(c *net.UnixConn) {
 			continue
 		}
 		if words[0] == "watch" {
+			if peer.UID == 0 && !s.admit(c, slot{watcher: true}) {
+				_ = s.reply(c, nil, errTooMany)
+				return
+			}
 			s.watch(c, words[1:])
 			return
 		}

@@ -3,7 +3,6 @@ package state
 import (
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -11,6 +10,7 @@ import (
 	"syscall"
 	"time"
 
+	"example.org/classicha.git/internal/lockfile"
 	"example.org/classicha.git/internal/proc"
 )
 
@@ -32,10 +32,16 @@ const pidWidth = 10
 // daemon exits with code 4.
 var ErrNotWritable = errors.New("pid file not writable")
 
-// PIDFile is our pid file, locked as long as we run: two daemons that start at
-// the same moment cannot both win. The lock ends with the process and with an
-// exec of itself; the file stays, as the original's does.
-type PIDFile struct{ f *os.File }
+// PIDFile is the lock that belongs to our pid file, held as long as we run: two daemons that start at the same moment
+// cannot both win. The lock ends with the process and with an exec of itself; the pid file stays, as the original's does.
+//
+// The lock is on a private file beside the pid file, because every user can read the pid file and so could lock it.
+// Heartbeat 3.0.6 and earlier releases do not take this lock. They are recognised by the PID in the file, and recognise
+// us in the same way.
+type PIDFile struct{ lock *os.File }
+
+// lockSuffix makes the name of the lock file from that of the pid file.
+const lockSuffix = ".lock"
 
 // CheckPID reads the pid file. pid is the number in it, 0 with NoPIDFile.
 func CheckPID(path string) (pid int, s PIDState) {
@@ -47,7 +53,7 @@ func CheckPID(path string) (pid int, s PIDState) {
 	if err != nil || pid <= 0 {
 		return 0, NoPIDFile
 	}
-	if !isDaemon(pid) {
+	if !isDaemon(pid) || !mayHaveWritten(pid, path) {
 		return pid, StalePID
 	}
 	return pid, Running
@@ -56,53 +62,70 @@ func CheckPID(path string) (pid int, s PIDState) {
 // AcquirePID makes the pid file ours. If another daemon runs, ours or the
 // original, p is nil and other is its pid. An error wraps ErrNotWritable.
 func AcquirePID(path string, pid int) (p *PIDFile, other int, err error) {
-	f, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE|syscall.O_NOFOLLOW|syscall.O_NONBLOCK, 0o644)
+	lock, err := lockfile.Open(path + lockSuffix)
 	if err != nil {
+		// After an upgrade in place the lock file is new, and /run may have no room for it. The pid file still names us.
+		if own, _ := CheckPID(path); own == pid {
+			return &PIDFile{}, 0, nil
+		}
 		return nil, 0, fmt.Errorf("%w: %w", ErrNotWritable, err)
 	}
 	defer func() {
 		if p == nil {
-			f.Close()
+			_ = lock.Close()
 		}
 	}()
 	for range 40 {
-		err = syscall.Flock(int(f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB)
+		err = syscall.Flock(int(lock.Fd()), syscall.LOCK_EX|syscall.LOCK_NB)
+		var s PIDState
+		// Our own number: we executed ourselves again (quick restart).
+		if other, s = CheckPID(path); s == Running && other != pid {
+			return nil, other, nil
+		}
 		if !errors.Is(err, syscall.EWOULDBLOCK) {
 			break
-		}
-		var s PIDState
-		if other, s = CheckPID(path); s == Running {
-			return nil, other, nil
 		}
 		// A process that was killed holds its lock for a moment longer than it can be seen.
 		time.Sleep(50 * time.Millisecond)
 	}
-	if errors.Is(err, syscall.EWOULDBLOCK) {
+	switch {
+	case errors.Is(err, syscall.EWOULDBLOCK):
 		return nil, other, nil
-	}
-	if err != nil {
-		return nil, 0, fmt.Errorf("%w: lock %s: %w", ErrNotWritable, path, err)
-	}
-	b, err := io.ReadAll(io.LimitReader(f, 64))
-	if err != nil {
-		return nil, 0, fmt.Errorf("%w: %w", ErrNotWritable, err)
-	}
-	// Our own number: we executed ourselves again (quick restart).
-	if old, err := strconv.Atoi(strings.TrimSpace(string(b))); err == nil && old > 0 && old != pid && isDaemon(old) {
-		return nil, old, nil
-	}
-	if err := f.Truncate(0); err == nil {
-		_, err = f.WriteAt(fmt.Appendf(nil, "%*d\n", pidWidth, pid), 0)
-		if err == nil {
-			return &PIDFile{f}, 0, nil
+	case err != nil:
+		return nil, 0, fmt.Errorf("%w: lock %s: %w", ErrNotWritable, lock.Name(), err)
+	case other != pid:
+		if err := writePID(path, pid); err != nil {
+			return nil, 0, fmt.Errorf("%w: %w", ErrNotWritable, err)
 		}
-		return nil, 0, fmt.Errorf("%w: %w", ErrNotWritable, err)
 	}
-	return nil, 0, fmt.Errorf("%w: truncate %s failed", ErrNotWritable, path)
+	return &PIDFile{lock}, 0, nil
+}
+
+// writePID overwrites the file in place, which also works on a full file system.
+func writePID(path string, pid int) error {
+	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|syscall.O_NOFOLLOW|syscall.O_NONBLOCK, 0o644)
+	if err != nil {
+		return err
+	}
+	n, err := fmt.Fprintf(f, "%*d\n", pidWidth, pid)
+	return errors.Join(err, f.Truncate(int64(n)), f.Close())
 }
 
 // Close gives the lock up; the file stays.
-func (p *PIDFile) Close() error { return p.f.Close() }
+func (p *PIDFile) Close() error {
+	if p.lock == nil {
+		return nil
+	}
+	return p.lock.Close()
+}
+
+// mayHaveWritten reports whether a process runs as root or as the owner of the pid file. Any user can call a process
+// heartbeat, and wait until it gets the PID of a stale file.
+func mayHaveWritten(pid int, path string) bool {
+	uid := proc.User(pid)
+	info, err := os.Stat(path)
+	return uid == 0 || err == nil && lockfile.Owner(info) == uid
+}
 
 // isDaemon tells whether pid is a running heartbeat: ours or the original's.
 // The number of a dead daemon may have gone to any program, also to one of our

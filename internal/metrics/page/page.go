@@ -1,4 +1,7 @@
 // Package page serves a text for Prometheus at one address, to whoever can reach it and only for reading.
+//
+// It has a minimal HTTP server of its own, because drbdd locks all of its memory and net/http would add megabytes to it.
+// Package httppage replaces that server with net/http.
 package page
 
 import (
@@ -15,14 +18,18 @@ import (
 	"example.org/classicha.git/internal/pace"
 )
 
-// Path is where the text is served.
-const Path = "/metrics"
+const (
+	// Path is where the text is served, and ContentType is its format.
+	Path        = "/metrics"
+	ContentType = "text/plain; version=0.0.4; charset=utf-8"
+	// MaxRequest bounds the bytes of a request.
+	MaxRequest = 8 << 10
+	// Timeout bounds the time for reading a request, and for writing its answer.
+	Timeout = 10 * time.Second
+)
 
 const (
-	maxRequest = 8 << 10
-	maxReaders = 4                // at a time; others wait for their turn
-	readLimit  = 10 * time.Second // for one of them, from connecting to the last byte
-	fresh      = time.Second      // so long one text is good for all readers
+	fresh      = time.Second // so long one text is good for all readers
 	listenWait = 10 * time.Second
 )
 
@@ -31,9 +38,11 @@ type Page struct {
 	Address string                       // HOST:PORT; without a host all addresses of the machine
 	Text    func(context.Context) string // may be called at any time, once at a time
 	Log     func(warn bool, text string)
+	// Server answers the connections of l until l fails or ctx ends. nil is the server of this package.
+	Server func(ctx context.Context, l net.Listener, p *Page) error
 
 	mu   sync.Mutex
-	text string
+	text []byte
 	made time.Time
 }
 
@@ -48,7 +57,7 @@ func (p *Page) Serve(ctx context.Context) {
 				p.Log(false, fmt.Sprintf("metrics are served at %s", p.Address))
 				told = false
 			}
-			err = p.accept(ctx, l)
+			err = p.serve(ctx, &fairListener{Listener: l})
 		}
 		if ctx.Err() == nil && !told {
 			told = true
@@ -66,27 +75,22 @@ func reason(err error) string {
 	return strings.TrimPrefix(err.Error(), "bind: ")
 }
 
-func (p *Page) accept(ctx context.Context, l net.Listener) error {
+func (p *Page) serve(ctx context.Context, l net.Listener) error {
+	defer context.AfterFunc(ctx, func() { _ = l.Close() })()
+	defer func() { _ = l.Close() }()
+	if p.Server != nil {
+		return p.Server(ctx, l, p)
+	}
 	var readers sync.WaitGroup
 	defer readers.Wait()
-	stop := context.AfterFunc(ctx, func() { _ = l.Close() })
-	defer stop()
-	defer func() { _ = l.Close() }()
-	turns := make(chan struct{}, maxReaders)
 	for {
-		select {
-		case turns <- struct{}{}:
-		case <-ctx.Done():
-			return ctx.Err()
-		}
 		c, err := l.Accept()
 		if err != nil {
 			return err
 		}
 		readers.Go(func() {
-			defer func() { <-turns }()
 			defer func() { _ = c.Close() }()
-			_ = c.SetDeadline(time.Now().Add(readLimit))
+			_ = c.SetDeadline(time.Now().Add(Timeout))
 			defer context.AfterFunc(ctx, func() { _ = c.SetDeadline(time.Unix(1, 0)) })()
 			p.answer(ctx, c)
 		})
@@ -97,6 +101,7 @@ func (p *Page) accept(ctx context.Context, l net.Listener) error {
 func (p *Page) answer(ctx context.Context, c io.ReadWriter) {
 	method, path, err := request(c)
 	status, body := "200 OK", ""
+	var text []byte // shared by all readers
 	switch {
 	case errors.Is(err, errTooLong):
 		status, body = "431 Request Header Fields Too Large", "the request is too long\n"
@@ -109,13 +114,15 @@ func (p *Page) answer(ctx context.Context, c io.ReadWriter) {
 	case path != Path:
 		status, body = "404 Not Found", "the metrics are at "+Path+"\n"
 	default:
-		body = p.now(ctx)
+		text = p.Current(ctx)
 	}
-	head := fmt.Sprintf("HTTP/1.1 %s\r\nContent-Type: text/plain; version=0.0.4; charset=utf-8\r\nContent-Length: %d\r\nConnection: close\r\n\r\n", status, len(body))
-	if method == "HEAD" {
-		body = ""
+	if body != "" {
+		text = []byte(body)
 	}
-	_, _ = io.WriteString(c, head+body)
+	_, err = fmt.Fprintf(c, "HTTP/1.1 %s\r\nContent-Type: %s\r\nContent-Length: %d\r\nConnection: close\r\n\r\n", status, ContentType, len(text))
+	if err == nil && method != "HEAD" {
+		_, _ = c.Write(text)
+	}
 }
 
 var (
@@ -125,10 +132,10 @@ var (
 
 // request reads the first line, and all others up to the empty one, so that the connection can be closed without a reset.
 func request(r io.Reader) (method, path string, err error) {
-	b := bufio.NewReaderSize(r, maxRequest)
+	b := bufio.NewReaderSize(r, MaxRequest)
 	for n := 0; ; {
 		line, err := b.ReadSlice('\n')
-		if n += len(line); errors.Is(err, bufio.ErrBufferFull) || n > maxRequest {
+		if n += len(line); errors.Is(err, bufio.ErrBufferFull) || n > MaxRequest {
 			return method, path, errTooLong
 		}
 		if err != nil {
@@ -150,12 +157,12 @@ func request(r io.Reader) (method, path string, err error) {
 	}
 }
 
-// now is the text of this moment, or nearly so: however many ask, who makes it is asked once a second.
-func (p *Page) now(ctx context.Context) string {
+// Current returns the text, which the caller must not change. It is made at most once a second, however many clients ask.
+func (p *Page) Current(ctx context.Context) []byte {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.made.IsZero() || time.Since(p.made) > fresh {
-		p.text = p.Text(ctx)
+		p.text = []byte(p.Text(ctx))
 		p.made = time.Now()
 	}
 	return p.text

@@ -4,10 +4,9 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"net"
-	"net/http"
+	"net/netip"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -47,8 +46,8 @@ func TestAnswers(t *testing.T) {
 		{"GET /metrics/../../etc/ha.d/authkeys HTTP/1.1\r\n\r\n", "404", "the metrics are at /metrics\n"},
 		{"POST /metrics HTTP/1.1\r\nContent-Length: 1\r\n\r\nx", "405", "this page can only be read\n"},
 		{"\x16\x03\x01 hello\n", "400", "this is no request of HTTP\n"},
-		{"GET /metrics HTTP/1.1\r\nCookie: " + strings.Repeat("x", maxRequest) + "\r\n\r\n", "431", "the request is too long\n"},
-		{"GET /metrics HTTP/1.1\r\n" + strings.Repeat("A: b\r\n", maxRequest/6), "431", "the request is too long\n"},
+		{"GET /metrics HTTP/1.1\r\nCookie: " + strings.Repeat("x", MaxRequest) + "\r\n\r\n", "431", "the request is too long\n"},
+		{"GET /metrics HTTP/1.1\r\n" + strings.Repeat("A: b\r\n", MaxRequest/6), "431", "the request is too long\n"},
 	} {
 		head, body, _ := strings.Cut(exchange(t, p, c.sent), "\r\n\r\n")
 		if !strings.HasPrefix(head, "HTTP/1.1 "+c.status+" ") || body != c.body {
@@ -71,43 +70,17 @@ func running(t *testing.T, p *Page) {
 	t.Cleanup(func() { cancel(); wg.Wait() })
 }
 
-// free is an address of loopback at which nobody listens.
-func free(t *testing.T) string {
-	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() { _ = l.Close() }()
-	return l.Addr().String()
-}
-
-// TestSlowReaders: those who say nothing, and those who do not read, do not keep the others from it.
-func TestSlowReaders(t *testing.T) {
-	big := strings.Repeat("# a line of no meaning\n", 1<<19) // more than a socket holds
-	p := &Page{Address: free(t), Text: func(context.Context) string { return big }, Log: func(_ bool, s string) { t.Log(s) }}
-	running(t, p)
-	for i := range maxReaders - 1 {
-		var c net.Conn
-		for begin := time.Now(); c == nil; {
-			var err error
-			if c, err = net.Dial("tcp", p.Address); err != nil && time.Since(begin) > 20*time.Second {
-				t.Fatal(err)
-			}
-		}
-		defer func() { _ = c.Close() }()
-		if i%2 == 0 {
-			_, _ = fmt.Fprint(c, "GET /metrics HTTP/1.1\r\n\r\n")
+func TestBusiestHostLosesItsOldestConnection(t *testing.T) {
+	var l fairListener
+	scraper, scanner := netip.MustParseAddr("192.0.2.1"), netip.MustParseAddr("192.0.2.2")
+	l.add(&fairConn{host: scraper})
+	for range maxConns - 1 {
+		if l.add(&fairConn{host: scanner}) != nil {
+			t.Fatal("a connection is closed below the limit")
 		}
 	}
-	client := http.Client{Timeout: 30 * time.Second, Transport: &http.Transport{DisableKeepAlives: true}}
-	r, err := client.Get("http://" + p.Address + Path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() { _ = r.Body.Close() }()
-	if got, err := io.ReadAll(r.Body); err != nil || string(got) != big {
-		t.Errorf("%d bytes of %d came, %v", len(got), len(big), err)
+	if victim := l.add(&fairConn{host: scraper}); victim != l.conns[1] {
+		t.Errorf("%+v is closed, want the scanner's first connection", victim)
 	}
 }
 

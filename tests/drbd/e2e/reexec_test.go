@@ -142,3 +142,18 @@ func TestInitScriptSignalsNoStranger(t *testing.T) {
 	n.Do("/etc/init.d/drbd", "stop")
 	r.Wait(soon, "stop ends the daemon", func() bool { return !lives(n, own) })
 }
+
+// Every user can read the PID file, and so can lock it.
+func TestAnotherUsersLockDoesNotBlockTheStart(t *testing.T) {
+	r, n := idle(t)
+	n.Do("sh", "-c", "mkdir -p /run/drbdd; echo 1 >"+pidFile+"; chmod 755 /run/drbdd; chmod 644 "+pidFile)
+	for _, how := range []string{"--shared", "--exclusive"} {
+		spawn(n, "setpriv --reuid=65534 --regid=65534 --clear-groups flock "+how+" "+pidFile+" sleep 600")
+		r.Wait(soon, "the file is locked", func() bool { return n.Run("flock", "-n", pidFile, "true").Code != 0 })
+		pid := spawn(n, n.DaemonCommand())
+		awaitDaemon(r, n, pid)
+		n.Fails(1, []string{"runs already, with process number " + pid}, "sh", "-c", "timeout 20 "+n.DaemonCommand())
+		n.Do("kill", pid)
+		r.Wait(soon, "the daemon ends", func() bool { return !lives(n, pid) })
+	}
+}

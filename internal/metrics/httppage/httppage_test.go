@@ -1,0 +1,91 @@
+package httppage
+
+import (
+	"context"
+	"io"
+	"net"
+	"net/http"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"example.org/classicha.git/internal/metrics/page"
+)
+
+// serve runs a page until the test ends, and returns when it accepts connections.
+func serve(t *testing.T, p *page.Page) {
+	t.Helper()
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	p.Address, p.Log = l.Addr().String(), func(_ bool, s string) { t.Log(s) }
+	_ = l.Close()
+	var wg sync.WaitGroup
+	wg.Go(func() { p.Serve(t.Context()) })
+	t.Cleanup(wg.Wait)
+	for end := time.Now().Add(30 * time.Second); time.Now().Before(end); time.Sleep(10 * time.Millisecond) {
+		if c, err := net.Dial("tcp", p.Address); err == nil {
+			_ = c.Close()
+			return
+		}
+	}
+	t.Fatal("the page is not served")
+}
+
+func fetch(t *testing.T, method, url string) (status int, body string) {
+	t.Helper()
+	req, err := http.NewRequestWithContext(t.Context(), method, url, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	r, err := (&http.Client{Timeout: time.Minute, Transport: &http.Transport{DisableKeepAlives: true}}).Do(req)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = r.Body.Close() }()
+	b, err := io.ReadAll(r.Body)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return r.StatusCode, string(b)
+}
+
+// If clients had to wait for a turn, these would hold the scraper up for many minutes.
+func TestIdleAndSlowClientsDoNotStarveAScraper(t *testing.T) {
+	big := strings.Repeat("# a line of no meaning\n", 1<<19) // more than a socket holds
+	for name, p := range map[string]*page.Page{"net/http": {Server: Serve}, "minimal": {}} {
+		t.Run(name, func(t *testing.T) {
+			p.Text = func(context.Context) string { return big }
+			serve(t, p)
+			for i := range 300 {
+				c, err := net.Dial("tcp", p.Address)
+				if err != nil {
+					t.Fatal(err)
+				}
+				defer func() { _ = c.Close() }()
+				switch {
+				case i%20 == 0:
+					_, _ = io.WriteString(c, "GET /metrics HTTP/1.0\r\n\r\n") // and never reads
+				case i%2 == 0:
+					_, _ = io.WriteString(c, "GET /met")
+				}
+			}
+			if status, body := fetch(t, "GET", "http://"+p.Address+page.Path); status != http.StatusOK || body != big {
+				t.Errorf("status %d with %d of %d bytes", status, len(body), len(big))
+			}
+		})
+	}
+}
+
+func TestOnlyTheMetricsCanBeRead(t *testing.T) {
+	p := &page.Page{Server: Serve, Text: func(context.Context) string { return "x_up 1\n" }}
+	serve(t, p)
+	for request, want := range map[string]int{"GET /metrics?x=y": 200, "HEAD /metrics": 200, "GET /": 404, "POST /metrics": 405} {
+		method, path, _ := strings.Cut(request, " ")
+		if status, _ := fetch(t, method, "http://"+p.Address+path); status != want {
+			t.Errorf("%s: status %d, want %d", request, status, want)
+		}
+	}
+}
