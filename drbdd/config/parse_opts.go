@@ -98,6 +98,8 @@ var namesBySection = func() map[Section][]string {
 // optionValue reads what stands behind an option's name and adds the option.
 func (p *parser) optionValue(t token, d *OptionDef, at Section, invert bool, into *[]Option) {
 	o := Option{Def: d, Name: d.Name, Pos: t.pos}
+	p.inSecret = d.Name == "shared-secret"
+	defer func() { p.inSecret = false }()
 	switch {
 	case invert:
 		o.Value = "no"

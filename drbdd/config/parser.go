@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"unicode/utf8"
+
+	"example.org/classicha.git/internal/redact"
 )
 
 // parser is one pass over a file and what it includes. It is a recursive
@@ -31,6 +33,7 @@ type parser struct {
 
 	uniq         map[string]Pos // see unique
 	inShow       bool           // the text is the output of drbdsetup show
+	inSecret     bool           // the value of shared-secret is being read: errors must not quote it
 	oldEra       bool           // words of 0.7 were seen
 	outdaterSaid bool           // see peerOutdater
 	handlerSaid  map[Pos]bool   // see checkHandlers
@@ -94,6 +97,9 @@ func (p *parser) statements(yield func(token) bool) {
 }
 
 func (p *parser) lexFailed(e *lexError) {
+	if p.inSecret {
+		e.raw = redact.Mark
+	}
 	p.fail(Finding{Level: Error, Pos: e.pos, Original: e.original(), Remedy: e.remedy, Exit: ExitInvalid, Stops: true})
 }
 
@@ -203,6 +209,9 @@ func (w wanted) original(t token) string {
 
 // syntax records that t is not what the original wants there.
 func (p *parser) syntax(w wanted, t token, remedy string) {
+	if p.inSecret && t.isString() {
+		t.text = redact.Mark
+	}
 	f := Finding{Level: Error, Pos: t.pos, Original: w.original(t), Exit: ExitInvalid, Stops: true}
 	if t.kind == tokEOF {
 		remedy = "the file ends too early: look for a missing } or ;"

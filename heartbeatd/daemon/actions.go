@@ -200,8 +200,9 @@ func (d *Daemon) snapshot() cluster.View {
 			v.Warn("link_not_open", m.Link(), fmt.Sprintf("%s %s is not open: %s", m.Kind(), m.Link(), s.LastError))
 		}
 	}
+	v = public(d.secrets, v) // before the verdict, which quotes and shortens its texts
 	d.verdicts.judge(&v)
-	return public(d.secrets, v)
+	return v
 }
 
 // statusLine is for systemctl status.

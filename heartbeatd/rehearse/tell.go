@@ -134,7 +134,11 @@ func (w *World) sumOf(g int) {
 // Lines is the story so far, in the order of time.
 func (w *World) Lines() []Line {
 	slices.SortStableFunc(w.lines, func(a, b Line) int { return cmp.Compare(a.At, b.At) })
-	return w.lines
+	lines := slices.Clone(w.lines)
+	for i := range lines {
+		lines[i].Text = w.s.Config.Secrets.Text(lines[i].Text)
+	}
+	return lines
 }
 
 // Verdict is the exit code of hb_sim.

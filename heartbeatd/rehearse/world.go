@@ -110,7 +110,7 @@ func (w *World) tell(m *machine, bad bool, format string, args ...any) {
 	if !w.telling {
 		return
 	}
-	l := Line{At: w.Now() - w.began, Text: w.s.Config.Secrets.Text(fmt.Sprintf(format, args...)), Bad: bad}
+	l := Line{At: w.Now() - w.began, Text: fmt.Sprintf(format, args...), Bad: bad}
 	if m != nil {
 		l.Node = m.name
 	}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"slices"
 	"strings"
 
 	"example.org/classicha.git/heartbeatd/fence"
@@ -191,6 +192,9 @@ func (r *Runner) fenceProgram(d fence.Device, op fenceOp, node string) (program,
 	return program{}, nothing, fmt.Errorf("the program %q is not installed (package cluster-glue): %s cannot be used", stonithProgram, d.Type)
 }
 
+// pluginsWithLogin are the compiled plugins that take a password or a community and name all of their parameters.
+var pluginsWithLogin = []string{"apcmaster", "apcmastersnmp", "baytech", "drac3", "ipmilan", "wti_mpc", "wti_nps"}
+
 // stonithArgs is the command line of cluster-glue's stonith, and what it reads from the environment:
 // there no list of processes shows a password. That way compiled plugins get only the parameters that
 // they name, which is all that a file has.
@@ -198,7 +202,7 @@ func stonithArgs(d fence.Device, op fenceOp, node string) (args, env []string) {
 	args = []string{"-t", d.Type}
 	switch {
 	case len(d.Params) == 0:
-	case d.FromFile || strings.HasPrefix(d.Type, "external/"):
+	case d.FromFile || strings.HasPrefix(d.Type, "external/") || slices.Contains(pluginsWithLogin, d.Type):
 		args, env = append(args, "-E"), settings(d)
 	default:
 		args = append(args, settings(d)...)

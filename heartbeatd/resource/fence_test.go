@@ -28,7 +28,7 @@ func TestStonithArgs(t *testing.T) {
 		op   fenceOp
 		want string
 	}{
-		{fence.Device{Type: "baytech", Params: params("ipaddr=10.0.0.3", "login=me", "password=a b")}, fenceReset, "-t|baytech|ipaddr=10.0.0.3|login=me|password=a b|-T|reset|node2"},
+		{fence.Device{Type: "baytech", Params: params("ipaddr=10.0.0.3", "login=me", "password=a b")}, fenceReset, "-t|baytech|-E|-T|reset|node2 ipaddr=10.0.0.3|login=me|password=a b"},
 		{fence.Device{Type: "external/ipmi", Params: params("hostname=node2", "passwd=secret")}, fenceReset, "-t|external/ipmi|-E|-T|reset|node2 hostname=node2|passwd=secret"},
 		{fence.Device{Type: "ssh", Params: params("hostlist=node2"), FromFile: true}, fenceList, "-t|ssh|-E|-l hostlist=node2"},
 		{fence.Device{Type: "null", Params: params("hostlist=node1")}, fenceStatus, "-t|null|hostlist=node1|-S"},

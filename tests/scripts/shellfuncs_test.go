@@ -233,3 +233,10 @@ func TestDebiansRcdUnderOurDaemon(t *testing.T) {
 		t.Errorf("called: %q", c)
 	}
 }
+
+func TestShellfuncsLogHasNoSecretsOrControlCharacters(t *testing.T) {
+	_, e, _ := sh(t, nil, `ha_log "$(printf 'a\nb\033c') -o user=u,Password=x api_key='x y' key=/etc/k http://u:x@host/ passno=2"`)
+	if want := " a b c -o user=u,Password=REDACTED api_key=REDACTED key=/etc/k http://u:REDACTED@host/ passno=2\n"; !strings.HasSuffix(e, want) {
+		t.Errorf("got %q, want it to end with %q", e, want)
+	}
+}

@@ -34,6 +34,8 @@ func TestMessages(t *testing.T) {
 	m.Status("node1 active\nholds local")
 	m.Status("node1 active\nholds local")
 	expect("STATUS=node1 active holds local")
+	m.Status("\x1b[2Jbad \xff")
+	expect("STATUS=bad \ufffd") // systemd drops a message that is not UTF-8
 	m.Extend(1500 * time.Millisecond)
 	expect("EXTEND_TIMEOUT_USEC=1500000")
 	now := time.Unix(1000, 0)

@@ -1,0 +1,41 @@
+package check
+
+import (
+	"fmt"
+	"regexp"
+
+	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/internal/redact"
+)
+
+// exposedSecrets points out the secrets that redaction cannot protect. The cluster works all the same, so these findings
+// are not warnings.
+func exposedSecrets(files config.Files, c *config.Config) (found config.Findings) {
+	add := func(pos config.Pos, text, remedy string) {
+		found = append(found, config.Finding{Level: config.Info, Stage: config.StageCheck, Pos: pos, Text: text, Remedy: remedy})
+	}
+	names := []string{config.HACfName, config.HaresourcesName, config.ExtName}
+	for i, f := range []config.File{files.HA, files.Haresources, files.Ext} {
+		if f.Mode&0o004 != 0 && config.HasSecrets(names[i], commentLine.ReplaceAllString(string(f.Data), "")) {
+			add(f.Pos(), "all users can read this file, and it seems to contain a secret", "chmod 600 "+f.Pos().File)
+		}
+	}
+	if c.Resources == nil {
+		return found
+	}
+	for _, g := range c.Resources.Groups {
+		for i, r := range g.Resources {
+			if redact.Word(r.Raw) == r.Raw {
+				continue
+			}
+			text := fmt.Sprintf("%s gets a secret as an argument, which all users can read while the script runs", r.Script)
+			if i == 0 {
+				text += "; as the key of its group it is also sent over the network"
+			}
+			add(r.Pos, text, "put the secret into a file of mode 600: see SECRETS in haresources(5)")
+		}
+	}
+	return found
+}
+
+var commentLine = regexp.MustCompile(`(?m)^[ \t]*#.*`)
