@@ -156,6 +156,9 @@ func (n *Node) watchWitness(p *peer) {
 			n.alert(a)
 		}
 	}
+	if n.mayBeClone() {
+		return
+	}
 	do, every := quorum.Look, b.every(n)
 	switch both := b.mind.Word == quorum.Both; {
 	case p.vote.deadAt.IsZero() && both && p.together() && p.vote.mind.Word == quorum.Both && b.holder == n.cfg.Node:

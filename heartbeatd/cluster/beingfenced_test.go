@@ -85,6 +85,17 @@ func TestNothingIsGivenToPeerBeingFenced(t *testing.T) {
 		k.refuse("RUN acquire")
 		k.expect("RUN release")
 	})
+	t.Run("reload", func(t *testing.T) {
+		k := fencingLivePeer(t)
+		k.take(k.n.Step(k.now, Reload{}))
+		if k.pass(5*time.Second, "active"); k.n.stopping {
+			t.Error("the daemon restarts and forgets the fencing")
+		}
+		k.fenceFails()
+		if k.pass(time.Second, "active"); !k.n.stopping {
+			t.Error("the reload does not follow the fencing")
+		}
+	})
 	t.Run("graceful stop with an agent that never ends", func(t *testing.T) {
 		k := fencingLivePeer(t)
 		k.take(k.n.Step(k.now, Stop{}))

@@ -3,8 +3,11 @@ package cluster
 import (
 	"net/netip"
 	"slices"
+	"strings"
 	"testing"
 	"time"
+
+	"example.org/classicha.git/heartbeatd/quorum"
 )
 
 // lan is a lossless network of machines, of which several may have one node name.
@@ -225,4 +228,38 @@ func TestCloneOfOlderReleaseIsReported(t *testing.T) {
 	if troubleOf(k.n.View(), "duplicate_node") == nil {
 		t.Error("two generations that both keep sending are not reported")
 	}
+}
+
+func TestWitnessIsNotAskedBeforeCloneCouldBeChallenged(t *testing.T) {
+	c := testConfig("node1", "node2")
+	c.Host, c.Quorum = "c", Quorum{Policy: quorum.Stop, Time: 20 * time.Second, Witness: "witness:694"}
+	n := New(c, 1, Saved{})
+	asks := func(at time.Duration) bool {
+		return slices.ContainsFunc(n.Step(t0.Add(at), Tick{}), func(a Action) bool { _, ok := a.(AskWitness); return ok })
+	}
+	if asks(0) || asks(c.Keepalive) {
+		t.Error("the witness learns the generation of a machine that may be a clone")
+	}
+	if !asks(2 * c.Keepalive) {
+		t.Error("the witness is never asked")
+	}
+}
+
+// FuzzCloneMessages sends signed challenges, answers and comparisons with arbitrary fields to a member.
+func FuzzCloneMessages(f *testing.F) {
+	f.Add("node1", "c", "8", "hbd7.1.node1.1", "c.8", roleMember)
+	f.Add("node2", "", "ffffffffffffffff", "", "a.7", roleWithdrawn)
+	f.Fuzz(func(t *testing.T, src, host, gen, ask, clone, role string) {
+		k := newTalk(t, FailbackOff)
+		k.n.cfg.Host, k.n.self.claimants.host, k.n.cfg.FindStrays = "a", "a", true
+		k.boot("local")
+		for _, typ := range []string{"status", typeHere, typeCompare, typeCompared, typeWho, typeHere} {
+			k.hear(typ, "src", src, "dest", "node1", "hg", gen, fieldHost, host, fieldAsk, ask, fieldClone, clone,
+				fieldRole, role, fieldAge, gen, fieldStrays, clone, fieldFencing, clone)
+			k.n.View()
+		}
+		if k.n.withdrawn != "" && !strings.Contains(clone, "a.7") {
+			t.Errorf("node1 has withdrawn for %q", clone)
+		}
+	})
 }

@@ -157,7 +157,7 @@ func (n *Node) beginReload() {
 }
 
 func (n *Node) tryReload() {
-	if !n.commUp || !n.jobs.idle() || !n.policy.idle() {
+	if !n.commUp || !n.jobs.idle() || !n.policy.idle() || n.fencedTaker() != nil { // the next run would not know of the fencing
 		n.shutdown.at = n.now.Add(reloadPoll)
 		return
 	}

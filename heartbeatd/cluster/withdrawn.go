@@ -25,6 +25,12 @@ func (n *Node) role() string {
 	return roleJoining
 }
 
+// mayBeClone reports whether this machine has neither joined nor had the time to be challenged. It must not contact the
+// witness yet, which would from then on ignore the real node's lower generation.
+func (n *Node) mayBeClone() bool {
+	return n.cfg.Host != "" && n.role() == roleJoining && n.now.Sub(n.started) < 2*n.cfg.Keepalive
+}
+
 // answerWho answers a challenge from a machine with the name of p, and withdraws if the challenge says so.
 func (n *Node) answerWho(p *peer, link string, m *message.Message) {
 	if m.Get("dest") != n.cfg.Node {
