@@ -13,6 +13,7 @@ type FenceDevice struct {
 	At     time.Time `json:"at,omitzero"`          // since when, or when that was found out
 	Reason string    `json:"reason,omitempty"`     // why it is not proven
 	Proven time.Time `json:"last_proven,omitzero"` // when it last did what it was told
+	Off    bool      `json:"-"`                    // it is unproven because it reports the node's plug as off
 }
 
 // States of a device.
@@ -56,13 +57,5 @@ func ago(d time.Duration) string {
 	return fmt.Sprintf("%d days ago", d/(24*time.Hour))
 }
 
-// ShowFencing puts the devices into the View. One that does not work is a trouble before it is needed.
-func (v *View) ShowFencing(devices []FenceDevice) {
-	v.FenceDevices = devices
-	for _, d := range devices {
-		if text := "STONITH device " + d.Name() + " " + d.Text(v.Now); d.State == FenceFailed || d.State == FenceUnproven && !d.At.IsZero() {
-			v.Troubles = append(v.Troubles, Trouble{Node: v.Node, Text: text})
-			v.Warnings = append(v.Warnings, text)
-		}
-	}
-}
+// ShowFencing puts the devices into the View. Their problems reach all nodes as HostTroubles.
+func (v *View) ShowFencing(devices []FenceDevice) { v.FenceDevices = devices }

@@ -2,6 +2,7 @@ package config
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"example.org/classicha.git/heartbeatd/fence"
@@ -43,6 +44,12 @@ func setStonith(p *haParser, d *Directive, rest token) {
 				Original: []string{"ERROR: Invalid Stonith config file [" + file.text + "]"}})
 			return
 		}
+		p.quoted[p.line] = strings.ContainsAny(string(data), `"'`)
+		for i, l := range strings.Split(string(data), "\n") {
+			if !strings.HasPrefix(strings.TrimSpace(l), "#") {
+				p.keptQuotes(s.Type, fence.Words(l), func(fence.Word) Pos { return Pos{File: file.text, Line: i + 1} })
+			}
+		}
 	}
 	s.Device = fence.New(s.Type, s.Host, params, names, p.ability(s.Type))
 	s.Device.FromFile = true
@@ -52,7 +59,7 @@ func setStonith(p *haParser, d *Directive, rest token) {
 // agentPrefix is how cluster-glue calls the agents of fence-agents.
 const agentPrefix = "rhcs/"
 
-// ability asks an agent what it can do, if that matters.
+// ability asks an agent what it can do.
 func (p *haParser) ability(typ string) func() fence.Ability {
 	if p.env.FenceAgent == nil {
 		return nil
@@ -80,9 +87,14 @@ func setStonithHost(p *haParser, d *Directive, rest token) {
 		return
 	}
 	s := StonithSpec{Host: host, Type: strings.TrimPrefix(args[1].text, agentPrefix), Pos: p.pos(args[1])}
-	for _, a := range args[2:] {
-		s.Params = append(s.Params, a.text)
+	written := fence.Words(rest.text)
+	written = written[min(2, len(written)):]
+	for _, w := range written {
+		s.Params = append(s.Params, w.Text)
 	}
+	p.quoted[p.line] = strings.ContainsAny(rest.text, `"'`)
+	written = slices.DeleteFunc(written, func(w fence.Word) bool { return showable(d, w.Text, 2) }) // explain reports these.
+	p.keptQuotes(s.Type, written, func(w fence.Word) Pos { return p.pos(token{col: rest.col + w.Offset}) })
 	if len(s.Params) == 0 && s.Type != "suicide" {
 		p.fail(args[1], fmt.Sprintf("stonith_host: device type %q has no parameters", s.Type), "`stonith -t "+s.Type+" -n` names them",
 			"ERROR: Invalid Stonith configuration parameter []")
@@ -93,7 +105,11 @@ func setStonithHost(p *haParser, d *Directive, rest token) {
 	if len(s.Params) > 0 {
 		var err error
 		if params, err = fence.Read(s.Type, names, rest.text[args[2].col-rest.col:]); err != nil {
-			p.fail(args[2], "stonith_host: "+err.Error(), "`stonith -t "+s.Type+" -n` names them")
+			remedy := "`stonith -t " + s.Type + " -n` names them"
+			if fence.Agent(s.Type) {
+				remedy = `put a value with spaces in quotes, as in password="a b"; "man ` + s.Type + `" lists the parameters`
+			}
+			p.fail(args[2], "stonith_host: "+err.Error(), remedy)
 			return
 		}
 	}
@@ -123,5 +139,6 @@ func (p *haParser) addStonith(s StonithSpec) {
 		p.add(Finding{Level: Info, Pos: s.Pos, Text: fmt.Sprintf(
 			"a second STONITH device beside the %s of line %d: when one fails the other is tried (the original would use only this last one)", prev.Type, prev.Pos.Line)})
 	}
+	p.deviceProblems(s)
 	p.ha.Stonith = append(p.ha.Stonith, s)
 }

@@ -24,7 +24,12 @@ func (p *haParser) fencing() {
 		at := token{col: s.Pos.Col}
 		targets, doubt := c.Targets(s.Device)
 		for _, n := range targets {
-			covered[n] = true
+			covered[n] = covered[n] || !s.Device.Passive()
+		}
+		for _, n := range ha.Nodes {
+			if why := c.Ambiguity(s.Device, n); why != "" && n != ha.Node {
+				p.add(Finding{Level: Fail, Pos: s.Pos, Text: s.Type + " is not used for " + n + ": " + why})
+			}
 		}
 		text := ""
 		switch doubt {
@@ -50,7 +55,7 @@ func (p *haParser) fencing() {
 		}
 		if text != "" {
 			settled = false
-			p.fail(at, text, ha.whose(s))
+			p.add(Finding{Level: Fail, Refuse: !p.mayHaveStarted(s), Pos: p.pos(at), Text: text, Remedy: ha.whose(s)})
 		}
 	}
 	for _, n := range ha.Nodes {
@@ -86,6 +91,9 @@ func hosts(d fence.Device) string {
 	var names []string
 	for _, o := range d.Outlets[:min(len(d.Outlets), 5)] {
 		names = append(names, o.Host)
+	}
+	if more := len(d.Outlets) - len(names); more > 0 {
+		names = append(names, fmt.Sprintf("and %d more", more))
 	}
 	return "it is for " + strings.Join(names, " ")
 }

@@ -69,7 +69,7 @@ func TestStonithFile(t *testing.T) {
 		{"stonith external/ipmi /values", ""},
 		{"stonith external/ipmi /names", ""},
 		{"stonith external/ipmi /short", "FAIL /short:3: external/ipmi takes the values of hostname ipaddr userid passwd interface, in this order: userid is missing; line 4 of /etc/ha.d/ha.cf reads this file"},
-		{"stonith fence_ipmilan /agent", "FAIL /agent:2: fence_ipmilan takes NAME=VALUE words only; line 4 of /etc/ha.d/ha.cf reads this file"},
+		{"stonith fence_ipmilan /agent", "FAIL /agent:2: fence_ipmilan takes NAME=VALUE words only; put a value with spaces in quotes, and a comment on a line of its own; line 4 of /etc/ha.d/ha.cf reads this file"},
 		{"stonith external/ipmi /other", `FAIL /etc/ha.d/ha.cf:4:23: stonith external/ipmi: the file of parameters "/other" cannot be read: permission denied; see to its permissions`},
 	} {
 		ha, found := fencing("serv-a", "serv-a serv-b", c.line+"\n", files)

@@ -80,8 +80,8 @@ func words(s, sep string, offset int) []token {
 // dropped, the name is the first word, rest is everything behind it without
 // blanks at the ends (heartbeat-config 2). ok is false for an empty line.
 func directiveLine(text string) (name, rest token, ok bool) {
-	text, _, _ = strings.Cut(text, "#")
 	text, _, _ = strings.Cut(text, "\r")
+	text = text[:CommentStart(text)]
 	start := 0
 	for start < len(text) && isBlank(text[start]) {
 		start++

@@ -24,6 +24,7 @@ type haParser struct {
 	udpport int             // 0: not given yet
 	latched map[string]int  // port (serial: speed) by kind of medium
 	bad     map[string]bool // directives of which a value was refused
+	quoted  map[int]bool    // lines of devices whose parameters contain quotes
 }
 
 // origName is name as the original's messages have it, with two slashes before
@@ -77,6 +78,7 @@ func ParseHA(name string, data []byte, env Env) (*HA, Findings) {
 		first:   map[string]Pos{},
 		latched: map[string]int{},
 		bad:     map[string]bool{},
+		quoted:  map[int]bool{},
 	}
 	lines, found := readLines(p.file, data, filetext.Words, StageLines, maxLine)
 	p.found = found
@@ -138,6 +140,7 @@ func (p *haParser) statement(text string) {
 		}
 	}
 	p.explain(d, args, from)
+	p.cutInsideWord(d, text)
 	p.ha.Statements = append(p.ha.Statements, st)
 }
 

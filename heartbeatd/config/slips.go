@@ -64,12 +64,14 @@ func (p *haParser) explain(d *Directive, args []token, from int) {
 	if d.Name == "respawn" || d.Name == "failfast" {
 		return // a command, in which a shell reads quotes and semicolons
 	}
-	if d.Whole {
+	if d.Name == "stonith_host" {
+		args = plainWords(args[0])
+	} else if d.Whole {
 		args = words(args[0].text, " \t", args[0].col)
 	}
 	for i, a := range args {
 		remedy := ""
-		if showable(d, a.text, i) {
+		if a.text != "" && showable(d, a.text, i) {
 			remedy = unwrap(d, a.text, i == 0)
 		}
 		at := slices.IndexFunc(p.found[from:], func(f Finding) bool { return f.Pos == p.pos(a) && f.Level >= Warn })

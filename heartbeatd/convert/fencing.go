@@ -16,8 +16,13 @@ var noDevice = map[string]string{
 	"fence_scsi": "a disk is locked by the mirror, or by its storage; write a stonith_host that takes the power away", "fence_mpath": "a disk is locked by the mirror, or by its storage; write a stonith_host that takes the power away",
 	"fence_watchdog": "write watchdog /dev/watchdog into ha.cf, and no_quorum stop with a witness into haext.cf",
 	"fence_kdump":    "it resets nobody; a machine that writes its memory down is silent, and is reset",
-	"fence_dummy":    "it resets nobody",
+	"fence_compute":  "it does not stop a node", "fence_evacuate": "it does not stop a node",
+	"fence_dummy": "it resets nobody",
 }
+
+// fabric are the agents that block a port and have no reboot action. They may not be installed where hb_convert runs, so
+// their metadata is not available.
+var fabric = []string{"fence_brocade", "fence_cisco_mds", "fence_ifmib", "fence_sanbox2"}
 
 const sharedDisk = "there is no shared disk; a witness needs none: write witness HOST and no_quorum stop into haext.cf"
 
@@ -83,8 +88,15 @@ func (w *writer) fenceTimes(devices []*Resource) {
 	add := func(name string, t time.Duration, note string) {
 		w.ext = append(w.ext, line{text: name + " " + config.ShortTime(t.Round(time.Second)), note: note, what: name})
 	}
-	if t, ok := span(w.property("stonith-timeout").Value); ok && t >= time.Second {
-		limit = t
+	timeout, _ := span(w.property("stonith-timeout").Value)
+	for _, r := range devices {
+		for _, name := range []string{"pcmk_reboot_timeout", "pcmk_off_timeout"} {
+			t, _ := span(r.Params.Get(name))
+			timeout = max(timeout, t)
+		}
+	}
+	if timeout >= time.Second {
+		limit = timeout
 		add("stonith_timeout", limit, "")
 	}
 	if delay < time.Second || delay > limit { // a delay is part of the outage
@@ -112,20 +124,42 @@ func (w *writer) device(r *Resource) {
 		}
 	}
 	words := []string{"stonith_host", user, r.Type}
+	off := r.Params.Get("action") == "off"
 	for _, p := range r.Params {
 		switch {
 		case p.Name == "pcmk_host_list" || p.Name == "hostlist":
 			p.Value = strings.Join(strings.Fields(p.Value), ",")
 		case p.Name == "pcmk_host_map":
-			p.Value = strings.Join(strings.Fields(p.Value), ";")
-		case strings.HasPrefix(p.Name, "pcmk_"):
-			continue // how Pacemaker calls it
+			if !strings.Contains(p.Value, `\`) { // An escaped space belongs to a plug.
+				p.Value = strings.Join(strings.Fields(p.Value), ";")
+			}
+		case p.Name == "pcmk_host_argument" && fence.Agent(r.Type):
+		case p.Name == "pcmk_reboot_action" && p.Value == "off" && fence.Agent(r.Type):
+			if off {
+				continue
+			}
+			p.Name, off = "action", true
+		case p.Name == "pcmk_delay_base" || p.Name == "pcmk_delay_max":
+			continue // fenceTimes writes stonith_delay.
+		case p.Name == "pcmk_reboot_timeout" || p.Name == "pcmk_off_timeout":
+			continue // fenceTimes writes stonith_timeout.
+		case p.Name == "pcmk_host_check" && p.Value == "static-list":
+			continue // That is the meaning of a list or a map here.
+		case strings.HasPrefix(p.Name, "pcmk_") || p.Name == "provides" || p.Name == "stonith-timeout":
+			if instead := fence.Instead(r.Type, fence.Param{Name: p.Name, Value: p.Value}); instead != "" {
+				w.leave(r.At, r.What+" "+plain(p.Name), instead)
+			}
+			continue
 		}
-		if strings.ContainsFunc(p.Value, func(c rune) bool { return c <= ' ' || c > '~' || c == '#' }) {
-			w.leave(r.At, r.What+" "+plain(p.Name), "its value has a blank, a # or a character that ha.cf cannot have; change it at the device, then write: "+example(r, user))
+		if !fence.Agent(r.Type) && strings.HasPrefix(p.Name, "pcmk_host_") && (byName || r.Params.Get("hostlist") != "") {
+			continue // The plugin's own parameter names the nodes.
+		}
+		word, ok := fence.Param{Name: p.Name, Value: p.Value}.Word()
+		if !ok || strings.ContainsFunc(p.Value, func(c rune) bool { return c < ' ' || c > '~' }) {
+			w.leave(r.At, r.What+" "+plain(p.Name), "its value has quotes or other characters that ha.cf cannot hold; change it at the device, then write: "+example(r, user))
 			return
 		}
-		words = append(words, p.Name+"="+p.Value)
+		words = append(words, word)
 	}
 	if len(r.Hidden) > 0 {
 		w.leave(r.At, r.What+" "+strings.Join(r.Hidden, " "), "not shown by the source; write: "+example(r, user))
@@ -135,12 +169,16 @@ func (w *writer) device(r *Resource) {
 		w.leave(r.At, r.What, "there is no such type of device")
 		return
 	}
-	if action := w.property("stonith-action"); strings.HasSuffix(action.Value, "off") { // it is to stay off
+	if action := w.property("stonith-action"); strings.HasSuffix(action.Value, "off") && !off { // it is to stay off
 		if fence.Agent(r.Type) {
 			words = append(words, "action=off")
 		} else {
 			w.leave(action.At, action.Name, r.Type+" resets a machine, which starts again")
 		}
+	}
+	if slices.Contains(fabric, r.Type) && !slices.Contains(words, "action=off") {
+		w.leave(r.At, r.What, "it only blocks a port, and the node keeps running with its virtual IP; to accept that, write: "+example(r, user)+" action=off")
+		return
 	}
 	w.devices = true
 	w.ha = append(w.ha, line{text: strings.Join(words, " "), what: r.What, at: r.At})

@@ -64,7 +64,8 @@ func (d *Daemon) handle(ctx context.Context, p ctl.Peer, verb string, args []str
 		return d.byHand(ctx, p, verb, args)
 	case "fences":
 		d.fencer.Reread()
-		d.call(func() { d.dirty = true })
+		d.fencer.Relist()
+		d.reportFencing()
 		return nil, nil
 	case "cleanup":
 		return d.cleanup(ctx, args)

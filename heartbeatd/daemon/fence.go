@@ -12,7 +12,23 @@ func (p Paths) fences() string { return filepath.Join(p.State, fencer.FileName) 
 
 // newFencer is ready before the core is.
 func (d *Daemon) newFencer() {
-	d.fencer = fencer.New(d.conf, d.runner, d.log, d.paths.fences(), func() { d.call(func() { d.dirty = true }) })
+	d.fencer = fencer.New(d.conf, d.runner, d.log, d.paths.fences(), d.reportFencing)
+}
+
+// reportFencing shows the state of the fence devices on all nodes. The list is made in the loop, so an older list cannot
+// overtake a newer one.
+func (d *Daemon) reportFencing() {
+	d.call(func() {
+		d.step(cluster.HostTroubles{Source: "fencing", List: d.fencer.Troubles()})
+	})
+}
+
+// watchFencing checks the devices until the daemon ends.
+func (d *Daemon) watchFencing() {
+	d.reportFencing()
+	if len(d.fencer.Devices()) > 0 {
+		d.fencer.Watch(d.ctx)
+	}
 }
 
 // fence resets a node behind the loop's back.

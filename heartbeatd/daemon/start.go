@@ -233,8 +233,8 @@ func (d *Daemon) start(sched rt.Status) error {
 		d.spawn(d.noteUnread)
 	}
 	d.serveMetrics()
-	if len(ha.Stonith) > 0 {
-		d.spawn(func() { d.fencer.Watch(d.ctx) })
+	if ha.FencingConfigured() {
+		d.spawn(d.watchFencing)
 	}
 	groups := slices.Clone(d.groups)
 	d.spawn(func() { d.prepareUnits(groups) })

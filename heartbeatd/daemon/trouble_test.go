@@ -3,9 +3,11 @@ package daemon
 import (
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
+	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/daemon/state"
 	"example.org/classicha.git/heartbeatd/fence"
 	"example.org/classicha.git/heartbeatd/media/mediatest"
@@ -90,6 +92,18 @@ func TestFencingWithNullDevice(t *testing.T) {
 	}
 	if !b.view().Fencing {
 		t.Error("the view says that there is no fencing")
+	}
+}
+
+// A node that cannot fence its peer is a warning on both nodes.
+func TestFenceTroubleReachesThePeer(t *testing.T) {
+	a, b, _ := bootPair(t, "stonith_host node1 null node2")
+	for _, n := range []*testNode{a, b} {
+		n.until("the trouble is shown", func() bool {
+			return slices.ContainsFunc(n.view().Troubles, func(trouble cluster.Trouble) bool {
+				return strings.Contains(trouble.Text, "node2 cannot fence node1")
+			})
+		})
 	}
 }
 

@@ -2,6 +2,7 @@ package fence
 
 import (
 	"regexp"
+	"slices"
 	"strings"
 )
 
@@ -14,41 +15,118 @@ func Hosts(text string) []Outlet {
 	return out
 }
 
-// List reads what an agent prints for the action list: PLUG,NAME lines; the name may be missing.
+const uuid = `[0-9a-fA-F]{8}(?:-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}`
+
+var (
+	// fence_vmware_vcloud prints "[UUID] VAPP\NAME,STATUS", and its plug is the UUID.
+	vcloudLine = regexp.MustCompile(`^\[(` + uuid + `)\] .*\\(.+),\w*$`)
+	// fence_virt and fence_xvm print "NAME UUID STATUS" in columns, and their plug is the name.
+	virtLine = regexp.MustCompile(`^(.+?)\s+` + uuid + `\s+(?i:on|off)$`)
+)
+
+// List reads the output of an agent's list action. Most agents print PLUG,LABEL lines, where the label may be empty and
+// a status may follow. Each line gives an outlet for the plug and one for the label, because either may be the node's
+// name. Output without any such line is a list of names, one in each line.
 func List(text string) []Outlet {
-	var out []Outlet
+	var out, names []Outlet
+	seen := map[string]bool{}
 	for l := range strings.Lines(text) {
-		plug, alias, ok := strings.Cut(strings.TrimSpace(l), ",")
-		if plug = strings.TrimSpace(plug); !ok || plug == "" {
-			continue // a remark, "N/A"
+		l = strings.TrimSpace(l)
+		if seen[l] {
+			continue
 		}
-		out = append(out, Outlet{Host: plug, Plug: plug})
-		if alias = strings.TrimSpace(alias); alias != "" && alias != plug {
-			out = append(out, Outlet{Host: alias, Plug: plug})
+		seen[l] = true
+		plug, label, ok := listLine(l)
+		switch {
+		case ok:
+			out = append(out, Outlet{Host: plug, Plug: plug})
+			if label != "" && !strings.EqualFold(label, plug) {
+				out = append(out, Outlet{Host: label, Plug: plug})
+			}
+		case l != "" && l != "N/A" && !strings.ContainsAny(l, blanks+",:"): // It is not a message.
+			names = append(names, Outlet{Host: l, Plug: l})
 		}
+	}
+	if out == nil {
+		return names
 	}
 	return out
 }
 
-// Ability is what an agent says of itself.
+func listLine(l string) (plug, label string, ok bool) {
+	if m := vcloudLine.FindStringSubmatch(l); m != nil {
+		return m[1], m[2], true
+	}
+	if m := virtLine.FindStringSubmatch(l); m != nil {
+		return m[1], "", true
+	}
+	plug, label, ok = strings.Cut(l, ",")
+	if i := strings.LastIndexByte(label, ','); i >= 0 && contains([]string{"on", "off", "unknown"}, strings.TrimSpace(label[i+1:])) {
+		label = label[:i]
+	}
+	plug = strings.TrimSpace(plug)
+	return plug, strings.TrimSpace(label), ok && plug != ""
+}
+
+// List reads the output of this device's list command.
+func (d Device) List(text string) []Outlet {
+	switch {
+	case !Agent(d.Type):
+		return Hosts(text)
+	case d.Type == "fence_skalar": // It prints NAME,UUID, and accepts only the UUID as a plug.
+		var swapped strings.Builder
+		for l := range strings.Lines(text) {
+			if i := strings.LastIndexByte(l, ','); i >= 0 {
+				swapped.WriteString(strings.TrimSpace(l[i+1:]) + "," + l[:i] + "\n")
+			}
+		}
+		text = swapped.String()
+	}
+	return List(text)
+}
+
+// Ability is what an agent's metadata says. The zero value is a BMC that can reboot its machine and power it off.
 type Ability struct {
-	Plugs bool // it has several outlets, and can be told one of them
-	Lists bool // it can list them
+	Plugs      bool // it has several outlets, and can be told one of them
+	Lists      bool // it can list them
+	Status     bool // it can report whether an outlet is on
+	OffOnly    bool // it has the action off, and not reboot
+	RebootOnly bool // it has the action reboot, and not off
+	Fabric     bool // it blocks the node's access to storage or a network until the node is unfenced
+	OnTarget   bool // each node must run the action on for itself before it can be fenced
 }
 
 var (
-	parameter = regexp.MustCompile(`<parameter\s[^>]*>`)
-	plugName  = regexp.MustCompile(`\sname="(plug|port)"`)
-	listing   = regexp.MustCompile(`<action\s[^>]*name="list"`)
+	element   = regexp.MustCompile(`(?s)<!--.*?-->|<(parameter|action)\s([^>]*)>`)
+	attribute = regexp.MustCompile(`([\w-]+)\s*=\s*["']([^"']*)["']`)
 )
 
-// Metadata reads what an agent prints for the action metadata. The agent of a board says that a plug
-// is not required, or does not know any, and cannot list them.
+// Metadata reads the output of an agent's metadata action. The agent of a BMC does not require a plug and has no list
+// action. An XML parser is not used, because agents print warnings around the XML and some do not escape their texts.
 func Metadata(text string) Ability {
-	a := Ability{Lists: listing.MatchString(text)}
-	a.Plugs = a.Lists
-	for _, p := range parameter.FindAllString(text, -1) {
-		a.Plugs = a.Plugs || plugName.MatchString(p) && strings.Contains(p, `required="1"`)
+	var a Ability
+	actions := map[string]bool{}
+	for _, e := range element.FindAllStringSubmatch(text, -1) {
+		attr := map[string]string{}
+		for _, m := range attribute.FindAllStringSubmatch(e[2], -1) {
+			attr[m[1]] = m[2]
+		}
+		switch name := attr["name"]; {
+		case e[1] == "parameter":
+			a.Plugs = a.Plugs || (name == "plug" || name == "port") && isTrue(attr["required"])
+		case name == "on":
+			// Older agents write "required" for "automatic".
+			a.Fabric, a.OnTarget = isTrue(attr["automatic"]) || isTrue(attr["required"]), isTrue(attr["on_target"])
+		default:
+			actions[name] = true
+		}
 	}
+	a.Lists, a.Status = actions["list"], actions["status"]
+	a.Plugs = a.Plugs || a.Lists
+	a.OffOnly, a.RebootOnly = actions["off"] && !actions["reboot"], actions["reboot"] && !actions["off"]
 	return a
+}
+
+func isTrue(s string) bool {
+	return slices.Contains([]string{"1", "yes", "on", "true"}, strings.ToLower(s))
 }

@@ -17,6 +17,8 @@ const (
 	Strangers       // it resets machines that are no nodes of the cluster
 	Several         // it is one board, and is said to belong to several nodes
 	Unknown         // nobody says whom it resets
+	Unusable        // it has a Fatal problem
+	Ambiguous       // it names other nodes, but none of them has a plug that is certain
 )
 
 // Cluster is a node's view of who there is, names in lower case.
@@ -31,6 +33,9 @@ func (c Cluster) Targets(d Device) ([]string, Doubt) {
 	if user && d.User != c.Self {
 		return nil, NotOurs
 	}
+	if !d.Usable() {
+		return nil, Unusable
+	}
 	var ours []string
 	for _, n := range c.Nodes {
 		if slices.ContainsFunc(d.Outlets, func(o Outlet) bool { return strings.EqualFold(o.Host, n) }) {
@@ -44,6 +49,10 @@ func (c Cluster) Targets(d Device) ([]string, Doubt) {
 		ours = slices.DeleteFunc(ours, func(n string) bool { return n == c.Self })
 		if len(ours) == 0 {
 			return nil, Own
+		}
+		ours = slices.DeleteFunc(ours, func(n string) bool { return c.Ambiguity(d, n) != "" })
+		if len(ours) == 0 {
+			return nil, Ambiguous
 		}
 		return ours, None
 	case d.Type == "suicide":
@@ -81,9 +90,26 @@ func (c Cluster) Ladder(node string, devices []Device) []int {
 // Answered is the device after it was asked. An agent whose answer has none of the nodes may be the
 // board of one machine that was told to have plugs; a plugin that names nobody is one, too.
 func (c Cluster) Answered(d Device, said []Outlet) Device {
+	if Agent(d.Type) {
+		d.Listed, d.Deaf = true, false // An earlier list may have been empty.
+	}
 	d.Asks, d.Outlets = false, said
 	if len(said) == 0 {
 		d.Outlets, d.Deaf = nil, true
 	}
 	return d
+}
+
+// Unanswered is the device after its list action has failed. The plugs of an earlier list may belong to other machines
+// by now, so they are not used.
+func (d Device) Unanswered() Device {
+	if d.Listed {
+		d.Asks, d.Outlets, d.Deaf = true, nil, false
+	}
+	return d
+}
+
+// CanFence reports whether this node has a device that can stop node.
+func (c Cluster) CanFence(node string, devices []Device) bool {
+	return slices.ContainsFunc(c.Ladder(node, devices), func(i int) bool { return !devices[i].Passive() })
 }

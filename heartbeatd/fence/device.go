@@ -1,6 +1,7 @@
 package fence
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 )
@@ -31,6 +32,10 @@ type Device struct {
 	Boards bool
 	// Lied: it said that it had reset a node, and that went on.
 	Lied bool
+	// Listed is set if Outlets came from an agent's list action. Such a list can change at any time.
+	Listed bool
+	// Able is what the agent's metadata says.
+	Able Ability
 }
 
 // Agent reports whether typ is a program of the fence-agents packages.
@@ -39,8 +44,12 @@ func Agent(typ string) bool { return strings.HasPrefix(typ, "fence_") }
 // Person reports whether the device is somebody who is asked to go there.
 func (d Device) Person() bool { return d.Type == "meatware" }
 
+// Passive reports whether the device can only confirm that a node has crashed. It cannot stop a node that hangs or is
+// cut off.
+func (d Device) Passive() bool { return d.Type == "fence_kdump" }
+
 // New draws from the parameters what they say. names are all that a plugin of cluster-glue has. able is
-// what an agent says of itself; it is asked if that matters. Both may be nil.
+// what an agent says of itself. Both may be nil.
 func New(typ, user string, params []Param, names []string, able func() Ability) Device {
 	d := Device{Type: typ, User: strings.ToLower(user), Params: params}
 	switch {
@@ -111,17 +120,21 @@ func hostlist(s string) []Outlet {
 // agent is for the agents of fence-agents. The parameters of Pacemaker that map hosts to plugs are
 // understood, since people copy such lines.
 func (d *Device) agent(able func() Ability) {
+	if able != nil {
+		d.Able = able()
+	}
 	plug, isAddress := "", false
 	for _, p := range d.Params {
 		switch p.Name {
 		case "plug", "port":
 			plug = p.Value
 		case "pcmk_host_map":
-			d.Outlets = append(d.Outlets, hostMap(p.Value)...)
+			mapped, _ := hostMap(p.Value)
+			d.Outlets = append(d.Outlets, mapped...)
 		case "pcmk_host_list", "hostlist", "hostname", "nodename":
 			d.Outlets = append(d.Outlets, hostlist(p.Value)...)
 		case "port_as_ip":
-			isAddress = slices.Contains([]string{"1", "yes", "on", "true"}, strings.ToLower(p.Value))
+			isAddress = isTrue(p.Value)
 		}
 	}
 	switch {
@@ -132,57 +145,70 @@ func (d *Device) agent(able func() Ability) {
 		}
 	case isAddress && slices.ContainsFunc(d.Outlets, func(o Outlet) bool { return o.Plug != "" }):
 		d.Boards = true // one for each node, the plug is its address
+	case d.Passive():
+		d.Deaf = d.Outlets == nil // It waits for a message from whichever node it is told.
 	default:
-		var a Ability
-		if able != nil {
-			a = able()
-		}
-		d.Deaf = !a.Plugs
-		d.Asks = a.Plugs && a.Lists && d.Outlets == nil
+		d.Deaf = !d.Able.Plugs
+		d.Asks = d.Able.Plugs && d.Able.Lists && d.Outlets == nil
 	}
-}
-
-// hostMap reads "serv-a:1;serv-b:2,3".
-func hostMap(s string) []Outlet {
-	out := []Outlet{}
-	for _, w := range strings.FieldsFunc(s, func(r rune) bool { return strings.ContainsRune(" \t;", r) }) {
-		if host, plug, ok := strings.Cut(w, ":"); ok && host != "" && plug != "" {
-			out = append(out, Outlet{Host: host, Plug: plug})
-		}
-	}
-	return out
 }
 
 // ForAgent are the parameters that the agent itself gets: those that only say whose it is are
 // left out, and with a plug for the node that one is named.
 func (d Device) ForAgent(node string) []Param {
 	var out []Param
-	named := false
+	argument, named := "port", false
 	for _, p := range d.Params {
 		switch {
+		case p.Name == "pcmk_host_argument":
+			argument = cmp.Or(p.Value, argument)
+			continue
 		case strings.HasPrefix(p.Name, "pcmk_"), p.Name == "hostlist", p.Name == "hostname":
+			continue
+		case p.Name == "separator": // It would change the format of the list.
 			continue
 		case p.Name == "plug", p.Name == "port":
 			named = true
 		}
 		out = append(out, p)
 	}
-	if node == "" || named {
+	given := slices.ContainsFunc(out, func(p Param) bool { return p.Name == argument })
+	if node == "" || named || given || argument == "none" {
 		return out
 	}
-	return append(out, Param{"port", d.plug(node)})
+	return append(out, Param{argument, d.Plug(node)})
 }
 
-// plug is what the device calls the node. A machine with two power supplies has two plugs.
-func (d Device) plug(node string) string {
-	var plugs []string
+// Plug is what an agent calls the node: its plugs with commas between them, or else its name.
+func (d Device) Plug(node string) string {
+	return cmp.Or(d.param("plug"), d.param("port"), strings.Join(d.plugs(node), ","), node)
+}
+
+// plugs are the node's plugs in Outlets. A machine with two power supplies has two.
+func (d Device) plugs(node string) (plugs []string) {
 	for _, o := range d.Outlets {
-		if strings.EqualFold(o.Host, node) && o.Plug != "" && !slices.Contains(plugs, o.Plug) {
-			plugs = append(plugs, o.Plug)
+		if !strings.EqualFold(o.Host, node) {
+			continue
+		}
+		for plug := range strings.SplitSeq(o.Plug, ",") {
+			if plug != "" && !slices.Contains(plugs, plug) {
+				plugs = append(plugs, plug)
+			}
 		}
 	}
-	if len(plugs) == 0 {
-		return node
+	return plugs
+}
+
+// ChecksPlug reports whether the agent can be asked for the state of a node's plug. The monitor action only logs in, so it
+// succeeds with a plug that does not exist.
+func (d Device) ChecksPlug() bool { return d.Able.Status && (d.Able.Plugs || d.Boards) }
+
+// param is the last value of a parameter.
+func (d Device) param(name string) string {
+	for _, p := range slices.Backward(d.Params) {
+		if p.Name == name {
+			return p.Value
+		}
 	}
-	return strings.Join(plugs, ",")
+	return ""
 }

@@ -9,5 +9,7 @@
 //   - in a cluster of two, the first word of its stonith_host line: who may use a device is not whom
 //     it resets, so it is the other one
 //
+// An agent's metadata decides which action fences a node, and whether the agent is usable at all (problems.go).
+//
 // What nobody knows is never guessed: such a device is not used.
 package fence

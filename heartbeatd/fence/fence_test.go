@@ -83,12 +83,12 @@ func TestTargets(t *testing.T) {
 func TestAnswered(t *testing.T) {
 	c := Cluster{"serv-a", []string{"serv-a", "serv-b", "serv-c"}}
 	d := read(t, "fence_apc", "*", nil, "ip=10.0.1.9", pdu)
-	d = c.Answered(d, List("1,serv-a\n2,serv-b\n3,serv-b\n4,\nN/A\n"))
+	d = c.Answered(d, List("1,serv-a\n2,serv-b\n3,serv-c\n4,\n5,serv-c\nN/A\n"))
 	if got, _ := c.Targets(d); !slices.Equal(got, []string{"serv-b"}) {
 		t.Errorf("resets %q", got)
 	}
-	if got := d.ForAgent("serv-b"); got[len(got)-1] != (Param{"port", "2,3"}) {
-		t.Errorf("a machine with two power supplies: %v", got)
+	if got := c.Ambiguity(d, "serv-c"); !strings.Contains(got, "plugs 3 and 5") {
+		t.Errorf("a name with two plugs: %q", got)
 	}
 	// An agent that names nobody is a board, and that of the other node in a cluster of two only.
 	for n, want := range map[int]Doubt{2: None, 3: Unknown} {

@@ -1,7 +1,5 @@
 package fence
 
-import "slices"
-
 // noOff are the plugins of cluster-glue that do not take a machine's power away when they are told "off".
 var noOff = map[string]string{
 	"external/hetzner": "cannot switch a machine off",
@@ -12,9 +10,16 @@ var noOff = map[string]string{
 }
 
 // NoOff is why the device is of no use for a machine with two power supplies; empty if it is.
-func (d Device) NoOff() string { return noOff[d.Type] }
+func (d Device) NoOff() string {
+	if d.Able.RebootOnly {
+		return "has no off action"
+	}
+	return noOff[d.Type]
+}
 
-// StaysOff: who configured it wants to switch the machine on himself.
-func (d Device) StaysOff() bool {
-	return Agent(d.Type) && slices.Contains(d.Params, Param{"action", "off"})
+// StaysOff reports whether the device fences with off instead of reboot. The operator then powers the machine on.
+func (d Device) StaysOff() bool { return Agent(d.Type) && (d.wantsOff() || d.Able.OffOnly) }
+
+func (d Device) wantsOff() bool {
+	return d.param("action") == "off" || d.param("pcmk_reboot_action") == "off"
 }

@@ -12,11 +12,11 @@ import (
 // plugin's names in their order; what is left of the line belongs to the last. An error says what to
 // write instead, and no values: one of them may be a password.
 func Read(typ string, names []string, text string) ([]Param, error) {
-	words := strings.Fields(text)
+	words := Words(text)
 	var params []Param
 	for _, w := range words {
-		if k, v, ok := strings.Cut(w, "="); ok && name(k) {
-			params = append(params, Param{k, v})
+		if p, ok := w.Param(typ); ok {
+			params = append(params, p)
 		}
 	}
 	switch {
@@ -33,8 +33,8 @@ func Read(typ string, names []string, text string) ([]Param, error) {
 			return nil, fmt.Errorf("some parameters of %s have names and others have none: write NAME=VALUE for each, or only the values of %s, in this order", typ, order)
 		}
 	}
-	if len(words) < len(names) {
-		return nil, fmt.Errorf("%s takes the values of %s, in this order: %s is missing", typ, order, names[len(words)])
+	if n := len(strings.Fields(text)); n < len(names) { // Quotes have no meaning in this form.
+		return nil, fmt.Errorf("%s takes the values of %s, in this order: %s is missing", typ, order, names[n])
 	}
 	params = nil
 	for i, n := range names {
@@ -52,11 +52,13 @@ func Read(typ string, names []string, text string) ([]Param, error) {
 const blanks = " \t\r\n\f"
 
 // ReadFile reads a file of parameters: lines that begin with # are comments. cluster-glue takes the
-// first other line; NAME=VALUE words may stand on several. line is where an error is, or where
+// first other line; NAME=VALUE words may stand on several. The value of a line with a single
+// NAME=VALUE is the rest of the line. line is where an error is, or where
 // something stands that nobody reads.
 func ReadFile(typ string, names []string, text string) (params []Param, line int, err error) {
 	first, unnamed := 0, 0
 	var all []string
+	var named []Param
 	for l := range strings.Lines(text) {
 		line++
 		l = strings.Trim(l, blanks+"\ufeff")
@@ -65,8 +67,10 @@ func ReadFile(typ string, names []string, text string) (params []Param, line int
 		}
 		all = append(all, l)
 		first = cmp.Or(first, line)
-		if unnamed == 0 && firstUnnamed(strings.Fields(l)) > 0 {
-			unnamed = line
+		if more, ok := fileLine(typ, names, l); ok {
+			named = append(named, more...)
+		} else {
+			unnamed = cmp.Or(unnamed, line)
 		}
 	}
 	switch {
@@ -78,14 +82,9 @@ func ReadFile(typ string, names []string, text string) (params []Param, line int
 		}
 		return nil, 0, err
 	case unnamed == 0:
-		params, err = Read(typ, names, strings.Join(all, " "))
-		return params, 0, err
+		return named, 0, nil
 	case Agent(typ):
-		_, err = Read(typ, names, all[0])
-		if err == nil {
-			err = fmt.Errorf("%s takes NAME=VALUE words only", typ)
-		}
-		return nil, unnamed, err
+		return nil, unnamed, fmt.Errorf("%s takes NAME=VALUE words only; put a value with spaces in quotes, and a comment on a line of its own", typ)
 	}
 	params, err = Read(typ, names, all[0])
 	if err != nil {
@@ -95,6 +94,26 @@ func ReadFile(typ string, names []string, text string) (params []Param, line int
 		return nil, unnamed, fmt.Errorf("some parameters of %s have names and others have none: write NAME=VALUE for each, or only the values of %s, on one line in this order", typ, strings.Join(names, " "))
 	}
 	return params, 0, nil
+}
+
+// fileLine reads a line of a parameter file. It fails if the line does not consist of named parameters.
+func fileLine(typ string, names []string, line string) (params []Param, ok bool) {
+	words := Words(line)
+	for _, w := range words {
+		if p, ok := w.Param(typ); ok {
+			params = append(params, p)
+		}
+	}
+	if len(params) == len(words) {
+		return params, true
+	}
+	// The rest of the line is the value, unless it looks like further parameters or a comment.
+	k, v, _ := strings.Cut(line, "=")
+	comment := slices.ContainsFunc(words, func(w Word) bool { return w.Text[0] == '#' })
+	if len(params) != 1 || words[0].Quoted || comment || strings.IndexAny(v, blanks) == 0 {
+		return nil, false
+	}
+	return []Param{{k, v}}, name(k) && (Agent(typ) || contains(names, k))
 }
 
 // name: it can be a parameter, which plugins get as variables of the environment.
@@ -109,9 +128,9 @@ func name(s string) bool {
 }
 
 // firstUnnamed counts from 1; 0: all have names.
-func firstUnnamed(words []string) int {
+func firstUnnamed(words []Word) int {
 	for i, w := range words {
-		if k, _, ok := strings.Cut(w, "="); !ok || !name(k) {
+		if k, _, ok := strings.Cut(w.Text, "="); !ok || !name(k) {
 			return i + 1
 		}
 	}

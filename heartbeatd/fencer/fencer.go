@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -38,12 +37,17 @@ type Fencer struct {
 	file    string
 	changed func()
 
-	mu      sync.Mutex // guards what follows
-	devices []fence.Device
-	proofs  map[string]proof // by the device's key
-	used    map[string][]int // the devices that reset a node last
-	stop    context.CancelFunc
-	stopped chan struct{} // closed when the round that stop ends is over
+	configured bool          // ha.cf has a device, if only for another node
+	busy       chan struct{} // holds a token during a call of a round
+	relist     chan struct{}
+
+	mu       sync.Mutex // guards what follows
+	devices  []fence.Device
+	proofs   map[string]proof   // by the device's key
+	used     map[string][]int   // the devices that reset a node last
+	stop     context.CancelFunc // interrupts the current round
+	resets   int                // in progress
+	unlisted map[string]bool    // by the device's key: its last list action has failed
 }
 
 // New takes the devices of ha.cf. What is known of them stands in file; changed is called when that changes. Both may
@@ -54,7 +58,8 @@ func New(c *config.Config, runner Devices, log Log, file string, changed func())
 		ext = config.DefaultExt()
 	}
 	f := &Fencer{members: c.HA.Members(), all: ext.StonithAll, every: ext.StonithCheck, runner: runner, log: log, file: file, changed: changed,
-		used: map[string][]int{}}
+		used: map[string][]int{}, unlisted: map[string]bool{}, configured: c.HA.FencingConfigured(),
+		busy: make(chan struct{}, 1), relist: make(chan struct{}, 1)}
 	f.Use(c.HA.Devices(ext.FromTheTop()))
 	return f
 }
@@ -73,27 +78,12 @@ func (f *Fencer) known() []fence.Device {
 	return slices.Clone(f.devices)
 }
 
-// Ask has the devices say whom they reset that alone can tell, and did not yet.
-func (f *Fencer) Ask(ctx context.Context) {
-	for i, d := range f.known() {
-		if _, doubt := f.members.Targets(d); doubt != fence.Ask {
-			continue
-		}
-		name := resource.DescribeDevice(d)
-		said, err := f.runner.FenceHosts(ctx, d)
-		if err != nil {
-			f.log.Errorf("STONITH device %s does not say whom it resets (%v): it is not used until it does", name, err)
-			continue
-		}
-		d = f.members.Answered(d, said)
-		f.mu.Lock()
-		f.devices[i] = d
-		f.mu.Unlock()
-		if targets, doubt := f.members.Targets(d); doubt == fence.None {
-			f.log.Infof("STONITH device %s resets %s", name, strings.Join(targets, " "))
-		} else if doubt != fence.Own {
-			f.log.Errorf("STONITH device %s names no node of this cluster among those that it resets: it is not used", name)
-		}
+// Devices returns the devices with what their lists have said.
+func (f *Fencer) Devices() []fence.Device { return f.known() }
+
+func (f *Fencer) notify() {
+	if f.changed != nil {
+		f.changed()
 	}
 }
 

@@ -28,6 +28,7 @@ type proof struct {
 	Failed time.Time `json:"failed,omitzero"` // when it last did not; zero: it did since
 	Why    string    `json:"why,omitempty"`
 	Lied   time.Time `json:"lied,omitzero"` // when it said OK, and the node went on
+	Off    time.Time `json:"off,omitzero"`  // when it reported the node's plug as off; zero if it has not done so since
 }
 
 // key names a device in the file. Another password makes it another device: what was known of it is worth nothing then.
@@ -105,25 +106,70 @@ func (f *Fencer) change(edit func(proofs map[string]proof)) {
 			f.log.Warnf("what is known of the STONITH devices cannot be kept: %v", err)
 		}
 	}
-	if f.changed != nil {
-		f.changed()
-	}
+	f.notify()
 }
 
-// note keeps how a call of a device ended.
-func (f *Fencer) note(d fence.Device, res resource.Result) {
+// perNode reports whether calls that name node have a proof of their own. One wrong plug says nothing about the others.
+func perNode(d fence.Device, node string) bool { return node != "" && d.ChecksPlug() }
+
+func plugKey(d fence.Device, node string) string { return key(d) + " " + node }
+
+// note keeps how a call of a device ended. node is empty if the call named none.
+func (f *Fencer) note(d fence.Device, node string, res resource.Result) {
 	if d.Person() {
 		return // nothing proves that somebody will go there
 	}
 	now := time.Now().Truncate(time.Second)
-	f.change(func(proofs map[string]proof) {
-		p := proofs[key(d)]
-		if res.OK() {
-			p.Proven, p.Failed, p.Why = now, time.Time{}, ""
-		} else {
-			p.Failed, p.Why = now, resource.FenceReason(d, res)
+	keys := []string{key(d)}
+	if perNode(d, node) {
+		if !res.OK() {
+			keys = nil
 		}
-		proofs[key(d)] = p
+		keys = append(keys, plugKey(d, node))
+	}
+	f.change(func(proofs map[string]proof) {
+		for _, k := range keys {
+			p := proofs[k]
+			if res.OK() {
+				p = proof{Proven: now, Lied: p.Lied}
+			} else {
+				p.Failed, p.Why, p.Off = now, resource.FenceReason(d, res), time.Time{}
+			}
+			proofs[k] = p
+		}
+	})
+}
+
+// noteStatus keeps the result of a status call. A plug that is off proves nothing: if the node is running, it is the
+// wrong plug, and fencing it would succeed without any effect.
+func (f *Fencer) noteStatus(d fence.Device, node string, res resource.Result) {
+	if !resource.PlugIsOff(d, node, res) {
+		f.note(d, node, res)
+		return
+	}
+	f.change(func(proofs map[string]proof) {
+		k := plugKey(d, node)
+		proofs[k] = proof{Proven: proofs[k].Proven, Off: time.Now().Truncate(time.Second)}
+	})
+}
+
+// proofFor combines what is known of a device and of its plug for node. The caller holds mu.
+func (f *Fencer) proofFor(d fence.Device, node string) proof {
+	p := f.proofs[key(d)]
+	if plug, known := f.proofs[plugKey(d, node)]; known && (p.Failed.IsZero() || d.Boards) {
+		plug.Lied = p.Lied
+		return plug
+	}
+	return p
+}
+
+// reportsOff reports whether a device has last reported a node's plug as off.
+func (f *Fencer) reportsOff() bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return slices.ContainsFunc(f.devices, func(d fence.Device) bool {
+		targets, _ := f.members.Targets(d)
+		return slices.ContainsFunc(targets, func(node string) bool { return !f.proofFor(d, node).Off.IsZero() })
 	})
 }
 
@@ -162,7 +208,7 @@ func (f *Fencer) View() []cluster.FenceDevice {
 	out := []cluster.FenceDevice{}
 	for _, node := range f.members.Nodes {
 		for _, i := range f.members.Ladder(node, f.devices) {
-			out = append(out, view(f.devices[i], node, f.proofs[key(f.devices[i])]))
+			out = append(out, view(f.devices[i], node, f.proofFor(f.devices[i], node)))
 		}
 	}
 	for _, d := range f.devices {
@@ -182,6 +228,8 @@ func view(d fence.Device, node string, p proof) cluster.FenceDevice {
 		v.At, v.Reason = p.Lied, "it said that the node was reset, and that went on"
 	case !p.Failed.IsZero():
 		v.At, v.State = p.Failed, cluster.FenceFailed
+	case !p.Off.IsZero():
+		v.Off, v.At, v.Reason = true, p.Off, fmt.Sprintf("plug %s is off, so it is the wrong plug if %s is running", d.Plug(node), node)
 	case !p.Proven.IsZero():
 		v.At, v.State = p.Proven, cluster.FenceProven
 	}

@@ -3,7 +3,6 @@ package fencer
 import (
 	"context"
 	"slices"
-	"time"
 
 	"example.org/classicha.git/heartbeatd/fence"
 	"example.org/classicha.git/heartbeatd/resource"
@@ -13,11 +12,16 @@ import (
 // message to the other nodes; the disk, which may be slow, comes after that.
 func (f *Fencer) Reset(ctx context.Context, node string, done func(ok bool, result string)) {
 	f.stopAsking()
-	a := &attempt{f: f, node: node, tried: map[int]bool{}, result: "bad"}
+	a := &attempt{f: f, node: node, tried: map[int]bool{}, listed: map[int]bool{}, result: "bad"}
 	done(a.reset(ctx))
+	f.resumeAsking()
 	for _, c := range a.calls {
-		f.note(c.d, c.res)
+		f.note(c.d, node, c.res)
 	}
+	for _, c := range a.failedLists {
+		f.note(c.d, "", c.res)
+	}
+	f.notify()
 }
 
 func (a *attempt) reset(ctx context.Context) (ok bool, result string) {
@@ -25,7 +29,10 @@ func (a *attempt) reset(ctx context.Context) (ok bool, result string) {
 	if a.run(ctx) {
 		return true, "OK"
 	}
-	if f.Ask(ctx); a.run(ctx) {
+	for i := range f.known() {
+		a.relist(ctx, i)
+	}
+	if a.run(ctx) {
 		return true, "OK"
 	}
 	if len(a.tried) == 0 {
@@ -42,7 +49,47 @@ type attempt struct {
 	tried  map[int]bool
 	result string
 	calls  []call
+
+	listed      map[int]bool // devices whose list was requested during this attempt
+	failedLists []call
 }
+
+// relist fetches the list of device i once in each attempt, if the device needs one. With an old list, a reset could hit a
+// plug that now belongs to another machine, and report success while the node is running.
+func (a *attempt) relist(ctx context.Context, i int) {
+	if a.listed[i] || !a.f.lists(a.f.known()[i]) {
+		return
+	}
+	a.listed[i] = true
+	if failed := a.f.list(ctx, i); failed != nil {
+		a.failedLists = append(a.failedLists, *failed)
+	}
+}
+
+// current returns device i with a fresh list, and whether it still fences the node.
+func (a *attempt) current(ctx context.Context, i int) (fence.Device, bool) {
+	a.relist(ctx, i)
+	d := a.f.known()[i]
+	targets, _ := a.f.members.Targets(d)
+	return d, slices.Contains(targets, a.node)
+}
+
+// supplies are the devices that power the node. complete is false if another device may power it too, but its plug is
+// not known now.
+func (a *attempt) supplies(ctx context.Context) (supplies []int, complete bool) {
+	complete = true
+	for i := range a.f.known() {
+		d, _ := a.current(ctx, i)
+		_, doubt := a.f.members.Targets(d)
+		if doubt == fence.Ask || a.f.members.Ambiguity(d, a.node) != "" {
+			complete = false
+		}
+	}
+	devices := a.f.known()
+	return slices.DeleteFunc(a.f.members.Ladder(a.node, devices), func(i int) bool { return !cutsPower(devices[i]) }), complete
+}
+
+func cutsPower(d fence.Device) bool { return !d.Person() && !d.Passive() }
 
 // call of a device.
 type call struct {
@@ -51,30 +98,31 @@ type call struct {
 }
 
 func (a *attempt) run(ctx context.Context) bool {
-	devices := a.f.known()
-	ladder := a.f.members.Ladder(a.node, devices)
+	singly := true // A single device may reset the node.
 	if a.f.all {
-		supplies := slices.DeleteFunc(slices.Clone(ladder), func(i int) bool { return devices[i].Person() })
-		fresh := slices.ContainsFunc(supplies, func(i int) bool { return !a.tried[i] })
-		if len(supplies) > 1 {
-			if fresh && a.cycle(ctx, devices, supplies) {
-				return true
-			}
-			ladder = slices.DeleteFunc(ladder, func(i int) bool { return !devices[i].Person() })
+		supplies, complete := a.supplies(ctx)
+		singly = complete && len(supplies) <= 1
+		untried := slices.ContainsFunc(supplies, func(i int) bool { return !a.tried[i] })
+		if complete && !singly && untried && a.cycle(ctx, a.f.known(), supplies) {
+			return true
 		}
 	}
-	for _, i := range ladder {
+	for _, i := range a.f.members.Ladder(a.node, a.f.known()) {
 		if a.tried[i] {
 			continue
 		}
+		d, fences := a.current(ctx, i)
+		if !fences || !singly && cutsPower(d) {
+			continue
+		}
 		a.tried[i] = true
-		res := a.f.runner.Fence(ctx, devices[i], a.node)
-		a.calls = append(a.calls, call{devices[i], res})
+		res := a.f.runner.Fence(ctx, d, a.node)
+		a.calls = append(a.calls, call{d, res})
 		if res.OK() {
 			a.f.remember(a.node, i)
 			return true
 		}
-		a.result = word(devices[i], res)
+		a.result = word(d, res)
 	}
 	return false
 }
@@ -121,19 +169,4 @@ func (f *Fencer) remember(node string, devices ...int) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.used[node] = devices
-}
-
-// stopAsking ends a round of questions: many a device talks to one at a time.
-func (f *Fencer) stopAsking() {
-	f.mu.Lock()
-	stop, stopped := f.stop, f.stopped
-	f.mu.Unlock()
-	if stop == nil {
-		return
-	}
-	stop()
-	select {
-	case <-stopped:
-	case <-time.After(5 * time.Second): // it will not end
-	}
 }

@@ -5,62 +5,147 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/fence"
-	"example.org/classicha.git/internal/pace"
+	"example.org/classicha.git/heartbeatd/resource"
 )
 
-// again is when devices are asked again at the latest while one does not work.
-const again = time.Hour
+const (
+	// again is when devices are asked again at the latest while one does not work.
+	again = time.Hour
+	// soon is the interval after an interrupted round, and while a device reports a node as powered off: that warning
+	// must end when the node is back. No login has failed in these cases, so the calls cannot lock an account.
+	soon = time.Minute
+)
 
 // Watch asks the devices whom they reset and whether they work, now and from time to time.
 func (f *Fencer) Watch(ctx context.Context) {
-	for {
+	for ctx.Err() == nil {
 		f.Ask(ctx)
 		if ctx.Err() == nil {
 			f.uncovered()
 		}
-		if f.every == 0 {
-			return
+		var next <-chan time.Time
+		if wait := f.every; wait > 0 {
+			good, complete := f.check(ctx)
+			if !good {
+				wait = min(wait, again)
+			}
+			if !complete || f.reportsOff() {
+				wait = min(wait, soon)
+			}
+			next = time.After(wait)
 		}
-		wait := f.every
-		if !f.Check(ctx) {
-			wait = min(wait, again)
-		}
-		if !pace.Sleep(ctx, wait) {
+		f.await(ctx, next)
+	}
+}
+
+// await serves Relist until next fires.
+func (f *Fencer) await(ctx context.Context, next <-chan time.Time) {
+	for {
+		select {
+		case <-ctx.Done():
 			return
+		case <-next:
+			return
+		case <-f.relist:
+			f.Ask(ctx)
 		}
 	}
 }
 
-// Check makes a status call of each device, never a reset. A reset that is wanted meanwhile ends it.
-func (f *Fencer) Check(ctx context.Context) (good bool) {
-	ctx, stop := context.WithCancel(ctx)
-	defer stop()
-	stopped := make(chan struct{})
-	defer close(stopped)
+// Relist makes Watch fetch the lists again. The operator may have repaired a device or renamed an outlet.
+func (f *Fencer) Relist() {
+	select {
+	case f.relist <- struct{}{}:
+	default:
+	}
+}
+
+// round starts a series of calls that a reset interrupts. The caller calls stop when it is done.
+func (f *Fencer) round(ctx context.Context) (_ context.Context, stop context.CancelFunc) {
+	ctx, stop = context.WithCancel(ctx)
 	f.mu.Lock()
-	f.stop, f.stopped = stop, stopped
+	defer f.mu.Unlock()
+	f.stop = stop
+	if f.resets > 0 {
+		stop()
+	}
+	return ctx, stop
+}
+
+// session runs one call of a round. A reset waits for the end of the call, because many devices allow only one login.
+func (f *Fencer) session(ctx context.Context, call func()) {
+	select {
+	case f.busy <- struct{}{}:
+		defer func() { <-f.busy }()
+		if ctx.Err() == nil {
+			call()
+		}
+	case <-ctx.Done():
+	}
+}
+
+// stopAsking interrupts the current round, and prevents new ones until resumeAsking.
+func (f *Fencer) stopAsking() {
+	f.mu.Lock()
+	f.resets++
+	stop := f.stop
 	f.mu.Unlock()
+	if stop == nil {
+		return
+	}
+	stop()
+	select {
+	case f.busy <- struct{}{}:
+		<-f.busy
+	case <-time.After(5 * time.Second): // it will not end
+	}
+}
+
+func (f *Fencer) resumeAsking() {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.resets--
+}
+
+// Check makes status calls of each device, never a reset. A reset that is wanted meanwhile ends it.
+func (f *Fencer) Check(ctx context.Context) (good bool) {
+	good, _ = f.check(ctx)
+	return good
+}
+
+func (f *Fencer) check(ctx context.Context) (good, complete bool) {
+	ctx, stop := f.round(ctx)
+	defer stop()
 	good = true
 	for _, d := range f.known() {
-		for _, node := range f.boards(d) {
-			res := f.runner.FenceStatus(ctx, d, node)
+		for _, node := range f.subjects(d) {
+			var res resource.Result
+			f.session(ctx, func() { res = f.runner.FenceStatus(ctx, d, node) })
 			if ctx.Err() != nil {
-				return false
+				return false, false
 			}
-			f.note(d, res)
+			f.noteStatus(d, node, res)
 			good = good && res.OK()
-			if !res.OK() {
+			if !res.OK() && !perNode(d, node) {
 				break
 			}
 		}
 	}
-	return good
+	return good, true
 }
 
-// boards are the nodes to name in a status call: most devices want none.
-func (f *Fencer) boards(d fence.Device) []string {
-	if targets, _ := f.members.Targets(d); d.Boards && len(targets) > 0 {
+// subjects are the nodes to name in the status calls of a device. The empty name stands for the device itself.
+func (f *Fencer) subjects(d fence.Device) []string {
+	targets, doubt := f.members.Targets(d)
+	switch {
+	case doubt == fence.Unusable:
+		return nil
+	case doubt == fence.Ask && f.listFailed(d):
+		return nil // A good login must not hide that failure.
+	case d.Boards && len(targets) > 0:
 		return targets
+	case d.ChecksPlug():
+		return append([]string{""}, targets...)
 	}
 	return []string{""}
 }

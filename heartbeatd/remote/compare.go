@@ -68,7 +68,7 @@ func statements(name string, data []byte) (out []string) {
 			out = append(out, strings.Join(stonithWord.FindAllString(beforeComment.FindString(line), -1), " "))
 			continue
 		default:
-			line, _, _ = strings.Cut(line, "#")
+			line = line[:config.CommentStart(line)]
 		}
 		if line = strings.Join(strings.Fields(line), " "); line != "" {
 			out = append(out, line)

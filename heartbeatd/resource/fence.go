@@ -4,13 +4,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"os/exec"
 	"slices"
 	"strings"
 
 	"example.org/classicha.git/heartbeatd/fence"
-	"example.org/classicha.git/internal/proc"
+	"example.org/classicha.git/internal/infile"
 )
 
 // FenceBadHost is the exit status of the stonith program for a host that the
@@ -58,7 +59,7 @@ func (op fenceOp) resets() bool { return op != fenceStatus && op != fenceList }
 // doubtful answer is a failure. The meatware device waits for a person, without
 // limit; end it with ctx.
 func (r *Runner) Fence(ctx context.Context, d fence.Device, node string) Result {
-	r.log(entityHB, "info", fmt.Sprintf("Resetting node %s with [%s]", node, DescribeDevice(d)))
+	r.log(entityHB, "info", fmt.Sprintf("Resetting node %s with [%s]%s", node, DescribeDevice(d), atPlug(d, node)))
 	res := r.fenceRun(ctx, d, fenceReset, node)
 	r.logOutput(d, res)
 	switch {
@@ -72,23 +73,37 @@ func (r *Runner) Fence(ctx context.Context, d fence.Device, node string) Result 
 	return res
 }
 
+// atPlug names the plug in a log line, if it differs from the node's name. Heartbeat's own devices have none.
+func atPlug(d fence.Device, node string) string {
+	if plug := d.Plug(node); fence.Agent(d.Type) && plug != node {
+		return " at plug " + plug
+	}
+	return ""
+}
+
+// PlugIsOff reports whether res, a result of FenceStatus, means that the node's plug exists and is off.
+func PlugIsOff(d fence.Device, node string, res Result) bool {
+	const statusOff = 2 // the exit code of an agent's status action
+	return node != "" && d.ChecksPlug() && res.Err == nil && res.Exit == statusOff
+}
+
 // FencePower takes a node's power at a device away, or gives it back.
 func (r *Runner) FencePower(ctx context.Context, d fence.Device, node string, on bool) Result {
 	op, word := fenceOff, "off"
 	if on {
 		op, word = fenceOn, "on"
 	}
-	r.log(entityHB, "info", fmt.Sprintf("Switching node %s %s with [%s]", node, word, DescribeDevice(d)))
+	r.log(entityHB, "info", fmt.Sprintf("Switching node %s %s with [%s]%s", node, word, DescribeDevice(d), atPlug(d, node)))
 	res := r.fenceRun(ctx, d, op, node)
 	r.logOutput(d, res)
 	return res
 }
 
-// FenceStatus asks the device whether it works. The node matters to a device with a board for each.
+// FenceStatus asks the device whether it works. With a node, it asks for that node's BMC or plug.
 func (r *Runner) FenceStatus(ctx context.Context, d fence.Device, node string) Result {
 	r.log(entityHB, "info", fmt.Sprintf("Checking status of STONITH device [%s]", DescribeDevice(d)))
 	res := r.fenceRun(ctx, d, fenceStatus, node)
-	if !res.OK() {
+	if !res.OK() && !PlugIsOff(d, node, res) && ctx.Err() == nil {
 		r.logOutput(d, res)
 		r.log(entityHB, "WARN", fmt.Sprintf("STONITH device %s not operational!", DescribeDevice(d)))
 	}
@@ -109,15 +124,9 @@ func (r *Runner) FenceHosts(ctx context.Context, d fence.Device) ([]fence.Outlet
 	res := r.fenceRun(ctx, d, fenceList, "")
 	if !res.OK() {
 		r.logOutput(d, res)
-		if res.Err != nil {
-			return nil, res.Err
-		}
-		return nil, fmt.Errorf("exit code %d", res.Exit)
+		return nil, errors.New(FenceReason(d, res))
 	}
-	if fence.Agent(d.Type) {
-		return fence.List(res.Output), nil
-	}
-	return fence.Hosts(res.Output), nil
+	return d.List(res.Output), nil
 }
 
 // fenceRun builds and runs the program. Of a list the output is what it says, without its remarks
@@ -138,13 +147,11 @@ func (r *Runner) fenceRun(ctx context.Context, d fence.Device, op fenceOp, node 
 	if d.Person() && op == fenceReset {
 		p.limit = 0
 	}
-	most := tailMax
 	if op == fenceList {
 		if p.stderr, err = memfile("fence-remarks"); err != nil {
 			return Result{Path: d.Type, Exit: 1, Err: err}
 		}
 		defer func() { _ = p.stderr.Close() }()
-		most = listMax
 	}
 	var res Result
 	if p.path == "" { // the null device without cluster-glue: says yes to everything
@@ -152,15 +159,38 @@ func (r *Runner) fenceRun(ctx context.Context, d fence.Device, op fenceOp, node 
 	} else {
 		res = r.run(ctx, p)
 	}
-	res.Output = proc.ReadHead(own, most)
-	if op == fenceList && !res.OK() {
-		res.Output += proc.ReadHead(p.stderr, tailMax)
+	switch {
+	case op != fenceList:
+		res.Output = lastLines(own)
+	case !res.OK():
+		res.Output = lastLines(own) + lastLines(p.stderr)
+	default:
+		// A list that is cut off could hide the second machine with a node's name.
+		list, err := infile.ReadAll(io.NewSectionReader(own, 0, listMax+1), listMax)
+		if res.Output = string(list); err != nil {
+			res.Exit, res.Err = 1, fmt.Errorf("list of plugs: %w", err)
+		}
 	}
 	return res
 }
 
-// listMax is for a device with many outlets.
-const listMax = 64 << 10
+// listMax is enough for a hypervisor with 50,000 virtual machines.
+const listMax = 4 << 20
+
+// lastLines is the end of a program's output, where its error is.
+func lastLines(f *os.File) string {
+	var skip int64
+	if info, err := f.Stat(); err == nil {
+		skip = max(0, info.Size()-tailMax)
+	}
+	b := make([]byte, tailMax)
+	n, _ := f.ReadAt(b, skip)
+	if skip == 0 {
+		return string(b[:n])
+	}
+	_, whole, _ := strings.Cut(string(b[:n]), "\n") // A part of a secret could not be recognized and redacted.
+	return "...\n" + whole
+}
 
 // fenceProgram chooses the program: an agent for fence_*, cluster-glue's stonith
 // for the rest; where that is not installed, the external plugins are run by
@@ -251,6 +281,13 @@ func agentProgram(d fence.Device, op fenceOp, node string, env []string) (progra
 func agentInput(d fence.Device, op fenceOp, node string) (string, error) {
 	var in strings.Builder
 	action := [...]string{fenceReset: "reboot", fenceStatus: "monitor", fenceList: "list", fenceOff: "off", fenceOn: "on"}[op]
+	switch {
+	case op == fenceReset && d.StaysOff():
+		action = "off"
+	case op == fenceStatus && node != "" && d.ChecksPlug():
+		action = "status"
+	}
+	nodename := node
 	for _, p := range d.ForAgent(node) {
 		if strings.ContainsAny(p.Value, "\n\x00") {
 			return "", fmt.Errorf("the parameter %s of %s has a line end in it", p.Name, d.Type)
@@ -259,18 +296,17 @@ func agentInput(d fence.Device, op fenceOp, node string) (string, error) {
 			if p.Value != "reboot" && p.Value != "off" {
 				return "", fmt.Errorf("action=%s of %s would not stop the node: reboot or off", p.Value, d.Type)
 			}
-			if op == fenceReset {
-				action = p.Value
-			}
 			continue
 		}
 		if p.Name != "nodename" || node == "" {
-			in.WriteString(p.Name + "=" + p.Value + "\n")
+			in.WriteString(p.Line())
+		} else if p.Value == d.Plug(node) { // pcmk_host_argument=nodename
+			nodename = p.Value
 		}
 	}
 	in.WriteString("action=" + action + "\n")
 	if node != "" {
-		in.WriteString("nodename=" + node + "\n")
+		in.WriteString("nodename=" + nodename + "\n")
 	}
 	return in.String(), nil
 }

@@ -143,6 +143,36 @@ func TestAgentInput(t *testing.T) {
 	}
 }
 
+func TestAgentInputFollowsTheMetadata(t *testing.T) {
+	able := func() fence.Ability { return fence.Ability{Plugs: true, Status: true, OffOnly: true} }
+	d := fence.New("fence_x", "*", params("pcmk_host_map=node2:7", "separator=;"), nil, able)
+	for op, want := range map[fenceOp]string{fenceReset: "port=7\naction=off\n", fenceStatus: "port=7\naction=status\n"} {
+		if in, err := agentInput(d, op, "node2"); err != nil || !strings.HasPrefix(in, want) {
+			t.Errorf("got %q, %v, want %q", in, err, want)
+		}
+	}
+}
+
+// A long list is read to its end, and the error is found after any amount of other output.
+func TestLongAgentOutput(t *testing.T) {
+	fenceDirs = t.TempDir()
+	t.Cleanup(func() { fenceDirs = systemPath })
+	const agent = `#!/bin/sh
+in=$(cat); seq -f '%g,machine' 20000
+case $in in *action=list*) echo 7,node2 ;; *) echo 'ERROR: Login refused' >&2; exit 1 ;; esac
+`
+	if err := os.WriteFile(fenceDirs+"/fence_long", []byte(agent), 0o755); err != nil {
+		t.Fatal(err)
+	}
+	e, d := newEnv(t, Options{FenceTimeout: time.Minute}), fence.Device{Type: "fence_long"}
+	if said, err := e.r.FenceHosts(t.Context(), d); err != nil || !slices.Contains(said, fence.Outlet{Host: "node2", Plug: "7"}) {
+		t.Errorf("the last plug is missing among %d: %v", len(said), err)
+	}
+	if got := FenceReason(d, e.r.FenceStatus(t.Context(), d, "")); got != "Login refused" {
+		t.Errorf("reason %q", got)
+	}
+}
+
 // What a device says of itself is read from its output alone: its remarks may have the name of a node.
 // The outlet of a node is what the device calls it.
 func TestFenceHosts(t *testing.T) {

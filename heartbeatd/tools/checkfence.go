@@ -28,7 +28,8 @@ func Fencing(state, socket string, ask bool) Finder {
 			if !ask || c.HA == nil {
 				return nil
 			}
-			return config.Findings{{Level: config.Warn, Stage: config.StageCheck, Pos: config.Pos{File: c.HA.File}, Text: "there is no STONITH device to ask", Remedy: "add a stonith_host line"}}
+			return config.Findings{{Level: config.Fail, Stage: config.StageCheck, Pos: config.Pos{File: c.HA.File},
+				Text: "there is no STONITH device to ask, so " + c.HA.Node + " cannot fence any node", Remedy: "add a stonith_host line"}}
 		}
 		runner, err := resource.New(resource.Options{HaDir: filepath.Dir(c.HA.File), FenceTimeout: c.Ext.StonithTime})
 		if err != nil {
@@ -49,8 +50,33 @@ func Fencing(state, socket string, ask bool) Finder {
 				_ = ctl.Do(context.Background(), socket, nil, "fences") // it may not run, or know of that
 			}
 		}
-		return fenceFindings(c.HA, f.View(), ask)
+		found := fenceFindings(c.HA, f.View(), ask)
+		if ask {
+			found = append(found, unfenced(c.HA, f)...)
+		}
+		return found
 	}
+}
+
+// unfenced reports each node that no device could fence. The devices have been asked for their lists.
+func unfenced(ha *config.HA, f *fencer.Fencer) (fs config.Findings) {
+	fail := func(text, remedy string) {
+		fs = append(fs, config.Finding{Level: config.Fail, Stage: config.StageCheck, Pos: ha.Stonith[0].Pos, Text: text, Remedy: remedy})
+	}
+	for _, g := range f.Gaps() {
+		fail(ha.Node+" cannot fence "+g.Node+": "+g.Why, "")
+	}
+	if len(ha.Nodes) < 2 || ha.PeersCanFence(f.Devices()) {
+		return fs
+	}
+	why := "this ha.cf has no device for it"
+	for _, d := range f.Devices() {
+		if ambiguity := ha.Members().Ambiguity(d, ha.Node); ambiguity != "" {
+			why = d.Type + " is ambiguous: " + ambiguity
+		}
+	}
+	fail("no other node can fence "+ha.Node+": "+why, "configure a device for every node, and use the same ha.cf on all nodes")
+	return fs
 }
 
 // fenceFindings are those of devices that do not work, and of all when they were asked.
@@ -66,6 +92,9 @@ func fenceFindings(ha *config.HA, devices []cluster.FenceDevice, asked bool) (fs
 			f.Text += " does not work: " + d.Reason
 		case d.State == cluster.FenceUnproven && !d.At.IsZero():
 			f.Level, f.Remedy = config.Warn, "try it while nothing runs there, then \"hb_cleanup\""
+			if d.Off {
+				f.Remedy = "correct the plug, or power the node on; then run \"hb_check --fence\" again"
+			}
 			f.Text += " cannot be trusted: " + d.Reason
 		case !asked:
 			continue

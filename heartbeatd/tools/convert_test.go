@@ -70,7 +70,7 @@ func TestConvertSecrets(t *testing.T) {
 	const source = `node 1: a
 node 2: b
 primitive f1 stonith:fence_ipmilan params ip=10.9.0.1 username=admin password=hush1 pcmk_host_list=a
-primitive f2 stonith:fence_ipmilan params ip=10.9.0.2 username=admin password="hush2 #" pcmk_host_list=b
+primitive f2 stonith:fence_ipmilan params ip=10.9.0.2 username=admin password="hush2 ä" pcmk_host_list=b
 primitive f3 stonith:fence_ipmilan params ip=10.9.0.3 password=hush3 colour=hush3
 primitive db ocf:heartbeat:mysql params test_passwd=hush4 binary=/usr/sbin/mysqld
 unknown hush5

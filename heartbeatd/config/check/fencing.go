@@ -24,7 +24,7 @@ func (k *checker) fenceHabits() {
 	}
 	for _, node := range ha.Nodes {
 		ladder := c.Ladder(node, devices)
-		ladder = slices.DeleteFunc(ladder, func(i int) bool { return devices[i].Person() })
+		ladder = slices.DeleteFunc(ladder, func(i int) bool { return devices[i].Person() || devices[i].Passive() })
 		if len(ladder) == 1 {
 			k.warn(k.place("stonith_need"), "stonith_need all: only "+devices[ladder[0]].Type+" resets "+node, "add a device for each of its power supplies, or write stonith_need one")
 		}

@@ -51,7 +51,7 @@ func Env(dir string) config.Env {
 		StonithType:  func(name string) bool { return slices.Contains(stonithTypes(), name) || fenceAgent(name) },
 		StonithTypes: stonithTypes,
 		StonithNames: stonithNames,
-		FenceAgent:   fenceAbility,
+		FenceAgent:   fenceAbilities(),
 		ReadFile:     func(path string) ([]byte, error) { return infile.Read(path, infile.Config) },
 		RealPath:     resource.RealPath,
 		CorePattern:  firstLine("/proc/sys/kernel/core_pattern"),

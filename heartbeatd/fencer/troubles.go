@@ -1,0 +1,81 @@
+package fencer
+
+import (
+	"fmt"
+
+	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/fence"
+	"example.org/classicha.git/internal/wording"
+)
+
+// Gap is a node that this node cannot fence.
+type Gap struct {
+	Node string
+	Why  string // the cause and its remedy
+}
+
+// Gaps returns the other nodes for which this node has no usable device.
+func (f *Fencer) Gaps() (gaps []Gap) {
+	devices := f.known()
+	for _, node := range f.members.Nodes {
+		if node != f.members.Self && !f.members.CanFence(node, devices) {
+			gaps = append(gaps, Gap{node, f.whyNot(node, devices)})
+		}
+	}
+	return gaps
+}
+
+func (f *Fencer) whyNot(node string, devices []fence.Device) string {
+	for _, d := range devices {
+		if why := f.members.Ambiguity(d, node); why != "" {
+			return d.Type + " is ambiguous: " + why
+		}
+	}
+	for _, d := range devices {
+		switch _, doubt := f.members.Targets(d); {
+		case doubt == fence.Ask:
+			return d.Type + " has not listed its plugs; run hb_check --fence"
+		case doubt == fence.Unusable:
+			return d.Type + " is not usable as configured; run hb_check"
+		case d.Listed:
+			return fmt.Sprintf("%s lists no plug named %s; write pcmk_host_map", d.Type, node)
+		case d.Passive():
+			return d.Type + " only confirms a crash; add a device that cuts the power"
+		}
+	}
+	return "no device names it; add a stonith_host line to ha.cf"
+}
+
+// maxTrouble is the length of a trouble's text that reaches the peers.
+const maxTrouble = 200
+
+// Troubles returns the reasons why fencing, and therefore a failover to this node, might not work now.
+func (f *Fencer) Troubles() (list []cluster.Trouble) {
+	if !f.configured {
+		return nil
+	}
+	add := func(kind, subject, format string, args ...any) {
+		list = append(list, cluster.Trouble{Kind: kind, Subject: subject, Text: wording.Abridge(fmt.Sprintf(format, args...), maxTrouble)})
+	}
+	self := f.members.Self
+	for _, g := range f.Gaps() {
+		add("fence_no_device", g.Node, "%s cannot fence %s: %s", self, g.Node, g.Why)
+	}
+	count := map[string]int{}
+	for _, d := range f.View() {
+		subject := d.Name()
+		if count[d.Name()]++; count[d.Name()] > 1 {
+			subject = fmt.Sprintf("%s (%d)", subject, count[d.Name()])
+		}
+		switch {
+		case d.State == cluster.FenceProven, fence.Device{Type: d.Type}.Person(): // Nothing can prove an operator.
+		case d.State == cluster.FenceFailed:
+			add("fence_device_failed", subject, "STONITH device %s FAILED: %s; run hb_check --fence on %s", subject, d.Reason, self)
+		case d.Reason != "":
+			add("fence_device_unproven", subject, "STONITH device %s unproven: %s; run hb_check --fence on %s", subject, d.Reason, self)
+		default:
+			add("fence_device_unproven", subject, "STONITH device %s is unproven; run hb_check --fence on %s", subject, self)
+		}
+	}
+	return list
+}
