@@ -43,6 +43,7 @@ type World struct {
 	resets  int           // since then
 	telling bool
 	lines   []Line
+	saidAt  map[string]time.Duration // the time of the last line with each text
 	baton   quorum.Baton
 	witness bool // it answers
 	broken  map[place]bool
@@ -71,7 +72,7 @@ const (
 
 // New starts all nodes, and waits until everything runs where it belongs.
 func New(s Setting) *World {
-	w := &World{World: sim.NewWorld(1), s: s, witness: true, broken: map[place]bool{}, groups: make([]fate, len(s.Config.Groups))}
+	w := &World{World: sim.NewWorld(1), s: s, witness: true, saidAt: map[string]time.Duration{}, broken: map[place]bool{}, groups: make([]fate, len(s.Config.Groups))}
 	w.net = sim.NewNet(w.World, func(to int, medium string, frame []byte) {
 		w.nodes[to].event(cluster.Packet{Link: medium, Frame: frame})
 	})
@@ -114,16 +115,20 @@ func (w *World) tell(m *machine, bad bool, format string, args ...any) {
 	if m != nil {
 		l.Node = m.name
 	}
-	if bad && slices.ContainsFunc(w.lines, func(o Line) bool { return o.Text == l.Text && l.At-o.At < moment }) {
+	if at, said := w.saidAt[l.Text]; bad && said && l.At-at < moment {
 		return // another node says the same
 	}
+	w.saidAt[l.Text] = l.At
 	w.lines = append(w.lines, l)
 }
 
 // Rest lets time pass until nothing happens any more; false: something always does.
 func (w *World) Rest() bool {
-	quiet, most := w.quiet(), len(w.lines)+enough
-	for end, told := w.Now()+patience, len(w.lines); w.Now() < end && told < most; {
+	// A resource may be stopped and started a few times before the cluster comes to rest, and each step is a line.
+	const moves = 5
+	scripts, total, longest := w.scripts()
+	quiet, most := max(w.quiet(), 2*longest), len(w.lines)+max(enough, moves*(scripts+2*len(w.groups)))
+	for end, told := w.Now()+patience+moves*total, len(w.lines); w.Now() < end && told < most; {
 		before, state := w.Now(), w.state()
 		w.RunUntil(before + quiet)
 		if len(w.lines) == told && w.state() == state {
@@ -138,6 +143,19 @@ const (
 	patience = 4 * time.Hour
 	enough   = 60 // lines after one event: people have understood
 )
+
+// scripts counts the start and the stop of each resource, and adds up their durations.
+func (w *World) scripts() (count int, total, longest time.Duration) {
+	for _, g := range w.s.Config.Groups {
+		for _, r := range g.Resources {
+			for _, op := range []string{"start", "stop"} {
+				d, _ := w.nodes[0].took(r, op)
+				count, total, longest = count+1, total+d, max(longest, d)
+			}
+		}
+	}
+	return count, total, longest
+}
 
 // quiet is so long that nothing can be about to happen when nothing has happened.
 func (w *World) quiet() time.Duration {

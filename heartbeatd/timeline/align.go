@@ -25,15 +25,23 @@ func Ahead(records []Record, ref, node string) (d time.Duration, ok bool) {
 	for _, e := range echoes {
 		words := map[string][]time.Time{}
 		for _, r := range records {
-			if m := e.there.FindStringSubmatch(r.Text); m != nil && r.Node == node {
+			if r.Node != node {
+				continue
+			}
+			if m := e.there.FindStringSubmatch(r.Text); m != nil {
 				words[m[1]] = append(words[m[1]], r.At)
 			}
 		}
-		for _, r := range records {
-			m := e.here.FindStringSubmatch(r.Text)
-			if m == nil || r.Node != ref || m[1] != node {
+		compared := 0
+		for _, r := range slices.Backward(records) {
+			if r.Node != ref || compared == enough*enough {
 				continue
 			}
+			m := e.here.FindStringSubmatch(r.Text)
+			if m == nil || m[1] != node {
+				continue
+			}
+			compared++
 			times := words[m[2]]
 			for _, at := range times[max(0, len(times)-enough):] {
 				all = append(all, at.Sub(r.At))
@@ -61,13 +69,19 @@ func Ahead(records []Record, ref, node string) (d time.Duration, ok bool) {
 // can be seen.
 func Align(records []Record, ref string) map[string]time.Duration {
 	ahead := map[string]time.Duration{}
-	seen := map[string]bool{ref: true}
+	about := map[string][]Record{} // for each node, its own echoes and those of ref about it
 	for _, r := range records {
-		if !seen[r.Node] {
-			seen[r.Node] = true
-			if d, ok := Ahead(records, ref, r.Node); ok && d.Abs() >= sameClock {
-				ahead[r.Node] = d
+		for _, e := range echoes {
+			if r.Node != ref && e.there.MatchString(r.Text) {
+				about[r.Node] = append(about[r.Node], r)
+			} else if m := e.here.FindStringSubmatch(r.Text); m != nil && r.Node == ref && m[1] != ref {
+				about[m[1]] = append(about[m[1]], r)
 			}
+		}
+	}
+	for node, lines := range about {
+		if d, ok := Ahead(lines, ref, node); ok && d.Abs() >= sameClock {
+			ahead[node] = d
 		}
 	}
 	for i := range records {

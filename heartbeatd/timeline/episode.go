@@ -21,6 +21,8 @@ type Episode struct {
 	Ended  bool // what was stopped, or lost, was started
 	Fine   bool // the logs have parts of a second
 
+	MoreNotes int // lines that did not fit into Notes
+
 	Before  *Scene   // by the record
 	Reasons []string // its lines from the cause to the first script
 }
@@ -57,6 +59,8 @@ const (
 	together = 30 * time.Second // how long the next line of an episode may be away: scripts take their time
 	atOnce   = 3 * time.Second  // another cause after that is another episode
 )
+
+const maxNotes = 8
 
 // Episodes finds what happened. The records are in the order of their time.
 func Episodes(records []Record) (all []*Episode) {
@@ -184,8 +188,12 @@ func (b *builder) read(r Record) {
 	}
 	if notable.MatchString(text) {
 		e := b.open(r, together)
-		if note := r.Node + ": " + text; !slices.Contains(e.Notes, note) && len(e.Notes) < 8 {
+		switch note := r.Node + ": " + text; {
+		case slices.Contains(e.Notes, note):
+		case len(e.Notes) < maxNotes:
 			e.Notes = append(e.Notes, note)
+		default:
+			e.MoreNotes++
 		}
 	}
 }

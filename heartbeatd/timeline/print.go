@@ -3,7 +3,6 @@ package timeline
 import (
 	"fmt"
 	"io"
-	"slices"
 	"strings"
 	"time"
 )
@@ -31,9 +30,12 @@ func Print(w io.Writer, all []*Episode) (err error) {
 		for _, n := range e.Notes {
 			say("     !  %s", n)
 		}
-		runs := e.runs()
+		if e.MoreNotes > 0 {
+			say("     !  and %d more", e.MoreNotes)
+		}
+		runs, several := e.runs(), e.several()
 		for i, run := range runs {
-			line := fmt.Sprintf("     %s  %s  %ss %s", run[0].At.Format("15:04:05"), run[0].Node, run[0].Op, e.names(run))
+			line := fmt.Sprintf("     %s  %s  %ss %s", run[0].At.Format("15:04:05"), run[0].Node, run[0].Op, names(run, several))
 			if i == len(runs)-1 {
 				line = fmt.Sprintf("%-70s%s", line, e.away())
 			}
@@ -58,12 +60,24 @@ func (e *Episode) runs() (runs [][]Step) {
 	return runs
 }
 
+// several tells which scripts run with different arguments.
+func (e *Episode) several() map[string]bool {
+	several, args := map[string]bool{}, map[string]string{}
+	for _, s := range e.Steps {
+		if last, seen := args[s.Resource]; seen && last != s.Args {
+			several[s.Resource] = true
+		}
+		args[s.Resource] = s.Args
+	}
+	return several
+}
+
 // names are the scripts, with their arguments where there are several of a kind.
-func (e *Episode) names(run []Step) string {
+func names(run []Step, several map[string]bool) string {
 	var out []string
 	for _, s := range run {
 		name := s.Resource
-		if slices.ContainsFunc(e.Steps, func(o Step) bool { return o.Resource == s.Resource && o.Args != s.Args }) {
+		if several[s.Resource] {
 			name += " " + s.Args
 		}
 		if s.Took >= 0 {

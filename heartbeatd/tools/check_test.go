@@ -150,6 +150,7 @@ func TestCheckFence(t *testing.T) {
 	dir, state := checkDir(t, map[string]string{
 		"nodeinfo": "alpha\n",
 		"ha.cf":    "logfacility local0\nucast lo 127.0.0.2\nserial /dev/tty\nnode alpha beta\nauto_failback on\nstonith_host * null alpha beta\nstonith_host * meatware beta\n",
+		"haext.cf": "stonith_delay 5s\n",
 		"authkeys": "auth 1\n1 sha1 x\n", "haresources": "alpha Mine::1\n", "resource.d/Mine": "#!/bin/sh\n",
 	}), t.TempDir()
 	var out, errs bytes.Buffer

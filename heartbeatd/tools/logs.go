@@ -1,16 +1,15 @@
 package tools
 
 import (
-	"bufio"
 	"bytes"
 	"compress/gzip"
 	"context"
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -21,18 +20,11 @@ import (
 	"example.org/classicha.git/heartbeatd/config/sysenv"
 	"example.org/classicha.git/heartbeatd/remote"
 	"example.org/classicha.git/heartbeatd/timeline"
+	"example.org/classicha.git/internal/infile"
 )
 
 // syslogFiles are where the distributions have what goes to a facility of syslog.
 var syslogFiles = []string{"/var/log/syslog", "/var/log/messages", "/var/log/daemon.log", "/var/log/kern.log"}
-
-// ofCluster picks lines out of a log that others write to, too; the shell of another node knows the same words.
-const ofCluster = `heartbeat|ResourceManager|mach_down|drbd`
-
-var ofClusterLine = regexp.MustCompile(ofCluster)
-
-// maxLogLines bounds what is kept of one node: the last ones.
-const maxLogLines = 500_000
 
 // Logs are what is read for a story.
 type Logs struct {
@@ -41,32 +33,42 @@ type Logs struct {
 	Since   time.Time
 	Records []timeline.Record
 	Read    []string // files
+	Omitted []string // sentences about what exceeded a limit and is missing from Records
 }
 
 // Files reads log files; "-" is standard input. Lines that do not say of which node they are belong to the one that most others
 // of their file are of, else to this one.
 func (l *Logs) Files(files []string, stdin io.Reader) error {
 	for _, name := range files {
-		in := stdin
-		if name != "-" {
-			f, err := os.Open(name)
-			if err != nil {
-				return err
-			}
-			defer func() { _ = f.Close() }()
-			in = f
-		}
-		if strings.HasSuffix(name, ".gz") {
-			z, err := gzip.NewReader(in)
-			if err != nil {
-				return fmt.Errorf("%s: %w", name, err)
-			}
-			in = z
-		}
-		if err := l.read(in, "", time.Local); err != nil {
-			return fmt.Errorf("%s: %w", name, err)
+		if err := l.file(name, stdin); err != nil {
+			return err
 		}
 		l.Read = append(l.Read, name)
+	}
+	return nil
+}
+
+func (l *Logs) file(name string, in io.Reader) error {
+	if name != "-" {
+		f, err := infile.Open(name, maxLog)
+		if err != nil {
+			return err
+		}
+		defer func() { _ = f.Close() }()
+		in = f
+		if info, err := f.Stat(); err == nil && info.Mode()&fs.ModeDevice != 0 {
+			in = infile.Limit(f, infile.Config) // A terminal may be meant, but not /dev/urandom or a disk.
+		}
+	}
+	if strings.HasSuffix(name, ".gz") {
+		z, err := gzip.NewReader(in)
+		if err != nil {
+			return fmt.Errorf("%s: %w", name, err)
+		}
+		in = z
+	}
+	if err := l.read(in, name, "", time.Local); err != nil {
+		return fmt.Errorf("%s: %w", name, err)
 	}
 	return nil
 }
@@ -109,8 +111,11 @@ func (l *Logs) usual(ha *config.HA) (files []string) {
 func (l *Logs) Of(ctx context.Context, shell *remote.Shell, host string, ha *config.HA) error {
 	var script strings.Builder
 	script.WriteString("say name; uname -n\nsay zone; date +%z\n")
+	fragments := remote.Quote(strings.Join(timeline.Fragments(), "\n"))
 	for _, f := range l.usual(ha) {
-		fmt.Fprintf(&script, "say log; [ ! -r %[1]s ] || grep -a -E '%[2]s' %[1]s | tail -n %[3]d\n", remote.Quote(f), ofCluster, maxLogLines)
+		// One line more than the limit shows that older lines are missing. The empty line shows that the log exists.
+		fmt.Fprintf(&script, "say log; [ ! -r %[1]s ] || { grep -a -E '%[2]s' %[1]s | grep -a -F -e %[3]s | tail -n %[4]d; echo; }\n",
+			remote.Quote(f), bytes.Join(ofCluster, []byte("|")), fragments, maxLogLines+1)
 	}
 	parts, err := shell.Run(ctx, host, script.String())
 	if err != nil {
@@ -129,7 +134,7 @@ func (l *Logs) Of(ctx context.Context, shell *remote.Shell, host string, ha *con
 	}
 	l.Read = append(l.Read, "the log of "+host)
 	for _, p := range parts {
-		if err := l.read(bytes.NewReader(p.Text), strings.ToLower(strings.TrimSpace(string(name))), loc); err != nil {
+		if err := l.read(bytes.NewReader(p.Text), "a log of "+host, strings.ToLower(strings.TrimSpace(string(name))), loc); err != nil {
 			return err
 		}
 	}
@@ -137,26 +142,29 @@ func (l *Logs) Of(ctx context.Context, shell *remote.Shell, host string, ha *con
 }
 
 // read takes the lines of one file. node is whose it is, if that is known; loc is the time zone there.
-func (l *Logs) read(in io.Reader, node string, loc *time.Location) error {
-	var found []timeline.Record
+func (l *Logs) read(in io.Reader, name, node string, loc *time.Location) error {
+	s, err := scanLog(in)
+	if err != nil {
+		return err
+	}
+	found := make([]timeline.Record, 0, len(s.lines))
 	count, now := map[string]int{}, time.Now()
-	r := bufio.NewReaderSize(in, 64<<10)
-	for {
-		line, err := r.ReadString('\n')
-		if rec, ok := timeline.Parse(line, now, loc); ok && ofClusterLine.MatchString(line) && !rec.At.Before(l.Since) {
+	for _, line := range s.lines {
+		switch rec, ok := timeline.Parse(line, now, loc); {
+		case !ok:
+		case rec.At.Before(l.Since):
+			s.dropped = false // The dropped lines are even older.
+		default:
 			rec.At = rec.At.Local()
 			found = append(found, rec)
 			count[rec.Node]++
-			if len(found) > 2*maxLogLines {
-				found = slices.Clone(found[maxLogLines:])
-			}
 		}
-		if errors.Is(err, io.EOF) {
-			break
-		}
-		if err != nil {
-			return err
-		}
+	}
+	if s.overlong > 0 {
+		l.Omitted = append(l.Omitted, fmt.Sprintf("%s: left out %s of more than %s", name, plural(s.overlong, "line"), infile.Size(maxLogLine)))
+	}
+	if s.dropped {
+		l.omitBefore(name, found)
 	}
 	delete(count, "")
 	if node == "" {
@@ -172,8 +180,25 @@ func (l *Logs) read(in io.Reader, node string, loc *time.Location) error {
 			found[i].Node = node
 		}
 	}
-	l.Records = timeline.Merge(l.Records, found)
+	if len(l.Records) > 0 {
+		found = timeline.Merge(l.Records, found)
+	}
+	if extra := len(found) - 2*maxLogLines; extra > 0 { // The logs of two nodes always fit.
+		slices.SortStableFunc(found, func(a, b timeline.Record) int { return a.At.Compare(b.At) })
+		found = slices.Delete(found, 0, extra)
+		l.omitBefore("the logs up to "+name, found)
+	}
+	l.Records = found
 	return nil
+}
+
+// omitBefore notes that the lines before the kept ones are missing.
+func (l *Logs) omitBefore(name string, kept []timeline.Record) {
+	what := "the older events"
+	if len(kept) > 0 {
+		what = "the events before " + kept[0].At.Format(time.DateTime)
+	}
+	l.Omitted = append(l.Omitted, fmt.Sprintf("%s: too many events, so only the last ones were read; %s are left out", name, what))
 }
 
 // Story puts all that was read into one order. It says whose clocks were wrong.

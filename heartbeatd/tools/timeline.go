@@ -83,6 +83,9 @@ func HbTimeline(args []string, dir, state string, stdin io.Reader, stdout, stder
 			return p.Refuse("%v", err)
 		}
 	}
+	for _, text := range l.Omitted {
+		_, _ = fmt.Fprintf(stderr, "hb_timeline: %s\n", text)
+	}
 	all, ahead := l.Story()
 	if len(all) == 0 {
 		_, _ = fmt.Fprintf(stderr, "hb_timeline: nothing happened, by %s\n", strings.Join(l.Read, ", "))
