@@ -102,7 +102,7 @@ func run(p Paths, o options, args []string) int {
 		return 0
 	}
 	if pid != nil {
-		defer pid.Close()
+		defer func() { _ = pid.Close() }()
 	}
 	d := newDaemon(p, o, l, log)
 	if err := d.start(sched); err != nil {

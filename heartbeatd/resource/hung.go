@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"path/filepath"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -23,7 +22,7 @@ const abandonedPoll = 250 * time.Millisecond
 
 // HungCall is a call that has outlived SIGKILL and was abandoned, or that has not succeeded within Limit and goes on.
 type HungCall struct {
-	Name  string        // for the operator, such as "Filesystem stop"
+	Name  string        // for the operator, such as "stop of Filesystem"
 	Limit time.Duration // of a call that goes on
 	Group int           // the process group of an abandoned call; otherwise 0
 	Key   string        // calls with this key are not started while the abandoned one exists
@@ -40,9 +39,8 @@ func (p program) key() string {
 	return fmt.Sprintf("%x", sha256.Sum256([]byte(cmp.Or(p.exclusive, fmt.Sprintf("%q %q", p.path, p.args)))))
 }
 
-func (p program) shownName() string {
-	return cmp.Or(p.name, strings.Join(append([]string{filepath.Base(p.path)}, p.args...), " "))
-}
+// shownName is sent to the peers, so it has no arguments.
+func (p program) shownName() string { return cmp.Or(p.name, "a call of "+filepath.Base(p.path)) }
 
 // changeHung edits the set and reports it, with each name once.
 func (r *Runner) changeHung(edit func([]*HungCall) []*HungCall) {

@@ -57,7 +57,7 @@ type program struct {
 	both  bool          // standard error goes to own too
 	limit time.Duration // <=0: none
 
-	name string // in reports of a hung call; "" is the command line
+	name string // in reports of a hung call; "" is the name of the program
 	// exclusive names what the program acts on. While an abandoned call for the same thing exists, the run fails at once.
 	exclusive string
 

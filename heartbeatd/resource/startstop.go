@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"path/filepath"
-	"strings"
 )
 
 const entityRM = "ResourceManager"
@@ -67,9 +66,9 @@ func (r *Runner) doScript(ctx context.Context, t target, op string, env []string
 	return res
 }
 
-// operationName names a start or stop for the operator.
+// operationName names a start or stop for the operator. It leaves out the arguments, which may be secret.
 func operationName(t target, op string) string {
-	return op + " of " + strings.Join(append([]string{cmp.Or(t.unit, filepath.Base(t.path))}, t.pre...), "::")
+	return op + " of " + cmp.Or(t.unit, filepath.Base(t.path))
 }
 
 // carryOut runs the program of an operation. Where systemd runs the service, its word

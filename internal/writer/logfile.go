@@ -58,11 +58,11 @@ func (w *logFile) open() error {
 	}
 	st, err := f.Stat()
 	if err != nil {
-		f.Close()
+		_ = f.Close()
 		return err
 	}
 	if st.IsDir() {
-		f.Close()
+		_ = f.Close()
 		return fmt.Errorf("%s is a directory", w.path)
 	}
 	w.dev, w.ino, _ = identity(st)
@@ -77,7 +77,7 @@ func (w *logFile) open() error {
 // Close closes the descriptor; the next Write opens the name again.
 func (w *logFile) Close() {
 	if w.f != nil {
-		w.f.Close()
+		_ = w.f.Close()
 		w.f = nil
 	}
 }
