@@ -2,9 +2,13 @@ package resource
 
 import (
 	"context"
+	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
+
+	"golang.org/x/sys/unix"
 )
 
 // Word is what a resource says of itself when a monitor asks for its status.
@@ -39,6 +43,13 @@ func (r *Runner) Environ(limit time.Duration) []string {
 	return append(r.env(r.o.HaDir, nil), agentEnv(limit)...)
 }
 
+// MonitorEnviron is the environment of a check that is repeated at an interval. OCF agents take a check with
+// the interval 0 for a probe, which only asks whether the resource is there.
+func (r *Runner) MonitorEnviron(limit, interval time.Duration) []string {
+	env := slices.DeleteFunc(r.Environ(limit), func(kv string) bool { return strings.HasPrefix(kv, intervalVariable) })
+	return append(env, intervalVariable+strconv.FormatInt(interval.Milliseconds(), 10))
+}
+
 // stopWords are how scripts say that nothing runs, beside "not ... running".
 var stopWords = []string{"stopped", "dead", "inactive", "unused", "not active", "not started", "is down"}
 
@@ -47,6 +58,8 @@ var stopWords = []string{"stopped", "dead", "inactive", "unused", "not active", 
 func Judge(out string, exit int) Word {
 	low := strings.ToLower(out)
 	switch {
+	case exit == statusUnknown && strings.Contains(low, "running") && !strings.Contains(low, "not running"): // such as "cannot determine status, may be running"
+		return Nothing
 	case Running(out):
 		return Runs
 	case notRunning(out), slices.ContainsFunc(stopWords, func(w string) bool { return strings.Contains(low, w) }):
@@ -55,20 +68,37 @@ func Judge(out string, exit int) Word {
 		return Nothing
 	case exit >= 1 && exit <= 3, exit == 7:
 		return Stopped
+	case exit == 0 && strings.Contains(low, ": online"): // the init script of Debian's PostgreSQL, without systemd
+		return Runs
 	}
 	return Nothing
 }
 
+// reloadLimit is how long a unit may reload before its health is unknown. It is systemd's default timeout, which
+// some units turn off.
+const reloadLimit = 90 * time.Second
+
 // AskUnit asks systemd for a unit. The error says that systemd did not answer.
 func (r *Runner) AskUnit(ctx context.Context, unit string) (Word, string, error) {
-	st, text, err := r.unitState(ctx, target{unit: unit})
-	switch {
-	case err != nil:
+	u, parts, err := r.look(ctx, unit)
+	if err != nil {
 		return Nothing, "", err
-	case st == up:
-		return Runs, text, nil
+	}
+	st, text := r.stateOf(ctx, u, parts)
+	switch {
 	case st == moving:
 		return Moving, text, nil
+	case u.Completed():
+		return Runs, text, nil
+	case st != up:
+		return Stopped, text, nil
 	}
-	return Stopped, text, nil
+	var now unix.Timespec
+	_ = unix.ClockGettime(unix.CLOCK_MONOTONIC, &now) // cannot fail for this clock
+	for _, p := range append(parts, u) {
+		if p.Reloading(time.Duration(now.Nano())) > reloadLimit {
+			return Nothing, fmt.Sprintf("%s has been reloading for more than %v", p.ID, reloadLimit), nil
+		}
+	}
+	return Runs, text, nil
 }

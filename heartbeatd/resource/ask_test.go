@@ -18,6 +18,7 @@ func TestJudge(t *testing.T) {
 		{"", 3, Stopped},
 		{"", 7, Stopped}, // OCF
 		{"Usage: /etc/init.d/x {start|stop}", 3, Nothing},
+		{"15/main (port 5432): online", 0, Runs},
 		{"", 0, Nothing},
 		{"all is well", 0, Nothing},
 		{"", 4, Nothing}, // LSB: unknown

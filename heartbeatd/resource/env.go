@@ -72,6 +72,8 @@ func scriptPath(old, bin, noarch string) string {
 	return strings.Join(dirs, ":")
 }
 
+const intervalVariable = "OCF_RESKEY_CRM_meta_interval="
+
 // endless is said to agents where there is no time limit.
 const endless = 24 * time.Hour
 
@@ -82,5 +84,5 @@ func agentEnv(limit time.Duration) []string {
 	if limit <= 0 {
 		limit = endless
 	}
-	return []string{"OCF_RESKEY_CRM_meta_timeout=" + strconv.FormatInt(limit.Milliseconds(), 10), "OCF_RESKEY_CRM_meta_interval=0"}
+	return []string{"OCF_RESKEY_CRM_meta_timeout=" + strconv.FormatInt(limit.Milliseconds(), 10), intervalVariable + "0"}
 }

@@ -90,7 +90,7 @@ func (r *Runner) carryOut(ctx context.Context, t target, op string, p program) R
 	}
 	res := r.run(ctx, p)
 	if res.OK() {
-		res = r.started(ctx, t, res)
+		res = r.started(ctx, t, res, p.limit)
 	}
 	return res
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -21,6 +22,14 @@ const killTime = time.Minute
 
 var errNoSystemd = errors.New("systemctl show: no answer: is systemd running?")
 
+type systemctlKey struct{}
+
+// WatchSystemctl returns a context under which report is called before and after each run of systemctl. It lets a
+// caller whose time is up tell a hanging systemd from a hanging service.
+func WatchSystemctl(ctx context.Context, report func(running bool)) context.Context {
+	return context.WithValue(ctx, systemctlKey{}, report)
+}
+
 // systemctl runs systemctl without a line in the log and returns what it printed.
 func (r *Runner) systemctl(ctx context.Context, args ...string) (string, error) {
 	own, err := memfile("systemctl-output")
@@ -28,6 +37,10 @@ func (r *Runner) systemctl(ctx context.Context, args ...string) (string, error) 
 		return "", err
 	}
 	defer func() { _ = own.Close() }()
+	if report, ok := ctx.Value(systemctlKey{}).(func(bool)); ok {
+		report(true)
+		defer report(false)
+	}
 	res := r.run(ctx, program{path: "systemctl", args: args, env: r.env(r.o.HaDir, nil), own: own, limit: r.o.StatusTimeout})
 	return proc.ReadHead(own, statusMax), res.Err
 }
@@ -53,35 +66,74 @@ func (r *Runner) show(ctx context.Context, unit string) (systemd.Unit, error) {
 	return list[0], nil
 }
 
-// look returns a unit and the units that do its work, if it has none of its own.
+// maxNesting is how many levels of umbrella units are followed.
+const maxNesting = 4
+
+// look returns a unit and the units that do its work, if it has none of its own. These can be umbrella units too.
 func (r *Runner) look(ctx context.Context, unit string) (u systemd.Unit, parts []systemd.Unit, err error) {
-	if u, err = r.show(ctx, unit); err == nil && len(u.Parts()) > 0 {
-		parts, err = r.showAll(ctx, u.Parts()...)
+	if u, err = r.show(ctx, unit); err != nil {
+		return u, nil, err
 	}
-	return u, parts, err
+	seen, level := map[string]bool{u.ID: true}, []systemd.Unit{u}
+	for range maxNesting {
+		var names []string
+		for _, umbrella := range level {
+			for _, name := range umbrella.Parts() {
+				if !seen[name] {
+					seen[name], names = true, append(names, name)
+				}
+			}
+		}
+		if len(names) == 0 {
+			break
+		}
+		if level, err = r.showAll(ctx, names...); err != nil {
+			return u, nil, err
+		}
+		// Systemd ignores a wanted unit that is not installed.
+		level = slices.DeleteFunc(level, func(p systemd.Unit) bool { return p.Load == "not-found" && !p.Running() })
+		parts = append(parts, level...)
+	}
+	return u, parts, nil
 }
 
-// unitState is the state of a unit by systemd's word.
+// unitState is the state of a unit according to systemd.
 func (r *Runner) unitState(ctx context.Context, t target) (state, string, error) {
 	u, parts, err := r.look(ctx, t.unit)
 	if err != nil {
 		return unknown, "", err
 	}
+	st, text := r.stateOf(ctx, u, parts)
+	return st, text, nil
+}
+
+// stateOf combines the states of a unit and of its parts.
+func (r *Runner) stateOf(ctx context.Context, u systemd.Unit, parts []systemd.Unit) (state, string) {
 	st := moving
 	switch {
 	case r.dead(ctx, u):
-		return ended, u.String() + ", but " + u.Source + " status says that it does not run", nil
+		return ended, u.String() + ", but " + u.Source + " status says that it does not run"
 	case u.Running():
 		st = up
 	case u.Stopped():
 		st = down
 	}
+	if i := slices.IndexFunc(parts, isDeadPart); st == up && i >= 0 {
+		return ended, partText(u, parts[i])
+	}
 	for _, p := range parts {
 		if st == up && !p.Running() && !p.Done() || st == down && p.Moving() {
-			return moving, p.ID + " is " + p.String(), nil
+			return moving, partText(u, p)
 		}
 	}
-	return st, u.String(), nil
+	return st, u.String()
+}
+
+// isDeadPart reports that a part of an active umbrella unit should run, and that nothing is about to start it.
+func isDeadPart(p systemd.Unit) bool { return !p.Running() && !p.Done() && !p.Moving() }
+
+func partText(u, part systemd.Unit) string {
+	return u.String() + ", but " + part.ID + " is " + part.String()
 }
 
 // dead tells whether what an init script started has ended, though systemd calls it active.
@@ -134,13 +186,37 @@ func (r *Runner) startable(ctx context.Context, t target) error {
 	return nil
 }
 
-// started judges a start that was a success for the program that made it.
-func (r *Runner) started(ctx context.Context, t target, res Result) Result {
-	u, err := r.show(ctx, t.unit)
-	if err == nil && u.Ended() {
-		return res.fail(1, fmt.Errorf("%s does not run after its start: %s", t.unit, u))
+// started judges a start that was a success for the program that made it. The start of an umbrella unit succeeds
+// whatever becomes of its parts, and may end before theirs, so started waits for them up to limit.
+func (r *Runner) started(ctx context.Context, t target, res Result, limit time.Duration) Result {
+	begin := time.Now().Add(-res.Duration)
+	for {
+		u, parts, err := r.look(ctx, t.unit)
+		res.Duration = time.Since(begin)
+		if err != nil {
+			return res
+		}
+		if u.Ended() {
+			return res.fail(1, fmt.Errorf("%s does not run after its start: %s; see systemctl status %[1]s", t.unit, u))
+		}
+		if !u.Running() {
+			return res
+		}
+		if i := slices.IndexFunc(parts, func(p systemd.Unit) bool { return isDeadPart(p) || p.Crashed() }); i >= 0 {
+			return res.fail(1, fmt.Errorf("%s does not run after the start of %s: %s; see systemctl status %[1]s", parts[i].ID, t.unit, parts[i]))
+		}
+		i := slices.IndexFunc(parts, func(p systemd.Unit) bool { return !p.Running() && p.Moving() })
+		if i < 0 {
+			return res
+		}
+		if limit > 0 && res.Duration > limit {
+			res.TimedOut = true
+			return res.fail(124, fmt.Errorf("%w (%s): %s is %s", errTimeLimit, limit, parts[i].ID, parts[i]))
+		}
+		if !pace.Sleep(ctx, settleTime) {
+			return res.fail(1, context.Cause(ctx))
+		}
 	}
-	return res
 }
 
 // stopLimit is how long a unit may take to stop: unless haext.cf has another limit than the

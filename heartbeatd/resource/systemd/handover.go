@@ -1,6 +1,7 @@
 package systemd
 
 import (
+	"cmp"
 	"os"
 	"path/filepath"
 	"slices"
@@ -73,17 +74,23 @@ func redirects(text string, depth int) bool {
 	return false
 }
 
-// sourced are the files that a shell script reads, as far as it names them in full. The
-// functions of LSB read all that lies in a directory of their own.
+// sourced are the files that a shell script reads, as far as it names them in full or by a variable that it has set
+// to a full name, as the functions of Debian's PostgreSQL do. The functions of LSB read all files of their own directory.
 func sourced(text string) []string {
 	var files []string
+	variables := map[string]string{}
 	for line := range strings.Lines(text) {
 		words := strings.Fields(line)
+		if len(words) > 0 {
+			if name, value, ok := strings.Cut(words[0], "="); ok {
+				variables[name] = strings.Trim(value, `"';`)
+			}
+		}
 		for i, w := range words {
 			if (w != "." && w != "source") || i+1 == len(words) {
 				continue
 			}
-			file := strings.Trim(words[i+1], `"';)`)
+			file := os.Expand(strings.Trim(words[i+1], `"';)`), func(name string) string { return cmp.Or(variables[name], "$") })
 			if !strings.HasPrefix(file, "/") || slices.Contains(files, file) {
 				continue
 			}

@@ -113,7 +113,7 @@ func TestHandsOver(t *testing.T) {
 	lsb := dir + "/lib/lsb/init-functions"
 	put(t, lsb, "for hook in $(run-parts --lsbsysinit --list /lib/lsb/init-functions.d); do . $hook; done\n")
 	put(t, lsb+".d/40-systemd", "_use_systemctl=0\nsystemctl_redirect () { :; }\n")
-	put(t, dir+"/share/pg-functions", ". "+lsb+"\n")
+	put(t, dir+"/share/pg-functions", "init_functions="+lsb+"\n#redhat# init_functions=/other\n. $init_functions\n")
 	put(t, initd+"/debian", "#!/bin/sh\n### BEGIN INIT INFO\n. "+lsb+"\n")
 	put(t, initd+"/careful", "#!/bin/sh\n[ ! -r "+lsb+" ] || . "+lsb+"\n")
 	put(t, initd+"/postgresql", "#!/bin/sh\n  . "+dir+"/share/pg-functions\n")

@@ -10,7 +10,8 @@ import (
 
 // Properties are those that [ParseShow] reads: systemctl show -p Properties.
 const Properties = "Id,LoadState,ActiveState,SubState,Result,Type,Job,KillMode,TasksCurrent,ConsistsOf,Wants,After,Before," +
-	"UnitFileState,WantedBy,RequiredBy,TriggeredBy,SourcePath,TimeoutStopUSec,ConditionResult,ConditionTimestampMonotonic," + sandboxProperties
+	"UnitFileState,WantedBy,RequiredBy,TriggeredBy,SourcePath,TimeoutStopUSec,ConditionResult,ConditionTimestampMonotonic," +
+	"Requires,BindsTo,RemainAfterExit,StateChangeTimestampMonotonic," + sandboxProperties
 
 // Unit is what systemd says of a unit.
 type Unit struct {
@@ -23,6 +24,10 @@ type Unit struct {
 	Job    bool   // something is about to be done with it
 
 	unmet, tried bool // its conditions, when its start was tried the last time
+
+	remains bool          // RemainAfterExit
+	changed time.Duration // when it entered its state, on the monotonic clock
+	needs   []string      // Requires and BindsTo
 
 	killMode string
 	tasks    uint64 // processes in its control group; 0 if systemd does not know
@@ -87,6 +92,13 @@ func (u *Unit) set(name, value string) {
 		u.ConsistsOf = strings.Fields(value)
 	case "Wants":
 		u.Wants = strings.Fields(value)
+	case "Requires", "BindsTo":
+		u.needs = append(u.needs, strings.Fields(value)...)
+	case "RemainAfterExit":
+		u.remains = value == "yes"
+	case "StateChangeTimestampMonotonic":
+		us, _ := strconv.ParseInt(value, 10, 53)
+		u.changed = time.Duration(us) * time.Microsecond
 	case "After":
 		u.After = strings.Fields(value)
 	case "Before":
@@ -135,20 +147,41 @@ func (u Unit) Moving() bool {
 	return u.Job || u.Active == "activating" || u.Active == "deactivating"
 }
 
-// Ended: a start that succeeded has left nothing behind, although the unit is of a type
-// that has a process to watch. Systemd calls that a success where the unit says that
-// failures of its command do not matter.
+// Ended reports that a start has left nothing running. Systemd calls such a start a success if a condition of the unit
+// is not met, if its process ends at once, or if the unit ignores the failure of its command.
 func (u Unit) Ended() bool {
 	if u.Active == "failed" {
 		return true
 	}
-	return u.Active == "inactive" && slices.Contains([]string{"forking", "notify", "notify-reload", "dbus"}, u.Type)
+	return u.Active == "inactive" && u.Load == "loaded" && !u.Job && !u.Completed()
+}
+
+// Completed reports that the unit is a single command that is not meant to stay active, and that has not failed.
+func (u Unit) Completed() bool {
+	return u.Active == "inactive" && !u.Job && u.Type == "oneshot" && !u.remains && !u.Skipped() && (u.Result == "success" || u.Result == "")
+}
+
+// Skipped reports that the last start did nothing, because a Condition...= or ExecCondition= was not met.
+// Systemd forgets this when it unloads an inactive unit that no other unit refers to.
+func (u Unit) Skipped() bool {
+	return u.Active == "inactive" && (u.tried && u.unmet || u.Result == "exec-condition")
+}
+
+// Crashed reports that the process has ended, and that systemd waits to start it again.
+func (u Unit) Crashed() bool { return strings.HasPrefix(u.Sub, "auto-restart") }
+
+// Reloading returns for how long the unit has been reloading at the time now of the monotonic clock, or 0.
+func (u Unit) Reloading(now time.Duration) time.Duration {
+	if !u.Running() || u.Active == "active" || u.changed <= 0 {
+		return 0
+	}
+	return now - u.changed
 }
 
 // Done: it does not run, and need not: its conditions are not met, as those of NFS with Kerberos
 // without keys, or its one command has ended well.
 func (u Unit) Done() bool {
-	return u.Active == "inactive" && !u.Job && u.tried && (u.unmet || u.Type == "oneshot" && u.Result == "success")
+	return u.Active == "inactive" && !u.Job && (u.Skipped() || u.tried && u.Type == "oneshot" && u.Result == "success")
 }
 
 // InitScript is the script of a unit that systemd made of one, if the script may know better:
@@ -160,15 +193,17 @@ func (u Unit) InitScript() string {
 	return ""
 }
 
-// Parts are the units that do the work of one that has no process itself: they are
-// started and stopped with it, but each can end alone.
+// Parts are the units that do the work of an umbrella unit, which has no process itself. They are started and stopped
+// with it, but each can end alone. An active target also depends on the services that it starts and does not stop.
 func (u Unit) Parts() []string {
-	if u.Sub != "exited" && u.Active == "active" {
+	target := strings.HasSuffix(u.ID, ".target")
+	if u.Sub != "exited" && u.Active == "active" && !target {
 		return nil
 	}
 	var parts []string
-	for _, p := range u.ConsistsOf {
-		if slices.Contains(u.Wants, p) {
+	for _, p := range slices.Concat(u.Wants, u.needs) {
+		works := slices.Contains(u.ConsistsOf, p) || target && u.Running() && strings.HasSuffix(p, ".service")
+		if works && !slices.Contains(parts, p) {
 			parts = append(parts, p)
 		}
 	}
@@ -183,6 +218,9 @@ func (u Unit) String() string {
 	}
 	if u.Result != "" && u.Result != "success" {
 		text += ", " + u.Result
+	}
+	if u.Skipped() {
+		text += ", a start condition is not met"
 	}
 	return text
 }

@@ -46,7 +46,7 @@ func TestStates(t *testing.T) {
 		"fork":                 {stopped: true, ended: true, text: "inactive (dead)"}, // its command failed, which does not count
 		"stuck":                {stopped: true, ended: true, text: "failed (failed), timeout"},
 		"nginx":                {stopped: true, text: "inactive (dead)"}, // masked
-		"broken":               {stopped: true, text: "inactive (dead)"},
+		"broken":               {stopped: true, ended: true, text: "inactive (dead)"},
 		"nothing":              {stopped: true, text: "inactive (dead)"},
 	} {
 		u, ok := units[name]
@@ -163,6 +163,15 @@ func TestSaysDead(t *testing.T) {
 	} {
 		if got := SaysDead(int(text[0]-'0'), text[2:]); got != want {
 			t.Errorf("%q: dead %v", text, got)
+		}
+	}
+}
+
+func TestReloadingTime(t *testing.T) {
+	for state, want := range map[string]time.Duration{"reloading": 7 * time.Second, "active": 0, "activating": 0} {
+		u := ParseShow("StateChangeTimestampMonotonic=3000000\nActiveState=" + state)[0]
+		if got := u.Reloading(10 * time.Second); got != want {
+			t.Errorf("%s: reloading for %v, want %v", state, got, want)
 		}
 	}
 }

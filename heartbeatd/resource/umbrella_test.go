@@ -1,0 +1,65 @@
+package resource
+
+import (
+	"strings"
+	"testing"
+	"time"
+)
+
+const umbrella = "LoadState=loaded\nType=oneshot\nRemainAfterExit=yes\nSubState=exited\nConsistsOf=part.service\nWants=part.service\n"
+
+func TestStartOfAnUmbrellaUnitDependsOnItsParts(t *testing.T) {
+	for name, c := range map[string]struct {
+		start, fails string
+		limit        time.Duration
+	}{
+		"runs":          {start: "state part.service active"},
+		"runs later":    {start: "state part.service activating; (sleep 0.2; echo ActiveState=active >>$d/part.service) >/dev/null 2>&1 &"},
+		"failed":        {start: "state part.service failed", fails: "part.service does not run after the start"},
+		"ended":         {start: "state part.service inactive", fails: "part.service does not run after the start"},
+		"crashes":       {start: "state part.service activating; echo SubState=auto-restart >>$d/part.service", fails: "auto-restart"},
+		"never arrives": {start: "state part.service activating", fails: "time limit exceeded", limit: time.Second},
+	} {
+		t.Run(name, func(t *testing.T) {
+			e := withSystemd(t, Options{StartTimeout: c.limit})
+			e.file("roof.service")
+			e.unit("roof.service", umbrella+"ActiveState=inactive\n")
+			e.write("systemd/roof.service.start", "state $u active; "+c.start)
+			if r := e.r.Start(t.Context(), ParseWord("roof")); r.OK() != (c.fails == "") || !strings.Contains(r.String(), c.fails) {
+				t.Errorf("Start = %v, want the error %q", r, c.fails)
+			}
+		})
+	}
+}
+
+func TestStartThatLeavesTheUnitInactive(t *testing.T) {
+	const unmet = "ConditionResult=no\nConditionTimestampMonotonic=4711\n"
+	for show, ok := range map[string]bool{
+		"Type=simple\n" + unmet: false, "Type=exec\n": false, "Type=oneshot\n" + unmet: false,
+		"Type=oneshot\nRemainAfterExit=yes\n": false, "Type=oneshot\nRemainAfterExit=no\n": true,
+	} {
+		e := withSystemd(t, Options{})
+		e.unit("web.service", "LoadState=loaded\nActiveState=inactive\nResult=success\n"+show)
+		e.write("systemd/web.service.start", ":")
+		if r := e.r.Start(t.Context(), ParseWord("web")); r.OK() != ok {
+			t.Errorf("%q: Start = %v, want success %v", show, r, ok)
+		}
+		if word, text, _ := e.r.AskUnit(t.Context(), "web.service"); (word == Runs) != ok {
+			t.Errorf("%q: the monitor gets %d %q, want running %v", show, word, text, ok)
+		}
+	}
+}
+
+func TestMonitorFollowsNestedUmbrellaUnits(t *testing.T) {
+	e := withSystemd(t, Options{})
+	e.unit("shop.target", "LoadState=loaded\nActiveState=active\nSubState=active\nRequires=roof.service\nWants=absent.service\n")
+	e.unit("roof.service", umbrella+"ActiveState=active\n")
+	for show, want := range map[string]Word{
+		"active": Runs, "failed": Stopped, "inactive": Stopped, "activating": Moving,
+	} {
+		e.unit("part.service", "LoadState=loaded\nActiveState="+show+"\n")
+		if got, text, err := e.r.AskUnit(t.Context(), "shop.target"); got != want || err != nil {
+			t.Errorf("a part is %q: %d %q %v, want %d", show, got, text, err, want)
+		}
+	}
+}
