@@ -137,7 +137,7 @@ pair: build
 units:
 	@tests/needs.sh test
 	@tests/needs.sh units
-	HA_EMERGENCY=log INSTALL_SYSTEMD=1 $(GOTEST) -count=1 -timeout 20m -v -run 'TestUnits$$|TestServices$$' ./tests/install
+	HA_EMERGENCY=log INSTALL_SYSTEMD=1 $(GOTEST) -count=1 -timeout 20m -v -run 'TestUnits$$|TestServices$$|TestMonitoredServices$$' ./tests/install
 
 # campaign: random faults on clusters that systemd boots, judged by an outside client. SCHEDULES=fixed runs those of test-system,
 # ONLY=NAME one of them. COMMIT tests the packages of another commit.

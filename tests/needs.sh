@@ -2,7 +2,7 @@
 # Installs what the tests and the demo need from the distribution: said first, then done.
 # Without root or without apt-get nothing is installed; tests that lack something say so. In CI that is a failure.
 set -u
-units="systemd systemd-sysv e2fsprogs apache2 nginx postgresql redis-server openvpn"
+units="systemd systemd-sysv e2fsprogs apache2 nginx postgresql redis-server openvpn curl resource-agents"
 databases="iproute2 nftables e2fsprogs xfsprogs postgresql sqlite3"
 race="gcc libc6-dev"
 # The kernel itself is fetched by the test, and not installed.
@@ -18,7 +18,7 @@ databases) want=$databases ;;
 race) want=$race ;;
 kernel) want=$kernel ;;
 system) want="$units $databases $race $kernel" ;;
-*) want="iproute2 iptables nftables apache2 curl redis-server heartbeat cluster-glue resource-agents fence-agents keepalived e2fsprogs man-db mandoc iputils-arping drbd-utils fio libnbd-bin qemu-utils qemu-system-common nbdkit rpm logrotate shellcheck zsh fish" ;;
+*) want="iproute2 iptables nftables apache2 curl redis-server heartbeat cluster-glue resource-agents fence-agents keepalived e2fsprogs xfsprogs man-db mandoc iputils-arping drbd-utils fio libnbd-bin qemu-utils qemu-system-common nbdkit rpm logrotate shellcheck zsh fish" ;;
 esac
 missing=
 for p in $want; do

@@ -189,7 +189,7 @@ func commandWords(s string, options []Directive) (args []string, at int, wrong, 
 		switch {
 		case slices.Contains(shellSigns, raw) || strings.HasSuffix(raw, ";"):
 			return nil, start, fmt.Sprintf("%s has no meaning here: no shell reads the line", raw), "write /bin/sh -c 'COMMAND'" + quoted
-		case len(args) > 0 && named && find(options, strings.ToLower(name)) != nil:
+		case len(args) > 0 && named && find(options, strings.ToLower(name)) != nil && !isForeignCodes(raw):
 			return nil, start, fmt.Sprintf("%s would be an argument of %s, which takes the rest of the line", raw, args[0]), "write it in front of the program" + quoted
 		case len(args) == 0 && (len(arg) < 2 || arg[1] == '/' || strings.HasSuffix(arg, "/")):
 			remedy = "write the whole path of a program"
@@ -201,6 +201,12 @@ func commandWords(s string, options []Directive) (args []string, at int, wrong, 
 		args = append(args, arg)
 	}
 	return args, 0, "", ""
+}
+
+// isForeignCodes reports whether word is an argument such as codes=200,301, which cannot be meant as the monitor's option.
+func isForeignCodes(word string) bool {
+	value, ok := strings.CutPrefix(strings.ToLower(word), "codes=")
+	return ok && !slices.Contains([]string{"auto", "plain", "nagios"}, value)
 }
 
 // commandWord writes an argument so that commandWords reads it back.

@@ -155,6 +155,9 @@ func (v *resolver) doubtful(l *MonitorLine) {
 	if w, given := l.option("restarts"); given && r.Action == monitor.Alert {
 		v.say(Warn, w.Pos, w.Text+" has no effect with action=alert, which restarts nothing", "remove one of them")
 	}
+	if w, given := l.option("codes"); given && l.Check.Kind != monitor.Program {
+		v.say(Warn, w.Pos, w.Text+" has no effect, because the check is not a program", "remove it")
+	}
 	// A service that never comes up fails again each time its grace is over.
 	if r.Action == monitor.Failover && r.Restarts > 0 && r.Grace >= r.Within/time.Duration(r.Restarts) {
 		at := l.Pos

@@ -60,6 +60,7 @@ var MonitorOptions = []Directive{
 	{Name: "restarts", Syntax: "NUMBER", Default: "2", Doc: "restarts here inside within; the failure after them moves the group"},
 	{Name: "within", Syntax: "TIME", Default: "1h", Doc: "how long a restart, and a move, is remembered"},
 	{Name: "action", Syntax: "failover|restart|alert", Default: "failover", Doc: "restart and then move, never move, or only say it"},
+	{Name: "codes", Syntax: "auto|plain|nagios", Default: "auto", Doc: "what the exit codes of a check program mean; 1 is a warning for a Nagios plugin"},
 }
 
 // monitorSet applies a value in lower case; it returns what is wrong and what to write.
@@ -76,6 +77,15 @@ var monitorSet = map[string]func(r *monitor.Rule, v string) (wrong, remedy strin
 			return fmt.Sprintf("restarts: %q is no number", v), "write action=restart: it is started again and never moved"
 		}
 		return ruleNumber("restarts", v, 0, &r.Restarts, "write restarts=0 to move it at the first failure, or action=restart to never move it")
+	},
+	"codes": func(r *monitor.Rule, v string) (string, string) {
+		for c := monitor.AutoCodes; c <= monitor.NagiosCodes; c++ {
+			if v == c.String() {
+				r.Codes = c
+				return "", ""
+			}
+		}
+		return fmt.Sprintf("codes: %q is not one of auto, plain, nagios", v), "write codes=nagios for a Nagios plugin, or codes=plain if every exit code but 0 is a failure"
 	},
 	"action": func(r *monitor.Rule, v string) (string, string) {
 		for a := monitor.Failover; a <= monitor.Alert; a++ {

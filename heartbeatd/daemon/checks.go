@@ -49,7 +49,8 @@ func (d *Daemon) ask(a cluster.Ask) {
 	}
 	ctx, stop := context.WithCancel(d.ctx)
 	w.id, w.stop, w.dropped = a.ID, stop, false
-	q := probe.Question{Resource: d.groups[w.Group].Resources[w.Resource], Check: w.check, Timeout: w.Timeout, Turn: w.turn}
+	q := probe.Question{Resource: d.groups[w.Group].Resources[w.Resource], Check: w.check, Timeout: w.Timeout, Turn: w.turn,
+		Interval: w.Interval, Codes: w.Codes}
 	d.spawn(func() {
 		defer stop()
 		d.answer(ctx, a, q)

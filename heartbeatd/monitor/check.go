@@ -18,3 +18,15 @@ type Check struct {
 	Target string
 	Args   []string // of a Program
 }
+
+// Codes is the convention that the exit codes of a check program follow.
+type Codes uint8
+
+// Conventions for exit codes.
+const (
+	AutoCodes   Codes = iota // NagiosCodes if the path or the output of the program is that of a plugin
+	PlainCodes               // every code but 0 is a failure
+	NagiosCodes              // 1 is a warning, 2 is a failure, and higher codes mean unknown
+)
+
+func (c Codes) String() string { return [...]string{"auto", "plain", "nagios"}[c] }

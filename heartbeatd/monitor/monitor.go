@@ -27,6 +27,7 @@ type Rule struct {
 	Restarts int           // starts here inside Within; the failure after them moves the group
 	Within   time.Duration // how long a start, and a move, is remembered
 	Action   Action
+	Codes    Codes // what the exit codes of a check program mean
 }
 
 // DefaultRule is a line without options.
@@ -43,7 +44,10 @@ const (
 	Bad
 	Late
 	Stalled
-	Mute // it cannot tell: its script says neither running nor stopped
+	Mute     // the health is unknown: the check cannot tell, or could not be carried out
+	Degraded // the service works, and the check reports a warning
 )
 
-func (a Answer) String() string { return [...]string{"good", "bad", "late", "stalled", "mute"}[a] }
+func (a Answer) String() string {
+	return [...]string{"good", "bad", "late", "stalled", "mute", "degraded"}[a]
+}

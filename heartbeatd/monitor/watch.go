@@ -1,6 +1,9 @@
 package monitor
 
-import "time"
+import (
+	"cmp"
+	"time"
+)
 
 // State is how a resource does.
 type State uint8
@@ -27,6 +30,9 @@ type Watch struct {
 	Rule
 	State  State
 	Reason string // of the last answer that was not good
+
+	// Warning is the reason of the last answer if that was Degraded, and otherwise empty.
+	Warning string
 
 	asked   bool // a question is under way
 	next    time.Time
@@ -61,7 +67,7 @@ func (w *Watch) Begin(now time.Time, wait time.Duration) {
 func (w *Watch) End() { w.enter(Off, time.Time{}) }
 
 func (w *Watch) enter(s State, now time.Time) {
-	w.State, w.since, w.bad = s, now, 0
+	w.State, w.since, w.bad, w.Warning = s, now, 0, ""
 	w.next, w.again, w.stalled, w.asked = time.Time{}, time.Time{}, time.Time{}, false
 }
 
@@ -119,11 +125,14 @@ func (w *Watch) Answer(now time.Time, a Answer, reason string) (failure bool) {
 		w.stalled = time.Time{}
 	}
 	switch a {
-	case Good:
+	case Good, Degraded:
 		if w.State != Well && w.State != Doubt {
 			w.enter(Well, now)
 		}
-		w.State, w.bad, w.upBy = Well, 0, time.Time{}
+		w.State, w.bad, w.upBy, w.Warning = Well, 0, time.Time{}, ""
+		if a == Degraded {
+			w.Warning = cmp.Or(reason, "the check reports a warning")
+		}
 		w.next = now.Add(w.Interval)
 		return false
 	case Mute:

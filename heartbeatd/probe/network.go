@@ -10,6 +10,7 @@ import (
 	"net/url"
 	"strings"
 	"syscall"
+	"time"
 
 	"example.org/classicha.git/heartbeatd/monitor"
 )
@@ -18,8 +19,8 @@ import (
 const bodyMax = 64 << 10
 
 // page asks for a URL as browsers of its time did: no proxy, no connection that is kept.
-func page(ctx context.Context, target string) Result {
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, target, nil)
+func (p *Prober) page(ctx context.Context, q Question) Result {
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, q.Check.Target, nil)
 	if err != nil {
 		return says(monitor.Mute, "%v", err)
 	}
@@ -29,6 +30,8 @@ func page(ctx context.Context, target string) Result {
 		req.SetBasicAuth(u.Username(), password)
 	}
 	t := &http.Transport{
+		// The transport's own context for a dial has no deadline.
+		DialContext:       func(_ context.Context, _, addr string) (net.Conn, error) { return p.dial(ctx, q, addr) },
 		DisableKeepAlives: true, DisableCompression: true, MaxResponseHeaderBytes: bodyMax,
 		// The question is whether this machine's own service answers, mostly at 127.0.0.1, which no
 		// certificate names. No other node would have a better one. So does keepalived.
@@ -37,7 +40,7 @@ func page(ctx context.Context, target string) Result {
 	defer t.CloseIdleConnections()
 	resp, err := t.RoundTrip(req) // follows no redirect
 	if err != nil {
-		return bad("%s: %v", req.URL.Host, plain(err))
+		return unreached(req.URL.Host, err)
 	}
 	defer func() { _ = resp.Body.Close() }()
 	if resp.StatusCode < 200 || resp.StatusCode > 399 {
@@ -58,13 +61,48 @@ func allCiphers() (ids []uint16) {
 }
 
 // connect opens a connection and closes it.
-func connect(ctx context.Context, target string) Result {
-	c, err := (&net.Dialer{}).DialContext(ctx, "tcp", target)
+func (p *Prober) connect(ctx context.Context, q Question) Result {
+	c, err := p.dial(ctx, q, q.Check.Target)
 	if err != nil {
-		return bad("%s: %v", target, plain(err))
+		return unreached(q.Check.Target, err)
 	}
 	_ = c.Close()
 	return Result{}
+}
+
+// dial connects to the first address of a host that answers. A name that was resolved once needs no name server.
+func (p *Prober) dial(ctx context.Context, q Question, target string) (net.Conn, error) {
+	host, port, err := net.SplitHostPort(target)
+	if err != nil {
+		return nil, err
+	}
+	h, obstacle := p.history(q.Turn), "the lookup of the name "+host+" does not end"
+	h.waitFor(ctx, true, obstacle)
+	addrs, err := p.names.Lookup(ctx, "ip", host)
+	h.waitFor(ctx, false, obstacle)
+	deadline, _ := ctx.Deadline()
+	for i, a := range addrs {
+		var d net.Dialer
+		if left := len(addrs) - i; left > 1 {
+			d.Timeout = time.Until(deadline) / time.Duration(left)
+		}
+		c, failed := d.DialContext(ctx, "tcp", net.JoinHostPort(a.String(), port))
+		if failed == nil {
+			return c, nil
+		}
+		if err == nil || isShortage(failed) {
+			err = failed
+		}
+	}
+	return nil, err
+}
+
+// unreached is the answer of a check that got no connection or no response.
+func unreached(target string, err error) Result {
+	if _, lookup := errors.AsType[*net.DNSError](err); lookup || isShortage(err) {
+		return unknown("cannot check %s: %v", target, plain(err))
+	}
+	return bad("%s: %v", target, plain(err))
 }
 
 // plain is the cause without what was asked for.

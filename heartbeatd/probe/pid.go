@@ -17,26 +17,35 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// process looks whether the process of a pid file lives. If not, the status decides: a service
-// may have begun anew under another number. Only where the script cannot tell does the file.
+// process checks that the process of a PID file lives and is the service. If there is no such process, the status of
+// the resource decides: the service may have restarted with another PID. Only if the script cannot tell does the file.
 func (p *Prober) process(ctx context.Context, q Question) Result {
 	held, err := Hold(q.Check.Target)
-	if err == nil {
-		return Result{Process: held}
+	if isShortage(err) {
+		return unknown("cannot read %s: %v", q.Check.Target, plain(err))
 	}
-	r := p.status(ctx, q)
-	if r.Answer == monitor.Mute {
-		return bad("%v", err)
+	if err != nil {
+		r := p.status(ctx, q)
+		if r.Answer == monitor.Mute {
+			return bad("%v", err)
+		}
+		return r
 	}
-	return r
+	r := p.confirm(ctx, q, identify(held.pid, held.written))
+	if r.Answer != monitor.Good {
+		held.Close()
+		return r
+	}
+	return Result{Process: held}
 }
 
 // Process is one that lived when its pid file was read. It is held by a descriptor: its number may
 // belong to another one later.
 type Process struct {
-	pid int
-	fd  int      // of file; its method Fd would have everybody wait for it in system calls
-	f   *os.File // nil before Linux 5.3: then only the number is known
+	pid     int
+	written time.Time // when its PID file was last changed
+	fd      int       // of file; its method Fd would have everybody wait for it in system calls
+	f       *os.File  // nil before Linux 5.3: then only the number is known
 }
 
 // Hold finds the process whose number a file has. The error is one sentence.
@@ -59,6 +68,9 @@ func Hold(file string) (*Process, error) {
 		return nil, fmt.Errorf("%s has no process number", file)
 	}
 	p := &Process{pid: pid}
+	if fi, err := f.Stat(); err == nil {
+		p.written = fi.ModTime()
+	}
 	fd, err := unix.PidfdOpen(pid, 0)
 	if err == nil {
 		_ = unix.SetNonblock(fd, true) // os.NewFile has the runtime wait for it then

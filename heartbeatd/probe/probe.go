@@ -5,6 +5,8 @@
 // of its time, and this process looks whether it runs itself: if the machine stood still, the
 // answer is Stalled and says nothing of the service.
 //
+// A check that cannot be carried out says nothing of the service either. Its answer is Mute (surroundings.go).
+//
 // What a check has started in its process group ends with it, also after a check that was in
 // time: it is repeated for months, and must leave nothing behind. A service that it started has
 // a session of its own, as daemons do, and stays.
@@ -14,8 +16,10 @@ import (
 	"context"
 	"fmt"
 	"os/exec"
+	"sync"
 	"time"
 
+	"example.org/classicha.git/heartbeatd/internal/resolve"
 	"example.org/classicha.git/heartbeatd/monitor"
 	"example.org/classicha.git/heartbeatd/resource"
 )
@@ -25,6 +29,11 @@ type Prober struct {
 	runner *resource.Runner
 	start  func(*exec.Cmd) error
 	pulse  pulse
+	names  *resolve.Cache
+	// scratch are the directories in which checks make temporary files.
+	scratch []string
+
+	histories sync.Map // from Turn to *history
 }
 
 // New makes a Prober. runner knows how resources are asked; start is used instead of cmd.Start if
@@ -33,7 +42,8 @@ func New(runner *resource.Runner, start func(*exec.Cmd) error) *Prober {
 	if start == nil {
 		start = (*exec.Cmd).Start
 	}
-	return &Prober{runner: runner, start: start, pulse: pulse{start: start, command: []string{"/bin/sh", "-c", ":"}}}
+	return &Prober{runner: runner, start: start, pulse: pulse{start: start, command: []string{"/bin/sh", "-c", ":"}},
+		names: resolve.Default, scratch: []string{"/tmp", "/run", "/var/tmp"}}
 }
 
 // Question is one check of one resource.
@@ -42,6 +52,8 @@ type Question struct {
 	Check    monitor.Check
 	Timeout  time.Duration
 	Turn     Turn
+	Interval time.Duration // of the monitor; OCF agents are given it
+	Codes    monitor.Codes
 }
 
 // Turn is held by the check of a resource until nothing of it runs any more. That is when it has
@@ -80,13 +92,15 @@ func (p *Prober) Ask(ctx context.Context, q Question) Result {
 	begin := time.Now()
 	ctx, cancel := context.WithTimeout(ctx, q.Timeout)
 	defer cancel()
+	h := p.history(q.Turn)
 	said, gone := make(chan Result), make(chan struct{})
 	defer close(gone)
 	go func() {
 		r := bad("the check before has not come to its end")
 		if q.Turn.Take(ctx) {
 			defer q.Turn.Give()
-			r = p.check(ctx, q)
+			h.obstacle.Store("")
+			r = p.check(resource.WatchSystemctl(ctx, func(running bool) { h.waitFor(ctx, running, systemctlHangs) }), q)
 		}
 		select {
 		case said <- r:
@@ -114,10 +128,12 @@ func (p *Prober) Ask(ctx context.Context, q Question) Result {
 		}
 	}
 	r.Took = time.Since(begin)
-	if r.Answer != monitor.Good && ctx.Err() != nil { // whatever it said when it was cut off
+	if !works(r) && ctx.Err() != nil { // whatever it said when it was cut off
 		r.Answer, r.Reason = monitor.Late, fmt.Sprintf("no answer within %v", q.Timeout)
 		if why := a.stalled(time.Now()); why != "" {
 			r.Answer, r.Reason = monitor.Stalled, why
+		} else if obstacle, _ := h.obstacle.Load().(string); obstacle != "" {
+			r.Answer, r.Reason = monitor.Mute, obstacle
 		}
 	}
 	return r
@@ -125,18 +141,22 @@ func (p *Prober) Ask(ctx context.Context, q Question) Result {
 
 // check returns when nothing of it is left.
 func (p *Prober) check(ctx context.Context, q Question) Result {
-	switch c := q.Check; c.Kind {
+	switch q.Check.Kind {
 	case monitor.HTTP:
-		return page(ctx, c.Target)
+		return p.page(ctx, q)
 	case monitor.TCP:
-		return connect(ctx, c.Target)
+		return p.connect(ctx, q)
 	case monitor.PID:
 		return p.process(ctx, q)
 	case monitor.Program:
-		return p.program(ctx, c, q.Timeout)
+		return p.program(ctx, q)
 	}
 	return p.status(ctx, q)
 }
+
+func works(r Result) bool { return r.Answer == monitor.Good || r.Answer == monitor.Degraded }
+
+func unknown(format string, args ...any) Result { return says(monitor.Mute, format, args...) }
 
 func bad(format string, args ...any) Result { return says(monitor.Bad, format, args...) }
 

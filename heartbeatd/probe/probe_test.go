@@ -396,5 +396,5 @@ func TestUnit(t *testing.T) {
 	write("state", moving)
 	b.want("never arrives", ask(2*time.Second), monitor.Bad, "Svc.service is activating (auto-restart), exit-code")
 	write("state", "")
-	b.want("no answer of systemd", ask(ample), monitor.Stalled, "is systemd running?")
+	b.want("no answer of systemd", ask(ample), monitor.Mute, "is systemd running?")
 }

@@ -1,6 +1,7 @@
 package probe
 
 import (
+	"cmp"
 	"context"
 	"os"
 	"os/exec"
@@ -17,31 +18,57 @@ const (
 	headMax   = 64 << 10              // bytes of output that are looked at
 	floodMax  = 1 << 20               // bytes of output that are kept in memory
 	floodLook = 20 * time.Millisecond // how often it is emptied
+
+	systemctlLooks = 10 // every so many looks, the processes of a slow check are searched for systemctl
+	maxDepth       = 6  // of that search
 )
 
+// outcome is how a program has ended.
+type outcome struct {
+	exit           int // as the shell reports it
+	stdout, stderr string
+	outOfMemory    bool // it was killed while the kernel killed processes for lack of memory
+}
+
+// reason is the first line that the program has printed.
+func (o outcome) reason() string { return cmp.Or(line(o.stdout), line(o.stderr)) }
+
 // run starts a program in a process group of its own and returns when the whole group has ended.
-// The exit status is that of the shell. err says that there is none: it could not be started, or
-// ctx ended.
-func (p *Prober) run(ctx context.Context, path string, args, env []string) (exit int, stdout, stderr string, err error) {
+// err says that there is no exit status: it could not be started, or ctx ended.
+func (p *Prober) run(ctx context.Context, q Question, path string, args []string) (outcome, error) {
 	out, err := newCapture()
 	if err != nil {
-		return 0, "", "", err
+		return outcome{}, err
 	}
 	defer func() { _ = out.f.Close() }()
 	remarks, err := newCapture()
 	if err != nil {
-		return 0, "", "", err
+		return outcome{}, err
 	}
 	defer func() { _ = remarks.f.Close() }()
+	kills := oomKills()
 	cmd, err := proc.StartScript(path, args, func(cmd *exec.Cmd) error {
-		cmd.Env, cmd.Dir, cmd.Stdout, cmd.Stderr = env, "/", out.f, remarks.f
+		cmd.Env, cmd.Dir, cmd.Stdout, cmd.Stderr = p.runner.MonitorEnviron(q.Timeout, q.Interval), "/", out.f, remarks.f
 		return p.start(cmd)
 	})
 	if err != nil {
-		return 0, "", "", err
+		return outcome{}, err
 	}
-	err = await(ctx, cmd, func() { out.cut(); remarks.cut() })
-	return proc.ExitStatus(cmd.ProcessState), out.text(), remarks.text(), err
+	h, looks, seen := p.history(q.Turn), 0, 0
+	err = await(ctx, cmd, func() {
+		out.cut()
+		remarks.cut()
+		if looks++; looks%systemctlLooks != 0 {
+			return
+		}
+		if seen++; !runsSystemctl(cmd.Process.Pid, maxDepth) {
+			seen = 0
+		}
+		h.waitFor(ctx, seen > 1, systemctlHangs)
+	})
+	o := outcome{exit: proc.ExitStatus(cmd.ProcessState), stdout: out.text(), stderr: remarks.text()}
+	o.outOfMemory = o.exit == 128+int(syscall.SIGKILL) && oomKills() != kills
+	return o, err
 }
 
 // await waits for the end of a program and ends what is left of its group. As long as the program

@@ -2,9 +2,6 @@ package probe
 
 import (
 	"context"
-	"errors"
-	"path/filepath"
-	"strings"
 	"syscall"
 	"time"
 
@@ -25,14 +22,20 @@ func (p *Prober) status(ctx context.Context, q Question) Result {
 	case how.Unit != "":
 		return p.unit(ctx, how.Unit, q.Timeout/2)
 	}
-	exit, out, remarks, err := p.run(ctx, how.Path, how.Args, p.runner.Environ(q.Timeout))
+	o, err := p.run(ctx, q, how.Path, how.Args)
 	if err != nil {
 		return unstarted(how.Path, err)
 	}
-	reason := line(out)
-	if reason == "" {
-		reason = line(remarks)
+	r, ok := judgeOCF(o)
+	if !ok {
+		r = judgeStatus(q, o)
 	}
+	return p.blame(p.history(q.Turn), o, r)
+}
+
+// judgeStatus reads the answer of a script in the style of Heartbeat or LSB.
+func judgeStatus(q Question, o outcome) Result {
+	exit, out, reason := o.exit, o.stdout, o.reason()
 	switch word := resource.Judge(out, exit); {
 	case word == resource.Runs:
 		return Result{}
@@ -55,9 +58,11 @@ func (p *Prober) unit(ctx context.Context, unit string, patience time.Duration) 
 		word, text, err := p.runner.AskUnit(ctx, unit)
 		switch {
 		case err != nil:
-			return says(monitor.Stalled, "%v", err)
+			return unknown("%v", err)
 		case word == resource.Runs:
 			return Result{}
+		case word == resource.Nothing:
+			return unknown("%s", text)
 		case word != resource.Moving || time.Now().After(end):
 			return bad("%s is %s", unit, text)
 		}
@@ -67,43 +72,7 @@ func (p *Prober) unit(ctx context.Context, unit string, patience time.Duration) 
 	}
 }
 
-// program runs a monitor of Mon or a plugin of Nagios.
-func (p *Prober) program(ctx context.Context, c monitor.Check, limit time.Duration) Result {
-	exit, out, remarks, err := p.run(ctx, c.Target, c.Args, p.runner.Environ(limit))
-	if err != nil {
-		return unstarted(c.Target, err)
-	}
-	if exit == 0 {
-		return Result{}
-	}
-	name, reason := filepath.Base(c.Target), line(out)
-	if reason == "" {
-		reason = line(remarks)
-	}
-	if reason == "" {
-		return bad("%s: exit code %d", name, exit)
-	}
-	// A plugin of Nagios that could not look, mostly because of its arguments. The service is not
-	// to blame. To a monitor of Mon each code but 0 is a failure.
-	if exit == nagiosUnknown && (strings.HasPrefix(name, "check_") || strings.Contains(reason, "UNKNOWN")) {
-		return says(monitor.Mute, "%s: %s", name, reason)
-	}
-	return bad("%s", reason)
-}
-
-const nagiosUnknown = 3
-
-// unstarted tells what is missing on this machine from what it has too little of at the moment.
+// unstarted is the answer of a check that could not be started. That is never the fault of the service.
 func unstarted(path string, err error) Result {
-	for _, e := range []error{syscall.EAGAIN, syscall.ENOMEM, syscall.EMFILE, syscall.ENFILE} {
-		if errors.Is(err, e) {
-			return says(monitor.Stalled, "cannot start %s: %v", path, e)
-		}
-	}
-	for _, e := range []error{syscall.ENOENT, syscall.EACCES, syscall.ENOTDIR, syscall.EISDIR, syscall.ENOEXEC} {
-		if errors.Is(err, e) {
-			return says(monitor.Mute, "cannot start %s: %v", path, e)
-		}
-	}
-	return bad("cannot start %s: %v", path, err)
+	return unknown("cannot start %s: %v", path, plain(err))
 }

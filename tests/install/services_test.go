@@ -3,6 +3,7 @@ package install
 import (
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -199,5 +200,74 @@ systemctl daemon-reload`, "sh", version)
 	}
 	if want := []string{"openvpn@office", "redis-server", second, main, "apache2", "exports", "meter", "nginx", "heartbeat", "storage"}; !slices.Equal(stops, want) {
 		t.Errorf("at power-off the services ended in the order %q, want %q\n%s", stops, want, s.read("/var/log/ha-log"))
+	}
+}
+
+// TestMonitoredServices: with "monitor all", the failures of Debian's PostgreSQL behind its umbrella unit, of a target's
+// service and of real OCF agents are noticed and repaired. A start that leaves nothing running has failed.
+func TestMonitoredServices(t *testing.T) {
+	needSystemd(t)
+	dir, err := scratch()
+	if err != nil {
+		t.Fatal(err)
+	}
+	s := serviceSystem(t, dir, "postgresql", "apache2", "curl")
+	// Only the agents themselves: their package depends on much that they do not need here.
+	if out, err := exec.Command("cp", "-a", "/usr/lib/ocf", s.path("/usr/lib")).CombinedOutput(); err != nil {
+		t.Fatalf("cannot copy the agents of resource-agents: %v: %s", err, out)
+	}
+	s.install(pack(t, "heartbeatd", "deb"))
+	for file, text := range map[string]string{
+		"/etc/ha.d/ha.cf": "logfile /var/log/ha-log\nkeepalive 200ms\ndeadtime 2\ninitdead 3\nbcast eth0\nnode serv-a serv-b\nauto_failback on\n",
+		"/etc/ha.d/haresources": "serv-a postgresql\nserv-a shop.target\n" +
+			"serv-a OCF::anything::app::binfile=/bin/sleep::cmdline_options=4711::pidfile=/run/app.pid::workdir=/\n" +
+			"serv-a OCF::apache::web::configfile=/etc/apache2/apache2.conf::statusurl=http://127.0.0.1/::testregex=welcome\n",
+		"/etc/ha.d/haext.cf": "monitor all interval=1s fall=1 grace=20s restarts=9\n",
+		"/etc/ha.d/authkeys": articleAuthkeys, "/etc/default/heartbeat": "HA_EMERGENCY=log\n", "/etc/hostname": "serv-a\n", "/etc/machine-id": "",
+		"/etc/systemd/system/shop.target":     "[Unit]\nWants=cart.service\n",
+		"/etc/systemd/system/cart.service":    "[Unit]\nPartOf=shop.target\n[Service]\nExecStart=/bin/sleep infinity\n",
+		"/etc/systemd/system/skipped.service": "[Unit]\nConditionPathExists=/nothing\n[Service]\nExecStart=/bin/sleep infinity\n",
+	} {
+		s.write(file, text, 0o600)
+	}
+	s.write("/var/www/html/index.html", "welcome\n", 0o644)
+	s.run("systemctl", "disable", "postgresql", "apache2")
+	version := s.run("sh", "-c", "ls /usr/lib/postgresql")
+	b := s.boot(plugDisk(t, dir))
+	b.await("active", "systemctl", "is-active", "systemd-journald")
+	b.must("sh", "-ec", "[ -e /etc/postgresql/$1/main ] || pg_createcluster $1 main; systemctl daemon-reload", "sh", version)
+	b.must("systemctl", "restart", "heartbeat")
+	defer func() {
+		if t.Failed() {
+			t.Logf("ha-log:\n%s", s.read("/var/log/ha-log"))
+		}
+	}()
+	allGood := func() {
+		t.Helper()
+		b.await("[4]", "sh", "-c", `echo "[$(hb_mon -j | grep -o '"state": *"good"' | wc -l)]"`)
+	}
+	allGood()
+
+	for _, c := range []struct{ fault, logged, repair, works, prints string }{
+		{"kill -9 $(head -1 /var/lib/postgresql/*/main/postmaster.pid)", "but postgresql@" + version + "-main.service is", ":", "pg_isready", "accepting"},
+		{"systemctl kill -s KILL cart", "but cart.service is failed", ":", "systemctl is-active cart | sed 's/^/is /'", "is active"},
+		{"kill -9 $(cat /run/app.pid)", "OCF exit code 1", ":", "cat /proc/$(cat /run/app.pid)/comm", "sleep"},
+		{"echo broken >/var/www/html/index.html; chmod 0 /var/www/html", "Failed to access httpd status page",
+			"echo welcome >/var/www/html/index.html; chmod 755 /var/www/html", "curl -s http://127.0.0.1/", "welcome"},
+	} {
+		b.must("sh", "-c", c.fault)
+		b.await(c.logged, "grep", "has failed: ", "/var/log/ha-log")
+		b.must("sh", "-c", c.repair)
+		b.await(c.prints, "sh", "-c", c.works)
+		allGood()
+	}
+
+	b.must("systemctl", "stop", "heartbeat")
+	b.must("sh", "-c", "echo 'no such setting' >>/etc/postgresql/$1/main/postgresql.conf", "sh", version)
+	s.write("/etc/ha.d/haresources", "serv-a postgresql\nserv-a skipped\n", 0o644)
+	for group, want := range map[string]string{"postgresql": "-main.service does not run after the start", "skipped": "skipped.service does not run after its start"} {
+		if out, err := b.try("/usr/share/heartbeat/ResourceManager", "takegroup", group); err == nil || !strings.Contains(s.read("/var/log/ha-log")+out, want) {
+			t.Errorf("the start of %s: %v %s, want a failure with %q", group, err, out, want)
+		}
 	}
 }

@@ -168,7 +168,7 @@ exit $OCF_RESKEY_code
 	for code, want := range map[int]struct {
 		exit int
 		up   bool
-	}{0: {0, true}, 8: {0, true}, 7: {7, false}, 1: {4, false}, 2: {4, false}, 5: {4, false}, 6: {4, false}, 9: {4, false}, 137: {4, false}} {
+	}{0: {0, true}, 8: {0, true}, 190: {0, true}, 191: {0, true}, 7: {7, false}, 1: {4, false}, 2: {4, false}, 5: {4, false}, 6: {4, false}, 9: {4, false}, 137: {4, false}} {
 		r := runEnv(t, []string{"OCF_ROOT=/run/ocf"}, "OCF", "Code", "one", fmt.Sprint("code=", code), "status")
 		if r.exit != want.exit || resource.Running(r.out) != want.up {
 			t.Errorf("monitor ends with %d: exit status %d, %q; want %d, running %v", code, r.exit, r.out, want.exit, want.up)

@@ -29,7 +29,7 @@ func (k *checker) alerts() {
 func (k *checker) monitors() {
 	for _, l := range k.c.Ext.Monitors {
 		if l.Check.Kind == monitor.Program {
-			k.program(l.Check.Target, l.CheckPos, "monitor", "every answer would be a bad one")
+			k.program(l.Check.Target, l.CheckPos, "monitor", "the health of the resource would be unknown")
 		}
 	}
 	moves := slices.IndexFunc(k.c.Monitors, func(m config.Monitor) bool { return m.Rule.Action == monitor.Failover })

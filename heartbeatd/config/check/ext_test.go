@@ -60,7 +60,7 @@ func TestMonitorFindings(t *testing.T) {
 		{"emergency, never moved", configtest.GoodHA, "emergency exit\nmonitor all action=restart\n", two, ""},
 		{"legacy", strings.Replace(configtest.GoodHA, "auto_failback on", "auto_failback legacy", 1), "monitor cyrus\n", two, "WARN /etc/ha.d/haext.cf:1:1: monitor: with auto_failback legacy no group is moved because of a failure"},
 		{"one home", configtest.GoodHA, "monitor cyrus\n", strings.Replace(two, "node2", "node1", 1), "INFO /etc/ha.d/haext.cf:1:1: monitor: the 2 groups of node1 move together when one of them fails"},
-		{"no program", configtest.GoodHA, "monitor cyrus /bin/nosuch -x\n", two, "FAIL /etc/ha.d/haext.cf:1:15: monitor: there is no program /bin/nosuch: every answer would be a bad one; install it, or correct the path"},
+		{"no program", configtest.GoodHA, "monitor cyrus /bin/nosuch -x\n", two, "FAIL /etc/ha.d/haext.cf:1:15: monitor: there is no program /bin/nosuch: the health of the resource would be unknown; install it, or correct the path"},
 		{"not executable", configtest.GoodHA, "monitor cyrus /etc/passwd\n", two, "chmod 755 /etc/passwd"},
 		{"directory", configtest.GoodHA, "monitor cyrus /bin\n", two, "/bin is no program"},
 		{"program", configtest.GoodHA, "monitor cyrus /bin/true\n", two, ""},

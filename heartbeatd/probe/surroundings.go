@@ -1,0 +1,101 @@
+package probe
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"syscall"
+
+	"golang.org/x/sys/unix"
+
+	"example.org/classicha.git/heartbeatd/monitor"
+	"example.org/classicha.git/heartbeatd/resource"
+)
+
+// This file recognizes faults of a check's own surroundings. They make the health of the service unknown: a restart
+// would interrupt a service that may work, and would probably fail for the same reason.
+
+const systemctlHangs = "systemctl does not answer"
+
+// ownFaults matches what shells, the loader and common tools print when they cannot do their own work. The patterns
+// are narrow because a check may also quote the service, and "cannot fork" from a database is a real failure.
+var ownFaults = regexp.MustCompile(strings.Join([]string{
+	`^\S+: (line \d+: |\d+: )?(Cannot fork|fork: |Pipe call failed|pipe error|cannot make pipe|Out of (memory|space)|x[mr]e?alloc: )`,
+	`^\S+: (line )?\d+: .*: (not found|command not found|Too many open files( in system)?|Cannot allocate memory)$`,
+	`^\S*(env|timeout|sudo): .*: (No such file or directory|command not found)$`,
+	`^\S+: error while loading shared libraries: `,
+	`^\S+: memory exhausted$`,
+	`^(\S+: (line )?\d+: cannot create temp file|mktemp: failed to create)`,
+	`^Failed to (connect to (system scope )?bus|get D-Bus connection|get properties|retrieve unit state)`,
+	`^(curl: \(6\) |wget: unable to resolve host address|check_\w+: Invalid hostname/address)`,
+	`^(\S+: .*)?(Temporary failure in name resolution|Name or service not known)$`,
+}, "|"))
+
+// writeFaults matches the report of a failed write. Dash calls each one an I/O error.
+var writeFaults = regexp.MustCompile(`No space left on device|: I/O error$|^curl: \(23\) `)
+
+// blame turns the failure r into unknown if the check failed for a reason of its own.
+func (p *Prober) blame(h *history, o outcome, r Result) Result {
+	fault := p.complaint(o)
+	switch {
+	case works(r):
+		h.noise = fault
+	case r.Answer != monitor.Bad:
+	case o.outOfMemory:
+		return unknown("the kernel killed the check, because memory ran out")
+	case fault != "" && fault != h.noise:
+		return unknown("the check cannot do its work: %s", fault)
+	}
+	return r
+}
+
+// complaint returns the first line in which a check reports a fault of its surroundings, or "".
+func (p *Prober) complaint(o outcome) string {
+	const most = 200 // lines of each stream
+	for _, l := range slices.Concat(resource.Lines(o.stderr, most), resource.Lines(o.stdout, most)) {
+		if ownFaults.MatchString(l) {
+			return l
+		}
+		if writeFaults.MatchString(l) {
+			if i := slices.IndexFunc(p.scratch, isFull); i >= 0 {
+				return p.scratch[i] + " is full: " + l
+			}
+		}
+	}
+	return ""
+}
+
+func isFull(dir string) bool {
+	var fs unix.Statfs_t
+	return unix.Statfs(dir, &fs) == nil && (fs.Blocks > 0 && fs.Bavail == 0 || fs.Files > 0 && fs.Ffree == 0)
+}
+
+// isShortage reports whether err says that this host or process has run out of something.
+func isShortage(err error) bool {
+	errno, ok := errors.AsType[syscall.Errno](err)
+	return ok && slices.Contains([]syscall.Errno{syscall.EAGAIN, syscall.ENOMEM, syscall.EMFILE, syscall.ENFILE, syscall.ENOBUFS}, errno)
+}
+
+// oomKills is the kernel's count of processes that it has killed for lack of memory, as text. It is "" if unknown.
+func oomKills() string {
+	b, _ := os.ReadFile("/proc/vmstat")
+	_, rest, _ := strings.Cut(string(b), "\noom_kill ")
+	count, _, _ := strings.Cut(rest, "\n")
+	return count
+}
+
+// runsSystemctl reports whether a process, or a descendant up to depth levels below it, is systemctl.
+func runsSystemctl(pid, depth int) bool {
+	if name, _ := os.ReadFile(fmt.Sprintf("/proc/%d/comm", pid)); string(name) == "systemctl\n" {
+		return true
+	}
+	children, _ := os.ReadFile(fmt.Sprintf("/proc/%d/task/%[1]d/children", pid))
+	return depth > 0 && slices.ContainsFunc(strings.Fields(string(children)), func(word string) bool {
+		child, err := strconv.Atoi(word)
+		return err == nil && runsSystemctl(child, depth-1)
+	})
+}
