@@ -27,10 +27,14 @@ func (k *many) eligible(p *peer, i int, awayToo bool) bool {
 
 // first is the node that ought to run group i.
 func (k *many) first(i int) *peer {
-	for _, awayToo := range []bool{false, true} {
+	for _, may := range []func(*peer) bool{
+		func(p *peer) bool { return k.eligible(p, i, false) },
+		func(p *peer) bool { return k.offersItself(p, i) },
+		func(p *peer) bool { return k.eligible(p, i, true) },
+	} {
 		var best *peer
 		for _, p := range k.n.peers {
-			if k.eligible(p, i, awayToo) && (best == nil || k.rank(p, i) < k.rank(best, i)) {
+			if may(p) && (best == nil || k.rank(p, i) < k.rank(best, i)) {
 				best = p
 			}
 		}

@@ -1,7 +1,9 @@
 package cluster
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -12,7 +14,7 @@ import (
 // This file is what nodes of ours tell each other of monitored services, and what people see of them.
 
 const (
-	fieldHealth = "hbd_health" // a letter for each group
+	fieldHealth = "hbd_health" // a letter for each group, then a second one for each (secondchance.go)
 	fieldFails  = "hbd_fails"  // services that failed there
 )
 
@@ -48,9 +50,10 @@ func (n *Node) healths() string {
 	if len(n.services.list) == 0 {
 		return ""
 	}
-	b := make([]byte, len(n.cfg.Groups))
-	for g := range b {
-		b[g] = n.health(g)
+	groups := len(n.cfg.Groups)
+	b := make([]byte, 2*groups)
+	for g := range groups {
+		b[g], b[groups+g] = n.health(g), n.chanceLetter(g)
 	}
 	return string(b)
 }
@@ -161,25 +164,77 @@ func number(s string) int {
 	return int(v)
 }
 
-// serviceTroubles are the services that fail here, and the groups that were given up for that.
-func (n *Node) serviceTroubles() (list []Trouble) {
+// The kinds of troubles about monitored services. The subject is the group.
+const (
+	kindServiceFailed   = "service_failed"
+	kindServiceUnknown  = "service_unknown"
+	kindServiceDegraded = "service_degraded"
+	kindGroupBarred     = "group_barred"
+)
+
+// overdueSlack is added to the interval and the timeout of a monitor before its answer is overdue.
+const overdueSlack = 5 * time.Second
+
+// serviceTroubles are the problems of the monitored services on this node, the critical ones first. A group has at most
+// one of each kind, so that a fault that affects all checks does not crowd out other troubles.
+func (n *Node) serviceTroubles() []Trouble {
+	var critical, others []Trouble
+	seen := map[[2]string]bool{}
 	for i := range n.services.list {
-		m, g := &n.services.list[i], n.cfg.Monitors[i].Group
-		name, key := n.serviceName(i)
-		switch {
-		case m.State == monitor.Failed:
-			list = append(list, Trouble{Critical: true, Text: fmt.Sprintf("%s of group %s has failed on %s: %s", name, key, n.cfg.Node, m.Reason)})
-		case m.ill && (m.State != monitor.Off || n.restarts(i)):
-			list = append(list, Trouble{Text: fmt.Sprintf("%s of group %s fails on %s: %s", name, key, n.cfg.Node, m.Reason)})
-		case m.State == monitor.Off && n.here[g].marked:
-			does, then := "has left", " (hb_cleanup forgets that)"
-			if n.here[g].state != GroupStopped {
-				does, then = "is leaving", ""
-			}
-			if c, _ := m.Failures(n.now); c > 0 {
-				list = append(list, Trouble{Text: fmt.Sprintf("group %s %s %s, since %s failed there: %s%s", key, does, n.cfg.Node, name, m.Reason, then)})
-			}
+		t := n.serviceTrouble(i)
+		_, t.Subject = n.serviceName(i)
+		key := [2]string{t.Kind, t.Subject}
+		if t.Kind == "" || seen[key] {
+			continue
+		}
+		seen[key] = true
+		if t.Critical = t.Kind == kindServiceFailed; t.Critical {
+			critical = append(critical, t)
+		} else {
+			others = append(others, t)
 		}
 	}
-	return list
+	return append(critical, others...)
+}
+
+// serviceTrouble returns the kind and text of the problem of monitor i. The kind is empty if there is none.
+func (n *Node) serviceTrouble(i int) Trouble {
+	m, g, node := &n.services.list[i], n.cfg.Monitors[i].Group, n.cfg.Node
+	name, key := n.serviceName(i)
+	trouble := func(kind, format string, args ...any) Trouble {
+		return Trouble{Kind: kind, Text: fmt.Sprintf(format, args...)}
+	}
+	failures, _ := m.Failures(n.now)
+	left, runs := n.here[g].marked && failures > 0, n.here[g].state == GroupRunning && !n.handsOff()
+	const isUnknown = "the health of %s of group %s on %s is unknown: %s"
+	switch {
+	case m.State == monitor.Failed:
+		return trouble(kindServiceFailed, "%s of group %s has failed on %s: %s", name, key, node, m.Reason)
+	case m.State == monitor.Unable:
+		return trouble(kindServiceUnknown, isUnknown+" (fix the check, or give the monitor another one)", name, key, node, m.Reason)
+	case m.ill && runs:
+		return trouble(kindServiceFailed, "%s of group %s fails on %s: %s", name, key, node, m.Reason)
+	case m.ill && left:
+		return trouble(kindServiceFailed, "group %s is leaving %s, since %s failed there: %s", key, node, name, m.Reason)
+	case m.State == monitor.Starting && n.failedElsewhere(i):
+		return trouble(kindServiceFailed, "%s of group %s has failed on another node, and has not passed a check on %s yet", name, key, node)
+	case left && n.here[g].state == GroupStopped:
+		return trouble(kindGroupBarred, "group %s has left %s, since %s failed there: %s (hb_cleanup forgets that)", key, node, name, m.Reason)
+	case runs && n.now.Sub(m.heard) > m.Interval+m.Timeout+overdueSlack:
+		return trouble(kindServiceUnknown, isUnknown, name, key, node, cmp.Or(m.stall, "its check is overdue"))
+	case m.Warning != "":
+		return trouble(kindServiceDegraded, "%s of group %s works on %s, but its check warns: %s", name, key, node, m.Warning)
+	}
+	return Trouble{}
+}
+
+// failedElsewhere reports that another node has given up the group of monitor i because that resource failed there,
+// and has not seen the group pass its checks since.
+func (n *Node) failedElsewhere(i int) bool {
+	name, key := n.serviceName(i)
+	return slices.ContainsFunc(n.others, func(p *peer) bool {
+		return p.alive() && !n.offers(p, n.cfg.Monitors[i].Group) && slices.ContainsFunc(p.picture.fails, func(c CheckView) bool {
+			return c.Group == key && c.Resource == name && c.State == "moved"
+		})
+	})
 }

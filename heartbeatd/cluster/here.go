@@ -12,6 +12,7 @@ type groupHere struct {
 
 	halted int      // the first resource that a failed restart has left stopped, or how many there are
 	marked bool     // it was given up here since a service in it failed, or did not start
+	chance chance   // valid while marked
 	tried  []string // nodes that could not start it, until one does
 	lost   lostAddresses
 

@@ -158,7 +158,9 @@ func (n *Node) jobDone(ev JobDone) {
 		if g >= 0 && g < len(n.here) {
 			n.here[g].become(bad, ev.Reason)
 			n.here[g].failed = failure{n.now, ev.Reason}
-			n.here[g].marked = n.here[g].marked || bad == GroupFailed && n.monitored(g)
+			if bad == GroupFailed && n.monitored(g) {
+				n.mark(g, noCause)
+			}
 		}
 	}
 	for _, g := range ev.Stuck {

@@ -17,7 +17,7 @@ func (c *classic) couldLeave(g int) bool {
 		return false // it tells nothing of its services: once in each run of it is enough
 	}
 	for _, o := range c.together(g) {
-		if c.n.markedAt(p, o) || c.n.stateThere(p, o) == GroupFailed {
+		if c.n.markedAt(p, o) && !c.n.offers(p, o) || c.n.stateThere(p, o) == GroupFailed {
 			return false
 		}
 	}
@@ -42,12 +42,15 @@ func (k *many) couldLeave(i int) bool {
 		return false
 	}
 	for _, p := range k.n.others {
-		if k.eligible(p, i, false) {
+		if k.eligible(p, i, false) || k.offersItself(p, i) {
 			return true
 		}
 	}
 	return false
 }
+
+// offersItself reports that p is marked for group i and takes it all the same.
+func (k *many) offersItself(p *peer, i int) bool { return k.eligible(p, i, true) && k.n.offers(p, i) }
 
 func (k *many) leave(i int) {
 	k.groups[i].away = true

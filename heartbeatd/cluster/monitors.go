@@ -10,12 +10,14 @@ import (
 // This file watches the services of groups that run here. One that has failed is started again in its place (Restart);
 // one that fails again and again makes its group move. A node that gave a group up for that marks it: no monitor
 // brings it back there until the service was well for long, that node starts anew, or somebody has typed hb_cleanup. So
-// a service that is broken everywhere ends in one place.
+// a service that is broken everywhere ends in one place. secondchance.go has the exception.
 
 // Monitor is a resource that is asked for its state while its group runs here.
 type Monitor struct {
 	Group, Resource int // indices in Config.Groups and its Resources
 	monitor.Rule
+	// OwnCheck says that the check is not the status of the resource, so it can pass on a standby too.
+	OwnCheck bool
 }
 
 type (
@@ -50,6 +52,8 @@ type monitored struct {
 	askedAt time.Time // when it was put
 	pauses  int64     // how often this machine had stood still by then
 	took    time.Duration
+	heard   time.Time // of the last answer that says something, or when the checks began
+	stall   string    // why the answers since then say nothing
 	until   time.Time // Leaving: it comes to nothing then
 	refused time.Time // another node did not take its group: asked again then
 }
@@ -88,6 +92,9 @@ func (n *Node) serviceTimers() {
 	for i := range n.services.list {
 		m, g := &n.services.list[i], n.cfg.Monitors[i].Group
 		m.ill = m.ill && n.here[g].state != GroupStopped // where it comes back, it has not failed yet
+		if n.here[g].state != GroupRunning || n.handsOff() || m.heard.IsZero() {
+			m.heard, m.stall = n.now, ""
+		}
 		if !n.watched(g) && n.broken != watchWhatMoves {
 			n.leaveAlone(i)
 			if m.State == monitor.Off {
@@ -96,6 +103,7 @@ func (n *Node) serviceTimers() {
 		}
 		if m.State == monitor.Off {
 			m.Begin(n.now, time.Duration(i%spreadOver)*time.Second/spreadOver)
+			m.heard = n.now
 		}
 		n.pursue(i)
 		if m.Due(n.now) {
@@ -106,6 +114,7 @@ func (n *Node) serviceTimers() {
 		}
 	}
 	n.unmark()
+	n.chanceTimers()
 }
 
 // leaveAlone ends the questions about a service whose group moves, or does not run here.
@@ -123,6 +132,9 @@ func (n *Node) leaveAlone(i int) {
 
 // leaveGroupsAlone is called before a job begins with its scripts.
 func (n *Node) leaveGroupsAlone(groups []int) {
+	for _, g := range groups {
+		n.dropStandbyCheck(g)
+	}
 	for i := range n.services.list {
 		if slices.Contains(groups, n.cfg.Monitors[i].Group) && n.broken != watchWhatMoves {
 			n.leaveAlone(i)
@@ -131,7 +143,7 @@ func (n *Node) leaveGroupsAlone(groups []int) {
 }
 
 func (n *Node) answered(ev Answered) {
-	if ev.Monitor < 0 || ev.Monitor >= len(n.services.list) {
+	if ev.Monitor < 0 || ev.Monitor >= len(n.services.list) || n.standbyAnswered(ev) {
 		return
 	}
 	m := &n.services.list[ev.Monitor]
@@ -148,7 +160,12 @@ func (n *Node) answered(ev Answered) {
 	if ev.Answer == monitor.Stalled && n.broken == blameTheService {
 		ev.Answer = monitor.Late
 	}
-	was := m.State
+	if ev.Answer == monitor.Stalled {
+		m.stall = ev.Reason
+	} else {
+		m.heard, m.stall = n.now, ""
+	}
+	was, warning := m.State, m.Warning
 	m.took = n.now.Sub(m.askedAt)
 	failure := m.Answer(n.now, ev.Answer, ev.Reason)
 	if at := n.cfg.Monitors[ev.Monitor]; m.State == monitor.Well && at.Resource == n.here[at.Group].halted {
@@ -165,6 +182,9 @@ func (n *Node) answered(ev Answered) {
 		n.log(Info, "%s of group %s is well again", name, key)
 	case m.State == monitor.Unable && was != monitor.Unable:
 		n.log(Warn, "%s of group %s cannot tell how it does: %s", name, key, ev.Reason)
+	}
+	if m.Warning != "" && warning == "" {
+		n.log(Warn, "%s of group %s works, but its check warns: %s", name, key, m.Warning)
 	}
 }
 
@@ -266,7 +286,7 @@ func (n *Node) sendAway(i int) bool {
 	}
 	name, key := n.serviceName(i)
 	n.log(Warn, "group %s is to leave this node, since %s fails here: %s", key, name, m.Reason)
-	n.here[g].marked = true
+	n.mark(g, i)
 	m.Hold(monitor.Leaving, n.now)
 	m.until = n.now.Add(leaveLimit)
 	n.policy.leave(g)

@@ -42,7 +42,12 @@ func (n *Node) rememberServices(list []SavedService) {
 			g := n.cfg.Monitors[i].Group
 			n.services.list[i].Remember(s.Memory)
 			n.services.list[i].Reason = s.Reason
-			n.here[g].marked = n.here[g].marked || s.Marked
+			if s.Marked && !n.here[g].marked {
+				n.here[g].marked, n.here[g].chance = true, chance{marks: 1, round: 1, cause: noCause}
+			}
+			if s.Marked && len(s.Memory.Failures) > 0 {
+				n.here[g].chance.cause = i
+			}
 			if at := slices.Index(n.cfg.Groups[g].Resources, s.Stopped); at >= 0 {
 				n.here[g].halted = min(n.here[g].halted, at)
 			}

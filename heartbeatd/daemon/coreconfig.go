@@ -6,6 +6,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/monitor"
 	"example.org/classicha.git/heartbeatd/quorum"
 	"example.org/classicha.git/heartbeatd/resource"
 	"example.org/classicha.git/internal/emergency"
@@ -59,7 +60,7 @@ func coreConfig(c *config.Config, o options, pid int) cluster.Config {
 		cc.FailbackDelay, cc.WaitForPeer = c.Ext.FailbackDelay, min(c.Ext.WaitForPeer, cluster.WaitForever)
 	}
 	for _, m := range c.Monitors {
-		cc.Monitors = append(cc.Monitors, cluster.Monitor{Group: m.Group, Resource: m.Resource, Rule: m.Rule})
+		cc.Monitors = append(cc.Monitors, cluster.Monitor{Group: m.Group, Resource: m.Resource, Rule: m.Rule, OwnCheck: m.Check.Kind != monitor.Status})
 	}
 	// The original's ipfail ends at once in these two cases (heartbeat-behaviour 7).
 	cc.Ipfail = builtin(ha, "ipfail") && cc.AutoFailback != cluster.FailbackLegacy && !cc.NoResources
