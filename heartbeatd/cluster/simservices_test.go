@@ -16,6 +16,7 @@ import (
 //	M3 what is broken everywhere ends in one place, and is tried there
 //	M4 a service is started again only where its group runs, and by one job at a time; nobody asks during a job
 //	M5 no group is given up for a service while there is nobody to take it
+//	M6 the exception to M1: the count begins again when a check of the group has passed
 
 // sickness of a service on a node.
 type sickness uint8
@@ -59,7 +60,7 @@ func (w *simWorld) drawServices() {
 	for g := range w.base.Groups {
 		gr := &w.base.Groups[g]
 		gr.Resources = append(gr.Resources, fmt.Sprintf("Service::%c", 'a'+g))
-		w.base.Monitors = append(w.base.Monitors, Monitor{Group: g, Resource: 1, Rule: r})
+		w.base.Monitors = append(w.base.Monitors, Monitor{Group: g, Resource: 1, Rule: r, OwnCheck: w.seed%2 == 1})
 	}
 }
 
@@ -136,6 +137,8 @@ func (n *simNode) answer(a Ask) {
 			ev.Answer, ev.Reason = monitor.Late, "no answer"
 		case s.sick[k] != healthy:
 			ev.Answer, ev.Reason = monitor.Bad, "it is stopped"
+		default:
+			s.moves[m.Group] = 0 // M6
 		}
 		n.event(ev)
 	})
