@@ -281,6 +281,11 @@ func (w *World) serviceEvent(e Event) {
 		if i := slices.IndexFunc(w.nodes, func(m *machine) bool { return m.on && m.has[p.group] > p.resource }); i >= 0 {
 			p.node = i
 		}
+		if e.verb == "works" && !w.broken[p] { // the group has left the node on which it fails
+			if i := slices.IndexFunc(w.nodes, func(m *machine) bool { return w.broken[place{m.i, p.group, p.resource}] }); i >= 0 {
+				p.node = i
+			}
+		}
 	}
 	node := w.s.Config.Nodes[p.node]
 	if e.verb == "works" {
