@@ -201,6 +201,7 @@ func (n *Node) serviceTroubles() []Trouble {
 func (n *Node) serviceTrouble(i int) Trouble {
 	m, g, node := &n.services.list[i], n.cfg.Monitors[i].Group, n.cfg.Node
 	name, key := n.serviceName(i)
+	name, key = withoutParameters(name), withoutParameters(key)
 	trouble := func(kind, format string, args ...any) Trouble {
 		return Trouble{Kind: kind, Text: fmt.Sprintf(format, args...)}
 	}
@@ -226,6 +227,14 @@ func (n *Node) serviceTrouble(i int) Trouble {
 		return trouble(kindServiceDegraded, "%s of group %s works on %s, but its check warns: %s", name, key, node, m.Warning)
 	}
 	return Trouble{}
+}
+
+// withoutParameters cuts the NAME=VALUE arguments off an OCF resource. They would leave no room for the reason in a trouble.
+func withoutParameters(word string) string {
+	if parts := strings.SplitN(word, "::", 4); len(parts) == 4 && parts[0] == "OCF" {
+		return strings.Join(parts[:3], "::")
+	}
+	return word
 }
 
 // failedElsewhere reports that another node has given up the group of monitor i because that resource failed there,

@@ -221,7 +221,7 @@ func TestMonitoredServices(t *testing.T) {
 		"/etc/ha.d/ha.cf": "logfile /var/log/ha-log\nkeepalive 200ms\ndeadtime 2\ninitdead 3\nbcast eth0\nnode serv-a serv-b\nauto_failback on\n",
 		"/etc/ha.d/haresources": "serv-a postgresql\nserv-a shop.target\n" +
 			"serv-a OCF::anything::app::binfile=/bin/sleep::cmdline_options=4711::pidfile=/run/app.pid::workdir=/\n" +
-			"serv-a OCF::apache::web::configfile=/etc/apache2/apache2.conf::statusurl=http://127.0.0.1/::testregex=welcome\n",
+			"serv-a OCF::apache::web::configfile=/etc/apache2/apache2.conf::statusurl=http://127.0.0.1/::testregex=welcome::client=curl\n",
 		"/etc/ha.d/haext.cf": "monitor all interval=1s fall=1 grace=20s restarts=9\n",
 		"/etc/ha.d/authkeys": articleAuthkeys, "/etc/default/heartbeat": "HA_EMERGENCY=log\n", "/etc/hostname": "serv-a\n", "/etc/machine-id": "",
 		"/etc/systemd/system/shop.target":     "[Unit]\nWants=cart.service\n",
