@@ -221,7 +221,7 @@ func TestMonitoredServices(t *testing.T) {
 		"/etc/ha.d/ha.cf": "logfile /var/log/ha-log\nkeepalive 200ms\ndeadtime 2\ninitdead 3\nbcast eth0\nnode serv-a serv-b\nauto_failback on\n",
 		"/etc/ha.d/haresources": "serv-a postgresql\nserv-a shop.target\n" +
 			"serv-a OCF::anything::app::binfile=/bin/sleep::cmdline_options=4711::pidfile=/run/app.pid::workdir=/\n" +
-			"serv-a OCF::apache::web::configfile=/etc/apache2/apache2.conf::statusurl=http://127.0.0.1/::testregex=welcome::client=curl\n",
+			"serv-a OCF::apache::web::configfile=/etc/apache2/apache2.conf::statusurl=http://127.0.0.1/::testregex=welcome\n",
 		"/etc/ha.d/haext.cf": "monitor all interval=1s fall=1 grace=20s restarts=9\n",
 		"/etc/ha.d/authkeys": articleAuthkeys, "/etc/default/heartbeat": "HA_EMERGENCY=log\n", "/etc/hostname": "serv-a\n", "/etc/machine-id": "",
 		"/etc/systemd/system/shop.target":     "[Unit]\nWants=cart.service\n",
@@ -231,6 +231,7 @@ func TestMonitoredServices(t *testing.T) {
 		s.write(file, text, 0o600)
 	}
 	s.write("/var/www/html/index.html", "welcome\n", 0o644)
+	s.run("ln", "-sf", "which.debianutils", "/usr/bin/which") // the apache agent needs it, and this system has no alternatives
 	s.run("systemctl", "disable", "postgresql", "apache2")
 	version := s.run("sh", "-c", "ls /usr/lib/postgresql")
 	b := s.boot(plugDisk(t, dir))
