@@ -25,7 +25,7 @@ func Ext4(t testing.TB, dir string) *FS {
 	f.run("mkfs.ext4", "-q", "-m", "0", "-b", "4096", "-N", "256", image, "16M")
 	f.run("mount", "-o", "loop", image, dir)
 	t.Cleanup(func() {
-		_ = exec.Command("fsfreeze", "-u", dir).Run() // fails if it is not frozen
+		f.ThawIfFrozen()
 		f.unmount()
 	})
 	return f
@@ -108,3 +108,13 @@ func (f *FS) Freeze() { f.run("fsfreeze", "-f", f.Dir) }
 
 // Thaw undoes Freeze.
 func (f *FS) Thaw() { f.run("fsfreeze", "-u", f.Dir) }
+
+// ThawIfFrozen is Thaw for a file system that need not be frozen.
+func (f *FS) ThawIfFrozen() { _ = exec.Command("fsfreeze", "-u", f.Dir).Run() }
+
+// Fail makes an Ext4 read-only as an error of its disk would, even if files on it are open for writing.
+func (f *FS) Fail() {
+	f.t.Helper()
+	f.run("mount", "-o", "remount,errors=remount-ro", f.Dir)
+	f.run("sh", "-c", `device=$(findmnt -n -o SOURCE --mountpoint "$1") && echo test >"/sys/fs/ext4/${device#/dev/}/trigger_fs_error"`, "sh", f.Dir)
+}

@@ -7,4 +7,6 @@
 // machines off (power_test.go, random_test.go); links cut in one or both directions, or bad (links_test.go);
 // stopped processes, bad and full disks, a hanging stop, files that differ (trouble_test.go); a
 // clock that is set to another year (clock_test.go); several of them at random (random_test.go).
+//
+// sickhosts_test.go tests heartbeatd and its witness without a mirror, on hosts whose disks or name servers fail.
 package pair
