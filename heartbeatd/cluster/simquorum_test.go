@@ -20,6 +20,7 @@ type simQuorum struct {
 	run   int          // counts its starts
 	off   bool
 	cut   []time.Duration // until then nothing passes between a node and the witness
+	sick  *simNode        // its hb_quorum cannot be written
 }
 
 // quorumMutations can only be noticed here.
@@ -139,6 +140,11 @@ func (w *simWorld) quorumFaults(chaos time.Duration) {
 		w.After(min(chaos/3, 12*time.Second), func() { w.newLines(time.Second) })
 	} else if q.rng.IntN(3) == 0 {
 		w.After(q.between(0, chaos), func() { w.newLines(chaos / 2) })
+	}
+	if w.seed%3 == 0 && w.mutation == soundRules {
+		from, n := q.between(0, chaos/2), w.nodes[q.rng.IntN(len(w.nodes))]
+		w.After(from, func() { w.note("%s: its disk fails", n.name); q.sick = n })
+		w.After(q.between(from+1, chaos), func() { w.note("%s: its disk works again", n.name); q.sick = nil })
 	}
 	for range q.rng.IntN(5) {
 		at := q.between(0, chaos)
@@ -303,7 +309,7 @@ func (n *simNode) checkEmergency() {
 func (n *simNode) keepMind(a KeepMind) {
 	w, boot := n.w, n.boot
 	late := w.quorum.between(time.Millisecond, 100*time.Millisecond)
-	ok := w.heldBack || w.quorum.rng.IntN(30) > 0
+	ok := w.heldBack || w.quorum.rng.IntN(30) > 0 && w.quorum.sick != n
 	w.After(late, func() {
 		if n.boot != boot || !n.power {
 			return

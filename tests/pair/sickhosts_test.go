@@ -57,8 +57,7 @@ var sickEvents = []sickEvent{
 	{"switchover", func(s *sickLab, _ string) {
 		s.moves(standbyHost, func() { s.must(s.Node(activeHost).Standby("all")) })
 		s.agreed()
-		s.moves(activeHost, func() { s.must(s.Node(standbyHost).Stop(sickPatience)) })
-		s.must(s.Node(standbyHost).Start())
+		s.moves(activeHost, func() { s.must(s.Node(standbyHost).Standby("all")) })
 		s.agreed()
 		s.moves(standbyHost, func() { s.must(s.Node(activeHost).Stop(sickPatience)) })
 	}},

@@ -46,7 +46,7 @@ func newSickLab(t *testing.T, image *lab.Image, sick string) *sickLab {
 	s.must(os.WriteFile(resolvConf, []byte("nameserver 192.168.77.254\noptions timeout:3 attempts:2\n"), 0o644))
 	const keys = "auth 1\n1 sha1 sick\n"
 	opt := lab.Options{Files: map[string]string{
-		"ha.cf": fmt.Sprintf("logfacility local0\nlogfile /var/lib/heartbeat/ha-log\nkeepalive 300ms\ndeadtime %dms\ninitdead 30\n"+
+		"ha.cf": fmt.Sprintf("logfacility local0\nlogfile /var/lib/heartbeat/ha-log\nkeepalive 300ms\ndeadtime %dms\ninitdead 15\n"+
 			"ucast eth0 active.test\nucast eth0 standby.test\nauto_failback off\nnode active standby\n", sickDeadtime.Milliseconds()),
 		"haext.cf":    fmt.Sprintf("no_quorum stop %s\nwitness witness.test\n", sickStopTime),
 		"haresources": "active LabRsc::service\n",
@@ -255,7 +255,7 @@ func (s *sickLab) outlastStopTime() { time.Sleep(sickStopTime) }
 func (s *sickLab) reload(host string) {
 	s.t.Helper()
 	before := s.view(host).Generation
-	s.shell(host, lab.HeartbeatProgram+" -r")
+	s.shell(host, "echo '# changed' >>/etc/ha.d/ha.cf && "+lab.HeartbeatProgram+" -r")
 	s.await(host+" has restarted in place", func() bool { v := s.view(host); return v.Generation > before && v.CommUp })
 }
 
