@@ -160,13 +160,13 @@ func kill(p Paths, stderr io.Writer) int {
 
 // reloadOther is -r with a daemon running.
 func reloadOther(p Paths, o options, pid int, stderr io.Writer) int {
-	l, found := load(p.Conf)
+	c, found := precheck(p.Conf)
 	lines, ok := config.StartLog(found)
 	if !ok {
-		sayOnce(l.Config, stderr, lines)
+		sayOnce(c, stderr, lines)
 		return config.ExitReloadError
 	}
-	sayOnce(l.Config, stderr, []config.LogLine{{Level: "info", Text: fmt.Sprintf("Signalling heartbeat pid %d to reread config files", pid)}})
+	sayOnce(c, stderr, []config.LogLine{{Level: "info", Text: fmt.Sprintf("Signalling heartbeat pid %d to reread config files", pid)}})
 	if reached, refusal := requestReload(p); refusal != nil {
 		_, _ = fmt.Fprintf(stderr, "ERROR: heartbeat [pid %d] has refused the reload and goes on as before: %v\n", pid, refusal)
 		return config.ExitReloadError
