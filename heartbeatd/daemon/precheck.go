@@ -18,7 +18,7 @@ const precheckLookups = 2 * time.Second
 
 // precheck is how heartbeat -r reads the configuration before it asks the daemon to reload. The daemon has the addresses of
 // its hosts in memory and checks the files again, so a name server that does not answer this command is no error.
-func precheck(dir string) (*config.Config, config.Findings) {
+func precheck(dir string, names *resolve.Cache) (*config.Config, config.Findings) {
 	ctx, cancel := context.WithTimeout(context.Background(), precheckLookups)
 	defer cancel()
 	env, unanswered := sysenv.Env(dir), false
@@ -26,7 +26,7 @@ func precheck(dir string) (*config.Config, config.Findings) {
 		env.Late = config.LateNetwork
 	}
 	env.Resolve = func(network, host string) (netip.Addr, error) {
-		addrs, err := resolve.Default.Lookup(ctx, network, host)
+		addrs, err := names.Lookup(ctx, network, host)
 		if err == nil {
 			return addrs[0], nil
 		}

@@ -13,6 +13,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/daemon/state"
+	"example.org/classicha.git/heartbeatd/internal/resolve"
 	"example.org/classicha.git/heartbeatd/tools"
 	"example.org/classicha.git/internal/hlog"
 
@@ -160,7 +161,7 @@ func kill(p Paths, stderr io.Writer) int {
 
 // reloadOther is -r with a daemon running.
 func reloadOther(p Paths, o options, pid int, stderr io.Writer) int {
-	c, found := precheck(p.Conf)
+	c, found := precheck(p.Conf, resolve.Default)
 	lines, ok := config.StartLog(found)
 	if !ok {
 		sayOnce(c, stderr, lines)

@@ -59,7 +59,7 @@ func findings(dir string, more ...Finder) (found config.Findings, host string, e
 		_, err := runner.Locate(resource.Resource{Word: r.Raw, Script: r.Script, Args: r.Args})
 		return err
 	}
-	env.Witness = witness.Reached
+	env.Witness, env.WitnessDisk = witness.Reached, witness.DiskProblem
 	found = check.Files(sysenv.Files(dir), env)
 	c, _ := config.Load(sysenv.Files(dir), env.Env)
 	if !found.Refused() {

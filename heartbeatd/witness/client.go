@@ -173,31 +173,43 @@ func Reached(c *config.Config) bool {
 	return Answers(c.Ext.Quorum.WitnessAddr(), c.HA.Cluster, c.HA.Node, c.Keys, 3*time.Second)
 }
 
+// DiskProblem is for --check: what the witness of a configuration says is wrong with its disk, or "".
+func DiskProblem(c *config.Config) string {
+	if c.HA == nil || c.Keys == nil {
+		return ""
+	}
+	a, _ := look(c.Ext.Quorum.WitnessAddr(), c.HA.Cluster, c.HA.Node, c.Keys, 3*time.Second)
+	return a.Disk
+}
+
 // Answers asks once whether a witness is there.
 func Answers(addr, cluster, node string, keys *message.Keys, limit time.Duration) bool {
-	heard := make(chan struct{}, 1)
-	c, err := NewClient(addr, cluster, node+" (hb_check)", uint64(time.Now().UnixNano()), keys, func(uint64, string) {
+	_, answered := look(addr, cluster, node, keys, limit)
+	return answered
+}
+
+func look(addr, cluster, node string, keys *message.Keys, limit time.Duration) (a quorum.Answer, answered bool) {
+	heard := make(chan quorum.Answer, 1)
+	c, err := Dial(addr, cluster, node+" (hb_check)", uint64(time.Now().UnixNano()), keys, func(_ uint64, a quorum.Answer) {
 		select {
-		case heard <- struct{}{}:
+		case heard <- a:
 		default:
 		}
 	})
 	if err != nil {
-		return false
+		return a, false
 	}
 	ctx, stop := context.WithCancel(context.Background())
 	over := make(chan struct{})
 	go func() { c.Run(ctx); close(over) }()
 	defer func() { stop(); <-over }()
-	for id := uint64(1); ; id++ {
+	for id := uint64(1); id <= 3; id++ {
 		c.Ask(id, quorum.Look)
 		select {
-		case <-heard:
-			return true
+		case a = <-heard:
+			return a, true
 		case <-time.After(limit / 3):
-			if id == 3 {
-				return false
-			}
 		}
 	}
+	return a, false
 }

@@ -88,7 +88,7 @@ var sickEvents = []sickEvent{
 }
 
 // sickSample is the part of the table that runs with -short.
-var sickSample = []string{"var-frozen/active/reload", "var-read-only/standby/peer-dies", "var-full/witness/partition"}
+var sickSample = []string{"var-frozen/active/reload", "var-full/standby/peer-dies", "var-read-only/witness/partition", "run-full/active/switchover"}
 
 // sickAtOnce is how many rows run at the same time. They mostly wait.
 const sickAtOnce = 8
@@ -136,6 +136,11 @@ func sickRow(t *testing.T, image *lab.Image, sickness sickness, host string, eve
 	sickness.begin(s, host)
 	if warning != "" {
 		s.awaitWarning(host, warning)
+	}
+	if warning == "witness_disk" {
+		if out := s.Node(activeHost).Run("hb_check").Out; !strings.Contains(out, "its disk needs repair") {
+			t.Errorf("hb_check does not mention the disk of the witness:\n%s", out)
+		}
 	}
 	event.play(s, host)
 	s.checkService()

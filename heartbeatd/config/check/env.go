@@ -19,6 +19,8 @@ type Env struct {
 	Mirrors func() config.Mirrors
 	// Witness asks the witness of haext.cf whether it is there.
 	Witness func(c *config.Config) bool
+	// WitnessDisk asks it what is wrong with its disk; "" means nothing.
+	WitnessDisk func(c *config.Config) string
 
 	// Answering finds out which addresses are in use on the network by other
 	// machines, and by which of the other nodes, if by one of them. Addresses

@@ -92,8 +92,14 @@ func (k *checker) quorum() {
 			k.add(config.Fail, q.Pos, "no_quorum stop: emergency is "+k.c.Ext.Emergency+": what does not stop in time would run twice", "write emergency reboot")
 		}
 	}
-	if q.Policy != quorum.Ignore && q.Witness != "" && k.env.Witness != nil && !k.env.Witness(k.c) {
+	switch {
+	case q.Policy == quorum.Ignore || q.Witness == "":
+	case k.env.Witness != nil && !k.env.Witness(k.c):
 		k.warn(q.WitnessPos, fmt.Sprintf("witness: %q does not answer (no heartbeatd --witness on port %d?)", q.Witness, q.Port),
 			"start it there, with this cluster's authkeys in /etc/ha.d/witness/"+ha.Cluster)
+	case k.env.WitnessDisk != nil:
+		if problem := k.env.WitnessDisk(k.c); problem != "" {
+			k.warn(q.WitnessPos, fmt.Sprintf("witness: %q still votes, but its disk needs repair: %s", q.Witness, problem), "repair /var/lib/heartbeat there")
+		}
 	}
 }
