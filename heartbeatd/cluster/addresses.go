@@ -32,13 +32,15 @@ type Addresses struct {
 	Group   int
 	Missing []string // none: all are there again
 	Place   Place
+	Routes  []string // words of IPsrcaddr and Route resources that have stopped
 }
 
 func (Addresses) event() {}
 
 // lostAddresses is what is missing of one group.
 type lostAddresses struct {
-	missing []string
+	missing []string // addresses, or if all of those are there, route resources
+	noun    string   // "address" or "the route of"
 	place   Place
 	since   time.Time
 	at      time.Time // put back then; zero: something must change first
@@ -54,6 +56,11 @@ const (
 	restoreMax     = time.Minute
 	restoreBusy    = 500 * time.Millisecond // a job or a hand-over is under way
 )
+
+const routeNoun = "the route of"
+
+// what names the missing things in messages.
+func (l *lostAddresses) what() string { return l.noun + " " + strings.Join(l.missing, " and ") }
 
 // pause is how long after the last try the next one comes. Who puts an address back that something
 // takes away again and again must not fight it.
@@ -73,21 +80,25 @@ func (n *Node) addressesSeen(ev Addresses) {
 		return // the daemon looks again when the job has ended; what is being stopped needs none
 	}
 	was, place := len(l.missing) > 0, l.place
+	noun := "address"
+	if len(ev.Missing) == 0 && len(ev.Routes) > 0 {
+		noun, ev.Missing = routeNoun, ev.Routes
+	}
 	if len(ev.Missing) == 0 {
 		if was {
-			n.log(Info, "address %s of group %s is there again", strings.Join(l.missing, " and "), key)
+			n.log(Info, "%s of group %s is there again", l.what(), key)
 			n.do(Announce{Groups: []int{ev.Group}})
 		}
 		l.missing, l.at = nil, time.Time{}
 		return
 	}
-	l.missing, l.place = append([]string(nil), ev.Missing...), ev.Place
+	l.missing, l.noun, l.place = append([]string(nil), ev.Missing...), noun, ev.Place
 	if !was {
 		l.since = n.now
 		if n.now.Sub(l.last) > restoreMax {
 			l.tries = 0
 		}
-		n.log(Warn, "address %s of group %s is gone from this node: %s", strings.Join(l.missing, " and "), key, l.place)
+		n.log(Warn, "%s of group %s is gone from this node: %s", l.what(), key, l.place)
 	} else if ev.Place < place {
 		l.tries = 0 // what it waited for has come
 	}
@@ -145,7 +156,7 @@ func (n *Node) restored(ev JobDone, g int) {
 	l.trying, l.last = false, n.now
 	l.tries++
 	if len(ev.Failed) == 0 {
-		n.log(Info, "address %s of group %s is put back", strings.Join(l.missing, " and "), n.cfg.Groups[g].Key)
+		n.log(Info, "%s of group %s is put back", l.what(), n.cfg.Groups[g].Key)
 		n.do(Announce{Groups: []int{g}})
 		l.missing, l.failure, l.at = nil, "", time.Time{}
 		return
@@ -153,7 +164,7 @@ func (n *Node) restored(ev JobDone, g int) {
 	l.plan()
 	if l.failure != ev.Reason {
 		l.failure = ev.Reason
-		n.log(Error, "address %s of group %s could not be put back: %s; it is tried again, with growing pauses", strings.Join(l.missing, " and "), n.cfg.Groups[g].Key, ev.Reason)
+		n.log(Error, "%s of group %s could not be put back: %s; it is tried again, with growing pauses", l.what(), n.cfg.Groups[g].Key, ev.Reason)
 	}
 }
 
@@ -169,16 +180,17 @@ func (n *Node) nextRestore() time.Time {
 
 // ails is what is wrong with the groups that run here: the other nodes are told.
 func (n *Node) ails() (list []Trouble) {
+	list = n.carrierTroubles()
 	for g := range n.here {
 		l := &n.here[g].lost
-		if len(l.missing) == 0 {
+		if len(l.missing) == 0 || l.place == PlaceDown && len(n.unreachable(g)) > 0 {
 			continue
 		}
-		text := fmt.Sprintf("address %s of group %s is gone from %s: %s", strings.Join(l.missing, " and "), n.cfg.Groups[g].Key, n.cfg.Node, l.place)
+		text := fmt.Sprintf("%s of group %s is gone from %s: %s", l.what(), n.cfg.Groups[g].Key, n.cfg.Node, l.place)
 		if l.failure != "" {
 			text += "; it could not be put back: " + l.failure
 		}
-		list = append(list, Trouble{Text: text, Critical: true})
+		list = append(list, Trouble{Kind: "address_lost", Subject: n.cfg.Groups[g].Key, Text: text, Critical: true})
 	}
 	list = slices.Concat(list, n.cloneTroubles(), n.strayTroubles(), n.interruptedTroubles())
 	list = append(list, n.serviceTroubles()...)

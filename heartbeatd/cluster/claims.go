@@ -25,8 +25,18 @@ func (k *many) eligible(p *peer, i int, awayToo bool) bool {
 	return !r.many.failed[i] && (awayToo || !r.many.away[i] && !k.n.markedAt(p, i))
 }
 
-// first is the node that ought to run group i.
+// first is the node that ought to run group i. A node without carrier gets it only if no other node can.
 func (k *many) first(i int) *peer {
+	if k.n.allSendCarrier() {
+		if p := k.firstOf(i, func(p *peer) bool { return !k.n.lacksCarrier(p, i) }); p != nil {
+			return p
+		}
+	}
+	return k.firstOf(i, func(*peer) bool { return true })
+}
+
+// firstOf is the best eligible node for group i among the acceptable ones, or nil.
+func (k *many) firstOf(i int, acceptable func(*peer) bool) *peer {
 	for _, may := range []func(*peer) bool{
 		func(p *peer) bool { return k.eligible(p, i, false) },
 		func(p *peer) bool { return k.offersItself(p, i) },
@@ -34,7 +44,7 @@ func (k *many) first(i int) *peer {
 	} {
 		var best *peer
 		for _, p := range k.n.peers {
-			if may(p) && (best == nil || k.rank(p, i) < k.rank(best, i)) {
+			if may(p) && acceptable(p) && (best == nil || k.rank(p, i) < k.rank(best, i)) {
 				best = p
 			}
 		}

@@ -36,7 +36,7 @@ func (n *Node) resultOfMonitor(i int) CheckResult {
 	switch {
 	case n.handsOff():
 		return CheckUnknown
-	case m.ill || m.State == monitor.Failed:
+	case m.ill || m.State == monitor.Failed || n.failsByCarrier(i):
 		return CheckFailed
 	case m.State == monitor.Well:
 		return CheckPassed

@@ -16,6 +16,9 @@ func (n *Node) ripeAt(home *peer) time.Time { return home.activeAt.Add(n.cfg.Fai
 
 // mayReturn tells whether groups may go home now.
 func (n *Node) mayReturn(home *peer, groups []int) bool {
+	if !n.carrierAllowsFailback(home, groups) {
+		return false
+	}
 	if n.cfg.FailbackDelay == 0 {
 		return true
 	}

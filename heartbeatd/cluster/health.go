@@ -107,6 +107,8 @@ func (n *Node) check(i int) CheckView {
 	c.FailCount, c.Failed = m.Failures(n.now)
 	switch {
 	case m.State != monitor.Off:
+	case n.failsByCarrier(i):
+		c.State, c.Reason = monitor.Failed.String(), "its interface is down or has no carrier"
 	case n.restarts(i):
 		c.State = monitor.Restarting.String()
 	case n.here[n.cfg.Monitors[i].Group].marked && c.FailCount > 0:

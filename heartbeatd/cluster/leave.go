@@ -17,7 +17,7 @@ func (c *classic) couldLeave(g int) bool {
 		return false // it tells nothing of its services: once in each run of it is enough
 	}
 	for _, o := range c.together(g) {
-		if c.n.markedAt(p, o) && !c.n.offers(p, o) || c.n.stateThere(p, o) == GroupFailed {
+		if c.n.lacksCarrier(p, o) || c.n.markedAt(p, o) && !c.n.offers(p, o) || c.n.stateThere(p, o) == GroupFailed {
 			return false
 		}
 	}
@@ -42,7 +42,7 @@ func (k *many) couldLeave(i int) bool {
 		return false
 	}
 	for _, p := range k.n.others {
-		if k.eligible(p, i, false) || k.offersItself(p, i) {
+		if (k.eligible(p, i, false) || k.offersItself(p, i)) && !k.n.lacksCarrier(p, i) {
 			return true
 		}
 	}

@@ -92,10 +92,10 @@ func (n *Node) serviceTimers() {
 	for i := range n.services.list {
 		m, g := &n.services.list[i], n.cfg.Monitors[i].Group
 		m.ill = m.ill && n.here[g].state != GroupStopped // where it comes back, it has not failed yet
-		if n.here[g].state != GroupRunning || n.handsOff() || m.heard.IsZero() {
+		if n.here[g].state != GroupRunning || n.handsOff() || m.heard.IsZero() || n.failsByCarrier(i) {
 			m.heard, m.stall = n.now, ""
 		}
-		if !n.watched(g) && n.broken != watchWhatMoves {
+		if (!n.watched(g) || n.failsByCarrier(i)) && n.broken != watchWhatMoves {
 			n.leaveAlone(i)
 			if m.State == monitor.Off {
 				continue

@@ -101,6 +101,7 @@ type Node struct {
 	comparison comparison
 	mirrors    []MirrorView
 	host       hostTroubles
+	carriers   carriers
 	alerts     alerts
 
 	from        netip.Addr // the sender of the packet that is handled, if its medium knows it
@@ -298,6 +299,8 @@ func (n *Node) Step(now time.Time, ev Event) []Action {
 		n.mirrors = ev.List
 	case HostTroubles:
 		n.host.set(ev)
+	case Carriers:
+		n.setCarriers(ev)
 	case Addresses:
 		n.addressesSeen(ev)
 	case Answered:
@@ -376,6 +379,7 @@ func (n *Node) timers() {
 	}
 	n.ipfailTimers()
 	n.addressTimers()
+	n.carrierTimers()
 	n.serviceTimers()
 	n.strayTimers()
 	n.maintenanceTimers()

@@ -47,6 +47,8 @@ type peerPicture struct {
 	tells  bool // people are told of changes there
 	waits  bool // it has a FenceDelay
 
+	carriers peerCarriers
+
 	noSettings bool // it tells nothing of its haext.cf
 }
 
@@ -95,12 +97,12 @@ func (n *Node) tellPicture(t string, m *message.Message) {
 	}
 	n.noteServes(n.self)
 	health, fails, maint := n.healths(), n.writeFails(), n.writeMaintenance()
-	said := runs + ails + checks + health + fails + maint
+	said := runs + ails + checks + health + fails + maint + n.carriers.letters
 	if t == "status" && said == n.picture.said && n.now.Before(n.picture.at) && !n.shutdown.keeps {
 		return
 	}
 	m.Set(fieldSame, n.same())
-	for _, f := range [][2]string{{fieldRuns, runs}, {fieldAils, ails}, {fieldKinds, kinds}, {fieldChecks, checks}, {fieldHealth, health}, {fieldFails, fails}, {fieldMaintenance, maint}} {
+	for _, f := range [][2]string{{fieldRuns, runs}, {fieldAils, ails}, {fieldKinds, kinds}, {fieldChecks, checks}, {fieldHealth, health}, {fieldFails, fails}, {fieldMaintenance, maint}, {fieldCarrier, n.carriers.letters}} {
 		if f[1] != "" { // a field without a value is rare: nobody knows what becomes of it elsewhere
 			m.Set(f[0], f[1])
 		}
@@ -131,6 +133,7 @@ func (n *Node) hearPicture(p *peer, m *message.Message) {
 		pic.runs, pic.health = "", ""
 	}
 	n.noteServes(p)
+	n.receiveCarriers(p, m.Get(fieldCarrier))
 	pic.fails = nil
 	if pic.runs != "" {
 		pic.fails = n.readFails(p, m.Get(fieldFails))

@@ -17,6 +17,7 @@ type standby struct {
 	working  bool   // scripts run, or have run, for it: the other side's turn has not come
 	asked    bool   // we said done and wait for the taker's
 	crossed  bool   // the other one asked at the same time, and each has ignored the other
+	returns  Class  // what auto_failback gives back later, seen from the taker
 	since    uint64 // number of the other's message that began it: an older done belongs to an older hand-over
 	deadline time.Time
 }
@@ -46,7 +47,7 @@ func (c *classic) becomeLeaving(class Class) {
 
 // becomeTaker: this node has promised to take a class; since is the number of the message that asked for it.
 func (c *classic) becomeTaker(class Class, since uint64) {
-	c.standby = standby{state: standbyOther, class: class, since: since, deadline: c.n.now.Add(2 * standbyReply)}
+	c.standby = standby{state: standbyOther, class: class, returns: c.displaced(class.swap()), since: since, deadline: c.n.now.Add(2 * standbyReply)}
 }
 
 // becomeWorking: scripts run for it.
@@ -93,7 +94,7 @@ func (c *classic) ask(p *peer, m *message.Message) {
 		s.becomeReleased()
 		c.n.log(Info, "Local standby process completed [%s].", s.class)
 	case info == "done" && own && s.state == standbyDone && !s.ours:
-		c.becomeOurs(s.class.swap(), HoldNone)
+		c.becomeOurs(s.class.swap(), s.returns&s.class.swap())
 		c.endStandby()
 	case info == "done" && !own && s.state == standbyOther && !s.working:
 		s.class = class // what it released, whatever it asked for first
@@ -157,7 +158,7 @@ func (c *classic) askMe(p *peer, own bool, class Class, seq uint64) {
 	if s := &c.standby; !own && s.state == standbyMe && !s.working {
 		s.crossed = true
 	}
-	if class == HoldNone || c.refused(p, own) {
+	if class == HoldNone || c.refused(p, own) || !own && c.refusesBlindFailback(p, class) {
 		return
 	}
 	c.n.log(Info, "%s wants to go standby [%s]", p.name, class)

@@ -1,8 +1,10 @@
 package daemon
 
 import (
+	"cmp"
 	"context"
 	"net/netip"
+	"reflect"
 	"slices"
 	"strings"
 	"sync"
@@ -21,15 +23,18 @@ type addressWatch struct {
 	post func(cluster.Event)
 	poke chan struct{}
 
+	carriers *carrierWatch // set before run
+
 	mu     sync.Mutex // guards these
 	groups map[int]*watchedGroup
 }
 
 type watchedGroup struct {
-	services []*netaddr.Service
-	missing  []string // as told to the core
-	place    cluster.Place
-	tell     bool // whatever it is
+	services   []*netaddr.Service
+	routes     *groupRoutes // nil if it has no route resources
+	lostRoutes []string     // the words of those that have stopped
+	told       cluster.Addresses
+	tell       bool // whatever it is
 }
 
 const (
@@ -51,15 +56,22 @@ func (w *addressWatch) changed() {
 }
 
 // begin: a group runs here from now on.
-func (w *addressWatch) begin(group int, services ...*netaddr.Service) {
-	if len(services) == 0 {
+func (w *addressWatch) begin(group int, routes *groupRoutes, services ...*netaddr.Service) {
+	if len(services) == 0 && routes == nil {
 		return
 	}
-	g := &watchedGroup{services: services}
+	g := &watchedGroup{services: services, routes: routes, told: cluster.Addresses{Group: group}}
 	w.mu.Lock()
 	w.groups[group] = g
 	w.mu.Unlock()
 	w.changed()
+}
+
+// group returns nil for a group that is not watched.
+func (w *addressWatch) group(i int) *watchedGroup {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.groups[i]
 }
 
 // end: it is being stopped.
@@ -85,9 +97,20 @@ func (w *addressWatch) run(ctx context.Context) {
 				return
 			}
 		}
+		w.checkCarriers()
 		for _, ev := range w.check(remind) {
 			w.post(ev)
 		}
+	}
+}
+
+func (w *addressWatch) checkCarriers() {
+	m, err := w.look()
+	if err != nil {
+		return // The next tick looks again.
+	}
+	if ev, changed := w.carriers.check(m); changed {
+		w.post(ev)
 	}
 }
 
@@ -114,12 +137,13 @@ func (w *addressWatch) check(remind bool) (news []cluster.Event) {
 	for _, i := range order {
 		g := w.groups[i]
 		missing, place := g.see(m, all)
-		again := remind && len(missing) > 0
-		if slices.Equal(missing, g.missing) && (place == g.place || len(missing) == 0) && !again && !g.tell {
+		ev := cluster.Addresses{Group: i, Missing: missing, Place: place, Routes: g.lostRoutes}
+		again := remind && len(missing)+len(ev.Routes) > 0
+		if reflect.DeepEqual(ev, g.told) && !again && !g.tell {
 			continue
 		}
-		g.missing, g.place, g.tell = missing, place, false
-		news = append(news, cluster.Addresses{Group: i, Missing: missing, Place: place})
+		g.told, g.tell = ev, false
+		news = append(news, ev)
 	}
 	return news
 }
@@ -189,7 +213,7 @@ func (d *Daemon) restore(groups []int, env []string, done *cluster.JobDone) {
 				why = append(why, err.Error())
 			}
 		}
-		if len(why) > 0 {
+		if why = append(why, d.restoreRoutes(ctx, i, lost, env)...); len(why) > 0 {
 			done.Failed, done.Reason = append(done.Failed, i), strings.Join(why, "; ")
 		}
 	}
@@ -208,10 +232,12 @@ func (d *Daemon) watchGroup(i int, g resource.Group) {
 		if here, err := netaddr.Held([]netip.Addr{ip}); err == nil && len(here) == 0 {
 			running, _, err := d.runner.Status(d.ctx, r)
 			s.Missing = !running && err == nil
+		} else if err == nil { // It may be lost before the watch's first look.
+			s.Missing, s.Interface = true, cmp.Or(nic, here[0].Interface)
 		}
 		list = append(list, s)
 	}
-	d.addresses.begin(i, list...)
+	d.addresses.begin(i, newGroupRoutes(g), list...)
 }
 
 // watchAddresses begins with the groups that run here already, after a restart in place or a
@@ -221,7 +247,10 @@ func (d *Daemon) watchAddresses(running []string) {
 		d.log.Warnf("%v: a lost address is noticed within %v", err, addressPoll)
 	}
 	groups := slices.Clone(d.groups)
+	d.watchRoutes()
+	d.addresses.carriers = d.newCarrierWatch()
 	d.spawn(func() {
+		d.addresses.checkCarriers()
 		for i, g := range groups {
 			if slices.Contains(running, g.Key()) {
 				d.watchGroup(i, g)

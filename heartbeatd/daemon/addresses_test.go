@@ -35,7 +35,7 @@ func TestAddressWatch(t *testing.T) {
 	}
 	set(true, "10.0.0.1/24", "10.0.0.3/24")
 	hears(true)
-	w.begin(1, &netaddr.Service{IP: netip.MustParseAddr("10.0.0.3")}, &netaddr.Service{IP: netip.MustParseAddr("10.0.0.9")})
+	w.begin(1, nil, &netaddr.Service{IP: netip.MustParseAddr("10.0.0.3")}, &netaddr.Service{IP: netip.MustParseAddr("10.0.0.9")})
 	hears(false)
 	set(true)
 	hears(false, gone(cluster.PlaceBare))

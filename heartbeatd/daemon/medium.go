@@ -94,7 +94,7 @@ func (d *Daemon) openMedia() error {
 // has not. It runs outside of the loop.
 func (d *Daemon) tryMedia(next []config.MediaSpec) error {
 	for _, spec := range next {
-		is := func(m config.MediaSpec) bool { return reflect.DeepEqual(m, spec) }
+		is := func(m config.MediaSpec) bool { return reflect.DeepEqual(mediumKey(m), mediumKey(spec)) }
 		if slices.ContainsFunc(d.conf.HA.Media, is) {
 			continue
 		}
@@ -108,6 +108,12 @@ func (d *Daemon) tryMedia(next []config.MediaSpec) error {
 		}
 	}
 	return nil
+}
+
+// mediumKey drops what may differ between two readings of the same line of ha.cf.
+func mediumKey(m config.MediaSpec) config.MediaSpec {
+	m.Pos, m.Addr = config.Pos{}, netip.Addr{}
+	return m
 }
 
 func (d *Daemon) addMedium(m media.Medium) {

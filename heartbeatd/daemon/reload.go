@@ -65,6 +65,11 @@ func (d *Daemon) usable() (*configSource, error) {
 	d.log.Infof("Checking the changed configuration before it is used.")
 	next, found := load(d.paths.Conf)
 	lines, ok := config.StartLog(found)
+	if !ok { // A medium that is in use may lack its device now; only new media have to work.
+		if lenient, found := loadFor(d.paths.Conf, options{restart: true}); !found.Refused() && d.tryMedia(lenient.HA.Media) == nil {
+			next, ok = lenient, true
+		}
+	}
 	if ok && next.HA.Node != d.conf.HA.Node {
 		ok = false
 		lines = append(lines, config.LogLine{Level: "ERROR", Text: fmt.Sprintf("the name of this node changed from %s to %s: stop and start heartbeat instead", d.conf.HA.Node, next.HA.Node)})

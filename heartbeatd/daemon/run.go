@@ -105,7 +105,7 @@ func sayOnce(c *config.Config, stderr io.Writer, lines []config.LogLine) {
 
 // nodeName is our own name as the cluster knows it.
 func nodeName(p Paths) string {
-	l, _ := load(p.Conf)
+	l, _ := precheck(p.Conf, resolve.Default)
 	if l.HA != nil && l.HA.Node != "" {
 		return l.HA.Node
 	}

@@ -19,6 +19,7 @@ import (
 	"example.org/classicha.git/heartbeatd/daemon/rt"
 	"example.org/classicha.git/heartbeatd/daemon/state"
 	"example.org/classicha.git/heartbeatd/daemon/watchdog"
+	"example.org/classicha.git/heartbeatd/internal/nic"
 	"example.org/classicha.git/heartbeatd/internal/resolve"
 	"example.org/classicha.git/heartbeatd/media"
 	"example.org/classicha.git/heartbeatd/monitor"
@@ -37,6 +38,7 @@ import (
 // run is the daemon's process: start, loop, end.
 func run(p Paths, o options, args []string) int {
 	resolve.Default.KeepAcrossExec()
+	nic.Default.KeepAcrossExec()
 	var handoverErr error
 	passed := openHandover()
 	if o.restart {

@@ -15,6 +15,7 @@ type Address struct {
 	Label     string
 	Secondary bool // another one of its network came before it
 	Peer      bool // of a point-to-point link
+	NoARP     bool // its interface does not answer for it: a dummy interface or a tunnel
 }
 
 // Route is one of the main table that leads to the address.
@@ -26,12 +27,29 @@ type Route struct {
 
 // Where finds the address on the interface of the word, or on any but the loopback one.
 func (w Word) Where(have []Address) (Address, bool) {
+	a, ok := w.Anywhere(have)
+	if w.Interface != "" && a.Interface != w.Interface {
+		return Address{}, false
+	}
+	return a, ok
+}
+
+// Anywhere finds the address on the interface of the word, or else on another one: it may have
+// been moved to a bridge, for example. A copy on the loopback interface never counts. If the word
+// names an interface, neither does a copy on a dummy interface or a tunnel, as real servers
+// behind a load balancer have it, nor the same link-local address on another link.
+func (w Word) Anywhere(have []Address) (found Address, ok bool) {
 	for _, a := range have {
-		if a.IP == w.IP && (a.Interface == w.Interface || w.Interface == "" && a.Interface != "lo") {
+		switch {
+		case a.IP != w.IP:
+		case a.Interface == w.Interface:
 			return a, true
+		case ok, a.Interface == "lo":
+		case w.Interface == "" || !a.NoARP && !w.IP.IsLinkLocalUnicast():
+			found, ok = a, true
 		}
 	}
-	return Address{}, false
+	return found, ok
 }
 
 // Routed tells whether the word leaves something to the routing table.

@@ -16,8 +16,8 @@ func NewBcast(s Spec) (Medium, error) {
 	}
 	r := newRunner(s, s.Interface)
 	r.lines = []string{fmt.Sprintf("glib: UDP Broadcast heartbeat started on port %d (%d) interface %s", s.Port, s.Port, s.Interface)}
-	r.open = udpOpener(s, func(int) (udpPlan, error) {
-		to, err := Broadcast(s.Interface)
+	r.open = udpOpener(s, func(iface string, _ int) (udpPlan, error) {
+		to, err := Broadcast(iface)
 		if err != nil {
 			return udpPlan{}, err
 		}
@@ -27,13 +27,13 @@ func NewBcast(s Spec) (Medium, error) {
 			send: []option{
 				intOption("SO_BROADCAST", unix.SOL_SOCKET, unix.SO_BROADCAST, 1),
 				intOption("SO_DONTROUTE", unix.SOL_SOCKET, unix.SO_DONTROUTE, 1),
-				bindToDevice(s.Interface),
+				bindToDevice(iface),
 			},
-			listen: []option{reuseAddr, bindToDevice(s.Interface), noMcast},
+			listen: []option{reuseAddr, bindToDevice(iface), noMcast},
 			check: func() error {
 				// Without an address for a while the old one is kept: the
 				// interface may be in the middle of being set up again.
-				if now, err := Broadcast(s.Interface); err == nil && now != to {
+				if now, err := Broadcast(s.interfaces.Name(s.Interface)); err == nil && now != to {
 					return lost(fmt.Sprintf("interface %s has another broadcast address now, %s", s.Interface, now))
 				}
 				return nil

@@ -24,7 +24,7 @@ func NewMcast(s Spec) (Medium, error) {
 	r := newRunner(s, s.Interface)
 	r.lines = []string{fmt.Sprintf("glib: UDP multicast heartbeat started for group %s port %d interface %s (ttl=%d loop=%d)",
 		s.Address, s.Port, s.Interface, s.TTL, bit(s.Loop))}
-	r.open = udpOpener(s, func(index int) (udpPlan, error) {
+	r.open = udpOpener(s, func(iface string, index int) (udpPlan, error) {
 		mreq := &unix.IPMreqn{Multiaddr: group.As4(), Ifindex: int32(index)}
 		out := &unix.IPMreqn{Ifindex: int32(index)}
 		return udpPlan{
@@ -36,7 +36,7 @@ func NewMcast(s Spec) (Medium, error) {
 				intOption("IP_MULTICAST_TTL", unix.SOL_IP, unix.IP_MULTICAST_TTL, s.TTL),
 			},
 			listen: []option{
-				reuseAddr, bindToDevice(s.Interface),
+				reuseAddr, bindToDevice(iface),
 				{"IP_ADD_MEMBERSHIP", func(fd int) error { return unix.SetsockoptIPMreqn(fd, unix.SOL_IP, unix.IP_ADD_MEMBERSHIP, mreq) }},
 			},
 		}, nil
@@ -55,7 +55,7 @@ func NewMcast6(s Spec) (Medium, error) {
 	r := newRunner(s, s.Interface)
 	r.lines = []string{fmt.Sprintf("glib: UDP multicast heartbeat started for [%s]:%d on interface %s (hops=%d loop=%d)",
 		s.Address, s.Port, s.Interface, s.TTL, bit(s.Loop))}
-	r.open = udpOpener(s, func(index int) (udpPlan, error) {
+	r.open = udpOpener(s, func(iface string, index int) (udpPlan, error) {
 		mreq := &unix.IPv6Mreq{Multiaddr: group.As16(), Interface: uint32(index)}
 		return udpPlan{
 			to:   []netip.Addr{group},
@@ -66,7 +66,7 @@ func NewMcast6(s Spec) (Medium, error) {
 				intOption("IPV6_MULTICAST_HOPS", unix.SOL_IPV6, unix.IPV6_MULTICAST_HOPS, s.TTL),
 			}, ipv6Buffers...),
 			listen: append([]option{
-				ipv6Only, reuseAddr, bindToDevice(s.Interface),
+				ipv6Only, reuseAddr, bindToDevice(iface),
 				{"IPV6_ADD_MEMBERSHIP", func(fd int) error {
 					return unix.SetsockoptIPv6Mreq(fd, unix.SOL_IPV6, unix.IPV6_JOIN_GROUP, mreq)
 				}},

@@ -97,7 +97,7 @@ func openPing(s Spec, six bool) (*pingConn, error) {
 		for _, a := range h.addrs {
 			index := 0
 			if a.Zone() != "" {
-				if index, err = ifIndex(a.Zone()); err != nil {
+				if index, err = ifIndex(s.interfaces.Name(a.Zone())); err != nil {
 					return nil, fmt.Errorf("unknown host: %s: %w", name, err)
 				}
 			}

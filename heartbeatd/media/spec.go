@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 
+	"example.org/classicha.git/heartbeatd/internal/nic"
 	"example.org/classicha.git/heartbeatd/internal/resolve"
 	"example.org/classicha.git/internal/hlog"
 )
@@ -42,7 +43,8 @@ type Spec struct {
 	// up, such as another network namespace. nil: here.
 	Enter func(f func() error) error
 
-	names *resolve.Cache // nil: resolve.Default
+	names      *resolve.Cache // nil: resolve.Default
+	interfaces *nic.Tracker   // follows Interface through renames
 }
 
 // New makes a medium of the kind that the spec names. The medium is not open
@@ -69,7 +71,9 @@ func (s Spec) complete(kind string) Spec {
 	if s.Log == nil {
 		s.Log = func(hlog.Level, string) {}
 	}
+	s.interfaces = &nic.Tracker{} // Another namespace has other interfaces.
 	if s.Enter == nil {
+		s.interfaces = nic.Default
 		s.Enter = func(f func() error) error { return f() }
 	}
 	return s
@@ -77,7 +81,11 @@ func (s Spec) complete(kind string) Spec {
 
 // needInterface and needPort check what all UDP media need.
 func (s Spec) needUDP() error {
-	if s.Interface == "" || len(s.Interface) > 15 {
+	name := s.Interface
+	if len(name) > 15 { // Only an alternative name can be that long.
+		_ = s.Enter(func() error { name = s.interfaces.Name(name); return nil })
+	}
+	if name == "" || len(name) > 15 {
 		return fmt.Errorf("%s: bad interface name %q", s.Kind, s.Interface)
 	}
 	if s.Port < 1 || s.Port > 65535 {

@@ -32,7 +32,7 @@ func NewUcast(s Spec) (Medium, error) {
 		"glib: ucast: set SO_REUSEPORT",
 		fmt.Sprintf("glib: ucast: started on port %d interface %s to %s", s.Port, s.Interface, s.Address),
 	}
-	r.open = udpOpener(s, func(int) (udpPlan, error) {
+	r.open = udpOpener(s, func(iface string, _ int) (udpPlan, error) {
 		to, err := s.lookUp(cmp.Or(s.HostName, s.Address), false)
 		if err != nil {
 			return udpPlan{}, fmt.Errorf("ucast: cannot resolve hostname: %w", err)
@@ -43,10 +43,10 @@ func NewUcast(s Spec) (Medium, error) {
 			bind:  netip.IPv4Unspecified(),
 			send: []option{
 				intOption("IP_TOS", unix.SOL_IP, unix.IP_TOS, iptosLowdelay),
-				bindToDevice(s.Interface),
+				bindToDevice(iface),
 				reusePort,
 			},
-			listen: []option{reuseAddr, bindToDevice(s.Interface), reusePort, noMcast},
+			listen: []option{reuseAddr, bindToDevice(iface), reusePort, noMcast},
 		}, nil
 	})
 	r.sendText = udpSendText(s, fmt.Sprintf(" %s:%d", s.Address, s.Port))
@@ -80,7 +80,7 @@ func NewUcast6(s Spec) (Medium, error) {
 		"glib: ucast6: set SO_REUSEPORT",
 		fmt.Sprintf("glib: ucast6: heartbeat started for [%s]:%d on interface %s", s.Address, s.Port, s.Interface),
 	}
-	r.open = udpOpener(s, func(int) (udpPlan, error) {
+	r.open = udpOpener(s, func(iface string, _ int) (udpPlan, error) {
 		to, err := s.lookUp(cmp.Or(s.HostName, s.Address), true)
 		if err != nil {
 			return udpPlan{}, fmt.Errorf("getaddrinfo([%s]:%d): %w", s.Address, s.Port, err)
@@ -89,8 +89,8 @@ func NewUcast6(s Spec) (Medium, error) {
 			to:     to.addrs,
 			check:  to.unchanged,
 			bind:   netip.IPv6Unspecified(),
-			send:   append([]option{bindToDevice(s.Interface)}, ipv6Buffers...),
-			listen: append([]option{ipv6Only, reuseAddr, bindToDevice(s.Interface), reusePort, noMcast6}, ipv6Buffers...),
+			send:   append([]option{bindToDevice(iface)}, ipv6Buffers...),
+			listen: append([]option{ipv6Only, reuseAddr, bindToDevice(iface), reusePort, noMcast6}, ipv6Buffers...),
 		}, nil
 	})
 	r.sendText = udpSendText(s, fmt.Sprintf("[%s]:%d", s.Address, s.Port))

@@ -57,15 +57,16 @@ type udpPlan struct {
 }
 
 // udpOpener makes the open function of a UDP medium. plan is asked anew each
-// time: the interface's number and addresses may have changed.
-func udpOpener(s Spec, plan func(index int) (udpPlan, error)) func() (conn, error) {
+// time: the interface's name, number and addresses may have changed.
+func udpOpener(s Spec, plan func(iface string, index int) (udpPlan, error)) func() (conn, error) {
 	return func() (c conn, err error) {
 		err = s.Enter(func() error {
-			index, err := ifIndex(s.Interface)
+			iface := s.interfaces.Name(s.Interface)
+			index, err := ifIndex(iface)
 			if err != nil {
 				return fmt.Errorf("interface [%s] does not exist: %w", s.Interface, err)
 			}
-			p, err := plan(index)
+			p, err := plan(iface, index)
 			if err != nil {
 				return err
 			}
@@ -95,7 +96,7 @@ func openUDP(s Spec, p udpPlan, index int) (*udpConn, error) {
 	}
 	check := func() error {
 		return s.Enter(func() error {
-			if err := sameInterface(s.Interface, index); err != nil {
+			if err := sameInterface(s.interfaces.Name(s.Interface), index); err != nil {
 				return err
 			}
 			if p.check != nil {

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
+
+	"example.org/classicha.git/heartbeatd/internal/nic"
 )
 
 // Target is an address to be announced.
@@ -26,7 +28,7 @@ func (s *speaker) announce(t Target) error {
 	ifi := t.on
 	if ifi == nil {
 		var err error
-		if ifi, err = net.InterfaceByName(t.Interface); err != nil {
+		if ifi, err = nic.ByName(t.Interface); err != nil {
 			return fmt.Errorf("announce %s: interface %s: %w", ip, t.Interface, unwrapOp(err))
 		}
 	}

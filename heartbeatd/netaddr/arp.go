@@ -10,6 +10,8 @@ import (
 	"github.com/mdlayher/arp"
 	"github.com/mdlayher/ethernet"
 	"golang.org/x/sys/unix"
+
+	"example.org/classicha.git/heartbeatd/internal/nic"
 )
 
 var (
@@ -38,7 +40,7 @@ const (
 // Interfaces that do no ARP (no hardware address) are passed over in silence,
 // as the original does with the loopback.
 func SendARP(iface string, ip netip.Addr, hw net.HardwareAddr, form Form) error {
-	ifi, err := net.InterfaceByName(iface)
+	ifi, err := nic.ByName(iface)
 	if err != nil {
 		return fmt.Errorf("announce %s: interface %s: %w", ip, iface, unwrapOp(err))
 	}
@@ -60,6 +62,12 @@ type speaker struct {
 func (s *speaker) arp(ifi *net.Interface, ip netip.Addr, hw net.HardwareAddr, form Form) error {
 	if len(ifi.HardwareAddr) == 0 {
 		return nil
+	}
+	if len(ifi.HardwareAddr) == infinibandAddressSize {
+		if form == Reply {
+			return nil
+		}
+		return announceInfiniBand(ifi.Name, ip)
 	}
 	if len(ifi.HardwareAddr) != 6 {
 		return fmt.Errorf("announce %s: %s is no Ethernet interface", ip, ifi.Name)

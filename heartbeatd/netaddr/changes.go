@@ -13,11 +13,21 @@ import (
 // changed, until ctx ends. What exactly has changed is not looked at: List knows. The error is
 // that of the beginning; the network namespace is that of the caller.
 func Changes(ctx context.Context, changed func()) error {
+	return subscribe(ctx, addressGroups, changed)
+}
+
+// RouteChanges is Changes that also reports changes of routes.
+func RouteChanges(ctx context.Context, changed func()) error {
+	return subscribe(ctx, addressGroups|unix.RTMGRP_IPV4_ROUTE|unix.RTMGRP_IPV6_ROUTE, changed)
+}
+
+const addressGroups = unix.RTMGRP_LINK | unix.RTMGRP_IPV4_IFADDR | unix.RTMGRP_IPV6_IFADDR
+
+func subscribe(ctx context.Context, groups uint32, changed func()) error {
 	fd, err := unix.Socket(unix.AF_NETLINK, unix.SOCK_RAW|unix.SOCK_CLOEXEC|unix.SOCK_NONBLOCK, unix.NETLINK_ROUTE)
 	if err != nil {
 		return fmt.Errorf("watch addresses: %w", err)
 	}
-	groups := uint32(unix.RTMGRP_LINK | unix.RTMGRP_IPV4_IFADDR | unix.RTMGRP_IPV6_IFADDR)
 	if err := unix.Bind(fd, &unix.SockaddrNetlink{Family: unix.AF_NETLINK, Groups: groups}); err != nil {
 		_ = unix.Close(fd)
 		return fmt.Errorf("watch addresses: %w", err)

@@ -5,9 +5,12 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
+	"strconv"
 
 	"github.com/mdlayher/ndp"
 	"golang.org/x/sys/unix"
+
+	"example.org/classicha.git/heartbeatd/internal/nic"
 )
 
 // ErrTentative is returned while no address of the interface can be a source
@@ -20,7 +23,7 @@ var ErrTentative = errors.New("the interface's IPv6 addresses are still tentativ
 // the original's send_ua has it; while that one is tentative, or not on the
 // interface, the link-local address takes its place.
 func SendNA(iface string, ip netip.Addr, hw net.HardwareAddr) error {
-	ifi, err := net.InterfaceByName(iface)
+	ifi, err := nic.ByName(iface)
 	if err != nil {
 		return fmt.Errorf("announce %s: interface %s: %w", ip, iface, unwrapOp(err))
 	}
@@ -30,6 +33,7 @@ func SendNA(iface string, ip netip.Addr, hw net.HardwareAddr) error {
 	if len(hw) == 0 {
 		return nil // no link-layer addresses here, so no neighbour caches
 	}
+	ifi = zoneByIndex(ifi)
 	conn, err := ndpSource(ifi, ip)
 	if err != nil {
 		return fmt.Errorf("announce %s on %s: %w", ip, iface, err)
@@ -45,6 +49,14 @@ func SendNA(iface string, ip netip.Addr, hw net.HardwareAddr) error {
 		return fmt.Errorf("announce %s on %s: %w", ip, iface, unwrapOp(err))
 	}
 	return nil
+}
+
+// zoneByIndex makes package ndp use the interface's index as the zone of link-local addresses. Package
+// net caches the index of a zone name for a minute, which is wrong after the interface was created again.
+func zoneByIndex(ifi *net.Interface) *net.Interface {
+	numbered := *ifi
+	numbered.Name = strconv.Itoa(ifi.Index)
+	return &numbered
 }
 
 // ndpSource opens a socket whose source is the address, else the link-local one.

@@ -4,6 +4,11 @@ import (
 	"net"
 	"net/netip"
 	"slices"
+
+	"example.org/classicha.git/heartbeatd/internal/nic"
+
+	"github.com/vishvananda/netlink"
+	"golang.org/x/sys/unix"
 )
 
 // Sight is what can be seen of a service address that shall be here.
@@ -21,7 +26,7 @@ const (
 type Service struct {
 	IP        netip.Addr
 	Interface string // where it is or was; until it is seen, where it shall be, if that is known
-	Missing   bool   // it shall be here although it was never seen: its script says that it does not run
+	Missing   bool   // it shall be here although Sight has never seen it
 
 	seen bool
 	own  bool // the machine had an address of its own in that network
@@ -31,21 +36,35 @@ type Service struct {
 // script does not put on an interface.
 func (s *Service) Known() bool { return s.Missing || s.seen }
 
-// Machine is all interfaces and addresses at one time.
+// Machine is all interfaces and addresses at one time. It is not safe for concurrent use.
 type Machine struct {
 	Addresses  []Address
-	Interfaces map[string]net.Flags
+	Interfaces map[string]net.Flags // FlagRunning stands for carrier
+
+	noARP       map[string]bool
+	currentName func(string) string
 }
 
 // Look lists them.
 func Look() (Machine, error) {
-	m := Machine{Interfaces: map[string]net.Flags{}}
-	links, err := net.Interfaces()
+	m := Machine{Interfaces: map[string]net.Flags{}, noARP: map[string]bool{}}
+	links, err := dump(netlink.LinkList)
 	if err != nil {
 		return m, err
 	}
 	for _, l := range links {
-		m.Interfaces[l.Name] = l.Flags
+		at := l.Attrs()
+		m.Interfaces[at.Name], m.noARP[at.Name] = at.Flags, at.RawFlags&unix.IFF_NOARP != 0
+		if !nic.HasCarrier(l, links) {
+			m.Interfaces[at.Name] &^= net.FlagRunning
+		}
+	}
+	names := map[string]string{"": ""}
+	m.currentName = func(name string) string {
+		if _, ok := names[name]; !ok {
+			names[name] = nic.Default.Name(name)
+		}
+		return names[name]
 	}
 	m.Addresses, err = List()
 	return m, err
@@ -54,22 +73,21 @@ func Look() (Machine, error) {
 // Sight looks for the address. others are all service addresses: those are not the machine's own.
 func (s *Service) Sight(m Machine, others map[netip.Addr]bool) Sight {
 	const up = net.FlagUp | net.FlagRunning
-	i := slices.IndexFunc(m.Addresses, func(a Address) bool { return a.IP() == s.IP })
-	if i >= 0 {
-		a := m.Addresses[i]
+	if a, ok := m.holder(s.IP, s.Interface); ok {
 		s.seen, s.Interface, s.own = true, a.Interface, m.own(a.Interface, a.Prefix.Masked(), others)
-		if m.Interfaces[a.Interface]&up != up {
+		if !m.HasCarrier(a.Interface) {
 			return Down
 		}
 		return Here
 	}
-	flags, exists := m.Interfaces[s.Interface]
+	iface := m.CurrentName(s.Interface)
+	flags, exists := m.Interfaces[iface]
 	switch {
-	case s.Interface == "", !s.seen && !exists: // it may be another name of an interface
+	case s.Interface == "", !s.seen && !exists: // its script may know where it belongs
 		return Ready
 	case flags&up != up:
 		return Down
-	case s.own && !m.family(s.Interface, s.IP, others):
+	case s.own && !m.family(iface, s.IP, others):
 		return Bare
 	}
 	return Ready

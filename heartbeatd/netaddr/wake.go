@@ -11,6 +11,8 @@ import (
 	"github.com/mdlayher/packet"
 	"github.com/vishvananda/netlink"
 	"golang.org/x/sys/unix"
+
+	"example.org/classicha.git/heartbeatd/internal/nic"
 )
 
 // EtherWake is the Ethernet type of a magic packet that is no other packet's payload.
@@ -30,7 +32,7 @@ func MagicPacket(hw net.HardwareAddr) []byte {
 // an IPv4 address, in a UDP datagram too, for what listens to those only. Only the
 // frame must succeed.
 func Wake(iface string, hw net.HardwareAddr) error {
-	ifi, err := net.InterfaceByName(iface)
+	ifi, err := nic.ByName(iface)
 	if err != nil {
 		return fmt.Errorf("wake %s: interface %s: %w", hw, iface, unwrapOp(err))
 	}

@@ -17,6 +17,8 @@ import (
 	"github.com/mdlayher/ethernet"
 	"github.com/mdlayher/ndp"
 	"github.com/mdlayher/packet"
+
+	"example.org/classicha.git/heartbeatd/internal/nic"
 )
 
 // ProbeTime is long enough for an answer on a local network: three questions, a
@@ -31,7 +33,7 @@ const ProbeTime = time.Second
 // that has the address must answer either. This machine does not answer itself. The end of
 // ctx ends the questions.
 func WhoHas(ctx context.Context, iface string, ips []netip.Addr, during time.Duration) (map[netip.Addr]net.HardwareAddr, error) {
-	ifi, err := net.InterfaceByName(iface)
+	ifi, err := nic.ByName(iface)
 	if err != nil {
 		return nil, fmt.Errorf("ask on interface %s: %w", iface, unwrapOp(err))
 	}
@@ -170,6 +172,7 @@ type ndpAsker struct {
 }
 
 func openNDP(ifi *net.Interface, ips []netip.Addr) (asker, error) {
+	ifi = zoneByIndex(ifi)
 	conn, _, err := ndp.Listen(ifi, ndp.LinkLocal)
 	return &ndpAsker{Conn: conn, ifi: ifi, ips: ips}, err
 }

@@ -3,6 +3,7 @@ package resource
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -143,7 +144,7 @@ func (r *Runner) release(ctx context.Context, g Group, dir string, env []string)
 			out.OK, out.Failed, out.Result, out.Err = false, res, run, ctx.Err()
 			return out
 		}
-		if st == down && !run.Unfinished() {
+		if st == down && !run.Unfinished() && !errors.Is(run.Err, errAddressLeft) {
 			r.log(entityRM, "ERROR", fmt.Sprintf("Resource script for %s probably not LSB-compliant.", res.Word))
 			r.log(entityRM, "WARN", fmt.Sprintf("it (%s) MUST succeed on a stop when already stopped", res.Word))
 			r.log(entityRM, "WARN", "Machine reboot narrowly avoided!")
@@ -175,7 +176,7 @@ func (r *Runner) stopOne(ctx context.Context, res Resource, dir string, env []st
 		if err != nil {
 			return r.noScript(res, "stop", err), nil
 		}
-		run := r.doScript(ctx, t, "stop", env)
+		run := r.ensureAddressGone(res, r.doScript(ctx, t, "stop", env))
 		if run.OK() || (r.o.StopRetryMax > 0 && retries >= r.o.StopRetryMax) {
 			return run, nil
 		}

@@ -13,6 +13,7 @@ import (
 	"strconv"
 	"strings"
 
+	netif "example.org/classicha.git/heartbeatd/internal/nic"
 	"example.org/classicha.git/heartbeatd/netaddr"
 	"example.org/classicha.git/internal/getopt"
 )
@@ -105,7 +106,7 @@ func findIfQuery(stderr io.Writer) (q netaddr.Query, nic, complaint string) {
 		if strings.Contains(nic, ":") {
 			fmt.Fprintf(stderr, "%s: warning: name may be invalid\n", nic)
 		}
-		if _, err := net.InterfaceByName(q.Interface); err != nil {
+		if _, err := netif.ByName(q.Interface); err != nil {
 			return q, "", fmt.Sprintf("%s: unknown interface: No such device\n", nic)
 		}
 	}

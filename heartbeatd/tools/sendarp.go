@@ -17,6 +17,7 @@ import (
 	"syscall"
 	"time"
 
+	"example.org/classicha.git/heartbeatd/internal/nic"
 	"example.org/classicha.git/heartbeatd/netaddr"
 	"example.org/classicha.git/internal/getopt"
 	"example.org/classicha.git/internal/hlog"
@@ -84,7 +85,7 @@ func SendArp(args []string, stdout, stderr io.Writer) int {
 		log(hlog.Error, "Cannot resolve IP address [%s]", a.ip)
 		return 1
 	}
-	if _, err := net.InterfaceByName(a.device); err != nil {
+	if _, err := nic.ByName(a.device); err != nil {
 		log(hlog.Error, "Cannot find mac address for %s", a.device)
 		return 1
 	}

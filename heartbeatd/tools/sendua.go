@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"net/netip"
 	"os/signal"
 	"strconv"
@@ -13,6 +12,7 @@ import (
 	"syscall"
 	"time"
 
+	"example.org/classicha.git/heartbeatd/internal/nic"
 	"example.org/classicha.git/heartbeatd/netaddr"
 	"example.org/classicha.git/internal/getopt"
 	"example.org/classicha.git/internal/pace"
@@ -66,7 +66,7 @@ func SendUA(args []string, stdout, stderr io.Writer) int {
 }
 
 func advertise(ctx context.Context, iface string, ip netip.Addr, interval time.Duration, count int) error {
-	if _, err := net.InterfaceByName(iface); err != nil {
+	if _, err := nic.ByName(iface); err != nil {
 		return errors.New("ioctl(SIOCGIFHWADDR) failed: No such device")
 	}
 	patience := time.Now().Add(tentativeWait)

@@ -46,6 +46,7 @@ func Files(files config.Files, env Env) config.Findings {
 		k.wakes()
 		k.twice()
 		k.monitors()
+		k.clientLinks()
 		k.placement()
 	}
 	k.summaries(files)

@@ -17,6 +17,8 @@ type Env struct {
 	Units func(g config.Group) []UnitProblem
 	// Mirrors reads drbd.conf. It is asked only if haresources names DRBD.
 	Mirrors func() config.Mirrors
+	// InterfaceOf finds the interface of a virtual IP for which haresources names none; "" if there is none.
+	InterfaceOf func(netip.Addr) string
 	// Witness asks the witness of haext.cf whether it is there.
 	Witness func(c *config.Config) bool
 	// WitnessDisk asks it what is wrong with its disk; "" means nothing.

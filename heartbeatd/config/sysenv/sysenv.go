@@ -22,6 +22,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/config/check"
+	"example.org/classicha.git/heartbeatd/internal/nic"
 	"example.org/classicha.git/heartbeatd/internal/resolve"
 	"example.org/classicha.git/heartbeatd/media"
 	"example.org/classicha.git/heartbeatd/resource"
@@ -63,9 +64,10 @@ func Env(dir string) config.Env {
 // resource.d is for the scripts of this machine.
 func CheckEnv(dir string) check.Env {
 	env := check.Env{
-		Env:     Env(dir),
-		Units:   func(g config.Group) []check.UnitProblem { return unitProblems(dir, g) },
-		Mirrors: func() config.Mirrors { return Mirrors(dir) },
+		Env:         Env(dir),
+		InterfaceOf: InterfaceOf,
+		Units:       func(g config.Group) []check.UnitProblem { return unitProblems(dir, g) },
+		Mirrors:     func() config.Mirrors { return Mirrors(dir) },
 	}
 	if stat(env.ScriptDir).Kind != config.Directory {
 		here := Env(config.HADir)
@@ -118,6 +120,7 @@ func firstLine(path string) string {
 
 // iface asks the way the original does, by ioctl: that knows labels (eth0:0) too.
 func iface(name string) (config.Interface, bool) {
+	name = nic.Default.Name(name)
 	fd, err := unix.Socket(unix.AF_INET, unix.SOCK_DGRAM|unix.SOCK_CLOEXEC, 0)
 	if err != nil {
 		return config.Interface{}, false

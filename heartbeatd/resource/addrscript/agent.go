@@ -4,13 +4,16 @@ import (
 	"bytes"
 	"fmt"
 	"net"
+	"net/netip"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
 	"syscall"
 
+	"example.org/classicha.git/heartbeatd/internal/nic"
 	"example.org/classicha.git/heartbeatd/ipaddr"
 	"example.org/classicha.git/heartbeatd/netaddr"
 
@@ -53,7 +56,7 @@ func (a *Agent) Run(script string, args []string, env func(string) string) (Answ
 	if !ok {
 		return Answer{}, false
 	}
-	c := &call{Agent: a, kind: kind, env: env, word: word}
+	c := &call{Agent: a, kind: kind, env: env, word: currentNames(word)}
 	instance := name + "_" + word.Text
 	var answer Answer
 	var err error
@@ -81,21 +84,40 @@ type call struct {
 	word ipaddr.Word
 }
 
-// where finds the address on this machine.
-func (c *call) where() (ipaddr.Address, bool, error) {
-	if nic := c.word.Interface; nic != "" {
-		// One that is gone, or was named by another of its names, is for the script.
-		if l, err := netlink.LinkByName(nic); err != nil || l.Attrs().Name != nic {
-			return ipaddr.Address{}, false, errOdd
+// currentNames replaces an alternative or former name of the word's interface.
+func currentNames(w ipaddr.Word) ipaddr.Word {
+	if now := nic.Default.Name(w.Interface); now != w.Interface {
+		if w.Label != "" {
+			w.Label = now + strings.TrimPrefix(w.Label, w.Interface)
+		}
+		if len(w.Label) >= unix.IFNAMSIZ {
+			w.Label = ""
+		}
+		w.Interface = now
+	}
+	return w
+}
+
+// where finds the address on this machine. Other interfaces than the named one count for a
+// stop, and if the named one has become a port of a bridge or bond, which takes its addresses.
+func (c *call) where(forStop bool) (ipaddr.Address, bool, error) {
+	find := c.word.Anywhere
+	if name := c.word.Interface; name != "" {
+		link, err := netlink.LinkByName(name)
+		if err != nil {
+			return ipaddr.Address{}, false, errOdd // The script deals with an interface that is gone.
+		}
+		if !forStop && link.Attrs().MasterIndex == 0 {
+			find = c.word.Where
 		}
 	}
 	have, err := held(c.word.IP)
-	at, here := c.word.Where(have)
+	at, here := find(have)
 	return at, here, err
 }
 
 func (c *call) status() (Answer, error) {
-	_, here, err := c.where()
+	_, here, err := c.where(false)
 	if here {
 		return running, err
 	}
@@ -105,7 +127,7 @@ func (c *call) status() (Answer, error) {
 func (c *call) start(log func(string)) (Answer, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	_, here, err := c.where()
+	_, here, err := c.where(false)
 	if err != nil {
 		return Answer{}, err
 	}
@@ -201,7 +223,7 @@ func (c *call) stop(log func(string)) (Answer, error) {
 	c.Announcer.Remove(c.word.IP)
 	line := ""
 	for {
-		at, here, err := c.where()
+		at, here, err := c.where(true)
 		if err != nil {
 			return Answer{}, err
 		}
@@ -218,6 +240,27 @@ func (c *call) stop(log func(string)) (Answer, error) {
 	}
 	log("INFO:  Success")
 	return success, nil
+}
+
+// Remove takes a virtual IP from wherever it still is, and returns those interfaces. named is
+// the interface in haresources, or empty.
+func (a *Agent) Remove(ip netip.Addr, named string) (from []string, err error) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	word := currentNames(ipaddr.Word{IP: ip, Interface: named})
+	have, err := held(ip)
+	for err == nil {
+		at, here := word.Anywhere(have)
+		if !here {
+			break
+		}
+		if err := remove(at); err != nil {
+			return from, fmt.Errorf("remove %s from %s: %w", ip, at.Interface, err)
+		}
+		from = append(from, at.Interface)
+		have = slices.DeleteFunc(have, func(o ipaddr.Address) bool { return o == at })
+	}
+	return from, err
 }
 
 // remove takes an address away. When it is the first one of its network on the interface, the

@@ -33,14 +33,14 @@ func addresses(ip netip.Addr, pick func(netaddr.Entry) bool) ([]ipaddr.Address, 
 	for i, e := range all {
 		out[i] = ipaddr.Address{IP: e.IP, Bits: e.Bits, Label: e.Label, Secondary: ip.Is4() && e.Flags&unix.IFA_F_SECONDARY != 0, Peer: e.Peer}
 		if i > 0 && all[i-1].Index == e.Index {
-			out[i].Interface = out[i-1].Interface
+			out[i].Interface, out[i].NoARP = out[i-1].Interface, out[i-1].NoARP
 			continue
 		}
 		l, err := netlink.LinkByIndex(e.Index)
 		if err != nil {
 			return nil, err
 		}
-		out[i].Interface = l.Attrs().Name
+		out[i].Interface, out[i].NoARP = l.Attrs().Name, l.Attrs().RawFlags&unix.IFF_NOARP != 0
 	}
 	return out, nil
 }

@@ -1,0 +1,46 @@
+package check
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/internal/vip"
+)
+
+// clientLinks warns, once, about a virtual IP that stays on a node whose cable to the clients is pulled.
+// A monitor with another action than failover is the operator's decision, and gets no warning.
+func (k *checker) clientLinks() {
+	ha := k.c.HA
+	if ha == nil || k.env.InterfaceOf == nil || len(ha.Nodes) < 2 || ipfailActs(ha) {
+		return
+	}
+	monitored := map[[2]int]bool{}
+	for _, m := range k.c.Monitors {
+		monitored[[2]int{m.Group, m.Resource}] = true
+	}
+	for g, group := range k.c.Resources.Groups {
+		for i, r := range group.Resources {
+			v, isVIP := vip.Parse(r.Raw)
+			if !isVIP || v.Interface == "lo" || monitored[[2]int{g, i}] {
+				continue
+			}
+			remedy := `add "monitor all" to haext.cf`
+			if ha.AutoFailback == config.FailbackLegacy {
+				remedy += ", and auto_failback on or off to ha.cf"
+			}
+			iface := cmp.Or(v.Interface, k.env.InterfaceOf(v.IP), "its interface")
+			k.warn(r.Pos, fmt.Sprintf("virtual IP %s: there is no failover when %s loses carrier, because neither a monitor nor ping with ipfail reacts to that", v.IP, iface), remedy)
+			return
+		}
+	}
+}
+
+// ipfailActs reports whether ipfail moves the groups of a node that loses its ping nodes.
+func ipfailActs(ha *config.HA) bool {
+	pings := slices.ContainsFunc(ha.Media, func(m config.MediaSpec) bool { return strings.HasPrefix(m.Kind, "ping") })
+	ipfail := slices.ContainsFunc(ha.Respawn, func(r config.RespawnSpec) bool { return r.Builtin == "ipfail" })
+	return pings && ipfail && len(ha.Nodes) == 2 && ha.AutoFailback != config.FailbackLegacy
+}
