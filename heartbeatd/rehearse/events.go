@@ -33,7 +33,8 @@ func Ways() []string {
 	on := " " + strings.Join(serviceVerbs, "|")
 	return []string{
 		"NODE " + strings.Join(nodeVerbs, "|"), "NODE standby local|foreign|all", "RESOURCE" + on, "RESOURCE" + on + " on NODE",
-		"LINK " + strings.Join(linkVerbs, "|"), "all links " + strings.Join(linkVerbs, "|"), "witness " + strings.Join(witnessVerbs, "|"), "wait TIME",
+		"LINK " + strings.Join(linkVerbs, "|"), "LINK " + strings.Join(linkVerbs, "|") + " on NODE",
+		"all links " + strings.Join(linkVerbs, "|"), "witness " + strings.Join(witnessVerbs, "|"), "wait TIME",
 	}
 }
 
@@ -92,7 +93,7 @@ func (w *World) parseOne(words []string) (e Event, rest []string, err error) {
 			}
 		}
 		return e, words, nil
-	case e.subject == "all links", slices.Contains(w.s.Config.Links, e.subject):
+	case e.subject == "all links":
 		return e, words, nil
 	case e.subject == "witness":
 		if w.s.Config.Quorum.Witness == "" {
@@ -113,7 +114,7 @@ func (w *World) verbsOf(subject string) []string {
 	switch {
 	case w.nodeOf(subject) >= 0:
 		return nodeVerbs
-	case subject == "all links", slices.Contains(w.s.Config.Links, subject):
+	case subject == "all links", w.isLink(subject):
 		return linkVerbs
 	case subject == "witness":
 		return witnessVerbs
@@ -158,6 +159,7 @@ func (w *World) Play(events []Event) {
 			w.RunUntil(w.Now() + e.wait)
 			continue
 		}
+		e = w.onActiveNode(e)
 		w.worstMoment(e)
 		if i == 0 {
 			w.began = w.Now()
@@ -204,20 +206,7 @@ func (w *World) happens(e Event) {
 			w.baton = quorum.Recovering(w.baton.Holder)
 		}
 	case slices.Contains(linkVerbs, e.verb):
-		verb := "is"
-		if e.subject == "all links" {
-			verb = "are"
-		}
-		w.tell(nil, false, "%s %s %s", e.subject, verb, e.verb)
-		for _, medium := range w.s.Config.Links {
-			for i := range w.nodes {
-				for j := range w.nodes {
-					if i != j && (e.subject == medium || e.subject == "all links") {
-						w.net.Path(medium, i, j).Cut = e.verb == "cut"
-					}
-				}
-			}
-		}
+		w.linkEvent(e)
 	default:
 		w.serviceEvent(e)
 	}

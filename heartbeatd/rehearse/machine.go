@@ -28,6 +28,8 @@ type machine struct {
 	run   int           // counts its starts
 	has   []int         // how many resources of each group are there
 
+	unplugged []cluster.LostCarrier // virtual IPs whose interface has no carrier here
+
 	known    map[string]uint64 // what the daemon keeps on the disk
 	left     []cluster.LeftRunning
 	promises map[string]cluster.Promise
@@ -38,7 +40,7 @@ type machine struct {
 
 func (m *machine) serves(g int) bool {
 	r := len(m.w.s.Config.Groups[g].Resources)
-	if !m.on || m.hangs || m.has[g] < r {
+	if !m.on || m.hangs || m.has[g] < r || m.unreachable(g) {
 		return false
 	}
 	for i := range r {
@@ -73,6 +75,7 @@ func (m *machine) start(saved cluster.Saved) {
 	m.core = cluster.New(c, uint64(m.i+1), saved)
 	m.event(cluster.Tick{})
 	m.event(cluster.Mirrors{List: m.mirrors()})
+	m.event(cluster.Carriers{Lost: m.unplugged})
 }
 
 // mirrors are as they should be: this is about heartbeat.
@@ -166,7 +169,9 @@ func (m *machine) carryOut(a cluster.Action) {
 	case cluster.Send:
 		m.send(a)
 	case cluster.Echo:
-		m.later(moment, func() { m.event(cluster.Packet{Link: a.Node, Frame: a.Frame}) })
+		if len(m.unplugged) == 0 { // Ping nodes are assumed to be on the clients' network.
+			m.later(moment, func() { m.event(cluster.Packet{Link: a.Node, Frame: a.Frame}) })
+		}
 	case cluster.Log:
 		m.log(a)
 	case cluster.Remember:

@@ -117,6 +117,11 @@ func (w *World) sumOf(g int) {
 		line.Text, line.Bad = what+" on "+strings.Join(on, " and ")+" at the same time", true
 	case len(on) == 0:
 		line.Text, line.Bad = what+" nowhere", true
+		for _, m := range w.nodes {
+			if m.has[g] > 0 && m.unreachable(g) {
+				line.Text = what + " on " + m.name + ", which clients cannot reach"
+			}
+		}
 		for p := range w.broken {
 			if p.group == g && w.nodes[p.node].on && w.nodes[p.node].has[g] == len(group.Resources) {
 				line.Text = group.Resources[p.resource] + " stays on " + w.nodes[p.node].name + ", and does not work"

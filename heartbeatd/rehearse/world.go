@@ -7,6 +7,7 @@ package rehearse
 
 import (
 	"fmt"
+	"net/netip"
 	"slices"
 	"strings"
 	"time"
@@ -22,6 +23,8 @@ type Setting struct {
 	Watchdog time.Duration  // after so long without a sign of the daemon a machine resets itself; 0: it has no watchdog
 	// Took is how long a resource took the last time ("start" or "stop"); ok is false if nobody knows.
 	Took func(resource, op string) (d time.Duration, ok bool)
+	// InterfaceOf returns the interface of a virtual IP for which haresources names none; "" if it is unknown. It may be nil.
+	InterfaceOf func(netip.Addr) string
 }
 
 // Line is one thing that happens.
@@ -48,6 +51,10 @@ type World struct {
 	witness bool // it answers
 	broken  map[place]bool
 	groups  []fate
+
+	vips     []cluster.LostCarrier // all virtual IPs
+	cutLinks map[string]bool       // between all nodes
+	pulled   map[cable]bool
 }
 
 // place is a resource on a machine.
@@ -73,6 +80,7 @@ const (
 // New starts all nodes, and waits until everything runs where it belongs.
 func New(s Setting) *World {
 	w := &World{World: sim.NewWorld(1), s: s, witness: true, saidAt: map[string]time.Duration{}, broken: map[place]bool{}, groups: make([]fate, len(s.Config.Groups))}
+	w.vips, w.cutLinks, w.pulled = s.virtualIPs(), map[string]bool{}, map[cable]bool{}
 	w.net = sim.NewNet(w.World, func(to int, medium string, frame []byte) {
 		w.nodes[to].event(cluster.Packet{Link: medium, Frame: frame})
 	})

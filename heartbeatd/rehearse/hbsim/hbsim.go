@@ -41,6 +41,7 @@ It starts, stops and changes nothing. At the beginning all nodes are up, and eac
   NODE standby [local|foreign|all]    hb_standby
   RESOURCE fails|works [on NODE]      it goes on failing there until it works
   LINK cut|mended                     a link of ha.cf, or "all links"
+  LINK cut|mended on NODE             the cable of one node
   witness dies|returns
   wait TIME                           the next event comes so long after the last one; else when all is quiet
 
@@ -110,7 +111,7 @@ func Main(args []string, usual daemon.Paths, stdout, stderr io.Writer) int {
 
 // playThrough lets the events happen to a cluster that stands as in scene; nil is with all groups at home.
 func playThrough(c *config.Config, past []*timeline.Episode, scene *timeline.Scene, words []string) (*rehearse.World, error) {
-	s := rehearse.Setting{Config: daemon.CoreConfig(c), Took: took(past, c.Secrets())}
+	s := rehearse.Setting{Config: daemon.CoreConfig(c), Took: took(past, c.Secrets()), InterfaceOf: sysenv.InterfaceOf}
 	if c.HA.Watchdog != "" {
 		s.Watchdog = time.Duration(watchdog.Timeout(c.HA.Deadtime)) * time.Second
 	}
