@@ -76,11 +76,12 @@ func TestPublicNamesAreDistinctAndResolve(t *testing.T) {
 }
 
 func TestKnownSecretsNeedNoContext(t *testing.T) {
-	s := New([]string{"postgresql", "Svc::http://u:p%40ssw0rd@host/", "Fs::password=hunter22,ro"}, []string{"active", "postgres", "x"})
+	s := New([]string{"postgresql", "Svc::http://u:p%40ssw0rd@host/", "Fs::password=hunter22,ro"}, []string{"active", "postgres", "x", "secret"})
 	for _, c := range []struct{ text, own, output string }{
 		{"mysql -phunter22 failed", "mysql -pREDACTED failed", "mysql -pREDACTED failed"},
 		{"p@ssw0rd is wrong", "REDACTED is wrong", "REDACTED is wrong"},
 		{"node is active, not inactive", "node is active, not inactive", "node is REDACTED, not inactive"},
+		{"secret=other", "secret=REDACTED", "secret=REDACTED"},
 		{"postgresql x", "postgresql x", "postgresql x"},
 	} {
 		if own, output := s.Text(c.text), s.Output(c.text); own != c.own || output != c.output {

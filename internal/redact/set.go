@@ -133,6 +133,10 @@ func (l literals) replace(s string) string {
 			if !strings.HasPrefix(s[i:], pair[0]) {
 				continue
 			}
+			// A password such as "secret" must not erase the name by which another secret is recognised.
+			if strings.HasPrefix(s[end:], "=") && !IsDistinctive(pair[0]) {
+				continue
+			}
 			if inWord := i > 0 && isAlnum(s[i-1]) || end < len(s) && isAlnum(s[end]); inWord && end-i < embedded {
 				continue
 			}
