@@ -157,3 +157,14 @@ func TestAnotherUsersLockDoesNotBlockTheStart(t *testing.T) {
 		r.Wait(soon, "the daemon ends", func() bool { return !lives(n, pid) })
 	}
 }
+
+// Earlier releases lock only the PID file. A daemon whose private lock file was removed looks the same.
+func TestDaemonWithoutThePrivateLockIsDetected(t *testing.T) {
+	r, n := idle(t)
+	old := spawn(n, n.DaemonCommand())
+	awaitDaemon(r, n, old)
+	n.Do("rm", "/run/drbdd/drbdd.lock")
+	n.Fails(1, []string{"runs already, with process number " + old}, "sh", "-c", "timeout 20 "+n.DaemonCommand())
+	n.Fails(1, []string{"another PID namespace"}, "sh", "-c", "timeout 20 unshare --pid --fork --kill-child --mount-proc "+n.DaemonCommand())
+	awaitDaemon(r, n, spawn(n, n.DaemonCommand("--reexec")))
+}
