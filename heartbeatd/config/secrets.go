@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"example.org/classicha.git/heartbeatd/fence"
 	"example.org/classicha.git/internal/redact"
 )
 
@@ -17,9 +18,7 @@ func (c *Config) Secrets() *redact.Set {
 			names = append(names, m.Link)
 		}
 		for _, s := range c.HA.Stonith {
-			for _, p := range s.Device.Params {
-				secrets = append(secrets, redact.Values(p.Name, p.Value)...)
-			}
+			secrets = append(secrets, s.Device.Secrets()...)
 		}
 		for _, kv := range c.HA.Env {
 			secrets = append(secrets, redact.Values(kv.Name, kv.Value)...)
@@ -107,12 +106,8 @@ func RedactFile(name, text string) string {
 // HasSecrets reports whether RedactFile would hide something.
 func HasSecrets(name, text string) bool { return RedactFile(name, text) != text }
 
-var (
-	// stonithHead is a stonith_host line up to the device's parameters, also one that is commented out.
-	stonithHead = regexp.MustCompile(`(?i)^[\s#]*stonith_host\s+\S+\s+\S+`)
-	// quotedWord is a word in which quotes may enclose spaces. A quote that is not closed extends to the end of the line.
-	quotedWord = regexp.MustCompile(`(?:"(?:[^"\\]|\\.)*"?|'[^']*'?|\S)+`)
-)
+// stonithHead is a stonith_host line up to the device's parameters, also one that is commented out.
+var stonithHead = regexp.MustCompile(`(?i)^[\s#]*stonith_host\s+\S+\s+\S+`)
 
 // redactStonithLine hides the secret parameters of a fence device. It also hides all values without a name, because only
 // the plugin knows which of them is the password.
@@ -121,19 +116,26 @@ func redactStonithLine(line string) string {
 	if head == "" {
 		return line
 	}
-	comment := false
-	return head + quotedWord.ReplaceAllStringFunc(line[len(head):], func(word string) string {
-		name, value, named := strings.Cut(word, "=")
-		switch comment = comment || word[0] == '#'; {
-		case comment:
-			return word
-		case !named || strings.Trim(value, "=") == "" && len(name) > 12: // Base64 ends with =
-			return redact.Mark
-		case redact.IsSecret(name, strings.Trim(value, `'"`)):
-			return name + "=" + redact.Mark
+	params := line[len(head):]
+	var b strings.Builder
+	done, unclosed := 0, false
+	for _, w := range fence.Words(params) {
+		if w.Text[0] == '#' && !unclosed {
+			break
 		}
-		return word
-	})
+		b.WriteString(params[done:w.Offset])
+		done = w.Offset + len(w.Text)
+		switch p, named := w.Param(""); {
+		case !named, unclosed, strings.Trim(p.Value, "=") == "" && len(p.Name) > 12: // Base64 ends with =
+			b.WriteString(redact.Mark)
+		case redact.IsSecret(p.Name, strings.Trim(p.Value, `'"`)):
+			b.WriteString(p.Name + "=" + redact.Mark)
+			unclosed = !w.Quoted && strings.IndexAny(p.Value, `'"`) == 0 // the rest of the line may belong to it
+		default:
+			b.WriteString(w.Text)
+		}
+	}
+	return head + b.String() + params[done:]
 }
 
 var (

@@ -47,7 +47,7 @@ func TestFindingsNeverQuoteASecret(t *testing.T) {
 func TestRedactFile(t *testing.T) {
 	for _, c := range []struct{ file, text, want string }{
 		{HACfName, "node a\nstonith_host * fence_x ip=h password=\"a b # c\" plug=1 # rack 4\n", "node a\nstonith_host * fence_x ip=h password=REDACTED plug=1 # rack 4\n"},
-		{HACfName, "stonith_host * fence_x passwd='a'\"b c\",d=e", "stonith_host * fence_x passwd=REDACTED"},
+		{HACfName, `stonith_host * fence_x passwd='a\' token="b # c`, "stonith_host * fence_x passwd=REDACTED token=REDACTED REDACTED REDACTED"},
 		{HACfName, "stonith_host * apcmaster 10.0.0.1 apc s3cr3t", "stonith_host * apcmaster REDACTED REDACTED REDACTED"},
 		{HACfName, "stonith_host * fence_x passwd_script=/bin/pw", "stonith_host * fence_x passwd_script=/bin/pw"},
 		{AuthkeysName, "auth 1\n1 sha1 s3cr3t\n", "auth 1\n1 sha1 REDACTED\n"},

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/fence"
 )
 
 // Difference is what has to change in a file of the other node so that it agrees with the one here.
@@ -64,8 +65,12 @@ func statements(name string, data []byte) (out []string) {
 			if strings.HasPrefix(strings.TrimSpace(line), "#") { // elsewhere it can be a part of a word
 				continue
 			}
-		case quotedStonithLine.MatchString(line): // in quotes, # and spaces belong to the value
-			out = append(out, strings.Join(stonithWord.FindAllString(beforeComment.FindString(line), -1), " "))
+		case stonithLine.MatchString(line): // in quotes, # and spaces belong to the value
+			var words []string
+			for _, w := range fence.Words(line[:config.CommentStart(line)]) {
+				words = append(words, w.Text)
+			}
+			out = append(out, strings.Join(words, " "))
 			continue
 		default:
 			line = line[:config.CommentStart(line)]
@@ -77,11 +82,7 @@ func statements(name string, data []byte) (out []string) {
 	return out
 }
 
-var (
-	quotedStonithLine = regexp.MustCompile(`(?i)^\s*stonith_host\s[^#]*["']`)
-	beforeComment     = regexp.MustCompile(`^(?:"(?:[^"\\]|\\.)*"|'[^']*'|[^#])*`)
-	stonithWord       = regexp.MustCompile(`(?:"(?:[^"\\]|\\.)*"|'[^']*'|\S)+`)
-)
+var stonithLine = regexp.MustCompile(`(?i)^\s*stonith_host\s`)
 
 // redacted hides the secrets in changed lines. It needs the whole files, because the name of a secret may stand on the
 // line before its value.

@@ -12,6 +12,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/fence"
 	"example.org/classicha.git/internal/infile"
+	"example.org/classicha.git/internal/redact"
 )
 
 // FenceBadHost is the exit status of the stonith program for a host that the
@@ -159,11 +160,11 @@ func (r *Runner) fenceRun(ctx context.Context, d fence.Device, op fenceOp, node 
 	} else {
 		res = r.run(ctx, p)
 	}
-	switch {
+	switch secrets := redact.New(nil, d.Secrets()); {
 	case op != fenceList:
-		res.Output = lastLines(own)
+		res.Output = secrets.Output(lastLines(own))
 	case !res.OK():
-		res.Output = lastLines(own) + lastLines(p.stderr)
+		res.Output = secrets.Output(lastLines(own) + lastLines(p.stderr))
 	default:
 		// A list that is cut off could hide the second machine with a node's name.
 		list, err := infile.ReadAll(io.NewSectionReader(own, 0, listMax+1), listMax)

@@ -215,3 +215,16 @@ func TestFenceHosts(t *testing.T) {
 		}
 	}
 }
+
+func TestAgentOutputLosesThePassword(t *testing.T) {
+	fenceDirs = t.TempDir()
+	t.Cleanup(func() { fenceDirs = systemPath })
+	const agent = "#!/bin/sh\necho \"ERROR: ipmitool -P $(sed -n 's/^password=//p') failed\" >&2; exit 1\n"
+	if err := os.WriteFile(fenceDirs+"/fence_verbose", []byte(agent), 0o755); err != nil {
+		t.Fatal(err)
+	}
+	e, d := newEnv(t, Options{FenceTimeout: time.Minute}), fence.Device{Type: "fence_verbose", Params: params("password=swordfish")}
+	if got := FenceReason(d, e.r.FenceStatus(t.Context(), d, "")); got != "ipmitool -P REDACTED failed" {
+		t.Errorf("reason %q", got)
+	}
+}

@@ -57,7 +57,7 @@ func TestNoOutputHasASecretOrAControlCharacter(t *testing.T) {
 	p := pair.New(t, pair.Config{Roles: roles(t), Failback: "off", Files: leakyFiles, Deadtime: "10", Initdead: "20",
 		Authkeys: "auth 1\n1 sha1 " + planted + "Key\n",
 		Extra: []string{"debug 1", "logfile /var/log/own-log", "debugfile /var/log/own-debug",
-			"stonith_host node1 fence_leaky password=" + planted + "Fence"},
+			`stonith_host node1 fence_leaky password="` + planted + ` # ` + planted + `Fence"`},
 		Allow: []string{"REDACTED", "fence_leaky"},
 		Binds: map[string]string{agent: "/usr/sbin/fence_leaky"},
 		Resources: "node1 Share::user=u,password=" + planted + "One Web::http://u:" + planted + "Url@host/\n" +
