@@ -22,6 +22,7 @@ func precheck(dir string, names *resolve.Cache) (*config.Config, config.Findings
 	ctx, cancel := context.WithTimeout(context.Background(), precheckLookups)
 	defer cancel()
 	env, unanswered := sysenv.Env(dir), false
+	env.Interface = nil // The daemon judges interfaces: only it knows which ones were renamed.
 	if booting() {
 		env.Late = config.LateNetwork
 	}
