@@ -209,12 +209,16 @@ func (n *Node) serviceTrouble(i int) Trouble {
 	}
 	failures, _ := m.Failures(n.now)
 	left, runs := n.here[g].marked && failures > 0, n.here[g].state == GroupRunning && !n.handsOff()
-	const isUnknown = "the health of %s of group %s on %s is unknown: %s"
+	const isUnknown = "the health of %s on %s is unknown: %s"
+	service := name // a group's key is its first resource, and the reason needs the room
+	if name != key {
+		service += " of group " + key
+	}
 	switch {
 	case m.State == monitor.Failed:
 		return trouble(kindServiceFailed, "%s of group %s has failed on %s: %s", name, key, node, m.Reason)
 	case m.State == monitor.Unable:
-		return trouble(kindServiceUnknown, isUnknown+" (fix the check, or give the monitor another one)", name, key, node, m.Reason)
+		return trouble(kindServiceUnknown, isUnknown+" (fix the check)", service, node, m.Reason)
 	case m.ill && runs:
 		return trouble(kindServiceFailed, "%s of group %s fails on %s: %s", name, key, node, m.Reason)
 	case m.ill && left:
@@ -224,9 +228,9 @@ func (n *Node) serviceTrouble(i int) Trouble {
 	case left && n.here[g].state == GroupStopped:
 		return trouble(kindGroupBarred, "group %s has left %s, since %s failed there: %s (hb_cleanup forgets that)", key, node, name, m.Reason)
 	case runs && n.now.Sub(m.heard) > m.Interval+m.Timeout+overdueSlack:
-		return trouble(kindServiceUnknown, isUnknown, name, key, node, cmp.Or(m.stall, "its check is overdue"))
+		return trouble(kindServiceUnknown, isUnknown, service, node, cmp.Or(m.stall, "its check is overdue"))
 	case m.Warning != "":
-		return trouble(kindServiceDegraded, "%s of group %s works on %s, but its check warns: %s", name, key, node, m.Warning)
+		return trouble(kindServiceDegraded, "%s works on %s, but its check warns: %s", service, node, m.Warning)
 	}
 	return Trouble{}
 }

@@ -40,7 +40,7 @@ func TestMonitors(t *testing.T) {
 	c, found := monitors(t, `MONITOR serv-b/apache2 pid:/run/Apache2/apache2.pid
 monitor All Interval=1m TIMEOUT=500ms within=1d
 monitor mysql tcp:127.0.0.1:3306 restarts=0
-monitor slapd   interval=10s /usr/lib/mon/mon.d/tcp.monitor -p 389  "-r a b" localhost
+monitor slapd   interval=10s codes=plain /usr/lib/mon/mon.d/tcp.monitor -p 389  "-r a b" localhost
 monitor Filesystem::/dev/drbd0::/user::ext3 action=ALERT grace=0 fall=1
 monitor serv-b/apache2 http://127.0.0.1/Server-Status?auto
 monitor IPaddr within=2h timeout=1500ms
@@ -65,7 +65,7 @@ monitor IPaddr within=2h timeout=1500ms
 		{Group: 1, Resource: 0, Rule: all},
 		{Group: 1, Resource: 1, Rule: def, Check: monitor.Check{Kind: monitor.PID, Target: "/run/Apache2/apache2.pid"}},
 		{Group: 1, Resource: 1, Rule: def, Check: monitor.Check{Kind: monitor.HTTP, Target: "http://127.0.0.1/Server-Status?auto"}},
-		{Group: 1, Resource: 2, Rule: rule(func(r *monitor.Rule) { r.Interval = 10 * time.Second }),
+		{Group: 1, Resource: 2, Rule: rule(func(r *monitor.Rule) { r.Interval, r.Codes = 10*time.Second, monitor.PlainCodes }),
 			Check: monitor.Check{Kind: monitor.Program, Target: "/usr/lib/mon/mon.d/tcp.monitor", Args: []string{"-p", "389", "-r a b", "localhost"}}},
 	}
 	if d := diff(&want, &c.Monitors); d != "" {

@@ -109,6 +109,12 @@ func TestFaultsOfTheCheckAreNotFailures(t *testing.T) {
 		}
 	}
 
+	b.isFull = func(string) bool { return true }
+	for _, shell := range []string{"sh", "bash"} {
+		b.script("resource.d/Svc", shell+" -c 'echo data >/dev/full' || exit 1")
+		b.want("a full directory with "+shell, b.ask(monitor.Check{}, ample), monitor.Mute, b.dir+" is full")
+	}
+
 	turn := NewTurn()
 	b.script("resource.d/Svc", "no-such-logger; echo running")
 	b.want("a harmless complaint", b.askIn(turn, monitor.Check{}, ample), monitor.Good, "")

@@ -32,6 +32,7 @@ type Prober struct {
 	names  *resolve.Cache
 	// scratch are the directories in which checks make temporary files.
 	scratch []string
+	isFull  func(dir string) bool
 
 	histories sync.Map // from Turn to *history
 }
@@ -43,7 +44,7 @@ func New(runner *resource.Runner, start func(*exec.Cmd) error) *Prober {
 		start = (*exec.Cmd).Start
 	}
 	return &Prober{runner: runner, start: start, pulse: pulse{start: start, command: []string{"/bin/sh", "-c", ":"}},
-		names: resolve.Default, scratch: []string{"/tmp", "/run", "/var/tmp"}}
+		names: resolve.Default, scratch: []string{"/tmp", "/run", "/var/tmp"}, isFull: isFull}
 }
 
 // Question is one check of one resource.

@@ -61,7 +61,7 @@ func (p *Prober) complaint(o outcome) string {
 			return l
 		}
 		if writeFaults.MatchString(l) {
-			if i := slices.IndexFunc(p.scratch, isFull); i >= 0 {
+			if i := slices.IndexFunc(p.scratch, p.isFull); i >= 0 {
 				return p.scratch[i] + " is full: " + l
 			}
 		}
