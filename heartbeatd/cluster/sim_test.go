@@ -418,12 +418,12 @@ func runSeeds(first, count uint64, m mutation, limit int) []seeds.Failed {
 // noticedAt is where the search for rare faults begins. When the simulation has changed it may find nothing there, and goes
 // on from the first seed; the log has the new number.
 var noticedAt = map[mutation]uint64{
-	deafIsAlone: 109, ignoreInitdead: 95, stuckIsReleased: 193, startOnPaper: 245, believeAnyFence: 209, forgetPromises: 61005117,
-	stopHalfWay: 71017929, watchdogAsUsual: 81028102, restoreWhatLeft: 198, believeOldNumbers: 377, believeRecordings: 346,
+	deafIsAlone: 109, ignoreInitdead: 95, stuckIsReleased: 193, startOnPaper: 245, believeAnyFence: 209, forgetPromises: 34,
+	stopHalfWay: 71017929, watchdogAsUsual: 34, restoreWhatLeft: 198, believeOldNumbers: 377, believeRecordings: 346,
 	believeOldRuns: 98, ignoreIsStable: 61, believeUnsigned: 49, anywhere: 46, judgeOnce: 36, takeoverWithoutDeadtime: 36,
 	hearingIsEnough: 34, ignoreRefusal: 34, joinUnheard: 34, goOnAlone: 34, leaveToFirst: 30,
 	neverYield: 91074369, countWhoIsLost: 95033342, silenceGrants: 95040392, speakForAll: 96091927, shootBack: 100021763,
-	startUnheard: 101096382, startWhatWaited: 103012557, forgetReturn: 104009441, holdWhatStopped: 118026444,
+	forgetReturn: 104009441, holdWhatStopped: 118026444,
 	overhearMoves: 119018056, returnUnheard: 123040636,
 }
 
@@ -477,8 +477,6 @@ func TestMutations(t *testing.T) {
 		stopHalfWay:             "resetting only a part of the other side",
 		shootBack:               "resetting the other side when it has begun to reset this one",
 		forgetReturn:            "forgetting a partition that ended in maintenance",
-		startUnheard:            "starting by the word of a node that has not heard this one for long",
-		startWhatWaited:         "starting after a partition what the other node took meanwhile",
 		watchdogAsUsual:         "giving the watchdog its usual time behind a cut",
 		stopCounts:              "resetting a node that runs nothing, since its stop is late",
 		neverYield:              "two failbacks that cross again and again",

@@ -27,7 +27,7 @@ type simQuorum struct {
 var quorumMutations = []mutation{hearingIsEnough, takeAtOnce, ignoreRefusal, goOnAlone, goOnUnasked, takeLinesAtOnce, countWhoLeft, joinUnheard, stopCounts}
 
 func (w *simWorld) drawQuorum() {
-	wanted := slices.Contains(quorumMutations, w.mutation)
+	wanted := slices.Contains(quorumMutations, w.mutation) || quorumScenes[w.mutation] != nil
 	if len(w.nodes) < 2 || w.seed%5 != 2 && !wanted || w.base.AutoFailback == FailbackLegacy {
 		return
 	}
@@ -129,7 +129,9 @@ func (w *simWorld) quorumFaults(chaos time.Duration) {
 	if q == nil {
 		return
 	}
-	if w.mutation == countWhoLeft {
+	if scene := quorumScenes[w.mutation]; scene != nil {
+		scene(w, chaos)
+	} else if w.mutation == countWhoLeft {
 		w.After(w.base.Initdead+5*time.Second, func() { w.middleLeaves(chaos) })
 	} else if slices.Contains(quorumMutations, w.mutation) { // where it can be noticed, to find it soon
 		w.After(min(chaos/3, 12*time.Second), func() {

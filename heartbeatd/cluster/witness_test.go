@@ -223,3 +223,27 @@ func TestMaintenanceIsUnconfirmedUntilAStopWouldKeepTheServices(t *testing.T) {
 		t.Error("the maintenance was confirmed, but the stop does not leave the services running")
 	}
 }
+
+// A start that waits for quorum must not run when the peer is heard but has not confirmed this node for long, because this
+// node would have to reset itself at once. Nor must it run afterwards if the peer has the group by then. The simulation
+// needs tens of thousands of seeds to come to either state.
+func TestAStartThatWaitedForQuorum(t *testing.T) {
+	for broken, want := range map[mutation]string{soundRules: "never", startUnheard: "unconfirmed", startWhatWaited: "confirmed"} {
+		n := witnessParty(t, quorum.Stop).nodes[1]
+		n.broken = broken
+		n.queueJob(Acquire, []int{0}, false, func([]int) {})
+		got := "never"
+		for _, step := range []struct {
+			name string
+			age  time.Duration
+		}{{"unconfirmed", n.within()}, {"confirmed", 0}} {
+			n.partner().vote.confirmed = n.now.Add(-step.age)
+			if n.startJob(); n.jobs.running != nil && got == "never" {
+				got = step.name
+			}
+		}
+		if got != want {
+			t.Errorf("mutation %d: the start ran %s, want %s", broken, got, want)
+		}
+	}
+}
