@@ -5,12 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"path/filepath"
 
 	"example.org/classicha.git/drbdd/control"
 	"example.org/classicha.git/drbdd/replica"
 	"example.org/classicha.git/drbdd/wire"
+	"example.org/classicha.git/internal/infile"
 )
 
 // saved is the state file: what a successor of a killed daemon has to set up
@@ -80,7 +80,7 @@ func (s *Server) publishState(out saved) {
 
 // readState reads the state file. Without one the error is fs.ErrNotExist.
 func (set Settings) readState() (in saved, err error) {
-	b, err := os.ReadFile(set.stateFile())
+	b, err := infile.Read(set.stateFile(), infile.State)
 	if err == nil {
 		err = json.Unmarshal(b, &in)
 	}

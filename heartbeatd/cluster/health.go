@@ -27,22 +27,31 @@ const (
 
 // health is the letter of a group.
 func (n *Node) health(g int) byte {
-	monitors, well := 0, 0
-	for i := range n.services.list {
-		if n.cfg.Monitors[i].Group == g {
-			monitors++
-			if n.services.list[i].Recovered(n.now) {
-				well++
-			}
+	monitors, well := n.monitorsOf(g), 0
+	for _, i := range monitors {
+		if n.services.list[i].Recovered(n.now) {
+			well++
 		}
 	}
 	switch {
-	case monitors > 0 && well == monitors:
+	case well > 0 && well == len(monitors):
 		return healthWell
 	case n.here[g].marked:
 		return healthMarked
 	}
 	return healthNone
+}
+
+// monitorsOf returns the indices of a group's monitors. A search for each group would make a status message quadratic.
+func (n *Node) monitorsOf(g int) []int {
+	if n.services.byGroup == nil {
+		n.services.byGroup = map[int][]int{}
+		for i := range n.services.list {
+			group := n.cfg.Monitors[i].Group
+			n.services.byGroup[group] = append(n.services.byGroup[group], i)
+		}
+	}
+	return n.services.byGroup[g]
 }
 
 // healths is the field; "" without monitors.

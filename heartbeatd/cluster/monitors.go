@@ -60,6 +60,8 @@ type monitored struct {
 
 // services is what a node knows of the services of its groups.
 type services struct {
+	byGroup map[int][]int // cache of monitorsOf
+
 	pauses int64       // how often this machine has stood still for so long that an answer may be late for that
 	list   []monitored // as Config.Monitors
 	askID  uint64

@@ -107,9 +107,9 @@ func (n *Node) chanceLetter(g int) byte {
 		return chanceNone
 	}
 	passed, pending := false, false
-	for i := range n.services.list {
+	for _, i := range n.monitorsOf(g) {
 		switch m := &n.services.list[i]; {
-		case n.cfg.Monitors[i].Group != g, m.State == monitor.Unable:
+		case m.State == monitor.Unable:
 		case m.ill:
 			return chanceFailed
 		case m.State == monitor.Well, m.State == monitor.Doubt:

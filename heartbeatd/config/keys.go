@@ -10,14 +10,21 @@ import (
 // anything and any word of a line finds the line (heartbeat-config 5). We look
 // up by the exact key, but a peer may not.
 func (p *haresParser) checkKeys(h *Haresources) {
+	index := keyIndex{h: h, byShape: map[string]map[string][]int{}}
 	for i, g := range h.Groups {
 		if at := strings.IndexAny(g.Key, "*[]^$\\+?"); at >= 0 {
 			p.warn(g.Resources[0].Pos, fmt.Sprintf("the key %s has a %q, which the original takes for a pattern", g.Key, g.Key[at]),
 				"begin the group with a resource of letters, digits, dots and colons")
 		}
-		for j, other := range h.Groups {
+		matches, reported := index.groups(g.Key), 0
+		for _, j := range matches {
+			other := h.Groups[j]
 			if i == j {
 				continue
+			}
+			if reported == maxKeyClashes {
+				p.warn(g.Resources[0].Pos, fmt.Sprintf("the key %s matches %d other lines in all", g.Key, len(matches)-1), "")
+				break
 			}
 			for _, r := range other.Resources {
 				if r.Raw == g.Key && r.Raw == other.Key && j < i {
@@ -32,6 +39,7 @@ func (p *haresParser) checkKeys(h *Haresources) {
 				}
 				p.warn(g.Resources[0].Pos, what+": the original would take both groups for one",
 					"begin each group with a resource that stands nowhere else")
+				reported++
 				break
 			}
 		}

@@ -93,10 +93,20 @@ type resolver struct {
 func resolveMonitors(e *Ext, h *Haresources, nodes []string) ([]Monitor, Findings) {
 	v := &resolver{h: h, nodes: nodes, lines: map[place][]*MonitorLine{}}
 	var all []*MonitorLine
+	byWord := map[string][]place{} // A search of all resources for each line would take quadratic time.
+	for g, group := range h.Groups {
+		for r, resource := range group.Resources {
+			byWord[resource.Raw] = append(byWord[resource.Raw], place{g, r})
+		}
+	}
 	for i := range e.Monitors {
 		l := &e.Monitors[i]
 		v.doubtful(l)
-		switch places := h.named(l.Resource.Text); {
+		places := byWord[l.Resource.Text]
+		if len(places) == 0 {
+			places = h.named(l.Resource.Text)
+		}
+		switch {
 		case l.All():
 			if v.once(all, l) {
 				all = append(all, l)

@@ -15,6 +15,7 @@ import (
 	"example.org/classicha.git/heartbeatd/daemon/state"
 	"example.org/classicha.git/heartbeatd/fence"
 	"example.org/classicha.git/heartbeatd/resource"
+	"example.org/classicha.git/internal/infile"
 	"example.org/classicha.git/internal/lockfile"
 	"example.org/classicha.git/internal/writer"
 )
@@ -70,7 +71,7 @@ func read(path string) (proofs map[string]proof) {
 	if i, err := os.Stat(path); err != nil || i.Size() > maxProofs {
 		return nil
 	}
-	b, _ := os.ReadFile(path)
+	b, _ := infile.Read(path, infile.State)
 	return parse(b)
 }
 

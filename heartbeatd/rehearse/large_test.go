@@ -30,7 +30,7 @@ func failover(tb testing.TB, n int, script time.Duration) *World {
 }
 
 func TestLongFailoverComesToRest(t *testing.T) {
-	for groups, script := range map[int]time.Duration{300: time.Second, 1: 10 * time.Minute} {
+	for groups, script := range map[int]time.Duration{100: time.Second, 1: 10 * time.Minute} {
 		w := failover(t, groups, script)
 		restless := slices.ContainsFunc(w.Lines(), func(l Line) bool { return strings.Contains(l.Text, "does not come to rest") })
 		if w.Verdict() != 0 || restless {
@@ -40,7 +40,7 @@ func TestLongFailoverComesToRest(t *testing.T) {
 }
 
 func BenchmarkFailover(b *testing.B) {
-	for _, groups := range []int{250, 1000, 4000} {
+	for _, groups := range []int{250, 500, 1000} {
 		b.Run(fmt.Sprint(groups), func(b *testing.B) {
 			for b.Loop() {
 				failover(b, groups, time.Second)

@@ -287,6 +287,9 @@ func (m *machine) toWitness(r quorum.Request) {
 func (m *machine) scripts(a cluster.Run) {
 	w, at := m.w, time.Duration(0)
 	step := func(d time.Duration, do func()) {
+		if w.hurry {
+			d = min(d, moment)
+		}
 		at += d
 		m.later(at, do)
 	}

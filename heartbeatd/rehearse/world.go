@@ -45,6 +45,7 @@ type World struct {
 	event   time.Duration // when a person's last event happened
 	resets  int           // since then
 	telling bool
+	hurry   bool // scripts take no time: a large cluster is being set up, which is not part of the story
 	lines   []Line
 	saidAt  map[string]time.Duration // the time of the last line with each text
 	baton   quorum.Baton
@@ -99,7 +100,10 @@ func New(s Setting) *World {
 	for _, m := range w.nodes {
 		m.boot()
 	}
+	_, total, _ := w.scripts()
+	w.hurry = total > w.quiet()
 	w.Rest()
+	w.hurry = false
 	w.begin()
 	return w
 }

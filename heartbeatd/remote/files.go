@@ -42,6 +42,9 @@ func (s Set) Find(name string) *File {
 // Closed is an error if a file cannot be read: it would be taken for an empty one.
 func (s Set) Closed(host string) error {
 	for _, f := range s {
+		if infile.IsRefused(f.Err) {
+			return fmt.Errorf("%s: %s cannot be read: %w", host, f.Name, f.Err)
+		}
 		if f.Err != nil {
 			return fmt.Errorf("%s: %s cannot be read: %w; only root may", host, f.Name, f.Err)
 		}
@@ -92,6 +95,7 @@ func readScript(dir string) string {
 	b.WriteString(`show() {
 	[ -f "$2" ] || return
 	if [ ! -r "$2" ]; then say "closed $1"; return; fi
+	if [ -n "$(find -L "$2" -size +` + strconv.Itoa(infile.Config) + `c)" ]; then say "large $1"; return; fi
 	say "sum $1"; cksum <"$2"
 	say "mode $1"; stat -Lc %a "$2"
 	say "file $1"; cat "$2"
@@ -121,6 +125,8 @@ func there(parts Parts, dir string) (s Set) {
 		switch kind {
 		case "closed":
 			s = append(s, File{Name: name, Path: path(name), Err: fs.ErrPermission})
+		case "large":
+			s = append(s, File{Name: name, Path: path(name), Err: &infile.TooLargeError{Limit: infile.Config}})
 		case "file":
 			sum, _ := parts.Find("sum " + name)
 			text, _ := parts.Find("mode " + name)

@@ -2,11 +2,13 @@ package tools
 
 import (
 	"bufio"
+	"bytes"
 	"fmt"
 	"io"
 	"strings"
 
 	"example.org/classicha.git/heartbeatd/message"
+	"example.org/classicha.git/internal/infile"
 )
 
 // HaClustermsg is the shell function ha_clustermsg as a command: it reads lines
@@ -20,8 +22,16 @@ func HaClustermsg(args []string, stdin io.Reader, stdout, stderr io.Writer) int 
 		fmt.Fprintf(stdout, "usage: %s <<!\nt=TYPE\nNAME=VALUE\n!\n", prog)
 		return 1
 	}
+	input, err := infile.ReadAll(stdin, maxFIFOMessage)
+	if infile.IsTooLarge(err) {
+		err = fmt.Errorf("the input has too many bytes: at most %d", maxFIFOMessage)
+	}
+	if err != nil {
+		return fail(stderr, prog, err)
+	}
 	m := message.New()
-	lines := bufio.NewScanner(io.LimitReader(stdin, maxFIFOMessage+1))
+	lines := bufio.NewScanner(bytes.NewReader(input))
+	lines.Buffer(nil, maxFIFOMessage+1)
 	for lines.Scan() {
 		line := strings.TrimLeft(lines.Text(), " \t")
 		if line == "" || line == ">>>" || line == "<<<" {

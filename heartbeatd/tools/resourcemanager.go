@@ -20,6 +20,7 @@ import (
 	"example.org/classicha.git/heartbeatd/resource"
 	"example.org/classicha.git/internal/emergency"
 	"example.org/classicha.git/internal/hlog"
+	"example.org/classicha.git/internal/infile"
 	"example.org/classicha.git/internal/redact"
 )
 
@@ -343,7 +344,7 @@ func (m *manager) verifyAllIdle(ctx context.Context) int {
 // killDaemon ends the daemon ungracefully: a node that cannot release its
 // resources must not go on saying that it is alive.
 func killDaemon() {
-	b, err := os.ReadFile(config.PIDFile)
+	b, err := infile.Read(config.PIDFile, infile.State)
 	if err != nil {
 		return
 	}

@@ -21,6 +21,7 @@ import (
 	"example.org/classicha.git/heartbeatd/netaddr"
 	"example.org/classicha.git/internal/getopt"
 	"example.org/classicha.git/internal/hlog"
+	"example.org/classicha.git/internal/infile"
 	"example.org/classicha.git/internal/pace"
 )
 
@@ -191,7 +192,7 @@ func takePidFile(path string, log func(hlog.Level, string, ...any)) bool {
 		log(hlog.Info, "Could not create pid-file directory [%s]: %v", filepath.Dir(path), err)
 		return true
 	}
-	if b, err := os.ReadFile(path); err == nil {
+	if b, err := infile.Read(path, infile.State); err == nil {
 		pid, err := strconv.Atoi(strings.TrimSpace(string(b)))
 		if err == nil && pid > 1 && pid != os.Getpid() && isSendArp(pid) && syscall.Kill(pid, syscall.SIGKILL) == nil {
 			log(hlog.Info, "Killed old send_arp process [%d]", pid)

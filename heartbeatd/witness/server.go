@@ -15,6 +15,7 @@ import (
 	"example.org/classicha.git/heartbeatd/message"
 	"example.org/classicha.git/heartbeatd/quorum"
 	"example.org/classicha.git/internal/hlog"
+	"example.org/classicha.git/internal/infile"
 )
 
 // Server is a witness. It knows a cluster by its name and its authkeys, which are looked for at the first question.
@@ -189,7 +190,7 @@ func readKeys(path string, known time.Time) (*message.Keys, time.Time, error) {
 	if err != nil || st.ModTime().Equal(known) {
 		return nil, known, err
 	}
-	data, err := os.ReadFile(path)
+	data, err := infile.Read(path, infile.Config)
 	if err != nil {
 		return nil, known, err
 	}

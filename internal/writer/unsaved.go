@@ -4,9 +4,10 @@ import (
 	"context"
 	"io/fs"
 	"maps"
-	"os"
 	"slices"
 	"sync"
+
+	"example.org/classicha.git/internal/infile"
 )
 
 // unsaved holds the requests of Keep that are not known to be on disk, by path.
@@ -94,5 +95,5 @@ func ReadFile(path string) ([]byte, error) {
 	if data, pending, err := Pending(path); pending {
 		return data, err
 	}
-	return os.ReadFile(path)
+	return infile.Read(path, infile.State)
 }

@@ -118,6 +118,10 @@ func (k *checker) summaries(files config.Files) {
 // count is "2 nodes (a, b)".
 func count(n int, what string, names []string) string {
 	s := wording.Count(n, what, strings.Replace(what+"s", "mediums", "media", 1))
+	const shown = 20
+	if len(names) > shown {
+		names = append(names[:shown:shown], fmt.Sprintf("and %d more", len(names)-shown))
+	}
 	if len(names) > 0 {
 		s += " (" + strings.Join(names, ", ") + ")"
 	}

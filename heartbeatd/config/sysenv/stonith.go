@@ -7,7 +7,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
-	"sync"
 	"time"
 
 	"example.org/classicha.git/heartbeatd/daemon/rt"
@@ -38,15 +37,6 @@ func stonithNames(typ string) []string {
 func fenceAbility(name string) fence.Ability {
 	out, _ := ask(systemDirs, name, "action=metadata\n")
 	return fence.Metadata(out)
-}
-
-// fenceAbilities returns a fenceAbility that runs each agent only once, however many lines name it.
-func fenceAbilities() func(name string) fence.Ability {
-	var known sync.Map
-	return func(name string) fence.Ability {
-		once, _ := known.LoadOrStore(name, sync.OnceValue(func() fence.Ability { return fenceAbility(name) }))
-		return once.(func() fence.Ability)()
-	}
 }
 
 // systemDirs is where fenceAgent looks, and stonith is.

@@ -35,6 +35,10 @@ import (
 func Env(dir string) config.Env {
 	host, fromFile := hostname(dir)
 	units := sync.OnceValue(unitNames)
+	scriptPath := cached(func(name string) string {
+		path, _ := script(dir, name)
+		return path
+	})
 	return config.Env{
 		Hostname:     host,
 		NodeinfoUsed: fromFile,
@@ -46,17 +50,27 @@ func Env(dir string) config.Env {
 		ServiceAt:    serviceAt,
 		Resolve:      firstAddress,
 		Stat:         stat,
-		Script:       func(name string) (string, bool) { return script(dir, name) },
-		Scripts:      func() []string { return scripts(dir, units()) },
+		Script:       func(name string) (string, bool) { return scriptPath(name), scriptPath(name) != "" },
+		Scripts:      sync.OnceValue(func() []string { return scripts(dir, units()) }),
 		ScriptDir:    filepath.Join(dir, config.ResourceDirName),
 		StonithType:  func(name string) bool { return slices.Contains(stonithTypes(), name) || fenceAgent(name) },
 		StonithTypes: stonithTypes,
 		StonithNames: stonithNames,
-		FenceAgent:   fenceAbilities(),
+		FenceAgent:   cached(fenceAbility),
 		ReadFile:     func(path string) ([]byte, error) { return infile.Read(path, infile.Config) },
 		RealPath:     resource.RealPath,
 		CorePattern:  firstLine("/proc/sys/kernel/core_pattern"),
 		CoreUsesPID:  firstLine("/proc/sys/kernel/core_uses_pid"),
+	}
+}
+
+// cached calls f only once for each name. Thousands of lines can name the same script or agent, and each answer costs a
+// search of the unit directories or the run of a program. An Env is made anew each time that the files are read.
+func cached[T any](f func(name string) T) func(name string) T {
+	var known sync.Map
+	return func(name string) T {
+		once, _ := known.LoadOrStore(name, sync.OnceValue(func() T { return f(name) }))
+		return once.(func() T)()
 	}
 }
 
