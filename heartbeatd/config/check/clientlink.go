@@ -17,6 +17,9 @@ func (k *checker) clientLinks() {
 	if ha == nil || k.env.InterfaceOf == nil || len(ha.Nodes) < 2 || ipfailActs(ha) {
 		return
 	}
+	if k.failed(k.c.Resources.File) { // What cannot start at all comes first.
+		return
+	}
 	monitored := map[[2]int]bool{}
 	for _, m := range k.c.Monitors {
 		monitored[[2]int{m.Group, m.Resource}] = true
