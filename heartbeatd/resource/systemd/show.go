@@ -10,8 +10,10 @@ import (
 
 // Properties are those that [ParseShow] reads: systemctl show -p Properties.
 const Properties = "Id,LoadState,ActiveState,SubState,Result,Type,Job,KillMode,TasksCurrent,ConsistsOf,Wants,After,Before," +
-	"UnitFileState,WantedBy,RequiredBy,TriggeredBy,SourcePath,TimeoutStopUSec,ConditionResult,ConditionTimestampMonotonic," +
-	"Requires,BindsTo,RemainAfterExit,StateChangeTimestampMonotonic," + sandboxProperties
+	"UnitFileState,WantedBy,RequiredBy,TriggeredBy,SourcePath,TimeoutStopUSec,ConditionResult,ConditionTimestampMonotonic," + sandboxProperties
+
+// AllProperties adds those that are needed to judge targets, oneshot services and reloads.
+const AllProperties = Properties + ",Requires,BindsTo,RemainAfterExit,StateChangeTimestampMonotonic"
 
 // Unit is what systemd says of a unit.
 type Unit struct {
