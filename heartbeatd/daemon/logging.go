@@ -84,7 +84,7 @@ func coreLevel(l cluster.Level) hlog.Level {
 // have written it, or as our own.
 func (d *Daemon) logScript(l resource.Line) {
 	l.Text = d.secrets.Output(l.Text) // it may quote what a script has printed
-	d.record.Note(l.Entity, l.Text) // the end of a script is a debug line
+	d.record.Note(l.Entity, l.Text)   // the end of a script is a debug line
 	if l.Level == "debug" && d.log.DebugLevel() == 0 {
 		return
 	}

@@ -20,7 +20,7 @@ type Set struct {
 const minSecret = 4
 
 // New returns the Set for a configuration. names are the words by which nodes and resources are known, in the order of
-// their files; secrets are further values, such as keys.
+// their files; secrets are further values, such as keys. The Set is nil if there is no secret.
 //
 // Resources that differ only in a secret get a number (REDACTED, REDACTED-2). A hash would tell them apart too, but would
 // let a reader test guesses.
@@ -54,6 +54,9 @@ func New(names, secrets []string) *Set {
 		if IsDistinctive(secret) {
 			s.inText.add(secret, Mark)
 		}
+	}
+	if len(s.inOutput) == 0 {
+		return nil
 	}
 	s.inText.sort()
 	s.inOutput.sort()
