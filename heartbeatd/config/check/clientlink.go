@@ -35,7 +35,7 @@ func (k *checker) clientLinks() {
 				remedy += ", and auto_failback on or off to ha.cf"
 			}
 			iface := cmp.Or(v.Interface, k.env.InterfaceOf(v.IP), "its interface")
-			k.warn(r.Pos, fmt.Sprintf("virtual IP %s: there is no failover when %s loses carrier, because neither a monitor nor ping with ipfail reacts to that", v.IP, iface), remedy)
+			k.warn(config.Pos{}, fmt.Sprintf("virtual IP %s: there is no failover when %s loses carrier, because neither a monitor nor ping with ipfail reacts to that", v.IP, iface), remedy)
 			return
 		}
 	}
