@@ -52,8 +52,12 @@ func (n *Node) haveQuorum() bool {
 }
 
 func (n *Node) viewQuorum(v *View) {
+	add := func(t Trouble) {
+		t.Node = n.cfg.Node
+		v.Troubles, v.Warnings = append(v.Troubles, t), append(v.Warnings, t.Text)
+	}
 	if n.cfg.NextQuorum != nil {
-		v.Warnings = append(v.Warnings, linesWait)
+		add(Trouble{Kind: "quorum_change_pending", Subject: n.cfg.Node, Text: linesWait})
 	}
 	if !n.quorate() {
 		return
@@ -66,10 +70,6 @@ func (n *Node) viewQuorum(v *View) {
 	}
 	critical := func(kind, subject, format string, a ...any) Trouble {
 		return Trouble{Kind: kind, Subject: subject, Text: fmt.Sprintf(format, a...), Critical: true}
-	}
-	add := func(t Trouble) {
-		t.Node = n.cfg.Node
-		v.Troubles, v.Warnings = append(v.Troubles, t), append(v.Warnings, t.Text)
 	}
 	v.Quorum = q
 	p := n.partner()
@@ -90,7 +90,7 @@ func (n *Node) viewQuorum(v *View) {
 	}
 	switch {
 	case n.rests():
-		v.Warnings = append(v.Warnings, "no_quorum rests: not every node knows it")
+		add(Trouble{Kind: "quorum_not_enforced", Subject: n.cfg.Node, Text: "no_quorum rests: not every node knows it"})
 	case !n.commUp:
 	case p == nil && !q.Have:
 		add(critical("no_quorum", n.cfg.Node, "%s hears less than half of the nodes: it takes nothing over (no_quorum %s)", n.cfg.Node, q.Policy))
