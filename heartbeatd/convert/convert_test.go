@@ -86,7 +86,7 @@ func converted(t *testing.T, sources []Source, opt Options) string {
 	for _, f := range files {
 		fmt.Fprintf(&b, "# ==> %s\n%s", f.Name, f.Text)
 	}
-	if n := strings.Count(b.String(), "\n# left: "); n != left {
+	if n := strings.Count(b.String(), "\n# NOT CONVERTED: "); n != left {
 		t.Errorf("%d remarks, %d were counted", n, left)
 	}
 	return b.String()

@@ -36,7 +36,44 @@ func (r *corosync) read(lines []filetext.Line) {
 			open[len(open)-1] = append(open[len(open)-1], Setting{Name: strings.TrimSpace(name), Value: strings.TrimSpace(value), At: r.at(l.Num)})
 		}
 	}
+	for ; len(path) > 0; path, open = path[:len(path)-1], open[:len(open)-1] {
+		r.leave(len(lines), "section "+plain(path[len(path)-1]), "its closing brace is missing, so the file may be incomplete")
+		r.section(strings.Join(path, "."), open[len(open)-1], len(lines))
+	}
+	r.section("", open[0], len(lines))
 	r.addresses()
+}
+
+// corosyncKnown are the settings of each section that are converted, or that only tune Corosync's own protocol and logs.
+var corosyncKnown = map[string]valueTable{
+	"": {"compatibility": ""},
+	"totem": {"version": "", "cluster_name": "", "cluster_uuid": "", "config_version": "", "token": "", "transport": "knet udp udpu", "crypto_cipher": "none",
+		"crypto_hash": "", "crypto_model": "", "secauth": no, "keyfile": "", "ip_version": "", "link_mode": "", "rrp_mode": "", "threads": "", "join": "", "consensus": "",
+		"max_messages": "", "vsftype": "none", "clear_node_high_bit": "", "token_retransmits_before_loss_const": "", "netmtu": "", "nodeid": "", "window_size": ""},
+	"totem.interface": {"ringnumber": "", "linknumber": "", "bindnetaddr": "", "mcastaddr": "", "mcastport": "", "broadcast": "", "ttl": "1",
+		"knet_link_priority": "", "knet_transport": "udp"},
+	"nodelist.node": {"name": "", "nodeid": "", "quorum_votes": "1", "ring0_addr": "", "ring1_addr": "", "ring2_addr": "", "ring3_addr": "",
+		"ring4_addr": "", "ring5_addr": "", "ring6_addr": "", "ring7_addr": ""},
+	"quorum.device":         {"model": "", "votes": "1"},
+	"logging":               {"syslog_facility": "", "logfile": "", "to_logfile": "", "to_syslog": "", "to_stderr": "", "timestamp": "", "fileline": "", "debug": no, "syslog_priority": "", "logfile_priority": ""},
+	"logging.logger_subsys": {"subsys": "", "debug": no, "tags": ""},
+	"service":               {"name": "pacemaker", "ver": "", "use_logd": "", "use_mgmtd": ""},
+	"amf":                   {"mode": "disabled"},
+	"aisexec":               {"user": "root", "group": "root"},
+}
+
+// unknownSettings reports the settings of a section that the table does not have.
+func (in *intake) unknownSettings(section string, set Settings, known valueTable) {
+	for _, s := range set {
+		if known.has(s.Name, s.Value) {
+			continue
+		}
+		why := ignored
+		if s.Name == "crypto_cipher" || s.Name == "secauth" || s.Name == "tls" {
+			why = notEncrypted
+		}
+		in.leave(s.At.Line, strings.TrimSpace(section+" "+plain(s.Name)), why)
+	}
 }
 
 // ours adds a setting that has a word of ours.
@@ -46,6 +83,9 @@ func (in *intake) ours(name, value, what string, at Place) {
 
 // section takes a section when it is closed; line is that of its end.
 func (r *corosync) section(name string, set Settings, line int) {
+	if name != "quorum" && name != "quorum.device.net" { // quorumOption and quorumDevice check those
+		r.unknownSettings(name, set, corosyncKnown[name])
+	}
 	switch name {
 	case "totem":
 		if s, ok := set.Find("cluster_name"); ok {
@@ -54,6 +94,8 @@ func (r *corosync) section(name string, set Settings, line int) {
 		if s, ok := set.Find("token"); ok {
 			if ms, err := strconv.Atoi(s.Value); err == nil && ms > 0 && ms < int(24*time.Hour/time.Millisecond) {
 				r.ours("deadtime", seconds(time.Duration(ms)*time.Millisecond), "token "+s.Value, s.At)
+			} else {
+				r.leave(s.At.Line, "totem token", "its value cannot be read, so deadtime has its default")
 			}
 		}
 	case "totem.interface":

@@ -38,18 +38,18 @@ const whoMay = "who is root, or in the group haclient, may do it all"
 
 func (r *crm) read(lines []filetext.Line) {
 	r.uses = map[*Resource]string{}
-	for _, s := range statements(lines, "", false) {
+	for _, s := range statements(lines) {
 		s.words[0] = strings.ToLower(s.words[0])
 		what := strings.Join(s.words[:min(2, len(s.words))], " ")
 		switch read := crmStatements[s.words[0]]; {
 		case read == nil && unknownThings[s.words[0]] != "":
 			r.leave(s.line, what, unknownThings[s.words[0]])
 		case read == nil:
-			r.leave(s.line, s.words[0], "it is no statement of crm")
+			r.leave(s.line, s.words[0], "it is not a statement of crm")
 		case len(s.words) < 2:
 			r.leave(s.line, what, "its name is missing")
 		default:
-			read(r, s)
+			r.account(s.line, guarded(what, s.words), s.words[1:], func() { read(r, s) })
 		}
 	}
 	for _, x := range r.c.Resources {
@@ -65,7 +65,7 @@ func (r *crm) fromTemplate(x *Resource) {
 	}
 	i := slices.IndexFunc(r.templates, func(t *Resource) bool { return t.ID == name })
 	if i < 0 {
-		r.leave(x.At.Line, x.What, "there is no template "+name)
+		r.refuse(x.At.Line, x.What, "there is no template "+name)
 		return
 	}
 	t := r.templates[i]
@@ -89,30 +89,34 @@ func (r *crm) fromTemplate(x *Resource) {
 func (r *crm) nodeLine(s statement) {
 	words := s.words[1:]
 	if strings.HasPrefix(words[0], "$id=") || strings.HasSuffix(words[0], ":") {
+		r.take(words[0])
 		words = words[1:]
 	}
 	if len(words) == 0 {
-		r.leave(s.line, "node", "its name is missing")
+		r.refuse(s.line, "node", "its name is missing")
 		return
 	}
 	name, kind, _ := strings.Cut(words[0], ":")
 	if kind == "remote" {
-		r.leave(s.line, "node "+name, "there are no remote nodes: each one runs heartbeat")
+		r.refuse(s.line, "node "+name, "there are no remote nodes: each one runs heartbeat")
 		return
 	}
 	r.node(name, s.line)
-	r.stateOfNode(name, r.settings(words, s.line))
+	r.take(words[0], "attributes")
+	r.stateOfNode(name, r.keep(r.settings(words, s.line)...))
 }
 
 // stateOfNode tells what to type for a node that rests.
 func (in *intake) stateOfNode(name string, attributes Settings) {
 	for _, a := range attributes {
 		switch {
-		case !a.On():
+		case withoutEffect.has(a.Name, a.Value):
 		case a.Name == "standby":
 			in.leave(a.At.Line, "node "+name+" standby", "that is no part of a file; type hb_standby, then hb_maint on, there")
 		case a.Name == "maintenance":
 			in.leave(a.At.Line, "node "+name+" maintenance", "that is no part of a file; type hb_maint on there")
+		default:
+			in.leave(a.At.Line, "node "+name+" "+plain(a.Name), "nodes have no attributes, so no rule or agent can read it")
 		}
 	}
 }
@@ -144,7 +148,7 @@ func (x *Resource) agentName(s string) {
 func (r *crm) primitive(s statement) {
 	x := &Resource{ID: s.words[1], What: s.words[0] + " " + s.words[1], At: r.at(s.line)}
 	if len(s.words) < 3 {
-		r.leave(s.line, x.What, "its type is missing")
+		r.refuse(s.line, x.What, "its type is missing")
 		return
 	}
 	if name, ok := strings.CutPrefix(s.words[2], "@"); ok {
@@ -152,13 +156,15 @@ func (r *crm) primitive(s statement) {
 	} else {
 		x.agentName(s.words[2])
 	}
+	r.take(s.words[1:3]...)
 	section, ruled := "params", false
 	for i := 3; i < len(s.words); i++ {
 		w := s.words[i]
 		if low := strings.ToLower(w); slices.Contains(crmSections, low) {
 			section, ruled = low, false
-			if low == "op" && i+1 < len(s.words) {
+			if r.take(w); low == "op" && i+1 < len(s.words) {
 				i++
+				r.take(s.words[i])
 				x.Operations = append(x.Operations, Operation{Name: s.words[i], What: "op " + s.words[i], At: x.At})
 			}
 			continue
@@ -168,20 +174,24 @@ func (r *crm) primitive(s statement) {
 			r.leave(s.line, x.What+" "+section+" rule", "a value is the same on all nodes and at all times; write it into the line of its resource")
 		}
 		set, ok := r.setting(w, s.line)
+		if ruled {
+			r.take(w)
+		}
 		if !ok || ruled || strings.HasPrefix(w, "$") || set.Name == "description" {
 			continue
 		}
 		switch section {
 		case "params":
-			x.Params = append(x.Params, set)
+			x.Params = append(x.Params, r.keep(set)...)
 		case "meta":
-			x.Meta = append(x.Meta, set)
+			x.Meta = append(x.Meta, r.keep(set)...)
 		case "op", "op_params", "op_meta":
 			if n := len(x.Operations); n > 0 {
-				x.Operations[n-1].Options = append(x.Operations[n-1].Options, set)
+				x.Operations[n-1].Options = append(x.Operations[n-1].Options, r.keep(set)...)
 			}
 		case "utilization":
 			r.leave(s.line, x.What+" utilization", "there is no account of memory and processors")
+			r.take(w)
 			ruled = true
 		}
 	}
@@ -195,7 +205,7 @@ func (r *crm) primitive(s statement) {
 // resource adds one, if its name is free.
 func (in *intake) resource(x *Resource) {
 	if slices.ContainsFunc(in.c.Resources, func(o *Resource) bool { return o.ID == x.ID }) {
-		in.leave(x.At.Line, x.What, "there is another one of that name")
+		in.refuse(x.At.Line, x.What, "there is another one of that name")
 		return
 	}
 	x.hide()
@@ -218,7 +228,8 @@ func (r *crm) metaOf(words []string, line int) Settings {
 	if i := slices.Index(words, "meta"); i >= 0 {
 		words = words[i+1:]
 	}
-	return r.settings(words, line)
+	r.take("meta")
+	return r.keep(slices.DeleteFunc(r.settings(words, line), func(s Setting) bool { return strings.HasPrefix(s.Name, "$") })...)
 }
 
 func (r *crm) group(s statement) {
@@ -229,16 +240,19 @@ func (r *crm) group(s statement) {
 		}
 		g.Members = append(g.Members, w)
 	}
+	r.take(g.ID)
+	r.take(g.Members...)
 	g.Meta = r.metaOf(s.words[2:], s.line)
 	r.c.Groups = append(r.c.Groups, g)
 }
 
 func (r *crm) clone(s statement) {
 	if len(s.words) < 3 {
-		r.leave(s.line, s.words[0]+" "+s.words[1], "its resource is missing")
+		r.refuse(s.line, s.words[0]+" "+s.words[1], "its resource is missing")
 		return
 	}
 	c := &Clone{ID: s.words[1], Of: s.words[2], Promoted: s.words[0] != "clone", What: s.words[0] + " " + s.words[1], At: r.at(s.line)}
+	r.take(c.ID, c.Of)
 	c.Meta = r.metaOf(s.words[3:], s.line)
 	c.Promoted = c.Promoted || c.Meta.Is("promotable")
 	r.c.Clones = append(r.c.Clones, c)
@@ -249,9 +263,10 @@ func (r *crm) monitor(s statement) {
 	id, role, _ := strings.Cut(s.words[1], ":")
 	i := slices.IndexFunc(r.c.Resources, func(x *Resource) bool { return x.ID == id })
 	if i < 0 || len(s.words) < 3 {
-		r.leave(s.line, "monitor "+id, "there is no such resource, or no interval")
+		r.refuse(s.line, "monitor "+id, "there is no such resource, or no interval")
 		return
 	}
+	r.take(s.words[1:3]...)
 	op := Operation{Name: "monitor", What: "monitor", At: r.at(s.line)}
 	interval, timeout, _ := strings.Cut(s.words[2], ":")
 	for _, o := range []Setting{{Name: "interval", Value: interval}, {Name: "timeout", Value: timeout}, {Name: "role", Value: role}} {
@@ -265,12 +280,15 @@ func (r *crm) monitor(s statement) {
 func (r *crm) property(s statement) {
 	to := map[string]*Settings{"property": &r.c.Properties, "rsc_defaults": &r.c.Defaults, "op_defaults": &r.c.Operations}[s.words[0]]
 	if slices.Contains(s.words, "rule") {
-		r.leave(s.line, s.words[0]+" rule", "a setting is the same on all nodes and at all times")
+		r.refuse(s.line, s.words[0]+" rule", "a setting is the same on all nodes and at all times")
 		return
+	}
+	if strings.HasSuffix(s.words[1], ":") { // the name of the set
+		r.take(s.words[1])
 	}
 	for _, set := range r.settings(s.words[1:], s.line) {
 		if !strings.HasPrefix(set.Name, "$") {
-			*to = append(*to, set)
+			*to = append(*to, r.keep(set)...)
 		}
 	}
 }
@@ -278,6 +296,7 @@ func (r *crm) property(s statement) {
 // topology reads [NODE:] DEVICES... with a level for each word, and the devices of one level between commas.
 func (r *crm) topology(s statement) {
 	index := 0
+	r.take(s.words[1:]...)
 	for _, w := range s.words[1:] {
 		if strings.HasSuffix(w, ":") || strings.HasPrefix(w, "attr:") || strings.HasPrefix(w, "pattern:") {
 			index = 0
@@ -291,10 +310,11 @@ func (r *crm) topology(s statement) {
 // alert reads ID PATH ... to RECIPIENT; the recipient becomes the first argument, as agents of Pacemaker get it.
 func (r *crm) alert(s statement) {
 	if len(s.words) < 3 {
-		r.leave(s.line, "alert "+s.words[1], "its program is missing")
+		r.refuse(s.line, "alert "+s.words[1], "its program is missing")
 		return
 	}
 	a := Alert{Program: s.words[2], What: "alert " + s.words[1], At: r.at(s.line)}
+	r.take(s.words[1:3]...)
 	none := true
 	for i, w := range s.words {
 		if w != "to" || i+1 == len(s.words) {
@@ -302,7 +322,9 @@ func (r *crm) alert(s statement) {
 		}
 		if i++; s.words[i] == "{" && i+1 < len(s.words) {
 			i++
+			r.take("{", "}")
 		}
+		r.take(w, s.words[i])
 		to := a
 		to.Args = []string{s.words[i]}
 		r.c.Alerts, none = append(r.c.Alerts, to), false
@@ -311,6 +333,6 @@ func (r *crm) alert(s statement) {
 		r.c.Alerts = append(r.c.Alerts, a)
 	}
 	if i := slices.IndexFunc(s.words, func(w string) bool { return w == "attributes" || w == "select" }); i > 0 {
-		r.leave(s.line, fmt.Sprintf("alert %s %s", s.words[1], s.words[i]), "a program is told of all changes, in its environment; write a script that calls it")
+		r.refuse(s.line, fmt.Sprintf("alert %s %s", s.words[1], s.words[i]), "a program is told of all changes, in its environment; write a script that calls it")
 	}
 }

@@ -22,7 +22,7 @@ func holds(t *testing.T, kind, text string) {
 	accepted(t, c.Nodes, files)
 	for _, f := range files {
 		for line := range strings.Lines(f.Text) {
-			if i := strings.Index(line, "# left: "); i > 0 {
+			if i := strings.Index(line, "# NOT CONVERTED: "); i > 0 {
 				t.Errorf("a remark does not begin its line: %q", line)
 			}
 		}

@@ -21,19 +21,23 @@ type keepalived struct {
 // vrrpMachine is what one machine reads.
 type vrrpMachine struct {
 	intake
-	name      string // behind the @, or router_id
-	instances []*vrrpInstance
-	together  []Together
-	checks    map[string]Operation // of vrrp_script and vrrp_track_process, by their names
-	tracked   map[string][]tracked // by the name of a vrrp_sync_group
-	mails     []string
-	alerts    []Alert
+	name       string // behind the @, or router_id
+	instances  []*vrrpInstance
+	together   []Together
+	checks     map[string]Operation // of vrrp_script and vrrp_track_process, by their names
+	tracked    map[string][]tracked // by the name of a vrrp_sync_group
+	weights    map[string]weighting // of the checks
+	mails      []string
+	mailing    bool     // smtp_alert of global_defs or of a sync group
+	mailServer []*block // settings that only matter if mail is sent
+	alerts     []Alert
 }
 
 // tracked is a check that an instance or a sync group names.
 type tracked struct {
 	name string
 	line int
+	weighting
 }
 
 type vrrpInstance struct {
@@ -60,10 +64,17 @@ func (k *keepalived) read(in intake, lines []filetext.Line) {
 		if l.read(lines, 0); l.budget < 0 {
 			in.leave(len(lines), "definitions", "they make more lines than are read; write fewer out")
 		}
-		m := &vrrpMachine{intake: in, name: name, checks: map[string]Operation{}, tracked: map[string][]tracked{}}
-		for _, b := range blocks(l.out) {
+		m := &vrrpMachine{intake: in, name: name, checks: map[string]Operation{}, tracked: map[string][]tracked{}, weights: map[string]weighting{}}
+		all := blocks(l.out)
+		for _, b := range all {
 			m.top(b)
 		}
+		for _, b := range m.mailServer {
+			if !m.mailsAlerts() {
+				b.useAll()
+			}
+		}
+		m.leftOverBlocks("", all)
 		k.machines = append(k.machines, m)
 	}
 }
@@ -73,6 +84,7 @@ type block struct {
 	num   int
 	text  string
 	below []*block
+	used  int // how many of its words are converted or reported
 }
 
 // words cuts the line as keepalived does: at blanks, and around text in double quotes.
@@ -123,7 +135,8 @@ func blocks(lines []keepLine) []*block {
 			case text[n] == '{' && len(here.below) > 0:
 				path = append(path, here.below[len(here.below)-1])
 			case text[n] == '{':
-				path = append(path, &block{})
+				here.below = append(here.below, &block{num: l.num, text: "{"})
+				path = append(path, here.below[0])
 			case len(path) > 1:
 				path = path[:len(path)-1]
 			}
@@ -153,29 +166,18 @@ func (m *vrrpMachine) top(b *block) {
 	w := b.words()
 	switch w[0] {
 	case "global_defs":
-		for _, x := range b.below {
-			switch w := x.words(); w[0] {
-			case "notification_email":
-				for _, mail := range x.below {
-					m.mails = append(m.mails, mail.words()[0])
-				}
-			case "router_id":
-				if m.name == "" {
-					m.name = w[1]
-				}
-			}
-		}
+		m.globals(b)
 	case "vrrp_script":
-		m.script(w[1], b)
+		m.script(b.use(2)[1], b)
 	case "vrrp_track_process":
-		m.process(w[1], b)
+		m.process(b.use(2)[1], b)
 	case "vrrp_sync_group":
-		m.sync(w[1], b)
+		m.sync(b.use(2)[1], b)
 	case "vrrp_instance":
-		m.instance(w[1], b)
+		m.instance(b.use(2)[1], b)
 	default:
 		if why := notVRRP[w[0]]; why != "" {
-			m.leave(b.num, strings.TrimSpace(w[0]+" "+w[1]), why)
+			m.refuseBlock(b, strings.TrimSpace(w[0]+" "+w[1]), why)
 		}
 	}
 }
@@ -195,39 +197,45 @@ func (m *vrrpMachine) instance(name string, b *block) {
 		set := Setting{Name: w[0], Value: w[1], What: w[0] + " " + w[1], At: m.at(x.num)}
 		switch w[0] {
 		case "state":
-			i.state = strings.ToUpper(w[1])
+			i.state = strings.ToUpper(x.use(2)[1])
 		case "interface":
-			i.link = w[1]
+			i.link = x.use(2)[1]
 		case "priority":
 			if n, err := strconv.Atoi(w[1]); err == nil { // else keepalived takes 100, too
 				i.priority = n
+				x.use(2)
 			}
 		case "advert_int":
-			i.advert = set
+			if _, ok := span(w[1]); ok {
+				i.advert = set
+				x.use(2)
+			}
 		case "nopreempt":
 			i.noPreempt = true
+			x.use(1)
 		case "preempt_delay":
 			i.delay = set
+			x.use(2)
 		case "unicast_src_ip":
-			i.own = append(i.own, w[1])
+			i.own = append(i.own, x.use(2)[1])
 		case "unicast_peer":
+			x.use(1)
 			for _, p := range x.below {
-				i.peers = append(i.peers, p.words()[0])
+				i.peers = append(i.peers, p.use(1)[0])
 			}
 		case "virtual_ipaddress", "virtual_ipaddress_excluded":
+			x.use(1)
 			for _, a := range x.below {
 				if set, ok := m.address(a); ok {
 					i.addresses = append(i.addresses, set)
 				} else {
-					m.leave(a.num, what+" "+w[0], "there is no address in the line; a definition in the middle of a word is written ${NAME}")
+					m.refuseBlock(a, what+" "+w[0], "there is no address in the line; a definition in the middle of a word is written ${NAME}")
 				}
 			}
 		case "track_script", "track_process":
-			for _, t := range x.below {
-				i.tracks = append(i.tracks, tracked{t.words()[0], t.num})
-			}
+			i.tracks = append(i.tracks, tracks(x)...)
 		case "smtp_alert":
-			i.mailing = w[1] == "" || set.On()
+			i.mailing = x.use(2)[1] == "" || set.On()
 		default:
 			m.other(what, x)
 		}
@@ -238,13 +246,17 @@ func (m *vrrpMachine) instance(name string, b *block) {
 // other is for words that instances and sync groups share.
 func (m *vrrpMachine) other(what string, x *block) {
 	w := x.words()
+	x.useAll() // Each case below converts or reports the line, unless it has no effect.
 	switch {
 	case w[0] == "notify":
+		if i := slices.IndexFunc(w[2:], func(user string) bool { return user != "" && user != "root" }); i >= 0 {
+			m.leave(x.num, what+" notify as "+plain(w[2+i]), runsAsRoot)
+		}
 		text := x.behind()
 		if !strings.HasPrefix(text, `"`) {
 			text = w[1] // a user and a group may follow
 		}
-		if words := oneCommand(command(text)); len(words) > 0 && path.IsAbs(words[0]) {
+		if words := cutWords(command(text)); len(words) > 0 && path.IsAbs(words[0]) {
 			m.alerts = append(m.alerts, Alert{Program: words[0], Args: words[1:], What: "notify; it hears HA_alert_event and its like, no MASTER or BACKUP", At: m.at(x.num)})
 			return
 		}
@@ -266,6 +278,9 @@ func (m *vrrpMachine) other(what string, x *block) {
 	}
 }
 
+// addressOptions are the parameters of IPaddr2 for the words after an address.
+var addressOptions = map[string]string{"dev": "nic", "brd": "broadcast", "broadcast": "broadcast", "label": "label"}
+
 // address reads IP[/MASK] [brd IP] [dev NAME] [label NAME] ...
 func (m *vrrpMachine) address(a *block) (Settings, bool) {
 	w := a.words()
@@ -280,14 +295,16 @@ func (m *vrrpMachine) address(a *block) (Settings, bool) {
 		}
 	}
 	add("cidr_netmask", mask)
-	for n := 1; n+1 < len(w); n++ {
-		switch w[n] {
-		case "dev":
-			add("nic", w[n+1])
-		case "brd", "broadcast":
-			add("broadcast", w[n+1])
-		case "label":
-			add("label", w[n+1])
+	a.use(len(w))
+	for rest := w[1:]; len(rest) > 1 && rest[0] != ""; rest = rest[1:] {
+		switch name := addressOptions[rest[0]]; {
+		case name != "" && rest[1] != "":
+			add(name, rest[1])
+			rest = rest[1:]
+		case rest[0] == "scope" && rest[1] == "global":
+			rest = rest[1:]
+		default:
+			m.leave(a.num, "virtual IP "+ip+" "+plain(rest[0]), ignored)
 		}
 	}
 	return out, true
@@ -298,19 +315,20 @@ func (m *vrrpMachine) sync(name string, b *block) {
 	for _, x := range b.below {
 		switch w := x.words(); w[0] {
 		case "group":
+			x.use(1)
 			for _, i := range x.below {
+				i.useAll()
 				for _, name := range strings.Fields(i.text) {
 					t.Refs = append(t.Refs, Ref{ID: name})
 				}
 			}
 		case "track_script", "track_process":
-			for _, s := range x.below {
-				m.tracked[name] = append(m.tracked[name], tracked{s.words()[0], s.num})
-			}
+			m.tracked[name] = append(m.tracked[name], tracks(x)...)
 		case "smtp_alert":
+			m.mailing = x.use(2)[1] == "" || Setting{Value: w[1]}.On()
 		default:
 			if w[1] == "" && len(x.below) == 0 && !slices.Contains(silent, w[0]) {
-				t.Refs = append(t.Refs, Ref{ID: w[0]}) // keepalived 1 needed no "group" around the names
+				t.Refs = append(t.Refs, Ref{ID: x.use(1)[0]}) // keepalived 1 needed no "group" around the names
 				continue
 			}
 			m.other(t.What, x)
@@ -327,16 +345,25 @@ func (m *vrrpMachine) script(name string, b *block) {
 		switch w := x.words(); w[0] {
 		case "script":
 			op.Check, ok = question(x.behind())
+			if x.use(2); !strings.HasPrefix(x.behind(), `"`) || strings.Contains(x.text, `\"`) {
+				x.use(len(w))
+			}
+		case "weight":
+			m.weights[name] = readWeighting(x, 0)
+		case "rise", "user":
+			if w[1] == map[string]string{"rise": "1", "user": "root"}[w[0]] {
+				x.useAll()
+			}
 		case "interval":
-			interval = w[1]
+			interval = x.use(2)[1]
 		case "timeout":
-			timeout = w[1]
+			timeout = x.use(2)[1]
 		case "fall":
-			fall = w[1]
+			fall = x.use(2)[1]
 		}
 	}
 	if !ok {
-		m.leave(b.num, "vrrp_script "+name, "it has no program that can be called; write its whole path behind monitor in haext.cf")
+		m.refuseBlock(b, "vrrp_script "+name, "it has no program that can be called; write its whole path behind monitor in haext.cf")
 		return
 	}
 	timeout = cmp.Or(timeout, interval)
@@ -350,13 +377,15 @@ func (m *vrrpMachine) process(name string, b *block) {
 	for _, x := range b.below {
 		switch w := x.words(); w[0] {
 		case "process":
-			op.Check, _ = question("pidof " + w[1])
+			op.Check, _ = question("pidof " + x.use(2)[1])
+		case "weight":
+			m.weights[name] = readWeighting(x, 0)
 		case "quorum", "quorum_max", "param_match":
-			m.leave(x.num, "vrrp_track_process "+name+" "+w[0], "a check only says whether the process is there; write a program that counts")
+			m.refuseBlock(x, "vrrp_track_process "+name+" "+w[0], "a check only says whether the process is there; write a program that counts")
 		}
 	}
 	if op.Check.Target == "" {
-		m.leave(b.num, "vrrp_track_process "+name, "it names no process")
+		m.refuseBlock(b, "vrrp_track_process "+name, "it names no process")
 		return
 	}
 	m.checks[name] = op

@@ -37,7 +37,7 @@ func (k *keepalived) merge(c *Cluster) {
 			continue // alerts are told once, whoever reads the line
 		}
 		c.Alerts = append(c.Alerts, m.alerts...)
-		if mails := slices.ContainsFunc(m.instances, func(i *vrrpInstance) bool { return i.mailing }); mails {
+		if m.mailsAlerts() {
 			for _, mail := range m.mails {
 				c.Alerts = append(c.Alerts, Alert{Address: mail, What: "smtp_alert", At: Place{m.source, 1}})
 			}
@@ -162,6 +162,11 @@ func (k *keepalived) watch(m *vrrpMachine, i *vrrpInstance, g *Group) {
 	}
 	for _, t := range tracks {
 		op, ok := m.checks[t.name]
+		if ok {
+			if op, ok = k.weigh(m, i, t, op); !ok {
+				continue
+			}
+		}
 		if slices.ContainsFunc(x.Operations, func(o Operation) bool {
 			return o.What == op.What && config.CheckText(o.Check) != config.CheckText(op.Check)
 		}) {
@@ -224,6 +229,9 @@ func (k *keepalived) link(m *vrrpMachine, i *vrrpInstance) {
 func (k *keepalived) together(m *vrrpMachine, t Together) {
 	var refs []Ref
 	for _, r := range t.Refs {
+		if !slices.ContainsFunc(m.instances, func(i *vrrpInstance) bool { return i.name == r.ID }) {
+			m.leave(t.At.Line, t.What+" "+plain(r.ID), "there is no such vrrp_instance")
+		}
 		for _, i := range m.instances {
 			if i.name == r.ID && len(i.addresses) > 0 {
 				refs = append(refs, Ref{ID: i.addresses[0].Get("ip")})

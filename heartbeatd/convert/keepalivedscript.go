@@ -7,7 +7,7 @@ import (
 	"example.org/classicha.git/heartbeatd/monitor"
 )
 
-// command is what stands behind "script" or "notify". Behind one in quotes follow a user and a group, which are left out.
+// command is what stands behind "script" or "notify". A user and a group may follow one in quotes.
 func command(text string) string {
 	if quoted, ok := strings.CutPrefix(text, `"`); ok {
 		if n := closing(quoted); n >= 0 {
@@ -17,21 +17,13 @@ func command(text string) string {
 	return strings.Trim(text, blanks)
 }
 
-// oneCommand cuts a command into words; nil if it is none, or several.
-func oneCommand(text string) []string {
-	if all := cutWords(text, "", false); len(all) == 1 {
-		return all[0]
-	}
-	return nil
-}
-
 // shellSigns need a shell, which keepalived calls where a script is no program with arguments.
 const shellSigns = "|&;<>$`*?(){}~"
 
 // question makes a check of the command of a vrrp_script. A program without its path is looked for by env.
 func question(text string) (monitor.Check, bool) {
 	text = command(text)
-	words := oneCommand(text)
+	words := cutWords(text)
 	if len(words) == 0 {
 		return monitor.Check{}, false
 	}

@@ -197,6 +197,7 @@ type Left struct {
 type intake struct {
 	c      *Cluster
 	source int
+	ledger *ledger // nil outside account
 }
 
 func (in *intake) at(line int) Place { return Place{in.source, line} }

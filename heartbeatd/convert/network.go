@@ -34,7 +34,7 @@ func (w *writer) network() {
 	ours("logfile", "")
 	add("keepalive "+w.keepalive(), "", Place{})
 	ours("deadtime", "10")
-	add("initdead 60", "as long may the other one take to boot", Place{})
+	add("initdead 60", "how long to wait for the peer at startup", Place{})
 	all = append(all, w.links()...)
 	add("node "+strings.Join(w.c.Nodes, " "), "", Place{})
 	w.ha = append(append(all, w.back), w.ha...)

@@ -21,6 +21,7 @@ type entry struct {
 	line, indent int
 	text         string
 	below        []*entry
+	used         bool // it is converted or reported
 }
 
 func (r *pcs) read(lines []filetext.Line) {
@@ -32,6 +33,7 @@ func (r *pcs) read(lines []filetext.Line) {
 	for _, e := range r.top.below {
 		r.section(e)
 	}
+	r.leftOverEntries(r.top)
 }
 
 // wrapped is how much further in a line goes on that was too long for the terminal. What is below a line is nearer.
@@ -93,27 +95,11 @@ func (e *entry) deeper() (text string) {
 	return text
 }
 
-// pairs are the settings behind the heading and below it.
-func (r *pcs) pairs(e *entry) (out Settings) {
-	_, rest := e.head()
-	add := func(text string, line int) {
-		for _, words := range cutWords(text, "", false) {
-			out = append(out, r.settings(words, line)...)
-		}
-	}
-	add(rest, e.line)
-	for _, b := range e.below {
-		if name, _ := b.head(); !strings.HasPrefix(name, "Secret ") {
-			add(b.text+" "+b.deeper(), b.line)
-		}
-	}
-	return out
-}
-
 // colons are settings as NAME: VALUE, one on a line.
 func (r *pcs) colons(e *entry) (out Settings) {
 	for _, b := range e.below {
-		if name, value := b.head(); value != "" {
+		if name, value := b.head(); value != "" && !strings.HasPrefix(name, "Meta Att") {
+			b.used = true
 			out = append(out, Setting{Name: name, Value: value, At: r.at(b.line)})
 		}
 	}
@@ -122,8 +108,10 @@ func (r *pcs) colons(e *entry) (out Settings) {
 
 func (r *pcs) section(e *entry) {
 	name, rest := e.head()
+	e.used = true
 	switch name {
 	case "Resources", "Stonith Devices":
+		r.leftOver(e.line, name, strings.Fields(rest))
 		for _, b := range e.below {
 			r.section(b)
 		}
@@ -134,15 +122,16 @@ func (r *pcs) section(e *entry) {
 			r.c.Properties = append(r.c.Properties, Setting{Name: "cluster-name", Value: rest, At: r.at(e.line)})
 		}
 	case "Corosync Nodes", "Pacemaker Nodes":
+		e.useAll()
 		for _, n := range strings.Fields(e.all()) {
 			r.node(n, e.line)
 		}
 	case "Cluster Properties":
-		r.c.Properties = slices.Concat(r.c.Properties, r.pairs(e), r.colons(e))
+		r.c.Properties = slices.Concat(r.c.Properties, r.colons(e), r.pairs(e))
 	case "Resources Defaults":
-		r.c.Defaults = slices.Concat(r.c.Defaults, r.pairs(e), r.colons(e))
+		r.c.Defaults = slices.Concat(r.c.Defaults, r.colons(e), r.pairs(e))
 	case "Operations Defaults":
-		r.c.Operations = slices.Concat(r.c.Operations, r.pairs(e), r.colons(e))
+		r.c.Operations = slices.Concat(r.c.Operations, r.colons(e), r.pairs(e))
 	case "Fencing Levels":
 		r.levels(e)
 	case "Quorum":
@@ -158,9 +147,12 @@ func (r *pcs) section(e *entry) {
 			r.stateOfNode(name, r.pairs(b))
 		}
 	case "Tags":
-		if len(e.below) > 0 && !strings.HasPrefix(e.below[0].text, "No ") {
+		if len(e.below) > 0 && !pcsNotice.MatchString(e.below[0].text) {
 			r.leave(e.line, "Tags", unknownThings["tag"])
+			e.useAll()
 		}
+	default:
+		e.used = false
 	}
 }
 
@@ -169,6 +161,7 @@ func (r *pcs) thing(e *entry) string {
 	kind, rest := e.head()
 	id, agent, _ := strings.Cut(rest, " ")
 	what := strings.ToLower(kind) + " " + id
+	e.used = true
 	var meta, params Settings
 	var operations []Operation
 	var members, hidden []string
@@ -178,13 +171,14 @@ func (r *pcs) thing(e *entry) string {
 			params = append(params, r.pairs(b)...)
 			for _, s := range b.below {
 				if name, _ := s.head(); strings.HasPrefix(name, "Secret ") {
+					s.useAll()
 					hidden = append(hidden, strings.Fields(s.deeper())...)
 				}
 			}
 		case "Meta Attrs", "Meta Attributes":
 			meta = append(meta, r.pairs(b)...)
 		case "Operations":
-			operations = r.operations(b)
+			operations = append(operations, r.operations(b)...)
 		case "Resource", "Group":
 			if kind == "Bundle" {
 				continue
@@ -197,6 +191,10 @@ func (r *pcs) thing(e *entry) string {
 	case "Resource":
 		x := &Resource{ID: id, Params: params, Meta: meta, Hidden: hidden, Operations: operations, What: what, At: at}
 		about := r.settings(strings.Fields(strings.Trim(agent, "()")), e.line)
+		r.account(e.line, what, strings.Fields(strings.Trim(agent, "()")), func() {
+			r.keep(find("class", about), find("provider", about), find("type", about))
+		})
+		agent = ""
 		x.Class, x.Provider, x.Type = about.Get("class"), about.Get("provider"), about.Get("type")
 		r.resource(x)
 	case "Group":
@@ -207,7 +205,9 @@ func (r *pcs) thing(e *entry) string {
 		}
 	default:
 		r.leave(e.line, what, unknownThings["bundle"])
+		e.useAll()
 	}
+	r.leftOver(e.line, what, strings.Fields(agent))
 	return id
 }
 
@@ -219,12 +219,15 @@ func (r *pcs) operations(e *entry) (out []Operation) {
 			switch {
 			case ok && len(out) > 0:
 				out[len(out)-1].Options = append(out[len(out)-1].Options, s)
-			case !ok && !strings.HasPrefix(w, "(") && !strings.HasSuffix(w, ")"):
+			case ok:
+				r.leftOver(line, "Operations", []string{w})
+			case !strings.HasPrefix(w, "(") && !strings.HasSuffix(w, ")"):
 				name := strings.TrimSuffix(w, ":")
 				out = append(out, Operation{Name: name, What: "op " + name, At: r.at(line)})
 			}
 		}
 	}
+	e.useAll()
 	_, rest := e.head()
 	add(strings.Fields(rest), e.line)
 	for _, b := range e.below {
@@ -244,6 +247,7 @@ func (r *pcs) levels(e *entry) {
 		for _, b := range target.below {
 			words := strings.FieldsFunc(b.text, func(c rune) bool { return strings.ContainsRune(" ,:", c) })
 			if len(words) > 2 && words[0] == "Level" {
+				target.used, b.used = true, true
 				index, _ := score(words[1])
 				r.c.Levels = append(r.c.Levels, Level{index, slices.DeleteFunc(words[2:], func(w string) bool { return w == "-" }), r.at(b.line)})
 			}
@@ -254,6 +258,9 @@ func (r *pcs) levels(e *entry) {
 func (r *pcs) quorum(e *entry) {
 	for _, b := range e.below {
 		name, _ := b.head()
+		if b.used = name == "Options" || name == "Device"; !b.used {
+			continue
+		}
 		for _, s := range r.colons(b) {
 			if name == "Options" {
 				r.quorumOption(s)
@@ -261,6 +268,8 @@ func (r *pcs) quorum(e *entry) {
 			if name == "Device" && s.Name == "Model" {
 				i := slices.IndexFunc(b.below, func(m *entry) bool { return m.line == s.At.Line })
 				r.quorumDevice(s.Value, r.colons(b.below[i]), s.At.Line)
+			} else if name == "Device" {
+				r.unknownSettings("quorum device", Settings{s}, corosyncKnown["quorum.device"])
 			}
 		}
 	}
@@ -271,12 +280,15 @@ func (in *intake) quorumOption(s Setting) {
 	if s.Name == "wait_for_all" && s.On() {
 		in.c.Ours = append(in.c.Ours, Setting{Name: "wait_for_peer", Value: "forever", What: "wait_for_all", At: s.At})
 	}
+	in.unknownSettings("quorum", Settings{s}, valueTable{"wait_for_all": "", "provider": "", "two_node": "", "expected_votes": "",
+		"auto_tie_breaker": no, "last_man_standing": no})
 }
 
 // quorumDevice takes the third machine that has a vote.
 func (in *intake) quorumDevice(model string, options Settings, line int) {
 	if host, ok := options.Find("host"); ok && model == "net" {
 		in.c.Ours = append(in.c.Ours, Setting{Name: "witness", Value: host.Value, What: "quorum device; start heartbeatd --witness there", At: in.at(line)})
+		in.unknownSettings("quorum device", options, valueTable{"host": "", "algorithm": "ffsplit", "tls": no})
 		return
 	}
 	in.leave(line, "quorum device "+model, "a witness is a machine that runs heartbeatd --witness")
@@ -289,21 +301,24 @@ func (r *pcs) alerts(e *entry) {
 		if name != "Alert" {
 			continue
 		}
+		b.used = true
 		id, more, _ := strings.Cut(rest, " ")
 		a := Alert{Program: strings.TrimSuffix(strings.TrimPrefix(more, "(path="), ")"), What: "alert " + id, At: r.at(b.line)}
 		var to []string
 		for _, p := range b.below {
-			if name, value := p.head(); name == "Path" {
+			name, value := p.head()
+			if p.used = name == "Path" || name == "Recipients"; name == "Path" {
 				a.Program = value
 			}
 			for _, recipient := range p.below {
-				_, rest := recipient.head()
+				name, rest := recipient.head()
+				recipient.used = name == "Recipient"
 				if _, value, ok := strings.Cut(rest, " (value="); ok {
 					to = append(to, strings.TrimSuffix(value, ")"))
 				}
 				for _, v := range recipient.below {
 					if name, value := v.head(); name == "Value" {
-						to = append(to, value)
+						to, v.used = append(to, value), true
 					}
 				}
 			}

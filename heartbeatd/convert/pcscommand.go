@@ -1,12 +1,9 @@
 package convert
 
 import (
-	"path"
 	"slices"
 	"strconv"
 	"strings"
-
-	"example.org/classicha.git/internal/filetext"
 )
 
 // pcsCommands reads lines of "pcs resource create" and its like, as scripts have them, and as
@@ -42,107 +39,43 @@ func (v pcsVerb) is(args []string) bool {
 var pcsVerbs = []pcsVerb{
 	{"resource create", 2, func(r *pcsCommands, c *call) { r.create(c, "") }},
 	{"stonith create", 2, func(r *pcsCommands, c *call) { r.create(c, "stonith") }},
-	{"resource group add", 2, func(r *pcsCommands, c *call) { r.toGroup(c.args[0], c.plain()[1:], c) }},
+	{"resource group add", 2, func(r *pcsCommands, c *call) { r.toGroup(c.args[0], (&call{args: c.args[1:]}).plain(), c) }},
 	{"resource clone", 1, func(r *pcsCommands, c *call) { r.clone("clone", c.args[0], c.args[1:], c.line) }},
 	{"resource promotable", 1, func(r *pcsCommands, c *call) { r.clone("promotable", c.args[0], c.args[1:], c.line) }},
 	{"resource master", 1, (*pcsCommands).master},
 	{"resource meta", 1, (*pcsCommands).meta},
-	{"resource defaults", 1, func(r *pcsCommands, c *call) { r.c.Defaults = append(r.c.Defaults, c.set...) }},
-	{"resource op defaults", 1, func(r *pcsCommands, c *call) { r.c.Operations = append(r.c.Operations, c.set...) }},
-	{"resource bundle", 1, func(r *pcsCommands, c *call) { r.leave(c.line, "resource bundle", unknownThings["bundle"]) }},
-	{"property set", 1, func(r *pcsCommands, c *call) { r.c.Properties = append(r.c.Properties, c.set...) }},
+	{"resource enable", 1, setMeta("target-role", "")},
+	{"resource disable", 1, setMeta("target-role", "Stopped")},
+	{"resource manage", 1, setMeta("is-managed", "")},
+	{"resource unmanage", 1, setMeta("is-managed", "false")},
+	{"resource defaults", 1, func(r *pcsCommands, c *call) { r.update(&r.c.Defaults, c) }},
+	{"resource op defaults", 1, func(r *pcsCommands, c *call) { r.update(&r.c.Operations, c) }},
+	{"resource bundle", 1, func(r *pcsCommands, c *call) { r.refuse(c.line, "resource bundle", unknownThings["bundle"]) }},
+	{"property set", 1, func(r *pcsCommands, c *call) { r.update(&r.c.Properties, c) }},
 	{"constraint location", 2, (*pcsCommands).location},
 	{"constraint colocation set", 1, func(r *pcsCommands, c *call) { r.ofSets("colocation", c) }},
 	{"constraint order set", 1, func(r *pcsCommands, c *call) { r.ofSets("order", c) }},
-	{"constraint colocation add", 3, (*pcsCommands).colocation},
+	{"constraint colocation add", 2, (*pcsCommands).colocation},
 	{"constraint order", 3, (*pcsCommands).order},
-	{"constraint ticket", 1, func(r *pcsCommands, c *call) { r.leave(c.line, "constraint ticket", unknownThings["ticket"]) }},
+	{"constraint ticket", 1, func(r *pcsCommands, c *call) { r.refuse(c.line, "constraint ticket", unknownThings["ticket"]) }},
 	{"stonith level add", 3, (*pcsCommands).level},
 	{"alert create", 1, func(r *pcsCommands, c *call) {
+		r.keep(find("path", c.set))
 		r.c.Alerts = append(r.c.Alerts, Alert{Program: c.set.Get("path"), What: named("alert", c.set.Get("id")), At: r.at(c.line)})
 	}},
 	{"alert recipient add", 1, (*pcsCommands).recipient},
 	{"cluster setup", 1, (*pcsCommands).setup},
 	{"quorum device add", 2, func(r *pcsCommands, c *call) {
 		if i := slices.Index(c.args, "model"); i >= 0 && i+1 < len(c.args) {
-			r.quorumDevice(c.args[i+1], r.settings(c.args[i:], c.line), c.line)
+			r.take(c.args[i : i+2]...)
+			r.quorumDevice(c.args[i+1], r.keep(r.settings(c.args[i:], c.line)...), c.line)
 		}
 	}},
 	{"quorum update", 1, func(r *pcsCommands, c *call) {
-		for _, s := range c.set {
+		for _, s := range r.keep(c.set...) {
 			r.quorumOption(s)
 		}
 	}},
-}
-
-// pcsChanges are words of commands after which what was made before looks different.
-var pcsChanges = []string{"update", "delete", "remove", "disable", "unclone", "ungroup", "move", "ban", "op", "unset"}
-
-// commandAt is where the arguments of pcs begin, -1 if it is not called.
-func commandAt(words []string) int {
-	for i, w := range words {
-		if path.Base(w) == "pcs" && i+1 < len(words) {
-			return i + 1
-		}
-		if w != "sudo" && !strings.HasSuffix(w, "#") && !strings.HasSuffix(w, "$") && !strings.HasPrefix(w, "[") { // a prompt
-			break
-		}
-	}
-	return -1
-}
-
-// isCommand reports whether a line makes something; "pcs config" may stand above what it has printed.
-func isCommand(words []string) bool {
-	i := commandAt(words)
-	if i < 0 {
-		return false
-	}
-	words = slices.DeleteFunc(slices.Clone(words[i:]), func(w string) bool { return strings.HasPrefix(w, "-") })
-	return slices.ContainsFunc(pcsVerbs, func(v pcsVerb) bool { return v.is(words) })
-}
-
-// pcsTakes are options of pcs with a value of their own.
-var pcsTakes = []string{"-f", "--group", "--before", "--after", "--name", "--corosync_conf"}
-
-func (r *pcsCommands) read(lines []filetext.Line) {
-	for _, s := range statements(lines, ";&|", true) {
-		i := commandAt(s.words)
-		if i < 0 {
-			continue // another command of the script
-		}
-		c := &call{line: s.line, options: map[string]string{}}
-		for args := s.words[i:]; len(args) > 0; args = args[1:] {
-			name, value, given := strings.Cut(args[0], "=")
-			switch {
-			case !strings.HasPrefix(name, "-") || name == "-":
-				c.args = append(c.args, args[0])
-				continue
-			case slices.Contains(pcsTakes, name) && !given && len(args) > 1:
-				args = args[1:]
-				value = args[0]
-			}
-			c.options[name] = value
-		}
-		r.do(c)
-	}
-}
-
-func (r *pcsCommands) do(c *call) {
-	for _, v := range pcsVerbs {
-		if !v.is(c.args) {
-			continue
-		}
-		if c.args = c.args[len(strings.Fields(v.words)):]; len(c.args) < v.needs {
-			r.leave(c.line, "pcs "+v.words, "it needs more arguments")
-			return
-		}
-		c.set = r.settings(c.args, c.line)
-		v.read(r, c)
-		return
-	}
-	if len(c.args) > 1 && slices.Contains(pcsChanges, c.args[1]) {
-		r.leave(c.line, "pcs "+c.args[0]+" "+c.args[1], `commands that change what is there are not played through; give the output of "pcs config"`)
-	}
 }
 
 // create reads ID TYPE [NAME=VALUE...] [op ACTION ...] [meta ...] [clone|promotable|master ...].
@@ -151,9 +84,10 @@ func (r *pcsCommands) create(c *call, class string) {
 	if x.agentName(c.args[1]); class != "" {
 		x.Class, x.Provider, x.Type = class, "", c.args[1]
 	}
+	r.take(c.args[:2]...)
 	section, group := "", c.options["--group"]
-	var clone []string
-	for i := 2; i < len(c.args) && clone == nil; i++ {
+	var clone []string // its kind, its name if it has one, and its settings
+	for i := 2; i < len(c.args); i++ {
 		w := c.args[i]
 		set, ok := r.setting(w, c.line)
 		switch {
@@ -161,25 +95,35 @@ func (r *pcsCommands) create(c *call, class string) {
 			x.Params = append(x.Params, set)
 		case ok && section == "meta":
 			x.Meta = append(x.Meta, set)
-		case ok && len(x.Operations) > 0:
+		case ok && section == "op" && len(x.Operations) > 0:
 			last := &x.Operations[len(x.Operations)-1]
 			last.Options = append(last.Options, set)
-		case ok:
-		case w == "clone" || w == "promotable" || w == "master":
-			clone = c.args[i:]
+		case clone == nil && slices.Contains([]string{"clone", "promotable", "master"}, strings.TrimPrefix(w, "--")):
+			section, clone = "clone", []string{strings.TrimPrefix(w, "--")}
+		case section == "clone" && w != "op":
+			clone = append(clone, w)
+			continue
 		case w == "group" && i+1 < len(c.args):
 			i++
 			group = c.args[i]
 		case w == "bundle":
-			r.leave(c.line, x.What, unknownThings["bundle"])
+			r.refuse(c.line, x.What, unknownThings["bundle"])
 			return
 		case w == "op" || w == "meta":
 			section = w
-		case section == "op":
+		case section == "op" && !ok:
 			x.Operations = append(x.Operations, Operation{Name: w, What: "op " + w, At: x.At})
+		default:
+			continue
 		}
+		r.take(w)
+	}
+	if class == "" && !slices.ContainsFunc(x.Operations, func(op Operation) bool { return op.Name == "monitor" }) {
+		// pcs gives every resource a monitor. The agent's metadata may name another interval, but is not at hand.
+		x.Operations = append(x.Operations, Operation{Name: "monitor", What: "the monitor that pcs adds", At: x.At})
 	}
 	if _, off := c.options["--disabled"]; off {
+		r.take("--disabled")
 		x.Meta = append(x.Meta, Setting{Name: "target-role", Value: "Stopped", At: x.At})
 	}
 	r.resource(x)
@@ -193,6 +137,8 @@ func (r *pcsCommands) create(c *call, class string) {
 
 // toGroup adds resources to a group, which may be new.
 func (r *pcsCommands) toGroup(id string, members []string, c *call) {
+	r.take("--group", id)
+	r.take(members...)
 	i := slices.IndexFunc(r.c.Groups, func(g *Group) bool { return g.ID == id })
 	if i < 0 {
 		r.c.Groups = append(r.c.Groups, &Group{ID: id, Members: members, What: "group " + id, At: r.at(c.line)})
@@ -202,24 +148,27 @@ func (r *pcsCommands) toGroup(id string, members []string, c *call) {
 	at := len(g.Members)
 	if n := slices.Index(g.Members, c.options["--before"]); n >= 0 {
 		at = n
+		r.take("--before")
 	} else if n := slices.Index(g.Members, c.options["--after"]); n >= 0 {
 		at = n + 1
+		r.take("--after")
 	}
 	g.Members = slices.Insert(g.Members, at, members...)
 }
 
 // clone adds one. words are its name, if it has one, and its settings.
 func (r *pcsCommands) clone(kind, of string, words []string, line int) {
-	c := &Clone{ID: of + "-clone", Of: of, At: r.at(line), Meta: r.settings(words, line)}
+	c := &Clone{ID: of + "-clone", Of: of, At: r.at(line), Meta: r.keep(r.settings(words, line)...)}
 	if kind == "master" {
 		c.ID = of + "-master"
 	}
 	if len(words) > 0 && !strings.Contains(words[0], "=") && words[0] != "meta" {
 		c.ID = words[0]
 	}
+	r.take(of, c.ID, "meta")
 	c.What, c.Promoted = "clone "+c.ID, kind != "clone" || c.Meta.Is("promotable")
 	if slices.ContainsFunc(r.c.Clones, func(o *Clone) bool { return o.Of == of }) { // else two groups would want one disk
-		r.leave(line, c.What, of+" has a clone already")
+		r.refuse(line, c.What, of+" has a clone already")
 		return
 	}
 	r.c.Clones = append(r.c.Clones, c)
@@ -233,38 +182,59 @@ func (r *pcsCommands) master(c *call) {
 	r.clone("master", c.args[0], c.args[1:], c.line)
 }
 
+// update sets the settings of a command. As in pcs, a new value replaces the old one and an empty value removes it.
+func (r *pcsCommands) update(settings *Settings, c *call) {
+	r.take("update")
+	for _, s := range r.keep(c.set...) {
+		if *settings = slices.DeleteFunc(*settings, func(old Setting) bool { return old.Name == s.Name }); s.Value != "" {
+			*settings = append(*settings, s)
+		}
+	}
+}
+
 func (r *pcsCommands) meta(c *call) {
-	for _, x := range r.c.Resources {
-		if x.ID == c.args[0] {
-			x.Meta = append(x.Meta, c.set...)
-			return
+	id := c.args[0]
+	r.take(id)
+	if x := r.c.resource(id); x != nil {
+		r.update(&x.Meta, c)
+	} else if i := slices.IndexFunc(r.c.Groups, func(g *Group) bool { return g.ID == id }); i >= 0 {
+		r.update(&r.c.Groups[i].Meta, c)
+	} else if i := slices.IndexFunc(r.c.Clones, func(x *Clone) bool { return x.ID == id }); i >= 0 {
+		r.update(&r.c.Clones[i].Meta, c)
+	} else {
+		r.refuse(c.line, "resource meta "+id, "there is no such resource above it")
+	}
+}
+
+// setMeta returns the reader of a command that sets one meta attribute of each resource that it names.
+func setMeta(name, value string) func(*pcsCommands, *call) {
+	return func(r *pcsCommands, c *call) {
+		for _, id := range c.args {
+			r.meta(&call{line: c.line, args: []string{id}, set: Settings{{Name: name, Value: value, At: r.at(c.line)}}})
 		}
 	}
-	for _, g := range r.c.Groups {
-		if g.ID == c.args[0] {
-			g.Meta = append(g.Meta, c.set...)
-			return
-		}
-	}
-	r.leave(c.line, "resource meta "+c.args[0], "there is no such resource above it")
 }
 
 // level reads INDEX NODE DEVICE...
 func (r *pcsCommands) level(c *call) {
 	if words := c.plain(); len(words) > 2 {
 		if index, err := strconv.Atoi(words[0]); err == nil {
+			r.take(words...)
 			r.c.Levels = append(r.c.Levels, Level{index, strings.Split(strings.Join(words[2:], ","), ","), r.at(c.line)})
 		}
 	}
 }
 
 func (r *pcsCommands) recipient(c *call) {
-	for i, a := range r.c.Alerts {
-		if a.What == named("alert", c.args[0]) && len(a.Args) == 0 {
-			r.c.Alerts[i].Args = []string{c.set.Get("value")}
-			return
-		}
+	i := slices.IndexFunc(r.c.Alerts, func(a Alert) bool { return a.What == named("alert", c.args[0]) })
+	if i < 0 {
+		return
 	}
+	r.take(c.args[0])
+	if len(r.c.Alerts[i].Args) > 0 { // Each recipient has an alert line of its own.
+		r.c.Alerts, i = append(r.c.Alerts, r.c.Alerts[i]), len(r.c.Alerts)
+	}
+	r.c.Alerts[i].Args = []string{r.keep(find("value", c.set))[0].Value}
 }
 
 // setup reads CLUSTER NODE [addr=ADDRESS]... with groups of options behind; in pcs 0.9 the name is an option.
@@ -272,21 +242,51 @@ func (r *pcsCommands) setup(c *call) {
 	words, name := c.args, c.options["--name"]
 	if name == "" {
 		name, words = words[0], words[1:]
+		if !slices.ContainsFunc(words, func(w string) bool { return w == "udp" || w == "udpu" || strings.HasPrefix(w, "cipher=") }) {
+			r.leave(c.line, "the encryption that pcs cluster setup turns on", notEncrypted)
+		}
 	}
+	r.take("--name", name)
 	r.c.Properties = append(r.c.Properties, Setting{Name: "cluster-name", Value: name, At: r.at(c.line)})
 	links := 0 // of this node
-	for _, w := range words {
-		if slices.Contains([]string{"transport", "totem", "quorum", "link", "compression", "crypto"}, w) {
-			break
+	for i, w := range words {
+		if slices.Contains(setupSections, w) {
+			r.setupOptions(words[i:], c.line)
+			return
 		}
-		addr, ok := strings.CutPrefix(w, "addr=")
-		if !ok {
-			r.node(strings.SplitN(w, ",", 2)[0], c.line)
-			links = 0
+		r.take(w)
+		if addr, ok := strings.CutPrefix(w, "addr="); ok {
+			r.address(links, addr, c.line)
+			links++
 			continue
 		}
-		r.address(links, addr, c.line)
-		links++
+		node, second, twoLinks := strings.Cut(w, ",")
+		if r.node(node, c.line); twoLinks {
+			r.address(0, node, c.line)
+			r.address(1, second, c.line)
+		}
+		links = 0
+	}
+}
+
+var setupSections = []string{"transport", "totem", "quorum", "link", "compression", "crypto"}
+
+// setupOptions reads the groups of options after the nodes of "pcs cluster setup".
+func (r *pcsCommands) setupOptions(words []string, line int) {
+	section := ""
+	for _, w := range words {
+		switch s, ok := r.setting(w, line); {
+		case slices.Contains(setupSections, w):
+			section = w
+		case section == "transport" && slices.Contains([]string{"knet", "udp", "udpu"}, w), w == "cipher=none":
+		case ok && section == "totem":
+			(&corosync{intake: r.intake}).section("totem", Settings{s}, line)
+		case ok && section == "quorum":
+			r.quorumOption(s)
+		default:
+			continue
+		}
+		r.take(w)
 	}
 }
 

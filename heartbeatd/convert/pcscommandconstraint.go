@@ -23,7 +23,7 @@ func (r *pcsCommands) location(c *call) {
 		name, plain := target(resource)
 		n, ok := score(cmp.Or(value, "INFINITY"))
 		if !plain || !ok {
-			r.leave(c.line, l.What, "a home is written for each line of haresources")
+			r.refuse(c.line, l.What, "a home is written for each line of haresources")
 			return
 		}
 		l.Resource, l.Node, l.Score = name, strings.ToLower(node), sign*n
@@ -35,9 +35,11 @@ func (r *pcsCommands) location(c *call) {
 	switch {
 	case words[0] == "add" && len(words) >= 4:
 		l.ID, l.What = words[1], named("location", words[1])
+		r.take(words[:min(5, len(words))]...)
 		add(words[2], words[3], strings.TrimPrefix(strings.Join(words[4:min(5, len(words))], ""), "score="), 1)
 	case len(words) > 2 && (words[1] == "prefers" || words[1] == "avoids"):
 		sign := map[string]int{"prefers": 1, "avoids": -1}[words[1]]
+		r.take(words...)
 		for _, w := range words[2:] {
 			node, value, _ := strings.Cut(w, "=")
 			add(words[0], node, value, sign)
@@ -45,23 +47,32 @@ func (r *pcsCommands) location(c *call) {
 	case len(words) > 2 && words[1] == "rule":
 		l.Resource, _ = target(words[0])
 		l.Score = infinity
+		if r.forStandby(l, c.set) {
+			return
+		}
 		if n, ok := score(c.set.Get("score")); ok {
 			l.Score = n
+			r.keep(find("score", c.set))
 		}
+		r.take(c.plain()...)
 		// The expression may be one word in quotes.
-		r.ruled(l, strings.Fields(strings.Join(c.plain()[2:], " ")))
+		r.ruled(l, strings.Fields(strings.Join((&call{args: words[2:]}).plain(), " ")))
 	default:
-		r.leave(c.line, l.What, "a home is written for each line of haresources")
+		r.refuse(c.line, l.What, "a home is written for each line of haresources")
 	}
 }
 
 // colocation reads "[ROLE] A with [ROLE] B [SCORE] [NAME=VALUE...]".
 func (r *pcsCommands) colocation(c *call) {
 	words := c.plain()
+	r.take(words...)
+	if len(words) > 1 && len(words) <= 3 && !slices.Contains(words, "with") { // pcs 0.9 also takes A B [SCORE]
+		words = slices.Insert(words, 1, "with")
+	}
 	i := slices.Index(words, "with")
 	t := Together{ID: c.set.Get("id"), Score: infinity, At: r.at(c.line)}
 	if i <= 0 || i == len(words)-1 {
-		r.leave(c.line, "constraint colocation", "it needs two resources: A with B")
+		r.refuse(c.line, "constraint colocation", "it needs two resources: A with B")
 		return
 	}
 	with := words[i+1:]
@@ -70,6 +81,7 @@ func (r *pcsCommands) colocation(c *call) {
 	}
 	if n, ok := score(c.set.Get("score")); ok {
 		t.Score = n
+		r.keep(find("score", c.set))
 	}
 	a, b := refOf(words[:i]), refOf(with)
 	if t.What = named("colocation", t.ID); t.ID == "" {
@@ -91,6 +103,10 @@ func (r *pcsCommands) order(c *call) {
 	o := Order{ID: c.set.Get("id"), What: named("order", c.set.Get("id")), At: r.at(c.line)}
 	var sets [][]Ref
 	rest := c.plain()
+	r.take(rest...)
+	if n, ok := score(c.set.Get("score")); ok && n >= 0 {
+		r.keep(find("score", c.set))
+	}
 	for len(rest) > 0 {
 		n := slices.Index(rest, "then")
 		if n < 0 {

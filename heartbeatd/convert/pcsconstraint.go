@@ -10,8 +10,10 @@ import (
 func (r *pcs) constraints(kind string, e *entry) {
 	for _, b := range e.below {
 		name, _ := b.head()
+		b.used = true
 		switch {
 		case strings.HasPrefix(kind, "Ticket"):
+			b.useAll()
 			r.leave(b.line, "ticket", unknownThings["ticket"])
 		case name == "Resource Sets":
 			for _, s := range b.below {
@@ -22,6 +24,7 @@ func (r *pcs) constraints(kind string, e *entry) {
 		case name == "Resource" && strings.HasPrefix(kind, "Location"):
 			r.oldLocations(b)
 		case strings.HasPrefix(name, "Resource pattern"):
+			b.useAll()
 			r.leave(b.line, "location", "a home is written for each line of haresources")
 		default:
 			r.sentence(kind, b)
@@ -48,9 +51,14 @@ func marks(text string) (rest string, out map[string]string) {
 func (r *pcs) sentence(kind string, e *entry) {
 	text, mark := marks(e.text)
 	words := slices.DeleteFunc(strings.Fields(text), func(w string) bool { return w == "resource" })
-	options := r.pairs(&entry{below: e.below})
 	id, at := mark["id"], r.at(e.line)
+	var options Settings
+	if !strings.HasPrefix(kind, "Location") || strings.Contains(text, " node ") {
+		options = r.pairs(&entry{line: e.line, below: e.below})
+	}
+	r.constraintOptions(named("constraint", id), e.line, options, mark)
 	bad := func() {
+		e.useAll()
 		r.leave(e.line, strings.TrimSpace(strings.ToLower(strings.Fields(kind)[0])+" "+id), "it cannot be read")
 	}
 	switch {
@@ -85,15 +93,22 @@ func (r *pcs) sentence(kind string, e *entry) {
 		l := Location{ID: id, What: named("location", id), At: at}
 		if i < 0 {
 			l.Resource = refOf(words).ID
+			if len(words) != 1 || len(e.below) == 0 {
+				bad()
+				return
+			}
 			r.rules(l, e)
 			return
 		}
 		n, ok := score(words[len(words)-1])
-		if i == 0 || len(words) < i+3 || !ok {
+		if i == 0 || len(words) != i+len(strings.Fields("prefers node NAME with score N")) || !ok {
 			bad()
 			return
 		}
 		l.Resource, l.Node, l.Score = refOf(words[:i]).ID, strings.ToLower(refOf(words[i+2:i+3]).ID), n
+		if role := refOf(words[:i]).Role; role != "" {
+			r.leftOver(e.line, l.What, []string{"role=" + role})
+		}
 		if words[i] == "avoids" {
 			l.Score = -n
 		}
@@ -106,19 +121,25 @@ func (r *pcs) rules(l Location, e *entry) {
 	for _, b := range e.below {
 		name, rest := b.head()
 		if name != "Rule" && !strings.HasPrefix(name, "Rule (") {
+			b.used = name == "Rules" || name == "Constraint"
 			r.rules(l, b)
 			continue
 		}
+		b.useAll()
 		one := l
 		one.Score, one.At = infinity, r.at(b.line)
 		options, _ := marks(rest)
+		if r.forStandby(one, r.settings(strings.Fields(options), b.line)) {
+			continue
+		}
+		r.leftOver(b.line, l.What, slices.DeleteFunc(strings.Fields(options), func(w string) bool { return strings.HasPrefix(w, "score=") }))
 		if n, ok := score(r.settings(strings.Fields(options), b.line).Get("score")); ok {
 			one.Score = n
 		}
 		var words []string
 		for _, x := range b.below {
 			_, text := x.head()
-			text, _ = marks(text)
+			text, _ = marks(cmp.Or(text, x.text) + " " + x.deeper())
 			words = append(words, strings.Fields(text)...)
 		}
 		r.ruled(one, words)
@@ -133,12 +154,15 @@ func (r *pcs) oldLocations(e *entry) {
 		_, rest := e.head()
 		node, mark := marks(rest)
 		if n, ok := score(mark["score"]); ok && node != "" {
+			e.used = true
+			r.constraintOptions(named("location", mark["id"]), e.line, nil, mark)
 			l.ID, l.Node, l.Score, l.What, l.At = mark["id"], strings.ToLower(node), n, named("location", mark["id"]), r.at(e.line)
 			r.c.Locations = append(r.c.Locations, l)
 		}
 	}
 	for _, b := range e.below {
 		if name, _ := b.head(); strings.HasPrefix(name, "Enabled on") || strings.HasPrefix(name, "Disabled on") {
+			b.used = strings.HasSuffix(b.text, ":")
 			add(b)
 			for _, n := range b.below {
 				add(n)
@@ -157,13 +181,18 @@ func (r *pcs) sets(kind string, e *entry) {
 	var ordered []bool
 	value := "INFINITY"
 	for _, b := range e.below {
-		options := r.pairs(&entry{below: b.below})
 		if name, _ := b.head(); !strings.HasPrefix(name, "Resource Set") {
-			if s, ok := r.settings(strings.Fields(b.text), b.line).Find("score"); ok {
-				value = s.Value
-			}
+			options := r.pairs(&entry{line: b.line, below: []*entry{b}})
+			r.constraintOptions(named("constraint", id), b.line, options, nil)
+			value = cmp.Or(options.Get("score"), value)
 			continue
 		}
+		b.used = true
+		for _, x := range b.below {
+			x.used = strings.HasPrefix(x.text, "Resources: ")
+		}
+		options := r.pairs(&entry{line: b.line, below: b.below})
+		r.constraintOptions(named("constraint", id), b.line, options, nil, "role", "action", "sequential")
 		var set []Ref
 		for _, x := range b.below {
 			if name, list := x.head(); name == "Resources" {
@@ -182,14 +211,19 @@ func (r *pcs) sets(kind string, e *entry) {
 // oldSets reads "set a b sequential=true (id:x) set c (id:y) setoptions score=INFINITY (id:z)".
 func (r *pcs) oldSets(kind string, e *entry) {
 	text, mark := marks(e.text)
-	sets, ordered, options := r.setWords(strings.Fields(text), e.line)
-	r.overSets(kind, mark["id"], cmp.Or(options.Get("score"), "INFINITY"), sets, ordered, e.line)
+	e.used = true
+	r.account(e.line, named("constraint", mark["id"]), strings.Fields(text), func() {
+		sets, ordered, options := r.setWords(strings.Fields(text), e.line)
+		r.overSets(kind, mark["id"], cmp.Or(options.Get("score"), "INFINITY"), sets, ordered, e.line)
+	})
 }
 
 // setWords reads "set a b sequential=false set c setoptions score=100".
 func (in *intake) setWords(words []string, line int) (sets [][]Ref, ordered []bool, options Settings) {
 	if i := slices.Index(words, "setoptions"); i >= 0 {
 		words, options = words[:i], in.settings(words[i:], line)
+		in.take("setoptions")
+		in.keep(find("score", options))
 	}
 	for _, w := range words {
 		s, isSetting := in.setting(w, line)
@@ -198,6 +232,7 @@ func (in *intake) setWords(words []string, line int) (sets [][]Ref, ordered []bo
 		case w == "set":
 			sets, ordered = append(sets, nil), append(ordered, true)
 		case last < 0:
+			continue
 		case !isSetting:
 			sets[last] = append(sets[last], Ref{ID: w})
 		case s.Name == "sequential":
@@ -206,7 +241,10 @@ func (in *intake) setWords(words []string, line int) (sets [][]Ref, ordered []bo
 			for i := range sets[last] {
 				sets[last][i].Role = s.Value
 			}
+		default:
+			continue
 		}
+		in.take(w)
 	}
 	for i := len(sets) - 1; i >= 0; i-- {
 		if len(sets[i]) == 0 {
@@ -224,6 +262,6 @@ func (in *intake) overSets(kind, id, value string, sets [][]Ref, ordered []bool,
 	case strings.HasPrefix(strings.ToLower(kind), "colocation") && ok:
 		in.together(Together{ID: id, Score: n, What: named("colocation", id), At: in.at(line)}, sets, false)
 	default:
-		in.leave(line, strings.ToLower(strings.Fields(kind)[0])+" "+id, "a home is written for each line of haresources")
+		in.refuse(line, strings.ToLower(strings.Fields(kind)[0])+" "+id, "a home is written for each line of haresources")
 	}
 }

@@ -31,7 +31,7 @@ func (w *writer) properties() {
 		case name == "maintenance-mode":
 			w.leave(s.At, s.Name, "that is no part of a file; type hb_maint on, on each node")
 		default:
-			w.leave(s.At, "property "+plain(s.Name), "nothing is set like that; the rules are those of heartbeat")
+			w.leave(s.At, "cluster property "+plain(s.Name), "it has no equivalent, so the result ignores it")
 		}
 	}
 	w.quorum()

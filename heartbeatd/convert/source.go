@@ -82,7 +82,7 @@ func Read(sources []Source, opt Options) (*Cluster, []string, error) {
 		if kind == "" {
 			kind = recognise(f.Lines)
 		}
-		in := intake{c, i}
+		in := intake{c: c, source: i}
 		switch kind {
 		case "crm":
 			(&crm{intake: in}).read(f.Lines)

@@ -33,12 +33,14 @@ func (w *writer) watch(r *row, resources []*Resource) {
 		var order []string
 		for i := range x.Operations {
 			op := &x.Operations[i]
-			every, _ := span(op.Options.Get("interval"))
+			every, given := span(op.Options.Get("interval"))
 			role := strings.ToLower(op.Options.Get("role"))
 			switch {
-			case op.Name != "monitor" || every == 0 && op.Check.Kind == monitor.Status:
+			case op.Name != "monitor" || given && every == 0 && op.Check.Kind == monitor.Status:
 				continue
-			case x.isMirror() && role != "master" && role != "promoted":
+			case valueTable{"enabled": no}.has("enabled", op.Options.Get("enabled")):
+				continue
+			case x.isMirror() && (role == "slave" || role == "unpromoted"):
 				continue // the other side of a mirror is watched by the mirror itself
 			case op.Options.Get("OCF_CHECK_LEVEL") != "" && op.Options.Get("OCF_CHECK_LEVEL") != "0":
 				w.leave(op.At, x.What+" "+op.What+" OCF_CHECK_LEVEL", "a script has one status; write a program behind monitor that looks closer")

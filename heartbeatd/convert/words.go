@@ -14,9 +14,18 @@ type statement struct {
 	words []string
 }
 
-// statements joins lines that end in a backslash and cuts them as a shell does. end are characters that end a statement
-// as the end of its line does. With remarks a # begins one in front of any word, else only at the beginning of a line.
-func statements(lines []filetext.Line, end string, remarks bool) (out []statement) {
+// statements cuts the lines of crm into words.
+func statements(lines []filetext.Line) (out []statement) {
+	for _, l := range joinedLines(lines) {
+		if words := cutWords(l.Text); len(words) > 0 {
+			out = append(out, statement{l.Num, words})
+		}
+	}
+	return out
+}
+
+// joinedLines joins lines that end in a backslash, and leaves out those that are comments.
+func joinedLines(lines []filetext.Line) (out []filetext.Line) {
 	var text strings.Builder
 	first := 0
 	for i, l := range lines {
@@ -32,17 +41,14 @@ func statements(lines []filetext.Line, end string, remarks bool) (out []statemen
 			text.WriteByte(' ')
 			continue
 		}
-		for _, words := range cutWords(text.String(), end, remarks) {
-			out = append(out, statement{first, words})
-		}
+		out = append(out, filetext.Line{Num: first, Text: text.String()})
 		text.Reset()
 	}
 	return out
 }
 
 // cutWords cuts a line as a shell does, and expands nothing: quotes hold words together, a backslash holds one character.
-func cutWords(s, end string, remarks bool) (statements [][]string) {
-	var words []string
+func cutWords(s string) (words []string) {
 	var b strings.Builder
 	in := false // a word, which may be empty
 	word := func() {
@@ -70,22 +76,13 @@ func cutWords(s, end string, remarks bool) (statements [][]string) {
 			in = true
 		case strings.IndexByte(blanks, c) >= 0:
 			word()
-		case remarks && c == '#' && !in:
-			i = len(s)
-		case strings.IndexByte(end, c) >= 0:
-			word()
-			if len(words) > 0 {
-				statements, words = append(statements, words), nil
-			}
 		default:
 			b.WriteByte(c)
 			in = true
 		}
 	}
-	if word(); len(words) > 0 {
-		statements = append(statements, words)
-	}
-	return statements
+	word()
+	return words
 }
 
 // closing is where a text in double quotes ends, -1 if it does not.

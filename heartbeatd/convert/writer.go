@@ -77,6 +77,7 @@ func (c *Cluster) Files(m Machine) (files []File, left int) {
 	w.haresources()
 	w.name()
 	w.alerts()
+	w.audit()
 	w.settle()
 	w.tidy()
 	return w.print(), len(w.left)
@@ -86,12 +87,15 @@ func (c *Cluster) Files(m Machine) (files []File, left int) {
 func (w *writer) haresources() {
 	for _, r := range w.rows {
 		words, monitored := []string{r.home}, []*Resource{nil}
-		var notes, off []string
+		var notes, off, unmanaged []string
 		for _, u := range r.units {
 			notes = append(notes, u.what)
 			for _, x := range u.members {
-				if strings.EqualFold(cmp.Or(x.Meta.Get("target-role"), u.meta.Get("target-role")), "stopped") {
+				if strings.EqualFold(find("target-role", x.Meta, u.meta, w.c.Defaults).Value, "stopped") {
 					off = append(off, x.What)
+				}
+				if w.unmanaged(x, u) {
+					unmanaged = append(unmanaged, x.What)
 				}
 				if word, ok := w.word(x); ok {
 					words, monitored = append(words, word), append(monitored, x)
@@ -103,6 +107,9 @@ func (w *writer) haresources() {
 		switch {
 		case len(words) == 1:
 			continue // each of them was left
+		case len(unmanaged) > 0:
+			w.leave(first.at, strings.Join(unmanaged, ", "), "it is unmanaged there, and heartbeatd would start and stop it, so its group is left out; to manage it, write: "+l.text)
+			continue
 		case len(off) > 0:
 			w.leave(first.at, strings.Join(slices.Compact(append([]string{first.what}, off...)), ", "), "it is stopped there, and heartbeat would start it; when it shall run, write: "+l.text)
 			continue
@@ -211,7 +218,7 @@ func (w *writer) print() []File {
 		case l.At.Line > 0:
 			place = fmt.Sprintf("line %d: ", l.At.Line)
 		}
-		out[2].Text += "# left: " + remark(place+l.What+": "+l.Why) + "\n"
+		out[2].Text += "# NOT CONVERTED: " + remark(place+l.What+": "+l.Why) + "\n"
 	}
 	for i, f := range out {
 		out[i].Private = f.Private || config.HasSecrets(f.Name, f.Text)

@@ -29,10 +29,10 @@ var convertUsageText = `usage: hb_convert [-d DIR] [-t ` + strings.Join(convert.
 Makes ha.cf, haresources and haext.cf from the configuration of another cluster program, and prints them.
 FILE is the output of "crm configure show" or "pcs config", a script with lines "pcs resource create",
 keepalived.conf or corosync.conf; - is standard input. Several files become one cluster.
-What has no counterpart is a remark at the end, with its line and the reason.
+Whatever is not converted is listed at the end, with its line and the consequence.
 
 ` + convertOptions.Help(20) + `
-Exit code: 0 all was converted; 1 something was left; 2 wrong usage, or a file that cannot be read or written.
+Exit code: 0 everything was converted; 1 something was not converted; 2 wrong usage, or a file that cannot be read or written.
 `
 
 // Exit codes of hb_convert.
@@ -84,7 +84,7 @@ func HbConvert(args []string, m convert.Machine, stdin io.Reader, stdout, stderr
 	}
 	if left > 0 {
 		if dir != "" {
-			_, _ = fmt.Fprintf(stdout, "left: %d; the end of %s says what, and why\n", left, config.ExtName)
+			_, _ = fmt.Fprintf(stdout, "not converted: %d; the end of %s lists each item and its consequence\n", left, config.ExtName)
 		}
 		return convertSome
 	}

@@ -39,7 +39,7 @@ func TestConvert(t *testing.T) {
 		{"-d DIR/out DIR/a.crm", "", 0, "DIR/out/haresources  ha.cf  haext.cf: written\nnext: hb_keygen -o DIR/out/authkeys; hb_check -C DIR/out\n"},
 		{"-d DIR/out DIR/a.crm", "", 2, "hb_convert: DIR/out/haresources exists; nothing was written: name an empty directory\n"},
 		{"DIR/keep.conf --node=x --node=y", "", 1, "x IPaddr2::10.0.0.9/32/eth0 "},
-		{"DIR/keep.conf", "", 1, "# left: line 2: include none.conf: there is no DIR/none.conf\n"},
+		{"DIR/keep.conf", "", 1, "# NOT CONVERTED: line 2: include none.conf: there is no DIR/none.conf\n"},
 		{"DIR/odd.crm", "", 0, "hb_convert: DIR/odd.crm:1:1: starts with a byte-order mark, which was ignored\n"},
 		{"DIR/odd.crm", "", 0, "serv-a IPaddr2::10.0.0.3/24 "},
 		{"", "", 2, "hb_convert: which file? write - for standard input, as in: crm configure show | hb_convert -\n"},
