@@ -214,6 +214,7 @@ func ParseExt(name string, data []byte) (*Ext, Findings) {
 			fail(word, fmt.Sprintf("%s is given in line %d already", d.Name, prev.Line), "remove one of them")
 		case extLines[d.Name] != nil:
 			first[d.Name] = at(word)
+			fs = append(fs, cutCommand(d.Name, l.text, at)...)
 			args, found := extLines[d.Name](e, word, rest, at)
 			if fs = append(fs, found...); args != nil {
 				e.Statements = append(e.Statements, Statement{Name: d.Name, Args: args, Pos: at(word)})

@@ -7,12 +7,14 @@ import (
 	"example.org/classicha.git/heartbeatd/fence"
 )
 
-// CommentStart returns the offset at which the comment of a line of ha.cf starts, or len(line) if there is none. Only a
-// stonith_host line can have a # in a quoted value.
+// CommentStart returns the offset at which the comment of a line of ha.cf or haext.cf starts, or len(line) if there is
+// none. Only stonith_host, monitor and alert lines can have a # in a quoted value.
 func CommentStart(line string) int {
 	first := strings.TrimLeft(line, " \t")
 	if i := strings.IndexAny(first, " \t"); i > 0 && strings.EqualFold(first[:i], "stonith_host") {
 		return fence.CommentStart(line)
+	} else if i > 0 && hasCommand(first[:i]) {
+		return commandCommentStart(line)
 	}
 	if i := strings.IndexByte(line, '#'); i >= 0 {
 		return i

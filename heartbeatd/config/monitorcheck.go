@@ -173,7 +173,7 @@ func commandWords(s string, options []Directive) (args []string, at int, wrong, 
 			case '"', '\'':
 				end := strings.IndexByte(s[i+1:], c)
 				if end < 0 {
-					return nil, i, fmt.Sprintf("the quote %c is not closed", c), "close it; a # ends the line in quotes, too, and belongs into a script"
+					return nil, i, fmt.Sprintf("the quote %c is not closed", c), "close it"
 				}
 				b.WriteString(s[i+1 : i+1+end])
 				i += end + 2
@@ -212,7 +212,7 @@ func isForeignCodes(word string) bool {
 // commandWord writes an argument so that commandWords reads it back.
 func commandWord(arg string) string {
 	name, _, named := strings.Cut(arg, "=")
-	if arg != "" && !strings.ContainsAny(arg, " \t\"'$`") && !strings.HasSuffix(arg, ";") && !slices.Contains(shellSigns, arg) &&
+	if arg != "" && !strings.ContainsAny(arg, " \t\"'$`#") && !strings.HasSuffix(arg, ";") && !slices.Contains(shellSigns, arg) &&
 		(!named || find(MonitorOptions, strings.ToLower(name)) == nil) {
 		return arg
 	}

@@ -176,7 +176,7 @@ func TestMonitorMistakes(t *testing.T) {
 		{"monitor mysql // the disk", `1:15: monitor: // is no program; write # in front of a remark`},
 		{"monitor mysql (the disk)", `write # in front of a remark`},
 		{"monitor mysql /bin/x interval=10s", `1:22: monitor: interval=10s would be an argument of /bin/x, which takes the rest of the line; write it in front of the program; in quotes`},
-		{"monitor mysql /bin/x 'a # b'", `1:22: monitor: the quote ' is not closed; close it; a # ends the line in quotes, too`},
+		{"monitor mysql /bin/x 'a # b", `1:22: monitor: the quote ' is not closed; close it`},
 		{"monitor mysql /bin/x | grep ok", `1:22: monitor: | has no meaning here: no shell reads the line; write /bin/sh -c 'COMMAND'`},
 		{"monitor mysql /bin/x $HOME", `1:22: monitor: a $ has no meaning here`},
 	} {
