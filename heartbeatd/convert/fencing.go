@@ -102,7 +102,7 @@ func (w *writer) fenceTimes(devices []*Resource) {
 	if delay < time.Second || delay > limit { // a delay is part of the outage
 		delay = min(5*time.Second, limit)
 	}
-	add("stonith_delay", delay, "who serves resets the other one, not both each other")
+	add("stonith_delay", delay, "the standby waits before fencing, so the active node wins a fencing race")
 	add("stonith_check", every, "")
 	if i := slices.IndexFunc(w.c.Levels, func(l Level) bool { return len(l.Devices) > 1 }); i >= 0 {
 		w.ext = append(w.ext, line{text: "stonith_need all", note: "a level with several devices", what: "fencing levels", at: w.c.Levels[i].At})

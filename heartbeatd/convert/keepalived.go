@@ -47,6 +47,7 @@ type vrrpInstance struct {
 	own, peers         []string
 	tracks             []tracked
 	noPreempt, mailing bool
+	ignoresCarrier     bool
 	delay, advert      Setting
 	line               int
 }
@@ -183,7 +184,7 @@ func (m *vrrpMachine) top(b *block) {
 }
 
 // silent are the words of VRRP itself, and of how keepalived does what heartbeat does its own way.
-var silent = []string{"virtual_router_id", "version", "authentication", "auth_hmac", "accept", "no_accept", "native_ipv6", "dont_track_primary", "check_unicast_src",
+var silent = []string{"virtual_router_id", "version", "authentication", "auth_hmac", "accept", "no_accept", "native_ipv6", "check_unicast_src",
 	"unicast_ttl", "unicast_fault_no_peer", "mcast_src_ip", "mcast_dst_ip", "track_src_ip", "old_unicast_checksum", "v3_checksum_as_v2", "skip_check_adv_addr", "strict_mode",
 	"preempt", "promote_secondaries", "no_virtual_ipaddress", "debug", "lower_prio_no_advert", "higher_prio_send_advert", "owner_ignore_adverts", "kernel_rx_buf_size",
 	"linkbeat_use_polling", "vmac_xmit_base", "use_vmac_addr", "notify_priority_changes", "down_timer_adverts", "timer_expired_backup", "thread_timer_expired", "global_tracking",
@@ -212,6 +213,9 @@ func (m *vrrpMachine) instance(name string, b *block) {
 			}
 		case "nopreempt":
 			i.noPreempt = true
+			x.use(1)
+		case "dont_track_primary":
+			i.ignoresCarrier = true
 			x.use(1)
 		case "preempt_delay":
 			i.delay = set
@@ -264,7 +268,7 @@ func (m *vrrpMachine) other(what string, x *block) {
 	case strings.HasPrefix(w[0], "notify_"):
 		m.leave(x.num, what+" "+w[0], "what is started or stopped with the address is a resource: write its name behind the address in haresources")
 	case w[0] == "track_interface":
-		m.leave(x.num, what+" "+w[0], "whether the network works is asked by ping: write ping with the address of the router, and respawn ipfail, into ha.cf")
+		m.leave(x.num, what+" "+w[0], "only the interface of a monitored virtual IP causes a failover; for another one, write ping with the address of its router, and respawn ipfail, into ha.cf")
 	case w[0] == "track_file" || w[0] == "track_bfd":
 		m.leave(x.num, what+" "+w[0], notVRRP["track_file"])
 	case strings.HasPrefix(w[0], "lvs_sync_"):

@@ -180,6 +180,13 @@ func (k *keepalived) watch(m *vrrpMachine, i *vrrpInstance, g *Group) {
 			m.leave(t.line, "track_script "+t.name, "there is no such vrrp_script")
 		}
 	}
+	actsOnFailure := slices.ContainsFunc(x.Operations, func(o Operation) bool { return o.Options.Get("on-fail") == "" })
+	switch {
+	case !i.ignoresCarrier && !actsOnFailure: // Any monitor of a virtual IP also watches its carrier.
+		x.Operations = append(x.Operations, Operation{Name: "monitor", What: "keepalived fails over when the interface loses carrier", At: x.At})
+	case i.ignoresCarrier && actsOnFailure:
+		m.leave(i.line, "vrrp_instance "+i.name+" dont_track_primary", "a monitored virtual IP fails over when its interface loses carrier")
+	}
 }
 
 // score says how gladly a machine has the group. One file alone only tells whether its own machine comes first.

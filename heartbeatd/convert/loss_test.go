@@ -43,8 +43,10 @@ func TestMeaningIsKeptOrReported(t *testing.T) {
 		"corosync cipher":   {source: "totem {\nsecauth: on\nversion: 2\n}\nnodelist {\nnode {\nname: a\n}\nnode {\nname: b\n}\n}\n", lost: "line 2: totem secauth: heartbeats are signed but not encrypted"},
 		"reverse":           {source: vrrp("weight 0 reverse"), lacks: "/bin/probe", lost: "reverse"},
 		"user":              {source: vrrp("user nobody"), lost: "user nobody: the program now runs as root"},
-		"small weight":      {source: vrrp("weight -1"), has: "action=alert /bin/probe", lost: "weight -1"},
-		"large weight":      {source: vrrp("weight -20"), has: "restarts=0 /bin/probe"},
+		"small weight":      {source: vrrp("weight -1"), has: "action=alert codes=plain /bin/probe", lost: "weight -1"},
+		"large weight":      {source: vrrp("weight -20"), has: "restarts=0 codes=plain /bin/probe"},
+		"carrier":           {source: strings.Replace(vrrp(""), " c\n }", " }", 1), has: "\nmonitor IPaddr2 "},
+		"hash":              {source: strings.Replace(vrrp(""), "probe", "probe -pa#b", 1), has: "/bin/probe '-pa#b'"},
 	} {
 		got := "\n" + converted(t, []Source{{"in", []byte(c.source)}}, Options{})
 		var lost []string

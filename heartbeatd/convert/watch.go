@@ -116,6 +116,9 @@ func (w *writer) monitor(r *row, n int, x *Resource, op *Operation, question str
 	if t, ok := span(within.Value); ok && t >= time.Minute && limited {
 		add("within="+config.ShortTime(t.Round(time.Second)), within.String())
 	}
+	if op.Check.Kind == monitor.Program { // For keepalived, every exit code but 0 is a failure, even that of a Nagios plugin.
+		options = append(options, "codes=plain")
+	}
 	if question != "" {
 		options = append(options, question)
 	} else if url := x.Params.Get("statusurl"); url != "" && x.Type == "apache" && !strings.ContainsAny(url, " #") {
