@@ -30,9 +30,8 @@ const (
 type rule uint8
 
 const (
-	asProblem rule = iota
 	// ownEvent is for problems of mirrors, whose kind is the event.
-	ownEvent
+	ownEvent rule = iota + 1
 	// byCore is for what the cluster core already sends as node_dead, failed, drift and so on.
 	byCore
 	// byEveryNode is for warnings about a host that may be unable to send mail. Critical problems are treated the same.
@@ -54,7 +53,12 @@ var rules = map[string]rule{
 	cluster.KindGroupFailed: byCore,
 	cluster.KindStopFailed:  byCore,
 
-	"state_unwritable": byEveryNode,
+	"service_failed":      byCore,
+	"witness_unreachable": byCore,
+
+	"state_unwritable":        byEveryNode,
+	"quorum_state_unwritable": byEveryNode,
+	"standby_no_carrier":      byEveryNode,
 }
 
 // Alerter turns successive verdicts into alerts. The zero value is ready for use.

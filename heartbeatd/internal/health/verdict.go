@@ -96,7 +96,13 @@ func (j *judge) add(m mention, severity, kind, subject, node, text string) {
 }
 
 func (j *judge) troubles() {
+	seen := map[cluster.Trouble]bool{}
 	for _, t := range j.v.Troubles {
+		same := cluster.Trouble{Kind: t.Kind, Subject: t.Subject, Text: t.Text, Critical: t.Critical}
+		if seen[same] { // Several nodes report it.
+			continue
+		}
+		seen[same] = true
 		severity := Warning
 		if t.Critical {
 			severity = Critical
@@ -114,7 +120,12 @@ func (j *judge) warnings() {
 	ofText, ofIdentity := map[string]int{}, map[identity]int{}
 	for i, f := range j.found {
 		if f.Severity != Busy {
-			ofText[f.Text], ofText[f.Node+": "+f.Text], ofIdentity[identity{f.Kind, f.Subject}] = i, i, i
+			ofText[f.Text], ofIdentity[identity{f.Kind, f.Subject}] = i, i
+		}
+	}
+	for _, t := range j.v.Troubles {
+		if i, ok := ofText[t.Text]; ok {
+			ofText[t.Node+": "+t.Text] = i
 		}
 	}
 	causes := map[string]cluster.Trouble{}

@@ -66,6 +66,10 @@ func TestVerdict(t *testing.T) {
 			v.Nodes[1].Status = "dead"
 			v.Warn(cluster.KindNodeDead, "b", "b does not answer")
 		}, 0, Warning, "node_dead", "1 of 2 nodes active (b is dead)"},
+		{"a trouble of both nodes counts once", func(v *cluster.View) {
+			v.Troubles = []cluster.Trouble{{Node: "a", Kind: "duplicate_node", Text: "clone"}, {Node: "b", Kind: "duplicate_node", Text: "clone"}}
+			v.Warnings = []string{"clone", "b: clone"}
+		}, 0, Warning, "duplicate_node", "clone; 2 of 2"},
 		{"a peer's trouble counts once", func(v *cluster.View) {
 			v.Troubles = []cluster.Trouble{{Node: "b", Kind: "state_unwritable", Text: "disk full"}}
 			v.Warnings = []string{"b: disk full"}
