@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"slices"
 
 	"example.org/classicha.git/heartbeatd/monitor"
@@ -74,6 +75,10 @@ func resultAt(letters string, g int) CheckResult {
 }
 
 func (n *Node) viewEvidence(v *View) {
+	for _, m := range n.cfg.Monitors {
+		g, period := &v.Groups[m.Group], (m.Interval + m.Timeout).Milliseconds()
+		g.CheckMS = min(cmp.Or(g.CheckMS, period), period)
+	}
 	own := n.checkLetters()
 	for i := range v.Groups {
 		g := &v.Groups[i]

@@ -103,6 +103,7 @@ type GroupView struct {
 	OutageMS  int64         `json:"outage_ms,omitempty"` // how long it was away the last time, 0 if that is not known; set by the daemon
 	AlsoOn    []string      `json:"also_on,omitempty"`   // nodes other than Owner that report it as running
 	Check     CheckResult   `json:"check,omitempty"`     // what its monitors say on Owner
+	CheckMS   int64         `json:"check_ms,omitempty"`  // the shortest interval plus timeout of its monitors
 }
 
 // DiskView is a volume of a DRBD resource of this machine, whether a group uses it or not.

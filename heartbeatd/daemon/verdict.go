@@ -26,7 +26,7 @@ type verdicts struct {
 func (s *verdicts) judge(v *cluster.View) {
 	s.history = s.history.Observe(time.Now(), *v)
 	verdict := health.Judge(*v, s.history)
-	v.Health = &verdict
+	v.Health, s.history = &verdict, s.history.After(verdict)
 }
 
 // reportVerdict sends the alerts that are due, and reports whether the problems differ from those of the last call.

@@ -36,6 +36,8 @@ const (
 	byCore
 	// byEveryNode is for warnings about a host that may be unable to send mail. Critical problems are treated the same.
 	byEveryNode
+	// atOnce is for problems that appear only after their cause has lasted for a while.
+	atOnce
 )
 
 var rules = map[string]rule{
@@ -59,6 +61,9 @@ var rules = map[string]rule{
 	"state_unwritable":        byEveryNode,
 	"quorum_state_unwritable": byEveryNode,
 	"standby_no_carrier":      byEveryNode,
+
+	kindGroupUnavailable: byCore, // Its cause alerts, and it becomes kindGroupSlow if it lasts.
+	kindGroupSlow:        atOnce,
 }
 
 // Alerter turns successive verdicts into alerts. The zero value is ready for use.
@@ -155,6 +160,8 @@ func (e *episode) due() time.Time {
 		return time.Time{}
 	case rules[e.Kind] == ownEvent:
 		return e.since.Add(mirrorAfter)
+	case rules[e.Kind] == atOnce:
+		return e.since
 	}
 	return e.since.Add(warningAfter)
 }

@@ -11,7 +11,11 @@ import (
 	"example.org/classicha.git/internal/wording"
 )
 
-const kindGroupStopped = "group_runs_nowhere"
+const (
+	kindGroupStopped     = "group_runs_nowhere"
+	kindGroupSlow        = "group_slow"
+	kindGroupUnavailable = "group_unavailable"
+)
 
 func (j *judge) groups() {
 	for _, g := range j.v.Groups {
@@ -70,20 +74,29 @@ func (j *judge) checks(g cluster.GroupView) {
 	}
 }
 
-// moving judges a group on which a node is working.
+// moving judges a group on which a node is working. BUSY has the exit code of OK, so it is only for a short transition
+// that began in a healthy cluster. After a failure, or when the daemon has just started, the outage may be much older
+// than the transition.
 func (j *judge) moving(g cluster.GroupView, doing string) {
-	if age := j.history.age(condition{unavailable, g.Key}); age > outageLimit {
-		j.add(byText, Warning, "group_slow", g.Key, g.Owner, fmt.Sprintf("group %s has been unavailable for %s and is %s", g.Key, wording.Age(age), doing))
-		return
+	node, text := cmp.Or(g.Owner, j.v.Node), fmt.Sprintf("group %s is %s", g.Key, doing)
+	switch age := j.history.age(condition{unavailable, g.Key}); {
+	case age > j.history.slowAfter(g):
+		// The problem is this node's own, so that it stays the same one while the group changes its owner.
+		j.add(byText, Warning, kindGroupSlow, g.Key, j.v.Node, fmt.Sprintf("group %s has been unavailable for %s and is %s", g.Key, wording.Age(age), doing))
+	case !j.history.degraded && !j.history.holds(condition{neverAvailable, g.Key}):
+		j.add(byCount, Busy, "group_moving", g.Key, node, text)
+	case g.State == "running":
+		j.add(byText, Warning, kindGroupUnavailable, g.Key, node, text)
+	default:
+		j.add(byCount, Warning, kindGroupUnavailable, g.Key, node, text)
 	}
-	j.add(byCount, Busy, "group_moving", g.Key, g.Owner, fmt.Sprintf("group %s is %s", g.Key, doing))
 }
 
 // stopped judges a group that no node runs or starts. A transition excuses that for outageLimit.
 func (j *judge) stopped(g cluster.GroupView) {
 	inTransition := !j.v.Stable || j.v.Shutdown
 	if inTransition && j.history.age(condition{unavailable, g.Key}) <= outageLimit {
-		j.add(byCount, Busy, "group_moving", g.Key, j.v.Node, fmt.Sprintf("group %s is waiting to be started", g.Key))
+		j.moving(g, "waiting to be started")
 		return
 	}
 	j.add(byText, Critical, kindGroupStopped, g.Key, j.v.Node, fmt.Sprintf("group %s runs nowhere", g.Key)+whyStopped(j.v))

@@ -8,8 +8,8 @@ import (
 )
 
 const (
-	// outageLimit is how long a group may be unavailable during a transition before that is more than BUSY. It covers the
-	// two pauses of 10 s that Heartbeat makes at startup.
+	// outageLimit is the longest that a transition excuses an unavailable group. It covers the two pauses of 10 s that
+	// Heartbeat makes at startup.
 	outageLimit = 30 * time.Second
 	// transitionLimit is the same for a transition during which all groups run.
 	transitionLimit = time.Minute
@@ -19,6 +19,8 @@ const (
 type History struct {
 	now   time.Time
 	since map[condition]time.Time
+	// degraded says that the last verdict was worse than BUSY.
+	degraded bool
 }
 
 // condition is something that is normal for a moment and a problem if it lasts.
@@ -32,6 +34,7 @@ type conditionKind uint8
 const (
 	inTransition conditionKind = iota
 	unavailable
+	neverAvailable // since this daemon started
 	runsTwice
 )
 
@@ -39,7 +42,7 @@ var unsettled = condition{what: inTransition}
 
 // Observe returns the history that follows h when the cluster is seen as v at the given time.
 func (h History) Observe(now time.Time, v cluster.View) History {
-	next := History{now: now, since: map[condition]time.Time{}}
+	next := History{now: now, since: map[condition]time.Time{}, degraded: h.degraded}
 	note := func(c condition, holds bool) {
 		if holds {
 			next.since[c] = now
@@ -51,10 +54,32 @@ func (h History) Observe(now time.Time, v cluster.View) History {
 	starting := slices.ContainsFunc(v.Nodes, func(n cluster.NodeView) bool { return n.Status == "init" || n.Status == "up" })
 	note(unsettled, !v.Stable || v.Standby != "" || v.Shutdown || starting)
 	for _, g := range v.Groups {
-		note(condition{unavailable, g.Key}, g.State != "running" || g.Check == cluster.CheckPending)
+		down, never := g.State != "running" || g.Check == cluster.CheckPending, condition{neverAvailable, g.Key}
+		note(condition{unavailable, g.Key}, down)
+		note(never, down && (v.Status == "init" || v.Status == "up" || h.holds(never)))
 		note(condition{runsTwice, g.Key}, len(g.AlsoOn) > 0)
 	}
 	return next
+}
+
+// After returns the history once the given verdict has been made.
+func (h History) After(verdict cluster.Health) History {
+	h.degraded = Rank(verdict.Severity) > Rank(Busy)
+	return h
+}
+
+func (h History) holds(c condition) bool {
+	_, ok := h.since[c]
+	return ok
+}
+
+// slowAfter is how long a transition excuses that g is unavailable. A transition must not hide an outage for longer than
+// a monitor of the group would take to notice one. At startup no monitor has run yet.
+func (h History) slowAfter(g cluster.GroupView) time.Duration {
+	if g.CheckMS == 0 || h.holds(condition{neverAvailable, g.Key}) {
+		return outageLimit
+	}
+	return min(outageLimit, time.Duration(g.CheckMS)*time.Millisecond)
 }
 
 func (h History) age(c condition) time.Duration {
