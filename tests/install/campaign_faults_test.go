@@ -39,6 +39,15 @@ var (
 	configDir = map[string]string{"postgresql": "/etc/postgresql/*/main/conf.d", "nginx": "/etc/nginx/conf.d", "app": "/etc/app/conf.d"}
 )
 
+// stopGroup and startGroup do by hand what heartbeat does.
+const (
+	scripts    = "cd /etc/ha.d/resource.d && "
+	filesystem = "./Filesystem /dev/drbd0 " + dataDir + " ext4"
+	address    = "./IPaddr2 " + virtualIP + "/24/eth0"
+	stopGroup  = scripts + "./OCF heartbeat:anything app stop && systemctl stop nginx postgresql 'postgresql@*' && " + address + " stop && " + filesystem + " stop && ./drbddisk r0 stop"
+	startGroup = scripts + "./drbddisk r0 start && " + filesystem + " start && " + address + " start && systemctl start postgresql nginx && ./OCF heartbeat:anything app start"
+)
+
 // faults are all faults by name.
 var faults = func() map[string]fault {
 	fill := func(dir string) fault {
@@ -57,8 +66,8 @@ var faults = func() map[string]fault {
 		"switchover":      {operation, shell("hb_standby"), nil},
 		// A reload without a change would do nothing.
 		"reload":    {operation, reload, nil},
-		"move-all":  {operation, byHand("ResourceManager givegroup drbddisk::r0", "ResourceManager takegroup drbddisk::r0"), nil},
-		"move-some": {operation, byHand("systemctl stop nginx", "systemctl start nginx"), stopSecondNginx},
+		"move-all":  {operation, byHand(stopGroup, startGroup), followUp(stopGroup)},
+		"move-some": {operation, byHand("systemctl stop nginx", "systemctl start nginx"), followUp("systemctl stop nginx")},
 	}
 	for service, kill := range killScript {
 		broken := "cd " + configDir[service] + " && "
@@ -138,12 +147,11 @@ func byHand(stop, start string) func(*cluster, *node) error {
 	}
 }
 
-// stopSecondNginx stops nginx where the operator left it running without the rest of the group.
-func stopSecondNginx(c *cluster, _ *node) error {
-	for _, n := range c.nodes {
-		_ = shell("mountpoint -q "+dataDir+" || systemctl stop nginx")(c, n)
+// followUp undoes the move if the node has refused to leave maintenance mode, or if its peer complains about what runs there.
+func followUp(stop string) func(*cluster, *node) error {
+	return func(c *cluster, n *node) error {
+		return shell("if hb_mon -j | grep -q stray_resource; then "+stop+"; fi")(c, c.peer(n))
 	}
-	return nil
 }
 
 // step is a fault, where it happens, and the pause after it.

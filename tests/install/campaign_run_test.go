@@ -85,16 +85,16 @@ func (r *run) healthy() bool {
 	return r.last.AllOK() && r.last.AllServed() && len(r.last.Owners()) == 1
 }
 
-// awaitOK waits until the cluster has been healthy for some rounds. The operator's only help is
-// hb_cleanup, because a node remembers failures until it is told that their cause is repaired.
+// awaitOK waits until the cluster has been healthy for some rounds. Meanwhile the operator only ends
+// maintenance mode and runs hb_cleanup, because a node remembers failures until it is told that their cause is repaired.
 func (r *run) awaitOK(failure string) bool {
 	streak := 0
 	for end := time.Now().Add(recoveryLimit); time.Now().Before(end); {
 		if streak == 0 {
 			r.during(func() {
 				for _, n := range r.nodes {
-					if out, err := n.try("hb_cleanup"); err == nil {
-						r.timeline.add("%s# hb_cleanup: %s", n.name, strings.ReplaceAll(out, "\n", "; "))
+					if out, err := n.try("sh", "-c", "hb_maint | grep -q ^$(hostname): && hb_maint off || hb_cleanup"); err == nil {
+						r.timeline.add("%s: the operator reads: %s", n.name, strings.ReplaceAll(out, "\n", "; "))
 					}
 				}
 			})

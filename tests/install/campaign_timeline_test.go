@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -45,6 +46,9 @@ func (l *timeline) fail(kind, text string) {
 	}
 }
 
+// ages are the parts of a status that change every second.
+var ages = regexp.MustCompile(`for \d+ (s|min)`)
+
 // observed records what has changed since the previous observation.
 func (l *timeline) observed(o observation) {
 	var served []string
@@ -57,7 +61,7 @@ func (l *timeline) observed(o observation) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for _, subject := range slices.Sorted(maps.Keys(states)) {
-		if states[subject] != l.states[subject] {
+		if ages.ReplaceAllString(states[subject], "") != ages.ReplaceAllString(l.states[subject], "") {
 			l.append(o.Start, subject+": "+states[subject])
 		}
 	}
