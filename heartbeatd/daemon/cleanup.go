@@ -18,6 +18,7 @@ func (d *Daemon) cleanup(ctx context.Context, args []string) (any, error) {
 		ev.Resource = args[0]
 	} else {
 		d.spawn(d.fencer.Forgive)
+		d.fencer.Recheck()
 	}
 	return d.cleanups.ask(ctx, d, ev.ID, func() { d.step(ev) })
 }

@@ -40,6 +40,7 @@ type Fencer struct {
 	configured bool          // ha.cf has a device, if only for another node
 	busy       chan struct{} // holds a token during a call of a round
 	relist     chan struct{}
+	recheck    chan struct{}
 
 	mu       sync.Mutex // guards what follows
 	devices  []fence.Device
@@ -59,7 +60,7 @@ func New(c *config.Config, runner Devices, log Log, file string, changed func())
 	}
 	f := &Fencer{members: c.HA.Members(), all: ext.StonithAll, every: ext.StonithCheck, runner: runner, log: log, file: file, changed: changed,
 		used: map[string][]int{}, unlisted: map[string]bool{}, configured: c.HA.FencingConfigured(),
-		busy: make(chan struct{}, 1), relist: make(chan struct{}, 1)}
+		busy: make(chan struct{}, 1), relist: make(chan struct{}, 1), recheck: make(chan struct{}, 1)}
 	f.Use(c.HA.Devices(ext.FromTheTop()))
 	return f
 }

@@ -2,8 +2,10 @@ package fencer
 
 import (
 	"context"
+	"slices"
 	"time"
 
+	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/fence"
 	"example.org/classicha.git/heartbeatd/resource"
 )
@@ -38,7 +40,7 @@ func (f *Fencer) Watch(ctx context.Context) {
 	}
 }
 
-// await serves Relist until next fires.
+// await serves Relist and Recheck until next fires.
 func (f *Fencer) await(ctx context.Context, next <-chan time.Time) {
 	for {
 		select {
@@ -48,6 +50,9 @@ func (f *Fencer) await(ctx context.Context, next <-chan time.Time) {
 			return
 		case <-f.relist:
 			f.Ask(ctx)
+		case <-f.recheck:
+			f.Ask(ctx)
+			f.check(ctx)
 		}
 	}
 }
@@ -56,6 +61,18 @@ func (f *Fencer) await(ctx context.Context, next <-chan time.Time) {
 func (f *Fencer) Relist() {
 	select {
 	case f.relist <- struct{}{}:
+	default:
+	}
+}
+
+// Recheck makes Watch call the status of the devices now if one has failed. Otherwise the warning about a device
+// that the operator has repaired would last until the next check, which can be an hour away.
+func (f *Fencer) Recheck() {
+	if !slices.ContainsFunc(f.View(), func(d cluster.FenceDevice) bool { return d.State == cluster.FenceFailed }) {
+		return
+	}
+	select {
+	case f.recheck <- struct{}{}:
 	default:
 	}
 }
