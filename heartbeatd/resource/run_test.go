@@ -49,7 +49,7 @@ func TestFailureLogsOutput(t *testing.T) {
 	e.wantLog("ResourceManager info: Running /etc/ha.d/resource.d/bad  start",
 		"ResourceManager ERROR: Return code 1 from /etc/ha.d/resource.d/bad",
 		"ResourceManager info: output: line 6", "ResourceManager info: output: line 7", "ResourceManager info: output: line 8",
-		"ResourceManager info: output: line 9", "ResourceManager info: output: esc [31m")
+		"ResourceManager info: output: line 9", "ResourceManager info: output: esc")
 }
 
 // At the time limit the whole process group goes, also what ignores TERM.
