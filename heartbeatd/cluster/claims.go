@@ -84,7 +84,7 @@ func (k *many) unowned(i int, claimant *peer, asked []*peer) bool {
 		}
 		kept := k.n.mayHaveReturned(p) && k.alone(asked) || p.isLeft() && k.n.runsThere(p, i) // it may have ended before it reported to this run
 		// Nobody speaks for a living node that the claimant does not ask, and that has not told this one what it holds.
-		untold := p.alive() && p.ours && !p.res.known && !p.res.left && !slices.Contains(asked, p) && k.n.broken != speakForAll
+		untold := p.alive() && p.ours && !p.res.known && !p.res.left && !slices.Contains(asked, p)
 		if kept || untold || k.has(p, i) || !p.proved && p.alive() {
 			return false
 		}

@@ -183,7 +183,7 @@ func (n *Node) patienceOfSides(p *peer) int {
 	}
 	// A node of this side that has booted since the cut may have been reset by the other side, which goes on then.
 	booted := func(q *peer) bool { return q != p && q.restartedAt.After(p.lastStatus.Add(n.cfg.Deadtime)) }
-	if !p.lastStatus.IsZero() && slices.ContainsFunc(n.others, booted) && n.broken != shootBack {
+	if !p.lastStatus.IsZero() && slices.ContainsFunc(n.others, booted) {
 		return 2 + second
 	}
 	if serves[0] && !known && n.broken != judgeOnce {

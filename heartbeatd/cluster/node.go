@@ -165,7 +165,6 @@ const (
 	countWhoLeft       // a node that has left lets nobody take over
 	stopCounts         // the stop of what does not run is nothing that a node which is cut off has to end in time
 	stopHalfWay        // who has begun to reset the other side resets all of it
-	shootBack          // a side of which a node has been reset does not hurry to reset the other
 	forgetReturn       // what both nodes run after a partition is settled when maintenance ends
 	startUnheard       // nothing is started that would have to be stopped at once
 	startWhatWaited    // a start that has waited for the quorum looks whether the other node has the group by now
@@ -176,7 +175,6 @@ const (
 	neverYield         // of two failbacks that have crossed, one waits
 	countWhoIsLost     // nothing is started by the last word of a node that is lost
 	silenceGrants      // who goes without an answer has granted nothing
-	speakForAll        // nothing is granted past a living node that has not said what it holds
 	forgetStuck        // a group that could not be stopped is no better after a reload
 	holdWhatStopped    // a standby that fails leaves to the other node what that has, and has stopped here
 	returnUnheard      // a node that stood still gives nothing back by what it knew before

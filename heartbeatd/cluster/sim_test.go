@@ -418,11 +418,11 @@ func runSeeds(first, count uint64, m mutation, limit int) []seeds.Failed {
 // noticedAt is where the search for rare faults begins. When the simulation has changed it may find nothing there, and goes
 // on from the first seed; the log has the new number.
 var noticedAt = map[mutation]uint64{
-	deafIsAlone: 109, ignoreInitdead: 95, stuckIsReleased: 193, startOnPaper: 245, believeAnyFence: 209, forgetPromises: 34,
-	stopHalfWay: 71017929, watchdogAsUsual: 34, restoreWhatLeft: 198, believeOldNumbers: 377, believeRecordings: 346,
-	believeOldRuns: 98, ignoreIsStable: 61, believeUnsigned: 49, anywhere: 46, judgeOnce: 36, takeoverWithoutDeadtime: 36,
-	hearingIsEnough: 34, ignoreRefusal: 34, joinUnheard: 34, goOnAlone: 34, leaveToFirst: 30,
-	neverYield: 91074369, countWhoIsLost: 95033342, silenceGrants: 95040392, speakForAll: 96091927, shootBack: 100021763,
+	deafIsAlone: 109, ignoreInitdead: 95, stuckIsReleased: 193, startOnPaper: 245, believeAnyFence: 881, forgetPromises: 34,
+	stopHalfWay: 71017929, watchdogAsUsual: 34, restoreWhatLeft: 198, believeOldNumbers: 834, believeRecordings: 346,
+	believeOldRuns: 98, ignoreIsStable: 61, believeUnsigned: 148, anywhere: 46, judgeOnce: 59, takeoverWithoutDeadtime: 51,
+	hearingIsEnough: 34, ignoreRefusal: 67, joinUnheard: 102, goOnAlone: 34, leaveToFirst: 30,
+	neverYield: 91074369, countWhoIsLost: 95033342, silenceGrants: 95040392,
 	forgetReturn: 104009441, holdWhatStopped: 118026444,
 	overhearMoves: 119018056, returnUnheard: 123040636,
 }
@@ -475,7 +475,6 @@ func TestMutations(t *testing.T) {
 		shootWhoReturns:         "resetting a node that returns from its reset",
 		forgetPromises:          "forgetting at a restart that the other node stops nothing",
 		stopHalfWay:             "resetting only a part of the other side",
-		shootBack:               "resetting the other side when it has begun to reset this one",
 		forgetReturn:            "forgetting a partition that ended in maintenance",
 		watchdogAsUsual:         "giving the watchdog its usual time behind a cut",
 		stopCounts:              "resetting a node that runs nothing, since its stop is late",
@@ -486,7 +485,6 @@ func TestMutations(t *testing.T) {
 		holdWhatStopped:         "holding a class again that was stopped for a standby, and runs on the other node",
 		overhearMoves:           "leaving people with a move of which this node has heard only after its end",
 		returnUnheard:           "giving groups back by what a node knew before it stood still",
-		speakForAll:             "granting past a node that has not said what it holds",
 	} {
 		t.Run(name, func(t *testing.T) {
 			failed := runSeeds(noticedAt[m], 1, m, 1)

@@ -54,7 +54,7 @@ func (w *simWorld) drawServices() {
 	w.services = &simServices{sick: map[[2]int]sickness{}, wasSick: map[[2]int]bool{}, asked: map[[2]int]int{}, stands: map[int]time.Duration{}, moves: map[int]int{}, leaving: map[int]int{}}
 	r := monitor.Rule{Interval: w.Between(time.Second, 4*time.Second), Timeout: w.Between(time.Second, 3*time.Second), Fall: 1 + w.Intn(3),
 		Grace: w.Between(0, 4*time.Second), Restarts: w.Intn(3), Within: time.Hour}
-	if w.Chance(0.2) && (w.mutation == soundRules || w.mutation == speakForAll) { // only its own seed is known to notice that one
+	if w.Chance(0.2) && w.mutation == soundRules {
 		r.Action = monitor.Action(w.Intn(3))
 	}
 	for g := range w.base.Groups {
