@@ -73,12 +73,22 @@ func Watch(ctx context.Context, dir string, report func(error)) {
 	}
 }
 
+// trialFile opens a new file that has no name. Where the file system allows it, even the directory's times do not change.
+func trialFile(path string) (*os.File, error) {
+	f, err := os.OpenFile(filepath.Dir(path), os.O_WRONLY|unix.O_TMPFILE, 0o600)
+	if errors.Is(err, unix.EOPNOTSUPP) || errors.Is(err, unix.EISDIR) {
+		if f, err = os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_TRUNC|syscall.O_NOFOLLOW|syscall.O_NONBLOCK, 0o600); err == nil {
+			_ = os.Remove(path)
+		}
+	}
+	return f, err
+}
+
 func trialWrite(path string) error {
-	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_TRUNC|syscall.O_NOFOLLOW|syscall.O_NONBLOCK, 0o600)
+	f, err := trialFile(path)
 	if err != nil {
 		return err
 	}
-	_ = os.Remove(path)
 	if _, err = f.Write(make([]byte, os.Getpagesize())); err == nil {
 		err = f.Sync()
 	}
