@@ -7,6 +7,7 @@ package record
 import (
 	"bytes"
 	"encoding/json"
+	"sync/atomic"
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
@@ -26,6 +27,8 @@ const (
 type Keeper struct {
 	lines     chan line
 	end, done chan struct{}
+
+	dropped atomic.Int64 // lines that found the queue full, and have not been reported yet
 
 	scene *timeline.Scene // owned by who calls See and Said; replaced, never changed
 
@@ -78,6 +81,7 @@ func (k *Keeper) offer(l line) {
 	select {
 	case k.lines <- l:
 	default:
+		k.dropped.Add(1)
 	}
 }
 
@@ -100,12 +104,21 @@ func (k *Keeper) run() {
 		select {
 		case l := <-k.lines:
 			k.keep(l)
+			if len(k.lines) == 0 {
+				k.reportDropped()
+			}
 		case <-k.end:
 			for len(k.lines) > 0 {
 				k.keep(<-k.lines)
 			}
 			return
 		}
+	}
+}
+
+func (k *Keeper) reportDropped() {
+	if n := k.dropped.Swap(0); n > 0 {
+		k.warn("the record for hb_timeline and hb_sim --replay lacks up to %d lines, because the disk was too slow", n)
 	}
 }
 
