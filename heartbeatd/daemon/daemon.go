@@ -93,6 +93,7 @@ type Daemon struct {
 	reloadAccepted atomic.Bool
 	uuid           [16]byte
 	logDirs        writer.Checker
+	syslogStalled  atomic.Bool // when the last script was started
 
 	memory memory
 	maint  maintenance

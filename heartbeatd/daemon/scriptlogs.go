@@ -4,6 +4,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"time"
 
 	"example.org/classicha.git/internal/hlog"
 	"example.org/classicha.git/internal/proc"
@@ -24,7 +25,7 @@ func (d *Daemon) startScript(cmd *exec.Cmd) error {
 		}
 	}
 	if facility := proc.Getenv(cmd.Env, "HA_LOGFACILITY"); facility != "" && facility != "none" {
-		if hlog.SyslogIsStalled(hlog.SyslogSocket) || d.logDirs.Check(systemLogDir) == writer.ErrHangs {
+		if d.syslogIsStalled() || d.logDirs.Check(systemLogDir) == writer.ErrHangs {
 			skip = append(skip, "HA_LOGFACILITY=none")
 		}
 	}
@@ -33,4 +34,15 @@ func (d *Daemon) startScript(cmd *exec.Cmd) error {
 		cmd.Env = append(append(cmd.Env[:len(cmd.Env):len(cmd.Env)], skip...), "HA_LOGD=no")
 	}
 	return d.starter.Start(cmd)
+}
+
+// syslogIsStalled waits for a full queue of the syslog daemon to drain, unless it was stalled the last time too.
+func (d *Daemon) syslogIsStalled() bool {
+	wait := time.Second
+	if d.syslogStalled.Load() {
+		wait = 0
+	}
+	stalled := hlog.SyslogStaysStalled(hlog.SyslogSocket, wait)
+	d.syslogStalled.Store(stalled)
+	return stalled
 }

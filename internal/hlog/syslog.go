@@ -20,7 +20,11 @@ const syslogMax = 2000
 const SyslogSocket = "/dev/log"
 
 // SyslogIsStalled reports whether the queue of the syslog socket is full, so that a program such as logger would block.
-func SyslogIsStalled(path string) bool {
+func SyslogIsStalled(path string) bool { return SyslogStaysStalled(path, 0) }
+
+// SyslogStaysStalled is SyslogIsStalled for a queue that is still full after a wait. The queue may hold as few as ten
+// messages, so a burst fills it for a moment.
+func SyslogStaysStalled(path string, wait time.Duration) bool {
 	fd, err := unix.Socket(unix.AF_UNIX, unix.SOCK_DGRAM|unix.SOCK_CLOEXEC|unix.SOCK_NONBLOCK, 0)
 	if err != nil {
 		return false
@@ -29,7 +33,7 @@ func SyslogIsStalled(path string) bool {
 	if unix.Connect(fd, &unix.SockaddrUnix{Name: path}) != nil {
 		return false
 	}
-	n, err := unix.Poll([]unix.PollFd{{Fd: int32(fd), Events: unix.POLLOUT}}, 0)
+	n, err := unix.Poll([]unix.PollFd{{Fd: int32(fd), Events: unix.POLLOUT}}, int(wait.Milliseconds()))
 	return err == nil && n == 0
 }
 
