@@ -166,6 +166,6 @@ func (n *Node) unreachable(g int) (list []LostCarrier) {
 // its check does not run: a restart on this node cannot bring the carrier back. In a group that has started only in
 // part the monitor goes on, because it is what starts the rest.
 func (n *Node) failsByCarrier(i int) bool {
-	m := n.cfg.Monitors[i]
-	return !n.inPart(m.Group) && slices.ContainsFunc(n.unreachable(m.Group), m.watches)
+	m := &n.cfg.Monitors[i]
+	return slices.ContainsFunc(n.unreachable(m.Group), m.watches) && !n.inPart(m.Group)
 }

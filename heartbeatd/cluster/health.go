@@ -211,12 +211,16 @@ func (n *Node) serviceTroubles() []Trouble {
 // serviceTrouble returns the kind and text of the problem of monitor i. The kind is empty if there is none.
 func (n *Node) serviceTrouble(i int) Trouble {
 	m, g, node := &n.services.list[i], n.cfg.Monitors[i].Group, n.cfg.Node
+	failures, _ := m.Failures(n.now)
+	overdue := n.now.Sub(m.heard) > m.Interval+m.Timeout+overdueSlack
+	if quiet := m.State == monitor.Well || m.State == monitor.Off; quiet && !m.ill && failures == 0 && !overdue && m.Warning == "" {
+		return Trouble{} // This is the usual case, so it makes no strings.
+	}
 	name, key := n.serviceName(i)
 	name, key = withoutParameters(name), withoutParameters(key)
 	trouble := func(kind, format string, args ...any) Trouble {
 		return Trouble{Kind: kind, Text: fmt.Sprintf(format, args...)}
 	}
-	failures, _ := m.Failures(n.now)
 	left, runs := n.here[g].marked && failures > 0, n.here[g].state == GroupRunning && !n.handsOff()
 	const isUnknown = "the health of %s on %s is unknown: %s"
 	service := name // a group's key is its first resource, and the reason needs the room
@@ -236,7 +240,7 @@ func (n *Node) serviceTrouble(i int) Trouble {
 		return trouble(kindServiceFailed, "%s of group %s has failed on another node, and has not passed a check on %s yet", name, key, node)
 	case left && n.here[g].state == GroupStopped:
 		return trouble(kindGroupBarred, "group %s has left %s, since %s failed there: %s (hb_cleanup forgets that)", key, node, name, m.Reason)
-	case runs && n.now.Sub(m.heard) > m.Interval+m.Timeout+overdueSlack:
+	case runs && overdue:
 		return trouble(kindServiceUnknown, isUnknown, service, node, cmp.Or(m.stall, "its check is overdue"))
 	case m.Warning != "":
 		return trouble(kindServiceDegraded, "%s works on %s, but its check warns: %s", service, node, m.Warning)

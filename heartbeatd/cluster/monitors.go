@@ -87,6 +87,12 @@ func (n *Node) watched(g int) bool {
 
 // about: a job that runs or waits has to do with a group.
 func (j *jobs) about(g int) bool {
+	if j.running != nil {
+		// A job's groups are usually sorted. This is asked for every monitor in every step, so try the quick way first.
+		if _, found := slices.BinarySearch(j.running.groups, g); found {
+			return true
+		}
+	}
 	return j.has([]int{g}) || slices.ContainsFunc(j.queue, func(q *job) bool { return slices.Contains(q.groups, g) })
 }
 

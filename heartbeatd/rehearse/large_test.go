@@ -8,9 +8,10 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/monitor"
 )
 
-// failover plays the death of a node that runs n groups. Each script takes the given time.
+// failover plays the death of a node that runs n monitored groups. Each script takes the given time.
 func failover(tb testing.TB, n int, script time.Duration) *World {
 	tb.Helper()
 	s := pairSetting()
@@ -19,6 +20,8 @@ func failover(tb testing.TB, n int, script time.Duration) *World {
 	for i := range n {
 		key := fmt.Sprintf("Svc::%d", i)
 		s.Config.Groups = append(s.Config.Groups, cluster.Group{Home: "serv-a", Key: key, Resources: []string{key, "Web::" + key}})
+		rule := monitor.Rule{Interval: 10 * time.Second, Timeout: 20 * time.Second, Fall: 3, Within: time.Hour}
+		s.Config.Monitors = append(s.Config.Monitors, cluster.Monitor{Group: i, Resource: 1, Rule: rule})
 	}
 	w := New(s)
 	events, err := w.Parse([]string{"serv-a", "dies"})
