@@ -18,6 +18,9 @@ import (
 // maxLogBacklog is the number of bytes that may wait for one log file. Further lines are refused.
 const maxLogBacklog = 1 << 20
 
+// lockName is the lock file in each directory that has state files.
+const lockName = ".lock"
+
 // errOrphaned refuses a change that an earlier daemon requested: its successor may have written newer content.
 var errOrphaned = errors.New("the daemon that requested the write has ended")
 
@@ -138,7 +141,7 @@ func (qs *queues) perform(r Request) error {
 // write, and would finish it after ours. Each file has one byte of a lock file that only its owner can open. If the lock
 // file cannot be created, the write goes ahead without it.
 func lock(path string) (unlock func()) {
-	f, err := os.OpenFile(filepath.Join(filepath.Dir(path), ".lock"), os.O_RDWR|os.O_CREATE|syscall.O_NOFOLLOW, 0o600)
+	f, err := os.OpenFile(filepath.Join(filepath.Dir(path), lockName), os.O_RDWR|os.O_CREATE|syscall.O_NOFOLLOW, 0o600)
 	if err != nil {
 		return func() {}
 	}

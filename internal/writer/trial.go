@@ -101,6 +101,12 @@ func quickTrial(path string) error {
 	if err := unix.Unlink(path); err != nil && !errors.Is(err, unix.ENOENT) {
 		return err
 	}
+	// Since Linux 6.15, ext4 does not become read-only after an error, but refuses to open files for writing.
+	if f, err := os.OpenFile(filepath.Join(filepath.Dir(path), lockName), os.O_WRONLY|syscall.O_NOFOLLOW|syscall.O_NONBLOCK, 0); err == nil {
+		_ = f.Close()
+	} else if errors.Is(err, unix.EROFS) || errors.Is(err, unix.EIO) {
+		return err
+	}
 	var st unix.Statfs_t
 	if err := unix.Statfs(filepath.Dir(path), &st); err != nil {
 		return err
