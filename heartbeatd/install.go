@@ -39,6 +39,8 @@ func files(to install.Places) (l install.List) {
 		"hb_standby", "hb_takeover", "ResourceManager", "mach_down", "req_resource", "drbd-peer-outdater")
 	l.Links(to.Prefix+"/bin", "../libexec/heartbeat/heartbeatd", inBin...)
 	l.Links(to.Prefix+"/sbin", "../libexec/heartbeat/heartbeatd", inSbin...)
+	// Our messages and guides say "heartbeat -r", so that name must be on the PATH too.
+	l.Links(to.Prefix+"/sbin", "../libexec/heartbeat/heartbeatd", "heartbeat")
 
 	l.Files(ha, etc.Heartbeat, "ha.d/harc", "ha.d/shellfuncs")
 	l.Files(ha+"/rc.d", etc.Heartbeat, "ha.d/rc.d/*")
