@@ -137,7 +137,7 @@ func (p *haParser) addStonith(s StonithSpec) {
 	if n := len(p.ha.Stonith); n > 0 {
 		prev := p.ha.Stonith[n-1]
 		p.add(Finding{Level: Info, Pos: s.Pos, Text: fmt.Sprintf(
-			"a second STONITH device beside the %s of line %d: when one fails the other is tried (the original would use only this last one)", prev.Type, prev.Pos.Line)})
+			"a second STONITH device beside the %s of line %d: both are used, and if they can fence the same node, the next one is tried when one fails (the original would use only this last one)", prev.Type, prev.Pos.Line)})
 	}
 	p.deviceProblems(s)
 	p.ha.Stonith = append(p.ha.Stonith, s)
