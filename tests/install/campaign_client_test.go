@@ -98,7 +98,7 @@ func (c *cluster) request(service, host, query string) string {
 	if err != nil {
 		return ""
 	}
-	defer conn.Close()
+	defer func() { _ = conn.Close() }()
 	if service == "postgresql" {
 		return queryPostgres(conn, query)
 	}
@@ -107,7 +107,7 @@ func (c *cluster) request(service, host, query string) string {
 	if err != nil {
 		return ""
 	}
-	defer response.Body.Close()
+	defer func() { _ = response.Body.Close() }()
 	page, err := io.ReadAll(response.Body)
 	if err != nil || response.StatusCode != http.StatusOK {
 		return ""

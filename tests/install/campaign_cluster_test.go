@@ -122,7 +122,7 @@ func (c *cluster) serve() {
 			return
 		}
 		c.servers.Go(func() {
-			defer conn.Close()
+			defer func() { _ = conn.Close() }()
 			_ = conn.SetReadDeadline(time.Now().Add(10 * time.Second))
 			line, _ := bufio.NewReader(conn).ReadString('\n')
 			switch f := strings.SplitN(strings.TrimSuffix(line, "\n"), " ", 4); {
@@ -140,7 +140,7 @@ func (c *cluster) serve() {
 }
 
 // goodNews are the alert events that do not tell an operator about a problem.
-var goodNews = []string{"well", "node_back", "link_well", "witness_back", "maintenance_off", "resolved", "mirror_recovered"}
+var goodNews = []string{"moved", "well", "node_back", "link_well", "witness_back", "maintenance_off", "resolved", "mirror_recovered"}
 
 // fence is the fence device. It returns "done" or an error message.
 func (c *cluster) fence(from *node, action string, target *node) string {

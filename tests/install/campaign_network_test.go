@@ -82,7 +82,7 @@ func (n *network) inside(f func() error) error {
 		runtime.UnlockOSThread()
 		return err
 	}
-	defer home.Close()
+	defer func() { _ = home.Close() }()
 	if err = netns.Set(n.ns); err == nil {
 		err = f()
 	}

@@ -124,12 +124,12 @@ func (n *node) powerOn() error {
 	if err != nil {
 		return err
 	}
-	defer group.Close()
+	defer func() { _ = group.Close() }()
 	systemd, proceed, err := n.startBootScript(group)
 	if err != nil {
 		return errors.Join(err, os.Remove(group.Name()))
 	}
-	defer proceed.Close()
+	defer func() { _ = proceed.Close() }()
 	cut, err := startSwitch(systemd, group.Name())
 	if err != nil {
 		_ = proceed.Close()
@@ -173,12 +173,12 @@ func (n *node) startBootScript(group *os.File) (cmd *exec.Cmd, proceed io.WriteC
 	if err != nil {
 		return nil, nil, err
 	}
-	defer console.Close()
+	defer func() { _ = console.Close() }()
 	ready, announce, err := os.Pipe()
 	if err != nil {
 		return nil, nil, err
 	}
-	defer ready.Close()
+	defer func() { _ = ready.Close() }()
 	cmd = exec.CommandContext(context.Background(), "/bin/sh", "-c", nodeRootScript)
 	cmd.Dir, cmd.Env = "/", slices.Concat(environment, n.loops, []string{"IMAGE=" + n.image.dir, "ROOT=" + n.root(), "BOOT=" + nodeBootScript})
 	cmd.Stdout, cmd.Stderr, cmd.ExtraFiles = console, console, []*os.File{announce}
