@@ -4,7 +4,8 @@
 # make demo       a two-node cluster on this machine: power cut, takeover, failback (root)
 # make test       linters, simulations, unit and end-to-end tests (root; installs what it needs)
 # make test-system   the kernel's DRBD and udev, systemd, upgrades, databases, the race detector, apidiff (root; installs what it needs)
-#                 CI (.ci/run) runs both. Parts of test-system: make apidiff units interop-config upgrade race databases kernel-subset
+#                 CI (.ci/run) runs both. Parts of test-system: make apidiff units interop-config upgrade race databases kernel-subset,
+#                 and make campaign SCHEDULES=fixed
 # make demo-drbd  one disk on two machines: first sync, file system, move, killed daemon, power cut (root)
 # make check      the quick part, without root
 # make soak       long random runs: simulations and fuzzing; make soak-drbd soak-databases: killed daemons and power cuts (root)
@@ -211,6 +212,7 @@ test-system: build
 	@tests/needs.sh system
 	$(MAKE) apidiff
 	tests/beside.sh '$(MAKE) units interop-config' '$(MAKE) upgrade'
+	$(MAKE) campaign SCHEDULES=fixed
 	$(MAKE) race
 	$(MAKE) databases
 	$(MAKE) kernel-subset

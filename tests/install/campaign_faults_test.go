@@ -22,7 +22,7 @@ const (
 	condition faultKind = iota // lasts until it is repaired, on either node
 	incident                   // hits the active node
 	loss                       // takes either node out of the cluster; one per schedule, so that a node is left to send alerts
-	operation                  // is an operator's command
+	operation                  // is an operator's command; its repair is repeated until the cluster is OK
 )
 
 // killScript and hangScript act on all processes of a service.
@@ -65,9 +65,10 @@ var faults = func() map[string]fault {
 		"power-cut":       {loss, func(_ *cluster, n *node) error { return n.powerOff() }, func(_ *cluster, n *node) error { return n.powerOn() }},
 		"switchover":      {operation, shell("hb_standby"), nil},
 		// A reload without a change would do nothing.
-		"reload":    {operation, reload, nil},
-		"move-all":  {operation, byHand(stopGroup, startGroup), followUp(stopGroup)},
-		"move-some": {operation, byHand("systemctl stop nginx", "systemctl start nginx"), followUp("systemctl stop nginx")},
+		"reload":      {operation, reload, nil},
+		"move-all":    {operation, byHand(stopGroup, startGroup), followUp(stopGroup)},
+		"start-twice": {operation, byHand("true", "systemctl start nginx"), followUp("systemctl stop nginx")},
+		"move-some":   {operation, byHand("systemctl stop nginx", "systemctl start nginx"), followUp("systemctl stop nginx")},
 	}
 	for service, kill := range killScript {
 		broken := "cd " + configDir[service] + " && "
@@ -147,10 +148,10 @@ func byHand(stop, start string) func(*cluster, *node) error {
 	}
 }
 
-// followUp undoes the move if the node has refused to leave maintenance mode, or if its peer complains about what runs there.
+// followUp stops what was started by hand on the peer, if the cluster reports it.
 func followUp(stop string) func(*cluster, *node) error {
 	return func(c *cluster, n *node) error {
-		return shell("if hb_mon -j | grep -q stray_resource; then "+stop+"; fi")(c, c.peer(n))
+		return shell(`if hb_mon -j | grep -q "runs on $(hostname), which does not own"; then `+stop+"; fi")(c, c.peer(n))
 	}
 }
 

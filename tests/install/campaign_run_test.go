@@ -30,15 +30,19 @@ func (r *run) play(s schedule) {
 	if !r.prepare(s.active) {
 		return
 	}
-	var repairs []func()
+	var repairs, followUps []func()
 	for i, step := range s.steps {
 		n, f := r.node(r.active), faults[step.fault]
 		if step.standby {
 			n = r.peer(n)
 		}
 		r.act("FAULT "+step.fault, n, f.inject)
-		if f.repair != nil {
-			repairs = append(repairs, func() { r.act("REPAIR "+step.fault, n, f.repair) })
+		switch repair := func() { r.act("REPAIR "+step.fault, n, f.repair) }; {
+		case f.repair == nil:
+		case f.kind == operation:
+			followUps = append(followUps, repair)
+		default:
+			repairs = append(repairs, repair)
 		}
 		if i < len(s.steps)-1 {
 			r.watch(step.pause, func() bool { return false })
@@ -56,7 +60,7 @@ func (r *run) play(s schedule) {
 	for _, repair := range slices.Backward(repairs) {
 		repair()
 	}
-	r.awaitOK("no recovery")
+	r.awaitOK("no recovery", followUps...)
 }
 
 // prepare waits until the cluster is healthy, with the group on the given node.
@@ -85,12 +89,15 @@ func (r *run) healthy() bool {
 	return r.last.AllOK() && r.last.AllServed() && len(r.last.Owners()) == 1
 }
 
-// awaitOK waits until the cluster has been healthy for some rounds. Meanwhile the operator only ends
-// maintenance mode and runs hb_cleanup, because a node remembers failures until it is told that their cause is repaired.
-func (r *run) awaitOK(failure string) bool {
+// awaitOK waits until the cluster has been healthy for some rounds. Meanwhile the operator follows up on the commands of
+// the schedule, ends maintenance mode, and runs hb_cleanup, because a node remembers failures until it is told to forget them.
+func (r *run) awaitOK(failure string, followUps ...func()) bool {
 	streak := 0
 	for end := time.Now().Add(recoveryLimit); time.Now().Before(end); {
 		if streak == 0 {
+			for _, followUp := range followUps {
+				followUp()
+			}
 			r.during(func() {
 				for _, n := range r.nodes {
 					if out, err := n.try("sh", "-c", "hb_maint | grep -q ^$(hostname): && hb_maint off || hb_cleanup"); err == nil {

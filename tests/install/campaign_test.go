@@ -28,6 +28,7 @@ var fixedSchedules = []schedule{
 	{"killed-ocf-service", "serv-a", []step{{fault: "kill-app"}}},
 	{"client-cable", "serv-a", []step{{fault: "pull-eth0"}}},
 	{"moved-by-hand", "serv-b", []step{{fault: "move-some"}}},
+	{"reload-with-a-second-copy", "serv-b", []step{{fault: "start-twice", pause: 2 * time.Second}, {fault: "reload"}}},
 	{"reload-with-full-var", "serv-b", []step{{fault: "fill-var"}, {fault: "reload"}}},
 	{"read-only-data", "serv-a", []step{{fault: "read-only"}}},
 	{"killed-daemon", "serv-b", []step{{fault: "kill-heartbeatd"}}},

@@ -47,7 +47,7 @@ func (l *timeline) fail(kind, text string) {
 }
 
 // ages are the parts of a status that change every second.
-var ages = regexp.MustCompile(`for \d+ (s|min)`)
+var ages = regexp.MustCompile(`for (\d+ min )?\d+ s`)
 
 // observed records what has changed since the previous observation.
 func (l *timeline) observed(o observation) {
