@@ -13,18 +13,24 @@ import (
 // unsaved holds the requests of Keep that are not known to be on disk, by path.
 var unsaved = struct {
 	sync.Mutex
-	byPath map[string]*Request
-}{byPath: map[string]*Request{}}
+	byPath map[string]*kept
+}{byPath: map[string]*kept{}}
+
+type kept struct {
+	Request
+	failed bool // its last attempt has ended with an error
+}
 
 // Keep is Submit for a write or removal that must take effect sooner or later. Until it has succeeded or a newer request
 // has replaced it, ReadFile returns its content, a Watch of its directory repeats it, and Unsaved lists it.
 func Keep(r Request) <-chan error {
+	k := &kept{Request: r}
 	unsaved.Lock()
-	unsaved.byPath[r.File.Path] = &r
+	unsaved.byPath[r.File.Path] = k
 	unsaved.Unlock()
 	result := make(chan error, 1)
 	dispatch(r, func(err error) {
-		saved(&r, err)
+		saved(k, err)
 		result <- err
 	})
 	return result
@@ -37,13 +43,10 @@ func KeepAndWait(r Request) error {
 	return await(ctx, r, Keep(r))
 }
 
-func saved(r *Request, err error) {
-	if err != nil {
-		return
-	}
+func saved(r *kept, err error) {
 	unsaved.Lock()
 	defer unsaved.Unlock()
-	if unsaved.byPath[r.File.Path] == r {
+	if r.failed = err != nil; !r.failed && unsaved.byPath[r.File.Path] == r {
 		delete(unsaved.byPath, r.File.Path)
 	}
 }
@@ -57,12 +60,16 @@ func forget(r Request) {
 	}
 }
 
-// retry submits the unsaved requests again. It holds the lock meanwhile, so that none overtakes a newer request.
+// retry submits the failed requests again. It holds the lock meanwhile, so that none overtakes a newer request.
+// A request that is still waiting is left alone: its copy would replace it, and its caller would get ErrReplaced.
 func retry() {
 	unsaved.Lock()
 	defer unsaved.Unlock()
 	for _, r := range unsaved.byPath {
-		dispatch(*r, func(err error) { go saved(r, err) })
+		if r.failed {
+			r.failed = false
+			dispatch(r.Request, func(err error) { go saved(r, err) })
+		}
 	}
 }
 
@@ -71,7 +78,7 @@ func Unsaved() (list []Request) {
 	unsaved.Lock()
 	defer unsaved.Unlock()
 	for _, path := range slices.Sorted(maps.Keys(unsaved.byPath)) {
-		list = append(list, *unsaved.byPath[path])
+		list = append(list, unsaved.byPath[path].Request)
 	}
 	return list
 }

@@ -123,3 +123,16 @@ func TestRequestsDoNotPileUp(t *testing.T) {
 		t.Errorf("a line behind a full backlog: %v, want it refused", err)
 	}
 }
+
+func TestRetryDoesNotReplaceAWaitingRequest(t *testing.T) {
+	disk := sickfs.Ext4(t, t.TempDir())
+	f := durable.File{Path: filepath.Join(disk.Dir, "state"), Mode: 0o600}
+	disk.Freeze()
+	Submit(Request{Op: OpReserve, File: f}) // It hangs, so the write has to wait.
+	result := Keep(Request{Op: OpWrite, File: f, Data: []byte("new\n")})
+	retry()
+	disk.Thaw()
+	if err := <-result; err != nil || content(f.Path) != "new\n" {
+		t.Errorf("the write ended with %v, and the file has %q", err, content(f.Path))
+	}
+}
