@@ -221,6 +221,7 @@ func (n *Node) viewPicture(v *View) {
 	}
 	n.viewLeft(v)
 	n.viewEvidence(v)
+	n.viewUnchecked(v)
 	v.Mirrors = slices.Clone(n.mirrors)
 	v.Checks = n.checks()
 	unreported := func(g int) bool { return v.Groups[g].Assumed || v.Groups[g].Owner == "" }

@@ -56,6 +56,8 @@ type strayFinder struct {
 	running bool
 	scope   probeScope   // of the probe that runs, or ran last
 	stale   map[int]bool // groups that a job has touched since it began
+	touched []int        // groups that a job has touched before the first probe
+	checked bool         // a probe has ended
 	strays  []ResourceAt
 	active  []ResourceAt // everything that ran at the last probeAll
 }
@@ -73,6 +75,8 @@ func (n *Node) owns(g int) bool {
 	}
 	return n.cfg.Groups[g].Home == n.cfg.Node
 }
+
+func (n *Node) disowns(g int) bool { return !n.owns(g) }
 
 func (n *Node) word(r ResourceAt) string { return n.cfg.Groups[r.Group].Resources[r.Resource] }
 
@@ -93,6 +97,9 @@ func (n *Node) ownedWords() map[string]bool {
 func (n *Node) dropStrays(groups []int) {
 	f := &n.finder
 	f.strays = slices.DeleteFunc(f.strays, func(r ResourceAt) bool { return slices.Contains(groups, r.Group) })
+	if f.id == 0 {
+		f.touched = slices.Compact(slices.Sorted(slices.Values(append(f.touched, groups...))))
+	}
 	if f.running {
 		for _, g := range groups {
 			f.stale[g] = true
@@ -114,6 +121,8 @@ func (n *Node) strayTimers() {
 	case f.next == probeAll:
 		n.probe()
 	case !n.commUp || n.handsOff() && len(f.strays) == 0:
+	case f.id == 0 && n.policy.idle() && !slices.ContainsFunc(f.touched, n.disowns):
+		n.probe() // This node is not OK before its first probe, and it has stopped nothing that could linger.
 	case !n.jobs.idle() || !n.policy.idle() || f.id == 0 && f.at.IsZero():
 		f.at = later(f.at, n.now.Add(probeQuiet))
 	case n.due(f.at):
@@ -162,7 +171,7 @@ func (n *Node) probed(ev Probed) {
 	}
 	owned, before := n.ownedWords(), f.strays
 	unclear := slices.DeleteFunc(slices.Clone(before), func(r ResourceAt) bool { return !slices.Contains(ev.Unknown, r) })
-	f.running, f.strays = false, nil
+	f.running, f.checked, f.strays = false, true, nil
 	for _, r := range append(unclear, ev.Running...) {
 		if f.stale[r.Group] || owned[n.word(r)] {
 			continue
@@ -215,4 +224,21 @@ func (n *Node) strayTroubles() (list []Trouble) {
 		}
 	}
 	return list
+}
+
+// KindStraysUnchecked is the warning of a node that has not looked for strays since its start.
+const KindStraysUnchecked = "strays_unchecked"
+
+// viewUnchecked warns until the first probe has ended. A new daemon knows nothing of the strays that its predecessor
+// reported, and would say OK beside a second copy of a service.
+func (n *Node) viewUnchecked(v *View) {
+	if !n.cfg.FindStrays || n.cfg.NoResources || n.finder.checked || n.handsOff() || n.shutdown.phase != running {
+		return
+	}
+	for g := range n.cfg.Groups {
+		if n.disowns(g) {
+			v.Warn(KindStraysUnchecked, n.cfg.Node, n.cfg.Node+" has not yet checked that it runs no resource of another node")
+			return
+		}
+	}
 }

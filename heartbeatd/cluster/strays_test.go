@@ -102,3 +102,29 @@ func TestInterruptedGroupIsNotRunning(t *testing.T) {
 		}
 	}
 }
+
+func TestNodeWarnsUntilItsFirstProbeHasEnded(t *testing.T) {
+	k := probing(t)
+	warns := func() bool {
+		return slices.ContainsFunc(k.n.View().Causes, func(c Trouble) bool { return c.Kind == KindStraysUnchecked })
+	}
+	if !warns() {
+		t.Error("no warning before the first probe has ended")
+	}
+	k.answerProbe([]ResourceAt{{1, 0}, {1, 1}, {1, 2}}, Probed{})
+	if k.pass(11*time.Second, "active"); warns() {
+		t.Error("a warning during a later probe")
+	}
+}
+
+func TestFirstProbeDoesNotWait(t *testing.T) {
+	k := newTalk(t, FailbackOff)
+	cfg := k.n.cfg
+	cfg.FindStrays, cfg.Groups[1].Resources = true, []string{"db"}
+	k.n = New(cfg, 1, Saved{})
+	k.boot("local")
+	k.finish()
+	if len(k.probes) != 1 {
+		t.Errorf("probes after the start: %v, want one", k.probes)
+	}
+}

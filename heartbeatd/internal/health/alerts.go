@@ -62,6 +62,8 @@ var rules = map[string]rule{
 	"quorum_state_unwritable": byEveryNode,
 	"standby_no_carrier":      byEveryNode,
 
+	cluster.KindStraysUnchecked: byCore, // It is part of every start, and a start that stalls alerts by itself.
+
 	kindGroupUnavailable: byCore, // Its cause alerts, and it becomes kindGroupSlow if it lasts.
 	kindGroupSlow:        atOnce,
 }
