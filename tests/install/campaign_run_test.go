@@ -89,8 +89,14 @@ func (r *run) healthy() bool {
 	return r.last.AllOK() && r.last.AllServed() && len(r.last.Owners()) == 1
 }
 
+// operatorScript ends maintenance mode, and tells a node that the faults are repaired: it remembers flapping links and
+// failed services until then.
+const operatorScript = `if hb_mon -s | grep -q "hb_link reset"; then hb_link reset
+elif hb_maint | grep -q ^$(hostname):; then hb_maint off
+else hb_cleanup; fi`
+
 // awaitOK waits until the cluster has been healthy for some rounds. Meanwhile the operator follows up on the commands of
-// the schedule, ends maintenance mode, and runs hb_cleanup, because a node remembers failures until it is told to forget them.
+// the schedule, and runs operatorScript.
 func (r *run) awaitOK(failure string, followUps ...func()) bool {
 	streak := 0
 	for end := time.Now().Add(recoveryLimit); time.Now().Before(end); {
@@ -100,7 +106,7 @@ func (r *run) awaitOK(failure string, followUps ...func()) bool {
 			}
 			r.during(func() {
 				for _, n := range r.nodes {
-					if out, err := n.try("sh", "-c", "hb_maint | grep -q ^$(hostname): && hb_maint off || hb_cleanup"); err == nil {
+					if out, err := n.try("sh", "-c", operatorScript); err == nil {
 						r.timeline.add("%s: the operator reads: %s", n.name, strings.ReplaceAll(out, "\n", "; "))
 					}
 				}
