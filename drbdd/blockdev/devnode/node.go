@@ -133,7 +133,7 @@ func diskGroup(fallback string) int {
 // device's any more is left alone.
 func Leave(path string, dev uint64) {
 	if Is(path, dev) && replace(path, unix.Mkdev(reservedMajor, 0), path) != nil {
-		os.Remove(path)
+		_ = os.Remove(path)
 	}
 }
 
