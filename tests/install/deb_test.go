@@ -302,10 +302,12 @@ func TestDebBesideOthers(t *testing.T) {
 
 	// drbdd in the place of drbd-utils.
 	s.run("dpkg", "--remove", "drbd-utils")
+	s.run("chmod", "-x", "/etc/init.d/drbd") // as the postrm of Debian's package does
 	if out, err := runIn(s.dir, answers, "dpkg", "--install", "--force-confnew", "/root/"+filepath.Base(drbdd)); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
 	s.want(true, "/usr/sbin/drbdadm", "/usr/lib/systemd/system/drbd.service", "/etc/drbd.conf")
+	s.run("test", "-x", "/etc/init.d/drbd")
 	s.run("dpkg", "--remove", "drbdd")
 	s.want(true, "/etc/drbd.conf")
 	s.run("dpkg", "--purge", "drbdd")
