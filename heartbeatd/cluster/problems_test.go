@@ -124,3 +124,29 @@ func FuzzReadKinds(f *testing.F) {
 		}
 	})
 }
+
+func TestAFailedServiceStaysFailedAfterAReload(t *testing.T) {
+	w := newParty(t, 2, func(c *Config) {
+		c.Groups = c.Groups[:1]
+		c.Groups[0].Resources = []string{"Rsc::a"}
+		rule := monitor.Rule{Interval: time.Second, Timeout: time.Hour, Fall: 1, Within: time.Hour, Action: monitor.Alert}
+		c.Monitors = []Monitor{{Rule: rule}, {Rule: rule}}
+	})
+	answer := func(i int, a monitor.Answer) {
+		w.step(0, Answered{Monitor: i, ID: w.nodes[0].services.list[i].ask, Answer: a, Reason: "403"})
+		w.pass(2 * time.Second)
+	}
+	answer(1, monitor.Bad)
+	saved := w.nodes[0].policy.saved()
+	saved.Groups, saved.Services = []string{w.cfg.Groups[0].Key}, w.nodes[0].savedServices()
+	w.boot(0, saved)
+	w.pass(5 * time.Second)
+	answer(0, monitor.Good)
+	if got := kindsOf(w.nodes[1].View().Troubles); got != "service_failed!" {
+		t.Errorf("after the reload the peer reports %q", got)
+	}
+	answer(1, monitor.Good)
+	if got := kindsOf(w.nodes[1].View().Troubles); got != "" {
+		t.Errorf("after a good check the peer reports %q", got)
+	}
+}

@@ -14,6 +14,18 @@ type SavedService struct {
 	Reason          string
 	Marked          bool   // the group was given up here
 	Stopped         string // the first resource of the group that a failed start has left stopped; "": none
+	// Failing is set if a monitor has failed and has not passed since. It counts the monitors of the resource from 1.
+	Failing int
+}
+
+// ordinal numbers the monitors of one resource from 1.
+func (n *Node) ordinal(i int) (count int) {
+	for _, m := range n.cfg.Monitors[:i+1] {
+		if m.Group == n.cfg.Monitors[i].Group && m.Resource == n.cfg.Monitors[i].Resource {
+			count++
+		}
+	}
+	return count
 }
 
 func (n *Node) savedServices() (list []SavedService) {
@@ -24,7 +36,10 @@ func (n *Node) savedServices() (list []SavedService) {
 		if at, words := n.here[g].halted, n.cfg.Groups[g].Resources; at < len(words) {
 			s.Stopped = words[at]
 		}
-		if c, _ := m.Failures(n.now); c > 0 || s.Marked || s.Stopped != "" {
+		if m.ill {
+			s.Failing = n.ordinal(i)
+		}
+		if c, _ := m.Failures(n.now); c > 0 || m.ill || s.Marked || s.Stopped != "" {
 			list = append(list, s)
 		}
 	}
@@ -42,6 +57,9 @@ func (n *Node) rememberServices(list []SavedService) {
 			g := n.cfg.Monitors[i].Group
 			n.services.list[i].Remember(s.Memory)
 			n.services.list[i].Reason = s.Reason
+			if s.Failing == n.ordinal(i) { // A reload repairs nothing, so the service counts as failed until a check passes.
+				n.services.list[i].ill = true
+			}
 			if s.Marked && !n.here[g].marked {
 				n.here[g].marked, n.here[g].chance = true, chance{marks: 1, round: 1, cause: noCause}
 			}

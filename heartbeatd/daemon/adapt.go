@@ -132,7 +132,7 @@ func (d *Daemon) heldBy(s cluster.Saved) state.Held {
 	}
 	for _, v := range s.Services {
 		h.Services = append(h.Services, state.HeldService{Group: v.Group, Resource: v.Resource, Starts: v.Memory.Starts, Failures: v.Memory.Failures,
-			Pauses: v.Memory.Pauses, Reason: v.Reason, Marked: v.Marked, Stopped: v.Stopped})
+			Pauses: v.Memory.Pauses, Reason: v.Reason, Marked: v.Marked, Stopped: v.Stopped, Failing: v.Failing})
 	}
 	return h
 }
@@ -140,7 +140,7 @@ func (d *Daemon) heldBy(s cluster.Saved) state.Held {
 // savedServices reads that back.
 func savedServices(list []state.HeldService) (out []cluster.SavedService) {
 	for _, v := range list {
-		out = append(out, cluster.SavedService{Group: v.Group, Resource: v.Resource, Reason: v.Reason, Marked: v.Marked, Stopped: v.Stopped,
+		out = append(out, cluster.SavedService{Group: v.Group, Resource: v.Resource, Reason: v.Reason, Marked: v.Marked, Stopped: v.Stopped, Failing: v.Failing,
 			Memory: monitor.Memory{Starts: v.Starts, Failures: v.Failures, Pauses: v.Pauses}})
 	}
 	return out

@@ -41,6 +41,7 @@ type HeldService struct {
 	Reason   string      `json:"reason,omitempty"`
 	Marked   bool        `json:"marked,omitempty"`  // its group was given up here
 	Stopped  string      `json:"stopped,omitempty"` // what a failed start has left stopped
+	Failing  int         `json:"failing,omitempty"` // which monitor of the resource fails now, from 1
 }
 
 // HeldGroup is a line of haresources as it was when the daemon executed itself again.
