@@ -1,15 +1,52 @@
 package daemon
 
 import (
+	"slices"
+	"time"
+
+	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/config/sysenv"
 	"example.org/classicha.git/heartbeatd/daemon/alert"
+	"example.org/classicha.git/heartbeatd/internal/health"
+	"example.org/classicha.git/internal/pace"
 )
 
 // startAlerts makes what tells people of changes, if somebody is to be told.
 func (d *Daemon) startAlerts(env []string) {
-	d.alerts = alert.New(alert.Options{
+	o := alert.Options{
 		Lines: extOf(d.conf).Alerts, Node: d.conf.HA.Node, Env: env, Log: d.log, Start: d.startScript,
 		Mail: config.MailProgram(sysenv.Executable),
-	})
+	}
+	if d.alerts = alert.New(o); d.alerts != nil {
+		go d.watchAlertPrograms(o) // The daemon's end does not wait for it, since a program may be on a file system that hangs.
+	}
+}
+
+const alertProgramsEvery = 5 * time.Second
+
+// watchAlertPrograms reports alert programs that could not be run, before an alert is lost.
+func (d *Daemon) watchAlertPrograms(o alert.Options) {
+	for last := []cluster.Trouble(nil); d.ctx.Err() == nil; pace.Sleep(d.ctx, alertProgramsEvery) {
+		if list := alertTroubles(o, sysenv.Executable); !slices.Equal(list, last) {
+			last = list
+			d.post(cluster.HostTroubles{Source: "alerts", List: list})
+		}
+	}
+}
+
+func alertTroubles(o alert.Options, executable func(path string) bool) (list []cluster.Trouble) {
+	for _, l := range o.Lines {
+		t := cluster.Trouble{Kind: health.KindAlertsBroken, Subject: l.Program, Text: o.Node + " cannot send alerts: "}
+		switch {
+		case l.Address == "" && !executable(l.Program):
+			t.Text += l.Program + " is missing or not executable"
+		case l.Address != "" && !executable(o.Mail):
+			t.Subject, t.Text = l.Address, t.Text+"it has neither sendmail nor mail (install one, then restart heartbeat)"
+		default:
+			continue
+		}
+		list = append(list, t)
+	}
+	return list
 }

@@ -25,6 +25,9 @@ const (
 	resolvedAfter = 5 * time.Second
 )
 
+// KindAlertsBroken is the problem of a node that cannot run an alert program. Its peers then send its warnings.
+const KindAlertsBroken = "alert_undeliverable"
+
 // rule says how a kind of problem alerts. A kind without a row uses EventProblem, and a warning is sent by the node that
 // found it.
 type rule uint8
@@ -58,6 +61,7 @@ var rules = map[string]rule{
 	"service_failed":      byCore,
 	"witness_unreachable": byCore,
 
+	KindAlertsBroken:          byEveryNode,
 	"state_unwritable":        byEveryNode,
 	"quorum_state_unwritable": byEveryNode,
 	"standby_no_carrier":      byEveryNode,
@@ -118,8 +122,12 @@ func (a *Alerter) Step(now time.Time, v cluster.View) (alerts []cluster.Alert) {
 		return true
 	})
 	for _, e := range resolved {
-		if alert := e.resolution(v); !slices.Contains(alerts, alert) {
+		alert := e.resolution(v)
+		if !slices.Contains(alerts, alert) {
 			alerts = append(alerts, alert)
+		}
+		if alert.Event == EventMirrorRecovered { // It ends all problems of the mirror.
+			a.open = slices.DeleteFunc(a.open, func(o *episode) bool { return isMirror(o.Problem) && o.Subject == e.Subject })
 		}
 	}
 	return alerts
@@ -177,10 +185,14 @@ func knownOver(p cluster.Problem, v cluster.View) bool {
 	if p.Kind == cluster.KindLinkDead {
 		p.Node = p.Subject
 	}
-	if g := groupOf(p, v); g != nil && g.State != "running" {
+	if g := groupOf(p, v); g != nil && !works(*g) {
 		return false
 	}
 	return !slices.ContainsFunc(v.Nodes, func(n cluster.NodeView) bool { return n.Name == p.Node && n.Status == "dead" })
+}
+
+func works(g cluster.GroupView) bool {
+	return g.State == "running" && !slices.Contains([]cluster.CheckResult{cluster.CheckPending, cluster.CheckRetrying, cluster.CheckFailed}, g.Check)
 }
 
 func groupOf(p cluster.Problem, v cluster.View) *cluster.GroupView {

@@ -23,7 +23,7 @@ func (j *judge) nodes() {
 			continue
 		}
 		switch state := "node " + n.Name + " is " + nodeState(n); {
-		case n.Status == "dead":
+		case n.Status == "dead" || n.Left:
 			j.add(byCount, Warning, cluster.KindNodeDead, n.Name, n.Name, state)
 		case n.Status != "active":
 			j.add(byCount, Busy, "node_starting", n.Name, n.Name, state)
@@ -72,11 +72,15 @@ func nodeState(n cluster.NodeView) string {
 	if n.Maintenance != nil && n.Maintenance.Left {
 		return "stopped in maintenance"
 	}
+	if n.Left && n.Status != "dead" { // It counts as dead only after deadtime.
+		return "stopped"
+	}
 	return n.Status
 }
 
 func deadLinksTo(v cluster.View, n cluster.NodeView) (names []string) {
-	if n.Status == "dead" || n.Type == "ping" || n.Name == v.Node {
+	unheard := v.Status == "init" || v.Status == "up" // This node has just started, and has had no time to hear anything.
+	if unheard || n.Status == "dead" || n.Left || n.Type == "ping" || n.Name == v.Node {
 		return nil
 	}
 	for _, l := range n.Links {
@@ -102,7 +106,7 @@ func nodeCount(v cluster.View) string {
 			continue
 		}
 		members++
-		if n.Status != "active" {
+		if n.Status != "active" || n.Left {
 			away = append(away, n.Name+" is "+nodeState(n))
 		}
 	}

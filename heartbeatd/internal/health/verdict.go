@@ -109,7 +109,8 @@ func (j *judge) troubles() {
 		}
 		kind, subject := identify(t)
 		j.add(byText, severity, kind, subject, t.Node, t.Text)
-		j.found[len(j.found)-1].Relayed = t.Relayed
+		j.found[len(j.found)-1].Relayed = t.Relayed &&
+			!slices.ContainsFunc(j.v.Troubles, func(o cluster.Trouble) bool { return o.Kind == KindAlertsBroken && o.Node == t.Node })
 	}
 }
 

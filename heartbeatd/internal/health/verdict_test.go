@@ -59,6 +59,9 @@ func TestVerdict(t *testing.T) {
 			Warning, "check_not_reported", "the health of group db is unknown"},
 		{"old report of the previous owner", twice, time.Second, Busy, "group_runs_twice", "2 of 2 nodes"},
 		{"two owners", twice, 3 * time.Second, Critical, "group_runs_twice", "group db runs on a and on b"},
+		{"stopped peer", func(v *cluster.View) { v.Nodes[1].Left = true }, 0, Warning, "node_dead", "1 of 2 nodes active (b is stopped)"},
+		{"links just after a reload", func(v *cluster.View) { v.Status, v.Nodes[1].Status, v.Nodes[1].Links[0].Status = "up", "init", "dead" }, 0,
+			Busy, "node_starting", "1 of 2 nodes"},
 		{"silent peer", func(v *cluster.View) { v.Nodes[1].LastMS = 6000 }, 0, Warning, "heartbeat_late", "no heartbeat has come from b for 6 s"},
 		{"endless transition", func(v *cluster.View) { v.Stable = false }, 2 * time.Minute, Warning, "transition_stalled", "the cluster has been in transition"},
 		{"a warning in a transition", func(v *cluster.View) { v.Stable, v.Warnings = false, []string{"odd"} }, 0, Warning, "other transition", "odd; 2 of 2"},
@@ -201,4 +204,28 @@ func TestMirrorRecoversAfterItsResync(t *testing.T) {
 	w.expect("it is fenced", mirror("WFConnection", cluster.KindMirrorDisconnected), "resolved/mirror_io_suspended/OK")
 	w.expect("resync", mirror("SyncSource", cluster.KindMirrorResync), "problem/mirror_resync/WARNING")
 	w.expect("in sync", healthy(), "mirror_recovered/mirror_recovered/OK")
+}
+
+func TestMirrorRecoversOnce(t *testing.T) {
+	w := watcher{t: t, now: start}
+	lost := cluster.Trouble{Node: "a", Kind: cluster.KindMirrorDisconnected, Subject: "r0", Text: "lost"}
+	w.hold(20, with(lost, cluster.Trouble{Node: "a", Kind: cluster.KindMirrorSuspended, Subject: "r0", Text: "suspended", Critical: true}))
+	w.hold(2, with(lost))
+	w.expect("both problems have ended", healthy(), "mirror_recovered/mirror_recovered/OK")
+}
+
+func TestNothingIsResolvedWhileTheServiceFails(t *testing.T) {
+	w := watcher{t: t, now: start}
+	w.expect("slow", with(cluster.Trouble{Node: "a", Kind: kindGroupSlow, Subject: "db", Text: "slow"}), "problem/group_slow/WARNING")
+	failing := healthy()
+	failing.Groups[0].Check = cluster.CheckFailed
+	w.expect("it has failed", failing)
+	w.expect("it works", healthy(), "resolved/group_slow/OK")
+}
+
+func TestThePeerAlertsForANodeThatCannot(t *testing.T) {
+	w := watcher{t: t, now: start}
+	w.expect("b cannot run its alert program",
+		with(cluster.Trouble{Node: "b", Kind: KindAlertsBroken, Text: "broken", Relayed: true}, cluster.Trouble{Node: "b", Kind: "x", Text: "x", Relayed: true}),
+		"problem/alert_undeliverable/WARNING", "problem/x/WARNING")
 }
