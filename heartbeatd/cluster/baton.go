@@ -97,6 +97,15 @@ func (p *peer) together() bool {
 // gone reports whether the peer is dead or has said goodbye.
 func (p *peer) gone() bool { return !p.vote.deadAt.IsZero() || p.res.left }
 
+// lastCall is when a node that runs services requests the vote although its peer is not dead yet; zero means never. After
+// a reload of either node the peer has more than deadtime, but the time to stop the services does not grow.
+func (n *Node) lastCall() time.Time {
+	if p := n.partner(); p == nil || p.gone() || !n.baton.mind.MayAsk() || n.handsOff() || !n.mustStop() {
+		return time.Time{}
+	}
+	return n.lastConfirmed().Add(n.cfg.Deadtime + raisedBy)
+}
+
 func (n *Node) batonTimers() {
 	p, b := n.partner(), &n.baton
 	if p == nil || !n.quorate() {
@@ -161,6 +170,8 @@ func (n *Node) watchWitness(p *peer) {
 	}
 	do, every := quorum.Look, b.every(n)
 	switch both := b.mind.Word == quorum.Both; {
+	case n.due(n.lastCall()):
+		do, every = quorum.Take, batonAgain
 	case p.vote.deadAt.IsZero() && both && p.together() && p.vote.mind.Word == quorum.Both && b.holder == n.cfg.Node:
 		do, every = quorum.Free, batonAgain
 	case p.gone() && b.mind.MayAsk() && !n.handsOff():
@@ -200,7 +211,7 @@ func (n *Node) witnessSaid(ev WitnessSaid) {
 	case b.asked != quorum.Take:
 	case b.mind.Word == quorum.Alone:
 		n.checkVote(p)
-	case !p.gone() || !b.mind.MayAsk():
+	case !p.gone() && !n.due(n.lastCall()), !b.mind.MayAsk():
 	case ev.Holder == n.cfg.Node || n.broken == ignoreRefusal:
 		n.log(Info, "the witness lets this node go on without %s", p.name)
 		n.become(b.mind.Won())

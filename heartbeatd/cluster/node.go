@@ -414,6 +414,9 @@ func (n *Node) Next() time.Time {
 	t.add(n.remindAt)
 	t.add(n.nextAlert())
 	t.add(n.waitAt)
+	if at := n.lastCall(); at.After(n.now) {
+		t.add(at)
+	}
 	for _, p := range n.peers {
 		if p != n.self {
 			deadline := n.deadline(p)

@@ -247,3 +247,31 @@ func TestAStartThatWaitedForQuorum(t *testing.T) {
 		}
 	}
 }
+
+// A node that has restarted in place waits initdead for its peer, and a peer that reloads announces a longer deadtime.
+// Both times end after the active node would have to stop its services.
+func TestThePeerIsLostDuringAReload(t *testing.T) {
+	for name, reload := range map[string]func(w *party){
+		"of the active node": func(w *party) {
+			saved := w.nodes[0].saved()
+			saved.Confirmed = w.nodes[0].LastConfirmed()
+			w.nodes[1], w.cfg.Initdead = nil, time.Minute
+			w.boot(0, saved)
+		},
+		"of the standby": func(w *party) { w.step(1, Reload{}); w.nodes[1] = nil },
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := witnessParty(t, quorum.Stop)
+			reload(w)
+			for range 90 {
+				w.pass(time.Second)
+				w.runsOn("the standby is lost", "node1")
+			}
+			w.boot(1, Saved{})
+			w.pass(time.Minute)
+			w.nodes[0] = nil
+			w.pass(time.Minute)
+			w.runsOn("the standby has returned, and node1 has died", "node2")
+		})
+	}
+}
