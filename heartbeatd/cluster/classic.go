@@ -185,7 +185,7 @@ func (c *classic) report(info string) {
 		held, info = HoldNone, "shutdown"
 	}
 	m := newReport(held, stable, info)
-	m.Set("hbd_took", c.took.String())
+	m.Set("hbd_took", c.reportedTook().String())
 	if f := c.failedKeys(); f != "" {
 		m.Set("hbd_failed", f)
 	}

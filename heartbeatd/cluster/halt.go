@@ -84,7 +84,10 @@ func (n *Node) haltTimers() {
 	refused := p != nil && !p.vote.deadAt.IsZero() && n.baton.mind.Word == quorum.Out
 	switch {
 	case n.now.Add(n.cfg.Keepalive).After(limit): // the next look would be too late
-		n.do(Emergency{Reason: "this node is cut off, and not everything could be stopped in time"})
+		if s := &n.shutdown; s.alarmed.IsZero() || n.due(s.alarmed.Add(n.cfg.Deadtime)) { // With HA_EMERGENCY=log the node runs on.
+			s.alarmed = n.now
+			n.do(Emergency{Reason: "this node is cut off, and not everything could be stopped in time"})
+		}
 	case n.shutdown.phase != running:
 	case refused, n.lateForStop():
 		n.halt()

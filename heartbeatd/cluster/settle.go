@@ -62,7 +62,7 @@ func (c *classic) contest(p *peer, both Class) {
 		if both&cl == 0 {
 			continue
 		}
-		weTook, theyTook := c.took&cl != 0, p.res.took.swap()&cl != 0
+		weTook, theyTook := c.reportedTook()&cl != 0, p.res.took.swap()&cl != 0
 		if weFailed, theyFailed := c.failedHere(cl), c.failedThere(cl); weFailed != theyFailed {
 			if weFailed {
 				lose |= cl
@@ -76,6 +76,8 @@ func (c *classic) contest(p *peer, both Class) {
 	if lose &^= c.fixed(); lose != HoldNone {
 		n.log(Crit, "both nodes run the %s resources: %s gives them up, %s keeps them", lose, n.cfg.Node, p.name)
 		c.drop(lose)
+	} else if both != HoldNone && c.outranksLeftovers() {
+		c.report("") // The peer gives way when it has this report.
 	}
 }
 
@@ -158,6 +160,7 @@ func (c *classic) completeAdopted() {
 		return
 	}
 	c.took |= c.stuck() & c.held & HoldForeign // the other gets it back when it can
+	c.took &^= c.adopted & HoldLocal           // It no longer counts as leftovers.
 	c.adopted = HoldNone
 	c.n.queueJob(Acquire, c.groups(again), false, func(failed []int) { c.acquired(failed) })
 }

@@ -24,6 +24,7 @@ type shutdown struct {
 	goodbye   bool      // its word is written for that
 	silent    bool      // that failed: the others must find out by themselves
 	confirmed time.Time // the last status that others got, in a run before this one
+	alarmed   time.Time // when the last Emergency was raised
 }
 
 type shutdownPhase uint8
