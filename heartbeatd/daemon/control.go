@@ -105,7 +105,8 @@ func (d *Daemon) handle(ctx context.Context, p ctl.Peer, verb string, args []str
 		d.post(cluster.IsOff{Node: args[0]})
 		return nil, nil
 	case "reload":
-		return nil, d.reloadNow()
+		err := d.reloadNow()
+		return reloadReply{OK: true, Restarts: d.reloadAccepted.Load()}, err
 	}
 	return nil, fmt.Errorf("unknown request %q", verb)
 }

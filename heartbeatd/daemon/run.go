@@ -168,7 +168,7 @@ func reloadOther(p Paths, o options, pid int, stderr io.Writer) int {
 		return config.ExitReloadError
 	}
 	sayOnce(c, stderr, []config.LogLine{{Level: "info", Text: fmt.Sprintf("Signalling heartbeat pid %d to reread config files", pid)}})
-	if reached, refusal := requestReload(p); refusal != nil {
+	if reached, refusal := requestReload(p, stderr); refusal != nil {
 		_, _ = fmt.Fprintf(stderr, "ERROR: heartbeat [pid %d] has refused the reload and goes on as before: %v\n", pid, refusal)
 		return config.ExitReloadError
 	} else if reached {
@@ -181,20 +181,28 @@ func reloadOther(p Paths, o options, pid int, stderr io.Writer) int {
 	return 0
 }
 
-// requestReload uses the control socket, which returns a refusal as a signal cannot.
-func requestReload(p Paths) (reached bool, refusal error) {
+// requestReload uses the control socket, which returns a refusal as a signal cannot. It waits for the end of
+// a restart in place.
+func requestReload(p Paths, stderr io.Writer) (reached bool, refusal error) {
 	if os.Geteuid() != 0 {
 		return false, nil
 	}
+	before, viewErr := ctl.View(context.Background(), p.control())
 	c, err := ctl.Dial(context.Background(), p.control())
 	if err != nil {
 		return false, nil
 	}
 	defer func() { _ = c.Close() }()
-	if err := c.Call(context.Background(), nil, "reload"); !errors.Is(err, ctl.ErrLost) { // the restart may close the socket first
-		refusal = err
+	var reply reloadReply
+	if err := c.Call(context.Background(), &reply, "reload"); errors.Is(err, ctl.ErrLost) {
+		reply.Restarts = true // The restart has closed the socket first.
+	} else if err != nil {
+		return true, err
 	}
-	return true, refusal
+	if reply.Restarts && viewErr == nil && before.CommUp && !awaitRejoin(p, before) {
+		_, _ = fmt.Fprintf(stderr, "WARN: heartbeat has accepted the reload, but has not restarted and rejoined the cluster within %v; check hb_mon before the next step\n", rejoinLimit)
+	}
+	return true, nil
 }
 
 // executable is the program to execute again: the one that stands where we were called
