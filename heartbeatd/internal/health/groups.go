@@ -13,6 +13,7 @@ import (
 
 const (
 	kindGroupStopped     = "group_runs_nowhere"
+	kindGroupUnknown     = "group_unknown"
 	kindGroupSlow        = "group_slow"
 	kindGroupUnavailable = "group_unavailable"
 )
@@ -94,12 +95,31 @@ func (j *judge) moving(g cluster.GroupView, doing string) {
 
 // stopped judges a group that no node runs or starts. A transition excuses that for outageLimit.
 func (j *judge) stopped(g cluster.GroupView) {
+	if peer := lostVoteHolder(j.v); peer != "" {
+		j.add(byText, Warning, kindGroupUnknown, g.Key, j.v.Node,
+			fmt.Sprintf("the state of group %s is unknown: %s has the vote of the witness and may run it, but %s cannot reach %s", g.Key, peer, j.v.Node, peer))
+		return
+	}
 	inTransition := !j.v.Stable || j.v.Shutdown
 	if inTransition && j.history.age(condition{unavailable, g.Key}) <= outageLimit {
 		j.moving(g, "waiting to be started")
 		return
 	}
 	j.add(byText, Critical, kindGroupStopped, g.Key, j.v.Node, fmt.Sprintf("group %s runs nowhere", g.Key)+whyStopped(j.v))
+}
+
+// lostVoteHolder returns the peer if it is not heard and has won the vote of the witness against this node, or else "".
+func lostVoteHolder(v cluster.View) string {
+	q := v.Quorum
+	if q == nil || q.Witness == nil || q.Have {
+		return ""
+	}
+	for _, n := range v.Nodes {
+		if unheard := n.Status == "dead" || n.LastMS < 0; unheard && n.Name == q.Witness.Baton && n.Name != v.Node && !n.Left && !n.Reset {
+			return n.Name
+		}
+	}
+	return ""
 }
 
 func whyStopped(v cluster.View) string {

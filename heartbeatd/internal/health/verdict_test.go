@@ -50,6 +50,10 @@ func TestVerdict(t *testing.T) {
 		{"transition that starts nothing", stopped, 31 * time.Second, Critical, "group_runs_nowhere transition", "group db runs nowhere"},
 		{"waiting for initdead", func(v *cluster.View) { stopped(v); v.Status = "up" }, 31 * time.Second, Critical,
 			"group_runs_nowhere transition", "group db runs nowhere (a is waiting for the other nodes"},
+		{"the peer has won a partition", func(v *cluster.View) {
+			v.Groups[0].State, v.Groups[0].Owner, v.Nodes[1].Status = "stopped", "", "dead"
+			v.Quorum = &cluster.QuorumView{Word: "out", Witness: &cluster.WitnessView{Baton: "b"}}
+		}, time.Minute, Warning, "group_unknown node_dead", "the state of group db is unknown: b has the vote of the witness"},
 		{"start", starting, 10 * time.Second, Busy, "group_moving", "2 of 2 nodes"},
 		{"slow start", starting, 45 * time.Second, Warning, "group_slow", "group db has been unavailable for 45 s and is starting on a"},
 		{"no check has passed yet", pending, time.Second, Busy, "group_moving", "2 of 2 nodes"},
