@@ -16,15 +16,20 @@ type (
 		Do quorum.Op
 		// Word is the state of this node, for quorum.Asker.Word. A witness that has restarted needs it.
 		Word string
+		// Standing and Lease are those of quorum.Request.
+		Standing quorum.Standing
+		Lease    time.Duration
 	}
 
 	// WitnessSaid is its answer: who has the baton, "" nobody.
 	WitnessSaid struct {
 		ID     uint64
 		Holder string
-		// Waiting and Disk are those of quorum.Answer.
-		Waiting bool
-		Disk    string
+		// The remaining fields are those of quorum.Answer.
+		Waiting   bool
+		Disk      string
+		Refused   bool
+		Duplicate string
 	}
 
 	// KeepMind writes the word of this node; MindKept ends it.
@@ -63,6 +68,8 @@ type baton struct {
 	waiting     time.Time // since when the witness says that it cannot vote yet; zero: it can
 	witnessDisk string    // what the witness says is wrong with its disk
 	apart       time.Time // since when the nodes hear each other and are not ready to ask for the vote
+
+	clone witnessClone
 }
 
 const batonAgain = 500 * time.Millisecond // the question of a split, or a write that failed, is repeated
@@ -189,15 +196,16 @@ func (n *Node) watchWitness(p *peer) {
 		do = quorum.Take
 	}
 	if do != b.asked || n.due(b.askAt) || b.askAt.IsZero() || b.askAt.After(n.now.Add(every)) {
-		b.askID++
-		b.asked, b.askedAt, b.askAt = do, n.now, n.now.Add(every)
-		n.do(AskWitness{ID: b.askID, Do: do, Word: b.mind.Word.String()})
+		n.askWitness(p, do, every)
 	}
 }
 
 func (n *Node) witnessSaid(ev WitnessSaid) {
 	p, b := n.partner(), &n.baton
 	if p == nil || ev.ID != b.askID {
+		return
+	}
+	if n.noteWitnessClone(p, ev); ev.Refused {
 		return
 	}
 	b.heard, b.took, b.holder = n.now, n.now.Sub(b.askedAt), ev.Holder

@@ -34,6 +34,8 @@ const (
 	fieldClone = "hbd_clone"
 
 	maxClaimants = 8 // for one name; more are dropped without being tracked
+
+	cloneRemedy = "; shut down the clone, or give it its own name"
 )
 
 // The values of fieldRole.
@@ -58,7 +60,8 @@ type claimant struct {
 	gen   uint64
 	link  string
 	from  netip.Addr
-	round uint64 // the first challenge that was made after it was heard
+	shown netip.Addr // the lowest of its addresses, so that all nodes report it in the same words
+	round uint64     // the first challenge that was made after it was heard
 
 	since, heardAt time.Time
 	seq            uint64    // its highest sequence number
@@ -67,6 +70,7 @@ type claimant struct {
 	answered   uint64 // the last challenge that it answered
 	answeredAt time.Time
 	role       string // from that answer
+	logged     bool   // as a second machine
 }
 
 func claimantID(host string, gen uint64) string { return host + "." + hex(gen) }
@@ -107,6 +111,10 @@ func (n *Node) screenClones(link, t, src string, m *message.Message) (handled bo
 		n.receiveHere(p, n.noteClaimant(p, link, gen, m), m)
 		return true
 	case p.follows(&claimant{host: host, gen: gen}):
+		// The same machine has a lower generation if its files were restored without a reboot.
+		if gen < p.gen && n.vanished(p) && n.keepsSending(n.noteClaimant(p, link, gen, m)) {
+			n.askClaimants(p)
+		}
 		return false
 	}
 	hold := p != n.self && n.keepsName(p, host)
@@ -171,6 +179,9 @@ func (n *Node) noteClaimant(p *peer, link string, gen uint64, m *message.Message
 		}
 	}
 	c.link, c.from, c.heardAt = link, n.from, n.now
+	if n.from.IsValid() && (!c.shown.IsValid() || n.from.Less(c.shown)) {
+		c.shown = n.from
+	}
 	if seq, err := hexField(m, "seq"); err == nil && seq > c.seq {
 		c.seq, c.grewAt = seq, n.now
 	}
@@ -198,6 +209,7 @@ func (n *Node) sendWho(p *peer) {
 	if losers := n.losers(p); len(losers) > 0 {
 		m.Set(fieldClone, strings.Join(losers, " "))
 	}
+	n.tellRestored(p, m)
 	n.send(m)
 	sent, _ := n.acts[len(n.acts)-1].(Send)
 	if s := &p.claimants; s.from.IsValid() { // the machine that we follow may be the clone
@@ -239,9 +251,9 @@ func (n *Node) receiveHere(p *peer, c *claimant, m *message.Message) {
 		}
 		return
 	}
-	first := c.answered == 0
 	c.answered, c.answeredAt, c.role = round, n.now, m.Get(fieldRole)
-	if first && !p.follows(c) {
+	if !c.logged && !p.follows(c) && n.overlaps(p, c) {
+		c.logged = true
 		n.log(Crit, "a second machine%s uses the node name %s: shut down the clone, or give it its own name", c.place(), p.name)
 	}
 	if p == n.self {
@@ -252,6 +264,9 @@ func (n *Node) receiveHere(p *peer, c *claimant, m *message.Message) {
 		n.sendWho(p)
 	}
 }
+
+// overlaps reports whether the machine that we follow has sent anything since c appeared. After a reboot it has not.
+func (n *Node) overlaps(p *peer, c *claimant) bool { return p == n.self || p.heardAt.After(c.since) }
 
 // replaceWithdrawn makes room for the winner when the machine that we followed has withdrawn. The winner's generation
 // may be lower, so that its next status would be dropped as a replay.
@@ -268,10 +283,10 @@ func (n *Node) replaceWithdrawn(p *peer) {
 }
 
 func (c *claimant) place() string {
-	if !c.from.IsValid() {
+	if !c.shown.IsValid() {
 		return ""
 	}
-	return " (" + c.from.String() + ")"
+	return " (" + c.shown.String() + ")"
 }
 
 // cloneTroubles reports each name that is used by two machines.
@@ -281,27 +296,29 @@ func (n *Node) cloneTroubles() (list []Trouble) {
 	}
 	for _, p := range n.peers {
 		for _, c := range p.claimants.list {
-			if t := n.cloneTrouble(p, c); t.Text != "" {
+			if t := n.cloneTrouble(p, c); t.Text != "" && !slices.Contains(list, t) {
 				list = append(list, t)
 			}
 		}
+	}
+	if !slices.ContainsFunc(list, func(t Trouble) bool { return t.Subject == n.cfg.Node }) {
+		list = append(list, n.witnessCloneTroubles()...)
 	}
 	return list
 }
 
 func (n *Node) cloneTrouble(p *peer, c *claimant) Trouble {
 	t := Trouble{Kind: "duplicate_node", Subject: p.name}
-	const remedy = "; shut down the clone, or give it its own name"
 	second := "a second machine" + c.place() + " uses the node name " + p.name
 	switch proved := n.recent(c.answeredAt); {
 	case proved && c.role == roleWithdrawn:
-		t.Text = second + " and has withdrawn from the cluster" + remedy
-	case p.follows(c) || p != n.self && !p.alive():
+		t.Text = second + " and has withdrawn from the cluster" + cloneRemedy
+	case p.follows(c) || p != n.self && !p.alive() || !n.overlaps(p, c):
 	case proved:
-		t.Text, t.Critical = second+" and may run the same groups"+remedy, true
-	case n.recent(c.grewAt) && c.grewAt.Sub(c.since) > n.cfg.Deadtime:
+		t.Text, t.Critical = second+" and may run the same groups"+cloneRemedy, true
+	case n.keepsSending(c):
 		// An older release cannot answer, so it cannot be told from a recording.
-		t.Text = second + ", or old packets are being replayed" + remedy
+		t.Text = second + ", or old packets are being replayed" + cloneRemedy
 	}
 	return t
 }

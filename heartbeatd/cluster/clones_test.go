@@ -78,6 +78,10 @@ func (m *machine) step(ev Event) {
 		case Fence:
 			m.fences++
 			m.post(FenceDone{Node: a.Node, ID: a.ID, OK: m.apart})
+		case Reexec:
+			if c := m.core.cfg; a.Saved.UsedGeneration > 0 {
+				m.start(c.Node, c.Host, a.Saved.UsedGeneration+1, a.Saved)
+			}
 		case Exit:
 			m.core = nil
 		}
@@ -132,6 +136,18 @@ func TestCloneStartsNothing(t *testing.T) {
 				t.Errorf("ucast %v, generation %d: the cluster is not healthy after the clone was stopped", ucast, gen)
 			}
 		}
+	}
+}
+
+func TestCloneOnTwoLinksIsReportedOnce(t *testing.T) {
+	l, _, node2 := lanPair(t, false)
+	clone := l.boot("node1", "c", 8)
+	l.pass(10 * time.Second)
+	want := node2.trouble().Text
+	clone.addr = netip.AddrFrom4([4]byte{10, 0, 1, 3})
+	l.pass(10 * time.Second)
+	if got := node2.trouble().Text; got != want {
+		t.Errorf("the report has changed from %q to %q", want, got)
 	}
 }
 

@@ -107,6 +107,8 @@ type Saved struct {
 	Idle        []string  // in maintenance: keys of groups that are held and do not run (three nodes and more)
 	Confirmed   time.Time // when the last status was sent that others got
 
+	UsedGeneration uint64 // a peer has seen this generation of the node, so the next one must be higher; 0: none
+
 	// Of a changed haresources:
 	Changed   []string // keys of groups that run here, and have more resources now
 	New       []string // keys of groups that no other node can know of yet

@@ -71,6 +71,7 @@ type Node struct {
 	stopping    bool // the daemon will exit or execute itself again
 
 	withdrawn string // why this machine has left its name to another one (withdrawn.go); "": it has not
+	behind    behind
 
 	join joining
 	jobs jobs

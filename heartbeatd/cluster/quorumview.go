@@ -100,7 +100,12 @@ func (n *Node) viewQuorum(v *View) {
 		}
 	}
 	for _, o := range n.others {
-		if n.commUp && n.awaitsOperator(o) {
+		switch {
+		case !n.commUp || !n.awaitsOperator(o):
+		case n.recent(o.vote.raw): // Declaring it off would make a second owner.
+			add(critical("takeover_blocked", o.name, "%s is running but does not hear %s: nothing is taken over; check the firewall and the links, and see hb_mon and the log on %s",
+				o.name, n.cfg.Node, o.name))
+		default:
 			add(critical("takeover_blocked", o.name, "%s: nothing is taken over; if %s is off, type \"hb_takeover --off %s\"", n.whyWaiting(o), o.name, o.name))
 		}
 	}

@@ -45,6 +45,7 @@ func (n *Node) answerWho(p *peer, link string, m *message.Message) {
 		n.noteClaimant(p, link, gen, m)
 		n.askClaimants(p)
 	}
+	n.catchUp(p, m)
 }
 
 // losesName decides about a challenge that names this incarnation as a clone.
@@ -78,6 +79,7 @@ func (n *Node) withdrawnTimers() {
 		n.keepaliveAt = n.now.Add(n.cfg.Keepalive)
 		n.sendStatus()
 		n.send(message.New("t", typeHere, "dest", n.cfg.Node, fieldRole, roleWithdrawn))
+		n.stayVisibleToWitness()
 	}
 	if !n.shutdown.postponed || !n.jobs.idle() {
 		return

@@ -63,6 +63,7 @@ func (d *Daemon) perform(actions []cluster.Action) {
 			d.spawn(func() { d.fencer.Lied(a.Node) })
 		case cluster.AskWitness:
 			if d.witness != nil {
+				d.witness.Identify(d.host, a.Standing, a.Lease)
 				d.witness.AskAs(a.ID, a.Do, a.Word)
 			}
 		case cluster.NoteUnwritten:

@@ -144,6 +144,7 @@ type Daemon struct {
 	endWitness context.CancelFunc
 	keys       *message.Keys
 	generation uint64
+	host       string // see hostID
 }
 
 // ending is why the loop ends.

@@ -105,7 +105,7 @@ func (d *Daemon) useQuorum() (err error) {
 		return nil
 	}
 	w, err := witness.Dial(q.WitnessAddr(), d.conf.HA.Cluster, d.conf.HA.Node, d.generation, d.keys, func(id uint64, a quorum.Answer) {
-		d.post(cluster.WitnessSaid{ID: id, Holder: a.Holder, Waiting: a.Waiting, Disk: a.Disk})
+		d.post(cluster.WitnessSaid{ID: id, Holder: a.Holder, Waiting: a.Waiting, Disk: a.Disk, Refused: a.Refused, Duplicate: a.Duplicate})
 	})
 	if err != nil {
 		return fmt.Errorf("witness: %w", err)
@@ -122,13 +122,20 @@ func (d *Daemon) reportWitnessName() {
 	if d.witness != nil {
 		problem = d.witness.NameProblem()
 	}
+	switch {
+	case problem == "":
+	case d.witness.HasAddress():
+		problem += "; known addresses are used until heartbeat stops"
+	default:
+		problem += "; no address is known, so it cannot be reached"
+	}
 	if problem == d.unresolved || d.ending != nil {
 		return
 	}
 	d.unresolved = problem
 	report := cluster.HostTroubles{Source: "witness name"}
 	if problem != "" {
-		text := fmt.Sprintf("%s cannot resolve the witness %s: %s; known addresses are used until heartbeat stops; repair DNS or use /etc/hosts", d.conf.HA.Node, d.quorum.Witness, problem)
+		text := fmt.Sprintf("%s cannot resolve the witness %s: %s; repair DNS or use /etc/hosts", d.conf.HA.Node, d.quorum.Witness, problem)
 		d.log.Warnf("%s", text)
 		report.List = []cluster.Trouble{{Kind: "witness_name_unresolved", Subject: d.quorum.Witness, Text: text}}
 	}

@@ -39,6 +39,7 @@ func (d *Daemon) execAgain(args []string, s cluster.Saved) int {
 		limit = reloadFinishLimit
 	}
 	d.finishWithin(limit)
+	d.generation = max(d.generation, s.UsedGeneration)
 	held := d.heldBy(s)
 	if !isOwnImage(program) { // an earlier release knows only the file
 		if err := state.SaveHeld(d.paths.held(), held); err != nil {

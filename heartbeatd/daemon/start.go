@@ -181,7 +181,8 @@ func (d *Daemon) start(sched rt.Status) error {
 	if err != nil {
 		return err
 	}
-	core.FailedStay, core.Host, core.FindStrays = d.failedStay(), hostID(p), true
+	d.host = hostID(p)
+	core.FailedStay, core.Host, core.FindStrays = d.failedStay(), d.host, true
 	if err := d.tolerate(d.readTesting()); err != nil {
 		return err
 	}

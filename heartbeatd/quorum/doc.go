@@ -15,5 +15,6 @@
 // one has stopped when the wait of the first is over (majority.go has the times), and leaves out only by hearing the
 // first, which then is alone no longer. explore_test.go goes through all states.
 //
-// A witness that has lost its state is the subject of recovery.go, a node that cannot write its disk of unwritten.go.
+// A witness that has lost its state is the subject of recovery.go, a node that cannot write its disk of unwritten.go,
+// and two machines with one node name of machines.go.
 package quorum

@@ -1,5 +1,7 @@
 package quorum
 
+import "time"
+
 // Op is what a node wants from the witness.
 type Op string
 
@@ -16,6 +18,10 @@ type Request struct {
 	Run, Number uint64
 	Witness     string // its run, as it said with its last answer; "": not known
 	Word        string // the node's state, as Word.String gives it; "" from hb_check and from earlier releases
+
+	Host     string // identifies the machine and its boot; "" from hb_check and from earlier releases
+	Standing Standing
+	Lease    time.Duration // how long the machine counts as reporting after this request
 }
 
 // Answer is that of the witness. Holder has the baton; "": nobody.
@@ -26,6 +32,9 @@ type Answer struct {
 	Done        bool   // false: the request was of another time, and is to be repeated
 	Waiting     bool   // the witness cannot vote yet; see Recovering
 	Disk        string // what is wrong with the witness's disk; "": nothing
+
+	Refused   bool   // the witness serves another machine with this name; Done is false
+	Duplicate string // the address of another machine with this name that has run at the same time; "": none
 }
 
 // Baton is what the witness knows of one cluster. Only the holder is kept on the disk.
@@ -34,6 +43,8 @@ type Baton struct {
 	newest map[string][2]uint64 // the last request of each node
 
 	notAlone map[string]bool // the nodes that have said so since the start; nil once the witness can vote
+
+	machines map[string]*machines // by node name
 }
 
 // Handle answers a request. An order counts only in the run
@@ -71,6 +82,11 @@ type Asker struct {
 	Run  uint64
 	Word string // for Request.Word; set it before each Ask
 
+	// These are copied into each Request.
+	Host     string
+	Standing Standing
+	Lease    time.Duration
+
 	number  uint64
 	witness string
 	id      uint64 // of the question under way; 0: none
@@ -85,7 +101,8 @@ func (a *Asker) Ask(id uint64, do Op) Request {
 
 func (a *Asker) request() Request {
 	a.number++
-	return Request{Node: a.Node, Do: a.do, Run: a.Run, Number: a.number, Witness: a.witness, Word: a.Word}
+	return Request{Node: a.Node, Do: a.do, Run: a.Run, Number: a.number, Witness: a.witness, Word: a.Word,
+		Host: a.Host, Standing: a.Standing, Lease: a.Lease}
 }
 
 // Hear takes an answer. With again it is to be asked once more, since the witness is in another run; id is the
@@ -94,7 +111,7 @@ func (a *Asker) Hear(s Answer) (id uint64, again *Request) {
 	if a.id == 0 || s.Run != a.Run || s.Number != a.number {
 		return 0, nil // late, or a recording
 	}
-	if !s.Done {
+	if refused := s.Refused && a.Host != ""; !s.Done && !refused {
 		if s.Witness == a.witness {
 			return 0, nil
 		}

@@ -74,6 +74,13 @@ func (c *Client) AskAs(id uint64, do quorum.Op, word string) {
 	c.put(r)
 }
 
+// Identify sets the fields of the following requests by which the witness tells this machine from a clone.
+func (c *Client) Identify(host string, standing quorum.Standing, lease time.Duration) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.asker.Host, c.asker.Standing, c.asker.Lease = host, standing, lease
+}
+
 func (c *Client) put(r quorum.Request) {
 	for {
 		select {
@@ -136,6 +143,9 @@ func (c *Client) NameProblem() string {
 	}
 	return "no answer from the name server " + cmp.Or(dns.Server, "in /etc/resolv.conf")
 }
+
+// HasAddress reports whether any address of the witness is known.
+func (c *Client) HasAddress() bool { return len(c.names.Known("ip", c.host)) > 0 }
 
 func (c *Client) receive() {
 	buf := make([]byte, maxPacket)

@@ -27,6 +27,7 @@ type Server struct {
 	Memory string
 
 	run      string
+	often    *hlog.Limiter
 	clusters map[string]*cluster
 
 	confDisk, stateDisk reader
@@ -54,7 +55,7 @@ const maxClusters = 1024
 func (s *Server) Serve(c net.PacketConn) error {
 	s.run = hex(rand.Uint64())
 	s.clusters = map[string]*cluster{}
-	often := hlog.NewLimiter(s.Log, 10*time.Minute)
+	s.often = hlog.NewLimiter(s.Log, 10*time.Minute)
 	buf := make([]byte, maxPacket)
 	for {
 		n, from, err := c.ReadFrom(buf)
@@ -65,29 +66,42 @@ func (s *Server) Serve(c net.PacketConn) error {
 			return nil
 		}
 		if err != nil {
-			often.Log("read", hlog.Warn, fmt.Sprintf("reading packets: %v", err))
+			s.often.Log("read", hlog.Warn, fmt.Sprintf("reading packets: %v", err))
 			time.Sleep(10 * time.Millisecond)
 			continue
 		}
-		answer, name, err := s.answer(buf[:n])
+		answer, name, err := s.answer(buf[:n], hostOf(from))
+		if errors.Is(err, errNotForUs) {
+			continue
+		}
 		if err != nil {
-			often.Log(name+err.Error(), hlog.Warn, fmt.Sprintf("%s: not answered: %v", from, err))
+			s.often.Log(name+err.Error(), hlog.Warn, fmt.Sprintf("%s: not answered: %v", from, err))
 			continue
 		}
 		if _, err := c.WriteTo(answer, from); err != nil {
-			often.Log("write", hlog.Warn, fmt.Sprintf("%s: %v", from, err))
+			s.often.Log("write", hlog.Warn, fmt.Sprintf("%s: %v", from, err))
 		}
 	}
 }
 
-// answer does what a packet asks for.
-func (s *Server) answer(frame []byte) (answer []byte, name string, err error) {
+func hostOf(addr net.Addr) string {
+	if host, _, err := net.SplitHostPort(addr.String()); err == nil {
+		return host
+	}
+	return addr.String()
+}
+
+// answer does what a packet from the address from asks for.
+func (s *Server) answer(frame []byte, from string) (answer []byte, name string, err error) {
 	m, _, err := message.Parse(frame, nil) // only to know whose keys to take
 	if err != nil {
 		return nil, "", errWire
 	}
 	name = m.Get("cluster")
-	if m.Get("t") != typeAsk || !plain(name) {
+	if m.Get("t") != typeAsk {
+		return nil, "", errNotForUs
+	}
+	if !plain(name) {
 		return nil, "", errWire
 	}
 	c, err := s.cluster(name)
@@ -99,7 +113,11 @@ func (s *Server) answer(frame []byte) (answer []byte, name string, err error) {
 		return nil, name, fmt.Errorf("cluster %s: signed with another secret than %s has", name, s.authkeys(name))
 	}
 	was, waited := c.baton.Holder, c.baton.Waiting()
-	a := c.baton.Handle(r, s.run)
+	a := c.baton.HandleFrom(time.Now(), from, r, s.run)
+	if a.Refused && a.Duplicate != "" && r.Standing != quorum.Withdrawn {
+		s.often.Log(name+" duplicate "+r.Node, hlog.Warn, fmt.Sprintf(
+			"cluster %s: %s and %s both use the node name %s; %s is refused: shut down the clone, or give it its own name", name, a.Duplicate, from, r.Node, from))
+	}
 	if holder := c.baton.Holder; !c.baton.Waiting() && (holder != was || waited) {
 		remember(s.copy(name), holder)
 	}

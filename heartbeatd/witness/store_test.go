@@ -40,7 +40,7 @@ func answered(t *testing.T, s *Server, frame []byte) (answer []byte) {
 	t.Helper()
 	var err error
 	for range 100 {
-		if answer, _, err = s.answer(frame); err == nil {
+		if answer, _, err = s.answer(frame, ""); err == nil {
 			return answer
 		}
 		time.Sleep(100 * time.Millisecond)

@@ -8,6 +8,7 @@ package witness
 import (
 	"errors"
 	"strconv"
+	"time"
 
 	"example.org/classicha.git/heartbeatd/message"
 	"example.org/classicha.git/heartbeatd/quorum"
@@ -22,7 +23,11 @@ const (
 // maxPacket is more than a question or an answer has.
 const maxPacket = 2048
 
-var errWire = errors.New("not a message of a witness")
+var (
+	errWire = errors.New("not a message of a witness")
+	// errNotForUs is a well-formed message of another type. Nodes broadcast their heartbeats to the same port.
+	errNotForUs = errors.New("not a request to a witness")
+)
 
 func appendAsk(cluster, nonce string, r quorum.Request, keys *message.Keys) []byte {
 	m := message.New("t", typeAsk, "cluster", cluster, "src", r.Node, "do", string(r.Do), "run", hex(r.Run), "number", hex(r.Number), "nonce", nonce)
@@ -31,6 +36,11 @@ func appendAsk(cluster, nonce string, r quorum.Request, keys *message.Keys) []by
 	}
 	if r.Word != "" {
 		m.Set("word", r.Word)
+	}
+	if r.Host != "" {
+		m.Set("host", r.Host)
+		m.Set("standing", strconv.Itoa(int(r.Standing)))
+		m.Set("lease", strconv.FormatInt(r.Lease.Milliseconds(), 10))
 	}
 	return m.AppendNetstring(nil, keys, false)
 }
@@ -44,6 +54,14 @@ func parseAsk(frame []byte, keys *message.Keys) (r quorum.Request, nonce string,
 	r = quorum.Request{Node: m.Get("src"), Do: quorum.Op(m.Get("do")), Run: run, Number: number, Witness: m.Get("witness"), Word: m.Get("word")}
 	if err != nil || m.Get("t") != typeAsk || r.Node == "" || len(r.Node) > 255 || r.Do != quorum.Look && r.Do != quorum.Take && r.Do != quorum.Free {
 		return r, "", errWire
+	}
+	if r.Host = m.Get("host"); r.Host != "" {
+		standing, err1 := strconv.ParseInt(m.Get("standing"), 10, 8)
+		lease, err2 := strconv.ParseUint(m.Get("lease"), 10, 32)
+		if err1 != nil || err2 != nil {
+			return r, "", errWire
+		}
+		r.Standing, r.Lease = quorum.Standing(standing), time.Duration(lease)*time.Millisecond
 	}
 	return r, m.Get("nonce"), nil
 }
@@ -62,6 +80,12 @@ func appendSay(nonce string, a quorum.Answer, keys *message.Keys) []byte {
 	if a.Disk != "" {
 		m.Set("disk", a.Disk)
 	}
+	if a.Refused {
+		m.Set("refused", "1")
+	}
+	if a.Duplicate != "" {
+		m.Set("duplicate", a.Duplicate)
+	}
 	return m.AppendNetstring(nil, keys, false)
 }
 
@@ -75,7 +99,7 @@ func parseSay(frame []byte, keys *message.Keys) (a quorum.Answer, nonce string, 
 		return a, "", errWire
 	}
 	return quorum.Answer{Run: run, Number: number, Witness: m.Get("witness"), Holder: m.Get("holder"), Done: m.Get("done") == "1",
-		Waiting: m.Get("waiting") == "1", Disk: m.Get("disk")}, m.Get("nonce"), nil
+		Waiting: m.Get("waiting") == "1", Disk: m.Get("disk"), Refused: m.Get("refused") == "1", Duplicate: m.Get("duplicate")}, m.Get("nonce"), nil
 }
 
 func numbers(m *message.Message) (run, number uint64, err error) {

@@ -2,6 +2,7 @@ package witness
 
 import (
 	"context"
+	"errors"
 	"io"
 	"net"
 	"os"
@@ -130,7 +131,7 @@ func TestRecording(t *testing.T) {
 	do := func(number uint64, op quorum.Op, run string) []byte {
 		return appendAsk("web", "n", quorum.Request{Node: "serv-a", Do: op, Run: 1, Number: number, Witness: run}, keysOf("one"))
 	}
-	if _, _, err := s.answer(appendAsk("web", "n", quorum.Request{Node: "serv-b", Do: quorum.Free, Number: 1, Witness: "x"}, keysOf("one"))); err != nil {
+	if _, _, err := s.answer(appendAsk("web", "n", quorum.Request{Node: "serv-b", Do: quorum.Free, Number: 1, Witness: "x"}, keysOf("one")), ""); err != nil {
 		t.Fatal(err)
 	}
 	take, free := do(1, quorum.Take, "x"), do(2, quorum.Free, "x")
@@ -138,7 +139,7 @@ func TestRecording(t *testing.T) {
 		frame []byte
 		want  string
 	}{{take, "serv-a"}, {take, "serv-a"}, {free, ""}, {take, ""}, {do(3, quorum.Take, "x"), "serv-a"}, {free, "serv-a"}, {do(9, quorum.Free, "w"), "serv-a"}} {
-		if _, _, err := s.answer(c.frame); err != nil {
+		if _, _, err := s.answer(c.frame, ""); err != nil {
 			t.Fatal(err)
 		}
 		if got := s.clusters["web"].baton.Holder; got != c.want {
@@ -148,8 +149,27 @@ func TestRecording(t *testing.T) {
 	s.clusters["web"].store.wait(time.Minute)
 	defer func() { s.clusters["web"].store.wait(time.Minute) }()
 	s.run, s.clusters = "y", map[string]*cluster{}
-	if _, _, err := s.answer(free); err != nil || s.clusters["web"].baton.Holder != "serv-a" {
+	if _, _, err := s.answer(free, ""); err != nil || s.clusters["web"].baton.Holder != "serv-a" {
 		t.Errorf("a recording moved the baton after a restart (%v)", err)
+	}
+}
+
+func TestBroadcastHeartbeatIsNoError(t *testing.T) {
+	frame := message.New("t", "status", "src", "serv-a").AppendText(nil, keysOf("one"), true)
+	if _, _, err := new(Server).answer(frame, "10.0.0.1"); !errors.Is(err, errNotForUs) {
+		t.Errorf("got %v, want a message that is ignored in silence", err)
+	}
+}
+
+func TestIdentityOfAMachineIsTransmitted(t *testing.T) {
+	keys := keysOf("one")
+	r := quorum.Request{Node: "serv-a", Do: quorum.Look, Host: "h", Standing: quorum.Withdrawn, Lease: time.Second}
+	if got, _, err := parseAsk(appendAsk("web", "n", r, keys), keys); got != r {
+		t.Errorf("got %+v (%v), want %+v", got, err, r)
+	}
+	a := quorum.Answer{Witness: "w.1", Refused: true, Duplicate: "10.0.0.1"}
+	if got, _, err := parseSay(appendSay("n", a, keys), keys); got != a {
+		t.Errorf("got %+v (%v), want %+v", got, err, a)
 	}
 }
 
@@ -161,7 +181,7 @@ func FuzzAnswer(f *testing.F) {
 	f.Cleanup(log.Close)
 	f.Fuzz(func(t *testing.T, frame []byte) {
 		s := &Server{Conf: dir, State: dir, Log: log, clusters: map[string]*cluster{}}
-		if answer, _, err := s.answer(frame); err == nil {
+		if answer, _, err := s.answer(frame, ""); err == nil {
 			t.Errorf("answered %q without knowing any cluster", answer)
 		}
 		_, _, _ = parseSay(frame, nil)
