@@ -192,7 +192,7 @@ func (n *Node) ails() (list []Trouble) {
 		}
 		list = append(list, Trouble{Kind: "address_lost", Subject: n.cfg.Groups[g].Key, Text: text, Critical: true})
 	}
-	list = slices.Concat(list, n.cloneTroubles(), n.restoredTroubles(), n.strayTroubles(), n.interruptedTroubles())
+	list = slices.Concat(list, n.cloneTroubles(), n.restoredTroubles(), n.strayTroubles(), n.interruptedTroubles(), n.failedStopTroubles())
 	list = append(list, n.serviceTroubles()...)
 	list = append(list, n.host.all()...)
 	return append(list, n.ownMirrorTroubles()...)

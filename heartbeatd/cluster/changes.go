@@ -191,6 +191,7 @@ func (n *Node) noticeGroup(g int) {
 		c.had[g] = runs
 	}
 	switch failed := &c.failed[g]; {
+	case n.runsAfterFailedStop(g): // it is not healthy before a stop has worked, or hb_cleanup
 	case state == GroupRunning && *failed:
 		*failed = false
 		if !moved {
@@ -200,12 +201,7 @@ func (n *Node) noticeGroup(g int) {
 		*failed = false
 	case (state == GroupFailed || state == GroupStuck) && !*failed:
 		*failed = true
-		does := "started"
-		if state == GroupStuck {
-			does = "stopped"
-		}
-		n.alert(Alert{Event: AlertFailed, Node: n.cfg.Node, Group: key,
-			Reason: strings.TrimSuffix(fmt.Sprintf("group %s could not be %s on %s: %s", key, does, n.cfg.Node, n.here[g].reason), ": ")})
+		n.alert(n.failedAlert(g))
 	}
 	if c.had[g] != nil {
 		return
@@ -218,6 +214,16 @@ func (n *Node) noticeGroup(g int) {
 			c.had[g] = p
 		}
 	}
+}
+
+// failedAlert is the alert for a group that could not be started or stopped here.
+func (n *Node) failedAlert(g int) Alert {
+	key, does := n.cfg.Groups[g].Key, "started"
+	if n.here[g].state == GroupStuck {
+		does = "stopped"
+	}
+	return Alert{Event: AlertFailed, Node: n.cfg.Node, Group: key,
+		Reason: strings.TrimSuffix(fmt.Sprintf("group %s could not be %s on %s: %s", key, does, n.cfg.Node, n.here[g].reason), ": ")}
 }
 
 // hearMove: p has told people that it runs a group. If another node runs it, too, they are to be told when p does so no more:

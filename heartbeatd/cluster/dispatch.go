@@ -58,6 +58,7 @@ func (n *Node) dispatch(p *peer, m *message.Message) {
 			n.toldElsewhere(p, m)
 		}
 	case "stonith":
+		n.fencingEndsStops(m)
 		n.policy.fencedBy(p, m)
 		n.do(Deliver{Msg: m})
 	case "query-cstatus":

@@ -127,5 +127,5 @@ func (n *Node) halted(stuck []int) {
 	n.do(DisarmWatchdog{})
 	n.do(StopClients{})
 	n.log(Info, "Performing heartbeat restart exec.")
-	n.do(Reexec{Saved: Saved{Services: n.savedServices()}})
+	n.do(Reexec{Saved: Saved{Services: n.savedServices(), FailedStops: n.savedFailedStops()}})
 }

@@ -10,6 +10,8 @@ type groupHere struct {
 	reason string  // why it failed, or does not run
 	failed failure // the last one
 
+	lastStop *failure // not nil if the last stop failed here (failedstops.go)
+
 	halted int      // the first resource that a failed restart has left stopped, or how many there are
 	marked bool     // it was given up here since a service in it failed, or did not start
 	chance chance   // valid while marked

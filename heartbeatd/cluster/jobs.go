@@ -169,6 +169,7 @@ func (n *Node) jobDone(ev JobDone) {
 	for _, p := range ev.Parts {
 		n.startedInPart(p, ev.Reason)
 	}
+	n.noteStops(j, ev)
 	j.done(ev.Failed)
 }
 

@@ -56,7 +56,7 @@ func (n *Node) leaveRunning() {
 func (n *Node) saved() Saved {
 	s := n.policy.saved()
 	s.Services, s.Maintenance, s.Dead = n.savedServices(), n.maint, n.deadNodes()
-	s.Stuck, s.Confirmed = n.savedStuck(), n.LastConfirmed()
+	s.Stuck, s.FailedStops, s.Confirmed = n.savedStuck(), n.savedFailedStops(), n.LastConfirmed()
 	return s
 }
 

@@ -103,6 +103,7 @@ type Node struct {
 	mirrors    []MirrorView
 	host       hostTroubles
 	carriers   carriers
+	virtualIPs string // as fieldVirtualIPs; "": the daemon has not reported any
 	alerts     alerts
 
 	from        netip.Addr // the sender of the packet that is handled, if its medium knows it
@@ -246,6 +247,7 @@ func New(cfg Config, seed uint64, saved Saved) *Node {
 	}
 	n.recallLeft(cfg.Left)
 	n.recallPromises()
+	n.initFailedStops(saved)
 	n.adaptGroups(saved)
 	n.initChanges(saved)
 	return n
@@ -300,6 +302,8 @@ func (n *Node) Step(now time.Time, ev Event) []Action {
 		n.host.set(ev)
 	case Carriers:
 		n.setCarriers(ev)
+	case VirtualIPs:
+		n.setVirtualIPs(ev)
 	case Addresses:
 		n.addressesSeen(ev)
 	case Answered:

@@ -47,7 +47,9 @@ type peerPicture struct {
 	tells  bool // people are told of changes there
 	waits  bool // it has a FenceDelay
 
-	carriers peerCarriers
+	carriers   peerCarriers
+	virtualIPs string // as fieldVirtualIPs, "" as runs
+	unstopped  []int  // groups whose stop has failed there
 
 	noSettings bool // it tells nothing of its haext.cf
 }
@@ -97,12 +99,13 @@ func (n *Node) tellPicture(t string, m *message.Message) {
 	}
 	n.noteServes(n.self)
 	health, fails, maint := n.healths(), n.writeFails(), n.writeMaintenance()
-	said := runs + ails + checks + health + fails + maint + n.carriers.letters
+	vips := n.virtualIPsToSend()
+	said := runs + ails + checks + health + fails + maint + n.carriers.letters + vips
 	if t == "status" && said == n.picture.said && n.now.Before(n.picture.at) && !n.shutdown.keeps {
 		return
 	}
 	m.Set(fieldSame, n.same())
-	for _, f := range [][2]string{{fieldRuns, runs}, {fieldAils, ails}, {fieldKinds, kinds}, {fieldChecks, checks}, {fieldHealth, health}, {fieldFails, fails}, {fieldMaintenance, maint}, {fieldCarrier, n.carriers.letters}} {
+	for _, f := range [][2]string{{fieldRuns, runs}, {fieldAils, ails}, {fieldKinds, kinds}, {fieldChecks, checks}, {fieldHealth, health}, {fieldFails, fails}, {fieldMaintenance, maint}, {fieldCarrier, n.carriers.letters}, {fieldVirtualIPs, vips}} {
 		if f[1] != "" { // a field without a value is rare: nobody knows what becomes of it elsewhere
 			m.Set(f[0], f[1])
 		}
@@ -134,8 +137,10 @@ func (n *Node) hearPicture(p *peer, m *message.Message) {
 	}
 	n.noteServes(p)
 	n.receiveCarriers(p, m.Get(fieldCarrier))
-	pic.fails = nil
+	n.notePeerStops(p)
+	pic.fails, pic.virtualIPs = nil, ""
 	if pic.runs != "" {
+		pic.virtualIPs = m.Get(fieldVirtualIPs)
 		pic.fails = n.readFails(p, m.Get(fieldFails))
 	}
 	for i := range pic.runs {
@@ -222,6 +227,7 @@ func (n *Node) viewPicture(v *View) {
 	n.viewLeft(v)
 	n.viewEvidence(v)
 	n.viewUnchecked(v)
+	n.viewVirtualIPs(v)
 	v.Mirrors = slices.Clone(n.mirrors)
 	v.Checks = n.checks()
 	unreported := func(g int) bool { return v.Groups[g].Assumed || v.Groups[g].Owner == "" }

@@ -38,6 +38,7 @@ func (n *Node) View() View {
 	n.viewFencing(&v)
 	v.Drift, v.Disks = n.drift(), []DiskView{}
 	v.Failures = n.failures(&v)
+	n.viewFailedStops(&v)
 	n.viewWait(&v)
 	n.viewFailback(&v)
 	n.viewQuorum(&v)

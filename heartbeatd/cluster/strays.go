@@ -13,6 +13,9 @@ import (
 // The groups that this node does not own are probed once after the start and after maintenance mode. Their monitored
 // resources are probed periodically. Only the status of a resource is used, never a monitor's check, which may well
 // succeed on a standby (a URL on the virtual IP, a check program).
+//
+// In maintenance mode the periodic probe covers only groups that a peer runs outside maintenance mode. The operator may
+// have moved any other group by hand.
 
 // ResourceAt names one resource of one group.
 type ResourceAt struct{ Group, Resource int }
@@ -120,7 +123,7 @@ func (n *Node) strayTimers() {
 	case !n.cfg.FindStrays || n.cfg.NoResources || f.running || n.shutdown.phase != running:
 	case f.next == probeAll:
 		n.probe()
-	case !n.commUp || n.handsOff() && len(f.strays) == 0:
+	case !n.commUp:
 	case f.id == 0 && n.policy.idle() && !slices.ContainsFunc(f.touched, n.disowns):
 		n.probe() // This node is not OK before its first probe, and it has stopped nothing that could linger.
 	case !n.jobs.idle() || !n.policy.idle() || f.id == 0 && f.at.IsZero():
@@ -137,17 +140,18 @@ func (n *Node) probe() {
 		wanted[r] = true
 	}
 	for _, m := range n.cfg.Monitors {
-		if !n.handsOff() {
+		if !n.handsOff() || slices.ContainsFunc(n.others, func(p *peer) bool { return n.manages(p, m.Group) }) {
 			wanted[ResourceAt{m.Group, m.Resource}] = true
 		}
 	}
+	whole := f.next == probeAll || f.next == probeUnowned && !n.handsOff()
 	var list []ResourceAt
 	for g, group := range n.cfg.Groups {
 		if f.next != probeAll && n.owns(g) {
 			continue
 		}
 		for i := range group.Resources {
-			if r := (ResourceAt{g, i}); f.next != probeMonitored || wanted[r] {
+			if r := (ResourceAt{g, i}); whole || wanted[r] {
 				list = append(list, r)
 			}
 		}

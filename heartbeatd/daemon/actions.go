@@ -105,6 +105,9 @@ func (d *Daemon) perform(actions []cluster.Action) {
 			if a.Left == nil {
 				d.discard(state.SmallFile(d.paths.lines())) // after a stop those of haext.cf count
 			}
+			if a.Left == nil && d.runner != nil {
+				d.saveRunning() // heartbeat -k reads it, and it may still be that of a killed daemon
+			}
 			d.ending = &ending{code: a.Code, left: a.Left}
 		case cluster.Reexec:
 			d.ending = &ending{again: &a.Saved}

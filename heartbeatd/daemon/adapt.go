@@ -134,7 +134,17 @@ func (d *Daemon) heldBy(s cluster.Saved) state.Held {
 		h.Services = append(h.Services, state.HeldService{Group: v.Group, Resource: v.Resource, Starts: v.Memory.Starts, Failures: v.Memory.Failures,
 			Pauses: v.Memory.Pauses, Reason: v.Reason, Marked: v.Marked, Stopped: v.Stopped, Failing: v.Failing})
 	}
+	for _, f := range s.FailedStops {
+		h.FailedStops = append(h.FailedStops, state.HeldStop{Node: f.Node, Group: f.Group, HeldFailure: state.HeldFailure{Time: f.Time, Reason: f.Reason}})
+	}
 	return h
+}
+
+func savedFailedStops(list []state.HeldStop) (out []cluster.SavedFailedStop) {
+	for _, f := range list {
+		out = append(out, cluster.SavedFailedStop{Node: f.Node, SavedStuck: cluster.SavedStuck{Group: f.Group, Time: f.Time, Reason: f.Reason}})
+	}
+	return out
 }
 
 // savedServices reads that back.

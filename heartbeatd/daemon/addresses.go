@@ -23,7 +23,8 @@ type addressWatch struct {
 	post func(cluster.Event)
 	poke chan struct{}
 
-	carriers *carrierWatch // set before run
+	carriers   *carrierWatch  // set before run
+	virtualIPs virtualIPWatch // set before run
 
 	mu     sync.Mutex // guards these
 	groups map[int]*watchedGroup
@@ -98,6 +99,7 @@ func (w *addressWatch) run(ctx context.Context) {
 			}
 		}
 		w.checkCarriers()
+		w.virtualIPs.check(w.post)
 		for _, ev := range w.check(remind) {
 			w.post(ev)
 		}
@@ -248,9 +250,10 @@ func (d *Daemon) watchAddresses(running []string) {
 	}
 	groups := slices.Clone(d.groups)
 	d.watchRoutes()
-	d.addresses.carriers = d.newCarrierWatch()
+	d.addresses.carriers, d.addresses.virtualIPs = d.newCarrierWatch(), d.newVirtualIPWatch()
 	d.spawn(func() {
 		d.addresses.checkCarriers()
+		d.addresses.virtualIPs.check(d.post)
 		for i, g := range groups {
 			if slices.Contains(running, g.Key()) {
 				d.watchGroup(i, g)

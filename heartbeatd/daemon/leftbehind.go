@@ -10,6 +10,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/resource"
+	"example.org/classicha.git/internal/wording"
 	"example.org/classicha.git/internal/writer"
 )
 
@@ -47,7 +48,7 @@ func (d *Daemon) jobEnded(ev cluster.JobDone) {
 		delete(d.unfinished, key)
 		switch {
 		case kind == cluster.Release && failed, slices.Contains(ev.Stuck, i):
-			d.unfinished[key] = &cluster.SavedStuck{Group: key, Time: time.Now(), Reason: ev.Reason}
+			d.unfinished[key] = &cluster.SavedStuck{Group: key, Time: time.Now(), Reason: d.secrets.Output(wording.OneLine(ev.Reason))}
 			if !slices.Contains(d.mayRun, key) {
 				d.mayRun = append(d.mayRun, key)
 			}
@@ -70,8 +71,8 @@ func (d *Daemon) saveRunning() {
 }
 
 // readRunning reads what saveRunning has written.
-func (d *Daemon) readRunning() (entries []string, err error) {
-	b, err := writer.ReadFile(d.paths.running())
+func (p Paths) readRunning() (entries []string, err error) {
+	b, err := writer.ReadFile(p.running())
 	if err == nil {
 		err = json.Unmarshal(b, &entries)
 	}
@@ -96,7 +97,7 @@ func (d *Daemon) statusOf(g resource.Group) (some, all bool) {
 // that it runs.
 func (d *Daemon) leftBehind() cluster.Saved {
 	var saved cluster.Saved
-	keys, err := d.readRunning()
+	keys, err := d.paths.readRunning()
 	if errors.Is(err, os.ErrNotExist) || d.runner == nil {
 		return saved
 	}

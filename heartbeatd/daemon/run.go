@@ -24,12 +24,13 @@ import (
 
 // Exit codes of heartbeat (heartbeat-config 6).
 const (
-	exitNoMedium = 1
-	exitStale    = 1 // -s
-	exitUsage    = 2
-	exitStopped  = 3 // -s
-	exitNoRight  = 4
-	exitConfig   = config.ExitConfigError
+	exitNoMedium  = 1
+	exitStale     = 1 // -s
+	exitUnstopped = 1 // -k
+	exitUsage     = 2
+	exitStopped   = 3 // -s
+	exitNoRight   = 4
+	exitConfig    = config.ExitConfigError
 )
 
 // hlogFlush bounds waits for the log.
@@ -151,10 +152,10 @@ func kill(p Paths, stderr io.Writer) int {
 		if fdErr != nil {
 			time.Sleep(100 * time.Millisecond)
 		} else if n, err := unix.Poll([]unix.PollFd{{Fd: int32(fd), Events: unix.POLLIN}}, -1); err == nil && n > 0 {
-			return 0
+			return reportUnstopped(p, stderr)
 		}
 		if now, st := state.CheckPID(p.PID); st != state.Running || now != pid {
-			return 0
+			return reportUnstopped(p, stderr)
 		}
 	}
 }

@@ -360,7 +360,7 @@ func (d *Daemon) saved(core cluster.Config) cluster.Saved {
 		s.Held, _ = cluster.ParseClass(h.Class)
 		s.Took, _ = cluster.ParseClass(h.Took)
 		s.Groups, s.Idle = h.Groups, h.Idle
-		s.Services = savedServices(h.Services)
+		s.Services, s.FailedStops = savedServices(h.Services), savedFailedStops(h.FailedStops)
 		s.Dead = h.Dead
 		if len(h.Lines) > 0 {
 			d.changedGroups(h.Lines, &s)

@@ -3,6 +3,7 @@ package daemon
 import (
 	"errors"
 	"fmt"
+	"io"
 	"maps"
 	"os"
 	"slices"
@@ -13,6 +14,7 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/daemon/state"
 	"example.org/classicha.git/heartbeatd/resource"
+	"example.org/classicha.git/internal/redact"
 )
 
 // This file lets the next daemon know which of the groups in leftbehind.go are not whole. They have a second entry in
@@ -56,9 +58,27 @@ func parseUnfinished(entries []string) unfinished {
 	return u
 }
 
+// reportUnstopped names the groups that a daemon which has just ended could not stop, and returns the exit code of -k.
+func reportUnstopped(p Paths, stderr io.Writer) int {
+	entries, _ := p.readRunning() // without the file, no group was ever started
+	left := parseUnfinished(entries)
+	if len(left) == 0 {
+		return 0
+	}
+	for _, key := range slices.Sorted(maps.Keys(left)) {
+		why := "heartbeat ended before the scripts did"
+		if stuck := left[key]; stuck != nil {
+			why = stuck.Reason
+		}
+		_, _ = fmt.Fprintf(stderr, "ERROR: group %s could not be stopped: %s\n", redact.Word(key), why)
+	}
+	_, _ = fmt.Fprintln(stderr, "ERROR: heartbeat has ended, but resources may still run here while another node takes over. Stop them by hand or power this node off.")
+	return exitUnstopped
+}
+
 // recallUnfinished adds to s which of its groups are not whole, after any kind of start.
 func (d *Daemon) recallUnfinished(s *cluster.Saved) {
-	entries, _ := d.readRunning() // leftBehind reports a damaged file
+	entries, _ := d.paths.readRunning() // leftBehind reports a damaged file
 	was := parseUnfinished(entries)
 	for _, stuck := range s.Stuck {
 		was[stuck.Group] = &stuck
@@ -81,7 +101,7 @@ func (d *Daemon) recallUnfinished(s *cluster.Saved) {
 // forgetStopped corrects what a daemon left running in maintenance mode if /run has been emptied since. That happens at
 // a boot, also of a container, where the boot ID stays the same.
 func (d *Daemon) forgetStopped(left *state.Held) {
-	if _, err := d.readRunning(); !errors.Is(err, os.ErrNotExist) {
+	if _, err := d.paths.readRunning(); !errors.Is(err, os.ErrNotExist) {
 		return
 	}
 	for i := range left.Lines {

@@ -1,14 +1,11 @@
 package tools
 
 import (
-	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"slices"
 	"strings"
-	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
@@ -25,8 +22,8 @@ func HbStandby(args []string, stdout, stderr io.Writer) int {
 	if !ok {
 		return 1
 	}
-	if why := switchoverRefusal(config.ControlSocket, false); why != "" {
-		return fail(stderr, "hb_standby", errors.New(why))
+	if err := checkSwitchover("hb_standby", config.ControlSocket, false, stderr); err != nil {
+		return fail(stderr, "hb_standby", err)
 	}
 	if class == "failback" {
 		class = "foreign"
@@ -53,25 +50,13 @@ func HbTakeover(args []string, stdout, stderr io.Writer) int {
 	if !ok {
 		return 1
 	}
-	if why := switchoverRefusal(config.ControlSocket, true); why != "" {
-		return fail(stderr, "hb_takeover", errors.New(why))
+	if err := checkSwitchover("hb_takeover", config.ControlSocket, true, stderr); err != nil {
+		return fail(stderr, "hb_takeover", err)
 	}
 	if err := clusterMessage(message.New("t", "hb_takeover", "rsc_hold", class)); err != nil {
 		return fail(stderr, "hb_takeover", err)
 	}
 	return 0
-}
-
-// switchoverRefusal says why the daemon would refuse a switchover, to this node or away from it. It is empty when no
-// reason is known.
-func switchoverRefusal(socket string, toThisNode bool) string {
-	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Second)
-	defer cancel()
-	v, err := ctl.View(ctx, socket)
-	if err != nil {
-		return ""
-	}
-	return cmp.Or(refusedByMaintenance(&v), refusedByFencing(&v, toThisNode))
 }
 
 // refusedByFencing refuses a switchover if every node that could get the groups is being fenced.

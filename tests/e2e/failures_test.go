@@ -41,6 +41,13 @@ func TestStopFails(t *testing.T) {
 	if _, err := os.Stat(p.A.LogPath("reboot-called")); err == nil {
 		t.Error("the reboot command was called in spite of HA_EMERGENCY=log")
 	}
+	p.Tolerate(true)
+	if r := p.A.RunFor(time.Minute, lab.HeartbeatProgram, "-k"); r.Code != 1 || !strings.Contains(r.Out, "group LabRsc::a could not be stopped: stop of LabRsc::a") {
+		t.Errorf("heartbeat -k: exit code %d: %s", r.Code, r.Out)
+	}
+	p.Must(lab.Wait(takeoverLimit, "the report on node2", func() bool {
+		return strings.Contains(p.B.Run("hb_mon", "-s").Out, "group LabRsc::a may still run on node1")
+	}))
 }
 
 // TestStartFails: a group whose second resource does not start is given up as a

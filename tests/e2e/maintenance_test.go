@@ -26,6 +26,13 @@ func maintenance(t *testing.T, p *pair.Pair, says func(n *lab.Node, text string)
 		}
 	}
 	served := func() bool { return strings.Contains(must(t, p.A, "ip -o addr show dev eth0"), "192.168.77.100/24 ") }
+	p.Step("the virtual IP is added by hand on node2")
+	must(t, p.B, "ip addr add 192.168.77.100/24 dev eth0")
+	for _, n := range p.Nodes {
+		says(n, "CRITICAL: group IPaddr2::192.168.77.100/24/eth0:0 runs on node1 and on node2")
+	}
+	must(t, p.B, "ip addr del 192.168.77.100/24 dev eth0")
+	says(p.A, "WARNING: node1 is in maintenance for")
 	since := time.Now()
 	p.Stop(p.A)
 	says(p.B, "node1 is stopped in maintenance")

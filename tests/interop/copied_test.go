@@ -135,7 +135,7 @@ func TestCopiedCommands(t *testing.T) {
 
 		p.Step("a move is ordered twice, and somebody pulls at it")
 		settle(p)
-		run(peer, 0, "hb_standby all; "+share+"hb_standby all")
+		run(peer, 0, "hb_standby all && { out=$("+share+"hb_standby all 2>&1) || echo \"$out\" | grep 'under way'; }")
 		run(me, 0, "mach_down "+peer.Name()+"; "+share+"req_resource "+its)
 		p.Expect(all, moveLimit)
 		settle(p)

@@ -2,6 +2,7 @@ package interop
 
 import (
 	"os"
+	"strings"
 	"testing"
 	"time"
 
@@ -26,7 +27,10 @@ func TestLoss(t *testing.T) {
 		for _, n := range []*lab.Node{p.A, p.B, p.A} {
 			time.Sleep(2 * time.Second)
 			p.Step("%s (%s): hb_standby all", n.Name(), n.Image().Name)
-			p.Must(n.Standby("all"))
+			// A lost message may still hold up the previous switchover.
+			if err := n.Standby("all"); err != nil && !strings.Contains(err.Error(), "under way") {
+				t.Fatal(err)
+			}
 			time.Sleep(time.Second)
 			p.ExpectOnce(2*time.Second, 2*moveLimit)
 		}

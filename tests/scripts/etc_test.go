@@ -113,7 +113,7 @@ cp -a /etc/default/. /run/default/; mount --bind /run/default /etc/default`)
 echo "heartbeat $* $HA_EMERGENCY" >>`+calls+`
 case $1 in
 -s) [ -e /run/hb.up ] && echo "heartbeat OK" || { echo "heartbeat is stopped. No process"; exit 3; };;
--k) rm -f /run/hb.up; [ ! -e /run/hb.stuck ];;
+-k) rm -f /run/hb.up; [ ! -e /run/hb.stuck ] || { echo "ERROR: group a could not be stopped" >&2; exit 1; };;
 -r) echo "info: reloaded";;
 '') [ ! -e /run/hb.bad ] || { echo "ERROR: Bad nodename"; exit 6; }; : >/run/hb.up;;
 esac
@@ -154,7 +154,7 @@ esac
 	check("start", "Starting High-Availability services:  Heartbeat failure [rc=6]. Failed.\n\nERROR: Bad nodename\n\n", 6,
 		"startstop pre-start\nResourceManager verifyallidle\nheartbeat  log\nstartstop post-start 6\n")
 	put(t, "/run/hb.stuck", "")
-	check("stop", "Stopping High-Availability services:  Heartbeat failure [rc=1]. Failed.\n\n", 1, "startstop pre-stop\nheartbeat -k log\nstartstop post-stop 1\n")
+	check("stop", "Stopping High-Availability services:  Heartbeat failure [rc=1]. Failed.\n\nERROR: group a could not be stopped\n\n", 1, "startstop pre-stop\nheartbeat -k log\nstartstop post-stop 1\n")
 	put(t, "/run/ha.d/ha.cf", "auto_failback legacy\n")
 	check("standby", "auto_failback is set to legacy.  Cannot enter standby.\n", 1, "")
 	put(t, "/run/ha.d/ha.cf", "node a\n")

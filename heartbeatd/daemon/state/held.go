@@ -29,6 +29,15 @@ type Held struct {
 	Services []HeldService `json:"services,omitempty"`
 	// Dead is the nodes that people know to be dead; none from earlier versions.
 	Dead []string `json:"dead,omitempty"`
+	// FailedStops are those that are still reported; none from earlier versions.
+	FailedStops []HeldStop `json:"failed_stops,omitempty"`
+}
+
+// HeldStop is a failed stop of a group on this node or on a peer.
+type HeldStop struct {
+	Node  string `json:"node"`
+	Group string `json:"group"`
+	HeldFailure
 }
 
 // HeldService is what counts of the past of a monitored service.

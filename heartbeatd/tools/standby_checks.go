@@ -1,0 +1,86 @@
+package tools
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"time"
+
+	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/daemon/ctl"
+)
+
+// checkSwitchover returns why the daemon would drop a request for a switchover, to this node or away from it. If no
+// reason is known, it warns about the problems of the node that would get the groups.
+func checkSwitchover(command, socket string, toThisNode bool, stderr io.Writer) error {
+	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Second)
+	defer cancel()
+	v, err := ctl.View(ctx, socket)
+	if err != nil {
+		return nil //nolint:nilerr // The FIFO may still work, and its error is the clearer one.
+	}
+	if why := cmp.Or(refusedByMaintenance(&v), refusedByFencing(&v, toThisNode), refusedByState(&v, toThisNode)); why != "" {
+		return errors.New(why)
+	}
+	for _, text := range receiverProblems(&v, toThisNode) {
+		_, _ = fmt.Fprintf(stderr, "%s: warning: the groups may not start: %s\n", command, text)
+	}
+	return nil
+}
+
+// refusedByState covers the states in which the daemon drops the request. With three or more nodes, groups move one by
+// one, and a request has an effect even if no other node is active.
+func refusedByState(v *cluster.View, toThisNode bool) string {
+	peers := slices.DeleteFunc(slices.Clone(v.Nodes), func(n cluster.NodeView) bool { return n.Type == "ping" || n.Name == v.Node })
+	const later = "; try again when hb_mon shows that it has ended"
+	switch {
+	case v.Shutdown:
+		return "heartbeat is stopping on " + v.Node
+	case toThisNode && awaitsTakeover(v), len(peers) > 1, v.ResState == "unmanaged":
+		return ""
+	case !slices.ContainsFunc(peers, func(n cluster.NodeView) bool { return n.Status == "active" && !n.Left }):
+		return "no other node is active, so no switchover is possible"
+	case v.ResState == "legacy":
+		return "a switchover is not possible with auto_failback legacy; set auto_failback to on or off in ha.cf"
+	case v.Standby != "":
+		return "a switchover is already under way" + later
+	case !v.Stable || runsScripts(v):
+		return "a start or stop of groups is under way on " + v.Node + later
+	case !toThisNode && !peers[0].Stable:
+		return "a start or stop of groups is under way on " + peers[0].Name + later
+	}
+	return ""
+}
+
+// awaitsTakeover reports whether hb_takeover has a meaning without an active peer: it ends the wait for a node that was
+// never heard, and takes the groups of a node whose heartbeat was stopped in maintenance mode.
+func awaitsTakeover(v *cluster.View) bool {
+	return !v.CommUp || slices.ContainsFunc(v.Troubles, func(t cluster.Trouble) bool { return t.Kind == "waiting_for_peer" }) ||
+		slices.ContainsFunc(v.Nodes, func(n cluster.NodeView) bool { return n.Maintenance != nil && n.Maintenance.Left })
+}
+
+// runsScripts reports whether this node is starting or stopping a group. An incomplete group is starting without a script.
+func runsScripts(v *cluster.View) bool {
+	return !slices.ContainsFunc(v.Troubles, func(t cluster.Trouble) bool { return t.Kind == "group_incomplete" }) &&
+		slices.ContainsFunc(v.Groups, func(g cluster.GroupView) bool {
+			return g.Owner == v.Node && (g.State == "starting" || g.State == "stopping")
+		})
+}
+
+// startObstacles are the kinds of problems, besides those of mirrors, that may keep a group from starting on their node.
+var startObstacles = []string{"state_unwritable", "quorum_state_unwritable", "operation_hung", "daemon_hung", "standby_no_carrier",
+	"stray_resource", "group_barred", "no_quorum", "duplicate_node", cluster.KindDrift}
+
+func receiverProblems(v *cluster.View, toThisNode bool) (texts []string) {
+	for _, t := range v.Troubles {
+		obstacle := slices.Contains(startObstacles, t.Kind) || strings.HasPrefix(t.Kind, "mirror_")
+		if obstacle && (t.Node == v.Node) == toThisNode && !slices.Contains(texts, t.Text) {
+			texts = append(texts, t.Text)
+		}
+	}
+	return texts
+}

@@ -1,0 +1,53 @@
+package tools
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"example.org/classicha.git/heartbeatd/cluster"
+)
+
+func settledPair() *cluster.View {
+	return &cluster.View{Node: "a", CommUp: true, Stable: true, ResState: "stable",
+		Nodes: []cluster.NodeView{{Name: "a", Status: "active", Stable: true}, {Name: "b", Status: "active", Stable: true}}}
+}
+
+func TestSwitchoverThatWouldBeDroppedIsRefused(t *testing.T) {
+	for name, c := range map[string]struct {
+		change            func(v *cluster.View)
+		standby, takeover string
+	}{
+		"settled":    {func(*cluster.View) {}, "", ""},
+		"switchover": {func(v *cluster.View) { v.Standby = "done all" }, "already under way", "already under way"},
+		"peer busy":  {func(v *cluster.View) { v.Nodes[1].Stable = false }, "under way on b", ""},
+		"starting":   {func(v *cluster.View) { v.Groups = []cluster.GroupView{{Owner: "a", State: "starting"}} }, "under way on a", "under way on a"},
+		"peer dead":  {func(v *cluster.View) { v.Nodes[1].Status = "dead" }, "no other node", "no other node"},
+		"legacy":     {func(v *cluster.View) { v.ResState = "legacy" }, "legacy", "legacy"},
+		"peer awaited": {func(v *cluster.View) {
+			v.Nodes[1].Status, v.Troubles = "dead", []cluster.Trouble{{Kind: "waiting_for_peer"}}
+		}, "no other node", ""},
+		"peer stopped in maintenance": {func(v *cluster.View) {
+			v.Nodes[1].Status, v.Nodes[1].Maintenance = "dead", &cluster.Maintenance{Left: true}
+		}, "no other node", ""},
+	} {
+		v := settledPair()
+		c.change(v)
+		for takeover, want := range map[bool]string{false: c.standby, true: c.takeover} {
+			if got := refusedByState(v, takeover); (got == "") != (want == "") || !strings.Contains(got, want) {
+				t.Errorf("%s, hb_takeover %v: got %q, want %q", name, takeover, got, want)
+			}
+		}
+	}
+}
+
+func TestSwitchoverWarnsAboutReceiver(t *testing.T) {
+	v := settledPair()
+	v.Troubles = []cluster.Trouble{{Node: "b", Kind: "state_unwritable", Text: "b cannot write"}, {Node: "b", Kind: "watchdog_unguarded", Text: "no watchdog"}}
+	if got := receiverProblems(v, false); !slices.Equal(got, []string{"b cannot write"}) || refusedByState(v, false) != "" {
+		t.Errorf("hb_standby: warnings %q, refusal %q", got, refusedByState(v, false))
+	}
+	if got := receiverProblems(v, true); len(got) > 0 {
+		t.Errorf("hb_takeover warns about the node that gives the groups up: %q", got)
+	}
+}
