@@ -156,7 +156,7 @@ func Lines(out string, max int) []string {
 // Cause is the line of a failed script's output that most likely says why it failed: the first one that names
 // an error, since what follows is mostly advice, else the last one.
 func Cause(out string) string {
-	lines := Lines(out, len(out)+1)
+	lines := Lines(viaSystemctl.ReplaceAllString(out, "$1"), len(out)+1)
 	if len(lines) == 0 {
 		return ""
 	}
@@ -170,5 +170,8 @@ func Cause(out string) string {
 	}
 	return lines[len(lines)-1]
 }
+
+// viaSystemctl matches the announcement of a Debian init script, which has no newline before the message of systemctl.
+var viaSystemctl = regexp.MustCompile(`(?m)^\w+ \S+ \(via systemctl\): \S+?\.service([A-Z])`)
 
 var namesError = regexp.MustCompile(`(?i)\berror\b|\bcannot\b|\bcan't\b|\bcould ?n[o']t\b|\binvalid\b|\bdenied\b|\bno such\b`)

@@ -9,6 +9,8 @@ func TestCause(t *testing.T) {
 			"Invalid command 'NoSuch', perhaps misspelled\nAction 'configtest' failed.\nThe Apache error log may have more information.\n": "AH00526: Syntax error on line 1 of /etc/apache2/apache2.conf: Invalid command 'NoSuch', perhaps misspelled",
 		"mount: /user: special device /dev/drbd0 does not exist.\nERROR: Couldn't mount\n\n": "ERROR: Couldn't mount",
 		"Starting database: mysqld . . . failed!\n":                                          "Starting database: mysqld . . . failed!",
+		"Starting db (via systemctl): db.serviceJob for db.service failed because the control process exited with error code.\n" +
+			"See \"systemctl status db.service\" for details.\n failed!\n": "Job for db.service failed because the control process exited with error code.",
 		"the error log is:\n": "the error log is:",
 	} {
 		if got := Cause(out); got != want {

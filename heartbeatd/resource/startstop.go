@@ -90,7 +90,10 @@ func (r *Runner) carryOut(ctx context.Context, t target, op string, p program) R
 	}
 	res := r.run(ctx, p)
 	if res.OK() {
-		res = r.started(ctx, t, res, p.limit)
+		return r.started(ctx, t, res, p.limit)
+	}
+	if res.Err == nil {
+		return r.explainStart(ctx, t.unit, res)
 	}
 	return res
 }
