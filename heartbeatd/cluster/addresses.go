@@ -195,5 +195,5 @@ func (n *Node) ails() (list []Trouble) {
 	list = slices.Concat(list, n.cloneTroubles(), n.restoredTroubles(), n.strayTroubles(), n.interruptedTroubles(), n.failedStopTroubles())
 	list = append(list, n.serviceTroubles()...)
 	list = append(list, n.host.all()...)
-	return append(list, n.ownMirrorTroubles()...)
+	return slices.Concat(list, n.ownMirrorTroubles(), n.obstacleTroubles(), n.failedStartTroubles())
 }

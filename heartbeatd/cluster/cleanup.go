@@ -81,7 +81,7 @@ func (n *Node) forget(resource string) (list []Forgotten) {
 		}
 		n.here[g].marked = false
 	}
-	return append(list, n.forgetFailedStops(resource)...)
+	return append(n.forgetFailedStarts(resource, list), n.forgetFailedStops(resource)...)
 }
 
 // meant tells whether somebody who types a name means a resource: its whole word, or its script's name. A bare address

@@ -103,7 +103,8 @@ type Saved struct {
 	Services    []SavedService // with failures that count
 	Dead        []string       // nodes that people know to be dead
 
-	FailedStops []SavedFailedStop // of groups that run again here, and on other nodes
+	FailedStops  []SavedFailedStop // of groups that run again here, and on other nodes
+	FailedStarts []SavedStuck      // groups whose last start failed here
 
 	Maintenance Maintenance
 	Idle        []string  // in maintenance: keys of groups that are held and do not run (three nodes and more)

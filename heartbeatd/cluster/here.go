@@ -18,6 +18,8 @@ type groupHere struct {
 	tried  []string // nodes that could not start it, until one does
 	lost   lostAddresses
 
+	lastStart *failure // not nil if the last start failed here (failedstarts.go)
+
 	interrupted bool // GroupStarting without a job: a killed daemon left it incomplete (interrupted.go)
 }
 
@@ -43,6 +45,7 @@ func (n *Node) initHere(saved Saved) {
 			}
 		}
 	}
+	n.initFailedStarts(saved)
 }
 
 // savedStuck is what initHere has to be told of failed stops.

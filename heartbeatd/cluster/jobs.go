@@ -130,6 +130,7 @@ func (n *Node) jobDone(ev JobDone) {
 		return
 	}
 	n.jobs.running, n.jobs.exit = nil, ev.Exit
+	defer n.noteStarts(j, ev)
 	if j.kind == Restore { // whatever came of it, the group runs
 		n.restored(ev, j.groups[0])
 		return

@@ -55,6 +55,7 @@ func (n *Node) leaveRunning() {
 // saved is what the next run has to know.
 func (n *Node) saved() Saved {
 	s := n.policy.saved()
+	s.FailedStarts = n.savedFailedStarts()
 	s.Services, s.Maintenance, s.Dead = n.savedServices(), n.maint, n.deadNodes()
 	s.Stuck, s.FailedStops, s.Confirmed = n.savedStuck(), n.savedFailedStops(), n.LastConfirmed()
 	return s

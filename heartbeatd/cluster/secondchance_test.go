@@ -19,6 +19,8 @@ type watchedCluster struct {
 	active int       // the node that started the group last
 	since  time.Time // of that start
 	moves  int
+
+	startFails func(node int) bool // nil: every start succeeds
 }
 
 func newWatchedCluster(t *testing.T, nodes, restarts int, ownCheck bool) *watchedCluster {
@@ -64,6 +66,10 @@ func (w *watchedCluster) step(i int, ev Event) {
 				replies = append(replies, Answered{ID: a.ID, Answer: w.answer(i), Reason: "the reason"})
 			}
 		case Run:
+			if a.Kind == Acquire && w.startFails != nil && w.startFails(i) {
+				replies = append(replies, JobDone{Job: a.Job, Failed: a.Groups, Reason: "start of Rsc::a: bad directive"})
+				continue
+			}
 			if a.Kind == Acquire && len(a.Groups) > 0 {
 				if i != w.active {
 					w.moves++

@@ -41,6 +41,7 @@ func (n *Node) View() View {
 	n.viewFailedStops(&v)
 	n.viewWait(&v)
 	n.viewFailback(&v)
+	n.viewFailedStarts(&v)
 	n.viewQuorum(&v)
 	return v
 }

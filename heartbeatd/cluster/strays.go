@@ -31,6 +31,8 @@ type (
 		ID      uint64
 		Running []ResourceAt
 		Unknown []ResourceAt // their status failed or timed out
+
+		Obstacles []Obstacle // of the resources that could not be started here
 	}
 )
 
@@ -63,6 +65,8 @@ type strayFinder struct {
 	checked bool         // a probe has ended
 	strays  []ResourceAt
 	active  []ResourceAt // everything that ran at the last probeAll
+
+	obstacles []Obstacle // found by the last probe (obstacles.go)
 }
 
 // owns reports whether this node runs group g or is entitled to start it.
@@ -103,6 +107,7 @@ func (n *Node) dropStrays(groups []int) {
 	if f.id == 0 {
 		f.touched = slices.Compact(slices.Sorted(slices.Values(append(f.touched, groups...))))
 	}
+	f.obstacles = slices.DeleteFunc(f.obstacles, func(o Obstacle) bool { return slices.Contains(groups, o.Group) })
 	if f.running {
 		for _, g := range groups {
 			f.stale[g] = true
@@ -173,6 +178,7 @@ func (n *Node) probed(ev Probed) {
 	if !f.running || ev.ID != f.id {
 		return
 	}
+	n.noteObstacles(ev.Obstacles)
 	owned, before := n.ownedWords(), f.strays
 	unclear := slices.DeleteFunc(slices.Clone(before), func(r ResourceAt) bool { return !slices.Contains(ev.Unknown, r) })
 	f.running, f.checked, f.strays = false, true, nil

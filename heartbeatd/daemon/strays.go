@@ -32,6 +32,9 @@ func (d *Daemon) probe(a cluster.Probe) {
 		done := cluster.Probed{ID: a.ID}
 		for _, at := range a.Resources {
 			r := d.groups[at.Group].Resources[at.Resource]
+			if why := d.runner.Obstacle(ctx, d.groups[at.Group], at.Resource); why != "" {
+				done.Obstacles = append(done.Obstacles, cluster.Obstacle{ResourceAt: at, Reason: why})
+			}
 			if runsEverywhere(r) || slices.Contains(d.conf.RunsEverywhere, r.Word) {
 				continue
 			}

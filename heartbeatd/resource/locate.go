@@ -48,7 +48,7 @@ func (r *Runner) locate(ctx context.Context, res Resource, dir string) (target, 
 	}
 	for _, d := range []string{dir + "/resource.d", r.o.InitDir} {
 		p := d + "/" + name
-		if fi, err := os.Stat(p); err != nil || !fi.Mode().IsRegular() || fi.Mode()&0o111 == 0 {
+		if !isExecutable(p) {
 			continue
 		}
 		t := target{shown: p, path: p, pre: res.Args, script: true}

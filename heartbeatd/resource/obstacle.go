@@ -1,0 +1,101 @@
+package resource
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"example.org/classicha.git/heartbeatd/resource/systemd"
+	"example.org/classicha.git/internal/proc"
+)
+
+// Obstacle says why resource i of a group that does not run here could not be started, and how to fix that. It is empty
+// if no reason is known. Only the script, unit or OCF agent is examined: the service's own program and configuration
+// may be on a file system that the group mounts.
+func (r *Runner) Obstacle(ctx context.Context, g Group, i int) string {
+	res := g.Resources[i]
+	t, err := r.locate(ctx, res, r.o.HaDir)
+	switch {
+	case err != nil:
+		return r.missingScript(ctx, res, g.Resources[:i])
+	case t.unit != "":
+		if !t.masked {
+			if u, err := r.show(ctx, t.unit); err != nil || u.Load != "masked" {
+				return ""
+			}
+		}
+		return fmt.Sprintf("%s is masked (run systemctl unmask %[1]s there)", t.unit)
+	case res.Script == "OCF" && len(res.Args) > 0:
+		return r.missingAgent(res.Args[0], g.Resources[:i])
+	}
+	return ""
+}
+
+func (r *Runner) missingScript(ctx context.Context, res Resource, earlier []Resource) string {
+	paths := []string{r.o.HaDir + "/resource.d/" + res.Script, r.o.InitDir + "/" + res.Script}
+	if unit := systemd.UnitName(res.Script, res.Args); unit != "" {
+		if r.booted() {
+			if u, err := r.show(ctx, unit); err != nil || u.Load != "not-found" {
+				return "" // Systemd does not answer, or the unit has just been installed.
+			}
+		}
+		for _, dir := range r.o.UnitDirs {
+			paths = append(paths, dir+"/"+unit)
+			if template, _, ok := strings.Cut(unit, "@"); ok {
+				paths = append(paths, dir+"/"+template+"@"+filepath.Ext(unit))
+			}
+		}
+	}
+	if mayAppear(paths, earlier) {
+		return ""
+	}
+	return fmt.Sprintf("%s has no executable script and no systemd unit (install it there)", res.Script)
+}
+
+// missingAgent looks for [PROVIDER:]AGENT as the script OCF does.
+func (r *Runner) missingAgent(name string, earlier []Resource) string {
+	root := proc.Getenv(r.env(r.o.HaDir, nil), "OCF_ROOT") + "/resource.d/"
+	agent := name[strings.LastIndex(name, ":")+1:]
+	var paths []string
+	if provider, _, ok := strings.Cut(name, ":"); ok && provider != "" {
+		paths = []string{root + provider + "/" + agent}
+	} else {
+		providers, _ := os.ReadDir(root) // Without the directory there is no agent.
+		for _, p := range providers {
+			paths = append(paths, root+p.Name()+"/"+agent)
+		}
+	}
+	if slices.ContainsFunc(paths, isExecutable) || mayAppear(paths, earlier) {
+		return ""
+	}
+	return fmt.Sprintf("the OCF agent %s is missing or not executable (install it there)", name)
+}
+
+func isExecutable(path string) bool {
+	fi, err := os.Stat(path)
+	return err == nil && fi.Mode().IsRegular() && fi.Mode()&0o111 != 0
+}
+
+// mayAppear reports whether the earlier resources of a group may provide one of the paths: it is below the mount point
+// of one of them, or it leads through a dangling symbolic link, whose target any of them may mount.
+func mayAppear(paths []string, earlier []Resource) bool {
+	for _, path := range paths {
+		for ; len(earlier) > 0 && path != filepath.Dir(path); path = filepath.Dir(path) {
+			if _, err := os.Lstat(path); err != nil {
+				continue
+			}
+			resolved, err := filepath.EvalSymlinks(path)
+			mounts := func(e Resource) bool {
+				return strings.EqualFold(e.Script, "Filesystem") && len(e.Args) > 1 && strings.HasPrefix(resolved+"/", RealPath(e.Args[1])+"/")
+			}
+			if err != nil || slices.ContainsFunc(earlier, mounts) {
+				return true
+			}
+			break
+		}
+	}
+	return false
+}
