@@ -95,6 +95,13 @@ func TestFailedGroupRunsNowhere(t *testing.T) {
 	w.step(1, FromScript{Frame: []byte(">>>\nt=hb_takeover\nrsc_hold=all\n<<<\n")})
 	w.pass(time.Minute)
 	for i, n := range w.nodes {
+		if f := n.View().Failures; len(f) != 1 || f[0].Node != "node2" {
+			t.Errorf("node%d reports %+v, want the failed start on the standby", i+1, f)
+		}
+	}
+	w.step(0, Cleanup{})
+	w.pass(10 * time.Second)
+	for i, n := range w.nodes {
 		if f := n.View().Failures; len(f) > 0 {
 			t.Errorf("mended; node%d tells %+v", i+1, f)
 		}
