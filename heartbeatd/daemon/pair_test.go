@@ -34,13 +34,14 @@ func (n *testNode) calls(call string) int {
 
 func TestTakeoverAndFailback(t *testing.T) {
 	a, b, _ := bootPair(t)
+	probes := b.calls("a2 status") // The standby has looked for strays.
 	a.reset()
 	b.runsOnly("a", "a2", "b")
 	for _, text := range []string{"WARN: node node1: is dead", "Link node1:lo dead.", "Taking over resource group Rsc::a",
 		"Acquiring resource group: node1 Rsc::a Rsc::a2", "/resource.d/Rsc a start", "mach_down takeover complete."} {
 		b.logged(text)
 	}
-	if b.calls("a2 status") != 1 || b.calls("a2 start") != 1 {
+	if b.calls("a2 status") != probes+1 || b.calls("a2 start") != 1 {
 		t.Error("a2 was not asked for its status once and started once")
 	}
 	a.boot(options{})
