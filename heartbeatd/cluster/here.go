@@ -17,6 +17,7 @@ type groupHere struct {
 	chance chance   // valid while marked
 	tried  []string // nodes that could not start it, until one does
 	lost   lostAddresses
+	pause  mirrorPause
 
 	lastStart *failure // not nil if the last start failed here (failedstarts.go)
 

@@ -17,6 +17,7 @@ const (
 	SuspendedByKernel Suspension = "kernel"   // /proc/drbd does not give the reason
 	SuspendedStalled  Suspension = "stalled"  // requests wait and none completes
 	SuspendedNoDaemon Suspension = "no-drbdd" // drbdd has ended or hangs; this matters only where the device is in use
+	SuspendedResuming Suspension = "resuming" // a new drbdd has not yet resumed the device of its predecessor
 )
 
 // Kinds of problems of a mirror. Their subject is the mirror's name.
@@ -80,6 +81,7 @@ var suspensionTexts = map[Suspension]string{
 	SuspendedByKernel: `by the kernel's DRBD (if the peer is off, run "drbdadm resume-io NAME")`,
 	SuspendedStalled:  `because a disk or the peer hangs: no request completes (see "drbdadm status NAME")`,
 	SuspendedNoDaemon: `because drbdd has ended or hangs (start drbdd again)`,
+	SuspendedResuming: `until the restarted drbdd has resumed it (if this lasts, see "drbdadm status NAME" and the log of drbdd)`,
 }
 
 // outage lists what keeps applications on the active node from using the mirror.

@@ -96,11 +96,16 @@ func (j *jobs) about(g int) bool {
 	return j.has([]int{g}) || slices.ContainsFunc(j.queue, func(q *job) bool { return slices.Contains(q.groups, g) })
 }
 
+// restarts reports that a part of a group is being restarted. None of its checks run meanwhile.
+func (j *jobs) restarts(g int) bool {
+	return j.running != nil && j.running.kind == Restart && slices.Contains(j.running.groups, g)
+}
+
 func (n *Node) serviceTimers() {
 	for i := range n.services.list {
 		m, g := &n.services.list[i], n.cfg.Monitors[i].Group
 		m.ill = m.ill && n.here[g].state != GroupStopped // where it comes back, it has not failed yet
-		if n.here[g].state != GroupRunning || n.handsOff() || m.heard.IsZero() || n.failsByCarrier(i) {
+		if n.here[g].state != GroupRunning || n.handsOff() || m.heard.IsZero() || n.failsByCarrier(i) || n.jobs.restarts(g) {
 			m.heard, m.stall = n.now, ""
 		}
 		if (!n.watched(g) || n.failsByCarrier(i)) && n.broken != watchWhatMoves {
@@ -160,6 +165,9 @@ func (n *Node) answered(ev Answered) {
 		return
 	}
 	if ev.ID != m.ask || !m.Asked() {
+		return
+	}
+	if n.excused(ev) {
 		return
 	}
 	if ev.Answer == monitor.Late && n.services.pauses != m.pauses {
@@ -238,7 +246,7 @@ func (n *Node) pursue(i int) {
 	m, g := &n.services.list[i], n.cfg.Monitors[i].Group
 	switch m.State {
 	case monitor.Restarting:
-		if n.jobs.idle() && n.settled(g) || n.broken == restartUnasked {
+		if n.jobs.idle() && n.settled(g) && !n.paused(g) || n.broken == restartUnasked {
 			n.restart(i)
 		}
 	case monitor.Leaving:
@@ -289,7 +297,7 @@ func (n *Node) restarted(ev JobDone, j *job) {
 // sendAway lets another node have the group of a failed service, if one may have it now.
 func (n *Node) sendAway(i int) bool {
 	m, g := &n.services.list[i], n.cfg.Monitors[i].Group
-	if n.cfg.FailedStay || !n.mirrorsWhole(g) || n.now.Before(m.refused) || !n.policy.couldLeave(g) && n.broken != leaveAnyway {
+	if n.cfg.FailedStay || !n.mirrorsWhole(g) || n.paused(g) || n.now.Before(m.refused) || !n.policy.couldLeave(g) && n.broken != leaveAnyway {
 		return false
 	}
 	name, key := n.serviceName(i)

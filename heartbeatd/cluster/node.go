@@ -297,7 +297,7 @@ func (n *Node) Step(now time.Time, ev Event) []Action {
 	case JobDone:
 		n.jobDone(ev)
 	case Mirrors:
-		n.mirrors = ev.List
+		n.mirrorsChanged(ev.List)
 	case HostTroubles:
 		n.host.set(ev)
 	case Carriers:

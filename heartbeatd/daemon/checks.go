@@ -51,17 +51,21 @@ func (d *Daemon) ask(a cluster.Ask) {
 	w.id, w.stop, w.dropped = a.ID, stop, false
 	q := probe.Question{Resource: d.groups[w.Group].Resources[w.Resource], Check: w.check, Timeout: w.Timeout, Turn: w.turn,
 		Interval: w.Interval, Codes: w.Codes}
+	mirrored := len(mirrorUses(d.groups[w.Group:w.Group+1])) > 0
 	d.spawn(func() {
 		defer stop()
-		d.answer(ctx, a, q)
+		d.answer(ctx, a, q, mirrored)
 	})
 }
 
 // answer runs a check. The process of a pid file is held until the next question: the core hears
 // at once that it has ended, by an answer to no question.
-func (d *Daemon) answer(ctx context.Context, a cluster.Ask, q probe.Question) {
+func (d *Daemon) answer(ctx context.Context, a cluster.Ask, q probe.Question, mirrored bool) {
 	r := d.prober.Ask(ctx, q)
 	defer r.Process.Close()
+	if mirrored && (r.Answer == monitor.Bad || r.Answer == monitor.Late) {
+		d.refreshMirrors(ctx) // a pause of the mirror excuses the failure, and may have begun since the last look
+	}
 	if ctx.Err() != nil {
 		return
 	}

@@ -63,7 +63,8 @@ type Daemon struct {
 	runner    *resource.Runner
 	groups    []resource.Group
 	fencer    *fencer.Fencer
-	lookAgain chan struct{} // at the mirrors, soon
+	lookAgain chan struct{}      // at the mirrors, soon
+	lookNow   chan chan struct{} // at the mirrors; what is sent is closed when the core has been told
 	prober    *probe.Prober
 	announcer *netaddr.Announcer
 	scripts   *addrscript.Agent // what of them needs no process

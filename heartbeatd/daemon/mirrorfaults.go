@@ -9,6 +9,7 @@ import (
 
 	"example.org/classicha.git/drbdd/control"
 	drbdstatus "example.org/classicha.git/drbdd/status"
+	"example.org/classicha.git/drbdd/wire"
 	"example.org/classicha.git/heartbeatd/cluster"
 )
 
@@ -40,6 +41,8 @@ func (v *volume) readFaults(r control.Resource, i int) {
 		v.suspended = cluster.SuspendedNoData
 	case r.View.Susp:
 		v.suspended = cluster.SuspendedByUser
+	case view.Waits && view.Role != wire.Primary:
+		v.suspended = cluster.SuspendedResuming
 	}
 }
 

@@ -72,7 +72,9 @@ func (d *Daemon) watchMirrors() {
 		closely := 0
 		var stalls stallWatch
 		untold := false
+		var waiting []chan struct{}
 		for {
+			waiting = append(waiting, d.lookRequests()...)
 			volumes, err := readMirrors(d.ctx, d.paths.Conf)
 			d.noteDisks(volumes)
 			stalling := stalls.mark(time.Now(), volumes)
@@ -85,6 +87,10 @@ func (d *Daemon) watchMirrors() {
 				told = list
 				d.post(cluster.Mirrors{List: list})
 			}
+			for _, told := range waiting {
+				close(told)
+			}
+			waiting = nil
 			wait := mirrorEvery
 			if stalling || slices.ContainsFunc(list, func(m cluster.MirrorView) bool { return !m.Whole() || m.Suspended != "" }) {
 				wait = mirrorSoon
@@ -94,6 +100,8 @@ func (d *Daemon) watchMirrors() {
 			}
 			select {
 			case <-time.After(wait):
+			case told := <-d.lookNow:
+				waiting = append(waiting, told)
 			case <-d.lookAgain:
 				closely = int(mirrorEvery / mirrorClose)
 			case <-d.ctx.Done():
@@ -101,6 +109,31 @@ func (d *Daemon) watchMirrors() {
 			}
 		}
 	})
+}
+
+// lookRequests takes all waiting requests, so that one look serves them.
+func (d *Daemon) lookRequests() (list []chan struct{}) {
+	for {
+		select {
+		case told := <-d.lookNow:
+			list = append(list, told)
+		default:
+			return list
+		}
+	}
+}
+
+// refreshMirrors returns when the core has been sent the present state of the mirrors, or when ctx ends.
+func (d *Daemon) refreshMirrors(ctx context.Context) {
+	told := make(chan struct{})
+	select {
+	case d.lookNow <- told:
+	case <-ctx.Done():
+	}
+	select {
+	case <-told:
+	case <-ctx.Done():
+	}
 }
 
 // mirrorViews is what read tells of the volumes that groups use.

@@ -139,6 +139,7 @@ func newDaemon(p Paths, o options, l loaded, log *hlog.Logger) *Daemon {
 		cleanups: askers[uint64, cluster.CleanupDone]{}, linkResets: askers[uint64, cluster.LinksReset]{}, newMedium: media.New,
 		maint:      maintenance{asked: askers[uint64, cluster.MaintainDone]{}},
 		unfinished: unfinished{},
+		lookNow:    make(chan chan struct{}),
 		lookAgain:  make(chan struct{}, 1),
 		mark:       strconv.FormatUint(rand.Uint64(), 36),
 		groups:     scriptGroups(l.Config),

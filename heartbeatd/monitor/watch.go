@@ -165,6 +165,20 @@ func (w *Watch) Answer(now time.Time, a Answer, reason string) (failure bool) {
 	return failure
 }
 
+// Excuse takes an answer that is not good through no fault of the service. It is not counted, and the next question
+// follows after wait.
+func (w *Watch) Excuse(now time.Time, reason string, wait time.Duration) {
+	w.asked, w.bad, w.stalled, w.next = false, 0, time.Time{}, now.Add(wait)
+	switch w.State {
+	case Failed:
+		w.next = now.Add(w.Interval)
+	case Well, Unable:
+		w.State, w.Reason = Doubt, reason
+	default:
+		w.Reason = reason
+	}
+}
+
 // Want is what a failure leads to.
 type Want uint8
 

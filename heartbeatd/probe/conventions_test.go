@@ -218,7 +218,7 @@ func FuzzCheckOutput(f *testing.F) {
 	f.Add("7 (a) b) S"+strings.Repeat(" 1", 30), "sh: 1: Cannot fork", 3)
 	f.Fuzz(func(t *testing.T, stdout, stderr string, exit int) {
 		o := outcome{exit: exit, stdout: stdout, stderr: stderr}
-		agent, _ := judgeOCF(o)
+		agent, _ := judgeOCF(o, nil)
 		for _, r := range []Result{agent, (&Prober{}).blame(&history{}, o, judgeProgram("/check_x", monitor.AutoCodes, o))} {
 			if strings.Contains(r.Reason, "\n") {
 				t.Errorf("the reason has two lines: %q", r.Reason)

@@ -10,8 +10,8 @@ type history struct {
 	// obstacle is a string that names what the current check waits for, if that is not the service.
 	// If the check's time runs out then, the health of the service is unknown.
 	obstacle atomic.Value
-	// noise is a complaint that the check also printed when it last succeeded, so it does not explain a failure.
-	noise string
+	// noise is what the check printed when it last succeeded, so it does not explain a failure.
+	noise noise
 	// service is the process that the PID file named when it was last accepted.
 	service identity
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"example.org/classicha.git/heartbeatd/monitor"
+	"example.org/classicha.git/heartbeatd/resource"
 )
 
 const (
@@ -15,6 +16,8 @@ const (
 	ocfResult = "ocf-monitor-result:"
 	// ocfReason begins the line of standard error in which an agent explains its exit code.
 	ocfReason = "ocf-exit-reason:"
+	// ocfNotRunning is the exit code for a stopped resource.
+	ocfNotRunning = 7
 )
 
 // ocfCodes are the exit codes of the OCF resource agent API 1.1, and two of the shell. Any other code is a failure.
@@ -40,7 +43,7 @@ var ocfCodes = map[int]struct {
 }
 
 // judgeOCF reads the answer of a script that reports an OCF exit code. ok is false for other scripts.
-func judgeOCF(o outcome) (r Result, ok bool) {
+func judgeOCF(o outcome, usual noise) (r Result, ok bool) {
 	code, err := strconv.Atoi(lastValue(o.stdout, ocfResult))
 	if err != nil {
 		return Result{}, false
@@ -53,10 +56,21 @@ func judgeOCF(o outcome) (r Result, ok bool) {
 		return Result{}, true
 	}
 	text := fmt.Sprintf("OCF exit code %d, %s", code, c.meaning)
-	if why := cmp.Or(lastValue(o.stderr, ocfReason), line(o.stderr)); why != "" {
+	if why := cmp.Or(lastValue(o.stderr, ocfReason), ocfRemark(code, o, usual)); why != "" {
 		text = why + " (" + text + ")"
 	}
 	return says(c.answer, "%s", text), true
+}
+
+// ocfRemark returns the line of standard error that may explain an exit code, or "". Agents send their own messages to the
+// log, so the rest is often noise from the tools that they call. "Stopped" needs no explanation but one that says so.
+func ocfRemark(code int, o outcome, usual noise) string {
+	for _, l := range usual.without(resource.Lines(o.stderr, mostLines)) {
+		if code != ocfNotRunning || resource.Judge(l, 0) == resource.Stopped {
+			return line(l)
+		}
+	}
+	return ""
 }
 
 // lastValue returns the rest of the last line of text that begins with prefix, or "".

@@ -26,7 +26,7 @@ func (p *Prober) status(ctx context.Context, q Question) Result {
 	if err != nil {
 		return unstarted(how.Path, err)
 	}
-	r, ok := judgeOCF(o)
+	r, ok := judgeOCF(o, p.history(q.Turn).noise)
 	if !ok {
 		r = judgeStatus(q, o)
 	}

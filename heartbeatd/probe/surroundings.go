@@ -13,7 +13,6 @@ import (
 	"golang.org/x/sys/unix"
 
 	"example.org/classicha.git/heartbeatd/monitor"
-	"example.org/classicha.git/heartbeatd/resource"
 )
 
 // This file recognizes faults of a check's own surroundings. They make the health of the service unknown: a restart
@@ -40,23 +39,23 @@ var writeFaults = regexp.MustCompile(`No space left on device|: I/O error$|^curl
 
 // blame turns the failure r into unknown if the check failed for a reason of its own.
 func (p *Prober) blame(h *history, o outcome, r Result) Result {
-	fault := p.complaint(o)
 	switch {
 	case works(r):
-		h.noise = fault
+		h.noise = noiseOf(o)
 	case r.Answer != monitor.Bad:
 	case o.outOfMemory:
 		return unknown("the kernel killed the check, because memory ran out")
-	case fault != "" && fault != h.noise:
-		return unknown("the check cannot do its work: %s", fault)
+	default:
+		if fault := p.complaint(h.noise.without(o.lines())); fault != "" {
+			return unknown("the check cannot do its work: %s", fault)
+		}
 	}
 	return r
 }
 
 // complaint returns the first line in which a check reports a fault of its surroundings, or "".
-func (p *Prober) complaint(o outcome) string {
-	const most = 200 // lines of each stream
-	for _, l := range slices.Concat(resource.Lines(o.stderr, most), resource.Lines(o.stdout, most)) {
+func (p *Prober) complaint(lines []string) string {
+	for _, l := range lines {
 		if ownFaults.MatchString(l) {
 			return l
 		}
