@@ -161,7 +161,7 @@ func Cause(out string) string {
 		return ""
 	}
 	for i, l := range lines {
-		if namesError.MatchString(l) {
+		if namesError.MatchString(l) && !emptyGlob.MatchString(l) {
 			if strings.HasSuffix(l, ":") && i+1 < len(lines) {
 				l += " " + strings.TrimSpace(lines[i+1])
 			}
@@ -173,5 +173,8 @@ func Cause(out string) string {
 
 // viaSystemctl matches the announcement of a Debian init script, which has no newline before the message of systemctl.
 var viaSystemctl = regexp.MustCompile(`(?m)^\w+ \S+ \(via systemctl\): \S+?\.service([A-Z])`)
+
+// emptyGlob matches the complaint of ls about a pattern without files. The nginx agent causes it on every call.
+var emptyGlob = regexp.MustCompile(`^ls: cannot access .*\*`)
 
 var namesError = regexp.MustCompile(`(?i)\berror\b|\bcannot\b|\bcan't\b|\bcould ?n[o']t\b|\binvalid\b|\bdenied\b|\bno such\b`)

@@ -18,3 +18,10 @@ func TestCause(t *testing.T) {
 		}
 	}
 }
+
+func TestEmptyGlobIsNoCause(t *testing.T) {
+	const cause = "nginx: [emerg] bind() to 0.0.0.0:80 failed (98: Address already in use)"
+	if got := Cause("ls: cannot access '/etc/nginx/modules-enabled/*.conf': No such file or directory\n" + cause); got != cause {
+		t.Errorf("the cause is %q", got)
+	}
+}
