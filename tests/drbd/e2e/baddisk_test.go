@@ -58,7 +58,7 @@ func TestHangingDiskIsGivenUp(t *testing.T) {
 			})
 			r.A.Expect(primary, syncLimit)
 			r.Equal("sda1", r.A.DeviceSize(0))
-			if lost := r.A.Logged("Connection closed"); lost > 0 {
+			if lost := r.A.LoggedInTheEnd("Connection closed"); lost > 0 {
 				t.Errorf("the connection was lost %d times", lost)
 			}
 		})
@@ -125,7 +125,7 @@ func TestSecondaryDiskErrorFencesNobody(t *testing.T) {
 	disk.Bad(4*mib, mib, false, true, nil)
 	r.A.Do("timeout", "20", "dd", "if=/dev/urandom", "of=/dev/drbd0", "bs=64k", "count=200", "oflag=direct", "conv=fsync", "status=none")
 	r.A.Expect("Connected Primary/Secondary UpToDate/Diskless", soon)
-	if lost, fenced := r.A.Logged("Connection closed"), r.A.Logged("fence-peer"); lost+fenced > 0 {
+	if lost, fenced := r.A.LoggedInTheEnd("Connection closed"), r.A.LoggedInTheEnd("fence-peer"); lost+fenced > 0 {
 		t.Errorf("the connection was lost %d times, and %d log lines name fence-peer", lost, fenced)
 	}
 

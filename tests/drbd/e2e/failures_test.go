@@ -105,7 +105,7 @@ func TestPeerDiskStalls(t *testing.T) {
 	if d < 2500*time.Millisecond || d > 10*time.Second {
 		t.Errorf("the write stood still for %v, want 3 s", d)
 	}
-	if r.A.Logged("Remote failed to finish a request within") == 0 {
+	if r.A.LoggedInTheEnd("Remote failed to finish a request within") == 0 {
 		t.Error("the log does not say why")
 	}
 	disk.Stall(false)

@@ -58,7 +58,7 @@ func TestFromNine(t *testing.T) {
 	}
 	r.B.Start()
 	r.B.Do("drbdadm", "up", "user")
-	if out := r.A.Do(typed("start")...); !strings.HasSuffix(out, "UpToDate/UpToDate\n") || r.A.Logged("Began resync") > 0 {
+	if out := r.A.Do(typed("start")...); !strings.HasSuffix(out, "UpToDate/UpToDate\n") || r.A.LoggedInTheEnd("Began resync") > 0 {
 		t.Errorf("want good disks without a sync, got\n%s", out)
 	}
 	r.B.Do("drbdsetup", "wait-sync-resource", "user")

@@ -68,7 +68,7 @@ func TestVerify(t *testing.T) {
 		t.Errorf("verify found %d blocks, 3 are wrong", v.OOS)
 	}
 	for _, n := range []*rig.Node{r.A, r.B} {
-		if n.Logged("Online verify found 3 4k block out of sync!") != 1 {
+		if n.LoggedInTheEnd("Online verify found 3 4k block out of sync!") != 1 {
 			t.Errorf("%s does not tell how many blocks differ", n.Name())
 		}
 		if got := outOfSync(n.DaemonLog()); !slices.Equal(got, bad) {

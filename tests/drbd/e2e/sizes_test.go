@@ -29,7 +29,7 @@ func TestAssumeClean(t *testing.T) {
 	r.A.Expect(primary, soon)
 	r.B.Expect(secondary, soon)
 	for _, n := range []*rig.Node{r.A, r.B} {
-		if n.Logged("Began resync") > 0 {
+		if n.LoggedInTheEnd("Began resync") > 0 {
 			t.Errorf("%s began a resync", n.Name())
 		}
 	}
@@ -109,7 +109,7 @@ func TestSectors(t *testing.T) {
 	if got := strings.TrimSpace(r.A.Do("blockdev", "--getss", "/dev/drbd0")); got != "4096" {
 		t.Errorf("the device has sectors of %s bytes", got)
 	}
-	if r.A.Logged("logical block sizes do not match (me:512, peer:4096)") == 0 || r.B.Logged("logical block sizes do not match (me:4096, peer:512)") == 0 {
+	if r.A.LoggedInTheEnd("logical block sizes do not match (me:512, peer:4096)") == 0 || r.B.LoggedInTheEnd("logical block sizes do not match (me:4096, peer:512)") == 0 {
 		t.Error("the log does not tell that the sectors differ")
 	}
 	r.A.Do("dd", "if=/dev/urandom", "of=/dev/drbd0", "bs=4k", "count=100", "oflag=direct", "status=none")
@@ -117,7 +117,7 @@ func TestSectors(t *testing.T) {
 	r.A.Kill()
 	r.A.Start()
 	r.A.Expect(primary, syncLimit)
-	if n := r.A.Logged("and the device is open with"); n != 0 {
+	if n := r.A.LoggedInTheEnd("and the device is open with"); n != 0 {
 		t.Errorf("the next drbdd takes the sectors of the device for smaller than they are")
 	}
 	r.Equal("sda1", r.A.DeviceSize(0))
@@ -144,7 +144,7 @@ func TestSectorsOfAnOpenDevice(t *testing.T) {
 		r.A.Do("dd", "if=/dev/urandom", "of=/dev/drbd0", "bs=1k", "count=5", "seek="+seek, "oflag=direct", "status=none")
 	}
 	r.A.Expect(primary, soon)
-	if r.A.Logged("the peer's disk has sectors of 4096 bytes, and the device is open with 512") != 1 {
+	if r.A.LoggedInTheEnd("the peer's disk has sectors of 4096 bytes, and the device is open with 512") != 1 {
 		t.Error("the log does not tell that small requests are completed")
 	}
 	r.Equal("sda1", r.A.DeviceSize(0))

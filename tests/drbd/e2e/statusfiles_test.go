@@ -100,7 +100,7 @@ func TestStatusFilesThatCannotBeWritten(t *testing.T) {
 			both(c.repair)
 			awaitText(r, n, procFile, "cs:StandAlone")
 			awaitText(r, n, stateFile, `"Connected": false`)
-			if count := n.Logged("the state file cannot be written"); count != 1 {
+			if count := n.LoggedInTheEnd("the state file cannot be written"); count != 1 {
 				t.Errorf("the failure was logged %d times, want once", count)
 			}
 		})

@@ -123,7 +123,7 @@ func TestUndecidedBlocksSurviveRestartsAndRoleChanges(t *testing.T) {
 		}
 		d.untouched()
 	}
-	if n := d.A.Logged("Began resync") + d.B.Logged("Began resync"); n > 0 {
+	if n := d.A.LoggedInTheEnd("Began resync") + d.B.LoggedInTheEnd("Began resync"); n > 0 {
 		t.Errorf("%d resyncs began, want none", n)
 	}
 }
@@ -223,7 +223,7 @@ func TestOperatorChoosesTheDirection(t *testing.T) {
 			d.has(written, "", "corrupt")
 			d.logs(d.A, "8 KiB that verify had marked were copied from this node to the peer")
 			d.logs(d.B, "8 KiB that verify had marked were copied from the peer to this node")
-			if c.command[0] != "sh" && d.A.Logged("was lost")+d.B.Logged("was lost") > 0 {
+			if c.command[0] != "sh" && d.A.LoggedInTheEnd("was lost")+d.B.LoggedInTheEnd("was lost") > 0 {
 				t.Error("the log blames a lost node for the resync")
 			}
 		})

@@ -35,7 +35,7 @@ func TestReplicationLinkCut(t *testing.T) {
 			c.Step("serv-b is Outdated; no write was durable before that")
 			w.more(50)
 			c.A.Expect("WFConnection Primary/Unknown UpToDate/Outdated", limit)
-			if c.A.Logged("fence-peer helper returned 4 (peer was fenced)") != 1 {
+			if c.A.LoggedInTheEnd("fence-peer helper returned 4 (peer was fenced)") != 1 {
 				t.Error("serv-a does not say that its peer was fenced")
 			}
 			c.B.Fails(17, []string{"Need access to UpToDate data"}, "drbdadm", "primary", "r0")
@@ -100,7 +100,7 @@ func TestAllLinksCut(t *testing.T) {
 			w := c.write(c.A)
 			c.Cut(true)
 			c.A.Expect("WFConnection Primary/Unknown UpToDate/Outdated", limit)
-			if c.A.Logged("fence-peer helper returned 5 (peer is unreachable, assumed to be dead)") != 1 {
+			if c.A.LoggedInTheEnd("fence-peer helper returned 5 (peer is unreachable, assumed to be dead)") != 1 {
 				t.Error("serv-a does not say that its peer is unreachable")
 			}
 			w.more(20)

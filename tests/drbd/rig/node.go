@@ -230,3 +230,17 @@ func (n *Node) Logged(text string) (count int) {
 	}
 	return count
 }
+
+// LoggedInTheEnd is Logged for a test that checks the count once. A child process writes the log, so a line may appear
+// after the state that it reports. It waits until the count is stable, and for up to two seconds while it is zero.
+func (n *Node) LoggedInTheEnd(text string) int {
+	count := n.Logged(text)
+	for end := time.Now().Add(2 * time.Second); time.Now().Before(end); {
+		time.Sleep(100 * time.Millisecond)
+		before := count
+		if count = n.Logged(text); count == before && count > 0 {
+			break
+		}
+	}
+	return count
+}
