@@ -5,10 +5,10 @@ import "embed"
 
 // Heartbeat is for heartbeatd --install: of the manual pages, those that are not drbdd's.
 //
-//go:embed *.md examples man/[^d]* man/dopd.8 man/drbd-peer-outdater.8
+//go:embed *.md tutorial how-to recovery reference examples man/[^d]* man/dopd.8 man/drbd-peer-outdater.8
 var Heartbeat embed.FS
 
 // Drbd is for drbdd --install.
 //
-//go:embed *.md examples/*.yml man/drbd[.a-z]* man/drbd-overview.8
+//go:embed *.md tutorial how-to recovery reference examples/*.yml man/drbd[.a-z]* man/drbd-overview.8
 var Drbd embed.FS

@@ -43,6 +43,7 @@ func files(to install.Places) (l install.List) {
 
 	l.Docs(doc, etc.Drbd, "drbd.conf", "drbdd.cf", "drbd.d/*") // samples
 	l.Docs(doc, docs.Drbd, "*.md", "examples/*.yml")
+	l.DocTrees(doc, docs.Drbd, "tutorial", "how-to", "recovery", "reference")
 	l.Man(to.Prefix+"/share/man", docs.Drbd, "58")
 	return l
 }
@@ -61,17 +62,17 @@ func next(old bool) string {
 		reload, start, restart = "systemctl daemon-reload && ", "systemctl enable --now drbdd drbd", "systemctl restart drbdd"
 	}
 	if old {
-		return "To begin with this one, on Linux 6.9 and later:\n  " + reload + restart + "\nBefore, that is an I/O error for who uses its devices: /usr/share/doc/drbdd/packages.md, Upgrade.\n"
+		return "To begin with this one, on Linux 6.9 and later:\n  " + reload + restart + "\nBefore, that is an I/O error for who uses its devices: /usr/share/doc/drbdd/how-to/install.md, Upgrade.\n"
 	}
 	if running() != 0 {
 		return ""
 	}
 	if _, err := os.Stat("/proc/drbd"); err == nil {
-		return "Next: the DRBD of the kernel runs here; how its disks come over says /usr/share/doc/drbdd/migration-drbd.md\n"
+		return "Next: the DRBD of the kernel runs here; how its disks come over says /usr/share/doc/drbdd/how-to/migrate-drbd8.md\n"
 	}
 	text := "Next:\n"
 	if _, err := os.Stat("/etc/drbd.conf"); err != nil {
-		text = "Next: write /etc/drbd.conf; samples and a guide, start-drbd.md, are in /usr/share/doc/drbdd. Then:\n"
+		text = "Next: write /etc/drbd.conf; samples and a guide, tutorial/first-mirror.md, are in /usr/share/doc/drbdd. Then:\n"
 	}
 	return text + "  drbdadm dump\n  " + reload + start + "\n"
 }

@@ -55,7 +55,7 @@ func files(to install.Places) (l install.List) {
 
 	l.Docs(doc, etc.Heartbeat, "ha.d/samples/*")
 	l.Docs(doc, docs.Heartbeat, "*.md", "examples/*.yml")
-	l.DocTrees(doc, docs.Heartbeat, "examples/ansible", "examples/chef")
+	l.DocTrees(doc, docs.Heartbeat, "tutorial", "how-to", "recovery", "reference", "examples/ansible", "examples/chef")
 	l.Man(to.Prefix+"/share/man", docs.Heartbeat, "158")
 	return l
 }
@@ -74,7 +74,7 @@ func next(old bool) string {
 	}
 	text := "Next:\n"
 	if _, err := os.Stat(paths.Conf + "/ha.cf"); err != nil {
-		text = "Next: write ha.cf, haresources and authkeys in " + paths.Conf + "; hb_init does it after six questions, and a guide, start.md, is in /usr/share/doc/heartbeatd. Then:\n"
+		text = "Next: write ha.cf, haresources and authkeys in " + paths.Conf + "; hb_init does it after six questions, and a guide, tutorial/first-cluster.md, is in /usr/share/doc/heartbeatd. Then:\n"
 	}
 	return text + "  heartbeatd --check\n  " + start + "\n"
 }

@@ -1,4 +1,4 @@
-# Alert rules for Prometheus, for clusters of heartbeatd and drbdd: see metrics.md. Name the file in rule_files of prometheus.yml.
+# Alert rules for Prometheus, for clusters of heartbeatd and drbdd: see reference/metrics.md. Name the file in rule_files of prometheus.yml.
 groups:
   - name: heartbeatd
     rules:

@@ -238,7 +238,7 @@ func (i *initializing) write(a *setup.Answers) int {
 	}
 	_, _ = fmt.Fprintf(i.stdout, "next: ha_propagate %s; hb_check --peer all\n", strings.Join(others, " "))
 	if a.Disk != "" {
-		_, _ = fmt.Fprintln(i.stdout, "the disk: start-drbd.md says how it gets its metadata and its first sync")
+		_, _ = fmt.Fprintln(i.stdout, "the disk: tutorial/first-mirror.md says how it gets its metadata and its first sync")
 	}
 	return initDone
 }

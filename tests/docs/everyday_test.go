@@ -29,7 +29,7 @@ status) if runs; then echo running; else echo stopped; fi ;;
 esac
 `
 
-// TestEverydayGuide does what docs/everyday.md says on a cluster as docs/start.md makes it.
+// TestEverydayGuide does what docs/how-to/operate.md says on a cluster as docs/tutorial/first-cluster.md makes it.
 func TestEverydayGuide(t *testing.T) {
 	t.Parallel()
 	if why := pair.Missing(); why != "" {
@@ -61,7 +61,7 @@ func TestEverydayGuide(t *testing.T) {
 	well := manual.Block{Watch: true, Lines: []string{"hb_mon -1"}, Shown: []string{"OK: "}}
 	answers := manual.Block{Watch: true, Lines: []string{"curl -sf http://127.0.0.1/ && echo it answers"}, Shown: []string{"it answers"}}
 	renaming := false
-	for _, b := range blocks(t, "everyday.md") {
+	for _, b := range blocks(t, "how-to/operate.md") {
 		switch b.After {
 		case "":
 		case "the service answers":

@@ -15,7 +15,7 @@ import (
 
 // TestMetricsPage: the guide has a row for each metric, and no other.
 func TestMetricsPage(t *testing.T) {
-	text := guides(t)["metrics.md"]
+	text := guides(t)["reference/metrics.md"]
 	want := map[string]bool{}
 	for _, f := range slices.Concat(heartbeatd.Table, status.MetricsTable) {
 		name := f.Name
@@ -24,12 +24,12 @@ func TestMetricsPage(t *testing.T) {
 		}
 		row := fmt.Sprintf("| `%s` | %s | %s |", name, f.Type, f.Help)
 		if want[row] = true; !strings.Contains(text, row+"\n") {
-			t.Errorf("metrics.md lacks\n%s", row)
+			t.Errorf("reference/metrics.md lacks\n%s", row)
 		}
 	}
 	for _, row := range regexp.MustCompile("(?m)^\\| `.*$").FindAllString(text, -1) {
 		if !want[row] {
-			t.Errorf("metrics.md has\n%s", row)
+			t.Errorf("reference/metrics.md has\n%s", row)
 		}
 	}
 }

@@ -19,7 +19,7 @@ import (
 // arrow is a drawn change of state; usual ones are drawn with a full line.
 type arrow struct{ from, to string }
 
-// drawing is a block "```states NAME" of docs/states.md.
+// drawing is a block "```states NAME" of docs/reference/states.md.
 type drawing struct {
 	names  []string
 	arrows map[arrow]bool // true: usual
@@ -28,7 +28,7 @@ type drawing struct {
 // readDrawings parses them: lines "A, B --> C ..> D".
 func readDrawings(t *testing.T) map[string]drawing {
 	t.Helper()
-	text := guides(t)["states.md"]
+	text := guides(t)["reference/states.md"]
 	out := map[string]drawing{}
 	for _, m := range regexp.MustCompile("(?s)```states (\\w+)\n(.*?)```").FindAllStringSubmatch(text, -1) {
 		d := drawing{arrows: map[arrow]bool{}}

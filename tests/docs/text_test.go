@@ -12,17 +12,17 @@ import (
 
 func guides(t *testing.T) map[string]string {
 	t.Helper()
-	files, err := filepath.Glob(docsDir + "/*.md")
-	if err != nil || len(files) < 5 {
-		t.Fatalf("guides: %q %v", files, err)
-	}
 	out := map[string]string{}
-	for _, f := range files {
-		data, err := os.ReadFile(f)
-		if err != nil {
-			t.Fatal(err)
+	err := fs.WalkDir(os.DirFS(docsDir), ".", func(name string, _ fs.DirEntry, err error) error {
+		if err != nil || filepath.Ext(name) != ".md" || filepath.Dir(name) == "specs" {
+			return err
 		}
-		out[filepath.Base(f)] = string(data)
+		data, err := os.ReadFile(filepath.Join(docsDir, name))
+		out[name] = string(data)
+		return err
+	})
+	if err != nil || len(out) < 5 {
+		t.Fatalf("found %d guides: %v", len(out), err)
 	}
 	return out
 }
@@ -107,7 +107,7 @@ func TestHandshakeRules(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	text := guides(t)["troubleshooting.md"]
+	text := guides(t)["recovery/troubleshooting.md"]
 	rules := regexp.MustCompile(`(?:Rule: |return .*, )([0-9]{2,3})[)}]`).FindAllStringSubmatch(string(code), -1)
 	for _, m := range rules {
 		if !regexp.MustCompile(`\brule ` + m[1] + `\b`).MatchString(text) {
@@ -123,7 +123,7 @@ func TestHandshakeRules(t *testing.T) {
 func TestPathsInTheSources(t *testing.T) {
 	file := regexp.MustCompile("`([a-zA-Z0-9_/.]+(?:\\.go|\\.md|/))`")
 	for name, text := range guides(t) {
-		if name != "differences.md" && name != "architecture.md" {
+		if name != "reference/differences.md" && name != "architecture.md" {
 			continue
 		}
 		found := 0
@@ -178,7 +178,7 @@ func TestLogLinesExist(t *testing.T) {
 	placeholder := regexp.MustCompile(`<[^>]*>`)
 	code := regexp.MustCompile("`([^`]+)`")
 	rows := 0
-	for _, line := range strings.Split(guides(t)["troubleshooting.md"], "\n") {
+	for _, line := range strings.Split(guides(t)["recovery/troubleshooting.md"], "\n") {
 		first, _, ok := strings.Cut(strings.TrimPrefix(line, "| "), " | ")
 		if !ok || !strings.HasPrefix(line, "| ") || !strings.Contains(first, "`") {
 			continue

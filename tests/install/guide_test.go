@@ -7,10 +7,10 @@ import (
 	"testing"
 )
 
-// commands are the blocks of docs/packages.md that begin with "```sh WHERE".
+// commands are the blocks of docs/how-to/install.md that begin with "```sh WHERE".
 func commands(t *testing.T, where string) (out []string) {
 	t.Helper()
-	data, err := os.ReadFile(filepath.Join(repo, "docs/packages.md"))
+	data, err := os.ReadFile(filepath.Join(repo, "docs/how-to/install.md"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -24,7 +24,7 @@ func commands(t *testing.T, where string) (out []string) {
 	return out
 }
 
-// TestGuide does what docs/packages.md says; build has done the first block.
+// TestGuide does what docs/how-to/install.md says; build has done the first block.
 func TestGuide(t *testing.T) {
 	t.Parallel()
 	s := newSystem(t)

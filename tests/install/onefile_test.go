@@ -17,7 +17,7 @@ func (s *system) bring(name string) {
 	s.write("/root/"+name, string(data), 0o755)
 }
 
-// TestOneFile does what docs/packages.md says of one copied file, on a machine that has the
+// TestOneFile does what docs/how-to/install.md says of one copied file, on a machine that has the
 // originals: it says what it kept and what to type next, and that works.
 func TestOneFile(t *testing.T) {
 	t.Parallel()

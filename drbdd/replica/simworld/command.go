@@ -128,7 +128,7 @@ func (n *node) attach(nr int, then func(r replica.Reply)) {
 	w.checkAllMarked(w.vols[nr], "the log was applied on "+n.String())
 	v.attached = true
 	if v.fencedIn != 0 && v.fencedIn != n.boot && s.Super.Flags.Has(metadata.WasUpToDate) && s.Super.Flags.Has(metadata.PeerOutdated) {
-		// Only the memory of that daemon knew of it: a limit that docs/differences.md names.
+		// Only the memory of that daemon knew of it: a limit that docs/reference/differences.md names.
 		w.unruly = true
 	}
 	v.fencedIn = 0

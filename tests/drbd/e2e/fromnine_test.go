@@ -8,7 +8,7 @@ import (
 	"example.org/classicha.git/tests/drbd/rig"
 )
 
-// TestFromNine follows docs/from-drbd9.md on both machines. DRBD 9 is there as its tools, and as the disks that it leaves.
+// TestFromNine follows docs/how-to/migrate-drbd9.md on both machines. DRBD 9 is there as its tools, and as the disks that it leaves.
 func TestFromNine(t *testing.T) {
 	need(t, "drbdadm")
 	t.Parallel()
@@ -20,7 +20,7 @@ func TestFromNine(t *testing.T) {
 		return string(data)
 	}
 	block := func(kind string) string {
-		_, rest, found := strings.Cut(read("../../../docs/from-drbd9.md"), "```"+kind+"\n")
+		_, rest, found := strings.Cut(read("../../../docs/how-to/migrate-drbd9.md"), "```"+kind+"\n")
 		if !found {
 			t.Fatalf("the page has no block %q", kind)
 		}

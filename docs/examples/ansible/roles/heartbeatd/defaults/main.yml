@@ -10,7 +10,7 @@ heartbeatd_group: heartbeat
 heartbeatd_vip: "" # the address of the service: 10.0.0.3/24, or 10.0.0.3/24/eth0
 heartbeatd_services: [] # scripts or units that run with it, in the order of their start
 heartbeatd_groups: [] # further lines of haresources: serv-b 10.0.0.4/24 mysql
-heartbeatd_drbd: "" # a disk that is mirrored already (start-drbd.md) as r0, and where it is mounted: /dev/sdb1:/data
+heartbeatd_drbd: "" # a disk that is mirrored already (tutorial/first-mirror.md) as r0, and where it is mounted: /dev/sdb1:/data
 heartbeatd_fence: [] # serv-a=fence_ipmilan:ip=10.0.1.1,username=admin,password=secret
 heartbeatd_witness: ""
 
@@ -22,5 +22,5 @@ heartbeatd_links: ["bcast {{ ansible_facts.default_ipv4.interface }}"]
 heartbeatd_settings: []
 
 # The whole text of authkeys, from a vault. Empty: the first node makes a secret, and the others get it.
-# To change it while the cluster runs, follow the three steps of everyday.md, "Change the secret", with a run for each.
+# To change it while the cluster runs, follow the three steps of how-to/operate.md, "Change the secret", with a run for each.
 heartbeatd_authkeys: ""
