@@ -2,9 +2,9 @@ package config
 
 import "strings"
 
-// hasCommand reports whether a directive of haext.cf may end in a command, in whose arguments quotes protect a #.
+// hasCommand reports whether a directive of haext.cf may end in a command or in paths, in which quotes protect a #.
 func hasCommand(directive string) bool {
-	return strings.EqualFold(directive, "monitor") || strings.EqualFold(directive, "alert")
+	return strings.EqualFold(directive, "monitor") || strings.EqualFold(directive, "alert") || hasPaths(directive)
 }
 
 // commandCommentStart returns the offset of the first # that is not between quotes of the command, or len(line).
@@ -32,7 +32,11 @@ func cutCommand(directive, line string, at func(token) Pos) Findings {
 	if !hasCommand(directive) || i == len(line) || isBlank(line[i-1]) {
 		return nil
 	}
+	remedy := "put the argument of a program in quotes, write %23 in a URL, or write a space before a comment"
+	if hasPaths(directive) {
+		remedy = "put the path in quotes, or write a space before a comment"
+	}
 	return Findings{{Level: Warn, Stage: StageExt, Pos: at(token{col: i + 1}),
 		Text:   directive + ": the # inside a word starts a comment, so the rest of the line is ignored",
-		Remedy: "put the argument of a program in quotes, write %23 in a URL, or write a space before a comment"}}
+		Remedy: remedy}}
 }

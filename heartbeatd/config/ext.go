@@ -41,6 +41,10 @@ type Ext struct {
 
 	Quorum QuorumLines
 
+	Same    []Word // files and directories that must be equal on all nodes; they may contain wildcards
+	PerNode []Word // files and directories that are never compared or copied
+	Groups  []GroupLine
+
 	Statements []Statement
 }
 
@@ -66,6 +70,10 @@ var ExtDirectives = []Directive{
 	{Name: "monitor", Whole: true, Syntax: "RESOURCE|all [OPTION=VALUE...] [CHECK]", Doc: "ask a resource for its state, start it again when it fails, and move its group when that does not help"},
 	{Name: "runs_everywhere", Whole: true, Syntax: "RESOURCE...", Doc: "these resources may also run on a node that does not own their group"},
 	{Name: "alert", Whole: true, Syntax: "ADDRESS|/PROGRAM [ARGUMENT...]", Doc: "tell people of changes in the cluster, by mail or by a program"},
+	// Older releases refuse the next three, so they are not part of Shared: a rolling upgrade would show a difference.
+	{Name: "same", Whole: true, Own: true, Syntax: "PATH...", Doc: "warn when these files or directories differ between the nodes, and copy them with ha_propagate"},
+	{Name: "per_node", Whole: true, Own: true, Syntax: "PATH...", Doc: "never compare or copy these files or directories"},
+	{Name: "group", Whole: true, Own: true, Syntax: "NAME KEY", Doc: "give a name to the group whose first resource is KEY"},
 }
 
 // extSet applies one directive of a single value; it returns what is wrong with it, empty if nothing.
@@ -88,6 +96,9 @@ var extSet = map[string]func(e *Ext, v string) string{
 // and what is wrong with it. at tells the place of a token in the file.
 var extLines = map[string]func(e *Ext, word, rest token, at func(token) Pos) (args []string, fs Findings){
 	"prefer":    parsePrefer,
+	"same":      parseSame,
+	"per_node":  parsePerNode,
+	"group":     parseGroup,
 	"no_quorum": parseNoQuorum,
 	"witness":   parseWitness,
 	"monitor": func(e *Ext, word, rest token, at func(token) Pos) ([]string, Findings) {

@@ -23,6 +23,7 @@ type Group struct {
 	Key       string // the second word; names the group on the wire and to the scripts
 	Resources []Resource
 	Pos       Pos
+	Name      string // from the directive group of haext.cf; empty if there is none
 }
 
 // Line is the group as the original prints it: its words separated by blanks.

@@ -27,7 +27,11 @@ func parseMetrics(e *Ext, word, rest token, at func(token) Pos) ([]string, Findi
 func (e *Ext) Shared() (lines []string) {
 	for _, s := range e.Statements {
 		if d := find(ExtDirectives, s.Name); d != nil && !d.Own {
-			lines = append(lines, s.Name+" "+strings.Join(s.Args, " "))
+			args := s.Args
+			if s.Name == "prefer" { // The nodes may have different names for one group.
+				args = append([]string{e.keyOf(args[0])}, args[1:]...)
+			}
+			lines = append(lines, s.Name+" "+strings.Join(args, " "))
 		}
 	}
 	slices.Sort(lines)

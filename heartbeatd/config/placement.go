@@ -82,9 +82,9 @@ func resolvePrefer(e *Ext, h *Haresources, nodes []string) (out []Prefer, found 
 	}
 	lines := map[int]Pos{}
 	for _, l := range e.Prefer {
-		groups := h.keyed(l.Group.Text)
+		groups := h.groupsCalled(l.Group.Text)
 		if len(groups) == 0 {
-			say(Fail, l.Group.Pos, fmt.Sprintf("%q is no group", l.Group.Text), "the groups are "+h.groupNames())
+			say(Fail, l.Group.Pos, fmt.Sprintf("%q is no group", l.Group.Text), h.listGroups())
 			continue
 		}
 		g := groups[0]
@@ -138,17 +138,17 @@ func (h *Haresources) keyed(name string) (found []int) {
 	return found
 }
 
-// groupNames lists the groups with their homes.
-func (h *Haresources) groupNames() string {
+// listGroups is a remedy that lists the groups with their preferred nodes.
+func (h *Haresources) listGroups() string {
 	var names []string
 	for _, g := range h.Groups {
-		names = append(names, fmt.Sprintf("%s (%s)", g.Key, g.Home))
+		names = append(names, fmt.Sprintf("%s (%s)", g.Label(), g.Home))
 	}
 	if more := len(names) - mostNamed; more > 0 {
 		names = append(names[:mostNamed], fmt.Sprintf("and %d more", more))
 	}
 	if len(names) == 0 {
-		return "the lines of haresources, and it has none"
+		return "haresources has no groups"
 	}
-	return strings.Join(names, ", ")
+	return "the groups are " + strings.Join(names, ", ")
 }

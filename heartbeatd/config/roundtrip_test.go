@@ -163,6 +163,7 @@ func FuzzAuthkeys(f *testing.F) {
 func FuzzExt(f *testing.F) {
 	f.Add([]byte("logformat json\nstart_timeout 30s\nstop_timeout 1.5\nstonith_timeout 20ms\narp_repeat 0\nemergency log\n"))
 	f.Add([]byte("arp_repeat 5m # x\nkeepalive 1\nlogformat\n"))
+	f.Add([]byte("same /etc/nginx/ \"/a b#\" /x/*.conf\nper_node /etc/nginx/local\ngroup web 192.0.2.10\n"))
 	f.Add([]byte("monitor all\nmonitor apache2 interval = 10s http://127.0.0.1/x?a=b fall 2\nmonitor x /bin/sh -c 'a \"b\" | c' \"d'e\" ''\n"))
 	f.Fuzz(func(t *testing.T, data []byte) { sameExt(t, data) })
 }
