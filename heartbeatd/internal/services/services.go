@@ -1,0 +1,90 @@
+// Package services is the table of what hb_init and hb_check know about stock services, as Debian packages them.
+// The package is pure: callers find out which of the paths and units exist on a node.
+package services
+
+import (
+	"slices"
+	"strings"
+)
+
+// StaleNote is the file that hb_init leaves in a mount point after the mirror has taken the place of its contents.
+// What lies beside this file is a retired copy, not live data.
+const StaleNote = "STALE-COPY.hb_init"
+
+// Service is one row of the table.
+type Service struct {
+	Name  string   // the name for its group
+	Units []string // the names by which haresources may call it; an instance such as postgresql@15-main counts too
+
+	// Data are the directories in which the stock configuration keeps data. The first is the default mount point.
+	Data []string
+	// Boot are further units that start the service, and so must not be enabled. They may be patterns.
+	Boot []string
+	// Config are the files and directories that must be the same on all nodes.
+	Config []string
+	// Programs is a pattern that must match the same paths on all nodes, because the data format depends on the version.
+	Programs string
+	// Monitor is the options and the check of a monitor line that is run in addition to the status.
+	// It must pass with any working configuration. For an instance, InstanceArgs is added, with %I replaced as systemd does.
+	Monitor, InstanceArgs string
+	// Hint is what an administrator usually has to change before clients can use the virtual IP.
+	Hint string
+}
+
+var table = []Service{
+	{
+		Name: "postgresql", Units: []string{"postgresql"},
+		Data: []string{"/var/lib/postgresql"},
+		// The umbrella unit starts every instance whose start.conf says "auto", and an instance can be enabled by itself.
+		Boot:     []string{"postgresql.service", "postgresql@*.service"},
+		Config:   []string{"/etc/postgresql"},
+		Programs: "/usr/lib/postgresql/*/bin/postgres",
+		// The exit codes of pg_isready fit those of Nagios: a server in crash recovery (1) is a warning and is not restarted.
+		// As root, each check would leave a failed login in the server's log.
+		Monitor:      "interval=10s codes=nagios /usr/bin/setpriv --reuid=postgres --regid=postgres --clear-groups --reset-env /usr/bin/pg_isready",
+		InstanceArgs: "--cluster %I",
+		Hint:         "PostgreSQL accepts clients at the virtual IP only if listen_addresses and pg_hba.conf allow them.",
+	},
+	{
+		Name: "mariadb", Units: []string{"mariadb", "mysql", "mysqld"},
+		Data:   []string{"/var/lib/mysql"},
+		Boot:   []string{"mariadb.socket", "mariadb-extra.socket"},
+		Config: []string{"/etc/mysql"},
+		Hint:   "The database accepts clients at the virtual IP only if bind-address allows them.",
+	},
+	{
+		Name: "redis", Units: []string{"redis-server", "redis"},
+		Data:   []string{"/var/lib/redis"},
+		Config: []string{"/etc/redis"},
+		Hint:   "Redis keeps acknowledged writes through a failover only with \"appendonly yes\" and \"appendfsync always\", and \"bind\" must include the virtual IP.",
+	},
+	{Name: "nginx", Units: []string{"nginx"}, Config: []string{"/etc/nginx"}},
+	{Name: "haproxy", Units: []string{"haproxy"}, Config: []string{"/etc/haproxy"}},
+	{Name: "apache", Units: []string{"apache2"}, Config: []string{"/etc/apache2"}},
+}
+
+// Find returns the row for a resource of haresources, such as postgresql, postgresql@15-main or postgresql::15-main.
+// It returns nil for a service that is not in the table.
+func Find(resource string) *Service {
+	name, _ := split(resource)
+	if i := slices.IndexFunc(table, func(s Service) bool { return slices.Contains(s.Units, name) }); i >= 0 {
+		return &table[i]
+	}
+	return nil
+}
+
+// MonitorOf returns Monitor as it applies to a resource of this service.
+func (s *Service) MonitorOf(resource string) string {
+	if _, instance := split(resource); instance != "" && s.InstanceArgs != "" {
+		return s.Monitor + " " + strings.ReplaceAll(s.InstanceArgs, "%I", strings.Replace(instance, "-", "/", 1))
+	}
+	return s.Monitor
+}
+
+func split(resource string) (name, instance string) {
+	name, instance, ok := strings.Cut(resource, "::")
+	if !ok {
+		name, instance, _ = strings.Cut(strings.TrimSuffix(resource, ".service"), "@")
+	}
+	return name, instance
+}
