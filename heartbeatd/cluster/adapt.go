@@ -42,7 +42,7 @@ func (n *Node) adaptGroups(s Saved) {
 	n.adaptLater = func() {
 		n.queueJob(Adapt, changed, false, func(failed []int) {
 			for _, g := range failed {
-				n.log(Error, "group %s goes on without all that is new in it: %s", n.cfg.Groups[g].Key, n.here[g].reason)
+				n.log(Error, "group %s keeps running without some of its new resources: %s", n.cfg.Groups[g].Key, n.here[g].reason)
 			}
 		})
 	}
@@ -55,7 +55,7 @@ func (n *Node) adaptGroups(s Saved) {
 // tellUnadapted says what adaptGroups has left out.
 func (n *Node) tellUnadapted() {
 	for _, g := range n.unadapted {
-		n.log(Warn, "group %s could not be stopped before the reload: what is new in it waits for its next start", n.cfg.Groups[g].Key)
+		n.log(Warn, "group %s could not be stopped before the reload, so its new resources are not started until the group's next start", n.cfg.Groups[g].Key)
 	}
 }
 
@@ -80,7 +80,7 @@ func (n *Node) startNewGroup(g int, moved bool) bool {
 	case n.handsOff(), w == unsettled, !n.jobs.idle(), moved && !n.stoppedElsewhere(g):
 		return false
 	}
-	n.log(Info, "group %s is new on this node: it is started", n.cfg.Groups[g].Key)
+	n.log(Info, "group %s is new on this node: starting it", n.cfg.Groups[g].Key)
 	j := n.queueJob(Acquire, []int{g}, false, func(failed []int) { n.policy.startedByHand(failed) })
 	j.still = func() bool {
 		w, _ := n.policy.whose(g)

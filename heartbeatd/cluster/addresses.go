@@ -86,7 +86,7 @@ func (n *Node) addressesSeen(ev Addresses) {
 	}
 	if len(ev.Missing) == 0 {
 		if was {
-			n.log(Info, "%s of group %s is there again", l.what(), key)
+			n.log(Info, "%s of group %s is present again", l.what(), key)
 			n.do(Announce{Groups: []int{ev.Group}})
 		}
 		l.missing, l.at = nil, time.Time{}
@@ -156,7 +156,7 @@ func (n *Node) restored(ev JobDone, g int) {
 	l.trying, l.last = false, n.now
 	l.tries++
 	if len(ev.Failed) == 0 {
-		n.log(Info, "%s of group %s is put back", l.what(), n.cfg.Groups[g].Key)
+		n.log(Info, "%s of group %s has been restored", l.what(), n.cfg.Groups[g].Key)
 		n.do(Announce{Groups: []int{g}})
 		l.missing, l.failure, l.at = nil, "", time.Time{}
 		return
@@ -164,7 +164,7 @@ func (n *Node) restored(ev JobDone, g int) {
 	l.plan()
 	if l.failure != ev.Reason {
 		l.failure = ev.Reason
-		n.log(Error, "%s of group %s could not be put back: %s; it is tried again, with growing pauses", l.what(), n.cfg.Groups[g].Key, ev.Reason)
+		n.log(Error, "%s of group %s could not be restored: %s; retrying at increasing intervals", l.what(), n.cfg.Groups[g].Key, ev.Reason)
 	}
 }
 

@@ -263,9 +263,9 @@ func (n *Node) nextAlert() time.Time {
 func (n *Node) tellReset(p *peer, s *fenceState, result string) {
 	switch {
 	case result == "OK":
-		n.alert(Alert{Event: AlertResetDone, Node: p.name, Reason: p.name + " was reset (STONITH)"})
+		n.alert(Alert{Event: AlertResetDone, Node: p.name, Reason: p.name + " was fenced (STONITH)"})
 	case !s.told:
 		s.told = true
-		n.alert(Alert{Event: AlertResetFailed, Node: p.name, Reason: p.name + " could not be reset (STONITH): what it ran waits, and it is tried again"})
+		n.alert(Alert{Event: AlertResetFailed, Node: p.name, Reason: p.name + " could not be fenced (STONITH): the failover of its groups is blocked, and fencing is being retried"})
 	}
 }

@@ -161,9 +161,9 @@ func (n *Node) watchWitness(p *peer) {
 	b := &n.baton
 	if lost := !b.hears(n); lost != b.lost {
 		b.lost = lost
-		a := Alert{Event: AlertWitnessBack, Reason: "the witness answers again"}
+		a := Alert{Event: AlertWitnessBack, Reason: "the witness is reachable again"}
 		if lost {
-			a = Alert{Event: AlertWitnessLost, Reason: "the witness does not answer: if a node is lost now, nobody takes over"}
+			a = Alert{Event: AlertWitnessLost, Reason: "the witness does not answer: if a node fails now, there will be no failover"}
 			n.log(Warn, "%s", a.Reason)
 		} else {
 			n.log(Info, "%s", a.Reason)
@@ -221,11 +221,11 @@ func (n *Node) witnessSaid(ev WitnessSaid) {
 		n.checkVote(p)
 	case !p.gone() && !n.due(n.lastCall()), !b.mind.MayAsk():
 	case ev.Holder == n.cfg.Node || n.broken == ignoreRefusal:
-		n.log(Info, "the witness lets this node go on without %s", p.name)
+		n.log(Info, "the witness has given its vote to this node, which continues without %s", p.name)
 		n.become(b.mind.Won())
 		b.held = true
 	case ev.Holder != "":
-		n.log(Warn, "the witness lets %s go on: this node takes nothing over", ev.Holder)
+		n.log(Warn, "the witness has given its vote to %s: this node does not take over", ev.Holder)
 		n.become(b.mind.Refused())
 	}
 }
@@ -239,7 +239,7 @@ func (n *Node) checkVote(p *peer) {
 	case b.holder == n.cfg.Node:
 		b.held = true
 	case b.holder == p.name && b.held && !p.together():
-		n.log(Crit, "the witness has lost its state and has given its vote to %s: this node must not go on alone", p.name)
+		n.log(Crit, "the witness has lost its state and has given its vote to %s: this node must not continue alone", p.name)
 		n.shutdown.confirmed = n.now // The time to stop the services starts now.
 		n.setMind(b.mind.Refused())
 	}
@@ -269,7 +269,7 @@ func (n *Node) leaves() (later bool) {
 	case n.due(s.leaveBy.Add(n.cfg.Deadtime)), b.disk.behindFor(n.now, goodbyeWait) && b.hears(n):
 		// A goodbye in the state both makes the peer ask the witness, which is safe whatever the disk holds. With
 		// out, the peer would go on without a vote, and this node might boot as both and get it.
-		n.log(Warn, "hb_quorum cannot be written: %s needs the vote of the witness to go on", p.name)
+		n.log(Warn, "hb_quorum cannot be written: %s needs the vote of the witness to continue", p.name)
 		s.silent = b.mind.Word == quorum.Out
 	default:
 		return true // quorumTimers writes it

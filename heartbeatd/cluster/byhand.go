@@ -49,7 +49,7 @@ func (n *Node) byHand(ev ByHand) {
 	case len(ev.Groups) == 0:
 		answer(HandDone, "")
 	case ev.Kind == Release && ev.From == FromRC:
-		n.log(Info, "a script of rc.d wants to stop %s: heartbeat does that by itself when it is time", name)
+		n.log(Info, "a script in rc.d requested a stop of %s: ignored, because heartbeat decides when to stop the group", name)
 		answer(HandDone, "")
 	case ev.Kind == Release && ev.From == FromJob:
 		// It makes room for what is being started; a job never waits for a later one.
@@ -57,20 +57,20 @@ func (n *Node) byHand(ev ByHand) {
 			answer(HandDone, "")
 			return
 		}
-		n.log(Info, "a resource script stops %s", name)
+		n.log(Info, "stopping %s at the request of a resource script", name)
 		n.stoppedByHand(ev.Groups)
 		answer(HandYours, "")
 	case n.handsOff() && within:
-		n.log(Info, "a script wants to %s %s: nothing is done, since this node is in maintenance", ev.Kind, name)
+		n.log(Info, "a script requested to %s %s: ignored, because this node is in maintenance mode", ev.Kind, name)
 		answer(HandDone, "")
 	case n.handsOff() && n.shutdown.phase == running && (ev.Kind == Release || w != theirs):
 		answer(HandUnmanaged, "") // who types that works on it
 	case n.shutdown.phase != running && ev.Kind == Release:
 		answer(HandBusy, "") // it is released, and then nobody answers
 	case n.shutdown.phase != running:
-		answer(HandRefused, "heartbeat is stopping and releases everything")
+		answer(HandRefused, "heartbeat is shutting down and is stopping all groups")
 	case ev.Kind == Acquire && w == theirs:
-		answer(HandRefused, "group "+name+" belongs to "+owner+" now: hb_takeover on this node, or hb_standby there, moves it")
+		answer(HandRefused, "group "+name+" is owned by "+owner+": to switch it over, run hb_takeover on this node or hb_standby on the owner")
 	case within && (w == unsettled || n.allRun(ev.Groups)):
 		answer(HandDone, "") // what has to be done is being done, or is done
 	case w == unsettled || !n.jobs.idle() && !within:

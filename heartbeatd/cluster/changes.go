@@ -113,7 +113,7 @@ func (n *Node) noticeNode(p *peer) {
 	switch {
 	case *dead && p.active() && !p.res.left:
 		*dead = false
-		n.alert(Alert{Event: AlertNodeBack, Node: p.name, Reason: p.name + " is back"})
+		n.alert(Alert{Event: AlertNodeBack, Node: p.name, Reason: p.name + " has rejoined the cluster"})
 	case *dead:
 	case p.res.left:
 		*dead = true
@@ -121,11 +121,11 @@ func (n *Node) noticeNode(p *peer) {
 	case !p.declaredDead():
 	case p.heard:
 		*dead = true
-		n.alert(Alert{Event: AlertNodeDead, Node: p.name, Reason: fmt.Sprintf("%s is dead: nothing was heard from it for %s", p.name, n.linkTimeout(p))})
+		n.alert(Alert{Event: AlertNodeDead, Node: p.name, Reason: fmt.Sprintf("%s is dead: no heartbeat was received from it for %s", p.name, n.linkTimeout(p))})
 	default:
 		*dead = true
 		if !n.alerts.changes.late {
-			n.alert(Alert{Event: AlertNodeDead, Node: p.name, Reason: fmt.Sprintf("%s is dead: nothing was heard from it since the start of %s", p.name, n.cfg.Node)})
+			n.alert(Alert{Event: AlertNodeDead, Node: p.name, Reason: fmt.Sprintf("%s is dead: no heartbeat has been received from it since %s started", p.name, n.cfg.Node)})
 		}
 	}
 }
@@ -137,7 +137,7 @@ func (n *Node) noticeReturn(p *peer, m *message.Message) {
 	if dead := &n.alerts.changes.dead[p.index]; *dead {
 		*dead = false
 		n.alert(Alert{Event: AlertSplit, Node: p.name,
-			Reason: fmt.Sprintf("%s and %s hear each other again: both were alive, and may have run the same resources", n.cfg.Node, p.name)})
+			Reason: fmt.Sprintf("%s and %s are in contact again after a partition: both were alive and may have run the same resources", n.cfg.Node, p.name)})
 	}
 }
 
@@ -156,7 +156,7 @@ func (n *Node) noticeDrift(p *peer) {
 		for _, d := range p.picture.differ {
 			files = append(files, d.file())
 		}
-		n.alert(Alert{Event: AlertDrift, Node: p.name, Reason: fmt.Sprintf("not the same on %s and %s: %s", n.cfg.Node, p.name, strings.Join(files, ", "))})
+		n.alert(Alert{Event: AlertDrift, Node: p.name, Reason: fmt.Sprintf("the configuration differs between %s and %s: %s", n.cfg.Node, p.name, strings.Join(files, ", "))})
 	}
 }
 
@@ -305,16 +305,16 @@ func (n *Node) noticeService(i int) {
 		then := ""
 		switch {
 		case m.State == monitor.Restarting:
-			then = "; it is started again"
+			then = "; it is being restarted"
 		case m.State == monitor.Leaving:
-			then = "; another node is to take its group"
+			then = "; its group is failing over to another node"
 		case m.Action != monitor.Alert:
-			then = "; it stays there, and is started again now and then"
+			then = "; it stays on that node and is restarted periodically"
 		}
 		a.Reason = fmt.Sprintf("%s of group %s has failed on %s: %s%s", name, key, n.cfg.Node, m.Reason, then)
 		n.alert(a)
 	case is < *told:
-		a.Event, a.Reason = AlertWell, fmt.Sprintf("%s of group %s is well again on %s", name, key, n.cfg.Node)
+		a.Event, a.Reason = AlertWell, fmt.Sprintf("%s of group %s is healthy again on %s", name, key, n.cfg.Node)
 		n.alert(a)
 	}
 	*told = is

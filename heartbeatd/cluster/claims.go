@@ -197,7 +197,7 @@ func (k *many) expire() {
 		g := &k.groups[i]
 		if g.claim != 0 && k.n.now.Sub(g.claimAt) > dead {
 			k.n.complain("claims without answer", "claim "+k.names[i], Warn,
-				"group %s is not started: not every living node has granted it", k.n.cfg.Groups[i].Key)
+				"group %s is not started: not all live nodes have agreed to the start", k.n.cfg.Groups[i].Key)
 			k.dropClaim(g)
 			changed = true
 		}
@@ -344,7 +344,7 @@ func (k *many) considerFailback(i int) {
 	if !k.n.mayReturn(home, []int{i}) {
 		return
 	}
-	k.n.log(Info, "group %s goes back to %s", k.n.cfg.Groups[i].Key, home.name)
+	k.n.log(Info, "group %s fails back to %s", k.n.cfg.Groups[i].Key, home.name)
 	k.release([]int{i}, home)
 }
 
@@ -467,7 +467,7 @@ func (k *many) takeoverRequest(p *peer, m *message.Message) {
 				k.n.here[i].moves(GroupStopped)
 			}
 		} else if g.held && !k.n.allowed(p, i) {
-			k.n.log(Warn, "group %s stays: haext.cf does not let %s have it", k.n.cfg.Groups[i].Key, p.name)
+			k.n.log(Warn, "group %s stays on this node: haext.cf does not allow it to run on %s", k.n.cfg.Groups[i].Key, p.name)
 		} else if g.held && !g.busy && p.active() && !k.stays(i) {
 			g.away = true
 			give = append(give, i)
@@ -486,7 +486,7 @@ func (k *many) stays(i int) bool {
 	if !k.frozen(i) {
 		return false
 	}
-	k.n.log(Warn, "group %s stays: a dead node that may know of it is not reset yet, nobody could take it", k.n.cfg.Groups[i].Key)
+	k.n.log(Warn, "group %s stays on this node: a dead node that may claim it has not been fenced yet, so no other node could start it", k.n.cfg.Groups[i].Key)
 	return true
 }
 

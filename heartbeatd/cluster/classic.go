@@ -136,14 +136,14 @@ func (c *classic) releaseAliens() {
 func (c *classic) tidy() {
 	c.releaseAliens()
 	if c.adopted != HoldNone {
-		c.n.log(Warn, "resources run here that an earlier heartbeat left behind: %s is taken as held", c.adopted)
+		c.n.log(Warn, "an earlier heartbeat process left resources running here: this node now holds the %s resources", c.adopted)
 		return // completeAdopted starts what is missing
 	}
 	for _, g := range c.groups(c.held) {
 		if !c.n.here[g].state.runs() && !c.n.isNew(g) {
 			// It failed before, or haresources has changed: then the other node may still run
 			// it by the old file, so nobody but a person can say where it belongs.
-			c.n.log(Warn, "group %s does not run after the restart: \"/usr/share/heartbeat/ResourceManager takegroup %s\" starts it, once it is stopped everywhere else",
+			c.n.log(Warn, "group %s is not running after the restart: make sure that it is stopped on all other nodes, then start it with \"/usr/share/heartbeat/ResourceManager takegroup %s\"",
 				c.n.cfg.Groups[g].Key, c.n.cfg.Groups[g].Key)
 		}
 	}
@@ -206,7 +206,7 @@ func (c *classic) starting(p *peer, m *message.Message) {
 	}
 	if c.state == resInit {
 		// It will be answered when we send our own.
-		c.n.complain("starting too early", "early", Debug, "starting from %s before communication is up here", p.name)
+		c.n.complain("starting too early", "early", Debug, "received a \"starting\" message from %s before communication was up on this node", p.name)
 		p.res.stable, p.res.known = false, false
 		return
 	}
@@ -448,7 +448,7 @@ func (c *classic) timers() {
 		if c.other != nil && !c.other.res.left && (c.doubtful()&HoldLocal != 0 || c.other.res.mayHold || c.other.res.leaving || c.other.status == StatusDead || c.other.alive() && !c.other.res.known) {
 			// It holds something or is letting go of it, or is dead and not yet
 			// fenced, or does not answer: what comes next decides.
-			n.complain("waiting for the other node", "wait", Warn, "the resources of this node wait: what %s holds is not known yet", c.other.name)
+			n.complain("waiting for the other node", "wait", Warn, "this node's groups are not started yet: %s has not reported which groups it holds", c.other.name)
 			c.decideAt = n.now.Add(rcvdTimeout)
 		} else {
 			c.startDone("T_RESOURCES(us)")

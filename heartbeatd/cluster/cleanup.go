@@ -76,7 +76,7 @@ func (n *Node) forget(resource string) (list []Forgotten) {
 		}
 		g := n.cfg.Monitors[i].Group
 		if c := n.services.list[i].Forget(n.now); c > 0 || n.here[g].marked {
-			n.log(Info, "the failures of %s of group %s are forgotten", name, key)
+			n.log(Info, "the failures of %s of group %s have been cleared", name, key)
 			list = append(list, Forgotten{name, n.cfg.Node, c})
 		}
 		n.here[g].marked = false

@@ -451,7 +451,7 @@ func TestStaleAcknowledgement(t *testing.T) {
 	}
 	k.n.started = k.now.Add(-k.n.cfg.Deadtime)
 	k.hear("NS_ackmsg", "dest", "node1", "ackseq", "9049")
-	k.logged("acknowledgement 36937 from node2 is above what was sent")
+	k.logged("acknowledgement 36937 from node2 is higher than the last sequence number sent")
 }
 
 // TestIpfail: behaviour 7, our node against a real ipfail on the other.
@@ -506,7 +506,7 @@ func TestOwnPause(t *testing.T) {
 	k.now = k.now.Add(20 * time.Second) // stopped
 	k.take(k.n.Step(k.now, Tick{}))
 	k.refuse("RUN")
-	k.logged("this node stood still")
+	k.logged("this node was suspended")
 	k.hear("status", "st", "active")
 	k.pass(2*time.Second, "active")
 	k.refuse("RUN")

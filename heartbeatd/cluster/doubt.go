@@ -68,7 +68,7 @@ func (c *classic) judgeLost(late bool) {
 	}
 	r.lostAt = time.Time{}
 	if !n.cfg.Fencing {
-		n.log(Crit, "node %s was started again without having stopped: what it held (%s) may still run there, and on %s too from now on; only STONITH could make sure",
+		n.log(Crit, "node %s restarted without a clean shutdown: the resources that it held (%s) may still run there, and from now on also on %s; only fencing could rule that out",
 			p.name, r.lost, n.cfg.Node)
 		r.lost = HoldNone
 		return
@@ -76,7 +76,7 @@ func (c *classic) judgeLost(late bool) {
 	if s := n.fence.wait[p]; s != nil && s.gen >= r.lostGen {
 		return // its reset is under way
 	}
-	n.log(Crit, "node %s was started again without having stopped: what it held (%s) may still run there, so it is reset", p.name, r.lost)
+	n.log(Crit, "node %s restarted without a clean shutdown: the resources that it held (%s) may still run there, so it will be fenced", p.name, r.lost)
 	n.startFence(p)
 }
 

@@ -42,7 +42,7 @@ func (n *Node) mayReset(p *peer, s *fenceState) (again time.Time) {
 	}
 	if !s.spared {
 		s.spared = true
-		n.log(Crit, "node %s is silent, but its drbdd answers: it is not reset, and nothing is taken over from it", p.name)
+		n.log(Crit, "node %s sends no heartbeats, but its drbdd is still connected: it is not fenced, and there is no failover", p.name)
 	}
 	return n.now.Add(drbddAgain)
 }
@@ -54,7 +54,7 @@ func (n *Node) defend(p *peer) {
 	if n.cfg.FenceDelay == 0 || !n.cfg.Fencing || p.res.left || !p.picture.waits || p.inMaintenance() || n.fencePending(p) || n.policy.patience(p) > 1 {
 		return
 	}
-	n.log(Info, "node %s is reset although it holds nothing: it lives perhaps, and would reset this node", p.name)
+	n.log(Info, "fencing node %s although it holds no groups: it may still be alive and would then fence this node", p.name)
 	n.startFence(p)
 	if s := n.fence.wait[p]; s != nil {
 		s.defence = defenceTries
@@ -70,7 +70,7 @@ func (n *Node) leftAlone(p *peer, s *fenceState) bool {
 		s.retry = n.now.Add(fenceRetry)
 		return true
 	}
-	n.log(Warn, "STONITH of %s failed: it holds nothing, and is left alone", p.name)
+	n.log(Warn, "STONITH of %s failed: fencing is not retried, because the node holds no groups", p.name)
 	delete(n.fence.wait, p)
 	return true
 }
@@ -79,11 +79,11 @@ func (n *Node) leftAlone(p *peer, s *fenceState) bool {
 func (n *Node) pendingReset(p *peer) string {
 	switch s := n.fence.wait[p]; {
 	case s.spared:
-		return "node " + p.name + " is silent, but its drbdd answers: it is not reset, and nothing is taken over from it"
+		return "node " + p.name + " sends no heartbeats, but its drbdd is still connected: it is not fenced, and there is no failover"
 	case s.defence > 0:
-		return "node " + p.name + " is being reset (STONITH)"
+		return "node " + p.name + " is being fenced (STONITH)"
 	}
-	return "node " + p.name + " is being reset (STONITH): its resources wait"
+	return "node " + p.name + " is being fenced (STONITH): the failover waits for the result"
 }
 
 // defenceTries is how often a node that holds nothing is tried to be reset. Without power for its board it cannot be, and does no harm.

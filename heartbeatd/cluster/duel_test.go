@@ -27,7 +27,7 @@ func TestIdleNodeWaits(t *testing.T) {
 	k.hear("status", "st", "active")
 	k.pass(20*time.Second, "active")
 	k.refuse("FENCE")
-	k.logged("node node2 is alive again: it is not reset")
+	k.logged("node node2 is alive again, so it is not fenced")
 }
 
 // A node of which only the statuses are lost is dead by the rules, and lives.
@@ -55,7 +55,7 @@ func TestServingNodeDefendsItself(t *testing.T) {
 		k.take(k.n.Step(k.now, FenceDone{Node: "node2", ID: id + 1}))
 		k.pass(6*time.Second, "")
 	}
-	k.logged("it holds nothing, and is left alone")
+	k.logged("fencing is not retried, because the node holds no groups")
 	k.sent = nil
 	k.pass(time.Minute, "")
 	k.refuse("FENCE")
@@ -95,7 +95,7 @@ func TestDeviceLies(t *testing.T) {
 		t.Error("a status that was on its way during the reset makes the node alive")
 	}
 	k.pass(2*time.Second, "active")
-	k.logged("STONITH said that node node2 was reset, and it goes on")
+	k.logged("the fence device reported that node node2 was fenced, but the node is still running")
 	k.logged("Cluster node node2 returning after partition.")
 	k.finish()
 	k.pass(time.Second, "active")

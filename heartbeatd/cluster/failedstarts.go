@@ -82,7 +82,7 @@ func (n *Node) forgetFailedStarts(resource string, list []Forgotten) []Forgotten
 		}
 		if n.here[g].lastStart != nil && n.readmit(g) {
 			n.here[g].lastStart = nil
-			n.log(Info, "the failed start of group %s is forgotten", group.Key)
+			n.log(Info, "the failed start of group %s has been cleared", group.Key)
 			if !slices.ContainsFunc(list, func(f Forgotten) bool { return f.Node == n.cfg.Node && slices.Contains(group.Resources, f.Resource) }) {
 				list = append(list, Forgotten{group.Key, n.cfg.Node, 1})
 			}

@@ -121,7 +121,7 @@ func (n *Node) forgetFailedStops(resource string) (list []Forgotten) {
 		}
 	}
 	for _, f := range list {
-		n.log(Info, "the failed stop of group %s on %s is forgotten", f.Resource, f.Node)
+		n.log(Info, "the failed stop of group %s on %s has been cleared", f.Resource, f.Node)
 	}
 	return list
 }

@@ -120,7 +120,7 @@ func (n *Node) wantReset(p *peer) {
 	case n.resetInThisDeath(p):
 		n.do(WasReset{Node: p.name})
 	default:
-		n.log(Info, "node %s is reset although it holds nothing: its copy of a mirrored disk must not be used", p.name)
+		n.log(Info, "fencing node %s although it holds no groups: its copy of a mirrored disk must not be used", p.name)
 		n.startFence(p)
 	}
 }
@@ -143,7 +143,7 @@ func (n *Node) fenceTimers() {
 			continue
 		}
 		if p.status != StatusDead && p.res.lost == HoldNone {
-			n.log(Info, "node %s is alive again: it is not reset", p.name)
+			n.log(Info, "node %s is alive again, so it is not fenced", p.name)
 			delete(n.fence.wait, p)
 			continue
 		}

@@ -86,7 +86,7 @@ func (n *Node) haltTimers() {
 	case n.now.Add(n.cfg.Keepalive).After(limit): // the next look would be too late
 		if s := &n.shutdown; s.alarmed.IsZero() || n.due(s.alarmed.Add(n.cfg.Deadtime)) { // With HA_EMERGENCY=log the node runs on.
 			s.alarmed = n.now
-			n.do(Emergency{Reason: "this node is cut off, and not everything could be stopped in time"})
+			n.do(Emergency{Reason: "this node is cut off from the cluster and could not stop all resources in time"})
 		}
 	case n.shutdown.phase != running:
 	case refused, n.lateForStop():
@@ -104,7 +104,7 @@ func (n *Node) timeToStop() time.Duration {
 }
 
 func (n *Node) halt() {
-	n.log(Crit, "this node is cut off from the cluster: it stops everything (no_quorum stop)")
+	n.log(Crit, "this node is cut off from the cluster: stopping all resources (no_quorum stop)")
 	n.shutdown.phase, n.shutdown.halt, n.shutdown.reload = releasing, true, false
 	n.shutdown.at = time.Time{}
 	for _, j := range n.jobs.queue {
@@ -119,7 +119,7 @@ func (n *Node) halt() {
 // halted: the groups were told to stop.
 func (n *Node) halted(stuck []int) {
 	if len(stuck) > 0 {
-		n.log(Crit, "not all resources could be stopped: the machine is reset when the time is over")
+		n.log(Crit, "not all resources could be stopped: the machine will be reset when the stop time of no_quorum expires")
 		return
 	}
 	n.log(Info, "All HA resources relinquished.")

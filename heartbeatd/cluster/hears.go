@@ -156,7 +156,7 @@ func (n *Node) hearVote(p *peer, m *message.Message) bool {
 		return true // this node stood still: nobody could hear it
 	case v.hearsUs, n.now.Sub(v.since) > n.cfg.Deadtime+raisedBy && (n.commUp || n.due(n.initdead())):
 		v.hearsUs = false
-		n.log(Warn, "node %s is heard, but does not hear this node: it counts as lost", p.name)
+		n.log(Warn, "node %s sends heartbeats but does not receive those of this node: it is treated as lost", p.name)
 		n.declareDead(p)
 		return false
 	}
@@ -205,14 +205,14 @@ func (n *Node) readVote(p *peer, said string) {
 
 // restsFor says why no_quorum has no effect.
 func (n *Node) restsFor(p *peer) {
-	why := "runs Heartbeat 3.0.6, which asks no witness"
+	why := "runs Heartbeat 3.0.6, which does not support a witness"
 	switch {
 	case p.ours:
-		why = "has no line no_quorum in its haext.cf, or an earlier release"
+		why = "has no no_quorum line in its haext.cf, or runs an earlier release"
 	case n.cfg.Quorum.Witness == "":
-		why = "runs Heartbeat 3.0.6, which does not know it"
+		why = "runs Heartbeat 3.0.6, which does not support quorum"
 	}
-	n.complain("no_quorum rests", "no_quorum rests "+p.name, Warn, "%s %s: no_quorum rests", p.name, why)
+	n.complain("no_quorum rests", "no_quorum rests "+p.name, Warn, "%s %s: no_quorum is not enforced", p.name, why)
 }
 
 // deaf: p is lost, and says something all the same. It is not listened to before it is back.

@@ -32,7 +32,7 @@ func (n *Node) ipfailJoin() {
 		return
 	}
 	if n.cfg.AutoFailback == FailbackLegacy || n.cfg.NoResources || len(n.peers) != 2 {
-		n.ipfailLog("ipfail needs two nodes, resources and auto_failback on or off: it does nothing here")
+		n.ipfailLog("ipfail is disabled: it needs two nodes, resources, and auto_failback on or off")
 		n.cfg.Ipfail = false
 		return
 	}

@@ -106,7 +106,7 @@ func (n *Node) repnodes(p *peer, m *message.Message) {
 	sort.Strings(ours)
 	if strings.Join(theirs, " ") != strings.Join(ours, " ") {
 		n.complain("node lists differ", "nodelist "+p.name, Error,
-			"node %s has other nodes in its ha.cf (%s) than this node (%s): make them the same", p.name,
+			"the node list in ha.cf on %s (%s) differs from the list on this node (%s): make the lists equal", p.name,
 			strings.Join(theirs, " "), strings.Join(ours, " "))
 	}
 	if n.join.wasAsked(p.name) {

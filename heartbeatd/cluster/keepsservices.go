@@ -25,10 +25,10 @@ func (RememberLeft) action() {}
 func (n *Node) mayKeep() bool {
 	names := n.unaware()
 	for _, name := range names {
-		n.log(Warn, "%s does not know of maintenance, and would take over: the services of this node are stopped", name)
+		n.log(Warn, "%s does not support maintenance mode and would take over: stopping the services of this node", name)
 	}
 	if !n.statusConfirmed(n.maint.Since) {
-		n.log(Warn, "no other node has heard of the maintenance, and they would take over (no_quorum): the services of this node are stopped")
+		n.log(Warn, "no other node has confirmed maintenance mode, so they would take over (no_quorum): stopping the services of this node")
 		return false
 	}
 	return len(names) == 0
@@ -42,7 +42,7 @@ func (n *Node) statusConfirmed(since time.Time) bool {
 
 // leaveRunning ends the daemon, and nothing else.
 func (n *Node) leaveRunning() {
-	n.log(Warn, "%s: its services go on without heartbeat", n.maintenanceText(n.self))
+	n.log(Warn, "%s: its services keep running without heartbeat", n.maintenanceText(n.self))
 	n.shutdown.keeps, n.shutdown.phase = true, lingering
 	n.do(StopClients{})
 	n.sendStatus()
@@ -115,7 +115,7 @@ func (n *Node) takeLeft() {
 		if !p.isLeft() || p.status != StatusDead || n.handsOff() {
 			continue
 		}
-		n.log(Warn, "hb_takeover: what was left running on %s is taken over", p.name)
+		n.log(Warn, "hb_takeover: taking over the groups that were left running on %s", p.name)
 		p.picture.maint = Maintenance{}
 		n.rememberLeft()
 		n.recover(p)

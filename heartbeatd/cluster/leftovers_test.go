@@ -27,7 +27,7 @@ func TestLeftoversGiveWayToTheNodeThatTookOver(t *testing.T) {
 		}
 		w.emergencies = 0
 		w.runsOn("node1 has started with leftovers", "node2")
-		if slices.ContainsFunc(w.logs, func(l string) bool { return strings.Contains(l, "node2 gives them up") }) {
+		if slices.ContainsFunc(w.logs, func(l string) bool { return strings.Contains(l, "node2 stops them") }) {
 			t.Error("node2 has stopped its service")
 		}
 	}

@@ -95,7 +95,7 @@ func (l *legacy) message(p *peer, t string, m *message.Message) bool {
 	case overheard:
 		// A real node that became active before it heard us starts its groups unasked.
 		if g := l.find(m.Get("ipaddr")); g >= 0 && l.n.here[g].state != GroupStopped {
-			l.n.log(Warn, "%s starts group %s without asking: it is stopped here", p.name, m.Get("ipaddr"))
+			l.n.log(Warn, "%s is starting group %s without requesting it: stopping the group on this node", p.name, m.Get("ipaddr"))
 			l.requested(p, m.Get("ipaddr"))
 		}
 		return true
@@ -136,7 +136,7 @@ func (l *legacy) requested(p *peer, key string) {
 		return
 	}
 	if l.n.handsOff() {
-		l.n.complain("asked in maintenance", "asked "+key, Warn, "%s wants group %s, which is not given away: %s", p.name, key, l.n.maintenanceText(l.n.self))
+		l.n.complain("asked in maintenance", "asked "+key, Warn, "%s requested group %s, which is not released: %s", p.name, key, l.n.maintenanceText(l.n.self))
 		return
 	}
 	if l.n.here[g].state == GroupRunning && l.n.refusesTarget(p) {
@@ -147,7 +147,7 @@ func (l *legacy) requested(p *peer, key string) {
 	j := l.n.queueJob(Release, []int{g}, false, func(stuck []int) {
 		l.giving[g] = false
 		if len(stuck) > 0 {
-			l.n.log(Crit, "group %s could not be stopped: %s is not told that it is free", key, p.name)
+			l.n.log(Crit, "group %s could not be stopped, so it is not released to %s", key, p.name)
 			return
 		}
 		answer(own)
@@ -215,7 +215,7 @@ func (l *legacy) yieldsTo(p *peer) []int {
 }
 
 func (l *legacy) giveWay(p *peer, groups []int) {
-	l.n.log(Crit, "both nodes may run the same resources: %s gives up those of %s", l.n.cfg.Node, p.name)
+	l.n.log(Crit, "both nodes may run the same resources: %s stops those whose preferred node is %s", l.n.cfg.Node, p.name)
 	l.n.queueJob(Release, groups, false, func([]int) {
 		l.n.do(Announce{Groups: l.n.runningGroups()})
 	})

@@ -17,9 +17,9 @@ func (n *Node) outlived(p *peer) bool {
 	if n.now.Sub(p.resetAt) < inFlight || !p.proved {
 		return false
 	}
-	n.log(Crit, "STONITH said that node %s was reset, and it goes on: the device lies, and is tried last from now on", p.name)
+	n.log(Crit, "the fence device reported that node %s was fenced, but the node is still running: the device is unreliable and is tried last from now on", p.name)
 	n.do(ResetLied{Node: p.name})
-	n.alert(Alert{Event: AlertResetFailed, Node: p.name, Reason: p.name + " lives, and STONITH said that it was reset: look at the device"})
+	n.alert(Alert{Event: AlertResetFailed, Node: p.name, Reason: p.name + " is still running although the fence device reported success: check the device"})
 	n.policy.notReset(p)
 	return true
 }
@@ -42,7 +42,7 @@ func (c *classic) notReset(p *peer) {
 	if t == nil || !c.n.jobs.waits(t.job) {
 		return
 	}
-	c.n.log(Warn, "what %s holds is not taken over", p.name)
+	c.n.log(Warn, "the groups that %s holds are not taken over", p.name)
 	t.cancelled, t.job.groups = true, nil
 	c.becomeFree(t.took)
 }

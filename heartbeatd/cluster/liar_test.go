@@ -18,7 +18,7 @@ func TestRecordingBlamesNoDevice(t *testing.T) {
 	k.take(k.n.Step(k.now, FenceDone{Node: "node2", ID: k.n.fence.lastID, OK: true}))
 	k.pass(5*time.Second, "")
 	blamed := func() bool {
-		return slices.ContainsFunc(k.logs, func(s string) bool { return strings.Contains(s, "the device lies") })
+		return slices.ContainsFunc(k.logs, func(s string) bool { return strings.Contains(s, "the device is unreliable") })
 	}
 	if k.hear("status", "st", "active"); blamed() || k.n.byName["node2"].status != StatusDead {
 		t.Error("a repeated packet is taken for life after a reset")

@@ -67,9 +67,9 @@ func (n *Node) countDown(p *peer, l *link) {
 		return
 	}
 	l.faulty, l.times = n.now, faultyDowns
-	n.log(Warn, "Link %s:%s is FAULTY: it went down %d times in %d minutes. It is used as before; its ups and downs are not logged until it was up for %d minutes, or \"hb_link reset\"",
+	n.log(Warn, "Link %s:%s is FAULTY: it went down %d times in %d minutes. It stays in use, but its state changes are not logged until it has been up for %d minutes or you run \"hb_link reset\"",
 		p.name, l.name, faultyDowns, int(faultyTime.Minutes()), int(faultyTime.Minutes()))
-	n.alert(Alert{Event: AlertLinkFaulty, Node: p.name, Resource: l.name, Reason: "link " + l.name + " between " + n.cfg.Node + " and " + p.name + " is faulty: it went down again and again"})
+	n.alert(Alert{Event: AlertLinkFaulty, Node: p.name, Resource: l.name, Reason: "link " + l.name + " between " + n.cfg.Node + " and " + p.name + " is faulty: it went down repeatedly"})
 }
 
 // linkWell takes the label from links that have been up for long.
@@ -87,8 +87,8 @@ func (n *Node) clearLink(p *peer, l *link, why string) {
 	if !was {
 		return
 	}
-	n.log(Info, "Link %s:%s is not FAULTY any more: %s", p.name, l.name, why)
-	n.alert(Alert{Event: AlertLinkWell, Node: p.name, Resource: l.name, Reason: "link " + l.name + " between " + n.cfg.Node + " and " + p.name + " is well again: " + why})
+	n.log(Info, "Link %s:%s is no longer FAULTY: %s", p.name, l.name, why)
+	n.alert(Alert{Event: AlertLinkWell, Node: p.name, Resource: l.name, Reason: "link " + l.name + " between " + n.cfg.Node + " and " + p.name + " is healthy again: " + why})
 }
 
 // countPacket follows the numbers of a node on one link: each packet goes out on all of them.

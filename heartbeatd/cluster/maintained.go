@@ -56,7 +56,7 @@ func (c *classic) resume() {
 	})
 	switch {
 	case p == nil:
-		c.acquireOwn("maintenance is over")
+		c.acquireOwn("maintenance mode has ended")
 	case p.res.left:
 		c.left(p)
 	case p.alive():
@@ -175,7 +175,7 @@ func (k *many) resume() {
 // refuses a command in maintenance.
 func (k *many) refuses() bool {
 	if k.n.handsOff() {
-		k.n.log(Warn, "%s: it gives nothing away and takes nothing over; \"hb_maint off\" ends that", k.n.maintenanceText(k.n.self))
+		k.n.log(Warn, "%s: it neither releases nor takes over groups; run \"hb_maint off\" to end maintenance mode", k.n.maintenanceText(k.n.self))
 	}
 	return k.n.handsOff()
 }
@@ -191,7 +191,7 @@ func (k *many) settleKept(p *peer, i int) bool {
 	case !p.inMaintenance():
 		return false
 	case k.n.runsThere(p, i):
-		k.n.log(Crit, "both %s and %s run group %s: %s gives it up, since %s is in maintenance", k.n.cfg.Node, p.name, k.n.cfg.Groups[i].Key, k.n.cfg.Node, p.name)
+		k.n.log(Crit, "both %s and %s run group %s: %s stops it, because %s is in maintenance mode", k.n.cfg.Node, p.name, k.n.cfg.Groups[i].Key, k.n.cfg.Node, p.name)
 		k.release([]int{i}, nil)
 	}
 	return true

@@ -61,7 +61,7 @@ func (n *Node) maintain(ev Maintain) {
 	done := MaintainDone{ID: ev.ID}
 	switch on := n.maint.On(); {
 	case n.cfg.NoResources:
-		done.Refused = "this heartbeat manages no resources (-M)"
+		done.Refused = "heartbeat was started with -M and manages no resources"
 	case n.shutdown.phase != running:
 		done.Refused = "heartbeat is stopping"
 	case ev.On && on:
@@ -84,7 +84,7 @@ func (n *Node) maintain(ev Maintain) {
 	n.do(done)
 	switch {
 	case done.Changed && !ev.On:
-		n.alert(Alert{Event: AlertMaintenanceOff, Node: n.cfg.Node, Reason: "maintenance of " + n.cfg.Node + " is over"})
+		n.alert(Alert{Event: AlertMaintenanceOff, Node: n.cfg.Node, Reason: "maintenance mode on " + n.cfg.Node + " has ended"})
 		n.endMaintenance()
 	case done.Changed && n.remindAt.IsZero():
 		n.alert(Alert{Event: AlertMaintenanceOn, Node: n.cfg.Node, Reason: n.maintenanceText(n.self)})
@@ -94,7 +94,7 @@ func (n *Node) maintain(ev Maintain) {
 
 func (n *Node) beginMaintenance() {
 	n.remindAt = n.now.Add(maintainRemind)
-	n.log(Warn, "%s: heartbeat starts, stops, checks and resets nothing here, and takes nothing over, until somebody types \"hb_maint off\"", n.maintenanceText(n.self))
+	n.log(Warn, "%s: heartbeat does not start, stop, monitor, fence or take over anything on this node until you run \"hb_maint off\"", n.maintenanceText(n.self))
 	n.fence.wait = nil
 	n.ipfail.cancel()
 	n.policy.rest()
@@ -102,7 +102,7 @@ func (n *Node) beginMaintenance() {
 }
 
 func (n *Node) endMaintenance() {
-	n.log(Info, "maintenance of %s is over: what it holds and does not run is started", n.cfg.Node)
+	n.log(Info, "maintenance mode on %s has ended: starting the resources that this node holds and that are not running", n.cfg.Node)
 	n.remindAt = time.Time{}
 	n.probeSoon()
 	n.sendStatus()
@@ -126,7 +126,7 @@ func (n *Node) endMaintenance() {
 func (n *Node) maintenanceTimers() {
 	if n.due(n.remindAt) {
 		n.remindAt = n.now.Add(maintainRemind)
-		n.log(Warn, "%s, for %s: \"hb_maint off\" ends that", n.maintenanceText(n.self), n.now.Sub(n.maint.Since).Round(time.Minute))
+		n.log(Warn, "%s, for %s: run \"hb_maint off\" to end maintenance mode", n.maintenanceText(n.self), n.now.Sub(n.maint.Since).Round(time.Minute))
 	}
 }
 
@@ -195,11 +195,11 @@ func (n *Node) hearMaintenance(p *peer, field string) {
 	}
 	switch is := pic.maint; {
 	case is.On() && !was.On():
-		n.log(Info, "%s: it takes nothing over, and gives nothing away", n.maintenanceText(p))
+		n.log(Info, "%s: it neither releases nor takes over groups", n.maintenanceText(p))
 	case is.Left && !was.Left:
-		n.log(Warn, "heartbeat is being stopped on %s in maintenance: its services go on there, and are left alone", p.name)
+		n.log(Warn, "heartbeat is being stopped on %s in maintenance mode: its services keep running there, and there is no failover", p.name)
 	case !is.On() && was.On():
-		n.log(Info, "maintenance of %s is over", p.name)
+		n.log(Info, "maintenance mode on %s has ended", p.name)
 		if p.active() && n.commUp {
 			n.policy.becameActive(p) // what waited for it
 		}
@@ -222,9 +222,9 @@ func (n *Node) viewMaintenance(v *View) {
 			continue
 		}
 		v.Nodes[i].Maintenance = &m
-		text := n.maintenanceText(p) + ": heartbeat keeps its hands off, until \"hb_maint off\" there"
+		text := n.maintenanceText(p) + ": heartbeat manages no resources there until you run \"hb_maint off\" on that node"
 		if m.Left {
-			text = "heartbeat was stopped on " + p.name + " in maintenance: what runs there is left alone; \"hb_takeover\" here takes it over"
+			text = "heartbeat was stopped on " + p.name + " in maintenance mode: there is no failover of its services; to take them over, run \"hb_takeover\" on this node"
 		}
 		v.Warn(KindMaintenance, p.name, text)
 	}

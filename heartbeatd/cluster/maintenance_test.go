@@ -36,7 +36,7 @@ func TestMaintenanceBesideRealPeer(t *testing.T) {
 		k.pass(30*time.Second, "active")
 		k.refuse("ask_resources")
 		k.refuse("RUN")
-		k.logged("node1 is in maintenance (new disks): it gives nothing away and takes nothing over")
+		k.logged("node1 is in maintenance (new disks): it neither releases nor takes over groups")
 	})
 	t.Run("it dies", func(t *testing.T) {
 		k := maintained(t, FailbackOn)
@@ -44,8 +44,8 @@ func TestMaintenanceBesideRealPeer(t *testing.T) {
 		k.pass(2*time.Hour, "")
 		k.refuse("FENCE")
 		k.refuse("RUN")
-		k.logged("nothing is taken over from node2: this node is in maintenance")
-		k.logged("node1 is in maintenance (new disks), for 1h0m0s: \"hb_maint off\" ends that")
+		k.logged("no failover from node2: this node is in maintenance")
+		k.logged("node1 is in maintenance (new disks), for 1h0m0s: run \"hb_maint off\" to end maintenance mode")
 		k.take(k.n.Step(k.now, Maintain{}))
 		k.expect("FENCE node2", "RUN acquire [0]")
 	})
@@ -64,7 +64,7 @@ func TestMaintenanceBesideRealPeer(t *testing.T) {
 		k := maintained(t, FailbackOn)
 		k.take(k.n.Step(k.now, Stop{}))
 		k.expect("RUN release") // it would start them beside ours
-		k.logged("node2 does not know of maintenance, and would take over")
+		k.logged("node2 does not support maintenance mode and would take over")
 	})
 	t.Run("legacy", func(t *testing.T) {
 		k := maintained(t, FailbackLegacy)
@@ -177,7 +177,7 @@ func TestLeftInMaintenanceIsOldNews(t *testing.T) {
 		k.pass(10*time.Minute, "")
 		k.refuse("RUN")
 		k.refuse("FENCE")
-		k.logged("node2 may have taken more while heartbeat was down here")
+		k.logged("node2 may have taken over more groups while heartbeat was down here")
 		return k
 	}
 	t.Run("hb_takeover", func(t *testing.T) {

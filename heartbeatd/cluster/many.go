@@ -268,7 +268,7 @@ func (k *many) settle(p *peer, tell bool) {
 		switch {
 		case lose && k.n.here[i].state == GroupStuck: // it was tried
 		case lose:
-			k.n.log(Crit, "both %s and %s run group %s: %s gives it up", k.n.cfg.Node, p.name, k.n.cfg.Groups[i].Key, k.n.cfg.Node)
+			k.n.log(Crit, "both %s and %s run group %s: %s stops it", k.n.cfg.Node, p.name, k.n.cfg.Groups[i].Key, k.n.cfg.Node)
 			k.release([]int{i}, nil)
 		case tell:
 			k.n.complain("both own a group", "both "+k.names[i], Crit, "both %s and %s run group %s: %s keeps it", k.n.cfg.Node, p.name, k.n.cfg.Groups[i].Key, k.n.cfg.Node)

@@ -368,7 +368,7 @@ func (n *Node) noticePause() {
 	}
 	n.counters["own pauses"]++
 	n.complain("own pauses logged", "pause", Warn,
-		"this node stood still for %d ms: the other nodes are judged by fresh packets only", gap.Milliseconds())
+		"this node was suspended for %d ms: it waits for new packets before it declares any node dead", gap.Milliseconds())
 	for _, p := range n.others {
 		if p.status == StatusDead || p.graces >= maxGraces {
 			continue

@@ -192,12 +192,12 @@ func (n *Node) answered(ev Answered) {
 	case failure:
 		n.serviceFailed(ev.Monitor, n.cfg.Monitors[ev.Monitor].Resource, ev.Reason)
 	case m.State == monitor.Doubt && was == monitor.Well:
-		n.log(Info, "%s of group %s does not do well: %s", name, key, ev.Reason)
+		n.log(Info, "%s of group %s failed a check: %s", name, key, ev.Reason)
 	case m.State == monitor.Well && m.ill:
 		m.ill = false
-		n.log(Info, "%s of group %s is well again", name, key)
+		n.log(Info, "%s of group %s is healthy again", name, key)
 	case m.State == monitor.Unable && was != monitor.Unable:
-		n.log(Warn, "%s of group %s cannot tell how it does: %s", name, key, ev.Reason)
+		n.log(Warn, "the health of %s of group %s is unknown: %s", name, key, ev.Reason)
 	}
 	if m.Warning != "" && warning == "" {
 		n.log(Warn, "%s of group %s works, but its check warns: %s", name, key, m.Warning)
@@ -237,7 +237,7 @@ func (n *Node) staysFailed(i int) {
 		m.TryAgain(n.now) // it is not a service that ended, but a start that is not done yet
 	}
 	if at := m.RetryAt(); !at.IsZero() {
-		n.log(Error, "%s of group %s has failed for good: it stays on this node, and is started again in %s", name, key, at.Sub(n.now))
+		n.log(Error, "%s of group %s has failed for good and does not fail over: it stays on this node and will be restarted in %s", name, key, at.Sub(n.now))
 	}
 }
 
@@ -252,7 +252,7 @@ func (n *Node) pursue(i int) {
 	case monitor.Leaving:
 		if n.due(m.until) {
 			_, key := n.serviceName(i)
-			n.log(Warn, "no other node has taken group %s", key)
+			n.log(Warn, "no other node has taken over group %s", key)
 			n.here[g].marked, m.refused = false, n.now.Add(leaveAgain+time.Duration(n.dice.Intn(int(leaveAgain)))) // two nodes that ask each other at once shall not do so again
 			n.staysFailed(i)
 		}
@@ -271,7 +271,7 @@ func (n *Node) restart(i int) {
 	g := n.cfg.Monitors[i].Group
 	from := min(n.services.list[i].from, n.here[g].halted)
 	name, key := n.serviceName(i)
-	n.log(Info, "starting %s of group %s again", name, key)
+	n.log(Info, "restarting %s of group %s", name, key)
 	for o, other := range n.cfg.Monitors { // a resource may be asked in several ways
 		if other.Group == g && other.Resource == n.cfg.Monitors[i].Resource {
 			n.services.list[o].Started(n.now)
@@ -301,7 +301,7 @@ func (n *Node) sendAway(i int) bool {
 		return false
 	}
 	name, key := n.serviceName(i)
-	n.log(Warn, "group %s is to leave this node, since %s fails here: %s", key, name, m.Reason)
+	n.log(Warn, "group %s must fail over to another node, because %s has failed here: %s", key, name, m.Reason)
 	n.mark(g, i)
 	m.Hold(monitor.Leaving, n.now)
 	m.until = n.now.Add(leaveLimit)

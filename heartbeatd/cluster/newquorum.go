@@ -75,9 +75,9 @@ func (n *Node) newQuorumTimers() {
 		*b = baton{mind: b.mind, askID: b.askID, disk: b.disk, heard: n.now}
 	}
 	n.cfg.Quorum, n.cfg.NextQuorum = *next, nil
-	n.log(Info, "the changed lines no_quorum and witness of haext.cf hold: no_quorum %s", next.Policy)
+	n.log(Info, "the changed no_quorum and witness settings of haext.cf are now in effect: no_quorum %s", next.Policy)
 	n.do(QuorumTaken{})
 	n.sendStatus()
 }
 
-const linesWait = "the changed lines no_quorum and witness of haext.cf wait until all nodes hear each other; the old ones hold"
+const linesWait = "the changed no_quorum and witness settings of haext.cf take effect when all nodes are in contact; until then the old settings apply"

@@ -33,7 +33,7 @@ func TestFailbackDelay(t *testing.T) {
 	k.n.Step(k.now, Mirrors{List: []MirrorView{{Group: "LabRsc::b", Name: "r0", Connection: "Connected", Disk: "UpToDate", PeerDisk: "UpToDate"}}})
 	k.pass(3*time.Second, "active")
 	k.expect("ask_resources rsc_hold=foreign info=me")
-	k.logged("goes back to node2, which has been active for")
+	k.logged("fails back to node2, which has been active for")
 }
 
 // After a start nothing is taken from who was never heard, before wait_for_peer is over or hb_takeover ends it.

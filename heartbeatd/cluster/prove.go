@@ -33,7 +33,7 @@ func (n *Node) challenge(p *peer) {
 	p.proveAt = n.now.Add(wait)
 	n.send(message.New("t", "query-cstatus", "dest", p.name, "cn", n.nonce, "from_id", n.nonce))
 	if p.proofs == 5 {
-		n.log(Warn, "node %s is heard but does not answer: what it says is not believed, since somebody may be repeating old packets", p.name)
+		n.log(Warn, "node %s sends packets but does not answer challenges: its messages are ignored, because they may be replayed", p.name)
 	}
 }
 

@@ -36,11 +36,11 @@ func (n *Node) isOff(p *peer) {
 	switch {
 	case p == nil || p == n.self || p.ping:
 	case !p.declaredDead():
-		n.log(Warn, "node %s is not lost: it is heard", p.name)
+		n.log(Warn, "node %s cannot be declared off: it is still sending heartbeats", p.name)
 	case !n.votes():
-		n.log(Warn, "no_quorum is ignore, or rests: nobody waits for %s", p.name)
+		n.log(Warn, "no_quorum is set to ignore or is not enforced, so no failover is waiting for %s", p.name)
 	case !p.vote.off || n.partner() == p && !n.baton.mind.Takes():
-		n.log(Warn, "somebody says that %s is off", p.name)
+		n.log(Warn, "the operator has declared that %s is powered off", p.name)
 		p.vote.off, p.vote.sworn, p.vote.waits = true, true, true
 	}
 }
@@ -90,7 +90,7 @@ func (n *Node) viewQuorum(v *View) {
 	}
 	switch {
 	case n.rests():
-		add(Trouble{Kind: "quorum_not_enforced", Subject: n.cfg.Node, Text: "no_quorum rests: not every node knows it"})
+		add(Trouble{Kind: "quorum_not_enforced", Subject: n.cfg.Node, Text: "no_quorum is not enforced: not all nodes support it or have it set"})
 	case !n.commUp:
 	case p == nil && !q.Have:
 		add(critical("no_quorum", n.cfg.Node, "%s hears less than half of the nodes: it takes nothing over (no_quorum %s)", n.cfg.Node, q.Policy))
@@ -103,7 +103,7 @@ func (n *Node) viewQuorum(v *View) {
 		switch {
 		case !n.commUp || !n.awaitsOperator(o):
 		case n.recent(o.vote.raw): // Declaring it off would make a second owner.
-			add(critical("takeover_blocked", o.name, "%s is running but does not hear %s: nothing is taken over; check the firewall and the links, and see hb_mon and the log on %s",
+			add(critical("takeover_blocked", o.name, "%s is running but receives no heartbeats from %s: failover is blocked; check the firewall and the links, and see hb_mon and the log on %s",
 				o.name, n.cfg.Node, o.name))
 		default:
 			add(critical("takeover_blocked", o.name, "%s: nothing is taken over; if %s is off, type \"hb_takeover --off %s\"", n.whyWaiting(o), o.name, o.name))
@@ -124,19 +124,19 @@ func (n *Node) witnessTroubles(p *peer) (list []Trouble) {
 	case p.together() && p.vote.names != "" && p.vote.names != witness:
 		add("witness_differs", p.name, "%s asks another witness, %s: if a node is lost now, nobody takes over", p.name, p.vote.names)
 	case p.together() && !p.vote.witness:
-		add("witness_unreachable", p.name, "the witness does not answer %s: if a node is lost now, nobody takes over", p.name)
+		add("witness_unreachable", p.name, "%s cannot reach the witness: if a node fails now, there will be no failover", p.name)
 	case lasts(b.waiting):
-		add("witness_cannot_vote", witness, "the witness has restarted and cannot vote until it has heard from both nodes: if a node is lost now, nobody takes over")
+		add("witness_cannot_vote", witness, "the witness has restarted and cannot vote until both nodes have contacted it: if a node fails now, there will be no failover")
 	case lasts(b.apart):
 		add("quorum_not_agreed", p.name, "%s and %s have not agreed to use the witness, so a failover would not work now; check that both can write /var/lib/heartbeat", n.cfg.Node, p.name)
 	case b.mind.Word == quorum.Alone && b.holder == p.name && p.declaredDead() && !p.vote.off:
-		add("witness_vote_elsewhere", p.name, "%s goes on alone, but %s has the vote of the witness: keep %s off until the two can reach each other", n.cfg.Node, p.name, p.name)
+		add("witness_vote_elsewhere", p.name, "%s is running alone, but %s has the vote of the witness: keep %s off until the two nodes can reach each other", n.cfg.Node, p.name, p.name)
 	}
 	if b.hears(n) && b.witnessDisk != "" {
 		add("witness_disk", witness, "the witness still votes, but its disk needs repair: %s", b.witnessDisk)
 	}
 	if b.disk.behindFor(n.now, diskSlow) {
-		add("quorum_state_unwritable", n.cfg.Node, "%s cannot write hb_quorum, so after a reboot it would not know who served last; repair /var/lib/heartbeat", n.cfg.Node)
+		add("quorum_state_unwritable", n.cfg.Node, "%s cannot write hb_quorum, so after a reboot it would not know which node was active last; repair /var/lib/heartbeat", n.cfg.Node)
 	}
 	return list
 }
@@ -163,7 +163,7 @@ func (n *Node) whyWaiting(p *peer) string {
 	case b.mind.Word == quorum.Out:
 		return p.name + " went on without " + n.cfg.Node + " and has the newer data"
 	case b.mind.MayAsk() && b.hears(n):
-		return "the witness has restarted and has not heard from " + p.name + " since"
+		return "the witness has restarted and has had no contact with " + p.name + " since"
 	case b.mind.MayAsk():
 		return "neither " + p.name + " nor the witness answers"
 	}

@@ -190,7 +190,7 @@ func (n *Node) sender(m *message.Message, src string) *peer {
 		if u := m.Bin("srcuuid"); len(u) == 16 && p.hasUUID && !bytes.Equal(p.uuid[:], u) {
 			if p == n.self {
 				n.complain("dropped: our name from another machine", "twin", Error,
-					"another machine calls itself %s: every node needs a name of its own", src)
+					"another machine uses the node name %s: every node needs a unique name", src)
 				return nil
 			}
 			n.log(Info, "node %s changed its uuid to %x", p.name, u)
@@ -256,7 +256,7 @@ func (n *Node) fromScript(frame []byte) {
 		return
 	}
 	if t := m.Get("t"); isNS(t) || t == "status" {
-		n.complain("dropped: bad FIFO message", "fifo type", Error, "a message of type %.40s in the FIFO was dropped: only the daemon sends it", t)
+		n.complain("dropped: bad FIFO message", "fifo type", Error, "a message of type %.40s in the FIFO was dropped: only the daemon may send this type", t)
 		return
 	}
 	if n.speaksForUs(m) && n.broken != obeyScripts {
@@ -292,6 +292,6 @@ func (n *Node) speaksForUs(m *message.Message) bool {
 	default:
 		return false
 	}
-	n.log(Debug, "a script's message of type %s is not sent: heartbeat reports and asks by itself", m.Get("t"))
+	n.log(Debug, "a script's message of type %s is not sent: heartbeat sends such reports and requests itself", m.Get("t"))
 	return true
 }

@@ -135,7 +135,7 @@ func TestReview2ReloadStartsNothing(t *testing.T) {
 	k.boot("local")
 	k.hear("resource", "rsc_hold", "local", "rtype", "full", "isstable", "1")
 	k.pass(2*time.Minute, "active")
-	k.logged("group LabRsc::new does not run after the restart")
+	k.logged("group LabRsc::new is not running after the restart")
 	k.refuse("RUN acquire")
 }
 

@@ -502,7 +502,7 @@ func TestReviewRevertedPeer(t *testing.T) {
 	k.pass(10*time.Second, "")
 	k.seq = 100
 	k.pass(time.Minute, "active")
-	k.logged("restart heartbeat there")
+	k.logged("restart heartbeat on that node")
 }
 
 // 17. The log of a refused netstring frame holds the digest that it should have had: who

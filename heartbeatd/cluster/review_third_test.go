@@ -33,7 +33,7 @@ func TestReview3KilledRealPeer(t *testing.T) {
 		if k.did("RUN acquire [0]") {
 			t.Fatal("group 0 is started here, while it may run on node2")
 		}
-		k.logged("was started again without having stopped")
+		k.logged("restarted without a clean shutdown")
 		k.expect("FENCE node2")
 		k.take(k.n.Step(k.now, FenceDone{Node: "node2", ID: k.fenceID(), OK: false}))
 		k.passReal(10*time.Second, "65")
@@ -53,7 +53,7 @@ func TestReview3KilledRealPeer(t *testing.T) {
 	t.Run("no fencing", func(t *testing.T) {
 		k := killedReal(t, false, "all")
 		k.passReal(20*time.Second, "65")
-		k.logged("what it held (all) may still run there, and on node1 too from now on")
+		k.logged("the resources that it held (all) may still run there, and from now on also on node1")
 	})
 	t.Run("booted before the agent answered", func(t *testing.T) {
 		k := killedReal(t, true, "all")
@@ -195,7 +195,7 @@ func TestReview3ReplayWhileBooting(t *testing.T) {
 			k.hear("resource", "rsc_hold", "none", "rtype", "full", "isstable", "1")
 		})
 		k.refuse("RUN")
-		k.logged("node node2 is heard but does not answer")
+		k.logged("node node2 sends packets but does not answer challenges")
 		// The line is mended: it answers, and is asked anew.
 		k.mute, k.seq = false, 0x200
 		k.sent = nil

@@ -201,7 +201,7 @@ func (n *Node) standbyAnswered(ev Answered) bool {
 	}
 	if c.standby == standbyPasses && was != standbyPasses {
 		name, key := n.serviceName(ev.Monitor)
-		n.log(Info, "the check of %s passes on this node again, so group %s may come back", name, key)
+		n.log(Info, "the check of %s passes on this node again, so group %s may run here again", name, key)
 	}
 	return true
 }

@@ -52,7 +52,7 @@ func (s *sequence) accept(n *Node, p *peer, seq uint64) seqVerdict {
 			n.counters["dropped: old sequence number"]++
 			if p.status == StatusDead && s.last-seq > maxMissing {
 				n.complain("packets of the past", "past "+p.name, Error,
-					"node %s sends old packets (number %d after %d): it was set back in time, or somebody repeats them; restart heartbeat there", p.name, seq, s.last)
+					"node %s sends old packets (sequence number %d after %d): it was restored from a snapshot, or its packets are being replayed; restart heartbeat on that node", p.name, seq, s.last)
 			}
 			return seqDrop
 		}
@@ -163,7 +163,7 @@ func (n *Node) control(p *peer, t string, m *message.Message) {
 			n.counters["dropped: acknowledgement of the last run"]++
 		case seq > n.seq:
 			n.complain("dropped: corrupt acknowledgement", "ack "+p.name, Error,
-				"acknowledgement %d from %s is above what was sent (%d)", seq, p.name, n.seq)
+				"acknowledgement %d from %s is higher than the last sequence number sent (%d)", seq, p.name, n.seq)
 		}
 	}
 }

@@ -74,7 +74,7 @@ func (c *classic) contest(p *peer, both Class) {
 		}
 	}
 	if lose &^= c.fixed(); lose != HoldNone {
-		n.log(Crit, "both nodes run the %s resources: %s gives them up, %s keeps them", lose, n.cfg.Node, p.name)
+		n.log(Crit, "both nodes run the %s resources: %s stops them, %s keeps them", lose, n.cfg.Node, p.name)
 		c.drop(lose)
 	} else if both != HoldNone && c.outranksLeftovers() {
 		c.report("") // The peer gives way when it has this report.
@@ -206,7 +206,7 @@ func (c *classic) orphanTimers() {
 		c.alienAt = n.now.Add(rcvdTimeout)
 	} else if n.due(c.alienAt) {
 		c.alienAt = time.Time{}
-		n.log(Warn, "%s does not run its own resources: they are started here", c.other.name)
+		n.log(Warn, "%s does not run its own resources: starting them on this node", c.other.name)
 		c.becomeOurs(HoldForeign, HoldForeign)
 		n.queueJob(Acquire, c.groups(HoldForeign), true, func(failed []int) {
 			c.acquired(failed)
@@ -233,7 +233,7 @@ func (c *classic) returned(p *peer) {
 		c.report("partition")
 		return
 	}
-	c.n.log(Info, "node %s is expected to give up its resources and to restart itself; those of this node go on", p.name)
+	c.n.log(Info, "node %s is expected to stop its resources and restart heartbeat; the resources of this node keep running", p.name)
 	c.checkAt = c.n.now.Add(partitionWait + 2*c.n.cfg.Keepalive)
 	c.report("")
 }
@@ -263,7 +263,7 @@ func (c *classic) settleWithReal() {
 	}
 	c.contested = false
 	if lose := c.took & c.held & p.res.holds.swap(); lose != HoldNone && c.state == resStable {
-		c.n.log(Crit, "node %s did not notice the partition: %s gives up what it took over", p.name, c.n.cfg.Node)
+		c.n.log(Crit, "node %s did not notice the partition: %s stops the resources that it took over", p.name, c.n.cfg.Node)
 		c.drop(lose)
 	}
 }

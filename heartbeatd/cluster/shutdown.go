@@ -87,7 +87,7 @@ func (n *Node) released(stuck []int) {
 	n.do(StopClients{})
 	if len(stuck) > 0 {
 		n.shutdown.stuck = true
-		n.log(Crit, "not all resources could be stopped: the other nodes are not told that they are free")
+		n.log(Crit, "not all resources could be stopped, so they are not released to the other nodes")
 	} else {
 		n.log(Info, "All HA resources relinquished.")
 		if !n.shutdown.silent {

@@ -72,7 +72,7 @@ func (n *Node) refusalText(p *peer) string {
 	if p.refused.from.IsValid() {
 		from = " from " + p.refused.from.String()
 	}
-	return fmt.Sprintf("packets of %s arrive%s on %s, but are signed with another secret: make authkeys the same on both nodes", p.name, from, p.refused.link)
+	return fmt.Sprintf("packets from %s arrive%s on %s, but are signed with a different secret: make authkeys the same on both nodes", p.name, from, p.refused.link)
 }
 
 // refusedNow: it goes on.
@@ -84,7 +84,7 @@ func (n *Node) refusedNow(p *peer) bool {
 func (n *Node) never(p *peer) (advice []string) {
 	for i := range p.links {
 		if l := &p.links[i]; l.last.IsZero() {
-			advice = append(advice, "on "+l.name+" look at "+n.cfg.lookAt(l.name))
+			advice = append(advice, "on "+l.name+" check "+n.cfg.lookAt(l.name))
 		}
 	}
 	return advice
@@ -97,10 +97,10 @@ func (c *Config) lookAt(link string) string {
 		case w.Kind == "serial":
 			return "the cable and the baud rate"
 		case w.Port > 0:
-			return fmt.Sprintf("the packet filters (UDP port %d), the interface and its cable", w.Port)
+			return fmt.Sprintf("the firewall (UDP port %d), the interface and its cable", w.Port)
 		}
 	}
-	return "the packet filters, the interface and its cable"
+	return "the firewall, the interface and its cable"
 }
 
 // neverText is the sentence about p, or "" if it was heard on each link, or is dead since.
@@ -112,9 +112,9 @@ func (n *Node) neverText(p *peer) string {
 	case len(advice) == 0, p.heard && !p.alive():
 		return ""
 	case !p.heard:
-		return fmt.Sprintf("nothing was ever heard from %s since the start: if heartbeat runs there, %s", p.name, strings.Join(advice, "; "))
+		return fmt.Sprintf("no heartbeat has been received from %s since this node started: if heartbeat is running there, %s", p.name, strings.Join(advice, "; "))
 	}
-	return fmt.Sprintf("%s was never heard on every link: %s", p.name, strings.Join(advice, "; "))
+	return fmt.Sprintf("some links have never received a heartbeat from %s: %s", p.name, strings.Join(advice, "; "))
 }
 
 // judgeSilence is done once, when every node had its time to be heard on each link.
@@ -159,7 +159,7 @@ func (n *Node) lastHeard(p *peer) string {
 		}
 	}
 	if len(ways) == 0 {
-		return p.name + " was not heard since the start of this heartbeat"
+		return p.name + " has sent no heartbeat since heartbeat started on this node"
 	}
 	var ran []string
 	for i, g := range n.cfg.Groups {

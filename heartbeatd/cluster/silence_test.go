@@ -19,18 +19,18 @@ func TestNeverHeard(t *testing.T) {
 	c.Ways = []Way{{"eth0", "bcast", 694}, {"/dev/ttyS0", "serial", 0}}
 	k := &talk{t: t, n: New(c, 1, Saved{}), now: t0}
 	k.pass(30*time.Second, "")
-	const text = "nothing was ever heard from node2 since the start: if heartbeat runs there, on eth0 look at the packet filters (UDP port 694), the interface and its cable; " +
-		"on /dev/ttyS0 look at the cable and the baud rate"
+	const text = "no heartbeat has been received from node2 since this node started: if heartbeat is running there, on eth0 check the firewall (UDP port 694), the interface and its cable; " +
+		"on /dev/ttyS0 check the cable and the baud rate"
 	k.logged(text)
 	if v := k.n.View(); !warned(v, text) || len(v.Troubles) != 1 || v.Troubles[0].Text != "nothing was ever heard from node2" {
 		t.Errorf("shown: %q %+v", v.Warnings, v.Troubles)
 	}
 	k.hear("status", "st", "active")
-	if v := k.n.View(); warned(v, "nothing was ever heard") || !warned(v, "/dev/ttyS0 look at the cable") {
+	if v := k.n.View(); warned(v, "no heartbeat has been received from") || !warned(v, "/dev/ttyS0 check the cable") {
 		t.Errorf("heard on one link: %q", v.Warnings)
 	}
 	k.pass(30*time.Second, "") // now it is dead, and no more than that
-	if v := k.n.View(); warned(v, "ever heard") || len(v.Troubles) != 0 || !warned(v, "node node2 is dead") {
+	if v := k.n.View(); warned(v, "heartbeat has been received") || warned(v, "never received") || len(v.Troubles) != 0 || !warned(v, "node node2 is dead") {
 		t.Errorf("dead: %q %+v", v.Warnings, v.Troubles)
 	}
 }
@@ -48,7 +48,7 @@ func TestAnotherSecret(t *testing.T) {
 		k.pass(time.Second, "")
 		from("10.0.0.2", "node2")
 	}
-	const text = "packets of node2 arrive from 10.0.0.2 on eth0, but are signed with another secret"
+	const text = "packets from node2 arrive from 10.0.0.2 on eth0, but are signed with a different secret"
 	k.logged(text)
 	v := k.n.View()
 	if !warned(v, text) || len(v.Troubles) != 1 || v.Troubles[0].Text != "node2 signs with another secret" || v.Counters["bad signature: node2 at 10.0.0.2"] != 30 {
@@ -60,7 +60,7 @@ func TestAnotherSecret(t *testing.T) {
 	}
 	k.pass(time.Minute, "")
 	v = k.n.View()
-	if len(v.Counters) > 60 || v.Counters["bad signature: others"] < 100 || warned(v, "alien") || warned(v, "another secret") {
+	if len(v.Counters) > 60 || v.Counters["bad signature: others"] < 100 || warned(v, "alien") || warned(v, "different secret") {
 		t.Errorf("%d counters; %q", len(v.Counters), v.Warnings)
 	}
 }

@@ -51,7 +51,7 @@ func (n *simNode) restore(a Run) {
 	w, g, boot := n.w, a.Groups[0], n.boot
 	w.note("%s: %s %v", n.name, a.Kind, a.Groups)
 	if !n.watched[g] {
-		w.fail("H1: the address of group %d is put back on %s, which has given it up", g, n.name)
+		w.fail("H1: the address of group %d has been restored on %s, which has given it up", g, n.name)
 	}
 	w.After(w.Between(5*time.Millisecond, 2*time.Second), func() {
 		if n.boot != boot || !n.power {

@@ -80,7 +80,7 @@ func (w *simWorld) heardReturn(n *simNode, text string) {
 		n.place.active = w.Now()
 	}
 	for _, o := range w.nodes {
-		if strings.HasPrefix(text, "group ") && strings.Contains(text, fmt.Sprintf("goes back to %s, which has been active for", o.name)) &&
+		if strings.HasPrefix(text, "group ") && strings.Contains(text, fmt.Sprintf("fails back to %s, which has been active for", o.name)) &&
 			o.core != nil && w.Now()-o.place.active < n.shortest(w.base.FailbackDelay) {
 			w.fail("P2: %s gives groups back to %s, which is active for %s", n.name, o.name, w.Now()-o.place.active)
 		}

@@ -230,7 +230,7 @@ func (w *simWorld) heardMove(n *simNode, text string) {
 		switch {
 		case text == "No one owns our local resources!" && gr.Home == n.name:
 			w.services.moves[g] = 0 // a hand-over was lost on its way, and came to nothing
-		case strings.HasPrefix(text, "group "+gr.Key+" is to leave this node, since"):
+		case strings.HasPrefix(text, "group "+gr.Key+" must fail over to another node, because"):
 			w.commands = true
 			s := w.services
 			if !s.wasSick[[2]int{n.i, g}] {
@@ -247,7 +247,7 @@ func (w *simWorld) heardMove(n *simNode, text string) {
 			if others == 0 {
 				w.fail("M5: %s gives up group %d, and nobody is there to take it", n.name, g)
 			}
-		case text == "no other node has taken group "+gr.Key:
+		case text == "no other node has taken over group "+gr.Key:
 			w.services.moves[g] = max(0, w.services.moves[g]-1)
 		}
 	}

@@ -79,7 +79,7 @@ func (n *Node) warn(v *View) {
 		if p.status == StatusDead {
 			add(KindNodeDead, p.name, "node %s is dead", p.name)
 		} else if !p.proved && p.proofs >= 5 {
-			add("node_unverified", p.name, "node %s is heard but does not answer: what it says is not believed", p.name)
+			add("node_unverified", p.name, "node %s sends packets but does not answer challenges: its messages are ignored", p.name)
 		} else if p.heard {
 			var down []string
 			for i := range p.links {
@@ -88,12 +88,12 @@ func (n *Node) warn(v *View) {
 				}
 			}
 			if len(down) > 0 {
-				add(KindLinkDead, p.name, "nothing is heard from node %s on %s", p.name, strings.Join(down, ", "))
+				add(KindLinkDead, p.name, "no heartbeats are received from node %s on %s", p.name, strings.Join(down, ", "))
 			}
 		}
 		for i := range p.links {
 			if l := &p.links[i]; !l.faulty.IsZero() {
-				add(KindLinkFaulty, p.name+" "+l.name, "link %s to node %s is FAULTY: it went down %d times; when it is mended, \"hb_link reset\"", l.name, p.name, l.times)
+				add(KindLinkFaulty, p.name+" "+l.name, "link %s to node %s is FAULTY: it went down %d times; after the repair, run \"hb_link reset\"", l.name, p.name, l.times)
 			}
 		}
 		if n.fencePending(p) {
@@ -122,7 +122,7 @@ func (c *classic) view(v *View) {
 		v.Standby = s.state.String() + " " + s.class.String()
 	}
 	if c.doubtful() != HoldNone {
-		v.Warn("peer_restarted", c.other.name, "node "+c.other.name+" was started again without having stopped: its earlier resources may still run there")
+		v.Warn("peer_restarted", c.other.name, "node "+c.other.name+" restarted without a clean shutdown: its earlier resources may still run there")
 	}
 	if c.contested {
 		v.addTrouble(Trouble{Node: c.n.cfg.Node, Kind: "ownership_contested", Subject: c.other.name, Critical: true, Text: "both nodes may run the same resources"})

@@ -128,9 +128,9 @@ func (c *classic) refused(p *peer, own bool) bool {
 	n, s := c.n, &c.standby
 	switch {
 	case n.handsOff():
-		n.log(Warn, "%s: it gives nothing away and takes nothing over; \"hb_maint off\" ends that", n.maintenanceText(n.self))
+		n.log(Warn, "%s: it neither releases nor takes over groups; run \"hb_maint off\" to end maintenance mode", n.maintenanceText(n.self))
 	case own && c.other != nil && c.other.inMaintenance():
-		n.log(Warn, "%s: it takes nothing over; \"hb_maint off\" there ends that", n.maintenanceText(c.other))
+		n.log(Warn, "%s: it does not take over groups; run \"hb_maint off\" on that node to end maintenance mode", n.maintenanceText(c.other))
 	case own && (c.other == nil || !c.other.active()):
 		n.log(Warn, "No other node is active.  Standby request cancelled.")
 	case own && n.refusesTarget(c.other), !own && n.refusesTarget(n.self):
@@ -313,7 +313,7 @@ func (c *classic) retry(class Class) {
 	if len(again) == 0 || !c.quiet() {
 		return
 	}
-	c.n.log(Info, "hb_takeover: starting again what failed here")
+	c.n.log(Info, "hb_takeover: retrying the groups that failed to start on this node")
 	c.offers = map[int]uint64{}
 	c.n.queueJob(Acquire, again, false, func(failed []int) {
 		c.acquired(failed)
@@ -338,7 +338,7 @@ func (c *classic) takeoverRequest(p *peer, m *message.Message) {
 		class = HoldAll
 	}
 	if c.held&class == 0 {
-		c.n.log(Info, "hb_takeover of %s: nothing of that runs here", p.name)
+		c.n.log(Info, "hb_takeover from %s: none of the requested groups run on this node", p.name)
 		return
 	}
 	if !c.mayAsk() {

@@ -192,7 +192,7 @@ func (n *Node) probed(ev Probed) {
 		}
 	}
 	if len(before) > 0 && len(f.strays) == 0 {
-		n.log(Info, "no resource runs on %s outside its groups any more", n.cfg.Node)
+		n.log(Info, "%s no longer runs any resource of a group that it does not own", n.cfg.Node)
 	}
 	f.at = time.Time{}
 	if f.next == probeUnowned { // requested while this probe ran

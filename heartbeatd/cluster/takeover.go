@@ -19,7 +19,7 @@ func (n *Node) recover(p *peer) {
 		return
 	}
 	if n.handsOff() {
-		n.log(Crit, "nothing is taken over from %s: this node is in maintenance; \"hb_maint off\" ends that", p.name)
+		n.log(Crit, "no failover from %s: this node is in maintenance mode; run \"hb_maint off\" to end it", p.name)
 		n.policy.aside(p)
 		return
 	}
@@ -28,9 +28,9 @@ func (n *Node) recover(p *peer) {
 		return
 	}
 	if p.isLeft() {
-		n.log(Warn, "heartbeat was stopped on %s in maintenance: what runs there is left alone; \"hb_takeover\" on this node takes it", p.name)
+		n.log(Warn, "heartbeat was stopped on %s in maintenance mode: there is no failover of its services; to take them over, run \"hb_takeover\" on this node", p.name)
 		if n.mayHaveReturned(p) {
-			n.log(Warn, "%s may have taken more while heartbeat was down here: groups wait until it is heard, or until \"hb_takeover\" has reset it", p.name)
+			n.log(Warn, "%s may have taken over more groups while heartbeat was down here: no groups are started until that node sends a heartbeat or \"hb_takeover\" has fenced it", p.name)
 		}
 		n.policy.aside(p)
 		return
@@ -57,7 +57,7 @@ func (n *Node) recover(p *peer) {
 	case n.returns(p) && n.broken != shootWhoReturns:
 		p.vote.waits = true // quorumTimers comes back to it
 	case !n.policy.recoverer(p):
-		n.log(Info, "node %s is to be reset: waiting for the word of the other nodes", p.name)
+		n.log(Info, "node %s must be fenced: waiting for another node to report the result", p.name)
 		n.policy.waitReset(p)
 	default:
 		n.startFence(p)
@@ -66,7 +66,7 @@ func (n *Node) recover(p *peer) {
 
 // takeStopped: p had to stop everything, and the time for that is over.
 func (n *Node) takeStopped(p *peer) {
-	n.log(Info, "node %s has stopped everything by now (no_quorum %s)", p.name, n.cfg.Quorum.Policy)
+	n.log(Info, "node %s has had time to stop all its resources (no_quorum %s)", p.name, n.cfg.Quorum.Policy)
 	n.log(Info, "Resources being acquired from %s.", p.name)
 	delete(n.fence.wait, p)
 	n.send(message.New("t", "stonith", "node", p.name, "result", "unneeded"))

@@ -21,7 +21,7 @@ func (n *Node) awaited(p *peer) bool {
 // waitTimers ends the wait.
 func (n *Node) waitTimers() {
 	if n.due(n.waitAt) {
-		n.endWait("wait_for_peer is over")
+		n.endWait("wait_for_peer has expired")
 	}
 }
 
@@ -34,7 +34,7 @@ func (n *Node) endWait(why string) {
 	for _, p := range n.others {
 		if !p.proved && p.declared && p.status == StatusDead && !p.res.recovered {
 			if !p.isLeft() {
-				n.log(Warn, "%s: what %s may run is taken over, though it was not heard since the start", why, p.name)
+				n.log(Warn, "%s: taking over the groups of %s, although no heartbeat has been received from it since this node started", why, p.name)
 			}
 			n.recover(p)
 		}

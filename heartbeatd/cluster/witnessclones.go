@@ -66,7 +66,7 @@ func (n *Node) witnessCloneTroubles() []Trouble {
 	if b.clone.addr == "" || n.partner() == nil || !b.clone.refused && !b.hears(n) {
 		return nil
 	}
-	outcome := "the witness refuses it"
+	outcome := "the witness refuses that machine"
 	if b.clone.refused {
 		outcome = "the witness serves only that machine"
 	}

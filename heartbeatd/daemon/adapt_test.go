@@ -146,7 +146,7 @@ func TestReloadAppliesChangedResources(t *testing.T) {
 	// One that fails takes nothing else down.
 	a.touch("fail-start-bad")
 	both("node1 Rsc::a Rsc::bad\nnode2 Rsc::b\n", "bad start, bad stop", "")
-	a.logged("group Rsc::a goes on without all that is new in it: start of Rsc::bad: exit code 1")
+	a.logged("group Rsc::a keeps running without some of its new resources: start of Rsc::bad: exit code 1")
 	if strings.Contains(a.log()+b.log(), "Both machines own") || strings.Contains(b.log(), "is dead") {
 		t.Error("a node was taken for dead, or both held something")
 	}
@@ -164,7 +164,7 @@ func TestReloadOfAGroupThatMoves(t *testing.T) {
 	a, b, _ := bootPair(t)
 	lines := "node1 Rsc::a Rsc::a2\nnode1 Rsc::b\n"
 	a.reloadWith(lines)
-	a.logged("group Rsc::b does not run after the restart")
+	a.logged("group Rsc::b is not running after the restart")
 	if a.runs("b") || !b.runs("b") {
 		t.Error("node1 started what node2 runs by its old file")
 	}

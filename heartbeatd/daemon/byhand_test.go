@@ -38,7 +38,7 @@ func (n *testNode) manage(args ...string) (code int, out string) {
 
 func TestResourceManagerAsksTheDaemon(t *testing.T) {
 	a, b, _ := bootPair(t)
-	if code, out := a.manage("takegroup", "Rsc::b"); code != 1 || !strings.Contains(out, "group Rsc::b belongs to node2 now: hb_takeover") {
+	if code, out := a.manage("takegroup", "Rsc::b"); code != 1 || !strings.Contains(out, "group Rsc::b is owned by node2: to switch it over, run hb_takeover") {
 		t.Errorf("takegroup of the other's group: exit %d, %q", code, out)
 	}
 	if a.runs("b") {

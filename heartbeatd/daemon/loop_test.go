@@ -96,7 +96,7 @@ func TestSilenceIsJudged(t *testing.T) {
 	upAndSilent(t, d, log)
 	d.inbox <- cluster.Load{Text: "0.00"}
 	d.turn(nil)
-	if text := log(); !strings.Contains(text, "node node2: is dead") && !strings.Contains(text, "stood still") {
+	if text := log(); !strings.Contains(text, "node node2: is dead") && !strings.Contains(text, "was suspended") {
 		t.Errorf("nothing was said about the silence of node2:\n%s", text)
 	}
 }
@@ -127,7 +127,7 @@ func TestFloodDoesNotStarveTimers(t *testing.T) {
 	if left := len(d.inbox); left != inboxSize-maxBatch {
 		t.Errorf("%d events are left, want %d: one batch was to be taken", left, inboxSize-maxBatch)
 	}
-	if text := log(); !strings.Contains(text, "node node2: is dead") && !strings.Contains(text, "stood still") {
+	if text := log(); !strings.Contains(text, "node node2: is dead") && !strings.Contains(text, "was suspended") {
 		t.Errorf("the timer was not looked at:\n%s", text)
 	}
 }

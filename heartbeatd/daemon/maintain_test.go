@@ -58,7 +58,7 @@ func TestMaintenance(t *testing.T) {
 		n.logged("in maintenance (new disks): it ")
 	}
 	b.halt()
-	a.logged("nothing is taken over from node2")
+	a.logged("no failover from node2")
 
 	a.leave()
 	a.boot(options{})
@@ -67,7 +67,7 @@ func TestMaintenance(t *testing.T) {
 	b.runsOnly("b")
 	a.settled()
 	a.leave()
-	b.logged("what runs there is left alone")
+	b.logged("there is no failover of its services")
 	if g := b.view().Groups[0]; g.Owner != "node1" || !g.Assumed {
 		t.Errorf("node2 shows what node1 left running as %+v", g)
 	}
@@ -98,7 +98,7 @@ func TestTakeoverOfWhatWasLeft(t *testing.T) {
 	a.maintain(true, "")
 	b.until("hearing of it", func() bool { return b.view().Nodes[0].Maintenance != nil })
 	a.leave()
-	b.logged("what runs there is left alone")
+	b.logged("there is no failover of its services")
 	time.Sleep(200 * time.Millisecond)
 	b.runsOnly("b")
 	if err := b.ask("takeover", "all"); err != nil {

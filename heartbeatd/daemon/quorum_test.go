@@ -67,7 +67,7 @@ func TestChangedQuorumWaits(t *testing.T) {
 	}
 	waits := func(n *testNode) bool {
 		v, _ := n.tryView()
-		return strings.Contains(strings.Join(v.Warnings, "\n"), "wait until all nodes hear each other")
+		return strings.Contains(strings.Join(v.Warnings, "\n"), "take effect when all nodes are in contact")
 	}
 	lines := "no_quorum freeze\nwitness " + silentWitness(t) + "\n"
 	a.write("haext.cf", "", 0o644)
@@ -82,7 +82,7 @@ func TestChangedQuorumWaits(t *testing.T) {
 
 	a.rewrite("haext.cf", func(string) string { return lines })
 	a.again()
-	a.logged("WARN: the changed lines no_quorum and witness of haext.cf wait until all nodes hear each other")
+	a.logged("WARN: the changed no_quorum and witness settings of haext.cf take effect when all nodes are in contact")
 	policy(a, "ignore")
 	if !waits(a) {
 		t.Errorf("hb_mon does not say that the lines wait: %q", a.view().Warnings)

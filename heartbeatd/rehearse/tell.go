@@ -16,7 +16,7 @@ func Seconds(d time.Duration) string { return fmt.Sprintf("%.1f s", d.Seconds())
 
 // said is what the log of the daemon repeats, explains, or says in other words in the next line.
 var said = []string{
-	"Shared disks are not protected.", "lost packet", "Deadtime value may be too small", "Both machines own", "Late heartbeat", "nothing was ever heard",
+	"Shared disks are not protected.", "lost packet", "Deadtime value may be too small", "Both machines own", "Late heartbeat", "no heartbeat has been received from",
 }
 
 // worth are lines that explain what happens, though nothing is wrong.

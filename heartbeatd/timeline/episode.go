@@ -52,6 +52,7 @@ var (
 	back     = regexp.MustCompile(`^Heartbeat restart on node (\S+)$`)
 	notable  = regexp.MustCompile(`^(?:Cluster node \S+ returning after partition|node \S+ now reset|Host \S+ not reset|Resetting node|Return code [1-9]|CRIT|` +
 		`Both machines own our resources|both nodes run|this node is cut off|.*[Ss]plit-[Bb]rain detected|group \S+ is to leave|.* has failed for good|Giving up resources due to failure|the witness lets|` +
+		`group \S+ must fail over|the witness has given its vote|no failover from |` +
 		`nothing is taken over|.*conn\( \w+ -> (?:NetworkFailure|Timeout|BrokenPipe|ProtocolError) \)|.*\bdisk\( \w+ -> Failed \))`)
 )
 

@@ -15,6 +15,7 @@ func TestFragmentsFindEveryLineThatMatters(t *testing.T) {
 		"Cluster node b returning after partition.", "node b now reset.", "Host b not reset!", "Resetting node b with [x]", "CRIT x",
 		"Both machines own our resources!", "both nodes run x", "this node is cut off", "Split-Brain detected", "group x is to leave",
 		"x has failed for good", "Giving up resources due to failure of x", "the witness lets b go on", "nothing is taken over",
+		"group x must fail over to another node", "the witness has given its vote to b", "no failover from b: this node is in maintenance mode",
 		"conn( Connected -> NetworkFailure )", "conn( Connected -> Timeout )", "conn( Connected -> BrokenPipe )",
 		"conn( Connected -> ProtocolError )", "disk( UpToDate -> Failed )", "Return code 1 from x", "x start done. RC=0",
 		"foreign resources acquired", "all HA resource release completed", "local HA resource acquisition completed",

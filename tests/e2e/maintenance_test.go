@@ -36,7 +36,7 @@ func maintenance(t *testing.T, p *pair.Pair, says func(n *lab.Node, text string)
 	since := time.Now()
 	p.Stop(p.A)
 	says(p.B, "node1 is stopped in maintenance")
-	if _, ok := p.B.FindLog(since, "what runs there is left alone"); !ok || !served() {
+	if _, ok := p.B.FindLog(since, "there is no failover of its services"); !ok || !served() {
 		t.Errorf("the address is on node1: %v; node2 leaves it alone: %v", served(), ok)
 	}
 	must(t, p.A, "ip addr del 192.168.77.100/24 dev eth0")

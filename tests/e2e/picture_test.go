@@ -66,7 +66,7 @@ func TestTruePicture(t *testing.T) {
 	if !strings.Contains(out, "192.168.77.100/24 ") || !strings.Contains(out, "eth0:0") || !strings.Contains(out, "fd00:7::3/64") {
 		t.Errorf("not as it was started:\n%s", out)
 	}
-	if _, ok := p.A.FindLog(since, "is put back"); !ok {
+	if _, ok := p.A.FindLog(since, "has been restored"); !ok {
 		t.Error("the log does not tell that the addresses were put back")
 	}
 	maintenance(t, p, says)

@@ -185,7 +185,7 @@ func TestWitness(t *testing.T) {
 	if r := q.Node("node1").Run("hb_takeover", "--off", "node2"); r.Code != 0 {
 		t.Errorf("hb_takeover --off: %s", r.Out)
 	}
-	q.want("somebody says that node2 is off", "a1b1", 15*time.Second)
+	q.want("the operator has declared that node2 is powered off", "a1b1", 15*time.Second)
 }
 
 // TestSmallerPart: of three nodes the one that is alone stops by itself, and then the others take over.
@@ -200,7 +200,7 @@ func TestSmallerPart(t *testing.T) {
 	}
 	since := time.Now()
 	q.want("nobody hears node3", "a1b2c1", 30*time.Second)
-	if _, ok := q.Node("node3").FindLog(since, "it stops everything (no_quorum stop)"); !ok {
+	if _, ok := q.Node("node3").FindLog(since, "stopping all resources (no_quorum stop)"); !ok {
 		t.Error("node3 does not say why it stops")
 	}
 	if err := q.Heal(); err != nil {
@@ -227,7 +227,7 @@ func TestWitnessIdle(t *testing.T) {
 	}
 	q.agreed("up")
 	for _, line := range q.Node("node1").Log() { // with HA_EMERGENCY=log it goes on here, and nowhere else
-		if strings.Contains(line.Text, "not everything could be stopped in time") {
+		if strings.Contains(line.Text, "could not stop all resources in time") {
 			t.Errorf("node1 resets itself when the other one is back: %s", line.Text)
 		}
 	}

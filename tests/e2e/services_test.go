@@ -398,7 +398,7 @@ func TestBusyMachine(t *testing.T) {
 	}
 	<-ctx.Done()
 	for _, n := range w.Nodes {
-		for _, text := range []string{"does not do well", "has failed", "Restarting resources"} {
+		for _, text := range []string{"failed a check", "has failed", "Restarting resources"} {
 			w.Quiet(n, since, text)
 		}
 	}

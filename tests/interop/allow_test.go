@@ -13,5 +13,5 @@ var (
 	keyErrors = []string{"EOF in ttygets", "authtoken does not match", "netstring authentication failed", "MSG"}
 	// Processes that were killed, and what both then rightly say.
 	killedErrors = []string{"Emergency Shutdown", "process died", "Killed", "Exiting", "killed", "No one owns", "Both machines own",
-		"was started again without having stopped"}
+		"restarted without a clean shutdown"}
 )

@@ -98,7 +98,7 @@ func TestCopiedCommands(t *testing.T) {
 		run(me, 0, "mach_down "+peer.Name())
 		run(me, 0, "req_resource "+its)
 		run(me, 0, "req_resource "+mine)
-		if out := run(me, 1, "ResourceManager takegroup "+its); !strings.Contains(out, "belongs to "+peer.Name()) {
+		if out := run(me, 1, "ResourceManager takegroup "+its); !strings.Contains(out, "is owned by "+peer.Name()) {
 			t.Errorf("takegroup does not say whose it is:\n%s", out)
 		}
 		p.Stays(pair.Home, time.Second)

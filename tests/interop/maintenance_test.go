@@ -12,7 +12,7 @@ import (
 // a stop of heartbeat stops the services, which the real node takes over.
 func TestMaintenance(t *testing.T) {
 	t.Parallel()
-	p := pair.New(t, pair.Config{Roles: [2]string{"ours", "real"}, Allow: []string{"nothing is taken over from node2"}})
+	p := pair.New(t, pair.Config{Roles: [2]string{"ours", "real"}, Allow: []string{"no failover from node2"}})
 	p.Start(p.A, p.B)
 	p.Expect(pair.Home, bootLimit)
 	if r := p.A.Run("hb_maint", "on", "new disks"); r.Code != 0 || !strings.Contains(r.Out, "node2 does not know of it") {

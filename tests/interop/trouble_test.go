@@ -190,7 +190,7 @@ func TestKilledReal(t *testing.T) {
 			since := time.Now()
 			time.Sleep(time.Second)
 			p.Must(real.Start())
-			_, err := ours.WaitLog(since, real.Name()+" was started again without having stopped: what it held (foreign) may still run there, and on "+ours.Name()+" too", 30*time.Second)
+			_, err := ours.WaitLog(since, real.Name()+" restarted without a clean shutdown: the resources that it held (foreign) may still run there, and from now on also on "+ours.Name(), 30*time.Second)
 			p.Must(err)
 			if !real.Runs("a") || !real.Runs("b") {
 				t.Error("the services of the killed daemon did not go on: this test shows nothing")

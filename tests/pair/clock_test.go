@@ -123,7 +123,7 @@ func (s *stepper) note() {
 // refused packets, changes of state. slowness are some that it need not have caused.
 var (
 	unwanted = regexp.MustCompile(`WARN|ERROR|CRIT|dead|replay|[Rr]unning |now in state|takeover|acquir|conn\(|disk\(|pdsk\(|role\(`)
-	slowness = regexp.MustCompile(`this node stood still|Late heartbeat`)
+	slowness = regexp.MustCompile(`this node was suspended|Late heartbeat`)
 )
 
 // quiet waits, and checks that the cluster stays as it was.

@@ -127,7 +127,7 @@ func whyStopped(v cluster.View) string {
 		return fmt.Sprintf(" (\"hb_maint off\" on %s lets it start)", v.Nodes[i].Name)
 	}
 	if v.Status == "init" || v.Status == "up" {
-		return fmt.Sprintf(" (%s is waiting for the other nodes until initdead is over)", v.Node)
+		return fmt.Sprintf(" (%s is waiting for the other nodes until initdead expires)", v.Node)
 	}
 	return ""
 }

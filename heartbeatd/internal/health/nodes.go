@@ -64,7 +64,7 @@ func (j *judge) transition() {
 	case age > transitionLimit:
 		j.add(ifOnlyCause, Warning, "transition_stalled", v.Node, v.Node, fmt.Sprintf("the cluster has been in transition for %s", wording.Age(age)))
 	case !v.Stable || v.Standby != "":
-		j.add(byCount, Busy, "transition", v.Node, v.Node, "the nodes are settling which of them runs each group")
+		j.add(byCount, Busy, "transition", v.Node, v.Node, "the nodes are negotiating which of them runs each group")
 	}
 }
 

@@ -23,9 +23,13 @@ func checkText(c cluster.CheckView) string {
 	text := c.State
 	switch c.State {
 	case "moved":
-		text = "given up"
+		text = "barred"
+	case "good":
+		text = "healthy"
+	case "doubt":
+		text = "retrying a failed check"
 	case "mute":
-		text = "cannot be asked"
+		text = "health unknown"
 	}
 	if c.Node != "" {
 		text += " on " + c.Node

@@ -63,7 +63,7 @@ func keepsOff() cluster.View {
 	v.Checks, v.Troubles = nil, nil
 	v.Maintenance, v.Nodes[0].Maintenance = true, &cluster.Maintenance{Since: now.Add(-3 * time.Hour), Reason: "new disks"}
 	v.Groups[1].Owner, v.Groups[1].State = "", "stopped"
-	v.Warnings = []string{"serv-a is in maintenance (new disks): heartbeat keeps its hands off, until \"hb_maint off\" there", "node serv-b is dead"}
+	v.Warnings = []string{"serv-a is in maintenance (new disks): heartbeat manages no resources there until you run \"hb_maint off\" on that node", "node serv-b is dead"}
 	return v
 }
 
@@ -152,7 +152,7 @@ func TestChecks(t *testing.T) {
 	for _, l := range Render(v, Options{Width: 120}) {
 		table += l.Encode(0, false) + "\n"
 	}
-	for _, want := range []string{"apache%s failed on serv-a, 3 failures: apache2 is stopped", "mysql-debian%s given up on serv-b, 1 failure: no answer in 20 s"} {
+	for _, want := range []string{"apache%s failed on serv-a, 3 failures: apache2 is stopped", "mysql-debian%s barred on serv-b, 1 failure: no answer in 20 s"} {
 		if w := strings.Replace(want, "%s", ":", 1); !strings.Contains(table, "    "+w+"\n") {
 			t.Errorf("no %q in\n%s", w, table)
 		}

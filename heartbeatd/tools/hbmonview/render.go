@@ -54,8 +54,8 @@ func words(text string) []screen.Line {
 func title(v cluster.View, o Options) screen.Line {
 	l := screen.Text(" "+v.Node+" ", screen.Reverse|screen.Bold)
 	program := "heartbeatd"
-	if v.Version != "" {
-		program += " " + v.Version
+	if v.Program != "" { // Version is that of the Heartbeat which the daemon behaves like.
+		program += " " + v.Program
 	}
 	right := v.Now.In(o.Zone).Format("Mon Jan _2 15:04:05 2006") + " "
 	if l.Width()+2+len(program)+2+len(right) <= o.Width {
@@ -83,7 +83,7 @@ func state(v cluster.View, o Options) []screen.Line {
 	case v.Shutdown:
 		st, style = st+", stopping", screen.Cyan
 	case st == "init" || st == "up":
-		st += ", waiting for the others"
+		st += ", waiting for the other nodes"
 	}
 	add("Status", st, style)
 	add("Resources", holdsText(v), holdsStyle(v))
@@ -162,11 +162,11 @@ func standbyText(s string) string {
 	what := class + " resources"
 	switch who {
 	case "me":
-		return "this node hands over its " + what
+		return "this node is switching over its " + what
 	case "other":
-		return "the other node hands over its " + what
+		return "the peer is switching over its " + what
 	case "done":
-		return "hand-over of " + what + " is ending"
+		return "the switchover of " + what + " is finishing"
 	}
 	return s
 }
@@ -246,7 +246,7 @@ func groups(v cluster.View, o Options) []screen.Line {
 	if len(v.Groups) == 0 {
 		return []screen.Line{nil, screen.Text("Groups", screen.Bold), screen.Text("  none in haresources", screen.Dim)}
 	}
-	cols := []column{{"Group", 0, 12}, {"Home", 1, 0}, {"State", 0, 0}, {"Runs on", 0, 0}}
+	cols := []column{{"Group", 0, 12}, {"Preferred", 1, 0}, {"State", 0, 0}, {"Runs on", 0, 0}}
 	var rows [][]cell
 	widest := len("Runs on")
 	for _, g := range v.Groups {
@@ -288,7 +288,7 @@ func groups(v cluster.View, o Options) []screen.Line {
 		}
 	}
 	for _, n := range silent {
-		text := "as far as known: " + n + " tells that it holds its groups, not whether they run"
+		text := "not confirmed: " + n + " reports that it holds its groups, but not whether they run"
 		out = append(out, flow(screen.Text("  ", screen.Plain), indent, words(text), 1, o.Width)...)
 	}
 	return out
@@ -300,11 +300,11 @@ func failback(g cluster.GroupView, v cluster.View) string {
 	case f == nil:
 		return ""
 	case f.Mirrors:
-		return "goes back to " + f.To + " when its disks are UpToDate"
+		return "fails back to " + f.To + " when its disks are UpToDate"
 	case !v.Now.Before(f.At):
-		return "goes back to " + f.To + " now"
+		return "fails back to " + f.To + " now"
 	default:
-		return "goes back to " + f.To + " in " + wording.Age(f.At.Sub(v.Now))
+		return "fails back to " + f.To + " in " + wording.Age(f.At.Sub(v.Now))
 	}
 }
 
@@ -318,7 +318,7 @@ func mirrors(v cluster.View, o Options) []screen.Line {
 	if len(v.Mirrors) == 0 {
 		return nil
 	}
-	cols := []column{{"Mirror", 0, 8}, {"Connection", 0, 10}, {"This disk", 2, 0}, {"The other", 1, 0}, {"Group", 0, 0}}
+	cols := []column{{"Mirror", 0, 8}, {"Connection", 0, 10}, {"Disk", 2, 0}, {"Peer disk", 1, 0}, {"Group", 0, 0}}
 	var rows [][]cell
 	for _, m := range v.Mirrors {
 		conn, style := m.Connection, screen.Plain

@@ -18,7 +18,7 @@ var now = time.Date(2026, 11, 21, 0, 25, 43, 0, time.UTC)
 
 func healthy() cluster.View {
 	return cluster.View{
-		Node: "serv-a", Version: "0.1", Generation: 1795220914, Started: now.Add(-52*time.Hour - 10*time.Minute), Now: now,
+		Node: "serv-a", Version: "3.0.6 (node: 958e11be)", Program: "0.1", Generation: 1795220914, Started: now.Add(-52*time.Hour - 10*time.Minute), Now: now,
 		Status: "active", CommUp: true, AutoFailback: "on", ResState: "stable", Holds: "local", Stable: true,
 		DeadtimeMS: 10000, KeepaliveMS: 1500,
 		Nodes: []cluster.NodeView{
@@ -58,7 +58,7 @@ func transition() cluster.View {
 	v.Nodes[1].Links[1].Status = "dead"
 	v.Nodes[2].Status = "dead"
 	v.Nodes[1].LastMS = 6200
-	v.Warn(cluster.KindLinkDead, "serv-b", "nothing is heard from node serv-b on /dev/ttyS0")
+	v.Warn(cluster.KindLinkDead, "serv-b", "no heartbeats are received from node serv-b on /dev/ttyS0")
 	v.Warn(cluster.KindPingDead, "130.66.201.254", "ping node 130.66.201.254 does not answer")
 	return v
 }
