@@ -10,6 +10,8 @@
 # make check      the quick part, without root
 # make soak       long random runs: simulations and fuzzing; make soak-drbd soak-databases: killed daemons and power cuts (root)
 # make campaign   random faults on machines with systemd, PostgreSQL and nginx; a client judges the status [SCHEDULES=50 SEED=1] (root)
+# make recipes    the pages of docs/how-to and the Ansible and Chef examples, each on fresh machines [ONLY=postgresql] (root)
+# make playground two fresh machines and a client to try things on [WITH="postgresql haproxy" MINUTES=60] (root)
 # make e2e pair interop fuzz bench bench-drbd bench-kernel   single parts; see docs/architecture.md
 # make interop-kernel   in a virtual machine: drbdd against the DRBD of a Linux kernel, and the clock set to other years (root; long without KVM)
 
@@ -29,12 +31,12 @@ COMMANDS = heartbeat cl_status hb_standby hb_takeover hb_cleanup hb_maint hb_lin
 
 DRBD_COMMANDS = drbdadm drbdsetup drbdsetup-84 drbdsetup-83 drbdmeta drbd-overview
 
-.PHONY: all build install install-heartbeatd install-drbdd packages clean demo demo-pair demo-drbd test check e2e pair interop soak soak-drbd bench bench-drbd bench-kernel fuzz vet unit sim units recipes pacemaker needs lint \
+.PHONY: all build install install-heartbeatd install-drbdd packages clean demo demo-pair demo-drbd test check e2e pair interop soak soak-drbd bench bench-drbd bench-kernel fuzz vet unit sim units recipes playground pacemaker needs lint \
 	test-system apidiff interop-config upgrade race databases kernel-subset soak-databases interop-kernel campaign
 
 # Tests, vet and lint build as "make" does, so that each package is compiled once, and once for all clones. No result comes from the
 # cache: it does not know of the programs that tests build and start.
-TESTS     = test check vet lint unit sim fuzz e2e interop pair soak soak-drbd test-system apidiff units interop-config upgrade race databases kernel-subset soak-databases campaign
+TESTS     = test check vet lint unit sim fuzz e2e interop pair soak soak-drbd test-system apidiff units interop-config upgrade race databases kernel-subset soak-databases campaign recipes playground
 TESTFLAGS := $(shell go env GOFLAGS 2>/dev/null) -trimpath -ldflags=-s -vet=off -count=1
 $(TESTS): export CGO_ENABLED = 0
 $(TESTS): export GOFLAGS = $(TESTFLAGS)
@@ -150,10 +152,19 @@ campaign:
 	HA_EMERGENCY=log INSTALL_SYSTEMD=1 CAMPAIGN_SCHEDULES=$(SCHEDULES) CAMPAIGN_SEED=$(SEED) CAMPAIGN_CLUSTERS=$(CLUSTERS) CAMPAIGN_COMMIT=$(COMMIT) \
 		$(GOTEST) -timeout $$((20 + 2 * $(SCHEDULES:fixed=0)))m -v -run '^TestCampaign$$/$(ONLY)' ./tests/install
 
-# recipes: those of docs/examples, for Ansible and Chef, each on two machines.
+# recipes: the pages of docs/how-to, and the examples for Ansible and Chef, each on machines of its own. ONLY=NAME runs one page.
 recipes:
-	@tests/needs.sh recipes
-	HA_EMERGENCY=log INSTALL_RECIPES=1 $(GOTEST) -count=1 -timeout 30m -v -run 'TestAnsible|TestChef' ./tests/install
+	@tests/needs.sh $(if $(ONLY),machines,recipes)
+	HA_EMERGENCY=log INSTALL_SYSTEMD=1 INSTALL_RECIPES=1 $(GOTEST) -timeout 40m -v \
+		-run '$(if $(ONLY),^TestRecipes$$/^$(ONLY)$$,^Test(Recipe|Ansible|Chef))' ./tests/install
+
+# playground: the machines of the recipes, for a person. WITH names more packages of the distribution.
+MINUTES = 60
+playground:
+	@tests/needs.sh machines $(WITH)
+	@flock Makefile go test -c -o bin/playground.test ./tests/install
+	@cd tests/install && HA_EMERGENCY=log INSTALL_SYSTEMD=1 PLAYGROUND_MINUTES=$(MINUTES) PLAYGROUND_WITH='$(WITH)' \
+		exec ../../bin/playground.test -test.run '^TestPlayground$$'
 
 # pacemaker: that of the distribution runs drbdd on two machines. Only they see it; nothing of it is installed.
 pacemaker:

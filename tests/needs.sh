@@ -3,6 +3,7 @@
 # Without root or without apt-get nothing is installed; tests that lack something say so. In CI that is a failure.
 set -u
 units="systemd systemd-sysv e2fsprogs apache2 nginx postgresql redis-server openvpn curl resource-agents"
+machines="systemd systemd-sysv dbus e2fsprogs openssh-server openipmi ipmitool fence-agents curl iputils-ping procps less postgresql haproxy"
 databases="iproute2 nftables e2fsprogs xfsprogs postgresql sqlite3"
 race="gcc libc6-dev"
 # The kernel itself is fetched by the test, and not installed.
@@ -12,12 +13,13 @@ case "${1:-test}" in
 demo) want="iproute2 iptables nftables apache2 redis-server e2fsprogs" ;;
 drbd) want="iproute2 nftables e2fsprogs fio drbd-utils qemu-utils qemu-system-common nbdkit" ;;
 pacemaker) want="iproute2 nftables e2fsprogs resource-agents psmisc" ;; # Pacemaker itself is fetched by the test, and not installed
-recipes) want="iproute2 openssh-server ansible-core python3-apt ruby" ;;
+recipes) want="iproute2 openssh-server ansible-core python3-apt ruby $machines" ;;
+machines) shift && want="$machines $*" ;;
 units) want=$units ;;
 databases) want=$databases ;;
 race) want=$race ;;
 kernel) want=$kernel ;;
-system) want="$units $databases $race $kernel" ;;
+system) want="$units $machines $databases $race $kernel" ;;
 *) want="iproute2 iptables nftables apache2 curl redis-server heartbeat cluster-glue resource-agents fence-agents keepalived e2fsprogs xfsprogs man-db mandoc iputils-arping drbd-utils fio libnbd-bin qemu-utils qemu-system-common nbdkit rpm logrotate shellcheck zsh fish" ;;
 esac
 missing=

@@ -41,7 +41,7 @@ func newCluster(image *system) (*cluster, error) {
 		return c, err
 	}
 	c.delete = remove
-	if c.network, err = newNetwork(); err != nil {
+	if c.network, err = newNetwork("192.168.77.254"); err != nil {
 		return c, err
 	}
 	if err := c.network.inside(func() (err error) {
@@ -51,11 +51,18 @@ func newCluster(image *system) (*cluster, error) {
 		return c, err
 	}
 	for i, name := range []string{"serv-a", "serv-b"} {
-		c.nodes = append(c.nodes, &node{name: name, number: i + 1, dir: filepath.Join(dir, name), image: image, network: c.network})
+		n := &node{name: name, number: i + 1, dir: filepath.Join(dir, name), image: image, network: c.network, target: "multi-user.target"}
+		for segment, format := range []string{"192.168.77.%d", "10.0.1.%d", "10.0.2.%d", "10.9.%d.1"} {
+			n.addresses[segment] = fmt.Sprintf(format, n.number)
+		}
+		c.nodes = append(c.nodes, n)
 	}
 	c.servers.Go(c.serve)
 	for _, n := range c.nodes {
-		if err := n.install(); err != nil {
+		if err := n.install(n.outside() + " outside"); err != nil {
+			return c, err
+		}
+		if err := errors.Join(n.addDisk("sda1", "/root/data.img", dataSize), n.addDisk(varDisk, "/root/var.img", dataSize)); err != nil {
 			return c, err
 		}
 	}

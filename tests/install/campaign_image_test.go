@@ -20,7 +20,7 @@ const (
 	ocfService = "OCF::heartbeat:anything::app"
 )
 
-// campaignFiles is the configuration of both nodes. It follows docs/pair.md. Heartbeats do not use
+// campaignFiles is the configuration of both nodes. Heartbeats do not use
 // the clients' network: a dead link would cause a warning that hides a false OK. For the same reason
 // PostgreSQL has no check beyond the status of its unit.
 var campaignFiles = map[string]string{
@@ -111,20 +111,24 @@ exit 1
 `,
 }
 
-// imageScript creates the database, and turns off what would change the kernel that the machines
-// share with the host, or start at a random time.
-const imageScript = `
-chmod 666 /dev/null
+// sharedKernelScript turns off what would change the kernel that the machines share with the host,
+// or start at a random time.
+const sharedKernelScript = `
+mkdir -p /var/log/journal
+systemctl mask timers.target getty.target systemd-sysctl.service systemd-binfmt.service systemd-modules-load.service \
+	systemd-pstore.service systemd-random-seed.service e2scrub_reap.service proc-sys-fs-binfmt_misc.automount
+`
+
+// imageScript creates the database.
+const imageScript = sharedKernelScript + `
 version=$(ls /usr/lib/postgresql)
 [ ! -e /etc/postgresql/$version/main ] || pg_dropcluster $version main
 pg_createcluster -o listen_addresses='*' -o ssl=off -o shared_buffers=16MB -o max_wal_size=8MB -o min_wal_size=4MB $version main -- --wal-segsize=1 --no-sync
 echo 'host all postgres samenet trust' >>/etc/postgresql/$version/main/pg_hba.conf
 echo 'create table counter as select 0 as n' |
 	su postgres -c "/usr/lib/postgresql/$version/bin/postgres --single -D /etc/postgresql/$version/main postgres"
-mkdir -p /etc/app/conf.d /var/log/journal
+mkdir -p /etc/app/conf.d
 systemctl disable nginx postgresql heartbeat
-systemctl mask timers.target getty.target systemd-sysctl.service systemd-binfmt.service systemd-modules-load.service \
-	systemd-pstore.service systemd-random-seed.service e2scrub_reap.service proc-sys-fs-binfmt_misc.automount
 mkfs.ext4 -q -b 4096 -e remount-ro -E root_owner=$(id -u postgres):$(id -g postgres) -d ` + dataDir + ` /root/data.img 90M
 rm -r ` + dataDir + `/*
 mkfs.ext4 -q -b 4096 -m 0 -d /var /root/var.img 64M

@@ -29,7 +29,8 @@ type network struct {
 	ns     netns.NsHandle
 }
 
-func newNetwork() (*network, error) {
+// newNetwork creates the switches. The test has the given address on that of the clients.
+func newNetwork(address string) (*network, error) {
 	holder := exec.CommandContext(context.Background(), "cat") // It ends with this program, which has its input.
 	holder.SysProcAttr = &syscall.SysProcAttr{Cloneflags: unix.CLONE_NEWNET}
 	if _, err := holder.StdinPipe(); err != nil {
@@ -44,7 +45,7 @@ func newNetwork() (*network, error) {
 		// Answers from the virtual IP also arrive on the management cables, so rp_filter must be off.
 		err = n.run(`for c in all default; do echo 0 >/proc/sys/net/ipv4/conf/$c/rp_filter; done
 			for i in 0 1 2; do ip link add br$i address 02:00:00:00:0$i:fe up type bridge; done
-			ip addr add 192.168.77.254/24 dev br0`)
+			ip addr add ` + address + `/24 dev br0`)
 	}
 	if err != nil {
 		n.close()
@@ -112,14 +113,16 @@ func (n *network) dial(address, port string, limit time.Duration) (conn net.Conn
 func (n *node) port(segment int) string { return fmt.Sprintf("port%d-%d", n.number, segment) }
 
 // address is the node's own address on a segment.
-func (n *node) address(segment int) string {
-	switch segment {
-	case clientNet:
-		return fmt.Sprint("192.168.77.", n.number)
-	case managementNet:
-		return fmt.Sprintf("10.9.%d.1", n.number)
+func (n *node) address(segment int) string { return n.addresses[segment] }
+
+// segments are those to which the node has a cable.
+func (n *node) segments() (all []int) {
+	for segment, address := range n.addresses {
+		if address != "" {
+			all = append(all, segment)
+		}
 	}
-	return fmt.Sprintf("10.0.%d.%d", segment, n.number)
+	return all
 }
 
 // outside is the test's address on the node's management cable.
@@ -138,7 +141,11 @@ func (n *node) addInterface(segment int) error {
 	} else {
 		script += fmt.Sprintf("ip link set %s master br%d\n", port, segment)
 	}
-	return n.network.run(script + fmt.Sprintf("nsenter -t %d -n sh -ec 'ip addr add %s/24 brd + dev eth%d; ip link set eth%[3]d up'", pid, n.address(segment), segment))
+	inside := fmt.Sprintf("ip addr add %s/24 brd + dev eth%d; ip link set eth%[2]d up", n.address(segment), segment)
+	if segment == clientNet && n.gateway != "" {
+		inside += "; ip route add default via " + n.gateway
+	}
+	return n.network.run(script + fmt.Sprintf("nsenter -t %d -n sh -ec '%s'", pid, inside))
 }
 
 // recreateInterface does what reloading a driver or restarting a network manager does.

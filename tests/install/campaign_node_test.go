@@ -20,27 +20,38 @@ import (
 	"example.org/classicha.git/tests/drbd/rig"
 )
 
-// node is a machine of the campaign. Unlike a booted system it has cables, a /var that can fill up,
-// and a power switch. It shares /usr with the image, read-only.
+// node is a machine of the campaign or of a recipe. Unlike a booted system it has cables, a /var that can
+// fill up, and a power switch. Its /usr is an overlay on that of the image.
 type node struct {
 	name    string
-	number  int // 1 or 2
+	number  int // from 1
 	dir     string
 	image   *system
 	network *network
-	disks   []rig.Disk
-	loops   []string // variables for the boot script
+
+	addresses [managementNet + 1]string // on each segment, or empty if the node has no cable to it
+	gateway   string                    // may be empty
+	target    string                    // the unit that systemd boots
+	disks     map[string]rig.Disk       // by their names in /dev; varDisk is mounted
+	volatile  bool                      // A power cut loses what was not flushed to the disks.
+	halted    func(reboot bool)         // if set, is called after the node has shut itself down
 
 	pid         atomic.Int64 // of its systemd, or 0 without power
 	fenceBroken atomic.Bool  // the device that would fence this node fails
 
 	power  sync.Mutex // guards the fields below, and the node's cables
 	pulled [managementNet + 1]bool
+	loops  string       // "NAME:MINOR" of each plugged disk, for the boot script
+	group  string       // the cgroup of the running node
+	varDir *os.File     // keeps /var of a volatile node mounted until the power is cut
 	cut    func() error // cuts the power of the running node
 }
 
+const varDisk = "sda2"
+
 // nodeRootScript is rootScript with the /usr of the image.
-const nodeRootScript = `mount --bind "$ROOT" "$ROOT" && cd "$ROOT" && mount --bind -o ro "$IMAGE/usr" usr && mount --move . / && exec chroot . /bin/sh -c "$BOOT"`
+const nodeRootScript = `mount --bind "$ROOT" "$ROOT" && cd "$ROOT" &&
+mount -t overlay -o "lowerdir=$IMAGE/usr,upperdir=$ROOT.usr,workdir=$ROOT.work" usr usr && mount --move . / && exec chroot . /bin/sh -c "$BOOT"`
 
 // nodeBootScript waits for the cables before it becomes systemd. The journal is kept outside /var, so that it
 // can explain a failure after /var was full.
@@ -49,12 +60,13 @@ mount -t proc proc /proc; mount -t sysfs sysfs /sys; mount -t cgroup2 cgroup2 /s
 mount -t tmpfs -o mode=755 dev /dev; mkdir /dev/pts /dev/shm
 for d in "null 1 3" "zero 1 5" "full 1 7" "random 1 8" "urandom 1 9" "tty 5 0" "fuse 10 229" "loop-control 10 237"; do set -- $d; mknod -m 666 /dev/$1 c $2 $3; done
 [ ! -e /proc/sysrq-trigger ] || mount --bind /dev/null /proc/sysrq-trigger
-mknod /dev/sda1 b 7 $LOOP_data; mknod /dev/sda2 b 7 $LOOP_var
+for d in $LOOPS; do mknod /dev/${d%:*} b 7 ${d#*:}; done
 mount -t devpts -o newinstance,ptmxmode=666 pts /dev/pts; ln -s pts/ptmx /dev/ptmx
-mount -t tmpfs -o size=32M,mode=755 run /run; mount -t tmpfs tmp /tmp; mount /dev/sda2 /var; mount --bind /journal /var/log/journal
+mount -t tmpfs -o size=32M,mode=755 run /run; mount -t tmpfs tmp /tmp; mount /dev/` + varDisk + ` /var; mount --bind /journal /var/log/journal
+cat /proc/sys/kernel/random/uuid >/dev/.boot_id; mount --bind /dev/.boot_id /proc/sys/kernel/random/boot_id
 hostname -F /etc/hostname; ip link set lo up
 echo >&3; read -r _
-exec env -i container=lab PATH=/usr/sbin:/usr/bin:/sbin:/bin /lib/systemd/systemd systemd.unit=multi-user.target 3>&- </dev/null`
+exec env -i container=lab PATH=/usr/sbin:/usr/bin:/sbin:/bin /lib/systemd/systemd systemd.unit=$TARGET 3>&- </dev/null`
 
 // switchScript is the power switch. It runs on the host, with the PID of systemd and the cgroup as
 // arguments, and kills the machine when its input ends, which also happens if the test dies.
@@ -72,30 +84,55 @@ for _ in $(seq 600); do
 done
 exit 1`
 
-// install copies the image to the node's directory and creates its disks.
-func (n *node) install() error {
-	err := runOutside("sh", "-ec", `mkdir -p "$2"; cd "$2"; mkdir usr var root journal
+// install copies the image to the node's directory, and adds lines to its /etc/hosts.
+func (n *node) install(hosts string) error {
+	n.disks = map[string]rig.Disk{}
+	return runOutside("sh", "-ec", `mkdir -p "$2" "$2.usr" "$2.work"; cd "$2"; mkdir usr var root journal
 		tar -C "$1" --anchored --exclude=./usr --exclude=./var --exclude=./root -cf - . | tar -xf -
-		echo $3 >etc/hostname; echo "$4 outside" >>etc/hosts; echo "127.0.1.1 $3" >>etc/hosts`, "sh", n.image.dir, n.root(), n.name, n.outside())
+		echo $3 >etc/hostname; echo "127.0.1.1 $3" >>etc/hosts; echo "$4" >>etc/hosts`, "sh", n.image.dir, n.root(), n.name, hosts)
+}
+
+// addDisk creates a disk with the contents of a file of the image.
+func (n *node) addDisk(name, contents string, size int64) error {
+	file := filepath.Join(n.dir, name)
+	disk, err := rig.NewFileDisk(file, size)
 	if err != nil {
 		return err
 	}
-	for _, name := range []string{"data", "var"} {
-		file := filepath.Join(n.dir, name)
-		disk, err := rig.NewFileDisk(file, dataSize)
-		if err != nil {
-			return err
-		}
-		if err := runOutside("dd", "if="+n.image.path("/root/"+name+".img"), "of="+file, "bs=1M", "conv=notrunc,sparse,fsync"); err != nil {
-			return err
-		}
+	n.disks[name] = disk
+	return runOutside("dd", "if="+n.image.path(contents), "of="+file, "bs=64K", "conv=notrunc,sparse,fsync")
+}
+
+// plugDisks gives each disk a loop device, unless the disks have one. The caller holds n.power.
+func (n *node) plugDisks() error {
+	if n.loops != "" {
+		return nil
+	}
+	for name, disk := range n.disks {
 		loop, err := disk.Plug()
 		if err != nil {
 			return err
 		}
-		n.disks, n.loops = append(n.disks, disk), append(n.loops, fmt.Sprintf("LOOP_%s=%d", name, loop))
+		n.loops += fmt.Sprintf(" %s:%d", name, loop)
 	}
 	return nil
+}
+
+// unplugDisks takes the loop devices away. After a power cut, the disks lose their caches.
+func (n *node) unplugDisks(cut bool) (err error) {
+	if n.varDir != nil {
+		// EXT4_IOC_SHUTDOWN with EXT4_GOING_FLAGS_NOLOGFLUSH: the last unmount then writes nothing.
+		const shutdown, noLogFlush = 0x8004587d, 2
+		if !cut {
+			err = unix.Syncfs(int(n.varDir.Fd()))
+		}
+		err = errors.Join(err, unix.IoctlSetPointerInt(int(n.varDir.Fd()), shutdown, noLogFlush), n.varDir.Close())
+	}
+	for _, disk := range n.disks {
+		err = errors.Join(err, disk.Unplug(cut))
+	}
+	n.loops, n.varDir = "", nil
+	return err
 }
 
 func (n *node) root() string { return filepath.Join(n.dir, "root") }
@@ -120,6 +157,9 @@ func (n *node) powerOn() error {
 	if n.on() {
 		return nil
 	}
+	if err := n.plugDisks(); err != nil {
+		return err
+	}
 	group, err := newCgroup()
 	if err != nil {
 		return err
@@ -130,20 +170,43 @@ func (n *node) powerOn() error {
 		return errors.Join(err, os.Remove(group.Name()))
 	}
 	defer func() { _ = proceed.Close() }()
-	cut, err := startSwitch(systemd, group.Name())
+	cut, err := startSwitch(systemd.Process.Pid, group.Name())
 	if err != nil {
 		_ = proceed.Close()
 		return errors.Join(err, systemd.Wait(), os.Remove(group.Name()))
 	}
-	n.cut = cut
+	n.cut, n.group = cut, group.Name()
 	n.pid.Store(int64(systemd.Process.Pid))
-	for segment := range n.pulled {
+	go n.reap(systemd)
+	if n.volatile {
+		if n.varDir, err = os.Open(fmt.Sprintf("/proc/%d/root/var", systemd.Process.Pid)); err != nil {
+			return err
+		}
+	}
+	for _, segment := range n.segments() {
 		if err := n.addInterface(segment); err != nil {
 			return err
 		}
 	}
 	_, err = fmt.Fprintln(proceed)
 	return err
+}
+
+// reap waits for the end of systemd, and turns the power off if the node has shut itself down.
+func (n *node) reap(systemd *exec.Cmd) {
+	_ = systemd.Wait()
+	n.power.Lock()
+	halted := n.halted != nil && n.pid.CompareAndSwap(int64(systemd.Process.Pid), 0)
+	if halted {
+		_ = n.removeCables() // They may have gone with the node's network namespace.
+		_ = errors.Join(n.cut(), n.unplugDisks(false))
+	}
+	n.power.Unlock()
+	if halted {
+		// In a PID namespace, reboot(2) ends the first process as if by SIGHUP for a restart.
+		status, _ := systemd.ProcessState.Sys().(syscall.WaitStatus)
+		n.halted(status.Signal() == syscall.SIGHUP)
+	}
 }
 
 // newCgroup creates and opens an empty cgroup of version 2.
@@ -180,7 +243,7 @@ func (n *node) startBootScript(group *os.File) (cmd *exec.Cmd, proceed io.WriteC
 	}
 	defer func() { _ = ready.Close() }()
 	cmd = exec.CommandContext(context.Background(), "/bin/sh", "-c", nodeRootScript)
-	cmd.Dir, cmd.Env = "/", slices.Concat(environment, n.loops, []string{"IMAGE=" + n.image.dir, "ROOT=" + n.root(), "BOOT=" + nodeBootScript})
+	cmd.Dir, cmd.Env = "/", slices.Concat(environment, []string{"LOOPS=" + n.loops, "TARGET=" + n.target, "IMAGE=" + n.image.dir, "ROOT=" + n.root(), "BOOT=" + nodeBootScript})
 	cmd.Stdout, cmd.Stderr, cmd.ExtraFiles = console, console, []*os.File{announce}
 	cmd.SysProcAttr = &syscall.SysProcAttr{
 		Setsid: true, UseCgroupFD: true, CgroupFD: int(group.Fd()), Unshareflags: unix.CLONE_NEWNS | unix.CLONE_NEWCGROUP,
@@ -202,8 +265,8 @@ func (n *node) startBootScript(group *os.File) (cmd *exec.Cmd, proceed io.WriteC
 }
 
 // startSwitch starts switchScript. The function that it returns kills the machine and waits for its end.
-func startSwitch(systemd *exec.Cmd, group string) (func() error, error) {
-	cmd := exec.CommandContext(context.Background(), "sh", "-c", switchScript, "sh", strconv.Itoa(systemd.Process.Pid), group)
+func startSwitch(systemd int, group string) (func() error, error) {
+	cmd := exec.CommandContext(context.Background(), "sh", "-c", switchScript, "sh", strconv.Itoa(systemd), group)
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true} // It must survive the terminal's ^C.
 	input, err := cmd.StdinPipe()
 	if err != nil {
@@ -224,7 +287,6 @@ func startSwitch(systemd *exec.Cmd, group string) (func() error, error) {
 		if err := cmd.Wait(); err != nil {
 			return fmt.Errorf("the processes of %s do not end: %w", group, err)
 		}
-		_ = systemd.Wait() // It was killed.
 		return nil
 	}, nil
 }
@@ -236,18 +298,29 @@ func (n *node) powerOff() error {
 	if n.pid.Swap(0) == 0 {
 		return nil
 	}
+	err := errors.Join(n.removeCables(), n.cut())
+	if n.volatile {
+		err = errors.Join(err, n.unplugDisks(true))
+	}
+	return err
+}
+
+func (n *node) removeCables() error {
 	var ports string
-	for segment := range n.pulled {
+	for _, segment := range n.segments() {
 		ports += " " + n.port(segment)
 	}
-	return errors.Join(n.network.run("for p in"+ports+"; do ip link set $p down; done; for p in"+ports+"; do ip link del $p; done"), n.cut())
+	return n.network.run("for p in" + ports + "; do ip link set $p down; done; for p in" + ports + "; do ip link del $p; done")
 }
 
 // remove cuts the power and releases the disks.
 func (n *node) remove() error {
-	err := n.powerOff()
-	for _, disk := range n.disks {
-		err = errors.Join(err, disk.Unplug(false))
-	}
-	return err
+	return errors.Join(n.powerOff(), n.unplugDisks(false))
+}
+
+// journal returns what the node has logged, whether it runs or not.
+func (n *node) journal(args ...string) string {
+	args = append([]string{"--directory", n.root() + "/journal", "--utc", "--output=short-precise"}, args...)
+	out, _ := exec.CommandContext(context.Background(), "journalctl", args...).CombinedOutput()
+	return string(out)
 }

@@ -2,10 +2,8 @@ package install
 
 import (
 	"cmp"
-	"context"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -154,8 +152,6 @@ func (r *run) report(t *testing.T, s schedule) {
 		return
 	}
 	for _, n := range r.nodes {
-		journal, _ := exec.CommandContext(context.Background(), "journalctl", "--directory", n.root()+"/journal", "--utc", "--output=short-precise",
-			fmt.Sprint("--since=@", r.timeline.start.Add(-10*time.Second).Unix())).CombinedOutput()
-		save(n.name, string(journal))
+		save(n.name, n.journal(fmt.Sprint("--since=@", r.timeline.start.Add(-10*time.Second).Unix())))
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"sync"
 	"testing"
 
+	"example.org/classicha.git/tests/drbd/rig"
 	"example.org/classicha.git/tests/lab"
 )
 
@@ -27,6 +28,9 @@ var made struct {
 }
 
 func TestMain(m *testing.M) {
+	if os.Getenv("INSTALL_SYSTEMD") != "" {
+		rig.Isolate() // for the mounts of rig.CrashDisk
+	}
 	code := m.Run()
 	for _, f := range made.remove {
 		f()
@@ -57,7 +61,7 @@ func build(t *testing.T) {
 			{strings.Join(commands(t, "build"), "\n"), "-s -- PACKAGES=" + made.dir},
 			{"make -o build install", "-s -- DESTDIR=" + made.stage},
 		} {
-			cmd := exec.Command("sh", "-e", "-c", c.text)
+			cmd := exec.Command("flock", "Makefile", "sh", "-e", "-c", c.text) // Several playgrounds may share bin/.
 			cmd.Dir, cmd.Env = repo, append(os.Environ(), "MAKEFLAGS="+c.flags)
 			if out, err := cmd.CombinedOutput(); err != nil {
 				made.err = fmt.Errorf("%s: %w\n%s", c.text, err, out)

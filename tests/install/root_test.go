@@ -71,6 +71,9 @@ func makeBase(dir string, more ...string) error {
 		if err := unix.Mknod(p, unix.S_IFCHR|0o666, int(unix.Mkdev(1, minor))); err != nil && err != unix.EEXIST {
 			return err
 		}
+		if err := os.Chmod(p, 0o666); err != nil { // whatever the umask is
+			return err
+		}
 	}
 	finish := [][]string{{"ldconfig"}, {"dpkg", "--configure", "-a"}}
 	if _, err := os.Lstat(filepath.Join(dir, "usr/bin/awk")); err != nil {

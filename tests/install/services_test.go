@@ -25,7 +25,7 @@ func serviceSystem(t *testing.T, dir string, services ...string) *system {
 	if err != nil {
 		t.Fatal(err)
 	}
-	makes := regexp.MustCompile(`adduser|addgroup|deb-systemd-helper|ucf|createcluster`)
+	makes := regexp.MustCompile(`adduser|addgroup|deb-systemd-helper|ucf|createcluster|configure_version`)
 	paragraphs := strings.Split(s.read("/var/lib/dpkg/status"), "\n\n")
 	for i, p := range paragraphs {
 		name, _, _ := strings.Cut(strings.TrimPrefix(p, "Package: "), "\n")

@@ -1,0 +1,128 @@
+package install
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"example.org/classicha.git/tests/lab"
+	"example.org/classicha.git/tests/lab/manual"
+)
+
+// recipe is a page of docs/how-to that runs on fresh machines (see freshLayout). The page's markup is that of
+// package manual; the machines are serv-a, serv-b and client, and "after" names one of the events.
+//
+// The machines get the packages that the page installs with "apt-get install", and nothing else is done to them.
+type recipe struct {
+	page string // without .md
+
+	// surroundings, if set, provides what the page requires outside the nodes, such as web servers.
+	surroundings func(*fresh)
+}
+
+var recipes = []recipe{}
+
+// TestRecipes follows each page.
+func TestRecipes(t *testing.T) {
+	needRecipes(t)
+	t.Parallel()
+	for _, r := range recipes {
+		t.Run(r.page, func(t *testing.T) {
+			needSystemd(t)
+			r.follow(t, filepath.Join(repo, "docs/how-to", r.page+".md"))
+		})
+	}
+}
+
+// blockLimit is how long a block may take, or may wait for its output.
+const blockLimit = 4 * time.Minute
+
+// follow boots fresh machines and does what a page says.
+func (r recipe) follow(t *testing.T, file string) {
+	t.Helper()
+	blocks, err := manual.Read(file, "sh", "log")
+	if err != nil {
+		t.Fatal(err)
+	}
+	cut := slices.IndexFunc(blocks, func(b manual.Block) bool { return strings.Contains(b.After, powerCut) })
+	if cut < 0 || !slices.ContainsFunc(blocks[cut:], func(b manual.Block) bool { return slices.Contains(b.Nodes, "client") && len(b.Shown) > 0 }) {
+		t.Fatalf("%s must show what the client reads after a node %s", file, powerCut)
+	}
+	f := newFresh(t, freshImage(t, installedBy(blocks)...))
+	defer f.report(r.page)
+	if r.surroundings != nil {
+		r.surroundings(f)
+	}
+	since := time.Now()
+	for _, b := range blocks {
+		if len(b.Nodes) == 0 || slices.ContainsFunc(b.Nodes, func(name string) bool { return f.machine(name) == nil }) {
+			t.Fatalf("%s:%d: the block must name serv-a, serv-b or client; a block of the kind text is not run", file, b.Line)
+		}
+		if b.After != "" {
+			since = time.Now()
+			f.must(f.happen(b.After))
+		}
+		var machines sync.WaitGroup
+		for _, name := range b.Nodes {
+			machines.Go(func() { f.do(b, name, since) })
+		}
+		machines.Wait()
+		if t.Failed() {
+			t.Fatalf("%s:%d: the page cannot be followed any further", file, b.Line)
+		}
+	}
+}
+
+// installedBy returns the packages of the distribution that the blocks install.
+func installedBy(blocks []manual.Block) (packages []string) {
+	for _, b := range blocks {
+		for _, line := range b.Lines {
+			if words, ok := strings.CutPrefix(line, "apt-get install "); ok {
+				packages = append(packages, strings.Fields(words)...)
+			}
+		}
+	}
+	return slices.DeleteFunc(packages, func(word string) bool { return strings.HasPrefix(word, "-") })
+}
+
+// do runs the commands of a block on one machine, or waits until the machine has logged its lines.
+func (f *fresh) do(b manual.Block, name string, since time.Time) {
+	if b.Kind == "log" {
+		for _, line := range b.Lines {
+			if err := lab.Wait(blockLimit, name+" logs "+line, func() bool {
+				time.Sleep(time.Second)
+				return manual.Pattern(line).MatchString(f.machine(name).journal(since.Format("--since=2006-01-02 15:04:05")))
+			}); err != nil {
+				f.t.Errorf("line %d: %v", b.Line, err)
+				return
+			}
+		}
+		return
+	}
+	began := time.Now()
+	printed, err := b.Run(blockLimit, func(args ...string) (string, int) {
+		return f.run(blockLimit, name, append([]string{"bash"}, args...)...)
+	})
+	if err != nil {
+		f.t.Errorf("%s: %v", name, err)
+		return
+	}
+	f.t.Logf("line %d on %s, %.1f s:\n%s%s", b.Line, name, time.Since(began).Seconds(), b.Text(), printed)
+}
+
+// report prints the end of the nodes' journals after a failure. With HB_LOGS it saves the whole journals.
+func (f *fresh) report(page string) {
+	for _, n := range f.machines[:2] {
+		if f.t.Failed() {
+			f.t.Logf("the journal of %s:\n%s", n.name, n.journal("--lines=120"))
+		}
+		if logs := os.Getenv("HB_LOGS"); logs != "" {
+			f.must(os.MkdirAll(logs, 0o755))
+			f.must(os.WriteFile(filepath.Join(logs, page+"."+n.name), []byte(n.journal()), 0o644))
+		}
+	}
+}

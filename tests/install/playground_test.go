@@ -1,0 +1,50 @@
+package install
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"os/signal"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+)
+
+const playgroundHelp = `
+The machines are ready.
+
+%s
+
+M=%s
+$M serv-a                       opens a root shell; the machines are serv-a, serv-b and client
+$M serv-a COMMAND...            runs a command; for pipes and redirections use: $M serv-a sh -c '...'
+$M fill serv-a /var             fills /var or a mounted mirror; all other directories are on the host's disk, so do not fill them
+$M event serv-a loses power     makes something happen to the hardware. Join several events with "and". The events are:
+%s
+
+reboot and poweroff work. apt-get cannot download anything: name the packages that you need with WITH=.
+The playground ends at %s, on Ctrl-C, or with: kill %d
+`
+
+// TestPlayground boots the machines of the recipes for a person, and removes them afterwards.
+func TestPlayground(t *testing.T) {
+	if os.Getenv("PLAYGROUND_MINUTES") == "" {
+		t.Skip("make playground runs it")
+	}
+	needSystemd(t)
+	duration := time.Duration(envNumber(t, "PLAYGROUND_MINUTES")) * time.Minute
+	// The handler stays until the program ends, so that a second signal does not interrupt the cleanup.
+	signals := make(chan os.Signal, 1)
+	signal.Notify(signals, syscall.SIGTERM, syscall.SIGINT, syscall.SIGHUP)
+	fmt.Println("Building the packages and installing the machines. This takes a minute or two.")
+	packages := append(strings.Fields(os.Getenv("PLAYGROUND_WITH")), "fence-agents", "ipmitool", "curl", "less")
+	f := newFresh(t, freshImage(t, packages...))
+	ctx, cancel := context.WithTimeout(t.Context(), duration)
+	defer cancel()
+	fmt.Printf(playgroundHelp, freshLayout, f.control(), eventList(), time.Now().Add(duration).Format("15:04 MST"), os.Getpid())
+	select {
+	case <-signals:
+	case <-ctx.Done():
+	}
+}
