@@ -13,13 +13,13 @@ import (
 // as it looks, with its place; text in quotes keeps its bytes.
 func TestText(t *testing.T) {
 	for _, c := range []struct{ body, option, value, want string }{
-		{"net\u00a0{ ping-int\u00a05; }", "ping-int", "5", "2:4: no-break space (U+00A0) was taken for a blank"},
-		{"net { shared-secret \u201cte st\u201d; }", "shared-secret", "te st", "2:21: typographic quote \u201c (U+201C) was taken for \"; also at 2:27"},
+		{"net\u00a0{ ping-int\u00a05; }", "ping-int", "5", "2:4: no-break space (U+00A0) was read as a space"},
+		{"net { shared-secret \u201cte st\u201d; }", "shared-secret", "te st", "2:21: typographic quote \u201c (U+201C) was read as \"; also at 2:27"},
 		{"net { shared-secret \"te\u00a0st\"; }", "shared-secret", "te\u00a0st", "2:24: no-break space (U+00A0) is part of the text in quotes"},
 		{"net { shared-secret \"t\u00e4st\"; }", "shared-secret", "t\u00e4st", "2: shared-secret has characters beyond ASCII"},
 		{"net { shared-secret \"t\xe4st\"; }", "shared-secret", "t\xe4st", "2: shared-secret has characters beyond ASCII"},
-		{"net { ping\u2011int 5; }", "ping-int", "5", "2:11: non-breaking hyphen (U+2011) was taken for -"},
-		{"net { ping-int 5\u200b; }", "ping-int", "5", "2:17: zero-width space (U+200B) was left out"},
+		{"net { ping\u2011int 5; }", "ping-int", "5", "2:11: non-breaking hyphen (U+2011) was read as -"},
+		{"net { ping-int 5\u200b; }", "ping-int", "5", "2:17: zero-width space (U+200B) was ignored"},
 		{"net { ping-int 9; } # \u201e5\u201c\u00a0\xe4", "ping-int", "9", ""},
 	} {
 		conf, found := accepted(t, inResource(c.body))
@@ -53,7 +53,7 @@ func TestNamesThatMissTheirMark(t *testing.T) {
 	const host = " { device /dev/drbd0; disk /dev/sda1; address 10.0.0.1:7788; meta-disk internal; } }"
 	for text, want := range map[string]string{
 		"resource r { on ALPHA" + host:                                             "1: resource r is for ALPHA, and this machine is called alpha; write on alpha: the case of the letters counts",
-		"resource r { on alpha" + strings.Replace(host, "internal", "Internal", 1): "1: meta-disk Internal was taken for the name of a device; write internal in lower case",
+		"resource r { on alpha" + strings.Replace(host, "internal", "Internal", 1): "1: meta-disk Internal was read as the name of a device; write internal in lower case",
 		"resource r { on alpha" + strings.Replace(host, "/dev/sda1", "sda1", 1):    "1: disk sda1 is no full path: it is looked for in the directory in which a command runs; write /dev/sda1",
 		"resource r { on beta" + host:                                              "",
 	} {

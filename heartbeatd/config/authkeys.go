@@ -13,7 +13,7 @@ import (
 
 // MissingAuthkeys is the finding for an authkeys that cannot be read.
 func MissingAuthkeys(name string, err error) Findings {
-	remedy := "copy it from the other node, or write \"auth 1\" and \"1 sha1 SECRET\" and make it mode 600"
+	remedy := "copy the file from the peer, or create it with hb_keygen -o"
 	if errors.Is(err, fs.ErrPermission) {
 		remedy = "run this as root"
 	}
@@ -44,7 +44,7 @@ func ParseAuthkeys(name string, data []byte, mode fs.FileMode) (*message.Keys, F
 		keys: message.Keys{ByNum: map[int]message.Key{}},
 	}
 	if mode.Perm()&0o044 != 0 {
-		p.fail(Pos{File: p.file}, fmt.Sprintf("has mode %03o: its secret can be read by others", mode.Perm()), "chmod 600 "+p.file,
+		p.fail(Pos{File: p.file}, fmt.Sprintf("the file has mode %03o, so other users can read the secret", mode.Perm()), "chmod 600 "+p.file,
 			"ERROR: Bad permissions on keyfile ["+p.orig+"], 600 recommended.")
 		return nil, p.found
 	}
@@ -57,22 +57,22 @@ func ParseAuthkeys(name string, data []byte, mode fs.FileMode) (*message.Keys, F
 	}
 	switch {
 	case p.auth < 0:
-		p.fail(Pos{File: p.file}, "there is no auth line, so that no key is chosen for signing", "add \"auth 1\" as the first line",
+		p.fail(Pos{File: p.file}, "there is no auth line to select the signing key", "add \"auth 1\" as the first line",
 			"ERROR: Missing auth directive in keyfile ["+p.orig+"]")
 	case !p.current:
 		text, remedy := fmt.Sprintf("auth %d names a key that does not exist", p.auth), fmt.Sprintf("add a line \"%d sha1 SECRET\" below it", p.auth)
 		if at, ok := p.lineOf[p.auth]; ok {
-			text = fmt.Sprintf("auth %d stands below the key that it names (line %d)", p.auth, at)
+			text = fmt.Sprintf("auth %d must come before the key that it names (line %d)", p.auth, at)
 			remedy = "move the auth line to the top"
 		}
 		p.fail(p.authPos, text, remedy, fmt.Sprintf("ERROR: Auth Key [%d] not found in keyfile [%s]", p.auth, p.orig))
 	case p.auth != p.keys.Current:
-		p.add(Finding{Level: Warn, Pos: p.authPos, Text: fmt.Sprintf("auth %d is ignored: no key %d follows it, so that key %d signs", p.auth, p.auth, p.keys.Current),
-			Remedy: "leave one auth line, at the top"})
+		p.add(Finding{Level: Warn, Pos: p.authPos, Text: fmt.Sprintf("auth %d is ignored because no key %d follows it; messages are signed with key %d", p.auth, p.auth, p.keys.Current),
+			Remedy: "keep only one auth line, at the top of the file"})
 	}
 	if key, ok := p.keys.ByNum[p.keys.Current]; ok && p.current && key.Method == message.CRC {
 		p.add(Finding{Level: Warn, Pos: Pos{File: p.file, Line: p.lineOf[p.keys.Current]},
-			Text:   "crc is no authentication, it only finds damaged packets: anybody on the network can take part in the cluster",
+			Text:   "crc does not authenticate messages, it only detects damaged packets: any host on the network can join the cluster",
 			Remedy: "use sha1 with a secret, unless the links are private"})
 	}
 	if p.found.Refused() {
@@ -115,7 +115,7 @@ func (p *authParser) readLine(l sourceLine) {
 		}
 		n, isNum := scanInt(word)
 		if !ok || !isNum {
-			p.fail(pos, fmt.Sprintf("%q is not \"auth\" with the number of a key", strings.TrimSpace(shown)), "write auth 1",
+			p.fail(pos, fmt.Sprintf("%q is not a valid auth line", strings.TrimSpace(shown)), "write auth 1",
 				"ERROR: Invalid auth line ["+quoted+"] in "+p.orig)
 			return
 		}
@@ -124,8 +124,8 @@ func (p *authParser) readLine(l sourceLine) {
 			args = args[1:]
 		}
 		if len(args) > 0 && args[0].text[0] != '#' {
-			p.add(Finding{Level: Warn, Pos: Pos{p.file, pos.Line, args[0].col}, Text: fmt.Sprintf("what stands behind auth %d is ignored", n),
-				Remedy: "write a key into a line of its own, and # in front of a remark"})
+			p.add(Finding{Level: Warn, Pos: Pos{p.file, pos.Line, args[0].col}, Text: fmt.Sprintf("the text after auth %d is ignored", n),
+				Remedy: "put each key on its own line, and start a comment with #"})
 		}
 		return
 	}
@@ -153,7 +153,7 @@ func (p *authParser) keyLine(args []token, pos Pos) {
 		if joined := args[1].col == args[0].col+len(args[0].text); joined && redactAuthLine(args[1].text) != args[1].text {
 			shown = redact.Mark // the first digits of a key
 		}
-		p.fail(pos, fmt.Sprintf("key number %s is not one of 0 to %d", shown, message.MaxKeyNum), "renumber the key, here and in the auth line",
+		p.fail(pos, fmt.Sprintf("key number %s is not in the range 0 to %d", shown, message.MaxKeyNum), "renumber the key, here and in the auth line",
 			"ERROR: Invalid authnum ["+shown+"] in "+p.orig)
 		return
 	}
@@ -164,14 +164,14 @@ func (p *authParser) keyLine(args []token, pos Pos) {
 		if near := Nearest(word.text, []string{"sha1", "md5", "crc"}); near != "" {
 			remedy, shown = "write "+near, word.text
 		}
-		p.fail(Pos{p.file, pos.Line, word.col}, fmt.Sprintf("%q is not an authentication method (keys that are not used are checked as well)", shown), remedy,
+		p.fail(Pos{p.file, pos.Line, word.col}, fmt.Sprintf("%q is not an authentication method (unused keys must be valid too)", shown), remedy,
 			"ERROR: Invalid authtype ["+shown+"]")
 		return
 	}
 	var secret []byte
 	switch {
 	case method == message.CRC && len(args) > 2:
-		p.fail(Pos{p.file, pos.Line, args[2].col}, "method crc has no secret", "remove the word behind crc, or use sha1",
+		p.fail(Pos{p.file, pos.Line, args[2].col}, "method crc takes no secret", "remove the word after crc, or use sha1",
 			"info: Auth method [crc] doesn't use a key")
 		return
 	case method != message.CRC && len(args) < 3:
@@ -181,16 +181,16 @@ func (p *authParser) keyLine(args []token, pos Pos) {
 	case method != message.CRC:
 		secret = []byte(args[2].text)
 		if inQuotes(args[2].text) {
-			p.add(Finding{Level: Warn, Pos: Pos{p.file, pos.Line, args[2].col}, Text: "the quotes are part of the key, as for the original",
-				Remedy: "write it without, on all nodes at once"})
+			p.add(Finding{Level: Warn, Pos: Pos{p.file, pos.Line, args[2].col}, Text: "the quotes are part of the key, as in Heartbeat 3.0.6",
+				Remedy: "remove the quotes on all nodes at the same time"})
 		}
 		if len(args) > 3 {
-			p.add(Finding{Level: Warn, Pos: Pos{p.file, pos.Line, args[3].col}, Text: "a secret is one word; what follows it was ignored",
-				Remedy: "write the secret without blanks, the same on all nodes"})
+			p.add(Finding{Level: Warn, Pos: Pos{p.file, pos.Line, args[3].col}, Text: "a secret is one word; the text after it was ignored",
+				Remedy: "use a secret without spaces, the same on all nodes"})
 		}
 	}
 	if at, again := p.lineOf[num]; again {
-		p.add(Finding{Level: Warn, Pos: pos, Text: fmt.Sprintf("key %d stands in line %d already; the later line counts", num, at), Remedy: "remove one of them"})
+		p.add(Finding{Level: Warn, Pos: pos, Text: fmt.Sprintf("key %d is already defined in line %d; the later line is used", num, at), Remedy: "remove one of them"})
 	}
 	p.lineOf[num] = pos.Line
 	p.keys.ByNum[num] = message.Key{Method: method, Secret: secret}

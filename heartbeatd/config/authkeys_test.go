@@ -35,8 +35,8 @@ func TestAuthkeysMeaning(t *testing.T) {
 
 func TestAuthkeysExplained(t *testing.T) {
 	for _, c := range []struct{ text, want string }{
-		{"1 sha1 s\nauth 1\n", "FAIL /etc/ha.d/authkeys:2:1: auth 1 stands below the key that it names (line 1); move the auth line to the top"},
-		{"auth 1\n1 SHA1 s\n", `FAIL /etc/ha.d/authkeys:2:3: "SHA1" is not an authentication method (keys that are not used are checked as well); write sha1`},
+		{"1 sha1 s\nauth 1\n", "FAIL /etc/ha.d/authkeys:2:1: auth 1 must come before the key that it names (line 1); move the auth line to the top"},
+		{"auth 1\n1 SHA1 s\n", `FAIL /etc/ha.d/authkeys:2:3: "SHA1" is not an authentication method (unused keys must be valid too); write sha1`},
 		{"auth 1\n1 sha1\n", "FAIL /etc/ha.d/authkeys:2:1: method sha1 needs a secret; write 1 sha1 SECRET"},
 		{"AUTH 1\n1 sha1 s\n", "FAIL /etc/ha.d/authkeys:1:1: this line is neither a key nor an auth line; write auth in lower case"},
 	} {

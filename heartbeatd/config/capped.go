@@ -28,7 +28,7 @@ func (fs Findings) Capped() Findings {
 			out = append(out, f)
 		case seen[c] == MaxFindings+1:
 			out = append(out, Finding{Level: f.Level, Refuse: refused[c], Stage: f.Stage, Pos: Pos{File: c.file},
-				Text: fmt.Sprintf("and %d more of level %s in this file", total[c]-MaxFindings, f.Level)})
+				Text: fmt.Sprintf("and %d more findings of level %s in this file", total[c]-MaxFindings, f.Level)})
 		}
 	}
 	return out

@@ -41,7 +41,7 @@ func (p *haParser) given(name string) bool {
 func (p *haParser) crossChecks() {
 	whole := token{}
 	if len(p.ha.Media) == 0 && !slices.ContainsFunc(mediaTable, func(d Directive) bool { return p.bad[d.Name] }) {
-		p.fail(whole, "no medium for heartbeats is defined", "add a line such as bcast eth0", "ERROR: No heartbeat media defined")
+		p.fail(whole, "no heartbeat link is defined", "add a line such as bcast eth0", "ERROR: No heartbeat media defined")
 	}
 	p.serialOnce()
 	p.checkNodes()
@@ -91,7 +91,7 @@ func (p *haParser) checkNodes() {
 	defer func() { p.line = 0 }()
 	ha := p.ha
 	if len(ha.Nodes) == 0 {
-		p.fail(token{}, "no nodes are defined", "add a line node NAME for each node, named as uname -n prints it there", "ERROR: no nodes defined")
+		p.fail(token{}, "no nodes are defined", "add a line \"node NAME\" for each node, where NAME is the output of uname -n on that node", "ERROR: no nodes defined")
 	}
 	if ha.Node == "" || slices.Contains(ha.Nodes, ha.Node) {
 		return
@@ -100,7 +100,7 @@ func (p *haParser) checkNodes() {
 	if p.env.NodeinfoUsed {
 		from = NodeinfoName
 	}
-	text := fmt.Sprintf("this machine is %q (%s), which is not among the nodes", ha.Node, from)
+	text := fmt.Sprintf("this host is named %q (%s), which is not one of the nodes", ha.Node, from)
 	remedy := "add node " + ha.Node
 	at := p.where("node")
 	if len(ha.Nodes) > 0 {
@@ -110,10 +110,10 @@ func (p *haParser) checkNodes() {
 			nShort, _, _ := strings.Cut(n, ".")
 			switch {
 			case nShort == short:
-				text = fmt.Sprintf("this machine is %q (%s) and the file says %q: the names must be equal, with or without domain", ha.Node, from, n)
-				remedy = fmt.Sprintf("write node %s here and in haresources on all nodes, or put %s into %s/%s of this machine", ha.Node, n, HADir, NodeinfoName)
+				text = fmt.Sprintf("this host is named %q (%s), but the file has %q: the names must match exactly, including the domain", ha.Node, from, n)
+				remedy = fmt.Sprintf("write node %s here and in haresources on all nodes, or put %s into %s/%s on this host", ha.Node, n, HADir, NodeinfoName)
 			case Nearest(ha.Node, []string{n}) != "" && remedy == "add node "+ha.Node:
-				remedy = fmt.Sprintf("add node %s, or correct %q if that was meant", ha.Node, n)
+				remedy = fmt.Sprintf("add node %s, or correct %q if it is a typo", ha.Node, n)
 			}
 		}
 	}
@@ -154,9 +154,9 @@ func (p *haParser) checkTimes() {
 	switch {
 	case ha.Initdead < ha.Deadtime:
 		p.fail(p.where("initdead"), fmt.Sprintf("initdead %s is smaller than deadtime %s", formatTime(ha.Initdead), formatTime(ha.Deadtime)),
-			"write at least twice deadtime", "ERROR: Initial dead time ["+ms(ha.Initdead)+"] is smaller than deadtime ["+ms(ha.Deadtime)+"]")
+			"set initdead to at least twice deadtime", "ERROR: Initial dead time ["+ms(ha.Initdead)+"] is smaller than deadtime ["+ms(ha.Deadtime)+"]")
 	case ha.Initdead < 10*time.Second && haveInit:
-		p.warn(p.where("initdead"), fmt.Sprintf("initdead %s may be too small: networks take time to start", formatTime(ha.Initdead)), "write 10 s or more",
+		p.warn(p.where("initdead"), fmt.Sprintf("initdead %s may be too small: networks take time to start", formatTime(ha.Initdead)), "set initdead to 10 seconds or more",
 			"WARN: Initial dead time ["+ms(ha.Initdead)+" ms] may be too small!",
 			"info: Initial dead time accounts for slow network startup time", "info: It should be >= deadtime and >= 10 seconds")
 	}
@@ -180,7 +180,7 @@ func (p *haParser) checkLogging() {
 	switch {
 	case !haveFile && !haveDebug && !haveFacility && !logdSet:
 		log.UseLogd = true
-		p.warn(token{}, "no logfile, debugfile or logfacility: log lines go to syslog (daemon)", "write logfacility daemon or logfile /var/log/ha-log",
+		p.warn(token{}, "there is no logfile, debugfile or logfacility, so the log goes to syslog (facility daemon)", "write logfacility daemon or logfile /var/log/ha-log",
 			"info: No log entry found in ha.cf -- use logd", logdMissing, logdOn, logdFiles)
 	case !haveFile && !haveDebug && !haveFacility && !log.UseLogd:
 		p.fail(p.where("use_logd"), "use_logd is off and there is no logfile, debugfile or logfacility: nothing would be logged",
@@ -190,7 +190,7 @@ func (p *haParser) checkLogging() {
 		if haveFacility {
 			also += "/logfacility"
 		}
-		p.warn(p.where("use_logd"), "use_logd is on and "+also+" are given as well", "remove use_logd",
+		p.warn(p.where("use_logd"), "use_logd is on and "+also+" are also set", "remove use_logd",
 			"WARN: logd is enabled but "+also+" is still configured in ha.cf")
 	case !log.UseLogd:
 		p.note(token{}, "the logging daemon is not used", logdOff)

@@ -10,13 +10,13 @@ import (
 )
 
 var messageTable = []Directive{
-	{Name: "msgfmt", Syntax: "classic|netstring", Default: "classic", Doc: "form of the messages on the wire", recorded: true,
+	{Name: "msgfmt", Syntax: "classic|netstring", Default: "classic", Doc: "message format on the network", recorded: true,
 		set: choice(func(h *HA, v string) { h.Netstring = v == "netstring" }, nil, "classic", "netstring")},
-	{Name: "compression", Syntax: "zlib|bz2", Default: "zlib", Doc: "how large messages are compressed; messages are sent with zlib, bz2 is read", recorded: true,
+	{Name: "compression", Syntax: "zlib|bz2", Default: "zlib", Doc: "compression method for large messages; heartbeatd always sends zlib, and also reads bz2", recorded: true,
 		set: choice(func(h *HA, v string) { h.Compression = v }, func(w string) []string {
 			return []string{"ERROR: Compression module(" + w + ") not found"}
 		}, "zlib", "bz2")},
-	{Name: "compression_threshold", Syntax: "KIB", Default: "2", Doc: "size in KiB from which a message is compressed", recorded: true,
+	{Name: "compression_threshold", Syntax: "KIB", Default: "2", Doc: "minimum size in KiB of a message that is compressed", recorded: true,
 		set: number(func(h *HA) *int { return &h.CompressionThreshold }, 1, math.MaxInt32, func(w string) []string {
 			return []string{"ERROR: set_compression_threshold: compress_threshhold(" + w + ") invalid"}
 		})},
@@ -24,18 +24,18 @@ var messageTable = []Directive{
 		set: boolean(func(h *HA) *bool { return &h.TraditionalCompression }, func(w string) []string {
 			return []string{"ERROR: set_traditional_compression:Invalid directive value " + w}
 		})},
-	{Name: "log_badpack", Syntax: "on|off", Default: "true", Doc: "log packets that cannot be read or verified", recorded: true,
+	{Name: "log_badpack", Syntax: "on|off", Default: "true", Doc: "log packets that cannot be parsed or authenticated", recorded: true,
 		set: boolean(func(h *HA) *bool { return &h.LogBadpack }, nil)},
 }
 
 var logTable = []Directive{
-	{Name: "logfile", Syntax: "PATH", Doc: "file for log lines; /dev/null for none", recorded: true, set: setLogFile},
-	{Name: "debugfile", Syntax: "PATH", Doc: "file for log and debug lines and the output of scripts", recorded: true, set: setLogFile},
-	{Name: "logfacility", Syntax: "FACILITY|none", Doc: "syslog facility for log lines", recorded: true, set: setLogFacility},
-	{Name: "use_logd", Syntax: "on|off", Doc: "send log lines to the logging daemon; here: to syslog", recorded: true, set: setUseLogd},
-	{Name: "conn_logd_time", Syntax: "TIME", Default: "60", Doc: "time between attempts to reach the logging daemon", recorded: true,
+	{Name: "logfile", Syntax: "PATH", Doc: "log file; /dev/null disables it", recorded: true, set: setLogFile},
+	{Name: "debugfile", Syntax: "PATH", Doc: "file for log messages, debug messages and the output of scripts", recorded: true, set: setLogFile},
+	{Name: "logfacility", Syntax: "FACILITY|none", Doc: "syslog facility for log messages", recorded: true, set: setLogFacility},
+	{Name: "use_logd", Syntax: "on|off", Doc: "use the logging daemon; heartbeatd logs to syslog instead", recorded: true, set: setUseLogd},
+	{Name: "conn_logd_time", Syntax: "TIME", Default: "60", Doc: "interval between attempts to reach the logging daemon; has no effect", recorded: true,
 		set: duration(func(h *HA) *time.Duration { return &h.Log.ConnLogdTime }, time.Millisecond)},
-	{Name: "syslogmsgfmt", Syntax: "on|off", Default: "true", Doc: "write log files in the form of syslog", recorded: true,
+	{Name: "syslogmsgfmt", Syntax: "on|off", Default: "true", Doc: "write log files in syslog format", recorded: true,
 		set: boolean(func(h *HA) *bool { return &h.Log.SyslogFmt }, nil)},
 	{Name: "debug", Syntax: "LEVEL", Doc: "debug level, 0 to 255", recorded: true,
 		set: number(func(h *HA) *int { return &h.Log.Debug }, 0, 255, nil)},
@@ -65,7 +65,7 @@ func setLogFacility(p *haParser, _ *Directive, a token) {
 	case a.text == "none":
 		p.ha.Log.Facility, p.ha.Log.FacilityCode = "", 0
 	case a.text == "mark":
-		p.warn(a, "logfacility: mark is for the syslog daemon itself; taken for user", "write logfacility daemon")
+		p.warn(a, "logfacility: mark is reserved for the syslog daemon; user is used instead", "write logfacility daemon")
 		p.ha.Log.Facility, p.ha.Log.FacilityCode = "user", facilities["user"]
 	case ok:
 		p.ha.Log.Facility, p.ha.Log.FacilityCode = a.text, code
@@ -93,7 +93,7 @@ func setUseLogd(p *haParser, d *Directive, a token) {
 		p.fail(a, fmt.Sprintf("use_logd: %q is neither on nor off", a.text), "write use_logd off and a logfacility", logdOff)
 	case on:
 		p.ha.Log.UseLogd = true
-		p.warn(a, "use_logd: there is no logging daemon here; log lines go to syslog and to the files given", "write logfacility daemon",
+		p.warn(a, "use_logd: heartbeatd has no logging daemon; the log goes to syslog and to the configured files", "write logfacility daemon",
 			logdOn, logdMissing, logdFiles)
 	default:
 		p.ha.Log.UseLogd = false

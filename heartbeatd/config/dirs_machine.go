@@ -7,7 +7,7 @@ import (
 )
 
 var machineTable = []Directive{
-	{Name: "watchdog", Once: true, Syntax: "DEVICE", Doc: "watchdog device that reboots the machine when heartbeat hangs", set: setWatchdog},
+	{Name: "watchdog", Once: true, Syntax: "DEVICE", Doc: "watchdog device that reboots the node if heartbeat hangs", set: setWatchdog},
 	{Name: "rtprio", Syntax: "PRIORITY", Doc: "real-time priority, 1 to 99", recorded: true,
 		set: number(func(h *HA) *int { return &h.RTPrio }, 1, 99, func(w string) []string {
 			return []string{"ERROR: Illegal realtime priority [" + w + "]"}
@@ -16,17 +16,17 @@ var machineTable = []Directive{
 		set: boolean(func(h *HA) *bool { return &h.Realtime }, nil)},
 	{Name: "memreserve", Syntax: "KIB", Default: "6500", Doc: "memory in KiB to reserve before it is locked", recorded: true,
 		set: number(func(h *HA) *int { return &h.MemReserve }, 1, math.MaxInt32, nil)},
-	{Name: "coredumps", Syntax: "on|off", Default: "true", Doc: "write core dumps", recorded: true, set: setCoredumps},
-	{Name: "coreroot", Syntax: "DIRECTORY", Doc: "where core dumps go", recorded: true,
+	{Name: "coredumps", Syntax: "on|off", Default: "true", Doc: "write core dumps; has no effect", recorded: true, set: setCoredumps},
+	{Name: "coreroot", Syntax: "DIRECTORY", Doc: "directory for core dumps; has no effect", recorded: true,
 		set: text(func(h *HA) *string { return &h.CoreRoot })},
-	{Name: "use_apphbd", Syntax: "on|off", Doc: "let the application heartbeat daemon watch over heartbeat; accepted, without effect",
+	{Name: "use_apphbd", Syntax: "on|off", Doc: "register with the application heartbeat daemon; has no effect",
 		set: boolean(func(h *HA) *bool { return &h.UseApphbd }, nil)},
-	{Name: "env", Syntax: "NAME=VALUE...", Doc: "HA_NAME=VALUE in the environment of scripts", set: setEnv},
-	{Name: "record_config_changes", Syntax: "on|off", Default: "on", Doc: "of Pacemaker's time; accepted, without effect", recorded: true, set: boolean(nil, pcmkBool)},
-	{Name: "record_pengine_inputs", Syntax: "on|off", Default: "on", Doc: "of Pacemaker's time; accepted, without effect", recorded: true, set: boolean(nil, pcmkBool)},
-	{Name: "enable_config_writes", Syntax: "on|off", Default: "on", Doc: "of Pacemaker's time; accepted, without effect", recorded: true, set: boolean(nil, pcmkBool)},
-	{Name: "crmd_spawns_pengine", Syntax: "on|off", Doc: "of Pacemaker's time; accepted, without effect", recorded: true, set: boolean(nil, pcmkBool)},
-	{Name: "crm_daemon_dir", Syntax: "DIRECTORY", Doc: "of Pacemaker's time; refused", set: setCRMDaemonDir},
+	{Name: "env", Syntax: "NAME=VALUE...", Doc: "set HA_NAME=VALUE in the environment of scripts", set: setEnv},
+	{Name: "record_config_changes", Syntax: "on|off", Default: "on", Doc: "Pacemaker setting; has no effect", recorded: true, set: boolean(nil, pcmkBool)},
+	{Name: "record_pengine_inputs", Syntax: "on|off", Default: "on", Doc: "Pacemaker setting; has no effect", recorded: true, set: boolean(nil, pcmkBool)},
+	{Name: "enable_config_writes", Syntax: "on|off", Default: "on", Doc: "Pacemaker setting; has no effect", recorded: true, set: boolean(nil, pcmkBool)},
+	{Name: "crmd_spawns_pengine", Syntax: "on|off", Doc: "Pacemaker setting; has no effect", recorded: true, set: boolean(nil, pcmkBool)},
+	{Name: "crm_daemon_dir", Syntax: "DIRECTORY", Doc: "Pacemaker setting; is refused", set: setCRMDaemonDir},
 }
 
 func pcmkBool(w string) []string {
@@ -35,7 +35,7 @@ func pcmkBool(w string) []string {
 
 func setWatchdog(p *haParser, d *Directive, a token) {
 	if p.ha.Watchdog != "" {
-		p.fail(a, fmt.Sprintf("watchdog: a second device %s, %s is set already", a.text, p.ha.Watchdog), "remove one of them",
+		p.fail(a, fmt.Sprintf("watchdog: cannot add a second device %s, because %s is already set", a.text, p.ha.Watchdog), "remove one of them",
 			"heartbeat: Watchdog device multiply specified.")
 		return
 	}
@@ -69,7 +69,7 @@ func setEnv(p *haParser, d *Directive, a token) {
 		return
 	case !ok:
 		// The original takes the value of the env before it, by mistake.
-		p.warn(a, fmt.Sprintf("env: %q has no value and was taken for %s=", a.text, name), "write env "+name+"=VALUE")
+		p.warn(a, fmt.Sprintf("env: %q has no value and was read as %s=", a.text, name), "write env "+name+"=VALUE")
 	}
 	for i := range p.ha.Env {
 		if p.ha.Env[i].Name == name {

@@ -57,7 +57,7 @@ func setMcast(p *haParser, d *Directive, rest token) {
 		bad(args[2], "port", fmt.Sprintf("mcast: %q is not a port number", args[2].text), "write 694", port)
 		return
 	} else if port == 0 {
-		p.warn(args[2], fmt.Sprintf("mcast6: %q is not a port number", args[2].text), "write 694; any free port is used otherwise, which the peer cannot know")
+		p.warn(args[2], fmt.Sprintf("mcast6: %q is not a port number", args[2].text), "write 694; otherwise a random port is used, which the peer cannot know")
 	}
 	ttl, _ := atoi(args[3].text)
 	if ttl &= 0xff; ttl > 4 {
@@ -65,7 +65,7 @@ func setMcast(p *haParser, d *Directive, rest token) {
 		if six {
 			word = "hops"
 		}
-		bad(args[3], word, fmt.Sprintf("%s: the %s %q is not a number from 0 to 4", kind, word, args[3].text), "write 1 for nodes on one network", ttl)
+		bad(args[3], word, fmt.Sprintf("%s: the %s %q is not a number from 0 to 4", kind, word, args[3].text), "write 1 if the nodes are on the same network", ttl)
 		return
 	}
 	loop, _ := atoi(args[4].text)
@@ -75,7 +75,7 @@ func setMcast(p *haParser, d *Directive, rest token) {
 	}
 	for i, what := range missing[1:] {
 		if n, whole := atoi(args[i+2].text); !whole {
-			p.warn(args[i+2], fmt.Sprintf("%s: the %s %q was taken for %d", kind, what, args[i+2].text, n), "write a number and nothing else")
+			p.warn(args[i+2], fmt.Sprintf("%s: the %s %q was read as %d", kind, what, args[i+2].text, n), "write only a number")
 		}
 	}
 	p.surplus(args, 5, kind)
@@ -108,7 +108,7 @@ func setSerial(p *haParser, d *Directive, a token) {
 		why, text = "Serial port not full pathname ["+a.text+"] in config file", fmt.Sprintf("serial: %q is not a full path", a.text)
 		remedy = "write /dev/" + a.text
 	case info.Kind == NoFile && p.env.Late >= LateDevice:
-		p.warn(a, fmt.Sprintf("serial: %s does not exist now: heartbeat waits for it", a.text), "connect the device again")
+		p.warn(a, fmt.Sprintf("serial: %s does not exist at the moment: heartbeat waits for it", a.text), "reconnect the device")
 	case info.Kind == NoFile:
 		why, text = "Nonexistent serial port ["+a.text+"] in config file", fmt.Sprintf("serial: %s does not exist", a.text)
 	case info.Kind != CharDevice:
@@ -138,7 +138,7 @@ func setPing(p *haParser, d *Directive, a token) {
 		if network == "ip4" {
 			o = append(o, "ERROR: glib: unknown host: "+a.text+": Resource temporarily unavailable")
 		}
-		p.fail(a, fmt.Sprintf("%s: host %q has no address", d.Name, a.text), "write the address of a router or switch that is always there",
+		p.fail(a, fmt.Sprintf("%s: host %q cannot be resolved", d.Name, a.text), "use the IP address of a router or switch that is always up",
 			append(o, illegalMedium(d.Name, a.text))...)
 		return
 	}
@@ -157,7 +157,7 @@ func setPingGroup(p *haParser, d *Directive, rest token) {
 	for _, a := range args[1:] {
 		addr, err := p.env.resolve("ip4", a.text)
 		if err != nil {
-			p.warn(a, fmt.Sprintf("ping_group %s: host %q has no address and is left out", m.Link, a.text), "correct or remove it",
+			p.warn(a, fmt.Sprintf("ping_group %s: host %q cannot be resolved and is skipped", m.Link, a.text), "correct the name or remove the host",
 				"ERROR: glib: unknown host: "+a.text+": Resource temporarily unavailable")
 		}
 		p.noHost(a, "ping_group", addr)

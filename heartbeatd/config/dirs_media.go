@@ -21,18 +21,18 @@ var mediaNames = map[string]string{
 var bauds = []int{9600, 19200, 38400, 57600, 115200, 230400, 460800}
 
 var mediaTable = []Directive{
-	{Name: "udpport", Syntax: "PORT", Doc: "UDP port of the media that follow; default ha-cluster of /etc/services, else 694", recorded: true, set: setUDPPort},
+	{Name: "udpport", Syntax: "PORT", Doc: "UDP port of the links that follow; the default is ha-cluster in /etc/services, or 694", recorded: true, set: setUDPPort},
 	{Name: "baud", Syntax: "RATE", Once: true, Default: "19200", Doc: "speed of the serial lines that follow", recorded: true, set: setBaud},
-	{Name: "bcast", Syntax: "INTERFACE...", Doc: "heartbeats by broadcast on these interfaces", set: setBcast},
+	{Name: "bcast", Syntax: "INTERFACE...", Doc: "send heartbeats by broadcast on these interfaces", set: setBcast},
 	{Name: "udp", Syntax: "INTERFACE...", Doc: "obsolete name of bcast", set: setBcast},
-	{Name: "ucast", Whole: true, Syntax: "INTERFACE ADDRESS", Doc: "heartbeats to one peer by UDP", set: setUcast},
-	{Name: "mcast", Whole: true, Syntax: "INTERFACE GROUP PORT TTL LOOP", Doc: "heartbeats by IPv4 multicast", set: setMcast},
-	{Name: "ucast6", Whole: true, Syntax: "INTERFACE ADDRESS", Doc: "heartbeats to one peer by UDP over IPv6", set: setUcast},
-	{Name: "mcast6", Whole: true, Syntax: "INTERFACE GROUP PORT HOPS LOOP", Doc: "heartbeats by IPv6 multicast", set: setMcast},
-	{Name: "serial", Syntax: "DEVICE...", Doc: "heartbeats over serial lines", set: setSerial},
-	{Name: "ping", Syntax: "HOST...", Doc: "hosts whose reachability tells whether our own network works", set: setPing},
-	{Name: "ping6", Syntax: "HOST...", Doc: "as ping, by IPv6", set: setPing},
-	{Name: "ping_group", Whole: true, Syntax: "NAME HOST...", Doc: "hosts of which one must answer, together one ping node", set: setPingGroup},
+	{Name: "ucast", Whole: true, Syntax: "INTERFACE ADDRESS", Doc: "send heartbeats to one peer by UDP unicast", set: setUcast},
+	{Name: "mcast", Whole: true, Syntax: "INTERFACE GROUP PORT TTL LOOP", Doc: "send heartbeats by IPv4 multicast", set: setMcast},
+	{Name: "ucast6", Whole: true, Syntax: "INTERFACE ADDRESS", Doc: "send heartbeats to one peer by UDP unicast over IPv6", set: setUcast},
+	{Name: "mcast6", Whole: true, Syntax: "INTERFACE GROUP PORT HOPS LOOP", Doc: "send heartbeats by IPv6 multicast", set: setMcast},
+	{Name: "serial", Syntax: "DEVICE...", Doc: "send heartbeats over serial lines", set: setSerial},
+	{Name: "ping", Syntax: "HOST...", Doc: "hosts that a node pings to test its own network connection", set: setPing},
+	{Name: "ping6", Syntax: "HOST...", Doc: "like ping, over IPv6", set: setPing},
+	{Name: "ping_group", Whole: true, Syntax: "NAME HOST...", Doc: "hosts that count as one ping node, which is up while any of them answers", set: setPingGroup},
 }
 
 // addMedium appends m unless the table is full.
@@ -41,7 +41,7 @@ func (p *haParser) addMedium(a token, m MediaSpec) {
 	p.twice(a, m)
 	if len(p.ha.Media) >= maxMedia {
 		// mcast and the like name their argument's whole line.
-		p.fail(a, fmt.Sprintf("%s %s is one medium too many: there may be %d", m.Kind, a.text, maxMedia), "remove media",
+		p.fail(a, fmt.Sprintf("%s %s exceeds the limit of %d links", m.Kind, a.text, maxMedia), "remove some links",
 			fmt.Sprintf("ERROR: Too many media specified (> %d)", maxMedia), "info: Offending command: "+m.Kind+" "+a.text)
 		return
 	}
@@ -62,18 +62,18 @@ func setUDPPort(p *haParser, d *Directive, a token) {
 		return
 	}
 	if port > 65535 || !whole {
-		p.warn(a, fmt.Sprintf("udpport: %q was taken for %d", a.text, port&0xffff), "write a number from 1 to 65535")
+		p.warn(a, fmt.Sprintf("udpport: %q was read as %d", a.text, port&0xffff), "write a number from 1 to 65535")
 	}
 	if p.env.ServiceAt != nil {
 		if name, ok := p.env.ServiceAt(port&0xffff, "udp"); ok && name != "ha-cluster" {
-			p.warn(a, fmt.Sprintf("udp port %d is known as %q in the services file", port&0xffff, name), "choose a port that nothing else uses, 694 is Heartbeat's own",
+			p.warn(a, fmt.Sprintf("UDP port %d is assigned to %q in /etc/services", port&0xffff, name), "choose an unused port; Heartbeat's standard port is 694",
 				fmt.Sprintf("WARN: heartbeat: udp port %s reserved for service %q.", strconv.Itoa(port), name))
 		}
 	}
 	for _, m := range p.ha.Media {
 		if m.Port != 0 && !strings.HasPrefix(m.Kind, "mcast") && m.Port != port&0xffff {
-			p.warn(a, fmt.Sprintf("udpport %d stands after %s %s of line %d, which keeps port %d", port, m.Kind, m.Link, m.Pos.Line, m.Port),
-				"move udpport above the media")
+			p.warn(a, fmt.Sprintf("udpport %d comes after %s %s in line %d, so that link keeps port %d", port, m.Kind, m.Link, m.Pos.Line, m.Port),
+				"move udpport above the links")
 			break
 		}
 	}
@@ -104,22 +104,22 @@ func (p *haParser) portNow() int {
 
 func setBaud(p *haParser, d *Directive, a token) {
 	if _, again := p.first["baud value"]; again {
-		p.fail(a, "baud is given a second time", "remove one of them", "heartbeat: Baudrate multiply specified.")
+		p.fail(a, "baud is set twice", "remove one of them", "heartbeat: Baudrate multiply specified.")
 		return
 	}
 	p.first["baud value"] = p.pos(a)
 	rate, whole := atoi(a.text)
 	if !slices.Contains(bauds, rate) {
-		p.fail(a, fmt.Sprintf("baud: %q is not a speed of a serial line", a.text), "write one of 9600 19200 38400 57600 115200 230400 460800",
+		p.fail(a, fmt.Sprintf("baud: %q is not a supported serial speed", a.text), "write one of 9600 19200 38400 57600 115200 230400 460800",
 			"heartbeat: invalid baudrate ["+a.text+"] specified.")
 		return
 	}
 	if !whole {
-		p.warn(a, fmt.Sprintf("baud: %q was taken for %d", a.text, rate), fmt.Sprintf("write baud %d", rate))
+		p.warn(a, fmt.Sprintf("baud: %q was read as %d", a.text, rate), fmt.Sprintf("write baud %d", rate))
 	}
 	for _, m := range p.ha.Media {
 		if m.Kind == "serial" && m.Baud != rate {
-			p.warn(a, fmt.Sprintf("baud %d stands after serial %s of line %d, and all serial lines keep %d", rate, m.Link, m.Pos.Line, m.Baud),
+			p.warn(a, fmt.Sprintf("baud %d comes after serial %s in line %d, so all serial lines keep the speed %d", rate, m.Link, m.Pos.Line, m.Baud),
 				"move baud above the serial lines")
 			break
 		}
@@ -134,7 +134,7 @@ func setBcast(p *haParser, d *Directive, a token) {
 	}
 	i, ok := p.env.NIC(a.text)
 	if ok && i.IPv4 && i.NoBroadcast {
-		p.fail(a, fmt.Sprintf("bcast: interface %q has no broadcast address", a.text), "write ucast "+a.text+" ADDRESS, with the other node's address",
+		p.fail(a, fmt.Sprintf("bcast: interface %q has no broadcast address", a.text), "write ucast "+a.text+" ADDRESS, where ADDRESS is the peer's IP address",
 			"ERROR: glib: Get broadcast for interface "+a.text+" failed: it has none", illegalMedium("bcast", a.text))
 		return
 	}
@@ -161,14 +161,14 @@ func (p *haParser) lateInterface(a token, kind string, exists bool) bool {
 	default:
 		return false
 	}
-	p.warn(a, text, "if it never gets one, name an interface that `ip -4 addr` shows")
+	p.warn(a, text, "if the interface never gets an address, name an interface that `ip -4 addr` shows")
 	return true
 }
 
 // lateHost reports whether the address of a host that has none is waited for.
 func (p *haParser) lateHost(a token, kind string) bool {
 	if p.env.Late >= LateNetwork {
-		p.warn(a, fmt.Sprintf("%s: %q has no address yet: heartbeat waits for it", kind, a.text), "put the name into /etc/hosts, or write the address")
+		p.warn(a, fmt.Sprintf("%s: %q cannot be resolved yet: heartbeat waits for it", kind, a.text), "add the name to /etc/hosts, or use the IP address")
 	}
 	return p.env.Late >= LateNetwork
 }
@@ -194,7 +194,7 @@ func setUcast(p *haParser, d *Directive, rest token) {
 		}
 		remedy := "write " + kind + " " + d.Syntax
 		if strings.Contains(args[0].text, ",") {
-			remedy = "separate the two by a blank: commas do not separate here"
+			remedy = "separate the interface and the address with a space, not a comma"
 		}
 		p.fail(args[0], kind+" "+args[0].text+": the address of the peer is missing", remedy, o)
 		return
@@ -216,13 +216,13 @@ func setUcast(p *haParser, d *Directive, rest token) {
 	} else {
 		var err error
 		if addr, err = p.env.resolve("ip4", host); err != nil && !p.lateHost(args[1], kind) {
-			p.fail(args[1], fmt.Sprintf("ucast: %q has no IPv4 address", host), "write the peer's address, or put the name into /etc/hosts",
+			p.fail(args[1], fmt.Sprintf("ucast: %q has no IPv4 address", host), "use the peer's IP address, or add the name to /etc/hosts",
 				"ERROR: glib: ucast: cannot resolve hostname", "ERROR: glib: ucast: interface ["+dev+"] does not exist")
 			return
 		}
 		if _, ok := p.env.NIC(dev); !ok && !p.lateInterface(args[0], kind, false) {
 			// The original notices only when it opens the medium, and does not start then either.
-			p.add(Finding{Level: Fail, Pos: p.pos(args[0]), Text: fmt.Sprintf("ucast: there is no interface %q now; the start will fail when it is opened", dev),
+			p.add(Finding{Level: Fail, Pos: p.pos(args[0]), Text: fmt.Sprintf("ucast: there is no interface %q, so heartbeat will fail to open this link when it starts", dev),
 				Remedy: p.env.NameInterface(dev, "name an interface that `ip -4 addr` shows")})
 		}
 	}
@@ -234,6 +234,6 @@ func setUcast(p *haParser, d *Directive, rest token) {
 // surplus warns about words behind the last that counts.
 func (p *haParser) surplus(args []token, n int, kind string) {
 	if len(args) > n {
-		p.warn(args[n], fmt.Sprintf("%s: %q is one word too many and was ignored", kind, args[n].text), "remove it")
+		p.warn(args[n], fmt.Sprintf("%s: the extra argument %q was ignored", kind, args[n].text), "remove it")
 	}
 }

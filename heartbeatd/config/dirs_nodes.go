@@ -10,23 +10,23 @@ import (
 const maxNodes = 100
 
 var nodeTable = []Directive{
-	{Name: "node", Syntax: "NAME...", Doc: "the nodes of the cluster as uname -n names them, the same on all nodes", set: setNode},
+	{Name: "node", Syntax: "NAME...", Doc: "names of the nodes, as printed by uname -n; must be the same on all nodes", set: setNode},
 	{Name: "cluster", Syntax: "NAME", Default: "linux-ha", Doc: "name of the cluster", recorded: true,
 		set: text(func(h *HA) *string { return &h.Cluster })},
-	{Name: "auto_failback", Syntax: "on|off|legacy", Default: "legacy", Doc: "whether a group goes home when its node returns", recorded: true, set: setAutoFailback},
+	{Name: "auto_failback", Syntax: "on|off|legacy", Default: "legacy", Doc: "whether a group fails back when its preferred node returns", recorded: true, set: setAutoFailback},
 	{Name: "nice_failback", Syntax: "on|off", Doc: "obsolete; use auto_failback", set: setNiceFailback},
-	{Name: "autojoin", Syntax: "none|other|any", Default: "none", Doc: "whether unknown nodes may join; only none with haresources", recorded: true, set: setAutojoin},
+	{Name: "autojoin", Syntax: "none|other|any", Default: "none", Doc: "whether unlisted nodes may join; only none is supported", recorded: true, set: setAutojoin},
 	{Name: "crm", Syntax: "off", Once: true, Doc: "old name of pacemaker", set: setPacemaker},
-	{Name: "pacemaker", Syntax: "off", Once: true, Default: "false", Doc: "Pacemaker manages the resources; only off is supported", recorded: true, set: setPacemaker},
-	{Name: "uuidfrom", Syntax: "file|nodename", Default: "file", Doc: "where the node's UUID comes from", recorded: true,
+	{Name: "pacemaker", Syntax: "off", Once: true, Default: "false", Doc: "whether Pacemaker manages the resources; only off is supported", recorded: true, set: setPacemaker},
+	{Name: "uuidfrom", Syntax: "file|nodename", Default: "file", Doc: "source of the node's UUID", recorded: true,
 		set: choice(func(h *HA, v string) { h.UUIDFromName = v == "nodename" }, func(w string) []string {
 			return []string{"ERROR: Invalid uuidfrom directive [" + w + "]"}
 		}, "file", "nodename")},
-	{Name: "hbgenmethod", Syntax: "file|time", Default: "file", Doc: "where the generation number comes from", recorded: true,
+	{Name: "hbgenmethod", Syntax: "file|time", Default: "file", Doc: "source of the generation number", recorded: true,
 		set: choice(func(h *HA, v string) { h.GenerationTime = v == "time" }, func(w string) []string {
 			return []string{"ERROR: Illegal hb generation method [" + w + "]"}
 		}, "file", "time")},
-	{Name: "quorum_server", Syntax: "HOST", Doc: "accepted, without effect", recorded: true,
+	{Name: "quorum_server", Syntax: "HOST", Doc: "has no effect", recorded: true,
 		set: text(func(h *HA) *string { return &h.QuorumServer })},
 }
 
@@ -36,7 +36,7 @@ func choice(set func(h *HA, v string), original func(word string) []string, allo
 	return func(p *haParser, d *Directive, a token) {
 		if v := strings.ToLower(a.text); slices.Contains(allowed, v) {
 			if v != a.text && d.Name != "autojoin" {
-				p.warn(a, fmt.Sprintf("%s: %q was taken for %q", d.Name, a.text, v), "write it in lower case: the original refuses to start with it")
+				p.warn(a, fmt.Sprintf("%s: %q was read as %q", d.Name, a.text, v), "write it in lower case: Heartbeat 3.0.6 refuses to start otherwise")
 			}
 			set(p.ha, v)
 			return
@@ -53,15 +53,15 @@ func choice(set func(h *HA, v string), original func(word string) []string, allo
 func setNode(p *haParser, _ *Directive, a token) {
 	name := strings.ToLower(a.text)
 	if !p.canBeNode(name) {
-		p.fail(a, fmt.Sprintf("node: no machine can be called %q", a.text), "write names as uname -n prints them: letters, digits, dots, hyphens and underscores")
+		p.fail(a, fmt.Sprintf("node: %q is not a valid host name", a.text), "write names as uname -n prints them: letters, digits, dots, hyphens and underscores")
 		return
 	}
 	if slices.Contains(p.ha.Nodes, name) {
-		p.warn(a, fmt.Sprintf("node %q is listed twice", name), "remove the second; it was counted once")
+		p.warn(a, fmt.Sprintf("node %q is listed twice", name), "remove the duplicate")
 		return
 	}
 	if len(p.ha.Nodes) == maxNodes {
-		p.fail(a, fmt.Sprintf("node %q is one too many: a cluster has at most %d", name, maxNodes), "remove nodes")
+		p.fail(a, fmt.Sprintf("node %q exceeds the limit of %d nodes", name, maxNodes), "remove some nodes")
 		return
 	}
 	p.ha.Nodes = append(p.ha.Nodes, name)
@@ -95,11 +95,11 @@ func setNiceFailback(p *haParser, d *Directive, a token) {
 	}
 	if p.ha.AutoFailback != FailbackLegacy {
 		p.ha.AutoFailback = FailbackOff
-		p.warn(a, "nice_failback is obsolete and turns the auto_failback before it into off", "remove the line",
+		p.warn(a, "nice_failback is obsolete and changes the preceding auto_failback to off", "remove the line",
 			obsolete, "ERROR: 'nice_failback "+a.text+"' has been changed to 'auto_failback off'", see)
 	} else {
-		p.warn(a, "nice_failback is obsolete and was taken for auto_failback legacy",
-			"write auto_failback on or auto_failback off in its place", obsolete,
+		p.warn(a, "nice_failback is obsolete and was read as auto_failback legacy",
+			"replace the line with auto_failback on or auto_failback off", obsolete,
 			"ERROR: nice_failback "+a.text+" has been strictly interpreted as 'auto_failback legacy'",
 			"ERROR: Consider converting to 'auto_failback on'.",
 			"ERROR: When you do, then you can use ipfail, and hb_standby", see)
@@ -116,7 +116,7 @@ func setAutojoin(p *haParser, d *Directive, a token) {
 func setPacemaker(p *haParser, d *Directive, a token) {
 	p.record("pacemaker", a.text)
 	if _, again := p.first["pacemaker value"]; again {
-		p.fail(a, d.Name+" is given a second time (crm and pacemaker are the same directive)", "remove one of them",
+		p.fail(a, d.Name+" is set twice (crm and pacemaker are the same directive)", "remove one of them",
 			"ERROR: pacemaker/crm directive used multiple times!")
 		return
 	}
@@ -127,7 +127,7 @@ func setPacemaker(p *haParser, d *Directive, a token) {
 	case ok && !on:
 		p.note(a, "Pacemaker support is off", original...)
 	case ok || slices.Contains([]string{"manual", "minimal", "respawn", "ccm-only", "valgrind"}, word):
-		p.fail(a, fmt.Sprintf("%s %s asks for Pacemaker, and this program manages resources by haresources only", d.Name, a.text),
+		p.fail(a, fmt.Sprintf("%s %s enables Pacemaker, but heartbeatd only manages the resources in haresources", d.Name, a.text),
 			"remove the line and describe the resources in haresources, or run Pacemaker with corosync", original...)
 	default:
 		p.fail(a, fmt.Sprintf("%s: %q is neither on nor off", d.Name, a.text), "write "+d.Name+" off or remove the line", original...)

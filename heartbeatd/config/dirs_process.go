@@ -8,11 +8,11 @@ import (
 )
 
 var processTable = []Directive{
-	{Name: "respawn", Whole: true, Syntax: "USER /PATH ARGUMENT...", Doc: "a program to run while the cluster runs, started again when it ends", set: setRespawn},
-	{Name: "failfast", Whole: true, Syntax: "USER /PATH ARGUMENT...", Doc: "as respawn, but the machine reboots if it ends", set: setRespawn},
-	{Name: "apiauth", Whole: true, Syntax: "CLIENT [uid=LIST] [gid=LIST]", Doc: "who may use the client API under this name", set: setAPIAuth},
-	{Name: "stonith", Whole: true, Syntax: "TYPE FILE", Doc: "fencing device of the cluster, its parameters in a file", set: setStonith},
-	{Name: "stonith_host", Whole: true, Syntax: "HOST|* TYPE PARAMETER...", Doc: "fencing device as seen from a host (* any)", set: setStonithHost},
+	{Name: "respawn", Whole: true, Syntax: "USER /PATH ARGUMENT...", Doc: "program that runs alongside heartbeat and is restarted when it exits", set: setRespawn},
+	{Name: "failfast", Whole: true, Syntax: "USER /PATH ARGUMENT...", Doc: "like respawn, but the node reboots if the program exits", set: setRespawn},
+	{Name: "apiauth", Whole: true, Syntax: "CLIENT [uid=LIST] [gid=LIST]", Doc: "users and groups that may use the client API under this client name", set: setAPIAuth},
+	{Name: "stonith", Whole: true, Syntax: "TYPE FILE", Doc: "fence device whose parameters are in a file", set: setStonith},
+	{Name: "stonith_host", Whole: true, Syntax: "HOST|* TYPE PARAMETER...", Doc: "fence device that HOST uses (* means any node)", set: setStonithHost},
 }
 
 // builtins are the helpers of Heartbeat that the daemon has inside or maps.
@@ -29,7 +29,7 @@ func setRespawn(p *haParser, d *Directive, rest token) {
 	}
 	uid, ok := p.env.user(user.text)
 	if !ok || user.text == "" {
-		remedy := "name a user of this machine; hacluster is the usual one"
+		remedy := "name an existing user, usually hacluster"
 		if user.text == "" {
 			remedy = "write " + d.Name + " hacluster /path/to/program"
 		}
@@ -44,7 +44,7 @@ func setRespawn(p *haParser, d *Directive, rest token) {
 	exists := p.env.FileAt(cmd.text, Regular).Executable() && strings.HasPrefix(cmd.text, "/")
 	if r.Builtin = builtinOf(cmd.text, exists); r.Builtin != "" {
 		if canonical := BinDir + "/" + r.Builtin; cmd.text != canonical && !exists {
-			p.warn(cmd, fmt.Sprintf("%s: %q does not exist and was taken for the built-in %s", d.Name, cmd.text, r.Builtin), "write "+canonical)
+			p.warn(cmd, fmt.Sprintf("%s: %q does not exist, so the built-in %s is used", d.Name, cmd.text, r.Builtin), "write "+canonical)
 		}
 		p.ha.Respawn = append(p.ha.Respawn, r)
 		return
@@ -107,30 +107,30 @@ func (p *haParser) apiAuth(rest token) (APIAuth, *Finding) {
 	}
 	args := words(rest.text, " \t", rest.col)
 	if len(args) < 2 {
-		return bad(rest, fmt.Sprintf("apiauth %s: needs a client name and a list of users or groups", rest.text), remedy)
+		return bad(rest, fmt.Sprintf("apiauth %s: a client name and a list of users or groups are required", rest.text), remedy)
 	}
 	a.Client = args[0].text
 	var seenUID, seenGID bool
 	for _, w := range args[1:] {
 		if list, ok := strings.CutPrefix(w.text, "uid="); ok {
 			if seenUID {
-				return bad(w, "apiauth: uid= is given twice", "write one list with commas", "ERROR: Duplicate uid list in apiauth")
+				return bad(w, "apiauth: uid= is given twice", "write one comma-separated list", "ERROR: Duplicate uid list in apiauth")
 			}
 			seenUID = true
 			ids, wrong := idList(list, p.env.user)
 			if wrong != "" {
-				return bad(w, fmt.Sprintf("apiauth: there is no user %q", wrong), "name users of this machine",
+				return bad(w, fmt.Sprintf("apiauth: there is no user %q", wrong), "name users that exist on this host",
 					"ERROR: Invalid user id name ["+wrong+"]", "ERROR: Bad uid list ["+rest.text[w.col+len("uid=")-rest.col:]+"]")
 			}
 			a.UIDs, a.UIDNames = ids, listWords(list)
 		} else if list, ok := strings.CutPrefix(w.text, "gid="); ok {
 			if seenGID {
-				return bad(w, "apiauth: gid= is given twice", "write one list with commas", "ERROR: Duplicate gid list in apiauth")
+				return bad(w, "apiauth: gid= is given twice", "write one comma-separated list", "ERROR: Duplicate gid list in apiauth")
 			}
 			seenGID = true
 			ids, wrong := idList(list, p.env.group)
 			if wrong != "" {
-				return bad(w, fmt.Sprintf("apiauth: there is no group %q", wrong), "name groups of this machine",
+				return bad(w, fmt.Sprintf("apiauth: there is no group %q", wrong), "name groups that exist on this host",
 					"ERROR: Invalid group name ["+wrong+"]", "ERROR: Bad gid list ["+rest.text[w.col+len("gid=")-rest.col:]+"]")
 			}
 			a.GIDs, a.GIDNames = ids, listWords(list)
@@ -140,7 +140,7 @@ func (p *haParser) apiAuth(rest token) (APIAuth, *Finding) {
 	}
 	for _, other := range p.ha.APIAuth {
 		if other.Client == a.Client {
-			return bad(args[0], fmt.Sprintf("apiauth for client %q stands in line %d already", a.Client, other.Pos.Line), "merge the two lines",
+			return bad(args[0], fmt.Sprintf("apiauth for client %q is already defined in line %d", a.Client, other.Pos.Line), "merge the two lines",
 				"ERROR: Duplicate apiauth directive for API client "+a.Client+": ["+rest.text+"]")
 		}
 	}

@@ -23,7 +23,7 @@ func setStonith(p *haParser, d *Directive, rest token) {
 		file = args[1]
 	}
 	if file.text == "" || p.env.FileAt(file.text, Regular).Kind == NoFile {
-		p.fail(file, fmt.Sprintf("stonith %s: cannot open the file of parameters %q", args[0].text, file.text), "write stonith "+d.Syntax,
+		p.fail(file, fmt.Sprintf("stonith %s: cannot open the parameter file %q", args[0].text, file.text), "write stonith "+d.Syntax,
 			"ERROR: glib: Cannot open "+file.text, "ERROR: Invalid Stonith config file ["+file.text+"]")
 		return
 	}
@@ -33,14 +33,14 @@ func setStonith(p *haParser, d *Directive, rest token) {
 	if p.env.ReadFile != nil {
 		data, err := p.env.ReadFile(file.text)
 		if err != nil {
-			p.fail(file, fmt.Sprintf("stonith %s: the file of parameters %q cannot be read: %v", s.Type, file.text, err), "see to its permissions",
+			p.fail(file, fmt.Sprintf("stonith %s: the parameter file %q cannot be read: %v", s.Type, file.text, err), "check the permissions of the file",
 				"ERROR: glib: Cannot open "+file.text, "ERROR: Invalid Stonith config file ["+file.text+"]")
 			return
 		}
 		var line int
 		if params, line, err = fence.ReadFile(s.Type, names, string(data)); err != nil {
 			p.add(Finding{Level: Fail, Refuse: true, Pos: Pos{File: file.text, Line: line}, Text: err.Error(),
-				Remedy:   fmt.Sprintf("line %d of %s reads this file", p.line, p.file),
+				Remedy:   fmt.Sprintf("correct this parameter file, which line %d of %s refers to", p.line, p.file),
 				Original: []string{"ERROR: Invalid Stonith config file [" + file.text + "]"}})
 			return
 		}
@@ -96,7 +96,7 @@ func setStonithHost(p *haParser, d *Directive, rest token) {
 	written = slices.DeleteFunc(written, func(w fence.Word) bool { return showable(d, w.Text, 2) }) // explain reports these.
 	p.keptQuotes(s.Type, written, func(w fence.Word) Pos { return p.pos(token{col: rest.col + w.Offset}) })
 	if len(s.Params) == 0 && s.Type != "suicide" {
-		p.fail(args[1], fmt.Sprintf("stonith_host: device type %q has no parameters", s.Type), "`stonith -t "+s.Type+" -n` names them",
+		p.fail(args[1], fmt.Sprintf("stonith_host: device type %q has no parameters", s.Type), "`stonith -t "+s.Type+" -n` lists the parameters",
 			"ERROR: Invalid Stonith configuration parameter []")
 		return
 	}
@@ -105,7 +105,7 @@ func setStonithHost(p *haParser, d *Directive, rest token) {
 	if len(s.Params) > 0 {
 		var err error
 		if params, err = fence.Read(s.Type, names, rest.text[args[2].col-rest.col:]); err != nil {
-			remedy := "`stonith -t " + s.Type + " -n` names them"
+			remedy := "`stonith -t " + s.Type + " -n` lists the parameters"
 			if fence.Agent(s.Type) {
 				remedy = `put a value with spaces in quotes, as in password="a b"; "man ` + s.Type + `" lists the parameters`
 			}
@@ -127,7 +127,7 @@ func (p *haParser) stonithType(a token) bool {
 			remedy = fmt.Sprintf("did you mean %q?", near)
 		}
 	}
-	p.fail(a, fmt.Sprintf("there is no STONITH device type %q", a.text), remedy, "ERROR: Invalid Stonith type ["+a.text+"]")
+	p.fail(a, fmt.Sprintf("there is no fence device type %q", a.text), remedy, "ERROR: Invalid Stonith type ["+a.text+"]")
 	return false
 }
 
@@ -137,7 +137,7 @@ func (p *haParser) addStonith(s StonithSpec) {
 	if n := len(p.ha.Stonith); n > 0 {
 		prev := p.ha.Stonith[n-1]
 		p.add(Finding{Level: Info, Pos: s.Pos, Text: fmt.Sprintf(
-			"a second STONITH device beside the %s of line %d: both are used, and if they can fence the same node, the next one is tried when one fails (the original would use only this last one)", prev.Type, prev.Pos.Line)})
+			"this fence device is used in addition to the %s in line %d; if both can fence the same node, one is the fallback for the other (Heartbeat 3.0.6 would use only the last device)", prev.Type, prev.Pos.Line)})
 	}
 	p.deviceProblems(s)
 	p.ha.Stonith = append(p.ha.Stonith, s)

@@ -6,18 +6,18 @@ import (
 )
 
 var timingTable = []Directive{
-	{Name: "keepalive", Syntax: "TIME", Default: "1000ms", Doc: "time between two heartbeats", recorded: true,
+	{Name: "keepalive", Syntax: "TIME", Default: "1000ms", Doc: "interval between heartbeats", recorded: true,
 		set: duration(func(h *HA) *time.Duration { return &h.Keepalive }, time.Millisecond)},
-	{Name: "deadtime", Syntax: "TIME", Default: "30000ms", Doc: "silence after which a node is declared dead; more than twice keepalive", recorded: true,
+	{Name: "deadtime", Syntax: "TIME", Default: "30000ms", Doc: "time without heartbeats after which a node is declared dead; must be more than twice keepalive", recorded: true,
 		set: duration(func(h *HA) *time.Duration { return &h.Deadtime }, 0)},
-	{Name: "warntime", Syntax: "TIME", Doc: "lateness of a heartbeat that is worth a warning; default half of deadtime", recorded: true, set: setWarntime},
-	{Name: "initdead", Syntax: "TIME", Doc: "deadtime while the cluster starts; default deadtime, at least 12 s", recorded: true,
+	{Name: "warntime", Syntax: "TIME", Doc: "time without heartbeats after which a warning is logged; the default is half of deadtime", recorded: true, set: setWarntime},
+	{Name: "initdead", Syntax: "TIME", Doc: "how long to wait for the peer at startup; the default depends on deadtime", recorded: true,
 		set: duration(func(h *HA) *time.Duration { return &h.Initdead }, 0)},
-	{Name: "deadping", Syntax: "TIME", Doc: "deadtime of ping nodes; default deadtime", recorded: true,
+	{Name: "deadping", Syntax: "TIME", Doc: "deadtime for ping nodes; the default is deadtime", recorded: true,
 		set: duration(func(h *HA) *time.Duration { return &h.Deadping }, 0)},
-	{Name: "hopfudge", Syntax: "NUMBER", Default: "1", Doc: "hops of a message beyond the number of nodes", recorded: true,
+	{Name: "hopfudge", Syntax: "NUMBER", Default: "1", Doc: "added to the number of nodes to get the hop limit of a message", recorded: true,
 		set: number(func(h *HA) *int { return &h.HopFudge }, 0, 255, nil)},
-	{Name: "max_rexmit_delay", Syntax: "MILLISECONDS", Default: "250", Doc: "longest wait before a lost message is asked for again", recorded: true,
+	{Name: "max_rexmit_delay", Syntax: "MILLISECONDS", Default: "250", Doc: "maximum delay before the retransmission of a lost message is requested", recorded: true,
 		set: setMaxRexmitDelay},
 }
 

@@ -34,9 +34,9 @@ func TestExtMistakes(t *testing.T) {
 		{"groups_at_once 65", `:1:16: groups_at_once: "65" is not a number from 1 to 64; `},
 		{"groups_at_once 0", `:1:16: groups_at_once: "0" is not a number from 1 to 64; `},
 		{"emergency halt", `:1:11: emergency: "halt" is not one of reboot, exit, log; `},
-		{"start_timeout = 30", `:1:15: start_timeout: "= 30" is not a time; write 30, 30s, 500ms or 15m; write no = behind start_timeout`},
-		{"start_timeout=30", `:1:1: unknown directive "start_timeout=30"; write a blank behind start_timeout`},
-		{"start_timeout 30;", `:1:15: start_timeout: "30;" is not a time; write 30, 30s, 500ms or 15m; write 30:`},
+		{"start_timeout = 30", `:1:15: start_timeout: "= 30" is not a time; write 30, 30s, 500ms or 15m; remove the = after start_timeout`},
+		{"start_timeout=30", `:1:1: unknown directive "start_timeout=30"; put only a space after start_timeout`},
+		{"start_timeout 30;", `:1:15: start_timeout: "30;" is not a time; write 30, 30s, 500ms or 15m; write 30, without`},
 		{"start_timeout 30 half a minute", `:1:15: start_timeout: "30 half a minute" is not a time; write 30, 30s, 500ms or 15m; write one value, and #`},
 		{"arp_repeat 1\narp_repeat 2", `:2:1: arp_repeat is given in line 1 already; remove one of them`},
 	} {

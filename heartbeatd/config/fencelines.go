@@ -53,7 +53,7 @@ func (p *haParser) keptQuotes(typ string, words []fence.Word, pos func(fence.Wor
 	for _, w := range words {
 		if name, _, _ := strings.Cut(w.Text, "="); w.KeepsQuotes(typ) {
 			p.add(Finding{Level: Warn, Pos: pos(w), Text: "the quotes around the value of " + name + " are passed to the device as part of the value",
-				Remedy: "remove them unless they belong to it: only a value with a space or a # needs quotes"})
+				Remedy: "remove the quotes unless they belong to the value: only a value with a space or a # needs quotes"})
 		}
 	}
 }

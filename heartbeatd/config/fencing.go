@@ -38,18 +38,18 @@ func (p *haParser) fencing() {
 		case fence.Own:
 			switch {
 			case s.Type == "suicide":
-				p.warn(at, "suicide resets this node only, never a dead one", "add a device that resets the other node")
+				p.warn(at, "suicide only reboots this node, and cannot fence a dead peer", "add a device that fences the peer")
 			case s.Host != "*":
-				text = fmt.Sprintf("%s is to be used by %s, and resets %s itself", s.Type, s.Host, s.Host)
+				text = fmt.Sprintf("%s is configured for use by %s, but it fences %s itself", s.Type, s.Host, s.Host)
 			}
 		case fence.Several:
-			text = fmt.Sprintf("%s resets one machine, whatever name it is told, and is said to reset several nodes", s.Type)
+			text = fmt.Sprintf("%s always fences the same host, but it is configured for several nodes", s.Type)
 		case fence.Unknown:
-			text = fmt.Sprintf("%s resets one machine, whatever name it is told, and nothing says which: it may be this one", s.Type)
+			text = fmt.Sprintf("%s always fences the same host, but the line does not say which one: it might be this node", s.Type)
 		case fence.Strangers:
-			text = fmt.Sprintf("%s resets none of the nodes %s: %s", s.Type, strings.Join(ha.Nodes, " "), hosts(s.Device))
+			text = fmt.Sprintf("%s fences none of the nodes %s: %s", s.Type, strings.Join(ha.Nodes, " "), hosts(s.Device))
 			if !s.Device.Deaf {
-				p.warn(at, text+"; it is not used", "write the names of the nodes that it resets as they stand in the line node")
+				p.warn(at, text+"; it is not used", "name the nodes that the device fences exactly as in the node directive")
 				text = ""
 			}
 		}
@@ -61,7 +61,7 @@ func (p *haParser) fencing() {
 	for _, n := range ha.Nodes {
 		if settled && !covered[n] && n != ha.Node {
 			p.line = ha.Stonith[0].Pos.Line
-			p.warn(token{}, "no STONITH device resets "+n+" from here: what it runs is not taken over when it dies", "add a device that does")
+			p.warn(token{}, "this node has no device to fence "+n+", so there is no failover if "+n+" dies", "add a fence device for "+n)
 		}
 	}
 }
@@ -77,16 +77,16 @@ func (h *HA) whose(s StonithSpec) string {
 		param = "pcmk_host_list"
 	}
 	if len(h.Nodes) != 2 {
-		return fmt.Sprintf("give it the parameter %s with the node that it resets, as in stonith_host * %s %s=%s ...", param, s.Type, param, h.Nodes[len(h.Nodes)-1])
+		return fmt.Sprintf("add the parameter %s with the node that the device fences, as in stonith_host * %s %s=%s ...", param, s.Type, param, h.Nodes[len(h.Nodes)-1])
 	}
 	a, b := h.Nodes[0], h.Nodes[1]
-	return fmt.Sprintf("write \"stonith_host %s %s ...\" if it resets %s, or \"stonith_host %s %s ...\" if it resets %s", a, s.Type, b, b, s.Type, a)
+	return fmt.Sprintf("write \"stonith_host %s %s ...\" if the device fences %s, or \"stonith_host %s %s ...\" if it fences %s", a, s.Type, b, b, s.Type, a)
 }
 
 // hosts is what a device said, for people.
 func hosts(d fence.Device) string {
 	if len(d.Outlets) == 0 {
-		return "it names nobody"
+		return "it lists no hosts"
 	}
 	var names []string
 	for _, o := range d.Outlets[:min(len(d.Outlets), 5)] {
@@ -95,5 +95,5 @@ func hosts(d fence.Device) string {
 	if more := len(d.Outlets) - len(names); more > 0 {
 		names = append(names, fmt.Sprintf("and %d more", more))
 	}
-	return "it is for " + strings.Join(names, " ")
+	return "it lists " + strings.Join(names, " ")
 }

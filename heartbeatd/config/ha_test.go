@@ -175,7 +175,7 @@ func TestStonithDevices(t *testing.T) {
 	if !slices.Equal(got, want) {
 		t.Errorf("devices %q, want %q", got, want)
 	}
-	if infos := only(found, config.Info); len(slices.DeleteFunc(infos, func(s string) bool { return !strings.Contains(s, "second STONITH") })) != 2 {
+	if infos := only(found, config.Info); len(slices.DeleteFunc(infos, func(s string) bool { return !strings.Contains(s, "is used in addition") })) != 2 {
 		t.Errorf("each further device is mentioned: %q", infos)
 	}
 }
@@ -184,21 +184,21 @@ func TestStonithDevices(t *testing.T) {
 // place, what was read and what to write.
 func TestExplained(t *testing.T) {
 	for _, c := range []struct{ line, want string }{
-		{"keepalive 2s", `FAIL /etc/ha.d/ha.cf:5:11: keepalive: "2s" has a unit that ha.cf does not know; seconds are written without one; write keepalive 2 or keepalive 2000ms`},
-		{"deadtime 2m", `FAIL /etc/ha.d/ha.cf:5:10: deadtime: "2m" has a unit that ha.cf does not know; write deadtime 120 (seconds)`},
-		{"keepalive 500 ms", `FAIL /etc/ha.d/ha.cf:5:15: keepalive: "ms" stands alone; each word is a value of its own; write the unit directly behind the number, as in 500ms`},
+		{"keepalive 2s", `FAIL /etc/ha.d/ha.cf:5:11: keepalive: "2s" has a unit that ha.cf does not support; seconds are written without a unit; write keepalive 2 or keepalive 2000ms`},
+		{"deadtime 2m", `FAIL /etc/ha.d/ha.cf:5:10: deadtime: "2m" has a unit that ha.cf does not support; write deadtime 120 (seconds)`},
+		{"keepalive 500 ms", `FAIL /etc/ha.d/ha.cf:5:15: keepalive: the unit "ms" is separated from its number; write the unit directly after the number, as in 500ms`},
 		{"keepalive 0", `FAIL /etc/ha.d/ha.cf:5:11: keepalive: 0ms is too short; write at least 1ms`},
 		{"keepalvie 1", `FAIL /etc/ha.d/ha.cf:5:1: unknown directive "keepalvie"; did you mean "keepalive"?`},
-		{"  wartime 6", `WARN /etc/ha.d/ha.cf:5:3: "wartime" was taken for "warntime"; correct the spelling: the original refuses to start with it`},
-		{"KeepAlive 2", `WARN /etc/ha.d/ha.cf:5:1: "KeepAlive" was taken for "keepalive"; write it in lower case: the original refuses to start with it`},
-		{"logformat json", `FAIL /etc/ha.d/ha.cf:5:1: unknown directive "logformat"; it belongs into haext.cf, since the original refuses it here`},
-		{"crm yes", `FAIL /etc/ha.d/ha.cf:5:5: crm yes asks for Pacemaker, and this program manages resources by haresources only; remove the line and describe the resources in haresources, or run Pacemaker with corosync`},
-		{"logfile local5", `WARN /etc/ha.d/ha.cf:5:9: "logfile local5" names a syslog facility, not a file; it was taken for "logfacility local5"; write logfacility local5: the original would log into a file of that name in its current directory`},
+		{"  wartime 6", `WARN /etc/ha.d/ha.cf:5:3: "wartime" was read as "warntime"; correct the spelling: Heartbeat 3.0.6 refuses to start otherwise`},
+		{"KeepAlive 2", `WARN /etc/ha.d/ha.cf:5:1: "KeepAlive" was read as "keepalive"; write it in lower case: Heartbeat 3.0.6 refuses to start otherwise`},
+		{"logformat json", `FAIL /etc/ha.d/ha.cf:5:1: unknown directive "logformat"; move the line to haext.cf: ha.cf takes only the directives of Heartbeat 3.0.6`},
+		{"crm yes", `FAIL /etc/ha.d/ha.cf:5:5: crm yes enables Pacemaker, but heartbeatd only manages the resources in haresources; remove the line and describe the resources in haresources, or run Pacemaker with corosync`},
+		{"logfile local5", `WARN /etc/ha.d/ha.cf:5:9: "logfile local5" names a syslog facility, not a file; it was read as "logfacility local5"; write logfacility local5: Heartbeat 3.0.6 would log to a file of that name in its working directory`},
 		{"serial ttyS0", `FAIL /etc/ha.d/ha.cf:5:8: serial: "ttyS0" is not a full path; write /dev/ttyS0`},
-		{"ucast eth0,10.0.0.1", `FAIL /etc/ha.d/ha.cf:5:7: ucast eth0,10.0.0.1: the address of the peer is missing; separate the two by a blank: commas do not separate here`},
-		{"respawn hacluster /usr/lib/heartbeat/ipfail", `WARN /etc/ha.d/ha.cf:5:19: respawn: "/usr/lib/heartbeat/ipfail" does not exist and was taken for the built-in ipfail; write /usr/libexec/heartbeat/ipfail`},
-		{"node node2", `WARN /etc/ha.d/ha.cf:5:6: node "node2" is listed twice; remove the second; it was counted once`},
-		{"env X", `WARN /etc/ha.d/ha.cf:5:5: env: "X" has no value and was taken for X=; write env X=VALUE`},
+		{"ucast eth0,10.0.0.1", `FAIL /etc/ha.d/ha.cf:5:7: ucast eth0,10.0.0.1: the address of the peer is missing; separate the interface and the address with a space, not a comma`},
+		{"respawn hacluster /usr/lib/heartbeat/ipfail", `WARN /etc/ha.d/ha.cf:5:19: respawn: "/usr/lib/heartbeat/ipfail" does not exist, so the built-in ipfail is used; write /usr/libexec/heartbeat/ipfail`},
+		{"node node2", `WARN /etc/ha.d/ha.cf:5:6: node "node2" is listed twice; remove the duplicate`},
+		{"env X", `WARN /etc/ha.d/ha.cf:5:5: env: "X" has no value and was read as X=; write env X=VALUE`},
 		{"bcast", `WARN /etc/ha.d/ha.cf:5:1: "bcast" has no argument and was ignored; write bcast INTERFACE..., or remove the line`},
 		{"deadtime 2", `FAIL /etc/ha.d/ha.cf:5:1: deadtime 2000ms is too small: it must be more than twice keepalive (1000ms); write deadtime 4000ms or more`},
 	} {
@@ -214,8 +214,8 @@ func TestExplained(t *testing.T) {
 func TestNodeNameMismatch(t *testing.T) {
 	for _, c := range []struct{ host, nodes, want string }{
 		{"Node1", "NODE1 node2", ""},
-		{"node1.example.com", "node1 node2", "write node node1.example.com here and in haresources on all nodes, or put node1 into /etc/ha.d/nodeinfo of this machine"},
-		{"node1", "node1.example.com node2", "write node node1 here and in haresources on all nodes, or put node1.example.com into /etc/ha.d/nodeinfo of this machine"},
+		{"node1.example.com", "node1 node2", "write node node1.example.com here and in haresources on all nodes, or put node1 into /etc/ha.d/nodeinfo on this host"},
+		{"node1", "node1.example.com node2", "write node node1 here and in haresources on all nodes, or put node1.example.com into /etc/ha.d/nodeinfo on this host"},
 		{"node3", "alpha beta", "add node node3"},
 		{"serv-a", "srv-a serv-b", "add node serv-a, or correct"},
 	} {

@@ -37,7 +37,7 @@ func (g Group) Line() string {
 
 // MissingHaresources is the finding for a haresources that cannot be read.
 func MissingHaresources(name string, err error) Findings {
-	return missingFile(StageResources, "resources", name, err, "copy it from the other node; an empty file will do for a start")
+	return missingFile(StageResources, "resources", name, err, "copy the file from the peer, or create an empty one")
 }
 
 // groupWord is a word of haresources with its place.
@@ -77,8 +77,8 @@ func ParseHaresources(name string, data []byte, nodes []string, env Env) (*Hares
 	p.checkKeys(h)
 	if len(nodes) > 2 && len(h.Groups) > 0 {
 		p.add(Finding{Level: Warn, Pos: Pos{File: p.file},
-			Text:   fmt.Sprintf("%d nodes share these groups: the original was made for two, and lets every survivor take the groups of a dead node", len(nodes)),
-			Remedy: "let all nodes run this program (one survivor takes a group), or use two nodes"})
+			Text:   fmt.Sprintf("%d nodes share these groups, but Heartbeat 3.0.6 supports only two: it would start the groups of a dead node on every surviving node", len(nodes)),
+			Remedy: "run heartbeatd on all nodes, so that only one node takes over each group, or use two nodes"})
 	}
 	return h, p.found
 }
@@ -105,15 +105,15 @@ func (p *haresParser) lines(data []byte) {
 	for _, l := range lines {
 		if l.CR && !crSeen {
 			crSeen = true
-			p.warn(Pos{File: p.file, Line: l.Num}, "lines end in CR LF, which was read as LF", "convert the file: the original hands the CR to the scripts")
+			p.warn(Pos{File: p.file, Line: l.Num}, "lines end in CR LF, which was read as LF", "convert the file to Unix line endings: Heartbeat 3.0.6 passes the CR to the scripts")
 		}
 		text, _, comment := strings.Cut(l.text, "#")
 		trimmed := strings.TrimRight(text, " \t\r")
 		body, continues := strings.CutSuffix(trimmed, "\\")
 		pos := Pos{File: p.file, Line: l.Num}
 		if continues && (trimmed != strings.TrimRight(text, "\r") || comment) {
-			p.warn(Pos{p.file, l.Num, l.column(len(body) + 1)}, "a backslash with something behind it was taken for a continued line",
-				"let the line end in the backslash: the original does not see it here")
+			p.warn(Pos{p.file, l.Num, l.column(len(body) + 1)}, "the backslash is not the last character of the line, but was read as a line continuation",
+				"remove everything after the backslash: Heartbeat 3.0.6 does not continue this line")
 		}
 		ws := words(body, " \t\r", 1)
 		wasOpen := open
@@ -134,8 +134,8 @@ func (p *haresParser) lines(data []byte) {
 			p.logical = append(p.logical, line)
 			refused = false
 		case len(p.logical) > 0 && !refused && p.looksLikeResource(line):
-			p.warn(line[0].pos, fmt.Sprintf("%q is not a node; the line was taken for the continuation of line %d", line[0].text, p.last()[0].pos.Line),
-				"end the line above in a backslash: the original refuses to start")
+			p.warn(line[0].pos, fmt.Sprintf("%q is not a node; the line was read as a continuation of line %d", line[0].text, p.last()[0].pos.Line),
+				"end the previous line with a backslash: Heartbeat 3.0.6 refuses to start otherwise")
 			p.extend(line)
 		default:
 			refused = true
@@ -169,17 +169,17 @@ func (p *haresParser) badNode(line []groupWord) {
 	}
 	remedy := "the line must begin with one of: " + strings.Join(p.nodes, " ")
 	if !isNameLetter(rune(w.text[0])) || w.text[0] == '-' {
-		remedy += "; a remark begins with #"
+		remedy += "; a comment begins with #"
 	}
 	lower := strings.ToLower(w.text)
 	head := lower[:max(0, strings.IndexFunc(lower, func(c rune) bool { return !isNameLetter(c) }))]
 	switch {
 	case len(p.nodes) == 0:
-		remedy = "see to the node lines of ha.cf first: there are none"
+		remedy = "add node lines to ha.cf first"
 	case len(line) > 1 && p.isNode(line[1].text):
 		remedy = "begin the line with " + line[1].text
 	case p.isNode(head) && len(head)+1 < len(lower):
-		remedy = fmt.Sprintf("write a blank behind %s and nothing else", head)
+		remedy = fmt.Sprintf("put only a space after %s", head)
 	}
 	short, _, _ := strings.Cut(lower, ".")
 	for _, n := range p.nodes {
@@ -188,7 +188,7 @@ func (p *haresParser) badNode(line []groupWord) {
 			break
 		}
 	}
-	p.add(Finding{Level: Fail, Refuse: true, Pos: w.pos, Text: fmt.Sprintf("%q is neither a node of ha.cf nor a resource that could continue the line above", w.text),
+	p.add(Finding{Level: Fail, Refuse: true, Pos: w.pos, Text: fmt.Sprintf("%q is neither a node in ha.cf nor a resource that could continue the previous line", w.text),
 		Remedy: remedy, Original: original})
 }
 
@@ -220,7 +220,7 @@ func (p *haresParser) group(line []groupWord) (Group, bool) {
 func (p *haresParser) resource(w groupWord) (Resource, bool) {
 	r := Resource{Raw: w.text, Pos: w.pos}
 	if strings.ContainsAny(w.text, "\"'") {
-		p.warn(w.pos, fmt.Sprintf("%s: quotes have no meaning here and are part of the word", w.text), "write the argument without quotes and blanks")
+		p.warn(w.pos, fmt.Sprintf("%s: haresources has no quoting, so the quotes are part of the word", w.text), "write the argument without quotes and spaces")
 	} else if bare := strings.TrimRight(w.text, ",;"); bare != w.text && bare != "" {
 		p.warn(w.pos, fmt.Sprintf("%s: the %s at the end is part of the word", w.text, w.text[len(bare):]), "write "+bare)
 	}
@@ -229,7 +229,7 @@ func (p *haresParser) resource(w groupWord) (Resource, bool) {
 		_, r.Args, _ = splitResource("IPaddr::" + w.text)
 		r.Script = "IPaddr"
 	case isIPv6Word(w.text):
-		p.warn(w.pos, fmt.Sprintf("%s was taken for IPv6addr::%s", w.text, w.text), "write IPv6addr::"+w.text+": the original has a short form for IPv4 only")
+		p.warn(w.pos, fmt.Sprintf("%s was read as IPv6addr::%s", w.text, w.text), "write IPv6addr::"+w.text+": Heartbeat 3.0.6 accepts the short form only for IPv4")
 		r.Script, r.Args = "IPv6addr", []string{w.text}
 	case head == "":
 		p.add(Finding{Level: Fail, Pos: w.pos, Text: fmt.Sprintf("%q has no script before the \"::\"", w.text), Remedy: "write SCRIPT::ARGUMENT"})
@@ -238,7 +238,7 @@ func (p *haresParser) resource(w groupWord) (Resource, bool) {
 		var sixes []string
 		r.Script, r.Args, sixes = splitResource(w.text)
 		for _, six := range sixes {
-			p.warn(w.pos, fmt.Sprintf("%s: %s was taken for one IPv6 address", r.Script, six), "the original would cut it at its \"::\"; there is no way to write it for both")
+			p.warn(w.pos, fmt.Sprintf("%s: %s was read as one IPv6 address", r.Script, six), "run heartbeatd on all nodes: Heartbeat 3.0.6 would split the address at \"::\"")
 		}
 	}
 	p.findScript(&r)
@@ -275,19 +275,19 @@ func (p *haresParser) findScript(r *Resource) {
 	switch {
 	case !known || name == r.Script:
 	case name != "":
-		p.warn(r.Pos, fmt.Sprintf("there is no script %q; %q was taken for it", r.Script, name), "write "+name)
+		p.warn(r.Pos, fmt.Sprintf("there is no script %q; %q is used instead", r.Script, name), "write "+name)
 		r.Script = name
 	case !p.missing[r.Script]:
 		p.missing[r.Script] = true
 		text := fmt.Sprintf("there is no resource script %q: starting the group would fail", r.Script)
 		dir := cmp.Or(p.env.ScriptDir, HADir+"/"+ResourceDirName)
-		remedy := "put it into " + dir + " or /etc/init.d, make it executable, or correct the name"
+		remedy := "install it in " + dir + " or /etc/init.d, make it executable, or correct the name"
 		if meant := p.meant(r); meant != "" {
 			remedy = meant
 		} else if near := Nearest(r.Script, p.env.scripts()); near != "" {
-			remedy = fmt.Sprintf("did you mean %q? It exists", near)
+			remedy = fmt.Sprintf("did you mean %q? That script is installed", near)
 		} else if near := Nearest(r.Script, knownScripts); near != "" && near != r.Script {
-			remedy = fmt.Sprintf("did you mean %q? It is not installed here either", near)
+			remedy = fmt.Sprintf("did you mean %q? That script is not installed either", near)
 		}
 		path := dir + "/" + r.Script
 		if p.env.FileAt(path, NoFile).Kind == Regular {

@@ -98,10 +98,10 @@ func TestConfusingKeys(t *testing.T) {
 		want       []string
 	}{
 		{"different", "serv-a 10.0.0.1 cyrus\nserv-b 10.0.0.2 cyrus\n", nil},
-		{"same key", "serv-a LabRsc::a\nserv-b LabRsc::a\n", []string{"1:8: the key LabRsc::a also stands in line 2"}},
-		{"key is a later word elsewhere", "serv-a cyrus\nserv-b LabRsc::a cyrus\n", []string{"1:8: the key cyrus also stands in line 2"}},
-		{"dot", "serv-a 10.0.0.1\nserv-b 10.010.1\n", []string{"1:8: the key 10.0.0.1 also matches 10.010.1 in line 2 (a dot matches anything)"}},
-		{"pattern", "serv-a LabRsc::a*\n", []string{"1:8: the key LabRsc::a* has a '*', which the original takes for a pattern"}},
+		{"same key", "serv-a LabRsc::a\nserv-b LabRsc::a\n", []string{"1:8: the key LabRsc::a also occurs in line 2"}},
+		{"key is a later word elsewhere", "serv-a cyrus\nserv-b LabRsc::a cyrus\n", []string{"1:8: the key cyrus also occurs in line 2"}},
+		{"dot", "serv-a 10.0.0.1\nserv-b 10.010.1\n", []string{"1:8: the key 10.0.0.1 also matches 10.010.1 in line 2 (a dot matches any character)"}},
+		{"pattern", "serv-a LabRsc::a*\n", []string{"1:8: the key LabRsc::a* contains '*', which Heartbeat 3.0.6 treats as a pattern character"}},
 	} {
 		_, found := hares(t, c.text)
 		var got []string
@@ -131,8 +131,8 @@ func TestThreeNodesWarn(t *testing.T) {
 // with the nearest that people usually mean.
 func TestNearestScript(t *testing.T) {
 	for script, want := range map[string]string{
-		"drbdisk": `did you mean "drbddisk"? It exists`, "portblok": `did you mean "portblock"? It is not installed here either`,
-		"oracle": "put it into /etc/ha.d/resource.d or /etc/init.d, make it executable, or correct the name",
+		"drbdisk": `did you mean "drbddisk"? That script is installed`, "portblok": `did you mean "portblock"? That script is not installed either`,
+		"oracle": "install it in /etc/ha.d/resource.d or /etc/init.d, make it executable, or correct the name",
 	} {
 		_, found := hares(t, "serv-a "+script+"\n")
 		if len(found) != 1 || found[0].Level != config.Fail || found[0].Refuse || found[0].Remedy != want {

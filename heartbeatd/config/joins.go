@@ -16,7 +16,7 @@ func (p *haresParser) join(line []groupWord) []groupWord {
 	say := func() {
 		if why != "" {
 			last := out[len(out)-1]
-			p.warn(last.pos, fmt.Sprintf("a blank %s; taken for %s", why, last.text), "remove the blank: the original takes the two parts for two resources")
+			p.warn(last.pos, fmt.Sprintf("there is a space %s; the resource was read as %s", why, last.text), "remove the space: Heartbeat 3.0.6 reads the two parts as two resources")
 		}
 		why = ""
 	}
@@ -43,12 +43,12 @@ func (p *haresParser) cutAt(before, word string) string {
 	case strings.HasPrefix(word, "::"):
 		return `before "::"`
 	case strings.HasSuffix(before, "::") && !p.isResource(word):
-		return `behind "::"`
+		return `after "::"`
 	case !isAddress(before):
 	case len(word) > 1 && (word[0] == '/' || word[0] == ':'):
 		return "before " + word
 	case strings.HasSuffix(before, "/") && !strings.Contains(word, "::") && !ipaddr.LooksLikeIPv4(word):
-		return `behind "/"`
+		return `after "/"`
 	}
 	return ""
 }
@@ -70,8 +70,8 @@ func (p *haresParser) twoInOne(r Resource) {
 		i := strings.LastIndexAny(arg, ",;") + 1
 		if i > 0 && slices.Contains(p.env.scripts(), arg[i:]) {
 			at := strings.Index(r.Raw, arg) + i
-			p.warn(r.Pos, fmt.Sprintf("%s: %s was taken for a part of the argument %s", r.Raw, arg[i:], arg),
-				fmt.Sprintf("write %s %s if it is a resource of its own", strings.TrimRight(r.Raw[:at], ",;"), r.Raw[at:]))
+			p.warn(r.Pos, fmt.Sprintf("%s: %s was read as part of the argument %s", r.Raw, arg[i:], arg),
+				fmt.Sprintf("write %s %s if these are two resources", strings.TrimRight(r.Raw[:at], ",;"), r.Raw[at:]))
 			return
 		}
 	}
@@ -104,15 +104,15 @@ func (p *haresParser) meant(r *Resource) string {
 	found, _ := p.scriptName(name)
 	switch {
 	case p.isNode(r.Raw):
-		return "remove it: a group has one node, and the other takes it over by itself"
+		return "remove this node name: a line names only the preferred node, and failover to the peer is automatic"
 	case bare != r.Raw && found == "":
-		return "write # in front of a remark"
+		return "if this is a comment, start it with #"
 	case bare != r.Raw && bare != "":
 		return "write " + bare
 	case len(bare) > 1 && bare[0] == '/' && bare[1] != '/' && p.before != r.Raw:
 		return fmt.Sprintf("write %s::%s if it is an argument", p.before, r.Raw)
 	case strings.HasPrefix(r.Script, "-") || strings.ContainsFunc(r.Script, func(c rune) bool { return !isNameLetter(c) && c != '@' }):
-		return "write # in front of a remark"
+		return "if this is a comment, start it with #"
 	}
 	return ""
 }

@@ -13,8 +13,8 @@ func (p *haresParser) checkKeys(h *Haresources) {
 	index := keyIndex{h: h, byShape: map[string]map[string][]int{}}
 	for i, g := range h.Groups {
 		if at := strings.IndexAny(g.Key, "*[]^$\\+?"); at >= 0 {
-			p.warn(g.Resources[0].Pos, fmt.Sprintf("the key %s has a %q, which the original takes for a pattern", g.Key, g.Key[at]),
-				"begin the group with a resource of letters, digits, dots and colons")
+			p.warn(g.Resources[0].Pos, fmt.Sprintf("the key %s contains %q, which Heartbeat 3.0.6 treats as a pattern character", g.Key, g.Key[at]),
+				"begin the group with a resource that contains only letters, digits, dots and colons")
 		}
 		matches, reported := index.groups(g.Key), 0
 		for _, j := range matches {
@@ -23,7 +23,7 @@ func (p *haresParser) checkKeys(h *Haresources) {
 				continue
 			}
 			if reported == maxKeyClashes {
-				p.warn(g.Resources[0].Pos, fmt.Sprintf("the key %s matches %d other lines in all", g.Key, len(matches)-1), "")
+				p.warn(g.Resources[0].Pos, fmt.Sprintf("the key %s matches %d other lines in total", g.Key, len(matches)-1), "")
 				break
 			}
 			for _, r := range other.Resources {
@@ -33,12 +33,12 @@ func (p *haresParser) checkKeys(h *Haresources) {
 				if !dotMatch(g.Key, r.Raw) {
 					continue
 				}
-				what := fmt.Sprintf("the key %s also stands in line %d", g.Key, r.Pos.Line)
+				what := fmt.Sprintf("the key %s also occurs in line %d", g.Key, r.Pos.Line)
 				if r.Raw != g.Key {
-					what = fmt.Sprintf("the key %s also matches %s in line %d (a dot matches anything)", g.Key, r.Raw, r.Pos.Line)
+					what = fmt.Sprintf("the key %s also matches %s in line %d (a dot matches any character)", g.Key, r.Raw, r.Pos.Line)
 				}
-				p.warn(g.Resources[0].Pos, what+": the original would take both groups for one",
-					"begin each group with a resource that stands nowhere else")
+				p.warn(g.Resources[0].Pos, what+": Heartbeat 3.0.6 would confuse the two groups",
+					"begin each group with a resource that occurs nowhere else in the file")
 				reported++
 				break
 			}

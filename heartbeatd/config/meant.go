@@ -25,7 +25,7 @@ func (p *haParser) sameMedium(a, b MediaSpec) bool {
 // twice warns about a medium that is there already.
 func (p *haParser) twice(a token, m MediaSpec) {
 	if i := slices.IndexFunc(p.ha.Media, func(o MediaSpec) bool { return p.sameMedium(o, m) }); i >= 0 {
-		p.warn(a, fmt.Sprintf("%s %s stands in line %d already", m.Kind, m.Link, p.ha.Media[i].Pos.Line), "remove one of them, or correct it if another was meant")
+		p.warn(a, fmt.Sprintf("%s %s is already defined in line %d", m.Kind, m.Link, p.ha.Media[i].Pos.Line), "remove the duplicate, or correct it if you meant another link")
 	}
 }
 
@@ -43,14 +43,14 @@ func (p *haParser) serialOnce() {
 // noHost warns about an address below 1.0.0.0, as a piece of an address is read.
 func (p *haParser) noHost(a token, kind string, addr netip.Addr) {
 	if addr.Is4() && addr.As4()[0] == 0 {
-		p.warn(a, fmt.Sprintf("%s: %s means the address %s, which no machine has", kind, a.text, addr), "write the address with its four numbers, and no blank in it")
+		p.warn(a, fmt.Sprintf("%s: %s was read as %s, which is not a valid host address", kind, a.text, addr), "write all four numbers of the address, without spaces")
 	}
 }
 
 // groupName warns about a ping group that is called like one of its hosts.
 func (p *haParser) groupName(a token) {
 	if _, err := netip.ParseAddr(a.text); err == nil || strings.ContainsAny(strings.TrimRight(a.text, ",:=;"), ",:=;") {
-		p.warn(a, fmt.Sprintf("ping_group: %s was taken for the name of the group", a.text), "write ping_group NAME HOST..., with blanks between them")
+		p.warn(a, fmt.Sprintf("ping_group: %s was read as the name of the group", a.text), "write ping_group NAME HOST..., separated by spaces")
 	}
 }
 
@@ -58,7 +58,7 @@ func (p *haParser) groupName(a token) {
 func (p *haParser) clientName(a token) {
 	if i := strings.Index(a.text, "id="); i > 1 {
 		name := strings.TrimRight(a.text[:i-1], ",:=;")
-		p.warn(a, fmt.Sprintf("apiauth: %s was taken for the name of a client", a.text), fmt.Sprintf("write apiauth %s %s", name, a.text[i-1:]))
+		p.warn(a, fmt.Sprintf("apiauth: %s was read as the name of a client", a.text), fmt.Sprintf("write apiauth %s %s", name, a.text[i-1:]))
 	}
 }
 
@@ -75,7 +75,7 @@ func (p *haParser) stonithHosts() {
 			continue
 		}
 		p.line = st.Pos.Line
-		p.warn(token{col: st.Pos.Col}, fmt.Sprintf("stonith_host: no node is called %s, so that no node uses this device", host),
-			"write * or one of "+strings.Join(p.ha.Nodes, ", ")+" behind stonith_host")
+		p.warn(token{col: st.Pos.Col}, fmt.Sprintf("stonith_host: there is no node named %s, so no node uses this device", host),
+			"write * or one of "+strings.Join(p.ha.Nodes, ", ")+" after stonith_host")
 	}
 }

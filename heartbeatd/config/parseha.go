@@ -48,7 +48,7 @@ func plainName(name string) string {
 
 // MissingHA is the finding for an ha.cf that cannot be read.
 func MissingHA(name string, err error) Findings {
-	return missingFile(StageLines, "config", name, err, "write it (the sample in the documentation is a start) or copy it from the other node")
+	return missingFile(StageLines, "config", name, err, "create the file with hb_init, or copy it from the peer")
 }
 
 // missingFile refuses the start; kind is the original's word for the file.
@@ -149,13 +149,13 @@ func (p *haParser) statement(text string) {
 func (p *haParser) forgiveName(name token, rest string) *Directive {
 	fold := strings.ToLower(name.text)
 	if right, ok := misspelt[fold]; ok {
-		p.warn(name, fmt.Sprintf("%q was taken for %q", name.text, right),
-			"correct the spelling: the original refuses to start with it")
+		p.warn(name, fmt.Sprintf("%q was read as %q", name.text, right),
+			"correct the spelling: Heartbeat 3.0.6 refuses to start otherwise")
 		return find(Directives, right)
 	}
 	if d := find(Directives, fold); d != nil {
-		p.warn(name, fmt.Sprintf("%q was taken for %q", name.text, d.Name),
-			"write it in lower case: the original refuses to start with it")
+		p.warn(name, fmt.Sprintf("%q was read as %q", name.text, d.Name),
+			"write it in lower case: Heartbeat 3.0.6 refuses to start otherwise")
 		return d
 	}
 	remedy := "remove the line"
@@ -164,7 +164,7 @@ func (p *haParser) forgiveName(name token, rest string) *Directive {
 	} else if why, ok := foreign[fold]; ok {
 		remedy = why
 	} else if find(ExtDirectives, fold) != nil {
-		remedy = "it belongs into " + ExtName + ", since the original refuses it here"
+		remedy = "move the line to " + ExtName + ": ha.cf takes only the directives of Heartbeat 3.0.6"
 	} else if near := Nearest(fold, tableNames(Directives)); near != "" {
 		remedy = fmt.Sprintf("did you mean %q?", near)
 	}
@@ -181,8 +181,8 @@ func (p *haParser) facilityInPlaceOfFile(d *Directive, args []token) (*Directive
 			return d, args
 		}
 	}
-	p.warn(args[0], fmt.Sprintf("\"%s %s\" names a syslog facility, not a file; it was taken for \"logfacility %s\"", d.Name, args[0].text, args[0].text),
-		"write logfacility "+args[0].text+": the original would log into a file of that name in its current directory")
+	p.warn(args[0], fmt.Sprintf("\"%s %s\" names a syslog facility, not a file; it was read as \"logfacility %s\"", d.Name, args[0].text, args[0].text),
+		"write logfacility "+args[0].text+": Heartbeat 3.0.6 would log to a file of that name in its working directory")
 	return find(Directives, "logfacility"), args
 }
 
@@ -251,7 +251,7 @@ func duration(field func(*HA) *time.Duration, least time.Duration) func(*haParse
 // badTime explains a time that cannot be read. The original has no message of
 // its own for most.
 func (p *haParser) badTime(d *Directive, a token, original ...string) {
-	text := fmt.Sprintf("%s: %q is not a time", d.Name, a.text)
+	text := fmt.Sprintf("%s: %q is not a valid time", d.Name, a.text)
 	remedy := "write a number of seconds (2, 1.5) or a number followed by ms (500ms)"
 	low := strings.ToLower(a.text)
 	num := strings.TrimRight(low, "abcdefghijklmnopqrstuvwxyz")
@@ -261,15 +261,15 @@ func (p *haParser) badTime(d *Directive, a token, original ...string) {
 	} else if v, ok := parseTime(num); ok && num != low {
 		switch unit := low[len(num):]; unit {
 		case "s", "sec", "secs", "seconds", "second":
-			text = fmt.Sprintf("%s: %q has a unit that ha.cf does not know; seconds are written without one", d.Name, a.text)
+			text = fmt.Sprintf("%s: %q has a unit that ha.cf does not support; seconds are written without a unit", d.Name, a.text)
 			remedy = fmt.Sprintf("write %s %s or %s %s", d.Name, num, d.Name, formatTime(v))
 		case "m", "min", "minutes", "minute":
-			text = fmt.Sprintf("%s: %q has a unit that ha.cf does not know", d.Name, a.text)
+			text = fmt.Sprintf("%s: %q has a unit that ha.cf does not support", d.Name, a.text)
 			remedy = fmt.Sprintf("write %s %d (seconds)", d.Name, int64(v/time.Second)*60)
 		}
 	} else if low == "ms" || low == "msec" || low == "us" || low == "s" {
-		text = fmt.Sprintf("%s: %q stands alone; each word is a value of its own", d.Name, a.text)
-		remedy = "write the unit directly behind the number, as in 500ms"
+		text = fmt.Sprintf("%s: the unit %q is separated from its number", d.Name, a.text)
+		remedy = "write the unit directly after the number, as in 500ms"
 	}
 	p.fail(a, text, remedy, original...)
 }
@@ -306,7 +306,7 @@ func number(field func(*HA) *int, least, most int, original func(word string) []
 			return
 		}
 		if !whole {
-			p.warn(a, fmt.Sprintf("%s: %q was taken for %d", d.Name, a.text, v), "write "+d.Name+" "+strconv.Itoa(v))
+			p.warn(a, fmt.Sprintf("%s: %q was read as %d", d.Name, a.text, v), "write "+d.Name+" "+strconv.Itoa(v))
 		}
 		*field(p.ha) = v
 	}

@@ -119,14 +119,14 @@ func ParseIPAddress(arg string) (IPAddress, error) {
 		switch {
 		case whole:
 			if ip.Prefix, err = ip.Addr.Prefix(bits); err != nil {
-				return ip, fmt.Errorf("%d is not a number of bits for the mask of %s", bits, ip.Addr)
+				return ip, fmt.Errorf("%d is not a valid prefix length for %s", bits, ip.Addr)
 			}
 			ip.Prefix = netip.PrefixFrom(ip.Addr, bits)
 			parts = parts[1:]
 		case maskErr == nil && mask.Is4():
 			n := bitlen.LeadingZeros32(^binary.BigEndian.Uint32(mask.AsSlice()))
 			if netip.PrefixFrom(netip.AddrFrom4([4]byte{255, 255, 255, 255}), n).Masked().Addr() != mask || !ip.Addr.Is4() {
-				return ip, fmt.Errorf("%q is no mask; write a number of bits", parts[0])
+				return ip, fmt.Errorf("%q is not a valid netmask; write a prefix length", parts[0])
 			}
 			ip.Prefix = netip.PrefixFrom(ip.Addr, n)
 			parts = parts[1:]
@@ -145,7 +145,7 @@ func ParseIPAddress(arg string) (IPAddress, error) {
 		parts = parts[1:]
 	}
 	if len(parts) > 0 {
-		return ip, fmt.Errorf("%q is one part too many", parts[0])
+		return ip, fmt.Errorf("%q is an unexpected extra field", parts[0])
 	}
 	return ip, nil
 }

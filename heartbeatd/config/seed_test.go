@@ -41,7 +41,7 @@ func TestSeedHACf(t *testing.T) {
 		t.Fatalf("the article's ha.cf must load: %q", sentences(found))
 	}
 	warns := only(found, config.Warn)
-	if len(warns) != 2 || !strings.Contains(warns[0], `ha.cf:1:9: "logfile local0"`) || !strings.Contains(warns[1], `ha.cf:4:1: "wartime" was taken for "warntime"`) {
+	if len(warns) != 2 || !strings.Contains(warns[0], `ha.cf:1:9: "logfile local0"`) || !strings.Contains(warns[1], `ha.cf:4:1: "wartime" was read as "warntime"`) {
 		t.Errorf("want one warning for each of the two slips, got %q", warns)
 	}
 	if ha.Log.Facility != "local0" || ha.Log.LogFile != "" || ha.Warntime != 6*time.Second || ha.Initdead != time.Minute || ha.AutoFailback != config.FailbackOn {
@@ -81,7 +81,7 @@ func TestSeedHaresources(t *testing.T) {
 		t.Errorf("a missing script is a failure that does not refuse the start: %q", sentences(found))
 	}
 	fails := only(found, config.Fail)
-	if len(fails) != 1 || fails[0] != `/etc/ha.d/haresources:1:8: there is no resource script "drbdisk": starting the group would fail; did you mean "drbddisk"? It exists` {
+	if len(fails) != 1 || fails[0] != `/etc/ha.d/haresources:1:8: there is no resource script "drbdisk": starting the group would fail; did you mean "drbddisk"? That script is installed` {
 		t.Errorf("failures: %q", fails)
 	}
 	if warns := only(found, config.Warn); len(warns) != 6 {
@@ -106,7 +106,7 @@ func TestSeedAuthkeys(t *testing.T) {
 	if keys == nil || keys.Current != 1 || keys.ByNum[1].Method != message.CRC {
 		t.Fatalf("keys %+v", keys)
 	}
-	if len(found) != 1 || found[0].Level != config.Warn || !strings.Contains(found[0].Text, "no authentication") {
+	if len(found) != 1 || found[0].Level != config.Warn || !strings.Contains(found[0].Text, "does not authenticate") {
 		t.Errorf("crc wants one warning: %q", sentences(found))
 	}
 }
@@ -119,12 +119,12 @@ func TestSeedCheck(t *testing.T) {
 	if found.ExitCode() != 1 {
 		t.Errorf("exit code %d, want 1: %q", found.ExitCode(), sentences(found))
 	}
-	if oks := only(found, config.OK); len(oks) != 3 || !strings.Contains(oks[0], "2 nodes (serv-a, serv-b); this is serv-a; 2 media (bcast eth0, serial /dev/ttyS0)") {
+	if oks := only(found, config.OK); len(oks) != 3 || !strings.Contains(oks[0], "2 nodes (serv-a, serv-b); this is serv-a; 2 links (bcast eth0, serial /dev/ttyS0)") {
 		t.Errorf("one OK line for each file: %q", oks)
 	}
 	files.Haresources.Data = seed(t, "haresources.oneline")
 	found = check.Files(files, check.Env{Env: articleEnv()})
-	if fails := only(found, config.Fail); found.ExitCode() != 2 || len(fails) != 1 || !strings.Contains(fails[0], `the mount point "user" has no slash; write /user`) {
+	if fails := only(found, config.Fail); found.ExitCode() != 2 || len(fails) != 1 || !strings.Contains(fails[0], `the mount point "user" is not an absolute path; write /user`) {
 		t.Errorf("exit %d, failures %q", found.ExitCode(), fails)
 	}
 }

@@ -28,11 +28,11 @@ func (p *haParser) values(d *Directive, rest token) []token {
 		case digits == 0 || scanDigits(whole) != len(whole) || whole == "" || strings.Contains(part, ","):
 			out = append(out, words(w.text, ",", w.col)...)
 		case digits == 3 && strings.Trim(whole, "0") != "":
-			p.fail(w, fmt.Sprintf("%s: %q can be %s.%s or %s%s", d.Name, w.text, whole, part, whole, part), "write the one that is meant, without a comma")
+			p.fail(w, fmt.Sprintf("%s: %q could mean %s.%s or %s%s", d.Name, w.text, whole, part, whole, part), "write the value without a comma")
 			p.bad[d.Name] = true
 		default:
-			p.warn(w, fmt.Sprintf("%s: %q was taken for %s.%s", d.Name, w.text, whole, part),
-				fmt.Sprintf("write %s %s.%s: the original takes what stands behind the comma for the value", d.Name, whole, part))
+			p.warn(w, fmt.Sprintf("%s: %q was read as %s.%s", d.Name, w.text, whole, part),
+				fmt.Sprintf("write %s %s.%s: Heartbeat 3.0.6 uses only the digits after the comma", d.Name, whole, part))
 			out = append(out, token{whole + "." + part, w.col})
 		}
 	}
@@ -79,17 +79,17 @@ func (p *haParser) explain(d *Directive, args []token, from int) {
 		case at >= 0 && remedy != "":
 			p.found[from+at].Remedy = remedy
 		case at >= 0 && i > 0 && p.found[from+at].Level == Fail && mayBeRemark(d, a.text):
-			p.found[from+at].Remedy += "; if it belongs to a remark, write # in front of that"
+			p.found[from+at].Remedy += "; if this is part of a comment, start the comment with #"
 		case at < 0 && remedy != "":
-			p.warn(a, fmt.Sprintf("%s: %s was taken as it stands", d.Name, a.text), remedy)
+			p.warn(a, fmt.Sprintf("%s: %s was read literally", d.Name, a.text), remedy)
 		}
 	}
 	if last := len(args) - 1; d.oneValue() && last > 0 && p.found[from:].Worst() < Warn {
-		remedy := "remove the others, or write # in front of a remark"
+		remedy := "remove the other values, or start a comment with #"
 		if p.src.text[args[last].col-2] == ',' {
-			remedy = "write one number without a comma, or remove the others"
+			remedy = "write one number without a comma, or remove the other values"
 		}
-		p.warn(args[last], fmt.Sprintf("%s takes one value; the last one counts, %s", d.Name, args[last].text), remedy)
+		p.warn(args[last], fmt.Sprintf("%s takes one value; the last one, %s, is used", d.Name, args[last].text), remedy)
 	}
 }
 
@@ -111,17 +111,17 @@ func unwrap(d *Directive, word string, first bool) (remedy string) {
 	}
 	if first {
 		if strings.Trim(word, "=:") == "" {
-			return fmt.Sprintf("write no %s behind %s", word, d.Name)
+			return fmt.Sprintf("remove the %s after %s", word, d.Name)
 		}
 		bare = strings.TrimLeft(bare, "=:")
 	}
 	switch {
 	case strings.Trim(word, "\\") == "":
-		return "write all of it in one line: lines of ha.cf do not go on in the next"
+		return "write the directive on one line: ha.cf has no line continuation"
 	case bare != word && bare != "":
-		return fmt.Sprintf("write %s: what stands around it has no meaning here", bare)
+		return fmt.Sprintf("write %s, without the surrounding characters", bare)
 	case d.Whole && len(word) > 1 && strings.HasSuffix(word, ","):
-		return fmt.Sprintf("write %s: commas do not separate here", strings.TrimRight(word, ","))
+		return fmt.Sprintf("write %s: this directive does not use commas as separators", strings.TrimRight(word, ","))
 	}
 	return ""
 }
@@ -140,22 +140,22 @@ func mayBeRemark(d *Directive, word string) bool {
 // line (a prompt, a number, a quote, a mark of a list).
 func strangeName(table []Directive, name, rest string) (remedy string) {
 	if i := strings.IndexAny(name, "=:;,"); i > 0 && find(table, strings.ToLower(name[:i])) != nil {
-		return fmt.Sprintf("write a blank behind %s and nothing else", strings.ToLower(name[:i]))
+		return fmt.Sprintf("put only a space after %s", strings.ToLower(name[:i]))
 	}
 	for _, mark := range []string{"//", "--", ";", "/*"} { // of other languages
 		if strings.HasPrefix(name, mark) {
-			return "if the line is a remark, begin it with #"
+			return "if the line is a comment, begin it with #"
 		}
 	}
 	bare := strings.ToLower(strings.TrimFunc(name, func(r rune) bool { return r < 'a' && (r < 'A' || r > 'Z') || r > 'z' }))
 	if bare != strings.ToLower(name) && find(table, bare) != nil {
-		return fmt.Sprintf("write %s: what stands around it has no meaning here", bare)
+		return fmt.Sprintf("write %s, without the surrounding characters", bare)
 	}
 	if next, _, _ := strings.Cut(rest, " "); find(table, next) != nil {
 		return fmt.Sprintf("begin the line with %s", next)
 	}
 	if name != "" && !isNameLetter(rune(name[0])) {
-		return "if the line is a remark, begin it with #"
+		return "if the line is a comment, begin it with #"
 	}
 	return ""
 }

@@ -15,44 +15,44 @@ import (
 // and what to write instead are named. The line is line 5.
 func TestSlipsOfHACf(t *testing.T) {
 	for _, c := range []struct{ line, want string }{
-		{"deadtime 7,5", `WARN 5:10: deadtime: "7,5" was taken for 7.5; write deadtime 7.5`},
-		{"conn_logd_time 1,5", `WARN 5:16: conn_logd_time: "1,5" was taken for 1.5`},
-		{"initdead 1,000", `FAIL 5:10: initdead: "1,000" can be 1.000 or 1000; write the one that is meant`},
-		{"memreserve 6,500", `WARN 5:14: memreserve takes one value; the last one counts, 500; write one number without a comma`},
-		{"cluster my own", `WARN 5:12: cluster takes one value; the last one counts, own; remove the others`},
-		{"deadtime 10;", `FAIL 5:10: deadtime: "10;" is not a time; write 10:`},
-		{`deadtime "10"`, `write 10:`},
-		{"deadtime = 10", `FAIL 5:10: deadtime: "=" is not a time; write no = behind deadtime`},
-		{"deadtime=10", `FAIL 5:1: unknown directive "deadtime=10"; write a blank behind deadtime`},
-		{"deadtime 10 at least", `FAIL 5:13: deadtime: "at" is not a time; write a number of seconds (2, 1.5) or a number followed by ms (500ms); if it belongs to a remark, write #`},
-		{"node node3 <== spare", `FAIL 5:12: node: no machine can be called "<=="`},
-		{"node node3 (spare)", `if it belongs to a remark, write # in front of that`},
-		{"node node3 -- x", `FAIL 5:12: node: no machine can be called "--"`},
-		{"node = node3", `write no = behind node`},
-		{"node node3 \\", `lines of ha.cf do not go on in the next`},
-		{"node n\u043ede3", `WARN 5:7: letter о (U+043E) of another script is part of the word`},
+		{"deadtime 7,5", `WARN 5:10: deadtime: "7,5" was read as 7.5; write deadtime 7.5`},
+		{"conn_logd_time 1,5", `WARN 5:16: conn_logd_time: "1,5" was read as 1.5`},
+		{"initdead 1,000", `FAIL 5:10: initdead: "1,000" could mean 1.000 or 1000; write the value without a comma`},
+		{"memreserve 6,500", `WARN 5:14: memreserve takes one value; the last one, 500, is used; write one number without a comma`},
+		{"cluster my own", `WARN 5:12: cluster takes one value; the last one, own, is used; remove the other values`},
+		{"deadtime 10;", `FAIL 5:10: deadtime: "10;" is not a valid time; write 10, without`},
+		{`deadtime "10"`, `write 10, without`},
+		{"deadtime = 10", `FAIL 5:10: deadtime: "=" is not a valid time; remove the = after deadtime`},
+		{"deadtime=10", `FAIL 5:1: unknown directive "deadtime=10"; put only a space after deadtime`},
+		{"deadtime 10 at least", `FAIL 5:13: deadtime: "at" is not a valid time; write a number of seconds (2, 1.5) or a number followed by ms (500ms); if this is part of a comment, start the comment with #`},
+		{"node node3 <== spare", `FAIL 5:12: node: "<==" is not a valid host name`},
+		{"node node3 (spare)", `if this is part of a comment, start the comment with #`},
+		{"node node3 -- x", `FAIL 5:12: node: "--" is not a valid host name`},
+		{"node = node3", `remove the = after node`},
+		{"node node3 \\", `ha.cf has no line continuation`},
+		{"node n\u043ede3", `WARN 5:7: letter о (U+043E) of a non-Latin alphabet is part of the word`},
 		{"bcast ETH1", `FAIL 5:7: bcast: there is no interface "ETH1"; write eth1`},
-		{"ucast eth1, 10.0.0.2", `write eth1: commas do not separate here`},
-		{"logfile /var/log/ha-log;", `WARN 5:9: logfile: /var/log/ha-log; was taken as it stands; write /var/log/ha-log:`},
-		{`"deadtime 10"`, `FAIL 5:1: unknown directive "\"deadtime"; write deadtime: what stands around it has no meaning here`},
+		{"ucast eth1, 10.0.0.2", `write eth1: this directive does not use commas as separators`},
+		{"logfile /var/log/ha-log;", `WARN 5:9: logfile: /var/log/ha-log; was read literally; write /var/log/ha-log, without`},
+		{`"deadtime 10"`, `FAIL 5:1: unknown directive "\"deadtime"; write deadtime, without the surrounding characters`},
 		{"12 deadtime 10", `FAIL 5:1: unknown directive "12"; begin the line with deadtime`},
-		{"// deadtime 10", `FAIL 5:1: unknown directive "//"; if the line is a remark, begin it with #`},
-		{`mcast eth0 225.0.0.1 694 "1" 0`, `WARN 5:26: mcast: the ttl "\"1\"" was taken for 0; write 1: what stands around it has no meaning here`},
-		{"mcast eth0 225.0.0.1 694 1 off", `WARN 5:28: mcast: the loop "off" was taken for 0; write a number`},
-		{"ping 10.0.0.2 54", `WARN 5:15: ping: 54 means the address 0.0.0.54, which no machine has`},
-		{"ping_group a 10.0.0.2 54", `WARN 5:23: ping_group: 54 means the address 0.0.0.54`},
-		{"ping_group 10.0.0.2 10.0.0.3", `WARN 5:12: ping_group: 10.0.0.2 was taken for the name of the group`},
-		{"ping_group routers, 10.0.0.3", `WARN 5:12: ping_group: routers, was taken as it stands; write routers: commas do not separate here`},
-		{"apiauth ipfail,uid=root gid=root", `WARN 5:9: apiauth: ipfail,uid=root was taken for the name of a client; write apiauth ipfail uid=root`},
-		{"stonith_host node7 null node1", `WARN 5:1: stonith_host: no node is called node7, so that no node uses this device; write * or one of node1, node2`},
+		{"// deadtime 10", `FAIL 5:1: unknown directive "//"; if the line is a comment, begin it with #`},
+		{`mcast eth0 225.0.0.1 694 "1" 0`, `WARN 5:26: mcast: the ttl "\"1\"" was read as 0; write 1, without the surrounding characters`},
+		{"mcast eth0 225.0.0.1 694 1 off", `WARN 5:28: mcast: the loop "off" was read as 0; write only a number`},
+		{"ping 10.0.0.2 54", `WARN 5:15: ping: 54 was read as 0.0.0.54, which is not a valid host address`},
+		{"ping_group a 10.0.0.2 54", `WARN 5:23: ping_group: 54 was read as 0.0.0.54`},
+		{"ping_group 10.0.0.2 10.0.0.3", `WARN 5:12: ping_group: 10.0.0.2 was read as the name of the group`},
+		{"ping_group routers, 10.0.0.3", `WARN 5:12: ping_group: routers, was read literally; write routers: this directive does not use commas as separators`},
+		{"apiauth ipfail,uid=root gid=root", `WARN 5:9: apiauth: ipfail,uid=root was read as the name of a client; write apiauth ipfail uid=root`},
+		{"stonith_host node7 null node1", `WARN 5:1: stonith_host: there is no node named node7, so no node uses this device; write * or one of node1, node2`},
 		{"stonith_host node2 null node1", ""},
-		{"stonith_host node2 external/x hostname='node1' ip=10.0.0.9", "WARN 5:31: stonith_host: hostname='node1' was taken as it stands; write hostname=node1:"},
+		{"stonith_host node2 external/x hostname='node1' ip=10.0.0.9", "WARN 5:31: stonith_host: hostname='node1' was read literally; write hostname=node1, without"},
 		{"stonith_host node2 external/x passwd=a; \"secret\" userid='x'", ""},
-		{"serial /dev/ttyS0 /dev/ttyS0", "WARN 5:19: serial /dev/ttyS0 stands in line 5 already"},
-		{"bcast eth0", "WARN 5:7: bcast eth0 stands in line 2 already; remove one of them"},
-		{"; remark", `FAIL 5:1: unknown directive ";"; if the line is a remark, begin it with #`},
-		{"node\u00a0node3", `WARN 5:5: no-break space (U+00A0) was taken for a blank`},
-		{"node node3\u200b\u00a0# x\u00a0y", `WARN 5:11: zero-width space (U+200B) was left out`},
+		{"serial /dev/ttyS0 /dev/ttyS0", "WARN 5:19: serial /dev/ttyS0 is already defined in line 5"},
+		{"bcast eth0", "WARN 5:7: bcast eth0 is already defined in line 2; remove the duplicate"},
+		{"; remark", `FAIL 5:1: unknown directive ";"; if the line is a comment, begin it with #`},
+		{"node\u00a0node3", `WARN 5:5: no-break space (U+00A0) was read as a space`},
+		{"node node3\u200b\u00a0# x\u00a0y", `WARN 5:11: zero-width space (U+200B) was ignored`},
 		{"bcast\u00a0\u00a0eth9", `FAIL 5:8: bcast: there is no interface "eth9"`},
 		{"deadtime 10 # \u201eten\u201c \u2013 \xe4", ""},
 		{"deadtime 10, ", ""},
@@ -76,24 +76,24 @@ func TestSlipsOfHACf(t *testing.T) {
 // TestSlipsOfHaresources: the same of haresources.
 func TestSlipsOfHaresources(t *testing.T) {
 	for _, c := range []struct{ text, words, want string }{
-		{"serv-b IPaddr2::10.0.0.51 /24/eth0", "IPaddr2::10.0.0.51/24/eth0", "WARN 1:8: a blank before /24/eth0; taken for IPaddr2::10.0.0.51/24/eth0; remove the blank"},
-		{"serv-b IPaddr2:: 10.0.0.51/24", "IPaddr2::10.0.0.51/24", `a blank behind "::"`},
-		{"serv-b 10.0.0.51/24/ eth0 cyrus", "10.0.0.51/24/eth0 cyrus", `a blank behind "/"`},
-		{"serv-b IPaddr2::10.0.0.51/24/eth0 :1", "IPaddr2::10.0.0.51/24/eth0:1", "a blank before :1"},
-		{"serv-b Filesystem::/dev/sdb1::/srv::ext4\u00a0IPaddr2::10.0.0.50 cyrus", "Filesystem::/dev/sdb1::/srv::ext4 IPaddr2::10.0.0.50 cyrus", "WARN 1:41: no-break space (U+00A0) was taken for a blank"},
+		{"serv-b IPaddr2::10.0.0.51 /24/eth0", "IPaddr2::10.0.0.51/24/eth0", "WARN 1:8: there is a space before /24/eth0; the resource was read as IPaddr2::10.0.0.51/24/eth0; remove the space"},
+		{"serv-b IPaddr2:: 10.0.0.51/24", "IPaddr2::10.0.0.51/24", `a space after "::"`},
+		{"serv-b 10.0.0.51/24/ eth0 cyrus", "10.0.0.51/24/eth0 cyrus", `a space after "/"`},
+		{"serv-b IPaddr2::10.0.0.51/24/eth0 :1", "IPaddr2::10.0.0.51/24/eth0:1", "a space before :1"},
+		{"serv-b Filesystem::/dev/sdb1::/srv::ext4\u00a0IPaddr2::10.0.0.50 cyrus", "Filesystem::/dev/sdb1::/srv::ext4 IPaddr2::10.0.0.50 cyrus", "WARN 1:41: no-break space (U+00A0) was read as a space"},
 		{"serv-b LabRsc:: cyrus", "LabRsc:: cyrus", ""},
 		{"serv-b IPaddr2:10.0.0.50/24/eth0", "", "FAIL 1:8: there is no resource script \"IPaddr2:10.0.0.50/24/eth0\": starting the group would fail; write IPaddr2::10.0.0.50/24/eth0"},
 		{"serv-b Filesystem:/dev/sdb1:/srv:ext4", "", "write Filesystem::/dev/sdb1::/srv::ext4"},
 		{"serv-b cyrus, IPaddr2;;10.0.0.1", "", "write IPaddr2::10.0.0.1"},
 		{"serv-b {IPaddr2::10.0.0.51}", "", "; write IPaddr2::10.0.0.51"},
-		{"serv-b serv-a cyrus", "", "FAIL 1:8: there is no resource script \"serv-a\": starting the group would fail; remove it: a group has one node, and the other takes it over by itself"},
-		{"12 serv-b cyrus", "", "\"12\" is neither a node of ha.cf nor a resource that could continue the line above; begin the line with serv-b"},
-		{"serv-b;cyrus", "", "; write a blank behind serv-b and nothing else"},
-		{"serv-b cyrus (mail)", "", "FAIL 1:14: there is no resource script \"(mail)\": starting the group would fail; write # in front of a remark"},
-		{"serv-b IPaddr2::10.0.0.51/24/eth0,cyrus", "", "WARN 1:8: IPaddr2::10.0.0.51/24/eth0,cyrus: cyrus was taken for a part of the argument 10.0.0.51/24/eth0,cyrus; write IPaddr2::10.0.0.51/24/eth0 cyrus if"},
+		{"serv-b serv-a cyrus", "", "FAIL 1:8: there is no resource script \"serv-a\": starting the group would fail; remove this node name: a line names only the preferred node, and failover to the peer is automatic"},
+		{"12 serv-b cyrus", "", "\"12\" is neither a node in ha.cf nor a resource that could continue the previous line; begin the line with serv-b"},
+		{"serv-b;cyrus", "", "; put only a space after serv-b"},
+		{"serv-b cyrus (mail)", "", "FAIL 1:14: there is no resource script \"(mail)\": starting the group would fail; if this is a comment, start it with #"},
+		{"serv-b IPaddr2::10.0.0.51/24/eth0,cyrus", "", "WARN 1:8: IPaddr2::10.0.0.51/24/eth0,cyrus: cyrus was read as part of the argument 10.0.0.51/24/eth0,cyrus; write IPaddr2::10.0.0.51/24/eth0 cyrus if"},
 		{"serv-b Filesystem::/dev/sdb1,IPaddr2::10.0.0.51", "", "write Filesystem::/dev/sdb1 IPaddr2::10.0.0.51 if"},
 		{"serv-b Filesystem::/dev/sdb1::/cyrus::ext4::noatime,nodev", "", ""},
-		{"// mail", "", "a remark begins with #"},
+		{"// mail", "", "a comment begins with #"},
 	} {
 		h, found := hares(t, c.text+"\n")
 		all := strings.ReplaceAll(strings.Join(sentences(found), "\n"), "/etc/ha.d/haresources:", "")
@@ -109,7 +109,7 @@ func TestSlipsOfHaresources(t *testing.T) {
 // TestNoNodesAtAll: the mistake is in the other file.
 func TestNoNodesAtAll(t *testing.T) {
 	_, found := config.ParseHaresources("haresources", []byte("node1 cyrus\n"), nil, labEnv())
-	if got := sentences(found); len(got) != 1 || !strings.Contains(got[0], "see to the node lines of ha.cf first") {
+	if got := sentences(found); len(got) != 1 || !strings.Contains(got[0], "add node lines to ha.cf first") {
 		t.Errorf("%q", got)
 	}
 }
@@ -118,16 +118,16 @@ func TestNoNodesAtAll(t *testing.T) {
 // file, with a warning where they are not what is seen.
 func TestKeysStayAsTheyAre(t *testing.T) {
 	for _, c := range []struct{ line, secret, want string }{
-		{"1 sha1 pass\u00a0", "pass\u00a0", "WARN 2:12: no-break space (U+00A0) is part of the key; write a new key of ASCII"},
+		{"1 sha1 pass\u00a0", "pass\u00a0", "WARN 2:12: no-break space (U+00A0) is part of the key; set a new key of ASCII"},
 		{"1 sha1 p\u00e4ss", "p\u00e4ss", "WARN 2:9: character ä is part of the key"},
 		{"1 sha1 p\xe4ss", "p\xe4ss", "WARN 2:9: byte 0xE4"},
 		{"1 sha1 \u201cpass\u201d", "\u201cpass\u201d", "WARN 2:8: typographic quote"},
 		{"1 sha1 a\u200bb", "a\u200bb", "WARN 2:9: zero-width space (U+200B) is part of the key"},
-		{`1 sha1 "pass"`, `"pass"`, "WARN 2:8: the quotes are part of the key, as for the original"},
-		{"1\u00a0sha1\u00a0pass", "pass", "WARN 2:2: no-break space (U+00A0) was taken for a blank"},
+		{`1 sha1 "pass"`, `"pass"`, "WARN 2:8: the quotes are part of the key, as in Heartbeat 3.0.6"},
+		{"1\u00a0sha1\u00a0pass", "pass", "WARN 2:2: no-break space (U+00A0) was read as a space"},
 		{"1 sha1 pass\x00word", "pass", "WARN 2:12: NUL byte"},
 		{"1 sha1 pass;", "pass;", ""},
-		{"1 sha1 pass\nauth 1 2 md5 more", "pass", "WARN 3:8: what stands behind auth 1 is ignored; write a key into a line of its own"},
+		{"1 sha1 pass\nauth 1 2 md5 more", "pass", "WARN 3:8: the text after auth 1 is ignored; put each key on its own line"},
 		{"1 sha1 pass\nauth 1 # the key", "pass", ""},
 	} {
 		keys, found := config.ParseAuthkeys("/etc/ha.d//authkeys", []byte("auth 1\n"+c.line+"\n"), 0o600)
@@ -170,12 +170,12 @@ func TestEveryFileInUTF16(t *testing.T) {
 func TestNoText(t *testing.T) {
 	for data, want := range map[string]string{
 		"{\\rtf1 node node1}":   "a document in Rich Text Format, not plain text; save it as plain text",
-		"PK\x03\x04word":        "a word processor",
-		"\xd0\xcf\x11\xe0\xa1":  "an old word processor",
+		"PK\x03\x04word":        "an office document or",
+		"\xd0\xcf\x11\xe0\xa1":  "an office document in an old format",
 		"\x1f\x8b\x08\x00\x01":  "compressed (gzip)",
 		"\xff\xfe\x00\x00n\x00": "is UTF-32",
 		"<HTML><body>":          "a web page",
-		"\x00\x00\x00\x00\x00":  "holds nothing but NUL bytes",
+		"\x00\x00\x00\x00\x00":  "contains only NUL bytes",
 	} {
 		_, found := config.ParseHA(haFile, []byte(data), labEnv())
 		_, more := config.ParseAuthkeys("/etc/ha.d/authkeys", []byte(data), 0o600)

@@ -61,7 +61,7 @@ var misspelt = map[string]string{"wartime": "warntime"}
 
 // foreign are directives that other builds of Heartbeat know.
 var foreign = map[string]string{
-	"hbaping":    "fibre channel ping is not built into Heartbeat 3.0.6 of the distributions; remove the line",
+	"hbaping":    "Fibre Channel ping is not supported; remove the line",
 	"tipc":       "TIPC is not supported; use bcast, ucast or mcast",
 	"rds":        "RDS is not supported; use bcast, ucast or mcast",
 	"openais":    "OpenAIS is not supported; use bcast, ucast or mcast",

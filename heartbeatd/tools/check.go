@@ -69,7 +69,7 @@ func findings(dir string, more ...Finder) (found config.Findings, host string, e
 	}
 	if _, err := state.ReadTestOptions(filepath.Join(dir, "OnlyForTesting")); err != nil {
 		found = append(found, config.Finding{Level: config.Fail, Refuse: true, Stage: config.StageCheck, Pos: config.Pos{File: filepath.Join(dir, "OnlyForTesting")},
-			Text: err.Error(), Remedy: "correct it, or remove the file: it is for tests"})
+			Text: err.Error(), Remedy: "correct or remove the file, which is only meant for tests"})
 	}
 	secrets := c.Secrets()
 	for i, f := range found {

@@ -49,7 +49,7 @@ func TestCheckExitCodes(t *testing.T) {
 		want             []string
 	}{
 		{"good", "", "", 0, []string{"OK    ha.cf ", "OK    haresources  1 group (alpha Mine::1); 1 resource", "Everything is in order"}},
-		{"warning", "authkeys", "auth 1\n1 crc\n", 1, []string{"WARN  authkeys:2   crc is no authentication", "-> use sha1 with a secret", "0 failures, 1 warning\n"}},
+		{"warning", "authkeys", "auth 1\n1 crc\n", 1, []string{"WARN  authkeys:2   crc does not authenticate", "-> use sha1 with a secret", "0 failures, 1 warning\n"}},
 		{"script missing", "haresources", "alpha Mien::1\n", 2, []string{"FAIL  haresources:1:7  there is no resource script \"Mien\"", "-> did you mean \"Mine\"?", "1 failure, 0 warnings: heartbeatd would start, but not everything would work"}},
 		{"options for tests", "OnlyForTesting", "rcvlos=1\n", 2, []string{"FAIL  OnlyForTesting", "heartbeatd would not start"}},
 		{"a link that cannot be opened", "ha.cf", "logfacility local0\nucast lo 127.0.0.2\nucast nosuch0 10.0.0.1\nnode alpha beta\nauto_failback on\nstonith_host * null beta\n", 2, []string{"FAIL  ha.cf:3:7"}},
@@ -155,7 +155,7 @@ func TestCheckFence(t *testing.T) {
 	}), t.TempDir()
 	var out, errs bytes.Buffer
 	code := Check(dir, &out, &errs, Fencing(state, state+"/ctl", true))
-	if s := out.String(); code != 0 || !strings.Contains(s, "STONITH device null for beta answers") || !strings.Contains(s, "STONITH device meatware for beta: a person is asked") {
+	if s := out.String(); code != 0 || !strings.Contains(s, "fence device null for beta answers") || !strings.Contains(s, "fence device meatware for beta: a person is asked") {
 		t.Errorf("exit code %d\n%s%s", code, s, &errs)
 	}
 	if b, err := os.ReadFile(filepath.Join(state, "hb_fences")); err != nil || !strings.Contains(string(b), `"proven"`) {

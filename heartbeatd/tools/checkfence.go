@@ -29,7 +29,7 @@ func Fencing(state, socket string, ask bool) Finder {
 				return nil
 			}
 			return config.Findings{{Level: config.Fail, Stage: config.StageCheck, Pos: config.Pos{File: c.HA.File},
-				Text: "there is no STONITH device to ask, so " + c.HA.Node + " cannot fence any node", Remedy: "add a stonith_host line"}}
+				Text: "no fence device is configured, so " + c.HA.Node + " cannot fence any node", Remedy: "add a stonith_host line"}}
 		}
 		runner, err := resource.New(resource.Options{HaDir: filepath.Dir(c.HA.File), FenceTimeout: c.Ext.StonithTime})
 		if err != nil {
@@ -82,16 +82,16 @@ func unfenced(ha *config.HA, f *fencer.Fencer) (fs config.Findings) {
 // fenceFindings are those of devices that do not work, and of all when they were asked.
 func fenceFindings(ha *config.HA, devices []cluster.FenceDevice, asked bool) (fs config.Findings) {
 	for _, d := range devices {
-		f := config.Finding{Stage: config.StageCheck, Pos: config.Pos{File: ha.File}, Text: "STONITH device " + d.Name()}
+		f := config.Finding{Stage: config.StageCheck, Pos: config.Pos{File: ha.File}, Text: "fence device " + d.Name()}
 		if i := slices.IndexFunc(ha.Stonith, func(s config.StonithSpec) bool { return s.Type == d.Type && ha.Resets(s.Device, d.For) }); i >= 0 {
 			f.Pos = ha.Stonith[i].Pos
 		}
 		switch person := (fence.Device{Type: d.Type}).Person(); {
 		case d.State == cluster.FenceFailed:
-			f.Level, f.Remedy = config.Fail, "correct its line, or see to the device; \"hb_check --fence\" asks it again"
+			f.Level, f.Remedy = config.Fail, "correct the device's line in ha.cf or repair the device; then run \"hb_check --fence\" again"
 			f.Text += " does not work: " + d.Reason
 		case d.State == cluster.FenceUnproven && !d.At.IsZero():
-			f.Level, f.Remedy = config.Warn, "try it while nothing runs there, then \"hb_cleanup\""
+			f.Level, f.Remedy = config.Warn, "test the device while its node runs no services; then run \"hb_cleanup\""
 			if d.Off {
 				f.Remedy = "correct the plug, or power the node on; then run \"hb_check --fence\" again"
 			}
@@ -103,7 +103,7 @@ func fenceFindings(ha *config.HA, devices []cluster.FenceDevice, asked bool) (fs
 		case d.State == cluster.FenceProven:
 			f.Level, f.Text = config.OK, f.Text+" answers"
 		default:
-			f.Level, f.Text = config.Warn, f.Text+" was not asked"
+			f.Level, f.Text = config.Warn, f.Text+" was not tested"
 		}
 		fs = append(fs, f)
 	}

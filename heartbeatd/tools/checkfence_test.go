@@ -43,8 +43,8 @@ func TestFenceLinesStartWithAFinding(t *testing.T) {
 		`* fence_fabric pcmk_host_list=b`:                                                "FAIL fence_fabric has no reboot action",
 		`* fence_scsi pcmk_host_list=a,b action=off`:                                     "FAIL fence_scsi requires each node to unfence itself",
 		`* fence_pdu pcmk_host_map=a:1;b:1`:                                              "FAIL fence_pdu is not used for b",
-		`* fence_bmc pcmk_host_map="a:1;b:2"`:                                            "FAIL fence_bmc resets one machine",
-		`* fence_kdump pcmk_host_list=b`:                                                 "WARN no STONITH device resets b",
+		`* fence_bmc pcmk_host_map="a:1;b:2"`:                                            "FAIL fence_bmc always fences the same host",
+		`* fence_kdump pcmk_host_list=b`:                                                 "WARN this node has no device to fence b",
 	} {
 		_, found := fenceConfig("stonith_host " + line)
 		got := fenceReport(found)

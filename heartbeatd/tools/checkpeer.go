@@ -85,10 +85,10 @@ func pairFindings(c *config.Config, here, there *remote.Facts, host string, foun
 	name := there.Name
 	switch {
 	case name == here.Name:
-		add(config.Fail, "names", fmt.Sprintf("%s calls itself %s, as this machine does", host, name), "give it a name of its own: hostnamectl set-hostname NAME")
+		add(config.Fail, "names", fmt.Sprintf("%s has the host name %s, the same as this node", host, name), "give each node its own name: hostnamectl set-hostname NAME")
 		name = host
 	case !slices.Contains(c.HA.Nodes, name):
-		add(config.Fail, "names", fmt.Sprintf("%s calls itself %s, which is no node of ha.cf", host, name), "write node "+name+" in ha.cf, or correct the name of the machine")
+		add(config.Fail, "names", fmt.Sprintf("%s has the host name %s, which is not a node in ha.cf", host, name), "write node "+name+" in ha.cf, or correct the host name")
 	}
 	if err := there.Files.Closed(host); err != nil {
 		add(config.Fail, "files", err.Error(), "")
@@ -97,15 +97,15 @@ func pairFindings(c *config.Config, here, there *remote.Facts, host string, foun
 	}
 	switch ahead := there.Ahead; {
 	case ahead[0] > clockOff:
-		add(config.Warn, "clocks", fmt.Sprintf("the clock of %s is %s ahead of this one: the logs tell things in the wrong order", name, ahead[0].Round(time.Second)), "let both follow the same NTP servers")
+		add(config.Warn, "clocks", fmt.Sprintf("the clock of %s is %s ahead of this node: merged logs will show events in the wrong order", name, ahead[0].Round(time.Second)), "synchronize both nodes with the same NTP servers")
 	case ahead[1] < -clockOff:
-		add(config.Warn, "clocks", fmt.Sprintf("the clock of %s is %s behind this one: the logs tell things in the wrong order", name, (-ahead[1]).Round(time.Second)), "let both follow the same NTP servers")
+		add(config.Warn, "clocks", fmt.Sprintf("the clock of %s is %s behind this node: merged logs will show events in the wrong order", name, (-ahead[1]).Round(time.Second)), "synchronize both nodes with the same NTP servers")
 	}
 	switch {
 	case there.Version == "":
-		add(config.Fail, "versions", "heartbeat is not installed on "+name, "install the same there")
+		add(config.Fail, "versions", "heartbeat is not installed on "+name, "install the same version on "+name)
 	case there.Version != here.Version:
-		add(config.Info, "versions", fmt.Sprintf("%s runs %s, this machine %s", name, there.Version, here.Version), "")
+		add(config.Info, "versions", fmt.Sprintf("%s runs %s, and this node runs %s", name, there.Version, here.Version), "")
 	}
 	if here.Starts != there.Starts {
 		on, off := here.Name, name
@@ -141,13 +141,13 @@ func fileFindings(here, there *remote.Facts, host, name string) (fs config.Findi
 		case d.Exposed:
 			level, text = config.Warn, fmt.Sprintf("%s has secrets, and more users can read it on %s than on %s", d.Name, name, here.Name)
 		case d.Name == config.AuthkeysName:
-			text = fmt.Sprintf("authkeys has other keys on %s: the nodes do not hear each other", name)
+			text = fmt.Sprintf("authkeys has different keys on %s: the nodes reject each other's messages", name)
 		default:
-			text = d.Name + " is not the same: " + firstChange(d.Changes, here.Name, name)
+			text = d.Name + " differs: " + firstChange(d.Changes, here.Name, name)
 		}
-		remedy := "ha_propagate " + host + ", on the node whose files are right"
+		remedy := "run ha_propagate " + host + " if this node has the correct files; otherwise run ha_propagate on " + name
 		if !d.Mended() {
-			remedy = "copy it, or remove it"
+			remedy = "copy the file to the node that lacks it, or remove it"
 		}
 		fs = append(fs, pairFinding(level, "files", text, remedy)...)
 	}
@@ -163,9 +163,9 @@ func firstChange(changes []remote.Change, here, there string) string {
 		text = fmt.Sprintf("%s lacks %q", there, changeText(c)[1:])
 	case len(changes) > 1 && changes[1].Comes:
 		told = 2
-		text += fmt.Sprintf(", %s %q", here, changeText(changes[1])[1:])
+		text += fmt.Sprintf(", but %s has %q", here, changeText(changes[1])[1:])
 	default:
-		text += ", " + here + " does not"
+		text += ", but " + here + " does not"
 	}
 	if more := len(changes) - told; more > 0 {
 		text += "; " + plural(more, "other line") + " differ"
@@ -183,9 +183,9 @@ func scriptFindings(here, there *remote.Facts, name string) (fs config.Findings)
 		b := there.Scripts[i]
 		switch {
 		case b.Path == "" && a.Path != "" && there.Check == "":
-			fs = append(fs, pairFinding(config.Fail, "scripts", fmt.Sprintf("%s has no script and no service %s: it could not take over", name, a.Name), "install the service there, or copy "+a.Path)...)
+			fs = append(fs, pairFinding(config.Fail, "scripts", fmt.Sprintf("%s has no script or service named %s, so a failover to it would fail", name, a.Name), "install the service on that node, or copy "+a.Path)...)
 		case a.Sum != b.Sum && a.Path == b.Path && here.Version == there.Version:
-			fs = append(fs, pairFinding(config.Warn, "scripts", fmt.Sprintf("%s is not the same on %s and %s", a.Path, here.Name, name), "install the same version of the service, or copy the right one")...)
+			fs = append(fs, pairFinding(config.Warn, "scripts", fmt.Sprintf("%s differs between %s and %s", a.Path, here.Name, name), "install the same version of the service on both nodes, or copy the correct script")...)
 		}
 		for _, at := range []struct{ node, remedy string }{{here.Name, a.Boot}, {name, b.Boot}} {
 			if at.remedy != "" {
@@ -228,7 +228,7 @@ func unprovenFrom(there *remote.Facts, name string) (fs config.Findings) {
 	}
 	for _, d := range v.FenceDevices {
 		if d.State == cluster.FenceUnproven && d.At.IsZero() && !(fence.Device{Type: d.Type}).Person() {
-			fs = append(fs, pairFinding(config.Warn, "fencing", fmt.Sprintf("%s was never proven from %s", d.Name(), name), "hb_check --fence, on "+name)...)
+			fs = append(fs, pairFinding(config.Warn, "fencing", fmt.Sprintf("%s has never been tested successfully from %s", d.Name(), name), "run hb_check --fence on "+name)...)
 		}
 	}
 	return fs

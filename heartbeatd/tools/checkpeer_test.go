@@ -63,22 +63,22 @@ func TestCheckPeerFindings(t *testing.T) {
 	write(t, filepath.Join(os.Getenv("MACHINES"), "bin", "date"), "#!/bin/sh\nif [ \"$(uname -n)\" = serv-b ]; then exec /bin/date -d '+90 seconds' \"$@\"; fi\nexec /bin/date \"$@\"\n")
 	got := peerCheck(t, etc, 2, "--peer=serv-b", "--peer=off")
 	got = regexp.MustCompile(`is 1m[0-9]+s ahead`).ReplaceAllString(got, "is 1m30s ahead")
-	const want = `WARN clocks the clock of serv-b is 1m30s ahead of this one: the logs tell things in the wrong order
--> let both follow the same NTP servers
+	const want = `WARN clocks the clock of serv-b is 1m30s ahead of this node: merged logs will show events in the wrong order
+-> synchronize both nodes with the same NTP servers
 OK files ha.cf agrees on serv-a and serv-b
-FAIL files haresources is not the same: serv-b has "serv-a 10.0.0.3 websrv", serv-a "serv-a 10.0.0.3 webserver"
--> ha_propagate serv-b, on the node whose files are right
-FAIL files authkeys has other keys on serv-b: the nodes do not hear each other
--> ha_propagate serv-b, on the node whose files are right
+FAIL files haresources differs: serv-b has "serv-a 10.0.0.3 websrv", but serv-a has "serv-a 10.0.0.3 webserver"
+-> run ha_propagate serv-b if this node has the correct files; otherwise run ha_propagate on serv-b
+FAIL files authkeys has different keys on serv-b: the nodes reject each other's messages
+-> run ha_propagate serv-b if this node has the correct files; otherwise run ha_propagate on serv-b
 WARN files serv-b has no haext.cf
--> ha_propagate serv-b, on the node whose files are right
+-> run ha_propagate serv-b if this node has the correct files; otherwise run ha_propagate on serv-b
 FAIL nodes off: no answer on the port of ssh (ssh: connect to host off port 22: No route to host); is it on, and does sshd run there?
-WARN scripts /etc/ha.d/resource.d/webserver is not the same on serv-a and serv-b
--> install the same version of the service, or copy the right one
-WARN serv-b:authkeys:2 crc is no authentication, it only finds damaged packets: anybody on the network can take part in the cluster
+WARN scripts /etc/ha.d/resource.d/webserver differs between serv-a and serv-b
+-> install the same version of the service on both nodes, or copy the correct script
+WARN serv-b:authkeys:2 crc does not authenticate messages, it only detects damaged packets: any host on the network can join the cluster
 -> use sha1 with a secret, unless the links are private
 FAIL serv-b:haresources:1:17 there is no resource script "websrv": starting the group would fail
--> put it into /etc/ha.d/resource.d or /etc/init.d, make it executable, or correct the name
+-> install it in /etc/ha.d/resource.d or /etc/init.d, make it executable, or correct the name
 `
 	if got != want {
 		t.Errorf("got\n%s\nwant\n%s", got, want)
@@ -100,7 +100,7 @@ func TestCheckJSON(t *testing.T) {
 		t.Fatalf("%d %v %s %s", code, err, out.String(), errs.String())
 	}
 	for _, f := range got.Findings {
-		if f.Level == "FAIL" && f.Place == etc("serv-a", "ha.d", "haresources")+":1:17" && f.Remedy == "put it into "+etc("serv-a", "ha.d", "resource.d")+" or /etc/init.d, make it executable, or correct the name" {
+		if f.Level == "FAIL" && f.Place == etc("serv-a", "ha.d", "haresources")+":1:17" && f.Remedy == "install it in "+etc("serv-a", "ha.d", "resource.d")+" or /etc/init.d, make it executable, or correct the name" {
 			return
 		}
 	}
@@ -117,10 +117,10 @@ func TestCheckPeerWithoutOurs(t *testing.T) {
 		t.Fatal(err)
 	}
 	got := peerCheck(t, etc, 2, "--peer=serv-b")
-	got = strings.Replace(got, "FAIL versions heartbeat is not installed on serv-b\n-> install the same there\n", "", 1) // the machine of the test may have Heartbeat
+	got = strings.Replace(got, "FAIL versions heartbeat is not installed on serv-b\n-> install the same version on serv-b\n", "", 1) // the machine of the test may have Heartbeat
 	if want := `OK files ha.cf, haresources, authkeys agree on serv-a and serv-b
-FAIL scripts serv-b has no script and no service webserver: it could not take over
--> install the service there, or copy /etc/ha.d/resource.d/webserver
+FAIL scripts serv-b has no script or service named webserver, so a failover to it would fail
+-> install the service on that node, or copy /etc/ha.d/resource.d/webserver
 `; got != want {
 		t.Errorf("got\n%s\nwant\n%s", got, want)
 	}

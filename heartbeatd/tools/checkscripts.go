@@ -28,20 +28,20 @@ func Scripts(dir string, yes bool, stdin io.Reader, stderr io.Writer) Finder {
 	return func(c *config.Config, found config.Findings) config.Findings {
 		no := func(text, remedy string) config.Findings { return pairFinding(config.Fail, "scripts", text, remedy) }
 		if c.Resources == nil || len(c.Resources.Groups) == 0 {
-			return no("there is nothing in haresources to try", "")
+			return no("haresources has no resources to test", "")
 		}
 		ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, unix.SIGTERM, unix.SIGHUP)
 		defer stop()
 		if where, err := stillServing(ctx, dir, c, isPerson(stdin)); err != nil {
-			return no(fmt.Sprintf("nothing was started, since its services may run elsewhere: %v", err), "make the node reachable, or stop it and take it out of ha.cf for the time of the trial")
+			return no(fmt.Sprintf("nothing was started, because the services may be running on a node that cannot be checked: %v", err), "make the node reachable, or shut it down and remove it from ha.cf during the test")
 		} else if where != "" {
-			return no("nothing was started: heartbeat runs on "+where+", and its services may, too", "try the scripts before the cluster serves, with heartbeat stopped on all nodes")
+			return no("nothing was started: heartbeat runs on "+where+", so the services may be running too", "stop heartbeat on all nodes before you test the scripts")
 		}
 		if !yes {
 			if !isPerson(stdin) {
-				return no("nothing was started: there is no terminal to ask on", "write -y")
+				return no("nothing was started: there is no terminal to ask for confirmation", "add -y to confirm")
 			}
-			if !confirm(ctx, stdin, stderr, "Start and stop all services of haresources on this machine?") {
+			if !confirm(ctx, stdin, stderr, "Start and stop all services of haresources on this node?") {
 				return no("nothing was started", "")
 			}
 		}
@@ -55,7 +55,7 @@ func Scripts(dir string, yes bool, stdin io.Reader, stderr io.Writer) Finder {
 			if i := slices.IndexFunc(found, func(f config.Finding) bool {
 				return f.Level == config.Fail && slices.ContainsFunc(g.Resources, func(r config.Resource) bool { return r.Pos == f.Pos })
 			}); i >= 0 {
-				fs = append(fs, no(fmt.Sprintf("the group %s was not tried, for what is said of %s", g.Key, found[i].Pos), "")...)
+				fs = append(fs, no(fmt.Sprintf("the group %s was not tested because of the failure at %s", g.Key, found[i].Pos), "")...)
 				continue
 			}
 			t := &trial{ctx: ctx, runner: runner}
@@ -116,10 +116,10 @@ func (t *trial) group(g config.Group) {
 		if slices.ContainsFunc(t.found, func(f config.Finding) bool { return strings.HasPrefix(f.Text, r.Raw+": ") }) || len(t.found) > before {
 			continue
 		}
-		t.add(config.OK, r, fmt.Sprintf("starts in %s, stops in %s, and says how it is", seconds(took[i]), seconds(down)), "")
+		t.add(config.OK, r, fmt.Sprintf("starts in %s, stops in %s, and reports its status correctly", seconds(took[i]), seconds(down)), "")
 	}
 	if t.ctx.Err() != nil {
-		t.found = append(t.found, pairFinding(config.Fail, "scripts", "interrupted; what had been started of "+g.Key+" is stopped", "")...)
+		t.found = append(t.found, pairFinding(config.Fail, "scripts", "interrupted; the resources of "+g.Key+" that had been started were stopped", "")...)
 	}
 }
 
@@ -129,24 +129,24 @@ func seconds(d time.Duration) string { return fmt.Sprintf("%.1f s", d.Seconds())
 func (t *trial) start(r config.Resource, took *time.Duration) bool {
 	res := asResource(r)
 	if running, _, err := t.runner.Status(t.ctx, res); err != nil {
-		t.add(config.Fail, r, fmt.Sprintf("its status has no answer: %v", err), "let the script print running or stopped")
+		t.add(config.Fail, r, fmt.Sprintf("status gives no answer: %v", err), "make status print running or stopped")
 		return false
 	} else if running {
-		t.add(config.Fail, r, "it runs already, or says so before it was started; it was left alone", "stop it; if it is stopped, let its status print stopped")
+		t.add(config.Fail, r, "status reports running before the start, so the resource was not tested", "stop the service; if it is already stopped, make status print stopped")
 		return false
 	}
 	first := t.runner.Start(t.ctx, res)
 	*took = first.Duration
 	if !first.OK() {
-		t.add(config.Fail, r, "it does not start: "+outcome(first), "see "+filepath.Base(first.Path)+" "+strings.Join(first.Args, " "))
+		t.add(config.Fail, r, "start fails: "+outcome(first), "try it by hand: "+filepath.Base(first.Path)+" "+strings.Join(first.Args, " "))
 		t.runner.Stop(context.WithoutCancel(t.ctx), res) // what it may have begun
 		return false
 	}
 	if running, out, _ := t.runner.Status(t.ctx, res); !running && t.ctx.Err() == nil {
-		t.add(config.Fail, r, fmt.Sprintf("its status says %q after the start: heartbeat would take it for stopped", firstOf(out)), "let it print running; the exit code does not count")
+		t.add(config.Fail, r, fmt.Sprintf("status prints %q after the start: heartbeat would consider the resource stopped", firstOf(out)), "make status print running; its exit code is ignored")
 	}
 	if again := t.runner.Start(t.ctx, res); !again.OK() && t.ctx.Err() == nil {
-		t.add(config.Warn, r, "a second start fails: "+outcome(again), "let it end with 0 when the service runs")
+		t.add(config.Warn, r, "a second start fails: "+outcome(again), "make start exit with 0 if the service is already running")
 	}
 	return true
 }
@@ -156,14 +156,14 @@ func (t *trial) stop(r config.Resource) time.Duration {
 	ctx, res := context.WithoutCancel(t.ctx), asResource(r)
 	first := t.runner.Stop(ctx, res)
 	if !first.OK() {
-		t.add(config.Fail, r, "it does not stop: "+outcome(first)+"; heartbeat would reset the machine", "stop it by hand now, and correct the script")
+		t.add(config.Fail, r, "stop fails: "+outcome(first)+"; heartbeat would reboot the node", "stop the service by hand now, and correct the script")
 		return first.Duration
 	}
 	if running, out, _ := t.runner.Status(ctx, res); running {
-		t.add(config.Fail, r, fmt.Sprintf("its status says %q after the stop: heartbeat would go on stopping it, and then reset the machine", firstOf(out)), "let it print stopped")
+		t.add(config.Fail, r, fmt.Sprintf("status prints %q after the stop: heartbeat would retry the stop and then reboot the node", firstOf(out)), "make status print stopped")
 	}
 	if again := t.runner.Stop(ctx, res); !again.OK() {
-		t.add(config.Fail, r, "the stop of a stopped service fails: "+outcome(again)+"; heartbeat stops what it is not sure of, and would reset the machine", "let it end with 0 when there is nothing to stop")
+		t.add(config.Fail, r, "stop fails if the service is already stopped: "+outcome(again)+"; heartbeat also stops resources that may not be running, and would reboot the node", "make stop exit with 0 if there is nothing to stop")
 	}
 	return first.Duration
 }

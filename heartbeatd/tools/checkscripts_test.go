@@ -47,14 +47,14 @@ func TestCheckScripts(t *testing.T) {
 		}
 		return strings.Join(lines, "")
 	}
-	if got := try(2); got != "FAIL nothing was started: there is no terminal to ask on\n" || text(filepath.Join(state, "log")) != "" {
+	if got := try(2); got != "FAIL nothing was started: there is no terminal to ask for confirmation\n" || text(filepath.Join(state, "log")) != "" {
 		t.Errorf("without a terminal: %s", got)
 	}
 	const want = `WARN Svcagain: a second start fails: exit status 1 (already there)
-FAIL Svcmute: its status says "" after the start: heartbeat would take it for stopped
-FAIL Svcstopped: the stop of a stopped service fails: exit status 1 (not there); heartbeat stops what it is not sure of, and would reset the machine
-OK Svcgood: starts in 0.1 s, stops in 0.1 s, and says how it is
-FAIL Svcbroken: it does not start: exit status 5 (no disk)
+FAIL Svcmute: status prints "" after the start: heartbeat would consider the resource stopped
+FAIL Svcstopped: stop fails if the service is already stopped: exit status 1 (not there); heartbeat also stops resources that may not be running, and would reboot the node
+OK Svcgood: starts in 0.1 s, stops in 0.1 s, and reports its status correctly
+FAIL Svcbroken: start fails: exit status 5 (no disk)
 `
 	got := try(2, "-y")
 	a, b := strings.SplitAfter(got, "\n"), strings.SplitAfter(want, "\n")
@@ -72,7 +72,7 @@ FAIL Svcbroken: it does not start: exit status 5 (no disk)
 		t.Fatal(err)
 	}
 	write(t, etc("serv-a", "ha.d", "ha.cf"), strings.Replace(pairHA, "serv-b", "off serv-b", 1))
-	if got := try(2, "-y"); !strings.HasPrefix(got, "FAIL nothing was started, since its services may run elsewhere: off: no answer") || text(filepath.Join(state, "log")) != "" {
+	if got := try(2, "-y"); !strings.HasPrefix(got, "FAIL nothing was started, because the services may be running on a node that cannot be checked: off: no answer") || text(filepath.Join(state, "log")) != "" {
 		t.Errorf("with a node that does not answer: %s", got)
 	}
 }

@@ -12,24 +12,25 @@ import (
 )
 
 var checkOptions = getopt.Table{
-	{Name: "fence", Help: "ask each STONITH device whether it works; nobody is reset"},
-	{Name: "peer", Value: "HOST", Of: "all|NODE", Help: "compare this node with HOST, or all nodes of ha.cf, over ssh: files, versions,\n" +
-		"clocks, names, services, what starts at boot, and what each finds by itself"},
-	{Name: "scripts", Help: "start and stop each resource of haresources twice, and say which script would\n" +
-		"make trouble; heartbeat must run on no node"},
-	{Letter: 'y', Name: "yes", Help: "do not ask before --scripts"},
-	{Letter: 'j', Name: "json", Help: "print it as one line of JSON"},
-	{Letter: 'C', Value: "DIR", Help: "look in DIR"},
-	{Letter: 'h', Name: "help", Help: "this text"},
+	{Name: "fence", Help: "test each fence device with a status request; no node is fenced"},
+	{Name: "peer", Value: "HOST", Of: "all|NODE", Help: "compare this node with HOST, or with all nodes of ha.cf, over ssh: files,\n" +
+		"versions, clocks, names, scripts and user IDs; also run the checks on HOST"},
+	{Name: "scripts", Help: "start and stop each resource of haresources twice, and report scripts that\n" +
+		"misbehave; heartbeat must be stopped on all nodes"},
+	{Letter: 'y', Name: "yes", Help: "do not ask for confirmation before --scripts"},
+	{Letter: 'j', Name: "json", Help: "print the findings as one line of JSON"},
+	{Letter: 'C', Value: "DIR", Help: "check the configuration in DIR"},
+	{Letter: 'h', Name: "help", Help: "show this help"},
 }
 
 var checkUsageText = `usage: hb_check [--fence] [--peer HOST|all] [--scripts [-y]] [-j] [-C DIR]
        heartbeatd --check ...
 
-Reads the configuration in DIR (` + config.HADir + `) and says what is wrong with it. Only --scripts changes anything.
+Checks the configuration in DIR (default ` + config.HADir + `) and this node's setup, and reports problems.
+Only --scripts changes anything.
 
 ` + checkOptions.Help(20) + `
-Exit code 0: good, 1: warnings, 2: failures.
+The exit code is 0 if there are no problems, 1 for warnings and 2 for failures.
 `
 
 // CheckPlaces are where a node has what hb_check looks at.
@@ -64,12 +65,12 @@ func HbCheck(args []string, at CheckPlaces, stdin io.Reader, stdout, stderr io.W
 		}
 	}
 	if words := p.Operands(); len(words) > 0 {
-		_, _ = fmt.Fprintf(stderr, "hb_check: unexpected argument %q; another node is named with --peer %s, a directory with -C %s\n%s", words[0], words[0], words[0], checkUsageText)
+		_, _ = fmt.Fprintf(stderr, "hb_check: unexpected argument %q; use --peer %s for a node, or -C %s for a directory\n%s", words[0], words[0], words[0], checkUsageText)
 		return 2
 	}
 	switch {
 	case ask && os.Geteuid() != 0:
-		_, _ = fmt.Fprintln(stderr, "hb_check: --fence: only root may use the STONITH devices")
+		_, _ = fmt.Fprintln(stderr, "hb_check: --fence: only root may use the fence devices")
 		return 2
 	case try && os.Geteuid() != 0:
 		_, _ = fmt.Fprintln(stderr, "hb_check: --scripts: only root may start services")

@@ -164,12 +164,12 @@ func TestPropagateTrouble(t *testing.T) {
     +warntime 3
 serv-b  haresources, authkeys, haext.cf agree
 ha_propagate: serv-b: nothing was changed: heartbeat would not start there with these files:
-FAIL  ha.cf:6:1    this machine is "serv-x" (nodeinfo), which is not among the nodes serv-a serv-b
-                   -> add node serv-x, or correct "serv-a" if that was meant
+FAIL  ha.cf:6:1    this host is named "serv-x" (nodeinfo), which is not one of the nodes serv-a serv-b
+                   -> add node serv-x, or correct "serv-a" if it is a typo
 `, "-y")
 	leftovers(t, etc("serv-b"))
 	write(t, etc("serv-a", "ha.d", "ha.cf"), "deadtime x\n"+pairHA)
-	propagate(t, etc, 1, "ha_propagate: heartbeat would not start with the files here, so they stay here: /etc/ha.d/ha.cf:1:10: deadtime: \"x\" is not a time; write a number of seconds (2, 1.5) or a number followed by ms (500ms)\n", "-y")
+	propagate(t, etc, 1, "ha_propagate: heartbeat would not start with the files here, so they stay here: /etc/ha.d/ha.cf:1:10: deadtime: \"x\" is not a valid time; write a number of seconds (2, 1.5) or a number followed by ms (500ms)\n", "-y")
 }
 
 // TestPropagateChangedMeanwhile: only what was shown is copied, and only over what was shown.

@@ -78,7 +78,7 @@ func next(s string) char {
 		return char{class: damaged, size: 1, as: s[:1], name: "NUL byte"}
 	case c == 0x1b:
 		if n := colourCode(s); n > 0 {
-			return char{class: invisible, size: n, name: "colour code of a terminal"}
+			return char{class: invisible, size: n, name: "terminal colour code"}
 		}
 	}
 	r, size := utf8.DecodeRuneInString(s)
@@ -139,7 +139,7 @@ func describe(r rune, raw, code string) char {
 	case unicode.IsControl(r):
 		c.class, c.as, c.name = invisible, "", called("control character")
 	case unicode.IsOneOf([]*unicode.RangeTable{unicode.Cyrillic, unicode.Greek}, r) && letters[r] != 0:
-		c.name = fmt.Sprintf("letter %c (%s) of another script", r, code)
+		c.name = fmt.Sprintf("letter %c (%s) of a non-Latin alphabet", r, code)
 	}
 	return c
 }

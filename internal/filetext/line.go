@@ -77,7 +77,7 @@ func (w *lineWriter) words() {
 
 // cutOff ends the line at a NUL byte, as C does.
 func (w *lineWriter) cutOff() {
-	w.odd(char{name: "NUL byte:"}, "what follows in the line is not read", "write the line again, and compare the file with that of the other node: it is damaged, or UTF-16 in part", true)
+	w.odd(char{name: "NUL byte:"}, "the rest of the line is ignored", "retype the line and compare the file with the peer's copy: the file is damaged or partly UTF-16", true)
 	w.rest = ""
 }
 
@@ -86,26 +86,26 @@ func (w *lineWriter) live(c char) {
 	as := c.as
 	switch c.class {
 	case blank:
-		w.odd(c, "was taken for a blank", "write a blank", false)
+		w.odd(c, "was read as a space", "replace it with a normal space", false)
 	case invisible:
-		remedy := "delete it, although no editor may show it"
+		remedy := "delete it (your editor may not show it)"
 		if strings.HasPrefix(c.name, "soft hyphen") {
-			remedy = "delete it, or write - if a hyphen was meant"
+			remedy = "delete it, or write - if you meant a hyphen"
 		}
-		w.odd(c, "was left out", remedy, false)
+		w.odd(c, "was ignored", remedy, false)
 	case lookalike:
-		w.odd(c, "was taken for "+as, "write "+as, false)
+		w.odd(c, "was read as "+as, "write "+as, false)
 	case quote:
 		if w.syntax == Quoted {
-			w.odd(c, `was taken for "`, `write "`, false)
+			w.odd(c, `was read as "`, `write "`, false)
 			break
 		}
 		as = w.rest[:c.size]
 		w.odd(c, "is part of the word", "write the word without quotes", true)
 	case foreign:
-		w.odd(c, "is part of the word as it stands", "save the file as UTF-8, or write it in ASCII", true)
+		w.odd(c, "is kept as part of the word", "save the file as UTF-8, or write it in ASCII", true)
 	case damaged:
-		w.odd(c, "has no meaning here", "write the line again, and compare the file with that of the other node: it is damaged, or UTF-16 in part", true)
+		w.odd(c, "is not valid here", "retype the line and compare the file with the peer's copy: the file is damaged or partly UTF-16", true)
 	default:
 		if c.name != "" && w.amongLatin(c) {
 			w.odd(c, "is part of the word", "write the Latin letter that looks the same", true)
@@ -158,7 +158,7 @@ func closing(s string, ok func(char) bool) int {
 
 func (w *lineWriter) inText(c char) {
 	if c.class != plain && c.class != foreign {
-		w.odd(c, "is part of the text in quotes", "write it again if something else was meant: the original keeps it, too", true)
+		w.odd(c, "is part of the text in quotes", "retype the text if you did not mean this character; the original program keeps it too", true)
 	}
 }
 
@@ -209,7 +209,7 @@ func (w *lineWriter) inKey(c char) {
 	if c.name == "" {
 		c.name = "character " + w.rest[:c.size]
 	}
-	w.odd(c, "is part of the key", "write a new key of ASCII letters and digits on all nodes: the same bytes must stand in all files", true)
+	w.odd(c, "is part of the key", "set a new key of ASCII letters and digits on all nodes: the key must be identical byte for byte", true)
 }
 
 func (w *lineWriter) odd(c char, text, remedy string, kept bool) {

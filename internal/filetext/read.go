@@ -87,8 +87,8 @@ type reader struct {
 // notText are the beginnings of files that are saved as something else than text.
 var notText = []struct{ begins, what string }{
 	{"{\\rtf", "a document in Rich Text Format"},
-	{"pk\x03\x04", "a document of a word processor or spreadsheet, or an archive"},
-	{"\xd0\xcf\x11\xe0", "a document of an old word processor or spreadsheet"},
+	{"pk\x03\x04", "an office document or a ZIP archive"},
+	{"\xd0\xcf\x11\xe0", "an office document in an old format"},
 	{"%pdf-", "a PDF document"},
 	{"\x1f\x8b", "compressed (gzip)"},
 	{"\xff\xfe\x00\x00", "UTF-32"},
@@ -107,15 +107,15 @@ func (r *reader) decode(data []byte) (string, bool) {
 	}
 	if rest, ok := bytes.CutPrefix(data, []byte("\xef\xbb\xbf")); ok {
 		r.mark(Mark{Line: 1, Col: 1, Text: "starts with a byte-order mark, which was ignored",
-			Remedy: "save it without one: the original refuses the first line"})
+			Remedy: "save the file without a byte-order mark: the original program rejects the first line"})
 		return string(rest), true
 	}
 	if order, skip := wide(data); order != nil {
-		r.mark(Mark{Line: 1, Col: 1, Text: "is UTF-16, which was read as UTF-8", Remedy: "save it as UTF-8 without a byte-order mark: the original cannot read it"})
+		r.mark(Mark{Line: 1, Col: 1, Text: "is UTF-16, which was converted to UTF-8 for reading", Remedy: "save the file as UTF-8 without a byte-order mark: the original program cannot read UTF-16"})
 		return fromUTF16(data[skip:], order), true
 	}
 	if len(data) > 0 && len(bytes.Trim(data, "\x00")) == 0 {
-		r.mark(Mark{Text: "holds nothing but NUL bytes: its content is lost, as after a power cut", Remedy: "copy it from the other node or from a backup"})
+		r.mark(Mark{Text: "contains only NUL bytes: its content was lost, possibly in a power failure", Remedy: "restore the file from the peer or from a backup"})
 		return "", false
 	}
 	return string(data), true
@@ -180,12 +180,12 @@ func fromUTF16(data []byte, order binary.ByteOrder) string {
 func (r *reader) lines(text string) {
 	feeds, returns := strings.Count(text, "\n"), strings.Count(text, "\r")
 	if returns > 0 && returns-strings.Count(text, "\r\n") > feeds {
-		r.mark(Mark{Line: 1, Text: "lines end in CR alone, which was read as LF", Remedy: "save it with the line ends of Unix: the original takes it for one line"})
+		r.mark(Mark{Line: 1, Text: "lines end in CR alone, which was read as LF", Remedy: "save the file with Unix line endings: the original program reads it as one line"})
 		text = strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(text)
 	}
 	if rest := strings.TrimRight(text, "\x1a\x00"); len(rest) < len(text) {
-		r.mark(Mark{Line: strings.Count(rest, "\n") + 1, Text: "ends in NUL bytes or in the end-of-file character of DOS, which were left out",
-			Remedy: "compare it with the file of the other node: after a power cut something may be missing"})
+		r.mark(Mark{Line: strings.Count(rest, "\n") + 1, Text: "ends in NUL bytes or a DOS end-of-file character, which were ignored",
+			Remedy: "compare the file with the peer's copy: a power failure may have truncated it"})
 		text = rest
 	}
 	for num := 1; text != ""; num++ {
@@ -203,7 +203,7 @@ func (r *reader) lines(text string) {
 		}
 		r.line(&l, body)
 		if at := strings.IndexByte(l.Text, '\r'); at >= 0 {
-			r.mark(Mark{Line: num, Col: l.Col(at), Text: "CR in the middle of a line, which is read as one, although editors may show two", Remedy: "end the line there, or remove the character", Kept: true, kind: "CR"})
+			r.mark(Mark{Line: num, Col: l.Col(at), Text: "CR in the middle of a line: it is read as one line, although an editor may show two", Remedy: "end the line there, or remove the character", Kept: true, kind: "CR"})
 		}
 		r.out = append(r.out, l)
 	}

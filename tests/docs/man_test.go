@@ -121,7 +121,7 @@ func TestWholeExamples(t *testing.T) {
 		}
 		return []byte(strings.Join(code, "\n") + "\n")
 	}
-	if _, found := config.ParseHA("ha.cf", lines("ha.cf.5", "A WHOLE FILE"), manEnv); bad(found) {
+	if _, found := config.ParseHA("ha.cf", lines("ha.cf.5", "EXAMPLE"), manEnv); bad(found) {
 		t.Errorf("ha.cf: %+v", found)
 	}
 	if h, found := config.ParseHaresources("haresources", lines("haresources.5", "EXAMPLES"), []string{"serv-a", "serv-b"}, manEnv); bad(found) || len(h.Groups) != 3 {

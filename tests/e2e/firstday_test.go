@@ -36,7 +36,7 @@ func TestFirstCluster(t *testing.T) {
 		`(?s)^/etc/ha.d/ha.cf  haresources  authkeys  haext.cf: written for node1 and node2\n.*\nnext: ha_propagate node2; hb_check --peer all\n$`)
 	// Not --join: that writes drbd.conf too, and outside of ha.d the nodes have the /etc of this machine.
 	types(p, p.A, "ha_propagate -y node2", 0, "node2  haresources copied")
-	types(p, p.A, "hb_keygen -f -o /etc/ha.d/authkeys && hb_check --peer all", 2, `FAIL +files +authkeys has other keys on node2`)
+	types(p, p.A, "hb_keygen -f -o /etc/ha.d/authkeys && hb_check --peer all", 2, `FAIL +files +authkeys has different keys on node2`)
 	types(p, p.A, "ha_propagate -y", 0, `node2  authkeys copied`)
 
 	const list = "find /etc/ha.d /var/lib/heartbeat -printf '%p %C@\\n'"

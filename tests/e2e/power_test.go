@@ -37,7 +37,7 @@ func TestPlannedPowerDown(t *testing.T) {
 	}
 	at := time.Now()
 	r := hook(p.A)
-	if r.Code != 0 || !strings.Contains(r.Out, "power fails (ups): giving up the services of this node") || !strings.Contains(r.Out, "the other node was told") {
+	if r.Code != 0 || !strings.Contains(r.Out, "power failure (ups): releasing the services of this node") || !strings.Contains(r.Out, "the peer was notified") {
 		t.Errorf("exit %d\n%s", r.Code, r.Out)
 	}
 	if p.A.Runs("a") || p.A.Runs("a2") {
@@ -75,8 +75,8 @@ func TestPowerHookHasALimit(t *testing.T) {
 	hb := write("heartbeat", "#!/bin/sh\n[ \"$1\" = -s ] || exec sleep 30\n")
 	drbd := write("drbd", "#!/bin/sh\necho \"drbd $1\"; exit 1\n")
 	out, code, took := run(t, []string{"HEARTBEAT=" + hb, "DRBD=" + drbd, "LIMIT=1"}, hook, "ups")
-	want := "doshutdown: power fails (ups): giving up the services of this node\ndoshutdown: heartbeat has not ended after 1 s, the machine goes down all the same\n" +
-		"drbd stop\ndoshutdown: DRBD has not stopped cleanly, what differs is found at the next start\n"
+	want := "doshutdown: power failure (ups): releasing the services of this node\ndoshutdown: heartbeat has not stopped after 1 s; the shutdown continues anyway\n" +
+		"drbd stop\ndoshutdown: DRBD did not stop cleanly; it will resync any differences at the next start\n"
 	if out != want || code != 0 || took > 5*time.Second {
 		t.Errorf("exit %d after %s:\n%swant exit 0 soon, and\n%s", code, took, out, want)
 	}

@@ -12,7 +12,7 @@ import (
 
 // The samples are read without a complaint but those they are made for.
 func TestSamples(t *testing.T) {
-	env := config.Env{Hostname: "node1"}
+	env := config.Env{Hostname: "serv-a"}
 	sample := func(name string) []byte { return []byte(read(root + "/etc/ha.d/samples/" + name)) }
 	ha, found := config.ParseHA("ha.cf", sample("ha.cf"), env)
 	for _, f := range found {
@@ -29,7 +29,7 @@ func TestSamples(t *testing.T) {
 		if !examples.MatchString(line) {
 			continue
 		}
-		text := strings.TrimPrefix(line, "#") + "\nnode node1\nbcast eth0\nlogfacility local0\nauto_failback on\n"
+		text := strings.TrimPrefix(line, "#") + "\nnode serv-a\nbcast eth0\nlogfacility local0\nauto_failback on\n"
 		_, found := config.ParseHA("ha.cf", []byte(text), env)
 		for _, f := range found {
 			if f.Refuse {
@@ -45,8 +45,8 @@ func TestSamples(t *testing.T) {
 		t.Errorf("haresources: %+v %+v", h, found)
 	}
 	// With the examples switched on.
-	text := regexp.MustCompile(`(?m)^#   (node[12] |      IPaddr2)`).ReplaceAllString(string(sample("haresources")), "$1")
-	text = strings.ReplaceAll(text, "node1 192.168.77.50 apache", "node1 192.168.77.52 apache")
+	text := regexp.MustCompile(`(?m)^#   (serv-[ab] |      IPaddr2)`).ReplaceAllString(string(sample("haresources")), "$1")
+	text = strings.ReplaceAll(text, "serv-a 192.0.2.10 apache", "serv-a 192.0.2.30 apache")
 	h, found = config.ParseHaresources("haresources", []byte(text), ha.Nodes, env)
 	if len(h.Groups) != 4 {
 		t.Errorf("examples of haresources: %d groups %+v", len(h.Groups), found)

@@ -217,9 +217,9 @@ func TestCheckAsksTheNetwork(t *testing.T) {
 	out, exit := check("lan0", "10.90.0.2 beta\n",
 		"alpha IPaddr2::10.90.0.50/24/lan0 IPaddr2::10.90.0.51/24/lan0 IPaddr2::10.90.0.52/24/lan0\nbeta IPaddr2::10.91.0.50/24/lan1\n")
 	for _, want := range []string{
-		"INFO  haresources:1:7  IPaddr2::10.90.0.50/24/lan0: 10.90.0.50 is answered on lan0 by beta (" + mac + "), which runs the group now",
-		"WARN  haresources:2:6  IPaddr2::10.91.0.50/24/lan1: 10.91.0.50 is answered on lan1 by another machine, " + other,
-		"-> if that is not the other node of this cluster: take the address away there, or write another one",
+		"INFO  haresources:1:7  IPaddr2::10.90.0.50/24/lan0: 10.90.0.50 is in use on lan0 by beta (" + mac + "), which currently runs the group",
+		"WARN  haresources:2:6  IPaddr2::10.91.0.50/24/lan1: 10.91.0.50 is in use on lan1 by another host, " + other,
+		"-> unless that host is the peer, remove the address from that host, or choose another virtual IP",
 	} {
 		if !strings.Contains(out, want) {
 			t.Errorf("want %q in\n%s", want, out)
@@ -233,7 +233,7 @@ func TestCheckAsksTheNetwork(t *testing.T) {
 	command(t, "sh", "-c", "ip link add br0 type bridge mcast_snooping 0 && ip link set br0 up && ip link set lan0 master br0 && ip link set lan2 master br0 && ip addr flush dev lan0 && ip addr add 10.90.0.1/24 dev br0")
 	t.Cleanup(func() { exec.Command("ip", "link", "del", "br0").Run() })
 	out, exit = check("br0", "10.92.0.2 beta\n", "alpha IPaddr2::10.90.0.50/24/br0\n")
-	if want := "FAIL  haresources:1:7  IPaddr2::10.90.0.50/24/br0: 10.90.0.50 is answered on br0 by another machine, " + mac + ", which is no node of this cluster"; !strings.Contains(out, want) || exit != 2 {
+	if want := "FAIL  haresources:1:7  IPaddr2::10.90.0.50/24/br0: 10.90.0.50 is in use on br0 by another host, " + mac + ", which is not a node of this cluster"; !strings.Contains(out, want) || exit != 2 {
 		t.Errorf("exit %d, want a failure %q\n%s", exit, want, out)
 	}
 }

@@ -35,9 +35,9 @@ func (k *checker) addresses() {
 			nic, _, _ := strings.Cut(ip.NIC, ":")
 			k.address(r, ip, nic)
 			if other, again := seen[ip.Addr]; again {
-				level, text := config.Fail, fmt.Sprintf("address %s is also in the group of line %d: two nodes could have it at once", ip.Addr, other.r.Pos.Line)
+				level, text := config.Fail, fmt.Sprintf("virtual IP %s is also in the group in line %d: two nodes could hold it at the same time", ip.Addr, other.r.Pos.Line)
 				if other.group == g {
-					level, text = config.Warn, fmt.Sprintf("address %s stands twice in this group", ip.Addr)
+					level, text = config.Warn, fmt.Sprintf("virtual IP %s occurs twice in this group", ip.Addr)
 				}
 				k.add(level, r.Pos, text, "remove one of them")
 				continue
@@ -56,29 +56,29 @@ func (k *checker) addresses() {
 // address looks at one of them: can it be given to an interface of this machine?
 func (k *checker) address(r config.Resource, ip config.IPAddress, nic string) {
 	if _, ok := k.env.NIC(nic); nic != "" && !ok {
-		k.add(config.Fail, r.Pos, fmt.Sprintf("%s: there is no interface %q on this machine", r.Raw, nic),
-			k.env.NameInterface(nic, "correct the name, or leave it out so that the address finds its network"))
+		k.add(config.Fail, r.Pos, fmt.Sprintf("%s: there is no interface %q on this node", r.Raw, nic),
+			k.env.NameInterface(nic, "correct the name, or omit it so that the interface is chosen by its network"))
 	}
 	if len(ip.NIC) > maxLabel {
 		k.add(config.Fail, r.Pos, fmt.Sprintf("%s: the label %s has %d characters, and Linux allows %d: the start would fail", r.Raw, ip.NIC, len(ip.NIC), maxLabel),
-			fmt.Sprintf("write %s, without a label, or a shorter one", strings.Replace(r.Raw, ip.NIC, nic, 1)))
+			fmt.Sprintf("write %s without a label, or use a shorter label", strings.Replace(r.Raw, ip.NIC, nic, 1)))
 	}
 	if a := ip.Addr; a.IsUnspecified() || a.IsLoopback() || a.IsMulticast() || a == ip.Broadcast {
-		k.add(config.Fail, r.Pos, fmt.Sprintf("%s: %s cannot be an address of a service", r.Raw, a), "write a free address of your network")
+		k.add(config.Fail, r.Pos, fmt.Sprintf("%s: %s cannot be used as a virtual IP", r.Raw, a), "use an unused address in your network")
 	}
 }
 
 // taken tells of an address that another machine answers for.
 func (k *checker) taken(r config.Resource, a AddressAnswer) {
-	text := fmt.Sprintf("%s: %s is answered on %s by another machine, %s", r.Raw, a.Addr, a.NIC, a.MAC)
-	const free = "take the address away there, or write another one"
+	text := fmt.Sprintf("%s: %s is in use on %s by another host, %s", r.Raw, a.Addr, a.NIC, a.MAC)
+	const free = "remove the address from that host, or choose another virtual IP"
 	switch {
 	case a.Node != "":
-		k.add(config.Info, r.Pos, fmt.Sprintf("%s: %s is answered on %s by %s (%s), which runs the group now", r.Raw, a.Addr, a.NIC, a.Node, a.MAC), "")
+		k.add(config.Info, r.Pos, fmt.Sprintf("%s: %s is in use on %s by %s (%s), which currently runs the group", r.Raw, a.Addr, a.NIC, a.Node, a.MAC), "")
 	case a.Foreign:
-		k.add(config.Fail, r.Pos, text+", which is no node of this cluster", free)
+		k.add(config.Fail, r.Pos, text+", which is not a node of this cluster", free)
 	default:
-		k.warn(r.Pos, text, "if that is not the other node of this cluster: "+free)
+		k.warn(r.Pos, text, "unless that host is the peer, "+free)
 	}
 }
 
@@ -102,5 +102,5 @@ func addressRemedy(r config.Resource) string {
 	if _, err := config.ParseIPAddress(fixed); err == nil {
 		return fmt.Sprintf("write %s::%s", r.Script, fixed)
 	}
-	return "write ADDRESS/BITS/INTERFACE, as in 192.168.1.10/24/eth0"
+	return "write ADDRESS/BITS/INTERFACE, as in 192.0.2.10/24/eth0"
 }

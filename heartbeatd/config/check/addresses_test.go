@@ -13,7 +13,7 @@ import (
 // start of the group.
 func TestLabels(t *testing.T) {
 	for word, want := range map[string]string{
-		"IPaddr2::10.0.0.9/24/eth1:webservinterface1": "the label eth1:webservinterface1 has 22 characters, and Linux allows 15: the start would fail; write IPaddr2::10.0.0.9/24/eth1, without a label, or a shorter one",
+		"IPaddr2::10.0.0.9/24/eth1:webservinterface1": "the label eth1:webservinterface1 has 22 characters, and Linux allows 15: the start would fail; write IPaddr2::10.0.0.9/24/eth1 without a label, or use a shorter label",
 		"IPaddr2::10.0.0.9/24/eth1:web":               "",
 		"IPaddr2::10.0.0.050/24/eth1":                 "write IPaddr2::10.0.0.50/24/eth1",
 		"IPaddr2::10,0,0,0\\24":                       "write IPaddr2::10.0.0.0/24",

@@ -37,7 +37,7 @@ func Files(files config.Files, env Env) config.Findings {
 	if c.Resources != nil {
 		k.file = c.Resources.File
 		if len(c.Resources.Groups) == 0 && !k.failed(c.Resources.File) {
-			k.warn(config.Pos{}, "there is no group in it: this cluster runs nothing", "write a line NODE RESOURCE..., or copy the file from the other node")
+			k.warn(config.Pos{}, "the file defines no group, so the cluster runs no services", "write a line NODE RESOURCE..., or copy the file from the peer")
 		}
 		k.runnable()
 		k.addresses()
@@ -73,7 +73,7 @@ func (k *checker) program(path string, at config.Pos, directive, effect string) 
 	case f.Kind == config.NoFile:
 		k.add(config.Fail, at, fmt.Sprintf("%s: there is no program %s: %s", directive, path, effect), "install it, or correct the path")
 	case f.Kind != config.Regular:
-		k.add(config.Fail, at, fmt.Sprintf("%s: %s is no program: %s", directive, path, effect), "write the whole path of a program")
+		k.add(config.Fail, at, fmt.Sprintf("%s: %s is not a program: %s", directive, path, effect), "write the full path of a program")
 	case !f.Executable():
 		k.add(config.Fail, at, fmt.Sprintf("%s: the program %s is not executable: %s", directive, path, effect), "chmod 755 "+path)
 	}
@@ -97,10 +97,10 @@ func (k *checker) summaries(files config.Files) {
 			media = append(media, m.Kind+" "+m.Link)
 		}
 		sum(files.HA, fmt.Sprintf("%s; %s; %s; keepalive %s, deadtime %s, auto_failback %s",
-			count(len(ha.Nodes), "node", ha.Nodes), "this is "+ha.Node, count(len(media), "medium", media), ha.Keepalive, ha.Deadtime, ha.AutoFailback))
+			count(len(ha.Nodes), "node", ha.Nodes), "this is "+ha.Node, count(len(media), "link", media), ha.Keepalive, ha.Deadtime, ha.AutoFailback))
 	}
 	if keys := k.c.Keys; keys != nil {
-		sum(files.Authkeys, fmt.Sprintf("key %d (%s) signs; %s", keys.Current, keys.ByNum[keys.Current].Method, count(len(keys.ByNum), "key", nil)))
+		sum(files.Authkeys, fmt.Sprintf("messages are signed with key %d (%s); %s", keys.Current, keys.ByNum[keys.Current].Method, count(len(keys.ByNum), "key", nil)))
 	}
 	if h := k.c.Resources; h != nil {
 		n, keys := 0, []string(nil)
@@ -117,7 +117,7 @@ func (k *checker) summaries(files config.Files) {
 
 // count is "2 nodes (a, b)".
 func count(n int, what string, names []string) string {
-	s := wording.Count(n, what, strings.Replace(what+"s", "mediums", "media", 1))
+	s := wording.Count(n, what, what+"s")
 	const shown = 20
 	if len(names) > shown {
 		names = append(names[:shown:shown], fmt.Sprintf("and %d more", len(names)-shown))

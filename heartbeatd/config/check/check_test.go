@@ -22,30 +22,30 @@ func TestCheck(t *testing.T) {
 		want            string // in the only finding of that level; empty: none above OK
 	}{
 		{"good", configtest.GoodHA, "node1 10.0.0.1/24/eth0 cyrus\nnode2 10.0.0.2\n", config.Warn, ""},
-		{"one link", strings.Replace(configtest.GoodHA, "serial /dev/ttyS0\n", "", 1), "", config.Warn, "one link only (eth0)"},
-		{"two media on one link", strings.Replace(configtest.GoodHA, "serial /dev/ttyS0", "mcast eth0 225.0.0.1 694 1 0", 1), "", config.Warn, "one link only (eth0)"},
-		{"no stonith", strings.Replace(configtest.GoodHA, "stonith_host", "#", 1), "", config.Warn, "Shared disks are not protected"},
-		{"refused stonith", strings.Replace(configtest.GoodHA, "null node2", "nosuch node2", 1), "", config.Fail, "there is no STONITH device type"},
-		{"serial line to nowhere", strings.Replace(configtest.GoodHA, "ttyS0", "null", 1), "", config.Fail, "/dev/null is no serial line"},
-		{"one node", strings.Replace(configtest.GoodHA, "node1 node2", "node1", 1), "", config.Warn, "one node only"},
+		{"one link", strings.Replace(configtest.GoodHA, "serial /dev/ttyS0\n", "", 1), "", config.Warn, "only one heartbeat link (eth0)"},
+		{"two media on one link", strings.Replace(configtest.GoodHA, "serial /dev/ttyS0", "mcast eth0 225.0.0.1 694 1 0", 1), "", config.Warn, "only one heartbeat link (eth0)"},
+		{"no stonith", strings.Replace(configtest.GoodHA, "stonith_host", "#", 1), "", config.Warn, "data is not protected"},
+		{"refused stonith", strings.Replace(configtest.GoodHA, "null node2", "nosuch node2", 1), "", config.Fail, "there is no fence device type"},
+		{"serial line to nowhere", strings.Replace(configtest.GoodHA, "ttyS0", "null", 1), "", config.Fail, "/dev/null is not a serial line"},
+		{"one node", strings.Replace(configtest.GoodHA, "node1 node2", "node1", 1), "", config.Warn, "only one node"},
 		{"warntime late", configtest.GoodHA + "deadtime 10\nwarntime 10\n", "", config.Warn, "warntime 10s is not shorter than deadtime 10s"},
-		{"warntime early", configtest.GoodHA + "keepalive 2\nwarntime 1\n", "", config.Warn, "every heartbeat is late"},
-		{"deadtime near keepalive", configtest.GoodHA + "keepalive 2\ndeadtime 5\n", "", config.Warn, "allows for two lost heartbeats only"},
+		{"warntime early", configtest.GoodHA + "keepalive 2\nwarntime 1\n", "", config.Warn, "every heartbeat would be logged as late"},
+		{"deadtime near keepalive", configtest.GoodHA + "keepalive 2\ndeadtime 5\n", "", config.Warn, "tolerates only two lost heartbeats"},
 		{"ping without ipfail", configtest.GoodHA + "ping 10.0.0.9\n", "", config.Warn, "no ipfail"},
 		{"ipfail without ping", configtest.GoodHA + "respawn hacluster /usr/libexec/heartbeat/ipfail\n", "", config.Warn, "no ping node"},
 		{"ping and ipfail", configtest.GoodHA + "ping 10.0.0.9\nrespawn hacluster /usr/libexec/heartbeat/ipfail\n", "", config.Warn, ""},
 		{"watchdog missing", configtest.GoodHA + "watchdog /dev/watchdog9\n", "", config.Warn, "/dev/watchdog9 does not exist"},
 		{"log directory missing", configtest.GoodHA + "logfile /nosuch/log\n", "", config.Warn, "directory of /nosuch/log"},
-		{"same address in two groups", configtest.GoodHA, "node1 10.0.0.1 cyrus\nnode2 IPaddr2::10.0.0.1/24/eth0 cyrus\n", config.Fail, "address 10.0.0.1 is also in the group of line 1"},
-		{"same address twice in a group", configtest.GoodHA, "node1 10.0.0.1 IPaddr2::10.0.0.1\n", config.Warn, "stands twice in this group"},
-		{"same service twice in a group", configtest.GoodHA, "node1 10.0.0.1 cyrus cyrus\nnode2 10.0.0.2 cyrus\n", config.Warn, "haresources:1:22: cyrus stands twice in this group"},
-		{"no group", configtest.GoodHA, "# node1 cyrus\n", config.Warn, "there is no group in it: this cluster runs nothing"},
+		{"same address in two groups", configtest.GoodHA, "node1 10.0.0.1 cyrus\nnode2 IPaddr2::10.0.0.1/24/eth0 cyrus\n", config.Fail, "virtual IP 10.0.0.1 is also in the group in line 1"},
+		{"same address twice in a group", configtest.GoodHA, "node1 10.0.0.1 IPaddr2::10.0.0.1\n", config.Warn, "occurs twice in this group"},
+		{"same service twice in a group", configtest.GoodHA, "node1 10.0.0.1 cyrus cyrus\nnode2 10.0.0.2 cyrus\n", config.Warn, "haresources:1:22: cyrus occurs twice in this group"},
+		{"no group", configtest.GoodHA, "# node1 cyrus\n", config.Warn, "the file defines no group, so the cluster runs no services"},
 		{"no such address", configtest.GoodHA, "node1 10.0.0.300\n", config.Fail, `"10.0.0.300" is not an IP address`},
-		{"mask too long", configtest.GoodHA, "node1 10.0.0.3/33\n", config.Fail, "33 is not a number of bits"},
+		{"mask too long", configtest.GoodHA, "node1 10.0.0.3/33\n", config.Fail, "33 is not a valid prefix length"},
 		{"no such interface", configtest.GoodHA, "node1 10.0.0.3/24/eth7:1\n", config.Fail, `no interface "eth7"`},
-		{"broadcast as address", configtest.GoodHA, "node1 10.0.0.255/24/eth0/10.0.0.255\n", config.Fail, "cannot be an address of a service"},
-		{"rubbish behind", configtest.GoodHA, "node1 10.0.0.3/24/eth0/10.0.0.255/x\n", config.Fail, "one part too many"},
-		{"loopback", configtest.GoodHA, "node1 127.0.0.1\n", config.Fail, "cannot be an address of a service"},
+		{"broadcast as address", configtest.GoodHA, "node1 10.0.0.255/24/eth0/10.0.0.255\n", config.Fail, "cannot be used as a virtual IP"},
+		{"rubbish behind", configtest.GoodHA, "node1 10.0.0.3/24/eth0/10.0.0.255/x\n", config.Fail, "unexpected extra field"},
+		{"loopback", configtest.GoodHA, "node1 127.0.0.1\n", config.Fail, "cannot be used as a virtual IP"},
 		{"mount point", configtest.GoodHA, "node1 Filesystem::/dev/x::data\n", config.Fail, "write /data"},
 		{"device", configtest.GoodHA, "node1 Filesystem::sda1::/mnt\n", config.Fail, "write /dev/sda1"},
 		{"no mount point", configtest.GoodHA, "node1 Filesystem::/dev/x\n", config.Fail, "needs a device and a mount point"},
@@ -93,7 +93,7 @@ func TestRemarkBehindNode(t *testing.T) {
 		return netip.Addr{}, config.ErrUnknownHost
 	}
 	files := configtest.Files(strings.Replace(configtest.GoodHA, "node1 node2", "node1 node2 spare", 1), configtest.Auth, "node1 cyrus\n")
-	const want = "ha.cf:4:1: node spare has no address, and node1, node2 have one; put it into /etc/hosts; if it belongs to a remark"
+	const want = "ha.cf:4:1: the node name spare cannot be resolved, although node1, node2 can; add the name to /etc/hosts; if this is part of a comment"
 	if all := strings.Join(configtest.Only(check.Files(files, env), config.Warn), "\n"); !strings.Contains(all, want) {
 		t.Errorf("got %s\nwant %s", all, want)
 	}

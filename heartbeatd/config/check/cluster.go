@@ -21,20 +21,20 @@ func (k *checker) media() {
 		}
 		if m.Kind == "serial" {
 			if k.env.FileAt(m.Link, config.CharDevice).Memory {
-				k.add(config.Fail, m.Pos, fmt.Sprintf("serial: %s is no serial line, and heartbeatd does not start with it", m.Link), "name a serial line such as /dev/ttyS0")
+				k.add(config.Fail, m.Pos, fmt.Sprintf("serial: %s is not a serial line, so heartbeatd would not start", m.Link), "name a serial line such as /dev/ttyS0")
 			}
 			continue
 		}
 		if i, ok := k.env.NIC(m.Link); ok && !i.Up {
-			k.warn(m.Pos, fmt.Sprintf("interface %s is down", m.Link), "bring it up before heartbeatd starts")
+			k.warn(m.Pos, fmt.Sprintf("interface %s is down", m.Link), "bring the interface up before heartbeatd starts")
 		}
 	}
 	if len(links) == 1 && len(k.c.HA.Nodes) > 1 {
-		k.warn(config.Pos{}, "heartbeats travel over one link only ("+links[0]+"): when it breaks, each node takes the other for dead and both serve",
-			"add a second link, such as a cross cable or a serial line")
+		k.warn(config.Pos{}, "there is only one heartbeat link ("+links[0]+"): if it fails, each node declares the other dead, which risks a split brain",
+			"add a second link, such as a direct cable or a serial line")
 	}
 	if len(k.c.HA.Nodes) == 1 {
-		k.warn(config.Pos{}, "the cluster has one node only", "add the other node")
+		k.warn(config.Pos{}, "the cluster has only one node", "add a node line for the peer")
 	}
 }
 
@@ -58,8 +58,8 @@ func (k *checker) strangers() {
 	for _, s := range k.c.HA.Statements {
 		for _, a := range s.Args {
 			if s.Name == "node" && slices.Contains(unknown, strings.ToLower(a)) {
-				k.warn(s.Pos, fmt.Sprintf("node %s has no address, and %s have one", a, strings.Join(known, ", ")),
-					"put it into /etc/hosts; if it belongs to a remark, write # in front of that")
+				k.warn(s.Pos, fmt.Sprintf("the node name %s cannot be resolved, although %s can", a, strings.Join(known, ", ")),
+					"add the name to /etc/hosts; if this is part of a comment, start the comment with #")
 			}
 		}
 	}
@@ -70,12 +70,12 @@ func (k *checker) times() {
 	ha := k.c.HA
 	switch {
 	case ha.Warntime >= ha.Deadtime && ha.Warntime > 0:
-		k.warn(config.Pos{}, fmt.Sprintf("warntime %s is not shorter than deadtime %s: a late node is dead before it is warned about", ha.Warntime, ha.Deadtime), "write half of deadtime")
+		k.warn(config.Pos{}, fmt.Sprintf("warntime %s is not shorter than deadtime %s: a slow node is declared dead without any earlier warning", ha.Warntime, ha.Deadtime), "set warntime to half of deadtime")
 	case ha.Warntime < ha.Keepalive && ha.Warntime > 0:
-		k.warn(config.Pos{}, fmt.Sprintf("warntime %s is shorter than keepalive %s: every heartbeat is late", ha.Warntime, ha.Keepalive), "write half of deadtime")
+		k.warn(config.Pos{}, fmt.Sprintf("warntime %s is shorter than keepalive %s: every heartbeat would be logged as late", ha.Warntime, ha.Keepalive), "set warntime to half of deadtime")
 	}
 	if ha.Deadtime > 2*ha.Keepalive && ha.Deadtime < 3*ha.Keepalive {
-		k.warn(config.Pos{}, fmt.Sprintf("deadtime %s allows for two lost heartbeats only (keepalive %s)", ha.Deadtime, ha.Keepalive), "write at least four times keepalive")
+		k.warn(config.Pos{}, fmt.Sprintf("deadtime %s tolerates only two lost heartbeats (keepalive %s)", ha.Deadtime, ha.Keepalive), "set deadtime to at least four times keepalive")
 	}
 }
 
@@ -83,17 +83,17 @@ func (k *checker) fencing() {
 	ha := k.c.HA
 	tried := slices.ContainsFunc(ha.Statements, func(s config.Statement) bool { return strings.HasPrefix(s.Name, "stonith") }) // or refused, which is said
 	if len(ha.Stonith) == 0 && !tried && len(ha.Nodes) > 1 {
-		k.warn(config.Pos{}, "no STONITH device is configured. Shared disks are not protected", "add a stonith_host line, or see that nothing is shared")
+		k.warn(config.Pos{}, "no fence device (STONITH) is configured, so shared or mirrored data is not protected against a split brain", "add a stonith_host line, unless the nodes share no data")
 	}
 	if ha.Watchdog != "" && k.c.Ext.Quorum.Policy != quorum.Stop && k.env.FileAt(ha.Watchdog, config.CharDevice).Kind != config.CharDevice { // else quorum tells it
-		k.warn(config.Pos{}, fmt.Sprintf("the watchdog device %s does not exist; the daemon would run without", ha.Watchdog), "load the driver of the watchdog, or softdog")
+		k.warn(config.Pos{}, fmt.Sprintf("the watchdog device %s does not exist, so the daemon would run without a watchdog", ha.Watchdog), "load the watchdog's driver or the softdog module")
 	}
 	if ha.Watchdog == "" || k.env.ReadFile == nil {
 		return
 	}
 	if b, err := k.env.ReadFile("/sys/" + config.NoWayOutFile(ha.Watchdog)); err == nil && strings.TrimSpace(string(b)) == "1" {
-		k.warn(config.Pos{}, fmt.Sprintf("the driver of %s has nowayout: it cannot be disarmed, and resets this machine some time after heartbeat was stopped", ha.Watchdog),
-			"load it with nowayout=0, or start heartbeat again soon")
+		k.warn(config.Pos{}, fmt.Sprintf("the driver of %s has nowayout: the watchdog cannot be disarmed, and reboots this node some time after heartbeat is stopped", ha.Watchdog),
+			"load the driver with nowayout=0, or always restart heartbeat soon after a stop")
 	}
 }
 
@@ -104,9 +104,9 @@ func (k *checker) helpers() {
 	i := slices.IndexFunc(ha.Respawn, func(r config.RespawnSpec) bool { return r.Builtin == "ipfail" })
 	switch {
 	case pings && i < 0:
-		k.warn(config.Pos{}, "there are ping nodes but no ipfail: nothing happens when they are unreachable", "add respawn hacluster "+config.BinDir+"/ipfail")
+		k.warn(config.Pos{}, "there are ping nodes but no ipfail, so losing them causes no failover", "add respawn hacluster "+config.BinDir+"/ipfail")
 	case !pings && i >= 0:
-		k.warn(ha.Respawn[i].Pos, "ipfail has no ping node to look at", "add a line ping ADDRESS")
+		k.warn(ha.Respawn[i].Pos, "ipfail has no ping node to monitor", "add a line ping ADDRESS")
 	case i >= 0 && ha.AutoFailback == config.FailbackLegacy:
 		k.warn(ha.Respawn[i].Pos, "ipfail does not work with auto_failback legacy", "write auto_failback on or off")
 	}
@@ -116,7 +116,7 @@ func (k *checker) logs() {
 	log := k.c.HA.Log
 	for _, file := range []string{log.LogFile, log.DebugFile} {
 		if i := strings.LastIndexByte(file, '/'); i > 0 && k.env.FileAt(file[:i], config.Directory).Kind != config.Directory {
-			k.warn(config.Pos{}, fmt.Sprintf("the directory of %s does not exist", file), "make it")
+			k.warn(config.Pos{}, fmt.Sprintf("the directory of %s does not exist", file), "mkdir -p "+file[:i])
 		}
 	}
 }

@@ -27,15 +27,15 @@ func (s *storage) drbd(r config.Resource, group, index int, guessed bool) {
 		}
 		if m.Missing {
 			s.fail(r, fmt.Sprintf("%s: there is no drbd.conf (looked for %s): starting the group would fail", r.Raw, m.File),
-				"copy drbd.conf from the other node, or remove "+r.Raw)
+				"copy drbd.conf from the peer, or remove "+r.Raw)
 		} else {
-			s.fail(r, fmt.Sprintf("%s: drbd.conf cannot be used: %s", r.Raw, m.Problem), "correct it; drbdadm dump says everything that is wrong with it")
+			s.fail(r, fmt.Sprintf("%s: drbd.conf cannot be used: %s", r.Raw, m.Problem), "correct the file; drbdadm dump lists all its errors")
 		}
 		return
 	}
 	if p.name == "all" {
 		if len(m.List) == 0 {
-			s.fail(r, fmt.Sprintf("%s: %s has no resource", r.Raw, m.File), "write one there, or remove "+r.Raw)
+			s.fail(r, fmt.Sprintf("%s: %s has no resource", r.Raw, m.File), "define a resource in that file, or remove "+r.Raw)
 		}
 		return
 	}
@@ -43,11 +43,11 @@ func (s *storage) drbd(r config.Resource, group, index int, guessed bool) {
 	upper := strings.EqualFold(r.Script, "drbdupper")
 	switch {
 	case !ok:
-		remedy := "there are: " + strings.Join(m.names(), ", ")
+		remedy := "the defined resources are: " + strings.Join(m.names(), ", ")
 		if near := config.Nearest(p.name, m.names()); near != "" {
 			remedy = fmt.Sprintf("did you mean %q?", near)
 		} else if len(m.List) == 0 {
-			remedy = "it has none at all"
+			remedy = "define the resource; the file has no resources yet"
 		}
 		s.fail(r, fmt.Sprintf("%s: %s has no resource %q: starting the group would fail", r.Raw, m.File, p.name), remedy)
 	case !res.Here:
@@ -58,10 +58,10 @@ func (s *storage) drbd(r config.Resource, group, index int, guessed bool) {
 		if s.home(group) == s.env.Node() {
 			level = config.Fail
 		}
-		s.add(level, r.Pos, fmt.Sprintf("%s: in %s the resource %s is for %s, not for this machine: the group cannot run here", r.Raw, m.File, p.name, strings.Join(res.Hosts, " and ")),
-			"the names after \"on\" must be what uname -n prints there")
+		s.add(level, r.Pos, fmt.Sprintf("%s: in %s the resource %s is defined for %s, but not for this node: the group cannot run here", r.Raw, m.File, p.name, strings.Join(res.Hosts, " and ")),
+			"the name after \"on\" must match the output of uname -n on that node")
 	case upper && !res.Stacked:
-		s.fail(r, fmt.Sprintf("%s: %s is no stacked resource", r.Raw, p.name), "write drbddisk::"+p.name)
+		s.fail(r, fmt.Sprintf("%s: %s is not a stacked resource", r.Raw, p.name), "write drbddisk::"+p.name)
 	case res.Stacked && !upper && !guessed:
 		s.fail(r, fmt.Sprintf("%s: %s is a stacked resource", r.Raw, p.name), "write drbdupper::"+p.name)
 	}
@@ -74,15 +74,15 @@ func (s *storage) sharedResources() {
 			if p.guessed || q.guessed || p.name != q.name && p.name != "all" && q.name != "all" {
 				continue
 			}
-			text := fmt.Sprintf("%s stands twice in this group", p.r.Raw)
+			text := fmt.Sprintf("%s occurs twice in this group", p.r.Raw)
 			level := config.Warn
 			if p.group != q.group {
-				text = fmt.Sprintf("%s: the group of line %d has %s too: the one that stops takes the disk away from the other", p.r.Raw, q.r.Pos.Line, q.r.Raw)
+				text = fmt.Sprintf("%s: the group in line %d also has %s: stopping one group would demote the device while the other group uses it", p.r.Raw, q.r.Pos.Line, q.r.Raw)
 				if s.home(p.group) != s.home(q.group) {
-					level, text = config.Fail, fmt.Sprintf("%s: the group of line %d, which belongs on another node, has %s too: only one of them can be Primary", p.r.Raw, q.r.Pos.Line, q.r.Raw)
+					level, text = config.Fail, fmt.Sprintf("%s: the group in line %d, which prefers another node, also has %s: only one node can be Primary", p.r.Raw, q.r.Pos.Line, q.r.Raw)
 				}
 			}
-			s.add(level, p.r.Pos, text, "remove one of them, or make one group of both")
+			s.add(level, p.r.Pos, text, "remove one of them, or merge the two groups")
 			break
 		}
 	}
@@ -107,7 +107,7 @@ func (s *storage) mirrored(m mount) {
 			if conf.Problem != "" {
 				why = "drbd.conf cannot be used: " + conf.Problem
 			}
-			s.fail(m.r, fmt.Sprintf("%s: %s", m.r.Raw, why), "see that drbdadm dump succeeds")
+			s.fail(m.r, fmt.Sprintf("%s: %s", m.r.Raw, why), "correct drbd.conf until drbdadm dump succeeds")
 		} else if mirror {
 			s.promoted(m, config.Mirror{})
 		}
@@ -115,11 +115,11 @@ func (s *storage) mirrored(m mount) {
 	}
 	if !mirror {
 		if r, ok := conf.owner(m.dev, func(r config.Mirror) []string { return r.Disks }); ok {
-			remedy := "write another device"
+			remedy := "use another device"
 			if len(r.Devices) > 0 {
 				remedy = "write " + r.Devices[max(0, min(slices.Index(r.Disks, m.dev), len(r.Devices)-1))]
 			}
-			s.fail(m.r, fmt.Sprintf("%s: %s is the disk below the DRBD resource %s: what is written there is not mirrored, and breaks the mirror", m.r.Raw, m.r.Args[0], r.Name), remedy)
+			s.fail(m.r, fmt.Sprintf("%s: %s is the backing disk of the DRBD resource %s: writes to it are not replicated and corrupt the mirror", m.r.Raw, m.r.Args[0], r.Name), remedy)
 		}
 		return
 	}
@@ -134,9 +134,9 @@ func (s *storage) mirrored(m mount) {
 			known = append(known, d+" ("+r.Name+")")
 		}
 	}
-	remedy := "write a resource for it"
+	remedy := "define a DRBD resource for this device"
 	if len(known) > 0 {
-		remedy = "its devices are " + strings.Join(known, ", ")
+		remedy = "the defined devices are " + strings.Join(known, ", ")
 	}
 	s.fail(m.r, fmt.Sprintf("%s: %s has no resource with the device %s", m.r.Raw, conf.File, m.r.Args[0]), remedy)
 }
@@ -158,7 +158,7 @@ func (s *storage) promoted(m mount, r config.Mirror) {
 		case p.group == m.group && fits:
 			later = &s.primaries[i]
 		case p.group < m.group && fits && s.home(p.group) == s.home(m.group):
-			s.warn(m.r.Pos, fmt.Sprintf("%s: the device becomes Primary in another group, that of line %d", m.r.Raw, p.r.Pos.Line), "put "+p.r.Raw+" and this file system into one group")
+			s.warn(m.r.Pos, fmt.Sprintf("%s: the device is promoted by another group, in line %d", m.r.Raw, p.r.Pos.Line), "put "+p.r.Raw+" and this file system into one group")
 			return
 		}
 	}
@@ -169,9 +169,9 @@ func (s *storage) promoted(m mount, r config.Mirror) {
 	}
 	switch {
 	case later != nil:
-		s.fail(m.r, fmt.Sprintf("%s: %s stands after it: a Secondary cannot be mounted", m.r.Raw, later.r.Raw), "write "+later.r.Raw+" in front of it")
+		s.fail(m.r, fmt.Sprintf("%s: %s is listed after the file system, but a Secondary cannot be mounted", m.r.Raw, later.r.Raw), "write "+later.r.Raw+" before the file system")
 	case other != nil:
-		text := fmt.Sprintf("%s: %s is a device of the DRBD resource %s, but this group makes %s Primary", m.r.Raw, m.r.Args[0], name, other.name)
+		text := fmt.Sprintf("%s: %s is a device of the DRBD resource %s, but this group promotes %s", m.r.Raw, m.r.Args[0], name, other.name)
 		remedy := "write " + word
 		if conf, ok := s.conf(); ok {
 			if o, ok := conf.find(other.name); ok && len(o.Devices) > 0 {
@@ -180,6 +180,6 @@ func (s *storage) promoted(m mount, r config.Mirror) {
 		}
 		s.fail(m.r, text, remedy)
 	default:
-		s.fail(m.r, fmt.Sprintf("%s: nothing in this group makes the DRBD resource %s Primary: a Secondary cannot be mounted", m.r.Raw, name), "write "+word+" in front of it")
+		s.fail(m.r, fmt.Sprintf("%s: nothing in this group promotes the DRBD resource %s, and a Secondary cannot be mounted", m.r.Raw, name), "write "+word+" before the file system")
 	}
 }

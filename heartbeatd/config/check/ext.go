@@ -16,12 +16,12 @@ func (k *checker) alerts() {
 	for _, l := range k.c.Ext.Alerts {
 		if l.Address != "" {
 			if !mail && k.env.Stat != nil && config.MailProgram(func(path string) bool { return k.env.Stat(path).Executable() }) == "" {
-				k.warn(l.Pos, "alert: this machine has no "+strings.Join(config.MailPrograms, ", ")+": nobody gets a mail", "install a mail server, such as postfix, or write a program instead of the address")
+				k.warn(l.Pos, "alert: this node has no "+strings.Join(config.MailPrograms, ", ")+", so no email can be sent", "install a mail server such as postfix, or name an alert program instead of the address")
 			}
 			mail = true
 			continue
 		}
-		k.program(l.Program, l.Pos, "alert", "nobody would be told")
+		k.program(l.Program, l.Pos, "alert", "no alert would be delivered")
 	}
 }
 
@@ -39,11 +39,11 @@ func (k *checker) monitors() {
 	at := k.c.Monitors[moves].Pos
 	switch {
 	case k.c.Ext.Emergency == "exit":
-		k.warn(at, "monitor: with emergency exit no group is moved because of a failure: what does not stop would run on two nodes",
-			"write emergency reboot, or action=restart here")
+		k.warn(at, "monitor: with emergency exit, a failed monitor causes no failover, because a resource that fails to stop would run on two nodes",
+			"set emergency reboot, or use action=restart for this monitor")
 		return
 	case k.c.HA.AutoFailback == config.FailbackLegacy:
-		k.warn(at, "monitor: with auto_failback legacy no group is moved because of a failure: its nodes do not hand groups over", "write auto_failback on or off in ha.cf, the same on all nodes")
+		k.warn(at, "monitor: with auto_failback legacy, a failed monitor causes no failover, because that protocol has no switchover", "write auto_failback on or off in ha.cf, the same on all nodes")
 		return
 	case len(k.c.HA.Nodes) != 2:
 		return
@@ -59,7 +59,7 @@ func (k *checker) monitors() {
 		}
 		if m.Rule.Action == monitor.Failover && lines > 1 && !said[home] {
 			said[home] = true
-			k.add(config.Info, m.Pos, fmt.Sprintf("monitor: the %d groups of %s move together when one of them fails: two nodes hand over all lines of a home at once", lines, home), "")
+			k.add(config.Info, m.Pos, fmt.Sprintf("monitor: the %d groups of %s fail over together when one of them fails: a two-node cluster always moves all groups of a preferred node at once", lines, home), "")
 		}
 	}
 }
@@ -71,7 +71,7 @@ func (k *checker) placement() {
 	}
 	for _, s := range k.c.Ext.Statements {
 		if s.Name == "failback_delay" {
-			k.warn(s.Pos, fmt.Sprintf("failback_delay has no effect with auto_failback %s: nothing goes back by itself", k.c.HA.AutoFailback), "remove the line, or write auto_failback on in ha.cf")
+			k.warn(s.Pos, fmt.Sprintf("failback_delay has no effect with auto_failback %s, because there is no automatic failback", k.c.HA.AutoFailback), "remove the line, or write auto_failback on in ha.cf")
 		}
 	}
 }
@@ -82,24 +82,24 @@ func (k *checker) quorum() {
 	if q.Policy == quorum.Stop {
 		switch {
 		case ha.Watchdog == "":
-			k.add(config.Fail, q.Pos, "no_quorum stop: ha.cf has no watchdog: a node that hangs would go on serving", "add watchdog /dev/watchdog to ha.cf")
+			k.add(config.Fail, q.Pos, "no_quorum stop: ha.cf has no watchdog: a node that hangs would keep its services", "add watchdog /dev/watchdog to ha.cf")
 		case k.env.FileAt(ha.Watchdog, config.CharDevice).Kind != config.CharDevice:
-			k.add(config.Fail, q.Pos, fmt.Sprintf("no_quorum stop: the watchdog device %s does not exist: a node that hangs would go on serving", ha.Watchdog), "load the driver of the watchdog, or softdog")
+			k.add(config.Fail, q.Pos, fmt.Sprintf("no_quorum stop: the watchdog device %s does not exist: a node that hangs would keep its services", ha.Watchdog), "load the watchdog's driver or the softdog module")
 		default:
 			k.watchdogTimeout()
 		}
 		if k.c.Ext.Emergency != "reboot" {
-			k.add(config.Fail, q.Pos, "no_quorum stop: emergency is "+k.c.Ext.Emergency+": what does not stop in time would run twice", "write emergency reboot")
+			k.add(config.Fail, q.Pos, "no_quorum stop: emergency is "+k.c.Ext.Emergency+": a resource that does not stop in time would run on two nodes", "write emergency reboot")
 		}
 	}
 	switch {
 	case q.Policy == quorum.Ignore || q.Witness == "":
 	case k.env.Witness != nil && !k.env.Witness(k.c):
 		k.warn(q.WitnessPos, fmt.Sprintf("witness: %q does not answer (no heartbeatd --witness on port %d?)", q.Witness, q.Port),
-			"start it there, with this cluster's authkeys in /etc/ha.d/witness/"+ha.Cluster)
+			"start the witness on that host, with this cluster's authkeys in /etc/ha.d/witness/"+ha.Cluster)
 	case k.env.WitnessDisk != nil:
 		if problem := k.env.WitnessDisk(k.c); problem != "" {
-			k.warn(q.WitnessPos, fmt.Sprintf("witness: %q still votes, but its disk needs repair: %s", q.Witness, problem), "repair /var/lib/heartbeat there")
+			k.warn(q.WitnessPos, fmt.Sprintf("witness: %q still votes, but its disk needs repair: %s", q.Witness, problem), "repair /var/lib/heartbeat on the witness")
 		}
 	}
 }

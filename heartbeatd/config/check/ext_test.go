@@ -35,7 +35,7 @@ func TestAlertPrograms(t *testing.T) {
 		}
 		return out
 	}
-	want := []string{"haext.cf:1:7: alert: there is no program /none", "haext.cf:2:7: alert: /dir is no program", "haext.cf:3:7: alert: the program /text is not executable", "haext.cf:5:7: alert: this machine has no"}
+	want := []string{"haext.cf:1:7: alert: there is no program /none", "haext.cf:2:7: alert: /dir is not a program", "haext.cf:3:7: alert: the program /text is not executable", "haext.cf:5:7: alert: this node has no"}
 	got := said()
 	if len(got) != len(want) {
 		t.Fatalf("%q", got)
@@ -56,13 +56,13 @@ func TestMonitorFindings(t *testing.T) {
 	const two = "node1 10.0.0.1/24/eth0 cyrus\nnode2 10.0.0.2\n"
 	for _, c := range []struct{ name, ha, ext, hares, want string }{
 		{"good", configtest.GoodHA, "monitor all\n", two, ""},
-		{"emergency", configtest.GoodHA, "emergency exit\nmonitor all\n", two, "WARN /etc/ha.d/haext.cf:2:1: monitor: with emergency exit no group is moved because of a failure: what does not stop would run on two nodes; write emergency reboot, or action=restart here"},
+		{"emergency", configtest.GoodHA, "emergency exit\nmonitor all\n", two, "WARN /etc/ha.d/haext.cf:2:1: monitor: with emergency exit, a failed monitor causes no failover, because a resource that fails to stop would run on two nodes; set emergency reboot, or use action=restart for this monitor"},
 		{"emergency, never moved", configtest.GoodHA, "emergency exit\nmonitor all action=restart\n", two, ""},
-		{"legacy", strings.Replace(configtest.GoodHA, "auto_failback on", "auto_failback legacy", 1), "monitor cyrus\n", two, "WARN /etc/ha.d/haext.cf:1:1: monitor: with auto_failback legacy no group is moved because of a failure"},
-		{"one home", configtest.GoodHA, "monitor cyrus\n", strings.Replace(two, "node2", "node1", 1), "INFO /etc/ha.d/haext.cf:1:1: monitor: the 2 groups of node1 move together when one of them fails"},
+		{"legacy", strings.Replace(configtest.GoodHA, "auto_failback on", "auto_failback legacy", 1), "monitor cyrus\n", two, "WARN /etc/ha.d/haext.cf:1:1: monitor: with auto_failback legacy, a failed monitor causes no failover"},
+		{"one home", configtest.GoodHA, "monitor cyrus\n", strings.Replace(two, "node2", "node1", 1), "INFO /etc/ha.d/haext.cf:1:1: monitor: the 2 groups of node1 fail over together when one of them fails"},
 		{"no program", configtest.GoodHA, "monitor cyrus /bin/nosuch -x\n", two, "FAIL /etc/ha.d/haext.cf:1:15: monitor: there is no program /bin/nosuch: the health of the resource would be unknown; install it, or correct the path"},
 		{"not executable", configtest.GoodHA, "monitor cyrus /etc/passwd\n", two, "chmod 755 /etc/passwd"},
-		{"directory", configtest.GoodHA, "monitor cyrus /bin\n", two, "/bin is no program"},
+		{"directory", configtest.GoodHA, "monitor cyrus /bin\n", two, "/bin is not a program"},
 		{"program", configtest.GoodHA, "monitor cyrus /bin/true\n", two, ""},
 	} {
 		files := configtest.Files(c.ha, configtest.Auth, c.hares)
@@ -91,7 +91,7 @@ func TestNoQuorumStopWantsAWatchdog(t *testing.T) {
 				told = append(told, f.Level.String()+" "+f.Text)
 			}
 		}
-		want := "FAIL no_quorum stop: the watchdog device /dev/watchdog does not exist: a node that hangs would go on serving"
+		want := "FAIL no_quorum stop: the watchdog device /dev/watchdog does not exist: a node that hangs would keep its services"
 		if s := strings.Join(told, "; "); missing && s != want || !missing && s != "" {
 			t.Errorf("kind %v: %s", kind, s)
 		}

@@ -29,7 +29,7 @@ func (s *storage) outdaters() {
 	for _, p := range s.primaries {
 		i := slices.IndexFunc(m.List, func(r config.Mirror) bool { return r.Outdater && r.Here && p.of(r.Name) })
 		if i >= 0 {
-			s.warn(p.r.Pos, fmt.Sprintf("%s: fence-peer of the resource %s in %s is drbd-peer-outdater, but ha.cf does not start dopd: nobody would mark the other node's data as outdated",
+			s.warn(p.r.Pos, fmt.Sprintf("%s: fence-peer of the resource %s in %s is drbd-peer-outdater, but ha.cf does not start dopd: nothing would mark the peer's data as outdated",
 				p.r.Raw, m.List[i].Name, m.File), "add respawn hacluster "+config.BinDir+"/dopd to ha.cf, on both nodes")
 			return
 		}
@@ -50,21 +50,21 @@ func (s *storage) outdaterFits() {
 		}
 		p := r.by
 		if need := ha.Deadtime + takesToAnswer; len(ha.Stonith) > 0 && r.OutdaterTime <= need {
-			s.warn(p.Pos, fmt.Sprintf("%s: drbd-peer-outdater of the resource %s in %s waits %v: a peer that dies is called dead after deadtime %v, and is reset then; writes stay frozen until it is asked again",
-				p.Raw, r.Name, file, r.OutdaterTime, ha.Deadtime), fmt.Sprintf("write -t with more than %d seconds and what a reset takes, or a shorter deadtime", int((need+time.Second-1)/time.Second)))
+			s.warn(p.Pos, fmt.Sprintf("%s: drbd-peer-outdater of the resource %s in %s waits only %v, but a failed peer is not fenced until deadtime (%v) has passed; writes stay frozen until the handler is called again",
+				p.Raw, r.Name, file, r.OutdaterTime, ha.Deadtime), fmt.Sprintf("set -t to more than %d seconds plus the time that fencing takes, or shorten deadtime", int((need+time.Second-1)/time.Second)))
 		}
-		what := "would be called unreachable, whether it is or not"
+		what := "would always be reported as unreachable"
 		if len(ha.Stonith) > 0 {
-			what = "would never be asked or reset, and writes would stay frozen"
+			what = "would never be outdated or fenced, and writes would stay frozen"
 		}
 		switch strange := slices.IndexFunc(r.Hosts, func(h string) bool { return !slices.Contains(ha.Nodes, strings.ToLower(h)) }); {
 		case r.Stacked:
 		case r.Floating:
 			s.warn(p.Pos, fmt.Sprintf("%s: fence-peer of the resource %s in %s is drbd-peer-outdater, but its peers are floating and have no names: the peer %s", p.Raw, r.Name, file, what),
-				"write on NAME sections, with the names of the nodes in ha.cf")
+				"use \"on NAME\" sections with the node names of ha.cf")
 		case strange >= 0:
-			s.warn(p.Pos, fmt.Sprintf("%s: fence-peer of the resource %s in %s is drbd-peer-outdater, but %s is no node in ha.cf: it %s", p.Raw, r.Name, file, r.Hosts[strange], what),
-				"the names after \"on\" must be those of the nodes in ha.cf")
+			s.warn(p.Pos, fmt.Sprintf("%s: fence-peer of the resource %s in %s is drbd-peer-outdater, but %s is not a node in ha.cf: that host %s", p.Raw, r.Name, file, r.Hosts[strange], what),
+				"the names after \"on\" must match the node names of ha.cf")
 		}
 	}
 }
@@ -98,9 +98,9 @@ func (s *storage) fenceHandlers() {
 	primaries, file := s.primariesHere()
 	for _, p := range primaries {
 		if p.FenceHandler != "" {
-			s.warn(p.by.Pos, fmt.Sprintf("%s: fence-peer of the resource %s in %s is %s, which cannot fence a peer here (its program is not there, or asks Pacemaker): after the death of the other node this one refuses to become Primary",
+			s.warn(p.by.Pos, fmt.Sprintf("%s: fence-peer of the resource %s in %s is %s, which cannot fence a peer in this cluster (the program is missing or needs Pacemaker): if the peer dies, this node refuses to become Primary",
 				p.by.Raw, p.Name, file, p.FenceHandler),
-				fmt.Sprintf("write fence-peer \"%s/drbd-peer-outdater -t 20\" there and respawn hacluster %s/dopd in ha.cf, or leave out fence-peer and fencing", config.BinDir, config.BinDir))
+				fmt.Sprintf("write fence-peer \"%s/drbd-peer-outdater -t 20\" in drbd.conf and respawn hacluster %s/dopd in ha.cf, or remove fence-peer and fencing", config.BinDir, config.BinDir))
 		}
 	}
 }
@@ -115,9 +115,9 @@ func (s *storage) primariesAsk() {
 		if p.Stacked || p.Freezes && p.Outdater || p.FenceHandler != "" {
 			continue
 		}
-		s.warn(p.by.Pos, fmt.Sprintf("%s: no_quorum %s: the resource %s in %s does not ask heartbeat before it goes on alone: what a node writes that is cut off would be lost",
+		s.warn(p.by.Pos, fmt.Sprintf("%s: no_quorum %s: the resource %s in %s does not consult heartbeat before it continues without its peer: writes on an isolated node would be lost",
 			p.by.Raw, s.c.Ext.Quorum.Policy, p.Name, file),
-			fmt.Sprintf("write fencing resource-and-stonith and fence-peer \"%s/drbd-peer-outdater -t 20\" there, and respawn hacluster %s/dopd in ha.cf", config.BinDir, config.BinDir))
+			fmt.Sprintf("write fencing resource-and-stonith and fence-peer \"%s/drbd-peer-outdater -t 20\" in drbd.conf, and respawn hacluster %s/dopd in ha.cf", config.BinDir, config.BinDir))
 		return
 	}
 }

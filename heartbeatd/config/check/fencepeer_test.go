@@ -18,7 +18,7 @@ func TestCheckOutdater(t *testing.T) {
 		return m
 	}
 	const want = "WARN /etc/ha.d/haresources:1:7: drbddisk::user: fence-peer of the resource user in /etc/drbd.conf is drbd-peer-outdater, but ha.cf does not start dopd: " +
-		"nobody would mark the other node's data as outdated; add respawn hacluster "
+		"nothing would mark the peer's data as outdated; add respawn hacluster "
 	for hares, warned := range map[string]bool{
 		"node1 drbddisk::user\n": true, "node1 drbddisk\n": true, "node1 drbddisk::mail\n": false, "node1 10.0.0.1\n": false,
 	} {
@@ -50,10 +50,10 @@ func TestCheckOutdaterFits(t *testing.T) {
 		want   string // in the one finding; empty: none
 	}{
 		"good":            {dopd + stonith, func(*config.Mirror) {}, ""},
-		"short":           {dopd + stonith, func(m *config.Mirror) { m.OutdaterTime = 12 * time.Second }, "drbd-peer-outdater of the resource user in /etc/drbd.conf waits 12s: a peer that dies is called dead after deadtime 10s"},
+		"short":           {dopd + stonith, func(m *config.Mirror) { m.OutdaterTime = 12 * time.Second }, "drbd-peer-outdater of the resource user in /etc/drbd.conf waits only 12s, but a failed peer is not fenced until deadtime (10s) has passed"},
 		"short, no reset": {dopd, func(m *config.Mirror) { m.OutdaterTime = time.Second }, ""},
-		"floating":        {dopd + stonith, func(m *config.Mirror) { m.Floating = true }, "have no names: the peer would never be asked or reset"},
-		"other names":     {dopd, func(m *config.Mirror) { m.Hosts = []string{"NODE1", "node7"} }, "node7 is no node in ha.cf: it would be called unreachable"},
+		"floating":        {dopd + stonith, func(m *config.Mirror) { m.Floating = true }, "have no names: the peer would never be outdated or fenced"},
+		"other names":     {dopd, func(m *config.Mirror) { m.Hosts = []string{"NODE1", "node7"} }, "node7 is not a node in ha.cf: that host would always be reported as unreachable"},
 		"upper case":      {dopd, func(m *config.Mirror) { m.Hosts = []string{"NODE1", "Node2"} }, ""},
 		"stacked":         {dopd, func(m *config.Mirror) { m.Hosts, m.Stacked = []string{"node1", "far"}, true }, ""},
 	} {
@@ -106,7 +106,7 @@ func TestCheckPrimariesAsk(t *testing.T) {
 		files.Ext = configtest.Present("haext.cf", c.ext, 0o644)
 		found := 0
 		for _, f := range check.Files(files, env) {
-			if strings.Contains(f.Sentence(), "does not ask heartbeat before it goes on alone") {
+			if strings.Contains(f.Sentence(), "does not consult heartbeat before it continues without its peer") {
 				found++
 			}
 		}

@@ -17,7 +17,7 @@ func (k *checker) fenceHabits() {
 	}
 	c, devices := ha.Members(), ha.Devices(ext.FromTheTop())
 	if len(ha.Nodes) == 2 && ext.StonithDelay == 0 && mutual(ha) {
-		k.warn(config.Pos{}, "two nodes can reset each other at the same time", `write "stonith_delay 5s" in haext.cf`)
+		k.warn(config.Pos{}, "the two nodes can fence each other at the same time", `write "stonith_delay 5s" in haext.cf`)
 	}
 	if !ext.StonithAll {
 		return
@@ -26,7 +26,7 @@ func (k *checker) fenceHabits() {
 		ladder := c.Ladder(node, devices)
 		ladder = slices.DeleteFunc(ladder, func(i int) bool { return devices[i].Person() || devices[i].Passive() })
 		if len(ladder) == 1 {
-			k.warn(k.place("stonith_need"), "stonith_need all: only "+devices[ladder[0]].Type+" resets "+node, "add a device for each of its power supplies, or write stonith_need one")
+			k.warn(k.place("stonith_need"), "stonith_need all: only "+devices[ladder[0]].Type+" fences "+node, "add a device for each power supply of that node, or write stonith_need one")
 		}
 		for _, i := range ladder {
 			if why := devices[i].NoOff(); why != "" && len(ladder) > 1 {

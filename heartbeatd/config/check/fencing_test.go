@@ -16,7 +16,7 @@ func TestFenceWords(t *testing.T) {
 		both   = none + "stonith_host node1 fence_ipmilan ip=10.0.1.2\nstonith_host node2 fence_ipmilan ip=10.0.1.1\n"
 		any    = none + "stonith_host * fence_ipmilan ip=10.0.1.2 pcmk_host_list=node2\nstonith_host * fence_ipmilan ip=10.0.1.1 pcmk_host_list=node1\n"
 		three  = none + "node node3\nstonith_host * null node1 node2 node3\n"
-		mutual = `WARN /etc/ha.d/ha.cf: two nodes can reset each other at the same time; write "stonith_delay 5s" in haext.cf`
+		mutual = `WARN /etc/ha.d/ha.cf: the two nodes can fence each other at the same time; write "stonith_delay 5s" in haext.cf`
 	)
 	for _, c := range []struct{ name, ha, ext, want string }{
 		{"no device", none, "stonith_delay 5s\n", "WARN haext.cf:1:1: stonith_delay: ha.cf has no stonith device; add stonith_host there, or remove this line"},
@@ -31,7 +31,7 @@ func TestFenceWords(t *testing.T) {
 		{"a switch that is asked", none + "stonith_host * fence_apc ip=10.0.1.9\n", "", mutual},
 		{"one of them only", none + "stonith_host node1 fence_ipmilan ip=10.0.1.2\n", "", ""},
 		{"three nodes", three, "", ""},
-		{"one power supply", both, "stonith_delay 5s\nstonith_need all\n", "WARN haext.cf:2:1: stonith_need all: only fence_ipmilan resets node2; add a device for each of its power supplies, or write stonith_need one"},
+		{"one power supply", both, "stonith_delay 5s\nstonith_need all\n", "WARN haext.cf:2:1: stonith_need all: only fence_ipmilan fences node2; add a device for each power supply of that node, or write stonith_need one"},
 		{"two power supplies", both + "stonith_host node1 external/ipmi node2 10.0.1.3 a b lan\n", "stonith_delay 5s\nstonith_need all\n",
 			"WARN haext.cf:2:1: stonith_need all: external/ipmi for node2 may only have the machine shut itself down, and does not wait for that; use another device, or write stonith_need one"},
 	} {
@@ -42,7 +42,7 @@ func TestFenceWords(t *testing.T) {
 		lab.StonithNames, lab.FenceAgent, lab.StonithType = env.StonithNames, env.FenceAgent, nil
 		var got []string
 		for _, f := range check.Files(files, lab) {
-			if s := f.Sentence(); f.Level >= config.Warn && !strings.Contains(s, "Shared disks") && (strings.Contains(s, "stonith_") || strings.Contains(s, "reset")) {
+			if s := f.Sentence(); f.Level >= config.Warn && !strings.Contains(s, "no fence device (STONITH)") && (strings.Contains(s, "stonith_") || strings.Contains(s, "fence each other")) {
 				got = append(got, f.Level.String()+" "+s)
 			}
 		}

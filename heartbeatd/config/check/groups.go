@@ -23,7 +23,7 @@ func (k *checker) runnable() {
 			if err == nil {
 				continue
 			}
-			remedy := "a service of systemd takes no argument, a template (NAME@.service) one: its instance"
+			remedy := "a systemd service takes no argument, and a template (NAME@.service) takes one: the instance name"
 			if strings.Contains(err.Error(), "masked") {
 				remedy = "" // the error has one
 			}
@@ -38,7 +38,7 @@ func (k *checker) twice() {
 		for i, r := range group.Resources {
 			said := slices.ContainsFunc(k.found, func(f config.Finding) bool { return f.Pos == r.Pos })
 			if !said && slices.ContainsFunc(group.Resources[:i], func(o config.Resource) bool { return o.Raw == r.Raw }) {
-				k.warn(r.Pos, r.Raw+" stands twice in this group", "remove one of them")
+				k.warn(r.Pos, r.Raw+" occurs twice in this group", "remove one of them")
 			}
 		}
 	}
@@ -64,12 +64,12 @@ func (k *checker) wakes() {
 				continue
 			}
 			if len(r.Args) == 0 || !isMAC(r.Args[0]) {
-				k.add(config.Fail, r.Pos, r.Raw+": WakeOnLan needs the hardware address of a network card", "write WakeOnLan::00:11:22:33:44:55, as ip link prints it on the machine that is to wake up")
+				k.add(config.Fail, r.Pos, r.Raw+": WakeOnLan needs a MAC address", "write WakeOnLan::00:11:22:33:44:55, with the address that ip link shows on the host to be woken")
 				continue
 			}
 			if len(r.Args) > 1 {
 				if _, ok := k.env.NIC(r.Args[1]); !ok {
-					k.add(config.Fail, r.Pos, fmt.Sprintf("%s: there is no interface %q on this machine", r.Raw, r.Args[1]), "correct the name, or leave it out: then all interfaces are used")
+					k.add(config.Fail, r.Pos, fmt.Sprintf("%s: there is no interface %q on this node", r.Raw, r.Args[1]), "correct the name, or omit it to use all interfaces")
 				}
 			}
 		}

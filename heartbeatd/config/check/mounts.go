@@ -27,7 +27,7 @@ func (s *storage) filesystem(r config.Resource, group, index int) {
 		s.fail(r, fmt.Sprintf("%s: %q is not a device", r.Raw, dev), "write /dev/"+dev)
 	}
 	if !strings.HasPrefix(r.Args[1], "/") {
-		s.fail(r, fmt.Sprintf("%s: the mount point %q has no slash", r.Raw, r.Args[1]), "write /"+r.Args[1])
+		s.fail(r, fmt.Sprintf("%s: the mount point %q is not an absolute path", r.Raw, r.Args[1]), "write /"+r.Args[1])
 		m.dir = "/" + m.dir
 	} else {
 		s.mountPoint(m)
@@ -50,7 +50,7 @@ func (m mount) shared() bool {
 func (s *storage) mountPoint(m mount) {
 	switch info := s.env.FileAt(m.dir, config.Directory); {
 	case m.dir == "/":
-		s.fail(m.r, fmt.Sprintf("%s: the mount point / is the system's own", m.r.Raw), "write a directory for this file system")
+		s.fail(m.r, fmt.Sprintf("%s: the root directory cannot be used as a mount point", m.r.Raw), "choose another directory for this file system")
 	case info.Kind == config.Directory:
 	case info.Kind != config.NoFile:
 		s.fail(m.r, fmt.Sprintf("%s: the mount point %s is not a directory", m.r.Raw, m.dir), "move it out of the way, then mkdir -p "+m.dir)
@@ -69,19 +69,19 @@ func below(dir, of string) bool {
 func (s *storage) sharedMounts() {
 	for i, m := range s.mounts {
 		for _, o := range s.mounts[:i] {
-			where := fmt.Sprintf("in the group of line %d", o.r.Pos.Line)
+			where := fmt.Sprintf("in the group in line %d", o.r.Pos.Line)
 			if o.group == m.group {
 				where = "in this group"
 			}
 			switch {
 			case m.dev == o.dev && !m.shared() && !o.shared() && o.group != m.group:
-				s.fail(m.r, fmt.Sprintf("%s: the group of line %d has the device %s too: two nodes could mount it at once", m.r.Raw, o.r.Pos.Line, m.r.Args[0]), "give each its own device, or put both into one group")
+				s.fail(m.r, fmt.Sprintf("%s: the group in line %d also uses the device %s: two nodes could mount it at the same time", m.r.Raw, o.r.Pos.Line, m.r.Args[0]), "give each group its own device, or merge the two groups")
 			case m.dev == o.dev && !m.shared() && !o.shared() && m.dir != o.dir && !strings.Contains(m.options+o.options, "subvol"):
-				s.warn(m.r.Pos, fmt.Sprintf("%s: the device %s stands twice in this group", m.r.Raw, m.r.Args[0]), "mount it once, and write a bind mount for the second directory")
+				s.warn(m.r.Pos, fmt.Sprintf("%s: the device %s occurs twice in this group", m.r.Raw, m.r.Args[0]), "mount the device once, and use a bind mount for the second directory")
 			case m.dir == o.dir:
-				s.fail(m.r, fmt.Sprintf("%s: %s, %s is mounted on %s too: the second start fails", m.r.Raw, where, o.r.Args[0], m.dir), "give each its own mount point")
+				s.fail(m.r, fmt.Sprintf("%s: %s, %s is also mounted on %s: the second mount would fail", m.r.Raw, where, o.r.Args[0], m.dir), "give each file system its own mount point")
 			case o.group == m.group && below(o.dir, m.dir):
-				s.fail(m.r, fmt.Sprintf("%s: %s is mounted below it before, and would be hidden: the start fails", m.r.Raw, o.dir), fmt.Sprintf("write it in front of %s", o.r.Raw))
+				s.fail(m.r, fmt.Sprintf("%s: this mount would hide the earlier mount on %s: the start would fail", m.r.Raw, o.dir), fmt.Sprintf("list this file system before %s", o.r.Raw))
 			default:
 				continue
 			}

@@ -30,7 +30,7 @@ func exposedSecrets(files config.Files, c *config.Config) (found config.Findings
 			}
 			text := fmt.Sprintf("%s gets a secret as an argument, which all users can read while the script runs", r.Script)
 			if i == 0 {
-				text += "; as the key of its group it is also sent over the network"
+				text += "; because the resource is the key of its group, the secret is also sent over the network"
 			}
 			add(r.Pos, text, "put the secret into a file of mode 600: see SECRETS in haresources(5)")
 		}

@@ -123,7 +123,7 @@ func (s *storage) sharedVolumeGroups() {
 				continue
 			}
 			if q, again := seen[r.Args[0]]; again && q.g != g {
-				s.fail(r, fmt.Sprintf("%s: the group of line %d uses the volume group %s too: two nodes could have it at once", r.Raw, q.r.Pos.Line, r.Args[0]), "remove one of them, or make one group of both")
+				s.fail(r, fmt.Sprintf("%s: the group in line %d also uses the volume group %s: two nodes could activate it at the same time", r.Raw, q.r.Pos.Line, r.Args[0]), "remove one of them, or merge the two groups")
 				continue
 			}
 			seen[r.Args[0]] = place{r, g}

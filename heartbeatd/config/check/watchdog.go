@@ -34,7 +34,7 @@ func (k *checker) watchdogTimeout() {
 		shortest = timeout
 	}
 	if limit := k.c.HA.Deadtime + q.Time; time.Duration(shortest)*time.Second > limit {
-		k.add(config.Fail, q.Pos, fmt.Sprintf("no_quorum stop: the watchdog %s (%s) needs %d s, but a node that hangs must be reset within %s", device, read("identity"), shortest, limit),
+		k.add(config.Fail, q.Pos, fmt.Sprintf("no_quorum stop: the watchdog %s (%s) needs %d s, but a node that hangs must be rebooted within %s", device, read("identity"), shortest, limit),
 			fmt.Sprintf("use another watchdog, such as softdog, or write no_quorum stop %ds", shortest))
 	}
 }

@@ -40,7 +40,7 @@ func TestFencePeerOfAnotherManager(t *testing.T) {
 		text := strings.Replace(conf, "resource user {", "resource user {\n  handlers { fence-peer \""+c.handler+"\"; }", 1)
 		put(t, etc+"/drbd.conf", strings.Replace(text, "disk {", "disk {\n    fencing "+c.fencing+";", 1), 0o644)
 		got := storage(had)
-		if said := strings.Contains(strings.Join(got, "\n"), "cannot fence a peer here"); said != c.want {
+		if said := strings.Contains(strings.Join(got, "\n"), "cannot fence a peer in this cluster"); said != c.want {
 			t.Errorf("%q with fencing %s: %q", c.handler, c.fencing, got)
 		}
 	}

@@ -62,7 +62,7 @@ func TestArticlesDisks(t *testing.T) {
 		t.Errorf("haresources: %q, want %q", got, want)
 	}
 	_, had = articleTree(t, seed(t, "../../../tests/demo/seed/haresources.oneline"))
-	if got := storage(had); len(got) != 1 || !strings.Contains(got[0], `the mount point "user" has no slash; write /user`) {
+	if got := storage(had); len(got) != 1 || !strings.Contains(got[0], `the mount point "user" is not an absolute path; write /user`) {
 		t.Errorf("haresources.oneline: %q", got)
 	}
 }
@@ -72,7 +72,7 @@ func TestDrbdConfOfADirectory(t *testing.T) {
 	etc, had := articleTree(t, "serv-a drbddisk::usr Filesystem::/dev/sda1::/proc\n")
 	want := []string{
 		`FAIL:1:8: drbddisk::usr: ` + etc + `/drbd.conf has no resource "usr": starting the group would fail; did you mean "user"?`,
-		"FAIL:1:22: Filesystem::/dev/sda1::/proc: /dev/sda1 is the disk below the DRBD resource user: what is written there is not mirrored, and breaks the mirror; write /dev/drbd0",
+		"FAIL:1:22: Filesystem::/dev/sda1::/proc: /dev/sda1 is the backing disk of the DRBD resource user: writes to it are not replicated and corrupt the mirror; write /dev/drbd0",
 	}
 	if _, err := os.Stat("/dev/sda1"); err != nil && !slices.Equal(storage(had), want) {
 		t.Errorf("beside the directory:\ngot  %q\nwant %q", storage(had), want)
@@ -89,7 +89,7 @@ func TestDrbdConfOfADirectory(t *testing.T) {
 	}
 	put(t, had+"/drbd.conf", strings.ReplaceAll(seed(t, etc+"/drbd.conf"), "serv-a", "elsewhere"), 0o644)
 	put(t, had+"/haresources", "serv-a drbddisk::user\n", 0o644)
-	if got := storage(had); len(got) != 1 || !strings.Contains(got[0], "is for elsewhere and serv-b, not for this machine") {
+	if got := storage(had); len(got) != 1 || !strings.Contains(got[0], "is defined for elsewhere and serv-b, but not for this node") {
 		t.Errorf("one for other machines: %q", got)
 	}
 }
