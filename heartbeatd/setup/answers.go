@@ -11,12 +11,16 @@ import (
 	"path"
 	"slices"
 	"strings"
+
+	"example.org/classicha.git/heartbeatd/internal/services"
 )
 
 // Node is a machine of the cluster.
 type Node struct {
 	Name string
 	Addr netip.Addr
+
+	Replication netip.Addr // for DRBD; not valid: Addr
 }
 
 // Device resets a machine.
@@ -38,6 +42,11 @@ type Answers struct {
 	Groups   []string // further lines of haresources
 	Lines    []Line
 
+	Gateway   netip.Addr // the ping node; not valid: none
+	NoGateway bool       // the operator wants none, so none is detected
+	Alerts    []string   // mail addresses and programs
+	NoMailer  bool       // this machine cannot send mail
+
 	Links  []string // interfaces on which the nodes can hear each other
 	Keys   []byte   // an authkeys
 	Secret string   // for the mirror
@@ -50,7 +59,7 @@ func odd(r rune) bool {
 
 func word(what, s, instead string) error {
 	if s == "" || strings.ContainsFunc(s, odd) {
-		return fmt.Errorf("%q is no %s: the files take one word of letters, digits and simple signs; write %s", s, what, instead)
+		return fmt.Errorf("%q is not a valid %s, because it is empty or contains a space or a special character; use %s", s, what, instead)
 	}
 	return nil
 }
@@ -59,29 +68,120 @@ func word(what, s, instead string) error {
 func (a *Answers) AddNode(s string) error {
 	name, addr, ok := strings.Cut(s, "=")
 	if !ok {
-		return fmt.Errorf("%q: the address is missing; write %s=10.0.0.1", s, s)
+		return fmt.Errorf("%q has no address; use %s=192.0.2.11", s, s)
 	}
 	name = strings.ToLower(strings.TrimSpace(name))
-	if err := word("name of a machine", name, "what uname -n prints there"); err != nil {
+	if err := word("node name", name, "the name that uname -n prints on the node"); err != nil {
 		return err
 	}
 	letter := func(r rune) bool { return r >= 'a' && r <= 'z' || r >= '0' && r <= '9' }
 	if !letter(rune(name[0])) || strings.ContainsFunc(name, func(r rune) bool { return !letter(r) && !strings.ContainsRune("._-", r) }) {
-		return fmt.Errorf("%q is no name of a machine; write what uname -n prints there", name)
+		return fmt.Errorf("%q is not a valid node name; use the name that uname -n prints on the node", name)
 	}
-	ip, err := netip.ParseAddr(strings.TrimSpace(addr))
-	if err != nil || ip.IsLoopback() || ip.IsUnspecified() || ip.IsMulticast() {
-		return fmt.Errorf("%s: %q is no address of a machine; write one such as 10.0.0.1", name, addr)
+	ip, err := hostAddress(addr, "192.0.2.11")
+	if err != nil {
+		return fmt.Errorf("%s: %w", name, err)
 	}
 	if strings.HasPrefix(a.Address, ip.String()+"/") || strings.EqualFold(a.Witness, name) || a.Witness == ip.String() { // named first
-		return fmt.Errorf("%s=%s: the service or the witness has that already; write the machine's own name and address", name, ip)
+		return fmt.Errorf("%s=%s: the virtual IP or the witness already has this name or address; use the node's own", name, ip)
 	}
 	for _, n := range a.Nodes {
 		if n.Name == name || n.Addr == ip {
-			return fmt.Errorf("%s=%s: %s has that already", name, ip, n.Name)
+			return fmt.Errorf("%s=%s: the node %s already has this name or address", name, ip, n.Name)
 		}
 	}
-	a.Nodes = append(a.Nodes, Node{name, ip})
+	a.Nodes = append(a.Nodes, Node{Name: name, Addr: ip})
+	return nil
+}
+
+func hostAddress(s, example string) (netip.Addr, error) {
+	ip, err := netip.ParseAddr(strings.TrimSpace(s))
+	if err != nil || ip.IsLoopback() || ip.IsUnspecified() || ip.IsMulticast() || strings.ContainsFunc(ip.Zone(), odd) {
+		return ip, fmt.Errorf("%q is not a valid host address; use one such as %s, without a prefix length", s, example)
+	}
+	return ip, nil
+}
+
+// node returns the index of the node of that name, or -1.
+func (a *Answers) node(name string) int {
+	return slices.IndexFunc(a.Nodes, func(n Node) bool { return strings.EqualFold(n.Name, name) })
+}
+
+// Names returns the names of the nodes.
+func (a *Answers) Names() (names []string) {
+	for _, n := range a.Nodes {
+		names = append(names, n.Name)
+	}
+	return names
+}
+
+func (a *Answers) unknownNode(name string) error {
+	if len(a.Nodes) == 0 {
+		return fmt.Errorf("unknown node %q; name the nodes with --node", name)
+	}
+	return fmt.Errorf("unknown node %q; the nodes are %s", name, strings.Join(a.Names(), " and "))
+}
+
+// taken reports that a node or the virtual IP has the address.
+func (a *Answers) taken(ip netip.Addr) bool {
+	return strings.HasPrefix(a.Address, ip.String()+"/") || slices.ContainsFunc(a.Nodes, func(n Node) bool { return n.Addr == ip || n.Replication == ip })
+}
+
+// SetReplication takes NAME=ADDRESS, the address that a node uses for DRBD.
+func (a *Answers) SetReplication(s string) error {
+	name, addr, ok := strings.Cut(s, "=")
+	if !ok {
+		return fmt.Errorf("%q does not name a node; use NODE=ADDRESS, as in serv-a=198.51.100.11", s)
+	}
+	n := a.node(name)
+	if n < 0 {
+		return a.unknownNode(name)
+	}
+	ip, err := hostAddress(addr, "198.51.100.11")
+	switch {
+	case err != nil:
+		return fmt.Errorf("%s: %w", name, err)
+	case a.Nodes[n].Replication.IsValid():
+		return fmt.Errorf("%s already has a replication address; give one for each node", name)
+	case ip != a.Nodes[n].Addr && a.taken(ip):
+		return fmt.Errorf("%s is already used by another node or as the virtual IP; use the address of %s on the replication link", ip, name)
+	}
+	a.Nodes = slices.Clone(a.Nodes) // A copy of the answers must not change.
+	a.Nodes[n].Replication = ip
+	return nil
+}
+
+// SetGateway takes the address of a router that the nodes ping, or "none".
+func (a *Answers) SetGateway(s string) error {
+	if s == "none" {
+		a.Gateway, a.NoGateway = netip.Addr{}, true
+		return nil
+	}
+	ip, err := hostAddress(s, "192.0.2.1")
+	switch {
+	case err != nil:
+		return err
+	case !ip.Is4():
+		return fmt.Errorf("%s is not an IPv4 address, which a ping node must have; use the router's IPv4 address, or none", ip)
+	case a.taken(ip):
+		return fmt.Errorf("%s belongs to the cluster itself; use the address of the router on the clients' network, or none", ip)
+	}
+	a.Gateway = ip
+	return nil
+}
+
+// AddAlert takes a mail address, or the path of a program with its arguments.
+func (a *Answers) AddAlert(s string) error {
+	const instead = "a mail address such as root@example.org, or the absolute path of a program"
+	if err := oneLine(s, instead); err != nil {
+		return err
+	}
+	if s = strings.TrimSpace(s); !path.IsAbs(s) {
+		if err := word("alert target", s, instead); err != nil {
+			return err
+		}
+	}
+	a.Alerts = append(a.Alerts, s)
 	return nil
 }
 
@@ -89,20 +189,20 @@ func (a *Answers) AddNode(s string) error {
 func (a *Answers) SetAddress(s string) error {
 	parts := strings.Split(s, "/")
 	if len(parts) < 2 || len(parts) > 3 {
-		return fmt.Errorf("%q is no address with its mask; write 10.0.0.3/24, or 10.0.0.3/24/eth0", s)
+		return fmt.Errorf("%q is not a valid virtual IP; give the address with its prefix length, as in 192.0.2.10/24 or 192.0.2.10/24/eth0", s)
 	}
 	p, err := netip.ParsePrefix(parts[0] + "/" + parts[1])
 	if err != nil || !p.Addr().Is4() && len(parts) > 2 {
-		return fmt.Errorf("%q is no address with its mask; write 10.0.0.3/24, or 10.0.0.3/24/eth0", s)
+		return fmt.Errorf("%q is not a valid virtual IP; give the address with its prefix length, as in 192.0.2.10/24 or 192.0.2.10/24/eth0", s)
 	}
 	if len(parts) > 2 {
-		if err := word("interface", parts[2], "eth0"); err != nil {
+		if err := word("interface name", parts[2], "a name such as eth0"); err != nil {
 			return err
 		}
 	}
 	for _, n := range a.Nodes {
 		if n.Addr == p.Addr() {
-			return fmt.Errorf("%s is the address of %s itself; the service needs a free one, which moves", p.Addr(), n.Name)
+			return fmt.Errorf("%s is the address of the node %s; the virtual IP must be an unused address", p.Addr(), n.Name)
 		}
 	}
 	a.Address = s
@@ -112,63 +212,62 @@ func (a *Answers) SetAddress(s string) error {
 // AddService takes the name of a script or unit, perhaps with arguments behind ::.
 func (a *Answers) AddService(s string) error {
 	s = strings.TrimSuffix(s, ".service")
-	if err := word("service", s, "the name of its script or unit, such as apache2"); err != nil {
+	if err := word("service name", s, "the name of its unit or resource script, such as postgresql"); err != nil {
 		return err
 	}
 	if strings.Contains(strings.SplitN(s, "::", 2)[0], "/") {
-		return fmt.Errorf("%q: a service is named, and found in /etc/ha.d/resource.d, /etc/init.d or among the units; write %s", s, path.Base(s))
+		return fmt.Errorf("%q is a path, but a service is looked up by name in /etc/ha.d/resource.d, in /etc/init.d and among the systemd units; use %s", s, path.Base(s))
 	}
 	a.Services = append(a.Services, s)
 	return nil
 }
 
-// SetDisk takes DISK:MOUNT.
+// DataDir returns the data directory of the first service whose data directory is known, or "".
+func (a *Answers) DataDir() string {
+	for _, name := range a.Services {
+		if s := services.Find(name); s != nil && len(s.Data) > 0 {
+			return s.Data[0]
+		}
+	}
+	return ""
+}
+
+// systemDirs cannot be replaced by a mount that comes and goes.
+var systemDirs = []string{
+	"/", "/bin", "/boot", "/dev", "/etc", "/etc/ha.d", "/lib", "/lib64", "/proc", "/root", "/run", "/sbin", "/sys", "/tmp",
+	"/usr", "/usr/bin", "/usr/lib", "/usr/libexec", "/usr/sbin", "/usr/share", "/var", "/var/lib", "/var/lib/heartbeat", "/var/log", "/var/run", "/var/tmp",
+}
+
+// SetDisk takes DISK:MOUNT, or DISK alone if DataDir knows the mount point.
 func (a *Answers) SetDisk(s string) error {
-	disk, mount, ok := strings.Cut(s, ":")
-	if !ok || !path.IsAbs(disk) || !path.IsAbs(mount) {
-		return fmt.Errorf("%q: which disk, and where is it mounted? write /dev/sdb1:/data", s)
+	disk, mount := s, a.DataDir()
+	if i := strings.Index(s, ":/"); i >= 0 { // The names in /dev/disk/by-path contain colons.
+		disk, mount = s[:i], s[i+1:]
+	} else if strings.Contains(s, ":") && !strings.HasPrefix(s, "/dev/disk/") {
+		mount = ""
+	}
+	if !path.IsAbs(disk) || mount == "" {
+		return fmt.Errorf("%q does not give the disk and the mount point as absolute paths; use DISK:MOUNT, as in /dev/sdb:/srv/data", s)
 	}
 	for _, f := range []string{disk, mount} {
-		if err := word("path", f, "/dev/sdb1:/data"); err != nil {
+		if err := word("path", f, "paths such as /dev/sdb:/srv/data"); err != nil {
 			return err
 		}
 	}
-	if mount = path.Clean(mount); mount == "/" || strings.HasPrefix(mount, "/dev") {
-		return fmt.Errorf("%s: nothing can be mounted there; write a directory such as /data", mount)
+	if mount = path.Clean(mount); slices.Contains(systemDirs, mount) || strings.HasPrefix(mount, "/dev/") {
+		return fmt.Errorf("%s is a system directory and cannot be the mount point; use the service's data directory, such as /srv/data", mount)
 	}
 	a.Disk, a.Mount = disk, mount
 	return nil
 }
 
-// AddDevice takes TYPE:PARAMETERS, or NODE=TYPE:PARAMETERS for the board of one machine.
-func (a *Answers) AddDevice(s string) error {
-	kind, params, _ := strings.Cut(s, ":")
-	d := Device{Type: kind, Params: strings.FieldsFunc(params, func(r rune) bool { return r == ' ' || r == ',' })}
-	if node, t, ok := strings.Cut(kind, "="); ok {
-		d.Node, d.Type = strings.ToLower(node), t
-		if !slices.ContainsFunc(a.Nodes, func(n Node) bool { return n.Name == d.Node }) {
-			return fmt.Errorf("%q is no node: whose board is it?", node)
-		}
-	}
-	if err := word("type of a STONITH device", d.Type, "one such as fence_ipmilan; stonith -L lists them"); err != nil {
-		return err
-	}
-	for _, p := range d.Params {
-		if strings.ContainsFunc(p, func(r rune) bool { return r < ' ' || r > '~' || r == '#' }) {
-			return fmt.Errorf("%q cannot stand in ha.cf: it has a # or a character that is not seen", p)
-		}
-	}
-	a.Devices = append(a.Devices, d)
-	return nil
-}
-
 // SetWitness takes the name or address of a third machine.
 func (a *Answers) SetWitness(s string) error {
-	if err := word("machine", s, "its name or address"); err != nil {
+	if err := word("host name", s, "the name or address of the witness host"); err != nil {
 		return err
 	}
 	if slices.ContainsFunc(a.Nodes, func(n Node) bool { return strings.EqualFold(n.Name, s) || n.Addr.String() == s }) {
-		return fmt.Errorf("%s is a node of the cluster: its vote is lost with it; name a third machine", s)
+		return fmt.Errorf("%s is a node of the cluster and cannot be its tie-breaker; name a third host", s)
 	}
 	a.Witness = s
 	return nil
@@ -183,18 +282,35 @@ func (a *Answers) Incomplete() bool {
 func (a *Answers) Check() error {
 	switch {
 	case len(a.Nodes) < 2:
-		return errors.New("a cluster has two machines; name both: --node serv-a=10.0.0.1 --node serv-b=10.0.0.2")
+		return errors.New("a cluster needs two nodes; name both, as in --node=serv-a=192.0.2.11 --node=serv-b=192.0.2.12")
 	case a.Incomplete():
-		return errors.New("there is nothing to serve; give it an address, --vip 10.0.0.3/24, or a service, --service apache2")
+		return errors.New("the cluster has no resource; give a virtual IP (--vip=192.0.2.10/24) or a service (--service=postgresql)")
 	case a.Disk != "" && len(a.Nodes) > 2:
-		return errors.New("a mirrored disk has two machines; leave out --drbd, or the third node")
+		return errors.New("a DRBD mirror needs exactly two nodes; remove --drbd or the third node")
 	case a.Witness != "" && len(a.Nodes) > 2:
-		return errors.New("three nodes decide by majority; leave out --witness")
+		return errors.New("three or more nodes decide by majority and use no witness; remove --witness")
+	case a.Gateway.IsValid() && len(a.Nodes) > 2:
+		return errors.New("failover on a lost gateway works only with two nodes; remove --gateway")
+	}
+	for _, n := range a.Nodes {
+		switch first := a.Nodes[0]; {
+		case n.Replication.IsValid() != first.Replication.IsValid():
+			return errors.New("only one node has a replication address; give --replication=NODE=ADDRESS for each node")
+		case a.Disk != "" && n.drbdAddress().Is4() != first.drbdAddress().Is4():
+			return errors.New("DRBD cannot connect an IPv4 address with an IPv6 address; give addresses of one kind with --replication")
+		}
 	}
 	for _, d := range a.Devices {
 		if d.Node == "" && len(a.Devices) > 1 {
-			return fmt.Errorf("there are several STONITH devices: whose is %s? write --fence %s=%s:PARAMETERS", d.Type, a.Nodes[0].Name, d.Type)
+			return fmt.Errorf("there are several fence devices, so %s must name the node that it fences; use --fence=%s=%s:PARAMETERS", d.Type, a.Nodes[0].Name, d.Type)
 		}
 	}
 	return nil
+}
+
+func (n Node) drbdAddress() netip.Addr {
+	if n.Replication.IsValid() {
+		return n.Replication
+	}
+	return n.Addr
 }

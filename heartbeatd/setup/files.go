@@ -2,9 +2,12 @@ package setup
 
 import (
 	"fmt"
+	"path"
+	"slices"
 	"strings"
 
 	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/internal/services"
 )
 
 // File is one that is to be written.
@@ -27,30 +30,48 @@ func (a *Answers) Files() []File {
 	return files
 }
 
+// text is a configuration file that is being written.
+type text struct{ strings.Builder }
+
+func (t *text) line(format string, args ...any) { fmt.Fprintf(t, format+"\n", args...) }
+
+// explained writes a line with a comment.
+func (t *text) explained(line, comment string) { t.line("%-27s # %s", line, comment) }
+
+const watchdog = "/dev/watchdog"
+
 func (a *Answers) haCf() string {
-	var b strings.Builder
-	line := func(format string, args ...any) { fmt.Fprintf(&b, format+"\n", args...) }
-	line("logfacility local0")
-	line("keepalive 1")
-	line("warntime 5")
-	line("deadtime 10                 # a node that is silent for so long is dead")
-	line("initdead 60                 # the same, while machines boot")
+	var t text
+	t.line("logfacility local0")
+	t.explained("keepalive 1", "seconds between heartbeats")
+	t.explained("warntime 5", "log a warning if a heartbeat is this late")
+	t.explained("deadtime 10", "declare the peer dead after this many seconds without a heartbeat")
+	t.explained("initdead 60", "how long to wait for the peer at startup")
 	for i, l := range a.Links {
 		if i == 0 {
-			line("bcast %-21s # how they hear each other; a second way keeps one broken cable from splitting them", l)
+			t.explained("bcast "+l, "heartbeat link; with two, one broken cable cannot split the cluster")
 		} else {
-			line("bcast %s", l)
+			t.line("bcast %s", l)
 		}
 	}
-	line("auto_failback off           # services stay where they are when a node comes back")
+	t.explained("auto_failback off", "no failback when the preferred node returns")
 	for _, n := range a.Nodes {
-		line("node %s", n.Name)
+		t.line("node %s", n.Name)
+	}
+	if a.Gateway.IsValid() {
+		t.explained("ping "+a.Gateway.String(), "fail over if only the standby can reach the gateway")
+		if !a.sets("respawn", "ipfail") {
+			t.line("respawn hacluster %s/ipfail", config.BinDir)
+		}
 	}
 	if a.Witness != "" {
-		line("watchdog /dev/watchdog")
+		t.line("watchdog " + watchdog)
 	}
 	if a.Disk != "" {
-		line("respawn hacluster %s/dopd", config.BinDir)
+		t.line("respawn hacluster %s/dopd", config.BinDir)
+	}
+	if len(a.Devices) > 0 && a.Devices[0].Node != "" && len(a.Nodes) == 2 {
+		t.line("# Each fence device follows the name of the node that USES it to fence its peer.")
 	}
 	for _, d := range a.Devices {
 		user, params := "*", d.Params
@@ -66,13 +87,18 @@ func (a *Answers) haCf() string {
 		default:
 			params = append([]string{"hostname=" + d.Node}, params...)
 		}
-		line("stonith_host %s %s", user, strings.Join(append([]string{d.Type}, params...), " "))
+		t.line("stonith_host %s %s", user, strings.Join(append([]string{d.Type}, params...), " "))
 	}
-	return b.String()
+	return t.String()
 }
 
-func (a *Answers) haresources() string {
-	words := []string{a.Nodes[0].Name}
+// sets reports that a line of --set has the directive, and the word somewhere in it.
+func (a *Answers) sets(directive, word string) bool {
+	return slices.ContainsFunc(a.Lines, func(l Line) bool { return l.name() == directive && strings.Contains(l.Text, word) })
+}
+
+// resources returns the resources of the first group.
+func (a *Answers) resources() (words []string) {
 	if a.Disk != "" {
 		words = append(words, "drbddisk::r0", "Filesystem::/dev/drbd0::"+a.Mount+"::ext4")
 	}
@@ -83,48 +109,151 @@ func (a *Answers) haresources() string {
 			words = append(words, a.Address)
 		}
 	}
-	words = append(words, a.Services...)
+	return append(words, a.Services...)
+}
+
+// otherResources returns the resources of the groups of --group.
+func (a *Answers) otherResources() (words []string) {
+	for _, g := range a.Groups {
+		words = append(words, strings.Fields(g)[1:]...)
+	}
+	return words
+}
+
+func (a *Answers) haresources() string {
 	groups := a.Groups
-	if len(words) > 1 {
-		groups = append([]string{strings.Join(words, " ")}, groups...)
+	if words := a.resources(); len(words) > 0 {
+		groups = append([]string{a.Nodes[0].Name + " " + strings.Join(words, " ")}, groups...)
 	}
 	return strings.Join(groups, "\n") + "\n"
 }
 
+// groupName returns a name for the first group, or "" if there is no good one.
+func (a *Answers) groupName() string {
+	if len(a.Services) == 0 {
+		return ""
+	}
+	script, argument, _ := strings.Cut(a.Services[0], "::")
+	name, _, _ := strings.Cut(script, "@")
+	if path.IsAbs(argument) { // Compose::/srv/app
+		name = path.Base(argument)
+	}
+	for _, word := range slices.Backward(a.Services) {
+		if s := services.Find(word); s != nil {
+			name = s.Name
+		}
+	}
+	const letters = "abcdefghijklmnopqrstuvwxyz"
+	name, key := strings.ToLower(name), a.resources()[0]
+	valid := name != "" && len(name) < 64 && strings.Contains(letters, name[:1]) && strings.Trim(name, letters+"0123456789-_.") == ""
+	taken := slices.Concat([]string{"all", "local", "foreign", "failback", "none", "only", key}, a.Names(), a.otherResources())
+	if !valid || slices.Contains(taken, name) || slices.Contains(a.otherResources(), key) || a.sets("group", key) || a.sets("group", name) {
+		return ""
+	}
+	return name
+}
+
+// syslogAlert works on a machine that cannot send mail.
+const syslogAlert = `/bin/sh -c 'exec logger --priority daemon.warning -t heartbeat-alert -- "$HA_alert_event: $HA_alert_reason"'`
+
 func (a *Answers) haext() string {
-	text := "monitor all                 # services are asked how they are, and started again\n"
+	var t text
+	if name := a.groupName(); name != "" {
+		t.explained("group "+name+" "+a.resources()[0], "the group's name in the status, alerts and commands")
+	}
+	t.explained("monitor all", "restart a failed resource; fail over if that does not help, or if the client link is lost")
+	all := slices.Concat(a.Services, a.otherResources())
+	var same []string
+	for i, word := range all {
+		s := services.Find(word)
+		if s == nil {
+			continue
+		}
+		same = append(same, slices.DeleteFunc(slices.Clone(s.Config), func(p string) bool { return slices.Contains(same, p) })...)
+		// A monitor line replaces "all" for its resource, so the status needs a line too.
+		if unique := slices.Index(all, word) == i && !slices.Contains(all[i+1:], word); s.Monitor != "" && unique && !a.sets("monitor", word) {
+			t.line("monitor %s", word)
+			t.line("monitor %s %s", word, s.MonitorOf(word))
+		}
+	}
+	if len(same) > 0 {
+		t.explained("same "+strings.Join(same, " "), "warn if this differs between the nodes; ha_propagate copies it")
+	}
+	a.alerts(&t)
 	if len(a.Devices) > 0 {
-		text += "stonith_delay 5s            # who serves resets the other one, not both each other\nstonith_check 1d\n"
+		t.explained("stonith_delay 5s", "the standby waits before fencing, so the active node wins a fencing race")
+		t.explained("stonith_check 1d", "how often each fence device is asked for its status")
 	}
 	if a.Witness != "" {
-		text += "no_quorum stop 20s\nwitness " + a.Witness + "\n"
+		t.explained("no_quorum stop 20s", "a node that has lost its peer and the witness's vote stops its services in this time")
+		t.line("witness %s", a.Witness)
 	}
-	return text
+	return t.String()
+}
+
+// Undeliverable returns the mail addresses that are left out, because this machine cannot send mail.
+func (a *Answers) Undeliverable() []string {
+	return slices.DeleteFunc(slices.Clone(a.Alerts), func(target string) bool { return !a.NoMailer || path.IsAbs(target) })
+}
+
+func (a *Answers) alerts(t *text) {
+	undeliverable := a.Undeliverable()
+	for _, target := range a.Alerts {
+		if slices.Contains(undeliverable, target) {
+			t.explained("#alert "+target, "remove the first # once all nodes have sendmail or mail")
+		} else {
+			t.line("alert %s", target)
+		}
+	}
+	if len(a.Alerts) == len(undeliverable) && !a.sets("alert", "") {
+		t.line("# Alerts only go to the system log: journalctl -t heartbeat-alert")
+		t.line("alert %s", syslogAlert)
+	}
 }
 
 func (a *Answers) drbdConf() string {
 	fencing := "resource-only"
-	if len(a.Devices) > 0 {
+	if len(a.Devices) > 0 || a.Witness != "" || a.sets("stonith_host", "") {
 		fencing = "resource-and-stonith"
 	}
 	var on strings.Builder
 	for _, n := range a.Nodes {
-		addr := n.Addr.String()
-		if n.Addr.Is6() {
+		addr := n.drbdAddress().String()
+		if n.drbdAddress().Is6() {
 			addr = "ipv6 [" + addr + "]"
 		}
 		fmt.Fprintf(&on, "    on %s { address %s:7788; }\n", n.Name, addr)
 	}
 	return fmt.Sprintf(`global { usage-count no; }
 resource r0 {
-    protocol C;
-    startup { wfc-timeout 0; degr-wfc-timeout 120; }
-    net { cram-hmac-alg sha1; shared-secret "%s"; }
-    disk { fencing %s; resync-rate 33M; c-max-rate 300M; }
+    startup {
+        wfc-timeout 0;                # at boot, wait for the peer, which may have newer data
+        degr-wfc-timeout 120;         # but not for long if the peer was already missing
+    }
+    net {
+        protocol C;                   # a write is acknowledged when both nodes have it
+        verify-alg sha256;            # lets "drbdadm verify r0" compare the disks
+        cram-hmac-alg sha1;
+        shared-secret "%s";
+    }
+    disk {
+        fencing %-21s # when replication breaks, dopd outdates or fences the peer
+        resync-rate 33M;
+        c-max-rate 300M;
+        rs-discard-granularity 65536; # a resync does not allocate zeroes on a thin volume
+    }
     handlers { fence-peer "%s/drbd-peer-outdater -t 30"; }
     device /dev/drbd0;
     disk %s;
     meta-disk internal;
 %s}
-`, a.Secret, fencing, config.BinDir, a.Disk, on.String())
+`, a.Secret, fencing+";", config.BinDir, drbdWord(a.Disk), on.String())
+}
+
+// drbdWord quotes a path that the parser of drbd.conf would not take for one word.
+func drbdWord(s string) string {
+	if strings.ContainsAny(s, ":,=+@%~^[]") {
+		return `"` + s + `"`
+	}
+	return s
 }

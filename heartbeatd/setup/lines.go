@@ -26,7 +26,7 @@ var media = []string{"bcast", "ucast", "mcast", "ucast6", "mcast6", "serial"}
 // oneLine refuses what would become more than a line.
 func oneLine(s, instead string) error {
 	if strings.TrimSpace(s) == "" || strings.ContainsFunc(s, wording.IsControl) {
-		return fmt.Errorf("%q is not one line; write %s", s, instead)
+		return fmt.Errorf("%q is not a single line; give %s", s, instead)
 	}
 	return nil
 }
@@ -40,15 +40,15 @@ func (a *Answers) Set(s string) error {
 	d, ext := config.Lookup(l.name())
 	switch {
 	case d == nil:
-		return fmt.Errorf("%q is no directive of ha.cf or haext.cf; ha.cf(5) and haext.cf(5) have them all", l.name())
+		return fmt.Errorf("unknown directive %q; see ha.cf(5) and haext.cf(5)", l.name())
 	case d.Name == "node":
-		return errors.New("machines are named with --node NAME=ADDRESS")
+		return errors.New("a node cannot be added with --set; use --node=NAME=ADDRESS")
 	case l.Text == d.Name:
-		return fmt.Errorf("%s has no value; write %s %s", d.Name, d.Name, d.Syntax)
+		return fmt.Errorf("%s needs a value; the syntax is: %s %s", d.Name, d.Name, d.Syntax)
 	}
 	l.Ext, l.Once, l.Medium = ext, !d.Several(), slices.Contains(media, d.Name)
 	if l.Once && slices.ContainsFunc(a.Lines, func(o Line) bool { return o.name() == d.Name }) {
-		return fmt.Errorf("%s is set twice; leave out one of them", d.Name)
+		return fmt.Errorf("%s is set twice; remove one of the two lines", d.Name)
 	}
 	a.Lines = append(a.Lines, l)
 	return nil
@@ -61,19 +61,19 @@ func (a *Answers) HasMedia() bool {
 
 // AddGroup takes a further line of haresources: its home, and what runs there.
 func (a *Answers) AddGroup(s string) error {
-	const instead = `a node and its resources, such as "serv-b 10.0.0.4/24 mysql"`
+	const instead = `the preferred node and the resources, such as "serv-b 192.0.2.20/24 nginx"`
 	if err := oneLine(s, instead); err != nil {
 		return err
 	}
 	words := strings.Fields(s)
 	if words[0] = strings.ToLower(words[0]); !slices.ContainsFunc(a.Nodes, func(n Node) bool { return n.Name == words[0] }) {
-		return fmt.Errorf("%q is no node: where does the group run when all is well? write %s", words[0], instead)
+		return fmt.Errorf("%w; give %s", a.unknownNode(words[0]), instead)
 	}
 	if len(words) < 2 {
-		return fmt.Errorf("nothing runs on %s; write %s", words[0], instead)
+		return fmt.Errorf("the group of %s has no resource; give %s", words[0], instead)
 	}
 	for _, w := range words[1:] {
-		if err := word("resource", w, "an address, or the name of a script or unit"); err != nil {
+		if err := word("resource", w, "a virtual IP, or the name of a script or unit"); err != nil {
 			return err
 		}
 	}

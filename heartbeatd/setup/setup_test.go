@@ -1,6 +1,7 @@
 package setup
 
 import (
+	"regexp"
 	"strings"
 	"testing"
 
@@ -15,6 +16,10 @@ func pairOf(t *testing.T, steps ...error) {
 		}
 	}
 }
+
+var comment = regexp.MustCompile(`(?m)^#.*\n| +# .*`)
+
+func withoutComments(text string) string { return comment.ReplaceAllString(text, "") }
 
 // TestFiles: what is written can be read without a failure, whatever was answered.
 func TestFiles(t *testing.T) {
@@ -32,9 +37,9 @@ func TestFiles(t *testing.T) {
 		{"ha.cf", "\nbcast eth1\n"}, {"ha.cf", "\nrespawn hacluster /usr/libexec/heartbeat/dopd\n"},
 		{"ha.cf", "\nstonith_host serv-b fence_ipmilan ip=10.0.1.1 username=admin password=x\nstonith_host serv-a fence_ipmilan ip=10.0.1.2\n"},
 		{"haext.cf", "\nno_quorum stop 20s\nwitness gw.example.org\n"},
-		{"drbd.conf", "\n    disk { fencing resource-and-stonith;"}, {"drbd.conf", "\n    on serv-b { address 10.0.0.2:7788; }\n"},
+		{"drbd.conf", "\n        fencing resource-and-stonith;"}, {"drbd.conf", "\n    on serv-b { address 10.0.0.2:7788; }\n"},
 	} {
-		if !strings.Contains(text[c[0]], c[1]) {
+		if !strings.Contains(withoutComments(text[c[0]]), c[1]) {
 			t.Errorf("%s has no %q:\n%s", c[0], c[1], text[c[0]])
 		}
 	}
@@ -60,14 +65,14 @@ func TestLines(t *testing.T) {
 		text[f.Name] = f.Text
 	}
 	for name, want := range map[string]string{
-		"ha.cf": "deadtime 4\nudpport 700\nlogfacility local0\nkeepalive 1\ninitdead 60                 # the same, while machines boot\n" +
-			"auto_failback off           # services stay where they are when a node comes back\nnode serv-a\nnode serv-b\n" +
+		"ha.cf": "deadtime 4\nudpport 700\nlogfacility local0\nkeepalive 1\ninitdead 60\n" +
+			"auto_failback off\nnode serv-a\nnode serv-b\n" +
 			"ucast eth0 10.0.0.1\nucast eth0 10.0.0.2\nping 10.0.0.254\n",
 		"haresources": "serv-a 10.0.0.3/24\nserv-b 10.0.0.4/24 mysql\n",
-		"haext.cf": "arp_repeat 30\nmonitor all                 # services are asked how they are, and started again\n" +
+		"haext.cf": "arp_repeat 30\nmonitor all\nsame /etc/mysql\nalert " + syslogAlert + "\n" +
 			"monitor mysql interval=10s 127.0.0.1:3306\n",
 	} {
-		if text[name] != want {
+		if withoutComments(text[name]) != want {
 			t.Errorf("%s:\n%s\nwant\n%s", name, text[name], want)
 		}
 	}
@@ -81,30 +86,37 @@ func TestMistakes(t *testing.T) {
 		err  error
 		want string
 	}{
-		{a.AddNode("serv-b"), `"serv-b": the address is missing; write serv-b=10.0.0.1`},
-		{a.AddNode("serv b=10.0.0.2"), `"serv b" is no name of a machine`},
-		{a.AddNode("serv-b;id=10.0.0.2"), `"serv-b;id" is no name of a machine`},
-		{a.AddNode("serv-b=127.0.0.1"), `"127.0.0.1" is no address of a machine`},
-		{a.AddNode("serv-b=10.0.0.1"), `serv-b=10.0.0.1: serv-a has that already`},
-		{a.SetAddress("10.0.0.3"), `"10.0.0.3" is no address with its mask; write 10.0.0.3/24`},
-		{a.SetAddress("10.0.0.3/24/eth0 x"), `"eth0 x" is no interface`},
-		{a.SetAddress("10.0.0.1/24"), `10.0.0.1 is the address of serv-a itself`},
-		{a.AddService("apache2 #"), `"apache2 #" is no service`},
-		{a.AddService("/etc/init.d/apache2"), `write apache2`},
-		{a.SetDisk("/dev/sdb1"), `which disk, and where is it mounted?`},
-		{a.SetDisk("/dev/sdb1:/"), `/: nothing can be mounted there`},
-		{a.SetDisk("/dev/sdb1:/my data"), `"/my data" is no path`},
-		{a.AddDevice("serv-c=fence_x:"), `"serv-c" is no node: whose board is it?`},
-		{a.AddDevice("fence_x:pass=a#b"), `"pass=a#b" cannot stand in ha.cf`},
+		{a.AddNode("serv-b"), `"serv-b" has no address; use serv-b=192.0.2.11`},
+		{a.AddNode("serv b=10.0.0.2"), `"serv b" is not a valid node name`},
+		{a.AddNode("serv-b;id=10.0.0.2"), `"serv-b;id" is not a valid node name`},
+		{a.AddNode("serv-b=127.0.0.1"), `"127.0.0.1" is not a valid host address`},
+		{a.AddNode("serv-b=10.0.0.1"), `serv-b=10.0.0.1: the node serv-a already has this name or address`},
+		{a.SetAddress("10.0.0.3"), `"10.0.0.3" is not a valid virtual IP; give the address with its prefix length`},
+		{a.SetAddress("10.0.0.3/24/eth0 x"), `"eth0 x" is not a valid interface name`},
+		{a.SetAddress("10.0.0.1/24"), `10.0.0.1 is the address of the node serv-a`},
+		{a.AddService("apache2 #"), `"apache2 #" is not a valid service name`},
+		{a.AddService("/etc/init.d/apache2"), `use apache2`},
+		{a.SetDisk("/dev/sdb1"), `use DISK:MOUNT`},
+		{a.SetDisk("/dev/sdb1:/"), `/ is a system directory`},
+		{a.SetDisk("/dev/sdb1:/var/lib/"), `/var/lib is a system directory`},
+		{a.SetReplication("198.51.100.11"), `does not name a node`},
+		{a.SetReplication("serv-c=198.51.100.11"), `unknown node "serv-c"`},
+		{a.SetReplication("serv-a=198.51.100.11/24"), `without a prefix length`},
+		{a.SetGateway("10.0.0.1"), `belongs to the cluster itself`},
+		{a.SetGateway("2001:db8::1"), `is not an IPv4 address`},
+		{a.AddAlert("root #"), `is not a valid alert target`},
+		{a.SetDisk("/dev/sdb1:/my data"), `"/my data" is not a valid path`},
+		{a.AddDevice("serv-c=fence_x:"), `unknown node "serv-c"; the nodes are serv-a`},
+		{a.AddDevice("fence_x:pass=a\tb"), `parameter 1 of fence_x cannot be written to ha.cf`},
 		{a.SetWitness("serv-a"), `serv-a is a node of the cluster`},
-		{a.Set("deadtime 5\nnode x"), `is not one line; write one directive`},
-		{a.Set("dedtime 5"), `"dedtime" is no directive of ha.cf or haext.cf`},
-		{a.Set("node serv-c"), `machines are named with --node`},
-		{a.Set("deadtime "), `deadtime has no value; write deadtime TIME`},
-		{a.AddGroup("serv-b mysql"), `"serv-b" is no node: where does the group run`},
-		{a.AddGroup("serv-a"), `nothing runs on serv-a`},
-		{a.AddGroup("serv-a mysql #"), `"#" is no resource`},
-		{a.Check(), "a cluster has two machines"},
+		{a.Set("deadtime 5\nnode x"), `is not a single line; give one directive`},
+		{a.Set("dedtime 5"), `unknown directive "dedtime"`},
+		{a.Set("node serv-c"), `use --node`},
+		{a.Set("deadtime "), `deadtime needs a value; the syntax is: deadtime TIME`},
+		{a.AddGroup("serv-b mysql"), `unknown node "serv-b"`},
+		{a.AddGroup("serv-a"), `the group of serv-a has no resource`},
+		{a.AddGroup("serv-a mysql #"), `"#" is not a valid resource`},
+		{a.Check(), "a cluster needs two nodes"},
 	} {
 		if c.err == nil || !strings.Contains(c.err.Error(), c.want) {
 			t.Errorf("%v, want %s", c.err, c.want)

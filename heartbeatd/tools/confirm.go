@@ -20,6 +20,12 @@ func isPerson(stdin io.Reader) bool {
 
 // readAnswer reads a line; ok is false at the end of the input and when ctx ends.
 func readAnswer(ctx context.Context, in *bufio.Reader) (answer string, ok bool) {
+	line, ok := readLine(ctx, in)
+	return strings.TrimSpace(line), ok
+}
+
+// readLine is readAnswer for a line as it was typed.
+func readLine(ctx context.Context, in *bufio.Reader) (line string, ok bool) {
 	type result struct {
 		line string
 		err  error
@@ -31,7 +37,7 @@ func readAnswer(ctx context.Context, in *bufio.Reader) (answer string, ok bool) 
 	}()
 	select {
 	case r := <-got:
-		return strings.TrimSpace(r.line), r.err == nil || r.line != ""
+		return r.line, r.err == nil || r.line != ""
 	case <-ctx.Done():
 		return "", false
 	}

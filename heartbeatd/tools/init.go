@@ -3,8 +3,6 @@ package tools
 import (
 	"bufio"
 	"context"
-	"crypto/rand"
-	"encoding/hex"
 	"errors"
 	"fmt"
 	"io"
@@ -12,39 +10,60 @@ import (
 	"os"
 	"os/signal"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
-	"time"
 
 	"golang.org/x/sys/unix"
 
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/config/sysenv"
-	"example.org/classicha.git/heartbeatd/daemon/state"
 	"example.org/classicha.git/heartbeatd/remote"
 	"example.org/classicha.git/heartbeatd/setup"
 	"example.org/classicha.git/internal/getopt"
 	"example.org/classicha.git/internal/redact"
 )
 
-var initOptions = getopt.Table{
-	{Name: "group", Value: "LINE", Help: "a further line of haresources"},
-	{Name: "set", Value: "LINE", Help: "a line of ha.cf or haext.cf as you want it"},
-	{Name: "join", Value: "HOST", Of: "NODE", Help: "take the configuration of HOST, which is a node already"},
-	{Letter: 'd', Name: "dir", Value: "DIR", Help: "write it to DIR [" + config.HADir + "]"},
-	{Letter: 'y', Name: "yes", Help: "do not ask before it is written"},
-	{Letter: 'h', Name: "help", Help: "this text"},
+// answerOptions describe the cluster. They are taken in this order, because each may refer to those before it.
+var answerOptions = []struct {
+	getopt.Row
+	take func(a *setup.Answers, s string) error
+}{
+	{getopt.Row{Name: "node", Value: "NAME=ADDRESS", Help: "a node; the first is the preferred node, which has the data"}, (*setup.Answers).AddNode},
+	{getopt.Row{Name: "vip", Value: "IP/BITS", Help: "the virtual IP, optionally followed by /INTERFACE"}, (*setup.Answers).SetAddress},
+	{getopt.Row{Name: "service", Value: "NAME", Help: "a systemd unit or resource script; repeat in start order"}, (*setup.Answers).AddService},
+	{getopt.Row{Name: "drbd", Value: "DISK[:MOUNT]", Help: "mirror DISK and mount it on the data directory MOUNT"}, (*setup.Answers).SetDisk},
+	{getopt.Row{Name: "replication", Value: "NAME=ADDRESS", Help: "a node's address on the replication link"}, (*setup.Answers).SetReplication},
+	{getopt.Row{Name: "gateway", Value: "ADDRESS", Help: "the router that the active node must reach, or none"}, (*setup.Answers).SetGateway},
+	{getopt.Row{Name: "fence", Value: "DEVICE", Help: "a fence device, as NODE=AGENT:NAME=VALUE,..."}, (*setup.Answers).AddDevice},
+	{getopt.Row{Name: "witness", Value: "HOST", Help: "a third host that acts as a tie-breaker"}, (*setup.Answers).SetWitness},
+	{getopt.Row{Name: "alert", Value: "TARGET", Help: "a mail address or program that receives alerts"}, (*setup.Answers).AddAlert},
+	{getopt.Row{Name: "group", Value: "LINE", Help: "an additional line for haresources"}, (*setup.Answers).AddGroup},
+	{getopt.Row{Name: "set", Value: "LINE", Help: "a line for ha.cf or haext.cf"}, (*setup.Answers).Set},
 }
 
-var initUsageText = `usage: hb_init [--node NAME=ADDRESS]... [--vip IP/MASK[/NIC]] [--service NAME]... [--drbd DISK:MOUNT]
-               [--fence [NODE=]TYPE:PARAMETERS]... [--witness HOST] [--group LINE]... [--set LINE]... [-y] [-d DIR]
-       hb_init --join HOST [-y]
-Writes the first configuration of a cluster: ha.cf, haresources, authkeys, haext.cf, and drbd.conf for a
-mirrored disk. It asks for what is missing: six questions. The first node serves when all is well.
+func allInitOptions() (all getopt.Table) {
+	for _, o := range answerOptions {
+		all = append(all, o.Row)
+	}
+	return append(all, getopt.Table{
+		{Name: "apply", Help: "also set up the mirror and start the cluster, on all nodes"},
+		{Name: "overwrite", Value: "DISK", Help: "allow --apply to erase DISK although it is not empty"},
+		{Name: "join", Value: "HOST", Of: "NODE", Help: "copy the configuration from the existing node HOST"},
+		{Letter: 'd', Name: "dir", Value: "DIR", Help: "write the files to DIR instead of " + config.HADir},
+		{Letter: 'y', Name: "yes", Help: "do not ask for confirmation; this never erases data"},
+		{Letter: 'h', Name: "help", Help: "print this help"},
+	}...)
+}
 
-` + initOptions.Help(20) + `
-An existing file is kept as FILE.DATE. Exit code: 0 written; 1 not written; 2 wrong usage.
+var initUsageText = `usage: hb_init [OPTION]...
+       hb_init --join=HOST [-y] [-d DIR]
+Sets up a new cluster. Run it as root on the node that has the data; it reaches the peer with ssh.
+It writes ha.cf, haresources, authkeys, haext.cf and drbd.conf. With --apply it also creates the mirror,
+copies the service's data onto it and starts the cluster. Without options it asks questions.
+If a run was interrupted, repeat the command or run hb_init --apply.
+
+` + allInitOptions().Help(32) + `
+An existing file is kept as FILE.DATE. Exit code: 0 done; 1 refused or failed; 2 wrong usage.
 `
 
 // Exit codes of hb_init.
@@ -54,67 +73,41 @@ const (
 	initUsage = 2
 )
 
-// question is an option, and what it is asked for with.
-type question struct {
-	option, text string
-	needed       bool
-	take         func(a *setup.Answers, s string) error
-}
-
-var questions = []question{
-	{"node", "The two machines, as NAME=ADDRESS NAME=ADDRESS; the first one serves when all is well", true, (*setup.Answers).AddNode},
-	{"vip", "The address of the service, which moves with it, as 10.0.0.3/24", false, (*setup.Answers).SetAddress},
-	{"service", "Its services in the order of their start: scripts or units, such as mysql apache2", false, (*setup.Answers).AddService},
-	{"drbd", "A disk that both machines have and that is to be mirrored, as /dev/sdb1:/data", false, (*setup.Answers).SetDisk},
-	{"fence", "How each machine is reset, as serv-a=fence_ipmilan:ip=10.0.1.1,username=admin,password=secret", false, (*setup.Answers).AddDevice},
-	{"witness", "A third machine that decides when the two lose each other", false, (*setup.Answers).SetWitness},
-}
-
-// lines are options that nobody is asked for.
-var lines = []question{
-	{option: "group", take: (*setup.Answers).AddGroup},
-	{option: "set", take: (*setup.Answers).Set},
-}
-
-// allInitOptions are also those that answer the questions.
-func allInitOptions() getopt.Table {
-	all := slices.Clone(initOptions)
-	for _, q := range questions {
-		all = append(all, getopt.Row{Name: q.option, Value: "ANSWER", Help: q.text})
-	}
-	return all
-}
-
 // initializing is one call of hb_init.
 type initializing struct {
-	dir            string
-	usual          bool // it is the directory that heartbeat reads
-	yes, person    bool
-	in             *bufio.Reader
-	stdout, stderr io.Writer
-	ctx            context.Context
+	dir, systemDir     string // where the files are written, and the directory that heartbeat reads
+	yes, person, apply bool
+	overwrite          []string
+	given              [][2]string // the answerOptions of the command line: name and value
+	stdin              io.Reader
+	in                 *bufio.Reader
+	stdout, stderr     io.Writer
+	ctx                context.Context
 
 	closed map[string]fs.FileMode // with --join: the permissions that each file lacks on the other node
 }
 
 // HbInit is hb_init. dir is the directory that heartbeat reads. It returns the exit code.
 func HbInit(args []string, dir string, stdin io.Reader, stdout, stderr io.Writer) int {
-	i := &initializing{dir: dir, usual: true, person: isPerson(stdin), in: bufio.NewReader(stdin), stdout: stdout, stderr: stderr}
-	var given [][2]string
+	i := &initializing{dir: dir, systemDir: dir, person: isPerson(stdin), stdin: stdin, in: bufio.NewReader(stdin), stdout: stdout, stderr: stderr}
 	join := ""
-	p := allInitOptions().Command("hb_init", initUsageText, args, stdout, stderr)
+	p := allInitOptions().Command("hb_init", initUsageText, releasedAbbreviations(args), stdout, stderr)
 	for o := range p.Options {
 		switch {
 		case o.Arg == "" && (o.Short == 'd' || o.Long == "join"): // a variable that is not set must not mean the files in use
-			return i.fail(initUsage, errors.New("-d or --join is empty; write a name behind it, or leave it out"))
+			return i.fail(initUsage, errors.New("the argument of -d or --join is empty; give a name, or omit the option"))
 		case o.Short == 'd':
-			i.dir, i.usual = o.Arg, filepath.Clean(o.Arg) == filepath.Clean(dir)
+			i.dir = o.Arg
 		case o.Short == 'y':
 			i.yes = true
+		case o.Long == "apply":
+			i.apply = true
+		case o.Long == "overwrite":
+			i.overwrite = append(i.overwrite, o.Arg)
 		case o.Long == "join":
 			join = o.Arg
 		default:
-			given = append(given, [2]string{o.Long, o.Arg})
+			i.given = append(i.given, [2]string{o.Long, o.Arg})
 		}
 	}
 	if p.Done {
@@ -123,35 +116,41 @@ func HbInit(args []string, dir string, stdin io.Reader, stdout, stderr io.Writer
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, unix.SIGTERM, unix.SIGHUP)
 	defer stop()
 	i.ctx = ctx
-	if words := p.Operands(); len(words) > 0 {
-		return i.fail(initUsage, fmt.Errorf("unexpected argument %q; a machine is named with --node %[1]s=ADDRESS, a service with --service %[1]s", words[0]))
-	}
-	if join != "" {
-		if len(given) > 0 {
-			return i.fail(initUsage, fmt.Errorf("--join %s: its configuration says all; leave out --%s", join, given[0][0]))
-		}
+	switch words := p.Operands(); {
+	case len(words) > 0 && i.has("fence"): // It may be the rest of a password.
+		return i.fail(initUsage, errors.New(`unexpected argument; if a fence password contains a space, quote it twice, as in --fence='...,password="a b"'`))
+	case len(words) > 0:
+		return i.fail(initUsage, fmt.Errorf("unexpected argument %q; name a node with --node=%[1]s=ADDRESS, or a service with --service=%[1]s", words[0]))
+	case join != "" && len(i.given) > 0:
+		return i.fail(initUsage, fmt.Errorf("--join copies the whole configuration from %s; remove --%s", join, i.given[0][0]))
+	case i.apply && (join != "" || !i.usual()):
+		return i.fail(initUsage, fmt.Errorf("--apply sets up a new cluster in %s, and cannot be combined with --join or -d", dir))
+	case join != "":
 		return i.join(join)
 	}
-	var a setup.Answers
-	for _, q := range slices.Concat(questions, lines) { // nodes first: the others are compared with them
-		for _, g := range given {
-			if g[0] != q.option {
-				continue
-			}
-			if err := q.take(&a, g[1]); err != nil {
-				return i.fail(initUsage, fmt.Errorf("--%s: %w", q.option, err))
-			}
+	return i.run()
+}
+
+// releasedAbbreviations keeps --g meaning --group, although --gateway starts with the same letter.
+func releasedAbbreviations(args []string) []string {
+	args = slices.Clone(args)
+	for n, arg := range args {
+		if arg == "--g" || strings.HasPrefix(arg, "--g=") {
+			args[n] = "--group" + arg[3:]
 		}
 	}
-	if i.person && a.Incomplete() && len(a.Nodes) != 1 { // no question mends half of an answer
-		if err := i.ask(&a, given); err != nil {
-			return i.fail(initNot, err)
-		}
-	}
-	if err := a.Check(); err != nil {
-		return i.fail(initUsage, err)
-	}
-	return i.write(&a)
+	return args
+}
+
+// usual reports that the files go to the directory that heartbeat reads.
+func (i *initializing) usual() bool { return filepath.Clean(i.dir) == filepath.Clean(i.systemDir) }
+
+func (i *initializing) has(option string) bool {
+	return slices.ContainsFunc(i.given, func(g [2]string) bool { return g[0] == option })
+}
+
+func (i *initializing) say(format string, args ...any) {
+	_, _ = fmt.Fprintf(i.stdout, format+"\n", args...)
 }
 
 func (i *initializing) fail(code int, err error) int {
@@ -159,102 +158,106 @@ func (i *initializing) fail(code int, err error) int {
 	return code
 }
 
-var errEnded = errors.New("interrupted; nothing was written")
-
-// ask puts the questions that no option has answered. An answer that cannot be used gets its sentence, and the question comes again.
-func (i *initializing) ask(a *setup.Answers, given [][2]string) error {
-	for n, q := range questions {
-		if slices.ContainsFunc(given, func(g [2]string) bool { return g[0] == q.option }) {
-			continue
-		}
-		_, _ = fmt.Fprintf(i.stdout, "%d of %d. %s", n+1, len(questions), q.text)
-		if !q.needed {
-			_, _ = io.WriteString(i.stdout, " (nothing: none)")
-		}
-		for before := *a; ; *a = before {
-			_, _ = io.WriteString(i.stdout, "\n> ")
-			line, ok := readAnswer(i.ctx, i.in)
-			if !ok {
-				_, _ = fmt.Fprintln(i.stdout)
-				return errEnded
-			}
-			var err error
-			for _, s := range splitAnswer(q.option, line) {
-				err = errors.Join(err, q.take(a, s))
-			}
-			if q.needed && err == nil && len(a.Nodes) < 2 {
-				err = errors.New("a cluster has two machines; name both, with a blank between them")
-			}
-			if err == nil {
-				break
-			}
-			_, _ = fmt.Fprint(i.stdout, redact.Text(err.Error()))
-		}
-	}
-	return nil
+// agrees asks a question that only a clear yes answers with yes.
+func (i *initializing) agrees(question string) bool {
+	_, _ = fmt.Fprintf(i.stdout, "%s [y/N] ", question)
+	answer, _ := readAnswer(i.ctx, i.in)
+	return isYes(answer)
 }
 
-// splitAnswer has one word for each machine, service or device.
-func splitAnswer(option, line string) []string {
-	if line = strings.TrimSpace(line); line == "" {
-		return nil
+// run continues the recorded setup, or begins a new one.
+func (i *initializing) run() int {
+	offer := i.person && !i.yes && i.usual() // An operator at a terminal is offered the steps without --apply.
+	if i.apply {
+		if os.Geteuid() != 0 {
+			return i.fail(initNot, errors.New("--apply must be run as root"))
+		}
+		if !i.yes && !i.person {
+			return i.fail(initUsage, errors.New("there is no terminal to ask for confirmation; add -y"))
+		}
 	}
-	if option == "vip" || option == "drbd" || option == "witness" {
-		return []string{line}
+	old, err := i.loadRecord()
+	switch {
+	case err != nil && i.apply:
+		return i.fail(initNot, err)
+	case i.continues(old) && (i.apply || offer && old.begun()):
+		return i.bringUp(old, nil)
 	}
-	return strings.Fields(line)
-}
-
-// write completes the answers with what this machine knows, shows the files, and writes them.
-func (i *initializing) write(a *setup.Answers) int {
-	a.Keys = newKeys(1)
-	secret := make([]byte, secretBytes)
-	_, _ = rand.Read(secret)
-	a.Secret = hex.EncodeToString(secret)
-	guess := ""
-	if a.Links = linksOf(a.Nodes); len(a.Links) == 0 && !a.HasMedia() {
-		a.Links, guess = []string{"eth0"}, "eth0 is a guess: this machine has none of these addresses; correct the line bcast in ha.cf"
+	a, code := i.answers()
+	if a == nil {
+		return code
+	}
+	record := i.newRecord(a, old)
+	if i.apply || offer && old.begun() {
+		if err := i.mayReplace(old, record); err != nil {
+			return i.fail(initNot, err)
+		}
+		i.keepSecrets(a, old)
 	}
 	files := a.Files()
 	if err := understood(files, a.Nodes[0].Name); err != nil {
 		return i.fail(initUsage, err)
 	}
-	var names []string
-	for _, n := range a.Nodes {
-		names = append(names, n.Name)
+	i.warnOfGaps(a)
+	if i.apply {
+		return i.bringUp(record, files)
 	}
-	if code := i.put(files, strings.Join(names, " and ")); code != initDone {
+	if code := i.put(files, strings.Join(a.Names(), " and ")); code != initDone {
 		return code
 	}
-	if guess != "" {
-		_, _ = fmt.Fprintln(i.stdout, guess)
+	if i.usual() {
+		if err := i.saveRecord(record); err != nil {
+			return i.fail(initNot, err)
+		}
 	}
-	others := names[1:]
-	if host, _ := os.Hostname(); slices.Contains(names, strings.ToLower(host)) {
-		others = slices.DeleteFunc(slices.Clone(names), func(n string) bool { return n == strings.ToLower(host) })
+	if offer && os.Geteuid() == 0 && i.isFirst(record.Job) {
+		return i.bringUp(record, nil)
 	}
-	if i.usual {
+	if i.usual() {
 		Check(i.dir, i.stdout, i.stderr)
 	}
-	_, _ = fmt.Fprintf(i.stdout, "next: ha_propagate %s; hb_check --peer all\n", strings.Join(others, " "))
-	if a.Disk != "" {
-		_, _ = fmt.Fprintln(i.stdout, "the disk: tutorial/first-mirror.md says how it gets its metadata and its first sync")
-	}
+	i.nextSteps(record.Job)
 	return initDone
 }
 
-// understood reads the files as heartbeat would.
-func understood(files []setup.File, host string) error {
-	text := map[string]config.File{}
-	for _, f := range files {
-		text[f.Name] = config.File{Name: f.Name, Data: []byte(f.Text), Mode: 0o600}
+// answers collects the answers from the options, the operator and this machine. If that fails, it returns an exit code.
+func (i *initializing) answers() (*setup.Answers, int) {
+	a := new(setup.Answers)
+	// The nodes, or every resource, are missing. No question can repair half of the nodes.
+	nodes := len(slices.DeleteFunc(slices.Clone(i.given), func(g [2]string) bool { return g[0] != "node" }))
+	asks := i.person && nodes != 1 && (nodes == 0 || !slices.ContainsFunc([]string{"vip", "service", "drbd", "group"}, i.has))
+	for _, g := range i.given { // Known early, these keep a wrong answer for a node from being accepted. Errors are reported below.
+		switch {
+		case nodes > 0:
+		case g[0] == "vip":
+			_ = a.SetAddress(g[1])
+		case g[0] == "witness":
+			_ = a.SetWitness(g[1])
+		}
 	}
-	_, found := config.Load(config.Files{HA: text[config.HACfName], Authkeys: text[config.AuthkeysName], Haresources: text[config.HaresourcesName], Ext: text[config.ExtName]},
-		config.Env{Hostname: host})
-	if n := slices.IndexFunc(found, func(f config.Finding) bool { return f.Refuse || f.Level == config.Fail }); n >= 0 {
-		return errors.New(found[n].Sentence())
+	for _, o := range answerOptions {
+		if asks && !i.has(o.Name) {
+			if err := i.ask(a, o.Name); err != nil {
+				return nil, i.fail(initNot, err)
+			}
+		}
+		for _, g := range i.given {
+			if g[0] != o.Name {
+				continue
+			}
+			if err := o.take(a, g[1]); err != nil {
+				return nil, i.fail(initUsage, fmt.Errorf("--%s: %w", o.Name, err))
+			}
+		}
 	}
-	return nil
+	if err := a.Check(); err != nil {
+		return nil, i.fail(initUsage, err)
+	}
+	if err := i.askPasswords(a); err != nil {
+		return nil, i.fail(initNot, err)
+	}
+	i.detect(a)
+	return a, initDone
 }
 
 // join takes the files of another node.
@@ -264,18 +267,18 @@ func (i *initializing) join(host string) int {
 	}
 	shell := remote.Open(i.person)
 	defer shell.Close()
-	set, err := shell.Read(i.ctx, host, i.dir)
+	set, err := shell.Read(i.ctx, host, i.systemDir)
 	if err != nil {
 		return i.fail(initNot, err)
 	}
 	ha := set.Find(config.HACfName)
 	if ha == nil || set.Find(config.AuthkeysName) == nil {
-		return i.fail(initNot, fmt.Errorf("%s has no configuration yet; run hb_init there first, or here without --join", host))
+		return i.fail(initNot, fmt.Errorf("%s has no configuration yet; run hb_init there first, or run it here without --join", host))
 	}
-	own := sysenv.Env(i.dir).Hostname
+	own := sysenv.Env(i.systemDir).Hostname
 	c, _ := config.ParseHA(ha.Path, ha.Data, config.Env{Hostname: own})
 	if !slices.Contains(c.Nodes, strings.ToLower(own)) {
-		return i.fail(initNot, fmt.Errorf("%s is no node in ha.cf of %s (%s); add \"node %[1]s\" there, and try again", own, host, strings.Join(c.Nodes, ", ")))
+		return i.fail(initNot, fmt.Errorf("%s is not a node in the ha.cf of %s (its nodes are %s); add \"node %[1]s\" there and try again", own, host, strings.Join(c.Nodes, ", ")))
 	}
 	var files []setup.File
 	i.closed = map[string]fs.FileMode{}
@@ -288,77 +291,4 @@ func (i *initializing) join(host string) int {
 	}
 	Check(i.dir, i.stdout, i.stderr)
 	return initDone
-}
-
-// place is where a file belongs: those of DRBD stand beside the directory of heartbeat.
-func (i *initializing) place(name string) string {
-	if strings.HasPrefix(name, "drbd.") && i.usual {
-		return filepath.Join(filepath.Dir(filepath.Clean(i.dir)), name)
-	}
-	return filepath.Join(i.dir, name)
-}
-
-// put shows the files, asks, and writes them. Old ones get the date behind their names.
-func (i *initializing) put(files []setup.File, nodes string) int {
-	var there []string
-	for _, f := range files {
-		if _, err := os.Lstat(i.place(f.Name)); !errors.Is(err, fs.ErrNotExist) {
-			there = append(there, f.Name)
-		}
-	}
-	if !i.yes && (i.usual || len(there) > 0) {
-		if !i.person {
-			return i.fail(initUsage, errors.New("there is no terminal to ask on; write -y to write the files without a question, or -d DIR for a new directory"))
-		}
-		for _, f := range files {
-			text := config.RedactFile(f.Name, f.Text)
-			if f.Name == config.AuthkeysName {
-				text = "(secret, and not shown)\n"
-			}
-			_, _ = fmt.Fprintf(i.stdout, "# ==> %s\n%s", i.place(f.Name), text)
-		}
-		if len(there) > 0 {
-			_, _ = fmt.Fprintf(i.stdout, "%s: there already; kept with the date behind the name\n", strings.Join(there, ", "))
-		}
-		_, _ = fmt.Fprint(i.stdout, "Write them? [y/N] ")
-		if answer, _ := readAnswer(i.ctx, i.in); !isYes(answer) {
-			return i.fail(initNot, errors.New("nothing was written"))
-		}
-	}
-	date := time.Now().Format("20060102-150405")
-	var names []string
-	for _, f := range files {
-		if err := replaceFile(i.place(f.Name), f, fileMode(f)&^i.closed[f.Name], date); err != nil {
-			return i.fail(initNot, fmt.Errorf("%w; written so far: %s", err, strings.Join(append(names, "nothing else"), ", ")))
-		}
-		names = append(names, f.Name)
-	}
-	names[0] = i.place(names[0])
-	_, _ = fmt.Fprintf(i.stdout, "%s: written for %s\n", strings.Join(names, "  "), nodes)
-	return initDone
-}
-
-// deviceLine is a STONITH device with parameters, among which its password is.
-var deviceLine = regexp.MustCompile(`(?m)^\s*stonith_host([ \t]+\S+){3}`)
-
-// fileMode keeps a file with secrets from other users.
-func fileMode(f setup.File) fs.FileMode {
-	if f.Name == config.AuthkeysName || strings.HasPrefix(f.Name, "drbd.") || deviceLine.MatchString(f.Text) || config.HasSecrets(f.Name, f.Text) {
-		return 0o600
-	}
-	return 0o644
-}
-
-func replaceFile(path string, f setup.File, mode fs.FileMode, date string) error {
-	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
-		return err
-	}
-	err := os.Link(path, path+"."+date)
-	for n := 1; errors.Is(err, fs.ErrExist); n++ { // twice in a second
-		err = os.Link(path, fmt.Sprintf("%s.%s.%d", path, date, n))
-	}
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("%s cannot be kept: %w", path, err)
-	}
-	return state.WriteDurably(path, []byte(f.Text), mode)
 }

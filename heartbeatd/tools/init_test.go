@@ -1,6 +1,7 @@
 package tools
 
 import (
+	"bufio"
 	"bytes"
 	"fmt"
 	"io"
@@ -12,6 +13,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"example.org/classicha.git/heartbeatd/internal/bringup/plan"
 )
 
 // TestHbInit: with all that is needed it writes into a new directory, and never over files without a word.
@@ -21,14 +24,15 @@ func TestHbInit(t *testing.T) {
 		t.Helper()
 		var out bytes.Buffer
 		code := HbInit(args, "/nowhere/ha.d", strings.NewReader("y\n"), &out, &out)
-		if code != want || out.String() != says {
+		if code != want || !strings.Contains(out.String(), says) {
 			t.Errorf("hb_init %q: exit code %d, want %d\n%s\nwant\n%s", args, code, want, out.String(), says)
 		}
 	}
 	pair := []string{"--node", "serv-a=10.0.0.1", "--node", "serv-b=10.0.0.2"}
 	all := append(pair, "--vip", "10.0.0.3/24", "--service", "apache2", "-d", dir)
-	written := dir + "/ha.cf  haresources  authkeys  haext.cf: written for serv-a and serv-b\n" +
-		"eth0 is a guess: this machine has none of these addresses; correct the line bcast in ha.cf\nnext: ha_propagate serv-b; hb_check --peer all\n"
+	written := "Note: this machine has none of the nodes' addresses, so eth0 is a guess. Check the bcast line in ha.cf.\n" +
+		dir + "/ha.cf  haresources  authkeys  haext.cf: written for serv-a and serv-b\n" +
+		"Next, copy the files to /nowhere/ha.d on serv-a (drbd.conf belongs in /etc), and run these commands:\n  serv-a:    ha_propagate\n"
 	start(0, written, all...)
 	if got := text(filepath.Join(dir, "haresources")); got != "serv-a 10.0.0.3/24 apache2\n" {
 		t.Errorf("haresources: %q", got)
@@ -37,7 +41,7 @@ func TestHbInit(t *testing.T) {
 	if st, err := os.Stat(filepath.Join(dir, "authkeys")); err != nil || st.Mode() != 0o600 {
 		t.Errorf("authkeys: %v %v", st, err)
 	}
-	start(2, "hb_init: there is no terminal to ask on; write -y to write the files without a question, or -d DIR for a new directory\n", all...)
+	start(2, "hb_init: there is no terminal to ask for confirmation; add -y, or write to a new directory with -d DIR\n", all...)
 	start(0, written, append(all, "-y")...)
 	if old, _ := filepath.Glob(dir + "/authkeys.*"); len(old) != 1 || text(old[0]) != keys || text(filepath.Join(dir, "authkeys")) == keys {
 		t.Errorf("the old keys are not kept: %q", old)
@@ -46,12 +50,14 @@ func TestHbInit(t *testing.T) {
 	if st, err := os.Stat(filepath.Join(dir, "ha.cf")); err != nil || st.Mode() != 0o600 {
 		t.Errorf("ha.cf with a password: %v %v", st, err)
 	}
-	start(2, "hb_init: -d or --join is empty; write a name behind it, or leave it out\n", append(all, "-y", "-d", "")...)
-	start(2, "hb_init: there is nothing to serve; give it an address, --vip 10.0.0.3/24, or a service, --service apache2\n", pair...)
-	start(2, "hb_init: a cluster has two machines; name both: --node serv-a=10.0.0.1 --node serv-b=10.0.0.2\n")
-	start(2, "hb_init: --service: \"my web\" is no service: the files take one word of letters, digits and simple signs; write the name of its script or unit, such as apache2\n", append(pair, "--service", "my web")...)
-	start(2, "hb_init: unexpected argument \"serv-a\"; a machine is named with --node serv-a=ADDRESS, a service with --service serv-a\n", "serv-a")
-	start(2, "hb_init: --join serv-a: its configuration says all; leave out --node\n", append(pair, "--join", "serv-a")...)
+	start(2, "hb_init: the argument of -d or --join is empty; give a name, or omit the option\n", append(all, "-y", "-d", "")...)
+	start(2, "hb_init: the cluster has no resource; give a virtual IP (--vip=192.0.2.10/24) or a service (--service=postgresql)\n", pair...)
+	start(2, "hb_init: a cluster needs two nodes; name both, as in --node=serv-a=192.0.2.11 --node=serv-b=192.0.2.12\n")
+	start(2, "hb_init: --service: \"my web\" is not a valid service name, because it is empty or contains a space or a special character; use the name of its unit or resource script, such as postgresql\n", append(pair, "--service", "my web")...)
+	start(2, "hb_init: unexpected argument \"serv-a\"; name a node with --node=serv-a=ADDRESS, or a service with --service=serv-a\n", "serv-a")
+	start(2, "hb_init: --join copies the whole configuration from serv-a; remove --node\n", append(pair, "--join", "serv-a")...)
+	start(2, "cannot be combined with --join or -d\n", append(all, "--apply")...)
+	start(0, written, append(all, "-y", "--g=serv-b web")...)
 }
 
 // TestInitJoin: the second node takes what the first one has.
@@ -78,11 +84,11 @@ func TestInitJoin(t *testing.T) {
 		}
 	}
 	write(t, etc("serv-b", "ha.d", "ha.cf"), strings.Replace(pairHA, "serv-a ", "", 1))
-	join(1, "hb_init: serv-a is no node in ha.cf of serv-b (serv-b); add \"node serv-a\" there, and try again\n")
+	join(1, "hb_init: serv-a is not a node in the ha.cf of serv-b (its nodes are serv-b); add \"node serv-a\" there and try again\n")
 	if err := os.Remove(etc("serv-b", "ha.d", "ha.cf")); err != nil {
 		t.Fatal(err)
 	}
-	join(1, "hb_init: serv-b has no configuration yet; run hb_init there first, or here without --join\n")
+	join(1, "hb_init: serv-b has no configuration yet; run hb_init there first, or run it here without --join\n")
 }
 
 // terminal is a terminal, and the side at which a person sits.
@@ -107,7 +113,7 @@ func terminal(t *testing.T) (tty, person *os.File) {
 	return tty, person
 }
 
-// TestInitQuestions: six questions, a mistake that is asked again, and a yes.
+// TestInitQuestions answers every question, two of them wrongly at first.
 func TestInitQuestions(t *testing.T) {
 	tty, person := terminal(t)
 	go func() { _, _ = io.Copy(io.Discard, person) }() // the echo
@@ -115,7 +121,10 @@ func TestInitQuestions(t *testing.T) {
 	var out bytes.Buffer
 	done := make(chan int, 1)
 	go func() { done <- HbInit(nil, dir, tty, &out, &out) }()
-	for _, line := range []string{"serv-a=10.0.0.1", "serv-a=10.0.0.1 serv-b=10.0.0.2", "10.0.0.3/24", "web db", "", "", "", "y"} {
+	for _, line := range []string{
+		"serv-a=192.0.2.11", "serv-b", "serv-b=192.0.2.12", "192.0.2.10/24", "postgresql web", "sdb", "/dev/sdb", "", "198.51.100.11", "198.51.100.12", "192.0.2.1",
+		"fence_ipmilan:ip=203.0.113.11,username=admin", "fence_ipmilan:ip=203.0.113.12,username=admin", "", "/bin/true", "one, #1", "two", "y",
+	} {
 		if _, err := io.WriteString(person, line+"\n"); err != nil {
 			t.Fatal(err)
 		}
@@ -129,27 +138,34 @@ func TestInitQuestions(t *testing.T) {
 		t.Fatal("it waits for something")
 	}
 	got := out.String()
-	for _, want := range []string{"\n> a cluster has two machines; name both, with a blank between them\n> 2 of 6. ", "\n> 6 of 6. ", "# ==> " + dir + "/haresources\nserv-a 10.0.0.3/24 web db\n",
-		"authkeys\n(secret, and not shown)\n", "Write them? [y/N] " + dir + "/ha.cf  haresources  authkeys  haext.cf: written for serv-a and serv-b\n"} {
+	for _, want := range []string{
+		`"serv-b" has no address; use serv-b=192.0.2.11` + "\nStandby node, as NAME=ADDRESS: ", `"sdb" is not a valid disk`, "mount point [/var/lib/postgresql]: ",
+		"# ==> " + dir + "/haresources\nserv-a drbddisk::r0 Filesystem::/dev/drbd0::/var/lib/postgresql::ext4 192.0.2.10/24 postgresql web\n",
+		"on serv-b { address 198.51.100.12:7788; }", "\nping 192.0.2.1 ", "\nalert /bin/true\n", "authkeys\n(secret, not shown)\n",
+		"Write these files? [y/N] " + dir + "/ha.cf  haresources  authkeys  haext.cf  drbd.conf: written for serv-a and serv-b\n",
+	} {
 		if !strings.Contains(got, want) {
 			t.Errorf("%q is missing:\n%s", want, got)
 		}
 	}
-	if regexp.MustCompile(`sha1 [0-9a-f]{40}`).MatchString(got) {
-		t.Error("the secret is on the screen")
+	if regexp.MustCompile(`[0-9a-f]{40}|one,|#1|=two`).MatchString(got) {
+		t.Errorf("a secret is on the screen:\n%s", got)
+	}
+	if ha := text(dir + "/ha.cf"); !strings.Contains(ha, `serv-b fence_ipmilan ip=203.0.113.11 username=admin password="one, #1"`+"\n") {
+		t.Errorf("ha.cf lacks the password:\n%s", ha)
 	}
 }
 
 // TestInitAsksWhatIsMissing: what an option has said is not asked, and counts for the answers.
 func TestInitAsksWhatIsMissing(t *testing.T) {
 	tty, person := terminal(t)
-	if _, err := io.WriteString(person, "serv-a=10.0.0.1 serv-b=10.0.0.3\nserv-a=10.0.0.1 serv-b=10.0.0.2\nweb\n\n\n\n\x04"); err != nil {
+	if _, err := io.WriteString(person, "serv-a=10.0.0.1 serv-b=10.0.0.3\nserv-a=10.0.0.1 serv-b=10.0.0.2\nweb\n\n\n\n\n\n\x04"); err != nil {
 		t.Fatal(err)
 	}
 	dir := t.TempDir()
 	var out bytes.Buffer
 	code := HbInit([]string{"--vip=10.0.0.3/24", "-d", dir}, filepath.Join(dir, "usual"), tty, &out, &out)
-	if got := text(filepath.Join(dir, "haresources")); code != 0 || got != "serv-a 10.0.0.3/24 web\n" || strings.Contains(out.String(), "2 of 6") {
+	if got := text(filepath.Join(dir, "haresources")); code != 0 || got != "serv-a 10.0.0.3/24 web\n" || strings.Contains(out.String(), "Virtual IP") {
 		t.Errorf("exit code %d, haresources %q\n%s", code, got, &out)
 	}
 }
@@ -180,4 +196,61 @@ func TestInitShowsNoSecret(t *testing.T) {
 		t.Errorf("exit code %d; want 0, and the files without their secrets:\n%s", code, &out)
 	}
 	wantMode(t, dir+"/*", 0o600)
+}
+
+// TestInitJoinIntoAnotherDirectory: -d names a directory on this node, not on the node that is asked.
+func TestInitJoinIntoAnotherDirectory(t *testing.T) {
+	etc, dir := aPair(t), filepath.Join(t.TempDir(), "j")
+	var out bytes.Buffer
+	code := HbInit([]string{"--join=serv-b", "-d", dir}, etc("serv-a", "ha.d"), strings.NewReader(""), &out, &out)
+	if got := text(dir + "/ha.cf"); code != 0 || got != text(etc("serv-b", "ha.d", "ha.cf")) {
+		t.Errorf("exit code %d, ha.cf %q\n%s", code, got, &out)
+	}
+}
+
+// TestInitNamesTheRemainingCommands: writing the files is not the end, and the existing data must not be forgotten.
+func TestInitNamesTheRemainingCommands(t *testing.T) {
+	var out bytes.Buffer
+	code := HbInit([]string{"-y", "--node=serv-a=192.0.2.11", "--node=serv-b=192.0.2.12", "--service=postgresql", "--drbd=/dev/sdb", "-d", t.TempDir()},
+		"/nowhere/ha.d", strings.NewReader(""), &out, &out)
+	want := regexp.MustCompile(`(?s)ha_propagate.*postgresql.*create-md r0.*drbd.*primary --force r0.*mkfs.ext4.*cp -a /var/lib/postgresql/\. .*secondary r0.*heartbeat`)
+	if code != 0 || !want.Match(out.Bytes()) {
+		t.Errorf("exit code %d\n%s", code, &out)
+	}
+}
+
+func TestInitDoesNotEchoAPassword(t *testing.T) {
+	tty, person := terminal(t)
+	done := make(chan int, 1)
+	go func() {
+		done <- HbInit([]string{"--node=serv-a=192.0.2.11", "--node=serv-b=192.0.2.12", "--service=web", "--fence=serv-a=fence_ipmilan:ip=203.0.113.11,password=", "-d", t.TempDir()},
+			"/nowhere/ha.d", tty, tty, tty)
+	}()
+	screen := bufio.NewReader(person)
+	if _, err := screen.ReadString(']'); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := io.WriteString(person, "s3cr3t\n"); err != nil {
+		t.Fatal(err)
+	}
+	code := <-done
+	_ = tty.Close()
+	if rest, _ := io.ReadAll(screen); code != 0 || bytes.Contains(rest, []byte("s3cr3t")) || !bytes.Contains(rest, []byte("written for")) {
+		t.Errorf("exit code %d\n%s", code, rest)
+	}
+}
+
+func FuzzInitRecord(f *testing.F) {
+	f.Add([]byte(`{"Format":1,"Job":{"Nodes":[{"Name":"a"},{"Name":"b"}],"Disk":"/dev/sdb","Mount":"/srv"},"Progress":{"Stage":2,"UUID":"00000000-0000-4000-8000-000000000000"}}`))
+	f.Add([]byte(`{"Format":1,"Job":null}`))
+	f.Fuzz(func(t *testing.T, data []byte) {
+		r, err := parseInitRecord(data)
+		if err != nil {
+			return
+		}
+		s := plan.State{Job: r.Job, Progress: r.Progress, Facts: make([]plan.Facts, len(r.Job.Nodes))}
+		if len(s.Steps()) == 0 && r.Progress.Stage != plan.Done {
+			t.Errorf("%s: an unfinished setup has no steps", data)
+		}
+	})
 }

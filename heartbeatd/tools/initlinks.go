@@ -36,21 +36,21 @@ func usableLinks() (links []convert.Interface) {
 	return links
 }
 
-// linksOf are the interfaces on which the other nodes may be heard: the one with this machine's address, and the
-// others that are up. None: this machine is not one of the nodes.
+// linksOf returns the interfaces for the heartbeats: those with this machine's addresses, and without a replication
+// address also the others that are up. It returns none if this machine is not one of the nodes.
 func linksOf(nodes []setup.Node) (links []string) {
 	var others []string
 	for _, i := range usableLinks() {
 		if slices.ContainsFunc(i.Nets, func(p netip.Prefix) bool {
-			return slices.ContainsFunc(nodes, func(n setup.Node) bool { return n.Addr == p.Addr() })
+			return slices.ContainsFunc(nodes, func(n setup.Node) bool { return n.Addr == p.Addr() || n.Replication == p.Addr() })
 		}) {
 			links = append(links, i.Name)
 		} else {
 			others = append(others, i.Name)
 		}
 	}
-	if len(links) == 0 {
-		return nil
+	if len(links) != 1 && (len(links) == 0 || nodes[0].Replication.IsValid()) {
+		return links
 	}
 	return append(links, others...)
 }

@@ -1,0 +1,195 @@
+package bringup
+
+import (
+	"context"
+	"crypto/rand"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/internal/bringup/plan"
+	"example.org/classicha.git/internal/pace"
+)
+
+// Apply performs the steps and keeps s.Progress up to date. It stops at the first step that fails.
+func (c *Cluster) Apply(ctx context.Context, s *plan.State, steps []plan.Step) error {
+	number := 0
+	for _, step := range steps {
+		if step.Text != "" {
+			number++
+			_, _ = fmt.Fprintf(c.Out, "[%d] %s\n", number, step.Text)
+		}
+		err := c.perform(ctx, s, step)
+		if ctx.Err() != nil {
+			return fmt.Errorf("interrupted in step %d", number)
+		}
+		if err != nil {
+			return fmt.Errorf("step %d failed: %w", number, err)
+		}
+	}
+	return nil
+}
+
+func (c *Cluster) perform(ctx context.Context, s *plan.State, step plan.Step) error {
+	switch step.Kind {
+	case plan.Record:
+		return c.record(s, step.Stage)
+	case plan.Start:
+		return c.start(ctx, s)
+	}
+	for _, n := range step.Nodes {
+		if err := c.performOn(ctx, s, step.Kind, n); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (c *Cluster) performOn(ctx context.Context, s *plan.State, kind plan.Kind, n int) (err error) {
+	switch kind {
+	case plan.Write:
+		return c.Write()
+	case plan.Propagate:
+		return c.Propagate(c.hosts[n])
+	case plan.TestConfig:
+		return c.testConfig(ctx, n)
+	case plan.Erase:
+		return c.erase(ctx, n, s.Facts[n].Disk.Size)
+	case plan.AwaitSync:
+		return c.awaitSync(ctx)
+	case plan.Format:
+		_, err = c.change(ctx, n, "uuid="+s.Progress.UUID+formatScript)
+	case plan.StopServices:
+		_, err = c.change(ctx, n, c.stopScript(&s.Facts[n]))
+	case plan.Copy:
+		s.Progress.Original, err = c.copyData(ctx)
+	case plan.AwaitOK:
+		return c.awaitOK(ctx, n)
+	case plan.Check:
+		return c.Check(c.Hosts())
+	default:
+		_, err = c.change(ctx, n, scripts[kind])
+	}
+	return err
+}
+
+func (c *Cluster) record(s *plan.State, stage plan.Stage) error {
+	next := s.Progress
+	next.Stage = stage
+	if next.UUID == "" {
+		b := make([]byte, 16)
+		_, _ = rand.Read(b)
+		b[6], b[8] = b[6]&0x0f|0x40, b[8]&0x3f|0x80
+		next.UUID = formatUUID(b)
+	}
+	if err := c.Save(next); err != nil {
+		return err
+	}
+	s.Progress = next
+	return nil
+}
+
+// testConfig makes sure that heartbeat would start, and that the fence devices answer. Until the mirror exists, hb_check
+// is expected to report failures elsewhere, so only those in ha.cf count.
+func (c *Cluster) testConfig(ctx context.Context, n int) error {
+	script := "hb_check -j"
+	if c.Job.Fenced {
+		script += " --fence"
+	}
+	out, err := c.run(ctx, n, script+" 2>/dev/null; exit 0")
+	if err != nil {
+		return err
+	}
+	var result struct {
+		Starts   bool
+		Findings []struct{ Level, Place, Text string }
+	}
+	if json.Unmarshal([]byte(out), &result) != nil {
+		return fmt.Errorf("%s: hb_check does not work; install the same version of heartbeatd on all nodes", c.Job.Nodes[n].Name)
+	}
+	var failures []string
+	for _, f := range result.Findings {
+		if f.Level == "FAIL" && (!result.Starts || strings.Contains(f.Place, "/"+config.HACfName)) {
+			failures = append(failures, f.Place+": "+f.Text)
+		}
+	}
+	if len(failures) > 0 {
+		return fmt.Errorf("%s: %s\nCorrect the option, or the file on %s", c.Job.Nodes[n].Name, strings.Join(failures, "\n"), c.Job.Nodes[0].Name)
+	}
+	if c.Job.Disk == "" {
+		return nil
+	}
+	_, err = c.run(ctx, n, sameDisk)
+	return err
+}
+
+// How long the cluster may take to come up.
+const (
+	heartbeatTimeout = 30 * time.Second // less than initdead, after which a silent peer is fenced
+	statusTimeout    = 3 * time.Minute
+)
+
+// poll calls try until it succeeds, and returns its last error after the timeout.
+func poll(ctx context.Context, timeout time.Duration, try func() error) error {
+	for deadline := time.Now().Add(timeout); ; {
+		if err := try(); err == nil || time.Now().After(deadline) || !pace.Sleep(ctx, 500*time.Millisecond) {
+			return err
+		}
+	}
+}
+
+// start starts heartbeat on all nodes. Nodes that receive no heartbeats from each other would each start the service
+// or fence the other, so a first start is taken back in that case.
+func (c *Cluster) start(ctx context.Context, s *plan.State) error {
+	if c.Job.Disk != "" {
+		if err := c.everywhere(ctx, "systemctl -q enable drbdd drbd 2>&1\nsystemctl start --no-block drbdd drbd"); err != nil {
+			return err
+		}
+	}
+	err := c.everywhere(ctx, "systemctl -q enable heartbeat\n"+
+		`timeout 90 systemctl start heartbeat || fail "heartbeat did not start; see journalctl -u drbd -u heartbeat"`)
+	if err != nil {
+		return err
+	}
+	for _, peer := range c.Job.Nodes[1:] {
+		err = poll(ctx, heartbeatTimeout, func() error {
+			_, err := c.run(ctx, 0, "cl_status nodestatus "+peer.Name+" | grep -qxE 'up|active'")
+			return err
+		})
+		if err == nil || ctx.Err() != nil {
+			continue
+		}
+		err = fmt.Errorf("no heartbeats arrive from %s; allow UDP port 694 in the firewalls, and use ucast in ha.cf if the network drops broadcasts", peer.Name)
+		if slices.ContainsFunc(s.Facts, func(f plan.Facts) bool { return f.HeartbeatRunning }) {
+			return err
+		}
+		return errors.Join(err, c.everywhere(ctx, "systemctl -q disable heartbeat\nsystemctl stop --no-block heartbeat"))
+	}
+	return err
+}
+
+func (c *Cluster) everywhere(ctx context.Context, script string) error {
+	for n := range c.Job.Nodes {
+		if _, err := c.change(ctx, n, script); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (c *Cluster) awaitOK(ctx context.Context, n int) error {
+	var status string
+	err := poll(ctx, statusTimeout, func() (err error) {
+		status, err = c.run(ctx, n, `status=$(hb_mon -s 2>&1); echo "$status"; case $status in OK*) ;; *) exit 1 ;; esac`)
+		return err
+	})
+	if err != nil {
+		return fmt.Errorf("%w\nSee hb_mon -1 and journalctl -u heartbeat", err)
+	}
+	_, _ = fmt.Fprintf(c.Out, "    %s: %s\n", c.Job.Nodes[n].Name, strings.TrimSpace(status))
+	return nil
+}

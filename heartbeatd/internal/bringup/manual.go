@@ -1,0 +1,50 @@
+package bringup
+
+import (
+	"fmt"
+	"strings"
+
+	"example.org/classicha.git/heartbeatd/internal/bringup/plan"
+)
+
+// Command is a line that an operator runs on the first node, or on all nodes.
+type Command struct {
+	Everywhere bool
+	Line       string
+}
+
+// ManualSteps returns the commands that take the place of --apply.
+func ManualSteps(job *plan.Job, systemd bool) (list []Command) {
+	add := func(everywhere bool, format string, args ...any) {
+		list = append(list, Command{everywhere, fmt.Sprintf(format, args...)})
+	}
+	start := func(units, script string) {
+		if systemd {
+			add(true, "systemctl enable --now %s", units)
+		} else {
+			add(true, "update-rc.d %s enable; /etc/init.d/%[1]s start", script)
+		}
+	}
+	add(false, "ha_propagate")
+	for _, s := range job.Services {
+		switch {
+		case strings.Contains(s.Word, "::"):
+			add(true, "# stop %s, and make sure that it does not start at boot", s.Word)
+		case systemd:
+			add(true, "systemctl disable --now %s", s.Word)
+		default:
+			add(true, "/etc/init.d/%s stop; update-rc.d %[1]s disable", s.Word)
+		}
+	}
+	if job.Disk != "" {
+		add(true, "mkdir -p %s; drbdadm create-md %s   # what is on %s will be lost", job.Mount, plan.Resource, job.Disk)
+		start("drbdd drbd", "drbd")
+		list[len(list)-1].Line += "   # waits for the peer"
+		add(false, "drbdadm primary --force %s && mkfs.ext4 %s", plan.Resource, plan.Device)
+		add(false, "mount %s /mnt && cp -a %s/. /mnt/ && umount /mnt", plan.Device, job.Mount)
+		add(false, "drbdadm wait-sync %s && drbdadm secondary %[1]s", plan.Resource)
+	}
+	start("heartbeat", "heartbeat")
+	add(false, "hb_check --peer all")
+	return list
+}

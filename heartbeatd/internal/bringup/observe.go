@@ -1,0 +1,297 @@
+package bringup
+
+import (
+	"context"
+	"encoding/binary"
+	"encoding/hex"
+	"fmt"
+	"net/netip"
+	"slices"
+	"strconv"
+	"strings"
+
+	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/internal/bringup/plan"
+	"example.org/classicha.git/heartbeatd/internal/services"
+	"example.org/classicha.git/heartbeatd/remote"
+)
+
+// Observe collects the facts of all nodes. It changes nothing.
+func (c *Cluster) Observe(ctx context.Context) ([]plan.Facts, error) {
+	var all []plan.Facts
+	var owners []plan.Owner
+	for n := range c.Job.Nodes {
+		out, err := c.run(ctx, n, c.observeScript(n == 0, owners))
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, parseFacts(out, len(c.Job.Services)))
+		owners = all[0].Data.Owners
+	}
+	c.probeNetwork(ctx, all)
+	return all, ctx.Err()
+}
+
+// Each fact is a line that starts with "fact", so that the complaints of a command cannot be taken for one.
+const observeHost = `
+fact() { echo "fact $*"; }
+facts() { sed "s/^/fact $1 /"; }
+need() { for p; do command -v "$p" >/dev/null || fact missing "$p"; done; }
+need_unit() { systemctl -q cat "$1" >/dev/null 2>&1 || fact missing "$1"; }
+fact hostname "$(uname -n)"
+[ -d /run/systemd/system ] || exit 0
+fact systemd
+need flock
+need_unit heartbeat.service
+! systemctl -q is-enabled heartbeat || fact heartbeat-enabled
+case $(systemctl is-active heartbeat) in
+active | activating | deactivating | reloading) fact heartbeat-running ;;
+*) ! heartbeatd -s >/dev/null 2>&1 || fact heartbeat-running ;;
+esac
+ip -o addr show up | awk '{ print $2, $4 }' | facts address
+
+is_loaded() { [ "$(systemctl show -p LoadState --value -- "$1")" = loaded ]; }
+service() { # INDEX SCRIPT UNIT PATTERNS ARGUMENT...
+	i=$1 script=$2 unit=$3 patterns=$4
+	shift 4
+	# An alias disappears when its unit is disabled.
+	is_loaded "$unit" || unit=$(grep -lsE "^Alias=(.* )?$unit( |$)" /etc/systemd/system/*.service /lib/systemd/system/*.service | sed 's,.*/,,; q')
+	if [ -x "$hadir/resource.d/$script" ]; then
+		path=$hadir/resource.d/$script
+	elif [ -n "$unit" ] && is_loaded "$unit"; then
+		path=
+	elif [ -x "/etc/init.d/$script" ] && [ $# -gt 0 ]; then
+		path=/etc/init.d/$script
+	else
+		return
+	fi
+	if [ -n "$path" ]; then
+		fact kind "$i" script
+		! timeout 30 "$path" "$@" status 2>/dev/null | grep -iv 'not running' | grep -qE '[Rr]unning|OK' || fact running "$i" "$script"
+		return
+	fi
+	fact kind "$i" unit
+	for u in $({
+		systemctl show -p Id --value -- "$unit"
+		systemctl show -p ConsistsOf -p TriggeredBy --value -- "$unit" | tr ' ' '\n'
+		echo "$patterns" | tr ' ' '\n' | while read -r p; do
+			[ -n "$p" ] || continue
+			systemctl list-units --all --plain --no-legend -- "$p" | awk '$2 == "loaded" { print $1 }'
+			find /etc/systemd/system -path '*.wants/*' -name "$p" -printf '%f\n'
+		done
+	} | awk 'NF && !seen[$0]++'); do
+		fact unit "$i" "$u"
+		case $(systemctl is-active -- "$u") in inactive | failed) ;; *) fact running "$i" "$u" ;; esac
+		[ "$(systemctl is-enabled -- "$u" 2>/dev/null)" != enabled ] || fact enabled "$i" "$u"
+	done
+}
+`
+
+const observeStorage = `
+need_unit drbdd.service
+need mkfs.ext4 wipefs blkdiscard blockdev fallocate findmnt cmp
+{ drbdadm sh-resources | tr ' ' '\n'; drbdsetup events2 --now | sed -n 's/^exists resource name:\([^ ]*\).*/\1/p'; } 2>/dev/null |
+	sort -u | grep -vx -e "$res" -e '' | facts other-resource
+! drbdsetup status "$res" >/dev/null 2>&1 || fact mirror-up
+awk -v d="$device" '$1 == d { print $2 }' /proc/mounts | facts mirror-mounted
+
+if [ -b "$disk" ]; then
+	size=$(blockdev --getsize64 "$disk") || fail "$disk cannot be read"
+	fact disk-size "$size"
+	real=$(readlink -f "$disk")
+	number=$(printf '%d:%d' "0x$(stat -c %t "$real")" "0x$(stat -c %T "$real")")
+	sys=/sys/dev/block/$number
+	for d in "$sys" "$sys"/*; do # the disk and its partitions
+		[ "$d" = "$sys" ] || [ -e "$d/partition" ] || continue
+		awk -v n="$(cat "$d/dev" 2>/dev/null || echo "$number")" '$3 == n { print "mounted on", $5 }' /proc/self/mountinfo
+		ls "$d/holders" 2>/dev/null | sed 's/^/held by /'
+	done | facts disk-user
+	{
+		awk -v d="$real" '$1 == d || $1 ~ "^" d "p?[0-9]+$" && d !~ /[0-9]$/ { print "active swap space" }' /proc/swaps
+		findmnt --fstab --evaluate -rn -o SOURCE | grep -qxF -e "$real" -e "$disk" && echo "listed in /etc/fstab"
+		[ "$(blockdev --getro "$disk")" = 0 ] || echo "read-only"
+		find /proc/[0-9]*/fd -maxdepth 1 -lname "$real" 2>/dev/null | cut -d/ -f3 | sort -un | sed 's/^/open in PID /'
+	} | facts disk-user
+	signatures=$(wipefs --no-act --noheadings --output TYPE "$disk") || fail "$disk cannot be examined"
+	echo "$signatures" | awk 'NF && !seen[$1]++ { print $1 }' | facts signature
+	cmp -s -n 1048576 "$disk" /dev/zero && cmp -s -n 1048576 -i "$((size > 1048576 ? size - 1048576 : 0)):0" "$disk" /dev/zero || fact disk-dirty
+	fact superblock "$(od -An -v -tx1 -j1024 -N200 "$disk" | tr -d ' \n')"
+fi
+
+if awk -v d="$device" -v m="$dir" '$1 == d && $2 == m { found = 1 } END { exit !found }' /proc/mounts; then
+	fact data-mirrored
+elif [ "$(readlink -m "$dir")" != "$dir" ]; then
+	fact obstacle "leads through a symbolic link to $(readlink -m "$dir")"
+elif [ -e "$dir" ] && [ ! -d "$dir" ]; then
+	fact obstacle "is not a directory"
+elif { cat /proc/mounts; grep -sv '^[[:space:]]*#' /etc/fstab; } | awk -v m="$dir" '$2 == m || index($2, m "/") == 1 { found = 1 } END { exit !found }'; then
+	fact obstacle "is or contains the mount point of another file system"
+elif [ -d "$dir" ]; then
+	[ ! -e "$dir/$note" ] || fact data-retired
+	fact data-files "$(find "$dir" -mindepth 1 ! -type d ! -name "$note" | head -n 1000 | wc -l)"
+	fact data-bytes "$(du -sxB1 "$dir" | cut -f1)"
+	examine=yes
+fi
+`
+
+// observeOriginal looks at the data that will be copied.
+const observeOriginal = `
+if [ -n "$examine" ]; then
+	fact fingerprint "$(fingerprint)"
+	find "$dir" -xdev -printf 'user %u %U\ngroup %g %G\n' | awk '$2 != $3 && !seen[$0]++' | facts owner
+	find "$dir" -xdev -type l -xtype d | while read -r link; do
+		case $(readlink -f "$link")/ in "$dir"/*) ;; *) fact outside "$link" ;; esac
+	done | head -n 20
+	for pid in $(writers); do
+		fact writer "$pid" "$(tr ' ' _ <"/proc/$pid/comm")" "$(grep -E '^0::|name=systemd' "/proc/$pid/cgroup" | tr '\n' /)"
+	done 2>/dev/null
+fi
+`
+
+func (c *Cluster) observeScript(first bool, owners []plan.Owner) string {
+	var b strings.Builder
+	line := func(format string, args ...any) { fmt.Fprintf(&b, format+"\n", args...) }
+	line("%s", observeHost)
+	line("need %s", quoteAll(c.Job.Agents))
+	line(`for p in %s; do [ ! -x "$p" ] || fact mailer; done`, quoteAll(config.MailPrograms))
+	if c.Job.Watchdog != "" {
+		line("[ -e %s ] || fact missing %[1]s", remote.Quote(c.Job.Watchdog))
+	}
+	for i, s := range c.Job.Services {
+		script, args := splitWord(s.Word)
+		var boot []string
+		if known := services.Find(s.Word); known != nil {
+			boot = known.Boot
+			if known.Programs != "" {
+				line("ls -d %s 2>/dev/null | facts program", known.Programs)
+			}
+		}
+		line("service %d %s", i, quoteAll(append([]string{script, unitOf(script, args), strings.Join(boot, " ")}, args...)))
+	}
+	if c.Job.Disk != "" {
+		line("%s", observeStorage)
+		if first {
+			line("%s", observeOriginal)
+		}
+	}
+	for _, o := range owners {
+		database := map[string]string{"user": "passwd", "group": "group"}[o.Kind]
+		line(`fact id %s "$(getent %s %s | cut -d: -f3)"`, quoteAll([]string{o.Kind, o.Name, o.ID}), database, remote.Quote(o.Name))
+	}
+	line("exit 0")
+	return b.String()
+}
+
+func quoteAll(words []string) string {
+	quoted := make([]string, len(words))
+	for i, w := range words {
+		quoted[i] = remote.Quote(w)
+	}
+	return strings.Join(quoted, " ")
+}
+
+// splitWord splits a resource of haresources into its script and arguments.
+func splitWord(word string) (script string, args []string) {
+	parts := strings.Split(word, "::")
+	return parts[0], slices.DeleteFunc(parts[1:], func(s string) bool { return s == "" })
+}
+
+// unitOf returns the unit that a resource stands for if there is no script of its name.
+func unitOf(script string, args []string) string {
+	if len(args) > 0 {
+		return script + "@" + args[0] + ".service"
+	}
+	for _, kind := range []string{".service", ".socket", ".timer", ".path", ".mount", ".swap", ".target"} {
+		if strings.HasSuffix(script, kind) {
+			return script
+		}
+	}
+	return script + ".service"
+}
+
+// parseFacts reads the output of observeScript.
+func parseFacts(out string, services int) plan.Facts {
+	f := plan.Facts{Addresses: map[string][]netip.Prefix{}, IDs: map[plan.Owner]string{}, Services: make([]plan.ServiceFacts, services)}
+	flags := map[string]*bool{
+		"systemd": &f.Systemd, "mailer": &f.Mailer, "heartbeat-enabled": &f.HeartbeatEnabled, "heartbeat-running": &f.HeartbeatRunning,
+		"mirror-up": &f.Mirror.Up, "disk-dirty": &f.Disk.Dirty, "data-mirrored": &f.Data.Mirrored, "data-retired": &f.Data.Retired,
+	}
+	texts := map[string]*string{"hostname": &f.Hostname, "obstacle": &f.Data.Obstacle, "fingerprint": &f.Data.Fingerprint}
+	lists := map[string]*[]string{
+		"missing": &f.Missing, "program": &f.Programs, "other-resource": &f.Mirror.Others, "mirror-mounted": &f.Mirror.MountedOn,
+		"disk-user": &f.Disk.Users, "signature": &f.Disk.Signatures, "outside": &f.Data.Outside,
+	}
+	for line := range strings.Lines(out) {
+		rest, ok := strings.CutPrefix(strings.TrimSpace(line), "fact ")
+		key, value, _ := strings.Cut(rest, " ")
+		switch {
+		case !ok:
+		case flags[key] != nil:
+			*flags[key] = true
+		case texts[key] != nil:
+			*texts[key] = value
+		case lists[key] != nil:
+			*lists[key] = append(*lists[key], value)
+		default:
+			parseFields(&f, key, append(strings.Fields(value), "", "", "", ""))
+		}
+	}
+	return f
+}
+
+// parseFields reads a fact that has structure. w has at least four words, which may be empty.
+func parseFields(f *plan.Facts, key string, w []string) {
+	number, _ := strconv.ParseInt(w[0], 10, 64)
+	service := new(plan.ServiceFacts)
+	if number >= 0 && number < int64(len(f.Services)) {
+		service = &f.Services[number]
+	}
+	switch key {
+	case "address":
+		if p, err := netip.ParsePrefix(w[1]); err == nil {
+			f.Addresses[w[0]] = append(f.Addresses[w[0]], p)
+		} else if a, err := netip.ParseAddr(w[1]); err == nil { // point-to-point
+			f.Addresses[w[0]] = append(f.Addresses[w[0]], netip.PrefixFrom(a, a.BitLen()))
+		}
+	case "kind":
+		service.Kind = w[1]
+	case "unit":
+		service.Units = append(service.Units, w[1])
+	case "running":
+		service.Running = append(service.Running, w[1])
+	case "enabled":
+		service.Enabled = append(service.Enabled, w[1])
+	case "disk-size":
+		f.Disk.Size = number
+	case "data-bytes":
+		f.Data.Bytes = number
+	case "data-files":
+		f.Data.Files = int(number)
+	case "superblock":
+		parseSuperblock(&f.Disk, w[0])
+	case "owner":
+		if w[0] == "user" || w[0] == "group" {
+			f.Data.Owners = append(f.Data.Owners, plan.Owner{Kind: w[0], Name: w[1], ID: w[2]})
+		}
+	case "id":
+		f.IDs[plan.Owner{Kind: w[0], Name: w[1], ID: w[2]}] = w[3]
+	case "writer":
+		f.Data.Writers = append(f.Data.Writers, plan.Process{PID: w[0], Name: w[1], Cgroup: w[2]})
+	}
+}
+
+// parseSuperblock reads s_mnt_count, s_uuid and s_last_mounted from the first 200 bytes of an ext4 superblock.
+func parseSuperblock(d *plan.Disk, text string) {
+	const magic = 0xef53
+	b, _ := hex.DecodeString(text)
+	if len(b) < 200 || binary.LittleEndian.Uint16(b[56:]) != magic {
+		return
+	}
+	d.Mounts = int(binary.LittleEndian.Uint16(b[52:]))
+	d.UUID = formatUUID(b[104:120])
+	d.LastMounted, _, _ = strings.Cut(string(b[136:200]), "\x00")
+}
+
+func formatUUID(b []byte) string {
+	return fmt.Sprintf("%x-%x-%x-%x-%x", b[:4], b[4:6], b[6:8], b[8:10], b[10:16])
+}

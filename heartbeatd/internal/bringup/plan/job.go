@@ -1,0 +1,157 @@
+// Package plan decides what hb_init --apply still has to do: the facts of all nodes and the recorded progress go in,
+// and either the reasons to refuse or the remaining steps come out. The package is pure.
+//
+// A run may end before, during or after any step, so the order of the steps upholds these rules:
+//
+//   - heartbeat cannot start, not even at boot, until the mirror holds a verified copy.
+//   - A disk is erased only if it is empty, if the operator has agreed, or if it holds only what this setup put there.
+//   - A file system that anyone else has mounted is never erased or overwritten, whatever the record says.
+//   - The service cannot start on the original data from the moment that the copy begins. If it was made to anyway,
+//     the copy is repeated.
+package plan
+
+import (
+	"net/netip"
+	"slices"
+
+	"example.org/classicha.git/heartbeatd/internal/services"
+)
+
+// The mirror that hb_init configures, and where it is mounted while it is being filled.
+const (
+	Resource = "r0"
+	Device   = "/dev/drbd0"
+	Port     = 7788
+	Scratch  = "/run/hb_init/mirror"
+)
+
+// Job is what is to be set up.
+type Job struct {
+	Nodes    []Node // the first is the node on which hb_init runs
+	Services []Service
+	Disk     string // "" without a mirror
+	Mount    string
+
+	Links    []string // interfaces that all nodes need, because heartbeats are broadcast on them
+	Gateway  netip.Addr
+	Agents   []string // fence agents
+	Fenced   bool
+	Watchdog string
+	Mail     bool // alerts are sent by mail
+}
+
+// Node is a node of the cluster.
+type Node struct {
+	Name              string
+	Addr, Replication netip.Addr
+}
+
+// Service is a resource of haresources other than a virtual IP or the mirror.
+type Service struct {
+	Word     string
+	OnMirror bool // it is in the group of the mirror
+}
+
+// SameStorage reports whether the progress of one job also counts for the other.
+func (j *Job) SameStorage(o *Job) bool {
+	return j.Disk == o.Disk && j.Mount == o.Mount && slices.EqualFunc(j.Nodes, o.Nodes, func(a, b Node) bool { return a.Name == b.Name })
+}
+
+// Hints returns what the operator may still have to configure in the services themselves.
+func (j *Job) Hints() (hints []string) {
+	for _, s := range j.Services {
+		if known := services.Find(s.Word); known != nil && known.Hint != "" {
+			hints = append(hints, known.Hint)
+		}
+	}
+	return hints
+}
+
+// Stage is how far the setup has come. A stage is persisted before any step that relies on it.
+type Stage int
+
+// The stages, in their order. The numbers are stored.
+const (
+	Configured Stage = iota // at most the files are written
+	Claimed                 // the operator has agreed to erase the disks
+	Synced                  // both disks are in sync and hold nothing of value
+	Copied                  // the mirror holds a verified copy of the original data
+	Released                // heartbeat may have started the service: the mirror is the only current copy
+	Done
+)
+
+// Progress is what cannot be observed on the nodes.
+type Progress struct {
+	Stage    Stage
+	UUID     string // of the file system that this setup creates
+	Original string // the fingerprint of the original data when it was copied
+}
+
+// Facts are what was observed on one node.
+type Facts struct {
+	Hostname  string
+	Systemd   bool
+	Missing   []string // programs, units and devices that the job needs
+	Addresses map[string][]netip.Prefix
+	Programs  []string // what services.Service.Programs matches
+	Mailer    bool
+
+	HeartbeatEnabled, HeartbeatRunning bool
+
+	Services []ServiceFacts // in the order of Job.Services
+	Disk     Disk
+	Data     Data
+	Mirror   Mirror
+	IDs      map[Owner]string // the numeric IDs here of the first node's Data.Owners
+
+	Unreachable []string // why the first node cannot use this node's replication address, or the gateway
+}
+
+// ServiceFacts are the state of a service on one node.
+type ServiceFacts struct {
+	Kind    string   // "unit", "script", or "" if it is not installed
+	Units   []string // its own unit first, then those that belong to it or start it
+	Running []string // units, or the script
+	Enabled []string
+}
+
+// Disk is the backing device of the mirror.
+type Disk struct {
+	Size       int64    // 0 if it is not a block device
+	Users      []string // mounts, holders and the like
+	Signatures []string // as wipefs names them
+	Dirty      bool     // its first or last MiB is not all zeroes
+
+	// From the ext4 superblock, if there is one.
+	UUID, LastMounted string
+	Mounts            int
+}
+
+// Data is the directory on which the mirror will be mounted.
+type Data struct {
+	Obstacle    string // why nothing can be mounted there
+	Mirrored    bool   // the mirror is mounted there
+	Retired     bool   // it has the note that marks a stale copy
+	Files       int
+	Bytes       int64
+	Fingerprint string
+	Owners      []Owner
+	Outside     []string // symbolic links to directories that are not copied
+	Writers     []Process
+}
+
+// Owner is a user or group that owns some of the data.
+type Owner struct {
+	Kind     string // "user" or "group"
+	Name, ID string
+}
+
+// Process has a file of the data open.
+type Process struct{ PID, Name, Cgroup string }
+
+// Mirror is the state of DRBD.
+type Mirror struct {
+	Others    []string // resources of the existing drbd.conf, or of the running daemon, other than ours
+	Up        bool
+	MountedOn []string
+}

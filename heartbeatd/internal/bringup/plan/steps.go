@@ -1,0 +1,222 @@
+package plan
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"example.org/classicha.git/internal/redact"
+)
+
+// Kind is what a step does.
+type Kind int
+
+// The kinds of steps. Each can be repeated.
+const (
+	Record Kind = iota // persist Step.Stage
+	Hold
+	Write
+	Propagate
+	TestConfig
+	Erase
+	CreateMetadata
+	Connect
+	SkipSync
+	AwaitSync
+	Reopen
+	Format
+	StopServices
+	Copy
+	Demote
+	Retire
+	Start
+	AwaitOK
+	Check
+)
+
+// Step is one action, which is carried out on its nodes in their order.
+type Step struct {
+	Kind  Kind
+	Nodes []int  // indexes of Job.Nodes
+	Stage Stage  // for Record
+	Text  string // for the operator; empty for a step that is not worth showing
+}
+
+// State is all that a decision depends on.
+type State struct {
+	Job      *Job
+	Progress Progress
+	Facts    []Facts // in the order of Job.Nodes
+	NewFiles bool    // the configuration files have not been written yet
+}
+
+type steps struct {
+	*State
+	list []Step
+}
+
+func (s *steps) add(kind Kind, nodes []int, format string, args ...any) {
+	if len(nodes) > 0 {
+		s.list = append(s.list, Step{Kind: kind, Nodes: nodes, Text: fmt.Sprintf(format, args...)})
+	}
+}
+
+func (s *steps) record(stage Stage) { s.list = append(s.list, Step{Kind: Record, Stage: stage}) }
+
+// where returns the nodes whose facts match.
+func (s *State) where(match func(*Facts) bool) (nodes []int) {
+	for i := range s.Facts {
+		if match(&s.Facts[i]) {
+			nodes = append(nodes, i)
+		}
+	}
+	return nodes
+}
+
+func (s *State) all() []int { return s.where(func(*Facts) bool { return true }) }
+
+func (s *State) names(nodes []int) string {
+	var names []string
+	for _, n := range nodes {
+		names = append(names, s.Job.Nodes[n].Name)
+	}
+	return strings.Join(names, " and ")
+}
+
+// Steps returns what remains to be done. It may be called only if there are no Refusals, and the steps may be
+// carried out only if the operator has agreed to the Losses.
+func (s *State) Steps() []Step {
+	if s.Progress.Stage == Done {
+		return nil
+	}
+	p := &steps{State: s}
+	all, here := s.all(), []int{0}
+	idle := s.where(func(f *Facts) bool { return !f.HeartbeatRunning })
+	switch {
+	case s.Progress.Stage < Released:
+		p.prepare()
+		p.record(Released)
+	case s.Job.Disk != "" && len(idle) == len(all):
+		p.add(Connect, all, "Connect the mirror.")
+		p.add(AwaitSync, here, "")
+	}
+	units := "heartbeat"
+	if s.Job.Disk != "" {
+		units = "drbdd, drbd and heartbeat"
+	}
+	p.add(Start, all, "Enable and start %s on %s.", units, s.names(all))
+	p.add(AwaitOK, all, "Wait until hb_mon reports OK.")
+	p.add(Check, here, "Run hb_check --peer all.")
+	p.record(Done)
+	return p.list
+}
+
+// prepare adds everything that comes before the first start of heartbeat.
+func (s *steps) prepare() {
+	all, here := s.all(), []int{0}
+	// The package enables heartbeat, which would start at the next boot as soon as ha.cf exists.
+	s.add(Hold, s.where(func(f *Facts) bool { return f.HeartbeatEnabled }), "Keep heartbeat from starting at boot until the setup is complete.")
+	if s.NewFiles {
+		s.add(Write, here, "Write the configuration files.")
+	}
+	s.add(Propagate, all[1:], "Copy the configuration to %s with ha_propagate, which keeps the files that it replaces.", s.names(all[1:]))
+	if s.Job.Fenced {
+		s.add(TestConfig, all, "Ask each fence device for its status. No node is fenced.")
+	} else {
+		s.add(TestConfig, all, "")
+	}
+	if s.Job.Disk == "" {
+		s.stopServices()
+		return
+	}
+	if s.needsCopy() && s.Facts[0].Data.Retired {
+		s.add(Reopen, here, "")
+	}
+	s.mirror()
+	if s.needsCopy() {
+		s.add(Format, here, "Create an ext4 file system on the mirror.")
+	}
+	s.stopServices()
+	if s.needsCopy() {
+		s.add(Copy, here, "Copy %s of %s (%s) onto the mirror, and verify the copy.", s.Job.Mount, s.names(here), s.Facts[0].Data.size())
+		s.record(Copied)
+	}
+	s.add(Demote, here, "")
+	s.add(Retire, all, "Leave the present contents of %s in place on %s, hidden by the mount and marked as stale.", s.Job.Mount, s.names(all))
+}
+
+// mirror adds the steps after which both disks are connected and UpToDate.
+func (s *steps) mirror() {
+	all, here := s.all(), []int{0}
+	if !s.needsErase() {
+		if s.needsCopy() && s.Progress.Stage > Synced {
+			s.record(Synced)
+		}
+		s.add(Connect, all, "Connect the mirror.")
+		s.add(AwaitSync, here, "")
+		return
+	}
+	s.record(Claimed)
+	s.add(Erase, all, "Erase %s on %s. Two disks that read as zeroes need no initial sync.", s.Job.Disk, s.names(all))
+	s.add(CreateMetadata, all, "Create the DRBD metadata.")
+	s.add(Connect, all, "Connect the mirror.")
+	s.add(SkipSync, here, "")
+	s.add(AwaitSync, here, "")
+	s.record(Synced)
+}
+
+func (s *steps) stopServices() {
+	if len(s.Job.Services) == 0 {
+		return
+	}
+	var words, running []string
+	for _, service := range s.Job.Services {
+		words = append(words, redact.Word(service.Word))
+	}
+	for i, f := range s.Facts {
+		var units []string
+		for _, service := range f.Services {
+			units = append(units, service.Running...)
+		}
+		if len(units) > 0 {
+			running = append(running, strings.Join(units, ", ")+" on "+s.Job.Nodes[i].Name)
+		}
+	}
+	text := "Disable " + strings.Join(words, ", ") + " at boot on " + s.names(s.all()) + "."
+	if len(running) > 0 {
+		text += " STOP " + strings.Join(running, "; ") + ". Clients have no service until the cluster has started."
+	}
+	s.add(StopServices, s.all(), "%s", text)
+}
+
+func (s *State) needsErase() bool {
+	return s.Job.Disk != "" && s.Progress.Stage < Released &&
+		(s.Progress.Stage < Synced || len(s.where(func(f *Facts) bool { return !f.Disk.hasMetadata() })) > 0)
+}
+
+func (s *State) needsCopy() bool {
+	return s.Job.Disk != "" && s.Progress.Stage < Released &&
+		(s.Progress.Stage < Copied || s.needsErase() || s.originalChanged() || s.Facts[0].Disk.UUID != s.Progress.UUID)
+}
+
+func (s *State) originalChanged() bool {
+	return !s.Facts[0].Data.Mirrored && s.Facts[0].Data.Fingerprint != s.Progress.Original
+}
+
+func (d *Disk) hasMetadata() bool { return slices.Contains(d.Signatures, "drbd") }
+
+func (d *Data) size() string {
+	if d.Files == 0 {
+		return "empty"
+	}
+	return Size(d.Bytes)
+}
+
+// Size formats a number of bytes.
+func Size(bytes int64) string {
+	value, units := float64(bytes)/1024, []string{"KiB", "MiB", "GiB", "TiB"}
+	for value >= 1024 && len(units) > 1 {
+		value, units = value/1024, units[1:]
+	}
+	return fmt.Sprintf("%.1f %s", value, units[0])
+}

@@ -1,0 +1,112 @@
+// Package bringup carries out hb_init --apply. It observes the nodes and performs the steps that package plan has
+// decided on, with shell scripts: directly on this node, and over ssh on the others. It holds no rules of its own.
+package bringup
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os/exec"
+	"strings"
+	"syscall"
+	"time"
+
+	"example.org/classicha.git/heartbeatd/internal/bringup/plan"
+	"example.org/classicha.git/heartbeatd/remote"
+)
+
+// Cluster is the nodes of a job, as seen from the first.
+type Cluster struct {
+	Job   *plan.Job
+	Dir   string // of heartbeat's configuration
+	Shell *remote.Shell
+	Out   io.Writer
+
+	Write     func() error            // writes the configuration files on this node
+	Propagate func(host string) error // copies them to a peer
+	Check     func(hosts []string) error
+	Save      func(plan.Progress) error
+
+	hosts []string // by which ssh reaches the nodes; "" for this node
+}
+
+// Reach finds out whether ssh knows each peer by its name or by its address.
+func (c *Cluster) Reach(ctx context.Context) error {
+	c.hosts = []string{""}
+	for _, n := range c.Job.Nodes[1:] {
+		host := n.Name
+		if _, byName := c.Shell.Run(ctx, host, ":"); byName != nil {
+			host = n.Addr.String()
+			if _, byAddress := c.Shell.Run(ctx, host, ":"); byAddress != nil {
+				return fmt.Errorf("cannot log in to %s as root with ssh\n  by name: %w\n  by address: %w", n.Name, byName, byAddress)
+			}
+		}
+		c.hosts = append(c.hosts, host)
+	}
+	return nil
+}
+
+// Hosts returns the names by which ssh reaches the peers.
+func (c *Cluster) Hosts() []string { return c.hosts[1:] }
+
+// prelude defines the job's variables and the functions that all scripts share.
+func (c *Cluster) prelude() string {
+	return fmt.Sprintf(`PATH=$PATH:/usr/local/sbin:/usr/sbin:/sbin:/usr/bin:/bin LC_ALL=C
+export PATH LC_ALL
+cd /
+hadir=%s disk=%s dir=%s res=%s device=%s scratch=%s note=%s
+`, remote.Quote(c.Dir), remote.Quote(c.Job.Disk), remote.Quote(c.Job.Mount), plan.Resource, plan.Device, plan.Scratch, noteName) + functions
+}
+
+const functions = `
+fail() { echo "$*"; exit 1; }
+fingerprint() { [ ! -d "$dir" ] || find "$dir" -xdev -mindepth 1 ! -name "$note" -printf '%p %s %T@\n' | sort | cksum; }
+writers() { # the PIDs of the processes that have a file of the data open
+	find /proc/[0-9]*/fd -maxdepth 1 -lname "$dir/*" 2>/dev/null | cut -d/ -f3 | sort -un
+}
+`
+
+// run runs a script on a node and returns what it printed. If the script fails, that output is the error.
+func (c *Cluster) run(ctx context.Context, node int, script string) (string, error) {
+	script = c.prelude() + script
+	name := c.Job.Nodes[node].Name
+	if node == 0 {
+		cmd := exec.CommandContext(ctx, "sh", "-c", script)
+		cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
+		cmd.WaitDelay = time.Second
+		out, err := cmd.CombinedOutput()
+		if err != nil && !errors.Is(err, exec.ErrWaitDelay) {
+			return "", failure(name, out, err.Error())
+		}
+		return string(out), nil
+	}
+	parts, err := c.Shell.Run(ctx, c.hosts[node], "say out\n(\n"+script+"\n) 2>&1\ncode=$?\nsay code\necho $code")
+	if err != nil {
+		return "", err
+	}
+	out, _ := parts.Find("out")
+	text, _ := parts.Find("code")
+	if code := strings.TrimSpace(string(text)); code != "0" {
+		return "", failure(name, out, "exit status "+code)
+	}
+	return string(out), nil
+}
+
+func failure(node string, out []byte, status string) error {
+	text := strings.TrimSpace(string(out))
+	if text == "" {
+		text = status
+	}
+	return fmt.Errorf("%s: %s", node, text)
+}
+
+// change runs a script that changes a node, and stops at its first failing command. The lock keeps the script from
+// overlapping with one that an interrupted run has left behind, which might still be zeroing the disk.
+func (c *Cluster) change(ctx context.Context, node int, script string) (string, error) {
+	return c.run(ctx, node, `set -e
+mkdir -p -m 700 "${scratch%/*}"
+exec 9>"${scratch%/*}/step.lock"
+flock -w 60 9 || fail "a command of an earlier hb_init is still running; wait until it has ended"
+`+script)
+}

@@ -1,0 +1,41 @@
+package setup
+
+import (
+	"path"
+	"slices"
+	"strings"
+
+	"example.org/classicha.git/heartbeatd/fence"
+	"example.org/classicha.git/heartbeatd/internal/bringup/plan"
+	"example.org/classicha.git/heartbeatd/internal/vip"
+)
+
+// notServices are the scripts that are neither installed by a package of their own nor started at boot.
+var notServices = []string{"Delay", "drbddisk", "drbdupper", "Filesystem", "IPsrcaddr", "LVM", "MailTo", "portblock", "SendArp", "WakeOnLan"}
+
+// Job returns what hb_init --apply needs to know of the answers.
+func (a *Answers) Job() *plan.Job {
+	j := &plan.Job{Disk: a.Disk, Mount: a.Mount, Gateway: a.Gateway, Fenced: len(a.Devices) > 0 || a.sets("stonith_host", "")}
+	for _, n := range a.Nodes {
+		j.Nodes = append(j.Nodes, plan.Node{Name: n.Name, Addr: n.Addr, Replication: n.drbdAddress()})
+	}
+	for i, word := range slices.Concat(a.Services, a.otherResources()) {
+		script, _, _ := strings.Cut(word, "::")
+		if _, isVIP := vip.Parse(word); !isVIP && !slices.Contains(notServices, script) {
+			j.Services = append(j.Services, plan.Service{Word: word, OnMirror: a.Disk != "" && i < len(a.Services)})
+		}
+	}
+	if !a.HasMedia() {
+		j.Links = a.Links
+	}
+	for _, d := range a.Devices {
+		if fence.Agent(d.Type) && !slices.Contains(j.Agents, d.Type) {
+			j.Agents = append(j.Agents, d.Type)
+		}
+	}
+	if a.Witness != "" && !a.sets("watchdog", "") {
+		j.Watchdog = watchdog
+	}
+	j.Mail = !a.NoMailer && slices.ContainsFunc(a.Alerts, func(target string) bool { return !path.IsAbs(target) })
+	return j
+}

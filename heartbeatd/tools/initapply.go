@@ -1,0 +1,221 @@
+package tools
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+
+	"golang.org/x/sys/unix"
+
+	"example.org/classicha.git/heartbeatd/config/sysenv"
+	"example.org/classicha.git/heartbeatd/internal/bringup"
+	"example.org/classicha.git/heartbeatd/internal/bringup/plan"
+	"example.org/classicha.git/heartbeatd/remote"
+	"example.org/classicha.git/heartbeatd/setup"
+	"example.org/classicha.git/internal/redact"
+)
+
+// This file is the dialogue around the steps of hb_init --apply.
+
+// isFirst reports that this machine is the job's first node.
+func (i *initializing) isFirst(job *plan.Job) bool {
+	return strings.EqualFold(sysenv.Env(i.dir).Hostname, job.Nodes[0].Name)
+}
+
+// bringUp shows the remaining steps and performs them. files is nil if the configuration is already written.
+func (i *initializing) bringUp(r *initRecord, files []setup.File) int {
+	if r.Progress.Stage == plan.Done {
+		i.say("The setup of this cluster is complete, and nothing was changed. hb_mon -1 shows its status.")
+		return initDone
+	}
+	if !i.isFirst(r.Job) {
+		return i.fail(initUsage, fmt.Errorf("--apply must run on the first node, %s, but this host is %s; name the node that has the data first, and run hb_init there",
+			r.Job.Nodes[0].Name, sysenv.Env(i.dir).Hostname))
+	}
+	unlock, err := i.lock()
+	if err != nil {
+		return i.fail(initNot, err)
+	}
+	defer unlock()
+	c := i.cluster(r, files)
+	defer c.Shell.Close()
+	s := &plan.State{Job: r.Job, Progress: r.Progress, NewFiles: files != nil}
+	if err := i.preflight(c, s); err != nil {
+		code := i.fail(initNot, fmt.Errorf("%w\n%s", err, standing(s)))
+		if !i.apply && !r.begun() { // The steps were only offered, and the files are written.
+			i.nextSteps(r.Job)
+			return initDone
+		}
+		return code
+	}
+	steps := s.Steps()
+	if files != nil && !i.yes {
+		i.show(files)
+	}
+	if err := i.confirmSteps(s, steps); err != nil {
+		if !i.apply {
+			i.say("%s", standing(s))
+			return initDone
+		}
+		return i.fail(initNot, fmt.Errorf("%w\n%s", err, standing(s)))
+	}
+	if err := c.Apply(i.ctx, s, steps); err != nil {
+		s.NewFiles = !i.continues(i.savedRecord())
+		return i.fail(initNot, fmt.Errorf("%w\n%s", err, standing(s)))
+	}
+	i.summarize(s)
+	return initDone
+}
+
+func (i *initializing) savedRecord() *initRecord {
+	r, _ := i.loadRecord()
+	return r
+}
+
+// lock keeps a second hb_init out. The kernel releases the lock if this one is killed.
+func (i *initializing) lock() (unlock func(), err error) {
+	dir, err := os.Open(i.dir)
+	if err != nil {
+		return nil, fmt.Errorf("%w; install heartbeatd first", err)
+	}
+	if err := unix.Flock(int(dir.Fd()), unix.LOCK_EX|unix.LOCK_NB); err != nil {
+		_ = dir.Close()
+		return nil, errors.New("another hb_init is running on this node; wait until it has ended")
+	}
+	return func() { _ = dir.Close() }, nil
+}
+
+func (i *initializing) cluster(r *initRecord, files []setup.File) *bringup.Cluster {
+	return &bringup.Cluster{
+		Job: r.Job, Dir: i.dir, Shell: remote.Open(i.person), Out: i.stdout,
+		Write: func() error {
+			if err := i.writeFiles(files); err != nil {
+				return err
+			}
+			return i.saveRecord(r)
+		},
+		Propagate: func(host string) error {
+			var out bytes.Buffer
+			if HaPropagate([]string{"-y", host}, i.dir, i.stdin, &bytes.Buffer{}, &out) != 0 {
+				return errors.New(strings.TrimSpace(out.String()))
+			}
+			return nil
+		},
+		Check: func(hosts []string) error {
+			if Check(i.dir, i.stdout, i.stderr, Peers(i.dir, hosts, false, i.person)) > 1 {
+				return errors.New("hb_check has found the failures above")
+			}
+			return nil
+		},
+		Save: func(p plan.Progress) error {
+			r.Progress = p
+			return i.saveRecord(r)
+		},
+	}
+}
+
+// preflight fills in the facts, and returns all reasons not to go on as one error.
+func (i *initializing) preflight(c *bringup.Cluster, s *plan.State) (err error) {
+	i.say("Examining the nodes...")
+	if err := c.Reach(i.ctx); err != nil {
+		return err
+	}
+	if s.Facts, err = c.Observe(i.ctx); err != nil {
+		return err
+	}
+	refusals := s.Refusals()
+	if len(refusals) == 0 {
+		return nil
+	}
+	text := "the setup cannot go on until this is fixed:"
+	for _, r := range refusals {
+		text += "\n  " + r.Problem + "\n    -> " + r.Remedy
+	}
+	return errors.New(text)
+}
+
+// confirmSteps shows what is about to happen and gets the operator's consent. -y does not cover the loss of data.
+func (i *initializing) confirmSteps(s *plan.State, steps []plan.Step) error {
+	i.say("Remaining steps:")
+	for n, step := range slices.DeleteFunc(slices.Clone(steps), func(s plan.Step) bool { return s.Text == "" }) {
+		i.say("%3d. %s", n+1, step.Text)
+	}
+	for _, note := range s.Notes() {
+		i.say("Note: %s", note)
+	}
+	losses := s.Losses()
+	for _, loss := range losses {
+		i.say("DATA LOSS: %s, which would be erased.", loss)
+	}
+	if len(losses) > 0 && !slices.Contains(i.overwrite, s.Job.Disk) {
+		if i.yes {
+			return fmt.Errorf("%s is not empty; choose another disk, or add --overwrite=%[1]s to erase it on both nodes", s.Job.Disk)
+		}
+		_, _ = fmt.Fprintf(i.stdout, "To erase it on both nodes, type the name of the disk (%s): ", s.Job.Disk)
+		if answer, _ := readAnswer(i.ctx, i.in); answer != s.Job.Disk {
+			return fmt.Errorf("erasing %s was not confirmed", s.Job.Disk)
+		}
+	}
+	if !i.yes && !i.agrees("Perform these steps now?") {
+		return errors.New("the steps were not confirmed")
+	}
+	return nil
+}
+
+// standing says how far the setup has come, and how to go on.
+func standing(s *plan.State) string {
+	const again = " To continue, repeat the command or run: hb_init --apply"
+	intact := " The original data in " + s.Job.Mount + " is intact."
+	switch stage := s.Progress.Stage; {
+	case stage == plan.Configured && s.NewFiles:
+		return "No file was written, and no disk or service was changed. To continue, repeat the command."
+	case stage == plan.Configured && s.Job.Disk == "":
+		return "The configuration is written, but the cluster has not been started." + again
+	case stage == plan.Configured:
+		return "The configuration is written. The disks and the service are unchanged." + again
+	case stage == plan.Claimed:
+		return "The mirror is not complete yet." + intact + again
+	case stage < plan.Released:
+		return "The cluster has not been started, and the service may be stopped." + intact + again + "\nTo go back instead, see STARTING OVER in hb_init(8)."
+	case s.Job.Disk != "":
+		return "The data is on the mirror, and will not be copied again." + again
+	}
+	return "Only the start and the check of the cluster remain." + again
+}
+
+func (i *initializing) summarize(s *plan.State) {
+	i.say("The cluster is running.")
+	if s.Job.Disk != "" {
+		i.say("The data is now on the mirror. The original is still in %s on %s, hidden while the mirror is mounted there;\n"+
+			"it is stale from now on. See THE ORIGINAL DATA in hb_init(8).", s.Job.Mount, s.Job.Nodes[0].Name)
+	}
+	for _, hint := range s.Job.Hints() {
+		i.say("Note: %s", hint)
+	}
+	i.say("Next, test a switchover with: hb_drill -y --back")
+}
+
+// nextSteps prints the commands that remain when only the files were written.
+func (i *initializing) nextSteps(job *plan.Job) {
+	first := job.Nodes[0].Name
+	_, err := os.Stat("/run/systemd/system")
+	systemd := err == nil
+	switch {
+	case !i.usual():
+		i.say("Next, copy the files to %s on %s (drbd.conf belongs in /etc), and run these commands:", i.systemDir, first)
+	case systemd:
+		i.say("Next, run \"hb_init --apply\" on %s. To do the remaining steps by hand instead:", first)
+	default:
+		i.say("This machine does not run systemd, so do the remaining steps by hand:")
+	}
+	for _, command := range bringup.ManualSteps(job, systemd) {
+		where := first
+		if command.Everywhere {
+			where = "all nodes"
+		}
+		i.say("  %-*s %s", max(len(first), len("all nodes"))+1, where+":", redact.Text(command.Line))
+	}
+}

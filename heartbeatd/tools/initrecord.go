@@ -1,0 +1,128 @@
+package tools
+
+import (
+	"crypto/sha256"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/daemon/state"
+	"example.org/classicha.git/heartbeatd/internal/bringup/plan"
+	"example.org/classicha.git/heartbeatd/setup"
+	"example.org/classicha.git/internal/infile"
+)
+
+// initRecord lets hb_init continue a setup. It is saved after the configuration files that belong to it.
+type initRecord struct {
+	Format   int
+	Options  string // a digest of the options that describe the cluster
+	Job      *plan.Job
+	Progress plan.Progress
+}
+
+const initRecordFormat = 1
+
+func (i *initializing) recordPath() string { return filepath.Join(i.dir, "hb_init.state") }
+
+// loadRecord returns nil if there is no record.
+func (i *initializing) loadRecord() (*initRecord, error) {
+	data, err := infile.Read(i.recordPath(), infile.Config)
+	if !i.usual() || errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	var r *initRecord
+	if err == nil {
+		r, err = parseInitRecord(data)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("cannot read %s: %w; remove the file to begin a new setup, which will not erase a mirror that holds a file system", i.recordPath(), err)
+	}
+	return r, nil
+}
+
+var uuidPattern = regexp.MustCompile(`^[0-9a-f-]{36}$`)
+
+func parseInitRecord(data []byte) (*initRecord, error) {
+	var r initRecord
+	if err := json.Unmarshal(data, &r); err != nil {
+		return nil, err
+	}
+	p := r.Progress
+	switch {
+	case r.Format != initRecordFormat:
+		return nil, fmt.Errorf("it has the unknown format %d", r.Format)
+	case r.Job == nil || len(r.Job.Nodes) < 2 || r.Job.Disk != "" && (len(r.Job.Nodes) != 2 || !filepath.IsAbs(r.Job.Mount)),
+		p.Stage < plan.Configured || p.Stage > plan.Done, (p.Stage > plan.Configured || p.UUID != "") && !uuidPattern.MatchString(p.UUID):
+		return nil, errors.New("it is damaged")
+	}
+	return &r, nil
+}
+
+func (i *initializing) saveRecord(r *initRecord) error {
+	data, err := json.MarshalIndent(r, "", "\t")
+	if err != nil {
+		return err
+	}
+	return state.WriteDurably(i.recordPath(), append(data, '\n'), 0o600)
+}
+
+// begun reports that --apply has got further than the configuration files.
+func (r *initRecord) begun() bool { return r != nil && r.Progress.Stage > plan.Configured }
+
+// optionsDigest does not depend on the order of different options.
+func (i *initializing) optionsDigest() string {
+	given := slices.Clone(i.given)
+	slices.SortStableFunc(given, func(a, b [2]string) int { return strings.Compare(a[0], b[0]) })
+	return fmt.Sprintf("%x", sha256.Sum256(fmt.Appendf(nil, "%q", given)))
+}
+
+// continues reports whether this call is about the recorded setup, whose files are then used as they are.
+func (i *initializing) continues(r *initRecord) bool {
+	_, err := os.Stat(i.place(config.HACfName))
+	return r != nil && err == nil && (len(i.given) == 0 || r.Options == i.optionsDigest())
+}
+
+func (i *initializing) newRecord(a *setup.Answers, old *initRecord) *initRecord {
+	r := &initRecord{Format: initRecordFormat, Options: i.optionsDigest(), Job: a.Job()}
+	if old != nil && old.Job.SameStorage(r.Job) {
+		r.Progress = old.Progress
+	}
+	return r
+}
+
+// mayReplace refuses new answers for a setup that has gone too far for them.
+func (i *initializing) mayReplace(old, next *initRecord) error {
+	switch {
+	case !old.begun():
+	case old.Progress.Stage >= plan.Released:
+		return fmt.Errorf("a cluster was already set up here with other options, and nothing was changed. To change it, edit the files in %s and run ha_propagate.\n"+
+			"To finish or check that setup, run hb_init --apply without other options. To discard it, see STARTING OVER in hb_init(8)", i.dir)
+	case !old.Job.SameStorage(next.Job):
+		return fmt.Errorf("an unfinished setup uses other nodes, or another disk or mount point (%s:%s), and nothing was changed.\n"+
+			"To finish it, run hb_init --apply without other options. To discard it, see STARTING OVER in hb_init(8)", old.Job.Disk, old.Job.Mount)
+	}
+	return nil
+}
+
+var sharedSecret = regexp.MustCompile(`shared-secret "([0-9a-f]+)"`)
+
+// keepSecrets takes over the secrets of an earlier run, which the peer or the witness may already have.
+func (i *initializing) keepSecrets(a *setup.Answers, old *initRecord) {
+	if old == nil {
+		return
+	}
+	if keys, err := infile.Read(i.place(config.AuthkeysName), infile.Config); err == nil {
+		a.Keys = keys
+	}
+	conf, _ := infile.Read(i.place("drbd.conf"), infile.Config)
+	if m := sharedSecret.FindSubmatch(conf); m != nil {
+		a.Secret = string(m[1])
+	}
+}
