@@ -12,7 +12,7 @@
 # make campaign   random faults on machines with systemd, PostgreSQL and nginx; a client judges the status [SCHEDULES=50 SEED=1] (root)
 # make recipes    the pages of docs/how-to and the Ansible and Chef examples, each on fresh machines [ONLY=postgresql] (root)
 # make playground two fresh machines and a client to try things on [WITH="postgresql haproxy" MINUTES=60] (root)
-# make e2e pair interop fuzz bench bench-drbd bench-kernel   single parts; see docs/architecture.md
+# make e2e pair interop fuzz bench bench-drbd bench-kernel   single parts; see docs/internals/testing.md
 # make interop-kernel   in a virtual machine: drbdd against the DRBD of a Linux kernel, and the clock set to other years (root; long without KVM)
 
 PREFIX     = /usr

@@ -44,6 +44,7 @@ func files(to install.Places) (l install.List) {
 	l.Docs(doc, etc.Drbd, "drbd.conf", "drbdd.cf", "drbd.d/*") // samples
 	l.Docs(doc, docs.Drbd, "*.md", "examples/*.yml")
 	l.DocTrees(doc, docs.Drbd, "tutorial", "how-to", "recovery", "reference")
+	l.Retired(doc, docs.Moved...)
 	l.Man(to.Prefix+"/share/man", docs.Drbd, "58")
 	return l
 }

@@ -56,6 +56,7 @@ func files(to install.Places) (l install.List) {
 	l.Docs(doc, etc.Heartbeat, "ha.d/samples/*")
 	l.Docs(doc, docs.Heartbeat, "*.md", "examples/*.yml")
 	l.DocTrees(doc, docs.Heartbeat, "tutorial", "how-to", "recovery", "reference", "examples/ansible", "examples/chef")
+	l.Retired(doc, docs.Moved...)
 	l.Man(to.Prefix+"/share/man", docs.Heartbeat, "158")
 	return l
 }

@@ -33,7 +33,10 @@ type item struct {
 }
 
 // List is what a program puts in place. Directories that its files need are made unasked.
-type List struct{ items []item }
+type List struct {
+	items   []item
+	retired []string // files of earlier releases
+}
 
 // Dirs are needed though nothing is put there.
 func (l *List) Dirs(paths ...string) {
@@ -97,6 +100,13 @@ func (l *List) DocTrees(dir string, from fs.FS, roots ...string) {
 		if err != nil {
 			panic(err)
 		}
+	}
+}
+
+// Retired names files that an earlier release installed in dir. Installing and uninstalling both remove them.
+func (l *List) Retired(dir string, names ...string) {
+	for _, name := range names {
+		l.retired = append(l.retired, dir+"/"+name)
 	}
 }
 

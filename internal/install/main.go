@@ -103,6 +103,7 @@ func (p Program) install(to Places, self string, stdout io.Writer) error {
 	if err != nil {
 		return fmt.Errorf("%w; %d of %d files and links are new, each is whole: mend that, then the same command again", err, w.changed, w.changed+len(w.new))
 	}
+	w.removeRetired(list)
 	_, _ = fmt.Fprintf(stdout, "%s %s is installed", p.Name, release.Version)
 	if to.Dest != "" {
 		_, _ = fmt.Fprintf(stdout, " in %s: %d files and links\n", to.Dest, w.changed+w.same)

@@ -11,6 +11,7 @@ import (
 // remove takes away what prepare and commit put in place. It returns what stays since it is
 // not as this program brings it: somebody has changed it, or it is another's.
 func (w *work) remove(l List) (stays []string, err error) {
+	w.removeRetired(l)
 	dirs := map[string]bool{}
 	for _, it := range slices.Backward(l.items) { // the program last: after an error it is called again
 		c := change{item: it, at: w.dest + it.path}
@@ -49,4 +50,11 @@ func (w *work) remove(l List) (stays []string, err error) {
 		_ = os.Remove(w.dest + d)
 	}
 	return stays, nil
+}
+
+// removeRetired deletes the files that only an earlier release has. One that cannot be deleted does no harm.
+func (w *work) removeRetired(l List) {
+	for _, name := range l.retired {
+		_ = os.Remove(w.dest + name)
+	}
 }

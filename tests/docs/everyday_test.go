@@ -40,10 +40,10 @@ func TestEverydayGuide(t *testing.T) {
 		t.Fatal(err)
 	}
 	l, err := lab.New(lab.Options{
-		Nodes: []lab.NodeSpec{{Name: "serv-a", Host: 1, Image: image}, {Name: "serv-b", Host: 2, Image: image}}, Logf: t.Logf,
+		Nodes: []lab.NodeSpec{{Name: "serv-a", Host: 11, Image: image}, {Name: "serv-b", Host: 12, Image: image}}, Segments: guideNetworks, Logf: t.Logf,
 		Files: map[string]string{
 			"ha.cf":       "logfacility local0\nkeepalive 200ms\ndeadtime 2\ninitdead 4\nbcast eth0 eth1\nauto_failback off\nnode serv-a serv-b\n",
-			"haresources": "serv-a 192.168.77.100/24/eth0\n",
+			"haresources": "serv-a 192.0.2.10/24/eth0\n",
 			"authkeys":    "auth 1\n1 sha1 the-old-secret\n",
 
 			"resource.d/apache2": fmt.Sprintf(webServer, lab.ServerCommand("80")),
@@ -69,6 +69,8 @@ func TestEverydayGuide(t *testing.T) {
 		default:
 			t.Fatalf("line %d: what is to be done for %q?", b.Line, b.After)
 		}
+		// The stand-in for Apache has no init script in /etc/init.d.
+		b.Lines = []string{strings.ReplaceAll(b.Text(), "/etc/init.d/apache2", "/etc/ha.d/resource.d/apache2")}
 		for _, name := range b.Nodes {
 			n := nodes[name]
 			if n == nil {
@@ -82,7 +84,7 @@ func TestEverydayGuide(t *testing.T) {
 		}
 	}
 	run(t, nodes["serv-a"], well)
-	for _, address := range []string{"192.168.77.100/", "192.168.77.101/"} {
+	for _, address := range []string{"192.0.2.10/", "192.0.2.20/"} {
 		if out := nodes["serv-a"].Run("ip", "-4", "addr", "show", "dev", "eth0").Out; !strings.Contains(out, address) {
 			t.Errorf("serv-a has no %s in the end:\n%s", address, out)
 		}

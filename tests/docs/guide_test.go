@@ -1,9 +1,11 @@
 package docs
 
 import (
+	"net/netip"
 	"path/filepath"
 	"testing"
 
+	"example.org/classicha.git/tests/lab"
 	"example.org/classicha.git/tests/lab/manual"
 )
 
@@ -16,7 +18,16 @@ func blocks(t *testing.T, guide string) []manual.Block {
 	if err != nil {
 		t.Fatal(err)
 	}
+	for i, b := range out {
+		out[i] = b.WithoutSystemd()
+	}
 	return out
+}
+
+// guideNetworks are the networks of the guides: that of the clients, and a direct cable.
+var guideNetworks = []lab.Segment{
+	{Prefix: netip.MustParsePrefix("192.0.2.0/24"), Hub: 254},
+	{Prefix: netip.MustParsePrefix("198.51.100.0/24"), Hub: 254},
 }
 
 // stretch cuts the blocks that follow each other and belong to the same place.

@@ -55,7 +55,7 @@ func TestDRBDMigrationGuide(t *testing.T) {
 	before := content()
 
 	src := copySources(t)
-	there := strings.NewReplacer("/dev/sda1", img, "/root/", dir+"/")
+	there := strings.NewReplacer("/dev/sdb", img, "/root/", dir+"/")
 	for _, b := range blocks(t, "how-to/migrate-drbd8.md") {
 		switch b.Where {
 		case "build":

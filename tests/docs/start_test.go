@@ -26,7 +26,7 @@ func TestStartGuide(t *testing.T) {
 		t.Skip(err)
 	}
 	l, err := lab.New(lab.Options{
-		Nodes: []lab.NodeSpec{{Name: "serv-a", Host: 1}, {Name: "serv-b", Host: 2}}, Logf: t.Logf})
+		Nodes: []lab.NodeSpec{{Name: "serv-a", Host: 11}, {Name: "serv-b", Host: 12}}, Segments: guideNetworks, Logf: t.Logf})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -86,9 +86,9 @@ func TestStartGuide(t *testing.T) {
 			}
 		}
 	}
-	run(t, a, manual.Block{Watch: true, Lines: []string{"ip -4 addr show dev eth0"}, Shown: []string{"192.168.77.100/"}})
+	run(t, a, manual.Block{Watch: true, Lines: []string{"ip -4 addr show dev eth0"}, Shown: []string{"192.0.2.10/"}})
 	holder := func(n *lab.Node) bool {
-		return strings.Contains(n.Run("ip", "-4", "addr", "show", "dev", "eth0").Out, "192.168.77.100")
+		return strings.Contains(n.Run("ip", "-4", "addr", "show", "dev", "eth0").Out, "192.0.2.10/")
 	}
 	if !holder(a) || holder(b) {
 		t.Errorf("in the end the address is on serv-a: %v, on serv-b: %v; want it home", holder(a), holder(b))

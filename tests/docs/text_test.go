@@ -123,7 +123,7 @@ func TestHandshakeRules(t *testing.T) {
 func TestPathsInTheSources(t *testing.T) {
 	file := regexp.MustCompile("`([a-zA-Z0-9_/.]+(?:\\.go|\\.md|/))`")
 	for name, text := range guides(t) {
-		if name != "reference/differences.md" && name != "architecture.md" {
+		if name != "reference/differences.md" && name != "architecture.md" && name != "internals/testing.md" {
 			continue
 		}
 		found := 0

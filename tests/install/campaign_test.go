@@ -34,7 +34,7 @@ var fixedSchedules = []schedule{
 }
 
 // TestCampaign injects faults into clusters that systemd boots, while a client compares what it
-// gets with what the nodes say. See "The campaign" in docs/architecture.md.
+// gets with what the nodes say. See "The campaign" in docs/internals/testing.md.
 func TestCampaign(t *testing.T) {
 	if os.Getenv("CAMPAIGN_SCHEDULES") == "" {
 		t.Skip("make campaign runs it")

@@ -40,6 +40,9 @@ func run(t *testing.T, b manual.Block, nodes ...*rig.Node) (out string) {
 	return out
 }
 
+// ourMachines replaces the addresses and the disk of the guide, as the guide tells its reader to.
+var ourMachines = strings.NewReplacer("198.51.100.11", rig.Addr[0], "198.51.100.12", rig.Addr[1], "/dev/sdb", "/dev/sda1")
+
 func TestStartGuide(t *testing.T) {
 	if why := rig.Missing("mkfs.ext4", "mount"); why != "" {
 		t.Skip(why)
@@ -64,6 +67,7 @@ func TestStartGuide(t *testing.T) {
 	}
 	for _, b := range all {
 		r.Step("line %d: %s", b.Line, b.Where)
+		b.Lines = []string{ourMachines.Replace(b.WithoutSystemd().Text())}
 		out := ""
 		switch b.Where {
 		case "serv-a serv-b":
@@ -79,6 +83,7 @@ func TestStartGuide(t *testing.T) {
 		case "serv-b after its return":
 			r.B.Restore()
 			install(r.B)
+			r.B.Do("/etc/init.d/drbd", "start") // The machines of a rig start nothing at boot.
 			out = run(t, b, r.B)
 			r.B.Expect("Connected Secondary/Primary UpToDate/UpToDate", 20*time.Second)
 		default:

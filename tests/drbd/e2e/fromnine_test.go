@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"example.org/classicha.git/tests/drbd/rig"
+	"example.org/classicha.git/tests/lab/manual"
 )
 
 // TestFromNine follows docs/how-to/migrate-drbd9.md on both machines. DRBD 9 is there as its tools, and as the disks that it leaves.
@@ -25,7 +26,7 @@ func TestFromNine(t *testing.T) {
 			t.Fatalf("the page has no block %q", kind)
 		}
 		text, _, _ := strings.Cut(rest, "```")
-		return text
+		return strings.NewReplacer("198.51.100.11", rig.Addr[0], "198.51.100.12", rig.Addr[1], "/dev/sdb", "/dev/sda1").Replace(manual.InitScripts(text))
 	}
 	typed := func(kind string) []string { return []string{"env", "HOME=/run", "sh", "-ec", block("sh " + kind)} }
 	const theirs = "/etc/theirs/sbin/"
@@ -37,7 +38,7 @@ func TestFromNine(t *testing.T) {
 	nine := func(n *rig.Node, words ...string) string {
 		return n.Do(append([]string{theirs + "drbdmeta", "--force", "-", "v09", "/dev/sda1", "internal"}, words...)...)
 	}
-	if out := r.A.Do("env", "DRBD_DRIVER_VERSION_OVERRIDE=9.2.0", theirs+"drbdadm", "-d", "up", "user"); !strings.Contains(out, "new-peer user 1") {
+	if out := r.A.Do("env", "DRBD_DRIVER_VERSION_OVERRIDE=9.2.0", theirs+"drbdadm", "-d", "up", "r0"); !strings.Contains(out, "new-peer r0 1") {
 		t.Errorf("the drbdadm of DRBD 9 makes of the file:\n%s", out)
 	}
 
@@ -57,12 +58,12 @@ func TestFromNine(t *testing.T) {
 		n.Do("grep", "-q", generation, "/run/md.nine")
 	}
 	r.B.Start()
-	r.B.Do("drbdadm", "up", "user")
+	r.B.Do("drbdadm", "up", "r0")
 	if out := r.A.Do(typed("start")...); !strings.HasSuffix(out, "UpToDate/UpToDate\n") || r.A.LoggedInTheEnd("Began resync") > 0 {
 		t.Errorf("want good disks without a sync, got\n%s", out)
 	}
-	r.B.Do("drbdsetup", "wait-sync-resource", "user")
-	r.B.Do("drbdsetup", "primary", "user")
+	r.B.Do("drbdsetup", "wait-sync-resource", "r0")
+	r.B.Do("drbdsetup", "primary", "r0")
 	r.A.Expect(secondary, soon)
 
 	r.A.Do(typed("back")...)

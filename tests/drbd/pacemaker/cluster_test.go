@@ -112,7 +112,7 @@ func newCluster(t *testing.T) *cluster {
 	t.Cleanup(remove)
 	c := &cluster{root: dir + "/root", Rig: rig.New(t, rig.Options{
 		Disks: rig.FileDisks(32 << 20),
-		Conf: "resource user {\n" + fromGuide(t, "text") + `net { ping-int 3; connect-int 3; timeout 25; ping-timeout 20; }
+		Conf: "resource r0 {\n" + fromGuide(t, "text") + `net { ping-int 3; connect-int 3; timeout 25; ping-timeout 20; }
 			device /dev/drbd0; disk /dev/sda1; meta-disk internal;
 			on serv-a { address 10.8.0.1:7788; } on serv-b { address 10.8.0.2:7788; } }`,
 		Segments: []lab.Segment{{Prefix: netip.MustParsePrefix("10.8.0.0/24"), Hub: 254}, {Prefix: netip.MustParsePrefix("10.9.0.0/24"), Hub: 254}},

@@ -9,7 +9,7 @@ import (
 
 const (
 	mirrored   = "Connected Primary/Secondary UpToDate/UpToDate"
-	constraint = "drbd-fence-by-handler-user-mirror-clone"
+	constraint = "drbd-fence-by-handler-r0-mirror-clone"
 )
 
 // TestPacemaker takes the cluster of docs/how-to/other-tools.md through its days, under the name that existing clusters have
@@ -37,21 +37,21 @@ func TestPacemaker(t *testing.T) {
 	}
 	handlerSaid := func(n *rig.Node, code string) {
 		t.Helper()
-		c.Wait(patience, "fence-peer ends with "+code, func() bool { return n.Logged(" fence-peer user exit code "+code) > 0 })
+		c.Wait(patience, "fence-peer ends with "+code, func() bool { return n.Logged(" fence-peer r0 exit code "+code) > 0 })
 		c.until(n, `(?s)`+constraint+`.*value="`+n.Name(), "cibadmin", "-Q", "--scope=constraints")
 	}
 
 	c.Step("Pacemaker starts drbdd, and promotes the node with the data")
 	for _, n := range []*rig.Node{a, b} {
 		c.join(n)
-		n.Do("drbdadm", "create-md", "--force", "user")
+		n.Do("drbdadm", "create-md", "--force", "r0")
 	}
 	a.Do("mkfs.ext4", "-q", "-E", "nodiscard", "/dev/sda1", "24M")
 	a.Do("drbdmeta", "--force", "-", "v08", "/dev/sda1", "internal", "set-gi", "1122334455667788:0:0:0:1:1")
 	c.until(a, `Online: \[ serv-a serv-b`, "crm_mon", "-1")
 	a.Do("cibadmin", "--create", "--scope=resources", "--xml-text", `<primitive id="reset" class="stonith" type="fence_lab">
 		<instance_attributes id="reset-params"><nvpair id="reset-hosts" name="pcmk_host_list" value="serv-a serv-b"/></instance_attributes></primitive>`)
-	a.Do("crm_resource", "--validate", "--class=ocf", "--provider=drbdd", "--agent=drbd", "--option=drbd_resource=user")
+	a.Do("crm_resource", "--validate", "--class=ocf", "--provider=drbdd", "--agent=drbd", "--option=drbd_resource=r0")
 	a.Do("sh", "-ec", strings.Replace(fromGuide(t, "sh pacemaker"), `provider="drbdd"`, `provider="linbit"`, 1))
 	a.Expect(mirrored, patience)
 	serves(a, "promoted")
