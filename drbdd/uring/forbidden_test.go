@@ -25,7 +25,7 @@ func TestForbidden(t *testing.T) {
 	if strings.HasPrefix(string(out), "skip") {
 		t.Skip(string(out))
 	}
-	if err != nil || !strings.Contains(string(out), "EPERM") {
+	if err != nil || !strings.Contains(string(out), "EPERM") || !strings.Contains(string(out), "operation not permitted: ") { // a cause follows
 		t.Errorf("%v: %s", err, out)
 	}
 }

@@ -121,7 +121,7 @@ func makeRing(n, cq uint32, tries ...uint32) (*ring, error) {
 		}
 	}
 	if err != nil {
-		return nil, err
+		return nil, explain(err, disabledSysctl)
 	}
 	if p.flags&setupLarge != 0 {
 		r.slots = 2
@@ -144,10 +144,10 @@ func (r *ring) mapQueues(p *params) error {
 	var err error
 	prot, flags := unix.PROT_READ|unix.PROT_WRITE, unix.MAP_SHARED|unix.MAP_POPULATE
 	if r.mem, err = unix.Mmap(r.fd, offSQRing, int(size), prot, flags); err != nil {
-		return fmt.Errorf("map the ring: %w", err)
+		return fmt.Errorf("cannot map the ring: %w", err)
 	}
 	if r.entries, err = unix.Mmap(r.fd, offSQEs, int(p.sqEntries*r.slots)*int(unsafe.Sizeof(sqe{})), prot, flags); err != nil {
-		return fmt.Errorf("map the ring: %w", err)
+		return fmt.Errorf("cannot map the ring: %w", err)
 	}
 	word := func(off uint32) *uint32 { return (*uint32)(unsafe.Pointer(&r.mem[off])) }
 	r.sqes = unsafe.Slice((*sqe)(unsafe.Pointer(&r.entries[0])), p.sqEntries*r.slots)

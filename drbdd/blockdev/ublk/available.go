@@ -30,7 +30,7 @@ func Available() error {
 func Grows() bool { return Available() == nil && has(kernel{}, featSize) }
 
 // ErrNone is why a kernel has none.
-var ErrNone = errors.New("this kernel has no ublk: its module ublk_drv is missing")
+var ErrNone = errors.New("this kernel has no ublk: the module ublk_drv is missing")
 
 // modulesOf is the directory of the modules of the running kernel.
 func modulesOf() string {
@@ -57,19 +57,17 @@ func load(modules string) error {
 		}
 		time.Sleep(20 * time.Millisecond)
 	}
-	return fmt.Errorf("ublk_drv is loaded, and %s is not there: a container needs it among its devices", controlPath)
+	return fmt.Errorf("ublk_drv is loaded, but %s does not exist; in a container, add it to the container's devices", controlPath)
 }
 
 // explain adds what to do to an error whose text does not tell.
 func explain(err error) error {
 	var refused *ringError
 	switch {
-	case errors.As(err, &refused) && errors.Is(err, unix.EPERM):
-		return fmt.Errorf("%w: io_uring is forbidden here; sysctl kernel.io_uring_disabled=0, or the seccomp profile of the container, allows it", err)
-	case errors.As(err, &refused):
+	case errors.As(err, &refused): // package uring has named the cause
 		return err
 	case errors.Is(err, unix.EPERM), errors.Is(err, unix.EACCES):
-		return fmt.Errorf("%w: ublk wants the capability CAP_SYS_ADMIN", err)
+		return fmt.Errorf("%w: ublk needs the capability CAP_SYS_ADMIN", err)
 	}
 	return err
 }
