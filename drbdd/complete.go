@@ -16,7 +16,7 @@ func completion() complete.Program {
 		"drbdadm": drbdadm.Line, "drbdsetup": drbdsetup.Line, "drbdmeta": drbdmeta.Line,
 		"drbdd": func([]string) complete.Line {
 			return complete.Line{Ways: onPath[1:], Options: append(daemon.Options(),
-				getopt.Row{Name: "install", Help: "put this file, its links, scripts and units in place"}, getopt.Row{Name: "uninstall", Help: "remove them"})}
+				getopt.Row{Name: "install", Help: "install this program with its links, scripts and units"}, getopt.Row{Name: "uninstall", Help: "remove the installed files"})}
 		},
 	}}
 }

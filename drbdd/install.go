@@ -51,7 +51,7 @@ func files(to install.Places) (l install.List) {
 
 var itself = install.Program{
 	Name: "drbdd", Files: files, PID: running, Next: next, Packages: []string{"drbd-utils", "drbdd"},
-	Stop: "/etc/init.d/drbd stop (with systemd: systemctl stop drbd drbdd)",
+	Stop: "systemctl stop drbd drbdd (without systemd: /etc/init.d/drbd stop)",
 }
 
 // running is the process of the daemon, 0 if there is none.
@@ -63,17 +63,17 @@ func next(old bool) string {
 		reload, start, restart = "systemctl daemon-reload && ", "systemctl enable --now drbdd drbd", "systemctl restart drbdd"
 	}
 	if old {
-		return "To begin with this one, on Linux 6.9 and later:\n  " + reload + restart + "\nBefore, that is an I/O error for who uses its devices: /usr/share/doc/drbdd/how-to/install.md, Upgrade.\n"
+		return "The previous drbdd is still running. To replace it, on Linux 6.9 or later, run:\n  " + reload + restart + "\nOn older kernels this causes I/O errors on open devices; see the upgrade steps in /usr/share/doc/drbdd/how-to/install.md.\n"
 	}
 	if running() != 0 {
 		return ""
 	}
 	if _, err := os.Stat("/proc/drbd"); err == nil {
-		return "Next: the DRBD of the kernel runs here; how its disks come over says /usr/share/doc/drbdd/how-to/migrate-drbd8.md\n"
+		return "Next: the kernel's DRBD module is loaded. To migrate its resources, see /usr/share/doc/drbdd/how-to/migrate-drbd8.md\n"
 	}
 	text := "Next:\n"
 	if _, err := os.Stat("/etc/drbd.conf"); err != nil {
-		text = "Next: write /etc/drbd.conf; samples and a guide, tutorial/first-mirror.md, are in /usr/share/doc/drbdd. Then:\n"
+		text = "Next: write /etc/drbd.conf; samples and the guide tutorial/first-mirror.md are in /usr/share/doc/drbdd. Then run:\n"
 	}
 	return text + "  drbdadm dump\n  " + reload + start + "\n"
 }

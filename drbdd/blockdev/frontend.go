@@ -61,5 +61,5 @@ type FixedSizeError struct {
 }
 
 func (e *FixedSizeError) Error() string {
-	return fmt.Sprintf("this kernel cannot change the size of %s while it is there (Linux 6.16 can): it stays at %d bytes until the next drbdadm secondary and primary", e.Device, e.Size)
+	return fmt.Sprintf("this kernel cannot resize %s while the node is Primary (that needs Linux 6.16): the size stays at %d bytes until you run drbdadm secondary and drbdadm primary", e.Device, e.Size)
 }

@@ -54,9 +54,9 @@ func (h Header) deviceBlocks() uint64 { return (h.Size + BlockSize - 1) / BlockS
 func (h Header) check() error {
 	switch {
 	case h.Size == 0 || h.Size > maxSize:
-		return fmt.Errorf("%w: a device of %d bytes", ErrFormat, h.Size)
+		return fmt.Errorf("%w: invalid device size of %d bytes", ErrFormat, h.Size)
 	case h.Blocks == 0 || h.Blocks > h.deviceBlocks():
-		return fmt.Errorf("%w: %d blocks of a device that has %d", ErrFormat, h.Blocks, h.deviceBlocks())
+		return fmt.Errorf("%w: it claims %d blocks, but the device has %d", ErrFormat, h.Blocks, h.deviceBlocks())
 	case h.Runs == 0 || h.Runs > h.Blocks:
 		return fmt.Errorf("%w: %d blocks in %d runs", ErrFormat, h.Blocks, h.Runs)
 	case len(h.Resource) > nameSize || bytes.IndexByte([]byte(h.Resource), 0) >= 0:
@@ -99,15 +99,15 @@ func parseHeader(b []byte) (Header, error) {
 		UUIDs: metadata.UUIDs{Current: at(32), Bitmap: at(40), History0: at(48), History1: at(56)},
 	}
 	if n := le.Uint32(b[24:]); n != BlockSize {
-		return h, fmt.Errorf("%w: blocks of %d bytes", ErrFormat, n)
+		return h, fmt.Errorf("%w: invalid block size of %d bytes", ErrFormat, n)
 	}
 	if len(bytes.Trim(rest, "\x00"))+len(bytes.Trim(b[nameAt+nameSize:headerSize], "\x00")) > 0 {
-		return h, fmt.Errorf("%w: something stands where nothing may", ErrFormat)
+		return h, fmt.Errorf("%w: reserved bytes in the header are not zero", ErrFormat)
 	}
 	for i, t := range []*time.Time{&h.Saved, &h.Since} {
 		switch s := at(64 + 8*i); {
 		case s > math.MaxInt32*16:
-			return h, fmt.Errorf("%w: a time of %d s", ErrFormat, s)
+			return h, fmt.Errorf("%w: invalid timestamp %d", ErrFormat, s)
 		case s != 0:
 			*t = time.Unix(int64(s), 0).UTC()
 		}

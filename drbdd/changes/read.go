@@ -51,7 +51,7 @@ func (r *Reader) Runs(f func(Run, int64) error) error {
 				return err
 			}
 			if x.N > r.Blocks-blocks {
-				return fmt.Errorf("%w: the runs have more than its %d blocks", ErrFormat, r.Blocks)
+				return fmt.Errorf("%w: the ranges cover more than the %d blocks in the header", ErrFormat, r.Blocks)
 			}
 			if err := f(x, r.dataAt()+int64(blocks)*BlockSize); err != nil {
 				return err
@@ -61,7 +61,7 @@ func (r *Reader) Runs(f func(Run, int64) error) error {
 		i += n
 	}
 	if blocks != r.Blocks {
-		return fmt.Errorf("%w: the runs have %d blocks, not %d", ErrFormat, blocks, r.Blocks)
+		return fmt.Errorf("%w: the ranges cover %d blocks, but the header says %d", ErrFormat, blocks, r.Blocks)
 	}
 	return nil
 }
@@ -77,7 +77,7 @@ func (r *Reader) Check() error {
 		return err
 	}
 	if !bytes.Equal(h.Sum(nil), want) {
-		return fmt.Errorf("%w: its checksum is wrong, it was changed or is damaged", ErrFormat)
+		return fmt.Errorf("%w: the checksum is wrong, so the file was modified or is damaged", ErrFormat)
 	}
 	return nil
 }

@@ -72,13 +72,13 @@ func (w *Writer) Runs(runs []Run) error {
 		b = binary.LittleEndian.AppendUint64(b, r.N)
 	}
 	if w.runs > w.h.Runs || w.blocks > w.h.Blocks {
-		return fmt.Errorf("more than the %d runs and %d blocks that were announced", w.h.Runs, w.h.Blocks)
+		return fmt.Errorf("more than the %d ranges and %d blocks in the header", w.h.Runs, w.h.Blocks)
 	}
 	if err := w.put(b); err != nil || w.runs < w.h.Runs {
 		return err
 	}
 	if w.blocks != w.h.Blocks {
-		return fmt.Errorf("%d blocks, %d were announced", w.blocks, w.h.Blocks)
+		return fmt.Errorf("the ranges cover %d blocks, but the header says %d", w.blocks, w.h.Blocks)
 	}
 	return w.put(make([]byte, w.h.dataAt()-w.at))
 }
@@ -86,7 +86,7 @@ func (w *Writer) Runs(runs []Run) error {
 // fits tells whether a run may stand behind what ends before next.
 func (h Header) fits(r Run, next uint64) error {
 	if n := h.deviceBlocks(); r.N == 0 || r.First < next || r.First >= n || r.N > n-r.First {
-		return fmt.Errorf("%w: a run of %d blocks from %d on", ErrFormat, r.N, r.First)
+		return fmt.Errorf("%w: invalid range of %d blocks at block %d", ErrFormat, r.N, r.First)
 	}
 	return nil
 }
@@ -94,7 +94,7 @@ func (h Header) fits(r Run, next uint64) error {
 // Data writes the next blocks: whole ones, but for the end of the device.
 func (w *Writer) Data(p []byte) error {
 	if w.runs != w.h.Runs {
-		return fmt.Errorf("blocks before all runs")
+		return fmt.Errorf("blocks were written before all ranges were listed")
 	}
 	n := (uint64(len(p)) + BlockSize - 1) / BlockSize
 	if w.data += n; w.data > w.h.Blocks {
@@ -118,7 +118,7 @@ func (w *Writer) Data(p []byte) error {
 // End writes the checksum.
 func (w *Writer) End() error {
 	if w.data != w.h.Blocks {
-		return fmt.Errorf("%d blocks, %d were announced", w.data, w.h.Blocks)
+		return fmt.Errorf("%d blocks were written, but the header says %d", w.data, w.h.Blocks)
 	}
 	_, err := w.f.WriteAt(w.sum.Sum(nil), w.at)
 	return err

@@ -19,7 +19,7 @@ func (p *parser) compareHosts(r *Resource) {
 	}
 	if len(r.Hosts) == 2 && bothDiskless(r.Hosts[0], r.Hosts[1]) {
 		p.add(Finding{Level: Error, Pos: r.Hosts[1].Pos, Text: fmt.Sprintf("no host of resource %s has a disk", r.Name),
-			Remedy: "disk none is for one of the two hosts", Ours: true})
+			Remedy: "only one of the two hosts may have disk none", Ours: true})
 	}
 }
 
@@ -121,7 +121,7 @@ func (p *parser) compareLower(r *Resource) {
 		low := h.LowerRes.Me.Volume(v.Number)
 		switch {
 		case low == nil:
-			p.bad(p.here(), fmt.Sprintf("in resource %s, on %s { ... }: volume %d not defined on %s", r.Name, h.NameList(), v.Number, h.Lower), "give the lower resource that volume")
+			p.bad(p.here(), fmt.Sprintf("in resource %s, on %s { ... }: volume %d not defined on %s", r.Name, h.NameList(), v.Number, h.Lower), "add that volume to the lower resource")
 		case low.Implicit != v.Implicit:
 			p.differentlyImplicit(r, h.NameList(), h.Lower, v.Number)
 		}
@@ -149,7 +149,7 @@ func fillStacked(r *Resource) {
 
 func (p *parser) differentlyImplicit(r *Resource, a, b string, number int) {
 	p.bad(p.here(), fmt.Sprintf("in resource %s, on %s resp. %s: volume %d must not be implicit on one but not the other", r.Name, a, b, number),
-		"write volume 0 { } on both or on none")
+		"write volume 0 { } on both hosts or on neither")
 }
 
 func suggestResource(c *Config, name string) string {
@@ -160,7 +160,7 @@ func suggestResource(c *Config, name string) string {
 	if near := nearest(name, names...); near != "" {
 		return fmt.Sprintf("did you mean %q?", near)
 	}
-	return "there is no resource of that name"
+	return "there is no resource with that name"
 }
 
 // findMe sets Me, Peer, Ignored and Stacked.
@@ -174,7 +174,7 @@ func (p *parser) findMe(r *Resource) {
 			if h.Kind == Stacked {
 				at.Line = 0 // an oddity of the original
 			}
-			p.add(Finding{Level: Error, Pos: h.Pos, Exit: ExitInvalid, Remedy: "one section for each host",
+			p.add(Finding{Level: Error, Pos: h.Pos, Exit: ExitInvalid, Remedy: "write exactly one section for each host",
 				Original: fmt.Sprintf("%s: in resource %s, %s { ... } ... %s { ... }:\n\tThere are multiple host sections for this node.\n", at, r.Name, sectionName(r.Me), sectionName(h))})
 		}
 		r.Me = h
@@ -199,7 +199,7 @@ func (p *parser) nearlyMe(r *Resource) {
 	for _, h := range r.Hosts {
 		for _, n := range h.Names {
 			if h.Kind == On && strings.EqualFold(n, p.env.Hostname) {
-				p.warn(h.Pos, fmt.Sprintf("resource %s is for %s, and this machine is called %s", r.Name, n, p.env.Hostname), "write on "+p.env.Hostname+": the case of the letters counts")
+				p.warn(h.Pos, fmt.Sprintf("resource %s names the host %s, but this host is called %s", r.Name, n, p.env.Hostname), "write on "+p.env.Hostname+": host names are case-sensitive")
 			}
 		}
 	}

@@ -40,7 +40,7 @@ func (p *parser) checkResource(r *Resource) {
 		switch {
 		case name == "both" && !two:
 			p.inResource(r, Error, "become-primary-on is set to both, but allow-two-primaries is not set.",
-				"name one host, or leave become-primary-on to the cluster manager", ExitInvalid)
+				"name one host, or remove become-primary-on and let the cluster manager promote", ExitInvalid)
 		case name == "both" || r.Peer == nil || namesHost(r, name): // without a peer it does not look (seen)
 		default:
 			p.inResource(r, Error, fmt.Sprintf("\tbecome-primary-on contains '%s', which is not named with the 'on' sections.", name),
@@ -77,7 +77,7 @@ func (p *parser) checkCombinations(r *Resource) {
 			if !given {
 				at = o.Pos
 			}
-			p.warn(at, fmt.Sprintf("timeout %d (1/10 seconds) is not less than %s %d (seconds)", tenths, name, seconds), "make timeout less than ten times that")
+			p.warn(at, fmt.Sprintf("timeout %d (tenths of a second) is not shorter than %s %d (seconds)", tenths, name, seconds), "lower timeout to less than ten times that number")
 		}
 	}
 }
@@ -97,7 +97,7 @@ func (p *parser) numberOr(o Option, given bool, name string) uint64 {
 func (p *parser) checkDiscard(r, common *Resource) {
 	o, _ := Last(mergedOptions(common, r, SectionNet), "after-sb-0pri")
 	if node, ok := strings.CutPrefix(o.Value, discardNode); ok && !namesHost(r, node) {
-		p.warn(o.Pos, fmt.Sprintf("after-sb-0pri %s names no host of resource %s and means discard-remote", o.Value, r.Name), fmt.Sprintf("write one of %s", hostNames(r)))
+		p.warn(o.Pos, fmt.Sprintf("after-sb-0pri %s does not name a host of resource %s, so it acts as discard-remote", o.Value, r.Name), fmt.Sprintf("write one of %s", hostNames(r)))
 	}
 }
 
@@ -108,8 +108,8 @@ func (p *parser) lostOptions(r *Resource) {
 	for _, v := range r.Volumes {
 		for _, o := range v.DiskOptions {
 			if by, set := Last(over, o.Name); set {
-				p.warn(o.Pos, fmt.Sprintf("%s of volume %d at resource level loses against %s %s of %s, as in drbdadm 8.4", o.Name, v.Number, by.Name, by.Value, by.Pos),
-					"write it in the volume of each host")
+				p.warn(o.Pos, fmt.Sprintf("%s of volume %d at resource level is overridden by %s %s at %s, as in drbdadm 8.4", o.Name, v.Number, by.Name, by.Value, by.Pos),
+					"move the option into the volume section of each host")
 			}
 		}
 	}
@@ -159,7 +159,7 @@ func (p *parser) checkResyncAfter(r *Resource) {
 	for _, h := range r.Hosts {
 		for _, v := range h.Volumes {
 			if o, ok := Last(v.DiskOptions, "resync-after"); ok && !p.cfg.syncedHere(o.Value) {
-				p.warn(o.Pos, fmt.Sprintf("resync-after %s names no resource of this host and has no effect", o.Value), "correct it or leave it out")
+				p.warn(o.Pos, fmt.Sprintf("resync-after %s does not name a resource of this host and has no effect", o.Value), "correct the name or remove the option")
 			}
 		}
 	}
@@ -212,7 +212,7 @@ func (c *Config) CheckAddresses(env Env) Findings {
 		if a.Family != "ipv4" && a.Family != "ipv6" || env.LocalAddr(a.IP) {
 			continue
 		}
-		found = append(found, Finding{Level: Error, Pos: a.Pos, Exit: ExitInvalid, Remedy: "configure the address, or correct it",
+		found = append(found, Finding{Level: Error, Pos: a.Pos, Exit: ExitInvalid, Remedy: "add the address to an interface of this host, or correct it in this file",
 			Original: fmt.Sprintf("%s: in resource %s, on %s:\n\tIP %s not found on this host.\n", a.Pos, r.Name, r.Me.Name(), a.IP)})
 	}
 	return found

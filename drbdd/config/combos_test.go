@@ -15,15 +15,15 @@ func TestCombinations(t *testing.T) {
 		"net { protocol B; allow-two-primaries yes; }":                "use protocol C",
 		"net { protocol A; }\ndisk { fencing resource-and-stonith; }": "/etc/drbd.conf:3: fencing resource-and-stonith with protocol A",
 		"net { on-congestion pull-ahead; }":                           "on-congestion pull-ahead with protocol C",
-		"net { timeout 100; }":                                        "timeout 100 (1/10 seconds) is not less than connect-int 10",
-		"net { ping-int 6; }":                                         "timeout 60 (1/10 seconds) is not less than ping-int 6",
-		"net { after-sb-0pri discard-node-x; }":                       "means discard-remote",
-		"net { after-sb-1pri discard-younger-primary; }":              "after-sb-1pri knows no",
+		"net { timeout 100; }":                                        "timeout 100 (tenths of a second) is not shorter than connect-int 10",
+		"net { ping-int 6; }":                                         "timeout 60 (tenths of a second) is not shorter than ping-int 6",
+		"net { after-sb-0pri discard-node-x; }":                       "acts as discard-remote",
+		"net { after-sb-1pri discard-younger-primary; }":              "after-sb-1pri does not accept the value",
 		"net { rr-conflict disconect; }":                              `did you mean "disconnect"?`,
 		"net { ping-timeout 301; }":                                   "ping-timeout 301 => 301 out of range [1..300].",
 		"net { unplug-watermark x; }":                                 "x is not a valid number",
-		"options { cpu-mask 0x5; }":                                   "no hexadecimal mask",
-		"disk { delay-probe-volume 5; }":                              "delay-probe-volume has no effect",
+		"options { cpu-mask 0x5; }":                                   "not a hexadecimal mask",
+		"disk { delay-probe-volume 5; }":                              "delay-probe-volume has had no effect",
 		"on charlie { options { cpu-mask 1; } device minor 0; disk /dev/q; meta-disk internal; address sdp 10.0.0.3:5; }": "address family sdp",
 	} {
 		_, found := accepted(t, inResource(body))
@@ -44,11 +44,11 @@ func TestCombinations(t *testing.T) {
 func TestErrors(t *testing.T) {
 	for body, want := range map[string]string{
 		"net { timout 5; }":                   "/etc/drbd.conf:2: Parse error: 'an option keyword' expected,\n\tbut got 'timout'\n/etc/drbd.conf:2: did you mean \"timeout\"?\n",
-		"net { resync-rate 5; }":              "/etc/drbd.conf:2: Parse error: 'an option keyword' expected,\n\tbut got 'resync-rate'\n/etc/drbd.conf:2: resync-rate belongs into disk { }\n",
-		"disk { resync-rate 9G; }":            "/etc/drbd.conf:2: resync-rate 9G => 9437184k out of range [1..4194304]k.\n/etc/drbd.conf:2: write resync-rate from 1 to 4194304, in KiB, or with k, M or G\n",
+		"net { resync-rate 5; }":              "/etc/drbd.conf:2: Parse error: 'an option keyword' expected,\n\tbut got 'resync-rate'\n/etc/drbd.conf:2: resync-rate belongs in disk { }\n",
+		"disk { resync-rate 9G; }":            "/etc/drbd.conf:2: resync-rate 9G => 9437184k out of range [1..4194304]k.\n/etc/drbd.conf:2: set resync-rate to a value from 1 to 4194304, in KiB or with the suffix k, M or G\n",
 		"net { timeout abc; }":                "abc is not a valid number\n/etc/drbd.conf:2: write timeout from 1 to 600, in 1/10 seconds\n",
-		"net { } net { }":                     "/etc/drbd.conf:2: conflicting use of net section 'r0:net' ...\n/etc/drbd.conf:2: net section 'r0:net' first used here.\n/etc/drbd.conf:2: put both sections into one\n",
-		"protocol C":                          "/etc/drbd.conf:3: Parse error: ';' expected,\n\tbut got 'on' (TK 260)\n/etc/drbd.conf:3: write a semicolon behind the statement\n",
+		"net { } net { }":                     "/etc/drbd.conf:2: conflicting use of net section 'r0:net' ...\n/etc/drbd.conf:2: net section 'r0:net' first used here.\n/etc/drbd.conf:2: merge the two sections\n",
+		"protocol C":                          "/etc/drbd.conf:3: Parse error: ';' expected,\n\tbut got 'on' (TK 260)\n/etc/drbd.conf:3: end the statement with a semicolon\n",
 		"net { timeout 5; foo 3; }\nnet2 { }": "",
 	} {
 		_, found := parse(inResource(body))

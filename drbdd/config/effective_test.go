@@ -221,7 +221,7 @@ resource far { protocol A;
 	if !r.Stacked || r.Me.Lower != "near" || r.Peer.Lower != "away" || r.Me.Volumes[0].Minor != 10 || r.Me.Address.Port != "7790" || r.Me.Volumes[0].Disk != "/dev/drbd0" {
 		t.Errorf("far: %+v, peer %+v", r.Me, r.Peer)
 	}
-	for _, w := range []string{"drbd.conf:7: a second device of stacked-on-top-of near", "drbd.conf:7: a second address of stacked-on-top-of near"} {
+	for _, w := range []string{"drbd.conf:7: duplicate device in stacked-on-top-of near", "drbd.conf:7: duplicate address in stacked-on-top-of near"} {
 		if !mentions(found, config.Warn, w) {
 			t.Errorf("no warning %q in %q", w, sentences(found))
 		}

@@ -59,16 +59,16 @@ func (p *parser) checkHandlers(r *Resource) {
 			p.handlerSaid = map[Pos]bool{}
 		}
 		p.handlerSaid[h.Pos] = true
-		f := Finding{Level: Warn, Pos: h.Pos, Text: "the program of the handler " + h.Name + " is not there: " + prog, Remedy: "install it, or take the handler out"}
+		f := Finding{Level: Warn, Pos: h.Pos, Text: "the program of the handler " + h.Name + " does not exist: " + prog, Remedy: "install the program or remove the handler"}
 		if manager != "" {
-			f.Text = "the handler " + h.Name + " asks " + manager + ", which is not there: " + prog
+			f.Text = "the handler " + h.Name + " needs " + manager + ", which is not installed: " + prog
 		}
 		switch h.Name {
 		case "fence-peer":
-			f.Text += "; with fencing, no node can become Primary after the death of the other"
-			f.Remedy = `for a cluster of Heartbeat write fence-peer "/usr/lib/heartbeat/drbd-peer-outdater -t 20"; and respawn dopd in ha.cf`
+			f.Text += "; with fencing enabled, a node cannot become Primary after its peer has failed"
+			f.Remedy = `in a Heartbeat cluster, write fence-peer "/usr/lib/heartbeat/drbd-peer-outdater -t 20"; and add a respawn line for dopd to ha.cf`
 		case "before-resync-target", "before-resync-source":
-			f.Text += "; a sync begins without what it should do first"
+			f.Text += "; a resync will start without running this handler"
 		}
 		p.add(f)
 	}

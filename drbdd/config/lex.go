@@ -157,7 +157,7 @@ func (l *lexer) next() token {
 		t.kind = classify(rest[:n])
 	}
 	if n > maxWord && t.kind == tokWord {
-		l.err = &lexError{t.pos, "Token too long", rest[:n], fmt.Sprintf("a word has at most %d characters, a text in quotes %d", maxWord, maxString)}
+		l.err = &lexError{t.pos, "Token too long", rest[:n], fmt.Sprintf("a word may have at most %d characters, and a quoted string %d", maxWord, maxString)}
 		return token{pos: t.pos}
 	}
 	t.text = rest[:n]
@@ -206,7 +206,7 @@ func (l *lexer) quoted(t token, rest string) token {
 		return t
 	}
 	if i-1 > maxString {
-		l.err = &lexError{t.pos, "Double quoted string too long", rest[:i], fmt.Sprintf("a text in quotes has at most %d characters: put a longer command into a script", maxString)}
+		l.err = &lexError{t.pos, "Double quoted string too long", rest[:i], fmt.Sprintf("a quoted string may have at most %d characters; put a longer command into a script", maxString)}
 		return token{pos: t.pos}
 	}
 	l.at += i + 1

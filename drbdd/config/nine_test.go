@@ -103,7 +103,7 @@ func TestNineSameEnds(t *testing.T) {
 		if r := conf.Resources[0]; r.Me.Address.Setup()+" "+r.Peer.Address.Setup() != want {
 			t.Errorf("%s: %v %v, want %s", body, r.Me.Address, r.Peer.Address, want)
 		}
-		if !mentions(found, config.Warn, "connection of DRBD 9") {
+		if !mentions(found, config.Warn, "connection is DRBD 9 syntax") {
 			t.Errorf("%s: no warning in %q", body, sentences(found))
 		}
 		two := inResource(body) + strings.NewReplacer("r0", "r1", "/dev/drbd0", "/dev/drbd1", "/dev/sda1", "/dev/sda2", "/dev/sdb1", "/dev/sdb2").Replace(inResource(body))
@@ -144,8 +144,8 @@ func TestNineOneSentence(t *testing.T) {
 		pair + "options { quorum majority; on-no-quorum io-error; }":                                                                                 "write quorum off;",
 		pair + "net { tls yes; tls-keyring drbd; tls-privkey key; tls-certificate cert; }":                                                           "tunnel",
 		pair + `net { transport "rdma"; }`:                                                                                                           "write transport tcp;",
-		pair + "disk { block-size 4096; }":                                                                                                           "sectors",
-		pair + "} require-drbd-module-version-ge 9.1.0; common {":                                                                                    "counts as 8.4",
+		pair + "disk { block-size 4096; }":                                                                                                           "sector size",
+		pair + "} require-drbd-module-version-ge 9.1.0; common {":                                                                                    "reports itself as DRBD 8.4",
 	} {
 		_, found := parse(nineHosts + body + "}")
 		if said := found.AtLeast(config.Error).Lines(); strings.Count(said, "\n") != 1 || !strings.HasPrefix(said, "/etc/drbd.conf:2: ") || !strings.Contains(said, want) {

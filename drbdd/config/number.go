@@ -92,9 +92,9 @@ func (o Option) Yes() bool { return o.Value == "yes" }
 func (d *OptionDef) suffixes() string {
 	switch d.Unit {
 	case KiB:
-		return fmt.Sprintf("write %s from %d to %d, in KiB, or with k, M or G", d.Name, d.Min, d.Max)
+		return fmt.Sprintf("set %s to a value from %d to %d, in KiB or with the suffix k, M or G", d.Name, d.Min, d.Max)
 	case Sector:
-		return fmt.Sprintf("write %s from %d to %d, in sectors of 512 bytes, or with s, k, M or G", d.Name, d.Min, d.Max)
+		return fmt.Sprintf("set %s to a value from %d to %d, in sectors of 512 bytes or with the suffix s, k, M or G", d.Name, d.Min, d.Max)
 	}
 	if d.Quantity != "" && d.Quantity != "bytes" {
 		return fmt.Sprintf("write %s from %d to %d, in %s", d.Name, d.Min, d.Max, d.Quantity)

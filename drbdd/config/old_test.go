@@ -127,7 +127,7 @@ resource r1 { protocol A; syncer { group 0; }
 	if _, set := config.Last(conf.Resource("r1").Disk, "resync-after"); set {
 		t.Error("the first group waits for nobody")
 	}
-	for _, w := range []string{":1: disable-io-hints", ":3: skip within", ":6: on-disconnect", ":7: group", ":8: the address has its port", ":8: meta-index", "size 2000 is taken for sectors"} {
+	for _, w := range []string{":1: disable-io-hints", ":3: skip inside", ":6: on-disconnect", ":7: group", ":8: the port is given in a separate statement", ":8: meta-index", "size 2000 is read as sectors"} {
 		if !mentions(found, config.Warn, w) {
 			t.Errorf("no warning %q in %q", w, sentences(found))
 		}
@@ -137,7 +137,7 @@ resource r1 { protocol A; syncer { group 0; }
 // TestInconDegrCmd: the handler of today goes before (drbd-config 7).
 func TestInconDegrCmd(t *testing.T) {
 	conf, found := accepted(t, inResource("incon-degr-cmd old; handlers { pri-on-incon-degr new; }"))
-	if got := last(t, conf.Resources[0].Handlers, "pri-on-incon-degr"); got != "new" || !mentions(found, config.Warn, "no effect beside the handler") {
+	if got := last(t, conf.Resources[0].Handlers, "pri-on-incon-degr"); got != "new" || !mentions(found, config.Warn, "no effect because the handler") {
 		t.Errorf("handler %q, %q", got, sentences(found))
 	}
 }

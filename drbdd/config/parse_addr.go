@@ -17,7 +17,7 @@ func (p *parser) address(h *Host, t token, names []string) *Address {
 	// Early 0.7: the port is a statement of its own.
 	end := p.expect(';')
 	p.missingPort = append(p.missingPort, pendingHost{h, len(p.found)})
-	p.syntax(wantPunct(':'), end, "write the port behind the address: address A.B.C.D:7788;")
+	p.syntax(wantPunct(':'), end, "write the port after the address: address A.B.C.D:7788;")
 	return a
 }
 
@@ -45,7 +45,7 @@ func (p *parser) addressTokens(at Pos) *Address {
 			if t.kind == tokString {
 				remedy = "write the address without quotes"
 			} else if t.isString() {
-				remedy = "host names are not looked up: " + remedy
+				remedy = "host names are not resolved: " + remedy
 			}
 			p.fatal(wantAddress, t, remedy)
 		}
@@ -64,7 +64,7 @@ func (p *parser) addressTokens(at Pos) *Address {
 		return a
 	}
 	if !colon.is(':') {
-		p.fatal(wantPunct(':'), colon, "write the port behind the address: A.B.C.D:7788")
+		p.fatal(wantPunct(':'), colon, "write the port after the address: A.B.C.D:7788")
 	}
 	a.Port = p.port(at)
 	return a
@@ -95,7 +95,7 @@ func (p *parser) bracketed() token {
 func (p *parser) checkIPv4(ip token) {
 	for _, g := range strings.Split(ip.text, ".") {
 		if n, _ := ParseNumber(g, Plain); n > 255 || len(g) > 1 && g[0] == '0' {
-			p.warn(ip.pos, fmt.Sprintf("%s is no usual IPv4 address", ip.text), "write four numbers from 0 to 255 without zeros in front")
+			p.warn(ip.pos, fmt.Sprintf("%s is not a standard IPv4 address", ip.text), "write four numbers from 0 to 255 without leading zeros")
 			return
 		}
 	}
@@ -134,7 +134,7 @@ func (p *parser) portGiven(h *Host) {
 	for _, m := range p.missingPort {
 		if m.host == h {
 			f := &p.found[m.at]
-			f.Level, f.Text = Warn, "the address has its port in a statement of its own, as in early 0.7"
+			f.Level, f.Text = Warn, "the port is given in a separate statement, as in early DRBD 0.7"
 		}
 	}
 }

@@ -6,7 +6,7 @@ import "fmt"
 func (p *parser) global(t token) {
 	if len(p.cfg.Resources) > 0 {
 		p.add(Finding{Level: Warn, Pos: t.pos, Original: t.pos.String() + ": You should put the global {} section\n\tin front of any resource {} section\n",
-			Remedy: "move it to the top"})
+			Remedy: "move the global section to the top of the file"})
 	}
 	p.unique(t.pos, "global section", "global")
 	p.cfg.Global.Pos = t.pos

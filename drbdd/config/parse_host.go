@@ -103,7 +103,7 @@ func (p *parser) hostStatement(r *Resource, h *Host, t token, words []string, w 
 		h.Options = nil // the last section counts (seen)
 		p.options(SectionOptions, func(Section) *[]Option { return &h.Options })
 		if len(h.Options) > 0 && !p.inShow {
-			p.warn(t.pos, "options in a host section have no effect in drbdadm 8.4", "move them to the resource")
+			p.warn(t.pos, "options in a host section have no effect in drbdadm 8.4", "move them to the resource section")
 		}
 	case "proxy":
 		p.proxy(r, h, t)
@@ -114,7 +114,7 @@ func (p *parser) hostStatement(r *Resource, h *Host, t token, words []string, w 
 
 func (p *parser) noAddressHere(t token) {
 	p.fail(Finding{Level: Error, Pos: t.pos, Original: p.here().String() + ": address statement not allowed for floating {} host sections\n",
-		Remedy: "the address stands behind floating", Exit: ExitInvalid, Stops: true})
+		Remedy: "write the address after the keyword floating", Exit: ExitInvalid, Stops: true})
 }
 
 // once records a statement that a host section has once. Of a stacked section
@@ -124,7 +124,7 @@ func (p *parser) once(r *Resource, h *Host, t token, what, key string, again boo
 	if h.Kind != Stacked {
 		p.unique(t.pos, what, r.Name+":"+h.Name()+":"+key)
 	} else if again {
-		p.warn(t.pos, fmt.Sprintf("a second %s of stacked-on-top-of %s; this one counts, as in drbdadm 8.4", key, h.Lower), "keep one of the two")
+		p.warn(t.pos, fmt.Sprintf("duplicate %s in stacked-on-top-of %s; this one is used, as in drbdadm 8.4", key, h.Lower), "remove one of the two")
 	}
 }
 
@@ -139,7 +139,7 @@ func (p *parser) hostOther(h *Host, t token, words []string, w wanted) {
 		return
 	}
 	if t.word("skip") {
-		p.slip(w, t, "skip within a host section", "since 8.0 it may only stand outside of resources")
+		p.slip(w, t, "skip inside a host section", "since DRBD 8.0, skip is only allowed outside resources")
 		p.skip(t)
 		return
 	}
@@ -156,7 +156,7 @@ func (p *parser) oldHostNumber(h *Host, t token, name string, v token) {
 	case name == "meta-index" && len(h.Volumes) > 0 && h.Volumes[0].MetaDisk != "":
 		h.Volumes[0].MetaIndex = v.text
 	default:
-		p.bad(t.pos, name+" stands before what it belongs to", "write it behind the address or the meta-disk")
+		p.bad(t.pos, name+" comes before the statement that it belongs to", "move it after the address or meta-disk statement")
 	}
 }
 
@@ -171,11 +171,11 @@ func (p *parser) hostEnd(r *Resource, h *Host) {
 	for i := 1; i < len(h.Volumes); i++ {
 		if h.Volumes[i].Number == h.Volumes[i-1].Number {
 			p.add(Finding{Level: Error, Pos: h.Volumes[i].Pos, Original: fmt.Sprintf("internal error: in %s: unsorted volumes list\n", r.Name),
-				Remedy: fmt.Sprintf("volume %d is there twice", h.Volumes[i].Number), Exit: ExitInvalid})
+				Remedy: fmt.Sprintf("volume %d is defined twice", h.Volumes[i].Number), Exit: ExitInvalid})
 		}
 	}
 	if len(h.Volumes) > 1 && slices.ContainsFunc(h.Volumes, func(v *Volume) bool { return v.Implicit }) && !p.allImplicit(h) {
-		p.bad(p.sectionAt, fmt.Sprintf("in resource %s: you must not mix implicit and explicit volumes", r.Name), "put all of them into volume N { }")
+		p.bad(p.sectionAt, fmt.Sprintf("in resource %s: you must not mix implicit and explicit volumes", r.Name), "put every volume into a volume N { } section")
 	}
 	if h.Kind == ThisHost || h.Kind == RemoteHost {
 		return
@@ -203,7 +203,7 @@ type pendingHost struct {
 func (p *parser) missing(r *Resource, h *Host, what string) {
 	remedy := ""
 	if what != "address" && what != "meta-index" {
-		remedy = fmt.Sprintf("write %s in the host section, or in the resource before it", what)
+		remedy = fmt.Sprintf("write %s in the host section, or in the resource section before the host section", what)
 	} else if what == "address" {
 		remedy = "write address A.B.C.D:PORT;"
 	}

@@ -36,7 +36,7 @@ type nineHost struct {
 // accept9 records a construct of DRBD 9, which stops the 8.4 tools, and returns
 // the index of the finding: what follows may show that it must be refused.
 func (p *parser) accept9(w wanted, t token, text string) int {
-	p.slip(w, t, text, "the 8.4 tools refuse the file")
+	p.slip(w, t, text, "the DRBD 8.4 tools refuse this file")
 	return len(p.found) - 1
 }
 
@@ -56,7 +56,7 @@ func (p *parser) nineOption(s Section, t token, w wanted) bool {
 	}
 	if s == SectionNet && t.text == "fencing" {
 		d := Lookup(SectionDisk, "fencing")
-		p.accept9(w, t, "fencing in net { } is the place of DRBD 9: taken for disk { fencing }")
+		p.accept9(w, t, "fencing in net { } is DRBD 9 syntax and is read as disk { fencing }")
 		p.optionValue(t, d, s, false, &p.cur.Disk)
 		return true
 	}
@@ -79,8 +79,8 @@ func (p *parser) nineOption(s Section, t token, w wanted) bool {
 		p.fatal(wantPunct(';'), v, "")
 	}
 	value := strings.Join(values, " ")
-	p.found[at].Text = fmt.Sprintf("'%s' is a DRBD 9 feature; %s changes nothing here and is ignored", t.text, strings.TrimSpace(t.text+" "+value))
-	switch instead := cmp.Or(word.Instead, "leave it out"); {
+	p.found[at].Text = fmt.Sprintf("'%s' is a DRBD 9 feature; %s has no effect here and is ignored", t.text, strings.TrimSpace(t.text+" "+value))
+	switch instead := cmp.Or(word.Instead, "remove it"); {
 	case word.harmless(value):
 	case word.Ignored:
 		p.found[at].Text, p.found[at].Remedy = fmt.Sprintf("'%s' is a DRBD 9 feature and is ignored", t.text), instead
@@ -105,7 +105,7 @@ func (p *parser) nineResource(r *Resource, t token) bool {
 
 // mesh reads "connection-mesh { hosts A B; [net { }] }".
 func (p *parser) mesh(t token) {
-	m := nineMesh{found: p.accept9(wantResource, t, "connection-mesh of the two hosts is what 8.4 does anyway")}
+	m := nineMesh{found: p.accept9(wantResource, t, "connection-mesh is DRBD 9 syntax and is not needed for two hosts")}
 	p.expect('{')
 	for {
 		in := p.next()
@@ -125,7 +125,7 @@ func (p *parser) mesh(t token) {
 
 // connection reads "connection [NAME] { host ...; host ...; }", with one path.
 func (p *parser) connection(r *Resource, t token) {
-	c := &nineConnection{found: p.accept9(wantResource, t, "connection of DRBD 9: taken for the addresses and options of the two hosts")}
+	c := &nineConnection{found: p.accept9(wantResource, t, "connection is DRBD 9 syntax; its addresses and options are applied to the two hosts")}
 	p.nine.connections = append(p.nine.connections, c)
 	if n := p.next(); !n.isString() {
 		p.unread(n)
@@ -147,7 +147,7 @@ func (p *parser) connection(r *Resource, t token) {
 		case in.word("skip"):
 			p.skip(in)
 		case in.word("volume"):
-			p.refuse9(p.accept9(wantResource, in, ""), "connection { volume }", "write its disk { } into that volume of each host")
+			p.refuse9(p.accept9(wantResource, in, ""), "connection { volume }", "move its disk { } section into that volume of each host")
 			p.skipStatement()
 		default:
 			if p.nineOption(SectionResource, in, wantResource) {
@@ -223,9 +223,9 @@ func (p *parser) settleNine(r *Resource) {
 
 // beyondTwo finds the first block that is not one path between two hosts.
 func (p *parser) beyondTwo(r *Resource, nine nineWords) (found int, word, remedy string) {
-	remedy = "it must name the two hosts of the resource, once"
+	remedy = "it must name each of the resource's two hosts once"
 	if len(r.Hosts) > 2 {
-		remedy = "keep two hosts and their connection, and take the others out, also those without a disk"
+		remedy = "keep two hosts and their connection, and remove the other hosts, including diskless ones"
 	}
 	stranger := func(name string) bool { return p.hostOf(r, name) == nil }
 	for _, m := range nine.meshes {
@@ -235,7 +235,7 @@ func (p *parser) beyondTwo(r *Resource, nine nineWords) (found int, word, remedy
 	}
 	for i, c := range nine.connections {
 		if c.paths > 1 {
-			return c.found, "connection", "keep one path, and bond the interfaces for a second cable"
+			return c.found, "connection", "keep one path; to use a second cable, bond the interfaces"
 		}
 		if i > 0 || len(c.hosts) != 0 && len(c.hosts) != 2 {
 			return c.found, "connection", remedy
@@ -257,7 +257,7 @@ func (p *parser) hostOf(r *Resource, name string) *Host {
 func (p *parser) connect(r *Resource, c nineHost) {
 	h := p.hostOf(r, c.name)
 	if h == nil {
-		p.refuse9(p.accept9(wantResource, c.at, ""), "host "+c.name, fmt.Sprintf("there is no section on %s in resource %s", c.name, r.Name))
+		p.refuse9(p.accept9(wantResource, c.at, ""), "host "+c.name, fmt.Sprintf("there is no section \"on %s\" in resource %s", c.name, r.Name))
 		return
 	}
 	to := c.address
@@ -283,7 +283,7 @@ func (p *parser) addressElsewhere(h *Host) {
 	for _, m := range p.missingAddress {
 		if m.host == h {
 			f := &p.found[m.at]
-			f.Level, f.Text, f.Remedy = Note, fmt.Sprintf("the address of host %s stands in its connection", h.Name()), ""
+			f.Level, f.Text, f.Remedy = Note, fmt.Sprintf("the address of host %s is taken from the connection section", h.Name()), ""
 		}
 	}
 }

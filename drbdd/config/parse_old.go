@@ -17,7 +17,7 @@ func (p *parser) oldWord(s Section, t token, w wanted) *OldWord {
 		return nil
 	}
 	p.oldEra = true
-	p.slip(w, t, fmt.Sprintf("%s of DRBD %s: %s", old.Name, old.Since, old.Meaning), "the tools of 8.x refuse the file")
+	p.slip(w, t, fmt.Sprintf("%s of DRBD %s: %s", old.Name, old.Since, old.Meaning), "the DRBD 8.x tools refuse this file")
 	return old
 }
 
@@ -33,7 +33,7 @@ func (p *parser) oldOption(s Section, t token, w wanted, into func(Section) *[]O
 	case "group":
 		n, err := strconv.Atoi(v.text)
 		if err != nil || n < 0 || n > 1000 {
-			p.bad(t.pos, rangeText("group", v.text, uint64(max(n, 0)), 0, 1000, Plain), "write group from 0 to 1000")
+			p.bad(t.pos, rangeText("group", v.text, uint64(max(n, 0)), 0, 1000, Plain), "set group to a value from 0 to 1000")
 			return true
 		}
 		p.cur.group = n
@@ -48,7 +48,7 @@ func (p *parser) onDisconnect(t token, value string) {
 	case "reconnect", "stand_alone", "freeze_io":
 		p.cur.OnDisconnect = value
 	default:
-		p.bad(t.pos, fmt.Sprintf("one of 'reconnect|stand_alone|freeze_io' expected, not '%s'.", value), "leave it out: reconnect is what happens")
+		p.bad(t.pos, fmt.Sprintf("one of 'reconnect|stand_alone|freeze_io' expected, not '%s'.", value), "remove the option: drbdd always reconnects")
 	}
 }
 
@@ -70,7 +70,7 @@ type inconCmd struct {
 func (p *parser) settleOld(r *Resource) {
 	for _, ic := range p.incons {
 		if _, set := Last(r.Handlers, ic.opt.Name); set {
-			p.warn(ic.opt.Pos, "incon-degr-cmd has no effect beside the handler pri-on-incon-degr", "leave it out")
+			p.warn(ic.opt.Pos, "incon-degr-cmd has no effect because the handler pri-on-incon-degr is set", "remove it")
 			continue
 		}
 		r.Handlers = append(r.Handlers, ic.opt)

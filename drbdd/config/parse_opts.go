@@ -111,7 +111,7 @@ func (p *parser) optionValue(t token, d *OptionDef, at Section, invert bool, int
 		if at != SectionSyncer {
 			p.expect(';')
 		} else if end := p.next(); !end.is(';') {
-			p.fatal(wanted{";", false}, end, "write a semicolon behind the statement")
+			p.fatal(wanted{";", false}, end, "end the statement with a semicolon")
 		}
 	}
 	*into = append(*into, o)
@@ -150,11 +150,11 @@ func (p *parser) value(o Option) string {
 	case d.Type == Enum:
 		p.checkEnum(o)
 	case d.Name == "shared-secret" && len(o.Value) > 64:
-		p.later(o.Pos, fmt.Sprintf("shared-secret has %d bytes", len(o.Value)), "use at most 64: drbdsetup refuses more")
+		p.later(o.Pos, fmt.Sprintf("shared-secret has %d bytes", len(o.Value)), "use at most 64 bytes; drbdsetup refuses a longer secret")
 	case d.Name == "shared-secret" && strings.ContainsFunc(o.Value, func(r rune) bool { return r > '~' }):
-		p.warn(o.Pos, "shared-secret has characters beyond ASCII: the peers know each other only if both files have the same bytes", "write a secret of ASCII letters and digits, the same on both nodes")
+		p.warn(o.Pos, "shared-secret contains non-ASCII characters; authentication works only if both nodes' files encode them with the same bytes", "use a secret of ASCII letters and digits, the same on both nodes")
 	case d.Name == "cpu-mask" && !validMask(o.Value):
-		p.warn(o.Pos, fmt.Sprintf("cpu-mask %q is no hexadecimal mask", o.Value), "write up to 32 hexadecimal digits, or none")
+		p.warn(o.Pos, fmt.Sprintf("cpu-mask %q is not a hexadecimal mask", o.Value), "write up to 32 hexadecimal digits, or remove the option")
 	}
 	return o.Value
 }
@@ -170,7 +170,7 @@ func (p *parser) protocolWord(at Pos, t token) string {
 		return up
 	}
 	p.add(Finding{Level: Error, Pos: at, Original: fmt.Sprintf("unknown protocol '%s', should be one of A,B,C\n", t.text),
-		Remedy: "write protocol C; unless you know why not", Exit: ExitInvalid})
+		Remedy: "write protocol C; unless you need asynchronous replication", Exit: ExitInvalid})
 	return t.text
 }
 
@@ -185,7 +185,7 @@ func (p *parser) checkNumber(o Option) {
 	if v < d.Min || v > d.Max {
 		p.bad(o.Pos, rangeText(o.Name, o.Value, v, d.Min, d.Max, d.Unit), d.suffixes())
 	} else if d.Name == "size" && p.oldEra && span(o.Value, isDigit) == len(o.Value) && v > 0 {
-		p.warn(o.Pos, fmt.Sprintf("size %s is taken for sectors of 512 bytes; DRBD 0.7 took it for KiB", o.Value), fmt.Sprintf("write size %sK; if the number is as old as the file", o.Value))
+		p.warn(o.Pos, fmt.Sprintf("size %s is read as sectors of 512 bytes, but DRBD 0.7 read it as KiB", o.Value), fmt.Sprintf("write size %sK; if the value was meant for DRBD 0.7", o.Value))
 	}
 }
 
@@ -202,7 +202,7 @@ func (p *parser) checkLater(o Option) {
 	case err != nil:
 		p.later(o.Pos, fmt.Sprintf("%s: %v", o.Name, err), d.suffixes()+"; drbdsetup refuses it")
 	case d.Name == "al-extents" && (v < d.Min || v > d.Max):
-		p.note(o.Pos, fmt.Sprintf("al-extents %s is taken for %d", o.Value, min(max(v, d.Min), d.Max)), d.suffixes())
+		p.note(o.Pos, fmt.Sprintf("al-extents %s is out of range, so %d is used", o.Value, min(max(v, d.Min), d.Max)), d.suffixes())
 	case v < d.Min || v > d.Max:
 		p.later(o.Pos, rangeText(o.Name, o.Value, v, d.Min, d.Max, d.Unit), d.suffixes()+"; drbdsetup refuses it")
 	}
@@ -215,15 +215,15 @@ func (p *parser) checkEnum(o Option) {
 	}
 	if o.Name == "on-io-error" && o.Value == panicWord {
 		p.oldEra = true
-		p.warn(o.Pos, "on-io-error panic of DRBD 0.7 stops the node: the handler local-io-error is run, without one the disk is detached",
-			"write on-io-error call-local-io-error; and that handler: drbdsetup of 8.x refuses panic")
+		p.warn(o.Pos, "on-io-error panic is DRBD 0.7 syntax: drbdd reboots this node after a disk error",
+			"DRBD 8.x refuses panic, so write on-io-error call-local-io-error; and set the local-io-error handler")
 		return
 	}
 	remedy := "write one of " + strings.Join(o.Def.Words, ", ")
 	if near := nearest(o.Value, o.Def.Words...); near != "" {
 		remedy = fmt.Sprintf("did you mean %q?", near)
 	}
-	p.later(o.Pos, fmt.Sprintf("%s knows no %q; drbdsetup refuses it", o.Name, o.Value), remedy)
+	p.later(o.Pos, fmt.Sprintf("%s does not accept the value %q; drbdsetup refuses it", o.Name, o.Value), remedy)
 }
 
 // optionToken reads the value of an option: the keyword on is one (seen).
@@ -243,5 +243,5 @@ func (p *parser) optionToken() token {
 func (p *parser) dropped(t token) {
 	p.optionToken()
 	p.expect(';')
-	p.note(t.pos, t.text+" has no effect since 8.3.9", "leave it out")
+	p.note(t.pos, t.text+" has had no effect since DRBD 8.3.9", "remove it")
 }

@@ -36,7 +36,7 @@ func (p *parser) proxy(r *Resource, h *Host, t token) {
 	if h != r.Hosts[0] {
 		return // said already
 	}
-	p.warn(t.pos, fmt.Sprintf("resource %s goes through DRBD Proxy, which drbdd does not serve", r.Name), "start the proxy by its own means")
+	p.warn(t.pos, fmt.Sprintf("resource %s uses DRBD Proxy, which drbdd does not manage", r.Name), "start the proxy separately")
 }
 
 // proxyOptions reads the options of the proxy, which has a block of plugins.
@@ -63,7 +63,7 @@ func (p *parser) plugins() []string {
 		t := p.next()
 		switch {
 		case t.kind == tokEOF:
-			fail(t.pos, "Unexpected end-of-file", "the plugin section has no }")
+			fail(t.pos, "Unexpected end-of-file", "close the plugin section with }")
 		case t.is('}'):
 			if len(words) > 0 {
 				fail(t.pos, `Missing ";" before  "}"`, "")

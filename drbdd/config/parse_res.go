@@ -33,7 +33,7 @@ func (p *parser) resourceBody(r *Resource) {
 		t := p.next()
 		if t.is('}') || t.kind == tokEOF {
 			if t.kind == tokEOF && !p.inShow {
-				p.warn(t.pos, fmt.Sprintf("the file ends within resource %s", r.Name), "write a } at the end")
+				p.warn(t.pos, fmt.Sprintf("the file ends inside resource %s", r.Name), "add the closing }")
 			}
 			break
 		}
@@ -80,7 +80,7 @@ func (p *parser) resourceStatement(r *Resource, t token) {
 // resourceOther reads what drbdadm 8.4 does not know in a resource.
 func (p *parser) resourceOther(r *Resource, t token) {
 	if t.word("skip") { // 0.7 allows it here too
-		p.slip(wantResource, t, "skip within a resource", "since 8.0 it may only stand outside of resources")
+		p.slip(wantResource, t, "skip inside a resource", "since DRBD 8.0, skip is only allowed outside resources")
 		p.skip(t)
 		return
 	}
@@ -102,7 +102,7 @@ func (p *parser) protocol(r *Resource, t token) {
 	p.expect(';')
 	d := Lookup(SectionNet, "protocol")
 	r.Net = append(r.Net, Option{Def: d, Name: d.Name, Value: p.protocolWord(t.pos, v), Pos: t.pos})
-	p.note(t.pos, "protocol outside of net { } is the form before 8.4", "")
+	p.note(t.pos, "protocol outside net { } is the syntax of DRBD 8.3 and earlier", "")
 }
 
 // section reads an option section at resource level.
@@ -138,7 +138,7 @@ func (p *parser) startup(r *Resource) {
 
 // hosts reads host names up to the semicolon.
 func (p *parser) hosts() []string {
-	return p.hostNames(';', wantHosts, "write host names with blanks between them, and a semicolon")
+	return p.hostNames(';', wantHosts, "write host names separated by spaces, followed by a semicolon")
 }
 
 // hostNames reads one name or more, and the sign that ends them.
@@ -161,7 +161,7 @@ func (p *parser) hostNames(end byte, w wanted, remedy string) (names []string) {
 func (p *parser) ignoreOn(r *Resource, t token) {
 	at := p.here()
 	p.add(Finding{Level: Warn, Pos: t.pos, Original: fmt.Sprintf("%s: in resource %s, WARN: The 'ignore-on' keyword is deprecated.\n", at, r.Name),
-		Remedy: "leave it out: a host that no section names ignores the resource"})
+		Remedy: "remove it: a host ignores every resource that has no section for it"})
 	p.str()
 	p.expect(';')
 }

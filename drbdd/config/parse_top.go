@@ -41,9 +41,9 @@ func (p *parser) statement() bool {
 		if p.nineOption(SectionGlobal, t, wantTop) {
 			break
 		}
-		remedy := "a file consists of sections global, common and resource, and of skip and include"
+		remedy := "only global, common, resource, skip and include are allowed at the top level"
 		if t.is('}') {
-			remedy = "there is one } too many here or above"
+			remedy = "there is an extra } here or above"
 		} else if near := nearest(t.text, "global", "common", "resource", "skip", "include"); near != "" {
 			remedy = fmt.Sprintf("did you mean %q?", near)
 		}
@@ -74,7 +74,7 @@ func (p *parser) resource(t token) {
 	p.expect('{')
 	r := p.newResource(name.text)
 	if name.text == "all" || strings.Contains(name.text, "/") {
-		p.warn(name.pos, fmt.Sprintf("commands cannot address a resource of the name %q", name.text), "choose a name without / and other than all")
+		p.warn(name.pos, fmt.Sprintf("commands cannot select a resource named %q", name.text), "choose a name that is not \"all\" and contains no slash")
 	}
 	p.cfg.Resources = append(p.cfg.Resources, r)
 	p.resourceBody(r)
@@ -99,7 +99,7 @@ func (p *parser) skip(start token) {
 		switch t := p.next(); {
 		case t.kind == tokEOF:
 			p.fail(Finding{Level: Error, Pos: start.pos, Original: start.pos.String() + ": reached eof while parsing this skip block.\n",
-				Remedy: "the braces of the skipped text do not match", Exit: ExitInvalid, Stops: true})
+				Remedy: "the braces in the skipped text are not balanced", Exit: ExitInvalid, Stops: true})
 		case t.is('{'):
 			depth++
 		case t.is('}'):
@@ -113,7 +113,7 @@ func (p *parser) skip(start token) {
 func (p *parser) skipText(w wanted, t token) {
 	for first := t; ; t = p.next() {
 		if t.is('{') {
-			p.slip(w, first, "more than one word behind skip", `write skip { ... }, or skip "text" { ... }: the real tools refuse the file`)
+			p.slip(w, first, "more than one word after skip", `write skip { ... } or skip "text" { ... }, because drbd-utils refuses this file`)
 			return
 		}
 		if t.kind == tokEOF || t.is('}') || t.is(';') {
@@ -127,7 +127,7 @@ func (p *parser) skipText(w wanted, t token) {
 func (p *parser) include() {
 	pattern := p.next()
 	if pattern.keyword() || !pattern.isString() {
-		p.fatal(wantString, pattern, `write the name of the file in double quotes`)
+		p.fatal(wantString, pattern, "write the file name in double quotes")
 	}
 	p.expect(';')
 	at := p.here()
@@ -163,7 +163,7 @@ func (p *parser) includeFile(at Pos, name string) {
 }
 
 func (p *parser) includeFailed(at Pos, name string, err error) {
-	remedy := fmt.Sprintf("names are relative to %s; a pattern (*.res) may match nothing", p.dir)
+	remedy := fmt.Sprintf("file names are relative to %s; only a pattern such as *.res is allowed to match no file", p.dir)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		remedy = err.Error()
 	}

@@ -14,7 +14,7 @@ func (p *parser) volume(list *[]*Volume, h *Host) {
 	v := &Volume{Pos: p.here(), Number: int(min(n, 1<<31-1)), Minor: -1}
 	*list = append(*list, v)
 	if v.Number > 65535 {
-		p.warn(number.pos, fmt.Sprintf("volume %s cannot be configured", number.text), "use numbers from 0 to 65535")
+		p.warn(number.pos, fmt.Sprintf("volume number %s is out of range", number.text), "use numbers from 0 to 65535")
 	}
 	words := []string{"disk", "device", "meta-disk", "flexible-meta-disk"}
 	if h != nil && h.Kind == Stacked {
@@ -83,9 +83,9 @@ func (p *parser) fullPath(name string, t token) {
 	switch {
 	case p.inShow || strings.HasPrefix(t.text, "/") || t.text == MetaInternal, name == "disk" && t.text == "none":
 	case strings.EqualFold(t.text, MetaInternal):
-		p.warn(t.pos, fmt.Sprintf("%s %s was taken for the name of a device", name, t.text), "write internal in lower case")
+		p.warn(t.pos, fmt.Sprintf("%s %s is read as a device name", name, t.text), "write internal in lower case")
 	default:
-		p.warn(t.pos, fmt.Sprintf("%s %s is no full path: it is looked for in the directory in which a command runs", name, t.text), "write /dev/"+t.text)
+		p.warn(t.pos, fmt.Sprintf("%s %s is not an absolute path, so it depends on each command's working directory", name, t.text), "write /dev/"+t.text)
 	}
 }
 
@@ -131,7 +131,7 @@ func (p *parser) device(t token, v *Volume, h *Host) {
 	if ok {
 		v.Minor = minor
 		if minor >= 1<<20 {
-			p.warn(t.pos, fmt.Sprintf("minor %d cannot be configured", minor), "use minors from 0 to 1048575")
+			p.warn(t.pos, fmt.Sprintf("minor %d is out of range", minor), "use minors from 0 to 1048575")
 		}
 	} else {
 		v.Minor = -1
@@ -155,7 +155,7 @@ func (p *parser) deviceTokens(t token) (name string, minor int, ok bool) {
 	}
 	if !first.isString() {
 		// The original passes over the token and says nothing yet (seen).
-		p.add(Finding{Level: Error, Pos: t.pos, Text: fmt.Sprintf("device %s is no device", first.text), Remedy: "write device /dev/drbdN; or device minor N;", Ours: true})
+		p.add(Finding{Level: Error, Pos: t.pos, Text: fmt.Sprintf("device %s is not a valid device name", first.text), Remedy: "write device /dev/drbdN; or device minor N;", Ours: true})
 		if first.is('}') || first.kind == tokEOF {
 			panic(stop{})
 		}

@@ -214,14 +214,14 @@ func (p *parser) syntax(w wanted, t token, remedy string) {
 	}
 	f := Finding{Level: Error, Pos: t.pos, Original: w.original(t), Exit: ExitInvalid, Stops: true}
 	if t.kind == tokEOF {
-		remedy = "the file ends too early: look for a missing } or ;"
+		remedy = "unexpected end of file: look for a missing } or ;"
 	} else if stray := strayRemedy(w, t); stray != "" {
 		remedy, f.Exact = stray, true
 	} else if remedy == "" && t.keyword() && w == wantDiskValue {
-		remedy = fmt.Sprintf("%q is a keyword; to use it as a value write it in double quotes", t.text)
+		remedy = fmt.Sprintf("%q is a keyword; to use it as a value, put it in double quotes", t.text)
 	}
 	if t.kind == tokPunct && t.text[0] >= utf8.RuneSelf { // the original shows the first byte
-		f.Ours, f.Text = true, t.char+" has no meaning here"
+		f.Ours, f.Text = true, t.char+" is not allowed here"
 	}
 	f.Remedy = remedy
 	p.add(f)
@@ -238,7 +238,7 @@ func (p *parser) expect(c byte) token {
 	if !t.is(c) {
 		remedy := ""
 		if c == ';' {
-			remedy = "write a semicolon behind the statement"
+			remedy = "end the statement with a semicolon"
 		}
 		p.fatal(wantPunct(c), t, remedy)
 	}
@@ -252,7 +252,7 @@ func (p *parser) plain(w wanted, t token) token {
 		p.lexFailed(unterminated(t))
 	}
 	if t.keyword() && !p.inShow {
-		p.slip(w, t, fmt.Sprintf("the keyword %s is taken for a value here", t.text), fmt.Sprintf("write \"%s\" in double quotes: the real tools refuse the file", t.text))
+		p.slip(w, t, fmt.Sprintf("the keyword %s is read as a value here", t.text), fmt.Sprintf("write \"%s\" in double quotes, because drbd-utils refuses this file", t.text))
 	}
 	if t.keyword() {
 		t.kind = tokString
@@ -316,7 +316,7 @@ func (p *parser) keyword(t token, w wanted, words ...string) string {
 		return t.text
 	}
 	if low := strings.ToLower(t.text); low != t.text && slices.Contains(words, low) {
-		p.slip(w, t, fmt.Sprintf("keyword '%s' accepted as '%s'", t.text, low), fmt.Sprintf("write '%s': the real tools refuse the file", low))
+		p.slip(w, t, fmt.Sprintf("keyword '%s' accepted as '%s'", t.text, low), fmt.Sprintf("write '%s', because drbd-utils refuses this file", low))
 		return low
 	}
 	return ""
@@ -340,20 +340,20 @@ func (p *parser) unique(at Pos, what, key string) {
 func uniqueRemedy(what string) string {
 	switch what {
 	case "device-minor", "device":
-		return "give every volume of a host a minor of its own"
+		return "give each volume of a host its own minor"
 	case "IP":
-		return "give every resource a port of its own"
+		return "give each resource its own port"
 	case "meta-disk":
-		return "give every volume a slot or a device of its own: meta-disk DEVICE [N];"
+		return "give each volume its own slot or device: meta-disk DEVICE [N];"
 	case "disk":
-		return "give every volume a disk of its own"
+		return "give each volume its own disk"
 	case "resource section":
 		return "rename or remove one of the two"
 	case "stacked-on-top-of":
-		return "one resource lies on a lower resource"
+		return "only one resource can be stacked on a lower resource"
 	}
 	if strings.HasSuffix(what, "section") {
-		return "put both sections into one"
+		return "merge the two sections"
 	}
-	return "keep one of the two"
+	return "remove one of the two"
 }

@@ -77,7 +77,7 @@ func (c *Config) ResyncAfter(r *Resource, after string) (minor int, found Findin
 			return volumes[0].Minor, nil
 		}
 		f.Original = fmt.Sprintf("%s: in resource %s:\n\tresync-after contains '%s', which is ambiguous, since it contains %d volumes\n", r.Defined, r.Name, after, len(volumes))
-		f.Remedy = fmt.Sprintf("write resync-after %s/0; or another of its volumes", after)
+		f.Remedy = fmt.Sprintf("write resync-after %s/0; or name another volume of that resource", after)
 		return -1, Findings{f}
 	}
 	n, err := ParseNumber(number, Plain)
@@ -94,9 +94,9 @@ func (c *Config) ResyncAfter(r *Resource, after string) (minor int, found Findin
 
 // unknownAfter is the finding about a resync-after that names nothing here.
 func (c *Config) unknownAfter(r *Resource, after string, l Level) Finding {
-	where, remedy := "", "leave it out, or correct the name"
+	where, remedy := "", "correct the name or remove the option"
 	if low := c.afterResource(after); low != nil && low.Ignored {
-		where, remedy = " on this host", "no section of it names this host"
+		where, remedy = " on this host", "that resource has no section for this host"
 	} else if low == nil {
 		name, _, _ := strings.Cut(after, "/")
 		remedy = suggestResource(c, name)

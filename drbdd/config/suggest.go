@@ -33,14 +33,14 @@ func suggest(word string, words []string) string {
 	if near := nearest(word, words...); near != "" {
 		return fmt.Sprintf("did you mean %q?", near)
 	}
-	return "known here: " + strings.Join(words, ", ")
+	return "valid here: " + strings.Join(words, ", ")
 }
 
 // elsewhere says in which section an option belongs that stands in section s.
 func elsewhere(s Section, name string) string {
 	for _, d := range Options {
 		if d.Name == name && d.Section != s {
-			return fmt.Sprintf("%s belongs into %s { }", name, d.Section)
+			return fmt.Sprintf("%s belongs in %s { }", name, d.Section)
 		}
 	}
 	return ""

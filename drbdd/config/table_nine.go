@@ -29,16 +29,16 @@ var drbd9 = map[Section]map[string]newWord{
 		"twopc-retry-timeout":           {Harmless: true},
 		"max-io-depth":                  {Harmless: true},
 		"drbd8-api-compatibility":       {Harmless: true},
-		"quorum":                        {Values: []string{"off"}, Instead: "write quorum off; and guard the data by fencing resource-and-stonith with a handler fence-peer"},
+		"quorum":                        {Values: []string{"off"}, Instead: "write quorum off; and protect the data with fencing resource-and-stonith and a fence-peer handler"},
 		"quorum-minimum-redundancy":     {Values: []string{"off"}},
 		"on-no-quorum":                  {Harmless: true}, // a quorum itself is refused
 		"on-suspended-primary-outdated": {Values: []string{"disconnect"}},
 	},
 	SectionNet: {
 		"transport":             {Values: []string{"tcp", ""}, Instead: "write transport tcp; on both hosts"},
-		"load-balance-paths":    {Values: []string{"no"}, Instead: "leave it out on both hosts, and bond the interfaces"},
+		"load-balance-paths":    {Values: []string{"no"}, Instead: "remove it on both hosts, and bond the interfaces instead"},
 		"allow-remote-read":     {Values: []string{"yes", ""}},
-		"tls":                   {Values: []string{"no"}, Instead: "write tls no; on both hosts, with the addresses of an encrypted tunnel between them"},
+		"tls":                   {Values: []string{"no"}, Instead: "write tls no; on both hosts, and replicate through an encrypted tunnel instead"},
 		"tls-keyring":           {Harmless: true},
 		"tls-privkey":           {Harmless: true},
 		"tls-certificate":       {Harmless: true},
@@ -48,20 +48,20 @@ var drbd9 = map[Section]map[string]newWord{
 	},
 	SectionDisk: {
 		"bitmap":                     {Values: []string{"yes", ""}},
-		"block-size":                 {Values: []string{"512"}, Instead: "leave it out if what is on the device can do with the sectors of the disks"},
+		"block-size":                 {Values: []string{"512"}, Instead: "remove it if the data on the device works with the sector size of the backing disks"},
 		"discard-granularity":        {Ignored: true},
 		"resync-without-replication": {Harmless: true},
 		"peer-tiebreaker":            {Harmless: true},
 	},
 	SectionHandlers: {
 		"quorum-lost":  {Harmless: true},
-		"disconnected": {Ignored: true, Instead: "drbdsetup events2 tells of a lost connection"},
+		"disconnected": {Ignored: true, Instead: "use drbdsetup events2 to detect a lost connection"},
 	},
 	SectionHost: {
 		"node-id": {Harmless: true},
 	},
 	SectionResource: {
-		"template-file": {Instead: "write the sections of that file into the resource, or into common"},
+		"template-file": {Instead: "copy the sections of that file into the resource or into common"},
 	},
 }
 
@@ -71,7 +71,7 @@ const moduleVersion = "require-drbd-module-version-"
 
 func lookup9(s Section, name string) (newWord, bool) {
 	if len(name) > len(moduleVersion) && name[:len(moduleVersion)] == moduleVersion {
-		return newWord{Instead: "leave it out: drbdd counts as 8.4"}, true
+		return newWord{Instead: "remove it: drbdd reports itself as DRBD 8.4"}, true
 	}
 	w, ok := drbd9[s][name]
 	return w, ok

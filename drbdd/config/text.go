@@ -33,22 +33,22 @@ func (p *parser) decode(name string, data []byte) filetext.File {
 func strayRemedy(w wanted, t token) string {
 	switch {
 	case t.is('\''):
-		return `write " : single quotes have no meaning here`
+		return "use double quotes; single quotes are not allowed here"
 	case t.is('='):
-		return "write no = between a word and its value"
+		return "remove the = between the option and its value"
 	case t.is(';') && (w == wantTop || w == wantResource || w == wantHost || w == wantStacked || w == wantOption):
-		return "remove the semicolon: it stands behind a statement, not behind a }"
+		return "remove the semicolon: it ends a statement and must not follow a }"
 	case t.is(';') && w == wantPunct('{'):
 		return "remove the semicolon: a { belongs here"
 	case t.kind == tokString && strings.Contains(t.text, " ") && (w == wantTop || w == wantResource || w == wantHost || w == wantStacked || w == wantOption):
-		return "write it without the quotes around the line"
+		return "remove the quotes around the line"
 	case t.is(','):
-		return "write blanks between words, and numbers without a comma"
+		return "separate words with spaces, and write numbers without commas"
 	case t.kind == tokWord && (strings.HasPrefix(t.text, "//") || strings.HasPrefix(t.text, "/*") || strings.HasPrefix(t.text, "--")),
 		t.kind == tokPunct && strings.Contains("(<*>!", t.text):
-		return "if it belongs to a remark, write # in front of that"
+		return "if this is a comment, start it with #"
 	case t.kind == tokPunct && t.text[0] >= utf8.RuneSelf:
-		return "write text with such characters in double quotes, and remarks behind #"
+		return "put text with such characters in double quotes, and start comments with #"
 	}
 	return ""
 }

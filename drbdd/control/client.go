@@ -45,7 +45,7 @@ func Call(ctx context.Context, socket string, req Request) (Answer, error) {
 		return false
 	})
 	if err == nil && !got {
-		err = fmt.Errorf("drbdd at %s gave no answer", socket)
+		err = fmt.Errorf("drbdd at %s did not reply", socket)
 	}
 	return answer, err
 }
@@ -71,7 +71,7 @@ func talk(ctx context.Context, socket string, req Request, each func(Answer) boo
 	defer stop()
 	line, err := appendLine(req)
 	if err != nil {
-		return fmt.Errorf("make request: %w", err)
+		return fmt.Errorf("cannot encode the request: %w", err)
 	}
 	first := time.AfterFunc(Limit(req.Cmd), func() { conn.SetDeadline(time.Unix(1, 0)) })
 	defer first.Stop()
@@ -112,7 +112,7 @@ func lost(ctx context.Context, socket string, err error) error {
 	case errors.Is(err, os.ErrDeadlineExceeded) || ctx.Err() != nil:
 		return fmt.Errorf("%w", ErrNoReply)
 	case errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) || isClosed(err):
-		return fmt.Errorf("drbdd at %s went away", socket)
+		return fmt.Errorf("drbdd at %s closed the connection", socket)
 	}
 	return fmt.Errorf("drbdd at %s: %w", socket, err)
 }

@@ -153,10 +153,10 @@ func TestDaemonGoesAway(t *testing.T) {
 			reply(Answer{})
 		}
 	})
-	if _, err := Call(within(t, 5*time.Second), path, Request{Cmd: "down"}); err == nil || !strings.Contains(err.Error(), "went away") {
+	if _, err := Call(within(t, 5*time.Second), path, Request{Cmd: "down"}); err == nil || !strings.Contains(err.Error(), "closed the connection") {
 		t.Errorf("call: %v", err)
 	}
-	if err := Follow(within(t, 5*time.Second), path, Request{Cmd: "events"}, func(Answer) bool { return true }); err == nil || !strings.Contains(err.Error(), "went away") {
+	if err := Follow(within(t, 5*time.Second), path, Request{Cmd: "events"}, func(Answer) bool { return true }); err == nil || !strings.Contains(err.Error(), "closed the connection") {
 		t.Errorf("follow: %v", err)
 	}
 }
@@ -182,7 +182,7 @@ func TestNoDaemon(t *testing.T) {
 		t.Fatalf("a dead socket is not replaced: %v", err)
 	}
 	defer l.Close()
-	if _, err := Listen(path); err == nil || !strings.Contains(err.Error(), "another drbdd is there") {
+	if _, err := Listen(path); err == nil || !strings.Contains(err.Error(), "another drbdd is using this socket") {
 		t.Errorf("a second daemon: %v", err)
 	}
 	if fi, err := os.Stat(path); err != nil || fi.Mode().Perm() != 0o600 {
@@ -244,9 +244,9 @@ func TestBadRequests(t *testing.T) {
 	})
 	for _, c := range []struct{ text, want string }{
 		{"hello\n", "not a request"},
-		{"{}\n", "it has no command"},
+		{"{}\n", "the command is missing"},
 		{`{"cmd":7}` + "\n", "not a request"},
-		{`{"cmd":"role"`, "no request came in time"},
+		{`{"cmd":"role"`, "timed out waiting for a request"},
 		{`{"cmd":"` + strings.Repeat("x", maxRequest) + `"}` + "\n", "line is too long"},
 	} {
 		if a := raw(t, path, c.text); !strings.Contains(a.Usage, c.want) {
@@ -283,7 +283,7 @@ func TestBusy(t *testing.T) {
 		<-running
 	}
 	a, err := Call(within(t, 5*time.Second), path, Request{Cmd: "role"})
-	if err != nil || a.Usage != "drbdd is busy: 3 requests are under way" {
+	if err != nil || a.Usage != "drbdd is busy: 3 requests are in progress" {
 		t.Errorf("%+v, %v", a, err)
 	}
 	close(hold)
@@ -300,7 +300,7 @@ func TestFollowersLeaveRoom(t *testing.T) {
 	ctx := within(t, 5*time.Second)
 	err := Follow(ctx, path, Request{Cmd: "events"}, func(Answer) bool {
 		a := Answer{}
-		if err := Follow(ctx, path, Request{Cmd: "events"}, func(b Answer) bool { a = b; return false }); err != nil || a.Usage != "drbdd is busy: 1 programs follow events" {
+		if err := Follow(ctx, path, Request{Cmd: "events"}, func(b Answer) bool { a = b; return false }); err != nil || a.Usage != "drbdd is busy: 1 programs are already following events" {
 			t.Errorf("second follower: %+v, %v", a, err)
 		}
 		if a, err := Call(ctx, path, Request{Cmd: "role"}); err != nil || a.Usage != "" {

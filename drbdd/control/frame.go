@@ -24,7 +24,7 @@ func readRequest(r *bufio.Reader) (Request, error) {
 		return req, err
 	}
 	if req.Cmd == "" {
-		return req, errors.New("not a request: it has no command")
+		return req, errors.New("invalid request: the command is missing")
 	}
 	return req, nil
 }

@@ -70,7 +70,7 @@ func (s *server) serve(l net.Listener) error {
 		case s.conns <- struct{}{}:
 		default:
 			// Not in a goroutine: the answer fits into the socket's buffer.
-			s.refuse(conn, fmt.Sprintf("drbdd is busy: %d requests are under way", cap(s.conns)))
+			s.refuse(conn, fmt.Sprintf("drbdd is busy: %d requests are in progress", cap(s.conns)))
 			continue
 		}
 		wg.Go(func() {
@@ -125,7 +125,7 @@ func (s *server) connection(ctx context.Context, conn net.Conn) {
 	case errors.Is(err, io.EOF):
 		return // somebody looked whether we are here
 	case errors.Is(err, os.ErrDeadlineExceeded):
-		s.refuse(conn, "no request came in time")
+		s.refuse(conn, "timed out waiting for a request")
 		return
 	case err != nil:
 		s.refuse(conn, err.Error())
@@ -136,7 +136,7 @@ func (s *server) connection(ctx context.Context, conn net.Conn) {
 		case s.followers <- struct{}{}:
 			defer func() { <-s.followers }()
 		default:
-			s.refuse(conn, fmt.Sprintf("drbdd is busy: %d programs follow events", cap(s.followers)))
+			s.refuse(conn, fmt.Sprintf("drbdd is busy: %d programs are already following events", cap(s.followers)))
 			return
 		}
 	}

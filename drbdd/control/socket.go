@@ -19,7 +19,7 @@ func Listen(path string) (net.Listener, error) {
 	}
 	l, err := unixsock.Listen(path, 0o600) // who came in before it had that mode is still asked for its user
 	if errors.Is(err, unixsock.ErrInUse) {
-		return nil, fmt.Errorf("listen on %s: another drbdd is there", path)
+		return nil, fmt.Errorf("cannot listen on %s: another drbdd is using this socket", path)
 	}
 	if err != nil {
 		return nil, unwrapped("listen on "+path, err)

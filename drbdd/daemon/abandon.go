@@ -114,7 +114,7 @@ func (h *hungDevices) explain(paths ...string) []string {
 	defer h.mu.Unlock()
 	for _, st := range h.stores {
 		if slices.Contains(paths, st.data.Path()) || slices.Contains(paths, st.meta.Path()) {
-			return []string{st.data.Path() + " still has not answered I/O from before it was detached. Repair or replace the device, then run drbdadm attach again."}
+			return []string{st.data.Path() + " still has not completed I/O from before it was detached. Repair or replace the device, then run drbdadm attach again."}
 		}
 	}
 	return nil

@@ -288,14 +288,14 @@ func (s *Server) closeFront(ctx context.Context, v *volume) *control.Answer {
 			a.Info = append(a.Info, fmt.Sprintf("%s is held by %s", busy.Device, h))
 		}
 		if len(busy.Holders) == 0 {
-			a.Info = append(a.Info, busy.Device+" is held by somebody who is not seen from here: a process of a container, or a mount namespace that no process has any more (lsns -t mnt); or by a process that waits for its last writes, or a target or a guest that the kernel serves")
+			a.Info = append(a.Info, busy.Device+" is held by a user that drbdd cannot identify. Possible users are a process in a container, a mount namespace without processes (see lsns -t mnt), a process that is waiting for its last writes, and a storage target or guest that the kernel serves")
 		}
 		return &a
 	}
 	if errors.Is(err, fuse.ErrPaused) {
 		return &control.Answer{State: int(wire.DeviceInUse), Info: []string{fmt.Sprintf("%v; run drbdadm resume-io %s first", err, v.r.name)}}
 	}
-	return &control.Answer{Usage: fmt.Sprintf("cannot take %s away: %v", v.name(), err)}
+	return &control.Answer{Usage: fmt.Sprintf("cannot remove the device %s: %v", v.name(), err)}
 }
 
 func (s *Server) connect(ctx context.Context, r *resource, q control.Request) control.Answer {

@@ -58,7 +58,7 @@ func (s *Server) changeVolume(ctx context.Context, v *volume, q control.Request)
 	case "new-current-uuid":
 		return do(replica.NewCurrentUUID{Vol: v.nr, Clear: q.Options["clear-bitmap"] == "yes"})
 	}
-	return control.Answer{Usage: fmt.Sprintf("drbdd has no command %q", q.Cmd)}
+	return control.Answer{Usage: fmt.Sprintf("drbdd does not support the command %q", q.Cmd)}
 }
 
 // invalidation is the core's command for invalidate or invalidate-remote.
@@ -79,7 +79,7 @@ func (s *Server) withdraw(v *volume) {
 	if v.isResuming() {
 		return // it is wanted all the same
 	}
-	s.logf(replica.Warn, v, "nobody waits for the promotion any more: it is withdrawn")
+	s.logf(replica.Warn, v, "the promotion is cancelled because the command that requested it has exited")
 	s.demote(s.ctx, v)
 }
 
@@ -101,8 +101,8 @@ func (s *Server) promote(ctx context.Context, v *volume, force bool) control.Ans
 	defer v.unlockRole()
 	if err := v.open(ctx); err != nil {
 		back := result(v.r.command(ctx, replica.SecondaryCmd{Vol: v.nr}))
-		s.logf(replica.Error, v, "the device cannot be made: %v", err)
-		return control.Answer{Usage: fmt.Sprintf("cannot make the device of %s: %v", v.name(), err), Info: back.Info}
+		s.logf(replica.Error, v, "cannot create the device: %v", err)
+		return control.Answer{Usage: fmt.Sprintf("cannot create the device of %s: %v", v.name(), err), Info: back.Info}
 	}
 	if line := v.differ(); line != "" {
 		a.Notes = append(a.Notes, line)
@@ -140,10 +140,10 @@ func (s *Server) attach(ctx context.Context, v *volume, q control.Request) contr
 		return control.Answer{Usage: err.Error()}
 	}
 	if st.movedFrom != 0 {
-		s.logf(replica.Notice, v, "the disk had %d bytes when it was used last: its metadata was moved to its end", st.movedFrom)
+		s.logf(replica.Notice, v, "the disk had %d bytes when it was last used; its metadata has been moved to the new end of the disk", st.movedFrom)
 	}
 	if err := st.where.save(st.index, st.meta.Info().Size, 0); err != nil {
-		s.logf(replica.Warn, v, "cannot record where the metadata stands: %v", err)
+		s.logf(replica.Warn, v, "cannot record the location of the metadata: %v", err)
 	}
 	at.Vol = v.nr
 	v.r.loop.call(func(*replica.Resource) {

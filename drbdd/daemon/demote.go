@@ -40,7 +40,7 @@ func (s *Server) demote(ctx context.Context, vols ...*volume) control.Answer {
 			s.goOn(v, resumed[i].connected) // applications wait for it
 		case v.coreRole() == wire.Primary:
 			if err := v.open(s.ctx); err != nil {
-				s.logf(replica.Error, v, "the device cannot be made again: %v", err)
+				s.logf(replica.Error, v, "cannot create the device again: %v", err)
 				a.Info = append(a.Info, err.Error())
 			}
 		}
@@ -56,7 +56,7 @@ func (s *Server) closeAndDemote(ctx context.Context, vols []*volume) control.Ans
 	}
 	for _, v := range vols {
 		if err := ctx.Err(); err != nil {
-			return result(replica.Reply{}, fmt.Errorf("no answer in time: %w", err))
+			return result(replica.Reply{}, fmt.Errorf("timed out: %w", err))
 		}
 		if a := result(v.r.command(ctx, replica.SecondaryCmd{Vol: v.nr})); !succeeded(a) {
 			return a
@@ -85,7 +85,7 @@ func (v *volume) lockPrimary(ctx context.Context) error {
 	}
 	if v.coreRole() != wire.Primary {
 		v.unlockRole()
-		return errors.New("another command has made the node Secondary meanwhile; repeat drbdadm primary")
+		return errors.New("another command has demoted this node in the meantime; run drbdadm primary again")
 	}
 	return nil
 }

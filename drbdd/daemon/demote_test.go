@@ -190,7 +190,7 @@ func TestDemotionThatNobodyWaitsFor(t *testing.T) {
 func TestGiveUpOfNothing(t *testing.T) {
 	set := DefaultSettings()
 	set.RunDir, set.DevDir = t.TempDir(), t.TempDir()
-	for name, want := range map[string]string{"drbd0": "no drbdd has left a ublk device drbd0", "ublkb99999": "there is no ublk device ublkb99999", "ublkb-1": "no drbdd has left"} {
+	for name, want := range map[string]string{"drbd0": "drbdd has not left behind a ublk device named drbd0", "ublkb99999": "there is no ublk device ublkb99999", "ublkb-1": "drbdd has not left behind"} {
 		if err := giveUp(set, name); err == nil || !strings.HasPrefix(err.Error(), want) {
 			t.Errorf("%s: got %v, want %q", name, err, want)
 		}

@@ -72,7 +72,7 @@ func (s *Server) attachFront(ctx context.Context, v *volume) (blockdev.FrontEnd,
 		if i+1 == len(kinds) {
 			return nil, err
 		}
-		s.logf(replica.Warn, v, "front end %s does not work (%v): %s takes its place", kind, err, kinds[i+1])
+		s.logf(replica.Warn, v, "front end %s does not work (%v); using %s instead", kind, err, kinds[i+1])
 	}
 	return nil, nil
 }
@@ -100,7 +100,7 @@ func (s *Server) makeFront(v *volume, kind string) (blockdev.FrontEnd, error) {
 			}
 		}
 		if s.set.FrontEnd == frontUblk {
-			err = fmt.Errorf("%w; with front-end auto in drbdd.cf another way is taken", err)
+			err = fmt.Errorf("%w; set front-end auto in drbdd.cf to fall back to another front end", err)
 		}
 		return nil, err
 	}
@@ -109,7 +109,7 @@ func (s *Server) makeFront(v *volume, kind string) (blockdev.FrontEnd, error) {
 		return nil, err
 	}
 	if !d.Resumable() {
-		s.logf(replica.Warn, "block "+v.name(), "this kernel or set-up cannot keep the device when drbdd is killed: applications would get I/O errors")
+		s.logf(replica.Warn, "block "+v.name(), "with this kernel or configuration the device does not survive a crash or restart of drbdd: applications would get I/O errors")
 	}
 	return d, nil
 }
@@ -122,7 +122,7 @@ func (s *Server) fuseOptions(v *volume) fuse.Options {
 	}
 	k, err := s.keeperClient()
 	if err != nil {
-		s.logf(replica.Warn, "drbd", "no keeper (%v): if drbdd is killed, applications get I/O errors", err)
+		s.logf(replica.Warn, "drbd", "the keeper process is not available (%v): if drbdd is killed, applications get I/O errors", err)
 		return opt
 	}
 	opt.Keeper = k
@@ -143,7 +143,7 @@ func (s *Server) hasUblk(v *volume) bool {
 	}
 	err := ublk.Available()
 	if err != nil && !errors.Is(err, ublk.ErrNone) {
-		s.noUblk.Do(func() { s.logf(replica.Notice, "drbd", "no front end ublk: %v", err) })
+		s.noUblk.Do(func() { s.logf(replica.Notice, "drbd", "the ublk front end is not available: %v", err) })
 	}
 	return err == nil
 }
@@ -167,7 +167,7 @@ func (v *volume) lost() {
 	if !ok {
 		return
 	}
-	s.logf(replica.Error, v, "somebody removed %s, which is %s: whoever has it open gets I/O errors. End that (umount), then drbdadm secondary and primary", d.Kernel(), d.Device())
+	s.logf(replica.Error, v, "another program removed %s (%s), so applications that have it open get I/O errors. Stop them and unmount the device, then run drbdadm secondary and drbdadm primary", d.Kernel(), d.Device())
 	ctx, stop := context.WithTimeout(s.ctx, time.Minute)
 	defer stop()
 	if err := d.Abort(ctx); err != nil {
@@ -180,7 +180,7 @@ func (v *volume) lost() {
 	v.ublkLost = true
 	f, err := s.attachFront(ctx, v)
 	if err != nil {
-		s.logf(replica.Error, v, "the device cannot be made again: %v", err)
+		s.logf(replica.Error, v, "cannot create the device again: %v", err)
 		return
 	}
 	v.show(f)
@@ -204,7 +204,7 @@ func (s *Server) reserve(v *volume) {
 		}
 	}
 	if err := devnode.Reserve(s.node(v), s.warn(v)); err != nil {
-		s.logf(replica.Warn, v, "%v: a copy to it would become a plain file while there is no device", err)
+		s.logf(replica.Warn, v, "%v: while this node is Secondary, writing to that path would create a regular file", err)
 	}
 }
 

@@ -44,7 +44,7 @@ func TestForcedWithoutUblk(t *testing.T) {
 	resourceWithMinor(t, s, "r0", 0)
 	s.succeed(t, control.Request{Cmd: "attach", Args: []string{disk, disk, "internal"}})
 	a := s.do(t, control.Request{Cmd: "primary", Options: map[string]string{"force": "yes"}})
-	if !strings.HasPrefix(a.Usage, "cannot make the device of drbd0: ") || !strings.Contains(a.Usage, "front-end auto in drbdd.cf") {
+	if !strings.HasPrefix(a.Usage, "cannot create the device of drbd0: ") || !strings.Contains(a.Usage, "front-end auto in drbdd.cf") {
 		t.Errorf("%+v", a)
 	}
 	if s.minor(0).primary() {

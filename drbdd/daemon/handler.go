@@ -94,7 +94,7 @@ func (r *resource) runHelper(prog, name, target string, again bool) int {
 		err = proc.Wait(ctx, cmd)
 		if ctx.Err() != nil && !proc.GroupEnds(cmd.Process.Pid, proc.KillWait) {
 			r.s.unkillable.Store(call, cmd.Process.Pid)
-			r.s.logf(replica.Error, "drbd "+r.name, "handler %s cannot be killed and counts as failed: it probably waits for a disk", name)
+			r.s.logf(replica.Error, "drbd "+r.name, "handler %s cannot be killed and is treated as failed; it is probably waiting for a disk", name)
 		}
 	}
 	var exit *exec.ExitError

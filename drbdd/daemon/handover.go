@@ -43,7 +43,7 @@ func (r *resource) handOver(s *Server) {
 			}
 		}
 		if err != nil {
-			s.logf(replica.Warn, v, "ends as Primary (%v): the peer will be synced as after a crash", err)
+			s.logf(replica.Warn, v, "exiting while still Primary (%v); the peer will be resynchronized as after a crash", err)
 		}
 	}
 }
@@ -69,7 +69,7 @@ func (v *volume) handOver(ctx context.Context) error {
 		Handover(ctx context.Context) error
 	})
 	if !ok {
-		return errors.New("its device cannot be handed over")
+		return errors.New("the device cannot be passed to the next drbdd")
 	}
 	if err := f.Handover(ctx); err != nil {
 		return err

@@ -50,14 +50,14 @@ func TestHandOver(t *testing.T) {
 	}
 
 	s.handOver()
-	if !v.primary() || v.front == nil || !logged("ends as Primary (its device cannot be handed over)") {
+	if !v.primary() || v.front == nil || !logged("exiting while still Primary (the device cannot be passed to the next drbdd)") {
 		t.Errorf("an export: Primary %v, front end %v", v.primary(), v.front)
 	}
 	front := v.front
 	l := &lending{FrontEnd: front}
 	v.front, l.fails = l, context.DeadlineExceeded
 	s.handOver()
-	if l.lent != 1 || !v.primary() || v.front == nil || !logged("ends as Primary (context deadline exceeded)") {
+	if l.lent != 1 || !v.primary() || v.front == nil || !logged("exiting while still Primary (context deadline exceeded)") {
 		t.Errorf("requests that do not end: Primary %v, front end %v", v.primary(), v.front)
 	}
 	l.fails = nil

@@ -59,10 +59,10 @@ func (s *Server) goesOnWith(ctx context.Context, v *volume) (blockdev.FrontEnd, 
 		return nil, nil
 	}
 	if err != nil {
-		s.logf(replica.Error, "block "+v.name(), "cannot go on with the device of the last drbdd: %v", err)
+		s.logf(replica.Error, "block "+v.name(), "cannot resume the device of the previous drbdd: %v", err)
 		return nil, nil
 	}
-	s.logf(replica.Info, "block "+v.name(), "going on with the device of the last drbdd")
+	s.logf(replica.Info, "block "+v.name(), "resuming the device of the previous drbdd")
 	v.sectors.shown.Store(sectorOf(kernels))
 	return f, nil
 }
@@ -116,12 +116,12 @@ func giveUp(set Settings, name string) error {
 	case ublk.Left(file):
 		return ublk.Forget(ublk.Options{Name: name, File: file, Node: filepath.Join(set.DevDir, name)})
 	default:
-		refusal = "no drbdd has left a ublk device " + name
+		refusal = "drbdd has not left behind a ublk device named " + name
 	}
 	if orphans := ublk.Orphans(); len(orphans) > 0 {
-		return fmt.Errorf("%s; ublk devices without a server: %s (drbdd --give-up=%s)", refusal, strings.Join(orphans, ", "), orphans[0])
+		return fmt.Errorf("%s; these ublk devices have no server: %s (for example, run drbdd --give-up=%s)", refusal, strings.Join(orphans, ", "), orphans[0])
 	}
-	return fmt.Errorf("%s; of a loop device, echo 1 >/sys/fs/fuse/connections/N/abort ends what waits", refusal)
+	return fmt.Errorf("%s; to fail the waiting I/O of a loop device, run echo 1 >/sys/fs/fuse/connections/N/abort", refusal)
 }
 
 // forget removes the device that a predecessor left of a volume. While it is open, the error is a

@@ -28,10 +28,10 @@ import (
 func Options() getopt.Table {
 	t := getopt.Table{
 		{Letter: 'f', Value: "FILE", Help: "read FILE instead of /etc/drbdd.cf"},
-		{Name: "reexec", Help: "the running drbdd gives way to this program; devices in use pause"},
-		{Name: "give-up", Value: "DEVICE", Help: "I/O that waits for a drbdd that is gone ends with errors (drbd0, ublkb0)"},
-		{Letter: 'V', Name: "version", Help: "what it behaves as, and its own version"},
-		{Letter: 'h', Name: "help", Help: "this text"},
+		{Name: "reexec", Help: "replace the running drbdd with this program; I/O pauses briefly"},
+		{Name: "give-up", Value: "DEVICE", Help: "remove a ublk device (drbd0, ublkb0) whose drbdd is gone; waiting I/O fails"},
+		{Letter: 'V', Name: "version", Help: "print the DRBD version that drbdd implements and its own version"},
+		{Letter: 'h', Name: "help", Help: "print this help"},
 	}
 	for _, n := range SettingNames() {
 		t = append(t, getopt.Row{Name: n, Value: "VALUE"})
@@ -39,18 +39,20 @@ func Options() getopt.Table {
 	return t
 }
 
-const usage = `usage: drbdd [-f FILE] [--WORD=VALUE ...] [--reexec]
+const usage = `usage: drbdd [-f FILE] [--SETTING=VALUE ...] [--reexec]
        drbdd --give-up=DEVICE
        drbdd --install | --uninstall
 
-Serves the devices that drbdadm and drbdsetup configure. FILE is /etc/drbdd.cf;
-its words are those of the options, see drbdd.cf(5).
+drbdd replicates the block devices that drbdadm and drbdsetup configure.
 
-  --reexec   the running drbdd gives way to this program; devices in use pause
-  --give-up  I/O that waits for a drbdd that is gone ends with errors
-             (DEVICE is drbd0, or the kernel's name ublkb0)
-  --install  puts this file, its links, scripts and units in place;
-             --uninstall removes them
+  -f FILE          read the settings from FILE instead of /etc/drbdd.cf
+  --SETTING=VALUE  override a setting of that file; see drbdd.cf(5)
+  --reexec         replace the running drbdd with this program;
+                   I/O pauses briefly
+  --give-up        remove a ublk device whose drbdd is gone; waiting I/O fails
+                   (DEVICE is drbd0, or the kernel's name ublkb0)
+  --install        install this program with its links, scripts and units
+  --uninstall      remove the installed files
 `
 
 const settingsFile = "/etc/drbdd.cf"
@@ -125,7 +127,7 @@ func ownVersion() string { return release.Line("drbdd", "DRBD "+Version) }
 func run(set Settings, reexec bool, stderr io.Writer) int {
 	facility, ok := hlog.ParseFacility(set.Facility)
 	if !ok {
-		fmt.Fprintf(stderr, "drbdd: logfacility %q is not known\n", set.Facility)
+		fmt.Fprintf(stderr, "drbdd: unknown logfacility %q; use a syslog facility such as daemon or local0, or none\n", set.Facility)
 		return 1
 	}
 	writerErr := writer.Start((*exec.Cmd).Start)
@@ -134,7 +136,7 @@ func run(set Settings, reexec bool, stderr io.Writer) int {
 	defer log.Close()
 	s := NewServer(set, log)
 	if writerErr != nil {
-		s.logf(replica.Warn, "drbd", "%v; a file system that hangs can keep drbdd from ending", writerErr)
+		s.logf(replica.Warn, "drbd", "%v; a hanging file system can prevent drbdd from exiting", writerErr)
 	}
 	s.protect()
 	if err := s.lockPID(reexec); err != nil {
@@ -150,7 +152,7 @@ func run(set Settings, reexec bool, stderr io.Writer) int {
 		fmt.Fprintln(stderr, "drbdd:", err)
 		return 1
 	}
-	s.logf(replica.Info, "drbd", "ends; devices in use wait for the next drbdd")
+	s.logf(replica.Info, "drbd", "exiting; I/O on open devices waits for the next drbdd")
 	return 0
 }
 
@@ -174,10 +176,10 @@ func (s *Server) protect() {
 		}
 	}
 	if s.set.MLock {
-		warn("memory cannot be locked", memlock.All())
+		warn("cannot lock memory", memlock.All())
 	}
 	if err := flusher.Protect(); err != nil {
-		s.logf(replica.Warn, "drbd", "when memory is short, drbdd and its devices may stand still for ever: %v", err)
+		s.logf(replica.Warn, "drbd", "drbdd and its devices may hang forever when memory is low: %v", err)
 	}
 	warn("oom_score_adj", os.WriteFile("/proc/self/oom_score_adj", []byte("-1000"), 0o644))
 }

@@ -57,7 +57,7 @@ func TestMetricsSetting(t *testing.T) {
 	for text, want := range map[string]string{
 		"metrics 127.0.0.1":                     `drbdd.cf:1:1: metrics: "127.0.0.1" has no port; write metrics 127.0.0.1:9942`,
 		"\nmetrics http://localhost:99/metrics": `drbdd.cf:2:1: metrics: "http://localhost:99/metrics" is more than an address and a port; write metrics localhost:99`,
-		"Metrics localhost:9942":                `drbdd.cf:1:1: "Metrics" is not known; write metrics`,
+		"Metrics localhost:9942":                `drbdd.cf:1:1: unknown setting "Metrics"; write metrics`,
 		"metrics LocalHost:9942":                "",
 	} {
 		set := DefaultSettings()

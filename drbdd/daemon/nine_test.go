@@ -37,7 +37,7 @@ func TestAttachNine(t *testing.T) {
 	s := testServer(t)
 	resourceWithMinor(t, s, "r0", 0)
 	a := s.do(t, control.Request{Cmd: "attach", Args: []string{path, path, "internal"}})
-	if a.Error != control.ErrMetaInvalid || len(a.Info) != 1 || !strings.Contains(a.Info[0], "DRBD 9: create-md converts it") {
+	if a.Error != control.ErrMetaInvalid || len(a.Info) != 1 || !strings.Contains(a.Info[0], "DRBD 9 metadata; convert it with drbdadm create-md") {
 		t.Errorf("error %d, %q", a.Error, a.Info)
 	}
 	if after, err := os.ReadFile(path); err != nil || string(after) != string(before) {

@@ -33,7 +33,7 @@ func (s *Server) lockPID(reexec bool) error {
 	}
 	l, err := s.set.openLock()
 	if err != nil {
-		return fmt.Errorf("%w; make %s writable, or name another directory with --run-dir", err, s.set.RunDir)
+		return fmt.Errorf("%w; make %s writable, or choose another directory with --run-dir", err, s.set.RunDir)
 	}
 	if reexec {
 		err = s.replace(l)
@@ -73,9 +73,9 @@ func (set Settings) lock(l *pidLock) error {
 		return err
 	}
 	if pid := set.Running(); pid != 0 {
-		return fmt.Errorf("drbdd runs already, with process number %d; drbdd --reexec replaces it", pid)
+		return fmt.Errorf("drbdd is already running with PID %d; use drbdd --reexec to replace it", pid)
 	}
-	return fmt.Errorf("drbdd runs already in another PID namespace, or another program has locked %s; lslocks shows the process to end", set.pidFile())
+	return fmt.Errorf("drbdd is already running in another PID namespace, or another program has locked %s; use lslocks to find that process and stop it", set.pidFile())
 }
 
 // tryLock reports false without an error if another process has the lock.

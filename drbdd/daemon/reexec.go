@@ -48,11 +48,11 @@ func (s *Server) replace(l *pidLock) error {
 		err = old.Signal(syscall.SIGTERM)
 	}
 	if err != nil && !errors.Is(err, os.ErrProcessDone) {
-		err = fmt.Errorf("%w; the running drbdd (process %d) was left alone: correct this and repeat drbdd --reexec", err, pid)
+		err = fmt.Errorf("%w; the running drbdd (PID %d) was not replaced: fix this and run drbdd --reexec again", err, pid)
 		s.logf(replica.Error, "drbd", "%v", err)
 		return err
 	}
-	s.logf(replica.Info, "drbd", "--reexec: waiting for the running drbdd (process %d) to end", pid)
+	s.logf(replica.Info, "drbd", "--reexec: waiting for the running drbdd (PID %d) to exit", pid)
 	if err := s.awaitLock(l, pid); err != nil {
 		s.logf(replica.Error, "drbd", "%v", err)
 		return err
@@ -68,14 +68,14 @@ func (s *Server) awaitLock(l *pidLock, old int) error {
 		if locked, err := l.try(time.Since(lastSeen) > lockGrace); locked || err != nil {
 			return err
 		}
-		holder := fmt.Sprintf("the running drbdd (process %d) to end; kill -9 %[1]d ends it at once, at the price of a resync", old)
+		holder := fmt.Sprintf("the running drbdd (PID %d) to exit; kill -9 %[1]d stops it at once, but causes a resync", old)
 		if s.set.isDaemon(old) {
 			lastSeen = time.Now()
 		} else {
 			if other := s.set.Running(); other != 0 {
-				return fmt.Errorf("drbdd runs already: PID %d has replaced PID %d first", other, old)
+				return fmt.Errorf("drbdd is already running: PID %d has replaced PID %d first", other, old)
 			}
-			holder = "the lock on " + s.set.pidFile() + "; lslocks shows which process has it"
+			holder = "the lock on " + s.set.pidFile() + "; use lslocks to find the process that holds it"
 		}
 		if time.Since(began) >= remind {
 			s.logf(replica.Warn, "drbd", "--reexec: after %v still waiting for %s", remind, holder)
@@ -112,7 +112,7 @@ func (set Settings) canFollow(pid int, memory *os.File) error {
 		state = inFile
 	}
 	if len(state.Hung) > 0 {
-		return fmt.Errorf("%s still has not answered I/O from before it was detached, and drbdd cannot exit until it does; "+
+		return fmt.Errorf("%s still has not completed I/O from before it was detached, and drbdd cannot exit until it does; "+
 			"repair the device, or switch over and reboot this node", state.Hung[0])
 	}
 	if err := set.canServe(state); err != nil {
@@ -146,7 +146,7 @@ func (set Settings) canServe(state saved) error {
 				continue // it has no block device
 			}
 			if set.FrontEnd == frontExport {
-				return fmt.Errorf("front-end export cannot go on with the block device %s, which needs drbdadm secondary %s first", name, r.Name)
+				return fmt.Errorf("front-end export cannot resume the block device %s; run drbdadm secondary %s first", name, r.Name)
 			}
 			if _, err := os.Stat(set.DevDir); err != nil {
 				return fmt.Errorf("dev-dir: %w", err)
@@ -175,7 +175,7 @@ func (set Settings) canListen(pid int) error {
 		return err
 	}
 	if int(peer.Pid) != pid {
-		return fmt.Errorf("process %d listens on %s", peer.Pid, set.Socket)
+		return fmt.Errorf("process %d is listening on %s", peer.Pid, set.Socket)
 	}
 	return writable(filepath.Dir(set.Socket), false)
 }

@@ -88,7 +88,7 @@ func (st *store) remember(r *resource, a replica.Remember) {
 	go func() {
 		err := st.where.save(st.index, int64(a.Sectors)*512, int64(a.Also)*512)
 		if err != nil {
-			r.s.logf(replica.Error, r.logName(a.Vol), "cannot record where the metadata stands: %v; it may not be found after the disk is resized while it is not in use", err)
+			r.s.logf(replica.Error, r.logName(a.Vol), "cannot record the location of the metadata: %v; if the disk is resized while detached, the metadata may not be found", err)
 		}
 		r.loop.post(replica.MetaDone{ID: a.ID, OK: err == nil})
 	}()

@@ -60,14 +60,14 @@ func newResource(s *Server, name string, o replica.ResourceOptions) (*resource, 
 		r.readPool, err = blockdev.NewPool(s.set.Buffers)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("buffers of resource %s: %w", name, err)
+		return nil, fmt.Errorf("cannot allocate the buffers of resource %s: %w", name, err)
 	}
 	r.loop = newLoop(r, replica.New(replica.Config{Name: name, Options: o, StrictOrder: s.set.Strict}, binary.LittleEndian.Uint64(seed[:])))
 	r.bufs = payloads{post: r.loop.post, m: map[replica.Buf]*payload{}}
 	r.loop.call(func(c *replica.Resource) { r.view = c.View() })
 	if r.ring, err = uring.Start(uring.Options{Before: r.loop.hold, After: r.loop.release, Poll: s.set.Poll}); err != nil {
 		s.noRing.Do(func() {
-			s.logf(replica.Notice, "drbd", "%v: goroutines do its work, and take more of the processor", err)
+			s.logf(replica.Notice, "drbd", "%v; drbdd continues without io_uring, which uses more CPU time", err)
 		})
 	}
 	return r, nil
@@ -114,7 +114,7 @@ func (r *resource) command(ctx context.Context, v replica.Verb) (replica.Reply, 
 	case a := <-ch:
 		return a, nil
 	case <-ctx.Done():
-		return replica.Reply{}, fmt.Errorf("no answer in time: %w", ctx.Err())
+		return replica.Reply{}, fmt.Errorf("timed out: %w", ctx.Err())
 	}
 }
 

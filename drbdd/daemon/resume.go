@@ -38,10 +38,10 @@ func (s *Server) resume(ctx context.Context, v *volume, connected bool) {
 			return
 		}
 		if a.Error == 0 && a.State == 0 && a.Usage == "" {
-			s.logf(replica.Info, v, "Primary again; applications go on")
+			s.logf(replica.Info, v, "Primary again; application I/O resumes")
 			return
 		}
-		s.logf(replica.Error, v, "cannot be Primary again (%s%s); applications that have it open wait", a.Usage, wire.Result(a.State).Text())
+		s.logf(replica.Error, v, "cannot become Primary again (%s%s); applications that have the device open keep waiting", a.Usage, wire.Result(a.State).Text())
 		select {
 		case <-ctx.Done():
 			return

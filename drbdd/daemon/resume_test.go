@@ -22,7 +22,7 @@ func TestSecondaryEndsTheResumption(t *testing.T) {
 	s.goOn(v, false) // its disk is not good
 	tried := func() bool {
 		b, _ := os.ReadFile(filepath.Join(s.set.RunDir, "log"))
-		return strings.Contains(string(b), "cannot be Primary again")
+		return strings.Contains(string(b), "cannot become Primary again")
 	}
 	for i := 0; !tried(); i++ {
 		if i == 500 {

@@ -21,7 +21,7 @@ import (
 // Secondary and StandAlone, before and behind, with the same data.
 func (s *Server) saveChanges(ctx context.Context, v *volume, q control.Request) control.Answer {
 	if len(q.Args) != 1 || !filepath.IsAbs(q.Args[0]) {
-		return control.Answer{Usage: "save-changes needs the whole path of a file"}
+		return control.Answer{Usage: "save-changes needs an absolute file name"}
 	}
 	w, err := v.quiet()
 	if err == nil {
@@ -30,13 +30,13 @@ func (s *Server) saveChanges(ctx context.Context, v *volume, q control.Request) 
 	if err != nil {
 		return control.Answer{Usage: err.Error()}
 	}
-	s.logf(replica.Notice, v, "%d KiB that the peer does not have were saved to %s", w.OOS<<2, q.Args[0])
+	s.logf(replica.Notice, v, "saved %d KiB that the peer does not have to %s", w.OOS<<2, q.Args[0])
 	return control.Answer{}
 }
 
 // quiet is the volume, as one that nobody writes to.
 func (v *volume) quiet() (w replica.VolumeView, err error) {
-	err = errors.New("the device is gone")
+	err = errors.New("the device no longer exists")
 	v.r.loop.call(func(c *replica.Resource) {
 		for _, x := range c.View().Volumes {
 			if x.Vol == v.nr {
@@ -47,15 +47,15 @@ func (v *volume) quiet() (w replica.VolumeView, err error) {
 	switch {
 	case err != nil:
 	case !w.HasDisk:
-		err = errors.New("no disk is attached: there is nothing to save")
+		err = errors.New("no disk is attached, so there is nothing to save")
 	case w.Role != wire.Secondary:
-		err = fmt.Errorf("this node is %s, what is saved could change at the same time: end what uses the device, and run drbdadm secondary first", w.Role)
+		err = fmt.Errorf("this node is %s, so the data could change while it is saved: stop everything that uses the device, then run drbdadm secondary", w.Role)
 	case w.Conn != wire.StandAlone:
-		err = fmt.Errorf("the connection is %s, the peer could overwrite what is being saved: run drbdadm disconnect first", w.Conn)
+		err = fmt.Errorf("the connection is %s, so the peer could overwrite the data while it is saved: run drbdadm disconnect first", w.Conn)
 	case w.Counters.Local > 0 || w.Counters.Application > 0:
 		err = errors.New("the disk is still being written to; try again")
 	case w.OOS == 0:
-		err = errors.New("nothing is marked as changed: there is nothing to save")
+		err = errors.New("no blocks are out of sync, so there is nothing to save")
 	}
 	return w, err
 }

@@ -47,7 +47,7 @@ func (v *volume) see(peer uint32) int {
 	}
 	shown := int(s.shown.Load())
 	if s.open.Load() && s.peer > shown && s.whole.Load() == nil {
-		v.r.s.logf(replica.Warn, v, "the peer's disk has sectors of %d bytes, and the device is open with %d: smaller requests are completed here, which is slow; it ends when the device is closed and opened again (drbdadm secondary, drbdadm primary)", s.peer, shown)
+		v.r.s.logf(replica.Warn, v, "the peer's disk has %d-byte sectors, but the device is open with %d-byte sectors, so smaller requests are padded on this node, which is slow; to fix this, close the device and run drbdadm secondary and drbdadm primary", s.peer, shown)
 		d := align.New(mirror{v, s.peer})
 		d.Before = sync.OnceFunc(v.settled)
 		s.whole.Store(d)
@@ -93,7 +93,7 @@ func (v *volume) differ() (line string) {
 	v.r.loop.call(func(*replica.Resource) {
 		s := &v.sectors
 		if own := max(512, s.own); s.peer > own {
-			line = fmt.Sprintf("%s has sectors of %d bytes, because the peer's disk has them; the disk of this node has %d.", v.name(), s.shown.Load(), own)
+			line = fmt.Sprintf("%s has %d-byte sectors to match the peer's disk; this node's disk has %d-byte sectors.", v.name(), s.shown.Load(), own)
 		}
 	})
 	return line

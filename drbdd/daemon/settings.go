@@ -80,7 +80,7 @@ var settingTable = []setting{
 	{"proc-format", func(s *Settings, v string) error {
 		st, ok := styles[v]
 		if !ok {
-			return fmt.Errorf("%q is not a format; write 8.4, 8.3, 8.0 or 0.7", v)
+			return fmt.Errorf("%q is not a valid proc-format; write 8.4, 8.3, 8.0 or 0.7", v)
 		}
 		s.Style = st
 		return nil
@@ -112,7 +112,7 @@ var settingTable = []setting{
 	}},
 	{"write-order", func(s *Settings, v string) error {
 		if v != "flush" && v != "strict" {
-			return fmt.Errorf("%q is no order; write flush or strict", v)
+			return fmt.Errorf("%q is not a valid write-order; write flush or strict", v)
 		}
 		s.Strict = v == "strict"
 		return nil
@@ -134,10 +134,10 @@ func (s *Settings) Set(word, value string) error {
 			return t.set(s, value)
 		}
 		if strings.EqualFold(t.name, word) {
-			return fmt.Errorf("%q is not known; write %s", word, t.name)
+			return fmt.Errorf("unknown setting %q; write %s", word, t.name)
 		}
 	}
-	return fmt.Errorf("%q is not known; known are %s", word, strings.Join(SettingNames(), ", "))
+	return fmt.Errorf("unknown setting %q; the settings are %s", word, strings.Join(SettingNames(), ", "))
 }
 
 // SettingNames are the words of drbdd.cf.

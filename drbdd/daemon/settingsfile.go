@@ -35,17 +35,17 @@ func ReadSettings(name string, data []byte, s *Settings) (warnings []string, err
 func (s *Settings) statement(words []string) error {
 	const around = "\"'`;,“”"
 	if bare := strings.Trim(words[0], around); bare != words[0] && bare != "" {
-		return fmt.Errorf("a line has no quotes and no other marks around it; write %s %s", bare, strings.Trim(strings.Join(words[1:], " "), around))
+		return fmt.Errorf("remove the quotes or punctuation around the line; write %s %s", bare, strings.Trim(strings.Join(words[1:], " "), around))
 	}
 	word, value, joined := strings.Cut(strings.Join(words, " "), "=")
 	if word = strings.TrimSpace(word); joined && !strings.Contains(word, " ") {
-		return fmt.Errorf("a blank separates a word from its value; write %s %s", word, strings.TrimSpace(value))
+		return fmt.Errorf("separate the setting from its value with a space; write %s %s", word, strings.TrimSpace(value))
 	}
 	if len(words) != 2 {
-		return fmt.Errorf("%q takes one value, got %d; write one word and its value in a line, and # in front of a remark", words[0], len(words)-1)
+		return fmt.Errorf("%q takes one value, got %d; write one setting and its value per line, and start comments with #", words[0], len(words)-1)
 	}
 	if bare := strings.Trim(words[1], around); bare != words[1] {
-		return fmt.Errorf("%s has no quotes and no other marks around its value; write %s %s", words[0], words[0], bare)
+		return fmt.Errorf("remove the quotes or punctuation around the value of %s; write %s %s", words[0], words[0], bare)
 	}
 	return s.Set(words[0], words[1])
 }

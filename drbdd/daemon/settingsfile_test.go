@@ -20,17 +20,17 @@ func TestSettingsAsSaved(t *testing.T) {
 		}
 	}
 	for text, want := range map[string]string{
-		"\n buffers = 32\n":      "drbdd.cf:2:2: a blank separates a word from its value; write buffers 32",
+		"\n buffers = 32\n":      "drbdd.cf:2:2: separate the setting from its value with a space; write buffers 32",
 		"buffers=32":             "write buffers 32",
 		"buffers 32;":            "write buffers 32",
 		"logfile \"/var/log/x\"": "write logfile /var/log/x",
 		"logfile /var/log/x,":    "write logfile /var/log/x",
 		"\"buffers 32\"":         "write buffers 32",
-		"buffers 32 MiB":         "write one word and its value in a line, and # in front of a remark",
+		"buffers 32 MiB":         "write one setting and its value per line, and start comments with #",
 		"buffers 1,5":            "is not a number of MiB",
 		"{\\rtf1 buffers 32}":    "Rich Text Format",
 		"Buffers 32":             "write buffers",
-		"no-such-word 1":         "is not known; known are socket",
+		"no-such-word 1":         "; the settings are socket",
 	} {
 		set := DefaultSettings()
 		if _, err := ReadSettings("drbdd.cf", []byte(text), &set); err == nil || !strings.Contains(err.Error(), want) {

@@ -41,7 +41,7 @@ func (x *splits) load(s *Server) {
 	}
 	if err != nil || x.m == nil {
 		x.m = map[string]control.Split{}
-		s.logf(replica.Notice, "drbd", "when the data of the devices last changed is not known: %v", err)
+		s.logf(replica.Notice, "drbd", "cannot read when the devices' data last changed: %v", err)
 	}
 }
 
@@ -49,7 +49,7 @@ func (x *splits) load(s *Server) {
 func (x *splits) write() {
 	b, err := json.MarshalIndent(x.m, "", " ")
 	if err != nil {
-		x.s.logf(replica.Notice, "drbd", "when the data of the devices changed cannot be noted: %v", err)
+		x.s.logf(replica.Notice, "drbd", "cannot record when the devices' data changed: %v", err)
 		return
 	}
 	x.s.files.splits.publish(b)

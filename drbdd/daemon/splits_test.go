@@ -65,7 +65,7 @@ func TestSaveChangesRefused(t *testing.T) {
 		}
 	}
 	refused(save, "no disk is attached")
-	refused(control.Request{Cmd: "save-changes", Args: []string{"f"}}, "whole path")
+	refused(control.Request{Cmd: "save-changes", Args: []string{"f"}}, "absolute file name")
 	disk := image(t, 4<<20)
 	s.succeed(t, control.Request{Cmd: "attach", Args: []string{disk, disk, "internal"}})
 	s.succeed(t, control.Request{Cmd: "primary", Options: map[string]string{"force": "yes"}})

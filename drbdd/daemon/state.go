@@ -99,13 +99,13 @@ func (s *Server) restore() {
 		return
 	}
 	if err != nil {
-		s.logf(replica.Error, "drbd", "the state of the last drbdd cannot be read, nothing of it is set up again: %v; drbdadm up all brings the resources up", err)
+		s.logf(replica.Error, "drbd", "cannot read the state of the previous drbdd, so no resource is restored: %v; run drbdadm up all to bring the resources up", err)
 		return
 	}
 	s.keepState.Store(true)
 	ctx := s.ctx
 	for _, x := range in.Resources {
-		s.logf(replica.Info, "drbd "+x.Name, "set up again after the last drbdd ended")
+		s.logf(replica.Info, "drbd "+x.Name, "restoring the resource from the state of the previous drbdd")
 		s.must(x.Name, "new-resource", s.newResource(control.Request{Cmd: "new-resource", Resource: x.Name, Options: x.Options}))
 		r := s.resource(x.Name)
 		if r == nil {
@@ -124,7 +124,7 @@ func (s *Server) restore() {
 			s.must(x.Name, "attach", s.attach(ctx, v, control.Request{Args: []string{y.Lower, y.Meta, y.Index}, Options: y.Options}))
 		}
 		if x.Suspended && len(x.Volumes) > 0 {
-			s.logf(replica.Warn, "drbd "+x.Name, "I/O stays suspended until drbdadm resume-io %s", x.Name)
+			s.logf(replica.Warn, "drbd "+x.Name, "I/O stays suspended until you run drbdadm resume-io %s", x.Name)
 			s.must(x.Name, "suspend-io", result(r.command(ctx, replica.SuspendIO{Vol: x.Volumes[0].Vol, On: true})))
 		}
 		if x.Connected {
@@ -149,6 +149,6 @@ func (s *Server) must(name, what string, a control.Answer) {
 		if a.Error != 0 {
 			text = control.ErrorText(a.Error)
 		}
-		s.logf(replica.Error, "drbd "+name, "%s after the end of the last drbdd: %s %v", what, text, a.Info)
+		s.logf(replica.Error, "drbd "+name, "%s failed while restoring the state of the previous drbdd: %s %v", what, text, a.Info)
 	}
 }

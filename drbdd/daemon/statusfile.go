@@ -84,10 +84,10 @@ func (f *statusFile) write() {
 	switch {
 	case err == nil && f.state == fileMissing:
 		f.state = fileCurrent
-		f.s.logf(replica.Notice, "drbd", "%s is written again", f.path)
+		f.s.logf(replica.Notice, "drbd", "%s can be written again", f.path)
 	case err != nil && f.state == fileCurrent:
 		f.state = fileMissing
-		f.s.logf(f.level, "drbd", "%s: %v; drbdd writes it as soon as its file system is writable and has space", f.loss, err)
+		f.s.logf(f.level, "drbd", "%s: %v; drbdd will write the file as soon as its file system is writable and has space", f.loss, err)
 		if stale != nil {
 			f.s.logf(replica.Error, "drbd", "%s is out of date and cannot be removed: %v", f.path, stale)
 		}
@@ -140,11 +140,11 @@ func newStatusFiles(s *Server) *statusFiles {
 		proc: statusFile{s: s, path: s.set.ProcFile, mode: 0o644, level: replica.Warn, loss: s.set.ProcFile},
 		state: statusFile{
 			s: s, path: s.set.stateFile(), mode: 0o600, level: replica.Error,
-			loss: "the state file cannot be written, a successor of this daemon will not go on with its devices",
+			loss: "cannot write the state file, so the next drbdd will not resume the devices",
 		},
 		splits: statusFile{
 			s: s, path: s.set.splitsFile(), mode: 0o600, level: replica.Notice,
-			loss: "when the data of the devices changed cannot be noted",
+			loss: "cannot record when the devices' data changed",
 		},
 	}
 }

@@ -153,7 +153,7 @@ func (st *store) read(at *replica.Attach) error {
 	case errors.As(err, &small):
 		return &storeError{code: control.ErrMetaTooSmall}
 	case errors.Is(err, metadata.ErrV09):
-		return &storeError{code: control.ErrMetaInvalid, info: []string{"the disk has meta data of DRBD 9: create-md converts it, and the data stays in sync"}}
+		return &storeError{code: control.ErrMetaInvalid, info: []string{"the disk has DRBD 9 metadata; convert it with drbdadm create-md, which keeps the data in sync"}}
 	case errors.Is(err, metadata.ErrNoMetadata), errors.Is(err, metadata.ErrOffsets), errors.Is(err, metadata.ErrALUnusable):
 		return &storeError{code: control.ErrMetaInvalid}
 	default:

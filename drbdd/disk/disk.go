@@ -87,7 +87,7 @@ func Open(path string, opt Options) (*Disk, error) {
 	}
 	block := st.Mode()&(os.ModeDevice|os.ModeCharDevice) == os.ModeDevice
 	if !block && !st.Mode().IsRegular() {
-		return nil, fmt.Errorf("%s is neither a block device nor a file", path)
+		return nil, fmt.Errorf("%s is neither a block device nor a regular file", path)
 	}
 	if opt.Exclusive && block {
 		flags |= unix.O_EXCL
@@ -99,7 +99,7 @@ func Open(path string, opt Options) (*Disk, error) {
 	}
 	if err != nil {
 		if errors.Is(err, unix.EINVAL) && !opt.Buffered {
-			return nil, fmt.Errorf("%w; its file system has no direct I/O", err)
+			return nil, fmt.Errorf("%w; its file system does not support direct I/O", err)
 		}
 		return nil, err
 	}

@@ -22,7 +22,7 @@ func (d *Disk) probe(opt Options) error {
 	if d.block {
 		n, err := unix.IoctlGetInt(d.fd, unix.BLKSSZGET)
 		if err != nil {
-			return fmt.Errorf("ask for the block size: %w", err)
+			return fmt.Errorf("cannot get the block size: %w", err)
 		}
 		info.BlockSize, d.align = n, n
 		if ro, err := unix.IoctlGetInt(d.fd, unix.BLKROGET); err == nil && ro != 0 {
@@ -91,7 +91,7 @@ func (d *Disk) size() (int64, error) {
 	}
 	n, err := d.file.Seek(0, 2)
 	if err != nil {
-		return 0, fmt.Errorf("ask for the size: %w", err)
+		return 0, fmt.Errorf("cannot get the size: %w", err)
 	}
 	return n, nil
 }

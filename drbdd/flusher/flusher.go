@@ -34,17 +34,17 @@ func Protect() error {
 	switch no {
 	case 0:
 	case unix.EPERM:
-		return errors.New("the kernel refuses PR_SET_IO_FLUSHER: it needs the capability CAP_SYS_RESOURCE, which a container or a unit may take away")
+		return errors.New("the kernel refuses PR_SET_IO_FLUSHER: drbdd needs the capability CAP_SYS_RESOURCE; check the settings of its container or systemd unit")
 	case unix.EINVAL:
-		return errors.New("the kernel has no PR_SET_IO_FLUSHER: that came with Linux 5.6")
+		return errors.New("the kernel does not support PR_SET_IO_FLUSHER, which needs Linux 5.6 or later")
 	case unix.ENOTSUP:
-		return errors.New("PR_SET_IO_FLUSHER is not set for all threads: this program was built with cgo, build it with CGO_ENABLED=0")
+		return errors.New("cannot set PR_SET_IO_FLUSHER for all threads because drbdd was built with cgo; build it with CGO_ENABLED=0")
 	default:
 		return fmt.Errorf("PR_SET_IO_FLUSHER: %w", no)
 	}
 	left, err := Exposed(os.Getpid())
 	if err == nil && len(left) > 0 {
-		err = fmt.Errorf("PR_SET_IO_FLUSHER does not show in threads %v", left)
+		err = fmt.Errorf("PR_SET_IO_FLUSHER is not set in threads %v", left)
 	}
 	return err
 }
@@ -81,7 +81,7 @@ func Exposed(pid int) (threads []int, err error) {
 func taskFlags(stat string) (uint64, error) {
 	f := strings.Fields(stat[strings.LastIndexByte(stat, ')')+1:])
 	if len(f) < 7 {
-		return 0, fmt.Errorf("stat of a thread: %q", stat)
+		return 0, fmt.Errorf("cannot parse the stat file of a thread: %q", stat)
 	}
 	return strconv.ParseUint(f[6], 10, 64)
 }

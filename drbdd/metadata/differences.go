@@ -173,7 +173,7 @@ func appendRuns(b []byte, at uint64, runs []Difference, room int) ([]byte, int) 
 	return b, len(runs)
 }
 
-var errDifferences = errors.New("the list of blocks that verify marked is damaged")
+var errDifferences = errors.New("the list of blocks that verify found to differ is damaged")
 
 // ParseDifferences reads what Encode returned.
 func ParseDifferences(record string) (Differences, error) {

@@ -129,7 +129,7 @@ func hex32(v uint32) string { return fmt.Sprintf("0x%x", v) }
 var ErrInconsistent = verbatim.Error("Device is inconsistent.")
 
 // ErrNewer is Outdate's refusal, too.
-var ErrNewer = verbatim.Error("The peer lacks what was written here: this data is not old.")
+var ErrNewer = verbatim.Error("This disk has writes that the peer lacks, so it cannot be marked Outdated.")
 
 // Outdate marks the data as possibly old, as drbdmeta's outdate does. Data that is newer
 // than the peer's, as far as is known here, is not: the original does not look.

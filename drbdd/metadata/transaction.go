@@ -31,7 +31,7 @@ const (
 
 // Errors of ParseTransaction.
 var (
-	ErrALMagic     = errors.New("no activity log transaction: wrong magic")
+	ErrALMagic     = errors.New("not an activity log transaction: wrong magic")
 	ErrALChecksum  = errors.New("corrupt activity log transaction: wrong checksum")
 	ErrALMalformed = errors.New("corrupt activity log transaction: impossible number of updates")
 )

@@ -87,7 +87,7 @@ func (l *acceptor) run(ctx context.Context, wg *sync.WaitGroup) {
 			continue
 		}
 		if !l.fromPeer(nc) {
-			l.cfg.Log(Warn, fmt.Sprintf("connection from %s refused: the peer is %s", remote(nc), l.cfg.Remote.Addr()))
+			l.cfg.Log(Warn, fmt.Sprintf("connection from %s refused: the peer's address is %s", remote(nc), l.cfg.Remote.Addr()))
 			reset(nc)
 			continue
 		}

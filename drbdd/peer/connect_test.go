@@ -221,7 +221,7 @@ func TestStrangers(t *testing.T) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	want := []string{
-		"warn: connection from 127.0.0.3 refused: the peer is 127.0.0.2",
+		"warn: connection from 127.0.0.3 refused: the peer's address is 127.0.0.2",
 		"warn: Error receiving initial packet", agreed, featline,
 	}
 	if !slices.Equal(a.logs, want) {
@@ -247,7 +247,7 @@ func TestSlowHandshake(t *testing.T) {
 		}
 	}()
 	begin := time.Now()
-	if e := a.wait("failed"); e.text != "no ConnectionFeatures packet in time" {
+	if e := a.wait("failed"); e.text != "timed out waiting for the ConnectionFeatures packet" {
 		t.Errorf("%+v", e)
 	}
 	if d := time.Since(begin); d < 900*time.Millisecond || d > 10*time.Second {

@@ -279,7 +279,7 @@ func (r *receiver) hand() error {
 func (r *receiver) integrity(alg string) error {
 	size, ok := wire.DigestSize(alg)
 	if !ok {
-		return fmt.Errorf("unknown data-integrity-alg %q of the peer", alg)
+		return fmt.Errorf("the peer uses the unknown data-integrity-alg %q", alg)
 	}
 	if r.hash, r.d.Digest = nil, size; size == 0 {
 		return nil

@@ -47,7 +47,7 @@ func (r *repeats) log(l Level, text string) {
 	line := text
 	if e != nil {
 		if e.count > 0 {
-			line = fmt.Sprintf("%s (and %d times before)", text, e.count)
+			line = fmt.Sprintf("%s (repeated %d times)", text, e.count)
 		}
 		*e = repeated{since: now}
 	}

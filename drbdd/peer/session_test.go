@@ -187,7 +187,7 @@ func TestBadPackets(t *testing.T) {
 		"long ping":       {wire.MetaSocket, head(wire.CmdPing, 4), wire.NetworkFailure, "No payload expected Ping l:4"},
 		"short data":      {wire.DataSocket, head(wire.CmdData, 23), wire.ProtocolError, "Data: unexpected packet size, expected:24 received:23"},
 		"algorithm": {wire.DataSocket, d.Append(nil, &wire.Packet{Cmd: wire.CmdProtocol, Body: wire.Protocol{Integrity: "rot13"}}),
-			wire.ProtocolError, `unknown data-integrity-alg "rot13" of the peer`},
+			wire.ProtocolError, `the peer uses the unknown data-integrity-alg "rot13"`},
 		"cut in a header":  {wire.DataSocket, data[:5], wire.BrokenPipe, "sock was shut down by peer"},
 		"cut in a struct":  {wire.DataSocket, append(bytes.Clone(data), make([]byte, 20)...), wire.BrokenPipe, "sock was shut down by peer"},
 		"cut in a payload": {wire.DataSocket, append(bytes.Clone(data), make([]byte, 24+4095)...), wire.BrokenPipe, "sock was shut down by peer"},

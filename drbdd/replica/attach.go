@@ -134,7 +134,7 @@ func (v *volume) sizeWith(d Attach) (sectors uint64, refusal int) {
 	if v.st.Role == wire.Primary && !v.exposed.onDisk(s) && !v.st.PeerServes() {
 		v.logf(Error, "Can only attach to data with current UUID=%016X", v.exposed.uuid)
 		if v.exposed.notHere {
-			v.logf(Error, "The disk lacks what was written to the peer since it failed. Connect first, or become Secondary.")
+			v.logf(Error, "This disk lacks the writes that went to the peer after the disk failed. Connect first, or make this node Secondary.")
 		}
 		return 0, errDataNotCurrent
 	}

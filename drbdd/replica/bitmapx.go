@@ -24,7 +24,7 @@ const bitmapBatch = 32
 // disk, either: a kernel waits for the rest.
 func (v *volume) sendBitmap(then func()) {
 	if v.bitmaps.out != nil {
-		v.r.lose(wire.NetworkFailure, "the bitmap of an earlier handshake is still being sent; connecting again")
+		v.r.lose(wire.NetworkFailure, "the bitmap of an earlier handshake is still being sent; reconnecting")
 		return
 	}
 	v.bitmaps.out = &bitmapOut{s: wire.NewBitmapSender(v.r.peer.dialect, v.dsk.bm, v.r.net.UseRLE), then: then}

@@ -38,7 +38,7 @@ func (v *volume) request(c state.Change, done func(wire.Result)) {
 	b := v.dsk
 	r.cluster(v, c, func(rc wire.Result) {
 		if rc.Ok() && v.overtaken(c, b) {
-			v.logf(Error, "A disk was attached while the peer was asked")
+			v.logf(Error, "A disk was attached while the state change request to the peer was pending")
 			rc = wire.InTransientState
 		}
 		if rc.Ok() {
@@ -67,17 +67,17 @@ func (v *volume) agreed(c state.Change) wire.Result {
 	ns, rc, _ := state.Decide(v.state(), c, v.r.env(v), true)
 	switch {
 	case rc.Ok() && promotes(c) && ns.Peer == wire.Primary && !v.r.twoPrimaries():
-		v.logf(Error, "The peer became Primary while it was asked")
+		v.logf(Error, "The peer became Primary while the state change request was pending")
 		return wire.TwoPrimaries
 	case rc.Ok() && promotes(c) && v.st.Disk < ns.Disk && v.st.PeerServes():
-		v.logf(Error, "The peer's data was declared to be good while it was asked")
+		v.logf(Error, "The peer's disk was forced UpToDate while the state change request was pending")
 		return wire.InTransientState
 	case !rc.Ok() || ns.Role != wire.Primary || ns.Disk == wire.UpToDate || ns.PDisk == wire.UpToDate:
 	case promotes(c):
-		v.logf(Error, "The data was lost while the peer was asked")
+		v.logf(Error, "Access to UpToDate data was lost while the state change request was pending")
 		return wire.NoUpToDateDisk
 	case v.st.Disk == wire.UpToDate && ns.Disk == wire.Failed:
-		v.logf(Error, "Not detaching: the peer lost data while it was asked")
+		v.logf(Error, "Not detaching: the peer lost its UpToDate data while the state change request was pending")
 		return wire.NoUpToDateDisk
 	}
 	if rc = v.apply(c, true); rc == wire.NothingToDo {
@@ -241,14 +241,14 @@ func (v *volume) objection(c state.Change) wire.Result {
 	case v.exposed.awaited != 0 && !v.r.twoPrimaries():
 		// What its predecessor served is still open here and goes on soon: with a file system that
 		// knows nothing of what another Primary would write.
-		v.logf(Warn, "The peer wants to become Primary, but applications wait here since the last daemon ended")
+		v.logf(Warn, "Refusing to let the peer become Primary: applications on this node have been waiting for the device since the previous drbdd exited")
 		return wire.TwoPrimaries
 	case c.Mask&wire.PdskMask != 0 && c.Val.Pdsk() == wire.UpToDate && v.st.PDisk == wire.Inconsistent && v.st.Disk == wire.UpToDate:
 		// Both were forced at once: they would pass for equal.
-		v.logf(Warn, "The peer wants to declare its data to be good, but that of this node is")
+		v.logf(Warn, "Refusing to let the peer force its disk UpToDate: this node's disk is already UpToDate")
 		return wire.InTransientState
 	case v.st.Conn == wire.WFBitMapS && v.peer.disk == wire.UpToDate:
-		v.logf(Warn, "The peer wants to become Primary, but has not heard yet that its disk lacks blocks")
+		v.logf(Warn, "Refusing to let the peer become Primary: the peer has not yet learned that its disk is out of sync")
 		return wire.InTransientState
 	}
 	return wire.Success

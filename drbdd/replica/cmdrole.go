@@ -65,7 +65,7 @@ func (p *promotion) try(c state.Change) {
 		c.Val &^= wire.DiskMask
 	}
 	if v.lacksAwaited(c) {
-		v.logf(Error, "Applications wait for %s, which is not there", v.awaited())
+		v.logf(Error, "Applications are waiting for %s, which is not available", v.awaited())
 		p.done(wire.NoUpToDateDisk)
 		return
 	}
@@ -272,7 +272,7 @@ func (v *volume) demoteFor(waits bool, done func(wire.Result)) {
 // it has its disk. The original lets itself be outdated, and the older data is promoted.
 func (v *volume) outdate(id uint64) {
 	if why := v.newer(); why != "" {
-		v.logf(Warn, "Not outdating the only good data: %s", why)
+		v.logf(Warn, "Not outdating the only up-to-date data: %s", why)
 		v.r.reply(id, wire.NoUpToDateDisk)
 		return
 	}
@@ -282,7 +282,7 @@ func (v *volume) outdate(id uint64) {
 	}
 	if rs := v.rs; rs != nil && rs.target && rs.finishes {
 		// Who hears that the disk is inconsistent goes on alone, and the resync needs nobody any more to make it good.
-		v.r.lose(wire.NetworkFailure, "outdated at the end of a resync; connecting again")
+		v.r.lose(wire.NetworkFailure, "the disk was outdated at the end of a resync; reconnecting")
 		v.dsk.syncSuper(func() { v.outdate(id) })
 		return
 	}
@@ -300,7 +300,7 @@ func (v *volume) outdate(id uint64) {
 		}
 		if rc.Ok() && v.st.Conn == wire.WFReportParams {
 			// The peer has given this connection up. What it said on it before would make the disk good again.
-			v.r.lose(wire.NetworkFailure, "outdated within the handshake; connecting again")
+			v.r.lose(wire.NetworkFailure, "the disk was outdated during the handshake; reconnecting")
 		}
 		if b := v.dsk; rc.Ok() && !b.gone() {
 			b.syncSuper(func() { v.r.reply(id, rc) })
@@ -318,9 +318,9 @@ func (v *volume) newer() string {
 	case b.gone() || v.st.Conn >= wire.Connected || v.st.Disk != wire.UpToDate && v.st.Disk != wire.Consistent:
 		return ""
 	case v.st.PDisk == wire.Outdated || v.st.PDisk == wire.Inconsistent:
-		return "the peer's is " + v.st.PDisk.String()
+		return "the peer's disk is " + v.st.PDisk.String()
 	case b.super.UUIDs.Bitmap != 0 && !v.generation.peerSynced:
-		return "the peer's lacks blocks"
+		return "the peer's disk is out of sync"
 	}
 	return ""
 }

@@ -45,7 +45,7 @@ func (v *volume) resyncMarked(id uint64, keepLocal bool) {
 		switch {
 		case v.refusesDecision(id, keepLocal):
 		case !rc.Ok():
-			r.reply(id, rc, "another state change was under way; repeat the command")
+			r.reply(id, rc, "another state change was in progress; repeat the command")
 		default:
 			v.startDecided(id, keepLocal)
 			return
@@ -69,9 +69,9 @@ func (v *volume) refusesDecision(id uint64, keepLocal bool) bool {
 	case !v.seemsEqual():
 		r.reply(id, wire.NoUpToDateDisk, "--reset-bitmap=no needs two UpToDate disks; see drbdadm status "+r.name)
 	case v.peer.decided:
-		r.reply(id, wire.ConcurrentStateChange, "a direction is being chosen on the peer, too; repeat the command on one node only")
+		r.reply(id, wire.ConcurrentStateChange, "a resync direction is being chosen on the peer at the same time; repeat the command on one node only")
 	case !keepLocal && r.peer.dialect.Nine:
-		r.failed(id, errInvalidRequest, "the peer runs DRBD 9, which starts no resync at this node's request; "+
+		r.failed(id, errInvalidRequest, "the peer runs DRBD 9, which does not start a resync at this node's request; "+
 			"make the peer Primary, write to the device, then run drbdadm disconnect "+r.name+" and drbdadm connect "+r.name+" here")
 	default:
 		return v.refusesPrimaryTarget(id, keepLocal)
@@ -126,7 +126,7 @@ func (v *volume) release(fromHere bool, why string) {
 	}
 	b.unprotect(0, b.bm.Bits())
 	if n > 0 {
-		v.logf(Warn, "Copying %d KiB that verify marked %s: %s", n*4, direction(fromHere), why)
+		v.logf(Warn, "Copying %d KiB that verify found to differ %s: %s", n*4, direction(fromHere), why)
 	}
 }
 
@@ -168,7 +168,7 @@ func (v *volume) followDecision(os state.State) {
 	fromPeer := s.Peer == wire.Primary && target
 	switch {
 	case b.undecided.reconnect && s.Role != s.Peer && (fromHere || fromPeer):
-		v.release(fromHere, "disconnect and connect copy from the Primary")
+		v.release(fromHere, "disconnect followed by connect copies from the Primary")
 	case equal:
 		v.logUndecided()
 	}
@@ -183,11 +183,11 @@ func (v *volume) resyncReason(d gi.Decision, ps state.State) string {
 	case !established || !d.OK || d.FullSync || d.Conn == wire.Connected:
 		return d.Why
 	case v.peer.decided && d.Conn == wire.WFBitMapS:
-		return "the marked blocks are copied from this node: the operator chose this direction on the peer"
+		return "the out-of-sync blocks are copied from this node: the operator chose this direction on the peer"
 	case v.peer.decided:
-		return "the marked blocks are copied from the peer: the operator chose this direction on the peer"
+		return "the out-of-sync blocks are copied from the peer: the operator chose this direction on the peer"
 	case ps.Conn == wire.WFBitMapS && d.Conn == wire.WFBitMapT:
-		return "the marked blocks are copied from the peer: the peer has blocks that are out of sync, and has started a resync of them"
+		return "the out-of-sync blocks are copied from the peer: the peer has started a resync of them"
 	}
 	return d.Why
 }

@@ -74,7 +74,7 @@ func (v *volume) peerNoDiscards() string {
 	case !p.up || v.st.Conn < wire.Connected:
 		return ""
 	case !v.r.canSend(Discard):
-		return "the peer's protocol has no discards (upgrade the peer)"
+		return "the peer's protocol version does not support discards (upgrade the peer)"
 	case !s.HasLimits || s.DSize == 0 || v.st.PDisk < wire.Inconsistent:
 		return ""
 	case s.Limits.Discard == 0:

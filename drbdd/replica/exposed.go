@@ -101,7 +101,7 @@ func (v *volume) awaits(x uint64) bool {
 // awaited is that in words.
 func (v *volume) awaited() string {
 	if v.exposed.awaited == onlyHere {
-		return "data that only the disk of this node is sure to have"
+		return "data that may exist only on this node's disk"
 	}
 	return fmt.Sprintf("data with current UUID=%016X", v.exposed.awaited)
 }

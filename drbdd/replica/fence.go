@@ -112,7 +112,7 @@ func (r *Resource) fenced(policy Fencing, code int, sessions uint64) fenceEnd {
 		if best == wire.Consistent {
 			// This node met nobody since it has its disk: the peer may have written after
 			// it. That it is off now makes none of that undone.
-			r.logf(Error, "the peer is off, but may have had newer data: not going on without it; --force takes the data of this node")
+			r.logf(Error, "the peer is off but may have newer data, so this node is not promoted; to use this node's data anyway, run drbdadm primary --force")
 			c = state.Change{}
 		}
 	default:
@@ -149,15 +149,15 @@ func (r *Resource) fenced(policy Fencing, code int, sessions uint64) fenceEnd {
 func (r *Resource) peerActive(c state.Change) state.Change {
 	for _, v := range r.vols {
 		if why := v.newer(); why != "" && v.st.Disk == wire.Consistent { // the peer may be a Primary that has lost its disk
-			v.logf(Warn, "Peer is primary, but not outdating the only good data: %s", why)
+			v.logf(Warn, "Peer is primary, but not outdating the only up-to-date data: %s", why)
 			return state.Change{}
 		}
 		if !v.would(c).Ok() {
-			what := "this node goes on too"
+			what := "this node continues as well"
 			if r.suspFen {
 				what = "I/O stays frozen"
 			}
-			r.logf(Warn, "Peer is primary too, or has data that this node lacks: %s", what)
+			r.logf(Warn, "The peer is also Primary, or has data that this node lacks: %s", what)
 			return state.Change{}
 		}
 	}

@@ -115,7 +115,7 @@ func (v *volume) refusesData(u *wire.UUIDs) bool {
 	case v.exposed.uuid&^1 != u.Current&^1:
 		v.logf(Error, "Can only connect to data with current UUID=%016X", v.exposed.uuid)
 	case v.exposed.notOnPeer:
-		v.logf(Error, "The peer lacks data that only the failed disk has. Attach it again, or become Secondary and give it up.")
+		v.logf(Error, "The peer lacks data that only this node's failed disk has. Attach the disk again, or make this node Secondary to discard that data.")
 	default:
 		return false
 	}
@@ -151,7 +151,7 @@ func (v *volume) gotUUIDs(u wire.UUIDs) {
 			v.sendState()
 		} else if u.Flags&wire.UUIDSkipInitialSync != 0 && v.st.Disk == wire.UpToDate && u.Current&^1 != b.super.UUIDs.Current&^1 {
 			// They would mirror with two generations, until the next connection takes that for a split brain.
-			v.logf(Error, "Both nodes have skipped the initial sync at once: connect again, one of them with --discard-my-data")
+			v.logf(Error, "Both nodes skipped the initial sync at the same time. Run drbdadm connect on both nodes, with --discard-my-data on one of them.")
 			r.disconnected()
 			return
 		}
@@ -307,20 +307,20 @@ func (v *volume) keepsData(d gi.Decision, ps state.State) string {
 	switch {
 	case d.Conn == wire.Connected && v.st.Role == wire.Primary && ps.Role == wire.Primary && v.r.twoPrimaries() &&
 		v.dsk.bm.Count()+v.peer.uuids.DirtyBits > 0:
-		return "Both nodes are Primary and their disks may differ: make one Secondary, then connect both"
+		return "Both nodes are Primary and their disks may differ: make one node Secondary, then run drbdadm connect on both"
 	case d.Conn != wire.WFBitMapT:
 	case v.exposed.awaited != 0 && !v.awaits(v.peer.uuids.Current):
-		return fmt.Sprintf("Applications wait for %s: not replacing it until they are ended and the resource is made secondary", v.awaited())
+		return fmt.Sprintf("Applications are waiting for %s, so a resync must not replace it. Stop them, then make the resource Secondary.", v.awaited())
 	case v.st.Role == wire.Primary && v.st.Disk == wire.Outdated && v.exposed.notOnPeer:
 		// The peer began its generation when this disk failed, before it had all that the application was promised.
-		return "The peer lacks data that only this disk has: not replacing it. Become Secondary to give it up."
+		return "The peer lacks data that only this disk has, so a resync must not replace it. To discard that data, make this node Secondary."
 	case v.peerWentOnUnseen():
-		return fmt.Sprintf("Applications use data with current UUID=%016X, and the peer may have changed it since: not replacing it under them. "+
-			"Stop them, then run drbdadm secondary and drbdadm connect on this node.", v.exposed.uuid)
+		return fmt.Sprintf("Applications are using data with current UUID=%016X, and the peer may have changed it since. A resync must not replace data that is in use. "+
+			"Stop the applications, then run drbdadm secondary and drbdadm connect on this node.", v.exposed.uuid)
 	case d.Compare.Result > 0 && v.st.Role == wire.Primary && v.st.Disk == wire.Inconsistent:
 		// By the states of the disks the peer is the source; by the identifiers it has
 		// older data than the application here.
-		return "The application has newer data than the peer, though this disk is inconsistent: not going on with the older"
+		return "Applications on this node have seen newer data than the peer has. Refusing a resync from the peer's older data, although this disk is Inconsistent."
 	}
 	return ""
 }

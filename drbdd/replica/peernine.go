@@ -8,9 +8,9 @@ import (
 // Where a DRBD 9 that speaks the old protocol decides otherwise than 8.4.
 
 // nineTakesNoDisk: it would never say what the disk is worth, and I/O waits for that.
-const nineTakesNoDisk = "the peer is a DRBD 9, which compares disks only when it connects; on this node type: drbdadm secondary, disconnect, attach, connect"
+const nineTakesNoDisk = "the peer runs DRBD 9, which compares disks only when it connects; on this node, run drbdadm secondary, disconnect, attach and connect, in that order"
 
-const nineLeftAtOnce = "the peer, a DRBD 9, left before it said anything: it does so if its resource has a second connection; take that out of drbd.conf there"
+const nineLeftAtOnce = "the peer runs DRBD 9 and disconnected before sending its state; DRBD 9 does this if the resource has a second connection, so remove that connection from the peer's drbd.conf"
 
 // outranksNine is called with the outcome of a handshake. Of two disks of one generation 8.4 takes that of a Primary
 // that crashed for the source, and DRBD 9 that of the survivor, by a flag that it does not send. Both agree
@@ -36,5 +36,5 @@ func (v *volume) meetNineAgain() {
 			v.exposed.awaited = next // it is the same data
 		}
 	})
-	v.r.lose(wire.NetworkFailure, "the peer is a DRBD 9, which takes the marked blocks only from a newer generation: connecting again")
+	v.r.lose(wire.NetworkFailure, "the peer runs DRBD 9, which accepts the out-of-sync blocks only from a newer data generation; reconnecting")
 }

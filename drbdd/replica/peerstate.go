@@ -50,7 +50,7 @@ func (v *volume) gotState(w wire.State) {
 		return
 	}
 	if v.due.newStorage && ps.Conn == wire.WFSyncUUID { // a role changed while they decided
-		r.lose(wire.NetworkFailure, "each node waits for new storage from the other; connecting again")
+		r.lose(wire.NetworkFailure, "each node is waiting for the other to resync the added storage; reconnecting")
 		return
 	}
 	disk = newsOfDisk(os, ps, disk)
@@ -72,9 +72,9 @@ func (v *volume) sameEnd(own wire.ConnState, ps state.State) bool {
 	case own != ps.Conn:
 		return false
 	case own == wire.WFBitMapT:
-		v.logf(Error, "Both nodes want to be the target of the resync")
+		v.logf(Error, "Both nodes are trying to become the resync target")
 	case own == wire.WFBitMapS && ps.Disk == wire.UpToDate:
-		v.logf(Error, "Both nodes want to be the source of the resync")
+		v.logf(Error, "Both nodes are trying to become the resync source")
 	default:
 		return false
 	}
@@ -112,7 +112,7 @@ func (v *volume) endedByPeer(os state.State, disk wire.DiskState) bool {
 	switch rs := v.rs; {
 	case rs != nil && rs.unanswered && !rs.newStorage && disk == wire.UpToDate:
 		// Either it said that before it agreed to a full sync on the other socket, or it takes no part in it.
-		v.r.lose(wire.NetworkFailure, "the peer calls its disk good before a full sync has begun there; connecting again")
+		v.r.lose(wire.NetworkFailure, "the peer reports its disk as UpToDate before the full sync has started there; reconnecting")
 		return true
 	case os.Conn >= wire.SyncSource && os.Disk == wire.UpToDate && disk == wire.UpToDate && (os.PDisk == wire.Inconsistent || os.PDisk == wire.Consistent):
 		v.finishedByPeer(disk)
@@ -228,11 +228,11 @@ func (v *volume) ownDiskWith(ps state.State, conn wire.ConnState, serves bool) (
 		own = v.dsk.attachDisk
 		if ps.Disk <= wire.Failed && v.st.Role == wire.Primary && !v.exposed.onDisk(&v.dsk.super) {
 			// It was attached to be synced from the peer, whose disk is gone by now. The application knows newer data.
-			v.logf(Error, "The own disk is older than the data with current UUID=%016X, which only the peer had", v.exposed.uuid)
+			v.logf(Error, "The local disk is older than the data with current UUID=%016X, which only the peer had", v.exposed.uuid)
 			own, serves = min(own, wire.Outdated), false // whatever the other Primary takes it for
 		}
 		if u := v.peer.uuids; ps.Disk <= wire.Failed && u != nil && u.Bitmap != 0 && u.Bitmap&^1 == v.dsk.super.UUIDs.Current&^1 {
-			v.logf(Error, "The own disk is older than the data with current UUID=%016X, which the peer had on the disk that it lost", u.Current)
+			v.logf(Error, "The local disk is older than the data with current UUID=%016X, which was on the peer's failed disk", u.Current)
 			own, serves = min(own, wire.Outdated), false
 		}
 		c = state.SetDisk(own)

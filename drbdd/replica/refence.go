@@ -66,7 +66,7 @@ func (r *Resource) fenceEnded(was fenceEnd) {
 			break
 		}
 		if !r.fenceFailed {
-			r.logf(Info, "fence-peer is tried again every %d s: %s", refencePause/time.Second, fenceCodeText(r.fenceCode))
+			r.logf(Info, "retrying fence-peer every %d s: %s", refencePause/time.Second, fenceCodeText(r.fenceCode))
 		}
 		r.fenceFailed = true
 		r.fenceAgain = r.after(refencePause, func() {
@@ -81,11 +81,11 @@ func (r *Resource) fenceEnded(was fenceEnd) {
 func fenceCodeText(code int) string {
 	switch code {
 	case 0:
-		return "there is no such handler, or it does not tell what it found"
+		return "the handler is not configured, or did not report the peer's state"
 	case 20:
-		return "the peer could not be asked, or its reset is not confirmed yet"
+		return "the peer could not be reached, or its fencing is not confirmed yet"
 	case 126, 127:
-		return "the program of the handler cannot be run"
+		return "the handler's program cannot be run"
 	}
-	return "it does not tell what became of the peer"
+	return "the handler did not report the peer's state"
 }

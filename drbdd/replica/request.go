@@ -230,7 +230,7 @@ func (v *volume) oversized(q *appReq) (over bool) {
 	switch {
 	case v.st.Disk == wire.UpToDate:
 		// Without the peer the blocks are marked, and synced when it is back.
-		v.r.lose(wire.NetworkFailure, "a write is larger than the peer takes; connecting again")
+		v.r.lose(wire.NetworkFailure, "a write exceeds the peer's maximum request size; reconnecting")
 		if !v.r.suspended() {
 			return false
 		}
@@ -238,7 +238,7 @@ func (v *volume) oversized(q *appReq) (over bool) {
 	case v.usable():
 		v.freeze(q)
 	default:
-		v.logf(Error, "IO ERROR: a write is larger than the peer takes, sector %d+%d", q.Sector, q.Size/512)
+		v.logf(Error, "IO ERROR: a write exceeds the peer's maximum request size, sector %d+%d", q.Sector, q.Size/512)
 		v.answerWrite(q, EIO)
 	}
 	return true

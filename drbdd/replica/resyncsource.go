@@ -229,7 +229,7 @@ func (v *volume) finishedByPeer(disk wire.DiskState) bool {
 	}
 	v.finishResync()
 	if left > 0 && disk == wire.UpToDate {
-		v.logf(Info, "%d blocks are still marked here", left)
+		v.logf(Info, "%d blocks are still out of sync on this node", left)
 		v.syncMarked()
 	}
 	return true

@@ -151,7 +151,7 @@ func (v *volume) syncFromHere(flags uint64) {
 		return
 	}
 	if flags&wire.UUIDDecided == 0 {
-		v.logf(Info, "the marked blocks are copied from this node: both disks have the same generation, but blocks are out of sync")
+		v.logf(Info, "the out-of-sync blocks are copied from this node: both disks have the same generation, but the bitmap is not empty")
 	}
 	v.newCurrent()
 	v.sendUUIDs(flags)
@@ -182,7 +182,7 @@ func (v *volume) gotSyncUUID(x uint64) {
 		return
 	}
 	if v.rs != nil && !v.rs.target || v.starting() { // a role changed while a handler held the handshake up, or the device grew
-		r.lose(wire.NetworkFailure, "each node has begun a resync to the other; connecting again")
+		r.lose(wire.NetworkFailure, "both nodes have started a resync as the source; reconnecting")
 		return
 	}
 	if v.st.Conn != wire.WFSyncUUID && v.st.Conn != wire.Behind {

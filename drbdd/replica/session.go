@@ -83,10 +83,10 @@ func (r *Resource) up(e Up) {
 		return
 	}
 	if e.Dialect.Nine {
-		r.logf(Info, "the peer is a DRBD 9 that speaks the protocol of 8.4: no disk can be attached here while it is connected")
+		r.logf(Info, "the peer runs DRBD 9 with the 8.4 protocol: a disk cannot be attached on this node while the nodes are connected")
 	}
 	if r.net.TwoPrimaries && !r.twoPrimaries() {
-		r.logf(Warn, "allow-two-primaries rests: the peer is older than DRBD 8.4, and cannot resolve concurrent writes")
+		r.logf(Warn, "allow-two-primaries is disabled: the peer is older than DRBD 8.4 and cannot resolve concurrent writes")
 	}
 	r.peer.integrity[0] = r.net.IntegrityAlg
 	flags := uint32(0)

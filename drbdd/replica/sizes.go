@@ -102,7 +102,7 @@ func (v *volume) gotSizes(s wire.Sizes) {
 	}
 	if v.bitmaps.in != nil && metadata.Bits(sectors) != b.bm.Bits() { // its end would never come
 		v.setSize(sectors, true)
-		r.lose(wire.NetworkFailure, "the size of the device changed while a bitmap was received; connecting again")
+		r.lose(wire.NetworkFailure, "the device size changed while a bitmap was being received; reconnecting")
 		return
 	}
 	// A peer that follows a part of the way, since its disk has grown once more meanwhile, has that part synced.
@@ -167,7 +167,7 @@ func (v *volume) gotBlock(s wire.Sizes) {
 		own = b.limits.LogicalBlock
 	}
 	if own != 0 && own != n && (v.st.Conn == wire.WFReportParams || v.sizing.peerBlock != n) {
-		v.logf(Warn, "logical block sizes do not match (me:%d, peer:%d); the device gets the larger ones when it is made Primary", own, n)
+		v.logf(Warn, "logical block sizes do not match (me:%d, peer:%d); the device will use the larger size when this node is promoted", own, n)
 	}
 	if v.sizing.peerBlock != n {
 		v.sizing.peerBlock = n
@@ -344,7 +344,7 @@ func (v *volume) notGrown() {
 	case rs != nil && rs.newStorage:
 		v.apply(state.Join(state.SetConn(wire.Connected), state.SetPDisk(v.peer.disk)), true)
 	case v.due.newStorage && v.due.saidOutdated:
-		v.r.lose(wire.NetworkFailure, "The peer may have kept writes from this disk while that waited for new storage")
+		v.r.lose(wire.NetworkFailure, "The peer may have withheld writes from this disk while it was waiting for the resync of added storage")
 	case v.due.newStorage:
 		v.apply(state.Join(state.SetConn(wire.Connected), state.SetDisk(wire.UpToDate)), true)
 	}

@@ -143,10 +143,10 @@ func (r *Resource) suspendIO(id uint64) {
 // resumeIO lets it go on, whatever froze it.
 func (r *Resource) resumeIO(id uint64) {
 	if r.suspFen && !r.peer.up {
-		r.logf(Warn, "I/O goes on by command, and the peer was not fenced")
+		r.logf(Warn, "I/O is resumed by resume-io, although the peer was not fenced")
 	}
 	if r.suspNod {
-		r.logf(Warn, "I/O goes on by command: without data it fails")
+		r.logf(Warn, "I/O is resumed by resume-io; requests fail while no data is accessible")
 		r.noDataFails = true
 	}
 	r.resume(wire.SuspUser | wire.SuspNod | wire.SuspFen)

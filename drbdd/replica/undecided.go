@@ -200,11 +200,11 @@ func (v *volume) logUndecided() {
 		return
 	}
 	v.r.changes++
-	v.logf(Warn, "%d KiB that verify marked differ and are not copied until you choose. Keep this node's copy: %s. Keep the peer's copy: %s",
+	v.logf(Warn, "verify found %d KiB that differ; they are not copied until you choose the good copy. To keep this node's copy: %s. To keep the peer's copy: %s",
 		n*4, KeepLocalCommand(v.object()), KeepPeerCommand(v.object()))
 	if _, exact := v.dsk.undecided.blocks.Encode(); !exact {
-		v.logf(Warn, "The metadata cannot list every block that verify marked: after a restart the list includes equal blocks, "+
-			"and the resync after a crash of the Primary may copy marked blocks")
+		v.logf(Warn, "The metadata cannot list every block that verify found to differ: after a restart the list includes equal blocks, "+
+			"and the resync after a crash of the Primary may copy differing blocks before you choose")
 	}
 }
 
@@ -217,8 +217,8 @@ func (v *volume) logUnprotected() {
 		}
 	}
 	if n > 0 && !v.peer.keepsUndecided {
-		v.logf(Warn, "This resync also copies %d KiB that verify marked, %s: the peer runs DRBD or an older drbdd, "+
-			"which cannot tell them from written blocks", n*4, direction(!v.rs.target))
+		v.logf(Warn, "This resync also copies %d KiB that verify found to differ, %s: the peer runs DRBD or an older drbdd, "+
+			"which cannot distinguish them from written blocks", n*4, direction(!v.rs.target))
 	}
 }
 
@@ -226,7 +226,7 @@ func (v *volume) logUnprotected() {
 func (v *volume) logCopied() {
 	u := &v.dsk.undecided
 	if u.copied > 0 {
-		v.logf(Info, "%d KiB that verify had marked were copied %s", u.copied*4, direction(!v.rs.target))
+		v.logf(Info, "%d KiB that verify found to differ were copied %s", u.copied*4, direction(!v.rs.target))
 	}
 	u.copied = 0
 	v.logUndecided()

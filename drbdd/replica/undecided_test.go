@@ -160,7 +160,7 @@ func TestResyncOnAnEstablishedConnectionBlamesNoLostNode(t *testing.T) {
 	h.hear(wire.CmdUUIDs, wire.UUIDs{Current: 0x9877, Bitmap: 0x1234, Flags: wire.UUIDKeepsUndecided})
 	h.state(wire.WFBitMapS, wire.UpToDate, wire.Consistent)
 	h.wantUndecided(wire.WFBitMapT, 2)
-	if strings.Contains(log, "was lost") || !strings.Contains(log, "the peer has blocks that are out of sync") {
+	if strings.Contains(log, "was disconnected") || !strings.Contains(log, "the peer has started a resync of them") {
 		t.Errorf("the log gives the wrong reason:\n%s", log)
 	}
 }

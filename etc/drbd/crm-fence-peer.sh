@@ -52,16 +52,16 @@ while [ $# -gt 0 ]; do
 	--quiet) quiet=yes ;;
 	--unfence-only-if-owner-match) owner_only=yes ;;
 	--unreachable-peer-is-outdated) [ ! -t 0 ] || forced=yes ;; # for somebody who types it, not for drbd.conf
-	--suicide-on-failure-if-primary) say "$option is left out: without a fenced peer applications wait, and nothing diverges" ;;
-	*) say "$option is not an option, and left out" ;;
+	--suicide-on-failure-if-primary) say "$option is ignored: applications wait until the peer is fenced, so the data cannot diverge" ;;
+	*) say "$option is not a known option and is ignored" ;;
 	esac
 done
 for seconds in "$timeout" "$dc_timeout" "$hiccup" "$lock_wait"; do
-	case $seconds in '' | *[!0-9]*) die "'$seconds' is no number of seconds" ;; esac
+	case $seconds in '' | *[!0-9]*) die "'$seconds' is not a valid number of seconds" ;; esac
 done
-[ -n "${DRBD_RESOURCE-}" ] || die "DRBD_RESOURCE is not set: this is a handler of drbd.conf, which drbdadm runs"
+[ -n "${DRBD_RESOURCE-}" ] || die "DRBD_RESOURCE is not set: this script is a drbd.conf handler and must be run by drbdadm"
 export DRBD_RESOURCE
-command -v cibadmin >/dev/null || die "there is no Pacemaker here: cibadmin is not installed. Nobody was fenced"
+command -v cibadmin >/dev/null || die "Pacemaker is not installed (cibadmin is missing); the peer was not fenced"
 
 # One of a resource at a time. The lock file is private, because any user who can open it can delay fencing.
 case ${lock_file:=fence.$(echo "$DRBD_RESOURCE" | tr / _)} in
@@ -69,7 +69,7 @@ NONE | /*) ;;
 *) lock_file=$lock_dir/$lock_file ;;
 esac
 lock() { mkdir -p "${lock_file%/*}" && (umask 077 && true >>"$lock_file") && exec 9>>"$lock_file" && flock -w "$lock_wait" 9; }
-[ "$lock_file" = NONE ] || lock 2>/dev/null || [ -z "$lock_needed" ] || die "$lock_file is locked: nobody is fenced"
+[ "$lock_file" = NONE ] || lock 2>/dev/null || [ -z "$lock_needed" ] || die "$lock_file is locked; the peer was not fenced"
 
 # disks has a line OURS/PEER for each volume; all tells whether each is like that.
 look() { disks=$(drbdadm ${DRBD_CONF:+-c "$DRBD_CONF"} dstate "$DRBD_RESOURCE" 2>/dev/null); }
@@ -81,7 +81,7 @@ of() {
 }
 quoted() { printf %s "$1" | sed 's/&/\&amp;/g; s/</\&lt;/g; s/"/\&quot;/g'; }
 
-cib=$(cibadmin -Ql 2>&1) || die "Pacemaker does not answer: $cib"
+cib=$(cibadmin -Ql 2>&1) || die "Pacemaker does not respond: $cib"
 # shellcheck disable=SC2016 # awk's
 : "${master:=$(of '/<(clone|master) / { id = attr("id") }
 	/<nvpair / && attr("name") == "drbd_resource" && attr("value") == ENVIRON["DRBD_RESOURCE"] && id != "" { print id; exit }')}"
@@ -122,12 +122,12 @@ case $prog in crm-unfence-peer*)
 	if [ -z "$there" ]; then
 		[ -n "$quiet" ] || say "there is no constraint $CONSTRAINT"
 	elif [ -n "$owner_only" ] && [ "$there" != "$mine" ]; then
-		say "the constraint $CONSTRAINT is of another node, and stays"
+		say "the constraint $CONSTRAINT belongs to another node and was not removed"
 	elif all '^UpToDate/UpToDate$'; then
 		unplace
-		say "the constraint $CONSTRAINT is removed: both disks are good"
+		say "the constraint $CONSTRAINT was removed: both disks are UpToDate"
 	else
-		die "the constraint $CONSTRAINT stays: the disks are $(echo "$disks" | tr '\n' ' ')"
+		die "the constraint $CONSTRAINT was not removed: the disks are $(echo "$disks" | tr '\n' ' ')"
 	fi
 	exit 0
 	;;
@@ -183,7 +183,7 @@ if [ -z "$there" ]; then
 	look
 	state="the peer is $peer, the disks are $(echo "$disks" | tr '\n' ' ')"
 	if all '/UpToDate$'; then
-		die "nobody is fenced: $state"
+		die "the peer was not fenced: $state"
 	elif [ "$peer" = reachable ] && all '^(UpToDate|Consistent)/'; then
 		code=4
 	elif [ "$peer" = fenced ] && all '^UpToDate/'; then
@@ -191,16 +191,16 @@ if [ -z "$there" ]; then
 	elif all '^UpToDate/' || [ -n "$forced" ] && all '^(UpToDate|Consistent)/'; then
 		code=5
 	elif [ -z "$disks" ] || all '^Unconfigured'; then
-		die "nobody is fenced: $DRBD_RESOURCE is not up here"
+		die "the peer was not fenced: $DRBD_RESOURCE is not up on this node"
 	else
-		say "no constraint is placed: $state"
+		say "no constraint was placed: $state"
 		exit 5
 	fi
 	if place "$state"; then
 		look
 		if [ $code != 5 ] && all '/UpToDate$'; then
 			unplace
-			die "the peer came back: the constraint $CONSTRAINT is removed"
+			die "the peer has reconnected, so the constraint $CONSTRAINT was removed"
 		fi
 		exit $code
 	fi
@@ -208,4 +208,4 @@ if [ -z "$there" ]; then
 	there=$(placed) # the peer may have been faster
 fi
 [ "$there" != "$mine" ] || exit 4
-die "the constraint ${CONSTRAINT}${there:+ lets only ${there#* } be Primary}: nobody is fenced"
+die "the peer was not fenced: this node could not place the constraint ${CONSTRAINT}${there:+, which lets only ${there#* } be Primary}"

@@ -29,7 +29,7 @@ to=${to:- root}
 say() { timeout 2 logger -t "${0##*/}[$$]" -p "$facility.info" -- "$1" 2>/dev/null || echo "$1" >&2; }
 
 if [ -z "${DRBD_RESOURCE-}" ]; then
-	say "DRBD_RESOURCE is not set: this is a handler of drbd.conf, which drbdadm runs"
+	say "DRBD_RESOURCE is not set: this script is a drbd.conf handler and must be run by drbdadm"
 	exit 1
 fi
 here=$(uname -n)
@@ -40,41 +40,41 @@ peer=${DRBD_PEER:-its peer}
 case ${0##*/} in
 *split-brain.sh)
 	subject="split brain of $what"
-	text="$here and $peer both changed the data while they did not see each other, and no longer connect.
-One of the two has to give up its changes: drbdadm split-brain $DRBD_RESOURCE shows both."
+	text="$here and $peer both changed the data while they were disconnected, so replication has stopped.
+You must discard the changes of one node. Run drbdadm split-brain $DRBD_RESOURCE to see the changes and the commands."
 	;;
 *out-of-sync.sh)
 	subject="$what differs between $here and $peer"
-	text="A verify found blocks that differ; the log of drbd names them.
-drbdadm disconnect $DRBD_RESOURCE and drbdadm connect $DRBD_RESOURCE copy them."
+	text="Online verify found blocks that differ; the drbd log lists them.
+They are not copied until you choose the good copy. Run drbdadm status $DRBD_RESOURCE to see the commands."
 	;;
 *io-error.sh)
-	subject="I/O error below $what on $here"
-	text="The disk${DRBD_LL_DISK:+ $DRBD_LL_DISK} reports an error; the log of drbd and dmesg have more."
+	subject="I/O error on the backing disk of $what on $here"
+	text="The disk${DRBD_LL_DISK:+ $DRBD_LL_DISK} reported an error. See the drbd log and dmesg for details."
 	;;
 *pri-lost-after-sb.sh)
-	subject="$what on $here is Primary, and gives up its changes after a split brain"
-	text="The rules in drbd.conf chose the data of $peer."
+	subject="$what on $here is Primary and must discard its changes after a split brain"
+	text="The after-sb policies in drbd.conf chose the data of $peer."
 	;;
 *pri-lost.sh)
-	subject="$what on $here is Primary, and is to be synced from $peer"
+	subject="$what on $here is Primary but needs a resync from $peer"
 	text="$peer has the newer data."
 	;;
 *pri-on-incon-degr.sh)
-	subject="$what on $here is Primary without good data"
-	text="Its own disk is not up to date, and $peer cannot be reached. Applications get I/O errors, or wait."
+	subject="$what on $here is Primary without up-to-date data"
+	text="The local disk is not up to date, and $peer cannot be reached. Applications get I/O errors or hang."
 	;;
 *emergency-reboot.sh)
 	subject="$here is about to be rebooted because of $what"
-	text="A handler in ${DRBD_CONF:-drbd.conf} says so."
+	text="A handler in ${DRBD_CONF:-drbd.conf} requests this action."
 	;;
 *emergency-shutdown.sh)
 	subject="$here is about to be shut down because of $what"
-	text="A handler in ${DRBD_CONF:-drbd.conf} says so."
+	text="A handler in ${DRBD_CONF:-drbd.conf} requests this action."
 	;;
 *)
-	subject="something happened to $what on $here"
-	text="${DRBD_CONF:-drbd.conf} calls ${0##*/}, whose name does not say what: use one of the links beside it."
+	subject="unspecified event for $what on $here"
+	text="${DRBD_CONF:-drbd.conf} calls ${0##*/} directly. To identify the event, call one of the notify-*.sh links in the same directory instead."
 	;;
 esac
 
@@ -82,12 +82,12 @@ say "$subject$device"
 subject="DRBD: $subject"
 text="$text
 
-Resource $what$device on $here, told by ${0##*/}."
+Resource $what$device on $here, reported by ${0##*/}."
 # shellcheck disable=SC2086 # several addresses
 if command -v mail >/dev/null; then
 	echo "$text" | mail -s "$subject" $to
 elif command -v sendmail >/dev/null; then
 	printf 'To:%s\nSubject: %s\n\n%s\n' "$to" "$subject" "$text" | sendmail -i $to
 else
-	say "no mail is sent to$to: there is no program mail or sendmail"
+	say "cannot send mail to$to: neither mail nor sendmail is installed"
 fi

@@ -20,7 +20,7 @@ for word; do
 	fi
 done
 if [ -z "$peer" ] || [ -z "$mine" ]; then
-	echo "usage: ${0##*/} on HOST ADDRESS... on HOST ADDRESS..., one of them $me" >&2
+	echo "usage: ${0##*/} on HOST ADDRESS... on HOST ADDRESS... (one HOST must be $me)" >&2
 	exit 10
 fi
 

@@ -13,12 +13,12 @@ facility=local5
 say() { timeout 2 logger -t "${0##*/}[$$]" -p "$facility.info" -- "$1" 2>/dev/null || echo "$1" >&2; }
 # Nothing that is missing here holds up a sync.
 without() {
-	say "the sync goes on without a snapshot: $1"
+	say "the resync continues without a snapshot: $1"
 	exit 0
 }
 
 if [ -z "${DRBD_RESOURCE-}" ] || [ -z "${DRBD_LL_DISK-}" ]; then
-	without "DRBD_RESOURCE or DRBD_LL_DISK is not set: this is a handler of drbd.conf, which drbdadm runs"
+	without "DRBD_RESOURCE or DRBD_LL_DISK is not set: this script is a drbd.conf handler and must be run by drbdadm"
 fi
 
 SNAP_PERC=10 SNAP_ADDITIONAL=10240 DISCONNECT_ON_ERROR=0 LVC_OPTIONS='' BE_VERBOSE=0
@@ -37,7 +37,7 @@ while [ "$1" != -- ]; do
 	shift
 done
 shift
-case $SNAP_PERC$SNAP_ADDITIONAL in *[!0-9]*) without "--percent $SNAP_PERC and --additional $SNAP_ADDITIONAL have to be numbers" ;; esac
+case $SNAP_PERC$SNAP_ADDITIONAL in *[!0-9]*) without "--percent $SNAP_PERC and --additional $SNAP_ADDITIONAL must be numbers" ;; esac
 
 adm() { drbdadm ${DRBD_CONF:+-c "$DRBD_CONF"} "$@" 2>/dev/null; }
 disk=$DRBD_LL_DISK suffix=
@@ -45,7 +45,7 @@ case $disk in /dev/drbd*) # a resource on a resource
 	disk=$(adm sh-ll-dev "$(adm -S sh-lr-of "$DRBD_RESOURCE")/${DRBD_VOLUME:-0}") suffix=-stacked ;;
 esac
 command -v lvs >/dev/null || without "LVM is not installed"
-said=$(lvs --noheadings --nosuffix --units k -o vg_name,lv_name,lv_size "$disk" 2>&1) || without "$disk is no logical volume: $said"
+said=$(lvs --noheadings --nosuffix --units k -o vg_name,lv_name,lv_size "$disk" 2>&1) || without "$disk is not a logical volume: $said"
 read -r vg lv size <<END
 $said
 END
@@ -57,7 +57,7 @@ run() {
 
 case ${0##*/} in unsnapshot*)
 	if run lvremove -f "$snapshot"; then
-		say "$snapshot is removed"
+		say "$snapshot was removed"
 	else
 		say "$snapshot could not be removed: $said"
 	fi
@@ -65,7 +65,7 @@ case ${0##*/} in unsnapshot*)
 	;;
 esac
 if lvs "$snapshot" >/dev/null 2>&1; then
-	say "$snapshot is there already, from a sync that did not end, and stays"
+	say "$snapshot already exists from an unfinished resync and is kept"
 	exit 0
 fi
 # What is to be copied, and room for writes while that lasts; in KiB.
@@ -76,10 +76,10 @@ room=$((${behind:-0} + SNAP_ADDITIONAL + ${size%%.*} * SNAP_PERC / 100))
 run lvcreate -s -n "${snapshot#*/}" -L "${room}k" "$@" "$vg/$lv"
 code=$?
 if [ $code = 0 ]; then
-	say "$snapshot has what is on $disk before the sync"
+	say "$snapshot holds the contents of $disk from before the resync"
 elif [ "$DISCONNECT_ON_ERROR" = 0 ]; then
 	without "$said"
 else
-	say "no sync without a snapshot: $said"
+	say "refusing to resync without a snapshot: $said"
 fi
 exit $code

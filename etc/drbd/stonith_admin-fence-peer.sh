@@ -18,20 +18,20 @@ rhcs_fence*) manager=cman tool=fence_node ;;
 esac
 : "${DRBD_PEERS:=${DRBD_PEER-}}"
 if [ -z "${DRBD_RESOURCE-}" ] || [ -z "$DRBD_PEERS" ]; then
-	die "DRBD_RESOURCE or DRBD_PEERS is not set: this is a handler of drbd.conf, which drbdadm runs"
+	die "DRBD_RESOURCE or DRBD_PEERS is not set: this script is a drbd.conf handler and must be run by drbdadm"
 fi
-command -v $tool >/dev/null || die "there is no $manager here: $tool is not installed. $DRBD_PEERS was not reset"
+command -v $tool >/dev/null || die "$manager is not installed ($tool is missing); $DRBD_PEERS was not fenced"
 
 # The node that has the good data resets the other.
 disks=$(drbdadm ${DRBD_CONF:+-c "$DRBD_CONF"} dstate "$DRBD_RESOURCE" 2>/dev/null)
 if [ -z "$disks" ] || echo "$disks" | grep -qv '^UpToDate/'; then
-	die "$DRBD_RESOURCE is not UpToDate here ($(echo "$disks" | tr '\n' ' ')): $DRBD_PEERS was not reset"
+	die "$DRBD_RESOURCE is not UpToDate on this node ($(echo "$disks" | tr '\n' ' ')): $DRBD_PEERS was not fenced"
 fi
 for peer in $DRBD_PEERS; do
 	case $tool in
 	fence_node) said=$(fence_node -v "$peer" 2>&1) ;;
 	*) said=$(stonith_admin --tolerance 5s --tag drbd --fence "$peer" 2>&1) ;;
-	esac || die "$manager could not reset $peer: $said"
-	say "$manager has reset $peer"
+	esac || die "$manager could not fence $peer: $said"
+	say "$manager has fenced $peer"
 done
 exit 7

@@ -7,10 +7,10 @@ section: admin
 maintainer: heartbeatd and drbdd <root@localhost>
 license: Apache-2.0
 description: |
-  block devices that are mirrored to another machine
-  drbdd is DRBD 8.4 in user space: its protocol, its metadata, its drbd.conf and
-  its commands, without a kernel module. The other machine may run the DRBD of
-  its kernel.
+  replicated block devices, compatible with DRBD 8.4
+  drbdd implements DRBD 8.4 in user space: the protocol, the metadata format,
+  drbd.conf and the commands. It does not need the DRBD kernel module. The peer
+  may run drbdd or the kernel's DRBD.
 disable_globbing: true
 
 overrides:
@@ -38,5 +38,5 @@ overrides:
       postremove: ../scripts/rpm.postun
 
 rpm:
-  summary: block devices that are mirrored to another machine
+  summary: replicated block devices, compatible with DRBD 8.4
   buildhost: localhost

@@ -229,10 +229,10 @@ func TestOptionsOfDrbdConf(t *testing.T) {
 		}
 	}
 	for _, o := range config.OldWords {
-		counted["OLDER WORDS"]++
+		counted["OBSOLETE KEYWORDS"]++
 		found := 0
 		for _, e := range p.entries {
-			if e.section == "OLDER WORDS" && e.tag == o.Name && strings.HasPrefix(e.text, fmt.Sprintf("In %s, %s to %s.", o.Section, o.Since, o.Until)) {
+			if e.section == "OBSOLETE KEYWORDS" && e.tag == o.Name && strings.HasPrefix(e.text, fmt.Sprintf("In the %s section; introduced in DRBD %s, last used in %s.", o.Section, o.Since, o.Until)) {
 				found++
 			}
 		}
@@ -269,7 +269,7 @@ func TestExampleOfDrbdConf(t *testing.T) {
 func TestWordsOfDrbddCf(t *testing.T) {
 	p := page(t, "drbdd.cf.5")
 	for _, name := range daemon.SettingNames() {
-		e := entryOf(t, p, "WORDS", name)
+		e := entryOf(t, p, "SETTINGS", name)
 		set := daemon.DefaultSettings()
 		if _, err := daemon.ReadSettings("drbdd.cf", []byte(e.example+"\n"), &set); err != nil || !strings.HasPrefix(e.example, name+" ") {
 			t.Errorf("%s: example %q: %v", name, e.example, err)

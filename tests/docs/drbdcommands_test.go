@@ -94,7 +94,7 @@ func TestCommandsOfDrbdsetup(t *testing.T) {
 			known = append(known, n)
 		}
 	}
-	compare(t, "drbdsetup.8", known, onlyWords(tags(page(t, "drbdsetup.8"), "COMMANDS FOR A RESOURCE", "COMMANDS FOR A DEVICE", "QUESTIONS", "OLDER FORM")))
+	compare(t, "drbdsetup.8", known, onlyWords(tags(page(t, "drbdsetup.8"), "COMMANDS FOR A RESOURCE", "COMMANDS FOR A DEVICE", "STATUS COMMANDS", "LEGACY SYNTAX")))
 }
 
 func TestCommandsOfDrbdmeta(t *testing.T) {
@@ -115,12 +115,12 @@ func TestCommandsOfDrbdmeta(t *testing.T) {
 // TestOptionsOfDrbdd: the usage of the daemon and its page name the same.
 func TestOptionsOfDrbdd(t *testing.T) {
 	usage := say(t, "drbdd", "--help")
-	for _, o := range []string{"-f FILE", "--WORD=VALUE", "--reexec", "--give-up=DEVICE", "--install", "--uninstall"} {
+	for _, o := range []string{"-f FILE", "--SETTING=VALUE", "--reexec", "--give-up=DEVICE", "--install", "--uninstall"} {
 		if !strings.Contains(usage, o) {
 			t.Errorf("the usage does not have %s", o)
 		}
 	}
-	compare(t, "drbdd.8", []string{"-f", "--WORD", "--reexec", "--give-up", "--install", "--uninstall", "--complete", "-V", "--version", "-h", "--help"},
+	compare(t, "drbdd.8", []string{"-f", "--SETTING", "--reexec", "--give-up", "--install", "--uninstall", "--complete", "-V", "--version", "-h", "--help"},
 		slices.DeleteFunc(tags(page(t, "drbdd.8"), "OPTIONS"), func(w string) bool { return !strings.HasPrefix(w, "-") }))
 	if out := say(t, "drbdd", "--bogus"); !strings.Contains(out, "is not an option") {
 		t.Errorf("--bogus: %q", out)

@@ -116,7 +116,7 @@ func (p *pair) attachAgain(s side) {
 		return
 	}
 	state(p.t, s, stateLimit, "Connected", "", "") // a detach under load may have ended the connection
-	if out := refused(p.t, s, 10, "attach", "0", s.disk(), s.disk(), "internal"); !strings.Contains(out, "secondary, disconnect, attach, connect") {
+	if out := refused(p.t, s, 10, "attach", "0", s.disk(), s.disk(), "internal"); !strings.Contains(out, "secondary, disconnect, attach and connect") {
 		p.t.Errorf("attach says: %s", out)
 	}
 	primary := strings.HasPrefix(look(s).ro, "Primary")

@@ -169,10 +169,10 @@ func TestFencePacemaker(t *testing.T) {
 		{"nobody says whether the peer lives", "true", lost, false, "UpToDate/DUnknown\n", 5, true, "the peer is unknown"},
 		{"the peer hangs", "true", online, false, "UpToDate/DUnknown\nUpToDate/DUnknown\n", 5, true, ""},
 		{"no resets are configured", "false", lost, false, "UpToDate/DUnknown\n", 5, true, "the peer is unreachable"},
-		{"this data may be old", "true", down, false, "Consistent/DUnknown\n", 5, false, "no constraint is placed"},
+		{"this data may be old", "true", down, false, "Consistent/DUnknown\n", 5, false, "no constraint was placed"},
 		{"one of two disks may be old", "false", lost, false, "UpToDate/DUnknown\nConsistent/DUnknown\n", 5, false, ""},
-		{"the peer is there", "true", online, true, "UpToDate/UpToDate\n", 1, false, "nobody is fenced"},
-		{"the resource is down", "true", down, false, "Unconfigured\n", 1, false, "r0 is not up here"},
+		{"the peer is there", "true", online, true, "UpToDate/UpToDate\n", 1, false, "the peer was not fenced"},
+		{"the resource is down", "true", down, false, "Unconfigured\n", 1, false, "r0 is not up on this node"},
 	} {
 		h.pacemaker(c.stonith, c.peer)
 		h.put("disks", c.disks)
@@ -198,20 +198,20 @@ func TestFencePacemaker(t *testing.T) {
 	step(0, "there is no constraint", "unfence-peer", "crm-unfence-peer.sh")
 	step(7, "", "fence-peer", "crm-fence-peer.9.sh")
 	step(4, "", "fence-peer", "crm-fence-peer.sh")
-	step(1, "stays: the disks are UpToDate/DUnknown", "unfence-peer", "crm-unfence-peer.sh")
+	step(1, "was not removed: the disks are UpToDate/DUnknown", "unfence-peer", "crm-unfence-peer.sh")
 	h.put("cib", strings.Replace(h.file("cib"), `value="node1" id="drbd`, `value="node2" id="drbd`, 1))
-	step(1, "lets only node2 be Primary: nobody is fenced", "fence-peer", "crm-fence-peer.sh")
+	step(1, "which lets only node2 be Primary", "fence-peer", "crm-fence-peer.sh")
 	h.put("disks", "UpToDate/UpToDate\n")
-	step(0, "of another node, and stays", "unfence-peer", "crm-unfence-peer.sh --unfence-only-if-owner-match")
-	step(0, "both disks are good", "unfence-peer", "crm-unfence-peer.sh")
+	step(0, "belongs to another node and was not removed", "unfence-peer", "crm-unfence-peer.sh --unfence-only-if-owner-match")
+	step(0, "both disks are UpToDate", "unfence-peer", "crm-unfence-peer.sh")
 	if got := h.file("removed"); got != `<rsc_location rsc="mirror-clone" id="drbd-fence-by-handler-r0-mirror-clone"/>`+"\n" {
 		t.Errorf("removed %s", got)
 	}
 	step(1, "no clone with the drbd_resource r9", "fence-peer", "crm-fence-peer.sh -r r9")
-	step(1, "'soon' is no number of seconds", "fence-peer", "crm-fence-peer.sh -t soon")
+	step(1, "'soon' is not a valid number of seconds", "fence-peer", "crm-fence-peer.sh -t soon")
 	command(t, "rm", h.dir+"/bin/cibadmin")
 	if _, err := exec.LookPath("cibadmin"); err != nil {
-		step(1, "there is no Pacemaker here: cibadmin is not installed", "fence-peer", "crm-fence-peer.sh")
+		step(1, "Pacemaker is not installed (cibadmin is missing)", "fence-peer", "crm-fence-peer.sh")
 	}
 }
 
@@ -220,7 +220,7 @@ func TestFenceReset(t *testing.T) {
 	h := newHandlers(t)
 	h.put("disks", "UpToDate/DUnknown\n")
 	for _, name := range []string{"stonith_admin-fence-peer.sh", "rhcs_fence"} {
-		if code, log := h.run("fence-peer", "r0", name); code != 1 || !strings.Contains(log, "is not installed. node2 was not reset") {
+		if code, log := h.run("fence-peer", "r0", name); code != 1 || !strings.Contains(log, "is missing); node2 was not fenced") {
 			t.Errorf("%s without a cluster: exit code %d\n%s", name, code, log)
 		}
 		for _, tool := range []string{"stonith_admin", "fence_node"} {
@@ -235,7 +235,7 @@ func TestFenceReset(t *testing.T) {
 			t.Errorf("%s: exit code %d, called %s\n%s", name, code, h.file("reset"), log)
 		}
 		h.put("fails", "1")
-		if code, log := h.run("fence-peer", "r0", name); code != 1 || !strings.Contains(log, "could not reset node2") {
+		if code, log := h.run("fence-peer", "r0", name); code != 1 || !strings.Contains(log, "could not fence node2") {
 			t.Errorf("%s fails: exit code %d\n%s", name, code, log)
 		}
 		command(t, "rm", h.dir+"/bin/stonith_admin", h.dir+"/bin/fence_node")
@@ -243,7 +243,7 @@ func TestFenceReset(t *testing.T) {
 	h.program("stonith_admin", "echo >$D/reset")
 	h.put("disks", "Consistent/DUnknown\n")
 	h.put("reset", "")
-	if code, log := h.run("fence-peer", "r0", "stonith_admin-fence-peer.sh"); code != 1 || h.file("reset") != "" || !strings.Contains(log, "r0 is not UpToDate here (Consistent/DUnknown") {
+	if code, log := h.run("fence-peer", "r0", "stonith_admin-fence-peer.sh"); code != 1 || h.file("reset") != "" || !strings.Contains(log, "r0 is not UpToDate on this node (Consistent/DUnknown") {
 		t.Errorf("with data that may be old: exit code %d\n%s", code, log)
 	}
 }
@@ -290,17 +290,17 @@ func TestSnapshot(t *testing.T) {
 			t.Errorf("called %s, want %s", got, want)
 		}
 	}
-	step(0, "vg/data-before-resync has what is on /dev/vg/data before the sync", before, "snapshot-resync-target-lvm.sh")
+	step(0, "vg/data-before-resync holds the contents of /dev/vg/data from before the resync", before, "snapshot-resync-target-lvm.sh")
 	called("lvcreate -s -n data-before-resync -L 120217k vg/data") // 5 MiB differ, 10 MiB more, and a tenth of 1 GiB
 	step(0, "", before, "snapshot-resync-target-lvm.sh -p 15 --additional 0 -- -c 16k")
 	called("lvcreate -s -n data-before-resync -L 162406k -c 16k vg/data")
-	step(0, "vg/data-before-resync is removed", after, "unsnapshot-resync-target-lvm.sh")
+	step(0, "vg/data-before-resync was removed", after, "unsnapshot-resync-target-lvm.sh")
 	called("lvremove -f vg/data-before-resync")
 	h.put("full", "")
-	step(0, "the sync goes on without a snapshot: no room", before, "snapshot-resync-target-lvm.sh")
-	step(5, "no sync without a snapshot: no room", before, "snapshot-resync-target-lvm.sh -n")
+	step(0, "the resync continues without a snapshot: no room", before, "snapshot-resync-target-lvm.sh")
+	step(5, "refusing to resync without a snapshot: no room", before, "snapshot-resync-target-lvm.sh -n")
 	step(0, "unrecognized option", before, "snapshot-resync-target-lvm.sh --bogus")
-	step(0, "have to be numbers", before, "snapshot-resync-target-lvm.sh -p 10%")
+	step(0, "must be numbers", before, "snapshot-resync-target-lvm.sh -p 10%")
 	h.program("lvs", "echo 'Failed to find logical volume'; exit 5")
-	step(0, "/dev/vg/data is no logical volume: Failed", before, "snapshot-resync-target-lvm.sh -n")
+	step(0, "/dev/vg/data is not a logical volume: Failed", before, "snapshot-resync-target-lvm.sh -n")
 }

@@ -32,9 +32,9 @@ func TestNotify(t *testing.T) {
 	}
 	r0 := []string{"DRBD_RESOURCE=r0", "DRBD_PEER=serv-b", "DRBD_MINOR=0", "DRBD_VOLUME=0", "DRBD_CONF=/etc/drbd.conf"}
 	for name, want := range map[string]string{
-		"notify-split-brain.sh": "split brain of r0/0", "notify-out-of-sync.sh": "r0/0 differs", "notify-io-error.sh": "I/O error below r0/0",
-		"notify-pri-lost.sh": "is to be synced from serv-b", "notify-pri-lost-after-sb.sh": "gives up its changes", "notify-pri-on-incon-degr.sh": "without good data",
-		"notify-emergency-reboot.sh": "about to be rebooted", "notify-emergency-shutdown.sh": "about to be shut down", "notify.sh": "something happened to r0/0",
+		"notify-split-brain.sh": "split brain of r0/0", "notify-out-of-sync.sh": "r0/0 differs", "notify-io-error.sh": "I/O error on the backing disk of r0/0",
+		"notify-pri-lost.sh": "needs a resync from serv-b", "notify-pri-lost-after-sb.sh": "must discard its changes", "notify-pri-on-incon-degr.sh": "without up-to-date data",
+		"notify-emergency-reboot.sh": "about to be rebooted", "notify-emergency-shutdown.sh": "about to be shut down", "notify.sh": "unspecified event for r0/0",
 	} {
 		out, err := handler(name, r0)
 		if err != nil || !strings.Contains(out, "<-s><DRBD: ") || !strings.Contains(out, want) || !strings.Contains(out, "><root>") || !strings.Contains(out, "[local5.info]") {

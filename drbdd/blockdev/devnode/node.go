@@ -56,14 +56,14 @@ func MoveAside(path string, log func(format string, args ...any)) error {
 		case errors.Is(err, unix.ENOENT): // it went by itself
 			return nil
 		case errors.Is(err, unix.EBUSY):
-			return fmt.Errorf("%s is in the way: something is mounted on it; umount %s", path, path)
+			return fmt.Errorf("cannot create the device node %s because something is mounted on that path; run umount %s", path, path)
 		case err != nil:
-			return fmt.Errorf("%s is in the way, %s and no block device, and cannot be moved aside: %w", path, kindOf(st), err)
+			return fmt.Errorf("cannot create the device node %s: the path is taken by %s, which cannot be renamed: %w", path, kindOf(st), err)
 		}
-		log("%s was %s and no block device: it is %s now. Look whether somebody needs it, and remove it", path, kindOf(st), to)
+		log("%s was %s, not a block device, and has been renamed to %s. Check whether you need it, then remove it", path, kindOf(st), to)
 		return nil
 	}
-	return fmt.Errorf("%s is in the way, %s and no block device, and so are 999 others beside it", path, kindOf(st))
+	return fmt.Errorf("cannot create the device node %s: the path is taken by %s, and all 999 .aside names for it are in use; remove those files", path, kindOf(st))
 }
 
 func kindOf(st os.FileInfo) string {

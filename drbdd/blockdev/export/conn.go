@@ -237,7 +237,7 @@ func describe(err error) string {
 	case err == nil, errors.Is(err, io.EOF), errors.Is(err, net.ErrClosed), errors.Is(err, context.Canceled):
 		return ""
 	case errors.Is(err, io.ErrUnexpectedEOF):
-		return "it closed the connection within a message"
+		return "the client closed the connection in the middle of a message"
 	}
 	var op *net.OpError // its text repeats the socket's path
 	if errors.As(err, &op) {

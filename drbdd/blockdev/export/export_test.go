@@ -242,7 +242,7 @@ func TestHostileClients(t *testing.T) {
 			t.Errorf("a client beyond the limit got %d bytes", len(got))
 		}
 	})
-	wait(t, "every connection's end was told", func() bool { return strings.Contains(log.all(), "turned away") })
+	wait(t, "every connection's end was told", func() bool { return strings.Contains(log.all(), "refused a client") })
 	t.Logf("log:\n%s", log.all())
 }
 

@@ -34,7 +34,7 @@ func negotiate(rw io.ReadWriter, name string, info func() blockdev.Info, grant f
 	}
 	flags := binary.BigEndian.Uint32(buf)
 	if flags&^(flagFixedNewstyle|flagNoZeroes) != 0 || flags&flagFixedNewstyle == 0 {
-		return a, fmt.Errorf("client flags %#x are not those of fixed newstyle", flags)
+		return a, fmt.Errorf("client flags %#x are not valid for fixed newstyle negotiation", flags)
 	}
 	for range maxOptions {
 		if _, err := io.ReadFull(rw, buf[:optionHeaderSize]); err != nil {
@@ -54,7 +54,7 @@ func negotiate(rw io.ReadWriter, name string, info func() blockdev.Info, grant f
 		case optExportName:
 			// This option has no way to refuse but to hang up.
 			if !known(string(data), name) {
-				return a, fmt.Errorf("there is no export %.64q", data)
+				return a, fmt.Errorf("unknown export %.64q", data)
 			}
 			reply = exportName(info(), a.structured, flags&flagNoZeroes != 0)
 			done = true

@@ -97,12 +97,12 @@ func Listen(b blockdev.Backend, opt Options) (*Server, error) {
 func listen(path string, mode os.FileMode) (*net.UnixListener, error) {
 	if st, err := os.Lstat(path); err == nil {
 		if st.Mode().Type() != os.ModeSocket {
-			return nil, fmt.Errorf("%s is in the way and is not a socket", path)
+			return nil, fmt.Errorf("%s exists and is not a socket; remove it", path)
 		}
 		c, err := net.DialTimeout("unix", path, time.Second)
 		if err == nil {
 			c.Close()
-			return nil, fmt.Errorf("%s: another server listens there", path)
+			return nil, fmt.Errorf("%s: another server is listening on this socket", path)
 		}
 	}
 	tmp := filepath.Join(filepath.Dir(path), fmt.Sprintf(".%s.%d", filepath.Base(path), os.Getpid()))
@@ -143,7 +143,7 @@ func (s *Server) accept() {
 			s.mu.Unlock()
 			nc.Close()
 			if say {
-				s.opt.Log("%s: a client was turned away, %d are connected", s.opt.Path, s.opt.MaxConns)
+				s.opt.Log("%s: refused a client because %d clients are already connected", s.opt.Path, s.opt.MaxConns)
 			}
 			continue
 		}

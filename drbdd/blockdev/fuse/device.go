@@ -147,7 +147,7 @@ func Resume(b blockdev.Backend, opt Options, st []byte, files []*os.File) (*Devi
 func inherit(st []byte, files []*os.File) (s state, l *loop, err error) {
 	var lo unix.Stat_t
 	if err = json.Unmarshal(st, &s); err != nil || len(files) != 2 {
-		err = fmt.Errorf("the keeper's state %.200q with %d descriptors is not ours: %v", st, len(files), err)
+		err = fmt.Errorf("the keeper returned an invalid state %.200q with %d file descriptors: %v", st, len(files), err)
 	} else {
 		err = unix.Fstat(int(files[1].Fd()), &lo)
 	}
@@ -186,7 +186,7 @@ func resume(b blockdev.Backend, opt Options, st []byte, files []*os.File) (*Devi
 	}
 	d.s.start()
 	if err := d.lp.wantDirect(); err != nil {
-		return d, fmt.Errorf("%s was detached meanwhile: %w", d.lp.path(), err)
+		return d, fmt.Errorf("%s has been detached: %w", d.lp.path(), err)
 	}
 	if !devnode.Is(opt.Node, d.lp.dev) {
 		if err := d.node(); err != nil {
@@ -240,7 +240,7 @@ func (d *Device) put() error {
 		return err
 	}
 	if err := d.opt.Keeper.Put(d.opt.Name, text, d.s.f, d.lp.f); err != nil {
-		return fmt.Errorf("%s: give the descriptors to the keeper: %w", d.opt.Name, err)
+		return fmt.Errorf("%s: cannot pass the file descriptors to the keeper: %w", d.opt.Name, err)
 	}
 	d.kept = true
 	return nil
@@ -251,7 +251,7 @@ func (d *Device) Keep(k Keeper) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.gone || d.lp == nil || !d.s.resend {
-		return fmt.Errorf("%s: this device cannot outlive its process", d.opt.Name)
+		return fmt.Errorf("%s: this device cannot survive a restart of drbdd", d.opt.Name)
 	}
 	d.opt.Keeper = k
 	return d.put()
@@ -303,12 +303,12 @@ func (d *Device) Resize() error {
 		return nil
 	}
 	if err := d.s.send(invalAttr()); err != nil {
-		return fmt.Errorf("%s: new size: %w", d.opt.Name, err)
+		return fmt.Errorf("%s: cannot set the new size: %w", d.opt.Name, err)
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), resizeLimit)
 	defer cancel()
 	if err := child.ResizeLoop(d.lp.f, d.st.File).Wait(ctx); err != nil {
-		return fmt.Errorf("new size of %s: %w", d.lp.path(), err)
+		return fmt.Errorf("cannot set the new size of %s: %w", d.lp.path(), err)
 	}
 	return nil
 }

@@ -32,7 +32,7 @@ func (d *Device) selfOpen() bool {
 }
 
 // lostWrites is the log line for cached writes that cannot be written.
-const lostWrites = "writes to %s that no application had synced are lost: %v"
+const lostWrites = "unsynced writes to %s are lost: %v"
 
 // Close implements blockdev.FrontEnd. While somebody has the device open or mounted it
 // returns a *BusyError. It needs the backend only for writes that wait in the page cache: see Flow.
@@ -161,7 +161,7 @@ func (d *Device) Handover(ctx context.Context) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.gone || !d.kept {
-		return fmt.Errorf("%s: there is nothing that a successor could go on with", d.opt.Name)
+		return fmt.Errorf("%s: the device is gone or is not held by the keeper, so the next drbdd cannot resume it", d.opt.Name)
 	}
 	if err := d.s.pause(ctx); err != nil {
 		return err
@@ -181,7 +181,7 @@ func (d *Device) drop() {
 	}
 	d.kept = false
 	if err := d.opt.Keeper.Drop(d.opt.Name); err != nil {
-		d.opt.Log("%s: take the descriptors back from the keeper: %v", d.opt.Name, err)
+		d.opt.Log("%s: cannot remove the file descriptors from the keeper: %v", d.opt.Name, err)
 	}
 }
 

@@ -29,14 +29,14 @@ func Forget(opt Options, st []byte, files []*os.File) error {
 		return errors.Join(err, opt.Keeper.Release(opt.Name))
 	}
 	if dirty {
-		opt.Log(lostWrites, s.Node, "the last drbdd did not write them")
+		opt.Log(lostWrites, s.Node, "the previous drbdd did not write them")
 	}
 	devnode.Leave(s.Node, l.dev)
 	err = opt.Keeper.Drop(opt.Name)
 	_ = files[0].Close() // ends the connection, so the close of the loop device waits for nothing
 	l.release()
 	if err != nil {
-		return fmt.Errorf("take the descriptors back from the keeper: %w", err)
+		return fmt.Errorf("cannot remove the file descriptors from the keeper: %w", err)
 	}
 	return unmount(s.File)
 }

@@ -61,7 +61,7 @@ func attachLoop(file string, info blockdev.Info) (*loop, error) {
 		}
 		return l, nil
 	}
-	return nil, errors.New("others take every free loop device")
+	return nil, errors.New("other programs took every free loop device before drbdd could attach it")
 }
 
 func openLoop(n int) (*loop, error) {
@@ -78,7 +78,7 @@ func openLoop(n int) (*loop, error) {
 		l.madeNode = true
 	}
 	if !devnode.IsDevice(l.path(), dev) { // one that was made by hand
-		return nil, fmt.Errorf("%s is not loop device %d, whose number is %s: remove it", l.path(), n, devnode.Number(dev))
+		return nil, fmt.Errorf("%s is not loop device %d (device number %s); remove that file", l.path(), n, devnode.Number(dev))
 	}
 	l.f, err = os.OpenFile(l.path(), os.O_RDWR, 0)
 	return l, err
@@ -96,11 +96,11 @@ func deviceNumber(n int) (uint64, error) {
 		if unix.Stat(fmt.Sprintf("/dev/loop%d", n), &st) == nil && st.Mode&unix.S_IFMT == unix.S_IFBLK {
 			return st.Rdev, nil
 		}
-		return 0, fmt.Errorf("number of loop device %d: %w", n, err)
+		return 0, fmt.Errorf("cannot read the device number of loop device %d: %w", n, err)
 	}
 	var major, minor uint32
 	if _, err := fmt.Sscanf(string(b), "%d:%d", &major, &minor); err != nil {
-		return 0, fmt.Errorf("number of loop device %d: %q", n, b)
+		return 0, fmt.Errorf("invalid device number of loop device %d: %q", n, b)
 	}
 	return unix.Mkdev(major, minor), nil
 }
@@ -111,7 +111,7 @@ func deviceNumber(n int) (uint64, error) {
 // That makes it the way to ask for the state, too. LOOP_GET_STATUS may send a request to our own file.
 func (l *loop) wantDirect() error {
 	if err := unix.IoctlSetInt(int(l.f.Fd()), unix.LOOP_SET_DIRECT_IO, 1); err != nil {
-		return fmt.Errorf("direct I/O: %w", err)
+		return fmt.Errorf("cannot enable direct I/O: %w", err)
 	}
 	return nil
 }

@@ -32,7 +32,7 @@ var createLoop = newLoop
 func unusedLoop() (*loop, error) {
 	ctl, err := os.OpenFile(loopControl, os.O_RDWR, 0)
 	if err != nil {
-		return nil, fmt.Errorf("no loop devices: %w", err)
+		return nil, fmt.Errorf("loop devices are not available: %w", err)
 	}
 	defer func() { _ = ctl.Close() }()
 	if l, err := createLoop(int(ctl.Fd())); err == nil {
@@ -121,7 +121,7 @@ func (l *loop) resetQueue() error {
 		return nil
 	}
 	if err := set("write_cache", "write back"); err != nil {
-		return fmt.Errorf("it is set to \"write through\" and would drop every flush (%w); on the host, run: echo write back >%swrite_cache", err, dir)
+		return fmt.Errorf("the loop device is set to \"write through\" and would drop every flush (%w); on the host, run: echo write back >%swrite_cache", err, dir)
 	}
 	return nil
 }

@@ -22,8 +22,8 @@ func patience(byDefault, most uint64) (ask uint16, warning string) {
 	if limit == 0 {
 		return ask, ""
 	}
-	return ask, fmt.Sprintf("I/O that waits for more than %d s, frozen I/O too, ends this device with errors: the kernel is set so. "+
-		"sysctl fs.fuse.default_request_timeout=0 fs.fuse.max_request_timeout=0 before the device is made lets it wait", limit)
+	return ask, fmt.Sprintf("the kernel's FUSE request timeout makes this device fail if I/O waits for more than %d s, including frozen I/O. "+
+		"To disable the timeout, run sysctl fs.fuse.default_request_timeout=0 fs.fuse.max_request_timeout=0 before the node is promoted", limit)
 }
 
 // readLimit is a setting of fs.fuse, 0 where the kernel has none.

@@ -76,11 +76,11 @@ type inHeader struct {
 // parseHeader reads the header of a request of n bytes.
 func parseHeader(b []byte, n int) (inHeader, error) {
 	if n < inHeaderSize || len(b) < inHeaderSize {
-		return inHeader{}, fmt.Errorf("request of %d bytes", n)
+		return inHeader{}, fmt.Errorf("request of %d bytes is too short", n)
 	}
 	h := inHeader{length: ne.Uint32(b), opcode: ne.Uint32(b[4:]), unique: ne.Uint64(b[8:]), node: ne.Uint64(b[16:]), pid: ne.Uint32(b[32:])}
 	if int64(h.length) != int64(n) {
-		return inHeader{}, fmt.Errorf("request of %d bytes says it has %d", n, h.length)
+		return inHeader{}, fmt.Errorf("request has %d bytes, but its header says %d", n, h.length)
 	}
 	return h, nil
 }
@@ -115,7 +115,7 @@ func answerInit(arg []byte, maxWrite int, patience uint16) (out []byte, flags ui
 	}
 	major, minor := ne.Uint32(arg), ne.Uint32(arg[4:])
 	if major != 7 || minor < 28 {
-		return nil, 0, fmt.Errorf("the kernel speaks FUSE %d.%d, at least 7.28 (Linux 4.20) is needed", major, minor)
+		return nil, 0, fmt.Errorf("the kernel has FUSE %d.%d, but drbdd needs 7.28 (Linux 4.20) or later", major, minor)
 	}
 	flags = uint64(ne.Uint32(arg[12:]))
 	if flags&initExt != 0 && len(arg) >= 20 {

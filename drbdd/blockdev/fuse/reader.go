@@ -55,7 +55,7 @@ func (s *session) over(err error) {
 	s.mu.Lock()
 	s.failed = err
 	s.mu.Unlock()
-	s.log("requests of the kernel end: %v", err)
+	s.log("cannot read further requests from the kernel: %v", err)
 }
 
 // halt stops the reader only. It waits for the thread of the ring, so it must not be called in it.
@@ -198,14 +198,14 @@ func (s *session) next() error {
 	switch h.opcode {
 	case opRead:
 		if n < requestSize {
-			return fmt.Errorf("READ of %d bytes", n)
+			return fmt.Errorf("READ request of %d bytes is too short", n)
 		}
 		off, size := ioArgs(arg)
 		return s.read(h.unique, off, size)
 	case opWrite:
 		off, size := ioArgs(arg)
 		if n != requestSize+size || size > maxIO {
-			return fmt.Errorf("WRITE of %d bytes says it has %d", n-requestSize, size)
+			return fmt.Errorf("WRITE request has %d bytes, but its header says %d", n-requestSize, size)
 		}
 		return s.write(h.unique, off, size)
 	case opFsync:

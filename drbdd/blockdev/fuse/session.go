@@ -106,7 +106,7 @@ func (s *session) handshake() error {
 		return err
 	}
 	if h.opcode != opInit {
-		return fmt.Errorf("the first request has number %d, not INIT", h.opcode)
+		return fmt.Errorf("the first request has opcode %d, not INIT", h.opcode)
 	}
 	ask, text := patience(readLimit("default_request_timeout"), readLimit("max_request_timeout"))
 	if text != "" {
@@ -127,7 +127,7 @@ func (s *session) handshake() error {
 // would repeat our own requests as well.
 func (s *session) repeat() error {
 	if err := s.send(notification(notifyResend, nil)); err != nil {
-		return fmt.Errorf("ask for the unanswered requests: %w", err)
+		return fmt.Errorf("cannot make the kernel resend the unanswered requests: %w", err)
 	}
 	return nil
 }
@@ -199,7 +199,7 @@ func (s *session) answer(iov *[2]unix.Iovec, head []byte, data []byte) {
 	if err == nil || err == os.ErrClosed || err == unix.ENOENT || err == unix.ENODEV {
 		return
 	}
-	s.log("answer to request %#x: %v", ne.Uint64(head[8:]), err)
+	s.log("cannot reply to request %#x: %v", ne.Uint64(head[8:]), err)
 }
 
 // reply is the answer to a request that carries no I/O.
@@ -278,7 +278,7 @@ func completed(r *blockdev.Request, err error) {
 	errno := blockdev.Errno(err)
 	if errno == syscall.EOPNOTSUPP && r.Flags&blockdev.Fast != 0 {
 		s.refused.Do(func() {
-			s.log("a discard was refused: the peer cannot be told of zeroes (data-integrity-alg, or an old release), or a backing device cannot discard. Discards and fstrim work again when it can, after the next secondary and primary")
+			s.log("a discard was refused: either a backing device does not support discards, or write-zeroes requests cannot be sent to the peer (data-integrity-alg is set, or the peer runs an old release). To make discards and fstrim work again, fix the cause, then run drbdadm secondary and drbdadm primary")
 		})
 	}
 	switch {

@@ -127,7 +127,7 @@ func add(k driver, mark uint64, depth uint16, maxIO uint32) (info, error) {
 }
 
 // errOld is why a kernel that has ublk is of no use.
-var errOld = errors.New("ublk of this kernel lacks recovery, or does not tell what it has: Linux 6.5 does")
+var errOld = errors.New("this kernel's ublk driver does not support recovery or does not report its features; drbdd needs Linux 6.5 or later for ublk")
 
 func look(k driver, dev uint32) (info, error) {
 	b := make([]byte, infoSize)

@@ -50,7 +50,7 @@ type Device struct {
 
 func newDevice(k driver, b blockdev.Backend, opt Options) (*Device, error) {
 	if opt.Ring == nil {
-		return nil, errors.New("ublk needs io_uring, which this process does not have")
+		return nil, errors.New("ublk needs io_uring, which is not available to drbdd; see PLATFORMS in drbdd(8)")
 	}
 	if opt.Log == nil {
 		opt.Log = func(string, ...any) {}
@@ -74,7 +74,7 @@ func attach(k driver, b blockdev.Backend, opt Options) (*Device, error) {
 	}
 	i, err := add(k, markOf(opt.File), depth, maxIO)
 	if err != nil {
-		return nil, fmt.Errorf("make a ublk device: %w", explain(err))
+		return nil, fmt.Errorf("cannot create a ublk device: %w", explain(err))
 	}
 	d.dev = i.dev
 	if err := d.bring(i); err != nil {
@@ -97,7 +97,7 @@ func clean(k driver, opt Options) error {
 func (d *Device) bring(i info) error {
 	about := d.backend.Info()
 	if err := d.k.do(cmdSetParams, ctrl{dev: d.dev}, putParams(about, i.maxIO), patience); err != nil {
-		return fmt.Errorf("set its parameters: %w", err)
+		return fmt.Errorf("cannot set the device's parameters: %w", err)
 	}
 	d.size = about.Size
 	if err := d.k.serve(d, i); err != nil {
@@ -108,7 +108,7 @@ func (d *Device) bring(i info) error {
 		return err
 	}
 	if err := d.k.do(cmdStart, ctrl{dev: d.dev, data: uint64(os.Getpid())}, nil, patience); err != nil {
-		return fmt.Errorf("start it: %w", err)
+		return fmt.Errorf("cannot start the device: %w", err)
 	}
 	return d.appear()
 }
@@ -177,7 +177,7 @@ func Resume(ctx context.Context, b blockdev.Backend, opt Options) (*Device, erro
 func resume(ctx context.Context, k driver, b blockdev.Backend, opt Options) (*Device, error) {
 	i, ok := find(k, markOf(opt.File))
 	if !ok {
-		return nil, fmt.Errorf("%s: there is no device to go on with", opt.Name)
+		return nil, fmt.Errorf("%s: there is no device to resume", opt.Name)
 	}
 	d, err := newDevice(k, b, opt)
 	if err != nil {
@@ -220,16 +220,16 @@ func (d *Device) takeOver(ctx context.Context, i info) error {
 			break
 		}
 		if !errors.Is(err, unix.EBUSY) || d.q != nil {
-			return fmt.Errorf("begin to go on with it: %w", err)
+			return fmt.Errorf("cannot start the recovery of the device: %w", err)
 		}
 		select { // EBUSY: the last server is ending
 		case <-ctx.Done():
-			return fmt.Errorf("it is served by another process, %d", i.server)
+			return fmt.Errorf("the device is served by another process (PID %d)", i.server)
 		case <-time.After(retryEvery):
 		}
 	}
 	if err := d.k.do(cmdEndRecovery, ctrl{dev: d.dev, data: uint64(os.Getpid())}, nil, patience); err != nil {
-		return fmt.Errorf("go on with it: %w", err)
+		return fmt.Errorf("cannot finish the recovery of the device: %w", err)
 	}
 	return nil
 }
@@ -278,7 +278,7 @@ func (d *Device) Resize() error {
 		return &blockdev.FixedSizeError{Device: d.opt.Node, Size: d.size}
 	}
 	if err := d.k.do(cmdSize, ctrl{dev: d.dev, data: uint64(size) >> 9}, nil, patience); err != nil {
-		return fmt.Errorf("new size of %s: %w", blockPath(d.dev), err)
+		return fmt.Errorf("cannot set the new size of %s: %w", blockPath(d.dev), err)
 	}
 	d.size = size
 	return nil

@@ -123,7 +123,7 @@ func (d *Device) Handover(ctx context.Context) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.gone || d.aborted {
-		return fmt.Errorf("%s: there is nothing that a successor could go on with", d.opt.Name)
+		return fmt.Errorf("%s: the device is gone, so the next drbdd cannot resume it", d.opt.Name)
 	}
 	if err := d.q.leave(ctx); err != nil {
 		return err

@@ -242,7 +242,7 @@ func TestResize(t *testing.T) {
 	}
 	m.SetInfo(func(i *blockdev.Info) { i.Size = 2 << 20 })
 	var fixed *blockdev.FixedSizeError
-	if err := d.Resize(); !errors.As(err, &fixed) || fixed.Size != 1<<20 || !strings.Contains(err.Error(), "drbdadm secondary and primary") {
+	if err := d.Resize(); !errors.As(err, &fixed) || fixed.Size != 1<<20 || !strings.Contains(err.Error(), "drbdadm secondary and drbdadm primary") {
 		t.Errorf("an old kernel: %v", err)
 	}
 	f.flags |= featSize

@@ -72,7 +72,7 @@ func giveUp(k driver, dev uint32, runDir, nodeDir string) error {
 // discard removes a device that nobody serves, even if it is open.
 func discard(k driver, i info, note string, nodes ...string) error {
 	if served(k, i) {
-		return fmt.Errorf("%s is served by another process, %d", blockPath(i.dev), i.server)
+		return fmt.Errorf("%s is served by another process (PID %d)", blockPath(i.dev), i.server)
 	}
 	if n, err := numbersOf(k, i.dev); err == nil {
 		for _, node := range nodes {
@@ -82,14 +82,14 @@ func discard(k driver, i info, note string, nodes ...string) error {
 	_ = os.Remove(note)
 	err := stop(k, i.dev)
 	if errors.Is(err, unix.ETIMEDOUT) && i.state == live {
-		return fmt.Errorf("the kernel keeps the requests of %s until process %d has ended, and a thread of that process waits for I/O "+
-			"(cat /proc/%[2]d/task/*/stack). Restore the disk that it waits for; if it waits for %[1]s itself, reboot", blockPath(i.dev), i.server)
+		return fmt.Errorf("the kernel holds the requests of %s until process %d has exited, but a thread of that process is waiting for I/O "+
+			"(see cat /proc/%[2]d/task/*/stack). Restore the disk that the thread is waiting for; if it is waiting for %[1]s itself, reboot", blockPath(i.dev), i.server)
 	}
 	if err == nil {
 		err = remove(k, i.dev)
 	}
 	if err != nil {
-		return fmt.Errorf("remove %s, which the last drbdd left: %w", blockPath(i.dev), err)
+		return fmt.Errorf("cannot remove %s, which the previous drbdd left behind: %w", blockPath(i.dev), err)
 	}
 	return nil
 }
@@ -109,7 +109,7 @@ func forgetUnused(ctx context.Context, k driver, opt Options) error {
 			return &blockdev.BusyError{Device: opt.Node}
 		}
 		if err != nil {
-			return fmt.Errorf("stop %s, which the last drbdd left: %w", blockPath(i.dev), err)
+			return fmt.Errorf("cannot stop %s, which the previous drbdd left behind: %w", blockPath(i.dev), err)
 		}
 		devnode.Leave(opt.Node, n.block)
 	}

@@ -115,7 +115,7 @@ func (i info) put() []byte {
 
 func parseInfo(b []byte) (info, error) {
 	if len(b) < infoSize {
-		return info{}, fmt.Errorf("%d bytes about a device, want %d", len(b), infoSize)
+		return info{}, fmt.Errorf("the device information has %d bytes, expected %d", len(b), infoSize)
 	}
 	return info{
 		depth: ne.Uint16(b[2:]), state: state(ne.Uint16(b[4:])), maxIO: ne.Uint32(b[8:]), dev: ne.Uint32(b[12:]),
@@ -188,7 +188,7 @@ func askNumbers() []byte {
 
 func parseNumbers(b []byte) (numbers, error) {
 	if len(b) < numbersSize || ne.Uint32(b[4:])&paramsNumber == 0 {
-		return numbers{}, errors.New("the kernel does not tell the numbers of the device")
+		return numbers{}, errors.New("the kernel does not report the device's major and minor numbers")
 	}
 	return numbers{unix.Mkdev(ne.Uint32(b[60:]), ne.Uint32(b[64:])), unix.Mkdev(ne.Uint32(b[68:]), ne.Uint32(b[72:]))}, nil
 }

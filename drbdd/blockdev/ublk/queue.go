@@ -120,7 +120,7 @@ func (q *queue) begin() error {
 		q.ring.Post(func() { began <- q.err }) // what was refused has ended by then
 	})
 	if err := <-began; err != nil {
-		return fmt.Errorf("offer to serve: %w", err)
+		return fmt.Errorf("cannot register the request queue with the kernel: %w", err)
 	}
 	return nil
 }
@@ -216,7 +216,7 @@ func (q *queue) errno(op blockdev.Op, err error) syscall.Errno {
 	no := blockdev.Errno(err)
 	if no == syscall.EOPNOTSUPP && op == blockdev.Discard {
 		q.refused.Do(func() {
-			q.log("a discard was refused: the peer's release is too old to be told of it, or a backing device cannot discard. Discards and fstrim work again when both nodes support them")
+			q.log("a discard was refused: either a backing device does not support discards, or the peer's release is too old to receive them. Discards and fstrim work again when both nodes support them")
 		})
 	}
 	return no
@@ -276,6 +276,6 @@ func (q *queue) ended(limit time.Duration) error {
 	case <-q.over:
 		return nil
 	case <-time.After(limit):
-		return fmt.Errorf("the kernel does not let go of %d requests", depth)
+		return fmt.Errorf("the kernel has not released %d requests", depth)
 	}
 }

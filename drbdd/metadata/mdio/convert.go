@@ -21,7 +21,7 @@ func (n *Nine) AsV08(size int64) (*Store, error) {
 		return nil, err
 	}
 	if most := l.UsableSectors(metadata.MaxSectors); sb.LaSizeSect > most {
-		return nil, fmt.Errorf("one bit stands for %d bytes, with v08 for 4096: that takes more room, and leaves %d sectors of %d for the data",
+		return nil, fmt.Errorf("the bitmap has one bit per %d bytes, but v08 needs one per 4096; the larger bitmap would leave only %d of %d sectors for the data",
 			n.Super.Shape.BytesPerBit, most, sb.LaSizeSect)
 	}
 	return &Store{Dev: n.area.Dev, Layout: l, Super: sb}, nil

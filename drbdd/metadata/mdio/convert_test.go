@@ -187,10 +187,10 @@ func TestConvertRefused(t *testing.T) {
 		says   string
 	}{
 		{nineDisks[1], func(s *v09.Superblock) { s.Peers[5].Slot = 0 }, "it has bitmaps for 2 peers (node-ids 3, 5)"},
-		{single, func(s *v09.Superblock) { s.Flags |= 1 << 20 }, "a flag that is not known here (0x100000)"},
-		{single, func(s *v09.Superblock) { s.Peers[3].Flags |= 1 << 7 }, "a flag that is not known here (0x80)"},
+		{single, func(s *v09.Superblock) { s.Flags |= 1 << 20 }, "an unknown flag (0x100000)"},
+		{single, func(s *v09.Superblock) { s.Peers[3].Flags |= 1 << 7 }, "an unknown flag (0x80)"},
 		{nineDisk{metadata.Internal, 1 << 30, metadata.DefaultRing, v09.Shape{Peers: 1, BytesPerBit: 1 << 20}, 0},
-			func(s *v09.Superblock) { s.LaSizeSect = 1<<21 - 80 }, "one bit stands for 1048576 bytes"},
+			func(s *v09.Superblock) { s.LaSizeSect = 1<<21 - 80 }, "one bit per 1048576 bytes"},
 	} {
 		d := c.disk.make(t)
 		n, _, err := mdio.OpenNine(d, c.disk.index, d.size)

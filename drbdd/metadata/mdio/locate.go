@@ -37,7 +37,7 @@ func Locate(dev Device, size int64, lk metadata.LastKnown) (Found, error) {
 	}
 	best := open(size)
 	if end := best.Store; end != nil && lk.Kept && lk.Bytes > size && lk.Also != size && end.Super.DeviceUUID == lk.DeviceUUID {
-		return Found{}, &UnsureError{best, fmt.Sprintf("The device had %d bytes when its meta data was written, and has %d now: the meta data at its end is older than that.", lk.Bytes, size)}
+		return Found{}, &UnsureError{best, fmt.Sprintf("The device had %d bytes when its metadata was last written and has %d now. The metadata at its current end is an older copy.", lk.Bytes, size)}
 	}
 	ours := func(f Found) bool {
 		return f.Store != nil && (lk.DeviceUUID == 0 || f.Store.Super.DeviceUUID == lk.DeviceUUID)

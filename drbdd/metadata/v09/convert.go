@@ -12,7 +12,7 @@ type PeersError struct{ NodeIDs []int }
 
 func (e *PeersError) Error() string {
 	ids := strings.Trim(fmt.Sprint(e.NodeIDs), "[]")
-	return fmt.Sprintf("it has bitmaps for %d peers (node-ids %s), and v08 for one; DRBD 9 takes the others out with 'drbdadm forget-peer'",
+	return fmt.Sprintf("it has bitmaps for %d peers (node-ids %s), but v08 supports only one; remove the others with 'drbdadm forget-peer' of DRBD 9",
 		len(e.NodeIDs), strings.ReplaceAll(ids, " ", ", "))
 }
 
@@ -20,7 +20,7 @@ func (e *PeersError) Error() string {
 type FlagError struct{ Bits uint32 }
 
 func (e *FlagError) Error() string {
-	return fmt.Sprintf("it has a flag that is not known here (0x%X), and what it says would be lost", e.Bits)
+	return fmt.Sprintf("it has an unknown flag (0x%X) that the conversion would lose", e.Bits)
 }
 
 // Peer returns the node-id of the only peer, and the slot of its bitmap. Before DRBD has met a peer, the first

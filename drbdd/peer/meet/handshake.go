@@ -50,7 +50,7 @@ func (m *Machine) stepLost(text string) {
 	}
 	if m.phase == features {
 		if text == "" {
-			text = "no ConnectionFeatures packet in time"
+			text = "timed out waiting for the ConnectionFeatures packet"
 		}
 		m.retry(text)
 		return

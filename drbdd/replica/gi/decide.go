@@ -77,7 +77,7 @@ func (h *handshake) tie(c CompareResult) int {
 		return c.Result
 	}
 	if peer := in.Peer.Flags&discardFlag != 0; in.DiscardMyData != peer {
-		h.log(Info, "Both nodes crashed as Primary; the data of one is given up")
+		h.log(Info, "Both nodes crashed as Primary; the node with --discard-my-data becomes the resync target")
 		return sign(peer)
 	}
 	disk := in.Disk
@@ -85,7 +85,7 @@ func (h *handshake) tie(c CompareResult) int {
 		disk = wire.Consistent // that is what the peer takes it for
 	}
 	if old := disk == wire.Outdated; old != (in.PeerDisk == wire.Outdated) && min(disk, in.PeerDisk) == wire.Outdated {
-		h.log(Info, "Both nodes crashed as Primary; the disk of one is outdated")
+		h.log(Info, "Both nodes crashed as Primary; the node with the Outdated disk becomes the resync target")
 		return sign(!old)
 	}
 	return c.Result

@@ -7,8 +7,8 @@ func TestWhy(t *testing.T) {
 		result, rule, decided int
 		want                  string
 	}{
-		{1, 70, 1, "the changed blocks are copied from this node: this node went on when the peer was lost"},
-		{-1, 50, -1, "the changed blocks are copied from the peer: the peer went on when this node was lost"},
+		{1, 70, 1, "the changed blocks are copied from this node: this node continued while the peer was disconnected"},
+		{-1, 50, -1, "the changed blocks are copied from the peer: the peer continued while this node was disconnected"},
 		{-2, 60, -2, "the whole disk is copied from the peer: this node has missed more than one generation of the data"},
 		{0, 40, 0, ""},
 		{100, 90, 1, ""}, // a policy says which data is given up

@@ -286,7 +286,7 @@ func (n *node) carryOut(a replica.Action) {
 		n.resized(a)
 	case replica.Log:
 		// By the administrator, whatever becomes of his command, and also if the peer was lost just as he gave it.
-		w.unruly = w.unruly || a.Text == "Forced into split brain situation!" || a.Text == "I/O goes on by command, and the peer was not fenced"
+		w.unruly = w.unruly || a.Text == "Forced into split brain situation!" || a.Text == "I/O is resumed by resume-io, although the peer was not fenced"
 	default:
 		w.fail("contract", "%s: unknown action %T", n, a)
 	}

@@ -13,17 +13,17 @@ import (
 
 // generalHelp is what the general options mean, and what their values can be: the original's help says neither.
 var generalHelp = map[string]struct{ about, value string }{
-	"stacked":        {"about the resources that lie on others", ""},
-	"dry-run":        {"print what would be run, run nothing", ""},
-	"verbose":        {"print what is run", ""},
+	"stacked":        {"operate on stacked resources", ""},
+	"dry-run":        {"print the commands without running them", ""},
+	"verbose":        {"print each command before running it", ""},
 	"config-file":    {"read FILE instead of /etc/drbd.conf", complete.Files},
-	"config-to-test": {"with dump: read FILE as well", complete.Files},
-	"drbdsetup":      {"run FILE as drbdsetup", complete.Files},
-	"drbdmeta":       {"run FILE as drbdmeta", complete.Files},
-	"peer":           {"which peer, if there are several", "PEER"},
-	"setup-option":   {"an option for drbdsetup", ""},
-	"version":        {"its version", ""},
-	"help":           {"the usage", ""},
+	"config-to-test": {"with dump: also read and check FILE", complete.Files},
+	"drbdsetup":      {"use FILE as drbdsetup", complete.Files},
+	"drbdmeta":       {"use FILE as drbdmeta", complete.Files},
+	"peer":           {"select the peer if there are several", "PEER"},
+	"setup-option":   {"pass an option to drbdsetup", ""},
+	"version":        {"print the version", ""},
+	"help":           {"print the usage", ""},
 }
 
 // Line is the command line, for the shells that complete it. As the help, it tells of the commands for people only.

@@ -48,9 +48,9 @@ func (t *tool) missing(command string, code int) int {
 	if _, err := t.env.LookPath(prog); err == nil {
 		return code // something that it calls
 	}
-	text := fmt.Sprintf("the program of the handler %s is not there: %s", t.cmd.name, prog)
+	text := fmt.Sprintf("the program of the handler %s does not exist: %s", t.cmd.name, prog)
 	if t.cmd.name == "before-resync-target" || t.cmd.name == "before-resync-source" {
-		text, code = text+"; the sync begins without it", 0
+		text, code = text+"; the resync starts without it", 0
 	}
 	_, _ = fmt.Fprintln(t.err, text)
 	if t.env.Note != nil {

@@ -15,13 +15,13 @@ func TestMissingHandler(t *testing.T) {
 		code, want       int
 		noted            string
 	}{
-		{"before-resync-target", prog + " -p 15 -- -c 16k", false, 127, 0, "the program of the handler before-resync-target is not there: " + prog + "; the sync begins without it"},
-		{"before-resync-target", prog, false, 126, 0, "; the sync begins without it"},
+		{"before-resync-target", prog + " -p 15 -- -c 16k", false, 127, 0, "the program of the handler before-resync-target does not exist: " + prog + "; the resync starts without it"},
+		{"before-resync-target", prog, false, 126, 0, "; the resync starts without it"},
 		{"before-resync-target", prog, true, 127, 127, ""},        // something that it calls is missing
 		{"before-resync-target", prog, true, 1, 1, ""},            // it has a reason
 		{"before-resync-target", "exit 127", false, 127, 127, ""}, // of the shell
-		{"fence-peer", prog, false, 127, 127, "the program of the handler fence-peer is not there: " + prog},
-		{"split-brain", prog + " root", false, 127, 127, "the program of the handler split-brain is not there: " + prog},
+		{"fence-peer", prog, false, 127, 127, "the program of the handler fence-peer does not exist: " + prog},
+		{"split-brain", prog + " root", false, 127, 127, "the program of the handler split-brain does not exist: " + prog},
 	} {
 		b := newBench(t, strings.Replace(onePair, "resource r0 {", "resource r0 { handlers { "+c.handler+" \""+c.command+"\"; }", 1))
 		b.env.LookPath = func(p string) (string, error) {
@@ -41,7 +41,7 @@ func TestMissingHandler(t *testing.T) {
 			t.Errorf("%s %q: exit code %d, want %d; noted %q", c.handler, c.command, got, c.want, noted)
 		}
 		b.do("dump r0")
-		if said := strings.Contains(b.err.String(), "the program of the handler "+c.handler+" is not there"); said != (!c.there && c.command != "exit 127") {
+		if said := strings.Contains(b.err.String(), "the program of the handler "+c.handler+" does not exist"); said != (!c.there && c.command != "exit 127") {
 			t.Errorf("%s %q: dump says %q", c.handler, c.command, &b.err)
 		}
 	}

@@ -49,13 +49,13 @@ func (t *tool) takeNine(name string) bool {
 
 // nineOnly are commands that mean nothing with one peer and metadata of 8.4, and what to do instead.
 var nineOnly = map[string]string{
-	"new-peer":           "'drbdadm connect RESOURCE' makes the one peer and its path",
-	"new-path":           "'drbdadm connect RESOURCE' makes the one peer and its path",
-	"del-peer":           "'drbdadm disconnect RESOURCE' removes the one peer and its path",
-	"del-path":           "'drbdadm disconnect RESOURCE' removes the one peer and its path",
-	"forget-peer":        "a new peer needs only 'drbdadm create-md RESOURCE' on its own disk, and from v09 metadata the drbdadm of drbd-utils takes a peer out",
-	"dump-superblock":    "'drbdadm dump-md RESOURCE' prints the metadata of a detached disk, 'drbdadm show-gi RESOURCE' the state of any",
-	"repair-md":          "use the drbdadm of drbd-utils before the disk is converted",
+	"new-peer":           "'drbdadm connect RESOURCE' creates the peer and its path",
+	"new-path":           "'drbdadm connect RESOURCE' creates the peer and its path",
+	"del-peer":           "'drbdadm disconnect RESOURCE' removes the peer and its path",
+	"del-path":           "'drbdadm disconnect RESOURCE' removes the peer and its path",
+	"forget-peer":        "to replace the peer, run 'drbdadm create-md RESOURCE' on the new node; to remove a peer from v09 metadata, use the drbdadm of drbd-utils",
+	"dump-superblock":    "'drbdadm dump-md RESOURCE' prints the metadata of a detached disk, and 'drbdadm show-gi RESOURCE' prints the state of any disk",
+	"repair-md":          "use the drbdadm of drbd-utils before you convert the disk",
 	"peer-role":          "'drbdadm role RESOURCE' prints both roles",
 	"sh-list-adjustable": "'drbdadm -d adjust all' prints what would be changed",
 }
@@ -63,7 +63,7 @@ var nineOnly = map[string]string{
 func (t *tool) refusesNine(name string) bool {
 	instead, ok := nineOnly[name]
 	if ok {
-		_, _ = fmt.Fprintf(t.err, "%s: '%s' is a command of DRBD 9 that drbdd does not have; %s\n", t.prog, name, instead)
+		_, _ = fmt.Fprintf(t.err, "%s: '%s' is a DRBD 9 command that drbdd does not support; %s\n", t.prog, name, instead)
 	}
 	return ok
 }
@@ -82,7 +82,7 @@ func (t *tool) withoutPeer(name string) (string, error) {
 	}
 	i := slices.IndexFunc(r.Hosts, func(h *config.Host) bool { return h != r.Me && h.Has(peer) })
 	if i < 0 {
-		_, _ = fmt.Fprintf(t.err, "%s: '%s' is not a peer in resource %s; write the name of its other host, or only %[3]s\n", r.Defined, peer, res)
+		_, _ = fmt.Fprintf(t.err, "%s: '%s' is not a peer in resource %s; name the resource's other host, or write only %[3]s\n", r.Defined, peer, res)
 		return "", exitUsage
 	}
 	r.Peer = r.Hosts[i]

@@ -23,7 +23,7 @@ func TestNineCalls(t *testing.T) {
 	b.expect(t, "peer-device-options --c-max-rate=1M r0:bravo/0", 0, "drbdsetup-84 disk-options 0 --c-max-rate=1M")
 	b.expect(t, "connect r0:bravo", 0, connect)
 	b.expect(t, "disconnect r0:alpha", 1)
-	says("'alpha' is not a peer in resource r0; write")
+	says("'alpha' is not a peer in resource r0; name")
 	b.expect(t, "--sta role r0", 1)
 	says("not available in stacked mode")
 	b.expect(t, "sh-list-config-file r0", 0)

@@ -48,7 +48,7 @@ func TestSeed(t *testing.T) {
 	}
 	b.expect(t, "wait_connect user", 0, "drbdsetup-84 wait-connect 0 --wfc-timeout=240 --degr-wfc-timeout=240")
 	b.expect(t, "dump", 0)
-	if !strings.Contains(b.out.String(), "pri-on-incon-degr \"/sbin/halt -f\";") || !strings.Contains(b.err.String(), "syncer { rate } is resync-rate in disk") {
+	if !strings.Contains(b.out.String(), "pri-on-incon-degr \"/sbin/halt -f\";") || !strings.Contains(b.err.String(), "syncer { rate } is now resync-rate in the disk section") {
 		t.Errorf("dump: %s%s", &b.out, &b.err)
 	}
 }
@@ -59,7 +59,7 @@ func TestSignals(t *testing.T) {
 	b := newBench(t, onePair)
 	b.took = map[string]by{"drbdsetup-84": {signal: syscall.SIGSEGV}}
 	b.expect(t, "primary r0", 20, "drbdsetup-84 primary 0")
-	if want := "Command 'drbdsetup-84 primary 0' was ended by a signal: segmentation fault\n"; b.err.String() != want {
+	if want := "Command 'drbdsetup-84 primary 0' was killed by a signal: segmentation fault\n"; b.err.String() != want {
 		t.Errorf("said %q", &b.err)
 	}
 	b.expect(t, "dstate r0", 0, "drbdsetup-84 dstate 0", "drbdmeta 0 v08 /dev/sda1 internal dstate")
@@ -211,7 +211,7 @@ func TestDiskless(t *testing.T) {
 func TestProxyIsNotThere(t *testing.T) {
 	b := newBench(t, onePair)
 	b.expect(t, "proxy-up all", 1)
-	if strings.Count(b.err.String(), "\n") != 1 || !strings.Contains(b.err.String(), "does not work with DRBD Proxy") {
+	if strings.Count(b.err.String(), "\n") != 1 || !strings.Contains(b.err.String(), "does not support DRBD Proxy") {
 		t.Errorf("said %q", &b.err)
 	}
 }

@@ -48,7 +48,7 @@ func (t *tool) splitBrain(x target) (int, error) {
 				continue
 			}
 			if !v.HasDisk {
-				return t.splitError(x, "no disk is attached: what this node has is not known; attach it, or see drbdadm get-gi")
+				return t.splitError(x, "no disk is attached, so the state of this node's data is unknown; run drbdadm attach, or see drbdadm get-gi")
 			}
 			s := &split{name: volumeName(x), res: x.res.Name, host: t.env.Config.Hostname, v: v, said: r.Volumes[i].Split, now: time.Now()}
 			if x.res.Peer != nil {
@@ -59,7 +59,7 @@ func (t *tool) splitBrain(x target) (int, error) {
 			return code, nil
 		}
 	}
-	return t.splitError(x, "drbdd does not have it: drbdadm up comes first")
+	return t.splitError(x, "the resource is not up; run drbdadm up first")
 }
 
 // volumeName is the resource where it has one volume, else with its number.
@@ -79,7 +79,7 @@ func (t *tool) splitError(x target, why string) (int, error) {
 // that nobody changes them meanwhile.
 func (t *tool) saveSplit(x target) (int, error) {
 	if len(t.names) != 1 || x.all || len(x.res.Me.Volumes) > 1 && !strings.ContainsAny(t.names[0], "/") {
-		fmt.Fprintf(t.err, "%s: split-brain --save: one file is for one device: name it as RESOURCE/VOLUME\n", t.prog)
+		fmt.Fprintf(t.err, "%s: split-brain --save: a file holds the changes of one volume; select it as RESOURCE/VOLUME\n", t.prog)
 		return 0, exitUsage
 	}
 	file, err := filepath.Abs(t.saveTo)
@@ -121,11 +121,11 @@ func (t *tool) listChanges() (int, error) {
 	if err != nil {
 		return bad(err)
 	}
-	fmt.Fprintf(t.out, "%s: what resource %s, volume %d had changed\n", t.listOf, r.Resource, r.Volume)
+	fmt.Fprintf(t.out, "%s: saved changes of resource %s, volume %d\n", t.listOf, r.Resource, r.Volume)
 	fmt.Fprintf(t.out, "  saved          %s\n  changed since  %s\n", stamp(r.Saved), stamp(r.Since))
-	fmt.Fprintf(t.out, "  generation     %016X, of %016X\n", r.UUIDs.Current, r.UUIDs.Bitmap)
-	fmt.Fprintf(t.out, "  device         %d bytes\n  changed        %s in %d runs, the checksum is right\n", r.Size, amount(r.Blocks), r.Header.Runs)
-	fmt.Fprintf(t.out, "%16s %12s %16s   (in blocks of %d bytes)\n", "block of device", "blocks", "block of file", changes.BlockSize)
+	fmt.Fprintf(t.out, "  generation     %016X, based on %016X\n", r.UUIDs.Current, r.UUIDs.Bitmap)
+	fmt.Fprintf(t.out, "  device         %d bytes\n  changed        %s in %d ranges, checksum verified\n", r.Size, amount(r.Blocks), r.Header.Runs)
+	fmt.Fprintf(t.out, "%16s %12s %16s   (in blocks of %d bytes)\n", "device block", "blocks", "file block", changes.BlockSize)
 	err = r.Runs(func(x changes.Run, at int64) error {
 		_, err := fmt.Fprintf(t.out, "%16d %12d %16d\n", x.First, x.N, at/changes.BlockSize)
 		return err
@@ -139,7 +139,7 @@ func (t *tool) listChanges() (int, error) {
 // stamp is a time for people.
 func stamp(at time.Time) string {
 	if at.IsZero() {
-		return "not known"
+		return "unknown"
 	}
 	return at.UTC().Format("2006-01-02 15:04:05 UTC")
 }

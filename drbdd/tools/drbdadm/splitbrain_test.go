@@ -40,10 +40,10 @@ func TestSplitBrainFound(t *testing.T) {
 	b.expect(t, "split-brain r0", splitFound)
 	for _, want := range []string{
 		"r0: SPLIT BRAIN: both copies changed", "alpha (this node): 1200 KiB (300 blocks of 4 KiB) changed", ", 1h0m0s ago",
-		"Primary then, Secondary now, was Primary until", "bravo (the peer): 28 KiB (7 blocks of 4 KiB) changed, as it said at", "Primary then: nobody else changes a copy; Primary when it said so",
-		"To give up the 1200 KiB of alpha (this node):\n    on alpha (this node):\n      drbdadm secondary r0\n      drbdadm split-brain --save=FILE r0 ",
-		"drbdadm connect --discard-my-data r0\n    on bravo, if it is StandAlone:\n      drbdadm connect r0\n",
-		"To give up the 28 KiB of bravo:\n", "00000000000000B1, of 0000000000000050", "since:      not known here; there: drbdadm split-brain r0",
+		"Primary then, Secondary now, was Primary until", "bravo (the peer): 28 KiB (7 blocks of 4 KiB) changed, reported at", "Primary then (only a Primary changes data); Primary at the time of its report",
+		"To discard the 1200 KiB changed on alpha (this node):\n    on alpha (this node):\n      drbdadm secondary r0\n      drbdadm split-brain --save=FILE r0 ",
+		"drbdadm connect --discard-my-data r0\n    on bravo, if the connection is StandAlone:\n      drbdadm connect r0\n",
+		"To discard the 28 KiB changed on bravo:\n", "00000000000000B1, based on 0000000000000050", "since:      unknown on this node; on the peer, run drbdadm split-brain r0",
 	} {
 		if !strings.Contains(b.out.String(), want) {
 			t.Errorf("does not say %q:\n%s", want, &b.out)
@@ -65,28 +65,28 @@ func TestNoSplitBrain(t *testing.T) {
 		says string
 	}{
 		{"connected", func(v *replica.VolumeView, s *control.Split) { v.Conn = wire.SyncSource }, 0, "no split brain: the nodes are connected (SyncSource)"},
-		{"the peer's word is from before", func(v *replica.VolumeView, s *control.Split) { s.Peer.Accepted = true }, splitUnknown, "bravo: last heard at"},
-		{"the peer was never heard", func(v *replica.VolumeView, s *control.Split) { s.Peer = nil }, splitUnknown, "nothing was heard of it since drbdd runs here"},
-		{"only this node changed", func(v *replica.VolumeView, s *control.Split) { s.Peer.UUIDs.Current = 0x51 }, splitUnknown, "had changed nothing of its own"},
+		{"the peer's word is from before", func(v *replica.VolumeView, s *control.Split) { s.Peer.Accepted = true }, splitUnknown, "bravo: last contact at"},
+		{"the peer was never heard", func(v *replica.VolumeView, s *control.Split) { s.Peer = nil }, splitUnknown, "no contact since drbdd started on this node"},
+		{"only this node changed", func(v *replica.VolumeView, s *control.Split) { s.Peer.UUIDs.Current = 0x51 }, splitUnknown, "reported no changes of its own"},
 		{"only the peer changed", func(v *replica.VolumeView, s *control.Split) {
 			v.UUIDs = md.UUIDs{Current: 0x50, History0: 0x40}
 		}, 0, "bravo has newer data"},
 		{"nothing changed here", func(v *replica.VolumeView, s *control.Split) {
 			v.UUIDs.Bitmap, s.Peer = 0, nil
-		}, 0, "this node changed nothing since it last agreed with bravo"},
+		}, 0, "this node has no changes since it was last in sync with bravo"},
 		{"the same", func(v *replica.VolumeView, s *control.Split) {
 			v.UUIDs.Bitmap, s.Peer.UUIDs = 0, wire.UUIDs{Current: 0xA0, History0: 0x40}
-		}, 0, "of the same generation"},
+		}, 0, "have the same generation"},
 		{"unrelated", func(v *replica.VolumeView, s *control.Split) {
 			s.Peer.UUIDs = wire.UUIDs{Current: 0x1111110, Bitmap: 0x2222222, History0: 0x3333334, History1: 0x4444444}
 			v.UUIDs.History1 = 0x9999998
 		}, 0, "unrelated data"},
-		{"without a record", func(v *replica.VolumeView, s *control.Split) { s.Since, s.Until = 0, 0 }, splitFound, "since:      not known: it began before this drbdd saw the disk"},
-		{"a record of another generation", func(v *replica.VolumeView, s *control.Split) { s.Current = 0x77 }, splitFound, "since:      not known"},
-		{"the role did not come", func(v *replica.VolumeView, s *control.Split) { s.Peer.Role, s.Peer.UUIDs.Current = 0, 0xB0 }, splitFound, "; what it is since is not known"},
+		{"without a record", func(v *replica.VolumeView, s *control.Split) { s.Since, s.Until = 0, 0 }, splitFound, "since:      unknown: the changes began before this drbdd attached the disk"},
+		{"a record of another generation", func(v *replica.VolumeView, s *control.Split) { s.Current = 0x77 }, splitFound, "since:      unknown"},
+		{"the role did not come", func(v *replica.VolumeView, s *control.Split) { s.Peer.Role, s.Peer.UUIDs.Current = 0, 0xB0 }, splitFound, "; its current role is unknown"},
 		{"still Primary and waiting", func(v *replica.VolumeView, s *control.Split) { v.Role, v.Conn = wire.Primary, wire.WFConnection }, splitFound, "drbdadm disconnect r0 "},
 		{"no disk", func(v *replica.VolumeView, s *control.Split) { v.HasDisk = false }, 20, "no disk is attached"},
-		{"another minor", func(v *replica.VolumeView, s *control.Split) { v.Minor = 7 }, 20, "drbdd does not have it"},
+		{"another minor", func(v *replica.VolumeView, s *control.Split) { v.Minor = 7 }, 20, "the resource is not up"},
 	} {
 		v, s := standAlone()
 		c.set(&v, &s)
@@ -131,7 +131,7 @@ func TestSplitSaveAndList(t *testing.T) {
 	}
 	b.env.ConfigFiles = []string{"/nonexistent"} // listing needs none
 	b.expect(t, "split-brain --list "+file, 0)
-	for _, want := range []string{"resource r0, volume 0", "changed since  not known", "8 KiB (2 blocks of 4 KiB) in 1 runs", "               5            2                1\n"} {
+	for _, want := range []string{"resource r0, volume 0", "changed since  unknown", "8 KiB (2 blocks of 4 KiB) in 1 ranges", "               5            2                1\n"} {
 		if !strings.Contains(b.out.String(), want) {
 			t.Errorf("does not say %q:\n%s", want, &b.out)
 		}

@@ -49,32 +49,32 @@ func (s *split) judge() int {
 			return splitFound
 		case c.Result == gi.Unrelated:
 			s.line("%s: no split brain, but unrelated data: the two disks have no generation in common.", s.name)
-			s.line("  Decide which one counts. On the other node: drbdadm down, create-md, up; it is copied as a whole then.")
+			s.line("  Choose the node whose data you want to keep. On the other node, run drbdadm down, create-md and up; a full resync then overwrites that node's disk.")
 			return 0
 		case c.Result < 0:
-			s.line("%s: no split brain: %s has newer data (as it said %s), and this node changed nothing of its own.", s.name, s.peer, s.heard())
+			s.line("%s: no split brain: %s has newer data (reported %s), and this node has no changes of its own.", s.name, s.peer, s.heard())
 			return 0
 		case c.Result == 0:
-			s.line("%s: no split brain: both copies are of the same generation (as %s said %s).", s.name, s.peer, s.heard())
+			s.line("%s: no split brain: both copies have the same generation (reported by %s %s).", s.name, s.peer, s.heard())
 			return 0
 		}
 	}
 	if !changed {
-		s.line("%s: no split brain: this node changed nothing since it last agreed with %s.", s.name, s.peer)
-		s.line("  The connection is %s; whether %s changed something is not known here, and does no harm.", v.Conn, s.peer)
+		s.line("%s: no split brain: this node has no changes since it was last in sync with %s.", s.name, s.peer)
+		s.line("  The connection is %s. This node does not know whether %s has changes, but they would not conflict.", v.Conn, s.peer)
 		return 0
 	}
-	s.line("%s: this node changed its copy; whether %s changed its copy, too, is not known here.", s.name, s.peer)
+	s.line("%s: this node changed its copy and does not know whether %s changed its copy too.", s.name, s.peer)
 	s.own()
 	switch {
 	case p == nil:
-		s.line("  %s: nothing was heard of it since drbdd runs here.", s.peer)
+		s.line("  %s: no contact since drbdd started on this node.", s.peer)
 	case p.Accepted:
-		s.line("  %s: last heard %s, before the copies parted.", s.peer, s.heard())
+		s.line("  %s: last contact %s, before the copies diverged.", s.peer, s.heard())
 	default:
-		s.line("  %s: as it said %s, it had changed nothing of its own.", s.peer, s.heard())
+		s.line("  %s: reported no changes of its own %s.", s.peer, s.heard())
 	}
-	s.line("  The connection is %s. Ask there as well: drbdadm split-brain %s", v.Conn, s.res)
+	s.line("  The connection is %s. Also run this command on the peer: drbdadm split-brain %s", v.Conn, s.res)
 	return splitUnknown
 }
 
@@ -90,7 +90,7 @@ func (s *split) at(ns int64) string {
 func (s *split) own() {
 	v, g := &s.v, &s.said
 	s.line("  %s (this node): %s changed", s.host, amount(v.OOS))
-	since, known := "not known: it began before this drbdd saw the disk, see the log for \"new current UUID\"", g.Current == v.UUIDs.Current&^1 && g.Since != 0
+	since, known := "unknown: the changes began before this drbdd attached the disk; search the log for \"new current UUID\"", g.Current == v.UUIDs.Current&^1 && g.Since != 0
 	if known {
 		since = s.at(g.Since)
 	}
@@ -103,46 +103,46 @@ func (s *split) own() {
 		role += ", was Primary until " + stamp(time.Unix(0, g.Until))
 	}
 	s.line("    role:       %s", role)
-	s.line("    generation: %016X, of %016X", v.UUIDs.Current, v.UUIDs.Bitmap)
+	s.line("    generation: %016X, based on %016X", v.UUIDs.Current, v.UUIDs.Bitmap)
 }
 
 // found tells of a split brain, and of the ways out.
 func (s *split) found() {
 	v, p := &s.v, s.said.Peer
-	s.line("%s: SPLIT BRAIN: both copies changed after the nodes lost each other.", s.name)
+	s.line("%s: SPLIT BRAIN: both copies changed while the nodes were disconnected.", s.name)
 	s.own()
-	s.line("  %s (the peer): %s changed, as it said %s", s.peer, amount(p.UUIDs.DirtyBits), s.heard())
-	s.line("    since:      not known here; there: drbdadm split-brain %s", s.res)
-	role := "Primary then: nobody else changes a copy"
+	s.line("  %s (the peer): %s changed, reported %s", s.peer, amount(p.UUIDs.DirtyBits), s.heard())
+	s.line("    since:      unknown on this node; on the peer, run drbdadm split-brain %s", s.res)
+	role := "Primary then (only a Primary changes data)"
 	switch {
 	case p.Role != wire.RoleUnknown:
-		role += "; " + p.Role.String() + " when it said so"
+		role += "; " + p.Role.String() + " at the time of its report"
 	case p.UUIDs.Current&1 != 0:
-		role += "; Primary when it said so"
+		role += "; Primary at the time of its report"
 	default:
-		role += "; what it is since is not known"
+		role += "; its current role is unknown"
 	}
 	s.line("    role:       %s", role)
-	s.line("    generation: %016X, of %016X", p.UUIDs.Current, p.UUIDs.Bitmap)
-	s.line("  The connection is %s. One copy has to be given up; only what differs is then copied over it.", v.Conn)
+	s.line("    generation: %016X, based on %016X", p.UUIDs.Current, p.UUIDs.Bitmap)
+	s.line("  The connection is %s. You must discard the changes of one node; the resync then copies only the blocks that differ.", v.Conn)
 	s.way(s.host+" (this node)", s.peer, v.OOS, true)
 	s.way(s.peer, s.host+" (this node)", p.UUIDs.DirtyBits, false)
 }
 
 // way is how one copy is given up.
 func (s *split) way(victim, other string, blocks uint64, here bool) {
-	s.line("  To give up the %d KiB of %s:", blocks<<2, victim)
+	s.line("  To discard the %d KiB changed on %s:", blocks<<2, victim)
 	s.line("    on %s:", victim)
 	if s.v.Role == wire.Primary || !here {
-		s.line("      drbdadm secondary %s            # end what uses the device first", s.res)
+		s.line("      drbdadm secondary %s            # first stop everything that uses the device", s.res)
 	} else {
 		s.line("      drbdadm secondary %s", s.res)
 	}
 	if !here || s.v.Conn != wire.StandAlone {
-		s.line("      drbdadm disconnect %s           # if it is not StandAlone", s.res)
+		s.line("      drbdadm disconnect %s           # unless the connection is StandAlone", s.res)
 	}
-	s.line("      drbdadm split-brain --save=FILE %s   # keeps the blocks in a file", s.name)
+	s.line("      drbdadm split-brain --save=FILE %s   # saves the changed blocks to FILE", s.name)
 	s.line("      drbdadm connect --discard-my-data %s", s.res)
-	s.line("    on %s, if it is StandAlone:", other)
+	s.line("    on %s, if the connection is StandAlone:", other)
 	s.line("      drbdadm connect %s", s.res)
 }

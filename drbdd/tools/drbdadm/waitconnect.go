@@ -131,15 +131,15 @@ func limitOf(args []string, v replica.VolumeView) waitLimit {
 	case v.Degraded:
 		return waitLimit{degr, "degr-wfc-timeout", "this node was Primary without its peer when it went down"}
 	}
-	return waitLimit{wfc, "wfc-timeout", "the peer was there when this node went down, and may have newer data"}
+	return waitLimit{wfc, "wfc-timeout", "the peer was connected when this node went down, and may have newer data"}
 }
 
 // line says what is waited for after so many seconds.
 func (l waitLimit) line(elapsed int) string {
 	if l.seconds == 0 {
-		return fmt.Sprintf("waiting for the peer, %d s, for ever [%s 0]: %s; ctrl-c ends it", elapsed, l.option, l.why)
+		return fmt.Sprintf("waiting for the peer for %d s, no timeout [%s 0]: %s; press Ctrl-C to stop waiting", elapsed, l.option, l.why)
 	}
-	return fmt.Sprintf("waiting for the peer, %d s left of %d [%s]: %s; ctrl-c ends it", max(0, l.seconds-elapsed), l.seconds, l.option, l.why)
+	return fmt.Sprintf("waiting for the peer, %d s left of %d [%s]: %s; press Ctrl-C to stop waiting", max(0, l.seconds-elapsed), l.seconds, l.option, l.why)
 }
 
 // maxReasons bounds the lines that the dialog adds to the classic text.
@@ -171,7 +171,7 @@ func (d *dialog) reasons() string {
 			b.WriteString("   ...\n")
 			break
 		}
-		left := "it waits for ever"
+		left := "waiting without a timeout"
 		if worst.seconds > 0 {
 			left = fmt.Sprintf("%d of %d seconds are left", max(0, worst.seconds-d.elapsed()), worst.seconds)
 		}

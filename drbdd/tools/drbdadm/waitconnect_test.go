@@ -60,12 +60,12 @@ func TestWaitConnectCountsDown(t *testing.T) {
 		first    string // the first line drawn
 		last     string
 	}{
-		{"the peer was there", true, replica.VolumeView{Conn: wire.WFConnection}, by{after: 3500 * time.Millisecond}, 0,
-			"r0/0: waiting for the peer, 19 s left of 20 [wfc-timeout]: the peer was there when this node went down, and may have newer data; ctrl-c ends it",
-			"r0/0: waiting for the peer, 17 s left of 20 [wfc-timeout]: the peer was there when this node went down, and may have newer data; ctrl-c ends it"},
+		{"the peer was connected", true, replica.VolumeView{Conn: wire.WFConnection}, by{after: 3500 * time.Millisecond}, 0,
+			"r0/0: waiting for the peer, 19 s left of 20 [wfc-timeout]: the peer was connected when this node went down, and may have newer data; press Ctrl-C to stop waiting",
+			"r0/0: waiting for the peer, 17 s left of 20 [wfc-timeout]: the peer was connected when this node went down, and may have newer data; press Ctrl-C to stop waiting"},
 		{"alone before", true, replica.VolumeView{Conn: wire.WFConnection, Degraded: true}, by{after: 9500 * time.Millisecond, code: 5}, 5,
-			"r0/0: waiting for the peer, 9 s left of 10 [degr-wfc-timeout]: this node was Primary without its peer when it went down; ctrl-c ends it",
-			"r0/0: waiting for the peer, 1 s left of 10 [degr-wfc-timeout]: this node was Primary without its peer when it went down; ctrl-c ends it"},
+			"r0/0: waiting for the peer, 9 s left of 10 [degr-wfc-timeout]: this node was Primary without its peer when it went down; press Ctrl-C to stop waiting",
+			"r0/0: waiting for the peer, 1 s left of 10 [degr-wfc-timeout]: this node was Primary without its peer when it went down; press Ctrl-C to stop waiting"},
 		{"there already", true, replica.VolumeView{Conn: wire.Connected}, by{after: 100 * time.Millisecond}, 0, "", ""},
 		{"interrupted", true, replica.VolumeView{Conn: wire.WFConnection}, by{after: 1500 * time.Millisecond, signal: syscall.SIGINT}, 20,
 			"r0/0: waiting for the peer, 19 s left of 20", "r0/0: waiting for the peer, 19 s left of 20"},
@@ -109,7 +109,7 @@ func TestWaitConnectCountsDown(t *testing.T) {
 			t.Errorf("exit %d", code)
 		}
 	})
-	if want := "\rr0/0: waiting for the peer, 2 s, for ev\x1b[K\rr0/0: waiting for the peer, 3 s, for ev\x1b[K\n"; b.out.String() != want {
+	if want := "\rr0/0: waiting for the peer for 2 s, no \x1b[K\rr0/0: waiting for the peer for 3 s, no \x1b[K\n"; b.out.String() != want {
 		t.Errorf("narrow: %q, want %q", &b.out, want)
 	}
 }
@@ -123,7 +123,7 @@ func TestDialogReasons(t *testing.T) {
 		want string
 	}{
 		{"alone before", replica.VolumeView{Conn: wire.WFConnection, Degraded: true}, " - r0: 0 of 10 seconds are left [degr-wfc-timeout]:\n   this node was Primary without its peer when it went down\n"},
-		{"the peer was there", replica.VolumeView{Conn: wire.WFConnection}, " - r0: 10 of 20 seconds are left [wfc-timeout]:\n   the peer was there when this node went down, and may have newer data\n"},
+		{"the peer was connected", replica.VolumeView{Conn: wire.WFConnection}, " - r0: 10 of 20 seconds are left [wfc-timeout]:\n   the peer was connected when this node went down, and may have newer data\n"},
 		{"connected", replica.VolumeView{Conn: wire.Connected}, ""},
 	} {
 		b := newBench(t, dialogConf)

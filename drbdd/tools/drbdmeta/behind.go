@@ -23,13 +23,13 @@ func (t *tool) compareBehind() {
 	case errors.As(err, &unsure):
 		_, _ = fmt.Fprintln(t.err, unsure.Why)
 		if t.opt.force {
-			_, _ = fmt.Fprintln(t.err, "You --force'ed me to take what is at the end of the device.")
+			_, _ = fmt.Fprintln(t.err, "Using the metadata at the end of the device because of --force.")
 			return
 		}
-		_, _ = fmt.Fprintln(t.err, "You may --force me to take what is at the end of the device.")
+		_, _ = fmt.Fprintln(t.err, "To use the metadata at the end of the device anyway, add --force.")
 		t.store = nil
 	case err == nil && f.Store != nil && f.Size != t.dev.size:
-		t.say(1, "The meta data at the end of %s is older than that for a device of %d bytes.", t.device, f.Size)
+		t.say(1, "The metadata at the end of %s is older than the metadata for a device size of %d bytes.", t.device, f.Size)
 		t.store, t.moved = nil, &moved{store: f.Store, size: f.Size}
 	}
 }
@@ -57,21 +57,21 @@ func (t *tool) searchBehind() {
 		return
 	}
 	for _, f := range all {
-		_, _ = fmt.Fprintf(t.err, "There is meta data that was written when %s had %d bytes: %s\n", t.device, f.Size, f.Store.Super.GI())
+		_, _ = fmt.Fprintf(t.err, "Found metadata that was written when %s had %d bytes: %s\n", t.device, f.Size, f.Store.Super.GI())
 	}
 	t.moved = nil
 	if best.Store == nil || !t.opt.force {
-		_, _ = fmt.Fprintln(t.err, "Nothing tells whether it is the newest.")
+		_, _ = fmt.Fprintln(t.err, "drbdmeta cannot determine whether this is the newest metadata.")
 		if best.Store != nil {
 			minor := "-"
 			if t.minor >= 0 {
 				minor = fmt.Sprint(t.minor)
 			}
-			_, _ = fmt.Fprintf(t.err, "If it is, take that of %d bytes: %s --force %s v08 %s internal check-resize\n", best.Size, progName, minor, t.device)
+			_, _ = fmt.Fprintf(t.err, "If you know that the metadata for %d bytes is the newest, run: %s --force %s v08 %s internal check-resize\n", best.Size, progName, minor, t.device)
 		}
 		return
 	}
-	_, _ = fmt.Fprintf(t.err, "You --force'ed me to take that of %d bytes.\n", best.Size)
+	_, _ = fmt.Fprintf(t.err, "Using the metadata for %d bytes because of --force.\n", best.Size)
 	t.moved = &moved{store: best.Store, size: best.Size}
 }
 

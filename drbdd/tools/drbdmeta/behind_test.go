@@ -21,7 +21,7 @@ func TestResized(t *testing.T) {
 	}{
 		{name: "grown", index: "internal", sizes: []int64{8, 16}, says: "Moving the internal meta data"},
 		{name: "grown twice", index: "internal", sizes: []int64{8, 9, 300}},
-		{name: "grown, and the record is lost", index: "internal", sizes: []int64{8, 32}, lost: true, says: "You --force'ed me to take that of 8388608 bytes."},
+		{name: "grown, and the record is lost", index: "internal", sizes: []int64{8, 32}, lost: true, says: "Using the metadata for 8388608 bytes because of --force."},
 		{name: "a metadata device that has grown", index: "flex-external", sizes: []int64{8, 16}},
 	} {
 		e, path := env(t), newDisk(t, x.sizes[0]<<20)

@@ -82,9 +82,9 @@ func (t *tool) writeNine(sb v09.Superblock) int {
 func (t *tool) mayConvert(ring metadata.Ring) int {
 	switch {
 	case t.dev.shared:
-		return t.fail(20, t.device+" was not changed: somebody else has it open.")
+		return t.fail(20, t.device+" was not changed: another program has it open.")
 	case t.opt.ringGiven && t.opt.ring != ring:
-		return t.fail(30, t.device+" was not changed: the activity log keeps its stripes when meta data is converted; leave out --al-stripe*.")
+		return t.fail(30, t.device+" was not changed: a conversion cannot change the stripes of the activity log; remove the --al-stripe* options.")
 	}
 	return 0
 }
@@ -124,7 +124,7 @@ func (t *tool) toNine(s *mdio.Store) int {
 		return code
 	}
 	if t.opt.nodeID == nil {
-		return t.fail(20, t.device+" was not changed: which node-id has the peer in drbd.conf? Add --node-id NUMBER.")
+		return t.fail(20, t.device+" was not changed: the peer's node-id is needed. Look it up in drbd.conf and add --node-id NUMBER.")
 	}
 	if code := t.applyLog(s.ApplyAL, s.Super.Magic == metadata.MagicClean); code != 0 {
 		return code

@@ -19,7 +19,7 @@ func (t *tool) createMD() int {
 		}
 	}
 	if t.nineBehind != 0 && !t.isNine && !t.opt.force {
-		return t.fail(30, fmt.Sprintf("%s had %d bytes when DRBD 9 put its meta data there, and that is lost with new one: let the drbdmeta of drbd-utils move it first (v09 ... check-resize).",
+		return t.fail(30, fmt.Sprintf("%s had %d bytes when DRBD 9 wrote its metadata, which would be lost if new metadata were created. First move it with the drbdmeta of drbd-utils (v09 ... check-resize).",
 			t.device, t.nineBehind))
 	}
 	l, code := t.layout(t.opt.ring)

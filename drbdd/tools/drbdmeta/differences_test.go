@@ -33,7 +33,7 @@ COMMANDS:
   dstate 
   check-resize 
   create-md [--peer-max-bio-size {val}] [--al-stripes {val}] [--al-stripe-size-kB {val}]
-With v09: get-gi, show-gi, dump-md, apply-al, wipe-md, dstate, create-md.
+Commands that support v09: get-gi, show-gi, dump-md, apply-al, wipe-md, dstate, create-md.
 `
 )
 
@@ -49,9 +49,9 @@ func TestDifferences(t *testing.T) {
 		{args: "MINOR", differs: "fewer formats and commands are here", want: &result{out: usageText, code: 20}},
 		{args: "MINOR v08 DISK internal get-gi --bogus", differs: "fewer formats and commands are here",
 			want: &result{out: usageText, err: "drbdmeta: unrecognized option '--bogus'\n", code: 20}},
-		{args: "MINOR v09 DISK internal outdate", differs: "left to DRBD 9", want: exit(20, "With v09 there is no 'outdate' here; the drbdmeta of drbd-utils has it.\n")},
+		{args: "MINOR v09 DISK internal outdate", differs: "left to DRBD 9", want: exit(20, "This drbdmeta does not support 'outdate' with v09; use the drbdmeta of drbd-utils.\n")},
 		{args: "MINOR v07 DISK internal get-gi", differs: "v07 is converted only", want: exit(20, "Format 'v07' is not supported, only v08 and v09.\n")},
-		{args: plain + "forget-peer", differs: "a command of v09", want: exit(20, "There is no 'forget-peer' here; the drbdmeta of drbd-utils has it, and dump-md prints all of the meta data.\n")},
+		{args: plain + "forget-peer", differs: "a command of v09", want: exit(20, "This drbdmeta does not support 'forget-peer'; use the drbdmeta of drbd-utils, or dump-md to print all of the metadata.\n")},
 
 		// Words that the original misreads.
 		{args: "--force minor99871x v08 DISK internal invalidate", img: made, differs: "the original takes it for minor -1, of which no disk is attached, and goes on",
@@ -66,11 +66,11 @@ func TestDifferences(t *testing.T) {
 		{args: plain + "outdate", img: with(func(s *metadata.Superblock) {
 			s.Flags |= metadata.Consistent | metadata.WasUpToDate | metadata.PeerOutdated
 		}),
-			differs: "the original outdates the only good data", want: file(17, "The peer lacks what was written here: this data is not old.\n")},
+			differs: "the original outdates the only good data", want: file(17, "This disk has writes that the peer lacks, so it cannot be marked Outdated.\n")},
 		{args: plain + "outdate", img: with(func(s *metadata.Superblock) {
 			s.Flags |= metadata.Consistent | metadata.WasUpToDate
 			s.UUIDs.Bitmap = 0x1234
-		}), differs: "the original outdates the only good data", want: file(17, "The peer lacks what was written here: this data is not old.\n")},
+		}), differs: "the original outdates the only good data", want: file(17, "This disk has writes that the peer lacks, so it cannot be marked Outdated.\n")},
 
 		// Super blocks.
 		{args: plain + "get-gi", img: with(func(s *metadata.Superblock) { s.BytesPerBit = 512 }), differs: "an assertion of the original fails",

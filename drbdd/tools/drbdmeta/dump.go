@@ -114,7 +114,7 @@ func (t *tool) input() (*os.File, int) {
 		if f != nil {
 			f.Close()
 		}
-		return nil, t.fail(10, "read the dump: "+strerror(err))
+		return nil, t.fail(10, "cannot read the dump: "+strerror(err))
 	}
 	return f, 0
 }
@@ -142,7 +142,7 @@ func (t *tool) parseDump(r io.Reader, note string) (metadata.Dump, int) {
 	d, err := metadata.ParseDump(r, func(uint64, uint64) error { return nil })
 	bad := (*metadata.DumpError)(nil)
 	if isDump := errors.As(err, &bad); err != nil && !isDump {
-		return d, t.fail(2, "read the dump: "+strerror(err))
+		return d, t.fail(2, "cannot read the dump: "+strerror(err))
 	}
 	if bad == nil || !strings.HasPrefix(bad.Text, "dump is ") && !strings.Contains(bad.Text, "keyword 'version' expected") {
 		fmt.Fprint(t.err, note)
@@ -235,7 +235,7 @@ var errEnough = errors.New("enough")
 // restoreBitmap writes the bitmap of a dump for a device of that many sectors.
 func (t *tool) restoreBitmap(f io.ReadSeeker, sectors uint64) int {
 	if _, err := f.Seek(0, io.SeekStart); err != nil {
-		return t.fail(10, "read the dump: "+strerror(err))
+		return t.fail(10, "cannot read the dump: "+strerror(err))
 	}
 	bm, err := metadata.NewBitmap(metadata.Bits(sectors))
 	if err != nil {

@@ -60,7 +60,7 @@ func dstate(minor int) ([]byte, int, error) {
 	cmd.WaitDelay = time.Second
 	err = cmd.Run()
 	if ctx.Err() != nil {
-		return nil, 0, fmt.Errorf("drbdsetup %d dstate did not end within %s", minor, toolTimeout)
+		return nil, 0, fmt.Errorf("drbdsetup %d dstate did not finish within %s", minor, toolTimeout)
 	}
 	if x := (*exec.ExitError)(nil); errors.As(err, &x) {
 		return out.Bytes, x.ExitCode(), nil // -1 after a signal: its output decides

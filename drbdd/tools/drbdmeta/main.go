@@ -26,7 +26,7 @@ func (e Env) Main(args []string, stdin io.Reader, stdout, stderr io.Writer) int 
 	code := t.main(args)
 	t.close()
 	if err := out.Flush(); err != nil && code == 0 {
-		code = t.fail(10, "write the output: "+strerror(err))
+		code = t.fail(10, "cannot write the output: "+strerror(err))
 	}
 	return code
 }
@@ -105,7 +105,7 @@ func (t *tool) usage() int {
 			nine = append(nine, c.name)
 		}
 	}
-	_, _ = fmt.Fprintf(t.out, "With v09: %s.\n", strings.Join(nine, ", "))
+	_, _ = fmt.Fprintf(t.out, "Commands that support v09: %s.\n", strings.Join(nine, ", "))
 	return 20
 }
 
@@ -157,7 +157,7 @@ func (t *tool) main(args []string) int {
 		return t.fail(20, "command missing")
 	}
 	if words[0] == "dump-superblock" || words[0] == "forget-peer" {
-		return t.fail(20, fmt.Sprintf("There is no '%s' here; the drbdmeta of drbd-utils has it, and dump-md prints all of the meta data.", words[0]))
+		return t.fail(20, fmt.Sprintf("This drbdmeta does not support '%s'; use the drbdmeta of drbd-utils, or dump-md to print all of the metadata.", words[0]))
 	}
 	cmd := find(words[0])
 	if cmd == nil {
@@ -166,7 +166,7 @@ func (t *tool) main(args []string) int {
 	run := cmd.run
 	if t.format == "v09" {
 		if run = cmd.nine; run == nil {
-			return t.fail(20, fmt.Sprintf("With v09 there is no '%s' here; the drbdmeta of drbd-utils has it.", cmd.name))
+			return t.fail(20, fmt.Sprintf("This drbdmeta does not support '%s' with v09; use the drbdmeta of drbd-utils.", cmd.name))
 		}
 	}
 	if code := t.takeMinor(minor, cmd); code != 0 {

@@ -72,7 +72,7 @@ func (t *tool) none() int {
 		if t.env.Resource != "" {
 			how = "drbdadm create-md " + t.env.Resource
 		}
-		_, _ = fmt.Fprintf(t.err, "%s has that of DRBD 9; it stays in sync when it is converted: %s\n", t.device, how)
+		_, _ = fmt.Fprintf(t.err, "%s has DRBD 9 metadata. To convert it and keep the data in sync, run: %s\n", t.device, how)
 	}
 	return 1
 }

@@ -147,17 +147,17 @@ func TestConvertNine(t *testing.T) {
 		{args: plain + "create-md", img: nineSuper(three, someBits, used), differs: "the original reads the bitmaps of three peers as one",
 			want: &result{out: made08, err: to08}},
 		{args: plain + "create-md", img: nineSuper(three, someBits, several), differs: "the original mixes the bitmaps of the peers",
-			want: refused(10, to08+"DISK was not changed: it has bitmaps for 2 peers (node-ids 1, 4), and v08 for one; DRBD 9 takes the others out with 'drbdadm forget-peer'.\n")},
+			want: refused(10, to08+"DISK was not changed: it has bitmaps for 2 peers (node-ids 1, 4), but v08 supports only one; remove the others with 'drbdadm forget-peer' of DRBD 9.\n")},
 		{args: plain + "create-md", img: nineSuper(one, someBits, unknown), differs: "the original keeps a bit that means nothing in v08",
-			want: refused(10, to08+"DISK was not changed: it has a flag that is not known here (0x800), and what it says would be lost.\n")},
+			want: refused(10, to08+"DISK was not changed: it has an unknown flag (0x800) that the conversion would lose.\n")},
 		{args: plain + "create-md -s 2", img: nineSuper(one, someBits, used), differs: "the original ignores the option",
-			want: refused(30, to08+"DISK was not changed: the activity log keeps its stripes when meta data is converted; leave out --al-stripe*.\n")},
+			want: refused(30, to08+"DISK was not changed: a conversion cannot change the stripes of the activity log; remove the --al-stripe* options.\n")},
 		{args: nine + "create-md 1", img: old, differs: "the original forgets what the bitmap is relative to",
-			want: refused(20, to09+"DISK was not changed: which node-id has the peer in drbd.conf? Add --node-id NUMBER.\n")},
+			want: refused(20, to09+"DISK was not changed: the peer's node-id is needed. Look it up in drbd.conf and add --node-id NUMBER.\n")},
 		{args: nine + "create-md 2 --node-id 1", img: old, differs: "the original has no such option here",
 			want: &result{out: "Warning: setting max_peers to 1 instead of 2\n\n" + made08, err: to09}},
 		{args: plain + "dump-md", img: nineSuper(one, someBits, used), differs: "we say what is there",
-			want: refused(1, noBlockSize+"No valid meta data found\nDISK has that of DRBD 9; it stays in sync when it is converted: drbdmeta 99871 v08 DISK internal create-md\n")},
+			want: refused(1, noBlockSize+"No valid meta data found\nDISK has DRBD 9 metadata. To convert it and keep the data in sync, run: drbdmeta 99871 v08 DISK internal create-md\n")},
 	})
 }
 
@@ -177,7 +177,7 @@ func TestConvertOpen(t *testing.T) {
 	defer func() { _ = f.Close() }()
 	before := m.blocks()
 	_, errs, code := call(env(t), "--force", "-", "v08", loop, "internal", "create-md")
-	if want := loop + " was not changed: somebody else has it open.\n"; code != 20 || !strings.HasSuffix(errs, want) {
+	if want := loop + " was not changed: another program has it open.\n"; code != 20 || !strings.HasSuffix(errs, want) {
 		t.Errorf("exit %d: %s", code, errs)
 	}
 	if !maps.Equal(before, m.blocks()) {
@@ -202,7 +202,7 @@ func TestNineBehind(t *testing.T) {
 	loop := attach(t, path)
 	defer detach(t, loop)
 	_, errs, code := call(e, "5", "v08", loop, "internal", "create-md")
-	if code != 30 || !strings.Contains(errs, "had 8388608 bytes when DRBD 9 put its meta data there") {
+	if code != 30 || !strings.Contains(errs, "had 8388608 bytes when DRBD 9 wrote its metadata") {
 		t.Errorf("exit %d: %s", code, errs)
 	}
 }

@@ -85,7 +85,7 @@ func portNumber(text string) (string, error) {
 // lookup takes the first address of a name.
 func lookup(network, host string) (netip.Addr, error) {
 	if host == "" || strings.ContainsAny(host, ": \t\n") {
-		return netip.Addr{}, fmt.Errorf("%q is no host name", host)
+		return netip.Addr{}, fmt.Errorf("%q is not a valid host name", host)
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), lookupLimit)
 	defer cancel()

@@ -23,7 +23,7 @@ func noSuchMinor(text string) difference {
 var understood = result{}
 
 const (
-	noAlternate = "Option --alternate-address: drbdd has no alternate addresses\n"
+	noAlternate = "Option --alternate-address: drbdd does not support alternate addresses\n"
 	oneSecond   = "degr-wfc-timeout has to be shorter than wfc-timeout\ndegr-wfc-timeout implicitly set to wfc-timeout (1s)\n" +
 		"outdated-wfc-timeout has to be shorter than degr-wfc-timeout\noutdated-wfc-timeout implicitly set to degr-wfc-timeout (1s)\n"
 )

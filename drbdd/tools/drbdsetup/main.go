@@ -93,7 +93,7 @@ func (t *tool) run(args []string) error {
 		}
 	}
 	if instead, ok := nineOnly[args[0]]; ok && cmd == nil {
-		return fmt.Errorf("'%s' is for the numbered peers of DRBD 9; write drbdsetup %s", args[0], instead)
+		return fmt.Errorf("'%s' is a DRBD 9 command for numbered peers; use drbdsetup %s", args[0], instead)
 	}
 	if cmd == nil {
 		return &failure{exit: exitUsage, out: t.usage() + "\ninvalid command\n"}

@@ -39,7 +39,7 @@ func TestNineByName(t *testing.T) {
 		{"wait-connect-resource r0", 0, "", ""},
 		{"wait-sync-resource r0 -t1 -d1 -o1", 5, "", ""},
 		{"wait-sync-resource r1", 10, "r1: Failure: (158)", ""},
-		{"new-peer r0 1", 20, "drbdsetup: 'new-peer' is for the numbered peers of DRBD 9; write drbdsetup connect ", ""},
+		{"new-peer r0 1", 20, "drbdsetup: 'new-peer' is a DRBD 9 command for numbered peers; use drbdsetup connect ", ""},
 	} {
 		calls := ""
 		d.set(func(q control.Request) []control.Answer {

@@ -142,7 +142,7 @@ func (c *oldCall) option(t *tool, o *oldOption, g given) error {
 	switch {
 	case o.note != "":
 		if o.name != "on-disconnect" || g.text != "reconnect" {
-			t.note("drbdsetup: no effect of " + o.note + "\n")
+			t.note("drbdsetup: ignoring " + o.note + "\n")
 		}
 		return nil
 	case o.name == "set-defaults":
@@ -153,7 +153,7 @@ func (c *oldCall) option(t *tool, o *oldOption, g given) error {
 	case c.cmd.name == "net" && o.name == "data-integrity-alg" && slices.Contains([]string{"reconnect", "stand_alone", "freeze_io"}, g.text):
 		c.era07 = true // -d is on-disconnect there
 		if g.text != "reconnect" {
-			t.note("drbdsetup: no effect of " + noOnDisconnect + "\n")
+			t.note("drbdsetup: ignoring " + noOnDisconnect + "\n")
 		}
 		return nil
 	}

@@ -108,7 +108,7 @@ func oldDown(t *tool, c *oldCall) error {
 		return err
 	}
 	if n := len(r.View.Volumes); n > 1 {
-		return &failure{exit: exitUsage, err: fmt.Sprintf("%s is one of %d volumes of resource %s: drbdsetup down %s\n", c.device, n, r.View.Name, r.View.Name)}
+		return &failure{exit: exitUsage, err: fmt.Sprintf("%s is one of %d volumes of resource %s; to take all of them down, run drbdsetup down %s\n", c.device, n, r.View.Name, r.View.Name)}
 	}
 	return t.send(c, control.Request{Cmd: "down", Resource: r.View.Name, Minor: -1})
 }

@@ -92,7 +92,7 @@ func oldDisk() []oldOption {
 }
 
 // noOnDisconnect: drbd-config 6.
-const noOnDisconnect = "on-disconnect: drbdd always tries to connect again"
+const noOnDisconnect = "on-disconnect: drbdd always reconnects"
 
 func oldNet() []oldOption {
 	const s = config.SectionNet
@@ -122,9 +122,9 @@ func oldSyncer() []oldOption {
 		oldNumber("c-plan-ahead", 'p', d, "c-plan-ahead", 0, 300), oldNumber("c-delay-target", 'd', d, "c-delay-target", 1, 100),
 		oldNumber("c-fill-target", 's', d, "c-fill-target", 0, 1<<20), oldNumber("c-max-rate", 'M', d, "c-max-rate", 250, 4<<20),
 		oldNumber("c-min-rate", 'm', d, "c-min-rate", 0, 4<<20),
-		only07(oldOption{option: option{name: "use-csums", kind: flagOpt}}, "use-csums: name an algorithm, csums-alg"),
-		only07(oldOption{option: option{name: "skip-sync", kind: flagOpt, short: 'k'}}, "skip-sync: drbdd always resyncs what differs"),
-		only07(oldOption{option: option{name: "group", kind: argNeeded, short: 'g'}}, "group: use after (resync-after)"),
+		only07(oldOption{option: option{name: "use-csums", kind: flagOpt}}, "use-csums: set csums-alg to an algorithm instead"),
+		only07(oldOption{option: option{name: "skip-sync", kind: flagOpt, short: 'k'}}, "skip-sync: drbdd always resyncs out-of-sync blocks"),
+		only07(oldOption{option: option{name: "group", kind: argNeeded, short: 'g'}}, "group: use after (resync-after) instead"),
 	}
 }
 

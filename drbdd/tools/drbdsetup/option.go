@@ -35,7 +35,7 @@ func (g given) value() (string, error) {
 	case addressOpt:
 		// Nothing in the protocol needs it, no drbdadm sends it, and a daemon that
 		// ignored it would connect elsewhere than it was told.
-		return "", verbatim.Errorf("Option --%s: drbdd has no alternate addresses", o.name)
+		return "", verbatim.Errorf("Option --%s: drbdd does not support alternate addresses", o.name)
 	}
 	return g.text, nil
 }

@@ -134,7 +134,7 @@ func TestAnswers(t *testing.T) {
 		{"0.7 /dev/drbd0 down x", one, result{20, "", "Too many arguments or options.\n"}},
 		{"/dev/drbd0 primary -d", one, result{20, "", "-d\nYou have to spell out --do-what-I-say, if you mean it\n"}},
 		{"/dev/drbd0 primary --hum", one, result{20, "", "--hum\nYou have to spell out --human, if you mean it\n"}},
-		{"/dev/drbd0 syncer --group=3", one, result{0, "", "drbdsetup: no effect of group: use after (resync-after)\n"}},
+		{"/dev/drbd0 syncer --group=3", one, result{0, "", "drbdsetup: ignoring group: use after (resync-after) instead\n"}},
 	} {
 		t.Run(c.line, func(t *testing.T) {
 			startDaemon(t, always(c.answer))
@@ -262,7 +262,7 @@ func TestDaemonEndsUnderEvents(t *testing.T) {
 		})
 	}()
 	got := runTool(t, "drbdsetup", "events2")
-	if got.exit != exitUsage || !strings.Contains(got.err, "went away") || !strings.Contains(got.out, "exists -\n") {
+	if got.exit != exitUsage || !strings.Contains(got.err, "closed the connection") || !strings.Contains(got.out, "exists -\n") {
 		t.Errorf("%+v", got)
 	}
 	l.Close()

@@ -144,7 +144,7 @@ func (t *tool) wait(c *call, w timeouts) error {
 	case c.req.Minor < 0:
 		return err
 	case vanished && started:
-		return &failure{exit: exitUsage, err: fmt.Sprintf("%s: minor %d is not there any more\n", c.object, c.req.Minor)}
+		return &failure{exit: exitUsage, err: fmt.Sprintf("%s: minor %d no longer exists\n", c.object, c.req.Minor)}
 	case vanished, errors.As(err, &f) && f.exit == exitConfig && !started:
 		return &failure{exit: exitUsage, err: "error determining which timeout to use: minor not available\n"}
 	}

@@ -41,7 +41,7 @@ func TestWaits(t *testing.T) {
 		{"never comes", "wait-connect 0 --wfc-timeout=1 --degr-wfc-timeout=1 --outdated-wfc-timeout=1", states(wire.WFConnection), result{exit: 5}},
 		{"resync does not end", "0 wait-sync -t 1 -d 1 -o 1", states(wire.SyncTarget), result{exit: 5}},
 		{"no such minor", "wait-connect 0", []control.Answer{unknownMinor}, result{20, "", "error determining which timeout to use: minor not available\n"}},
-		{"it is taken away", "wait-connect 0", append(states(wire.WFConnection), control.Answer{}), result{20, "", "0: minor 0 is not there any more\n"}},
+		{"it is taken away", "wait-connect 0", append(states(wire.WFConnection), control.Answer{}), result{20, "", "0: minor 0 no longer exists\n"}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()

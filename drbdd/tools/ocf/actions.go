@@ -30,7 +30,7 @@ func (a *agent) insist(command, object string, done func(state) bool) error {
 			return err
 		}
 		if !a.pause(retry) {
-			return errors.Join(errors.New(a.action+" did not succeed:"), refused)
+			return errors.Join(errors.New(a.action+" failed:"), refused)
 		}
 	}
 }
@@ -182,7 +182,7 @@ func (a *agent) monitor() error {
 	}
 	switch {
 	case s.some(resuming) && s.some(peerPrimary) && a.meta("promoted_max") != "2":
-		return refuse(failedPromoted, "the peer became Primary of %s while drbdd was away here, and applications still wait", a.resource)
+		return refuse(failedPromoted, "the peer became Primary of %s while drbdd was not running on this node, and applications here are still waiting for the device", a.resource)
 	case s.some(primary):
 		return verdict{code: promoted}
 	case s.some(up):

@@ -64,7 +64,7 @@ func (s system) volumes(resource string) ([]replica.VolumeView, error) {
 	case err != nil, a.Error == control.ErrResourceUnknown:
 		return nil, err
 	case len(a.Resources) != 1:
-		return nil, fmt.Errorf("drbdd does not tell of %s: %s%s", resource, a.Usage, control.ErrorText(a.Error))
+		return nil, fmt.Errorf("drbdd did not report the status of %s: %s%s", resource, a.Usage, control.ErrorText(a.Error))
 	}
 	return a.Resources[0].View.Volumes, nil
 }

@@ -60,7 +60,7 @@ var actions = map[string]func(*agent) error{
 	"validate-all": (*agent).validate,
 }
 
-const usage = "usage: drbd start|stop|promote|demote|monitor|notify|reload|validate-all|meta-data, called by Pacemaker: drbdd-ocf(8)\n"
+const usage = "usage: drbd start|stop|promote|demote|monitor|notify|reload|validate-all|meta-data\nPacemaker calls this resource agent; see drbdd-ocf(8).\n"
 
 // Main carries out the action in args and returns the exit code.
 func Main(args []string, stdout, stderr io.Writer, m Machine) int {

@@ -14,19 +14,19 @@ import (
 type param struct{ name, kind, deflt, about string }
 
 var (
-	resourceName = param{"drbd_resource", "string", "", "Which resource of drbd.conf"}
-	confFile     = param{"drbdconf", "string", "/etc/drbd.conf", "Where drbd.conf is"}
-	scoreList    = param{"adjust_master_score", "string", "0 10 1000 10000", "Scores for a Consistent disk, good data on the peer only, a good Secondary alone, any other good disk"}
-	selfOutdate  = param{"stop_outdates_secondary", "boolean", "false", "A Secondary that parts from a promoted node marks its data as old"}
-	noNotify     = param{"ignore_missing_notifications", "boolean", "false", "The clone may lack notify=true"}
-	peerWait     = param{"wfc_timeout", "integer", "5", "Seconds that a start waits for the peer"}
-	yieldScore   = param{"remove_master_score_if_peer_primary", "string", "false", "No score beside a good Primary: true, false, or unexpected for one that Pacemaker has not promoted"}
-	yieldPromote = param{"fail_promote_early_if_peer_primary", "boolean", "false", "One attempt to promote beside a Primary that Pacemaker has not promoted"}
-	unfence      = param{"unfence_if_all_uptodate", "boolean", "false", "A Primary runs the handler unfence-peer whenever it finds all disks good"}
-	unfenceArgs  = param{"unfence_extra_args", "string", "--quiet --flock-required --flock-timeout 0 --unfence-only-if-owner-match", "Options for that run of the handler"}
-	versionFrom  = param{"require_drbd_module_version_ge", "string", "8.0.0", "The oldest DRBD that will do"}
-	versionBelow = param{"require_drbd_module_version_lt", "string", "10.0.0", "The first DRBD that is too new"}
-	connectLate  = param{"connect_only_after_promote", "boolean", "false", "The promotion connects, not the start"}
+	resourceName = param{"drbd_resource", "string", "", "Name of the resource in drbd.conf"}
+	confFile     = param{"drbdconf", "string", "/etc/drbd.conf", "Path of drbd.conf"}
+	scoreList    = param{"adjust_master_score", "string", "0 10 1000 10000", "Promotion scores for a Consistent disk, UpToDate data only on the peer, a disconnected UpToDate Secondary, and any other UpToDate disk"}
+	selfOutdate  = param{"stop_outdates_secondary", "boolean", "false", "Outdate a Secondary that stops or is disconnected while another node stays promoted"}
+	noNotify     = param{"ignore_missing_notifications", "boolean", "false", "Allow a clone without notify=true"}
+	peerWait     = param{"wfc_timeout", "integer", "5", "Seconds to wait for the peer at start"}
+	yieldScore   = param{"remove_master_score_if_peer_primary", "string", "false", "Remove the promotion score while the peer is an UpToDate Primary: true, false, or unexpected (only if Pacemaker has not promoted the peer)"}
+	yieldPromote = param{"fail_promote_early_if_peer_primary", "boolean", "false", "Try to promote only once if the peer is a Primary that Pacemaker has not promoted"}
+	unfence      = param{"unfence_if_all_uptodate", "boolean", "false", "Run the unfence-peer handler on the Primary whenever all disks are UpToDate"}
+	unfenceArgs  = param{"unfence_extra_args", "string", "--quiet --flock-required --flock-timeout 0 --unfence-only-if-owner-match", "Options for the unfence-peer handler when unfence_if_all_uptodate runs it"}
+	versionFrom  = param{"require_drbd_module_version_ge", "string", "8.0.0", "Oldest acceptable DRBD version"}
+	versionBelow = param{"require_drbd_module_version_lt", "string", "10.0.0", "First DRBD version that is too new"}
+	connectLate  = param{"connect_only_after_promote", "boolean", "false", "Connect at promotion instead of at start"}
 
 	params = []param{resourceName, confFile, scoreList, selfOutdate, noNotify, peerWait, yieldScore, yieldPromote, unfence, unfenceArgs,
 		versionFrom, versionBelow, connectLate}
@@ -94,5 +94,5 @@ func metaData() string {
 <action name="meta-data" timeout="5"/>
 </actions>
 </resource-agent>
-`, release.Version, describe("A disk that drbdd mirrors, as a promotable clone"), list)
+`, release.Version, describe("A block device replicated by drbdd, managed as a promotable clone"), list)
 }

@@ -42,7 +42,7 @@ func (c scores) of(s state) (score int, known bool) {
 func (a *agent) rate(s state) {
 	c, ok := parseScores(a.text(scoreList))
 	if !ok {
-		a.warn(fmt.Errorf("%s=%q is taken for %q; write four numbers, none less than the one before", scoreList.name, a.text(scoreList), scoreList.deflt))
+		a.warn(fmt.Errorf("%s=%q is invalid, so %q is used; write four numbers, each at least as large as the one before", scoreList.name, a.text(scoreList), scoreList.deflt))
 		c, _ = parseScores(scoreList.deflt)
 	}
 	if a.yields(s) {

@@ -52,7 +52,7 @@ func (a *agent) look() (state, error) {
 				return nil, nil
 			}
 			if err := a.startDaemon(); err != nil {
-				return nil, fmt.Errorf("drbdd does not start: %w", err)
+				return nil, fmt.Errorf("cannot start drbdd: %w", err)
 			}
 		}
 		if !a.pause(glance) {

@@ -22,7 +22,7 @@ func (a *agent) validate() error {
 // checkName refuses what the tools would take for an option, a device, or every resource.
 func (a *agent) checkName() error {
 	if r := a.resource; r == "" || r == "all" || r[0] == '-' || strings.ContainsAny(r, "/ \t\n") {
-		return refuse(errConfigured, "%s=%q is not the name of one resource; write one of those that drbdadm sh-resources prints", resourceName.name, r)
+		return refuse(errConfigured, "%s=%q is not the name of a single resource; use one of the names that drbdadm sh-resources prints", resourceName.name, r)
 	}
 	return nil
 }
@@ -32,10 +32,10 @@ func (a *agent) checkVersions() error {
 	for _, p := range []param{versionFrom, versionBelow} {
 		bound := numbers(strings.Split(a.text(p), "."))
 		if len(bound) != len(ours) {
-			return refuse(errConfigured, "%s=%q is no version; write three numbers, as in %s", p.name, a.text(p), p.deflt)
+			return refuse(errConfigured, "%s=%q is not a valid version; write three numbers, as in %s", p.name, a.text(p), p.deflt)
 		}
 		if below := slices.Compare(ours, bound) < 0; below != (p == versionBelow) {
-			return refuse(errInstalled, "%s=%s rules out drbdd, which counts as DRBD %s; take the parameter out", p.name, a.text(p), daemon.Version)
+			return refuse(errInstalled, "%s=%s excludes drbdd, which reports itself as DRBD %s; remove the parameter", p.name, a.text(p), daemon.Version)
 		}
 	}
 	return nil
@@ -60,7 +60,7 @@ func (a *agent) checkClone() error {
 	}{{"clone-max", 2}, {"clone-node-max", 1}, {"promoted-max", 2}, {"promoted-node-max", 1}} {
 		text := a.meta(strings.ReplaceAll(limit.name, "-", "_"))
 		if n, err := strconv.Atoi(text); text != "" && (err != nil || n > limit.most) {
-			return refuse(errConfigured, "the clone has %s=%s, and drbdd has two nodes with one instance each; write %[1]s=%[3]d", limit.name, text, limit.most)
+			return refuse(errConfigured, "the clone has %s=%s, but drbdd supports two nodes with one instance each; set %[1]s=%[3]d", limit.name, text, limit.most)
 		}
 	}
 	if a.action != "start" && a.action != "promote" { // pcs validates before there is a clone
@@ -70,7 +70,7 @@ func (a *agent) checkClone() error {
 		return refuse(errConfigured, "%s is not in a clone; put it into one with promotable=true clone-max=2 notify=true", a.resource)
 	}
 	if !isTrue(a.meta("notify")) && a.meta("notify_start_uname") == "" && !a.is(noNotify) {
-		return refuse(errConfigured, "the clone has no notifications; write notify=true there, or the parameter %s=true", noNotify.name)
+		return refuse(errConfigured, "the clone has no notifications; set notify=true on the clone, or set the parameter %s=true", noNotify.name)
 	}
 	return nil
 }

@@ -20,7 +20,7 @@ const ProcFile = "/run/drbd/proc"
 
 const usage = `USAGE: drbd-overview [--proc-drbd=FILE]
 
-  --proc-drbd=FILE   the text of /proc/drbd (default ` + ProcFile + `)
+  --proc-drbd=FILE   read the /proc/drbd text from FILE (default ` + ProcFile + `)
 `
 
 // Main runs drbd-overview with the arguments behind its name. As the original it

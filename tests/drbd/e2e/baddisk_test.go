@@ -50,7 +50,7 @@ func TestHangingDiskIsGivenUp(t *testing.T) {
 			}
 			load.Wait()
 			r.A.Expect("Connected Primary/Secondary "+c.state, soon)
-			n.Fails(10, []string{"still has not answered I/O", "drbdadm attach"}, "drbdsetup", "attach", "0", "/dev/sda1", "/dev/sda1", "internal")
+			n.Fails(10, []string{"still has not completed I/O", "drbdadm attach"}, "drbdsetup", "attach", "0", "/dev/sda1", "/dev/sda1", "internal")
 
 			disk.Stall(false)
 			r.Wait(soon, "the disk can be attached", func() bool {
@@ -77,7 +77,7 @@ func TestAbandonedWriteKeepsItsData(t *testing.T) {
 	for block := 1; block < 20; block++ {
 		put(r.A, block, "later")
 	}
-	r.A.Fails(1, []string{"/dev/sda1 still has not answered", "was left alone"}, "sh", "-c", "timeout 20 "+r.A.DaemonCommand("--reexec"))
+	r.A.Fails(1, []string{"/dev/sda1 still has not completed", "was not replaced"}, "sh", "-c", "timeout 20 "+r.A.DaemonCommand("--reexec"))
 	r.A.Do("timeout", "20", "drbdadm", "secondary", "r0")
 	r.A.Do("timeout", "20", "drbdadm", "down", "r0")
 	disk.Stall(false)

@@ -63,7 +63,7 @@ func TestWaitAtBoot(t *testing.T) {
 	for _, want := range []string{
 		" DRBD's startup script waits for the peer node(s) to appear.\n",
 		"   reboot, the timeout is 12 seconds. [degr-wfc-timeout]\n", "   is 240 seconds. [wfc-timeout]\n",
-		" seconds are left [wfc-timeout]:\n   the peer was there when this node went down, and may have newer data\n",
+		" seconds are left [wfc-timeout]:\n   the peer was connected when this node went down, and may have newer data\n",
 		" To abort waiting enter 'yes' [ -- ]: ", "\x1b[s\x1b[31G[  10]:\x1b[u",
 	} {
 		if !strings.Contains(out, want) {

@@ -77,7 +77,7 @@ func TestHandlerThatWentWithDrbdUtils(t *testing.T) {
 	r.A.Do("dd", "if=/dev/urandom", "of=/dev/drbd0", "bs=64k", "count=20", "oflag=direct", "status=none")
 	r.B.Do("drbdadm", "connect", "r0")
 	r.B.Expect(secondary, syncLimit)
-	if want := "the program of the handler before-resync-target is not there: /usr/lib/drbd/no-snapshot.sh; the sync begins without it"; !strings.Contains(logOf(t, r.B), want) {
+	if want := "the program of the handler before-resync-target does not exist: /usr/lib/drbd/no-snapshot.sh; the resync starts without it"; !strings.Contains(logOf(t, r.B), want) {
 		t.Errorf("the log of %s does not say %q", r.B.Name(), want)
 	}
 }

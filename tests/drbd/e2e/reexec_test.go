@@ -115,7 +115,7 @@ func TestReexecRefusesBeforeTheSignal(t *testing.T) {
 	refused("--dev-dir=/run/none", "dev-dir: ")
 	refused("--front-end=export", "drbdadm secondary r0")
 	refused("--run-dir=/run/file/dir", "/run/file")
-	refused("--run-dir=/run/typo", "another drbdd is there")
+	refused("--run-dir=/run/typo", "another drbdd is using this socket")
 	n.Do("sh", "-c", "cp /run/drbdd/state.json /run/file; echo '{' >/run/drbdd/state.json")
 	refused("", "state.json")
 	n.Do("cp", "/run/file", "/run/drbdd/state.json")
@@ -152,7 +152,7 @@ func TestAnotherUsersLockDoesNotBlockTheStart(t *testing.T) {
 		r.Wait(soon, "the file is locked", func() bool { return n.Run("flock", "-n", pidFile, "true").Code != 0 })
 		pid := spawn(n, n.DaemonCommand())
 		awaitDaemon(r, n, pid)
-		n.Fails(1, []string{"runs already, with process number " + pid}, "sh", "-c", "timeout 20 "+n.DaemonCommand())
+		n.Fails(1, []string{"is already running with PID " + pid}, "sh", "-c", "timeout 20 "+n.DaemonCommand())
 		n.Do("kill", pid)
 		r.Wait(soon, "the daemon ends", func() bool { return !lives(n, pid) })
 	}
@@ -164,7 +164,7 @@ func TestDaemonWithoutThePrivateLockIsDetected(t *testing.T) {
 	old := spawn(n, n.DaemonCommand())
 	awaitDaemon(r, n, old)
 	n.Do("rm", "/run/drbdd/drbdd.lock")
-	n.Fails(1, []string{"runs already, with process number " + old}, "sh", "-c", "timeout 20 "+n.DaemonCommand())
+	n.Fails(1, []string{"is already running with PID " + old}, "sh", "-c", "timeout 20 "+n.DaemonCommand())
 	n.Fails(1, []string{"another PID namespace"}, "sh", "-c", "timeout 20 unshare --pid --fork --kill-child --mount-proc "+n.DaemonCommand())
 	awaitDaemon(r, n, spawn(n, n.DaemonCommand("--reexec")))
 }

@@ -18,7 +18,7 @@ func restartOpen(r *rig.Rig, restart func(*rig.Node)) {
 	r.Helper()
 	r.A.Do("sh", "-c", "exec 3</dev/drbd0; sleep 600 >/dev/null 2>&1 & echo $! >/run/holder")
 	restart(r.A)
-	r.Wait(soon, "the new daemon is Primary", func() bool { return r.A.Logged("Primary again; applications go on") > 0 })
+	r.Wait(soon, "the new daemon is Primary", func() bool { return r.A.Logged("Primary again; application I/O resumes") > 0 })
 }
 
 // A Primary has lost its disk and continues on the peer's. A new daemon must do the same: the own disk may work again,

@@ -103,7 +103,7 @@ func TestSectors(t *testing.T) {
 	r := fresh(t, rig.Options{Disks: mixedSectors})
 	r.A.Do("drbdsetup", "new-current-uuid", "0", "--clear-bitmap")
 	r.A.Expect(secondaries, soon)
-	if out := r.A.Do("drbdadm", "primary", "r0"); !strings.Contains(out, "sectors of 4096 bytes, because the peer's disk has them") {
+	if out := r.A.Do("drbdadm", "primary", "r0"); !strings.Contains(out, "4096-byte sectors to match the peer's disk") {
 		t.Errorf("drbdadm primary says %q", out)
 	}
 	if got := strings.TrimSpace(r.A.Do("blockdev", "--getss", "/dev/drbd0")); got != "4096" {
@@ -117,7 +117,7 @@ func TestSectors(t *testing.T) {
 	r.A.Kill()
 	r.A.Start()
 	r.A.Expect(primary, syncLimit)
-	if n := r.A.LoggedInTheEnd("and the device is open with"); n != 0 {
+	if n := r.A.LoggedInTheEnd("but the device is open with"); n != 0 {
 		t.Errorf("the next drbdd takes the sectors of the device for smaller than they are")
 	}
 	r.Equal("sda1", r.A.DeviceSize(0))
@@ -144,7 +144,7 @@ func TestSectorsOfAnOpenDevice(t *testing.T) {
 		r.A.Do("dd", "if=/dev/urandom", "of=/dev/drbd0", "bs=1k", "count=5", "seek="+seek, "oflag=direct", "status=none")
 	}
 	r.A.Expect(primary, soon)
-	if r.A.LoggedInTheEnd("the peer's disk has sectors of 4096 bytes, and the device is open with 512") != 1 {
+	if r.A.LoggedInTheEnd("the peer's disk has 4096-byte sectors, but the device is open with 512") != 1 {
 		t.Error("the log does not tell that small requests are completed")
 	}
 	r.Equal("sda1", r.A.DeviceSize(0))

@@ -25,8 +25,8 @@ func TestSplitBrainReport(t *testing.T) {
 	r.Cut(true)
 	write(r.A, 10, 20)
 	r.A.Expect(alone, soon)
-	r.A.Fails(4, []string{"this node changed its copy; whether serv-b changed its copy, too, is not known here", "1280 KiB (320 blocks of 4 KiB) changed", "Primary then, Primary now"}, "drbdadm", "split-brain", "r0")
-	r.B.Fails(0, []string{"this node changed nothing since it last agreed with serv-a"}, "drbdadm", "split-brain", "r0")
+	r.A.Fails(4, []string{"this node changed its copy and does not know whether serv-b changed its copy too", "1280 KiB (320 blocks of 4 KiB) changed", "Primary then, Primary now"}, "drbdadm", "split-brain", "r0")
+	r.B.Fails(0, []string{"this node has no changes since it was last in sync with serv-a"}, "drbdadm", "split-brain", "r0")
 	r.A.Do("drbdadm", "secondary", "r0")
 	r.B.Expect("WFConnection Secondary/Unknown UpToDate/DUnknown", soon)
 	r.B.Do("drbdadm", "primary", "r0")
@@ -39,11 +39,11 @@ func TestSplitBrainReport(t *testing.T) {
 	})
 	r.A.Fails(3, []string{
 		"r0: SPLIT BRAIN", "serv-a (this node): 1280 KiB (320 blocks of 4 KiB) changed", "Primary then, Secondary now, was Primary until 2",
-		"serv-b (the peer): 448 KiB (112 blocks of 4 KiB) changed", "Primary when it said so", "To give up the 448 KiB of serv-b:",
+		"serv-b (the peer): 448 KiB (112 blocks of 4 KiB) changed", "Primary at the time of its report", "To discard the 448 KiB changed on serv-b:",
 	}, "drbdadm", "split-brain", "r0")
 	r.B.Fails(3, []string{
 		"r0: SPLIT BRAIN", "serv-b (this node): 448 KiB (112 blocks of 4 KiB) changed", "Primary then, Primary now",
-		"serv-a (the peer): 1280 KiB (320 blocks of 4 KiB) changed", "Secondary when it said so", "To give up the 448 KiB of serv-b (this node):",
+		"serv-a (the peer): 1280 KiB (320 blocks of 4 KiB) changed", "Secondary at the time of its report", "To discard the 448 KiB changed on serv-b (this node):",
 	}, "drbdadm", "split-brain", "r0")
 	r.B.Fails(20, []string{"this node is Primary"}, "drbdadm", "split-brain", "--save=/var/log/lost", "r0")
 	r.Step("a daemon that was killed still knows")
@@ -53,7 +53,7 @@ func TestSplitBrainReport(t *testing.T) {
 	r.B.Start()
 	r.B.Fails(3, []string{"448 KiB (112 blocks of 4 KiB) changed", "Primary then, Secondary now, was Primary until 2"}, "drbdadm", "split-brain", "r0")
 	r.Step("serv-b saves what it changed")
-	r.B.Fails(0, []string{"448 KiB (112 blocks of 4 KiB) in 2 runs, the checksum is right"}, "drbdadm", "split-brain", "--save=/var/log/lost", "r0")
+	r.B.Fails(0, []string{"448 KiB (112 blocks of 4 KiB) in 2 ranges, checksum verified"}, "drbdadm", "split-brain", "--save=/var/log/lost", "r0")
 	was := make([]byte, r.B.DeviceSize(0))
 	if _, err := r.B.Disks["sda1"].ReadAt(was, 0); err != nil && err != io.EOF {
 		t.Fatal(err)

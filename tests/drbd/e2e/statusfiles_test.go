@@ -95,12 +95,12 @@ func TestStatusFilesThatCannotBeWritten(t *testing.T) {
 				}
 			}
 			n.Do("drbdadm", "disk-options", "r0") // saves the state again
-			r.Wait(soon, "the log has the cause", func() bool { return n.Logged("the state file cannot be written") > 0 })
+			r.Wait(soon, "the log has the cause", func() bool { return n.Logged("cannot write the state file") > 0 })
 
 			both(c.repair)
 			awaitText(r, n, procFile, "cs:StandAlone")
 			awaitText(r, n, stateFile, `"Connected": false`)
-			if count := n.LoggedInTheEnd("the state file cannot be written"); count != 1 {
+			if count := n.LoggedInTheEnd("cannot write the state file"); count != 1 {
 				t.Errorf("the failure was logged %d times, want once", count)
 			}
 		})

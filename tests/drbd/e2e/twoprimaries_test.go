@@ -76,7 +76,7 @@ func TestOneOfTwoPrimariesLosesItsDaemon(t *testing.T) {
 	r.B.Start("--reexec")
 	r.Wait(time.Minute, "the successor goes on", func() bool { return r.B.Logged("Primary again") == 1 })
 	r.A.Expect(bothPrimary, time.Minute)
-	if r.B.Logged("cannot keep the device") > 0 {
+	if r.B.Logged("the device does not survive") > 0 {
 		t.Skip("on this kernel a device does not outlive a killed daemon")
 	}
 	r.B.Kill()

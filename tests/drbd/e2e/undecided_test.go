@@ -221,9 +221,9 @@ func TestOperatorChoosesTheDirection(t *testing.T) {
 			d.has(badOnA, "corrupt", "corrupt")
 			d.has(badOnB, "good", "good")
 			d.has(written, "", "corrupt")
-			d.logs(d.A, "8 KiB that verify had marked were copied from this node to the peer")
-			d.logs(d.B, "8 KiB that verify had marked were copied from the peer to this node")
-			if c.command[0] != "sh" && d.A.LoggedInTheEnd("was lost")+d.B.LoggedInTheEnd("was lost") > 0 {
+			d.logs(d.A, "8 KiB that verify found to differ were copied from this node to the peer")
+			d.logs(d.B, "8 KiB that verify found to differ were copied from the peer to this node")
+			if c.command[0] != "sh" && d.A.LoggedInTheEnd("was disconnected")+d.B.LoggedInTheEnd("was disconnected") > 0 {
 				t.Error("the log blames a lost node for the resync")
 			}
 		})
@@ -320,5 +320,5 @@ func TestReleaseWithUndecidedBlocks(t *testing.T) {
 	d.B.Do("drbdadm", "down", "r0")
 	d.B.Do("drbdadm", "up", "r0")
 	d.settled(0)
-	d.logs(d.A, "This resync also copies 8 KiB that verify marked, from this node to the peer")
+	d.logs(d.A, "This resync also copies 8 KiB that verify found to differ, from this node to the peer")
 }

@@ -64,7 +64,7 @@ func TestPacemaker(t *testing.T) {
 
 	c.Step("drbdd is killed: the monitor starts another, and nothing moves")
 	b.Kill()
-	c.Wait(patience, "a successor", func() bool { return b.Logged("Primary again; applications go on") > 0 })
+	c.Wait(patience, "a successor", func() bool { return b.Logged("Primary again; application I/O resumes") > 0 })
 	b.Expect(mirrored, patience)
 	serves(b, "killed")
 

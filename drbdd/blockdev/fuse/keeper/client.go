@@ -46,7 +46,7 @@ func connect(path string, spawn func(ln *os.File) error) (*Client, error) {
 	conn, err := net.DialUnix("unixpacket", nil, addr)
 	if errors.Is(err, syscall.ECONNREFUSED) || errors.Is(err, syscall.ENOENT) {
 		if err := begin(addr, spawn); err != nil {
-			return nil, fmt.Errorf("start it: %w", err)
+			return nil, fmt.Errorf("cannot start the keeper: %w", err)
 		}
 		conn, err = net.DialUnix("unixpacket", nil, addr)
 	}
@@ -56,7 +56,7 @@ func connect(path string, spawn func(ln *os.File) error) (*Client, error) {
 	c := &Client{conn: conn}
 	r, _, err := c.call(request{Op: "hello"}, nil, 10*time.Second)
 	if err == nil && r.Version != version {
-		err = fmt.Errorf("it speaks version %d, not %d", r.Version, version)
+		err = fmt.Errorf("the keeper uses protocol version %d, expected %d", r.Version, version)
 	}
 	if err != nil {
 		conn.Close()
@@ -70,7 +70,7 @@ func connect(path string, spawn func(ln *os.File) error) (*Client, error) {
 // waits in its queue.
 func begin(addr *net.UnixAddr, spawn func(*os.File) error) error {
 	if spawn == nil {
-		return errors.New("there is none, and nobody to start one")
+		return errors.New("no keeper is running, and this process cannot start one")
 	}
 	os.Remove(addr.Name)
 	ln, err := net.ListenUnix("unixpacket", addr)

@@ -39,9 +39,9 @@ type reply struct {
 // Errors of a Client that callers decide on.
 var (
 	// ErrNone: the keeper has nothing of that name.
-	ErrNone = errors.New("the keeper holds nothing of that name")
+	ErrNone = errors.New("the keeper holds no device with that name")
 	// ErrHeld: another living process serves it.
-	ErrHeld = errors.New("another process serves it")
+	ErrHeld = errors.New("another process serves the device")
 )
 
 func (r reply) err() error {

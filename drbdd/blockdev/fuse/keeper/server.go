@@ -200,11 +200,11 @@ func (s *server) put(q request, fds []int, me *owner) (reply, []int) {
 	old := s.items[q.Name]
 	switch {
 	case q.Name == "" || len(q.Name) > maxName || strings.ContainsRune(q.Name, 0):
-		return reply{Error: "bad name"}, fds
+		return reply{Error: "invalid device name"}, fds
 	case old != nil && old.owner != me:
 		return held(old), fds
 	case old == nil && len(s.items) >= maxItems:
-		return reply{Error: "too many names"}, fds
+		return reply{Error: "too many devices"}, fds
 	}
 	inOrder(fds)
 	s.items[q.Name] = &item{state: q.State, fds: fds, owner: me}
@@ -231,7 +231,7 @@ func inOrder(fds []int) {
 
 func held(it *item) reply {
 	if it.owner == nil {
-		return reply{Kind: "held", Error: "it waits for a successor"}
+		return reply{Kind: "held", Error: "the device is waiting for the next drbdd"}
 	}
 	return reply{Kind: "held", Error: fmt.Sprintf("process %d", it.owner.pid)}
 }
@@ -246,7 +246,7 @@ func (s *server) take(q request, me *owner) (reply, []int) {
 		it, change := s.items[q.Name], s.change
 		if it == nil {
 			s.mu.Unlock()
-			return reply{Kind: "none", Error: "nothing of that name"}, nil
+			return reply{Kind: "none", Error: "unknown device"}, nil
 		}
 		if it.owner == nil || it.owner == me {
 			it.owner = me
@@ -273,7 +273,7 @@ func (s *server) giveUp(q request, me *owner) reply {
 	it := s.items[q.Name]
 	switch {
 	case it == nil:
-		return reply{Kind: "none", Error: "nothing of that name"}
+		return reply{Kind: "none", Error: "unknown device"}
 	case it.owner != me:
 		return held(it)
 	case q.Op == "release":
