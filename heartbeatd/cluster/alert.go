@@ -47,6 +47,7 @@ type Alert struct {
 	Reason   string // a sentence for people; it stands alone
 	// Kind and Severity are set if the alert is about a Problem of the health verdict.
 	Kind, Severity string
+	GroupName      string // the name of Group, or its key if it has none; set by GroupNames.Alert
 }
 
 func (Alert) action() {}

@@ -37,7 +37,7 @@ func (v Verdict) String() string {
 
 func (n *Node) byHand(ev ByHand) {
 	answer := func(v Verdict, text string) { n.do(ByHandDone{ID: ev.ID, Verdict: v, Text: text}) }
-	name := n.groupKeys(ev.Groups)
+	name := n.groupLabels(ev.Groups)
 	w, owner := n.whoseAll(ev.Groups)
 	if n.broken == obeyScripts {
 		w, ev.From = ours, FromPerson
@@ -127,7 +127,13 @@ func (n *Node) whoseAll(groups []int) (w whose, owner string) {
 	return w, ""
 }
 
-func (n *Node) groupKeys(groups []int) string { return strings.Join(n.keysOf(groups), ", ") }
+func (n *Node) groupLabels(groups []int) string {
+	var labels []string
+	for _, g := range groups {
+		labels = append(labels, n.cfg.Groups[g].Label())
+	}
+	return strings.Join(labels, ", ")
+}
 
 func (n *Node) keysOf(groups []int) (keys []string) {
 	for _, g := range groups {

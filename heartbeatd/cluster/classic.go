@@ -144,7 +144,7 @@ func (c *classic) tidy() {
 			// It failed before, or haresources has changed: then the other node may still run
 			// it by the old file, so nobody but a person can say where it belongs.
 			c.n.log(Warn, "group %s is not running after the restart: make sure that it is stopped on all other nodes, then start it with \"/usr/share/heartbeat/ResourceManager takegroup %s\"",
-				c.n.cfg.Groups[g].Key, c.n.cfg.Groups[g].Key)
+				c.n.cfg.Groups[g].Label(), c.n.cfg.Groups[g].Label())
 		}
 	}
 }

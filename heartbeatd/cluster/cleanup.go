@@ -16,7 +16,7 @@ type (
 	// Cleanup is hb_cleanup: failures and marks are forgotten, here and on the other nodes.
 	Cleanup struct {
 		ID       uint64
-		Resource string // a word of haresources, or its script's name; "" is all
+		Resource string // a word of haresources, its script's name, or the name of a group; "" is all
 	}
 
 	// CleanupDone answers a Cleanup.
@@ -37,33 +37,36 @@ func (Cleanup) event()      {}
 func (CleanupDone) action() {}
 
 func (n *Node) cleanup(ev Cleanup) {
-	ev.Resource = n.cfg.Secrets.Resolve(ev.Resource)
-	done := CleanupDone{ID: ev.ID, Unknown: ev.Resource != ""}
-	for _, g := range n.cfg.Groups {
-		done.Unknown = done.Unknown && !slices.ContainsFunc(g.Resources, func(r string) bool { return meant(ev.Resource, r) })
-	}
-	if !done.Unknown {
-		done.Forgotten = n.forget(ev.Resource)
-		told := false
-		for _, p := range n.others {
-			told = told || p.ours && p.alive()
-			p.picture.fails = slices.DeleteFunc(p.picture.fails, func(c CheckView) bool {
-				if !meant(ev.Resource, c.Resource) {
-					return false
-				}
-				done.Forgotten = append(done.Forgotten, Forgotten{c.Resource, p.name, c.FailCount})
-				return true
-			})
-		}
-		if told {
-			m := message.New("t", typeCleanup)
-			if ev.Resource != "" { // a field without a value is rare on the wire
-				m.Set("resource", n.cfg.Secrets.Text(ev.Resource))
-			}
-			n.send(m)
-		}
+	words := n.cfg.resourcesMeant(n.cfg.Secrets.Resolve(ev.Resource))
+	done := CleanupDone{ID: ev.ID, Unknown: len(words) == 0}
+	for _, word := range words {
+		done.Forgotten = append(done.Forgotten, n.forgetEverywhere(word)...)
 	}
 	n.do(done)
+}
+
+// forgetEverywhere drops the failures of a resource here, and asks the other nodes to do the same.
+func (n *Node) forgetEverywhere(resource string) []Forgotten {
+	list := n.forget(resource)
+	told := false
+	for _, p := range n.others {
+		told = told || p.ours && p.alive()
+		p.picture.fails = slices.DeleteFunc(p.picture.fails, func(c CheckView) bool {
+			if !meant(resource, c.Resource) {
+				return false
+			}
+			list = append(list, Forgotten{c.Resource, p.name, c.FailCount})
+			return true
+		})
+	}
+	if told {
+		m := message.New("t", typeCleanup)
+		if resource != "" { // a field without a value is rare on the wire
+			m.Set("resource", n.cfg.Secrets.Text(resource))
+		}
+		n.send(m)
+	}
+	return list
 }
 
 // forget drops what is remembered here of a resource's failures.

@@ -38,6 +38,7 @@ type Group struct {
 	Home      string // first word: the node it prefers
 	Key       string // second word
 	Resources []string
+	Name      string // from haext.cf, only for operators (groupnames.go); may be empty
 
 	Prefer []string // with three nodes and more: who is next when the home cannot have it
 	Only   bool     // and nobody else

@@ -28,7 +28,7 @@ func (n *Node) mayReturn(home *peer, groups []int) bool {
 	if (n.now.Before(n.ripeAt(home)) || !n.wholeFor(groups)) && n.broken != returnAtOnce {
 		return false
 	}
-	n.log(Info, "group %s fails back to %s, which has been active for %s", n.groupKeys(groups), home.name, n.now.Sub(home.activeAt).Round(time.Second))
+	n.log(Info, "group %s fails back to %s, which has been active for %s", n.groupLabels(groups), home.name, n.now.Sub(home.activeAt).Round(time.Second))
 	return true
 }
 

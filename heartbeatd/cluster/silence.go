@@ -164,7 +164,7 @@ func (n *Node) lastHeard(p *peer) string {
 	var ran []string
 	for i, g := range n.cfg.Groups {
 		if n.groupAt(p, i) == GroupRunning {
-			ran = append(ran, g.Key)
+			ran = append(ran, g.Label())
 		}
 	}
 	if ran == nil {

@@ -91,8 +91,9 @@ type LinkView struct {
 
 // GroupView is one line of haresources.
 type GroupView struct {
-	Key       string        `json:"key"`  // its second word
-	Home      string        `json:"home"` // its first word
+	Key       string        `json:"key"`            // its second word
+	Home      string        `json:"home"`           // its first word
+	Name      string        `json:"name,omitempty"` // from haext.cf
 	Resources []string      `json:"resources"`
 	Owner     string        `json:"owner"`               // node that claims it; "" nobody or unknown
 	State     string        `json:"state"`               // stopped, starting, running, stopping, failed, unknown

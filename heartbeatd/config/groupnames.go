@@ -52,8 +52,24 @@ func validGroupName(name string) bool {
 	return name != "" && len(name) <= maxGroupName && strings.Contains(letters, name[:1]) && strings.Trim(name, letters+"0123456789-_.") == ""
 }
 
-// resolveGroupNames sets the names of h's groups.
-func resolveGroupNames(e *Ext, h *Haresources, nodes []string) (found Findings) {
+// GroupsWith returns the index of the group that has this name, or else the indices of all groups that have this resource.
+func (h *Haresources) GroupsWith(word string) (groups []int) {
+	if h == nil || word == "" {
+		return nil
+	}
+	for i, g := range h.Groups {
+		if g.Name == word {
+			return []int{i}
+		}
+		if slices.ContainsFunc(g.Resources, func(r Resource) bool { return r.Raw == word }) {
+			groups = append(groups, i)
+		}
+	}
+	return groups
+}
+
+// SetNames gives the groups the names that e has for them. Load does that for a whole configuration.
+func (h *Haresources) SetNames(e *Ext, nodes []string) (found Findings) {
 	fail := func(at Pos, text, remedy string) {
 		found = append(found, Finding{Level: Fail, Refuse: true, Stage: StageResources, Pos: at, Text: "group: " + text, Remedy: remedy})
 	}

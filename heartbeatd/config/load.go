@@ -70,7 +70,7 @@ func Load(files Files, env Env) (*Config, Findings) {
 		c.Resources, fs = ParseHaresources(files.Haresources.Name, files.Haresources.Data, c.HA.Nodes, env)
 		all = append(all, fs...)
 		if !fs.Refused() { // else the resources are not known
-			all = append(all, resolveGroupNames(c.Ext, c.Resources, c.HA.Nodes)...)
+			all = append(all, c.Resources.SetNames(c.Ext, c.HA.Nodes)...)
 			c.Monitors, fs = resolveMonitors(c.Ext, c.Resources, c.HA.Nodes)
 			all = append(all, fs...)
 			c.RunsEverywhere, fs = resolveRunsEverywhere(c.Ext, c.Resources)

@@ -50,13 +50,14 @@ func (d *Daemon) perform(actions []cluster.Action) {
 				d.waitingRC = append(d.waitingRC, a)
 			}
 		case cluster.ByHandDone:
+			a.Text = d.names.Text(a.Text)
 			d.hands.tell(a.ID, public(d.secrets, a))
 		case cluster.CleanupDone:
 			d.cleanups.tell(a.ID, public(d.secrets, a))
 		case cluster.LinksReset:
 			d.linkResets.tell(a.ID, a)
 		case cluster.Alert:
-			d.alerts.Tell(public(d.secrets, a))
+			d.alerts.Tell(public(d.secrets, d.names.Alert(a)))
 		case cluster.Fence:
 			d.fence(a.Node, a.ID)
 		case cluster.ResetLied:
@@ -71,7 +72,7 @@ func (d *Daemon) perform(actions []cluster.Action) {
 		case cluster.KeepMind:
 			d.keepMind(a)
 		case cluster.Emergency:
-			d.emergency.Act(a.Reason)
+			d.emergency.Act(d.names.Text(a.Reason))
 		case cluster.WasReset:
 			if d.dopd != nil {
 				d.dopd.Reset(a.Node)
@@ -92,6 +93,7 @@ func (d *Daemon) perform(actions []cluster.Action) {
 		case cluster.RememberPromises:
 			d.keep(d.paths.promises(), "what the other nodes do without quorum", a.Of)
 		case cluster.MaintainDone:
+			a.Refused = d.names.Text(a.Refused)
 			d.maint.asked.tell(a.ID, a)
 		case cluster.CommUp:
 			d.commUp()
@@ -123,6 +125,7 @@ func (d *Daemon) logCore(a cluster.Log) {
 		return
 	}
 	if a.Level != cluster.Debug {
+		a.Text = d.names.Text(a.Text)
 		d.record.Said(d.secrets.Text(a.Text))
 	}
 	log := d.log
@@ -206,6 +209,7 @@ func (d *Daemon) snapshot() cluster.View {
 	}
 	v = public(d.secrets, v) // before the verdict, which quotes and shortens its texts
 	d.verdicts.judge(&v)
+	v.NameGroups()
 	return v
 }
 

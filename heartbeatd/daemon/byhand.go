@@ -5,11 +5,9 @@ import (
 	"context"
 	"fmt"
 	"os"
-	"slices"
 
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/daemon/ctl"
-	"example.org/classicha.git/heartbeatd/resource"
 	"example.org/classicha.git/internal/proc"
 )
 
@@ -25,11 +23,7 @@ func (d *Daemon) byHand(ctx context.Context, p ctl.Peer, verb string, args []str
 	if verb == "givegroup" {
 		ev.Kind = cluster.Release
 	}
-	for i, g := range d.groups {
-		if slices.ContainsFunc(g.Resources, func(r resource.Resource) bool { return r.Word == d.secrets.Resolve(args[0]) }) {
-			ev.Groups = append(ev.Groups, i)
-		}
-	}
+	ev.Groups = d.conf.Resources.GroupsWith(d.secrets.Resolve(args[0]))
 	if len(ev.Groups) == 0 {
 		return ctl.GroupReply{Verdict: cluster.HandRefused.String(),
 			Text: "heartbeat does not know group " + d.secrets.Text(args[0]) + " yet: \"heartbeat -r\" makes it read haresources again"}, nil

@@ -50,7 +50,7 @@ func coreConfig(c *config.Config, o options, pid int) cluster.Config {
 			for i, r := range g.Resources {
 				words[i] = r.Raw
 			}
-			cc.Groups = append(cc.Groups, cluster.Group{Home: g.Home, Key: g.Key, Resources: words})
+			cc.Groups = append(cc.Groups, cluster.Group{Home: g.Home, Key: g.Key, Name: g.Name, Resources: words})
 		}
 	}
 	for _, p := range c.Prefer {
@@ -69,6 +69,11 @@ func coreConfig(c *config.Config, o options, pid int) cluster.Config {
 
 // CoreConfig is the same for somebody who plays the rules through without a daemon.
 func CoreConfig(c *config.Config) cluster.Config { return coreConfig(c, options{}, 0) }
+
+func groupNames(c *config.Config) cluster.GroupNames {
+	core := CoreConfig(c)
+	return core.GroupNames()
+}
 
 func quorumRules(q *config.QuorumLines) cluster.Quorum {
 	switch {

@@ -50,7 +50,8 @@ type Daemon struct {
 	log   *hlog.Logger
 	often *hlog.Limiter // for errors that repeat
 
-	secrets *redact.Set // of conf
+	secrets *redact.Set        // of conf
+	names   cluster.GroupNames // of conf
 
 	inbox chan cluster.Event // what happened
 	calls chan func()        // what the loop shall do itself, such as handing out a View

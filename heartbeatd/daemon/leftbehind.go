@@ -113,7 +113,7 @@ func (d *Daemon) leftBehind() cluster.Saved {
 		if !some {
 			continue
 		}
-		d.log.Warnf("group %s still runs here: an earlier heartbeat was killed", g.Key())
+		d.log.Warnf("group %s still runs here: an earlier heartbeat was killed", d.names.Label(g.Key()))
 		saved.Groups, saved.Found = append(saved.Groups, g.Key()), true
 		if !all {
 			saved.Interrupted = append(saved.Interrupted, g.Key())

@@ -143,6 +143,7 @@ func newDaemon(p Paths, o options, l loaded, log *hlog.Logger) *Daemon {
 		lookAgain:  make(chan struct{}, 1),
 		mark:       strconv.FormatUint(rand.Uint64(), 36),
 		groups:     scriptGroups(l.Config),
+		names:      groupNames(l.Config),
 	}
 	d.source.Store(l.source)
 	at := newest(l.stamps)

@@ -33,7 +33,7 @@ func (s *verdicts) judge(v *cluster.View) {
 func (d *Daemon) reportVerdict(now time.Time, v *cluster.View) (changed bool) {
 	s := &d.verdicts
 	for _, a := range s.alerter.Step(now, *v) {
-		d.alerts.Tell(a)
+		d.alerts.Tell(d.names.Alert(a))
 	}
 	changed = !slices.EqualFunc(s.last, v.Health.Problems, func(a, b cluster.Problem) bool {
 		a.Text, a.Detail = b.Text, b.Detail // Some count the seconds.
@@ -55,5 +55,7 @@ func outdated(v cluster.View, now time.Time) cluster.View {
 	v.Troubles, v.Warnings = append(slices.Clip(v.Troubles), t), append(slices.Clip(v.Warnings), t.Text)
 	verdict := health.Judge(v, health.History{})
 	v.Health = &verdict
+	v = public(nil, v) // a copy that NameGroups may change
+	v.NameGroups()
 	return v
 }

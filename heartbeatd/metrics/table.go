@@ -24,6 +24,7 @@ var Table = []metrics.Family{
 	{Name: "heartbeat_link_lost_total", Type: "counter", Help: "packets of a node that did not come on this link", Labels: []string{"node", "link"}},
 	{Name: "heartbeat_takeovers_total", Type: "counter", Help: "how often a group came to this node, since heartbeatd was started; the cause is dead, standby, monitor or failback", Labels: []string{"group", "cause"}},
 	{Name: "heartbeat_group_outage_seconds", Type: "gauge", Help: "how long a group was away the last time", Labels: []string{"group"}},
+	{Name: "heartbeat_group_info", Type: "gauge", Help: "always 1; group is the key that the other metrics use, and name is the name from haext.cf, or else the key", Labels: []string{"group", "name", "preferred_node"}},
 	{Name: "heartbeat_monitor_seconds", Type: "gauge", Help: "how long the last answer of a monitored resource took", Labels: []string{"resource"}},
 	{Name: "heartbeat_stonith_proven_timestamp_seconds", Type: "gauge", Help: "when a STONITH device last did what it was told, in seconds since 1970; 0: never", Labels: []string{"device", "node"}},
 	{Name: "heartbeat_witness_up", Type: "gauge", Help: "1: the witness answers this node"},

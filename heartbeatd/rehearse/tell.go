@@ -99,7 +99,7 @@ func (w *World) sumOf(g int) {
 	what, was := "it runs", "it was"
 	switch n := len(group.Resources); {
 	case len(w.groups) > 1:
-		what = group.Key + " runs"
+		what = group.Label() + " runs"
 	case n == 2:
 		what, was = "both run", "they were"
 	case n > 2:
@@ -139,9 +139,9 @@ func (w *World) sumOf(g int) {
 // Lines is the story so far, in the order of time.
 func (w *World) Lines() []Line {
 	slices.SortStableFunc(w.lines, func(a, b Line) int { return cmp.Compare(a.At, b.At) })
-	lines := slices.Clone(w.lines)
+	lines, names := slices.Clone(w.lines), w.s.Config.GroupNames()
 	for i := range lines {
-		lines[i].Text = w.s.Config.Secrets.Text(lines[i].Text)
+		lines[i].Text = w.s.Config.Secrets.Text(names.Text(lines[i].Text))
 	}
 	return lines
 }

@@ -216,6 +216,6 @@ func (w *World) changed(g int) {
 	}
 	if len(both) > 1 && w.telling && !f.twice {
 		f.twice = true
-		w.tell(nil, true, "%s is on %s at the same time", w.s.Config.Groups[g].Key, strings.Join(both, " and "))
+		w.tell(nil, true, "%s is on %s at the same time", w.s.Config.Groups[g].Label(), strings.Join(both, " and "))
 	}
 }

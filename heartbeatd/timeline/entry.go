@@ -1,6 +1,7 @@
 package timeline
 
 import (
+	"cmp"
 	"regexp"
 	"slices"
 	"strings"
@@ -42,6 +43,7 @@ type Scene struct {
 type Placed struct {
 	Home  string `json:"home"`
 	Key   string `json:"key"`
+	Name  string `json:"name,omitempty"`
 	Owner string `json:"owner"`
 	Gone  bool   `json:"gone,omitempty"` // it ran there no more
 }
@@ -49,13 +51,13 @@ type Placed struct {
 // Facts are the scene in words.
 func (s *Scene) Facts() (facts []string) {
 	for _, g := range s.Groups {
-		switch {
+		switch name := cmp.Or(g.Name, g.Key); {
 		case g.Owner == "":
-			facts = append(facts, g.Key+" ran nowhere")
+			facts = append(facts, name+" ran nowhere")
 		case g.Gone:
-			facts = append(facts, g.Key+" was on "+g.Owner+" last, and ran no more")
+			facts = append(facts, name+" was on "+g.Owner+" last, and ran no more")
 		default:
-			facts = append(facts, g.Key+" was on "+g.Owner)
+			facts = append(facts, name+" was on "+g.Owner)
 		}
 	}
 	list := func(what string, names []string) {

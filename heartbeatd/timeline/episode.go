@@ -47,7 +47,7 @@ var (
 	standby  = regexp.MustCompile(`^(\S+) wants to go standby \[(\S+)\]$`)
 	goodbye  = regexp.MustCompile(`^Received shutdown notice from '(\S+)'`)
 	stopping = regexp.MustCompile(`^Heartbeat shutdown in progress`)
-	failed   = regexp.MustCompile(`^(\S+) of group \S+ has failed: (.*)$`)
+	failed   = regexp.MustCompile(`^(\S+)(?: of group \S+)? has failed: (.*)$`)
 	starting = regexp.MustCompile(`^Configuration validated\. Starting heartbeat`)
 	back     = regexp.MustCompile(`^Heartbeat restart on node (\S+)$`)
 	notable  = regexp.MustCompile(`^(?:Cluster node \S+ returning after partition|node \S+ now reset|Host \S+ not reset|Resetting node|Return code [1-9]|CRIT|` +

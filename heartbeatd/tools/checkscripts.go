@@ -55,7 +55,7 @@ func Scripts(dir string, yes bool, stdin io.Reader, stderr io.Writer) Finder {
 			if i := slices.IndexFunc(found, func(f config.Finding) bool {
 				return f.Level == config.Fail && slices.ContainsFunc(g.Resources, func(r config.Resource) bool { return r.Pos == f.Pos })
 			}); i >= 0 {
-				fs = append(fs, no(fmt.Sprintf("the group %s was not tested because of the failure at %s", g.Key, found[i].Pos), "")...)
+				fs = append(fs, no(fmt.Sprintf("the group %s was not tested because of the failure at %s", g.Label(), found[i].Pos), "")...)
 				continue
 			}
 			t := &trial{ctx: ctx, runner: runner}
@@ -119,7 +119,7 @@ func (t *trial) group(g config.Group) {
 		t.add(config.OK, r, fmt.Sprintf("starts in %s, stops in %s, and reports its status correctly", seconds(took[i]), seconds(down)), "")
 	}
 	if t.ctx.Err() != nil {
-		t.found = append(t.found, pairFinding(config.Fail, "scripts", "interrupted; the resources of "+g.Key+" that had been started were stopped", "")...)
+		t.found = append(t.found, pairFinding(config.Fail, "scripts", "interrupted; the resources of "+g.Label()+" that had been started were stopped", "")...)
 	}
 }
 

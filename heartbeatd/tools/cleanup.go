@@ -15,6 +15,7 @@ import (
 var cleanupUsageText = `usage: hb_cleanup [RESOURCE]
 Forgets the failures of monitored services, on all nodes. A service that was given up on a node
 may run there again. RESOURCE is its word in haresources, or the name of its script.
+The name of a group stands for all resources of the group.
 
 ` + askOptions.Help(24) + `
 Exit code: 0 forgotten; 1 there were none; 2 wrong usage; 3 heartbeat is not running or does not answer.
@@ -76,6 +77,9 @@ func knownResources(ctx context.Context, socket string) string {
 	v, err := ctl.View(ctx, socket)
 	var words []string
 	for _, g := range v.Groups {
+		if g.Name != "" && !slices.Contains(words, g.Name) {
+			words = append(words, g.Name)
+		}
 		for _, r := range g.Resources {
 			if !slices.Contains(words, r) {
 				words = append(words, r)

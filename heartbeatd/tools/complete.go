@@ -69,6 +69,8 @@ func Kinds(dir string) map[string]complete.Kind {
 		files := sysenv.Files(dir)
 		ha, _ := config.ParseHA(files.HA.Name, files.HA.Data, env)
 		resources, _ := config.ParseHaresources(files.Haresources.Name, files.Haresources.Data, ha.Nodes, env)
+		ext, _ := config.ParseExt(files.Ext.Name, files.Ext.Data)
+		resources.SetNames(ext, ha.Nodes)
 		return ha, resources
 	}
 	return map[string]complete.Kind{
@@ -89,13 +91,16 @@ func Kinds(dir string) map[string]complete.Kind {
 			_, r := read(given)
 			secrets := (&config.Config{Resources: r}).Secrets()
 			for _, g := range r.Groups {
-				names = append(names, secrets.Text(g.Key))
+				names = append(names, secrets.Text(g.Label()))
 			}
 			return names
 		},
 		"RESOURCE": func(given []getopt.Opt) (names []string) {
 			_, r := read(given)
 			for _, g := range r.Groups {
+				if g.Name != "" {
+					names = append(names, g.Name)
+				}
 				for _, word := range g.Resources {
 					script, _, _ := strings.Cut(word.Raw, "::")
 					names = append(names, script)

@@ -34,7 +34,7 @@ var drillOptions = getopt.Table{
 
 var drillUsageText = `usage: hb_drill [--url=URL | --tcp=[HOST:]PORT] [--wait=TIME] [--back] [-y] [GROUP]
 Rehearses a take-over: this node takes a group over from the other one, and says how long it was away.
-Without -y it only says whether that would go well. GROUP is the second word of a line of haresources.
+Without -y it only says whether that would go well. GROUP is a group's name in haext.cf, or its first resource.
 
 ` + drillOptions.Help(24) + `
 Exit code: 0 well; 1 not tried, for what is printed; 2 wrong usage; 3 the service did not come back in time, and
@@ -125,10 +125,12 @@ func (d *drill) prepare(v cluster.View) bool {
 		return false
 	}
 	d.group = publicName(d.group)
-	i := slices.IndexFunc(v.Groups, func(g cluster.GroupView) bool { return g.Key == d.group || g.Home+"/"+g.Key == d.group })
+	i := slices.IndexFunc(v.Groups, func(g cluster.GroupView) bool {
+		return g.Key == d.group || g.Label() == d.group || g.Home+"/"+g.Key == d.group
+	})
 	var keys []string
 	for _, g := range v.Groups {
-		keys = append(keys, g.Key)
+		keys = append(keys, g.Label())
 	}
 	switch {
 	case d.group == "" && len(v.Groups) == 1:
@@ -139,17 +141,17 @@ func (d *drill) prepare(v cluster.View) bool {
 		return no("%q is no group; there are %s", d.group, strings.Join(keys, ", "))
 	}
 	g := v.Groups[i]
-	d.group = g.Key
+	d.group = g.Label()
 	switch {
 	case g.Owner == v.Node:
-		return no("%s runs on this machine; type it on the other one, which then takes it over", g.Key)
+		return no("%s runs on this machine; type it on the other one, which then takes it over", g.Label())
 	case g.State != "running":
-		return no("%s does not run: it is %s", g.Key, g.State)
+		return no("%s does not run: it is %s", g.Label(), g.State)
 	}
 	if d.port != "" {
 		addr, ok := addressOf(g)
 		if !ok {
-			return no("--tcp=%s: %s has no address; write --tcp=HOST:%[1]s", d.port, g.Key)
+			return no("--tcp=%s: %s has no address; write --tcp=HOST:%[1]s", d.port, g.Label())
 		}
 		d.ask = connects(net.JoinHostPort(addr.String(), d.port))
 	}
@@ -209,7 +211,7 @@ func inTheWay(v cluster.View, g cluster.GroupView) (why []string) {
 	}
 	for _, m := range v.Mirrors {
 		if m.Group == g.Key && !m.Whole() {
-			add("%s", m)
+			add("%s", v.GroupNames().Text(m.String()))
 		}
 	}
 	for _, f := range v.Drift {
@@ -279,7 +281,7 @@ func (d *drill) move(here bool) (away string, err error) {
 			return "", err
 		}
 		v, err := ctl.View(d.ctx, d.socket)
-		i := slices.IndexFunc(v.Groups, func(g cluster.GroupView) bool { return g.Key == d.group })
+		i := slices.IndexFunc(v.Groups, func(g cluster.GroupView) bool { return g.Label() == d.group })
 		switch {
 		case err != nil || i < 0: // the daemon is busy
 		case v.Groups[i].State == "running" && (v.Groups[i].Owner == d.node) == here && v.Stable:

@@ -114,6 +114,7 @@ func newManager(stdout, stderr io.Writer) *manager {
 	m.ext = config.DefaultExt()
 	if files.Ext.Err == nil {
 		m.ext, _ = config.ParseExt(files.Ext.Name, files.Ext.Data)
+		m.file.SetNames(m.ext, nodes)
 	}
 	return m
 }
@@ -144,17 +145,12 @@ func (m *manager) groups(ours bool) int {
 	return 0
 }
 
-// find returns the groups that have a word: the key, or any other resource. The
+// find returns the groups that have a word: the name, the key, or any other resource. The
 // original looks for a regular expression and would find 10.0.0.1 in 10.0.0.10 x.
 func (m *manager) find(word string) []resource.Group {
 	var out []resource.Group
-	for _, g := range m.file.Groups {
-		for _, r := range g.Resources {
-			if r.Raw == word {
-				out = append(out, resource.FromConfig(g))
-				break
-			}
-		}
+	for _, i := range m.file.GroupsWith(word) {
+		out = append(out, resource.FromConfig(m.file.Groups[i]))
 	}
 	return out
 }

@@ -106,7 +106,7 @@ func (k *checker) summaries(files config.Files) {
 		n, keys := 0, []string(nil)
 		for _, g := range h.Groups {
 			n += len(g.Resources)
-			keys = append(keys, g.Home+" "+g.Key)
+			keys = append(keys, g.Home+" "+g.Label())
 		}
 		sum(files.Haresources, fmt.Sprintf("%s; %s", count(len(h.Groups), "group", keys), count(n, "resource", nil)))
 	}

@@ -11,7 +11,7 @@ import (
 func sceneOf(v *cluster.View, last *timeline.Scene) *timeline.Scene {
 	s := &timeline.Scene{Files: v.Changed, NoWitness: v.Quorum != nil && v.Quorum.Witness != nil && v.Quorum.Witness.Status != "up"}
 	for i, g := range v.Groups {
-		p := timeline.Placed{Home: g.Home, Key: g.Key, Owner: g.Owner}
+		p := timeline.Placed{Home: g.Home, Key: g.Key, Name: g.Name, Owner: g.Owner}
 		// A node stops its groups before it says goodbye: where they came from is what explains the take-over.
 		if g.Owner == "" && last != nil && i < len(last.Groups) && last.Groups[i].Owner != "" {
 			p.Owner, p.Gone = last.Groups[i].Owner, true

@@ -119,7 +119,7 @@ func (c *classic) groups() {
 		c.line("")
 	}
 	for _, g := range c.v.Groups {
-		c.line(" Resource Group: %s", g.Key)
+		c.line(" Resource Group: %s", g.Label())
 		for _, r := range resourcesOf(g) {
 			c.line("     %s\t(%s):\t%s", r, c.agent(r), c.state(g, r))
 		}
@@ -177,7 +177,7 @@ func (c *classic) ours() {
 	}
 	for _, g := range c.v.Groups {
 		if text := failback(g, c.v); text != "" {
-			c.line("Failback: %s %s", g.Key, text)
+			c.line("Failback: %s %s", g.Label(), text)
 		}
 	}
 	c.fencing()
@@ -307,7 +307,7 @@ func (c *classic) failures() {
 			continue
 		}
 		for _, n := range health.FailedOn(g, c.v.Node) {
-			add(g.Key+op, n, 1, "unknown error", g.Reason)
+			add(g.Label()+op, n, 1, "unknown error", g.Reason)
 		}
 	}
 	for _, k := range c.v.Checks {

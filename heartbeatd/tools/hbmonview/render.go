@@ -257,7 +257,7 @@ func groups(v cluster.View, o Options) []screen.Line {
 		case g.Owner != g.Home:
 			owner.style = screen.Yellow
 		}
-		rows = append(rows, []cell{{g.Key, screen.Plain}, {g.Home, screen.Dim}, {g.State, groupStyle(g.State)}, owner})
+		rows = append(rows, []cell{{g.Label(), screen.Plain}, {g.Home, screen.Dim}, {g.State, groupStyle(g.State)}, owner})
 		widest = max(widest, len(g.Owner))
 	}
 	var silent []string // owners that do not tell what really runs
@@ -308,9 +308,9 @@ func failback(g cluster.GroupView, v cluster.View) string {
 	}
 }
 
-// listsMore tells whether the line of a group has more than its key.
+// listsMore tells whether the line of a group has more than the word by which it is shown.
 func listsMore(g cluster.GroupView) bool {
-	return len(g.Resources) > 1 || len(g.Resources) == 1 && g.Resources[0] != g.Key
+	return len(g.Resources) > 1 || len(g.Resources) == 1 && g.Resources[0] != g.Label()
 }
 
 // mirrors are the DRBD resources of groups.
@@ -320,6 +320,7 @@ func mirrors(v cluster.View, o Options) []screen.Line {
 	}
 	cols := []column{{"Mirror", 0, 8}, {"Connection", 0, 10}, {"Disk", 2, 0}, {"Peer disk", 1, 0}, {"Group", 0, 0}}
 	var rows [][]cell
+	names := v.GroupNames()
 	for _, m := range v.Mirrors {
 		conn, style := m.Connection, screen.Plain
 		if m.Percent > 0 {
@@ -328,7 +329,7 @@ func mirrors(v cluster.View, o Options) []screen.Line {
 		if m.Problem != "" {
 			conn, style = m.Problem, screen.Yellow
 		}
-		rows = append(rows, []cell{{m.Name, screen.Plain}, {conn, style}, diskCell(m.Disk), diskCell(m.PeerDisk), {m.Group, screen.Dim}})
+		rows = append(rows, []cell{{m.Name, screen.Plain}, {conn, style}, diskCell(m.Disk), diskCell(m.PeerDisk), {names.Label(m.Group), screen.Dim}})
 	}
 	w := layout(cols, rows, o.Width, len("Group"))
 	out := append(section("Mirrors"), header(cols, w))
