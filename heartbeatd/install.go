@@ -67,7 +67,7 @@ func next(old bool) string {
 		start, restart = "systemctl daemon-reload && systemctl enable --now heartbeat", "systemctl daemon-reload && "+restart
 	}
 	if old {
-		return "To begin with this one: hb_standby, wait until the other node has all, then\n  " + restart + "\n"
+		return "To switch to the new program, run hb_standby, wait until the peer runs all groups, and then run:\n  " + restart + "\n"
 	}
 	paths := daemon.DefaultPaths()
 	if _, s := state.CheckPID(paths.PID); s == state.Running {
@@ -75,7 +75,7 @@ func next(old bool) string {
 	}
 	text := "Next:\n"
 	if _, err := os.Stat(paths.Conf + "/ha.cf"); err != nil {
-		text = "Next: write ha.cf, haresources and authkeys in " + paths.Conf + "; hb_init does it after six questions, and a guide, tutorial/first-cluster.md, is in /usr/share/doc/heartbeatd. Then:\n"
+		text = "Next: write ha.cf, haresources and authkeys in " + paths.Conf + "; hb_init does this for you, and /usr/share/doc/heartbeatd/tutorial/first-cluster.md explains it. Then run:\n"
 	}
 	return text + "  heartbeatd --check\n  " + start + "\n"
 }

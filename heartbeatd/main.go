@@ -82,7 +82,7 @@ func run(name string, args []string) int {
 		case args[0] == "heartbeat":
 			return heartbeat(args[1:])
 		case !strings.HasPrefix(args[0], "-"):
-			fmt.Fprintf(os.Stderr, "heartbeatd: %q is not one of its commands: heartbeat, %s\n", args[0], strings.Join(names(), ", "))
+			fmt.Fprintf(os.Stderr, "heartbeatd: unknown command %q; the commands are heartbeat, %s\n", args[0], strings.Join(names(), ", "))
 			return 2
 		}
 	}
@@ -96,13 +96,13 @@ type mode struct {
 }
 
 var modes = []mode{
-	{"--check", "check the configuration, start nothing", check},
-	{"--witness", "be the witness of clusters of two nodes", func(a []string) int {
+	{"--check", "check the configuration without starting anything", check},
+	{"--witness", "run a witness (tie-breaker) for two-node clusters", func(a []string) int {
 		p := daemon.DefaultPaths()
 		return witness.Main(a, p.Conf, p.State, os.Stderr)
 	}},
-	{"--install", "put this file, its links, scripts and units in place", func(a []string) int { return itself.Main(append([]string{"--install"}, a...), os.Stdout, os.Stderr) }},
-	{"--uninstall", "remove them", func(a []string) int { return itself.Main(append([]string{"--uninstall"}, a...), os.Stdout, os.Stderr) }},
+	{"--install", "install this program with its links, scripts and units", func(a []string) int { return itself.Main(append([]string{"--install"}, a...), os.Stdout, os.Stderr) }},
+	{"--uninstall", "remove the installed files", func(a []string) int { return itself.Main(append([]string{"--uninstall"}, a...), os.Stdout, os.Stderr) }},
 }
 
 // heartbeat is the daemon, or what the first word says instead; --check may stand anywhere.

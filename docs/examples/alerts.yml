@@ -30,47 +30,47 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} does not hear node {{ $labels.node }}"
+          summary: "{{ $labels.instance }} receives no heartbeats from node {{ $labels.node }}"
       - alert: ClusterWithoutQuorum
         expr: ha_cluster_corosync_quorate == 0
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} has no quorum and takes nothing over; hb_mon there says why"
+          summary: "{{ $labels.instance }} has no quorum, so failover is blocked; run hb_mon there for the reason"
       - alert: ClusterWitnessDown
         expr: heartbeat_witness_up == 0
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "the witness does not answer {{ $labels.instance }}; if a node is lost now, nobody takes over"
+          summary: "{{ $labels.instance }} cannot reach the witness; if a node fails now, there will be no failover"
       - alert: ClusterResourceFailed
         expr: ha_cluster_pacemaker_resources{status="failed"} == 1
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.resource }} of group {{ $labels.group }} has failed; hb_mon has the reason"
+          summary: "{{ $labels.resource }} of group {{ $labels.group }} has failed; run hb_mon for the reason"
       - alert: ClusterResourceFails
         expr: ha_cluster_pacemaker_fail_count > 0
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.resource }} failed {{ $value }} times on {{ $labels.node }}; when the cause is mended: hb_cleanup"
+          summary: "{{ $labels.resource }} failed {{ $value }} times on {{ $labels.node }}; fix the cause, then run hb_cleanup"
       - alert: ClusterLinkDown
         expr: ha_cluster_corosync_ring_errors > 0
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $value }} links of {{ $labels.instance }} are dead or FAULTY; hb_link names them"
+          summary: "{{ $value }} links of {{ $labels.instance }} are dead or FAULTY; run hb_link to list them"
       - alert: ClusterFencingUnproven
         expr: time() - heartbeat_stonith_proven_timestamp_seconds > 7 * 86400
         for: 1h
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.device }} for {{ $labels.node }} has not worked for a week; hb_check --fence on {{ $labels.instance }}"
+          summary: "{{ $labels.device }} for {{ $labels.node }} has had no successful call for a week; run hb_check --fence on {{ $labels.instance }}"
       - alert: ClusterFilesDiffer
         expr: heartbeat_config_drift == 1
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.file }} is not the same on {{ $labels.instance }} and {{ $labels.node }}"
+          summary: "{{ $labels.file }} differs between {{ $labels.instance }} and {{ $labels.node }}"
   - name: drbdd
     rules:
       - alert: MirrorSuspended
@@ -94,13 +94,13 @@ groups:
         expr: ha_cluster_drbd_split_brain == 1
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.resource }}: both copies changed; drbdadm split-brain {{ $labels.resource }} says what can be done"
+          summary: "{{ $labels.resource }}: split brain, both copies have changed; run drbdadm split-brain {{ $labels.resource }} for the recovery steps"
       - alert: MirrorOutOfSync
         expr: drbd_peerdevice_outofsync_bytes > 0 and delta(drbd_peerdevice_outofsync_bytes[10m]) >= 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.name }}: the copies differ in {{ $value | humanize1024 }}B, and nothing is being synced"
+          summary: "{{ $labels.name }}: the copies differ in {{ $value | humanize1024 }}B, and no resync is running"
       - alert: MirrorWithoutDisk
         expr: drbd_device_unintentionaldiskless == 1
         for: 1m

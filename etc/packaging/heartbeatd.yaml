@@ -7,11 +7,11 @@ section: admin
 maintainer: heartbeatd and drbdd <root@localhost>
 license: Apache-2.0
 description: |
-  services that move to the living node
-  heartbeatd runs on two servers, exchanges signed keepalives over UDP and serial
-  lines, and when one dies runs the scripts of resource.d on the other: virtual
-  address, file system, server. It reads the files of Heartbeat 3.0.6, has its
-  commands, and speaks its protocol with the other node.
+  failover daemon, compatible with Heartbeat 3.0.6
+  heartbeatd keeps a service available on two servers. The nodes exchange signed
+  heartbeats over UDP or serial lines. When one node fails, the other takes over
+  its virtual IPs, file systems and services. heartbeatd reads the configuration
+  of Heartbeat 3.0.6, provides its commands, and can form a cluster with it.
 disable_globbing: true
 
 overrides:

@@ -129,7 +129,7 @@ func (c *conn) serve() (reason string) {
 func (c *conn) readFailed(err error) string {
 	switch {
 	case errors.Is(err, errFrame):
-		c.logf("ERROR", "client API: [%s] pid %d sent rubbish (%v); disconnected", c.label(), c.cred.Pid, err)
+		c.logf("ERROR", "client API: [%s] pid %d sent an invalid message (%v); disconnected", c.label(), c.cred.Pid, err)
 		return "bad message"
 	case c.name == "":
 		return "no signon"

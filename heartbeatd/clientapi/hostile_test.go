@@ -42,7 +42,7 @@ func TestHostileInput(t *testing.T) {
 	if got := bystander.next(); !strings.Contains(got, "numnodes=2") {
 		t.Errorf("the bystander got %s", got)
 	}
-	if !w.log.has("sent rubbish") || !w.log.has("ERROR: api_process_registration_msg: bad message") {
+	if !w.log.has("sent an invalid message") || !w.log.has("ERROR: api_process_registration_msg: bad message") {
 		t.Error("nothing was logged")
 	}
 }

@@ -89,9 +89,9 @@ func (d *Daemon) perform(actions []cluster.Action) {
 		case cluster.Remember:
 			d.remember(a)
 		case cluster.RememberLeft:
-			d.keep(d.paths.left(), "which nodes were stopped in maintenance", a.List)
+			d.keep(d.paths.left(), "the list of nodes stopped in maintenance mode", a.List)
 		case cluster.RememberPromises:
-			d.keep(d.paths.promises(), "what the other nodes do without quorum", a.Of)
+			d.keep(d.paths.promises(), "the no_quorum settings of the other nodes", a.Of)
 		case cluster.MaintainDone:
 			a.Refused = d.names.Text(a.Refused)
 			d.maint.asked.tell(a.ID, a)
@@ -200,7 +200,7 @@ func (d *Daemon) snapshot() cluster.View {
 		v.Quorum.Witness.Host = d.quorum.Witness
 	}
 	if names := d.unread.Load(); names != nil {
-		v.Warn("reload_needed", v.Node, fmt.Sprintf("changed since heartbeat read it: %s; \"heartbeat -r\" makes it count", *names))
+		v.Warn("reload_needed", v.Node, fmt.Sprintf("changed since heartbeat loaded the configuration: %s; run \"heartbeat -r\" to reload", *names))
 	}
 	for _, m := range d.media {
 		if s := m.Stats(); !s.Open {

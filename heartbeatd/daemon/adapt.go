@@ -163,7 +163,7 @@ func (d *Daemon) changedGroups(was []state.HeldGroup, s *cluster.Saved) {
 	s.Groups, s.Stuck = a.running, a.stuck
 	s.Changed, s.New, s.Moved, s.Leftovers = a.changed, a.fresh, a.moved, len(a.stops) > 0
 	for _, word := range a.others {
-		d.log.Warnf("%s is not started: another node may run it by its old haresources; let that node read the new one, then start it here with "+
+		d.log.Warnf("%s is not started: another node may still run it under its old haresources; reload that node, then start the group here with "+
 			"\"/usr/share/heartbeat/ResourceManager takegroup %s\"", word, word)
 	}
 }
@@ -175,7 +175,7 @@ func (d *Daemon) adaptGroups(groups []int, env []string, done *cluster.JobDone) 
 		old := resource.Group{Node: d.conf.HA.Node, Resources: d.adapt.stops}
 		d.announcer.Remove(addresses(old)...)
 		if res := d.runner.GiveGroup(context.WithoutCancel(d.ctx), old, o); !res.OK {
-			d.log.Errorf("what haresources no longer has may still run here: %s", failure(cluster.Release, res))
+			d.log.Errorf("resources that were removed from haresources may still run here: %s", failure(cluster.Release, res))
 		}
 	}
 	for _, i := range groups {

@@ -246,7 +246,7 @@ func (d *Daemon) watchGroup(i int, g resource.Group) {
 // daemon that was killed. What they lost before, their scripts know.
 func (d *Daemon) watchAddresses(running []string) {
 	if err := netaddr.Changes(d.ctx, d.addresses.changed); err != nil {
-		d.log.Warnf("%v: a lost address is noticed within %v", err, addressPoll)
+		d.log.Warnf("%v: polling instead, so a lost virtual IP is detected within %v", err, addressPoll)
 	}
 	groups := slices.Clone(d.groups)
 	d.watchRoutes()

@@ -26,7 +26,7 @@ func (d *Daemon) byHand(ctx context.Context, p ctl.Peer, verb string, args []str
 	ev.Groups = d.conf.Resources.GroupsWith(d.secrets.Resolve(args[0]))
 	if len(ev.Groups) == 0 {
 		return ctl.GroupReply{Verdict: cluster.HandRefused.String(),
-			Text: "heartbeat does not know group " + d.secrets.Text(args[0]) + " yet: \"heartbeat -r\" makes it read haresources again"}, nil
+			Text: "heartbeat does not know group " + d.secrets.Text(args[0]) + " yet: run \"heartbeat -r\" to reload haresources"}, nil
 	}
 	a, err := d.hands.ask(ctx, d, ev.ID, func() {
 		switch {

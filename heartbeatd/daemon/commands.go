@@ -26,8 +26,8 @@ func (d *Daemon) commandsDir() string {
 		return shareDir
 	}
 	if _, err := os.Stat(filepath.Join(shareDir, shareCommands[0])); err == nil {
-		d.log.Warnf("%s/%s is not heartbeatd's: who calls it by this path starts and stops groups without asking the cluster; "+
-			"scripts of heartbeat get %s", shareDir, shareCommands[0], own)
+		d.log.Warnf("%s/%s does not belong to heartbeatd: calling it by this path starts and stops groups without the cluster's agreement; "+
+			"scripts that heartbeat runs use %s instead", shareDir, shareCommands[0], own)
 	}
 	if hasLinks(own) {
 		return own
@@ -36,7 +36,7 @@ func (d *Daemon) commandsDir() string {
 		return shareDir
 	}
 	if err := linkCommands(own); err != nil {
-		d.log.Errorf("scripts have no commands of heartbeatd: %v", err)
+		d.log.Errorf("the commands of heartbeatd are not available to scripts: %v", err)
 		return shareDir
 	}
 	return own

@@ -37,7 +37,7 @@ func (d *Daemon) watchContested() {
 		for _, ip := range d.servedAddresses() { // after a switchover during the probe, the peer is right to answer
 			if hw := found[ip]; hw != nil {
 				list = append(list, cluster.Trouble{Kind: "address_contested", Subject: ip.String(), Critical: true,
-					Text: fmt.Sprintf("virtual IP %s of %s is answered by another machine too, %s: clients may reach either; remove it there", ip, d.conf.HA.Node, hw)})
+					Text: fmt.Sprintf("another machine also answers for virtual IP %s of %s (MAC address %s): clients may reach either; remove the address from that machine", ip, d.conf.HA.Node, hw)})
 			}
 		}
 		if !slices.Equal(list, reported) {

@@ -57,7 +57,7 @@ func (d *Daemon) handle(ctx context.Context, p ctl.Peer, verb string, args []str
 		return public(d.secrets, append([]respawn.State{}, d.respawn.States()...)), nil
 	}
 	if p.UID != 0 {
-		return nil, errors.New("only root may do that")
+		return nil, errors.New("only root may run this command")
 	}
 	switch verb {
 	case "takegroup", "givegroup":
@@ -100,7 +100,7 @@ func (d *Daemon) handle(ctx context.Context, p ctl.Peer, verb string, args []str
 		return nil, nil
 	case "off":
 		if len(args) != 1 || !slices.Contains(d.conf.HA.Nodes, args[0]) || args[0] == d.conf.HA.Node {
-			return nil, fmt.Errorf("usage: off NODE, the name of another node of ha.cf")
+			return nil, fmt.Errorf("usage: off NODE, where NODE is another node in ha.cf")
 		}
 		d.post(cluster.IsOff{Node: args[0]})
 		return nil, nil

@@ -33,7 +33,7 @@ func (d *Daemon) reopenEndpoints() {
 func (d *Daemon) directoryTried(dir string, err error) {
 	report := cluster.HostTroubles{Source: "directory " + dir}
 	if err == nil {
-		d.log.Infof("%s can be written again", dir)
+		d.log.Infof("%s is writable again", dir)
 		d.reserveState()
 		d.call(d.reopenEndpoints)
 	} else {

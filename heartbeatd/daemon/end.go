@@ -56,7 +56,7 @@ func (d *Daemon) finish() {
 	}
 	if d.ending != nil && d.ending.left != nil {
 		if err := d.keepMaintenance(d.ending.left.Maintenance, *d.ending.left); err != nil {
-			d.log.Errorf("what this node holds cannot be kept for the next start: %v", err)
+			d.log.Errorf("the list of groups that this node holds cannot be saved for the next start: %v", err)
 		}
 	}
 }

@@ -46,7 +46,7 @@ func (d *Daemon) persistRunning(path string, list []byte) <-chan struct{} {
 		select {
 		case err := <-result:
 			if err != nil && !errors.Is(err, writer.ErrReplaced) {
-				d.often.Log(path, hlog.Warn, "the list of running groups cannot be kept: "+err.Error())
+				d.often.Log(path, hlog.Warn, "the list of running groups cannot be saved: "+err.Error())
 			}
 		case <-time.After(runningWait):
 		}
@@ -80,7 +80,7 @@ func (d *Daemon) logUnsaved(what string, result <-chan error) {
 		select {
 		case err := <-result:
 			if err != nil && !errors.Is(err, writer.ErrReplaced) {
-				d.often.Log(what, hlog.Warn, what+" cannot be kept: "+err.Error())
+				d.often.Log(what, hlog.Warn, what+" cannot be saved: "+err.Error())
 			}
 		case <-d.done:
 		}
@@ -98,7 +98,7 @@ func recall[T any](d *Daemon, path string) (none T) {
 		return value
 	}
 	if !errors.Is(err, os.ErrNotExist) {
-		d.log.Warnf("%s is damaged, and is not used: %v", path, err)
+		d.log.Warnf("%s is damaged and is ignored: %v", path, err)
 	}
 	return none
 }

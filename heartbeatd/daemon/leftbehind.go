@@ -66,7 +66,7 @@ func (d *Daemon) saveRunning() {
 	if err == nil {
 		d.runningSaved = d.persistRunning(path, b)
 	} else {
-		d.log.Warnf("the list of running groups cannot be kept: %v", err)
+		d.log.Warnf("the list of running groups cannot be saved: %v", err)
 	}
 }
 
@@ -102,7 +102,7 @@ func (d *Daemon) leftBehind() cluster.Saved {
 		return saved
 	}
 	if err != nil {
-		d.log.Warnf("%s is damaged: resources of an earlier heartbeat may run here", d.paths.running())
+		d.log.Warnf("%s is damaged: resources started by an earlier heartbeat process may still run here", d.paths.running())
 		return saved
 	}
 	for _, g := range d.groups {
@@ -113,7 +113,7 @@ func (d *Daemon) leftBehind() cluster.Saved {
 		if !some {
 			continue
 		}
-		d.log.Warnf("group %s still runs here: an earlier heartbeat was killed", d.names.Label(g.Key()))
+		d.log.Warnf("group %s is still running here: an earlier heartbeat process was killed", d.names.Label(g.Key()))
 		saved.Groups, saved.Found = append(saved.Groups, g.Key()), true
 		if !all {
 			saved.Interrupted = append(saved.Interrupted, g.Key())

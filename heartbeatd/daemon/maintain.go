@@ -33,7 +33,7 @@ func (d *Daemon) maintain(ctx context.Context, args []string) (any, error) {
 		return a, err
 	}
 	if err := d.keepMaintenance(a.Now, a.Holds); err != nil {
-		return nil, fmt.Errorf("maintenance is %s, but the next start of heartbeat will not know it: %w", args[0], err)
+		return nil, fmt.Errorf("maintenance mode is %s, but this could not be saved for the next start of heartbeat: %w", args[0], err)
 	}
 	return a, nil
 }

@@ -115,7 +115,7 @@ func TestMaintenanceWithoutOthers(t *testing.T) {
 	n.halt()
 	n.write("../lib/hb_maintenance", "{", 0o600)
 	n.boot(options{})
-	n.logged("hb_maintenance is damaged: this node is in maintenance")
+	n.logged("hb_maintenance is damaged: this node stays in maintenance")
 	n.until("the end of the start", func() bool { return n.view().CommUp })
 	time.Sleep(200 * time.Millisecond)
 	n.runsOnly()

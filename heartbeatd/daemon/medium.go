@@ -69,7 +69,7 @@ func (d *Daemon) openMedia() error {
 			err = fmt.Errorf("cannot open %s %s: %w", spec.Kind, spec.Link, err)
 			switch {
 			case late:
-				d.log.Warnf("%v; trying again until it can", err)
+				d.log.Warnf("%v; retrying until it opens", err)
 			case d.opt.restart:
 				d.log.Errorf("%v", err)
 			default:

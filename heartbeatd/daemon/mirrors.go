@@ -187,7 +187,7 @@ func (d *Daemon) noteDisks(volumes []volume) {
 }
 
 // errUntold: a kernel with DRBD 9, which does not tell it in /proc/drbd.
-var errUntold = errors.New("this DRBD does not tell")
+var errUntold = errors.New("this DRBD version does not report its state")
 
 // readMirrors asks drbdd; without one the kernel's DRBD tells.
 func readMirrors(ctx context.Context, confDir string) ([]volume, error) {

@@ -72,7 +72,7 @@ func (d *Daemon) awaitNetwork() {
 	if there() {
 		return
 	}
-	d.log.Warnf("no medium has a network yet: waiting for one, %s at most; initdead counts from then", networkWait)
+	d.log.Warnf("no heartbeat link has a network yet: waiting for up to %s; initdead starts after that", networkWait)
 	tick := time.NewTicker(networkLook)
 	defer tick.Stop()
 	for begin := time.Now(); time.Since(begin) < networkWait; {
@@ -83,9 +83,9 @@ func (d *Daemon) awaitNetwork() {
 		case <-tick.C:
 		}
 		if there() {
-			d.log.Infof("the network is there after %s", time.Since(begin).Round(time.Second))
+			d.log.Infof("the network came up after %s", time.Since(begin).Round(time.Second))
 			return
 		}
 	}
-	d.log.Warnf("still no network after %s: going on without it", networkWait)
+	d.log.Warnf("still no network after %s: continuing without it", networkWait)
 }

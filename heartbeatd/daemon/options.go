@@ -57,18 +57,18 @@ Usage: heartbeat [-dDkMrRsvWlVf] [-C Current-resource-state]
 // Options are those of the daemon. Another program goes by the letters, and by the usage text above.
 var Options = getopt.Table{
 	{Letter: 'f', Help: "stay in the foreground"},
-	{Letter: 'd', Help: "debug level one higher (may be repeated)"},
-	{Letter: 'l', Help: "no real-time priority"},
+	{Letter: 'd', Help: "raise the debug level by one (may be repeated)"},
+	{Letter: 'l', Help: "do not use real-time priority"},
 	{Letter: 'M', Help: "do not manage resources"},
-	{Letter: 'v', Help: "write the configuration into the log at the start"},
-	{Letter: 's', Help: "say whether the daemon runs"},
-	{Letter: 'k', Help: "stop the daemon, and wait until it is gone"},
-	{Letter: 'r', Help: "have the daemon read its configuration again, or start it"},
+	{Letter: 'v', Help: "log the configuration at startup"},
+	{Letter: 's', Help: "report whether the daemon is running"},
+	{Letter: 'k', Help: "stop the daemon and wait until it has exited"},
+	{Letter: 'r', Help: "reload the configuration, or start the daemon if it is not running"},
 	{Letter: 'D', Help: "print the default values"},
-	{Letter: 'W', Help: "with -D: as a table for a wiki"},
-	{Letter: 'V', Help: "print the release that it behaves as"},
-	{Name: "version", Help: "its own version too"},
-	{Name: "help", Help: "this text"},
+	{Letter: 'W', Help: "with -D: print them as a wiki table"},
+	{Letter: 'V', Help: "print the Heartbeat version that heartbeatd is compatible with"},
+	{Name: "version", Help: "print the version of heartbeatd as well"},
+	{Name: "help", Help: "show this help"},
 	{Letter: 'R', Hidden: true}, {Letter: 'C', Value: "CLASS", Hidden: true}, // for the daemon itself
 }
 
@@ -152,12 +152,12 @@ func (o options) again(held string) []string {
 }
 
 var helpText = `Usage: heartbeatd [-f] [-d] [-l] [-M] [-v]     run the daemon
-       heartbeatd -s | -k | -r                 status; stop and wait; reload or start
-       heartbeatd --check [-C DIR]             check the configuration, start nothing
-       heartbeatd -D [-W] | -V | --version     default values; the release that it behaves as; its own version too
-       heartbeatd --witness [[ADDRESS:]PORT]   be the witness of clusters of two nodes
-       heartbeatd --install | --uninstall      put this file, its links, scripts and units in place; remove them
-       heartbeatd COMMAND [ARGUMENT...]        run one of the commands by its name
+       heartbeatd -s | -k | -r                 show its status; stop it; reload or start it
+       heartbeatd --check [-C DIR]             check the configuration without starting anything
+       heartbeatd -D [-W] | -V | --version     print the defaults; the compatible Heartbeat version; both versions
+       heartbeatd --witness [[ADDRESS:]PORT]   run a witness (tie-breaker) for two-node clusters
+       heartbeatd --install | --uninstall      install or remove this program with its links, scripts and units
+       heartbeatd COMMAND [ARGUMENT...]        run one of the commands, such as hb_mon
 
 ` + Options.Help(17) + `
 The configuration is in /etc/ha.d: ha.cf, haresources, authkeys, and haext.cf if it exists.

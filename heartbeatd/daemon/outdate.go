@@ -24,7 +24,7 @@ func (d *Daemon) startDopd() {
 		})
 	}
 	if err != nil {
-		d.log.Errorf("%v: nobody can have the data of a DRBD peer outdated", err)
+		d.log.Errorf("%v: dopd is not available, so the data of a DRBD peer cannot be outdated", err)
 	}
 }
 

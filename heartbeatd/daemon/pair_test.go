@@ -259,7 +259,7 @@ func TestTestingFileIsReadAtEachReload(t *testing.T) {
 	b.logged("node node1: is dead")
 	a.write("OnlyForTesting", "rcvloss=few\n", 0o644)
 	a.hangup()
-	a.logged("is no probability")
+	a.logged("is not a probability")
 	if err := os.Remove(a.paths.testing()); err != nil {
 		t.Fatal(err)
 	}

@@ -39,7 +39,7 @@ func (d *Daemon) startQuorum(core *cluster.Config) error {
 		case err != nil:
 			return err
 		case !ok: // a new node is out: it waits for the other one
-			d.log.Errorf("%s cannot be read: this node waits until it hears the other one", d.paths.mind())
+			d.log.Errorf("%s cannot be read: this node waits until it is in contact with the peer", d.paths.mind())
 		default:
 			core.Quorum.Mind = mind
 		}
@@ -61,7 +61,7 @@ func (d *Daemon) linesBefore() config.QuorumLines {
 	}
 	e, found := config.ParseExt(d.paths.lines(), b)
 	if err != nil || found.Refused() {
-		d.log.Errorf("%s cannot be read: no_quorum and witness of haext.cf hold at once", d.paths.lines())
+		d.log.Errorf("%s cannot be read: the no_quorum and witness settings of haext.cf take effect immediately", d.paths.lines())
 		return d.conf.Ext.Quorum
 	}
 	return e.Quorum

@@ -54,7 +54,7 @@ func (d *Daemon) execAgain(args []string, s cluster.Saved) int {
 		err = d.exec(program, argv, held)
 		d.log.Log(hlog.Crit, fmt.Sprintf("cannot execute %s again: %v", program, err))
 	}
-	d.log.Log(hlog.Crit, fmt.Sprintf("heartbeat ends, its resources go on running without it: %v", err))
+	d.log.Log(hlog.Crit, fmt.Sprintf("heartbeat is exiting, and its resources keep running unmanaged: %v", err))
 	return 1
 }
 

@@ -48,7 +48,7 @@ func (d *Daemon) reloadNow() error {
 		return err
 	}
 	if err := d.restartable(); err != nil {
-		d.log.Errorf("The reload is refused, and heartbeat goes on with the configuration that it has: %v", err)
+		d.log.Errorf("The reload is refused, and heartbeat keeps its current configuration: %v", err)
 		return err
 	}
 	d.source.Store(source)
@@ -92,7 +92,7 @@ func (d *Daemon) usable() (*configSource, error) {
 			}
 		}
 	}
-	d.log.Errorf("The changed configuration has errors: heartbeat goes on with the one that it has.")
+	d.log.Errorf("The changed configuration has errors: heartbeat keeps its current configuration.")
 	return nil, errors.New(cmp.Or(reason, "the changed configuration has errors"))
 }
 
@@ -109,7 +109,7 @@ func (d *Daemon) reloadKeys(is map[string]time.Time) error {
 				d.log.Errorf("%s", x.Sentence())
 			}
 		}
-		d.log.Errorf("Authentication reparsing error: heartbeat goes on with the keys that it has.")
+		d.log.Errorf("Authentication reparsing error: heartbeat keeps its current keys.")
 		return errors.New(f.Name + " has errors; see the log")
 	}
 	d.source.Store(d.source.Load().withKeys(f, is[config.AuthkeysName]))
@@ -132,11 +132,11 @@ func (d *Daemon) watchConf() {
 		for i, n := range names {
 			names[i] = filepath.Join(d.paths.Conf, n)
 		}
-		d.log.Infof("%s changed; it is used after \"heartbeat -r\" (SIGHUP to pid %d)", strings.Join(names, ", "), os.Getpid())
+		d.log.Infof("%s changed; run \"heartbeat -r\" to reload (or send SIGHUP to pid %d)", strings.Join(names, ", "), os.Getpid())
 		d.noteUnread()
 	}, nil)
 	if err != nil {
-		d.log.Warnf("changes of the configuration will not be noticed: %v", err)
+		d.log.Warnf("changes to the configuration files will not be detected: %v", err)
 		return
 	}
 	d.watcher = w

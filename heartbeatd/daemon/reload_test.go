@@ -39,9 +39,9 @@ func TestReloadKeepsResources(t *testing.T) {
 	a.hangup()
 	a.logged("Configuration unchanged.")
 	a.rewrite("ha.cf", func(s string) string { return s + "hopfudge 2\n" })
-	a.logged("changed; it is used after") // noticed, not used
+	a.logged("changed; run \"heartbeat -r\" to reload") // noticed, not used
 	a.until("warning in the view", func() bool {
-		return strings.Contains(strings.Join(a.view().Warnings, ""), "changed since heartbeat read it: ha.cf;")
+		return strings.Contains(strings.Join(a.view().Warnings, ""), "changed since heartbeat loaded the configuration: ha.cf;")
 	})
 	a.hangup()
 	e := a.end()
@@ -74,7 +74,7 @@ func TestReloadOfBrokenFilesChangesNothing(t *testing.T) {
 	a.rewrite("ha.cf", func(s string) string { return s + "wibble 2\n" })
 	a.hangup()
 	a.logged("ERROR: Illegal directive [wibble]")
-	a.logged("heartbeat goes on with the one that it has")
+	a.logged("heartbeat keeps its current configuration")
 	a.rewrite("ha.cf", func(s string) string { return strings.Replace(s, "wibble 2\n", "", 1) })
 	a.rewrite("nodeinfo", func(string) string { return "node2\n" })
 	a.hangup()
@@ -94,7 +94,7 @@ func TestReloadWithAMediumThatCannotBeOpened(t *testing.T) {
 	hub.Refuse("10.9.9.9", true)
 	a.hangup()
 	a.logged("ERROR: cannot open ping 10.9.9.9: no such device")
-	a.logged("heartbeat goes on with the one that it has")
+	a.logged("heartbeat keeps its current configuration")
 	hub.Refuse("10.9.9.9", false)
 	a.hangup()
 	e := a.end()
@@ -124,7 +124,7 @@ func TestReloadOfKeys(t *testing.T) {
 	a, b, _ := bootPair(t)
 	a.rewrite("authkeys", func(string) string { return "auth 1\n" })
 	a.hangup()
-	a.logged("Authentication reparsing error: heartbeat goes on with the keys that it has.")
+	a.logged("Authentication reparsing error: heartbeat keeps its current keys.")
 	// A second key on both, then it is used.
 	for _, n := range []*testNode{a, b} {
 		n.rewrite("authkeys", func(string) string { return "auth 1\n1 sha1 secret\n2 md5 other\n" })

@@ -99,7 +99,7 @@ func (d *Daemon) watchRoutes() {
 		}
 	})
 	if err != nil {
-		d.log.Warnf("%v: a lost route is noticed within %v", err, addressPoll)
+		d.log.Warnf("%v: polling instead, so a lost route is detected within %v", err, addressPoll)
 	}
 	groups := len(d.groups)
 	d.spawn(func() {

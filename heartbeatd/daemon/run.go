@@ -170,7 +170,7 @@ func reloadOther(p Paths, o options, pid int, stderr io.Writer) int {
 	}
 	sayOnce(c, stderr, []config.LogLine{{Level: "info", Text: fmt.Sprintf("Signalling heartbeat pid %d to reread config files", pid)}})
 	if reached, refusal := requestReload(p, stderr); refusal != nil {
-		_, _ = fmt.Fprintf(stderr, "ERROR: heartbeat [pid %d] has refused the reload and goes on as before: %v\n", pid, refusal)
+		_, _ = fmt.Fprintf(stderr, "ERROR: heartbeat [pid %d] has refused the reload and keeps its current configuration: %v\n", pid, refusal)
 		return config.ExitReloadError
 	} else if reached {
 		return 0

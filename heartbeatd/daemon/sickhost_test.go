@@ -153,7 +153,7 @@ func TestTheReloadCommandReportsARefusal(t *testing.T) {
 	n := newCommandNode(t)
 	n.want(0, "")
 	n.rewrite("ha.cf", func(s string) string { return s + "ucast nosuch0 127.0.0.1\n" })
-	n.want(config.ExitReloadError, "has refused the reload and goes on as before: ", "-r")
+	n.want(config.ExitReloadError, "has refused the reload and keeps its current configuration: ", "-r")
 	n.want(0, "heartbeat OK", "-s")
 	n.want(0, "", "-k")
 }

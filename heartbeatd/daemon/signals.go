@@ -54,7 +54,7 @@ func (d *Daemon) beginStop() {
 		return
 	}
 	d.stopTimer = time.AfterFunc(stopLimit, func() {
-		d.log.Log(hlog.Emerg, fmt.Sprintf("Shutdown did not complete in %v: heartbeat ends at once, resources may go on running", stopLimit))
+		d.log.Log(hlog.Emerg, fmt.Sprintf("Shutdown did not complete in %v: heartbeat exits now, and resources may still be running", stopLimit))
 		d.log.Flush(hlogFlush)
 		os.Exit(1)
 	})

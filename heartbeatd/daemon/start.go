@@ -73,7 +73,7 @@ func run(p Paths, o options, args []string) int {
 	log.SetDebug(l.HA.Log.Debug + o.debug)
 	if !ok {
 		lines = append(slices.DeleteFunc(lines, saysNotStarted), config.LogLine{Level: "ERROR",
-			Text: "The configuration has errors, but groups may be running: heartbeat goes on with the parts that it could read."})
+			Text: "The configuration has errors, but groups may be running: heartbeat continues with the parts that it could read."})
 	}
 	logStart(log, os.Stderr, lines)
 	if handoverErr != nil {
@@ -377,7 +377,7 @@ func (d *Daemon) saved(core cluster.Config) cluster.Saved {
 	}
 	for _, key := range s.Groups {
 		if !slices.ContainsFunc(core.Groups, func(g cluster.Group) bool { return g.Key == key }) {
-			d.log.Warnf("group %s runs here but is not in haresources any more: nobody will stop it but you", key)
+			d.log.Warnf("group %s is running here but is no longer in haresources: heartbeat will not stop it, so stop it by hand", key)
 		}
 	}
 	d.mayRun = slices.Clone(s.Groups)
@@ -391,7 +391,7 @@ func (d *Daemon) saved(core cluster.Config) cluster.Saved {
 		d.spawn(func() {
 			defer d.maint.mu.Unlock()
 			if err := d.keepMaintenance(maint, s); err != nil {
-				d.log.Errorf("what this node holds cannot be kept for the next start: %v", err)
+				d.log.Errorf("the list of groups that this node holds cannot be saved for the next start: %v", err)
 			}
 		})
 	}
@@ -402,7 +402,7 @@ func (d *Daemon) saved(core cluster.Config) cluster.Saved {
 func (d *Daemon) guardedLoop() *ending {
 	defer func() {
 		if r := recover(); r != nil {
-			d.log.Log(hlog.Crit, fmt.Sprintf("heartbeat dies of an internal error: %v", r))
+			d.log.Log(hlog.Crit, fmt.Sprintf("heartbeat is exiting after an internal error: %v", r))
 			for _, line := range strings.Split(string(debug.Stack()), "\n") {
 				d.log.Log(hlog.Crit, line)
 			}

@@ -126,7 +126,7 @@ func TestBrokenParts(t *testing.T) {
 		want  string
 	}{
 		{"state directory is a file", func(n *testNode) { os.WriteFile(n.paths.State, nil, 0o644) }, "is not a directory"},
-		{"test options", func(n *testNode) { n.write("OnlyForTesting", "rcvloss=much\n", 0o644) }, "is no probability"},
+		{"test options", func(n *testNode) { n.write("OnlyForTesting", "rcvloss=much\n", 0o644) }, "is not a probability"},
 	} {
 		hub := mediatest.NewHub(1)
 		n := newTestNode(t, hub, "node1")
@@ -166,5 +166,5 @@ func TestLeftBehindByItsLaterResource(t *testing.T) {
 		t.Fatal(err)
 	}
 	n.boot(options{})
-	n.logged("group Rsc::a still runs here: an earlier heartbeat was killed")
+	n.logged("group Rsc::a is still running here: an earlier heartbeat process was killed")
 }

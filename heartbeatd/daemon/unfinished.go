@@ -66,7 +66,7 @@ func reportUnstopped(p Paths, stderr io.Writer) int {
 		return 0
 	}
 	for _, key := range slices.Sorted(maps.Keys(left)) {
-		why := "heartbeat ended before the scripts did"
+		why := "heartbeat exited before the stop scripts finished"
 		if stuck := left[key]; stuck != nil {
 			why = stuck.Reason
 		}

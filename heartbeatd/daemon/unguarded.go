@@ -21,7 +21,7 @@ func (d *Daemon) reportWatchdog() {
 	report := cluster.HostTroubles{Source: "watchdog"}
 	if reason != "" {
 		node := d.conf.HA.Node
-		text := fmt.Sprintf("no_quorum stop: %s on %s: if that node hangs, its services may run twice; hb_check says what to do", reason, node)
+		text := fmt.Sprintf("no_quorum stop: %s on %s: if that node hangs, its services may run twice; run hb_check for the fix", reason, node)
 		d.log.Warnf("%s", text)
 		report.List = []cluster.Trouble{{Kind: "watchdog_unguarded", Subject: node, Text: text}}
 	}

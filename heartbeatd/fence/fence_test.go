@@ -194,8 +194,8 @@ func TestRead(t *testing.T) {
 		{"external/ipmi", "hostname ipaddr passwd", " serv-b\t10.0.1.2   two words ", "hostname=serv-b ipaddr=10.0.1.2 passwd=two words"},
 		{"external/ipmi", "hostname ipaddr passwd", "serv-b 10.0.1.2", "external/ipmi takes the values of hostname ipaddr passwd, in this order: passwd is missing"},
 		{"external/ipmi", "hostname ipaddr passwd", "hostname=serv-b 10.0.1.2 x", "some parameters of external/ipmi have names and others have none: write NAME=VALUE for each, or only the values of hostname ipaddr passwd, in this order"},
-		{"fence_apc", "", "ip=1 secret", "fence_apc takes NAME=VALUE words, and word 2 is none"},
-		{"external/own", "", "a b", "the parameters of external/own have no names, and its plugin does not tell their order"},
+		{"fence_apc", "", "ip=1 secret", "fence_apc takes NAME=VALUE parameters, but word 2 is not of that form"},
+		{"external/own", "", "a b", "the parameters of external/own have no names, and its plugin does not report their order; write NAME=VALUE for each"},
 	} {
 		params, err := Read(c.typ, strings.Fields(c.names), c.text)
 		if got := show(params, err); got != c.want {

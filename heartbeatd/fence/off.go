@@ -2,11 +2,11 @@ package fence
 
 // noOff are the plugins of cluster-glue that do not take a machine's power away when they are told "off".
 var noOff = map[string]string{
-	"external/hetzner": "cannot switch a machine off",
-	"external/ssh":     "cannot switch a machine off",
-	"external/ipmi":    "may only have the machine shut itself down, and does not wait for that",
-	"rcd_serial":       "resets a machine, whatever it is told",
-	"ssh":              "cannot switch a machine on again",
+	"external/hetzner": "cannot power a machine off",
+	"external/ssh":     "cannot power a machine off",
+	"external/ipmi":    "may only ask the machine to shut down, and does not wait for the shutdown",
+	"rcd_serial":       "always resets the machine, whichever action is requested",
+	"ssh":              "cannot power a machine on again",
 }
 
 // NoOff is why the device is of no use for a machine with two power supplies; empty if it is.

@@ -23,9 +23,9 @@ func Read(typ string, names []string, text string) ([]Param, error) {
 	case len(params) == len(words):
 		return params, nil
 	case Agent(typ):
-		return nil, fmt.Errorf("%s takes NAME=VALUE words, and word %d is none", typ, firstUnnamed(words))
+		return nil, fmt.Errorf("%s takes NAME=VALUE parameters, but word %d is not of that form", typ, firstUnnamed(words))
 	case len(names) == 0:
-		return nil, fmt.Errorf("the parameters of %s have no names, and its plugin does not tell their order", typ)
+		return nil, fmt.Errorf("the parameters of %s have no names, and its plugin does not report their order; write NAME=VALUE for each", typ)
 	}
 	order := strings.Join(names, " ")
 	for _, p := range params {

@@ -99,5 +99,5 @@ func (f *Fencer) uncovered() {
 }
 
 func noDevice(node string) string {
-	return fmt.Sprintf("No STONITH device is known to reset %s: what it runs is not taken over when it dies. \"heartbeatd --check\" tells more", node)
+	return fmt.Sprintf("No STONITH device is known to fence %s: if that node fails, there will be no failover. Run hb_check for details", node)
 }

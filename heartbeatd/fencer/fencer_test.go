@@ -131,12 +131,12 @@ func TestProofs(t *testing.T) {
 		}
 	}
 	f := r.open(t, file, ext, "a", "b", "meatware")
-	shows(f, "a for node2, unproven", "b for node2, unproven", "meatware for node2, unproven: a person is asked")
+	shows(f, "a for node2, unproven", "b for node2, unproven", "meatware for node2, unproven: it needs an operator's confirmation")
 	r.broken["b"] = "2026-12-18 14:55:02,123 ERROR: login refused\n\n"
 	if f.Check(t.Context()) || !slices.Equal(r.told, []string{"status a", "status b", "status meatware"}) {
 		t.Errorf("a status call each was wanted: %q", r.told)
 	}
-	known := []string{"a for node2, proven just now", "b for node2, FAILED: login refused", "meatware for node2, unproven: a person is asked"}
+	known := []string{"a for node2, proven just now", "b for node2, FAILED: login refused", "meatware for node2, unproven: it needs an operator's confirmation"}
 	shows(f, known...)
 	f = r.open(t, file, ext, "a", "b", "meatware")
 	shows(f, known...)
@@ -146,8 +146,8 @@ func TestProofs(t *testing.T) {
 		t.Error(ok, told)
 	}
 	f.Lied("node2")
-	const lie = "a for node2, unproven: it said that the node was reset, and that went on"
-	shows(f, "b for node2, FAILED: login refused", "meatware for node2, unproven: a person is asked", lie)
+	const lie = "a for node2, unproven: it reported success, but the node kept running"
+	shows(f, "b for node2, FAILED: login refused", "meatware for node2, unproven: it needs an operator's confirmation", lie)
 	f = r.open(t, file, ext, "a", "b")
 	if ok, told := r.reset(t, f); !ok || told != "reset b node2" {
 		t.Error("the liar is not the last one:", ok, told)

@@ -49,7 +49,7 @@ func (f *Fencer) list(ctx context.Context, i int) (failed *call) {
 	f.devices[i], f.unlisted[key(d)] = d, err != nil
 	f.mu.Unlock()
 	if err != nil {
-		f.log.Errorf("STONITH device %s does not say whom it resets (%v): it is not used until it does", name, err)
+		f.log.Errorf("STONITH device %s did not list the nodes that it can fence (%v): it is not used until it does", name, err)
 		return &call{d, resource.Result{Exit: 1, Err: err}}
 	}
 	if !before.Asks && slices.Equal(before.Outlets, d.Outlets) {
@@ -57,10 +57,10 @@ func (f *Fencer) list(ctx context.Context, i int) (failed *call) {
 	}
 	switch targets, doubt := f.members.Targets(d); doubt {
 	case fence.None:
-		f.log.Infof("STONITH device %s resets %s", name, strings.Join(targets, " "))
+		f.log.Infof("STONITH device %s can fence %s", name, strings.Join(targets, " "))
 	case fence.Own, fence.Ambiguous:
 	default:
-		f.log.Errorf("STONITH device %s names no node of this cluster among those that it resets: it is not used", name)
+		f.log.Errorf("STONITH device %s lists no node of this cluster: it is not used", name)
 	}
 	for _, node := range f.members.Nodes {
 		if why := f.members.Ambiguity(d, node); why != "" {

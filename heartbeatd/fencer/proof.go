@@ -104,7 +104,7 @@ func (f *Fencer) change(edit func(proofs map[string]proof)) {
 			err = writer.KeepAndWait(writer.Request{Op: writer.OpWrite, File: state.JSONFile(f.file), Data: append(b, '\n')})
 		}
 		if err != nil {
-			f.log.Warnf("what is known of the STONITH devices cannot be kept: %v", err)
+			f.log.Warnf("the state of the STONITH devices cannot be saved: %v", err)
 		}
 	}
 	f.notify()
@@ -224,9 +224,9 @@ func view(d fence.Device, node string, p proof) cluster.FenceDevice {
 	v := cluster.FenceDevice{Type: d.Type, For: node, State: cluster.FenceUnproven, Proven: p.Proven, Reason: p.Why}
 	switch {
 	case d.Person():
-		v.Reason = "a person is asked"
+		v.Reason = "it needs an operator's confirmation"
 	case !p.Lied.IsZero():
-		v.At, v.Reason = p.Lied, "it said that the node was reset, and that went on"
+		v.At, v.Reason = p.Lied, "it reported success, but the node kept running"
 	case !p.Failed.IsZero():
 		v.At, v.State = p.Failed, cluster.FenceFailed
 	case !p.Off.IsZero():

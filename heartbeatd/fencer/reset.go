@@ -137,7 +137,7 @@ func (a *attempt) cycle(ctx context.Context, devices []fence.Device, supplies []
 		a.calls = append(a.calls, call{devices[i], res})
 		if !res.OK() {
 			a.result = word(devices[i], res)
-			a.f.log.Errorf("%s still has power from %s: it is not reset", a.node, resource.DescribeDevice(devices[i]))
+			a.f.log.Errorf("%s still has power from %s: the node is not fenced", a.node, resource.DescribeDevice(devices[i]))
 			break
 		}
 		off = append(off, i)
@@ -147,7 +147,7 @@ func (a *attempt) cycle(ctx context.Context, devices []fence.Device, supplies []
 			continue
 		}
 		if res := a.f.runner.FencePower(ctx, devices[i], a.node, true); !res.OK() {
-			a.f.log.Errorf("%s does not give power back to %s: switch it on there", resource.DescribeDevice(devices[i]), a.node)
+			a.f.log.Errorf("%s did not restore power to %s: power the node on by hand", resource.DescribeDevice(devices[i]), a.node)
 		}
 	}
 	if len(off) < len(supplies) {

@@ -131,7 +131,7 @@ func (w Word) CIDR() string { return w.Text + "/" + strconv.Itoa(w.Bits) }
 
 // Contested is said when another machine answers for the address as well.
 func (w Word) Contested(hardware string) string {
-	return "WARN: " + w.Text + " is answered by another machine too, " + hardware + " on " + w.Interface + ": clients may reach either. Take it away there (ip addr del " +
+	return "WARN: " + w.Text + " is also in use on another machine, MAC address " + hardware + " on " + w.Interface + ": clients may reach either. Remove the address from that machine (ip addr del " +
 		w.CIDR() + " dev INTERFACE), or power that machine off"
 }
 

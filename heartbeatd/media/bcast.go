@@ -34,7 +34,7 @@ func NewBcast(s Spec) (Medium, error) {
 				// Without an address for a while the old one is kept: the
 				// interface may be in the middle of being set up again.
 				if now, err := Broadcast(s.interfaces.Name(s.Interface)); err == nil && now != to {
-					return lost(fmt.Sprintf("interface %s has another broadcast address now, %s", s.Interface, now))
+					return lost(fmt.Sprintf("the broadcast address of interface %s has changed to %s", s.Interface, now))
 				}
 				return nil
 			},

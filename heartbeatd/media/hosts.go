@@ -27,7 +27,7 @@ func (s Spec) lookUp(host string, six bool) (r resolved, err error) {
 		r.network = "ip6"
 	}
 	if a, err := netip.ParseAddr(host); err == nil && a.Unmap().Is6() != six {
-		return r, fmt.Errorf("%s is no %s address", host, r.network)
+		return r, fmt.Errorf("%s is not an %s address", host, r.network)
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), resolveTimeout)
 	defer cancel()
@@ -38,7 +38,7 @@ func (s Spec) lookUp(host string, six bool) (r resolved, err error) {
 // unchanged returns a lost if the host has other addresses now. It never waits for a name server.
 func (r resolved) unchanged() error {
 	if now := r.names.Known(r.network, r.host); !slices.Equal(now, r.addrs) {
-		return lost(fmt.Sprintf("host %s has the addresses %v now", r.host, now))
+		return lost(fmt.Sprintf("the addresses of host %s have changed to %v", r.host, now))
 	}
 	return nil
 }

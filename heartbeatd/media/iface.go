@@ -33,7 +33,7 @@ func ifIndex(iface string) (index int, err error) {
 	return index, err
 }
 
-var errNoBroadcast = errors.New("it has none")
+var errNoBroadcast = errors.New("it has no broadcast address")
 
 // Broadcast is the IPv4 broadcast address of an interface: what is set, or what its network has. Who
 // types `ip addr add` without brd has set none. The errors are those of the original.
@@ -83,7 +83,7 @@ func sameInterface(iface string, index int) error {
 	case err != nil:
 		return lost(fmt.Sprintf("interface %s is gone", iface))
 	case now != index:
-		return lost(fmt.Sprintf("interface %s is another one now", iface))
+		return lost(fmt.Sprintf("interface %s was re-created", iface))
 	}
 	return nil
 }

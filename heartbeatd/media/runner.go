@@ -214,7 +214,7 @@ func (r *runner) keep(c conn) {
 		if why == nil {
 			return
 		}
-		r.fail(&r.opening, hlog.Warn, why, fmt.Sprintf("%s %s: %v; opening it again", r.spec.Kind, r.link, why))
+		r.fail(&r.opening, hlog.Warn, why, fmt.Sprintf("%s %s: %v; reopening it", r.spec.Kind, r.link, why))
 		c = r.reopen()
 	}
 }

@@ -93,7 +93,7 @@ func (c *serialConn) open(baud int) (err error) {
 		return fmt.Errorf("cannot open %s: %w", c.path, wording.Pathless(err))
 	}
 	if err := c.f.SetDeadline(time.Time{}); err != nil {
-		return fmt.Errorf("%s cannot be waited for: %w", c.path, err)
+		return fmt.Errorf("%s cannot be polled: %w", c.path, err)
 	}
 	if err := c.control(setLine); err != nil {
 		return fmt.Errorf("cannot set tty attributes: %s: %w", c.path, err)
@@ -156,7 +156,7 @@ func (c *serialConn) check() error {
 	}
 	open, err := c.f.Stat()
 	if err != nil || !os.SameFile(path, open) {
-		return lost("the device is another one now")
+		return lost("the device was replaced")
 	}
 	return nil
 }

@@ -43,7 +43,7 @@ func TestMediaSurviveTheirInterface(t *testing.T) {
 			nstest.Cable(t, a, "eth0", b, "eth0")
 			addresses(t, a, b)
 			keepSending(t, m, in, "after the interface was made anew")
-			if n := book.count("interface eth0 is gone; opening it again"); n != 1 {
+			if n := book.count("interface eth0 is gone; reopening it"); n != 1 {
 				t.Errorf("%d lines say that the interface is gone, want 1: %q", n, book.all())
 			}
 			if spec.Kind != media.KindBcast {

@@ -70,7 +70,7 @@ func (s *speaker) arp(ifi *net.Interface, ip netip.Addr, hw net.HardwareAddr, fo
 		return announceInfiniBand(ifi.Name, ip)
 	}
 	if len(ifi.HardwareAddr) != 6 {
-		return fmt.Errorf("announce %s: %s is no Ethernet interface", ip, ifi.Name)
+		return fmt.Errorf("announce %s: %s is not an Ethernet interface", ip, ifi.Name)
 	}
 	frame, err := arpFrame(ifi.HardwareAddr, ip, hw, form)
 	if err != nil {

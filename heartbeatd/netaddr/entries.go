@@ -24,7 +24,7 @@ type Entry struct {
 }
 
 // errChanged: the addresses changed while they were read.
-var errChanged = errors.New("the addresses change all the time")
+var errChanged = errors.New("the addresses kept changing while they were read")
 
 // Entries lists the addresses of the machine of which pick is true; family is AF_INET, AF_INET6
 // or AF_UNSPEC. It is quick where there are hundreds and most are passed over.

@@ -21,8 +21,8 @@ type Query struct {
 
 // The errors of Find.
 var (
-	ErrNoRoute     = errors.New("no route to this address, so no interface for it")
-	ErrNeedNetmask = errors.New("only the default route leads to this address: its network mask must be given")
+	ErrNoRoute     = errors.New("there is no route to this address, so its interface cannot be determined")
+	ErrNeedNetmask = errors.New("only the default route leads to this address: specify its network mask")
 )
 
 // Find completes a query: the interface that has a route to the network of the

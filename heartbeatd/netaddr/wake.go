@@ -37,7 +37,7 @@ func Wake(iface string, hw net.HardwareAddr) error {
 		return fmt.Errorf("wake %s: interface %s: %w", hw, iface, unwrapOp(err))
 	}
 	if len(ifi.HardwareAddr) != 6 {
-		return fmt.Errorf("wake %s: %s is no Ethernet interface", hw, iface)
+		return fmt.Errorf("wake %s: %s is not an Ethernet interface", hw, iface)
 	}
 	conn, err := packet.Listen(ifi, packet.Raw, EtherWake, nil)
 	if err != nil {

@@ -35,10 +35,10 @@ const ProbeTime = time.Second
 func WhoHas(ctx context.Context, iface string, ips []netip.Addr, during time.Duration) (map[netip.Addr]net.HardwareAddr, error) {
 	ifi, err := nic.ByName(iface)
 	if err != nil {
-		return nil, fmt.Errorf("ask on interface %s: %w", iface, unwrapOp(err))
+		return nil, fmt.Errorf("probe on interface %s: %w", iface, unwrapOp(err))
 	}
 	if len(ifi.HardwareAddr) != 6 {
-		return nil, fmt.Errorf("ask on interface %s: it is no Ethernet", iface)
+		return nil, fmt.Errorf("probe on interface %s: not an Ethernet interface", iface)
 	}
 	families := map[bool][]netip.Addr{} // by: is it IPv6?
 	for _, ip := range ips {
@@ -57,7 +57,7 @@ func WhoHas(ctx context.Context, iface string, ips []netip.Addr, during time.Dur
 		}
 		a, err := open(ifi, wanted)
 		if err != nil {
-			errs = append(errs, fmt.Errorf("ask on interface %s: %w", iface, unwrapOp(err)))
+			errs = append(errs, fmt.Errorf("probe on interface %s: %w", iface, unwrapOp(err)))
 			continue
 		}
 		defer a.Close()
@@ -73,7 +73,7 @@ func WhoHas(ctx context.Context, iface string, ips []netip.Addr, during time.Dur
 	for _, q := range askers {
 		maps.Copy(found, q.found)
 		if q.err != nil {
-			errs = append(errs, fmt.Errorf("ask on interface %s: %w", iface, unwrapOp(q.err)))
+			errs = append(errs, fmt.Errorf("probe on interface %s: %w", iface, unwrapOp(q.err)))
 		}
 	}
 	return found, errors.Join(errs...)

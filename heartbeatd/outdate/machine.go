@@ -170,7 +170,7 @@ func (m *Machine) Step(now time.Time, ev Event) []Action {
 			m.do(Run{r.resource})
 		}
 		if at := r.answerBy(); !at.IsZero() && !now.Before(at) {
-			m.warnf("drbdadm outdate %s does not end", r.resource)
+			m.warnf("drbdadm outdate %s has not finished", r.resource)
 			m.answer(r, Failed)
 		}
 	}
@@ -179,7 +179,7 @@ func (m *Machine) Step(now time.Time, ev Event) []Action {
 			continue
 		}
 		a.complain = time.Time{}
-		m.warnf("no answer from dopd of %s for resource %s yet: does heartbeat there start dopd?", a.Peer, a.Resource)
+		m.warnf("no answer from dopd on %s for resource %s yet: check that ha.cf on that node has a respawn line for dopd", a.Peer, a.Resource)
 		if m.Fencing || a.quorum {
 			m.finish(a, Failed) // the outdater asks again
 		}
@@ -233,22 +233,22 @@ func (m *Machine) asked(now time.Time, ev Asked) {
 		refuse(Ignorance(m.Fencing), "drbd peer node %s is me!", ev.Peer)
 		return
 	case ev.Type == "":
-		refuse(Ignorance(m.Fencing), "drbd peer %s was not found: it is no node of this cluster", ev.Peer)
+		refuse(Ignorance(m.Fencing), "drbd peer %s was not found: it is not a node of this cluster", ev.Peer)
 		return
 	case ev.Type != "normal":
 		refuse(Ignorance(m.Fencing), "Cluster node: %s: status: %s is not a normal node", ev.Peer, ev.Status)
 		return
 	case ev.Without == quorum.Nothing && (ev.Left || ev.Status == "dead"):
-		refuse(Failed, "Cluster node: %s: status: %s: this node may not go on without it yet (no_quorum)", ev.Peer, ev.Status)
+		refuse(Failed, "Cluster node: %s: status: %s: this node has no quorum to continue without it yet (no_quorum)", ev.Peer, ev.Status)
 		return
 	case ev.Status == "dead" && m.Fencing && ev.Reset:
-		m.warnf("resource %s: Cluster node: %s: status: dead, and it was reset", ev.Resource, ev.Peer)
+		m.warnf("resource %s: Cluster node: %s: status: dead, and it was fenced", ev.Resource, ev.Peer)
 		m.do(Reply{ev.Client, Stonithed})
 		return
 	case ev.Left && m.Fencing && !ev.Promotes:
 		// A drbd that says goodbye to a Primary is Outdated, and nobody asks. So it was
 		// connected, may be alive, and heartbeat there may be started again.
-		refuse(Failed, "Cluster node: %s: heartbeat was stopped there, and drbd may still run: stop drbd there too, or drbdadm outdate %s there; if the machine is off, drbdadm resume-io %s here",
+		refuse(Failed, "Cluster node: %s: heartbeat was stopped on that node, but drbd may still run: stop drbd or run \"drbdadm outdate %s\" there; if that machine is off, run \"drbdadm resume-io %s\" here",
 			ev.Peer, ev.Resource, ev.Resource)
 		return
 	case ev.Left || ev.Status == "dead" && (!m.Fencing || ev.Without == quorum.Inherits):
@@ -265,7 +265,7 @@ func (m *Machine) asked(now time.Time, ev Asked) {
 			}
 			return
 		default:
-			refuse(Busy, "%s is being asked about it already", a.Peer)
+			refuse(Busy, "a request to %s for this resource is already in progress", a.Peer)
 			return
 		}
 	}
@@ -299,14 +299,14 @@ func (m *Machine) refused(now time.Time, resource, why string) {
 // was reset.
 func (m *Machine) waitReset(now time.Time, a *ask) {
 	a.dead, a.complain, a.late = true, time.Time{}, now.Add(resetTime)
-	m.warnf("Cluster node: %s: status: dead: resource %s waits for its reset", a.Peer, a.Resource)
+	m.warnf("Cluster node: %s: status: dead: resource %s waits until the node is fenced", a.Peer, a.Resource)
 	m.do(Demand{a.Peer})
 }
 
 func (m *Machine) reset(node string) {
 	for _, a := range slices.Clone(m.asks) {
 		if a.Peer == node {
-			m.logf("resource %s: %s was reset", a.Resource, node)
+			m.logf("resource %s: %s was fenced", a.Resource, node)
 			m.finish(a, Stonithed)
 		}
 	}
@@ -331,7 +331,7 @@ func (m *Machine) gone(client uint64) {
 			a.clients = slices.Delete(a.clients, i, i+1)
 		}
 		if len(a.clients) == 0 {
-			m.logf("resource %s: nobody waits for the answer of %s any more", a.Resource, a.Peer)
+			m.logf("resource %s: no client is waiting for the answer of %s any more", a.Resource, a.Peer)
 			m.finish(a, 0)
 		}
 	}
@@ -370,7 +370,7 @@ func (m *Machine) heard(now time.Time, msg *message.Message) {
 func (m *Machine) startOutdate(now time.Time, src, resource, id string) {
 	refuse := func() { m.do(Send{rcMessage(m.node, src, resource[:min(len(resource), maxName)], id, Failed)}) }
 	if !validResource(resource) {
-		m.warnf("%s wants %.40q outdated, which is no name of a resource", src, resource)
+		m.warnf("%s requested to outdate %.40q, which is not a valid resource name", src, resource)
 		refuse()
 		return
 	}
@@ -385,11 +385,11 @@ func (m *Machine) startOutdate(now time.Time, src, resource, id string) {
 		return
 	}
 	if len(m.runs) >= maxRuns {
-		m.warnf("%s wants resource %s outdated, but %d commands run already", src, resource, maxRuns)
+		m.warnf("%s requested to outdate resource %s, but %d commands are already running", src, resource, maxRuns)
 		refuse()
 		return
 	}
-	m.logf("%s has resource %s and does not reach our drbd: outdating our data", src, resource)
+	m.logf("%s has resource %s and cannot reach drbd on this node: outdating the local data", src, resource)
 	m.runs = append(m.runs, &run{resource: resource, askers: []asker{{src, id}}, until: now.Add(m.Patience)})
 	m.do(Run{resource})
 }
@@ -446,12 +446,12 @@ func (m *Machine) outdateRC(src string, msg *message.Message) {
 	resource := msg.Get("dop_res")
 	i := slices.IndexFunc(m.asks, func(a *ask) bool { return a.Resource == resource && a.Peer == src })
 	if i < 0 {
-		m.logf("%s answered for resource %.40q, which nobody waits for", src, resource)
+		m.logf("%s answered for resource %.40q, but no request is pending", src, resource)
 		return
 	}
 	// A dopd of 3.0.6 does not say which question it answers.
 	if id := idOf(msg); id != "" && id != m.asks[i].id {
-		m.logf("%s answered an earlier question for resource %s: that does not count", src, resource)
+		m.logf("%s answered an earlier request for resource %s: the answer is ignored", src, resource)
 		return
 	}
 	value, err := parseValue(msg)
@@ -469,7 +469,7 @@ func (m *Machine) died(now time.Time, node string) {
 		switch {
 		case a.Peer != node:
 		case a.quorum: // the outdater asks again, and by then it may be decided
-			m.logf("Cluster node: %s: status: dead: resource %s waits for the word of heartbeat", node, a.Resource)
+			m.logf("Cluster node: %s: status: dead: resource %s waits for the quorum decision", node, a.Resource)
 			m.finish(a, Failed)
 		case m.Fencing:
 			m.waitReset(now, a)

@@ -72,7 +72,7 @@ func TestMachine(t *testing.T) {
 		},
 		"heartbeat knows that the peer cannot be asked": {
 			{0, ask1(1, "node1", "r0"), "warn resource r0: drbd peer node node1 is me!\nreply 1 5\n"},
-			{0, Asked{Client: 2, Request: Request{"node9", "r0"}}, "warn resource r0: drbd peer node9 was not found: it is no node of this cluster\nreply 2 5\n"},
+			{0, Asked{Client: 2, Request: Request{"node9", "r0"}}, "warn resource r0: drbd peer node9 was not found: it is not a node of this cluster\nreply 2 5\n"},
 			{0, Asked{Client: 3, Request: Request{"gate", "r0"}, Type: "ping", Status: "ping"}, "warn resource r0: Cluster node: gate: status: ping is not a normal node\nreply 3 5\n"},
 			{0, Asked{Client: 4, Request: Request{"node2", "r0"}, Type: "normal", Status: "dead"}, "warn resource r0: Cluster node: node2: status: dead: its data cannot be outdated\nreply 4 5\n"},
 		},
@@ -85,7 +85,7 @@ func TestMachine(t *testing.T) {
 		"the peer is silent, its dopd comes later": {
 			{0, ask1(1, "node2", "r0"), asksB},
 			{silence - 1, Tick{}, ""},
-			{1, Tick{}, "warn no answer from dopd of node2 for resource r0 yet: does heartbeat there start dopd?\n"},
+			{1, Tick{}, "warn no answer from dopd on node2 for resource r0 yet: check that ha.cf on that node has a respawn line for dopd\n"},
 			{time.Hour, Tick{}, ""},
 			{0, heard("t", "hbapi-clstat", "st", "join", "from_id", "ipfail", "src", "node2"), ""},
 			{0, heard("t", "hbapi-clstat", "st", "leave", "from_id", "dopd", "src", "node2"), ""},
@@ -95,7 +95,7 @@ func TestMachine(t *testing.T) {
 		"two ask the same": {
 			{0, ask1(1, "node2", "r0"), asksB},
 			{0, ask1(2, "node2", "r0"), asksB},
-			{0, ask1(3, "node3", "r0"), "warn resource r0: node2 is being asked about it already\nreply 3 21\n"},
+			{0, ask1(3, "node3", "r0"), "warn resource r0: a request to node2 for this resource is already in progress\nreply 3 21\n"},
 			{0, ask1(4, "node3", "r1"), "send t=start_outdate src=node1 dop_res=r1 dest=node3\n"},
 			{0, Gone{1}, ""},
 			{0, answer, "reply 2 4\n"},
@@ -113,7 +113,7 @@ func TestMachine(t *testing.T) {
 			{0, heard("t", "outdate_rc", "dop_value", "4", "dop_res", "r0", "src", "node2", "dest", "node4"), ""},
 			{0, heard("t", "outdate_rc", "dop_value", "4", "dop_res", "r0"), ""},
 			{0, heard("t", "outdate_rc", "dop_value", "-4", "dop_res", "r0", "src", "node2", "dest", "node1"),
-				"warn node2 answered for resource r0: value \"-4\" is none\nreply 1 20\n"},
+				"warn node2 answered for resource r0: \"-4\" is not a valid result\nreply 1 20\n"},
 		},
 		"outdated by the other node": {
 			{0, request, "run r0\n"},
@@ -143,9 +143,9 @@ func TestMachine(t *testing.T) {
 		},
 		"what is no resource": {
 			{0, heard("t", "start_outdate", "src", "node2", "dop_res", "all", "dest", "node1"),
-				"warn node2 wants \"all\" outdated, which is no name of a resource\nsend t=outdate_rc dop_value=20 dop_res=all src=node1 dest=node2\n"},
+				"warn node2 requested to outdate \"all\", which is not a valid resource name\nsend t=outdate_rc dop_value=20 dop_res=all src=node1 dest=node2\n"},
 			{0, heard("t", "start_outdate", "src", "node2", "dop_res", "-c/tmp/x", "dest", "node1"),
-				"warn node2 wants \"-c/tmp/x\" outdated, which is no name of a resource\nsend t=outdate_rc dop_value=20 dop_res=-c/tmp/x src=node1 dest=node2\n"},
+				"warn node2 requested to outdate \"-c/tmp/x\", which is not a valid resource name\nsend t=outdate_rc dop_value=20 dop_res=-c/tmp/x src=node1 dest=node2\n"},
 		},
 		"not for us, or from us": {
 			{0, heard("t", "start_outdate", "src", "node2", "dop_res", "r0", "dest", "node3"), ""},
@@ -316,10 +316,10 @@ func TestFencing(t *testing.T) {
 		return a
 	}
 	promotes := func(a Asked) Asked { a.Promotes = true; return a }
-	const leftWarning = "warn resource r0: Cluster node: node2: heartbeat was stopped there, and drbd may still run: " +
-		"stop drbd there too, or drbdadm outdate r0 there; if the machine is off, drbdadm resume-io r0 here\n"
-	const silentWarning = "warn no answer from dopd of node2 for resource r0 yet: does heartbeat there start dopd?\n"
-	const waits = "warn Cluster node: node2: status: dead: resource r0 waits for its reset\ndemand node2\n"
+	const leftWarning = "warn resource r0: Cluster node: node2: heartbeat was stopped on that node, but drbd may still run: " +
+		"stop drbd or run \"drbdadm outdate r0\" there; if that machine is off, run \"drbdadm resume-io r0\" here\n"
+	const silentWarning = "warn no answer from dopd on node2 for resource r0 yet: check that ha.cf on that node has a respawn line for dopd\n"
+	const waits = "warn Cluster node: node2: status: dead: resource r0 waits until the node is fenced\ndemand node2\n"
 	died := heard("t", "status", "st", "dead", "src", "node2")
 	alive := heard("t", "status", "st", "active", "src", "node2")
 	for name, steps := range map[string][]step{
@@ -331,7 +331,7 @@ func TestFencing(t *testing.T) {
 			{0, Reset{"node2"}, "reply 1 7\nreply 2 7\n"},
 		},
 		"not reset in time":          {{0, dead(1, false, false), waits}, {resetTime, Tick{}, "reply 1 20\n"}, {0, dead(2, false, false), waits}, {0, Reset{"node2"}, "reply 2 7\n"}},
-		"was reset already":          {{0, dead(1, false, true), "warn resource r0: Cluster node: node2: status: dead, and it was reset\nreply 1 7\n"}},
+		"was reset already":          {{0, dead(1, false, true), "warn resource r0: Cluster node: node2: status: dead, and it was fenced\nreply 1 7\n"}},
 		"stopped gracefully":         {{0, dead(1, true, false), leftWarning + "reply 1 20\n"}},
 		"stopped, this one promotes": {{0, promotes(dead(1, true, false)), "warn resource r0: Cluster node: node2: status: dead: its data cannot be outdated\nreply 1 5\n"}},
 		"dies while it is asked":     {{0, ask1(1, "node2", "r0"), asksB}, {0, died, waits}, {0, Reset{"node2"}, "reply 1 7\n"}},
@@ -340,7 +340,7 @@ func TestFencing(t *testing.T) {
 		"silent, asked again":        {{0, ask1(1, "node2", "r0"), asksB}, {silence, Tick{}, silentWarning + "reply 1 20\n"}, {time.Second, ask1(2, "node2", "r0"), asksB}},
 		"refused each second":        {{0, ask1(1, "node1", "r0"), "warn resource r0: drbd peer node node1 is me!\nreply 1 20\n"}, {time.Second, ask1(2, "node1", "r0"), "reply 2 20\n"}},
 		"me":                         {{0, ask1(1, "node1", "r0"), "warn resource r0: drbd peer node node1 is me!\nreply 1 20\n"}},
-		"no node of the cluster":     {{0, Asked{Client: 2, Request: Request{"unknown", "r0"}}, "warn resource r0: drbd peer unknown was not found: it is no node of this cluster\nreply 2 20\n"}},
+		"no node of the cluster":     {{0, Asked{Client: 2, Request: Request{"unknown", "r0"}}, "warn resource r0: drbd peer unknown was not found: it is not a node of this cluster\nreply 2 20\n"}},
 		"a ping node":                {{0, Asked{Client: 3, Request: Request{"gate", "r0"}, Type: "ping", Status: "ping"}, "warn resource r0: Cluster node: gate: status: ping is not a normal node\nreply 3 20\n"}},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -425,7 +425,7 @@ func TestSilentPeerWithFencing(t *testing.T) {
 func TestHangingDrbdadm(t *testing.T) {
 	m, now := New("node1"), start
 	request := heard("t", "start_outdate", "src", "node2", "dop_res", "r0", "dest", "node1")
-	const failed = "warn drbdadm outdate r0 does not end\nsend t=outdate_rc dop_value=20 dop_res=r0 src=node1 dest=node2\n"
+	const failed = "warn drbdadm outdate r0 has not finished\nsend t=outdate_rc dop_value=20 dop_res=r0 src=node1 dest=node2\n"
 	if got := said(m.Step(now, request)); got != "run r0\n" {
 		t.Error(got)
 	}

@@ -70,9 +70,9 @@ func Meaning(value int) string {
 	case Active:
 		return "it is Primary"
 	case Stonithed:
-		return "it was reset"
+		return "it was fenced"
 	case Failed:
-		return "nothing is known of it"
+		return "its state is unknown"
 	case Busy:
 		return "another request for the resource is under way"
 	}
@@ -117,10 +117,10 @@ func ParseRequest(m *message.Message) (r Request, err error) {
 	}
 	r = Request{Peer: strings.ToLower(m.Get("outdater_peer")), Resource: m.Get("outdater_res")}
 	if !printable(r.Peer) {
-		return r, fmt.Errorf("peer %.40q is no name of a node", r.Peer)
+		return r, fmt.Errorf("peer %.40q is not a valid node name", r.Peer)
 	}
 	if !validResource(r.Resource) {
-		return r, fmt.Errorf("%.40q is no name of a resource", r.Resource)
+		return r, fmt.Errorf("%.40q is not a valid resource name", r.Resource)
 	}
 	return r, nil
 }
@@ -142,7 +142,7 @@ func ParseAnswer(m *message.Message) (value int, src string, err error) {
 func parseValue(m *message.Message) (int, error) {
 	v, err := strconv.Atoi(m.Get("dop_value"))
 	if err != nil || v < 0 || v > maxValue {
-		return 0, fmt.Errorf("value %.40q is none", m.Get("dop_value"))
+		return 0, fmt.Errorf("%.40q is not a valid result", m.Get("dop_value"))
 	}
 	return v, nil
 }

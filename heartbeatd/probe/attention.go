@@ -38,13 +38,13 @@ func (a *attention) look(now time.Time) {
 func (a *attention) stalled(now time.Time) string {
 	a.look(now)
 	if a.lost >= a.limit/4 {
-		return fmt.Sprintf("heartbeat itself stood still for %v", a.lost.Round(time.Millisecond))
+		return fmt.Sprintf("heartbeat itself was suspended for %v", a.lost.Round(time.Millisecond))
 	}
 	select {
 	case <-a.beat:
 		return ""
 	default:
-		return "the machine stands still: not even an empty script came to its end"
+		return "the machine is stalled: even an empty script did not finish"
 	}
 }
 

@@ -72,7 +72,7 @@ func (p *Prober) confirm(ctx context.Context, q Question, id identity) Result {
 		if works(p.status(ctx, q)) {
 			return unknown("process %d (%s) is younger than %s; if it is the service, touch that file", id.pid, id.name, file)
 		}
-		return bad("%s is stale: process %d (%s) began after the file was written", file, id.pid, id.name)
+		return bad("%s is stale: process %d (%s) started after the file was written", file, id.pid, id.name)
 	case known.pid != 0 && id.name != known.name:
 		if r := p.status(ctx, q); r.Answer == monitor.Bad {
 			return r

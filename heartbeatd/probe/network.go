@@ -47,7 +47,7 @@ func (p *Prober) page(ctx context.Context, q Question) Result {
 		return bad("%s: %s", req.URL.Host, resp.Status)
 	}
 	if _, err := io.CopyN(io.Discard, resp.Body, bodyMax); err != nil && !errors.Is(err, io.EOF) {
-		return bad("%s: the page breaks off: %v", req.URL.Host, plain(err))
+		return bad("%s: the response is incomplete: %v", req.URL.Host, plain(err))
 	}
 	return Result{}
 }
@@ -76,7 +76,7 @@ func (p *Prober) dial(ctx context.Context, q Question, target string) (net.Conn,
 	if err != nil {
 		return nil, err
 	}
-	h, obstacle := p.history(q.Turn), "the lookup of the name "+host+" does not end"
+	h, obstacle := p.history(q.Turn), "the lookup of the name "+host+" has not finished"
 	h.waitFor(ctx, true, obstacle)
 	addrs, err := p.names.Lookup(ctx, "ip", host)
 	h.waitFor(ctx, false, obstacle)

@@ -72,7 +72,7 @@ func TestHTTP(t *testing.T) {
 		{plainServer.URL + "/404", monitor.Bad, host + ": 404 Not Found"},
 		{plainServer.URL + "/503", monitor.Bad, host + ": 503 Service Unavailable"},
 		{plainServer.URL + "/endless", monitor.Good, ""},
-		{plainServer.URL + "/half", monitor.Bad, "the page breaks off: unexpected EOF"},
+		{plainServer.URL + "/half", monitor.Bad, "the response is incomplete: unexpected EOF"},
 		{tlsServer.URL + "/204", monitor.Good, ""}, // a certificate that nobody knows
 		{"http://u:secret@" + host + "/who", monitor.Good, ""},
 		{"http://u:secret@" + unused(t) + "/who", monitor.Bad, ": connection refused"},

@@ -18,7 +18,7 @@ func TestNoiseExplainsNoFailure(t *testing.T) {
 		{"", ls + "nginx not running\n", "7", monitor.Bad, "nginx not running (OCF exit code 7, stopped)"},
 		{ls, ls + "no page\n", "1", monitor.Bad, "no page (OCF exit code 1, failed)"},
 		{lynx + curl, "agent: 90: curl: not found\n", "1", monitor.Bad, "OCF exit code 1, failed"},
-		{lynx, lynx + "agent: 3: Cannot fork\n", "7", monitor.Mute, "the check cannot do its work: agent: 3: Cannot fork"},
+		{lynx, lynx + "agent: 3: Cannot fork\n", "7", monitor.Mute, "the check cannot be carried out: agent: 3: Cannot fork"},
 	} {
 		var p Prober
 		var h history

@@ -65,7 +65,7 @@ func Hold(file string) (*Process, error) {
 	}
 	pid, err := strconv.Atoi(words[0])
 	if err != nil || pid <= 0 {
-		return nil, fmt.Errorf("%s has no process number", file)
+		return nil, fmt.Errorf("%s contains no PID", file)
 	}
 	p := &Process{pid: pid}
 	if fi, err := f.Stat(); err == nil {
@@ -78,7 +78,7 @@ func Hold(file string) (*Process, error) {
 	}
 	if errors.Is(err, unix.ESRCH) || !p.lives() { // other errors are old kernels, containers, too many files
 		p.Close()
-		return nil, fmt.Errorf("process %d of %s does not run", pid, file)
+		return nil, fmt.Errorf("process %d of %s is not running", pid, file)
 	}
 	return p, nil
 }

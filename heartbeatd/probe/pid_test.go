@@ -60,9 +60,9 @@ func TestPID(t *testing.T) {
 	b.script("resource.d/Svc", "echo running")
 	b.want("began anew, and the file is not written yet", ask(), monitor.Good, "")
 	b.script("resource.d/Svc", "exit 0")
-	b.want("only the file knows", ask(), monitor.Bad, fmt.Sprintf("process %d of %s does not run", cmd.Process.Pid, file))
+	b.want("only the file knows", ask(), monitor.Bad, fmt.Sprintf("process %d of %s is not running", cmd.Process.Pid, file))
 	write("")
 	b.want("empty", ask(), monitor.Bad, file+" is empty")
 	write("-1")
-	b.want("no number", ask(), monitor.Bad, file+" has no process number")
+	b.want("no number", ask(), monitor.Bad, file+" contains no PID")
 }

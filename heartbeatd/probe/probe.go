@@ -97,7 +97,7 @@ func (p *Prober) Ask(ctx context.Context, q Question) Result {
 	said, gone := make(chan Result), make(chan struct{})
 	defer close(gone)
 	go func() {
-		r := bad("the check before has not come to its end")
+		r := bad("the previous check has not finished")
 		if q.Turn.Take(ctx) {
 			defer q.Turn.Give()
 			h.obstacle.Store("")

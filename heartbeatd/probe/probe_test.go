@@ -108,7 +108,7 @@ func TestStatus(t *testing.T) {
 		{"echo no such process >&2; exit 3", monitor.Bad, "no such process"},
 		{"kill -9 $$", monitor.Bad, "Svc status was ended by signal 9 (killed)"},
 		{"echo 'Usage: Svc {start|stop}' >&2; echo Usage; exit 3", monitor.Mute, "neither running nor stopped: Usage"},
-		{"exit 0", monitor.Mute, "Svc status says nothing, exit code 0"},
+		{"exit 0", monitor.Mute, "Svc status printed nothing, exit code 0"},
 		{"echo cannot tell; exit 4", monitor.Mute, "neither running nor stopped: cannot tell"},
 		{"[ \"$LC_ALL $2\" = 'C status' ] && echo running || echo stopped", monitor.Good, ""},
 	} {
@@ -298,7 +298,7 @@ func TestStalledMachine(t *testing.T) {
 		go func() { results <- b.ask(monitor.Check{}, time.Second) }()
 	}
 	for range 3 {
-		b.want("machine", <-results, monitor.Stalled, "still")
+		b.want("machine", <-results, monitor.Stalled, "the machine is stalled")
 	}
 	if text, _ := os.ReadFile(b.dir + "/beats"); string(text) != "x\n" {
 		t.Errorf("the trivial program ran %d times, want once", strings.Count(string(text), "x"))
@@ -319,7 +319,7 @@ func TestStartHangs(t *testing.T) {
 	go func() { answered <- b.askIn(turn, monitor.Check{}, 200*time.Millisecond) }()
 	select {
 	case r := <-answered:
-		b.want("disk", r, monitor.Stalled, "still")
+		b.want("disk", r, monitor.Stalled, "the machine is stalled")
 	case <-time.After(patience):
 		t.Error("the check has no end")
 	}
@@ -360,7 +360,7 @@ func TestPausedProcess(t *testing.T) {
 	_ = cmd.Process.Signal(syscall.SIGSTOP)
 	time.Sleep(1200 * time.Millisecond)
 	_ = cmd.Process.Signal(syscall.SIGCONT)
-	if err := cmd.Wait(); err != nil || !strings.HasPrefix(out.String(), "stalled heartbeat itself stood still for ") {
+	if err := cmd.Wait(); err != nil || !strings.HasPrefix(out.String(), "stalled heartbeat itself was suspended for ") {
 		t.Errorf("%v, %q, want a stalled answer", err, out.String())
 	}
 }

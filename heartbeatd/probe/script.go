@@ -42,9 +42,9 @@ func judgeStatus(q Question, o outcome) Result {
 	case exit > 128 && exit < 160 && out == "":
 		return bad("%s status was ended by signal %d (%v)", q.Resource.Script, exit-128, syscall.Signal(exit-128))
 	case word == resource.Nothing && reason == "":
-		return says(monitor.Mute, "%s status says nothing, exit code %d", q.Resource.Script, exit)
+		return says(monitor.Mute, "%s status printed nothing, exit code %d", q.Resource.Script, exit)
 	case word == resource.Nothing:
-		return says(monitor.Mute, "%s status says neither running nor stopped: %s", q.Resource.Script, reason)
+		return says(monitor.Mute, "%s status reports neither running nor stopped: %s", q.Resource.Script, reason)
 	case reason == "":
 		return bad("%s status: exit code %d", q.Resource.Script, exit)
 	}

@@ -47,7 +47,7 @@ func (p *Prober) blame(h *history, o outcome, r Result) Result {
 		return unknown("the kernel killed the check, because memory ran out")
 	default:
 		if fault := p.complaint(h.noise.without(o.lines())); fault != "" {
-			return unknown("the check cannot do its work: %s", fault)
+			return unknown("the check cannot be carried out: %s", fault)
 		}
 	}
 	return r

@@ -40,7 +40,7 @@ func (w *World) Arrange(s *timeline.Scene) {
 	w.begin()
 	for _, p := range s.Groups {
 		if m := w.wrongOwner(p); m != nil {
-			w.tell(nil, true, "%s begins on %s here; it was on %s", w.s.Config.GroupNames().Label(p.Key), m.name, p.Owner)
+			w.tell(nil, true, "%s starts on %s in this simulation; it was really on %s", w.s.Config.GroupNames().Label(p.Key), m.name, p.Owner)
 		}
 	}
 }

@@ -23,7 +23,7 @@ type Event struct {
 // verbs of each kind of subject, as the help has them.
 var (
 	nodeVerbs    = []string{"dies", "stops", "boots", "hangs", "wakes", "standby"}
-	linkVerbs    = []string{"cut", "mended"}
+	linkVerbs    = []string{"cut", "restored"}
 	serviceVerbs = []string{"fails", "works"}
 	witnessVerbs = []string{"dies", "returns"}
 )
@@ -49,7 +49,7 @@ func (w *World) Parse(args []string) (events []Event, err error) {
 		events = append(events, e)
 	}
 	if len(events) == 0 {
-		return nil, fmt.Errorf("nothing is to happen; write \"%s dies\"", w.s.Config.Nodes[0])
+		return nil, fmt.Errorf("no event was given; try \"%s dies\"", w.s.Config.Nodes[0])
 	}
 	return events, nil
 }
@@ -58,11 +58,11 @@ func (w *World) parseOne(words []string) (e Event, rest []string, err error) {
 	e.node = -1
 	if words[0] == "wait" {
 		if len(words) < 2 {
-			return e, nil, fmt.Errorf("wait: how long? write wait 1m")
+			return e, nil, fmt.Errorf("wait: the duration is missing; try wait 1m")
 		}
 		e.verb = "wait"
 		if e.wait, err = time.ParseDuration(words[1]); err != nil || e.wait <= 0 || e.wait > patience {
-			return e, nil, fmt.Errorf("wait: %q is no time up to %s; write 30s or 10m", words[1], patience)
+			return e, nil, fmt.Errorf("wait: %q is not a valid duration of up to %s; use a value such as 30s or 10m", words[1], patience)
 		}
 		return e, words[2:], nil
 	}
@@ -76,11 +76,14 @@ func (w *World) parseOne(words []string) (e Event, rest []string, err error) {
 		}
 	}
 	if len(words) < 2 {
-		return e, nil, fmt.Errorf("%q: what happens to it? write %q", words[0], words[0]+" "+w.verbsOf(words[0])[0])
+		return e, nil, fmt.Errorf("%q: the event is missing; try %q", words[0], words[0]+" "+w.verbsOf(words[0])[0])
 	}
 	e.subject, e.verb = words[0], words[1]
+	if e.verb == "mended" && slices.Contains(w.verbsOf(e.subject), "restored") { // The released synonym.
+		e.verb = "restored"
+	}
 	if may := w.verbsOf(e.subject); !slices.Contains(may, e.verb) {
-		return e, nil, fmt.Errorf("%s: %q is nothing that can happen to it; write one of %s", e.subject, e.verb, strings.Join(may, ", "))
+		return e, nil, fmt.Errorf("%s: unknown event %q; use one of %s", e.subject, e.verb, strings.Join(may, ", "))
 	}
 	words = words[2:]
 	switch {
@@ -103,7 +106,7 @@ func (w *World) parseOne(words []string) (e Event, rest []string, err error) {
 	}
 	if len(words) > 1 && words[0] == "on" {
 		if e.node = w.nodeOf(words[1]); e.node < 0 {
-			return e, nil, fmt.Errorf("%q is no node; the nodes are %s", words[1], strings.Join(w.s.Config.Nodes, ", "))
+			return e, nil, fmt.Errorf("unknown node %q; the nodes are %s", words[1], strings.Join(w.s.Config.Nodes, ", "))
 		}
 		words = words[2:]
 	}
@@ -143,9 +146,9 @@ func (w *World) resourceOf(name string) (place, error) {
 	slices.Sort(all)
 	switch {
 	case len(found) > 1:
-		return place{}, fmt.Errorf("%q stands more than once in haresources; write the whole word, or %s/%s", name, w.s.Config.Groups[found[0].group].Home, name)
+		return place{}, fmt.Errorf("%q occurs more than once in haresources; give the resource with its parameters, or %s/%s", name, w.s.Config.Groups[found[0].group].Home, name)
 	case len(found) == 0:
-		return place{}, fmt.Errorf("%q is no node (%s), no link (%s) and no resource (%s)", name, strings.Join(w.s.Config.Nodes, ", "),
+		return place{}, fmt.Errorf("%q is not a node (%s), a link (%s) or a resource (%s)", name, strings.Join(w.s.Config.Nodes, ", "),
 			strings.Join(w.s.Config.Links, ", "), strings.Join(slices.Compact(all), ", "))
 	}
 	return found[0], nil
@@ -168,9 +171,9 @@ func (w *World) Play(events []Event) {
 		w.happens(e)
 		if i+1 == len(events) || events[i+1].verb != "wait" {
 			if !w.Rest() {
-				w.tell(nil, true, "and so on: this does not come to rest")
+				w.tell(nil, true, "the simulation ends here, because the cluster does not come to rest")
 				if w.resets > 3 && w.s.Config.WaitForPeer == 0 {
-					w.tell(nil, true, "each node resets the other one when it has booted; \"wait_for_peer forever\" in haext.cf ends that")
+					w.tell(nil, true, "each node fences its peer after booting; \"wait_for_peer forever\" in haext.cf prevents this loop")
 				}
 			}
 			w.sum()
@@ -216,19 +219,19 @@ func (m *machine) happens(e Event) {
 	w := m.w
 	switch {
 	case e.verb == "boots" && m.core != nil && !m.hangs, e.verb == "wakes" && !m.hangs:
-		w.tell(nil, false, "%s %s: nothing changes, it is up", m.name, e.verb)
+		w.tell(nil, false, "%s %s: no effect, because the node is up", m.name, e.verb)
 		return
 	case e.verb == "boots":
 		if m.on && !m.hangs {
 			w.tell(nil, false, "heartbeat is started on %s", m.name)
 		} else {
-			w.tell(nil, false, "%s boots, and starts heartbeat", m.name)
+			w.tell(nil, false, "%s boots and starts heartbeat", m.name)
 		}
 		m.off()
 		m.boot()
 		return
 	case !m.on:
-		w.tell(nil, false, "%s %s: nothing changes, it is off", m.name, e.verb)
+		w.tell(nil, false, "%s %s: no effect, because the node is off", m.name, e.verb)
 		return
 	}
 	switch e.verb {
@@ -236,10 +239,10 @@ func (m *machine) happens(e Event) {
 		w.tell(nil, false, "%s dies; %s", m.name, m.ran())
 		m.off()
 	case "hangs":
-		w.tell(nil, false, "%s stands still; %s", m.name, m.ran())
+		w.tell(nil, false, "%s hangs; %s", m.name, m.ran())
 		m.hang()
 	case "wakes":
-		w.tell(nil, false, "%s goes on as if nothing had happened", m.name)
+		w.tell(nil, false, "%s resumes, unaware that it was suspended", m.name)
 		m.wake()
 	case "stops":
 		w.tell(nil, false, "heartbeat is stopped on %s; %s", m.name, m.ran())
@@ -283,10 +286,10 @@ func (w *World) serviceEvent(e Event) {
 		w.changed(p.group)
 		return
 	}
-	w.tell(nil, false, "%s fails on %s, and goes on failing there", e.subject, node)
+	w.tell(nil, false, "%s fails on %s and keeps failing there", e.subject, node)
 	w.broken[p] = true
 	w.changed(p.group)
 	if w.nodes[p.node].has[p.group] > p.resource && !slices.ContainsFunc(w.s.Config.Monitors, func(m cluster.Monitor) bool { return m.Group == p.group && m.Resource == p.resource }) {
-		w.tell(nil, true, "nobody notices: haext.cf has no monitor for it; write \"monitor all\"")
+		w.tell(nil, true, "the failure is not detected: haext.cf has no monitor for this resource; add \"monitor all\"")
 	}
 }

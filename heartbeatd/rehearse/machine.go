@@ -245,10 +245,10 @@ func (m *machine) reboots() {
 // reset plays the STONITH device of a node.
 func (w *World) reset(by *machine, a cluster.Fence) {
 	i := slices.Index(w.s.Config.Nodes, a.Node)
-	w.tell(by, false, "resets %s", a.Node)
+	w.tell(by, false, "fences %s", a.Node)
 	by.later(resetTime, func() {
 		if was := w.nodes[i]; was.on {
-			w.tell(was, false, "is reset")
+			w.tell(was, false, "is fenced")
 			w.resets++
 			was.reboots()
 		}
@@ -347,7 +347,7 @@ func words(resource string) string { return strings.ReplaceAll(resource, "::", "
 func (m *machine) took(resource, op string) (time.Duration, string) {
 	if m.w.s.Took != nil {
 		if d, ok := m.w.s.Took(resource, op); ok {
-			return d, "  (" + Seconds(d) + " the last time)"
+			return d, "  (" + Seconds(d) + " when last measured)"
 		}
 	}
 	d := time.Second

@@ -41,7 +41,7 @@ func TestWhenAllIsMended(t *testing.T) {
 					w.Play(e)
 					var out strings.Builder
 					_ = w.Print(&out)
-					if w.Verdict() != 0 || strings.Contains(out.String(), "resets itself") || strings.Contains(out.String(), "and so on") {
+					if w.Verdict() != 0 || strings.Contains(out.String(), "resets itself") || strings.Contains(out.String(), "does not come to rest") {
 						t.Errorf("%s, auto_failback %s: verdict %d\n%s", fmt.Sprint(story), failback, w.Verdict(), out.String())
 					}
 				}

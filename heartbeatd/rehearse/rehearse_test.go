@@ -34,7 +34,7 @@ func TestTook(t *testing.T) {
 	if err := w.Print(&out); err != nil {
 		t.Fatal(err)
 	}
-	for _, want := range []string{"web start  (7.0 s the last time)\n", " 12.2 s          both run on serv-b; they were away for 12.2 s\n"} {
+	for _, want := range []string{"web start  (7.0 s when last measured)\n", " 12.2 s          both resources run on serv-b; the outage lasted 12.2 s\n"} {
 		if !strings.Contains(out.String(), want) {
 			t.Errorf("%q is missing:\n%s", want, out.String())
 		}
@@ -49,7 +49,7 @@ func TestSerialLine(t *testing.T) {
 		t.Fatal(err)
 	}
 	w.Play(events[:1])
-	if got := w.Lines(); w.Verdict() != 0 || len(got) != 2 || got[1].Text != "nothing moves" {
+	if got := w.Lines(); w.Verdict() != 0 || len(got) != 2 || got[1].Text != "no group changes its node" {
 		t.Errorf("without eth0: %d %+v", w.Verdict(), got)
 	}
 	w.Play(events[1:])

@@ -24,7 +24,7 @@ var worth = []string{"group ", "failback", "waits ", "wait_for_peer", "no other 
 
 // meant is what the words of no_quorum stand for.
 var meant = map[string]string{
-	"alone": "it may act without the other one", "out": "it runs nothing until it hears the other one", "both": "they are two again",
+	"alone": "it may continue without the peer", "out": "it runs nothing until it is in contact with the peer", "both": "both nodes take part again",
 }
 
 // log tells what the daemon logs of its decisions.
@@ -42,7 +42,7 @@ func (m *machine) log(a cluster.Log) {
 		w.tell(m, false, "%s (deadtime %s)", a.Text, short(w.s.Config.Deadtime))
 	case a.Text == "No STONITH device configured.":
 		if w.s.Config.Quorum.Policy == 0 {
-			w.tell(m, true, "no STONITH device: if %s lives behind dead links, both will run it", m.lost)
+			w.tell(m, true, "no STONITH device: if %s is alive and only the links are down, both nodes will run its groups", m.lost)
 		}
 	case has(said):
 	case a.Level >= cluster.Warn:
@@ -90,20 +90,20 @@ func (w *World) sum() {
 		}
 	}
 	if !touched {
-		w.lines = append(w.lines, Line{At: w.event - w.began, Text: "nothing moves"})
+		w.lines = append(w.lines, Line{At: w.event - w.began, Text: "no group changes its node"})
 	}
 }
 
 func (w *World) sumOf(g int) {
 	f, group := &w.groups[g], w.s.Config.Groups[g]
-	what, was := "it runs", "it was"
+	what, was := "the group runs", "the outage lasted"
 	switch n := len(group.Resources); {
 	case len(w.groups) > 1:
 		what = group.Label() + " runs"
 	case n == 2:
-		what, was = "both run", "they were"
+		what, was = "both resources run", "the outage lasted"
 	case n > 2:
-		what, was = fmt.Sprintf("all %d run", n), "they were"
+		what, was = fmt.Sprintf("all %d resources run", n), "the outage lasted"
 	}
 	line := Line{At: f.settled - w.began}
 	var on []string
@@ -124,13 +124,13 @@ func (w *World) sumOf(g int) {
 		}
 		for p := range w.broken {
 			if p.group == g && w.nodes[p.node].on && w.nodes[p.node].has[g] == len(group.Resources) {
-				line.Text = group.Resources[p.resource] + " stays on " + w.nodes[p.node].name + ", and does not work"
+				line.Text = group.Resources[p.resource] + " stays on " + w.nodes[p.node].name + " and does not work"
 			}
 		}
 	case f.away == 0:
-		line.Text = what + " on " + on[0] + ", without a break"
+		line.Text = what + " on " + on[0] + ", without an outage"
 	default:
-		line.Text = what + " on " + on[0] + "; " + was + " away for " + Seconds(f.away)
+		line.Text = what + " on " + on[0] + "; " + was + " " + Seconds(f.away)
 	}
 	f.away, f.touched = 0, false
 	w.lines = append(w.lines, line)

@@ -200,7 +200,7 @@ func (r *Runner) fenceProgram(d fence.Device, op fenceOp, node string) (program,
 	nothing := func() {}
 	env := scriptEnv(r.o.Env, &r.o, r.o.HaDir, nil)
 	if strings.ContainsAny(node, "\n\x00") || strings.HasPrefix(node, "-") {
-		return program{}, nothing, fmt.Errorf("impossible node name %q", node)
+		return program{}, nothing, fmt.Errorf("invalid node name %q", node)
 	}
 	if fence.Agent(d.Type) {
 		return agentProgram(d, op, node, env)
@@ -291,11 +291,11 @@ func agentInput(d fence.Device, op fenceOp, node string) (string, error) {
 	nodename := node
 	for _, p := range d.ForAgent(node) {
 		if strings.ContainsAny(p.Value, "\n\x00") {
-			return "", fmt.Errorf("the parameter %s of %s has a line end in it", p.Name, d.Type)
+			return "", fmt.Errorf("the parameter %s of %s contains a newline", p.Name, d.Type)
 		}
 		if p.Name == "action" { // how to reset: off instead of reboot
 			if p.Value != "reboot" && p.Value != "off" {
-				return "", fmt.Errorf("action=%s of %s would not stop the node: reboot or off", p.Value, d.Type)
+				return "", fmt.Errorf("action=%s of %s would not stop the node: use reboot or off", p.Value, d.Type)
 			}
 			continue
 		}

@@ -13,8 +13,8 @@ import (
 
 // stonithCodes are the exit codes of cluster-glue's compiled plugins. An external plugin has codes of its own, and the
 // agents of fence-agents end with 1 whatever went wrong, and say it.
-var stonithCodes = map[int]string{1: "its parameters are wrong", 2: "login refused", 3: "it does not know the request", 4: "it does not know the node",
-	5: "the reset failed", 6: "no answer in time", 7: "its outlet is off"}
+var stonithCodes = map[int]string{1: "the device's parameters are wrong", 2: "login refused", 3: "the device does not support the request", 4: "the device does not know the node",
+	5: "the reset failed", 6: "no answer in time", 7: "the node's outlet is off"}
 
 // remark is what stands in front of the text in a line of an agent, or of stonith.
 var remark = regexp.MustCompile(`^(\d{4}-\d\d-\d\d [\d:,]+ )?((DEBUG|INFO|WARNING|WARN|ERROR|CRITICAL|CRIT|Failed|failed|error):(root:)? *)*`)
@@ -63,5 +63,5 @@ func FenceReason(d fence.Device, res Result) string {
 	if why := stonithCodes[res.Exit]; why != "" && !fence.Agent(d.Type) && !strings.HasPrefix(d.Type, "external/") {
 		return why
 	}
-	return fmt.Sprintf("exit code %d; the system's log may tell more", res.Exit)
+	return fmt.Sprintf("exit code %d; see the system log for details", res.Exit)
 }

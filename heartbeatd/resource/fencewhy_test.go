@@ -20,7 +20,7 @@ func TestFenceReason(t *testing.T) {
 		{"fence_apc", Result{Exit: 1, Output: "2026-01-01 12:00:00,000 ERROR: Connection lost\n2026-01-01 12:00:00,001 DEBUG: Sent: exit\n"}, "Connection lost"},
 		{"fence_aws", Result{Exit: 1, Output: "Traceback (most recent call last):\n  File \"x\", line 8\nModuleNotFoundError: No module named 'boto3'\n"}, "ModuleNotFoundError: No module named 'boto3'"},
 		{"apcmaster", Result{Exit: 2, Output: "ERROR: apcmaster device not accessible.\n"}, "login refused"},
-		{"external/ipmi", Result{Exit: 1, Output: "logd is not runninglogd is not running"}, "exit code 1; the system's log may tell more"},
+		{"external/ipmi", Result{Exit: 1, Output: "logd is not runninglogd is not running"}, "exit code 1; see the system log for details"},
 		{"external/ipmi", Result{Exit: 124, TimedOut: true, Err: errors.New("killed")}, "no answer in time"},
 		{"fence_x", Result{Exit: 127, Err: errors.New("fence_x: not found")}, "fence_x: not found"},
 	} {

@@ -71,7 +71,7 @@ func (r *Runner) TakeGroup(ctx context.Context, g Group, o GroupOptions) GroupRe
 		out.OK, out.Failed, out.Result = false, res, run
 		if o.Keep && i > 0 && ctx.Err() == nil {
 			if half := r.stopAgain(ctx, res, env); half.OK() { // what does not stop must not stay unnoticed
-				r.log(entityRM, "ERROR", fmt.Sprintf("%s cannot be started: what stands before it stays", res.Word))
+				r.log(entityRM, "ERROR", fmt.Sprintf("%s cannot be started: the resources before it in the group keep running", res.Word))
 				out.Part = i
 				break
 			}
@@ -154,7 +154,7 @@ func (r *Runner) release(ctx context.Context, g Group, dir string, env []string)
 		case err != nil: // no answer is not "stopped"
 			r.log(entityRM, "ERROR", err.Error())
 		case st == down:
-			r.log(entityRM, "ERROR", fmt.Sprintf("the stop of %s was cut off: nobody knows how it ended", res.Word))
+			r.log(entityRM, "ERROR", fmt.Sprintf("the stop of %s was interrupted, so its result is unknown", res.Word))
 		}
 		if out.OK {
 			out.Failed, out.Result = res, run

@@ -98,7 +98,7 @@ func (r *Runner) Adopt(calls ...HungCall) {
 					return
 				}
 			}
-			r.log("heartbeat", "info", c.Name+" has ended at last")
+			r.log("heartbeat", "info", c.Name+" has finally ended")
 			r.removeHung(&c)
 		}()
 	}

@@ -38,7 +38,7 @@ func (r *Runner) UnitProblems(ctx context.Context, g Group) []check.UnitProblem 
 			out = append(out, check.UnitProblem{Resource: i, Text: t.unit + fmt.Sprintf(format, args...), Remedy: remedy})
 		}
 		if t.masked || u.Load == "masked" {
-			add("systemctl unmask "+t.unit, " is masked, so that nothing can start it")
+			add("systemctl unmask "+t.unit, " is masked, so it cannot be started")
 			continue
 		}
 		by, also := r.starters(ctx, u, own)
@@ -48,14 +48,14 @@ func (r *Runner) UnitProblems(ctx context.Context, g Group) []check.UnitProblem 
 				link := "/etc/systemd/system/" + by + ".wants/"
 				remedy = "mkdir -p " + link + " && ln -s /dev/null " + link + u.ID
 			}
-			add(remedy, " is started at boot as well, whoever runs the group")
+			add(remedy, " is also started at boot, even on the standby")
 		}
 		for _, s := range also {
-			add("systemctl disable --now "+s, " is started by %s as well, whoever runs the group", s)
+			add("systemctl disable --now "+s, " is also started by %s, even on the standby", s)
 		}
 		for _, dir := range mounts {
 			if setting, allow := u.Forbids(dir, RealPath); setting != "" {
-				add(fmt.Sprintf("systemctl edit %s, and write [Service] and %s on two lines", t.unit, allow), " may not write to %s: it has %s", dir, setting)
+				add(fmt.Sprintf("systemctl edit %s, and add the two lines [Service] and %s", t.unit, allow), " may not write to %s: it has %s", dir, setting)
 			}
 		}
 	}

@@ -35,13 +35,13 @@ func TestUnitProblems(t *testing.T) {
 	}
 	got := problems("strict", "Filesystem::/dev/drbd0::/run/data::ext4", "fine", "boot", "hushed", "old", "static", "db::main", "docker", "hidden", "strict", "nothing")
 	want := []string{
-		"boot: boot.service is started at boot as well, whoever runs the group; systemctl disable boot.service",
-		"old: old.service is started at boot as well, whoever runs the group; systemctl disable old.service",
-		"static: static.service is started at boot as well, whoever runs the group; mkdir -p /etc/systemd/system/multi-user.target.wants/ && ln -s /dev/null /etc/systemd/system/multi-user.target.wants/static.service",
-		"db::main: db@main.service is started by roof.service as well, whoever runs the group; systemctl disable --now roof.service",
-		"docker: docker.service is started by docker.socket as well, whoever runs the group; systemctl disable --now docker.socket",
-		"hidden: hidden.service is masked, so that nothing can start it; systemctl unmask hidden.service",
-		"strict: strict.service may not write to /run/data: it has ProtectSystem=strict; systemctl edit strict.service, and write [Service] and ReadWritePaths=-/run/data on two lines",
+		"boot: boot.service is also started at boot, even on the standby; systemctl disable boot.service",
+		"old: old.service is also started at boot, even on the standby; systemctl disable old.service",
+		"static: static.service is also started at boot, even on the standby; mkdir -p /etc/systemd/system/multi-user.target.wants/ && ln -s /dev/null /etc/systemd/system/multi-user.target.wants/static.service",
+		"db::main: db@main.service is also started by roof.service, even on the standby; systemctl disable --now roof.service",
+		"docker: docker.service is also started by docker.socket, even on the standby; systemctl disable --now docker.socket",
+		"hidden: hidden.service is masked, so it cannot be started; systemctl unmask hidden.service",
+		"strict: strict.service may not write to /run/data: it has ProtectSystem=strict; systemctl edit strict.service, and add the two lines [Service] and ReadWritePaths=-/run/data",
 	}
 	if !slices.Equal(got, want) {
 		t.Errorf("got\n%q\nwant\n%q", got, want)

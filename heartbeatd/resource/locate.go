@@ -103,5 +103,5 @@ func (r *Runner) booted() bool {
 }
 
 func maskedError(unit string) error {
-	return fmt.Errorf("%s is masked, so that nothing can start it: type systemctl unmask %s", unit, unit)
+	return fmt.Errorf("%s is masked, so it cannot be started: run systemctl unmask %s", unit, unit)
 }

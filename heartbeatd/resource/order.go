@@ -74,7 +74,7 @@ func (r *Runner) order(ctx context.Context, units []string) bool {
 	for i, u := range list[1:] {
 		if !systemd.Orderable(u, later) {
 			r.unordered = append(r.unordered, units[i])
-			r.log(entityRM, "WARN", units[i]+" is ordered after "+r.own+", or after a target that waits for it: at power-off systemd stops it at once, not heartbeat in its turn")
+			r.log(entityRM, "WARN", units[i]+" is ordered after "+r.own+", or after a target that waits for it: at shutdown systemd stops the unit directly, instead of heartbeat stopping it in the group's order")
 			continue
 		}
 		file := r.orderFile(units[i])
@@ -83,14 +83,14 @@ func (r *Runner) order(ctx context.Context, units []string) bool {
 			err = os.WriteFile(file, []byte(systemd.Order(r.own)), 0o644)
 		}
 		if err != nil {
-			r.log(entityRM, "WARN", "at power-off systemd will not wait with "+units[i]+": "+err.Error())
+			r.log(entityRM, "WARN", "at shutdown systemd will not wait for heartbeat to stop "+units[i]+": "+err.Error())
 			continue
 		}
 		done = append(done, units[i])
 	}
 	if len(done) > 0 {
 		r.reload(ctx)
-		r.log(entityRM, "info", "at power-off systemd leaves to heartbeat: "+strings.Join(done, " "))
+		r.log(entityRM, "info", "at shutdown systemd lets heartbeat stop these units: "+strings.Join(done, " "))
 	}
 	return len(done) > 0
 }

@@ -215,7 +215,7 @@ func (r *Runner) end(cmd *exec.Cmd, p program, ended <-chan struct{}, why error)
 		}
 	}
 	r.Adopt(HungCall{Name: p.shownName(), Group: pgid, Key: p.key()})
-	return exitTimedOut, fmt.Errorf("%w, and %w: it probably waits for a disk", why, proc.ErrUnkillable)
+	return exitTimedOut, fmt.Errorf("%w, and %w: it is probably blocked on disk I/O", why, proc.ErrUnkillable)
 }
 
 // hungAfter is when a run should have ended or been abandoned.

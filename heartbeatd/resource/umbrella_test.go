@@ -15,8 +15,8 @@ func TestStartOfAnUmbrellaUnitDependsOnItsParts(t *testing.T) {
 	}{
 		"runs":          {start: "state part.service active"},
 		"runs later":    {start: "state part.service activating; (sleep 0.2; echo ActiveState=active >>$d/part.service) >/dev/null 2>&1 &"},
-		"failed":        {start: "state part.service failed", fails: "part.service does not run after the start"},
-		"ended":         {start: "state part.service inactive", fails: "part.service does not run after the start"},
+		"failed":        {start: "state part.service failed", fails: "part.service is not running after the start"},
+		"ended":         {start: "state part.service inactive", fails: "part.service is not running after the start"},
 		"crashes":       {start: "state part.service activating; echo SubState=auto-restart >>$d/part.service", fails: "auto-restart"},
 		"never arrives": {start: "state part.service activating", fails: "time limit exceeded", limit: time.Second},
 	} {

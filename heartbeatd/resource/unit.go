@@ -112,7 +112,7 @@ func (r *Runner) stateOf(ctx context.Context, u systemd.Unit, parts []systemd.Un
 	st := moving
 	switch {
 	case r.dead(ctx, u):
-		return ended, u.String() + ", but " + u.Source + " status says that it does not run"
+		return ended, u.String() + ", but " + u.Source + " status reports that it is not running"
 	case u.Running():
 		st = up
 	case u.Stopped():
@@ -197,13 +197,13 @@ func (r *Runner) started(ctx context.Context, t target, res Result, limit time.D
 			return res
 		}
 		if u.Ended() {
-			return res.fail(1, fmt.Errorf("%s does not run after its start: %s; see systemctl status %[1]s", t.unit, u))
+			return res.fail(1, fmt.Errorf("%s is not running after its start: %s; see systemctl status %[1]s", t.unit, u))
 		}
 		if !u.Running() {
 			return res
 		}
 		if i := slices.IndexFunc(parts, func(p systemd.Unit) bool { return isDeadPart(p) || p.Crashed() }); i >= 0 {
-			return res.fail(1, fmt.Errorf("%s does not run after the start of %s: %s; see systemctl status %[1]s", parts[i].ID, t.unit, parts[i]))
+			return res.fail(1, fmt.Errorf("%s is not running after the start of %s: %s; see systemctl status %[1]s", parts[i].ID, t.unit, parts[i]))
 		}
 		i := slices.IndexFunc(parts, func(p systemd.Unit) bool { return !p.Running() && p.Moving() })
 		if i < 0 {
@@ -247,7 +247,7 @@ func (r *Runner) stopped(ctx context.Context, t target, res Result, limit time.D
 		case ctx.Err() != nil:
 			return res
 		case err != nil:
-			return res.fail(1, fmt.Errorf("nobody knows whether %s has stopped: %w", t.unit, err))
+			return res.fail(1, fmt.Errorf("it is unknown whether %s has stopped: %w", t.unit, err))
 		case st == down:
 			res.Exit, res.Err, res.TimedOut = 0, nil, false
 			return res

@@ -139,7 +139,7 @@ func TestMaskedUnitIsRefused(t *testing.T) {
 	}
 	for _, word := range []string{"web", "other"} {
 		res := e.r.TakeGroup(t.Context(), group("node1", word), GroupOptions{})
-		if res.OK || res.StopFailed || res.Result.Err == nil || !strings.Contains(res.Result.Err.Error(), "is masked, so that nothing can start it: type systemctl unmask "+word) {
+		if res.OK || res.StopFailed || res.Result.Err == nil || !strings.Contains(res.Result.Err.Error(), "is masked, so it cannot be started: run systemctl unmask "+word) {
 			t.Errorf("TakeGroup of a masked %s = %+v", word, res)
 		}
 	}
@@ -324,8 +324,8 @@ func TestOrderAtPowerOff(t *testing.T) {
 	if c := e.calls(); c != "daemon-reload" {
 		t.Errorf("calls: %s, want systemd to read its files once", c)
 	}
-	e.wantLog("ResourceManager WARN: late.service is ordered after heartbeat.service, or after a target that waits for it: at power-off systemd stops it at once, not heartbeat in its turn",
-		"ResourceManager info: at power-off systemd leaves to heartbeat: web.service db@a.service")
+	e.wantLog("ResourceManager WARN: late.service is ordered after heartbeat.service, or after a target that waits for it: at shutdown systemd stops the unit directly, instead of heartbeat stopping it in the group's order",
+		"ResourceManager info: at shutdown systemd lets heartbeat stop these units: web.service db@a.service")
 	e.write("booted/gone.service.d/50-heartbeat.conf", "") // its resource is in no group any more
 	e.write("booted/other.service.d/50-theirs.conf", "")
 	e.r.orderGroup(t.Context(), g)

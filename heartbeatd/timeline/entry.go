@@ -55,7 +55,7 @@ func (s *Scene) Facts() (facts []string) {
 		case g.Owner == "":
 			facts = append(facts, name+" ran nowhere")
 		case g.Gone:
-			facts = append(facts, name+" was on "+g.Owner+" last, and ran no more")
+			facts = append(facts, name+" had last run on "+g.Owner+" and was stopped")
 		default:
 			facts = append(facts, name+" was on "+g.Owner)
 		}
@@ -65,7 +65,7 @@ func (s *Scene) Facts() (facts []string) {
 			facts = append(facts, what+": "+strings.Join(names, ", "))
 		}
 	}
-	list("not heard", s.Dead)
+	list("no heartbeat", s.Dead)
 	list("stopped", s.Stopped)
 	list("in maintenance", s.Maintenance)
 	list("cut", s.Cut)

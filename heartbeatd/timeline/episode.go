@@ -156,11 +156,11 @@ func (b *builder) read(r Record) {
 		if b.left[m[1]] {
 			return
 		}
-		b.because(r, m[1]+" was silent: "+r.Node+" takes it for dead", m[1]+" dies")
+		b.because(r, m[1]+" sent no heartbeats: "+r.Node+" declared it dead", m[1]+" dies")
 		b.lost(r.At, true)
 	case heard.MatchString(text) && b.now != nil:
 		m := heard.FindStringSubmatch(text)
-		if d, err := time.ParseDuration(m[2]); err == nil && b.now.Since && strings.HasPrefix(b.now.Cause, m[1]+" was silent") {
+		if d, err := time.ParseDuration(m[2]); err == nil && b.now.Since && strings.HasPrefix(b.now.Cause, m[1]+" sent no heartbeats") {
 			b.gone, b.now.Since = r.At.Add(-d), false
 		}
 	case standby.MatchString(text):

@@ -19,7 +19,7 @@ func Print(w io.Writer, all []*Episode) (err error) {
 		if cause == "" {
 			cause = "services are started"
 			if len(e.Steps) == 0 {
-				cause = "something is wrong"
+				cause = "a problem was logged"
 			}
 		}
 		number := "-"
@@ -41,8 +41,8 @@ func Print(w io.Writer, all []*Episode) (err error) {
 			}
 			say("%s", strings.TrimRight(line, " "))
 		}
-		if len(runs) == 0 && len(e.Notes) == 0 && strings.HasSuffix(e.Cause, " for dead") {
-			say("     nothing had to move")
+		if len(runs) == 0 && len(e.Notes) == 0 && strings.HasSuffix(e.Cause, " declared it dead") {
+			say("     no group had to fail over")
 		}
 	}
 	return err
@@ -89,11 +89,11 @@ func names(run []Step, several map[string]bool) string {
 }
 
 func (e *Episode) away() string {
-	text := "  away for " + Seconds(e.Away)
+	text := "  outage " + Seconds(e.Away)
 	if !e.Fine {
-		text = "  away for about " + Seconds(e.Away.Round(time.Second))
+		text = "  outage about " + Seconds(e.Away.Round(time.Second))
 		if e.Away < time.Second {
-			text = "  away for less than 1 s"
+			text = "  outage less than 1 s"
 		}
 	}
 	switch {
@@ -102,7 +102,7 @@ func (e *Episode) away() string {
 	case !e.Ended:
 		return "" // for all that this log knows
 	case e.Since:
-		return text + " after that was noticed"
+		return text + " from its detection"
 	}
 	return text
 }

@@ -10,7 +10,7 @@ import (
 
 // askOptions are those of the commands that only ask the daemon: hb_cleanup, hb_link, hb_maint.
 var askOptions = getopt.Table{
-	{Letter: 'h', Name: "help", Help: "this text"},
+	{Letter: 'h', Name: "help", Help: "show this help"},
 	{Name: "socket", Value: "PATH", Help: "control socket [" + config.ControlSocket + "]"},
 }
 

@@ -155,7 +155,7 @@ func TestCheckFence(t *testing.T) {
 	}), t.TempDir()
 	var out, errs bytes.Buffer
 	code := Check(dir, &out, &errs, Fencing(state, state+"/ctl", true))
-	if s := out.String(); code != 0 || !strings.Contains(s, "fence device null for beta answers") || !strings.Contains(s, "fence device meatware for beta: a person is asked") {
+	if s := out.String(); code != 0 || !strings.Contains(s, "fence device null for beta answers") || !strings.Contains(s, "fence device meatware for beta: it needs an operator's confirmation") {
 		t.Errorf("exit code %d\n%s%s", code, s, &errs)
 	}
 	if b, err := os.ReadFile(filepath.Join(state, "hb_fences")); err != nil || !strings.Contains(string(b), `"proven"`) {

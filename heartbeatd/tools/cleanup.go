@@ -13,12 +13,12 @@ import (
 )
 
 var cleanupUsageText = `usage: hb_cleanup [RESOURCE]
-Forgets the failures of monitored services, on all nodes. A service that was given up on a node
-may run there again. RESOURCE is its word in haresources, or the name of its script.
+Clears the recorded failures of resources on all nodes. A group that left a node after a failure may then run
+there again. RESOURCE is the resource as written in haresources, or the name of its script; the default is all.
 The name of a group stands for all resources of the group.
 
 ` + askOptions.Help(24) + `
-Exit code: 0 forgotten; 1 there were none; 2 wrong usage; 3 heartbeat is not running or does not answer.
+Exit code: 0 failures were cleared; 1 there were no failures; 2 usage error; 3 heartbeat is not running or does not answer.
 `
 
 // Exit codes of hb_cleanup.
@@ -39,7 +39,7 @@ func cleanupCommand(socket string, words []string, stdout, stderr io.Writer) int
 		_, _ = fmt.Fprintf(stderr, "hb_cleanup: unexpected argument %q; name one resource, or none for all\n", words[1])
 		return askUsage
 	case len(words) == 1 && (words[0] == "" || strings.ContainsAny(words[0], " \t\r\n\v\f")): // a variable that is not set does not mean all
-		_, _ = fmt.Fprintf(stderr, "hb_cleanup: %q is no resource; write one word of haresources, or nothing for all\n", words[0])
+		_, _ = fmt.Fprintf(stderr, "hb_cleanup: %q is not a valid resource name; give one resource as written in haresources, or none for all\n", words[0])
 		return askUsage
 	case len(words) == 1:
 		resource = words[0]
@@ -50,10 +50,10 @@ func cleanupCommand(socket string, words []string, stdout, stderr io.Writer) int
 	case err != nil:
 		return unanswered("hb_cleanup", socket, err, stderr)
 	case done.Unknown:
-		_, _ = fmt.Fprintf(stderr, "hb_cleanup: %q is no resource of haresources%s\n", redact.Word(resource), knownResources(ctx, socket))
+		_, _ = fmt.Fprintf(stderr, "hb_cleanup: %q is not a resource in haresources%s\n", redact.Word(resource), knownResources(ctx, socket))
 		return askUsage
 	case len(done.Forgotten) == 0:
-		_, _ = fmt.Fprintln(stdout, "no failures are remembered")
+		_, _ = fmt.Fprintln(stdout, "no failures are recorded")
 		return cleanupNone
 	}
 	for _, f := range done.Forgotten {
@@ -67,9 +67,9 @@ func forgotten(f cluster.Forgotten) string {
 	case 0: // only the mark that it was given up there
 		return fmt.Sprintf("%s: may run on %s again", f.Resource, f.Node)
 	case 1:
-		return fmt.Sprintf("%s: 1 failure on %s forgotten", f.Resource, f.Node)
+		return fmt.Sprintf("%s: 1 failure on %s cleared", f.Resource, f.Node)
 	}
-	return fmt.Sprintf("%s: %d failures on %s forgotten", f.Resource, f.Failures, f.Node)
+	return fmt.Sprintf("%s: %d failures on %s cleared", f.Resource, f.Failures, f.Node)
 }
 
 // knownResources is the end of a sentence: what could have been meant.
@@ -89,5 +89,5 @@ func knownResources(ctx context.Context, socket string) string {
 	if err != nil || len(words) == 0 {
 		return ""
 	}
-	return "; there are " + strings.Join(words, ", ")
+	return "; the resources are " + strings.Join(words, ", ")
 }

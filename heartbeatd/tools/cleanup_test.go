@@ -28,7 +28,7 @@ func TestHbCleanup(t *testing.T) {
 			case len(args) == 0:
 				return cluster.CleanupDone{Forgotten: remembered}, nil
 			case args[0] == "refused":
-				return nil, errors.New("only root may do that")
+				return nil, errors.New("only root may run this command")
 			case args[0] == "apche2":
 				return cluster.CleanupDone{Unknown: true}, nil
 			case args[0] == "apache2":
@@ -40,7 +40,7 @@ func TestHbCleanup(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer func() { _ = srv.Close() }()
-	const two = "apache2: 3 failures on serv-a forgotten\napache2: 1 failure on serv-b forgotten\n"
+	const two = "apache2: 3 failures on serv-a cleared\napache2: 1 failure on serv-b cleared\n"
 	for _, c := range []struct {
 		args     []string
 		code     int
@@ -49,11 +49,11 @@ func TestHbCleanup(t *testing.T) {
 	}{
 		{nil, 0, two + "mysql: may run on serv-b again\n", "", []string{"cleanup"}},
 		{[]string{"apache2"}, 0, two, "", []string{"cleanup", "apache2"}},
-		{[]string{"10.0.0.3"}, 1, "no failures are remembered\n", "", []string{"cleanup", "10.0.0.3"}},
-		{[]string{"apche2"}, 2, "", "hb_cleanup: \"apche2\" is no resource of haresources; there are 10.0.0.3, apache2, mysql\n", []string{"cleanup", "apche2"}},
-		{[]string{"refused"}, 3, "", "hb_cleanup: only root may do that\n", []string{"cleanup", "refused"}},
-		{[]string{""}, 2, "", "hb_cleanup: \"\" is no resource; write one word of haresources, or nothing for all\n", nil},
-		{[]string{"a b"}, 2, "", "hb_cleanup: \"a b\" is no resource; write one word of haresources, or nothing for all\n", nil},
+		{[]string{"10.0.0.3"}, 1, "no failures are recorded\n", "", []string{"cleanup", "10.0.0.3"}},
+		{[]string{"apche2"}, 2, "", "hb_cleanup: \"apche2\" is not a resource in haresources; the resources are 10.0.0.3, apache2, mysql\n", []string{"cleanup", "apche2"}},
+		{[]string{"refused"}, 3, "", "hb_cleanup: only root may run this command\n", []string{"cleanup", "refused"}},
+		{[]string{""}, 2, "", "hb_cleanup: \"\" is not a valid resource name; give one resource as written in haresources, or none for all\n", nil},
+		{[]string{"a b"}, 2, "", "hb_cleanup: \"a b\" is not a valid resource name; give one resource as written in haresources, or none for all\n", nil},
 		{[]string{"apache2", "mysql"}, 2, "", "hb_cleanup: unexpected argument \"mysql\"; name one resource, or none for all\n", nil},
 		{[]string{"-x"}, 2, "", "hb_cleanup: invalid option -- 'x'\nTry 'hb_cleanup --help'.\n", nil},
 		{[]string{"-h"}, 0, cleanupUsageText, "", nil},

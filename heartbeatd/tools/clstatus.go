@@ -89,11 +89,11 @@ const (
 )
 
 var (
-	clHuman   = getopt.Row{Letter: 'm', Help: "in sentences"}
-	clVerbose = getopt.Row{Letter: 'v', Help: "more of it"}
+	clHuman   = getopt.Row{Letter: 'm', Help: "print full sentences"}
+	clVerbose = getopt.Row{Letter: 'v', Help: "print more details"}
 	clNormal  = getopt.Row{Letter: 'n', Help: "only normal nodes"}
 	clPing    = getopt.Row{Letter: 'p', Help: "only ping nodes"}
-	clName    = getopt.Row{Letter: 'p', Value: "PARAMETER", Help: "which one"}
+	clName    = getopt.Row{Letter: 'p', Value: "PARAMETER", Help: "the parameter to show"}
 )
 
 var clCommands = map[string]clCommand{

@@ -24,7 +24,7 @@ func HaClustermsg(args []string, stdin io.Reader, stdout, stderr io.Writer) int 
 	}
 	input, err := infile.ReadAll(stdin, maxFIFOMessage)
 	if infile.IsTooLarge(err) {
-		err = fmt.Errorf("the input has too many bytes: at most %d", maxFIFOMessage)
+		err = fmt.Errorf("the input is too large: the limit is %d bytes", maxFIFOMessage)
 	}
 	if err != nil {
 		return fail(stderr, prog, err)
@@ -39,7 +39,7 @@ func HaClustermsg(args []string, stdin io.Reader, stdout, stderr io.Writer) int 
 		}
 		name, value, ok := strings.Cut(line, "=")
 		if !ok || name == "" {
-			return fail(stderr, prog, fmt.Errorf("%q is not name=value", line))
+			return fail(stderr, prog, fmt.Errorf("%q is not of the form name=value", line))
 		}
 		m.Add(name, value)
 	}
@@ -47,7 +47,7 @@ func HaClustermsg(args []string, stdin io.Reader, stdout, stderr io.Writer) int 
 		return fail(stderr, prog, err)
 	}
 	if m.Get("t") == "" {
-		return fail(stderr, prog, fmt.Errorf("the message has no type: a line t=TYPE is needed"))
+		return fail(stderr, prog, fmt.Errorf("the message has no type: add a line t=TYPE"))
 	}
 	frame := m.AppendText(nil, nil, false)
 	if _, _, err := message.Parse(frame, nil); err != nil {

@@ -23,22 +23,22 @@ import (
 )
 
 var drillOptions = getopt.Table{
-	{Name: "url", Value: "URL", Help: "ask the service for this page ten times a second"},
-	{Name: "tcp", Value: "[HOST:]PORT", Help: "connect to it ten times a second [HOST: the group's address]"},
-	{Name: "wait", Value: "TIME", Help: "how long it may need to answer after the move [1m]"},
-	{Name: "back", Help: "give it back afterwards"},
-	{Letter: 'y', Name: "yes", Help: "do it"},
-	{Letter: 'h', Name: "help", Help: "this text"},
+	{Name: "url", Value: "URL", Help: "measure the outage by fetching URL ten times a second"},
+	{Name: "tcp", Value: "[HOST:]PORT", Help: "measure the outage by connecting ten times a second [HOST: the group's virtual IP]"},
+	{Name: "wait", Value: "TIME", Help: "how long to wait for the service after the switchover [1m]"},
+	{Name: "back", Help: "switch the group back afterwards"},
+	{Letter: 'y', Name: "yes", Help: "perform the switchover"},
+	{Letter: 'h', Name: "help", Help: "show this help"},
 	{Name: "socket", Value: "PATH", Help: "control socket [" + config.ControlSocket + "]"},
 }
 
 var drillUsageText = `usage: hb_drill [--url=URL | --tcp=[HOST:]PORT] [--wait=TIME] [--back] [-y] [GROUP]
-Rehearses a take-over: this node takes a group over from the other one, and says how long it was away.
-Without -y it only says whether that would go well. GROUP is a group's name in haext.cf, or its first resource.
+Tests a switchover. Run it on the standby: this node takes a group over from the peer and reports the outage.
+Without -y, hb_drill only checks that the cluster is ready. GROUP is a group's name in haext.cf, or its first resource.
 
 ` + drillOptions.Help(24) + `
-Exit code: 0 well; 1 not tried, for what is printed; 2 wrong usage; 3 the service did not come back in time, and
-was sent home.
+Exit code: 0 passed; 1 not attempted, for the reasons printed; 2 usage error; 3 the service did not answer in time,
+and the group was switched back.
 `
 
 // Exit codes of hb_drill.
@@ -78,10 +78,10 @@ func HbDrill(args []string, stdout, stderr io.Writer) int {
 			d.socket = o.Arg
 		case o.Long == "wait":
 			if d.wait, _ = time.ParseDuration(o.Arg); d.wait <= 0 {
-				return p.Refuse("--wait: %q is no time; write 30s or 5m", o.Arg)
+				return p.Refuse("--wait: %q is not a valid duration; use a value such as 30s or 5m", o.Arg)
 			}
 		case d.ask != nil || d.port != "":
-			return p.Refuse("--%s: there is another question already; write one", o.Long)
+			return p.Refuse("--%s: only one --url or --tcp option is allowed", o.Long)
 		case o.Long == "tcp" && isPort(o.Arg):
 			d.port = o.Arg
 		default:
@@ -95,7 +95,7 @@ func HbDrill(args []string, stdout, stderr io.Writer) int {
 		return p.Exit
 	}
 	if words := p.Operands(); len(words) > 1 {
-		return p.Refuse("unexpected argument %q; one group is moved at a time", words[1])
+		return p.Refuse("unexpected argument %q; name only one group", words[1])
 	} else if len(words) == 1 {
 		d.group = words[0]
 	}
@@ -111,7 +111,7 @@ func HbDrill(args []string, stdout, stderr io.Writer) int {
 		return drillNot
 	}
 	if !yes {
-		_, _ = fmt.Fprintln(stdout, "It would go well, as far as can be seen; hb_drill -y does it.")
+		_, _ = fmt.Fprintln(stdout, "The checks found nothing that would prevent a switchover. Run hb_drill -y to perform it.")
 		return drillWell
 	}
 	return d.run(back)
@@ -136,22 +136,22 @@ func (d *drill) prepare(v cluster.View) bool {
 	case d.group == "" && len(v.Groups) == 1:
 		i = 0
 	case i < 0 && d.group == "":
-		return no("which group? There are %s", strings.Join(keys, ", "))
+		return no("name the group to switch over; the groups are %s", strings.Join(keys, ", "))
 	case i < 0:
-		return no("%q is no group; there are %s", d.group, strings.Join(keys, ", "))
+		return no("unknown group %q; the groups are %s", d.group, strings.Join(keys, ", "))
 	}
 	g := v.Groups[i]
 	d.group = g.Label()
 	switch {
 	case g.Owner == v.Node:
-		return no("%s runs on this machine; type it on the other one, which then takes it over", g.Label())
+		return no("%s already runs on this node; run hb_drill on the standby, which then takes the group over", g.Label())
 	case g.State != "running":
-		return no("%s does not run: it is %s", g.Label(), g.State)
+		return no("%s is not running: its state is %s", g.Label(), g.State)
 	}
 	if d.port != "" {
 		addr, ok := addressOf(g)
 		if !ok {
-			return no("--tcp=%s: %s has no address; write --tcp=HOST:%[1]s", d.port, g.Label())
+			return no("--tcp=%s: %s has no virtual IP; use --tcp=HOST:%[1]s", d.port, g.Label())
 		}
 		d.ask = connects(net.JoinHostPort(addr.String(), d.port))
 	}
@@ -166,7 +166,7 @@ func (d *drill) prepare(v cluster.View) bool {
 	if d.ask != nil {
 		ctx, cancel := context.WithTimeout(d.ctx, 2*time.Second)
 		if err := d.ask(ctx); err != nil {
-			well = no("the service does not answer before anything is done: %v", err)
+			well = no("the service does not answer even before the switchover: %v", err)
 		}
 		cancel()
 	}
@@ -199,15 +199,15 @@ func inTheWay(v cluster.View, g cluster.GroupView) (why []string) {
 		}
 		for _, l := range n.Links {
 			if l.Status != "up" || l.Faulty {
-				add("link %s to %s is not well (hb_link)", l.Name, n.Name)
+				add("link %s to %s is down or FAULTY (see hb_link)", l.Name, n.Name)
 			}
 		}
 	}
 	if others != 1 {
-		add("there are %d other nodes, and hb_drill moves services between two", others)
+		add("this node has %d peers, but hb_drill needs a cluster of two nodes", others)
 	}
 	if !v.Stable {
-		add("the nodes are starting or moving something now")
+		add("a start, stop or switchover is in progress")
 	}
 	for _, m := range v.Mirrors {
 		if m.Group == g.Key && !m.Whole() {
@@ -223,7 +223,7 @@ func inTheWay(v cluster.View, g cluster.GroupView) (why []string) {
 		}
 	}
 	if q := v.Quorum; q != nil && !q.Have {
-		add("this node may not act alone (no_quorum)")
+		add("this node has no quorum (no_quorum)")
 	}
 	return why
 }
@@ -234,13 +234,13 @@ func (d *drill) run(back bool) int {
 	if err != nil {
 		return d.home(err)
 	}
-	text := "away " + away
+	text := "outage: " + away
 	if back {
 		if away, err = d.move(false); err != nil {
-			_, _ = fmt.Fprintf(d.stderr, "hb_drill: on the way back: %v\n", err)
+			_, _ = fmt.Fprintf(d.stderr, "hb_drill: switching back failed: %v\n", err)
 			return drillFailed
 		}
-		text += ", back " + away
+		text += "; outage when switching back: " + away
 	}
 	_, _ = fmt.Fprintln(d.stdout, text)
 	return drillWell
@@ -254,9 +254,9 @@ func (d *drill) home(why error) int {
 	}
 	d.ask = nil
 	if _, err := d.move(false); err != nil {
-		_, _ = fmt.Fprintf(d.stderr, "hb_drill: and it does not go home: %v; look at hb_mon\n", err)
+		_, _ = fmt.Fprintf(d.stderr, "hb_drill: switching the group back failed too: %v; check hb_mon\n", err)
 	} else {
-		_, _ = fmt.Fprintln(d.stderr, "hb_drill: it was sent home")
+		_, _ = fmt.Fprintln(d.stderr, "hb_drill: the group was switched back")
 	}
 	return drillFailed
 }
@@ -286,14 +286,14 @@ func (d *drill) move(here bool) (away string, err error) {
 		case err != nil || i < 0: // the daemon is busy
 		case v.Groups[i].State == "running" && (v.Groups[i].Owner == d.node) == here && v.Stable:
 			if p == nil {
-				return "for " + seconds(time.Since(began)) + " at most", nil
+				return "at most " + seconds(time.Since(began)) + " at most", nil
 			}
 			return p.result(d.ctx, d.wait)
 		case v.Groups[i].State == "failed":
 			return "", fmt.Errorf("%s does not start: %s", d.group, v.Groups[i].Reason)
 		}
 		if time.Since(began) > drillPatience {
-			return "", fmt.Errorf("%s has not moved in %s", d.group, drillPatience)
+			return "", fmt.Errorf("the switchover of %s has not finished after %s", d.group, drillPatience)
 		}
 	}
 }
@@ -301,7 +301,7 @@ func (d *drill) move(here bool) (away string, err error) {
 func (d *drill) pause() error {
 	select {
 	case <-d.ctx.Done():
-		return errors.New("interrupted while the group moves; heartbeat goes on with it, see hb_mon")
+		return errors.New("interrupted during the switchover; heartbeat will complete it, see hb_mon")
 	case <-time.After(100 * time.Millisecond):
 		return nil
 	}

@@ -40,17 +40,17 @@ func TestDrillLooksFirst(t *testing.T) {
 		code   int
 		want   string
 	}{
-		{func(*cluster.View) {}, "", 0, "serv-a -> serv-b: 10.0.0.1 web\nIt would go well, as far as can be seen; hb_drill -y does it.\n"},
-		{func(v *cluster.View) { v.Groups[0].Resources = []string{"web"} }, "--tcp 80", 1, "FAIL  --tcp=80: 10.0.0.1 has no address; write --tcp=HOST:80\n"},
-		{func(*cluster.View) {}, "web", 1, "FAIL  \"web\" is no group; there are 10.0.0.1\n"},
-		{func(v *cluster.View) { v.Groups[0].Owner = "serv-b" }, "", 1, "FAIL  10.0.0.1 runs on this machine; type it on the other one, which then takes it over\n"},
-		{func(v *cluster.View) { v.Groups[0].State = "failed" }, "10.0.0.1", 1, "FAIL  10.0.0.1 does not run: it is failed\n"},
+		{func(*cluster.View) {}, "", 0, "serv-a -> serv-b: 10.0.0.1 web\nThe checks found nothing that would prevent a switchover. Run hb_drill -y to perform it.\n"},
+		{func(v *cluster.View) { v.Groups[0].Resources = []string{"web"} }, "--tcp 80", 1, "FAIL  --tcp=80: 10.0.0.1 has no virtual IP; use --tcp=HOST:80\n"},
+		{func(*cluster.View) {}, "web", 1, "FAIL  unknown group \"web\"; the groups are 10.0.0.1\n"},
+		{func(v *cluster.View) { v.Groups[0].Owner = "serv-b" }, "", 1, "FAIL  10.0.0.1 already runs on this node; run hb_drill on the standby, which then takes the group over\n"},
+		{func(v *cluster.View) { v.Groups[0].State = "failed" }, "10.0.0.1", 1, "FAIL  10.0.0.1 is not running: its state is failed\n"},
 		{func(v *cluster.View) {
 			v.Nodes[0].Links[0].Faulty = true
 			v.Drift = []cluster.DriftView{{File: "haresources", Node: "serv-a"}}
 			v.FenceDevices = []cluster.FenceDevice{{Type: "meatware", State: cluster.FenceUnproven}, {Type: "fence_x", For: "serv-a", State: cluster.FenceUnproven}}
 			v.Mirrors = []cluster.MirrorView{{Group: "10.0.0.1", Name: "r0", Connection: "SyncSource", Disk: "UpToDate", PeerDisk: "Inconsistent"}}
-		}, "", 1, "FAIL  link eth0 to serv-a is not well (hb_link)\nFAIL  mirror r0 of group 10.0.0.1: SyncSource, this disk UpToDate, the other Inconsistent\n" +
+		}, "", 1, "FAIL  link eth0 to serv-a is down or FAULTY (see hb_link)\nFAIL  mirror r0 of group 10.0.0.1: SyncSource, this disk UpToDate, the other Inconsistent\n" +
 			"FAIL  haresources is not the same on serv-a (ha_propagate -n)\nFAIL  STONITH device fence_x for serv-a unproven (hb_check --fence)\nserv-a -> serv-b: 10.0.0.1 web\n"},
 	} {
 		v := well()
@@ -71,10 +71,10 @@ func TestDrillLooksFirst(t *testing.T) {
 // TestProber: requests to an address that nobody has hang; the outage is not the longer for that. The clock is simulated.
 func TestProber(t *testing.T) {
 	for away, want := range map[time.Duration]string{
-		0:                       "less than 0.1 s (none of 214 requests)",
-		300 * time.Millisecond:  "0.3 s (3 of 214 requests)",
-		1300 * time.Millisecond: "1.3 s (13 of 214 requests)",
-		time.Hour:               "the service does not answer 1m0s after the move: context deadline exceeded",
+		0:                       "less than 0.1 s (none of 214 requests failed)",
+		300 * time.Millisecond:  "0.3 s (3 of 214 requests failed)",
+		1300 * time.Millisecond: "1.3 s (13 of 214 requests failed)",
+		time.Hour:               "the service still does not answer 1m0s after the switchover: context deadline exceeded",
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			gone := time.Now().Add(time.Second)

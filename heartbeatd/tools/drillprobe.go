@@ -24,13 +24,13 @@ const askEvery, askWait = 100 * time.Millisecond, time.Second
 func asker(option, to string) (func(context.Context) error, error) {
 	if option == "tcp" {
 		if host, port, err := net.SplitHostPort(to); err != nil || host == "" || port == "" {
-			return nil, fmt.Errorf("%q is no port; write 80, or 10.0.0.3:80", to)
+			return nil, fmt.Errorf("%q is not a valid port; use a value such as 80 or 192.0.2.10:80", to)
 		}
 		return connects(to), nil
 	}
 	u, err := url.Parse(to)
 	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" {
-		return nil, fmt.Errorf("%q is no page; write one such as http://10.0.0.3/", to)
+		return nil, fmt.Errorf("%q is not a valid URL; use a value such as http://192.0.2.10/", to)
 	}
 	client := &http.Client{
 		Transport:     &http.Transport{DisableKeepAlives: true},
@@ -166,14 +166,14 @@ func (p *prober) result(ctx context.Context, limit time.Duration) (string, error
 	for began := time.Now(); ; time.Sleep(askEvery) {
 		switch t := p.tally(); {
 		case ctx.Err() != nil:
-			return "", errors.New("interrupted; the group has moved")
+			return "", errors.New("interrupted; the switchover has finished")
 		case t.miss.at.Sub(began) > limit:
-			return "", fmt.Errorf("the service does not answer %s after the move: %w", limit, t.miss.err)
+			return "", fmt.Errorf("the service still does not answer %s after the switchover: %w", limit, t.miss.err)
 		case t.last.Sub(began) < time.Second || t.last.Sub(t.miss.at) < time.Second:
 		case t.bad == 0:
-			return fmt.Sprintf("less than %s (none of %d requests)", seconds(askEvery), t.all), nil
+			return fmt.Sprintf("less than %s (none of %d requests failed)", seconds(askEvery), t.all), nil
 		default:
-			return fmt.Sprintf("%s (%d of %d requests)", seconds(t.away), t.bad, t.all), nil
+			return fmt.Sprintf("%s (%d of %d requests failed)", seconds(t.away), t.bad, t.all), nil
 		}
 	}
 }

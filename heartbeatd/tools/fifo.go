@@ -54,17 +54,17 @@ func openFIFO() (*os.File, error) {
 func writeMessage(f *os.File, m *message.Message) error {
 	for _, field := range m.Fields {
 		if n := len(field.Name) + 1 + len(field.Value); n > maxFIFOLine {
-			return fmt.Errorf("field %s has %d bytes: at most %d fit on a line", field.Name, n, maxFIFOLine)
+			return fmt.Errorf("field %s has %d bytes: the limit for one line is %d", field.Name, n, maxFIFOLine)
 		}
 	}
 	frame := m.AppendText(nil, nil, false)
 	if len(frame) > maxFIFOMessage {
-		return fmt.Errorf("the message has %d bytes: at most %d", len(frame), maxFIFOMessage)
+		return fmt.Errorf("the message has %d bytes: the limit is %d", len(frame), maxFIFOMessage)
 	}
 	f.SetWriteDeadline(time.Now().Add(fifoTimeout)) // fails for a regular file, which needs none
 	_, err := f.Write(frame)
 	if errors.Is(err, os.ErrDeadlineExceeded) {
-		return fmt.Errorf("heartbeat does not read %s: is it stuck?", f.Name())
+		return fmt.Errorf("heartbeat is not reading %s and may be hung; check hb_mon", f.Name())
 	}
 	return err
 }

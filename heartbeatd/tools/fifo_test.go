@@ -102,11 +102,11 @@ func TestClustermsg(t *testing.T) {
 	for _, c := range []struct{ in, out, complaint string }{
 		{"\tt=ask_resources\n\trsc_hold=all\n\n\tinfo=me\n", ">>>\nt=ask_resources\nrsc_hold=all\ninfo=me\n<<<\n", ""},
 		{">>>\nt=x\nv=a=b c \n<<<\n", ">>>\nt=x\nv=a=b c \n<<<\n", ""},
-		{"t=x\nrubbish\n", "", `"rubbish" is not name=value`},
+		{"t=x\nrubbish\n", "", `"rubbish" is not of the form name=value`},
 		{"v=1\n", "", "no type"},
 		{"", "", "no type"},
-		{"t=x\nv=" + strings.Repeat("y", 510) + "\n", "", "field v has 512 bytes: at most 511"},
-		{"t=x\n" + strings.Repeat("v=yyyyyyyyyyyyyyyyyyyyyyyyyyyyyyyyy\n", 120), "", "bytes: at most 4096"},
+		{"t=x\nv=" + strings.Repeat("y", 510) + "\n", "", "field v has 512 bytes: the limit for one line is 511"},
+		{"t=x\n" + strings.Repeat("v=yyyyyyyyyyyyyyyyyyyyyyyyyyyyyyyyy\n", 120), "", "the input is too large: the limit is 4096 bytes"},
 		{"t=x\n(2)k=y\n", "", "malformed"},
 	} {
 		var stdout, stderr bytes.Buffer

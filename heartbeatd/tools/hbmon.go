@@ -29,32 +29,32 @@ const (
 )
 
 var hbmonTable = getopt.Table{
-	{Letter: '1', Name: "once", Help: "print it once: a summary, then the text of crm_mon -1"},
+	{Letter: '1', Name: "once", Help: "print the status once: a summary, then the format of crm_mon -1"},
 	{Letter: '1', Name: "one-shot", Hidden: true},
-	{Letter: 'v', Name: "verbose", Help: "with -1: the tables of the live display"},
-	{Letter: 's', Name: "status", Help: "print the summary alone, with the exit code of a Nagios plugin"},
-	{Letter: 'j', Name: "json", Help: "print it once as one line of JSON"},
-	{Name: "html", Value: "FILE", Help: "write it into FILE, as a page for browsers"},
-	{Name: "metrics", Help: "print the numbers for Prometheus, once"},
-	{Letter: 'w', Name: "watch", Help: "with -j and --html: again at every change, until interrupted"},
+	{Letter: 'v', Name: "verbose", Help: "with -1: print the tables of the live display"},
+	{Letter: 's', Name: "status", Help: "print only the summary, with the exit code of a Nagios plugin"},
+	{Letter: 'j', Name: "json", Help: "print the status once as one line of JSON"},
+	{Name: "html", Value: "FILE", Help: "write the status to FILE as an HTML page"},
+	{Name: "metrics", Help: "print the Prometheus metrics once"},
+	{Letter: 'w', Name: "watch", Help: "with -j or --html: repeat at every change, until interrupted"},
 	{Letter: 'c', Name: "counters", Help: "also show counters (dropped messages, retransmissions ...)"},
 	{Letter: 'i', Name: "interval", Value: "SEC", Help: "refresh the live display at least this often [2], or the page [30]"},
 	{Letter: 'C', Name: "colour", Value: "WHEN", Of: "auto|always|never", Help: "auto, always or never [auto]"},
 	{Letter: 'C', Name: "color", Value: "WHEN", Of: "auto|always|never", Hidden: true},
-	{Letter: 'h', Name: "help", Help: "this text"},
+	{Letter: 'h', Name: "help", Help: "show this help"},
 	{Name: "socket", Value: "PATH", Help: "control socket [" + config.ControlSocket + "]"},
 	{Letter: 'r', Hidden: true}, {Letter: 'f', Hidden: true}, {Letter: 'n', Hidden: true}, {Letter: 'A', Hidden: true},
 }
 
 var hbmonUsageText = `usage: hb_mon [-1 [-v] | -s | -j [-w] | --metrics | --html=FILE [-w]] [-c] [-i SECONDS] [-C WHEN]
-Shows this node's view of the cluster: nodes, links, resource groups, warnings.
+Shows the cluster status as this node sees it: nodes, links, resource groups and problems.
 
-` + hbmonTable.Help(24) + `  -r -f -n -A           nothing: those who call crm_mon give them
+` + hbmonTable.Help(24) + `  -r -f -n -A           ignored; accepted for compatibility with crm_mon
 
-Without -1, -s, -j, --metrics and --html the display is live: q or Ctrl-C leaves, c shows or hides the
-counters, the arrow and page keys scroll, Ctrl-L draws it again.
-Exit code: 0 fine; 1 heartbeat is not running or does not answer; 2 wrong usage.
-With -s: 0 OK or BUSY, 1 WARNING, 2 CRITICAL, 3 unknown or wrong usage.
+Without -1, -s, -j, --metrics or --html, the display is live: q or Ctrl-C quits, c shows or hides the
+counters, the arrow and page keys scroll, and Ctrl-L redraws the screen.
+Exit code: 0 the status was shown; 1 heartbeat is not running or does not answer; 2 usage error.
+With -s: 0 OK or BUSY, 1 WARNING, 2 CRITICAL, 3 unknown or usage error.
 `
 
 // hbmonOptions is the command line.
@@ -124,7 +124,7 @@ func hbmonParse(args []string, stdout, stderr io.Writer) (o hbmonOptions, exit i
 			o.status = true
 		case opt.Long == "html":
 			if o.html = opt.Arg; o.html == "" {
-				return bad("--html needs the name of a file")
+				return bad("--html needs a file name")
 			}
 		case opt.Long == "metrics":
 			o.metrics = true
@@ -140,12 +140,12 @@ func hbmonParse(args []string, stdout, stderr io.Writer) (o hbmonOptions, exit i
 		case opt.Short == 'i':
 			n, err := strconv.ParseFloat(opt.Arg, 64)
 			if err != nil || !(n >= 0.1 && n <= 3600) {
-				return bad("%q is no interval from 0.1 to 3600 seconds", opt.Arg)
+				return bad("%q is not a valid interval; use 0.1 to 3600 seconds", opt.Arg)
 			}
 			o.interval = time.Duration(n * float64(time.Second))
 		case opt.Short == 'C':
 			if opt.Arg != "auto" && opt.Arg != "always" && opt.Arg != "never" {
-				return bad("%q is none of auto, always, never", opt.Arg)
+				return bad("%q is not a valid colour mode; use auto, always or never", opt.Arg)
 			}
 			o.colour = opt.Arg
 		case opt.Long == "socket":
@@ -156,11 +156,11 @@ func hbmonParse(args []string, stdout, stderr io.Writer) (o hbmonOptions, exit i
 	case len(p.Operands()) > 0:
 		return bad("unexpected argument %q", p.Operands()[0])
 	case o.once && o.json:
-		return bad("-1 and -j exclude each other")
+		return bad("-1 and -j cannot be combined")
 	case o.status && (o.once || o.json || o.html != ""), o.html != "" && (o.once || o.json):
-		return bad("only one of -1, -s, -j and --html at a time")
+		return bad("only one of -1, -s, -j and --html is allowed")
 	case o.metrics && (o.once || o.json || o.status || o.html != ""):
-		return bad("--metrics stands alone")
+		return bad("--metrics cannot be combined with -1, -s, -j or --html")
 	case o.watch && !o.json && o.html == "":
 		return bad("-w needs -j or --html")
 	}
@@ -225,7 +225,7 @@ func hbmonJSON(o hbmonOptions, stdout, stderr io.Writer) int {
 	return hbmonFail(o, err, stderr)
 }
 
-var errHbmonOutput = errors.New("nobody reads the output")
+var errHbmonOutput = errors.New("the output was closed")
 
 func hbmonFail(o hbmonOptions, err error, stderr io.Writer) int {
 	fmt.Fprintf(stderr, "hb_mon: %s\n", hbmonSentence(o, err))
@@ -240,7 +240,7 @@ func hbmonSentence(o hbmonOptions, err error) string {
 	}
 	if hbmonOriginal(o) {
 		if pid, s := state.CheckPID(config.PIDFile); s == state.Running {
-			return fmt.Sprintf("heartbeat runs on this machine (pid %d) but has no %s: it is starting, or it is the original Heartbeat; try cl_status", pid, o.socket)
+			return fmt.Sprintf("heartbeat is running on this machine (pid %d), but %s does not exist: it is still starting, or it is the original Heartbeat; try cl_status", pid, o.socket)
 		}
 	}
 	return ctl.ErrNotRunning.Error()

@@ -93,11 +93,11 @@ func (s *hbmonScreen) frame(width, height int) []screen.Line {
 	var lines []screen.Line
 	switch {
 	case !s.seen:
-		lines = []screen.Line{screen.Text("asking heartbeat ...", screen.Dim)}
+		lines = []screen.Line{screen.Text("connecting to heartbeat ...", screen.Dim)}
 	case s.last.err != nil:
 		lines = []screen.Line{
 			screen.Text(hbmonSentence(s.o, s.last.err), screen.Yellow|screen.Bold),
-			screen.Text("trying again every second", screen.Dim)}
+			screen.Text("retrying every second", screen.Dim)}
 	default:
 		lines = hbmonview.Render(s.last.view, hbmonview.Options{Width: width, Counters: s.o.counters, Zone: time.Local})
 	}

@@ -17,17 +17,17 @@ import (
 )
 
 var keygenOptions = getopt.Table{
-	{Letter: 'n', Name: "number", Value: "NUMBER", Help: "number of the key, 0 to 15 [1]"},
-	{Letter: 'o', Name: "output", Value: "FILE", Help: "write it to FILE, which only its owner can read"},
-	{Letter: 'f', Name: "force", Help: "FILE may exist: the keys in it are lost"},
-	{Letter: 'h', Name: "help", Help: "this text"},
+	{Letter: 'n', Name: "number", Value: "NUMBER", Help: "key number, 0 to 15 [1]"},
+	{Letter: 'o', Name: "output", Value: "FILE", Help: "write to FILE, readable only by its owner"},
+	{Letter: 'f', Name: "force", Help: "overwrite FILE if it exists; its keys are lost"},
+	{Letter: 'h', Name: "help", Help: "show this help"},
 }
 
 var keygenUsageText = `usage: hb_keygen [-n NUMBER] [-o FILE [-f]]
-Prints an authkeys with a new secret from the random numbers of the system.
+Generates an authkeys file with a new random secret, and prints it or writes it to FILE.
 
 ` + keygenOptions.Help(24) + `
-Exit code: 0 done; 1 it cannot be written; 2 wrong usage.
+Exit code: 0 success; 1 the file cannot be written; 2 usage error.
 `
 
 // Exit codes of hb_keygen.
@@ -48,13 +48,13 @@ func HbKeygen(args []string, stdout, stderr io.Writer) int {
 		case o.Short == 'f':
 			force = true
 		case o.Short == 'o' && o.Arg == "":
-			return p.Refuse("-o \"\": there is no file without a name; write -o /etc/ha.d/authkeys")
+			return p.Refuse("-o \"\": the file name is empty; use for example -o /etc/ha.d/authkeys")
 		case o.Short == 'o':
 			file = o.Arg
 		case o.Short == 'n':
 			n, err := strconv.ParseUint(o.Arg, 10, 8)
 			if err != nil || n > message.MaxKeyNum {
-				return p.Refuse("-n %q is no number of a key; write one of 0 to %d", o.Arg, message.MaxKeyNum)
+				return p.Refuse("-n %q is not a valid key number; use 0 to %d", o.Arg, message.MaxKeyNum)
 			}
 			number = int(n)
 		}
@@ -63,7 +63,7 @@ func HbKeygen(args []string, stdout, stderr io.Writer) int {
 		return p.Exit
 	}
 	if words := p.Operands(); len(words) > 0 {
-		return p.Refuse("unexpected argument %q; to write a file, -o %s", words[0], words[0])
+		return p.Refuse("unexpected argument %q; to write a file, use -o %s", words[0], words[0])
 	}
 	text := newKeys(number)
 	if file == "" {
@@ -91,7 +91,7 @@ func printKeys(text []byte, stdout, stderr io.Writer) int {
 	// "hb_keygen >authkeys" makes a file that heartbeat refuses.
 	if f, ok := stdout.(*os.File); ok {
 		if st, err := f.Stat(); err == nil && st.Mode().IsRegular() && st.Mode().Perm()&0o044 != 0 {
-			_, _ = fmt.Fprintln(stderr, "hb_keygen: others can read the file that this was written to, and heartbeat refuses it; chmod 600 it, or use -o FILE")
+			_, _ = fmt.Fprintln(stderr, "hb_keygen: other users can read the output file, so heartbeat will refuse it; run chmod 600 on it, or use -o FILE")
 		}
 	}
 	return keygenDone
@@ -102,14 +102,14 @@ func writeKeys(file string, text []byte, force bool) error {
 	f, err := os.OpenFile(file, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	switch {
 	case errors.Is(err, fs.ErrExist) && !force:
-		return fmt.Errorf("%s exists, and its nodes would not understand another key; -f replaces it", file)
+		return fmt.Errorf("%s exists, and nodes that use it would reject a new key; use -f to replace it", file)
 	case errors.Is(err, fs.ErrExist):
 		target, err := filepath.EvalSymlinks(file)
 		if err != nil {
 			return err
 		}
 		if st, err := os.Stat(target); err != nil || !st.Mode().IsRegular() {
-			return fmt.Errorf("%s is no ordinary file; it stays as it is", file)
+			return fmt.Errorf("%s is not a regular file; it was not changed", file)
 		}
 		return state.WriteDurably(target, text, 0o600)
 	case err != nil:

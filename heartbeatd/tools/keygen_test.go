@@ -59,7 +59,7 @@ func TestKeygenFile(t *testing.T) {
 	}
 	keygen(0, "", "-o", file)
 	first := read()
-	keygen(1, "exists, and its nodes would not understand another key; -f replaces it", "-o", file)
+	keygen(1, "exists, and nodes that use it would reject a new key; use -f to replace it", "-o", file)
 	if read() != first {
 		t.Error("the file was replaced without -f")
 	}
@@ -78,11 +78,11 @@ func TestKeygenFile(t *testing.T) {
 		t.Errorf("the link is gone: %v %v", st, err)
 	}
 	keygen(1, "no such file", "-o", filepath.Join(dir, "none", "authkeys"))
-	keygen(1, "is no ordinary file; it stays as it is", "-f", "-o", dir)
-	keygen(2, `-n "16" is no number of a key; write one of 0 to 15`, "-n", "16")
-	keygen(2, `-n "-1" is no number`, "-n", "-1")
-	keygen(2, `-o "": there is no file without a name`, "-o", "")
-	keygen(2, `unexpected argument "authkeys"; to write a file, -o authkeys`, "authkeys")
+	keygen(1, "is not a regular file; it was not changed", "-f", "-o", dir)
+	keygen(2, `-n "16" is not a valid key number; use 0 to 15`, "-n", "16")
+	keygen(2, `-n "-1" is not a valid key number`, "-n", "-1")
+	keygen(2, `-o "": the file name is empty`, "-o", "")
+	keygen(2, `unexpected argument "authkeys"; to write a file, use -o authkeys`, "authkeys")
 	keygen(2, "invalid option -- 'x'", "-x")
 	if left, _ := filepath.Glob(dir + "/.*"); len(left) > 0 {
 		t.Errorf("left behind: %q", left)

@@ -31,7 +31,7 @@ func TestTimelineKeepsOldEventsOfALongLog(t *testing.T) {
 	log := failoverLog("10:00:00", "first") + strings.Repeat(drbdNoise, 1_000_001) +
 		strings.Repeat("\x00", 3*maxLogLine/2) + failoverLog("12:00:00", "last")
 	code, out := timelineOf(t, strings.NewReader(log), "-")
-	if code != 0 || strings.Count(out, "b was silent") != 2 || !strings.Contains(out, "starts first") || strings.Contains(out, "left out") {
+	if code != 0 || strings.Count(out, "b sent no heartbeats") != 2 || !strings.Contains(out, "starts first") || strings.Contains(out, "left out") {
 		t.Errorf("exit code %d\n%s", code, out)
 	}
 }

@@ -14,14 +14,15 @@ import (
 )
 
 var linkUsageText = `usage: hb_link [reset [LINK]]
-Shows each link on which the other nodes are heard: whether it is up, how many packets were lost on it, and how much
-the latest heartbeat was late. A link that went down three times in ten minutes is FAULTY until it was up for ten.
-That is a label: it is used as before.
+Shows each heartbeat link to the other nodes: its state, the number of lost packets, and the longest delay of a
+heartbeat. A link that goes down three times in ten minutes is marked FAULTY until it has been up for ten minutes.
+A FAULTY link stays in use.
 
-reset forgets labels and counts, on all nodes. LINK is its name in ha.cf; without it all are meant.
+reset clears the FAULTY marks and the counters on all nodes. LINK is a link's name in ha.cf; the default is all links.
 
 ` + askOptions.Help(24) + `
-Exit code: 0 all are up, or reset; 1 one is down or FAULTY; 2 wrong usage; 3 heartbeat is not running or does not answer.
+Exit code: 0 all links are up, or the reset succeeded; 1 a link is down or FAULTY; 2 usage error; 3 heartbeat is not
+running or does not answer.
 `
 
 // Exit codes of hb_link.
@@ -39,13 +40,13 @@ func linkCommand(socket string, words []string, stdout, stderr io.Writer) int {
 	ctx := context.Background()
 	switch {
 	case len(words) > 0 && words[0] != "reset":
-		_, _ = fmt.Fprintf(stderr, "hb_link: unexpected argument %q; write hb_link, or hb_link reset\n", words[0])
+		_, _ = fmt.Fprintf(stderr, "hb_link: unexpected argument %q; use hb_link or hb_link reset\n", words[0])
 		return askUsage
 	case len(words) > 2:
 		_, _ = fmt.Fprintf(stderr, "hb_link: unexpected argument %q; name one link, or none for all\n", words[2])
 		return askUsage
 	case len(words) == 2 && (words[1] == "" || strings.ContainsAny(words[1], " \t\r\n\v\f")): // a variable that is not set does not mean all
-		_, _ = fmt.Fprintf(stderr, "hb_link: %q is no link; write its name in ha.cf, or nothing for all\n", words[1])
+		_, _ = fmt.Fprintf(stderr, "hb_link: %q is not a valid link name; give its name in ha.cf, or no name for all links\n", words[1])
 		return askUsage
 	case len(words) > 0:
 		return linkReset(ctx, socket, strings.Join(words[1:], ""), stdout, stderr)
@@ -63,12 +64,12 @@ func linkReset(ctx context.Context, socket, link string, stdout, stderr io.Write
 	case err != nil:
 		return unanswered("hb_link", socket, err, stderr)
 	case done.Unknown:
-		_, _ = fmt.Fprintf(stderr, "hb_link: %q is no link%s\n", link, knownLinks(ctx, socket))
+		_, _ = fmt.Fprintf(stderr, "hb_link: unknown link %q%s\n", link, knownLinks(ctx, socket))
 		return askUsage
 	case link == "":
 		link = "all links"
 	}
-	_, _ = fmt.Fprintf(stdout, "%s: labels and counts are forgotten\n", link)
+	_, _ = fmt.Fprintf(stdout, "%s: FAULTY marks and counters cleared\n", link)
 	return linkFine
 }
 
@@ -86,7 +87,7 @@ func knownLinks(ctx context.Context, socket string) string {
 	if err != nil || len(names) == 0 {
 		return ""
 	}
-	return "; there are " + strings.Join(names, ", ")
+	return "; the links are " + strings.Join(names, ", ")
 }
 
 // linkTable prints a line for each link and other node.
@@ -125,7 +126,7 @@ func linkWords(l cluster.LinkView) string {
 		s += fmt.Sprintf(", %d lost of %d", l.Lost, l.Packets)
 	}
 	if l.LateMaxMS > 0 {
-		s += fmt.Sprintf(", latest %d ms late", l.LateMaxMS)
+		s += fmt.Sprintf(", longest delay %d ms", l.LateMaxMS)
 	}
 	return s
 }

@@ -33,7 +33,7 @@ func TestHbLink(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer func() { _ = srv.Close() }()
-	const goodLine = "eth0 serv-b up, 2 lost of 86400, latest 31 ms late\n"
+	const goodLine = "eth0 serv-b up, 2 lost of 86400, longest delay 31 ms\n"
 	for _, c := range []struct {
 		links    []cluster.LinkView
 		args     []string
@@ -43,11 +43,11 @@ func TestHbLink(t *testing.T) {
 		{[]cluster.LinkView{good}, nil, 0, goodLine, ""},
 		{[]cluster.LinkView{good, bad}, nil, 1, goodLine + "eth1 serv-b FAULTY since " + since.Format("15:04") + " (4 times down)\n", ""},
 		{[]cluster.LinkView{{Name: "/dev/ttyS0", Status: "dead"}}, nil, 1, "/dev/ttyS0 serv-b down\n", ""},
-		{nil, []string{"reset"}, 0, "all links: labels and counts are forgotten\n", ""},
-		{nil, []string{"reset", "eth0"}, 0, "eth0: labels and counts are forgotten\n", ""},
-		{[]cluster.LinkView{good}, []string{"reset", "eth9"}, 2, "", "hb_link: \"eth9\" is no link; there are eth0\n"},
-		{nil, []string{"eth0"}, 2, "", "hb_link: unexpected argument \"eth0\"; write hb_link, or hb_link reset\n"},
-		{nil, []string{"reset", ""}, 2, "", "hb_link: \"\" is no link; write its name in ha.cf, or nothing for all\n"},
+		{nil, []string{"reset"}, 0, "all links: FAULTY marks and counters cleared\n", ""},
+		{nil, []string{"reset", "eth0"}, 0, "eth0: FAULTY marks and counters cleared\n", ""},
+		{[]cluster.LinkView{good}, []string{"reset", "eth9"}, 2, "", "hb_link: unknown link \"eth9\"; the links are eth0\n"},
+		{nil, []string{"eth0"}, 2, "", "hb_link: unexpected argument \"eth0\"; use hb_link or hb_link reset\n"},
+		{nil, []string{"reset", ""}, 2, "", "hb_link: \"\" is not a valid link name; give its name in ha.cf, or no name for all links\n"},
 		{nil, []string{"reset", "eth0", "eth1"}, 2, "", "hb_link: unexpected argument \"eth1\"; name one link, or none for all\n"},
 		{nil, []string{"-x"}, 2, "", "hb_link: invalid option -- 'x'\nTry 'hb_link --help'.\n"},
 		{nil, []string{"-h"}, 0, linkUsageText, ""},

@@ -88,7 +88,7 @@ func (l *Logs) Usual(ha *config.HA) error {
 		there = open // who is not root gets the story of the rest
 	}
 	if len(there) == 0 {
-		return errors.New("there is no log: ha.cf names no logfile, or it does not exist, and syslog has no file in /var/log; try: journalctl -o short-iso | hb_timeline -")
+		return errors.New("no log found: ha.cf names no existing logfile, and syslog has no file in /var/log; try: journalctl -o short-iso | hb_timeline -")
 	}
 	return l.Files(there, nil)
 }
@@ -130,7 +130,7 @@ func (l *Logs) Of(ctx context.Context, shell *remote.Shell, host string, ha *con
 	}
 	parts = slices.DeleteFunc(parts, func(p remote.Part) bool { return p.Name != "log" || len(p.Text) == 0 })
 	if len(parts) == 0 {
-		return fmt.Errorf("%s: there is no log where ha.cf and syslog have theirs", host)
+		return fmt.Errorf("%s: no log found, neither the logfile of ha.cf nor a syslog file", host)
 	}
 	l.Read = append(l.Read, "the log of "+host)
 	for _, p := range parts {

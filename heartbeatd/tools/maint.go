@@ -12,13 +12,13 @@ import (
 )
 
 var maintUsageText = `usage: hb_maint [on [REASON] | off]
-In maintenance this node starts, stops, checks and resets nothing, and takes nothing over. Only
-"off" ends it: then what the node holds and does not run is started. Without an argument it is
-shown, of all nodes.
+Turns maintenance mode on or off for this node. In maintenance mode, heartbeat does not start, stop, monitor,
+fence or take over anything on this node. The mode lasts until "hb_maint off", which starts the resources that
+the node holds and that are not running. Without an argument, hb_maint lists the nodes in maintenance mode.
 
 ` + askOptions.Help(24) + `
-Exit code: 0 done, or this node is not in maintenance; 1 refused, or (shown) it is in maintenance;
-2 wrong usage; 3 heartbeat is not running or does not answer.
+Exit code: 0 success; 1 refused; 2 usage error; 3 heartbeat is not running or does not answer.
+Without an argument: 0 this node is not in maintenance mode; 1 it is.
 `
 
 // Exit codes of hb_maint.
@@ -46,7 +46,7 @@ func maintCommand(socket string, words []string, stdout, stderr io.Writer) int {
 	case words[0] == "off":
 		_, _ = fmt.Fprintf(stderr, "hb_maint: unexpected argument %q; \"off\" takes no reason\n", words[1])
 	default:
-		_, _ = fmt.Fprintf(stderr, "hb_maint: %q is neither on nor off; write hb_maint on [REASON], or hb_maint off\n", words[0])
+		_, _ = fmt.Fprintf(stderr, "hb_maint: unknown argument %q; use hb_maint on [REASON] or hb_maint off\n", words[0])
 	}
 	return askUsage
 }
@@ -67,7 +67,7 @@ func maintain(socket string, on bool, reason string, stdout, stderr io.Writer) i
 		_, _ = fmt.Fprintf(stderr, "hb_maint: %s\n", done.Refused)
 		return maintNot
 	case done.Busy:
-		_, _ = fmt.Fprintln(stderr, "hb_maint: heartbeat is starting or stopping resources; try again when hb_mon shows that it has ended")
+		_, _ = fmt.Fprintln(stderr, "hb_maint: heartbeat is starting or stopping resources; try again when hb_mon shows that it has finished")
 		return maintNot
 	case on && done.Unconfirmed:
 		_, _ = fmt.Fprintln(stderr, "hb_maint: this node is in maintenance, but the other nodes have not confirmed it: if heartbeat is stopped now, "+
@@ -77,16 +77,16 @@ func maintain(socket string, on bool, reason string, stdout, stderr io.Writer) i
 		_, _ = fmt.Fprintln(stdout, "this node is not in maintenance")
 		return maintDone
 	case !on:
-		_, _ = fmt.Fprintln(stdout, "maintenance is over: what this node holds and does not run is being started")
+		_, _ = fmt.Fprintln(stdout, "maintenance mode has ended: starting the resources that this node holds and that are not running")
 		for _, n := range done.Unchecked {
 			_, _ = fmt.Fprintf(stdout, "the resources on %s could not all be checked: make sure that nothing was started there by hand\n", n)
 		}
 		return maintDone
 	}
-	_, _ = fmt.Fprintln(stdout, "this node is in maintenance: heartbeat keeps its hands off until \"hb_maint off\"")
+	_, _ = fmt.Fprintln(stdout, "this node is in maintenance: heartbeat manages no resources here until you run \"hb_maint off\"")
 	for _, n := range done.Unaware {
-		_, _ = fmt.Fprintf(stdout, "%s does not know of it (Heartbeat 3.0.6, or an earlier heartbeatd): hb_standby there gets no answer, and if heartbeat is stopped here, "+
-			"its services stop too and %s takes them over\n", n, n)
+		_, _ = fmt.Fprintf(stdout, "%s does not support maintenance mode (Heartbeat 3.0.6, or an earlier heartbeatd): hb_standby on that node has no effect, and if heartbeat is stopped here, "+
+			"the services stop too and %s takes them over\n", n, n)
 	}
 	return maintDone
 }
@@ -122,7 +122,7 @@ func showMaintenance(socket string, stdout, stderr io.Writer) int {
 // refusedByMaintenance says why a hand-over comes to nothing; "": nothing is in its way, as far as known.
 func refusedByMaintenance(v *cluster.View) string {
 	if v.Maintenance {
-		return v.Node + " is in maintenance: it gives nothing away and takes nothing over; \"hb_maint off\" ends that"
+		return v.Node + " is in maintenance: it neither releases nor takes over groups; run \"hb_maint off\" to end maintenance mode"
 	}
 	others, away := 0, ""
 	for _, n := range v.Nodes {
@@ -134,7 +134,7 @@ func refusedByMaintenance(v *cluster.View) string {
 		}
 	}
 	if others == 1 && away != "" {
-		return away + " is in maintenance: it gives nothing away and takes nothing over; \"hb_maint off\" there ends that"
+		return away + " is in maintenance: it neither releases nor takes over groups; run \"hb_maint off\" on that node to end maintenance mode"
 	}
 	return ""
 }

@@ -52,7 +52,7 @@ func nodeValue(prog, t, field string, args []string, stdout, stderr io.Writer) i
 func sendLine(prog string, stderr io.Writer, kv ...string) int {
 	for _, v := range kv {
 		if strings.ContainsAny(v, "\n\x00") {
-			return fail(stderr, prog, fmt.Errorf("%q holds a newline or NUL", v))
+			return fail(stderr, prog, fmt.Errorf("%q contains a newline or NUL character", v))
 		}
 	}
 	if err := clusterMessage(message.New(kv...)); err != nil {

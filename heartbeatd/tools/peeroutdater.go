@@ -35,14 +35,15 @@ const (
 )
 
 const outdaterHelp = `usage: drbd-peer-outdater -r <string> -p <string> [-t <int>]
-	-p <string>	drbd peer
-	-r <string>	drbd resource
-	-t <int>	timeout in seconds; default: 60
+    -p <string>	drbd peer
+    -r <string>	drbd resource
+    -t <int>	timeout in seconds; default: 60
 
-Has the data of a resource on the peer marked as outdated, over the links of
-heartbeat. Without -p and -r the variables $DRBD_PEER and $DRBD_RESOURCE count.
-Exit code: 3 inconsistent there, 4 outdated, 5 unreachable, 6 it is Primary,
-7 it was reset, 20 nothing is known, 21 another node is being asked about the resource.
+Asks the peer, over the heartbeat links, to mark its copy of a DRBD resource as
+outdated. The defaults of -p and -r are $DRBD_PEER and $DRBD_RESOURCE.
+Exit code: 3 the peer's data is inconsistent, 4 it is outdated, 5 the peer is
+unreachable, 6 it is Primary, 7 it was fenced, 20 its state is unknown,
+21 a request for this resource to another node is in progress.
 `
 
 // peerOutdater is one run.
@@ -127,7 +128,7 @@ func (p *peerOutdater) options(args []string, stdout, stderr io.Writer) (code in
 		}
 	}
 	if p.request.Peer == "" || p.request.Resource == "" {
-		return bad("the peer and the resource must be named")
+		return bad("name the peer with -p and the resource with -r")
 	}
 	p.request.Peer = strings.ToLower(p.request.Peer)
 	if _, err := outdate.ParseRequest(p.request.Message()); err != nil {
@@ -137,7 +138,7 @@ func (p *peerOutdater) options(args []string, stdout, stderr io.Writer) (code in
 }
 
 // errNoAnswer: dopd was reached and hung up.
-var errNoAnswer = errors.New("dopd hung up without an answer")
+var errNoAnswer = errors.New("dopd closed the connection without an answer")
 
 // run asks until there is an answer, the time is over, or nobody is there. A peer whose
 // drbdadm fails is asked again: it may not have noticed yet that the replication link is
@@ -158,7 +159,7 @@ func (p *peerOutdater) run() int {
 		switch {
 		case err == nil && value == outdate.Failed && now.Add(failedRetry).Before(deadline):
 			if last != value {
-				p.say(hlog.Info, fmt.Sprintf("resource %s: %s refuses or fails, asking again for %v", p.request.Resource, p.request.Peer, time.Until(deadline).Round(time.Second)))
+				p.say(hlog.Info, fmt.Sprintf("resource %s: the request to %s was refused or failed; retrying for %v", p.request.Resource, p.request.Peer, time.Until(deadline).Round(time.Second)))
 			}
 			last, giveUp, pause = value, now.Add(failedRetry+patience), failedRetry
 		case err == nil && value == outdate.Failed:
@@ -172,7 +173,7 @@ func (p *peerOutdater) run() int {
 		case errors.Is(err, errNoAnswer): // it lives, or did just now
 			giveUp = now.Add(patience)
 		case !now.Add(pause).Before(giveUp):
-			return result(hlog.Warn, p.orIgnorance(last), ": Could not connect to outdater channel: %v; does heartbeat run, and start dopd (respawn in ha.cf)?", err)
+			return result(hlog.Warn, p.orIgnorance(last), ": Could not connect to outdater channel: %v; check that heartbeat is running and that ha.cf has a respawn line for dopd", err)
 		}
 		time.Sleep(pause)
 	}

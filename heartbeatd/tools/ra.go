@@ -20,15 +20,16 @@ import (
 	"example.org/classicha.git/internal/infile"
 )
 
-var raOptions = getopt.Table{{Letter: 'h', Name: "help", Help: "this text"}}
+var raOptions = getopt.Table{{Letter: 'h', Name: "help", Help: "show this help"}}
 
 var raUsageText = `usage: hb_ra list [resource.d|lsb|systemd|ocf|stonith]
        hb_ra info [CLASS:]NAME
        hb_ra managed
-What haresources can name on this machine: all of it, one thing with what to write, or what it names now.
+Shows the resource agents, init scripts, systemd units and fence devices that are available on this machine.
+list prints their names, info explains how to configure one of them, and managed prints the services in haresources.
 
 ` + raOptions.Help(15) + `
-Exit code: 0 found; 1 there is none; 2 wrong usage.
+Exit code: 0 found; 1 nothing found; 2 usage error.
 `
 
 // Exit codes of hb_ra.
@@ -58,7 +59,7 @@ func HbRa(args []string, dir string, stdout, stderr io.Writer) int {
 	switch {
 	case words[0] == "list" && len(words) <= 3:
 		if words[1] != "" && !slices.Contains(raClasses, words[1]) {
-			return p.Refuse("%q is no class; there are %s", words[1], strings.Join(raClasses, ", "))
+			return p.Refuse("unknown class %q; the classes are %s", words[1], strings.Join(raClasses, ", "))
 		}
 		return raList(dir, words[1], stdout)
 	case words[0] == "info" && len(words) == 3:
@@ -66,7 +67,7 @@ func HbRa(args []string, dir string, stdout, stderr io.Writer) int {
 	case words[0] == "managed" && len(words) == 2:
 		return raManaged(dir, stdout, stderr)
 	}
-	return p.Refuse("write hb_ra list, hb_ra info NAME, or hb_ra managed")
+	return p.Refuse("use hb_ra list, hb_ra info NAME or hb_ra managed")
 }
 
 // agents finds all that this machine has of a class, by name.
@@ -152,7 +153,7 @@ func raInfo(dir, name string, stdout, stderr io.Writer) int {
 		}
 	}
 	if len(found) == 0 {
-		_, _ = fmt.Fprintf(stderr, "hb_ra: %q is nothing that this machine has; \"hb_ra list\" shows what there is\n", name)
+		_, _ = fmt.Fprintf(stderr, "hb_ra: %q was not found on this machine; \"hb_ra list\" shows what is available\n", name)
 		return raNone
 	}
 	for _, a := range found {
@@ -255,7 +256,7 @@ func ocfParameters(a agent) ([]string, error) {
 		l := fmt.Sprintf("%-24s %s", p.Name, strings.Join(strings.Fields(p.Short), " "))
 		switch {
 		case p.Required == "1" || p.Required == "true":
-			l += " (needed)"
+			l += " (required)"
 		case p.Content.Default != "":
 			l += " [" + p.Content.Default + "]"
 		}

@@ -162,7 +162,7 @@ func TestResourceManagerFailedStart(t *testing.T) {
 func TestMachDownIsHarmless(t *testing.T) {
 	dir := rmDir(t)
 	var o, e bytes.Buffer
-	if code := MachDown([]string{"node2"}, &o, &e); code != 0 || !strings.Contains(o.String(), "by itself") {
+	if code := MachDown([]string{"node2"}, &o, &e); code != 0 || !strings.Contains(o.String(), "automatically") {
 		t.Errorf("by hand: exit %d %q", code, o.String())
 	}
 	t.Setenv("HA_TAKEOVER", "daemon")

@@ -77,13 +77,13 @@ func refusedByFencing(v *cluster.View, toThisNode bool) (why string) {
 // over before.
 func takeoverFromOff(args []string, stderr io.Writer) int {
 	if len(args) != 1 {
-		_, _ = fmt.Fprintln(stderr, "usage: hb_takeover --off NODE: this node, which has lost NODE, takes over; NODE must be off")
+		_, _ = fmt.Fprintln(stderr, "usage: hb_takeover --off NODE: declares that the unreachable NODE is powered off, so that this node takes over")
 		return 1
 	}
 	if err := ctl.Do(context.Background(), config.ControlSocket, nil, "off", args[0]); err != nil {
 		return fail(stderr, "hb_takeover", err)
 	}
-	_, _ = fmt.Fprintf(stderr, "hb_takeover: this node takes over from %s. Connect it again before it is switched on\n", args[0])
+	_, _ = fmt.Fprintf(stderr, "hb_takeover: this node is taking over from %s. Reconnect that node before you power it on\n", args[0])
 	return 0
 }
 

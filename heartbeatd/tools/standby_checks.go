@@ -36,7 +36,7 @@ func checkSwitchover(command, socket string, toThisNode bool, stderr io.Writer) 
 // one, and a request has an effect even if no other node is active.
 func refusedByState(v *cluster.View, toThisNode bool) string {
 	peers := slices.DeleteFunc(slices.Clone(v.Nodes), func(n cluster.NodeView) bool { return n.Type == "ping" || n.Name == v.Node })
-	const later = "; try again when hb_mon shows that it has ended"
+	const later = "; try again when hb_mon shows that it has finished"
 	switch {
 	case v.Shutdown:
 		return "heartbeat is stopping on " + v.Node

@@ -21,18 +21,18 @@ import (
 )
 
 var timelineOptions = getopt.Table{
-	{Letter: 's', Name: "since", Value: "SINCE", Help: `no older than 2h, 3d, or "2026-12-18 14:00" [7d; with FILE: all]`},
-	{Name: "peer", Value: "HOST", Of: "all|NODE", Help: "read the log of HOST, or of all nodes of ha.cf, too, over ssh"},
-	{Letter: 'h', Name: "help", Help: "this text"},
+	{Letter: 's', Name: "since", Value: "SINCE", Help: `show events since 2h, 3d or "2026-12-18 14:00" [7d; with FILE: all]`},
+	{Name: "peer", Value: "HOST", Of: "all|NODE", Help: "also read the log of HOST, or of all nodes in ha.cf, over ssh"},
+	{Letter: 'h', Name: "help", Help: "show this help"},
 }
 
 var timelineUsageText = `usage: hb_timeline [-s SINCE] [--peer HOST|all] [FILE...]
-Tells what the logs say: who died, what was stopped and started where, and how long it was away.
-Without FILE it reads the record of the daemon, the logs that ha.cf names, and those of syslog. They may be of
-heartbeatd or of Heartbeat 3.0.6. FILE - is standard input.
+Summarizes the cluster's logs: which node or service failed, what was stopped and started where, and how long each
+outage lasted. Without FILE, it reads the daemon's event record, the logs named in ha.cf, and the syslog files.
+It reads logs of heartbeatd and of Heartbeat 3.0.6. If FILE is -, it reads standard input.
 
 ` + timelineOptions.Help(22) + `
-Exit code: 0 there is a story; 1 nothing happened; 2 wrong usage, or a log that cannot be read.
+Exit code: 0 events were found; 1 no events were found; 2 usage error, or a log cannot be read.
 `
 
 // Exit codes of hb_timeline.
@@ -88,7 +88,7 @@ func HbTimeline(args []string, dir, state string, stdin io.Reader, stdout, stder
 	}
 	all, ahead := l.Story()
 	if len(all) == 0 {
-		_, _ = fmt.Fprintf(stderr, "hb_timeline: nothing happened, by %s\n", strings.Join(l.Read, ", "))
+		_, _ = fmt.Fprintf(stderr, "hb_timeline: no events found in %s\n", strings.Join(l.Read, ", "))
 		return timelineNone
 	}
 	for _, n := range slices.Sorted(maps.Keys(ahead)) {
@@ -102,7 +102,7 @@ func HbTimeline(args []string, dir, state string, stdin io.Reader, stdout, stder
 		return p.Refuse("%v", err)
 	}
 	if n := l.Records[0].Node; !slices.ContainsFunc(l.Records, func(r timeline.Record) bool { return r.Node != n }) {
-		_, _ = fmt.Fprintf(stdout, "This is what %s knows; with --peer=all the others tell their part.\n", n)
+		_, _ = fmt.Fprintf(stdout, "These are only the events that %s logged; use --peer=all to include the other nodes.\n", n)
 	}
 	return timelineStory
 }
@@ -146,7 +146,7 @@ func parseSince(s string, now time.Time) (time.Time, error) {
 			return t, nil
 		}
 	}
-	return time.Time{}, fmt.Errorf("-s %q is no time; write 2h, 3d, or \"%s\"", s, now.Format("2006-01-02 15:04"))
+	return time.Time{}, fmt.Errorf("-s %q is not a valid time; use 2h, 3d or \"%s\"", s, now.Format("2006-01-02 15:04"))
 }
 
 func aheadText(d time.Duration) string {

@@ -28,13 +28,13 @@ func TestHbTimeline(t *testing.T) {
 		}
 		return out.String(), errs.String()
 	}
-	want := names.Replace("  2  Dec 23 06:27:02  node2 was silent: node1 takes it for dead\n")[3:]
-	if out, errs := timeline(0, "-s", "2d"); errs != "" || !strings.Contains(out, want) || !strings.HasSuffix(out, "This is what serv-a knows; with --peer=all the others tell their part.\n") {
+	want := names.Replace("  2  Dec 23 06:27:02  node2 sent no heartbeats: node1 declared it dead\n")[3:]
+	if out, errs := timeline(0, "-s", "2d"); errs != "" || !strings.Contains(out, want) || !strings.HasSuffix(out, "These are only the events that serv-a logged; use --peer=all to include the other nodes.\n") {
 		t.Errorf("the log of this machine: %s%s\nwant %s", out, errs, want)
 	}
 	other := filepath.Join(filepath.Dir(log), "the log of $(node2)")
 	write(t, other, names.Replace(text(real+"node2.log")))
-	if out, errs := timeline(0, log, other); errs != "" || !strings.Contains(out, "starts LabRsc a, LabRsc a2, LabRsc b             away for about 1.0 s") {
+	if out, errs := timeline(0, log, other); errs != "" || !strings.Contains(out, "starts LabRsc a, LabRsc a2, LabRsc b             outage about 1.0 s") {
 		t.Errorf("two files: %s%s", out, errs)
 	}
 	// The other machine sees the same path; it has a file system of its own only below /etc.
@@ -47,10 +47,10 @@ func TestHbTimeline(t *testing.T) {
 	if err := os.WriteFile(other, []byte("Dec  1 00:00:00 serv-a cron: nothing\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if out, errs := timeline(1, other); out != "" || errs != "hb_timeline: nothing happened, by "+other+"\n" {
+	if out, errs := timeline(1, other); out != "" || errs != "hb_timeline: no events found in "+other+"\n" {
 		t.Errorf("an idle log: %s%s", out, errs)
 	}
-	if _, errs := timeline(2, "-s", "yesterday"); !strings.HasPrefix(errs, `hb_timeline: -s "yesterday" is no time; write 2h, 3d, or "`) {
+	if _, errs := timeline(2, "-s", "yesterday"); !strings.HasPrefix(errs, `hb_timeline: -s "yesterday" is not a valid time; use 2h, 3d or "`) {
 		t.Error(errs)
 	}
 	if _, errs := timeline(2, "/nowhere/log"); errs != "hb_timeline: open /nowhere/log: no such file or directory\n" {

@@ -12,17 +12,17 @@ import (
 )
 
 var wakeOptions = getopt.Table{
-	{Letter: 'i', Value: "INTERFACE", Help: "on this one only"},
-	{Letter: 'n', Value: "COUNT", Help: "so many times, a tenth of a second apart (3)"},
+	{Letter: 'i', Value: "INTERFACE", Help: "send only on this interface"},
+	{Letter: 'n', Value: "COUNT", Help: "send COUNT packets, 0.1 s apart (default 3)"},
 	{Letter: 'h', Name: "help"},
 }
 
 var wakeUsage = `usage: hb_wake [-i INTERFACE] [-n COUNT] HARDWARE...
 
-Sends the magic packet (Wake on LAN) for each hardware address by broadcast, on
-all Ethernet interfaces that are up. The network card must have been told to
-listen for it: ethtool -s INTERFACE wol g.
-Exit code 0: sent, 1: not sent, 2: wrong usage.
+Broadcasts a Wake-on-LAN packet for each hardware (MAC) address on all Ethernet
+interfaces that are up. Wake-on-LAN must be enabled on the target's network
+card: ethtool -s INTERFACE wol g.
+Exit code: 0 sent; 1 not sent; 2 usage error.
 
 ` + wakeOptions.Help(17)
 
@@ -99,7 +99,7 @@ func wakeAddress(s string) (net.HardwareAddr, error) {
 		hw, err = parseHW(s)
 	}
 	if err != nil || len(hw) != 6 {
-		return nil, fmt.Errorf("%q is no hardware address: six bytes, as in 00:11:22:33:44:55", s)
+		return nil, fmt.Errorf("%q is not a valid MAC address; use six bytes, as in 00:11:22:33:44:55", s)
 	}
 	return hw, nil
 }

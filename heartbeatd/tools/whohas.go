@@ -13,13 +13,13 @@ import (
 	"example.org/classicha.git/internal/getopt"
 )
 
-var whoHasOptions = getopt.Table{{Letter: 'w', Value: "MS", Help: "how long an answer is waited for (1000)"}, {Letter: 'h', Name: "help"}}
+var whoHasOptions = getopt.Table{{Letter: 'w', Value: "MS", Help: "milliseconds to wait for an answer (default 1000)"}, {Letter: 'h', Name: "help"}}
 
 var whoHasUsage = `usage: hb_whohas [-w MS] ADDRESS[/BITS] [INTERFACE]
 
-Asks the network which other machine answers for an address, and prints
-address, hardware address and interface. Nobody's cache changes by it.
-Exit code 0: somebody does, 1: nobody, 2: it could not be asked.
+Checks whether another host on the network answers for an IP address, and prints
+the address, the host's MAC address and the interface. No ARP cache is changed.
+Exit code: 0 a host answers; 1 no host answers; 2 the check could not be made.
 
 ` + whoHasOptions.Help(10)
 
@@ -53,7 +53,7 @@ func HbWhohas(args []string, stdout, stderr io.Writer) int {
 	ip, err := netip.ParseAddr(text)
 	ip = ip.Unmap().WithZone("")
 	if err != nil {
-		fmt.Fprintf(stderr, "hb_whohas: %q is no IP address\n", words[0])
+		fmt.Fprintf(stderr, "hb_whohas: %q is not a valid IP address\n", words[0])
 		return whoHasFailed
 	}
 	nic := ""

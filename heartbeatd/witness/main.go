@@ -22,9 +22,9 @@ import (
 
 const usage = `Usage: heartbeatd --witness [[ADDRESS:]PORT]
 
-Says which of two nodes of a cluster may go on when they have lost each other. It runs nothing itself, and stays in the
-foreground. Each cluster has a directory with its authkeys: ` + config.HADir + `/witness/CLUSTER/authkeys (mode 600), where
-CLUSTER is the word "cluster" of its ha.cf (linux-ha without one).
+Runs a witness: a tie-breaker for two-node clusters. If the nodes lose contact, the witness gives its vote to one of them.
+It runs no services and stays in the foreground. It needs the authkeys of each cluster in ` + config.HADir + `/witness/CLUSTER/authkeys
+(mode 600), where CLUSTER is the value of "cluster" in that cluster's ha.cf (default linux-ha).
 `
 
 // Main is heartbeatd --witness; conf and varlib are the directories of heartbeat.
@@ -50,7 +50,7 @@ func Main(args []string, conf, varlib string, stderr io.Writer) int {
 	}
 	conn, err := net.ListenPacket("udp", addr)
 	if err != nil {
-		log.Errorf("%v: is another witness, or a node of a cluster, on this port?", err)
+		log.Errorf("%v: check whether another witness or a cluster node uses this port", err)
 		return 1
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, unix.SIGTERM)
@@ -58,9 +58,9 @@ func Main(args []string, conf, varlib string, stderr io.Writer) int {
 	context.AfterFunc(ctx, func() { _ = conn.Close() })
 	s := &Server{Conf: filepath.Join(conf, "witness"), State: filepath.Join(varlib, "witness"), Log: log}
 	s.Memory = memoryDir(filepath.Join(cmp.Or(os.Getenv("HA_VARRUN"), config.RunDir), "witness"))
-	log.Infof("witness on %s, clusters in %s", conn.LocalAddr(), s.Conf)
+	log.Infof("witness listening on %s, clusters in %s", conn.LocalAddr(), s.Conf)
 	if found, _ := filepath.Glob(filepath.Join(s.Conf, "*", config.AuthkeysName)); len(found) == 0 {
-		log.Warnf("no cluster is known yet: copy its authkeys to %s/CLUSTER/%s", s.Conf, config.AuthkeysName)
+		log.Warnf("no cluster is configured yet: copy a cluster's authkeys to %s/CLUSTER/%s", s.Conf, config.AuthkeysName)
 	}
 	if err := s.Serve(conn); err != nil {
 		log.Errorf("%v", err)

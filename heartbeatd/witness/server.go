@@ -110,7 +110,7 @@ func (s *Server) answer(frame []byte, from string) (answer []byte, name string, 
 	}
 	r, nonce, err := parseAsk(frame, c.keys)
 	if err != nil {
-		return nil, name, fmt.Errorf("cluster %s: signed with another secret than %s has", name, s.authkeys(name))
+		return nil, name, fmt.Errorf("cluster %s: the request is not signed with the secret in %s", name, s.authkeys(name))
 	}
 	was, waited := c.baton.Holder, c.baton.Waiting()
 	a := c.baton.HandleFrom(time.Now(), from, r, s.run)
@@ -134,9 +134,9 @@ func (s *Server) logChanges(name string, c *cluster, was string, waited bool, di
 	switch holder := c.baton.Holder; holder {
 	case was:
 	case "":
-		s.Log.Infof("cluster %s: both nodes take part again; %s gave the baton back", name, was)
+		s.Log.Infof("cluster %s: both nodes take part again; %s has returned the vote", name, was)
 	default:
-		s.Log.Infof("cluster %s: %s has the baton: it goes on without the other node", name, holder)
+		s.Log.Infof("cluster %s: %s has the vote and continues without its peer", name, holder)
 	}
 	switch disk {
 	case c.disk:
@@ -227,7 +227,7 @@ func readKeys(path string, known time.Time) (*message.Keys, time.Time, error) {
 // load reads the state of a cluster at its first question.
 func (s *Server) load(name string) *cluster {
 	c := &cluster{store: store{path: filepath.Join(s.State, name)}}
-	s.Log.Infof("cluster %s asks this witness", name)
+	s.Log.Infof("cluster %s uses this witness", name)
 	var holder string
 	var err error
 	switch {
@@ -243,6 +243,6 @@ func (s *Server) load(name string) *cluster {
 	}
 	_ = os.Remove(s.copy(name))
 	c.baton = quorum.Recovering(c.store.holder)
-	s.Log.Infof("cluster %s: no vote is given until both nodes have reported, or the one that goes on alone", name)
+	s.Log.Infof("cluster %s: no vote is given until both nodes have reported their state, or the node that is running alone has", name)
 	return c
 }

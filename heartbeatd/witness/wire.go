@@ -24,9 +24,9 @@ const (
 const maxPacket = 2048
 
 var (
-	errWire = errors.New("not a message of a witness")
+	errWire = errors.New("not a witness message")
 	// errNotForUs is a well-formed message of another type. Nodes broadcast their heartbeats to the same port.
-	errNotForUs = errors.New("not a request to a witness")
+	errNotForUs = errors.New("not a witness request")
 )
 
 func appendAsk(cluster, nonce string, r quorum.Request, keys *message.Keys) []byte {

@@ -43,7 +43,7 @@ func Choose(config string) (Policy, error) {
 		case Reboot, Exit, Log:
 			return p, nil
 		}
-		return Log, fmt.Errorf("%s is %q, not reboot, exit or log: read as log, so an emergency is only logged, and the machine stays up; correct the word", c.name, c.word)
+		return Log, fmt.Errorf("%s is %q, which is not reboot, exit or log: it is treated as log, so an emergency is only logged and the machine stays up; correct the setting", c.name, c.word)
 	}
 	return Reboot, nil
 }
@@ -75,7 +75,7 @@ func (a *Actor) Act(reason string) {
 		a.Log.Log(hlog.Emerg, fmt.Sprintf("%s: HA_EMERGENCY=log, nothing is done", reason))
 		return
 	case Exit:
-		a.Log.Log(hlog.Emerg, fmt.Sprintf("%s: ending %s at once, the machine stays up (HA_EMERGENCY=exit)", reason, program))
+		a.Log.Log(hlog.Emerg, fmt.Sprintf("%s: %s exits now, and the machine stays up (HA_EMERGENCY=exit)", reason, program))
 		a.flush()
 	default: // the zero value too
 		a.Log.Log(hlog.Emerg, fmt.Sprintf("%s: rebooting the machine", reason))

@@ -21,7 +21,7 @@ func TestPolicies(t *testing.T) {
 		want   trace
 	}{
 		{Log, false, trace{"EMERG: ipfail died: HA_EMERGENCY=log, nothing is done"}},
-		{Exit, false, trace{"EMERG: ipfail died: ending heartbeat at once, the machine stays up (HA_EMERGENCY=exit)", "flush", "kill"}},
+		{Exit, false, trace{"EMERG: ipfail died: heartbeat exits now, and the machine stays up (HA_EMERGENCY=exit)", "flush", "kill"}},
 		{Reboot, false, trace{"EMERG: ipfail died: rebooting the machine", "flush", "reboot", "kill"}},
 		{"", false, trace{"EMERG: ipfail died: rebooting the machine", "flush", "reboot", "kill"}},
 		{Reboot, true, trace{"EMERG: ipfail died: rebooting the machine", "flush", "reboot", "EMERG: Unable to force reboot: no", "flush", "kill"}},

@@ -78,7 +78,7 @@ func (w *work) prepare(l List) (err error) {
 		}
 		if st, err := os.Lstat(at); err == nil {
 			if st.IsDir() {
-				return fmt.Errorf("%s is a directory, and a file of that name is to be installed: move it away", at)
+				return fmt.Errorf("cannot install %s, because a directory has that name: move the directory away", at)
 			}
 			_, err := os.Stat(at)
 			if stays := it.old == leave || it.old == leaveTheirs && !w.ours(at, it.mode); stays && err == nil || it.is(at, st) {

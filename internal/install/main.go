@@ -43,10 +43,10 @@ type Program struct {
 const usage = `usage: %[1]s --install [DESTDIR=DIR] [PREFIX=/usr] [SYSCONFDIR=/etc] [UNITDIR=DIR] [UDEVDIR=DIR] [PROGRAM=FILE]
        %[1]s --uninstall [DESTDIR=DIR] ...
 
-Puts this program in place, with its links, scripts, units and manual pages.
-What others have put there is kept as NAME.before; configuration is left alone.
-With DESTDIR all goes below that directory. PROGRAM is installed instead of this file.
---uninstall removes what is as this program brings it; the configuration stays.
+Installs this program with its links, scripts, units and manual pages.
+Files of other software that are replaced are kept as NAME.before. The configuration is not changed.
+DESTDIR installs everything below that directory. PROGRAM names a file to install instead of the running program.
+--uninstall removes the installed files that have not been modified, and keeps the configuration.
 `
 
 // Main is "PROGRAM --install" and "PROGRAM --uninstall"; args begins with that option.
@@ -61,7 +61,7 @@ func (p Program) Main(args []string, stdout, stderr io.Writer) int {
 			_, _ = fmt.Fprintf(stdout, usage, p.Name)
 			return 0
 		case !ok || word == nil:
-			_, _ = fmt.Fprintf(stderr, "%[1]s: %[2]s: %[3]q is not one of its words\n"+usage, p.Name, args[0], a)
+			_, _ = fmt.Fprintf(stderr, "%[1]s: %[2]s: unknown argument %[3]q\n"+usage, p.Name, args[0], a)
 			return 2
 		case name != "DESTDIR" && name != "PROGRAM" && value != "" && value[0] != '/':
 			_, _ = fmt.Fprintf(stderr, "%s: %s: %s must begin with /: write %s=/%s\n", p.Name, args[0], a, name, value)
@@ -101,7 +101,7 @@ func (p Program) install(to Places, self string, stdout io.Writer) error {
 		_, _ = fmt.Fprintln(stdout, "kept:", k)
 	}
 	if err != nil {
-		return fmt.Errorf("%w; %d of %d files and links are new, each is whole: mend that, then the same command again", err, w.changed, w.changed+len(w.new))
+		return fmt.Errorf("%w; %d of %d files and links were installed, each of them completely: fix the error, then run the same command again", err, w.changed, w.changed+len(w.new))
 	}
 	w.removeRetired(list)
 	_, _ = fmt.Fprintf(stdout, "%s %s is installed", p.Name, release.Version)
@@ -109,16 +109,16 @@ func (p Program) install(to Places, self string, stdout io.Writer) error {
 		_, _ = fmt.Fprintf(stdout, " in %s: %d files and links\n", to.Dest, w.changed+w.same)
 		return nil
 	}
-	_, _ = fmt.Fprintf(stdout, ": %d files and links are new, %d were there\n", w.changed, w.same)
+	_, _ = fmt.Fprintf(stdout, ": %d files and links are new, %d were already up to date\n", w.changed, w.same)
 	if others := packages(p.Packages); len(others) > 0 {
-		_, _ = fmt.Fprintf(stdout, "Files of the same names belong to %s: after the next upgrade or removal of that, %s --install again.\n", strings.Join(others, " and "), p.Name)
+		_, _ = fmt.Fprintf(stdout, "Files with the same names belong to %s: after the next upgrade or removal of that software, run %s --install again.\n", strings.Join(others, " and "), p.Name)
 	}
 	old := false
 	if pid := p.PID(); pid != 0 {
 		runs, errRuns := os.Stat(fmt.Sprintf("/proc/%d/exe", pid))
 		is, err := os.Stat(list.program())
 		if old = errRuns != nil || err != nil || !os.SameFile(runs, is); old {
-			_, _ = fmt.Fprintf(stdout, "The daemon that runs, process %d, is another program and goes on.\n", pid)
+			_, _ = fmt.Fprintf(stdout, "The running daemon (PID %d) is still the previous program.\n", pid)
 		}
 	}
 	_, _ = io.WriteString(stdout, p.Next(old))
@@ -128,10 +128,10 @@ func (p Program) install(to Places, self string, stdout io.Writer) error {
 func (p Program) uninstall(to Places, _ string, stdout io.Writer) error {
 	if to.Dest == "" {
 		if found := packages([]string{p.Name}); len(found) > 0 {
-			return fmt.Errorf("%s has these files: remove that (apt remove %s, or the like)", found[0], p.Name)
+			return fmt.Errorf("these files belong to %s: use the package manager instead (such as apt remove %s)", found[0], p.Name)
 		}
 		if pid := p.PID(); pid != 0 {
-			return fmt.Errorf("the daemon runs, process %d: %s, then the same command again", pid, p.Stop)
+			return fmt.Errorf("the daemon is running (PID %d): run %s, then run the same command again", pid, p.Stop)
 		}
 	}
 	w := work{dest: to.Dest, name: p.Name}
@@ -140,12 +140,12 @@ func (p Program) uninstall(to Places, _ string, stdout io.Writer) error {
 		return fmt.Errorf("%w%s", err, p.remedy("--uninstall", err))
 	}
 	for _, s := range stays {
-		_, _ = fmt.Fprintln(stdout, "stays, since it was changed:", s)
+		_, _ = fmt.Fprintln(stdout, "kept, because it was modified:", s)
 	}
 	for _, k := range w.kept {
-		_, _ = fmt.Fprintln(stdout, "was there before, rename it to have it back:", k)
+		_, _ = fmt.Fprintln(stdout, "saved by the installation; rename it to restore it:", k)
 	}
-	_, _ = fmt.Fprintf(stdout, "%s is removed: %d files and links. The configuration stays.\n", p.Name, w.changed)
+	_, _ = fmt.Fprintf(stdout, "%s was removed: %d files and links. The configuration was kept.\n", p.Name, w.changed)
 	return nil
 }
 
@@ -163,11 +163,11 @@ func (l List) program() string {
 func (p Program) remedy(command string, err error) string {
 	switch {
 	case errors.Is(err, fs.ErrPermission) && os.Geteuid() != 0:
-		return ". Run it as root, or name a directory of yours: " + p.Name + " " + command + " DESTDIR=DIR"
+		return ". Run the command as root, or name a directory that you can write to: " + p.Name + " " + command + " DESTDIR=DIR"
 	case errors.Is(err, syscall.ENOTDIR):
-		return ". A file is where a directory must be: move it away"
+		return ". A file is in the place of a directory: move the file away"
 	case errors.Is(err, syscall.EROFS):
-		return ". Make the file system writable (mount -o remount,rw), then the same command again"
+		return ". Make the file system writable (mount -o remount,rw), then run the same command again"
 	}
 	return ""
 }

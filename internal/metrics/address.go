@@ -23,12 +23,12 @@ func Address(value string, port int) (address, wrong, write string) {
 		return "", fmt.Sprintf("%q has no port", value), together(value, port)
 	}
 	if n, err := strconv.ParseUint(digits, 10, 16); err != nil || n == 0 {
-		return "", fmt.Sprintf("%q is no port from 1 to 65535", digits), together(host, port)
+		return "", fmt.Sprintf("%q is not a port from 1 to 65535", digits), together(host, port)
 	} else if port = int(n); host == "" || host == "*" {
 		return together("", port), "", ""
 	}
 	if bare := strings.TrimSuffix(strings.TrimPrefix(host, "["), "]"); !isHost(bare) || strings.Contains(bare, ":") != (len(bare)+2 == len(host)) {
-		return "", fmt.Sprintf("%q is no address", host), together(host, port)
+		return "", fmt.Sprintf("%q is not a valid address", host), together(host, port)
 	}
 	return value, "", ""
 }

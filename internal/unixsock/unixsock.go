@@ -20,13 +20,13 @@ import (
 )
 
 // ErrInUse means that somebody answers on the socket.
-var ErrInUse = errors.New("another program answers there")
+var ErrInUse = errors.New("another program is listening on this socket")
 
 // Listen makes a socket with that mode. One that nobody listens on any more, as after
 // kill -9, is replaced; a file of another kind is not.
 func Listen(path string, mode os.FileMode) (*net.UnixListener, error) {
 	if fi, err := os.Lstat(path); err == nil && fi.Mode()&(os.ModeSocket|os.ModeSymlink) == 0 {
-		return nil, fmt.Errorf("%s exists and is no socket", path)
+		return nil, fmt.Errorf("%s exists and is not a socket", path)
 	}
 	if c, err := net.DialTimeout("unix", path, time.Second); err == nil {
 		_ = c.Close()
@@ -61,7 +61,7 @@ func Peer(conn net.Conn) (unix.Ucred, error) {
 	var asked error
 	err = raw.Control(func(fd uintptr) { cred, asked = unix.GetsockoptUcred(int(fd), unix.SOL_SOCKET, unix.SO_PEERCRED) })
 	if err = errors.Join(err, asked); err != nil {
-		return unix.Ucred{}, fmt.Errorf("ask for the peer's user: %w", err)
+		return unix.Ucred{}, fmt.Errorf("get the credentials of the socket's peer: %w", err)
 	}
 	return *cred, nil
 }

@@ -52,7 +52,7 @@ func (d *demo) run() error {
 		d.failure()
 		return err
 	}
-	d.out.text("\nThe machines, their networks, processes and files are gone again.")
+	d.out.text("\nThe demo's machines, networks, processes and files have been removed.")
 	return nil
 }
 
@@ -70,7 +70,7 @@ func (d *demo) build(tmp string) error {
 	if err != nil {
 		return err
 	}
-	d.out.title("One web service on two machines, kept by " + program)
+	d.out.title("Failover of a web server between two machines, with " + program)
 	d.out.text(`
   serv-a  130.66.201.1 ─── eth0 ──┐
     ║ /dev/ttyS0                  ├── client 130.66.201.254 fetches a page
@@ -148,7 +148,7 @@ func (d *demo) monitor(n *lab.Node) {
 func (d *demo) start(n *lab.Node) error {
 	d.out.event(time.Now(), n.Name(), bold, "/etc/init.d/heartbeat start")
 	if err := n.Start(); err != nil {
-		return fmt.Errorf("%w\n(the log above says more)", err)
+		return fmt.Errorf("%w\n(see the log above for details)", err)
 	}
 	return nil
 }

@@ -28,7 +28,7 @@ func (h *hearing) answer(at time.Time, by string) {
 		return // overtaken by another one
 	}
 	if by != h.by || h.silent {
-		h.out.event(at, "client", green, "◀ the %s of %s answers", h.service, by)
+		h.out.event(at, "client", green, "◀ the %s on %s answers", h.service, by)
 	}
 	h.by, h.last, h.silent = by, at, false
 }
@@ -49,7 +49,7 @@ func (h *hearing) nothing(asked, now time.Time) {
 	if h.last.IsZero() || h.silent || asked.Before(h.last) || now.Sub(h.last).Seconds() < hiccup {
 		return
 	}
-	h.out.event(h.last, "client", red, "✗ the %s is silent", h.service)
+	h.out.event(h.last, "client", red, "✗ the %s does not answer", h.service)
 	h.by, h.silent = "", true
 }
 

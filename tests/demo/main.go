@@ -28,9 +28,9 @@ import (
 
 func main() {
 	real := flag.Bool("real", false, "run the real Heartbeat instead of ours")
-	both := flag.Bool("pair", false, "a database, by heartbeatd and drbdd together")
-	all := flag.Bool("all", false, "one after the other, and a picture of both")
-	file := flag.String("record", "", "write what the picture is drawn from into this `FILE`, and draw none")
+	both := flag.Bool("pair", false, "fail over a replicated database, with heartbeatd and drbdd")
+	all := flag.Bool("all", false, "run both demos and draw a chart of the results")
+	file := flag.String("record", "", "write the chart's data to `FILE` instead of drawing the chart")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()

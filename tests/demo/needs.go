@@ -20,7 +20,7 @@ type need struct{ file, pkg, why string }
 var needs = []need{
 	{"/usr/sbin/apache2", "apache2", "the web server"},
 	{"/etc/init.d/apache2", "apache2", "the web server"},
-	{"/usr/sbin/ip", "iproute2", "the resource scripts set addresses with it"},
+	{"/usr/sbin/ip", "iproute2", "the resource scripts use it to set virtual IPs"},
 	{"/usr/bin/nsenter", "util-linux", "to start programs inside the two machines"},
 }
 

@@ -58,13 +58,13 @@ func (p *pair) run() error {
 	})
 	rig.Cleanup()
 	if err == nil {
-		p.out.text("\nThe machines, their networks, disks, processes and files are gone again.")
+		p.out.text("\nThe demo's machines, networks, disks, processes and files have been removed.")
 	}
 	return err
 }
 
 func (p *pair) build() {
-	p.out.title("A database on two machines, by heartbeatd and drbdd")
+	p.out.title("Failover of a replicated database, with heartbeatd and drbdd")
 	f, err := pairFiles()
 	p.must(err)
 	p.files = f

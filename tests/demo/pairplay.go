@@ -51,18 +51,18 @@ func (p *pair) service() {
 
 // powerCut: serv-a dies while it writes.
 func (p *pair) powerCut() {
-	p.out.chapter("The power of serv-a fails: in the middle of a write")
+	p.out.chapter("serv-a loses power in the middle of a write")
 	at := time.Now()
-	p.note(p.a, red, "power cut: no process, no network, no memory; its disk loses what was not flushed")
+	p.note(p.a, red, "power cut: the machine stops, and its disk loses all unflushed writes")
 	p.out.power("serv-a", at, false)
 	p.a.Power()
 	p.until(up, "the database on serv-b", func() bool { return p.database.from() == "serv-b" })
 	p.acknowledged(50, up)
 	p.complete("from serv-b")
 	pause, first := p.rec.Pause(at)
-	p.measure("power cut: without an acknowledgement for", pause)
+	p.measure("power cut: write outage", pause)
 	if dead, ok := p.b.FindLog(at, "node serv-a: is dead"); ok {
-		p.measure("    until serv-b was sure (deadtime 2)", dead.Time.Sub(at))
+		p.measure("    failure detection (deadtime 2)", dead.Time.Sub(at))
 		p.measure("    from then to the first acknowledgement", first.Sub(dead.Time))
 		p.steps(p.b, at, "takeover complete")
 	}
@@ -72,7 +72,7 @@ func (p *pair) powerCut() {
 
 // comeBack: serv-a returns, gets what changed and takes its service again.
 func (p *pair) comeBack() {
-	p.out.chapter("serv-a comes back: only what changed is copied, then the service returns")
+	p.out.chapter("serv-a returns: only the changes are resynced, then the service fails back")
 	at, before := time.Now(), len(resyncs(p.b.DaemonLog()))
 	p.a.Restore()
 	p.out.power("serv-a", at, true)
@@ -84,19 +84,19 @@ func (p *pair) comeBack() {
 	for _, line := range resyncs(p.b.DaemonLog())[before:] {
 		p.out.output(line)
 	}
-	p.measure("power on to both copies equal again", time.Since(at))
+	p.measure("from power on to the end of the resync", time.Since(at))
 	p.heartbeat(p.a)
 	p.until(up, "the database on serv-a again", func() bool { return p.database.from() == "serv-a" })
 	p.acknowledged(50, up)
 	p.complete("from serv-a")
 	pause, _ := p.rec.Pause(at)
-	p.measure("failback: without an acknowledgement for", pause)
+	p.measure("failback: write outage", pause)
 	time.Sleep(time.Second)
 }
 
 // bothServe: a second group whose home is serv-b.
 func (p *pair) bothServe() {
-	p.out.chapter("Active/active: serv-b gets a service too, and serv-a both when serv-b fails")
+	p.out.chapter("Active/active: serv-b runs a second service, which fails over to serv-a")
 	p.out.text("  added to haresources:\n      %s", strings.Join(fold(secondGroup, 70), "\n      "))
 	p.out.text("  added to drbd.conf:\n      resource site, /dev/drbd1 on /dev/sdb1, port 7789\n")
 	for _, n := range p.nodes() {
@@ -145,9 +145,9 @@ func (p *pair) bothServe() {
 	shots := page.Stop()
 	p.pages = pages(shots)
 	if gone, _, ok := lab.Outage(shots, at); ok {
-		p.measure("power cut of serv-b: without its page for", gone)
+		p.measure("power cut of serv-b: web server outage", gone)
 	}
-	p.measure("    meanwhile the database waited for (ping-int 10)", pause)
+	p.measure("    meanwhile the database paused (ping-int 10)", pause)
 }
 
 // resyncs are the lines of a log that tell of them.

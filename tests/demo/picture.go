@@ -25,7 +25,7 @@ type painter func(style, text string) string
 // picture draws all parts.
 func picture(records []*record, paint painter) string {
 	var b strings.Builder
-	b.WriteString("\n" + paint(bold, "Who served when") + "     █ serves   · is up   x has no power\n")
+	b.WriteString("\n" + paint(bold, "Active node over time") + "     █ active   · standby   x no power\n")
 	var longest silence
 	for _, r := range records {
 		b.WriteString("\n" + paint(bold, r.Title) + "\n\n")
@@ -41,9 +41,9 @@ func picture(records []*record, paint painter) string {
 			}
 		}
 	}
-	last := "No client was left without an answer."
+	last := "No client saw an outage."
 	if longest.service != "" {
-		last = fmt.Sprintf("The longest silence for a client: %.2f s (%s)", longest.seconds(), longest.service)
+		last = fmt.Sprintf("The longest outage for a client: %.2f s (%s)", longest.seconds(), longest.service)
 	}
 	b.WriteString("\n" + paint(bold, last))
 	return b.String()
@@ -174,5 +174,5 @@ func (r *record) pauses(chapter int, all []silence) string {
 	if len(parts) == 0 {
 		return ""
 	}
-	return "silent: " + strings.Join(parts, ", ")
+	return "outage: " + strings.Join(parts, ", ")
 }

@@ -70,7 +70,7 @@ func TestHearing(t *testing.T) {
 	h.nothing(at(2100), at(2200))
 	h.answer(at(3000), "serv-b")
 	h.answer(at(2990), "serv-a") // overtaken
-	want := "    0.40s  client  ◀ the database of serv-a answers\n    1.00s  client  ✗ the database is silent\n    3.00s  client  ◀ the database of serv-b answers\n"
+	want := "    0.40s  client  ◀ the database on serv-a answers\n    1.00s  client  ✗ the database does not answer\n    3.00s  client  ◀ the database on serv-b answers\n"
 	if out.String() != want || h.from() != "serv-b" {
 		t.Errorf("%s\n%s, want\n%s", h.from(), out.String(), want)
 	}

@@ -25,20 +25,20 @@ func (d *demo) play() error {
 	time.Sleep(6 * time.Second)
 	d.monitor(d.b)
 
-	d.out.chapter("The power of serv-a fails")
+	d.out.chapter("serv-a loses power")
 	cut, err := d.a.PowerCut()
 	if err != nil {
 		return err
 	}
 	d.out.power("serv-a", cut, false)
-	d.out.event(cut, "serv-a", red, "power cut: no process, no network, no memory")
+	d.out.event(cut, "serv-a", red, "power cut: the machine stops without a shutdown")
 	if err := lab.Wait(30*time.Second, "the page from serv-b", d.served("serv-b")); err != nil {
 		return err
 	}
 	time.Sleep(3 * time.Second)
 	d.monitor(d.b)
 
-	d.out.chapter("serv-a comes back")
+	d.out.chapter("serv-a returns")
 	if err := d.a.Boot(); err != nil {
 		return err
 	}
@@ -65,14 +65,14 @@ func (d *demo) summary(first, cut, back time.Time) {
 	d.out.heading("Measured by the client")
 	d.out.text("  from start to the first page            %6.2f s", first.Sub(d.out.start).Seconds())
 	if gone, answer, ok := lab.Outage(shots, cut); ok {
-		d.out.text("  power cut: without a page for           %6.2f s", gone.Seconds())
+		d.out.text("  power cut: outage                       %6.2f s", gone.Seconds())
 		if dead, ok := d.b.FindLog(cut, "node serv-a: is dead"); ok {
-			d.out.text("      until serv-b was sure (deadtime 2)  %6.2f s", dead.Time.Sub(cut).Seconds())
+			d.out.text("      failure detection (deadtime 2)      %6.2f s", dead.Time.Sub(cut).Seconds())
 			d.out.text("      from then to the first page         %6.2f s", answer.Done.Sub(dead.Time).Seconds())
 		}
 	}
 	if gone, ok := moved(shots, back); ok {
-		d.out.text("  failback to serv-a: without a page for  %6.2f s", gone.Seconds())
+		d.out.text("  failback to serv-a: outage              %6.2f s", gone.Seconds())
 	}
 	count := map[string]int{}
 	var since int
@@ -90,7 +90,7 @@ func (d *demo) summary(first, cut, back time.Time) {
 			count["serv-b"]++
 		}
 	}
-	d.out.text("  %d requests since: %d answered by serv-a, %d by serv-b, %d by nobody", since, count["serv-a"], count["serv-b"], count["none"])
+	d.out.text("  %d requests since: %d answered by serv-a, %d by serv-b, %d unanswered", since, count["serv-a"], count["serv-b"], count["none"])
 }
 
 // moved is the time between the last page of serv-b and the first of serv-a

@@ -36,11 +36,11 @@ func TestDeadNodeStillAnswers(t *testing.T) {
 	}
 	words := strings.Fields(p.A.Run("ip", "-o", "link", "show", "eth0").Out)
 	mac := words[slices.Index(words, "link/ether")+1]
-	if _, err := p.B.WaitLog(at, vip+" is answered by another machine too, "+mac+" on eth0", 5*time.Second); err != nil {
+	if _, err := p.B.WaitLog(at, vip+" is also in use on another machine, MAC address "+mac+" on eth0", 5*time.Second); err != nil {
 		t.Error(err)
 	}
 	p.Must(lab.Wait(takeoverLimit, "the contested address in hb_mon", func() bool {
-		return strings.Contains(p.B.Run("hb_mon", "-1").Out, "virtual IP "+vip+" of node2 is answered by another machine too, "+mac)
+		return strings.Contains(p.B.Run("hb_mon", "-1").Out, "virtual IP "+vip+" of node2 (MAC address "+mac)
 	}))
 	p.Cut(p.A)
 	p.Tolerate(false)

@@ -122,7 +122,7 @@ func TestKilledAndStartedAgain(t *testing.T) {
 		return true
 	}))
 	p.Start(p.B)
-	if _, err := p.B.WaitLog(at, "still runs here: an earlier heartbeat was killed", 10*time.Second); err != nil {
+	if _, err := p.B.WaitLog(at, "is still running here: an earlier heartbeat process was killed", 10*time.Second); err != nil {
 		t.Error(err)
 	}
 	time.Sleep(8 * time.Second) // longer than the dead time

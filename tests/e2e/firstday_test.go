@@ -50,7 +50,7 @@ func TestFirstCluster(t *testing.T) {
 
 	p.Start(p.A, p.B)
 	p.Must(lab.Wait(bootLimit, "a drill would go well", func() bool { return p.B.Run("hb_drill", "--tcp", "80").Code == 0 }))
-	types(p, p.B, "hb_drill -y --back --tcp 80", 0, `\naway .* requests\), back .* requests\)\n$`)
+	types(p, p.B, "hb_drill -y --back --tcp 80", 0, `\noutage: .* requests failed\); outage when switching back: .* requests failed\)\n$`)
 	types(p, p.B, "hb_timeline --peer all", 0, `(?s)on node1\n.* node1  stops page.* node2  starts IPaddr.* on node2\n.* node2  stops page.* node1  starts IPaddr`)
 }
 
@@ -79,7 +79,7 @@ func TestBadDayIsTold(t *testing.T) {
 	rests(pair.AllA, takeoverLimit)
 	p.Must(p.B.Boot())
 
-	story := types(p, p.A, "hb_timeline --peer all", 0, `away for [0-9.]+ s\n$`)
+	story := types(p, p.A, "hb_timeline --peer all", 0, `outage [0-9.]+ s\n$`)
 	for _, n := range p.Nodes {
 		if got, want := toldCalls(story, n), notedCalls(p, n); len(want) == 0 || !slices.Equal(got, want) {
 			t.Errorf("%s: the story has %q, the scripts noted %q", n.Name(), got, want)
@@ -91,7 +91,7 @@ func TestBadDayIsTold(t *testing.T) {
 		{"hb_standby all on node1", `LabRsc::a was on node1\n.*LabRsc::a runs on node2;`},
 		{"heartbeat was stopped on node2", `LabRsc::a was on node2.*LabRsc::a runs on node1;`},
 		{"hb_standby local on node1", `LabRsc::b was on node1\n.*LabRsc::a runs on node2;`},
-		{"node2 was silent: node1 takes it for dead", `node2 was last heard.*Played again:\n.*node2 dies; it ran LabRsc::a LabRsc::a2\n.*LabRsc::a runs on node1;`},
+		{"node2 sent no heartbeats: node1 declared it dead", `node2 was last heard.*Simulation:\n.*node2 dies; it ran LabRsc::a LabRsc::a2\n.*LabRsc::a runs on node1;`},
 	}
 	if len(causes) != len(day) {
 		t.Fatalf("%d causes are told, want %d", len(causes), len(day))

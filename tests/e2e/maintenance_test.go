@@ -13,14 +13,14 @@ import (
 // it is stopped and started again, and starts at the end what somebody has stopped.
 func maintenance(t *testing.T, p *pair.Pair, says func(n *lab.Node, text string)) {
 	p.Step("maintenance of node1")
-	if out := must(t, p.A, "hb_maint on new disks"); !strings.HasPrefix(out, "this node is in maintenance") || strings.Contains(out, "does not know") {
+	if out := must(t, p.A, "hb_maint on new disks"); !strings.HasPrefix(out, "this node is in maintenance") || strings.Contains(out, "does not support") {
 		t.Errorf("hb_maint on: %s", out)
 	}
 	for _, n := range p.Nodes {
 		says(n, "WARNING: node1 is in maintenance for")
 		says(n, " s (new disks); ")
 		for _, c := range []string{"hb_standby", "hb_takeover"} {
-			if r := n.Run(c); r.Code != 1 || !strings.Contains(r.Out, "node1 is in maintenance: it gives nothing away") {
+			if r := n.Run(c); r.Code != 1 || !strings.Contains(r.Out, "node1 is in maintenance: it neither releases") {
 				t.Errorf("%s on %s: exit %d, %s", c, n.Name(), r.Code, r.Out)
 			}
 		}

@@ -33,7 +33,7 @@ func TestNetworkComesLate(t *testing.T) {
 			}
 			p.Start(nodes...)
 			for i, n := range nodes {
-				if _, err := n.WaitLog(begin, "no medium has a network yet", bootLimit); err != nil {
+				if _, err := n.WaitLog(begin, "no heartbeat link has a network yet", bootLimit); err != nil {
 					t.Fatal(err)
 				}
 				time.Sleep(time.Duration(4*(1-i)) * time.Second) // longer than initdead

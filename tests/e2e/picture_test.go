@@ -45,7 +45,7 @@ func TestTruePicture(t *testing.T) {
 	for _, n := range p.Nodes {
 		says(n, "WARNING: a failover of group LabRsc::b to node1 would not work now: start of LabRsc::b: exit code 1")
 	}
-	if r := p.B.Run("hb_cleanup"); r.Code != 0 || r.Out != "LabRsc::b: 1 failure on node1 forgotten\n" {
+	if r := p.B.Run("hb_cleanup"); r.Code != 0 || r.Out != "LabRsc::b: 1 failure on node1 cleared\n" {
 		t.Errorf("hb_cleanup: %d, %s", r.Code, r.Out)
 	}
 	for _, n := range p.Nodes {

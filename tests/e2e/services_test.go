@@ -223,10 +223,10 @@ func TestBrokenServiceMoves(t *testing.T) {
 	w.Stays(pair.AllB, 5*time.Second)
 	w.Step("it is mended")
 	w.Must(w.A.Conf("web.conf", webMended))
-	if r := w.B.Run("hb_cleanup", "apache2"); r.Code != 0 || r.Out != "apache2: 2 failures on node1 forgotten\n" {
+	if r := w.B.Run("hb_cleanup", "apache2"); r.Code != 0 || r.Out != "apache2: 2 failures on node1 cleared\n" {
 		t.Errorf("hb_cleanup: %d, %s", r.Code, r.Out)
 	}
-	if r := w.A.Run("hb_cleanup"); r.Code != 1 || r.Out != "no failures are remembered\n" {
+	if r := w.A.Run("hb_cleanup"); r.Code != 1 || r.Out != "no failures are recorded\n" {
 		t.Errorf("hb_cleanup, when all is forgotten: %d, %s", r.Code, r.Out)
 	}
 	for _, n := range w.Nodes {
@@ -276,7 +276,7 @@ func TestBrokenEverywhere(t *testing.T) {
 			if c.cleanup {
 				r := w.Peer(last).Run("hb_cleanup", "apache2")
 				for _, n := range w.Nodes {
-					if line := "apache2: 1 failure on " + n.Name() + " forgotten\n"; r.Code != 0 || !strings.Contains(r.Out, line) {
+					if line := "apache2: 1 failure on " + n.Name() + " cleared\n"; r.Code != 0 || !strings.Contains(r.Out, line) {
 						t.Errorf("hb_cleanup: %d, %s; want %s", r.Code, r.Out, line)
 					}
 				}

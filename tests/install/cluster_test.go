@@ -202,7 +202,7 @@ func TestCluster(t *testing.T) {
 	// What runs does not lose its daemon, even if nobody may stop it.
 	b.write("/usr/sbin/policy-rc.d", "#!/bin/sh\nexit 101\n", 0o755)
 	for _, name := range []string{"heartbeatd", "drbdd"} {
-		if r := b.try("dpkg", "--remove", name); r.Code == 0 || !strings.Contains(r.Out, "then try again: /etc/init.d/") {
+		if r := b.try("dpkg", "--remove", name); r.Code == 0 || !strings.Contains(r.Out, "then try again") {
 			t.Errorf("removal of %s while it runs and may not be stopped: exit code %d\n%s", name, r.Code, r.Out)
 		}
 	}

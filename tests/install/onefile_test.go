@@ -66,20 +66,20 @@ func TestOneFile(t *testing.T) {
 	_, rest, _ := strings.Cut(out, "\nsame\n")
 	same, rest, _ := strings.Cut(rest, "\nnext\n")
 	next, restarted, _ := strings.Cut(rest, "\nrestarted\n")
-	const goesOn = "is another program and goes on"
+	const goesOn = "is still the previous program"
 	if strings.Contains(same, goesOn) || !strings.Contains(next, goesOn) || !strings.Contains(next, "/etc/init.d/heartbeat restart") || strings.Contains(restarted, goesOn) ||
 		!strings.Contains(restarted, "0 files and links are new") {
 		t.Error("it does not tell when the running daemon is another program")
 	}
-	if !strings.Contains(restarted, "the daemon runs, process ") {
+	if !strings.Contains(restarted, "the daemon is running (PID ") {
 		t.Error("--uninstall does not say that the daemon runs")
 	}
 
 	s.write("/etc/ha.d/shellfuncs", "# mine\n", 0o644)
 	out = s.run("sh", "-e", "-c", blocks[1])
 	t.Logf("%s", out)
-	for _, want := range []string{"stays, since it was changed: /etc/ha.d/shellfuncs\n", "was there before, rename it to have it back: /usr/sbin/drbdadm.before\n",
-		"heartbeatd is removed: ", "drbdd is removed: "} {
+	for _, want := range []string{"kept, because it was modified: /etc/ha.d/shellfuncs\n", "saved by the installation; rename it to restore it: /usr/sbin/drbdadm.before\n",
+		"heartbeatd was removed: ", "drbdd was removed: "} {
 		if !strings.Contains(out, want) {
 			t.Errorf("it does not say %q", want)
 		}

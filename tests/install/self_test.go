@@ -293,12 +293,12 @@ func TestRefused(t *testing.T) {
 		code    int
 		says    string
 	}{
-		"a directory in the way": {prepare: "mkdir -p usr/share/man/man8/heartbeatd.8", code: 1, says: "heartbeatd.8 is a directory"},
-		"a file in the way":      {prepare: "mkdir -p usr/share; echo >usr/share/doc", code: 1, says: "A file is where a directory must be: move it away"},
-		"another user":           {prepare: "mkdir -m 755 -p usr/share", user: 65534, code: 1, says: "permission denied; nothing was changed. Run it as root, or name a directory of yours"},
-		"a misspelt word":        {args: []string{"PREFX=/usr"}, code: 2, says: `"PREFX=/usr" is not one of its words`},
+		"a directory in the way": {prepare: "mkdir -p usr/share/man/man8/heartbeatd.8", code: 1, says: "heartbeatd.8, because a directory has that name"},
+		"a file in the way":      {prepare: "mkdir -p usr/share; echo >usr/share/doc", code: 1, says: "A file is in the place of a directory: move the file away"},
+		"another user":           {prepare: "mkdir -m 755 -p usr/share", user: 65534, code: 1, says: "permission denied; nothing was changed. Run the command as root, or name a directory that you can write to"},
+		"a misspelt word":        {args: []string{"PREFX=/usr"}, code: 2, says: `"PREFX=/usr"`},
 		"a relative directory":   {args: []string{"PREFIX=usr"}, code: 2, says: "write PREFIX=/usr"},
-		"a stray option":         {args: []string{"--force"}, code: 2, says: `"--force" is not one of its words`},
+		"a stray option":         {args: []string{"--force"}, code: 2, says: `"--force"`},
 		"no such program":        {args: []string{"PROGRAM=/nonexistent/heartbeatd"}, code: 1, says: "no such file"},
 	} {
 		t.Run(what, func(t *testing.T) {

@@ -266,7 +266,7 @@ func TestMonitoredServices(t *testing.T) {
 	b.must("systemctl", "stop", "heartbeat")
 	b.must("sh", "-c", "echo 'no such setting' >>/etc/postgresql/$1/main/postgresql.conf", "sh", version)
 	s.write("/etc/ha.d/haresources", "serv-a postgresql\nserv-a skipped\n", 0o644)
-	for group, want := range map[string]string{"postgresql": "-main.service does not run after the start", "skipped": "skipped.service does not run after its start"} {
+	for group, want := range map[string]string{"postgresql": "-main.service is not running after the start", "skipped": "skipped.service is not running after its start"} {
 		if out, err := b.try("/usr/share/heartbeat/ResourceManager", "takegroup", group); err == nil || !strings.Contains(s.read("/var/log/ha-log")+out, want) {
 			t.Errorf("the start of %s: %v %s, want a failure with %q", group, err, out, want)
 		}

@@ -15,7 +15,7 @@ func TestMaintenance(t *testing.T) {
 	p := pair.New(t, pair.Config{Roles: [2]string{"ours", "real"}, Allow: []string{"no failover from node2"}})
 	p.Start(p.A, p.B)
 	p.Expect(pair.Home, bootLimit)
-	if r := p.A.Run("hb_maint", "on", "new disks"); r.Code != 0 || !strings.Contains(r.Out, "node2 does not know of it") {
+	if r := p.A.Run("hb_maint", "on", "new disks"); r.Code != 0 || !strings.Contains(r.Out, "node2 does not support maintenance mode") {
 		t.Fatalf("hb_maint on: exit %d, %s", r.Code, r.Out)
 	}
 	p.Must(p.B.Standby("all"))

@@ -70,7 +70,7 @@ func TestStaleFirst(t *testing.T) {
 	if _, err := s.WaitLog(at, "drbddisk r0 start", limit); err != nil {
 		t.Error(err)
 	}
-	if _, err := s.WaitLog(at, "Whether the peer wrote later is not known here, and fence-peer did not settle it", limit); err != nil {
+	if _, err := s.WaitLog(at, "It is unknown whether the peer has newer data, and fence-peer could not rule that out", limit); err != nil {
 		t.Error(err)
 	}
 	time.Sleep(5 * time.Second)

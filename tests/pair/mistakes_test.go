@@ -40,11 +40,11 @@ serv-b IPaddr2::130.66.201.77/24/eth0 LabRsc::address
 	at := time.Now()
 	r.Must(r.A.Node.Start())
 	for _, line := range []string{
-		"drbd.conf has no resource nosuch for serv-a: correct drbddisk::nosuch in haresources, or add the resource (there are: r0)",
-		"/dev/sda1 is the disk below the DRBD resource r0: what is written there is not mirrored, and breaks the mirror. Write /dev/drbd0 in its place in haresources",
-		"the mount point /run/one did not exist and was made: is it spelled as was meant in haresources?",
-		"/dev/drbd0 is mounted on /run/one too: if two resources of haresources have this device, give each its own",
-		"130.66.201.77 is answered by another machine too, ",
+		"drbd.conf has no resource nosuch for serv-a: correct drbddisk::nosuch in haresources, or add the resource (the resources are: r0)",
+		"/dev/sda1 is the disk below the DRBD resource r0: writes to it are not replicated and corrupt the mirror. Use /dev/drbd0 instead in haresources",
+		"the mount point /run/one did not exist and was created: check its spelling in haresources",
+		"/dev/drbd0 is mounted on /run/one too: if two resources in haresources use this device, give each its own",
+		"130.66.201.77 is also in use on another machine, MAC address ",
 	} {
 		l, err := r.A.WaitLog(at, line, limit)
 		if err != nil {

@@ -75,14 +75,14 @@ func TestLabelsAreDistinct(t *testing.T) {
 func TestAddressFailures(t *testing.T) {
 	announcers(t)
 	for _, c := range []struct{ script, word, say string }{
-		{"IPaddr2", "10.77.1.1", "no interface has a network that holds 10.77.1.1"},
-		{"IPaddr2", "10.88.0.50/24/eth9", "cannot put 10.88.0.50/24 on interface eth9"},
-		{"IPaddr2", "10.88.0.500/24/eth0", "is no address"},
+		{"IPaddr2", "10.77.1.1", "no interface has a network that contains 10.77.1.1"},
+		{"IPaddr2", "10.88.0.50/24/eth9", "cannot add 10.88.0.50/24 to interface eth9"},
+		{"IPaddr2", "10.88.0.500/24/eth0", "is not a valid address"},
 		{"IPaddr2", "10.88.0.50/24/eth0:webservinterface1", "the label eth0:webservinterface1 has 22 characters, and Linux allows 15: write 10.88.0.50/24/eth0"},
-		{"IPaddr2", "10.88.0.50/33/eth0", "is no address"},
-		{"IPaddr2", "10.88.0.50/255.0.255.0/eth0", "is no address"},
-		{"IPaddr2", "fd88:::1/64/eth0", "is no address"},
-		{"IPaddr", "nonsense", "is no address"},
+		{"IPaddr2", "10.88.0.50/33/eth0", "is not a valid address"},
+		{"IPaddr2", "10.88.0.50/255.0.255.0/eth0", "is not a valid address"},
+		{"IPaddr2", "fd88:::1/64/eth0", "is not a valid address"},
+		{"IPaddr", "nonsense", "is not a valid address"},
 	} {
 		run(t, c.script, c.word, "start").fails(t, c.say)
 		status(t, false, c.script, c.word)
@@ -217,7 +217,7 @@ func TestIPaddrByRoute(t *testing.T) {
 	defer command(t, "ip", "route", "del", "default")
 	cycle(t, has("10.253.252.251"), "IPaddr", "10.253.252.251/30")
 	for _, c := range [][2]string{{"IPaddr", "10.253.252.251"}, {"IPaddr2", "10.253.252.251/30"}} {
-		run(t, c[0], c[1], "start").fails(t, "no interface has a network that holds 10.253.252.251")
+		run(t, c[0], c[1], "start").fails(t, "no interface has a network that contains 10.253.252.251")
 	}
 	// A more specific route decides, as for the kernel.
 	command(t, "ip", "link", "add", "gate0", "type", "veth", "peer", "name", "gate1")

@@ -303,8 +303,8 @@ func TestAnnouncedWithoutScript(t *testing.T) {
 
 	log.take()
 	do("10.90.0.50/24/lan0", "start")
-	want := "IPaddr2(IPaddr2_10.90.0.50): WARN: 10.90.0.50 is answered by another machine too, " + mac +
-		" on lan0: clients may reach either. Take it away there (ip addr del 10.90.0.50/24 dev INTERFACE), or power that machine off"
+	want := "IPaddr2(IPaddr2_10.90.0.50): WARN: 10.90.0.50 is also in use on another machine, MAC address " + mac +
+		" on lan0: clients may reach either. Remove the address from that machine (ip addr del 10.90.0.50/24 dev INTERFACE), or power that machine off"
 	var said []string
 	eventually(t, "the warning", func() bool { said = append(said, log.take()...); return slices.Contains(said, want) })
 	do("10.90.0.50/24/lan0", "stop")

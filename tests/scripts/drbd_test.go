@@ -126,7 +126,7 @@ esac 2>/dev/null`)
 		{"20", "", "", "", ""}, // drbdd is being started again
 		{"10", "Unconfigured", "Unconfigured", "Unconfigured", ""},
 		// Nobody has good data.
-		{"17", "Secondary/Unknown", "WFConnection", "Outdated/DUnknown", "r0 cannot become Primary here: its disk is Outdated, the peer wrote after the connection was lost, and the peer's data cannot be reached (connection WFConnection, disks Outdated/DUnknown). Start the peer"},
+		{"17", "Secondary/Unknown", "WFConnection", "Outdated/DUnknown", "r0 cannot become Primary here: its disk is Outdated, because the peer wrote data after the connection was lost, and the peer cannot be reached (connection WFConnection, disks Outdated/DUnknown). Start the peer"},
 		{"17", "Secondary/Unknown", "StandAlone", "Inconsistent/DUnknown", "its disk is Inconsistent"},
 		{"17", "Secondary/Secondary", "Connected", "Inconsistent/Inconsistent", "its disk is Inconsistent"},
 		{"16", "Secondary/Unknown", "WFConnection", "Diskless/DUnknown", "it has no disk, and no peer that has one can be reached"},
@@ -156,24 +156,24 @@ esac 2>/dev/null`)
 		put(t, "/run/drbd."+name, text+"\n")
 	}
 	r := runEnv(t, []string{"HA_DRBDDISK_TRIES=2"}, "drbddisk", "r0", "start")
-	r.fails(t, "fence-peer helper broken").fails(t, "/usr/lib/drbd/crm-fence-peer.sh asks Pacemaker").fails(t, "drbdadm primary --force r0")
+	r.fails(t, "fence-peer helper broken").fails(t, "/usr/lib/drbd/crm-fence-peer.sh needs Pacemaker").fails(t, "drbdadm primary --force r0")
 	if strings.Contains(r.err, "needs the peer") {
 		t.Errorf("its disk is UpToDate: %s", r.err)
 	}
 	put(t, "/run/drbd.fence", "/bin/sh -c /nowhere/fence\n")
-	runEnv(t, []string{"HA_DRBDDISK_TRIES=1"}, "drbddisk", "r0", "start").fails(t, "/nowhere/fence is not there")
+	runEnv(t, []string{"HA_DRBDDISK_TRIES=1"}, "drbddisk", "r0", "start").fails(t, "/nowhere/fence is missing")
 	put(t, "/run/drbd.says", "\n")
 	put(t, "/run/drbd.ds", "Consistent/DUnknown\n")
-	runEnv(t, []string{"HA_DRBDDISK_TRIES=1"}, "drbddisk", "r0", "start").fails(t, "fence-peer did not settle it (/nowhere/fence is not there")
+	runEnv(t, []string{"HA_DRBDDISK_TRIES=1"}, "drbddisk", "r0", "start").fails(t, "fence-peer could not rule that out (/nowhere/fence is missing")
 	_ = os.Remove("/run/drbd.fence")
 	// What may pass and does not is told in the end.
 	two := []string{"HA_DRBDDISK_TRIES=2"}
 	for _, c := range [][4]string{
-		{"11", "Secondary/Primary", "UpToDate/UpToDate", "The peer is still Primary: end there what uses the device, then drbdadm secondary r0 there"},
-		{"17", "Secondary/Unknown", "Consistent/DUnknown", "Whether the peer wrote later is not known here, and fence-peer did not settle it: start the peer"},
+		{"11", "Secondary/Primary", "UpToDate/UpToDate", "The peer is still Primary: on the peer, stop what uses the device and run drbdadm secondary r0"},
+		{"17", "Secondary/Unknown", "Consistent/DUnknown", "It is unknown whether the peer has newer data, and fence-peer could not rule that out: start the peer"},
 		{"17", "Secondary/Unknown", "Negotiating/DUnknown", "A disk that is not UpToDate needs the peer"},
-		{"10", "Unconfigured", "Unconfigured", "It is not up here: drbdadm up r0, and see that drbd is started at boot before heartbeat"},
-		{"10", "", "", "It is not up here: drbdadm up r0"},
+		{"10", "Unconfigured", "Unconfigured", "The resource is not up here: run drbdadm up r0, and make sure that drbd is started at boot before heartbeat"},
+		{"10", "", "", "The resource is not up here: run drbdadm up r0"},
 		{"20", "", "", "drbdd does not answer: start it"},
 	} {
 		for name, text := range map[string]string{"exit": c[0], "then": c[0], "roles": c[1], "cs": "", "ds": c[2]} {
@@ -246,12 +246,12 @@ esac`)
 		t.Errorf("start calls\n%s\nwant\n%s", got, want)
 	}
 	put(t, "/run/drbd.busy", "")
-	run(t, "drbdupper", "u0", "stop").fails(t, "who still has the device open?")
+	run(t, "drbdupper", "u0", "stop").fails(t, "check whether a process still has the device open")
 	os.Remove("/run/drbd.busy")
 	run(t, "drbdupper", "u0", "stop").ok(t)
 	put(t, "/run/drbd.refuse", "")
 	run(t, "drbdupper", "u0", "start").fails(t, "drbdadm primary r0 failed")
-	run(t, "drbdupper", "nosuch", "start").fails(t, "nosuch is no stacked resource")
+	run(t, "drbdupper", "nosuch", "start").fails(t, "nosuch is not a stacked resource")
 	run(t, "drbdupper", "nosuch", "stop").ok(t)
 	if r := run(t, "drbdupper", "u0"); r.out != "A resource name is required.\n" || r.exit != 10 {
 		t.Errorf("without a resource: %q exit %d", r.out, r.exit)

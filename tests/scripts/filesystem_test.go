@@ -100,12 +100,12 @@ func TestFilesystemSaysWhatToDo(t *testing.T) {
 	os.Remove("/run/ha-log")
 	run(t, "Filesystem", dev, dir+"/made", "ext4", "start").ok(t)
 	eventually(t, "a word about the mount point that was made", func() bool {
-		return strings.Contains(read("/run/ha-log"), "WARN: the mount point "+dir+"/made did not exist and was made: is it spelled as was meant in haresources?")
+		return strings.Contains(read("/run/ha-log"), "WARN: the mount point "+dir+"/made did not exist and was created: check its spelling in haresources")
 	})
 	run(t, "Filesystem", other, dir+"/made", "ext4", "start").fails(t, ": unmount it, or give one of them another mount point in haresources")
 	run(t, "Filesystem", dev, dir+"/made", "ext4", "stop").ok(t)
 	put(t, dir+"/file", "")
-	run(t, "Filesystem", dev, dir+"/file/m", "ext4", "start").fails(t, "to use as a mount point: make it with mkdir -p "+dir+"/file/m, on all nodes")
+	run(t, "Filesystem", dev, dir+"/file/m", "ext4", "start").fails(t, "to use as a mount point: create it on all nodes with mkdir -p "+dir+"/file/m")
 	run(t, "Filesystem", dev, dir+"/m", "xfs", "start").fails(t, "Couldn't mount device ["+dev+"] as "+dir+"/m: mount: ")
 
 	// Another resource has the device: a second mount would succeed.
@@ -113,7 +113,7 @@ func TestFilesystemSaysWhatToDo(t *testing.T) {
 	command(t, "mount", dev, dir+"/m")
 	run(t, "Filesystem", dev, dir+"/second", "ext4", "start").ok(t)
 	eventually(t, "a word about the device of two resources", func() bool {
-		return strings.Contains(read("/run/ha-log"), "WARN: "+dev+" is mounted on "+dir+"/m too: if two resources of haresources have this device, give each its own")
+		return strings.Contains(read("/run/ha-log"), "WARN: "+dev+" is mounted on "+dir+"/m too: if two resources in haresources use this device, give each its own")
 	})
 	run(t, "Filesystem", dev, dir+"/second", "ext4", "stop").ok(t)
 	// It is the disk below a DRBD resource: the mount would succeed where that is not up.
@@ -121,14 +121,14 @@ func TestFilesystemSaysWhatToDo(t *testing.T) {
 		put(t, "/run/drbd.conf", "disk "+dev+";\n")
 		command(t, "mount", "--bind", "/run/drbd.conf", "/etc/drbd.conf")
 		tool(t, "drbdadm", "case $* in sh-resources) echo r1 r0;; 'sh-ll-dev r0') echo "+dev+";; 'sh-dev r0') echo /dev/drbd7;; esac")
-		run(t, "Filesystem", dev, dir+"/m", "ext4", "start").fails(t, dev+" is the disk below the DRBD resource r0: what is written there is not mirrored, and breaks the mirror. Write /dev/drbd7 in its place in haresources")
+		run(t, "Filesystem", dev, dir+"/m", "ext4", "start").fails(t, dev+" is the disk below the DRBD resource r0: writes to it are not replicated and corrupt the mirror. Use /dev/drbd7 instead in haresources")
 		command(t, "umount", "/etc/drbd.conf")
 	}
 
 	// Somebody has the device: mounted elsewhere, swap.
 	command(t, "mount", dev, dir+"/m")
 	tool(t, "mount", "echo 'mount: it is busy' >&2; exit 32")
-	run(t, "Filesystem", dev, dir+"/other", "ext4", "start").fails(t, ": it is mounted on "+dir+"/m, unmount it there")
+	run(t, "Filesystem", dev, dir+"/other", "ext4", "start").fails(t, ": it is mounted on "+dir+"/m; unmount it there")
 	command(t, "umount", dir+"/m")
 
 	// A device of DRBD that is not Primary, not up, or of a DRBD that is not there.
@@ -138,10 +138,10 @@ func TestFilesystemSaysWhatToDo(t *testing.T) {
 		t.Skipf("%s exists", link)
 	}
 	for _, c := range []struct{ proc, want string }{
-		{"", "[" + link + "]. Expected /dev/??? to exist: DRBD does not run on this machine, start it with /etc/init.d/drbd start"},
-		{"version: 8.4.11\n", ": no DRBD resource with this device is up here, see drbdadm status and drbd.conf"},
+		{"", "[" + link + "]. Expected /dev/??? to exist: DRBD is not running on this machine; start it with systemctl start drbd (or /etc/init.d/drbd start)"},
+		{"version: 8.4.11\n", ": no DRBD resource with this device is up here; see drbdadm status and drbd.conf"},
 		{" " + minor + ": cs:Connected ro:Secondary/Primary ds:UpToDate/UpToDate C\n",
-			": " + link + " is Secondary here, and only a Primary can be mounted. Put drbddisk::RESOURCE in front of Filesystem in haresources"},
+			": " + link + " is Secondary here, and only a Primary can be mounted. Put drbddisk::RESOURCE before Filesystem in haresources"},
 	} {
 		command(t, "sh", "-c", "rm -rf /run/drbd; mkdir /run/drbd")
 		if c.proc != "" {
@@ -198,13 +198,13 @@ func TestFilesystemFailures(t *testing.T) {
 	dir := t.TempDir()
 	// The slip of the article's haresources: a mount point without its slash.
 	run(t, "Filesystem", "/dev/drbd0", "user", "ext3", "start").fails(t,
-		`the mount point "user" does not begin with a slash: write the whole path in haresources, for example Filesystem::/dev/drbd0::/user::ext3`)
+		`the mount point "user" does not begin with a slash: write the absolute path in haresources, for example Filesystem::/dev/drbd0::/user::ext3`)
 	status(t, false, "Filesystem", "/dev/drbd0", "user", "ext3")
 	run(t, "Filesystem", "/dev/drbd0", "user", "ext3", "stop").ok(t)
 
 	run(t, "Filesystem", "/dev/nosuch", dir+"/m", "ext4", "start").fails(t, "Couldn't find device [/dev/nosuch]. Expected /dev/??? to exist")
 	run(t, "Filesystem", dev, dir+"/m", "xfs", "start").fails(t, "Couldn't mount device ["+dev+"] as "+dir+"/m")
-	run(t, "Filesystem", dev, "/", "ext4", "start").fails(t, "the mount point / is the system's own")
+	run(t, "Filesystem", dev, "/", "ext4", "start").fails(t, "the root directory / cannot be used as a mount point")
 	run(t, "Filesystem", dev).fails(t, "usage: ")
 	if err := os.WriteFile(dir+"/file", nil, 0o644); err != nil {
 		t.Fatal(err)

@@ -102,13 +102,13 @@ func TestContestedAddressIsReported(t *testing.T) {
 	os.Remove("/run/ha-log")
 	run(t, "IPv6addr", "fd90::50/64/lan0", "start").ok(t)
 	eventually(t, "the warning", func() bool {
-		return strings.Contains(read("/run/ha-log"), "WARN: fd90::50 is answered by another machine too, "+mac+" on lan0")
+		return strings.Contains(read("/run/ha-log"), "WARN: fd90::50 is also in use on another machine, MAC address "+mac+" on lan0")
 	})
 	run(t, "IPv6addr", "fd90::50/64/lan0", "stop").ok(t)
 	for _, script := range []string{"IPaddr2", "IPaddr"} {
 		os.Remove("/run/ha-log")
 		run(t, script, "10.90.0.50/24/lan0", "start").ok(t)
-		want := "WARN: 10.90.0.50 is answered by another machine too, " + mac + " on lan0: clients may reach either. Take it away there (ip addr del 10.90.0.50/24 dev INTERFACE), or power that machine off"
+		want := "WARN: 10.90.0.50 is also in use on another machine, MAC address " + mac + " on lan0: clients may reach either. Remove the address from that machine (ip addr del 10.90.0.50/24 dev INTERFACE), or power that machine off"
 		eventually(t, "the warning", func() bool { return strings.Contains(read("/run/ha-log"), want) })
 		status(t, true, script, "10.90.0.50/24/lan0")
 		run(t, script, "10.90.0.50/24/lan0", "stop").ok(t)
@@ -304,7 +304,7 @@ func TestWakeOnLan(t *testing.T) {
 		return strings.Contains(read("/run/ha-log"), "WARN: 00:11:22:aa:bb:cc could not be woken up: hb_wake: wake 00:11:22:aa:bb:cc: interface eth9")
 	})
 	run(t, "WakeOnLan", "00:11:22:aa:bb:cc", "eth9", "stop").ok(t)
-	run(t, "WakeOnLan", "serv-b", "start").fails(t, `"serv-b" is no hardware address`)
+	run(t, "WakeOnLan", "serv-b", "start").fails(t, `"serv-b" is not a valid MAC address`)
 	run(t, "WakeOnLan", "serv-b", "stop").ok(t)
 	run(t, "WakeOnLan", "start").fails(t, "usage: WakeOnLan")
 }

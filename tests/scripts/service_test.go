@@ -126,19 +126,19 @@ func TestDrbddisk(t *testing.T) {
 	run(t, "drbddisk", "r0", "start").ok(t)
 	two := []string{"HA_DRBDDISK_TRIES=2"}
 	os.Remove("/run/drbd.r1") // r1 never becomes Primary
-	runEnv(t, two, "drbddisk", "r1", "start").fails(t, "drbdadm primary r1 failed 2 times: roles unknown, connection WFConnection, disks Outdated/DUnknown (ours/the peer's).")
+	runEnv(t, two, "drbddisk", "r1", "start").fails(t, "drbdadm primary r1 failed 2 times: roles unknown, connection WFConnection, disks Outdated/DUnknown (local/peer).")
 	// What drbd.conf does not have is no matter of waiting.
 	if r := run(t, "drbddisk", "nosuch", "start"); r.took > 4*time.Second {
 		t.Errorf("a resource that does not exist was tried for %s", r.took)
 	} else {
-		r.fails(t, "drbd.conf has no resource nosuch for node1: correct drbddisk::nosuch in haresources, or add the resource (there are: r0 r1)")
+		r.fails(t, "drbd.conf has no resource nosuch for node1: correct drbddisk::nosuch in haresources, or add the resource (the resources are: r0 r1)")
 	}
 	run(t, "drbddisk", "nosuch", "stop").ok(t)
 	put(t, "/run/drbd.broken", "")
-	run(t, "drbddisk", "nosuch", "start").fails(t, "drbd.conf cannot be used, so nosuch cannot become Primary: correct it, drbdadm dump says where: /etc/drbd.conf:3: Parse error")
+	run(t, "drbddisk", "nosuch", "start").fails(t, "drbd.conf cannot be used, so nosuch cannot become Primary: correct the error that drbdadm dump reports: /etc/drbd.conf:3: Parse error")
 	os.Remove("/run/drbd.broken")
 	put(t, "/run/drbd.busy", "")
-	runEnv(t, two, "drbddisk", "r0", "stop").fails(t, "who still has the device open?")
+	runEnv(t, two, "drbddisk", "r0", "stop").fails(t, "check whether a process still has the device open")
 	put(t, "/run/drbd.all", "Primary\nSecondary\n") // one of two is not a running "all"
 	status(t, false, "drbddisk")
 	put(t, "/run/drbd.all", "Primary\nPrimary\n")
@@ -197,7 +197,7 @@ func TestPortblock(t *testing.T) {
 	}
 	run(t, "portblock", "tcp", "2049,111", "block", "stop").ok(t)
 	run(t, "portblock", "icmp", "1", "block", "start").fails(t, "neither tcp nor udp")
-	run(t, "portblock", "tcp", "1;reboot", "block", "start").fails(t, "is no list of ports")
+	run(t, "portblock", "tcp", "1;reboot", "block", "start").fails(t, "is not a valid list of ports")
 }
 
 // Where the configuration names no pid file, the server knows: by an included file, or as it

@@ -40,7 +40,7 @@ func TestMailToWithoutMail(t *testing.T) {
 	coverProgram(t, "sendmail", "/dev/null")
 	cycle(t, nil, "MailTo", "root")
 	eventually(t, "the warning", func() bool {
-		return strings.Contains(read("/run/ha-log"), `WARN: the notice "Takeover in progress" to root could not be sent`)
+		return strings.Contains(read("/run/ha-log"), `WARN: the notification "Takeover in progress" to root could not be sent`)
 	})
 }
 
@@ -62,7 +62,7 @@ func TestDelay(t *testing.T) {
 	if d := time.Since(begin); d < 500*time.Millisecond || d > 10*time.Second {
 		t.Errorf("took %s, want one start of 0.3 s and one stop of 0.2 s", d)
 	}
-	run(t, "Delay", "x", "start").fails(t, `"x" is no number of seconds`)
+	run(t, "Delay", "x", "start").fails(t, `"x" is not a number of seconds`)
 	run(t, "Delay", "x", "stop").ok(t)
 }
 
@@ -152,7 +152,7 @@ esac
 	runEnv(t, env, "OCF", "other:Lab", "two", "start").fails(t, "start failed")
 	runEnv(t, env, "OCF", "NoSuch", "two", "start").fails(t, "there is no OCF agent NoSuch")
 	runEnv(t, env, "OCF", "NoSuch", "two", "stop").ok(t)
-	runEnv(t, env, "OCF", "../../etc", "two", "start").fails(t, "is no agent and instance")
+	runEnv(t, env, "OCF", "../../etc", "two", "start").fails(t, "is not a valid agent and instance name")
 	runEnv(t, env, "OCF", "Lab", "two", "a b=c", "start").fails(t, "is not NAME=VALUE")
 }
 

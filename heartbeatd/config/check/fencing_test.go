@@ -33,7 +33,7 @@ func TestFenceWords(t *testing.T) {
 		{"three nodes", three, "", ""},
 		{"one power supply", both, "stonith_delay 5s\nstonith_need all\n", "WARN haext.cf:2:1: stonith_need all: only fence_ipmilan fences node2; add a device for each power supply of that node, or write stonith_need one"},
 		{"two power supplies", both + "stonith_host node1 external/ipmi node2 10.0.1.3 a b lan\n", "stonith_delay 5s\nstonith_need all\n",
-			"WARN haext.cf:2:1: stonith_need all: external/ipmi for node2 may only have the machine shut itself down, and does not wait for that; use another device, or write stonith_need one"},
+			"WARN haext.cf:2:1: stonith_need all: external/ipmi for node2 may only ask the machine to shut down, and does not wait for the shutdown; use another device, or write stonith_need one"},
 	} {
 		files := configtest.Files(c.ha, configtest.Auth, "node1 10.0.0.1/24/eth0 cyrus\nnode2 10.0.0.2\n")
 		files.Ext = configtest.Present("haext.cf", c.ext, 0o644)

@@ -76,7 +76,7 @@ func New(o Options) *Queue {
 	}
 	for _, l := range o.Lines {
 		if l.Address != "" && o.Mail == "" {
-			o.Log.Log(hlog.Warn, fmt.Sprintf("alert %s: this machine has neither sendmail nor mail: nobody gets a mail", l.Address))
+			o.Log.Log(hlog.Warn, fmt.Sprintf("alert %s: this machine has neither sendmail nor mail, so no alert mail can be sent", l.Address))
 		}
 	}
 	q := &Queue{o: o, done: make(chan struct{}), some: make(chan struct{}, 1)}
@@ -116,7 +116,7 @@ func (q *Queue) next() (a told, ok bool) {
 	case len(q.waiting) > 0:
 		a, q.waiting = q.waiting[0], q.waiting[1:]
 	case q.left > 0 && !q.closed:
-		text := fmt.Sprintf("%d left out: there were more alerts than could be told", q.left)
+		text := fmt.Sprintf("%d dropped: alerts were raised faster than they could be sent", q.left)
 		a, q.left = told{Alert: cluster.Alert{Event: LeftOut, Node: q.o.Node, Reason: text}, at: time.Now()}, 0
 		q.o.Log.Log(hlog.Warn, "alerts: "+text)
 	default:
@@ -167,7 +167,7 @@ func (q *Queue) Close() {
 	t.Stop()
 	q.stop()
 	if q.left > 0 {
-		q.o.Log.Log(hlog.Warn, fmt.Sprintf("alerts: %d left out: heartbeat ends", q.left))
+		q.o.Log.Log(hlog.Warn, fmt.Sprintf("alerts: %d dropped: heartbeat is stopping", q.left))
 	}
 }
 

@@ -99,7 +99,7 @@ sleep 300`)
 	wait(t, "the end of what it started", func() bool {
 		return syscall.Kill(pid, 0) != nil || strings.Contains(read(fmt.Sprintf("/proc/%d/stat", pid)), ") Z")
 	})
-	if !log.has("was killed, with all that it started") {
+	if !log.has("was killed with its child processes") {
 		t.Errorf("%q", log.all)
 	}
 }
@@ -125,7 +125,7 @@ echo "$HA_alert_event $HA_alert_reason"`)
 	}
 	wait(t, "the last line", func() bool { return strings.Contains(read(file), "left_out") })
 	q.Close()
-	if got := strings.Split(strings.TrimSpace(read(file)), "\n"); len(got) != queueSize+2 || !strings.Contains(got[len(got)-1], "7 left out") {
+	if got := strings.Split(strings.TrimSpace(read(file)), "\n"); len(got) != queueSize+2 || !strings.Contains(got[len(got)-1], "7 dropped") {
 		t.Errorf("%d lines, the last is %q", len(got), got[len(got)-1])
 	}
 }
@@ -143,7 +143,7 @@ func TestEnd(t *testing.T) {
 	if d := time.Since(begin); d > 20*time.Second {
 		t.Errorf("the end took %s", d)
 	}
-	if !log.has("2 left out: heartbeat ends") {
+	if !log.has("2 dropped: heartbeat is stopping") {
 		t.Errorf("%q", log.all)
 	}
 	q.Tell(cluster.Alert{}) // too late, and no harm

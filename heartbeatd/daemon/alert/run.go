@@ -46,9 +46,9 @@ func (q *Queue) tell(l config.AlertLine, a told) {
 	switch {
 	case err == nil:
 	case q.ctx.Err() != nil:
-		q.o.Log.Log(hlog.Warn, fmt.Sprintf("alert: %s was killed, since heartbeat ends (%s)", path, a.Reason))
+		q.o.Log.Log(hlog.Warn, fmt.Sprintf("alert: %s was killed, because heartbeat is stopping (%s)", path, a.Reason))
 	case ctx.Err() != nil:
-		q.o.Log.Log(hlog.Warn, fmt.Sprintf("alert: %s was killed, with all that it started: it ran for more than %s (%s)", path, q.o.limit, a.Reason))
+		q.o.Log.Log(hlog.Warn, fmt.Sprintf("alert: %s was killed with its child processes: it ran for more than %s (%s)", path, q.o.limit, a.Reason))
 	default:
 		if said != "" {
 			said = ": " + said

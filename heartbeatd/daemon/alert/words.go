@@ -88,13 +88,13 @@ func letter(program, address, node string, a told) (args []string, input string)
 	subject := strings.Join(strings.Fields(fmt.Sprintf("heartbeat on %s: %s", node, a.Reason)), " ")
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s\n\n", a.Reason)
-	for _, f := range [][2]string{{"time", a.at.Format(time.RFC1123Z)}, {"told by", node}, {"event", string(a.Event)}, {"node", a.Node},
+	for _, f := range [][2]string{{"time", a.at.Format(time.RFC1123Z)}, {"sent by", node}, {"event", string(a.Event)}, {"node", a.Node},
 		{"severity", a.Severity}, {"kind", a.Kind}, {"group", cmp.Or(a.GroupName, a.Group)}, {"resource", a.Resource}, {"from", a.From}, {"to", a.To}} {
 		if f[1] != "" {
 			fmt.Fprintf(&b, "%-9s %s\n", f[0], f[1])
 		}
 	}
-	b.WriteString("\n\"hb_mon\" shows the cluster as it is.\n")
+	b.WriteString("\nRun \"hb_mon\" to see the current cluster status.\n")
 	if filepath.Base(program) != "sendmail" {
 		return []string{"-s", subject, address}, b.String()
 	}

@@ -54,7 +54,7 @@ type Server struct {
 }
 
 // ErrInUse means that another server answers on the socket.
-var ErrInUse = errors.New("another heartbeatd answers on the control socket")
+var ErrInUse = errors.New("another heartbeatd is listening on the control socket")
 
 // Listen makes the socket, mode 0660 root:GID, and serves.
 func Listen(o Options) (*Server, error) {

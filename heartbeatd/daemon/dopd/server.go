@@ -164,7 +164,7 @@ func (s *Server) Deliver(m *message.Message) {
 	select {
 	case s.inbox <- outdate.Heard{Msg: c}:
 	default:
-		s.log(hlog.Warn, "too much to do: a message of type "+m.Get("t")+" was dropped")
+		s.log(hlog.Warn, "the queue is full: a message of type "+m.Get("t")+" was dropped")
 	}
 }
 
@@ -173,7 +173,7 @@ func (s *Server) Reset(node string) {
 	select {
 	case s.inbox <- outdate.Reset{Node: node}:
 	default:
-		s.log(hlog.Warn, "too much to do: the reset of "+node+" was not noticed")
+		s.log(hlog.Warn, "the queue is full: the fencing of "+node+" was not processed")
 	}
 }
 

@@ -138,7 +138,7 @@ func TestWayThereAndBack(t *testing.T) {
 		t.Errorf("drbdadm ran as\n%s", ran)
 	}
 	for _, want := range []string{"node2 info: drbdadm outdate r0: of r0", "node2 WARN: drbdadm outdate bad: unknown exit code 1",
-		"node2 WARN: drbdadm outdate killed: signal: killed", "node1 WARN: request of drbd-peer-outdater refused: \"all\" is no name of a resource"} {
+		"node2 WARN: drbdadm outdate killed: signal: killed", "node1 WARN: request of drbd-peer-outdater refused: \"all\" is not a valid resource name"} {
 		if !l.logged(want) {
 			t.Errorf("nobody logged %q:\n%s", want, strings.Join(l.lines, "\n"))
 		}

@@ -85,7 +85,7 @@ func TestLastOwnerIsKept(t *testing.T) {
 		return &cluster.View{Groups: []cluster.GroupView{{Key: "web", Owner: owner}}}
 	}
 	s := sceneOf(on(""), sceneOf(on(""), sceneOf(on("b"), nil)))
-	if got := s.Facts()[0]; got != "web was on b last, and ran no more" {
+	if got := s.Facts()[0]; got != "web had last run on b and was stopped" {
 		t.Errorf("after its stop: %s", got)
 	}
 	if got := sceneOf(on("a"), s).Facts()[0]; got != "web was on a" {

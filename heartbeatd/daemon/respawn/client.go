@@ -160,7 +160,7 @@ func (c *client) stop() (ended bool) {
 	select {
 	case <-c.done:
 	case <-t.C:
-		c.o.logf(hlog.Error, "Client %s cannot be killed and is left behind: it probably waits for a disk", c.Command)
+		c.o.logf(hlog.Error, "Client %s cannot be killed and is left running: it is probably blocked on disk I/O", c.Command)
 		return false
 	}
 	return true

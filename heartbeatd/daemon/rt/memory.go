@@ -44,7 +44,7 @@ func Resident() int64 {
 // at WARN, or "" on success: then Starter.ResetOOM gives children the normal value back.
 func ProtectFromOOM() (warning string) {
 	if err := os.WriteFile("/proc/self/oom_score_adj", []byte("-1000\n"), 0); err != nil {
-		return fmt.Sprintf("Cannot protect ourselves from the out-of-memory killer: %v", err)
+		return fmt.Sprintf("Cannot protect heartbeat from the out-of-memory killer: %v", err)
 	}
 	return ""
 }

@@ -73,7 +73,7 @@ func realtime(prio int, execve func(string, []string, []string) error) Status {
 // hint says what usually is behind a refusal.
 func hint(err error) string {
 	if errors.Is(err, unix.EPERM) && os.Geteuid() == 0 {
-		return "; the control group may have no cpu.rt_runtime_us, or the capability CAP_SYS_NICE is missing"
+		return "; the cgroup may have no cpu.rt_runtime_us, or the capability CAP_SYS_NICE is missing"
 	}
 	return ""
 }

@@ -32,7 +32,7 @@ func ReadMaintenance(path string) (m Maintenance, err error) {
 		if st, e := os.Stat(path); e == nil {
 			m.Since = st.ModTime()
 		}
-		return m, fmt.Errorf("%s is damaged: this node is in maintenance, without a reason: %w", path, errors.Join(err))
+		return m, fmt.Errorf("%s is damaged: this node stays in maintenance mode, but the reason is lost: %w", path, errors.Join(err))
 	}
 	if m.Left != nil && m.Left.Boot != bootID() { // nothing runs after a boot
 		m.Left.Idle, m.Left.Groups = append(m.Left.Idle, m.Left.Groups...), nil

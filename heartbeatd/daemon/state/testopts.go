@@ -72,7 +72,7 @@ func ParseTestOptions(data []byte) (TestOptions, error) {
 func parseProbability(s string) (float64, error) {
 	p, err := strconv.ParseFloat(s, 64)
 	if err != nil || math.IsNaN(p) || p < 0 || p > 1 {
-		return 0, fmt.Errorf("%q is no probability from 0 to 1", s)
+		return 0, fmt.Errorf("%q is not a probability from 0 to 1", s)
 	}
 	return p, nil
 }

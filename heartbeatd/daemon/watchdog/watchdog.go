@@ -110,7 +110,7 @@ func Open(path string, deadtime time.Duration, log Logger) *Device {
 		log.Log(hlog.Warn, fmt.Sprintf("The driver of %s uses a timeout of %d seconds instead", path, d.granted))
 	}
 	if d.noWayOut = noWayOut(path); d.noWayOut {
-		log.Log(hlog.Warn, fmt.Sprintf("The driver of %s has nowayout: it cannot be disarmed, and resets this machine some time after heartbeat was stopped", path))
+		log.Log(hlog.Warn, fmt.Sprintf("The driver of %s has nowayout: the watchdog cannot be disarmed, so it resets this machine some time after heartbeat stops", path))
 	}
 	return d
 }
@@ -210,7 +210,7 @@ func (d *Device) Leave() {
 	}
 	d.Pet()
 	_ = d.close()
-	d.log.Log(hlog.Crit, fmt.Sprintf("The watchdog %s cannot be disarmed (nowayout): this machine resets in %s, unless heartbeat is started before", d.path, when))
+	d.log.Log(hlog.Crit, fmt.Sprintf("The watchdog %s cannot be disarmed (nowayout): this machine resets in %s, unless heartbeat is started again by then", d.path, when))
 }
 
 // Armed tells whether the device is open.

@@ -106,7 +106,7 @@ func TestNoWayOut(t *testing.T) {
 		if err != nil || string(buf[:n]) != want || d.Armed() {
 			t.Errorf("nowayout %q: the device got %q %v, want %q", value, buf[:n], err, want)
 		}
-		said := strings.Contains(strings.Join(log, "\n"), "CRIT: The watchdog "+path+" cannot be disarmed (nowayout): this machine resets in a short time, unless heartbeat is started before")
+		said := strings.Contains(strings.Join(log, "\n"), "CRIT: The watchdog "+path+" cannot be disarmed (nowayout): this machine resets in a short time, unless heartbeat is started again by then")
 		if said != (value == "1\n") {
 			t.Errorf("nowayout %q: log %q", value, log)
 		}

@@ -26,28 +26,28 @@ import (
 )
 
 var options = getopt.Table{
-	{Letter: 'C', Name: "config", Value: "DIR", Help: "look in DIR"},
-	{Name: "replay", Value: "NUMBER", Help: "explain what hb_timeline tells under this number, and play it again"},
+	{Letter: 'C', Name: "config", Value: "DIR", Help: "read the configuration from DIR"},
+	{Name: "replay", Value: "NUMBER", Help: "explain and simulate the event with this number in hb_timeline"},
 	{Letter: 'j', Name: "json", Help: "print one line of JSON"},
-	{Letter: 'h', Name: "help", Help: "this text"},
+	{Letter: 'h', Name: "help", Help: "show this help"},
 }
 
 var usageText = `usage: hb_sim [-C DIR] [-j] EVENT...
        hb_sim [-C DIR] [-j] --replay=NUMBER
-Plays through what would happen, by the rules of heartbeat and the files in DIR (` + config.HADir + `).
-It starts, stops and changes nothing. At the beginning all nodes are up, and each group is at home.
+Simulates how the cluster would react to failures, using the configuration in DIR (` + config.HADir + `).
+It starts, stops and changes nothing. Initially all nodes are up, and each group runs on its preferred node.
 
-  NODE dies|stops|boots|hangs|wakes   stops: heartbeat is stopped; hangs: it stands still, until it wakes
-  NODE standby [local|foreign|all]    hb_standby
-  RESOURCE fails|works [on NODE]      it goes on failing there until it works
-  LINK cut|mended                     a link of ha.cf, or "all links"
-  LINK cut|mended on NODE             the cable of one node
+  NODE dies|stops|boots|hangs|wakes   stops: heartbeat is stopped; hangs: the node is suspended until it wakes
+  NODE standby [local|foreign|all]    hb_standby is run on the node
+  RESOURCE fails|works [on NODE]      the resource keeps failing on that node until "works"
+  LINK cut|restored                   LINK is a link in ha.cf, or "all links"
+  LINK cut|restored on NODE           only the cable of that node
   witness dies|returns
-  wait TIME                           the next event comes so long after the last one; else when all is quiet
+  wait TIME                           the time until the next event; by default it follows when the cluster is stable
 
 ` + options.Help(24) + `
-Exit code: 0 at the end each group runs once; 1 one runs nowhere; 2 wrong usage, or files that heartbeat
-refuses; 3 one ran twice.
+Exit code: 0 each group runs on one node at the end; 1 a group runs nowhere; 2 usage error or invalid
+configuration; 3 a group ran on two nodes at once.
 `
 
 // Line is the command line, for the shells that complete it.
@@ -74,7 +74,7 @@ func Main(args []string, usual daemon.Paths, stdout, stderr io.Writer) int {
 	}
 	words := p.Operands()
 	if replay != "" && len(words) > 0 {
-		return p.Refuse("--replay %s: that is the event; leave out %q", replay, words[0])
+		return p.Refuse("--replay %s cannot be combined with an event; remove %q", replay, words[0])
 	}
 	c, err := read(dir)
 	if err != nil {
@@ -153,10 +153,10 @@ func read(dir string) (*config.Config, error) {
 	files := sysenv.Files(dir)
 	files.Authkeys = config.File{Name: "authkeys", Data: []byte("auth 1\n1 crc\n"), Mode: 0o600}
 	if files.HA.Err != nil {
-		return nil, fmt.Errorf("%s/%s: %w; name the directory of the files with -C", dir, config.HACfName, files.HA.Err)
+		return nil, fmt.Errorf("%s/%s: %w; use -C to name the configuration directory", dir, config.HACfName, files.HA.Err)
 	}
 	if errors.Is(files.Haresources.Err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("%s/%s does not exist: nothing runs there", dir, config.HaresourcesName)
+		return nil, fmt.Errorf("%s/%s does not exist, so there is no group to simulate", dir, config.HaresourcesName)
 	}
 	host, _ := os.Hostname()
 	ha, _ := config.ParseHA(files.HA.Name, files.HA.Data, config.Env{Hostname: host})
@@ -168,7 +168,7 @@ func read(dir string) (*config.Config, error) {
 		return nil, fmt.Errorf("heartbeat would not start: %s", found[i].Sentence())
 	}
 	if c.Resources == nil || len(c.Resources.Groups) == 0 {
-		return nil, fmt.Errorf("%s/%s has no group: nothing can happen to it", dir, config.HaresourcesName)
+		return nil, fmt.Errorf("%s/%s has no group to simulate", dir, config.HaresourcesName)
 	}
 	return c, nil
 }

@@ -105,11 +105,11 @@ func TestReplay(t *testing.T) {
 		want string
 	}{
 		{[]string{"--replay=1"}, 0, "serv-a dies; it ran 10.0.0.1 web\n"},
-		{[]string{"serv-a", "dies"}, 0, "web start  (7.0 s the last time)\n"},
-		{[]string{"--replay=1"}, 0, "both run on serv-b; they were away for 14.0 s\n"},
-		{[]string{"--replay=2"}, 2, "hb_sim: --replay 2: heartbeat is started on serv-b: that is nothing that happens to a cluster by itself\n"},
-		{[]string{"--replay=3"}, 2, "hb_sim: --replay \"3\": there is no such number; write one that hb_timeline shows on this machine\n"},
-		{[]string{"--replay=1", "serv-a", "dies"}, 2, "hb_sim: --replay 1: that is the event; leave out \"serv-a\"\n"},
+		{[]string{"serv-a", "dies"}, 0, "web start  (7.0 s when last measured)\n"},
+		{[]string{"--replay=1"}, 0, "both resources run on serv-b; the outage lasted 14.0 s\n"},
+		{[]string{"--replay=2"}, 2, "hb_sim: --replay 2: heartbeat is started on serv-b: this event cannot be simulated\n"},
+		{[]string{"--replay=3"}, 2, "hb_sim: --replay \"3\": no event has this number; use a number that hb_timeline shows on this machine\n"},
+		{[]string{"--replay=1", "serv-a", "dies"}, 2, "hb_sim: --replay 1 cannot be combined with an event; remove \"serv-a\"\n"},
 	} {
 		var out bytes.Buffer
 		if code := Main(c.args, daemon.Paths{Conf: dir, State: dir}, &out, &out); code != c.code || !strings.Contains(out.String(), c.want) {

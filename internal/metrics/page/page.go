@@ -61,7 +61,7 @@ func (p *Page) Serve(ctx context.Context) {
 		}
 		if ctx.Err() == nil && !told {
 			told = true
-			p.Log(true, fmt.Sprintf("no metrics are served at %s: %s; it is tried again every %v", p.Address, reason(err), listenWait))
+			p.Log(true, fmt.Sprintf("no metrics are served at %s: %s; retrying every %v", p.Address, reason(err), listenWait))
 		}
 		pace.Sleep(ctx, listenWait)
 	}
@@ -106,11 +106,11 @@ func (p *Page) answer(ctx context.Context, c io.ReadWriter) {
 	case errors.Is(err, errTooLong):
 		status, body = "431 Request Header Fields Too Large", "the request is too long\n"
 	case errors.Is(err, errNoRequest):
-		status, body = "400 Bad Request", "this is no request of HTTP\n"
+		status, body = "400 Bad Request", "this is not an HTTP request\n"
 	case err != nil:
 		return // it went away
 	case method != "GET" && method != "HEAD":
-		status, body = "405 Method Not Allowed\r\nAllow: GET, HEAD", "this page can only be read\n"
+		status, body = "405 Method Not Allowed\r\nAllow: GET, HEAD", "only GET and HEAD are allowed\n"
 	case path != Path:
 		status, body = "404 Not Found", "the metrics are at "+Path+"\n"
 	default:

@@ -44,8 +44,8 @@ func TestAnswers(t *testing.T) {
 		{"HEAD /metrics HTTP/1.1\r\n\r\n", "200", ""},
 		{"GET / HTTP/1.1\r\n\r\n", "404", "the metrics are at /metrics\n"},
 		{"GET /metrics/../../etc/ha.d/authkeys HTTP/1.1\r\n\r\n", "404", "the metrics are at /metrics\n"},
-		{"POST /metrics HTTP/1.1\r\nContent-Length: 1\r\n\r\nx", "405", "this page can only be read\n"},
-		{"\x16\x03\x01 hello\n", "400", "this is no request of HTTP\n"},
+		{"POST /metrics HTTP/1.1\r\nContent-Length: 1\r\n\r\nx", "405", "only GET and HEAD are allowed\n"},
+		{"\x16\x03\x01 hello\n", "400", "this is not an HTTP request\n"},
 		{"GET /metrics HTTP/1.1\r\nCookie: " + strings.Repeat("x", MaxRequest) + "\r\n\r\n", "431", "the request is too long\n"},
 		{"GET /metrics HTTP/1.1\r\n" + strings.Repeat("A: b\r\n", MaxRequest/6), "431", "the request is too long\n"},
 	} {

@@ -109,7 +109,7 @@ func TestReexecRefusesBeforeTheSignal(t *testing.T) {
 	}
 	refused("-f /run/bad.cf", "/run/bad.cf:1")
 	refused("--logfacility=kernel7", "logfacility")
-	refused("--socket=/run/file", "is no socket")
+	refused("--socket=/run/file", "is not a socket")
 	refused("--socket=/run/"+strings.Repeat("x", 120), "socket: ")
 	refused("--proc-file=/run/file/proc", "proc-file: ")
 	refused("--dev-dir=/run/none", "dev-dir: ")

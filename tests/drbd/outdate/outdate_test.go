@@ -46,7 +46,7 @@ func TestReplicationLinkCut(t *testing.T) {
 			c.Must(c.A.Standby("all"))
 			c.logged(c.B, "Giving up resources due to failure of drbddisk::r0")
 			if roles[1] == "ours" {
-				c.logged(c.B, "r0 cannot become Primary here: its disk is Outdated, the peer wrote after the connection was lost")
+				c.logged(c.B, "r0 cannot become Primary here: its disk is Outdated, because the peer wrote data after the connection was lost")
 			}
 			c.Wait(limit, "the service is back on serv-a", func() bool { return c.A.Runs("svc") })
 			if c.B.Runs("svc") {
@@ -131,7 +131,7 @@ func TestPeerNoticesLate(t *testing.T) {
 	c.cut()
 	time.Sleep(300 * time.Millisecond)
 	before := w.count()
-	c.logged(c.A, "serv-b refuses or fails, asking again")
+	c.logged(c.A, "the request to serv-b was refused or failed; retrying")
 	c.Step("refused for the first time")
 	c.Wait(limit, "serv-b is Outdated", func() bool {
 		now := w.count()
