@@ -40,4 +40,12 @@ type Mirror struct {
 	OutdaterTime time.Duration
 	// Floating says that a host has no name, only an address.
 	Floating bool
+	// Metadata has an entry for each volume that has a disk.
+	Metadata []MetadataArea
+}
+
+// MetadataArea is where a volume keeps its DRBD metadata.
+type MetadataArea struct {
+	Device string
+	Index  string // as drbdmeta takes it: "internal", "flex-external" or the number of a slot
 }

@@ -16,6 +16,7 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/fence"
+	"example.org/classicha.git/heartbeatd/internal/audit"
 	"example.org/classicha.git/heartbeatd/remote"
 )
 
@@ -54,6 +55,7 @@ func Peers(dir string, hosts []string, ask, person bool) Finder {
 				continue
 			}
 			fs = append(fs, pairFindings(c, here, there, h, found)...)
+			fs = append(fs, ownerFindings(ctx, c, dir, shell, h, there.Name)...)
 		}
 		return fs
 	}
@@ -112,7 +114,11 @@ func pairFindings(c *config.Config, here, there *remote.Facts, host string, foun
 		if there.Starts {
 			on, off = off, on
 		}
-		add(config.Warn, "boot", fmt.Sprintf("heartbeat starts at boot on %s, and not on %s", on, off), "systemctl enable heartbeat, or update-rc.d heartbeat defaults, on "+off)
+		// A node of this release reports it by itself.
+		text := audit.NotAtBoot("heartbeat", off)
+		if !strings.Contains(there.Check, text) && !slices.ContainsFunc(found, func(f config.Finding) bool { return strings.HasPrefix(f.Text, text) }) {
+			add(config.Warn, "boot", text+", but it does on "+on, "on "+off+", run systemctl enable heartbeat (without systemd: update-rc.d heartbeat defaults)")
+		}
 	}
 	fs = append(fs, scriptFindings(here, there, name)...)
 	fs = append(fs, ownFindings(there, name, found)...)
@@ -189,7 +195,7 @@ func scriptFindings(here, there *remote.Facts, name string) (fs config.Findings)
 		}
 		for _, at := range []struct{ node, remedy string }{{here.Name, a.Boot}, {name, b.Boot}} {
 			if at.remedy != "" {
-				fs = append(fs, pairFinding(config.Fail, "boot", fmt.Sprintf("%s starts %s at boot, too, whoever runs its group", at.node, a.Name), at.remedy+", on "+at.node)...)
+				fs = append(fs, pairFinding(config.Fail, "boot", fmt.Sprintf("%s starts %s at boot, even if its group runs on another node", at.node, a.Name), "on "+at.node+", run "+at.remedy)...)
 			}
 		}
 	}

@@ -136,11 +136,22 @@ install -d -o redis /run/data/redis
 umount /run/data
 sed -i 's,^dir .*,dir /run/data/redis,' /etc/redis/redis.conf
 systemctl daemon-reload`, "sh", version)
-	if out, _ := b.try("heartbeatd", "--check"); strings.Contains(out, "haresources:") {
-		t.Errorf("something is wrong with the services:\n%s", out)
+	// checkFinds compares the warnings and failures about resources. Only Redis has its data on the group's file system.
+	checkFinds := func(more ...string) {
+		t.Helper()
+		want := append(more, main+" keeps data in /var/lib/postgresql/", second+" keeps data in /var/lib/postgresql/")
+		out, _ := b.try("hb_check")
+		found := regexp.MustCompile(`(?m)^(WARN|FAIL) +(haresources:|boot).*`).FindAllString(out, -1)
+		if len(found) != len(want) || slices.ContainsFunc(want, func(w string) bool { return !strings.Contains(strings.Join(found, "\n"), w) }) {
+			t.Errorf("hb_check should report exactly %q:\n%s", want, out)
+		}
 	}
-	b.must("systemctl", "restart", "heartbeat")
+	checkFinds()
+	b.must("systemctl", "stop", "heartbeat")
+	b.must("sh", "-c", "systemctl disable heartbeat && echo old >/run/data/dump.rdb && systemctl start heartbeat")
 	all("active")
+	checkFinds("heartbeat does not start at boot", "the mount on /run/data hides files")
+	b.must("systemctl", "enable", "heartbeat")
 	b.must("redis-cli", "set", "key", "value")
 	if out := b.must("redis-cli", "save"); out != "OK" || !strings.Contains(b.must("ls", "/run/data/redis"), "dump.rdb") {
 		t.Errorf("redis cannot save where the guide mounts its data: %s", out)

@@ -19,7 +19,7 @@ import (
 // can be used. It needs an Env with all functions to say everything.
 func Files(files config.Files, env Env) config.Findings {
 	c, found := config.Load(files, env.Env)
-	k := &checker{c: c, env: &env, found: append(found, exposedSecrets(files, c)...)}
+	k := &checker{c: c, env: &env, found: slices.Concat(found, exposedSecrets(files, c), publishedKeys(files.Authkeys, c))}
 	if c.HA != nil {
 		k.file = c.HA.File
 		k.media()

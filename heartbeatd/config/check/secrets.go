@@ -2,9 +2,12 @@ package check
 
 import (
 	"fmt"
+	"maps"
 	"regexp"
+	"slices"
 
 	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/internal/published"
 	"example.org/classicha.git/internal/redact"
 )
 
@@ -33,6 +36,21 @@ func exposedSecrets(files config.Files, c *config.Config) (found config.Findings
 				text += "; because the resource is the key of its group, the secret is also sent over the network"
 			}
 			add(r.Pos, text, "put the secret into a file of mode 600: see SECRETS in haresources(5)")
+		}
+	}
+	return found
+}
+
+// publishedKeys warns about each key that was copied from a manual. A node accepts all keys, not only the signing key.
+func publishedKeys(file config.File, c *config.Config) (found config.Findings) {
+	if c.Keys == nil {
+		return nil
+	}
+	for _, n := range slices.Sorted(maps.Keys(c.Keys.ByNum)) {
+		if published.Secret(string(c.Keys.ByNum[n].Secret)) {
+			found = append(found, config.Finding{Level: config.Warn, Stage: config.StageCheck, Pos: file.Pos(),
+				Text:   fmt.Sprintf("key %d is a published example, so any host on the network can control the cluster", n),
+				Remedy: "generate a new key with hb_keygen; for a running cluster, see CHANGING THE KEY in authkeys(5)"})
 		}
 	}
 	return found

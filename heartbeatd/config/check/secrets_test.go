@@ -19,3 +19,21 @@ func TestExposedSecretsArePointedOut(t *testing.T) {
 		t.Errorf("want the mode of haresources and the argument of Share, got %+v", found)
 	}
 }
+
+func TestPublishedKeysAreWarnings(t *testing.T) {
+	for keys, want := range map[string]int{
+		"1 sha1 write-your-own-secret-here": 1, "1 sha1 ChangeThisSecret": 1, "1 sha1 HI!\n2 md5 Hello!": 2,
+		"1 sha1 8d1f0c6be2a94477\n2 sha1 the-new-secret": 1, "1 sha1 8d1f0c6be2a94477": 0, "1 crc": 0,
+	} {
+		files := config.Files{Authkeys: config.File{Name: config.AuthkeysName, Mode: 0o600, Data: []byte("auth 1\n" + keys + "\n")}}
+		got := 0
+		for _, f := range Files(files, Env{}) {
+			if f.Level == config.Warn && !f.Refuse && strings.Contains(f.Text, "published example") {
+				got++
+			}
+		}
+		if got != want {
+			t.Errorf("%q: %d warnings, want %d", keys, got, want)
+		}
+	}
+}

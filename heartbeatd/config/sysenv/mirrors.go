@@ -11,6 +11,7 @@ import (
 	drbd "example.org/classicha.git/drbdd/config"
 	drbdenv "example.org/classicha.git/drbdd/config/sysenv"
 	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/internal/published"
 	"example.org/classicha.git/heartbeatd/outdate"
 	"example.org/classicha.git/heartbeatd/resource"
 )
@@ -55,6 +56,11 @@ func Mirrors(dir string) config.Mirrors {
 	}
 	for _, r := range conf.Resources {
 		m.List = append(m.List, mirror(conf, r))
+		if secret, ok := drbd.Last(conf.Merged(r, drbd.SectionNet), "shared-secret"); ok && published.Secret(secret.Value) {
+			m.Findings = append(m.Findings, config.Finding{Level: config.Warn, Pos: config.Pos(secret.Pos),
+				Text:   "the shared-secret of the resource " + r.Name + " is a published example, so it does not authenticate the peer",
+				Remedy: "set a random secret on both nodes, for example from openssl rand -hex 20, and run drbdadm adjust " + r.Name + " on both"})
+		}
 	}
 	return m
 }
@@ -92,12 +98,30 @@ func mirror(conf *drbd.Config, r *drbd.Resource) config.Mirror {
 		if v.MetaDisk != "" && v.MetaDisk != drbd.MetaInternal {
 			meta = append(meta, resource.RealPath(v.MetaDisk))
 		}
+		if !v.Diskless() {
+			out.Metadata = append(out.Metadata, metadataArea(v))
+		}
 	}
 	out.Disks = append(out.Disks, meta...) // behind those that have a device each
 	for _, who := range conf.BecomePrimaryOn(r) {
 		out.Alone = out.Alone || who == "both" || h.Has(who)
 	}
 	return out
+}
+
+func metadataArea(v *drbd.Volume) config.MetadataArea {
+	switch {
+	case v.MetaDisk == "" || v.MetaDisk == drbd.MetaInternal:
+		return config.MetadataArea{Device: v.Disk, Index: "internal"}
+	case v.MetaIndex == drbd.MetaFlexible:
+		return config.MetadataArea{Device: v.MetaDisk, Index: "flex-external"}
+	}
+	return config.MetadataArea{Device: v.MetaDisk, Index: v.MetaIndex}
+}
+
+// IsForThisHost is false if dir is a copy of another node's configuration, which its nodeinfo shows.
+func IsForThisHost(dir string) bool {
+	return strings.EqualFold(uname(dir), uname(config.HADir))
 }
 
 // otherManagers are the handlers fence-peer of drbd-utils that ask another cluster manager than Heartbeat.

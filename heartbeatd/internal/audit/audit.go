@@ -1,0 +1,151 @@
+// Package audit compares haresources with the state of a node, and finds what would go wrong at the next boot or
+// failover: units that start at boot or fail to, service data outside the mirror, mount points that hide data, disks
+// without DRBD metadata, and file owners whose IDs differ between the nodes.
+//
+// The package only reads. Its findings never keep the daemon from starting. Where it cannot know, it says so in a
+// finding of level Info. Each finding names the node, so that hb_check --peer does not merge those of two nodes.
+package audit
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"example.org/classicha.git/heartbeatd/config"
+)
+
+// Host is the node that is audited. System fills it in for the running system.
+type Host struct {
+	Name    string
+	Root    string // prefix of all paths; empty except in tests
+	ConfDir string
+	InUse   bool    // ConfDir is the configuration that heartbeat reads at boot
+	Mounts  []Mount // what is mounted now
+
+	// Mirrors reads drbd.conf.
+	Mirrors func() config.Mirrors
+	// Attached reports whether a DRBD resource is up and uses its local disk.
+	Attached func(resource string) bool
+	// Show returns the properties of a systemd unit, or nil if systemd does not answer. It is nil without systemd.
+	Show func(unit string) Unit
+	// Beneath returns a path to the directory that the mount on dir hides. The path is valid until done is called.
+	Beneath func(dir string) (path string, done func(), err error)
+}
+
+// Mount is a mounted file system.
+type Mount struct{ Dir, Source, Type string }
+
+type audit struct {
+	*Host
+	groups      []config.Group
+	mirrors     []mirror
+	filesystems []*filesystem
+	found       config.Findings
+}
+
+// Check audits the host for a configuration that has been loaded.
+func (h *Host) Check(c *config.Config) config.Findings {
+	if c.Resources == nil {
+		return nil
+	}
+	a := h.newAudit(c)
+	a.checkOwnUnits()
+	a.checkFstab()
+	a.checkMetadata()
+	for _, f := range a.filesystems {
+		a.checkHiddenData(f)
+	}
+	for _, s := range a.services() {
+		a.checkNotAtBoot(s)
+		a.checkData(s)
+	}
+	if !h.InUse { // Provisioning tools check new files before they prepare the disks and the services.
+		for i := range a.found {
+			a.found[i].Level = min(a.found[i].Level, config.Warn)
+		}
+	}
+	return a.found
+}
+
+func (h *Host) newAudit(c *config.Config) *audit {
+	a := &audit{Host: h, groups: c.Resources.Groups}
+	a.findMirrors()
+	a.findFilesystems()
+	return a
+}
+
+func (a *audit) add(level config.Level, pos config.Pos, remedy, format string, args ...any) {
+	f := config.Finding{Level: level, Stage: config.StageCheck, Pos: pos, Text: fmt.Sprintf(format, args...), Remedy: remedy}
+	if !slices.ContainsFunc(a.found, func(g config.Finding) bool { return g.Pos == f.Pos && g.Text == f.Text }) {
+		a.found = append(a.found, f)
+	}
+}
+
+// entry is a resource with its place in haresources.
+type entry struct {
+	config.Resource
+	group, index int
+}
+
+func (a *audit) entries() (list []entry) {
+	for g, group := range a.groups {
+		for i, r := range group.Resources {
+			list = append(list, entry{r, g, i})
+		}
+	}
+	return list
+}
+
+// agent returns the name of the OCF agent that runs the resource, or "" for any other resource.
+func (e entry) agent() string {
+	if e.Script != "OCF" || len(e.Args) == 0 {
+		return ""
+	}
+	return e.Args[0][strings.LastIndexByte(e.Args[0], ':')+1:]
+}
+
+// parameter returns a parameter of an OCF resource, from its arguments or else from its parameter file.
+func (a *audit) parameter(e entry, name string) (value string) {
+	if len(e.Args) < 2 {
+		return ""
+	}
+	text, _ := a.read(a.ConfDir + "/conf/OCF/" + e.agent() + "/" + e.Args[1])
+	for line := range strings.Lines(text) {
+		if v, ok := strings.CutPrefix(strings.TrimPrefix(strings.TrimSpace(line), "OCF_RESKEY_"), name+"="); ok {
+			value = firstValue(v)
+		}
+	}
+	for _, arg := range e.Args[2:] {
+		if v, ok := strings.CutPrefix(arg, name+"="); ok {
+			value = v
+		}
+	}
+	return value
+}
+
+// mirror is a DRBD resource of this node, with the first resource of haresources that depends on it.
+type mirror struct {
+	config.Mirror
+	by entry
+}
+
+func (a *audit) findMirrors() {
+	users := slices.DeleteFunc(a.entries(), func(e entry) bool {
+		return e.Script != "drbddisk" && e.Script != "drbdupper" && (e.Script != "Filesystem" || len(e.Args) == 0 || !strings.HasPrefix(e.Args[0], "/dev/drbd"))
+	})
+	if len(users) == 0 {
+		return
+	}
+	for _, m := range a.Mirrors().List {
+		i := slices.IndexFunc(users, func(e entry) bool {
+			if len(e.Args) == 0 {
+				return true
+			}
+			name, _, _ := strings.Cut(e.Args[0], "/")
+			return name == "all" || name == m.Name || slices.Contains(m.Devices, e.Args[0])
+		})
+		if i >= 0 && m.Here {
+			a.mirrors = append(a.mirrors, mirror{m, users[i]})
+		}
+	}
+}

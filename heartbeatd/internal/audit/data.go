@@ -1,0 +1,157 @@
+package audit
+
+import (
+	"errors"
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+
+	"example.org/classicha.git/heartbeatd/config"
+)
+
+// location is a directory in which a service keeps data.
+type location struct {
+	dir      string
+	source   string // the setting that names it
+	optional bool   // the service may keep nothing of value there
+}
+
+var errUnknownService = errors.New("hb_check cannot read the configuration of this service")
+
+// locations returns where a service keeps its data. With an error, the list is incomplete.
+func (a *audit) locations(s service) ([]location, error) {
+	if name, ok := agentDirs[s.agent()]; ok {
+		dir := a.parameter(s.entry, name)
+		switch {
+		case dir == "":
+			return nil, fmt.Errorf("the parameter %s is not set", name)
+		case name == "pgdata":
+			return a.postgresLinks(location{dir: dir, source: "the parameter pgdata"})
+		}
+		return []location{{dir: dir, source: "the parameter " + name}}, nil
+	}
+	name := strings.TrimSuffix(s.Script, ".service")
+	if s.stock != nil {
+		name = s.stock.Name
+	}
+	switch {
+	case slices.Contains([]string{"nfs", "nfs-server", "nfs-kernel-server"}, name) || s.agent() == "nfsserver":
+		return a.exports()
+	case s.Script == "Compose" && len(s.Args) > 0 && a.resolve(s.Args[0]).on != nil: // The script checks the volumes itself.
+		return []location{{dir: s.Args[0], source: "its project directory"}}, nil
+	case s.stock != nil && len(s.stock.Data) == 0:
+		return nil, nil
+	case s.custom: // A script can give the service any configuration file.
+		return nil, errUnknownService
+	case name == "postgresql":
+		return a.postgres(s)
+	case name == "mariadb":
+		return a.mysql(s)
+	case name == "redis":
+		return a.redis(s)
+	}
+	var list []location
+	for _, word := range s.unit.list("StateDirectory") {
+		dir, _, _ := strings.Cut(word, ":")
+		list = append(list, location{dir: "/var/lib/" + dir, source: "StateDirectory of " + s.unit["Id"], optional: true})
+	}
+	if len(list) == 0 {
+		return nil, errUnknownService
+	}
+	return list, nil
+}
+
+// agentDirs are the parameters that give OCF agents their data directory.
+var agentDirs = map[string]string{"pgsql": "pgdata", "mysql": "datadir", "exportfs": "directory"}
+
+// checkData checks that the data of a service follows it to the next node, and is mounted before the service starts.
+func (a *audit) checkData(s service) {
+	var mounts []string
+	for _, f := range a.filesystems {
+		if f.group == s.group && f.moves() && !f.bind {
+			mounts = append(mounts, f.dir)
+		}
+	}
+	list, err := a.locations(s)
+	for _, l := range list {
+		if !path.IsAbs(l.dir) {
+			err = fmt.Errorf("%s is the relative path %q", l.source, l.dir)
+			continue
+		}
+		p := a.resolve(l.dir)
+		what := fmt.Sprintf("%s keeps data in %s (%s)", s.name(), l.dir, l.source)
+		if p.path != path.Clean(l.dir) {
+			what = fmt.Sprintf("%s keeps data in %s (%s, which leads to %s)", s.name(), l.dir, l.source, p.path)
+		}
+		switch {
+		case p.on != nil && p.on.moves():
+			a.checkOrder(s, what, p)
+		case p.on == nil && a.isShared(p.path):
+		case len(mounts) > 0:
+			level := config.Fail
+			if l.optional {
+				level = config.Warn
+			}
+			a.add(level, s.Pos, "stop the service, move the data below "+strings.Join(mounts, " or ")+", and set the new path on all nodes",
+				"%s, which is not on the mirror: after a failover from %s the service would run without this data", what, a.Name)
+		case slices.ContainsFunc(a.mirrors, func(m mirror) bool { return m.by.group == s.group }):
+			a.add(config.Warn, s.Pos, "add a Filesystem resource that mounts the mirror there", "%s on the local disk of %s, and the group does not mount its mirror", what, a.Name)
+		case !l.optional:
+			a.add(config.Info, s.Pos, "put the data on a mirror, unless the service replicates it by itself",
+				"%s on the local disk of %s, so a failover does not take the data along", what, a.Name)
+		}
+	}
+	if err == nil || len(mounts) == 0 {
+		return
+	}
+	remedy := rootHint(err)
+	if remedy == "" {
+		remedy = "make sure that the data is below " + strings.Join(mounts, " or ") + ", and that the service is listed after that file system"
+	}
+	a.add(config.Info, s.Pos, remedy, "cannot tell on %s whether all data of %s is on the mirror: %v", a.Name, s.name(), err)
+}
+
+// name leaves out the arguments of a script, which can be long.
+func (s service) name() string {
+	switch {
+	case s.agent() != "":
+		return s.agent()
+	case s.custom:
+		return s.Script
+	}
+	return s.Raw
+}
+
+// checkOrder checks that each file system on the way to the data is mounted before the service starts.
+func (a *audit) checkOrder(s service, what string, p place) {
+	for _, f := range p.needs {
+		switch {
+		case f.group == s.group && f.index < s.index:
+			continue
+		case f.group == s.group:
+			a.add(config.Fail, s.Pos, "list "+s.name()+" after "+f.Raw, "%s, but is listed before the file system %s: it would start on the local disk instead of the mirror", what, f.dir)
+		default:
+			level := config.Fail
+			if f.group < s.group && a.groups[f.group].Home == a.groups[s.group].Home { // They normally run together.
+				level = config.Warn
+			}
+			a.add(level, s.Pos, "put the service and its file system into one group", "%s, but %s is mounted by another group, in line %d", what, f.dir, f.Pos.Line)
+		}
+		return
+	}
+}
+
+// sharedTypes are the file systems that all nodes can mount at the same time.
+var sharedTypes = []string{"nfs", "nfs4", "cifs", "smb3", "ceph", "fuse.glusterfs", "fuse.ceph-fuse", "ocfs2", "gfs2", "lustre", "gpfs"}
+
+// isShared reports whether a path is on shared or replicated storage that is mounted by other means than haresources.
+func (a *audit) isShared(name string) bool {
+	var inner Mount
+	for _, m := range a.Mounts {
+		if within(name, m.Dir) && len(m.Dir) >= len(inner.Dir) {
+			inner = m
+		}
+	}
+	return slices.Contains(sharedTypes, inner.Type) || strings.HasPrefix(inner.Source, "/dev/drbd")
+}

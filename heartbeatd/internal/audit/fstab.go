@@ -1,0 +1,83 @@
+package audit
+
+import (
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+
+	"example.org/classicha.git/heartbeatd/config"
+)
+
+// checkFstab reports what the boot would mount although only the cluster may mount it.
+func (a *audit) checkFstab() {
+	text, _ := a.read("/etc/fstab")
+	number := 0
+	for line := range strings.Lines(text) {
+		number++
+		fields := append(splitWords(line), "", "", "", "")
+		if !path.IsAbs(fields[1]) || hasOption(fields[3], "noauto") && !hasOption(fields[3], "x-systemd.automount") {
+			continue
+		}
+		if owner, ok := a.managedMount(a.device(fields[0]), a.resolve(fields[1]).path); ok {
+			a.add(config.Fail, owner.Pos, "remove the line from /etc/fstab, or give it the option noauto and no automount",
+				"line %d of /etc/fstab mounts %s on %s at boot on %s, even if the group runs on another node", number, fields[0], fields[1], a.Name)
+		}
+	}
+	for _, f := range a.filesystems {
+		for _, kind := range []string{".mount", ".automount"} {
+			if name := mountUnit(f.dir) + kind; name != f.Script && a.loaded(name).enabled() {
+				a.add(config.Fail, f.Pos, "systemctl disable '"+name+"'", "%s mounts %s at boot on %s, even if the group runs on another node", name, f.dir, a.Name)
+			}
+		}
+	}
+}
+
+// managedMount returns the resource that manages a device or a mount point.
+func (a *audit) managedMount(device, dir string) (entry, bool) {
+	for _, f := range a.filesystems {
+		if f.dir == dir || strings.HasPrefix(device, "/dev/") && device == a.device(f.device) {
+			return f.entry, true
+		}
+	}
+	for _, m := range a.mirrors {
+		if slices.ContainsFunc(slices.Concat(m.Devices, m.Disks), func(d string) bool { return a.device(d) == device }) {
+			return m.by, true
+		}
+	}
+	return entry{}, false
+}
+
+// deviceLinks are the directories in which udev resolves the tags of fstab and of the Filesystem script.
+var deviceLinks = [][2]string{
+	{"UUID=", "uuid"}, {"LABEL=", "label"}, {"PARTUUID=", "partuuid"}, {"PARTLABEL=", "partlabel"}, {"-U", "uuid"}, {"-L", "label"},
+}
+
+// device returns the canonical name of a block device.
+func (a *audit) device(name string) string {
+	for _, tag := range deviceLinks {
+		if value, ok := strings.CutPrefix(name, tag[0]); ok {
+			name = "/dev/disk/by-" + tag[1] + "/" + value
+		}
+	}
+	if !path.IsAbs(name) {
+		return name
+	}
+	return a.resolve(name).path
+}
+
+// mountUnit escapes a directory as "systemd-escape --path" does.
+func mountUnit(dir string) string {
+	var b strings.Builder
+	for i, c := range []byte(strings.TrimPrefix(dir, "/")) {
+		switch {
+		case c == '/':
+			b.WriteByte('-')
+		case c >= 'a' && c <= 'z', c >= 'A' && c <= 'Z', c >= '0' && c <= '9', c == '_', c == ':', c == '.' && i > 0:
+			b.WriteByte(c)
+		default:
+			fmt.Fprintf(&b, `\x%02x`, c)
+		}
+	}
+	return b.String()
+}

@@ -1,0 +1,80 @@
+package audit
+
+import (
+	"encoding/binary"
+	"errors"
+	"io"
+	"io/fs"
+	"os"
+	"slices"
+
+	"golang.org/x/sys/unix"
+
+	"example.org/classicha.git/drbdd/metadata"
+	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/internal/wording"
+)
+
+// checkMetadata reports the mirrors that cannot attach their disk.
+func (a *audit) checkMetadata() {
+	for _, m := range a.mirrors {
+		if m.Stacked { // Its disk can be read only where the lower resource is Primary.
+			continue
+		}
+		for _, area := range m.Metadata {
+			found, err := hasMetadata(a.Root+a.device(area.Device), area.Index)
+			switch {
+			case found || a.Attached(m.Name): // The metadata of an attached disk that has grown is not yet at its end.
+			case errors.Is(err, fs.ErrNotExist):
+				a.add(config.Fail, m.by.Pos, "attach the disk, or correct drbd.conf", "the disk %s of the DRBD resource %s does not exist on %s", area.Device, m.Name, a.Name)
+			case err != nil:
+				a.add(config.Info, m.by.Pos, rootHint(err), "cannot tell whether %s has DRBD metadata on %s: %v", area.Device, a.Name, wording.Pathless(err))
+			default:
+				a.add(config.Fail, m.by.Pos, "for a new mirror, run hb_init --apply or drbdadm create-md "+m.Name+"; if the disk was enlarged, run drbdadm up "+m.Name+" instead",
+					"%s has no DRBD metadata on %s, so the resource %s cannot attach its disk", area.Device, a.Name, m.Name)
+			}
+		}
+	}
+}
+
+// magicOffset is the position of the magic number in a superblock of the formats v08 and v09.
+const magicOffset = 60
+
+// hasMetadata looks for a superblock of DRBD 8 or 9. index is that of drbdmeta.
+func hasMetadata(device, index string) (bool, error) {
+	x, err := metadata.ParseIndex(index)
+	if err != nil {
+		return false, err
+	}
+	f, err := os.OpenFile(device, os.O_RDONLY|unix.O_NONBLOCK, 0)
+	if err != nil {
+		return false, err
+	}
+	defer func() { _ = f.Close() }()
+	size, err := f.Seek(0, io.SeekEnd)
+	if err != nil {
+		return false, err
+	}
+	offset := x.SuperOffset(size)
+	if offset < 0 || offset+metadata.SuperSize > size {
+		return false, nil
+	}
+	// DRBD writes around the page cache, which may still hold an older block.
+	_ = unix.Fadvise(int(f.Fd()), offset, metadata.SuperSize, unix.FADV_DONTNEED)
+	var magic [4]byte
+	if _, err := f.ReadAt(magic[:], offset+magicOffset); err != nil {
+		return false, err
+	}
+	return slices.Contains([]uint32{metadata.MagicClean, metadata.MagicUnclean, metadata.MagicV09}, binary.BigEndian.Uint32(magic[:])), nil
+}
+
+// rootHint is the remedy for an error that kept the audit from looking.
+func rootHint(err error) string {
+	switch {
+	case errors.Is(err, errNotMounted):
+		return "run hb_check on the active node"
+	case errors.Is(err, fs.ErrPermission) && os.Geteuid() != 0:
+		return "run hb_check as root"
+	}
+	return ""
+}

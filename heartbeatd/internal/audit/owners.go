@@ -1,0 +1,158 @@
+package audit
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/remote"
+)
+
+// Node is a node on which CompareOwners can run shell scripts. It needs no program of ours.
+type Node struct {
+	Name string
+	Run  func(script string) (output string, err error)
+}
+
+// serviceAccounts are the names of the user and the group that own the data of a stock service. They are compared even
+// if the mirror is not mounted.
+var serviceAccounts = map[string]string{"postgresql": "postgres", "mariadb": "mysql", "redis": "redis"}
+
+// walkScript prints the owners of the files in a mounted file system. The top levels get a walk of their own, because
+// the limit could otherwise be used up inside one large directory.
+const walkScript = `walk() {
+	awk -v d="$1" '$2 == d { found = 1 } END { exit !found }' /proc/mounts || return 0
+	echo "mounted $1"
+	for depth in 2 99; do
+		timeout 15 find "$1" -xdev -maxdepth $depth -printf '%U %G\n' 2>/dev/null | head -n 100000
+	done | awk 'NF == 2 { if (!u[$1]++) print "passwd", $1; if (!g[$2]++) print "group", $2 }' | head -n 1000
+}
+`
+
+// CompareOwners compares the numeric IDs of the users and groups that own files on the cluster's file systems. The
+// file system stores only numbers, so a service whose ID differs cannot open its files after a failover.
+func (h *Host) CompareOwners(c *config.Config, nodes [2]Node) config.Findings {
+	if c.Resources == nil {
+		return nil
+	}
+	a := &audit{Host: h, groups: c.Resources.Groups}
+	a.findFilesystems()
+	for g := range a.groups {
+		if err := a.compareGroupOwners(g, nodes); err != nil {
+			a.add(config.Warn, ownersPos, "", "the owners of the files on the mirror were not compared: %v", err)
+		}
+	}
+	return a.found
+}
+
+var ownersPos = config.Pos{File: "owners"}
+
+// accounts maps the names of one node's users, or of its groups, to their IDs.
+type accounts map[string]string
+
+func (a *audit) compareGroupOwners(group int, nodes [2]Node) error {
+	var dirs, essential []string
+	script := walkScript
+	for _, f := range a.filesystems {
+		if f.group == group && f.moves() && !f.bind && !slices.Contains(sharedTypes, f.fstype) {
+			dirs, script = append(dirs, f.dir), script+"walk "+remote.Quote(f.dir)+"\n"
+		}
+	}
+	if len(dirs) == 0 {
+		return nil
+	}
+	level := config.Warn
+	for _, s := range a.services() {
+		switch {
+		case s.group != group:
+		case s.Script == "Compose": // Containers have their own accounts, and the host's names for their IDs mean nothing.
+			level = config.Info
+		case s.stock != nil && serviceAccounts[s.stock.Name] != "":
+			essential = append(essential, serviceAccounts[s.stock.Name])
+		}
+	}
+	found := map[string][]string{}
+	for _, n := range nodes {
+		out, err := n.Run(script)
+		if err != nil {
+			return err
+		}
+		for line := range strings.Lines(out) {
+			kind, value, _ := strings.Cut(strings.TrimSpace(line), " ")
+			found[kind] = append(found[kind], value)
+		}
+	}
+	for _, dir := range dirs {
+		if !slices.Contains(found["mounted"], dir) {
+			a.add(config.Info, ownersPos, "run hb_check --peer again while the group runs",
+				"%s is mounted on neither %s nor %s, so the owners of its files were not compared", dir, nodes[0].Name, nodes[1].Name)
+		}
+	}
+	for _, database := range []string{"passwd", "group"} {
+		known, names, err := lookUp(nodes, database, slices.Concat(found[database], essential))
+		if err != nil {
+			return err
+		}
+		for _, name := range names {
+			if slices.Contains(essential, name) {
+				a.compareAccount(config.Fail, nodes, database, name, known, dirs)
+			} else {
+				a.compareAccount(level, nodes, database, name, known, dirs)
+			}
+		}
+	}
+	return nil
+}
+
+// lookUp resolves IDs and names on both nodes. A second round looks up each name that either node has returned: after
+// a failover, only the former active node may have the right name for an ID.
+func lookUp(nodes [2]Node, database string, keys []string) (known [2]accounts, names []string, err error) {
+	known = [2]accounts{{}, {}}
+	for range 2 {
+		if len(keys) == 0 {
+			break
+		}
+		script := "getent " + database + " --"
+		for _, key := range keys {
+			script += " " + remote.Quote(key)
+		}
+		found := map[string]bool{}
+		for i, n := range nodes {
+			out, err := n.Run(script + " | cut -d: -f1,3")
+			if err != nil {
+				return known, nil, err
+			}
+			for line := range strings.Lines(out) {
+				if name, id, ok := strings.Cut(strings.TrimSpace(line), ":"); ok {
+					known[i][name], found[name] = id, true
+				}
+			}
+		}
+		keys = slices.Sorted(maps.Keys(found))
+	}
+	return known, keys, nil
+}
+
+func (a *audit) compareAccount(level config.Level, nodes [2]Node, database, name string, known [2]accounts, dirs []string) {
+	kind, label, create, change := "user", "UID", "useradd -u", "usermod -u"
+	if database == "group" {
+		kind, label, create, change = "group", "GID", "groupadd -g", "groupmod -g"
+	}
+	here, there, where := known[0][name], known[1][name], strings.Join(dirs, " and ")
+	switch {
+	case here == there:
+	case here == "" || there == "":
+		has, lacks := 0, 1
+		if here == "" {
+			has, lacks = 1, 0
+		}
+		id := known[has][name]
+		a.add(level, ownersPos, fmt.Sprintf("on %s, run %s %s %s", nodes[lacks].Name, create, id, name),
+			"the %s %s (%s %s) owns files in %s, but exists only on %s", kind, name, label, id, where, nodes[has].Name)
+	default:
+		a.add(level, ownersPos, fmt.Sprintf("give %s the same %s on both nodes (%s), and chown its files on the local disks and on the mirror to match", name, label, change),
+			"the %s %s has %s %s on %s and %s on %s, so the files in %s change their owner at a failover", kind, name, label, here, nodes[0].Name, there, nodes[1].Name, where)
+	}
+}

@@ -1,0 +1,94 @@
+package audit
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"path"
+	"strings"
+)
+
+// postgres returns the data of the PostgreSQL clusters that a resource starts.
+func (a *audit) postgres(s service) (list []location, err error) {
+	var dirs []string                                // those that have a postgresql.conf
+	if dir := s.unit.variable("PGDATA"); dir != "" { // the RHEL family
+		return a.postgresLinks(location{dir: dir, source: "PGDATA of " + s.unit["Id"]})
+	} else if s.instance != "" {
+		dirs = []string{"/etc/postgresql/" + strings.Replace(s.instance, "-", "/", 1)}
+	} else if dirs, err = a.autoClusters(); len(dirs) == 0 {
+		return nil, cmp.Or(err, errors.New("/etc/postgresql has no cluster that starts automatically"))
+	}
+	for _, dir := range dirs {
+		var conf settings
+		if loadErr := a.load(&conf, dir+"/postgresql.conf", parsePostgres); loadErr != nil {
+			err = cmp.Or(err, loadErr)
+			continue
+		}
+		data := conf.location("data_directory")
+		if data.dir == "" {
+			data = location{dir: dir, source: "the directory of postgresql.conf"}
+			if a.exists(dir + "/pgdata") {
+				data = location{dir: dir + "/pgdata", source: "the link to the data directory"}
+			}
+		}
+		more, linkErr := a.postgresLinks(data)
+		list, err = append(list, more...), cmp.Or(err, linkErr)
+	}
+	return list, err
+}
+
+// autoClusters returns the configuration directories of the clusters that Debian's umbrella unit starts.
+func (a *audit) autoClusters() (dirs []string, err error) {
+	files, err := a.glob("/etc/postgresql/*/*/postgresql.conf")
+	for _, file := range files {
+		dir, mode := path.Dir(file), "auto"
+		text, _ := a.read(dir + "/start.conf")
+		for line := range strings.Lines(text) {
+			mode = cmp.Or(firstValue(line), mode)
+		}
+		if mode == "auto" && a.exists("/usr/lib/postgresql/"+path.Base(path.Dir(dir))+"/bin/postgres") {
+			dirs = append(dirs, dir)
+		}
+	}
+	return dirs, err
+}
+
+// postgresLinks returns a data directory, and the symbolic links in it to the write-ahead log and to tablespaces.
+func (a *audit) postgresLinks(data location) ([]location, error) {
+	list := []location{data}
+	p := a.resolve(data.dir)
+	if !p.visible() {
+		return list, fmt.Errorf("the links to its write-ahead log and tablespaces cannot be read, because %s %w", data.dir, errNotMounted)
+	}
+	links, err := a.glob(data.dir + "/pg_tblspc/*")
+	for _, link := range append(links, data.dir+"/pg_wal", data.dir+"/pg_xlog") {
+		if !within(a.resolve(link).path, p.path) {
+			source := "the write-ahead log"
+			if path.Base(path.Dir(link)) == "pg_tblspc" {
+				source = "a tablespace"
+			}
+			list = append(list, location{dir: link, source: source})
+		}
+	}
+	return list, err
+}
+
+// parsePostgres reads postgresql.conf, in which the = is optional.
+func parsePostgres(text string, set func(name, value string), include func(pattern string)) {
+	for line := range strings.Lines(text) {
+		line = strings.TrimSpace(line)
+		end := strings.IndexAny(line, " \t='#")
+		if end <= 0 {
+			continue
+		}
+		value := firstValue(strings.TrimLeft(line[end:], " \t="))
+		switch name := strings.ToLower(line[:end]); name {
+		case "include", "include_if_exists":
+			include(value)
+		case "include_dir":
+			include(value + "/[^.]*.conf")
+		default:
+			set(name, value)
+		}
+	}
+}

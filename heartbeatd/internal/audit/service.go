@@ -1,0 +1,108 @@
+package audit
+
+import (
+	"slices"
+	"strings"
+
+	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/internal/services"
+	"example.org/classicha.git/heartbeatd/resource/systemd"
+)
+
+// service is a resource that runs a program, as opposed to an address or a disk.
+type service struct {
+	entry
+	unit     Unit              // nil if the resource is not a unit of a running systemd
+	custom   bool              // a script in resource.d or an OCF agent runs it
+	stock    *services.Service // nil if it is not in the table
+	instance string
+}
+
+// plumbing are the scripts and OCF agents that keep no data.
+var plumbing = []string{
+	"IPaddr", "IPaddr2", "IPv6addr", "IPsrcaddr", "SendArp", "Route", "portblock", "MailTo", "WakeOnLan", "Delay", "Dummy", "ethmonitor",
+	"Filesystem", "LVM", "LVM-activate", "Raid1", "drbddisk", "drbdupper", "drbd", "symlink",
+}
+
+// stockUnits are the distribution's units for the services that these scripts and OCF agents run without systemd.
+var stockUnits = map[string]string{"apache": "apache2", "pgsql": "postgresql"}
+
+func (a *audit) services() (list []service) {
+	for _, e := range a.entries() {
+		name := e.Script
+		if agent := e.agent(); agent != "" {
+			name = agent
+		}
+		if slices.Contains(plumbing, name) || strings.HasSuffix(name, ".mount") {
+			continue
+		}
+		s := service{entry: e, stock: services.Find(name)}
+		if unit, ok := stockUnits[name]; ok {
+			s.stock = services.Find(unit)
+		}
+		// A link in resource.d to an init script is the stock service.
+		script := a.ConfDir + "/" + config.ResourceDirName + "/" + e.Script
+		s.custom = e.Script == "OCF" || a.exists(script) && !within(a.resolve(script).path, a.resolve(systemd.InitDir).path)
+		if unit := systemd.UnitName(e.Script, e.Args); unit != "" && !s.custom {
+			_, s.instance, _ = strings.Cut(strings.TrimSuffix(unit, ".service"), "@")
+			s.unit = a.loaded(unit)
+		}
+		list = append(list, s)
+	}
+	return list
+}
+
+// Unit holds the properties that "systemctl show" prints.
+type Unit map[string]string
+
+// unitProperties are those that the audit reads.
+const unitProperties = "Id,LoadState,UnitFileState,WantedBy,RequiredBy,BoundBy,UpheldBy,TriggeredBy,ConsistsOf," +
+	"StateDirectory,Environment,ExecStart,What,Where,Type,Options"
+
+// loaded returns a unit, or nil if systemd does not run or cannot load the unit.
+func (a *audit) loaded(name string) Unit {
+	if a.Show == nil {
+		return nil
+	}
+	if u := a.Show(name); u["LoadState"] == "loaded" {
+		return u
+	}
+	return nil
+}
+
+func (u Unit) list(properties ...string) (words []string) {
+	for _, p := range properties {
+		words = append(words, strings.Fields(u[p])...)
+	}
+	return words
+}
+
+func (u Unit) enabled() bool { return u["UnitFileState"] == "enabled" }
+
+// command returns the words of ExecStart, with the variables of Environment expanded.
+func (u Unit) command() (words []string) {
+	_, argv, _ := strings.Cut(u["ExecStart"], "argv[]=")
+	argv, _, _ = strings.Cut(argv, " ; ")
+	for word := range strings.FieldsSeq(argv) {
+		if name, ok := strings.CutPrefix(word, "$"); ok {
+			words = append(words, strings.Fields(u.variable(strings.Trim(name, "{}")))...)
+		} else {
+			words = append(words, word)
+		}
+	}
+	return words
+}
+
+func (u Unit) variable(name string) string {
+	return lastWithPrefix(splitWords(u["Environment"]), name+"=")
+}
+
+// lastWithPrefix returns the rest of the last word that begins with prefix.
+func lastWithPrefix(words []string, prefix string) (value string) {
+	for _, w := range words {
+		if v, ok := strings.CutPrefix(w, prefix); ok {
+			value = v
+		}
+	}
+	return value
+}

@@ -1,0 +1,83 @@
+package audit
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"os/exec"
+	"path"
+	"strings"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"example.org/classicha.git/heartbeatd/config"
+)
+
+// System returns the running system as a Host, for the configuration in confDir.
+func System(name, confDir string, mirrors func() config.Mirrors) *Host {
+	h := &Host{Name: name, ConfDir: confDir, InUse: confDir == config.HADir, Mirrors: mirrors, Attached: attached, Beneath: beneath}
+	table, _ := os.ReadFile("/proc/self/mounts")
+	for line := range strings.Lines(string(table)) {
+		if f := strings.Fields(line); len(f) > 2 {
+			h.Mounts = append(h.Mounts, Mount{Source: f[0], Dir: mountEscapes.Replace(f[1]), Type: f[2]})
+		}
+	}
+	if info, err := os.Lstat("/run/systemd/system"); err == nil && info.IsDir() {
+		h.Show = cachedShow()
+	}
+	return h
+}
+
+var mountEscapes = strings.NewReplacer(`\040`, " ", `\011`, "\t", `\012`, "\n", `\134`, `\`)
+
+// commandTimeout bounds each program that the audit runs.
+const commandTimeout = 10 * time.Second
+
+func output(name string, args ...string) (string, error) {
+	ctx, cancel := context.WithTimeout(context.Background(), commandTimeout)
+	defer cancel()
+	cmd := exec.CommandContext(ctx, name, args...)
+	cmd.WaitDelay = time.Second
+	out, err := cmd.Output()
+	return string(out), err
+}
+
+func cachedShow() func(string) Unit {
+	known := map[string]Unit{}
+	return func(name string) Unit {
+		if u, ok := known[name]; ok {
+			return u
+		}
+		var u Unit
+		if text, err := output("systemctl", "show", "--no-pager", "-p", unitProperties, "--", name); err == nil {
+			u = Unit{}
+			for line := range strings.Lines(text) {
+				property, value, _ := strings.Cut(strings.TrimSpace(line), "=")
+				u[property] = value
+			}
+		}
+		known[name] = u
+		return u
+	}
+}
+
+func attached(resource string) bool {
+	states, err := output("drbdadm", "dstate", resource)
+	for line := range strings.Lines(states) {
+		if local, _, ok := strings.Cut(line, "/"); !ok || local == "Diskless" {
+			return false
+		}
+	}
+	return err == nil && states != ""
+}
+
+// beneath clones the mount that holds the parent of dir, without the mounts below it. The clone is attached to no
+// mount table, so no other process sees it, and it disappears with its descriptor.
+func beneath(dir string) (string, func(), error) {
+	fd, err := unix.OpenTree(unix.AT_FDCWD, path.Dir(dir), unix.OPEN_TREE_CLONE|unix.OPEN_TREE_CLOEXEC)
+	if err != nil {
+		return "", nil, fmt.Errorf("looking under the mount: %w", err)
+	}
+	return fmt.Sprintf("/proc/self/fd/%d/%s", fd, path.Base(dir)), func() { _ = unix.Close(fd) }, nil
+}

@@ -1,0 +1,65 @@
+package tools
+
+import (
+	"context"
+	"fmt"
+	"os/exec"
+	"path/filepath"
+	"time"
+
+	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/config/sysenv"
+	"example.org/classicha.git/heartbeatd/internal/audit"
+	"example.org/classicha.git/heartbeatd/remote"
+)
+
+// auditTimeout bounds the audit, which reads from file systems that may be suspended.
+const auditTimeout = 30 * time.Second
+
+// thisHost returns nil if dir is a copy of another node's configuration, about which this host's state says nothing.
+func thisHost(c *config.Config, dir string) *audit.Host {
+	full, err := filepath.Abs(dir)
+	if err != nil || c.HA == nil || !sysenv.IsForThisHost(dir) {
+		return nil
+	}
+	return audit.System(c.HA.Node, full, func() config.Mirrors { return sysenv.Mirrors(dir) })
+}
+
+// nodeFindings compares the configuration with the state of this node.
+func nodeFindings(c *config.Config, dir string) config.Findings {
+	host := thisHost(c, dir)
+	if host == nil {
+		return nil
+	}
+	return withTimeout(auditTimeout, "the checks of the disks, units and service data of "+host.Name, func() config.Findings { return host.Check(c) })
+}
+
+// ownerFindings compares the IDs of the users and groups that own files on the mirror with those of the peer.
+func ownerFindings(ctx context.Context, c *config.Config, dir string, shell *remote.Shell, login, peer string) config.Findings {
+	host := thisHost(c, dir)
+	if host == nil {
+		return nil
+	}
+	here := audit.Node{Name: host.Name, Run: func(script string) (string, error) {
+		out, err := exec.CommandContext(ctx, "sh", "-c", script).Output()
+		return string(out), err
+	}}
+	there := audit.Node{Name: peer, Run: func(script string) (string, error) {
+		parts, err := shell.Run(ctx, login, "say output\n"+script)
+		out, _ := parts.Find("output")
+		return string(out), err
+	}}
+	return withTimeout(remote.Patience, "the comparison of file owners with "+peer, func() config.Findings { return host.CompareOwners(c, [2]audit.Node{here, there}) })
+}
+
+// withTimeout abandons a check that hangs, because a read from a suspended disk cannot be interrupted.
+func withTimeout(limit time.Duration, what string, check func() config.Findings) config.Findings {
+	result := make(chan config.Findings, 1)
+	go func() { result <- check() }()
+	select {
+	case found := <-result:
+		return found
+	case <-time.After(limit):
+		return pairFinding(config.Warn, "storage", fmt.Sprintf("%s did not finish within %s", what, limit), "run hb_mon -1 to see whether a disk or a file system hangs")
+	}
+}
