@@ -125,7 +125,7 @@ func (w *writer) word(r *Resource) (string, bool) {
 	case "systemd", "lsb", "service", "upstart":
 		name := strings.TrimSuffix(r.Type, ".service")
 		if !isPlain(name) || strings.Contains(name, "::") || strings.Contains(name, "/") {
-			w.leave(r.At, r.What, "its name cannot stand in haresources")
+			w.leave(r.At, r.What, "its name contains characters that haresources does not allow, so it is left out")
 			return "", false
 		}
 		return name, true
@@ -133,7 +133,7 @@ func (w *writer) word(r *Resource) (string, bool) {
 		return w.scriptWord(r, words("1", "2", "3", "4", "5")(r.Params), nil)
 	case "ocf":
 	default:
-		w.leave(r.At, r.What, "resources are scripts, units of systemd and OCF agents; there is no class "+plain(r.Class))
+		w.leave(r.At, r.What, "only scripts, systemd units and OCF agents can be resources, so it is left out; its class is "+plain(r.Class))
 		return "", false
 	}
 	if r.isMirror() {
@@ -159,11 +159,11 @@ func (w *writer) word(r *Resource) (string, bool) {
 func (w *writer) scriptWord(r *Resource, args, own []string) (string, bool) {
 	word := strings.Join(append([]string{r.Type}, args...), "::")
 	if !isPlain(word) {
-		w.leave(r.At, r.What, "its parameters cannot stand in haresources; write a script for /etc/ha.d/resource.d")
+		w.leave(r.At, r.What, "its parameters cannot be written in haresources, so it is left out; wrap it in a script in /etc/ha.d/resource.d")
 		return "", false
 	}
 	if len(own) > 0 {
-		w.leave(r.At, r.What+" "+strings.Join(own, " "), "the script "+r.Type+" settles that itself")
+		w.leave(r.At, r.What+" "+strings.Join(own, " "), "the script "+r.Type+" has no such parameter and uses its built-in behaviour")
 	}
 	return word, true
 }
@@ -175,7 +175,7 @@ func (w *writer) ocfWord(r *Resource) (string, bool) {
 		out[1] = r.Type
 	}
 	if !isPlain(strings.Join(out, "")) || strings.Contains(strings.Join(out[1:], ""), "::") || strings.ContainsAny(r.Type+r.ID, "/:=") || strings.Contains(r.Type+r.ID, "..") {
-		w.leave(r.At, r.What, "its name cannot stand in haresources")
+		w.leave(r.At, r.What, "its name contains characters that haresources does not allow, so it is left out")
 		return "", false
 	}
 	conf := ""
@@ -183,20 +183,20 @@ func (w *writer) ocfWord(r *Resource) (string, bool) {
 		name := strings.Trim(p.Name, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_")
 		switch quoted, ok := confValue(p.Value); {
 		case name != "" || p.Name == "":
-			w.leave(r.At, r.What+" "+plain(p.Name), "no agent can have a parameter of that name")
+			w.leave(r.At, r.What+" "+plain(p.Name), "this is not a valid parameter name, so the agent does not get it")
 		case isPlain(p.Name+"="+p.Value) && !strings.Contains(p.Value, "::") && !strings.HasSuffix(p.Value, ":") && !isSecret(p.Name) && !redact.IsSecret(p.Name, p.Value):
 			out = append(out, p.Name+"="+p.Value)
 		case ok:
 			conf += p.Name + "=" + quoted + "\n"
 		default:
-			w.leave(r.At, r.What+" "+p.Name, "its value has several lines, or quotes of both kinds; write a script for /etc/ha.d/resource.d")
+			w.leave(r.At, r.What+" "+p.Name, "the value has several lines or both kinds of quotes, so the agent does not get it; wrap the agent in a script in /etc/ha.d/resource.d")
 		}
 	}
 	if conf != "" {
 		w.more = append(w.more, File{Name: "conf/OCF/" + r.Type + "/" + r.ID, Text: conf, Private: true})
 	}
 	for _, h := range r.Hidden {
-		w.leave(r.At, r.What+" "+plain(h), "its value is not shown; write "+plain(h)+"=VALUE into /etc/ha.d/conf/OCF/"+r.Type+"/"+r.ID)
+		w.leave(r.At, r.What+" "+plain(h), "the input hides the value; write "+plain(h)+"=VALUE into /etc/ha.d/conf/OCF/"+r.Type+"/"+r.ID)
 	}
 	return strings.Join(out, "::"), true
 }

@@ -104,7 +104,7 @@ func (w *writer) auditResource(r *Resource) {
 		if options, ok := optionsOfOperation[op.Name]; ok {
 			w.auditSettings(r.What+" "+op.What, op.Options, op.At, operationKnown, options)
 		} else {
-			w.leave(op.At, r.What+" op "+plain(op.Name), "no such operation is ever called")
+			w.leave(op.At, r.What+" op "+plain(op.Name), "heartbeatd never calls this operation")
 		}
 	}
 }

@@ -117,7 +117,7 @@ func (r *corosync) section(name string, set Settings, line int) {
 			r.ours("logfacility", s.Value, "syslog_facility", s.At)
 		}
 		if s, ok := set.Find("logfile"); ok && set.Is("to_logfile") {
-			r.ours("logfile", "/var/log/ha-log", "corosync has a file of its own", s.At)
+			r.ours("logfile", "/var/log/ha-log", "Corosync logged to a file too", s.At)
 		}
 	}
 }

@@ -26,15 +26,15 @@ var crmStatements = map[string]func(*crm, statement){
 
 // unknownThings are what no cluster of this size needs.
 var unknownThings = map[string]string{
-	"rsc_ticket": "there are no tickets: it is one site, or a person decides",
-	"ticket":     "there are no tickets: it is one site, or a person decides",
-	"tag":        "there are no tags; name the resources",
-	"bundle":     "there are no containers; let a unit of systemd run it, and name the unit",
-	"xml":        `it is XML; write it as "crm configure show" does elsewhere`,
+	"rsc_ticket": "tickets and multi-site failover are not supported, so the resources start without a ticket",
+	"ticket":     "tickets and multi-site failover are not supported, so the resources start without a ticket",
+	"tag":        "tags are not supported, so constraints that use the tag do not apply",
+	"bundle":     "bundles are not supported, so the container is left out; run it from a Compose file or a systemd unit, and add that to haresources",
+	"xml":        `inline XML is not converted; rewrite it in the syntax of "crm configure show"`,
 	"role":       whoMay, "user": whoMay, "acl_target": whoMay, "acl_group": whoMay,
 }
 
-const whoMay = "who is root, or in the group haclient, may do it all"
+const whoMay = "access control lists are not supported; root and the group haclient have full access"
 
 func (r *crm) read(lines []filetext.Line) {
 	r.uses = map[*Resource]string{}
@@ -45,7 +45,7 @@ func (r *crm) read(lines []filetext.Line) {
 		case read == nil && unknownThings[s.words[0]] != "":
 			r.leave(s.line, what, unknownThings[s.words[0]])
 		case read == nil:
-			r.leave(s.line, s.words[0], "it is not a statement of crm")
+			r.leave(s.line, s.words[0], "this is not a crm statement, so the result ignores it")
 		case len(s.words) < 2:
 			r.leave(s.line, what, "its name is missing")
 		default:
@@ -65,7 +65,7 @@ func (r *crm) fromTemplate(x *Resource) {
 	}
 	i := slices.IndexFunc(r.templates, func(t *Resource) bool { return t.ID == name })
 	if i < 0 {
-		r.refuse(x.At.Line, x.What, "there is no template "+name)
+		r.refuse(x.At.Line, x.What, "the input does not define the template "+name)
 		return
 	}
 	t := r.templates[i]
@@ -98,7 +98,7 @@ func (r *crm) nodeLine(s statement) {
 	}
 	name, kind, _ := strings.Cut(words[0], ":")
 	if kind == "remote" {
-		r.refuse(s.line, "node "+name, "there are no remote nodes: each one runs heartbeat")
+		r.refuse(s.line, "node "+name, "remote nodes are not supported; every node must run heartbeatd")
 		return
 	}
 	r.node(name, s.line)
@@ -112,9 +112,9 @@ func (in *intake) stateOfNode(name string, attributes Settings) {
 		switch {
 		case withoutEffect.has(a.Name, a.Value):
 		case a.Name == "standby":
-			in.leave(a.At.Line, "node "+name+" standby", "that is no part of a file; type hb_standby, then hb_maint on, there")
+			in.leave(a.At.Line, "node "+name+" standby", "the node will run services, because standby is not a configuration setting; run hb_standby and then hb_maint on on that node")
 		case a.Name == "maintenance":
-			in.leave(a.At.Line, "node "+name+" maintenance", "that is no part of a file; type hb_maint on there")
+			in.leave(a.At.Line, "node "+name+" maintenance", "the node will manage its services, because maintenance mode is not a configuration setting; run hb_maint on on that node")
 		default:
 			in.leave(a.At.Line, "node "+name+" "+plain(a.Name), "nodes have no attributes, so no rule or agent can read it")
 		}
@@ -171,7 +171,7 @@ func (r *crm) primitive(s statement) {
 		}
 		if w == "rule" && !ruled {
 			ruled = true
-			r.leave(s.line, x.What+" "+section+" rule", "a value is the same on all nodes and at all times; write it into the line of its resource")
+			r.leave(s.line, x.What+" "+section+" rule", "rules are not supported, so these values are left out; add the one that should always apply to the resource in haresources")
 		}
 		set, ok := r.setting(w, s.line)
 		if ruled {
@@ -190,7 +190,7 @@ func (r *crm) primitive(s statement) {
 				x.Operations[n-1].Options = append(x.Operations[n-1].Options, r.keep(set)...)
 			}
 		case "utilization":
-			r.leave(s.line, x.What+" utilization", "there is no account of memory and processors")
+			r.leave(s.line, x.What+" utilization", "placement by CPU and memory is not supported, so the result ignores it")
 			r.take(w)
 			ruled = true
 		}
@@ -205,7 +205,7 @@ func (r *crm) primitive(s statement) {
 // resource adds one, if its name is free.
 func (in *intake) resource(x *Resource) {
 	if slices.ContainsFunc(in.c.Resources, func(o *Resource) bool { return o.ID == x.ID }) {
-		in.refuse(x.At.Line, x.What, "there is another one of that name")
+		in.refuse(x.At.Line, x.What, "an earlier object has the same name, so this one is left out")
 		return
 	}
 	x.hide()
@@ -263,7 +263,7 @@ func (r *crm) monitor(s statement) {
 	id, role, _ := strings.Cut(s.words[1], ":")
 	i := slices.IndexFunc(r.c.Resources, func(x *Resource) bool { return x.ID == id })
 	if i < 0 || len(s.words) < 3 {
-		r.refuse(s.line, "monitor "+id, "there is no such resource, or no interval")
+		r.refuse(s.line, "monitor "+id, "the resource is not defined or the interval is missing, so this monitor is left out")
 		return
 	}
 	r.take(s.words[1:3]...)
@@ -280,7 +280,7 @@ func (r *crm) monitor(s statement) {
 func (r *crm) property(s statement) {
 	to := map[string]*Settings{"property": &r.c.Properties, "rsc_defaults": &r.c.Defaults, "op_defaults": &r.c.Operations}[s.words[0]]
 	if slices.Contains(s.words, "rule") {
-		r.refuse(s.line, s.words[0]+" rule", "a setting is the same on all nodes and at all times")
+		r.refuse(s.line, s.words[0]+" rule", "rules are not supported, so the settings under this rule are left out")
 		return
 	}
 	if strings.HasSuffix(s.words[1], ":") { // the name of the set
@@ -333,6 +333,6 @@ func (r *crm) alert(s statement) {
 		r.c.Alerts = append(r.c.Alerts, a)
 	}
 	if i := slices.IndexFunc(s.words, func(w string) bool { return w == "attributes" || w == "select" }); i > 0 {
-		r.refuse(s.line, fmt.Sprintf("alert %s %s", s.words[1], s.words[i]), "a program is told of all changes, in its environment; write a script that calls it")
+		r.refuse(s.line, fmt.Sprintf("alert %s %s", s.words[1], s.words[i]), "an alert program receives all events, in HA_alert_* variables; to filter events or pass attributes, wrap it in a script")
 	}
 }

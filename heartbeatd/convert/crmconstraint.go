@@ -9,7 +9,7 @@ import (
 func (r *crm) location(s statement) {
 	l := Location{ID: s.words[1], What: named("location", s.words[1]), At: r.at(s.line)}
 	if len(s.words) < 4 || strings.HasPrefix(s.words[2], "/") || s.words[2] == "{" {
-		r.refuse(s.line, l.What, "a home is written for each line of haresources")
+		r.refuse(s.line, l.What, "this form of location constraint is not supported; set the preferred node at the start of the group's line in haresources")
 		return
 	}
 	l.Resource = s.words[2]
@@ -88,11 +88,11 @@ func (in *intake) ruled(l Location, rule []string) {
 	case len(rule) >= 3 && !asks(rule[0]) && !strings.HasPrefix(rule[0], "date") && !strings.HasPrefix(rule[0], "("):
 		l.Attribute = rule[0]
 	default:
-		in.refuse(l.At.Line, l.What, "there are no rules; name the home of the line in haresources")
+		in.refuse(l.At.Line, l.What, "rules are not supported; set the preferred node at the start of the group's line in haresources")
 		return
 	}
 	if l.Attribute != "" && !onlyAbout(l.Attribute, rule) {
-		in.refuse(l.At.Line, l.What, "there are no rules; name the home of the line in haresources")
+		in.refuse(l.At.Line, l.What, "rules are not supported; set the preferred node at the start of the group's line in haresources")
 		return
 	}
 	in.take(rule...)

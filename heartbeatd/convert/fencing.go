@@ -13,18 +13,18 @@ import (
 // noDevice are devices that reset nobody by themselves.
 var noDevice = map[string]string{
 	"fence_sbd": sharedDisk, "external/sbd": sharedDisk,
-	"fence_scsi": "a disk is locked by the mirror, or by its storage; write a stonith_host that takes the power away", "fence_mpath": "a disk is locked by the mirror, or by its storage; write a stonith_host that takes the power away",
-	"fence_watchdog": "write watchdog /dev/watchdog into ha.cf, and no_quorum stop with a witness into haext.cf",
-	"fence_kdump":    "it resets nobody; a machine that writes its memory down is silent, and is reset",
-	"fence_compute":  "it does not stop a node", "fence_evacuate": "it does not stop a node",
-	"fence_dummy": "it resets nobody",
+	"fence_scsi": "storage fencing is not supported, so this device fences nothing; add a stonith_host line for a device that cuts the power", "fence_mpath": "storage fencing is not supported, so this device fences nothing; add a stonith_host line for a device that cuts the power",
+	"fence_watchdog": "watchdog fencing is not converted; add watchdog /dev/watchdog to ha.cf, and no_quorum stop and a witness to haext.cf",
+	"fence_kdump":    "fence_kdump is not supported, so a node that is writing a crash dump is fenced like any dead node",
+	"fence_compute":  "this agent does not stop a node, so it is left out", "fence_evacuate": "this agent does not stop a node, so it is left out",
+	"fence_dummy": "this test agent does not fence a node, so it is left out",
 }
 
 // fabric are the agents that block a port and have no reboot action. They may not be installed where hb_convert runs, so
 // their metadata is not available.
 var fabric = []string{"fence_brocade", "fence_cisco_mds", "fence_ifmib", "fence_sanbox2"}
 
-const sharedDisk = "there is no shared disk; a witness needs none: write witness HOST and no_quorum stop into haext.cf"
+const sharedDisk = "fencing through a shared disk is not supported; add witness HOST and no_quorum stop to haext.cf instead"
 
 // property is one of the whole cluster. From Pacemaker 3 on those of fencing have that in their names.
 func (w *writer) property(name string) Setting {
@@ -43,7 +43,7 @@ func (w *writer) fencing() {
 		switch {
 		case r.Class != "stonith":
 		case enabled.Name != "" && !enabled.On():
-			w.leave(r.At, r.What, "fencing is switched off there; to use it, write a line stonith_host into ha.cf")
+			w.leave(r.At, r.What, "fencing is disabled in the input, so the result has none; to use this device, add a stonith_host line to ha.cf")
 		case noDevice[r.Type] != "":
 			w.leave(r.At, r.What, noDevice[r.Type])
 		default:
@@ -105,7 +105,7 @@ func (w *writer) fenceTimes(devices []*Resource) {
 	add("stonith_delay", delay, "the standby waits before fencing, so the active node wins a fencing race")
 	add("stonith_check", every, "")
 	if i := slices.IndexFunc(w.c.Levels, func(l Level) bool { return len(l.Devices) > 1 }); i >= 0 {
-		w.ext = append(w.ext, line{text: "stonith_need all", note: "a level with several devices", what: "fencing levels", at: w.c.Levels[i].At})
+		w.ext = append(w.ext, line{text: "stonith_need all", note: "a fencing level has several devices", what: "fencing levels", at: w.c.Levels[i].At})
 	}
 }
 
@@ -162,18 +162,18 @@ func (w *writer) device(r *Resource) {
 		words = append(words, word)
 	}
 	if len(r.Hidden) > 0 {
-		w.leave(r.At, r.What+" "+strings.Join(r.Hidden, " "), "not shown by the source; write: "+example(r, user))
+		w.leave(r.At, r.What+" "+strings.Join(r.Hidden, " "), "the input hides the value, so the device is left out; add this line to ha.cf: "+example(r, user))
 		return
 	}
 	if !isPlain(r.Type) {
-		w.leave(r.At, r.What, "there is no such type of device")
+		w.leave(r.At, r.What, "this is not a valid fence agent name, so the device is left out")
 		return
 	}
 	if action := w.property("stonith-action"); strings.HasSuffix(action.Value, "off") && !off { // it is to stay off
 		if fence.Agent(r.Type) {
 			words = append(words, "action=off")
 		} else {
-			w.leave(action.At, action.Name, r.Type+" resets a machine, which starts again")
+			w.leave(action.At, action.Name, r.Type+" reboots the node instead")
 		}
 	}
 	if slices.Contains(fabric, r.Type) && !slices.Contains(words, "action=off") {

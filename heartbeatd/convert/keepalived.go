@@ -63,7 +63,7 @@ func (k *keepalived) read(in intake, lines []filetext.Line) {
 	for _, name := range names {
 		l := newKeepLines(name, from, k.options, in.leave)
 		if l.read(lines, 0); l.budget < 0 {
-			in.leave(len(lines), "definitions", "they make more lines than are read; write fewer out")
+			in.leave(len(lines), "definitions", "they expand to more lines than hb_convert reads, so the rest is ignored; convert the file in parts")
 		}
 		m := &vrrpMachine{intake: in, name: name, checks: map[string]Operation{}, tracked: map[string][]tracked{}, weights: map[string]weighting{}}
 		all := blocks(l.out)
@@ -151,16 +151,16 @@ func blocks(lines []keepLine) []*block {
 var notVRRP = map[string]string{
 	"virtual_server": balancing, "virtual_server_group": balancing, "SSL": balancing,
 	"static_ipaddress": network, "static_routes": network, "static_rules": network, "track_group": network,
-	"bfd_instance":       "nobody asks routers by BFD; write a line ping with their address, and respawn ipfail",
-	"garp_group":         "addresses are announced at once, and again as arp_repeat says",
-	"track_file":         "write a line monitor with a program that reads the file",
-	"vrrp_track_file":    "write a line monitor with a program that reads the file",
+	"bfd_instance":       "BFD is not supported; to detect the loss of a router, add ping with its address, and respawn ipfail, to ha.cf",
+	"garp_group":         "virtual IPs are announced at once, and again as arp_repeat in haext.cf says",
+	"track_file":         "the file is not tracked; add a monitor line with a program that reads it",
+	"vrrp_track_file":    "the file is not tracked; add a monitor line with a program that reads it",
 	"static_track_group": network,
 }
 
 const (
-	balancing = "heartbeat balances no load; keepalived may go on doing that, without vrrp_instance, or ldirectord as a resource"
-	network   = "what stays on one machine belongs to the configuration of its network"
+	balancing = "heartbeatd does no load balancing; keep keepalived for that, without a vrrp_instance, or add ldirectord as a resource"
+	network   = "static addresses, routes and rules are not set; add them to the network configuration of the node"
 )
 
 func (m *vrrpMachine) top(b *block) {
@@ -233,7 +233,7 @@ func (m *vrrpMachine) instance(name string, b *block) {
 				if set, ok := m.address(a); ok {
 					i.addresses = append(i.addresses, set)
 				} else {
-					m.refuseBlock(a, what+" "+w[0], "there is no address in the line; a definition in the middle of a word is written ${NAME}")
+					m.refuseBlock(a, what+" "+w[0], "the line has no valid address, so it is left out; inside a word, write a parameter as ${NAME}")
 				}
 			}
 		case "track_script", "track_process":
@@ -261,12 +261,12 @@ func (m *vrrpMachine) other(what string, x *block) {
 			text = w[1] // a user and a group may follow
 		}
 		if words := cutWords(command(text)); len(words) > 0 && path.IsAbs(words[0]) {
-			m.alerts = append(m.alerts, Alert{Program: words[0], Args: words[1:], What: "notify; it hears HA_alert_event and its like, no MASTER or BACKUP", At: m.at(x.num)})
+			m.alerts = append(m.alerts, Alert{Program: words[0], Args: words[1:], What: "notify; it gets HA_alert_event and related variables instead of MASTER or BACKUP", At: m.at(x.num)})
 			return
 		}
-		m.leave(x.num, what+" notify", "it is no program with its whole path; write one behind alert")
+		m.leave(x.num, what+" notify", "this is not an absolute path, so the program is not called; add an alert line with its absolute path")
 	case strings.HasPrefix(w[0], "notify_"):
-		m.leave(x.num, what+" "+w[0], "what is started or stopped with the address is a resource: write its name behind the address in haresources")
+		m.leave(x.num, what+" "+w[0], "this program is not called; to start and stop something with the virtual IP, add it as a resource after the virtual IP in haresources")
 	case w[0] == "track_interface":
 		m.leave(x.num, what+" "+w[0], "only the interface of a monitored virtual IP causes a failover; for another one, write ping with the address of its router, and respawn ipfail, into ha.cf")
 	case w[0] == "track_file" || w[0] == "track_bfd":
@@ -274,11 +274,11 @@ func (m *vrrpMachine) other(what string, x *block) {
 	case strings.HasPrefix(w[0], "lvs_sync_"):
 		m.leave(x.num, what+" "+w[0], balancing)
 	case w[0] == "use_vmac" || w[0] == "use_ipvlan":
-		m.leave(x.num, what+" "+w[0], "an address moves to the card of the other machine, which tells the neighbours at once")
+		m.leave(x.num, what+" "+w[0], "virtual MAC addresses are not supported; the virtual IP uses the MAC address of the active node, which announces it after a failover")
 	case w[0] == "virtual_routes" || w[0] == "virtual_rules":
-		m.leave(x.num, what+" "+w[0], "write a script for /etc/ha.d/resource.d that sets them, and its name behind the address in haresources")
+		m.leave(x.num, what+" "+w[0], "these are not set; write a script in /etc/ha.d/resource.d that sets them, and add it after the virtual IP in haresources")
 	case !slices.Contains(silent, w[0]) && !strings.HasPrefix(w[0], "garp_"):
-		m.leave(x.num, what+" "+w[0], "heartbeat has nothing like it")
+		m.leave(x.num, what+" "+w[0], "it has no equivalent, so the result ignores it")
 	}
 }
 
@@ -367,7 +367,7 @@ func (m *vrrpMachine) script(name string, b *block) {
 		}
 	}
 	if !ok {
-		m.refuseBlock(b, "vrrp_script "+name, "it has no program that can be called; write its whole path behind monitor in haext.cf")
+		m.refuseBlock(b, "vrrp_script "+name, "it has no usable program, so the check is not run; add a monitor line with an absolute path to haext.cf")
 		return
 	}
 	timeout = cmp.Or(timeout, interval)
@@ -385,7 +385,7 @@ func (m *vrrpMachine) process(name string, b *block) {
 		case "weight":
 			m.weights[name] = readWeighting(x, 0)
 		case "quorum", "quorum_max", "param_match":
-			m.refuseBlock(x, "vrrp_track_process "+name+" "+w[0], "a check only says whether the process is there; write a program that counts")
+			m.refuseBlock(x, "vrrp_track_process "+name+" "+w[0], "the converted check only tests whether the process exists; for more, monitor with a program of your own")
 		}
 	}
 	if op.Check.Target == "" {

@@ -170,7 +170,7 @@ func (k *keepLines) fill(text string) string {
 func (k *keepLines) repeat(text string, num, depth int) {
 	begin, end := strings.IndexByte(text, '('), strings.IndexByte(text, ')')
 	if begin < 0 || end < begin {
-		k.left(num, text[:4], "it has no brackets")
+		k.left(num, text[:4], "its parentheses are missing, so the line is ignored")
 		return
 	}
 	args, rest := k.fill(text[begin+1:end]), text[end+1:]
@@ -255,7 +255,7 @@ func (k *keepLines) includes(text string, num, depth int) bool {
 	}
 	pattern = strings.Trim(pattern, `" `)
 	if k.include == nil {
-		k.left(num, text, "give the file itself, too")
+		k.left(num, text, "the included file is not read; pass it to hb_convert too")
 		return true
 	}
 	files, err := k.include(k.from, pattern)

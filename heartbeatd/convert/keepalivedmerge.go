@@ -21,7 +21,7 @@ func (k *keepalived) merge(c *Cluster) {
 	for n, m := range k.machines {
 		for _, i := range m.instances {
 			if len(i.addresses) == 0 {
-				m.leave(i.line, "vrrp_instance "+i.name, "it has no address")
+				m.leave(i.line, "vrrp_instance "+i.name, "it has no virtual IP, so it is left out")
 				continue
 			}
 			g := k.group(m, i)
@@ -72,7 +72,7 @@ func (c *Cluster) unnamed(n int) []string {
 		c.Nodes = append(c.Nodes, "serv-"+string(rune('a'+i%26))+strings.Repeat("x", i/26))
 	}
 	c.Left = append(c.Left, Left{What: "the names of the nodes", At: Place{len(c.Sources), 0},
-		Why: fmt.Sprintf("%s stand for them; name them with --node=NAME, as uname -n prints it there", strings.Join(c.Nodes, " and "))})
+		Why: fmt.Sprintf("the result uses the placeholders %s; give the real names, as uname -n prints them, with --node=NAME", strings.Join(c.Nodes, " and "))})
 	return c.Nodes
 }
 
@@ -83,7 +83,7 @@ func (k *keepalived) group(m *vrrpMachine, i *vrrpInstance) *Group {
 		if g.ID == id {
 			for _, a := range i.addresses {
 				if !slices.Contains(g.Members, addressID(a)) && !m.claimed(a) {
-					m.leave(a[0].At.Line, addressID(a), "on the other machine it does not belong to "+id+"; write it behind that in haresources")
+					m.leave(a[0].At.Line, addressID(a), "the peer's file does not have it in the same instance as "+id+", so it is left out; add it after that virtual IP in haresources")
 				}
 			}
 			return g
@@ -126,7 +126,7 @@ func addressID(a Settings) string { return "virtual_ipaddress " + a.Get("ip") }
 func (m *vrrpMachine) claimed(a Settings) bool {
 	for _, g := range m.c.Groups {
 		if slices.Contains(g.Members, addressID(a)) {
-			m.leave(a[0].At.Line, addressID(a), g.What+" has it already; an address can only be in one group")
+			m.leave(a[0].At.Line, addressID(a), g.What+" already has this virtual IP, and a virtual IP can be in only one group")
 			return true
 		}
 	}
@@ -170,14 +170,14 @@ func (k *keepalived) watch(m *vrrpMachine, i *vrrpInstance, g *Group) {
 		if slices.ContainsFunc(x.Operations, func(o Operation) bool {
 			return o.What == op.What && config.CheckText(o.Check) != config.CheckText(op.Check)
 		}) {
-			m.leave(t.line, op.What, "the other machine has another program of this name; write this one into the haext.cf here")
+			m.leave(t.line, op.What, "the peer's file has a different program under this name, and the result uses that one; correct haext.cf on this node")
 			continue
 		}
 		asked := slices.ContainsFunc(x.Operations, func(o Operation) bool { return config.CheckText(o.Check) == config.CheckText(op.Check) })
 		if ok && !asked { // the other machine may ask the same
 			x.Operations = append(x.Operations, op)
 		} else if !ok && !slices.ContainsFunc(m.c.Left, func(l Left) bool { return strings.HasSuffix(l.What, " "+t.name) }) {
-			m.leave(t.line, "track_script "+t.name, "there is no such vrrp_script")
+			m.leave(t.line, "track_script "+t.name, "the input does not define this vrrp_script, so the check is not run")
 		}
 	}
 	actsOnFailure := slices.ContainsFunc(x.Operations, func(o Operation) bool { return o.Options.Get("on-fail") == "" })
@@ -215,7 +215,7 @@ func (k *keepalived) link(m *vrrpMachine, i *vrrpInstance) {
 		return
 	}
 	if first := k.machines[0]; m != first && !k.everywhere(i.addresses[0].Get("ip"), i.link) {
-		m.leave(i.line, "interface "+i.link, "the other machine calls its interface differently; write this one into the ha.cf here")
+		m.leave(i.line, "interface "+i.link, "the peer's interface has another name, and the result uses that one; correct ha.cf on this node")
 		return
 	}
 	addrs := slices.Concat(i.own, i.peers)
@@ -237,7 +237,7 @@ func (k *keepalived) together(m *vrrpMachine, t Together) {
 	var refs []Ref
 	for _, r := range t.Refs {
 		if !slices.ContainsFunc(m.instances, func(i *vrrpInstance) bool { return i.name == r.ID }) {
-			m.leave(t.At.Line, t.What+" "+plain(r.ID), "there is no such vrrp_instance")
+			m.leave(t.At.Line, t.What+" "+plain(r.ID), "the input does not define this vrrp_instance")
 		}
 		for _, i := range m.instances {
 			if i.name == r.ID && len(i.addresses) > 0 {

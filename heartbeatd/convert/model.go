@@ -220,7 +220,7 @@ func named(kind, id string) string {
 func (in *intake) node(name string, line int) {
 	name = strings.ToLower(name)
 	if !config.IsNodeName(name) {
-		in.leave(line, "node "+plain(name), "no machine can be called so; write what uname -n prints there")
+		in.leave(line, "node "+plain(name), "this is not a valid node name; use the name that uname -n prints on the node")
 	} else if !slices.Contains(in.c.Nodes, name) {
 		in.c.Nodes = append(in.c.Nodes, name)
 	}

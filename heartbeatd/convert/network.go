@@ -40,7 +40,7 @@ func (w *writer) network() {
 	w.ha = append(append(all, w.back), w.ha...)
 	w.reach()
 	if slices.ContainsFunc(w.units, func(u *unit) bool { return u.mirror }) {
-		w.ha = append(w.ha, line{text: "respawn hacluster " + config.BinDir + "/dopd", note: `drbd.conf: fence-peer "` + config.BinDir + `/drbd-peer-outdater -t 30", and none of Pacemaker`})
+		w.ha = append(w.ha, line{text: "respawn hacluster " + config.BinDir + "/dopd", note: `in drbd.conf, replace Pacemaker's handlers with: fence-peer "` + config.BinDir + `/drbd-peer-outdater -t 30"`})
 	}
 }
 
@@ -102,7 +102,7 @@ func (w *writer) links() (out []line) {
 // guess is a medium that somebody has to correct.
 func (w *writer) guess() line {
 	w.leave(Place{len(w.c.Sources), 0}, "the interfaces",
-		"those of ha.cf are a guess; write those on which the nodes hear each other, or convert on a node, with its corosync.conf")
+		"the heartbeat links in ha.cf are a guess; correct them, or run hb_convert on a node and pass its corosync.conf too")
 	return line{text: "bcast eth0", note: "a guess", what: "bcast"}
 }
 
@@ -129,9 +129,9 @@ func (w *writer) reach() {
 		asked[name] = true
 		switch {
 		case len(hosts) == 0:
-			w.leave(r.At, r.What, "it has no host_list")
+			w.leave(r.At, r.What, "it has no host_list, so no ping node is configured")
 		case len(w.c.Nodes) > 2:
-			w.leave(r.At, r.What, "ipfail compares two nodes only")
+			w.leave(r.At, r.What, "ipfail works only with two nodes, so a lost gateway causes no failover")
 		case len(hosts) == 1:
 			w.ha = append(w.ha, line{text: "ping " + hosts[0], note: r.What, what: r.What, at: r.At})
 		default:
@@ -139,11 +139,11 @@ func (w *writer) reach() {
 		}
 	}
 	if slices.ContainsFunc(w.ha, func(l line) bool { return strings.HasPrefix(l.text, "ping") }) {
-		w.ha = append(w.ha, line{text: "respawn hacluster " + config.BinDir + "/ipfail", note: "groups move to the node that reaches more", what: "ping"})
+		w.ha = append(w.ha, line{text: "respawn hacluster " + config.BinDir + "/ipfail", note: "groups fail over to the node that reaches more ping nodes", what: "ping"})
 	}
 	for _, l := range w.c.Locations {
 		if l.Attribute != "" && !asked[l.Attribute] {
-			w.leave(l.At, l.What, fmt.Sprintf("nodes have no attributes such as %s; name the home of the line in haresources", plain(l.Attribute)))
+			w.leave(l.At, l.What, fmt.Sprintf("node attributes such as %s are not supported; set the preferred node at the start of the group's line in haresources", plain(l.Attribute)))
 		}
 	}
 }

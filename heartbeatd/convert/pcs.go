@@ -287,11 +287,11 @@ func (in *intake) quorumOption(s Setting) {
 // quorumDevice takes the third machine that has a vote.
 func (in *intake) quorumDevice(model string, options Settings, line int) {
 	if host, ok := options.Find("host"); ok && model == "net" {
-		in.c.Ours = append(in.c.Ours, Setting{Name: "witness", Value: host.Value, What: "quorum device; start heartbeatd --witness there", At: in.at(line)})
+		in.c.Ours = append(in.c.Ours, Setting{Name: "witness", Value: host.Value, What: "quorum device; run heartbeatd --witness on that host", At: in.at(line)})
 		in.unknownSettings("quorum device", options, valueTable{"host": "", "algorithm": "ffsplit", "tls": no})
 		return
 	}
-	in.leave(line, "quorum device "+model, "a witness is a machine that runs heartbeatd --witness")
+	in.leave(line, "quorum device "+model, "this model is not supported; use a witness, which is a host that runs heartbeatd --witness")
 }
 
 // alerts reads "Alert: ID" with a path and recipients below; up to 0.10 both stand in brackets behind the names.

@@ -168,7 +168,7 @@ func (r *pcsCommands) clone(kind, of string, words []string, line int) {
 	r.take(of, c.ID, "meta")
 	c.What, c.Promoted = "clone "+c.ID, kind != "clone" || c.Meta.Is("promotable")
 	if slices.ContainsFunc(r.c.Clones, func(o *Clone) bool { return o.Of == of }) { // else two groups would want one disk
-		r.refuse(line, c.What, of+" has a clone already")
+		r.refuse(line, c.What, of+" is already cloned")
 		return
 	}
 	r.c.Clones = append(r.c.Clones, c)
@@ -202,7 +202,7 @@ func (r *pcsCommands) meta(c *call) {
 	} else if i := slices.IndexFunc(r.c.Clones, func(x *Clone) bool { return x.ID == id }); i >= 0 {
 		r.update(&r.c.Clones[i].Meta, c)
 	} else {
-		r.refuse(c.line, "resource meta "+id, "there is no such resource above it")
+		r.refuse(c.line, "resource meta "+id, "no earlier command creates this resource")
 	}
 }
 

@@ -23,7 +23,7 @@ func (r *pcsCommands) location(c *call) {
 		name, plain := target(resource)
 		n, ok := score(cmp.Or(value, "INFINITY"))
 		if !plain || !ok {
-			r.refuse(c.line, l.What, "a home is written for each line of haresources")
+			r.refuse(c.line, l.What, "this form of location constraint is not supported; set the preferred node at the start of the group's line in haresources")
 			return
 		}
 		l.Resource, l.Node, l.Score = name, strings.ToLower(node), sign*n
@@ -58,7 +58,7 @@ func (r *pcsCommands) location(c *call) {
 		// The expression may be one word in quotes.
 		r.ruled(l, strings.Fields(strings.Join((&call{args: words[2:]}).plain(), " ")))
 	default:
-		r.refuse(c.line, l.What, "a home is written for each line of haresources")
+		r.refuse(c.line, l.What, "this form of location constraint is not supported; set the preferred node at the start of the group's line in haresources")
 	}
 }
 

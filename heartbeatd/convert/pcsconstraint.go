@@ -25,7 +25,7 @@ func (r *pcs) constraints(kind string, e *entry) {
 			r.oldLocations(b)
 		case strings.HasPrefix(name, "Resource pattern"):
 			b.useAll()
-			r.leave(b.line, "location", "a home is written for each line of haresources")
+			r.leave(b.line, "location", "this form of location constraint is not supported; set the preferred node at the start of the group's line in haresources")
 		default:
 			r.sentence(kind, b)
 		}
@@ -262,6 +262,6 @@ func (in *intake) overSets(kind, id, value string, sets [][]Ref, ordered []bool,
 	case strings.HasPrefix(strings.ToLower(kind), "colocation") && ok:
 		in.together(Together{ID: id, Score: n, What: named("colocation", id), At: in.at(line)}, sets, false)
 	default:
-		in.refuse(line, strings.ToLower(strings.Fields(kind)[0])+" "+id, "a home is written for each line of haresources")
+		in.refuse(line, strings.ToLower(strings.Fields(kind)[0])+" "+id, "this form of location constraint is not supported; set the preferred node at the start of the group's line in haresources")
 	}
 }

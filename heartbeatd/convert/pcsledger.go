@@ -64,7 +64,7 @@ func (r *pcs) pairsIn(e *entry, what string, words []string) Settings {
 		case strings.HasPrefix(name, "Meta Att"):
 			if slices.ContainsFunc(b.below, func(x *entry) bool { return strings.HasPrefix(x.text, "Rule") }) {
 				b.useAll()
-				r.leave(b.line, what+" rule", "a setting is the same on all nodes and at all times")
+				r.leave(b.line, what+" rule", "rules are not supported, so the settings under this rule are left out")
 			}
 			out = append(out, r.pairs(b)...)
 		default:

@@ -29,7 +29,7 @@ func (w *writer) properties() {
 		switch {
 		case slices.Contains(carried, name) || slices.Contains(inner, name) || name == "maintenance-mode" && !s.On():
 		case name == "maintenance-mode":
-			w.leave(s.At, s.Name, "that is no part of a file; type hb_maint on, on each node")
+			w.leave(s.At, s.Name, "the cluster will manage its services, because maintenance mode is not a configuration setting; run hb_maint on on each node")
 		default:
 			w.leave(s.At, "cluster property "+plain(s.Name), "it has no equivalent, so the result ignores it")
 		}
@@ -57,12 +57,12 @@ func (w *writer) quorum() {
 	}
 	switch {
 	case third && len(w.c.Nodes) > 2:
-		w.leave(witness.At, "quorum device", "three nodes decide by majority")
+		w.leave(witness.At, "quorum device", "three or more nodes decide by majority, so the result has no witness")
 		third = false
 	case third && word == "ignore":
-		w.leave(witness.At, "quorum device", "with no-quorum-policy=ignore nobody asks it")
+		w.leave(witness.At, "quorum device", "with no-quorum-policy=ignore it has no effect, so the result has no witness")
 	case len(w.c.Nodes) == 2 && !third && given && word != "ignore" && policy.Value != "stop":
-		w.leave(policy.At, policy.Name, "of two nodes none has more than half; it needs a witness")
+		w.leave(policy.At, policy.Name, "one of two nodes never has a majority, so quorum is not enforced; add a witness and no_quorum to haext.cf")
 		return
 	}
 	if word == "ignore" || !third && (len(w.c.Nodes) < 3 || len(p) == 0) {
@@ -73,7 +73,7 @@ func (w *writer) quorum() {
 		w.ext = append(w.ext, line{text: "witness " + witness.Value, note: witness.What, what: "quorum device", at: witness.At})
 	}
 	if word != "freeze" {
-		w.ha = append(w.ha, line{text: "watchdog /dev/watchdog", note: "no_quorum stop needs it"})
+		w.ha = append(w.ha, line{text: "watchdog /dev/watchdog", note: "no_quorum stop needs a watchdog"})
 	}
 }
 
@@ -129,14 +129,14 @@ func (w *writer) failback() line {
 		if n, _ := score(sticky.Value); min(n*members, infinity) >= better {
 			stay = append(stay, sticky.String())
 		} else {
-			leave, homesick = append(leave, r.liked+" outweighs "+cmp.Or(sticky.String(), "no resource-stickiness")), append(homesick, r)
+			leave, homesick = append(leave, r.liked+" outweighs "+cmp.Or(sticky.String(), "the default resource-stickiness")), append(homesick, r)
 		}
 	}
 	if len(leave) > 0 && len(stay) == 0 {
 		return line{text: "auto_failback on", note: leave[0]}
 	}
 	for _, r := range homesick {
-		w.leave(r.units[0].at, r.units[0].what, "with auto_failback off it does not go home by itself; that is one setting for all groups")
+		w.leave(r.units[0].at, r.units[0].what, "this group no longer fails back automatically, because auto_failback off applies to all groups")
 	}
 	return line{text: "auto_failback off", note: strings.Join(stay[:min(1, len(stay))], "")}
 }

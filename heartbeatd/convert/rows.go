@@ -17,7 +17,7 @@ func (w *writer) join() {
 		if slices.ContainsFunc(t.Refs, func(r Ref) bool {
 			return slices.Contains([]string{"slave", "unpromoted", "stopped"}, strings.ToLower(r.Role))
 		}) {
-			w.leave(t.At, t.What, "nothing runs beside the copy of a mirrored disk; a line has the node that is Primary")
+			w.leave(t.At, t.What, "a resource cannot be placed on the Secondary of a mirror, so this constraint does not apply")
 			continue
 		}
 		units, ok := w.unitsOf(t.Refs, t.What, t.At)
@@ -95,7 +95,7 @@ func (w *writer) orders() {
 		var last []*unit
 		for _, step := range o.Steps {
 			if i := slices.IndexFunc(step, func(r Ref) bool { return r.Role == "stop" || r.Role == "demote" }); i >= 0 {
-				w.leave(o.At, o.What, "what is stopped first was started last; there is no other order")
+				w.leave(o.At, o.What, "resources always stop in the reverse of their start order, so this constraint does not apply")
 				break
 			}
 			units, ok := w.unitsOf(step, o.What, o.At)
@@ -218,14 +218,14 @@ func (w *writer) scores() {
 		case l.Attribute != "": // that of pings; see reach
 		case u == nil:
 			if r := w.c.resource(l.Resource); !w.everywhere[l.Resource] && (r == nil || r.Class != "stonith") {
-				w.leave(l.At, l.What, plain(l.Resource)+" is in no line of haresources")
+				w.leave(l.At, l.What, plain(l.Resource)+" is not in haresources, so this constraint does not apply")
 			}
 		case !slices.Contains(w.c.Nodes, l.Node):
-			w.leave(l.At, l.What, "there is no node "+l.Node)
+			w.leave(l.At, l.What, "the cluster has no node "+l.Node+", so this constraint does not apply")
 		case strings.HasPrefix(l.ID, "cli-"):
 			moved = append(moved, l)
 		case strings.HasPrefix(l.ID, "drbd-fence-by-handler"):
-			w.leave(l.At, l.What, "a mirrored disk was disconnected when this was saved; see to that first")
+			w.leave(l.At, l.What, "DRBD's fence-peer handler added this constraint, so one disk may have stale data; resync the mirror before you migrate")
 		default:
 			add(u.row, l)
 		}
@@ -234,7 +234,7 @@ func (w *writer) scores() {
 		if r := w.named[l.Resource].row; r.likes == nil {
 			add(r, l)
 		} else {
-			w.leave(l.At, l.What, "a move by hand has left it behind; hb_standby leaves nothing")
+			w.leave(l.At, l.What, "a manual move left this constraint behind, and the result ignores it; use hb_standby for a switchover")
 		}
 	}
 }
@@ -252,7 +252,7 @@ func (w *writer) others(r *row) {
 	slices.SortStableFunc(r.order, func(a, b string) int { return likes[b] - likes[a] })
 	liked := slices.ContainsFunc(r.order, func(n string) bool { return likes[n] != 0 })
 	if len(w.c.Nodes) == 2 && r.only {
-		w.leave(r.units[0].at, r.units[0].what, "of two nodes each may have it; a location cannot keep it from one")
+		w.leave(r.units[0].at, r.units[0].what, "in a two-node cluster a group cannot be banned from a node, so it may run on either")
 	}
 	if r.only = r.only && len(w.c.Nodes) > 2; !r.only && !liked || len(w.c.Nodes) < 3 {
 		r.order = nil
@@ -266,22 +266,22 @@ func (w *writer) unkept() {
 			// The last one was placed first: "web with-not db" has db in front.
 			what := fmt.Sprintf("colocation %s with-not %s", u.ids[0], t.units[0].ids[0])
 			if u.row.home == t.units[0].row.home {
-				w.leave(t.At, what, "groups cannot avoid each other; name different homes")
+				w.leave(t.At, what, "anti-colocation is not supported; give the groups different preferred nodes")
 			} else {
-				w.leave(t.At, what, "groups cannot avoid each other; their homes differ, and when one node is dead the other runs both")
+				w.leave(t.At, what, "anti-colocation is not supported; the groups prefer different nodes, but after a failover one node runs both")
 			}
 		}
 	}
 	for _, t := range w.near {
 		for _, u := range t.units[1:] {
 			if u.row.home != t.units[0].row.home {
-				w.leave(t.At, t.What, "their homes differ; write them into one line if they have to run on one node")
+				w.leave(t.At, t.What, "the groups prefer different nodes; if they must run together, merge them into one line of haresources")
 			}
 		}
 	}
 	for _, o := range w.ordered {
 		if a, b := o.first.row, o.then.row; a.home != b.home {
-			w.leave(o.At, o.What, fmt.Sprintf("%s and %s do not wait for each other; write both into one line", a.home, b.home))
+			w.leave(o.At, o.What, fmt.Sprintf("the groups on %s and %s start independently; to keep the order, merge them into one line of haresources", a.home, b.home))
 		}
 	}
 }

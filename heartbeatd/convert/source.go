@@ -63,7 +63,7 @@ func recognise(lines []filetext.Line) string {
 func Read(sources []Source, opt Options) (*Cluster, []string, error) {
 	for _, n := range opt.Nodes {
 		if !config.IsNodeName(n) {
-			return nil, nil, fmt.Errorf("%q is no name of a machine; write what uname -n prints there", n)
+			return nil, nil, fmt.Errorf("%q is not a valid node name; use the name that uname -n prints on the node", n)
 		}
 	}
 	c := &Cluster{}
@@ -101,13 +101,13 @@ func Read(sources []Source, opt Options) (*Cluster, []string, error) {
 	}
 	k.merge(c)
 	if len(opt.Nodes) > 0 && len(c.Nodes) > 0 && !slices.Equal(lower(opt.Nodes), c.Nodes) {
-		return nil, nil, fmt.Errorf("the files name the nodes, %s; leave out --node", strings.Join(c.Nodes, " and "))
+		return nil, nil, fmt.Errorf("the input already names the nodes %s; leave out --node", strings.Join(c.Nodes, " and "))
 	}
 	if len(c.Nodes) == 0 {
 		c.Nodes = lower(opt.Nodes)
 	}
 	if len(c.Resources) == 0 && len(c.Nodes) == 0 && len(c.Links) == 0 && len(c.Properties) == 0 {
-		return nil, nil, errors.New("there is nothing in it: neither a node nor a resource")
+		return nil, nil, errors.New("the input defines neither a node nor a resource")
 	}
 	return c, odd, nil
 }
@@ -126,11 +126,11 @@ func notKnown(lines []filetext.Line) string {
 		case text == "":
 			continue
 		case strings.HasPrefix(text, "<"):
-			return `it is XML; give the output of "crm configure show" or "pcs config"`
+			return `XML is not supported; pass the output of "crm configure show" or "pcs config"`
 		case strings.HasPrefix(text, "{"):
-			return `it is JSON; give the output of "pcs config"`
+			return `JSON is not supported; pass the output of "pcs config"`
 		}
-		return "it is none of the files that can be converted; if it is one, name its kind: -t " + strings.Join(Kinds, "|")
+		return "the format is not recognised; if it is a supported one, select it with -t " + strings.Join(Kinds, "|")
 	}
-	return "it is empty"
+	return "the file is empty"
 }

@@ -53,9 +53,9 @@ func (w *writer) collect() {
 			r := w.c.resource(id)
 			switch {
 			case r == nil:
-				w.leave(g.At, g.What, "there is no resource "+id)
+				w.leave(g.At, g.What, "the input does not define the resource "+id)
 			case inside[id]:
-				w.leave(r.At, r.What, "it is in another group as well")
+				w.leave(r.At, r.What, "it is also in another group, and stays only in the first one")
 			default:
 				u.members, u.ids = append(u.members, r), append(u.ids, id)
 			}
@@ -90,13 +90,13 @@ func (w *writer) clone(c *Clone) {
 	if r != nil && r.isMirror() {
 		u := &unit{ids: []string{c.ID, c.Of}, members: []*Resource{r}, mirror: true, meta: c.Meta, what: c.What, at: c.At}
 		if both := c.Meta.Get("master-max") + c.Meta.Get("promoted-max"); both != "" && both != "1" {
-			w.leave(c.At, c.What+" promoted-max", "one node at a time is Primary")
+			w.leave(c.At, c.What+" promoted-max", "only one node at a time becomes Primary")
 		}
 		w.units = append(w.units, u)
 		return
 	}
 	if c.Promoted {
-		w.leave(c.At, c.What, "nothing is promoted but mirrored disks; a service that copies its data itself needs Pacemaker")
+		w.leave(c.At, c.What, "only DRBD resources can be promoted, so it is left out; a service that replicates its own data needs Pacemaker")
 		return
 	}
 	w.everywhere[c.ID], w.everywhere[c.Of] = true, true
@@ -111,9 +111,9 @@ func (w *writer) clone(c *Clone) {
 	case r != nil && r.isPing():
 		w.pings = append(w.pings, r)
 	case r != nil && (r.Class == "systemd" || r.Class == "lsb" || r.Class == "service"):
-		w.leave(c.At, c.What, "it runs on all nodes, without a cluster: systemctl enable "+plain(r.Type))
+		w.leave(c.At, c.What, "clones are not supported, so it is left out; to run it on all nodes, use: systemctl enable "+plain(r.Type))
 	default:
-		w.leave(c.At, c.What, "it runs on all nodes, without a cluster: have systemd start it when the machine boots")
+		w.leave(c.At, c.What, "clones are not supported, so it is left out; to run it on all nodes, let systemd start it at boot")
 	}
 }
 
@@ -129,7 +129,7 @@ func (w *writer) unitsOf(refs []Ref, what string, at Place) (out []*unit, ok boo
 		case u != nil:
 		case !w.everywhere[ref.ID]:
 			ok = false
-			w.leave(at, what, ref.ID+" is in no line of haresources")
+			w.leave(at, what, ref.ID+" is not in haresources, so this constraint does not apply")
 		}
 	}
 	return out, ok

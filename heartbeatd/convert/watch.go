@@ -43,7 +43,7 @@ func (w *writer) watch(r *row, resources []*Resource) {
 			case x.isMirror() && (role == "slave" || role == "unpromoted"):
 				continue // the other side of a mirror is watched by the mirror itself
 			case op.Options.Get("OCF_CHECK_LEVEL") != "" && op.Options.Get("OCF_CHECK_LEVEL") != "0":
-				w.leave(op.At, x.What+" "+op.What+" OCF_CHECK_LEVEL", "a script has one status; write a program behind monitor that looks closer")
+				w.leave(op.At, x.What+" "+op.What+" OCF_CHECK_LEVEL", "check levels are not supported, so only the basic check runs; for a deeper one, add a program to the monitor line")
 				continue
 			}
 			question := config.CheckText(op.Check)

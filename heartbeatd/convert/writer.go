@@ -108,10 +108,10 @@ func (w *writer) haresources() {
 		case len(words) == 1:
 			continue // each of them was left
 		case len(unmanaged) > 0:
-			w.leave(first.at, strings.Join(unmanaged, ", "), "it is unmanaged there, and heartbeatd would start and stop it, so its group is left out; to manage it, write: "+l.text)
+			w.leave(first.at, strings.Join(unmanaged, ", "), "it is unmanaged in the input, and heartbeatd would start and stop it, so its group is left out; to manage it, write: "+l.text)
 			continue
 		case len(off) > 0:
-			w.leave(first.at, strings.Join(slices.Compact(append([]string{first.what}, off...)), ", "), "it is stopped there, and heartbeat would start it; when it shall run, write: "+l.text)
+			w.leave(first.at, strings.Join(slices.Compact(append([]string{first.what}, off...)), ", "), "it is stopped in the input, and heartbeatd would start it, so its group is left out; to run it, write: "+l.text)
 			continue
 		}
 		w.resources = append(w.resources, l)

@@ -19,9 +19,9 @@ import (
 )
 
 var convertOptions = getopt.Table{
-	{Letter: 'd', Name: "dir", Value: "DIR", Help: "write the files to DIR, where none of them may exist"},
-	{Letter: 't', Name: "type", Value: "TYPE", Of: strings.Join(convert.Kinds, "|"), Help: "what FILE is, if it is not recognised"},
-	{Name: "node", Value: "NAME", Help: "a node, where FILE does not name them; the first one has the first keepalived.conf"},
+	{Letter: 'd', Name: "dir", Value: "DIR", Help: "write the files to DIR; existing files are never overwritten"},
+	{Letter: 't', Name: "type", Value: "TYPE", Of: strings.Join(convert.Kinds, "|"), Help: "the format of FILE, if it is not recognised"},
+	{Name: "node", Value: "NAME", Help: "a node name, if FILE has none; the first name belongs to the first keepalived.conf"},
 	{Letter: 'h', Name: "help", Help: "this text"},
 }
 
@@ -102,7 +102,7 @@ const mostSource = 16 << 20
 // readSources reads the files; - is standard input.
 func readSources(names []string, stdin io.Reader) (sources []convert.Source, err error) {
 	if len(names) == 0 {
-		return nil, errors.New("which file? write - for standard input, as in: crm configure show | hb_convert -")
+		return nil, errors.New("no input file was given; use - for standard input, as in: crm configure show | hb_convert -")
 	}
 	for _, name := range names {
 		s := convert.Source{Name: name}
@@ -139,7 +139,7 @@ func included(from, pattern string) (sources []convert.Source, err error) {
 	}
 	names, err := filepath.Glob(pattern)
 	if err == nil && len(names) == 0 {
-		err = fmt.Errorf("there is no %s", pattern)
+		err = fmt.Errorf("no file matches %s", pattern)
 	}
 	for _, name := range names {
 		if st, err := os.Stat(name); err != nil || !st.Mode().IsRegular() {
@@ -158,7 +158,7 @@ func included(from, pattern string) (sources []convert.Source, err error) {
 func writeNew(dir string, files []convert.File, stdout io.Writer) error {
 	for _, f := range files {
 		if _, err := os.Lstat(filepath.Join(dir, f.Name)); !errors.Is(err, fs.ErrNotExist) {
-			return fmt.Errorf("%s exists; nothing was written: name an empty directory", filepath.Join(dir, f.Name))
+			return fmt.Errorf("%s already exists, so nothing was written; choose an empty directory", filepath.Join(dir, f.Name))
 		}
 	}
 	var names []string
