@@ -42,7 +42,7 @@ func TestFirstCluster(t *testing.T) {
 	const list = "find /etc/ha.d /var/lib/heartbeat -printf '%p %C@\\n'"
 	before := must(t, p.A, list) + must(t, p.B, list)
 	types(p, p.A, "hb_check --peer all || [ $? = 1 ]", 0, `OK +files +ha.cf, haresources, authkeys, haext.cf.* agree on node1 and node2\n`)
-	types(p, p.B, "hb_sim node1 dies", 0, `both run on node2; they were away for 11.2 s\n$`)
+	types(p, p.B, "hb_sim node1 dies", 0, `both resources run on node2; the outage lasted 11.2 s\n$`)
 	types(p, p.B, "hb_ra managed", 0, `^page\n$`)
 	if after := must(t, p.A, list) + must(t, p.B, list); after != before {
 		t.Errorf("looking has changed files:\n%s\nbefore:\n%s", after, before)
