@@ -64,7 +64,7 @@ func run(name string, args []string) int {
 			return c(args[0], args[1:])
 		}
 		if !strings.HasPrefix(args[0], "-") {
-			fmt.Fprintf(os.Stderr, "drbdd: unknown command %q; the commands are %s\n", args[0], strings.Join(names(), ", "))
+			_, _ = fmt.Fprintf(os.Stderr, "drbdd: unknown command %q; the commands are %s\n", args[0], strings.Join(names(), ", "))
 			return 2
 		}
 	}

@@ -127,7 +127,7 @@ func ownVersion() string { return release.Line("drbdd", "DRBD "+Version) }
 func run(set Settings, reexec bool, stderr io.Writer) int {
 	facility, ok := hlog.ParseFacility(set.Facility)
 	if !ok {
-		fmt.Fprintf(stderr, "drbdd: unknown logfacility %q; use a syslog facility such as daemon or local0, or none\n", set.Facility)
+		_, _ = fmt.Fprintf(stderr, "drbdd: unknown logfacility %q; use a syslog facility such as daemon or local0, or none\n", set.Facility)
 		return 1
 	}
 	writerErr := writer.Start((*exec.Cmd).Start)

@@ -75,7 +75,7 @@ func (t *tool) report(argv []string, l limit, e ended) (int, error) {
 		return int(exitExec), exitExec
 	case e.Signal != 0:
 		if !t.plan.progress {
-			fmt.Fprintf(t.err, "Command '%s' was killed by a signal: %v\n", line, e.Signal)
+			_, _ = fmt.Fprintf(t.err, "Command '%s' was killed by a signal: %v\n", line, e.Signal)
 		}
 		return int(exitExec), nil
 	case e.Code >= int(exitInvalid) && !t.plan.progress:

@@ -37,7 +37,7 @@ func (t *tool) proc() (int, error) {
 	}
 	style, ok := styles[t.style]
 	if !ok {
-		fmt.Fprintf(t.err, "%s: proc: unknown style '%s'; use 0.7, 8.0, 8.3 or 8.4\n", t.prog, t.style)
+		_, _ = fmt.Fprintf(t.err, "%s: proc: unknown style '%s'; use 0.7, 8.0, 8.3 or 8.4\n", t.prog, t.style)
 		return 0, exitUsage
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), procLimit)

@@ -79,7 +79,7 @@ func (t *tool) splitError(x target, why string) (int, error) {
 // that nobody changes them meanwhile.
 func (t *tool) saveSplit(x target) (int, error) {
 	if len(t.names) != 1 || x.all || len(x.res.Me.Volumes) > 1 && !strings.ContainsAny(t.names[0], "/") {
-		fmt.Fprintf(t.err, "%s: split-brain --save: a file holds the changes of one volume; select it as RESOURCE/VOLUME\n", t.prog)
+		_, _ = fmt.Fprintf(t.err, "%s: split-brain --save: a file holds the changes of one volume; select it as RESOURCE/VOLUME\n", t.prog)
 		return 0, exitUsage
 	}
 	file, err := filepath.Abs(t.saveTo)
@@ -121,11 +121,11 @@ func (t *tool) listChanges() (int, error) {
 	if err != nil {
 		return bad(err)
 	}
-	fmt.Fprintf(t.out, "%s: saved changes of resource %s, volume %d\n", t.listOf, r.Resource, r.Volume)
+	_, _ = fmt.Fprintf(t.out, "%s: saved changes of resource %s, volume %d\n", t.listOf, r.Resource, r.Volume)
 	fmt.Fprintf(t.out, "  saved          %s\n  changed since  %s\n", stamp(r.Saved), stamp(r.Since))
-	fmt.Fprintf(t.out, "  generation     %016X, based on %016X\n", r.UUIDs.Current, r.UUIDs.Bitmap)
-	fmt.Fprintf(t.out, "  device         %d bytes\n  changed        %s in %d ranges, checksum verified\n", r.Size, amount(r.Blocks), r.Header.Runs)
-	fmt.Fprintf(t.out, "%16s %12s %16s   (in blocks of %d bytes)\n", "device block", "blocks", "file block", changes.BlockSize)
+	_, _ = fmt.Fprintf(t.out, "  generation     %016X, based on %016X\n", r.UUIDs.Current, r.UUIDs.Bitmap)
+	_, _ = fmt.Fprintf(t.out, "  device         %d bytes\n  changed        %s in %d ranges, checksum verified\n", r.Size, amount(r.Blocks), r.Header.Runs)
+	_, _ = fmt.Fprintf(t.out, "%16s %12s %16s   (in blocks of %d bytes)\n", "device block", "blocks", "file block", changes.BlockSize)
 	err = r.Runs(func(x changes.Run, at int64) error {
 		_, err := fmt.Fprintf(t.out, "%16d %12d %16d\n", x.First, x.N, at/changes.BlockSize)
 		return err

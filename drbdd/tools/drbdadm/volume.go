@@ -136,6 +136,6 @@ func (t *tool) shBePrimary(x target) (code int, err error) {
 
 // noProxy: there is no DRBD Proxy for our daemon.
 func (t *tool) noProxy(x target) (int, error) {
-	fmt.Fprintf(t.err, "%s: %s: drbdd does not support DRBD Proxy; resource %s was not changed\n", t.prog, t.cmd.name, x.res.Name)
+	_, _ = fmt.Fprintf(t.err, "%s: %s: drbdd does not support DRBD Proxy; resource %s was not changed\n", t.prog, t.cmd.name, x.res.Name)
 	return int(exitUsage), nil
 }

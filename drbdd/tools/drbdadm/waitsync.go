@@ -86,7 +86,7 @@ func (t *tool) poll(ctx context.Context, minor int, bars chan<- *replica.Progres
 
 func (t *tool) synced(e Ended) (int, error) {
 	if e.Signal != 0 && e.Signal != syscall.SIGINT {
-		fmt.Fprintf(t.err, "Command '%s wait-sync' was killed by a signal: %v\n", t.setup, e.Signal)
+		_, _ = fmt.Fprintf(t.err, "Command '%s wait-sync' was killed by a signal: %v\n", t.setup, e.Signal)
 	}
 	return e.exitCode(), nil
 }
