@@ -47,6 +47,17 @@ func TestDefaultsAreSafe(t *testing.T) {
 	}
 }
 
+func TestNFSStartsBeforeTheVirtualIP(t *testing.T) {
+	a := twoNodes(t)
+	pairOf(t, a.SetAddress("192.0.2.10/24"), a.AddService("web"), a.AddService("nfs-server"), a.AddService("nginx"), a.SetDisk("/dev/sdb:/srv/nfs"))
+	_, _, text := load(a)
+	for _, want := range []string{"::ext4 web nfs-server 192.0.2.10/24 nginx\n", "\nmonitor nfs-server\n", "/rpcinfo -a ", "\nsame /etc/exports "} {
+		if !strings.Contains(text, want) {
+			t.Errorf("%q is missing:\n%s", want, text)
+		}
+	}
+}
+
 // TestMailWithoutAMailer: an alert line that cannot work would keep the cluster in WARNING and tell nobody.
 func TestMailWithoutAMailer(t *testing.T) {
 	a := twoNodes(t)

@@ -102,6 +102,13 @@ func (a *Answers) resources() (words []string) {
 	if a.Disk != "" {
 		words = append(words, "drbddisk::r0", "Filesystem::/dev/drbd0::"+a.Mount+"::ext4")
 	}
+	early := 0 // The services keep their order, so all up to the last one that needs it start before the virtual IP.
+	for i, word := range a.Services {
+		if s := services.Find(word); s != nil && s.BeforeVIP {
+			early = i + 1
+		}
+	}
+	words = append(words, a.Services[:early]...)
 	if a.Address != "" {
 		if strings.Contains(a.Address, ":") {
 			words = append(words, "IPv6addr::"+a.Address)
@@ -109,7 +116,7 @@ func (a *Answers) resources() (words []string) {
 			words = append(words, a.Address)
 		}
 	}
-	return append(words, a.Services...)
+	return append(words, a.Services[early:]...)
 }
 
 // otherResources returns the resources of the groups of --group.

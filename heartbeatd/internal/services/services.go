@@ -27,6 +27,8 @@ type Service struct {
 	// Monitor is the options and the check of a monitor line that is run in addition to the status.
 	// It must pass with any working configuration. For an instance, InstanceArgs is added, with %I replaced as systemd does.
 	Monitor, InstanceArgs string
+	// BeforeVIP is set if clients must not reach the service while it starts or stops.
+	BeforeVIP bool
 	// Hint is what an administrator usually has to change before clients can use the virtual IP.
 	Hint string
 }
@@ -57,6 +59,16 @@ var table = []Service{
 		Data:   []string{"/var/lib/redis"},
 		Config: []string{"/etc/redis"},
 		Hint:   "Redis keeps acknowledged writes through a failover only with \"appendonly yes\" and \"appendfsync always\", and \"bind\" must include the virtual IP.",
+	},
+	{
+		// There is no Data: /etc/exports names the data, and nfs.conf can move the state out of /var/lib/nfs.
+		Name: "nfs", Units: []string{"nfs-server", "nfs-kernel-server"},
+		Config: []string{"/etc/exports", "/etc/exports.d", "/etc/nfs.conf", "/etc/nfs.conf.d"},
+		// The unit stays active when the kernel's threads have ended. This calls them at port 2049 (8*256+1), without rpcbind.
+		Monitor: "interval=10s /usr/sbin/rpcinfo -a 127.0.0.1.8.1 -T tcp 100003",
+		// A server that stops drops its locks one by one, and could grant one of them to a waiting client.
+		BeforeVIP: true,
+		Hint:      "NFS clients keep their locks through a failover only with the settings in /usr/share/doc/heartbeatd/how-to/nfs.md.",
 	},
 	{Name: "nginx", Units: []string{"nginx"}, Config: []string{"/etc/nginx"}},
 	{Name: "haproxy", Units: []string{"haproxy"}, Config: []string{"/etc/haproxy"}},
