@@ -194,6 +194,15 @@ func TestBoot(t *testing.T) {
 	})
 }
 
+func TestFstabMayMountAMirrorWithTwoPrimaries(t *testing.T) {
+	h, c := scenario{haresources: "serv-a drbddisk::r0", files: tree{"/etc/fstab": "/dev/drbd0 /srv ocfs2 _netdev\n"}}.host(t)
+	expect(t, h.Check(c), "FAIL line 1 of /etc/fstab")
+	mirrors := h.Mirrors()
+	mirrors.List[0].TwoPrimaries = true
+	h.Mirrors = func() config.Mirrors { return mirrors }
+	expect(t, h.Check(c))
+}
+
 func TestDisks(t *testing.T) {
 	run(t, []scenario{
 		{"no metadata", onMirror, tree{"/dev/sdb": disk(0)}, nil, nil, []string{"FAIL /dev/sdb has no DRBD metadata on serv-a"}},

@@ -41,7 +41,11 @@ func (a *audit) managedMount(device, dir string) (entry, bool) {
 		}
 	}
 	for _, m := range a.mirrors {
-		if slices.ContainsFunc(slices.Concat(m.Devices, m.Disks), func(d string) bool { return a.device(d) == device }) {
+		names := m.Disks
+		if !m.TwoPrimaries { // Otherwise every node may mount a cluster file system on it.
+			names = slices.Concat(names, m.Devices)
+		}
+		if slices.ContainsFunc(names, func(d string) bool { return a.device(d) == device }) {
 			return m.by, true
 		}
 	}
