@@ -195,7 +195,7 @@ func (i *initializing) summarize(s *plan.State) {
 	for _, hint := range s.Job.Hints() {
 		i.say("Note: %s", hint)
 	}
-	i.say("Next, test a switchover with: hb_drill -y --back")
+	i.say("Next, test a switchover. Run on %s: hb_drill -y --back", s.Job.Nodes[1].Name)
 }
 
 // nextSteps prints the commands that remain when only the files were written.

@@ -1,5 +1,5 @@
 heartbeat:
-  hosts: # the names are those that uname -n prints; the first one serves when all is well
+  hosts: # use the names that uname -n prints; the first host is the preferred node
     serv-a: { ansible_host: 192.168.77.1 }
     serv-b: { ansible_host: 192.168.77.2 }
   vars:

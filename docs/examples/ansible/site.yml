@@ -1,11 +1,11 @@
 # ansible-playbook -i inventory.yml site.yml
 - name: The cluster
   hosts: heartbeat
-  serial: 1 # one machine after the other: the rest serves meanwhile
+  serial: 1 # one node at a time, so that the other nodes keep the services running
   become: true
   roles: [heartbeatd]
 
-- name: Does it work?
+- name: Check the cluster
   hosts: heartbeat
   become: true
   gather_facts: false

@@ -78,14 +78,10 @@ func (c *Cluster) performOn(ctx context.Context, s *plan.State, kind plan.Kind, 
 }
 
 func (c *Cluster) record(s *plan.State, stage plan.Stage) error {
-	next := s.Progress
-	next.Stage = stage
-	if next.UUID == "" {
-		b := make([]byte, 16)
-		_, _ = rand.Read(b)
-		b[6], b[8] = b[6]&0x0f|0x40, b[8]&0x3f|0x80
-		next.UUID = formatUUID(b)
-	}
+	uuid := make([]byte, 16)
+	_, _ = rand.Read(uuid)
+	uuid[6], uuid[8] = uuid[6]&0x0f|0x40, uuid[8]&0x3f|0x80
+	next := s.Reached(stage, formatUUID(uuid))
 	if err := c.Save(next); err != nil {
 		return err
 	}
@@ -155,21 +151,28 @@ func (c *Cluster) start(ctx context.Context, s *plan.State) error {
 	if err != nil {
 		return err
 	}
-	for _, peer := range c.Job.Nodes[1:] {
-		err = poll(ctx, heartbeatTimeout, func() error {
-			_, err := c.run(ctx, 0, "cl_status nodestatus "+peer.Name+" | grep -qxE 'up|active'")
-			return err
-		})
-		if err == nil || ctx.Err() != nil {
-			continue
-		}
-		err = fmt.Errorf("no heartbeats arrive from %s; allow UDP port 694 in the firewalls, and use ucast in ha.cf if the network drops broadcasts", peer.Name)
-		if slices.ContainsFunc(s.Facts, func(f plan.Facts) bool { return f.HeartbeatRunning }) {
-			return err
-		}
-		return errors.Join(err, c.everywhere(ctx, "systemctl -q disable heartbeat\nsystemctl stop --no-block heartbeat"))
+	err = poll(ctx, heartbeatTimeout, func() error { return c.heartbeatsArrive(ctx) })
+	if err == nil || ctx.Err() != nil || slices.ContainsFunc(s.Facts, func(f plan.Facts) bool { return f.HeartbeatRunning }) {
+		return err
 	}
-	return err
+	return errors.Join(err, c.everywhere(ctx, "systemctl -q disable heartbeat\nsystemctl stop --no-block heartbeat"))
+}
+
+// heartbeatsArrive asks every node, because a firewall may block only one direction.
+func (c *Cluster) heartbeatsArrive(ctx context.Context) error {
+	for n := range c.Job.Nodes {
+		var peers []string
+		for _, peer := range slices.Concat(c.Job.Nodes[:n], c.Job.Nodes[n+1:]) {
+			peers = append(peers, peer.Name)
+		}
+		if _, err := c.run(ctx, n, "for peer in "+quoteAll(peers)+`; do
+	cl_status nodestatus "$peer" 2>/dev/null | grep -qxE 'up|active' || fail "heartbeats do not pass between this node and $peer; allow UDP port 694 in the firewalls of all nodes." \
+		"If the network drops broadcasts, replace bcast with ucast in ha.cf and run ha_propagate"
+done`); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 func (c *Cluster) everywhere(ctx context.Context, script string) error {

@@ -18,7 +18,7 @@ var scripts = map[plan.Kind]string{
 	plan.SkipSync: `for _ in $(seq 120); do [ "$(drbdadm cstate "$res")" != Connected ] || break; sleep 0.5; done
 [ "$(drbdadm cstate "$res")" = Connected ] || fail "the mirror does not connect; check the replication link and the firewalls, and see journalctl -u drbdd"
 drbdadm -- --clear-bitmap new-current-uuid "$res"`,
-	plan.Demote: unmountScratch + `drbdadm secondary "$res"`,
+	plan.Demote: unmountScratch + `drbdadm secondary "$res"; drbdadm adjust "$res"`,
 	plan.Retire: retireScript,
 	plan.Reopen: reopenScript,
 }
@@ -31,7 +31,10 @@ const sameDisk = `[ "$(drbdadm sh-ll-dev "$res") $(drbdadm sh-dev "$res")" = "$d
 const unmountScratch = `if mountpoint -q "$scratch"; then umount "$scratch"; fi
 `
 
-const formatScript = "\n" + unmountScratch + `drbdadm primary "$res"
+// formatScript turns fencing off until the demotion. dopd does not run yet, so the loss of the peer would otherwise
+// suspend I/O for ever. No heartbeat runs that could promote the peer.
+const formatScript = "\n" + unmountScratch + `drbdsetup disk-options "$device" --fencing=dont-care
+drbdadm primary "$res"
 exec mkfs.ext4 -q -F -b 4096 -I 256 -e remount-ro -E nodiscard -U "$uuid" "$device"`
 
 // wipeScript takes the disk out of use. wipefs opens it exclusively, and so fails if the kernel still uses it.

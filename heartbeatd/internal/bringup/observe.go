@@ -42,6 +42,8 @@ fact hostname "$(uname -n)"
 [ -d /run/systemd/system ] || exit 0
 fact systemd
 need flock
+# A command that an interrupted run has left behind would make the facts out of date.
+[ ! -e "${scratch%/*}/step.lock" ] || flock -w 45 "${scratch%/*}/step.lock" true
 need_unit heartbeat.service
 ! systemctl -q is-enabled heartbeat || fact heartbeat-enabled
 case $(systemctl is-active heartbeat) in
@@ -98,6 +100,7 @@ awk -v d="$device" '$1 == d { print $2 }' /proc/mounts | facts mirror-mounted
 if [ -b "$disk" ]; then
 	size=$(blockdev --getsize64 "$disk") || fail "$disk cannot be read"
 	fact disk-size "$size"
+	fact disk-id "$size" "$(lsblk -dnro WWN,SERIAL "$disk" 2>/dev/null)"
 	real=$(readlink -f "$disk")
 	number=$(printf '%d:%d' "0x$(stat -c %t "$real")" "0x$(stat -c %T "$real")")
 	sys=/sys/dev/block/$number
@@ -143,7 +146,8 @@ if [ -n "$examine" ]; then
 		case $(readlink -f "$link")/ in "$dir"/*) ;; *) fact outside "$link" ;; esac
 	done | head -n 20
 	for pid in $(writers); do
-		fact writer "$pid" "$(tr ' ' _ <"/proc/$pid/comm")" "$(grep -E '^0::|name=systemd' "/proc/$pid/cgroup" | tr '\n' /)"
+		name=$(tr ' ' _ <"/proc/$pid/comm") cgroup=$(grep -E '^0::|name=systemd' "/proc/$pid/cgroup" | tr '\n' /)
+		[ -z "$name" ] || [ -z "$cgroup" ] || fact writer "$pid" "$name" "$cgroup" # It may have ended meanwhile.
 	done 2>/dev/null
 fi
 `
@@ -216,7 +220,7 @@ func parseFacts(out string, services int) plan.Facts {
 		"systemd": &f.Systemd, "mailer": &f.Mailer, "heartbeat-enabled": &f.HeartbeatEnabled, "heartbeat-running": &f.HeartbeatRunning,
 		"mirror-up": &f.Mirror.Up, "disk-dirty": &f.Disk.Dirty, "data-mirrored": &f.Data.Mirrored, "data-retired": &f.Data.Retired,
 	}
-	texts := map[string]*string{"hostname": &f.Hostname, "obstacle": &f.Data.Obstacle, "fingerprint": &f.Data.Fingerprint}
+	texts := map[string]*string{"hostname": &f.Hostname, "disk-id": &f.Disk.ID, "obstacle": &f.Data.Obstacle, "fingerprint": &f.Data.Fingerprint}
 	lists := map[string]*[]string{
 		"missing": &f.Missing, "program": &f.Programs, "other-resource": &f.Mirror.Others, "mirror-mounted": &f.Mirror.MountedOn,
 		"disk-user": &f.Disk.Users, "signature": &f.Disk.Signatures, "outside": &f.Data.Outside,

@@ -11,6 +11,7 @@
 package plan
 
 import (
+	"cmp"
 	"net/netip"
 	"slices"
 
@@ -83,8 +84,19 @@ const (
 // Progress is what cannot be observed on the nodes.
 type Progress struct {
 	Stage    Stage
-	UUID     string // of the file system that this setup creates
-	Original string // the fingerprint of the original data when it was copied
+	UUID     string   // of the file system that this setup creates
+	Disks    []string // the ID of each node's disk when the operator agreed to erase it
+	Original string   // the fingerprint of the original data when it was copied
+}
+
+// Reached returns the progress to persist for a Record step. uuid is used if the setup has none yet.
+func (s *State) Reached(stage Stage, uuid string) Progress {
+	next := s.Progress
+	next.Stage, next.UUID = stage, cmp.Or(next.UUID, uuid)
+	if stage == Claimed {
+		next.Disks = []string{s.Facts[0].Disk.ID, s.Facts[1].Disk.ID}
+	}
+	return next
 }
 
 // Facts are what was observed on one node.
@@ -117,6 +129,7 @@ type ServiceFacts struct {
 
 // Disk is the backing device of the mirror.
 type Disk struct {
+	ID         string   // its size and serial number, as far as it has one
 	Size       int64    // 0 if it is not a block device
 	Users      []string // mounts, holders and the like
 	Signatures []string // as wipefs names them

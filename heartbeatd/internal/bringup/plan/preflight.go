@@ -151,6 +151,9 @@ func (p *preflight) storage(n int) {
 	case len(elsewhere) > 0 || f.Disk.hasMetadata() && len(p.foreign(&f.Disk)) > 0:
 		p.refuse(n, disk+" belongs to a DRBD mirror that has been in use, and hb_init never erases such a disk",
 			"to keep its data, start that mirror with its own configuration (on a replaced node: hb_init --join). To discard its data, see STARTING OVER in hb_init(8)")
+	case n < len(p.Progress.Disks) && p.Progress.Disks[n] != f.Disk.ID && (f.Disk.Dirty || len(f.Disk.Signatures) > 0):
+		p.refuse(n, disk+" is no longer the device with which this setup began, and it is not empty",
+			"device names can change at a reboot; see STARTING OVER in hb_init(8), and use a stable name such as that of a logical volume")
 	case f.Mirror.Up && p.Progress.Stage < Claimed:
 		p.refuse(n, "the DRBD resource "+Resource+" is up, and this setup did not create it", "if it is no longer needed, run: drbdadm down "+Resource)
 	case len(f.Disk.Users) > 0 && !f.Mirror.Up:

@@ -143,6 +143,7 @@ func (s *steps) prepare() {
 	}
 	s.add(Demote, here, "")
 	s.add(Retire, all, "Leave the present contents of %s in place on %s, hidden by the mount and marked as stale.", s.Job.Mount, s.names(all))
+	s.add(AwaitSync, here, "") // The copy goes on if the replication link breaks.
 }
 
 // mirror adds the steps after which both disks are connected and UpToDate.

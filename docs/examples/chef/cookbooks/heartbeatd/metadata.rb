@@ -1,7 +1,7 @@
 name 'heartbeatd'
 maintainer 'heartbeatd'
 license 'Apache-2.0'
-description 'Two machines, one service that moves to the living one'
+description 'A failover cluster with heartbeatd'
 version '1.0.0'
 chef_version '>= 14'
 supports 'debian'

@@ -1,26 +1,26 @@
-# What is installed: a .deb or .rpm beside the playbook, or a name that the package manager of the machines knows.
-# Empty: it is there already.
+# The package to install: a .deb or .rpm file next to the playbook, or a name from the nodes' repositories.
+# Leave it empty if heartbeatd is already installed.
 heartbeatd_package: heartbeatd
 
-# The group of the inventory with the nodes. The first one serves when all is well.
-# A host that is not named as uname -n prints it needs heartbeatd_name, one whose ansible_host is no address heartbeatd_address.
+# The inventory group that contains the nodes. Its first host is the preferred node.
+# Set heartbeatd_name for a host whose inventory name differs from uname -n, and heartbeatd_address if its ansible_host is not an IP address.
 heartbeatd_group: heartbeat
 
-# The answers for hb_init(8), which writes the files.
-heartbeatd_vip: "" # the address of the service: 10.0.0.3/24, or 10.0.0.3/24/eth0
-heartbeatd_services: [] # scripts or units that run with it, in the order of their start
-heartbeatd_groups: [] # further lines of haresources: serv-b 10.0.0.4/24 mysql
-heartbeatd_drbd: "" # a disk that is mirrored already (tutorial/first-mirror.md) as r0, and where it is mounted: /dev/sdb1:/data
-heartbeatd_fence: [] # serv-a=fence_ipmilan:ip=10.0.1.1,username=admin,password=secret
+# These become the options of hb_init(8), which writes the configuration files.
+heartbeatd_vip: "" # the virtual IP: 192.0.2.10/24 or 192.0.2.10/24/eth0
+heartbeatd_services: [] # the units or resource scripts of its group, in start order
+heartbeatd_groups: [] # additional lines for haresources: serv-b 192.0.2.20/24 nginx
+heartbeatd_drbd: "" # the disk of the existing DRBD resource r0, and its mount point: /dev/sdb:/srv/data
+heartbeatd_fence: [] # serv-a=fence_ipmilan:ip=203.0.113.11,username=admin,password=secret
 heartbeatd_witness: ""
 
-# How the nodes hear each other, as ha.cf says it. Two ways are better: [bcast eth0 eth1].
-# Where there is no broadcast, one line for each node: [ucast eth0 10.0.0.1, ucast eth0 10.0.0.2].
+# The heartbeat links, as lines of ha.cf. Use two if you can: [bcast eth0 eth1].
+# On a network without broadcast, give one line for each node: [ucast eth0 192.0.2.11, ucast eth0 192.0.2.12].
 heartbeatd_links: ["bcast {{ ansible_facts.default_ipv4.interface }}"]
 
-# Further lines of ha.cf and haext.cf: [deadtime 5, auto_failback on, monitor apache2 interval=10s http://127.0.0.1/].
+# Additional lines for ha.cf and haext.cf: [deadtime 5, auto_failback on, monitor apache2 interval=10s http://127.0.0.1/].
 heartbeatd_settings: []
 
-# The whole text of authkeys, from a vault. Empty: the first node makes a secret, and the others get it.
-# To change it while the cluster runs, follow the three steps of how-to/operate.md, "Change the secret", with a run for each.
+# The contents of authkeys, from a vault. If it is empty, the first node creates a secret and the other nodes copy it.
+# To change the secret of a running cluster, follow "Change the secret" in how-to/operate.md, with one run of the playbook for each step.
 heartbeatd_authkeys: ""

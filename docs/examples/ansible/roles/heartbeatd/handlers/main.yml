@@ -1,4 +1,4 @@
-# The services go on. A file with an error is refused.
+# A reload keeps the services running. If a file has an error, heartbeat keeps the old configuration.
 - name: Reload heartbeat
   ansible.builtin.service:
     name: heartbeat

@@ -1,4 +1,4 @@
-# hb_init writes the files into a directory of their own, also with --check. Those that differ are copied.
+# hb_init writes the files to a temporary directory, even in check mode. Only the files that differ are then installed.
 - name: Make a directory for the new files
   ansible.builtin.tempfile:
     state: directory
@@ -26,7 +26,7 @@
       changed_when: false
       check_mode: false
 
-    - name: Put them in place
+    - name: Install the files that differ
       ansible.builtin.copy:
         remote_src: true
         src: "{{ heartbeatd_new.path }}/{{ item }}"
@@ -45,7 +45,7 @@
       changed_when: false
       check_mode: false
 
-- name: Write the secret of the vault
+- name: Write authkeys from the vault
   ansible.builtin.copy:
     content: "{{ heartbeatd_authkeys | trim }}\n"
     dest: /etc/ha.d/authkeys
@@ -54,12 +54,12 @@
   notify: Reload heartbeat
   when: heartbeatd_authkeys | length > 0
 
-- name: Look for a secret
+- name: Check whether authkeys exists
   ansible.builtin.stat:
     path: /etc/ha.d/authkeys
   register: heartbeatd_secret
   when: heartbeatd_authkeys | length == 0
 
-- name: Share a secret
+- name: Copy or create authkeys
   ansible.builtin.include_tasks: secret.yml
   when: heartbeatd_authkeys | length == 0 and not heartbeatd_secret.stat.exists

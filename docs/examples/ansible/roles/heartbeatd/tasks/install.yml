@@ -8,7 +8,7 @@
   vars:
     heartbeatd_file: /var/cache/heartbeatd/{{ heartbeatd_package | basename }}
   block:
-    - name: Make room for the package
+    - name: Create the directory for the package
       ansible.builtin.file:
         path: /var/cache/heartbeatd
         state: directory

@@ -1,21 +1,21 @@
-- name: One machine after the other
+- name: Require one node at a time
   ansible.builtin.assert:
     that: ansible_play_batch | length == 1
-    fail_msg: "write serial: 1 into the play; else both nodes can be away at the same time"
+    fail_msg: "add serial: 1 to the play; otherwise both nodes could be down at the same time"
     quiet: true
 
 - name: Install
   ansible.builtin.include_tasks: install.yml
   when: heartbeatd_package | length > 0
 
-- name: Look for the program
+- name: Check whether heartbeatd is installed
   ansible.builtin.stat:
     path: /usr/sbin/hb_init
   register: heartbeatd_there
 
 - name: Configure
   ansible.builtin.include_tasks: configure.yml
-  when: heartbeatd_there.stat.exists or not ansible_check_mode # --check on a new machine ends with the package
+  when: heartbeatd_there.stat.exists or not ansible_check_mode # in check mode, a new machine has no hb_init to run
 
 - name: Run
   ansible.builtin.include_tasks: run.yml

@@ -1,4 +1,4 @@
-# After an upgrade the old program goes on. A restart moves the services, so that the other nodes must be able to take them.
+# After an upgrade, the old version keeps running. A restart causes a switchover, so the other nodes must be ready to run the services.
 - name: Wait until the other nodes can take over
   ansible.builtin.command: hb_mon -j
   register: heartbeatd_view
@@ -12,12 +12,12 @@
   changed_when: false
   when: not ansible_check_mode
 
-- name: Move the services to the other node
+- name: Switch the services over to the peer
   ansible.builtin.command: hb_standby
   changed_when: true
   when: not ansible_check_mode and (heartbeatd_view.stdout | from_json).holds != 'none'
 
-- name: Wait until it has them
+- name: Wait until this node runs no group
   ansible.builtin.command: cl_status rscstatus
   register: heartbeatd_holds
   until: heartbeatd_holds.stdout == 'none'

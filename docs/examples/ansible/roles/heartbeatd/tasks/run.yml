@@ -1,21 +1,21 @@
-- name: Ask heartbeat how it is
+- name: Get the cluster status
   ansible.builtin.command: hb_mon -j
   register: heartbeatd_view
-  failed_when: false # it does not run yet
+  failed_when: false # heartbeat may not be running yet
   changed_when: false
   check_mode: false
 
-- name: Ask for the services of haresources
+- name: List the services in haresources
   ansible.builtin.command: hb_ra managed
   register: heartbeatd_managed
-  failed_when: false # with --check there is no haresources yet
+  failed_when: false # in check mode, haresources may not exist yet
   changed_when: false
   check_mode: false
 
-- name: Ask for the services of this machine
+- name: List the services of this machine
   ansible.builtin.service_facts:
 
-- name: Leave their start to heartbeat
+- name: Disable the services that heartbeat manages
   ansible.builtin.service:
     name: "{{ item }}"
     enabled: false
@@ -28,13 +28,13 @@
     enabled: true
     state: started
 
-- name: Ask for the version of the program
+- name: Get the installed version
   ansible.builtin.command: heartbeatd --version
   register: heartbeatd_installed
   changed_when: false
   check_mode: false
 
-- name: Begin with the new program
+- name: Restart heartbeat if an older version is running
   ansible.builtin.include_tasks: restart.yml
   when:
     - heartbeatd_view.rc == 0

@@ -2,7 +2,7 @@ require 'open3'
 require 'tmpdir'
 
 module Heartbeatd
-  # What hb_init writes for these answers, by the names of the files. They were checked as hb_check does.
+  # Runs hb_init with these attributes, checks the result with hb_check, and returns the contents of the files by name.
   def self.files(answers)
     options = answers['nodes'].map { |name, address| "--node=#{name}=#{address}" }
     { 'vip' => 'vip', 'services' => 'service', 'groups' => 'group', 'drbd' => 'drbd', 'fence' => 'fence', 'witness' => 'witness',

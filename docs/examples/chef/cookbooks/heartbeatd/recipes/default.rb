@@ -7,7 +7,7 @@ when nil
 when /\.deb$/
   dpkg_package 'heartbeatd' do
     source answers['package']
-    options '--force-confdef --force-confold' # nobody is there to be asked: files that you changed stay
+    options '--force-confdef --force-confold' # do not prompt; keep configuration files that were edited
   end
 when /\.rpm$/
   rpm_package 'heartbeatd' do
@@ -17,7 +17,7 @@ else
   package answers['package']
 end
 
-# With --why-run on a new machine there is no hb_init to ask.
+# With --why-run, a new machine has no hb_init to run.
 installed = proc { ::File.exist?('/usr/sbin/hb_init') }
 written = nil
 
@@ -25,7 +25,7 @@ written = nil
   file "/etc/ha.d/#{name}" do
     content(lazy { (written ||= Heartbeatd.files(answers))[name] })
     mode(name == 'ha.cf' && !answers['fence'].empty? ? '0600' : '0644')
-    sensitive !answers['fence'].empty? # it has passwords
+    sensitive !answers['fence'].empty? # the fence devices have passwords
     only_if(&installed)
     notifies :reload, 'service[heartbeat]'
   end
@@ -39,7 +39,7 @@ file '/etc/ha.d/authkeys' do
   notifies :reload, 'service[heartbeat]'
 end
 
-# What heartbeat starts must not start at boot, too.
+# A service that heartbeat manages must not also start at boot.
 answers['services'].each do |name|
   there = proc { !Dir["/etc/init.d/#{name}", "/{etc,lib,usr/lib}/systemd/system/#{name}.service"].empty? }
 
@@ -52,11 +52,11 @@ answers['services'].each do |name|
     action :stop
     only_if(&there)
     only_if(&installed)
-    not_if 'heartbeatd -s' # then it decides
+    not_if 'heartbeatd -s' # a running heartbeat decides where the service runs
   end
 end
 
-# A reload leaves the services alone, and refuses a file with an error.
+# A reload keeps the services running. If a file has an error, heartbeat keeps the old configuration.
 service 'heartbeat' do
   supports status: true, reload: true
   action %i(enable start)
