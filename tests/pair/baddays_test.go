@@ -19,7 +19,7 @@ func TestBadDays(t *testing.T) {
 	mend := func() { c.Must(c.Lab.Heal()) }
 	synced := func() { c.A.Expect("Connected Primary/Secondary UpToDate/UpToDate", limit) }
 	g.after = map[string]func(){
-		"serv-a loses its power":        func() { c.cut(c.A) },
+		"serv-a loses its power":             func() { c.cut(c.A) },
 		"serv-a is started again":            func() { c.restart(c.A) },
 		"the power supply of serv-b is dead": func() { c.movedTo(c.A); c.A.Do("touch", "/var/log/fence-is-broken"); c.cut(c.B) },
 		"serv-b has a new power supply": func() {
@@ -29,7 +29,7 @@ func TestBadDays(t *testing.T) {
 			c.restart(c.B)
 		},
 		"the network eth0 is broken":     cut(0),
-		"the network eth0 is repaired":     mend,
+		"the network eth0 is repaired":   mend,
 		"the replication link is broken": cut(2),
 		"serv-b was made Primary by force and the replication link is repaired": func() {
 			c.B.Do("mount", "-t", "tmpfs", "root", "/root") // the page keeps a file there
@@ -38,7 +38,7 @@ func TestBadDays(t *testing.T) {
 			c.B.Do("drbdadm", "secondary", "r0")
 			mend()
 		},
-		"the disk of serv-a fails":  func() { d := c.disk[0]; d.Bad(0, d.Size(), true, true, errors.New("bad")) },
+		"the disk of serv-a fails":    func() { d := c.disk[0]; d.Bad(0, d.Size(), true, true, errors.New("bad")) },
 		"serv-a has a new disk":       func() { c.disk[0].Mend(); wipe(t, c.disk[0]) },
 		"the new disk has everything": synced,
 		"a verify has found a corrupt block on serv-b": func() {
