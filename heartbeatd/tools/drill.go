@@ -286,7 +286,7 @@ func (d *drill) move(here bool) (away string, err error) {
 		case err != nil || i < 0: // the daemon is busy
 		case v.Groups[i].State == "running" && (v.Groups[i].Owner == d.node) == here && v.Stable:
 			if p == nil {
-				return "at most " + seconds(time.Since(began)) + " at most", nil
+				return "at most " + seconds(time.Since(began)), nil
 			}
 			return p.result(d.ctx, d.wait)
 		case v.Groups[i].State == "failed":
