@@ -15,7 +15,7 @@ var notServices = []string{"Delay", "drbddisk", "drbdupper", "Filesystem", "IPsr
 
 // Job returns what hb_init --apply needs to know of the answers.
 func (a *Answers) Job() *plan.Job {
-	j := &plan.Job{Disk: a.Disk, Mount: a.Mount, Gateway: a.Gateway, Fenced: len(a.Devices) > 0 || a.sets("stonith_host", "")}
+	j := &plan.Job{Disk: a.Disk, Mount: a.Mount, Gateway: a.Gateway, Witness: a.Witness != "", Fenced: len(a.Devices) > 0 || a.sets("stonith_host", "")}
 	for _, n := range a.Nodes {
 		j.Nodes = append(j.Nodes, plan.Node{Name: n.Name, Addr: n.Addr, Replication: n.drbdAddress()})
 	}

@@ -119,16 +119,20 @@ func refuseBadInput(f *fresh) {
 	f.expect("serv-b", "debugfs -R 'cat file' /dev/sdb; pg_isready", 0, "precious")
 }
 
-// TestRecipeInitWithoutMirror sets up a virtual IP and a web server, first behind a firewall that drops the heartbeats of serv-a.
+// TestRecipeInitWithoutMirror sets up a virtual IP, a web server and a witness, first behind a firewall that drops the heartbeats of serv-a.
 func TestRecipeInitWithoutMirror(t *testing.T) {
 	needRecipes(t)
 	needSystemd(t)
 	f := newFresh(t, freshImage(t, "nginx"))
 	defer f.report("init-without-mirror")
 	f.allowSSH()
-	const command = initNodes + " --service=nginx"
+	const command = initNodes + ` --service=nginx --witness=192.0.2.100 --set="no_quorum freeze" --set="ucast eth0 192.0.2.11" --set="ucast eth0 192.0.2.12"`
+	f.expect("serv-a", command, 1, "serv-a: /dev/watchdog is missing")
+	f.expect("serv-a", "ln -s null /dev/watchdog && ssh serv-b ln -s null /dev/watchdog", 0, "")
+	refusal := f.expect("serv-a", command, 1, "the witness 192.0.2.100 does not answer")
+	f.expect("client", regexp.MustCompile(`(?s)install -d.*heartbeat-witness`).FindString(refusal), 0, "")
 	f.expect("serv-b", "ip rule add table local pref 2 && ip rule del pref 0 && ip rule add iif eth0 ipproto 17 dport 694 blackhole pref 1", 0, "")
-	f.expect("serv-a", command+` --set="ucast eth0 192.0.2.11" --set="ucast eth0 192.0.2.12"`, 1, "heartbeats do not pass")
+	f.expect("serv-a", command, 1, "heartbeats do not pass")
 	for _, name := range []string{"serv-a", "serv-b"} {
 		f.expect(name, "systemctl stop heartbeat; ! systemctl is-enabled heartbeat && ! journalctl -u heartbeat | grep 'Acquiring resource group'", 0, "")
 	}

@@ -11,7 +11,9 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/config/sysenv"
 	"example.org/classicha.git/heartbeatd/internal/bringup/plan"
+	"example.org/classicha.git/heartbeatd/witness"
 	"example.org/classicha.git/internal/pace"
 )
 
@@ -57,6 +59,8 @@ func (c *Cluster) performOn(ctx context.Context, s *plan.State, kind plan.Kind, 
 		return c.Propagate(c.hosts[n])
 	case plan.TestConfig:
 		return c.testConfig(ctx, n)
+	case plan.TestWitness:
+		return c.testWitness()
 	case plan.Erase:
 		return c.erase(ctx, n, s.Facts[n].Disk.Size)
 	case plan.AwaitSync:
@@ -121,6 +125,18 @@ func (c *Cluster) testConfig(ctx context.Context, n int) error {
 	}
 	_, err = c.run(ctx, n, sameDisk)
 	return err
+}
+
+// testWitness fails on a first run, because the witness can only be given the cluster's secret once that exists.
+func (c *Cluster) testWitness() error {
+	conf, found := config.Load(sysenv.Files(c.Dir), sysenv.Env(c.Dir))
+	if found.Refused() || conf.Ext.Quorum.Witness == "" || witness.Reached(conf) {
+		return nil
+	}
+	return fmt.Errorf(`the witness %s does not answer, or does not have this cluster's secret yet. Install heartbeatd there and run there:
+  install -d -m 700 /etc/ha.d/witness/%s
+  scp %s:%s/authkeys /etc/ha.d/witness/%[2]s/authkeys
+  systemctl enable --now heartbeat-witness`, conf.Ext.Quorum.Witness, conf.HA.Cluster, c.Job.Nodes[0].Name, c.Dir)
 }
 
 // How long the cluster may take to come up.

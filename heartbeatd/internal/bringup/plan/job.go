@@ -37,6 +37,7 @@ type Job struct {
 	Gateway  netip.Addr
 	Agents   []string // fence agents
 	Fenced   bool
+	Witness  bool
 	Watchdog string
 	Mail     bool // alerts are sent by mail
 }

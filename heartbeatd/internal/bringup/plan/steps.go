@@ -18,6 +18,7 @@ const (
 	Write
 	Propagate
 	TestConfig
+	TestWitness
 	Erase
 	CreateMetadata
 	Connect
@@ -124,6 +125,9 @@ func (s *steps) prepare() {
 		s.add(TestConfig, all, "Ask each fence device for its status. No node is fenced.")
 	} else {
 		s.add(TestConfig, all, "")
+	}
+	if s.Job.Witness {
+		s.add(TestWitness, here, "Check that the witness answers.")
 	}
 	if s.Job.Disk == "" {
 		s.stopServices()
