@@ -33,7 +33,7 @@ func (a *Answers) Files() []File {
 // text is a configuration file that is being written.
 type text struct{ strings.Builder }
 
-func (t *text) line(format string, args ...any) { fmt.Fprintf(t, format+"\n", args...) }
+func (t *text) line(format string, args ...any) { fmt.Fprintf(&t.Builder, format+"\n", args...) }
 
 // explained writes a line with a comment.
 func (t *text) explained(line, comment string) { t.line("%-27s # %s", line, comment) }
