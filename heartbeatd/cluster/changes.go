@@ -146,7 +146,7 @@ func (n *Node) noticeDrift(p *peer) {
 	since, told := &c.differ[p.index], &c.drift[p.index]
 	switch {
 	case !p.alive() || p.picture.seq == 0: // it says nothing just now
-	case len(p.picture.differ) == 0:
+	case len(p.picture.differ) == 0 && len(p.picture.files.differing(1)) == 0:
 		*since, *told = time.Time{}, false
 	case since.IsZero():
 		*since = n.now
@@ -156,6 +156,7 @@ func (n *Node) noticeDrift(p *peer) {
 		for _, d := range p.picture.differ {
 			files = append(files, d.file())
 		}
+		files = append(files, p.picture.files.differing(maxFilesNamed)...)
 		n.alert(Alert{Event: AlertDrift, Node: p.name, Reason: fmt.Sprintf("the configuration differs between %s and %s: %s", n.cfg.Node, p.name, strings.Join(files, ", "))})
 	}
 }

@@ -45,6 +45,10 @@ func (n *Node) dispatch(p *peer, m *message.Message) {
 		n.compareRequested(p, m)
 	case typeCompared:
 		n.compared(p, m)
+	case typeFilesRequest:
+		n.filesRequested(p, m)
+	case typeFilesPiece:
+		n.filesPieceReceived(p, m)
 	case typeCleanup:
 		if p != n.self {
 			n.forget(m.Get("resource"))

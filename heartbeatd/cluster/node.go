@@ -102,6 +102,7 @@ type Node struct {
 	comparison comparison
 	mirrors    []MirrorView
 	host       hostTroubles
+	files      Files // the manifest of this node (files.go)
 	carriers   carriers
 	virtualIPs string // as fieldVirtualIPs; "": the daemon has not reported any
 	alerts     alerts
@@ -300,6 +301,8 @@ func (n *Node) Step(now time.Time, ev Event) []Action {
 		n.mirrorsChanged(ev.List)
 	case HostTroubles:
 		n.host.set(ev)
+	case Files:
+		n.setFiles(ev)
 	case Carriers:
 		n.setCarriers(ev)
 	case VirtualIPs:
@@ -389,6 +392,7 @@ func (n *Node) timers() {
 	n.failbackTimers()
 	n.waitTimers()
 	n.judgeSilence()
+	n.fileTimers()
 	n.alertTimers()
 }
 
@@ -428,6 +432,7 @@ func (n *Node) Next() time.Time {
 			t.add(deadline)
 			t.add(n.suspicion(p, deadline))
 			t.add(p.rx.next())
+			t.add(p.picture.files.requestAt)
 		}
 		n.linkDeadlines(p, &t)
 	}

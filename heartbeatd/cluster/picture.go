@@ -51,6 +51,8 @@ type peerPicture struct {
 	virtualIPs string // as fieldVirtualIPs, "" as runs
 	unstopped  []int  // groups whose stop has failed there
 
+	files peerFiles
+
 	noSettings bool // it tells nothing of its haext.cf
 }
 
@@ -100,12 +102,12 @@ func (n *Node) tellPicture(t string, m *message.Message) {
 	n.noteServes(n.self)
 	health, fails, maint := n.healths(), n.writeFails(), n.writeMaintenance()
 	vips := n.virtualIPsToSend()
-	said := runs + ails + checks + health + fails + maint + n.carriers.letters + vips
+	said := runs + ails + checks + health + fails + maint + n.carriers.letters + vips + n.files.announcement()
 	if t == "status" && said == n.picture.said && n.now.Before(n.picture.at) && !n.shutdown.keeps {
 		return
 	}
 	m.Set(fieldSame, n.same())
-	for _, f := range [][2]string{{fieldRuns, runs}, {fieldAils, ails}, {fieldKinds, kinds}, {fieldChecks, checks}, {fieldHealth, health}, {fieldFails, fails}, {fieldMaintenance, maint}, {fieldCarrier, n.carriers.letters}, {fieldVirtualIPs, vips}} {
+	for _, f := range [][2]string{{fieldRuns, runs}, {fieldAils, ails}, {fieldKinds, kinds}, {fieldChecks, checks}, {fieldHealth, health}, {fieldFails, fails}, {fieldMaintenance, maint}, {fieldCarrier, n.carriers.letters}, {fieldVirtualIPs, vips}, {fieldFiles, n.files.announcement()}} {
 		if f[1] != "" { // a field without a value is rare: nobody knows what becomes of it elsewhere
 			m.Set(f[0], f[1])
 		}
@@ -132,6 +134,7 @@ func (n *Node) hearPicture(p *peer, m *message.Message) {
 	pic.health, pic.checks = m.Get(fieldHealth), m.Get(fieldChecks)
 	pic.tells = slices.Contains(strings.Fields(same), sameAlerts)
 	n.compare(p, same)
+	n.receiveFilesID(p, m.Get(fieldFiles))
 	if len(runs) != len(n.cfg.Groups) || pic.differs(sameResources) {
 		pic.runs, pic.health = "", ""
 	}

@@ -11,12 +11,13 @@ import (
 
 // twin is a cluster of two nodes of ours whose packets arrive at once.
 type twin struct {
-	t     *testing.T
-	now   time.Time
-	nodes [2]*Node
-	fails [2]bool // every start fails there
-	logs  [2][]string
-	runs  []string // jobs, as "node1 acquire [0]"
+	t      *testing.T
+	now    time.Time
+	nodes  [2]*Node
+	fails  [2]bool // every start fails there
+	logs   [2][]string
+	alerts []Alert
+	runs   []string // jobs, as "node1 acquire [0]"
 }
 
 func newTwin(t *testing.T, change func(i int, c *Config)) *twin {
@@ -40,6 +41,8 @@ func (w *twin) step(i int, ev Event) {
 			w.step(1-i, Packet{Link: "eth0", Frame: a.Datagram})
 		case Log:
 			w.logs[i] = append(w.logs[i], a.Level.String()+": "+a.Text)
+		case Alert:
+			w.alerts = append(w.alerts, a)
 		case Run:
 			w.runs = append(w.runs, w.nodes[i].cfg.Node+" "+a.Kind.String())
 			done := JobDone{Job: a.Job}

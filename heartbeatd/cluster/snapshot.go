@@ -37,6 +37,7 @@ func (n *Node) View() View {
 	n.viewSilence(&v)
 	n.viewFencing(&v)
 	v.Drift, v.Disks = n.drift(), []DiskView{}
+	n.viewFiles(&v)
 	v.Failures = n.failures(&v)
 	n.viewFailedStops(&v)
 	n.viewWait(&v)

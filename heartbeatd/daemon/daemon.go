@@ -89,6 +89,8 @@ type Daemon struct {
 	disks   atomic.Pointer[[]cluster.DiskView] // of this machine
 	changed atomic.Pointer[time.Time]          // when the newest file of the configuration in use was
 
+	fileKeys atomic.Pointer[message.Keys] // for the digests of the compared files
+
 	testing atomic.Pointer[state.TestOptions] // packets that are lost on purpose; nil: none
 
 	source         atomic.Pointer[configSource] // what the next incarnation shall parse

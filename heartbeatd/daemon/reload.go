@@ -118,6 +118,7 @@ func (d *Daemon) reloadKeys(is map[string]time.Time) error {
 	d.changed.Store(&at)
 	d.unread.Store(nil)
 	d.post(cluster.NewKeys{Keys: keys})
+	d.fileKeys.Store(keys)
 	d.call(func() {
 		if d.keys = keys; d.witness != nil {
 			d.witness.SetKeys(keys)

@@ -234,6 +234,9 @@ func (d *Daemon) start(sched rt.Status) error {
 	}
 	d.watchConf()
 	d.watchDirectories()
+	if d.fileKeys.Store(d.conf.Keys); len(ha.Nodes) > 1 && !d.opt.noManage {
+		d.spawn(d.watchFiles)
+	}
 	if d.opt.handover != nil {
 		d.spawn(d.noteUnread)
 	}

@@ -9,6 +9,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/fence"
+	"example.org/classicha.git/heartbeatd/internal/samefiles"
 )
 
 // Difference is what has to change in a file of the other node so that it agrees with the one here.
@@ -59,9 +60,12 @@ func Compare(here, there Set) (differ []Difference, agree []string) {
 
 // statements are the lines that mean something, with one blank between two words.
 func statements(name string, data []byte) (out []string) {
+	if strings.HasPrefix(name, "drbd") {
+		return samefiles.DRBDStatements(string(data))
+	}
 	for line := range strings.Lines(string(data)) {
 		switch {
-		case name == config.AuthkeysName || strings.HasPrefix(name, "drbd"):
+		case name == config.AuthkeysName:
 			if strings.HasPrefix(strings.TrimSpace(line), "#") { // elsewhere it can be a part of a word
 				continue
 			}
@@ -151,7 +155,7 @@ func diff(a, b []string) (out []Change) {
 	}
 	const most = 4000 // lines; beyond that the table is too large, and nobody reads the result
 	if len(a) > most || len(b) > most {
-		return []Change{{Comes: true, Text: "(another file altogether)"}}
+		return []Change{{Comes: true, Text: "(too many lines differ to list them)"}}
 	}
 	// common[i][j]: how many lines a[i:] and b[j:] share
 	common := make([][]int, len(a)+1)

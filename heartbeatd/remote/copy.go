@@ -10,8 +10,11 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/internal/manifest"
+	"example.org/classicha.git/heartbeatd/internal/samefiles"
 )
 
 // Read gets the files of host. dir is the directory of heartbeat, the same on all nodes.
@@ -21,7 +24,7 @@ func (s *Shell) Read(ctx context.Context, host, dir string) (Set, error) {
 		return nil, err
 	}
 	if _, missing := parts.Find("missing"); missing {
-		return nil, fmt.Errorf("%s: there is no %s; install heartbeat there first", host, dir)
+		return nil, fmt.Errorf("%s: the directory %s does not exist; install heartbeatd on that node first", host, dir)
 	}
 	set := there(parts, dir)
 	return set, set.Closed(host)
@@ -32,6 +35,11 @@ type Copied struct {
 	Date  string   // behind the names of the old ones: ha.cf.DATE
 	Kept  []string // files that have an old one
 	Notes []string // what the check there had to say
+
+	Backup   string // the directory with all other files that were replaced or removed; empty if there were none
+	Reloaded bool   // systemd has read its unit files again
+	// ReloadError is what systemctl daemon-reload printed if it failed.
+	ReloadError string
 }
 
 // Refusal is why a node did not take the files. Nothing was changed there.
@@ -39,28 +47,49 @@ type Refusal struct{ Why string }
 
 func (r *Refusal) Error() string { return r.Why }
 
+// ErrIncomplete means that a copy has failed and that not all of its changes could be taken back.
+var ErrIncomplete = errors.New("some files could not be restored")
+
 // Copy brings the files that differ to host, whose files were old when they were compared. All of them are written and
 // checked there before the first old one gives way, and if one of them cannot be replaced, the others come back.
 func (s *Shell) Copy(ctx context.Context, host, dir string, here, old Set, differ []Difference) (Copied, error) {
-	parts, err := s.Run(ctx, host, copyScript(dir, here, old, differ))
-	if why, ok := parts.Find("refused"); ok { // even if the connection broke afterwards
-		return Copied{}, &Refusal{Why: strings.TrimSpace(string(why))}
+	return s.CopyAll(ctx, host, dir, here, old, differ, nil)
+}
+
+// patiencePerFile is added to Patience for each change of a Plan.
+const patiencePerFile = 200 * time.Millisecond
+
+// CopyAll is Copy, and carries out plan in the same transaction. plan may be nil.
+func (s *Shell) CopyAll(ctx context.Context, host, dir string, here, old Set, differ []Difference, plan *Plan) (Copied, error) {
+	more, err := plan.script()
+	if err != nil {
+		return Copied{}, err
 	}
-	date, done := parts.Find("done")
-	if !done {
+	parts, err := s.run(ctx, host, copyScript(dir, here, old, differ, plan, more), Patience+time.Duration(len(more.steps))*patiencePerFile)
+	text := func(name string) string {
+		b, _ := parts.Find(name)
+		return strings.TrimSpace(string(b))
+	}
+	if why := text("incomplete"); why != "" {
+		return Copied{}, fmt.Errorf("%s: %s, and %w; the old files are in %s", host, why, ErrIncomplete, text("backup"))
+	}
+	if why := text("refused"); why != "" { // even if the connection broke afterwards
+		return Copied{}, &Refusal{Why: why}
+	}
+	c := Copied{Date: text("done"), Backup: text("backup"), ReloadError: text("not reloaded")}
+	if c.Date == "" {
 		if err == nil {
-			err = errors.New(host + ": the script ended early")
+			err = fmt.Errorf("%s: the script ended early: %w", host, ErrCut)
 		}
 		return Copied{}, err
 	}
-	c := Copied{Date: strings.TrimSpace(string(date))}
+	_, c.Reloaded = parts.Find("reloaded")
 	for _, p := range parts {
 		if name, ok := strings.CutPrefix(p.Name, "kept "); ok {
 			c.Kept = append(c.Kept, name)
 		}
 	}
-	notes, _ := parts.Find("notes")
-	for line := range strings.Lines(string(notes)) {
+	for line := range strings.Lines(text("notes")) {
 		if line = strings.TrimSpace(line); line != "" {
 			c.Notes = append(c.Notes, line)
 		}
@@ -73,55 +102,69 @@ func (d Difference) Mended() bool { return !d.Only || d.Name == config.ExtName }
 
 // The script's functions. A file has its new text in $stage/NAME, then beside its place, then in it.
 const copyFunctions = `
-refuse() { say refused; printf '%s\n' "$*"; exit 0; }
+refuse() { [ -z "$backup" ] || rm -rf "$backup"; say refused; printf '%s\n' "$*"; exit 0; }
+backups() { # sets $backup to a new directory that only root can enter
+	[ -n "$backup" ] || backup=$({ (umask 022 && mkdir -p "$state") && mkdir -p "$state/backup" && mktemp -d "$state/backup/$date.XXXX"; } 2>&1) ||
+		{ why=$backup backup=; refuse "$state/backup cannot be written on that node: ${why##*: }"; }
+}
 real() { readlink -f "$1" 2>/dev/null || printf '%s\n' "$1"; }
 same() { # NAME PATH SUM: still the file that was compared
 	at=$(real "$2")
 	if [ -e "$at.$date" ]; then sleep 1; date=$(date +%Y%m%d-%H%M%S); fi
 	now=
 	[ ! -f "$2" ] || now=$(cksum <"$2")
-	[ "$now" = "$3" ] || refuse "$1 was changed there meanwhile; look at the differences again"
+	[ "$now" = "$3" ] || refuse "$1 was changed on that node after the comparison; run ha_propagate again"
 }
 limit() { # FILE MODE GROUP: prints the mode of FILE without the permissions that the source lacks
 	mode=$((0$(stat -c %a "$1") & 0$2))
 	[ "$(stat -c %G "$1")" = "$3" ] || mode=$((mode & (0707 | (0$2 & 7) << 3)))
 	printf '%03o\n' "$mode"
 }
+fresh() { at=$(real "$1"); new=${at%/*}/.ha_propagate-$$-${at##*/}; }
 ready() { # NAME PATH MODE GROUP: the new file is private until it has its final mode
-	at=$(real "$2")
-	mkdir -p "$(dirname "$at")" || refuse "the directory of $2 cannot be made"
+	mkdir -p "$(dirname "$(real "$2")")" || refuse "the directory of $2 cannot be created on that node"
+	fresh "$2"
 	if [ -f "$at" ]; then
-		cat "$stage/$1" >"$at.new-$$" && chown "$(stat -c %u:%g "$at")" "$at.new-$$" && chmod "$(limit "$at" "$3" "$4")" "$at.new-$$"
+		cat "$stage/$1" >"$new" && chown "$(stat -c %u:%g "$at")" "$new" && chmod "$(limit "$at" "$3" "$4")" "$new"
 	else
-		cat "$stage/$1" >"$at.new-$$" && if chgrp "$4" "$at.new-$$" 2>/dev/null; then
-			chmod "$3" "$at.new-$$"
+		cat "$stage/$1" >"$new" && if chgrp "$4" "$new" 2>/dev/null; then
+			chmod "$3" "$new"
 		else
-			chmod "$(printf %o $((0$3 & (0707 | (0$3 & 7) << 3))))" "$at.new-$$"
+			chmod "$(printf %o $((0$3 & (0707 | (0$3 & 7) << 3))))" "$new"
 		fi
-	fi || { refuse "$1 cannot be written there; is the disk full?"; }
-	sync "$at.new-$$" 2>/dev/null
+	fi || { refuse "$1 cannot be written on that node; is the file system full?"; }
+	sync "$new" 2>/dev/null
 }
-turn() { # NAME PATH [away]: the old one gets its date, the new one its place
-	at=$(real "$2")
+turn() { # NAME PATH PREFIX [away]: the old one gets its date, below PREFIX, and the new one its place
+	fresh "$2"
 	if [ -f "$at" ]; then
-		ln "$at" "$at.$date" 2>/dev/null || cp -p "$at" "$at.$date" || return 1
-		say "kept $1"
+		mkdir -p "$3${at%/*}" && { ln "$at" "$3$at.$date" 2>/dev/null || cp -p "$at" "$3$at.$date"; } || return 1
+		[ -n "$3" ] || say "kept $1"
 	fi
-	if [ -n "$3" ]; then rm -f "$at"; else mv -f "$at.new-$$" "$at"; fi
+	if [ -n "$4" ]; then rm -f "$at"; else mv -f "$new" "$at"; fi
 }
 guard() { # PATH MODE GROUP: the old file may have the same secrets as the new one
 	at=$(real "$1").$date
 	[ ! -f "$at" ] || chmod "$(limit "$at" "$2" "$3")" "$at"
 }
-back() { # PATH
+back() { # PATH PREFIX
 	at=$(real "$1")
-	if [ -f "$at.$date" ]; then mv -f "$at.$date" "$at"; fi
+	if [ -f "$2$at.$date" ]; then mv -f "$2$at.$date" "$at"; else rm -f "$at"; fi
+}
+fail() { # STEP WHY
+	whole=yes
+	undo "$1"
+	[ -z "$whole" ] || refuse "$2"
+	say incomplete; printf '%s\n' "$2"
+	say backup; printf '%s\n' "${backup:-$dir}"
+	exit 0
 }
 `
 
 // copyScript compares again, writes, checks, and only then replaces.
-func copyScript(dir string, here, old Set, differ []Difference) string {
-	var same, write, ready, turn, guard, back, clean []string
+func copyScript(dir string, here, old Set, differ []Difference, plan *Plan, more planScript) string {
+	var same, write, ready, guard, clean []string
+	steps, includes := more.steps, samefiles.DRBDPatterns(filepath.Dir(dir))
 	drbd := false
 	for _, d := range differ {
 		if !d.Mended() {
@@ -131,13 +174,17 @@ func copyScript(dir string, here, old Set, differ []Difference) string {
 		if o == nil {
 			o = &File{Path: f.Path}
 		}
-		name, path := Quote(d.Name), Quote(o.Path)
+		name, path, prefix := Quote(d.Name), Quote(o.Path), "''"
+		if o.Sum != "" && manifest.NewPatterns(includes).Cover(o.Path+".20000101-000000") { // DRBD would read the backup.
+			ready, prefix = append(ready, "backups"), `"$backup"`
+		}
 		same = append(same, fmt.Sprintf("same %s %s %s", name, path, Quote(o.Sum)))
-		back = append(back, "back "+path)
-		clean = append(clean, fmt.Sprintf(`rm -f "$(real %s).new-$$"`, path))
+		clean = append(clean, fmt.Sprintf(`fresh %s; rm -f "$new"`, path))
+		turn := step{d.Name, fmt.Sprintf("turn %s %s %s", name, path, prefix), "back " + path + " " + prefix}
 		if f == nil {
 			write = append(write, `rm -f "$stage"/`+name)
-			turn = append(turn, fmt.Sprintf("turn %s %s away", name, path))
+			turn.do += " away"
+			steps = append(steps, turn)
 			continue
 		}
 		data, mode := f.Data, f.Mode&fs.ModePerm
@@ -148,40 +195,61 @@ func copyScript(dir string, here, old Set, differ []Difference) string {
 			data = keepUcast(f.Data, o.Data)
 		}
 		drbd = drbd || strings.HasPrefix(d.Name, "drbd")
-		write = append(write, fmt.Sprintf("{\n%s\n} >\"$stage\"/%s || refuse 'the disk is full there'", Print(data), name))
+		write = append(write, fmt.Sprintf("{\n%s\n} >\"$stage\"/%s || refuse \"$dir cannot be written on that node; is the file system full?\"", Print(data), name))
 		access := fmt.Sprintf("%s %03o %s", path, mode, Quote(groupName(f.GID)))
 		ready, guard = append(ready, "ready "+name+" "+access), append(guard, "guard "+access)
-		turn = append(turn, fmt.Sprintf("turn %s %s", name, path))
+		steps = append(steps, turn)
 	}
 	etc := Quote(filepath.Dir(dir))
-	lines := slices.Concat([]string{
+	var before, after []string
+	if len(same) > 0 {
+		before, after = []string{checkThere}, []string{notesThere}
+	}
+	switch dump := "drbdadm -c %s/drbd.conf dump"; {
+	case plan.includesMore() && (drbd || plan.changesDRBD()): // The stage lacks these files, so only the real ones can be checked.
+		steps = append(steps, step{"", "! command -v drbdadm >/dev/null || " + fmt.Sprintf(dump, etc) + " >/dev/null", ":"})
+	case drbd:
+		before = append(before, fmt.Sprintf(checkDrbdThere, fmt.Sprintf(dump, `"$stage"`)))
+	}
+	return strings.Join(slices.Concat([]string{
 		"umask 077",
 		"dir=" + Quote(dir),
+		"state=" + Quote(samefiles.Spec{Dir: dir}.System(config.StateDir)),
 		"stage=$dir/.ha_propagate-$$",
-		"date=$(date +%Y%m%d-%H%M%S)",
-		copyFunctions,
-		"clean() {", `rm -rf "$stage"`}, clean, []string{"}",
+		"date=$(date +%Y%m%d-%H%M%S) backup=",
+		copyFunctions, planFunctions,
+		"clean() {", `rm -rf "$stage"`}, clean, more.clean, []string{"}",
 		"trap clean EXIT",
 		"trap 'exit 1' HUP INT TERM",
-		`mkdir "$stage" "$stage/drbd.d" || refuse "$dir cannot be written there"`,
-	}, same, []string{ // the check sees a whole directory
+		`why=$(mkdir "$stage" "$stage/drbd.d" 2>&1) || refuse "$dir cannot be written on that node: ${why##*: }"`,
+	}, same, more.verify, []string{ // the check sees a whole directory
 		"for f in nodeinfo " + strings.Join(names, " ") + `; do [ ! -f "$dir/$f" ] || cp -p "$dir/$f" "$stage/"; done`,
 		"cp -p " + etc + `/drbd.conf "$stage/" 2>/dev/null; cp -p ` + etc + `/drbd.d/* "$stage/drbd.d/" 2>/dev/null`,
-	}, write, []string{checkThere})
-	if drbd {
-		lines = append(lines, checkDrbdThere)
-	}
-	lines = slices.Concat(lines, ready, same, []string{
+	}, write, before, ready, more.prepare, []string{
+		`[ -z "$backup" ] || find "$backup" -type f -exec sync {} +`,
+	}, same, more.verify, []string{
 		"trap '' HUP INT TERM PIPE", // from here on it ends one way or the other
-		"if " + strings.Join(turn, " && ") + "; then",
-		strings.Join(guard, "\n"),
+	}, stepLines(steps), guard, []string{
+		`say backup; printf '%s\n' "$backup"`,
 		`say done; echo "$date"`,
-		`say notes; printf '%s\n' "$notes" | grep '^FAIL'`,
-		"else"}, back, []string{
-		"refuse 'a file cannot be replaced there; the old ones are back'",
-		"fi",
-	})
-	return strings.Join(lines, "\n")
+	}, more.after, after), "\n")
+}
+
+// stepLines carry out the steps. If one of them fails, those before it are taken back in reverse order.
+func stepLines(steps []step) []string {
+	lines := []string{"undo() { :"}
+	for i, s := range slices.Backward(steps) {
+		lines = append(lines, fmt.Sprintf(`[ "$1" -le %d ] || { %s; } 2>/dev/null || whole=`, i, s.undo))
+	}
+	lines = append(lines, "}", "exec 3>&1")
+	for i, s := range steps {
+		why := shown(s.name) + `" cannot be replaced on that node: ${why##*: }"`
+		if s.name == "" {
+			why = `"drbdadm on that node rejects the new configuration: $why"`
+		}
+		lines = append(lines, fmt.Sprintf("why=$({ %s; } 2>&1 >&3) || fail %d %s", s.do, i, why))
+	}
+	return lines
 }
 
 // groupName returns the name by which another node knows a group. Its number may differ there.
@@ -193,15 +261,17 @@ func groupName(gid int) string {
 }
 
 // checkThere asks heartbeatd; Heartbeat 3.0.6 cannot check a file without using it.
-const checkThere = `notes=
-if command -v heartbeatd >/dev/null; then
+const checkThere = `if command -v heartbeatd >/dev/null; then
 	notes=$(heartbeatd --check -C "$stage" 2>&1)
 	case $notes in
-	*"would not start"*) refuse "heartbeat would not start there with these files:
+	*"would not start"*) refuse "heartbeat would not start on that node with these files:
 $(printf '%s\n' "$notes" | grep -A1 '^FAIL')" ;;
 	esac
 fi`
 
+// notesThere checks again when the resource scripts are in place too.
+const notesThere = `say notes; ! command -v heartbeatd >/dev/null || heartbeatd --check -C "$dir" 2>&1 | grep '^FAIL'`
+
 const checkDrbdThere = `if command -v drbdadm >/dev/null; then
-	said=$(drbdadm -c "$stage/drbd.conf" dump 2>&1 >/dev/null) || refuse "drbdadm refuses drbd.conf there: $said"
+	why=$(%s 2>&1 >/dev/null) || refuse "drbdadm on that node rejects the new configuration: $why"
 fi`

@@ -145,5 +145,5 @@ func (s *Shell) runHere(ctx context.Context, script string) (Parts, error) {
 	if n := len(parts); n > 0 && parts[n-1].Name == "end" {
 		return parts[:n-1], nil
 	}
-	return nil, fmt.Errorf("asking this machine: %w", err)
+	return nil, fmt.Errorf("this node cannot be examined: %w", err)
 }

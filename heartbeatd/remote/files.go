@@ -46,7 +46,7 @@ func (s Set) Closed(host string) error {
 			return fmt.Errorf("%s: %s cannot be read: %w", host, f.Name, f.Err)
 		}
 		if f.Err != nil {
-			return fmt.Errorf("%s: %s cannot be read: %w; only root may", host, f.Name, f.Err)
+			return fmt.Errorf("%s: %s cannot be read: %w; run the command as root", host, f.Name, f.Err)
 		}
 	}
 	return nil

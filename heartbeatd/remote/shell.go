@@ -64,7 +64,7 @@ func CheckHost(host string) error {
 	}
 	odd := func(r rune) bool { return r <= ' ' || r > '~' || strings.ContainsRune("\"'`$;&|<>(){}*?\\!#", r) }
 	if name == "" || strings.HasPrefix(host, "-") || strings.HasPrefix(name, "-") || strings.ContainsFunc(host, odd) {
-		return fmt.Errorf("%q is no name of a machine; write one of the nodes of ha.cf", host)
+		return fmt.Errorf("%q is not a valid host name; use the name of a node from ha.cf", host)
 	}
 	return nil
 }
@@ -131,10 +131,14 @@ func framed(mark, script string) string {
 // Run runs a script on host. In it, "say NAME" begins a part. It has no standard input. The error is a sentence that
 // names the host.
 func (s *Shell) Run(ctx context.Context, host, script string) (Parts, error) {
+	return s.run(ctx, host, script, Patience)
+}
+
+func (s *Shell) run(ctx context.Context, host, script string, limit time.Duration) (Parts, error) {
 	if err := CheckHost(host); err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, Patience)
+	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	if s.shared != "" && !slices.Contains(s.hosts, host) {
 		s.hosts = append(s.hosts, host)
@@ -173,23 +177,23 @@ func trouble(ctx context.Context, host string, err error, said string, begun boo
 	last = strings.TrimSpace(last[strings.LastIndexByte(last, '\n')+1:])
 	switch {
 	case errors.Is(err, exec.ErrNotFound):
-		return fmt.Errorf("there is no ssh on this machine; install openssh-client")
+		return fmt.Errorf("ssh is not installed on this node; install the OpenSSH client (openssh-client on Debian)")
 	case !begun && has("syntax error", "unexpected end", "unexpected eof", "unterminated"): // sh, of a script without its end
-		return fmt.Errorf("%s: the connection was lost before anything was done", name)
+		return fmt.Errorf("%s: the connection was lost before the command had started", name)
 	case errors.Is(ctx.Err(), context.Canceled):
 		return fmt.Errorf("%s: interrupted: %w", name, ErrCut)
 	case begun:
 		return fmt.Errorf("%s: %w", name, ErrCut)
 	case ctx.Err() != nil:
-		return fmt.Errorf("%s: no answer in %s: %w", name, Patience, ErrCut)
+		return fmt.Errorf("%s: the node did not answer within %s: %w", name, Patience, ErrCut)
 	case has("host key verification", "identification has changed"):
-		return fmt.Errorf("%s: ssh does not know this machine, or it has another key than before; look at it with: ssh %s", name, login(host))
+		return fmt.Errorf("%s: its ssh host key is unknown or has changed; check the key with: ssh %s", name, login(host))
 	case has("permission denied", "too many authentication"):
-		return fmt.Errorf("%s: ssh wants a password, and nobody is here to type it, or it was wrong; let this machine in with: ssh-copy-id %s", name, login(host))
+		return fmt.Errorf("%s: the ssh login failed (without a terminal, ssh cannot ask for a password); install this node's key with: ssh-copy-id %s", name, login(host))
 	case has("could not resolve", "name or service not known"):
-		return fmt.Errorf("%s: the name has no address; put it into /etc/hosts", name)
+		return fmt.Errorf("%s: the host name cannot be resolved; add it to /etc/hosts or DNS", name)
 	case has("connect to host"):
-		return fmt.Errorf("%s: no answer on the port of ssh (%s); is it on, and does sshd run there?", name, last)
+		return fmt.Errorf("%s: ssh cannot connect (%s); check that the node is up and that sshd is running on it", name, last)
 	case last != "":
 		return fmt.Errorf("%s: %w (%s)", name, ErrCut, last)
 	}

@@ -43,7 +43,8 @@ func Peers(dir string, hosts []string, ask, person bool) Finder {
 		if err != nil {
 			return pairFinding(config.Fail, "nodes", err.Error(), "")
 		}
-		here.Name = c.HA.Node
+		services := remote.ScanServices(c, dir)
+		here.Name, here.Files = c.HA.Node, services.Shared(here.Files)
 		check := "--check"
 		if ask {
 			check = "--check --fence"
@@ -54,8 +55,10 @@ func Peers(dir string, hosts []string, ask, person bool) Finder {
 				fs = append(fs, pairFinding(config.Fail, "nodes", err.Error(), "")...)
 				continue
 			}
+			there.Files = services.Shared(there.Files)
 			fs = append(fs, pairFindings(c, here, there, h, found)...)
 			fs = append(fs, ownerFindings(ctx, c, dir, shell, h, there.Name)...)
+			fs = append(fs, serviceFileFindings(ctx, shell, services, h)...)
 		}
 		return fs
 	}
@@ -187,11 +190,8 @@ func firstChange(changes []remote.Change, here, there string) string {
 func scriptFindings(here, there *remote.Facts, name string) (fs config.Findings) {
 	for i, a := range here.Scripts {
 		b := there.Scripts[i]
-		switch {
-		case b.Path == "" && a.Path != "" && there.Check == "":
+		if b.Path == "" && a.Path != "" && there.Check == "" {
 			fs = append(fs, pairFinding(config.Fail, "scripts", fmt.Sprintf("%s has no script or service named %s, so a failover to it would fail", name, a.Name), "install the service on that node, or copy "+a.Path)...)
-		case a.Sum != b.Sum && a.Path == b.Path && here.Version == there.Version:
-			fs = append(fs, pairFinding(config.Warn, "scripts", fmt.Sprintf("%s differs between %s and %s", a.Path, here.Name, name), "install the same version of the service on both nodes, or copy the correct script")...)
 		}
 		for _, at := range []struct{ node, remedy string }{{here.Name, a.Boot}, {name, b.Boot}} {
 			if at.remedy != "" {

@@ -1,7 +1,6 @@
 package tools
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"os"
@@ -98,11 +97,11 @@ func (i *initializing) cluster(r *initRecord, files []setup.File) *bringup.Clust
 			return i.saveRecord(r)
 		},
 		Propagate: func(host string) error {
-			var out bytes.Buffer
-			if HaPropagate([]string{"-y", host}, i.dir, i.stdin, &bytes.Buffer{}, &out) != 0 {
-				return errors.New(strings.TrimSpace(out.String()))
+			remarks, err := copyConfiguration(i.dir, host, i.stdin)
+			for _, text := range remarks {
+				i.say("%s", text)
 			}
-			return nil
+			return err
 		},
 		Check: func(hosts []string) error {
 			if Check(i.dir, i.stdout, i.stderr, Peers(i.dir, hosts, false, i.person)) > 1 {

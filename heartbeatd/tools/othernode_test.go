@@ -10,6 +10,7 @@ import (
 
 // standIn is an ssh that reaches the machines of a test: each runs its command in a mount and a network namespace of its
 // own, where its /etc stands at the place of ours. Some names are machines that have trouble.
+// The commands in $THERE prepare the machine further.
 const standIn = `#!/bin/sh
 # ssh [OPTION...] -- USER@HOST COMMAND...
 while [ "$1" != -- ]; do
@@ -29,13 +30,18 @@ off) echo "ssh: connect to host off port 22: No route to host" >&2; exit 255 ;;
 locked) echo "root@locked: Permission denied (publickey,password)." >&2; exit 255 ;;
 new) echo "Host key verification failed." >&2; exit 255 ;;
 nameless) echo "ssh: Could not resolve hostname nameless: Name or service not known" >&2; exit 255 ;;
-breaks) head -c 3000 >"$MACHINES/part"; exec <"$MACHINES/part"; host=serv-b ;; # half of a long script arrives
+breaks | falls) # the script that copies arrives in part; or it does everything, and its answer is lost
+	cat >"$MACHINES/script"
+	if grep -q '^stage=' "$MACHINES/script"; then
+		if [ "$host" = breaks ]; then truncate -s 3000 "$MACHINES/script"; else fall=yes; fi
+	fi
+	exec <"$MACHINES/script"
+	host=serv-b ;;
 edited) host=serv-b; [ "$(grep -c edited "$MACHINES/calls")" != "$AT_CALL" ] || echo "serv-b 10.0.0.4" >>"$EDITED" ;; # somebody else is at work
-falls) host=serv-b; [ "$(grep -c falls "$MACHINES/calls")" = 1 ] || fall=yes ;; # the second script does all, and nobody hears of it
 esac
 echo "Welcome to $host!"
 run() {
-	PATH=$MACHINES/bin:$PATH unshare -mnu sh -c 'hostname "$0" && ip link set lo up && mount --bind "$1" "$2" && cd / && exec sh -c "$3"' "$host" "$MACHINES/$host/etc" "$SEEN" "$*"
+	PATH=$MACHINES/bin:$PATH unshare -mnu sh -c 'hostname "$0" && ip link set lo up && mount --bind "$1" "$2" && eval "${THERE:-:}" && cd / && exec sh -c "$3"' "$host" "$MACHINES/$host/etc" "$SEEN" "$*"
 }
 if [ -n "$fall" ]; then run "$@" | head -n 1; exit 255; fi
 run "$@"

@@ -10,8 +10,10 @@ import (
 )
 
 const (
-	pairHA   = "keepalive 1\ndeadtime 5\nucast lo 127.0.0.1\nlogfacility local0\nauto_failback off\nnode serv-a serv-b\n"
-	pairKeys = "auth 1\n1 sha1 a-secret-of-both\n"
+	pairHA       = "keepalive 1\ndeadtime 5\nucast lo 127.0.0.1\nlogfacility local0\nauto_failback off\nnode serv-a serv-b\n"
+	reloadHint   = "To apply the cluster's files, run \"systemctl reload heartbeat\" (or \"heartbeat -r\") on each node.\n"
+	servicesHint = "No service was reloaded: a service reads its new files at its next start or reload.\n"
+	pairKeys     = "auth 1\n1 sha1 a-secret-of-both\n"
 )
 
 // aPair is two machines with the same files.
@@ -27,14 +29,16 @@ func aPair(t *testing.T) func(host string, name ...string) string {
 	return etc
 }
 
-// propagate runs ha_propagate; dates of old files are written DATE.
+// propagate runs ha_propagate; dates of old files are written DATE. The count of equal files is left out.
 func propagate(t *testing.T, etc func(string, ...string) string, want int, says string, args ...string) {
 	t.Helper()
 	var out bytes.Buffer
 	code := HaPropagate(args, etc("serv-a", "ha.d"), strings.NewReader(""), &out, &out)
 	got := regexp.MustCompile(`\.[0-9]{8}-[0-9]{6}\b`).ReplaceAllString(out.String(), ".DATE")
 	got = regexp.MustCompile(`was lost \([^)]*\)`).ReplaceAllString(got, "was lost") // the shell's own words
-	got = strings.ReplaceAll(got, etc("serv-a", "ha.d"), "/etc/ha.d")
+	got = regexp.MustCompile(`backup/[0-9-]{15}\.\w{4}`).ReplaceAllString(got, "backup/DATE")
+	got = regexp.MustCompile(`(?m)^.* of the services (is|are) the same\n| \(the file on \S+ is newer\)`).ReplaceAllString(got, "")
+	got = strings.ReplaceAll(got, etc("serv-a", ".."), "")
 	if code != want || got != says {
 		t.Errorf("ha_propagate %q: exit code %d, want %d\n%s\nwant\n%s", args, code, want, got, says)
 	}
@@ -57,10 +61,11 @@ func TestPropagate(t *testing.T) {
 
 	write(t, etc("serv-a", "ha.d", "haresources"), "serv-a   10.0.0.3 apache # the web\n")
 	write(t, etc("serv-a", "ha.d", "resource.d", "apache"), "#!/bin/sh\necho running\n")
-	const one = "serv-b  haresources  -serv-a 10.0.0.3 apache2   +serv-a 10.0.0.3 apache\nserv-b  ha.cf, authkeys agree\n"
+	const one = "serv-b  haresources  -serv-a 10.0.0.3 apache2   +serv-a 10.0.0.3 apache\n" +
+		"serv-b  /etc/ha.d/resource.d/apache  is missing on serv-b\nserv-b  ha.cf, authkeys agree\n"
 	propagate(t, etc, 1, one, "-n")
-	propagate(t, etc, 2, "ha_propagate: there is no terminal to ask on; write -y to copy without a question, or -n to compare only\n")
-	propagate(t, etc, 0, one+"serv-b  haresources copied; the old one is haresources.DATE\nto use them: /etc/init.d/heartbeat reload, on each node\n", "-y")
+	propagate(t, etc, 2, "ha_propagate: there is no terminal on which to ask for confirmation; use -y to copy, or -n to compare only\n")
+	propagate(t, etc, 0, one+"serv-b  haresources copied; the backup is haresources.DATE\nserv-b  /etc/ha.d/resource.d/apache copied\n"+reloadHint+servicesHint, "-y")
 	if got := text(etc("serv-b", "ha.d", "haresources")); got != "serv-a   10.0.0.3 apache # the web\n" {
 		t.Errorf("haresources of serv-b: %q", got)
 	}
@@ -92,19 +97,18 @@ func TestPropagateAll(t *testing.T) {
 	}
 	propagate(t, etc, 0, `serv-b  ha.cf
     +warntime 3
-serv-b  authkeys  has other keys (they are secret, and not shown)
-serv-b  drbd.conf  is not there yet
-serv-b  drbd.d/a b'$(id).res  is not there yet
-serv-b  haext.cf  is there and not here: it would be put aside
-serv-b  drbd.d/own.res  is there and not here: it stays
+serv-b  authkeys  has different keys (they are secret and not shown)
+serv-b  drbd.conf  is missing on serv-b
+serv-b  drbd.d/a b'$(id).res  is missing on serv-b
+serv-b  haext.cf  exists only on serv-b; it would be removed
+serv-b  drbd.d/own.res  exists only on serv-b and is not removed
 serv-b  haresources agrees
-serv-b  ha.cf copied; the old one is ha.cf.DATE
-serv-b  authkeys copied; the old one is authkeys.DATE
+serv-b  ha.cf copied; the backup is ha.cf.DATE
+serv-b  authkeys copied; the backup is authkeys.DATE
 serv-b  drbd.conf copied
 serv-b  drbd.d/a b'$(id).res copied
-serv-b  haext.cf put aside; the old one is haext.cf.DATE
-to use them: /etc/init.d/heartbeat reload, on each node
-`, "-y")
+serv-b  haext.cf removed; the backup is haext.cf.DATE
+`+reloadHint, "-y")
 	for _, c := range [][2]string{
 		{etc("serv-b", "ha.d", "ha.cf"), theirs + "warntime 3\n"}, // its own
 		{etc("serv-b", "drbd.d", "a b'$(id).res"), odd},
@@ -126,18 +130,18 @@ to use them: /etc/init.d/heartbeat reload, on each node
 func TestPropagateTrouble(t *testing.T) {
 	etc := aPair(t)
 	same := "serv-b  ha.cf, haresources, authkeys agree\n"
-	propagate(t, etc, 1, "ha_propagate: locked: ssh wants a password, and nobody is here to type it, or it was wrong; let this machine in with: ssh-copy-id root@locked\n"+
-		"ha_propagate: off: no answer on the port of ssh (ssh: connect to host off port 22: No route to host); is it on, and does sshd run there?\n"+
-		"ha_propagate: new: ssh does not know this machine, or it has another key than before; look at it with: ssh root@new\n"+
-		"ha_propagate: nameless: the name has no address; put it into /etc/hosts\n"+same, "-y", "locked", "off", "new", "nameless", "serv-b")
-	propagate(t, etc, 2, "ha_propagate: serv-a is this machine; name another one\n", "-n", "serv-a")
-	propagate(t, etc, 2, "ha_propagate: \"-oProxyCommand=x\" is no name of a machine; write one of the nodes of ha.cf\n", "-n", "--", "-oProxyCommand=x")
-	propagate(t, etc, 2, "ha_propagate: \"serv-b;id\" is no name of a machine; write one of the nodes of ha.cf\n", "-n", "serv-b;id")
+	propagate(t, etc, 1, "ha_propagate: locked: the ssh login failed (without a terminal, ssh cannot ask for a password); install this node's key with: ssh-copy-id root@locked\n"+
+		"ha_propagate: off: ssh cannot connect (ssh: connect to host off port 22: No route to host); check that the node is up and that sshd is running on it\n"+
+		"ha_propagate: new: its ssh host key is unknown or has changed; check the key with: ssh root@new\n"+
+		"ha_propagate: nameless: the host name cannot be resolved; add it to /etc/hosts or DNS\n"+same, "-y", "locked", "off", "new", "nameless", "serv-b")
+	propagate(t, etc, 2, "ha_propagate: serv-a is this node; name another node\n", "-n", "serv-a")
+	propagate(t, etc, 2, "ha_propagate: \"-oProxyCommand=x\" is not a valid host name; use the name of a node from ha.cf\n", "-n", "--", "-oProxyCommand=x")
+	propagate(t, etc, 2, "ha_propagate: \"serv-b;id\" is not a valid host name; use the name of a node from ha.cf\n", "-n", "serv-b;id")
 
 	// Half of the script arrives: nothing may happen there.
 	write(t, etc("serv-a", "ha.d", "haext.cf"), "monitor all\n"+strings.Repeat("# a long remark\n", 500))
-	begin := "breaks  haext.cf  is not there yet\nbreaks  ha.cf, haresources, authkeys agree\n"
-	propagate(t, etc, 1, begin+"ha_propagate: breaks: the connection was lost before anything was done; nothing was changed there\n", "-y", "breaks")
+	begin := "breaks  haext.cf  is missing on breaks\nbreaks  ha.cf, haresources, authkeys agree\n"
+	propagate(t, etc, 1, begin+"ha_propagate: breaks: the connection was lost before the command had started; nothing was changed on that node\n", "-y", "breaks")
 	if text(etc("serv-b", "ha.d", "haext.cf")) != "" {
 		t.Error("half a script was run")
 	}
@@ -145,8 +149,8 @@ func TestPropagateTrouble(t *testing.T) {
 
 	// All of it is done, and the answer is lost.
 	write(t, etc("serv-a", "ha.d", "haresources"), "serv-b 10.0.0.3 apache2\n")
-	propagate(t, etc, 1, "falls  haresources  -serv-a 10.0.0.3 apache2   +serv-b 10.0.0.3 apache2\nfalls  haext.cf  is not there yet\nfalls  ha.cf, authkeys agree\n"+
-		"ha_propagate: falls: the connection was lost; each file there is the old one or the new one, none is half written; \"ha_propagate -n falls\" shows which\n", "-y", "falls")
+	propagate(t, etc, 1, "falls  haresources  -serv-a 10.0.0.3 apache2   +serv-b 10.0.0.3 apache2\nfalls  haext.cf  is missing on falls\nfalls  ha.cf, authkeys agree\n"+
+		"ha_propagate: falls: the connection was lost; each file on that node is either the old or the new version, and \"ha_propagate -n falls\" shows which\n", "-y", "falls")
 	if text(etc("serv-b", "ha.d", "haresources")) != "serv-b 10.0.0.3 apache2\n" {
 		t.Error("what had begun did not end")
 	}
@@ -157,33 +161,33 @@ func TestPropagateTrouble(t *testing.T) {
 
 	// A file that heartbeat would refuse there.
 	installHere(t)
-	propagate(t, etc, 0, strings.ReplaceAll(begin, "breaks", "serv-b")+"serv-b  haext.cf copied\nto use them: /etc/init.d/heartbeat reload, on each node\n", "-y")
+	propagate(t, etc, 0, strings.ReplaceAll(begin, "breaks", "serv-b")+"serv-b  haext.cf copied\n"+reloadHint, "-y")
 	write(t, etc("serv-a", "ha.d", "ha.cf"), pairHA+"warntime 3\n")
 	write(t, etc("serv-b", "ha.d", "nodeinfo"), "serv-x\n") // it is not called as ha.cf has it
 	propagate(t, etc, 1, `serv-b  ha.cf
     +warntime 3
 serv-b  haresources, authkeys, haext.cf agree
-ha_propagate: serv-b: nothing was changed: heartbeat would not start there with these files:
+ha_propagate: serv-b: nothing was changed: heartbeat would not start on that node with these files:
 FAIL  ha.cf:6:1    this host is named "serv-x" (nodeinfo), which is not one of the nodes serv-a serv-b
                    -> add node serv-x, or correct "serv-a" if it is a typo
 `, "-y")
 	leftovers(t, etc("serv-b"))
 	write(t, etc("serv-a", "ha.d", "ha.cf"), "deadtime x\n"+pairHA)
-	propagate(t, etc, 1, "ha_propagate: heartbeat would not start with the files here, so they stay here: /etc/ha.d/ha.cf:1:10: deadtime: \"x\" is not a valid time; write a number of seconds (2, 1.5) or a number followed by ms (500ms)\n", "-y")
+	propagate(t, etc, 1, "ha_propagate: nothing was copied, because heartbeat would not start with this node's files: /etc/ha.d/ha.cf:1:10: deadtime: \"x\" is not a valid time; write a number of seconds (2, 1.5) or a number followed by ms (500ms)\n", "-y")
 }
 
 // TestPropagateChangedMeanwhile: only what was shown is copied, and only over what was shown.
 func TestPropagateChangedMeanwhile(t *testing.T) {
 	for _, c := range []struct{ host, call, says, stays string }{
-		{"serv-a", "1", "haresources was changed here meanwhile; nothing was changed on edited", ""},
-		{"serv-b", "2", "edited: nothing was changed: haresources was changed there meanwhile", "serv-b 10.0.0.4\n"},
+		{"serv-a", "1", "haresources was changed on this node after the comparison, so nothing was changed on edited", ""},
+		{"serv-b", "4", "edited: nothing was changed: haresources was changed on that node after the comparison", "serv-b 10.0.0.4\n"},
 	} {
 		etc := aPair(t)
 		write(t, etc("serv-a", "ha.d", "haresources"), "serv-a 10.0.0.3\n")
 		t.Setenv("EDITED", etc(c.host, "ha.d", "haresources"))
 		t.Setenv("AT_CALL", c.call)
 		propagate(t, etc, 1, "edited  haresources  -serv-a 10.0.0.3 apache2   +serv-a 10.0.0.3\nedited  ha.cf, authkeys agree\n"+
-			"ha_propagate: "+c.says+"; look at the differences again\n", "-y", "edited")
+			"ha_propagate: "+c.says+"; run ha_propagate again\n", "-y", "edited")
 		if got := text(etc("serv-b", "ha.d", "haresources")); got != "serv-a 10.0.0.3 apache2\n"+c.stays {
 			t.Errorf("changed on %s: serv-b has %q", c.host, got)
 		}
