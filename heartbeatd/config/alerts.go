@@ -33,7 +33,7 @@ func parseAlert(_, rest token, at func(token) Pos) (*AlertLine, Findings) {
 	}
 	words := words(rest.text, " \t", rest.col)
 	if len(words) == 0 {
-		return fail(rest, "the address is missing", "write alert root@example.org, or alert /PROGRAM")
+		return fail(rest, "the mail address or program is missing", "write alert root@example.org, or alert /PROGRAM")
 	}
 	w := words[0]
 	l := &AlertLine{Pos: at(w)}
@@ -52,11 +52,11 @@ func parseAlert(_, rest token, at func(token) Pos) (*AlertLine, Findings) {
 		return fail(w, wrong, remedy)
 	}
 	if len(words) > 1 {
-		remedy := "write # in front of a remark"
+		remedy := "start a comment with #"
 		if none, _ := wrongAddress(strings.Trim(words[1].text, ",;")); none == "" {
-			remedy = "write a line alert for each address"
+			remedy = "write a separate alert line for each address"
 		}
-		return fail(words[1], fmt.Sprintf("%s stands behind the address", words[1].text), remedy)
+		return fail(words[1], fmt.Sprintf("%s is not expected after the address", words[1].text), remedy)
 	}
 	l.Address = w.text
 	return l, nil
@@ -69,18 +69,18 @@ const addressSigns = ".!$%&'*+-/=?^_{|}~"
 func wrongAddress(s string) (wrong, remedy string) {
 	if bare := strings.Trim(s, `<>"',;`); bare != s {
 		if none, _ := wrongAddress(bare); none == "" {
-			return fmt.Sprintf("%s is no address", s), fmt.Sprintf("write %s: what stands around it has no meaning here", bare)
+			return fmt.Sprintf("%s is not a valid mail address", s), fmt.Sprintf("write %s, without the surrounding characters", bare)
 		}
 	}
 	if rest, ok := strings.CutPrefix(strings.ToLower(s), "mailto:"); ok {
-		return fmt.Sprintf("%q is no address", s), "write " + rest
+		return fmt.Sprintf("%q is not a valid mail address", s), "write " + rest
 	}
 	i := strings.LastIndexByte(s, '@')
 	switch {
 	case i < 0 && strings.ContainsAny(s, "/.:"):
-		return fmt.Sprintf("%q is neither an address nor the whole path of a program", s), "write root@example.org, or /etc/ha.d/" + s[strings.LastIndexByte(s, '/')+1:]
+		return fmt.Sprintf("%q is neither a mail address nor the absolute path of a program", s), "write root@example.org, or /etc/ha.d/" + s[strings.LastIndexByte(s, '/')+1:]
 	case i < 0:
-		return fmt.Sprintf("%q is neither an address nor a program", s), fmt.Sprintf("write %s@localhost for a user of this machine, or the whole path of a program", strings.TrimLeft(s, "-"))
+		return fmt.Sprintf("%q is neither a mail address nor a program", s), fmt.Sprintf("write %s@localhost for a local user, or the absolute path of a program", strings.TrimLeft(s, "-"))
 	}
 	user, host := s[:i], s[i+1:]
 	letters := func(s, more string) bool {
@@ -90,7 +90,7 @@ func wrongAddress(s string) (wrong, remedy string) {
 		})
 	}
 	if user == "" || user[0] == '-' || !letters(user, addressSigns) || strings.Trim(host, ".-") != host || host == "" || !letters(host, ".-") {
-		return fmt.Sprintf("%q is no address", s), "write NAME@HOST, as in root@example.org"
+		return fmt.Sprintf("%q is not a valid mail address", s), "write NAME@HOST, as in root@example.org"
 	}
 	return "", ""
 }

@@ -30,18 +30,18 @@ func TestAlerts(t *testing.T) {
 // Each mistake gets one sentence with what to write instead.
 func TestAlertMistakes(t *testing.T) {
 	for line, want := range map[string]string{
-		"alert":                             "haext.cf:1:6: alert: the address is missing; write alert root@example.org, or alert /PROGRAM",
-		"alert root":                        `haext.cf:1:7: alert: "root" is neither an address nor a program; write root@localhost for a user of this machine, or the whole path of a program`,
-		"alert alert_snmp.sh 10.0.0.1":      `haext.cf:1:7: alert: "alert_snmp.sh" is neither an address nor the whole path of a program; write root@example.org, or /etc/ha.d/alert_snmp.sh`,
-		"alert ./bin/tell":                  `haext.cf:1:7: alert: "./bin/tell" is neither an address nor the whole path of a program; write root@example.org, or /etc/ha.d/tell`,
-		"alert <root@example.org>":          "haext.cf:1:7: alert: <root@example.org> is no address; write root@example.org: what stands around it has no meaning here",
-		"alert mailto:root@example.org":     `haext.cf:1:7: alert: "mailto:root@example.org" is no address; write root@example.org`,
-		"alert root@":                       `haext.cf:1:7: alert: "root@" is no address; write NAME@HOST, as in root@example.org`,
-		"alert -froot@example.org":          `haext.cf:1:7: alert: "-froot@example.org" is no address; write NAME@HOST, as in root@example.org`,
-		"alert a@example.org b@example.org": "haext.cf:1:21: alert: b@example.org stands behind the address; write a line alert for each address",
-		"alert a@example.org at night":      "haext.cf:1:21: alert: at stands behind the address; write # in front of a remark",
-		"alert /usr/bin/":                   "haext.cf:1:7: alert: /usr/bin/ is no program; write the whole path of a program",
-		"alert /bin/tell >> /tmp/log":       "haext.cf:1:17: alert: >> has no meaning here: no shell reads the line; write /bin/sh -c 'COMMAND'; in quotes it is an argument as it stands",
+		"alert":                             "haext.cf:1:6: alert: the mail address or program is missing; write alert root@example.org, or alert /PROGRAM",
+		"alert root":                        `haext.cf:1:7: alert: "root" is neither a mail address nor a program; write root@localhost for a local user, or the absolute path of a program`,
+		"alert alert_snmp.sh 10.0.0.1":      `haext.cf:1:7: alert: "alert_snmp.sh" is neither a mail address nor the absolute path of a program; write root@example.org, or /etc/ha.d/alert_snmp.sh`,
+		"alert ./bin/tell":                  `haext.cf:1:7: alert: "./bin/tell" is neither a mail address nor the absolute path of a program; write root@example.org, or /etc/ha.d/tell`,
+		"alert <root@example.org>":          "haext.cf:1:7: alert: <root@example.org> is not a valid mail address; write root@example.org, without the surrounding characters",
+		"alert mailto:root@example.org":     `haext.cf:1:7: alert: "mailto:root@example.org" is not a valid mail address; write root@example.org`,
+		"alert root@":                       `haext.cf:1:7: alert: "root@" is not a valid mail address; write NAME@HOST, as in root@example.org`,
+		"alert -froot@example.org":          `haext.cf:1:7: alert: "-froot@example.org" is not a valid mail address; write NAME@HOST, as in root@example.org`,
+		"alert a@example.org b@example.org": "haext.cf:1:21: alert: b@example.org is not expected after the address; write a separate alert line for each address",
+		"alert a@example.org at night":      "haext.cf:1:21: alert: at is not expected after the address; start a comment with #",
+		"alert /usr/bin/":                   "haext.cf:1:7: alert: /usr/bin/ is not the path of a program; write the absolute path of a program",
+		"alert /bin/tell >> /tmp/log":       "haext.cf:1:17: alert: >> has no special meaning here, because no shell reads the line; write /bin/sh -c 'COMMAND'; in quotes, it is passed to the program literally",
 	} {
 		e, found := config.ParseExt("haext.cf", []byte(line+"\n"))
 		if len(found) != 1 || found[0].Sentence() != want || !found.Refused() || len(e.Alerts) > 0 {

@@ -11,7 +11,7 @@ func parseRunsEverywhere(e *Ext, _, rest token, at func(token) Pos) (args []stri
 	}
 	if args == nil {
 		fs = Findings{{Level: Fail, Refuse: true, Stage: StageExt, Pos: at(rest),
-			Text: "runs_everywhere: a resource is needed", Remedy: "write a word of haresources, or the name of its script"}}
+			Text: "runs_everywhere: the resource is missing", Remedy: "write a resource as haresources has it, or the name of its script"}}
 	}
 	return args, fs
 }
@@ -22,7 +22,7 @@ func resolveRunsEverywhere(e *Ext, h *Haresources) (raw []string, fs Findings) {
 		places := h.named(w.Text)
 		if len(places) == 0 {
 			fs = append(fs, Finding{Level: Fail, Refuse: true, Stage: StageResources, Pos: w.Pos,
-				Text: fmt.Sprintf("runs_everywhere: %q is not a resource of haresources", w.Text), Remedy: "write a word of haresources, or the name of its script"})
+				Text: fmt.Sprintf("runs_everywhere: %q is not a resource in haresources", w.Text), Remedy: "write a resource as haresources has it, or the name of its script"})
 		}
 		for _, p := range places {
 			raw = append(raw, h.at(p).Raw)

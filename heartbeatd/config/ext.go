@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -20,7 +21,7 @@ type Ext struct {
 	StopTimeout  time.Duration // limit for one stop of a resource
 	GroupsAtOnce int           // so many groups are started or stopped side by side
 	StonithTime  time.Duration // limit for one run of a STONITH device
-	StonithDelay time.Duration // a node that runs nothing waits so long before it resets the other
+	StonithDelay time.Duration // how long the standby waits before fencing, so that the active node wins a fencing race
 	StonithCheck time.Duration // the devices are asked for their status this often; 0 never
 	StonithAll   bool          // stonith_need all: a node is off when all its devices have said so
 	ARPRepeat    time.Duration // announce our addresses again this often; 0 never
@@ -51,29 +52,35 @@ type Ext struct {
 // ExtDirectives are those of haext.cf. Their setters get the parser of the
 // file through extSet; the fields of Directive are shared with ha.cf.
 var ExtDirectives = []Directive{
-	{Name: "logformat", Once: true, Own: true, Syntax: "classic|json", Default: "classic", Doc: "form of the lines in logfile and debugfile"},
-	{Name: "start_timeout", Once: true, Syntax: "TIME", Default: "900", Doc: "a start of a resource that takes longer is killed and counts as failed"},
-	{Name: "stop_timeout", Once: true, Syntax: "TIME", Default: "900", Doc: "a stop of a resource that takes longer is killed and counts as failed"},
-	{Name: "groups_at_once", Once: true, Syntax: "NUMBER", Default: "1", Doc: "start and stop so many groups side by side, if none needs what another one starts; 1: one after the other"},
-	{Name: "stonith_timeout", Once: true, Syntax: "TIME", Default: "60", Doc: "a STONITH device that takes longer is killed and counts as failed"},
-	{Name: "stonith_delay", Once: true, Syntax: "TIME", Default: "0", Doc: "a node that runs nothing waits so long before it resets the other"},
-	{Name: "stonith_check", Once: true, Syntax: "TIME", Default: "1h", Doc: "ask each STONITH device for its status this often; 0 never"},
-	{Name: "stonith_need", Once: true, Syntax: "one|all", Default: "one", Doc: "all: a machine with two power supplies is off when all its devices say so"},
-	{Name: "arp_repeat", Once: true, Syntax: "TIME", Default: "60", Doc: "announce the addresses that we serve again this often; 0 never"},
-	{Name: "emergency", Once: true, Syntax: "reboot|exit|log", Default: "reboot", Doc: "what to do where Heartbeat reboots the machine"},
-	{Name: "metrics", Once: true, Own: true, Whole: true, Syntax: "ADDRESS:PORT", Doc: "serve numbers for Prometheus there"},
-	{Name: "failback_delay", Once: true, Syntax: "TIME", Default: "0", Doc: "with auto_failback on: a node that is back gets its groups when it has been active so long and its mirrored disks are UpToDate"},
-	{Name: "wait_for_peer", Once: true, Syntax: "TIME|forever", Default: "0", Doc: "after a start, nothing is taken over from a node that was not heard yet before this time is over"},
-	{Name: "prefer", Whole: true, Syntax: "GROUP NODE... [only]", Doc: "with three nodes and more: who gets a group that its home cannot have"},
-	{Name: "no_quorum", Once: true, Whole: true, Syntax: "ignore|freeze|stop [TIME]", Default: "ignore", Doc: "what a node does that has lost most of the others, or the baton of the witness"},
-	{Name: "witness", Once: true, Whole: true, Syntax: "HOST[:PORT]", Doc: "a third machine with heartbeatd --witness, which says which of two nodes goes on"},
-	{Name: "monitor", Whole: true, Syntax: "RESOURCE|all [OPTION=VALUE...] [CHECK]", Doc: "ask a resource for its state, start it again when it fails, and move its group when that does not help"},
+	{Name: "logformat", Once: true, Own: true, Syntax: "classic|json", Default: "classic", Doc: "format of the lines in logfile and debugfile"},
+	{Name: "start_timeout", Once: true, Syntax: "TIME", Default: "900", Doc: "time limit for starting one resource; a start that exceeds it is killed and counts as failed"},
+	{Name: "stop_timeout", Once: true, Syntax: "TIME", Default: "900", Doc: "time limit for stopping one resource; a stop that exceeds it is killed and counts as failed"},
+	{Name: "groups_at_once", Once: true, Syntax: "NUMBER", Default: "1", Doc: "number of groups that are started or stopped in parallel; the groups must not depend on each other"},
+	{Name: "stonith_timeout", Once: true, Syntax: "TIME", Default: "60", Doc: "time limit for one call of a fence device; a call that exceeds it is killed and counts as failed"},
+	{Name: "stonith_delay", Once: true, Syntax: "TIME", Default: "0", Doc: "how long the standby waits before fencing, so that the active node wins a fencing race"},
+	{Name: "stonith_check", Once: true, Syntax: "TIME", Default: "1h", Doc: "interval between status checks of the fence devices; 0 disables them"},
+	{Name: "stonith_need", Once: true, Syntax: "one|all", Default: "one", Doc: "whether one or all fence devices of a node must succeed; use all for redundant power supplies"},
+	{Name: "arp_repeat", Once: true, Syntax: "TIME", Default: "60", Doc: "interval at which the virtual IPs are announced again; 0 disables that"},
+	{Name: "emergency", Once: true, Syntax: "reboot|exit|log", Default: "reboot", Doc: "what to do when a resource cannot be stopped, or a failfast program ends"},
+	{Name: "metrics", Once: true, Own: true, Whole: true, Syntax: "ADDRESS:PORT", Doc: "address and port on which Prometheus metrics are served"},
+	{Name: "failback_delay", Once: true, Syntax: "TIME", Default: "0", Doc: "with auto_failback on: how long a node must be active before its groups fail back; their DRBD disks must also be UpToDate"},
+	{Name: "wait_for_peer", Once: true, Syntax: "TIME|forever", Default: "0", Doc: "how long to wait after startup for a peer that has not been seen, before taking over its groups"},
+	{Name: "prefer", Whole: true, Syntax: "GROUP NODE... [only]", Doc: "with three or more nodes: the order of failover targets after the group's preferred node"},
+	{Name: "no_quorum", Once: true, Whole: true, Syntax: "ignore|freeze|stop [TIME]", Default: "ignore", Doc: "what a node does when it has lost quorum"},
+	{Name: "witness", Once: true, Whole: true, Syntax: "HOST[:PORT]", Doc: "a third host that runs heartbeatd --witness and acts as the tie-breaker between two nodes"},
+	{Name: "monitor", Whole: true, Syntax: "RESOURCE|all [OPTION=VALUE...] [CHECK]", Doc: "check a resource regularly, restart it when it fails, and fail its group over if that does not help"},
 	{Name: "runs_everywhere", Whole: true, Syntax: "RESOURCE...", Doc: "these resources may also run on a node that does not own their group"},
-	{Name: "alert", Whole: true, Syntax: "ADDRESS|/PROGRAM [ARGUMENT...]", Doc: "tell people of changes in the cluster, by mail or by a program"},
+	{Name: "alert", Whole: true, Syntax: "ADDRESS|/PROGRAM [ARGUMENT...]", Doc: "notify operators of changes in the cluster, by mail or through a program"},
 	// Older releases refuse the next three, so they are not part of Shared: a rolling upgrade would show a difference.
 	{Name: "same", Whole: true, Own: true, Syntax: "PATH...", Doc: "warn when these files or directories differ between the nodes, and copy them with ha_propagate"},
 	{Name: "per_node", Whole: true, Own: true, Syntax: "PATH...", Doc: "never compare or copy these files or directories"},
 	{Name: "group", Whole: true, Own: true, Syntax: "NAME KEY", Doc: "give a name to the group whose first resource is KEY"},
+}
+
+// extSynonyms are other names of directives. A statement has the name of the table, so the spelling is no difference between nodes.
+var extSynonyms = map[string]string{
+	"parallel_groups": "groups_at_once", "no_quorum_policy": "no_quorum",
+	"fence_timeout": "stonith_timeout", "fence_delay": "stonith_delay", "fence_check_interval": "stonith_check", "fence_devices_required": "stonith_need",
 }
 
 // extSet applies one directive of a single value; it returns what is wrong with it, empty if nothing.
@@ -150,9 +157,9 @@ func extTime(field func(*Ext) *time.Duration, least time.Duration) func(*Ext, st
 		d, ok := parseExtTime(v)
 		switch {
 		case !ok:
-			return fmt.Sprintf("%q is not a time; write 30, 30s, 500ms or 15m", v)
+			return fmt.Sprintf("%q is not a valid time (examples: 30, 30s, 500ms, 15m)", v)
 		case d < least:
-			return fmt.Sprintf("%q is too short; the least is %s", v, least)
+			return fmt.Sprintf("%q is too short; the minimum is %s", v, least)
 		}
 		*field(e) = d
 		return ""
@@ -204,14 +211,14 @@ func ParseExt(name string, data []byte) (*Ext, Findings) {
 		fail := func(t token, text, remedy string) {
 			fs = append(fs, Finding{Level: Fail, Refuse: true, Stage: StageExt, Pos: at(t), Text: text, Remedy: remedy})
 		}
-		d := find(ExtDirectives, strings.ToLower(word.text))
+		d := find(ExtDirectives, cmp.Or(extSynonyms[strings.ToLower(word.text)], strings.ToLower(word.text)))
 		prev, again := Pos{}, false
 		if d != nil && d.Once {
 			prev, again = first[d.Name]
 		}
 		switch {
 		case d == nil && find(Directives, strings.ToLower(word.text)) != nil:
-			fail(word, fmt.Sprintf("%q is a directive of ha.cf", word.text), "move the line there")
+			fail(word, fmt.Sprintf("%q is a directive of ha.cf", word.text), "move the line to ha.cf")
 		case d == nil:
 			remedy := "the directives are " + strings.Join(tableNames(ExtDirectives), ", ")
 			if near := Nearest(word.text, tableNames(ExtDirectives)); near != "" {
@@ -222,7 +229,7 @@ func ParseExt(name string, data []byte) (*Ext, Findings) {
 			}
 			fail(word, fmt.Sprintf("unknown directive %q", word.text), remedy)
 		case again:
-			fail(word, fmt.Sprintf("%s is given in line %d already", d.Name, prev.Line), "remove one of them")
+			fail(word, fmt.Sprintf("%s is already set in line %d", d.Name, prev.Line), "remove one of them")
 		case extLines[d.Name] != nil:
 			first[d.Name] = at(word)
 			fs = append(fs, cutCommand(d.Name, l.text, at)...)
@@ -238,7 +245,7 @@ func ParseExt(name string, data []byte) (*Ext, Findings) {
 				if words := strings.Fields(rest.text); len(words) > 0 && unwrap(d, words[0], true) != "" {
 					remedy = unwrap(d, words[0], true)
 				} else if len(words) > 1 {
-					remedy = "write one value, and # in front of a remark"
+					remedy = "write only one value, and start a comment with #"
 				}
 				fail(rest, d.Name+": "+wrong, remedy)
 				continue

@@ -27,22 +27,33 @@ func TestExtMistakes(t *testing.T) {
 	for _, c := range []struct{ line, want string }{
 		{"logfromat json", `:1:1: unknown directive "logfromat"; did you mean "logformat"?`},
 		{"zzz", `:1:1: unknown directive "zzz"; the directives are logformat, `},
-		{"keepalive 1", `:1:1: "keepalive" is a directive of ha.cf; move the line there`},
+		{"keepalive 1", `:1:1: "keepalive" is a directive of ha.cf; move the line to ha.cf`},
 		{"logformat xml", `:1:11: logformat: "xml" is not one of classic, json; write logformat classic for the default`},
-		{"start_timeout", `:1:14: start_timeout: "" is not a time; write 30, 30s, 500ms or 15m; `},
-		{"start_timeout 0", `:1:15: start_timeout: "0" is too short; the least is 1s; `},
+		{"start_timeout", `:1:14: start_timeout: "" is not a valid time (examples: 30, 30s, 500ms, 15m); `},
+		{"start_timeout 0", `:1:15: start_timeout: "0" is too short; the minimum is 1s; `},
 		{"groups_at_once 65", `:1:16: groups_at_once: "65" is not a number from 1 to 64; `},
 		{"groups_at_once 0", `:1:16: groups_at_once: "0" is not a number from 1 to 64; `},
 		{"emergency halt", `:1:11: emergency: "halt" is not one of reboot, exit, log; `},
-		{"start_timeout = 30", `:1:15: start_timeout: "= 30" is not a time; write 30, 30s, 500ms or 15m; remove the = after start_timeout`},
+		{"start_timeout = 30", `:1:15: start_timeout: "= 30" is not a valid time (examples: 30, 30s, 500ms, 15m); remove the = after start_timeout`},
 		{"start_timeout=30", `:1:1: unknown directive "start_timeout=30"; put only a space after start_timeout`},
-		{"start_timeout 30;", `:1:15: start_timeout: "30;" is not a time; write 30, 30s, 500ms or 15m; write 30, without`},
-		{"start_timeout 30 half a minute", `:1:15: start_timeout: "30 half a minute" is not a time; write 30, 30s, 500ms or 15m; write one value, and #`},
-		{"arp_repeat 1\narp_repeat 2", `:2:1: arp_repeat is given in line 1 already; remove one of them`},
+		{"start_timeout 30;", `:1:15: start_timeout: "30;" is not a valid time (examples: 30, 30s, 500ms, 15m); write 30, without`},
+		{"start_timeout 30 half a minute", `:1:15: start_timeout: "30 half a minute" is not a valid time (examples: 30, 30s, 500ms, 15m); write only one value, and start a comment with #`},
+		{"arp_repeat 1\narp_repeat 2", `:2:1: arp_repeat is already set in line 1; remove one of them`},
 	} {
 		_, found := config.ParseExt("haext.cf", []byte(c.line+"\n"))
 		if len(found) != 1 || !found[0].Refuse || !strings.HasPrefix(found[0].Sentence(), "haext.cf"+c.want) {
 			t.Errorf("%q: got %q, want %q", c.line, sentences(found), c.want)
 		}
+	}
+}
+
+func TestExtSynonyms(t *testing.T) {
+	standard, found := config.ParseExt("haext.cf", []byte("parallel_groups 2\nno_quorum_policy stop\nfence_timeout 9\nFence_Delay 5\nfence_check_interval 1d\nfence_devices_required all\n"))
+	released, _ := config.ParseExt("haext.cf", []byte("groups_at_once 2\nno_quorum stop\nstonith_timeout 9\nstonith_delay 5\nstonith_check 1d\nstonith_need all\n"))
+	if d := cmp.Diff(released.Shared(), standard.Shared()); d != "" || len(found) > 0 || standard.StonithDelay != 5*time.Second {
+		t.Errorf("findings %q (-released +standard)\n%s", sentences(found), d)
+	}
+	if _, found := config.ParseExt("haext.cf", []byte("fence_delay 5\nstonith_delay 6\n")); !found.Refused() {
+		t.Error("one directive was accepted under both of its names")
 	}
 }

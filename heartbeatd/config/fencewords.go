@@ -29,9 +29,9 @@ func fenceSettings(c *Config) (fs Findings) {
 		switch {
 		case !slices.Contains(fenceWords, s.Name):
 		case !tried:
-			add(Warn, s.Pos, s.Name+": ha.cf has no stonith device", "add stonith_host there, or remove this line")
+			add(Warn, s.Pos, s.Name+": ha.cf has no fence device", "add a stonith_host line to ha.cf, or remove this line")
 		case s.Name == "stonith_delay" && c.Ext.StonithDelay > c.Ext.StonithTime:
-			add(Fail, s.Value, fmt.Sprintf("stonith_delay: %s is longer than stonith_timeout; the service would be away for that long", s.Args[0]), "write 5s")
+			add(Fail, s.Value, fmt.Sprintf("stonith_delay: %s is longer than stonith_timeout, and would delay every failover by that time", s.Args[0]), "use a short delay such as 5s")
 		}
 	}
 	return fs
@@ -65,7 +65,7 @@ func extCheck(e *Ext, v string) string {
 	}
 	if e.StonithCheck > 0 && e.StonithCheck < leastCheck {
 		e.StonithCheck = leastCheck
-		return fmt.Sprintf("%q is too short; the least is %s, and 0 is never", v, leastCheck)
+		return fmt.Sprintf("%q is too short; the minimum is %s, and 0 disables the check", v, leastCheck)
 	}
 	return ""
 }

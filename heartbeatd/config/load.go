@@ -89,5 +89,5 @@ func unreadableExt(f File) Findings {
 		return nil
 	}
 	return Findings{{Level: Fail, Refuse: true, Stage: StageExt, Pos: f.Pos(), Text: "cannot be read: " + f.Err.Error(),
-		Remedy: "replace it with the file of the other node, or remove it"}}
+		Remedy: "replace it with the peer's file, or remove it"}}
 }

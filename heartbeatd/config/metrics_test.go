@@ -14,7 +14,7 @@ func TestMetrics(t *testing.T) {
 		"metrics 127.0.0.1":                            `haext.cf:1:9: metrics: "127.0.0.1" has no port; write metrics 127.0.0.1:9664`,
 		"metrics":                                      `haext.cf:1:1: metrics: "" has no port; write metrics :9664`,
 		"metrics 10.0.0.1 9664":                        `haext.cf:1:9: metrics: "10.0.0.1 9664" has no port; write metrics 127.0.0.1:9664`,
-		"metrics 127.0.0.1:9664\nmetrics [::1]:9664\n": `haext.cf:2:1: metrics is given in line 1 already; remove one of them`,
+		"metrics 127.0.0.1:9664\nmetrics [::1]:9664\n": `haext.cf:2:1: metrics is already set in line 1; remove one of them`,
 	} {
 		e, found := ParseExt("haext.cf", []byte(text))
 		got := e.Metrics

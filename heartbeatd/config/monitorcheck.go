@@ -44,10 +44,10 @@ func parseCheck(word string) (c monitor.Check, wrong, remedy string) {
 	switch kind {
 	case monitor.PID:
 		if bare := strings.Trim(rest, wrapping+","); bare != rest && strings.HasPrefix(bare, "/") {
-			return no(fmt.Sprintf("%s is no file", rest), fmt.Sprintf("write pid:%s: what stands around it has no meaning here", bare))
+			return no(fmt.Sprintf("%s is not a valid path", rest), fmt.Sprintf("write pid:%s, without the surrounding characters", bare))
 		}
 		if len(rest) < 2 || rest[0] != '/' || strings.HasSuffix(rest, "/") {
-			return no(fmt.Sprintf("%q names no file", word), "write pid: and the whole path of the file with the number of the process, as in pid:/run/NAME.pid")
+			return no(fmt.Sprintf("%q does not name a file", word), "write pid: followed by the absolute path of the PID file, as in pid:/run/NAME.pid")
 		}
 	case monitor.HTTP:
 		c.Target, wrong, remedy = parseURL(word, rest)
@@ -64,15 +64,15 @@ func parseCheck(word string) (c monitor.Check, wrong, remedy string) {
 		case isHost("[" + addr + "]"):
 			return no(fmt.Sprintf("%q has no port", word), fmt.Sprintf("write tcp:[%s]:80 with the port of the service", addr))
 		case !ok || !isHost(host):
-			return no(fmt.Sprintf("%q has no host that can be read", word), "write tcp:HOST:PORT, an IPv6 address in brackets")
+			return no(fmt.Sprintf("%q has no valid host", word), "write tcp:HOST:PORT, with an IPv6 address in brackets")
 		case port == "":
 			return no(fmt.Sprintf("%q has no port", word), fmt.Sprintf("write tcp:%s:80 with the port of the service", host))
 		case !portNumber(port) && portNumber(port[:digits]):
-			return no(fmt.Sprintf("%q is no port", port), fmt.Sprintf("write tcp:%s:%s", host, port[:digits]))
+			return no(fmt.Sprintf("%q is not a valid port", port), fmt.Sprintf("write tcp:%s:%s", host, port[:digits]))
 		case !portNumber(port):
-			return no(fmt.Sprintf("%q is no port", port), "write its number, from 1 to 65535")
+			return no(fmt.Sprintf("%q is not a valid port", port), "write a port number from 1 to 65535")
 		case addr != rest:
-			return no(fmt.Sprintf("%q is no check", word), "write tcp:"+addr)
+			return no(fmt.Sprintf("%q is not a valid check", word), "write tcp:"+addr)
 		}
 	}
 	return c, "", ""
@@ -92,15 +92,15 @@ func parseURL(word, rest string) (target, wrong, remedy string) {
 	case host == "":
 		return word, fmt.Sprintf("%q has no host", word), fmt.Sprintf("write %s127.0.0.1%s", strings.ToLower(scheme), rest[end:])
 	case !ok || !isHost(host):
-		return word, fmt.Sprintf("%q has no host that can be read", word), "write http://HOST:PORT/PATH, an IPv6 address in brackets"
+		return word, fmt.Sprintf("%q has no valid host", word), "write http://HOST:PORT/PATH, with an IPv6 address in brackets"
 	case port != "" && !portNumber(port):
-		return word, fmt.Sprintf("%q is no port", port), "write a number from 1 to 65535"
+		return word, fmt.Sprintf("%q is not a valid port", port), "write a number from 1 to 65535"
 	case !escaped(rest):
-		return word, fmt.Sprintf("%q has a %% without two hexadecimal digits behind it", word), "write %25 for a %"
+		return word, fmt.Sprintf("%q has a %% that is not followed by two hexadecimal digits", word), "write %25 for a %"
 	}
 	target = scheme + escapeLogin(login) + rest[len(login):]
 	if _, err := url.Parse(target); err != nil {
-		return word, fmt.Sprintf("%q is no URL: %v", word, errors.Unwrap(err)), "write http://HOST:PORT/PATH, with %XX for unusual characters"
+		return word, fmt.Sprintf("%q is not a valid URL: %v", word, errors.Unwrap(err)), "write http://HOST:PORT/PATH, with %XX for unusual characters"
 	}
 	return target, "", ""
 }
@@ -160,7 +160,7 @@ var shellSigns = []string{"|", "||", "&", "&&", ";", ">", ">>", "<", "2>&1", ">/
 // else of a shell is known, and what looks like it is refused. So are options of the line behind the
 // program. at is the offset of the mistake.
 func commandWords(s string, options []Directive) (args []string, at int, wrong, remedy string) {
-	const quoted = "; in quotes it is an argument as it stands"
+	const quoted = "; in quotes, it is passed to the program literally"
 	for i := 0; i < len(s); {
 		if isBlank(s[i]) {
 			i++
@@ -173,12 +173,12 @@ func commandWords(s string, options []Directive) (args []string, at int, wrong, 
 			case '"', '\'':
 				end := strings.IndexByte(s[i+1:], c)
 				if end < 0 {
-					return nil, i, fmt.Sprintf("the quote %c is not closed", c), "close it"
+					return nil, i, fmt.Sprintf("the quote %c is not closed", c), "add the closing quote"
 				}
 				b.WriteString(s[i+1 : i+1+end])
 				i += end + 2
 			case '$', '`':
-				return nil, i, fmt.Sprintf("a %c has no meaning here: no shell reads the line", c), "write what it stands for" + quoted
+				return nil, i, fmt.Sprintf("a %c has no special meaning here, because no shell reads the line", c), "write the value itself" + quoted
 			default:
 				b.WriteByte(c)
 				i++
@@ -188,15 +188,15 @@ func commandWords(s string, options []Directive) (args []string, at int, wrong, 
 		name, _, named := strings.Cut(raw, "=")
 		switch {
 		case slices.Contains(shellSigns, raw) || strings.HasSuffix(raw, ";"):
-			return nil, start, fmt.Sprintf("%s has no meaning here: no shell reads the line", raw), "write /bin/sh -c 'COMMAND'" + quoted
+			return nil, start, fmt.Sprintf("%s has no special meaning here, because no shell reads the line", raw), "write /bin/sh -c 'COMMAND'" + quoted
 		case len(args) > 0 && named && find(options, strings.ToLower(name)) != nil && !isForeignCodes(raw):
-			return nil, start, fmt.Sprintf("%s would be an argument of %s, which takes the rest of the line", raw, args[0]), "write it in front of the program" + quoted
+			return nil, start, fmt.Sprintf("%s would be an argument of %s, which takes the rest of the line", raw, args[0]), "put it before the program" + quoted
 		case len(args) == 0 && (len(arg) < 2 || arg[1] == '/' || strings.HasSuffix(arg, "/")):
-			remedy = "write the whole path of a program"
+			remedy = "write the absolute path of a program"
 			if strings.HasPrefix(arg, "//") || strings.HasPrefix(arg, "/*") {
-				remedy = "write # in front of a remark"
+				remedy = "start a comment with #"
 			}
-			return nil, start, fmt.Sprintf("%s is no program", raw), remedy
+			return nil, start, fmt.Sprintf("%s is not the path of a program", raw), remedy
 		}
 		args = append(args, arg)
 	}

@@ -112,7 +112,7 @@ func resolveMonitors(e *Ext, h *Haresources, nodes []string) ([]Monitor, Finding
 				all = append(all, l)
 			}
 		case len(places) == 0:
-			v.fail(l, fmt.Sprintf("%q is no resource of haresources", l.Resource.Text), v.meant(l.Resource.Text))
+			v.fail(l, fmt.Sprintf("%q is not a resource in haresources", l.Resource.Text), v.meant(l.Resource.Text))
 		case !h.same(places):
 			text, remedy := v.ambiguous(l.Resource.Text, places)
 			v.fail(l, text, remedy)
@@ -149,7 +149,7 @@ func (v *resolver) fail(l *MonitorLine, text, remedy string) {
 func (v *resolver) once(before []*MonitorLine, l *MonitorLine) bool {
 	for _, o := range before {
 		if o.Check.Kind == l.Check.Kind && o.Check.Target == l.Check.Target && slices.Equal(o.Check.Args, l.Check.Args) {
-			v.fail(l, fmt.Sprintf("%s is monitored the same way in line %d already", l.Resource.Text, o.Pos.Line), "remove one of them")
+			v.fail(l, fmt.Sprintf("%s already has the same check in line %d", l.Resource.Text, o.Pos.Line), "remove one of them")
 			return false
 		}
 	}
@@ -160,7 +160,7 @@ func (v *resolver) once(before []*MonitorLine, l *MonitorLine) bool {
 func (v *resolver) doubtful(l *MonitorLine) {
 	r := l.Rule
 	if w, given := l.option("timeout"); given && r.Timeout > r.Interval {
-		v.say(Warn, w.Pos, fmt.Sprintf("%s is longer than interval=%s", w.Text, ShortTime(r.Interval)), "it is allowed, the next question waits")
+		v.say(Warn, w.Pos, fmt.Sprintf("%s is longer than interval=%s", w.Text, ShortTime(r.Interval)), "this is allowed, but the next check waits for the previous one")
 	}
 	if w, given := l.option("restarts"); given && r.Action == monitor.Alert {
 		v.say(Warn, w.Pos, w.Text+" has no effect with action=alert, which restarts nothing", "remove one of them")
@@ -176,11 +176,11 @@ func (v *resolver) doubtful(l *MonitorLine) {
 				at = w.Pos
 			}
 		}
-		v.say(Warn, at, fmt.Sprintf("within=%s is over before restarts=%d are used up (grace=%s): a service that never comes up would never move", ShortTime(r.Within), r.Restarts, ShortTime(r.Grace)),
-			"write a longer within, or fewer restarts")
+		v.say(Warn, at, fmt.Sprintf("within=%s expires before restarts=%d are used up (grace=%s), so a service that never starts would never fail over", ShortTime(r.Within), r.Restarts, ShortTime(r.Grace)),
+			"increase within, or reduce restarts")
 	}
 	if l.All() && l.Check.Kind != monitor.Status && v.h.count() > 1 {
-		v.say(Warn, l.CheckPos, "this check is asked for every resource, disks and addresses included", "name the resource that it belongs to")
+		v.say(Warn, l.CheckPos, "this check would run for every resource, including disks and virtual IPs", "replace all with the resource that the check is for")
 	}
 }
 
@@ -207,7 +207,7 @@ func (v *resolver) ambiguous(name string, places []place) (text, remedy string) 
 		}
 		return fmt.Sprint(n)
 	}
-	text = fmt.Sprintf("%q stands in %s lines of haresources", name, times(len(groups), "two"))
+	text = fmt.Sprintf("%q appears in %s lines of haresources", name, times(len(groups), "two"))
 	if len(groups) == 1 {
 		text = fmt.Sprintf("%q names %s resources in the line of %s", name, times(len(places), "two"), v.h.Groups[places[0].group].Home)
 	}
@@ -237,13 +237,15 @@ func (v *resolver) meant(name string) string {
 	}
 	switch {
 	case len(names) == 0:
-		return "haresources has none; write monitor all"
+		return "haresources has no resources; write monitor all"
+	case len(v.h.GroupsWith(name)) == 1:
+		return fmt.Sprintf("that is the name of a group; write monitor all, or a line for each of its resources, as in monitor %s", v.h.NameOf(v.h.GroupsWith(name)[0], 0))
 	case bare != name && len(v.h.named(bare)) > 0:
-		return fmt.Sprintf("write %s: what stands around it has no meaning here", bare)
+		return fmt.Sprintf("write %s, without the surrounding characters", bare)
 	case several && len(v.h.named(first)) > 0:
-		return "write a line for each resource"
+		return "write a separate monitor line for each resource"
 	case slices.Contains(v.nodes, strings.ToLower(bare)):
-		return fmt.Sprintf("it is a node: write monitor all, or %s/ and the name of a resource in its line", strings.ToLower(bare))
+		return fmt.Sprintf("that is a node; write monitor all, or %s/RESOURCE for a resource in one of its lines", strings.ToLower(bare))
 	case withHome && slices.Contains(v.nodes, home) && len(own) == 0:
 		return fmt.Sprintf("no line of haresources begins with %s", home)
 	case withHome && len(own) > 0 && Nearest(rest, own) != "":

@@ -53,13 +53,13 @@ func (l *MonitorLine) words() []string {
 
 // MonitorOptions are the options of the directive monitor; Syntax is that of the value.
 var MonitorOptions = []Directive{
-	{Name: "interval", Syntax: "TIME", Default: "30s", Doc: "from one answer to the next question; 1 s after a bad answer"},
-	{Name: "timeout", Syntax: "TIME", Default: "20s", Doc: "a later answer counts as a bad one, and the check is killed"},
-	{Name: "fall", Syntax: "NUMBER", Default: "3", Doc: "so many bad or late answers in a row are one failure"},
-	{Name: "grace", Syntax: "TIME", Default: "1m", Doc: "after a start, what is not good yet does not count"},
-	{Name: "restarts", Syntax: "NUMBER", Default: "2", Doc: "restarts here inside within; the failure after them moves the group"},
-	{Name: "within", Syntax: "TIME", Default: "1h", Doc: "how long a restart, and a move, is remembered"},
-	{Name: "action", Syntax: "failover|restart|alert", Default: "failover", Doc: "restart and then move, never move, or only say it"},
+	{Name: "interval", Syntax: "TIME", Default: "30s", Doc: "time between two checks; a failed check is repeated after 1 s"},
+	{Name: "timeout", Syntax: "TIME", Default: "20s", Doc: "time limit for one check; a check that exceeds it is killed and counts as failed"},
+	{Name: "fall", Syntax: "NUMBER", Default: "3", Doc: "number of consecutive failed checks that count as a failure of the resource"},
+	{Name: "grace", Syntax: "TIME", Default: "1m", Doc: "time after a start during which failed checks are not counted"},
+	{Name: "restarts", Syntax: "NUMBER", Default: "2", Doc: "number of local restarts in the period \"within\"; the next failure causes a failover"},
+	{Name: "within", Syntax: "TIME", Default: "1h", Doc: "period for which restarts and failovers are counted"},
+	{Name: "action", Syntax: "failover|restart|alert", Default: "failover", Doc: "restart and then fail over, only restart, or only report the failure"},
 	{Name: "codes", Syntax: "auto|plain|nagios", Default: "auto", Doc: "what the exit codes of a check program mean; 1 is a warning for a Nagios plugin"},
 }
 
@@ -70,13 +70,13 @@ var monitorSet = map[string]func(r *monitor.Rule, v string) (wrong, remedy strin
 	"grace":    ruleTime("grace", 0, func(r *monitor.Rule) *time.Duration { return &r.Grace }),
 	"within":   ruleTime("within", time.Minute, func(r *monitor.Rule) *time.Duration { return &r.Within }),
 	"fall": func(r *monitor.Rule, v string) (string, string) {
-		return ruleNumber("fall", v, 1, &r.Fall, "write fall=1 if the first bad answer is to count")
+		return ruleNumber("fall", v, 1, &r.Fall, "write fall=1 to act on the first failed check")
 	},
 	"restarts": func(r *monitor.Rule, v string) (string, string) {
 		if strings.HasPrefix(v, "inf") || strings.HasPrefix(v, "unlim") || v == "never" || v == "always" {
-			return fmt.Sprintf("restarts: %q is no number", v), "write action=restart: it is started again and never moved"
+			return fmt.Sprintf("restarts: %q is not a whole number", v), "write action=restart to restart the resource without ever failing over"
 		}
-		return ruleNumber("restarts", v, 0, &r.Restarts, "write restarts=0 to move it at the first failure, or action=restart to never move it")
+		return ruleNumber("restarts", v, 0, &r.Restarts, "write restarts=0 to fail over at the first failure, or action=restart to never fail over")
 	},
 	"codes": func(r *monitor.Rule, v string) (string, string) {
 		for c := monitor.AutoCodes; c <= monitor.NagiosCodes; c++ {
@@ -107,7 +107,7 @@ func ruleTime(name string, least time.Duration, field func(*monitor.Rule) *time.
 		d, ok := parseExtTime(v)
 		switch {
 		case !ok:
-			return fmt.Sprintf("%s: %q is not a time", name, v), fmt.Sprintf("write %s=%s, or another time such as 500ms, 10s, 15m, 2h, 1d", name, find(MonitorOptions, name).Default)
+			return fmt.Sprintf("%s: %q is not a valid time", name, v), fmt.Sprintf("write %s=%s, or another time such as 500ms, 10s, 15m, 2h, 1d", name, find(MonitorOptions, name).Default)
 		case d < least:
 			return fmt.Sprintf("%s=%s is too short", name, v), fmt.Sprintf("write %s=%s or more", name, ShortTime(least))
 		}
@@ -123,11 +123,11 @@ func ruleNumber(name, v string, least int, field *int, tooSmall string) (wrong, 
 	n, whole := atoi(v)
 	switch {
 	case !whole || v[0] == '+':
-		return fmt.Sprintf("%s: %q is no number", name, v), fmt.Sprintf("write %s=%s for the default", name, find(MonitorOptions, name).Default)
+		return fmt.Sprintf("%s: %q is not a whole number", name, v), fmt.Sprintf("write %s=%s for the default", name, find(MonitorOptions, name).Default)
 	case n < least:
 		return fmt.Sprintf("%s=%s is too small", name, v), tooSmall
 	case n > mostRestarts:
-		return fmt.Sprintf("%s=%s is too much", name, v), fmt.Sprintf("write %d or less", mostRestarts)
+		return fmt.Sprintf("%s=%s is too large", name, v), fmt.Sprintf("write %d or less", mostRestarts)
 	}
 	*field = n
 	return "", ""
@@ -183,7 +183,7 @@ func (p *monitorParser) fail(t token, text, remedy string) { p.say(Fail, t, text
 
 // resource reads the first word.
 func (p *monitorParser) resource() bool {
-	const write = "write monitor all, or a word of haresources behind monitor"
+	const write = "write monitor all, or monitor followed by a resource from haresources"
 	if len(p.words) == 0 {
 		p.fail(p.rest, "the resource is missing", write)
 		return false
@@ -192,11 +192,11 @@ func (p *monitorParser) resource() bool {
 	name, _, named := strings.Cut(strings.ToLower(w.text), "=")
 	switch {
 	case strings.Trim(w.text, "=:") == "":
-		p.fail(w, fmt.Sprintf("%q is no resource", w.text), "write no "+w.text+" behind monitor")
+		p.fail(w, fmt.Sprintf("%q is not a valid resource", w.text), "remove the "+w.text+" after monitor")
 	case isCheck(w.text), named && find(MonitorOptions, name) != nil:
-		p.fail(w, fmt.Sprintf("the resource is missing in front of %s", w.text), write)
+		p.fail(w, fmt.Sprintf("the resource is missing before %s", w.text), write)
 	case w.text == "*":
-		p.fail(w, `"*" is no resource`, "write monitor all")
+		p.fail(w, `"*" is not a valid resource`, "write monitor all")
 	default:
 		p.line.Resource = Word{w.text, p.at(w)}
 		return true
@@ -214,7 +214,7 @@ func (p *monitorParser) next(i int) int {
 	low := strings.ToLower(name)
 	switch {
 	case name == "":
-		p.fail(w, "there is no option in front of "+w.text, "write OPTION=VALUE without blanks")
+		p.fail(w, "the name of the option is missing before "+w.text, "write OPTION=VALUE without spaces")
 		return 0
 	case find(MonitorOptions, low) != nil:
 		p.option(w, low, value, n > 1)
@@ -275,17 +275,17 @@ func (p *monitorParser) option(w token, name, value string, apart bool) {
 	if wrong, remedy := monitorSet[name](&p.line.Rule, strings.ToLower(value)); wrong != "" {
 		bare := strings.Trim(value, wrapping+",=:")
 		if first, _, several := strings.Cut(bare, ","); several && first != "" {
-			remedy = "write blanks between the options, and no commas"
+			remedy = "separate the options with spaces, not commas"
 		} else if rule := (monitor.Rule{}); bare != value && bare != "" {
 			if still, _ := monitorSet[name](&rule, strings.ToLower(bare)); still == "" {
-				remedy = fmt.Sprintf("write %s=%s: what stands around it has no meaning here", name, bare)
+				remedy = fmt.Sprintf("write %s=%s, without the surrounding characters", name, bare)
 			}
 		}
 		p.fail(w, wrong, remedy)
 		return
 	}
 	if apart {
-		p.say(Warn, w, "taken for "+text, "write it as one word, without blanks")
+		p.say(Warn, w, "this was read as "+text, "write it as one word, without spaces")
 	}
 	p.line.Options = append(p.line.Options, Word{text, p.at(w)})
 }
@@ -293,7 +293,7 @@ func (p *monitorParser) option(w token, name, value string, apart bool) {
 // check reads a check; a program takes the rest of the line.
 func (p *monitorParser) check(w token) int {
 	if p.line.CheckPos != (Pos{}) {
-		p.fail(w, "there is a check already, "+CheckText(p.line.Check), "write one of them into a line of its own")
+		p.fail(w, "the line already has the check "+CheckText(p.line.Check), "use a separate monitor line for each check")
 		return 0
 	}
 	p.line.CheckPos = p.at(w)

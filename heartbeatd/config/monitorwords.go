@@ -27,16 +27,16 @@ var actionOf = map[string]string{
 
 // otherRemedy is for words that have no counterpart.
 var otherRemedy = map[string]string{
-	"rise": "remove it: one good answer is enough", "successthreshold": "remove it: one good answer is enough",
-	"weight": "remove it: a check is good or bad, and has no weight", "priority": "remove it: the home in haresources is preferred",
-	"resource-stickiness": "remove it: auto_failback in ha.cf decides whether a group goes home",
-	"enabled":             "remove it: a resource without a line is not monitored",
-	"script":              "write the program with its whole path at the end of the line", "program": "write the program with its whole path at the end of the line",
-	"command": "write the program with its whole path at the end of the line", "exec": "write the program with its whole path at the end of the line",
+	"rise": "remove it: one successful check is enough", "successthreshold": "remove it: one successful check is enough",
+	"weight": "remove it: a check passes or fails, and has no weight", "priority": "remove it: haresources names the preferred node",
+	"resource-stickiness": "remove it: auto_failback in ha.cf decides whether a group fails back",
+	"enabled":             "remove it: a resource without a monitor line is not monitored",
+	"script":              "put the absolute path of the program at the end of the line", "program": "put the absolute path of the program at the end of the line",
+	"command": "put the absolute path of the program at the end of the line", "exec": "put the absolute path of the program at the end of the line",
 	"url": "write the URL alone, as in http://127.0.0.1/", "uri": "write the URL alone, as in http://127.0.0.1/",
 	"port": "write tcp:HOST:PORT", "host": "write tcp:HOST:PORT", "pidfile": "write pid:FILE",
-	"op": "remove op and the word monitor behind it: the options follow the resource", "meta": "remove it: the options follow the resource",
-	"if": "write restarts=2 within=1h for its numbers, and a check such as tcp:HOST:PORT", "then": "write action=restart, action=alert or nothing",
+	"op": "remove op and the word monitor after it: the options follow the resource", "meta": "remove it: the options follow the resource",
+	"if": "express the limits as restarts=2 within=1h, and add a check such as tcp:HOST:PORT", "then": "write action=restart or action=alert, or omit the action",
 	"cycles": "write within=TIME", "with": "remove it: the options follow the resource",
 }
 
@@ -49,11 +49,11 @@ func otherOption(name, value string) (remedy string) {
 		n, whole := atoi(value)
 		switch {
 		case strings.HasPrefix(value, "inf") || whole && n == 0:
-			return "write action=restart (it is never moved)"
+			return "write action=restart (the group never fails over)"
 		case !whole || n < 0 || n > mostRestarts:
 			n = 3
 		}
-		return fmt.Sprintf("write restarts=%d (restarts before the move, one less)", n-1)
+		return fmt.Sprintf("write restarts=%d (the number of restarts before a failover, which is one less than the threshold)", n-1)
 	case name == "on-fail" || name == "onfail":
 		if action := actionOf[value]; action != "" {
 			return "write action=" + action
@@ -70,7 +70,7 @@ func otherOption(name, value string) (remedy string) {
 
 // noCheck says what is wrong with a word that is neither an option nor a check.
 func noCheck(word string) (text, remedy string) {
-	text = fmt.Sprintf("%q is no check", word)
+	text = fmt.Sprintf("%q is not a valid check", word)
 	bare := strings.Trim(word, wrapping+",")
 	low := strings.ToLower(bare)
 	scheme, behind, hasScheme := strings.Cut(bare, ":")
@@ -80,11 +80,11 @@ func noCheck(word string) (text, remedy string) {
 	option := find(MonitorOptions, strings.ToLower(scheme))
 	switch {
 	case bare != word && isCheck(bare):
-		return text, fmt.Sprintf("write %s: what stands around it has no meaning here", bare)
+		return text, fmt.Sprintf("write %s, without the surrounding characters", bare)
 	case low == "status":
-		return text, "remove it: without a check the script is asked for its status"
+		return text, "remove it: without a check, the resource script's status operation is used"
 	case strings.HasPrefix(word, "(") || strings.HasPrefix(word, "-") || strings.HasPrefix(word, ";"):
-		return text, "write # in front of a remark"
+		return text, "start a comment with #"
 	case hasScheme && option != nil:
 		return text, fmt.Sprintf("write %s=%s", option.Name, behind)
 	case hasScheme && behind != "" && (strings.EqualFold(scheme, "http") || strings.EqualFold(scheme, "https")):
@@ -98,7 +98,7 @@ func noCheck(word string) (text, remedy string) {
 		}
 		return text, "write tcp:" + host
 	case strings.HasPrefix(low, "check_") || strings.HasSuffix(low, ".monitor") || host == "." || host == ".." || host == "~" || hasPath && !strings.ContainsAny(host, ".:"):
-		return text, "write the whole path of the program, beginning with /"
+		return text, "write the absolute path of the program"
 	case portNumber(bare):
 		return text, "write tcp:127.0.0.1:" + bare
 	case hasPort && isHost(name) && portNumber(port) && !hasPath:
@@ -106,5 +106,5 @@ func noCheck(word string) (text, remedy string) {
 	case !hasPort && isHost(host) && (strings.Contains(host, ".") || low == "localhost"):
 		return text, fmt.Sprintf("write http://%s/%s or tcp:%s:80", host, rest, host)
 	}
-	return text, "write http://HOST/PATH, tcp:HOST:PORT, pid:FILE or /PROGRAM; another resource needs a line of its own"
+	return text, "write http://HOST/PATH, tcp:HOST:PORT, pid:FILE or /PROGRAM; each resource needs its own monitor line"
 }

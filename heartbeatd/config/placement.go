@@ -20,7 +20,7 @@ func waitForPeer(e *Ext, v string) string {
 		return ""
 	}
 	if _, ok := parseExtTime(v); !ok {
-		return fmt.Sprintf("%q is neither a time nor forever; write 10m, or forever", v)
+		return fmt.Sprintf("%q is not a valid time (examples: 10m, forever)", v)
 	}
 	return extTime(func(e *Ext) *time.Duration { return &e.WaitForPeer }, 0)(e, v)
 }
@@ -54,7 +54,7 @@ func parsePrefer(e *Ext, word, rest token, at func(token) Pos) ([]string, Findin
 			args = append(args, w.text)
 			continue
 		case l.Only:
-			fail(w, fmt.Sprintf("%q stands behind only", w.text), "write only at the end of the line")
+			fail(w, fmt.Sprintf("%q is not expected after \"only\"", w.text), "put \"only\" at the end of the line")
 		case lower == "only":
 			l.Only = true
 			args = append(args, lower)
@@ -66,7 +66,7 @@ func parsePrefer(e *Ext, word, rest token, at func(token) Pos) ([]string, Findin
 		}
 	}
 	if l.Group.Text == "" || len(l.Nodes) == 0 && !l.Only {
-		fail(rest, "a group and at least one node are needed", "write prefer GROUP NODE..., and only behind them if no other node may have it")
+		fail(rest, "a group and at least one node are required", "write prefer GROUP NODE..., and add \"only\" if no other node may run the group")
 	}
 	if len(fs) > 0 {
 		return nil, fs
@@ -84,7 +84,7 @@ func resolvePrefer(e *Ext, h *Haresources, nodes []string) (out []Prefer, found 
 	for _, l := range e.Prefer {
 		groups := h.groupsCalled(l.Group.Text)
 		if len(groups) == 0 {
-			say(Fail, l.Group.Pos, fmt.Sprintf("%q is no group", l.Group.Text), h.listGroups())
+			say(Fail, l.Group.Pos, fmt.Sprintf("%q is neither the name nor the first resource of a group", l.Group.Text), h.listGroups())
 			continue
 		}
 		g := groups[0]
@@ -93,11 +93,11 @@ func resolvePrefer(e *Ext, h *Haresources, nodes []string) (out []Prefer, found 
 			for _, o := range groups {
 				names = append(names, h.Groups[o].Home+"/"+h.Groups[o].Key)
 			}
-			say(Fail, l.Group.Pos, fmt.Sprintf("%q is the name of %d groups", l.Group.Text, len(groups)), "write "+strings.Join(slices.Compact(names), " or "))
+			say(Fail, l.Group.Pos, fmt.Sprintf("%q is the first resource of %d groups", l.Group.Text, len(groups)), "write "+strings.Join(slices.Compact(names), " or "))
 			continue
 		}
 		if first, again := lines[g]; again {
-			say(Fail, l.Pos, fmt.Sprintf("%s has such a line already, line %d", l.Group.Text, first.Line), "remove one of them")
+			say(Fail, l.Pos, fmt.Sprintf("%s already has a prefer line (line %d)", l.Group.Text, first.Line), "remove one of them")
 			continue
 		}
 		lines[g] = l.Pos
@@ -105,15 +105,15 @@ func resolvePrefer(e *Ext, h *Haresources, nodes []string) (out []Prefer, found 
 		for _, n := range l.Nodes {
 			switch {
 			case !slices.Contains(nodes, n.Text):
-				say(Fail, n.Pos, fmt.Sprintf("%q is no node of ha.cf", n.Text), "the nodes are "+strings.Join(nodes, ", "))
+				say(Fail, n.Pos, fmt.Sprintf("%q is not a node in ha.cf", n.Text), "the nodes are "+strings.Join(nodes, ", "))
 			case n.Text == h.Groups[g].Home:
-				say(Warn, n.Pos, n.Text+" is the home of the group, which is always the first", "leave it out")
+				say(Warn, n.Pos, n.Text+" is the group's preferred node in haresources, which always comes first", "remove it from this line")
 			default:
 				p.Nodes = append(p.Nodes, n.Text)
 			}
 		}
 		if len(nodes) < 3 {
-			say(Warn, l.Pos, "it has no effect with two nodes: the home in haresources is the preference", "remove the line")
+			say(Warn, l.Pos, "this directive has no effect with two nodes, where haresources names the preferred node", "remove the line")
 			continue
 		}
 		out = append(out, p)

@@ -41,18 +41,18 @@ func TestPrefer(t *testing.T) {
 func TestPlacementMistakes(t *testing.T) {
 	const three = "serv-a serv-b serv-c"
 	for _, c := range []struct{ nodes, ext, want string }{
-		{three, "prefer web serv-a", `:1:8: prefer: "web" is no group; the groups are 130.66.201.3 (serv-a), mysql (serv-b), slapd (serv-b), slapd (serv-c)`},
-		{three, "prefer 130.66.201.3 serv-d", `:1:21: prefer: "serv-d" is no node of ha.cf; the nodes are serv-a, serv-b, serv-c`},
-		{three, "prefer slapd serv-a", `:1:8: prefer: "slapd" is the name of 2 groups; write serv-b/slapd or serv-c/slapd`},
-		{three, "prefer mysql serv-a\nprefer serv-b/mysql serv-c", `:2:1: prefer: serv-b/mysql has such a line already, line 1; remove one of them`},
-		{three, "prefer mysql serv-b serv-c", `:1:14: prefer: serv-b is the home of the group, which is always the first; leave it out`},
+		{three, "prefer web serv-a", `:1:8: prefer: "web" is neither the name nor the first resource of a group; the groups are 130.66.201.3 (serv-a), mysql (serv-b), slapd (serv-b), slapd (serv-c)`},
+		{three, "prefer 130.66.201.3 serv-d", `:1:21: prefer: "serv-d" is not a node in ha.cf; the nodes are serv-a, serv-b, serv-c`},
+		{three, "prefer slapd serv-a", `:1:8: prefer: "slapd" is the first resource of 2 groups; write serv-b/slapd or serv-c/slapd`},
+		{three, "prefer mysql serv-a\nprefer serv-b/mysql serv-c", `:2:1: prefer: serv-b/mysql already has a prefer line (line 1); remove one of them`},
+		{three, "prefer mysql serv-b serv-c", `:1:14: prefer: serv-b is the group's preferred node in haresources, which always comes first; remove it from this line`},
 		{three, "prefer mysql serv-a serv-a", `:1:21: prefer: serv-a is named twice; remove one of them`},
-		{three, "prefer mysql only serv-a", `:1:19: prefer: "serv-a" stands behind only; write only at the end of the line`},
-		{three, "prefer mysql", `:1:8: prefer: a group and at least one node are needed; write prefer GROUP NODE...`},
-		{three, "prefer", `:1:7: prefer: a group and at least one node are needed; write prefer GROUP NODE...`},
-		{"serv-a serv-b", "prefer mysql serv-a", `:1:1: prefer: it has no effect with two nodes: the home in haresources is the preference; remove the line`},
-		{three, "failback_delay soon", `:1:16: failback_delay: "soon" is not a time; write 30, 30s, 500ms or 15m; `},
-		{three, "wait_for_peer always", `:1:15: wait_for_peer: "always" is neither a time nor forever; write 10m, or forever; `},
+		{three, "prefer mysql only serv-a", `:1:19: prefer: "serv-a" is not expected after "only"; put "only" at the end of the line`},
+		{three, "prefer mysql", `:1:8: prefer: a group and at least one node are required; write prefer GROUP NODE...`},
+		{three, "prefer", `:1:7: prefer: a group and at least one node are required; write prefer GROUP NODE...`},
+		{"serv-a serv-b", "prefer mysql serv-a", `:1:1: prefer: this directive has no effect with two nodes, where haresources names the preferred node; remove the line`},
+		{three, "failback_delay soon", `:1:16: failback_delay: "soon" is not a valid time (examples: 30, 30s, 500ms, 15m); `},
+		{three, "wait_for_peer always", `:1:15: wait_for_peer: "always" is not a valid time (examples: 10m, forever); `},
 	} {
 		_, found := placed(c.nodes, c.ext+"\n")
 		if len(found) != 1 || !strings.HasPrefix(found[0].Sentence(), "haext.cf"+c.want) {

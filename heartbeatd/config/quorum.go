@@ -53,7 +53,7 @@ func parseNoQuorum(e *Ext, _, rest token, at func(token) Pos) ([]string, Finding
 	w := words(rest.text, " \t", rest.col)
 	const write = "write no_quorum stop 20s, no_quorum freeze or no_quorum ignore"
 	if len(w) == 0 {
-		return nil, extFail(at(rest), "no_quorum: it needs a word", write)
+		return nil, extFail(at(rest), "no_quorum: the policy is missing", write)
 	}
 	q := QuorumLines{Time: quorumTime, Pos: at(w[0]), Witness: e.Quorum.Witness, Port: e.Quorum.Port, WitnessPos: e.Quorum.WitnessPos}
 	word := strings.ToLower(w[0].text)
@@ -61,7 +61,7 @@ func parseNoQuorum(e *Ext, _, rest token, at func(token) Pos) ([]string, Finding
 		if q.Policy == quorum.Stop {
 			remedy := write
 			if word == "suicide" || word == "demote" {
-				remedy = "write no_quorum stop: what does not stop in time takes the machine down"
+				remedy = "write no_quorum stop, which reboots the node if its resources do not stop in time"
 			}
 			return nil, extFail(q.Pos, fmt.Sprintf("no_quorum: %q is not one of ignore, freeze, stop", w[0].text), remedy)
 		}
@@ -71,13 +71,13 @@ func parseNoQuorum(e *Ext, _, rest token, at func(token) Pos) ([]string, Finding
 		d, ok := parseExtTime(strings.ToLower(w[1].text))
 		switch {
 		case q.Policy != quorum.Stop:
-			return nil, extFail(at(w[1]), fmt.Sprintf("no_quorum: only stop takes a time, not %s", word), "remove "+w[1].text)
+			return nil, extFail(at(w[1]), fmt.Sprintf("no_quorum: the policy %s does not take a time; only stop does", word), "remove "+w[1].text)
 		case !ok:
-			return nil, extFail(at(w[1]), fmt.Sprintf("no_quorum: %q is not a time", w[1].text), "write no_quorum stop 20s")
+			return nil, extFail(at(w[1]), fmt.Sprintf("no_quorum: %q is not a valid time", w[1].text), "write no_quorum stop 20s")
 		case d < 5*time.Second || d > time.Hour:
-			return nil, extFail(at(w[1]), fmt.Sprintf("no_quorum: %s is no time in which services stop", w[1].text), "write one from 5s to 1h, as no_quorum stop 20s")
+			return nil, extFail(at(w[1]), fmt.Sprintf("no_quorum: %s is out of range for the time that the services get to stop", w[1].text), "use a time from 5s to 1h, as in no_quorum stop 20s")
 		case len(w) > 2:
-			return nil, extFail(at(w[2]), "no_quorum: there is one word too many", "write # in front of a remark")
+			return nil, extFail(at(w[2]), "no_quorum: there is unexpected text after the time", "start a comment with #")
 		}
 		q.Time = d
 		args = append(args, strings.ToLower(w[1].text))
@@ -89,20 +89,20 @@ func parseNoQuorum(e *Ext, _, rest token, at func(token) Pos) ([]string, Finding
 func parseWitness(e *Ext, _, rest token, at func(token) Pos) ([]string, Findings) {
 	w := words(rest.text, " \t", rest.col)
 	if len(w) != 1 {
-		return nil, extFail(at(rest), "witness: it needs one host", "write witness HOST, or witness HOST:PORT")
+		return nil, extFail(at(rest), "witness: exactly one host is required", "write witness HOST, or witness HOST:PORT")
 	}
 	host, port := w[0].text, WitnessPort
 	if i := strings.LastIndexByte(host, ':'); i >= 0 && (strings.Count(host, ":") == 1 || host[i-1] == ']') { // else it is IPv6
 		h, p := host[:i], host[i+1:]
 		n, err := strconv.ParseUint(p, 10, 16)
 		if err != nil || n == 0 {
-			return nil, extFail(at(w[0]), fmt.Sprintf("witness: %q is no port", p), "write one from 1 to 65535, or leave it out for 694")
+			return nil, extFail(at(w[0]), fmt.Sprintf("witness: %q is not a valid port", p), "use a port from 1 to 65535, or omit it to use 694")
 		}
 		host, port = h, int(n)
 	}
 	host = strings.Trim(host, "[]")
 	if host == "" || strings.ContainsAny(host, "/@,;") || strings.HasPrefix(host, "-") {
-		return nil, extFail(at(w[0]), fmt.Sprintf("witness: %q is no host", w[0].text), "write its name or address, as witness gw.example.org")
+		return nil, extFail(at(w[0]), fmt.Sprintf("witness: %q is not a valid host", w[0].text), "write a host name or IP address, as in witness gw.example.org")
 	}
 	e.Quorum.Witness, e.Quorum.Port, e.Quorum.WitnessPos = host, port, at(w[0])
 	return []string{w[0].text}, nil
@@ -115,18 +115,18 @@ func checkQuorum(e *Ext, ha *HA) (fs Findings) {
 	switch {
 	case len(ha.Nodes) == 0:
 	case has && slices.ContainsFunc(ha.Nodes, func(n string) bool { return strings.EqualFold(n, q.Witness) }):
-		return extFail(q.WitnessPos, fmt.Sprintf("witness: %s is a node of the cluster; its vote is lost with it", q.Witness), "name a third machine")
+		return extFail(q.WitnessPos, fmt.Sprintf("witness: %s is a node of the cluster, so its vote would be lost when that node fails", q.Witness), "use a third host")
 	case has && len(ha.Nodes) > 2:
-		return extFail(line(q.WitnessPos), fmt.Sprintf("witness: %s nodes decide by majority", inWords(len(ha.Nodes))), "remove the line")
+		return extFail(line(q.WitnessPos), fmt.Sprintf("witness: %s nodes decide by majority and do not use a witness", inWords(len(ha.Nodes))), "remove the line")
 	case q.Policy == quorum.Ignore && has:
-		return Findings{{Level: Warn, Stage: StageExt, Pos: line(q.WitnessPos), Text: "witness: nobody asks it while no_quorum is ignore", Remedy: "write no_quorum stop, or remove the line"}}
+		return Findings{{Level: Warn, Stage: StageExt, Pos: line(q.WitnessPos), Text: "witness: the witness is not used while no_quorum is ignore", Remedy: "write no_quorum stop, or remove the line"}}
 	case q.Policy == quorum.Ignore:
 	case len(ha.Nodes) == 1:
-		return extFail(q.Pos, "no_quorum: there is one node only", "remove the line")
+		return extFail(q.Pos, "no_quorum: the cluster has only one node", "remove the line")
 	case len(ha.Nodes) == 2 && !has:
-		return extFail(q.Pos, "no_quorum: two nodes and no witness: after the loss of one the other would stop, too", `add "witness HOST", or write no_quorum ignore`)
+		return extFail(q.Pos, "no_quorum: two nodes need a witness; without one, the surviving node would lose quorum when its peer fails", `add "witness HOST", or write no_quorum ignore`)
 	case ha.AutoFailback == FailbackLegacy:
-		return extFail(q.Pos, "no_quorum: auto_failback legacy does not know it", "write auto_failback on or auto_failback off in ha.cf")
+		return extFail(q.Pos, "no_quorum: quorum is not supported with auto_failback legacy", "write auto_failback on or auto_failback off in ha.cf")
 	}
 	return nil
 }

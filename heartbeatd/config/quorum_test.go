@@ -21,16 +21,16 @@ func TestQuorumLines(t *testing.T) {
 func TestQuorumMistakes(t *testing.T) {
 	two, three := "node serv-a serv-b\n", "node serv-a serv-b serv-c\n"
 	for _, c := range []struct{ nodes, ext, want string }{
-		{two, "no_quorum stop\n", `haext.cf:1:11: no_quorum: two nodes and no witness: after the loss of one the other would stop, too; add "witness HOST", or write no_quorum ignore`},
-		{two, "no_quorum stop\nwitness serv-b\n", `haext.cf:2:9: witness: serv-b is a node of the cluster; its vote is lost with it; name a third machine`},
-		{three, "no_quorum stop\nwitness gw\n", `haext.cf:2:1: witness: three nodes decide by majority; remove the line`},
-		{two, "witness gw\n", `haext.cf:1:1: witness: nobody asks it while no_quorum is ignore; write no_quorum stop, or remove the line`},
-		{two, "no_quorum suicide\n", `haext.cf:1:11: no_quorum: "suicide" is not one of ignore, freeze, stop; write no_quorum stop: what does not stop in time takes the machine down`},
-		{two, "no_quorum freeze 20s\nwitness gw\n", `haext.cf:1:18: no_quorum: only stop takes a time, not freeze; remove 20s`},
-		{three, "no_quorum stop soon\n", `haext.cf:1:16: no_quorum: "soon" is not a time; write no_quorum stop 20s`},
-		{three, "no_quorum stop 100ms\n", `haext.cf:1:16: no_quorum: 100ms is no time in which services stop; write one from 5s to 1h, as no_quorum stop 20s`},
-		{two, "no_quorum stop\nwitness gw:694x\n", `haext.cf:2:9: witness: "694x" is no port; write one from 1 to 65535, or leave it out for 694`},
-		{two, "no_quorum\n", `haext.cf:1:10: no_quorum: it needs a word; write no_quorum stop 20s, no_quorum freeze or no_quorum ignore`},
+		{two, "no_quorum stop\n", `haext.cf:1:11: no_quorum: two nodes need a witness; without one, the surviving node would lose quorum when its peer fails; add "witness HOST", or write no_quorum ignore`},
+		{two, "no_quorum stop\nwitness serv-b\n", `haext.cf:2:9: witness: serv-b is a node of the cluster, so its vote would be lost when that node fails; use a third host`},
+		{three, "no_quorum stop\nwitness gw\n", `haext.cf:2:1: witness: three nodes decide by majority and do not use a witness; remove the line`},
+		{two, "witness gw\n", `haext.cf:1:1: witness: the witness is not used while no_quorum is ignore; write no_quorum stop, or remove the line`},
+		{two, "no_quorum suicide\n", `haext.cf:1:11: no_quorum: "suicide" is not one of ignore, freeze, stop; write no_quorum stop, which reboots the node if its resources do not stop in time`},
+		{two, "no_quorum freeze 20s\nwitness gw\n", `haext.cf:1:18: no_quorum: the policy freeze does not take a time; only stop does; remove 20s`},
+		{three, "no_quorum stop soon\n", `haext.cf:1:16: no_quorum: "soon" is not a valid time; write no_quorum stop 20s`},
+		{three, "no_quorum stop 100ms\n", `haext.cf:1:16: no_quorum: 100ms is out of range for the time that the services get to stop; use a time from 5s to 1h, as in no_quorum stop 20s`},
+		{two, "no_quorum stop\nwitness gw:694x\n", `haext.cf:2:9: witness: "694x" is not a valid port; use a port from 1 to 65535, or omit it to use 694`},
+		{two, "no_quorum\n", `haext.cf:1:10: no_quorum: the policy is missing; write no_quorum stop 20s, no_quorum freeze or no_quorum ignore`},
 		{three, "no_quorum freeze\n", ""},
 		{two, "no_quorum freeze\nwitness 192.168.7.1\n", ""},
 	} {

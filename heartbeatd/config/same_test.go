@@ -59,6 +59,7 @@ func TestSameAndGroupMistakes(t *testing.T) {
 		{"group All mysql", `:1:7: group: "All" is a keyword`},
 		{"group web apache2", `:1:11: group: no line of haresources has "apache2" as its first resource; write group web 130.66.201.3`},
 		{"group ldap slapd", `:1:12: group: 2 lines of haresources have "slapd" as their first resource; add the preferred node: write serv-b/slapd or serv-c/slapd`},
+		{"group web 130.66.201.3\nmonitor web", `:2:9: monitor: "web" is not a resource in haresources; that is the name of a group`},
 		{"group a mysql\ngroup A 130.66.201.3", ":2:7: group: the name A is already used in line 1"},
 		{"group a mysql\ngroup b serv-b/mysql", ":2:9: group: line 1 already names this group a"},
 		{"group serv-a mysql", ":1:7: group: serv-a is the name of a node"},

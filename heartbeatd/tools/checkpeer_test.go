@@ -40,7 +40,6 @@ func services(t *testing.T) func(string, ...string) string {
 	for _, h := range []string{"serv-a", "serv-b"} {
 		write(t, etc(h, "ha.d", "haresources"), "serv-a 10.0.0.3 webserver\n")
 		write(t, etc(h, "ha.d", "resource.d", "webserver"), "#!/bin/sh\necho running\n")
-		write(t, etc(h, "ha.d", "resource.d", "IPaddr"), "#!/bin/sh\necho running\n")
 	}
 	return etc
 }
@@ -48,7 +47,7 @@ func services(t *testing.T) func(string, ...string) string {
 // TestCheckPeer: two nodes that are the same have nothing but good to say of each other.
 func TestCheckPeer(t *testing.T) {
 	etc := services(t)
-	if got := peerCheck(t, etc, 1, "--peer", "all"); got != "OK files ha.cf, haresources, authkeys agree on serv-a and serv-b\n" {
+	if got := peerCheck(t, etc, 1, "--peer", "all"); got != "OK files ha.cf, haresources, authkeys agree on serv-a and serv-b\nOK files 2 files of the services are the same on serv-b\n" {
 		t.Errorf("two nodes that agree:\n%s", got)
 	}
 }
@@ -63,18 +62,20 @@ func TestCheckPeerFindings(t *testing.T) {
 	write(t, filepath.Join(os.Getenv("MACHINES"), "bin", "date"), "#!/bin/sh\nif [ \"$(uname -n)\" = serv-b ]; then exec /bin/date -d '+90 seconds' \"$@\"; fi\nexec /bin/date \"$@\"\n")
 	got := peerCheck(t, etc, 2, "--peer=serv-b", "--peer=off")
 	got = regexp.MustCompile(`is 1m[0-9]+s ahead`).ReplaceAllString(got, "is 1m30s ahead")
+	got = strings.Replace(got, " (the file on serv-b is newer)", "", 1)
 	const want = `WARN clocks the clock of serv-b is 1m30s ahead of this node: merged logs will show events in the wrong order
 -> synchronize both nodes with the same NTP servers
 OK files ha.cf agrees on serv-a and serv-b
+OK files 1 file of the services is the same on serv-b
 FAIL files haresources differs: serv-b has "serv-a 10.0.0.3 websrv", but serv-a has "serv-a 10.0.0.3 webserver"
 -> run ha_propagate serv-b if this node has the correct files; otherwise run ha_propagate on serv-b
 FAIL files authkeys has different keys on serv-b: the nodes reject each other's messages
 -> run ha_propagate serv-b if this node has the correct files; otherwise run ha_propagate on serv-b
 WARN files serv-b has no haext.cf
 -> run ha_propagate serv-b if this node has the correct files; otherwise run ha_propagate on serv-b
-FAIL nodes off: no answer on the port of ssh (ssh: connect to host off port 22: No route to host); is it on, and does sshd run there?
-WARN scripts /etc/ha.d/resource.d/webserver differs between serv-a and serv-b
--> install the same version of the service on both nodes, or copy the correct script
+WARN files /etc/ha.d/resource.d/webserver has different contents
+-> run ha_propagate serv-b if this node has the correct files; otherwise run ha_propagate on serv-b
+FAIL nodes off: ssh cannot connect (ssh: connect to host off port 22: No route to host); check that the node is up and that sshd is running on it
 WARN serv-b:authkeys:2 crc does not authenticate messages, it only detects damaged packets: any host on the network can join the cluster
 -> use sha1 with a secret, unless the links are private
 FAIL serv-b:haresources:1:17 there is no resource script "websrv": starting the group would fail
@@ -119,6 +120,9 @@ func TestCheckPeerWithoutOurs(t *testing.T) {
 	got := peerCheck(t, etc, 2, "--peer=serv-b")
 	got = strings.Replace(got, "FAIL versions heartbeat is not installed on serv-b\n-> install the same version on serv-b\n", "", 1) // the machine of the test may have Heartbeat
 	if want := `OK files ha.cf, haresources, authkeys agree on serv-a and serv-b
+OK files 1 file of the services is the same on serv-b
+WARN files /etc/ha.d/resource.d/webserver is missing on serv-b
+-> run ha_propagate serv-b if this node has the correct files; otherwise run ha_propagate on serv-b
 FAIL scripts serv-b has no script or service named webserver, so a failover to it would fail
 -> install the service on that node, or copy /etc/ha.d/resource.d/webserver
 `; got != want {

@@ -25,6 +25,7 @@ func aPair(t *testing.T) func(host string, name ...string) string {
 		write(t, etc(h, "ha.d", "authkeys"), pairKeys)
 		write(t, etc(h, "ha.d", "haresources"), "serv-a 10.0.0.3 apache2\n")
 		write(t, etc(h, "ha.d", "resource.d", "apache2"), "#!/bin/sh\necho running\n")
+		write(t, etc(h, "ha.d", "resource.d", "IPaddr"), "#!/bin/sh\necho running\n")
 	}
 	return etc
 }

@@ -19,11 +19,11 @@ func TestFenceWords(t *testing.T) {
 		mutual = `WARN /etc/ha.d/ha.cf: the two nodes can fence each other at the same time; write "stonith_delay 5s" in haext.cf`
 	)
 	for _, c := range []struct{ name, ha, ext, want string }{
-		{"no device", none, "stonith_delay 5s\n", "WARN haext.cf:1:1: stonith_delay: ha.cf has no stonith device; add stonith_host there, or remove this line"},
-		{"too long", both, "# ours\nstonith_delay 5m\n", "FAIL haext.cf:2:15: stonith_delay: 5m is longer than stonith_timeout; the service would be away for that long; write 5s"},
+		{"no device", none, "stonith_delay 5s\n", "WARN haext.cf:1:1: stonith_delay: ha.cf has no fence device; add a stonith_host line to ha.cf, or remove this line"},
+		{"too long", both, "# ours\nstonith_delay 5m\n", "FAIL haext.cf:2:15: stonith_delay: 5m is longer than stonith_timeout, and would delay every failover by that time; use a short delay such as 5s"},
 		{"the order does not matter", both, "stonith_delay 5m\nstonith_timeout 10m\n", ""},
-		{"no time", both, "stonith_delay five\n", `FAIL haext.cf:1:15: stonith_delay: "five" is not a time; write 30, 30s, 500ms or 15m; write stonith_delay 0 for the default`},
-		{"too often", both, "stonith_delay 5s\nstonith_check 5s\n", `FAIL haext.cf:2:15: stonith_check: "5s" is too short; the least is 1m0s, and 0 is never; write stonith_check 1h for the default`},
+		{"no time", both, "stonith_delay five\n", `FAIL haext.cf:1:15: stonith_delay: "five" is not a valid time (examples: 30, 30s, 500ms, 15m); write stonith_delay 0 for the default`},
+		{"too often", both, "stonith_delay 5s\nstonith_check 5s\n", `FAIL haext.cf:2:15: stonith_check: "5s" is too short; the minimum is 1m0s, and 0 disables the check; write stonith_check 1h for the default`},
 		{"no number", both, "stonith_delay 5s\nstonith_need 2\n", `FAIL haext.cf:2:14: stonith_need: "2" is not one of one, all; write stonith_need one for the default`},
 		{"good", both, "stonith_delay 5s\nstonith_check 1d\nstonith_need one\n", ""},
 		{"each other's boards", both, "", mutual},

@@ -15,11 +15,18 @@ import (
 
 // This file is an alert as a program reads it: in variables of ours, and in those of Pacemaker's agents.
 
+// standardNames are the values of HA_alert_type that differ from those of HA_alert_event.
+var standardNames = map[cluster.AlertEvent]string{
+	cluster.AlertWell: "recovered", cluster.AlertLinkWell: "link_recovered", cluster.AlertResetDone: "fence_succeeded", cluster.AlertResetFailed: "fence_failed",
+	cluster.AlertSplit: "partition_ended", cluster.AlertDrift: "config_drift", LeftOut: "alerts_dropped",
+}
+
 func environ(l config.AlertLine, node string, a told) []string {
 	env := []string{
 		"HA_alert_event=" + string(a.Event), "HA_alert_node=" + a.Node, "HA_alert_group=" + a.Group, "HA_alert_resource=" + a.Resource,
 		"HA_alert_from=" + a.From, "HA_alert_to=" + a.To, "HA_alert_reason=" + a.Reason, "HA_alert_time=" + a.at.Format(time.RFC3339),
 		"HA_alert_kind=" + a.Kind, "HA_alert_severity=" + a.Severity, "HA_alert_group_name=" + cmp.Or(a.GroupName, a.Group),
+		"HA_alert_type=" + cmp.Or(standardNames[a.Event], string(a.Event)),
 		"CRM_alert_version=" + pacemaker, "CRM_alert_node_sequence=" + strconv.Itoa(a.number),
 		"CRM_alert_timestamp=" + a.at.Format("15:04:05.000000"), "CRM_alert_timestamp_epoch=" + strconv.FormatInt(a.at.Unix(), 10),
 		fmt.Sprintf("CRM_alert_timestamp_usec=%06d", a.at.Nanosecond()/1000),
