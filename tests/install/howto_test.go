@@ -1,6 +1,9 @@
 package install
 
 import (
+	"fmt"
+	"net"
+	"net/http"
 	"os"
 	"path/filepath"
 	"slices"
@@ -24,7 +27,23 @@ type recipe struct {
 	surroundings func(*fresh)
 }
 
-var recipes = []recipe{}
+var recipes = []recipe{
+	{page: "postgresql"},
+	{page: "load-balancer", surroundings: webServers},
+}
+
+// webServers starts the two backends of the load balancer, which answer with their names.
+func webServers(f *fresh) {
+	for name, address := range map[string]string{"web-1": "192.0.2.31", "web-2": "192.0.2.32"} {
+		f.must(f.network.run("ip addr add " + address + "/24 dev br0"))
+		var listener net.Listener
+		f.must(f.network.inside(func() (err error) {
+			listener, err = new(net.ListenConfig).Listen(f.t.Context(), "tcp4", address+":80")
+			return err
+		}))
+		f.serveHTTP(listener, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = fmt.Fprintln(w, name) }))
+	}
+}
 
 // TestRecipes follows each page.
 func TestRecipes(t *testing.T) {
