@@ -5,7 +5,7 @@
 # make test       linters, simulations, unit and end-to-end tests (root; installs what it needs)
 # make test-system   the kernel's DRBD and udev, systemd, upgrades, databases, the race detector, apidiff (root; installs what it needs)
 #                 CI (.ci/run) runs both. Parts of test-system: make apidiff units interop-config upgrade race databases kernel-subset,
-#                 and make campaign SCHEDULES=fixed
+#                 make campaign SCHEDULES=fixed and make recipes ONLY=postgresql
 # make demo-drbd  one disk on two machines: first sync, file system, move, killed daemon, power cut (root)
 # make check      the quick part, without root
 # make soak       long random runs: simulations and fuzzing; make soak-drbd soak-databases: killed daemons and power cuts (root)
@@ -216,13 +216,13 @@ fuzz:
 test: needs build
 	tests/beside.sh -n '$(MAKE) vet lint sim' '$(MAKE) unit && tests/beside.sh "$(MAKE) interop" "$(MAKE) e2e"'
 
-# The systemd and upgrade tests mostly wait. The other parts need the processors and run one at a time: an emulated machine
+# The recipe, systemd and upgrade tests mostly wait. The other parts need the processors and run one at a time: an emulated machine
 # on a busy host misses its timeouts.
 test-system: build
 	@tests/needs.sh test
 	@tests/needs.sh system
 	$(MAKE) apidiff
-	tests/beside.sh '$(MAKE) units interop-config' '$(MAKE) upgrade'
+	tests/beside.sh '$(MAKE) recipes ONLY=postgresql' 'tests/beside.sh "$(MAKE) units interop-config" "$(MAKE) upgrade"'
 	$(MAKE) campaign SCHEDULES=fixed
 	$(MAKE) race
 	$(MAKE) databases

@@ -43,22 +43,6 @@ func serviceSystem(t *testing.T, dir string, services ...string) *system {
 	return s
 }
 
-// redisGuide are the commands for redis-server of docs/pair.md.
-func redisGuide(t *testing.T) string {
-	t.Helper()
-	page, err := os.ReadFile(filepath.Join(repo, "docs/pair.md"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	for block := range strings.SplitSeq(string(page), "```text\n") {
-		if text, _, _ := strings.Cut(block, "```"); strings.Contains(text, "redis-server.service.d") {
-			return text
-		}
-	}
-	t.Fatal("docs/pair.md does not say what redis-server needs")
-	return ""
-}
-
 // meter is a service of before systemd: systemd makes a unit of it that stays active when its
 // daemon has died.
 const meter = `#!/bin/sh
@@ -96,6 +80,8 @@ func TestServices(t *testing.T) {
 		"/etc/nginx/sites-available/default": "server { listen 8080; root /var/www/html; }\n",
 		"/etc/openvpn/office.conf": "dev null\nproto udp\nport 11194\nsecret static.key\ncipher AES-256-CBC\n" +
 			"ignore-unknown-option allow-deprecated-insecure-static-crypto\nallow-deprecated-insecure-static-crypto\n",
+		// The sandbox of redis-server lets it write only to its own directories.
+		"/etc/systemd/system/redis-server.service.d/data.conf": "[Service]\nReadWritePaths=-/run/data\n",
 		// Built like nfs-server: no process of its own, and a part that has nothing to do without keys.
 		"/etc/systemd/system/exports.service": "[Unit]\nWants=keys.service\n[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=/bin/true\n",
 		"/etc/systemd/system/keys.service":    "[Unit]\nPartOf=exports.service\nConditionPathExists=/etc/krb5.keytab\n[Service]\nExecStart=/bin/sleep infinity\n",
@@ -125,7 +111,7 @@ func TestServices(t *testing.T) {
 	}
 
 	b.await("active", "systemctl", "is-active", "systemd-journald")
-	b.must("sh", "-ec", redisGuide(t)+`
+	b.must("sh", "-ec", `
 openvpn --genkey secret /etc/openvpn/static.key
 [ -e /etc/postgresql/$1/main ] || pg_createcluster $1 main
 pg_createcluster $1 second
@@ -154,7 +140,7 @@ systemctl daemon-reload`, "sh", version)
 	b.must("systemctl", "enable", "heartbeat")
 	b.must("redis-cli", "set", "key", "value")
 	if out := b.must("redis-cli", "save"); out != "OK" || !strings.Contains(b.must("ls", "/run/data/redis"), "dump.rdb") {
-		t.Errorf("redis cannot save where the guide mounts its data: %s", out)
+		t.Errorf("redis cannot save on the file system of its group: %s", out)
 	}
 
 	const manager = "/usr/share/heartbeat/ResourceManager"
