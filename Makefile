@@ -36,7 +36,7 @@ DRBD_COMMANDS = drbdadm drbdsetup drbdsetup-84 drbdsetup-83 drbdmeta drbd-overvi
 
 # Tests, vet and lint build as "make" does, so that each package is compiled once, and once for all clones. No result comes from the
 # cache: it does not know of the programs that tests build and start.
-TESTS     = test check vet lint unit sim fuzz e2e interop pair soak soak-drbd test-system apidiff units interop-config upgrade race databases kernel-subset soak-databases campaign recipes playground
+TESTS     = test check vet lint unit sim sim-hashes fuzz e2e interop pair soak soak-drbd test-system apidiff units interop-config upgrade race databases kernel-subset soak-databases campaign recipes playground
 TESTFLAGS := $(shell go env GOFLAGS 2>/dev/null) -trimpath -ldflags=-s -vet=off -count=1
 $(TESTS): export CGO_ENABLED = 0
 $(TESTS): export GOFLAGS = $(TESTFLAGS)
@@ -102,6 +102,11 @@ sim:
 	RP_SEEDS=1000 $(GOTEST) -timeout 20m -run 'TestSimulation$$|TestTwoPrimaries|TestCrowded|Mutations$$' -v ./drbdd/replica/simworld
 	RP_SEEDS=300 $(GOTEST) -timeout 20m -run 'TestMainlinePeer|TestUndecided$$' -v ./drbdd/replica/simworld
 	WORLD_SEEDS=1000 $(GOTEST) -timeout 20m -v ./tests/world
+
+# sim-hashes: rewrite the committed trace hashes after an intended change (docs/internals/testing.md).
+.PHONY: sim-hashes
+sim-hashes:
+	$(GOTEST) -timeout 20m -run 'Test(Simulation|TwoPrimaries|Crowded|MainlinePeer|Undecided)$$' -v ./drbdd/replica/simworld -update
 
 soak:
 	HB_SEED=$$(date +%s) HB_SEEDS=$(SEEDS) $(GOTEST) -timeout 0 -run 'TestSimulation$$' -v ./heartbeatd/cluster

@@ -12,6 +12,7 @@ import (
 	"example.org/classicha.git/drbdd/replica"
 	"example.org/classicha.git/drbdd/replica/simworld"
 	"example.org/classicha.git/internal/sim/seeds"
+	"example.org/classicha.git/internal/sim/tracehash"
 )
 
 // core is the real one.
@@ -207,18 +208,28 @@ func simulate(t *testing.T, one kind) {
 		std = 100
 	}
 	first, count, show := seeds.Chosen("RP", std)
-	if show {
+	switch {
+	case *update:
+		first, count = 1, hashedSeeds
+	case *actionsFile != "":
+		listActions(t, one, first)
+		return
+	case show:
 		if _, err := one(first, core, os.Stdout); err != nil {
 			t.Fatal(err)
 		}
 		return
 	}
 	start := time.Now()
-	bad, total := run(one, first, count, core, 25)
+	hashes := tracehash.Table{}
+	bad, total := run(hashing(one, hashes), first, count, core, 25)
 	for _, f := range bad {
 		t.Errorf("%v\nrepeat: RP_SEED=%d go test -run '%s$' ./drbdd/replica/simworld", f.Err, f.Seed, t.Name())
 	}
 	t.Logf("%d seeds, %d failed, %s; %s", count, len(bad), time.Since(start).Round(time.Millisecond), total)
+	if len(bad) == 0 {
+		checkHashes(t, hashes)
+	}
 }
 
 // run runs seeds until limit of them failed, and adds up what happened.
