@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"example.org/classicha.git/heartbeatd/daemon"
+	"example.org/classicha.git/heartbeatd/internal/compose"
 	"example.org/classicha.git/heartbeatd/rehearse/hbsim"
 	"example.org/classicha.git/heartbeatd/tools"
 	"example.org/classicha.git/heartbeatd/witness"
@@ -109,6 +110,9 @@ var modes = []mode{
 func heartbeat(args []string) int {
 	if len(args) > 0 && args[0] == "--complete" {
 		return completion().Main(args[1:], os.Stdout)
+	}
+	if len(args) > 0 && args[0] == "--compose" { // for the resource script Compose
+		return compose.Main(args[1:], os.Stdout, os.Stderr)
 	}
 	for _, m := range modes {
 		if i := slices.Index(args, m.option); i == 0 || i > 0 && m.option == "--check" {

@@ -89,6 +89,15 @@ func TestMaintenanceDoesNotEndWithSecondCopy(t *testing.T) {
 	}
 }
 
+func TestPartOfResourceOnStandbyIsReported(t *testing.T) {
+	t.Parallel()
+	nodes := bootNodes(t, func(n *testNode) {
+		n.write("haresources", "node1 Rsc::a Part\n", 0o644)
+		n.write("resource.d/Part", "#!/bin/sh\n[ $1 != status ] || { echo '"+resource.PartlyActive+"'; exit 4; }\n", 0o755)
+	}, "node1", "node2")
+	nodes[0].until("the report", func() bool { return nodes[0].critical("Part runs on node2") })
+}
+
 func TestServiceStartedAtBootOnStandbyIsReported(t *testing.T) {
 	t.Parallel()
 	nodes := bootNodes(t, func(n *testNode) {

@@ -39,6 +39,8 @@ func (d *Daemon) probe(a cluster.Probe) {
 				continue
 			}
 			switch running, out, err := d.runner.Status(ctx, r); {
+			case strings.Contains(out, resource.PartlyActive):
+				done.Running = append(done.Running, at)
 			case err != nil:
 				done.Unknown = append(done.Unknown, at)
 			case running && !strings.Contains(strings.ToLower(out), "usage") && !d.harmless(r):

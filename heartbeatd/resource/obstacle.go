@@ -28,6 +28,8 @@ func (r *Runner) Obstacle(ctx context.Context, g Group, i int) string {
 			}
 		}
 		return fmt.Sprintf("%s is masked (run systemctl unmask %[1]s there)", t.unit)
+	case isCompose(res):
+		return r.composeObstacle(ctx, t)
 	case res.Script == "OCF" && len(res.Args) > 0:
 		return r.missingAgent(res.Args[0], g.Resources[:i])
 	}

@@ -47,7 +47,7 @@ func (r *Runner) units(ctx context.Context, groups []Group) []string {
 	var units []string
 	for _, g := range groups {
 		for _, res := range g.Resources {
-			if t, err := r.locate(ctx, res, r.o.HaDir); err == nil && t.unit != "" && !t.masked {
+			if t, err := r.locate(ctx, engineOf(res), r.o.HaDir); err == nil && t.unit != "" && !t.masked {
 				units = append(units, t.unit)
 			}
 		}

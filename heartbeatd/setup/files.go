@@ -146,7 +146,7 @@ func (a *Answers) groupName() string {
 		name = path.Base(argument)
 	}
 	for _, word := range slices.Backward(a.Services) {
-		if s := services.Find(word); s != nil {
+		if s := services.Find(word); s != nil && s.Name != "" {
 			name = s.Name
 		}
 	}

@@ -69,7 +69,7 @@ service() { # INDEX SCRIPT UNIT PATTERNS ARGUMENT...
 	fi
 	if [ -n "$path" ]; then
 		fact kind "$i" script
-		! timeout 30 "$path" "$@" status 2>/dev/null | grep -iv 'not running' | grep -qE '[Rr]unning|OK' || fact running "$i" "$script"
+		! timeout 30 "$path" "$@" status 2>/dev/null | grep -iv 'not running' | grep -qE '[Rr]unning|OK|partly active' || fact running "$i" "$script"
 		return
 	fi
 	fact kind "$i" unit

@@ -13,7 +13,7 @@ const StaleNote = "STALE-COPY.hb_init"
 
 // Service is one row of the table.
 type Service struct {
-	Name  string   // the name for its group
+	Name  string   // the name for its group; empty if the resource's argument gives a better one
 	Units []string // the names by which haresources may call it; an instance such as postgresql@15-main counts too
 
 	// Data are the directories in which the stock configuration keeps data. The first is the default mount point.
@@ -73,6 +73,10 @@ var table = []Service{
 	{Name: "nginx", Units: []string{"nginx"}, Config: []string{"/etc/nginx"}},
 	{Name: "haproxy", Units: []string{"haproxy"}, Config: []string{"/etc/haproxy"}},
 	{Name: "apache", Units: []string{"apache2"}, Config: []string{"/etc/apache2"}},
+	{
+		Units: []string{"Compose"}, // The script itself checks the data, the health and what the engine could start at boot.
+		Hint:  "A failover of containers needs their images on the standby; \"/etc/ha.d/resource.d/Compose DIRECTORY save\" on the active node stores them with the project.",
+	},
 }
 
 // Find returns the row for a resource of haresources, such as postgresql, postgresql@15-main or postgresql::15-main.

@@ -1,0 +1,142 @@
+package compose
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"math"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+)
+
+const (
+	// removeRounds is how often a stop tries. Podman refuses to remove a container before those that depend on it.
+	removeRounds = 3
+	// lastWords is how many lines of a failed container's output go to the log before the container is removed.
+	lastWords = 5
+)
+
+// stop stops and removes the containers. It never removes a volume.
+func (a *agent) stop(ctx context.Context) error {
+	r := a.readRecord()
+	containers, err := a.find(ctx, r)
+	first := containers
+	a.logFailed(ctx, r, containers)
+	var complaint error
+	for round := 0; len(containers) > 0 && round < removeRounds; round++ {
+		complaint = remove(ctx, r, containers)
+		containers, err = a.find(ctx, r)
+	}
+	if err != nil {
+		return err
+	}
+	for _, c := range containers {
+		switch {
+		case c.live():
+			return errors.Join(fmt.Errorf("container %s is still %s after the stop", c.Name, c.State.Status), complaint)
+		case c.restarts():
+			return errors.Join(fmt.Errorf("container %s cannot be removed, and %s could start it at boot", c.Name, c.engine), complaint)
+		}
+		a.note("WARN: container %s is stopped, but cannot be removed", c.Name)
+	}
+	a.removeNetworks(ctx, first)
+	for _, file := range []string{a.recordFile(), a.overrideFile()} {
+		if err := os.Remove(file); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			a.note("WARN: %v", err)
+		}
+	}
+	return nil
+}
+
+// serviceOf returns the service of a container. One that the record does not know is stopped first.
+func (r *record) serviceOf(c container) service {
+	if r != nil {
+		if i := slices.IndexFunc(r.Services, func(s service) bool { return s.Name == c.service() }); i >= 0 {
+			return r.Services[i]
+		}
+	}
+	return service{Depth: math.MaxInt, Grace: defaultGrace}
+}
+
+// remove stops each container before those that it depends on, and then removes all. The error only explains a failure:
+// the caller asks the engine what is left.
+func remove(ctx context.Context, r *record, containers []container) error {
+	waves := map[int][]container{}
+	for _, c := range containers {
+		depth := r.serviceOf(c).Depth
+		waves[depth] = append(waves[depth], c)
+	}
+	var ordered []container
+	for _, depth := range slices.Backward(slices.Sorted(maps.Keys(waves))) {
+		var stops sync.WaitGroup
+		for _, c := range waves[depth] {
+			stops.Go(func() { c.stop(ctx, r.serviceOf(c).Grace) })
+		}
+		stops.Wait()
+		ordered = append(ordered, waves[depth]...)
+	}
+	var failures []error
+	for _, c := range ordered {
+		if _, err := c.engine.run(ctx, "rm", "--force", c.ID); err != nil {
+			failures = append(failures, err)
+		}
+	}
+	return firstOf(failures)
+}
+
+// stop gives the container time to shut down. Errors do not matter, because "rm --force" follows.
+func (c container) stop(ctx context.Context, grace time.Duration) {
+	if c.State.Status == "paused" {
+		_, _ = c.engine.run(ctx, "unpause", c.ID)
+	}
+	if c.live() {
+		_, _ = c.engine.run(ctx, "stop", "-t", strconv.Itoa(int(math.Ceil(grace.Seconds()))), c.ID)
+	}
+}
+
+// logFailed saves what the removal would hide: the output of failed containers, and the volumes of containers that were
+// started by hand, which may hold the only copy of their data.
+func (a *agent) logFailed(ctx context.Context, r *record, containers []container) {
+	ctx, cancel := context.WithTimeout(ctx, min(a.limit/10, 5*time.Second))
+	defer cancel()
+	for _, c := range containers {
+		for _, m := range c.Mounts {
+			if !c.managed() && m.Type == "volume" {
+				a.note("INFO: removing container %s; the data of %s stays in %s", c.Name, m.Destination, m.Source)
+			}
+		}
+		if f := r.serviceOf(c).judge(c); r == nil || f.reason == "" || !c.live() && !c.exited() {
+			continue
+		}
+		stdout, stderr, err := program{words: []string{string(c.engine)}}.run(ctx, "logs", "--tail", strconv.Itoa(lastWords), c.ID)
+		if err != nil {
+			continue
+		}
+		for line := range strings.Lines(stdout + stderr) {
+			a.note("INFO: output of %s: %.300s", c.Name, strings.TrimSpace(line))
+		}
+	}
+}
+
+// removeNetworks removes the networks of the containers' projects, so that a changed definition takes effect on every
+// node. The engine keeps a network that is in use, and an unused one is harmless, so errors are ignored.
+func (a *agent) removeNetworks(ctx context.Context, containers []container) {
+	ctx, cancel := context.WithTimeout(ctx, answerLimit)
+	defer cancel()
+	projects := map[string]engine{}
+	for _, c := range containers {
+		projects[c.Config.Labels[labelProject]] = c.engine
+	}
+	for name, e := range projects {
+		out, _ := e.run(ctx, "network", "ls", "--quiet", "--filter", "label="+labelProject+"="+name)
+		for network := range strings.FieldsSeq(out) {
+			_, _ = e.run(ctx, "network", "rm", network)
+		}
+	}
+}

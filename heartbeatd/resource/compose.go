@@ -1,0 +1,34 @@
+package resource
+
+import (
+	"context"
+	"slices"
+	"strings"
+)
+
+// isCompose reports whether a resource is a Compose project.
+func isCompose(res Resource) bool { return res.Script == "Compose" && len(res.Args) > 0 }
+
+// PartlyActive is what a status prints if it has found containers, but no healthy project. Its exit code is that for
+// "no answer", so that a start is not skipped and a failed stop is not forgiven. On a standby it means a second owner.
+const PartlyActive = "WARN:  Resource is partly active"
+
+// composeObstacle asks the script Compose what would keep this node from starting the project.
+func (r *Runner) composeObstacle(ctx context.Context, t target) string {
+	res := r.run(ctx, program{path: t.path, args: withOp(t.pre, "check"), env: r.Environ(r.o.StatusTimeout), limit: r.o.StatusTimeout})
+	for line := range strings.Lines(res.Output) {
+		if reason, ok := strings.CutPrefix(line, "ERROR: "); ok && res.Err == nil {
+			return strings.TrimSpace(reason)
+		}
+	}
+	return ""
+}
+
+// engineOf returns the service that a resource needs until it has stopped, or the resource itself. At power-off,
+// systemd must not stop Docker before heartbeat has stopped the containers.
+func engineOf(res Resource) Resource {
+	if isCompose(res) && !slices.Contains(res.Args[1:], "podman") {
+		return Resource{Word: "docker.service", Script: "docker.service"}
+	}
+	return res
+}
