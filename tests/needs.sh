@@ -3,7 +3,7 @@
 # Without root or without apt-get nothing is installed; tests that lack something say so. In CI that is a failure.
 set -u
 units="systemd systemd-sysv e2fsprogs apache2 nginx postgresql redis-server openvpn curl resource-agents"
-machines="systemd systemd-sysv dbus e2fsprogs openssh-server openipmi ipmitool fence-agents curl iputils-ping procps less postgresql postgresql-client haproxy"
+machines="systemd systemd-sysv dbus e2fsprogs openssh-server openipmi ipmitool fence-agents curl iptables iputils-ping procps less postgresql postgresql-client haproxy"
 databases="iproute2 nftables e2fsprogs xfsprogs postgresql sqlite3"
 race="gcc libc6-dev"
 # The kernel itself is fetched by the test, and not installed.

@@ -31,7 +31,10 @@ func freshImage(t *testing.T, packages ...string) *system {
 	if err != nil {
 		t.Fatal(err)
 	}
+	downloads := slices.DeleteFunc(slices.Clone(packages), func(name string) bool { return !isNotForTheHost(name) })
+	packages = slices.DeleteFunc(slices.Clone(packages), isNotForTheHost)
 	s := serviceSystem(t, dir, slices.Concat([]string{"openssh-server", "dbus", "procps", "iputils-ping"}, packages)...)
+	s.download(downloads...)
 	s.copyAlternatives()
 	s.install(pack(t, "heartbeatd", "deb"), pack(t, "drbdd", "deb"))
 	s.run("sh", "-ec", freshScript+fmt.Sprintf("mkfs.ext4 -q -b 4096 -m 0 -d /var /root/var.img %dk", freshVarSize>>10))

@@ -29,6 +29,7 @@ type recipe struct {
 
 var recipes = []recipe{
 	{page: "postgresql"},
+	{page: "containers"},
 	{page: "load-balancer", surroundings: webServers},
 }
 
