@@ -1,8 +1,71 @@
 package config
 
-// keywordNumbers are the reserved words of drbdadm 8.4 with the numbers that
-// drbd-utils 9.22 prints for them in "(TK n)" (seen).
-var keywordNumbers = map[string]int{
+import "maps"
+
+// keywordNumbers maps every reserved word of drbdadm 8.4 to the number that drbd-utils 9.22 prints
+// for it in "(TK n)".
+var keywordNumbers = func() map[string]int {
+	numbers := maps.Clone(grammarTokens)
+	for _, d := range Options {
+		// The options of the section global have a number each, and a name that the section proxy
+		// shares with the section net belongs to the class of the net option.
+		if _, known := numbers[d.Name]; !known {
+			numbers[d.Name] = tokenClass(d) | tokenGroup(d.Name)
+		}
+	}
+	for _, old := range OldWords {
+		if _, known := numbers[old.Name]; known || !old.Accepted {
+			continue
+		}
+		class := tokenClass(Lookup(old.To, old.ToName))
+		if old.Invert {
+			class++ // The class of the no-... flags follows that of the section's flags.
+		}
+		numbers[old.Name] = class | tokenGroup(old.Name)
+	}
+	for _, name := range droppedOptions {
+		numbers[name] = droppedToken
+	}
+	return numbers
+}()
+
+// tokenClasses has the token numbers that the options of a section share: one for those that take
+// yes or no, and one for those that take another value.
+var tokenClasses = map[Section]struct{ flag, value int }{
+	SectionDisk:     {flag: 284, value: 286},
+	SectionNet:      {flag: 287, value: 289},
+	SectionStartup:  {flag: 292, value: 293},
+	SectionHandlers: {value: 295},
+	SectionProxy:    {value: 306},
+	SectionOptions:  {value: 326},
+}
+
+const (
+	droppedToken = 321
+	// drbd-utils adds these bits to the class of a word that is also valid in the section syncer or proxy.
+	syncerGroup = 0x2000
+	proxyGroup  = 0x3000
+)
+
+func tokenClass(d *OptionDef) int {
+	if d.Type == Bool {
+		return tokenClasses[d.Section].flag
+	}
+	return tokenClasses[d.Section].value
+}
+
+func tokenGroup(name string) int {
+	switch {
+	case Lookup(SectionProxy, name) != nil:
+		return proxyGroup
+	case LookupOld(SectionSyncer, name) != nil:
+		return syncerGroup
+	}
+	return 0
+}
+
+// grammarTokens are the reserved words whose number does not follow from a row of the option tables.
+var grammarTokens = map[string]int{
 	"global":                  258,
 	"resource":                259,
 	"on":                      260,
@@ -24,53 +87,30 @@ var keywordNumbers = map[string]int{
 	"meta-disk":               277,
 	"flexible-meta-disk":      278,
 	"minor-count":             279,
-	"al-updates":              284, "disable-write-same": 284, "discard-zeroes-if-aligned": 284, "disk-barrier": 284, "disk-drain": 284,
-	"disk-flushes": 284, "md-flushes": 284, "use-bmbv": 284,
-	"no-disk-barrier": 285, "no-disk-drain": 285, "no-disk-flushes": 285, "no-md-flushes": 285,
-	"disk-timeout": 286, "fencing": 286, "max-bio-bvecs": 286, "on-io-error": 286, "read-balancing": 286, "resync-after": 286,
-	"resync-rate": 286, "rs-discard-granularity": 286, "size": 286,
-	"allow-two-primaries": 287, "always-asbp": 287, "csums-after-crash-only": 287, "tcp-cork": 287,
-	"no-tcp-cork":   288,
-	"after-sb-0pri": 289, "after-sb-1pri": 289, "after-sb-2pri": 289, "congestion-extents": 289, "congestion-fill": 289, "connect-int": 289,
-	"cram-hmac-alg": 289, "data-integrity-alg": 289, "ko-count": 289, "max-buffers": 289, "max-epoch-size": 289, "on-congestion": 289,
-	"ping-int": 289, "protocol": 289, "rr-conflict": 289, "shared-secret": 289, "socket-check-timeout": 289, "timeout": 289,
-	"unplug-watermark": 289,
-	"wait-after-sb":    292,
-	"degr-wfc-timeout": 293, "outdated-wfc-timeout": 293, "wfc-timeout": 293,
-	"become-primary-on": 294, "stacked-timeouts": 294,
-	"after-resync-target": 295, "before-resync-source": 295, "before-resync-target": 295, "fence-peer": 295, "initial-split-brain": 295,
-	"local-io-error": 295, "out-of-sync": 295, "outdate-peer": 295, "pri-lost": 295, "pri-lost-after-sb": 295, "pri-on-incon-degr": 295,
-	"split-brain": 295, "unfence-peer": 295,
-	"usage-count":          296,
-	"ask":                  297,
-	"yes":                  298,
-	"no":                   299,
-	"_this_host":           300,
-	"_remote_host":         301,
-	"proxy":                302,
-	"inside":               303,
-	"outside":              304,
-	"plugin":               307,
-	"sci":                  311,
-	"sdp":                  312,
-	"ssocks":               313,
-	"ipv4":                 314,
-	"ipv6":                 315,
-	"discard-my-data":      317,
-	"include":              318,
-	"floating":             320,
-	"delay-probe-interval": 321, "delay-probe-volume": 321, "hold-off-threshold": 321, "throttle-threshold": 321,
-	"volume":              322,
-	"cmd-timeout-short":   323,
-	"cmd-timeout-medium":  324,
-	"cmd-timeout-long":    325,
-	"options":             327,
-	"udev-always-use-vnr": 328,
-	"after":               8478, "al-extents": 8478, "c-delay-target": 8478, "c-fill-target": 8478, "c-max-rate": 8478, "c-min-rate": 8478,
-	"c-plan-ahead": 8478, "rate": 8478,
-	"use-rle":   8479,
-	"csums-alg": 8481, "verify-alg": 8481,
-	"cpu-mask": 8518, "on-no-data-accessible": 8518,
-	"ping-timeout": 12577, "rcvbuf-size": 12577, "sndbuf-size": 12577,
-	"bwlimit": 12594, "compression": 12594, "memlimit": 12594, "read-loops": 12594,
+	"become-primary-on":       294,
+	"stacked-timeouts":        294,
+	"usage-count":             296,
+	"ask":                     297,
+	"yes":                     298,
+	"no":                      299,
+	"_this_host":              300,
+	"_remote_host":            301,
+	"proxy":                   302,
+	"inside":                  303,
+	"outside":                 304,
+	"plugin":                  307,
+	"sci":                     311,
+	"sdp":                     312,
+	"ssocks":                  313,
+	"ipv4":                    314,
+	"ipv6":                    315,
+	"discard-my-data":         317,
+	"include":                 318,
+	"floating":                320,
+	"volume":                  322,
+	"cmd-timeout-short":       323,
+	"cmd-timeout-medium":      324,
+	"cmd-timeout-long":        325,
+	"options":                 327,
+	"udev-always-use-vnr":     328,
 }

@@ -58,7 +58,18 @@ func (u Unit) Suffix() string {
 	return ""
 }
 
-// OptionDef describes one option of today (8.4).
+// Applies says when drbdsetup accepts an option of the section options, net or disk.
+type Applies uint8
+
+// The times at which an option can be set.
+const (
+	Anytime  Applies = iota // It can also be changed while the resource is running.
+	AtAttach                // attach accepts it; disk-options does not, and leaves its value alone.
+	Never                   // It is valid in drbd.conf, but drbdsetup does not know it.
+)
+
+// OptionDef describes one option of today (8.4). The parser, the commands' options, their help and
+// drbdsetup show are all derived from these rows, and list the options in the order of the rows.
 type OptionDef struct {
 	Section Section
 	Name    string
@@ -71,11 +82,15 @@ type OptionDef struct {
 	Unit    Unit
 	// Quantity is what the number counts, in drbdsetup's words.
 	Quantity string
+	// HideQuantity is set if drbdsetup prints no Quantity for the option in show and in its help.
+	HideQuantity bool
 	// Words are those of an Enum.
 	Words []string
 	// Checked is set if drbdadm itself refuses a value out of range (exit 10);
 	// what it lets through, drbdsetup refuses (exit 20).
 	Checked bool
+	// Applies says which drbdsetup commands accept the option.
+	Applies Applies
 	// Since is the first version that knows the option under this name.
 	Since string
 	// Meaning is one sentence for the documentation.
@@ -145,6 +160,23 @@ func indexOld() map[defID]*OldWord {
 
 // Lookup finds an option of 8.4; nil if there is none.
 func Lookup(s Section, name string) *OptionDef { return optionByID[defID{s, name}] }
+
+// SetupOptions returns the options that drbdsetup accepts when it creates a resource (SectionOptions),
+// connects (SectionNet) or attaches (SectionDisk), in the order of its help and of drbdsetup show.
+func SetupOptions(s Section) []*OptionDef {
+	return append(OptionsOf(s, AtAttach), OptionsOf(s, Anytime)...)
+}
+
+// OptionsOf returns the options of a section that apply at the given time, in the order of the table.
+func OptionsOf(s Section, when Applies) []*OptionDef {
+	var defs []*OptionDef
+	for _, d := range Options {
+		if d.Section == s && d.Applies == when {
+			defs = append(defs, d)
+		}
+	}
+	return defs
+}
 
 // LookupOld finds a word of older versions; nil if there is none.
 func LookupOld(s Section, name string) *OldWord { return oldByID[defID{s, name}] }

@@ -3,7 +3,7 @@ package config
 // diskTable is the section disk (drbd-config 4.1). Ranges and defaults are those
 // of drbdsetup-84 xml-help; a test compares them.
 var diskTable = []OptionDef{
-	{Section: SectionDisk, Name: "size", Type: Number, Max: 1 << 41, Default: "0", Unit: Sector, Quantity: "bytes", Checked: true, Since: "0.7",
+	{Section: SectionDisk, Name: "size", Type: Number, Max: 1 << 41, Default: "0", Unit: Sector, Quantity: "bytes", Checked: true, Applies: AtAttach, Since: "0.7",
 		Meaning: "usable size of the device; 0 uses the size of the smaller disk"},
 	{Section: SectionDisk, Name: "on-io-error", Type: Enum, Words: []string{"pass_on", "call-local-io-error", "detach"}, Default: "detach", Since: "0.7",
 		Meaning: "what to do when the local disk reports an error; pass_on was the default until 8.3"},
@@ -17,9 +17,9 @@ var diskTable = []OptionDef{
 		Meaning: "order writes on the local disk by waiting for earlier writes"},
 	{Section: SectionDisk, Name: "md-flushes", Type: Bool, Default: "yes", Since: "8.4",
 		Meaning: "flush the disk's cache after writing metadata"},
-	{Section: SectionDisk, Name: "max-bio-bvecs", Type: Number, Max: 128, Default: "0", Since: "8.0",
+	{Section: SectionDisk, Name: "max-bio-bvecs", Type: Number, Max: 128, Default: "0", Applies: AtAttach, Since: "8.0",
 		Meaning: "maximum number of segments in a request to the local disk; 0 means no limit"},
-	{Section: SectionDisk, Name: "use-bmbv", Type: Bool, Default: "no", Since: "8.0",
+	{Section: SectionDisk, Name: "use-bmbv", Type: Bool, Default: "no", Applies: Never, Since: "8.0",
 		Meaning: "use the disk's own merge function; no effect since DRBD 8.4"},
 	{Section: SectionDisk, Name: "resync-rate", Type: Number, Min: 1, Max: 4 << 20, Default: "250", Unit: KiB, Quantity: "bytes/second", Checked: true, Since: "8.4",
 		Meaning: "initial resync rate, and the fixed rate if c-plan-ahead is 0"},
@@ -48,7 +48,7 @@ var diskTable = []OptionDef{
 	{Section: SectionDisk, Name: "read-balancing", Type: Enum, Words: []string{"prefer-local", "prefer-remote", "round-robin", "least-pending", "when-congested-remote",
 		"32K-striping", "64K-striping", "128K-striping", "256K-striping", "512K-striping", "1M-striping"}, Default: "prefer-local", Since: "8.4.1",
 		Meaning: "which disk serves reads when both are UpToDate"},
-	{Section: SectionDisk, Name: "rs-discard-granularity", Type: Number, Max: 1 << 20, Default: "0", Quantity: "bytes", Since: "8.4.7",
+	{Section: SectionDisk, Name: "rs-discard-granularity", Type: Number, Max: 1 << 20, Default: "0", Quantity: "bytes", HideQuantity: true, Since: "8.4.7",
 		Meaning: "size of the all-zero ranges that a resync discards on the target; 0 disables this"},
 }
 

@@ -105,9 +105,33 @@ func TestTableIsThatOfDrbdsetup(t *testing.T) {
 		}
 	}
 	for _, d := range config.Options {
-		own := d.Section != config.SectionDisk && d.Section != config.SectionNet && d.Section != config.SectionOptions || d.Name == "use-bmbv"
+		own := d.Section != config.SectionDisk && d.Section != config.SectionNet && d.Section != config.SectionOptions || d.Applies == config.Never
 		if !own && !seen[d] {
 			t.Errorf("%s { %s } is unknown to drbdsetup", d.Section, d.Name)
+		}
+	}
+}
+
+// TestSetupOptionsAreInTheOrderOfDrbdsetup compares the lists from which the help and drbdsetup show
+// are printed with the recorded help of the real drbdsetup.
+func TestSetupOptionsAreInTheOrderOfDrbdsetup(t *testing.T) {
+	for command, defs := range map[string][]*config.OptionDef{
+		"attach":       config.SetupOptions(config.SectionDisk),
+		"disk-options": config.OptionsOf(config.SectionDisk, config.Anytime),
+		"net-options":  config.SetupOptions(config.SectionNet),
+		"new-resource": config.SetupOptions(config.SectionOptions),
+	} {
+		var got, want []string
+		for _, d := range defs {
+			got = append(got, d.Name)
+		}
+		for _, o := range helpOptions(t, command) {
+			if o.Name != "set-defaults" {
+				want = append(want, o.Name)
+			}
+		}
+		if !slices.Equal(got, want) {
+			t.Errorf("%s has the options\n%q, but the real drbdsetup has\n%q", command, got, want)
 		}
 	}
 }

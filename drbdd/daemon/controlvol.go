@@ -188,9 +188,9 @@ func (s *Server) diskOptions(ctx context.Context, v *volume, q control.Request) 
 		return control.Answer{}
 	}
 	m := options.Merge(config.SectionDisk, v.options, q.Options, q.Defaults)
-	for _, k := range []string{"size", "max-bio-bvecs"} { // attach and resize only
-		if x, ok := v.options[k]; ok {
-			m[k] = x
+	for _, d := range config.OptionsOf(config.SectionDisk, config.AtAttach) {
+		if x, ok := v.options[d.Name]; ok {
+			m[d.Name] = x
 		}
 	}
 	v.r.mu.Unlock()

@@ -10,25 +10,6 @@ import (
 	"example.org/classicha.git/drbdd/config"
 )
 
-// The options that `show` prints, in its order (recorded with --show-defaults).
-var (
-	showOptions = []string{"cpu-mask", "on-no-data-accessible"}
-	showNet     = []string{
-		"protocol", "timeout", "max-epoch-size", "max-buffers", "unplug-watermark", "connect-int", "ping-int", "sndbuf-size", "rcvbuf-size",
-		"ko-count", "allow-two-primaries", "cram-hmac-alg", "shared-secret", "after-sb-0pri", "after-sb-1pri", "after-sb-2pri", "always-asbp",
-		"rr-conflict", "ping-timeout", "data-integrity-alg", "tcp-cork", "on-congestion", "congestion-fill", "congestion-extents", "csums-alg",
-		"csums-after-crash-only", "verify-alg", "use-rle", "socket-check-timeout",
-	}
-	showDisk = []string{
-		"size", "max-bio-bvecs", "on-io-error", "fencing", "disk-barrier", "disk-flushes", "disk-drain", "md-flushes", "resync-rate", "resync-after",
-		"al-extents", "al-updates", "discard-zeroes-if-aligned", "disable-write-same", "c-plan-ahead", "c-delay-target", "c-fill-target", "c-max-rate",
-		"c-min-rate", "disk-timeout", "read-balancing", "rs-discard-granularity",
-	}
-)
-
-// noUnit are options with a quantity behind which `show` prints none (recorded).
-var noUnit = map[string]bool{"rs-discard-granularity": true}
-
 // noResyncAfter is the value that stands for no dependency.
 const noResyncAfter = "-1"
 
@@ -81,10 +62,10 @@ func quote(s string) string {
 }
 
 // section prints one section of options with 8.4's `show`, even an empty one.
-func section(w io.Writer, indent string, name string, s config.Section, names []string, set map[string]string, defaults bool) {
+func section(w io.Writer, indent string, name string, s config.Section, set map[string]string, defaults bool) {
 	fmt.Fprintf(w, "%s%s {\n", indent, name)
-	for _, n := range names {
-		o := lookOption(s, n, set)
+	for _, d := range config.SetupOptions(s) {
+		o := lookOption(s, d.Name, set)
 		if o.isDeflt && !defaults {
 			continue
 		}
@@ -93,13 +74,13 @@ func section(w io.Writer, indent string, name string, s config.Section, names []
 			value = quote(value)
 		}
 		var notes []string
-		if q := o.def.Quantity; q != "" && !noUnit[n] {
+		if q := d.Quantity; q != "" && !d.HideQuantity {
 			notes = append(notes, q)
 		}
 		if o.isDeflt {
 			notes = append(notes, "default")
 		}
-		fmt.Fprintf(w, "%s    %-16s\t%s;", indent, n, value)
+		fmt.Fprintf(w, "%s    %-16s\t%s;", indent, d.Name, value)
 		if notes != nil {
 			fmt.Fprintf(w, " # %s", strings.Join(notes, ", "))
 		}

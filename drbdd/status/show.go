@@ -23,9 +23,9 @@ func Show(w io.Writer, rs []control.Resource, defaults bool) {
 func showResource(w io.Writer, r control.Resource, defaults bool) {
 	const in = "    "
 	fmt.Fprintf(w, "resource %s {\n", r.View.Name)
-	section(w, in, "options", config.SectionOptions, showOptions, r.Options, defaults)
+	section(w, in, "options", config.SectionOptions, r.Options, defaults)
 	if hasNet(r) {
-		section(w, in, "net", config.SectionNet, showNet, r.Net, defaults)
+		section(w, in, "net", config.SectionNet, r.Net, defaults)
 	}
 	if r.Remote != "" {
 		fmt.Fprintf(w, in+"_remote_host {\n"+in+in+"address\t\t\t%s;\n"+in+"}\n", address(r.Remote))
@@ -39,7 +39,7 @@ func showResource(w io.Writer, r control.Resource, defaults bool) {
 		fmt.Fprintf(w, in+in+"volume %d {\n"+in+in+in+"device\t\t\tminor %d;\n", v.Vol, v.Minor)
 		if c.Disk != "" {
 			fmt.Fprintf(w, in+in+in+"disk\t\t\t%s;\n"+in+in+in+"meta-disk\t\t\t%s;\n", quote(c.Disk), metaDisk(c))
-			section(w, in+in+in, "disk", config.SectionDisk, showDisk, c.Options, defaults)
+			section(w, in+in+in, "disk", config.SectionDisk, c.Options, defaults)
 		}
 		fmt.Fprint(w, in+in+"}\n")
 	}

@@ -17,7 +17,7 @@ func ShowJSON(w io.Writer, rs []control.Resource, defaults bool) error {
 	for _, r := range rs {
 		j.open("", '{')
 		j.str("resource", r.View.Name)
-		j.options("options", config.SectionOptions, showOptions, r.Options)
+		j.options("options", config.SectionOptions, r.Options)
 		j.thisHost(r)
 		if hasNet(r) {
 			j.connections(r)
@@ -60,7 +60,7 @@ func (j *showWriter) disk(c control.Volume) {
 	if slot, err := strconv.Atoi(c.Index); err == nil {
 		j.count("meta-disk-index", slot)
 	}
-	j.options("disk", config.SectionDisk, showDisk, c.Options)
+	j.options("disk", config.SectionDisk, c.Options)
 }
 
 func (j *showWriter) connections(r control.Resource) {
@@ -73,7 +73,7 @@ func (j *showWriter) connections(r control.Resource) {
 	j.close('}')
 	j.close(']')
 	j.str("_cstate", CState9(r))
-	j.options("net", config.SectionNet, showNet, r.Net)
+	j.options("net", config.SectionNet, r.Net)
 	j.count("_peer_node_id", 0)
 	j.close('}')
 	j.close(']')
@@ -91,10 +91,10 @@ func (j *showWriter) end(name, given string) {
 }
 
 // options leaves an empty section out. Numbers are strings there, with their suffix.
-func (j *showWriter) options(name string, s config.Section, names []string, set map[string]string) {
+func (j *showWriter) options(name string, s config.Section, set map[string]string) {
 	opened := false
-	for _, n := range names {
-		o := lookOption(s, n, set)
+	for _, d := range config.SetupOptions(s) {
+		o := lookOption(s, d.Name, set)
 		if o.isDeflt && !j.defaults {
 			continue
 		}
@@ -103,9 +103,9 @@ func (j *showWriter) options(name string, s config.Section, names []string, set 
 			opened = true
 		}
 		if o.def.Type == config.Bool {
-			j.is(n, o.value == "yes")
+			j.is(d.Name, o.value == "yes")
 		} else {
-			j.str(n, o.value)
+			j.str(d.Name, o.value)
 		}
 	}
 	if opened {

@@ -12,10 +12,6 @@ import (
 // neither shown nor kept when options are set again.
 var once = map[string]bool{"discard-my-data": true, "tentative": true}
 
-// kept are disk options that only attach sets: disk-options --set-defaults leaves
-// them.
-var kept = map[string]bool{"size": true, "max-bio-bvecs": true}
-
 // Net are the core's options of a connection; what m does not name has its
 // default. Names of the section net without a field are checked only.
 func Net(m map[string]string) (replica.NetOptions, error) {
@@ -75,13 +71,19 @@ func defaultOf(s config.Section, name string) string {
 	return "no" // discard-my-data, tentative
 }
 
+// setAtAttach reports whether only attach sets an option, so that disk-options --set-defaults leaves it alone.
+func setAtAttach(s config.Section, name string) bool {
+	d := config.Lookup(s, name)
+	return d != nil && d.Applies == config.AtAttach
+}
+
 // Merge is the options that were set before, changed by a command: with defaults
 // those that the command does not name go back to their default. What equals its
 // default is left out, and so is what holds for one connect only.
 func Merge(s config.Section, before, change map[string]string, defaults bool) map[string]string {
 	m := map[string]string{}
 	for name, v := range before {
-		if !defaults || s == config.SectionDisk && kept[name] {
+		if !defaults || setAtAttach(s, name) {
 			m[name] = v
 		}
 	}

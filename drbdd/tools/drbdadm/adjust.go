@@ -159,7 +159,7 @@ func (t *tool) adjustVolume(x target, was *config.Volume) error {
 	size := differs["size"]
 	delete(differs, "size")
 	if len(differs) > 0 {
-		words := append([]string{"disk-options", minorOf(x.vol), "--set-defaults"}, without(args, "size", "max-bio-bvecs")...)
+		words := append([]string{"disk-options", minorOf(x.vol), "--set-defaults"}, without(args, config.AtAttach)...)
 		t.plan.later(adjustDisk, x, "disk-options", func(target) (int, error) { return t.call(t.setupCall(words...), medium) })
 	}
 	if size {

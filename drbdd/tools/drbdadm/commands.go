@@ -69,33 +69,22 @@ type setupOption struct {
 	flag bool
 }
 
-// setupOptions are options of the configuration's sections.
-func setupOptions(s config.Section, names ...string) []setupOption {
+// setupOptions turns rows of the option table into options of a command.
+func setupOptions(defs []*config.OptionDef) []setupOption {
 	var out []setupOption
-	for _, n := range names {
-		out = append(out, setupOption{n, config.Lookup(s, n).Type == config.Bool})
+	for _, d := range defs {
+		out = append(out, setupOption{d.Name, d.Type == config.Bool})
 	}
 	return out
 }
 
 var (
-	forceOption = []setupOption{{"force", true}}
-	diskNames   = []string{
-		"on-io-error", "fencing", "disk-barrier", "disk-flushes", "disk-drain", "md-flushes", "resync-rate", "resync-after", "al-extents",
-		"al-updates", "discard-zeroes-if-aligned", "disable-write-same", "c-plan-ahead", "c-delay-target", "c-fill-target", "c-max-rate",
-		"c-min-rate", "disk-timeout", "read-balancing", "rs-discard-granularity",
-	}
-	netNames = []string{
-		"protocol", "timeout", "max-epoch-size", "max-buffers", "unplug-watermark", "connect-int", "ping-int", "sndbuf-size", "rcvbuf-size",
-		"ko-count", "allow-two-primaries", "cram-hmac-alg", "shared-secret", "after-sb-0pri", "after-sb-1pri", "after-sb-2pri", "always-asbp",
-		"rr-conflict", "ping-timeout", "data-integrity-alg", "tcp-cork", "on-congestion", "congestion-fill", "congestion-extents", "csums-alg",
-		"csums-after-crash-only", "verify-alg", "use-rle", "socket-check-timeout",
-	}
-	diskOptions    = setupOptions(config.SectionDisk, diskNames...)
-	attachOptions  = append(setupOptions(config.SectionDisk, "size", "max-bio-bvecs"), diskOptions...)
-	netOptions     = setupOptions(config.SectionNet, netNames...)
+	forceOption    = []setupOption{{"force", true}}
+	diskOptions    = setupOptions(config.OptionsOf(config.SectionDisk, config.Anytime))
+	attachOptions  = setupOptions(config.SetupOptions(config.SectionDisk))
+	netOptions     = setupOptions(config.SetupOptions(config.SectionNet))
 	connectOptions = append([]setupOption{{"tentative", true}, {"discard-my-data", true}, {"alternate-address", false}, {"alternate-peer-address", false}}, netOptions...)
-	resOptions     = setupOptions(config.SectionOptions, "cpu-mask", "on-no-data-accessible")
+	resOptions     = setupOptions(config.SetupOptions(config.SectionOptions))
 	resetOption    = []setupOption{{"reset-bitmap", true}}
 	clearOption    = []setupOption{{"clear-bitmap", true}}
 )

@@ -59,14 +59,15 @@ func (t *tool) diskArgs(r *config.Resource, v *config.Volume) ([]string, error) 
 	if found.Refused() {
 		return nil, exit(found.ExitCode())
 	}
-	return without(args, "use-bmbv"), nil
+	return without(args, config.Never), nil
 }
 
-// without leaves out options by name.
-func without(args []string, names ...string) []string {
+// without leaves out the disk options that apply at the given time.
+func without(args []string, when config.Applies) []string {
 	return slices.DeleteFunc(slices.Clone(args), func(a string) bool {
 		name, _, _ := strings.Cut(strings.TrimPrefix(a, "--"), "=")
-		return slices.Contains(names, name)
+		d := config.Lookup(config.SectionDisk, name)
+		return d != nil && d.Applies == when
 	})
 }
 

@@ -106,7 +106,7 @@ func (t *tool) syncer(x target) (int, error) {
 	if err != nil {
 		return 0, err
 	}
-	words := append([]string{"disk-options", minorOf(x.vol), "--set-defaults"}, without(args, "size", "max-bio-bvecs")...)
+	words := append([]string{"disk-options", minorOf(x.vol), "--set-defaults"}, without(args, config.AtAttach)...)
 	return t.call(t.setupCall(words...), medium)
 }
 

@@ -60,30 +60,14 @@ const (
 	argOptional
 )
 
-// opts of the configuration's sections, in the order of the help.
-func tableOpts(s config.Section, names ...string) []option {
+// tableOpts turns rows of the option table into options of a command.
+func tableOpts(defs []*config.OptionDef) []option {
 	var out []option
-	for _, n := range names {
-		out = append(out, option{name: n, def: config.Lookup(s, n)})
+	for _, d := range defs {
+		out = append(out, option{name: d.Name, def: d})
 	}
 	return out
 }
-
-var (
-	attachOnly  = []string{"size", "max-bio-bvecs"}
-	diskOptions = []string{
-		"on-io-error", "fencing", "disk-barrier", "disk-flushes", "disk-drain", "md-flushes", "resync-rate", "resync-after",
-		"al-extents", "al-updates", "discard-zeroes-if-aligned", "disable-write-same", "c-plan-ahead", "c-delay-target", "c-fill-target",
-		"c-max-rate", "c-min-rate", "disk-timeout", "read-balancing", "rs-discard-granularity",
-	}
-	netOptions = []string{
-		"protocol", "timeout", "max-epoch-size", "max-buffers", "unplug-watermark", "connect-int", "ping-int", "sndbuf-size", "rcvbuf-size",
-		"ko-count", "allow-two-primaries", "cram-hmac-alg", "shared-secret", "after-sb-0pri", "after-sb-1pri", "after-sb-2pri", "always-asbp",
-		"rr-conflict", "ping-timeout", "data-integrity-alg", "tcp-cork", "on-congestion", "congestion-fill", "congestion-extents", "csums-alg",
-		"csums-after-crash-only", "verify-alg", "use-rle", "socket-check-timeout",
-	}
-	resourceOptions = []string{"cpu-mask", "on-no-data-accessible"}
-)
 
 const maxSectors = 1 << 41
 
@@ -118,15 +102,15 @@ func init() {
 		return &command{name: name, object: o, opts: opts, run: run}
 	}
 	const any = objResource | objMinor | objAll
-	disk := tableOpts(config.SectionDisk, diskOptions...)
-	net := tableOpts(config.SectionNet, netOptions...)
-	res := tableOpts(config.SectionOptions, resourceOptions...)
+	disk := tableOpts(config.OptionsOf(config.SectionDisk, config.Anytime))
+	net := tableOpts(config.SetupOptions(config.SectionNet))
+	res := tableOpts(config.SetupOptions(config.SectionOptions))
 	overwrite := option{name: "overwrite-data-of-peer", kind: boolOpt, hidden: true, as: "force"}
 	commands = []*command{
 		minor("primary", force, overwrite),
 		minor("secondary"),
 		{name: "attach", object: objMinor, args: []string{"lower_dev", "meta_data_dev", "meta_data_index"},
-			opts: slices.Concat(tableOpts(config.SectionDisk, attachOnly...), disk), run: change},
+			opts: tableOpts(config.SetupOptions(config.SectionDisk)), run: change},
 		minor("disk-options", slices.Concat([]option{setDefaults}, disk)...),
 		minor("detach", force),
 		{name: "connect", object: objResource, endpoints: true, opts: slices.Concat(connectOnly, net), run: change},

@@ -125,9 +125,8 @@ func (o *option) numbers() (lo, hi, deflt, prefix, unit string, ok bool) {
 	case o.name == "resync-after":
 		return "-1", fmt.Sprint(maxMinor), "-1", "1", "", true
 	case o.def.Type == config.Number:
-		unit = o.def.Quantity
-		if o.name == "rs-discard-granularity" {
-			unit = "" // the original does not say it
+		if !o.def.HideQuantity {
+			unit = o.def.Quantity
 		}
 		return fmt.Sprint(o.def.Min), fmt.Sprint(o.def.Max), options.Default(o.def), unitPrefix(o.def.Unit), unit, true
 	}
