@@ -53,8 +53,9 @@ func (s *Scanner) roots(spec Spec) (roots []Root) {
 	}
 	scripts := path.Join(spec.Dir, config.ResourceDirName)
 	roots = append(roots, Root{path.Join(spec.Dir, "conf/OCF"), Start})
+	ownScript := map[string]bool{} // Thousands of resources may use one script.
 	for _, r := range spec.Resources {
-		if r.Script == "" || strings.ContainsAny(r.Script, "/*?\x00") || r.Script[0] == '.' {
+		if ownScript[r.Script] || r.Script == "" || strings.ContainsAny(r.Script, "/*?\x00") || r.Script[0] == '.' {
 			continue
 		}
 		script := path.Join(scripts, r.Script)
@@ -62,7 +63,9 @@ func (s *Scanner) roots(spec Spec) (roots []Root) {
 		if _, err := os.Lstat(script); err != nil {
 			roots = append(roots, Root{spec.System(path.Join(InitDir, r.Script)), Installed})
 			roots = append(roots, s.unitRoots(spec, r)...)
-		} else if spec.Ships(script) {
+			continue
+		}
+		if ownScript[r.Script] = true; spec.Ships(script) {
 			roots = append(roots, Root{path.Join(scripts, "hafuncs"), Start})
 		}
 	}

@@ -220,7 +220,7 @@ func (w *walk) digestFile(f *File, resolved string, st *syscall.Stat_t, public b
 		}
 	}
 	f.Sum, f.Stock = d.sum, d.stock
-	if public || w.onlyStatements() { // The only secret of DRBD's files is recognizable.
+	if public || d.stock || w.onlyStatements() { // The only secret of DRBD's files is recognizable.
 		f.publicSum = d.publicSum
 	}
 	return nil
