@@ -55,6 +55,9 @@ func (s *Scanner) roots(spec Spec) (roots []Root) {
 	roots = append(roots, Root{path.Join(spec.Dir, "conf/OCF"), Start})
 	ownScript := map[string]bool{} // Thousands of resources may use one script.
 	for _, r := range spec.Resources {
+		if agent := ocfAgent(r); agent != "" {
+			roots = append(roots, Root{spec.System(agent), Installed})
+		}
 		if ownScript[r.Script] || r.Script == "" || strings.ContainsAny(r.Script, "/*?\x00") || r.Script[0] == '.' {
 			continue
 		}
@@ -75,6 +78,22 @@ func (s *Scanner) roots(spec Spec) (roots []Root) {
 		seen[r.Pattern] = true
 		return again
 	})
+}
+
+// ocfAgent returns the pattern of the agent that a resource OCF::[PROVIDER:]AGENT calls, or "". DRBD's agent is left out,
+// because it comes with drbdd and differs during a rolling upgrade.
+func ocfAgent(r Resource) string {
+	if r.Script != "OCF" || len(r.Args) == 0 || strings.ContainsAny(r.Args[0], "/*?\x00") || strings.Contains(r.Args[0], "..") {
+		return ""
+	}
+	provider, agent, named := strings.Cut(r.Args[0], ":")
+	if !named {
+		provider, agent = "*", provider
+	}
+	if provider == "" || provider == "." || agent == "" || agent == "." || agent == "drbd" {
+		return ""
+	}
+	return path.Join("/usr/lib/ocf/resource.d", provider, agent)
 }
 
 // Ships reports whether a path is that of a resource script that comes with this program.

@@ -70,10 +70,10 @@ func (m *machine) expect(before *manifest.Manifest, secret string, want ...strin
 }
 
 func TestWhatAStartReads(t *testing.T) {
-	m := newMachine(t, "drbddisk::r0", "own", "linked", "my-app::one", "legacy", "postgresql")
+	m := newMachine(t, "drbddisk::r0", "own", "linked", "my-app::one", "legacy", "postgresql", "OCF::Mine::m")
 	read := []string{"/etc/drbd.d/r0.res", "/etc/ha.d/conf/OCF/Dummy/d", "/etc/ha.d/resource.d/own", "/etc/init.d/legacy", "/etc/more/r1.cf",
 		"/etc/systemd/system/my-.service.d/a.conf", "/etc/systemd/system/my-app@.service.d/a.conf", "/etc/systemd/system/my-app@one.service.d/a.conf",
-		"/etc/systemd/system/postgresql@15-main.service.d/a.conf", "/opt/bin/linked", "/usr/lib/systemd/system/my-app@.service"}
+		"/etc/systemd/system/postgresql@15-main.service.d/a.conf", "/opt/bin/linked", "/usr/lib/ocf/resource.d/site/Mine", "/usr/lib/systemd/system/my-app@.service"}
 	unread := []string{"/etc/drbd.d/r0.res.20260101-000000", "/etc/ha.d/resource.d/unused", "/etc/init.d/own", "/etc/systemd/system/my-app@two.service.d/a.conf"}
 	m.write("include \"drbd.d/*.res\";\ninclude drbd.d/nested.conf;\n# include \"/etc/*\";\n", "/etc/drbd.conf")
 	m.write(`include "../more/r[0-9].cf";`, "/etc/drbd.d/nested.conf")
