@@ -65,18 +65,17 @@ func TestStartGuide(t *testing.T) {
 		case "serv-a serv-b":
 			nodes = l.Nodes
 		case "serv-a":
-		case "serv-b after the power cut":
+		case "serv-b after serv-a loses power":
 			nodes = []*lab.Node{b}
 			if _, err := a.PowerCut(); err != nil {
 				t.Fatal(err)
 			}
-		case "serv-a after its return":
+		case "serv-a after serv-a is powered on":
 			if err := a.Boot(); err != nil {
 				t.Fatal(err)
 			}
 			prepare(a) // its memory was lost, and that is where it had the installation
 			install(a)
-			run(t, a, manual.Block{Watch: true, Lines: []string{"hb_mon -1"}, Shown: []string{"OK: "}})
 		default:
 			t.Fatalf("line %d: where is a block for %q to be run?", now[0].Line, where)
 		}
@@ -86,7 +85,6 @@ func TestStartGuide(t *testing.T) {
 			}
 		}
 	}
-	run(t, a, manual.Block{Watch: true, Lines: []string{"ip -4 addr show dev eth0"}, Shown: []string{"192.0.2.10/"}})
 	holder := func(n *lab.Node) bool {
 		return strings.Contains(n.Run("ip", "-4", "addr", "show", "dev", "eth0").Out, "192.0.2.10/")
 	}

@@ -18,6 +18,7 @@ const (
 // first configuration would have created.
 const freshScript = sharedKernelScript + `
 rm /usr/sbin/policy-rc.d /etc/ssh/ssh_host_*
+mkdir -p /mnt /srv
 : >/etc/machine-id
 cp /usr/share/libc-bin/nsswitch.conf /usr/share/base-files/profile /etc
 echo HA_EMERGENCY=log >>/etc/default/heartbeat

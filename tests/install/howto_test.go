@@ -72,6 +72,30 @@ func (r recipe) follow(t *testing.T, file string) {
 	if cut < 0 || !slices.ContainsFunc(blocks[cut:], func(b manual.Block) bool { return slices.Contains(b.Nodes, "client") && len(b.Shown) > 0 }) {
 		t.Fatalf("%s must show what the client reads after a node %s", file, powerCut)
 	}
+	r.run(t, file, blocks)
+}
+
+// TestRecipesOfTheTutorials follows the tutorials on machines with systemd, which have the packages installed.
+// The tests in tests/docs follow them without systemd, and build from source.
+func TestRecipesOfTheTutorials(t *testing.T) {
+	needRecipes(t)
+	t.Parallel()
+	for _, page := range []string{"first-cluster", "first-mirror"} {
+		t.Run(page, func(t *testing.T) {
+			needSystemd(t)
+			file := filepath.Join(repo, "docs/tutorial", page+".md")
+			blocks, err := manual.Read(file, "sh")
+			if err != nil {
+				t.Fatal(err)
+			}
+			recipe{page: page}.run(t, file, slices.DeleteFunc(blocks, func(b manual.Block) bool { return b.Lines[0] == "make" }))
+		})
+	}
+}
+
+// run boots fresh machines and runs the blocks of a page on them.
+func (r recipe) run(t *testing.T, file string, blocks []manual.Block) {
+	t.Helper()
 	f := newFresh(t, freshImage(t, installedBy(blocks)...))
 	defer f.report(r.page)
 	if r.surroundings != nil {

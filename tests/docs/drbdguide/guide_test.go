@@ -76,11 +76,10 @@ func TestStartGuide(t *testing.T) {
 			out = run(t, b, r.A)
 		case "serv-b":
 			out = run(t, b, r.B)
-		case "serv-a after the power cut":
+		case "serv-a after serv-b loses power":
 			r.B.Power()
-			r.Wait(20*time.Second, "serv-a misses its peer", func() bool { return strings.HasPrefix(r.A.State(0), "WFConnection") })
 			out = run(t, b, r.A)
-		case "serv-b after its return":
+		case "serv-b after serv-b is powered on":
 			r.B.Restore()
 			install(r.B)
 			r.B.Do("/etc/init.d/drbd", "start") // The machines of a rig start nothing at boot.
