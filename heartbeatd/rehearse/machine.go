@@ -22,6 +22,7 @@ type machine struct {
 
 	on    bool
 	hangs bool          // it does nothing, and keeps what it has
+	down  bool          // it has lost power or hangs, so its DRBD does not answer
 	spoke bool          // it has sent a sign of life
 	lost  string        // the node that it declared dead last
 	core  *cluster.Node // nil: heartbeat does not run
@@ -54,6 +55,7 @@ func (m *machine) serves(g int) bool {
 // boot starts the machine and heartbeat on it.
 func (m *machine) boot() {
 	m.on, m.hangs = true, false
+	m.setDown(false)
 	m.start(cluster.Saved{})
 }
 
@@ -78,21 +80,39 @@ func (m *machine) start(saved cluster.Saved) {
 	m.event(cluster.Carriers{Lost: m.unplugged})
 }
 
-// mirrors are as they should be: this is about heartbeat.
+// mirrors are healthy while the peer's machine runs. Replication is assumed to have a link of its own.
 func (m *machine) mirrors() (list []cluster.MirrorView) {
+	connection, peerDisk := "Connected", "UpToDate"
+	if len(m.w.nodes) == 2 && m.w.nodes[1-m.i].down {
+		connection, peerDisk = "WFConnection", "DUnknown"
+	}
 	for _, g := range m.w.s.Config.Groups {
 		for _, r := range g.Resources {
 			if script, arg, _ := strings.Cut(r, "::"); script == "drbddisk" {
-				list = append(list, cluster.MirrorView{Group: g.Key, Name: arg, Connection: "Connected", Disk: "UpToDate", PeerDisk: "UpToDate"})
+				list = append(list, cluster.MirrorView{Group: g.Key, Name: arg, Connection: connection, Disk: "UpToDate", PeerDisk: peerDisk})
 			}
 		}
 	}
 	return list
 }
 
+// setDown records whether the machine has stopped answering, and lets its peers see that in their mirrors.
+func (m *machine) setDown(down bool) {
+	if m.down == down {
+		return
+	}
+	m.down = down
+	for _, o := range m.w.nodes {
+		if len(o.mirrors()) > 0 {
+			o.later(0, func() { o.event(cluster.Mirrors{List: o.mirrors()}) })
+		}
+	}
+}
+
 // off takes the power, and with it everything that ran.
 func (m *machine) off() {
 	m.on, m.hangs, m.core = false, false, nil
+	m.setDown(true)
 	m.run++
 	m.tick.Cancel()
 	for g := range m.has {
@@ -106,6 +126,7 @@ func (m *machine) off() {
 // hang stops everything on the machine but the cards, which go on having its addresses.
 func (m *machine) hang() {
 	m.hangs = true
+	m.setDown(true)
 	for g := range m.has {
 		if m.has[g] > 0 {
 			m.w.changed(g)
@@ -124,6 +145,7 @@ func (m *machine) hang() {
 
 func (m *machine) wake() {
 	m.hangs = false
+	m.setDown(!m.on)
 	for g := range m.has {
 		if m.has[g] > 0 {
 			m.w.changed(g)

@@ -71,3 +71,19 @@ func FuzzParse(f *testing.F) {
 		}
 	})
 }
+
+// TestMirrorOfDeadNodeIsDisconnected: a connected mirror prevents fencing, so it must not stay connected to a dead node.
+func TestMirrorOfDeadNodeIsDisconnected(t *testing.T) {
+	w := New(pairSetting())
+	w.s.Config.Groups[0].Resources[1] = "drbddisk::r0"
+	for _, step := range [][2]string{{"dies", "WFConnection"}, {"boots", "Connected"}, {"hangs", "WFConnection"}, {"wakes", "Connected"}} {
+		events, err := w.Parse([]string{"serv-a", step[0]})
+		if err != nil {
+			t.Fatal(err)
+		}
+		w.Play(events)
+		if got := w.nodes[1].mirrors()[0].Connection; got != step[1] {
+			t.Errorf("after serv-a %s, the mirror of serv-b is %s, want %s", step[0], got, step[1])
+		}
+	}
+}
