@@ -79,11 +79,13 @@ func address(p Settings) []string {
 		}
 		_, mask, _ = strings.Cut(a.Prefix.String(), "/")
 	}
-	nic, _, _ := strings.Cut(p.Get("nic"), ":")
-	switch label := cmp.Or(p.Get("label"), p.Get("iflabel")); {
+	nic, alias, _ := strings.Cut(p.Get("nic"), ":")
+	switch label := cmp.Or(p.Get("label"), p.Get("iflabel"), alias); {
+	case label != "" && nic == "":
+		return nil // The script takes a label only after an interface.
 	case label != "" && strings.HasPrefix(label, nic+":"):
 		nic = label
-	case label != "" && nic != "":
+	case label != "":
 		nic += ":" + label
 	}
 	word := strings.TrimRight(strings.Join([]string{text, mask, nic, p.Get("broadcast")}, "/"), "/")
@@ -161,6 +163,11 @@ func (w *writer) scriptWord(r *Resource, args, own []string) (string, bool) {
 	if !isPlain(word) {
 		w.leave(r.At, r.What, "its parameters cannot be written in haresources, so it is left out; wrap it in a script in /etc/ha.d/resource.d")
 		return "", false
+	}
+	if i := slices.Index(own, "exclusive"); i >= 0 {
+		if own = slices.Delete(own, i, i+1); r.Params.Is("exclusive") {
+			w.leave(r.At, r.What+" exclusive", "the script LVM takes no lock and sets no tag, so only fencing keeps both nodes from activating the volume group; check that volume_list in lvm.conf allows it")
+		}
 	}
 	if len(own) > 0 {
 		w.leave(r.At, r.What+" "+strings.Join(own, " "), "the script "+r.Type+" has no such parameter and uses its built-in behaviour")

@@ -36,7 +36,7 @@ var (
 // settingConsequences are by NAME=VALUE or by NAME.
 var settingConsequences = map[string]string{
 	"on-fail=fence":   "a failure causes a failover, but the node is not fenced",
-	"on-fail=standby": "a failure causes a failover of this group only, and the node keeps its other groups",
+	"on-fail=standby": "a failure causes a failover, but the node is not put in standby and may run resources again",
 	"on-fail=stop":    "a failure causes a failover instead of leaving the resource stopped",
 	"on-fail":         "a failed start causes a failover, and a failed stop causes the emergency action of haext.cf, by default a reboot",
 	"priority":        "groups have no priorities; they start in the order of haresources",

@@ -23,11 +23,12 @@ type vrrpMachine struct {
 	intake
 	name       string // behind the @, or router_id
 	instances  []*vrrpInstance
+	byAddress  map[string]*vrrpInstance // by their first virtual IP
 	together   []Together
 	checks     map[string]Operation // of vrrp_script and vrrp_track_process, by their names
 	tracked    map[string][]tracked // by the name of a vrrp_sync_group
 	weights    map[string]weighting // of the checks
-	mails      []string
+	mails      []Alert
 	mailing    bool     // smtp_alert of global_defs or of a sync group
 	mailServer []*block // settings that only matter if mail is sent
 	alerts     []Alert
@@ -65,7 +66,7 @@ func (k *keepalived) read(in intake, lines []filetext.Line) {
 		if l.read(lines, 0); l.budget < 0 {
 			in.leave(len(lines), "definitions", "they expand to more lines than hb_convert reads, so the rest is ignored; convert the file in parts")
 		}
-		m := &vrrpMachine{intake: in, name: name, checks: map[string]Operation{}, tracked: map[string][]tracked{}, weights: map[string]weighting{}}
+		m := &vrrpMachine{intake: in, name: name, byAddress: map[string]*vrrpInstance{}, checks: map[string]Operation{}, tracked: map[string][]tracked{}, weights: map[string]weighting{}}
 		all := blocks(l.out)
 		for _, b := range all {
 			m.top(b)
@@ -221,11 +222,11 @@ func (m *vrrpMachine) instance(name string, b *block) {
 			i.delay = set
 			x.use(2)
 		case "unicast_src_ip":
-			i.own = append(i.own, x.use(2)[1])
+			i.own = append(i.own, withoutPrefix(x.use(2)[1]))
 		case "unicast_peer":
 			x.use(1)
 			for _, p := range x.below {
-				i.peers = append(i.peers, p.use(1)[0])
+				i.peers = append(i.peers, withoutPrefix(p.use(1)[0]))
 			}
 		case "virtual_ipaddress", "virtual_ipaddress_excluded":
 			x.use(1)
@@ -245,6 +246,15 @@ func (m *vrrpMachine) instance(name string, b *block) {
 		}
 	}
 	m.instances = append(m.instances, i)
+	if len(i.addresses) > 0 && m.byAddress[i.addresses[0].Get("ip")] == nil {
+		m.byAddress[i.addresses[0].Get("ip")] = i
+	}
+}
+
+// withoutPrefix removes the prefix length, which keepalived tolerates after the address of a node.
+func withoutPrefix(address string) string {
+	address, _, _ = strings.Cut(address, "/")
+	return address
 }
 
 // other is for words that instances and sync groups share.
@@ -262,6 +272,7 @@ func (m *vrrpMachine) other(what string, x *block) {
 		}
 		if words := cutWords(command(text)); len(words) > 0 && path.IsAbs(words[0]) {
 			m.alerts = append(m.alerts, Alert{Program: words[0], Args: words[1:], What: "notify; it gets HA_alert_event and related variables instead of MASTER or BACKUP", At: m.at(x.num)})
+			m.leave(x.num, what+" notify", "it is now an alert program, which gets no MASTER, BACKUP or FAULT argument and is not called on each node; if it starts or stops something, remove the alert line and add a resource to haresources")
 			return
 		}
 		m.leave(x.num, what+" notify", "this is not an absolute path, so the program is not called; add an alert line with its absolute path")
@@ -269,7 +280,9 @@ func (m *vrrpMachine) other(what string, x *block) {
 		m.leave(x.num, what+" "+w[0], "this program is not called; to start and stop something with the virtual IP, add it as a resource after the virtual IP in haresources")
 	case w[0] == "track_interface":
 		m.leave(x.num, what+" "+w[0], "only the interface of a monitored virtual IP causes a failover; for another one, write ping with the address of its router, and respawn ipfail, into ha.cf")
-	case w[0] == "track_file" || w[0] == "track_bfd":
+	case w[0] == "track_bfd":
+		m.leave(x.num, what+" "+w[0], notVRRP["bfd_instance"])
+	case w[0] == "track_file":
 		m.leave(x.num, what+" "+w[0], notVRRP["track_file"])
 	case strings.HasPrefix(w[0], "lvs_sync_"):
 		m.leave(x.num, what+" "+w[0], balancing)
@@ -315,7 +328,7 @@ func (m *vrrpMachine) address(a *block) (Settings, bool) {
 }
 
 func (m *vrrpMachine) sync(name string, b *block) {
-	t := Together{ID: name, Score: infinity, What: "vrrp_sync_group " + name, At: m.at(b.num)}
+	t := Together{ID: name, name: name, Score: infinity, What: "vrrp_sync_group " + name, At: m.at(b.num)}
 	for _, x := range b.below {
 		switch w := x.words(); w[0] {
 		case "group":

@@ -71,7 +71,7 @@ func (m *vrrpMachine) globals(b *block) {
 		case w[0] == "notification_email":
 			x.use(1)
 			for _, mail := range x.below {
-				m.mails = append(m.mails, mail.use(1)[0])
+				m.mails = append(m.mails, Alert{Address: mail.use(1)[0], What: "smtp_alert", At: m.at(mail.num)})
 			}
 		case w[0] == "router_id":
 			m.name = cmp.Or(m.name, x.use(2)[1])

@@ -28,6 +28,7 @@ func (k *keepalived) merge(c *Cluster) {
 			k.watch(m, i, g)
 			k.score(m, i, g, nodes, n)
 			k.link(m, i)
+			k.differences(m, i)
 			m.times(i)
 		}
 		for _, t := range m.together {
@@ -38,11 +39,10 @@ func (k *keepalived) merge(c *Cluster) {
 		}
 		c.Alerts = append(c.Alerts, m.alerts...)
 		if m.mailsAlerts() {
-			for _, mail := range m.mails {
-				c.Alerts = append(c.Alerts, Alert{Address: mail, What: "smtp_alert", At: Place{m.source, 1}})
-			}
+			c.Alerts = append(c.Alerts, m.mails...)
 		}
 	}
+	k.oneSidedUnicast(c)
 }
 
 // nodes are the names of the machines, in their order. A file that is for one machine only does not name the other.
@@ -89,7 +89,7 @@ func (k *keepalived) group(m *vrrpMachine, i *vrrpInstance) *Group {
 			return g
 		}
 	}
-	g := &Group{ID: id, What: "vrrp_instance " + i.name, At: m.at(i.line)}
+	g := &Group{ID: id, name: i.name, What: "vrrp_instance " + i.name, At: m.at(i.line)}
 	m.c.Groups = append(m.c.Groups, g)
 	for n, a := range i.addresses {
 		if m.claimed(a) {
@@ -107,11 +107,11 @@ func (k *keepalived) group(m *vrrpMachine, i *vrrpInstance) *Group {
 			}
 			x.Params = append(x.Params, Setting{Name: "cidr_netmask", Value: bits})
 		}
-		if n == 0 {
-			if i.noPreempt {
+		if top := k.preferred(i); n == 0 {
+			if !top.preempts() {
 				g.Meta = append(g.Meta, Setting{Name: "resource-stickiness", Value: "INFINITY", What: "nopreempt", At: g.At})
-			} else if i.delay.Name != "" {
-				m.ours("failback_delay", i.delay.Value, i.delay.What, i.delay.At)
+			} else if top.delay.Name != "" {
+				m.ours("failback_delay", top.delay.Value, top.delay.What, top.delay.At)
 			}
 		}
 		m.resource(x)
@@ -162,10 +162,15 @@ func (k *keepalived) watch(m *vrrpMachine, i *vrrpInstance, g *Group) {
 	}
 	for _, t := range tracks {
 		op, ok := m.checks[t.name]
+		if ok && watchesKeepalived(op.Check) {
+			m.leave(t.line, op.What, "it tests keepalived itself and would always fail after the migration, so it is not run")
+			continue
+		}
 		if ok {
 			if op, ok = k.weigh(m, i, t, op); !ok {
 				continue
 			}
+			k.onOneNode(m, i, t, op)
 		}
 		if slices.ContainsFunc(x.Operations, func(o Operation) bool {
 			return o.What == op.What && config.CheckText(o.Check) != config.CheckText(op.Check)
@@ -174,6 +179,9 @@ func (k *keepalived) watch(m *vrrpMachine, i *vrrpInstance, g *Group) {
 			continue
 		}
 		asked := slices.ContainsFunc(x.Operations, func(o Operation) bool { return config.CheckText(o.Check) == config.CheckText(op.Check) })
+		if ok && asked && !slices.ContainsFunc(x.Operations, func(o Operation) bool { return questionOf(o) == questionOf(op) && slices.Equal(o.Options, op.Options) }) {
+			m.leave(t.line, op.What, "the same check also occurs with other times or another weight, and the monitor line has those")
+		}
 		if ok && !asked { // the other machine may ask the same
 			x.Operations = append(x.Operations, op)
 		} else if !ok && !slices.ContainsFunc(m.c.Left, func(l Left) bool { return strings.HasSuffix(l.What, " "+t.name) }) {

@@ -2,6 +2,7 @@ package convert
 
 import (
 	"path"
+	"slices"
 	"strings"
 
 	"example.org/classicha.git/heartbeatd/monitor"
@@ -49,6 +50,11 @@ func question(text string) (monitor.Check, bool) {
 		words = append([]string{"/usr/bin/env"}, words...)
 	}
 	return monitor.Check{Kind: monitor.Program, Target: words[0], Args: words[1:]}, true
+}
+
+// watchesKeepalived reports whether a check names keepalived as a process or a service, not as part of a path.
+func watchesKeepalived(c monitor.Check) bool {
+	return slices.ContainsFunc(strings.Fields(strings.Join(c.Args, " ")), func(w string) bool { return w == "keepalived" || w == "keepalived.service" })
 }
 
 // unquoted is a command without what stands in quotes.

@@ -18,7 +18,7 @@ func vrrp(scriptLine string) string { return strings.Replace(vrrpFormat, "SCRIPT
 // TestMeaningIsKeptOrReported has inputs whose meaning a converter can change without dropping a word. lost is a part of
 // the expected NOT CONVERTED comment; without it, there must be none.
 func TestMeaningIsKeptOrReported(t *testing.T) {
-	for name, c := range map[string]struct{ source, has, lacks, lost string }{
+	checkMeanings(t, map[string]meaning{
 		"variable":          {source: twoNodes + "NET=192.0.2; export IP=\"$NET.10\"\npcs resource create v IPaddr2 ip=${IP} >/dev/null 2>&1 || exit 1\n", has: "a IPaddr2::192.0.2.10 "},
 		"quoted dollar":     {source: twoNodes + "pcs resource create v ocf:x:y a='$B' c=\"\\$D\"\n", has: "a='$B'\nc='$D'"},
 		"unknown variable":  {source: twoNodes + "pcs resource create v IPaddr2 ip=$VIP\n", lacks: "IPaddr2::", lost: "line 2: pcs resource create: the value of $VIP"},
@@ -33,8 +33,8 @@ func TestMeaningIsKeptOrReported(t *testing.T) {
 		"negative score":    {source: twoPrims + "pcs constraint colocation add web with vip -INFINITY\n", lacks: "10 nginx", lost: "anti-colocation is not supported"},
 		"group remove":      {source: twoPrims + "pcs resource group remove g web\n", lost: "line 4: pcs resource group remove"},
 		"unmanage":          {source: twoPrims + "pcs resource unmanage web\n", lacks: "\na nginx", lost: "it is unmanaged"},
-		"disable, enable":   {source: twoPrims + "pcs resource disable web\npcs resource enable web\n", has: "\na nginx"},
-		"the last one wins": {source: twoPrims + "pcs resource defaults migration-threshold=1\npcs resource defaults update migration-threshold=5\n", has: "restarts=4"},
+		"disable, enable":   {source: twoPrims + "pcs resource group add g vip web\npcs resource disable web\npcs resource enable web\n", has: "\na IPaddr2::192.0.2.10 nginx"},
+		"the last one wins": {source: twoPrims + "pcs resource group add g vip web\npcs resource defaults migration-threshold=1\npcs resource defaults update migration-threshold=5\n", has: "restarts=4"},
 		"default cipher":    {source: "pcs cluster setup demo a b\n", lost: "not encrypted"},
 		"on-fail":           {source: crmNodes + "primitive w systemd:nginx op monitor interval=5 on-fail=fence\n", lost: "the node is not fenced"},
 		"unmanaged":         {source: crmNodes + "primitive w systemd:nginx\nrsc_defaults is-managed=false\n", lacks: "\na nginx", lost: "it is unmanaged"},
@@ -47,7 +47,14 @@ func TestMeaningIsKeptOrReported(t *testing.T) {
 		"large weight":      {source: vrrp("weight -20"), has: "restarts=0 codes=plain /bin/probe"},
 		"carrier":           {source: strings.Replace(vrrp(""), " c\n }", " }", 1), has: "\nmonitor IPaddr2 "},
 		"hash":              {source: strings.Replace(vrrp(""), "probe", "probe -pa#b", 1), has: "/bin/probe '-pa#b'"},
-	} {
+	})
+}
+
+type meaning struct{ source, has, lacks, lost string }
+
+func checkMeanings(t *testing.T, cases map[string]meaning) {
+	t.Helper()
+	for name, c := range cases {
 		got := "\n" + converted(t, []Source{{"in", []byte(c.source)}}, Options{})
 		var lost []string
 		for line := range strings.Lines(got) {

@@ -111,6 +111,8 @@ type Resource struct {
 	Operations                []Operation
 	What                      string // how the source calls it: "primitive vip"
 	At                        Place
+
+	agentTimeouts bool // pcs adds the operations and timeouts that the agent's metadata suggests
 }
 
 // Operation is an action of a resource with its options. Check is what a monitor asks instead of the agent.
@@ -129,6 +131,8 @@ type Group struct {
 	Meta    Settings
 	What    string
 	At      Place
+
+	name string // for operators, if that is not the ID
 }
 
 // Clone runs a resource or a group on several nodes. One that is Promoted has a master among them.
@@ -161,6 +165,8 @@ type Together struct {
 	Score int
 	What  string
 	At    Place
+
+	name string // for the resulting group, if the constraint is a VRRP sync group
 }
 
 // Order says that what is in a step comes after the steps before.

@@ -122,6 +122,9 @@ func (r *pcsCommands) create(c *call, class string) {
 		// pcs gives every resource a monitor. The agent's metadata may name another interval, but is not at hand.
 		x.Operations = append(x.Operations, Operation{Name: "monitor", What: "the monitor that pcs adds", At: x.At})
 	}
+	if _, bare := c.options["--no-default-ops"]; !bare {
+		x.agentTimeouts = class == ""
+	}
 	if _, off := c.options["--disabled"]; off {
 		r.take("--disabled")
 		x.Meta = append(x.Meta, Setting{Name: "target-role", Value: "Stopped", At: x.At})

@@ -42,6 +42,11 @@ func marks(text string) (rest string, out map[string]string) {
 			return strings.TrimSpace(text), out
 		}
 		name, value, _ := strings.Cut(mark, ":")
+		if _, isScore := score(mark); slices.Contains([]string{"Mandatory", "Optional", "Serialize"}, mark) { // Early pcs 0.9 prints only the value.
+			name, value = "kind", mark
+		} else if isScore {
+			name, value = "score", mark
+		}
 		out[strings.TrimSpace(name)] = strings.TrimSpace(value)
 		text = before + after
 	}

@@ -74,8 +74,9 @@ func (r *pcsCommands) read(lines []filetext.Line) {
 		case i >= 0:
 			r.command(s, s.words[i:])
 		case slices.Contains(shellWithoutEffect, s.words[0]):
-		case slices.Contains(shellOpeners, s.words[0]) || s.words[len(s.words)-1] == "{":
-			r.leave(s.line, "shell "+plain(strings.TrimRight(s.words[0], "()")), "the script is not run, so each pcs command inside is converted as if it ran once")
+		case len(s.words) == 1 && strings.HasSuffix(s.words[0], ")") && !strings.Contains(s.words[0], "("): // A pattern of "case", which is reported.
+		case opensBlock(s.words):
+			r.leave(s.line, "shell "+plain(strings.TrimRight(s.words[0], "(){")), "the script is not run, so each pcs command inside is converted as if it ran once")
 		default:
 			name, _, _ := strings.Cut(s.words[0], "=")
 			r.leave(s.line, "command "+plain(path.Base(name)), "only pcs commands are converted; run it yourself if it is still needed")

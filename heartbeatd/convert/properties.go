@@ -12,8 +12,9 @@ import (
 
 // carried are properties that other functions look at; inner ones belong to how Pacemaker works, or are written by it.
 var (
-	carried = []string{"cluster-name", "no-quorum-policy", "symmetric-cluster", "priority-fencing-delay", "stonith-enabled", "stonith-timeout", "stonith-watchdog-timeout", "stonith-action"}
-	inner   = []string{"dc-version", "cluster-infrastructure", "have-watchdog", "last-lrm-refresh", "expected-quorum-votes", "pe-error-series-max", "pe-warn-series-max", "pe-input-series-max",
+	offByDefault = []string{"maintenance-mode", "stop-all-resources"}
+	carried      = []string{"cluster-name", "no-quorum-policy", "symmetric-cluster", "priority-fencing-delay", "stonith-enabled", "stonith-timeout", "stonith-watchdog-timeout", "stonith-action"}
+	inner        = []string{"dc-version", "cluster-infrastructure", "have-watchdog", "last-lrm-refresh", "expected-quorum-votes", "pe-error-series-max", "pe-warn-series-max", "pe-input-series-max",
 		"batch-limit", "cluster-recheck-interval", "dc-deadtime", "startup-fencing", "concurrent-fencing", "shutdown-escalation", "election-timeout", "cluster-ipc-limit", "cluster-delay",
 		"stop-orphan-resources", "stop-orphan-actions", "stop-removed-resources", "stop-removed-actions", "enable-startup-probes"}
 )
@@ -27,9 +28,11 @@ func (w *writer) properties() {
 			name = "stonith-" + of
 		}
 		switch {
-		case slices.Contains(carried, name) || slices.Contains(inner, name) || name == "maintenance-mode" && !s.On():
+		case oldDefaultNames[name] != "" || slices.Contains(carried, name) || slices.Contains(inner, name) || slices.Contains(offByDefault, name) && !s.On():
+		case name == "stop-all-resources":
+			w.leave(s.At, s.Name, "heartbeatd starts all groups, although the input keeps them stopped")
 		case name == "maintenance-mode":
-			w.leave(s.At, s.Name, "the cluster will manage its services, because maintenance mode is not a configuration setting; run hb_maint on on each node")
+			w.leave(s.At, s.Name, "the cluster will manage its services, because maintenance mode is not a configuration setting; run \"hb_maint on\" on each node")
 		default:
 			w.leave(s.At, "cluster property "+plain(s.Name), "it has no equivalent, so the result ignores it")
 		}
@@ -41,6 +44,22 @@ func (w *writer) properties() {
 	for _, name := range []string{"wait_for_peer", "failback_delay"} {
 		if s, ok := w.c.Ours.Find(name); ok && (name == "wait_for_peer" || w.back.text == "auto_failback on") {
 			w.ext = append(w.ext, line{text: name + " " + s.Value, note: s.What, what: s.What, at: s.At})
+		}
+	}
+}
+
+// oldDefaultNames maps the cluster properties of Pacemaker 1 to the resource and operation defaults that replaced them.
+var oldDefaultNames = map[string]string{"default-resource-stickiness": "resource-stickiness", "is-managed-default": "is-managed", "default-action-timeout": "timeout"}
+
+// oldDefaults adds those properties to the defaults, which take precedence.
+func (w *writer) oldDefaults() {
+	for _, s := range w.c.Properties {
+		name, to := oldDefaultNames[strings.ReplaceAll(s.Name, "_", "-")], &w.c.Defaults
+		if name == "timeout" {
+			to = &w.c.Operations
+		}
+		if _, set := to.Find(name); name != "" && !set {
+			*to = append(*to, Setting{Name: name, Value: s.Value, What: s.String(), At: s.At})
 		}
 	}
 }
@@ -80,9 +99,9 @@ func (w *writer) quorum() {
 // limit is the longest time that an action of any resource may take. One that says nothing has that of all operations,
 // which is 20 s if nobody says otherwise.
 func (w *writer) limit(action string) {
-	const usual = 20 * time.Second
+	const usual, unknown = 20 * time.Second, 15 * time.Minute
 	var most time.Duration
-	said := false
+	said, note := false, "the longest op "+action+" timeout"
 	for _, r := range w.c.Resources {
 		own := time.Duration(0)
 		for _, op := range r.Operations {
@@ -92,14 +111,22 @@ func (w *writer) limit(action string) {
 			}
 		}
 		if t, ok := span(w.c.Operations.Get("timeout")); ok && own == 0 {
-			own, said = t, true
+			said = true
+			if !r.agentTimeouts {
+				own = t
+			}
+		}
+		if r.agentTimeouts && own == 0 { // A stop that is cut short reboots the node, so the guess must be generous.
+			if own = unknown; most < own {
+				note = "pcs takes timeouts from the agents, and the script does not show them; compare with \"pcs config\""
+			}
 		}
 		if r.Class != "stonith" {
 			most = max(most, cmp.Or(own, usual))
 		}
 	}
 	if said && most >= time.Second {
-		w.ext = append(w.ext, line{text: fmt.Sprintf("%s_timeout %s", action, config.ShortTime(most.Round(time.Second))), note: "the longest op " + action + " timeout"})
+		w.ext = append(w.ext, line{text: fmt.Sprintf("%s_timeout %s", action, config.ShortTime(most.Round(time.Second))), note: note})
 	}
 }
 

@@ -36,11 +36,15 @@ func (w *writer) join() {
 			better[[2]*unit{units[0], u}] = true
 		}
 		units[0].row.reasons = append(units[0].row.reasons, t.What)
+		if t.name != "" {
+			units[0].row.name = Setting{Value: t.name, What: t.What, At: t.At}
+		}
 	}
 	must, mustRow := map[[2]*unit]bool{}, map[[2]*row]bool{}
 	w.orders()
 	for _, o := range w.ordered {
-		must[[2]*unit{o.first, o.then}], mustRow[[2]*row{o.first.row, o.then.row}] = true, true
+		a, b := w.unitOf[o.first], w.unitOf[o.then]
+		must[[2]*unit{a, b}], mustRow[[2]*row{a.row, b.row}] = true, true
 	}
 	for _, u := range w.units {
 		if r := u.row; u == r.units[0] {
@@ -52,6 +56,7 @@ func (w *writer) join() {
 			return must[[2]*unit{a, b}], better[[2]*unit{a, b}] || a.mirror && !b.mirror
 		})
 	}
+	w.sequence()
 	if len(must) > 0 { // the lines of one node are started one after the other
 		w.rows = inOrder(w.rows, func(a, b *row) (bool, bool) { return mustRow[[2]*row{a, b}], false })
 	}
@@ -82,38 +87,6 @@ func (r *row) metaOf(x *Resource) Settings {
 		}
 	}
 	return nil
-}
-
-// order is a constraint with two of its units, of which the first one must be started before the other.
-type order struct {
-	first, then *unit
-	Order
-}
-
-func (w *writer) orders() {
-	for _, o := range w.c.Orders {
-		var last []*unit
-		for _, step := range o.Steps {
-			if i := slices.IndexFunc(step, func(r Ref) bool { return r.Role == "stop" || r.Role == "demote" }); i >= 0 {
-				w.leave(o.At, o.What, "resources always stop in the reverse of their start order, so this constraint does not apply")
-				break
-			}
-			units, ok := w.unitsOf(step, o.What, o.At)
-			if !ok {
-				break
-			}
-			for _, a := range last {
-				for _, b := range units {
-					if a != b {
-						w.ordered = append(w.ordered, order{a, b, o})
-					}
-				}
-			}
-			if len(units) > 0 {
-				last = units
-			}
-		}
-	}
 }
 
 // inOrder sorts with as few moves as it takes. before says whether a must, or would better, stand in front of b. Where
@@ -280,7 +253,7 @@ func (w *writer) unkept() {
 		}
 	}
 	for _, o := range w.ordered {
-		if a, b := o.first.row, o.then.row; a.home != b.home {
+		if a, b := w.unitOf[o.first].row, w.unitOf[o.then].row; a.home != b.home {
 			w.leave(o.At, o.What, fmt.Sprintf("the groups on %s and %s start independently; to keep the order, merge them into one line of haresources", a.home, b.home))
 		}
 	}

@@ -33,6 +33,12 @@ var (
 	shellClosers = []string{"fi", "done", "esac", "}"}
 )
 
+// opensBlock reports whether a command begins a condition, a loop or a function.
+func opensBlock(words []string) bool {
+	last := words[len(words)-1]
+	return slices.Contains(shellOpeners, words[0]) || last == "{" || strings.HasSuffix(last, "(){")
+}
+
 func shellCommands(lines []filetext.Line) []shellCommand {
 	sh := shell{variables: map[string]string{}}
 	for _, l := range joinedLines(lines) {
@@ -174,7 +180,7 @@ func (sh *shell) endCommand() {
 	case slices.Contains(shellClosers, c.words[0]):
 		sh.depth = max(sh.depth-1, 0)
 		return
-	case slices.Contains(shellOpeners, c.words[0]) || c.words[len(c.words)-1] == "{":
+	case opensBlock(c.words):
 		sh.depth++
 	}
 	if commandAt(c.words) < 0 { // Commands such as "for", "read" and "unset" change the variables that they name.

@@ -14,12 +14,15 @@ type unit struct {
 	what    string
 	at      Place
 	row     *row
+	name    Setting // of a group or VRRP instance
 }
 
 // row is a line of haresources: units that run on one node, in the order of their start.
 type row struct {
 	units   []*unit
-	reasons []string // the constraints that made it so
+	members []*Resource // of all units, in the order of their start
+	name    Setting     // of a VRRP sync group
+	reasons []string    // the constraints that made it so
 	likes   map[string]int
 	liked   string // the constraint that says most for its home
 	most    int    // its score
@@ -48,7 +51,7 @@ func (w *writer) collect() {
 		w.clone(c)
 	}
 	for _, g := range w.c.Groups {
-		u := &unit{ids: []string{g.ID}, meta: g.Meta, what: g.What, at: g.At}
+		u := &unit{ids: []string{g.ID}, meta: g.Meta, what: g.What, at: g.At, name: Setting{Value: cmp.Or(g.name, g.ID), What: g.What, At: g.At}}
 		for _, id := range g.Members {
 			r := w.c.resource(id)
 			switch {
@@ -78,6 +81,9 @@ func (w *writer) collect() {
 		for _, id := range u.ids {
 			w.named[id] = u
 		}
+		for _, x := range u.members {
+			w.unitOf[x] = u
+		}
 	}
 	slices.SortStableFunc(w.units, func(a, b *unit) int {
 		return cmp.Or(cmp.Compare(a.at.Source, b.at.Source), cmp.Compare(a.at.Line, b.at.Line))
@@ -94,6 +100,9 @@ func (w *writer) clone(c *Clone) {
 		}
 		w.units = append(w.units, u)
 		return
+	}
+	if r != nil && r.Class == "stonith" {
+		return // Every node can use a fence device, with or without a clone.
 	}
 	if c.Promoted {
 		w.leave(c.At, c.What, "only DRBD resources can be promoted, so it is left out; a service that replicates its own data needs Pacemaker")
@@ -117,8 +126,8 @@ func (w *writer) clone(c *Clone) {
 	}
 }
 
-// unitsOf are those that a constraint names. Without ok something in it is no line of haresources, which is said
-// unless it runs everywhere, where every constraint is fulfilled.
+// unitsOf returns the units that a constraint names, and reports the names that are not in haresources. ok is false if
+// that makes the whole constraint void. A clone does not: the constraint still applies between the other resources.
 func (w *writer) unitsOf(refs []Ref, what string, at Place) (out []*unit, ok bool) {
 	ok = true
 	for _, ref := range refs {
@@ -127,7 +136,9 @@ func (w *writer) unitsOf(refs []Ref, what string, at Place) (out []*unit, ok boo
 		case u != nil && !slices.Contains(out, u):
 			out = append(out, u)
 		case u != nil:
-		case !w.everywhere[ref.ID]:
+		case w.everywhere[ref.ID]:
+			w.leave(at, what, "the clone "+plain(ref.ID)+" is left out, so the other resources neither wait for it nor move when it fails")
+		default:
 			ok = false
 			w.leave(at, what, ref.ID+" is not in haresources, so this constraint does not apply")
 		}

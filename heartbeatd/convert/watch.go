@@ -23,6 +23,9 @@ func span(s string) (time.Duration, bool) {
 	return time.Duration(n * float64(unit)), true
 }
 
+// manyRestarts is the migration-threshold above which a resource that cannot start stays down for long.
+const manyRestarts = 10
+
 // watch writes the lines monitor for the resources of a line of haresources. The first one is the home.
 func (w *writer) watch(r *row, resources []*Resource) {
 	for n, x := range resources {
@@ -44,9 +47,8 @@ func (w *writer) watch(r *row, resources []*Resource) {
 				continue // the other side of a mirror is watched by the mirror itself
 			case op.Options.Get("OCF_CHECK_LEVEL") != "" && op.Options.Get("OCF_CHECK_LEVEL") != "0":
 				w.leave(op.At, x.What+" "+op.What+" OCF_CHECK_LEVEL", "check levels are not supported, so only the basic check runs; for a deeper one, add a program to the monitor line")
-				continue
 			}
-			question := config.CheckText(op.Check)
+			question := questionOf(*op)
 			if first := asked[question]; first != nil {
 				if before, _ := span(first.Options.Get("interval")); before <= every {
 					continue
@@ -61,6 +63,9 @@ func (w *writer) watch(r *row, resources []*Resource) {
 		}
 	}
 }
+
+// questionOf returns the check of a monitor operation as haext.cf has it.
+func questionOf(op Operation) string { return config.CheckText(op.Check) }
 
 // monitor writes one of them. Its resource is named when haresources is complete, by name.
 func (w *writer) monitor(r *row, n int, x *Resource, op *Operation, question string) {
@@ -84,6 +89,9 @@ func (w *writer) monitor(r *row, n int, x *Resource, op *Operation, question str
 		if question == "" {
 			said += " timeout=" + op.Options.Get("timeout")
 		}
+	} else if limit, ok := span(w.c.Operations.Get("timeout")); ok && limit >= time.Second && !x.agentTimeouts {
+		add("timeout="+config.ShortTime(limit.Round(time.Second)), "")
+		said += "; default timeout=" + w.c.Operations.Get("timeout")
 	}
 	notes = append(notes, said)
 	for _, name := range []string{"fall", "restarts"} {
@@ -109,8 +117,9 @@ func (w *writer) monitor(r *row, n int, x *Resource, op *Operation, question str
 		add("restarts="+strconv.Itoa(min(times, 1001)-1), threshold.String())
 	case limited:
 		add("action=restart", threshold.String())
-	case fail == "restart":
-		add("action=restart", "on-fail=restart")
+	}
+	if limited && !slices.Contains(options, "restarts=0") && (times <= 0 || times > manyRestarts) {
+		w.leave(threshold.At, threshold.String(), "Pacemaker fails over as soon as a restart fails, but heartbeatd keeps trying on the same node; to get a failover, give the monitor lines a small restarts= and no action=restart")
 	}
 	within := meta("failure-timeout")
 	if t, ok := span(within.Value); ok && t >= time.Minute && limited {
@@ -121,10 +130,30 @@ func (w *writer) monitor(r *row, n int, x *Resource, op *Operation, question str
 	}
 	if question != "" {
 		options = append(options, question)
-	} else if url := x.Params.Get("statusurl"); url != "" && x.Type == "apache" && !strings.ContainsAny(url, " #") {
+	} else if url := x.Params.Get("statusurl"); url != "" && x.Type == "apache" && !strings.ContainsAny(url, " #") && !w.runsAgent(n) {
 		options = append(options, url)
 	}
 	w.monitors = append(w.monitors, watched{r, n, line{text: strings.Join(options, " "), note: strings.Join(notes, "; "), what: x.What + " " + op.What, at: op.At}})
+}
+
+// runsAgent reports whether word n of the newest line of haresources is an OCF agent, which has its own check.
+func (w *writer) runsAgent(n int) bool {
+	return strings.HasPrefix(strings.Fields(w.resources[len(w.resources)-1].text)[n], "OCF::")
+}
+
+// sharedFailover reports groups that failed over separately, and now do so together. With two nodes, the protocol of
+// Heartbeat can only move all groups of one preferred node.
+func (w *writer) sharedFailover() {
+	if len(w.c.Nodes) != 2 {
+		return
+	}
+	for _, node := range w.c.Nodes {
+		groups := slices.DeleteFunc(slices.Clone(w.resources), func(l line) bool { return l.row.home != node })
+		if len(groups) > 1 && slices.ContainsFunc(w.monitors, func(m watched) bool { return m.row.home == node && !strings.Contains(m.text, "action=") }) {
+			w.leave(Place{len(w.c.Sources), 0}, "separate failover of the "+strconv.Itoa(len(groups))+" groups that prefer "+node,
+				"in a two-node cluster, a failure of one of them moves all of them")
+		}
+	}
 }
 
 // watched is a line monitor whose resource has no name yet.
@@ -137,6 +166,7 @@ type watched struct {
 // name writes the lines monitor: each names its resource as shortly as haresources permits.
 func (w *writer) name() {
 	h, _ := config.ParseHaresources(config.HaresourcesName, file(config.HaresourcesName, w.resources).Data, w.c.Nodes, config.Env{})
+	w.groupNames(h)
 	for _, m := range w.monitors {
 		g := slices.IndexFunc(w.resources, func(l line) bool { return l.row == m.row })
 		if g < 0 || g >= len(h.Groups) || m.index > len(h.Groups[g].Resources) {

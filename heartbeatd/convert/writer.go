@@ -38,8 +38,9 @@ type writer struct {
 	units      []*unit
 	rows       []*row
 	named      map[string]*unit // by what constraints call them
-	apart      []together       // they avoid each other
-	near       []together       // they would rather run on one node
+	unitOf     map[*Resource]*unit
+	apart      []together // they avoid each other
+	near       []together // they would rather run on one node
 	ordered    []order
 	everywhere map[string]bool // what runs on all nodes, without us
 	pings      []*Resource
@@ -67,7 +68,8 @@ func (c *Cluster) Files(m Machine) (files []File, left int) {
 	if len(c.Nodes) == 0 {
 		c.unnamed(2)
 	}
-	w := &writer{c: c, machine: m, left: slices.Clone(c.Left), everywhere: map[string]bool{}, named: map[string]*unit{}}
+	w := &writer{c: c, machine: m, left: slices.Clone(c.Left), everywhere: map[string]bool{}, named: map[string]*unit{}, unitOf: map[*Resource]*unit{}}
+	w.oldDefaults()
 	w.collect()
 	w.join()
 	w.homes()
@@ -76,6 +78,7 @@ func (c *Cluster) Files(m Machine) (files []File, left int) {
 	w.fencing()
 	w.haresources()
 	w.name()
+	w.sharedFailover()
 	w.alerts()
 	w.audit()
 	w.settle()
@@ -90,16 +93,17 @@ func (w *writer) haresources() {
 		var notes, off, unmanaged []string
 		for _, u := range r.units {
 			notes = append(notes, u.what)
-			for _, x := range u.members {
-				if strings.EqualFold(find("target-role", x.Meta, u.meta, w.c.Defaults).Value, "stopped") {
-					off = append(off, x.What)
-				}
-				if w.unmanaged(x, u) {
-					unmanaged = append(unmanaged, x.What)
-				}
-				if word, ok := w.word(x); ok {
-					words, monitored = append(words, word), append(monitored, x)
-				}
+		}
+		for _, x := range r.members {
+			u := w.unitOf[x]
+			if strings.EqualFold(find("target-role", x.Meta, u.meta, w.c.Defaults).Value, "stopped") {
+				off = append(off, x.What)
+			}
+			if w.unmanaged(x, u) {
+				unmanaged = append(unmanaged, x.What)
+			}
+			if word, ok := w.word(x); ok {
+				words, monitored = append(words, word), append(monitored, x)
 			}
 		}
 		first := r.units[0]
@@ -132,7 +136,9 @@ func (w *writer) alerts() {
 		if text == "" {
 			text = config.CheckText(monitor.Check{Kind: monitor.Program, Target: a.Program, Args: a.Args})
 		}
-		w.ext = append(w.ext, line{text: "alert " + text, note: a.What, what: a.What, at: a.At})
+		if !slices.ContainsFunc(w.ext, func(l line) bool { return l.text == "alert "+text }) { // The files of both nodes may have it.
+			w.ext = append(w.ext, line{text: "alert " + text, note: a.What, what: a.What, at: a.At})
+		}
 	}
 }
 
