@@ -144,7 +144,7 @@ func (n *Node) viewFencing(v *View) {
 		v.Nodes[i].FencedBy = by.name
 		if p.alive() && !n.fencePending(p) {
 			v.addTrouble(Trouble{Node: p.name, Kind: "node_being_fenced", Subject: p.name,
-				Text: p.name + " is being fenced by " + by.name + ": it gets no groups until the fencing has ended"})
+				Text: p.name + " is being fenced by " + by.name + ": no group is switched over to it until the fencing has ended"})
 		}
 	}
 }

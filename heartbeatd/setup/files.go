@@ -161,7 +161,7 @@ func (a *Answers) groupName() string {
 }
 
 // syslogAlert works on a machine that cannot send mail.
-const syslogAlert = `/bin/sh -c 'exec logger --priority daemon.warning -t heartbeat-alert -- "$HA_alert_event: $HA_alert_reason"'`
+const syslogAlert = `/bin/sh -c 'exec logger --priority daemon.warning -t heartbeat-alert -- "$HA_alert_event: ${HA_alert_reason#resolved: }"'`
 
 func (a *Answers) haext() string {
 	var t text
