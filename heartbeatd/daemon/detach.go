@@ -47,7 +47,7 @@ func detach(stderr io.Writer) int {
 	if code := cmd.ProcessState.ExitCode(); code >= 0 {
 		return code
 	}
-	fmt.Fprintf(stderr, "heartbeat: the daemon exited during startup: %v\n", err)
+	_, _ = fmt.Fprintf(stderr, "heartbeat: the daemon exited during startup: %v\n", err)
 	return 1
 }
 

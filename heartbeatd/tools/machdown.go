@@ -15,7 +15,7 @@ func MachDown(args []string, stdout, stderr io.Writer) int {
 	if len(args) == 0 || os.Getenv("HA_TAKEOVER") == "daemon" || strings.Contains(os.Getenv("HA_info"), "ping") {
 		return 0
 	}
-	fmt.Fprintf(stdout, "mach_down: heartbeat takes over the resources of a dead node automatically, so nothing is done for %q. "+
+	_, _ = fmt.Fprintf(stdout, "mach_down: heartbeat takes over the resources of a dead node automatically, so nothing is done for %q. "+
 		"To take over now, run %shb_takeover.\n", strings.ToLower(args[0]), scriptDir)
 	return 0
 }

@@ -53,7 +53,7 @@ func HbWhohas(args []string, stdout, stderr io.Writer) int {
 	ip, err := netip.ParseAddr(text)
 	ip = ip.Unmap().WithZone("")
 	if err != nil {
-		fmt.Fprintf(stderr, "hb_whohas: %q is not a valid IP address\n", words[0])
+		_, _ = fmt.Fprintf(stderr, "hb_whohas: %q is not a valid IP address\n", words[0])
 		return whoHasFailed
 	}
 	nic := ""

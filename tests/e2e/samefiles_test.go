@@ -73,6 +73,6 @@ func TestFilesOfServicesHang(t *testing.T) {
 	must(t, p.A, "echo 2 >/etc/ha.d/other")
 	summaryHas(p, p.A, "WARNING: ", "node2 cannot compare /etc/ha.d/app (its file system hangs)", "/etc/ha.d/other (contents)")
 	p.Stop(p.A)
-	p.Expect(pair.Place{"node2", "node2"}, bootLimit)
+	p.Expect(pair.Place{OfA: "node2", OfB: "node2"}, bootLimit)
 	p.Stop(p.B)
 }
