@@ -107,6 +107,7 @@ sim:
 .PHONY: sim-hashes
 sim-hashes:
 	$(GOTEST) -timeout 20m -run 'Test(Simulation|TwoPrimaries|Crowded|MainlinePeer|Undecided)$$' -v ./drbdd/replica/simworld -update
+	$(GOTEST) -timeout 20m -run 'TestSimulation$$' -v ./heartbeatd/cluster -update
 
 soak:
 	HB_SEED=$$(date +%s) HB_SEEDS=$(SEEDS) $(GOTEST) -timeout 0 -run 'TestSimulation$$' -v ./heartbeatd/cluster

@@ -10,14 +10,19 @@ import (
 
 	"example.org/classicha.git/heartbeatd/message"
 	"example.org/classicha.git/internal/sim/seeds"
+	"example.org/classicha.git/internal/sim/tracehash"
 )
 
 // simulate runs one seed: chaos, then healing and quiet, then the final check.
 func simulate(seed uint64, m mutation, tracing bool) *simWorld {
-	w := newSimWorld(seed, m, tracing)
+	return newSimWorld(seed, m, tracing).play()
+}
+
+// play draws the cluster and the faults of the world's seed, and runs them.
+func (w *simWorld) play() *simWorld {
 	w.draw()
 	w.drawQuorum()
-	w.note("seed %d: %d nodes, keepalive %s deadtime %s, auto_failback %s, fencing %v, groups %v", seed, len(w.nodes),
+	w.note("seed %d: %d nodes, keepalive %s deadtime %s, auto_failback %s, fencing %v, groups %v", w.seed, len(w.nodes),
 		w.base.Keepalive, w.base.Deadtime, w.base.AutoFailback, w.base.Fencing, w.base.Groups)
 	for _, n := range w.nodes {
 		if w.Chance(0.85) {
@@ -48,7 +53,7 @@ func simulate(seed uint64, m mutation, tracing bool) *simWorld {
 	}
 	w.rest(rest + w.base.FailbackDelay)
 	w.duel()
-	if tracing {
+	if w.tracing {
 		w.dump()
 	}
 	return w
@@ -319,7 +324,13 @@ func TestSimulation(t *testing.T) {
 		std = 300
 	}
 	first, count, show := seeds.Chosen("HB", std)
-	if show {
+	switch {
+	case *updateHashes:
+		first, count = 1, tracehash.Seeds
+	case *actionsFile != "":
+		listActions(t, first)
+		return
+	case show:
 		w := simulate(first, soundRules, true)
 		t.Log("\n" + strings.Join(w.trace, "\n"))
 		if len(w.errs) > 0 {
@@ -327,11 +338,14 @@ func TestSimulation(t *testing.T) {
 		}
 		return
 	}
-	failed := runSeeds(first, count, soundRules, 10)
+	failed, hashes := runHashed(first, count)
 	for _, f := range failed {
 		t.Errorf("seed %d: %v\nrepeat: HB_SEED=%d go test -v -run 'TestSimulation$' ./heartbeatd/cluster", f.Seed, f.Err, f.Seed)
 	}
 	t.Logf("%d seeds, %d failed", count, len(failed))
+	if len(failed) == 0 {
+		tracehash.Check(t, hashes, *updateHashes, "./heartbeatd/cluster", "HB_SEED")
+	}
 }
 
 // TestRareSeeds runs those that come to a corner which takes thousands of seeds to find.
@@ -407,12 +421,15 @@ func TestRareSeeds(t *testing.T) {
 
 // runSeeds stops early after limit failures.
 func runSeeds(first, count uint64, m mutation, limit int) []seeds.Failed {
-	return seeds.Run(first, count, limit, func(seed uint64) error {
-		if w := simulate(seed, m, false); len(w.errs) > 0 {
-			return errors.New(w.errs[0])
-		}
-		return nil
-	})
+	return seeds.Run(first, count, limit, func(seed uint64) error { return simulate(seed, m, false).firstError() })
+}
+
+// firstError returns the first violation that a checker has found, or nil.
+func (w *simWorld) firstError() error {
+	if len(w.errs) > 0 {
+		return errors.New(w.errs[0])
+	}
+	return nil
 }
 
 // noticedAt is where the search for rare faults begins. When the simulation has changed it may find nothing there, and goes

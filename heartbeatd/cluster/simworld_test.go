@@ -12,6 +12,7 @@ import (
 	"example.org/classicha.git/heartbeatd/quorum"
 	"example.org/classicha.git/internal/random"
 	"example.org/classicha.git/internal/sim"
+	"example.org/classicha.git/internal/sim/tracehash"
 )
 
 // simWorld is a cluster in the simulated world: machines with clocks, disks (only the
@@ -38,8 +39,9 @@ type simWorld struct {
 	mutation mutation
 	trace    []string
 	tracing  bool
-	trouble  time.Duration // when something last began or ended that may cost packets everywhere
-	lossy    bool          // packets get lost all the time
+	hashes   *tracehash.Trace // nil if the run is not hashed
+	trouble  time.Duration    // when something last began or ended that may cost packets everywhere
+	lossy    bool             // packets get lost all the time
 	errs     []string
 	recorded []recordedFrame
 	false_   map[[2]int]time.Duration // when a node last wrongly declared another dead
@@ -287,6 +289,7 @@ func (n *simNode) step(ev Event) {
 	}
 	now := n.clock.Read(n.w.Now())
 	acts := append(make([]Action, 0, 8), n.core.Step(now, ev)...) // what they cause may step the core again
+	n.hashActions(now, acts)
 	n.w.alerts.learns(n)
 	if n.core.withdrawn != "" {
 		n.w.fail("%s takes itself for a clone", n.name)

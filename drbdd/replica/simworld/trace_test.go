@@ -3,7 +3,6 @@ package simworld_test
 import (
 	"bytes"
 	"flag"
-	"fmt"
 	"io"
 	"os"
 	"sync"
@@ -16,7 +15,7 @@ import (
 )
 
 // hashedSeeds is the number of seeds, from 1 on, whose trace hashes are committed for each simulation.
-const hashedSeeds = 200
+const hashedSeeds = tracehash.Seeds
 
 var (
 	update      = flag.Bool("update", false, "rewrite the trace hashes in testdata")
@@ -25,9 +24,8 @@ var (
 
 // trace hashes the actions of all cores of one run.
 type trace struct {
-	behaviour, texts tracehash.Hash
-	daemons          int       // how many have started
-	list             io.Writer // gets one line for each action, unless it is nil
+	tracehash.Trace
+	daemons int // how many have started
 }
 
 // wrap returns a factory whose cores add their actions to the trace.
@@ -36,10 +34,6 @@ func (tr *trace) wrap(f simworld.Factory) simworld.Factory {
 		tr.daemons++
 		return &tracedCore{Core: f(cfg, seed), trace: tr, daemon: tr.daemons}
 	}
-}
-
-func (tr *trace) sums() tracehash.Sums {
-	return tracehash.Sums{Behaviour: tr.behaviour.String(), Texts: tr.texts.String()}
 }
 
 type tracedCore struct {
@@ -52,26 +46,9 @@ func (c *tracedCore) Step(now time.Time, ev replica.Event) []replica.Action {
 	actions := c.Core.Step(now, ev)
 	for _, a := range actions {
 		effect, text := splitText(a)
-		if effect != nil {
-			c.add(&c.trace.behaviour, "does", now, effect)
-		}
-		if text != nil {
-			c.add(&c.trace.texts, "text", now, text)
-		}
+		c.trace.Add(c.daemon, now, effect, text)
 	}
 	return actions
-}
-
-func (c *tracedCore) add(h *tracehash.Hash, kind string, now time.Time, value any) {
-	h.Add(c.daemon, now.UnixNano(), value)
-	if c.trace.list == nil {
-		return
-	}
-	// The line may be cut short, so it begins with the hash of the whole value.
-	var own tracehash.Hash
-	own.Add(value)
-	_, _ = fmt.Fprintf(c.trace.list, "%s %s daemon %d at %s: %.300s\n", kind, &own, c.daemon,
-		now.UTC().Format("15:04:05.000000000"), fmt.Sprintf("%T%+v", value, value))
 }
 
 // splitText separates the effect of an action from its text for people. Either one can be nil.
@@ -101,7 +78,7 @@ func hashing(one kind, table tracehash.Table) kind {
 		stats, err := one(seed, tr.wrap(f), verbose)
 		mu.Lock()
 		defer mu.Unlock()
-		table[seed] = tr.sums()
+		table[seed] = tr.Sums()
 		return stats, err
 	}
 }
@@ -110,7 +87,7 @@ func hashing(one kind, table tracehash.Table) kind {
 func listActions(t *testing.T, one kind, seed uint64) {
 	t.Helper()
 	var list bytes.Buffer
-	tr := trace{list: &list}
+	tr := trace{Trace: tracehash.Trace{List: &list}}
 	if _, err := one(seed, tr.wrap(core), nil); err != nil {
 		t.Error(err)
 	}
@@ -122,37 +99,7 @@ func listActions(t *testing.T, one kind, seed uint64) {
 // checkHashes compares the hashes of the seeds that have run with the committed ones. With -update it rewrites those.
 func checkHashes(t *testing.T, got tracehash.Table) {
 	t.Helper()
-	path := "testdata/" + t.Name() + ".hashes"
-	command := fmt.Sprintf("go test -run '%s$' ./drbdd/replica/simworld", t.Name())
-	var committed tracehash.Table
-	data, err := os.ReadFile(path)
-	if err == nil {
-		committed, err = tracehash.Parse(data)
-	}
-	behaviour, texts := got.Compare(committed)
-	if *update {
-		t.Logf("%s: the behaviour has changed in %d seeds, and only the texts in %d", path, len(behaviour), len(texts))
-		if err := os.WriteFile(path, got.Format(), 0o600); err != nil {
-			t.Fatal(err)
-		}
-		return
-	}
-	if err != nil {
-		t.Fatalf("%s: %v\nTo write the file again, run: %s -update", path, err, command)
-	}
-	report := func(seeds []uint64, what string) {
-		t.Helper()
-		if len(seeds) == 0 {
-			return
-		}
-		t.Errorf("%d of %d seeds differ from %s: %s\n"+
-			"To see the first difference, run this here, and with /tmp/old in a checkout without your change:\n"+
-			"\tRP_SEED=%d %s -actions /tmp/new\n\tdiff /tmp/old /tmp/new | head\n"+
-			"If the change is intended, run make sim-hashes, and say in the commit message why the hashes change.",
-			len(seeds), len(got), path, what, seeds[0], command)
-	}
-	report(behaviour, "the BEHAVIOUR has changed. A commit that only restructures must not do that.")
-	report(texts, "only log lines or other TEXTS have changed. The behaviour of these seeds is the same.")
+	tracehash.Check(t, got, *update, "./drbdd/replica/simworld", "RP_SEED")
 }
 
 // TestTraceHashes checks that each of the two hashes reacts to its own kind of change only.
@@ -163,7 +110,7 @@ func TestTraceHashes(t *testing.T) {
 		if _, err := simworld.RunCrowded(1, tr.wrap(edited), nil); err != nil {
 			t.Fatal(err)
 		}
-		return tr.sums()
+		return tr.Sums()
 	}
 	plain := sums(func(a replica.Action) replica.Action { return a })
 	reworded := sums(func(a replica.Action) replica.Action {

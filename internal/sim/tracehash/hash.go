@@ -6,11 +6,14 @@
 package tracehash
 
 import (
+	"bytes"
 	"crypto/sha256"
 	"encoding/binary"
 	"encoding/hex"
 	"hash"
 	"reflect"
+	"slices"
+	"time"
 )
 
 // Hash is the hash of a sequence of values. The zero value is the hash of no values.
@@ -21,7 +24,8 @@ type Hash struct {
 
 // Add appends values to the sequence. It follows pointers and interfaces, and includes unexported
 // fields. It leaves out fields that are zero or empty, so that a new field changes only the hashes
-// of runs that use it. It panics on a map, a function or a channel, which have no stable encoding.
+// of runs that use it. The order of a map and the zone of a time do not count.
+// It panics on a function or a channel, which have no stable encoding.
 func (h *Hash) Add(values ...any) {
 	if h.sum == nil {
 		h.sum = sha256.New()
@@ -55,6 +59,8 @@ func appendValue(b []byte, v reflect.Value) []byte {
 		return appendValue(appendString(append(b, 1), v.Elem().Type().Name()), v.Elem())
 	case reflect.Slice, reflect.Array:
 		return appendElements(b, v)
+	case reflect.Map:
+		return appendEntries(b, v)
 	case reflect.Struct:
 		return appendFields(b, v)
 	}
@@ -78,16 +84,32 @@ func appendElements(b []byte, v reflect.Value) []byte {
 	return b
 }
 
+func appendEntries(b []byte, v reflect.Value) []byte {
+	entries := make([][]byte, 0, v.Len())
+	for key, value := range v.Seq2() {
+		entries = append(entries, appendValue(appendValue(nil, key), value))
+	}
+	slices.SortFunc(entries, bytes.Compare)
+	return append(binary.AppendUvarint(b, uint64(len(entries))), bytes.Join(entries, nil)...)
+}
+
 // appendFields identifies a field by its position, so a field can be renamed, or added at the end.
 func appendFields(b []byte, v reflect.Value) []byte {
 	for i := range v.NumField() {
 		f := v.Field(i)
-		if f.IsZero() || f.Kind() == reflect.Slice && f.Len() == 0 {
+		if isEmpty(f) || f.Type() == reflect.TypeFor[*time.Location]() {
 			continue
 		}
 		b = appendValue(binary.AppendUvarint(b, uint64(i)+1), f)
 	}
 	return append(b, 0)
+}
+
+func isEmpty(v reflect.Value) bool {
+	if v.Kind() == reflect.Slice || v.Kind() == reflect.Map {
+		return v.Len() == 0
+	}
+	return v.IsZero()
 }
 
 func appendString(b []byte, s string) []byte {

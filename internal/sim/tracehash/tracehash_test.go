@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 	"testing"
+	"time"
 )
 
 func sum(values ...any) string {
@@ -25,6 +26,7 @@ func TestDifferentValuesDiffer(t *testing.T) {
 		{}, {nil}, {send{}}, {free{}}, {send{}, send{}}, {send{to: 1}}, {send{from: 1}}, {send{to: -1}}, {free{to: 1}},
 		{send{data: []byte{0}}}, {send{data: []byte{1}}}, {send{body: free{}}}, {send{body: &free{to: 1}}}, {send{body: &free{to: 2}}},
 		{send{last: true}}, {"ab", "c"}, {"a", "bc"}, {[]uint16{1, 2}}, {[]uint16{2, 1}},
+		{map[int]int{1: 2}}, {map[int]int{2: 1}}, {map[int]int{1: 2, 2: 1}}, {time.Unix(1, 0)}, {time.Unix(2, 0)}, {time.Unix(1, 1)},
 	} {
 		if other, ok := seen[sum(values...)]; ok {
 			t.Errorf("rows %d and %d have the same hash", other, i)
@@ -43,6 +45,17 @@ func TestUnusedFieldsAndAddressesDoNotCount(t *testing.T) {
 		Extra []byte
 	}
 	if a, b := sum(before), sum(send{Peer: new(7), Extra: []byte{}}); a != b {
+		t.Errorf("the hashes are %s and %s, want them equal", a, b)
+	}
+}
+
+func TestMapOrderAndTimeZoneDoNotCount(t *testing.T) {
+	at := time.Unix(1700000000, 5)
+	utc, east := map[int]time.Time{}, map[int]time.Time{}
+	for i := range 100 {
+		utc[i], east[99-i] = at.UTC(), at.In(time.FixedZone("east", 3600))
+	}
+	if a, b := sum(utc), sum(east); a != b {
 		t.Errorf("the hashes are %s and %s, want them equal", a, b)
 	}
 }
