@@ -15,10 +15,11 @@ func (v *nodeVol) abandon() {
 
 // awaitsIO reports whether the core must still wait for a Disk or Meta action.
 func (v *nodeVol) awaitsIO() bool {
+	w := v.disk.n.w
 	for _, io := range v.disk.flying {
-		if !io.abandoned {
+		if !w.except(abandonedIO, io.abandoned) {
 			return true
 		}
 	}
-	return v.meta.fly != nil && !v.meta.fly.abandoned
+	return v.meta.fly != nil && !w.except(abandonedIO, v.meta.fly.abandoned)
 }

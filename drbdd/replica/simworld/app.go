@@ -261,7 +261,7 @@ func (n *node) judge(v *volume, r *request, err replica.Errno, got payload) {
 	switch {
 	case err == replica.OK:
 	case err == replica.ENOTSUP && (r.op == replica.Discard || r.op == replica.Zero):
-		if r.again || r.at < w.Now() {
+		if w.except(failedWrite, r.again || r.at < w.Now()) {
 			// The peer that cannot do it was met since: what had begun is not undone.
 			v.writeUnknown(r)
 			return
@@ -272,7 +272,7 @@ func (n *node) judge(v *volume, r *request, err replica.Errno, got payload) {
 		w.stats.EIOs++
 		w.note("%s: EIO for %s %d+%d", n, r.op, r.sector, r.sectors)
 		n.excuse(v, r)
-		if r.w != nil {
+		if w.except(failedWrite, r.w != nil) {
 			v.writeUnknown(r)
 		}
 		return
@@ -301,7 +301,7 @@ func (n *node) excuse(v *volume, r *request) {
 		return
 	}
 	nv := n.vols[v.nr]
-	if x.Disk == wire.UpToDate && nv.disk.lastErr < r.at && nv.lastBad < r.at && !nv.disk.everFailed {
+	if x.Disk == wire.UpToDate && !w.except(failedDisk, nv.disk.lastErr >= r.at || nv.disk.everFailed) && !w.except(diskWasAway, nv.lastBad >= r.at) {
 		w.fail("D5", "%s vol %d: %s %d+%d ended in EIO though the local disk is UpToDate and made no error", n, v.nr, r.op, r.sector, r.sectors*512)
 	}
 }
@@ -342,7 +342,7 @@ func (a *app) die() {
 	sortIDs(ids)
 	for _, id := range ids {
 		r := a.open[id]
-		if r.w != nil {
+		if w.except(failedWrite, r.w != nil) {
 			w.vols[r.vol].writeUnknown(r)
 		}
 	}

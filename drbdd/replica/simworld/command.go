@@ -127,10 +127,8 @@ func (n *node) attach(nr int, then func(r replica.Reply)) {
 	}
 	w.checkAllMarked(w.vols[nr], "the log was applied on "+n.String())
 	v.attached = true
-	if v.fencedIn != 0 && v.fencedIn != n.boot && s.Super.Flags.Has(metadata.WasUpToDate) && s.Super.Flags.Has(metadata.PeerOutdated) {
-		// Only the memory of that daemon knew of it: a limit that docs/reference/differences.md names.
-		w.unruly = true
-	}
+	forgotten := v.fencedIn != 0 && v.fencedIn != n.boot // only the memory of an earlier daemon knew of it
+	w.allowSplitBrain(outdateForgotten, forgotten && s.Super.Flags.Has(metadata.WasUpToDate) && s.Super.Flags.Has(metadata.PeerOutdated))
 	v.fencedIn = 0
 	o := w.p.disk
 	if o.Flushes {

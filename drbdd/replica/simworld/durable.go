@@ -17,7 +17,7 @@ func (v *volume) checkDurable(n *node, r *request) {
 	}
 	for _, m := range w.nodes {
 		d := m.vols[v.nr].disk
-		if d.everFailed {
+		if w.except(failedDisk, d.everFailed) {
 			continue
 		}
 		for _, slot := range d.dirty {

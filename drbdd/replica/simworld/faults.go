@@ -141,7 +141,7 @@ func (n *node) splitBrain() {
 	if n.core == nil || n.app != nil || n.busy > 0 {
 		return
 	}
-	w.unruly = true
+	w.allowSplitBrain(managerPromotesBoth, true)
 	d := w.Between(15*time.Second, 30*time.Second)
 	w.note("both nodes are to be Primary")
 	w.cutNet(d)

@@ -20,13 +20,16 @@ func (n *node) handler(a replica.RunHandler) {
 		return
 	}
 	n.helpers[a.ID] = a.Name
-	boot := n.boot
+	boot, sessions := n.boot, n.sessions
 	done := func(code int) {
 		if n.boot != boot || n.core == nil {
 			return
 		}
 		delete(n.helpers, a.ID)
 		w.note("%s: handler %s ends with %d", n, a.Name, code)
+		if a.Name == "fence-peer" {
+			n.post(func() { n.fencePeerEnds(code, n.sessions != sessions) })
+		}
 		n.event(replica.HandlerDone{ID: a.ID, Code: code})
 	}
 	d := w.Between(time.Millisecond, 300*time.Millisecond)

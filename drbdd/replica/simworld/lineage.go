@@ -144,7 +144,7 @@ func (v *volume) holders(n *node, r *request) {
 			v.w.note("vol %d: %s falls behind", v.nr, v.w.nodes[i])
 		}
 	}
-	if !h[1-n.i] && !r.br.forced {
+	if !h[1-n.i] && !v.w.except(forcedPromotion, r.br.forced) {
 		v.checkFenced(n)
 	}
 }
@@ -176,24 +176,26 @@ func (v *volume) wrote(i int, r *request) bool {
 // the peer could take over.
 func (v *volume) checkFenced(n *node) {
 	w := v.w
-	if w.p.disk.Fencing != replica.ResourceAndStonith || w.p.net.Protocol == 'A' || w.unruly {
+	if w.p.disk.Fencing != replica.ResourceAndStonith || w.p.net.Protocol == 'A' {
 		return
 	}
 	// Consistent is not enough to be promoted: the peer would have to fence us first.
 	p := n.peer()
-	if x := p.vol(v.nr); x == nil || x.Disk != wire.UpToDate || x.Role == wire.Primary && p.forcing > 0 {
-		return // or it is good by force, and its other volumes are still to come
+	x := p.vol(v.nr)
+	if x == nil || x.Disk != wire.UpToDate {
+		return
 	}
-	if x := p.vol(v.nr); x.Role != wire.Primary && x.Conn == wire.WFBitMapS && n.vol(v.nr).Conn < wire.Connected {
-		return // a policy has let it win: it is promoted only if this node agrees, and is Consistent again without it
+	meta := p.vols[v.nr].meta
+	sb, err := metadata.ParseSuperblock(meta.pages[meta.layout.Super])
+	switch {
+	case w.maySplit():
+	case w.except(forcedPromotion, x.Role == wire.Primary && p.forcing > 0):
+	case w.except(provisionalSource, x.Role != wire.Primary && x.Conn == wire.WFBitMapS && n.vol(v.nr).Conn < wire.Connected):
+	case w.except(partlyForced, v.forced[p.i] && v.lin[p.i].br == nil):
+	case w.except(outdatedOnDisk, err == nil && !sb.Flags.Has(metadata.WasUpToDate)):
+	default:
+		w.fail("D1", "%s vol %d: a write was acknowledged without %s, which is %s and was not fenced", n, v.nr, p, x.Disk)
 	}
-	if v.forced[p.i] && v.lin[p.i].br == nil {
-		return // it was forced without any data, and died before its other volumes were
-	}
-	if sb, err := metadata.ParseSuperblock(p.vols[v.nr].meta.pages[p.vols[v.nr].meta.layout.Super]); err == nil && !sb.Flags.Has(metadata.WasUpToDate) {
-		return // it has agreed, and has that on record
-	}
-	w.fail("D1", "%s vol %d: a write was acknowledged without %s, which is %s and was not fenced", n, v.nr, p, p.vol(v.nr).Disk)
 }
 
 // lostData is called for each block that a power cut took back to an older content.
@@ -338,13 +340,13 @@ func (v *volume) promoted(n *node, force bool) {
 	case x.Conn >= wire.Connected && x.Pdsk == wire.UpToDate:
 		src = 1 - n.i
 	default:
-		if nv := n.vols[v.nr]; !nv.troubled() && !nv.led && n.app == nil && (!force || x.Disk != wire.Outdated) {
+		if !v.mayLackGoodData(n, force) {
 			w.fail("D5", "%s vol %d: promoted (force %v) with %s/%s data", n, v.nr, force, x.Disk, x.Pdsk)
 		}
 		if force && x.Disk <= wire.Failed {
 			// Its disk was declared to be good, and failed before the command ended.
 			v.fork(n.i, "promoted with a disk that fails", true)
-			w.unruly = w.unruly || v.lin[1-n.i].br != nil
+			w.allowSplitBrain(forcedPromotion, v.lin[1-n.i].br != nil)
 			return
 		}
 		if n.app != nil || x.Disk > wire.Failed || v.remote[n.i] {
@@ -361,12 +363,13 @@ func (v *volume) promoted(n *node, force bool) {
 		l.current = v.holdsAll(src, l.br) // see forget, a resync that never began, a Primary that promised nothing: its disk may have all the same
 	}
 	switch {
-	case l.br == nil && !force && (w.skipped != nil || v.declared) && (v.lin[1-src].br == nil || v.lin[1-src].br.forced || w.unruly || w.p.disk.Fencing != replica.ResourceAndStonith):
+	case l.br == nil && !force && w.except(declaredGood, w.skipped != nil || v.declared) &&
+		(v.lin[1-src].br == nil || v.lin[1-src].br.forced || w.maySplit() || w.p.disk.Fencing != replica.ResourceAndStonith):
 		// The administrator declared both disks to be good, and they did not meet since.
-		w.unruly = w.unruly || v.lin[1-src].br != nil
+		w.allowSplitBrain(declaredGood, v.lin[1-src].br != nil)
 		v.fork(src, "declared to be good", false)
 	case l.br == nil:
-		if !force && !v.forced[src] {
+		if !force && !w.except(partlyForced, v.forced[src]) {
 			w.fail("D5", "%s vol %d: promoted without force though nobody's data was ever good", n, v.nr)
 			return
 		}
@@ -374,17 +377,12 @@ func (v *volume) promoted(n *node, force bool) {
 		// later; without one, or its disk, it may be meant against a peer that is good.
 		beside := v.lin[1-src].br != nil
 		v.fork(src, "the first Primary", beside || x.Conn < wire.Connected || x.Pdsk <= wire.Failed)
-		if beside {
-			// Forced on both nodes: each may be told that the other is fenced, and both
-			// are right. This is the administrator's split brain.
-			w.unruly = true
-		}
-	case !l.current && (force || w.unruly || src != n.i || w.p.disk.Fencing != replica.ResourceAndStonith || v.spoilt(1-n.i)):
-		if !force && !w.unruly {
-			w.note("%s vol %d: promoted with old data; nobody forbade it", n, v.nr)
-		}
+		// Forced on both nodes: each may be told that the other is fenced, and both
+		// are right. This is the administrator's split brain.
+		w.allowSplitBrain(forcedPromotion, beside)
+	case !l.current && v.mayPromoteOlder(n, src, force):
 		v.fork(src, "promoted with older data", force)
-		w.unruly = true // there may be a split brain now
+		w.allowSplitBrain(splitBrainAllowed, true)
 	case !l.current:
 		w.fail("D5", "%s vol %d: promoted without force with data that is not the newest (fencing should have outdated it)", n, v.nr)
 		return
@@ -397,7 +395,7 @@ func (v *volume) promoted(n *node, force bool) {
 	case n.peer().app != nil:
 		v.checkContent(src, "promoted beside another Primary", nil)
 		v.fork(src, secondPrimary, false)
-		w.unruly = true
+		w.allowSplitBrain(managerPromotesBoth, true)
 		return
 	default:
 		v.checkContent(src, "promoted", nil)
@@ -416,10 +414,23 @@ func (v *volume) promoted(n *node, force bool) {
 	}
 }
 
-// spoilt tells that the newest data is on a disk which an I/O error has made Inconsistent. fence-peer says that, and the older is what is left.
-func (v *volume) spoilt(i int) bool {
-	x := v.w.nodes[i].vols[v.nr]
-	return v.lin[i].current && x.disk.everFailed && !x.meta.flags.Has(metadata.Consistent)
+// mayLackGoodData reports whether an exception lets the promotion of n succeed although neither disk is UpToDate.
+func (v *volume) mayLackGoodData(n *node, force bool) bool {
+	w, nv := v.w, n.vols[v.nr]
+	return w.except(diskLostInPromotion, nv.troubled() || nv.led) ||
+		w.except(successorWithoutData, n.app != nil) ||
+		w.except(forcedPromotion, force && n.vol(v.nr).Disk == wire.Outdated)
+}
+
+// mayPromoteOlder reports whether an exception lets n be promoted with the disk of node src, which lacks the newest data.
+func (v *volume) mayPromoteOlder(n *node, src int, force bool) bool {
+	w, p := v.w, n.peer()
+	passedOn := w.p.disk.OnIOError == replica.PassOn && p.vols[v.nr].disk.everFailed
+	return w.except(forcedPromotion, force) ||
+		w.except(noStonith, w.p.disk.Fencing != replica.ResourceAndStonith) ||
+		w.maySplit() ||
+		w.except(olderDiskOfPeer, src != n.i) ||
+		w.except(newerDiskHasErrors, passedOn && v.lin[p.i].current && n.lastFenceCode == 3)
 }
 
 // checkContent compares what a disk holds with what it has to hold: D1 when a node
@@ -440,10 +451,10 @@ func (v *volume) checkContent(i int, why string, a *app) {
 			s := b*perBlock + uint64(k)
 			good := has(cs[k], cur[k])
 			for _, x := range l.loss[slot*perBlock+k] {
-				good = good || x == cur[k]
+				good = good || w.except(unflushedWrite, x == cur[k])
 			}
 			if !good {
-				good = v.underWay(l.br, s, cur[k]) || v.takenBack(b, cs[k])
+				good = v.underWay(l.br, s, cur[k]) || w.except(refusedGrowth, v.takenBack(b, cs[k]))
 			}
 			if !good && d.at(slot).flying > 0 {
 				d.surviving(slot, func(x block) { good = good || has(cs[k], x[k]) })
@@ -451,7 +462,7 @@ func (v *volume) checkContent(i int, why string, a *app) {
 			if good {
 				continue
 			}
-			if w.p.net.Protocol != 'C' && a == nil && (w.tenureNode != n || v.orphan) {
+			if w.except(asyncTakeover, w.p.net.Protocol != 'C' && a == nil && (w.tenureNode != n || v.orphan)) {
 				weak = true
 				continue
 			}
@@ -495,14 +506,14 @@ func (v *volume) checkPrefix(i int, why string) {
 		if m.vol != v.nr || m.op != replica.Write || !m.acked || m.ended >= newest.issued || m.garbage || m.issued < w.tenure {
 			continue
 		}
-		if v.followers[i].shaken && !v.kept(m, newest) {
-			continue // two faults: see order.go
+		if w.except(asyncSecondaryCrash, v.followers[i].shaken && !v.kept(m, newest)) {
+			continue
 		}
 		for s := m.sector; s < m.sector+uint64(m.sectors); s++ {
 			slot := v.g.slot[s/perBlock]
 			have := d.at(int(slot)).cur[s%perBlock]
-			if have == 0 {
-				continue // perhaps discarded later
+			if w.except(zeroesHaveNoAge, have == 0) {
+				continue
 			}
 			if h := w.writes[writeOf(have)]; h.issued < m.issued && h != m {
 				if !has(v.lin[i].br.at(int(slot))[s%perBlock], have) {

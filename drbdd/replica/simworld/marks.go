@@ -114,7 +114,7 @@ func (m *metaDev) landed(io *metaIO, all bool) {
 // marked tells whether a block is sure to be taken for out of sync by a daemon
 // that starts on this disk.
 func (m *metaDev) marked(bit uint64) bool {
-	if m.moving {
+	if m.n.w.except(metadataMoving, m.moving) {
 		return true // a start finds one of two places, and is checked then
 	}
 	byLog := func(f metadata.Flags) bool {

@@ -47,6 +47,9 @@ type node struct {
 	forcing  int // promotions by force under way
 	connects int // Connect commands since the nodes were in sync
 
+	lastFenceCode int // the exit code of its last fence-peer handler
+	sessions      int // how many connections its daemons have had
+
 	stuck                int           // attempts to stop the application
 	waits                time.Duration // since when the application waits
 	downing              bool          // the core is being told that its connection is gone
@@ -132,7 +135,15 @@ func (n *node) step(ev replica.Event) {
 		}
 	}
 	_, n.downing = ev.(replica.Down)
-	acts := n.core.Step(n.clock.Read(w.Now()), ev)
+	if _, up := ev.(replica.Up); up {
+		n.sessions++
+	}
+	var acts []replica.Action
+	if resumesIO(ev) {
+		acts = n.stepResume(ev)
+	} else {
+		acts = n.core.Step(n.clock.Read(w.Now()), ev)
+	}
 	n.viewGood = false
 	look := false
 	switch ev.(type) {
@@ -285,8 +296,6 @@ func (n *node) carryOut(a replica.Action) {
 	case replica.Resized:
 		n.resized(a)
 	case replica.Log:
-		// By the administrator, whatever becomes of his command, and also if the peer was lost just as he gave it.
-		w.unruly = w.unruly || a.Text == "Forced into split brain situation!" || a.Text == "I/O is resumed by resume-io, although the peer was not fenced"
 	default:
 		w.fail("contract", "%s: unknown action %T", n, a)
 	}

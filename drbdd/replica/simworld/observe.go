@@ -73,6 +73,9 @@ func (n *node) observe() {
 		if old.conn >= wire.Connected && now.conn < wire.Connected {
 			v.lostPeer[n.i] = w.order
 		}
+		if old.conn == wire.WFReportParams && now.conn < wire.WFReportParams {
+			n.handshakeFails()
+		}
 		v.followSync(n, old, now)
 		v.followSource(n, old, now)
 		if now.conn == wire.VerifyS && old.conn != wire.VerifyS {
@@ -106,7 +109,7 @@ func (v *volume) followSync(n *node, old, now seen) {
 		}
 		// A Primary that works with the peer's disk attaches one that is of no use.
 		useless := old.disk == wire.Negotiating && old.pdsk == wire.UpToDate && !n.vols[v.nr].meta.flags.Has(metadata.Consistent)
-		v.lin[n.i].spent = v.lin[n.i].spent || useless
+		v.lin[n.i].spent = v.lin[n.i].spent || v.w.except(inconsistentTarget, useless)
 		v.becameTarget(n, now.conn, was)
 	}
 	if now.conn == wire.WFBitMapS && old.disk == wire.Outdated && n.app != nil {
@@ -158,41 +161,7 @@ func (v *volume) becameTarget(n *node, c wire.ConnState, was wire.DiskState) {
 	}
 	same := s.current && s.br == t.br
 	if t.current && !same {
-		wanted := t.spent || n.discard || n.peer().discardPeer
-		for b := s.br; b != nil; b = b.parent {
-			if b.parent == t.br && t.br.last < b.born {
-				wanted = true // nothing was promised there since the other history began
-			}
-		}
-		for b := t.br; b.last == 0 && b.parent != nil; b = b.parent {
-			if b.parent == s.br || w.p.net.TwoPrimaries && s.br.descends(b.parent) {
-				wanted = true // a Primary that lost its disk before it could promise anything
-			}
-		}
-		if s.br == t.br && s.fell > 0 && t.br.last < s.fell {
-			wanted = true // nor since the takeover, of which a failed disk has no record
-		}
-		if w.unruly && w.p.net.Protocol != 'C' && (w.outside != nil || s.br != nil && s.br != t.br && t.br.alone < s.br.born) {
-			wanted = true // it acknowledged before it noticed that it is alone, and died or lost its disk; the peer was Primary, too
-		}
-		idle := n.app == nil || n.app.serving && n.vol(v.nr).Role != wire.Primary // its demotion is about to be answered
-		if was == wire.Inconsistent && (idle || t.br.last == 0 && t.br.parent == nil) {
-			wanted = true // "due to disk states": an I/O error made it so, and pass_on let it
-		}
-		if x, y := n.vol(v.nr), n.peer().vol(v.nr); w.p.net.Protocol != 'C' && was == wire.Outdated && n.app == nil && y != nil &&
-			x.UUIDs.Current&^1 == y.UUIDs.Current&^1 {
-			wanted = true // the last writes of a Primary that lost its disk and died: no generation tells of them
-		}
-		if s.br == nil && v.declared && t.br.parent == nil && t.br.last == 0 {
-			wanted = true // both disks were declared to be good, and nothing was promised since
-		}
-		if t.br.forced || s.br != nil && s.br.forced && s.br != t.br {
-			wanted = true // somebody forced a Primary: he knew
-		}
-		if (s.br != nil || v.forced[1-n.i] || v.declared) && w.p.policies() && (s.br != t.br || v.wentOn[0] && v.wentOn[1]) {
-			wanted = true // an after-sb policy may decide
-		}
-		if !wanted {
+		if !v.mayOverwriteNewest(n, was) {
 			what := "older data of the same history"
 			if s.br != t.br {
 				what = "another history, and no policy says so"
@@ -219,13 +188,51 @@ func (v *volume) becameTarget(n *node, c wire.ConnState, was wire.DiskState) {
 	v.paired = false
 }
 
+// mayOverwriteNewest reports whether an exception lets a resync overwrite the newest data, which n has.
+// was is the state of its disk before the handshake.
+func (v *volume) mayOverwriteNewest(n *node, was wire.DiskState) bool {
+	w, t, s := v.w, v.lin[n.i], v.lin[1-n.i]
+	x, y := n.vol(v.nr), n.peer().vol(v.nr)
+	async := w.p.net.Protocol != 'C'
+	otherHistory := s.br != nil && s.br != t.br
+	neverWritten := t.br.last == 0 && t.br.parent == nil
+	idle := n.app == nil || n.app.serving && x.Role != wire.Primary // its demotion is about to be answered
+	sameUUID := y != nil && x.UUIDs.Current&^1 == y.UUIDs.Current&^1
+	sourceHasData := s.br != nil || v.forced[1-n.i] || v.declared
+	bothWentOn := s.br != t.br || v.wentOn[0] && v.wentOn[1]
+	unnoticed := w.outside != nil || otherHistory && t.br.alone < s.br.born
+	return w.except(dataGivenUp, t.spent || n.discard || n.peer().discardPeer) ||
+		w.except(nothingAcknowledged, v.nothingAcknowledgedSince(t, s)) ||
+		w.except(declaredGood, s.br == nil && v.declared && neverWritten) ||
+		w.except(forcedPromotion, t.br.forced || otherHistory && s.br.forced) ||
+		w.except(splitBrainPolicy, w.p.policies() && sourceHasData && bothWentOn) ||
+		w.except(inconsistentTarget, was == wire.Inconsistent && (idle || neverWritten)) ||
+		async && w.except(asyncUnnoticedSplit, w.unruly && unnoticed) ||
+		async && w.except(asyncLostDisk, was == wire.Outdated && n.app == nil && sameUUID)
+}
+
+// nothingAcknowledgedSince reports whether no write was acknowledged in the history of the target t since the source s left it.
+func (v *volume) nothingAcknowledgedSince(t, s lineage) bool {
+	for b := s.br; b != nil; b = b.parent {
+		if b.parent == t.br && t.br.last < b.born {
+			return true // The history of the source began from that of the target, after its last write.
+		}
+	}
+	for b := t.br; b.last == 0 && b.parent != nil; b = b.parent {
+		if b.parent == s.br || v.w.p.net.TwoPrimaries && s.br.descends(b.parent) {
+			return true // The target began a history as Primary, and lost its disk before the first write.
+		}
+	}
+	return s.br == t.br && s.fell > 0 && t.br.last < s.fell // A takeover left the source behind, and nothing was written since.
+}
+
 // goesBack: a Primary that was to be the target of a resync goes on with its own disk, as the source.
 func (v *volume) goesBack(n *node) {
 	l := &v.lin[n.i]
 	if l.br == nil || l.current {
 		return
 	}
-	if l.current = v.holdsAll(n.i, l.br); !l.current && v.w.p.policies() && v.w.p.net.RRConflict == replica.RRViolently {
+	if l.current = v.holdsAll(n.i, l.br); !l.current && v.w.except(splitBrainPolicy, v.w.p.policies() && v.w.p.net.RRConflict == replica.RRViolently) {
 		v.fork(n.i, "the policy has chosen the other disk this time", false)
 	}
 }
@@ -236,7 +243,7 @@ func (v *volume) flatters(n *node, now seen) {
 	p := n.peer()
 	x := p.vol(v.nr)
 	if now.conn != wire.Connected || now.disk != wire.UpToDate || now.pdsk != wire.UpToDate || x == nil ||
-		x.Conn != wire.SyncTarget || n.end == nil || p.end == nil || n.end.c != p.end.c || n.end.c.dialect.Version <= 95 {
+		x.Conn != wire.SyncTarget || n.end == nil || p.end == nil || n.end.c != p.end.c || v.w.except(oldProtocolEndsEarly, n.end.c.dialect.Version <= 95) {
 		return
 	}
 	v.w.fail("D2", "%s vol %d: calls its target UpToDate, which is %s and %s", n, v.nr, x.Conn, x.Disk)
@@ -260,7 +267,7 @@ func (v *volume) claimed(n *node, connected bool) {
 		return
 	}
 	*t = lineage{br: s.br, current: true}
-	if x := p.vol(v.nr); x != nil && x.Disk == wire.UpToDate { // else it lacks the write under which it failed
+	if x := p.vol(v.nr); x != nil && !v.w.except(failedDisk, x.Disk != wire.UpToDate) {
 		v.compare(0)
 	}
 }

@@ -51,7 +51,7 @@ func (v *volume) checkOrder(n *node) {
 	since := v.followers[n.i].since
 	v.followers[n.i].since = 0 // it may go on with what is left
 	d := n.vols[v.nr].disk
-	if since == 0 || w.disorderly || n.app != nil || !w.p.lossy || !w.p.disk.Flushes || d.everFailed {
+	if since == 0 || w.disorderly || n.app != nil || !w.p.lossy || !w.p.disk.Flushes || w.except(failedDisk, d.everFailed) {
 		return
 	}
 	newest := v.newest(d)
@@ -62,8 +62,8 @@ func (v *volume) checkOrder(n *node) {
 		}
 		for s := m.sector; s < m.sector+uint64(m.sectors); s++ {
 			have := d.at(int(v.g.slot[s/perBlock])).cur[s%perBlock]
-			if have == 0 {
-				continue // perhaps discarded later
+			if w.except(zeroesHaveNoAge, have == 0) {
+				continue
 			}
 			if h := w.writes[writeOf(have)]; h != m && (h.garbage || h.ended > 0 && h.ended < m.issued) {
 				w.fail("D7", "%s vol %d: a power cut left %s in sector %d (block %d), so %s is missing, though the later %s is there",

@@ -151,7 +151,7 @@ func (p *Pair) Cut(to int, cut bool) {
 
 // Excuse tells that from now on nobody promises that there is only one history: the
 // peer may have been said to be dead wrongly, or the administrator forces something.
-func (p *Pair) Excuse() { p.w.unruly = true }
+func (p *Pair) Excuse() { p.w.allowSplitBrain(clusterWithoutFencing, true) }
 
 // GiveUp tells that the administrator gives the data of a node up.
 func (p *Pair) GiveUp(i int) {

@@ -95,7 +95,7 @@ func (p *Pair) settle(n *node) bool {
 			w.victim = 1
 		}
 		w.note("%s has to give its data up", w.nodes[w.victim])
-		w.unruly = true
+		w.allowSplitBrain(clusterWithoutFencing, true)
 	}
 	if n.i != w.victim || n.discard && n.look().Net != nil {
 		return false

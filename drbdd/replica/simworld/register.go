@@ -178,13 +178,13 @@ func (v *volume) writeBegins(a *app, r *request) {
 // readEnds checks what was read: D6.
 func (v *volume) readEnds(n *node, r *request, got payload) {
 	w := v.w
-	if r.br != v.served(n) {
+	if w.except(dataReplacedInRead, r.br != v.served(n)) {
 		return // the data changed hands meanwhile, with the administrator's will
 	}
-	if theirs := v.lin[1-n.i].br; v.remote[n.i] && theirs != nil && theirs != r.br {
+	if theirs := v.lin[1-n.i].br; w.except(dataReplacedInRead, v.remote[n.i] && theirs != nil && theirs != r.br) {
 		return // so it did, and the peer's disk is lost in the step that brought the answer
 	}
-	if r.br.why == secondPrimary && r.br != v.lin[n.i].br && v.alone[1-n.i] && (n.peer().end == nil || !n.peer().end.up) {
+	if r.br.why == secondPrimary && r.br != v.lin[n.i].br && w.except(sourceWentOnAlone, v.alone[1-n.i] && !n.peer().connected()) {
 		return // its source was promoted behind a cut that it has not noticed yet
 	}
 	for i := range r.sectors {
@@ -235,7 +235,7 @@ func (v *volume) keepsOther(br *branch, slot, i int, x uint64) {
 	}
 	for _, n := range v.w.nodes {
 		l, have := &v.lin[n.i], n.vols[v.nr].disk.at(slot).cur[i]
-		if l.current && l.br == br && have != x && has(br.at(slot)[i], have) {
+		if l.current && l.br == br && have != x && v.w.except(failedWrite, has(br.at(slot)[i], have)) {
 			l.mayRead(slot*perBlock+i, have)
 		}
 	}
@@ -256,7 +256,7 @@ func (v *volume) writeEnds(n *node, r *request, done bool) {
 		v.mayHave(r.br, r) // it was begun on the other disk
 	}
 	r.br = v.served(n)
-	if (!r.there || r.issued > r.br.born) && !v.tookAlong(n, r) { // else the Primaries parted later, and both have it
+	if !w.except(writeOnBothSides, r.there && r.issued <= r.br.born || v.tookAlong(n, r)) {
 		r.br.last = r.w.ended
 	}
 	if x := n.vol(v.nr); x == nil || x.Conn < wire.Connected {
@@ -264,9 +264,9 @@ func (v *volume) writeEnds(n *node, r *request, done bool) {
 	}
 	// The peer's acknowledgement may outlive its power, and with it the only cache that had the write.
 	x := n.vol(v.nr)
-	lost := w.p.lossy && !r.fua && !n.peer().power && x != nil && x.Disk != wire.UpToDate
+	lost := w.except(peerCacheLost, w.p.lossy && !r.fua && !n.peer().power && x != nil && x.Disk != wire.UpToDate)
 	// A history that began from the peer's disk when that had the write may have a later one of the other Primary in its place.
-	early := w.p.net.TwoPrimaries && r.there && r.br.why == secondPrimary && r.issued < r.br.born
+	early := w.except(writeOnBothSides, w.p.net.TwoPrimaries && r.there && r.br.why == secondPrimary && r.issued < r.br.born)
 	v.sectorsOf(r.sector, r.sectors, func(s uint64, slot, i int) {
 		cs := r.br.at(slot)
 		kept := cs[i][:0]
@@ -334,7 +334,7 @@ func (v *volume) durable(n *node, sector uint64, sectors uint32, what string, wa
 	if x != nil && x.Disk != wire.UpToDate {
 		keeper = n.peer() // has the only good data
 	}
-	if x == nil || !w.p.lossy || keeper.vols[v.nr].disk.everFailed {
+	if x == nil || !w.p.lossy || w.except(failedDisk, keeper.vols[v.nr].disk.everFailed) {
 		return
 	}
 	d := keeper.vols[v.nr].disk
@@ -345,18 +345,18 @@ func (v *volume) durable(n *node, sector uint64, sectors uint32, what string, wa
 			return
 		}
 		cs := br.at(slot)[i]
-		if len(cs) != 1 || cs[0].val == 0 {
-			return // of zeroes nobody knows how old they are
+		if len(cs) != 1 || w.except(zeroesHaveNoAge, cs[0].val == 0) {
+			return
 		}
 		have := st.stable[i]
-		if have == 0 && w.p.trims > 0 {
-			return // a later discard, perhaps
+		if w.except(zeroesHaveNoAge, have == 0 && w.p.trims > 0) {
+			return
 		}
 		if have == cs[0].val || have != 0 && w.writes[writeOf(have)].issued > w.writes[writeOf(cs[0].val)].issued {
 			return // that, or a later write
 		}
-		if x := w.writes[writeOf(cs[0].val)]; w.p.net.TwoPrimaries && (x.by != n.app || have != 0 && w.writes[writeOf(have)].crosses(x)) {
-			return // each Primary flushes for itself
+		if x := w.writes[writeOf(cs[0].val)]; w.p.net.TwoPrimaries && w.except(ownFlushOnly, x.by != n.app || have != 0 && w.writes[writeOf(have)].crosses(x)) {
+			return
 		}
 		w.fail("D1", "%s vol %d: after a %s on %s sector %d (block %d) is %s, but a power cut would leave %s", keeper, v.nr, what, n, s, s/perBlock,
 			w.name(cs[0].val, s), w.name(have, s))

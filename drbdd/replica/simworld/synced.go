@@ -35,7 +35,7 @@ func (v *volume) checkSource(n *node) {
 	const alone = metadata.Consistent | metadata.WasUpToDate | metadata.PeerOutdated
 	w, x, target := v.w, n.vol(v.nr), n.peer().vol(v.nr)
 	switch {
-	case !v.synced[1-n.i] || target == nil || target.Disk != wire.UpToDate || w.p.disk.Fencing == replica.DontCare || w.unruly:
+	case !v.synced[1-n.i] || target == nil || target.Disk != wire.UpToDate || w.p.disk.Fencing == replica.DontCare || w.maySplit():
 	case n.vols[v.nr].meta.flags&alone == alone:
 		w.fail("D5", "%s vol %d: has on record that %s is outdated, which has ended its resync", n, v.nr, n.peer())
 	case x != nil && x.Disk == wire.UpToDate && x.Conn < wire.Connected && x.Pdsk <= wire.Outdated:

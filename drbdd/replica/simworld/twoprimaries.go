@@ -137,7 +137,7 @@ func (v *volume) parts(n *node, r *request) {
 // nothing stops either. The disk of n has a history of its own, which lacks only what the source was promised since.
 func (v *volume) leftBehind(n *node, parted uint64) {
 	w, p := v.w, n.peer()
-	if !w.p.net.TwoPrimaries || n.app == nil || w.p.disk.Fencing == replica.ResourceAndStonith {
+	if !w.except(sourceWentOnAlone, w.p.net.TwoPrimaries && n.app != nil && w.p.disk.Fencing != replica.ResourceAndStonith) {
 		return
 	}
 	br, d := v.lin[p.i].br, n.vols[v.nr].disk
@@ -172,7 +172,7 @@ func (v *volume) waitsInVain(n *node, old *seen, now seen) bool {
 	x := n.peer().vol(v.nr)
 	v.inVain[n.i] = v.w.p.net.TwoPrimaries && old.conn == wire.Connected && now.conn == wire.WFSyncUUID &&
 		x != nil && x.Disk <= wire.Failed && v.lin[0].br != v.lin[1].br
-	return v.inVain[n.i]
+	return v.w.except(resizeAfterParting, v.inVain[n.i])
 }
 
 // descends tells that b began from another history, or from one that did.
@@ -198,7 +198,7 @@ func (v *volume) checkBoth(n *node, r *request) {
 		return
 	}
 	w.at(twoPrimaries)
-	if newStorage := w.sizes.grow && n.vol(v.nr).OOS > 0; r.w != nil && !newStorage { // its resync is about to begin
+	if r.w != nil && !w.except(addedStorage, w.sizes.grow && n.vol(v.nr).OOS > 0) {
 		v.compare(0)
 	}
 }

@@ -132,7 +132,7 @@ func (x *corruptCore) node() int {
 func (x *corruptCore) View() replica.View {
 	view := x.Core.View()
 	for i := range view.Volumes {
-		if v := &view.Volumes[i]; v.Conn == wire.Connected {
+		if v := &view.Volumes[i]; v.Conn == wire.Connected && x.c.w.except(undecidedBlocks, v.Undecided > 0) {
 			v.OOS -= v.Undecided
 		}
 	}
@@ -251,7 +251,7 @@ func (x *corruptCore) overwritten(b *corruptBlock) {
 		first, n := metadata.Covering(q.Sector, q.Size)
 		return q.Vol == b.at.vol && first <= b.at.nr && b.at.nr < first+n
 	}
-	if b.persisted[0] && b.persisted[1] && !slices.ContainsFunc(x.c.writes, writes) {
+	if !x.c.w.except(undecidedNotStored, !b.persisted[0] || !b.persisted[1]) && !slices.ContainsFunc(x.c.writes, writes) {
 		x.c.w.fail("D9", "%s vol %d: a resync overwrites block %d, which verify marked, and no direction was chosen", x.c.w.nodes[x.node()], b.at.vol, b.at.nr)
 	}
 	delete(x.c.blocks, b.at)

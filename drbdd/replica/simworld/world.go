@@ -45,12 +45,14 @@ type world struct {
 	spins      int
 	spinAt     time.Duration
 	skipped    *node  // where the first sync was skipped
-	unruly     bool   // the manager may start both (a split-brain run)
+	unruly     bool   // a split brain has been allowed: see allowSplitBrain
 	victim     int    // whose data the administrator gives up after a split brain, -1: not decided
 	moving     bool   // a promotion is under way
 	outside    *Pair  // who runs this world, nil: itself
 	tenure     uint64 // order of the last takeover
 	tenureNode *node
+
+	lastException exception // the one that the trace has named last
 }
 
 // volume is what two disks mirror.
