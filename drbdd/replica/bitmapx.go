@@ -96,15 +96,17 @@ func (v *volume) gotBitmap(p Packet) {
 	// What the peer has changed must be marked here on disk before any of it is
 	// written: if this node crashes in the middle, the peer has forgotten what it
 	// sent.
-	n, unblock := r.peer.number, r.block()
-	b.syncBitmap(func() {
-		if r.alive(n) && v.st.Conn == wire.WFBitMapT && !b.gone() {
-			v.sendBitmap(func() {
-				if v.st.Conn == wire.WFBitMapT && !b.gone() {
-					v.apply(state.SetConn(wire.WFSyncUUID), true)
-				}
-			})
+	b.syncBitmap(b.connectedScope().doThen(v.answerBitmap, r.block()))
+}
+
+// answerBitmap sends the target's bitmap to the source, and then waits for the resync to begin.
+func (v *volume) answerBitmap() {
+	if v.st.Conn != wire.WFBitMapT {
+		return
+	}
+	v.sendBitmap(v.dsk.scope().do(func() {
+		if v.st.Conn == wire.WFBitMapT {
+			v.apply(state.SetConn(wire.WFSyncUUID), true)
 		}
-		unblock()
-	})
+	}))
 }

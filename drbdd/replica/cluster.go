@@ -197,12 +197,7 @@ func (r *Resource) gotStateReq(v *volume, q wire.StateReq) {
 	reply(wire.Success)
 	r.wideChange(c, true)
 	// The peer closes the connection; it has some time for that.
-	n := r.peer.number
-	r.peer.leaving = r.after(2*r.net.PingTimeout, func() {
-		if r.alive(n) {
-			r.lose(wire.NetworkFailure, "")
-		}
-	})
+	r.peer.leaving = r.after(2*r.net.PingTimeout, r.connectionScope().do(func() { r.lose(wire.NetworkFailure, "") }))
 }
 
 // applyForPeer changes volumes as the peer wants, all or none. A DRBD 9 asks for its promotion and

@@ -200,11 +200,11 @@ func (v *volume) superSoon() {
 		return
 	}
 	b.superDirty = true
-	v.r.soon(func() {
-		if b.superDirty && !b.gone() {
+	v.r.soon(b.scope().do(func() {
+		if b.superDirty {
 			b.syncSuper(nil)
 		}
-	})
+	}))
 }
 
 // followFencing calls for the peer's fencing when a Primary loses it (section 15).

@@ -43,12 +43,7 @@ func (v *volume) nextGeneration() {
 		return
 	}
 	// The Primary relies on it: see untilPeerRecords.
-	b, n := v.dsk, v.r.peer.number
-	b.syncSuper(func() {
-		if v.r.alive(n) && !b.gone() {
-			v.sendUUIDs(0)
-		}
-	})
+	v.dsk.syncSuper(v.dsk.connectedScope().do(func() { v.sendUUIDs(0) }))
 }
 
 // writesAlone is called for a write that a connected peer does not get, as its resync has not begun or it has no disk. If the

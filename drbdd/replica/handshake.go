@@ -176,11 +176,11 @@ func (v *volume) handshake(ps state.State, disk wire.DiskState, os state.State) 
 		DiscardMyData: v.discardMyData, DryRun: r.net.Tentative || r.peer.tentative,
 	}
 	unblock := r.block()
-	session := r.peer.number
+	connection := r.connectionScope()
 	var decide func()
 	decide = func() {
 		d := gi.Decide(in)
-		v.steps(session, d.Steps, func() {
+		v.steps(connection, d.Steps, func() {
 			if d.NeedDemotion {
 				// A Primary has its device in use: only its shell knows for what, and nobody
 				// takes it away from here. The handler is called for that.
@@ -206,15 +206,15 @@ func attaches(self, peer state.State) bool {
 
 // steps logs and runs handlers, one after the other, and then calls f if the
 // session is still there.
-func (v *volume) steps(session uint64, steps []gi.Step, f func()) {
+func (v *volume) steps(connection scope, steps []gi.Step, f func()) {
 	for i, s := range steps {
 		if s.Handler == "" {
 			v.logf(Level(s.Level), "%s", s.Text)
 			continue
 		}
 		v.r.helper(s.Handler, v.nr, func(int) {
-			if v.r.alive(session) {
-				v.steps(session, steps[i+1:], f)
+			if connection.active() {
+				v.steps(connection, steps[i+1:], f)
 			}
 		})
 		return
@@ -233,12 +233,10 @@ func (v *volume) handshaken(d gi.Decision, ps state.State, disk wire.DiskState) 
 		v.logf(Info, "%s", why)
 	}
 	if f := d.Compare.FixSelf; f != nil {
-		fix := func() {
-			if !b.gone() {
-				b.super.UUIDs = *f
-				b.syncSuper(nil)
-			}
-		}
+		fix := b.scope().do(func() {
+			b.super.UUIDs = *f
+			b.syncSuper(nil)
+		})
 		if ps.Disk == wire.Negotiating {
 			// The peer attached: it compares with what it is sent next, and would see no
 			// difference any more.

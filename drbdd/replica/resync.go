@@ -10,6 +10,8 @@ import (
 
 // resync is a resync under way, on either side (section 13).
 type resync struct {
+	scope scope // of its callbacks
+
 	target     bool
 	crash      bool // after a crashed Primary: csums-after-crash-only applies
 	unanswered bool // the target has asked for nothing yet: it may call its disk good
@@ -76,21 +78,16 @@ func (rs *resync) remove(x *rsBlock) {
 // from the start.
 func (v *volume) saveNow() {
 	rs := v.rs
-	rs.saver = v.r.after(10*time.Second, func() {
-		if v.rs == rs && !v.dsk.gone() {
-			v.dsk.syncBitmap(nil)
-			v.saveNow()
-		}
-	})
+	rs.saver = v.r.after(10*time.Second, rs.scope.do(func() {
+		v.dsk.syncBitmap(nil)
+		v.saveNow()
+	}))
 }
 
 // markSoon remembers the progress every 3 s.
 func (v *volume) markSoon() {
 	rs := v.rs
-	v.r.after(3*time.Second, func() {
-		if v.rs != rs || v.dsk.gone() {
-			return
-		}
+	v.r.after(3*time.Second, rs.scope.do(func() {
 		// Without progress the last mark gets old: that is how it shows (stalled).
 		if left := v.dsk.bm.Count(); left != rs.marks[len(rs.marks)-1].Left {
 			rs.marks = append(rs.marks, Mark{v.r.now, left})
@@ -99,7 +96,7 @@ func (v *volume) markSoon() {
 			rs.marks = rs.marks[1:]
 		}
 		v.markSoon()
-	})
+	}))
 }
 
 // endResync forgets a resync that ended or was broken off.
@@ -139,7 +136,7 @@ func (v *volume) finishSoon() {
 	rs := v.rs
 	rs.finishes = true
 	v.r.ping(func(ok bool) {
-		if ok && v.rs == rs {
+		if ok && rs.scope.active() {
 			v.finishResync()
 		}
 	})
@@ -173,11 +170,7 @@ func (v *volume) followSync(os, ns state.State) {
 			rs.pausedAt = time.Time{}
 		}
 		if rs.target {
-			v.r.soon(func() {
-				if v.rs == rs {
-					v.targetTurn()
-				}
-			})
+			v.r.soon(rs.scope.do(v.targetTurn))
 		}
 	}
 }

@@ -32,47 +32,58 @@ func (v *volume) finishResync() {
 		return
 	}
 	if rs.failed > 0 || v.peer.uuids == nil {
-		v.apply(state.Join(state.SetConn(wire.Connected), state.SetDisk(wire.Inconsistent), state.SetPDisk(wire.UpToDate)), true)
+		v.finishInconsistent()
 		return
 	}
-	// This disk may be relied upon when all of it is stable, and that is on record.
-	n := v.r.peer.number
-	// A write of the application may have failed here since the last block came.
-	late := func() bool {
-		if b.bm.Count() == 0 {
-			return false
-		}
-		rs.failed = b.bm.Count()
-		v.logf(Error, "            %d failed blocks", rs.failed)
-		v.apply(state.Join(state.SetConn(wire.Connected), state.SetDisk(wire.Inconsistent), state.SetPDisk(wire.UpToDate)), true)
-		return true
-	}
-	record := func() {
-		if v.rs != rs || !v.r.alive(n) || b.gone() || late() {
-			return
-		}
-		peer := v.peerUUIDs()
-		gi.FinishAsTarget(&b.super.UUIDs, &peer, v.st.Role == wire.Primary)
-		v.setPeerUUIDs(peer)
-		v.expose(b.super.UUIDs.Current)
-		v.logUUIDs("updated UUIDs")
-		b.super.Flags |= metadata.Consistent | metadata.WasUpToDate
-		b.crashed = false // what it left behind is overwritten
-		b.super.Flags &^= metadata.CrashedPrimary
-		b.syncBitmap(nil)
-		b.syncSuper(func() {
-			if v.rs != rs || !v.r.alive(n) || b.gone() || late() {
-				return
-			}
-			v.apply(state.Join(state.SetConn(wire.Connected), state.SetDisk(wire.UpToDate), state.SetPDisk(wire.UpToDate)), true)
-			v.r.helper("after-resync-target", v.nr, nil)
-		})
-	}
+	// The disk may be relied upon only when all of it is stable, and the super block says so.
 	b.flush(func(ok bool) {
-		if ok {
-			record()
+		if ok && rs.scope.active() {
+			v.persistTarget()
 		}
 	})
+}
+
+// finishInconsistent ends the resync of a target that still lacks blocks.
+func (v *volume) finishInconsistent() {
+	v.apply(state.Join(state.SetConn(wire.Connected), state.SetDisk(wire.Inconsistent), state.SetPDisk(wire.UpToDate)), true)
+}
+
+// failedLate ends the resync as failed, and returns true, if a write has failed on the target since the last block arrived.
+func (v *volume) failedLate() bool {
+	failed := v.dsk.bm.Count()
+	if failed == 0 {
+		return false
+	}
+	v.rs.failed = failed
+	v.logf(Error, "            %d failed blocks", failed)
+	v.finishInconsistent()
+	return true
+}
+
+// persistTarget writes the end of the resync to the metadata of the target, whose data has been flushed.
+func (v *volume) persistTarget() {
+	if v.failedLate() {
+		return
+	}
+	rs, b, peer := v.rs, v.dsk, v.peerUUIDs()
+	gi.FinishAsTarget(&b.super.UUIDs, &peer, v.st.Role == wire.Primary)
+	v.setPeerUUIDs(peer)
+	v.expose(b.super.UUIDs.Current)
+	v.logUUIDs("updated UUIDs")
+	b.super.Flags |= metadata.Consistent | metadata.WasUpToDate
+	b.crashed = false // The resync has overwritten what the crash left behind.
+	b.super.Flags &^= metadata.CrashedPrimary
+	b.syncBitmap(nil)
+	b.syncSuper(rs.scope.do(v.finishTarget))
+}
+
+// finishTarget makes the disk UpToDate once the end of the resync is on disk.
+func (v *volume) finishTarget() {
+	if v.failedLate() {
+		return
+	}
+	v.apply(state.Join(state.SetConn(wire.Connected), state.SetDisk(wire.UpToDate), state.SetPDisk(wire.UpToDate)), true)
+	v.r.helper("after-resync-target", v.nr, nil)
 }
 
 func (v *volume) finishSource(rs *resync) {

@@ -187,11 +187,11 @@ func (v *volume) checkSource() {
 		return
 	}
 	rs.turn.stop()
-	rs.turn = v.r.after(sourcePatience, func() {
-		if v.rs == rs && len(v.clearing.sent) == 0 && v.dsk.bm.Count() <= rs.failed && v.st.Conn == wire.SyncSource && !rs.finishes {
+	rs.turn = v.r.after(sourcePatience, rs.scope.do(func() {
+		if len(v.clearing.sent) == 0 && v.dsk.bm.Count() <= rs.failed && v.st.Conn == wire.SyncSource && !rs.finishes {
 			v.finishSoon()
 		}
-	})
+	}))
 }
 
 // sourcePatience is how long a source that has nothing left to send waits for

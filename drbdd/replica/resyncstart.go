@@ -50,15 +50,14 @@ type resyncDue struct {
 
 // start is a resync to the peer that begins when its handler and the disk are ready.
 type start struct {
-	session uint64
-	from    wire.ConnState
-	disk    *backing
+	scope scope
+	from  wire.ConnState
 }
 
 // waits tells that it still can begin; the handler may run on for long when it cannot. One of the nodes may lose its
 // disk, which ends no connection that is in sync; or another resync is made meanwhile.
 func (v *volume) waits(s *start) bool {
-	return slices.Contains(v.due.starts, s) && v.r.alive(s.session) && v.dsk == s.disk && !s.disk.gone() && v.st.Conn == s.from && v.st.PDisk >= wire.Inconsistent
+	return slices.Contains(v.due.starts, s) && s.scope.active() && v.st.Conn == s.from && v.st.PDisk >= wire.Inconsistent
 }
 
 // starting tells that a resync to the peer is about to begin.
@@ -71,7 +70,7 @@ func (v *volume) startSource() {
 		return
 	}
 	v.endVerify()
-	s := &start{r.peer.number, v.st.Conn, b}
+	s := &start{scope: b.connectedScope(), from: v.st.Conn}
 	v.due.starts = append(v.due.starts, s)
 	// over ends the wait, and tells whether the resync may begin.
 	over := func() bool {
@@ -190,10 +189,10 @@ func (v *volume) gotSyncUUID(x uint64) {
 		return
 	}
 	v.endVerify()
-	n, unblock := r.peer.number, r.block()
+	connected, unblock := b.connectedScope(), r.block()
 	from := v.st.Conn
 	r.helper("before-resync-target", v.nr, func(code int) {
-		if !r.alive(n) || b.gone() || v.st.Conn != from {
+		if !connected.active() || v.st.Conn != from {
 			unblock()
 			return
 		}
@@ -219,7 +218,7 @@ func (v *volume) gotSyncUUID(x uint64) {
 		// middle, the source has forgotten what it sent.
 		b.syncMarks(func() {
 			unblock()
-			if v.rs == rs && !b.gone() {
+			if rs.scope.active() {
 				rs.ready = true
 				v.targetTurn()
 			}
@@ -242,6 +241,7 @@ func (v *volume) beginResync(target bool) {
 	v.due.starts, v.peer.decided = nil, false
 	b := v.dsk
 	v.rs = &resync{target: target, total: b.bm.Count(), began: v.r.now, skip: map[uint64]bool{}, crash: v.peer.uuids != nil && (b.crashed || v.peer.uuids.Flags&wire.UUIDCrashedPrimary != 0)}
+	v.rs.scope = b.resyncScope(v.rs)
 	v.rs.marks = []Mark{{v.r.now, v.rs.total}}
 	v.rs.brake.Reset(v.app.sectors)
 	v.newRate()

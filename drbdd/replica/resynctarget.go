@@ -112,13 +112,13 @@ func (v *volume) piece(bit, pages uint64) uint32 {
 
 // ask requests one block, or offers its checksum.
 func (v *volume) ask(sector uint64, size uint32) {
-	r, rs, b := v.r, v.rs, v.dsk
+	rs := v.rs
 	x := &rsBlock{sector: sector, size: size, span: reading(sector, size)}
 	rs.blocks = append(rs.blocks, x)
 	rs.pages += uint64(size+4095) / 4096
 	v.count.Pending++
 	v.peerOrder.enter(x.span, func() {
-		if v.rs == rs && !b.gone() && r.peer.up {
+		if rs.scope.active() {
 			v.requestBlock(x)
 		}
 	})

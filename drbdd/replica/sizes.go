@@ -84,13 +84,7 @@ func (v *volume) gotSizes(s wire.Sizes) {
 	}
 	if l := b.grown; l != nil && sectors > v.size {
 		// The metadata makes room first; then this packet is looked at again.
-		n, unblock := r.peer.number, r.block()
-		v.moveMeta(b, *l, b.size, func() {
-			if r.alive(n) && !b.gone() {
-				v.gotSizes(s)
-			}
-			unblock()
-		})
+		v.moveMeta(b, *l, b.size, b.connectedScope().doThen(func() { v.gotSizes(s) }, r.block()))
 		return
 	}
 	if limit != b.opts.Size {
@@ -186,13 +180,7 @@ func (v *volume) shrinks(s wire.Sizes) bool {
 	b.shrunk, b.grown = nil, nil
 	b.size, b.usable = x.Backing, x.Usable
 	v.takeSize(s.USize, false)
-	n, unblock := v.r.peer.number, v.r.block()
-	v.moveMeta(b, x.Layout, x.Backing, func() {
-		if v.r.alive(n) && !b.gone() {
-			v.gotSizes(s)
-		}
-		unblock()
-	})
+	v.moveMeta(b, x.Layout, x.Backing, b.connectedScope().doThen(func() { v.gotSizes(s) }, v.r.block()))
 	return true
 }
 
@@ -253,17 +241,17 @@ func (v *volume) setSize(sectors uint64, set bool) {
 		return
 	}
 	n := b.sizings
-	b.syncBitmap(func() {
-		if !b.gone() && b.sizings == n {
+	b.syncBitmap(b.scope().do(func() {
+		if b.sizings == n {
 			b.marked = b.super.LaSizeSect
 		}
-	})
-	b.syncSuper(func() {
-		if !b.gone() && b.sizings == n {
+	}))
+	b.syncSuper(b.scope().do(func() {
+		if b.sizings == n {
 			b.sized = n
 			v.showSize()
 		}
-	})
+	}))
 }
 
 // showSize tells the front end.
