@@ -90,7 +90,7 @@ func (v *volume) gotBitmap(p Packet) {
 		v.provisional.source = 0
 		v.peer.disk = min(v.peer.disk, wire.Outdated) // it knows that it is behind, or would not have sent it
 		r.peerIsBack()
-		v.startSource()
+		v.startSource(v.due.cause)
 		return
 	}
 	// What the peer has changed must be marked here on disk before any of it is

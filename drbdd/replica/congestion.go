@@ -44,7 +44,7 @@ func (v *volume) leaveAhead() {
 	}
 	v.due.catchUp = r.after(time.Second, func() {
 		if v.st.Conn == wire.Ahead && r.tl.sectors == 0 {
-			v.startSource()
+			v.startSource(causeCatchUp)
 		}
 	})
 }

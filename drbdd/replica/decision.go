@@ -109,6 +109,7 @@ func (v *volume) startDecided(id uint64, keepLocal bool) {
 		v.syncFromHere(wire.UUIDDecided)
 	} else {
 		v.sendUUIDs(wire.UUIDDecided)
+		v.due.cause = causeDecided
 		v.apply(state.Join(state.SetConn(wire.WFBitMapT), state.SetDisk(wire.Inconsistent)), true)
 		v.sendState()
 	}
@@ -178,9 +179,8 @@ func (v *volume) followDecision(os state.State) {
 // resyncReason is the log line that explains the result of a handshake. The generation identifiers cannot tell a peer that
 // went on alone from one that has started a resync on an established connection.
 func (v *volume) resyncReason(d gi.Decision, ps state.State) string {
-	established := v.st.Conn == wire.Connected && v.st.Disk == wire.UpToDate && v.st.PDisk == wire.UpToDate
 	switch {
-	case !established || !d.OK || d.FullSync || d.Conn == wire.Connected:
+	case !v.inSyncBefore(d):
 		return d.Why
 	case v.peer.decided && d.Conn == wire.WFBitMapS:
 		return "the out-of-sync blocks are copied from this node: the operator chose this direction on the peer"

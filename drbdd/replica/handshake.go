@@ -264,6 +264,9 @@ func (v *volume) handshaken(d gi.Decision, ps state.State, disk wire.DiskState) 
 	if v.outranksNine(d) {
 		return
 	}
+	if d.Conn != wire.Connected {
+		v.due.cause = v.handshakeCause(d, ps)
+	}
 	if d.FullSync {
 		b.setAll(nil)
 	}

@@ -25,6 +25,7 @@ func (v *volume) startFullSync(c wire.ConnState) {
 			return
 		}
 		if c == wire.StartingSyncT {
+			v.due.cause = causeInvalidate
 			v.apply(state.SetConn(wire.WFSyncUUID), true)
 			if x := v.due.uuid; x != 0 {
 				v.due.uuid = 0
@@ -32,15 +33,16 @@ func (v *volume) startFullSync(c wire.ConnState) {
 			}
 			return
 		}
-		v.startSource()
+		v.startSource(causeInvalidate)
 	})
 }
 
 // resyncDue is a resync that is about to begin.
 type resyncDue struct {
-	consider bool     // whether there has to be one, when the peer tells its state next
-	starts   []*start // to the peer
-	catchUp  *timer   // looks whether a node that is Ahead can begin
+	consider bool        // whether there has to be one, when the peer tells its state next
+	starts   []*start    // to the peer
+	catchUp  *timer      // looks whether a node that is Ahead can begin
+	cause    resyncCause // of the resync that this node waits for in WFBitMapS, WFBitMapT or WFSyncUUID
 
 	// From the peer:
 	uuid         uint64 // P_SYNC_UUID, which came before the consent that it is for
@@ -52,6 +54,7 @@ type resyncDue struct {
 type start struct {
 	scope scope
 	from  wire.ConnState
+	cause resyncCause
 }
 
 // waits tells that it still can begin; the handler may run on for long when it cannot. One of the nodes may lose its
@@ -64,13 +67,13 @@ func (v *volume) waits(s *start) bool {
 func (v *volume) starting() bool { return slices.ContainsFunc(v.due.starts, v.waits) }
 
 // startSource begins a resync to the peer.
-func (v *volume) startSource() {
+func (v *volume) startSource(cause resyncCause) {
 	r, b := v.r, v.dsk
 	if !r.peer.up || b.gone() {
 		return
 	}
 	v.endVerify()
-	s := &start{scope: b.connectedScope(), from: v.st.Conn}
+	s := &start{scope: b.connectedScope(), from: v.st.Conn, cause: cause}
 	v.due.starts = append(v.due.starts, s)
 	// over ends the wait, and tells whether the resync may begin.
 	over := func() bool {
@@ -96,7 +99,7 @@ func (v *volume) startSource() {
 		v.logUUIDs("updated sync UUID")
 		begin := func(ok bool) {
 			if over() && ok {
-				v.beSource(x, s.from)
+				v.beSource(x, s.from, s.cause)
 			}
 		}
 		// The target takes it over at once; a source that crashed then has to know it.
@@ -113,7 +116,7 @@ func (v *volume) startSource() {
 }
 
 // beSource tells the target the identifier of the resync, and enters the state.
-func (v *volume) beSource(x uint64, from wire.ConnState) {
+func (v *volume) beSource(x uint64, from wire.ConnState, cause resyncCause) {
 	v.peerKnows() // it has sent its marks
 	v.send(wire.CmdSyncUUID, wire.SyncUUID{UUID: x})
 	v.beginResync(false)
@@ -126,7 +129,7 @@ func (v *volume) beSource(x uint64, from wire.ConnState) {
 		v.logf(Error, "State change failed: %s", rc.Text())
 		return
 	}
-	v.began()
+	v.began(cause)
 	v.checkSource()
 }
 
@@ -149,7 +152,9 @@ func (v *volume) syncFromHere(flags uint64) {
 		v.meetNineAgain()
 		return
 	}
+	v.due.cause = causeDecided
 	if flags&wire.UUIDDecided == 0 {
+		v.due.cause = causeLeftoverBits
 		v.logf(Info, "the out-of-sync blocks are copied from this node: both disks have the same generation, but the bitmap is not empty")
 	}
 	v.newCurrent()
@@ -190,7 +195,7 @@ func (v *volume) gotSyncUUID(x uint64) {
 	}
 	v.endVerify()
 	connected, unblock := b.connectedScope(), r.block()
-	from := v.st.Conn
+	from, cause := v.st.Conn, v.targetCause()
 	r.helper("before-resync-target", v.nr, func(code int) {
 		if !connected.active() || v.st.Conn != from {
 			unblock()
@@ -211,7 +216,7 @@ func (v *volume) gotSyncUUID(x uint64) {
 			unblock()
 			return
 		}
-		v.began()
+		v.began(cause)
 		rs := v.rs
 		// What differs, and that the disk is of no use alone from now on, has to be on
 		// record before anything of it is overwritten: if this node crashes in the
@@ -238,7 +243,7 @@ func (v *volume) beginResync(target bool) {
 	v.endResync()
 	v.generation.peerSynced = false
 	v.generation.peerMayHave = v.generation.peerMayHave && !target
-	v.due.starts, v.peer.decided = nil, false
+	v.due.starts, v.due.cause, v.peer.decided = nil, "", false
 	b := v.dsk
 	v.rs = &resync{target: target, total: b.bm.Count(), began: v.r.now, skip: map[uint64]bool{}, crash: v.peer.uuids != nil && (b.crashed || v.peer.uuids.Flags&wire.UUIDCrashedPrimary != 0)}
 	v.rs.scope = b.resyncScope(v.rs)
@@ -248,11 +253,13 @@ func (v *volume) beginResync(target bool) {
 	v.saveNow()
 }
 
-func (v *volume) began() {
+// began logs the start of the resync with its cause, and starts to record the progress.
+func (v *volume) began(cause resyncCause) {
 	as := wire.SyncSource
 	if v.rs.target {
 		as = wire.SyncTarget
 	}
+	v.logCause(cause)
 	v.logf(Info, "Began resync as %s (will sync %d KB [%d bits set]).", as, v.rs.total*4, v.rs.total)
 	v.logUnprotected()
 	if v.st.Paused() {

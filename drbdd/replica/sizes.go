@@ -307,10 +307,11 @@ func (v *volume) givesNewStorage() bool {
 // resyncAfterGrow starts the resync of the storage that both disks gained.
 func (v *volume) resyncAfterGrow() {
 	if v.givesNewStorage() {
-		v.startSource()
+		v.startSource(causeResize)
 		return
 	}
 	was := v.state()
+	v.due.cause = causeResize
 	v.apply(state.SetConn(wire.WFSyncUUID), true)
 	v.due.newStorage = was.Conn == wire.Connected && was.Disk == wire.UpToDate && v.st.Conn == wire.WFSyncUUID
 	v.due.saidOutdated = false

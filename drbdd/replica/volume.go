@@ -184,7 +184,7 @@ func (v *volume) set(os, ns state.State) {
 func (v *volume) lostPeer() {
 	v.peerKnows()
 	v.peerRecorded()
-	v.due.starts, v.due.uuid = nil, 0
+	v.due.starts, v.due.uuid, v.due.cause = nil, 0, ""
 	v.peer = peerInfo{}
 	v.count.Pending -= len(v.clearing.sent)
 	v.bitmaps, v.clearing.sent = bitmaps{}, nil

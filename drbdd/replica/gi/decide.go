@@ -11,6 +11,7 @@ type handshake struct {
 	in           Input
 	steps        []Step
 	needDemotion bool
+	overruled    string // why the direction is not that of the comparison, in the form of causes
 }
 
 func (h *handshake) log(l Level, format string, a ...any) {
@@ -53,7 +54,7 @@ func Decide(in Input) Decision {
 		d.OK, d.DryRun = false, true
 	}
 	if d.OK {
-		d.Why = why(c, result)
+		d.Why, d.Cause = why(c, result), h.cause(c, result)
 		d.FullSync = abs(result) >= 2
 		d.Conn = h.enter(result)
 	}
@@ -78,6 +79,7 @@ func (h *handshake) tie(c CompareResult) int {
 	}
 	if peer := in.Peer.Flags&discardFlag != 0; in.DiscardMyData != peer {
 		h.log(Info, "Both nodes crashed as Primary; the node with --discard-my-data becomes the resync target")
+		h.overruled = crashedAndDiscarded
 		return sign(peer)
 	}
 	disk := in.Disk
@@ -86,6 +88,7 @@ func (h *handshake) tie(c CompareResult) int {
 	}
 	if old := disk == wire.Outdated; old != (in.PeerDisk == wire.Outdated) && min(disk, in.PeerDisk) == wire.Outdated {
 		h.log(Info, "Both nodes crashed as Primary; the node with the Outdated disk becomes the resync target")
+		h.overruled = crashedAndOutdated
 		return sign(!old)
 	}
 	return c.Result
@@ -162,6 +165,7 @@ func (h *handshake) byDisks(result int, disk wire.DiskState) int {
 		return result
 	}
 	h.log(Info, "Becoming sync %s due to disk states.", pick(r > 0, "source", "target"))
+	h.overruled = inconsistentDisk
 	if result == HardSplitBrain || abs(result) == 2 {
 		r *= 2
 	}
@@ -184,6 +188,7 @@ func (h *handshake) splitBrain(result int) int {
 		}
 		if abs(result) < 100 {
 			h.log(Warn, "Split-Brain detected, %d primaries, automatically solved. Sync from %s node", primaries, peerOrThis())
+			h.overruled = splitBrainByPolicy
 			if hard {
 				h.log(Warn, "Doing a full sync, since UUIDs where ambiguous.")
 				result *= 2
@@ -191,7 +196,7 @@ func (h *handshake) splitBrain(result int) int {
 		}
 	}
 	if peer := h.in.Peer.Flags&discardFlag != 0; result == HardSplitBrain && h.in.DiscardMyData != peer {
-		result = sign(peer)
+		result, h.overruled = sign(peer), splitBrainByOperator
 		h.log(Warn, "Split-Brain detected, manually solved. Sync from %s node", peerOrThis())
 	}
 	if result == HardSplitBrain {

@@ -76,4 +76,6 @@ type Decision struct {
 	// Compare is the outcome of the comparison, and the sets that were corrected;
 	// the correction stands even if the handshake fails.
 	Compare CompareResult
+	// Cause says why a resync is needed in this direction. It is set whenever Conn is WFBitMapS or WFBitMapT.
+	Cause string
 }

@@ -24,6 +24,7 @@ func (n *node) command(do replica.Verb, then func(r replica.Reply)) {
 	if n.core == nil {
 		return
 	}
+	w.requested.add(do)
 	w.lastID++
 	id := w.lastID
 	n.cmds[id] = &command{do: do, at: w.Now(), then: then, gone: func() {}}

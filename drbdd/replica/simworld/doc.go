@@ -21,6 +21,7 @@
 //	D6  reads return the last completed write, or one that was under way
 //	D7  a Secondary that lost its power has no write without those that were flushed before it
 //	D8  protocol C: what was flushed, or written with FUA, is stable on both disks
+//	R1  every resync has a logged cause
 //
 // and the contract of package replica: who owns a buffer, one answer for each
 // request, action and command, packets that the dialect allows, nothing left

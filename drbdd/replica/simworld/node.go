@@ -47,6 +47,7 @@ type node struct {
 	forcing  int // promotions by force under way
 	connects int // Connect commands since the nodes were in sync
 
+	lastLog       replica.Log
 	lastFenceCode int // the exit code of its last fence-peer handler
 	sessions      int // how many connections its daemons have had
 
@@ -296,6 +297,7 @@ func (n *node) carryOut(a replica.Action) {
 	case replica.Resized:
 		n.resized(a)
 	case replica.Log:
+		n.checkResyncCause(a)
 	default:
 		w.fail("contract", "%s: unknown action %T", n, a)
 	}

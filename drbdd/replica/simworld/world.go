@@ -52,6 +52,7 @@ type world struct {
 	tenure     uint64 // order of the last takeover
 	tenureNode *node
 
+	requested     requests
 	lastException exception // the one that the trace has named last
 }
 
