@@ -127,6 +127,9 @@ func (r *Resource) fenced(policy Fencing, code int, sessions uint64) fenceEnd {
 		r.logf(Info, "Ignoring fence-peer exit code")
 		return fenceIgnored
 	}
+	if code == 3 && best == wire.Consistent {
+		r.logf(Warn, "the peer has no usable disk, so this node's data can be promoted; if the peer has written alone, those writes are missing here")
+	}
 	if code == 6 {
 		c = r.peerActive(c)
 	}
