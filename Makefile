@@ -98,7 +98,8 @@ check: build vet
 
 # sim: seeds of each simulated program, and of both in one world (soak has the long runs), and the rules that it must miss when they are taken out.
 sim:
-	HB_SEEDS=1000 $(GOTEST) -timeout 20m -run 'TestSimulation|TestMutations' -v ./heartbeatd/cluster
+	HB_SEEDS=1000 $(GOTEST) -timeout 20m -run 'TestSimulation' -v ./heartbeatd/cluster
+	$(GOTEST) -tags mutations -timeout 20m -run 'TestMutations' -v ./heartbeatd/cluster
 	RP_SEEDS=1000 $(GOTEST) -timeout 20m -run 'TestSimulation$$|TestTwoPrimaries|TestCrowded|Mutations$$' -v ./drbdd/replica/simworld
 	RP_SEEDS=300 $(GOTEST) -timeout 20m -run 'TestMainlinePeer|TestUndecided$$' -v ./drbdd/replica/simworld
 	WORLD_SEEDS=1000 $(GOTEST) -timeout 20m -v ./tests/world

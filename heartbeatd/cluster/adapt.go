@@ -71,7 +71,7 @@ func (n *Node) newGroupTimers() {
 // startNewGroup starts a group if it is time. True: there is nothing to wait for any more.
 func (n *Node) startNewGroup(g int, moved bool) bool {
 	w, _ := n.policy.whose(g)
-	if n.broken == startWhatMoved {
+	if n.mutated(startWhatMoved) {
 		w, moved = ours, false
 	}
 	switch {
@@ -84,7 +84,7 @@ func (n *Node) startNewGroup(g int, moved bool) bool {
 	j := n.queueJob(Acquire, []int{g}, false, func(failed []int) { n.policy.startedByHand(failed) })
 	j.still = func() bool {
 		w, _ := n.policy.whose(g)
-		return w == ours || n.broken == startWhatMoved
+		return w == ours || n.mutated(startWhatMoved)
 	}
 	return true
 }

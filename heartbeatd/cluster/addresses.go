@@ -120,7 +120,7 @@ func (l *lostAddresses) plan() {
 
 // mayRestore: the group runs here, and stays.
 func (n *Node) mayRestore(g int) bool {
-	if n.broken == restoreWhatLeft {
+	if n.mutated(restoreWhatLeft) {
 		return true
 	}
 	return n.here[g].state == GroupRunning && n.shutdown.phase == running && !n.handsOff()
@@ -140,7 +140,7 @@ func (n *Node) addressTimers() {
 		case !n.mayRestore(g):
 			*l = lostAddresses{}
 		case !n.due(l.at):
-		case !n.jobs.idle() || !n.settled(g) && n.broken != restoreWhatLeft:
+		case !n.jobs.idle() || !n.settled(g) && !n.mutated(restoreWhatLeft):
 			l.at = n.now.Add(restoreBusy)
 		default:
 			l.trying, l.at = true, time.Time{}

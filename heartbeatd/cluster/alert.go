@@ -97,7 +97,7 @@ func (n *Node) alert(a Alert) {
 		return
 	}
 	before := n.tellsBefore(a)
-	if until := n.alerts.told[key]; n.now.Before(until) && n.broken != tellTwice || before > 0 && n.broken == leaveToFirst {
+	if until := n.alerts.told[key]; n.now.Before(until) && !n.mutated(tellTwice) || before > 0 && n.mutated(leaveToFirst) {
 		return
 	}
 	n.alerts.waiting = append(n.alerts.waiting, waitingAlert{a, key, n.now.Add(time.Duration(before) * alertWait), before})
@@ -147,7 +147,7 @@ func (n *Node) pair(other string) string {
 
 // tellsBefore counts the nodes that tell it before this one.
 func (n *Node) tellsBefore(a Alert) (before int) {
-	if a.To == n.cfg.Node || n.broken == tellTwice {
+	if a.To == n.cfg.Node || n.mutated(tellTwice) {
 		return 0
 	}
 	for _, p := range n.peers {

@@ -147,7 +147,7 @@ func (n *Node) agree(p *peer) {
 		}
 		lost := !b.hears(n) || !n.sharesWitness(p) || n.leavesWitness()
 		want := b.mind.Met(p.vote.mind, n.self.index == 0, lost)
-		if want.Word == quorum.Both && b.mind.Word != quorum.Both && !n.fresh(p.vote.confirmed) && n.broken != joinUnheard {
+		if want.Word == quorum.Both && b.mind.Word != quorum.Both && !n.fresh(p.vote.confirmed) && !n.mutated(joinUnheard) {
 			return // its last status that the other one is known to have got is an old one: with that word it would count as cut off, and stop
 		}
 		if want != b.mind {
@@ -220,7 +220,7 @@ func (n *Node) witnessSaid(ev WitnessSaid) {
 	case b.mind.Word == quorum.Alone:
 		n.checkVote(p)
 	case !p.gone() && !n.due(n.lastCall()), !b.mind.MayAsk():
-	case ev.Holder == n.cfg.Node || n.broken == ignoreRefusal:
+	case ev.Holder == n.cfg.Node || n.mutated(ignoreRefusal):
 		n.log(Info, "the witness has given its vote to this node, which continues without %s", p.name)
 		n.become(b.mind.Won())
 		b.held = true

@@ -39,7 +39,7 @@ func (n *Node) byHand(ev ByHand) {
 	answer := func(v Verdict, text string) { n.do(ByHandDone{ID: ev.ID, Verdict: v, Text: text}) }
 	name := n.groupLabels(ev.Groups)
 	w, owner := n.whoseAll(ev.Groups)
-	if n.broken == obeyScripts {
+	if n.mutated(obeyScripts) {
 		w, ev.From = ours, FromPerson
 	}
 	within := ev.From != FromPerson // somebody of ours waits for the answer
@@ -103,7 +103,7 @@ func (n *Node) queueByHand(ev ByHand, within bool) {
 	if ev.Kind == Acquire {
 		j.still = func() bool {
 			w, _ := n.whoseAll(ev.Groups)
-			lost = w != ours && n.broken != obeyScripts
+			lost = w != ours && !n.mutated(obeyScripts)
 			return !lost
 		}
 	}

@@ -253,7 +253,7 @@ func (n *Node) hearMove(p *peer, group string, seq uint64) (unsure bool) {
 func (n *Node) missedMove(p *peer, g int, seq uint64) bool {
 	last := n.alerts.changes.moves[g]
 	noticed := last.from == p && last.gen == p.gen && last.seq >= seq
-	return n.here[g].state == GroupRunning && !noticed && n.broken != overhearMoves
+	return n.here[g].state == GroupRunning && !noticed && !n.mutated(overhearMoves)
 }
 
 // stillRuns: p runs a group, by its last report or by a word that has overtaken it.

@@ -58,7 +58,7 @@ func (k *many) firstOf(i int, acceptable func(*peer) bool) *peer {
 // awaits: a better candidate for group i has just begun as this node has, and says in a moment that it is ready. Nobody
 // waits for it with what a dead node has left behind.
 func (k *many) awaits(i int) bool {
-	if k.groups[i].lost || k.n.broken == startBeforeHome {
+	if k.groups[i].lost || k.n.mutated(startBeforeHome) {
 		return false
 	}
 	return slices.ContainsFunc(k.n.others, func(p *peer) bool {
@@ -178,7 +178,7 @@ func (k *many) maybeStable() {
 // retryFences: the node that was to reset a dead one died itself.
 func (k *many) retryFences() {
 	for _, p := range k.n.others {
-		if !p.declaredDead() || p.res.recovered || k.n.returns(p) && k.n.broken != shootWhoReturns {
+		if !p.declaredDead() || p.res.recovered || k.n.returns(p) && !k.n.mutated(shootWhoReturns) {
 			continue
 		}
 		switch {
@@ -259,7 +259,7 @@ func (k *many) answersNoMore(p *peer) {
 	dropped := false
 	for i := range k.groups {
 		g := &k.groups[i]
-		if g.waiting[p] && k.n.votes() && k.n.broken != silenceGrants {
+		if g.waiting[p] && k.n.votes() && !k.n.mutated(silenceGrants) {
 			k.dropClaim(g)
 			dropped = true
 		}

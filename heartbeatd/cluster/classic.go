@@ -305,7 +305,7 @@ func (c *classic) note(p *peer, m *message.Message) {
 	if s, ok := m.Lookup("isstable"); ok && !r.leaving {
 		r.stable = s == "1"
 	}
-	if c.n.broken == ignoreIsStable {
+	if c.n.mutated(ignoreIsStable) {
 		r.stable = true
 	}
 	switch {

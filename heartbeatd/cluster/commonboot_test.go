@@ -9,16 +9,22 @@ import (
 // Nodes that start together begin with every group at its home, whichever of them is the slowest by some
 // milliseconds. With auto_failback off a group that began elsewhere would stay there.
 func TestCommonBoot(t *testing.T) {
-	noticed := 0
 	for seed := range uint64(100) {
 		for _, wrong := range bootTogether(seed, soundRules) {
 			t.Errorf("seed %d: %s", seed, wrong)
 		}
-		noticed += len(bootTogether(seed, startBeforeHome))
 	}
-	if noticed == 0 {
-		t.Error("nobody notices nodes that start what a home is about to start")
+}
+
+// TestMutationsAtCommonBoot checks that TestCommonBoot can fail.
+func TestMutationsAtCommonBoot(t *testing.T) {
+	needMutations(t)
+	for seed := range uint64(100) {
+		if len(bootTogether(seed, startBeforeHome)) > 0 {
+			return
+		}
 	}
+	t.Error("no seed notices a node that starts a group which its preferred node is about to start")
 }
 
 // bootTogether starts the cluster of a seed without any fault and tells what is not where it belongs.

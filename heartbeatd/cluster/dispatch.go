@@ -95,7 +95,7 @@ func (n *Node) dispatch(p *peer, m *message.Message) {
 // absolute, so one that arrives behind a newer one says nothing any more.
 func (n *Node) newestReport(p *peer, m *message.Message) bool {
 	seq, err := hexField(m, "seq")
-	if err != nil || seq < p.res.seq && n.broken != believeOldNumbers {
+	if err != nil || seq < p.res.seq && !n.mutated(believeOldNumbers) {
 		return false
 	}
 	p.res.seq = seq

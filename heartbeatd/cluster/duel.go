@@ -18,10 +18,10 @@ const drbddAgain = time.Second
 
 // mayReset is the one question before a device is told to reset p: zero for now, else when to ask again.
 func (n *Node) mayReset(p *peer, s *fenceState) (again time.Time) {
-	if p.status == StatusDead && (!n.mayShoot(p) || n.returns(p) && n.broken != shootWhoReturns) {
+	if p.status == StatusDead && (!n.mayShoot(p) || n.returns(p) && !n.mutated(shootWhoReturns)) {
 		return n.now.Add(time.Second)
 	}
-	if n.cfg.FenceDelay == 0 || p.status != StatusDead || n.broken == shootAtOnce {
+	if n.cfg.FenceDelay == 0 || p.status != StatusDead || n.mutated(shootAtOnce) {
 		return again // one that is heard is reset for what an earlier run of it left behind (doubt.go)
 	}
 	at := s.wanted
@@ -31,7 +31,7 @@ func (n *Node) mayReset(p *peer, s *fenceState) (again time.Time) {
 	if silent := p.heardAt.Add(n.linkTimeout(p)); !p.heardAt.IsZero() && silent.After(at) {
 		at = silent
 	}
-	if soon := n.now.Add(time.Second); at.After(soon) && n.broken != judgeOnce {
+	if soon := n.now.Add(time.Second); at.After(soon) && !n.mutated(judgeOnce) {
 		return soon // who serves may change until then
 	} else if at.After(n.now) {
 		return at
@@ -91,7 +91,7 @@ const defenceTries = 3
 
 // drbddAnswers: a mirror is connected, and with two nodes there is only one that it can be connected with.
 func (n *Node) drbddAnswers() bool {
-	return len(n.peers) == 2 && n.broken != shootWhoAnswers && slices.ContainsFunc(n.mirrors, MirrorView.connected)
+	return len(n.peers) == 2 && !n.mutated(shootWhoAnswers) && slices.ContainsFunc(n.mirrors, MirrorView.connected)
 }
 
 // connected tells that the other half answers, whatever the disks are like.
@@ -151,7 +151,7 @@ func (n *Node) patienceOfSides(p *peer) int {
 	}
 	// Who has begun to reset the other side goes on, whatever has stopped here since: one that is left would shoot back.
 	begun := func(q *peer) bool { return q != p && beyond(q) && q.shotAt.After(q.lastStatus) }
-	if !p.lastStatus.IsZero() && slices.ContainsFunc(n.peers, begun) && n.broken != stopHalfWay {
+	if !p.lastStatus.IsZero() && slices.ContainsFunc(n.peers, begun) && !n.mutated(stopHalfWay) {
 		return 0
 	}
 	told := p.lastStatus // what was said a keepalive before is known on both sides
@@ -186,7 +186,7 @@ func (n *Node) patienceOfSides(p *peer) int {
 	if !p.lastStatus.IsZero() && slices.ContainsFunc(n.others, booted) {
 		return 2 + second
 	}
-	if serves[0] && !known && n.broken != judgeOnce {
+	if serves[0] && !known && !n.mutated(judgeOnce) {
 		serves[0], stopped = false, true
 	}
 	switch {
@@ -194,7 +194,7 @@ func (n *Node) patienceOfSides(p *peer) int {
 		return second
 	case serves[0]:
 		return 0
-	case serves[1] && (second == 1 || !stopped || n.broken == judgeOnce):
+	case serves[1] && (second == 1 || !stopped || n.mutated(judgeOnce)):
 		return 1
 	}
 	return 2 + second

@@ -22,10 +22,10 @@ func (n *Node) mayReturn(home *peer, groups []int) bool {
 	if n.cfg.FailbackDelay == 0 {
 		return true
 	}
-	if n.now.Before(home.graceUntil) && n.broken != returnUnheard { // this node stood still: the home may have booted meanwhile
+	if n.now.Before(home.graceUntil) && !n.mutated(returnUnheard) { // this node stood still: the home may have booted meanwhile
 		return false
 	}
-	if (n.now.Before(n.ripeAt(home)) || !n.wholeFor(groups)) && n.broken != returnAtOnce {
+	if (n.now.Before(n.ripeAt(home)) || !n.wholeFor(groups)) && !n.mutated(returnAtOnce) {
 		return false
 	}
 	n.log(Info, "group %s fails back to %s, which has been active for %s", n.groupLabels(groups), home.name, n.now.Sub(home.activeAt).Round(time.Second))

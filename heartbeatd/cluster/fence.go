@@ -65,7 +65,7 @@ func (n *Node) fenceDone(ev FenceDone) {
 	n.agentEnded(ev)
 	p := n.byName[ev.Node]
 	s := n.fence.wait[p]
-	if p == nil || s == nil || !s.running || s.id != ev.ID && n.broken != believeAnyFence {
+	if p == nil || s == nil || !s.running || s.id != ev.ID && !n.mutated(believeAnyFence) {
 		return
 	}
 	s.running = false

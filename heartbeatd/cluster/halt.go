@@ -62,7 +62,7 @@ func (n *Node) mustStop() bool {
 
 // timeLeft is for the watchdog. Its usual time would end behind stopLimit if the daemon hangs some time after a cut.
 func (n *Node) timeLeft() time.Duration {
-	if !n.mustStop() || n.broken == watchdogAsUsual {
+	if !n.mustStop() || n.mutated(watchdogAsUsual) {
 		return 0
 	}
 	left := n.stopLimit().Sub(n.now)
@@ -76,7 +76,7 @@ func (n *Node) timeLeft() time.Duration {
 }
 
 func (n *Node) haltTimers() {
-	if !n.mustStop() || n.mayGoOn() || n.broken == goOnAlone {
+	if !n.mustStop() || n.mayGoOn() || n.mutated(goOnAlone) {
 		return
 	}
 	limit := n.stopLimit()

@@ -138,7 +138,7 @@ func (n *Node) hearVote(p *peer, m *message.Message) bool {
 	}
 	seq, _ := hexField(m, "seq")
 	hears, at := n.heardBy(m.Get(fieldHears))
-	if n.broken == hearingIsEnough {
+	if n.mutated(hearingIsEnough) {
 		hears, at = true, n.now
 	}
 	if hears {
@@ -253,14 +253,14 @@ func (n *Node) majority() bool { return n.fresh(n.confirmed()) }
 // majorityStays: the same, without nodes that have left. They grant nothing any more, and two nodes that do not hear each
 // other may both have been heard by one.
 func (n *Node) majorityStays() bool {
-	return n.fresh(n.confirmedBy(func(p *peer) bool { return !p.res.left || n.broken == countWhoLeft }))
+	return n.fresh(n.confirmedBy(func(p *peer) bool { return !p.res.left || n.mutated(countWhoLeft) }))
 }
 
 // majorityIsAsked: the same, without nodes that are lost, either. Their last word counts for a while, but no claim goes to them:
 // only two majorities of nodes that are asked have one in common, which grants a group once.
 func (n *Node) majorityIsAsked() bool {
 	return n.fresh(n.confirmedBy(func(p *peer) bool {
-		return (!p.res.left || n.broken == countWhoLeft) && (!p.declaredDead() || n.broken == countWhoIsLost)
+		return (!p.res.left || n.mutated(countWhoLeft)) && (!p.declaredDead() || n.mutated(countWhoIsLost))
 	}))
 }
 
@@ -278,7 +278,7 @@ func (n *Node) stoppedBy(p *peer) time.Time {
 		return n.started
 	case n.cfg.Quorum.Policy != quorum.Stop, p.vote.keeps:
 		return time.Time{}
-	case n.broken == takeAtOnce:
+	case n.mutated(takeAtOnce):
 		return p.vote.sign.Add(n.cfg.Deadtime)
 	}
 	from := p.vote.sign

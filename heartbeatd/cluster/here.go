@@ -51,7 +51,7 @@ func (n *Node) initHere(saved Saved) {
 
 // savedStuck is what initHere has to be told of failed stops.
 func (n *Node) savedStuck() (list []SavedStuck) {
-	if n.broken == forgetStuck {
+	if n.mutated(forgetStuck) {
 		return nil
 	}
 	for _, g := range n.groupsIn(GroupStuck) {

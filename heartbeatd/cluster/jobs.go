@@ -107,7 +107,7 @@ func (n *Node) startJob() {
 			s = GroupStopping
 		}
 		for _, g := range j.groups {
-			if j.kind == Release && !n.here[g].state.runs() && n.broken != stopCounts {
+			if j.kind == Release && !n.here[g].state.runs() && !n.mutated(stopCounts) {
 				j.empty = append(j.empty, g)
 			}
 			if j.kind == Release || n.here[g].state != GroupRunning {
@@ -139,7 +139,7 @@ func (n *Node) jobDone(ev JobDone) {
 		n.restarted(ev, j)
 		return
 	}
-	if n.broken == stuckIsReleased && j.kind == Release {
+	if n.mutated(stuckIsReleased) && j.kind == Release {
 		ev.Failed = nil
 	}
 	good, bad := GroupRunning, GroupFailed

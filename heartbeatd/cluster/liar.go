@@ -11,7 +11,7 @@ const inFlight = time.Second
 // outlived judges a status of a run that was reset. False: the status was on its way by then, or somebody may be repeating
 // an old one, and it says nothing.
 func (n *Node) outlived(p *peer) bool {
-	if !p.wasReset || p.resetGen != p.gen || n.broken == believeDevices {
+	if !p.wasReset || p.resetGen != p.gen || n.mutated(believeDevices) {
 		return true
 	}
 	if n.now.Sub(p.resetAt) < inFlight || !p.proved {

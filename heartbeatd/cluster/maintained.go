@@ -69,7 +69,7 @@ func (c *classic) resume() {
 func (c *classic) knowsOther() bool {
 	p := c.other
 	switch {
-	case p == nil || p.res.left || c.n.broken == startOnPaper:
+	case p == nil || p.res.left || c.n.mutated(startOnPaper):
 		return true
 	case p.status == StatusDead:
 		return p.res.recovered
@@ -162,7 +162,7 @@ func (k *many) resume() {
 		g := &k.groups[i]
 		switch s := k.n.here[i].state; {
 		case !g.held || g.busy || s == GroupStuck || k.n.here[i].interrupted:
-		case s == GroupRunning || k.n.broken == startOnPaper:
+		case s == GroupRunning || k.n.mutated(startOnPaper):
 			k.acquire(i)
 		default:
 			g.held, g.took, g.offered, g.offerAt = false, false, k.n.self, k.n.now
@@ -211,7 +211,7 @@ func (l *legacy) aside(p *peer) {
 // resume also makes up for a return after a partition: the other node may not have missed this one, and asks for nothing then.
 func (l *legacy) resume() {
 	stay := l.n.runningGroups()
-	if p := l.other; l.parted && p.alive() && !p.res.left && l.n.broken != forgetReturn {
+	if p := l.other; l.parted && p.alive() && !p.res.left && !l.n.mutated(forgetReturn) {
 		twice := slices.DeleteFunc(l.yieldsTo(p), func(g int) bool { return l.n.here[g].state == GroupStopped || !l.n.runsThere(p, g) })
 		if len(twice) > 0 {
 			l.giveWay(p, twice)

@@ -55,7 +55,7 @@ const (
 )
 
 // handsOff: this node is in maintenance.
-func (n *Node) handsOff() bool { return n.maint.On() && n.broken != workInMaintenance }
+func (n *Node) handsOff() bool { return n.maint.On() && !n.mutated(workInMaintenance) }
 
 func (n *Node) maintain(ev Maintain) {
 	done := MaintainDone{ID: ev.ID}

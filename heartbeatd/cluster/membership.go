@@ -39,7 +39,7 @@ func (n *Node) status(p *peer, m *message.Message) {
 		return
 	}
 	seq, _ := hexField(m, "seq")
-	if seq < p.statusSeq && n.broken != believeOldNumbers {
+	if seq < p.statusSeq && !n.mutated(believeOldNumbers) {
 		return // sent again on request: older than what we know
 	}
 	p.formerSeq, p.statusSeq = p.statusSeq, seq
@@ -139,7 +139,7 @@ func (n *Node) deadline(p *peer) time.Time {
 	default:
 		at = p.lastStatus.Add(n.cfg.Deadtime)
 	}
-	if n.broken == takeoverWithoutDeadtime && n.commUp && !p.ping && !p.lastStatus.IsZero() {
+	if n.mutated(takeoverWithoutDeadtime) && n.commUp && !p.ping && !p.lastStatus.IsZero() {
 		at = p.lastStatus.Add(n.cfg.Keepalive + n.cfg.Keepalive/4)
 	}
 	if !p.ping && !p.proved {
@@ -347,7 +347,7 @@ const answerSlack = 100 * time.Millisecond
 // still (a stopped virtual machine, a stalled disk). The silence of the others is then
 // no evidence: every member gets time to be heard anew.
 func (n *Node) noticePause() {
-	if n.promised.IsZero() || n.broken == ignoreOwnPauses {
+	if n.promised.IsZero() || n.mutated(ignoreOwnPauses) {
 		return
 	}
 	gap := n.now.Sub(n.promised)

@@ -82,7 +82,7 @@ func (n *Node) initServices() {
 
 // watched: the group runs here, stays, and no job has to do with it.
 func (n *Node) watched(g int) bool {
-	return n.here[g].state == GroupRunning && n.shutdown.phase == running && !n.jobs.about(g) && (!n.handsOff() || n.broken == watchInMaintenance)
+	return n.here[g].state == GroupRunning && n.shutdown.phase == running && !n.jobs.about(g) && (!n.handsOff() || n.mutated(watchInMaintenance))
 }
 
 // about: a job that runs or waits has to do with a group.
@@ -108,7 +108,7 @@ func (n *Node) serviceTimers() {
 		if n.here[g].state != GroupRunning || n.handsOff() || m.heard.IsZero() || n.failsByCarrier(i) || n.jobs.restarts(g) {
 			m.heard, m.stall = n.now, ""
 		}
-		if (!n.watched(g) || n.failsByCarrier(i)) && n.broken != watchWhatMoves {
+		if (!n.watched(g) || n.failsByCarrier(i)) && !n.mutated(watchWhatMoves) {
 			n.leaveAlone(i)
 			if m.State == monitor.Off {
 				continue
@@ -133,7 +133,7 @@ func (n *Node) serviceTimers() {
 // leaveAlone ends the questions about a service whose group moves, or does not run here.
 func (n *Node) leaveAlone(i int) {
 	m := &n.services.list[i]
-	if m.State == monitor.Off || m.State == monitor.Restarting && n.broken == restartUnasked {
+	if m.State == monitor.Off || m.State == monitor.Restarting && n.mutated(restartUnasked) {
 		return
 	}
 	if m.ask != 0 {
@@ -149,7 +149,7 @@ func (n *Node) leaveGroupsAlone(groups []int) {
 		n.dropStandbyCheck(g)
 	}
 	for i := range n.services.list {
-		if slices.Contains(groups, n.cfg.Monitors[i].Group) && n.broken != watchWhatMoves {
+		if slices.Contains(groups, n.cfg.Monitors[i].Group) && !n.mutated(watchWhatMoves) {
 			n.leaveAlone(i)
 		}
 	}
@@ -173,7 +173,7 @@ func (n *Node) answered(ev Answered) {
 	if ev.Answer == monitor.Late && n.services.pauses != m.pauses {
 		ev.Answer = monitor.Stalled // it was we who were late
 	}
-	if ev.Answer == monitor.Stalled && n.broken == blameTheService {
+	if ev.Answer == monitor.Stalled && n.mutated(blameTheService) {
 		ev.Answer = monitor.Late
 	}
 	if ev.Answer == monitor.Stalled {
@@ -246,7 +246,7 @@ func (n *Node) pursue(i int) {
 	m, g := &n.services.list[i], n.cfg.Monitors[i].Group
 	switch m.State {
 	case monitor.Restarting:
-		if n.jobs.idle() && n.settled(g) && !n.paused(g) || n.broken == restartUnasked {
+		if n.jobs.idle() && n.settled(g) && !n.paused(g) || n.mutated(restartUnasked) {
 			n.restart(i)
 		}
 	case monitor.Leaving:
@@ -279,7 +279,7 @@ func (n *Node) restart(i int) {
 	}
 	j := n.queueJob(Restart, []int{g}, false, func([]int) {})
 	j.from, j.monitor = from, i
-	j.still = func() bool { return n.mayRestore(g) && n.settled(g) || n.broken == restartUnasked }
+	j.still = func() bool { return n.mayRestore(g) && n.settled(g) || n.mutated(restartUnasked) }
 }
 
 // restarted: such a job has ended.
@@ -297,7 +297,7 @@ func (n *Node) restarted(ev JobDone, j *job) {
 // sendAway lets another node have the group of a failed service, if one may have it now.
 func (n *Node) sendAway(i int) bool {
 	m, g := &n.services.list[i], n.cfg.Monitors[i].Group
-	if n.cfg.FailedStay || !n.mirrorsWhole(g) || n.paused(g) || n.now.Before(m.refused) || !n.policy.couldLeave(g) && n.broken != leaveAnyway {
+	if n.cfg.FailedStay || !n.mirrorsWhole(g) || n.paused(g) || n.now.Before(m.refused) || !n.policy.couldLeave(g) && !n.mutated(leaveAnyway) {
 		return false
 	}
 	name, key := n.serviceName(i)
@@ -319,7 +319,7 @@ func (n *Node) markedAt(p *peer, g int) bool {
 	if p == n.self {
 		return n.here[g].marked
 	}
-	return n.broken != moveForEver && g < len(p.picture.health) && p.picture.health[g] == healthMarked
+	return !n.mutated(moveForEver) && g < len(p.picture.health) && p.picture.health[g] == healthMarked
 }
 
 // unmark ends the marks of groups whose services have been well for long, here or elsewhere.

@@ -56,7 +56,7 @@ func (n *Node) newQuorumTimers() {
 	if next == nil {
 		return
 	}
-	if n.broken != takeLinesAtOnce {
+	if !n.mutated(takeLinesAtOnce) {
 		if !n.commUp || n.shutdown.phase != running || b.disk.writing != nil && !b.disk.behindFor(n.now, diskSlow) || !n.allHear() {
 			if !n.linesWait && n.due(n.started.Add(n.cfg.Deadtime)) {
 				n.linesWait = true

@@ -217,7 +217,7 @@ func readTroubles(s string) (list []Trouble) {
 func (n *Node) viewPicture(v *View) {
 	for i := range v.Groups {
 		g := &v.Groups[i]
-		if g.Owner != n.cfg.Node && n.broken != believeClasses {
+		if g.Owner != n.cfg.Node && !n.mutated(believeClasses) {
 			n.viewElsewhere(g, i)
 		}
 		if g.State == GroupFailed.String() || g.State == GroupStopped.String() {

@@ -9,7 +9,7 @@ import "slices"
 // allowed: p may have group i at all.
 func (n *Node) allowed(p *peer, i int) bool {
 	g := &n.cfg.Groups[i]
-	return !g.Only || p.name == g.Home || slices.Contains(g.Prefer, p.name) || n.broken == anywhere
+	return !g.Only || p.name == g.Home || slices.Contains(g.Prefer, p.name) || n.mutated(anywhere)
 }
 
 // agreed: no living node has another haext.cf, or knows none.

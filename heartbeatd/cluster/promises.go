@@ -37,7 +37,7 @@ func (n *Node) rememberPromises() {
 		changed = changed || p.remembered != p.promise()
 		p.remembered = p.promise()
 	}
-	if !changed || n.broken == forgetPromises {
+	if !changed || n.mutated(forgetPromises) {
 		return
 	}
 	of := map[string]Promise{}

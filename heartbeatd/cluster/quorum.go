@@ -44,7 +44,7 @@ func (n *Node) without(p *peer) quorum.Right {
 	switch {
 	case !n.votes():
 		return quorum.Unasked
-	case n.broken == goOnUnasked && !n.mayGoOn():
+	case n.mutated(goOnUnasked) && !n.mayGoOn():
 		return quorum.GoesOn
 	case n.partner() == nil && !n.heardSince(), !n.mayGoOn():
 		return quorum.Nothing
@@ -142,7 +142,7 @@ func (n *Node) mayStart() bool {
 		return n.majorityIsAsked()
 	case p.together():
 		stops := n.cfg.Quorum.Policy == quorum.Stop && !n.mayGoOn() && n.lateForStop() // p is heard, but has not heard this node for long
-		return !n.baton.mind.Yields(p.vote.mind, n.self.index == 0) && (!stops || n.broken == startUnheard)
+		return !n.baton.mind.Yields(p.vote.mind, n.self.index == 0) && (!stops || n.mutated(startUnheard))
 	}
 	return n.mayGoOn()
 }
@@ -151,7 +151,7 @@ func (n *Node) mayStart() bool {
 // settled who keeps it, and that waits for its stop.
 func (n *Node) takenMeanwhile(groups []int) bool {
 	p := n.partner()
-	return p != nil && n.broken != startWhatWaited && slices.ContainsFunc(groups, func(g int) bool {
+	return p != nil && !n.mutated(startWhatWaited) && slices.ContainsFunc(groups, func(g int) bool {
 		state := n.groupAt(p, g)
 		return state.runs() && state != GroupStuck
 	})

@@ -14,7 +14,7 @@ import (
 func (n *Node) receive(linkName string, frame []byte) {
 	n.counters["frames received"]++
 	m, _, err := n.parse(frame, n.cfg.Keys)
-	if err != nil && n.broken == believeUnsigned {
+	if err != nil && n.mutated(believeUnsigned) {
 		m, _, err = message.Parse(frame, nil)
 	}
 	if err != nil {
@@ -66,10 +66,10 @@ func (n *Node) receive(linkName string, frame []byte) {
 	if !p.proved && n.isProof(t, m) {
 		n.proven(p, gen, seq)
 	}
-	if n.broken == believeRecordings {
+	if n.mutated(believeRecordings) {
 		p.proved = true
 	}
-	if (p.hasGen && gen < p.gen || gen < p.floor) && n.broken != believeOldRuns {
+	if (p.hasGen && gen < p.gen || gen < p.floor) && !n.mutated(believeOldRuns) {
 		n.challenge(p) // its generation may really have gone back
 		n.complain("dropped: replay", "replay "+p.name, Error,
 			"should_drop_message: attempted replay attack [%s]? [gen = %d, curgen = %d]", p.name, gen, max(p.gen, p.floor))
@@ -259,7 +259,7 @@ func (n *Node) fromScript(frame []byte) {
 		n.complain("dropped: bad FIFO message", "fifo type", Error, "a message of type %.40s in the FIFO was dropped: only the daemon may send this type", t)
 		return
 	}
-	if n.speaksForUs(m) && n.broken != obeyScripts {
+	if n.speaksForUs(m) && !n.mutated(obeyScripts) {
 		return
 	}
 	for _, f := range []string{"seq", "hg", "ts", "ld", "ttl", "auth", "srcuuid", "destuuid", "src"} {

@@ -82,7 +82,7 @@ func (p *peer) unreset() bool {
 // with it: behind a cut the two go on, until one after the other is reset.
 func (k *many) involved(p *peer, i int) bool {
 	g := &k.groups[i]
-	if !g.lastEnd.IsZero() && p.lastStatus.Sub(g.lastEnd).Abs() < k.n.cfg.Deadtime && k.n.broken != forgetCompany {
+	if !g.lastEnd.IsZero() && p.lastStatus.Sub(g.lastEnd).Abs() < k.n.cfg.Deadtime && !k.n.mutated(forgetCompany) {
 		return true
 	}
 	if k.has(p, i) || p.res.many.claims != nil && p.res.many.claims[i] || g.grantee == p || g.offered == p || g.last == p {

@@ -446,6 +446,7 @@ var noticedAt = map[mutation]uint64{
 
 // TestMutations takes one rule out at a time: the simulation must notice.
 func TestMutations(t *testing.T) {
+	needMutations(t)
 	for m, name := range map[mutation]string{
 		takeoverWithoutDeadtime: "takeover without deadtime",
 		ignoreIsStable:          "ignoring isstable",

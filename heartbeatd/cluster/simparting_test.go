@@ -64,28 +64,37 @@ func (w *simWorld) withBoards(delay time.Duration) {
 // TestCompany: node5 was reset after a cut. Node1, which fell silent with it and is not reset yet, may have got the group
 // from it behind the cut; one that was lost long before did not.
 func TestCompany(t *testing.T) {
-	for _, c := range []struct {
-		before time.Duration
-		broken mutation
-		waits  bool
-	}{{0, soundRules, true}, {time.Second, soundRules, true}, {time.Minute, soundRules, false}, {0, forgetCompany, false}} {
-		cfg := testConfig("node2", "node1", "node3", "node4", "node5")
-		cfg.Fencing = true
-		n := New(cfg, 1, Saved{})
-		n.broken, n.now = c.broken, t0
-		k := n.policy.(*many)
-		for _, p := range n.peers {
-			p.heard, p.ours, p.proved, p.status, p.lastStatus, p.res.known = true, true, true, StatusActive, t0, true
-		}
-		owner, mate := n.byName["node5"], n.byName["node1"]
-		k.had(owner, 0)
-		mate.lastStatus = t0.Add(-c.before)
-		for _, p := range []*peer{owner, mate} {
-			p.status, p.declared = StatusDead, true
-		}
-		k.takeOver(owner)
-		if got := k.blocked(0, k.asked()); got != c.waits {
-			t.Errorf("lost %v before the owner, mutation %d: the group waits: %v", c.before, c.broken, got)
+	for before, want := range map[time.Duration]bool{0: true, time.Second: true, time.Minute: false} {
+		if got := waitsForCompany(before, soundRules); got != want {
+			t.Errorf("lost %v before the owner: the group waits: %v", before, got)
 		}
 	}
+}
+
+// TestMutationsOfCompany checks that TestCompany can fail.
+func TestMutationsOfCompany(t *testing.T) {
+	needMutations(t)
+	if waitsForCompany(0, forgetCompany) {
+		t.Error("the group waits although the rule is disabled")
+	}
+}
+
+// waitsForCompany reports whether the group of the fenced node5 waits for node1, which was lost that long before node5.
+func waitsForCompany(before time.Duration, broken mutation) bool {
+	cfg := testConfig("node2", "node1", "node3", "node4", "node5")
+	cfg.Fencing = true
+	n := New(cfg, 1, Saved{})
+	n.broken, n.now = broken, t0
+	k := n.policy.(*many)
+	for _, p := range n.peers {
+		p.heard, p.ours, p.proved, p.status, p.lastStatus, p.res.known = true, true, true, StatusActive, t0, true
+	}
+	owner, mate := n.byName["node5"], n.byName["node1"]
+	k.had(owner, 0)
+	mate.lastStatus = t0.Add(-before)
+	for _, p := range []*peer{owner, mate} {
+		p.status, p.declared = StatusDead, true
+	}
+	k.takeOver(owner)
+	return k.blocked(0, k.asked())
 }

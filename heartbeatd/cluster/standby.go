@@ -205,7 +205,7 @@ func (c *classic) takeBack(held, took Class, stuck []int) {
 	if c.other.alive() {
 		there = c.other.res.holds.swap()
 	}
-	if c.n.broken != holdWhatStopped {
+	if !c.n.mutated(holdWhatStopped) {
 		held &^= there &^ c.stuck()
 	}
 	c.becomeOurs(held, took&held)
@@ -265,7 +265,7 @@ func (c *classic) standbyTimers() {
 	}
 	if s.state == standbyMe && !s.working {
 		c.n.log(Warn, "No reply to standby request.  Standby request cancelled.")
-		if s.crossed && c.n.cfg.Node > c.other.name && c.n.broken != neverYield { // or both would try again, and meet again, for ever
+		if s.crossed && c.n.cfg.Node > c.other.name && !c.n.mutated(neverYield) { // or both would try again, and meet again, for ever
 			c.yieldsUntil = c.n.now.Add(2 * standbyReply)
 		}
 	} else if s.state == standbyDone && s.ours && c.other.res.holds.swap()&s.class == s.class {

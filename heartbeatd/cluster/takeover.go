@@ -52,9 +52,9 @@ func (n *Node) recover(p *peer) {
 		n.log(Info, "Resources being acquired from %s.", p.name)
 		n.send(message.New("t", "stonith", "node", p.name, "result", "n_stnth"))
 		n.policy.takeOver(p)
-	case n.broken == skipFencing:
+	case n.mutated(skipFencing):
 		n.policy.takeOver(p)
-	case n.returns(p) && n.broken != shootWhoReturns:
+	case n.returns(p) && !n.mutated(shootWhoReturns):
 		p.vote.waits = true // quorumTimers comes back to it
 	case !n.policy.recoverer(p):
 		n.log(Info, "node %s must be fenced: waiting for another node to report the result", p.name)

@@ -15,7 +15,7 @@ func (n *Node) waitUntil() time.Time { return n.hearing(n.started).Add(n.cfg.Wai
 
 // awaited: nothing is taken over from p yet.
 func (n *Node) awaited(p *peer) bool {
-	return n.cfg.WaitForPeer > 0 && !n.waited && !p.proved && n.now.Before(n.waitUntil()) && n.broken != neverWait
+	return n.cfg.WaitForPeer > 0 && !n.waited && !p.proved && n.now.Before(n.waitUntil()) && !n.mutated(neverWait)
 }
 
 // waitTimers ends the wait.

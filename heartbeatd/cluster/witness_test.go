@@ -228,7 +228,19 @@ func TestMaintenanceIsUnconfirmedUntilAStopWouldKeepTheServices(t *testing.T) {
 // node would have to reset itself at once. Nor must it run afterwards if the peer has the group by then. The simulation
 // needs tens of thousands of seeds to come to either state.
 func TestAStartThatWaitedForQuorum(t *testing.T) {
-	for broken, want := range map[mutation]string{soundRules: "never", startUnheard: "unconfirmed", startWhatWaited: "confirmed"} {
+	checkStartThatWaited(t, map[mutation]string{soundRules: "never"})
+}
+
+// TestMutationsOfAStartThatWaited checks that TestAStartThatWaitedForQuorum can fail.
+func TestMutationsOfAStartThatWaited(t *testing.T) {
+	needMutations(t)
+	checkStartThatWaited(t, map[mutation]string{startUnheard: "unconfirmed", startWhatWaited: "confirmed"})
+}
+
+// checkStartThatWaited checks for each mutation when the start runs.
+func checkStartThatWaited(t *testing.T, wants map[mutation]string) {
+	t.Helper()
+	for broken, want := range wants {
 		n := witnessParty(t, quorum.Stop).nodes[1]
 		n.broken = broken
 		n.queueJob(Acquire, []int{0}, false, func([]int) {})

@@ -1,28 +1,65 @@
 package rules
 
 import (
+	"go/ast"
+	"go/parser"
+	"go/token"
 	"os/exec"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 )
 
+const module = "example.org/classicha.git/"
+
 // TestDrbddHasNoMutations checks that a release build of drbdd contains no code that breaks a rule on purpose.
 // The replication core has no switches for that: its mutations are wrappers in package simworld.
 func TestDrbddHasNoMutations(t *testing.T) {
-	const module = "example.org/classicha.git/"
-	out, err := exec.CommandContext(t.Context(), "go", "list", "-deps", module+"drbdd").Output()
+	checkLinksNoTestCode(t, "drbdd", "drbdd/replica", "drbdd/replica/simworld/", "internal/sim/", "tests/")
+}
+
+// TestHeartbeatdHasNoMutations checks the same for heartbeatd. The cluster core has switches, so an ordinary build must
+// take the file that makes them constant false, and no code may read the switch in another way.
+func TestHeartbeatdHasNoMutations(t *testing.T) {
+	checkLinksNoTestCode(t, "heartbeatd", "heartbeatd/cluster", "tests/") // hb_sim uses internal/sim.
+	out, err := exec.CommandContext(t.Context(), "go", "list", "-f", `{{join .GoFiles " "}}`, module+"heartbeatd/cluster").Output()
+	if err != nil {
+		t.Fatalf("go list: %v", err)
+	}
+	files := strings.Fields(string(out))
+	if !slices.Contains(files, "mutation_off.go") || slices.Contains(files, "mutation_on.go") {
+		t.Errorf("an ordinary build must have mutation_off.go and not mutation_on.go, but it has %q", files)
+	}
+	fset := token.NewFileSet()
+	for _, name := range files {
+		file, err := parser.ParseFile(fset, filepath.Join("../../heartbeatd/cluster", name), nil, parser.SkipObjectResolution)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for node := range ast.Preorder(file) {
+			if field, ok := node.(*ast.SelectorExpr); ok && field.Sel.Name == "broken" && name != "mutation.go" {
+				t.Errorf("%s: this use of the mutation switch would be in a release; call mutated instead", fset.Position(field.Pos()))
+			}
+		}
+	}
+}
+
+// checkLinksNoTestCode checks that a program links its core, and no package from the directories forTests.
+func checkLinksNoTestCode(t *testing.T, program, core string, forTests ...string) {
+	t.Helper()
+	out, err := exec.CommandContext(t.Context(), "go", "list", "-deps", module+program).Output()
 	if err != nil {
 		t.Fatalf("go list: %v", err)
 	}
 	linked := strings.Fields(string(out))
-	if !slices.Contains(linked, module+"drbdd/replica") {
-		t.Fatalf("go list does not name the replication core: %q", linked)
+	if !slices.Contains(linked, module+core) {
+		t.Fatalf("go list does not name %s: %q", core, linked)
 	}
 	for _, pkg := range linked {
-		for _, testOnly := range []string{"drbdd/replica/simworld/", "internal/sim/", "tests/"} {
+		for _, testOnly := range forTests {
 			if strings.HasPrefix(pkg+"/", module+testOnly) {
-				t.Errorf("drbdd links %s, which is for tests only", pkg)
+				t.Errorf("%s links %s, which is for tests only", program, pkg)
 			}
 		}
 	}
