@@ -92,7 +92,7 @@ lint:
 
 # check: no root, no packages, under two minutes.
 check: build vet
-	HB_SEEDS=100 RP_SEEDS=100 $(GOTEST) -short -skip TestMutations ./heartbeatd/cluster ./heartbeatd/message ./heartbeatd/config/... \
+	HB_SEEDS=100 RP_SEEDS=100 $(GOTEST) -short -skip TestMutations ./heartbeatd/cluster/... ./heartbeatd/message ./heartbeatd/config/... \
 		./drbdd/replica/... ./drbdd/wire/... ./drbdd/peer ./drbdd/metadata ./drbdd/metadata/v09 ./drbdd/config ./drbdd/control/... ./drbdd/status ./drbdd/changes \
 		./internal/... ./tests/rules
 

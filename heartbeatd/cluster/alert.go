@@ -120,7 +120,7 @@ func (n *Node) forgetTold(ended func(key string) bool) {
 // forgetEarlierReturn: p begins a run. A word that it is back is of the one before, unless it names this one or has only just come.
 func (n *Node) forgetEarlierReturn(p *peer) {
 	key := n.alertKey(AlertNodeBack, Alert{Node: p.name})
-	if came := n.alerts.told[key].Add(-alertRecent); n.now.Sub(came) > n.cfg.Deadtime && n.alerts.changes.toldBack[p.index] != p.gen {
+	if came := n.alerts.told[key].Add(-alertRecent); n.now.Sub(came) > n.cfg.Deadtime && n.alerts.changes.toldBack[p.index] != p.Generation() {
 		delete(n.alerts.told, key)
 	}
 }
@@ -193,7 +193,7 @@ func (n *Node) tellPeople(w waitingAlert) {
 	}
 	word := []string{"t", typeTold, "hbd_event", w.key}
 	if p := n.byName[w.Node]; p != nil && w.Event == AlertNodeBack {
-		word = append(word, extension+"_gen", hex(p.gen))
+		word = append(word, extension+"_gen", hex(p.Generation()))
 	}
 	n.send(message.New(word...))
 }
@@ -239,7 +239,7 @@ func (n *Node) toldElsewhere(p *peer, m *message.Message) {
 // partition before, or of a move after which this node has taken the group, and told so. People rather hear a thing twice.
 func (n *Node) comesLate(p *peer, key string, seq uint64) bool {
 	if key == string(AlertSplit) {
-		parted := n.alerts.changes.back[p.index].gen == p.gen // else one status has merely overtaken it
+		parted := n.alerts.changes.back[p.index].gen == p.Generation() // else one status has merely overtaken it
 		return p.declaredDead() || seq < p.formerSeq || parted && seq < p.statusSeq
 	}
 	again := func(w waitingAlert) bool { return w.key == key && w.Event == AlertMoved && w.From == n.cfg.Node }
@@ -249,7 +249,7 @@ func (n *Node) comesLate(p *peer, key string, seq uint64) bool {
 // saidApart tells that p sent a message before the end of its last partition from this node.
 func (n *Node) saidApart(p *peer, seq uint64) bool {
 	at := n.alerts.changes.back[p.index]
-	return p.declaredDead() || at.gen == p.gen && seq < at.seq
+	return p.declaredDead() || at.gen == p.Generation() && seq < at.seq
 }
 
 func (n *Node) nextAlert() time.Time {

@@ -203,7 +203,7 @@ func TestAlertsOfAGroupThatStays(t *testing.T) {
 	a, b := w.cfg.Groups[0].Key, w.cfg.Groups[1].Key
 	n := w.nodes[1]
 	w.told = nil
-	n.toldElsewhere(n.peers[0], message.New("t", typeTold, "hbd_event", "moved "+b+" node1", "seq", hex(w.nodes[0].seq+1)))
+	n.toldElsewhere(n.peers[0], message.New("t", typeTold, "hbd_event", "moved "+b+" node1", "seq", hex(w.nodes[0].transport.LastSent()+1)))
 	w.pass(time.Second)
 	w.expect("both run it")
 	w.nodes[0] = nil

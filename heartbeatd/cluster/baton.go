@@ -98,7 +98,7 @@ func (b *baton) every(n *Node) time.Duration { return max(n.cfg.Keepalive, n.cfg
 
 // together: the two nodes hear each other.
 func (p *peer) together() bool {
-	return p.alive() && p.proved && p.vote.known && p.vote.hearsUs && !p.res.left
+	return p.alive() && p.Proved() && p.vote.known && p.vote.hearsUs && !p.res.left
 }
 
 // gone reports whether the peer is dead or has said goodbye.

@@ -87,7 +87,7 @@ func (n *Node) reportFencing(m *message.Message) {
 
 // receiveFencing reads fieldFencing from the newest status of p.
 func (n *Node) receiveFencing(p *peer, m *message.Message) {
-	if p.proved {
+	if p.Proved() {
 		p.fencing.targets = strings.Fields(m.Get(fieldFencing))
 	}
 }

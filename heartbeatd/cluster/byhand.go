@@ -230,7 +230,7 @@ func (l *legacy) whose(g int) (whose, string) {
 		return ours, ""
 	case l.other.status == StatusDead:
 		return unsettled, "" // it waits for the reset
-	case !l.other.proved:
+	case !l.other.Proved():
 		return unsettled, "" // it is asked for the group when it is active
 	case l.n.cfg.Groups[g].Home == l.n.cfg.Node:
 		return ours, ""

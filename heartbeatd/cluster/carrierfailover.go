@@ -111,7 +111,7 @@ func (n *Node) betterCarrier(p *peer, g int) bool {
 // and no gap before it: p may have lost its carrier together with us, or be cut off from us.
 func (n *Node) carrierSettled(p *peer, g int) bool {
 	since := later(n.carriers.lost[g].since, carrierSince(p, n.policy.together(g)))
-	recent := n.now.Sub(p.lastStatus) <= n.cfg.Keepalive && len(p.rx.missing) == 0
+	recent := n.now.Sub(p.lastStatus) <= n.cfg.Keepalive && p.Missing() == 0
 	return recent && !p.lastStatus.Before(since.Add(n.carrierDelay(g)))
 }
 

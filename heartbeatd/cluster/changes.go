@@ -133,7 +133,7 @@ func (n *Node) noticeNode(p *peer) {
 // noticeReturn: a node that this one took for dead was alive.
 func (n *Node) noticeReturn(p *peer, m *message.Message) {
 	seq, _ := hexField(m, "seq")
-	n.alerts.changes.back[p.index] = moment{p.gen, seq}
+	n.alerts.changes.back[p.index] = moment{p.Generation(), seq}
 	if dead := &n.alerts.changes.dead[p.index]; *dead {
 		*dead = false
 		n.alert(Alert{Event: AlertSplit, Node: p.name,
@@ -186,7 +186,7 @@ func (n *Node) noticeGroup(g int) {
 		}
 		n.alert(Alert{Event: AlertMoved, Node: runs.name, Group: key, From: had.name, To: runs.name,
 			Reason: fmt.Sprintf("group %s runs on %s; it was on %s%s", key, runs.name, had.name, why)})
-		c.moves[g] = lastMove{had, moment{had.gen, had.rx.last}}
+		c.moves[g] = lastMove{had, moment{had.Generation(), had.LastReceived()}}
 		c.had[g], c.unsure[g], moved = runs, false, true
 	default:
 		c.had[g] = runs
@@ -252,7 +252,7 @@ func (n *Node) hearMove(p *peer, group string, seq uint64) (unsure bool) {
 // would, after a while, but it may die first.
 func (n *Node) missedMove(p *peer, g int, seq uint64) bool {
 	last := n.alerts.changes.moves[g]
-	noticed := last.from == p && last.gen == p.gen && last.seq >= seq
+	noticed := last.from == p && last.gen == p.Generation() && last.seq >= seq
 	return n.here[g].state == GroupRunning && !noticed && !n.mutated(overhearMoves)
 }
 

@@ -85,7 +85,7 @@ func (k *many) unowned(i int, claimant *peer, asked []*peer) bool {
 		kept := k.n.mayHaveReturned(p) && k.alone(asked) || p.isLeft() && k.n.runsThere(p, i) // it may have ended before it reported to this run
 		// Nobody speaks for a living node that the claimant does not ask, and that has not told this one what it holds.
 		untold := p.alive() && p.ours && !p.res.known && !p.res.left && !slices.Contains(asked, p)
-		if kept || untold || k.has(p, i) || !p.proved && p.alive() {
+		if kept || untold || k.has(p, i) || !p.Proved() && p.alive() {
 			return false
 		}
 	}
@@ -369,7 +369,7 @@ func (k *many) message(p *peer, t string, m *message.Message) bool {
 // judge answers a claim.
 func (k *many) judge(p *peer, m *message.Message) {
 	wanted := k.parse(m.Get("hbd_groups"))
-	if !p.proved || !k.n.newestReport(p, m) {
+	if !p.Proved() || !k.n.newestReport(p, m) {
 		wanted = nil // it has gone on since; and an older report would say nothing about a claim
 	}
 	yes := make([]bool, len(k.groups))

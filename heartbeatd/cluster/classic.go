@@ -392,7 +392,7 @@ func (c *classic) giveUp() {
 	}
 	var cl Class
 	for _, g := range c.n.groupsIn(GroupFailed) {
-		if c.offers[g] == c.other.gen {
+		if c.offers[g] == c.other.Generation() {
 			continue
 		}
 		if !c.other.active() || c.other.inMaintenance() {
@@ -402,7 +402,7 @@ func (c *classic) giveUp() {
 			c.giveUpAt = c.n.now.Add(giveUpDelay)
 			return
 		}
-		c.offers[g] = c.other.gen
+		c.offers[g] = c.other.Generation()
 		cl |= c.classOf(g)
 	}
 	if cl &= c.held; cl != HoldNone {

@@ -19,7 +19,7 @@ func (c *classic) mayHold(p *peer) bool {
 	// Only a node that was stable without anything while we hold everything surely runs
 	// nothing: a starting one, or one whose last words are missing, may have begun.
 	idle := r.known && r.stable && r.holds == HoldNone && !r.mayHold && !r.leaving
-	return !idle || c.held != HoldAll || c.standby.state != standbyNot || len(p.rx.missing) > 0
+	return !idle || c.held != HoldAll || c.standby.state != standbyNot || p.Missing() > 0
 }
 
 // takeOver: the other is dead and either fenced or known to hold nothing.

@@ -87,7 +87,7 @@ type claimants struct {
 
 // follows reports whether c is the machine that this node takes for p.
 func (p *peer) follows(c *claimant) bool {
-	return c.host == p.claimants.host && (c.host != "" || c.gen == p.gen)
+	return c.host == p.claimants.host && (c.host != "" || c.gen == p.Generation())
 }
 
 // screenClones looks at a verified message before it can change what is known of its sender. It returns true if the
@@ -112,17 +112,17 @@ func (n *Node) screenClones(link, t, src string, m *message.Message) (handled bo
 		return true
 	case p.follows(&claimant{host: host, gen: gen}):
 		// The same machine has a lower generation if its files were restored without a reboot.
-		if gen < p.gen && n.vanished(p) && n.keepsSending(n.noteClaimant(p, link, gen, m)) {
+		if gen < p.Generation() && n.vanished(p) && n.keepsSending(n.noteClaimant(p, link, gen, m)) {
 			n.askClaimants(p)
 		}
 		return false
 	}
 	hold := p != n.self && n.keepsName(p, host)
-	if hold || p == n.self || p.hasGen && gen <= p.gen {
+	if hold || p == n.self || p.HasGeneration() && gen <= p.Generation() {
 		n.noteClaimant(p, link, gen, m)
 		n.askClaimants(p)
 	}
-	if hold && gen >= p.gen { // receive drops and logs a lower generation
+	if hold && gen >= p.Generation() { // receive drops and logs a lower generation
 		n.counters["dropped: another machine with a node's name"]++
 		return true
 	}
@@ -132,7 +132,7 @@ func (n *Node) screenClones(link, t, src string, m *message.Message) (handled bo
 // keepsName reports whether the machine that we follow keeps the name of p against another host. It does while it is
 // sending. After a crash it falls silent, and the rebooted machine is accepted well within deadtime.
 func (n *Node) keepsName(p *peer, host string) bool {
-	if p.claimants.host == "" || !p.proved || !p.alive() || p.res.left {
+	if p.claimants.host == "" || !p.Proved() || !p.alive() || p.res.left {
 		return false
 	}
 	own := p.followed()
@@ -149,7 +149,7 @@ func (n *Node) keepsName(p *peer, host string) bool {
 // followed returns the entry of the machine that we follow, if it has been challenged.
 func (p *peer) followed() *claimant {
 	for _, c := range p.claimants.list {
-		if p.follows(c) && c.gen == p.gen {
+		if p.follows(c) && c.gen == p.Generation() {
 			return c
 		}
 	}
@@ -201,7 +201,7 @@ func (n *Node) askClaimants(p *peer) {
 	n.sendWho(p)
 }
 
-func (n *Node) askPrefix(p *peer) string { return n.nonce + "." + p.name + "." }
+func (n *Node) askPrefix(p *peer) string { return n.transport.Nonce() + "." + p.name + "." }
 
 func (n *Node) sendWho(p *peer) {
 	m := message.New("t", typeWho, "dest", p.name, fieldAsk, n.askPrefix(p)+hex(p.claimants.round),
@@ -275,8 +275,8 @@ func (n *Node) replaceWithdrawn(p *peer) {
 		return
 	}
 	for _, c := range p.claimants.list {
-		if c.role == roleMember && n.recent(c.answeredAt) && c.gen > 0 && c.gen <= p.gen {
-			p.gen, p.floor = c.gen-1, 0
+		if c.role == roleMember && n.recent(c.answeredAt) && c.gen > 0 && c.gen <= p.Generation() {
+			p.ExpectGeneration(c.gen)
 			return
 		}
 	}

@@ -122,7 +122,7 @@ func TestCloneStartsNothing(t *testing.T) {
 			if clone.starts+clone.fences+node2.fences > 0 || !node1.runs[0] || node2.runs[0] {
 				t.Errorf("ucast %v, generation %d: the clone has disturbed the cluster", ucast, gen)
 			}
-			if p := node2.core.byName["node1"]; p.gen != 7 || p.claimants.host != "a" || !p.active() {
+			if p := node2.core.byName["node1"]; p.Generation() != 7 || p.claimants.host != "a" || !p.active() {
 				t.Errorf("ucast %v, generation %d: node2 no longer follows the real node1", ucast, gen)
 			}
 			for i, m := range l.machines {
@@ -196,7 +196,7 @@ func TestRestartIsNoClone(t *testing.T) {
 	node1.start("node1", "a", 8, node1.core.saved())
 	node1.core.Step(l.now, Tick{})
 	l.pass(1100 * time.Millisecond)
-	if node2.core.byName["node1"].gen != 8 || node2.core.counters["dropped: another machine with a node's name"] > 0 {
+	if node2.core.byName["node1"].Generation() != 8 || node2.core.counters["dropped: another machine with a node's name"] > 0 {
 		t.Error("the restart was not accepted at once")
 	}
 	l.pass(10 * time.Second)

@@ -92,7 +92,7 @@ func (n *Node) beginComparison() {
 	}
 }
 
-func (n *Node) comparisonID() string { return n.nonce + "." + hex(n.comparison.id) }
+func (n *Node) comparisonID() string { return n.transport.Nonce() + "." + hex(n.comparison.id) }
 
 // compareRequested handles typeCompare, also our own. A probe that is already running may be too old.
 func (n *Node) compareRequested(p *peer, m *message.Message) {

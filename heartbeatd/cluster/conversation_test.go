@@ -43,7 +43,7 @@ func (k *talk) take(acts []Action) {
 			}
 			s := m.Get("t")
 			if s == "query-cstatus" {
-				if p := k.n.byName[m.Get("dest")]; !k.mute && p.hasGen {
+				if p := k.n.byName[m.Get("dest")]; !k.mute && p.HasGeneration() {
 					k.answer(p, m)
 				}
 				continue
@@ -72,15 +72,15 @@ func (k *talk) take(acts []Action) {
 // answer is what every release says to a question for a client that it does not have.
 func (k *talk) answer(p *peer, ask *message.Message) {
 	if ask == nil {
-		k.n.challenge(p)
-		ask = message.New("cn", k.n.nonce, "from_id", k.n.nonce)
+		k.n.transport.Challenge(k.n.now, &p.Peer)
+		ask = message.New("cn", k.n.transport.Nonce(), "from_id", k.n.transport.Nonce())
 	}
 	hear := func(t string, kv ...string) { k.hear(t, append(kv, "src", p.name)...) }
 	if k.speaks != nil {
 		hear = func(t string, kv ...string) { k.speaks(p.name, t, kv...) }
 	}
 	hear("respond-cstatus", "dest", k.n.cfg.Node, "result", "OK", "cn", ask.Get("cn"), "to_id", ask.Get("from_id"),
-		"cs", "offline", "hg", hex(p.gen))
+		"cs", "offline", "hg", hex(p.Generation()))
 }
 
 func (k *talk) hear(t string, kv ...string) {
@@ -407,7 +407,10 @@ func TestLegacyByHandWaitsForTheOther(t *testing.T) {
 		proved bool
 		want   whose
 	}{{StatusDead, false, unsettled}, {StatusUp, false, unsettled}, {StatusActive, true, ours}} {
-		other.heard, other.status, other.proved = true, c.status, c.proved
+		other.heard, other.status, other.Peer = true, c.status, k.n.transport.NewPeer("node2", 0)
+		if c.proved {
+			other.Prove()
+		}
 		if got, _ := k.n.policy.whose(0); got != c.want {
 			t.Errorf("node2 %s, has answered: %v: our group is %d, want %d", c.status, c.proved, got, c.want)
 		}
@@ -444,12 +447,12 @@ func TestStaleAcknowledgement(t *testing.T) {
 	k := newTalk(t, FailbackOff)
 	k.boot("local")
 	k.finish()
-	k.n.started = k.now
+	k.n.transport.Start(k.now)
 	k.hear("NS_ackmsg", "dest", "node1", "ackseq", "9049")
 	if n := k.n.counters["dropped: acknowledgement of the last run"]; n != 1 {
 		t.Errorf("counted %d", n)
 	}
-	k.n.started = k.now.Add(-k.n.cfg.Deadtime)
+	k.n.transport.Start(k.now.Add(-k.n.cfg.Deadtime))
 	k.hear("NS_ackmsg", "dest", "node1", "ackseq", "9049")
 	k.logged("acknowledgement 36937 from node2 is higher than the last sequence number sent")
 }

@@ -68,7 +68,7 @@ func (n *Node) dispatch(p *peer, m *message.Message) {
 	case "query-cstatus":
 		n.answerClientQuery(p, m)
 	case "respond-cstatus":
-		if m.Get("to_id") != n.nonce {
+		if m.Get("to_id") != n.transport.Nonce() {
 			n.clientAnswer(p, m)
 		}
 	case "hbapi-clstat":

@@ -8,8 +8,8 @@
 //
 // Data flow of a packet (heartbeat-wire 9):
 //
-//	Packet -> receive.go (parse, verify, sender, generation) -> sequence.go (order,
-//	gaps, acknowledgement) -> dispatch.go -> membership.go, a policy
+//	Packet -> receive.go (parse, verify, sender) -> internal/transport (generation, replay
+//	challenge, gaps, acknowledgement) -> dispatch.go -> membership.go, a policy
 //
 // The death of a node (membership.go) leads to takeover.go, which asks maintenance.go, waitpeer.go and quorum.go
 // whether anything may follow, has the node reset by fence.go where that is needed, and hands over to the policy.

@@ -48,7 +48,7 @@ func (n *Node) startFence(p *peer) {
 		s = &fenceState{wanted: n.now}
 		n.fence.wait[p] = s
 	}
-	if s.running && s.gen == p.gen {
+	if s.running && s.gen == p.Generation() {
 		return
 	}
 	if again := n.mayReset(p, s); !again.IsZero() {
@@ -57,7 +57,7 @@ func (n *Node) startFence(p *peer) {
 	}
 	s.running, p.shotAt = true, n.now
 	n.fence.lastID++
-	s.id, s.gen, p.fencing.agent = n.fence.lastID, p.gen, n.fence.lastID
+	s.id, s.gen, p.fencing.agent = n.fence.lastID, p.Generation(), n.fence.lastID
 	n.do(Fence{Node: p.name, ID: s.id})
 }
 
@@ -91,7 +91,7 @@ func (n *Node) fenceDone(ev FenceDone) {
 		return
 	}
 	if p.status != StatusDead {
-		if p.gen != s.gen {
+		if p.Generation() != s.gen {
 			// It is back in a new run: its own start settles who runs what.
 			n.policy.wasReset(p, s.gen)
 			return
@@ -99,12 +99,12 @@ func (n *Node) fenceDone(ev FenceDone) {
 		// Its last packets were sent before the reset.
 		n.becomeDead(p)
 	}
-	if p.gen != s.gen {
+	if p.Generation() != s.gen {
 		n.startFence(p) // another node told us of a later run
 		return
 	}
-	again := p.wasReset && p.resetGen == p.gen && p.res.recovered
-	p.wasReset, p.resetGen, p.resetAt = true, p.gen, n.now
+	again := p.wasReset && p.resetGen == p.Generation() && p.res.recovered
+	p.wasReset, p.resetGen, p.resetAt = true, p.Generation(), n.now
 	n.do(WasReset{Node: p.name})
 	if again {
 		return // a start that failed wanted it: trying that anew would reset the node for ever, while it boots
@@ -132,7 +132,7 @@ const resetCounts = 10 * time.Second
 
 // resetInThisDeath: p is dead, was reset since, and cannot have booted since.
 func (n *Node) resetInThisDeath(p *peer) bool {
-	return p.declaredDead() && p.wasReset && p.resetGen == p.gen && n.now.Sub(p.resetAt) < resetCounts
+	return p.declaredDead() && p.wasReset && p.resetGen == p.Generation() && n.now.Sub(p.resetAt) < resetCounts
 }
 
 // fenceTimers tries again. A node that is alive again in the meantime is left alone.

@@ -149,7 +149,7 @@ func (n *Node) fileTimers() {
 func (n *Node) filesRequested(p *peer, m *message.Message) {
 	f := &p.picture.files
 	offset, err := strconv.Atoi(m.Get(fieldOffset))
-	if p == n.self || !p.proved || err != nil || n.files.announcement() == "" {
+	if p == n.self || !p.Proved() || err != nil || n.files.announcement() == "" {
 		return
 	}
 	if m.Get(fieldFiles) != f.serving.id || offset <= 0 || offset >= len(f.serving.encoded) {

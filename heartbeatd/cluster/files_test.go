@@ -66,12 +66,12 @@ func TestNoFalseFileDrift(t *testing.T) {
 	w.scanned(0, func(m *manifest.Manifest) {
 		m.Entries[0] = manifest.Entry{Path: "/etc/app/000", Kind: manifest.Unknown}
 	})
-	sent := w.nodes[0].seq
+	sent := w.nodes[0].transport.LastSent()
 	w.pass(30 * time.Second) // node2 announces nothing, like an older release.
 	w.wantTroubles(0)
-	for seq := sent + 1; seq <= w.nodes[0].seq; seq++ {
-		if typ := w.nodes[0].history.find(seq).send.Type; strings.HasPrefix(typ, "hbd_files") {
-			t.Errorf("a node that does not compare files was sent %s", typ)
+	for seq := sent + 1; seq <= w.nodes[0].transport.LastSent(); seq++ {
+		if f, _ := w.nodes[0].transport.Sent(seq); strings.HasPrefix(f.Type, "hbd_files") {
+			t.Errorf("a node that does not compare files was sent %s", f.Type)
 		}
 	}
 

@@ -112,7 +112,7 @@ func (n *Node) tellVote(t string, m *message.Message) {
 // listensTo: something came from p lately, whether it hears us or not.
 func (n *Node) listensTo(p *peer) bool {
 	dt := max(p.dt, n.cfg.Deadtime)
-	return !p.vote.raw.IsZero() && p.vote.run == p.gen && (n.now.Sub(p.vote.raw) < dt || n.now.Before(p.graceUntil))
+	return !p.vote.raw.IsZero() && p.vote.run == p.Generation() && (n.now.Sub(p.vote.raw) < dt || n.now.Before(p.graceUntil))
 }
 
 // hearVote takes what a status tells. False: it is no sign of life.
@@ -121,11 +121,11 @@ func (n *Node) hearVote(p *peer, m *message.Message) bool {
 		return true
 	}
 	v := &p.vote
-	if v.run != p.gen || v.since.IsZero() {
-		*v = vote{run: p.gen, since: n.now, confirmed: v.confirmed, sign: v.sign, within: v.within, keeps: v.keeps, waits: v.waits, deadAt: v.deadAt}
+	if v.run != p.Generation() || v.since.IsZero() {
+		*v = vote{run: p.Generation(), since: n.now, confirmed: v.confirmed, sign: v.sign, within: v.within, keeps: v.keeps, waits: v.waits, deadAt: v.deadAt}
 	}
 	said, ok := m.Lookup(fieldQuorum)
-	if v.mute = !ok && p.proved; v.mute {
+	if v.mute = !ok && p.Proved(); v.mute {
 		n.restsFor(p)
 	}
 	if !ok {
@@ -133,7 +133,7 @@ func (n *Node) hearVote(p *peer, m *message.Message) bool {
 	}
 	v.raw = n.now
 	n.readVote(p, said)
-	if p.proved {
+	if p.Proved() {
 		v.names = m.Get(fieldWitness)
 	}
 	seq, _ := hexField(m, "seq")
@@ -165,7 +165,7 @@ func (n *Node) hearVote(p *peer, m *message.Message) bool {
 
 // returns: a dead node has begun a new run, and had no time yet to tell that it hears this one. Until then it counts as lost.
 func (n *Node) returns(p *peer) bool {
-	return n.quorate() && p.declaredGen != p.gen && p.vote.run == p.gen && n.now.Sub(p.vote.since) < n.cfg.Deadtime+raisedBy
+	return n.quorate() && p.declaredGen != p.Generation() && p.vote.run == p.Generation() && n.now.Sub(p.vote.since) < n.cfg.Deadtime+raisedBy
 }
 
 // heardBy: a list of another node has us; at is when we sent what it names.
@@ -177,9 +177,7 @@ func (n *Node) heardBy(list string) (hears bool, at time.Time) {
 			continue
 		}
 		if seq, err := strconv.ParseUint(number, 16, 64); err == nil {
-			if s := n.history.find(seq); s != nil {
-				at = s.first
-			}
+			_, at = n.transport.Sent(seq)
 		}
 		return true, at
 	}
@@ -189,7 +187,7 @@ func (n *Node) heardBy(list string) (hears bool, at time.Time) {
 // readVote reads fieldQuorum. What was said before the node proved to be of the present is not believed.
 func (n *Node) readVote(p *peer, said string) {
 	f := strings.SplitN(said, " ", 4)
-	if !p.proved || len(f) < 4 {
+	if !p.Proved() || len(f) < 4 {
 		return
 	}
 	ms, err := strconv.ParseUint(f[1], 10, 32)

@@ -12,7 +12,7 @@ type hearsay struct {
 
 // orphaned tells that the run which told it is over.
 func (h *hearsay) orphaned() bool {
-	return h.by != nil && (h.by.gen != h.gen || h.by.res.left || h.by.declaredDead())
+	return h.by != nil && (h.by.Generation() != h.gen || h.by.res.left || h.by.declaredDead())
 }
 
 // hearOfNode takes the word of what p has told people.
@@ -23,7 +23,7 @@ func (n *Node) hearOfNode(p *peer, event AlertEvent, node string) {
 		clear(heard)
 	case about == nil || about.ping:
 	case event == AlertNodeDead:
-		heard[about.index] = hearsay{p, p.gen, n.now}
+		heard[about.index] = hearsay{p, p.Generation(), n.now}
 	case event == AlertNodeBack:
 		heard[about.index] = hearsay{}
 	}

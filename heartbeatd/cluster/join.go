@@ -31,7 +31,7 @@ func (n *Node) joinTimers() {
 	}
 	for _, p := range n.peers {
 		late := p.heard && n.due(n.initdead()) // it lives, but does not answer
-		if !p.proved && p.status != StatusDead && !late {
+		if !p.Proved() && p.status != StatusDead && !late {
 			n.join.at = n.now.Add(joinPoll)
 			return
 		}

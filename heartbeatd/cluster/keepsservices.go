@@ -67,7 +67,7 @@ func (p *peer) isLeft() bool { return p.picture.maint.Left }
 // mayHaveReturned: p was left running, and has not proved itself to this run: the word may be of an earlier one. It may have been
 // started since, have reset this node and taken everything, and be behind a cut now. Who has fencing does not want to find that
 // out by starting a group.
-func (n *Node) mayHaveReturned(p *peer) bool { return n.cfg.Fencing && p.isLeft() && !p.proved }
+func (n *Node) mayHaveReturned(p *peer) bool { return n.cfg.Fencing && p.isLeft() && !p.Proved() }
 
 // rememberLeft tells the daemon after a change.
 func (n *Node) rememberLeft() {

@@ -13,7 +13,7 @@ func (c *classic) couldLeave(g int) bool {
 	if c.held&cl == 0 || c.contested || !c.mayGive() || p.inMaintenance() || c.otherHas(cl) {
 		return false
 	}
-	if !p.ours && c.offers[g] == p.gen {
+	if !p.ours && c.offers[g] == p.Generation() {
 		return false // it tells nothing of its services: once in each run of it is enough
 	}
 	for _, o := range c.together(g) {
@@ -26,12 +26,12 @@ func (c *classic) couldLeave(g int) bool {
 
 func (c *classic) leave(g int) {
 	if !c.other.ours { // one of ours tells by its marks whether it may be asked again
-		c.offers[g] = c.other.gen
+		c.offers[g] = c.other.Generation()
 	}
 	c.n.send(message.New("t", "ask_resources", "rsc_hold", c.classOf(g).String(), "info", "me"))
 }
 
-func (c *classic) offered(g int) bool { return c.other != nil && c.offers[g] == c.other.gen }
+func (c *classic) offered(g int) bool { return c.other != nil && c.offers[g] == c.other.Generation() }
 
 // With auto_failback legacy nobody takes a group back that its home could not start.
 func (l *legacy) offered(int) bool { return true }

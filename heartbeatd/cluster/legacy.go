@@ -124,7 +124,7 @@ func (l *legacy) requested(p *peer, key string) {
 	if g < 0 || l.n.cfg.Groups[g].Home != p.name {
 		return
 	}
-	gen := p.gen // an answer to a run that has ended must not start anything in the next
+	gen := p.Generation() // an answer to a run that has ended must not start anything in the next
 	answer := func(own string) {
 		l.n.send(message.New("t", "ip-request-resp", "dest", p.name, "ipaddr", key, "weown", own, "ok", "OK", "hbd_for", hex(gen)))
 	}

@@ -98,8 +98,8 @@ func (n *Node) countPacket(p *peer, name string, seq uint64, status bool) {
 		return
 	}
 	switch {
-	case l.run != p.gen || seq > l.number+maxLostRun:
-		l.run, l.number, l.beat = p.gen, seq, time.Time{}
+	case l.run != p.Generation() || seq > l.number+maxLostRun:
+		l.run, l.number, l.beat = p.Generation(), seq, time.Time{}
 		l.sent++
 	case seq <= l.number:
 		if l.lost > 0 && n.now.Sub(l.gapAt) < overtaken {

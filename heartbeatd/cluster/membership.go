@@ -10,6 +10,7 @@ import (
 // begin sends the first packets: init once, up twice (heartbeat-wire 11).
 func (n *Node) begin() {
 	n.started = n.now
+	n.transport.Start(n.now)
 	if n.shutdown.confirmed.IsZero() {
 		n.shutdown.confirmed = n.now // what is found running here has the time of no_quorum to stop
 	}
@@ -56,14 +57,14 @@ func (n *Node) status(p *peer, m *message.Message) {
 	}
 	n.noticeLate(p)
 	wasDead := p.declaredDead()
-	if wasDead && p.declaredGen == p.gen && !n.outlived(p) {
+	if wasDead && p.declaredGen == p.Generation() && !n.outlived(p) {
 		return
 	}
-	if wasDead && p.declaredGen != p.gen && p.res.lost == HoldNone {
+	if wasDead && p.declaredGen != p.Generation() && p.res.lost == HoldNone {
 		delete(n.fence.wait, p) // the reset was for a run that has ended
 	}
 	p.lastStatus, p.graces = n.now, 0
-	if wasDead && p.declaredGen == p.gen {
+	if wasDead && p.declaredGen == p.Generation() {
 		// Same run, declared dead, alive: there was a partition (heartbeat-wire 14).
 		p.declared, p.wasReset = false, false
 		n.becomeAnnounced(p, st, m)
@@ -142,7 +143,7 @@ func (n *Node) deadline(p *peer) time.Time {
 	if n.mutated(takeoverWithoutDeadtime) && n.commUp && !p.ping && !p.lastStatus.IsZero() {
 		at = p.lastStatus.Add(n.cfg.Keepalive + n.cfg.Keepalive/4)
 	}
-	if !p.ping && !p.proved {
+	if !p.ping && !p.Proved() {
 		at = later(at, n.initdead())
 	}
 	return later(at, p.graceUntil)
@@ -208,8 +209,7 @@ func (n *Node) declareDead(p *peer) {
 func (n *Node) becomeDead(p *peer) {
 	n.log(Warn, "node %s: is dead", p.name)
 	n.log(Info, "%s", n.lastHeard(p))
-	p.status, p.declared, p.announced, p.declaredGen = StatusDead, true, true, p.gen
-	p.ackOwed = false
+	p.status, p.declared, p.announced, p.declaredGen = StatusDead, true, true, p.Generation()
 	for i := range p.links {
 		if p.links[i].up {
 			n.linkDead(p, &p.links[i])
@@ -218,7 +218,7 @@ func (n *Node) becomeDead(p *peer) {
 	m := message.New("t", "status", "st", "dead", "src", p.name, "seq", "1", "ts", hex(uint64(n.now.Unix())))
 	n.do(RunRC{Type: "status", Msg: m})
 	n.do(Deliver{Msg: m})
-	p.rx.missing = nil // its last number stays: what was sent before is no sign of life
+	p.Lost()
 }
 
 // peerRestarted: a status of a higher generation came. What the old run held is gone

@@ -4,6 +4,7 @@ import (
 	"net/netip"
 	"time"
 
+	"example.org/classicha.git/heartbeatd/cluster/internal/transport"
 	"example.org/classicha.git/heartbeatd/message"
 	"example.org/classicha.git/internal/random"
 )
@@ -61,10 +62,8 @@ type Node struct {
 	pings  []*peer
 	byName map[string]*peer
 
-	nonce       string // what an answer of the present repeats
+	transport   *transport.Endpoint
 	load        string
-	seq         uint64
-	history     history
 	keepaliveAt time.Time
 	dtDropAt    time.Time // when the raised deadtime ends; zero: it ended
 	commUp      bool
@@ -131,20 +130,19 @@ func New(cfg Config, seed uint64, saved Saved) *Node {
 		complaints: map[string]*complaint{},
 		counters:   map[string]int64{},
 	}
-	n.history.init()
-	n.nonce = extension + hex(cfg.Generation) + "." + hex(n.dice.Uint64())
+	n.transport = newTransport(n)
 	for i, name := range cfg.Nodes {
-		p := newPeer(name, i, &n.dice)
+		p := &peer{name: name, index: i, Peer: n.transport.NewPeer(name, cfg.Known[name])}
 		for _, l := range cfg.Links {
 			p.links = append(p.links, link{name: l})
 		}
 		n.peers = append(n.peers, p)
 		n.byName[name] = p
-		p.floor = cfg.Known[name]
 		if name == cfg.Node {
-			n.self, p.proved = p, true
+			n.self, p.claimants.host = p, cfg.Host
 			p.uuid, p.hasUUID, p.ours = cfg.UUID, true, true
-			p.gen, p.hasGen, p.claimants.host = cfg.Generation, true, cfg.Host
+			p.SetGeneration(cfg.Generation)
+			p.Prove()
 		} else {
 			n.others = append(n.others, p)
 		}
@@ -153,7 +151,7 @@ func New(cfg Config, seed uint64, saved Saved) *Node {
 		panic("cluster: own node is not among the nodes")
 	}
 	for i, g := range cfg.Ping {
-		p := newPeer(g.Name, len(cfg.Nodes)+i, &n.dice)
+		p := &peer{name: g.Name, index: len(cfg.Nodes) + i, Peer: n.transport.NewPeer(g.Name, 0)}
 		p.ping, p.status = true, StatusDead
 		p.links = []link{{name: g.Name}}
 		n.pings = append(n.pings, p)
@@ -308,7 +306,9 @@ func (n *Node) timers() {
 	}
 	n.membershipTimers()
 	n.joinTimers()
-	n.retransmitTimers()
+	for _, p := range n.others {
+		n.transport.RequestMissing(n.now, &p.Peer)
+	}
 	n.fenceTimers()
 	n.quorumTimers()
 	n.policy.timers()
@@ -365,7 +365,7 @@ func (n *Node) Next() time.Time {
 			deadline := n.deadline(p)
 			t.add(deadline)
 			t.add(n.suspicion(p, deadline))
-			t.add(p.rx.next())
+			t.add(p.NextRequest())
 			t.add(p.picture.files.requestAt)
 		}
 		n.linkDeadlines(p, &t)

@@ -3,20 +3,19 @@ package cluster
 import (
 	"time"
 
-	"example.org/classicha.git/heartbeatd/message"
-	"example.org/classicha.git/internal/random"
+	"example.org/classicha.git/heartbeatd/cluster/internal/transport"
 )
 
 // peer is a member as this node sees it, itself included.
 type peer struct {
+	transport.Peer // its generation, its sequence numbers, and whether it has answered the replay challenge
+
 	name  string
 	index int // place in ha.cf
 	ping  bool
 
 	uuid    [16]byte
 	hasUUID bool
-	gen     uint64
-	hasGen  bool
 	ours    bool // runs this program: it marks its messages
 
 	status      Status
@@ -40,17 +39,6 @@ type peer struct {
 	graceUntil  time.Time     // after a pause of our own: not declared dead before
 	graces      int           // pauses of our own since its last status
 	links       []link
-
-	rx         sequence
-	ackTrigger uint64
-	ackOwed    bool
-
-	// Whether it is of the present (prove.go).
-	proved  bool
-	proveAt time.Time // not asked again before
-	proofs  int       // how often it was asked
-	floor   uint64    // its generation when an earlier run of ours last heard it
-	early   []*message.Message
 
 	vote       vote
 	remembered Promise   // on the disk
@@ -100,10 +88,6 @@ type link struct {
 	up   bool
 	last time.Time
 	linkHealth
-}
-
-func newPeer(name string, index int, dice *random.Source) *peer {
-	return &peer{name: name, index: index, ackTrigger: uint64(dice.Intn(10))}
 }
 
 // alive: it is a member as far as we know.

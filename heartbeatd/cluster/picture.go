@@ -120,7 +120,7 @@ func (n *Node) tellPicture(t string, m *message.Message) {
 // hearPicture takes what p told in a status or a report.
 func (n *Node) hearPicture(p *peer, m *message.Message) {
 	runs, same := m.Get(fieldRuns), m.Get(fieldSame)
-	if p == n.self || !p.proved || runs == "" && same == "" {
+	if p == n.self || !p.Proved() || runs == "" && same == "" {
 		return
 	}
 	seq, _ := hexField(m, "seq")

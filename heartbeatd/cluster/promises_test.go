@@ -16,7 +16,7 @@ func TestPromiseOutlivesARestart(t *testing.T) {
 		c := testConfig("node1", "node2", "node3")
 		c.Quorum = Quorum{Policy: quorum.Stop, Time: 5 * time.Second}
 		n := New(c, 1, Saved{})
-		n.others[0].proved = true
+		n.others[0].Prove()
 		n.readVote(n.others[0], said)
 		for _, a := range n.Step(t0, Tick{}) {
 			if r, ok := a.(RememberPromises); ok {

@@ -1,70 +1,50 @@
 package cluster
 
 import (
-	"time"
-
+	"example.org/classicha.git/heartbeatd/cluster/internal/transport"
 	"example.org/classicha.git/heartbeatd/message"
 )
 
-// This file tells a living node from a recording of it. A node that boots remembers little
-// of the others, and every message of an earlier time is signed as well as one of now. So
-// each node that is heard is asked, once in each run of ours, for the state of an API client
-// whose name was never used before (query-cstatus); every release repeats the name in its
-// answer. From then on the run of that node, and every later one, is of the present, and the
-// sequence numbers see to the rest.
-//
-// Until then its statuses count as signs of life, which can only make us wait. Nothing
-// else that it says is believed, it does not end initdead, and if it falls silent it may
-// hold everything.
+// This file holds what a peer's generation and its answer to the replay challenge (internal/transport) mean for the
+// cluster. Until a peer has answered, its statuses count as signs of life, which can only make this node wait. Nothing
+// else that it sends is believed, it does not end initdead, and if it falls silent it may hold every group.
 
-const (
-	proveAgain = time.Second     // doubled with each try
-	proveMax   = 4 * time.Second // so long what it says is not believed after a cut in one direction
-	maxEarly   = 64              // messages kept until the answer comes
-)
-
-// challenge asks p to prove that it lives now.
-func (n *Node) challenge(p *peer) {
-	if p.proved || p.proveAt.After(n.now) {
-		return
-	}
-	wait := min(proveAgain<<min(p.proofs, 10), proveMax)
-	p.proofs++
-	p.proveAt = n.now.Add(wait)
-	n.send(message.New("t", "query-cstatus", "dest", p.name, "cn", n.nonce, "from_id", n.nonce))
-	if p.proofs == 5 {
-		n.log(Warn, "node %s sends packets but does not answer challenges: its messages are ignored, because they may be replayed", p.name)
-	}
-}
-
-// isProof: m is the answer to challenge.
-func (n *Node) isProof(t string, m *message.Message) bool {
-	return t == "respond-cstatus" && m.Get("to_id") == n.nonce && n.forUs(m)
-}
-
-// proven: p lives in the run gen. What it sent before is history, of which we heard an unknown
-// part; it is asked anew for what it holds.
-func (n *Node) proven(p *peer, gen, seq uint64) {
-	if p.hasGen && gen < p.gen {
-		seq = 0 // the answer was on its way while p began another run, which is later still
-	} else if !p.hasGen || p.gen != gen {
-		known := p.hasGen
-		p.prev = endedRun{gen: p.gen, ours: p.ours}
-		p.gen, p.hasGen = gen, true
-		p.rx.reset()
-		p.early = nil
-		if known {
-			n.peerRestarted(p)
-		} else {
-			p.res.recovered = false // as in acceptGeneration
+// acceptGeneration handles the generation of a status (heartbeat-wire 9, step 8).
+func (n *Node) acceptGeneration(p *peer, gen uint64, m *message.Message) {
+	previous := endedRun{gen: p.Generation(), ours: p.ours}
+	switch p.Advance(gen) {
+	case transport.First:
+		p.res.recovered = false // A fence before the peer was ever heard hit another generation.
+	case transport.Restarted:
+		n.log(Info, "Heartbeat restart on node %s", p.name)
+		if p.Proved() {
+			n.do(Remember{Node: p.name, Generation: gen})
 		}
+		p.prev, p.graceUntil = previous, n.now
+		_, p.ours = m.Lookup(extension)
+		n.peerRestarted(p)
+	case transport.Same, transport.Older:
 	}
-	p.proved, p.proveAt, p.floor = true, time.Time{}, 0
-	p.rx.missing = nil
-	n.do(Remember{Node: p.name, Generation: p.gen})
-	early := p.early
-	p.early = nil
-	for _, m := range early {
+}
+
+// proven handles the peer's answer to the challenge, which has the generation gen and the sequence number seq.
+// This node has heard an unknown part of what the peer sent before, so the policy asks again what the peer holds.
+func (n *Node) proven(p *peer, gen, seq uint64) {
+	previous := endedRun{gen: p.Generation(), ours: p.ours}
+	switch p.Advance(gen) {
+	case transport.First:
+		p.prev = previous
+		p.res.recovered = false // The reason is the same as in acceptGeneration.
+	case transport.Restarted:
+		p.prev = previous
+		n.peerRestarted(p)
+	case transport.Older:
+		seq = 0 // The peer restarted while the answer was on its way. The later generation is live too.
+	case transport.Same:
+	}
+	held := p.Prove()
+	n.do(Remember{Node: p.name, Generation: p.Generation()})
+	for _, m := range held {
 		n.dispatch(p, m)
 	}
 	p.res.seq = max(p.res.seq, seq)
@@ -74,19 +54,17 @@ func (n *Node) proven(p *peer, gen, seq uint64) {
 	}
 }
 
-// tooEarly: a message of a node that has not proved to be of the present is not believed.
-// What is said once only is kept until it has.
+// tooEarly reports whether a message must be ignored because the peer has not answered the challenge.
+// A message that the peer sends only once is held until it has answered.
 func (n *Node) tooEarly(p *peer, t string, m *message.Message) bool {
-	if p.proved {
+	if p.Proved() {
 		return false
 	}
 	switch t {
 	case "status", "reqnodes", "repnodes", "query-cstatus", "respond-cstatus", "hbd_claim":
 		return false
 	case "starting", "shutdone", "ip-request", typeTold:
-		if len(p.early) < maxEarly {
-			p.early = append(p.early, m)
-		}
+		p.Hold(m)
 	}
 	n.counters["held back: its sender has not answered yet"]++
 	return true

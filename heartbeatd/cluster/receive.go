@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"example.org/classicha.git/heartbeatd/cluster/internal/transport"
 	"example.org/classicha.git/heartbeatd/message"
 )
 
@@ -63,16 +64,16 @@ func (n *Node) receive(linkName string, frame []byte) {
 		n.counters["dropped: bad generation"]++
 		return
 	}
-	if !p.proved && n.isProof(t, m) {
+	if !p.Proved() && n.transport.IsProof(m) && n.forUs(m) {
 		n.proven(p, gen, seq)
 	}
-	if n.mutated(believeRecordings) {
-		p.proved = true
+	if n.mutated(believeRecordings) && !p.Proved() {
+		p.Prove()
 	}
-	if (p.hasGen && gen < p.gen || gen < p.floor) && !n.mutated(believeOldRuns) {
-		n.challenge(p) // its generation may really have gone back
+	if gen < p.LowestGeneration() && !n.mutated(believeOldRuns) {
+		n.transport.Challenge(n.now, &p.Peer) // its generation may really have gone back
 		n.complain("dropped: replay", "replay "+p.name, Error,
-			"should_drop_message: attempted replay attack [%s]? [gen = %d, curgen = %d]", p.name, gen, max(p.gen, p.floor))
+			"should_drop_message: attempted replay attack [%s]? [gen = %d, curgen = %d]", p.name, gen, p.LowestGeneration())
 		return
 	}
 	if isNS(t) {
@@ -81,10 +82,10 @@ func (n *Node) receive(linkName string, frame []byte) {
 		}
 		p.heard = true
 		n.linkHeard(p, linkName)
-		n.control(p, t, m)
+		n.transport.Control(n.now, &p.Peer, m)
 		return
 	}
-	if t != "status" && (!p.hasGen || gen > p.gen) {
+	if t != "status" && p.IsNewGeneration(gen) {
 		// A new run is announced by a status; what overtakes it is asked for again
 		// by sequence number once the new run is known.
 		n.counters["held back: generation not announced"]++
@@ -103,21 +104,28 @@ func (n *Node) receive(linkName string, frame []byte) {
 	if _, ok := m.Lookup(extension); ok {
 		p.ours = true
 	}
-	n.challenge(p)
+	n.transport.Challenge(n.now, &p.Peer)
 	n.countPacket(p, linkName, seq, t == "status")
-	verdict := p.rx.accept(n, p, seq)
-	if verdict == seqDrop {
+	verdict := n.transport.Accept(n.now, &p.Peer, seq)
+	if n.mutated(believeOldNumbers) {
+		verdict = transport.Deliver
+	}
+	if verdict == transport.Ancient && p.status == StatusDead {
+		n.complain("packets of the past", "past "+p.name, Error,
+			"node %s sends old packets (sequence number %d after %d): it was restored from a snapshot, or its packets are being replayed; restart heartbeat on that node", p.name, seq, p.LastReceived())
+	}
+	if verdict == transport.Old || verdict == transport.Ancient {
 		return
 	}
 	n.linkHeard(p, linkName)
-	if verdict == seqDuplicate {
+	if verdict == transport.Duplicate {
 		return
 	}
 	p.heardAt = n.now
 	p.follow(m, linkName, n.from)
-	n.acknowledge(p, seq)
+	n.transport.Acknowledge(&p.Peer, seq)
 	if !n.forUs(m) {
-		if t == "ip-request-resp" && m.Get("dest") == p.name && p.proved {
+		if t == "ip-request-resp" && m.Get("dest") == p.name && p.Proved() {
 			n.policy.message(p, overheard, m)
 		}
 		return
@@ -139,14 +147,6 @@ func orUnknown(s string) string {
 		s = s[:64]
 	}
 	return strings.ToValidUTF8(s, "?")
-}
-
-func hexField(m *message.Message, name string) (uint64, error) {
-	s, ok := m.Lookup(name)
-	if !ok {
-		return 0, nil
-	}
-	return strconv.ParseUint(s, 16, 64)
 }
 
 // badFrame counts and, once, logs a frame that did not parse or verify, in the words
@@ -222,30 +222,6 @@ func (n *Node) forUs(m *message.Message) bool {
 	}
 	d := m.Get("dest")
 	return d == "" || d == n.cfg.Node
-}
-
-// acceptGeneration handles the generation of a status (heartbeat-wire 9, step 8).
-func (n *Node) acceptGeneration(p *peer, gen uint64, m *message.Message) {
-	switch {
-	case !p.hasGen:
-		p.gen, p.hasGen = gen, true
-		p.res.recovered = false // what was reset before it was ever heard was another run
-	case gen > p.gen:
-		n.log(Info, "Heartbeat restart on node %s", p.name)
-		p.early = nil
-		if p.proved {
-			n.do(Remember{Node: p.name, Generation: gen})
-		}
-		p.prev = endedRun{gen: p.gen, ours: p.ours}
-		p.gen = gen
-		p.rx.reset()
-		p.graceUntil = n.now
-		p.ours = false
-		if _, ok := m.Lookup(extension); ok {
-			p.ours = true
-		}
-		n.peerRestarted(p)
-	}
 }
 
 // fromScript takes a frame from the FIFO: its fields are trusted, the header is ours.

@@ -70,7 +70,7 @@ func TestEarlierRelease(t *testing.T) {
 			t.Fatalf("%s: %v", line, err)
 		}
 		if m.Get("t") == "respond-cstatus" {
-			m.Set("to_id", n.nonce) // it answers what it was asked
+			m.Set("to_id", n.transport.Nonce()) // it answers what it was asked
 		}
 		queue = append(queue, late{t0.Add(sent + 10*time.Millisecond), Packet{Link: "eth0", Frame: m.AppendText(nil, c.Keys, true)}})
 	}

@@ -51,7 +51,7 @@ func (k *many) fencedBy(from *peer, m *message.Message) {
 		return
 	}
 	gen, err := hexField(m, extension+"_gen")
-	if err != nil || gen != p.gen {
+	if err != nil || gen != p.Generation() {
 		return // it was for another run
 	}
 	if _, ok := m.Lookup(extension + "_gen"); !ok {
@@ -70,7 +70,7 @@ func (k *many) fencedBy(from *peer, m *message.Message) {
 // had notes that p has group i.
 func (k *many) had(p *peer, i int) {
 	g := &k.groups[i]
-	g.last, g.lastGen, g.lastEnd = p, p.gen, time.Time{}
+	g.last, g.lastGen, g.lastEnd = p, p.Generation(), time.Time{}
 }
 
 // unreset: p is dead, and may run something all the same.
@@ -118,7 +118,7 @@ func (k *many) blocked(i int, asked []*peer) bool {
 		}
 		return false
 	}
-	knows := g.last != nil && g.last.gen == g.lastGen && in(g.last) && (g.last == k.n.self || g.last.alive())
+	knows := g.last != nil && g.last.Generation() == g.lastGen && in(g.last) && (g.last == k.n.self || g.last.alive())
 	for _, p := range k.n.others {
 		switch {
 		case !p.unreset():
@@ -170,9 +170,9 @@ func (k *many) tellResets(m *message.Message) {
 		switch {
 		case !k.n.cfg.Fencing || !p.declaredDead() || p.res.left:
 		case p.res.recovered:
-			reset = append(reset, p.name+">"+hex(p.gen))
-		case p.hasGen:
-			dead = append(dead, p.name+">"+hex(p.gen))
+			reset = append(reset, p.name+">"+hex(p.Generation()))
+		case p.HasGeneration():
+			dead = append(dead, p.name+">"+hex(p.Generation()))
 		}
 	}
 	m.Set("hbd_dead", strings.Join(dead, " "))
@@ -194,19 +194,19 @@ func (k *many) hearResets(m *message.Message) {
 		}
 	}
 	each("hbd_dead", func(p *peer, gen uint64) {
-		if gen <= p.gen {
+		if gen <= p.Generation() {
 			return
 		}
 		// It had a run that we never heard. A reset that we know of was not for that one.
-		p.gen, p.hasGen, p.declaredGen = gen, true, gen
-		p.rx.reset()
+		p.SetGeneration(gen)
+		p.declaredGen = gen
 		if p.res.recovered {
 			p.res.recovered = false
 			k.soon()
 		}
 	})
 	each("hbd_reset", func(p *peer, gen uint64) {
-		if gen >= p.gen && !p.res.recovered {
+		if gen >= p.Generation() && !p.res.recovered {
 			delete(k.n.fence.wait, p)
 			k.takeOver(p)
 		}

@@ -31,7 +31,7 @@ type behind struct {
 
 // vanished reports whether the incarnation of p that this node follows is lost and sends nothing.
 func (n *Node) vanished(p *peer) bool {
-	return p != n.self && p.hasGen && (!p.alive() || p.res.left) && !n.recent(p.heardAt)
+	return p != n.self && p.HasGeneration() && (!p.alive() || p.res.left) && !n.recent(p.heardAt)
 }
 
 // keepsSending reports whether the sequence numbers of c have grown for longer than any packet is delayed.
@@ -47,7 +47,7 @@ func (n *Node) restoredMachine(p *peer) *claimant {
 	live := slices.DeleteFunc(slices.Clone(p.claimants.list), func(c *claimant) bool {
 		return !n.recent(c.heardAt) || c.role == roleWithdrawn
 	})
-	if len(live) != 1 || live[0].gen > p.gen || p.follows(live[0]) && live[0].gen == p.gen {
+	if len(live) != 1 || live[0].gen > p.Generation() || p.follows(live[0]) && live[0].gen == p.Generation() {
 		return nil
 	}
 	return live[0]
@@ -57,7 +57,7 @@ func (n *Node) restoredMachine(p *peer) *claimant {
 func (n *Node) tellRestored(p *peer, m *message.Message) {
 	if c := n.restoredMachine(p); c != nil && n.recent(c.answeredAt) {
 		m.Set(fieldBehind, claimantID(c.host, c.gen))
-		m.Set(fieldAbove, hex(p.gen))
+		m.Set(fieldAbove, hex(p.Generation()))
 	}
 }
 
@@ -93,7 +93,7 @@ func (n *Node) restoredTroubles() (list []Trouble) {
 	}
 	for _, p := range n.others {
 		if c := n.restoredMachine(p); c != nil && (n.recent(c.answeredAt) || n.keepsSending(c)) {
-			add(p.name, n.cfg.Node, p.gen)
+			add(p.name, n.cfg.Node, p.Generation())
 		}
 	}
 	return list

@@ -30,8 +30,8 @@ func TestRestoredNodeRejoins(t *testing.T) {
 			}
 			l.pass(10 * time.Second)
 			p := node1.core.byName["node2"]
-			if p.gen <= 7 || p.gen != node2.core.cfg.Generation || !p.active() || troubleOf(node1.core.View(), "generation_behind") != nil {
-				t.Errorf("%+v: node2 has generation %d, and node1 knows %d as %v", c, node2.core.cfg.Generation, p.gen, p.status)
+			if p.Generation() <= 7 || p.Generation() != node2.core.cfg.Generation || !p.active() || troubleOf(node1.core.View(), "generation_behind") != nil {
+				t.Errorf("%+v: node2 has generation %d, and node1 knows %d as %v", c, node2.core.cfg.Generation, p.Generation(), p.status)
 			}
 		}
 	}

@@ -224,7 +224,7 @@ func TestReview3ReplayWhileBooting(t *testing.T) {
 	})
 	t.Run("older run", func(t *testing.T) {
 		k := newTalk(t, FailbackOff)
-		k.n.byName["node2"].floor = 0x64
+		k.n.byName["node2"].Peer = k.n.transport.NewPeer("node2", 0x64)
 		k.take(k.n.Step(k.now, Tick{}))
 		k.mute = true
 		k.hear("status", "st", "active", "hg", "63")
@@ -233,9 +233,9 @@ func TestReview3ReplayWhileBooting(t *testing.T) {
 		}
 		// Its generation may have gone back: then it says so itself.
 		k.mute = false
-		k.hear("respond-cstatus", "dest", "node1", "to_id", k.n.nonce, "cs", "offline", "hg", "62")
+		k.hear("respond-cstatus", "dest", "node1", "to_id", k.n.transport.Nonce(), "cs", "offline", "hg", "62")
 		k.hear("status", "st", "active", "hg", "62")
-		if p := k.n.byName["node2"]; !p.proved || p.gen != 0x62 || p.status != StatusActive {
+		if p := k.n.byName["node2"]; !p.Proved() || p.Generation() != 0x62 || p.status != StatusActive {
 			t.Errorf("node2 answered and is not believed: %+v", p)
 		}
 	})

@@ -180,7 +180,7 @@ func (c *classic) orphanTimers() {
 		c.orphanAt = n.now.Add(2*n.cfg.Keepalive + 500*time.Millisecond)
 	}
 	// Its word that it took them may be missing, perhaps as all that it says.
-	if c.other != nil && (len(c.other.rx.missing) > 0 || n.now.Sub(c.other.heardAt) > 2*n.cfg.Keepalive) {
+	if c.other != nil && (c.other.Missing() > 0 || n.now.Sub(c.other.heardAt) > 2*n.cfg.Keepalive) {
 		for _, at := range []*time.Time{&c.orphanAt, &c.alienAt} {
 			if n.due(*at) {
 				*at = n.now.Add(n.cfg.Keepalive)

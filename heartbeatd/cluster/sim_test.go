@@ -66,7 +66,7 @@ func (w *simWorld) dump() {
 			continue
 		}
 		for _, p := range n.core.peers {
-			w.note("  %s: gen %d last %d missing %d status seq %d recovered %v lost %s", p.name, p.gen, p.rx.last, len(p.rx.missing), p.statusSeq, p.res.recovered, p.res.lost)
+			w.note("  %s: gen %d last %d missing %d status seq %d recovered %v lost %s", p.name, p.Generation(), p.LastReceived(), p.Missing(), p.statusSeq, p.res.recovered, p.res.lost)
 		}
 		view, err := json.Marshal(n.core.View())
 		w.note("%s: runs %v %s %v", n.name, n.active, view, err)
@@ -244,7 +244,7 @@ func (w *simWorld) forge() {
 		f := message.New(m...)
 		f.Set("src", from.name)
 		f.Set("hg", hex(from.gen))
-		f.Set("seq", hex(from.core.seq+1))
+		f.Set("seq", hex(from.core.transport.LastSent()+1))
 		f.Set("ts", "1")
 		f.Set("ttl", "3")
 		to.event(Packet{Link: w.media[0], Frame: f.AppendText(nil, wrong, true)})

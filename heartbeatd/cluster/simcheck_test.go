@@ -115,11 +115,11 @@ const maxSends = 200
 
 // countSend notices nodes that talk without end: each answers the other's report.
 func (w *simWorld) countSend(n *simNode) {
-	if s := w.Now().Truncate(time.Second); s != n.second || n.core.seq < n.numbers {
-		n.second, n.numbers = s, n.core.seq
+	if s := w.Now().Truncate(time.Second); s != n.second || n.core.transport.LastSent() < n.numbers {
+		n.second, n.numbers = s, n.core.transport.LastSent()
 	}
-	if n.core.seq == n.numbers+maxSends {
-		n.numbers = n.core.seq
+	if n.core.transport.LastSent() == n.numbers+maxSends {
+		n.numbers = n.core.transport.LastSent()
 		w.fail("H4: %s sends %d messages in a second", n.name, maxSends)
 	}
 }

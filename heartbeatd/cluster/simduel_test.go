@@ -182,7 +182,7 @@ func (w *simWorld) mirrors(connection string) {
 // it is, can find it out.
 func (w *simWorld) toldLie(n, target *simNode) {
 	w.liedAbout[target.i] = true
-	if p := n.core.byName[target.name]; p.hasGen && n.core.fencePending(p) {
+	if p := n.core.byName[target.name]; p.HasGeneration() && n.core.fencePending(p) {
 		w.lied[[2]int{n.i, target.i}] = w.Now()
 	}
 }

@@ -87,7 +87,8 @@ func waitsForCompany(before time.Duration, broken mutation) bool {
 	n.broken, n.now = broken, t0
 	k := n.policy.(*many)
 	for _, p := range n.peers {
-		p.heard, p.ours, p.proved, p.status, p.lastStatus, p.res.known = true, true, true, StatusActive, t0, true
+		p.heard, p.ours, p.status, p.lastStatus, p.res.known = true, true, StatusActive, t0, true
+		p.Prove()
 	}
 	owner, mate := n.byName["node5"], n.byName["node1"]
 	k.had(owner, 0)

@@ -63,7 +63,7 @@ func (n *simNode) startsHere(groups []int) {
 	stopped := slices.DeleteFunc(slices.Clone(groups), func(g int) bool { return n.active[g] }) // what runs here is only made whole
 	limit := n.place.started + n.shortest(w.base.WaitForPeer)
 	for _, p := range n.core.peers {
-		if len(stopped) > 0 && n.place.waits && len(w.nodes) == 2 && p != n.core.self && !p.proved && w.Now() < limit {
+		if len(stopped) > 0 && n.place.waits && len(w.nodes) == 2 && p != n.core.self && !p.Proved() && w.Now() < limit {
 			w.fail("P3: %s starts %v, and has not heard %s yet", n.name, stopped, p.name)
 		}
 	}

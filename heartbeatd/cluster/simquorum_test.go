@@ -289,7 +289,7 @@ func (n *simNode) toWitness(name string, r quorum.Request) {
 // checkFence: a node that returns from a reset is not reset for having been away.
 func (n *simNode) checkFence(t *simNode) {
 	p := n.core.peers[t.i]
-	if n.w.quorum != nil && t.core != nil && p.gen == t.gen && p.declaredGen != p.gen && n.w.Now()-t.began < 2*n.w.base.Keepalive {
+	if n.w.quorum != nil && t.core != nil && p.Generation() == t.gen && p.declaredGen != p.Generation() && n.w.Now()-t.began < 2*n.w.base.Keepalive {
 		n.w.fail("Q3: %s resets %s, which has just started again", n.name, t.name)
 	}
 }

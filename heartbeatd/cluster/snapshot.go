@@ -79,7 +79,7 @@ func (n *Node) warn(v *View) {
 		}
 		if p.status == StatusDead {
 			add(KindNodeDead, p.name, "node %s is dead", p.name)
-		} else if !p.proved && p.proofs >= 5 {
+		} else if p.IgnoresChallenges() {
 			add("node_unverified", p.name, "node %s sends packets but does not answer challenges: its messages are ignored", p.name)
 		} else if p.heard {
 			var down []string

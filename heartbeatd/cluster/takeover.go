@@ -36,7 +36,7 @@ func (n *Node) recover(p *peer) {
 		return
 	}
 	// A node that was never heard may be running everything behind a broken cable.
-	need := !p.proved || n.policy.mayHold(p)
+	need := !p.Proved() || n.policy.mayHold(p)
 	switch {
 	case n.mustWait(p, need):
 	case !need:

@@ -15,7 +15,7 @@ func (n *Node) waitUntil() time.Time { return n.hearing(n.started).Add(n.cfg.Wai
 
 // awaited: nothing is taken over from p yet.
 func (n *Node) awaited(p *peer) bool {
-	return n.cfg.WaitForPeer > 0 && !n.waited && !p.proved && n.now.Before(n.waitUntil()) && !n.mutated(neverWait)
+	return n.cfg.WaitForPeer > 0 && !n.waited && !p.Proved() && n.now.Before(n.waitUntil()) && !n.mutated(neverWait)
 }
 
 // waitTimers ends the wait.
@@ -32,7 +32,7 @@ func (n *Node) endWait(why string) {
 	}
 	n.waited = true
 	for _, p := range n.others {
-		if !p.proved && p.declared && p.status == StatusDead && !p.res.recovered {
+		if !p.Proved() && p.declared && p.status == StatusDead && !p.res.recovered {
 			if !p.isLeft() {
 				n.log(Warn, "%s: taking over the groups of %s, although no heartbeat has been received from it since this node started", why, p.name)
 			}

@@ -21,7 +21,7 @@ func (n *Node) standing(p *peer) quorum.Standing {
 		return quorum.Withdrawn
 	case p.together():
 		return quorum.WithPeer
-	case p.proved:
+	case p.Proved():
 		return quorum.KnewPeer
 	case n.runsSomething():
 		return quorum.Serving
