@@ -179,7 +179,8 @@ func TestReleaseAmongThree(t *testing.T) {
 
 // ownAffairs are warnings of a node's own machine and configuration.
 var ownAffairs = []string{"No STONITH device", "Shared disks", "Cannot lock", "Cannot protect", "Core dumps", "core_pattern",
-	"core_uses_pid", "Initial dead time", "Logging daemon", "No Previous generation", "real-time", "Heartbeat 3.0.6 supports only two", "an earlier heartbeat"}
+	"core_uses_pid", "Initial dead time", "Logging daemon", "No Previous generation", "real-time", "an earlier heartbeat",
+	"Heartbeat 3.0.6 supports only two", "the original was made for two"} // The second is the released wording of the first.
 
 // faultless fails the test if a node has found fault with another since then.
 func faultless(t *testing.T, nodes []*lab.Node, since time.Time) {
