@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"golang.org/x/sys/unix"
+
+	"example.org/classicha.git/internal/mounts"
 )
 
 // TestWhatIsInTheWay: whatever somebody put in the place of a device, the device gets its place, the thing
@@ -60,14 +62,14 @@ func TestWhatIsInTheWay(t *testing.T) {
 	}
 }
 
-func TestParseMounts(t *testing.T) {
+func TestMatchMounts(t *testing.T) {
 	const text = `24 30 0:22 / /sys rw,relatime - sysfs sysfs rw
-61 30 7:3 / /srv/with\040blank rw,relatime shared:1 - ext4 /dev/drbd0 rw
+61 30 7:3 / /srv/with\040blank rw,relatime shared:1 - ext4 /dev/loop3 rw
 62 30 0:55 /sub /data rw - btrfs /dev/drbd0 rw
 63 30 7:30 / /other rw - ext4 /dev/loop30 rw
 broken line
 `
-	h := parseMounts(text, "7:3", func(s string) bool { return s == "/dev/drbd0" })
+	h := matchMounts(mounts.Parse(text), unix.Mkdev(7, 3), func(s string) bool { return s == "/dev/drbd0" })
 	if len(h) != 2 || h[0].String() != "ext4 mounted on /srv/with blank" || h[1].String() != "btrfs mounted on /data" {
 		t.Errorf("got %v", h)
 	}

@@ -12,6 +12,7 @@ import (
 
 	"example.org/classicha.git/drbdd/blockdev"
 	"example.org/classicha.git/drbdd/blockdev/internal/child"
+	"example.org/classicha.git/internal/mounts"
 )
 
 // Holders finds out who uses a device or one of its partitions, other than the processes in except. The list
@@ -46,12 +47,12 @@ func holdersOf(dev uint64, except map[int]bool) (h []blockdev.Holder, err error)
 	// A mount is one in each mount namespace. In ours everybody sees it; elsewhere it is a process that tells
 	// where: the first one of the namespace.
 	namespaces := map[string]bool{own: true}
-	h = mounts("/proc/self", dev)
+	h = mountsOf(mounts.Self, dev)
 	for _, pid := range procs {
 		p := fmt.Sprintf("/proc/%d", pid)
 		if ns, err := os.Readlink(p + "/ns/mnt"); err == nil && !namespaces[ns] {
 			namespaces[ns] = true
-			for _, m := range mounts(p, dev) {
+			for _, m := range mountsOf(p, dev) {
 				h = append(h, blockdev.Holder{PID: pid, Name: processName(p), What: elsewhere(pid, m)})
 			}
 		}
@@ -184,28 +185,23 @@ func IsDevice(path string, dev uint64) bool {
 	return unix.Stat(path, &st) == nil && st.Mode&unix.S_IFMT == unix.S_IFBLK && st.Rdev == dev
 }
 
-// mounts lists where the device is mounted, as the process sees it.
-func mounts(proc string, dev uint64) (h []blockdev.Holder) {
-	b, err := os.ReadFile(proc + "/mountinfo")
+// mountsOf lists where the device is mounted, as the process sees it.
+func mountsOf(proc string, dev uint64) []blockdev.Holder {
+	table, err := mounts.Read(proc)
 	if err != nil {
-		return nil
+		return nil // The process has exited meanwhile.
 	}
-	return parseMounts(string(b), Number(dev), func(source string) bool {
+	return matchMounts(table, dev, func(source string) bool {
 		return strings.HasPrefix(source, "/dev/") && IsDevice(source, dev)
 	})
 }
 
-// parseMounts finds the mounts of a device in a mountinfo text: by number, or by source for
-// file systems with numbers of their own (btrfs).
-func parseMounts(text, number string, same func(source string) bool) (h []blockdev.Holder) {
-	for line := range strings.Lines(text) {
-		before, after, ok := strings.Cut(strings.TrimSuffix(line, "\n"), " - ")
-		f, g := strings.Fields(before), strings.Fields(after)
-		if !ok || len(f) < 5 || len(g) < 2 {
-			continue
-		}
-		if f[2] == number || same(Unescape(g[1])) {
-			h = append(h, blockdev.Holder{Name: g[0], What: "mounted on " + Unescape(f[4])})
+// matchMounts finds the mounts of a device by its number, or by their source for a file system such as
+// btrfs, which has a device number of its own.
+func matchMounts(table []*mounts.Mount, dev uint64, isDevice func(source string) bool) (h []blockdev.Holder) {
+	for _, m := range table {
+		if unix.Mkdev(uint32(m.Major), uint32(m.Minor)) == dev || isDevice(m.Source) {
+			h = append(h, blockdev.Holder{Name: m.FSType, What: "mounted on " + m.Mountpoint})
 		}
 	}
 	return h

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -13,6 +14,7 @@ import (
 
 	"example.org/classicha.git/drbdd/blockdev"
 	"example.org/classicha.git/drbdd/blockdev/devnode"
+	"example.org/classicha.git/internal/mounts"
 )
 
 // selfOpen says whether this process has the device open a second time: a test, or a
@@ -256,15 +258,8 @@ func mounted(file string) bool {
 	if err != nil {
 		return false
 	}
-	b, err := os.ReadFile("/proc/self/mountinfo")
-	if err != nil {
-		return false
-	}
-	for line := range strings.Lines(string(b)) {
-		f := strings.Fields(line)
-		if len(f) > 4 && devnode.Unescape(f[4]) == abs && strings.Contains(line, " fuse.drbdd ") {
-			return true
-		}
-	}
-	return false
+	table, err := mounts.Read(mounts.Self)
+	return err == nil && slices.ContainsFunc(table, func(m *mounts.Mount) bool {
+		return m.Mountpoint == abs && m.FSType == "fuse.drbdd"
+	})
 }

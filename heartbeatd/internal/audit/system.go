@@ -12,24 +12,21 @@ import (
 	"golang.org/x/sys/unix"
 
 	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/internal/mounts"
 )
 
 // System returns the running system as a Host, for the configuration in confDir.
 func System(name, confDir string, mirrors func() config.Mirrors) *Host {
 	h := &Host{Name: name, ConfDir: confDir, InUse: confDir == config.HADir, Mirrors: mirrors, Attached: attached, Beneath: beneath}
-	table, _ := os.ReadFile("/proc/self/mounts")
-	for line := range strings.Lines(string(table)) {
-		if f := strings.Fields(line); len(f) > 2 {
-			h.Mounts = append(h.Mounts, Mount{Source: f[0], Dir: mountEscapes.Replace(f[1]), Type: f[2]})
-		}
+	table, _ := mounts.Read(mounts.Self)
+	for _, m := range table {
+		h.Mounts = append(h.Mounts, Mount{Source: m.Source, Dir: m.Mountpoint, Type: m.FSType})
 	}
 	if info, err := os.Lstat("/run/systemd/system"); err == nil && info.IsDir() {
 		h.Show = cachedShow()
 	}
 	return h
 }
-
-var mountEscapes = strings.NewReplacer(`\040`, " ", `\011`, "\t", `\012`, "\n", `\134`, `\`)
 
 // commandTimeout bounds each program that the audit runs.
 const commandTimeout = 10 * time.Second

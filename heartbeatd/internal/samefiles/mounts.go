@@ -8,8 +8,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/moby/sys/mountinfo"
 	"golang.org/x/sys/unix"
+
+	"example.org/classicha.git/internal/mounts"
 )
 
 // This file finds the file systems that move between the nodes. Their files exist on one node at a time, so they cannot be
@@ -31,8 +32,7 @@ func Below(name, dir string) bool {
 // DRBDMounts returns the mount points of DRBD devices. table is the text of /proc/self/mountinfo, and devices has the
 // MAJOR:MINOR of each /dev/drbd*.
 func DRBDMounts(table string, devices []string) (list Mounts) {
-	all, _ := mountinfo.GetMountsFromReader(strings.NewReader(table), nil)
-	for _, m := range all {
+	for _, m := range mounts.Parse(table) {
 		if m.Mountpoint != "/" && (strings.HasPrefix(m.Source, "/dev/drbd") || slices.Contains(devices, fmt.Sprintf("%d:%d", m.Major, m.Minor))) {
 			list = append(list, m.Mountpoint)
 		}
@@ -57,8 +57,7 @@ func newResolver(spec Spec) *resolver {
 		}
 	}
 	r := &resolver{avoid: DRBDMounts(string(table), devices), mounted: map[string]bool{}}
-	all, _ := mountinfo.GetMountsFromReader(strings.NewReader(string(table)), nil)
-	for _, m := range all {
+	for _, m := range mounts.Parse(string(table)) {
 		r.mounted[m.Mountpoint] = true
 	}
 	for _, resource := range spec.Resources {
