@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/tools"
+	"example.org/classicha.git/heartbeatd/daemon/ctl"
 )
 
 // childEnv is the environment of scripts and clients (heartbeat-behaviour 2.2): what
@@ -28,7 +28,7 @@ func childEnv(c *config.Config, p Paths) []string {
 	add("HA_CURHOST", c.HA.Node)
 	add("HA_DATEFMT", "%Y/%m/%d_%T\t")
 	add("OCF_ROOT", "/usr/lib/ocf")
-	add(tools.ControlEnv, p.control())
+	add(ctl.ControlEnv, p.control())
 	if p.State != config.StateDir {
 		add("HA_FIFO", p.fifo())
 	}

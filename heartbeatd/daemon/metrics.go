@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"example.org/classicha.git/heartbeatd/metrics"
-	"example.org/classicha.git/heartbeatd/tools"
+	"example.org/classicha.git/heartbeatd/resource"
 	"example.org/classicha.git/internal/hlog"
 	"example.org/classicha.git/internal/metrics/httppage"
 	"example.org/classicha.git/internal/metrics/page"
@@ -22,7 +22,7 @@ func (d *Daemon) serveMetrics() {
 			if err != nil {
 				return metrics.Down()
 			}
-			return metrics.Text(v, tools.AgentOf)
+			return metrics.Text(v, resource.AgentOf)
 		},
 		Log: func(warn bool, text string) {
 			level := hlog.Info

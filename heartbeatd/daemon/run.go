@@ -14,7 +14,6 @@ import (
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/daemon/state"
 	"example.org/classicha.git/heartbeatd/internal/resolve"
-	"example.org/classicha.git/heartbeatd/tools"
 	"example.org/classicha.git/internal/hlog"
 
 	"example.org/classicha.git/heartbeatd/daemon/ctl"
@@ -53,7 +52,8 @@ func Main(args []string, stdout, stderr io.Writer) int {
 		_, _ = fmt.Fprintln(stdout, Versions())
 		return 0
 	case cmdDefaults:
-		return tools.HBDefaults(o.wiki, stdout)
+		config.PrintDefaults(stdout, o.wiki)
+		return 0
 	case cmdHelp:
 		fmt.Fprint(stdout, helpText)
 		return 0

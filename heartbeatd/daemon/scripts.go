@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/daemon/ctl"
 	"example.org/classicha.git/heartbeatd/message"
 	"example.org/classicha.git/heartbeatd/resource"
-	"example.org/classicha.git/heartbeatd/tools"
 	"example.org/classicha.git/internal/hlog"
 	"example.org/classicha.git/internal/proc"
 )
@@ -21,7 +21,7 @@ func (d *Daemon) run(a cluster.Run) {
 	d.jobRuns = true
 	d.jobBegins(a)
 	groups := append([]int(nil), a.Groups...)
-	env := append(modeEnv(d.conf, d.ownStatus()), tools.JobEnv+"="+d.jobMark())
+	env := append(modeEnv(d.conf, d.ownStatus()), ctl.JobEnv+"="+d.jobMark())
 	checks, atOnce := d.droppedChecks(groups), extOf(d.conf).GroupsAtOnce
 	listed := d.runningSaved
 	d.spawn(func() {

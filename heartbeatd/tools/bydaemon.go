@@ -16,8 +16,8 @@ import (
 
 // What the daemon's scripts have in their environment besides the original's variables.
 const (
-	ControlEnv = "HEARTBEATD_CTL" // its control socket
-	JobEnv     = "HEARTBEATD_JOB" // the job that waits for the script
+	ControlEnv = ctl.ControlEnv // its control socket
+	JobEnv     = ctl.JobEnv     // the job that waits for the script
 )
 
 const (

@@ -1,3 +1,3 @@
-// Package rules holds tests about the project itself: which packages are pure, and what
-// a pure package may use.
+// Package rules holds tests about the project itself: which packages are pure, what
+// a pure package may use, and which packages must not import each other.
 package rules

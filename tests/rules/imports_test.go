@@ -55,3 +55,40 @@ func TestOnlyMountsImportsMountinfo(t *testing.T) {
 		t.Errorf("mountinfo is imported by %q; only internal/mounts may import it", importers)
 	}
 }
+
+// TestDaemonDoesNotImportTools: the commands are clients of the daemon, so neither the daemon nor anything
+// that it imports may depend on them. What both need belongs in a package below them, such as daemon/ctl.
+func TestDaemonDoesNotImportTools(t *testing.T) {
+	imports := productImports(t)
+	for _, program := range []string{"heartbeatd", "drbdd"} {
+		if chain := importChain(imports, program+"/daemon", program+"/tools"); chain != nil {
+			t.Errorf("the daemon depends on the commands: %s", strings.Join(chain, " imports "))
+		}
+		if importChain(imports, program, program+"/tools") == nil {
+			t.Errorf("%s does not seem to import its commands: are the paths right?", program)
+		}
+	}
+}
+
+// importChain returns a chain of imports that leads from a package to target or to a package below target.
+// It returns nil if there is none.
+func importChain(imports map[string][]string, from, target string) []string {
+	seen := map[string]bool{}
+	var search func(pkg string) []string
+	search = func(pkg string) []string {
+		if strings.HasPrefix(pkg+"/", target+"/") {
+			return []string{pkg}
+		}
+		if seen[pkg] {
+			return nil
+		}
+		seen[pkg] = true
+		for _, next := range imports[pkg] {
+			if chain := search(next); chain != nil {
+				return append([]string{pkg}, chain...)
+			}
+		}
+		return nil
+	}
+	return search(from)
+}
