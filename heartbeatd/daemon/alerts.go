@@ -19,6 +19,7 @@ func (d *Daemon) startAlerts(env []string) {
 		Mail: config.MailProgram(sysenv.Executable),
 	}
 	if d.alerts = alert.New(o); d.alerts != nil {
+		d.onExit(exitAlerts, "alerts", func() { d.spawn(d.alerts.Close) })
 		go d.watchAlertPrograms(o) // The daemon's end does not wait for it, since a program may be on a file system that hangs.
 	}
 }

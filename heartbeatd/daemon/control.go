@@ -22,6 +22,7 @@ func (d *Daemon) listenControl(ids state.IDs) error {
 		return fmt.Errorf("control socket: %w", err)
 	}
 	d.control = s
+	d.onExit(exitEndpoints, "control socket", func() { _ = s.Close() })
 	return nil
 }
 

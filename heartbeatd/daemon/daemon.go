@@ -18,7 +18,6 @@ import (
 	"example.org/classicha.git/heartbeatd/daemon/respawn"
 	"example.org/classicha.git/heartbeatd/daemon/rt"
 	"example.org/classicha.git/heartbeatd/daemon/state"
-	"example.org/classicha.git/heartbeatd/daemon/watch"
 	"example.org/classicha.git/heartbeatd/daemon/watchdog"
 	"example.org/classicha.git/heartbeatd/fencer"
 	"example.org/classicha.git/heartbeatd/media"
@@ -27,7 +26,6 @@ import (
 	"example.org/classicha.git/heartbeatd/netaddr"
 	"example.org/classicha.git/heartbeatd/probe"
 	"example.org/classicha.git/heartbeatd/resource"
-	"example.org/classicha.git/heartbeatd/resource/addrscript"
 	"example.org/classicha.git/heartbeatd/witness"
 	"example.org/classicha.git/internal/emergency"
 	"example.org/classicha.git/internal/hlog"
@@ -68,11 +66,9 @@ type Daemon struct {
 	lookNow   chan chan struct{} // at the mirrors; what is sent is closed when the core has been told
 	prober    *probe.Prober
 	announcer *netaddr.Announcer
-	scripts   *addrscript.Agent // what of them needs no process
 	addresses *addressWatch
 	clients   *clientapi.Server
 	control   *ctl.Server
-	watcher   *watch.Watcher
 	fifo      *state.FIFO
 	respawn   *respawn.Supervisor
 	emergency *emergency.Actor
@@ -129,7 +125,8 @@ type Daemon struct {
 	apiOpen    bool
 	stopTimer  *time.Timer // a stop was asked for
 	ending     *ending
-	dirty      bool // the published View is old
+	closers    [exitStages][]closer // see onExit
+	dirty      bool                 // the published View is old
 	history    metrics.History
 	verdicts   verdicts
 	publishAt  time.Time

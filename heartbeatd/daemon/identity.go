@@ -12,6 +12,11 @@ func (d *Daemon) identity(core cluster.Config) (cluster.Config, error) {
 	if err := d.chooseUUID(core.Node); err != nil {
 		return core, err
 	}
+	d.onExit(exitBegin, "reserved generations", func() {
+		if !d.restartsInPlace() {
+			d.reserveGenerations(0)
+		}
+	})
 	if err := d.chooseGeneration(); err != nil {
 		return core, err
 	}

@@ -59,6 +59,7 @@ func isHostName(host string) bool {
 // resources run here, and somebody must look after them.
 func (d *Daemon) openMedia() error {
 	d.pings = map[string]media.Medium{}
+	d.onExit(exitMedia, "media", d.closeMedia)
 	for _, spec := range d.conf.HA.Media {
 		m, err := d.newMedium(mediumSpec(spec, d.log.Log))
 		if err == nil {

@@ -45,6 +45,11 @@ func (d *Daemon) startQuorum(core *cluster.Config) error {
 		}
 	}
 	d.keys, d.generation = core.Keys, core.Generation
+	d.onExit(exitTimers, "quorum confirmation", func() {
+		if d.confirmed != nil { // A reload can open or close the file.
+			_ = d.confirmed.Close()
+		}
+	})
 	err := d.useQuorum()
 	core.Quorum.Unwritten = d.recallUnwritten()
 	return err

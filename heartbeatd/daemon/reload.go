@@ -140,7 +140,7 @@ func (d *Daemon) watchConf() {
 		d.log.Warnf("changes to the configuration files will not be detected: %v", err)
 		return
 	}
-	d.watcher = w
+	d.onExit(exitEndpoints, "configuration watcher", func() { _ = w.Close() })
 }
 
 // noteUnread keeps the warning of the status outputs up to date: which files are not as

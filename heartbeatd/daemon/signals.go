@@ -58,4 +58,5 @@ func (d *Daemon) beginStop() {
 		d.log.Flush(hlogFlush)
 		os.Exit(1)
 	})
+	d.onExit(exitTimers, "stop timer", func() { d.stopTimer.Stop() })
 }

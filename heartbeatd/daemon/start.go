@@ -149,6 +149,7 @@ func newDaemon(p Paths, o options, l loaded, log *hlog.Logger) *Daemon {
 	at := newest(l.stamps)
 	d.changed.Store(&at)
 	d.ctx, d.stop = context.WithCancel(context.Background())
+	d.registerOwnCleanup()
 	policy, err := emergency.Choose(extOf(l.Config).Emergency)
 	if err != nil {
 		log.Warnf("%v", err)
@@ -173,6 +174,7 @@ func (d *Daemon) start(sched rt.Status) error {
 	}
 	d.reserveState()
 	d.record = record.Open(p.record(), ha.Node, d.log.Warnf)
+	d.onExit(exitFiles, "event record", d.record.Close)
 	if !d.opt.restart {
 		d.record.Note("heartbeat", config.Starting) // logged before there was a place for it
 		if err := state.ResetRsctmp(p.rsctmp()); err != nil {
@@ -193,6 +195,11 @@ func (d *Daemon) start(sched rt.Status) error {
 	}
 	if ha.Watchdog != "" {
 		d.watchdog = watchdog.Open(ha.Watchdog, ha.Deadtime, d.log)
+		d.onExit(exitWatchdog, "watchdog", func() {
+			if !d.restartsInPlace() { // After a restart in place, the next incarnation feeds the watchdog.
+				d.watchdog.Leave()
+			}
+		})
 	}
 	d.priorities(sched)
 	if err := d.startScripts(); err != nil {
@@ -211,10 +218,13 @@ func (d *Daemon) start(sched rt.Status) error {
 	d.recallUnfinished(&saved)
 	saved.Confirmed = d.lastConfirmed()
 	d.node = cluster.New(core, rand.Uint64(), saved)
-	d.loadFile, _ = os.Open("/proc/loadavg")
+	if d.loadFile, err = os.Open("/proc/loadavg"); err == nil {
+		d.onExit(exitTimers, "load average", func() { _ = d.loadFile.Close() })
+	}
 	if d.waker, err = newWaker(); err != nil {
 		return err
 	}
+	d.onExit(exitTimers, "loop timer", d.waker.close)
 	d.catchSignals()
 	if err := d.openMedia(); err != nil {
 		return err
@@ -223,6 +233,7 @@ func (d *Daemon) start(sched rt.Status) error {
 		return err
 	}
 	d.clients = newClients(d)
+	d.onExit(exitEndpoints, "client API", func() { _ = d.clients.Close() })
 	if err := d.tolerate(d.listenControl(ids)); err != nil {
 		return err
 	}
@@ -259,7 +270,11 @@ func (d *Daemon) openFIFO() error {
 		d.log.Infof("Creating FIFO %s.", d.paths.fifo())
 	}
 	d.fifo, err = state.OpenFIFO(d.paths.fifo(), func(frame []byte) { d.post(cluster.FromScript{Frame: frame}) })
-	return err
+	if err != nil {
+		return err
+	}
+	d.onExit(exitEndpoints, "FIFO", func() { _ = d.fifo.Close() })
+	return nil
 }
 
 // priorities makes us prompt and our children normal.
@@ -298,14 +313,17 @@ func (d *Daemon) startScripts() error {
 	ao := netaddr.Options{Refresh: ext.ARPRepeat, Log: d.log.Log}
 	ao.Refresh = cmp.Or(ao.Refresh, -1)
 	d.announcer = netaddr.NewAnnouncer(ao)
-	d.scripts = &addrscript.Agent{Announcer: d.announcer, Log: func(script, instance, text string) {
+	d.onExit(exitServices, "announcer", d.announcer.Close)
+	scripts := &addrscript.Agent{Announcer: d.announcer, Log: func(script, instance, text string) {
 		d.log.Script(hlog.ScriptTag(script, instance, os.Getpid()), text)
 	}}
-	o.Addresses = d.scripts
+	d.onExit(exitServices, "address scripts", scripts.Close)
+	o.Addresses = scripts
 	var err error
 	if d.runner, err = resource.New(o); err != nil {
 		return err
 	}
+	d.onExit(exitRunner, "script runner", func() { _ = d.runner.Close() })
 	if h := d.opt.handover; h != nil {
 		d.runner.Adopt(h.Abandoned...)
 	}
@@ -330,6 +348,7 @@ func (d *Daemon) startScripts() error {
 		Log: d.log, ChildLog: func(pid int) respawn.Logger { return d.log.As("heartbeat", pid) },
 		Env: env, Start: d.starter.Start, Emergency: d.emergency.Act,
 	}, clients)
+	d.onExit(exitBegin, "respawn clients", d.stopClients)
 	return nil
 }
 
