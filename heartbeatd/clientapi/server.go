@@ -157,6 +157,8 @@ func (s *Server) DeliverAs(class uint32, m *message.Message) {
 
 // Wants tells whether any client asked for a class of messages, so that the
 // daemon can spare making them.
+//
+// Deprecated: heartbeatd does not use this method. It remains for compatibility.
 func (s *Server) Wants(class uint32) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()

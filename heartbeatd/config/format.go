@@ -8,6 +8,8 @@ import "strings"
 func (h *HA) Format() string { return formatStatements(h.Statements) }
 
 // Format prints haext.cf back.
+//
+// Deprecated: heartbeatd does not use this method. It remains for compatibility.
 func (e *Ext) Format() string { return formatStatements(e.Statements) }
 
 func formatStatements(sts []Statement) string {

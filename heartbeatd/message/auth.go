@@ -136,6 +136,8 @@ func (ks *Keys) verify(sig, data []byte, orCurrent bool) verdict {
 // InnerAuth checks the auth field of a message, whatever form it came in: it
 // signs the text form of all other fields (heartbeat-wire 6). For netstring
 // frames the result is information only, the trailer decides.
+//
+// Deprecated: heartbeatd does not use this method. It remains for compatibility.
 func (m *Message) InnerAuth(keys *Keys) (present, valid bool) {
 	i := m.find("auth", String)
 	if i < 0 {

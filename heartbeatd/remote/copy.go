@@ -52,6 +52,8 @@ var ErrIncomplete = errors.New("some files could not be restored")
 
 // Copy brings the files that differ to host, whose files were old when they were compared. All of them are written and
 // checked there before the first old one gives way, and if one of them cannot be replaced, the others come back.
+//
+// Deprecated: Use [Shell.CopyAll] with a nil plan.
 func (s *Shell) Copy(ctx context.Context, host, dir string, here, old Set, differ []Difference) (Copied, error) {
 	return s.CopyAll(ctx, host, dir, here, old, differ, nil)
 }

@@ -6,6 +6,8 @@ import "context"
 // original's mach_down writes around them. In modern failback modes (nice) the
 // line about foreign resources is part of it; the report to the cluster that
 // follows it there is the core's.
+//
+// Deprecated: heartbeatd does not use this method. It remains for compatibility.
 func (r *Runner) TakeDead(ctx context.Context, node string, groups []Group, nice bool, o GroupOptions) []GroupResult {
 	o.BelowHarc = true
 	var out []GroupResult

@@ -39,6 +39,8 @@ func (m *Manager) Reloading() { send(daemon.SdNotifyReloading) }
 func (m *Manager) Stopping() { send(daemon.SdNotifyStopping) }
 
 // Extend asks for d more time to start or stop: resource scripts may be slow.
+//
+// Deprecated: heartbeatd does not use this method. It remains for compatibility.
 func (m *Manager) Extend(d time.Duration) {
 	send("EXTEND_TIMEOUT_USEC=" + strconv.FormatInt(d.Microseconds(), 10))
 }
@@ -59,6 +61,8 @@ func (m *Manager) Alive(now time.Time) {
 }
 
 // WatchdogInterval is how often Alive must be called at least; 0: never.
+//
+// Deprecated: heartbeatd does not use this method. It remains for compatibility.
 func (m *Manager) WatchdogInterval() time.Duration {
 	if !m.known {
 		m.Alive(time.Time{})

@@ -76,6 +76,8 @@ func OpenFIFO(path string, recv func(frame []byte)) (*FIFO, error) {
 
 // Dropped counts lines that were too long or outside of a frame, and frames
 // that were too long or began again before their end.
+//
+// Deprecated: heartbeatd does not use this method. It remains for compatibility.
 func (r *FIFO) Dropped() int64 { return r.dropped.Load() }
 
 // Close ends the goroutine; recv is not called after it returns.
