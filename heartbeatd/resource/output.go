@@ -116,7 +116,7 @@ func (o *output) collect(tail *bytes.Buffer) {
 	}
 	if skip := size - o.pos - copyMax; skip > 0 {
 		o.pos += skip
-		fmt.Fprintf(o.debug, "[%d bytes of script output omitted]\n", skip)
+		_, _ = fmt.Fprintf(o.debug, "[%d bytes of script output omitted]\n", skip)
 	}
 	b := make([]byte, size-o.pos)
 	n, _ := o.f.ReadAt(b, o.pos)
