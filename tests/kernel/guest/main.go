@@ -22,6 +22,10 @@ func main() {
 	if filepath.Base(os.Args[0]) == "helper" {
 		os.Exit(helper(os.Args[1:]))
 	}
+	if os.Args[0] == agentName {
+		say("guest: %v", serve())
+		os.Exit(1)
+	}
 	if os.Getpid() != 1 {
 		fmt.Fprintln(os.Stderr, "guest: this is process 1 of a virtual machine")
 		os.Exit(1)
@@ -67,6 +71,9 @@ func start() error {
 	}
 	if err := loadModules("/modules"); err != nil {
 		return err
+	}
+	if disk := word("classicha.root"); disk != "" {
+		return bootSystem(disk)
 	}
 	if err := network("eth0", word("classicha.ip")); err != nil {
 		return fmt.Errorf("network: %w", err)

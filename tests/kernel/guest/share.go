@@ -35,6 +35,11 @@ func share(tag string) error {
 			return fmt.Errorf("mount %s on %s: %w", m.kind, m.at, err)
 		}
 	}
+	return enterRoot()
+}
+
+// enterRoot makes what is mounted on /root the root.
+func enterRoot() error {
 	if err := os.Chdir("/root"); err != nil {
 		return err
 	}

@@ -17,6 +17,7 @@ type Image struct {
 	Accel  string // kvm or tcg
 	CPU    string
 	shared bool // machines have the file system of this one
+	system bool // machines boot systemd from their first disk
 }
 
 // Programs of Debian's drbd-utils that the guest gets, and their names there.

@@ -26,6 +26,7 @@ type Kernel struct {
 	Package string            // with its version
 	Image   string            // path of vmlinuz
 	Modules map[string]string // name of a module -> path of the .ko
+	Debs    []string          // the package files that it was unpacked from
 }
 
 // FindKernel downloads the kernel package to cache, if it is not there, and unpacks
@@ -53,6 +54,7 @@ func findKernel(ctx context.Context, cache, dir, release string, logf func(strin
 		}
 		debs = append(debs, part)
 	}
+	k.Debs = debs
 	for _, d := range debs {
 		if err := k.unpackDeb(ctx, d, dir); err != nil {
 			return nil, err

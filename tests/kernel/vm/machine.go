@@ -151,6 +151,15 @@ func (m *Machine) power(ctl string) error {
 		}
 		share = " classicha.share=" + shareTag
 	}
+	priority := "10"
+	if m.image.system {
+		if memory, err = m.systemHardware(); err != nil {
+			m.net.untap(m.n)
+			return err
+		}
+		// A whole system has timeouts of its own, which it misses if it yields to every other process.
+		share, priority = systemWords, "0"
+	}
 	args := append(memory, "-accel", m.image.Accel, "-cpu", m.image.CPU, "-M", "q35", "-smp", "1", "-display", "none", "-nodefaults", "-no-reboot",
 		"-serial", "stdio", "-kernel", m.image.Kernel.Image, "-initrd", m.image.Initrd,
 		"-append", fmt.Sprintf("console=ttyS0 quiet no_timer_check panic=-1 oops=panic mitigations=off classicha.name=kernel%d classicha.ip=%s%s", m.n, Addr(m.n), share),
@@ -160,8 +169,9 @@ func (m *Machine) power(ctl string) error {
 		args = append(args, "-drive", fmt.Sprintf("%s,if=none,id=d%d,format=raw,discard=unmap,detect-zeroes=off", d, i),
 			"-device", fmt.Sprintf("virtio-blk-pci,drive=d%d", i))
 	}
-	cmd := exec.Command("nice", append([]string{"-n", "10", "qemu-system-x86_64"}, args...)...)
+	cmd := exec.Command("nice", append([]string{"-n", priority, "qemu-system-x86_64"}, args...)...)
 	cmd.Stdout, cmd.Stderr = console, console
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: m.image.system} // The host shares its CPUs by session.
 	if err := m.net.Start(cmd); err != nil {
 		m.net.untap(m.n)
 		m.unshareFiles()

@@ -102,8 +102,10 @@ func (w *Network) Plug(n int, in bool) error {
 }
 
 func (w *Network) untap(n int) {
-	if link, err := w.nl.LinkByName(fmt.Sprintf("tap%d", n)); err == nil {
-		_ = w.nl.LinkDel(link)
+	for _, name := range []string{fmt.Sprintf("tap%d", n), secondTap(n)} {
+		if link, err := w.nl.LinkByName(name); err == nil {
+			_ = w.nl.LinkDel(link)
+		}
 	}
 }
 
