@@ -162,8 +162,9 @@ campaign:
 # recipes: the pages of docs/how-to, and the examples for Ansible and Chef, each on machines of its own. ONLY=NAME runs one page.
 recipes:
 	@tests/needs.sh $(if $(ONLY),machines,recipes)
-	HA_EMERGENCY=log INSTALL_SYSTEMD=1 INSTALL_RECIPES=1 $(GOTEST) -timeout 40m -v \
-		-run '$(if $(ONLY),^TestRecipes$$/^$(ONLY)$$,^Test(Recipe|Ansible|Chef))' ./tests/install
+	@$(if $(filter-out nfs,$(ONLY)),:,tests/needs.sh machines qemu-system-x86 netbase udev kmod xz-utils)
+	HA_EMERGENCY=log INSTALL_SYSTEMD=1 INSTALL_RECIPES=1 $(GOTEST) -timeout 100m -v \
+		-run '$(if $(ONLY),^TestRecipes$$/^$(ONLY)$$$(if $(filter nfs,$(ONLY)),|^TestRecipeNFS$$),^Test(Recipe|Ansible|Chef))' ./tests/install
 
 # playground: the machines of the recipes, for a person. WITH names more packages of the distribution.
 MINUTES = 60
