@@ -105,7 +105,7 @@ func (w *simWorld) heardAlert(n *simNode, a Alert) {
 		return
 	}
 	key := string(a.Event) + " " + a.Node + a.Group
-	if was, ok := s.last[key]; ok && was.by != n.i && w.Now()-was.at < alertWait && w.calm(n, w.nodes[was.by]) {
+	if was, ok := s.last[key]; ok && was.by != n.i && w.Now()-was.at < alertWait && !w.mayRepeatAlert(n, w.nodes[was.by]) {
 		w.fail("A1: %s tells %s, and %s did so %s before", n.name, key, w.nodes[was.by].name, w.Now()-was.at)
 	}
 	s.last[key] = simTold{n.i, w.Now()}
@@ -117,21 +117,25 @@ func (s *simAlerts) nothingOn(node string) {
 	maps.DeleteFunc(s.runs, func(_, on string) bool { return on == node })
 }
 
-// calm: two nodes have heard each other for long.
-func (w *simWorld) calm(a, b *simNode) bool {
-	since := max(w.trouble, a.silent, b.silent, a.apart[b.i])
-	if b.core == nil || a.core.stopping || a.core.shutdown.phase != running || b.core.shutdown.phase != running {
-		return false // who stops or reloads tells out of turn: it has no time to wait
-	}
-	return !w.lossy && w.Now()-since > 2*w.base.Deadtime+alertWait
+// mayRepeatAlert reports whether a may send an alert that b has just sent.
+func (w *simWorld) mayRepeatAlert(a, b *simNode) bool {
+	stops := func(n *simNode) bool { return n.core == nil || n.core.shutdown.phase != running }
+	return w.except(exceptions{
+		senderStops:  stops(a) || a.core.stopping || stops(b),
+		lossyNetwork: w.lossy,
+		recentOutage: w.Now()-max(w.trouble, a.silent, b.silent, a.apart[b.i]) <= 2*w.base.Deadtime+alertWait,
+	})
+}
+
+// mayMissCorrection reports whether an outdated alert may stay uncorrected. The argument says whether a daemon that
+// knows of the alert still runs.
+func (w *simWorld) mayMissCorrection(remembered bool) bool {
+	return w.except(exceptions{partitionOfThreeNodes: w.alerts.parted && len(w.nodes) > 2, alertForgotten: !remembered})
 }
 
 func (w *simWorld) checkAlerts() {
-	if w.alerts.parted && len(w.nodes) > 2 { // who said it may have been the only one that believed it
-		return
-	}
 	for node, dead := range w.alerts.dead {
-		if dead && w.known(node) {
+		if dead && !w.mayMissCorrection(w.known(node)) {
 			w.fail("A2: people believe %s to be dead at the end", node)
 		}
 	}
@@ -143,7 +147,8 @@ func (w *simWorld) checkAlerts() {
 			}
 		}
 		saw := slices.ContainsFunc(w.alerts.saw[group.Key], func(r simRun) bool { return w.nodes[r.node].core != nil && w.nodes[r.node].boot == r.boot })
-		if saw && on != "" && believed != "" && believed != on && !w.stuck[g] && !w.byHandStopped[g] {
+		wrong := on != "" && believed != "" && believed != on
+		if wrong && !w.mayMissCorrection(saw) && !w.except(exceptions{failedStop: w.stuck[g], leftToOperator: w.byHandStopped[g]}) {
 			w.fail("A3: people believe group %d to run on %s at the end, it runs on %s", g, believed, on)
 		}
 	}

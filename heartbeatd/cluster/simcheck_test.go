@@ -10,8 +10,7 @@ import (
 	"example.org/classicha.git/heartbeatd/quorum"
 )
 
-// The checks H1 to H4 of docs/specs/invariants.md, made from outside: the world knows
-// what runs where, and asks no node.
+// This file checks H1 to H4 of docs/specs/invariants.md from outside: the simulator knows what runs where.
 
 // activate: a start call begins. H1 and H3 are checked here.
 func (w *simWorld) activate(n *simNode, g int) {
@@ -29,11 +28,10 @@ func (w *simWorld) activate(n *simNode, g int) {
 				w.fail("H1: group %d is started on %s while it is active on %s", g, n.name, o.name)
 			}
 		}
-		unreset := w.base.Fencing && !w.liedAbout[o.i] && !w.liedAbout[n.i] // or n has had the group all along
-		if w.quorum != nil {
-			unreset = n.lines.Policy == quorum.Freeze // who has to stop by himself need not be reset
-		}
-		if unreset && o.crashed[g] {
+		if o.crashed[g] && (w.base.Fencing || w.quorum != nil) && !w.except(exceptions{
+			fenceDeviceLied: w.quorum == nil && (w.liedAbout[o.i] || w.liedAbout[n.i]), // In the second case, n has had the group all along.
+			peerStopsItself: w.quorum != nil && n.lines.Policy != quorum.Freeze,
+		}) {
 			w.fail("H3: group %d is taken over by %s, but %s was not fenced", g, n.name, o.name)
 		}
 	}
@@ -43,12 +41,16 @@ func (w *simWorld) deactivate(n *simNode, g int) {
 	n.active[g], n.gone[g], n.watched[g] = false, false, false
 }
 
-// excused: without fencing, two nodes that lost each other run the same group; then the
-// log of one of them says that the other is dead, although it is not.
+// excused reports whether two nodes may run the same group. With no_quorum they never may.
 func (w *simWorld) excused(a, b *simNode) bool {
-	if w.quorum != nil || w.base.Fencing && !w.liedAbout[a.i] && !w.liedAbout[b.i] {
-		return false
-	}
+	return w.quorum == nil && w.wronglyDeclaredDead(a, b) && w.except(exceptions{
+		splitBrainWithoutFencing: !w.base.Fencing,
+		fenceDeviceLied:          w.liedAbout[a.i] || w.liedAbout[b.i],
+	})
+}
+
+// wronglyDeclaredDead reports whether a node has logged the death of a or b while that node was alive.
+func (w *simWorld) wronglyDeclaredDead(a, b *simNode) bool {
 	for _, n := range w.nodes {
 		for _, o := range []*simNode{a, b} {
 			if _, ok := w.false_[[2]int{n.i, o.i}]; ok && (n == a || n == b || len(w.nodes) > 2) {
@@ -77,11 +79,14 @@ func (w *simWorld) heardLog(n *simNode, text string) {
 				w.false_[[2]int{n.i, o.i}] = w.Now()
 				w.note("(%s is wrong: %s lives)", n.name, o.name)
 				// What n itself went through, a pause or a slow network at its boot, is no excuse.
-				since := w.Now() - max(w.trouble, o.silent, n.apart[o.i])
-				if w.quorum != nil { // but then o did not hear n, and counts as lost with no_quorum
-					since = min(since, w.Now()-n.silent)
-				}
-				if !w.lossy && !lied && o.core != nil && since > 2*w.base.Deadtime+max(w.base.Initdead, raisedFor) {
+				recently := w.Now() - 2*w.base.Deadtime - max(w.base.Initdead, raisedFor)
+				if !w.except(exceptions{
+					lossyNetwork:     w.lossy,
+					recentOutage:     max(w.trouble, o.silent, n.apart[o.i]) >= recently,
+					peerDidNotHearUs: w.quorum != nil && n.silent >= recently,
+					fenceDeviceLied:  lied,
+					daemonNotRunning: o.core == nil,
+				}) {
 					w.fail("H1: %s declares %s dead without a cause", n.name, o.name)
 				}
 			}
@@ -137,7 +142,7 @@ func (w *simWorld) checkRest() {
 				w.fail("H2: %s sees %s as %s at the end", n.name, o.Name, o.Status)
 			}
 		}
-		if !v.Stable && v.ResState != "legacy" {
+		if !v.Stable && !w.except(exceptions{legacyFailback: v.ResState == "legacy"}) {
 			w.fail("H2: %s is not stable at the end: %s standby %q", n.name, v.ResState, v.Standby)
 		}
 	}
@@ -150,30 +155,32 @@ func (w *simWorld) checkRest() {
 				on = append(on, n.name)
 			}
 		}
-		if len(on) > 1 && !w.stuck[g] {
+		if len(on) > 1 && !w.stopHasFailed(g) {
 			w.fail("H2: group %d runs on %s at the end", g, strings.Join(on, " and "))
 		}
-		hopeless := false
-		for i := range w.nodes {
-			if w.broken[fmt.Sprint(i, "/", g)] {
-				hopeless = true
-			}
-		}
-		if hopeless || w.byHandStopped[g] {
-			continue
-		}
 		if len(on) == 0 {
-			if !w.waitsForPerson(g) {
+			if !w.isHeldUp(g) && !w.except(exceptions{failedStop: w.waitsForPerson(g)}) {
 				w.fail("H2: group %d runs nowhere at the end", g)
 			}
 			continue
 		}
-		home := w.base.AutoFailback == FailbackLegacy || w.base.AutoFailback == FailbackOn
-		if home && !w.commands && on[0] != gr.Home {
+		failsBack := w.base.AutoFailback == FailbackLegacy || w.base.AutoFailback == FailbackOn
+		if failsBack && on[0] != gr.Home && !w.isHeldUp(g) && !w.except(exceptions{movedForAReason: w.commands}) {
 			w.fail("H2: group %d runs on %s at the end, its home is %s", g, on[0], gr.Home)
 		}
 	}
 }
+
+// isHeldUp reports whether a group may be stopped at the end, or run on another node than its preferred one.
+func (w *simWorld) isHeldUp(g int) bool {
+	return w.except(exceptions{
+		startAlwaysFails: slices.ContainsFunc(w.nodes, func(n *simNode) bool { return w.broken[fmt.Sprint(n.i, "/", g)] }),
+		leftToOperator:   w.byHandStopped[g],
+	})
+}
+
+// stopHasFailed applies the exception for a group whose stop has failed at some time in this run.
+func (w *simWorld) stopHasFailed(g int) bool { return w.except(exceptions{failedStop: w.stuck[g]}) }
 
 // waitsForPerson: a stop of the group has failed, and a node shows that. It cannot know that nothing of it runs.
 func (w *simWorld) waitsForPerson(g int) bool {

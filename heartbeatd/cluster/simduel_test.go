@@ -96,12 +96,13 @@ func (w *simWorld) parting() {
 	w.part(true)
 	w.RunUntil(w.Now() + 2*w.base.Deadtime + 4*duelDelay)
 	switch hit := w.hit; {
-	case hit[0] && hit[1] && w.base.FenceDelay > 0:
+	case !hit[0] && !hit[1]:
+	case w.except(exceptions{noFenceDelay: w.base.FenceDelay == 0}):
+	case hit[0] && hit[1]:
 		w.fail("F1: both sides were reset")
-	case w.base.FenceDelay == 0: // nobody waits, and both sides may lose
-	case mirrored && (hit[0] || hit[1]):
+	case mirrored:
 		w.fail("F2: a node was reset whose drbdd answers")
-	case !moves && wrongSide(hit, serves):
+	case wrongSide(hit, serves) && !w.except(exceptions{switchoverInPartition: moves}):
 		w.fail("F1: the side that serves was reset")
 	}
 	w.side, w.hit = nil, [2]bool{}
@@ -182,7 +183,7 @@ func (w *simWorld) mirrors(connection string) {
 // it is, can find it out.
 func (w *simWorld) toldLie(n, target *simNode) {
 	w.liedAbout[target.i] = true
-	if p := n.core.byName[target.name]; p.HasGeneration() && n.core.fencePending(p) {
+	if p := n.core.byName[target.name]; !w.except(exceptions{lieNotDetectable: !p.HasGeneration() || !n.core.fencePending(p)}) {
 		w.lied[[2]int{n.i, target.i}] = w.Now()
 	}
 }
@@ -190,14 +191,14 @@ func (w *simWorld) toldLie(n, target *simNode) {
 // hears: n logs that it hears a node again in the same run.
 func (w *simWorld) hears(n, o *simNode) {
 	k := [2]int{n.i, o.i}
-	if at, ok := w.lied[k]; ok && w.Now() > at+2*inFlight {
+	if at, ok := w.lied[k]; ok && !w.except(exceptions{lieNotDetectable: w.Now() <= at+2*inFlight}) {
 		w.caught[k] = true
 	}
 }
 
 // wasFenced is called when a board has taken the power of a node.
 func (w *simWorld) wasFenced(by *simNode, boot int, hit *simNode) {
-	if w.side != nil && w.side[by.i] != w.side[hit.i] && w.boots[by.i] == boot {
+	if w.side != nil && w.side[by.i] != w.side[hit.i] && !w.except(exceptions{fencesAfterBoot: w.boots[by.i] != boot}) {
 		w.hit[w.side[hit.i]] = true
 	}
 }

@@ -93,7 +93,7 @@ func (m *simMaintenance) powerOff() {
 }
 
 func (m *simMaintenance) check(n *simNode, does string) {
-	if m.On() && n.core != nil && n.core.shutdown.phase == running {
+	if m.On() && n.core != nil && !n.w.except(exceptions{shutdownInMaintenance: n.core.shutdown.phase != running}) {
 		n.w.fail("M4: %s is in maintenance: %s", n.name, does)
 	}
 }

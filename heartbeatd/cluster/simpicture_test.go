@@ -76,16 +76,17 @@ func (w *simWorld) checkPicture() {
 		for _, n := range w.nodes {
 			if n.active[g] {
 				on++
-				if n.gone[g] && n.watched[g] && !w.stuck[g] {
+				if n.gone[g] && !w.except(exceptions{failedStop: w.stuck[g], addressNotWatched: !n.watched[g]}) {
 					w.fail("H5: the address of group %d is missing on %s at the end", g, n.name)
 				}
 			}
 		}
 		for _, n := range w.nodes {
-			if n.core == nil || w.stuck[g] {
+			if n.core == nil {
 				continue
 			}
-			if v := n.core.View().Groups[g]; (v.State == GroupRunning.String()) != (on > 0) || v.Assumed {
+			v := n.core.View().Groups[g]
+			if wrong := (v.State == GroupRunning.String()) != (on > 0) || v.Assumed; wrong && !w.stopHasFailed(g) {
 				w.fail("H6: %s shows group %d as %s on %q at the end, it runs on %d nodes", n.name, g, v.State, v.Owner, on)
 			}
 		}

@@ -60,11 +60,18 @@ func (n *simNode) startsHere(groups []int) {
 			w.fail("P1: group %d is started on %s, which must not have it", i, n.name)
 		}
 	}
-	stopped := slices.DeleteFunc(slices.Clone(groups), func(g int) bool { return n.active[g] }) // what runs here is only made whole
-	limit := n.place.started + n.shortest(w.base.WaitForPeer)
-	for _, p := range n.core.peers {
-		if len(stopped) > 0 && n.place.waits && len(w.nodes) == 2 && p != n.core.self && !p.Proved() && w.Now() < limit {
-			w.fail("P3: %s starts %v, and has not heard %s yet", n.name, stopped, p.name)
+	waited := w.Now() - n.place.started
+	if len(groups) == 0 || waited >= max(w.base.WaitForPeer, n.shortest(w.base.WaitForPeer)) {
+		return
+	}
+	for _, p := range n.core.others {
+		if !p.Proved() && !w.except(exceptions{
+			alreadyActive:    !slices.ContainsFunc(groups, func(g int) bool { return !n.active[g] }),
+			waitWaived:       !n.place.waits,
+			waitOfThreeNodes: len(w.nodes) > 2,
+			clockDrift:       waited >= n.shortest(w.base.WaitForPeer),
+		}) {
+			w.fail("P3: %s starts %v, and has not heard %s yet", n.name, groups, p.name)
 		}
 	}
 }
@@ -80,8 +87,11 @@ func (w *simWorld) heardReturn(n *simNode, text string) {
 		n.place.active = w.Now()
 	}
 	for _, o := range w.nodes {
-		if strings.HasPrefix(text, "group ") && strings.Contains(text, fmt.Sprintf("fails back to %s, which has been active for", o.name)) &&
-			o.core != nil && w.Now()-o.place.active < n.shortest(w.base.FailbackDelay) {
+		if !strings.HasPrefix(text, "group ") || !strings.Contains(text, fmt.Sprintf("fails back to %s, which has been active for", o.name)) {
+			continue
+		}
+		active, shortest := w.Now()-o.place.active, n.shortest(w.base.FailbackDelay)
+		if active < max(w.base.FailbackDelay, shortest) && !w.except(exceptions{daemonNotRunning: o.core == nil, clockDrift: active >= shortest}) {
 			w.fail("P2: %s gives groups back to %s, which is active for %s", n.name, o.name, w.Now()-o.place.active)
 		}
 	}

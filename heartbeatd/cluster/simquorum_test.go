@@ -79,10 +79,11 @@ func (w *simWorld) checkRight(n *simNode) {
 			if mine > quorum.Nothing {
 				w.fail("Q1: %s hears nobody, and may go on without %s", n.name, o.name)
 			}
-		case w.base.Fencing || o.core == nil || !lost(o, n): // with STONITH one is reset before
+		case o.core == nil || !lost(o, n):
 		default:
 			other := o.core.without(o.core.peers[n.i])
-			if mine > quorum.Nothing && other == quorum.Inherits || mine == quorum.Inherits && other > quorum.Nothing {
+			both := min(mine, other) > quorum.Nothing && (mine == quorum.Inherits || other == quorum.Inherits)
+			if both && !w.except(exceptions{fencingDecides: w.base.Fencing}) {
 				w.fail("Q1: %s and %s may both go on without the other", n.name, o.name)
 			}
 		}
@@ -289,7 +290,8 @@ func (n *simNode) toWitness(name string, r quorum.Request) {
 // checkFence: a node that returns from a reset is not reset for having been away.
 func (n *simNode) checkFence(t *simNode) {
 	p := n.core.peers[t.i]
-	if n.w.quorum != nil && t.core != nil && p.Generation() == t.gen && p.declaredGen != p.Generation() && n.w.Now()-t.began < 2*n.w.base.Keepalive {
+	justStarted := t.core != nil && n.w.Now()-t.began < 2*n.w.base.Keepalive
+	if n.w.quorum != nil && justStarted && !n.w.except(exceptions{restartNotHeard: p.Generation() != t.gen, lostAgain: p.declaredGen == t.gen}) {
 		n.w.fail("Q3: %s resets %s, which has just started again", n.name, t.name)
 	}
 }
@@ -298,8 +300,10 @@ func (n *simNode) checkFence(t *simNode) {
 // nothing needs no reset, unless it has stood still until now: the end of its scripts may be the next thing that it hears.
 // Nor can a daemon know that begins in maintenance, with the record of one that was killed while it stopped.
 func (n *simNode) checkEmergency() {
-	byRecord := n.maint.On() && n.began == n.w.Now()
-	if !slices.Contains(n.active, true) && n.paused < n.w.Now() && !byRecord {
+	if !slices.Contains(n.active, true) && !n.w.except(exceptions{
+		justResumed:            n.paused >= n.w.Now(),
+		staleMaintenanceRecord: n.maint.On() && n.began == n.w.Now(),
+	}) {
 		n.w.fail("Q2: %s resets itself, and runs nothing", n.name)
 	}
 	if n.joined > 0 && n.w.Now()-n.joined < n.w.base.Keepalive {

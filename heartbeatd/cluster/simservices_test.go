@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -16,7 +17,6 @@ import (
 //	M3 what is broken everywhere ends in one place, and is tried there
 //	M4 a service is started again only where its group runs, and by one job at a time; nobody asks during a job
 //	M5 no group is given up for a service while there is nobody to take it
-//	M6 the exception to M1: the count begins again when a check of the group has passed
 
 // sickness of a service on a node.
 type sickness uint8
@@ -138,7 +138,9 @@ func (n *simNode) answer(a Ask) {
 		case s.sick[k] != healthy:
 			ev.Answer, ev.Reason = monitor.Bad, "it is stopped"
 		default:
-			s.moves[m.Group] = 0 // M6
+			if w.except(exceptions{checkPassed: s.moves[m.Group] > 0}) {
+				s.moves[m.Group] = 0
+			}
 		}
 		n.event(ev)
 	})
@@ -152,7 +154,7 @@ func (n *simNode) restart(a Run) {
 	if !n.active[g] {
 		w.fail("M4: the service of group %d is started again on %s, where the group does not run", g, n.name)
 	}
-	if !s.wasSick[k] {
+	if !w.mayCountAsFailed(k) {
 		w.fail("M2: the service of group %d is started again on %s, where it was well", g, n.name)
 	}
 	w.After(w.Between(10*time.Millisecond, 3*time.Second), func() {
@@ -168,6 +170,11 @@ func (n *simNode) restart(a Run) {
 		}
 		n.event(done)
 	})
+}
+
+// mayCountAsFailed reports whether the service of a node and group may be restarted or moved (M2).
+func (w *simWorld) mayCountAsFailed(k [2]int) bool {
+	return w.services.sick[k] != healthy || w.except(exceptions{wasUnhealthy: w.services.wasSick[k]})
 }
 
 // doesNotStart: what is broken may answer badly, or not start at all.
@@ -215,7 +222,7 @@ func (w *simWorld) released(n *simNode, groups []int) {
 			continue
 		}
 		delete(s.leaving, g)
-		if s.moves[g]++; s.moves[g] >= len(w.nodes) && w.Now() > s.ends && !w.base.Ipfail { // ipfail moves it, too
+		if s.moves[g]++; s.moves[g] >= len(w.nodes) && !w.except(exceptions{movesForgotten: w.Now() <= s.ends, ipfailMoves: w.base.Ipfail}) {
 			w.fail("M1: monitors move group %d for the %d. time", g, s.moves[g])
 		}
 	}
@@ -229,26 +236,27 @@ func (w *simWorld) heardMove(n *simNode, text string) {
 	for g, gr := range w.base.Groups {
 		switch {
 		case text == "No one owns our local resources!" && gr.Home == n.name:
-			w.services.moves[g] = 0 // a hand-over was lost on its way, and came to nothing
+			if w.except(exceptions{moveCameToNothing: w.services.moves[g] > 0}) {
+				w.services.moves[g] = 0
+			}
 		case strings.HasPrefix(text, "group "+gr.Key+" must fail over to another node, because"):
 			w.commands = true
 			s := w.services
-			if !s.wasSick[[2]int{n.i, g}] {
+			if !w.mayCountAsFailed([2]int{n.i, g}) {
 				w.fail("M2: group %d leaves %s, where its service was well", g, n.name)
 			}
 			s.leaving[g] = n.i
-			others := 0
-			for _, o := range w.nodes {
-				// A node that has announced a restart in place is waited for.
-				if o != n && (o.power || w.Now() < o.downAt+max(2*w.base.Deadtime, n.core.peers[o.i].dt)+2*time.Second) {
-					others++
-				}
+			isOn := func(o *simNode) bool { return o != n && o.power }
+			justLost := func(o *simNode) bool { // A node that has announced a restart in place is waited for longer.
+				return o != n && w.Now() < o.downAt+max(2*w.base.Deadtime, n.core.peers[o.i].dt)+2*time.Second
 			}
-			if others == 0 {
+			if !slices.ContainsFunc(w.nodes, isOn) && !w.except(exceptions{lossNotNoticed: slices.ContainsFunc(w.nodes, justLost)}) {
 				w.fail("M5: %s gives up group %d, and nobody is there to take it", n.name, g)
 			}
 		case text == "no other node has taken over group "+gr.Key:
-			w.services.moves[g] = max(0, w.services.moves[g]-1)
+			if w.except(exceptions{moveCameToNothing: w.services.moves[g] > 0}) {
+				w.services.moves[g]--
+			}
 		}
 	}
 }

@@ -454,8 +454,8 @@ func (n *simNode) carryOut(a Action) {
 	case Exit:
 		w.note("%s: daemon ends", n.name)
 		for g, on := range n.active {
-			if on && a.Code == 0 && (a.Left == nil || len(a.Left.Groups) == 0) {
-				w.fail("%s ended while group %d is active", n.name, g)
+			if on && !w.except(exceptions{exitWithError: a.Code != 0, leftRunning: a.Left != nil && len(a.Left.Groups) > 0}) {
+				w.fail("H1: %s ended while group %d is active", n.name, g)
 			}
 		}
 		n.maint.left = a.Left
@@ -526,8 +526,8 @@ func (n *simNode) run(a Run) {
 	w.note("%s: %s %v", n.name, a.Kind, a.Groups)
 	for _, g := range a.Groups {
 		if a.Kind == Adapt {
-			if !n.active[g] && !w.stuck[g] {
-				w.fail("%s completes group %d, which does not run there", n.name, g)
+			if !n.active[g] && !w.stopHasFailed(g) {
+				w.fail("H1: %s completes group %d, which does not run there", n.name, g)
 			}
 			step(took(), func() {})
 		} else if a.Kind == Acquire {
