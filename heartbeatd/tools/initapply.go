@@ -142,7 +142,7 @@ func (i *initializing) confirmSteps(s *plan.State, steps []plan.Step) error {
 	for n, step := range slices.DeleteFunc(slices.Clone(steps), func(s plan.Step) bool { return s.Text == "" }) {
 		i.say("%3d. %s", n+1, step.Text)
 	}
-	for _, note := range s.Notes() {
+	for _, note := range slices.Concat(s.Notes(), s.Job.Hints()) {
 		i.say("Note: %s", note)
 	}
 	losses := s.Losses()
@@ -216,5 +216,8 @@ func (i *initializing) nextSteps(job *plan.Job) {
 			where = "all nodes"
 		}
 		i.say("  %-*s %s", max(len(first), len("all nodes"))+1, where+":", redact.Text(command.Line))
+	}
+	for _, hint := range job.Hints() {
+		i.say("Note: %s", hint)
 	}
 }

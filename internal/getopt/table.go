@@ -61,6 +61,10 @@ func (t Table) Help(column int) string {
 		case r.Value != "":
 			text += "=" + r.Value
 		}
+		if len(text) >= column { // The description begins on the next line.
+			b.WriteString(text + "\n")
+			text = ""
+		}
 		_, _ = fmt.Fprintf(&b, "%-*s%s\n", column, text, strings.ReplaceAll(r.Help, "\n", "\n"+strings.Repeat(" ", column)))
 	}
 	return b.String()

@@ -23,3 +23,9 @@ func TestTable(t *testing.T) {
 		t.Errorf("%q %q, want %q", got, p.Operands(), want)
 	}
 }
+
+func TestHelpOfALongOption(t *testing.T) {
+	if got, want := (Table{{Name: "long", Value: "X", Help: "text"}}).Help(14), "      --long=X\n              text\n"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

@@ -51,6 +51,7 @@ func (h *Host) Check(c *config.Config) config.Findings {
 	a := h.newAudit(c)
 	a.checkOwnUnits()
 	a.checkFstab()
+	a.checkMountUnits()
 	a.checkMetadata()
 	for _, f := range a.filesystems {
 		a.checkHiddenData(f)
@@ -58,6 +59,7 @@ func (h *Host) Check(c *config.Config) config.Findings {
 	for _, s := range a.services() {
 		a.checkNotAtBoot(s)
 		a.checkData(s)
+		a.checkRedis(s)
 	}
 	if !h.InUse { // Provisioning tools check new files before they prepare the disks and the services.
 		for i := range a.found {

@@ -151,7 +151,7 @@ func TestDataOfOtherServices(t *testing.T) {
 	const includes = "[client]\n!includedir /etc/mysql/conf.d/\n"
 	run(t, []scenario{
 		{"stock Redis", onMirror + "redis-server", tree{redis: "# dir /srv\ndir /var/lib/redis\n"}, nil, nil, []string{"FAIL /var/lib/redis"}},
-		{"Redis with include", onMirror + "redis-server", tree{redis: "dir /var/lib/redis\ninclude /etc/redis/*.inc\n", "/etc/redis/a.inc": `DIR "/srv/my redis"`}, nil, nil, nil},
+		{"Redis with include", onMirror + "redis-server", tree{redis: "dir /var/lib/redis\ninclude /etc/redis/*.inc\n", "/etc/redis/a.inc": `DIR "/srv/my redis"`}, nil, nil, []string{"WARN appendonly is not"}},
 		{"Redis as a cache", onMirror + "redis-server", tree{redis: "dir /var/lib/redis\nsave \"\"\nappendonly no\n"}, nil, nil, nil},
 		{"Redis without dir", onMirror + "redis-server", tree{redis: "port 1\n"}, nil, nil, []string{"INFO relative path"}},
 		{"Redis with another file", onMirror + "redis-server", tree{redis: "dir /srv", "/etc/r.conf": "dir /opt"}, nil,
@@ -301,4 +301,52 @@ func FuzzServiceConfigurations(f *testing.F) {
 		writableExports(text)
 		Unit{"ExecStart": text, "Environment": text}.command()
 	})
+}
+
+func TestRedisPersistence(t *testing.T) {
+	const conf, line, durable = "/etc/redis/redis.conf", onMirror + "redis-server", "dir /srv\nappendonly yes\nappendfsync always\n"
+	const dump, manifest, lost = "/srv/dump.rdb", "/srv/appendonlydir/appendonly.aof.manifest", "FAIL would lose all its keys"
+	run(t, []scenario{
+		{"dump only", line, tree{conf: "dir /srv\n", dump: "x"}, active, nil, []string{"WARN do not just edit the file"}},
+		{"every second", line, tree{conf: "dir /srv\nappendonly yes\n", manifest: "x"}, active, nil, []string{"WARN appendfsync is not"}},
+		{"no sync in a rewrite", line, tree{conf: durable + "no-appendfsync-on-rewrite yes\n"}, active, nil, []string{"WARN no-appendfsync-on-rewrite is"}},
+		{"only the file was edited", line, tree{conf: durable, dump: "x"}, active, nil, []string{lost}},
+		{"another dump", line, tree{conf: durable + "dbfilename a.rdb\n", "/srv/a.rdb": "x"}, active, nil, []string{lost}},
+		{"keys only in memory", line, tree{conf: durable}, active, map[string]Unit{"redis-server.service": {"ActiveState": "active"}}, []string{lost}},
+		{"option of the unit", line, tree{conf: "dir /srv\nappendfsync always\n", dump: "x"}, active,
+			map[string]Unit{"redis-server.service": {"ExecStart": "argv[]=/bin/r --appendonly yes ; x"}}, []string{lost}},
+		{"converted", line, tree{conf: durable, dump: "x", manifest: "x"}, active, nil, nil},
+		{"Redis 6", line, tree{conf: durable, dump: "x", "/srv/appendonly.aof": "x"}, active, nil, nil},
+		{"before the first start", line, tree{conf: durable}, active, nil, nil},
+		{"standby", line, tree{conf: durable}, nil, nil, []string{"INFO on the active node"}},
+	})
+}
+
+func TestOtherNamesOfAMirrorAtBoot(t *testing.T) {
+	const uuid, wants = "01234567-89ab-4def-8123-456789abcdef", "/etc/systemd/system/multi-user.target.wants/"
+	image := t.TempDir() + "/image"
+	if out, err := exec.Command("/sbin/mkfs.ext4", "-q", "-U", uuid, "-L", "data", image, "4M").CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+	formatted, _ := os.ReadFile(image)
+	fstab := "/dev/drbd/by-res/r0 /a ext4\n/dev/drbd/by-res/r0/0 /b ext4\nUUID=" + uuid + " /c ext4\nLABEL=data /d ext4\n/dev/drbd/by-res/r01 /e ext4\nUUID=42 /f ext4\n"
+	run(t, []scenario{
+		{"fstab", onMirror, tree{"/dev/sdb": string(formatted) + disk(metadata.MagicClean), "/etc/fstab": fstab}, nil, nil,
+			[]string{"FAIL line 1 ", "FAIL line 2 ", "FAIL line 3 ", "FAIL line 4 "}},
+		{"units", onMirror, tree{wants + "a.mount": "", wants + "b.automount": "", wants + "c.mount": ""}, nil, map[string]Unit{
+			"a.mount":     {"UnitFileState": "enabled", "What": "/dev/drbd0", "Where": "/a"},
+			"b.automount": {"UnitFileState": "enabled"}, "b.mount": {"What": "/dev/sdb", "Where": "/b"},
+			"c.mount": {"UnitFileState": "enabled", "What": "/dev/sdc", "Where": "/c"},
+		}, []string{"FAIL a.mount mounts /a", "FAIL b.automount mounts /b"}},
+	})
+}
+
+func TestMissingDiskOfAMirrorThatIsUp(t *testing.T) {
+	for _, meta := range []string{"/dev/gone", "/dev/sdb"} {
+		h, c := scenario{haresources: onMirror}.host(t)
+		mirrors := h.Mirrors()
+		mirrors.List[0].Disks, mirrors.List[0].Metadata[0].Device = []string{"/dev/gone"}, meta
+		h.Mirrors, h.Attached = func() config.Mirrors { return mirrors }, func(string) bool { return true }
+		expect(t, h.Check(c), "FAIL the disk /dev/gone of the DRBD resource r0 does not exist")
+	}
 }

@@ -24,11 +24,34 @@ func (a *audit) checkFstab() {
 				"line %d of /etc/fstab mounts %s on %s at boot on %s, even if the group runs on another node", number, fields[0], fields[1], a.Name)
 		}
 	}
+}
+
+// checkMountUnits does the same for the mount units of systemd.
+func (a *audit) checkMountUnits() {
+	var names []string
 	for _, f := range a.filesystems {
 		for _, kind := range []string{".mount", ".automount"} {
-			if name := mountUnit(f.dir) + kind; name != f.Script && a.loaded(name).enabled() {
-				a.add(config.Fail, f.Pos, "systemctl disable '"+name+"'", "%s mounts %s at boot on %s, even if the group runs on another node", name, f.dir, a.Name)
-			}
+			names = append(names, mountUnit(f.dir)+kind)
+		}
+	}
+	for _, pattern := range []string{"*.wants/*mount", "*.requires/*mount"} {
+		links, _ := a.glob("/etc/systemd/system/" + pattern)
+		for _, link := range links {
+			names = append(names, path.Base(link))
+		}
+	}
+	for _, name := range names {
+		if !a.loaded(name).enabled() {
+			continue
+		}
+		mount := strings.TrimSuffix(name, path.Ext(name)) + ".mount"
+		u := a.loaded(mount)
+		dir := u["Where"]
+		if i := slices.IndexFunc(a.filesystems, func(f *filesystem) bool { return mountUnit(f.dir)+".mount" == mount }); i >= 0 {
+			dir = a.filesystems[i].dir
+		}
+		if owner, ok := a.managedMount(a.device(u["What"]), dir); ok && name != owner.Script {
+			a.add(config.Fail, owner.Pos, "systemctl disable '"+name+"'", "%s mounts %s at boot on %s, even if the group runs on another node", name, dir, a.Name)
 		}
 	}
 }
@@ -43,7 +66,10 @@ func (a *audit) managedMount(device, dir string) (entry, bool) {
 	for _, m := range a.mirrors {
 		names := m.Disks
 		if !m.TwoPrimaries { // Otherwise every node may mount a cluster file system on it.
-			names = slices.Concat(names, m.Devices)
+			names = slices.Concat(names, m.Devices, a.aliases(m))
+			if within(device, "/dev/drbd/by-res/"+m.Name) {
+				return m.by, true
+			}
 		}
 		if slices.ContainsFunc(names, func(d string) bool { return a.device(d) == device }) {
 			return m.by, true

@@ -6,6 +6,7 @@ import (
 	"io"
 	"io/fs"
 	"os"
+	"path"
 	"slices"
 
 	"golang.org/x/sys/unix"
@@ -21,12 +22,20 @@ func (a *audit) checkMetadata() {
 		if m.Stacked { // Its disk can be read only where the lower resource is Primary.
 			continue
 		}
+		missing := func(disk string) {
+			a.add(config.Fail, m.by.Pos, "attach the disk, or correct drbd.conf", "the disk %s of the DRBD resource %s does not exist on %s", disk, m.Name, a.Name)
+		}
+		for _, disk := range m.Disks { // A mirror that is up does not read drbd.conf until the next boot.
+			if path.IsAbs(disk) && !a.exists(disk) {
+				missing(disk)
+			}
+		}
 		for _, area := range m.Metadata {
 			found, err := hasMetadata(a.Root+a.device(area.Device), area.Index)
 			switch {
-			case found || a.Attached(m.Name): // The metadata of an attached disk that has grown is not yet at its end.
 			case errors.Is(err, fs.ErrNotExist):
-				a.add(config.Fail, m.by.Pos, "attach the disk, or correct drbd.conf", "the disk %s of the DRBD resource %s does not exist on %s", area.Device, m.Name, a.Name)
+				missing(area.Device)
+			case found || a.Attached(m.Name): // The metadata of an attached disk that has grown is not yet at its end.
 			case err != nil:
 				a.add(config.Info, m.by.Pos, rootHint(err), "cannot tell whether %s has DRBD metadata on %s: %v", area.Device, a.Name, wording.Pathless(err))
 			default:

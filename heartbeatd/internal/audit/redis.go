@@ -1,12 +1,16 @@
 package audit
 
 import (
+	"path"
 	"slices"
 	"strings"
+
+	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/internal/services"
 )
 
-// redis returns the directory of Redis, or nothing if Redis is a cache that writes no files.
-func (a *audit) redis(s service) ([]location, error) {
+// redisSettings returns the settings with which Redis would start: its defaults, its file, and the options of its unit.
+func (a *audit) redisSettings(s service) (settings, error) {
 	files := []string{"/etc/redis/redis.conf", "/etc/redis.conf"}
 	if s.instance != "" {
 		files = []string{"/etc/redis/redis-" + s.instance + ".conf"}
@@ -15,21 +19,80 @@ func (a *audit) redis(s service) ([]location, error) {
 	if len(command) > 1 && strings.HasPrefix(command[1], "/") {
 		files = command[1:2]
 	}
-	if i := slices.Index(command, "--dir"); i >= 0 && i+1 < len(command) {
-		return []location{{dir: command[i+1], source: "--dir in " + s.unit["Id"]}}, nil
-	}
+	conf := settings{values: map[string]setting{}}
 	i := slices.IndexFunc(files, a.exists)
-	if i < 0 {
-		return nil, errNoConfiguration
+	for name, value := range map[string]string{"dir": "./", "dbfilename": "dump.rdb", "appendfilename": "appendonly.aof", "appenddirname": "appendonlydir"} {
+		conf.values[name] = setting{value, files[max(i, 0)]}
 	}
-	conf := settings{values: map[string]setting{"dir": {"./", files[i]}}}
-	if err := a.load(&conf, files[i], parseRedis); err != nil {
+	var err error
+	if i >= 0 {
+		err = a.load(&conf, files[i], parseRedis)
+	} else if !slices.Contains(command, "--dir") {
+		err = errNoConfiguration
+	}
+	for i := 1; i < len(command); i++ {
+		if name, ok := strings.CutPrefix(command[i-1], "--"); ok {
+			conf.values[name] = setting{command[i], s.unit["Id"]}
+		}
+	}
+	return conf, err
+}
+
+func (s *settings) is(name, value string) bool { return strings.EqualFold(s.values[name].value, value) }
+
+// redis returns the directory of Redis, or nothing if Redis is a cache that writes no files.
+func (a *audit) redis(s service) ([]location, error) {
+	conf, err := a.redisSettings(s)
+	if save, ok := conf.values["save"]; err != nil || ok && save.value == "" && !conf.is("appendonly", "yes") {
 		return nil, err
 	}
-	if save, ok := conf.values["save"]; ok && save.value == "" && !strings.EqualFold(conf.values["appendonly"].value, "yes") {
-		return nil, nil
-	}
 	return []location{conf.location("dir")}, nil
+}
+
+// checkRedis checks that Redis writes what it acknowledges to the mirror, and that its next start finds the data.
+func (a *audit) checkRedis(s service) {
+	if s.stock == nil || s.stock.Name != "redis" || s.custom {
+		return
+	}
+	conf, err := a.redisSettings(s)
+	dir := conf.values["dir"].value
+	if err != nil || !path.IsAbs(dir) { // checkData reports it.
+		return
+	}
+	if conf.is("appendonly", "yes") {
+		a.checkAppendOnlyFile(s, &conf)
+	}
+	if on := a.resolve(dir).on; on == nil || !on.moves() {
+		return
+	}
+	const effect = "%s on %s loses acknowledged writes if the active node fails, because %s"
+	switch {
+	case !conf.is("appendonly", "yes"):
+		a.add(config.Warn, s.Pos, "do not just edit the file, because Redis would then start empty; follow REDIS in hb_init(8)", effect, s.name(), a.Name, `appendonly is not "yes"`)
+	case !conf.is("appendfsync", "always"):
+		a.add(config.Warn, s.Pos, "run redis-cli config set appendfsync always, and set it in the file on all nodes", effect, s.name(), a.Name, `appendfsync is not "always"`)
+	case conf.is("no-appendfsync-on-rewrite", "yes"):
+		a.add(config.Warn, s.Pos, "run redis-cli config set no-appendfsync-on-rewrite no, and set it in the file on all nodes", effect, s.name(), a.Name, `no-appendfsync-on-rewrite is "yes"`)
+	}
+}
+
+// checkAppendOnlyFile finds an "appendonly yes" that was only written into the file. Redis then ignores its dump at the next start.
+func (a *audit) checkAppendOnlyFile(s service, conf *settings) {
+	dir, name := conf.values["dir"].value, conf.values["appendfilename"].value
+	if _, err := a.onDisk(dir); err != nil {
+		a.add(config.Info, s.Pos, rootHint(err), "cannot tell on %s whether %s has an append-only file: %v", a.Name, s.name(), err)
+		return
+	}
+	// Redis 7 has a manifest, and also reads the single file of older versions.
+	if a.exists(path.Join(dir, conf.values["appenddirname"].value, name+".manifest")) || a.exists(path.Join(dir, name)) {
+		return
+	}
+	// A running server writes its dump when it stops.
+	if a.exists(path.Join(dir, conf.values["dbfilename"].value)) || s.unit["ActiveState"] == "active" {
+		a.add(config.Fail, s.Pos, `if Redis is running, run "`+services.RedisEnableAOF+`" before any restart or switchover; otherwise set "appendonly no" before it starts; see REDIS in hb_init(8)`,
+			`%s would lose all its keys at the next start: %s has "appendonly yes", but %s on %s has no append-only file, and Redis does not read its dump instead`,
+			s.name(), conf.values["appendonly"].file, dir, a.Name)
+	}
 }
 
 func parseRedis(text string, set func(name, value string), include func(pattern string)) {

@@ -56,7 +56,7 @@ func (a *audit) services() (list []service) {
 type Unit map[string]string
 
 // unitProperties are those that the audit reads.
-const unitProperties = "Id,LoadState,UnitFileState,WantedBy,RequiredBy,BoundBy,UpheldBy,TriggeredBy,ConsistsOf," +
+const unitProperties = "Id,LoadState,ActiveState,UnitFileState,WantedBy,RequiredBy,BoundBy,UpheldBy,TriggeredBy,ConsistsOf," +
 	"StateDirectory,Environment,ExecStart,What,Where,Type,Options"
 
 // loaded returns a unit, or nil if systemd does not run or cannot load the unit.

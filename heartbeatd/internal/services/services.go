@@ -33,6 +33,20 @@ type Service struct {
 	Hint string
 }
 
+// RedisEnableAOF makes a running Redis write its data to an append-only file.
+const RedisEnableAOF = "redis-cli config set appendonly yes"
+
+const redisHint = `Redis keeps acknowledged writes through a failover only with an append-only file.
+  Do NOT just set "appendonly yes" in redis.conf: Redis would ignore its dump and start EMPTY.
+  After the setup, do this on the active node, while Redis is running:
+    redis-cli config set appendfsync always
+    ` + RedisEnableAOF + `
+    redis-cli info persistence    # repeat until it shows aof_rewrite_in_progress:0,
+                                  # aof_rewrite_scheduled:0 and aof_last_bgrewrite_status:ok
+  Only then put both settings into redis.conf, and run ha_propagate.
+  Clients at the virtual IP also need "bind" to include it, and a password ("requirepass"),
+  because protected mode refuses them otherwise. See REDIS in hb_init(8).`
+
 var table = []Service{
 	{
 		Name: "postgresql", Units: []string{"postgresql"},
@@ -58,7 +72,7 @@ var table = []Service{
 		Name: "redis", Units: []string{"redis-server", "redis"},
 		Data:   []string{"/var/lib/redis"},
 		Config: []string{"/etc/redis"},
-		Hint:   "Redis keeps acknowledged writes through a failover only with \"appendonly yes\" and \"appendfsync always\", and \"bind\" must include the virtual IP.",
+		Hint:   redisHint,
 	},
 	{
 		// There is no Data: /etc/exports names the data, and nfs.conf can move the state out of /var/lib/nfs.

@@ -62,7 +62,7 @@ func (j *Job) SameStorage(o *Job) bool {
 // Hints returns what the operator may still have to configure in the services themselves.
 func (j *Job) Hints() (hints []string) {
 	for _, s := range j.Services {
-		if known := services.Find(s.Word); known != nil && known.Hint != "" {
+		if known := services.Find(s.Word); known != nil && known.Hint != "" && !slices.Contains(hints, known.Hint) {
 			hints = append(hints, known.Hint)
 		}
 	}

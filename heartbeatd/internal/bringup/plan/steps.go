@@ -142,7 +142,7 @@ func (s *steps) prepare() {
 	}
 	s.stopServices()
 	if s.needsCopy() {
-		s.add(Copy, here, "Copy %s of %s (%s) onto the mirror, and verify the copy.", s.Job.Mount, s.names(here), s.Facts[0].Data.size())
+		s.add(Copy, here, "Copy %s of %s (%s) onto the mirror, and verify the copy.", s.Job.Mount, s.names(here), s.sizeToCopy())
 		s.record(Copied)
 	}
 	s.add(Demote, here, "")
@@ -209,6 +209,20 @@ func (s *State) originalChanged() bool {
 }
 
 func (d *Disk) hasMetadata() bool { return slices.Contains(d.Signatures, "drbd") }
+
+// sizeToCopy allows for a running service, which may write all its data when it stops.
+func (s *State) sizeToCopy() string {
+	f := &s.Facts[0]
+	for i, service := range f.Services {
+		if s.Job.Services[i].OnMirror && len(service.Running) > 0 {
+			if f.Data.Files == 0 {
+				return "whatever the service writes when it stops"
+			}
+			return f.Data.size() + ", and whatever the service writes when it stops"
+		}
+	}
+	return f.Data.size()
+}
 
 func (d *Data) size() string {
 	if d.Files == 0 {
