@@ -20,7 +20,7 @@ databases) want=$databases ;;
 race) want=$race ;;
 kernel) want=$kernel ;;
 system) want="$units $machines $databases $race $kernel" ;;
-*) want="iproute2 iptables nftables apache2 curl redis-server heartbeat cluster-glue resource-agents fence-agents keepalived e2fsprogs xfsprogs man-db mandoc iputils-arping drbd-utils fio libnbd-bin qemu-utils qemu-system-common nbdkit rpm logrotate shellcheck zsh fish" ;;
+*) want="acl iproute2 iptables nftables apache2 curl redis-server heartbeat cluster-glue resource-agents fence-agents keepalived e2fsprogs xfsprogs man-db mandoc iputils-arping drbd-utils fio libnbd-bin qemu-utils qemu-system-common nbdkit rpm logrotate shellcheck zsh fish" ;;
 esac
 missing=
 for p in $want; do

@@ -105,9 +105,19 @@ func (d Difference) Mended() bool { return !d.Only || d.Name == config.ExtName }
 // The script's functions. A file has its new text in $stage/NAME, then beside its place, then in it.
 const copyFunctions = `
 refuse() { [ -z "$backup" ] || rm -rf "$backup"; say refused; printf '%s\n' "$*"; exit 0; }
-backups() { # sets $backup to a new directory that only root can enter
-	[ -n "$backup" ] || backup=$({ (umask 022 && mkdir -p "$state") && mkdir -p "$state/backup" && mktemp -d "$state/backup/$date.XXXX"; } 2>&1) ||
+backups() { # sets $backup to a new directory that stands for /, inside one that only root can enter
+	[ -z "$backup" ] || return 0
+	backup=$({ (umask 022 && mkdir -p "$state") && mkdir -p "$state/backup" && chmod 700 "$state/backup" && mktemp -d "$state/backup/$date.XXXX"; } 2>&1) ||
 		{ why=$backup backup=; refuse "$state/backup cannot be written on that node: ${why##*: }"; }
+	like / "$backup" || refuse "$state/backup cannot be written on that node"
+}
+like() { # FROM TO: gives a directory the owner, ACL, label and mode of another
+	! command -v getfacl >/dev/null || { setfacl -b "$2"; getfacl -cnp "$1" | setfacl --set-file=- "$2"; } 2>/dev/null
+	chcon --reference="$1" "$2" 2>/dev/null
+	chown --reference="$1" "$2" && chmod --reference="$1" "$2"
+}
+keep_directory() { # PATH: cp -a BACKUP/. / applies the attributes of every directory in the backup, so they must be the real ones
+	[ -d "$backup$1" ] || { keep_directory "${1%/*}" && mkdir "$backup$1" && like "$1/" "$backup$1"; }
 }
 real() { readlink -f "$1" 2>/dev/null || printf '%s\n' "$1"; }
 same() { # NAME PATH SUM: still the file that was compared
@@ -126,6 +136,7 @@ fresh() { at=$(real "$1"); new=${at%/*}/.ha_propagate-$$-${at##*/}; }
 ready() { # NAME PATH MODE GROUP: the new file is private until it has its final mode
 	mkdir -p "$(dirname "$(real "$2")")" || refuse "the directory of $2 cannot be created on that node"
 	fresh "$2"
+	true >"$new" && acl "$new" ''
 	if [ -f "$at" ]; then
 		cat "$stage/$1" >"$new" && chown "$(stat -c %u:%g "$at")" "$new" && chmod "$(limit "$at" "$3" "$4")" "$new"
 	else
@@ -137,10 +148,12 @@ ready() { # NAME PATH MODE GROUP: the new file is private until it has its final
 	fi || { refuse "$1 cannot be written on that node; is the file system full?"; }
 	sync "$new" 2>/dev/null
 }
-turn() { # NAME PATH PREFIX [away]: the old one gets its date, below PREFIX, and the new one its place
+turn() { # NAME PATH PREFIX [away]: the old one gets its date or goes below PREFIX, and the new one gets its place
 	fresh "$2"
 	if [ -f "$at" ]; then
-		mkdir -p "$3${at%/*}" && { ln "$at" "$3$at.$date" 2>/dev/null || cp -p "$at" "$3$at.$date"; } || return 1
+		old=$at.$date
+		[ -z "$3" ] || { old=$3$at; keep_directory "${at%/*}"; } || return 1
+		ln "$at" "$old" 2>/dev/null || cp -p "$at" "$old" || return 1
 		[ -n "$3" ] || say "kept $1"
 	fi
 	if [ -n "$4" ]; then rm -f "$at"; else mv -f "$new" "$at"; fi
@@ -151,7 +164,9 @@ guard() { # PATH MODE GROUP: the old file may have the same secrets as the new o
 }
 back() { # PATH PREFIX
 	at=$(real "$1")
-	if [ -f "$2$at.$date" ]; then mv -f "$2$at.$date" "$at"; else rm -f "$at"; fi
+	old=$at.$date
+	[ -z "$2" ] || old=$2$at
+	if [ -f "$old" ]; then mv -f "$old" "$at"; else rm -f "$at"; fi
 }
 fail() { # STEP WHY
 	whole=yes

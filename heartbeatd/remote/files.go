@@ -20,7 +20,8 @@ type File struct {
 	Name string // as people call it: ha.cf, drbd.d/r0.res
 	Path string
 	Data []byte
-	Mode fs.FileMode // its permissions
+	Mode fs.FileMode // its permissions; of a file here, those that are safe without its ACL
+	ACL  bool        // of a file there: it has an ACL, so Mode may allow more than the file does
 	GID  int         // of a file here
 	Sum  string      // of a file there: what cksum said before it was read
 	Err  error       // it exists, and cannot be read
@@ -65,7 +66,7 @@ func Here(dir string) (s Set) {
 		st, err := os.Stat(path)
 		if err == nil {
 			f.Data, err = infile.Read(path, infile.Config)
-			f.Mode, f.GID = st.Mode().Perm(), int(st.Sys().(*syscall.Stat_t).Gid)
+			f.Mode, f.GID = modeWithoutACL(path, st.Mode().Perm()), int(st.Sys().(*syscall.Stat_t).Gid)
 		}
 		if errors.Is(err, fs.ErrNotExist) {
 			return
@@ -98,6 +99,7 @@ func readScript(dir string) string {
 	if [ -n "$(find -L "$2" -size +` + strconv.Itoa(infile.Config) + `c)" ]; then say "large $1"; return; fi
 	say "sum $1"; cksum <"$2"
 	say "mode $1"; stat -Lc %a "$2"
+	case $(ls -ldL "$2") in ??????????+*) say "acl $1" ;; esac
 	say "file $1"; cat "$2"
 }
 `)
@@ -134,7 +136,8 @@ func there(parts Parts, dir string) (s Set) {
 			if err != nil {
 				mode = 0o600 // a copy of it is safe with this
 			}
-			s = append(s, File{Name: name, Path: path(name), Data: p.Text, Mode: fs.FileMode(mode).Perm(), Sum: strings.TrimSpace(string(sum))})
+			_, acl := parts.Find("acl " + name)
+			s = append(s, File{Name: name, Path: path(name), Data: p.Text, Mode: fs.FileMode(mode).Perm(), ACL: acl, Sum: strings.TrimSpace(string(sum))})
 		}
 	}
 	return s

@@ -27,7 +27,6 @@ type listing struct {
 // detail is what a listing has of a path besides its entry.
 type detail struct {
 	version string // what the script's function "version" prints for the path
-	owner   string // UID:GID
 	changed time.Time
 }
 
@@ -51,12 +50,12 @@ list() { # PATH...
 		if [ "$(walk -printf x -o -printf x | head -c $((most + 1)) | wc -c)" -gt "$most" ]; then say many; continue; fi
 		say sums; walk -o -type f -size -"$largest"c -exec sha256sum {} + 2>/dev/null
 		say at; printf %s "$at"
-		say entries; walk -printf '%P\0-\0\0\0\0\0\0\0\0\0' -o -printf '%P\0%y\0%m\0%u\0%g\0%U:%G\0%s\0%Ts\0%l\0` + versionFormat + `\0' || say failed
+		say entries; walk -printf '%P\0-\0\0\0\0\0\0\0\0' -o -printf '%P\0%y\0%m\0%u\0%g\0%s\0%Ts\0%l\0` + versionFormat + `\0' || say failed
 	done
 }
 `
 
-const listedFields = 10
+const listedFields = 9
 
 // list examines the roots on host. It does not enter the mount points of tree, nor those of the peer's DRBD devices.
 func (s *Shell) list(ctx context.Context, host string, tree *samefiles.Tree, ours *manifest.Manifest) (*listing, error) {
@@ -134,8 +133,8 @@ func (l *listing) read(parts Parts, tree *samefiles.Tree) {
 // add takes the fields that find has printed for one path.
 func (l *listing) add(name string, f []string, sum string) {
 	mode, _ := strconv.ParseUint(f[2], 8, 12)
-	size, _ := strconv.ParseInt(f[6], 10, 64)
-	seconds, _ := strconv.ParseInt(f[7], 10, 64)
+	size, _ := strconv.ParseInt(f[5], 10, 64)
+	seconds, _ := strconv.ParseInt(f[6], 10, 64)
 	e := manifest.Entry{Path: name, Mode: uint32(mode), User: f[3], Group: f[4]}
 	unknown := func(reason string) { e = manifest.Entry{Path: name, Kind: manifest.Unknown, Sum: reason} }
 	switch kind := f[1]; {
@@ -144,7 +143,7 @@ func (l *listing) add(name string, f []string, sum string) {
 	case kind == "d":
 		e.Kind = manifest.Dir
 	case kind == "l":
-		e.Kind, e.Sum = manifest.Link, sha256Hex([]byte(f[8]))
+		e.Kind, e.Sum = manifest.Link, sha256Hex([]byte(f[7]))
 	case kind != "f":
 		unknown(samefiles.ReasonSpecial)
 	case size > samefiles.MaxFileSize:
@@ -155,7 +154,7 @@ func (l *listing) add(name string, f []string, sum string) {
 		e.Kind, e.Sum = manifest.File, sum
 	}
 	l.manifest.Entries = append(l.manifest.Entries, e)
-	l.details[name] = detail{version: f[9], owner: f[5], changed: time.Unix(seconds, 0)}
+	l.details[name] = detail{version: f[8], changed: time.Unix(seconds, 0)}
 }
 
 // filter applies the rules of a Scanner that find does not know.

@@ -14,8 +14,9 @@ import (
 
 // This file turns a Plan into the lines of the script that copy.go assembles.
 
-// planFunctions are the script's functions for a Plan. A new file gets its contents, owner and mode in the private
-// directory $stage, moves to a hidden name on its final file system, and is renamed when all files are ready.
+// planFunctions are the script's functions for a Plan. A new file gets its contents and owner in the private
+// directory $stage, moves to a hidden name on its final file system, gets its ACL and mode there, and is renamed when all
+// files are ready.
 const planFunctions = `
 unchanged() { # PATH VERSION NAME
 	now=$(find "$1" -maxdepth 0 -type d -printf d -o -printf '` + versionFormat + `' 2>/dev/null)
@@ -25,28 +26,39 @@ account() { # DATABASE KIND NAME FILE
 	case $3 in *[!0-9]*) ;; *) return ;; esac
 	getent "$1" "$3" >/dev/null || refuse "the $2 $3, which owns $4, does not exist on that node; create it there, usually by installing the service"
 }
-prepared() { # OWNER MODE SUM DIRECTORY NUMBER NAME: sets $ready
+acl_possible() { # ACL NAME
+	command -v setfacl >/dev/null || refuse "$2 has an ACL, but that node has no setfacl; install the package acl there"
+	setfacl --test --set "$1" "$stage" >/dev/null 2>&1 ||
+		refuse "the ACL of $2 ($1) cannot be set on that node; create the users and groups that it names there"
+}
+acl() { # PATH ACL: an empty ACL removes what PATH has inherited
+	! command -v setfacl >/dev/null || setfacl -b "$1" 2>/dev/null
+	[ -z "$2" ] || setfacl --set "$2" "$1"
+}
+prepared() { # OWNER MODE SUM DIRECTORY NUMBER NAME ACL: sets $ready
 	if [ ! -L "$stage/.next" ]; then
 		[ "$(sha256sum <"$stage/.next")" = "$3  -" ] || refuse "$6 cannot be written to $dir on that node; is the file system full?"
 	fi
 	near=$4
 	while [ ! -d "$near/" ]; do near=${near%/*}; done
 	ready=$near/.ha_propagate-$$-$5
-	why=$({ chown -h "$1" "$stage/.next" && { [ -L "$stage/.next" ] || chmod "$2" "$stage/.next"; } &&
-		mv -fT "$stage/.next" "$ready" && { [ -L "$ready" ] || sync "$ready"; }; } 2>&1) ||
+	why=$({ chown -h "$1" "$stage/.next" && { [ -L "$stage/.next" ] || chmod 600 "$stage/.next"; } && mv -fT "$stage/.next" "$ready" &&
+		{ [ -L "$ready" ] || { acl "$ready" "$7" && chmod "$2" "$ready" && sync "$ready"; }; }; } 2>&1) ||
 		{ rm -f "$ready"; refuse "$6 cannot be written on that node: ${why##*: }"; }
 }
 keep() { # PATH NAME
 	backups
-	why=$({ mkdir -p "$backup${1%/*}" && if [ -d "$1" ] && [ ! -L "$1" ]; then
-		mkdir -p "$backup$1" && chown --reference="$1" "$backup$1" && chmod --reference="$1" "$backup$1"
-	else cp -aT "$1" "$backup$1"; fi; } 2>&1) || refuse "$2 cannot be backed up in $state/backup on that node: ${why##*: }"
+	why=$(if [ -d "$1" ] && [ ! -L "$1" ]; then keep_directory "$1"
+	else keep_directory "${1%/*}" && cp -aT "$1" "$backup$1"; fi 2>&1) || refuse "$2 cannot be backed up in $state/backup on that node: ${why##*: }"
 }
 restore() { # PATH
 	cp -aT "$backup$1" "${1%/*}/.ha_propagate-$$" && mv -fT "${1%/*}/.ha_propagate-$$" "$1"
 }
-directory() { # PATH OWNER MODE
-	{ [ -d "$1" ] || mkdir "$1"; } && chown -h "$2" "$1" && chmod "$3" "$1"
+directory() { # PATH OWNER MODE ACL
+	{ [ -d "$1" ] || mkdir "$1"; } && chown -h "$2" "$1" && acl "$1" "$4" && chmod "$3" "$1"
+}
+restore_directory() { # PATH
+	{ [ -d "$1" ] || mkdir "$1"; } && like "$backup$1" "$1"
 }
 relabel() { ! command -v restorecon >/dev/null || restorecon "$@" >/dev/null 2>&1; }
 `
@@ -76,7 +88,7 @@ func (p *Plan) script() (s planScript, err error) {
 	for _, d := range slices.Backward(p.all) { // A directory comes after its contents.
 		if d.Theirs != nil {
 			s.prepare = append(s.prepare, fmt.Sprintf("keep %s %s", Quote(d.Path), shown(d.Path)))
-			s.steps = append(s.steps, p.removal(d)...)
+			s.steps = append(s.steps, removal(d)...)
 		}
 	}
 	made := map[string]bool{}
@@ -132,25 +144,21 @@ func (p *Plan) verifyLines(changed map[string]manifest.Difference) (lines []stri
 }
 
 // removal returns the step that takes the peer's entry away, unless a rename replaces it or it stays a directory.
-func (p *Plan) removal(d manifest.Difference) []step {
+func removal(d manifest.Difference) []step {
 	name, wasDir, isDir := Quote(d.Path), d.Theirs.Kind == manifest.Dir, d.Ours != nil && d.Ours.Kind == manifest.Dir
 	switch {
 	case wasDir && d.Ours == nil: // It may still hold a file that is not compared.
-		return []step{{d.Path, "rmdir --ignore-fail-on-non-empty " + name, p.oldDirectory(d)}}
+		return []step{{d.Path, "rmdir --ignore-fail-on-non-empty " + name, "restore_directory " + name}}
 	case wasDir && !isDir:
-		return []step{{d.Path, "rmdir " + name, p.oldDirectory(d)}}
+		return []step{{d.Path, "rmdir " + name, "restore_directory " + name}}
 	case !wasDir && (d.Ours == nil || isDir):
 		return []step{{d.Path, "rm -f " + name, "restore " + name}}
 	}
 	return nil
 }
 
-func directoryLine(name, owner string, mode uint32) string {
-	return fmt.Sprintf("directory %s %s 0%04o", Quote(name), Quote(owner), mode) // With five digits chmod also clears set-group-ID.
-}
-
-func (p *Plan) oldDirectory(d manifest.Difference) string {
-	return directoryLine(d.Path, p.theirs.details[d.Path].owner, d.Theirs.Mode)
+func directoryLine(name, owner string, mode uint32, acl string) string {
+	return fmt.Sprintf("directory %s %s 0%04o %s", Quote(name), Quote(owner), mode, acl) // With five digits chmod also clears set-group-ID.
 }
 
 // addParents creates the directories above a new entry that the peer may lack, with the owners and modes that they have here.
@@ -167,8 +175,13 @@ func (p *Plan) addParents(s *planScript, dir string, changed map[string]manifest
 	st := info.Sys().(*syscall.Stat_t)
 	user, group := p.services.scanner.Owner(st.Uid, st.Gid)
 	exists := "[ -d " + Quote(dir) + " ] || "
+	var checks planScript
+	acl := p.aclArgument(&checks, dir)
+	for _, line := range checks.verify {
+		s.verify = append(s.verify, exists+line)
+	}
 	s.verify = append(s.verify, fmt.Sprintf("%s{ account passwd user %s %s; account group group %s %[3]s; }", exists, Quote(user), shown(dir), Quote(group)))
-	s.steps = append(s.steps, step{dir, exists + directoryLine(dir, user+":"+group, st.Mode&0o7777), ":"})
+	s.steps = append(s.steps, step{dir, exists + directoryLine(dir, user+":"+group, st.Mode&0o7777, acl), ":"})
 }
 
 // addCreation gives the peer our entry.
@@ -176,12 +189,16 @@ func (p *Plan) addCreation(s *planScript, number int, d manifest.Difference, cha
 	e, name := d.Ours, Quote(d.Path)
 	owner, wasDir := e.User+":"+e.Group, d.Theirs != nil && d.Theirs.Kind == manifest.Dir
 	s.after = append(s.after, "relabel "+name)
+	acl := "''"
+	if e.Kind != manifest.Link {
+		acl = p.aclArgument(s, d.Path)
+	}
 	if e.Kind == manifest.Dir {
 		undo := "rmdir " + name
 		if wasDir {
-			undo = p.oldDirectory(d)
+			undo = "restore_directory " + name
 		}
-		s.steps = append(s.steps, step{d.Path, directoryLine(d.Path, owner, e.Mode), undo})
+		s.steps = append(s.steps, step{d.Path, directoryLine(d.Path, owner, e.Mode, acl), undo})
 		return nil
 	}
 	write, err := writeLine(e)
@@ -197,7 +214,7 @@ func (p *Plan) addCreation(s *planScript, number int, d manifest.Difference, cha
 	}
 	ready := fmt.Sprintf("ready%d", number)
 	s.prepare = append(s.prepare, write,
-		fmt.Sprintf("prepared %s %04o %s %s %d %s; %s=$ready", Quote(owner), e.Mode, e.Sum, Quote(near), number, shown(d.Path), ready))
+		fmt.Sprintf("prepared %s %04o %s %s %d %s %s; %s=$ready", Quote(owner), e.Mode, e.Sum, Quote(near), number, shown(d.Path), acl, ready))
 	s.clean = append(s.clean, fmt.Sprintf(`[ -z "$%s" ] || rm -f "$%[1]s"`, ready))
 	undo := "rm -f " + name
 	if d.Theirs != nil && !wasDir {

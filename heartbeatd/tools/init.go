@@ -285,6 +285,9 @@ func (i *initializing) join(host string) int {
 	for _, f := range set {
 		files = append(files, setup.File{Name: f.Name, Text: string(f.Data)})
 		i.closed[f.Name] = fs.ModePerm &^ f.Mode
+		if f.ACL {
+			i.closed[f.Name] |= 0o077
+		}
 	}
 	if code := i.put(files, strings.Join(c.Nodes, " and ")); code != initDone {
 		return code

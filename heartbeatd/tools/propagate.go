@@ -360,7 +360,7 @@ func (p *propagation) report(t target, c remote.Copied) {
 		}
 	}
 	if c.Backup != "" {
-		p.remark(t.host, "the files that were replaced or removed are in "+c.Backup)
+		p.remark(t.host, "the files that were replaced or removed are in "+c.Backup+"; see RESTORING in ha_propagate(8)")
 	}
 	if c.Reloaded {
 		p.say(t.host, "systemctl daemon-reload was run")

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"syscall"
@@ -119,10 +120,18 @@ serv-b  /etc/my app/was-link  is a directory on serv-a and a symbolic link on se
 	if len(backups) != 1 || !strings.Contains(out.String(), backups[0]) {
 		t.Fatalf("backups %q; output:\n%s", backups, &out)
 	}
-	wantMode(t, backups[0], fs.ModeDir|0o700)
+	wantMode(t, filepath.Dir(backups[0]), fs.ModeDir|0o700)
+	for name := etc("serv-a"); ; name = filepath.Dir(name) { // cp -a BACKUP/. / applies these modes.
+		original, err := os.Stat(name)
+		succeed(t, err)
+		wantMode(t, backups[0]+name, original.Mode())
+		if name == "/" {
+			break
+		}
+	}
 	kept := treeOf(t, backups[0]+etc("serv-a", "my app"))
 	for name, was := range before {
-		if name != "" && name != "/equal" && kept[name] != was {
+		if name != "/equal" && kept[name] != was {
 			t.Errorf("the backup of %q is %s, want %s", name, kept[name], was)
 		}
 	}
@@ -192,11 +201,14 @@ serv-b  /etc/ha.d/conf/OCF/Dummy/d copied
 serv-b  /etc/more/r1.cf copied
 serv-b  /etc/systemd/system/app.service copied
 serv-b  /etc/systemd/system/app.service.d/old.conf removed
-serv-b  the files that were replaced or removed are in /var/lib/heartbeat/backup/DATE
+serv-b  the files that were replaced or removed are in /var/lib/heartbeat/backup/DATE; see RESTORING in ha_propagate(8)
 serv-b  systemctl daemon-reload was run
 `+reloadHint+servicesHint, "-y")
 	if included, _ := filepath.Glob(etc("serv-b", "drbd.d/*")); len(included) != 1 {
 		t.Errorf("DRBD would read %q", included)
+	}
+	if kept, _ := filepath.Glob(etc("serv-a", "..", "var/lib/heartbeat/backup/*") + etc("serv-a", "drbd.d/r0.res")); len(kept) != 1 {
+		t.Errorf("the backup lacks r0.res under its own name")
 	}
 	if calls := text(os.Getenv("MACHINES") + "/systemctl"); !strings.Contains(calls, "serv-b daemon-reload\n") {
 		t.Errorf("calls of systemctl: %q", calls)
@@ -224,5 +236,40 @@ serv-b  /etc/typo  is listed under same, but exists on neither node
 	}
 	if d := cmp.Diff(before, treeOf(t, etc("serv-b"))); d != "" {
 		t.Errorf("serv-b has changed (-before +after):\n%s", d)
+	}
+}
+
+func TestPropagateNeverWidensAnACL(t *testing.T) {
+	etc := servicePair(t, "apache2", "same ETC/app")
+	in := func(host, script string) string {
+		t.Helper()
+		cmd := exec.CommandContext(t.Context(), "sh", "-ec", script)
+		cmd.Dir = etc(host)
+		out, err := cmd.CombinedOutput()
+		if err != nil {
+			t.Fatalf("%s: %v\n%s", script, err, out)
+		}
+		return string(out)
+	}
+	in("serv-a", `mkdir app app/private app/default app/plain; touch app/key app/denied app/plain/file; echo "# x" >drbd.conf
+chmod 600 app/key drbd.conf; chmod 700 app/private; setfacl -m u:daemon:rw app/key drbd.conf app/private
+setfacl -m u:daemon:- app/denied; setfacl -dm g:daemon:r app/default`)
+	in("serv-b", "mkdir app; setfacl -dm u:bin:rwx app ha.d .")
+	in("serv-a", "setfacl -dm u:bin:rwx app")
+	var out bytes.Buffer
+	t.Setenv("THERE", `grep -v ^daemon: /etc/passwd >"$MACHINES/passwd" && mount --bind "$MACHINES/passwd" /etc/passwd`)
+	if code := HaPropagate([]string{"-y"}, etc("serv-a", "ha.d"), strings.NewReader(""), &out, &out); code != 1 || !strings.Contains(out.String(), "nothing was changed: the ACL of") {
+		t.Fatalf("with an unknown user, exit code %d:\n%s", code, &out)
+	}
+	t.Setenv("THERE", ":")
+	if code := HaPropagate([]string{"-y"}, etc("serv-a", "ha.d"), strings.NewReader(""), &out, &out); code != 0 {
+		t.Fatalf("exit code %d:\n%s", code, &out)
+	}
+	const show = "getfacl app/* app/plain/file"
+	if d := cmp.Diff(in("serv-a", show), in("serv-b", show)); d != "" {
+		t.Errorf("the ACLs differ (-serv-a +serv-b):\n%s", d)
+	}
+	if got := in("serv-b", "getfacl -c drbd.conf"); got != "user::rw-\ngroup::---\nother::---\n\n" {
+		t.Errorf("drbd.conf on serv-b has\n%s", got)
 	}
 }
