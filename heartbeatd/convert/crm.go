@@ -34,6 +34,8 @@ var unknownThings = map[string]string{
 	"role":       whoMay, "user": whoMay, "acl_target": whoMay, "acl_group": whoMay,
 }
 
+const noUtilization = "placement by CPU and memory is not supported, so the result ignores it"
+
 const whoMay = "access control lists are not supported; root and the group haclient have full access"
 
 func (r *crm) read(lines []filetext.Line) {
@@ -190,7 +192,7 @@ func (r *crm) primitive(s statement) {
 				x.Operations[n-1].Options = append(x.Operations[n-1].Options, r.keep(set)...)
 			}
 		case "utilization":
-			r.leave(s.line, x.What+" utilization", "placement by CPU and memory is not supported, so the result ignores it")
+			r.leave(s.line, x.What+" utilization", noUtilization)
 			r.take(w)
 			ruled = true
 		}

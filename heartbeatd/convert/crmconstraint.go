@@ -50,6 +50,8 @@ func (r *crm) location(s statement) {
 			if n, ok := score(strings.TrimSuffix(rule[0], ":")); ok {
 				one.Score = n
 				r.take(rule[0])
+			} else {
+				one.byValue = true
 			}
 			rule = rule[1:]
 		}
@@ -96,6 +98,7 @@ func (in *intake) ruled(l Location, rule []string) {
 		return
 	}
 	in.take(rule...)
+	l.rule = strings.Join(rule, " ")
 	in.c.Locations = append(in.c.Locations, l)
 }
 

@@ -32,6 +32,10 @@ type vrrpMachine struct {
 	mailing    bool     // smtp_alert of global_defs or of a sync group
 	mailServer []*block // settings that only matter if mail is sent
 	alerts     []Alert
+
+	scriptSecurity int     // the line of enable_script_security
+	processChecks  int     // how many of the checks run no program of the user
+	strict         Setting // vrrp_strict
 }
 
 // tracked is a check that an instance or a sync group names.
@@ -50,7 +54,8 @@ type vrrpInstance struct {
 	noPreempt, mailing bool
 	ignoresCarrier     bool
 	delay, advert      Setting
-	line               int
+	acceptMode, strict Setting // accept or no_accept, and strict_mode
+	line, peersLine    int
 }
 
 func (k *keepalived) read(in intake, lines []filetext.Line) {
@@ -76,6 +81,7 @@ func (k *keepalived) read(in intake, lines []filetext.Line) {
 				b.useAll()
 			}
 		}
+		m.protections()
 		m.leftOverBlocks("", all)
 		k.machines = append(k.machines, m)
 	}
@@ -185,8 +191,8 @@ func (m *vrrpMachine) top(b *block) {
 }
 
 // silent are the words of VRRP itself, and of how keepalived does what heartbeat does its own way.
-var silent = []string{"virtual_router_id", "version", "authentication", "auth_hmac", "accept", "no_accept", "native_ipv6", "check_unicast_src",
-	"unicast_ttl", "unicast_fault_no_peer", "mcast_src_ip", "mcast_dst_ip", "track_src_ip", "old_unicast_checksum", "v3_checksum_as_v2", "skip_check_adv_addr", "strict_mode",
+var silent = []string{"virtual_router_id", "version", "authentication", "auth_hmac", "native_ipv6", "check_unicast_src",
+	"unicast_ttl", "unicast_fault_no_peer", "mcast_src_ip", "mcast_dst_ip", "track_src_ip", "old_unicast_checksum", "v3_checksum_as_v2", "skip_check_adv_addr",
 	"preempt", "promote_secondaries", "no_virtual_ipaddress", "debug", "lower_prio_no_advert", "higher_prio_send_advert", "owner_ignore_adverts", "kernel_rx_buf_size",
 	"linkbeat_use_polling", "vmac_xmit_base", "use_vmac_addr", "notify_priority_changes", "down_timer_adverts", "timer_expired_backup", "thread_timer_expired", "global_tracking",
 	"sync_group_tracking_weight", "vmac_garp_intvl"}
@@ -218,12 +224,19 @@ func (m *vrrpMachine) instance(name string, b *block) {
 		case "dont_track_primary":
 			i.ignoresCarrier = true
 			x.use(1)
+		case "accept", "no_accept":
+			i.acceptMode = set
+			x.use(1)
+		case "strict_mode":
+			i.strict = set
+			i.strict.Value = cmp.Or(x.use(2)[1], "on")
 		case "preempt_delay":
 			i.delay = set
 			x.use(2)
 		case "unicast_src_ip":
 			i.own = append(i.own, withoutPrefix(x.use(2)[1]))
 		case "unicast_peer":
+			i.peersLine = x.num
 			x.use(1)
 			for _, p := range x.below {
 				i.peers = append(i.peers, withoutPrefix(p.use(1)[0]))
@@ -398,6 +411,10 @@ func (m *vrrpMachine) process(name string, b *block) {
 		case "weight":
 			m.weights[name] = readWeighting(x, 0)
 		case "quorum", "quorum_max", "param_match":
+			if w[0] == "quorum" && w[1] == "1" { // the default
+				x.use(2)
+				continue
+			}
 			m.refuseBlock(x, "vrrp_track_process "+name+" "+w[0], "the converted check only tests whether the process exists; for more, monitor with a program of your own")
 		}
 	}
@@ -405,5 +422,6 @@ func (m *vrrpMachine) process(name string, b *block) {
 		m.refuseBlock(b, "vrrp_track_process "+name, "it names no process")
 		return
 	}
+	m.processChecks++
 	m.checks[name] = op
 }

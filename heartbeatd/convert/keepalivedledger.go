@@ -34,6 +34,7 @@ const runsAsRoot = "the program now runs as root; to keep the user, put /usr/sbi
 var keepalivedConsequences = map[string]string{
 	"user": runsAsRoot, "script_user": runsAsRoot,
 	"rise":          "one successful check counts as healthy",
+	"delay":         "the check fails as soon as the process is gone; to tolerate a restart, add fall=SECONDS to its monitor line",
 	"init_fail":     "the check runs only after the group has started",
 	"net_namespace": "heartbeatd uses the network namespace in which it is started",
 	"smtp_server":   "mail is sent with the local sendmail", "notification_email_from": "mail is sent with the local sendmail, as root",
@@ -60,9 +61,9 @@ func (m *vrrpMachine) leftOverBlocks(of string, blocks []*block) {
 }
 
 // globalsWithoutEffect are the beginnings of keywords in global_defs that tune VRRP or the keepalived process.
-var globalsWithoutEffect = strings.Fields(`vrrp_version vrrp_min_garp vrrp_garp_ vrrp_gna_ vrrp_mcast_ vrrp_skip_ vrrp_check_ vrrp_strict vrrp_priority vrrp_no_swap vrrp_rt_
+var globalsWithoutEffect = strings.Fields(`vrrp_version vrrp_min_garp vrrp_garp_ vrrp_gna_ vrrp_mcast_ vrrp_skip_ vrrp_check_ vrrp_priority vrrp_no_swap vrrp_rt_
 	vrrp_rlimit vrrp_cpu_ vrrp_netlink_ vrrp_rx_ vrrp_lower_ vrrp_higher_ vrrp_iptables vrrp_ipsets nftables checker_ max_auto_priority min_auto_priority
-	enable_script_security dynamic_interfaces process_names vrrp_process_name lvs_id smtp_connect_timeout smtp_helo_name no_email_faults`)
+	dynamic_interfaces process_names vrrp_process_name lvs_id smtp_connect_timeout smtp_helo_name no_email_faults`)
 
 func (m *vrrpMachine) globals(b *block) {
 	b.use(1)
@@ -73,6 +74,11 @@ func (m *vrrpMachine) globals(b *block) {
 			for _, mail := range x.below {
 				m.mails = append(m.mails, Alert{Address: mail.use(1)[0], What: "smtp_alert", At: m.at(mail.num)})
 			}
+		case w[0] == "enable_script_security":
+			m.scriptSecurity = x.num
+			x.use(1)
+		case w[0] == "vrrp_strict":
+			m.strict = Setting{Name: x.use(1)[0], Value: "on", At: m.at(x.num)}
 		case w[0] == "router_id":
 			m.name = cmp.Or(m.name, x.use(2)[1])
 		case w[0] == "smtp_alert" || w[0] == "smtp_alert_vrrp":

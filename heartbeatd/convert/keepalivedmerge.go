@@ -1,6 +1,7 @@
 package convert
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -43,6 +44,10 @@ func (k *keepalived) merge(c *Cluster) {
 		}
 	}
 	k.oneSidedUnicast(c)
+	c.failbackNote = "keepalived preempts, because the preferred node has no nopreempt"
+	if slices.ContainsFunc(k.machines, func(m *vrrpMachine) bool { return len(m.checks) > 0 }) {
+		c.failbackNote += "; unlike in keepalived, a group that left after a failed check does not return as soon as the check passes; use hb_standby"
+	}
 }
 
 // nodes are the names of the machines, in their order. A file that is for one machine only does not name the other.
@@ -201,7 +206,7 @@ func (k *keepalived) watch(m *vrrpMachine, i *vrrpInstance, g *Group) {
 func (k *keepalived) score(m *vrrpMachine, i *vrrpInstance, g *Group, nodes []string, n int) {
 	l := Location{ID: i.name, Resource: g.ID, Node: nodes[n], Score: i.priority, What: "priority " + strconv.Itoa(i.priority), At: m.at(i.line)}
 	if len(k.machines) == 1 && i.state != "MASTER" && (i.priority < 100 || i.priority == 100 && i.state != "") {
-		l.Node, l.What = nodes[1], "a low priority and no state MASTER"
+		l.Node, l.What = nodes[1], "a guess, because this file has a low priority and no state MASTER"
 	}
 	m.c.Locations = append(m.c.Locations, l)
 }
@@ -229,7 +234,7 @@ func (k *keepalived) link(m *vrrpMachine, i *vrrpInstance) {
 	addrs := slices.Concat(i.own, i.peers)
 	at := slices.IndexFunc(m.c.Links, func(l Link) bool { return l.Interface == i.link })
 	if at < 0 {
-		m.c.Links = append(m.c.Links, Link{Interface: i.link, What: "interface " + i.link, At: m.at(i.line)})
+		m.c.Links = append(m.c.Links, Link{Interface: i.link, What: "interface " + i.link, At: m.at(cmp.Or(i.peersLine, i.line))})
 		at = len(m.c.Links) - 1
 	}
 	l := &m.c.Links[at]

@@ -49,7 +49,7 @@ func (k *keepalived) weigh(m *vrrpMachine, i *vrrpInstance, t tracked, op Operat
 		return op, false
 	case w.weight == 0:
 	case !known:
-		m.leave(t.line, what, "a failed check now always causes a failover; if the priorities differ by more than the weight, add action=alert to its monitor line")
+		m.leave(t.line, what, "a failed check now always causes a failover; if the priorities differ by more than the weight, or the peer has nopreempt, add action=alert to its monitor line")
 	case size <= gap || !slices.ContainsFunc(k.counterparts(i), func(peer counterpart) bool { return peer.machine != m && peer.preempts() }):
 		m.leave(t.line, what, "this weight alone causes no failover in keepalived, so a failed check only alerts; weights of several checks do not add up")
 		op.Options = append(slices.Clone(op.Options), Setting{Name: "on-fail", Value: "ignore"})

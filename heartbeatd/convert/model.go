@@ -31,7 +31,8 @@ type Cluster struct {
 
 	Left []Left
 
-	hosts []string // names in place of addresses, which may be those of the nodes
+	hosts        []string // names in place of addresses, which may be those of the nodes
+	failbackNote string   // explains auto_failback on, if Pacemaker's scores are not the reason
 }
 
 // Place is a line of a source.
@@ -156,6 +157,9 @@ type Location struct {
 	Score              int
 	What               string
 	At                 Place
+
+	rule    string // the expression that tests Attribute
+	byValue bool   // the score is the value of Attribute
 }
 
 // Together says that resources run on one node. Each one needs those before it.

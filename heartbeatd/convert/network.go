@@ -137,9 +137,12 @@ func (w *writer) reach() {
 		default:
 			w.ha = append(w.ha, line{text: "ping_group " + plain(r.ID) + " " + strings.Join(hosts, " "), note: r.What, what: r.What, at: r.At})
 		}
+		if len(hosts) > 0 && len(w.c.Nodes) == 2 {
+			w.pingRules(r, name, len(hosts))
+		}
 	}
 	if slices.ContainsFunc(w.ha, func(l line) bool { return strings.HasPrefix(l.text, "ping") }) {
-		w.ha = append(w.ha, line{text: "respawn hacluster " + config.BinDir + "/ipfail", note: "groups fail over to the node that reaches more ping nodes", what: "ping"})
+		w.ha = append(w.ha, line{text: "respawn hacluster " + config.BinDir + "/ipfail", note: "groups fail over to the node that reaches more ping nodes; they keep running if no node reaches any", what: "ping"})
 	}
 	for _, l := range w.c.Locations {
 		if l.Attribute != "" && !asked[l.Attribute] {

@@ -177,6 +177,9 @@ func (r *pcs) thing(e *entry) string {
 			}
 		case "Meta Attrs", "Meta Attributes":
 			meta = append(meta, r.pairs(b)...)
+		case "Utilization":
+			b.useAll()
+			r.leave(b.line, what+" utilization", noUtilization)
 		case "Operations":
 			operations = append(operations, r.operations(b)...)
 		case "Resource", "Group":

@@ -142,6 +142,7 @@ func (r *pcsCommands) create(c *call, class string) {
 func (r *pcsCommands) toGroup(id string, members []string, c *call) {
 	r.take("--group", id)
 	r.take(members...)
+	r.ungroup(id, members)
 	i := slices.IndexFunc(r.c.Groups, func(g *Group) bool { return g.ID == id })
 	if i < 0 {
 		r.c.Groups = append(r.c.Groups, &Group{ID: id, Members: members, What: "group " + id, At: r.at(c.line)})
@@ -157,6 +158,15 @@ func (r *pcsCommands) toGroup(id string, members []string, c *call) {
 		r.take("--after")
 	}
 	g.Members = slices.Insert(g.Members, at, members...)
+}
+
+// ungroup takes resources out of their groups, as pcs does before it adds them to the group id. pcs deletes another
+// group that becomes empty, together with its constraints; the writer reports those.
+func (r *pcsCommands) ungroup(id string, members []string) {
+	r.c.Groups = slices.DeleteFunc(r.c.Groups, func(g *Group) bool {
+		g.Members = slices.DeleteFunc(g.Members, func(m string) bool { return slices.Contains(members, m) })
+		return len(g.Members) == 0 && g.ID != id
+	})
 }
 
 // clone adds one. words are its name, if it has one, and its settings.

@@ -54,6 +54,7 @@ func (r *pcsCommands) location(c *call) {
 			l.Score = n
 			r.keep(find("score", c.set))
 		}
+		l.byValue = c.set.Get("score-attribute") != ""
 		r.take(c.plain()...)
 		// The expression may be one word in quotes.
 		r.ruled(l, strings.Fields(strings.Join((&call{args: words[2:]}).plain(), " ")))
@@ -103,7 +104,6 @@ func (r *pcsCommands) order(c *call) {
 	o := Order{ID: c.set.Get("id"), What: named("order", c.set.Get("id")), At: r.at(c.line)}
 	var sets [][]Ref
 	rest := c.plain()
-	r.take(rest...)
 	if n, ok := score(c.set.Get("score")); ok && n >= 0 {
 		r.keep(find("score", c.set))
 	}
@@ -112,9 +112,14 @@ func (r *pcsCommands) order(c *call) {
 		if n < 0 {
 			n = len(rest)
 		}
-		if n > 0 {
-			sets = append(sets, []Ref{refOf(rest[:n])})
+		if step := rest[:min(n, 2)]; n > 0 {
+			if !slices.Contains(rolesKnown, strings.ToLower(step[0])) {
+				step = step[:1]
+			}
+			sets = append(sets, []Ref{refOf(step)})
+			r.take(step...)
 		}
+		r.take("then")
 		rest = rest[min(n+1, len(rest)):]
 	}
 	if o.ID == "" && len(sets) > 1 {

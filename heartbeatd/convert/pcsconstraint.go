@@ -141,6 +141,7 @@ func (r *pcs) rules(l Location, e *entry) {
 		if n, ok := score(r.settings(strings.Fields(options), b.line).Get("score")); ok {
 			one.Score = n
 		}
+		one.byValue = strings.Contains(options, "score-attribute=")
 		var words []string
 		for _, x := range b.below {
 			_, text := x.head()

@@ -160,7 +160,7 @@ func (w *writer) failback() line {
 		}
 	}
 	if len(leave) > 0 && len(stay) == 0 {
-		return line{text: "auto_failback on", note: leave[0]}
+		return line{text: "auto_failback on", note: cmp.Or(w.c.failbackNote, leave[0])}
 	}
 	for _, r := range homesick {
 		w.leave(r.units[0].at, r.units[0].what, "this group no longer fails back automatically, because auto_failback off applies to all groups")

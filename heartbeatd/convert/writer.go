@@ -79,6 +79,7 @@ func (c *Cluster) Files(m Machine) (files []File, left int) {
 	w.haresources()
 	w.name()
 	w.sharedFailover()
+	w.dependences()
 	w.alerts()
 	w.audit()
 	w.settle()

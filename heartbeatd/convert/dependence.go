@@ -1,0 +1,24 @@
+package convert
+
+import (
+	"slices"
+	"strings"
+)
+
+// This file reports resources that convert word for word, but rely on something that the result no longer provides.
+
+func (w *writer) dependences() {
+	for _, l := range w.resources {
+		hasMirror := slices.ContainsFunc(l.row.members, func(x *Resource) bool { return x.isMirror() || x.Type == "drbddisk" })
+		for _, x := range l.row.members {
+			if i := slices.IndexFunc(x.Params, func(p Setting) bool {
+				return strings.HasPrefix(p.Value, "/dev/drbd") && !strings.HasPrefix(p.Value, "/dev/drbdpool")
+			}); i >= 0 && !hasMirror {
+				w.leave(x.At, x.What+" "+plain(x.Params[i].Name), "nothing in its group makes the DRBD device Primary, and drbdd has no auto-promote; put drbddisk::RESOURCE before it in haresources")
+			}
+			if x.Class == "ocf" && x.Provider == "pacemaker" && x.Type != "Dummy" {
+				w.leave(x.At, x.What, "its agent is a part of Pacemaker and may not work without it; test it, or remove it from haresources")
+			}
+		}
+	}
+}
