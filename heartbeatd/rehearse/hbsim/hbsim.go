@@ -163,7 +163,7 @@ func read(dir string) (*config.Config, error) {
 	if len(ha.Nodes) > 0 && !slices.Contains(ha.Nodes, strings.ToLower(host)) {
 		host = ha.Nodes[0]
 	}
-	c, found := config.Load(files, config.Env{Hostname: host})
+	c, found := config.Load(files, config.Env{Hostname: host, FenceAgent: sysenv.Env(dir).FenceAgent})
 	if i := slices.IndexFunc(found, func(f config.Finding) bool { return f.Refuse }); i >= 0 {
 		return nil, fmt.Errorf("heartbeat would not start: %s", found[i].Sentence())
 	}
