@@ -47,7 +47,8 @@ func (r *crm) read(lines []filetext.Line) {
 		case read == nil && unknownThings[s.words[0]] != "":
 			r.leave(s.line, what, unknownThings[s.words[0]])
 		case read == nil:
-			r.leave(s.line, s.words[0], "this is not a crm statement, so the result ignores it")
+			name, _, _ := strings.Cut(s.words[0], "=") // The rest of a wrapped line may begin with a password.
+			r.leave(s.line, name, "this is not a crm statement, so the result ignores it")
 		case len(s.words) < 2:
 			r.leave(s.line, what, "its name is missing")
 		default:

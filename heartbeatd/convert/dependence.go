@@ -10,6 +10,9 @@ import (
 func (w *writer) dependences() {
 	for _, l := range w.resources {
 		hasMirror := slices.ContainsFunc(l.row.members, func(x *Resource) bool { return x.isMirror() || x.Type == "drbddisk" })
+		if hasMirror && len(w.c.Nodes) > 2 && (!l.row.only || len(l.row.order) > 1) {
+			w.leave(l.at, l.what, "a mirror has two nodes, but its group may fail over to any node; add \"prefer GROUP PEER only\" to haext.cf")
+		}
 		for _, x := range l.row.members {
 			if i := slices.IndexFunc(x.Params, func(p Setting) bool {
 				return strings.HasPrefix(p.Value, "/dev/drbd") && !strings.HasPrefix(p.Value, "/dev/drbdpool")

@@ -76,8 +76,8 @@ func (w *writer) fenceTimes(devices []*Resource) {
 	delay, _ := span(w.property("priority-fencing-delay").Value)
 	for _, r := range devices {
 		for _, op := range r.Operations {
-			if t, ok := span(op.Options.Get("interval")); ok && op.Name == "monitor" && t >= time.Minute {
-				every = min(every, t)
+			if t, ok := span(op.Options.Get("interval")); ok && op.Name == "monitor" && t > 0 {
+				every = min(every, max(t, time.Minute)) // the minimum of stonith_check
 			}
 		}
 		for _, v := range strings.FieldsFunc(r.Params.Get("pcmk_delay_base")+";"+r.Params.Get("pcmk_delay_max"), func(c rune) bool { return strings.ContainsRune("; ", c) }) {

@@ -40,6 +40,8 @@ func TestDependences(t *testing.T) {
 	checkMeanings(t, map[string]meaning{
 		"mirror in the group":     {source: files + "colocation c inf: f m:Master\n", has: "drbddisk::r3 Filesystem"},
 		"mirror in another group": {source: files, lost: "line 3: primitive f device: nothing in its group makes the DRBD device Primary"},
+		"mirror on three nodes":   {source: files + "colocation c inf: f m:Master\nnode c\n", lost: "a mirror has two nodes"},
+		"third node banned":       {source: files + "colocation c inf: f m:Master\nnode c\nlocation l m -inf: c\n", has: " b only"},
 		"agent of Pacemaker":      {source: crmNodes + "primitive s ocf:pacemaker:SysInfo\n", lost: "line 3: primitive s: its agent is a part of Pacemaker"},
 	})
 }
@@ -50,5 +52,22 @@ func TestPcsCommandsThatRegroup(t *testing.T) {
 		"move within a group":   {source: twoPrims + "pcs resource group add g web vip\npcs resource group add g web --after vip\n", has: "\na IPaddr2::192.0.2.10 nginx "},
 		"words after an order": {source: twoPrims + "pcs constraint colocation add web with vip\npcs constraint order web then vip soon\n",
 			has: "\na nginx IPaddr2", lost: "line 5: pcs constraint order soon"},
+	})
+}
+
+func TestTimesThatWouldDisableAReaction(t *testing.T) {
+	const web = crmNodes + "primitive w lsb:web op monitor interval="
+	checkMeanings(t, map[string]meaning{
+		"short failure-timeout": {source: web + "10 meta migration-threshold=4 failure-timeout=90\n", has: "restarts=3 within=10m"},
+		"long failure-timeout":  {source: web + "10 meta migration-threshold=4 failure-timeout=20min\n", has: "restarts=3 within=20m"},
+		"no restarts":           {source: web + "10 meta migration-threshold=1 failure-timeout=90\n", has: "restarts=0 within=90s"},
+		"rare checks":           {source: web + "57min\n", has: "within=2h"},
+		"frequent fence checks": {source: web + "10\nprimitive s stonith:external/ssh params hostlist=a,b op monitor interval=15\n", has: "stonith_check 1m"},
+	})
+}
+
+func TestWrappedPasswordIsNotQuoted(t *testing.T) {
+	checkMeanings(t, map[string]meaning{
+		"crm": {source: crmNodes + "primitive w ocf:x:y params user=u\npasswd=opensesame\n", lacks: "opensesame", lost: "line 4: passwd"},
 	})
 }

@@ -57,6 +57,8 @@ func (w *writer) collect() {
 			switch {
 			case r == nil:
 				w.leave(g.At, g.What, "the input does not define the resource "+id)
+			case slices.ContainsFunc(w.c.Clones, func(c *Clone) bool { return c.Of == id }):
+				w.leave(g.At, g.What, id+" is also cloned, so it is left out of this group")
 			case inside[id]:
 				w.leave(r.At, r.What, "it is also in another group, and stays only in the first one")
 			default:

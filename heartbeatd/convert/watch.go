@@ -122,8 +122,14 @@ func (w *writer) monitor(r *row, n int, x *Resource, op *Operation, question str
 		w.leave(threshold.At, threshold.String(), "Pacemaker fails over as soon as a restart fails, but heartbeatd keeps trying on the same node; to get a failover, give the monitor lines a small restarts= and no action=restart")
 	}
 	within := meta("failure-timeout")
-	if t, ok := span(within.Value); ok && t >= time.Minute && limited {
-		add("within="+config.ShortTime(t.Round(time.Second)), within.String())
+	period, given := span(within.Value)
+	if given = given && period >= time.Minute && limited; !given {
+		period = time.Hour // the default of within=
+	}
+	if needed := timeOfRestarts(options); needed > period {
+		add("within="+config.ShortTime(needed), "within= is long enough for the restarts to be used up")
+	} else if given {
+		add("within="+config.ShortTime(period.Round(time.Second)), within.String())
 	}
 	if op.Check.Kind == monitor.Program { // For keepalived, every exit code but 0 is a failure, even that of a Nagios plugin.
 		options = append(options, "codes=plain")
@@ -134,6 +140,28 @@ func (w *writer) monitor(r *row, n int, x *Resource, op *Operation, question str
 		options = append(options, url)
 	}
 	w.monitors = append(w.monitors, watched{r, n, line{text: strings.Join(options, " "), note: strings.Join(notes, "; "), what: x.What + " " + op.What, at: op.At}})
+}
+
+// timeOfRestarts estimates how long a resource that keeps failing takes to use up the restarts of a monitor line.
+// Pacemaker forgets failures only after a time without any, but within= is a sliding window: if it is shorter than this,
+// the group never fails over. It returns 0 if the restarts are not limited, or so many that this is reported.
+func timeOfRestarts(options []string) time.Duration {
+	value := map[string]string{"restarts": "2", "grace": "1m", "interval": "30s", "timeout": "20s"}
+	for _, o := range options {
+		name, v, _ := strings.Cut(o, "=")
+		value[name] = v
+	}
+	of := func(name string) time.Duration {
+		t, _ := span(value[name])
+		return t
+	}
+	restarts, _ := strconv.Atoi(value["restarts"])
+	if value["action"] != "" || restarts >= manyRestarts {
+		return 0
+	}
+	const checks, stopAndStart = 3, time.Minute
+	round := of("grace") + of("interval") + checks*of("timeout") + stopAndStart
+	return (time.Duration(restarts) * round).Round(time.Minute)
 }
 
 // runsAgent reports whether word n of the newest line of haresources is an OCF agent, which has its own check.
