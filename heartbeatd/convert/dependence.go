@@ -19,9 +19,17 @@ func (w *writer) dependences() {
 			}); i >= 0 && !hasMirror {
 				w.leave(x.At, x.What+" "+plain(x.Params[i].Name), "nothing in its group makes the DRBD device Primary, and drbdd has no auto-promote; put drbddisk::RESOURCE before it in haresources")
 			}
-			if x.Class == "ocf" && x.Provider == "pacemaker" && x.Type != "Dummy" {
+			if needsLockManager(x) {
+				w.leave(x.At, x.What, "it needs Corosync and its lock manager, which heartbeatd does not replace, so it does not start without them")
+			} else if x.Class == "ocf" && x.Provider == "pacemaker" && x.Type != "Dummy" {
 				w.leave(x.At, x.What, "its agent is a part of Pacemaker and may not work without it; test it, or remove it from haresources")
 			}
 		}
 	}
+}
+
+// needsLockManager reports whether a resource is, or uses, the distributed lock manager of a Corosync cluster.
+func needsLockManager(x *Resource) bool {
+	return slices.Contains([]string{"controld", "dlm", "lvmlockd", "clvm", "clvmd"}, x.Type) ||
+		x.Params.Get("fstype") == "gfs2" || x.Params.Get("vg_access_mode") == "lvmlockd" || x.Params.Get("vg_access_mode") == "clvmd"
 }

@@ -205,10 +205,22 @@ func (k *keepalived) watch(m *vrrpMachine, i *vrrpInstance, g *Group) {
 // score says how gladly a machine has the group. One file alone only tells whether its own machine comes first.
 func (k *keepalived) score(m *vrrpMachine, i *vrrpInstance, g *Group, nodes []string, n int) {
 	l := Location{ID: i.name, Resource: g.ID, Node: nodes[n], Score: i.priority, What: "priority " + strconv.Itoa(i.priority), At: m.at(i.line)}
-	if len(k.machines) == 1 && i.state != "MASTER" && (i.priority < 100 || i.priority == 100 && i.state != "") {
-		l.Node, l.What = nodes[1], "a guess, because this file has a low priority and no state MASTER"
+	if len(k.machines) == 1 && i.state != "MASTER" {
+		l.What = "the preferred node is a guess from " + l.What + ", without the peer's file"
+		if m.seemsBackup(i) {
+			l.Node = nodes[1]
+		}
 	}
 	m.c.Locations = append(m.c.Locations, l)
+}
+
+// seemsBackup guesses whether the peer has the higher priority for an instance. A file with different priorities shares
+// the instances between the nodes, and has the highest priority for its own.
+func (m *vrrpMachine) seemsBackup(i *vrrpInstance) bool {
+	if slices.ContainsFunc(m.instances, func(o *vrrpInstance) bool { return o.priority != i.priority }) {
+		return slices.ContainsFunc(m.instances, func(o *vrrpInstance) bool { return o.priority > i.priority })
+	}
+	return i.priority < 100 || i.priority == 100 && i.state != ""
 }
 
 // times are those of the advertisements: after three that are missing the other machine takes over.

@@ -29,6 +29,9 @@ func (r *pcsCommands) location(c *call) {
 		l.Resource, l.Node, l.Score = name, strings.ToLower(node), sign*n
 		if l.ID == "" {
 			l.What = "location " + name + " " + cmp.Or(value, "INFINITY")
+			if sign < 0 {
+				l.What = "location " + name + " avoids " + l.Node
+			}
 		}
 		r.c.Locations = append(r.c.Locations, l)
 	}

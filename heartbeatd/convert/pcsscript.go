@@ -12,7 +12,7 @@ import (
 
 // pcsWithoutEffect are the commands that do not change the configuration.
 var pcsWithoutEffect = []string{"status", "config show", "host auth", "cluster auth", "cluster cib", "cluster cib-push", "cluster start", "cluster stop",
-	"cluster enable", "cluster disable", "cluster status", "cluster sync", "cluster verify", "resource cleanup", "resource refresh", "resource describe",
+	"cluster enable", "cluster disable", "cluster status", "cluster sync", "cluster verify", "resource cleanup", "resource refresh", "resource restart", "resource describe",
 	"resource standards", "resource providers", "resource agents", "stonith describe", "stonith cleanup", "stonith history"}
 
 // pcsQueries are the second words of commands that print something.
@@ -77,6 +77,7 @@ func (r *pcsCommands) read(lines []filetext.Line) {
 		case len(s.words) == 1 && strings.HasSuffix(s.words[0], ")") && !strings.Contains(s.words[0], "("): // A pattern of "case", which is reported.
 		case opensBlock(s.words):
 			r.leave(s.line, "shell "+plain(strings.TrimRight(s.words[0], "(){")), "the script is not run, so each pcs command inside is converted as if it ran once")
+		case s.isInput: // The command that reads it is reported, unless it has no effect.
 		default:
 			name, _, _ := strings.Cut(s.words[0], "=")
 			r.leave(s.line, "command "+plain(path.Base(name)), "only pcs commands are converted; run it yourself if it is still needed")

@@ -42,6 +42,9 @@ func TestDependences(t *testing.T) {
 		"mirror in another group": {source: files, lost: "line 3: primitive f device: nothing in its group makes the DRBD device Primary"},
 		"mirror on three nodes":   {source: files + "colocation c inf: f m:Master\nnode c\n", lost: "a mirror has two nodes"},
 		"third node banned":       {source: files + "colocation c inf: f m:Master\nnode c\nlocation l m -inf: c\n", has: " b only"},
+		"cloned GFS2":             {source: crmNodes + "primitive f Filesystem params device=/dev/sdb directory=/srv fstype=gfs2\ngroup g f\nclone k g\n", lacks: "at boot", lost: "need Corosync"},
+		"volume group with locks": {source: crmNodes + "primitive l LVM-activate params vgname=v vg_access_mode=lvmlockd\n", lost: "it needs Corosync"},
+		"cloned virtual IP":       {source: crmNodes + "primitive v IPaddr2 params ip=192.0.2.10\nclone k v\n", lacks: "at boot", lost: "cannot be on several nodes"},
 		"agent of Pacemaker":      {source: crmNodes + "primitive s ocf:pacemaker:SysInfo\n", lost: "line 3: primitive s: its agent is a part of Pacemaker"},
 	})
 }
@@ -66,8 +69,22 @@ func TestTimesThatWouldDisableAReaction(t *testing.T) {
 	})
 }
 
-func TestWrappedPasswordIsNotQuoted(t *testing.T) {
+func TestPasswordOnItsOwnLineIsNotQuoted(t *testing.T) {
 	checkMeanings(t, map[string]meaning{
-		"crm": {source: crmNodes + "primitive w ocf:x:y params user=u\npasswd=opensesame\n", lacks: "opensesame", lost: "line 4: passwd"},
+		"here-document": {source: twoNodes + "pcs cluster auth a b <<'END'\nopensesame\nEND\nmkdir /srv\n", lacks: "opensesame", lost: "line 5: command mkdir"},
+		"crm":           {source: crmNodes + "primitive w ocf:x:y params user=u\npasswd=opensesame\n", lacks: "opensesame", lost: "line 4: passwd"},
 	})
+}
+
+func TestOneFileThatSharesItsInstances(t *testing.T) {
+	instance := func(name, priority, address string) string {
+		return "vrrp_instance " + name + " {\nstate BACKUP\npriority " + priority + "\nvirtual_ipaddress {\n" + address + "\n}\n}\n"
+	}
+	file := instance("own", "90", "192.0.2.10") + instance("other", "40", "192.0.2.20")
+	got := converted(t, []Source{{"in", []byte(file)}}, Options{Nodes: []string{"a", "b"}})
+	for _, want := range []string{"\na IPaddr2::192.0.2.10", "\nb IPaddr2::192.0.2.20", "is a guess"} {
+		if !strings.Contains(got, want) {
+			t.Errorf("want %q in\n%s", want, got)
+		}
+	}
 }

@@ -1,6 +1,7 @@
 package convert
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 
@@ -15,6 +16,8 @@ type shellCommand struct {
 	statement
 	// unknown is the first expansion whose value only a running shell has, such as $HOST or $(.
 	unknown string
+	// isInput marks a line of a here-document, which is the input of an earlier command and may be a password.
+	isInput bool
 }
 
 type shell struct {
@@ -39,12 +42,31 @@ func opensBlock(words []string) bool {
 	return slices.Contains(shellOpeners, words[0]) || last == "{" || strings.HasSuffix(last, "(){")
 }
 
+var hereDocument = regexp.MustCompile(`<<-?\s*['"\\]?(\w+)`)
+
 func shellCommands(lines []filetext.Line) []shellCommand {
 	sh := shell{variables: map[string]string{}}
-	for _, l := range joinedLines(lines) {
+	lines = joinedLines(lines)
+	last := map[string]int{} // the index of the last line with each text
+	for i, l := range lines {
+		last[strings.TrimSpace(l.Text)] = i
+	}
+	delimiter := "" // of the current here-document
+	for i, l := range lines {
+		if delimiter != "" && strings.TrimSpace(l.Text) == delimiter {
+			delimiter = ""
+			continue
+		}
+		first := len(sh.commands)
 		sh.current.line = l.Num
 		sh.line(l.Text)
 		sh.endCommand()
+		for n := first; n < len(sh.commands); n++ {
+			sh.commands[n].isInput = delimiter != ""
+		}
+		if m := hereDocument.FindStringSubmatch(l.Text); m != nil && delimiter == "" && last[m[1]] > i {
+			delimiter = m[1]
+		}
 	}
 	return sh.commands
 }

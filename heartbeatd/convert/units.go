@@ -3,6 +3,7 @@ package convert
 import (
 	"cmp"
 	"slices"
+	"strings"
 )
 
 // unit is what stays together in a line of haresources: the members of a group, a resource of its own, or a mirrored disk.
@@ -111,16 +112,22 @@ func (w *writer) clone(c *Clone) {
 		return
 	}
 	w.everywhere[c.ID], w.everywhere[c.Of] = true, true
+	members := []*Resource{r}
 	for _, g := range w.c.Groups {
 		if g.ID == c.Of {
 			for _, m := range g.Members {
-				w.everywhere[m] = true
+				w.everywhere[m], members = true, append(members, w.c.resource(m))
 			}
 		}
 	}
+	members = slices.DeleteFunc(members, func(x *Resource) bool { return x == nil })
 	switch {
 	case r != nil && r.isPing():
 		w.pings = append(w.pings, r)
+	case slices.ContainsFunc(members, needsLockManager):
+		w.leave(c.At, c.What, "it is left out; cluster file systems and shared volume groups need Corosync and its lock manager, which heartbeatd does not replace")
+	case slices.ContainsFunc(members, func(x *Resource) bool { return strings.HasPrefix(x.Type, "IPaddr") }):
+		w.leave(c.At, c.What, "a virtual IP cannot be on several nodes, so it is left out; to run it on one node, add it to haresources")
 	case r != nil && (r.Class == "systemd" || r.Class == "lsb" || r.Class == "service"):
 		w.leave(c.At, c.What, "clones are not supported, so it is left out; to run it on all nodes, use: systemctl enable "+plain(r.Type))
 	default:
