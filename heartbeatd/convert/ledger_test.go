@@ -27,7 +27,7 @@ func result(sources []Source, opt Options) string {
 // inert matches the lines in which a further word may be ignored, as it may in the lines below them: comments, the
 // settings of the protocols that heartbeatd replaces, and commands that configure nothing.
 var inert = regexp.MustCompile(`^\s*([#!]|$)|` +
-	`^\s*(@\S+ +)?(authentication|virtual_router_id|garp_|smtp_|notification_email_from|enable_script_security|vrrp_(version|skip|garp|gna|strict))|` +
+	`^\s*(@\S+ +)?(authentication|virtual_router_id|garp_|smtp_|notification_email_from|vrrp_(version|skip|garp|gna))|` +
 	`^\s*(version|nodeid|provider|two_node|expected_votes|to_\w+|timestamp|logfile|crypto_hash|mcast\w+|ringnumber|ver|compatibility|rrp_mode|threads|fileline):|` +
 	`^\s*(dc-version|cluster-infrastructure|have-watchdog|last-lrm-refresh|Description|Cluster UUID):|` +
 	`controld|small\.sh|wait_for_all: 0|` + // a resource whose clone is reported, a script that nothing tracks, an option that is off

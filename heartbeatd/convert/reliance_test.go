@@ -49,10 +49,11 @@ func TestDependences(t *testing.T) {
 	})
 }
 
-func TestPcsCommandsThatRegroup(t *testing.T) {
+func TestPcsCommands(t *testing.T) {
 	checkMeanings(t, map[string]meaning{
-		"move to another group": {source: twoPrims + "pcs resource group add old web\npcs resource group add new vip web\n", has: "\na IPaddr2::192.0.2.10 nginx", lacks: "group old"},
-		"move within a group":   {source: twoPrims + "pcs resource group add g web vip\npcs resource group add g web --after vip\n", has: "\na IPaddr2::192.0.2.10 nginx "},
+		"after sudo or a prompt": {source: "sudo " + twoNodes + "[root@a ~]# pcs resource create w lsb:web\n", has: "\na web"},
+		"move to another group":  {source: twoPrims + "pcs resource group add old web\npcs resource group add new vip web\n", has: "\na IPaddr2::192.0.2.10 nginx", lacks: "group old"},
+		"move within a group":    {source: twoPrims + "pcs resource group add g web vip\npcs resource group add g web --after vip\n", has: "\na IPaddr2::192.0.2.10 nginx "},
 		"words after an order": {source: twoPrims + "pcs constraint colocation add web with vip\npcs constraint order web then vip soon\n",
 			has: "\na nginx IPaddr2", lost: "line 5: pcs constraint order soon"},
 	})

@@ -30,7 +30,7 @@ var Kinds = []string{"crm", "pcs", "keepalived", "corosync"}
 // signs are words with which lines of a format begin. The kind with the most lines is it.
 var signs = map[string][]string{
 	"crm": {"node", "primitive", "group", "clone", "ms", "master", "colocation", "collocation", "order", "location", "property", "rsc_defaults", "op_defaults", "rsc_template", "fencing_topology", "fencing-topology"},
-	"pcs": {"pcs", "Cluster Name:", "Corosync Nodes:", "Pacemaker Nodes:", "Resources:", "Resource:", "Group:", "Clone:", "Master:", "Operations:", "Attributes:", "Meta Attrs:", "Meta Attributes:",
+	"pcs": {"Cluster Name:", "Corosync Nodes:", "Pacemaker Nodes:", "Resources:", "Resource:", "Group:", "Clone:", "Master:", "Operations:", "Attributes:", "Meta Attrs:", "Meta Attributes:",
 		"Stonith Devices:", "Location Constraints:", "Cluster Properties:"},
 	"keepalived": {"vrrp_instance", "vrrp_script", "vrrp_sync_group", "virtual_ipaddress", "global_defs", "virtual_router_id", "virtual_server", "include"},
 	"corosync":   {"totem {", "nodelist {", "quorum {", "interface {", "cluster_name:", "ring0_addr:", "nodeid:", "transport:", "version:", "provider:", "bindnetaddr:"},
@@ -41,6 +41,10 @@ func recognise(lines []filetext.Line) string {
 	points := map[string]int{}
 	for _, l := range lines {
 		text := strings.TrimSpace(l.Text)
+		if !strings.HasPrefix(text, "#") && commandAt(strings.Fields(text)) > 0 { // It may follow sudo or a prompt, or have a path.
+			points["pcs"]++
+			continue
+		}
 		for kind, words := range signs {
 			if slices.ContainsFunc(words, func(w string) bool {
 				rest, ok := strings.CutPrefix(text, w)
