@@ -26,7 +26,7 @@ func (d *Daemon) byHand(ctx context.Context, p ctl.Peer, verb string, args []str
 	ev.Groups = d.conf.Resources.GroupsWith(d.secrets.Resolve(args[0]))
 	if len(ev.Groups) == 0 {
 		return ctl.GroupReply{Verdict: cluster.HandRefused.String(),
-			Text: "heartbeat does not know group " + d.secrets.Text(args[0]) + " yet: run \"heartbeat -r\" to reload haresources"}, nil
+			Text: "heartbeat does not know group " + d.secrets.Text(args[0]) + " yet: run \"systemctl reload heartbeat\" (or \"heartbeat -r\") to read haresources again"}, nil
 	}
 	a, err := d.hands.ask(ctx, d, ev.ID, func() {
 		switch {
@@ -34,6 +34,11 @@ func (d *Daemon) byHand(ctx context.Context, p ctl.Peer, verb string, args []str
 			ev.From = cluster.FromRC
 		case d.jobRuns && (args[1] == d.jobMark() || args[1] == "-" && descends(p.PID, os.Getpid())):
 			ev.From = cluster.FromJob
+		case p.PID != d.lastByHand: // The command repeats its request while the cluster is busy.
+			d.lastByHand = p.PID
+			text := d.secrets.Text("ResourceManager " + verb + " " + args[0] + " was run by hand")
+			d.log.Infof("%s", text)
+			d.record.Said(text)
 		}
 		d.step(ev)
 	})

@@ -111,6 +111,7 @@ type Daemon struct {
 	loadFile   *os.File
 	loadAt     time.Time // when /proc/loadavg was read
 	jobRuns    bool
+	lastByHand int // the PID of the last ResourceManager command that was logged
 	jobEndedAt time.Time
 	lastRun    cluster.Run // the job that runs, or ran last
 	watched    []*watched  // the monitors, as the core numbers them

@@ -133,7 +133,7 @@ func (d *Daemon) watchConf() {
 		for i, n := range names {
 			names[i] = filepath.Join(d.paths.Conf, n)
 		}
-		d.log.Infof("%s changed; run \"heartbeat -r\" to reload (or send SIGHUP to pid %d)", strings.Join(names, ", "), os.Getpid())
+		d.log.Infof("%s changed; run \"systemctl reload heartbeat\" or \"heartbeat -r\" (or send SIGHUP to pid %d)", strings.Join(names, ", "), os.Getpid())
 		d.noteUnread()
 	}, nil)
 	if err != nil {

@@ -39,9 +39,9 @@ func TestReloadKeepsResources(t *testing.T) {
 	a.hangup()
 	a.logged("Configuration unchanged.")
 	a.rewrite("ha.cf", func(s string) string { return s + "hopfudge 2\n" })
-	a.logged("changed; run \"heartbeat -r\" to reload") // noticed, not used
+	a.logged("changed; run \"systemctl reload heartbeat\"") // noticed, not used
 	a.until("warning in the view", func() bool {
-		return strings.Contains(strings.Join(a.view().Warnings, ""), "changed since heartbeat loaded the configuration: ha.cf;")
+		return strings.Contains(strings.Join(a.view().Warnings, ""), "changed since heartbeat loaded the configuration: ha.cf; run \"systemctl reload heartbeat\"")
 	})
 	a.hangup()
 	e := a.end()

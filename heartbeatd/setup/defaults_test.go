@@ -138,3 +138,17 @@ func FuzzPassword(f *testing.F) {
 		}
 	})
 }
+
+func TestFurtherGroupsAreNamed(t *testing.T) {
+	a := twoNodes(t)
+	pairOf(t, a.SetAddress("192.0.2.10/24"), a.AddService("redis-server"))
+	a.Groups = []string{"serv-b 192.0.2.20/24 nginx", "serv-b 192.0.2.21/24", "serv-a 192.0.2.22/24 redis-server@b", "serv-a haproxy"}
+	c, found, text := load(a)
+	var names []string
+	for _, g := range c.Resources.Groups {
+		names = append(names, g.Name)
+	}
+	if got := strings.Join(names, ","); got != "redis,nginx,,," || found.Refused() {
+		t.Errorf("names %q, findings %+v:\n%s", got, found, text)
+	}
+}

@@ -135,29 +135,48 @@ func (a *Answers) haresources() string {
 	return strings.Join(groups, "\n") + "\n"
 }
 
-// groupName returns a name for the first group, or "" if there is no good one.
-func (a *Answers) groupName() string {
-	if len(a.Services) == 0 {
+// serviceName returns a name for a group with these services, or "" if there is no good one.
+func serviceName(words []string) string {
+	if len(words) == 0 {
 		return ""
 	}
-	script, argument, _ := strings.Cut(a.Services[0], "::")
+	script, argument, _ := strings.Cut(words[0], "::")
 	name, _, _ := strings.Cut(script, "@")
 	if path.IsAbs(argument) { // Compose::/srv/app
 		name = path.Base(argument)
 	}
-	for _, word := range slices.Backward(a.Services) {
+	for _, word := range slices.Backward(words) {
 		if s := services.Find(word); s != nil && s.Name != "" {
 			name = s.Name
 		}
 	}
 	const letters = "abcdefghijklmnopqrstuvwxyz"
-	name, key := strings.ToLower(name), a.resources()[0]
-	valid := name != "" && len(name) < 64 && strings.Contains(letters, name[:1]) && strings.Trim(name, letters+"0123456789-_.") == ""
-	taken := slices.Concat([]string{"all", "local", "foreign", "failback", "none", "only", key}, a.Names(), a.otherResources())
-	if !valid || slices.Contains(taken, name) || slices.Contains(a.otherResources(), key) || a.sets("group", key) || a.sets("group", name) {
+	name = strings.ToLower(name)
+	if name == "" || len(name) >= 64 || !strings.Contains(letters, name[:1]) || strings.Trim(name, letters+"0123456789-_.") != "" {
 		return ""
 	}
 	return name
+}
+
+// nameGroups writes a group line for each group that has a good and unambiguous name.
+func (a *Answers) nameGroups(t *text) {
+	groups := [][]string{a.resources()}
+	for _, line := range a.Groups {
+		groups = append(groups, strings.Fields(line)[1:])
+	}
+	taken := append([]string{"all", "local", "foreign", "failback", "none", "only"}, a.Names()...)
+	for i, words := range groups {
+		name := serviceName(slices.DeleteFunc(slices.Clone(words), func(word string) bool { return !isService(word) }))
+		if name == "" {
+			continue
+		}
+		key, others := words[0], slices.Concat(slices.Concat(groups[:i]...), slices.Concat(groups[i+1:]...))
+		if name == key || slices.Contains(taken, name) || slices.Contains(others, name) || slices.Contains(others, key) || a.sets("group", key) || a.sets("group", name) {
+			continue
+		}
+		taken = append(taken, name)
+		t.explained("group "+name+" "+key, "the group's name in the status, alerts and commands")
+	}
 }
 
 // syslogAlert works on a machine that cannot send mail.
@@ -165,9 +184,7 @@ const syslogAlert = `/bin/sh -c 'exec logger --priority daemon.warning -t heartb
 
 func (a *Answers) haext() string {
 	var t text
-	if name := a.groupName(); name != "" {
-		t.explained("group "+name+" "+a.resources()[0], "the group's name in the status, alerts and commands")
-	}
+	a.nameGroups(&t)
 	t.explained("monitor all", "restart a failed resource; fail over if that does not help, or if the client link is lost")
 	all := slices.Concat(a.Services, a.otherResources())
 	var same []string

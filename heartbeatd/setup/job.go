@@ -13,6 +13,12 @@ import (
 // notServices are the scripts that are neither installed by a package of their own nor started at boot.
 var notServices = []string{"Delay", "drbddisk", "drbdupper", "Filesystem", "IPsrcaddr", "LVM", "MailTo", "portblock", "SendArp", "WakeOnLan"}
 
+func isService(word string) bool {
+	script, _, _ := strings.Cut(word, "::")
+	_, isVIP := vip.Parse(word)
+	return !isVIP && !slices.Contains(notServices, script)
+}
+
 // Job returns what hb_init --apply needs to know of the answers.
 func (a *Answers) Job() *plan.Job {
 	j := &plan.Job{Disk: a.Disk, Mount: a.Mount, Gateway: a.Gateway, Witness: a.Witness != "", Fenced: len(a.Devices) > 0 || a.sets("stonith_host", "")}
@@ -20,8 +26,7 @@ func (a *Answers) Job() *plan.Job {
 		j.Nodes = append(j.Nodes, plan.Node{Name: n.Name, Addr: n.Addr, Replication: n.drbdAddress()})
 	}
 	for i, word := range slices.Concat(a.Services, a.otherResources()) {
-		script, _, _ := strings.Cut(word, "::")
-		if _, isVIP := vip.Parse(word); !isVIP && !slices.Contains(notServices, script) {
+		if isService(word) {
 			j.Services = append(j.Services, plan.Service{Word: word, OnMirror: a.Disk != "" && i < len(a.Services)})
 		}
 	}

@@ -92,7 +92,7 @@ func PartOf(text string) Part {
 		return slices.ContainsFunc(kinds, func(k *regexp.Regexp) bool { return k.MatchString(text) })
 	}
 	switch {
-	case is(dead, standby, goodbye, stopping, failed, starting, back):
+	case is(dead, standby, goodbye, stopping, failed, starting, back, reload, byHand):
 		return Cause
 	case is(running):
 		return Script

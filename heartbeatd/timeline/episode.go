@@ -34,6 +34,7 @@ type Step struct {
 	Op       string // start, stop
 	Resource string // name of its script or unit
 	Args     string
+	Group    string        // the name of its group, if the caller knows one
 	Took     time.Duration // -1: the log does not say
 }
 
@@ -50,6 +51,8 @@ var (
 	failed   = regexp.MustCompile(`^(\S+)(?: of group \S+)? has failed: (.*)$`)
 	starting = regexp.MustCompile(`^Configuration validated\. Starting heartbeat`)
 	back     = regexp.MustCompile(`^Heartbeat restart on node (\S+)$`)
+	reload   = regexp.MustCompile(`^Heartbeat restart triggered\.`)
+	byHand   = regexp.MustCompile(`^(ResourceManager \S+ \S+) was run by hand$`)
 	notable  = regexp.MustCompile(`^(?:Cluster node \S+ returning after partition|node \S+ now reset|Host \S+ not reset|Resetting node|Return code [1-9]|CRIT|` +
 		`Both machines own our resources|both nodes run|this node is cut off|.*[Ss]plit-[Bb]rain detected|group \S+ is to leave|.* has failed for good|Giving up resources due to failure|the witness lets|` +
 		`group \S+ must fail over|the witness has given its vote|no failover from |` +
@@ -65,7 +68,7 @@ const maxNotes = 8
 
 // Episodes finds what happened. The records are in the order of their time.
 func Episodes(records []Record) (all []*Episode) {
-	b := builder{last: map[string]pending{}, left: map[string]bool{}}
+	b := builder{last: map[string]pending{}, left: map[string]bool{}, up: map[string]time.Time{}, down: map[string]bool{}, reloaded: map[string]time.Time{}}
 	for i, r := range records {
 		if i > 0 && slices.ContainsFunc(records[max(0, i-20):i], func(o Record) bool { // the same line in two files
 			return o.Text == r.Text && o.Node == r.Node && o.Program == r.Program && r.At.Sub(o.At) < time.Second && o.Fine != r.Fine
@@ -90,6 +93,10 @@ type builder struct {
 	last map[string]pending // what each node is doing
 	gone time.Time          // when the first service went
 	left map[string]bool    // nodes that said goodbye: their silence is no news
+
+	up       map[string]time.Time // when each node last started
+	down     map[string]bool      // nodes that have stopped or died since
+	reloaded map[string]time.Time // when each node last began a reload
 }
 
 // pending is a step that still runs, and the process that does it.
@@ -112,6 +119,9 @@ const began = "heartbeat is started on "
 
 // endsBy tells whether a further cause is a story of its own, however soon it comes.
 func (e *Episode) endsBy(event string) bool {
+	if e.isCommand() {
+		return true
+	}
 	if e.Event == event || strings.Contains(e.Event, " fails ") && !strings.HasSuffix(event, " dies") {
 		return false
 	}
@@ -140,11 +150,37 @@ func (b *builder) because(r Record, cause, event string) {
 
 // started: a node says so itself, or another one hears it again.
 func (b *builder) started(r Record, node, event string) {
+	if !b.down[node] && r.At.Sub(b.reloaded[node]) <= together {
+		return
+	}
+	// A peer logs the same line for a start and for a reload. It would have seen the node go before a start.
+	if _, watching := b.up[r.Node]; watching && node != r.Node && !b.down[node] && r.At.Sub(b.up[node]) > together {
+		b.command(r, "heartbeat was reloaded or restarted on "+node)
+		return
+	}
+	b.up[node] = r.At
+	delete(b.down, node)
 	delete(b.left, node)
 	b.because(r, began+node, event)
 	if names, ok := strings.CutPrefix(b.now.Cause, began); ok && !slices.Contains(strings.Split(names, " and "), node) {
 		b.now.Cause += " and " + node
 	}
+}
+
+// command begins an episode with something that an operator did and that hb_sim cannot play.
+func (b *builder) command(r Record, cause string) {
+	if b.now == nil || b.now.Cause != cause || r.At.Sub(b.now.At) > atOnce {
+		b.close()
+	}
+	e := b.open(r, together)
+	e.Cause = cause
+	if e.Number == 0 {
+		e.Number, e.Before = r.Number, r.Before
+	}
+}
+
+func (e *Episode) isCommand() bool {
+	return e.Event == "" && e.Cause != "" && !strings.HasPrefix(e.Cause, began)
 }
 
 func (b *builder) read(r Record) {
@@ -153,7 +189,7 @@ func (b *builder) read(r Record) {
 	switch {
 	case dead.MatchString(text):
 		m := dead.FindStringSubmatch(text)
-		if b.left[m[1]] {
+		if b.down[m[1]] = true; b.left[m[1]] {
 			return
 		}
 		b.because(r, m[1]+" sent no heartbeats: "+r.Node+" declared it dead", m[1]+" dies")
@@ -169,9 +205,15 @@ func (b *builder) read(r Record) {
 	case goodbye.MatchString(text):
 		m := goodbye.FindStringSubmatch(text)
 		b.because(r, "heartbeat was stopped on "+m[1], m[1]+" stops")
-		b.left[m[1]] = true
+		b.left[m[1]], b.down[m[1]] = true, true
 	case stopping.MatchString(text):
 		b.because(r, "heartbeat was stopped on "+r.Node, r.Node+" stops")
+		b.down[r.Node] = true
+	case reload.MatchString(text):
+		b.reloaded[r.Node] = r.At
+		b.command(r, "heartbeat was reloaded on "+r.Node)
+	case byHand.MatchString(text):
+		b.command(r, byHand.FindStringSubmatch(text)[1]+" on "+r.Node)
 	case failed.MatchString(text):
 		m := failed.FindStringSubmatch(text)
 		b.because(r, m[1]+" on "+r.Node+": \""+m[2]+"\"", m[1]+" fails on "+r.Node)

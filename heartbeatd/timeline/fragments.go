@@ -16,6 +16,7 @@ func Fragments() []string {
 		" has failed", "Configuration validated", "Heartbeat restart on node", "Status update for node", "Local status now set to",
 		"returning after partition", " now reset", " not reset", "Resetting node", "CRIT", "Both machines own", "both nodes run",
 		"this node is cut off", "rain detected", " is to leave", "Giving up resources", "the witness lets", "nothing is taken over",
+		"Heartbeat restart triggered", " was run by hand",
 		" must fail over", "the witness has given its vote", "no failover from ",
 		"NetworkFailure )", "Timeout )", "BrokenPipe )", "ProtocolError )", " Failed )",
 	}

@@ -19,7 +19,8 @@ func TestFragmentsFindEveryLineThatMatters(t *testing.T) {
 		"conn( Connected -> NetworkFailure )", "conn( Connected -> Timeout )", "conn( Connected -> BrokenPipe )",
 		"conn( Connected -> ProtocolError )", "disk( UpToDate -> Failed )", "Return code 1 from x", "x start done. RC=0",
 		"foreign resources acquired", "all HA resource release completed", "local HA resource acquisition completed",
-		"mach_down takeover complete.", "b was last heard 3s ago", "Heartbeat restart on node b", "x of group y has failed: z",
+		"mach_down takeover complete.", "b was last heard 3s ago", "Heartbeat restart on node b",
+		"Heartbeat restart triggered.", "ResourceManager givegroup web was run by hand", "x of group y has failed: z",
 	}
 	for _, text := range texts {
 		if PartOf(text) == Idle {

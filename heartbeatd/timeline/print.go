@@ -3,6 +3,7 @@ package timeline
 import (
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"time"
 )
@@ -35,7 +36,7 @@ func Print(w io.Writer, all []*Episode) (err error) {
 		}
 		runs, several := e.runs(), e.several()
 		for i, run := range runs {
-			line := fmt.Sprintf("     %s  %s  %ss %s", run[0].At.Format("15:04:05"), run[0].Node, run[0].Op, names(run, several))
+			line := fmt.Sprintf("     %s  %s  %ss %s", run[0].At.Format("15:04:05"), run[0].Node, run[0].Op, names(run, several)+groupsOf(run))
 			if i == len(runs)-1 {
 				line = fmt.Sprintf("%-70s%s", line, e.away())
 			}
@@ -86,6 +87,20 @@ func names(run []Step, several map[string]bool) string {
 		out = append(out, name)
 	}
 	return strings.Join(out, ", ")
+}
+
+// groupsOf returns the names of the groups that a run concerns, as the end of its line.
+func groupsOf(run []Step) string {
+	var groups []string
+	for _, s := range run {
+		if s.Group != "" && !slices.Contains(groups, s.Group) {
+			groups = append(groups, s.Group)
+		}
+	}
+	if len(groups) == 0 {
+		return ""
+	}
+	return " [" + strings.Join(groups, ", ") + "]"
 }
 
 func (e *Episode) away() string {

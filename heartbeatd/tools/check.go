@@ -67,6 +67,7 @@ func findings(dir string, more ...Finder) (found config.Findings, host string, e
 		for _, find := range more {
 			found = append(found, find(c, found)...)
 		}
+		found = withoutRepeatedBoot(found, env.Node())
 	}
 	if _, err := state.ReadTestOptions(filepath.Join(dir, "OnlyForTesting")); err != nil {
 		found = append(found, config.Finding{Level: config.Fail, Refuse: true, Stage: config.StageCheck, Pos: config.Pos{File: filepath.Join(dir, "OnlyForTesting")},

@@ -18,6 +18,7 @@ import (
 	"example.org/classicha.git/heartbeatd/fence"
 	"example.org/classicha.git/heartbeatd/internal/audit"
 	"example.org/classicha.git/heartbeatd/remote"
+	"example.org/classicha.git/internal/redact"
 )
 
 // clockOff is how far clocks may be apart: logs are still read in the right order.
@@ -170,6 +171,9 @@ func firstChange(changes []remote.Change, here, there string) string {
 	switch {
 	case c.Comes:
 		text = fmt.Sprintf("%s lacks %q", there, changeText(c)[1:])
+	case len(changes) > 1 && changes[1].Comes && changes[1].Text == c.Text && strings.Contains(c.Text, redact.Mark):
+		told = 2
+		text = fmt.Sprintf("%s and %s have different secrets in the line %s", there, here, changeText(c)[1:])
 	case len(changes) > 1 && changes[1].Comes:
 		told = 2
 		text += fmt.Sprintf(", but %s has %q", here, changeText(changes[1])[1:])
@@ -200,6 +204,23 @@ func scriptFindings(here, there *remote.Facts, name string) (fs config.Findings)
 		}
 	}
 	return fs
+}
+
+// withoutRepeatedBoot drops a node's own warning about a service that starts at boot if scriptFindings reports it as a failure.
+func withoutRepeatedBoot(found config.Findings, thisNode string) config.Findings {
+	failures := map[string]bool{}
+	for _, f := range found {
+		if f.Level == config.Fail && f.Pos.File == "boot" {
+			failures[f.Remedy] = true
+		}
+	}
+	return slices.DeleteFunc(found, func(f config.Finding) bool {
+		node, _, ofPeer := strings.Cut(f.Pos.File, ":")
+		if !ofPeer {
+			node = thisNode
+		}
+		return f.Level == config.Warn && failures["on "+node+", run "+strings.TrimSuffix(f.Remedy, ".service")]
+	})
 }
 
 var checkLine = regexp.MustCompile(`^(WARN|FAIL) +(\S+) {2,}(.*)$`)

@@ -8,6 +8,9 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/remote"
 )
 
 // peerCheck runs hb_check --peer on serv-a and returns the lines about both nodes.
@@ -127,5 +130,31 @@ FAIL scripts serv-b has no script or service named webserver, so a failover to i
 -> install the service on that node, or copy /etc/ha.d/resource.d/webserver
 `; got != want {
 		t.Errorf("got\n%s\nwant\n%s", got, want)
+	}
+}
+
+func TestUnitAtBootIsReportedOnce(t *testing.T) {
+	scripts := []remote.Script{{Name: "nginx", Path: "systemctl", Boot: "systemctl disable nginx"}}
+	here := &remote.Facts{Name: "serv-a", Scripts: scripts}
+	there := &remote.Facts{Name: "serv-b", Scripts: scripts, Check: "WARN  haresources:1:8  nginx.service is also started at boot\n  -> systemctl disable nginx.service\n"}
+	found := config.Findings{{Level: config.Warn, Remedy: "systemctl disable nginx.service"}, {Level: config.Warn, Remedy: "systemctl disable other.service"}}
+	found = append(append(found, scriptFindings(here, there, "serv-b")...), ownFindings(there, "serv-b", nil)...)
+	if got := withoutRepeatedBoot(found, "serv-a"); len(got) != 3 || !strings.Contains(got[0].Remedy, "other") || got[1].Level != config.Fail || got[2].Level != config.Fail {
+		t.Errorf("want the other warning and two failures, got %+v", got)
+	}
+}
+
+func TestDifferentSecretsAreCalledSo(t *testing.T) {
+	node := func(name, secret string) *remote.Facts {
+		return &remote.Facts{Name: name, Files: remote.Set{{Name: "drbd.conf", Data: []byte("net {\nshared-secret \"" + secret + "\";\n}\n")}}}
+	}
+	a, b := node("serv-a", "one"), node("serv-b", "two")
+	if got := fileFindings(a, b, "serv-b", "serv-b"); len(got) != 1 || !strings.Contains(got[0].Text, "have different secrets") {
+		t.Errorf("hb_check: %+v", got)
+	}
+	var out bytes.Buffer
+	differ, _ := remote.Compare(a.Files, b.Files)
+	if printDifference(&out, "serv-b", differ[0]); !strings.Contains(out.String(), "has a different secret") {
+		t.Errorf("ha_propagate: %s", &out)
 	}
 }

@@ -75,10 +75,10 @@ func forgotten(f cluster.Forgotten) string {
 // knownResources is the end of a sentence: what could have been meant.
 func knownResources(ctx context.Context, socket string) string {
 	v, err := ctl.View(ctx, socket)
-	var words []string
+	var words, names []string
 	for _, g := range v.Groups {
-		if g.Name != "" && !slices.Contains(words, g.Name) {
-			words = append(words, g.Name)
+		if g.Name != "" && !slices.Contains(names, g.Name) {
+			names = append(names, g.Name)
 		}
 		for _, r := range g.Resources {
 			if !slices.Contains(words, r) {
@@ -89,5 +89,13 @@ func knownResources(ctx context.Context, socket string) string {
 	if err != nil || len(words) == 0 {
 		return ""
 	}
-	return "; the resources are " + strings.Join(words, ", ")
+	return choices(words, names)
+}
+
+func choices(resources, groups []string) string {
+	text := "; the resources are " + strings.Join(resources, ", ")
+	if len(groups) > 0 {
+		text += "; the named groups are " + strings.Join(groups, ", ")
+	}
+	return text
 }

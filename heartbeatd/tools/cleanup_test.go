@@ -74,3 +74,9 @@ func TestHbCleanup(t *testing.T) {
 		t.Error("the usage does not begin with it")
 	}
 }
+
+func TestCleanupListsGroupsApart(t *testing.T) {
+	if got, want := choices([]string{"nginx"}, []string{"web"}), "; the resources are nginx; the named groups are web"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

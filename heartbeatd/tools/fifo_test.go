@@ -42,7 +42,11 @@ func fifoReader(t *testing.T) (read func() string) {
 func TestFIFOCommands(t *testing.T) {
 	read := fifoReader(t)
 	const standbyUsage = "/usr/share/heartbeat/hb_standby [all|foreign|local|failback]\n"
-	const takeoverUsage = "/usr/share/heartbeat/hb_takeover [all|foreign|local|failback]\n"
+	const takeoverUsage = "/usr/share/heartbeat/hb_takeover [all|foreign|local|failback]\n" +
+		"/usr/share/heartbeat/hb_takeover --off NODE   (declares that the unreachable NODE is powered off)\n"
+	noName := func(name string) string {
+		return name + " takes no group name: it selects groups by their preferred node, which is the first word of their line in haresources. See " + name + "(8).\n"
+	}
 	commands := map[string]func([]string, *bytes.Buffer, *bytes.Buffer) int{
 		"hb_standby":   func(a []string, o, e *bytes.Buffer) int { return HbStandby(a, o, e) },
 		"hb_takeover":  func(a []string, o, e *bytes.Buffer) int { return HbTakeover(a, o, e) },
@@ -61,12 +65,12 @@ func TestFIFOCommands(t *testing.T) {
 		{"hb_standby foreign", "t=ask_resources rsc_hold=foreign info=me", 0, "", "Going standby [foreign].\n"},
 		{"hb_standby local", "t=ask_resources rsc_hold=local info=me", 0, "", "Going standby [local].\n"},
 		{"hb_standby failback", "t=ask_resources rsc_hold=foreign info=me", 0, "", "Going standby [foreign].\n"},
-		{"hb_standby bogus", "", 1, "/usr/share/heartbeat/hb_standby: wrong resources(bogus).\nusage:\n", standbyUsage},
+		{"hb_standby bogus", "", 1, "/usr/share/heartbeat/hb_standby: wrong resources(bogus).\nusage:\n", standbyUsage + noName("hb_standby")},
 		{"hb_standby all all", "", 1, "/usr/share/heartbeat/hb_standby: too many arguments\nusage:\n", standbyUsage},
 		{"hb_standby --help", "", 1, "usage:\n", standbyUsage},
 		{"hb_takeover", "t=hb_takeover rsc_hold=all", 0, "", ""},
 		{"hb_takeover failback", "t=hb_takeover rsc_hold=failback", 0, "", ""},
-		{"hb_takeover bogus", "", 1, "/usr/share/heartbeat/hb_takeover: wrong resources(bogus).\nusage:\n", takeoverUsage},
+		{"hb_takeover bogus", "", 1, "/usr/share/heartbeat/hb_takeover: wrong resources(bogus).\nusage:\n", takeoverUsage + noName("hb_takeover")},
 		{"hb_takeover --help", "", 1, "usage:\n", takeoverUsage},
 		{"hb_addnode a b", "t=addnode nodelist=a|b", 0, "", ""},
 		{"hb_addnode", "", 1, "usage: hb_addnode <node> <node> ...\n", ""},

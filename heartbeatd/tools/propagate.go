@@ -17,6 +17,7 @@ import (
 	"example.org/classicha.git/heartbeatd/config/sysenv"
 	"example.org/classicha.git/heartbeatd/remote"
 	"example.org/classicha.git/internal/getopt"
+	"example.org/classicha.git/internal/redact"
 	"example.org/classicha.git/internal/wording"
 )
 
@@ -261,6 +262,8 @@ func printDifference(w io.Writer, host string, d remote.Difference) {
 		_, _ = fmt.Fprintln(w, head+"has the same contents, but more users can read its secrets on "+host+" than on this node")
 	case d.Name == config.AuthkeysName:
 		_, _ = fmt.Fprintln(w, head+"has different keys (they are secret and not shown)")
+	case len(d.Changes) == 2 && d.Changes[0].Text == d.Changes[1].Text && strings.Contains(d.Changes[0].Text, redact.Mark):
+		_, _ = fmt.Fprintln(w, head+"has a different secret in the line "+wording.OneLine(d.Changes[0].Text))
 	case len(d.Changes) == 2 && !d.Changes[0].Comes && d.Changes[1].Comes:
 		_, _ = fmt.Fprintln(w, head+changeText(d.Changes[0])+"   "+changeText(d.Changes[1]))
 	default:

@@ -239,7 +239,7 @@ func TestPropagateKeepsSecretsPrivate(t *testing.T) {
 
 	var out bytes.Buffer
 	code := HaPropagate([]string{"-y"}, etc("serv-a", "ha.d"), strings.NewReader(""), &out, &out)
-	if code != 0 || strings.Contains(out.String(), "s3cr3t") || !strings.Contains(out.String(), "+stonith_host other fence_x password=REDACTED") {
+	if code != 0 || strings.Contains(out.String(), "s3cr3t") || !strings.Contains(out.String(), "has a different secret in the line stonith_host other fence_x password=REDACTED") {
 		t.Fatalf("exit code %d; want 0, and the differences without secrets:\n%s", code, &out)
 	}
 	for name, texts := range files {

@@ -17,13 +17,14 @@ func ReqResource(args []string, stdout, stderr io.Writer) int {
 		fmt.Fprintf(stderr, "usage: %s resource-group\n", scriptName("req_resource"))
 		return 1
 	}
-	key := newManager(stdout, stderr).secrets.Resolve(args[0])
+	manager := newManager(stdout, stderr)
+	key := manager.keyOf(manager.secrets.Resolve(args[0]))
 	if ResourceManager([]string{"status", key}, io.Discard, stderr) == 0 {
 		return 0
 	}
 	m := message.New("t", "ip-request", "ipaddr", key)
 	if os.Getenv("HA_NICEFAILBACK") == "yes" || os.Getenv("HA_DONTASK") == "yes" {
-		m = message.New("t", "ip-request-resp", "dest", newManager(stdout, stderr).node, "ipaddr", key, "weown", "yes", "ok", "OK")
+		m = message.New("t", "ip-request-resp", "dest", manager.node, "ipaddr", key, "weown", "yes", "ok", "OK")
 	}
 	if err := clusterMessage(m); err != nil {
 		return fail(stderr, "req_resource", err)

@@ -1,6 +1,7 @@
 package tools
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -45,6 +46,9 @@ func ResourceManager(args []string, stdout, stderr io.Writer) int {
 	}
 	if m.unreadable != nil && slices.Contains(verbsThatReadGroups, verb) {
 		return fail(stderr, "ResourceManager", m.unreadable)
+	}
+	if slices.Contains([]string{"takegroup", "givegroup", "statgroup"}, verb) && len(m.find(arg)) == 0 {
+		_, _ = fmt.Fprintf(stderr, "ResourceManager: %s\n", m.secrets.Text(m.unknownGroup(arg)))
 	}
 	switch verb {
 	case "listkeys":
@@ -155,8 +159,27 @@ func (m *manager) find(word string) []resource.Group {
 	return out
 }
 
+// unknownGroup says that no group has the word, and lists the groups.
+func (m *manager) unknownGroup(word string) string {
+	var labels []string
+	for _, g := range m.file.Groups {
+		labels = append(labels, cmp.Or(g.Name, g.Key))
+	}
+	return fmt.Sprintf("haresources has no group %q; the groups are: %s", redact.Word(word), cmp.Or(strings.Join(labels, ", "), "none"))
+}
+
+// keyOf returns the key of the group that has this name, or else the word itself.
+func (m *manager) keyOf(word string) string {
+	for _, g := range m.file.Groups {
+		if g.Name != "" && g.Name == word {
+			return g.Key
+		}
+	}
+	return word
+}
+
 // one finds a resource by its word: as the file has it, so that its slips are
-// forgiven, or as it is written.
+// forgiven, or as it is written. The name of a group stands for its key, unless a resource has that name too.
 func (m *manager) one(word string) resource.Resource {
 	for _, g := range m.file.Groups {
 		for _, r := range resource.FromConfig(g).Resources {
@@ -164,6 +187,9 @@ func (m *manager) one(word string) resource.Resource {
 				return r
 			}
 		}
+	}
+	if key := m.keyOf(word); key != word {
+		return m.one(key)
 	}
 	return resource.ParseWord(word)
 }

@@ -51,13 +51,14 @@ func runRM(args ...string) (code int, out, errs string) {
 	return code, o.String(), e.String()
 }
 
-// The texts and codes were captured from the original; "statgroup" is the one
-// difference: the original prints its answer into the debug file.
+// The texts and codes were captured from the original; it differs in that it
+// prints the answer of "statgroup" into the debug file, and says nothing about an unknown group.
 func TestResourceManagerQuestions(t *testing.T) {
 	dir := rmDir(t)
 	if err := os.WriteFile(dir+"/state.a", nil, 0o644); err != nil {
 		t.Fatal(err)
 	}
+	const unknown = "ResourceManager: haresources has no group \"nokey\"; the groups are: LabRsc::a, LabRsc::b::x::y\n"
 	usage := "usage: /usr/share/heartbeat/ResourceManager listkeys machine | takegroup key | givegroup key|status resource\n\n"
 	for _, c := range []struct {
 		args      string
@@ -77,9 +78,9 @@ func TestResourceManagerQuestions(t *testing.T) {
 		{"status nosuch::1", 3, "", ""},
 		{"statgroup LabRsc::a", 0, "SOME\n", ""},
 		{"statgroup LabRsc::b::x::y", 0, "NONE\n", ""},
-		{"statgroup nokey", 0, "NONE\n", ""},
-		{"takegroup nokey", 0, "", ""},
-		{"givegroup nokey", 0, "", ""},
+		{"statgroup nokey", 0, "NONE\n", unknown},
+		{"takegroup nokey", 0, "", unknown},
+		{"givegroup nokey", 0, "", unknown},
 		{"", 1, "", usage},
 		{"bogus", 1, "", usage},
 		{"verifyallidle", 1, "", "CRITICAL: Resource LabRsc::a is active, and should not be!\nCRITICAL: Non-idle resources can affect data integrity!\n" +
@@ -217,5 +218,19 @@ func TestResourceManagerReportsUnreadableHaresources(t *testing.T) {
 		if code, out, errs := runRM(verb, "LabRsc::a"); code == 0 || out != "" || !strings.Contains(errs, "cannot read "+path) {
 			t.Errorf("%s: exit code %d, output %q, errors %q; want a failure that names the file", verb, code, out, errs)
 		}
+	}
+}
+
+func TestGroupNameStandsForItsKey(t *testing.T) {
+	dir, read := rmDir(t), fifoReader(t)
+	write(t, dir+"/haext.cf", "group web LabRsc::a\n")
+	var out bytes.Buffer
+	t.Setenv("HA_NICEFAILBACK", "")
+	if code, got := ReqResource([]string{"web"}, &out, &out), read(); code != 0 || !strings.Contains(got, "ipaddr=LabRsc::a\n") {
+		t.Errorf("req_resource web: exit code %d, message %q, output %q", code, got, &out)
+	}
+	write(t, dir+"/state.a", "")
+	if code, _, _ := runRM("status", "web"); code != 0 || strings.Contains(text(dir+"/log"), "Cannot locate") {
+		t.Errorf("status web: exit code %d, log:\n%s", code, text(dir+"/log"))
 	}
 }

@@ -110,5 +110,11 @@ func classArgument(name string, args []string, stdout, stderr io.Writer) (class 
 	}
 	fmt.Fprintln(stdout, "usage:")
 	_, _ = fmt.Fprintf(stderr, "%s [%s]\n", prog, strings.Join(holdClasses, "|"))
+	if name == "hb_takeover" {
+		_, _ = fmt.Fprintf(stderr, "%s --off NODE   (declares that the unreachable NODE is powered off)\n", prog)
+	}
+	if len(args) == 1 && !strings.HasPrefix(class, "-") {
+		_, _ = fmt.Fprintf(stderr, "%s takes no group name: it selects groups by their preferred node, which is the first word of their line in haresources. See %[1]s(8).\n", name)
+	}
 	return "", false
 }

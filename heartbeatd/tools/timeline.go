@@ -94,6 +94,7 @@ func HbTimeline(args []string, dir, state string, stdin io.Reader, stdout, stder
 	for _, n := range slices.Sorted(maps.Keys(ahead)) {
 		_, _ = fmt.Fprintf(stdout, "the clock of %s is %s; its times are corrected\n", n, aheadText(ahead[n]))
 	}
+	nameGroups(all, c.Resources)
 	var story strings.Builder // the logs of scripts and of other releases may contain secrets
 	if err = timeline.Print(&story, all); err == nil {
 		_, err = io.WriteString(stdout, c.Secrets().Lines(story.String()))
@@ -105,6 +106,29 @@ func HbTimeline(args []string, dir, state string, stdin io.Reader, stdout, stder
 		_, _ = fmt.Fprintf(stdout, "These are only the events that %s logged; use --peer=all to include the other nodes.\n", n)
 	}
 	return timelineStory
+}
+
+// nameGroups gives each step the name of its group, unless several groups have its resource.
+func nameGroups(all []*timeline.Episode, file *config.Haresources) {
+	if file == nil {
+		return
+	}
+	names := map[[2]string]string{}
+	for _, g := range file.Groups {
+		for _, r := range g.Resources {
+			key := [2]string{strings.TrimSuffix(r.Script, ".service"), strings.Join(r.Args, " ")}
+			if other, seen := names[key]; seen && other != g.Name {
+				names[key] = ""
+			} else {
+				names[key] = g.Name
+			}
+		}
+	}
+	for _, e := range all {
+		for i, s := range e.Steps {
+			e.Steps[i].Group = names[[2]string{s.Resource, s.Args}]
+		}
+	}
 }
 
 // readPeers goes on when one of several nodes does not answer.

@@ -11,16 +11,19 @@ import (
 	"example.org/classicha.git/internal/redact"
 )
 
-// exposedSecrets points out the secrets that redaction cannot protect. The cluster works all the same, so these findings
-// are not warnings.
+// exposedSecrets points out the secrets that redaction cannot protect. A file that all users can read is a warning if
+// it has a secret by name. A fence plugin's parameter without a name may be a password or just a host name.
 func exposedSecrets(files config.Files, c *config.Config) (found config.Findings) {
 	add := func(pos config.Pos, text, remedy string) {
 		found = append(found, config.Finding{Level: config.Info, Stage: config.StageCheck, Pos: pos, Text: text, Remedy: remedy})
 	}
 	names := []string{config.HACfName, config.HaresourcesName, config.ExtName}
 	for i, f := range []config.File{files.HA, files.Haresources, files.Ext} {
-		if f.Mode&0o004 != 0 && config.HasSecrets(names[i], commentLine.ReplaceAllString(string(f.Data), "")) {
+		if text := commentLine.ReplaceAllString(string(f.Data), ""); f.Mode&0o004 != 0 && config.HasSecrets(names[i], text) {
 			add(f.Pos(), "all users can read this file, and it seems to contain a secret", "chmod 600 "+f.Pos().File)
+			if config.HasSecrets("", text) {
+				found[len(found)-1].Level = config.Warn
+			}
 		}
 	}
 	if c.Resources == nil {

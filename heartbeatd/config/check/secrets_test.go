@@ -37,3 +37,12 @@ func TestPublishedKeysAreWarnings(t *testing.T) {
 		}
 	}
 }
+
+func TestReadablePasswordIsAWarning(t *testing.T) {
+	for device, want := range map[string]config.Level{"fence_ipmilan ip=203.0.113.11 password=s3cr3t": config.Warn, "apcmaster 203.0.113.11 apc s3cr3t": config.Info} {
+		files := config.Files{HA: config.File{Name: config.HACfName, Mode: 0o644, Data: []byte("stonith_host * " + device + "\n")}}
+		if found := exposedSecrets(files, &config.Config{}); len(found) != 1 || found[0].Level != want {
+			t.Errorf("%s: %+v, want the level %s", device, found, want)
+		}
+	}
+}

@@ -4,6 +4,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -54,9 +55,20 @@ func Mirrors(dir string) config.Mirrors {
 			m.Findings = append(m.Findings, config.Finding{Level: config.Fail, Pos: config.Pos(f.Pos), Text: f.Text, Remedy: f.Remedy})
 		}
 	}
+	var readable []string
 	for _, r := range conf.Resources {
 		m.List = append(m.List, mirror(conf, r))
-		if secret, ok := drbd.Last(conf.Merged(r, drbd.SectionNet), "shared-secret"); ok && published.Secret(secret.Value) {
+		secret, ok := drbd.Last(conf.Merged(r, drbd.SectionNet), "shared-secret")
+		if !ok {
+			continue
+		}
+		file := secret.Pos.File
+		if st, err := os.Stat(file); err == nil && st.Mode()&0o004 != 0 && !slices.Contains(readable, file) {
+			readable = append(readable, file)
+			m.Findings = append(m.Findings, config.Finding{Level: config.Warn, Pos: config.Pos(secret.Pos),
+				Text: "all users can read this file, and it contains a shared-secret", Remedy: "chmod 600 " + file})
+		}
+		if published.Secret(secret.Value) {
 			m.Findings = append(m.Findings, config.Finding{Level: config.Warn, Pos: config.Pos(secret.Pos),
 				Text:   "the shared-secret of the resource " + r.Name + " is a published example, so it does not authenticate the peer",
 				Remedy: "set a random secret on both nodes, for example from openssl rand -hex 20, and run drbdadm adjust " + r.Name + " on both"})
