@@ -72,7 +72,7 @@ FAIL Svcbroken: start fails: exit status 5 (no disk)
 		t.Fatal(err)
 	}
 	write(t, etc("serv-a", "ha.d", "ha.cf"), strings.Replace(pairHA, "serv-b", "off serv-b", 1))
-	if got := try(2, "-y"); !strings.HasPrefix(got, "FAIL nothing was started, because the services may be running on a node that cannot be checked: off: no answer") || text(filepath.Join(state, "log")) != "" {
+	if got := try(2, "-y"); !strings.HasPrefix(got, "FAIL nothing was started, because the services may be running on a node that cannot be checked: off: ssh cannot connect") || text(filepath.Join(state, "log")) != "" {
 		t.Errorf("with a node that does not answer: %s", got)
 	}
 }

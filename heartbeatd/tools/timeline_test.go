@@ -41,7 +41,7 @@ func TestHbTimeline(t *testing.T) {
 	if out, errs := timeline(0, "--peer=all"); errs != "" || !strings.Contains(out, want) {
 		t.Errorf("over ssh: %s%s", out, errs)
 	}
-	if out, errs := timeline(0, "--peer=off"); !strings.Contains(errs, "off: no answer on the port of ssh") || !strings.Contains(out, want) {
+	if out, errs := timeline(0, "--peer=off"); !strings.Contains(errs, "off: ssh cannot connect") || !strings.Contains(out, want) {
 		t.Errorf("without the other node: %s%s", out, errs)
 	}
 	if err := os.WriteFile(other, []byte("Dec  1 00:00:00 serv-a cron: nothing\n"), 0o600); err != nil {
