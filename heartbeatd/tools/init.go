@@ -210,7 +210,7 @@ func (i *initializing) run() int {
 			return i.fail(initNot, err)
 		}
 	}
-	if offer && os.Geteuid() == 0 && i.isFirst(record.Job) {
+	if offer && os.Geteuid() == 0 && i.isFirst(record.Job) && hasSystemd() {
 		return i.bringUp(record, nil)
 	}
 	if i.usual() {

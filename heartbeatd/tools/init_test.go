@@ -213,7 +213,7 @@ func TestInitNamesTheRemainingCommands(t *testing.T) {
 	var out bytes.Buffer
 	code := HbInit([]string{"-y", "--node=serv-a=192.0.2.11", "--node=serv-b=192.0.2.12", "--service=postgresql", "--drbd=/dev/sdb", "-d", t.TempDir()},
 		"/nowhere/ha.d", strings.NewReader(""), &out, &out)
-	want := regexp.MustCompile(`(?s)ha_propagate.*postgresql.*create-md r0.*drbd.*primary --force r0.*mkfs.ext4.*cp -a /var/lib/postgresql/\. .*secondary r0.*heartbeat`)
+	want := regexp.MustCompile(`(?s)ERASE /dev/sdb on both nodes.*ha_propagate.*postgresql.*create-md r0.*drbd.*primary --force r0.*mkfs.ext4.*cp -a /var/lib/postgresql/\. .*secondary r0.*heartbeat`)
 	if code != 0 || !want.Match(out.Bytes()) {
 		t.Errorf("exit code %d\n%s", code, &out)
 	}

@@ -1,11 +1,13 @@
 package tools
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"os"
 	"slices"
 	"strings"
+	"time"
 
 	"golang.org/x/sys/unix"
 
@@ -42,10 +44,15 @@ func (i *initializing) bringUp(r *initRecord, files []setup.File) int {
 	c := i.cluster(r, files)
 	defer c.Shell.Close()
 	s := &plan.State{Job: r.Job, Progress: r.Progress, NewFiles: files != nil}
-	if err := i.preflight(c, s); err != nil {
-		code := i.fail(initNot, fmt.Errorf("%w\n%s", err, standing(s)))
+	if err := i.preflight(c, s, files); err != nil {
+		if bringup.Interrupted(i.ctx, err) {
+			return i.fail(initNot, fmt.Errorf("the run was interrupted while the nodes were examined\n%s", i.standing(c, s)))
+		}
+		code := i.fail(initNot, fmt.Errorf("%w\n%s", err, i.standing(c, s)))
 		if !i.apply && !r.begun() { // The steps were only offered, and the files are written.
-			i.nextSteps(r.Job)
+			if slices.ContainsFunc(s.Facts, func(f plan.Facts) bool { return !f.Systemd }) {
+				i.nextSteps(r.Job)
+			}
 			return initDone
 		}
 		return code
@@ -56,14 +63,14 @@ func (i *initializing) bringUp(r *initRecord, files []setup.File) int {
 	}
 	if err := i.confirmSteps(s, steps); err != nil {
 		if !i.apply {
-			i.say("%s", standing(s))
+			i.say("%s", i.standing(c, s))
 			return initDone
 		}
-		return i.fail(initNot, fmt.Errorf("%w\n%s", err, standing(s)))
+		return i.fail(initNot, fmt.Errorf("%w\n%s", err, i.standing(c, s)))
 	}
 	if err := c.Apply(i.ctx, s, steps); err != nil {
 		s.NewFiles = !i.continues(i.savedRecord())
-		return i.fail(initNot, fmt.Errorf("%w\n%s", err, standing(s)))
+		return i.fail(initNot, fmt.Errorf("%w\n%s", err, i.standing(c, s)))
 	}
 	i.summarize(s)
 	return initDone
@@ -117,13 +124,16 @@ func (i *initializing) cluster(r *initRecord, files []setup.File) *bringup.Clust
 }
 
 // preflight fills in the facts, and returns all reasons not to go on as one error.
-func (i *initializing) preflight(c *bringup.Cluster, s *plan.State) (err error) {
+func (i *initializing) preflight(c *bringup.Cluster, s *plan.State, files []setup.File) (err error) {
 	i.say("Examining the nodes...")
 	if err := c.Reach(i.ctx); err != nil {
 		return err
 	}
 	if s.Facts, err = c.Observe(i.ctx); err != nil {
 		return err
+	}
+	if s.Progress.Stage < plan.Released {
+		s.Facts[0].Foreseen = i.foresee(files, sysenv.Answering)
 	}
 	refusals := s.Refusals()
 	if len(refusals) == 0 {
@@ -164,25 +174,50 @@ func (i *initializing) confirmSteps(s *plan.State, steps []plan.Step) error {
 	return nil
 }
 
-// standing says how far the setup has come, and how to go on.
-func standing(s *plan.State) string {
+// standing says how far the setup has come, whether the services run, and how to go on.
+func (i *initializing) standing(c *bringup.Cluster, s *plan.State) string {
+	return describeStanding(s, func() string {
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(i.ctx), 30*time.Second)
+		defer cancel()
+		return describeServices(s, c.LocalServices(ctx))
+	})
+}
+
+// describeServices returns a sentence for each service. facts are those of the first node, or nil if they are unknown.
+func describeServices(s *plan.State, facts []plan.ServiceFacts) (text string) {
+	for n, service := range s.Job.Services {
+		format := " %s is STOPPED on %s, and stays stopped until you continue or go back."
+		switch {
+		case facts == nil || facts[n].Kind == "":
+			format = " hb_init cannot tell whether %s is running on %s."
+		case len(facts[n].Running) > 0:
+			format = " %s is running on %s."
+		case s.Progress.Stage >= plan.Released:
+			format = " %s is STOPPED on %s; hb_mon -1 shows whether it runs on another node."
+		}
+		text += fmt.Sprintf(format, redact.Word(service.Word), s.Job.Nodes[0].Name)
+	}
+	return text
+}
+
+func describeStanding(s *plan.State, services func() string) string {
 	const again = " To continue, repeat the command or run: hb_init --apply"
 	intact := " The original data in " + s.Job.Mount + " is intact."
 	switch stage := s.Progress.Stage; {
 	case stage == plan.Configured && s.NewFiles:
 		return "No file was written, and no disk or service was changed. To continue, repeat the command."
 	case stage == plan.Configured && s.Job.Disk == "":
-		return "The configuration is written, but the cluster has not been started." + again
+		return "The configuration is written, but the cluster has not been started." + services() + again
 	case stage == plan.Configured:
 		return "The configuration is written. The disks and the service are unchanged." + again
 	case stage == plan.Claimed:
-		return "The mirror is not complete yet." + intact + again
+		return "The mirror is not complete yet." + services() + intact + again
 	case stage < plan.Released:
-		return "The cluster has not been started, and the service may be stopped." + intact + again + "\nTo go back instead, see STARTING OVER in hb_init(8)."
+		return "The cluster has not been started." + services() + intact + again + "\nTo go back instead, see STARTING OVER in hb_init(8)."
 	case s.Job.Disk != "":
-		return "The data is on the mirror, and will not be copied again." + again
+		return "The data is on the mirror, and will not be copied again." + services() + again
 	}
-	return "Only the start and the check of the cluster remain." + again
+	return "Only the start and the check of the cluster remain." + services() + again
 }
 
 func (i *initializing) summarize(s *plan.State) {
@@ -197,11 +232,42 @@ func (i *initializing) summarize(s *plan.State) {
 	i.say("Next, test a switchover. Run on %s: hb_drill -y --back", s.Job.Nodes[1].Name)
 }
 
+func hasSystemd() bool {
+	_, err := os.Stat("/run/systemd/system")
+	return err == nil
+}
+
+// diskWarning says what the manual steps would destroy. It examines the disk only if this machine is one of the nodes.
+func (i *initializing) diskWarning(job *plan.Job) (text string, inUse bool) {
+	text = fmt.Sprintf("WARNING: these commands ERASE %s on both nodes. First run \"lsblk -f %[1]s\" on each node, and make sure that the disk is unused and holds nothing that you need.", job.Disk)
+	host := sysenv.Env(i.dir).Hostname
+	if !slices.ContainsFunc(job.Nodes, func(n plan.Node) bool { return strings.EqualFold(n.Name, host) }) {
+		return text, false
+	}
+	disk, err := (&bringup.Cluster{Job: job, Dir: i.dir}).LocalDisk(i.ctx)
+	switch {
+	case err != nil || disk.Size == 0:
+		text += fmt.Sprintf("\nhb_init could not examine %s on %s.", job.Disk, host)
+	case len(disk.Users) > 0:
+		return fmt.Sprintf("WARNING: %s is in use on %s: %s.\nThe remaining commands would erase it, so they are not shown. Choose another disk, or release this one, and run hb_init again.",
+			job.Disk, host, strings.Join(disk.Users, ", ")), true
+	case disk.Dirty || len(disk.Signatures) > 0:
+		text += fmt.Sprintf("\n%s on %s is NOT EMPTY.", job.Disk, host)
+	}
+	return text, false
+}
+
 // nextSteps prints the commands that remain when only the files were written.
 func (i *initializing) nextSteps(job *plan.Job) {
 	first := job.Nodes[0].Name
-	_, err := os.Stat("/run/systemd/system")
-	systemd := err == nil
+	systemd, warning := hasSystemd(), ""
+	if job.Disk != "" {
+		var inUse bool
+		if warning, inUse = i.diskWarning(job); inUse {
+			i.say("%s", warning)
+			return
+		}
+	}
 	switch {
 	case !i.usual():
 		i.say("Next, copy the files to %s on %s (drbd.conf belongs in /etc), and run these commands:", i.systemDir, first)
@@ -209,6 +275,9 @@ func (i *initializing) nextSteps(job *plan.Job) {
 		i.say("Next, run \"hb_init --apply\" on %s. To do the remaining steps by hand instead:", first)
 	default:
 		i.say("This machine does not run systemd, so do the remaining steps by hand:")
+	}
+	if warning != "" {
+		i.say("%s", warning)
 	}
 	for _, command := range bringup.ManualSteps(job, systemd) {
 		where := first

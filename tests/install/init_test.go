@@ -110,9 +110,11 @@ func refuseBadInput(f *fresh) {
 			".*would not stop.*the user postgres has the ID 9"+unchanged)
 	f.must(f.happen("the replication cable of serv-b is plugged in"))
 	f.expect("serv-b", "umount /mnt; sed -i '/^postgres:/s/:x:9/:x:/' /etc/passwd", 0, "")
+	const link = "/var/lib/postgresql/15/main/pg_tblspc/1"
+	f.expect("serv-a", "ln -s /opt "+link+"; "+initCommand+"; code=$?; rm "+link+"; exit $code", 1, "a tablespace, which leads to /opt"+unchanged)
 	f.expect("serv-a", initCommand, 1, "STOP postgresql.*DATA LOSS: /dev/sdb on serv-b .* ext4.*add --overwrite=/dev/sdb"+unchanged)
 	f.expect("serv-a", "test ! -e /etc/ha.d/ha.cf && systemctl is-enabled heartbeat postgresql", 0, "")
-	out := f.expect("serv-a", initPair+"wr0ng --overwrite=/dev/sdb", 1, "serv-b: .*fence_ipmilan.*The disks and the service are unchanged")
+	out := f.expect("serv-a", initPair+"wr0ng --overwrite=/dev/sdb", 1, "serv-b: .*fence_ipmilan.*usual causes.*The disks and the service are unchanged")
 	if regexp.MustCompile("wr0ng|bmc-secret").MatchString(out) {
 		f.t.Error("a password is shown")
 	}

@@ -350,3 +350,10 @@ func TestMissingDiskOfAMirrorThatIsUp(t *testing.T) {
 		expect(t, h.Check(c), "FAIL the disk /dev/gone of the DRBD resource r0 does not exist")
 	}
 }
+
+// TestForeseeData looks into the mount point before the mirror exists, where Check cannot see the links.
+func TestForeseeData(t *testing.T) {
+	h, c := scenario{haresources: onMirror + "postgresql",
+		files: tree{pgConf: pgOnSrv, "/srv/pg/pg_wal": "-> /wal", "/srv/pg/pg_tblspc/1": "-> /fast", "/srv/pg/pg_tblspc/2": "-> /srv/space"}}.host(t)
+	expect(t, h.ForeseeData(c), "FAIL a tablespace, which leads to /fast", "FAIL the write-ahead log, which leads to /wal")
+}

@@ -1,6 +1,7 @@
 package audit
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"path"
@@ -15,6 +16,7 @@ type location struct {
 	dir      string
 	source   string // the setting that names it
 	optional bool   // the service may keep nothing of value there
+	guide    string // the end of the remedy, if no setting names the directory
 }
 
 var errUnknownService = errors.New("hb_check cannot read the configuration of this service")
@@ -93,7 +95,7 @@ func (a *audit) checkData(s service) {
 			if l.optional {
 				level = config.Warn
 			}
-			a.add(level, s.Pos, "stop the service, move the data below "+strings.Join(mounts, " or ")+", and set the new path on all nodes",
+			a.add(level, s.Pos, "stop the service, move the data below "+strings.Join(mounts, " or ")+cmp.Or(l.guide, ", and set the new path on all nodes"),
 				"%s, which is not on the mirror: after a failover from %s the service would run without this data", what, a.Name)
 		case slices.ContainsFunc(a.mirrors, func(m mirror) bool { return m.by.group == s.group }):
 			a.add(config.Warn, s.Pos, "add a Filesystem resource that mounts the mirror there", "%s on the local disk of %s, and the group does not mount its mirror", what, a.Name)

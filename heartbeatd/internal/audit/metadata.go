@@ -40,7 +40,7 @@ func (a *audit) checkMetadata() {
 				a.add(config.Info, m.by.Pos, rootHint(err), "cannot tell whether %s has DRBD metadata on %s: %v", area.Device, a.Name, wording.Pathless(err))
 			default:
 				a.add(config.Fail, m.by.Pos, "for a new mirror, run hb_init --apply or drbdadm create-md "+m.Name+"; if the disk was enlarged, run drbdadm up "+m.Name+" instead",
-					"%s has no DRBD metadata on %s, so the resource %s cannot attach its disk", area.Device, a.Name, m.Name)
+					"%s "+NoMetadata+" on %s, so the resource %s cannot attach its disk", area.Device, a.Name, m.Name)
 			}
 		}
 	}

@@ -67,7 +67,7 @@ func (a *audit) postgresLinks(data location) ([]location, error) {
 			if path.Base(path.Dir(link)) == "pg_tblspc" {
 				source = "a tablespace"
 			}
-			list = append(list, location{dir: link, source: source})
+			list = append(list, location{dir: link, source: source, guide: ", and correct the link; see /usr/share/doc/heartbeatd/how-to/postgresql.md"})
 		}
 	}
 	return list, err

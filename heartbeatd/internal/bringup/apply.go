@@ -6,12 +6,14 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
 
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/config/sysenv"
+	"example.org/classicha.git/heartbeatd/internal/audit"
 	"example.org/classicha.git/heartbeatd/internal/bringup/plan"
 	"example.org/classicha.git/heartbeatd/witness"
 	"example.org/classicha.git/internal/pace"
@@ -26,14 +28,23 @@ func (c *Cluster) Apply(ctx context.Context, s *plan.State, steps []plan.Step) e
 			_, _ = fmt.Fprintf(c.Out, "[%d] %s\n", number, step.Text)
 		}
 		err := c.perform(ctx, s, step)
-		if ctx.Err() != nil {
-			return fmt.Errorf("interrupted in step %d", number)
+		if Interrupted(ctx, err) {
+			return fmt.Errorf("the run was interrupted during the step %q", step.Kind)
 		}
 		if err != nil {
-			return fmt.Errorf("step %d failed: %w", number, err)
+			return fmt.Errorf("the step %q failed: %w", step.Kind, err)
 		}
 	}
 	return nil
+}
+
+// Interrupted reports whether the run was interrupted. Ctrl-C also ends the running command, whose error can arrive
+// before the context is canceled.
+func Interrupted(ctx context.Context, err error) bool {
+	if err != nil {
+		pace.Sleep(ctx, 500*time.Millisecond)
+	}
+	return ctx.Err() != nil
 }
 
 func (c *Cluster) perform(ctx context.Context, s *plan.State, step plan.Step) error {
@@ -93,8 +104,7 @@ func (c *Cluster) record(s *plan.State, stage plan.Stage) error {
 	return nil
 }
 
-// testConfig makes sure that heartbeat would start, and that the fence devices answer. Until the mirror exists, hb_check
-// is expected to report failures elsewhere, so only those in ha.cf count.
+// testConfig runs hb_check on a node, and tests the fence devices, while the disks and the services are still unchanged.
 func (c *Cluster) testConfig(ctx context.Context, n int) error {
 	script := "hb_check -j"
 	if c.Job.Fenced {
@@ -104,27 +114,45 @@ func (c *Cluster) testConfig(ctx context.Context, n int) error {
 	if err != nil {
 		return err
 	}
-	var result struct {
-		Starts   bool
-		Findings []struct{ Level, Place, Text string }
-	}
-	if json.Unmarshal([]byte(out), &result) != nil {
-		return fmt.Errorf("%s: hb_check does not work; install the same version of heartbeatd on all nodes", c.Job.Nodes[n].Name)
-	}
-	var failures []string
-	for _, f := range result.Findings {
-		if f.Level == "FAIL" && (!result.Starts || strings.Contains(f.Place, "/"+config.HACfName)) {
-			failures = append(failures, f.Place+": "+f.Text)
-		}
-	}
-	if len(failures) > 0 {
-		return fmt.Errorf("%s: %s\nCorrect the option, or the file on %s", c.Job.Nodes[n].Name, strings.Join(failures, "\n"), c.Job.Nodes[0].Name)
+	if err := c.judgeCheck(n, out); err != nil {
+		return err
 	}
 	if c.Job.Disk == "" {
 		return nil
 	}
 	_, err = c.run(ctx, n, sameDisk)
 	return err
+}
+
+const fenceAdvice = `The usual causes are a wrong address, user name or password and, for IPMI, a missing lanplus=1 or a wrong cipher (try cipher=3 and cipher=17).
+Repeat the command with a corrected --fence option. Or correct the stonith_host line in %s on %s, and run there: hb_init --apply`
+
+// judgeCheck turns the failures in the output of hb_check -j into an error. Only the missing mirror is expected.
+func (c *Cluster) judgeCheck(n int, out string) error {
+	var result struct {
+		Findings []struct{ Level, Place, Text, Remedy string }
+	}
+	if json.Unmarshal([]byte(out), &result) != nil {
+		return fmt.Errorf("%s: hb_check does not work; install the same version of heartbeatd on all nodes", c.Job.Nodes[n].Name)
+	}
+	var lines []string
+	first := c.Job.Nodes[0].Name
+	advice := fmt.Sprintf("Fix the cause. To change the configuration, repeat the command with corrected options, or edit the files in %s on %s.", c.Dir, first)
+	for _, f := range result.Findings {
+		if f.Level != "FAIL" || strings.Contains(f.Text, audit.NoMetadata) {
+			continue
+		}
+		lines = append(lines, f.Place+": "+f.Text)
+		if strings.HasPrefix(f.Text, "fence device ") {
+			advice = fmt.Sprintf(fenceAdvice, filepath.Join(c.Dir, config.HACfName), first)
+		} else if f.Remedy != "" {
+			lines = append(lines, "    -> "+f.Remedy)
+		}
+	}
+	if len(lines) == 0 {
+		return nil
+	}
+	return fmt.Errorf("%s: %s\n%s", c.Job.Nodes[n].Name, strings.Join(lines, "\n"), advice)
 }
 
 // testWitness fails on a first run, because the witness can only be given the cluster's secret once that exists.

@@ -37,11 +37,11 @@ func ManualSteps(job *plan.Job, systemd bool) (list []Command) {
 		}
 	}
 	if job.Disk != "" {
-		add(true, "mkdir -p %s; drbdadm create-md %s   # what is on %s will be lost", job.Mount, plan.Resource, job.Disk)
+		add(true, "mkdir -p %s; drbdadm create-md %s   # ERASES %s", job.Mount, plan.Resource, job.Disk)
 		start("drbdd drbd", "drbd")
 		list[len(list)-1].Line += "   # waits for the peer"
 		add(false, "drbdadm primary --force %s && mkfs.ext4 %s", plan.Resource, plan.Device)
-		add(false, "mount %s /mnt && cp -a %s/. /mnt/ && umount /mnt", plan.Device, job.Mount)
+		add(false, "mkdir -p %[3]s && mount %[1]s %[3]s && cp -a %[2]s/. %[3]s/ && umount %[3]s", plan.Device, job.Mount, plan.Scratch)
 		add(false, "drbdadm wait-sync %s && drbdadm secondary %[1]s", plan.Resource)
 	}
 	start("heartbeat", "heartbeat")

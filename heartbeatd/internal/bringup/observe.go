@@ -6,6 +6,7 @@ import (
 	"encoding/hex"
 	"fmt"
 	"net/netip"
+	"path"
 	"slices"
 	"strconv"
 	"strings"
@@ -33,9 +34,12 @@ func (c *Cluster) Observe(ctx context.Context) ([]plan.Facts, error) {
 }
 
 // Each fact is a line that starts with "fact", so that the complaints of a command cannot be taken for one.
-const observeHost = `
+const observeFunctions = `
 fact() { echo "fact $*"; }
 facts() { sed "s/^/fact $1 /"; }
+`
+
+const observeHost = `
 need() { for p; do command -v "$p" >/dev/null || fact missing "$p"; done; }
 need_unit() { systemctl -q cat "$1" >/dev/null 2>&1 || fact missing "$1"; }
 fact hostname "$(uname -n)"
@@ -51,7 +55,21 @@ active | activating | deactivating | reloading) fact heartbeat-running ;;
 *) ! heartbeatd -s >/dev/null 2>&1 || fact heartbeat-running ;;
 esac
 ip -o addr show up | awk '{ print $2, $4 }' | facts address
+`
 
+// writableFunction reports each file system once. A directory that does not exist yet is created in its parent.
+const writableFunction = `
+writable() {
+	for d; do
+		while [ ! -d "$d" ]; do d=$(dirname "$d"); done
+		cause=$(stat -f -c '%b %a %S %c %d' "$d" | awk '$1 > 0 && $2 * $3 < 1048576 { print "space"; exit } $4 > 0 && $5 < 64 { print "inodes" }')
+		[ -w "$d" ] || cause=read-only
+		[ -z "$cause" ] || echo "$(stat -c %d "$d") $cause $d"
+	done | awk '!seen[$1 $2]++' | cut -d' ' -f2- | facts unwritable
+}
+`
+
+const serviceFunction = `
 is_loaded() { [ "$(systemctl show -p LoadState --value -- "$1")" = loaded ]; }
 service() { # INDEX SCRIPT UNIT PATTERNS ARGUMENT...
 	i=$1 script=$2 unit=$3 patterns=$4
@@ -96,7 +114,9 @@ need mkfs.ext4 wipefs blkdiscard blockdev fallocate findmnt cmp
 	sort -u | grep -vx -e "$res" -e '' | facts other-resource
 ! drbdsetup status "$res" >/dev/null 2>&1 || fact mirror-up
 awk -v d="$device" '$1 == d { print $2 }' /proc/mounts | facts mirror-mounted
+` + observeDisk + observeMountPoint
 
+const observeDisk = `
 if [ -b "$disk" ]; then
 	size=$(blockdev --getsize64 "$disk") || fail "$disk cannot be read"
 	fact disk-size "$size"
@@ -120,7 +140,9 @@ if [ -b "$disk" ]; then
 	cmp -s -n 1048576 "$disk" /dev/zero && cmp -s -n 1048576 -i "$((size > 1048576 ? size - 1048576 : 0)):0" "$disk" /dev/zero || fact disk-dirty
 	fact superblock "$(od -An -v -tx1 -j1024 -N200 "$disk" | tr -d ' \n')"
 fi
+`
 
+const observeMountPoint = `
 if awk -v d="$device" -v m="$dir" '$1 == d && $2 == m { found = 1 } END { exit !found }' /proc/mounts; then
 	fact data-mirrored
 elif [ "$(readlink -m "$dir")" != "$dir" ]; then
@@ -155,23 +177,14 @@ fi
 func (c *Cluster) observeScript(first bool, owners []plan.Owner) string {
 	var b strings.Builder
 	line := func(format string, args ...any) { fmt.Fprintf(&b, format+"\n", args...) }
-	line("%s", observeHost)
+	line("%s", observeFunctions+observeHost+writableFunction)
+	line("writable %s", quoteAll(c.writtenDirs()))
 	line("need %s", quoteAll(c.Job.Agents))
 	line(`for p in %s; do [ ! -x "$p" ] || fact mailer; done`, quoteAll(config.MailPrograms))
 	if c.Job.Watchdog != "" {
 		line("[ -e %s ] || fact missing %[1]s", remote.Quote(c.Job.Watchdog))
 	}
-	for i, s := range c.Job.Services {
-		script, args := splitWord(s.Word)
-		var boot []string
-		if known := services.Find(s.Word); known != nil {
-			boot = known.Boot
-			if known.Programs != "" {
-				line("ls -d %s 2>/dev/null | facts program", known.Programs)
-			}
-		}
-		line("service %d %s", i, quoteAll(append([]string{script, unitOf(script, args), strings.Join(boot, " ")}, args...)))
-	}
+	line("%s", c.servicesScript())
 	if c.Job.Disk != "" {
 		line("%s", observeStorage)
 		if first {
@@ -184,6 +197,55 @@ func (c *Cluster) observeScript(first bool, owners []plan.Owner) string {
 	}
 	line("exit 0")
 	return b.String()
+}
+
+// writtenDirs returns the directories that the steps, or the daemons that they start, write to.
+func (c *Cluster) writtenDirs() []string {
+	dirs := []string{c.Dir, "/etc", "/etc/systemd/system", path.Dir(plan.Scratch), config.StateDir}
+	if c.Job.Disk != "" {
+		dirs = append([]string{c.Job.Mount}, append(dirs, "/var/lib/drbd", "/var/lock")...)
+	}
+	for _, s := range c.Job.Services {
+		if known := services.Find(s.Word); known != nil {
+			dirs = append(dirs, known.Config...)
+		}
+	}
+	return dirs
+}
+
+func (c *Cluster) servicesScript() string {
+	script := serviceFunction
+	for i, s := range c.Job.Services {
+		name, args := splitWord(s.Word)
+		var boot []string
+		if known := services.Find(s.Word); known != nil {
+			boot = known.Boot
+			if known.Programs != "" {
+				script += "ls -d " + known.Programs + " 2>/dev/null | facts program\n"
+			}
+		}
+		script += fmt.Sprintf("service %d %s\n", i, quoteAll(append([]string{name, unitOf(name, args), strings.Join(boot, " ")}, args...)))
+	}
+	return script
+}
+
+// awaitStops lets systemd finish a stop that an interrupted step has requested.
+const awaitStops = `for _ in $(seq 30); do systemctl list-jobs --no-legend | grep -q ' stop ' || break; sleep 0.5; done
+`
+
+// LocalServices returns the present state of the services on this node, or nil if it cannot be observed.
+func (c *Cluster) LocalServices(ctx context.Context) []plan.ServiceFacts {
+	out, err := c.run(ctx, 0, observeFunctions+awaitStops+c.servicesScript()+"exit 0")
+	if err != nil {
+		return nil
+	}
+	return parseFacts(out, len(c.Job.Services)).Services
+}
+
+// LocalDisk returns the state of the job's disk on this node.
+func (c *Cluster) LocalDisk(ctx context.Context) (plan.Disk, error) {
+	out, err := c.run(ctx, 0, observeFunctions+observeDisk+"exit 0")
+	return parseFacts(out, 0).Disk, err
 }
 
 func quoteAll(words []string) string {
@@ -236,6 +298,9 @@ func parseFacts(out string, services int) plan.Facts {
 			*texts[key] = value
 		case lists[key] != nil:
 			*lists[key] = append(*lists[key], value)
+		case key == "unwritable":
+			cause, dir, _ := strings.Cut(value, " ")
+			f.Unwritable = append(f.Unwritable, plan.Unwritable{Dir: dir, Cause: cause})
 		default:
 			parseFields(&f, key, append(strings.Fields(value), "", "", "", ""))
 		}

@@ -31,6 +31,13 @@ type Cluster struct {
 	hosts []string // by which ssh reaches the nodes; "" for this node
 }
 
+// keyAdvice does without ssh-copy-id, which needs the password login that Debian denies to root.
+const keyAdvice = `If %[1]s has no ssh key for %[2]s yet:
+  1. On %[1]s, unless the file exists: ssh-keygen -t ed25519 -N '' -f /root/.ssh/id_ed25519
+  2. On your workstation: ssh root@%[1]s cat .ssh/id_ed25519.pub | ssh root@%[2]s 'mkdir -p -m 700 .ssh; cat >>.ssh/authorized_keys'
+     Or append that public key to /root/.ssh/authorized_keys on the console of %[2]s.
+  3. On %[1]s, to accept the host key: ssh root@%[2]s true`
+
 // Reach finds out whether ssh knows each peer by its name or by its address.
 func (c *Cluster) Reach(ctx context.Context) error {
 	c.hosts = []string{""}
@@ -39,7 +46,7 @@ func (c *Cluster) Reach(ctx context.Context) error {
 		if _, byName := c.Shell.Run(ctx, host, ":"); byName != nil {
 			host = n.Addr.String()
 			if _, byAddress := c.Shell.Run(ctx, host, ":"); byAddress != nil {
-				return fmt.Errorf("cannot log in to %s as root with ssh\n  by name: %w\n  by address: %w", n.Name, byName, byAddress)
+				return fmt.Errorf("cannot log in to %s as root with ssh\n  by name: %w\n  by address: %w\n%s", n.Name, byName, byAddress, fmt.Sprintf(keyAdvice, c.Job.Nodes[0].Name, n.Name))
 			}
 		}
 		c.hosts = append(c.hosts, host)

@@ -117,7 +117,16 @@ type Facts struct {
 	Mirror   Mirror
 	IDs      map[Owner]string // the numeric IDs here of the first node's Data.Owners
 
+	Foreseen   []Refusal // what hb_check would fail on after the setup
+	Unwritable []Unwritable
+
 	Unreachable []string // why the first node cannot use this node's replication address, or the gateway
+}
+
+// Unwritable is a directory that the steps or the cluster cannot write to.
+type Unwritable struct {
+	Dir   string
+	Cause string // "space", "inodes" or "read-only"
 }
 
 // ServiceFacts are the state of a service on one node.

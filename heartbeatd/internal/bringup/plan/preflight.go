@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"net/netip"
@@ -28,6 +29,9 @@ func (s *State) Refusals() []Refusal {
 		return nil
 	case Released:
 		p.released()
+		for n := range s.Facts {
+			p.writable(n)
+		}
 		return p.list
 	}
 	for n := range s.Facts {
@@ -41,6 +45,10 @@ func (s *State) Refusals() []Refusal {
 		p.network(n)
 		if s.Job.Disk != "" {
 			p.storage(n)
+		}
+		p.writable(n)
+		for _, r := range s.Facts[n].Foreseen {
+			p.refuse(n, r.Problem, cmp.Or(r.Remedy, "correct the option or the file"))
 		}
 	}
 	if s.Job.Disk != "" {
@@ -64,7 +72,7 @@ func (p *preflight) host(n int) {
 	case !strings.EqualFold(f.Hostname, name):
 		p.refuse(n, "the host calls itself "+f.Hostname, "correct --node, or run there: hostnamectl set-hostname "+name)
 	case !f.Systemd:
-		p.refuse(n, "the host does not run systemd, which --apply needs", "run hb_init without --apply: it writes the files and prints the remaining commands")
+		p.refuse(n, "the host does not run systemd, which --apply needs", "run hb_init with -y and without --apply: it writes the files and prints the remaining commands")
 	case f.HeartbeatRunning:
 		p.refuse(n, "heartbeat is running, so this node already belongs to a cluster",
 			"to change that cluster, edit its files and run ha_propagate; to replace one of its nodes, use hb_init --join; to discard it, stop heartbeat on all nodes")
@@ -132,6 +140,19 @@ func (p *preflight) network(n int) {
 	for _, why := range f.Unreachable {
 		problem, remedy, _ := strings.Cut(why, "; ")
 		p.refuse(n, problem, remedy)
+	}
+}
+
+func (p *preflight) writable(n int) {
+	for _, u := range p.Facts[n].Unwritable {
+		switch u.Cause {
+		case "space":
+			p.refuse(n, "the file system of "+u.Dir+" is full, and the setup must write there", "free some space; see df -h "+u.Dir)
+		case "inodes":
+			p.refuse(n, "the file system of "+u.Dir+" has run out of inodes, and the setup must write there", "delete files that you do not need; see df -i "+u.Dir)
+		default:
+			p.refuse(n, u.Dir+" is not writable, and the setup must write there", "mount its file system read-write, or remove the immutable attribute; see findmnt -T "+u.Dir+" and lsattr -d "+u.Dir)
+		}
 	}
 }
 

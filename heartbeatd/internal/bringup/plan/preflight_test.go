@@ -44,6 +44,10 @@ func TestRefusals(t *testing.T) {
 		{Configured, func(_ *world, a, _ *Facts) { a.Data.Writers = []Process{{"9", "vi", "0::/user.slice"}} }, "vi (PID 9)"},
 		{Configured, func(_ *world, a, b *Facts) { b.IDs[a.Data.Owners[0]] = "105" }, "usermod -u 104 db; find / -xdev -uid 105 -exec chown -h db {} +"},
 		{Configured, func(_ *world, _, b *Facts) { b.IDs = nil }, "useradd -u 104 db"},
+		{Configured, func(_ *world, a, _ *Facts) { a.Foreseen = []Refusal{{"a tablespace is outside", "move it"}} }, "serv-a: a tablespace is outside move it"},
+		{Configured, func(_ *world, _, b *Facts) { b.Unwritable = []Unwritable{{"/srv", "space"}} }, "serv-b: the file system of /srv is full"},
+		{Copied, func(_ *world, _, b *Facts) { b.Unwritable = []Unwritable{{"/srv", "inodes"}} }, "df -i /srv"},
+		{Released, func(_ *world, a, _ *Facts) { a.Unwritable = []Unwritable{{"/etc", "read-only"}} }, "serv-a: /etc is not writable"},
 		{Claimed, func(_ *world, _, b *Facts) { b.Disk = Disk{ID: "another", Size: 1 << 30, Dirty: true} }, "no longer the device"},
 
 		// The operator has finished the setup by hand, so the record is out of date.

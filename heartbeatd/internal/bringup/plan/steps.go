@@ -35,6 +35,18 @@ const (
 	Check
 )
 
+var kindNames = map[Kind]string{
+	Record: "record the progress", Hold: "disable heartbeat", Write: "write the configuration", Propagate: "copy the configuration",
+	TestConfig: "check the configuration and the fence devices", TestWitness: "check the witness", Erase: "erase the disks",
+	CreateMetadata: "create the DRBD metadata", Connect: "connect the mirror", SkipSync: "skip the initial sync",
+	AwaitSync: "wait until the mirror is in sync", Reopen: "unmark the original data", Format: "create the file system",
+	StopServices: "disable and stop the services", Copy: "copy the data", Demote: "unmount the mirror", Retire: "mark the original data as stale",
+	Start: "start the cluster", AwaitOK: "wait until hb_mon reports OK", Check: "run hb_check",
+}
+
+// String names the step in messages. Its number would change from one run to the next.
+func (k Kind) String() string { return kindNames[k] }
+
 // Step is one action, which is carried out on its nodes in their order.
 type Step struct {
 	Kind  Kind
