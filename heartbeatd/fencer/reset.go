@@ -97,6 +97,14 @@ type call struct {
 	res resource.Result
 }
 
+// record keeps the result of a call. A call that fails because a reload or a stop has cancelled it says nothing about
+// the device.
+func (a *attempt) record(ctx context.Context, d fence.Device, res resource.Result) {
+	if res.OK() || ctx.Err() == nil {
+		a.calls = append(a.calls, call{d, res})
+	}
+}
+
 func (a *attempt) run(ctx context.Context) bool {
 	singly := true // A single device may reset the node.
 	if a.f.all {
@@ -117,7 +125,7 @@ func (a *attempt) run(ctx context.Context) bool {
 		}
 		a.tried[i] = true
 		res := a.f.runner.Fence(ctx, d, a.node)
-		a.calls = append(a.calls, call{d, res})
+		a.record(ctx, d, res)
 		if res.OK() {
 			a.f.remember(a.node, i)
 			return true
@@ -134,7 +142,7 @@ func (a *attempt) cycle(ctx context.Context, devices []fence.Device, supplies []
 	for _, i := range supplies {
 		a.tried[i] = true
 		res := a.f.runner.FencePower(ctx, devices[i], a.node, false)
-		a.calls = append(a.calls, call{devices[i], res})
+		a.record(ctx, devices[i], res)
 		if !res.OK() {
 			a.result = word(devices[i], res)
 			a.f.log.Errorf("%s still has power from %s: the node is not fenced", a.node, resource.DescribeDevice(devices[i]))
