@@ -95,6 +95,8 @@ type Env struct {
 	// StonithNames are the parameters of a type of cluster-glue in the order in which
 	// it wants their values.
 	StonithNames func(typ string) []string
+	// StonithLacks names the program or plugin that a known device type needs and that is not installed, or returns "".
+	StonithLacks func(typ string) string
 	// FenceAgent asks an agent of fence-agents what it can do.
 	FenceAgent func(name string) fence.Ability
 	// RealPath follows symbolic links; a path that does not exist stays as it is.

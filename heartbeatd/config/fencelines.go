@@ -65,6 +65,13 @@ func (p *haParser) deviceProblems(s StonithSpec) {
 	for _, problem := range s.Device.Problems() {
 		p.add(Finding{Level: levels[problem.Severity], Pos: s.Pos, Text: problem.Text, Remedy: problem.Remedy})
 	}
+	if p.env.StonithLacks == nil {
+		return
+	}
+	if part := p.env.StonithLacks(s.Type); part != "" {
+		p.add(Finding{Level: Fail, Pos: s.Pos, Text: "the fence device " + s.Type + " cannot be used: " + part + " is not installed",
+			Remedy: "install the package cluster-glue"})
+	}
 }
 
 // mayHaveStarted reports whether the device names its nodes in a syntax that older releases read differently. They may

@@ -56,6 +56,7 @@ func Env(dir string) config.Env {
 		StonithType:  func(name string) bool { return slices.Contains(stonithTypes(), name) || fenceAgent(name) },
 		StonithTypes: stonithTypes,
 		StonithNames: stonithNames,
+		StonithLacks: func(typ string) string { return stonithLacks(typ, programDirs, stonithDirs) },
 		FenceAgent:   cached(fenceAbility),
 		ReadFile:     func(path string) ([]byte, error) { return infile.Read(path, infile.Config) },
 		RealPath:     resource.RealPath,
