@@ -89,6 +89,8 @@ type Config struct {
 
 	// Secrets gives the public names of resources. It may be nil.
 	Secrets *redact.Set
+
+	InPlace bool // this incarnation follows a reload or another restart in place; only the View uses it
 }
 
 // Saved is what a run hands to the next when the daemon executes itself again with

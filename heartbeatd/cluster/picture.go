@@ -243,7 +243,7 @@ func (n *Node) viewPicture(v *View) {
 		if !p.alive() {
 			continue
 		}
-		for _, t := range p.picture.ails {
+		for _, t := range n.currentReports(p) {
 			t.Node, t.Relayed = p.name, p.picture.tells && t.Kind != ""
 			v.Troubles = append(v.Troubles, t)
 			v.Warnings = append(v.Warnings, p.name+": "+t.Text)

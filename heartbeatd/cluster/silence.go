@@ -144,6 +144,9 @@ func (n *Node) viewSilence(v *View) {
 		switch {
 		case n.refusedNow(p):
 			v.Troubles = append(v.Troubles, Trouble{Node: p.name, Kind: kindNeverHeard, Subject: p.name, Text: p.name + " signs with another secret"})
+		case !p.heard && n.cfg.InPlace: // The previous incarnation may have heard it.
+			v.Troubles = append(v.Troubles, Trouble{Node: p.name, Kind: kindNeverHeard, Subject: p.name,
+				Text: "nothing was heard from " + p.name + " since heartbeat was reloaded or restarted on " + n.cfg.Node})
 		case !p.heard:
 			v.Troubles = append(v.Troubles, Trouble{Node: p.name, Kind: kindNeverHeard, Subject: p.name, Text: "nothing was ever heard from " + p.name})
 		}

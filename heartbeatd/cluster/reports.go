@@ -1,0 +1,16 @@
+package cluster
+
+import "slices"
+
+// currentReports returns the problems that p has reported and that may still exist. A node that has stopped cannot
+// withdraw its last report, and it counts as alive until deadtime has passed. A mirror that is connected has no split
+// brain, whatever was true when p sent its report.
+func (n *Node) currentReports(p *peer) []Trouble {
+	if p.res.left {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(p.picture.ails), func(t Trouble) bool {
+		return t.Kind == KindMirrorSplitBrain &&
+			slices.ContainsFunc(n.mirrors, func(m MirrorView) bool { return m.Name == t.Subject && m.connected() })
+	})
+}
