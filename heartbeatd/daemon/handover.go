@@ -8,6 +8,7 @@ import (
 	"strconv"
 
 	"example.org/classicha.git/heartbeatd/daemon/state"
+	"example.org/classicha.git/heartbeatd/internal/health"
 	"example.org/classicha.git/heartbeatd/resource"
 	"example.org/classicha.git/internal/proc"
 	"example.org/classicha.git/internal/writer"
@@ -31,6 +32,7 @@ type handover struct {
 	Config     *configSource
 	Unsaved    []writer.Request
 	Abandoned  []resource.HungCall
+	Outages    health.Outages
 }
 
 // pack returns the environment for the exec. The memory file stays open through the exec.

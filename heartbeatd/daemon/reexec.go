@@ -72,7 +72,7 @@ func (d *Daemon) exec(program string, argv []string, held state.Held) error {
 // handover collects the state for the next incarnation. Another program gets no configuration: an earlier release would
 // leak the descriptor, and with it keys and passwords, to every script.
 func (d *Daemon) handover(held state.Held, sameProgram bool) *handover {
-	h := &handover{PID: os.Getpid(), Generation: d.generation, UUID: d.uuid, Held: held, Unsaved: writer.Unsaved()}
+	h := &handover{PID: os.Getpid(), Generation: d.generation, UUID: d.uuid, Held: held, Unsaved: writer.Unsaved(), Outages: d.verdicts.history.Outages()}
 	if d.runner != nil {
 		h.Abandoned = d.runner.Abandoned()
 	}

@@ -171,6 +171,7 @@ func (d *Daemon) start(sched rt.Status) error {
 		for _, r := range h.Unsaved {
 			writer.Keep(r)
 		}
+		d.verdicts.resume(h)
 	}
 	d.reserveState()
 	d.record = record.Open(p.record(), ha.Node, d.log.Warnf)
@@ -217,6 +218,7 @@ func (d *Daemon) start(sched rt.Status) error {
 	saved := d.saved(core)
 	d.recallUnfinished(&saved)
 	saved.Confirmed = d.lastConfirmed()
+	core.InPlace = d.opt.restart
 	d.node = cluster.New(core, rand.Uint64(), saved)
 	if d.loadFile, err = os.Open("/proc/loadavg"); err == nil {
 		d.onExit(exitTimers, "load average", func() { _ = d.loadFile.Close() })

@@ -22,6 +22,9 @@ type verdicts struct {
 	next    time.Time
 }
 
+// resume continues with what the previous incarnation knew.
+func (s *verdicts) resume(h *handover) { s.history = health.Resume(time.Now(), h.Outages) }
+
 // judge puts the verdict into a View.
 func (s *verdicts) judge(v *cluster.View) {
 	s.history = s.history.Observe(time.Now(), *v)

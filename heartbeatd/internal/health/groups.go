@@ -101,7 +101,7 @@ func (j *judge) stopped(g cluster.GroupView) {
 		return
 	}
 	inTransition := !j.v.Stable || j.v.Shutdown
-	if inTransition && j.history.age(condition{unavailable, g.Key}) <= outageLimit {
+	if inTransition && !j.history.nowhere[g.Key] && j.history.age(condition{unavailable, g.Key}) <= outageLimit {
 		j.moving(g, "waiting to be started")
 		return
 	}

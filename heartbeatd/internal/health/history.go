@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/monitor"
 )
 
 const (
@@ -21,6 +22,10 @@ type History struct {
 	since map[condition]time.Time
 	// degraded says that the last verdict was worse than BUSY.
 	degraded bool
+	// nowhere lists the groups that ran nowhere according to the last verdict, and for which no transition is an excuse.
+	nowhere map[string]bool
+	// resumed says that the transition of a reload has not ended yet.
+	resumed bool
 }
 
 // condition is something that is normal for a moment and a problem if it lasts.
@@ -36,6 +41,7 @@ const (
 	unavailable
 	neverAvailable // since this daemon started
 	runsTwice
+	restarting
 )
 
 var unsettled = condition{what: inTransition}
@@ -59,12 +65,24 @@ func (h History) Observe(now time.Time, v cluster.View) History {
 		note(never, down && (v.Status == "init" || v.Status == "up" || h.holds(never)))
 		note(condition{runsTwice, g.Key}, len(g.AlsoOn) > 0)
 	}
+	for _, c := range v.Checks {
+		note(condition{restarting, c.Group}, c.State == monitor.Restarting.String())
+	}
+	if next.resumed = h.resumed && next.holds(unsettled); next.resumed || v.Shutdown {
+		next.nowhere = h.nowhere
+	}
 	return next
 }
 
 // After returns the history once the given verdict has been made.
 func (h History) After(verdict cluster.Health) History {
 	h.degraded = Rank(verdict.Severity) > Rank(Busy)
+	h.nowhere = map[string]bool{}
+	for _, p := range verdict.Problems {
+		if p.Severity == Critical && (p.Kind == kindGroupStopped || p.Kind == cluster.KindGroupFailed) {
+			h.nowhere[p.Subject] = true
+		}
+	}
 	return h
 }
 

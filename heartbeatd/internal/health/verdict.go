@@ -58,6 +58,8 @@ func Judge(v cluster.View, h History) cluster.Health {
 	j.transition()
 	j.troubles()
 	j.warnings()
+	j.awaitedFencing()
+	j.restarts()
 	slices.SortStableFunc(j.found, func(a, b finding) int { return Rank(b.Severity) - Rank(a.Severity) })
 
 	verdict := cluster.Health{Severity: OK, Summary: j.summary(), Problems: make([]cluster.Problem, len(j.found))}

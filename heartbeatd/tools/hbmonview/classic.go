@@ -218,6 +218,11 @@ func (c *classic) fencing() {
 	default:
 		c.line("Fencing: none")
 	}
+	for _, p := range health.Of(c.v).Problems {
+		if p.Kind == health.KindFencePending {
+			c.line("%-8s %s", "", p.Text)
+		}
+	}
 }
 
 func witness(w *cluster.WitnessView) string {

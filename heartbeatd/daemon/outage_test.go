@@ -1,0 +1,49 @@
+package daemon
+
+import (
+	"bytes"
+	"encoding/json"
+	"testing"
+
+	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/daemon/state"
+	"example.org/classicha.git/heartbeatd/internal/health"
+)
+
+func TestOutageStaysCriticalThroughAReload(t *testing.T) {
+	view := func(status, group string, stable, shutdown bool) cluster.View {
+		return cluster.View{Node: "a", Status: status, Stable: stable, Shutdown: shutdown,
+			Nodes: []cluster.NodeView{{Name: "a", Status: status}}, Groups: []cluster.GroupView{{Key: "db", State: group}}}
+	}
+	for before, want := range map[string]string{"stopped": health.Critical, "failed": health.Critical, "running": health.Warning} {
+		old := &Daemon{}
+		old.source.Store(&configSource{})
+		for _, v := range []cluster.View{view("active", before, true, false), view("active", before, true, true)} {
+			old.verdicts.judge(&v)
+		}
+		packed, err := json.Marshal(old.handover(state.Held{}, true))
+		if err != nil {
+			t.Fatal(err)
+		}
+		h, err := parseHandover(bytes.NewReader(packed))
+		if err != nil {
+			t.Fatal(err)
+		}
+		var next verdicts
+		next.resume(h)
+		for i, step := range []struct {
+			view cluster.View
+			want string
+		}{
+			{view("up", "stopped", false, false), want},
+			{view("active", "stopped", false, false), want},
+			{view("active", "starting", false, false), health.Warning},
+			{view("active", "running", true, false), health.OK},
+			{view("active", "stopped", false, false), health.Busy},
+		} {
+			if next.judge(&step.view); step.view.Health.Severity != step.want {
+				t.Errorf("%s before the reload, step %d: got %+v, want %s", before, i, step.view.Health, step.want)
+			}
+		}
+	}
+}
