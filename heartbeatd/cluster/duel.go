@@ -82,6 +82,8 @@ func (n *Node) pendingReset(p *peer) string {
 		return "node " + p.name + " sends no heartbeats, but its drbdd is still connected: it is not fenced, and there is no failover"
 	case s.defence > 0:
 		return "node " + p.name + " is being fenced (STONITH)"
+	case s.told:
+		return "node " + p.name + " cannot be fenced (STONITH), so the failover waits; if that node is powered off, run \"hb_takeover --off " + p.name + "\""
 	}
 	return "node " + p.name + " is being fenced (STONITH): the failover waits for the result"
 }

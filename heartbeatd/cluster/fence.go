@@ -85,6 +85,11 @@ func (n *Node) fenceDone(ev FenceDone) {
 		s.retry = n.now.Add(fenceRetry)
 		return
 	}
+	n.fenced(p, s)
+}
+
+// fenced starts the failover after the incarnation s.gen of p is known to have ended.
+func (n *Node) fenced(p *peer, s *fenceState) {
 	delete(n.fence.wait, p)
 	if n.shutdown.phase != running {
 		n.log(Info, "Resource takeover cancelled - shutdown in progress.")

@@ -260,7 +260,7 @@ func (n *Node) Step(now time.Time, ev Event) []Action {
 	case MindKept:
 		n.mindKept(ev)
 	case IsOff:
-		n.isOff(n.byName[ev.Node])
+		n.declareOff(ev.Node)
 	case WantReset:
 		n.wantReset(n.byName[ev.Node])
 	case ClientJoined:

@@ -32,19 +32,6 @@ type WitnessView struct {
 	Baton  string `json:"baton"`  // free, or who has it
 }
 
-func (n *Node) isOff(p *peer) {
-	switch {
-	case p == nil || p == n.self || p.ping:
-	case !p.declaredDead():
-		n.log(Warn, "node %s cannot be declared off: it is still sending heartbeats", p.name)
-	case !n.votes():
-		n.log(Warn, "no_quorum is set to ignore or is not enforced, so no failover is waiting for %s", p.name)
-	case !p.vote.off || n.partner() == p && !n.baton.mind.Takes():
-		n.log(Warn, "the operator has declared that %s is powered off", p.name)
-		p.vote.off, p.vote.sworn, p.vote.waits = true, true, true
-	}
-}
-
 // haveQuorum: this node may go on as it does.
 func (n *Node) haveQuorum() bool {
 	p := n.partner()

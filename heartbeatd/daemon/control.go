@@ -103,8 +103,7 @@ func (d *Daemon) handle(ctx context.Context, p ctl.Peer, verb string, args []str
 		if len(args) != 1 || !slices.Contains(d.conf.HA.Nodes, args[0]) || args[0] == d.conf.HA.Node {
 			return nil, fmt.Errorf("usage: off NODE, where NODE is another node in ha.cf")
 		}
-		d.post(cluster.IsOff{Node: args[0]})
-		return nil, nil
+		return nil, d.declareOff(ctx, args[0])
 	case "reload":
 		err := d.reloadNow()
 		return reloadReply{OK: true, Restarts: d.reloadAccepted.Load()}, err

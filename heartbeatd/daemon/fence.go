@@ -1,6 +1,8 @@
 package daemon
 
 import (
+	"context"
+	"errors"
 	"path/filepath"
 
 	"example.org/classicha.git/heartbeatd/cluster"
@@ -38,4 +40,21 @@ func (d *Daemon) fence(node string, id uint64) {
 			d.post(cluster.FenceDone{Node: node, ID: id, OK: ok, Result: result})
 		})
 	})
+}
+
+// declareOff answers hb_takeover --off. It returns the reason if the core refuses.
+func (d *Daemon) declareOff(ctx context.Context, node string) error {
+	refusal := make(chan error, 1)
+	d.call(func() {
+		refusal <- d.node.CheckOff(node)
+		d.step(cluster.IsOff{Node: node})
+	})
+	select {
+	case err := <-refusal:
+		return err
+	case <-d.done:
+		return errors.New("heartbeat is stopping")
+	case <-ctx.Done():
+		return ctx.Err()
+	}
 }

@@ -25,7 +25,6 @@ func TestBadDays(t *testing.T) {
 		"serv-b has a new power supply": func() {
 			c.acknowledged(20)
 			c.A.Do("rm", "/var/log/fence-is-broken")
-			c.Wait(limit, "the reset of serv-b", func() bool { return c.wasFenced(c.B) })
 			c.restart(c.B)
 		},
 		"the network eth0 is broken":     cut(0),

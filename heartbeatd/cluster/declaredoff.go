@@ -1,0 +1,48 @@
+package cluster
+
+import (
+	"fmt"
+
+	"example.org/classicha.git/heartbeatd/message"
+)
+
+// CheckOff returns the evidence against an operator's claim that a node is powered off, or nil if there is none.
+func (n *Node) CheckOff(node string) error {
+	switch p := n.byName[node]; {
+	case p == nil || p == n.self || p.ping:
+		return fmt.Errorf("%s is not another node of this cluster", node)
+	case p.alive():
+		return fmt.Errorf("node %s cannot be declared off: it is still sending heartbeats", node)
+	case !p.declaredDead():
+		return fmt.Errorf("node %s cannot be declared off yet: after a start or reload, this node first waits for it for initdead", node)
+	case n.drbddAnswers():
+		return fmt.Errorf("node %s cannot be declared off: its DRBD is still connected", node)
+	}
+	return nil
+}
+
+// declareOff applies the operator's word that a node is powered off. That word replaces the witness's vote,
+// and completes a fencing that the fence device cannot.
+func (n *Node) declareOff(node string) {
+	if err := n.CheckOff(node); err != nil {
+		n.log(Warn, "%v", err)
+		return
+	}
+	p := n.byName[node]
+	if !n.votes() && !n.fencePending(p) {
+		n.log(Warn, "no failover is waiting for quorum or for the fencing of %s", p.name)
+		return
+	}
+	if n.votes() && (!p.vote.off || n.partner() == p && !n.baton.mind.Takes()) {
+		n.log(Warn, "the operator has declared that %s is powered off", p.name)
+		p.vote.off, p.vote.sworn, p.vote.waits = true, true, true
+	}
+	// An agent that is still running is left to finish; its result no longer counts.
+	if s := n.fence.wait[p]; s != nil {
+		n.log(Warn, "the operator has confirmed that %s is powered off, so it counts as fenced", p.name)
+		s.gen = p.Generation()
+		n.send(message.New("t", "stonith", "node", p.name, "result", "OK", extension+"_gen", hex(s.gen)))
+		n.alert(Alert{Event: AlertResetDone, Node: p.name, Reason: "the operator has confirmed that " + p.name + " is powered off"})
+		n.fenced(p, s)
+	}
+}
