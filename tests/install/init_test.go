@@ -74,7 +74,7 @@ func TestRecipeInit(t *testing.T) {
 	f.interruptAt("Disable postgresql", kill)
 	f.interruptAt("Copy /var", "kill -STOP $!")
 	f.must(f.happen("serv-b loses power"))
-	f.expect("serv-a", "pid=$(cat /root/init.pid); kill -CONT $pid; timeout 300 tail --pid=$pid -f /dev/null; cat /root/init.log", 0, "failed: serv-b.*original data .* is intact")
+	f.expect("serv-a", "pid=$(cat /root/init.pid); kill -CONT $pid; timeout 300 tail --pid=$pid -f /dev/null; cat /root/init.log", 0, "failed: serv-b.*postgresql is STOPPED on serv-a.*original data .* is intact")
 	f.powerCycle("serv-b")
 	f.interruptAt("Leave the present", kill)
 	f.powerCycle("serv-a")
@@ -110,6 +110,9 @@ func refuseBadInput(f *fresh) {
 			".*would not stop.*the user postgres has the ID 9"+unchanged)
 	f.must(f.happen("the replication cable of serv-b is plugged in"))
 	f.expect("serv-b", "umount /mnt; sed -i '/^postgres:/s/:x:9/:x:/' /etc/passwd", 0, "")
+	f.expect("serv-b", "mountpoint /var && fallocate -l $(($(stat -f -c '%a * %S' /var) - 500000)) /var/filler", 0, "")
+	f.expect("serv-a", initCommand, 1, "serv-b: the file system of /var/lib/postgresql is full"+unchanged)
+	f.expect("serv-b", "rm /var/filler", 0, "")
 	const link = "/var/lib/postgresql/15/main/pg_tblspc/1"
 	f.expect("serv-a", "ln -s /opt "+link+"; "+initCommand+"; code=$?; rm "+link+"; exit $code", 1, "a tablespace, which leads to /opt"+unchanged)
 	f.expect("serv-a", initCommand, 1, "STOP postgresql.*DATA LOSS: /dev/sdb on serv-b .* ext4.*add --overwrite=/dev/sdb"+unchanged)
