@@ -92,7 +92,7 @@ func TestDebInstall(t *testing.T) {
 	for command, want := range map[string]string{
 		"heartbeat -V": "3.0.6", "cl_status hbstatus": "Heartbeat is stopped", "hb_check": "Configuration in /etc/ha.d", "drbdadm --version": "DRBDADM_",
 		"drbdsetup-84 --help": "drbdsetup", "/etc/init.d/heartbeat status": "Heartbeat not configured", "/usr/lib/drbdd/drbdsetup-84 --help": "drbdsetup",
-		"/usr/lib/ocf/resource.d/drbdd/drbd meta-data": "drbd_resource", "/usr/lib/ocf/resource.d/linbit/drbd meta-data": "drbdd mirrors",
+		"/usr/lib/ocf/resource.d/drbdd/drbd meta-data": "drbd_resource", "/usr/lib/ocf/resource.d/linbit/drbd meta-data": "replicated by drbdd",
 	} {
 		out, _ := runIn(s.dir, "", append([]string{"env", "PATH=/usr/sbin:/usr/bin:/usr/libexec/heartbeat"}, strings.Fields(command)...)...)
 		if !strings.Contains(out, want) {

@@ -313,6 +313,10 @@ func TestAnnouncedWithoutScript(t *testing.T) {
 	if err := left.Start(); err != nil {
 		t.Fatal(err)
 	}
+	// Start can return before the kernel shows the new command line, by which the announcer is recognised.
+	eventually(t, "the announcer's command line", func() bool {
+		return strings.Contains(read("/proc/"+strconv.Itoa(left.Process.Pid)+"/cmdline"), "send_arp")
+	})
 	pidfile := "/run/resource-agents/send_arp-10.88.0.50"
 	if err := os.WriteFile(pidfile, []byte(strconv.Itoa(left.Process.Pid)), 0o600); err != nil {
 		t.Fatal(err)
