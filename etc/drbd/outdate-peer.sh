@@ -1,7 +1,7 @@
 #!/bin/sh
 # outdate-peer.sh: the peer is told by ssh that its data is old.
 #
-# drbd.conf: handlers { fence-peer "/usr/lib/drbd/outdate-peer.sh on serv-a 10.0.0.1 192.168.1.1 on serv-b 10.0.0.2 192.168.1.2"; }
+# drbd.conf: handlers { fence-peer "/usr/lib/drbd/outdate-peer.sh on serv-a 192.0.2.11 198.51.100.11 on serv-b 192.0.2.12 198.51.100.12"; }
 # Part of drbdd(8). Each host is followed by addresses, best not that of the mirror's own cable alone; root needs a key
 # there without a passphrase. Exit codes: 3 the peer's disk is inconsistent, 4 it is outdated, 6 it is Primary, 5
 # nothing answered within six seconds; 10 wrong usage.

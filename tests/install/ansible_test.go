@@ -81,7 +81,7 @@ func (p *playbook) run(t *testing.T, more ...string) (changed []string) {
 
 // serves begins to ask the service.
 func (p *playbook) serves() {
-	p.client = p.lab.Client("192.168.77.100:80", 100*time.Millisecond, time.Second, nil)
+	p.client = p.lab.Client("192.0.2.10:80", 100*time.Millisecond, time.Second, nil)
 }
 
 // served checks how long the service was away since serves.
@@ -182,7 +182,7 @@ func TestAnsibleJoins(t *testing.T) {
 	file := pack(t, "heartbeatd", "deb")
 	p.b.copyIn(file)
 	p.b.must("sh", "-ec", `dpkg --force-confold --install /root/heartbeatd_*.deb
-hb_init -y --node=serv-a=192.168.77.1 --node=serv-b=192.168.77.2 --vip=192.168.77.100/24/eth0 --service=meter --set="deadtime 5" --set="initdead 12"
+hb_init -y --node=serv-a=192.0.2.11 --node=serv-b=192.0.2.12 --vip=192.0.2.10/24/eth0 --service=meter --set="deadtime 5" --set="initdead 12"
 update-rc.d meter disable; /etc/init.d/heartbeat start`)
 	if err := lab.Wait(time.Minute, "serv-b serves alone", func() bool { return slices.Equal(p.serving(), []string{"serv-b"}) }); err != nil {
 		t.Fatal(err)

@@ -1,6 +1,7 @@
 package install
 
 import (
+	"net/netip"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -42,7 +43,7 @@ func newSite(t *testing.T, packages []string, mounts ...string) site {
 	if err := os.Mkdir(home, 0o700); err != nil {
 		t.Fatal(err)
 	}
-	specs := []lab.NodeSpec{{Name: "serv-a", Host: 1}, {Name: "serv-b", Host: 2}, {Name: "control", Host: 9}}
+	specs := []lab.NodeSpec{{Name: "serv-a", Host: 11}, {Name: "serv-b", Host: 12}, {Name: "control", Host: 9}}
 	var systems []*system
 	for i, name := range []string{"serv-a", "serv-b"} {
 		s := &system{t, filepath.Join(dir, name)}
@@ -61,7 +62,11 @@ func newSite(t *testing.T, packages []string, mounts ...string) site {
 		systems = append(systems, s)
 		specs[i].Binds = map[string]string{s.dir: inside}
 	}
-	l, err := lab.New(lab.Options{Nodes: specs, Logf: t.Logf})
+	segments := []lab.Segment{
+		{Prefix: netip.MustParsePrefix("192.0.2.0/24"), Hub: 254},
+		{Prefix: netip.MustParsePrefix("198.51.100.0/24"), Hub: 254},
+	}
+	l, err := lab.New(lab.Options{Nodes: specs, Segments: segments, Logf: t.Logf})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -91,7 +96,7 @@ func (s site) both() []machine { return []machine{s.a, s.b} }
 // serving is who has the address of the service.
 func (s site) serving() (names []string) {
 	for _, m := range s.both() {
-		if strings.Contains(m.try("ip", "-4", "addr", "show", "dev", "eth0").Out, "192.168.77.100/24") {
+		if strings.Contains(m.try("ip", "-4", "addr", "show", "dev", "eth0").Out, "192.0.2.10/24") {
 			names = append(names, m.node.Name())
 		}
 	}
