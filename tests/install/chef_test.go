@@ -111,7 +111,7 @@ func TestChef(t *testing.T) {
 	answers["settings"] = []string{"dedtime 6"}
 	text, _ := json.Marshal(cluster)
 	s.a.write("/root/chef/cluster.json", string(text), 0o600)
-	if r := s.a.try(append(slices.Clone(client), "-c", "/root/chef/solo.rb")...); r.Code == 0 || !strings.Contains(r.Out, `"dedtime" is no directive`) {
+	if r := s.a.try(append(slices.Clone(client), "-c", "/root/chef/solo.rb")...); r.Code == 0 || !strings.Contains(r.Out, `unknown directive "dedtime"`) {
 		t.Errorf("a mistake: exit code %d\n%s", r.Code, r.Out)
 	}
 	s.isCluster(t)

@@ -33,7 +33,7 @@ func TestPlannedPowerDown(t *testing.T) {
 	c.Step("doshutdown on %s", a.Name())
 	at := time.Now()
 	r := a.Run("env", "DRBD=/etc/ha.d/resource.d/drbd-init", "sh", "/etc/ha.d/resource.d/doshutdown", "ups", "1", "1")
-	if r.Code != 0 || !strings.Contains(r.Out, "the other node was told") || !strings.Contains(r.Out, "Stopping all DRBD resources: .") {
+	if r.Code != 0 || !strings.Contains(r.Out, "the peer was notified") || !strings.Contains(r.Out, "Stopping all DRBD resources: .") {
 		t.Errorf("exit code %d\n%s", r.Code, r.Out)
 	}
 	c.Step("it took %.1f s", time.Since(at).Seconds())
