@@ -80,7 +80,7 @@ func section(w io.Writer, indent string, name string, s config.Section, set map[
 		if o.isDeflt {
 			notes = append(notes, "default")
 		}
-		fmt.Fprintf(w, "%s    %-16s\t%s;", indent, d.Name, value)
+		_, _ = fmt.Fprintf(w, "%s    %-16s\t%s;", indent, d.Name, value)
 		if notes != nil {
 			fmt.Fprintf(w, " # %s", strings.Join(notes, ", "))
 		}
