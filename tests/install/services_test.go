@@ -125,7 +125,8 @@ systemctl daemon-reload`, "sh", version)
 	// checkFinds compares the warnings and failures about resources. Only Redis has its data on the group's file system.
 	checkFinds := func(more ...string) {
 		t.Helper()
-		want := append(more, main+" keeps data in /var/lib/postgresql/", second+" keeps data in /var/lib/postgresql/")
+		want := append(more, main+" keeps data in /var/lib/postgresql/", second+" keeps data in /var/lib/postgresql/",
+			"redis-server on serv-a loses acknowledged writes")
 		out, _ := b.try("hb_check")
 		found := regexp.MustCompile(`(?m)^(WARN|FAIL) +(haresources:|boot).*`).FindAllString(out, -1)
 		if len(found) != len(want) || slices.ContainsFunc(want, func(w string) bool { return !strings.Contains(strings.Join(found, "\n"), w) }) {
