@@ -21,7 +21,7 @@ func (n *Node) CheckOff(node string) error {
 	return nil
 }
 
-// declareOff applies the operator's word that a node is powered off. That word replaces the witness's vote,
+// declareOff applies the operator's confirmation that a node is powered off. It replaces the witness's vote,
 // and completes a fencing that the fence device cannot.
 func (n *Node) declareOff(node string) {
 	if err := n.CheckOff(node); err != nil {

@@ -144,7 +144,7 @@ func unknown(name string, origin Origin, reason string) File {
 	return File{Entry: manifest.Entry{Path: name, Kind: manifest.Unknown, Sum: reason}, Origin: origin}
 }
 
-// guard runs step and reports whether it has returned. It gives up when progress stands still. A step that was given up is
+// guard runs step and reports whether it has returned. It gives up when step makes no progress. A step that was given up is
 // not started again before it has returned, so a hung file system does not collect threads.
 func (s *Scanner) guard(name string, progress *atomic.Int64, step func()) bool {
 	if earlier := s.hanging[name]; earlier != nil {
