@@ -152,7 +152,7 @@ func (n *Node) tellsBefore(a Alert) (before int) {
 	}
 	for _, p := range n.peers {
 		itself := p.name == a.Node && (a.Event == AlertNodeDead || a.Event == AlertNodeBack)
-		if p.picture.tells && p.alive() && !p.res.left && !itself && (p.index < n.self.index || p.name == a.To) {
+		if p.picture.tells && p.alive() && !p.shutDown() && !itself && (p.index < n.self.index || p.name == a.To) {
 			before++
 		}
 	}
@@ -187,7 +187,7 @@ func (n *Node) tellPeople(w waitingAlert) {
 	n.do(w.Alert)
 	// Another node may have told the opposite while this one waited.
 	n.forgetTold(n.endedBy(w.Alert))
-	wants := func(p *peer) bool { return p.alive() && (p.picture.tells || !p.res.known) } // or has not said yet
+	wants := func(p *peer) bool { return p.alive() && (p.picture.tells || !p.hasReported()) } // or has not said yet
 	if !slices.ContainsFunc(n.others, wants) {
 		return
 	}

@@ -111,15 +111,15 @@ func (n *Node) noticeNode(p *peer) {
 		*dead, *h = true, hearsay{}
 	}
 	switch {
-	case *dead && p.active() && !p.res.left:
+	case *dead && p.active() && !p.shutDown():
 		*dead = false
 		n.alert(Alert{Event: AlertNodeBack, Node: p.name, Reason: p.name + " has rejoined the cluster"})
 	case *dead:
-	case p.res.left:
+	case p.shutDown():
 		*dead = true
 		n.alert(Alert{Event: AlertNodeDead, Node: p.name, Reason: "heartbeat was stopped on " + p.name})
 	case !p.declaredDead():
-	case p.heard:
+	case p.wasHeard():
 		*dead = true
 		n.alert(Alert{Event: AlertNodeDead, Node: p.name, Reason: fmt.Sprintf("%s is dead: no heartbeat was received from it for %s", p.name, n.linkTimeout(p))})
 	default:
@@ -179,7 +179,7 @@ func (n *Node) noticeGroup(g int) {
 	case had != nil && had != runs:
 		why := ""
 		switch {
-		case had.res.left:
+		case had.shutDown():
 			why = ", where heartbeat was stopped"
 		case had != n.self && !had.alive():
 			why = ", which is dead"
@@ -279,7 +279,7 @@ func (n *Node) groupAt(p *peer, g int) GroupState {
 	case p.picture.runs != "":
 		return n.stateThere(p, g)
 	}
-	if c, ok := n.policy.(*classic); ok && p.res.known && p.res.stable && p.res.holds.swap()&c.classOf(g) != 0 {
+	if c, ok := n.policy.(*classic); ok && p.hasReported() && p.res.stable && p.res.holds.swap()&c.classOf(g) != 0 {
 		return GroupRunning
 	}
 	return GroupStopped

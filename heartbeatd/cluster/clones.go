@@ -132,7 +132,7 @@ func (n *Node) screenClones(link, t, src string, m *message.Message) (handled bo
 // keepsName reports whether the machine that we follow keeps the name of p against another host. It does while it is
 // sending. After a crash it falls silent, and the rebooted machine is accepted well within deadtime.
 func (n *Node) keepsName(p *peer, host string) bool {
-	if p.claimants.host == "" || !p.Proved() || !p.alive() || p.res.left {
+	if p.claimants.host == "" || !p.Proved() || !p.alive() || p.shutDown() {
 		return false
 	}
 	own := p.followed()

@@ -80,9 +80,9 @@ func (n *Node) beginComparison() {
 	c.limit, c.doneAt, c.waiting, c.unchecked, c.strays = n.now.Add(compareLimit), time.Time{}, nil, nil, map[string]string{}
 	for _, p := range n.others {
 		switch {
-		case p.alive() && !p.res.left && !p.isLeft() && p.claimants.host != "": // older releases send no host and do not answer
+		case p.alive() && !p.shutDown() && !p.isLeft() && p.claimants.host != "": // older releases send no host and do not answer
 			c.waiting = append(c.waiting, p)
-		case p.alive() || p.isLeft() || p.res.left:
+		case p.alive() || p.isLeft() || p.shutDown():
 			c.unchecked = append(c.unchecked, p.name)
 		}
 	}

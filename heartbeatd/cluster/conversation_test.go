@@ -407,7 +407,8 @@ func TestLegacyByHandWaitsForTheOther(t *testing.T) {
 		proved bool
 		want   whose
 	}{{StatusDead, false, unsettled}, {StatusUp, false, unsettled}, {StatusActive, true, ours}} {
-		other.heard, other.status, other.Peer = true, c.status, k.n.transport.NewPeer("node2", 0)
+		other.Peer = k.n.transport.NewPeer("node2", 0)
+		setHeard(other, c.status)
 		if c.proved {
 			other.Prove()
 		}

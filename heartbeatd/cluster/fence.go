@@ -180,3 +180,6 @@ func (n *Node) returnedAfterPartition(p *peer, m *message.Message) {
 		n.policy.returned(p)
 	}
 }
+
+// cancelAllFences abandons every pending fence operation.
+func (n *Node) cancelAllFences() { n.fence.wait = nil }

@@ -12,7 +12,7 @@ type hearsay struct {
 
 // orphaned tells that the run which told it is over.
 func (h *hearsay) orphaned() bool {
-	return h.by != nil && (h.by.Generation() != h.gen || h.by.res.left || h.by.declaredDead())
+	return h.by != nil && (h.by.Generation() != h.gen || h.by.shutDown() || h.by.declaredDead())
 }
 
 // hearOfNode takes the word of what p has told people.

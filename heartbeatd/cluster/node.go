@@ -278,6 +278,7 @@ func (n *Node) Step(now time.Time, ev Event) []Action {
 		n.drainLoop()
 	}
 	n.startJob()
+	n.checkInvariants()
 	n.promised = n.Next()
 	if !n.promised.IsZero() && n.promised.Before(n.now) {
 		n.promised = n.now // a deadline that has just become an earlier one

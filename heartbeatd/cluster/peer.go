@@ -106,3 +106,12 @@ func (p *peer) link(name string) *link {
 	}
 	return nil
 }
+
+// wasHeard reports whether a verified message has come from p since this daemon started.
+func (p *peer) wasHeard() bool { return p.heard }
+
+// shutDown reports whether p has released all its groups and announced that its daemon exits.
+func (p *peer) shutDown() bool { return p.res.left }
+
+// hasReported reports whether the current incarnation of p has reported which groups it holds.
+func (p *peer) hasReported() bool { return p.res.known }

@@ -89,7 +89,7 @@ func TestPreferredOrder(t *testing.T) {
 		t.Errorf("the groups go to %s, want 1423 41", got)
 	}
 	other := n.byName["node3"]
-	other.heard, other.status = true, StatusActive
+	setHeard(other, StatusActive)
 	theirs := cfg
 	theirs.Settings = []string{"prefer LabRsc::a node2"}
 	for _, c := range []struct{ told, want string }{{(&Node{cfg: cfg}).same(), "1423"}, {(&Node{cfg: theirs}).same(), "1234"}, {(&Node{cfg: cfg}).same(), "1423"}, {"nodes=x", "1234"}} {
@@ -124,9 +124,7 @@ func TestNoFailbackToWhereItFailed(t *testing.T) {
 		n.now = t0
 		k, home := n.policy.(*many), n.byName[cfg.Groups[1].Home]
 		k.groups[1].held = true
-		home.heard, home.ours, home.status = true, true, StatusActive
-		home.res.known, home.res.stable = true, true
-		home.res.many.failed, home.res.many.away = make([]bool, len(cfg.Groups)), make([]bool, len(cfg.Groups))
+		setCandidate(home, len(cfg.Groups))
 		home.picture.health = health
 		k.considerFailback(1)
 		if got := k.groups[1].busy; got != want {
@@ -144,9 +142,7 @@ func TestFirstWhereItNeverFailed(t *testing.T) {
 		k := n.policy.(*many)
 		k.groups[0].away = true
 		for i, p := range n.peers[1:] {
-			p.heard, p.ours, p.status = true, true, StatusActive
-			p.res.known, p.res.stable = true, true
-			p.res.many.failed, p.res.many.away = make([]bool, len(cfg.Groups)), make([]bool, len(cfg.Groups))
+			setCandidate(p, len(cfg.Groups))
 			p.picture.health = "-"
 			if i < len(health) {
 				p.picture.health = "m"

@@ -14,8 +14,7 @@ func TestNoGrantPastANodeThatHasNotReported(t *testing.T) {
 	n := w.nodes[2]
 	k := n.policy.(*many)
 	owner, claimant := n.byName["node1"], n.byName["node2"]
-	var nothingReported peer
-	owner.res = nothingReported.res
+	forgetReports(owner)
 	clear(k.groups)
 	if k.unowned(0, claimant, []*peer{claimant, n.self}) {
 		t.Error("the group counts as free, although nobody asks node1 and it has not reported its groups")

@@ -31,7 +31,7 @@ type behind struct {
 
 // vanished reports whether the incarnation of p that this node follows is lost and sends nothing.
 func (n *Node) vanished(p *peer) bool {
-	return p != n.self && p.HasGeneration() && (!p.alive() || p.res.left) && !n.recent(p.heardAt)
+	return p != n.self && p.HasGeneration() && (!p.alive() || p.shutDown()) && !n.recent(p.heardAt)
 }
 
 // keepsSending reports whether the sequence numbers of c have grown for longer than any packet is delayed.

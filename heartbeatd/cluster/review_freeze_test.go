@@ -129,7 +129,7 @@ func TestReview3WordOfOneWhoNeverHeardTheDead(t *testing.T) {
 		}{{"node3>0", false}, {"node3>63", false}, {"node3>64", true}} {
 			k.from("node2", "resource", "rsc_hold", "local", "rtype", "full", "isstable", "1", "hbd_groups", "node2/b",
 				"hbd_took", "", "hbd_away", "", "hbd_failed", "", "hbd_claims", "", "hbd_offers", "", "hbd_dead", "", "hbd_reset", c.reset)
-			if got := k.n.byName["node3"].res.recovered; got != c.want {
+			if got := isDown(k.n.byName["node3"]); got != c.want {
 				t.Errorf("after %q node3 counts as reset: %v", c.reset, got)
 			}
 		}

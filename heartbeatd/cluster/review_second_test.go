@@ -11,12 +11,7 @@ import (
 
 // Holes that a second look found, each with the schedule that showed it.
 
-func (k *talk) fenceID() (id uint64) {
-	if s := k.n.fence.wait[k.n.byName["node2"]]; s != nil {
-		id = s.id
-	}
-	return id
-}
+func (k *talk) fenceID() uint64 { return pendingFenceID(k.n, "node2") }
 
 // A. A peer that was never heard is declared dead and is being reset; the agent is slow.
 // It boots (heard for the first time: restarted() is not called, the reset goes on), takes
@@ -77,7 +72,7 @@ func TestReview2OldFenceWord(t *testing.T) {
 				k.live(4*time.Second, only2)
 			}
 			k.live(time.Second, only2)
-			if k.n.byName["node3"].res.recovered {
+			if isDown(k.n.byName["node3"]) {
 				t.Error("node3 (hg 65) counts as reset on the word of a reset of its run before")
 			}
 		})

@@ -85,7 +85,7 @@ func TestReview3KilledRealPeer(t *testing.T) {
 		k.passReal(40*time.Second, "65")
 		k.refuse("FENCE")
 		k.refuse("RUN")
-		if k.n.byName["node2"].res.lost != HoldNone {
+		if lostClasses(k.n.byName["node2"]) != HoldNone {
 			t.Error("still in doubt")
 		}
 	})
@@ -228,7 +228,7 @@ func TestReview3ReplayWhileBooting(t *testing.T) {
 		k.take(k.n.Step(k.now, Tick{}))
 		k.mute = true
 		k.hear("status", "st", "active", "hg", "63")
-		if k.n.byName["node2"].heard {
+		if k.n.byName["node2"].wasHeard() {
 			t.Error("a run that ended before the last one is heard")
 		}
 		// Its generation may have gone back: then it says so itself.

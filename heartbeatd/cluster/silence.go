@@ -109,9 +109,9 @@ func (n *Node) neverText(p *peer) string {
 	switch {
 	case n.refusedNow(p):
 		return n.refusalText(p)
-	case len(advice) == 0, p.heard && !p.alive():
+	case len(advice) == 0, p.wasHeard() && !p.alive():
 		return ""
-	case !p.heard:
+	case !p.wasHeard():
 		return fmt.Sprintf("no heartbeat has been received from %s since this node started: if heartbeat is running there, %s", p.name, strings.Join(advice, "; "))
 	}
 	return fmt.Sprintf("some links have never received a heartbeat from %s: %s", p.name, strings.Join(advice, "; "))
@@ -144,10 +144,10 @@ func (n *Node) viewSilence(v *View) {
 		switch {
 		case n.refusedNow(p):
 			v.Troubles = append(v.Troubles, Trouble{Node: p.name, Kind: kindNeverHeard, Subject: p.name, Text: p.name + " signs with another secret"})
-		case !p.heard && n.cfg.InPlace: // The previous incarnation may have heard it.
+		case !p.wasHeard() && n.cfg.InPlace: // The previous incarnation may have heard it.
 			v.Troubles = append(v.Troubles, Trouble{Node: p.name, Kind: kindNeverHeard, Subject: p.name,
 				Text: "nothing was heard from " + p.name + " since heartbeat was reloaded or restarted on " + n.cfg.Node})
-		case !p.heard:
+		case !p.wasHeard():
 			v.Troubles = append(v.Troubles, Trouble{Node: p.name, Kind: kindNeverHeard, Subject: p.name, Text: "nothing was ever heard from " + p.name})
 		}
 	}

@@ -13,7 +13,7 @@ func TestResetBeforeItWasHeard(t *testing.T) {
 	n := New(testConfig("node1", "node2", "node3"), 1, Saved{})
 	n.now = t0
 	p := n.byName["node2"]
-	p.status, p.declared, p.res.recovered = StatusDead, true, true
+	setFenced(p)
 	if n.acceptGeneration(p, 65, message.New("t", "status")); !p.unreset() {
 		t.Error("its first run counts as reset")
 	}

@@ -63,7 +63,8 @@ func (n *Node) losesName(p *peer, m *message.Message) bool {
 func (n *Node) withdraw() {
 	n.withdrawn = "another machine is running as " + n.cfg.Node + ", so this one runs no groups; shut down the clone or rename it, then restart heartbeat here"
 	n.log(Crit, "%s", n.withdrawn)
-	n.fence.wait, n.jobs.queue = nil, nil
+	n.cancelAllFences()
+	n.jobs.queue = nil
 	if n.shutdown.reload {
 		n.shutdown.reload, n.shutdown.at = false, time.Time{}
 	}

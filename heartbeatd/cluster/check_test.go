@@ -1,0 +1,3 @@
+package cluster
+
+func init() { checking = true }
