@@ -94,7 +94,7 @@ func (n *Node) startNewGroup(g int, moved bool) bool {
 func (n *Node) stoppedElsewhere(g int) bool {
 	for _, p := range n.others {
 		switch {
-		case p.res.left, p.status == StatusDead && p.res.recovered:
+		case p.runsNothing():
 		case p.picture.runs == "", n.stateThere(p, g) != GroupStopped && n.stateThere(p, g) != GroupFailed:
 			return false
 		}

@@ -98,11 +98,11 @@ func (b *baton) every(n *Node) time.Duration { return max(n.cfg.Keepalive, n.cfg
 
 // together: the two nodes hear each other.
 func (p *peer) together() bool {
-	return p.alive() && p.Proved() && p.vote.known && p.vote.hearsUs && !p.res.left
+	return p.alive() && p.Proved() && p.vote.known && p.vote.hearsUs && !p.shutDown()
 }
 
 // gone reports whether the peer is dead or has said goodbye.
-func (p *peer) gone() bool { return !p.vote.deadAt.IsZero() || p.res.left }
+func (p *peer) gone() bool { return !p.vote.deadAt.IsZero() || p.shutDown() }
 
 // lastCall is when a node that runs services requests the vote although its peer is not dead yet; zero means never. After
 // a reload of either node the peer has more than deadtime, but the time to stop the services does not grow.
@@ -183,7 +183,7 @@ func (n *Node) watchWitness(p *peer) {
 		do, every = quorum.Free, batonAgain
 	case p.gone() && b.mind.MayAsk() && !n.handsOff():
 		from := p.vote.deadAt
-		if !n.runsSomething() && !p.res.left {
+		if !n.runsSomething() && !p.shutDown() {
 			from = from.Add(2 * n.cfg.Keepalive)
 		}
 		if n.now.Before(from) {

@@ -21,13 +21,16 @@ const abandonedFenceLimit = 2 * time.Minute
 
 // fenceTarget is what this node knows about the fencing of one node, and by it.
 type fenceTarget struct {
-	agent   uint64   // ID of our last Fence action for it, until its FenceDone; 0: no agent runs
-	targets []string // the nodes that it is fencing, according to its last status
+	agent     uint64    // ID of our last Fence action for it, until its FenceDone; 0: no agent runs
+	agentAt   time.Time // when that agent was started
+	fencedAt  time.Time // when this node fenced it in its current death; zero: it did not
+	fencedGen uint64    // the incarnation that was fenced; 0: it was never heard
+	targets   []string  // the nodes that it is fencing, according to its last status
 }
 
 // agentRuns reports whether a fence agent of this node may be about to cut the power of p.
 func (n *Node) agentRuns(p *peer) bool {
-	return p.fencing.agent != 0 && n.now.Sub(p.shotAt) < abandonedFenceLimit
+	return p.fencing.agent != 0 && n.now.Sub(p.fencing.agentAt) < abandonedFenceLimit
 }
 
 // fencerOf returns the node that is fencing p, or nil. p may be this node.
@@ -36,7 +39,7 @@ func (n *Node) fencerOf(p *peer) *peer {
 		return n.self
 	}
 	for _, q := range n.others {
-		if q.alive() && !q.res.left && slices.Contains(q.fencing.targets, p.name) {
+		if q.stays() && slices.Contains(q.fencing.targets, p.name) {
 			return q
 		}
 	}

@@ -19,7 +19,7 @@ func (k *many) eligible(p *peer, i int, awayToo bool) bool {
 		return k.state == resStable && k.n.allowed(p, i) && !k.n.handsOff() && k.n.here[i].state != GroupFailed && (awayToo || !k.groups[i].away && !k.n.markedAt(p, i))
 	}
 	r := &p.res
-	if !p.active() || !p.ours || !k.n.allowed(p, i) || p.inMaintenance() || !r.known || !r.stable || r.leaving || r.left || r.many.failed == nil {
+	if !p.active() || !p.ours || !k.n.allowed(p, i) || p.inMaintenance() || !r.known || !r.stable || p.leaving() || r.many.failed == nil {
 		return false
 	}
 	return !r.many.failed[i] && (awayToo || !r.many.away[i] && !k.n.markedAt(p, i))
@@ -63,7 +63,7 @@ func (k *many) awaits(i int) bool {
 	}
 	return slices.ContainsFunc(k.n.others, func(p *peer) bool {
 		r := &p.res
-		starts := p.alive() && p.ours && r.known && !r.stable && !r.leaving && !r.left
+		starts := p.alive() && p.ours && r.known && !r.stable && !p.leaving()
 		return starts && k.n.now.Before(later(k.startsAt, p.activeAt.Add(manySettle))) &&
 			k.n.allowed(p, i) && !p.inMaintenance() && k.rank(p, i) < k.rank(k.n.self, i)
 	})
@@ -84,7 +84,7 @@ func (k *many) unowned(i int, claimant *peer, asked []*peer) bool {
 		}
 		kept := k.n.mayHaveReturned(p) && k.alone(asked) || p.isLeft() && k.n.runsThere(p, i) // it may have ended before it reported to this run
 		// Nobody speaks for a living node that the claimant does not ask, and that has not told this one what it holds.
-		untold := p.alive() && p.ours && !p.res.known && !p.res.left && !slices.Contains(asked, p)
+		untold := p.alive() && p.ours && !p.res.known && !p.shutDown() && !slices.Contains(asked, p)
 		if kept || untold || k.has(p, i) || !p.Proved() && p.alive() {
 			return false
 		}
@@ -162,7 +162,7 @@ func (k *many) timers() {
 func (k *many) maybeStable() {
 	if !k.n.due(k.startsAt) {
 		for _, p := range k.n.others {
-			if p.alive() && !p.res.left && !p.res.known {
+			if p.stays() && !p.res.known {
 				return
 			}
 		}
@@ -178,12 +178,12 @@ func (k *many) maybeStable() {
 // retryFences: the node that was to reset a dead one died itself.
 func (k *many) retryFences() {
 	for _, p := range k.n.others {
-		if !p.declaredDead() || p.res.recovered || k.n.returns(p) && !k.n.mutated(shootWhoReturns) {
+		if !p.State().Unfenced() || k.n.returns(p) && !k.n.mutated(shootWhoReturns) {
 			continue
 		}
 		switch {
 		case p.wasFenced():
-			k.takeOver(p)
+			k.n.failOver(p)
 		case k.n.cfg.Fencing && !k.n.fencePending(p) && k.recoverer(p) && k.n.mayShoot(p):
 			k.n.startFence(p)
 		}
@@ -218,7 +218,7 @@ func (k *many) askUnknown() {
 		return // every report that comes in leads here
 	}
 	for _, p := range k.n.others {
-		if p.active() && p.ours && !p.res.known && !p.res.left {
+		if p.active() && p.ours && !p.res.known && !p.shutDown() {
 			k.askAt = k.n.now.Add(askEvery)
 			k.report("partition")
 			return

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"example.org/classicha.git/heartbeatd/cluster/internal/member"
 	"example.org/classicha.git/heartbeatd/message"
 )
 
@@ -271,7 +272,7 @@ func (c *classic) resource(p *peer, m *message.Message) {
 // wait for. Real nodes wait ten seconds here.
 func (c *classic) bothFresh(p *peer) bool {
 	r := &p.res
-	if !p.ours || !p.active() || !r.known || r.leaving || r.left {
+	if !p.ours || !p.active() || !r.known || p.leaving() {
 		return false
 	}
 	if c.held&HoldLocal != 0 || c.otherHas(HoldLocal) {
@@ -297,12 +298,13 @@ func (c *classic) note(p *peer, m *message.Message) {
 	r.failed = strings.Fields(m.Get("hbd_failed"))
 	info := m.Get("info")
 	if info == "shutdown" {
-		r.leaving, r.stable = true, false
+		p.Apply(member.ShutdownBegun)
+		r.stable = false
 	}
 	if info == "standby" && c.standby.state == standbyOther {
 		c.standby.deadline = c.n.now.Add(standbyRun) // it has begun to release
 	}
-	if s, ok := m.Lookup("isstable"); ok && !r.leaving {
+	if s, ok := m.Lookup("isstable"); ok && info != "shutdown" && !p.State().Releasing() {
 		r.stable = s == "1"
 	}
 	if c.n.mutated(ignoreIsStable) {
@@ -313,7 +315,7 @@ func (c *classic) note(p *peer, m *message.Message) {
 		r.mayHold = true
 	case r.stable:
 		r.mayHold = false
-	case info == "" && !r.leaving && c.standby.state == standbyNot:
+	case info == "" && !p.leaving() && c.standby.state == standbyNot:
 		// A starting node that never held anything.
 		if !r.everHeld {
 			r.mayHold = false
@@ -413,7 +415,7 @@ func (c *classic) giveUp() {
 // quiet: both sides are stable and nothing moves here.
 func (c *classic) quiet() bool {
 	return c.state == resStable && c.standby.state == standbyNot && c.n.jobs.idle() && !c.n.handsOff() &&
-		c.other != nil && c.other.active() && c.other.res.known && c.other.res.stable && !c.other.res.left
+		c.other != nil && c.other.active() && c.other.res.known && c.other.res.stable && !c.other.shutDown()
 }
 
 // message: requests of legacy mode mean nothing here, and must not reach rc.d scripts
@@ -445,7 +447,7 @@ func (c *classic) saved() Saved {
 func (c *classic) timers() {
 	n := c.n
 	if n.due(c.decideAt) {
-		if c.other != nil && !c.other.res.left && (c.doubtful()&HoldLocal != 0 || c.other.res.mayHold || c.other.res.leaving || c.other.status == StatusDead || c.other.alive() && !c.other.res.known) {
+		if c.other != nil && !c.other.shutDown() && (c.doubtful()&HoldLocal != 0 || c.other.res.mayHold || c.other.leaving() || c.other.status == StatusDead || c.other.alive() && !c.other.res.known) {
 			// It holds something or is letting go of it, or is dead and not yet
 			// fenced, or does not answer: what comes next decides.
 			n.complain("waiting for the other node", "wait", Warn, "this node's groups are not started yet: %s has not reported which groups it holds", c.other.name)
@@ -470,7 +472,7 @@ func (c *classic) timers() {
 	if n.due(c.askAt) {
 		c.askAt = time.Time{}
 		r := &c.other.res
-		if c.other.active() && c.state != resInit && c.state != resShutdown && (!r.known || c.other.ours && !r.stable && !r.leaving) {
+		if c.other.active() && c.state != resInit && c.state != resShutdown && (!r.known || c.other.ours && !r.stable && !c.other.leaving()) {
 			c.report("partition")
 			c.askAt = n.now.Add(askEvery)
 			if r.known {
@@ -478,7 +480,7 @@ func (c *classic) timers() {
 			}
 		}
 	}
-	if c.other != nil && n.due(c.other.res.lostAt) {
+	if c.other != nil && n.due(c.other.doubt.until) {
 		c.judgeLost(true)
 	}
 	c.standbyTimers()
@@ -491,7 +493,7 @@ func (c *classic) next() time.Time {
 		t.add(at)
 	}
 	if c.other != nil {
-		t.add(c.other.res.lostAt)
+		t.add(c.other.doubt.until)
 	}
 	return t.at
 }

@@ -10,15 +10,15 @@ import (
 
 func (c *classic) mayHold(p *peer) bool {
 	r := &p.res
-	if r.left {
+	if p.shutDown() {
 		return false
 	}
-	if r.lost != HoldNone {
+	if p.doubt.classes != HoldNone {
 		return true
 	}
 	// Only a node that was stable without anything while we hold everything surely runs
 	// nothing: a starting one, or one whose last words are missing, may have begun.
-	idle := r.known && r.stable && r.holds == HoldNone && !r.mayHold && !r.leaving
+	idle := r.known && r.stable && r.holds == HoldNone && !r.mayHold && !p.leaving()
 	return !idle || c.held != HoldAll || c.standby.state != standbyNot || p.Missing() > 0
 }
 
@@ -28,7 +28,8 @@ func (c *classic) takeOver(p *peer) {
 	if r.known {
 		c.before, c.told = r.holds, true
 	}
-	*r = peerResources{stable: true, seq: r.seq, left: r.left, recovered: true}
+	r.forget()
+	r.stable, p.doubt = true, doubt{}
 	if c.state == resInit || c.state == resShutdown {
 		return
 	}
@@ -63,8 +64,8 @@ func (c *classic) takeOver(p *peer) {
 
 // left: the other released everything and stops.
 func (c *classic) left(p *peer) {
-	r := &p.res
-	*r = peerResources{known: true, stable: true, left: true, seq: r.seq}
+	p.res.forget()
+	p.res.known, p.res.stable, p.doubt = true, true, doubt{}
 	if c.state == resInit || c.state == resShutdown || c.n.shutdown.phase != running {
 		return
 	}
@@ -81,7 +82,7 @@ func (c *classic) left(p *peer) {
 		c.n.log(Info, "Standby resource acquisition done [all].")
 		c.initialDone("mach_down")
 		if c.state == resStable && c.standby.state == standbyNot {
-			if p.res.left { // a new run of it would take that for the end of a hand-over which this node has just asked for
+			if p.shutDown() { // a new run of it would take that for the end of a hand-over which this node has just asked for
 				c.n.send(message.New("t", "ask_resources", "rsc_hold", "all", "info", "done"))
 			}
 			c.report("")
@@ -94,14 +95,14 @@ func (c *classic) left(p *peer) {
 // restarted: the other runs anew. What its old run held is gone, or it will say.
 func (c *classic) restarted(p *peer) {
 	lost, gen := c.lostBy(p)
-	c.cancelStandby()
-	r := &p.res
-	*r = peerResources{mayHold: r.mayHold || r.holds != HoldNone, lost: lost, lostGen: gen}
-	if lost == HoldNone {
-		delete(c.n.fence.wait, p)
-	} else {
-		r.lostAt = c.n.now.Add(doubtWait)
+	p.doubt = doubt{classes: lost, gen: gen}
+	if lost != HoldNone {
+		p.doubt.until = c.n.now.Add(doubtWait)
 	}
+	c.cancelStandby()
+	mayHold := p.res.mayHold || p.res.holds != HoldNone
+	p.res.forget()
+	p.res.mayHold = mayHold
 	c.checkAt, c.before, c.told = time.Time{}, HoldNone, false
 }
 

@@ -38,10 +38,10 @@ func (n *Node) declareOff(node string) {
 		p.vote.off, p.vote.sworn, p.vote.waits = true, true, true
 	}
 	// An agent that is still running is left to finish; its result no longer counts.
-	if s := n.fence.wait[p]; s != nil {
+	if s := p.Fence(); s != nil {
 		n.log(Warn, "the operator has confirmed that %s is powered off, so it counts as fenced", p.name)
-		s.gen = p.Generation()
-		n.send(message.New("t", "stonith", "node", p.name, "result", "OK", extension+"_gen", hex(s.gen)))
+		s.Generation = p.Generation()
+		n.send(message.New("t", "stonith", "node", p.name, "result", "OK", extension+"_gen", hex(s.Generation)))
 		n.alert(Alert{Event: AlertResetDone, Node: p.name, Reason: "the operator has confirmed that " + p.name + " is powered off"})
 		n.fenced(p, s)
 	}

@@ -1,6 +1,9 @@
 package cluster
 
-import "example.org/classicha.git/heartbeatd/message"
+import (
+	"example.org/classicha.git/heartbeatd/cluster/internal/member"
+	"example.org/classicha.git/heartbeatd/message"
+)
 
 // dispatch hands a message in sequence, for us, to whoever deals with its type. It
 // also gets our own messages (p == n.self).
@@ -14,7 +17,7 @@ func (n *Node) dispatch(p *peer, m *message.Message) {
 		n.repnodes(p, m)
 	case "starting":
 		if p != n.self && n.newestReport(p, m) { // one that is sent again may come when the node is stopping
-			p.res.left, p.res.leaving = false, false
+			p.Apply(member.Starting)
 		}
 		n.policy.starting(p, m)
 	case "resource":
@@ -36,9 +39,9 @@ func (n *Node) dispatch(p *peer, m *message.Message) {
 		}
 		n.policy.takeoverRequest(p, m)
 	case "shutdone":
-		if p != n.self && !p.res.left && n.newestReport(p, m) {
+		if p != n.self && !p.shutDown() && n.newestReport(p, m) {
 			n.log(Info, "Received shutdown notice from '%s'.", p.name)
-			p.res.left = true
+			p.Apply(member.ShutdownDone)
 			n.goodbye(p, m)
 		}
 	case typeCompare:
@@ -95,9 +98,9 @@ func (n *Node) dispatch(p *peer, m *message.Message) {
 // absolute, so one that arrives behind a newer one says nothing any more.
 func (n *Node) newestReport(p *peer, m *message.Message) bool {
 	seq, err := hexField(m, "seq")
-	if err != nil || seq < p.res.seq && !n.mutated(believeOldNumbers) {
+	if err != nil || seq < p.reportSeq && !n.mutated(believeOldNumbers) {
 		return false
 	}
-	p.res.seq = seq
+	p.reportSeq = seq
 	return true
 }

@@ -1,6 +1,10 @@
 package cluster
 
-import "time"
+import (
+	"time"
+
+	"example.org/classicha.git/heartbeatd/cluster/internal/member"
+)
 
 // This file is about a run of the other node that ended without saying goodbye and was
 // followed by another one within the dead time. A machine that crashed and booted runs
@@ -11,11 +15,18 @@ import "time"
 // doubtWait is how long the new run may take to say what it holds.
 const doubtWait = 30 * time.Second
 
+// doubt records what an earlier incarnation of a peer may have left running without the current one knowing it.
+type doubt struct {
+	classes Class     // These are seen from the peer. HoldNone means that there is no doubt.
+	gen     uint64    // This is the last incarnation that may have left them.
+	until   time.Time // The current incarnation must have reported them by this time.
+}
+
 // lostBy is what the run of p that has just ended may have left running, in p's own words.
 func (c *classic) lostBy(p *peer) (cl Class, gen uint64) {
 	r := &p.res
-	cl, gen = r.lost, r.lostGen
-	if r.left || r.recovered {
+	cl, gen = p.doubt.classes, p.doubt.gen
+	if p.runsNothing() {
 		return HoldNone, 0
 	}
 	if p.prev.ours && p.ours {
@@ -40,7 +51,7 @@ func (c *classic) doubtful() Class {
 	if c.other == nil || !c.n.cfg.Fencing {
 		return HoldNone
 	}
-	return c.other.res.lost.swap()
+	return c.other.doubt.classes.swap()
 }
 
 // judgeLost compares what the new run reports with what the old one held, when the new
@@ -48,16 +59,16 @@ func (c *classic) doubtful() Class {
 func (c *classic) judgeLost(late bool) {
 	n, p := c.n, c.other
 	if late {
-		p.res.lostAt = time.Time{}
+		p.doubt.until = time.Time{}
 	}
-	if p.res.lost == HoldNone || p.status == StatusDead || c.state == resInit || c.state == resShutdown {
+	if p.doubt.classes == HoldNone || p.status == StatusDead || c.state == resInit || c.state == resShutdown {
 		return // the dead are reset anyway
 	}
 	r := &p.res
 	if r.known {
-		r.lost &^= r.holds
+		p.doubt.classes &^= r.holds
 	}
-	if r.lost == HoldNone {
+	if p.doubt.classes == HoldNone {
 		c.trusted()
 		return
 	}
@@ -66,24 +77,24 @@ func (c *classic) judgeLost(late bool) {
 			return
 		}
 	}
-	r.lostAt = time.Time{}
+	p.doubt.until = time.Time{}
 	if !n.cfg.Fencing {
 		n.log(Crit, "node %s restarted without a clean shutdown: the resources that it held (%s) may still run there, and from now on also on %s; only fencing could rule that out",
-			p.name, r.lost, n.cfg.Node)
-		r.lost = HoldNone
+			p.name, p.doubt.classes, n.cfg.Node)
+		p.doubt.classes = HoldNone
 		return
 	}
-	if s := n.fence.wait[p]; s != nil && s.gen >= r.lostGen {
+	if s := p.Fence(); s != nil && s.Generation >= p.doubt.gen {
 		return // its reset is under way
 	}
-	n.log(Crit, "node %s restarted without a clean shutdown: the resources that it held (%s) may still run there, so it will be fenced", p.name, r.lost)
+	n.log(Crit, "node %s restarted without a clean shutdown: the resources that it held (%s) may still run there, so it will be fenced", p.name, p.doubt.classes)
 	n.startFence(p)
 }
 
 // trusted: the other node runs nothing but what it says.
 func (c *classic) trusted() {
-	c.other.res.lost, c.other.res.lostAt = HoldNone, time.Time{}
-	delete(c.n.fence.wait, c.other)
+	c.other.doubt = doubt{}
+	c.other.Apply(member.FenceEnded)
 	if c.state == resRcvd && c.other.res.stable {
 		c.startDone("T_RESOURCES(them)")
 	}
@@ -92,8 +103,8 @@ func (c *classic) trusted() {
 // wasReset: what runs up to gen left behind is gone.
 func (c *classic) wasReset(p *peer, gen uint64) {
 	switch {
-	case p.res.lost == HoldNone:
-	case gen >= p.res.lostGen:
+	case p.doubt.classes == HoldNone:
+	case gen >= p.doubt.gen:
 		c.trusted()
 	default:
 		c.judgeLost(false)

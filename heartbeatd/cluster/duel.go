@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"example.org/classicha.git/heartbeatd/cluster/internal/member"
 )
 
 // This file keeps two nodes that lost each other from resetting each other at the same moment, and keeps a node that
@@ -17,14 +19,14 @@ import (
 const drbddAgain = time.Second
 
 // mayReset is the one question before a device is told to reset p: zero for now, else when to ask again.
-func (n *Node) mayReset(p *peer, s *fenceState) (again time.Time) {
+func (n *Node) mayReset(p *peer, s *member.Fence) (again time.Time) {
 	if p.status == StatusDead && (!n.mayShoot(p) || n.returns(p) && !n.mutated(shootWhoReturns)) {
 		return n.now.Add(time.Second)
 	}
 	if n.cfg.FenceDelay == 0 || p.status != StatusDead || n.mutated(shootAtOnce) {
 		return again // one that is heard is reset for what an earlier run of it left behind (doubt.go)
 	}
-	at := s.wanted
+	at := s.Since
 	if !n.votes() || !n.mayTake() { // else the witness or the majority has decided
 		at = at.Add(time.Duration(n.policy.patience(p)) * n.cfg.FenceDelay)
 	}
@@ -37,11 +39,11 @@ func (n *Node) mayReset(p *peer, s *fenceState) (again time.Time) {
 		return at
 	}
 	if !n.drbddAnswers() {
-		s.spared = false
+		s.Spared = false
 		return again
 	}
-	if !s.spared {
-		s.spared = true
+	if !s.Spared {
+		s.Spared = true
 		n.log(Crit, "node %s sends no heartbeats, but its drbdd is still connected: it is not fenced, and there is no failover", p.name)
 	}
 	return n.now.Add(drbddAgain)
@@ -51,38 +53,38 @@ func (n *Node) mayReset(p *peer, s *fenceState) (again time.Time) {
 // before it does so is left alone: both would go down. Where some groups were stopped by hand, this node may have
 // to wait for one delay; the other one waits for two.
 func (n *Node) defend(p *peer) {
-	if n.cfg.FenceDelay == 0 || !n.cfg.Fencing || p.res.left || !p.picture.waits || p.inMaintenance() || n.fencePending(p) || n.policy.patience(p) > 1 {
+	if n.cfg.FenceDelay == 0 || !n.cfg.Fencing || p.shutDown() || !p.picture.waits || p.inMaintenance() || n.fencePending(p) || n.policy.patience(p) > 1 {
 		return
 	}
 	n.log(Info, "fencing node %s although it holds no groups: it may still be alive and would then fence this node", p.name)
 	n.startFence(p)
-	if s := n.fence.wait[p]; s != nil {
-		s.defence = defenceTries
+	if s := p.Fence(); s != nil {
+		s.TriesLeft = defenceTries
 	}
 }
 
 // leftAlone: a reset that was only to protect this node has failed for the last time.
-func (n *Node) leftAlone(p *peer, s *fenceState) bool {
-	if s.defence == 0 {
+func (n *Node) leftAlone(p *peer, s *member.Fence) bool {
+	if s.TriesLeft == 0 {
 		return false
 	}
-	if s.defence--; s.defence > 0 {
-		s.retry = n.now.Add(fenceRetry)
+	if s.TriesLeft--; s.TriesLeft > 0 {
+		s.RetryAt = n.now.Add(fenceRetry)
 		return true
 	}
 	n.log(Warn, "STONITH of %s failed: fencing is not retried, because the node holds no groups", p.name)
-	delete(n.fence.wait, p)
+	p.Apply(member.FenceEnded)
 	return true
 }
 
 // pendingReset says what a silent node waits for.
 func (n *Node) pendingReset(p *peer) string {
-	switch s := n.fence.wait[p]; {
-	case s.spared:
+	switch s := p.Fence(); {
+	case s.Spared:
 		return "node " + p.name + " sends no heartbeats, but its drbdd is still connected: it is not fenced, and there is no failover"
-	case s.defence > 0:
+	case s.TriesLeft > 0:
 		return "node " + p.name + " is being fenced (STONITH)"
-	case s.told:
+	case s.Failed:
 		return "node " + p.name + " cannot be fenced (STONITH), so the failover waits; if that node is powered off, run \"hb_takeover --off " + p.name + "\""
 	}
 	return "node " + p.name + " is being fenced (STONITH): the failover waits for the result"
@@ -152,7 +154,7 @@ func (n *Node) patienceOfSides(p *peer) int {
 		return q != n.self && (q == p || q.lastStatus.Sub(p.lastStatus).Abs() < n.cfg.Deadtime/2)
 	}
 	// Who has begun to reset the other side goes on, whatever has stopped here since: one that is left would shoot back.
-	begun := func(q *peer) bool { return q != p && beyond(q) && q.shotAt.After(q.lastStatus) }
+	begun := func(q *peer) bool { return q != p && beyond(q) && q.fencing.agentAt.After(q.lastStatus) }
 	if !p.lastStatus.IsZero() && slices.ContainsFunc(n.peers, begun) && !n.mutated(stopHalfWay) {
 		return 0
 	}
@@ -171,7 +173,7 @@ func (n *Node) patienceOfSides(p *peer) int {
 		case q == n.self:
 		case beyond(q):
 			side = 1
-		case q.lastStatus.Before(p.lastStatus) || q.res.left:
+		case q.lastStatus.Before(p.lastStatus) || q.shutDown():
 			continue // it was gone before
 		}
 		if !led {

@@ -1,35 +1,29 @@
 package cluster
 
 import (
+	"slices"
 	"time"
 
+	"example.org/classicha.git/heartbeatd/cluster/internal/member"
 	"example.org/classicha.git/heartbeatd/message"
 )
 
 // fencing follows the resets of dead nodes (heartbeat-wire 13.5, heartbeat-behaviour 9).
 type fencing struct {
-	wait   map[*peer]*fenceState
-	lastID uint64
+	targets []*peer // the nodes that this node has ever wanted to fence
+	lastID  uint64
 }
 
-type fenceState struct {
-	running bool
-	id      uint64 // of the running one: a slow agent may answer for an earlier death
-	gen     uint64 // the run that it is for
-	retry   time.Time
-	told    bool      // that it failed
-	wanted  time.Time // since when
-	spared  bool      // it is not reset for now, and that was said
-	defence int       // tries that are left, if only this node itself is to be protected by it
-}
+// fenceState is what tellReset needs to know of a fence operation.
+type fenceState struct{ told bool }
 
 const fenceRetry = 5 * time.Second
 
 func (f *fencing) next() time.Time {
 	var t earliest
-	for _, s := range f.wait {
-		if !s.running {
-			t.add(s.retry)
+	for _, p := range f.targets {
+		if s := p.Fence(); s != nil && !s.Running {
+			t.add(s.RetryAt)
 		}
 	}
 	return t.at
@@ -40,76 +34,75 @@ func (n *Node) startFence(p *peer) {
 	if n.handsOff() || n.awaited(p) || n.withdrawn != "" {
 		return
 	}
-	if n.fence.wait == nil {
-		n.fence.wait = map[*peer]*fenceState{}
+	if !slices.Contains(n.fence.targets, p) {
+		n.fence.targets = append(n.fence.targets, p)
 	}
-	s := n.fence.wait[p]
-	if s == nil {
-		s = &fenceState{wanted: n.now}
-		n.fence.wait[p] = s
-	}
-	if s.running && s.gen == p.Generation() {
+	s := p.RequestFence(n.now)
+	if s.Running && s.Generation == p.Generation() {
 		return
 	}
 	if again := n.mayReset(p, s); !again.IsZero() {
-		s.running, s.retry = false, again
+		s.Running, s.RetryAt = false, again
 		return
 	}
-	s.running, p.shotAt = true, n.now
+	s.Running, p.fencing.agentAt = true, n.now
 	n.fence.lastID++
-	s.id, s.gen, p.fencing.agent = n.fence.lastID, p.Generation(), n.fence.lastID
-	n.do(Fence{Node: p.name, ID: s.id})
+	s.ID, s.Generation, p.fencing.agent = n.fence.lastID, p.Generation(), n.fence.lastID
+	n.do(Fence{Node: p.name, ID: s.ID})
 }
 
 func (n *Node) fenceDone(ev FenceDone) {
 	n.agentEnded(ev)
 	p := n.byName[ev.Node]
-	s := n.fence.wait[p]
-	if p == nil || s == nil || !s.running || s.id != ev.ID && !n.mutated(believeAnyFence) {
+	if p == nil {
 		return
 	}
-	s.running = false
+	s := p.Fence()
+	if s == nil || !s.Running || s.ID != ev.ID && !n.mutated(believeAnyFence) {
+		return
+	}
+	s.Running = false
 	result := ev.Result
 	if ev.OK {
 		result = "OK"
 	} else if result == "" || result == "OK" {
 		result = "bad"
 	}
-	n.send(message.New("t", "stonith", "node", p.name, "result", result, extension+"_gen", hex(s.gen)))
+	n.send(message.New("t", "stonith", "node", p.name, "result", result, extension+"_gen", hex(s.Generation)))
 	if !ev.OK && n.leftAlone(p, s) {
 		return
 	}
-	n.tellReset(p, s, result)
+	n.tellReset(p, &fenceState{told: s.Failed}, result)
 	if !ev.OK {
 		n.log(Error, "STONITH of %s failed.  Retrying...", p.name)
-		s.retry = n.now.Add(fenceRetry)
+		s.Failed, s.RetryAt = true, n.now.Add(fenceRetry)
 		return
 	}
 	n.fenced(p, s)
 }
 
-// fenced starts the failover after the incarnation s.gen of p is known to have ended.
-func (n *Node) fenced(p *peer, s *fenceState) {
-	delete(n.fence.wait, p)
+// fenced starts the failover after the incarnation s.Generation of p is known to have ended.
+func (n *Node) fenced(p *peer, s *member.Fence) {
+	p.Apply(member.FenceEnded)
 	if n.shutdown.phase != running {
 		n.log(Info, "Resource takeover cancelled - shutdown in progress.")
 		return
 	}
-	if p.status != StatusDead {
-		if p.Generation() != s.gen {
+	if !p.declaredDead() {
+		if p.Generation() != s.Generation {
 			// It is back in a new run: its own start settles who runs what.
-			n.policy.wasReset(p, s.gen)
+			n.policy.wasReset(p, s.Generation)
 			return
 		}
 		// Its last packets were sent before the reset.
 		n.becomeDead(p)
 	}
-	if p.Generation() != s.gen {
+	if p.Generation() != s.Generation {
 		n.startFence(p) // another node told us of a later run
 		return
 	}
-	again := p.wasReset && p.resetGen == p.Generation() && p.res.recovered
-	p.wasReset, p.resetGen, p.resetAt = true, p.Generation(), n.now
+	again := p.fencedHere() && p.runsNothing()
+	p.fencing.fencedGen, p.fencing.fencedAt = p.Generation(), n.now
 	n.do(WasReset{Node: p.name})
 	if again {
 		return // a start that failed wanted it: trying that anew would reset the node for ever, while it boots
@@ -121,7 +114,7 @@ func (n *Node) fenced(p *peer, s *fenceState) {
 func (n *Node) wantReset(p *peer) {
 	switch {
 	case p == nil || p == n.self || p.ping || !n.cfg.Fencing || n.cfg.NoResources || !n.commUp || n.shutdown.phase != running || n.handsOff() || p.isLeft() || n.awaited(p):
-	case !p.declaredDead() || p.res.left || n.fencePending(p) || !n.mayShoot(p) || n.returns(p):
+	case !p.declaredDead() || p.shutDown() || n.fencePending(p) || !n.mayShoot(p) || n.returns(p):
 	case n.resetInThisDeath(p):
 		n.do(WasReset{Node: p.name})
 	default:
@@ -135,29 +128,34 @@ func (n *Node) wantReset(p *peer) {
 // does that sooner. A promotion that is tried again and again should not reset it each time.
 const resetCounts = 10 * time.Second
 
+// fencedHere reports whether this node has fenced the current incarnation of p since it last declared it dead.
+func (p *peer) fencedHere() bool {
+	return !p.fencing.fencedAt.IsZero() && p.fencing.fencedGen == p.Generation()
+}
+
 // resetInThisDeath: p is dead, was reset since, and cannot have booted since.
 func (n *Node) resetInThisDeath(p *peer) bool {
-	return p.declaredDead() && p.wasReset && p.resetGen == p.Generation() && n.now.Sub(p.resetAt) < resetCounts
+	return p.declaredDead() && p.fencedHere() && n.now.Sub(p.fencing.fencedAt) < resetCounts
 }
 
 // fenceTimers tries again. A node that is alive again in the meantime is left alone.
 func (n *Node) fenceTimers() {
 	for _, p := range n.peers {
-		s := n.fence.wait[p]
-		if s == nil || s.running || !n.due(s.retry) {
+		s := p.Fence()
+		if s == nil || s.Running || !n.due(s.RetryAt) {
 			continue
 		}
-		if p.status != StatusDead && p.res.lost == HoldNone {
+		if p.status != StatusDead && p.doubt.classes == HoldNone {
 			n.log(Info, "node %s is alive again, so it is not fenced", p.name)
-			delete(n.fence.wait, p)
+			p.Apply(member.FenceEnded)
 			continue
 		}
 		if n.shutdown.phase != running {
-			delete(n.fence.wait, p)
+			p.Apply(member.FenceEnded)
 			continue
 		}
-		if p.status != StatusDead && !p.res.lostAt.IsZero() {
-			s.retry = n.now.Add(time.Second) // its new run may still say that all is well
+		if p.status != StatusDead && !p.doubt.until.IsZero() {
+			s.RetryAt = n.now.Add(time.Second) // its new run may still say that all is well
 			continue
 		}
 		n.startFence(p)
@@ -165,7 +163,7 @@ func (n *Node) fenceTimers() {
 }
 
 // fencePending: a reset of p runs or waits.
-func (n *Node) fencePending(p *peer) bool { return n.fence.wait[p] != nil }
+func (n *Node) fencePending(p *peer) bool { return p.Fence() != nil }
 
 // returnedAfterPartition: heartbeat-wire 14. A real 3.0.6 node gives everything up and
 // restarts itself; two of ours settle it group by group and the services go on.
@@ -182,4 +180,8 @@ func (n *Node) returnedAfterPartition(p *peer, m *message.Message) {
 }
 
 // cancelAllFences abandons every pending fence operation.
-func (n *Node) cancelAllFences() { n.fence.wait = nil }
+func (n *Node) cancelAllFences() {
+	for _, p := range n.others {
+		p.Apply(member.FenceEnded)
+	}
+}

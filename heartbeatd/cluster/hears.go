@@ -146,7 +146,7 @@ func (n *Node) hearVote(p *peer, m *message.Message) bool {
 			v.confirmed = at
 		}
 		v.hearsUs, v.seq, v.sign = true, seq, n.now
-		v.off, v.sworn = v.off && p.res.left, false
+		v.off, v.sworn = v.off && p.shutDown(), false
 		return true
 	}
 	switch {
@@ -251,14 +251,14 @@ func (n *Node) majority() bool { return n.fresh(n.confirmed()) }
 // majorityStays: the same, without nodes that have left. They grant nothing any more, and two nodes that do not hear each
 // other may both have been heard by one.
 func (n *Node) majorityStays() bool {
-	return n.fresh(n.confirmedBy(func(p *peer) bool { return !p.res.left || n.mutated(countWhoLeft) }))
+	return n.fresh(n.confirmedBy(func(p *peer) bool { return !p.shutDown() || n.mutated(countWhoLeft) }))
 }
 
 // majorityIsAsked: the same, without nodes that are lost, either. Their last word counts for a while, but no claim goes to them:
 // only two majorities of nodes that are asked have one in common, which grants a group once.
 func (n *Node) majorityIsAsked() bool {
 	return n.fresh(n.confirmedBy(func(p *peer) bool {
-		return (!p.res.left || n.mutated(countWhoLeft)) && (!p.declaredDead() || n.mutated(countWhoIsLost))
+		return (!p.shutDown() || n.mutated(countWhoLeft)) && (!p.declaredDead() || n.mutated(countWhoIsLost))
 	}))
 }
 

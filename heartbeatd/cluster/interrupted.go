@@ -18,7 +18,7 @@ func (n *Node) initInterrupted(saved Saved) {
 
 // completeInterrupted starts the rest of group i once it is certain that no other node has it.
 func (k *many) completeInterrupted(i int) {
-	unclear := func(p *peer) bool { return p.alive() && !p.res.left && (!p.res.known || k.has(p, i)) }
+	unclear := func(p *peer) bool { return p.stays() && (!p.res.known || k.has(p, i)) }
 	if k.n.handsOff() || !k.n.mayStart() || slices.ContainsFunc(k.n.others, unclear) || k.blocked(i, k.asked()) {
 		return
 	}

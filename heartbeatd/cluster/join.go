@@ -30,7 +30,7 @@ func (n *Node) joinTimers() {
 		return
 	}
 	for _, p := range n.peers {
-		late := p.heard && n.due(n.initdead()) // it lives, but does not answer
+		late := p.wasHeard() && n.due(n.initdead()) // it lives, but does not answer
 		if !p.Proved() && p.status != StatusDead && !late {
 			n.join.at = n.now.Add(joinPoll)
 			return

@@ -27,7 +27,7 @@ func newLegacy(n *Node, saved Saved) *legacy {
 
 // alone: there is no other, or it is dead and cannot run anything.
 func (l *legacy) alone() bool {
-	return l.other == nil || l.other.status == StatusDead && l.other.res.recovered || l.other.res.left
+	return l.other == nil || l.other.runsNothing()
 }
 
 func (l *legacy) commUp() {
@@ -161,14 +161,13 @@ func (l *legacy) requested(p *peer, key string) {
 	}
 }
 
-func (l *legacy) mayHold(p *peer) bool { return !p.res.left }
+func (l *legacy) mayHold(p *peer) bool { return !p.shutDown() }
 
-func (l *legacy) takeAll(p *peer) {
+func (l *legacy) takeAll() {
 	if l.stops || l.n.shutdown.phase != running || l.n.handsOff() {
 		return
 	}
 	l.asking = map[int]time.Time{}
-	p.res.recovered = true
 	groups := l.n.groupsIn(GroupStopped, GroupStarting, GroupStopping, GroupFailed, GroupStuck)
 	j := l.n.queueJob(Acquire, groups, true, func(failed []int) {
 		for _, g := range failed {
@@ -179,21 +178,18 @@ func (l *legacy) takeAll(p *peer) {
 	j.still = l.alone
 }
 
-func (l *legacy) takeOver(p *peer) { l.takeAll(p) }
+func (l *legacy) takeOver(*peer) { l.takeAll() }
 
 func (l *legacy) left(p *peer) {
 	l.n.log(Info, "Resources being acquired from %s.", p.name)
-	l.takeAll(p)
+	l.takeAll()
 }
 
-func (l *legacy) restarted(p *peer) {
-	p.res = peerResources{seq: p.res.seq}
-	delete(l.n.fence.wait, p)
-}
+func (l *legacy) restarted(p *peer) { p.res.forget() }
 
 // returned: both may run everything. Each keeps its own groups and stops the other's.
 func (l *legacy) returned(p *peer) {
-	p.res = peerResources{seq: p.res.seq}
+	p.res.forget()
 	if l.n.handsOff() {
 		l.parted = true
 		return

@@ -11,10 +11,10 @@ const inFlight = time.Second
 // outlived judges a status of a run that was reset. False: the status was on its way by then, or somebody may be repeating
 // an old one, and it says nothing.
 func (n *Node) outlived(p *peer) bool {
-	if !p.wasReset || p.resetGen != p.Generation() || n.mutated(believeDevices) {
+	if !p.fencedHere() || n.mutated(believeDevices) {
 		return true
 	}
-	if n.now.Sub(p.resetAt) < inFlight || !p.Proved() {
+	if n.now.Sub(p.fencing.fencedAt) < inFlight || !p.Proved() {
 		return false
 	}
 	n.log(Crit, "the fence device reported that node %s was fenced, but the node is still running: the device is unreliable and is tried last from now on", p.name)

@@ -33,7 +33,7 @@ func (c *classic) aside(*peer) { c.settleAsIs() }
 
 func (c *classic) resume() {
 	p := c.other
-	if p != nil && p.alive() && p.res.lost != HoldNone {
+	if p != nil && p.alive() && p.doubt.classes != HoldNone {
 		c.judgeLost(true)
 	}
 	c.releaseAliens()
@@ -57,7 +57,7 @@ func (c *classic) resume() {
 	switch {
 	case p == nil:
 		c.acquireOwn("maintenance mode has ended")
-	case p.res.left:
+	case p.shutDown():
 		c.left(p)
 	case p.alive():
 		c.becameActive(p)
@@ -69,12 +69,12 @@ func (c *classic) resume() {
 func (c *classic) knowsOther() bool {
 	p := c.other
 	switch {
-	case p == nil || p.res.left || c.n.mutated(startOnPaper):
+	case p == nil || p.shutDown() || c.n.mutated(startOnPaper):
 		return true
 	case p.status == StatusDead:
-		return p.res.recovered
+		return p.runsNothing()
 	}
-	return p.res.known && p.res.stable && !p.res.leaving
+	return p.res.known && p.res.stable && !p.leaving()
 }
 
 // startAnew lets what does not run here go the way of a start of heartbeat: the other node may have taken it while this
@@ -149,10 +149,10 @@ func (k *many) aside(p *peer) {
 	case p.picture.maint.Left:
 	case k.n.cfg.Fencing:
 		k.waitReset(p)
-	case k.n.votes() && !p.res.left && !k.n.inherits(p): // this node still grants groups, and p may run them
+	case k.n.votes() && !p.shutDown() && !k.n.inherits(p): // this node still grants groups, and p may run them
 		p.vote.waits = true
 	default:
-		k.takeOver(p)
+		k.n.failOver(p)
 	}
 }
 
@@ -211,7 +211,7 @@ func (l *legacy) aside(p *peer) {
 // resume also makes up for a return after a partition: the other node may not have missed this one, and asks for nothing then.
 func (l *legacy) resume() {
 	stay := l.n.runningGroups()
-	if p := l.other; l.parted && p.alive() && !p.res.left && !l.n.mutated(forgetReturn) {
+	if p := l.other; l.parted && p.stays() && !l.n.mutated(forgetReturn) {
 		twice := slices.DeleteFunc(l.yieldsTo(p), func(g int) bool { return l.n.here[g].state == GroupStopped || !l.n.runsThere(p, g) })
 		if len(twice) > 0 {
 			l.giveWay(p, twice)
@@ -220,8 +220,8 @@ func (l *legacy) resume() {
 	}
 	l.parted = false
 	l.n.queueJob(Acquire, stay, false, func([]int) {})
-	if l.other != nil && l.other.res.left {
-		l.takeAll(l.other)
+	if l.other != nil && l.other.shutDown() {
+		l.takeAll()
 	} else if l.other == nil || l.other.status != StatusDead {
 		for _, g := range l.n.cfg.groupsOf(l.n.cfg.Node) {
 			l.askFor(g)

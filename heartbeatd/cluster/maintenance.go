@@ -95,7 +95,7 @@ func (n *Node) maintain(ev Maintain) {
 func (n *Node) beginMaintenance() {
 	n.remindAt = n.now.Add(maintainRemind)
 	n.log(Warn, "%s: heartbeat does not start, stop, monitor, fence or take over anything on this node until you run \"hb_maint off\"", n.maintenanceText(n.self))
-	n.fence.wait = nil
+	n.cancelAllFences()
 	n.ipfail.cancel()
 	n.policy.rest()
 	n.sendStatus() // the others know it at once
@@ -116,7 +116,7 @@ func (n *Node) endMaintenance() {
 	}
 	n.policy.resume()
 	for _, p := range n.others {
-		if p.declaredDead() && !p.res.recovered && !p.res.left {
+		if p.State().Unfenced() {
 			n.recover(p)
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"example.org/classicha.git/heartbeatd/cluster/internal/member"
 	"example.org/classicha.git/heartbeatd/message"
 )
 
@@ -182,10 +183,10 @@ func (k *many) resource(p *peer, m *message.Message) {
 	r.holds, _ = ParseClass(m.Get("rsc_hold"))
 	info := m.Get("info")
 	if info == "shutdown" {
-		r.leaving = true
+		p.Apply(member.ShutdownBegun)
 	}
 	if s, ok := m.Lookup("isstable"); ok {
-		r.stable = s == "1" && !r.leaving
+		r.stable = s == "1" && !p.leaving()
 	}
 	if _, ours := m.Lookup("hbd_groups"); ours {
 		v := &r.many
@@ -251,7 +252,7 @@ func (k *many) soon() {
 // the owner seemed dead gives way; else the better candidate keeps it, and says so once a
 // second at most: the other says the same until its scripts have ended.
 func (k *many) settle(p *peer, tell bool) {
-	if k.state != resStable || p.res.leaving || !p.ours || !p.res.known {
+	if k.state != resStable || p.leaving() || !p.ours || !p.res.known {
 		return
 	}
 	var kept []int
@@ -284,7 +285,7 @@ func (k *many) settle(p *peer, tell bool) {
 
 func (k *many) returned(p *peer) {
 	p.res.known, p.res.stable = false, false
-	p.res.recovered, p.res.many.fencedAt = false, time.Time{}
+	p.res.many.fencedAt = time.Time{}
 	k.report("partition")
 	k.soon()
 }
@@ -302,14 +303,14 @@ func (k *many) restarted(p *peer) {
 			g.lastEnd = k.n.now.Add(-k.n.cfg.Deadtime)
 		}
 	}
-	p.res = peerResources{many: manyView{held: held}}
-	delete(k.n.fence.wait, p)
+	p.res.forget()
+	p.res.many.held = held
 	k.soon()
 }
 
 // mayHold: a node that did not take its leave may run anything by now. It may hold
 // nothing as we lose it, and take over later what it believes us to have lost.
-func (k *many) mayHold(p *peer) bool { return !p.res.left }
+func (k *many) mayHold(p *peer) bool { return !p.shutDown() }
 
 func (k *many) takeOver(p *peer) {
 	for i := range k.groups {
@@ -328,7 +329,7 @@ func (k *many) takeOver(p *peer) {
 			g.offered = nil
 		}
 	}
-	p.res = peerResources{left: p.res.left, seq: p.res.seq, recovered: true}
+	p.res.forget()
 	if k.n.cfg.Fencing && k.state != resInit && k.state != resShutdown {
 		k.report("") // who missed the word of the reset hears of it
 	}
@@ -337,7 +338,8 @@ func (k *many) takeOver(p *peer) {
 }
 
 func (k *many) left(p *peer) {
-	p.res = peerResources{left: true, known: true, seq: p.res.seq, recovered: true}
+	p.res.forget()
+	p.res.known = true
 	for i := range k.groups {
 		g := &k.groups[i]
 		if g.grantee == p {

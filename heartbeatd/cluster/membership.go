@@ -4,6 +4,7 @@ import (
 	"strconv"
 	"time"
 
+	"example.org/classicha.git/heartbeatd/cluster/internal/member"
 	"example.org/classicha.git/heartbeatd/message"
 )
 
@@ -24,7 +25,8 @@ func (n *Node) begin() {
 }
 
 func (n *Node) setOwnStatus(s Status) {
-	n.self.status, n.self.heard, n.self.activeAt = s, true, n.now
+	n.self.Apply(member.Heard)
+	n.self.status, n.self.activeAt = s, n.now
 	n.log(Info, "Local status now set to: '%s'", s)
 }
 
@@ -60,18 +62,19 @@ func (n *Node) status(p *peer, m *message.Message) {
 	if wasDead && p.declaredGen == p.Generation() && !n.outlived(p) {
 		return
 	}
-	if wasDead && p.declaredGen != p.Generation() && p.res.lost == HoldNone {
-		delete(n.fence.wait, p) // the reset was for a run that has ended
+	if wasDead && p.declaredGen != p.Generation() && p.doubt.classes == HoldNone {
+		p.Apply(member.Rejoined)
+	} else if wasDead {
+		p.Apply(member.Returned)
 	}
 	p.lastStatus, p.graces = n.now, 0
 	if wasDead && p.declaredGen == p.Generation() {
 		// Same run, declared dead, alive: there was a partition (heartbeat-wire 14).
-		p.declared, p.wasReset = false, false
+		p.fencing.fencedAt = time.Time{}
 		n.becomeAnnounced(p, st, m)
 		n.returnedAfterPartition(p, m)
 		return
 	}
-	p.declared = false
 	if st != p.status || !p.announced {
 		n.becomeAnnounced(p, st, m)
 	}
@@ -122,7 +125,7 @@ func (n *Node) hearing(from time.Time) time.Time {
 // Silence is measured from its last status against the dead time that it announced
 // itself; until communication is up, initdead counts for all (heartbeat-wire 11).
 func (n *Node) deadline(p *peer) time.Time {
-	if p.status == StatusDead && (p.declared || p.ping) {
+	if p.declaredDead() || (p.ping && p.status == StatusDead) {
 		return time.Time{}
 	}
 	var at time.Time
@@ -198,10 +201,7 @@ func (n *Node) membershipTimers() {
 // declareDead: the peer was silent for its dead time.
 func (n *Node) declareDead(p *peer) {
 	n.becomeDead(p)
-	p.res.recovered, p.wasReset = false, false // a reset before its last sign of life is not for this death
-	if s := n.fence.wait[p]; s != nil && !s.running {
-		delete(n.fence.wait, p) // it was for an earlier death
-	}
+	p.fencing.fencedAt = time.Time{} // A fence before its last sign of life does not count for this death.
 	n.recover(p)
 }
 
@@ -209,7 +209,8 @@ func (n *Node) declareDead(p *peer) {
 func (n *Node) becomeDead(p *peer) {
 	n.log(Warn, "node %s: is dead", p.name)
 	n.log(Info, "%s", n.lastHeard(p))
-	p.status, p.declared, p.announced, p.declaredGen = StatusDead, true, true, p.Generation()
+	p.Apply(member.DeclaredDead)
+	p.status, p.announced, p.declaredGen = StatusDead, true, p.Generation()
 	for i := range p.links {
 		if p.links[i].up {
 			n.linkDead(p, &p.links[i])
@@ -228,14 +229,19 @@ func (n *Node) peerRestarted(p *peer) {
 	p.announced = false
 	p.lastStatus, p.restartedAt = time.Time{}, n.now
 	p.dt = 0
-	p.res.seq = 0
+	p.reportSeq = 0
 	n.forgetEarlierReturn(p)
 	left := p.isLeft()
 	p.picture = peerPicture{}
 	if left {
 		n.rememberLeft()
 	}
-	n.policy.restarted(p)
+	n.policy.restarted(p) // It needs the state in which the previous incarnation ended.
+	if p.doubt.classes == HoldNone {
+		p.Apply(member.Restarted)
+	} else {
+		p.Apply(member.RestartedUnclean)
+	}
 }
 
 // linkHeard stamps the link a packet came in on.
@@ -304,7 +310,8 @@ func (n *Node) pingReply(p *peer, linkName, t string, m *message.Message) {
 		n.counters["dropped: false ping reply"]++
 		return
 	}
-	p.heard, p.lastStatus = true, n.now
+	p.Apply(member.Heard)
+	p.lastStatus = n.now
 	if p.status != StatusPing {
 		p.status = StatusPing
 		n.log(Info, "Status update for node %s: status %s", p.name, p.status)

@@ -47,7 +47,7 @@ func (n *Node) sharesWitness(p *peer) bool {
 // allHear: all nodes hear each other, and know what this run has promised.
 func (n *Node) allHear() bool {
 	return !slices.ContainsFunc(n.others, func(p *peer) bool {
-		return !p.alive() || !p.Proved() || p.res.left || n.quorate() && !p.vote.mute && (!p.vote.known || !p.vote.hearsUs || p.vote.confirmed.IsZero())
+		return !p.alive() || !p.Proved() || p.shutDown() || n.quorate() && !p.vote.mute && (!p.vote.known || !p.vote.hearsUs || p.vote.confirmed.IsZero())
 	})
 }
 

@@ -3,12 +3,14 @@ package cluster
 import (
 	"time"
 
+	"example.org/classicha.git/heartbeatd/cluster/internal/member"
 	"example.org/classicha.git/heartbeatd/cluster/internal/transport"
 )
 
 // peer is a member as this node sees it, itself included.
 type peer struct {
 	transport.Peer // its generation, its sequence numbers, and whether it has answered the replay challenge
+	member.Member  // its life cycle, and the fence operation that is pending against it
 
 	name  string
 	index int // place in ha.cf
@@ -20,21 +22,17 @@ type peer struct {
 
 	status      Status
 	announced   bool   // its status was told to scripts and clients
-	heard       bool   // something verified came from it in this run
-	declared    bool   // we declared it dead
-	declaredGen uint64 // its generation then
+	declaredGen uint64 // its generation when it was last declared dead
+	reportSeq   uint64 // number of its newest report: older ones that arrive later are ignored
 	statusSeq   uint64 // number of its newest status
 	formerSeq   uint64 // and of the one before
 	ipfailSeq   uint64
 	lastStatus  time.Time
-	restartedAt time.Time // when it was seen to begin a new run
-	activeAt    time.Time // since when it is active, without the time in maintenance
-	stillAt     time.Time // that began then
-	heardAt     time.Time // when something came that was not there before, a status or not
-	suspected   time.Time // lastStatus at the last Suspect
-	wasReset    bool      // since it was declared dead
-	resetAt     time.Time
-	resetGen    uint64        // the run that this was for; 0: we never heard it
+	restartedAt time.Time     // when it was seen to begin a new run
+	activeAt    time.Time     // since when it is active, without the time in maintenance
+	stillAt     time.Time     // that began then
+	heardAt     time.Time     // when something came that was not there before, a status or not
+	suspected   time.Time     // lastStatus at the last Suspect
 	dt          time.Duration // its announced deadtime; 0 before its first status
 	graceUntil  time.Time     // after a pause of our own: not declared dead before
 	graces      int           // pauses of our own since its last status
@@ -47,15 +45,15 @@ type peer struct {
 	picture    peerPicture
 	serves     bool      // something runs there, as it told last
 	beganAt    time.Time // since when
-	shotAt     time.Time // when this node last began to reset it
 	stoppedAt  time.Time // when that ended
 	knowsMaint bool      // it tells whether it is in maintenance
 	refused    refusal
 	fencing    fenceTarget
 	claimants  claimants
 
-	res  peerResources
-	prev endedRun // the run before this one, if we knew it
+	res   peerReport
+	doubt doubt
+	prev  endedRun // the run before this one, if we knew it
 }
 
 type endedRun struct {
@@ -63,25 +61,21 @@ type endedRun struct {
 	ours bool
 }
 
-// peerResources is what a peer said of its resources.
-type peerResources struct {
-	known     bool // a report came since it started
-	holds     Class
-	took      Class    // ours only: classes it holds because it declared us dead
-	failed    []string // ours only: keys of groups that could not be started there
-	stable    bool
-	mayHold   bool // it may run something although it reports none: it is releasing
-	everHeld  bool
-	left      bool   // shutdone: it released everything and stops
-	recovered bool   // dead, and nothing of it can run any more: fenced, or it need not be
-	leaving   bool   // info=shutdown: it is releasing everything
-	seq       uint64 // number of the newest report: older ones that arrive later say nothing
-	many      manyView
-
-	lost    Class     // what an earlier run may have left running without knowing it (doubt.go)
-	lostGen uint64    // the last run that may have
-	lostAt  time.Time // when the new run must have said what it holds
+// peerReport is what a peer has reported about its resources. The policy reads the reports, and decides how much of
+// them stays valid when the peer's state changes.
+type peerReport struct {
+	known    bool // The current incarnation has sent a report, and no partition has ended since.
+	stable   bool // The peer has said that none of its resources are in transition.
+	holds    Class
+	took     Class    // A heartbeatd peer holds these classes because it has declared this node dead.
+	failed   []string // These are the keys of the groups that a heartbeatd peer could not start.
+	mayHold  bool     // The peer may run something although it reports nothing, because it is releasing it.
+	everHeld bool
+	many     manyView
 }
+
+// forget discards everything that the peer has reported.
+func (r *peerReport) forget() { *r = peerReport{} }
 
 type link struct {
 	name string
@@ -91,12 +85,12 @@ type link struct {
 }
 
 // alive: it is a member as far as we know.
-func (p *peer) alive() bool { return p.heard && p.status != StatusDead }
+func (p *peer) alive() bool { return p.WasHeard() && p.status != StatusDead }
 
 // declaredDead: it was dead, and has not been heard since.
-func (p *peer) declaredDead() bool { return p.status == StatusDead && p.declared }
+func (p *peer) declaredDead() bool { return p.State().Dead() }
 
-func (p *peer) active() bool { return p.heard && p.status == StatusActive }
+func (p *peer) active() bool { return p.WasHeard() && p.status == StatusActive }
 
 func (p *peer) link(name string) *link {
 	for i := range p.links {
@@ -108,10 +102,24 @@ func (p *peer) link(name string) *link {
 }
 
 // wasHeard reports whether a verified message has come from p since this daemon started.
-func (p *peer) wasHeard() bool { return p.heard }
+func (p *peer) wasHeard() bool { return p.WasHeard() }
 
 // shutDown reports whether p has released all its groups and announced that its daemon exits.
-func (p *peer) shutDown() bool { return p.res.left }
+func (p *peer) shutDown() bool { return p.State().ShutDown() }
 
 // hasReported reports whether the current incarnation of p has reported which groups it holds.
 func (p *peer) hasReported() bool { return p.res.known }
+
+// holdsStably reports whether p has reported a stable state in which it holds one of the classes, as seen from this node.
+func (p *peer) holdsStably(cl Class) bool {
+	return p.res.known && p.res.stable && p.res.holds.swap()&cl != 0
+}
+
+// stays reports whether p is alive and has not completed a graceful stop.
+func (p *peer) stays() bool { return p.alive() && !p.shutDown() }
+
+// leaving reports whether p has begun or completed a graceful stop.
+func (p *peer) leaving() bool { return p.State().Leaving() }
+
+// runsNothing reports whether p has stopped gracefully, or is dead and has been fenced or need not be.
+func (p *peer) runsNothing() bool { return p.State().RunsNothing() }

@@ -1,9 +1,14 @@
 package cluster
 
+import "example.org/classicha.git/heartbeatd/cluster/internal/member"
+
 // These helpers are the only way in which hand-written tests read or set the state of a peer directly.
 
 // setHeard makes p a peer that has sent a heartbeat with the given status.
-func setHeard(p *peer, s Status) { p.heard, p.status = true, s }
+func setHeard(p *peer, s Status) {
+	p.Apply(member.Heard)
+	p.status = s
+}
 
 // setCandidate makes p an active heartbeatd node that has reported a stable state without failed groups.
 func setCandidate(p *peer, groups int) {
@@ -13,24 +18,30 @@ func setCandidate(p *peer, groups int) {
 }
 
 // setFenced makes p a dead peer that has been fenced.
-func setFenced(p *peer) { p.status, p.declared, p.res.recovered = StatusDead, true, true }
-
-// forgetReports makes p a peer that has not reported its groups.
-func forgetReports(p *peer) {
-	var fresh peer
-	p.res = fresh.res
+func setFenced(p *peer) {
+	setLost(p)
+	p.Apply(member.ConfirmedDown)
 }
 
+// setLost makes p a dead peer that has not been fenced.
+func setLost(p *peer) {
+	p.Apply(member.DeclaredDead)
+	p.status = StatusDead
+}
+
+// forgetReports makes p a peer that has not reported its groups.
+func forgetReports(p *peer) { p.res.forget() }
+
 // isDown reports whether p is dead and known to run nothing.
-func isDown(p *peer) bool { return p.res.recovered }
+func isDown(p *peer) bool { return p.declaredDead() && p.runsNothing() }
 
 // lostClasses returns the classes that an earlier incarnation of p may have left running.
-func lostClasses(p *peer) Class { return p.res.lost }
+func lostClasses(p *peer) Class { return p.doubt.classes }
 
 // pendingFenceID returns the ID of the pending fence operation against a node, or 0.
 func pendingFenceID(n *Node, name string) uint64 {
-	if s := n.fence.wait[n.byName[name]]; s != nil {
-		return s.id
+	if s := n.byName[name].Fence(); s != nil {
+		return s.ID
 	}
 	return 0
 }

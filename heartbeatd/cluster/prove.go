@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"example.org/classicha.git/heartbeatd/cluster/internal/member"
 	"example.org/classicha.git/heartbeatd/cluster/internal/transport"
 	"example.org/classicha.git/heartbeatd/message"
 )
@@ -14,7 +15,7 @@ func (n *Node) acceptGeneration(p *peer, gen uint64, m *message.Message) {
 	previous := endedRun{gen: p.Generation(), ours: p.ours}
 	switch p.Advance(gen) {
 	case transport.First:
-		p.res.recovered = false // A fence before the peer was ever heard hit another generation.
+		p.Apply(member.OtherIncarnation) // A fence before the peer was ever heard hit another generation.
 	case transport.Restarted:
 		n.log(Info, "Heartbeat restart on node %s", p.name)
 		if p.Proved() {
@@ -34,7 +35,7 @@ func (n *Node) proven(p *peer, gen, seq uint64) {
 	switch p.Advance(gen) {
 	case transport.First:
 		p.prev = previous
-		p.res.recovered = false // The reason is the same as in acceptGeneration.
+		p.Apply(member.OtherIncarnation) // The reason is the same as in acceptGeneration.
 	case transport.Restarted:
 		p.prev = previous
 		n.peerRestarted(p)
@@ -47,7 +48,7 @@ func (n *Node) proven(p *peer, gen, seq uint64) {
 	for _, m := range held {
 		n.dispatch(p, m)
 	}
-	p.res.seq = max(p.res.seq, seq)
+	p.reportSeq = max(p.reportSeq, seq)
 	n.policy.proved(p)
 	if !n.commUp {
 		n.join.at = n.now

@@ -57,9 +57,9 @@ func (n *Node) without(p *peer) quorum.Right {
 // heardSince: enough others have heard this node since the last death. One that is cut off from all others still counts them
 // when it calls the first one dead.
 func (n *Node) heardSince() bool {
-	at := n.confirmedBy(func(p *peer) bool { return !p.declaredDead() || p.res.left }) // not by the last packet of one that was reset
+	at := n.confirmedBy(func(p *peer) bool { return !p.declaredDead() || p.shutDown() }) // not by the last packet of one that was reset
 	for _, p := range n.peers {
-		if !p.res.left && !at.After(p.vote.deadAt) {
+		if !p.shutDown() && !at.After(p.vote.deadAt) {
 			return false
 		}
 	}
@@ -71,7 +71,7 @@ func (n *Node) mustWait(p *peer, need bool) bool {
 	switch {
 	case !n.votes():
 		return false
-	case !need && (n.mayTake() || !p.res.left && n.mayGoOn()): // there is nothing to take, or it has left
+	case !need && (n.mayTake() || !p.shutDown() && n.mayGoOn()): // there is nothing to take, or it has left
 		return false
 	case need && (n.inherits(p) || n.cfg.Fencing && n.mayShoot(p)):
 		return false
@@ -117,10 +117,10 @@ func (n *Node) quorumTimers() {
 		v, lost := &p.vote, p.declaredDead()
 		switch {
 		case !v.waits || n.shutdown.phase != running:
-		case p.res.left && n.mayTake():
+		case p.shutDown() && n.mayTake():
 			v.waits = false
 			n.policy.left(p)
-		case !lost && !p.res.left:
+		case !lost && !p.shutDown():
 			v.waits = false
 		case !lost:
 		case n.inherits(p), n.cfg.Fencing && n.mayShoot(p) && !n.fencePending(p) && !v.off, !n.votes():

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"example.org/classicha.git/heartbeatd/cluster/internal/member"
 	"example.org/classicha.git/heartbeatd/quorum"
 )
 
@@ -132,7 +133,9 @@ func (n *Node) witnessTroubles(p *peer) (list []Trouble) {
 func (n *Node) awaitsOperator(p *peer) bool {
 	b := &n.baton
 	switch {
-	case !n.votes() || !p.declaredDead() || p.res.recovered:
+	case !n.votes() || !p.declaredDead():
+		return false
+	case p.State() == member.Down, p.shutDown() && !p.vote.waits:
 		return false
 	case n.mayTake(): // The peer has not promised to stop, and cannot be fenced.
 		return p.vote.waits && !n.cfg.Fencing && n.stoppedBy(p).IsZero()

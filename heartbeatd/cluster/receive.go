@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"example.org/classicha.git/heartbeatd/cluster/internal/member"
 	"example.org/classicha.git/heartbeatd/cluster/internal/transport"
 	"example.org/classicha.git/heartbeatd/message"
 )
@@ -80,7 +81,7 @@ func (n *Node) receive(linkName string, frame []byte) {
 		if d := m.Get("dest"); d != "" && d != n.cfg.Node {
 			return
 		}
-		p.heard = true
+		p.Apply(member.Heard)
 		n.linkHeard(p, linkName)
 		n.transport.Control(n.now, &p.Peer, m)
 		return
@@ -94,10 +95,10 @@ func (n *Node) receive(linkName string, frame []byte) {
 	if t == "status" {
 		n.acceptGeneration(p, gen, m)
 	}
-	if !p.heard && !n.commUp && len(n.join.asked) == 0 {
+	if !p.wasHeard() && !n.commUp && len(n.join.asked) == 0 {
 		n.join.at = n.now // perhaps it is the last one that we wait for
 	}
-	p.heard = true
+	p.Apply(member.Heard)
 	if bytes.Equal(m.Bin("srcuuid"), p.uuid[:]) || !p.hasUUID {
 		n.learnUUID(p, m.Bin("srcuuid"))
 	}

@@ -6,7 +6,7 @@ import "slices"
 // withdraw its last report, and it counts as alive until deadtime has passed. A mirror that is connected has no split
 // brain, whatever was true when p sent its report.
 func (n *Node) currentReports(p *peer) []Trouble {
-	if p.res.left {
+	if p.shutDown() {
 		return nil
 	}
 	return slices.DeleteFunc(slices.Clone(p.picture.ails), func(t Trouble) bool {

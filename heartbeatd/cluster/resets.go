@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"example.org/classicha.git/heartbeatd/cluster/internal/member"
 	"example.org/classicha.git/heartbeatd/message"
 )
 
@@ -31,7 +32,7 @@ func (k *many) recoverer(p *peer) bool {
 		return false // the others may still say which run of it was the last
 	}
 	for _, q := range k.n.peers {
-		if q == p || q.res.left || q.res.leaving || q.inMaintenance() {
+		if q == p || q.leaving() || q.inMaintenance() {
 			continue
 		}
 		if q == k.n.self {
@@ -58,8 +59,8 @@ func (k *many) fencedBy(from *peer, m *message.Message) {
 		return
 	}
 	if p.declaredDead() {
-		if !p.res.recovered {
-			delete(k.n.fence.wait, p)
+		if p.State().Unfenced() {
+			p.Apply(member.ConfirmedDown)
 			k.takeOver(p)
 		}
 		return
@@ -75,7 +76,7 @@ func (k *many) had(p *peer, i int) {
 
 // unreset: p is dead, and may run something all the same.
 func (p *peer) unreset() bool {
-	return p.declaredDead() && !p.res.recovered && !p.res.left && !p.isLeft()
+	return p.State().Unfenced() && !p.isLeft()
 }
 
 // involved: p had group i last, asked for it, was promised it, or may have got it from a node that fell silent together
@@ -125,7 +126,7 @@ func (k *many) blocked(i int, asked []*peer) bool {
 		case k.involved(p, i):
 			return true
 		case knows:
-		case g.last != nil && !in(g.last) && !g.last.res.recovered:
+		case g.last != nil && !in(g.last) && !g.last.runsNothing():
 			return true // who had it last knows more
 		case 2*len(asked) <= len(k.n.peers) || !p.res.known:
 			return true
@@ -138,7 +139,7 @@ func (k *many) blocked(i int, asked []*peer) bool {
 func (k *many) asked() []*peer {
 	a := []*peer{k.n.self}
 	for _, p := range k.n.others {
-		if p.alive() && !p.res.left && p.ours {
+		if p.stays() && p.ours {
 			a = append(a, p)
 		}
 	}
@@ -168,8 +169,8 @@ func (k *many) tellResets(m *message.Message) {
 	var dead, reset []string
 	for _, p := range k.n.others {
 		switch {
-		case !k.n.cfg.Fencing || !p.declaredDead() || p.res.left:
-		case p.res.recovered:
+		case !k.n.cfg.Fencing || !p.declaredDead() || p.shutDown():
+		case p.runsNothing():
 			reset = append(reset, p.name+">"+hex(p.Generation()))
 		case p.HasGeneration():
 			dead = append(dead, p.name+">"+hex(p.Generation()))
@@ -188,7 +189,7 @@ func (k *many) hearResets(m *message.Message) {
 			name, run, _ := strings.Cut(w, ">")
 			p, gen := k.n.byName[name], uint64(0)
 			gen, err := strconv.ParseUint(run, 16, 63)
-			if err == nil && p != nil && !p.ping && p != k.n.self && p.declaredDead() && !p.res.left {
+			if err == nil && p != nil && !p.ping && p != k.n.self && p.declaredDead() && !p.shutDown() {
 				f(p, gen)
 			}
 		}
@@ -200,14 +201,14 @@ func (k *many) hearResets(m *message.Message) {
 		// It had a run that we never heard. A reset that we know of was not for that one.
 		p.SetGeneration(gen)
 		p.declaredGen = gen
-		if p.res.recovered {
-			p.res.recovered = false
+		if p.runsNothing() {
+			p.Apply(member.OtherIncarnation)
 			k.soon()
 		}
 	})
 	each("hbd_reset", func(p *peer, gen uint64) {
-		if gen >= p.Generation() && !p.res.recovered {
-			delete(k.n.fence.wait, p)
+		if gen >= p.Generation() && !p.runsNothing() {
+			p.Apply(member.ConfirmedDown)
 			k.takeOver(p)
 		}
 	})

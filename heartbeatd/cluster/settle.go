@@ -11,7 +11,7 @@ import (
 
 // audit compares the two reports (heartbeat-wire 13.2, rule 6).
 func (c *classic) audit(p *peer) {
-	if c.state != resStable || c.standby.state != standbyNot || !p.res.known || !p.res.stable || p.res.leaving {
+	if c.state != resStable || c.standby.state != standbyNot || !p.res.known || !p.res.stable || p.State().Releasing() {
 		return
 	}
 	if both := c.held & p.res.holds.swap(); both == HoldNone {
@@ -155,7 +155,7 @@ func (c *classic) completeAdopted() {
 	if again == HoldNone || c.n.handsOff() || c.state != resStable || c.standby.state != standbyNot || !c.n.jobs.idle() || c.contested {
 		return
 	}
-	alone := c.other == nil || c.other.status == StatusDead && c.other.res.recovered
+	alone := c.other == nil || (c.other.declaredDead() && c.other.runsNothing())
 	if !alone && !c.quiet() || c.otherHas(again) || c.doubtful()&again != 0 {
 		return
 	}
@@ -247,7 +247,7 @@ func (c *classic) settleWithReal() {
 		c.checkAt = c.n.now.Add(rcvdTimeout)
 		return
 	}
-	if p == nil || !p.active() || p.res.leaving || p.res.left {
+	if p == nil || !p.active() || p.leaving() {
 		return
 	}
 	// It goes on as if nothing had been, so it holds what it held, and says so only when asked

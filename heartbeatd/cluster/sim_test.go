@@ -66,7 +66,7 @@ func (w *simWorld) dump() {
 			continue
 		}
 		for _, p := range n.core.peers {
-			w.note("  %s: gen %d last %d missing %d status seq %d recovered %v lost %s", p.name, p.Generation(), p.LastReceived(), p.Missing(), p.statusSeq, p.res.recovered, p.res.lost)
+			w.note("  %s: gen %d last %d missing %d status seq %d state %s lost %s", p.name, p.Generation(), p.LastReceived(), p.Missing(), p.statusSeq, p.State(), p.doubt.classes)
 		}
 		view, err := json.Marshal(n.core.View())
 		w.note("%s: runs %v %s %v", n.name, n.active, view, err)

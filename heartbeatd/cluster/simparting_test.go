@@ -87,15 +87,16 @@ func waitsForCompany(before time.Duration, broken mutation) bool {
 	n.broken, n.now = broken, t0
 	k := n.policy.(*many)
 	for _, p := range n.peers {
-		p.heard, p.ours, p.status, p.lastStatus, p.res.known = true, true, StatusActive, t0, true
+		setHeard(p, StatusActive)
+		p.ours, p.lastStatus, p.res.known = true, t0, true
 		p.Prove()
 	}
 	owner, mate := n.byName["node5"], n.byName["node1"]
 	k.had(owner, 0)
 	mate.lastStatus = t0.Add(-before)
 	for _, p := range []*peer{owner, mate} {
-		p.status, p.declared = StatusDead, true
+		setLost(p)
 	}
-	k.takeOver(owner)
+	n.failOver(owner)
 	return k.blocked(0, k.asked())
 }

@@ -62,7 +62,7 @@ func (w *simWorld) checkRight(n *simNode) {
 	}
 	lost := func(a, b *simNode) bool {
 		p := a.core.peers[b.i]
-		return p.declaredDead() && !p.res.left
+		return p.declaredDead() && !p.shutDown()
 	}
 	for _, o := range w.nodes {
 		if o != n && !lost(n, o) {

@@ -49,7 +49,7 @@ func (n *Node) View() View {
 
 func (n *Node) nodeView(p *peer) NodeView {
 	nv := NodeView{Name: p.name, Type: "normal", Status: p.status.String(), Ours: p.ours, Weight: 100,
-		Holds: "unknown", LastMS: -1, Stable: p.res.stable, Left: p.res.left, Reset: n.resetInThisDeath(p), Alerts: p.picture.tells}
+		Holds: "unknown", LastMS: -1, Stable: p.res.stable, Left: p.shutDown(), Reset: n.resetInThisDeath(p), Alerts: p.picture.tells}
 	if p.ping {
 		nv.Type = "ping"
 		nv.Holds = ""
@@ -81,7 +81,7 @@ func (n *Node) warn(v *View) {
 			add(KindNodeDead, p.name, "node %s is dead", p.name)
 		} else if p.IgnoresChallenges() {
 			add("node_unverified", p.name, "node %s sends packets but does not answer challenges: its messages are ignored", p.name)
-		} else if p.heard {
+		} else if p.wasHeard() {
 			var down []string
 			for i := range p.links {
 				if !p.links[i].up {

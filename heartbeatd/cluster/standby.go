@@ -106,7 +106,7 @@ func (c *classic) ask(p *peer, m *message.Message) {
 		c.endStandby()
 	case info == "done" && own && s.state == standbyNot:
 		// The end of an acquisition after the other's graceful stop.
-	case info == "done" && p.res.left:
+	case info == "done" && p.shutDown():
 	case info == "other" && !own && s.state == standbyMe && !s.working:
 		// An answer to another request of ours: ours is still to be answered.
 	default:
@@ -220,7 +220,7 @@ func (c *classic) take(p *peer) {
 	n.log(Info, "standby: acquire [%s] resources from %s", s.class, p.name)
 	s.becomeWorking(standbyDone, n.now)
 	p.res.holds &^= s.class
-	p.res.lost &^= s.class // it called stop for all of it
+	p.doubt.classes &^= s.class // it called stop for all of it
 	class := s.class
 	j := n.queueJob(Acquire, c.groups(class.swap()), false, func(failed []int) {
 		n.log(Info, "Standby resource acquisition done [%s].", class)

@@ -1,6 +1,9 @@
 package cluster
 
-import "example.org/classicha.git/heartbeatd/message"
+import (
+	"example.org/classicha.git/heartbeatd/cluster/internal/member"
+	"example.org/classicha.git/heartbeatd/message"
+)
 
 // This file is the decision to take over from a dead node: not at all, now, when somebody says that it has stopped, or
 // when it was reset. What is started then, and in which order, is the policy's.
@@ -42,7 +45,7 @@ func (n *Node) recover(p *peer) {
 	case !need:
 		n.log(Info, "Dead node %s gave up resources.", p.name)
 		n.send(message.New("t", "stonith", "node", p.name, "result", "unneeded"))
-		n.policy.takeOver(p)
+		n.failOver(p)
 		n.defend(p)
 	case n.votes() && n.inherits(p):
 		n.takeStopped(p)
@@ -51,9 +54,9 @@ func (n *Node) recover(p *peer) {
 		n.log(Warn, "Shared disks are not protected.")
 		n.log(Info, "Resources being acquired from %s.", p.name)
 		n.send(message.New("t", "stonith", "node", p.name, "result", "n_stnth"))
-		n.policy.takeOver(p)
+		n.failOver(p)
 	case n.mutated(skipFencing):
-		n.policy.takeOver(p)
+		n.failOver(p)
 	case n.returns(p) && !n.mutated(shootWhoReturns):
 		p.vote.waits = true // quorumTimers comes back to it
 	case !n.policy.recoverer(p):
@@ -68,9 +71,9 @@ func (n *Node) recover(p *peer) {
 func (n *Node) takeStopped(p *peer) {
 	n.log(Info, "node %s has had time to stop all its resources (no_quorum %s)", p.name, n.cfg.Quorum.Policy)
 	n.log(Info, "Resources being acquired from %s.", p.name)
-	delete(n.fence.wait, p)
+	p.Apply(member.ConfirmedDown)
 	n.send(message.New("t", "stonith", "node", p.name, "result", "unneeded"))
-	n.policy.takeOver(p)
+	n.failOver(p)
 }
 
 // inherit: p was reset. Of two nodes the word comes first.
@@ -80,5 +83,11 @@ func (n *Node) inherit(p *peer) {
 		return
 	}
 	p.vote.waits = false
+	n.failOver(p)
+}
+
+// failOver records that the dead node p runs nothing, and lets the policy take over its groups.
+func (n *Node) failOver(p *peer) {
+	p.Apply(member.AssumedDown)
 	n.policy.takeOver(p)
 }

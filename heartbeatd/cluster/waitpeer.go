@@ -32,7 +32,7 @@ func (n *Node) endWait(why string) {
 	}
 	n.waited = true
 	for _, p := range n.others {
-		if !p.Proved() && p.declared && p.status == StatusDead && !p.res.recovered {
+		if !p.Proved() && p.State().Unfenced() {
 			if !p.isLeft() {
 				n.log(Warn, "%s: taking over the groups of %s, although no heartbeat has been received from it since this node started", why, p.name)
 			}
