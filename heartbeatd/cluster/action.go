@@ -3,6 +3,7 @@ package cluster
 import (
 	"time"
 
+	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/message"
 )
 
@@ -10,20 +11,16 @@ import (
 type Action interface{ action() }
 
 // Level is a severity word of the original's log.
-type Level uint8
+type Level = model.Level
 
 const (
-	Debug Level = iota
-	Info
-	Notice
-	Warn
-	Error
-	Crit
+	Debug  = model.Debug
+	Info   = model.Info
+	Notice = model.Notice
+	Warn   = model.Warn
+	Error  = model.Error
+	Crit   = model.Crit
 )
-
-func (l Level) String() string {
-	return [...]string{"debug", "info", "notice", "WARN", "ERROR", "CRIT"}[l]
-}
 
 // JobKind says what a Run action does with its groups.
 type JobKind uint8

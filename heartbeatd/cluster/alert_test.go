@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"example.org/classicha.git/heartbeatd/cluster/internal/notify"
 	"example.org/classicha.git/heartbeatd/message"
 	"example.org/classicha.git/heartbeatd/monitor"
 	"example.org/classicha.git/heartbeatd/quorum"
@@ -248,7 +249,7 @@ func TestAlertsOfTwoSplits(t *testing.T) {
 		w.cut = func(_ string, from, at int) bool { return from == to && at == who }
 		w.pass(w.cfg.Deadtime + 2*time.Second)
 		w.cut = func(string, int, int) bool { return false }
-		w.pass(alertWait + 2*time.Second)
+		w.pass(notify.Turn + 2*time.Second)
 	}
 	deaf(0, 2)
 	w.expect("node1 does not hear node3", "node1: node_dead node3", "node1: split node3")
@@ -421,10 +422,10 @@ func TestAlertOfDrift(t *testing.T) {
 	w.told = nil
 	w.cfg.Keepalive /= 2
 	w.boot(1, Saved{})
-	w.pass(driftAfter / 2)
+	w.pass(notify.DriftAfter / 2)
 	w.told = slices.DeleteFunc(w.told, func(s string) bool { return !strings.Contains(s, "drift") })
 	w.expect("for five minutes")
-	w.pass(driftAfter)
+	w.pass(notify.DriftAfter)
 	w.expect("for fifteen", "node1: drift node2")
 }
 
@@ -435,7 +436,7 @@ func TestAlertAfterOneThatWaited(t *testing.T) {
 	n, group := w.nodes[1], w.cfg.Groups[0].Key
 	n.alert(Alert{Event: AlertMoved, Group: group, From: "node2", To: "node1", Reason: "there"})
 	n.toldElsewhere(n.byName["node1"], message.New("hbd_event", "moved "+group+" node2"))
-	w.pass(2 * alertWait)
+	w.pass(2 * notify.Turn)
 	w.told = nil
 	n.alert(Alert{Event: AlertMoved, Group: group, From: "node1", To: "node2", Reason: "here"})
 	w.pass(time.Second)

@@ -82,7 +82,7 @@ func (n *Node) setCarriers(ev Carriers) {
 		lost[l.Group].addresses = append(lost[l.Group].addresses, l)
 	}
 	for _, m := range n.cfg.Monitors {
-		if loss := lost[m.Group]; loss != nil && slices.ContainsFunc(loss.addresses, m.watches) {
+		if loss := lost[m.Group]; loss != nil && slices.ContainsFunc(loss.addresses, watches(m)) {
 			loss.monitors = append(loss.monitors, m.Rule)
 		}
 	}
@@ -94,7 +94,9 @@ func (n *Node) setCarriers(ev Carriers) {
 	}
 }
 
-func (m Monitor) watches(l LostCarrier) bool { return l.Resource == m.Resource && l.Interface != "" }
+func watches(m Monitor) func(LostCarrier) bool {
+	return func(l LostCarrier) bool { return l.Resource == m.Resource && l.Interface != "" }
+}
 
 // receiveCarriers takes a peer's letters. It runs after the rest of the peer's status has been read.
 func (n *Node) receiveCarriers(p *peer, letters string) {
@@ -167,5 +169,5 @@ func (n *Node) unreachable(g int) (list []LostCarrier) {
 // part the monitor goes on, because it is what starts the rest.
 func (n *Node) failsByCarrier(i int) bool {
 	m := &n.cfg.Monitors[i]
-	return slices.ContainsFunc(n.unreachable(m.Group), m.watches) && !n.inPart(m.Group)
+	return slices.ContainsFunc(n.unreachable(m.Group), watches(*m)) && !n.inPart(m.Group)
 }

@@ -33,8 +33,8 @@ func (n *Node) noteStops(j *job, ev JobDone) {
 			continue
 		}
 		n.here[g].lastStop = &failure{n.now, ev.Reason}
-		if n.shutdown.phase != running { // noticeChanges sends nothing on a node that is stopping
-			n.alert(n.failedAlert(g))
+		if n.shutdown.phase != running { // alertTimers compares nothing on a node that is stopping
+			n.alerts.RaiseFailure(n.alertSnapshot(), g)
 		}
 	}
 }

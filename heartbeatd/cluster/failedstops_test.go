@@ -75,8 +75,8 @@ func TestFailedStopCountsWhileGroupRunsAgain(t *testing.T) {
 	reported := func(want bool, when string) {
 		t.Helper()
 		v := k.n.View()
-		if (troubleOf(v, kindLastStopFailed) != nil) != want || (len(v.Failures) == 1) != want || k.n.alerts.changes.failed[0] != want {
-			t.Errorf("%s: troubles %v, failures %v, alerted %v; want a report: %v", when, v.Troubles, v.Failures, k.n.alerts.changes.failed, want)
+		if (troubleOf(v, kindLastStopFailed) != nil) != want || (len(v.Failures) == 1) != want {
+			t.Errorf("%s: troubles %v, failures %v; want a report: %v", when, v.Troubles, v.Failures, want)
 		}
 	}
 	stopAndStart(0)

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"example.org/classicha.git/heartbeatd/cluster/internal/notify"
 	"example.org/classicha.git/heartbeatd/internal/manifest"
 )
 
@@ -116,7 +117,7 @@ func TestAlertOfFileDrift(t *testing.T) {
 	w.pass(30 * time.Second)
 	w.scanned(0, nil)
 	w.scanned(1, func(m *manifest.Manifest) { m.Entries[7].Mode = 0o600 })
-	w.pass(driftAfter + time.Minute)
+	w.pass(notify.DriftAfter + time.Minute)
 	if !slices.ContainsFunc(w.alerts, func(a Alert) bool { return a.Event == AlertDrift && strings.Contains(a.Reason, "/etc/app/007") }) {
 		t.Errorf("the alerts are %+v", w.alerts)
 	}

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/monitor"
 )
 
@@ -12,13 +13,8 @@ import (
 // brings it back there until the service was well for long, that node starts anew, or somebody has typed hb_cleanup. So
 // a service that is broken everywhere ends in one place. secondchance.go has the exception.
 
-// Monitor is a resource that is asked for its state while its group runs here.
-type Monitor struct {
-	Group, Resource int // indices in Config.Groups and its Resources
-	monitor.Rule
-	// OwnCheck says that the check is not the status of the resource, so it can pass on a standby too.
-	OwnCheck bool
-}
+// Monitor is a resource that is checked while its group runs on this node.
+type Monitor = model.Monitor
 
 type (
 	// Ask wants to know how the resource of a monitor does; Answered ends it.

@@ -67,5 +67,4 @@ const (
 	forgetStuck        // a group that could not be stopped is no better after a reload
 	holdWhatStopped    // a standby that fails leaves to the other node what that has, and has stopped here
 	returnUnheard      // a node that stood still gives nothing back by what it knew before
-	overhearMoves      // who hears late of a move that is over tells that it is
 )

@@ -2,8 +2,11 @@ package cluster
 
 import (
 	"net/netip"
+	"slices"
 	"time"
 
+	"example.org/classicha.git/heartbeatd/cluster/internal/model"
+	"example.org/classicha.git/heartbeatd/cluster/internal/notify"
 	"example.org/classicha.git/heartbeatd/cluster/internal/transport"
 	"example.org/classicha.git/heartbeatd/message"
 	"example.org/classicha.git/internal/random"
@@ -43,6 +46,7 @@ func parseStatus(s string) (Status, bool) {
 // Node is one member of the cluster. Its methods are not safe for concurrent use.
 type Node struct {
 	cfg     Config
+	layout  *model.Layout // the names in cfg, for the packages under internal/
 	dice    random.Source
 	broken  mutation // the rule that a test has disabled; see mutated
 	parse   parser
@@ -104,7 +108,9 @@ type Node struct {
 	files      Files // the manifest of this node (files.go)
 	carriers   carriers
 	virtualIPs string // as fieldVirtualIPs; "": the daemon has not reported any
-	alerts     alerts
+
+	alerts      *notify.Notifier
+	alertBuffer *notify.Snapshot // see alertSnapshot
 
 	from        netip.Addr // the sender of the packet that is handled, if its medium knows it
 	refusedFrom int        // senders with a counter of their own
@@ -157,6 +163,8 @@ func New(cfg Config, seed uint64, saved Saved) *Node {
 		n.pings = append(n.pings, p)
 		n.byName[g.Name] = p
 	}
+	n.layout = cfg.layout()
+	n.alerts, n.alertBuffer = notify.New(n.layout, cfg.Links, cfg.Deadtime, outlet{n}), notify.NewSnapshot(n.layout)
 	n.initQuorumDisk()
 	n.shutdown.confirmed = saved.Confirmed
 	n.initHere(saved)
@@ -182,8 +190,16 @@ func New(cfg Config, seed uint64, saved Saved) *Node {
 	n.recallPromises()
 	n.initFailedStops(saved)
 	n.adaptGroups(saved)
-	n.initChanges(saved)
+	n.alerts.Resume(saved.Dead, n.runningGroups(), n.groupsIn(GroupStuck))
 	return n
+}
+
+func (c *Config) layout() *model.Layout {
+	groups := make([]model.Group, len(c.Groups))
+	for g, group := range c.Groups {
+		groups[g] = model.Group{Key: group.Key, Resources: group.Resources}
+	}
+	return model.NewLayout(c.Nodes, slices.Index(c.Nodes, c.Node), groups, c.Monitors)
 }
 
 // Step applies one event at time now. The result is valid until the next call.
@@ -356,7 +372,7 @@ func (n *Node) Next() time.Time {
 	t.add(n.nextRestore())
 	t.add(n.nextService())
 	t.add(n.remindAt)
-	t.add(n.nextAlert())
+	t.add(n.alerts.Next())
 	t.add(n.waitAt)
 	if at := n.lastCall(); at.After(n.now) {
 		t.add(at)
@@ -396,3 +412,9 @@ func later(a, b time.Time) time.Time {
 func (n *Node) due(t time.Time) bool { return !t.IsZero() && !n.now.Before(t) }
 
 func (n *Node) do(a Action) { n.acts = append(n.acts, a) }
+
+// seqOf returns the sequence number of a message, or 0 if it has none.
+func seqOf(m *message.Message) uint64 {
+	seq, _ := hexField(m, "seq")
+	return seq
+}

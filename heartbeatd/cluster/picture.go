@@ -5,8 +5,8 @@ import (
 	"strings"
 	"time"
 
+	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/message"
-	"example.org/classicha.git/internal/redact"
 )
 
 // This file is what nodes of ours tell each other beside what Heartbeat knows: what really
@@ -36,7 +36,6 @@ type picture struct {
 type peerPicture struct {
 	seq    uint64    // of the message that had it
 	at     time.Time // when that came
-	word   uint64    // of the last message by which it told people that it runs a group
 	runs   string    // "": its haresources is another one, the letters mean nothing here
 	ails   []Trouble // without a node
 	differ []difference
@@ -56,19 +55,8 @@ type peerPicture struct {
 	noSettings bool // it tells nothing of its haext.cf
 }
 
-// Trouble is something that is not well although the groups run: an address that the system
-// has dropped, a mirror without its other half.
-type Trouble struct {
-	Node     string `json:"node"` // which node told it, or is meant
-	Text     string `json:"text"`
-	Critical bool   `json:"critical"` // the service suffers now
-	// Kind names the class of the problem in snake_case, such as state_unwritable. Subject is the group, node, mirror or
-	// device that has it. Both stay the same while the problem lasts, whereas Text may change.
-	Kind    string `json:"kind,omitempty"`
-	Subject string `json:"subject,omitempty"`
-	// Relayed is set if Node found the problem itself, and sends alerts for the problems that it finds.
-	Relayed bool `json:"-"`
-}
+// Trouble is a problem that the states of the groups do not show, such as a virtual IP that the system has dropped.
+type Trouble = model.Trouble
 
 // runs is the letters of our groups. What waits for its turn is starting or stopping.
 func (n *Node) runs() string {
@@ -165,8 +153,8 @@ func (n *Node) noteTried(group int, node string, letter byte) {
 
 // maxTroubles and maxTrouble bound what is sent.
 const (
-	maxTroubles = 8
-	maxTrouble  = 200
+	maxTroubles = model.MaxTroubles
+	maxTrouble  = model.MaxText
 )
 
 func writeTroubles(list []Trouble) string {
@@ -185,24 +173,7 @@ func writeTroubles(list []Trouble) string {
 	return b.String()
 }
 
-// oneField makes a text one entry of a list in a message. A long one loses its middle: what to type stands in brackets at the end.
-func oneField(text string) string {
-	text = strings.Map(func(r rune) rune {
-		if r < ' ' || r == '|' {
-			return ' '
-		}
-		return r
-	}, redact.Text(text))
-	if len(text) <= maxTrouble {
-		return strings.ToValidUTF8(text, "")
-	}
-	const gap = "..."
-	end := ""
-	if i := strings.LastIndex(text, " ("); i > len(text)-maxTrouble/2 && strings.HasSuffix(text, ")") {
-		end = text[i:]
-	}
-	return strings.ToValidUTF8(text[:maxTrouble-len(gap)-len(end)], "") + gap + strings.ToValidUTF8(end, "")
-}
+func oneField(text string) string { return model.OneField(text) }
 
 func readTroubles(s string) (list []Trouble) {
 	for w := range strings.SplitSeq(s, "|") {

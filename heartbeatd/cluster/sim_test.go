@@ -441,7 +441,7 @@ var noticedAt = map[mutation]uint64{
 	hearingIsEnough: 34, ignoreRefusal: 67, joinUnheard: 102, goOnAlone: 34, leaveToFirst: 30,
 	neverYield: 91074369, countWhoIsLost: 95033342, silenceGrants: 95040392,
 	forgetReturn: 104009441, holdWhatStopped: 118026444,
-	overhearMoves: 119018056, returnUnheard: 123040636,
+	returnUnheard: 123040636,
 }
 
 // TestMutations takes one rule out at a time: the simulation must notice.
@@ -501,7 +501,6 @@ func TestMutations(t *testing.T) {
 		silenceGrants:           "taking the goodbye of a node for its grant",
 		forgetStuck:             "calling a group running after a reload that could not be stopped",
 		holdWhatStopped:         "holding a class again that was stopped for a standby, and runs on the other node",
-		overhearMoves:           "leaving people with a move of which this node has heard only after its end",
 		returnUnheard:           "giving groups back by what a node knew before it stood still",
 	} {
 		t.Run(name, func(t *testing.T) {

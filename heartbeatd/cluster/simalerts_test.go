@@ -4,6 +4,8 @@ import (
 	"maps"
 	"slices"
 	"time"
+
+	"example.org/classicha.git/heartbeatd/cluster/internal/notify"
 )
 
 // This file reads what people are told in the simulation, as one of them would: what was said last must be true at the
@@ -25,6 +27,9 @@ type simRun struct {
 	dead       string
 }
 
+// opposite is the alert that may be sent again after the one in the key.
+var opposite = map[AlertEvent]AlertEvent{AlertNodeDead: AlertNodeBack, AlertNodeBack: AlertNodeDead, AlertSplit: AlertNodeDead, AlertMoved: AlertMoved}
+
 type simTold struct {
 	by int
 	at time.Duration
@@ -38,28 +43,20 @@ func (s *simAlerts) knows(n *simNode, dead string) {
 	s.know[simRun{n.i, n.boot, dead}] = true
 }
 
-// learns: n has got the word of where people were told that groups run. While it waits for that of a death it
-// does not know that they were told.
+// learns notes what n has learned from the hbd_told messages of other nodes. While its own alert for a death waits, it
+// does not know that the operator has been told.
 func (s *simAlerts) learns(n *simNode) {
+	k := n.core.alerts.Knowledge()
 	for _, o := range n.w.nodes {
-		if n.core.alerts.changes.dead[o.i] && !n.core.alerts.told[string(AlertNodeDead)+" "+o.name].IsZero() {
+		if k.SawToldDeath(o.i) || n.w.lossy && o != n && k.OnlyToldDeath(o.i) {
 			s.knows(n, o.name)
 		}
-		if n.w.lossy && o != n && n.core.alerts.changes.hearsay[o.i].by != nil {
-			s.knows(n, o.name)
+		if k.WaitsWithDeath(o.i) {
+			delete(s.know, simRun{n.i, n.boot, o.name})
 		}
-	}
-	for _, a := range n.core.alerts.waiting {
-		if a.Event == AlertNodeDead {
-			delete(s.know, simRun{n.i, n.boot, a.Node})
-		}
-	}
-	if len(n.core.alerts.told) == 0 {
-		return
 	}
 	for group, on := range s.runs {
-		run := simRun{node: n.i, boot: n.boot}
-		if _, ok := n.core.alerts.told[string(AlertMoved)+" "+group+" "+on]; ok && !slices.Contains(s.saw[group], run) {
+		if run := (simRun{node: n.i, boot: n.boot}); k.ToldMove(group, on) && !slices.Contains(s.saw[group], run) {
 			s.saw[group] = append(s.saw[group], run)
 		}
 	}
@@ -105,11 +102,11 @@ func (w *simWorld) heardAlert(n *simNode, a Alert) {
 		return
 	}
 	key := string(a.Event) + " " + a.Node + a.Group
-	if was, ok := s.last[key]; ok && was.by != n.i && w.Now()-was.at < alertWait && !w.mayRepeatAlert(n, w.nodes[was.by]) {
+	if was, ok := s.last[key]; ok && was.by != n.i && w.Now()-was.at < notify.Turn && !w.mayRepeatAlert(n, w.nodes[was.by]) {
 		w.fail("A1: %s tells %s, and %s did so %s before", n.name, key, w.nodes[was.by].name, w.Now()-was.at)
 	}
 	s.last[key] = simTold{n.i, w.Now()}
-	delete(s.last, string(noticed[a.Event])+" "+a.Node+a.Group) // it may come again
+	delete(s.last, string(opposite[a.Event])+" "+a.Node+a.Group) // it may come again
 }
 
 // nothingOn: a node runs nothing any more. Who takes its groups tells, unless it is the one that dies next.
@@ -123,7 +120,7 @@ func (w *simWorld) mayRepeatAlert(a, b *simNode) bool {
 	return w.except(exceptions{
 		senderStops:  stops(a) || a.core.stopping || stops(b),
 		lossyNetwork: w.lossy,
-		recentOutage: w.Now()-max(w.trouble, a.silent, b.silent, a.apart[b.i]) <= 2*w.base.Deadtime+alertWait,
+		recentOutage: w.Now()-max(w.trouble, a.silent, b.silent, a.apart[b.i]) <= 2*w.base.Deadtime+notify.Turn,
 	})
 }
 

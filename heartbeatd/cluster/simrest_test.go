@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"example.org/classicha.git/heartbeatd/cluster/internal/notify"
 	"example.org/classicha.git/heartbeatd/monitor"
 )
 
@@ -14,7 +15,7 @@ import (
 const briefFrom = 135_000_000
 
 // quietFor is longer than an alert waits for the word of one other node.
-const quietFor = alertWait + 2*time.Second
+const quietFor = notify.Turn + 2*time.Second
 
 // After also notes that the world has plans. Short delays are those of routine answers.
 func (w *simWorld) After(d time.Duration, call func()) {
@@ -59,7 +60,7 @@ func (w *simWorld) settled() bool {
 	since := w.Now() - 2*w.base.Deadtime // what happened before has been noticed
 	waits := func(n *simNode) bool {
 		c := n.core
-		return c == nil || since < max(n.deaf, n.booting) || !c.jobs.idle() || !c.nextAlert().IsZero() || !c.waitAt.IsZero() || hasIllService(c)
+		return c == nil || since < max(n.deaf, n.booting) || !c.jobs.idle() || !c.alerts.Next().IsZero() || !c.waitAt.IsZero() || hasIllService(c)
 	}
 	return w.Now() > w.worked+quietFor+w.base.FailbackDelay && since > w.planned && !slices.ContainsFunc(w.nodes, waits)
 }

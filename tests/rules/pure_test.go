@@ -18,6 +18,7 @@ var pure = []string{
 	"heartbeatd/cluster", "heartbeatd/message", "heartbeatd/config", "heartbeatd/config/check", "heartbeatd/monitor", "heartbeatd/metrics", "heartbeatd/fence", "heartbeatd/outdate", "heartbeatd/quorum", "heartbeatd/rehearse", "heartbeatd/timeline", "heartbeatd/setup", "heartbeatd/convert", "heartbeatd/ipaddr", "heartbeatd/internal/vip",
 	"heartbeatd/internal/health", "heartbeatd/internal/manifest", "heartbeatd/internal/bringup/plan", "heartbeatd/internal/services", "heartbeatd/internal/published",
 	"heartbeatd/cluster/internal/transport",
+	"heartbeatd/cluster/internal/model", "heartbeatd/cluster/internal/notify",
 	"drbdd/replica", "drbdd/replica/state", "drbdd/replica/gi", "drbdd/replica/rate", "drbdd/replica/size", "drbdd/peer/meet", "drbdd/wire", "drbdd/wire/digest", "drbdd/metadata", "drbdd/metadata/v09", "drbdd/verbatim", "drbdd/config",
 	"internal/filetext", "internal/metrics", "internal/random", "internal/redact", "internal/sim", "internal/wording",
 }

@@ -1,0 +1,47 @@
+package model
+
+import (
+	"strings"
+
+	"example.org/classicha.git/internal/redact"
+)
+
+// Trouble is a problem that the states of the groups do not show, such as a virtual IP that the system has dropped, or
+// a mirror that has lost its peer.
+type Trouble struct {
+	Node     string `json:"node"` // the node that has the problem or reported it
+	Text     string `json:"text"`
+	Critical bool   `json:"critical"` // the service suffers now
+	// Kind names the class of the problem in snake_case, such as state_unwritable. Subject is the group, node, mirror or
+	// device that has it. Both stay the same while the problem lasts, whereas Text may change.
+	Kind    string `json:"kind,omitempty"`
+	Subject string `json:"subject,omitempty"`
+	// Relayed is set if Node found the problem itself, and sends alerts for the problems that it finds.
+	Relayed bool `json:"-"`
+}
+
+// These limits bound the troubles in one status message.
+const (
+	MaxTroubles = 8
+	MaxText     = 200
+)
+
+// OneField makes a text one entry of a list in a message. A long text loses its middle, because the remedy stands in
+// brackets at its end.
+func OneField(text string) string {
+	text = strings.Map(func(r rune) rune {
+		if r < ' ' || r == '|' {
+			return ' '
+		}
+		return r
+	}, redact.Text(text))
+	if len(text) <= MaxText {
+		return strings.ToValidUTF8(text, "")
+	}
+	const gap = "..."
+	end := ""
+	if i := strings.LastIndex(text, " ("); i > len(text)-MaxText/2 && strings.HasSuffix(text, ")") {
+		end = text[i:]
+	}
+	return strings.ToValidUTF8(text[:MaxText-len(gap)-len(end)], "") + gap + strings.ToValidUTF8(end, "")
+}

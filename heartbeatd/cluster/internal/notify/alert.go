@@ -1,0 +1,74 @@
+// Package notify decides which alerts this node sends. It finds changes by comparing a Snapshot of the cluster with what
+// the operator has been told, and it cannot reach the cluster's state.
+//
+// A change that only one node can notice, such as a failed service, is sent at once. For a change that several nodes
+// notice, the nodes take turns: the node that has taken a group comes first, and then all nodes in the order of ha.cf.
+// The sender informs the others with an hbd_told message. The next node sends the alert if that message does not
+// arrive, because the first one may have died or may not have noticed the change.
+package notify
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// AlertEvent is a kind of change that causes an alert.
+type AlertEvent string
+
+// The events that this package creates or coordinates. Package cluster documents all events.
+const (
+	NodeDead    AlertEvent = "node_dead"
+	NodeBack    AlertEvent = "node_back"
+	Moved       AlertEvent = "moved"
+	Failed      AlertEvent = "failed"
+	Well        AlertEvent = "well"
+	LinkFaulty  AlertEvent = "link_faulty"
+	LinkWell    AlertEvent = "link_well"
+	Split       AlertEvent = "split"
+	Drift       AlertEvent = "drift"
+	WitnessLost AlertEvent = "witness_lost"
+	WitnessBack AlertEvent = "witness_back"
+)
+
+// Alert notifies the operator of a change.
+type Alert struct {
+	Event    AlertEvent
+	Node     string // the node that it is about
+	Group    string // the group's key
+	Resource string // a resource's word in haresources, or a link
+	From, To string // the nodes between which a group has moved
+	Reason   string // a sentence that can stand alone
+}
+
+// shared lists the events that several nodes notice. The value is the event whose condition is over with it.
+var shared = map[AlertEvent]AlertEvent{
+	NodeDead: NodeBack, NodeBack: NodeDead, Split: NodeDead, Moved: Moved,
+	LinkFaulty: LinkWell, LinkWell: LinkFaulty, Drift: "",
+	WitnessLost: WitnessBack, WitnessBack: WitnessLost,
+}
+
+// key names event e about the subject of a. It is the same on all nodes, and is sent in hbd_told.
+func (n *Notifier) key(e AlertEvent, a Alert) string {
+	pair := func() string { return min(n.Node(), a.Node) + " " + max(n.Node(), a.Node) }
+	switch e {
+	case LinkFaulty, LinkWell: // The interface may have another name on the peer.
+		return string(e) + " " + pair() + " " + strconv.Itoa(slices.Index(n.links, a.Resource))
+	case Drift:
+		return string(e) + " " + pair()
+	case Split: // All nodes on one side notice all nodes on the other.
+		return string(e)
+	case Moved:
+		return string(e) + " " + a.Group + " " + a.To
+	}
+	return string(e) + " " + a.Node
+}
+
+// outdatedBy returns a test for the keys of the alerts that a makes outdated.
+func (n *Notifier) outdatedBy(a Alert) func(key string) bool {
+	key, over := n.key(a.Event, a), n.key(shared[a.Event], a)
+	if a.Event == Moved {
+		return func(k string) bool { return k != key && strings.HasPrefix(k, string(Moved)+" "+a.Group+" ") }
+	}
+	return func(k string) bool { return k == over && k != key }
+}
