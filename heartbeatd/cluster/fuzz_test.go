@@ -1,11 +1,11 @@
-package cluster
+package cluster_test
 
 import (
 	"testing"
 	"time"
 
+	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/message"
-	"example.org/classicha.git/heartbeatd/monitor"
 )
 
 // FuzzStep feeds three kinds of node (two nodes, legacy, three nodes) with a raw frame,
@@ -27,31 +27,25 @@ func FuzzStep(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, body []byte, ms uint16) {
 		frame := append(append([]byte(">>>\n"), body...), "\n<<<\n"...)
-		for _, c := range []Config{testConfig("node1", "node2"), testConfig("node1", "node2"), testConfig("node1", "node2", "node3")} {
-			for g := range c.Groups {
-				c.Groups[g].Resources = []string{c.Groups[g].Key}
-				c.Monitors = append(c.Monitors, Monitor{Group: g, Rule: monitor.DefaultRule()})
-			}
-			n := New(c, 1, Saved{})
-			now := t0
-			step := func(ev Event) {
+		for _, nodes := range []string{"auto_failback=on", "auto_failback=legacy", "node3:heartbeatd auto_failback=on"} {
+			h := newHarness(t).run(`cluster node1 node2:heartbeat %s
+				groups LabRsc::a=node1 LabRsc::b=node2; monitor LabRsc::a default; monitor LabRsc::b default
+				node1 holds-jobs; boot; node2 sends status; wait 1s`, nodes)
+			// The node is stepped directly, because the harness refuses much of what such input may lead to.
+			n, keys, now := h.machine("node1").daemon(), h.machine("node1").cfg.Keys, h.now
+			step := func(ev cluster.Event) {
 				if acts := n.Step(now, ev); len(acts) > 2000 {
 					t.Fatalf("%d actions for one event", len(acts))
 				}
 			}
-			step(Tick{})
-			step(Packet{"eth0", peerFrame(c.Keys, "status", "seq", "1", "st", "active", "dt", "bb8")})
-			step(Packet{"eth0", peerFrame(c.Keys, "respond-cstatus", "seq", "2", "dest", "node1", "to_id", n.transport.Nonce(), "cs", "offline")})
-			now = now.Add(time.Second)
-			step(Tick{})
 			for range 3 {
-				step(Packet{"eth0", frame})
+				step(cluster.Packet{Link: "eth0", Frame: frame})
 				if m, _, err := message.Parse(frame, nil); err == nil {
-					step(Packet{"eth0", m.AppendText(nil, c.Keys, true)})
+					step(cluster.Packet{Link: "eth0", Frame: m.AppendText(nil, keys, true)})
 				}
-				step(FromScript{Frame: frame})
+				step(cluster.FromScript{Frame: frame})
 				now = now.Add(time.Duration(ms) * time.Millisecond)
-				step(Tick{})
+				step(cluster.Tick{})
 			}
 			for i := 0; i < 50; i++ {
 				next := n.Next()
@@ -61,7 +55,7 @@ func FuzzStep(f *testing.F) {
 				if next.After(now) {
 					now = next
 				}
-				step(Tick{})
+				step(cluster.Tick{})
 			}
 			n.View()
 		}

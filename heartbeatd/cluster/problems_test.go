@@ -1,152 +1,124 @@
-package cluster
+package cluster_test
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
-	"example.org/classicha.git/heartbeatd/monitor"
+	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/message"
 )
 
-func kindsOf(list []Trouble) string {
-	var kinds []string
-	for _, t := range list {
-		if t.Critical {
-			t.Kind += "!"
-		}
-		kinds = append(kinds, t.Kind)
-	}
-	return strings.Join(kinds, " ")
-}
+// The other tests of the status are in testdata/cases/status.txt.
 
-func TestMirrorProblemsReachBothNodes(t *testing.T) {
-	for _, c := range []struct {
-		mirror MirrorView
-		want   string
-	}{
-		{MirrorView{Connection: "Connected", Disk: "UpToDate", PeerDisk: "UpToDate"}, ""},
-		{MirrorView{Connection: "WFConnection", Disk: "UpToDate", PeerDisk: "DUnknown", Suspended: SuspendedFencing}, "mirror_io_suspended! mirror_replication_lost"},
-		{MirrorView{Connection: "Connected", Disk: "UpToDate", PeerDisk: "UpToDate", Suspended: SuspendedStalled}, "mirror_io_suspended!"},
-		{MirrorView{Problem: "drbdd does not run", Suspended: SuspendedNoDaemon}, "mirror_io_suspended! mirror_unknown"},
-		{MirrorView{Connection: "Connected", Disk: "UpToDate", PeerDisk: "Diskless"}, "mirror_disk_failed"},
-		{MirrorView{Connection: "WFConnection", Disk: "Diskless", PeerDisk: "DUnknown"}, "mirror_no_data! mirror_disk_failed"},
-		{MirrorView{Connection: "StandAlone", Disk: "UpToDate", PeerDisk: "DUnknown", SplitBrain: true}, "mirror_replication_lost mirror_split_brain!"},
-		{MirrorView{Connection: "PausedSyncS", Disk: "UpToDate", PeerDisk: "Inconsistent"}, "mirror_resync"},
-		{MirrorView{Connection: "Connected", Disk: "UpToDate", PeerDisk: "UpToDate", OutOfSync: 8}, "mirror_verify_differences"},
-	} {
-		w := newTwin(t, func(_ int, c *Config) { c.Groups = c.Groups[:1] })
-		w.pass(30 * time.Second)
-		c.mirror.Group, c.mirror.Name = w.nodes[0].cfg.Groups[0].Key, "r0"
-		w.step(0, Mirrors{List: []MirrorView{c.mirror}})
-		w.pass(5 * time.Second)
-		for i, n := range w.nodes {
-			if got := kindsOf(n.View().Troubles); got != c.want {
-				t.Errorf("%+v: node%d reports %q, want %q", c.mirror, i+1, got, c.want)
-			}
-		}
-	}
-}
+const healthyPair = "cluster node1 node2; boot 30s; forget"
 
-func TestStandbyWithoutDrbddIsNoOutage(t *testing.T) {
-	w := newTwin(t, func(_ int, c *Config) { c.Groups = c.Groups[:1] })
-	w.pass(30 * time.Second)
-	w.step(1, Mirrors{List: []MirrorView{{Group: w.nodes[0].cfg.Groups[0].Key, Name: "r0", Problem: "drbdd does not run", Suspended: SuspendedNoDaemon}}})
-	if got := w.nodes[1].View().Troubles; slices.ContainsFunc(got, func(t Trouble) bool { return t.Critical }) {
-		t.Errorf("the standby reports %+v", got)
-	}
+// troublesOnPeer gives node1 troubles of its host, and returns those that node2 shows.
+func troublesOnPeer(t *testing.T, list ...cluster.Trouble) []cluster.Trouble {
+	t.Helper()
+	h := newHarness(t).run(healthyPair)
+	h.machine("node1").step(cluster.HostTroubles{Source: "test", List: list})
+	return h.run("wait 5s").machine("node2").daemon().View().Troubles
 }
 
 func TestCriticalProblemSurvivesTheLimitOfAMessage(t *testing.T) {
-	w := newTwin(t, nil)
-	w.pass(30 * time.Second)
-	var list []Trouble
+	var list []cluster.Trouble
 	for i := range 20 {
-		list = append(list, Trouble{Kind: "x", Subject: fmt.Sprint("a:b|", i), Text: "text", Critical: i == 19})
+		list = append(list, cluster.Trouble{Kind: "x", Subject: fmt.Sprint("a:b|", i), Text: "text", Critical: i == 19})
 	}
-	w.step(0, HostTroubles{Source: "test", List: list})
-	w.pass(5 * time.Second)
-	got := w.nodes[1].View().Troubles
-	if kindsOf(got) != "x! x x x x x x more_problems" || got[0].Subject != "a:b 19" || !strings.Contains(got[7].Text, "13 more") {
+	got := troublesOnPeer(t, list...)
+	var kinds []string
+	for _, trouble := range got {
+		kinds = append(kinds, trouble.Kind+map[bool]string{true: "!"}[trouble.Critical])
+	}
+	if strings.Join(kinds, " ") != "x! x x x x x x more_problems" || got[0].Subject != "a:b 19" || !strings.Contains(got[7].Text, "13 more") {
 		t.Errorf("the peer reports %+v", got)
 	}
 }
 
-func TestBothNodesKnowWhetherACheckHasPassed(t *testing.T) {
-	w := newTwin(t, func(_ int, c *Config) {
-		c.Groups[0].Resources = []string{"db"}
-		c.Monitors = []Monitor{{Rule: monitor.Rule{Interval: time.Second, Timeout: time.Hour, Grace: time.Hour, Fall: 3, Within: time.Hour}}}
-	})
-	expect := func(want CheckResult) {
-		t.Helper()
-		for i, n := range w.nodes {
-			if g := n.View().Groups; g[0].Check != want || g[1].Check != CheckNone {
-				t.Errorf("node%d has the results %q and %q, want %q and none", i+1, g[0].Check, g[1].Check, want)
-			}
+// A text that is too long for a message loses its middle, not the remedy at its end.
+func TestLongTroubleKeepsItsRemedy(t *testing.T) {
+	reason := strings.Repeat("Syntax error ", 30)
+	got := troublesOnPeer(t, cluster.Trouble{Text: "group a has left node1: " + reason + "(hb_cleanup forgets that)"}, cluster.Trouble{Text: reason})
+	if len(got) != 2 || !strings.HasPrefix(got[0].Text, "group a has left node1: Syntax") || !strings.HasSuffix(got[0].Text, "... (hb_cleanup forgets that)") {
+		t.Fatalf("%+v", got)
+	}
+	if !strings.HasSuffix(got[1].Text, "...") {
+		t.Errorf("%+v", got)
+	}
+}
+
+func TestHostTroublesReplaceOnlyTheirSource(t *testing.T) {
+	node1 := newHarness(t).run(healthyPair).machine("node1")
+	set := func(source string, list ...cluster.Trouble) (kinds []string) {
+		node1.step(cluster.HostTroubles{Source: source, List: list})
+		for _, trouble := range node1.daemon().View().Troubles {
+			kinds = append(kinds, trouble.Kind)
 		}
+		return kinds
 	}
-	answer := func(a monitor.Answer) {
-		w.step(0, Answered{ID: w.nodes[0].services.askID, Answer: a})
-		w.pass(3 * time.Second)
+	set("watchdog", cluster.Trouble{Kind: "watchdog_too_slow"})
+	if got, want := set("state", cluster.Trouble{Kind: "state_unwritable"}), []string{"state_unwritable", "watchdog_too_slow"}; !slices.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
 	}
-	w.pass(30 * time.Second)
-	expect(CheckPending)
-	answer(monitor.Good)
-	expect(CheckPassed)
-	answer(monitor.Bad)
-	expect(CheckRetrying)
-}
-
-func TestViewNamesASecondOwner(t *testing.T) {
-	w := newTwin(t, nil)
-	w.pass(30 * time.Second)
-	if got := w.nodes[0].View().Groups[0].AlsoOn; got != nil {
-		t.Fatalf("a healthy cluster has the second owner %v", got)
-	}
-	w.nodes[1].here[0].state = GroupRunning
-	w.pass(3 * time.Second)
-	if g := w.nodes[0].View().Groups[0]; g.Owner != "node1" || !slices.Equal(g.AlsoOn, []string{"node2"}) {
-		t.Errorf("got %+v", g)
+	if got, want := set("state"), []string{"watchdog_too_slow"}; !slices.Equal(got, want) {
+		t.Errorf("after the state source was cleared: got %v, want %v", got, want)
 	}
 }
 
+func TestHeartbeatsOfAQuietClusterAreNotLate(t *testing.T) {
+	late := newHarness(t).run(healthyPair).machine("node1").daemon().View().Nodes[1].Links[0].Late
+	if late.Counts[0]+late.Counts[1] < 10 || late.Counts[len(cluster.LateSteps)] > 0 {
+		t.Errorf("%+v", late)
+	}
+}
+
+// Nodes with the same files never complain, whatever the order of the nodes is and whichever key each one signs with.
+func TestEqualFiles(t *testing.T) {
+	h := newHarness(t).run("cluster node1 node2; node2 set nodes=node2,node1")
+	for i, m := range h.machines {
+		key := m.files.Keys.ByNum[1]
+		m.files.Keys = &message.Keys{Current: i + 1, ByNum: map[int]message.Key{1: key, 2: key}}
+	}
+	h.run("boot 30s; runs a=node1 b=node2; shows no trouble; shows no warning")
+}
+
+// Another cluster on the same network is no trouble, and many such senders do not make the counters grow without bound.
+func TestManyForeignSenders(t *testing.T) {
+	h := newHarness(t).run("cluster node1 node2:heartbeat; node2 secret another; boot 30s")
+	for i := range 200 {
+		h.run("node2 address 10.0.1.%d; node2 sends status src=alien%d", i, i)
+	}
+	h.run(`wait 1m
+		shows 1..60 counter
+		shows counter "bad signature: others" value>99
+		shows no warning "alien"
+		shows no warning "different secret"`)
+}
+
+// The log of a refused frame must not contain the signature that it should have had. Whoever reads the log could sign with it.
+func TestLogHidesTheExpectedSignature(t *testing.T) {
+	h := newHarness(t).run("cluster node1 node2:heartbeat; settled")
+	node1, msg := h.machine("node1"), h.machine("node2").compose("shutdone", "st", "dead")
+	signature := regexp.MustCompile(`[0-9a-f]{40}`).FindString(string(msg.AppendNetstring(nil, node1.cfg.Keys, true)))
+	node1.step(cluster.Packet{Link: "eth0", Frame: msg.AppendNetstring(nil, authkeys("guess"), true)})
+	h.run("logged no %q; expect log; never job", signature)
+}
+
+// FuzzReadKinds sends a status with arbitrary troubles. Their kinds and subjects end up in metrics and alerts.
 func FuzzReadKinds(f *testing.F) {
 	f.Add("~a|!b", "x:1|mirror_resync:r0/1")
 	f.Add("~a", "\x1b[2J:\n")
+	validKind := regexp.MustCompile(`^[a-z0-9_]*$`)
 	f.Fuzz(func(t *testing.T, ails, kinds string) {
-		list := readTroubles(ails)
-		readKinds(kinds, list)
-		for _, trouble := range list {
-			if trouble.Kind != "" && !validKind(trouble.Kind) || strings.ContainsAny(trouble.Subject, "|\n") {
+		h := newHarness(t).run("cluster node1 node2:heartbeatd; settled")
+		h.inject(h.machine("node2").compose("status", "hbd_runs", "-r", "hbd_ails", ails, "hbd_kinds", kinds))
+		for _, trouble := range h.machine("node1").daemon().View().Troubles {
+			if !validKind.MatchString(trouble.Kind) || strings.ContainsAny(trouble.Subject, "|\n") {
 				t.Errorf("got %+v", trouble)
 			}
 		}
 	})
-}
-
-func TestAFailedServiceStaysFailedAfterAReload(t *testing.T) {
-	w := newParty(t, 2, func(c *Config) {
-		c.Groups = c.Groups[:1]
-		c.Groups[0].Resources = []string{"Rsc::a"}
-		rule := monitor.Rule{Interval: time.Second, Timeout: time.Hour, Fall: 1, Within: time.Hour, Action: monitor.Alert}
-		c.Monitors = []Monitor{{Rule: rule}, {Rule: rule}}
-	})
-	answer := func(i int, a monitor.Answer) {
-		w.step(0, Answered{Monitor: i, ID: w.nodes[0].services.list[i].ask, Answer: a, Reason: "403"})
-		w.pass(2 * time.Second)
-	}
-	answer(1, monitor.Bad)
-	saved := w.nodes[0].policy.saved()
-	saved.Groups, saved.Services = []string{w.cfg.Groups[0].Key}, w.nodes[0].savedServices()
-	w.boot(0, saved)
-	w.pass(5 * time.Second)
-	answer(0, monitor.Good)
-	if got := kindsOf(w.nodes[1].View().Troubles); got != "service_failed!" {
-		t.Errorf("after the reload the peer reports %q", got)
-	}
-	answer(1, monitor.Good)
-	if got := kindsOf(w.nodes[1].View().Troubles); got != "" {
-		t.Errorf("after a good check the peer reports %q", got)
-	}
 }
