@@ -75,13 +75,13 @@ func (n *Node) startNewGroup(g int, moved bool) bool {
 		w, moved = ours, false
 	}
 	switch {
-	case n.shutdown.phase != running, n.here[g].state != GroupStopped, w == theirs:
+	case n.here[g].state != GroupStopped, w == theirs:
 		return true
-	case n.handsOff(), w == unsettled, !n.jobs.idle(), moved && !n.stoppedElsewhere(g):
+	case n.jobs.gate.refuses(), w == unsettled, !n.jobs.idle(), moved && !n.stoppedElsewhere(g):
 		return false
 	}
 	n.log(Info, "group %s is new on this node: starting it", n.cfg.Groups[g].Key)
-	j := n.queueJob(Acquire, []int{g}, false, func(failed []int) { n.policy.startedByHand(failed) })
+	j := n.jobs.gate.start([]int{g}, false, func(failed []int) { n.policy.startedByHand(failed) })
 	j.still = func() bool {
 		w, _ := n.policy.whose(g)
 		return w == ours || n.mutated(startWhatMoved)

@@ -75,6 +75,8 @@ func (n *Node) byHand(ev ByHand) {
 		answer(HandDone, "") // what has to be done is being done, or is done
 	case w == unsettled || !n.jobs.idle() && !within:
 		answer(HandBusy, "")
+	case ev.Kind == Acquire && !within && n.jobs.gate.objection(ev.Groups) != "":
+		answer(HandRefused, n.jobs.gate.objection(ev.Groups))
 	default:
 		n.queueByHand(ev, within)
 	}
@@ -84,7 +86,7 @@ func (n *Node) byHand(ev ByHand) {
 func (n *Node) queueByHand(ev ByHand, within bool) {
 	done := func(v Verdict) { n.do(ByHandDone{ID: ev.ID, Verdict: v, Exit: n.jobs.exit}) }
 	lost := false // the groups went elsewhere before its turn came
-	j := n.queueJob(ev.Kind, ev.Groups, false, func(failed []int) {
+	ended := func(failed []int) {
 		if ev.Kind == Acquire {
 			n.policy.startedByHand(failed)
 		} else if len(failed) == 0 {
@@ -92,20 +94,22 @@ func (n *Node) queueByHand(ev ByHand, within bool) {
 		}
 		switch {
 		case within:
-		case lost:
+		case lost, ev.Kind == Acquire && slices.ContainsFunc(ev.Groups, func(g int) bool { return n.here[g].state == GroupStopped }): // The gate has closed meanwhile.
 			done(HandBusy)
 		case len(failed) > 0, n.jobs.exit != 0: // or it runs in part
 			done(HandFailed)
 		default:
 			done(HandDone)
 		}
-	})
+	}
 	if ev.Kind == Acquire {
-		j.still = func() bool {
+		n.jobs.gate.start(ev.Groups, false, ended).still = func() bool {
 			w, _ := n.whoseAll(ev.Groups)
 			lost = w != ours && !n.mutated(obeyScripts)
 			return !lost
 		}
+	} else {
+		n.queueJob(ev.Kind, ev.Groups, false, ended)
 	}
 	if within {
 		done(HandDone)

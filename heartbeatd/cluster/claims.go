@@ -82,14 +82,19 @@ func (k *many) unowned(i int, claimant *peer, asked []*peer) bool {
 		if p == claimant {
 			continue
 		}
-		kept := k.n.mayHaveReturned(p) && k.alone(asked) || p.isLeft() && k.n.runsThere(p, i) // it may have ended before it reported to this run
 		// Nobody speaks for a living node that the claimant does not ask, and that has not told this one what it holds.
 		untold := p.alive() && p.ours && !p.res.known && !p.shutDown() && !slices.Contains(asked, p)
-		if kept || untold || k.has(p, i) || !p.Proved() && p.alive() {
+		if k.keptBy(p, i, asked) || untold || k.has(p, i) || !p.Proved() && p.alive() {
 			return false
 		}
 	}
 	return !k.blocked(i, asked)
+}
+
+// keptBy reports whether p may have kept group i when its daemon was stopped in maintenance mode. The daemon may have
+// ended before it sent a report to this incarnation.
+func (k *many) keptBy(p *peer, i int, asked []*peer) bool {
+	return p.isLeft() && (k.n.runsThere(p, i) || (k.n.mayHaveReturned(p) && k.alone(asked)))
 }
 
 // alone: the nodes that are asked are no majority, and may all have been down.
@@ -297,7 +302,7 @@ func (k *many) won() {
 func (k *many) acquire(i int) {
 	g := &k.groups[i]
 	g.busy = true
-	k.n.queueJob(Acquire, []int{i}, g.took, func(failed []int) {
+	k.n.jobs.gate.start([]int{i}, g.took, func(failed []int) {
 		g.busy = false
 		if len(failed) > 0 {
 			k.n.log(Error, "group %s could not be started on %s", k.n.cfg.Groups[i].Key, k.n.cfg.Node)

@@ -356,13 +356,13 @@ func (c *classic) initialDone(reason string) {
 }
 
 func (c *classic) acquireOwn(reason string) {
-	if c.held&HoldLocal != 0 || c.otherHas(HoldLocal) || c.n.handsOff() {
+	if c.held&HoldLocal != 0 || c.otherHas(HoldLocal) || c.n.jobs.gate.refuses() {
 		c.n.log(Info, "Local Resource acquisition completed. (none)")
 		c.initialDone(reason)
 		return
 	}
 	c.becomeOurs(HoldLocal, HoldNone)
-	c.n.queueJob(Acquire, c.groups(HoldLocal), false, func(failed []int) {
+	c.n.jobs.gate.start(c.groups(HoldLocal), false, func(failed []int) {
 		c.n.log(Info, "Local Resource acquisition completed.")
 		c.initialDone(reason)
 		c.acquired(failed)
@@ -412,11 +412,14 @@ func (c *classic) giveUp() {
 	}
 }
 
-// quiet: both sides are stable and nothing moves here.
-func (c *classic) quiet() bool {
-	return c.state == resStable && c.standby.state == standbyNot && c.n.jobs.idle() && !c.n.handsOff() &&
-		c.other != nil && c.other.active() && c.other.res.known && c.other.res.stable && !c.other.shutDown()
-}
+// settled reports whether this node has completed its start and takes part in no switchover.
+func (c *classic) settled() bool { return c.state == resStable && c.standby.state == standbyNot }
+
+// atRest reports whether this node is settled, runs no scripts, and is not in maintenance mode.
+func (c *classic) atRest() bool { return c.settled() && c.n.jobs.idle() && !c.n.handsOff() }
+
+// quiet reports whether this node is at rest and the peer is stable.
+func (c *classic) quiet() bool { return c.atRest() && c.other != nil && c.other.ready() }
 
 // message: requests of legacy mode mean nothing here, and must not reach rc.d scripts
 // that would start and stop groups behind our back.
@@ -444,10 +447,18 @@ func (c *classic) saved() Saved {
 	return s
 }
 
+// awaitsReport reports whether the start of this node must go on waiting for the peer.
+func (c *classic) awaitsReport() bool {
+	if c.other == nil || c.other.shutDown() {
+		return false
+	}
+	return c.other.res.mayHold || c.unaccounted()&HoldLocal != 0
+}
+
 func (c *classic) timers() {
 	n := c.n
 	if n.due(c.decideAt) {
-		if c.other != nil && !c.other.shutDown() && (c.doubtful()&HoldLocal != 0 || c.other.res.mayHold || c.other.leaving() || c.other.status == StatusDead || c.other.alive() && !c.other.res.known) {
+		if c.awaitsReport() {
 			// It holds something or is letting go of it, or is dead and not yet
 			// fenced, or does not answer: what comes next decides.
 			n.complain("waiting for the other node", "wait", Warn, "this node's groups are not started yet: %s has not reported which groups it holds", c.other.name)

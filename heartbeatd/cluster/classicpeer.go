@@ -41,7 +41,7 @@ func (c *classic) takeOver(p *peer) {
 	}
 	t := &takeover{took: took}
 	c.takeover = t
-	t.job = c.n.queueJob(Acquire, c.groups(took), true, func(failed []int) {
+	t.job = c.n.jobs.gate.start(c.groups(took), true, func(failed []int) {
 		c.acquired(failed)
 		c.initialDone("mach_down")
 		if t.cancelled {
@@ -76,7 +76,7 @@ func (c *classic) left(p *peer) {
 	}
 	c.n.log(Info, "Resources being acquired from %s.", p.name)
 	c.n.log(Info, "acquire all HA resources (standby).")
-	c.n.queueJob(Acquire, c.groups(c.becomeSole()), true, func(failed []int) {
+	c.n.jobs.gate.start(c.groups(c.becomeSole()), true, func(failed []int) {
 		c.acquired(failed)
 		c.n.log(Info, "all HA resource acquisition completed (standby).")
 		c.n.log(Info, "Standby resource acquisition done [all].")

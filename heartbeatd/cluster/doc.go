@@ -11,13 +11,14 @@
 //	Packet -> receive.go (parse, verify, sender) -> internal/transport (generation, replay
 //	challenge, gaps, acknowledgement) -> dispatch.go -> membership.go, a policy
 //
-// The death of a node (membership.go) leads to takeover.go, which asks maintenance.go, waitpeer.go and quorum.go
+// The state of each peer is in internal/member. Its death (membership.go) leads to takeover.go, which asks maintenance.go, waitpeer.go and quorum.go
 // whether anything may follow, has the node reset by fence.go where that is needed, and hands over to the policy.
 //
 // A policy decides who runs the groups of haresources. There are three: classic.go
 // (two nodes, auto_failback on or off: the original's protocol), legacy.go (two
 // nodes, auto_failback legacy) and many.go (three nodes or more, which the original
-// cannot do). All of them start and stop groups through jobs.go, one job at a time.
+// cannot do). All of them start and stop groups through jobs.go, one job at a time. Every start
+// passes the gate in start.go.
 //
 // Invariants:
 //   - a group is started only after every other node that may hold it has said that

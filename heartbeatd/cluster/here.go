@@ -33,6 +33,7 @@ func (g *groupHere) moves(s GroupState) { g.become(s, g.reason) }
 // initHere takes over the groups that run already.
 func (n *Node) initHere(saved Saved) {
 	n.here = make([]groupHere, len(n.cfg.Groups))
+	n.jobs.gate = startGate{n: n, groups: make([]gatedGroup, len(n.here))}
 	for i, g := range n.cfg.Groups {
 		n.here[i].halted = len(g.Resources)
 		if !slices.Contains(saved.Groups, g.Key) || n.cfg.NoResources {

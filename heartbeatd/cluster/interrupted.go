@@ -18,8 +18,7 @@ func (n *Node) initInterrupted(saved Saved) {
 
 // completeInterrupted starts the rest of group i once it is certain that no other node has it.
 func (k *many) completeInterrupted(i int) {
-	unclear := func(p *peer) bool { return p.stays() && (!p.res.known || k.has(p, i)) }
-	if k.n.handsOff() || !k.n.mayStart() || slices.ContainsFunc(k.n.others, unclear) || k.blocked(i, k.asked()) {
+	if k.n.jobs.gate.blocker(i).blocks() {
 		return
 	}
 	k.n.log(Info, "group %s was left incomplete by a killed heartbeat: starting the rest of it", k.n.cfg.Groups[i].Key)

@@ -5,6 +5,7 @@ import "slices"
 // jobs runs the scripts of groups: one job at a time, in the order in which they
 // were asked for, so that a release never overtakes the start it has to undo.
 type jobs struct {
+	gate    startGate
 	queue   []*job
 	running *job
 	lastID  uint64
@@ -21,8 +22,9 @@ type job struct {
 	from    int  // Restart: the first resource, and the monitor that wants it
 	monitor int
 	done    func(failed []int)
-	still   func() bool // nil, or asked when its turn comes: false drops the groups
-	empty   []int       // Release: groups that do not run; their scripts are called all the same
+	still   func() bool              // nil, or asked when its turn comes: false drops the groups
+	admit   func(groups []int) []int // nil, or called when its turn comes: it returns the groups that may start
+	empty   []int                    // Release: groups that do not run; their scripts are called all the same
 }
 
 func (j *jobs) idle() bool { return j.running == nil && len(j.queue) == 0 }
@@ -45,6 +47,7 @@ func (j *jobs) letting() (groups []int) {
 
 // forget lets starts that have not begun leave out groups that belong to another node by now.
 func (j *jobs) forget(groups []int) {
+	j.gate.cancel(groups)
 	for _, q := range j.queue {
 		if q.kind == Acquire {
 			q.groups = slices.DeleteFunc(slices.Clone(q.groups), func(g int) bool { return slices.Contains(groups, g) })
@@ -60,8 +63,11 @@ func (n *Node) groupChanged(ev GroupChanged) {
 
 // queueJob asks for a job; done is called in the Step in which it ended.
 func (n *Node) queueJob(kind JobKind, groups []int, taking bool, done func(failed []int)) *job {
-	if kind == Acquire && n.shutdown.phase != running || kind != Release && n.withdrawn != "" {
-		groups = nil // it would run when we have said that all is free
+	switch {
+	case kind == Release:
+		n.jobs.gate.cancel(groups)
+	case n.withdrawn != "":
+		groups = nil // A withdrawn machine does not restart, restore or adapt anything either.
 	}
 	n.jobs.lastID++
 	j := &job{id: n.jobs.lastID, kind: kind, groups: groups, taking: taking, done: done}
@@ -71,6 +77,13 @@ func (n *Node) queueJob(kind JobKind, groups []int, taking bool, done func(faile
 
 // startJob lets the next job run if none does. A job without groups ends at once.
 func (n *Node) startJob() {
+	if n.stopping {
+		return
+	}
+	defer n.jobs.gate.logReasons()
+	if n.jobs.idle() {
+		n.jobs.gate.startDeferred()
+	}
 	for n.jobs.running == nil && len(n.jobs.queue) > 0 && !n.stopping {
 		j := n.jobs.queue[0]
 		if n.shutdown.phase == lingering && j.kind == Release {
@@ -80,16 +93,15 @@ func (n *Node) startJob() {
 			n.drainLoop()
 			continue
 		}
-		if j.kind == Acquire && len(j.groups) > 0 && (!n.mayStart() || j.waited && n.takenMeanwhile(j.groups)) {
-			if n.shutdown.phase == running {
-				j.waited = true
-				return
-			}
-			j.groups = nil
+		if j.kind == Acquire && n.jobs.gate.holdsBack(j) {
+			return
 		}
 		n.jobs.queue = n.jobs.queue[1:]
 		if j.still != nil && !j.still() {
 			j.groups = nil
+		}
+		if j.admit != nil {
+			j.groups = j.admit(j.groups)
 		}
 		if n.handsOff() && n.shutdown.phase == running {
 			n.notNow(j)

@@ -71,10 +71,7 @@ func (l *legacy) askFor(g int) {
 
 func (l *legacy) start(g int) {
 	delete(l.asking, g)
-	if l.stops || l.n.handsOff() {
-		return
-	}
-	l.n.queueJob(Acquire, []int{g}, false, func(failed []int) {
+	l.n.jobs.gate.start([]int{g}, false, func(failed []int) {
 		for _, g := range failed {
 			l.n.log(Error, "group %s could not be started on %s", l.n.cfg.Groups[g].Key, l.n.cfg.Node)
 		}
@@ -164,12 +161,12 @@ func (l *legacy) requested(p *peer, key string) {
 func (l *legacy) mayHold(p *peer) bool { return !p.shutDown() }
 
 func (l *legacy) takeAll() {
-	if l.stops || l.n.shutdown.phase != running || l.n.handsOff() {
+	if l.n.jobs.gate.refuses() {
 		return
 	}
 	l.asking = map[int]time.Time{}
 	groups := l.n.groupsIn(GroupStopped, GroupStarting, GroupStopping, GroupFailed, GroupStuck)
-	j := l.n.queueJob(Acquire, groups, true, func(failed []int) {
+	j := l.n.jobs.gate.start(groups, true, func(failed []int) {
 		for _, g := range failed {
 			l.n.log(Error, "group %s could not be started on %s", l.n.cfg.Groups[g].Key, l.n.cfg.Node)
 		}

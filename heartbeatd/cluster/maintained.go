@@ -48,7 +48,7 @@ func (c *classic) resume() {
 		c.adopted |= c.classOf(rests...) // first contest settles who gives way
 	}
 	groups := slices.DeleteFunc(c.groups(mine), func(g int) bool { return c.n.here[g].state == GroupStuck })
-	c.n.queueJob(Acquire, groups, false, func(failed []int) {
+	c.n.jobs.gate.start(groups, false, func(failed []int) {
 		c.acquired(failed)
 		if c.state == resStable {
 			c.report("")
@@ -219,7 +219,7 @@ func (l *legacy) resume() {
 		stay = slices.DeleteFunc(stay, func(g int) bool { return slices.Contains(twice, g) })
 	}
 	l.parted = false
-	l.n.queueJob(Acquire, stay, false, func([]int) {})
+	l.n.jobs.gate.start(stay, false, func([]int) {})
 	if l.other != nil && l.other.shutDown() {
 		l.takeAll()
 	} else if l.other == nil || l.other.status != StatusDead {

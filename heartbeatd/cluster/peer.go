@@ -110,11 +110,6 @@ func (p *peer) shutDown() bool { return p.State().ShutDown() }
 // hasReported reports whether the current incarnation of p has reported which groups it holds.
 func (p *peer) hasReported() bool { return p.res.known }
 
-// holdsStably reports whether p has reported a stable state in which it holds one of the classes, as seen from this node.
-func (p *peer) holdsStably(cl Class) bool {
-	return p.res.known && p.res.stable && p.res.holds.swap()&cl != 0
-}
-
 // stays reports whether p is alive and has not completed a graceful stop.
 func (p *peer) stays() bool { return p.alive() && !p.shutDown() }
 
@@ -123,3 +118,12 @@ func (p *peer) leaving() bool { return p.State().Leaving() }
 
 // runsNothing reports whether p has stopped gracefully, or is dead and has been fenced or need not be.
 func (p *peer) runsNothing() bool { return p.State().RunsNothing() }
+
+// ready reports whether p is active, has reported a stable state, and is not stopping.
+func (p *peer) ready() bool { return p.active() && p.reportsStable() && !p.leaving() }
+
+// reportsStable reports whether the current report of p says that none of its resources are in transition.
+func (p *peer) reportsStable() bool { return p.res.known && p.res.stable }
+
+// holdsStably reports whether p has reported a stable state in which it holds one of the classes, as seen from this node.
+func (p *peer) holdsStably(cl Class) bool { return p.reportsStable() && p.res.holds.swap()&cl != 0 }

@@ -19,6 +19,8 @@ type policy interface {
 	notReset(p *peer)                                          // p was taken for reset, and lives
 	wasReset(p *peer, gen uint64)                              // its run gen was reset, and p is up again in another run
 	mayHold(p *peer) bool                                      // p, if it is not really dead, may run something
+	mayRun(p *peer, group int) bool                            // p may run the group now, so the gate must not start it here
+	permits(group int) bool                                    // the configuration allows the group on this node
 	mayAsk() bool                                              // a standby request may be sent now
 	left(p *peer)                                              // p released everything and stops
 	starting(p *peer, m *message.Message)                      // also our own
@@ -62,6 +64,8 @@ func (base) takeOver(p *peer)                                          {}
 func (base) waitReset(p *peer)                                         {}
 func (base) notReset(p *peer)                                          {}
 func (base) wasReset(p *peer, gen uint64)                              {}
+func (base) mayRun(*peer, int) bool                                    { return true }
+func (base) permits(int) bool                                          { return true }
 func (base) mayAsk() bool                                              { return true }
 func (base) left(p *peer)                                              {}
 func (base) starting(p *peer, m *message.Message)                      {}

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -107,32 +108,29 @@ func (k *many) frozen(i int) bool {
 	return false
 }
 
-// blocked: a dead node that is not reset keeps the claimant from group i; asked are the nodes
-// that have to grant it, the claimant included.
+// blocked reports whether a dead node that has not been fenced keeps a claimant from group i. asked lists the nodes that
+// have to grant the group, including the claimant.
 func (k *many) blocked(i int, asked []*peer) bool {
-	g := &k.groups[i]
-	in := func(p *peer) bool {
-		for _, q := range asked {
-			if q == p {
-				return true
-			}
-		}
+	return slices.ContainsFunc(k.n.others, func(p *peer) bool { return k.blockedBy(p, i, asked) })
+}
+
+// blockedBy applies the rule at the top of this file to one node.
+func (k *many) blockedBy(p *peer, i int, asked []*peer) bool {
+	if !p.unreset() {
 		return false
 	}
-	knows := g.last != nil && g.last.Generation() == g.lastGen && in(g.last) && (g.last == k.n.self || g.last.alive())
-	for _, p := range k.n.others {
-		switch {
-		case !p.unreset():
-		case k.involved(p, i):
-			return true
-		case knows:
-		case g.last != nil && !in(g.last) && !g.last.runsNothing():
-			return true // who had it last knows more
-		case 2*len(asked) <= len(k.n.peers) || !p.res.known:
-			return true
+	switch last := k.groups[i].last; {
+	case k.involved(p, i):
+		return true
+	case last == nil:
+	case slices.Contains(asked, last):
+		if last.Generation() == k.groups[i].lastGen && (last == k.n.self || last.alive()) {
+			return false // The last owner takes part, and would know of a later one.
 		}
+	case !last.runsNothing():
+		return true // The last owner knows more, and is not asked.
 	}
-	return false
+	return k.alone(asked) || !p.hasReported()
 }
 
 // asked is the nodes that a claim of ours would need now, this one included.

@@ -152,17 +152,20 @@ func (c *classic) nobodys() Class {
 // that could not be given up, once it is clear that the other node has nothing of it.
 func (c *classic) completeAdopted() {
 	again := (c.adopted | c.stuck()) & c.held
-	if again == HoldNone || c.n.handsOff() || c.state != resStable || c.standby.state != standbyNot || !c.n.jobs.idle() || c.contested {
+	if again == HoldNone || !c.atRest() || c.contested {
 		return
 	}
 	alone := c.other == nil || (c.other.declaredDead() && c.other.runsNothing())
-	if !alone && !c.quiet() || c.otherHas(again) || c.doubtful()&again != 0 {
+	if !alone && !c.quiet() {
+		return
+	}
+	if c.otherHas(again) || c.doubtful()&again != 0 { // The classes must go on counting as leftovers.
 		return
 	}
 	c.took |= c.stuck() & c.held & HoldForeign // the other gets it back when it can
 	c.took &^= c.adopted & HoldLocal           // It no longer counts as leftovers.
 	c.adopted = HoldNone
-	c.n.queueJob(Acquire, c.groups(again), false, func(failed []int) { c.acquired(failed) })
+	c.n.jobs.gate.start(c.groups(again), false, func(failed []int) { c.acquired(failed) })
 }
 
 // orphanTimers takes back what nobody runs: our own class is ours to run. The other's
@@ -208,7 +211,7 @@ func (c *classic) orphanTimers() {
 		c.alienAt = time.Time{}
 		n.log(Warn, "%s does not run its own resources: starting them on this node", c.other.name)
 		c.becomeOurs(HoldForeign, HoldForeign)
-		n.queueJob(Acquire, c.groups(HoldForeign), true, func(failed []int) {
+		n.jobs.gate.start(c.groups(HoldForeign), true, func(failed []int) {
 			c.acquired(failed)
 			c.report("")
 		})

@@ -158,7 +158,9 @@ func (n *Node) beginReload() {
 }
 
 func (n *Node) tryReload() {
-	if !n.commUp || !n.jobs.idle() || !n.policy.idle() || n.fencedTaker() != nil { // the next run would not know of the fencing
+	// The next incarnation would know nothing of a queued job, a deferred start or a running fence agent.
+	unfinished := !n.jobs.idle() || n.jobs.gate.owesStart() || n.fencedTaker() != nil
+	if unfinished || !n.commUp || !n.policy.idle() {
 		n.shutdown.at = n.now.Add(reloadPoll)
 		return
 	}

@@ -44,6 +44,7 @@ func (n *Node) View() View {
 	n.viewFailback(&v)
 	n.viewFailedStarts(&v)
 	n.viewQuorum(&v)
+	n.jobs.gate.view(&v)
 	return v
 }
 

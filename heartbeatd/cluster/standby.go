@@ -210,7 +210,7 @@ func (c *classic) takeBack(held, took Class, stuck []int) {
 	}
 	c.becomeOurs(held, took&held)
 	again := slices.DeleteFunc(c.groups(held&^there), func(g int) bool { return slices.Contains(stuck, g) })
-	c.n.queueJob(Acquire, again, false, func(failed []int) { c.acquired(failed) })
+	c.n.jobs.gate.start(again, false, func(failed []int) { c.acquired(failed) })
 	c.endStandby()
 }
 
@@ -222,7 +222,7 @@ func (c *classic) take(p *peer) {
 	p.res.holds &^= s.class
 	p.doubt.classes &^= s.class // it called stop for all of it
 	class := s.class
-	j := n.queueJob(Acquire, c.groups(class.swap()), false, func(failed []int) {
+	j := n.jobs.gate.start(c.groups(class.swap()), false, func(failed []int) {
 		n.log(Info, "Standby resource acquisition done [%s].", class)
 		if c.standby.state != standbyDone || c.standby.ours {
 			// Cancelled: the other died or restarted meanwhile; what runs here is ours, unless it has been given up since.
@@ -315,7 +315,7 @@ func (c *classic) retry(class Class) {
 	}
 	c.n.log(Info, "hb_takeover: retrying the groups that failed to start on this node")
 	c.offers = map[int]uint64{}
-	c.n.queueJob(Acquire, again, false, func(failed []int) {
+	c.n.jobs.gate.start(again, false, func(failed []int) {
 		c.acquired(failed)
 		c.report("")
 	})

@@ -105,6 +105,9 @@ type GroupView struct {
 	AlsoOn    []string      `json:"also_on,omitempty"`   // nodes other than Owner that report it as running
 	Check     CheckResult   `json:"check,omitempty"`     // what its monitors say on Owner
 	CheckMS   int64         `json:"check_ms,omitempty"`  // the shortest interval plus timeout of its monitors
+
+	// NotStarted says why this node does not start the group. It is set while the group runs nowhere.
+	NotStarted *NotStartedView `json:"not_started,omitempty"`
 }
 
 // DiskView is a volume of a DRBD resource of this machine, whether a group uses it or not.

@@ -276,6 +276,10 @@ func groups(v cluster.View, o Options) []screen.Line {
 			first := screen.Text("    ", screen.Plain).Add("why:", groupStyle(g.State)|screen.Bold).Add(" ", screen.Plain)
 			out = append(out, flow(first, 9, words(g.Reason), 1, o.Width)...)
 		}
+		if g.NotStarted != nil {
+			first := screen.Text("    ", screen.Plain).Add("not started here:", groupStyle(g.State)|screen.Bold).Add(" ", screen.Plain)
+			out = append(out, flow(first, 9, words(g.NotStarted.Text), 1, o.Width)...)
+		}
 		if text := failback(g, v); text != "" {
 			out = append(out, flow(screen.Text("    ", screen.Plain), 4, words(text), 1, o.Width)...)
 		}

@@ -1,0 +1,211 @@
+package cluster
+
+import "time"
+
+// This file answers "why is there no failover?" from the rules of the start gate, for the log and for the View.
+
+// NotStartedView says why this node does not start a group that runs nowhere.
+type NotStartedView struct {
+	Reason string `json:"reason"`         // a fixed word, such as fence_failed; hb_mon(8) lists them
+	Peer   string `json:"peer,omitempty"` // the node that may still run the group, or that is to start it
+	Text   string `json:"text"`           // the explanation for the operator
+}
+
+// blockReason is the word in NotStartedView.Reason.
+type blockReason string
+
+// These are the reasons of the gate.
+const (
+	blockedByNameConflict  blockReason = "name_conflict"
+	blockedByShutdown      blockReason = "shutdown"
+	blockedByMaintenance   blockReason = "maintenance"
+	blockedByJoining       blockReason = "joining"
+	blockedByPlacement     blockReason = "not_allowed"
+	blockedByQuorum        blockReason = "no_quorum"
+	blockedByWaitForPeer   blockReason = "wait_for_peer"
+	blockedByUnmanagedPeer blockReason = "peer_unmanaged"
+	blockedByFencing       blockReason = "fencing"
+	blockedByFailedFence   blockReason = "fence_failed"
+	blockedByConnectedDRBD blockReason = "drbd_connected"
+	blockedByLostPeer      blockReason = "peer_lost"
+	blockedByStoppingPeer  blockReason = "peer_stopping"
+	blockedByRestartedPeer blockReason = "peer_restarted"
+	blockedByMissingReport blockReason = "peer_not_reported"
+	blockedByOwner         blockReason = "peer_holds"
+)
+
+// These are the reasons why a group runs nowhere although the gate is open.
+const (
+	notStartedAfterFailure blockReason = "start_failed"
+	notStartedWhileHeld    blockReason = "stopped"
+	notStartedYet          blockReason = "pending"
+)
+
+const (
+	explainEvery = 500 * time.Millisecond
+	// explainAfter is how long a reason must last to be logged. An ordinary start or switchover passes through several.
+	explainAfter = 2 * time.Second
+)
+
+// whyNot returns why group g, which does not run here, is not being started here. There is always a reason.
+func (t *startGate) whyNot(g int) blocker {
+	b, failed := t.blocker(g), t.n.here[g].state == GroupFailed
+	switch {
+	case failed && (!b.blocks() || b.reason == blockedByOwner):
+		return blocker{reason: notStartedAfterFailure}
+	case b.blocks():
+		return b
+	}
+	if w, _ := t.n.policy.whose(g); w == ours && !t.n.jobs.about(g) && !t.n.isNew(g) {
+		return blocker{reason: notStartedWhileHeld}
+	}
+	return blocker{reason: notStartedYet}
+}
+
+// objection returns a sentence about the first of the groups whose start would be deferred, or "" if there is none.
+func (t *startGate) objection(groups []int) string {
+	for _, g := range groups {
+		if b := t.groupBlocker(g); b.blocks() {
+			return "group " + t.n.cfg.Groups[g].Label() + " cannot be started on this node: " + t.explain(g, b)
+		}
+	}
+	return ""
+}
+
+// explain puts the reason for group g into words.
+func (t *startGate) explain(g int, b blocker) string {
+	n := t.n
+	switch b.reason {
+	case blockedByNameConflict:
+		return n.withdrawn
+	case blockedByShutdown:
+		return "heartbeat is stopping on this node"
+	case blockedByMaintenance:
+		return `this node is in maintenance mode; run "hb_maint off" to end it`
+	case blockedByJoining:
+		return "this node waits for the other nodes, until initdead expires at the latest"
+	case blockedByPlacement:
+		return "a prefer line in haext.cf does not allow it on this node"
+	case blockedByQuorum:
+		return t.explainQuorum()
+	case notStartedAfterFailure:
+		return `its last start on this node failed; fix the cause, then run "hb_takeover"`
+	case notStartedWhileHeld:
+		return `this node holds it, but it was stopped; "ResourceManager takegroup" starts it`
+	case notStartedYet:
+		return "the nodes have not yet agreed which of them starts it"
+	}
+	return t.explainPeer(g, b.reason, b.peer)
+}
+
+func (t *startGate) explainQuorum() string {
+	switch p := t.n.partner(); {
+	case p == nil:
+		return "this node has no quorum: it is not in contact with a majority of the nodes"
+	case p.together():
+		return "this node and " + p.name + " have not yet agreed on the quorum"
+	case t.n.awaitsOperator(p):
+		return "this node has no quorum: " + t.n.whyWaiting(p)
+	}
+	return "this node has no quorum: it does not have the vote of the witness"
+}
+
+func (t *startGate) explainPeer(g int, reason blockReason, p *peer) string {
+	mayRun := p.name + " may still run it"
+	switch reason {
+	case blockedByWaitForPeer:
+		return p.name + ` has not been heard since this node started (wait_for_peer); "hb_takeover" ends the wait`
+	case blockedByUnmanagedPeer:
+		return "heartbeat was stopped on " + p.name + ` in maintenance mode, and the group may run there; "hb_takeover" takes it over`
+	case blockedByFencing:
+		return mayRun + " and is being fenced"
+	case blockedByFailedFence:
+		return mayRun + " and could not be fenced; fencing is being retried"
+	case blockedByConnectedDRBD:
+		return mayRun + ": it sends no heartbeats, but is not fenced because its drbdd is still connected"
+	case blockedByLostPeer:
+		return mayRun + ": " + t.explainLoss(p)
+	case blockedByStoppingPeer:
+		return p.name + " is shutting down and has not yet released its groups"
+	case blockedByRestartedPeer:
+		return mayRun + ": it restarted without a clean shutdown"
+	case blockedByMissingReport:
+		return p.name + " has not reported whether it runs the group"
+	}
+	if t.n.stateThere(p, g) == GroupFailed {
+		return p.name + " holds it, but could not start it"
+	}
+	return p.name + " holds it"
+}
+
+// explainLoss says what the failover from the dead node p waits for, if this node is not fencing it.
+func (t *startGate) explainLoss(p *peer) string {
+	switch n := t.n; {
+	case n.awaitsOperator(p):
+		return "it has not promised to stop, and no fence device is configured"
+	case n.votes() && !n.stoppedBy(p).IsZero() && !n.hasStopped(p):
+		return "the time in which it must stop its groups (no_quorum stop) has not expired"
+	case n.cfg.Fencing:
+		return "it is dead, but has not been fenced yet"
+	}
+	return "it is dead, but the failover has not been decided yet"
+}
+
+// runsNowhere reports whether neither this node nor a live peer runs group g, as far as this node can tell.
+func (t *startGate) runsNowhere(g int) bool {
+	if t.n.here[g].state.runs() {
+		return false
+	}
+	for _, p := range t.n.others {
+		// A peer that does not report the states of its groups is taken to run what it may run.
+		if p.stays() && (t.n.stateThere(p, g).runs() || (p.picture.runs == "" && t.n.policy.mayRun(p, g))) {
+			return false
+		}
+	}
+	return true
+}
+
+// logReasons logs why groups run nowhere, once for each change of the reason. It needs no timer of its own, because the
+// keepalive causes a Step. Before communication is up, this node cannot tell where a group runs.
+func (t *startGate) logReasons() {
+	now := t.n.now
+	if now.Before(t.explainAt) || !t.n.commUp || t.n.cfg.NoResources {
+		return
+	}
+	t.explainAt = now.Add(explainEvery)
+	for g := range t.groups {
+		s := &t.groups[g]
+		if !t.runsNowhere(g) {
+			*s = gatedGroup{deferred: s.deferred}
+		} else if b := t.whyNot(g); b != s.seen {
+			s.seen, s.seenAt = b, now
+		} else if now.Sub(s.seenAt) >= explainAfter {
+			t.logReason(g, b)
+		}
+	}
+}
+
+func (t *startGate) logReason(g int, b blocker) {
+	if s := &t.groups[g]; s.logged != b {
+		s.logged = b
+		t.n.log(Info, "group %s is not started on this node: %s", t.n.cfg.Groups[g].Key, t.explain(g, b))
+	}
+}
+
+// view adds the reason to each group that the View shows as running nowhere.
+func (t *startGate) view(v *View) {
+	if t.n.cfg.NoResources {
+		return
+	}
+	for g := range v.Groups {
+		gv := &v.Groups[g]
+		if gv.State != GroupStopped.String() && gv.State != GroupFailed.String() {
+			continue
+		}
+		b := t.whyNot(g)
+		gv.NotStarted = &NotStartedView{Reason: string(b.reason), Text: t.explain(g, b)}
+		if b.peer != nil {
+			gv.NotStarted.Peer = b.peer.name
+		}
+	}
+}
