@@ -18,7 +18,7 @@
 // (two nodes, auto_failback on or off: the original's protocol), legacy.go (two
 // nodes, auto_failback legacy) and many.go (three nodes or more, which the original
 // cannot do). All of them start and stop groups through jobs.go, one job at a time. Every start
-// passes the gate in start.go.
+// passes the gate in start.go, and conflict.go decides who gives way when two nodes hold a group.
 //
 // Invariants:
 //   - a group is started only after every other node that may hold it has said that

@@ -191,20 +191,7 @@ func (l *legacy) returned(p *peer) {
 		l.parted = true
 		return
 	}
-	l.giveWay(p, l.yieldsTo(p))
-}
-
-// yieldsTo is the groups that p keeps if both nodes run them.
-func (l *legacy) yieldsTo(p *peer) []int {
-	groups := l.n.cfg.groupsNotOf(l.n.cfg.Node)
-	if p.inMaintenance() { // it gives up nothing
-		for _, g := range l.n.cfg.groupsOf(l.n.cfg.Node) {
-			if l.n.runsThere(p, g) {
-				groups = append(groups, g)
-			}
-		}
-	}
-	return groups
+	l.giveWay(p, l.groupsLostTo(p))
 }
 
 func (l *legacy) giveWay(p *peer, groups []int) {

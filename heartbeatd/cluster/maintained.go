@@ -99,30 +99,17 @@ func (c *classic) running(cl Class) (runs, rests []int) {
 	return runs, rests
 }
 
-// yield takes our word back for classes that both nodes claim, as far as nothing of them runs here: a node in
-// maintenance cannot give up more. The other one gives way where something does.
-func (c *classic) yield(both Class) {
-	busy, _ := c.running(both)
-	lose := both &^ c.classOf(busy...)
-	if lose == HoldNone {
+// withdrawClaim gives up contested classes of which nothing runs here. It runs no script, so it works in maintenance mode.
+func (c *classic) withdrawClaim(lost Class) {
+	if lost == HoldNone {
 		return
 	}
-	c.becomeFree(lose)
-	c.adopted &^= lose
+	c.becomeFree(lost)
+	c.adopted &^= lost
 	if c.held&c.other.res.holds.swap() == HoldNone {
 		c.contested = false
 	}
 	c.report("")
-}
-
-// keptThere is the classes of which the other node, which is in maintenance, runs something.
-func (c *classic) keptThere(both Class) (cl Class) {
-	for _, g := range c.groups(both) {
-		if c.n.runsThere(c.other, g) {
-			cl |= c.classOf(g)
-		}
-	}
-	return cl
 }
 
 func (k *many) rest() {
@@ -180,23 +167,6 @@ func (k *many) refuses() bool {
 	return k.n.handsOff()
 }
 
-// settleKept is settle while one of us is in maintenance. True: there is nothing more to settle.
-func (k *many) settleKept(p *peer, i int) bool {
-	g, runs := &k.groups[i], k.n.here[i].state != GroupStopped
-	switch {
-	case k.n.handsOff() && !runs:
-		g.held, g.took = false, false
-		k.report("")
-	case k.n.handsOff():
-	case !p.inMaintenance():
-		return false
-	case k.n.runsThere(p, i):
-		k.n.log(Crit, "both %s and %s run group %s: %s stops it, because %s is in maintenance mode", k.n.cfg.Node, p.name, k.n.cfg.Groups[i].Key, k.n.cfg.Node, p.name)
-		k.release([]int{i}, nil)
-	}
-	return true
-}
-
 func (l *legacy) rest() { clear(l.asking) }
 
 // aside: p's heartbeat was stopped in maintenance. What it does not run of ours is started.
@@ -212,7 +182,7 @@ func (l *legacy) aside(p *peer) {
 func (l *legacy) resume() {
 	stay := l.n.runningGroups()
 	if p := l.other; l.parted && p.stays() && !l.n.mutated(forgetReturn) {
-		twice := slices.DeleteFunc(l.yieldsTo(p), func(g int) bool { return l.n.here[g].state == GroupStopped || !l.n.runsThere(p, g) })
+		twice := slices.DeleteFunc(l.groupsLostTo(p), func(g int) bool { return l.n.here[g].state == GroupStopped || !l.n.runsThere(p, g) })
 		if len(twice) > 0 {
 			l.giveWay(p, twice)
 		}

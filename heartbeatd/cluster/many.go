@@ -248,9 +248,8 @@ func (k *many) soon() {
 	}
 }
 
-// settle: both have a group, after a partition or a long pause. Who took it because
-// the owner seemed dead gives way; else the better candidate keeps it, and says so once a
-// second at most: the other says the same until its scripts have ended.
+// settle resolves the conflicts about groups that p holds too (conflict.go). If tell is set, the winner repeats its claim,
+// but at most once a second, because the loser answers with its own until its scripts have ended.
 func (k *many) settle(p *peer, tell bool) {
 	if k.state != resStable || p.leaving() || !p.ours || !p.res.known {
 		return
@@ -261,12 +260,14 @@ func (k *many) settle(p *peer, tell bool) {
 		if !g.held || g.busy || !k.has(p, i) {
 			continue
 		}
-		if k.settleKept(p, i) {
-			continue
-		}
-		theyTook := p.res.many.took[i]
-		lose := g.took && !theyTook || g.took == theyTook && k.rank(p, i) < k.rank(k.n.self, i)
-		switch {
+		switch lose := k.losesTo(p, i); {
+		case lose && k.n.handsOff():
+			g.held, g.took = false, false
+			k.report("")
+		case lose && p.inMaintenance():
+			k.n.log(Crit, "both %s and %s run group %s: %s stops it, because %s is in maintenance mode", k.n.cfg.Node, p.name, k.n.cfg.Groups[i].Key, k.n.cfg.Node, p.name)
+			k.release([]int{i}, nil)
+		case k.n.handsOff(), p.inMaintenance():
 		case lose && k.n.here[i].state == GroupStuck: // it was tried
 		case lose:
 			k.n.log(Crit, "both %s and %s run group %s: %s stops it", k.n.cfg.Node, p.name, k.n.cfg.Groups[i].Key, k.n.cfg.Node)

@@ -29,9 +29,7 @@ func (c *classic) uncontested() {
 	}
 }
 
-// contest: both hold something, after a partition or a long pause. The one that could
-// not start all of it gives way, or that took it over because it believed the other dead; else the group's home keeps it.
-// Both sides see the same reports, so exactly one of them gives way.
+// contest resolves the conflict about the classes that both nodes hold (conflict.go).
 func (c *classic) contest(p *peer, both Class) {
 	n := c.n
 	if both&HoldLocal != 0 {
@@ -41,43 +39,22 @@ func (c *classic) contest(p *peer, both Class) {
 		n.complain("both own a class", "both foreign", Error, "Both machines own foreign resources!")
 	}
 	c.contested = true
-	if !p.ours {
-		if n.handsOff() {
-			c.yield(both)
-		} else if lose := both & c.adopted &^ c.fixed(); lose != HoldNone {
-			c.adopted &^= lose
-			c.drop(lose)
-		}
-		return // it restarts itself, or checkAt sees that it did not
-	}
+	lost := c.classesLost(both)
 	if n.handsOff() {
-		c.yield(both)
+		c.withdrawClaim(lost)
 		return
 	}
-	var lose Class
-	if p.inMaintenance() {
-		lose, both = c.keptThere(both), HoldNone
-	}
-	for _, cl := range []Class{HoldLocal, HoldForeign} {
-		if both&cl == 0 {
-			continue
+	switch lost &^= c.fixed(); {
+	case lost == HoldNone:
+		if !p.inMaintenance() && c.outranksLeftovers() {
+			c.report("") // The peer gives way when it has this report.
 		}
-		weTook, theyTook := c.reportedTook()&cl != 0, p.res.took.swap()&cl != 0
-		if weFailed, theyFailed := c.failedHere(cl), c.failedThere(cl); weFailed != theyFailed {
-			if weFailed {
-				lose |= cl
-			}
-			continue
-		}
-		if weTook && !theyTook || weTook == theyTook && cl == HoldForeign {
-			lose |= cl
-		}
-	}
-	if lose &^= c.fixed(); lose != HoldNone {
-		n.log(Crit, "both nodes run the %s resources: %s stops them, %s keeps them", lose, n.cfg.Node, p.name)
-		c.drop(lose)
-	} else if both != HoldNone && c.outranksLeftovers() {
-		c.report("") // The peer gives way when it has this report.
+	case p.ours:
+		n.log(Crit, "both nodes run the %s resources: %s stops them, %s keeps them", lost, n.cfg.Node, p.name)
+		c.drop(lost)
+	default:
+		c.adopted &^= lost
+		c.drop(lost)
 	}
 }
 
@@ -265,7 +242,7 @@ func (c *classic) settleWithReal() {
 		p.res.mayHold = c.before != HoldNone
 	}
 	c.contested = false
-	if lose := c.took & c.held & p.res.holds.swap(); lose != HoldNone && c.state == resStable {
+	if lose := c.classesLostUnnoticed(); lose != HoldNone && c.state == resStable {
 		c.n.log(Crit, "node %s did not notice the partition: %s stops the resources that it took over", p.name, c.n.cfg.Node)
 		c.drop(lose)
 	}
