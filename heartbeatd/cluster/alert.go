@@ -1,6 +1,9 @@
 package cluster
 
-import "example.org/classicha.git/heartbeatd/cluster/internal/notify"
+import (
+	"example.org/classicha.git/heartbeatd/cluster/internal/filecompare"
+	"example.org/classicha.git/heartbeatd/cluster/internal/notify"
+)
 
 // This file connects the node with package notify, which decides which alerts it sends.
 
@@ -75,19 +78,19 @@ func (n *Node) alertSnapshot() *notify.Snapshot {
 			Reported: p.hasReported(), SendsAlerts: p.picture.tells && !n.mutated(tellTwice),
 			Generation: p.Generation(), LastStatus: p.lastStatus, Timeout: n.linkTimeout(p),
 			StatusSeq: p.statusSeq, FormerSeq: p.formerSeq, LastReceived: p.LastReceived(), ReportSeq: p.picture.seq,
-			Drift: append(drift, p.picture.files.differing(maxFilesNamed)...),
+			Drift: append(drift, n.files.Differing(p.index, filecompare.MaxNamed)...),
 		}
 	}
 	for g := range s.Groups {
 		group := &s.Groups[g]
-		group.States[n.self.index], group.Reason, group.LastStopFailed = notifyStates[n.here[g].state], n.here[g].reason, n.runsAfterFailedStop(g)
+		group.States[n.self.index], group.Reason, group.LastStopFailed = notifyStates[n.here[g].state], n.here[g].reason, n.failedOps.RunsAfterFailedStop(g)
 		for _, p := range n.others {
 			group.States[p.index] = notifyStates[n.groupAt(p, g)]
 		}
 	}
 	for i := range s.Services {
-		m := &n.services.list[i]
-		s.Services[i] = notify.Service{State: m.State, Failing: m.ill, Reason: m.Reason}
+		service := &s.Services[i]
+		service.State, service.Failing, service.Reason = n.services.Status(i)
 	}
 	return s
 }

@@ -2,8 +2,8 @@ package cluster
 
 import (
 	"slices"
-	"strings"
 
+	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/message"
 )
 
@@ -27,10 +27,7 @@ type (
 	}
 
 	// Forgotten is what a Cleanup has found of one resource on one node.
-	Forgotten struct {
-		Resource, Node string
-		Failures       int
-	}
+	Forgotten = model.Forgotten
 )
 
 func (Cleanup) event()      {}
@@ -47,19 +44,8 @@ func (n *Node) cleanup(ev Cleanup) {
 
 // forgetEverywhere drops the failures of a resource here, and asks the other nodes to do the same.
 func (n *Node) forgetEverywhere(resource string) []Forgotten {
-	list := n.forget(resource)
-	told := false
-	for _, p := range n.others {
-		told = told || p.ours && p.alive()
-		p.picture.fails = slices.DeleteFunc(p.picture.fails, func(c CheckView) bool {
-			if !meant(resource, c.Resource) {
-				return false
-			}
-			list = append(list, Forgotten{c.Resource, p.name, c.FailCount})
-			return true
-		})
-	}
-	if told {
+	list := append(n.forget(resource), n.services.ForgetReported(resource)...)
+	if slices.ContainsFunc(n.others, func(p *peer) bool { return p.ours && p.alive() }) {
 		m := message.New("t", typeCleanup)
 		if resource != "" { // a field without a value is rare on the wire
 			m.Set("resource", n.cfg.Secrets.Text(resource))
@@ -70,29 +56,11 @@ func (n *Node) forgetEverywhere(resource string) []Forgotten {
 }
 
 // forget drops what is remembered here of a resource's failures.
-func (n *Node) forget(resource string) (list []Forgotten) {
+func (n *Node) forget(resource string) []Forgotten {
 	resource = n.cfg.Secrets.Resolve(resource)
-	for i := range n.services.list {
-		name, key := n.serviceName(i)
-		if !meant(resource, name) {
-			continue
-		}
-		g := n.cfg.Monitors[i].Group
-		if c := n.services.list[i].Forget(n.now); c > 0 || n.here[g].marked {
-			n.log(Info, "the failures of %s of group %s have been cleared", name, key)
-			list = append(list, Forgotten{name, n.cfg.Node, c})
-		}
-		n.here[g].marked = false
-	}
-	return append(n.forgetFailedStarts(resource, list), n.forgetFailedStops(resource)...)
-}
-
-// meant tells whether somebody who types a name means a resource: its whole word, or its script's name. A bare address
-// is one of IPaddr.
-func meant(typed, resource string) bool {
-	script, _, more := strings.Cut(resource, "::")
-	if !more && strings.Trim(strings.SplitN(script, "/", 2)[0], "0123456789.") == "" {
-		script = "IPaddr"
-	}
-	return typed == "" || typed == resource || typed == script
+	list := n.failedOps.ForgetStarts(resource, n.services.Forget(resource), func(g int) bool {
+		policy, excludes := n.policy.(readmitter)
+		return !excludes || policy.readmit(g)
+	})
+	return append(list, n.failedOps.ForgetStops(resource)...)
 }

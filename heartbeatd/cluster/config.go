@@ -3,6 +3,7 @@ package cluster
 import (
 	"time"
 
+	"example.org/classicha.git/heartbeatd/cluster/internal/failedops"
 	"example.org/classicha.git/heartbeatd/message"
 	"example.org/classicha.git/internal/redact"
 )
@@ -123,11 +124,7 @@ type Saved struct {
 }
 
 // SavedStuck is a group whose stop has failed. Some of it may be stopped, so it must not pass for running.
-type SavedStuck struct {
-	Group  string // its key
-	Time   time.Time
-	Reason string
-}
+type SavedStuck = failedops.SavedStuck
 
 func (c *Config) groupsOf(home string) (own []int) {
 	for i, g := range c.Groups {

@@ -95,16 +95,7 @@ const defenceTries = 3
 
 // drbddAnswers: a mirror is connected, and with two nodes there is only one that it can be connected with.
 func (n *Node) drbddAnswers() bool {
-	return len(n.peers) == 2 && !n.mutated(shootWhoAnswers) && slices.ContainsFunc(n.mirrors, MirrorView.connected)
-}
-
-// connected tells that the other half answers, whatever the disks are like.
-func (m MirrorView) connected() bool {
-	switch m.Connection {
-	case "", "StandAlone", "Disconnecting", "Unconnected", "Timeout", "BrokenPipe", "NetworkFailure", "ProtocolError", "TearDown", "WFConnection", "WFReportParams":
-		return false
-	}
-	return m.Problem == ""
+	return len(n.peers) == 2 && !n.mutated(shootWhoAnswers) && slices.ContainsFunc(n.mirrors, MirrorView.Connected)
 }
 
 // patience counts the delays before this node resets p. Both nodes see the same reports; where they may differ, the

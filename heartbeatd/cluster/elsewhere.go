@@ -9,6 +9,15 @@ type classReporter interface {
 
 func (c *classic) reportsRunning(p *peer, g int) bool { return p.holdsStably(c.classOf(g)) }
 
+// ownerKnower is a policy that knows which groups a peer owns, whether they run or not.
+type ownerKnower interface {
+	peerOwns(p *peer, group int) bool
+}
+
+func (c *classic) peerOwns(_ *peer, g int) bool { return c.otherHas(c.classOf(g)) }
+
+func (k *many) peerOwns(p *peer, g int) bool { return k.has(p, g) }
+
 // runnerOf returns another node that runs group g, or nil.
 func (n *Node) runnerOf(g int) *peer {
 	for _, p := range n.others {

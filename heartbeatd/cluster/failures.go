@@ -3,17 +3,12 @@ package cluster
 import (
 	"cmp"
 	"time"
+
+	"example.org/classicha.git/heartbeatd/cluster/internal/failedops"
 )
 
 // FailureView is the last failure of a group or of a monitored resource on a node, while it counts.
-type FailureView struct {
-	Time     time.Time `json:"time,omitzero"` // zero: another node could not start or stop a group; it knows when, and why
-	Node     string    `json:"node"`
-	Group    string    `json:"group"`
-	Resource string    `json:"resource"` // its word in haresources; "": the reason names it
-	Op       string    `json:"op"`       // start, stop, monitor
-	Reason   string    `json:"reason"`
-}
+type FailureView = failedops.FailureView
 
 // failure is the last one of a group here.
 type failure struct {

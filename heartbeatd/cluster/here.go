@@ -10,16 +10,7 @@ type groupHere struct {
 	reason string  // why it failed, or does not run
 	failed failure // the last one
 
-	lastStop *failure // not nil if the last stop failed here (failedstops.go)
-
-	halted int      // the first resource that a failed restart has left stopped, or how many there are
-	marked bool     // it was given up here since a service in it failed, or did not start
-	chance chance   // valid while marked
-	tried  []string // nodes that could not start it, until one does
-	lost   lostAddresses
-	pause  mirrorPause
-
-	lastStart *failure // not nil if the last start failed here (failedstarts.go)
+	tried []string // nodes that could not start it, until one does
 
 	interrupted bool // GroupStarting without a job: a killed daemon left it incomplete (interrupted.go)
 }
@@ -35,7 +26,6 @@ func (n *Node) initHere(saved Saved) {
 	n.here = make([]groupHere, len(n.cfg.Groups))
 	n.jobs.gate = startGate{n: n, groups: make([]gatedGroup, len(n.here))}
 	for i, g := range n.cfg.Groups {
-		n.here[i].halted = len(g.Resources)
 		if !slices.Contains(saved.Groups, g.Key) || n.cfg.NoResources {
 			continue
 		}
@@ -47,7 +37,6 @@ func (n *Node) initHere(saved Saved) {
 			}
 		}
 	}
-	n.initFailedStarts(saved)
 }
 
 // savedStuck is what initHere has to be told of failed stops.

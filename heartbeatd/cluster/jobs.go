@@ -126,8 +126,10 @@ func (n *Node) startJob() {
 				n.here[g].moves(s)
 			}
 		}
-		n.leaveGroupsAlone(j.groups)
-		n.dropStrays(j.groups)
+		if !n.mutated(watchWhatMoves) {
+			n.services.JobBegins(j.groups)
+		}
+		n.strays.JobBegins(j.groups)
 		run := Run{Job: j.id, Kind: j.kind, Groups: j.groups, Taking: j.taking, Direct: j.direct, From: j.from}
 		if j.kind == Acquire {
 			run.Keep = n.keepable(j.groups)
@@ -144,11 +146,11 @@ func (n *Node) jobDone(ev JobDone) {
 	n.jobs.running, n.jobs.exit = nil, ev.Exit
 	defer n.noteStarts(j, ev)
 	if j.kind == Restore { // whatever came of it, the group runs
-		n.restored(ev, j.groups[0])
+		n.addresses.Restored(j.groups[0], len(ev.Failed) == 0, ev.Reason)
 		return
 	}
 	if j.kind == Restart { // and so it does after this one
-		n.restarted(ev, j)
+		n.services.Restarted(j.monitor, j.from, len(ev.Failed) == 0, ev.Reason)
 		return
 	}
 	if n.mutated(stuckIsReleased) && j.kind == Release {
@@ -164,15 +166,16 @@ func (n *Node) jobDone(ev JobDone) {
 	for _, g := range j.groups {
 		n.here[g].become(good, "")
 		if j.kind != Adapt {
-			n.here[g].halted, n.here[g].interrupted = len(n.cfg.Groups[g].Resources), false
+			n.here[g].interrupted = false
+			n.services.Completed(g)
 		}
 	}
 	for _, g := range ev.Failed {
 		if g >= 0 && g < len(n.here) {
 			n.here[g].become(bad, ev.Reason)
 			n.here[g].failed = failure{n.now, ev.Reason}
-			if bad == GroupFailed && n.monitored(g) {
-				n.mark(g, noCause)
+			if bad == GroupFailed {
+				n.services.StartFailed(g)
 			}
 		}
 	}
@@ -180,7 +183,7 @@ func (n *Node) jobDone(ev JobDone) {
 		n.here[g].become(GroupStuck, ev.Reason)
 	}
 	for _, p := range ev.Parts {
-		n.startedInPart(p, ev.Reason)
+		n.services.StartedInPart(p.Group, p.From, ev.Reason)
 	}
 	n.noteStops(j, ev)
 	j.done(ev.Failed)

@@ -3,130 +3,76 @@ package cluster
 import (
 	"time"
 
+	"example.org/classicha.git/heartbeatd/cluster/internal/linkhealth"
 	"example.org/classicha.git/heartbeatd/message"
 )
 
-// This file judges the links: one that goes down again and again is FAULTY. That is a label, for people and for the log: the
-// link carries heartbeats as before, and nothing moves because of it.
+// This file connects the node with package linkhealth, which measures the links and labels one FAULTY that keeps failing.
 
-const (
-	faultyDowns = 3                     // so many within faultyTime
-	faultyTime  = 10 * time.Minute      // and as long must it be up to lose the label
-	maxLostRun  = 1 << 16               // a larger gap in the numbers is another run
-	overtaken   = 10 * time.Millisecond // so late comes what another packet has passed; nobody asks again so soon
-)
+// LateSteps are the limits of the buckets of Lateness.
+var LateSteps = linkhealth.LateSteps
 
-// linkHealth is how well packets of a node come in on a link.
-type linkHealth struct {
-	downs  []time.Time // the last ones
-	faulty time.Time   // since when; zero: it is not
-	times  int         // it went down, while it was faulty and before
-	upAt   time.Time
+// Lateness counts by how much the interval between two heartbeats on a link has exceeded keepalive.
+type Lateness = linkhealth.Lateness
 
-	run        uint64 // the node's, for the numbers
-	number     uint64 // the highest that came
-	sent, lost int64  // packets since the first, and those of them that did not come
-	gapAt      time.Time
-	beat       time.Time
-	late       time.Duration // most that a heartbeat came late
-	lateness   Lateness
-}
-
-// linkChanged: a link went up or down. One that is FAULTY does so without a line in the log and without ipfail.
+// linkChanged is called when a link has gone up or down. A FAULTY link does so without a log line and without ipfail.
 func (n *Node) linkChanged(p *peer, l *link) {
-	word, known := "dead", !l.faulty.IsZero() && p.alive()
+	word, quiet := "dead", l.health.Faulty() && p.alive()
+	member := !p.ping && p != n.self
 	if l.up {
-		word, l.upAt = "up", n.now
-	} else {
-		n.countDown(p, l)
+		word = "up"
+		l.health.CameUp(n.now)
+	} else if member && p.heardBeside(l, n.linkTimeout(p)/2) && l.health.WentDown(n.now) {
+		minutes := int(linkhealth.FaultyTime.Minutes())
+		n.log(Warn, "Link %s:%s is FAULTY: it went down %d times in %d minutes. It stays in use, but its state changes are not logged until it has been up for %d minutes or you run \"hb_link reset\"",
+			p.name, l.name, linkhealth.FaultyDowns, minutes, minutes)
+		n.alert(Alert{Event: AlertLinkFaulty, Node: p.name, Resource: l.name, Reason: "link " + l.name + " between " + n.cfg.Node + " and " + p.name + " is faulty: it went down repeatedly"})
 	}
-	if !known {
+	if !quiet {
 		n.log(Info, "Link %s:%s %s.", p.name, l.name, word)
 	}
 	n.deliverLink(p, l)
-	if l.faulty.IsZero() {
-		n.ipfailLinkChanged(p, l)
+	if member && !l.up && !l.health.Faulty() {
+		n.ipfail.LinkDied(p.name, l.name)
 	}
 }
 
-// countDown counts how often a link goes down while its node is heard on another one.
-func (n *Node) countDown(p *peer, l *link) {
-	heard := false
+// heardBeside reports whether p was heard on another link well after it was last heard on l. Then l has failed, and not p.
+func (p *peer) heardBeside(l *link, margin time.Duration) bool {
 	for i := range p.links {
-		o := &p.links[i]
-		heard = heard || o != l && o.up && o.last.Sub(l.last) > n.linkTimeout(p)/2
+		if o := &p.links[i]; o != l && o.up && o.last.Sub(l.last) > margin {
+			return true
+		}
 	}
-	if p.ping || p == n.self || !heard {
-		return
-	}
-	l.times++
-	if l.downs = append(l.downs, n.now); len(l.downs) > faultyDowns {
-		l.downs = l.downs[1:]
-	}
-	if !l.faulty.IsZero() || len(l.downs) < faultyDowns || n.now.Sub(l.downs[0]) > faultyTime {
-		return
-	}
-	l.faulty, l.times = n.now, faultyDowns
-	n.log(Warn, "Link %s:%s is FAULTY: it went down %d times in %d minutes. It stays in use, but its state changes are not logged until it has been up for %d minutes or you run \"hb_link reset\"",
-		p.name, l.name, faultyDowns, int(faultyTime.Minutes()), int(faultyTime.Minutes()))
-	n.alert(Alert{Event: AlertLinkFaulty, Node: p.name, Resource: l.name, Reason: "link " + l.name + " between " + n.cfg.Node + " and " + p.name + " is faulty: it went down repeatedly"})
+	return false
 }
 
 // linkWell takes the label from links that have been up for long.
 func (n *Node) linkWell(p *peer) {
 	for i := range p.links {
-		if l := &p.links[i]; !l.faulty.IsZero() && l.up && n.now.Sub(l.upAt) >= faultyTime {
-			n.clearLink(p, l, "it has been up for "+faultyTime.String())
+		if l := &p.links[i]; l.up && l.health.Recovered(n.now) {
+			l.health.ClearLabel()
+			n.reportLinkHealthy(p, l, "it has been up for "+linkhealth.FaultyTime.String())
 		}
 	}
 }
 
-func (n *Node) clearLink(p *peer, l *link, why string) {
-	was := !l.faulty.IsZero()
-	l.downs, l.faulty, l.times = nil, time.Time{}, 0
-	if !was {
-		return
-	}
+func (n *Node) reportLinkHealthy(p *peer, l *link, why string) {
 	n.log(Info, "Link %s:%s is no longer FAULTY: %s", p.name, l.name, why)
 	n.alert(Alert{Event: AlertLinkWell, Node: p.name, Resource: l.name, Reason: "link " + l.name + " between " + n.cfg.Node + " and " + p.name + " is healthy again: " + why})
 }
 
-// countPacket follows the numbers of a node on one link: each packet goes out on all of them.
+// countPacket counts a packet of p on the link on which it has arrived.
 func (n *Node) countPacket(p *peer, name string, seq uint64, status bool) {
-	l := p.link(name)
-	if l == nil {
-		return
+	if l := p.link(name); l != nil && l.health.Packet(n.now, p.Generation(), seq) && status {
+		l.health.Heartbeat(n.now, n.cfg.Keepalive, n.now.Before(p.graceUntil))
 	}
-	switch {
-	case l.run != p.Generation() || seq > l.number+maxLostRun:
-		l.run, l.number, l.beat = p.Generation(), seq, time.Time{}
-		l.sent++
-	case seq <= l.number:
-		if l.lost > 0 && n.now.Sub(l.gapAt) < overtaken {
-			l.lost--
-		}
-		return // else it was sent again
-	default:
-		if seq > l.number+1 {
-			l.beat, l.gapAt = time.Time{}, n.now // what is lost is not late
-		}
-		l.sent += int64(seq - l.number)
-		l.lost += int64(seq - l.number - 1)
-		l.number = seq
-	}
-	if !status {
-		return
-	}
-	if late := n.now.Sub(l.beat) - n.cfg.Keepalive; !l.beat.IsZero() && !n.now.Before(p.graceUntil) { // it was not this node that stood still
-		l.late = max(l.late, late)
-		l.lateness.add(late)
-	}
-	l.beat = n.now
 }
 
 func (l *link) view() LinkView {
-	v := LinkView{Name: l.name, Status: "dead", Faulty: !l.faulty.IsZero(), FaultySince: l.faulty, Downs: l.times,
-		Packets: l.sent, Lost: l.lost, LateMaxMS: l.late.Milliseconds(), Late: l.lateness}
+	s := l.health.Stats()
+	v := LinkView{Name: l.name, Status: "dead", Faulty: l.health.Faulty(), FaultySince: s.FaultySince, Downs: s.Downs,
+		Packets: s.Sent, Lost: s.Lost, LateMaxMS: s.LateMax.Milliseconds(), Late: s.Lateness}
 	if l.up {
 		v.Status = "up"
 	}
@@ -181,11 +127,11 @@ func (n *Node) forgetLinks(name string) (faulty int) {
 			if name != "" && l.name != name {
 				continue
 			}
-			if !l.faulty.IsZero() {
+			if l.health.Faulty() {
 				faulty++
+				n.reportLinkHealthy(p, l, "hb_link reset")
 			}
-			n.clearLink(p, l, "hb_link reset")
-			l.sent, l.lost, l.late, l.lateness = 0, 0, 0, Lateness{}
+			l.health.Reset()
 		}
 	}
 	return faulty

@@ -96,7 +96,7 @@ func (n *Node) beginMaintenance() {
 	n.remindAt = n.now.Add(maintainRemind)
 	n.log(Warn, "%s: heartbeat does not start, stop, monitor, fence or take over anything on this node until you run \"hb_maint off\"", n.maintenanceText(n.self))
 	n.cancelAllFences()
-	n.ipfail.cancel()
+	n.ipfail.Cancel()
 	n.policy.rest()
 	n.sendStatus() // the others know it at once
 }

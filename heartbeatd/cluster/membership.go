@@ -16,7 +16,7 @@ func (n *Node) begin() {
 		n.shutdown.confirmed = n.now // what is found running here has the time of no_quorum to stop
 	}
 	n.dtDropAt = n.now.Add(raisedFor)
-	n.silenceAt = n.now.Add(n.cfg.Initdead + n.cfg.Deadtime)
+	n.silence.Start(n.now.Add(n.cfg.Initdead + n.cfg.Deadtime))
 	n.keepaliveAt = n.now.Add(n.cfg.Keepalive)
 	n.sendStatus()
 	n.setOwnStatus(StatusUp)
@@ -225,12 +225,12 @@ func (n *Node) becomeDead(p *peer) {
 // peerRestarted: a status of a higher generation came. What the old run held is gone
 // or, after a quick restart, reported again by the new one.
 func (n *Node) peerRestarted(p *peer) {
-	p.formerSeq, p.statusSeq, p.ipfailSeq = 0, 0, 0
+	p.formerSeq, p.statusSeq = 0, 0
 	p.announced = false
 	p.lastStatus, p.restartedAt = time.Time{}, n.now
 	p.dt = 0
 	p.reportSeq = 0
-	n.forgetEarlierReturn(p)
+	n.forgetIncarnation(n.now, p)
 	left := p.isLeft()
 	p.picture = peerPicture{}
 	if left {
@@ -362,7 +362,9 @@ func (n *Node) noticePause() {
 		return
 	}
 	if gap > min(answerSlack, n.cfg.Deadtime/4) {
-		n.services.pauses++
+		if !n.mutated(blameTheService) {
+			n.services.MachinePaused()
+		}
 	}
 	slack := n.cfg.Deadtime / 4
 	for _, p := range n.peers {

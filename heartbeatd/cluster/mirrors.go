@@ -1,42 +1,37 @@
 package cluster
 
-import "fmt"
+import "example.org/classicha.git/heartbeatd/cluster/internal/mirror"
 
 // MirrorView is a volume of a DRBD resource that a group uses (drbddisk), as this node sees it.
-type MirrorView struct {
-	Group      string  `json:"group"` // its key
-	Name       string  `json:"name"`  // r0, or r0/1 with several volumes
-	Connection string  `json:"connection"`
-	Disk       string  `json:"disk"`
-	PeerDisk   string  `json:"peer_disk"`
-	Percent    float64 `json:"percent,omitempty"` // of a resync
-	Problem    string  `json:"problem,omitempty"` // why nothing is known of it
-	// Undecided is how many KiB a verify found to differ, for which the operator has to choose the good copy.
-	Undecided uint64 `json:"undecided_kib,omitempty"`
-	// OutOfSync is how many KiB differ although the mirror is connected and no resync runs, as after a verify by a kernel.
-	OutOfSync  uint64     `json:"out_of_sync_kib,omitempty"`
-	SplitBrain bool       `json:"split_brain,omitempty"`
-	Suspended  Suspension `json:"suspended,omitempty"` // why applications wait
-}
+type MirrorView = mirror.MirrorView
 
-// Mirrors tells how the mirrors are, when that has changed.
+// Mirrors reports the state of the mirrors when it has changed.
 type Mirrors struct{ List []MirrorView }
 
 func (Mirrors) event() {}
 
-// Whole tells that both nodes have all data. Verifying it does no harm.
-func (m MirrorView) Whole() bool {
-	connected := m.Connection == "Connected" || m.Connection == "VerifyS" || m.Connection == "VerifyT"
-	return m.Problem == "" && connected && m.Disk == "UpToDate" && m.PeerDisk == "UpToDate"
-}
+// Suspension is the reason why applications wait for a mirror. It is empty while they do not.
+type Suspension = mirror.Suspension
 
-func (m MirrorView) String() string {
-	if m.Problem != "" {
-		return fmt.Sprintf("mirror %s of group %s: %s", m.Name, m.Group, m.Problem)
-	}
-	text := fmt.Sprintf("mirror %s of group %s: %s", m.Name, m.Group, m.Connection)
-	if m.Percent > 0 {
-		text += fmt.Sprintf(" %.1f %%", m.Percent)
-	}
-	return text + fmt.Sprintf(", this disk %s, the other %s", m.Disk, m.PeerDisk)
-}
+// Reasons for a suspension.
+const (
+	SuspendedFencing  = mirror.SuspendedFencing  // until the peer is fenced
+	SuspendedNoData   = mirror.SuspendedNoData   // neither node has a usable disk
+	SuspendedByUser   = mirror.SuspendedByUser   // drbdadm suspend-io
+	SuspendedByKernel = mirror.SuspendedByKernel // /proc/drbd does not give the reason
+	SuspendedStalled  = mirror.SuspendedStalled  // requests wait and none completes
+	SuspendedNoDaemon = mirror.SuspendedNoDaemon // drbdd has ended or hangs; this matters only where the device is in use
+	SuspendedResuming = mirror.SuspendedResuming // a new drbdd has not yet resumed the device of its predecessor
+)
+
+// Kinds of problems of a mirror. Their subject is the mirror's name.
+const (
+	KindMirrorSuspended    = mirror.KindMirrorSuspended
+	KindMirrorNoData       = mirror.KindMirrorNoData
+	KindMirrorSplitBrain   = mirror.KindMirrorSplitBrain
+	KindMirrorDiskFailed   = mirror.KindMirrorDiskFailed
+	KindMirrorDisconnected = mirror.KindMirrorDisconnected
+	KindMirrorResync       = mirror.KindMirrorResync
+	KindMirrorDifferences  = mirror.KindMirrorDifferences
+	KindMirrorUnknown      = mirror.KindMirrorUnknown
+)

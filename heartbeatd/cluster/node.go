@@ -2,11 +2,9 @@ package cluster
 
 import (
 	"net/netip"
-	"slices"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/cluster/internal/model"
-	"example.org/classicha.git/heartbeatd/cluster/internal/notify"
+	"example.org/classicha.git/heartbeatd/cluster/internal/stray"
 	"example.org/classicha.git/heartbeatd/cluster/internal/transport"
 	"example.org/classicha.git/heartbeatd/message"
 	"example.org/classicha.git/internal/random"
@@ -46,7 +44,6 @@ func parseStatus(s string) (Status, bool) {
 // Node is one member of the cluster. Its methods are not safe for concurrent use.
 type Node struct {
 	cfg     Config
-	layout  *model.Layout // the names in cfg, for the packages under internal/
 	dice    random.Source
 	broken  mutation // the rule that a test has disabled; see mutated
 	parse   parser
@@ -74,7 +71,6 @@ type Node struct {
 	stopping    bool // the daemon will exit or execute itself again
 
 	withdrawn string // why this machine has left its name to another one (withdrawn.go); "": it has not
-	behind    behind
 
 	join joining
 	jobs jobs
@@ -89,9 +85,7 @@ type Node struct {
 	policy    policy
 	fence     fencing
 	shutdown  shutdown
-	ipfail    ipfail
-	clients   map[string]bool // named API clients here
-	initial   bool            // "Initial resource acquisition complete" was logged
+	initial   bool // "Initial resource acquisition complete" was logged
 
 	maint      Maintenance
 	remindAt   time.Time // of it
@@ -99,22 +93,10 @@ type Node struct {
 	waited     bool      // for nodes that were never heard
 	waitAt     time.Time // that ends then
 
-	picture    picture
-	services   services
-	finder     strayFinder
-	comparison comparison
-	mirrors    []MirrorView
-	host       hostTroubles
-	files      Files // the manifest of this node (files.go)
-	carriers   carriers
-	virtualIPs string // as fieldVirtualIPs; "": the daemon has not reported any
+	picture picture
+	mechanisms
 
-	alerts      *notify.Notifier
-	alertBuffer *notify.Snapshot // see alertSnapshot
-
-	from        netip.Addr // the sender of the packet that is handled, if its medium knows it
-	refusedFrom int        // senders with a counter of their own
-	silenceAt   time.Time  // who was never heard by then is named
+	from netip.Addr // the sender of the packet that is handled, if its medium knows it
 
 	complaints map[string]*complaint
 	counters   map[string]int64
@@ -132,7 +114,6 @@ func New(cfg Config, seed uint64, saved Saved) *Node {
 		parse:      message.Parse,
 		byName:     map[string]*peer{},
 		load:       "n/a",
-		clients:    map[string]bool{},
 		complaints: map[string]*complaint{},
 		counters:   map[string]int64{},
 	}
@@ -145,7 +126,7 @@ func New(cfg Config, seed uint64, saved Saved) *Node {
 		n.peers = append(n.peers, p)
 		n.byName[name] = p
 		if name == cfg.Node {
-			n.self, p.claimants.host = p, cfg.Host
+			n.self = p
 			p.uuid, p.hasUUID, p.ours = cfg.UUID, true, true
 			p.SetGeneration(cfg.Generation)
 			p.Prove()
@@ -163,8 +144,7 @@ func New(cfg Config, seed uint64, saved Saved) *Node {
 		n.pings = append(n.pings, p)
 		n.byName[g.Name] = p
 	}
-	n.layout = cfg.layout()
-	n.alerts, n.alertBuffer = notify.New(n.layout, cfg.Links, cfg.Deadtime, outlet{n}), notify.NewSnapshot(n.layout)
+	n.initMechanisms()
 	n.initQuorumDisk()
 	n.shutdown.confirmed = saved.Confirmed
 	n.initHere(saved)
@@ -174,8 +154,8 @@ func New(cfg Config, seed uint64, saved Saved) *Node {
 		n.remindAt = n.maint.Since // at once
 	}
 	n.waited = len(saved.Groups) > 0 && !saved.Found && !n.maint.On() // it served a moment ago
-	n.initServices()
-	n.rememberServices(saved.Services)
+	n.services.Resume(saved.Services)
+	n.failedOps.ResumeStarts(saved.FailedStarts)
 	switch {
 	case cfg.NoResources:
 		n.policy = &unmanaged{n: n}
@@ -188,18 +168,10 @@ func New(cfg Config, seed uint64, saved Saved) *Node {
 	}
 	n.recallLeft(cfg.Left)
 	n.recallPromises()
-	n.initFailedStops(saved)
+	n.failedOps.ResumeStops(saved.FailedStops, saved.Stuck)
 	n.adaptGroups(saved)
 	n.alerts.Resume(saved.Dead, n.runningGroups(), n.groupsIn(GroupStuck))
 	return n
-}
-
-func (c *Config) layout() *model.Layout {
-	groups := make([]model.Group, len(c.Groups))
-	for g, group := range c.Groups {
-		groups[g] = model.Group{Key: group.Key, Resources: group.Resources}
-	}
-	return model.NewLayout(c.Nodes, slices.Index(c.Nodes, c.Node), groups, c.Monitors)
 }
 
 // Step applies one event at time now. The result is valid until the next call.
@@ -246,21 +218,22 @@ func (n *Node) Step(now time.Time, ev Event) []Action {
 	case JobDone:
 		n.jobDone(ev)
 	case Mirrors:
-		n.mirrorsChanged(ev.List)
+		n.mirrors = ev.List
+		n.services.MirrorsChanged(n.mirrors)
 	case HostTroubles:
 		n.host.set(ev)
 	case Files:
-		n.setFiles(ev)
+		n.files.Set(ev.manifests)
 	case Carriers:
 		n.setCarriers(ev)
 	case VirtualIPs:
-		n.setVirtualIPs(ev)
+		n.virtualIPs.Set(ev.Present)
 	case Addresses:
-		n.addressesSeen(ev)
+		n.addresses.Seen(ev.Group, ev.Missing, ev.Routes, ev.Place)
 	case Answered:
 		n.answered(ev)
 	case Probed:
-		n.probed(ev)
+		n.strays.Probed(ev.ID, stray.Result{Running: ev.Running, Unknown: ev.Unknown, Obstacles: ev.Obstacles})
 	case Cleanup:
 		n.cleanup(ev)
 	case Maintain:
@@ -280,9 +253,9 @@ func (n *Node) Step(now time.Time, ev Event) []Action {
 	case WantReset:
 		n.wantReset(n.byName[ev.Node])
 	case ClientJoined:
-		n.clientJoined(ev.Name)
+		n.clients.Join(ev.Name)
 	case ClientLeft:
-		n.clientLeft(ev.Name, ev.Reason)
+		n.clients.Leave(ev.Name, ev.Reason)
 	case FromClient:
 		n.fromClient(ev.Name, ev.Msg)
 	case AskClient:
@@ -335,15 +308,17 @@ func (n *Node) timers() {
 		return
 	}
 	n.ipfailTimers()
-	n.addressTimers()
+	n.addresses.Timers()
 	n.carrierTimers()
-	n.serviceTimers()
-	n.strayTimers()
+	n.services.Timers()
+	if n.findsStrays() {
+		n.strays.Timers()
+	}
 	n.maintenanceTimers()
 	n.failbackTimers()
 	n.waitTimers()
 	n.judgeSilence()
-	n.fileTimers()
+	n.files.Timers()
 	n.alertTimers()
 }
 
@@ -368,9 +343,10 @@ func (n *Node) Next() time.Time {
 	if len(n.newGroups) > 0 {
 		t.add(n.newGroupsAt)
 	}
-	t.add(n.ipfail.next())
-	t.add(n.nextRestore())
-	t.add(n.nextService())
+	t.add(n.ipfail.Next())
+	t.add(n.addresses.Next())
+	t.add(n.services.Next())
+	t.add(n.files.Next())
 	t.add(n.remindAt)
 	t.add(n.alerts.Next())
 	t.add(n.waitAt)
@@ -383,7 +359,6 @@ func (n *Node) Next() time.Time {
 			t.add(deadline)
 			t.add(n.suspicion(p, deadline))
 			t.add(p.NextRequest())
-			t.add(p.picture.files.requestAt)
 		}
 		n.linkDeadlines(p, &t)
 	}

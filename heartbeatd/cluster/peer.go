@@ -3,6 +3,7 @@ package cluster
 import (
 	"time"
 
+	"example.org/classicha.git/heartbeatd/cluster/internal/linkhealth"
 	"example.org/classicha.git/heartbeatd/cluster/internal/member"
 	"example.org/classicha.git/heartbeatd/cluster/internal/transport"
 )
@@ -26,7 +27,6 @@ type peer struct {
 	reportSeq   uint64 // number of its newest report: older ones that arrive later are ignored
 	statusSeq   uint64 // number of its newest status
 	formerSeq   uint64 // and of the one before
-	ipfailSeq   uint64
 	lastStatus  time.Time
 	restartedAt time.Time     // when it was seen to begin a new run
 	activeAt    time.Time     // since when it is active, without the time in maintenance
@@ -47,9 +47,7 @@ type peer struct {
 	beganAt    time.Time // since when
 	stoppedAt  time.Time // when that ended
 	knowsMaint bool      // it tells whether it is in maintenance
-	refused    refusal
 	fencing    fenceTarget
-	claimants  claimants
 
 	res   peerReport
 	doubt doubt
@@ -78,10 +76,10 @@ type peerReport struct {
 func (r *peerReport) forget() { *r = peerReport{} }
 
 type link struct {
-	name string
-	up   bool
-	last time.Time
-	linkHealth
+	name   string
+	up     bool
+	last   time.Time
+	health linkhealth.Health
 }
 
 // alive: it is a member as far as we know.

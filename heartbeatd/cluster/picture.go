@@ -39,18 +39,9 @@ type peerPicture struct {
 	runs   string    // "": its haresources is another one, the letters mean nothing here
 	ails   []Trouble // without a node
 	differ []difference
-	health string      // as fieldHealth, "" as runs
-	checks string      // as fieldChecks
-	fails  []CheckView // services that failed there
 	maint  Maintenance
 	tells  bool // people are told of changes there
 	waits  bool // it has a FenceDelay
-
-	carriers   peerCarriers
-	virtualIPs string // as fieldVirtualIPs, "" as runs
-	unstopped  []int  // groups whose stop has failed there
-
-	files peerFiles
 
 	noSettings bool // it tells nothing of its haext.cf
 }
@@ -83,19 +74,19 @@ func (n *Node) tellPicture(t string, m *message.Message) {
 		return
 	}
 	troubles := n.troublesToSend()
-	runs, ails, kinds, checks := n.runs(), writeTroubles(troubles), writeKinds(troubles), n.checkLetters()
+	runs, ails, kinds, checks := n.runs(), writeTroubles(troubles), writeKinds(troubles), string(n.services.Results(n.self.index))
 	for i := range runs {
 		n.noteTried(i, n.cfg.Node, runs[i])
 	}
 	n.noteServes(n.self)
-	health, fails, maint := n.healths(), n.writeFails(), n.writeMaintenance()
-	vips := n.virtualIPsToSend()
-	said := runs + ails + checks + health + fails + maint + n.carriers.letters + vips + n.files.announcement()
+	health, fails, maint := n.services.Health(), n.services.Fails(), n.writeMaintenance()
+	vips := n.virtualIPs.ToSend()
+	said := runs + ails + checks + health + fails + maint + n.carriers.Letters() + vips + n.files.Announcement()
 	if t == "status" && said == n.picture.said && n.now.Before(n.picture.at) && !n.shutdown.keeps {
 		return
 	}
 	m.Set(fieldSame, n.same())
-	for _, f := range [][2]string{{fieldRuns, runs}, {fieldAils, ails}, {fieldKinds, kinds}, {fieldChecks, checks}, {fieldHealth, health}, {fieldFails, fails}, {fieldMaintenance, maint}, {fieldCarrier, n.carriers.letters}, {fieldVirtualIPs, vips}, {fieldFiles, n.files.announcement()}} {
+	for _, f := range [][2]string{{fieldRuns, runs}, {fieldAils, ails}, {fieldKinds, kinds}, {fieldChecks, checks}, {fieldHealth, health}, {fieldFails, fails}, {fieldMaintenance, maint}, {fieldCarrier, n.carriers.Letters()}, {fieldVirtualIPs, vips}, {fieldFiles, n.files.Announcement()}} {
 		if f[1] != "" { // a field without a value is rare: nobody knows what becomes of it elsewhere
 			m.Set(f[0], f[1])
 		}
@@ -119,21 +110,13 @@ func (n *Node) hearPicture(p *peer, m *message.Message) {
 	pic.seq, pic.at, pic.runs = seq, n.now, runs
 	pic.ails = readTroubles(m.Get(fieldAils))
 	readKinds(m.Get(fieldKinds), pic.ails)
-	pic.health, pic.checks = m.Get(fieldHealth), m.Get(fieldChecks)
 	pic.tells = slices.Contains(strings.Fields(same), sameAlerts)
 	n.compare(p, same)
-	n.receiveFilesID(p, m.Get(fieldFiles))
 	if len(runs) != len(n.cfg.Groups) || pic.differs(sameResources) {
-		pic.runs, pic.health = "", ""
+		pic.runs = ""
 	}
 	n.noteServes(p)
-	n.receiveCarriers(p, m.Get(fieldCarrier))
-	n.notePeerStops(p)
-	pic.fails, pic.virtualIPs = nil, ""
-	if pic.runs != "" {
-		pic.virtualIPs = m.Get(fieldVirtualIPs)
-		pic.fails = n.readFails(p, m.Get(fieldFails))
-	}
+	n.receiveReport(p.index, m, pic.runs)
 	for i := range pic.runs {
 		n.noteTried(i, p.name, pic.runs[i])
 	}
@@ -203,7 +186,7 @@ func (n *Node) viewPicture(v *View) {
 	n.viewUnchecked(v)
 	n.viewVirtualIPs(v)
 	v.Mirrors = slices.Clone(n.mirrors)
-	v.Checks = n.checks()
+	v.Checks = n.services.View()
 	unreported := func(g int) bool { return v.Groups[g].Assumed || v.Groups[g].Owner == "" }
 	for _, t := range append(n.ails(), n.mirrorTroubles(unreported)...) {
 		t.Node = n.cfg.Node

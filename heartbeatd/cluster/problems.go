@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"example.org/classicha.git/heartbeatd/cluster/internal/filecompare"
 )
 
 // Health is the verdict on a View. The summary of hb_mon, the metrics and the alerts all derive from it.
@@ -32,13 +34,11 @@ const (
 	KindLinkFaulty  = "link_faulty"
 	KindPingDead    = "ping_node_dead"
 	KindMaintenance = "maintenance"
-	KindDrift       = "config_drift"
+	KindDrift       = filecompare.KindDrift
 	KindGroupFailed = "start_failed"
 	KindStopFailed  = "stop_failed"
 	KindGroupTwice  = "group_runs_twice"
 	KindOther       = "other"
-
-	kindNeverHeard = "node_never_heard"
 )
 
 // Warn adds a warning that is not a Trouble: the summary names it only if it has nothing else to name.

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"example.org/classicha.git/heartbeatd/cluster/internal/clone"
 	"example.org/classicha.git/heartbeatd/cluster/internal/member"
 	"example.org/classicha.git/heartbeatd/cluster/internal/transport"
 	"example.org/classicha.git/heartbeatd/message"
@@ -47,7 +48,7 @@ func (n *Node) receive(linkName string, frame []byte) {
 		n.complain("dropped: no seq", "noseq", Error, "process_clustermsg: %s: iface %s, missing seqno", src, linkName)
 		return
 	}
-	if n.screenClones(linkName, t, src, m) {
+	if n.screenClones(linkName, src, m) {
 		return
 	}
 	p := n.sender(m, src)
@@ -123,7 +124,7 @@ func (n *Node) receive(linkName string, frame []byte) {
 		return
 	}
 	p.heardAt = n.now
-	p.follow(m, linkName, n.from)
+	n.clones.Follow(p.index, m, clone.Route{Link: linkName, Addr: n.from})
 	n.transport.Acknowledge(&p.Peer, seq)
 	if !n.forUs(m) {
 		if t == "ip-request-resp" && m.Get("dest") == p.name && p.Proved() {

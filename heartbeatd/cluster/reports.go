@@ -11,6 +11,6 @@ func (n *Node) currentReports(p *peer) []Trouble {
 	}
 	return slices.DeleteFunc(slices.Clone(p.picture.ails), func(t Trouble) bool {
 		return t.Kind == KindMirrorSplitBrain &&
-			slices.ContainsFunc(n.mirrors, func(m MirrorView) bool { return m.Name == t.Subject && m.connected() })
+			slices.ContainsFunc(n.mirrors, func(m MirrorView) bool { return m.Name == t.Subject && m.Connected() })
 	})
 }

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"example.org/classicha.git/heartbeatd/cluster/internal/supervise"
 	"example.org/classicha.git/heartbeatd/message"
 	"example.org/classicha.git/internal/sim/seeds"
 	"example.org/classicha.git/internal/sim/tracehash"
@@ -46,7 +47,7 @@ func (w *simWorld) play() *simWorld {
 		rest += 3 * scriptLimit
 	}
 	if w.services != nil {
-		rest += 2*leaveLimit + 2*leaveAgain
+		rest += 2*leaveLimit + 2*supervise.LeaveAgain
 	}
 	if w.quorum != nil {
 		rest += 3*(w.base.Deadtime+w.base.Quorum.Time) + 60*time.Second

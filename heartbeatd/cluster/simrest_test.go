@@ -67,8 +67,8 @@ func (w *simWorld) settled() bool {
 
 // hasIllService: its group may be about to leave.
 func hasIllService(n *Node) bool {
-	for i := range n.services.list {
-		if m := &n.services.list[i]; m.ill && m.State != monitor.Off {
+	for i := range n.cfg.Monitors {
+		if state, failing, _ := n.services.Status(i); failing && state != monitor.Off {
 			return true
 		}
 	}

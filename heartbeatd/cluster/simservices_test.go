@@ -204,7 +204,7 @@ func (w *simWorld) jobOf(n *simNode, a Run) {
 // asks: a question about a service of group g is under way.
 func (n *Node) asks(g int) bool {
 	for i, m := range n.cfg.Monitors {
-		if m.Group == g && n.services.list[i].Asked() {
+		if _, outstanding := n.services.Check(i); m.Group == g && outstanding {
 			return true
 		}
 	}

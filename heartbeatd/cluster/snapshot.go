@@ -42,7 +42,7 @@ func (n *Node) View() View {
 	n.viewFailedStops(&v)
 	n.viewWait(&v)
 	n.viewFailback(&v)
-	n.viewFailedStarts(&v)
+	v.Failures = n.failedOps.AddStarts(v.Failures)
 	n.viewQuorum(&v)
 	n.jobs.gate.view(&v)
 	return v
@@ -94,8 +94,8 @@ func (n *Node) warn(v *View) {
 			}
 		}
 		for i := range p.links {
-			if l := &p.links[i]; !l.faulty.IsZero() {
-				add(KindLinkFaulty, p.name+" "+l.name, "link %s to node %s is FAULTY: it went down %d times; after the repair, run \"hb_link reset\"", l.name, p.name, l.times)
+			if l := &p.links[i]; l.health.Faulty() {
+				add(KindLinkFaulty, p.name+" "+l.name, "link %s to node %s is FAULTY: it went down %d times; after the repair, run \"hb_link reset\"", l.name, p.name, l.health.Stats().Downs)
 			}
 		}
 		if n.fencePending(p) {

@@ -7,25 +7,6 @@ import (
 
 // These are the only hand-written tests that use the inside of the core. All others use the harness.
 
-func TestLatenessIsCountedInSteps(t *testing.T) {
-	var l Lateness
-	for _, d := range []time.Duration{-time.Second, 0, LateSteps[0], LateSteps[0] + 1, time.Minute} {
-		l.add(d)
-	}
-	if l.Counts[0] != 3 || l.Counts[1] != 1 || l.Counts[len(LateSteps)] != 1 || l.SumUS != (time.Minute+2*LateSteps[0]).Microseconds() {
-		t.Errorf("%+v", l)
-	}
-}
-
-func FuzzHasBit(f *testing.F) {
-	f.Add("a1", uint16(4))
-	f.Fuzz(func(t *testing.T, bitmap string, i uint16) {
-		if hasBit(bitmap, int(i)) && (int(i/4) >= len(bitmap) || bitmap[i/4] == '0') {
-			t.Errorf("%q has bit %d", bitmap, i)
-		}
-	})
-}
-
 // CheckStartThatWaited queues a start on the standby of a pair with a witness, and checks when the start runs.
 // With mutated, it disables each of the two rules that hold the start back.
 func CheckStartThatWaited(t *testing.T, standby func() *Node, mutated bool) {

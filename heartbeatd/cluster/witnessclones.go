@@ -3,10 +3,11 @@ package cluster
 import (
 	"time"
 
+	"example.org/classicha.git/heartbeatd/cluster/internal/clone"
 	"example.org/classicha.git/heartbeatd/quorum"
 )
 
-// This file handles a clone that reaches the witness but not the nodes, so that clones.go cannot find it. The witness
+// This file handles a clone that reaches the witness but not the nodes, so that package clone cannot find it. The witness
 // serves one machine for each name (quorum/machines.go) and tells both about each other.
 
 // witnessClone is what the witness last said about another machine with the name of this node.
@@ -61,15 +62,15 @@ func (n *Node) stayVisibleToWitness() {
 	}
 }
 
-func (n *Node) witnessCloneTroubles() []Trouble {
-	b := &n.baton
-	if b.clone.addr == "" || n.partner() == nil || !b.clone.refused && !b.hears(n) {
+// troubles reports the other machine. Unless this one is refused, that ends when the witness no longer answers.
+func (w witnessClone) troubles(node string, witnessAnswers bool) []Trouble {
+	if !w.refused && !witnessAnswers {
 		return nil
 	}
 	outcome := "the witness refuses that machine"
-	if b.clone.refused {
+	if w.refused {
 		outcome = "the witness serves only that machine"
 	}
-	text := "a second machine (" + b.clone.addr + ") uses the node name " + n.cfg.Node + ", and " + outcome + cloneRemedy
-	return []Trouble{{Kind: "duplicate_node", Subject: n.cfg.Node, Text: text, Critical: b.clone.refused}}
+	text := "a second machine (" + w.addr + ") uses the node name " + node + ", and " + outcome + clone.Remedy
+	return []Trouble{{Kind: clone.KindDuplicate, Subject: node, Text: text, Critical: w.refused}}
 }

@@ -18,7 +18,11 @@ var pure = []string{
 	"heartbeatd/cluster", "heartbeatd/message", "heartbeatd/config", "heartbeatd/config/check", "heartbeatd/monitor", "heartbeatd/metrics", "heartbeatd/fence", "heartbeatd/outdate", "heartbeatd/quorum", "heartbeatd/rehearse", "heartbeatd/timeline", "heartbeatd/setup", "heartbeatd/convert", "heartbeatd/ipaddr", "heartbeatd/internal/vip",
 	"heartbeatd/internal/health", "heartbeatd/internal/manifest", "heartbeatd/internal/bringup/plan", "heartbeatd/internal/services", "heartbeatd/internal/published",
 	"heartbeatd/cluster/internal/transport",
-	"heartbeatd/cluster/internal/model", "heartbeatd/cluster/internal/notify",
+	"heartbeatd/cluster/internal/apiclient", "heartbeatd/cluster/internal/carrier", "heartbeatd/cluster/internal/clone",
+	"heartbeatd/cluster/internal/failedops", "heartbeatd/cluster/internal/filecompare", "heartbeatd/cluster/internal/ipfail",
+	"heartbeatd/cluster/internal/linkhealth", "heartbeatd/cluster/internal/lostaddr", "heartbeatd/cluster/internal/mirror",
+	"heartbeatd/cluster/internal/model", "heartbeatd/cluster/internal/notify", "heartbeatd/cluster/internal/silence",
+	"heartbeatd/cluster/internal/stray", "heartbeatd/cluster/internal/supervise", "heartbeatd/cluster/internal/vipmap",
 	"drbdd/replica", "drbdd/replica/state", "drbdd/replica/gi", "drbdd/replica/rate", "drbdd/replica/size", "drbdd/peer/meet", "drbdd/wire", "drbdd/wire/digest", "drbdd/metadata", "drbdd/metadata/v09", "drbdd/verbatim", "drbdd/config",
 	"internal/filetext", "internal/metrics", "internal/random", "internal/redact", "internal/sim", "internal/wording",
 }

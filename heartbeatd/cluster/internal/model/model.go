@@ -3,6 +3,7 @@
 package model
 
 import (
+	"strings"
 	"time"
 
 	"example.org/classicha.git/heartbeatd/message"
@@ -107,4 +108,20 @@ func Later(a, b time.Time) time.Time {
 		return b
 	}
 	return a
+}
+
+// Means reports whether a name that the operator has typed means a resource: it is the resource's whole word, or the
+// name of its script, or empty. A bare address is a resource of IPaddr.
+func Means(typed, resource string) bool {
+	script, _, more := strings.Cut(resource, "::")
+	if !more && strings.Trim(strings.SplitN(script, "/", 2)[0], "0123456789.") == "" {
+		script = "IPaddr"
+	}
+	return typed == "" || typed == resource || typed == script
+}
+
+// Forgotten is what hb_cleanup has cleared of one resource on one node.
+type Forgotten struct {
+	Resource, Node string
+	Failures       int
 }

@@ -1,6 +1,7 @@
 package model
 
 import (
+	"fmt"
 	"strings"
 
 	"example.org/classicha.git/internal/redact"
@@ -44,4 +45,19 @@ func OneField(text string) string {
 		end = text[i:]
 	}
 	return strings.ToValidUTF8(text[:MaxText-len(gap)-len(end)], "") + gap + strings.ToValidUTF8(end, "")
+}
+
+// WithoutParameters cuts the NAME=VALUE arguments off an OCF resource. They would leave no room for the reason in a trouble.
+func WithoutParameters(word string) string {
+	if parts := strings.SplitN(word, "::", 4); len(parts) == 4 && parts[0] == "OCF" {
+		return strings.Join(parts[:3], "::")
+	}
+	return word
+}
+
+// NoFailover returns the warning that this node could not start group g.
+func (l *Layout) NoFailover(kind string, g int, why string) Trouble {
+	key := l.Groups[g].Key
+	return Trouble{Kind: kind, Subject: key,
+		Text: fmt.Sprintf("a failover of group %s to %s would not work now: %s", WithoutParameters(key), l.Node(), why)}
 }

@@ -1,9 +1,10 @@
-package cluster
+package mirror
 
 import (
 	"fmt"
-	"slices"
 	"strings"
+
+	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 )
 
 // Suspension is the reason why applications wait for a mirror. It is empty while they do not.
@@ -32,28 +33,13 @@ const (
 	KindMirrorUnknown      = "mirror_unknown"
 )
 
-// mirrorsOf are the mirrors of the selected groups.
-func (n *Node) mirrorsOf(selected func(group int) bool) (list []MirrorView) {
-	for _, m := range n.mirrors {
-		if g := slices.IndexFunc(n.cfg.Groups, func(g Group) bool { return g.Key == m.Group }); g >= 0 && selected(g) {
-			list = append(list, m)
-		}
+// Troubles returns the problems that this node reports to its peers. The active node of a group reports the state of its
+// mirrors. A split brain is reported by any node, because the handshake may have shown it to only one of them.
+func (l List) Troubles(layout *model.Layout, active func(group int) bool) (list []model.Trouble) {
+	for _, m := range l.Of(layout, active) {
+		list = append(append(list, m.outage(layout.Node())...), m.lostRedundancy()...)
 	}
-	return list
-}
-
-// mirrorsInSync reports whether both nodes have all data of the selected groups.
-func (n *Node) mirrorsInSync(selected func(group int) bool) bool {
-	return !slices.ContainsFunc(n.mirrorsOf(selected), func(m MirrorView) bool { return !m.Whole() || m.Undecided > 0 })
-}
-
-// ownMirrorTroubles are the problems that this node reports to its peers. The active node reports the state of a mirror.
-// A split brain is reported by any node, because the handshake may have shown it to only one of them.
-func (n *Node) ownMirrorTroubles() (list []Trouble) {
-	for _, m := range n.mirrorsOf(func(g int) bool { return n.here[g].state != GroupStopped && n.here[g].state != GroupFailed }) {
-		list = append(append(list, m.outage(n.cfg.Node)...), m.lostRedundancy()...)
-	}
-	for _, m := range n.mirrors {
+	for _, m := range l {
 		if m.SplitBrain {
 			list = append(list, m.trouble(KindMirrorSplitBrain, true,
 				"mirror %[1]s has a split brain: both copies have changed (run \"drbdadm split-brain %[1]s\")", m.Name))
@@ -62,16 +48,16 @@ func (n *Node) ownMirrorTroubles() (list []Trouble) {
 	return list
 }
 
-// mirrorTroubles is the lost redundancy of groups for which no active node reports it.
-func (n *Node) mirrorTroubles(selected func(group int) bool) (list []Trouble) {
-	for _, m := range n.mirrorsOf(selected) {
+// LostRedundancy lists why the two nodes do not hold the same current data.
+func (l List) LostRedundancy() (list []model.Trouble) {
+	for _, m := range l {
 		list = append(list, m.lostRedundancy()...)
 	}
 	return list
 }
 
-func (m MirrorView) trouble(kind string, critical bool, format string, args ...any) Trouble {
-	return Trouble{Kind: kind, Subject: m.Name, Critical: critical, Text: fmt.Sprintf(format, args...)}
+func (m MirrorView) trouble(kind string, critical bool, format string, args ...any) model.Trouble {
+	return model.Trouble{Kind: kind, Subject: m.Name, Critical: critical, Text: fmt.Sprintf(format, args...)}
 }
 
 var suspensionTexts = map[Suspension]string{
@@ -85,13 +71,13 @@ var suspensionTexts = map[Suspension]string{
 }
 
 // outage lists what keeps applications on the active node from using the mirror.
-func (m MirrorView) outage(node string) []Trouble {
+func (m MirrorView) outage(node string) []model.Trouble {
 	switch {
 	case m.Suspended != "":
 		why := strings.ReplaceAll(suspensionTexts[m.Suspended], "NAME", m.Name)
-		return []Trouble{m.trouble(KindMirrorSuspended, true, "I/O on %s is suspended on %s %s", m.Name, node, why)}
+		return []model.Trouble{m.trouble(KindMirrorSuspended, true, "I/O on %s is suspended on %s %s", m.Name, node, why)}
 	case failedDisk(m.Disk) && m.PeerDisk != "UpToDate":
-		return []Trouble{m.trouble(KindMirrorNoData, true, "I/O on %s fails on %s: its disk is %s and the peer's is %s", m.Name, node, m.Disk, m.PeerDisk)}
+		return []model.Trouble{m.trouble(KindMirrorNoData, true, "I/O on %s fails on %s: its disk is %s and the peer's is %s", m.Name, node, m.Disk, m.PeerDisk)}
 	}
 	return nil
 }
@@ -99,7 +85,7 @@ func (m MirrorView) outage(node string) []Trouble {
 func failedDisk(state string) bool { return state == "Diskless" || state == "Failed" }
 
 // lostRedundancy lists why the two nodes do not hold the same current data.
-func (m MirrorView) lostRedundancy() (list []Trouble) {
+func (m MirrorView) lostRedundancy() (list []model.Trouble) {
 	if !m.Whole() {
 		list = append(list, m.trouble(m.degradation(), false, "%s", m))
 	}

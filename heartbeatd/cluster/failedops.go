@@ -1,0 +1,80 @@
+package cluster
+
+import (
+	"slices"
+
+	"example.org/classicha.git/heartbeatd/cluster/internal/failedops"
+	"example.org/classicha.git/heartbeatd/message"
+)
+
+// This file connects the node with package failedops, which keeps failed starts and stops visible.
+
+// SavedFailedStop is a failed stop that is still reported after a restart in place.
+type SavedFailedStop = failedops.SavedFailedStop
+
+// noteStarts records the results of the starts in a job that has ended.
+func (n *Node) noteStarts(j *job, ev JobDone) {
+	for _, g := range j.groups {
+		switch inPart := n.services.InPart(g); {
+		case j.kind == Acquire && (slices.Contains(ev.Failed, g) || inPart):
+			n.failedOps.StartFailed(n.now, g, ev.Reason)
+		case j.kind == Acquire, n.here[g].state == GroupRunning && !inPart:
+			n.failedOps.Started(g)
+		}
+	}
+}
+
+// noteStops records the results of the stops in a job that has ended.
+func (n *Node) noteStops(j *job, ev JobDone) {
+	failed := ev.Stuck
+	if j.kind == Release {
+		failed = ev.Failed
+		for _, g := range j.groups {
+			n.failedOps.Stopped(g)
+		}
+	}
+	for _, g := range failed {
+		if g < 0 || g >= len(n.here) {
+			continue
+		}
+		n.failedOps.StopFailed(n.now, g, ev.Reason)
+		if n.shutdown.phase != running { // alertTimers looks for no changes on a node that is stopping.
+			n.alerts.RaiseFailure(n.alertSnapshot(), g)
+		}
+	}
+}
+
+// fencingEndsStops handles the message by which any node, also this one, reports the result of a fencing.
+func (n *Node) fencingEndsStops(m *message.Message) {
+	if node := slices.Index(n.cfg.Nodes, m.Get("node")); node >= 0 && m.Get("result") == "OK" {
+		n.failedOps.ClearPeer(node)
+	}
+}
+
+func (n *Node) viewFailedStops(v *View) {
+	failures, troubles := n.failedOps.Stops()
+	v.Failures = append(v.Failures, failures...)
+	for _, t := range troubles {
+		v.addTrouble(t)
+	}
+}
+
+// readmitter is a policy that never chooses a node on which the start of a group has failed.
+type readmitter interface {
+	// readmit makes this node a candidate for the group again, and reports whether it is one.
+	readmit(group int) bool
+}
+
+// readmit leaves a group failed while it runs nowhere, because hb_cleanup starts nothing.
+func (k *many) readmit(g int) bool {
+	h := &k.n.here[g]
+	if h.state != GroupFailed {
+		return true
+	}
+	if k.n.runnerOf(g) == nil || k.state != resStable {
+		return false
+	}
+	h.become(GroupStopped, "")
+	k.report("")
+	return true
+}

@@ -1,0 +1,71 @@
+// Package mirror interprets the state of the DRBD volumes that the groups use: whether both nodes have all data, which
+// problems there are, and whether applications only wait for a mirror.
+package mirror
+
+import (
+	"fmt"
+	"slices"
+
+	"example.org/classicha.git/heartbeatd/cluster/internal/model"
+)
+
+// MirrorView is a volume of a DRBD resource that a group uses (drbddisk), as this node sees it.
+type MirrorView struct {
+	Group      string  `json:"group"` // its key
+	Name       string  `json:"name"`  // r0, or r0/1 with several volumes
+	Connection string  `json:"connection"`
+	Disk       string  `json:"disk"`
+	PeerDisk   string  `json:"peer_disk"`
+	Percent    float64 `json:"percent,omitempty"` // of a resync
+	Problem    string  `json:"problem,omitempty"` // why nothing is known of it
+	// Undecided is how many KiB a verify found to differ, for which the operator has to choose the good copy.
+	Undecided uint64 `json:"undecided_kib,omitempty"`
+	// OutOfSync is how many KiB differ although the mirror is connected and no resync runs, as after a verify by a kernel.
+	OutOfSync  uint64     `json:"out_of_sync_kib,omitempty"`
+	SplitBrain bool       `json:"split_brain,omitempty"`
+	Suspended  Suspension `json:"suspended,omitempty"` // why applications wait
+}
+
+// Whole reports whether both nodes have all data. A running verify does not change that.
+func (m MirrorView) Whole() bool {
+	connected := m.Connection == "Connected" || m.Connection == "VerifyS" || m.Connection == "VerifyT"
+	return m.Problem == "" && connected && m.Disk == "UpToDate" && m.PeerDisk == "UpToDate"
+}
+
+func (m MirrorView) String() string {
+	if m.Problem != "" {
+		return fmt.Sprintf("mirror %s of group %s: %s", m.Name, m.Group, m.Problem)
+	}
+	text := fmt.Sprintf("mirror %s of group %s: %s", m.Name, m.Group, m.Connection)
+	if m.Percent > 0 {
+		text += fmt.Sprintf(" %.1f %%", m.Percent)
+	}
+	return text + fmt.Sprintf(", this disk %s, the other %s", m.Disk, m.PeerDisk)
+}
+
+// Connected reports whether the peer answers, whatever the state of the disks is.
+func (m MirrorView) Connected() bool {
+	switch m.Connection {
+	case "", "StandAlone", "Disconnecting", "Unconnected", "Timeout", "BrokenPipe", "NetworkFailure", "ProtocolError", "TearDown", "WFConnection", "WFReportParams":
+		return false
+	}
+	return m.Problem == ""
+}
+
+// List is the mirrors of some groups.
+type List []MirrorView
+
+// Of returns the mirrors of the selected groups.
+func (l List) Of(layout *model.Layout, selected func(group int) bool) (list List) {
+	for _, m := range l {
+		if g := layout.GroupIndex(m.Group); g >= 0 && selected(g) {
+			list = append(list, m)
+		}
+	}
+	return list
+}
+
+// InSync reports whether both nodes have the same data on all mirrors.
+func (l List) InSync() bool {
+	return !slices.ContainsFunc(l, func(m MirrorView) bool { return !m.Whole() || m.Undecided > 0 })
+}

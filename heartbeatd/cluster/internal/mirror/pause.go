@@ -1,0 +1,46 @@
+package mirror
+
+import (
+	"slices"
+	"time"
+
+	"example.org/classicha.git/heartbeatd/cluster/internal/model"
+)
+
+// DaemonLimit is how long a pause may last while drbdd is missing or has not resumed its devices.
+const DaemonLimit = 5 * time.Minute
+
+// Pause tracks whether the applications of one group wait for its mirrors, so that restarting them would not help.
+type Pause struct {
+	active  bool
+	giveUp  time.Time // when the wait for drbdd ends; zero if the pause has another cause
+	resumed time.Time // when the last pause ended
+}
+
+// Update takes the new state of the group's mirrors. A stalled mirror is not a pause: its disk may hang for good, and
+// only failed checks move the group away from it.
+func (p *Pause) Update(now time.Time, mirrors List) {
+	has := func(causes ...Suspension) bool {
+		return slices.ContainsFunc(mirrors, func(m MirrorView) bool { return slices.Contains(causes, m.Suspended) })
+	}
+	switch {
+	case has(SuspendedStalled):
+		*p = Pause{}
+	case has(SuspendedNoDaemon, SuspendedResuming):
+		if p.giveUp.IsZero() {
+			*p = Pause{active: true, giveUp: now.Add(DaemonLimit)}
+		}
+	case has(SuspendedFencing, SuspendedNoData, SuspendedByUser, SuspendedByKernel):
+		*p = Pause{active: true}
+	case p.active:
+		*p = Pause{resumed: now}
+	}
+}
+
+// Active reports whether the applications are waiting.
+func (p *Pause) Active(now time.Time) bool { return p.active && !model.Due(now, p.giveUp) }
+
+// Covers reports whether a check that began at that time did so before the last pause had been over for longer than grace.
+func (p *Pause) Covers(began time.Time, grace time.Duration) bool {
+	return !p.resumed.IsZero() && !began.After(p.resumed.Add(grace))
+}

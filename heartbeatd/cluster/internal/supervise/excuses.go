@@ -1,0 +1,60 @@
+package supervise
+
+import (
+	"slices"
+	"time"
+
+	"example.org/classicha.git/heartbeatd/cluster/internal/mirror"
+	"example.org/classicha.git/heartbeatd/cluster/internal/model"
+	"example.org/classicha.git/heartbeatd/monitor"
+)
+
+// This file decides when a failed check is not the fault of its service: the group's mirror is paused, or the cluster
+// itself has left the service stopped. Such a check is not counted, and nothing is restarted for it.
+
+// MirrorsChanged takes the new state of the mirrors.
+func (s *Supervisor) MirrorsChanged(mirrors mirror.List) {
+	for g := range s.groups {
+		s.groups[g].pause.Update(s.cluster.Now(), mirrors.Of(s.Layout, func(o int) bool { return o == g }))
+	}
+}
+
+// excuse takes an answer that must not count against the service of monitor i, and reports whether this is one.
+func (s *Supervisor) excuse(i int, answer monitor.Answer, reason string) bool {
+	if answer != monitor.Bad && answer != monitor.Late && answer != monitor.Stalled {
+		return false
+	}
+	m, pause, now := &s.services[i], &s.groups[s.Monitors[i].Group].pause, s.cluster.Now()
+	switch {
+	case pause.Active(now), pause.Covers(m.askedAt, m.Grace):
+		if m.State == monitor.Well {
+			name, key := s.names(i)
+			s.out.Logf(model.Info, "the check of %s of group %s has failed during or just after a pause of its mirror, and is not counted: %s", name, key, reason)
+		}
+		m.Excuse(now, reason, time.Second)
+	case answer != monitor.Stalled && s.leftStopped(i):
+		m.Excuse(now, reason, m.Interval)
+	default:
+		return false
+	}
+	m.heard, m.stall = now, ""
+	return true
+}
+
+// leftStopped reports that the resource of monitor i is stopped because an earlier one in its group does not start, and
+// that the monitor of that one is going to start or move both.
+func (s *Supervisor) leftStopped(i int) bool {
+	at := &s.Monitors[i]
+	g := &s.groups[at.Group]
+	return at.Resource >= g.halted && slices.ContainsFunc(g.monitors, func(o int) bool {
+		return s.Monitors[o].Resource < at.Resource && s.services[o].beingRecovered()
+	})
+}
+
+// beingRecovered reports whether a restart or a failover is under way or planned.
+func (m *service) beingRecovered() bool {
+	if m.State == monitor.Failed {
+		return !m.RetryAt().IsZero()
+	}
+	return m.State == monitor.Restarting || m.State == monitor.Leaving
+}

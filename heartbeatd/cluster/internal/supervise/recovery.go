@@ -1,0 +1,148 @@
+package supervise
+
+import (
+	"slices"
+	"time"
+
+	"example.org/classicha.git/heartbeatd/cluster/internal/model"
+	"example.org/classicha.git/heartbeatd/monitor"
+)
+
+// This file handles a service that has failed: it is restarted, its group fails over, or it stays failed.
+
+// failed records a failure that affects the resources of the group from the index from on.
+func (s *Supervisor) failed(i, from int, reason string) {
+	m, now := &s.services[i], s.cluster.Now()
+	m.from, m.failing = from, true
+	name, key := s.names(i)
+	s.out.Logf(model.Error, "%s of group %s has failed: %s", name, key, reason)
+	switch want := m.Fail(now, reason); {
+	case want == monitor.Again:
+		m.Hold(monitor.Restarting, now)
+	case want == monitor.Away && s.failOver(i):
+	default:
+		s.stayFailed(i)
+	}
+}
+
+func (s *Supervisor) stayFailed(i int) {
+	m, now := &s.services[i], s.cluster.Now()
+	m.Settle(now)
+	if m.Action == monitor.Alert && s.InPart(s.Monitors[i].Group) {
+		m.TryAgain(now) // The service has not ended: its start is still to be completed.
+	}
+	if at := m.RetryAt(); !at.IsZero() {
+		name, key := s.names(i)
+		s.out.Logf(model.Error, "%s of group %s has failed for good and does not fail over: it stays on this node and will be restarted in %s", name, key, at.Sub(now))
+	}
+}
+
+// recover takes the next step for a failed service as soon as that is possible.
+func (s *Supervisor) recover(i int) {
+	m, g, now := &s.services[i], s.Monitors[i].Group, s.cluster.Now()
+	switch m.State {
+	case monitor.Restarting:
+		if s.cluster.MayRestart(g) && !s.groups[g].pause.Active(now) {
+			s.restart(i)
+		}
+	case monitor.Leaving:
+		if model.Due(now, m.leaveBy) {
+			s.out.Logf(model.Warn, "no other node has taken over group %s", s.Groups[g].Key)
+			s.groups[g].marked = false
+			// The random part keeps two nodes that have asked each other at the same time from doing so again.
+			m.leaveAfter = now.Add(LeaveAgain + time.Duration(s.dice.Intn(int(LeaveAgain))))
+			s.stayFailed(i)
+		}
+	case monitor.Failed:
+		switch {
+		case m.Action == monitor.Failover && s.failOver(i):
+		case m.Retry(now):
+			m.Hold(monitor.Restarting, now)
+			s.recover(i)
+		}
+	}
+}
+
+// restart restarts a service and all resources after it in its group.
+func (s *Supervisor) restart(i int) {
+	at := &s.Monitors[i]
+	name, key := s.names(i)
+	s.out.Logf(model.Info, "restarting %s of group %s", name, key)
+	for _, o := range s.groups[at.Group].monitors { // A resource can have several monitors.
+		if s.Monitors[o].Resource == at.Resource {
+			s.services[o].Started(s.cluster.Now())
+		}
+	}
+	s.out.Restart(i, min(s.services[i].from, s.groups[at.Group].halted))
+}
+
+// Restarted takes the result of a restart. After a successful one the checks begin again, with their grace period.
+func (s *Supervisor) Restarted(i, from int, ok bool, reason string) {
+	g := s.Monitors[i].Group
+	if ok {
+		s.Completed(g)
+		return
+	}
+	s.groups[g].halted = min(s.groups[g].halted, from)
+	s.services[i].Begin(s.cluster.Now(), 0)
+	s.failed(i, from, reason)
+}
+
+// StartedInPart records that a group runs except for its resources from the index from on. The nearest monitor takes
+// care of those.
+func (s *Supervisor) StartedInPart(g, from int, reason string) {
+	s.groups[g].halted = from
+	for _, i := range s.groups[g].monitors {
+		if s.Monitors[i].Resource >= from || i == slices.Max(s.groups[g].monitors) {
+			s.services[i].Begin(s.cluster.Now(), 0)
+			s.failed(i, from, reason)
+			return
+		}
+	}
+}
+
+// failOver requests the failover of the group of a failed service, and reports whether another node can take it now.
+func (s *Supervisor) failOver(i int) bool {
+	m, g, now := &s.services[i], s.Monitors[i].Group, s.cluster.Now()
+	if s.groups[g].pause.Active(now) || now.Before(m.leaveAfter) || !s.cluster.MayLeave(g) {
+		return false
+	}
+	name, key := s.names(i)
+	s.out.Logf(model.Warn, "group %s must fail over to another node, because %s has failed here: %s", key, name, m.Reason)
+	s.mark(g, i)
+	m.Hold(monitor.Leaving, now)
+	m.leaveBy = now.Add(s.leaveLimit)
+	s.out.Leave(g)
+	return true
+}
+
+// Forget is hb_cleanup: it clears the failures and marks of the resources that the operator means.
+func (s *Supervisor) Forget(typed string) (list []model.Forgotten) {
+	for i := range s.services {
+		name, key := s.names(i)
+		if !model.Means(typed, name) {
+			continue
+		}
+		g := &s.groups[s.Monitors[i].Group]
+		if count := s.services[i].Forget(s.cluster.Now()); count > 0 || g.marked {
+			s.out.Logf(model.Info, "the failures of %s of group %s have been cleared", name, key)
+			list = append(list, model.Forgotten{Resource: name, Node: s.Node(), Failures: count})
+		}
+		g.marked = false
+	}
+	return list
+}
+
+// ForgetReported clears the failures of those resources that the peers have reported.
+func (s *Supervisor) ForgetReported(typed string) (list []model.Forgotten) {
+	for _, node := range s.Others {
+		s.peers[node].fails = slices.DeleteFunc(s.peers[node].fails, func(c CheckView) bool {
+			meant := model.Means(typed, c.Resource)
+			if meant {
+				list = append(list, model.Forgotten{Resource: c.Resource, Node: s.Nodes[node], Failures: c.FailCount})
+			}
+			return meant
+		})
+	}
+	return list
+}

@@ -1,0 +1,282 @@
+// Package supervise runs the monitors of the groups on this node, and decides what to do about a service that fails.
+//
+// A failed service is restarted in place. If it keeps failing, its group fails over, and this node marks the group:
+// no monitor brings it back until the service has been healthy for long, the daemon starts anew, or the operator runs
+// hb_cleanup. So a service that is broken everywhere comes to rest on one node. secondchance.go has the exception.
+//
+// The package only requests restarts and failovers. The cluster core decides where a group runs.
+package supervise
+
+import (
+	"slices"
+	"time"
+
+	"example.org/classicha.git/heartbeatd/cluster/internal/mirror"
+	"example.org/classicha.git/heartbeatd/cluster/internal/model"
+	"example.org/classicha.git/heartbeatd/monitor"
+	"example.org/classicha.git/internal/random"
+)
+
+// Cluster is what a Supervisor can find out.
+type Cluster interface {
+	Now() time.Time
+	Maintenance() bool
+	Running(group int) bool
+	Stopped(group int) bool
+	// Undisturbed reports that this node is not stopping or in maintenance mode, and has no job for the group.
+	Undisturbed(group int) bool
+	// Watched reports that the group runs here and is undisturbed.
+	Watched(group int) bool
+	// Restarting returns the monitor whose restart is running.
+	Restarting() (monitor int, ok bool)
+	// MayRestart reports that no job runs, and that no other node has the group or is about to get it.
+	MayRestart(group int) bool
+	// MayLeave reports that another node can take the group now.
+	MayLeave(group int) bool
+	// Unreachable reports that the resource is a virtual IP whose interface has no carrier.
+	Unreachable(r model.ResourceAt) bool
+	Alive(node int) bool
+	// ActivePeer returns another node that runs the group.
+	ActivePeer(group int) (node int, ok bool)
+}
+
+// Output is what a Supervisor can request.
+type Output interface {
+	model.Logger
+	Ask(monitor int, id uint64)
+	DropAsk(id uint64)
+	// Restart restarts the group of a monitor from the resource with the index from on. Restarted reports the result.
+	Restart(monitor, from int)
+	// Leave asks the policy to move the group to another node.
+	Leave(group int)
+}
+
+const (
+	// LeaveAgain is the shortest wait after a failover that no node has accepted.
+	LeaveAgain = 30 * time.Second
+	// restartPoll is how often a restart that has to wait for a job or a switchover is tried.
+	restartPoll = 500 * time.Millisecond
+	// spreadOver is the number of services whose first checks are spread over one second.
+	spreadOver = 20
+)
+
+// Supervisor holds the state of all monitors of this node, and what the peers have reported of theirs.
+type Supervisor struct {
+	*model.Layout
+	cluster    Cluster
+	out        Output
+	dice       *random.Source
+	leaveLimit time.Duration
+
+	services []service // by monitor
+	groups   []group
+	peers    []report // by node
+	lastAsk  uint64
+	pauses   int64 // how often this machine was suspended for so long that an answer may be late for that reason
+}
+
+// service is the state of one monitor.
+type service struct {
+	monitor.Watch
+	from    int  // the first resource of its group that its failure affects
+	failing bool // it has failed, and no check has passed since
+
+	ask     uint64 // the ID of the last check
+	askedAt time.Time
+	pauses  int64 // Supervisor.pauses at that time
+	took    time.Duration
+
+	heard time.Time // the last conclusive answer, or when the checks began
+	stall string    // why the answers since then were inconclusive
+
+	leaveBy    time.Time // in the state Leaving: the failover counts as refused then
+	leaveAfter time.Time // after a refused failover: the next one is not requested earlier
+}
+
+type group struct {
+	monitors []int
+	halted   int    // the first resource that a failed start or restart has left stopped, or the number of resources
+	marked   bool   // this node has given the group up, because a service failed or did not start
+	chance   chance // valid while marked
+	pause    mirror.Pause
+}
+
+// New returns a Supervisor. A failover that has not begun after leaveLimit counts as refused.
+func New(layout *model.Layout, leaveLimit time.Duration, dice *random.Source, cluster Cluster, out Output) *Supervisor {
+	s := &Supervisor{
+		Layout: layout, cluster: cluster, out: out, dice: dice, leaveLimit: leaveLimit,
+		services: make([]service, len(layout.Monitors)),
+		groups:   make([]group, len(layout.Groups)),
+		peers:    make([]report, len(layout.Nodes)),
+	}
+	for i, m := range layout.Monitors {
+		s.services[i].Rule = m.Rule
+		s.groups[m.Group].monitors = append(s.groups[m.Group].monitors, i)
+	}
+	for g := range s.groups {
+		s.Completed(g)
+	}
+	return s
+}
+
+// names returns the resource of a monitor and the key of its group.
+func (s *Supervisor) names(i int) (resource, key string) {
+	m := &s.Monitors[i]
+	return s.Groups[m.Group].Resources[m.Resource], s.Groups[m.Group].Key
+}
+
+// Completed records that a group has been started or stopped as a whole.
+func (s *Supervisor) Completed(g int) { s.groups[g].halted = len(s.Groups[g].Resources) }
+
+// InPart reports whether the last resources of a running group have not been started.
+func (s *Supervisor) InPart(g int) bool { return s.groups[g].halted < len(s.Groups[g].Resources) }
+
+// MachinePaused records that this machine was suspended. The checks in progress may be late for that reason.
+func (s *Supervisor) MachinePaused() { s.pauses++ }
+
+// failsByCarrier reports whether monitor i belongs to a virtual IP without carrier. Such a monitor counts as failed, but
+// its check does not run: a restart on this node cannot bring the carrier back. In a group that has started only in
+// part the monitor goes on, because it is what starts the rest.
+func (s *Supervisor) failsByCarrier(i int) bool {
+	m := &s.Monitors[i]
+	return s.cluster.Unreachable(model.ResourceAt{Group: m.Group, Resource: m.Resource}) && !s.InPart(m.Group)
+}
+
+// checksExpected reports whether the checks of group g should be answering, so that a missing answer is a problem.
+func (s *Supervisor) checksExpected(g int) bool {
+	i, restarting := s.cluster.Restarting()
+	if restarting && s.Monitors[i].Group == g {
+		return false
+	}
+	return s.cluster.Running(g) && !s.cluster.Maintenance()
+}
+
+// Timers begins the checks that are due, and carries on the recovery of failed services.
+func (s *Supervisor) Timers() {
+	now := s.cluster.Now()
+	for i := range s.services {
+		m, g := &s.services[i], s.Monitors[i].Group
+		m.failing = m.failing && !s.cluster.Stopped(g) // When the group returns, the service has not failed yet.
+		noCarrier := s.failsByCarrier(i)
+		if m.heard.IsZero() || noCarrier || !s.checksExpected(g) {
+			m.heard, m.stall = now, ""
+		}
+		if noCarrier || !s.cluster.Watched(g) {
+			s.endChecks(i)
+			continue
+		}
+		if m.State == monitor.Off {
+			m.Begin(now, time.Duration(i%spreadOver)*time.Second/spreadOver)
+			m.heard = now
+		}
+		s.recover(i)
+		if m.Due(now) {
+			m.askedAt, m.pauses = now, s.pauses
+			m.ask = s.ask(i)
+		}
+	}
+	for g := range s.groups {
+		s.unmarkIfHealthy(g)
+	}
+	for g := range s.groups {
+		s.gatherEvidence(g)
+	}
+}
+
+// Next returns when Timers has to be called, or the zero time.
+func (s *Supervisor) Next() (at time.Time) {
+	for i := range s.services {
+		if !s.cluster.Watched(s.Monitors[i].Group) {
+			continue
+		}
+		m := &s.services[i]
+		at = model.Earlier(at, m.Next())
+		switch m.State {
+		case monitor.Restarting:
+			at = model.Earlier(at, s.cluster.Now().Add(restartPoll))
+		case monitor.Leaving:
+			at = model.Earlier(at, m.leaveBy)
+		}
+	}
+	return at
+}
+
+func (s *Supervisor) ask(i int) (id uint64) {
+	s.lastAsk++
+	s.out.Ask(i, s.lastAsk)
+	return s.lastAsk
+}
+
+// endChecks stops checking a service whose group moves or does not run here.
+func (s *Supervisor) endChecks(i int) {
+	m := &s.services[i]
+	if m.State == monitor.Off {
+		return
+	}
+	if m.ask != 0 {
+		s.out.DropAsk(m.ask) // An answered check may still be watching a process, whose exit is expected now.
+		m.ask = 0
+	}
+	m.End()
+}
+
+// JobBegins ends the checks of groups whose scripts are about to run.
+func (s *Supervisor) JobBegins(groups []int) {
+	for _, g := range groups {
+		s.dropStandbyCheck(g)
+	}
+	for i := range s.services {
+		if slices.Contains(groups, s.Monitors[i].Group) {
+			s.endChecks(i)
+		}
+	}
+}
+
+// Answered takes the result of a check of monitor i. The ID 0 is no result, but a request to check at once.
+func (s *Supervisor) Answered(i int, id uint64, answer monitor.Answer, reason string) {
+	if i < 0 || i >= len(s.services) {
+		return
+	}
+	switch m := &s.services[i]; {
+	case id == 0:
+		m.Soon(s.cluster.Now())
+	case id == s.groups[s.Monitors[i].Group].chance.ask:
+		s.standbyAnswered(i, answer)
+	case id != m.ask || !m.Asked():
+	case s.excuse(i, answer, reason):
+	case answer == monitor.Late && m.pauses != s.pauses: // It was this machine that was late.
+		s.judge(i, monitor.Stalled, reason)
+	default:
+		s.judge(i, answer, reason)
+	}
+}
+
+func (s *Supervisor) judge(i int, answer monitor.Answer, reason string) {
+	m, at, now := &s.services[i], &s.Monitors[i], s.cluster.Now()
+	if answer == monitor.Stalled {
+		m.stall = reason
+	} else {
+		m.heard, m.stall = now, ""
+	}
+	was, warning := m.State, m.Warning
+	m.took = now.Sub(m.askedAt)
+	failure := m.Answer(now, answer, reason)
+	if g := &s.groups[at.Group]; m.State == monitor.Well && at.Resource == g.halted {
+		g.halted++ // It has been started by other means.
+	}
+	name, key := s.names(i)
+	switch {
+	case failure:
+		s.failed(i, at.Resource, reason)
+	case m.State == monitor.Doubt && was == monitor.Well:
+		s.out.Logf(model.Info, "%s of group %s failed a check: %s", name, key, reason)
+	case m.State == monitor.Well && m.failing:
+		m.failing = false
+		s.out.Logf(model.Info, "%s of group %s is healthy again", name, key)
+	case m.State == monitor.Unable && was != monitor.Unable:
+		s.out.Logf(model.Warn, "the health of %s of group %s is unknown: %s", name, key, reason)
+	}
+	if m.Warning != "" && warning == "" {
+		s.out.Logf(model.Warn, "%s of group %s works, but its check warns: %s", name, key, m.Warning)
+	}
+}
