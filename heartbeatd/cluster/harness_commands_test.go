@@ -263,7 +263,8 @@ var nodeCommands = map[string]func(m *machine, a args){
 	},
 
 	// What the daemon observes.
-	"no-network": func(m *machine, _ args) { m.reply(cluster.NoNetwork{}) },
+	"wants-check": func(m *machine, _ args) { m.reply(cluster.Answered{}) },
+	"no-network":  func(m *machine, _ args) { m.reply(cluster.NoNetwork{}) },
 	"ping-reply": func(m *machine, a args) {
 		reply := message.New("t", "NS_st", "st", "ping", "info", "ping", "src", a.word(0), "ts", "1")
 		m.reply(cluster.Packet{Link: cmp.Or(a.named("link")["link"], a.word(0)), Frame: reply.AppendNetstring(nil, m.cfg.Keys, true)})

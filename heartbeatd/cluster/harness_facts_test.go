@@ -26,7 +26,7 @@ type fact struct {
 // These are the first words of facts. A pattern with another word is refused, because a misspelt "never" would pass.
 var (
 	actionKinds = strings.Fields(`send job fence log alert probe suspect was_reset reset_lied announce remember run_rc exit reexec emergency
-		ask_witness quorum_taken maintain_done by_hand_done cleanup_done links_reset check_off`)
+		ask_witness quorum_taken maintain_done by_hand_done cleanup_done links_reset drop_ask check_off`)
 	viewKinds = strings.Fields("self peer link group trouble cause warning failure check mirror drift counter witness")
 )
 
@@ -217,7 +217,8 @@ func (h *harness) matches(p pattern, f fact) bool {
 		return false
 	}
 	for i, word := range p.words {
-		if word != f.words[i] && !(p.overlap && slices.Contains(list(f.words[i]), word)) {
+		listed := p.overlap && slices.Contains(list(f.words[i]), word)
+		if word != f.words[i] && !listed {
 			return false
 		}
 	}

@@ -68,6 +68,9 @@ func (m *machine) start(saved cluster.Saved, inPlace bool) {
 	m.h.boots++
 	m.generation, m.saved, m.job, m.unanswered = m.cfg.Generation+1, cluster.Saved{}, nil, nil
 	m.node = cluster.New(m.cfg, m.h.boots, saved)
+	if !m.node.Next().IsZero() {
+		m.h.failf("%s wants a Tick before its first Step", m.name)
+	}
 	m.asker = quorum.Asker{Node: m.cfg.Node, Run: m.cfg.Generation}
 	m.reply(cluster.Tick{})
 }
