@@ -1,9 +1,7 @@
 package replica_test
 
 import (
-	"bytes"
 	"testing"
-	"time"
 
 	"example.org/classicha.git/drbdd/replica"
 	"example.org/classicha.git/drbdd/wire"
@@ -25,28 +23,20 @@ var (
 	drbddPeer  = wire.Dialect{Version: 101, Features: wire.AllFeatures, Ordered: true}
 )
 
-// discardHost is a node with that disk, which has met a peer with those queue limits. actions collects what it does.
-func discardHost(t *testing.T, d discardDisk, peer wire.Dialect, limits wire.QueueLimits, actions *[]replica.Action) *host {
-	o := replica.DefaultDiskOptions()
-	o.DiscardZeroesIfAligned, o.RSDiscard = d.ifAligned, d.rsDiscard
-	o.PlanAhead, o.ResyncRate = 0, 1000 // 25 blocks per turn
-	at := backing(t, o, inSync)
-	at.CanDiscard, at.DiscardZeroes, at.DiscardGranularity = d.discards, d.zeroes, d.granularity
-	h := &host{t: t, now: time.Unix(1e9, 0), held: map[replica.Buf]bool{}, r: replica.New(replica.Config{Name: "r0"}, 1)}
-	h.command(replica.NewMinor{})
-	h.command(at)
-	h.command(replica.Connect{Options: replica.DefaultNetOptions()})
-	h.step(replica.Up{Dialect: peer})
-	h.hear(wire.CmdProtocol, wire.Protocol{Protocol: 3})
-	h.hear(wire.CmdSizes, wire.Sizes{DSize: hostSectors, CSize: hostSectors, MaxBioSize: 1 << 20, HasLimits: true, Limits: limits})
-	h.watch = func(a replica.Action) { *actions = append(*actions, a) }
-	return h
-}
-
-func (h *host) connectInSync() {
-	h.hear(wire.CmdUUIDs, wire.UUIDs{Current: 0x1234})
-	h.hear(wire.CmdState, secondary(wire.WFReportParams))
-	h.hear(wire.CmdState, secondary(wire.Connected))
+// startWithDisk starts a node with that disk, and the handshake with a peer that has those queue limits.
+func startWithDisk(t *testing.T, d discardDisk, peer wire.Dialect, limits wire.QueueLimits) *script {
+	t.Helper()
+	s := newScript(t)
+	s.replaceHost(replica.Config{Name: "r0"})
+	attach := s.attach(&args{script: s, words: []string{"resync-rate=1000"}}, nil) // This is 25 blocks per turn.
+	attach.Options.DiscardZeroesIfAligned, attach.Options.RSDiscard = d.ifAligned, d.rsDiscard
+	attach.CanDiscard, attach.DiscardZeroes, attach.DiscardGranularity = d.discards, d.zeroes, d.granularity
+	s.peer.dialect, s.peer.limits = peer, limits
+	s.run("new-minor")
+	s.postCommand("attach", attach)
+	s.settle()
+	s.run("connect csums-alg=none; handshake; forget")
+	return s
 }
 
 // discardOutcome is what became of one discard.
@@ -58,9 +48,9 @@ type discardOutcome struct {
 	err    replica.Errno
 }
 
-func outcomeOf(actions []replica.Action) (o discardOutcome) {
-	for _, a := range actions {
-		switch a := a.(type) {
+func outcomeOf(history []record) (o discardOutcome) {
+	for _, r := range history {
+		switch a := r.action.(type) {
 		case replica.Disk:
 			if a.Op == replica.Discard || a.Op == replica.Zero {
 				o.op, o.sparse = a.Op, a.Sparse
@@ -78,10 +68,10 @@ func outcomeOf(actions []replica.Action) (o discardOutcome) {
 
 func TestDiscardOnThePrimary(t *testing.T) {
 	var (
-		discard   = replica.Request{ID: 1, Op: replica.Discard, Size: 1 << 20}
-		hole      = replica.Request{ID: 1, Op: replica.Zero, Unmap: true, Hole: true, Size: 1 << 20}
-		smallHole = replica.Request{ID: 1, Op: replica.Zero, Unmap: true, Hole: true, Size: 32 << 10}
-		zeroes    = replica.Request{ID: 1, Op: replica.Zero, Unmap: true, Size: 1 << 20}
+		discard   = replica.Request{Op: replica.Discard, Size: 1 << 20}
+		hole      = replica.Request{Op: replica.Zero, Unmap: true, Hole: true, Size: 1 << 20}
+		smallHole = replica.Request{Op: replica.Zero, Unmap: true, Hole: true, Size: 32 << 10}
+		zeroes    = replica.Request{Op: replica.Zero, Unmap: true, Size: 1 << 20}
 		good      = wire.QueueLimits{Discard: 1, DiscardZeroes: 1}
 		bare      = wire.QueueLimits{Discard: 1}
 		chunked   = wire.QueueLimits{Discard: 1, IOOpt: 64 << 10}
@@ -109,17 +99,15 @@ func TestDiscardOnThePrimary(t *testing.T) {
 		"earlier drbdd with thin disks": {thinDisk, drbddPeer, bare, hole, refused},
 	} {
 		t.Run(name, func(t *testing.T) {
-			var actions []replica.Action
-			h := discardHost(t, c.disk, c.peer, c.limits, &actions)
-			h.connectInSync()
-			h.command(replica.PrimaryCmd{})
-			h.step(replica.Packet{Sock: wire.MetaSocket, Cmd: wire.CmdPingAck})
-			h.step(replica.Packet{Sock: wire.MetaSocket, Cmd: wire.CmdStateChgReply, Body: wire.StateReply{Result: wire.Success}})
-			h.step(c.request)
-			if got := outcomeOf(actions); got != c.want {
+			s := startWithDisk(t, c.disk, c.peer, c.limits)
+			s.run(`recv P_UUIDS; recv P_STATE WFReportParams Secondary UpToDate
+				recv P_STATE Connected Secondary/Secondary UpToDate/UpToDate; promote`)
+			s.postRequest("request", c.request)
+			s.settle()
+			if got := outcomeOf(s.history); got != c.want {
 				t.Errorf("got %+v, want %+v", got, c.want)
 			}
-			if offered := h.r.View().Volumes[0].CanDiscard; c.request != zeroes && offered == (c.want == refused) {
+			if offered := s.volume().CanDiscard; c.request != zeroes && offered == (c.want == refused) {
 				t.Errorf("the view says that discards are offered: %v", offered)
 			}
 		})
@@ -135,17 +123,16 @@ func TestDiscardOnTheSecondary(t *testing.T) {
 	}{
 		"thin disk":             {thinDisk, kernelPeer, 0, replica.SparseTrusted},
 		"hole":                  {thinDisk, drbddPeer, wire.DPZeroes, replica.SparseChecked},
-		"peer without P_ZEROES": {thinDisk, dialect, 0, replica.SparseChecked},
+		"peer without P_ZEROES": {thinDisk, kernelDialect, 0, replica.SparseChecked},
 		"option off":            {untrustedDisk, kernelPeer, 0, replica.SparseCompared},
 		"disk without discards": {plainDisk, kernelPeer, 0, replica.SparseCompared},
 	} {
 		t.Run(name, func(t *testing.T) {
-			var actions []replica.Action
-			h := discardHost(t, c.disk, c.peer, wire.QueueLimits{}, &actions)
-			h.connectInSync()
-			h.state(wire.Connected, wire.UpToDate, wire.UpToDate)
-			h.hear(wire.CmdTrim, wire.Trim{Data: wire.Data{BlockID: 1, Seq: 1, Flags: wire.DPDiscard | c.flags}, Size: 1 << 20})
-			if got, want := outcomeOf(actions), (discardOutcome{op: replica.Zero, sparse: c.want}); got != want {
+			s := startWithDisk(t, c.disk, c.peer, wire.QueueLimits{})
+			s.run(`recv P_UUIDS; recv P_STATE WFReportParams Secondary UpToDate
+				recv P_STATE Connected Primary/Secondary UpToDate/UpToDate`)
+			s.step(packet(wire.CmdTrim, wire.Trim{Data: wire.Data{BlockID: 1, Seq: 1, Flags: wire.DPDiscard | c.flags}, Size: 1 << 20}))
+			if got, want := outcomeOf(s.history), (discardOutcome{op: replica.Zero, sparse: c.want}); got != want {
 				t.Errorf("got %+v, want %+v", got, want)
 			}
 		})
@@ -161,29 +148,24 @@ func TestThinResyncPieces(t *testing.T) {
 		"chunks above one piece": {4 << 20, 64 << 10, 1 << 20},
 	} {
 		t.Run(name, func(t *testing.T) {
-			var actions []replica.Action
 			d := discardDisk{discards: true, ifAligned: true, granularity: c.granularity, rsDiscard: c.option}
-			h := discardHost(t, d, kernelPeer, wire.QueueLimits{}, &actions)
-			h.hear(wire.CmdUUIDs, wire.UUIDs{Current: 0x1239, Bitmap: 0x1234})
-			h.state(wire.WFConnection, wire.UpToDate, wire.DUnknown)
-			h.step(replica.Packet{Sock: wire.DataSocket, Cmd: wire.CmdBitmap, Payload: bytes.Repeat([]byte{0xff}, hostSectors/8/8)})
-			h.step(replica.Packet{Sock: wire.DataSocket, Cmd: wire.CmdBitmap})
-			h.hear(wire.CmdSyncUUID, wire.SyncUUID{UUID: 0x1236})
-			h.tick(500 * time.Millisecond)
+			s := startWithDisk(t, d, kernelPeer, wire.QueueLimits{})
+			s.run(`recv P_UUIDS current=0x1239 bitmap=0x1234; recv P_STATE WFConnection Primary UpToDate
+				recv P_BITMAP marked=0-4095; recv P_SYNC_UUID 0x1236; wait 500ms; expect some send P_RS_THIN_REQ`)
 			next := uint64(0)
-			for _, a := range actions {
-				s, _ := a.(replica.Send)
-				q, ok := s.Body.(wire.BlockReq)
+			for _, r := range s.history {
+				sent, _ := r.action.(replica.Send)
+				q, ok := sent.Body.(wire.BlockReq)
 				if !ok {
 					continue
 				}
-				if s.Cmd != wire.CmdRSThinReq || q.Sector != next || q.Size != c.want {
-					t.Fatalf("got %s %s, want a thin request for %d bytes at sector %d", s.Cmd, q, c.want, next)
+				if sent.Cmd != wire.CmdRSThinReq || q.Sector != next || q.Size != c.want {
+					t.Fatalf("got %s %s, want a thin request for %d bytes at sector %d", sent.Cmd, q, c.want, next)
 				}
 				next += uint64(q.Size / 512)
 			}
-			h.hear(wire.CmdRSDeallocated, wire.BlockDesc{Size: c.want})
-			if got := outcomeOf(actions); got.sparse != replica.SparseChecked {
+			s.step(packet(wire.CmdRSDeallocated, wire.BlockDesc{Size: c.want}))
+			if got := outcomeOf(s.history); got.sparse != replica.SparseChecked {
 				t.Errorf("P_RS_DEALLOCATED became %+v, want a checked discard", got)
 			}
 		})

@@ -8,14 +8,11 @@ import (
 	"example.org/classicha.git/drbdd/metadata/mdio"
 	"example.org/classicha.git/drbdd/metadata/mdio/mdiotest"
 	"example.org/classicha.git/drbdd/replica"
-	"example.org/classicha.git/drbdd/wire"
 )
 
-// disk is a backing device with internal metadata that loses its power after some writes and
-// records.
-type disk struct {
+// internalDisk is a backing device with internal metadata, and the record of its last known size.
+type internalDisk struct {
 	memory
-	left   int // actions that are carried out yet
 	record metadata.LastKnown
 }
 
@@ -24,7 +21,7 @@ const (
 	small = 4 * mib
 )
 
-func (d *disk) ReadAt(p []byte, off int64) (int, error) {
+func (d *internalDisk) ReadAt(p []byte, off int64) (int, error) {
 	if off+int64(len(p)) > int64(len(d.memory)) {
 		return 0, io.ErrUnexpectedEOF
 	}
@@ -32,37 +29,29 @@ func (d *disk) ReadAt(p []byte, off int64) (int, error) {
 }
 
 // resize makes the disk larger, or smaller.
-func (d *disk) resize(size int) {
+func (d *internalDisk) resize(size int) {
 	m := make(memory, size)
 	copy(m, d.memory)
 	d.memory = m
 }
 
-// does carries out what the core wants of the metadata; nothing is answered once the power is off.
-func (d *disk) does(t *testing.T, h *host, a replica.Action) (mine bool) {
+// store carries out a write of metadata, or of the last known size.
+func (d *internalDisk) store(t *testing.T, a replica.Action) {
 	switch a := a.(type) {
 	case replica.Meta:
-		if d.left--; d.left < 0 {
-			return true
-		}
 		for _, w := range a.Writes {
 			if w.Off+int64(len(w.Data)) > int64(len(d.memory)) {
-				t.Errorf("a write of metadata at %d+%d, the disk has %d bytes", w.Off, len(w.Data), len(d.memory))
-				return true
+				t.Fatalf("a write of metadata at %d+%d, the disk has %d bytes", w.Off, len(w.Data), len(d.memory))
 			}
-			_, _ = d.WriteAt(w.Data, w.Off)
+			copy(d.memory[w.Off:], w.Data)
 		}
 	case replica.Remember:
-		if d.left--; d.left < 0 {
-			return true
-		}
 		d.record.Bytes, d.record.Also = int64(a.Sectors)*512, int64(a.Also)*512
 	}
-	return false
 }
 
 // attached is a node alone with a disk in use, some blocks of which are out of sync.
-func (d *disk) attached(t *testing.T) (*host, metadata.UUIDs) {
+func (d *internalDisk) attached(t *testing.T) (*script, metadata.UUIDs) {
 	l, err := metadata.NewLayout(metadata.Internal, int64(len(d.memory)), metadata.DefaultRing)
 	if err != nil {
 		t.Fatal(err)
@@ -87,16 +76,14 @@ func (d *disk) attached(t *testing.T) (*host, metadata.UUIDs) {
 		t.Fatal(err)
 	}
 	d.record = metadata.LastKnown{Bytes: int64(len(d.memory)), DeviceUUID: 7, Kept: true}
-	h := &host{t: t, held: map[replica.Buf]bool{}}
-	h.r = replica.New(replica.Config{Name: "r0"}, 1)
-	d.left = 1 << 30
-	h.watch = func(a replica.Action) { d.does(t, h, a) }
-	h.command(replica.NewMinor{})
-	h.command(replica.Attach{Options: replica.DefaultDiskOptions(), Super: s.Super, Layout: s.Layout, Bitmap: bm,
+	h := newScript(t)
+	h.replaceHost(replica.Config{Name: "r0"})
+	h.onFinish = func(a replica.Action) { d.store(t, a) }
+	h.run("new-minor")
+	h.postCommand("attach", replica.Attach{Options: replica.DefaultDiskOptions(), Super: s.Super, Layout: s.Layout, Bitmap: bm,
 		Backing: uint64(len(d.memory)) / 512, Usable: usable, MaxBioSize: mib, Name: "disk"})
-	if v := h.r.View().Volumes[0]; v.Disk != wire.UpToDate || v.OOS != 3 {
-		t.Fatalf("%s, %d blocks out of sync", v.Disk, v.OOS)
-	}
+	h.settle()
+	h.run("expect disk=UpToDate oos=3")
 	return h, s.Super.UUIDs
 }
 
@@ -107,7 +94,7 @@ func TestResizePowerCut(t *testing.T) {
 		for _, later := range []int{0, mib} {
 			ended := false
 			for n := 0; !ended; n++ {
-				d := &disk{memory: make(memory, small)}
+				d := &internalDisk{memory: make(memory, small)}
 				h, uuids := d.attached(t)
 				d.resize(to)
 				l, err := metadata.NewLayout(metadata.Internal, int64(to), metadata.DefaultRing)
@@ -118,15 +105,13 @@ func TestResizePowerCut(t *testing.T) {
 				if to < small {
 					c.Size = 2048
 				}
-				d.left = n
-				h.run(func(a replica.Action) bool {
-					if r, ok := a.(replica.Reply); ok {
-						ended = r.Error == 0 && r.Code == wire.Success
-					}
-					_, meta := a.(replica.Meta)
-					_, record := a.(replica.Remember)
-					return (meta || record) && d.left == 0 // no answer, and nothing more
-				}, replica.Command{ID: 1000, Do: c})
+				h.run("hold meta|remember")
+				h.postCommand("resize", c)
+				h.settle()
+				for i := 0; i < n && len(h.held) > 0; i++ {
+					h.run("finish meta|remember")
+				}
+				ended = h.facts()["resize"] == "Success"
 				d.resize(to + later)
 				f, err := mdio.Locate(d, int64(to+later), d.record)
 				if err != nil || f.Store == nil {
@@ -161,4 +146,25 @@ func TestResizePowerCut(t *testing.T) {
 			}
 		}
 	}
+}
+
+// The peer connects while a resize moves the metadata, and both nodes agree on what their disks have now.
+// The device keeps that size when the metadata is at its new place.
+func TestPeerComesWhileTheMetadataMoves(t *testing.T) {
+	d := &internalDisk{memory: make(memory, small)}
+	s, _ := d.attached(t)
+	d.resize(2 * small)
+	const sectors = 2 * small / 512
+	layout, err := metadata.NewLayout(metadata.Internal, 2*small, metadata.DefaultRing)
+	if err != nil {
+		t.Fatal(err)
+	}
+	usable := layout.UsableSectors(sectors)
+	s.run("connect; hold remember size=%d", sectors)
+	s.postCommand("resize", replica.Resize{Backing: sectors, Usable: usable, Layout: layout})
+	s.settle()
+	s.run(`expect held 1 remember
+		link-up; recv P_PROTOCOL; recv P_SIZES capacity=%[2]d size=%[2]d
+		release remember size=%[1]d
+		expect size=%[2]d`, sectors, usable)
 }

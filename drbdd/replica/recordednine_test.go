@@ -1,11 +1,9 @@
 package replica_test
 
 import (
-	"fmt"
 	"slices"
 	"testing"
 
-	"example.org/classicha.git/drbdd/replica"
 	"example.org/classicha.git/drbdd/wire"
 	"example.org/classicha.git/drbdd/wire/recorded"
 	"example.org/classicha.git/drbdd/wire/wiretest"
@@ -30,41 +28,35 @@ func saidByNine(t *testing.T, scenario string, first wire.Command, nth int) (sai
 	return said
 }
 
-// What the real one says when it leads is said to a node that is in sync with it.
+// The packets with which a real DRBD 9 starts a state change have the same effect as those of DRBD 8.4.
 func TestRecordedNineLeads(t *testing.T) {
 	for _, c := range []struct {
 		scenario     string
 		first        wire.Command
 		nth, packets int
-		answer       wire.Command
-		want         string // connection, role and disk of the peer
+		expect       string
 	}{
-		{"promotion", wire.CmdConnStChgReq, 3, 2, wire.CmdConnStChgReply, "Connected Primary UpToDate"},
-		{"verify", wire.CmdStateChgReq, 1, 5, wire.CmdOVReply, "VerifyT Primary UpToDate"},
-		{"detach", wire.CmdStateChgReq, 1, 3, wire.CmdStateChgReply, "Connected Secondary Diskless"},
+		{"promotion", wire.CmdConnStChgReq, 3, 2, "expect last send P_CONN_ST_CHG_REPLY: Success; expect conn=Connected peer=Primary pdsk=UpToDate"},
+		{"verify", wire.CmdStateChgReq, 1, 5, "expect some send P_OV_REPLY; expect conn=VerifyT peer=Primary pdsk=UpToDate"},
+		{"detach", wire.CmdStateChgReq, 1, 3, "expect last send P_STATE_CHG_REPLY: Success; expect conn=Connected peer=Secondary pdsk=Diskless"},
 	} {
-		h, sent := meetsNine(t, replica.DontCare)
-		for _, p := range saidByNine(t, c.scenario, c.first, c.nth)[:c.packets] {
-			h.hear(p.Cmd, p.Body)
-		}
-		if r, ok := last(t, sent, c.answer).Body.(wire.StateReply); ok && r.Result != wire.Success {
-			t.Errorf("%s: answered with %d", c.scenario, r.Result)
-		}
-		if v := h.r.View().Volumes[0]; fmt.Sprint(v.Conn, v.Peer, v.Pdsk) != c.want {
-			t.Errorf("%s: it is %s %s %s, want %s", c.scenario, v.Conn, v.Peer, v.Pdsk, c.want)
-		}
+		t.Run(c.scenario, func(t *testing.T) {
+			s := start(t, "start-pair peer=drbd9")
+			for _, p := range saidByNine(t, c.scenario, c.first, c.nth)[:c.packets] {
+				s.step(packet(p.Cmd, p.Body))
+			}
+			s.run("%s", c.expect)
+		})
 	}
 }
 
-// When it has grown it waits for an answer that it does not ask for.
+// After a resize, DRBD 9 waits for a P_SIZES that it has not asked for.
 func TestRecordedNineGrows(t *testing.T) {
-	h, sent := meetsNine(t, replica.DontCare)
+	s := start(t, "start-pair peer=drbd9")
 	sizes := slices.DeleteFunc(saidByNine(t, "resize", wire.CmdSizes, 1), func(p wire.Packet) bool { return p.Cmd != wire.CmdSizes })
-	for _, p := range sizes { // half of the disk, and at last all of it
-		*sent = nil
-		h.hear(p.Cmd, p.Body)
+	for _, p := range sizes { // The first packets have half of the disk, and the last one has all of it.
+		s.run("forget")
+		s.step(packet(p.Cmd, p.Body))
 	}
-	if s := last(t, sent, wire.CmdSizes).Body.(wire.Sizes); s.CSize != hostSectors || h.r.View().Volumes[0].Conn != wire.WFSyncUUID {
-		t.Errorf("the answer is %+v, and it is %s", s, h.r.View().Volumes[0].Conn)
-	}
+	s.run("expect last send P_SIZES: size=32768; expect conn=WFSyncUUID")
 }
