@@ -1,14 +1,94 @@
 package cluster
 
+import (
+	"fmt"
+	"slices"
+
+	"example.org/classicha.git/heartbeatd/cluster/internal/member"
+)
+
 // checking enables checkInvariants. Only tests set it.
 var checking bool
 
-// checkInvariants panics if the state after a Step is inconsistent.
+// checkInvariants panics if the state after a Step is inconsistent, or if the Step has taken a forbidden action.
 func (n *Node) checkInvariants() {
 	if !checking {
 		return
 	}
-	if j := n.jobs.running; j != nil && j.id > n.jobs.lastID {
-		panic("cluster: the running job was never queued")
+	if err := firstViolation(n); err != nil {
+		panic(fmt.Sprintf("cluster: %s: %v", n.cfg.Node, err))
 	}
+}
+
+func firstViolation(n *Node) error {
+	for _, p := range n.others {
+		if err := checkPeer(n, p); err != nil {
+			return err
+		}
+	}
+	for g := range n.here {
+		if err := checkGroup(n, g); err != nil {
+			return err
+		}
+	}
+	for _, a := range n.acts {
+		if err := checkAction(n, a); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func checkPeer(n *Node, p *peer) error {
+	state, fence := p.State(), p.Fence()
+	switch {
+	case state.Dead() && p.status != StatusDead:
+		return fmt.Errorf("%s is %s, but has the status %s", p.name, state, p.status)
+	case state == member.Unknown && p.wasHeard():
+		return fmt.Errorf("%s has been heard, but is still unknown", p.name)
+	case fence == nil:
+	case n.handsOff() || n.withdrawn != "":
+		return fmt.Errorf("a fence operation against %s is pending on a node that must not fence", p.name)
+	case fence.Running && fence.ID != p.fencing.agent:
+		return fmt.Errorf("the fence operation against %s waits for an agent that does not run", p.name)
+	case !fence.Running && fence.RetryAt.IsZero():
+		return fmt.Errorf("the fence operation against %s neither runs nor has a retry time", p.name)
+	}
+	return nil
+}
+
+func checkGroup(n *Node, g int) error {
+	h, key := &n.here[g], n.cfg.Groups[g].Key
+	inJob := n.jobs.running != nil && slices.Contains(n.jobs.running.groups, g)
+	moving := h.state == GroupStopping || (h.state == GroupStarting && !h.interrupted)
+	switch {
+	case moving && !inJob:
+		return fmt.Errorf("group %s is %s without a job", key, h.state)
+	case n.jobs.gate.groups[g].deferred && h.state == GroupRunning:
+		return fmt.Errorf("group %s runs, but its start is deferred", key)
+	}
+	return nil
+}
+
+// checkAction checks an action of the last Step. A job is started at the end of a Step, so the state is still the one in
+// which that was decided.
+func checkAction(n *Node, a Action) error {
+	switch a := a.(type) {
+	case Fence:
+		if !n.cfg.Fencing || a.Node == n.cfg.Node {
+			return fmt.Errorf("%s is fenced by itself or without a fence device", a.Node)
+		}
+	case Run:
+		j := n.jobs.running
+		if j == nil || j.id != a.Job {
+			return fmt.Errorf("job %d is started, but is not the running one", a.Job)
+		}
+		if n.handsOff() && n.shutdown.phase == running {
+			return fmt.Errorf("a job of the kind %s is started in maintenance mode", a.Kind)
+		}
+		if a.Kind == Acquire && (n.jobs.gate.refuses() || !n.mayStart()) {
+			return fmt.Errorf("groups %v are started on a node that is stopping, withdrawn or without quorum", a.Groups)
+		}
+	}
+	return nil
 }
