@@ -52,6 +52,8 @@ func (MindKept) event()    {}
 
 // baton is what this node has to do with the witness.
 type baton struct {
+	n *Node
+
 	mind quorum.Mind // the state that this node acts on
 	disk quorumDisk
 
@@ -83,18 +85,18 @@ func (n *Node) partner() *peer {
 }
 
 // hears: the witness answers. At the start it has the time of a node.
-func (b *baton) hears(n *Node) bool {
+func (b *baton) hears() bool {
 	last := b.heard
-	if last.Before(n.started) {
-		last = n.started
+	if last.Before(b.n.started) {
+		last = b.n.started
 	}
-	return n.cfg.Quorum.Witness != "" && n.now.Sub(last) < b.patience(n)
+	return b.n.cfg.Quorum.Witness != "" && b.n.now.Sub(last) < b.patience()
 }
 
-func (b *baton) patience(n *Node) time.Duration { return max(n.cfg.Deadtime, 3*b.every(n)) }
+func (b *baton) patience() time.Duration { return max(b.n.cfg.Deadtime, 3*b.every()) }
 
 // every is how often the witness is looked at while all is well.
-func (b *baton) every(n *Node) time.Duration { return max(n.cfg.Keepalive, n.cfg.Deadtime/4) }
+func (b *baton) every() time.Duration { return max(b.n.cfg.Keepalive, b.n.cfg.Deadtime/4) }
 
 // together: the two nodes hear each other.
 func (p *peer) together() bool {
@@ -107,25 +109,26 @@ func (p *peer) gone() bool { return !p.vote.deadAt.IsZero() || p.shutDown() }
 // lastCall is when a node that runs services requests the vote although its peer is not dead yet; zero means never. After
 // a reload of either node the peer has more than deadtime, but the time to stop the services does not grow.
 func (n *Node) lastCall() time.Time {
-	if p := n.partner(); p == nil || p.gone() || !n.baton.mind.MayAsk() || n.handsOff() || !n.mustStop() {
+	if p := n.partner(); p == nil || p.gone() || !n.baton.mind.MayAsk() || n.handsOff() || !n.shutdown.mustStop() {
 		return time.Time{}
 	}
-	return n.lastConfirmed().Add(n.cfg.Deadtime + raisedBy)
+	return n.shutdown.lastConfirmed().Add(n.cfg.Deadtime + raisedBy)
 }
 
-func (n *Node) batonTimers() {
-	p, b := n.partner(), &n.baton
+func (b *baton) timers() {
+	n := b.n
+	p := n.partner()
 	if p == nil || !n.quorate() {
 		return
 	}
-	if n.rests() {
+	if b.rests() {
 		if b.mind.Word != quorum.Alone && p.alive() { // it takes no part: nobody has to ask for anything
-			n.become(b.mind.Won())
+			b.become(b.mind.Won())
 		}
 		return
 	}
-	n.agree(p)
-	n.watchWitness(p)
+	b.agree(p)
+	b.watchWitness(p)
 	switch ready := b.mind.MayAsk() && p.vote.mind.MayAsk(); {
 	case ready || !p.together():
 		b.apart = time.Time{}
@@ -135,31 +138,31 @@ func (n *Node) batonTimers() {
 }
 
 // agree moves the quorum state one step towards what is known about the peer.
-func (n *Node) agree(p *peer) {
-	b := &n.baton
+func (b *baton) agree(p *peer) {
+	n := b.n
 	if p.vote.off && !b.mind.Takes() && (b.mind.Word == quorum.Both || p.vote.sworn) {
-		n.become(b.mind.Won())
+		b.become(b.mind.Won())
 		return
 	}
 	if p.together() && !n.shutdown.goodbye {
 		if b.mind.Word == quorum.Both && p.vote.mind.Word == quorum.Both {
 			p.vote.joined = true
 		}
-		lost := !b.hears(n) || !n.sharesWitness(p) || n.leavesWitness()
+		lost := !b.hears() || !b.sharesWitness(p) || b.leavesWitness()
 		want := b.mind.Met(p.vote.mind, n.self.index == 0, lost)
-		if want.Word == quorum.Both && b.mind.Word != quorum.Both && !n.fresh(p.vote.confirmed) && !n.mutated(joinUnheard) {
+		if want.Word == quorum.Both && b.mind.Word != quorum.Both && !b.fresh(p.vote.confirmed) && !n.mutated(joinUnheard) {
 			return // its last status that the other one is known to have got is an old one: with that word it would count as cut off, and stop
 		}
 		if want != b.mind {
-			n.become(want)
+			b.become(want)
 		}
 	}
 }
 
 // watchWitness puts the questions: who has the baton, and when the other node is lost, or back, more than that.
-func (n *Node) watchWitness(p *peer) {
-	b := &n.baton
-	if lost := !b.hears(n); lost != b.lost {
+func (b *baton) watchWitness(p *peer) {
+	n := b.n
+	if lost := !b.hears(); lost != b.lost {
 		b.lost = lost
 		a := Alert{Event: AlertWitnessBack, Reason: "the witness is reachable again"}
 		if lost {
@@ -175,7 +178,7 @@ func (n *Node) watchWitness(p *peer) {
 	if n.mayBeClone() {
 		return
 	}
-	do, every := quorum.Look, b.every(n)
+	do, every := quorum.Look, b.every()
 	switch both := b.mind.Word == quorum.Both; {
 	case n.due(n.lastCall()):
 		do, every = quorum.Take, batonAgain
@@ -218,37 +221,38 @@ func (n *Node) witnessSaid(ev WitnessSaid) {
 	switch {
 	case b.asked != quorum.Take:
 	case b.mind.Word == quorum.Alone:
-		n.checkVote(p)
+		n.baton.checkVote(p)
 	case !p.gone() && !n.due(n.lastCall()), !b.mind.MayAsk():
 	case ev.Holder == n.cfg.Node || n.mutated(ignoreRefusal):
 		n.log(Info, "the witness has given its vote to this node, which continues without %s", p.name)
-		n.become(b.mind.Won())
+		n.baton.become(b.mind.Won())
 		b.held = true
 	case ev.Holder != "":
 		n.log(Warn, "the witness has given its vote to %s: this node does not take over", ev.Holder)
-		n.become(b.mind.Refused())
+		n.baton.become(b.mind.Refused())
 	}
 }
 
 // checkVote handles the answer to the claim of a node that is alone. If the vote was this node's and is now the peer's, a
 // witness of an earlier release has lost its state and voted again. The peer is about to take over, so this node yields.
 // A peer that has held the vote all along proves nothing: it has since been fenced, has left, or was declared off.
-func (n *Node) checkVote(p *peer) {
-	b := &n.baton
+func (b *baton) checkVote(p *peer) {
+	n := b.n
 	switch {
 	case b.holder == n.cfg.Node:
 		b.held = true
 	case b.holder == p.name && b.held && !p.together():
 		n.log(Crit, "the witness has lost its state and has given its vote to %s: this node must not continue alone", p.name)
 		n.shutdown.confirmed = n.now // The time to stop the services starts now.
-		n.setMind(b.mind.Refused())
+		b.setMind(b.mind.Refused())
 	}
 }
 
 // leaves: this node has stopped everything, and says so when it has written its word. If the two have met and not agreed
 // yet, the other one could not go on: that is waited for.
-func (n *Node) leaves() (later bool) {
-	p, b, s := n.partner(), &n.baton, &n.shutdown
+func (b *baton) leaves() (later bool) {
+	n := b.n
+	p, s := n.partner(), &n.shutdown
 	if p == nil || !n.votes() {
 		return false
 	}
@@ -264,9 +268,9 @@ func (n *Node) leaves() (later bool) {
 	switch left := b.mind.Left(); {
 	case b.disk.holds(left):
 		if left != b.mind {
-			n.setMind(left)
+			b.setMind(left)
 		}
-	case n.due(s.leaveBy.Add(n.cfg.Deadtime)), b.disk.behindFor(n.now, goodbyeWait) && b.hears(n):
+	case n.due(s.leaveBy.Add(n.cfg.Deadtime)), b.disk.behindFor(n.now, goodbyeWait) && b.hears():
 		// A goodbye in the state both makes the peer ask the witness, which is safe whatever the disk holds. With
 		// out, the peer would go on without a vote, and this node might boot as both and get it.
 		n.log(Warn, "hb_quorum cannot be written: %s needs the vote of the witness to continue", p.name)

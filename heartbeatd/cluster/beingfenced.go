@@ -29,13 +29,14 @@ type fenceTarget struct {
 }
 
 // agentRuns reports whether a fence agent of this node may be about to cut the power of p.
-func (n *Node) agentRuns(p *peer) bool {
-	return p.fencing.agent != 0 && n.now.Sub(p.fencing.agentAt) < abandonedFenceLimit
+func (f *fencing) agentRuns(p *peer) bool {
+	return p.fencing.agent != 0 && f.n.now.Sub(p.fencing.agentAt) < abandonedFenceLimit
 }
 
 // fencerOf returns the node that is fencing p, or nil. p may be this node.
-func (n *Node) fencerOf(p *peer) *peer {
-	if n.fencePending(p) || n.agentRuns(p) {
+func (f *fencing) fencerOf(p *peer) *peer {
+	n := f.n
+	if n.fencePending(p) || f.agentRuns(p) {
 		return n.self
 	}
 	for _, q := range n.others {
@@ -47,11 +48,11 @@ func (n *Node) fencerOf(p *peer) *peer {
 }
 
 // beingFenced reports whether p must not be given any group now.
-func (n *Node) beingFenced(p *peer) bool { return n.fencerOf(p) != nil }
+func (n *Node) beingFenced(p *peer) bool { return n.fence.fencerOf(p) != nil }
 
 // refusesTarget is beingFenced for a request that is not repeated: it logs why the request is refused.
 func (n *Node) refusesTarget(p *peer) bool {
-	by := n.fencerOf(p)
+	by := n.fence.fencerOf(p)
 	if by != nil {
 		n.log(Warn, "switchover refused: %s is being fenced by %s; try again when the fencing has ended", p.name, by.name)
 	}
@@ -75,11 +76,11 @@ func (k *many) onlyFencedTakers(i int) bool {
 	return fenced != nil && k.n.refusesTarget(fenced)
 }
 
-// reportFencing adds fieldFencing to a status, so that the target and third nodes know of it.
-func (n *Node) reportFencing(m *message.Message) {
+// report adds fieldFencing to a status, so that the target and third nodes know of it.
+func (f *fencing) report(m *message.Message) {
 	var targets []*peer
-	for _, p := range n.others {
-		if n.fencerOf(p) == n.self {
+	for _, p := range f.n.others {
+		if f.fencerOf(p) == f.n.self {
 			targets = append(targets, p)
 		}
 	}
@@ -88,20 +89,21 @@ func (n *Node) reportFencing(m *message.Message) {
 	}
 }
 
-// receiveFencing reads fieldFencing from the newest status of p.
-func (n *Node) receiveFencing(p *peer, m *message.Message) {
+// receive reads fieldFencing from the newest status of p.
+func (f *fencing) receive(p *peer, m *message.Message) {
 	if p.Proved() {
 		p.fencing.targets = strings.Fields(m.Get(fieldFencing))
 	}
 }
 
 // fencedTaker returns a node that would take over after a graceful stop of this node and then lose its power.
-func (n *Node) fencedTaker() *peer {
+func (f *fencing) fencedTaker() *peer {
+	n := f.n
 	if n.handsOff() || !n.runsSomething() {
 		return nil
 	}
 	for _, p := range n.others {
-		if p.alive() && n.agentRuns(p) {
+		if p.alive() && f.agentRuns(p) {
 			return p
 		}
 	}
@@ -110,10 +112,10 @@ func (n *Node) fencedTaker() *peer {
 
 // requestStop begins a graceful stop, or postpones it until the fencing of a live peer has ended.
 func (n *Node) requestStop() {
-	p := n.fencedTaker()
+	p := n.fence.fencedTaker()
 	if p == nil || n.shutdown.phase != running {
 		n.shutdown.postponed = false
-		n.beginShutdown()
+		n.shutdown.begin()
 		return
 	}
 	if !n.shutdown.postponed {
@@ -123,29 +125,30 @@ func (n *Node) requestStop() {
 }
 
 // resumeStop begins a postponed stop as soon as that is possible.
-func (n *Node) resumeStop() {
+func (f *fencing) resumeStop() {
+	n := f.n
 	if n.shutdown.postponed && n.withdrawn == "" {
 		n.requestStop()
 	}
 }
 
 // agentEnded notes the end of a fence agent, even if its result is no longer needed.
-func (n *Node) agentEnded(ev FenceDone) {
-	if p := n.byName[ev.Node]; p != nil && p.fencing.agent == ev.ID {
+func (f *fencing) agentEnded(ev FenceDone) {
+	if p := f.n.byName[ev.Node]; p != nil && p.fencing.agent == ev.ID {
 		p.fencing.agent = 0
-		n.resumeStop() // first, so that no failover begins on a node that is about to stop
+		f.resumeStop() // first, so that no failover begins on a node that is about to stop
 	}
 }
 
-// viewFencing marks the nodes that are being fenced. The fencing node itself has a warning from pendingReset.
-func (n *Node) viewFencing(v *View) {
-	for i, p := range n.peers {
-		by := n.fencerOf(p)
+// view marks the nodes that are being fenced. The fencing node itself has a warning from pendingReset.
+func (f *fencing) view(v *View) {
+	for i, p := range f.n.peers {
+		by := f.fencerOf(p)
 		if by == nil {
 			continue
 		}
 		v.Nodes[i].FencedBy = by.name
-		if p.alive() && !n.fencePending(p) {
+		if p.alive() && !f.n.fencePending(p) {
 			v.addTrouble(Trouble{Node: p.name, Kind: "node_being_fenced", Subject: p.name,
 				Text: p.name + " is being fenced by " + by.name + ": no group is switched over to it until the fencing has ended"})
 		}

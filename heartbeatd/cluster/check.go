@@ -86,7 +86,7 @@ func checkAction(n *Node, a Action) error {
 		if n.handsOff() && n.shutdown.phase == running {
 			return fmt.Errorf("a job of the kind %s is started in maintenance mode", a.Kind)
 		}
-		if a.Kind == Acquire && (n.jobs.gate.refuses() || !n.mayStart()) {
+		if a.Kind == Acquire && (n.jobs.gate.refuses() || !n.baton.mayStart()) {
 			return fmt.Errorf("groups %v are started on a node that is stopping, withdrawn or without quorum", a.Groups)
 		}
 	}

@@ -158,7 +158,7 @@ func (k *many) timers() {
 			}
 		}
 	}
-	if len(want) > 0 && k.n.mayStart() {
+	if len(want) > 0 && k.n.baton.mayStart() {
 		k.claim(want)
 	}
 }
@@ -189,8 +189,8 @@ func (k *many) retryFences() {
 		switch {
 		case p.wasFenced():
 			k.n.failOver(p)
-		case k.n.cfg.Fencing && !k.n.fencePending(p) && k.recoverer(p) && k.n.mayShoot(p):
-			k.n.startFence(p)
+		case k.n.cfg.Fencing && !k.n.fencePending(p) && k.recoverer(p) && k.n.baton.mayShoot(p):
+			k.n.fence.start(p)
 		}
 	}
 }

@@ -41,7 +41,7 @@ func (n *Node) cloneTroubles() []Trouble {
 	}
 	list := n.clones.Troubles()
 	if b := &n.baton; b.clone.addr != "" && n.partner() != nil && !slices.ContainsFunc(list, func(t Trouble) bool { return t.Subject == n.cfg.Node }) {
-		list = append(list, b.clone.troubles(n.cfg.Node, b.hears(n))...)
+		list = append(list, b.clone.troubles(n.cfg.Node, b.hears())...)
 	}
 	return list
 }

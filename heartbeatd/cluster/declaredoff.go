@@ -15,7 +15,7 @@ func (n *Node) CheckOff(node string) error {
 		return fmt.Errorf("node %s cannot be declared off: it is still sending heartbeats", node)
 	case !p.declaredDead():
 		return fmt.Errorf("node %s cannot be declared off yet: after a start or reload, this node first waits for it for initdead", node)
-	case n.drbddAnswers():
+	case n.fence.drbddAnswers():
 		return fmt.Errorf("node %s cannot be declared off: its DRBD is still connected", node)
 	}
 	return nil
@@ -43,6 +43,6 @@ func (n *Node) declareOff(node string) {
 		s.Generation = p.Generation()
 		n.send(message.New("t", "stonith", "node", p.name, "result", "OK", extension+"_gen", hex(s.Generation)))
 		n.alert(Alert{Event: AlertResetDone, Node: p.name, Reason: "the operator has confirmed that " + p.name + " is powered off"})
-		n.fenced(p, s)
+		n.fence.fenced(p, s)
 	}
 }

@@ -42,7 +42,7 @@ func (n *Node) dispatch(p *peer, m *message.Message) {
 		if p != n.self && !p.shutDown() && n.newestReport(p, m) {
 			n.log(Info, "Received shutdown notice from '%s'.", p.name)
 			p.Apply(member.ShutdownDone)
-			n.goodbye(p, m)
+			n.baton.goodbye(p, m)
 		}
 	case typeCompare:
 		n.compareRequested(p, m)

@@ -88,7 +88,7 @@ func (c *classic) judgeLost(late bool) {
 		return // its reset is under way
 	}
 	n.log(Crit, "node %s restarted without a clean shutdown: the resources that it held (%s) may still run there, so it will be fenced", p.name, p.doubt.classes)
-	n.startFence(p)
+	n.fence.start(p)
 }
 
 // trusted: the other node runs nothing but what it says.

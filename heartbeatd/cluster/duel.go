@@ -19,15 +19,16 @@ import (
 const drbddAgain = time.Second
 
 // mayReset is the one question before a device is told to reset p: zero for now, else when to ask again.
-func (n *Node) mayReset(p *peer, s *member.Fence) (again time.Time) {
-	if p.status == StatusDead && (!n.mayShoot(p) || n.returns(p) && !n.mutated(shootWhoReturns)) {
+func (f *fencing) mayReset(p *peer, s *member.Fence) (again time.Time) {
+	n := f.n
+	if p.status == StatusDead && (!n.baton.mayShoot(p) || n.returns(p) && !n.mutated(shootWhoReturns)) {
 		return n.now.Add(time.Second)
 	}
 	if n.cfg.FenceDelay == 0 || p.status != StatusDead || n.mutated(shootAtOnce) {
 		return again // one that is heard is reset for what an earlier run of it left behind (doubt.go)
 	}
 	at := s.Since
-	if !n.votes() || !n.mayTake() { // else the witness or the majority has decided
+	if !n.votes() || !n.baton.mayTake() { // else the witness or the majority has decided
 		at = at.Add(time.Duration(n.policy.patience(p)) * n.cfg.FenceDelay)
 	}
 	if silent := p.heardAt.Add(n.linkTimeout(p)); !p.heardAt.IsZero() && silent.After(at) {
@@ -38,7 +39,7 @@ func (n *Node) mayReset(p *peer, s *member.Fence) (again time.Time) {
 	} else if at.After(n.now) {
 		return at
 	}
-	if !n.drbddAnswers() {
+	if !f.drbddAnswers() {
 		s.Spared = false
 		return again
 	}
@@ -52,33 +53,34 @@ func (n *Node) mayReset(p *peer, s *member.Fence) (again time.Time) {
 // defend resets a silent node that holds nothing, since it is going to reset this one. A node that does not wait
 // before it does so is left alone: both would go down. Where some groups were stopped by hand, this node may have
 // to wait for one delay; the other one waits for two.
-func (n *Node) defend(p *peer) {
+func (f *fencing) defend(p *peer) {
+	n := f.n
 	if n.cfg.FenceDelay == 0 || !n.cfg.Fencing || p.shutDown() || !p.picture.waits || p.inMaintenance() || n.fencePending(p) || n.policy.patience(p) > 1 {
 		return
 	}
 	n.log(Info, "fencing node %s although it holds no groups: it may still be alive and would then fence this node", p.name)
-	n.startFence(p)
+	f.start(p)
 	if s := p.Fence(); s != nil {
 		s.TriesLeft = defenceTries
 	}
 }
 
 // leftAlone: a reset that was only to protect this node has failed for the last time.
-func (n *Node) leftAlone(p *peer, s *member.Fence) bool {
+func (f *fencing) leftAlone(p *peer, s *member.Fence) bool {
 	if s.TriesLeft == 0 {
 		return false
 	}
 	if s.TriesLeft--; s.TriesLeft > 0 {
-		s.RetryAt = n.now.Add(fenceRetry)
+		s.RetryAt = f.n.now.Add(fenceRetry)
 		return true
 	}
-	n.log(Warn, "STONITH of %s failed: fencing is not retried, because the node holds no groups", p.name)
+	f.n.log(Warn, "STONITH of %s failed: fencing is not retried, because the node holds no groups", p.name)
 	p.Apply(member.FenceEnded)
 	return true
 }
 
 // pendingReset says what a silent node waits for.
-func (n *Node) pendingReset(p *peer) string {
+func (f *fencing) pendingReset(p *peer) string {
 	switch s := p.Fence(); {
 	case s.Spared:
 		return "node " + p.name + " sends no heartbeats, but its drbdd is still connected: it is not fenced, and there is no failover"
@@ -94,7 +96,8 @@ func (n *Node) pendingReset(p *peer) string {
 const defenceTries = 3
 
 // drbddAnswers: a mirror is connected, and with two nodes there is only one that it can be connected with.
-func (n *Node) drbddAnswers() bool {
+func (f *fencing) drbddAnswers() bool {
+	n := f.n
 	return len(n.peers) == 2 && !n.mutated(shootWhoAnswers) && slices.ContainsFunc(n.mirrors, MirrorView.Connected)
 }
 
@@ -132,15 +135,16 @@ func (c *classic) serving(held Class, runs string) (serves Class) {
 	return held & serves
 }
 
-func (k *many) patience(p *peer) int   { return k.n.patienceOfSides(p) }
-func (l *legacy) patience(p *peer) int { return l.n.patienceOfSides(p) }
+func (k *many) patience(p *peer) int   { return k.n.fence.patienceOfSides(p) }
+func (l *legacy) patience(p *peer) int { return l.n.fence.patienceOfSides(p) }
 
 // patienceOfSides is for policies that know groups, not classes. Nodes that fell silent together with p are on its side,
 // those that were heard since are on ours. If we have just stopped to serve, the other side may not know it, and wait for
 // one delay as the second of two that serve: the first one waits for two. What we began to serve so late that no keepalive
 // told the other side for certain counts for nothing. The cut is the same one for each node that is lost by it, or one of
 // them would be reset at once while another still has its time.
-func (n *Node) patienceOfSides(p *peer) int {
+func (f *fencing) patienceOfSides(p *peer) int {
+	n := f.n
 	beyond := func(q *peer) bool {
 		return q != n.self && (q == p || q.lastStatus.Sub(p.lastStatus).Abs() < n.cfg.Deadtime/2)
 	}

@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"slices"
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster/internal/member"
@@ -10,8 +9,8 @@ import (
 
 // fencing follows the resets of dead nodes (heartbeat-wire 13.5, heartbeat-behaviour 9).
 type fencing struct {
-	targets []*peer // the nodes that this node has ever wanted to fence
-	lastID  uint64
+	n      *Node
+	lastID uint64
 }
 
 // fenceState is what tellReset needs to know of a fence operation.
@@ -21,7 +20,7 @@ const fenceRetry = 5 * time.Second
 
 func (f *fencing) next() time.Time {
 	var t earliest
-	for _, p := range f.targets {
+	for _, p := range f.n.others {
 		if s := p.Fence(); s != nil && !s.Running {
 			t.add(s.RetryAt)
 		}
@@ -29,30 +28,28 @@ func (f *fencing) next() time.Time {
 	return t.at
 }
 
-// startFence resets p, or waits until it may be.
-func (n *Node) startFence(p *peer) {
+// start resets p, or waits until it may be.
+func (f *fencing) start(p *peer) {
+	n := f.n
 	if n.handsOff() || n.awaited(p) || n.withdrawn != "" {
 		return
-	}
-	if !slices.Contains(n.fence.targets, p) {
-		n.fence.targets = append(n.fence.targets, p)
 	}
 	s := p.RequestFence(n.now)
 	if s.Running && s.Generation == p.Generation() {
 		return
 	}
-	if again := n.mayReset(p, s); !again.IsZero() {
+	if again := f.mayReset(p, s); !again.IsZero() {
 		s.Running, s.RetryAt = false, again
 		return
 	}
 	s.Running, p.fencing.agentAt = true, n.now
-	n.fence.lastID++
-	s.ID, s.Generation, p.fencing.agent = n.fence.lastID, p.Generation(), n.fence.lastID
+	f.lastID++
+	s.ID, s.Generation, p.fencing.agent = f.lastID, p.Generation(), f.lastID
 	n.do(Fence{Node: p.name, ID: s.ID})
 }
 
 func (n *Node) fenceDone(ev FenceDone) {
-	n.agentEnded(ev)
+	n.fence.agentEnded(ev)
 	p := n.byName[ev.Node]
 	if p == nil {
 		return
@@ -69,7 +66,7 @@ func (n *Node) fenceDone(ev FenceDone) {
 		result = "bad"
 	}
 	n.send(message.New("t", "stonith", "node", p.name, "result", result, extension+"_gen", hex(s.Generation)))
-	if !ev.OK && n.leftAlone(p, s) {
+	if !ev.OK && n.fence.leftAlone(p, s) {
 		return
 	}
 	n.tellReset(p, &fenceState{told: s.Failed}, result)
@@ -78,11 +75,12 @@ func (n *Node) fenceDone(ev FenceDone) {
 		s.Failed, s.RetryAt = true, n.now.Add(fenceRetry)
 		return
 	}
-	n.fenced(p, s)
+	n.fence.fenced(p, s)
 }
 
 // fenced starts the failover after the incarnation s.Generation of p is known to have ended.
-func (n *Node) fenced(p *peer, s *member.Fence) {
+func (f *fencing) fenced(p *peer, s *member.Fence) {
+	n := f.n
 	p.Apply(member.FenceEnded)
 	if n.shutdown.phase != running {
 		n.log(Info, "Resource takeover cancelled - shutdown in progress.")
@@ -98,7 +96,7 @@ func (n *Node) fenced(p *peer, s *member.Fence) {
 		n.becomeDead(p)
 	}
 	if p.Generation() != s.Generation {
-		n.startFence(p) // another node told us of a later run
+		f.start(p) // another node told us of a later run
 		return
 	}
 	again := p.fencedHere() && p.runsNothing()
@@ -114,12 +112,12 @@ func (n *Node) fenced(p *peer, s *member.Fence) {
 func (n *Node) wantReset(p *peer) {
 	switch {
 	case p == nil || p == n.self || p.ping || !n.cfg.Fencing || n.cfg.NoResources || !n.commUp || n.shutdown.phase != running || n.handsOff() || p.isLeft() || n.awaited(p):
-	case !p.declaredDead() || p.shutDown() || n.fencePending(p) || !n.mayShoot(p) || n.returns(p):
-	case n.resetInThisDeath(p):
+	case !p.declaredDead() || p.shutDown() || n.fencePending(p) || !n.baton.mayShoot(p) || n.returns(p):
+	case n.fence.resetInThisDeath(p):
 		n.do(WasReset{Node: p.name})
 	default:
 		n.log(Info, "fencing node %s although it holds no groups: its copy of a mirrored disk must not be used", p.name)
-		n.startFence(p)
+		n.fence.start(p)
 	}
 }
 
@@ -134,8 +132,8 @@ func (p *peer) fencedHere() bool {
 }
 
 // resetInThisDeath: p is dead, was reset since, and cannot have booted since.
-func (n *Node) resetInThisDeath(p *peer) bool {
-	return p.declaredDead() && p.fencedHere() && n.now.Sub(p.fencing.fencedAt) < resetCounts
+func (f *fencing) resetInThisDeath(p *peer) bool {
+	return p.declaredDead() && p.fencedHere() && f.n.now.Sub(p.fencing.fencedAt) < resetCounts
 }
 
 // fenceTimers tries again. A node that is alive again in the meantime is left alone.
@@ -158,7 +156,7 @@ func (n *Node) fenceTimers() {
 			s.RetryAt = n.now.Add(time.Second) // its new run may still say that all is well
 			continue
 		}
-		n.startFence(p)
+		n.fence.start(p)
 	}
 }
 

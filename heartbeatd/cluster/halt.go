@@ -33,41 +33,43 @@ func (n *Node) runsSomething() bool {
 func (n *Node) LastConfirmed() (at time.Time) {
 	switch {
 	case !n.quorate():
-	case n.rests():
+	case n.baton.rests():
 		at = n.now // nobody relies on its stop
 	default:
-		at = n.lastConfirmed()
+		at = n.shutdown.lastConfirmed()
 	}
 	return at
 }
 
 // lastConfirmed is confirmed, also in the run before this one, whose groups still run.
-func (n *Node) lastConfirmed() time.Time {
-	if at := n.confirmed(); at.After(n.shutdown.confirmed) {
+func (s *shutdown) lastConfirmed() time.Time {
+	if at := s.n.baton.confirmed(); at.After(s.confirmed) {
 		return at
 	}
-	return n.shutdown.confirmed
+	return s.confirmed
 }
 
 // stopLimit is when everything must have stopped here, unless another status of ours is confirmed before.
-func (n *Node) stopLimit() time.Time { return n.lastConfirmed().Add(n.within()) }
+func (s *shutdown) stopLimit() time.Time { return s.lastConfirmed().Add(s.n.within()) }
 
 // mustStop tells that others take what runs here when stopLimit is over. They do not if they know of the maintenance here.
-func (n *Node) mustStop() bool {
+func (s *shutdown) mustStop() bool {
+	n := s.n
 	if n.cfg.Quorum.Policy != quorum.Stop || !n.votes() || !n.runsSomething() {
 		return false
 	}
-	return !n.handsOff() || !n.lastConfirmed().After(n.maint.Since)
+	return !n.handsOff() || !s.lastConfirmed().After(n.maint.Since)
 }
 
 // timeLeft is for the watchdog. Its usual time would end behind stopLimit if the daemon hangs some time after a cut.
-func (n *Node) timeLeft() time.Duration {
-	if !n.mustStop() || n.mutated(watchdogAsUsual) {
+func (s *shutdown) timeLeft() time.Duration {
+	n := s.n
+	if !s.mustStop() || n.mutated(watchdogAsUsual) {
 		return 0
 	}
-	left := n.stopLimit().Sub(n.now)
+	left := s.stopLimit().Sub(n.now)
 	switch {
-	case !n.mayGoOn():
+	case !n.baton.mayGoOn():
 		return max(left, time.Nanosecond)
 	case n.partner() == nil: // it may not know yet that it is cut off; if it is not, it has to live to see its next status
 		return max(left, n.cfg.Keepalive+2*time.Second)
@@ -75,38 +77,40 @@ func (n *Node) timeLeft() time.Duration {
 	return 0
 }
 
-func (n *Node) haltTimers() {
-	if !n.mustStop() || n.mayGoOn() || n.mutated(goOnAlone) {
+func (s *shutdown) haltTimers() {
+	n := s.n
+	if !s.mustStop() || n.baton.mayGoOn() || n.mutated(goOnAlone) {
 		return
 	}
-	limit := n.stopLimit()
+	limit := s.stopLimit()
 	p := n.partner()
 	refused := p != nil && !p.vote.deadAt.IsZero() && n.baton.mind.Word == quorum.Out
 	switch {
 	case n.now.Add(n.cfg.Keepalive).After(limit): // the next look would be too late
-		if s := &n.shutdown; s.alarmed.IsZero() || n.due(s.alarmed.Add(n.cfg.Deadtime)) { // With HA_EMERGENCY=log the node runs on.
+		if s.alarmed.IsZero() || n.due(s.alarmed.Add(n.cfg.Deadtime)) { // With HA_EMERGENCY=log the node runs on.
 			s.alarmed = n.now
 			n.do(Emergency{Reason: "this node is cut off from the cluster and could not stop all resources in time"})
 		}
-	case n.shutdown.phase != running:
-	case refused, n.lateForStop():
-		n.halt()
+	case s.phase != running:
+	case refused, s.lateForStop():
+		s.beginHalt()
 	}
 }
 
 // lateForStop: the scripts have to begin now if they are to end in time.
-func (n *Node) lateForStop() bool { return n.now.After(n.stopLimit().Add(-n.timeToStop())) }
+func (s *shutdown) lateForStop() bool { return s.n.now.After(s.stopLimit().Add(-s.timeToStop())) }
 
 // timeToStop is what of the time of no_quorum is left for the scripts: before, the witness is asked. A node that has just
 // started counts as lost a little later.
-func (n *Node) timeToStop() time.Duration {
-	return min(n.cfg.Quorum.Time*3/4, n.cfg.Quorum.Time-raisedBy-time.Second)
+func (s *shutdown) timeToStop() time.Duration {
+	return min(s.n.cfg.Quorum.Time*3/4, s.n.cfg.Quorum.Time-raisedBy-time.Second)
 }
 
-func (n *Node) halt() {
+func (s *shutdown) beginHalt() {
+	n := s.n
 	n.log(Crit, "this node is cut off from the cluster: stopping all resources (no_quorum stop)")
-	n.shutdown.phase, n.shutdown.halt, n.shutdown.reload = releasing, true, false
-	n.shutdown.at = time.Time{}
+	s.phase, s.halt, s.reload = releasing, true, false
+	s.at = time.Time{}
 	for _, j := range n.jobs.queue {
 		if j.kind != Release {
 			j.still = func() bool { return false }
@@ -117,7 +121,8 @@ func (n *Node) halt() {
 }
 
 // halted: the groups were told to stop.
-func (n *Node) halted(stuck []int) {
+func (s *shutdown) halted(stuck []int) {
+	n := s.n
 	if len(stuck) > 0 {
 		n.log(Crit, "not all resources could be stopped: the machine will be reset when the stop time of no_quorum expires")
 		return

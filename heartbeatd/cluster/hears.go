@@ -62,15 +62,15 @@ type vote struct {
 }
 
 // votes: no_quorum has a meaning here, and every other node that was heard knows it.
-func (n *Node) votes() bool { return n.quorate() && !n.rests() }
+func (n *Node) votes() bool { return n.quorate() && !n.baton.rests() }
 
 func (n *Node) quorate() bool {
 	return n.cfg.Quorum.Policy != quorum.Ignore && !n.cfg.NoResources && len(n.peers) > 1
 }
 
 // rests: a node does not know these rules. It would neither stop nor wait for anybody.
-func (n *Node) rests() bool {
-	for _, p := range n.peers {
+func (b *baton) rests() bool {
+	for _, p := range b.n.peers {
 		if p.vote.mute {
 			return true
 		}
@@ -82,13 +82,14 @@ func (n *Node) rests() bool {
 func (n *Node) within() time.Duration { return n.cfg.Deadtime + n.cfg.Quorum.Time }
 
 // tellVote adds our fields to a status or a goodbye.
-func (n *Node) tellVote(t string, m *message.Message) {
+func (b *baton) tellVote(t string, m *message.Message) {
+	n := b.n
 	if t != "status" && t != "shutdone" || !n.quorate() {
 		return
 	}
 	var hears []string
 	for _, p := range n.others {
-		if n.listensTo(p) {
+		if b.listensTo(p) {
 			hears = append(hears, p.name+">"+hex(p.vote.run)+"."+hex(p.vote.seq))
 		}
 	}
@@ -96,27 +97,29 @@ func (n *Node) tellVote(t string, m *message.Message) {
 		m.Set(fieldHears, strings.Join(hears, " "))
 	}
 	flags := 0
-	if n.baton.hears(n) && !n.leavesWitness() {
+	if b.hears() && !b.leavesWitness() {
 		flags |= flagWitness
 	}
 	if n.handsOff() {
 		flags |= flagHandsOff
 	}
-	q := n.promise()
-	m.Set(fieldQuorum, fmt.Sprintf("%s %d %d %s", q.Policy, (n.cfg.Deadtime+q.Time).Milliseconds(), flags, n.baton.mind))
+	q := b.promise()
+	m.Set(fieldQuorum, fmt.Sprintf("%s %d %d %s", q.Policy, (n.cfg.Deadtime+q.Time).Milliseconds(), flags, b.mind))
 	if n.cfg.Quorum.Witness != "" {
 		m.Set(fieldWitness, n.cfg.Quorum.Witness)
 	}
 }
 
 // listensTo: something came from p lately, whether it hears us or not.
-func (n *Node) listensTo(p *peer) bool {
+func (b *baton) listensTo(p *peer) bool {
+	n := b.n
 	dt := max(p.dt, n.cfg.Deadtime)
 	return !p.vote.raw.IsZero() && p.vote.run == p.Generation() && (n.now.Sub(p.vote.raw) < dt || n.now.Before(p.graceUntil))
 }
 
 // hearVote takes what a status tells. False: it is no sign of life.
-func (n *Node) hearVote(p *peer, m *message.Message) bool {
+func (b *baton) hearVote(p *peer, m *message.Message) bool {
+	n := b.n
 	if !n.quorate() {
 		return true
 	}
@@ -126,18 +129,18 @@ func (n *Node) hearVote(p *peer, m *message.Message) bool {
 	}
 	said, ok := m.Lookup(fieldQuorum)
 	if v.mute = !ok && p.Proved(); v.mute {
-		n.restsFor(p)
+		b.restsFor(p)
 	}
 	if !ok {
 		return true
 	}
 	v.raw = n.now
-	n.readVote(p, said)
+	b.readVote(p, said)
 	if p.Proved() {
 		v.names = m.Get(fieldWitness)
 	}
 	seq, _ := hexField(m, "seq")
-	hears, at := n.heardBy(m.Get(fieldHears))
+	hears, at := b.heardBy(m.Get(fieldHears))
 	if n.mutated(hearingIsEnough) {
 		hears, at = true, n.now
 	}
@@ -169,7 +172,8 @@ func (n *Node) returns(p *peer) bool {
 }
 
 // heardBy: a list of another node has us; at is when we sent what it names.
-func (n *Node) heardBy(list string) (hears bool, at time.Time) {
+func (b *baton) heardBy(list string) (hears bool, at time.Time) {
+	n := b.n
 	for w := range strings.FieldsSeq(list) {
 		name, rest, _ := strings.Cut(w, ">")
 		run, number, _ := strings.Cut(rest, ".")
@@ -185,7 +189,7 @@ func (n *Node) heardBy(list string) (hears bool, at time.Time) {
 }
 
 // readVote reads fieldQuorum. What was said before the node proved to be of the present is not believed.
-func (n *Node) readVote(p *peer, said string) {
+func (b *baton) readVote(p *peer, said string) {
 	f := strings.SplitN(said, " ", 4)
 	if !p.Proved() || len(f) < 4 {
 		return
@@ -202,36 +206,36 @@ func (n *Node) readVote(p *peer, said string) {
 }
 
 // restsFor says why no_quorum has no effect.
-func (n *Node) restsFor(p *peer) {
+func (b *baton) restsFor(p *peer) {
 	why := "runs Heartbeat 3.0.6, which does not support a witness"
 	switch {
 	case p.ours:
 		why = "has no no_quorum line in its haext.cf, or runs an earlier release"
-	case n.cfg.Quorum.Witness == "":
+	case b.n.cfg.Quorum.Witness == "":
 		why = "runs Heartbeat 3.0.6, which does not support quorum"
 	}
-	n.complain("no_quorum rests", "no_quorum rests "+p.name, Warn, "%s %s: no_quorum is not enforced", p.name, why)
+	b.n.complain("no_quorum rests", "no_quorum rests "+p.name, Warn, "%s %s: no_quorum is not enforced", p.name, why)
 }
 
 // deaf: p is lost, and says something all the same. It is not listened to before it is back.
-func (n *Node) deaf(p *peer, t string) bool {
-	if !n.votes() || !p.declaredDead() {
+func (b *baton) deaf(p *peer, t string) bool {
+	if !b.n.votes() || !p.declaredDead() {
 		return false
 	}
 	switch t {
 	case "status", "query-cstatus", "respond-cstatus", "reqnodes", "repnodes":
 		return false
 	}
-	n.counters["dropped: its sender does not hear this node"]++
+	b.n.counters["dropped: its sender does not hear this node"]++
 	return true
 }
 
 // confirmed is when this node sent its last status that enough of the others got.
-func (n *Node) confirmed() time.Time { return n.confirmedBy(func(*peer) bool { return true }) }
+func (b *baton) confirmed() time.Time { return b.confirmedBy(func(*peer) bool { return true }) }
 
-func (n *Node) confirmedBy(counts func(*peer) bool) time.Time {
+func (b *baton) confirmedBy(counts func(*peer) bool) time.Time {
 	at := make([]time.Time, 0, 8) // on the stack: this is asked at each step
-	for _, p := range n.others {
+	for _, p := range b.n.others {
 		switch {
 		case counts(p):
 			at = append(at, p.vote.confirmed)
@@ -246,31 +250,32 @@ func (n *Node) confirmedBy(counts func(*peer) bool) time.Time {
 }
 
 // majority: more than half of all nodes have heard this one within deadtime.
-func (n *Node) majority() bool { return n.fresh(n.confirmed()) }
+func (b *baton) majority() bool { return b.fresh(b.confirmed()) }
 
 // majorityStays: the same, without nodes that have left. They grant nothing any more, and two nodes that do not hear each
 // other may both have been heard by one.
-func (n *Node) majorityStays() bool {
-	return n.fresh(n.confirmedBy(func(p *peer) bool { return !p.shutDown() || n.mutated(countWhoLeft) }))
+func (b *baton) majorityStays() bool {
+	return b.fresh(b.confirmedBy(func(p *peer) bool { return !p.shutDown() || b.n.mutated(countWhoLeft) }))
 }
 
 // majorityIsAsked: the same, without nodes that are lost, either. Their last word counts for a while, but no claim goes to them:
 // only two majorities of nodes that are asked have one in common, which grants a group once.
-func (n *Node) majorityIsAsked() bool {
-	return n.fresh(n.confirmedBy(func(p *peer) bool {
-		return (!p.shutDown() || n.mutated(countWhoLeft)) && (!p.declaredDead() || n.mutated(countWhoIsLost))
+func (b *baton) majorityIsAsked() bool {
+	return b.fresh(b.confirmedBy(func(p *peer) bool {
+		return (!p.shutDown() || b.n.mutated(countWhoLeft)) && (!p.declaredDead() || b.n.mutated(countWhoIsLost))
 	}))
 }
 
-func (n *Node) fresh(at time.Time) bool {
-	return !at.IsZero() && n.now.Sub(at) < n.cfg.Deadtime+raisedBy
+func (b *baton) fresh(at time.Time) bool {
+	return !at.IsZero() && b.n.now.Sub(at) < b.n.cfg.Deadtime+raisedBy
 }
 
 // hasStopped: a lost node has stopped everything by now, since it had to.
-func (n *Node) hasStopped(p *peer) bool { return n.due(n.stoppedBy(p)) }
+func (b *baton) hasStopped(p *peer) bool { return b.n.due(b.stoppedBy(p)) }
 
 // stoppedBy is when that is certain; zero: never.
-func (n *Node) stoppedBy(p *peer) time.Time {
+func (b *baton) stoppedBy(p *peer) time.Time {
+	n := b.n
 	switch {
 	case p.vote.off:
 		return n.started

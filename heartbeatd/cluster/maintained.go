@@ -136,7 +136,7 @@ func (k *many) aside(p *peer) {
 	case p.picture.maint.Left:
 	case k.n.cfg.Fencing:
 		k.waitReset(p)
-	case k.n.votes() && !p.shutDown() && !k.n.inherits(p): // this node still grants groups, and p may run them
+	case k.n.votes() && !p.shutDown() && !k.n.baton.inherits(p): // this node still grants groups, and p may run them
 		p.vote.waits = true
 	default:
 		k.n.failOver(p)

@@ -38,7 +38,7 @@ func (n *Node) status(p *peer, m *message.Message) {
 		return
 	}
 	if p == n.self {
-		n.do(Alive{Within: n.timeLeft()})
+		n.do(Alive{Within: n.shutdown.timeLeft()})
 		return
 	}
 	seq, _ := hexField(m, "seq")
@@ -47,19 +47,19 @@ func (n *Node) status(p *peer, m *message.Message) {
 	}
 	p.formerSeq, p.statusSeq = p.statusSeq, seq
 	n.hearPicture(p, m)
-	n.receiveFencing(p, m)
+	n.fence.receive(p, m)
 	if v, err := strconv.ParseUint(m.Get("dt"), 16, 40); err == nil && v > 0 {
 		p.dt = time.Duration(v) * time.Millisecond
 		if p.dt > maxAnnounced {
 			p.dt = maxAnnounced
 		}
 	}
-	if !n.hearVote(p, m) {
+	if !n.baton.hearVote(p, m) {
 		return
 	}
 	n.noticeLate(p)
 	wasDead := p.declaredDead()
-	if wasDead && p.declaredGen == p.Generation() && !n.outlived(p) {
+	if wasDead && p.declaredGen == p.Generation() && !n.fence.outlived(p) {
 		return
 	}
 	if wasDead && p.declaredGen != p.Generation() && p.doubt.classes == HoldNone {
@@ -190,7 +190,7 @@ func (n *Node) membershipTimers() {
 		if n.due(n.keepaliveAt) {
 			n.keepaliveAt = n.now.Add(n.cfg.Keepalive)
 		}
-		n.sendStatusDT(n.shutdownDT())
+		n.sendStatusDT(n.shutdown.announcedDeadtime())
 	}
 	if n.due(n.dtDropAt) {
 		n.dtDropAt = time.Time{}

@@ -21,9 +21,9 @@ func (q Quorum) SameLines(o Quorum) bool {
 }
 
 // promise is what the others may rely on if this node is lost now: it stops everything, and in which time.
-func (n *Node) promise() Quorum {
-	q := n.cfg.Quorum
-	if next := n.cfg.NextQuorum; next != nil {
+func (b *baton) promise() Quorum {
+	q := b.n.cfg.Quorum
+	if next := b.n.cfg.NextQuorum; next != nil {
 		q.Time = max(q.Time, next.Time)
 		if next.Policy != quorum.Stop {
 			q.Policy = quorum.Freeze
@@ -34,37 +34,38 @@ func (n *Node) promise() Quorum {
 
 // leavesWitness: another one is to be asked. Two witnesses have two batons: nobody may ask for one before both nodes have
 // the same again.
-func (n *Node) leavesWitness() bool {
-	next, is := n.cfg.NextQuorum, n.cfg.Quorum.Witness
+func (b *baton) leavesWitness() bool {
+	next, is := b.n.cfg.NextQuorum, b.n.cfg.Quorum.Witness
 	return next != nil && is != "" && next.Witness != "" && next.Witness != is
 }
 
 // sharesWitness: p hears the witness of this node. An earlier release does not name it.
-func (n *Node) sharesWitness(p *peer) bool {
-	return p.vote.witness && (p.vote.names == "" || p.vote.names == n.cfg.Quorum.Witness)
+func (b *baton) sharesWitness(p *peer) bool {
+	return p.vote.witness && (p.vote.names == "" || p.vote.names == b.n.cfg.Quorum.Witness)
 }
 
 // allHear: all nodes hear each other, and know what this run has promised.
-func (n *Node) allHear() bool {
-	return !slices.ContainsFunc(n.others, func(p *peer) bool {
-		return !p.alive() || !p.Proved() || p.shutDown() || n.quorate() && !p.vote.mute && (!p.vote.known || !p.vote.hearsUs || p.vote.confirmed.IsZero())
+func (b *baton) allHear() bool {
+	return !slices.ContainsFunc(b.n.others, func(p *peer) bool {
+		return !p.alive() || !p.Proved() || p.shutDown() || b.n.quorate() && !p.vote.mute && (!p.vote.known || !p.vote.hearsUs || p.vote.confirmed.IsZero())
 	})
 }
 
-func (n *Node) newQuorumTimers() {
-	next, b := n.cfg.NextQuorum, &n.baton
+func (b *baton) newQuorumTimers() {
+	n := b.n
+	next := n.cfg.NextQuorum
 	if next == nil {
 		return
 	}
 	if !n.mutated(takeLinesAtOnce) {
-		if !n.commUp || n.shutdown.phase != running || b.disk.writing != nil && !b.disk.behindFor(n.now, diskSlow) || !n.allHear() {
+		if !n.commUp || n.shutdown.phase != running || b.disk.writing != nil && !b.disk.behindFor(n.now, diskSlow) || !b.allHear() {
 			if !n.linesWait && n.due(n.started.Add(n.cfg.Deadtime)) {
 				n.linesWait = true
 				n.log(Warn, "%s", linesWait)
 			}
 			return
 		}
-		if p := n.partner(); n.leavesWitness() && n.votes() && (b.mind.Level != quorum.Nobody || p.vote.mind.Level != quorum.Nobody) {
+		if p := n.partner(); b.leavesWitness() && n.votes() && (b.mind.Level != quorum.Nobody || p.vote.mind.Level != quorum.Nobody) {
 			return
 		}
 	}
@@ -72,7 +73,7 @@ func (n *Node) newQuorumTimers() {
 		n.shutdown.confirmed = n.now
 	}
 	if next.Witness != n.cfg.Quorum.Witness {
-		*b = baton{mind: b.mind, askID: b.askID, disk: b.disk, heard: n.now}
+		*b = baton{n: n, mind: b.mind, askID: b.askID, disk: b.disk, heard: n.now}
 	}
 	n.cfg.Quorum, n.cfg.NextQuorum = *next, nil
 	n.log(Info, "the changed no_quorum and witness settings of haext.cf are now in effect: no_quorum %s", next.Policy)

@@ -117,6 +117,7 @@ func New(cfg Config, seed uint64, saved Saved) *Node {
 		complaints: map[string]*complaint{},
 		counters:   map[string]int64{},
 	}
+	n.fence.n, n.shutdown.n, n.baton.n = n, n, n
 	n.transport = newTransport(n)
 	for i, name := range cfg.Nodes {
 		p := &peer{name: name, index: i, Peer: n.transport.NewPeer(name, cfg.Known[name])}

@@ -31,7 +31,8 @@ func (n *Node) recallPromises() {
 }
 
 // rememberPromises tells the daemon after a change.
-func (n *Node) rememberPromises() {
+func (b *baton) rememberPromises() {
+	n := b.n
 	changed := false
 	for _, p := range n.others {
 		changed = changed || p.remembered != p.promise()

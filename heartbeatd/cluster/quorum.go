@@ -12,43 +12,44 @@ import (
 // a lost node, take over from it.
 
 // mayShoot: this node is the one that resets a lost node, if anybody does.
-func (n *Node) mayShoot(p *peer) bool {
-	if !n.votes() || n.mayTake() {
+func (b *baton) mayShoot(p *peer) bool {
+	if !b.n.votes() || b.mayTake() {
 		return true
 	}
 	// Without a witness the devices decide. Who boots, and did not take part with the other one, does not shoot back.
-	return n.partner() == p && n.baton.mind.Keeps() && p.vote.joined
+	return b.n.partner() == p && b.mind.Keeps() && p.vote.joined
 }
 
 // mayTake: this node may start what others ran, once they have surely stopped.
-func (n *Node) mayTake() bool {
-	if n.partner() != nil {
-		return n.baton.mind.Takes()
+func (b *baton) mayTake() bool {
+	if b.n.partner() != nil {
+		return b.mind.Takes()
 	}
-	return n.majorityStays()
+	return b.majorityStays()
 }
 
 // mayGoOn: this node may go on with what it runs.
-func (n *Node) mayGoOn() bool {
-	if p := n.partner(); p != nil {
-		return n.baton.mind.Keeps()
+func (b *baton) mayGoOn() bool {
+	if p := b.n.partner(); p != nil {
+		return b.mind.Keeps()
 	}
-	return n.majority()
+	return b.majority()
 }
 
 // inherits: this node may take over from a lost one at once.
-func (n *Node) inherits(p *peer) bool { return n.mayTake() && n.hasStopped(p) }
+func (b *baton) inherits(p *peer) bool { return b.mayTake() && b.hasStopped(p) }
 
 // without is what this node may do without p, for a DRBD Primary that has lost it.
-func (n *Node) without(p *peer) quorum.Right {
+func (b *baton) without(p *peer) quorum.Right {
+	n := b.n
 	switch {
 	case !n.votes():
 		return quorum.Unasked
-	case n.mutated(goOnUnasked) && !n.mayGoOn():
+	case n.mutated(goOnUnasked) && !b.mayGoOn():
 		return quorum.GoesOn
-	case n.partner() == nil && !n.heardSince(), !n.mayGoOn():
+	case n.partner() == nil && !b.heardSince(), !b.mayGoOn():
 		return quorum.Nothing
-	case n.inherits(p):
+	case b.inherits(p):
 		return quorum.Inherits
 	}
 	return quorum.GoesOn
@@ -56,9 +57,9 @@ func (n *Node) without(p *peer) quorum.Right {
 
 // heardSince: enough others have heard this node since the last death. One that is cut off from all others still counts them
 // when it calls the first one dead.
-func (n *Node) heardSince() bool {
-	at := n.confirmedBy(func(p *peer) bool { return !p.declaredDead() || p.shutDown() }) // not by the last packet of one that was reset
-	for _, p := range n.peers {
+func (b *baton) heardSince() bool {
+	at := b.confirmedBy(func(p *peer) bool { return !p.declaredDead() || p.shutDown() }) // not by the last packet of one that was reset
+	for _, p := range b.n.peers {
 		if !p.shutDown() && !at.After(p.vote.deadAt) {
 			return false
 		}
@@ -67,13 +68,13 @@ func (n *Node) heardSince() bool {
 }
 
 // mustWait: nothing follows the death of a node yet. quorumTimers comes back to it.
-func (n *Node) mustWait(p *peer, need bool) bool {
+func (b *baton) mustWait(p *peer, need bool) bool {
 	switch {
-	case !n.votes():
+	case !b.n.votes():
 		return false
-	case !need && (n.mayTake() || !p.shutDown() && n.mayGoOn()): // there is nothing to take, or it has left
+	case !need && (b.mayTake() || !p.shutDown() && b.mayGoOn()): // there is nothing to take, or it has left
 		return false
-	case need && (n.inherits(p) || n.cfg.Fencing && n.mayShoot(p)):
+	case need && (b.inherits(p) || b.n.cfg.Fencing && b.mayShoot(p)):
 		return false
 	}
 	p.vote.waits = true
@@ -81,21 +82,22 @@ func (n *Node) mustWait(p *peer, need bool) bool {
 }
 
 // goodbye: p has stopped everything. Of two nodes the word comes first.
-func (n *Node) goodbye(p *peer, m *message.Message) {
+func (b *baton) goodbye(p *peer, m *message.Message) {
+	n := b.n
 	if n.partner() != p || !n.votes() {
 		n.policy.left(p)
 		return
 	}
-	n.readVote(p, m.Get(fieldQuorum))
+	b.readVote(p, m.Get(fieldQuorum))
 	p.vote.off, p.vote.waits = p.vote.mind.Word == quorum.Out, true
 }
 
 func (n *Node) quorumTimers() {
-	n.newQuorumTimers()
+	n.baton.newQuorumTimers()
 	if !n.quorate() {
 		return
 	}
-	n.rememberPromises()
+	n.baton.rememberPromises()
 	for _, p := range n.peers { // to the very end: a DRBD Primary may still ask
 		switch {
 		case !p.declaredDead():
@@ -107,49 +109,51 @@ func (n *Node) quorumTimers() {
 	if n.shutdown.phase == lingering {
 		return
 	}
-	n.batonTimers()
+	n.baton.timers()
 	if n.shutdown.goodbye {
 		left := n.baton.mind.Left()
 		n.baton.disk.wanted = &left
 	}
-	n.syncQuorumDisk()
+	n.baton.syncQuorumDisk()
 	for _, p := range n.others {
 		v, lost := &p.vote, p.declaredDead()
 		switch {
 		case !v.waits || n.shutdown.phase != running:
-		case p.shutDown() && n.mayTake():
+		case p.shutDown() && n.baton.mayTake():
 			v.waits = false
 			n.policy.left(p)
 		case !lost && !p.shutDown():
 			v.waits = false
 		case !lost:
-		case n.inherits(p), n.cfg.Fencing && n.mayShoot(p) && !n.fencePending(p) && !v.off, !n.votes():
+		case n.baton.inherits(p), n.cfg.Fencing && n.baton.mayShoot(p) && !n.fencePending(p) && !v.off, !n.votes():
 			v.waits = false
 			n.recover(p)
 			v.waits = v.waits || n.fencePending(p)
 		}
 	}
-	n.haltTimers()
+	n.shutdown.haltTimers()
 }
 
 // mayStart: a job may start groups now. It waits for a word that has to be written first.
-func (n *Node) mayStart() bool {
+func (b *baton) mayStart() bool {
+	n := b.n
 	p := n.partner()
 	switch {
 	case !n.votes():
 		return true
 	case p == nil:
-		return n.majorityIsAsked()
+		return b.majorityIsAsked()
 	case p.together():
-		stops := n.cfg.Quorum.Policy == quorum.Stop && !n.mayGoOn() && n.lateForStop() // p is heard, but has not heard this node for long
-		return !n.baton.mind.Yields(p.vote.mind, n.self.index == 0) && (!stops || n.mutated(startUnheard))
+		stops := n.cfg.Quorum.Policy == quorum.Stop && !b.mayGoOn() && n.shutdown.lateForStop() // p is heard, but has not heard this node for long
+		return !b.mind.Yields(p.vote.mind, n.self.index == 0) && (!stops || n.mutated(startUnheard))
 	}
-	return n.mayGoOn()
+	return b.mayGoOn()
 }
 
 // takenMeanwhile: one of the groups runs on the partner, which may have gone on alone while their start waited here. It is
 // settled who keeps it, and that waits for its stop.
-func (n *Node) takenMeanwhile(groups []int) bool {
+func (b *baton) takenMeanwhile(groups []int) bool {
+	n := b.n
 	p := n.partner()
 	return p != nil && !n.mutated(startWhatWaited) && slices.ContainsFunc(groups, func(g int) bool {
 		state := n.groupAt(p, g)

@@ -54,23 +54,22 @@ func (n *Node) initQuorumDisk() {
 func (d *quorumDisk) holds(m quorum.Mind) bool { return d.exact && d.mind == m }
 
 // become changes the quorum state if that is safe now. Otherwise it requests the write, and a later step calls it again.
-func (n *Node) become(next quorum.Mind) {
-	b := &n.baton
+func (b *baton) become(next quorum.Mind) {
 	if b.disk.holds(next) || b.mind.MayPrecedeDisk(next, b.disk.harmless) {
-		n.setMind(next)
+		b.setMind(next)
 	} else {
 		b.disk.wanted = &next
 	}
 }
 
-func (n *Node) setMind(next quorum.Mind) {
-	b := &n.baton
+func (b *baton) setMind(next quorum.Mind) {
+	n := b.n
 	if b.mind.Word != next.Word {
 		n.log(Info, "quorum: %s -> %s", b.mind.Word, next.Word)
 		b.held = false
 	}
 	b.mind = next
-	n.noteUnwritten()
+	b.noteUnwritten()
 	if p := n.partner(); p.vote.known && p.vote.mind.Word == quorum.Both && next.Word == quorum.Both {
 		p.vote.joined = true
 	}
@@ -80,8 +79,9 @@ func (n *Node) setMind(next quorum.Mind) {
 }
 
 // syncQuorumDisk starts the next write, if one is needed and none is in progress.
-func (n *Node) syncQuorumDisk() {
-	d, next := &n.baton.disk, n.baton.mind
+func (b *baton) syncQuorumDisk() {
+	n := b.n
+	d, next := &b.disk, b.mind
 	if d.wanted != nil {
 		next, d.wanted = *d.wanted, nil
 	}
@@ -98,7 +98,7 @@ func (n *Node) syncQuorumDisk() {
 	if d.behind.IsZero() {
 		d.behind = n.now
 	}
-	n.noteUnwritten()
+	b.noteUnwritten()
 	n.do(KeepMind{ID: d.id, Mind: next})
 }
 
@@ -115,23 +115,23 @@ func (n *Node) mindKept(ev MindKept) {
 	}
 	d.mind, d.exact, d.harmless = written, true, written.Harmless()
 	d.tested, d.behind = n.now, time.Time{}
-	n.noteUnwritten()
+	n.baton.noteUnwritten()
 	if n.shutdown.goodbye && n.shutdown.phase == releasing {
 		n.shutdown.at = n.now
 	}
 }
 
-func (n *Node) noteUnwritten() {
-	d := &n.baton.disk
+func (b *baton) noteUnwritten() {
+	d := &b.disk
 	var state *Unwritten
-	if !d.holds(n.baton.mind) {
-		state = &Unwritten{Mind: n.baton.mind, Harmless: d.harmless}
+	if !d.holds(b.mind) {
+		state = &Unwritten{Mind: b.mind, Harmless: d.harmless}
 	}
 	if state == d.noted || state != nil && d.noted != nil && *state == *d.noted {
 		return
 	}
 	d.noted = state
-	n.do(NoteUnwritten{State: state})
+	b.n.do(NoteUnwritten{State: state})
 }
 
 // behindFor reports whether writes of hb_quorum have failed or hung for the given time.

@@ -34,9 +34,9 @@ type WitnessView struct {
 }
 
 // haveQuorum: this node may go on as it does.
-func (n *Node) haveQuorum() bool {
-	p := n.partner()
-	return !n.votes() || p != nil && p.together() || n.mayGoOn()
+func (b *baton) haveQuorum() bool {
+	p := b.n.partner()
+	return !b.n.votes() || p != nil && p.together() || b.mayGoOn()
 }
 
 func (n *Node) viewQuorum(v *View) {
@@ -50,7 +50,7 @@ func (n *Node) viewQuorum(v *View) {
 	if !n.quorate() {
 		return
 	}
-	q := &QuorumView{Have: n.haveQuorum(), Votes: 1, Expected: len(n.peers), Policy: n.cfg.Quorum.Policy.String()}
+	q := &QuorumView{Have: n.baton.haveQuorum(), Votes: 1, Expected: len(n.peers), Policy: n.cfg.Quorum.Policy.String()}
 	for _, p := range n.others {
 		if p.alive() {
 			q.Votes++
@@ -69,7 +69,7 @@ func (n *Node) viewQuorum(v *View) {
 		if b.holder == "" {
 			q.Witness.Baton = "free"
 		}
-		if b.hears(n) && !b.heard.IsZero() {
+		if b.hears() && !b.heard.IsZero() {
 			q.Witness.Status = "up"
 			if b.waiting.IsZero() {
 				q.Votes++
@@ -77,37 +77,38 @@ func (n *Node) viewQuorum(v *View) {
 		}
 	}
 	switch {
-	case n.rests():
+	case n.baton.rests():
 		add(Trouble{Kind: "quorum_not_enforced", Subject: n.cfg.Node, Text: "no_quorum is not enforced: not all nodes support it or have it set"})
 	case !n.commUp:
 	case p == nil && !q.Have:
 		add(critical("no_quorum", n.cfg.Node, "%s hears less than half of the nodes: it takes nothing over (no_quorum %s)", n.cfg.Node, q.Policy))
 	case p != nil:
-		for _, t := range n.witnessTroubles(p) {
+		for _, t := range n.baton.witnessTroubles(p) {
 			add(t)
 		}
 	}
 	for _, o := range n.others {
 		switch {
-		case !n.commUp || !n.awaitsOperator(o):
+		case !n.commUp || !n.baton.awaitsOperator(o):
 		case n.recent(o.vote.raw): // Declaring it off would make a second owner.
 			add(critical("takeover_blocked", o.name, "%s is running but receives no heartbeats from %s: failover is blocked; check the firewall and the links, and see hb_mon and the log on %s",
 				o.name, n.cfg.Node, o.name))
 		default:
-			add(critical("takeover_blocked", o.name, "%s: nothing is taken over; if %s is off, type \"hb_takeover --off %s\"", n.whyWaiting(o), o.name, o.name))
+			add(critical("takeover_blocked", o.name, "%s: nothing is taken over; if %s is off, type \"hb_takeover --off %s\"", n.baton.whyWaiting(o), o.name, o.name))
 		}
 	}
 }
 
 // witnessTroubles lists the reasons why the loss of a node would not be handled properly now.
-func (n *Node) witnessTroubles(p *peer) (list []Trouble) {
-	b, witness := &n.baton, n.cfg.Quorum.Witness
+func (b *baton) witnessTroubles(p *peer) (list []Trouble) {
+	n := b.n
+	witness := n.cfg.Quorum.Witness
 	add := func(kind, subject, format string, a ...any) {
 		list = append(list, Trouble{Kind: kind, Subject: subject, Text: fmt.Sprintf(format, a...)})
 	}
-	lasts := func(since time.Time) bool { return !since.IsZero() && n.now.Sub(since) >= b.patience(n) }
+	lasts := func(since time.Time) bool { return !since.IsZero() && n.now.Sub(since) >= b.patience() }
 	switch {
-	case !b.hears(n):
+	case !b.hears():
 		add("witness_unreachable", witness, "the witness does not answer: if a node is lost now, nobody takes over")
 	case p.together() && p.vote.names != "" && p.vote.names != witness:
 		add("witness_differs", p.name, "%s asks another witness, %s: if a node is lost now, nobody takes over", p.name, p.vote.names)
@@ -120,7 +121,7 @@ func (n *Node) witnessTroubles(p *peer) (list []Trouble) {
 	case b.mind.Word == quorum.Alone && b.holder == p.name && p.declaredDead() && !p.vote.off:
 		add("witness_vote_elsewhere", p.name, "%s is running alone, but %s has the vote of the witness: keep %s off until the two nodes can reach each other", n.cfg.Node, p.name, p.name)
 	}
-	if b.hears(n) && b.witnessDisk != "" {
+	if b.hears() && b.witnessDisk != "" {
 		add("witness_disk", witness, "the witness still votes, but its disk needs repair: %s", b.witnessDisk)
 	}
 	if b.disk.behindFor(n.now, diskSlow) {
@@ -130,29 +131,29 @@ func (n *Node) witnessTroubles(p *peer) (list []Trouble) {
 }
 
 // awaitsOperator reports whether the groups of the lost node p wait for something that time alone does not bring.
-func (n *Node) awaitsOperator(p *peer) bool {
-	b := &n.baton
+func (b *baton) awaitsOperator(p *peer) bool {
+	n := b.n
 	switch {
 	case !n.votes() || !p.declaredDead():
 		return false
 	case p.State() == member.Down, p.shutDown() && !p.vote.waits:
 		return false
-	case n.mayTake(): // The peer has not promised to stop, and cannot be fenced.
-		return p.vote.waits && !n.cfg.Fencing && n.stoppedBy(p).IsZero()
+	case b.mayTake(): // The peer has not promised to stop, and cannot be fenced.
+		return p.vote.waits && !n.cfg.Fencing && b.stoppedBy(p).IsZero()
 	case n.partner() == nil:
 		return false // The lack of a majority is reported.
 	}
-	return !b.mind.MayAsk() || !b.hears(n) || !b.waiting.IsZero() // Otherwise the witness is being asked.
+	return !b.mind.MayAsk() || !b.hears() || !b.waiting.IsZero() // Otherwise the witness is being asked.
 }
 
 // whyWaiting gives the reason for awaitsOperator.
-func (n *Node) whyWaiting(p *peer) string {
-	switch b := &n.baton; {
-	case n.mayTake():
+func (b *baton) whyWaiting(p *peer) string {
+	switch {
+	case b.mayTake():
 		return p.name + " may still run its groups (no_quorum freeze, or maintenance) and no fence device is configured"
 	case b.mind.Word == quorum.Out:
-		return p.name + " went on without " + n.cfg.Node + " and has the newer data"
-	case b.mind.MayAsk() && b.hears(n):
+		return p.name + " went on without " + b.n.cfg.Node + " and has the newer data"
+	case b.mind.MayAsk() && b.hears():
 		return "the witness has restarted and has had no contact with " + p.name + " since"
 	case b.mind.MayAsk():
 		return "neither " + p.name + " nor the witness answers"

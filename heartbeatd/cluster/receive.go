@@ -132,7 +132,7 @@ func (n *Node) receive(linkName string, frame []byte) {
 		}
 		return
 	}
-	if !n.tooEarly(p, t, m) && !n.deaf(p, t) {
+	if !n.tooEarly(p, t, m) && !n.baton.deaf(p, t) {
 		n.dispatch(p, m)
 	}
 }

@@ -26,7 +26,7 @@ func millis(d time.Duration) uint64 {
 func (n *Node) send(m *message.Message) {
 	t := m.Get("t")
 	n.tellPicture(t, m)
-	n.tellVote(t, m)
+	n.baton.tellVote(t, m)
 	if d := m.Get("dest"); d != "" {
 		if p := n.byName[d]; p != nil && p.hasUUID && p.Proved() {
 			m.SetBin("destuuid", p.uuid[:])
@@ -58,7 +58,7 @@ func (n *Node) sendStatus() { n.sendStatusDT(n.announcedDT()) }
 
 func (n *Node) sendStatusDT(dt time.Duration) {
 	status := message.New("t", "status", "st", n.self.status.String(), "dt", hex(millis(dt)), "protocol", "1", extension, "1")
-	n.reportFencing(status)
+	n.fence.report(status)
 	n.send(status)
 	for i, p := range n.pings {
 		info := n.cfg.Ping[i].info()

@@ -8,6 +8,8 @@ import (
 
 // shutdown is the graceful stop (heartbeat-wire 13.4) and the restart in place.
 type shutdown struct {
+	n *Node
+
 	phase    shutdownPhase
 	at       time.Time // next step
 	exitAt   time.Time
@@ -41,23 +43,24 @@ const (
 	reloadMargin = 10 * time.Second // added to the announced deadtime while we restart
 )
 
-func (n *Node) beginShutdown() {
-	if n.shutdown.halt {
-		n.shutdown.halt = false // it ends when all has stopped
+func (s *shutdown) begin() {
+	n := s.n
+	if s.halt {
+		s.halt = false // it ends when all has stopped
 		n.do(DisarmWatchdog{})
 		return
 	}
-	if n.shutdown.phase != running {
+	if s.phase != running {
 		return
 	}
-	n.shutdown.reload = false
-	n.shutdown.at = time.Time{}
+	s.reload = false
+	s.at = time.Time{}
 	if !n.jobs.idle() {
 		n.log(Warn, "Shutdown delayed until current resource activity finishes.")
 	}
 	n.do(DisarmWatchdog{})
 	n.log(Info, "Heartbeat shutdown in progress. (%d)", n.cfg.Pid)
-	n.shutdown.phase = releasing
+	s.phase = releasing
 	if n.handsOff() && n.mayKeep() {
 		n.tellWaiting()
 		n.leaveRunning()
@@ -77,10 +80,10 @@ func (n *Node) beginShutdown() {
 // released is called by the policy when the release of everything has ended.
 func (n *Node) released(stuck []int) {
 	if n.shutdown.halt {
-		n.halted(stuck)
+		n.shutdown.halted(stuck)
 		return
 	}
-	if len(stuck) == 0 && n.leaves() {
+	if len(stuck) == 0 && n.baton.leaves() {
 		return
 	}
 	n.shutdown.phase = lingering
@@ -104,12 +107,12 @@ func (n *Node) released(stuck []int) {
 }
 
 func (n *Node) shutdownTimers() {
-	n.resumeStop()
+	n.fence.resumeStop()
 	if !n.due(n.shutdown.at) {
 		return
 	}
 	if n.shutdown.reload {
-		n.tryReload()
+		n.shutdown.tryReload()
 		return
 	}
 	if !n.shutdown.leaveBy.IsZero() && n.shutdown.phase == releasing {
@@ -154,32 +157,33 @@ func (n *Node) beginReload() {
 	}
 	n.log(Info, "Heartbeat restart triggered.")
 	n.shutdown.reload = true
-	n.tryReload()
+	n.shutdown.tryReload()
 }
 
-func (n *Node) tryReload() {
+func (s *shutdown) tryReload() {
+	n := s.n
 	// The next incarnation would know nothing of a queued job, a deferred start or a running fence agent.
-	unfinished := !n.jobs.idle() || n.jobs.gate.owesStart() || n.fencedTaker() != nil
+	unfinished := !n.jobs.idle() || n.jobs.gate.owesStart() || n.fence.fencedTaker() != nil
 	if unfinished || !n.commUp || !n.policy.idle() {
-		n.shutdown.at = n.now.Add(reloadPoll)
+		s.at = n.now.Add(reloadPoll)
 		return
 	}
 	n.tellWaiting()
 	n.log(Info, "Restarting heartbeat.")
-	n.shutdown.raisedDT = true
-	n.sendStatusDT(n.shutdownDT())
+	s.raisedDT = true
+	n.sendStatusDT(s.announcedDeadtime())
 	n.stopping = true
-	n.shutdown.at = time.Time{}
+	s.at = time.Time{}
 	n.do(DisarmWatchdog{})
 	n.do(StopClients{})
 	n.log(Info, "Performing heartbeat restart exec.")
 	n.do(Reexec{Saved: n.saved()})
 }
 
-// shutdownDT is the dead time to announce, raised while we are about to restart.
-func (n *Node) shutdownDT() time.Duration {
-	if n.shutdown.raisedDT {
-		return n.announcedDT() + reloadMargin
+// announcedDeadtime is the dead time to announce, raised while we are about to restart.
+func (s *shutdown) announcedDeadtime() time.Duration {
+	if s.raisedDT {
+		return s.n.announcedDT() + reloadMargin
 	}
-	return n.announcedDT()
+	return s.n.announcedDT()
 }

@@ -593,7 +593,7 @@ func (n *simNode) kill(down time.Duration) {
 	n.w.note("%s: daemon killed", n.name)
 	n.silent = max(n.silent, n.w.Now()+down)
 	if n.w.quorum != nil {
-		n.confirmed = n.core.lastConfirmed()
+		n.confirmed = n.core.shutdown.lastConfirmed()
 	}
 	n.core, n.paused = nil, 0 // the next process does not stand still
 	n.tick.Stop()

@@ -35,7 +35,7 @@ func (n *Node) View() View {
 	n.warn(&v)
 	n.viewPicture(&v)
 	n.viewSilence(&v)
-	n.viewFencing(&v)
+	n.fence.view(&v)
 	v.Drift, v.Disks = n.drift(), []DiskView{}
 	n.viewFiles(&v)
 	v.Failures = n.failures(&v)
@@ -50,7 +50,7 @@ func (n *Node) View() View {
 
 func (n *Node) nodeView(p *peer) NodeView {
 	nv := NodeView{Name: p.name, Type: "normal", Status: p.status.String(), Ours: p.ours, Weight: 100,
-		Holds: "unknown", LastMS: -1, Stable: p.res.stable, Left: p.shutDown(), Reset: n.resetInThisDeath(p), Alerts: p.picture.tells}
+		Holds: "unknown", LastMS: -1, Stable: p.res.stable, Left: p.shutDown(), Reset: n.fence.resetInThisDeath(p), Alerts: p.picture.tells}
 	if p.ping {
 		nv.Type = "ping"
 		nv.Holds = ""
@@ -64,7 +64,7 @@ func (n *Node) nodeView(p *peer) NodeView {
 	if p == n.self {
 		nv.LastMS = 0
 	} else if !p.ping {
-		nv.Without = n.without(p)
+		nv.Without = n.baton.without(p)
 	}
 	for i := range p.links {
 		nv.Links = append(nv.Links, p.links[i].view())
@@ -99,7 +99,7 @@ func (n *Node) warn(v *View) {
 			}
 		}
 		if n.fencePending(p) {
-			add("fence_pending", p.name, "%s", n.pendingReset(p))
+			add("fence_pending", p.name, "%s", n.fence.pendingReset(p))
 		}
 	}
 	for _, p := range n.pings {

@@ -53,7 +53,7 @@ func (t *startGate) blocker(g int) blocker {
 	}
 	b := t.groupBlocker(g)
 	// Without quorum a lost peer is never fenced or taken for down, so the lack of quorum is the better explanation.
-	if (!b.blocks() || b.reason == blockedByLostPeer) && !t.n.mayStart() {
+	if (!b.blocks() || b.reason == blockedByLostPeer) && !t.n.baton.mayStart() {
 		return blocker{reason: blockedByQuorum, peer: b.peer}
 	}
 	return b
@@ -140,7 +140,7 @@ func (t *startGate) holdsBack(j *job) bool {
 	if len(j.groups) == 0 || t.n.shutdown.phase != running {
 		return false
 	}
-	if !t.n.mayStart() || (j.waited && t.n.takenMeanwhile(j.groups)) {
+	if !t.n.baton.mayStart() || (j.waited && t.n.baton.takenMeanwhile(j.groups)) {
 		j.waited = true
 		return true
 	}

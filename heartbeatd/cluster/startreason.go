@@ -104,8 +104,8 @@ func (t *startGate) explainQuorum() string {
 		return "this node has no quorum: it is not in contact with a majority of the nodes"
 	case p.together():
 		return "this node and " + p.name + " have not yet agreed on the quorum"
-	case t.n.awaitsOperator(p):
-		return "this node has no quorum: " + t.n.whyWaiting(p)
+	case t.n.baton.awaitsOperator(p):
+		return "this node has no quorum: " + t.n.baton.whyWaiting(p)
 	}
 	return "this node has no quorum: it does not have the vote of the witness"
 }
@@ -141,9 +141,9 @@ func (t *startGate) explainPeer(g int, reason blockReason, p *peer) string {
 // explainLoss says what the failover from the dead node p waits for, if this node is not fencing it.
 func (t *startGate) explainLoss(p *peer) string {
 	switch n := t.n; {
-	case n.awaitsOperator(p):
+	case n.baton.awaitsOperator(p):
 		return "it has not promised to stop, and no fence device is configured"
-	case n.votes() && !n.stoppedBy(p).IsZero() && !n.hasStopped(p):
+	case n.votes() && !n.baton.stoppedBy(p).IsZero() && !n.baton.hasStopped(p):
 		return "the time in which it must stop its groups (no_quorum stop) has not expired"
 	case n.cfg.Fencing:
 		return "it is dead, but has not been fenced yet"

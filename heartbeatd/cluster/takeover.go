@@ -41,13 +41,13 @@ func (n *Node) recover(p *peer) {
 	// A node that was never heard may be running everything behind a broken cable.
 	need := !p.Proved() || n.policy.mayHold(p)
 	switch {
-	case n.mustWait(p, need):
+	case n.baton.mustWait(p, need):
 	case !need:
 		n.log(Info, "Dead node %s gave up resources.", p.name)
 		n.send(message.New("t", "stonith", "node", p.name, "result", "unneeded"))
 		n.failOver(p)
-		n.defend(p)
-	case n.votes() && n.inherits(p):
+		n.fence.defend(p)
+	case n.votes() && n.baton.inherits(p):
 		n.takeStopped(p)
 	case !n.cfg.Fencing:
 		n.log(Warn, "No STONITH device configured.")
@@ -63,7 +63,7 @@ func (n *Node) recover(p *peer) {
 		n.log(Info, "node %s must be fenced: waiting for another node to report the result", p.name)
 		n.policy.waitReset(p)
 	default:
-		n.startFence(p)
+		n.fence.start(p)
 	}
 }
 
