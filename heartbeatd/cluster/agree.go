@@ -152,12 +152,12 @@ func (n *Node) sentence(p *peer, d difference) string {
 		case d.name == sameSettings && n.cfg.Keys.Sealed(d.value, none.settingsText()):
 			return text + onOneOnly(us, p.name)
 		}
-		return text + fmt.Sprintf("copy the right one from %s to %s, or back, then \"heartbeat -r\" there", us, p.name)
+		return text + fmt.Sprintf("copy the right one from %s to %s, or back, then run \"systemctl reload heartbeat\" (or \"heartbeat -r\") there", us, p.name)
 	}
-	return fmt.Sprintf("%s is not the same here (%s) and on %s (%.20s): correct it on %s or %s, then \"heartbeat -r\" there", d.file(), ours, p.name, d.value, us, p.name)
+	return fmt.Sprintf("%s is not the same here (%s) and on %s (%.20s): correct it on %s or %s, then run \"systemctl reload heartbeat\" (or \"heartbeat -r\") there", d.file(), ours, p.name, d.value, us, p.name)
 }
 
 // onOneOnly: a node has a haext.cf, and the other has none, or nothing in it that must be equal.
 func onOneOnly(has, lacks string) string {
-	return fmt.Sprintf("%s has no such file, or none of its settings; copy it from %s to %s, then \"heartbeat -r\" there", lacks, has, lacks)
+	return fmt.Sprintf("%s has no such file, or none of its settings; copy it from %s to %s, then run \"systemctl reload heartbeat\" (or \"heartbeat -r\") there", lacks, has, lacks)
 }
