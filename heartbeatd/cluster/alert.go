@@ -77,7 +77,7 @@ func (n *Node) alertSnapshot() *notify.Snapshot {
 			Heard: p.wasHeard(), Alive: p.alive(), Active: p.active(), DeclaredDead: p.declaredDead(), ShutDown: p.shutDown(),
 			Reported: p.hasReported(), SendsAlerts: p.picture.tells && !n.mutated(tellTwice),
 			Generation: p.Generation(), LastStatus: p.lastStatus, Timeout: n.linkTimeout(p),
-			StatusSeq: p.statusSeq, FormerSeq: p.formerSeq, LastReceived: p.LastReceived(), ReportSeq: p.picture.seq,
+			StatusSeq: p.statusSeq, FormerSeq: p.formerSeq, ReportSeq: p.picture.seq,
 			Drift: append(drift, n.files.Differing(p.index, filecompare.MaxNamed)...),
 		}
 	}

@@ -2,7 +2,6 @@ package cluster
 
 import (
 	"slices"
-	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster/internal/apiclient"
 	"example.org/classicha.git/heartbeatd/cluster/internal/carrier"
@@ -95,14 +94,14 @@ func (s *mechanisms) receiveReport(node int, m *message.Message, runs string) {
 }
 
 // forgetIncarnation discards what a peer has sent before it restarted.
-func (s *mechanisms) forgetIncarnation(now time.Time, p *peer) {
+func (s *mechanisms) forgetIncarnation(p *peer) {
 	s.files.PeerRestarted(p.index)
 	s.services.PeerRestarted(p.index)
 	s.carriers.PeerRestarted(p.index)
 	s.virtualIPs.PeerRestarted(p.index)
 	s.failedOps.ClearPeer(p.index)
 	s.ipfail.PeerRestarted()
-	s.alerts.Restarted(now, p.index, p.Generation())
+	s.alerts.Restarted(p.index)
 }
 
 // ails returns the troubles of this node, which it also reports to its peers.

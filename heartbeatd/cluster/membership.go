@@ -230,7 +230,7 @@ func (n *Node) peerRestarted(p *peer) {
 	p.lastStatus, p.restartedAt = time.Time{}, n.now
 	p.dt = 0
 	p.reportSeq = 0
-	n.forgetIncarnation(n.now, p)
+	n.forgetIncarnation(p)
 	left := p.isLeft()
 	p.picture = peerPicture{}
 	if left {

@@ -102,7 +102,7 @@ func (w *simWorld) heardAlert(n *simNode, a Alert) {
 		return
 	}
 	key := string(a.Event) + " " + a.Node + a.Group
-	if was, ok := s.last[key]; ok && was.by != n.i && w.Now()-was.at < notify.Turn && !w.mayRepeatAlert(n, w.nodes[was.by]) {
+	if was, ok := s.last[key]; ok && was.by != n.i && w.Now()-was.at < notify.Turn && w.promisesOneAlert(n, w.nodes[was.by]) {
 		w.fail("A1: %s tells %s, and %s did so %s before", n.name, key, w.nodes[was.by].name, w.Now()-was.at)
 	}
 	s.last[key] = simTold{n.i, w.Now()}
@@ -114,14 +114,18 @@ func (s *simAlerts) nothingOn(node string) {
 	maps.DeleteFunc(s.runs, func(_, on string) bool { return on == node })
 }
 
-// mayRepeatAlert reports whether a may send an alert that b has just sent.
-func (w *simWorld) mayRepeatAlert(a, b *simNode) bool {
-	stops := func(n *simNode) bool { return n.core == nil || n.core.shutdown.phase != running }
-	return w.except(exceptions{
-		senderStops:  stops(a) || a.core.stopping || stops(b),
-		lossyNetwork: w.lossy,
-		recentOutage: w.Now()-max(w.trouble, a.silent, b.silent, a.apart[b.i]) <= 2*w.base.Deadtime+notify.Turn,
-	})
+// promisesOneAlert reports whether the condition of A1 holds for two senders: lately no message was lost, and no daemon
+// was paused, started or stopped.
+func (w *simWorld) promisesOneAlert(a, b *simNode) bool {
+	stops := func(n *simNode) bool { return n.core == nil || n.core.stopping || n.core.shutdown.phase != running }
+	if w.lossy || stops(a) || stops(b) {
+		return false
+	}
+	disturbed := w.trouble
+	for _, n := range w.nodes {
+		disturbed = max(disturbed, n.silent, slices.Max(n.apart))
+	}
+	return w.Now()-disturbed > 2*w.base.Deadtime+notify.Turn
 }
 
 // mayMissCorrection reports whether an outdated alert may stay uncorrected. The argument says whether a daemon that

@@ -72,7 +72,6 @@ const (
 
 // These exceptions are under the heading "Alerts".
 const (
-	senderStops           exception = "senderStops"
 	alertForgotten        exception = "alertForgotten"
 	partitionOfThreeNodes exception = "partitionOfThreeNodes"
 )

@@ -5,6 +5,9 @@
 // notice, the nodes take turns: the node that has taken a group comes first, and then all nodes in the order of ha.cf.
 // The sender informs the others with an hbd_told message. The next node sends the alert if that message does not
 // arrive, because the first one may have died or may not have noticed the change.
+//
+// So an alert is sent exactly once while no message is lost and no daemon restarts, and otherwise at least once. Do not
+// add a rule that only avoids a duplicate after such a fault.
 package notify
 
 import (

@@ -20,7 +20,6 @@ type nodeBelief struct {
 	dead         bool
 	reportedDead *deathReport // by another node, while this one has not seen the death
 	returned     moment       // its first status after the last partition
-	toldBack     uint64       // the generation of which another node has reported that it is back
 	movedSeq     uint64       // its last TypeTold message about a group that it has taken
 
 	driftSince time.Time
@@ -37,9 +36,6 @@ type groupBelief struct {
 	on       int  // the node that had the group last, or nowhere
 	disputed bool // this node and another one run the group, and either may have sent the last alert
 	failed   bool // its start or stop has failed on this node
-
-	left   int    // the node that it left in the last move that this node noticed
-	leftAt moment // the last message of that node by then
 }
 
 type serviceBelief uint8
@@ -152,7 +148,6 @@ func (n *Notifier) comparePlace(s *Snapshot, g int) (moved bool) {
 	case n.stillRuns(s, b.on, g): // Both nodes run it, and the operator knows of one.
 	default:
 		n.raiseMove(s, g, b.on, active)
-		b.left, b.leftAt = b.on, moment{s.Nodes[b.on].Generation, s.Nodes[b.on].LastReceived}
 		b.on, b.disputed = active, false
 		return true
 	}

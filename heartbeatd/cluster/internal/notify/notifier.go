@@ -44,9 +44,8 @@ type Notifier struct {
 
 type waiting struct {
 	Alert
-	key    string
-	at     time.Time // it is sent then, unless another node has sent it
-	before int       // the number of nodes whose turn comes first
+	key string
+	at  time.Time // it is sent then, unless another node has sent it
 }
 
 // New returns a Notifier. links are the heartbeat links in the order of ha.cf.
@@ -105,7 +104,7 @@ func (n *Notifier) Raise(s *Snapshot, a Alert) {
 	n.dropWaiting(func(k string) bool { return k == key })
 	if !s.Now.Before(n.told[key]) {
 		before := n.turnsBefore(s, a)
-		n.waiting = append(n.waiting, waiting{a, key, s.Now.Add(time.Duration(before) * Turn), before})
+		n.waiting = append(n.waiting, waiting{a, key, s.Now.Add(time.Duration(before) * Turn)})
 	}
 }
 
@@ -148,12 +147,6 @@ func (n *Notifier) Next() (at time.Time) {
 
 // SendDue sends the alerts whose turn has come.
 func (n *Notifier) SendDue(s *Snapshot) {
-	for i := range n.waiting { // A node that has just started may report only now that it sends alerts.
-		w := &n.waiting[i]
-		if more := n.turnsBefore(s, w.Alert) - w.before; more > 0 {
-			w.at, w.before = w.at.Add(time.Duration(more)*Turn), w.before+more
-		}
-	}
 	n.waiting = slices.DeleteFunc(n.waiting, func(w waiting) bool {
 		due := model.Due(s.Now, w.at) || n.turnsBefore(s, w.Alert) == 0
 		if due {

@@ -30,10 +30,9 @@ type Node struct {
 	LastStatus time.Time
 	Timeout    time.Duration // the silence after which it is declared dead
 
-	StatusSeq    uint64 // the sequence number of its newest status
-	FormerSeq    uint64 // that of the status before
-	LastReceived uint64 // its highest sequence number
-	ReportSeq    uint64 // that of its newest report of groups and files; 0 if there is none
+	StatusSeq uint64 // the sequence number of its newest status
+	FormerSeq uint64 // that of the status before
+	ReportSeq uint64 // that of its newest report of groups and files; 0 if there is none
 
 	Drift []string // the files that differ from those of this node
 }

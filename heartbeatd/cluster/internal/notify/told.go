@@ -3,7 +3,6 @@ package notify
 import (
 	"maps"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -18,7 +17,7 @@ const TypeTold = "hbd_told"
 
 const (
 	fieldEvent      = "hbd_event" // the key of the alert
-	fieldGeneration = "hbd_gen"   // for NodeBack: the generation of the node that is back
+	fieldGeneration = "hbd_gen"   // for NodeBack: the generation of the node that is back; only older releases read it
 )
 
 // moment is a position in the messages of one node.
@@ -38,9 +37,6 @@ func (n *Notifier) Told(s *Snapshot, from int, seq uint64, m *message.Message) {
 		delete(n.told, string(over)+" "+about)
 	}
 	n.toldOfNode(s, from, event, about)
-	if node := slices.Index(n.Nodes, about); node >= 0 && event == NodeBack {
-		n.nodes[node].toldBack, _ = strconv.ParseUint(m.Get(fieldGeneration), 16, 64)
-	}
 	if group, toSender := strings.CutSuffix(about, " "+n.Nodes[from]); toSender && event == Moved {
 		if disputed := n.toldOfMove(s, from, group, seq); disputed {
 			return
@@ -94,8 +90,7 @@ func (n *Notifier) toldOfMove(s *Snapshot, from int, key string, seq uint64) (di
 	}
 	b, runsHere := &n.groups[g], s.Groups[g].States[n.Self] == Running
 	disputed = (runsHere || b.on == n.Self) && n.sentInPartition(s, from, seq)
-	corrected := b.left == from && b.leftAt.generation == s.Nodes[from].Generation && b.leftAt.seq >= seq
-	if n.stillRuns(s, from, g) || (runsHere && !corrected) {
+	if n.stillRuns(s, from, g) || runsHere {
 		b.on, b.disputed = from, disputed
 		outdated := n.outdatedBy(Alert{Event: Moved, Group: key, To: n.Nodes[from]})
 		n.forgetTold(outdated)
@@ -104,14 +99,11 @@ func (n *Notifier) toldOfMove(s *Snapshot, from int, key string, seq uint64) (di
 	return disputed
 }
 
-// Restarted is called when a node begins a new incarnation. An alert that it is back is about the previous one, unless
-// it names the new one or has only just been sent.
-func (n *Notifier) Restarted(now time.Time, node int, generation uint64) {
+// Restarted is called when a node begins a new incarnation. An alert that it is back counts as one about the previous
+// incarnation. If its message has overtaken the new incarnation's status, the operator gets the alert twice.
+func (n *Notifier) Restarted(node int) {
 	n.nodes[node].movedSeq = 0
-	key := n.key(NodeBack, Alert{Node: n.Nodes[node]})
-	if came := n.told[key].Add(-toldFor); now.Sub(came) > n.deadtime && n.nodes[node].toldBack != generation {
-		delete(n.told, key)
-	}
+	delete(n.told, n.key(NodeBack, Alert{Node: n.Nodes[node]}))
 }
 
 // Knowledge says what this node knows of the alerts of other nodes. The simulation uses it to judge which node has to
