@@ -150,7 +150,7 @@ func (f *fencing) patienceOfSides(p *peer) int {
 	}
 	// Who has begun to reset the other side goes on, whatever has stopped here since: one that is left would shoot back.
 	begun := func(q *peer) bool { return q != p && beyond(q) && q.fencing.agentAt.After(q.lastStatus) }
-	if !p.lastStatus.IsZero() && slices.ContainsFunc(n.peers, begun) && !n.mutated(stopHalfWay) {
+	if !p.lastStatus.IsZero() && slices.ContainsFunc(n.peers, begun) {
 		return 0
 	}
 	told := p.lastStatus // what was said a keepalive before is known on both sides

@@ -69,7 +69,7 @@ func (c *classic) resume() {
 func (c *classic) knowsOther() bool {
 	p := c.other
 	switch {
-	case p == nil || p.shutDown() || c.n.mutated(startOnPaper):
+	case p == nil || p.shutDown():
 		return true
 	case p.status == StatusDead:
 		return p.runsNothing()
@@ -149,7 +149,7 @@ func (k *many) resume() {
 		g := &k.groups[i]
 		switch s := k.n.here[i].state; {
 		case !g.held || g.busy || s == GroupStuck || k.n.here[i].interrupted:
-		case s == GroupRunning || k.n.mutated(startOnPaper):
+		case s == GroupRunning:
 			k.acquire(i)
 		default:
 			g.held, g.took, g.offered, g.offerAt = false, false, k.n.self, k.n.now

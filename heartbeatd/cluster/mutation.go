@@ -36,7 +36,6 @@ const (
 	anywhere           // groups go to nodes that must not have them
 	workInMaintenance  // groups are started and stopped in it
 	watchInMaintenance // services are asked in it
-	startOnPaper       // what is held and does not run waits at its end for what the others say
 	tellTwice          // what several nodes notice is told by one
 	leaveToFirst       // and by the next one, if the first does not
 	shootAtOnce        // who runs nothing waits before it resets who may serve
@@ -53,7 +52,6 @@ const (
 	takeLinesAtOnce    // changed lines no_quorum and witness wait until all nodes hear each other
 	countWhoLeft       // a node that has left lets nobody take over
 	stopCounts         // the stop of what does not run is nothing that a node which is cut off has to end in time
-	stopHalfWay        // who has begun to reset the other side resets all of it
 	forgetReturn       // what both nodes run after a partition is settled when maintenance ends
 	startUnheard       // nothing is started that would have to be stopped at once
 	startWhatWaited    // a start that has waited for the quorum looks whether the other node has the group by now

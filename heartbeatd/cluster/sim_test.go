@@ -436,8 +436,8 @@ func (w *simWorld) firstError() error {
 // noticedAt is where the search for rare faults begins. When the simulation has changed it may find nothing there, and goes
 // on from the first seed; the log has the new number.
 var noticedAt = map[mutation]uint64{
-	deafIsAlone: 109, ignoreInitdead: 95, stuckIsReleased: 193, startOnPaper: 245, believeAnyFence: 881, forgetPromises: 34,
-	stopHalfWay: 71017929, watchdogAsUsual: 34, restoreWhatLeft: 198, believeOldNumbers: 834, believeRecordings: 346,
+	deafIsAlone: 109, ignoreInitdead: 95, stuckIsReleased: 193, startWhatMoved: 147, believeAnyFence: 881, forgetPromises: 34,
+	watchdogAsUsual: 34, restoreWhatLeft: 198, believeOldNumbers: 834, believeRecordings: 346,
 	believeOldRuns: 98, ignoreIsStable: 61, believeUnsigned: 148, anywhere: 46, judgeOnce: 59, takeoverWithoutDeadtime: 51,
 	hearingIsEnough: 34, ignoreRefusal: 67, joinUnheard: 102, goOnAlone: 34, leaveToFirst: 30,
 	neverYield: 91074369, countWhoIsLost: 95033342, silenceGrants: 95040392,
@@ -476,7 +476,6 @@ func TestMutations(t *testing.T) {
 		anywhere:                "starting groups where prefer only does not let them",
 		workInMaintenance:       "starting and stopping groups in maintenance",
 		watchInMaintenance:      "watching services in maintenance",
-		startOnPaper:            "starting what was held before maintenance",
 		tellTwice:               "telling people what another node tells them",
 		leaveToFirst:            "leaving it to a node that may be dead to tell people",
 		shootAtOnce:             "two nodes that reset each other at once",
@@ -493,7 +492,6 @@ func TestMutations(t *testing.T) {
 		joinUnheard:             "taking part again before the other node has heard it",
 		shootWhoReturns:         "resetting a node that returns from its reset",
 		forgetPromises:          "forgetting at a restart that the other node stops nothing",
-		stopHalfWay:             "resetting only a part of the other side",
 		forgetReturn:            "forgetting a partition that ended in maintenance",
 		watchdogAsUsual:         "giving the watchdog its usual time behind a cut",
 		stopCounts:              "resetting a node that runs nothing, since its stop is late",

@@ -18,7 +18,7 @@ type simMaintenance struct {
 }
 
 func (w *simWorld) maintenance(chaos time.Duration) {
-	if w.seed%4 != 1 && w.mutation != workInMaintenance && w.mutation != watchInMaintenance && w.mutation != startOnPaper {
+	if w.seed%4 != 1 && w.mutation != workInMaintenance && w.mutation != watchInMaintenance {
 		return
 	}
 	dice := random.Source(w.seed) // the other draws of a seed stay as they are

@@ -181,3 +181,36 @@ func TestAPeerThatReturnedIsInDoubtAfterAnUncleanRestart(t *testing.T) {
 		t.Errorf("the classes in doubt are %s, want local", lostClasses(p))
 	}
 }
+
+// The gate would only defer the start. The claim must go too, or a peer that runs the group might have to give way.
+func TestAClaimWithoutARunningGroupEndsWithMaintenanceMode(t *testing.T) {
+	for _, nodes := range [][]string{{"node1", "node2"}, {"node1", "node2", "node3"}} {
+		n, p := gateNode(testConfig(nodes...))
+		switch policy := n.policy.(type) {
+		case *classic:
+			policy.held = HoldLocal
+		case *many:
+			policy.groups[0].held = true
+		}
+		forgetReports(p)
+		if n.policy.resume(); n.policy.keeps(0) {
+			t.Errorf("one of %d nodes still claims a stopped group that a peer may have taken", len(nodes))
+		}
+	}
+}
+
+// A node that is left alive on the other side of a partition would fence this one.
+func TestFencingOfTheOtherSideIsCompletedWithoutDelay(t *testing.T) {
+	n, p := gateNode(testConfig("node1", "node2", "node3"))
+	for _, q := range n.others {
+		q.lastStatus = t0
+		setLost(q)
+	}
+	if n.policy.patience(p) == 0 {
+		t.Fatal("a node that runs nothing fences without a delay")
+	}
+	n.byName["node3"].fencing.agentAt = t0.Add(time.Minute)
+	if got := n.policy.patience(p); got != 0 {
+		t.Errorf("after fencing node3, this node waits %d delays before it fences node2", got)
+	}
+}
