@@ -100,7 +100,12 @@ func (b *baton) every() time.Duration { return max(b.n.cfg.Keepalive, b.n.cfg.De
 
 // together: the two nodes hear each other.
 func (p *peer) together() bool {
-	return p.alive() && p.Proved() && p.vote.known && p.vote.hearsUs && !p.shutDown()
+	return p.stays() && p.Proved() && p.vote.mutual()
+}
+
+// inStep reports whether the two nodes hear each other and have agreed that both take part.
+func (b *baton) inStep(p *peer) bool {
+	return p.together() && b.mind.Word == quorum.Both && p.vote.mind.Word == quorum.Both
 }
 
 // gone reports whether the peer is dead or has said goodbye.
@@ -179,10 +184,10 @@ func (b *baton) watchWitness(p *peer) {
 		return
 	}
 	do, every := quorum.Look, b.every()
-	switch both := b.mind.Word == quorum.Both; {
+	switch {
 	case n.due(n.lastCall()):
 		do, every = quorum.Take, batonAgain
-	case p.vote.deadAt.IsZero() && both && p.together() && p.vote.mind.Word == quorum.Both && b.holder == n.cfg.Node:
+	case p.vote.deadAt.IsZero() && b.inStep(p) && b.holder == n.cfg.Node:
 		do, every = quorum.Free, batonAgain
 	case p.gone() && b.mind.MayAsk() && !n.handsOff():
 		from := p.vote.deadAt
@@ -260,8 +265,8 @@ func (b *baton) leaves() (later bool) {
 		s.leaveBy = n.now.Add(n.cfg.Deadtime)
 	}
 	s.at = n.now.Add(reloadPoll) // shutdownTimers asks again
-	agreed := b.mind.Word == quorum.Both && p.vote.mind.Word == quorum.Both
-	if !s.goodbye && p.together() && !agreed && !n.due(s.leaveBy) {
+	negotiating := p.together() && !b.inStep(p)
+	if !s.goodbye && negotiating && !n.due(s.leaveBy) {
 		return true
 	}
 	s.goodbye = true

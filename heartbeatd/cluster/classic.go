@@ -71,6 +71,9 @@ func (s resState) String() string {
 	return [...]string{"init", "starting", "bothstarting", "rscrcvd", "stable", "shutdown"}[s]
 }
 
+// negotiates reports whether the node exchanges reports: its communication is up, and it is not stopping.
+func (s resState) negotiates() bool { return s != resInit && s != resShutdown }
+
 const (
 	rcvdTimeout   = 10 * time.Second // a real node waits so long for somebody stable
 	startingAgain = 15 * time.Second
@@ -153,8 +156,7 @@ func (c *classic) tidy() {
 // groups lists the groups of a class in file order.
 func (c *classic) groups(cl Class) (g []int) {
 	for i := range c.n.cfg.Groups {
-		local := c.n.cfg.Groups[i].Home == c.n.cfg.Node
-		if local && cl&HoldLocal != 0 || !local && cl&HoldForeign != 0 {
+		if cl&c.n.classAt(c.n.self, i) != 0 {
 			g = append(g, i)
 		}
 	}
@@ -243,11 +245,11 @@ func (c *classic) resource(p *peer, m *message.Message) {
 			c.report("")
 		}
 	}
-	if p.res.stable && c.standby.state == standbyOther && !c.standby.working {
+	if p.res.stable && c.standby.promised() {
 		// It changed its mind, or what we heard was an old request.
 		c.endStandby()
 	}
-	if s := c.standby; p.res.stable && s.state == standbyDone && s.ours && s.asked {
+	if s := c.standby; p.res.stable && s.released() && s.asked {
 		switch {
 		case p.ours:
 			// The end of the hand-over overtook the taker's done; or it is not taking,
@@ -483,7 +485,7 @@ func (c *classic) timers() {
 	if n.due(c.askAt) {
 		c.askAt = time.Time{}
 		r := &c.other.res
-		if c.other.active() && c.state != resInit && c.state != resShutdown && (!r.known || c.other.ours && !r.stable && !c.other.leaving()) {
+		if c.other.active() && c.state.negotiates() && c.other.owesReport() {
 			c.report("partition")
 			c.askAt = n.now.Add(askEvery)
 			if r.known {

@@ -8,8 +8,8 @@ import (
 
 // CheckOff returns the evidence against an operator's claim that a node is powered off, or nil if there is none.
 func (n *Node) CheckOff(node string) error {
-	switch p := n.byName[node]; {
-	case p == nil || p == n.self || p.ping:
+	switch p := n.otherNode(node); {
+	case p == nil:
 		return fmt.Errorf("%s is not another node of this cluster", node)
 	case p.alive():
 		return fmt.Errorf("node %s cannot be declared off: it is still sending heartbeats", node)

@@ -61,7 +61,7 @@ func (c *classic) judgeLost(late bool) {
 	if late {
 		p.doubt.until = time.Time{}
 	}
-	if p.doubt.classes == HoldNone || p.status == StatusDead || c.state == resInit || c.state == resShutdown {
+	if p.doubt.classes == HoldNone || p.status == StatusDead || !c.state.negotiates() {
 		return // the dead are reset anyway
 	}
 	r := &p.res

@@ -21,7 +21,7 @@ const drbddAgain = time.Second
 // mayReset is the one question before a device is told to reset p: zero for now, else when to ask again.
 func (f *fencing) mayReset(p *peer, s *member.Fence) (again time.Time) {
 	n := f.n
-	if p.status == StatusDead && (!n.baton.mayShoot(p) || n.returns(p) && !n.mutated(shootWhoReturns)) {
+	if p.status == StatusDead && (!n.baton.mayShoot(p) || f.sparesReturning(p)) {
 		return n.now.Add(time.Second)
 	}
 	if n.cfg.FenceDelay == 0 || p.status != StatusDead || n.mutated(shootAtOnce) {
@@ -50,12 +50,20 @@ func (f *fencing) mayReset(p *peer, s *member.Fence) (again time.Time) {
 	return n.now.Add(drbddAgain)
 }
 
+// sparesReturning reports whether the dead node p has just begun a new incarnation, which must not be fenced for the old one.
+func (f *fencing) sparesReturning(p *peer) bool {
+	return f.n.returns(p) && !f.n.mutated(shootWhoReturns)
+}
+
 // defend resets a silent node that holds nothing, since it is going to reset this one. A node that does not wait
 // before it does so is left alone: both would go down. Where some groups were stopped by hand, this node may have
 // to wait for one delay; the other one waits for two.
 func (f *fencing) defend(p *peer) {
 	n := f.n
-	if n.cfg.FenceDelay == 0 || !n.cfg.Fencing || p.shutDown() || !p.picture.waits || p.inMaintenance() || n.fencePending(p) || n.policy.patience(p) > 1 {
+	if n.cfg.FenceDelay == 0 || !n.cfg.Fencing || n.fencePending(p) {
+		return
+	}
+	if !p.fencesAfterDelay() || n.policy.patience(p) > 1 {
 		return
 	}
 	n.log(Info, "fencing node %s although it holds no groups: it may still be alive and would then fence this node", p.name)
@@ -64,6 +72,9 @@ func (f *fencing) defend(p *peer) {
 		s.TriesLeft = defenceTries
 	}
 }
+
+// fencesAfterDelay reports whether p, if it is alive behind a partition, fences this node once its stonith_delay is over.
+func (p *peer) fencesAfterDelay() bool { return p.picture.waits && !p.shutDown() && !p.inMaintenance() }
 
 // leftAlone: a reset that was only to protect this node has failed for the last time.
 func (f *fencing) leftAlone(p *peer, s *member.Fence) bool {
@@ -110,12 +121,13 @@ func (c *classic) patience(p *peer) int {
 	}
 	all := c.classOf(c.groups(HoldAll)...) // a class without groups is held, too
 	ours, theirs := c.serving(c.held, c.n.runs())&all, c.serving(r.holds.swap(), p.picture.runs)&all
+	peerServesAll := theirs == all && all != HoldNone
 	switch {
 	case ours == all && theirs == HoldNone && all != HoldNone:
 		return 0
 	case ours != HoldNone:
 		return second
-	case c.state == resStable && c.standby.state == standbyNot && r.known && r.stable && theirs == all && all != HoldNone:
+	case c.settled() && p.reportsStable() && peerServesAll:
 		return 1
 	}
 	return 2 + second

@@ -64,7 +64,7 @@ func (n *Node) viewFailback(v *View) {
 	for i := range v.Groups {
 		g := &v.Groups[i]
 		home := n.byName[g.Home]
-		if home == nil || !home.active() || home.inMaintenance() || g.Owner == "" || g.Owner == home.name || !n.policy.returns(i) {
+		if home == nil || !home.available() || g.Owner == "" || g.Owner == home.name || !n.policy.returns(i) {
 			continue
 		}
 		g.Failback = &FailbackView{To: home.name, At: n.ripeAt(home)}

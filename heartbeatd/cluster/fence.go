@@ -111,14 +111,22 @@ func (f *fencing) fenced(p *peer, s *member.Fence) {
 // wantReset: a reset that the resources would not need.
 func (n *Node) wantReset(p *peer) {
 	switch {
-	case p == nil || p == n.self || p.ping || !n.cfg.Fencing || n.cfg.NoResources || !n.commUp || n.shutdown.phase != running || n.handsOff() || p.isLeft() || n.awaited(p):
-	case !p.declaredDead() || p.shutDown() || n.fencePending(p) || !n.baton.mayShoot(p) || n.returns(p):
+	case p == nil || !p.failed() || !n.fence.enabled():
+	case p.isLeft(), n.awaited(p), n.returns(p): // These nodes may be serving, and are spared on purpose.
+	case n.fencePending(p) || !n.baton.mayShoot(p):
 	case n.fence.resetInThisDeath(p):
 		n.do(WasReset{Node: p.name})
 	default:
 		n.log(Info, "fencing node %s although it holds no groups: its copy of a mirrored disk must not be used", p.name)
 		n.fence.start(p)
 	}
+}
+
+// enabled reports whether this node has a fence device and is managing resources at the moment.
+func (f *fencing) enabled() bool {
+	n := f.n
+	active := n.commUp && n.shutdown.phase == running && !n.handsOff()
+	return active && n.cfg.Fencing && !n.cfg.NoResources
 }
 
 // resetCounts is how long a reset tells that a node does nothing. It may boot behind the same

@@ -61,6 +61,9 @@ type vote struct {
 	sworn  bool      // a person did
 }
 
+// mutual reports whether the peer's current incarnation has sent its quorum state and hears this node.
+func (v *vote) mutual() bool { return v.known && v.hearsUs }
+
 // votes: no_quorum has a meaning here, and every other node that was heard knows it.
 func (n *Node) votes() bool { return n.quorate() && !n.baton.rests() }
 

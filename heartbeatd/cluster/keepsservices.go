@@ -90,8 +90,8 @@ func (n *Node) rememberLeft() {
 // recallLeft begins a run with what the last one knew.
 func (n *Node) recallLeft(list []LeftRunning) {
 	for _, l := range list {
-		p := n.byName[l.Node]
-		if p == nil || p == n.self || p.ping {
+		p := n.otherNode(l.Node)
+		if p == nil {
 			continue
 		}
 		p.picture.maint, p.knowsMaint = l.Maint, true

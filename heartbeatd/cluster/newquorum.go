@@ -47,7 +47,10 @@ func (b *baton) sharesWitness(p *peer) bool {
 // allHear: all nodes hear each other, and know what this run has promised.
 func (b *baton) allHear() bool {
 	return !slices.ContainsFunc(b.n.others, func(p *peer) bool {
-		return !p.alive() || !p.Proved() || p.shutDown() || b.n.quorate() && !p.vote.mute && (!p.vote.known || !p.vote.hearsUs || p.vote.confirmed.IsZero())
+		if b.n.quorate() && !p.vote.mute {
+			return !p.together() || p.vote.confirmed.IsZero()
+		}
+		return !p.stays() || !p.Proved()
 	})
 }
 

@@ -125,3 +125,25 @@ func (p *peer) reportsStable() bool { return p.res.known && p.res.stable }
 
 // holdsStably reports whether p has reported a stable state in which it holds one of the classes, as seen from this node.
 func (p *peer) holdsStably(cl Class) bool { return p.reportsStable() && p.res.holds.swap()&cl != 0 }
+
+// available reports whether p is active and not in maintenance mode, so that it can be given groups.
+func (p *peer) available() bool { return p.active() && !p.inMaintenance() }
+
+// otherNode returns the node with this name, or nil if that is this node, a ping node or no member at all.
+func (n *Node) otherNode(name string) *peer {
+	if p := n.byName[name]; p != nil && p != n.self && !p.ping {
+		return p
+	}
+	return nil
+}
+
+// failed reports whether p has been declared dead without having completed a graceful stop.
+func (p *peer) failed() bool { return p.declaredDead() && !p.shutDown() }
+
+// owesReport reports whether a report of p may have been lost: it has sent none, or is a heartbeatd node in a transition.
+func (p *peer) owesReport() bool {
+	if !p.hasReported() {
+		return true
+	}
+	return p.ours && !p.res.stable && !p.leaving()
+}

@@ -20,6 +20,9 @@ func (b *baton) mayShoot(p *peer) bool {
 	return b.n.partner() == p && b.mind.Keeps() && p.vote.joined
 }
 
+// fences reports whether this node has a fence device and may use it against the lost node p.
+func (b *baton) fences(p *peer) bool { return b.n.cfg.Fencing && b.mayShoot(p) }
+
 // mayTake: this node may start what others ran, once they have surely stopped.
 func (b *baton) mayTake() bool {
 	if b.n.partner() != nil {
@@ -74,7 +77,7 @@ func (b *baton) mustWait(p *peer, need bool) bool {
 		return false
 	case !need && (b.mayTake() || !p.shutDown() && b.mayGoOn()): // there is nothing to take, or it has left
 		return false
-	case need && (b.inherits(p) || b.n.cfg.Fencing && b.mayShoot(p)):
+	case need && (b.inherits(p) || b.fences(p)):
 		return false
 	}
 	p.vote.waits = true
@@ -125,7 +128,7 @@ func (n *Node) quorumTimers() {
 		case !lost && !p.shutDown():
 			v.waits = false
 		case !lost:
-		case n.baton.inherits(p), n.cfg.Fencing && n.baton.mayShoot(p) && !n.fencePending(p) && !v.off, !n.votes():
+		case n.baton.inherits(p), n.baton.fences(p) && !n.fencePending(p) && !v.off, !n.votes():
 			v.waits = false
 			n.recover(p)
 			v.waits = v.waits || n.fencePending(p)

@@ -48,8 +48,8 @@ func (k *many) recoverer(p *peer) bool {
 
 // fencedBy: another node reset p.
 func (k *many) fencedBy(from *peer, m *message.Message) {
-	p := k.n.byName[m.Get("node")]
-	if from == k.n.self || p == nil || p.ping || p == k.n.self || m.Get("result") != "OK" {
+	p := k.n.otherNode(m.Get("node"))
+	if from == k.n.self || p == nil || m.Get("result") != "OK" {
 		return
 	}
 	gen, err := hexField(m, extension+"_gen")
@@ -185,9 +185,9 @@ func (k *many) hearResets(m *message.Message) {
 	each := func(field string, f func(p *peer, gen uint64)) {
 		for _, w := range strings.Fields(m.Get(field)) {
 			name, run, _ := strings.Cut(w, ">")
-			p, gen := k.n.byName[name], uint64(0)
+			p := k.n.otherNode(name)
 			gen, err := strconv.ParseUint(run, 16, 63)
-			if err == nil && p != nil && !p.ping && p != k.n.self && p.declaredDead() && !p.shutDown() {
+			if err == nil && p != nil && p.failed() {
 				f(p, gen)
 			}
 		}

@@ -11,7 +11,7 @@ import (
 
 // audit compares the two reports (heartbeat-wire 13.2, rule 6).
 func (c *classic) audit(p *peer) {
-	if c.state != resStable || c.standby.state != standbyNot || !p.res.known || !p.res.stable || p.State().Releasing() {
+	if !c.settled() || !p.reportsStable() || p.State().Releasing() {
 		return
 	}
 	if both := c.held & p.res.holds.swap(); both == HoldNone {

@@ -25,7 +25,7 @@ func (n *Node) View() View {
 	}
 	for i, g := range n.cfg.Groups {
 		gv := GroupView{Key: g.Key, Name: g.Name, Home: g.Home, Resources: g.Resources, State: n.here[i].state.String(), Reason: n.here[i].reason}
-		if s := n.here[i].state; s == GroupRunning || s == GroupStarting || s == GroupStopping || s == GroupStuck {
+		if n.here[i].state.runs() {
 			gv.Owner = n.cfg.Node
 		}
 		v.Groups = append(v.Groups, gv)
@@ -119,7 +119,7 @@ func (n *Node) warn(v *View) {
 
 func (c *classic) view(v *View) {
 	v.ResState, v.Holds = c.state.String(), c.held.String()
-	v.Stable = c.state == resStable && c.standby.state == standbyNot
+	v.Stable = c.settled()
 	if s := c.standby; s.state != standbyNot {
 		v.Standby = s.state.String() + " " + s.class.String()
 	}

@@ -38,6 +38,18 @@ const (
 	standbyRun   = time.Hour
 )
 
+// requested reports whether this node has asked the peer to take a class, and waits for the answer.
+func (s *standby) requested() bool { return s.state == standbyMe && !s.working }
+
+// promised reports whether this node has agreed to take a class, and waits for the peer to release it.
+func (s *standby) promised() bool { return s.state == standbyOther && !s.working }
+
+// released reports whether this node has given up the class.
+func (s *standby) released() bool { return s.state == standbyDone && s.ours }
+
+// taking reports whether this node is starting the class that the peer has released.
+func (s *standby) taking() bool { return s.state == standbyDone && !s.ours }
+
 // The doors of a hand-over.
 
 // becomeLeaving: this node has asked whether the other one takes a class.
@@ -86,20 +98,20 @@ func (c *classic) ask(p *peer, m *message.Message) {
 		}
 		c.askMe(p, own, class, seq)
 	case info == "other" && own:
-	case info == "other" && !own && s.state == standbyMe && !s.working && class == s.class:
+	case info == "other" && !own && s.requested() && class == s.class:
 		c.n.newestReport(p, m)
 		s.since = seq
 		c.release()
 	case info == "done" && own && s.state == standbyMe:
 		s.becomeReleased()
 		c.n.log(Info, "Local standby process completed [%s].", s.class)
-	case info == "done" && own && s.state == standbyDone && !s.ours:
+	case info == "done" && own && s.taking():
 		c.becomeOurs(s.class.swap(), s.returns&s.class.swap())
 		c.endStandby()
-	case info == "done" && !own && s.state == standbyOther && !s.working:
+	case info == "done" && !own && s.promised():
 		s.class = class // what it released, whatever it asked for first
 		c.take(p)
-	case info == "done" && !own && s.state == standbyDone && s.ours:
+	case info == "done" && !own && s.released():
 		c.n.log(Info, "Other node completed standby takeover of %s resources.", s.class)
 		p.res.holds |= s.class.swap()
 		p.res.mayHold, p.res.everHeld = true, true
@@ -107,7 +119,7 @@ func (c *classic) ask(p *peer, m *message.Message) {
 	case info == "done" && own && s.state == standbyNot:
 		// The end of an acquisition after the other's graceful stop.
 	case info == "done" && p.shutDown():
-	case info == "other" && !own && s.state == standbyMe && !s.working:
+	case info == "other" && !own && s.requested():
 		// An answer to another request of ours: ours is still to be answered.
 	default:
 		c.ignored(info, p)
@@ -155,7 +167,7 @@ func (c *classic) ignored(info string, p *peer) {
 }
 
 func (c *classic) askMe(p *peer, own bool, class Class, seq uint64) {
-	if s := &c.standby; !own && s.state == standbyMe && !s.working {
+	if s := &c.standby; !own && s.requested() {
 		s.crossed = true
 	}
 	if class == HoldNone || c.refused(p, own) || !own && c.refusesBlindFailback(p, class) {
@@ -243,7 +255,7 @@ func (c *classic) cancelStandby() {
 		return
 	}
 	c.n.log(Info, "Cancelling pending standby operation")
-	if !s.ours && s.state == standbyDone {
+	if s.taking() {
 		c.becomeOurs(s.class.swap(), HoldNone) // it was released to us, and is being started here
 	}
 	if s.ours && len(c.failedKeys()) > 0 {
@@ -263,12 +275,12 @@ func (c *classic) standbyTimers() {
 	if s.state == standbyNot || !c.n.due(s.deadline) {
 		return
 	}
-	if s.state == standbyMe && !s.working {
+	if s.requested() {
 		c.n.log(Warn, "No reply to standby request.  Standby request cancelled.")
 		if s.crossed && c.n.cfg.Node > c.other.name && !c.n.mutated(neverYield) { // or both would try again, and meet again, for ever
 			c.yieldsUntil = c.n.now.Add(2 * standbyReply)
 		}
-	} else if s.state == standbyDone && s.ours && c.other.res.holds.swap()&s.class == s.class {
+	} else if s.released() && c.other.res.holds.swap()&s.class == s.class {
 		c.n.log(Info, "Other node completed standby takeover of %s resources.", s.class)
 	} else {
 		c.n.log(Error, "standby of %s resources timed out", s.class)

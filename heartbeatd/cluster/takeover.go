@@ -57,7 +57,7 @@ func (n *Node) recover(p *peer) {
 		n.failOver(p)
 	case n.mutated(skipFencing):
 		n.failOver(p)
-	case n.returns(p) && !n.mutated(shootWhoReturns):
+	case n.fence.sparesReturning(p):
 		p.vote.waits = true // quorumTimers comes back to it
 	case !n.policy.recoverer(p):
 		n.log(Info, "node %s must be fenced: waiting for another node to report the result", p.name)
