@@ -10,11 +10,11 @@ import (
 func (n *Node) dispatch(p *peer, m *message.Message) {
 	switch t := m.Get("t"); t {
 	case "status":
-		n.status(p, m)
+		n.members.status(p, m)
 	case "reqnodes":
-		n.reqnodes(p)
+		n.members.reqnodes(p)
 	case "repnodes":
-		n.repnodes(p, m)
+		n.members.repnodes(p, m)
 	case "starting":
 		if p != n.self && n.newestReport(p, m) { // one that is sent again may come when the node is stopping
 			p.Apply(member.Starting)
@@ -35,7 +35,7 @@ func (n *Node) dispatch(p *peer, m *message.Message) {
 	case "hb_takeover":
 		if p == n.self {
 			n.takeLeft()
-			n.endWait("hb_takeover")
+			n.peerWait.end("hb_takeover")
 		}
 		n.policy.takeoverRequest(p, m)
 	case "shutdone":

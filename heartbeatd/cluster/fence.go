@@ -93,7 +93,7 @@ func (f *fencing) fenced(p *peer, s *member.Fence) {
 			return
 		}
 		// Its last packets were sent before the reset.
-		n.becomeDead(p)
+		n.members.becomeDead(p)
 	}
 	if p.Generation() != s.Generation {
 		f.start(p) // another node told us of a later run

@@ -160,10 +160,10 @@ func (b *baton) hearVote(p *peer, m *message.Message) bool {
 		return false
 	case v.hearsUs && n.now.Before(p.graceUntil):
 		return true // this node stood still: nobody could hear it
-	case v.hearsUs, n.now.Sub(v.since) > n.cfg.Deadtime+raisedBy && (n.commUp || n.due(n.initdead())):
+	case v.hearsUs, n.now.Sub(v.since) > n.cfg.Deadtime+raisedBy && (n.commUp || n.due(n.members.initdead())):
 		v.hearsUs = false
 		n.log(Warn, "node %s sends heartbeats but does not receive those of this node: it is treated as lost", p.name)
-		n.declareDead(p)
+		n.members.declareDead(p)
 		return false
 	}
 	return true // its run is young

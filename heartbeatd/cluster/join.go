@@ -22,31 +22,31 @@ const (
 )
 
 func (n *Node) joinTimers() {
-	if !n.due(n.join.at) {
+	if !n.due(n.members.join.at) {
 		return
 	}
 	if n.commUp {
-		n.join.at = time.Time{}
+		n.members.join.at = time.Time{}
 		return
 	}
 	for _, p := range n.peers {
-		late := p.wasHeard() && n.due(n.initdead()) // it lives, but does not answer
+		late := p.wasHeard() && n.due(n.members.initdead()) // it lives, but does not answer
 		if !p.Proved() && p.status != StatusDead && !late {
-			n.join.at = n.now.Add(joinPoll)
+			n.members.join.at = n.now.Add(joinPoll)
 			return
 		}
 	}
 	for _, p := range n.others {
-		if !p.alive() || n.join.wasAsked(p.name) {
+		if !p.alive() || n.members.join.wasAsked(p.name) {
 			continue
 		}
-		n.join.asked = append(n.join.asked, p.name)
-		n.join.at = n.now.Add(reqnodesTimeout)
+		n.members.join.asked = append(n.members.join.asked, p.name)
+		n.members.join.at = n.now.Add(reqnodesTimeout)
 		n.sendStatus() // it may not have heard one yet, and knows nobody without
 		n.send(message.New("t", "reqnodes", "dest", p.name))
 		return
 	}
-	n.goActive()
+	n.members.goActive()
 }
 
 func (j *joining) wasAsked(name string) bool {
@@ -58,9 +58,10 @@ func (j *joining) wasAsked(name string) bool {
 	return false
 }
 
-func (n *Node) goActive() {
+func (ms *membership) goActive() {
+	n := ms.n
 	if n.commUp || n.shutdown.phase != running {
-		n.join.at = time.Time{}
+		ms.join.at = time.Time{}
 		return
 	}
 	n.commUp = true
@@ -69,9 +70,9 @@ func (n *Node) goActive() {
 			p.graceUntil = n.now.Add(max(p.dt, n.cfg.Deadtime))
 		}
 	}
-	n.join.at = time.Time{}
+	ms.join.at = time.Time{}
 	n.log(Info, "Comm_now_up(): updating status to active")
-	n.setOwnStatus(StatusActive)
+	ms.setOwnStatus(StatusActive)
 	n.sendStatus()
 	n.do(CommUp{})
 	n.ipfailJoin()
@@ -84,7 +85,8 @@ func (n *Node) goActive() {
 }
 
 // reqnodes: a node wants the list of nodes.
-func (n *Node) reqnodes(p *peer) {
+func (ms *membership) reqnodes(p *peer) {
+	n := ms.n
 	if p == n.self {
 		return
 	}
@@ -96,7 +98,8 @@ func (n *Node) reqnodes(p *peer) {
 
 // repnodes: the answer. The original takes the list over; we keep what our own ha.cf
 // says, since a difference is a mistake in one of the files, and say so.
-func (n *Node) repnodes(p *peer, m *message.Message) {
+func (ms *membership) repnodes(p *peer, m *message.Message) {
+	n := ms.n
 	if p == n.self {
 		return
 	}
@@ -109,7 +112,7 @@ func (n *Node) repnodes(p *peer, m *message.Message) {
 			"the node list in ha.cf on %s (%s) differs from the list on this node (%s): make the lists equal", p.name,
 			strings.Join(theirs, " "), strings.Join(ours, " "))
 	}
-	if n.join.wasAsked(p.name) {
-		n.goActive()
+	if ms.join.wasAsked(p.name) {
+		ms.goActive()
 	}
 }

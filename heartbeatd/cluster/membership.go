@@ -8,6 +8,16 @@ import (
 	"example.org/classicha.git/heartbeatd/message"
 )
 
+// membership sends this node's heartbeats, judges those of its peers, and joins the cluster.
+type membership struct {
+	n *Node
+
+	join        joining
+	keepaliveAt time.Time // The next heartbeat is sent at this time.
+	dtDropAt    time.Time // The deadtime that is raised after a start drops at this time. It is zero afterwards.
+	deafAt      time.Time // This is the last time without a network before communication was up.
+}
+
 // begin sends the first packets: init once, up twice (heartbeat-wire 11).
 func (n *Node) begin() {
 	n.started = n.now
@@ -15,23 +25,25 @@ func (n *Node) begin() {
 	if n.shutdown.confirmed.IsZero() {
 		n.shutdown.confirmed = n.now // what is found running here has the time of no_quorum to stop
 	}
-	n.dtDropAt = n.now.Add(raisedFor)
+	n.members.dtDropAt = n.now.Add(raisedFor)
 	n.silence.Start(n.now.Add(n.cfg.Initdead + n.cfg.Deadtime))
-	n.keepaliveAt = n.now.Add(n.cfg.Keepalive)
+	n.members.keepaliveAt = n.now.Add(n.cfg.Keepalive)
 	n.sendStatus()
-	n.setOwnStatus(StatusUp)
+	n.members.setOwnStatus(StatusUp)
 	n.sendStatus()
-	n.join.at = n.now
+	n.members.join.at = n.now
 }
 
-func (n *Node) setOwnStatus(s Status) {
+func (ms *membership) setOwnStatus(s Status) {
+	n := ms.n
 	n.self.Apply(member.Heard)
 	n.self.status, n.self.activeAt = s, n.now
 	n.log(Info, "Local status now set to: '%s'", s)
 }
 
 // status handles a status message, ours included.
-func (n *Node) status(p *peer, m *message.Message) {
+func (ms *membership) status(p *peer, m *message.Message) {
+	n := ms.n
 	st, ok := parseStatus(m.Get("st"))
 	if !ok || st == StatusPing {
 		n.counters["dropped: bad status"]++
@@ -57,7 +69,7 @@ func (n *Node) status(p *peer, m *message.Message) {
 	if !n.baton.hearVote(p, m) {
 		return
 	}
-	n.noticeLate(p)
+	ms.noticeLate(p)
 	wasDead := p.declaredDead()
 	if wasDead && p.declaredGen == p.Generation() && !n.fence.outlived(p) {
 		return
@@ -71,12 +83,12 @@ func (n *Node) status(p *peer, m *message.Message) {
 	if wasDead && p.declaredGen == p.Generation() {
 		// Same run, declared dead, alive: there was a partition (heartbeat-wire 14).
 		p.fencing.fencedAt = time.Time{}
-		n.becomeAnnounced(p, st, m)
+		ms.becomeAnnounced(p, st, m)
 		n.returnedAfterPartition(p, m)
 		return
 	}
 	if st != p.status || !p.announced {
-		n.becomeAnnounced(p, st, m)
+		ms.becomeAnnounced(p, st, m)
 	}
 }
 
@@ -85,7 +97,8 @@ func (n *Node) status(p *peer, m *message.Message) {
 const maxAnnounced = time.Hour
 
 // becomeAnnounced is the one way of a member into the status that it announces.
-func (n *Node) becomeAnnounced(p *peer, st Status, m *message.Message) {
+func (ms *membership) becomeAnnounced(p *peer, st Status, m *message.Message) {
+	n := ms.n
 	p.status, p.announced = st, true
 	n.log(Info, "Status update for node %s: status %s", p.name, st)
 	n.do(RunRC{Type: "status", Msg: m})
@@ -97,7 +110,8 @@ func (n *Node) becomeAnnounced(p *peer, st Status, m *message.Message) {
 }
 
 // noticeLate logs a status that comes late (heartbeat-wire 11).
-func (n *Node) noticeLate(p *peer) {
+func (ms *membership) noticeLate(p *peer) {
+	n := ms.n
 	if p.lastStatus.IsZero() || p.status == StatusDead || !p.announced {
 		return
 	}
@@ -111,12 +125,12 @@ func (n *Node) noticeLate(p *peer) {
 }
 
 // initdead is when its time is over. It counts from the start, or from when there was a network.
-func (n *Node) initdead() time.Time { return n.hearing(n.started).Add(n.cfg.Initdead) }
+func (ms *membership) initdead() time.Time { return ms.hearing(ms.n.started).Add(ms.n.cfg.Initdead) }
 
 // hearing is since when somebody could have been heard, of a time from which his silence counts.
-func (n *Node) hearing(from time.Time) time.Time {
-	if n.deafAt.After(from) {
-		return n.deafAt
+func (ms *membership) hearing(from time.Time) time.Time {
+	if ms.deafAt.After(from) {
+		return ms.deafAt
 	}
 	return from
 }
@@ -133,11 +147,11 @@ func (n *Node) deadline(p *peer) time.Time {
 	case p.ping:
 		at = p.lastStatus.Add(n.cfg.Deadping)
 	case !n.commUp && p.lastStatus.IsZero():
-		at = n.initdead()
+		at = n.members.initdead()
 	case !n.commUp:
-		at = n.hearing(p.lastStatus).Add(max(n.cfg.Initdead, p.dt))
+		at = n.members.hearing(p.lastStatus).Add(max(n.cfg.Initdead, p.dt))
 	case p.lastStatus.IsZero():
-		at = n.initdead()
+		at = n.members.initdead()
 	case p.dt > 0:
 		at = p.lastStatus.Add(p.dt)
 	default:
@@ -147,7 +161,7 @@ func (n *Node) deadline(p *peer) time.Time {
 		at = p.lastStatus.Add(n.cfg.Keepalive + n.cfg.Keepalive/4)
 	}
 	if !p.ping && !p.Proved() {
-		at = later(at, n.initdead())
+		at = later(at, n.members.initdead())
 	}
 	return later(at, p.graceUntil)
 }
@@ -174,39 +188,40 @@ func (n *Node) membershipTimers() {
 				n.do(Suspect{Node: p.name})
 			}
 			if n.due(deadline) {
-				n.declareDead(p)
+				n.members.declareDead(p)
 			}
 		}
-		n.checkLinks(p)
+		n.members.checkLinks(p)
 	}
 	for _, p := range n.pings {
 		if n.due(n.deadline(p)) {
-			n.pingDead(p)
+			n.members.pingDead(p)
 		}
 	}
-	if n.due(n.keepaliveAt) {
+	if n.due(n.members.keepaliveAt) {
 		// Keep the phase; after a pause do not send a burst.
-		n.keepaliveAt = n.keepaliveAt.Add(n.cfg.Keepalive)
-		if n.due(n.keepaliveAt) {
-			n.keepaliveAt = n.now.Add(n.cfg.Keepalive)
+		n.members.keepaliveAt = n.members.keepaliveAt.Add(n.cfg.Keepalive)
+		if n.due(n.members.keepaliveAt) {
+			n.members.keepaliveAt = n.now.Add(n.cfg.Keepalive)
 		}
 		n.sendStatusDT(n.shutdown.announcedDeadtime())
 	}
-	if n.due(n.dtDropAt) {
-		n.dtDropAt = time.Time{}
+	if n.due(n.members.dtDropAt) {
+		n.members.dtDropAt = time.Time{}
 		n.sendStatus()
 	}
 }
 
 // declareDead: the peer was silent for its dead time.
-func (n *Node) declareDead(p *peer) {
-	n.becomeDead(p)
+func (ms *membership) declareDead(p *peer) {
+	ms.becomeDead(p)
 	p.fencing.fencedAt = time.Time{} // A fence before its last sign of life does not count for this death.
-	n.recover(p)
+	ms.n.recover(p)
 }
 
 // becomeDead is the one way of a member into the status dead by our word.
-func (n *Node) becomeDead(p *peer) {
+func (ms *membership) becomeDead(p *peer) {
+	n := ms.n
 	n.log(Warn, "node %s: is dead", p.name)
 	n.log(Info, "%s", n.lastHeard(p))
 	p.Apply(member.DeclaredDead)
@@ -224,7 +239,8 @@ func (n *Node) becomeDead(p *peer) {
 
 // peerRestarted: a status of a higher generation came. What the old run held is gone
 // or, after a quick restart, reported again by the new one.
-func (n *Node) peerRestarted(p *peer) {
+func (ms *membership) peerRestarted(p *peer) {
+	n := ms.n
 	p.formerSeq, p.statusSeq = 0, 0
 	p.announced = false
 	p.lastStatus, p.restartedAt = time.Time{}, n.now
@@ -245,15 +261,15 @@ func (n *Node) peerRestarted(p *peer) {
 }
 
 // linkHeard stamps the link a packet came in on.
-func (n *Node) linkHeard(p *peer, name string) {
+func (ms *membership) linkHeard(p *peer, name string) {
 	l := p.link(name)
 	if l == nil {
 		return
 	}
-	l.last = n.now
+	l.last = ms.n.now
 	if !l.up {
 		l.up = true
-		n.linkChanged(p, l)
+		ms.n.linkChanged(p, l)
 	}
 }
 
@@ -281,31 +297,33 @@ func (n *Node) linkTimeout(p *peer) time.Duration {
 	return n.cfg.Deadtime
 }
 
-func (n *Node) checkLinks(p *peer) {
+func (ms *membership) checkLinks(p *peer) {
+	n := ms.n
 	for i := range p.links {
 		l := &p.links[i]
-		if l.up && n.due(n.linkDeadline(p, l)) {
+		if l.up && n.due(ms.linkDeadline(p, l)) {
 			n.linkDead(p, l)
 		}
 	}
 	n.linkWell(p)
 }
 
-func (n *Node) linkDeadline(p *peer, l *link) time.Time {
-	return later(l.last.Add(n.linkTimeout(p)), p.graceUntil)
+func (ms *membership) linkDeadline(p *peer, l *link) time.Time {
+	return later(l.last.Add(ms.n.linkTimeout(p)), p.graceUntil)
 }
 
 func (n *Node) linkDeadlines(p *peer, t *earliest) {
 	for i := range p.links {
 		if l := &p.links[i]; l.up {
-			t.add(n.linkDeadline(p, l))
+			t.add(n.members.linkDeadline(p, l))
 		}
 	}
 }
 
 // pingReply: an echo came back with a status that we signed in the name of the ping
 // node (heartbeat-wire 12.3). It counts only on the ping node's own link.
-func (n *Node) pingReply(p *peer, linkName, t string, m *message.Message) {
+func (ms *membership) pingReply(p *peer, linkName, t string, m *message.Message) {
+	n := ms.n
 	if t != "NS_st" || m.Get("st") != "ping" || linkName != p.name {
 		n.counters["dropped: false ping reply"]++
 		return
@@ -318,14 +336,15 @@ func (n *Node) pingReply(p *peer, linkName, t string, m *message.Message) {
 		m := message.New("t", "status", "st", "ping", "src", p.name, "info", m.Get("info"))
 		n.do(RunRC{Type: "status", Msg: m})
 		n.do(Deliver{Msg: m})
-		n.linkHeard(p, p.name)
+		ms.linkHeard(p, p.name)
 		n.ipfailPingChanged()
 		return
 	}
-	n.linkHeard(p, p.name)
+	ms.linkHeard(p, p.name)
 }
 
-func (n *Node) pingDead(p *peer) {
+func (ms *membership) pingDead(p *peer) {
+	n := ms.n
 	n.log(Warn, "node %s: is dead", p.name)
 	p.status = StatusDead
 	for i := range p.links {

@@ -54,7 +54,6 @@ type Node struct {
 	loop []*message.Message // our own messages, to be handled by ourselves
 
 	started  time.Time
-	deafAt   time.Time // when there was no network last, before communication was up
 	promised time.Time // what Next said after the last Step
 
 	self   *peer
@@ -63,18 +62,16 @@ type Node struct {
 	pings  []*peer
 	byName map[string]*peer
 
-	transport   *transport.Endpoint
-	load        string
-	keepaliveAt time.Time
-	dtDropAt    time.Time // when the raised deadtime ends; zero: it ended
-	commUp      bool
-	stopping    bool // the daemon will exit or execute itself again
+	transport *transport.Endpoint
+	load      string
+	commUp    bool
+	stopping  bool // the daemon will exit or execute itself again
 
 	withdrawn string // why this machine has left its name to another one (withdrawn.go); "": it has not
 
-	join joining
-	jobs jobs
-	here []groupHere // in the order of haresources
+	members membership
+	jobs    jobs
+	here    []groupHere // in the order of haresources
 
 	newGroups   []newGroup // not started yet
 	newGroupsAt time.Time
@@ -90,8 +87,7 @@ type Node struct {
 	maint      Maintenance
 	remindAt   time.Time // of it
 	adaptLater func()    // what a changed haresources means for what runs here
-	waited     bool      // for nodes that were never heard
-	waitAt     time.Time // that ends then
+	peerWait   peerWait
 
 	picture picture
 	mechanisms
@@ -118,6 +114,7 @@ func New(cfg Config, seed uint64, saved Saved) *Node {
 		counters:   map[string]int64{},
 	}
 	n.fence.n, n.shutdown.n, n.baton.n = n, n, n
+	n.members.n, n.peerWait.n = n, n
 	n.transport = newTransport(n)
 	for i, name := range cfg.Nodes {
 		p := &peer{name: name, index: i, Peer: n.transport.NewPeer(name, cfg.Known[name])}
@@ -154,7 +151,7 @@ func New(cfg Config, seed uint64, saved Saved) *Node {
 	if n.maint.On() {
 		n.remindAt = n.maint.Since // at once
 	}
-	n.waited = len(saved.Groups) > 0 && !saved.Found && !n.maint.On() // it served a moment ago
+	n.peerWait.over = len(saved.Groups) > 0 && !saved.Found && !n.maint.On() // it served a moment ago
 	n.services.Resume(saved.Services)
 	n.failedOps.ResumeStarts(saved.FailedStarts)
 	switch {
@@ -200,7 +197,7 @@ func (n *Node) Step(now time.Time, ev Event) []Action {
 		n.fromScript(ev.Frame)
 	case NoNetwork:
 		if !n.commUp && !n.mutated(deafIsAlone) {
-			n.deafAt = n.now
+			n.members.deafAt = n.now
 		}
 	case Load:
 		n.load = ev.Text
@@ -329,16 +326,16 @@ func (n *Node) Next() time.Time {
 		return time.Time{}
 	}
 	if n.withdrawn != "" && !n.stopping {
-		return n.keepaliveAt
+		return n.members.keepaliveAt
 	}
 	var t earliest
 	t.add(n.shutdown.at)
 	if n.stopping {
 		return t.at
 	}
-	t.add(n.keepaliveAt)
-	t.add(n.dtDropAt)
-	t.add(n.join.at)
+	t.add(n.members.keepaliveAt)
+	t.add(n.members.dtDropAt)
+	t.add(n.members.join.at)
 	t.add(n.fence.next())
 	t.add(n.policy.next())
 	if len(n.newGroups) > 0 {
@@ -350,7 +347,7 @@ func (n *Node) Next() time.Time {
 	t.add(n.files.Next())
 	t.add(n.remindAt)
 	t.add(n.alerts.Next())
-	t.add(n.waitAt)
+	t.add(n.peerWait.endAt)
 	if at := n.lastCall(); at.After(n.now) {
 		t.add(at)
 	}

@@ -11,7 +11,8 @@ import (
 // else that it sends is believed, it does not end initdead, and if it falls silent it may hold every group.
 
 // acceptGeneration handles the generation of a status (heartbeat-wire 9, step 8).
-func (n *Node) acceptGeneration(p *peer, gen uint64, m *message.Message) {
+func (ms *membership) acceptGeneration(p *peer, gen uint64, m *message.Message) {
+	n := ms.n
 	previous := endedRun{gen: p.Generation(), ours: p.ours}
 	switch p.Advance(gen) {
 	case transport.First:
@@ -23,14 +24,15 @@ func (n *Node) acceptGeneration(p *peer, gen uint64, m *message.Message) {
 		}
 		p.prev, p.graceUntil = previous, n.now
 		_, p.ours = m.Lookup(extension)
-		n.peerRestarted(p)
+		ms.peerRestarted(p)
 	case transport.Same, transport.Older:
 	}
 }
 
 // proven handles the peer's answer to the challenge, which has the generation gen and the sequence number seq.
 // This node has heard an unknown part of what the peer sent before, so the policy asks again what the peer holds.
-func (n *Node) proven(p *peer, gen, seq uint64) {
+func (ms *membership) proven(p *peer, gen, seq uint64) {
+	n := ms.n
 	previous := endedRun{gen: p.Generation(), ours: p.ours}
 	switch p.Advance(gen) {
 	case transport.First:
@@ -38,7 +40,7 @@ func (n *Node) proven(p *peer, gen, seq uint64) {
 		p.Apply(member.OtherIncarnation) // The reason is the same as in acceptGeneration.
 	case transport.Restarted:
 		p.prev = previous
-		n.peerRestarted(p)
+		ms.peerRestarted(p)
 	case transport.Older:
 		seq = 0 // The peer restarted while the answer was on its way. The later generation is live too.
 	case transport.Same:
@@ -51,13 +53,13 @@ func (n *Node) proven(p *peer, gen, seq uint64) {
 	p.reportSeq = max(p.reportSeq, seq)
 	n.policy.proved(p)
 	if !n.commUp {
-		n.join.at = n.now
+		ms.join.at = n.now
 	}
 }
 
 // tooEarly reports whether a message must be ignored because the peer has not answered the challenge.
 // A message that the peer sends only once is held until it has answered.
-func (n *Node) tooEarly(p *peer, t string, m *message.Message) bool {
+func (ms *membership) tooEarly(p *peer, t string, m *message.Message) bool {
 	if p.Proved() {
 		return false
 	}
@@ -67,6 +69,6 @@ func (n *Node) tooEarly(p *peer, t string, m *message.Message) bool {
 	case "starting", "shutdone", "ip-request", typeTold:
 		p.Hold(m)
 	}
-	n.counters["held back: its sender has not answered yet"]++
+	ms.n.counters["held back: its sender has not answered yet"]++
 	return true
 }

@@ -35,7 +35,7 @@ func (n *Node) receive(linkName string, frame []byte) {
 		return
 	}
 	if pn := n.byName[src]; pn != nil && pn.ping {
-		n.pingReply(pn, linkName, t, m)
+		n.members.pingReply(pn, linkName, t, m)
 		return
 	}
 	var seq uint64
@@ -67,7 +67,7 @@ func (n *Node) receive(linkName string, frame []byte) {
 		return
 	}
 	if !p.Proved() && n.transport.IsProof(m) && n.forUs(m) {
-		n.proven(p, gen, seq)
+		n.members.proven(p, gen, seq)
 	}
 	if n.mutated(believeRecordings) && !p.Proved() {
 		p.Prove()
@@ -83,7 +83,7 @@ func (n *Node) receive(linkName string, frame []byte) {
 			return
 		}
 		p.Apply(member.Heard)
-		n.linkHeard(p, linkName)
+		n.members.linkHeard(p, linkName)
 		n.transport.Control(n.now, &p.Peer, m)
 		return
 	}
@@ -94,10 +94,10 @@ func (n *Node) receive(linkName string, frame []byte) {
 		return
 	}
 	if t == "status" {
-		n.acceptGeneration(p, gen, m)
+		n.members.acceptGeneration(p, gen, m)
 	}
-	if !p.wasHeard() && !n.commUp && len(n.join.asked) == 0 {
-		n.join.at = n.now // perhaps it is the last one that we wait for
+	if !p.wasHeard() && !n.commUp && len(n.members.join.asked) == 0 {
+		n.members.join.at = n.now // perhaps it is the last one that we wait for
 	}
 	p.Apply(member.Heard)
 	if bytes.Equal(m.Bin("srcuuid"), p.uuid[:]) || !p.hasUUID {
@@ -119,7 +119,7 @@ func (n *Node) receive(linkName string, frame []byte) {
 	if verdict == transport.Old || verdict == transport.Ancient {
 		return
 	}
-	n.linkHeard(p, linkName)
+	n.members.linkHeard(p, linkName)
 	if verdict == transport.Duplicate {
 		return
 	}
@@ -132,7 +132,7 @@ func (n *Node) receive(linkName string, frame []byte) {
 		}
 		return
 	}
-	if !n.tooEarly(p, t, m) && !n.baton.deaf(p, t) {
+	if !n.members.tooEarly(p, t, m) && !n.baton.deaf(p, t) {
 		n.dispatch(p, m)
 	}
 }
@@ -213,7 +213,7 @@ func (n *Node) learnUUID(p *peer, u []byte) {
 // heardOurselves: a broadcast comes back to its sender, which shows that the link works.
 func (n *Node) heardOurselves(linkName string, m *message.Message) {
 	if g, err := hexField(m, "hg"); err == nil && g == n.cfg.Generation && !n.ownLinkDown(linkName) {
-		n.linkHeard(n.self, linkName)
+		n.members.linkHeard(n.self, linkName)
 	}
 }
 

@@ -70,7 +70,7 @@ func (n *Node) sendStatusDT(dt time.Duration) {
 // announcedDT is our deadtime as told to others: raised for the first seconds, in
 // which a starting machine is slow.
 func (n *Node) announcedDT() time.Duration {
-	if !n.dtDropAt.IsZero() {
+	if !n.members.dtDropAt.IsZero() {
 		return n.cfg.Deadtime + raisedBy
 	}
 	return n.cfg.Deadtime

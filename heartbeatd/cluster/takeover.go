@@ -27,7 +27,7 @@ func (n *Node) recover(p *peer) {
 		return
 	}
 	if n.awaited(p) {
-		n.wait(p)
+		n.peerWait.begin(p)
 		return
 	}
 	if p.isLeft() {

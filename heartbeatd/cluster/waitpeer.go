@@ -8,29 +8,40 @@ import (
 // This file is wait_for_peer: after a start, a node that was never heard in this run may be serving behind a broken
 // cable. What it may run is not started here before that time is over, or before somebody types hb_takeover.
 
+// peerWait is the state of wait_for_peer.
+type peerWait struct {
+	n *Node
+
+	over  bool      // The wait has ended, or does not apply to this start.
+	endAt time.Time // The wait ends at this time. It is zero until an unheard peer has been declared dead.
+}
+
 // WaitForever is wait_for_peer forever, and more than any other time.
 const WaitForever = 50 * 365 * 24 * time.Hour
 
-func (n *Node) waitUntil() time.Time { return n.hearing(n.started).Add(n.cfg.WaitForPeer) }
+func (w *peerWait) until() time.Time {
+	return w.n.members.hearing(w.n.started).Add(w.n.cfg.WaitForPeer)
+}
 
 // awaited: nothing is taken over from p yet.
 func (n *Node) awaited(p *peer) bool {
-	return n.cfg.WaitForPeer > 0 && !n.waited && !p.Proved() && n.now.Before(n.waitUntil()) && !n.mutated(neverWait)
+	return n.cfg.WaitForPeer > 0 && !n.peerWait.over && !p.Proved() && n.now.Before(n.peerWait.until()) && !n.mutated(neverWait)
 }
 
 // waitTimers ends the wait.
 func (n *Node) waitTimers() {
-	if n.due(n.waitAt) {
-		n.endWait("wait_for_peer has expired")
+	if n.due(n.peerWait.endAt) {
+		n.peerWait.end("wait_for_peer has expired")
 	}
 }
 
-func (n *Node) endWait(why string) {
-	n.waitAt = time.Time{}
-	if n.waited || n.cfg.WaitForPeer == 0 {
+func (w *peerWait) end(why string) {
+	n := w.n
+	w.endAt = time.Time{}
+	if w.over || n.cfg.WaitForPeer == 0 {
 		return
 	}
-	n.waited = true
+	w.over = true
 	for _, p := range n.others {
 		if !p.Proved() && p.State().Unfenced() {
 			if !p.isLeft() {
@@ -41,15 +52,15 @@ func (n *Node) endWait(why string) {
 	}
 }
 
-// wait begins when such a node is declared dead.
-func (n *Node) wait(p *peer) {
-	n.waitAt = n.waitUntil()
-	n.log(Warn, "%s", n.waitText(p))
+// begin begins when such a node is declared dead.
+func (w *peerWait) begin(p *peer) {
+	w.endAt = w.until()
+	w.n.log(Warn, "%s", w.text(p))
 }
 
-func (n *Node) waitText(p *peer) string {
-	limit := "for " + n.waitUntil().Sub(n.now).Round(time.Second).String()
-	if n.cfg.WaitForPeer >= WaitForever {
+func (w *peerWait) text(p *peer) string {
+	limit := "for " + w.until().Sub(w.n.now).Round(time.Second).String()
+	if w.n.cfg.WaitForPeer >= WaitForever {
 		limit = "until it is heard"
 	}
 	return fmt.Sprintf("%s was not heard since this start: what it may run is not started here, %s (wait_for_peer); hb_takeover on this node ends the wait", p.name, limit)
@@ -60,8 +71,8 @@ func (n *Node) viewWait(v *View) {
 		if p.status != StatusDead || !n.awaited(p) {
 			continue
 		}
-		v.Warnings = append(v.Warnings, n.waitText(p))
+		v.Warnings = append(v.Warnings, n.peerWait.text(p))
 		idle := len(n.groupsIn(GroupStopped)) > 0
-		v.Troubles = append(v.Troubles, Trouble{Node: p.name, Kind: "waiting_for_peer", Subject: p.name, Text: n.waitText(p), Critical: idle && len(n.peers) == 2})
+		v.Troubles = append(v.Troubles, Trouble{Node: p.name, Kind: "waiting_for_peer", Subject: p.name, Text: n.peerWait.text(p), Critical: idle && len(n.peers) == 2})
 	}
 }

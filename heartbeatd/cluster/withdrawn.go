@@ -25,8 +25,8 @@ func (n *Node) withdraw() {
 
 // withdrawnTimers replaces all other timers. The status is not sent, but it still feeds the watchdog.
 func (n *Node) withdrawnTimers() {
-	if n.due(n.keepaliveAt) {
-		n.keepaliveAt = n.now.Add(n.cfg.Keepalive)
+	if n.due(n.members.keepaliveAt) {
+		n.members.keepaliveAt = n.now.Add(n.cfg.Keepalive)
 		n.sendStatus()
 		n.clones.StayVisible()
 		n.stayVisibleToWitness()
