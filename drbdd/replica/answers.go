@@ -41,12 +41,12 @@ func (r *Resource) acked(v *volume, cmd wire.Command, a wire.BlockAck) {
 			v.logf(Warn, "Got NegAck for sector %ds, len %d", a.Sector, a.Size)
 			q.miss()
 			q.net = partFailed
-			v.markLost(q)
+			q.markLost()
 			if !v.dsk.gone() && v.st.Disk == wire.UpToDate && v.st.Role == wire.Primary {
 				v.nextGeneration() // from now on only this disk has everything
 			}
 		case wire.CmdSuperseded, wire.CmdRetryWrite:
-			q.net = v.refused(q, cmd)
+			q.net = q.refused(cmd)
 		default:
 			q.net = partOK
 			q.inSync = cmd == wire.CmdRSWriteAck
@@ -54,10 +54,10 @@ func (r *Resource) acked(v *volume, cmd wire.Command, a wire.BlockAck) {
 				t.patience = lazyTries // the peer answers both together
 			}
 		}
-		v.settled(q)
+		q.settled()
 		q.answered()
 	}
-	v.advance(q)
+	q.advance()
 }
 
 // acknowledged tells whether the peer says more of a write than the answer to its
@@ -141,7 +141,7 @@ func (r *Resource) promisedEpoch(epoch uint32) {
 		if q.lostThere {
 			q.net = partFailed
 		}
-		q.v.settled(q)
+		q.settled()
 		q.answered()
 		delete(t.byBlock, q.block)
 		t.sectors -= uint64(q.Size / 512)
@@ -163,9 +163,9 @@ func (r *Resource) promisedEpoch(epoch uint32) {
 func (q *appReq) leaveLog() {
 	q.inTL = false
 	if q.done {
-		q.v.finish(q)
+		q.finish()
 	} else {
-		q.v.advance(q) // it still waits for the local disk
+		q.advance() // it still waits for the local disk
 	}
 }
 
@@ -189,14 +189,14 @@ func (v *volume) peerDiskLost() {
 		q.lostThere = true
 		q.miss()
 		if !v.dsk.gone() {
-			v.markLost(q)
+			q.markLost()
 		}
 		if !q.done {
 			open = append(open, q)
 		}
 	}
 	for _, q := range open {
-		v.advance(q)
+		q.advance()
 	}
 }
 
@@ -213,8 +213,8 @@ func (r *Resource) tlLost() {
 	for _, q := range reqs {
 		q.miss()
 		q.net = partFailed
-		q.v.settled(q)
-		q.v.markLost(q)
+		q.settled()
+		q.markLost()
 		q.leaveLog()
 	}
 	for _, f := range flushes {

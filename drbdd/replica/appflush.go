@@ -5,30 +5,30 @@ import "example.org/classicha.git/drbdd/wire"
 // flush makes what was completed stable here, and closes the epoch, so that the
 // peer does the same. Without a good disk here the word of the peer that has the data is
 // waited for.
-func (v *volume) flush(q *appReq) {
-	r := v.r
+func (q *appReq) flush() {
+	v, r := q.v, q.v.r
 	if v.st.Unsettled() {
-		v.freeze(q) // until it is known what the disk is worth: it may lack what its cache had
+		q.freeze() // until it is known what the disk is worth: it may lack what its cache had
 		return
 	}
 	r.tl.next()
 	if v.usable() && v.st.Disk == wire.UpToDate {
-		v.flushHere(q)
+		q.flushHere()
 		return
 	}
 	if v.st.PDisk != wire.UpToDate {
-		v.noData(q)
+		q.noData()
 		return
 	}
 	if len(r.tl.reqs) == 0 {
-		v.flushedThere(q)
+		q.flushedThere()
 		return
 	}
 	r.tl.whenPromised(func(ok bool) {
 		if ok && v.st.Disk != wire.UpToDate && v.st.Disk != wire.Negotiating && v.st.PDisk == wire.UpToDate {
-			v.flushedThere(q)
+			q.flushedThere()
 		} else {
-			v.start(q) // a disk that came meanwhile counts as well, or only that
+			q.start() // a disk that came meanwhile counts as well, or only that
 		}
 	})
 }
@@ -38,15 +38,16 @@ func (v *volume) flush(q *appReq) {
 //
 // If the peer is lost meanwhile, the flush begins again: I/O may be suspended now. The gate then delays the answer
 // until the metadata says that only this disk has the data.
-func (v *volume) flushHere(q *appReq) {
+func (q *appReq) flushHere() {
+	v := q.v
 	left, err, promised := 1, OK, true
 	over := func() {
 		switch left--; {
 		case left > 0:
 		case v.st.Disk != wire.UpToDate || !promised:
-			v.start(q)
+			q.start()
 		case v.st.PeerServes() && !v.r.twoPrimaries(), !v.gate.keeps(q):
-			v.answer(q, err, 0)
+			q.answer(err, 0)
 		}
 	}
 	if v.r.synchronous() {
@@ -74,8 +75,8 @@ func (q *appReq) awaitsPeerFlush() bool {
 }
 
 // flushedThere answers a flush by the word of the peer, when it is on record that only the peer has the data.
-func (v *volume) flushedThere(q *appReq) {
-	if !v.gate.keeps(q) {
-		v.answer(q, OK, 0)
+func (q *appReq) flushedThere() {
+	if !q.v.gate.keeps(q) {
+		q.answer(OK, 0)
 	}
 }

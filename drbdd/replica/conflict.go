@@ -56,7 +56,8 @@ func (r *Resource) bothPrimary() bool { return slices.ContainsFunc(r.vols, (*vol
 func (v *volume) peerMayWrite() bool { return v.st.Role != wire.Primary || v.st.Peer == wire.Primary }
 
 // leaveDisk gives up the turn of an own write on the disk before it is answered.
-func (v *volume) leaveDisk(q *appReq) {
+func (q *appReq) leaveDisk() {
+	v := q.v
 	if s := q.diskSpan; s != nil && v.r.twoPrimaries() {
 		q.diskSpan = nil
 		v.r.soon(func() { v.diskOrder.leave(s) })
@@ -120,17 +121,18 @@ func (v *volume) contendAgain() {
 
 // refused is what P_SUPERSEDED and P_RETRY_WRITE make of the peer's part of a write. It is superseded only if
 // what replaces it is still to be written here: a kernel says so of a write, too, that began after this disk had that.
-func (v *volume) refused(q *appReq, cmd wire.Command) part {
+func (q *appReq) refused(cmd wire.Command) part {
 	own := writing(q.Sector, q.Size)
 	replaces := func(w *peerWrite) bool { return w.span.covers(own) && (w.disk.FUA || !q.FUA) }
-	if cmd == wire.CmdSuperseded && slices.ContainsFunc(v.conflicts.held, replaces) {
+	if cmd == wire.CmdSuperseded && slices.ContainsFunc(q.v.conflicts.held, replaces) {
 		return partOK
 	}
 	return partRefused
 }
 
 // postpone has a refused write made again behind that of the peer. If that is not here it may be on its way, or over.
-func (v *volume) postpone(q *appReq) {
+func (q *appReq) postpone() {
+	v := q.v
 	if q.inTL {
 		q.net = partOK // nothing is marked for its first life: it keeps its place in the activity log
 		v.r.tl.ghost(q)
@@ -152,7 +154,7 @@ func (v *volume) resumePostponed(s *span) {
 	v.conflicts.postponed = nil
 	for _, q := range qs {
 		if writing(q.Sector, q.Size).conflicts(s) {
-			v.write(q)
+			q.write()
 		} else {
 			v.conflicts.postponed = append(v.conflicts.postponed, q)
 		}

@@ -97,7 +97,8 @@ func (v *volume) noDiscards() string {
 
 // refusesDiscard reports whether q is a discard or a hole that a disk could only carry out by writing. A request that
 // was issued before is never refused, because one disk may have carried it out already.
-func (v *volume) refusesDiscard(q *appReq) bool {
+func (q *appReq) refusesDiscard() bool {
+	v := q.v
 	if q.Op != Discard && !q.Hole || q.issued {
 		return false
 	}

@@ -50,7 +50,8 @@ func (t *transferLog) begin(r *Resource) {
 
 // endsEpoch tells whether the epoch of a write ends when it is answered: later ones must not be stable on
 // the peer before it is.
-func (v *volume) endsEpoch(q *appReq) bool {
+func (q *appReq) endsEpoch() bool {
+	v := q.v
 	if v.r.strict || v.st.Disk != wire.UpToDate {
 		return true
 	}

@@ -33,9 +33,9 @@ func (v *volume) openGate() {
 	}
 	for _, q := range qs {
 		if q.Op == Flush {
-			v.start(q)
+			q.start()
 		} else {
-			v.advance(q)
+			q.advance()
 		}
 	}
 }

@@ -6,39 +6,40 @@ import (
 )
 
 // read reads from the disk that has the data.
-func (v *volume) read(q *appReq) {
+func (q *appReq) read() {
+	v := q.v
 	remote := v.st.PeerServes() && v.r.peer.up && q.Size <= v.r.sendLimit(Write)
 	local := v.dsk.readable(q.Sector, q.Size)
 	switch {
-	case local && remote && q.tries == 0 && v.balance(q) && !v.dsk.isUndecided(q.Sector, q.Size):
-		v.remoteRead(q)
+	case local && remote && q.tries == 0 && q.balance() && !v.dsk.isUndecided(q.Sector, q.Size):
+		q.remoteRead()
 	case local && q.tries&1 == 0:
-		v.localRead(q)
+		q.localRead()
 	case remote && q.tries&2 == 0:
-		v.remoteRead(q)
+		q.remoteRead()
 	case (local || remote) && q.tries == 3:
-		v.answer(q, EIO, 0)
+		q.answer(EIO, 0)
 		v.logf(Error, "IO ERROR: neither local nor remote data, sector %d+%d", q.Sector, q.Size/512)
 	default:
-		v.noData(q)
+		q.noData()
 	}
 }
 
-func (v *volume) localRead(q *appReq) {
-	b := v.dsk
+func (q *appReq) localRead() {
+	b := q.v.dsk
 	b.submit(Disk{Op: Read, Sector: q.Sector, Size: q.Size, Buf: q.Buf}, func(d DiskDone) {
 		if d.OK {
-			v.answer(q, OK, 0)
+			q.answer(OK, 0)
 			return
 		}
 		q.tries |= 1
-		v.diskFailed(b, "READ", q.Sector, q.Size)
-		v.start(q)
+		q.v.diskFailed(b, "READ", q.Sector, q.Size)
+		q.start()
 	})
 }
 
-func (v *volume) remoteRead(q *appReq) {
-	r := v.r
+func (q *appReq) remoteRead() {
+	v, r := q.v, q.v.r
 	q.block = r.id()
 	q.since = r.now
 	v.app.remoteReads[q.block] = q
@@ -58,7 +59,7 @@ func (v *volume) dataReply(p Packet, body wire.Data) {
 	delete(v.app.remoteReads, body.BlockID)
 	v.count.Pending--
 	v.count.RecvKiB += uint64(p.Size) / 1024
-	v.answer(q, OK, p.Buf)
+	q.answer(OK, p.Buf)
 }
 
 // negDReply is a read that the peer could not serve.
@@ -72,7 +73,7 @@ func (v *volume) negDReply(a wire.BlockAck) {
 	delete(v.app.remoteReads, a.BlockID)
 	v.count.Pending--
 	q.tries |= 2
-	v.start(q)
+	q.start()
 }
 
 // restartReads begins reads again that the peer did not answer.
@@ -81,13 +82,14 @@ func (v *volume) restartReads() {
 	v.app.remoteReads = map[uint64]*appReq{}
 	v.count.Pending -= len(qs)
 	for _, id := range sortedKeys(qs) {
-		v.start(qs[id])
+		qs[id].start()
 	}
 }
 
 // balance tells whether a read that both disks can serve goes to the peer
 // (section 16).
-func (v *volume) balance(q *appReq) bool {
+func (q *appReq) balance() bool {
+	v := q.v
 	switch m := v.dsk.opts.Balancing; m {
 	case PreferLocal:
 		return false

@@ -19,6 +19,6 @@ func (v *volume) abandonFrozen() {
 	v.app.frozen = nil
 	for _, q := range qs {
 		q.frozen = false
-		v.answerWrite(q, EIO)
+		q.answerWrite(EIO)
 	}
 }

@@ -73,36 +73,39 @@ func (r *Resource) request(e Request) {
 	}
 	v.count.Application++
 	v.app.sectors += uint64(e.Size / 512)
-	v.start(&appReq{Request: e, v: v, since: r.now})
+	q := &appReq{Request: e, v: v, since: r.now}
+	q.start()
 }
 
 // start begins a request, or begins it again.
-func (v *volume) start(q *appReq) {
+func (q *appReq) start() {
+	v := q.v
 	if v.r.suspended() {
-		v.freeze(q)
+		q.freeze()
 		return
 	}
 	switch q.Op {
 	case Read:
-		v.read(q)
+		q.read()
 	case Flush:
-		v.flush(q)
+		q.flush()
 	default:
 		q.starting = true
 		q.peerSpan = writing(q.Sector, q.Size)
 		v.peerOrder.enter(q.peerSpan, func() {
 			if v.r.twoPrimaries() {
-				v.hotWrite(q)
+				q.hotWrite()
 				return
 			}
 			q.diskSpan = writing(q.Sector, q.Size)
-			v.diskOrder.enter(q.diskSpan, func() { v.hotWrite(q) })
+			v.diskOrder.enter(q.diskSpan, func() { q.hotWrite() })
 		})
 	}
 }
 
 // answer completes a request to the application.
-func (v *volume) answer(q *appReq, err Errno, from Buf) {
+func (q *appReq) answer(err Errno, from Buf) {
+	v := q.v
 	q.done, q.relied, q.starting = true, err == OK, false
 	v.count.Application--
 	v.r.do(Complete{Vol: v.nr, ID: q.ID, Err: err, From: from})
@@ -120,27 +123,28 @@ func (v *volume) leaveWrite(s, a *span) {
 
 // noData is the end of a request that no disk can serve: an error, or it waits
 // until there is one (on-no-data-accessible).
-func (v *volume) noData(q *appReq) {
+func (q *appReq) noData() {
+	v := q.v
 	if v.r.opts.SuspendOnNoData && !v.r.noDataFails && v.st.Role == wire.Primary && v.st.Disk < wire.UpToDate && v.st.PDisk < wire.UpToDate {
 		v.apply(state.SetSuspNod(true), true)
-		v.freeze(q)
+		q.freeze()
 		return
 	}
 	if q.Op != Flush {
 		v.logf(Error, "IO ERROR: neither local nor remote data, sector %d+%d", q.Sector, q.Size/512)
 	}
-	v.answerWrite(q, EIO)
+	q.answerWrite(EIO)
 }
 
 // answerWrite answers and gives up what a write holds.
-func (v *volume) answerWrite(q *appReq, err Errno) {
-	v.answer(q, err, 0)
+func (q *appReq) answerWrite(err Errno) {
+	q.answer(err, 0)
 	s, a := q.diskSpan, q.peerSpan
 	q.diskSpan, q.peerSpan = nil, nil
 	if !q.inTL {
-		v.finish(q) // marks are made before others may read
+		q.finish() // marks are made before others may read
 	}
-	v.leaveWrite(s, a)
+	q.v.leaveWrite(s, a)
 }
 
 // usable tells whether the disk is written to.
@@ -178,55 +182,57 @@ func (v *volume) tellsOutOfSync() bool {
 }
 
 // hotWrite makes the extents of a write hot. The write owns its range.
-func (v *volume) hotWrite(q *appReq) {
+func (q *appReq) hotWrite() {
+	v := q.v
 	if b := v.dsk; v.usable() && q.hotOn != b {
 		q.hotOn, q.starting = b, true // also one that begins anew, which other news must not end meanwhile
-		v.leaveDisk(q)
-		b.al.hold(q.Sector, q.Size, func() { v.write(q) })
+		q.leaveDisk()
+		b.al.hold(q.Sector, q.Size, func() { q.write() })
 		return
 	}
-	v.write(q)
+	q.write()
 }
 
 // write sends a write to the disks, or has it wait until it is known which of them get it.
-func (v *volume) write(q *appReq) {
-	r := v.r
+func (q *appReq) write() {
+	v, r := q.v, q.v.r
 	halfDone := q.net == partRefused && r.peer.up && !r.suspFen // the disks differ until it is made again
 	if r.suspended() && !halfDone || v.st.Unsettled() {
-		v.freeze(q) // until it is known what the disk is worth; then it gets the write, or a mark
+		q.freeze() // until it is known what the disk is worth; then it gets the write, or a mark
 		return
 	}
 	if v.st.Disk != wire.UpToDate && (!v.st.PeerServes() || !r.peer.up) {
-		v.noData(q)
+		q.noData()
 		return
 	}
-	if v.replicates() && q.Size > r.sendLimit(q.Op) && v.oversized(q) {
+	if v.replicates() && q.Size > r.sendLimit(q.Op) && q.oversized() {
 		return
 	}
-	if r.peer.up && v.st.Conn >= wire.Connected && !r.canSend(q.Op) || v.refusesDiscard(q) {
-		v.answerWrite(q, ENOTSUP)
+	if r.peer.up && v.st.Conn >= wire.Connected && !r.canSend(q.Op) || q.refusesDiscard() {
+		q.answerWrite(ENOTSUP)
 		return
 	}
 	v.congestion()
 	local, remote := v.usable(), v.replicates()
 	switch {
 	case local && q.hotOn != v.dsk: // the disk came while the request waited
-		v.hotWrite(q)
+		q.hotWrite()
 	case !local && !remote:
-		v.noData(q)
+		q.noData()
 	case q.diskSpan == nil: // with two Primaries its turn on the disk comes last
 		q.diskSpan, q.starting = writing(q.Sector, q.Size), true
-		v.diskOrder.enter(q.diskSpan, func() { v.write(q) })
-	case local && v.dsk.delaysWrite(q.Sector, q.Size, func() { v.write(q) }):
+		v.diskOrder.enter(q.diskSpan, func() { q.write() })
+	case local && v.dsk.delaysWrite(q.Sector, q.Size, func() { q.write() }):
 		q.starting = true
 	default:
-		v.issue(q, local, remote)
+		q.issue(local, remote)
 	}
 }
 
 // oversized is a write that was made before this peer said how little it takes. If only the peer has a good disk the
 // write waits until the own one is synced, and fails without one.
-func (v *volume) oversized(q *appReq) (over bool) {
+func (q *appReq) oversized() (over bool) {
+	v := q.v
 	switch {
 	case v.st.Disk == wire.UpToDate:
 		// Without the peer the blocks are marked, and synced when it is back.
@@ -234,19 +240,19 @@ func (v *volume) oversized(q *appReq) (over bool) {
 		if !v.r.suspended() {
 			return false
 		}
-		v.freeze(q)
+		q.freeze()
 	case v.usable():
-		v.freeze(q)
+		q.freeze()
 	default:
 		v.logf(Error, "IO ERROR: a write exceeds the peer's maximum request size, sector %d+%d", q.Sector, q.Size/512)
-		v.answerWrite(q, EIO)
+		q.answerWrite(EIO)
 	}
 	return true
 }
 
 // issue begins the parts of a write.
-func (v *volume) issue(q *appReq, local, remote bool) {
-	r, b := v.r, v.dsk
+func (q *appReq) issue(local, remote bool) {
+	v, r, b := q.v, q.v.r, q.v.dsk
 	if q.inTL {
 		r.tl.ghost(q)
 	}
@@ -268,9 +274,9 @@ func (v *volume) issue(q *appReq, local, remote bool) {
 	}
 	if local {
 		q.local = partPending
-		b.submit(q.diskAction(b), func(done DiskDone) { v.localWritten(q, b, done.OK) })
+		b.submit(q.diskAction(b), func(done DiskDone) { q.localWritten(b, done.OK) })
 	} else {
-		v.leaveDisk(q)
+		q.leaveDisk()
 	}
 }
 
@@ -297,29 +303,29 @@ func (r *Resource) canSend(op Op) bool {
 }
 
 // localWritten is the end of the local part.
-func (v *volume) localWritten(q *appReq, b *backing, ok bool) {
+func (q *appReq) localWritten(b *backing, ok bool) {
 	q.local = partOK
 	if !ok {
 		q.local = partFailed
-		v.diskFailed(b, "WRITE", q.Sector, q.Size)
+		q.v.diskFailed(b, "WRITE", q.Sector, q.Size)
 		if !b.gone() {
 			b.oos(q.Sector, q.Size) // before the peer's promise: a target of a resync reads what has no mark, and ends without any
 		}
 	}
-	v.settled(q)
-	v.leaveDisk(q)
-	v.advance(q)
+	q.settled()
+	q.leaveDisk()
+	q.advance()
 }
 
 // settled clears the bits of a write that both disks have, if the peer said that
 // it cleared its own.
-func (v *volume) settled(q *appReq) {
+func (q *appReq) settled() {
 	if q.clears == nil || q.net == partPending || q.net == partTaken || q.local == partPending {
 		return
 	}
 	x := q.clears
 	q.clears = nil
-	v.cleared(x, q.inSync && q.local == partOK && q.net == partOK)
+	q.v.cleared(x, q.inSync && q.local == partOK && q.net == partOK)
 }
 
 // netSatisfied tells whether the application need not wait for the peer any
@@ -335,12 +341,13 @@ func (q *appReq) netSatisfied() bool {
 }
 
 // advance completes a write once both parts allow it.
-func (v *volume) advance(q *appReq) {
+func (q *appReq) advance() {
+	v := q.v
 	if q.done || q.frozen || q.starting || q.local == partPending {
 		return
 	}
 	if q.net == partRefused {
-		v.postpone(q)
+		q.postpone()
 		return
 	}
 	if !q.netSatisfied() {
@@ -351,7 +358,7 @@ func (v *volume) advance(q *appReq) {
 	}
 	if (q.net == partFailed || q.net == partNone && v.r.suspFen) && v.r.suspended() {
 		// The peer may go on without us: nothing is promised before that is settled.
-		v.freeze(q)
+		q.freeze()
 		return
 	}
 	// A disk that is being synced is of no use alone: what only it has is not kept.
@@ -360,10 +367,10 @@ func (v *volume) advance(q *appReq) {
 		q.local, q.net = partNone, partNone
 		if v.st.PeerServes() && q.tries < 2 {
 			q.tries++ // the peer came back meanwhile
-			v.write(q)
+			q.write()
 			return
 		}
-		v.noData(q)
+		q.noData()
 		return
 	}
 	if q.awaitsPeerFlush() {
@@ -372,23 +379,23 @@ func (v *volume) advance(q *appReq) {
 	}
 	if (q.local != partOK || q.net != partOK && q.net != partTaken) && v.gate.keeps(q) {
 		// Only one disk has it: that has to be on record before anyone relies on it.
-		v.markWhileKept(q)
+		q.markWhileKept()
 		return
 	}
-	if q.inTL && q.epoch == v.r.tl.cur && v.endsEpoch(q) {
+	if q.inTL && q.epoch == v.r.tl.cur && q.endsEpoch() {
 		v.r.tl.close()
 	}
 	q.onOwnDisk = q.local == partOK && v.st.Disk == wire.UpToDate
 	v.exposed.notHere = v.exposed.notHere || q.local != partOK && v.dsk.gone()
-	v.answerWrite(q, OK)
+	q.answerWrite(OK)
 }
 
 // finish lets a write go that both nodes are done with, as far as they will be.
-func (v *volume) finish(q *appReq) {
+func (q *appReq) finish() {
 	if q.Op == Read || q.Op == Flush || q.diskSpan != nil {
 		return
 	}
-	b := v.dsk
+	b := q.v.dsk
 	if b == nil {
 		return
 	}
@@ -404,8 +411,8 @@ func (v *volume) finish(q *appReq) {
 }
 
 // markLost marks a write that the peer does not keep.
-func (v *volume) markLost(q *appReq) {
-	if b := v.dsk; b != nil {
+func (q *appReq) markLost() {
+	if b := q.v.dsk; b != nil {
 		b.oos(q.Sector, q.Size)
 		q.marked = b
 	}
@@ -413,8 +420,8 @@ func (v *volume) markLost(q *appReq) {
 
 // markWhileKept makes the last mark of a write that the peer never got, and whose answer has to wait. A whole resync may pass
 // meanwhile, and a mark that finish made then would stay.
-func (v *volume) markWhileKept(q *appReq) {
-	if q.net == partNone && q.local == partOK && q.marked == nil && q.disk == v.dsk {
-		v.markLost(q)
+func (q *appReq) markWhileKept() {
+	if q.net == partNone && q.local == partOK && q.marked == nil && q.disk == q.v.dsk {
+		q.markLost()
 	}
 }

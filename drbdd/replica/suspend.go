@@ -8,7 +8,8 @@ import (
 // freeze keeps a request until I/O goes on; then it is begun again. Meanwhile a
 // resync may read what it has written, and others may use its place in the activity
 // log: they may be what it waits for when it is begun again.
-func (v *volume) freeze(q *appReq) {
+func (q *appReq) freeze() {
+	v := q.v
 	if q.frozen {
 		return
 	}
@@ -41,7 +42,7 @@ func (v *volume) thaw() {
 		q.frozen = false
 	}
 	for _, q := range qs {
-		v.start(q)
+		q.start()
 	}
 }
 
