@@ -3,6 +3,7 @@ package replica
 import (
 	"slices"
 
+	"example.org/classicha.git/drbdd/replica/internal/currency"
 	"example.org/classicha.git/drbdd/wire"
 )
 
@@ -24,23 +25,23 @@ func (r *Resource) acked(v *volume, cmd wire.Command, a wire.BlockAck) {
 			r.protocolError("failed to find request %#x, sector %ds", a.BlockID, a.Sector)
 		} else if v.dsk != nil && a.Size <= 128<<20 && inside(v, a.Sector, a.Size) {
 			v.dsk.oos(a.Sector, a.Size) // protocol A or B: the write was let go already
-			v.exposed.notOnPeer = v.exposed.notOnPeer || v.st.Role == wire.Primary && v.st.Disk != wire.UpToDate
+			v.data.PeerMissedWrite(v.st)
 			if v.bothPrimary() && !v.dsk.gone() && v.st.Disk == wire.UpToDate {
 				v.nextGeneration() // see reportLoss
 			}
 		}
 		return
 	}
-	if q.net == partPending || q.net == partTaken {
+	if q.net.InFlight() {
 		switch cmd {
 		case wire.CmdRecvAck:
-			if q.net == partPending {
-				q.net = partTaken
+			if q.net == currency.Pending {
+				q.net = currency.Received
 			}
 		case wire.CmdNegAck:
 			v.logf(Warn, "Got NegAck for sector %ds, len %d", a.Sector, a.Size)
 			q.miss()
-			q.net = partFailed
+			q.net = currency.Failed
 			q.markLost()
 			if !v.dsk.gone() && v.st.Disk == wire.UpToDate && v.st.Role == wire.Primary {
 				v.nextGeneration() // from now on only this disk has everything
@@ -48,7 +49,7 @@ func (r *Resource) acked(v *volume, cmd wire.Command, a wire.BlockAck) {
 		case wire.CmdSuperseded, wire.CmdRetryWrite:
 			q.net = q.refused(cmd)
 		default:
-			q.net = partOK
+			q.net = currency.Written
 			q.inSync = cmd == wire.CmdRSWriteAck
 			if t.patience > 0 && int32(q.epoch-t.promised) > 0 && r.now.Equal(t.promisedAt) {
 				t.patience = lazyTries // the peer answers both together
@@ -69,14 +70,14 @@ func (q *appReq) acknowledged() bool {
 
 // unpromised tells that the application relies on a write, and the peer may lose it
 // with the session: protocol A or B.
-func (q *appReq) unpromised() bool { return q.relied && q.net != partOK }
+func (q *appReq) unpromised() bool { return q.relied && q.net != currency.Written }
 
 // miss is called when the peer does not keep what it was sent, or may not: what is not stable there
 // is lost with its power. Then no good disk is sure to have a write that the application relies on,
 // if the own one is gone.
 func (q *appReq) miss() {
-	if v := q.v; (q.unpromised() || q.onOwnDisk) && v.st.Disk != wire.UpToDate && v.st.Role == wire.Primary {
-		v.exposed.notOnPeer = true
+	if q.unpromised() || q.onOwnDisk {
+		q.v.data.PeerMissedWrite(q.v.st)
 	}
 }
 
@@ -105,7 +106,7 @@ func (r *Resource) barrierAck(a wire.BarrierAck) {
 	}
 	t.promised, t.promisedAt = want.epoch, r.now
 	for _, q := range t.reqs {
-		if q.epoch == want.epoch && q.net == partPending && q.acknowledged() {
+		if q.epoch == want.epoch && q.net == currency.Pending && q.acknowledged() {
 			r.protocolError("BAD! BarrierAck #%d received before the acknowledgement of sector %ds", a.Number, q.Sector)
 			return
 		}
@@ -135,11 +136,11 @@ func (r *Resource) promisedEpoch(epoch uint32) {
 		if q.unpromised() && q.v.st.Disk != wire.UpToDate {
 			r.changed() // see seen
 		}
-		if q.net == partTaken || q.net == partPending {
-			q.net = partOK
+		if q.net.InFlight() {
+			q.net = currency.Written
 		}
 		if q.lostThere {
-			q.net = partFailed
+			q.net = currency.Failed
 		}
 		q.settled()
 		q.answered()
@@ -180,7 +181,7 @@ func (t *transferLog) whenPromised(f func(ok bool)) {
 
 // peerDiskLost marks what the peer has not promised for good: its disk is gone.
 func (v *volume) peerDiskLost() {
-	v.r.soon(v.peerRecorded)
+	v.r.soon(v.held.peerHasNewUUID)
 	var open []*appReq
 	for _, q := range v.r.tl.reqs {
 		if q.v != v {
@@ -212,7 +213,7 @@ func (r *Resource) tlLost() {
 	t.reset()
 	for _, q := range reqs {
 		q.miss()
-		q.net = partFailed
+		q.net = currency.Failed
 		q.settled()
 		q.markLost()
 		q.leaveLog()

@@ -1,6 +1,9 @@
 package replica
 
-import "example.org/classicha.git/drbdd/wire"
+import (
+	"example.org/classicha.git/drbdd/replica/internal/currency"
+	"example.org/classicha.git/drbdd/wire"
+)
 
 // flush makes what was completed stable here, and closes the epoch, so that the
 // peer does the same. Without a good disk here the word of the peer that has the data is
@@ -21,12 +24,12 @@ func (q *appReq) flush() {
 		return
 	}
 	if len(r.tl.reqs) == 0 {
-		q.flushedThere()
+		q.flushed(OK)
 		return
 	}
 	r.tl.whenPromised(func(ok bool) {
 		if ok && v.st.Disk != wire.UpToDate && v.st.Disk != wire.Negotiating && v.st.PDisk == wire.UpToDate {
-			q.flushedThere()
+			q.flushed(OK)
 		} else {
 			q.start() // a disk that came meanwhile counts as well, or only that
 		}
@@ -36,7 +39,7 @@ func (q *appReq) flush() {
 // flushHere is a flush with an UpToDate local disk. Under protocol C it also waits until the peer has flushed, because
 // either node may be the only one that returns after a power cut. The two flushes run in parallel.
 //
-// If the peer is lost meanwhile, the flush begins again: I/O may be suspended now. The gate then delays the answer
+// If the peer is lost meanwhile, the flush begins again: I/O may be suspended now. A hold then delays the answer
 // until the metadata says that only this disk has the data.
 func (q *appReq) flushHere() {
 	v := q.v
@@ -46,8 +49,8 @@ func (q *appReq) flushHere() {
 		case left > 0:
 		case v.st.Disk != wire.UpToDate || !promised:
 			q.start()
-		case v.st.PeerServes() && !v.r.twoPrimaries(), !v.gate.keeps(q):
-			q.answer(err, 0)
+		default:
+			q.flushed(err)
 		}
 	}
 	if v.r.synchronous() {
@@ -74,9 +77,11 @@ func (q *appReq) awaitsPeerFlush() bool {
 	return q.FUA && q.inTL && q.v.r.peer.dialect.Version < 95 && (q.proto == 'C' || q.v.st.Disk != wire.UpToDate)
 }
 
-// flushedThere answers a flush by the word of the peer, when it is on record that only the peer has the data.
-func (q *appReq) flushedThere() {
-	if !q.v.gate.keeps(q) {
-		q.answer(OK, 0)
+// flushed answers a flush that the disks have completed, unless a hold applies. The flush then begins again later.
+func (q *appReq) flushed(err Errno) {
+	if q.ackBlocker() != currency.None {
+		q.v.held.requests = append(q.v.held.requests, q)
+		return
 	}
+	q.answer(err, 0)
 }

@@ -2,16 +2,10 @@ package replica
 
 import (
 	"example.org/classicha.git/drbdd/metadata"
-	"example.org/classicha.git/drbdd/replica/gi"
 	"example.org/classicha.git/drbdd/replica/size"
 	"example.org/classicha.git/drbdd/replica/state"
 	"example.org/classicha.git/drbdd/wire"
 )
-
-// unrecorded is what happened while there was no disk: the next one that is attached has to know it.
-type unrecorded struct {
-	outdated bool // the peer went on without this node
-}
 
 // attach gives the volume its disk (drbd-metadata 6).
 func (v *volume) attach(id uint64, d Attach) {
@@ -75,12 +69,12 @@ func (v *volume) recordAttach(id uint64, b *backing) {
 		b.super.UUIDs.Current |= 1
 	} else {
 		b.super.UUIDs.Current &^= 1
-		v.expose(b.super.UUIDs.Current)
+		v.data.Expose(b.super.UUIDs.Current)
 	}
 	v.logUUIDs("attached to UUIDs")
 	b.syncSuper(func() {
 		if !gone() {
-			v.unrecorded.outdated = false
+			v.data.AttachPersisted()
 			r.reply(id, wire.Success)
 		}
 	})
@@ -88,10 +82,6 @@ func (v *volume) recordAttach(id uint64, b *backing) {
 
 // takeDisk makes the disk that of the volume, or says why it cannot be.
 func (v *volume) takeDisk(d Attach) (b *backing, refusal int, info []string) {
-	recorded := d.Super.Flags
-	if v.unrecorded.outdated {
-		d.Super.Flags &^= metadata.WasUpToDate
-	}
 	sectors, refusal := v.sizeWith(d)
 	if refusal != 0 {
 		return nil, refusal, nil
@@ -100,7 +90,7 @@ func (v *volume) takeDisk(d Attach) (b *backing, refusal int, info []string) {
 	if err != nil {
 		return nil, errMDUnusable, []string{err.Error()}
 	}
-	v.dsk, b.recorded = b, recorded
+	v.dsk = b
 	v.logf(Info, "max BIO size = %d", b.maxBio)
 	last := d.Super.LaSizeSect
 	known := sectors // the bitmap may have room for all of the disk: behind the device nothing is marked yet
@@ -131,9 +121,9 @@ func (v *volume) takeDisk(d Attach) (b *backing, refusal int, info []string) {
 // sizeWith is how large the device is with the disk, unless the application knows other data or a larger device.
 func (v *volume) sizeWith(d Attach) (sectors uint64, refusal int) {
 	s := &d.Super
-	if v.st.Role == wire.Primary && !v.exposed.onDisk(s) && !v.st.PeerServes() {
-		v.logf(Error, "Can only attach to data with current UUID=%016X", v.exposed.uuid)
-		if v.exposed.notHere {
+	if v.st.Role == wire.Primary && !v.data.IsOn(s.UUIDs.Current) && !v.st.PeerServes() {
+		v.logf(Error, "Can only attach to data with current UUID=%016X", v.data.Exposed())
+		if v.data.DiskLacksWrites() {
 			v.logf(Error, "This disk lacks the writes that went to the peer after the disk failed. Connect first, or make this node Secondary.")
 		}
 		return 0, errDataNotCurrent
@@ -162,11 +152,11 @@ func (v *volume) newBacking(d Attach) (b *backing, err error) {
 		v: v, opts: d.Options, super: s, layout: d.Layout, bm: d.Bitmap, size: d.Backing, place: d.Backing, usable: d.Usable, marked: s.LaSizeSect,
 		limits: announcedLimits(d), maxBio: max(4096, min(d.MaxBioSize, 1<<20)), discards: newDiscards(d), name: d.Name,
 		dirtyWrites: 1, // without disk-flushes, what a former user wrote may still be in the disk's cache only
-		led:         s.Flags.Has(metadata.PrimaryInd),
+		led:         s.Flags.Has(metadata.PrimaryInd), recorded: s.Flags,
 	}
-	// See answerPing. A target that was not answered is on record as not good.
-	v.generation.peerSynced = false
-	v.generation.peerMayHave = gi.OfSync(s.UUIDs) && !s.Flags.Has(metadata.PeerOutdated)
+	b.deriveFlags()
+	found := b.super.Find(v.st.Role == wire.Primary, v.r.suspNod)
+	v.data.DiskAttached(&s, found.CrashedPrimary)
 	b.opts.ALExtents = min(b.opts.ALExtents, uint32(s.Ring().MaxExtents()))
 	if b.al, err = newActivityLog(b); err != nil {
 		return nil, err
@@ -176,8 +166,7 @@ func (v *volume) newBacking(d Attach) (b *backing, err error) {
 	if b.al.off {
 		b.super.Flags |= metadata.ALDisabled
 	}
-	found := s.Find(v.st.Role == wire.Primary, v.r.suspNod)
-	b.crashed, b.degraded = found.CrashedPrimary, found.DegradedWait
+	b.degraded = found.DegradedWait
 	b.attachPdsk = wire.DUnknown
 	if found.PeerOutdated {
 		b.attachPdsk = wire.Outdated

@@ -87,7 +87,7 @@ func (v *volume) gotBitmap(p Packet) {
 		return // the first was for a disk that has been detached and attached since; ours answers both
 	}
 	if v.st.Conn == wire.WFBitMapS {
-		v.provisional.source = 0
+		v.data.TargetAgreed()
 		v.peer.disk = min(v.peer.disk, wire.Outdated) // it knows that it is behind, or would not have sent it
 		r.peerIsBack()
 		v.startSource(v.due.cause)

@@ -233,7 +233,7 @@ func (r *Resource) applyForPeer(vols []*volume, c state.Change) wire.Result {
 func (v *volume) objection(c state.Change) wire.Result {
 	switch {
 	case c.Mask&wire.PeerMask != wire.PeerMask || c.Val.Peer() != wire.Primary:
-	case v.exposed.awaited != 0 && !v.r.twoPrimaries():
+	case v.data.Waiting() && !v.r.twoPrimaries():
 		// What its predecessor served is still open here and goes on soon: with a file system that
 		// knows nothing of what another Primary would write.
 		v.logf(Warn, "Refusing to let the peer become Primary: applications on this node have been waiting for the device since the previous drbdd exited")

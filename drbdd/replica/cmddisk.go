@@ -39,8 +39,10 @@ func (v *volume) detachThen(force bool, done func(wire.Result)) {
 		ask := func() {
 			v.request(c, func(rc wire.Result) {
 				if !rc.Ok() {
-					b.leaving = false
-					v.r.notOutdated()
+					if v.dsk == b {
+						v.data.Detaching(false)
+					}
+					v.r.restoreFlags()
 					done(rc)
 					return
 				}
@@ -55,9 +57,8 @@ func (v *volume) detachThen(force bool, done func(wire.Result)) {
 			})
 		}
 		if v.st.PeerServes() && b.super.Flags.Has(metadata.WasUpToDate) {
-			// The peer goes on alone as soon as it hears of it, and its answer may get lost.
-			b.super.Flags &^= metadata.WasUpToDate
-			b.leaving = true
+			v.data.Detaching(true)
+			b.deriveFlags()
 			b.syncSuper(func() {
 				if v.dsk != b || b.failed {
 					done(wire.Success)

@@ -121,7 +121,6 @@ func (r *Resource) disconnect(force bool, done func(wire.Result)) {
 // outdated puts on record that the own disks are going to be old, before the peer
 // is told to go on alone. It holds until the peer refuses, or the connection ends.
 func (r *Resource) outdated(f func()) {
-	r.peer.outdating = true
 	wait := 1
 	over := func() {
 		if wait--; wait == 0 {
@@ -129,20 +128,21 @@ func (r *Resource) outdated(f func()) {
 		}
 	}
 	for _, v := range r.vols {
+		v.data.Disconnecting(true)
 		if b := v.dsk; !b.gone() && b.super.Flags.Has(metadata.WasUpToDate) {
 			wait++
-			b.super.Flags &^= metadata.WasUpToDate
+			b.deriveFlags()
 			b.syncSuper(over)
 		}
 	}
 	over()
 }
 
-// notOutdated takes that back.
-func (r *Resource) notOutdated() {
+// restoreFlags writes the super blocks again after the peer has refused to continue without a disk of this node.
+func (r *Resource) restoreFlags() {
 	for _, v := range r.vols {
 		if b := v.dsk; !b.gone() {
-			b.super.Flags = v.flagsIn(v.state())
+			b.deriveFlags()
 			v.superSoon()
 		}
 	}
@@ -162,8 +162,10 @@ func (r *Resource) graceful(c state.Change, end func(state.Change), done func(wi
 			r.graceful(conn, end, done, 2)
 		case rc == wire.CWFailedByPeer && tries == 0 && r.peer.up:
 			refused := func(rc wire.Result) {
-				r.peer.outdating = false
-				r.notOutdated()
+				for _, v := range r.vols {
+					v.data.Disconnecting(false)
+				}
+				r.restoreFlags()
 				done(rc)
 			}
 			r.outdated(func() { r.graceful(state.Join(conn, state.SetDisk(wire.Outdated)), end, refused, 3) })

@@ -8,7 +8,9 @@ import (
 )
 
 func newVolume(r *Resource, nr, minor int) *volume {
-	return &volume{r: r, nr: nr, minor: minor, st: state.Unconfigured, app: appIO{remoteReads: map[uint64]*appReq{}}}
+	v := &volume{r: r, nr: nr, minor: minor, st: state.Unconfigured, app: appIO{remoteReads: map[uint64]*appReq{}}}
+	v.held.v = v
+	return v
 }
 
 // promote makes the node Primary (section 10.7).
@@ -64,8 +66,8 @@ func (p *promotion) try(c state.Change) {
 		c.Mask &^= wire.DiskMask
 		c.Val &^= wire.DiskMask
 	}
-	if v.lacksAwaited(c) {
-		v.logf(Error, "Applications are waiting for %s, which is not available", v.awaited())
+	if v.data.LacksAwaited(v.situation(), c.Mask&wire.DiskMask != 0) {
+		v.logf(Error, "Applications are waiting for %s, which is not available", v.data.Awaited())
 		p.done(wire.NoUpToDateDisk)
 		return
 	}
@@ -74,7 +76,7 @@ func (p *promotion) try(c state.Change) {
 		c.Val &^= wire.PdskMask
 	}
 	p.tries++
-	p.began = v.generation.begun
+	p.began = v.data.Generations()
 	v.request(c, func(rc wire.Result) {
 		has := func(m wire.State) bool { return c.Mask&m != 0 }
 		again := func(c state.Change) {
@@ -156,12 +158,11 @@ func (p *promotion) promoted() {
 	for _, o := range r.vols {
 		o.discarded()
 	}
-	v.exposed.awaited, v.provisional.source = 0, 0
+	v.data.Promoted(!b.gone())
 	v.cancelReconnect()
 	if b.gone() {
-		v.exposed.notOnPeer = false // it goes on with what the peer has
 		if v.peer.uuids != nil {
-			v.expose(v.peer.uuids.Current)
+			v.data.Expose(v.peer.uuids.Current)
 		}
 		v.sendState()
 		p.done(wire.Success)
@@ -171,17 +172,17 @@ func (p *promotion) promoted() {
 	// Until a resync has begun its target gets no writes, and between disks of one generation nothing tells who has them.
 	unmirrored := v.st.Conn == wire.WFBitMapS && u.Bitmap == 0
 	switch alone := v.st.Conn < wire.Connected || v.st.PDisk <= wire.Failed; {
-	case p.forced && p.began != v.generation.begun && v.st.Conn < wire.Connected:
+	case p.forced && p.began != v.data.Generations() && v.st.Conn < wire.Connected:
 		// The peer was declared outdated with it. A second generation would drop the one that both have in common.
-	case p.forced || unmirrored || alone && v.shared():
+	case p.forced || unmirrored || alone && v.data.Shared(v.situation()):
 		v.newCurrent()
 	case v.st.Conn < wire.Connected:
 		v.replaceCurrent()
 	}
 	u.Current |= 1
-	v.expose(u.Current)
+	v.data.Expose(u.Current)
 	if v.st.Disk < wire.UpToDate && v.peer.uuids != nil {
-		v.expose(v.peer.uuids.Current) // a sync target, or a node that attaches, shows its peer's data, and has to find that again
+		v.data.Expose(v.peer.uuids.Current) // a sync target, or a node that attaches, shows its peer's data, and has to find that again
 	}
 	if p.forced || unmirrored || p.alone || v.st.PDisk <= wire.Failed { // a peer without a disk may work with this generation next
 		v.sendUUIDs(0)
@@ -207,7 +208,7 @@ func (v *volume) demoteFor(waits bool, done func(wire.Result)) {
 			done(wire.DeviceInUse)
 			return
 		}
-		v.exposed.awaited = 0 // nobody has the device open any more
+		v.data.Await(0) // nobody has the device open any more
 		done(wire.Success)
 		return
 	}
@@ -238,13 +239,10 @@ func (v *volume) demoteFor(waits bool, done func(wire.Result)) {
 		}
 		v.cancelReconnect()
 		if waits {
-			v.exposed.awaited = seen
+			v.data.Await(seen)
 		}
-		if v.exposed.notOnPeer { // given up
-			v.exposed.notOnPeer = false
-			if v.st.Conn >= wire.Connected && v.peer.disk == wire.UpToDate {
-				v.apply(state.SetPDisk(wire.UpToDate), true)
-			}
+		if gaveUp := v.data.Demoted(); gaveUp && v.st.Conn >= wire.Connected && v.peer.disk == wire.UpToDate {
+			v.apply(state.SetPDisk(wire.UpToDate), true)
 		}
 		b := v.dsk
 		if b.gone() {
@@ -271,7 +269,7 @@ func (v *volume) demoteFor(waits bool, done func(wire.Result)) {
 // is not old: it was written without the peer, and who wants it outdated met nobody since
 // it has its disk. The original lets itself be outdated, and the older data is promoted.
 func (v *volume) outdate(id uint64) {
-	if why := v.newer(); why != "" {
+	if why := v.data.NewerThanPeer(v.situation()); why != "" {
 		v.logf(Warn, "Not outdating the only up-to-date data: %s", why)
 		v.r.reply(id, wire.NoUpToDateDisk)
 		return
@@ -286,7 +284,9 @@ func (v *volume) outdate(id uint64) {
 		v.dsk.syncSuper(func() { v.outdate(id) })
 		return
 	}
-	v.unrecorded.outdated = v.unrecorded.outdated || v.dsk.gone()
+	if v.dsk.gone() {
+		v.data.OutdatedWhileDetached()
+	}
 	v.request(state.SetDisk(wire.Outdated), func(rc wire.Result) {
 		if rc == wire.InTransientState && v.st.Disk == wire.Negotiating {
 			v.r.retry(patience, func() bool {
@@ -308,21 +308,6 @@ func (v *volume) outdate(id uint64) {
 		}
 		v.r.reply(id, rc)
 	})
-}
-
-// newer says why this disk has what the peer's lacks, as far as this node knows. The state
-// of the peer's disk is forgotten when it is met; the identifier of what it has lasts until
-// it has everything.
-func (v *volume) newer() string {
-	switch b := v.dsk; {
-	case b.gone() || v.st.Conn >= wire.Connected || v.st.Disk != wire.UpToDate && v.st.Disk != wire.Consistent:
-		return ""
-	case v.st.PDisk == wire.Outdated || v.st.PDisk == wire.Inconsistent:
-		return "the peer's disk is " + v.st.PDisk.String()
-	case b.super.UUIDs.Bitmap != 0 && !v.generation.peerSynced:
-		return "the peer's disk is out of sync"
-	}
-	return ""
 }
 
 // invalidate gives the own data up: all of it is synced from the peer, now or

@@ -157,7 +157,7 @@ func (r *Resource) newMinor(id uint64, d NewMinor) {
 		return
 	}
 	v := newVolume(r, d.Vol, d.Minor)
-	v.exposed.awaited = d.Exposed
+	v.data.Await(d.Exposed)
 	v.st.Conn = r.cs
 	r.addVolume(v)
 	if r.peer.up {

@@ -3,6 +3,7 @@ package replica
 import (
 	"slices"
 
+	"example.org/classicha.git/drbdd/replica/internal/currency"
 	"example.org/classicha.git/drbdd/wire"
 )
 
@@ -52,9 +53,6 @@ func (v *volume) bothPrimary() bool { return v.st.Role == wire.Primary && v.st.P
 
 func (r *Resource) bothPrimary() bool { return slices.ContainsFunc(r.vols, (*volume).bothPrimary) }
 
-// peerMayWrite tells that writes of an application of the peer may come.
-func (v *volume) peerMayWrite() bool { return v.st.Role != wire.Primary || v.st.Peer == wire.Primary }
-
 // leaveDisk gives up the turn of an own write on the disk before it is answered.
 func (q *appReq) leaveDisk() {
 	v := q.v
@@ -92,7 +90,7 @@ func (w *peerWrite) contend() {
 	default:
 		own := writing(q.Sector, q.Size)
 		cmd, first := wire.CmdRetryWrite, "remote"
-		if own.covers(w.span) && q.local == partOK && (q.FUA || !w.disk.FUA) {
+		if own.covers(w.span) && q.local == currency.Written && (q.FUA || !w.disk.FUA) {
 			cmd, first = wire.CmdSuperseded, "local"
 		}
 		if q.Sector != w.disk.Sector || q.Size != w.disk.Size {
@@ -121,22 +119,22 @@ func (v *volume) contendAgain() {
 
 // refused is what P_SUPERSEDED and P_RETRY_WRITE make of the peer's part of a write. It is superseded only if
 // what replaces it is still to be written here: a kernel says so of a write, too, that began after this disk had that.
-func (q *appReq) refused(cmd wire.Command) part {
+func (q *appReq) refused(cmd wire.Command) currency.Part {
 	own := writing(q.Sector, q.Size)
 	replaces := func(w *peerWrite) bool { return w.span.covers(own) && (w.disk.FUA || !q.FUA) }
 	if cmd == wire.CmdSuperseded && slices.ContainsFunc(q.v.conflicts.held, replaces) {
-		return partOK
+		return currency.Written
 	}
-	return partRefused
+	return currency.Refused
 }
 
 // postpone has a refused write made again behind that of the peer. If that is not here it may be on its way, or over.
 func (q *appReq) postpone() {
 	v := q.v
 	if q.inTL {
-		q.net = partOK // nothing is marked for its first life: it keeps its place in the activity log
+		q.net = currency.Written // nothing is marked for its first life: it keeps its place in the activity log
 		v.r.tl.ghost(q)
-		q.net = partRefused
+		q.net = currency.Refused
 	}
 	q.starting = true
 	v.conflicts.postponed = append(v.conflicts.postponed, q)

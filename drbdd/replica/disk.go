@@ -2,6 +2,7 @@ package replica
 
 import (
 	"example.org/classicha.git/drbdd/metadata"
+	"example.org/classicha.git/drbdd/replica/internal/currency"
 	"example.org/classicha.git/drbdd/replica/state"
 	"example.org/classicha.git/drbdd/wire"
 )
@@ -35,8 +36,6 @@ type backing struct {
 	moving  bool             // bitmap and log are not at the new place yet
 	pending int              // Disk and Meta actions under way
 	failed  bool             // no I/O is begun any more
-	inUse   bool             // the attach has ended: it is worth what the state says
-	leaving bool             // it is good, and on record as outdated only since the peer is asked whether it may be detached
 	ioError bool             // the data could not be read or written
 	metaBad bool             // metadata cannot be written
 	// dirtyWrites counts completed writes, stableWrites those of them that a flush
@@ -49,7 +48,6 @@ type backing struct {
 	led                       bool           // PRIMARY_IND is stable
 	logged                    uint64         // marks made while the activity log counted
 	degraded                  bool           // at attach: was a Primary without its peer
-	crashed                   bool           // CRASHED_PRIMARY, until the nodes are in sync
 	attachDisk, attachPdsk    wire.DiskState
 	drained                   []func() // when nothing is under way
 }
@@ -132,9 +130,9 @@ func (v *volume) diskFailed(b *backing, what string, sector uint64, size uint32)
 	case PassOn:
 		v.logf(Error, "Local IO failed in %s.", what)
 		if v.st.Disk > wire.Inconsistent {
-			v.diskLost(b)
+			v.data.DiskDegraded(v.situation())
 			v.apply(state.SetDisk(wire.Inconsistent), true)
-			v.untilErrorsRecorded(b)
+			v.held.untilErrorOnDisk(b)
 		}
 		if v.st.Disk <= wire.Inconsistent || b.failed {
 			return
@@ -175,32 +173,20 @@ func (v *volume) discardDisk(b *backing) {
 	if b.ioError && b.opts.OnIOError == CallLocalIOError {
 		r.helper("local-io-error", v.nr, nil)
 	}
-	v.diskLost(b)
-	v.untilPeerRecords()
+	old := v.data.DiskFailed(v.situation(), b.recorded, !b.metaBad)
+	v.held.untilPeerHasNewUUID()
 	b.dropJobs()
-	old := v.leavesOld(b)
-	if old {
-		v.gate.closed++ // until that is on record, nothing is promised that only the peer has
-	}
 	r.soon(func() {
 		b.al.release()
 		b.whenIdle(func() { v.leaveFailed(b, old) })
 	})
 }
 
-// leavesOld tells that the failed disk b has to record that it is not up to date: the peer goes on alone, and may not be
-// there to say so the next time; or it got worse before it failed, which is not on record yet.
-func (v *volume) leavesOld(b *backing) bool {
-	behind := v.st.PeerServes() && b.super.Flags.Has(metadata.WasUpToDate)
-	worse := b.recorded&^b.super.Flags&(metadata.Consistent|metadata.WasUpToDate) != 0
-	return !b.metaBad && (behind || worse)
-}
-
 // leaveFailed makes the failed and quiet disk b Diskless, after a last write if it has something to record.
 func (v *volume) leaveFailed(b *backing, old bool) {
 	leave := func() {
 		if old {
-			v.openGate()
+			v.held.release(currency.FailureNotOnDisk)
 		}
 		if v.dsk == b {
 			v.apply(state.SetDisk(wire.Diskless), true)
@@ -210,7 +196,7 @@ func (v *volume) leaveFailed(b *backing, old bool) {
 		leave()
 		return
 	}
-	b.super.Flags &^= metadata.WasUpToDate
+	b.deriveFlags()
 	b.super.Flags |= b.recorded & metadata.PrimaryInd // the marks that replace the activity log were not written
 	b.writeMeta([]MetaWrite{b.superWrite()})
 	if b.grace != nil {
@@ -228,7 +214,8 @@ func (v *volume) closeDisk() {
 	b.failed = true
 	b.grace.stop()
 	b.taint(0, b.bm.Bits()) // what is acknowledged late says nothing of the marks of the next disk
-	v.dsk, v.provisional.was = nil, 0
+	v.dsk = nil
+	v.data.DiskClosed()
 	v.rs = nil
 	v.ov = nil
 	v.r.do(CloseDisk{Vol: v.nr})

@@ -3,6 +3,7 @@ package replica
 import (
 	"time"
 
+	"example.org/classicha.git/drbdd/replica/internal/currency"
 	"example.org/classicha.git/drbdd/wire"
 )
 
@@ -55,10 +56,10 @@ func (q *appReq) endsEpoch() bool {
 	if v.r.strict || v.st.Disk != wire.UpToDate {
 		return true
 	}
-	if q.net == partTaken && !v.r.peer.dialect.Ordered {
+	if q.net == currency.Received && !v.r.peer.dialect.Ordered {
 		return true
 	}
-	return q.FUA && (q.net != partOK || v.r.peer.dialect.Version < 95) // else the peer wrote it through its cache
+	return q.FUA && (q.net != currency.Written || v.r.peer.dialect.Version < 95) // else the peer wrote it through its cache
 }
 
 // closeIdleEpoch asks for the promise of a closed epoch when nothing else is

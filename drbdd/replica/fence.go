@@ -151,7 +151,7 @@ func (r *Resource) fenced(policy Fencing, code int, sessions uint64) fenceEnd {
 // under a Primary, or one that has more than the peer's.
 func (r *Resource) peerActive(c state.Change) state.Change {
 	for _, v := range r.vols {
-		if why := v.newer(); why != "" && v.st.Disk == wire.Consistent { // the peer may be a Primary that has lost its disk
+		if why := v.data.NewerThanPeer(v.situation()); why != "" && v.st.Disk == wire.Consistent { // the peer may be a Primary that has lost its disk
 			v.logf(Warn, "Peer is primary, but not outdating the only up-to-date data: %s", why)
 			return state.Change{}
 		}

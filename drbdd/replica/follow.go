@@ -1,7 +1,7 @@
 package replica
 
 import (
-	"example.org/classicha.git/drbdd/metadata"
+	"example.org/classicha.git/drbdd/replica/internal/currency"
 	"example.org/classicha.git/drbdd/replica/state"
 	"example.org/classicha.git/drbdd/wire"
 )
@@ -9,61 +9,20 @@ import (
 // followed does what a change of the state demands (section 10.6, whose letters are named), in the order
 // of the section.
 func (v *volume) followed(os, ns state.State) {
-	v.recordState(ns)
+	if v.dsk != nil {
+		v.dsk.persistState()
+	}
 	v.followData(os, ns)
 	v.followFrozen(os, ns)
 	v.followBitmaps(os, ns)
-	v.followGeneration(os, ns) // (d), (e)
+	if !v.dsk.gone() && currency.Diverges(os, ns) { // (d), (e)
+		v.nextGeneration()
+	}
 	v.followConn(os, ns)
 	v.followDisk(os, ns)
 	v.due.newStorage = v.due.newStorage && ns.Conn == wire.WFSyncUUID
 	v.followSync(os, ns)
 	v.followFencing(os, ns)
-}
-
-// recordState puts on record what the disk is worth now.
-func (v *volume) recordState(ns state.State) {
-	r, b := v.r, v.dsk
-	if b == nil || ns.Disk < wire.Negotiating {
-		return
-	}
-	b.inUse = b.inUse || ns.Disk > wire.Negotiating
-	if ns.Disk == wire.UpToDate {
-		v.exposed.notOnPeer, v.exposed.notHere = false, false
-		b.crashed = b.crashed && ns.PDisk != wire.UpToDate
-	}
-	f := v.flagsIn(ns)
-	if f == b.super.Flags {
-		return
-	}
-	b.super.Flags = f
-	if f.Has(metadata.PrimaryInd) && !b.recorded.Has(metadata.PrimaryInd) && ns.Role != wire.Primary && r.peer.up {
-		// The activity log of this node is what tells of the peer's writes from now
-		// on: they wait until a restart would look at it.
-		b.syncSuper(r.block())
-	} else {
-		v.superSoon()
-	}
-}
-
-// flagsIn are those of the super block in a state.
-func (v *volume) flagsIn(s state.State) metadata.Flags {
-	b := v.dsk
-	f := state.MetaFlags(b.super.Flags, s, b.crashed)
-	// An outdated peer of this generation is good again as soon as it hears of this disk, or of a Primary that has lost it, and
-	// there may be no chance to take the word back. So it goes on record with the next generation. What fence-peer calls
-	// inconsistent may be outdated, too: it has one word for all volumes.
-	early := (s.PDisk == wire.Outdated || s.Conn < wire.Connected) && v.shared() && !b.super.Flags.Has(metadata.PeerOutdated)
-	if early || v.peerMayBeGood() || v.peerCallsItselfGood() {
-		f &^= metadata.PeerOutdated
-	}
-	if b.leaving || v.r.peer.outdating { // the peer goes on alone as soon as it has the request
-		f &^= metadata.WasUpToDate
-	}
-	if s.Role != wire.Primary {
-		f = v.provisional.flags(f)
-	}
-	return f
 }
 
 // followData looks where the good data is.
@@ -98,10 +57,10 @@ func (v *volume) followBitmaps(os, ns state.State) {
 	}
 	switch ns.Conn { // (c)
 	case wire.WFBitMapS:
-		v.generation.compared() // the handshake saw what the peer has, and corrected the identifiers
+		v.data.ChosenAsSource()
 		v.r.soon(v.startBitmapSource)
 	case wire.WFBitMapT:
-		v.exposed.notOnPeer, v.provisional.was = false, 0 // the comparison says that the peer's data is the newer
+		v.data.ChosenAsTarget()
 		v.bitmaps.in = nil
 	}
 }
@@ -138,7 +97,7 @@ func (v *volume) followDisk(os, ns state.State) {
 	b, connected := v.dsk, ns.Conn >= wire.Connected
 	if os.Disk > wire.Failed && ns.Disk == wire.Failed && b != nil { // (k)
 		if u := v.peer.uuids; u != nil && ns.PeerServes() {
-			v.expose(u.Current) // from now on it is the peer's data that is seen
+			v.data.Expose(u.Current) // from now on it is the peer's data that is seen
 		}
 		if connected {
 			v.sendState()
@@ -174,23 +133,6 @@ func (v *volume) followDisk(os, ns state.State) {
 			v.sendState()
 		}
 	}
-}
-
-// peerMayBeGood tells that the target of a resync may call its disk good, though we do not: it has ended
-// the resync (see answerPing), or does not know yet that one has begun.
-func (v *volume) peerMayBeGood() bool {
-	return v.rs != nil && (v.rs.mayBeOver || v.rs.unanswered)
-}
-
-// peerCallsItselfGood: it can be promoted, also if its data is of no use to the applications here.
-func (v *volume) peerCallsItselfGood() bool {
-	return v.st.Conn == wire.Connected && v.st.PDisk == wire.Outdated && v.peer.said.Disk == wire.UpToDate
-}
-
-// peerUnfenced tells that a peer which is taken for outdated or worse may not be. One of this generation is good again at the end of its
-// part of the handshake, whether this node gets that far or not.
-func (v *volume) peerUnfenced() bool {
-	return v.peerCallsItselfGood() || v.st.Conn == wire.WFReportParams && v.st.Disk > wire.Inconsistent && v.dsk.super.UUIDs.Bitmap == 0
 }
 
 // superSoon writes the super block after the present event.

@@ -1,9 +1,8 @@
 package replica
 
 import (
-	"fmt"
-
 	"example.org/classicha.git/drbdd/replica/gi"
+	"example.org/classicha.git/drbdd/replica/internal/currency"
 	"example.org/classicha.git/drbdd/replica/state"
 	"example.org/classicha.git/drbdd/wire"
 )
@@ -100,42 +99,29 @@ func (v *volume) gotSyncParam(p wire.SyncParam) {
 	}
 }
 
-// needsPeer tells that applications here could work with the peer's disk only.
-func (v *volume) needsPeer() bool {
-	return v.st.Disk <= wire.Failed || v.st.Disk == wire.Inconsistent || v.st.Disk == wire.Negotiating && v.dsk.attachDisk == wire.Inconsistent
-}
-
-// refusesData ends the connection if applications would have to go on with a disk of the peer that was not there, and
-// has other data than they know. The original asks that of a Primary without a disk only.
+// refusesData ends the connection if the applications cannot continue with the disk of the peer, whose UUIDs are u.
 func (v *volume) refusesData(u *wire.UUIDs) bool {
-	met := v.st.Conn < wire.Connected || v.st.PDisk <= wire.Failed
-	switch {
-	case !met || v.st.Role != wire.Primary || !v.needsPeer():
-		return false
-	case v.exposed.uuid&^1 != u.Current&^1:
-		v.logf(Error, "Can only connect to data with current UUID=%016X", v.exposed.uuid)
-	case v.exposed.notOnPeer:
-		v.logf(Error, "The peer lacks data that only this node's failed disk has. Attach the disk again, or make this node Secondary to discard that data.")
-	default:
-		return false
+	why := v.data.RefusesPeer(v.situation(), u.Current)
+	if why != "" {
+		v.logf(Error, "%s", why)
+		v.r.disconnected()
 	}
-	v.r.disconnected()
-	return true
+	return why != ""
 }
 
 // gotUUIDs takes the peer's generation identifiers.
 func (v *volume) gotUUIDs(u wire.UUIDs) {
-	r, alone := v.r, v.needsPeer()
+	r, alone := v.r, v.situation().NeedsPeer()
 	if v.refusesData(&u) {
 		return
 	}
 	// A peer that declares both disks to be good does not know of one that is being attached: its answer follows.
 	v.peer.uuids, v.peer.owesAttach = &u, v.peer.owesAttach && u.Flags&wire.UUIDSkipInitialSync != 0
-	if u.Current&^1 != v.exposed.uuid&^1 {
-		v.r.soon(v.peerRecorded)
+	if !currency.Same(u.Current, v.data.Exposed()) {
+		v.r.soon(v.held.peerHasNewUUID)
 	}
-	if v.st.Conn >= wire.Connected && v.wentOnFromAwaited(v.st.Peer) {
-		v.exposed.awaited = u.Current // the other Primary has resumed first, before the resync to this node began
+	if v.st.Conn >= wire.Connected {
+		v.data.FollowSecondPrimary(v.situation(), v.st.Peer) // the other Primary has resumed first, before the resync to this node began
 	}
 	b := v.dsk
 	if !b.gone() {
@@ -143,7 +129,7 @@ func (v *volume) gotUUIDs(u wire.UUIDs) {
 			v.logf(Info, "Accepted new current UUID, preparing to skip initial sync")
 			gi.SkipInitialSync(&b.super.UUIDs, u.Current, v.st.Role == wire.Primary)
 			v.setPeerUUIDs(b.super.UUIDs) // it cleared the rest behind what it sent
-			v.expose(b.super.UUIDs.Current)
+			v.data.Expose(b.super.UUIDs.Current)
 			b.bm.ClearAll()
 			b.syncBitmap(nil)
 			v.apply(state.Join(state.SetDisk(wire.UpToDate), state.SetPDisk(wire.UpToDate)), true)
@@ -157,7 +143,7 @@ func (v *volume) gotUUIDs(u wire.UUIDs) {
 		}
 	}
 	if alone && v.st.PeerServes() {
-		v.expose(u.Current)
+		v.data.Expose(u.Current)
 	}
 }
 
@@ -166,7 +152,7 @@ func (v *volume) gotUUIDs(u wire.UUIDs) {
 func (v *volume) handshake(ps state.State, disk wire.DiskState, os state.State) {
 	r, b := v.r, v.dsk
 	in := gi.Input{
-		Self: b.super.UUIDs, Peer: *v.peer.uuids, SelfCrashed: b.crashed,
+		Self: b.super.UUIDs, Peer: *v.peer.uuids, SelfCrashed: v.data.Crashed(),
 		SelfPrimary: os.Role == wire.Primary, PeerPrimary: ps.Role == wire.Primary, Attaches: attaches(os, ps),
 		Dialect: r.peer.dialect, Resolve: r.peer.resolve,
 		Disk: os.Disk, AttachDisk: b.attachDisk, PeerDisk: disk,
@@ -252,10 +238,10 @@ func (v *volume) handshaken(d gi.Decision, ps state.State, disk wire.DiskState) 
 		v.disagreed(ps, disk)
 		return
 	}
-	if d.Compare.Result == -1 && v.wentOnFromAwaited(ps.Role) {
-		v.exposed.awaited = v.peer.uuids.Current
+	if d.Compare.Result == -1 {
+		v.data.FollowSecondPrimary(v.situation(), ps.Role)
 	}
-	if why := v.keepsData(d, ps); why != "" {
+	if why := v.refusesHandshake(d, ps); why != "" {
 		v.logf(Error, "%s", why)
 		v.r.disconnected()
 		v.outdateOvertaken(d)
@@ -270,15 +256,7 @@ func (v *volume) handshaken(d gi.Decision, ps state.State, disk wire.DiskState) 
 	if d.FullSync {
 		b.setAll(nil)
 	}
-	own := v.st.Disk
-	if own == wire.Negotiating {
-		own = b.attachDisk
-	}
-	v.provisional.source = 0
-	peerWentOn := d.Compare.Result < 0 || d.Compare.Result == gi.SplitBrain
-	if d.Conn == wire.WFBitMapS && v.st.Role != wire.Primary && (own == wire.Outdated || own == wire.Consistent && peerWentOn) {
-		v.provisional.source = own
-	}
+	v.data.HandshakeDecided(v.situation(), d.Conn, d.Compare.Result < 0 || d.Compare.Result == gi.SplitBrain)
 	v.takeState(ps, disk, d.Conn)
 }
 
@@ -303,25 +281,24 @@ func (v *volume) disagreed(ps state.State, disk wire.DiskState) {
 	}
 }
 
-// keepsData says why the own data must not be replaced by that of the peer, if it is to be.
-func (v *volume) keepsData(d gi.Decision, ps state.State) string {
+// refusesHandshake says why the result of a handshake must not be carried out. It returns "" if it may.
+func (v *volume) refusesHandshake(d gi.Decision, ps state.State) string {
+	bothPrimary := v.st.Role == wire.Primary && ps.Role == wire.Primary && v.r.twoPrimaries()
 	switch {
-	case d.Conn == wire.Connected && v.st.Role == wire.Primary && ps.Role == wire.Primary && v.r.twoPrimaries() &&
-		v.dsk.bm.Count()+v.peer.uuids.DirtyBits > 0:
+	case d.Conn == wire.Connected && bothPrimary && v.dsk.bm.Count()+v.peer.uuids.DirtyBits > 0:
 		return "Both nodes are Primary and their disks may differ: make one node Secondary, then run drbdadm connect on both"
-	case d.Conn != wire.WFBitMapT:
-	case v.exposed.awaited != 0 && !v.awaits(v.peer.uuids.Current):
-		return fmt.Sprintf("Applications are waiting for %s, so a resync must not replace it. Stop them, then make the resource Secondary.", v.awaited())
-	case v.st.Role == wire.Primary && v.st.Disk == wire.Outdated && v.exposed.notOnPeer:
-		// The peer began its generation when this disk failed, before it had all that the application was promised.
-		return "The peer lacks data that only this disk has, so a resync must not replace it. To discard that data, make this node Secondary."
-	case v.peerWentOnUnseen():
-		return fmt.Sprintf("Applications are using data with current UUID=%016X, and the peer may have changed it since. A resync must not replace data that is in use. "+
-			"Stop the applications, then run drbdadm secondary and drbdadm connect on this node.", v.exposed.uuid)
-	case d.Compare.Result > 0 && v.st.Role == wire.Primary && v.st.Disk == wire.Inconsistent:
-		// By the states of the disks the peer is the source; by the identifiers it has
-		// older data than the application here.
-		return "Applications on this node have seen newer data than the peer has. Refusing a resync from the peer's older data, although this disk is Inconsistent."
+	case d.Conn == wire.WFBitMapT:
+		return v.data.RefusesResync(v.situation(), d.Compare.Result > 0)
 	}
 	return ""
+}
+
+// outdateOvertaken is called when a new daemon has refused the peer's data because applications wait for this disk's.
+// If the peer's is newer, resuming them here would knowingly start a split brain, so the disk becomes Outdated.
+func (v *volume) outdateOvertaken(d gi.Decision) {
+	older := d.Compare.Result == -1 || d.Compare.Result == -2
+	promotable := v.st.Role != wire.Primary && v.st.Disk > wire.Outdated
+	if older && promotable && v.data.AwaitsGeneration() {
+		v.apply(state.SetDisk(wire.Outdated), true)
+	}
 }

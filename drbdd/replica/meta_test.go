@@ -37,7 +37,8 @@ func TestMarksAreWrittenThoughThePrimaryIsBack(t *testing.T) {
 // A disk fails after the demotion, before its marks are written. Its last super block leaves the activity log in force.
 func TestFailedDiskKeepsItsActivityLog(t *testing.T) {
 	r := New(Config{Name: "r0"}, 1)
-	b := &backing{v: &volume{r: r}, recorded: metadata.PrimaryInd | metadata.Consistent}
+	b := &backing{v: newVolume(r, 0, 0), bm: &metadata.Bitmap{}, recorded: metadata.PrimaryInd | metadata.Consistent}
+	b.v.dsk = b
 	b.v.discardDisk(b)
 	r.Step(r.now, Tick{})
 	if len(r.metas) != 1 || !b.super.Flags.Has(metadata.PrimaryInd) {

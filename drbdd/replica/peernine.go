@@ -32,8 +32,8 @@ func (v *volume) meetNineAgain() {
 	v.newCurrent()
 	next := b.super.UUIDs.Current
 	b.syncSuper(func() {
-		if !b.gone() && v.awaits(old) {
-			v.exposed.awaited = next // it is the same data
+		if !b.gone() && v.data.Awaits(old) {
+			v.data.Await(next) // it is the same data
 		}
 	})
 	v.r.lose(wire.NetworkFailure, "the peer runs DRBD 9, which accepts the out-of-sync blocks only from a newer data generation; reconnecting")

@@ -26,7 +26,7 @@ func (v *volume) gotState(w wire.State) {
 		return
 	}
 	if ps.Conn == wire.SyncTarget && v.rs != nil && !v.rs.target {
-		v.generation.peerMayHave = false // its data has the identifier of the resync now
+		v.data.TargetHasSyncUUID()
 	}
 	if v.attachMayBeOld(os, ps) {
 		v.peer.owesAttach = true
@@ -89,7 +89,7 @@ func (v *volume) attachMayBeOld(os, ps state.State) bool {
 	if os.Role != wire.Primary || os.Disk != wire.Negotiating || ps.Disk != wire.Negotiating || u == nil {
 		return false
 	}
-	return u.Current&^1 == v.dsk.super.UUIDs.Current&^1 && (ps.Role != wire.Primary || v.exposed.notHere)
+	return u.Current&^1 == v.dsk.super.UUIDs.Current&^1 && (ps.Role != wire.Primary || v.data.DiskLacksWrites())
 }
 
 // met is the state of a connection when its handshake is over.
@@ -104,25 +104,25 @@ func met(c wire.ConnState) wire.ConnState {
 // storage. One that takes no part in that resync says so with a state of its own.
 func (v *volume) crossesNewStorage(before, ps state.State) bool {
 	news := ps.Role != before.Role || ps.UserISP != before.UserISP || ps.AftrISP != before.AftrISP
-	return news && v.rs != nil && v.rs.newStorage && v.rs.unanswered
+	return news && v.rs != nil && v.rs.newStorage && v.data.TargetUnanswered()
 }
 
 // endedByPeer ends a resync or verify that the peer says to be over, being Connected.
 func (v *volume) endedByPeer(os state.State, disk wire.DiskState) bool {
 	switch rs := v.rs; {
-	case rs != nil && rs.unanswered && !rs.newStorage && disk == wire.UpToDate:
+	case v.data.TargetUnanswered() && !rs.newStorage && disk == wire.UpToDate:
 		// Either it said that before it agreed to a full sync on the other socket, or it takes no part in it.
 		v.r.lose(wire.NetworkFailure, "the peer reports its disk as UpToDate before the full sync has started there; reconnecting")
 		return true
 	case os.Conn >= wire.SyncSource && os.Disk == wire.UpToDate && disk == wire.UpToDate && (os.PDisk == wire.Inconsistent || os.PDisk == wire.Consistent):
 		v.finishedByPeer(disk)
 		return true
-	case os.Conn == wire.SyncSource && disk == wire.Inconsistent && v.rs != nil && v.generation.peerSynced:
+	case os.Conn == wire.SyncSource && disk == wire.Inconsistent && v.rs != nil && v.data.PeerMayBeSynced():
 		if b := v.dsk; !b.gone() {
 			v.rs.failed = max(v.rs.failed, b.bm.Count())
 		}
 		if v.rs.failed > 0 && v.finishedByPeer(disk) {
-			v.generation.peerSynced = false
+			v.data.TargetReported()
 			return true // it could not get everything
 		}
 	case os.Conn == wire.VerifyT && os.Disk == wire.UpToDate && disk == wire.UpToDate:
@@ -173,7 +173,7 @@ func (v *volume) takeState(ps state.State, disk wire.DiskState, conn wire.ConnSt
 	v.due.consider = false
 	v.peer.disk = ps.Disk
 	if ps.Disk <= wire.Outdated {
-		v.peerKnows()
+		v.held.peerIsOutdated()
 	}
 	os := v.state()
 	// A Primary without a disk goes on with ours: it found the generation that its application
@@ -193,12 +193,12 @@ func (v *volume) takeState(ps state.State, disk wire.DiskState, conn wire.ConnSt
 		v.discarded() // a target has done it when the resync begins
 	}
 	if os.Conn != wire.WFBitMapS && v.st.Conn == wire.WFBitMapS && v.st.Role == wire.Primary && ps.Disk == wire.UpToDate {
-		v.untilPeerKnows() // it gets no writes for now, and was not fenced if this node had no disk when it lost it
+		v.held.untilPeerIsOutdated() // it gets no writes for now, and was not fenced if this node had no disk when it lost it
 	}
-	if serves && v.st.Disk == wire.UpToDate && v.peerMayWrite() && !v.dsk.gone() {
+	if serves && v.st.Disk == wire.UpToDate && v.st.PeerMayWrite() && !v.dsk.gone() {
 		v.nextGeneration()
 	}
-	if serves && v.st.Disk == wire.Outdated || os.Disk == wire.UpToDate && v.st.Disk == v.provisional.was {
+	if serves && v.st.Disk == wire.Outdated || os.Disk == wire.UpToDate && v.st.Disk == v.data.BeforeFrozenPeer() {
 		v.sendState() // it would go on writing to a disk that nobody may read
 	}
 	if os.Conn > wire.WFReportParams && conn > wire.Connected && ps.Conn <= wire.Connected && ps.Disk != wire.Negotiating && conn != os.Conn {
@@ -226,9 +226,9 @@ func (v *volume) ownDiskWith(ps state.State, conn wire.ConnState, serves bool) (
 	own = was
 	if was == wire.Negotiating && (conn == wire.Connected || conn == wire.WFBitMapS) {
 		own = v.dsk.attachDisk
-		if ps.Disk <= wire.Failed && v.st.Role == wire.Primary && !v.exposed.onDisk(&v.dsk.super) {
+		if ps.Disk <= wire.Failed && v.st.Role == wire.Primary && !v.data.IsOn(v.dsk.super.UUIDs.Current) {
 			// It was attached to be synced from the peer, whose disk is gone by now. The application knows newer data.
-			v.logf(Error, "The local disk is older than the data with current UUID=%016X, which only the peer had", v.exposed.uuid)
+			v.logf(Error, "The local disk is older than the data with current UUID=%016X, which only the peer had", v.data.Exposed())
 			own, serves = min(own, wire.Outdated), false // whatever the other Primary takes it for
 		}
 		if u := v.peer.uuids; ps.Disk <= wire.Failed && u != nil && u.Bitmap != 0 && u.Bitmap&^1 == v.dsk.super.UUIDs.Current&^1 {
@@ -240,20 +240,16 @@ func (v *volume) ownDiskWith(ps state.State, conn wire.ConnState, serves bool) (
 	if serves && (own == wire.Consistent || own == wire.Outdated && was == wire.Negotiating) {
 		c = state.SetDisk(wire.UpToDate)
 	}
-	if back := v.provisional.withoutPeersDisk(v.state(), ps); back != 0 {
-		c = state.SetDisk(back)
+	if v.data.FallsBack(v.st, ps) {
+		c = state.SetDisk(v.data.BeforeFrozenPeer())
 	}
 	// The source of new storage lost its disk before it began. The peer goes on with this one, which has
 	// everything that was written: what the new storage had before is nobody's data.
 	if v.due.newStorage && ps.Disk <= wire.Failed && ps.PDisk == wire.UpToDate {
 		c = state.Join(state.SetConn(wire.Connected), state.SetDisk(wire.UpToDate))
 	}
-	// What the Primary has marked may be missing here. It begins a resync before its I/O goes on. One that has outdated this
-	// disk may go on alone before it has heard of this meeting.
-	fenced := ps.PDisk == wire.Outdated || ps.PDisk == wire.Inconsistent // fence-peer has one word for all volumes
-	if u := v.peer.uuids; (own == wire.Consistent || own == wire.Outdated) && ps.Role == wire.Primary && ps.Suspended() && u != nil &&
-		(u.DirtyBits > 0 || fenced) && conn == wire.Connected {
-		v.provisional.was = own
+	if conn == wire.Connected {
+		v.data.MetPeer(own, ps, v.peer.uuids)
 	}
 	return own, c
 }

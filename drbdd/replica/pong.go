@@ -52,13 +52,13 @@ func (r *Resource) answerPing() {
 			continue
 		}
 		b := v.dsk
-		v.generation.peerSynced, v.rs.mayBeOver = true, true
+		v.data.LastPingAnswered()
 		if b.unstable() {
 			flushed := after(b)
 			b.flush(func(bool) { flushed() })
 		}
 		if (b.recorded | b.super.Flags).Has(metadata.PeerOutdated) { // or it is being written
-			b.super.Flags &^= metadata.PeerOutdated
+			b.deriveFlags()
 			b.syncSuper(after(b))
 		}
 	}

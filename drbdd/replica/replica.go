@@ -242,9 +242,7 @@ func (r *Resource) env(v *volume) state.Env {
 		e.CurrentUUID = b.super.UUIDs.Current
 		e.AttachDisk, e.AttachPDisk = b.attachDisk, b.attachPdsk
 	}
-	e.ExposedUUID = v.exposed.uuid
-	e.PeerMayBeGood, e.PeerUnfenced = v.peerMayBeGood(), v.peerUnfenced()
-	e.PeerLacks = v.exposed.notOnPeer || !v.dsk.gone() && v.peerLacks(v.dsk)
+	v.data.AddTo(&e, v.situation())
 	return e
 }
 

@@ -3,20 +3,9 @@ package replica
 import (
 	"time"
 
+	"example.org/classicha.git/drbdd/replica/internal/currency"
 	"example.org/classicha.git/drbdd/replica/state"
 	"example.org/classicha.git/drbdd/wire"
-)
-
-// part is how far one of the two disks is with a write.
-type part uint8
-
-const (
-	partNone    part = iota // has nothing to do with it
-	partPending             // under way
-	partTaken               // the peer has it in memory, or the network has it (B, A)
-	partOK                  // written
-	partFailed              // failed, or the connection was lost
-	partRefused             // the peer wrote there itself: see conflict.go
 )
 
 // appIO is what the applications have under way.
@@ -36,8 +25,8 @@ type appReq struct {
 	peerSpan  *span  // in volume.peerOrder
 	block     uint64 // its number on the wire
 	epoch     uint32
-	local     part
-	net       part
+	local     currency.Part
+	net       currency.Part
 	proto     byte // protocol it was sent with
 	since     time.Time
 	disk      *backing // that the volume had when it was issued
@@ -196,7 +185,7 @@ func (q *appReq) hotWrite() {
 // write sends a write to the disks, or has it wait until it is known which of them get it.
 func (q *appReq) write() {
 	v, r := q.v, q.v.r
-	halfDone := q.net == partRefused && r.peer.up && !r.suspFen // the disks differ until it is made again
+	halfDone := q.net == currency.Refused && r.peer.up && !r.suspFen // the disks differ until it is made again
 	if r.suspended() && !halfDone || v.st.Unsettled() {
 		q.freeze() // until it is known what the disk is worth; then it gets the write, or a mark
 		return
@@ -257,14 +246,16 @@ func (q *appReq) issue(local, remote bool) {
 		r.tl.ghost(q)
 	}
 	q.starting, q.issued, q.disk = false, true, b
-	q.local, q.net, q.done, q.since, q.inSync, q.lostThere, q.marked = partNone, partNone, false, r.now, false, false, nil
+	q.local, q.net, q.done, q.since, q.inSync, q.lostThere, q.marked = currency.Unused, currency.Unused, false, r.now, false, false, nil
 	if remote {
-		q.net = partPending
+		q.net = currency.Pending
 		r.tl.send(r, q)
 	} else {
 		r.tl.next()
 		if b != nil {
-			v.writesAlone()
+			if currency.WriteDiverges(v.st, &b.super.UUIDs) {
+				v.nextGeneration()
+			}
 			b.oos(q.Sector, q.Size)
 		}
 		if v.tellsOutOfSync() {
@@ -273,7 +264,7 @@ func (q *appReq) issue(local, remote bool) {
 		}
 	}
 	if local {
-		q.local = partPending
+		q.local = currency.Pending
 		b.submit(q.diskAction(b), func(done DiskDone) { q.localWritten(b, done.OK) })
 	} else {
 		q.leaveDisk()
@@ -304,9 +295,9 @@ func (r *Resource) canSend(op Op) bool {
 
 // localWritten is the end of the local part.
 func (q *appReq) localWritten(b *backing, ok bool) {
-	q.local = partOK
+	q.local = currency.Written
 	if !ok {
-		q.local = partFailed
+		q.local = currency.Failed
 		q.v.diskFailed(b, "WRITE", q.Sector, q.Size)
 		if !b.gone() {
 			b.oos(q.Sector, q.Size) // before the peer's promise: a target of a resync reads what has no mark, and ends without any
@@ -320,73 +311,56 @@ func (q *appReq) localWritten(b *backing, ok bool) {
 // settled clears the bits of a write that both disks have, if the peer said that
 // it cleared its own.
 func (q *appReq) settled() {
-	if q.clears == nil || q.net == partPending || q.net == partTaken || q.local == partPending {
+	if q.clears == nil || q.net.InFlight() || q.local.InFlight() {
 		return
 	}
 	x := q.clears
 	q.clears = nil
-	q.v.cleared(x, q.inSync && q.local == partOK && q.net == partOK)
+	q.v.cleared(x, q.inSync && q.local == currency.Written && q.net == currency.Written)
 }
 
-// netSatisfied tells whether the application need not wait for the peer any
-// more.
-func (q *appReq) netSatisfied() bool {
-	switch q.net {
-	case partPending:
-		return false
-	case partTaken:
-		return q.proto != 'C' && q.local != partFailed && q.v.st.Disk == wire.UpToDate // or the peer's disk is the only good one that can have it
-	}
-	return true
-}
-
-// advance completes a write once both parts allow it.
+// advance acknowledges a write, or takes the step that removes the reason why it cannot be acknowledged.
 func (q *appReq) advance() {
+	if q.done {
+		return
+	}
 	v := q.v
-	if q.done || q.frozen || q.starting || q.local == partPending {
-		return
-	}
-	if q.net == partRefused {
+	switch why := q.ackBlocker(); {
+	case why == currency.None:
+		q.acknowledge()
+	case why.IsHold():
+		v.held.requests = append(v.held.requests, q)
+		q.markWhileKept()
+	case why == currency.Conflict:
 		q.postpone()
-		return
-	}
-	if !q.netSatisfied() {
-		if q.inTL && q.epoch == v.r.tl.cur && q.net == partTaken {
-			v.r.tl.next() // with protocols A and B the answer to its barrier is waited for
-		}
-		return
-	}
-	if (q.net == partFailed || q.net == partNone && v.r.suspFen) && v.r.suspended() {
-		// The peer may go on without us: nothing is promised before that is settled.
+	case why == currency.PeerDiskPending && q.inOpenEpoch(), why == currency.PeerFlushPending:
+		v.r.tl.next() // the answer to its barrier confirms it
+	case why == currency.PeerMayTakeOver:
 		q.freeze()
-		return
-	}
-	// A disk that is being synced is of no use alone: what only it has is not kept.
-	ok := q.local == partOK && v.st.Disk == wire.UpToDate || (q.net == partOK || q.net == partTaken) && v.st.PDisk == wire.UpToDate
-	if !ok {
-		q.local, q.net = partNone, partNone
+	case why == currency.NoGoodCopy:
+		q.local, q.net = currency.Unused, currency.Unused
 		if v.st.PeerServes() && q.tries < 2 {
 			q.tries++ // the peer came back meanwhile
 			q.write()
-			return
+		} else {
+			q.noData()
 		}
-		q.noData()
-		return
 	}
-	if q.awaitsPeerFlush() {
-		v.r.tl.next() // it was not told to write through its cache: its promise counts
-		return
-	}
-	if (q.local != partOK || q.net != partOK && q.net != partTaken) && v.gate.keeps(q) {
-		// Only one disk has it: that has to be on record before anyone relies on it.
-		q.markWhileKept()
-		return
-	}
-	if q.inTL && q.epoch == v.r.tl.cur && q.endsEpoch() {
+}
+
+// inOpenEpoch reports whether the write was sent in the epoch that has not been closed yet.
+func (q *appReq) inOpenEpoch() bool { return q.inTL && q.epoch == q.v.r.tl.cur }
+
+// acknowledge completes a write with success.
+func (q *appReq) acknowledge() {
+	v := q.v
+	if q.inOpenEpoch() && q.endsEpoch() {
 		v.r.tl.close()
 	}
-	q.onOwnDisk = q.local == partOK && v.st.Disk == wire.UpToDate
-	v.exposed.notHere = v.exposed.notHere || q.local != partOK && v.dsk.gone()
+	q.onOwnDisk = q.local == currency.Written && v.st.Disk == wire.UpToDate
+	if q.local != currency.Written && v.dsk.gone() {
+		v.data.WroteWithoutDisk()
+	}
 	q.answerWrite(OK)
 }
 
@@ -400,7 +374,7 @@ func (q *appReq) finish() {
 		return
 	}
 	// A disk that came later was compared with the peer's since: its resync may be over, and a mark would stay.
-	both, neither := q.local == partOK && q.net == partOK, q.local+q.net == 2*partNone
+	both, neither := q.local == currency.Written && q.net == currency.Written, q.local == currency.Unused && q.net == currency.Unused
 	if !both && !neither && q.marked != b && q.disk == b {
 		b.oos(q.Sector, q.Size)
 	}
@@ -421,7 +395,7 @@ func (q *appReq) markLost() {
 // markWhileKept makes the last mark of a write that the peer never got, and whose answer has to wait. A whole resync may pass
 // meanwhile, and a mark that finish made then would stay.
 func (q *appReq) markWhileKept() {
-	if q.net == partNone && q.local == partOK && q.marked == nil && q.disk == q.v.dsk {
+	if q.net == currency.Unused && q.local == currency.Written && q.marked == nil && q.disk == q.v.dsk {
 		q.markLost()
 	}
 }

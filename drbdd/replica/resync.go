@@ -14,8 +14,6 @@ type resync struct {
 
 	target     bool
 	crash      bool // after a crashed Primary: csums-after-crash-only applies
-	unanswered bool // the target has asked for nothing yet: it may call its disk good
-	mayBeOver  bool // the target was answered a ping that may have been its last
 	fromAhead  bool // requests of the resync before may still come
 	newStorage bool // to a peer that was in sync, of new storage
 
@@ -106,6 +104,7 @@ func (v *volume) endResync() {
 		return
 	}
 	v.rs = nil
+	v.data.ResyncEnded()
 	rs.turn.stop()
 	rs.saver.stop()
 	v.count.Pending -= len(rs.blocks)

@@ -68,11 +68,10 @@ func (v *volume) persistTarget() {
 	rs, b, peer := v.rs, v.dsk, v.peerUUIDs()
 	gi.FinishAsTarget(&b.super.UUIDs, &peer, v.st.Role == wire.Primary)
 	v.setPeerUUIDs(peer)
-	v.expose(b.super.UUIDs.Current)
+	v.data.Expose(b.super.UUIDs.Current)
 	v.logUUIDs("updated UUIDs")
-	b.super.Flags |= metadata.Consistent | metadata.WasUpToDate
-	b.crashed = false // The resync has overwritten what the crash left behind.
-	b.super.Flags &^= metadata.CrashedPrimary
+	v.data.TargetComplete()
+	b.deriveFlags()
 	b.syncBitmap(nil)
 	b.syncSuper(rs.scope.do(v.finishTarget))
 }
@@ -96,7 +95,7 @@ func (v *volume) finishSource(rs *resync) {
 	if v.peer.uuids != nil {
 		peer = v.peerUUIDs()
 	}
-	v.generation.peerSynced = false
+	v.data.TargetReported()
 	gi.FinishAsSource(&b.super.UUIDs, &peer)
 	if v.peer.uuids != nil {
 		v.setPeerUUIDs(peer)

@@ -43,8 +43,10 @@ func (v *volume) gotResyncRequest(cmd wire.Command, q wire.BlockReq, digest []by
 		v.ackBlock(x.session, wire.CmdNegRSDReply, x.ack)
 		return
 	}
-	rs.unanswered = false
-	v.generation.peerMayHave = v.generation.peerMayHave && rs.fromAhead // who asks has the identifier of the resync
+	v.data.TargetAnswered()
+	if !rs.fromAhead { // otherwise the request may belong to the resync before
+		v.data.TargetHasSyncUUID()
+	}
 	d := Disk{Op: Read, Sector: q.Sector, Size: q.Size, WantZeroes: cmd == wire.CmdRSThinReq}
 	if cmd == wire.CmdCsumRSRequest {
 		if d.Digest = r.net.CsumsAlg; d.Digest == "" {

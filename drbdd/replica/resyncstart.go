@@ -94,7 +94,7 @@ func (v *volume) startSource(cause resyncCause) {
 			r.disconnected()
 			return
 		}
-		v.generation.peerMayHave = v.generation.peerMayHave || b.super.UUIDs.Bitmap == 0 // it has this generation until it hears of the resync
+		v.data.SyncUUIDMade(v.situation())
 		x := gi.StartAsSource(&b.super.UUIDs, gi.SyncUUID(b.super.UUIDs, r.randomUUID()))
 		v.logUUIDs("updated sync UUID")
 		begin := func(ok bool) {
@@ -117,13 +117,13 @@ func (v *volume) startSource(cause resyncCause) {
 
 // beSource tells the target the identifier of the resync, and enters the state.
 func (v *volume) beSource(x uint64, from wire.ConnState, cause resyncCause) {
-	v.peerKnows() // it has sent its marks
+	v.held.peerIsOutdated() // it has sent its marks
 	v.send(wire.CmdSyncUUID, wire.SyncUUID{UUID: x})
 	v.beginResync(false)
 	v.rs.newStorage, v.rs.fromAhead = from == wire.Connected, from == wire.Ahead
 	// The target was in sync and nothing that it said shows that it knows better: one that asked for a full sync
 	// keeps a good disk if our consent gets lost.
-	v.rs.unanswered = v.rs.newStorage || from == wire.StartingSyncS
+	v.data.SourceBegan(v.rs.newStorage || from == wire.StartingSyncS)
 	if rc := v.apply(state.Join(state.SetConn(wire.SyncSource), state.SetPDisk(wire.Inconsistent)), true); !rc.Ok() {
 		v.endResync()
 		v.logf(Error, "State change failed: %s", rc.Text())
@@ -162,7 +162,7 @@ func (v *volume) syncFromHere(flags uint64) {
 	if v.apply(state.SetConn(wire.WFBitMapS), true).Ok() {
 		v.peer.disk = wire.UpToDate // so it thinks, until it has heard of this
 		v.sendState()
-		v.untilPeerKnows()
+		v.held.untilPeerIsOutdated()
 	}
 }
 
@@ -210,8 +210,9 @@ func (v *volume) gotSyncUUID(x uint64) {
 		gi.StartAsTarget(&b.super.UUIDs, x, v.st.Role == wire.Primary)
 		v.logUUIDs("updated sync UUID")
 		v.beginResync(true)
+		v.data.TargetBegan()
 		if rc := v.apply(state.Join(state.SetConn(wire.SyncTarget), state.SetDisk(wire.Inconsistent)), true); !rc.Ok() {
-			v.rs = nil
+			v.endResync()
 			v.logf(Error, "State change failed: %s", rc.Text())
 			unblock()
 			return
@@ -241,11 +242,9 @@ func (v *volume) ignoreSync() {
 
 func (v *volume) beginResync(target bool) {
 	v.endResync()
-	v.generation.peerSynced = false
-	v.generation.peerMayHave = v.generation.peerMayHave && !target
 	v.due.starts, v.due.cause, v.peer.decided = nil, "", false
 	b := v.dsk
-	v.rs = &resync{target: target, total: b.bm.Count(), began: v.r.now, skip: map[uint64]bool{}, crash: v.peer.uuids != nil && (b.crashed || v.peer.uuids.Flags&wire.UUIDCrashedPrimary != 0)}
+	v.rs = &resync{target: target, total: b.bm.Count(), began: v.r.now, skip: map[uint64]bool{}, crash: v.peer.uuids != nil && (v.data.Crashed() || v.peer.uuids.Flags&wire.UUIDCrashedPrimary != 0)}
 	v.rs.scope = b.resyncScope(v.rs)
 	v.rs.marks = []Mark{{v.r.now, v.rs.total}}
 	v.rs.brake.Reset(v.app.sectors)

@@ -17,7 +17,6 @@ type session struct {
 	stateSent bool // P_STATE of the handshake was sent, the peer's was not handled yet
 	protocol  bool // the peer's P_PROTOCOL was accepted
 	tentative bool // the peer only tries
-	outdating bool // the own disks are on record as outdated, and the peer is asked to go on alone
 
 	// blocked counts what the data socket waits for; its packets stay in queue.
 	blocked int
@@ -157,8 +156,7 @@ func (r *Resource) down(e Down) {
 		}
 		r.logf(level, "%s", e.Line)
 	}
-	p := r.peer
-	r.peer = session{}
+	p := r.dropSession()
 	if p.dialect.Nine && !p.protocol {
 		r.logf(Warn, nineLeftAtOnce)
 	}
@@ -176,6 +174,16 @@ func (r *Resource) down(e Down) {
 	r.dial()
 }
 
+// dropSession ends the scope of the connection and returns its session, which the caller must pass to endSession.
+func (r *Resource) dropSession() session {
+	p := r.peer
+	r.peer = session{}
+	for _, v := range r.vols {
+		v.data.Disconnecting(false)
+	}
+	return p
+}
+
 // endSession ends what belonged to the connection p. The states are set already,
 // so what is decided here sees a lost peer.
 func (r *Resource) endSession(p session) {
@@ -184,7 +192,11 @@ func (r *Resource) endSession(p session) {
 	}
 	clear(r.sent)
 	for _, v := range r.vols {
-		v.endProvisional() // before a promotion goes on that waits for the peer
+		// This comes before a promotion continues that waits for the peer.
+		if c := v.data.WithoutPeer(v.situation()); c.Mask != 0 {
+			v.apply(c, true)
+		}
+		v.data.ConnectionEnded()
 	}
 	for _, q := range p.queue {
 		r.free(q.Buf)
@@ -277,9 +289,8 @@ func (r *Resource) disconnected() {
 	r.setConn(wire.Disconnecting)
 	r.logf(Info, "Discarding network configuration.")
 	r.do(HangUp{})
-	if p := r.peer; p.up {
-		r.peer = session{}
-		r.endSession(p)
+	if r.peer.up {
+		r.endSession(r.dropSession())
 		r.logf(Info, "Connection closed")
 	}
 	r.standAlone()

@@ -96,8 +96,7 @@ func (r *Resource) peerIsBack() {
 		}
 	}
 	for _, v := range r.vols {
-		// Writes do not reach a peer that came back without its disk, or whose resync has not begun.
-		v.generation.due = v.generation.due && (v.st.PDisk <= wire.Failed || v.st.Conn == wire.WFBitMapS)
+		v.data.PeerReturned(v.st)
 	}
 	r.resume(wire.SuspFen)
 }
@@ -112,13 +111,9 @@ func (r *Resource) resume(flags wire.State) {
 	}
 	if left == 0 {
 		for _, v := range r.vols {
-			if v.generation.due {
-				v.generation.due = false
-				back := v.st.PeerServes() || v.rs != nil // the peer, in sync as it was, or on its way there
-				if v.dsk != nil && v.shared() && v.st.Disk == wire.UpToDate && !back {
-					v.newCurrent()
-					v.sendUUIDs(0)
-				}
+			if v.data.Resuming(v.situation(), v.rs != nil) {
+				v.newCurrent()
+				v.sendUUIDs(0)
 			}
 		}
 	}

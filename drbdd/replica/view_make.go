@@ -27,7 +27,7 @@ func (v *volume) view() VolumeView {
 	s := v.st
 	w := VolumeView{
 		Vol: v.nr, Minor: v.minor, Role: s.Role, Peer: s.Peer, Conn: s.Conn, Disk: s.Disk, Pdsk: s.PDisk,
-		AftrISP: s.AftrISP, PeerISP: s.PeerISP, UserISP: s.UserISP, Size: v.sizing.shown, MaxIO: v.maxIO(), PeerBlock: v.sizing.peerBlock, Exposed: v.seen(), Waits: v.exposed.awaited != 0,
+		AftrISP: s.AftrISP, PeerISP: s.PeerISP, UserISP: s.UserISP, Size: v.sizing.shown, MaxIO: v.maxIO(), PeerBlock: v.sizing.peerBlock, Exposed: v.seen(), Waits: v.data.Waiting(),
 		Counters: v.count, WriteOrdering: 'f',
 	}
 	w.Counters.Epochs = 1 + len(v.r.tl.open)

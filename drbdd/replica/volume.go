@@ -3,6 +3,7 @@ package replica
 import (
 	"fmt"
 
+	"example.org/classicha.git/drbdd/replica/internal/currency"
 	"example.org/classicha.git/drbdd/replica/state"
 	"example.org/classicha.git/drbdd/wire"
 )
@@ -23,13 +24,11 @@ type volume struct {
 
 	dsk        *backing
 	whenClosed []func() // commands that wait for the disk to be gone
-	unrecorded unrecorded
 	peer       peerInfo
 
-	exposed     exposed
-	generation  generation
-	provisional provisional
-	gate        gate
+	data      currency.Facts // which disk has which data
+	held      heldAcks
+	published uint64 // seen() after the last Step
 
 	app         appIO
 	peerIO      peerIO
@@ -105,7 +104,7 @@ func (v *volume) sendUUIDs(flags uint64) {
 	if v.discardMyData {
 		u.Flags |= wire.UUIDDiscardMyData
 	}
-	if b.crashed {
+	if v.data.Crashed() {
 		u.Flags |= wire.UUIDCrashedPrimary
 	}
 	if v.st.Disk == wire.Negotiating && b.attachDisk == wire.Inconsistent {
@@ -182,8 +181,8 @@ func (v *volume) set(os, ns state.State) {
 
 // lostPeer forgets what belonged to the connection.
 func (v *volume) lostPeer() {
-	v.peerKnows()
-	v.peerRecorded()
+	v.held.peerIsOutdated()
+	v.held.peerHasNewUUID()
 	v.due.starts, v.due.uuid, v.due.cause = nil, 0, ""
 	v.peer = peerInfo{}
 	v.count.Pending -= len(v.clearing.sent)
