@@ -40,7 +40,7 @@ func (v *volume) attach(id uint64, d Attach) {
 		v.apply(state.Join(state.SetDisk(b.attachDisk), state.SetPDisk(b.attachPdsk)), true)
 	}
 	if v.st.Conn >= wire.WFReportParams { // within the handshake, too: the peer was told that there is no disk
-		v.sendSizes(0)
+		v.sizing.send(0)
 		v.sendUUIDs(0)
 		v.sendState()
 	}
@@ -103,7 +103,7 @@ func (v *volume) takeDisk(d Attach) (b *backing, refusal int, info []string) {
 		}
 	}
 	b.loadUndecided()
-	v.setSize(sectors, true)
+	v.sizing.set(sectors, true)
 	if last == 0 {
 		v.logf(Info, "Writing the whole bitmap, size changed")
 		b.setAll(nil)
@@ -132,11 +132,11 @@ func (v *volume) sizeWith(d Attach) (sectors uint64, refusal int) {
 	if complaint != "" {
 		v.logf(Error, "%s", complaint)
 	}
-	capacity := v.size
+	capacity := v.sizing.sectors
 	switch {
 	case s.Flags.Has(metadata.Consistent) && sectors < s.LaSizeSect && d.Options.Size == 0:
 		capacity, refusal = s.LaSizeSect, errImplicitShrink
-	case v.st.Role == wire.Primary && v.size > sectors:
+	case v.st.Role == wire.Primary && v.sizing.sectors > sectors:
 		refusal = errDiskTooSmall
 	default:
 		return sectors, 0

@@ -30,46 +30,36 @@ func (v *volume) detachThen(force bool, done func(wire.Result)) {
 		done(rc)
 		return
 	}
-	// What differs is on record before the disk is let go.
-	b.syncBitmap(func() {
-		if v.dsk != b || b.failed {
-			done(wire.Success)
-			return
-		}
-		ask := func() {
-			v.request(c, func(rc wire.Result) {
-				if !rc.Ok() {
-					if v.dsk == b {
-						v.data.Detaching(false)
-					}
-					v.r.restoreFlags()
-					done(rc)
-					return
+	disk := b.scope()
+	ask := func() {
+		v.request(c, func(rc wire.Result) {
+			switch {
+			case !rc.Ok():
+				if v.dsk == b {
+					v.data.Detaching(false)
 				}
-				if v.dsk != b {
-					done(wire.Success)
-					return
-				}
+				v.r.restoreFlags()
+				done(rc)
+			case v.dsk != b: // it is closed already
+				ended()
+			default:
 				v.whenClosed = append(v.whenClosed, ended)
 				if !b.failed {
 					v.discardDisk(b)
 				}
-			})
-		}
-		if v.st.PeerServes() && b.super.Flags.Has(metadata.WasUpToDate) {
-			v.data.Detaching(true)
-			b.deriveFlags()
-			b.syncSuper(func() {
-				if v.dsk != b || b.failed {
-					done(wire.Success)
-					return
-				}
-				ask()
-			})
+			}
+		})
+	}
+	// The out-of-sync bits are persisted first. So is that the disk is outdated, if the peer will continue without it.
+	b.syncBitmap(disk.doOr(func() {
+		if !v.st.PeerServes() || !b.super.Flags.Has(metadata.WasUpToDate) {
+			ask()
 			return
 		}
-		ask()
-	})
+		v.data.Detaching(true)
+		b.deriveFlags()
+		b.syncSuper(disk.doOr(ask, ended))
+	}, ended))
 }
 
 // diskOptions replaces the options of the disk; size and al-extents are not
@@ -87,7 +77,7 @@ func (v *volume) diskOptions(id uint64, o DiskOptions) {
 	o.Size, o.ALExtents = b.opts.Size, b.opts.ALExtents
 	o.ALUpdates = b.opts.ALUpdates
 	b.opts = o
-	v.newRate()
+	v.target.newRate()
 	if r.peer.up {
 		v.sendSyncParam()
 	}
@@ -95,14 +85,14 @@ func (v *volume) diskOptions(id uint64, o DiskOptions) {
 }
 
 // resize takes over a new size of the disk, and agrees with the peer on it.
-func (v *volume) resize(id uint64, d Resize) {
-	r, b := v.r, v.dsk
+func (z *sizing) resize(id uint64, d Resize) {
+	v, r, b := z.v, z.v.r, z.v.dsk
 	switch {
 	case b.gone():
 		r.failed(id, errNoDisk)
 		return
 	case v.st.Conn == wire.WFReportParams:
-		v.resizeWhenMet(id, d)
+		z.resizeWhenMet(id, d)
 		return
 	case v.st.Conn > wire.Connected:
 		r.failed(id, errResyncRunning)
@@ -122,11 +112,11 @@ func (v *volume) resize(id uint64, d Resize) {
 	if complaint != "" {
 		v.logf(Error, "%s", complaint)
 	}
-	if sectors < v.size && d.Size == 0 {
+	if sectors < z.sectors && d.Size == 0 {
 		r.failed(id, errImplicitShrink)
 		return
 	}
-	if sectors >= v.size && v.mayNotGrow() {
+	if sectors >= z.sectors && z.mayNotGrow() {
 		r.failed(id, errResyncRunning) // it has to come first
 		return
 	}
@@ -136,18 +126,15 @@ func (v *volume) resize(id uint64, d Resize) {
 	}
 	b.opts.Size = d.Size
 	sessions := r.sessions
-	apply := func() {
-		if b.gone() {
-			r.failed(id, errMetaIO)
-			return
+	apply := b.scope().doOr(func() {
+		metPeer := r.sessions != sessions && v.peer.size != 0
+		if metPeer || (sectors < z.sectors && d.Size == 0) {
+			sectors = z.sectors // agreed on with a peer that came while the metadata moved
 		}
-		if r.sessions != sessions && v.peer.size != 0 || sectors < v.size && d.Size == 0 {
-			sectors = v.size // agreed on with a peer that came while the metadata moved
-		}
-		grown := sectors > v.size
-		v.setSize(sectors, !d.AssumeClean)
+		grown := sectors > z.sectors
+		z.set(sectors, !d.AssumeClean)
 		if v.st.Conn == wire.Connected {
-			v.sizing.resize = resizing{grown: grown, clean: d.AssumeClean}
+			z.pending = resizing{grown: grown, clean: d.AssumeClean}
 			flags := uint16(0)
 			if d.AssumePeer {
 				flags |= wire.DDSForced
@@ -155,28 +142,28 @@ func (v *volume) resize(id uint64, d Resize) {
 			if d.AssumeClean {
 				flags |= wire.DDSNoResync
 			}
-			v.sizing.told = v.offer()
+			z.told = z.offer()
 			csize := uint64(0) // it answers with its own
 			if v.st.PDisk < wire.Negotiating {
-				csize = v.size // a node that lost its disk would take all that this one has for the size
+				csize = z.sectors // a node that lost its disk would take all that this one has for the size
 			}
-			v.sendSizesAs(flags, csize)
+			z.sendAs(flags, csize)
 		}
 		b.syncSuper(func() { r.reply(id, wire.Success) })
-	}
+	}, func() { r.failed(id, errMetaIO) })
 	if b.layout == d.Layout {
 		apply()
 		return
 	}
-	if sectors < v.size {
-		v.takeSize(sectors, false) // the metadata may move to where data was
+	if sectors < z.sectors {
+		z.take(sectors, false) // the metadata may move to where data was
 	}
-	v.moveMeta(b, d.Layout, d.Backing, apply)
+	b.moveMeta(d.Layout, d.Backing, apply)
 }
 
 // resizeWhenMet lets a resize wait for the end of the handshake: the peer reckons with the size that it was told at its beginning.
-func (v *volume) resizeWhenMet(id uint64, d Resize) {
-	r, b := v.r, v.dsk
+func (z *sizing) resizeWhenMet(id uint64, d Resize) {
+	v, r, b := z.v, z.v.r, z.v.dsk
 	r.retry(patience, func() bool {
 		switch {
 		case v.dsk != b:
@@ -184,7 +171,7 @@ func (v *volume) resizeWhenMet(id uint64, d Resize) {
 		case v.st.Conn == wire.WFReportParams:
 			return false
 		default:
-			v.resize(id, d)
+			z.resize(id, d)
 		}
 		return true
 	}, func() { r.reply(id, wire.InTransientState) })

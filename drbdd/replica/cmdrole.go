@@ -9,7 +9,7 @@ import (
 
 func newVolume(r *Resource, nr, minor int) *volume {
 	v := &volume{r: r, nr: nr, minor: minor, st: state.Unconfigured, app: appIO{remoteReads: map[uint64]*appReq{}}}
-	v.held.v = v
+	v.held.v, v.sizing.v = v, v
 	return v
 }
 
@@ -274,11 +274,11 @@ func (v *volume) outdate(id uint64) {
 		v.r.reply(id, wire.NoUpToDateDisk)
 		return
 	}
-	if v.st.Conn == wire.VerifyS || v.st.Conn == wire.VerifyT {
+	if v.st.Verifying() {
 		v.r.reply(id, wire.ConnectedOutdates) // these states keep the disk UpToDate, and the request would pass for done
 		return
 	}
-	if rs := v.rs; rs != nil && rs.target && rs.finishes {
+	if v.target != nil && v.target.finishes {
 		// Who hears that the disk is inconsistent goes on alone, and the resync needs nobody any more to make it good.
 		v.r.lose(wire.NetworkFailure, "the disk was outdated at the end of a resync; reconnecting")
 		v.dsk.syncSuper(func() { v.outdate(id) })

@@ -133,7 +133,7 @@ func (r *Resource) command(c Command) {
 	case Verify:
 		vol(d.Vol, func(v *volume) { v.verifyCmd(id, d) })
 	case Resize:
-		vol(d.Vol, func(v *volume) { v.resize(id, d) })
+		vol(d.Vol, func(v *volume) { v.sizing.resize(id, d) })
 	case NewCurrentUUID:
 		vol(d.Vol, func(v *volume) { v.newCurrentCmd(id, d.Clear) })
 	case DownCmd:

@@ -81,7 +81,7 @@ func (w *peerWrite) contend() {
 	v, r := w.v, w.v.r
 	q := v.rival(w.span)
 	switch {
-	case !r.alive(w.session) && v.st.Role == wire.Primary:
+	case !w.scope.active() && v.st.Role == wire.Primary:
 		w.refuse(wire.CmdNegAck) // it might replace what the application here has been promised since
 	case q == nil:
 		w.write()
@@ -104,7 +104,7 @@ func (w *peerWrite) contend() {
 // refuse answers a write of the peer that is not made.
 func (w *peerWrite) refuse(cmd wire.Command) {
 	w.release()
-	w.v.ackBlock(w.session, cmd, w.block)
+	w.v.ackBlock(w.scope, cmd, w.block)
 	w.end(false, w.over)
 }
 

@@ -15,7 +15,7 @@ func (v *volume) congestion() {
 		v.st.Conn < wire.Connected || v.st.Conn >= wire.Ahead || r.peer.dialect.Version < 96 || !v.replicates() {
 		return
 	}
-	if r.net.OnCongestion == PullAhead && (v.data.TargetMayHaveEnded() || v.targetMayEnd(b)) {
+	if r.net.OnCongestion == PullAhead && (v.data.TargetMayHaveEnded() || v.source.targetMayEnd()) {
 		return // the target would end its resync unnoticed, and be good while it is on record as outdated
 	}
 	what := ""

@@ -172,9 +172,10 @@ func (b *backing) noteDiscard(done DiskDone) {
 
 // thinBlocks is rs-discard-granularity in blocks of 4 KiB, rounded up to a multiple of the disk's discard granularity.
 // It is 0 if the option is off, or if the disk or the peer cannot use it.
-func (v *volume) thinBlocks() uint64 {
-	b, d := v.dsk, v.r.peer.dialect
-	if b.opts.RSDiscard == 0 || b.noDiscards() != "" || d.Features&wire.FeatThinResync == 0 || d.Version < 101 {
+func (t *syncTarget) thinBlocks() uint64 {
+	b, d := t.disk, t.v.r.peer.dialect
+	peerCan := d.Features&wire.FeatThinResync != 0 && d.Version >= 101
+	if b.opts.RSDiscard == 0 || b.noDiscards() != "" || !peerCan {
 		return 0
 	}
 	unit := max(1, (uint64(b.discards.granularity)+4095)/4096)

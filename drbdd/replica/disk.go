@@ -216,8 +216,7 @@ func (v *volume) closeDisk() {
 	b.taint(0, b.bm.Bits()) // what is acknowledged late says nothing of the marks of the next disk
 	v.dsk = nil
 	v.data.DiskClosed()
-	v.rs = nil
-	v.ov = nil
+	v.rs, v.source, v.target, v.ov = nil, nil, nil, nil
 	v.r.do(CloseDisk{Vol: v.nr})
 	for _, f := range v.whenClosed {
 		f()

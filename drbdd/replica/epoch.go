@@ -81,11 +81,7 @@ func (r *Resource) closeIdleEpoch() {
 		return
 	}
 	if t.wake == nil || t.wake.stopped {
-		t.wake = r.after(barrierWait, func() {
-			if r.peer.up {
-				t.barrier(r, false)
-			}
-		})
+		t.wake = r.after(barrierWait, func() { t.barrier(r, false) }) // reset stops it when the connection ends
 	}
 }
 

@@ -39,7 +39,7 @@ func (v *volume) followData(os, ns state.State) {
 	if os.Disk == wire.Inconsistent && os.PDisk == wire.Inconsistent && os.Peer == wire.Secondary && ns.Peer == wire.Primary {
 		v.due.consider = true // the peer was forced: its data counts now
 	}
-	v.growWithPeer()
+	v.sizing.growWithPeer()
 	if os.PDisk >= wire.Inconsistent && os.PDisk != wire.DUnknown && ns.PDisk <= wire.Failed {
 		v.due.starts = nil // they were for that disk: the next one is compared
 		v.peerDiskLost()
@@ -73,7 +73,7 @@ func (v *volume) followConn(os, ns state.State) {
 	if os.Conn < wire.Connected && ns.Conn >= wire.Connected { // (h)
 		v.sendState()
 	}
-	if v.due.newStorage && ns.Conn == wire.WFSyncUUID && os.Peer != ns.Peer && v.givesNewStorage() {
+	if v.due.newStorage && ns.Conn == wire.WFSyncUUID && os.Peer != ns.Peer && v.sizing.givesNewStorage() {
 		v.sendState() // in its new role the peer may wait, too: see gotState
 	}
 	if os.Conn == ns.Conn {

@@ -60,11 +60,14 @@ func (v *volume) persistCurrent() {
 	if v.st.PeerMayWrite() && v.r.peer.up {
 		unblock = v.r.block()
 	}
-	b.syncSuper(func() {
-		unblock()
-		if !b.gone() && v.data.GenerationPersisted(current) {
+	persisted := b.scope().do(func() {
+		if v.data.GenerationPersisted(current) {
 			v.r.changed()
 		}
+	})
+	b.syncSuper(func() {
+		unblock()
+		persisted()
 		v.held.release(currency.NewUUIDNotOnDisk)
 	})
 }

@@ -95,7 +95,7 @@ func (v *volume) gotSyncParam(p wire.SyncParam) {
 			b.opts.PlanAhead, b.opts.DelayTarget = min(p.PlanAhead, 300), min(p.DelayTarget, 100)
 			b.opts.FillTarget, b.opts.MaxRate = min(p.FillTarget, 1<<20), min(p.MaxRate, 4<<20)
 		}
-		v.newRate()
+		v.target.newRate()
 	}
 }
 
@@ -198,11 +198,8 @@ func (v *volume) steps(connection scope, steps []gi.Step, f func()) {
 			v.logf(Level(s.Level), "%s", s.Text)
 			continue
 		}
-		v.r.helper(s.Handler, v.nr, func(int) {
-			if connection.active() {
-				v.steps(connection, steps[i+1:], f)
-			}
-		})
+		next := connection.do(func() { v.steps(connection, steps[i+1:], f) })
+		v.r.helper(s.Handler, v.nr, func(int) { next() })
 		return
 	}
 	f()

@@ -283,12 +283,13 @@ func (b *backing) filled(w *bitmapWriter) {
 		return
 	}
 	b.meta.filling = nil
-	b.syncBitmap(func() { // blocks that have changed again since w passed them
-		if b.meta.filling == nil && !b.gone() { // the last write of a failed disk must keep the flag
+	// This writes the blocks that have changed again since w passed them. The last write of a failed disk must keep the flag.
+	b.syncBitmap(b.scope().do(func() {
+		if b.meta.filling == nil {
 			b.super.Flags &^= metadata.FullSync
 			b.syncSuper(nil)
 		}
-	})
+	}))
 }
 
 // syncMarks calls f when the super block and all bits that are set now are on disk. While FULL_SYNC stands for them it

@@ -29,7 +29,7 @@ type moving struct {
 }
 
 // moveMeta moves the metadata and then calls then, also if the disk fails meanwhile.
-func (v *volume) moveMeta(b *backing, to metadata.Layout, size uint64, then func()) {
+func (b *backing) moveMeta(to metadata.Layout, size uint64, then func()) {
 	m := &moving{b: b, to: to, size: size}
 	steps := []func() bool{m.begin, m.announce, m.settle, m.wipe, m.writeLog, m.writeBitmap, m.complete, m.forget}
 	if to.Index != metadata.Internal { // it stays where it is and gets larger; nobody has to look for it

@@ -36,8 +36,8 @@ func (b *backing) oos(sector uint64, size uint32) {
 	first, n := metadata.Covering(sector, size)
 	b.bm.Set(first, n)
 	b.taint(first, n)
-	if rs := b.v.rs; rs != nil {
-		rs.remarked += n
+	if s := b.v.source; s != nil {
+		s.remarked += n
 	}
 	if b.super.Flags.Has(metadata.PrimaryInd) {
 		b.logged++
@@ -63,8 +63,8 @@ func (b *backing) taint(first, n uint64) {
 			}
 		}
 	}
-	if rs := b.v.rs; rs != nil {
-		each(rs.blocks)
+	if t := b.v.target; t != nil {
+		each(t.blocks)
 	}
 	each(b.v.clearing.sent)
 	each(b.v.clearing.writes)
@@ -83,15 +83,21 @@ func (v *volume) cleared(x *rsBlock, ok bool) {
 	if i := slices.Index(v.clearing.writes, x); i >= 0 {
 		v.clearing.writes = slices.Delete(v.clearing.writes, i, i+1)
 	}
-	if ok && !v.dsk.gone() {
-		v.syncedBlocks(v.dsk.clear(x))
+	if !ok || v.dsk.gone() {
+		return
+	}
+	if v.dsk.clear(x) > 0 && v.rs != nil {
+		v.r.soon(func() { // these may have been the last blocks of the resync
+			v.source.checkEnd()
+			v.target.checkEnd()
+		})
 	}
 }
 
 // clear clears the bits of a block that both nodes have, but for those that were
 // marked since it was sent.
 func (b *backing) clear(x *rsBlock) (cleared uint64) {
-	first, n := metadata.Inside(x.sector, x.size, b.v.size)
+	first, n := metadata.Inside(x.sector, x.size, b.v.sizing.sectors)
 	if !x.skipped {
 		b.undecided.copied += b.forget(first, n)
 	}

@@ -89,7 +89,7 @@ func (v *volume) dataPacket(p Packet) {
 	case wire.CmdSyncParam, wire.CmdSyncParam89:
 		v.gotSyncParam(p.Body.(wire.SyncParam))
 	case wire.CmdSizes:
-		v.gotSizes(p.Body.(wire.Sizes))
+		v.sizing.gotSizes(p.Body.(wire.Sizes))
 	case wire.CmdUUIDs:
 		v.gotUUIDs(v.takeUUIDFlags(p.Body.(wire.UUIDs)))
 	case wire.CmdState:
@@ -174,15 +174,11 @@ func (v *volume) gotAck(cmd wire.Command, a wire.BlockAck) {
 	syncer := a.BlockID == wire.IDSyncer
 	switch cmd {
 	case wire.CmdOVResult:
-		v.gotVerifyResult(a)
+		v.ov.gotResult(a)
 	case wire.CmdNegDReply:
 		v.negDReply(a)
-	case wire.CmdNegRSDReply:
-		v.resyncRefused(a)
-	case wire.CmdRSCancel:
-		v.resyncCancelled(a)
-	case wire.CmdRSIsInSync:
-		v.resyncEqual(a)
+	case wire.CmdNegRSDReply, wire.CmdRSCancel, wire.CmdRSIsInSync:
+		v.target.gotAnswer(cmd, a)
 	case wire.CmdRSWriteAck, wire.CmdNegAck:
 		if syncer {
 			v.resyncAcked(a, cmd == wire.CmdRSWriteAck)

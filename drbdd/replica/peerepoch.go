@@ -35,18 +35,18 @@ func (r *Resource) gotBarrier(b wire.Barrier) {
 	r.peer.usual = ep.size
 	ep.end = r.block()
 	r.peer.epoch = &peerEpoch{}
-	r.epochEnds(ep, r.peer.number)
+	r.epochEnds(ep, r.connectionScope())
 }
 
 // epochEnds makes an epoch stable once its writes are finished, and tells the
 // peer.
-func (r *Resource) epochEnds(ep *peerEpoch, session uint64) {
-	if !ep.closed || ep.active > 0 || !r.alive(session) {
+func (r *Resource) epochEnds(ep *peerEpoch, connection scope) {
+	if !ep.closed || ep.active > 0 || !connection.active() {
 		return
 	}
 	left := 1
 	flushed := func(bool) {
-		if left--; left > 0 || !r.alive(session) {
+		if left--; left > 0 || !connection.active() {
 			return
 		}
 		r.reportLoss(ep)
@@ -77,7 +77,7 @@ func (r *Resource) reportLoss(ep *peerEpoch) {
 	}
 	for _, w := range ep.writes {
 		if w.b.gone() {
-			w.b.v.ackBlock(r.peer.number, wire.CmdNegAck, wire.BlockAck{Sector: w.sector, Size: w.size})
+			w.b.v.ackBlock(r.connectionScope(), wire.CmdNegAck, wire.BlockAck{Sector: w.sector, Size: w.size})
 		}
 	}
 }

@@ -47,9 +47,9 @@ func (v *volume) serve() {
 	}
 }
 
-func (v *volume) served(session uint64) {
+func (v *volume) served(connection scope) {
 	v.peerIO.reads--
-	if v.r.alive(session) {
+	if connection.active() {
 		v.count.Unacked--
 	}
 	if f := v.peerIO.goOn; f != nil && v.peerIO.reads <= servingLow {
@@ -60,7 +60,7 @@ func (v *volume) served(session uint64) {
 
 // gotDataRequest reads for a peer without a disk of its own (section 16).
 func (v *volume) gotDataRequest(q wire.BlockReq) {
-	r, b, n := v.r, v.dsk, v.r.peer.number
+	r, b, connection := v.r, v.dsk, v.r.connectionScope()
 	if !inside(v, q.Sector, q.Size) {
 		v.beyondEnd(q.Sector, q.Size)
 		return
@@ -68,21 +68,21 @@ func (v *volume) gotDataRequest(q wire.BlockReq) {
 	a := wire.BlockAck{Sector: q.Sector, BlockID: q.BlockID, Size: q.Size}
 	if v.st.Disk != wire.UpToDate || b.gone() || v.st.Conn == wire.TearDown { // its writes are refused then
 		v.logf(Error, "Can not satisfy peer's read request, no local data.")
-		v.ackBlock(n, wire.CmdNegDReply, a)
+		v.ackBlock(connection, wire.CmdNegDReply, a)
 		return
 	}
 	v.count.Unacked++
 	good := func() bool { return v.st.Disk == wire.UpToDate } // a write that it waits for may fail
 	v.readForPeer(b, Disk{Op: Read, Sector: q.Sector, Size: q.Size}, good, func(d DiskDone) {
-		if r.alive(n) {
+		if connection.active() {
 			v.count.Unacked--
 		}
 		if !d.OK {
 			r.free(d.Buf)
-			v.ackBlock(n, wire.CmdNegDReply, a)
+			v.ackBlock(connection, wire.CmdNegDReply, a)
 			return
 		}
-		v.reply(n, wire.CmdDataReply, q.Sector, q.BlockID, q.Size, d.Buf)
+		v.reply(connection, wire.CmdDataReply, q.Sector, q.BlockID, q.Size, d.Buf)
 	})
 }
 
@@ -109,8 +109,8 @@ func (v *volume) readForPeer(b *backing, d Disk, wanted func() bool, answer func
 }
 
 // reply sends data that the peer asked for, and lets the buffer go.
-func (v *volume) reply(session uint64, cmd wire.Command, sector, id uint64, size uint32, buf Buf) {
-	if v.r.alive(session) {
+func (v *volume) reply(connection scope, cmd wire.Command, sector, id uint64, size uint32, buf Buf) {
+	if connection.active() {
 		v.count.SentKiB += uint64(size) / 1024
 		v.r.do(Send{Sock: wire.DataSocket, Vol: v.nr, Cmd: cmd, Body: wire.Data{Sector: sector, BlockID: id}, Buf: buf, Size: size})
 	}
@@ -118,8 +118,8 @@ func (v *volume) reply(session uint64, cmd wire.Command, sector, id uint64, size
 }
 
 // ackBlock sends an acknowledgement, if the session that wants it is still there.
-func (v *volume) ackBlock(session uint64, cmd wire.Command, a wire.BlockAck) {
-	if !v.r.alive(session) {
+func (v *volume) ackBlock(connection scope, cmd wire.Command, a wire.BlockAck) {
+	if !connection.active() {
 		return
 	}
 	v.r.promise()
@@ -130,10 +130,10 @@ func (v *volume) ackBlock(session uint64, cmd wire.Command, a wire.BlockAck) {
 
 // beyondEnd drops a peer that asks for what is not on the device, or for too much at once.
 func (v *volume) beyondEnd(sector uint64, size uint32) {
-	v.r.protocolError("request from peer beyond end of local disk: capacity: %ds < sector: %ds + size: %d", v.size, sector, size)
+	v.r.protocolError("request from peer beyond end of local disk: capacity: %ds < sector: %ds + size: %d", v.sizing.sectors, sector, size)
 }
 
 // inside tells whether a range of the peer lies on the device.
 func inside(v *volume, sector uint64, size uint32) bool {
-	return size > 0 && size%512 == 0 && sector < v.size && uint64(size/512) <= v.size-sector
+	return size > 0 && size%512 == 0 && sector < v.sizing.sectors && uint64(size/512) <= v.sizing.sectors-sector
 }

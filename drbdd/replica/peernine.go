@@ -31,10 +31,10 @@ func (v *volume) meetNineAgain() {
 	old := b.super.UUIDs.Current
 	v.newCurrent()
 	next := b.super.UUIDs.Current
-	b.syncSuper(func() {
-		if !b.gone() && v.data.Awaits(old) {
+	b.syncSuper(b.scope().do(func() {
+		if v.data.Awaits(old) {
 			v.data.Await(next) // it is the same data
 		}
-	})
+	}))
 	v.r.lose(wire.NetworkFailure, "the peer runs DRBD 9, which accepts the out-of-sync blocks only from a newer data generation; reconnecting")
 }

@@ -25,7 +25,7 @@ func (v *volume) gotState(w wire.State) {
 	if os.Conn <= wire.TearDown {
 		return
 	}
-	if ps.Conn == wire.SyncTarget && v.rs != nil && !v.rs.target {
+	if ps.Conn == wire.SyncTarget && v.source != nil {
 		v.data.TargetHasSyncUUID()
 	}
 	if v.attachMayBeOld(os, ps) {
@@ -104,24 +104,24 @@ func met(c wire.ConnState) wire.ConnState {
 // storage. One that takes no part in that resync says so with a state of its own.
 func (v *volume) crossesNewStorage(before, ps state.State) bool {
 	news := ps.Role != before.Role || ps.UserISP != before.UserISP || ps.AftrISP != before.AftrISP
-	return news && v.rs != nil && v.rs.newStorage && v.data.TargetUnanswered()
+	return news && v.data.TargetUnanswered() && v.source.newStorage
 }
 
 // endedByPeer ends a resync or verify that the peer says to be over, being Connected.
 func (v *volume) endedByPeer(os state.State, disk wire.DiskState) bool {
-	switch rs := v.rs; {
-	case v.data.TargetUnanswered() && !rs.newStorage && disk == wire.UpToDate:
+	switch {
+	case v.data.TargetUnanswered() && !v.source.newStorage && disk == wire.UpToDate:
 		// Either it said that before it agreed to a full sync on the other socket, or it takes no part in it.
 		v.r.lose(wire.NetworkFailure, "the peer reports its disk as UpToDate before the full sync has started there; reconnecting")
 		return true
 	case os.Conn >= wire.SyncSource && os.Disk == wire.UpToDate && disk == wire.UpToDate && (os.PDisk == wire.Inconsistent || os.PDisk == wire.Consistent):
-		v.finishedByPeer(disk)
+		v.source.finishedByPeer(disk)
 		return true
 	case os.Conn == wire.SyncSource && disk == wire.Inconsistent && v.rs != nil && v.data.PeerMayBeSynced():
 		if b := v.dsk; !b.gone() {
 			v.rs.failed = max(v.rs.failed, b.bm.Count())
 		}
-		if v.rs.failed > 0 && v.finishedByPeer(disk) {
+		if v.rs.failed > 0 && v.source.finishedByPeer(disk) {
 			v.data.TargetReported()
 			return true // it could not get everything
 		}

@@ -26,29 +26,22 @@ func (r *Resource) sendPongs() {
 // If the source has lost its disk, it can do neither. The answer then waits until the target has read the state that
 // reports the loss, which aborts the resync there.
 func (r *Resource) answerPing() {
-	n, p := r.peer.number, &pong{waits: 1}
+	connection, p := r.connectionScope(), &pong{waits: 1}
 	r.peer.pongs = append(r.peer.pongs, p)
-	answer := func() {
-		if p.waits--; r.alive(n) {
-			r.sendPongs()
-		}
-	}
+	answer := connection.do(func() {
+		p.waits--
+		r.sendPongs()
+	})
 	after := func(b *backing) func() {
 		p.waits++
-		return func() {
-			if b.gone() && r.alive(n) {
-				b.v.whenPeerHasRead(answer)
-				return
-			}
-			answer()
-		}
+		return connection.do(b.scope().doOr(answer, func() { b.v.whenPeerHasRead(answer) }))
 	}
 	for _, v := range r.vols {
 		if v.st.Disk <= wire.Negotiating && v.st.PDisk == wire.Inconsistent {
 			p.waits++
 			v.whenPeerHasRead(answer)
 		}
-		if !v.targetMayHaveAll() {
+		if !v.source.targetMayHaveAll() {
 			continue
 		}
 		b := v.dsk

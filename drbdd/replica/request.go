@@ -56,7 +56,7 @@ func (r *Resource) request(e Request) {
 	case v.st.Role != wire.Primary:
 		r.do(Complete{Vol: e.Vol, ID: e.ID, Err: EROFS})
 		return
-	case e.Op != Flush && (e.Size == 0 || e.Size%512 != 0 || e.Sector+uint64(e.Size/512) > v.size || e.Sector > v.size):
+	case e.Op != Flush && (e.Size == 0 || e.Size%512 != 0 || e.Sector+uint64(e.Size/512) > v.sizing.sectors || e.Sector > v.sizing.sectors):
 		r.do(Complete{Vol: e.Vol, ID: e.ID, Err: EINVAL})
 		return
 	}

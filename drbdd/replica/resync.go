@@ -3,45 +3,39 @@ package replica
 import (
 	"time"
 
-	"example.org/classicha.git/drbdd/replica/rate"
 	"example.org/classicha.git/drbdd/replica/state"
 	"example.org/classicha.git/drbdd/wire"
 )
 
-// resync is a resync under way, on either side (section 13).
+// resync is what the source and the target of a running resync have in common (section 13).
 type resync struct {
+	v     *volume
+	disk  *backing
 	scope scope // of its callbacks
-
-	target     bool
-	crash      bool // after a crashed Primary: csums-after-crash-only applies
-	fromAhead  bool // requests of the resync before may still come
-	newStorage bool // to a peer that was in sync, of new storage
 
 	total, failed uint64 // bits
 	same          uint64 // bits whose checksums were equal
-	remarked      uint64 // bits that were marked since it began, of which the target may not know
 	began         time.Time
 	paused        time.Duration
 	pausedAt      time.Time
 	marks         []Mark
-	want          uint64 // KiB/s
-
-	// blocks are what the target has asked for.
-	blocks []*rsBlock
-
-	// The target asks for bits from next on.
-	next     uint64
-	skip     map[uint64]bool // failed: not asked for again
-	pages    uint64          // of blocks under way, 4 KiB each
-	arrived  uint64          // sectors since the last turn
-	pace     *rate.Controller
-	gaveWay  bool // to the application, in this turn
-	turn     *timer
-	saver    *timer
-	ready    bool // the start is on disk
-	finishes bool
-	brake    rate.Brake
+	turn          *timer // the target's next requests, or the source's wait for an old target
+	saver         *timer
+	finishes      bool
 }
+
+// newResync ends the previous resync, if there is one, and starts the common part of the next.
+func newResync(v *volume) *resync {
+	v.endResync()
+	v.due.starts, v.due.cause, v.peer.decided = nil, "", false
+	b, now := v.dsk, v.r.now
+	v.rs = &resync{v: v, disk: b, scope: b.jobScope(), total: b.bm.Count(), began: now, marks: []Mark{{now, b.bm.Count()}}}
+	v.rs.saveSoon()
+	return v.rs
+}
+
+// isSource reports whether this node is the source of the running resync.
+func (rs *resync) isSource() bool { return rs.v.source != nil }
 
 // rsBlock is a piece of storage that is being synced.
 type rsBlock struct {
@@ -53,103 +47,57 @@ type rsBlock struct {
 	skipped bool // both nodes keep their copy: see undecided
 }
 
-func (rs *resync) find(sector uint64, size uint32) *rsBlock {
-	for _, b := range rs.blocks {
-		if b.sector == sector && b.size == size {
-			return b
-		}
-	}
-	return nil
-}
-
-func (rs *resync) remove(x *rsBlock) {
-	for i, b := range rs.blocks {
-		if b == x {
-			rs.blocks = append(rs.blocks[:i], rs.blocks[i+1:]...)
-			rs.pages -= uint64(x.size+4095) / 4096
-			return
-		}
-	}
-}
-
-// saveNow writes the bitmap every now and then, so that a crash does not begin
-// from the start.
-func (v *volume) saveNow() {
-	rs := v.rs
-	rs.saver = v.r.after(10*time.Second, rs.scope.do(func() {
-		v.dsk.syncBitmap(nil)
-		v.saveNow()
+// saveSoon writes the bitmap every 10 s, so that the resync need not start again from the beginning after a crash.
+func (rs *resync) saveSoon() {
+	rs.saver = rs.v.r.after(10*time.Second, rs.scope.do(func() {
+		rs.disk.syncBitmap(nil)
+		rs.saveSoon()
 	}))
 }
 
 // markSoon remembers the progress every 3 s.
-func (v *volume) markSoon() {
-	rs := v.rs
+func (rs *resync) markSoon() {
+	v := rs.v
 	v.r.after(3*time.Second, rs.scope.do(func() {
 		// Without progress the last mark gets old: that is how it shows (stalled).
-		if left := v.dsk.bm.Count(); left != rs.marks[len(rs.marks)-1].Left {
+		if left := rs.disk.bm.Count(); left != rs.marks[len(rs.marks)-1].Left {
 			rs.marks = append(rs.marks, Mark{v.r.now, left})
 		}
 		if len(rs.marks) > 8 {
 			rs.marks = rs.marks[1:]
 		}
-		v.markSoon()
+		rs.markSoon()
 	}))
 }
 
-// endResync forgets a resync that ended or was broken off.
+// endResync forgets a resync that has finished or was aborted.
 func (v *volume) endResync() {
-	rs := v.rs
+	rs, t := v.rs, v.target
 	if rs == nil {
 		return
 	}
-	v.rs = nil
+	v.rs, v.source, v.target = nil, nil, nil
 	v.data.ResyncEnded()
+	rs.scope.end()
 	rs.turn.stop()
 	rs.saver.stop()
-	v.count.Pending -= len(rs.blocks)
-	blocks := rs.blocks
-	v.r.soon(func() {
-		for _, x := range blocks {
-			if x.span != nil {
-				v.peerOrder.leave(x.span)
-			}
-		}
-	})
-}
-
-// newRate takes over new parameters of the speed.
-func (v *volume) newRate() {
-	if rs := v.rs; rs != nil && v.dsk != nil {
-		o := v.dsk.opts
-		rs.pace = rate.New(rate.Params{
-			ResyncRate: o.ResyncRate, PlanAhead: o.PlanAhead, DelayTarget: o.DelayTarget,
-			FillTarget: o.FillTarget, MaxRate: o.MaxRate, MaxBuffers: v.r.net.MaxBuffers,
-		})
+	if t != nil {
+		t.dropRequests()
 	}
 }
 
-// finishSoon ends the resync after a ping: then all acknowledgements that were on
-// their way have been seen.
-func (v *volume) finishSoon() {
-	rs := v.rs
+// finishSoon calls finish after a ping, because all acknowledgements that were on their way have arrived by then.
+func (rs *resync) finishSoon(finish func()) {
 	rs.finishes = true
-	v.r.ping(func(ok bool) {
-		if ok && rs.scope.active() {
-			v.finishResync()
-		}
-	})
+	rs.v.r.ping(rs.scope.doIfOK(finish))
 }
 
 // followSync begins and ends what depends on the state of a resync.
 func (v *volume) followSync(os, ns state.State) {
-	syncing := func(c wire.ConnState) bool {
-		return c == wire.SyncSource || c == wire.SyncTarget || c == wire.PausedSyncS || c == wire.PausedSyncT
-	}
-	if syncing(os.Conn) && !syncing(ns.Conn) {
+	if os.Resyncing() && !ns.Resyncing() {
 		v.endResync()
 	}
-	if (os.Conn == wire.VerifyS || os.Conn == wire.VerifyT) && os.Conn != ns.Conn {
+	if os.Verifying() && os.Conn != ns.Conn {
 		v.endVerify()
 	}
 	rs := v.rs
@@ -168,8 +116,8 @@ func (v *volume) followSync(os, ns state.State) {
 			rs.paused += v.r.now.Sub(rs.pausedAt)
 			rs.pausedAt = time.Time{}
 		}
-		if rs.target {
-			v.r.soon(rs.scope.do(v.targetTurn))
+		if t := v.target; t != nil {
+			v.r.soon(t.scope.do(t.takeTurn))
 		}
 	}
 }

@@ -1,8 +1,6 @@
 package replica
 
 import (
-	"cmp"
-
 	"example.org/classicha.git/drbdd/replica/gi"
 	"example.org/classicha.git/drbdd/replica/state"
 	"example.org/classicha.git/drbdd/wire"
@@ -54,9 +52,4 @@ func (v *volume) targetCause() resyncCause {
 		return causeCatchUp
 	}
 	return v.due.cause
-}
-
-// logCause writes the line that precedes DRBD's "Began resync".
-func (v *volume) logCause(cause resyncCause) {
-	v.logf(Info, "Resync cause: %s", cmp.Or(cause, causeUnknown))
 }

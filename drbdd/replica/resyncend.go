@@ -9,12 +9,9 @@ import (
 	"example.org/classicha.git/drbdd/wire"
 )
 
-// finishResync ends a resync on this side.
-func (v *volume) finishResync() {
-	rs, b := v.rs, v.dsk
-	if b.gone() {
-		return
-	}
+// logResult logs the end of the resync.
+func (rs *resync) logResult() {
+	v := rs.v
 	v.logDone("Resync done", rs.began, rs.paused, rs.total)
 	if rs.same > 0 {
 		ratio := uint64(0)
@@ -26,46 +23,43 @@ func (v *volume) finishResync() {
 	if rs.failed > 0 {
 		v.logf(Error, "            %d failed blocks", rs.failed)
 	}
-	v.logCopied()
-	if !rs.target {
-		v.finishSource(rs)
+	rs.logCopied()
+}
+
+// finish ends the resync on the target. The disk can be relied on only when all of its data is stable, and its super block says so.
+func (t *syncTarget) finish() {
+	t.logResult()
+	if t.failed > 0 || t.v.peer.uuids == nil {
+		t.finishInconsistent()
 		return
 	}
-	if rs.failed > 0 || v.peer.uuids == nil {
-		v.finishInconsistent()
-		return
-	}
-	// The disk may be relied upon only when all of it is stable, and the super block says so.
-	b.flush(func(ok bool) {
-		if ok && rs.scope.active() {
-			v.persistTarget()
-		}
-	})
+	t.disk.flush(t.scope.doIfOK(t.persist))
 }
 
 // finishInconsistent ends the resync of a target that still lacks blocks.
-func (v *volume) finishInconsistent() {
-	v.apply(state.Join(state.SetConn(wire.Connected), state.SetDisk(wire.Inconsistent), state.SetPDisk(wire.UpToDate)), true)
+func (t *syncTarget) finishInconsistent() {
+	t.v.apply(state.Join(state.SetConn(wire.Connected), state.SetDisk(wire.Inconsistent), state.SetPDisk(wire.UpToDate)), true)
 }
 
 // failedLate ends the resync as failed, and returns true, if a write has failed on the target since the last block arrived.
-func (v *volume) failedLate() bool {
-	failed := v.dsk.bm.Count()
+func (t *syncTarget) failedLate() bool {
+	failed := t.disk.bm.Count()
 	if failed == 0 {
 		return false
 	}
-	v.rs.failed = failed
-	v.logf(Error, "            %d failed blocks", failed)
-	v.finishInconsistent()
+	t.failed = failed
+	t.v.logf(Error, "            %d failed blocks", failed)
+	t.finishInconsistent()
 	return true
 }
 
-// persistTarget writes the end of the resync to the metadata of the target, whose data has been flushed.
-func (v *volume) persistTarget() {
-	if v.failedLate() {
+// persist writes the end of the resync to the metadata of the target, whose data has been flushed.
+func (t *syncTarget) persist() {
+	v := t.v
+	if t.failedLate() {
 		return
 	}
-	rs, b, peer := v.rs, v.dsk, v.peerUUIDs()
+	b, peer := t.disk, v.peerUUIDs()
 	gi.FinishAsTarget(&b.super.UUIDs, &peer, v.st.Role == wire.Primary)
 	v.setPeerUUIDs(peer)
 	v.data.Expose(b.super.UUIDs.Current)
@@ -73,21 +67,25 @@ func (v *volume) persistTarget() {
 	v.data.TargetComplete()
 	b.deriveFlags()
 	b.syncBitmap(nil)
-	b.syncSuper(rs.scope.do(v.finishTarget))
+	b.syncSuper(t.scope.do(t.becomeUpToDate))
 }
 
-// finishTarget makes the disk UpToDate once the end of the resync is on disk.
-func (v *volume) finishTarget() {
-	if v.failedLate() {
+// becomeUpToDate makes the disk UpToDate once the end of the resync is on disk.
+func (t *syncTarget) becomeUpToDate() {
+	v := t.v
+	if t.failedLate() {
 		return
 	}
 	v.apply(state.Join(state.SetConn(wire.Connected), state.SetDisk(wire.UpToDate), state.SetPDisk(wire.UpToDate)), true)
 	v.r.helper("after-resync-target", v.nr, nil)
 }
 
-func (v *volume) finishSource(rs *resync) {
-	r, b := v.r, v.dsk
-	if rs.failed > 0 {
+// finish ends the resync on the source.
+func (s *syncSource) finish() {
+	v := s.v
+	r, b := v.r, s.disk
+	s.logResult()
+	if s.failed > 0 {
 		v.apply(state.Join(state.SetConn(wire.Connected), state.SetPDisk(wire.Inconsistent)), true)
 		return
 	}

@@ -9,27 +9,35 @@ import (
 	"example.org/classicha.git/drbdd/wire"
 )
 
+// syncSource is the source's side of a resync. It answers the target's requests, and learns from the target that the resync is over.
+type syncSource struct {
+	*resync
+	fromAhead  bool   // requests of the previous resync may still arrive
+	newStorage bool   // the peer was in sync, and only gets the storage that a resize has added
+	remarked   uint64 // bits that were set since the start, which the target may not know of
+}
+
 // syncRead is a block that the target of a resync has asked for: P_RS_DATA_REQUEST, P_RS_THIN_REQ, or
 // P_CSUM_RS_REQUEST with the digest of what it has.
 type syncRead struct {
-	v       *volume
-	rs      *resync
-	session uint64
-	cmd     wire.Command
-	digest  []byte
-	block   *rsBlock
-	ack     wire.BlockAck
-	offered bool // the target has offered to keep its copy: see wire.IDUndecided
+	v          *volume
+	source     *syncSource // nil if this node is not the source
+	connection scope
+	cmd        wire.Command
+	digest     []byte
+	block      *rsBlock
+	ack        wire.BlockAck
+	offered    bool // the target has offered to keep its copy: see wire.IDUndecided
 }
 
 // gotResyncRequest reads a block for the target.
 func (v *volume) gotResyncRequest(cmd wire.Command, q wire.BlockReq, digest []byte) {
-	r, b, rs := v.r, v.dsk, v.rs
+	r, b, source := v.r, v.dsk, v.source
 	if !inside(v, q.Sector, q.Size) {
 		v.beyondEnd(q.Sector, q.Size)
 		return
 	}
-	x := &syncRead{v: v, rs: rs, session: r.peer.number, cmd: cmd, digest: bytes.Clone(digest), block: &rsBlock{sector: q.Sector, size: q.Size},
+	x := &syncRead{v: v, source: source, connection: r.connectionScope(), cmd: cmd, digest: bytes.Clone(digest), block: &rsBlock{sector: q.Sector, size: q.Size},
 		// The number of the request belongs to the target: 8.4 has all ones there, DRBD 9 its own.
 		ack: wire.BlockAck{Sector: q.Sector, BlockID: q.BlockID, Size: q.Size}}
 	if v.peer.keepsUndecided && q.BlockID == wire.IDUndecided {
@@ -39,12 +47,12 @@ func (v *volume) gotResyncRequest(cmd wire.Command, q wire.BlockReq, digest []by
 		x.cancel()
 		return
 	}
-	if v.st.Disk != wire.UpToDate || b.gone() || rs == nil || rs.target {
-		v.ackBlock(x.session, wire.CmdNegRSDReply, x.ack)
+	if source == nil || v.st.Disk != wire.UpToDate {
+		v.ackBlock(x.connection, wire.CmdNegRSDReply, x.ack)
 		return
 	}
 	v.data.TargetAnswered()
-	if !rs.fromAhead { // otherwise the request may belong to the resync before
+	if !source.fromAhead { // otherwise the request may belong to the resync before
 		v.data.TargetHasSyncUUID()
 	}
 	d := Disk{Op: Read, Sector: q.Sector, Size: q.Size, WantZeroes: cmd == wire.CmdRSThinReq}
@@ -56,7 +64,7 @@ func (v *volume) gotResyncRequest(cmd wire.Command, q wire.BlockReq, digest []by
 	}
 	v.serve()
 	v.readForPeer(b, d, func() bool {
-		if r.alive(x.session) {
+		if x.connection.active() {
 			v.clearing.sent = append(v.clearing.sent, x.block)
 			v.count.Pending++
 		}
@@ -65,43 +73,41 @@ func (v *volume) gotResyncRequest(cmd wire.Command, q wire.BlockReq, digest []by
 }
 
 func (x *syncRead) answer(d DiskDone) {
-	v, r, rs, a := x.v, x.v.r, x.rs, x.ack
-	v.served(x.session)
+	v, r, source, a := x.v, x.v.r, x.source, x.ack
+	v.served(x.connection)
 	_, bits := metadata.Covering(a.Sector, a.Size)
 	switch {
-	case !r.alive(x.session):
+	case !x.connection.active():
 		r.free(d.Buf)
-	case v.st.Conn == wire.Ahead || v.rs != rs:
+	case v.st.Conn == wire.Ahead || !source.scope.active():
 		r.free(d.Buf)
 		v.sourceOver(x.block)
 		x.cancel()
 	case !d.OK:
 		r.free(d.Buf)
-		v.ackBlock(x.session, wire.CmdNegRSDReply, a)
+		v.ackBlock(x.connection, wire.CmdNegRSDReply, a)
 		v.sourceOver(x.block)
-		rs.failed += bits
-		v.checkSource()
+		source.failed += bits
+		v.source.checkEnd()
 	case x.agreesToKeep():
 		r.free(d.Buf)
 		v.sourceOver(x.block)
 		x.block.skipped, a.BlockID = true, wire.IDUndecided
 		v.dsk.clear(x.block)
-		v.ackBlock(x.session, wire.CmdRSIsInSync, a)
-		v.checkSource()
+		v.ackBlock(x.connection, wire.CmdRSIsInSync, a)
+		v.source.checkEnd()
 	case x.cmd == wire.CmdCsumRSRequest && bytes.Equal(d.Digest, x.digest):
 		r.free(d.Buf)
 		v.sourceOver(x.block)
-		if b := v.dsk; !b.gone() {
-			b.clear(x.block)
-		}
-		rs.same += bits
-		v.ackBlock(x.session, wire.CmdRSIsInSync, a)
-		v.checkSource()
+		v.dsk.clear(x.block)
+		source.same += bits
+		v.ackBlock(x.connection, wire.CmdRSIsInSync, a)
+		v.source.checkEnd()
 	case x.cmd == wire.CmdRSThinReq && d.Zeroes:
 		r.free(d.Buf)
 		v.send(wire.CmdRSDeallocated, wire.BlockDesc{Sector: a.Sector, Size: a.Size})
 	default:
-		v.reply(x.session, wire.CmdRSDataReply, a.Sector, a.BlockID, a.Size, d.Buf)
+		v.reply(x.connection, wire.CmdRSDataReply, a.Sector, a.BlockID, a.Size, d.Buf)
 	}
 }
 
@@ -111,7 +117,7 @@ func (x *syncRead) cancel() {
 	if x.v.r.peer.dialect.Version < 96 {
 		cmd = wire.CmdNegRSDReply
 	}
-	x.v.ackBlock(x.session, cmd, x.ack)
+	x.v.ackBlock(x.connection, cmd, x.ack)
 }
 
 // sourceOver forgets a block that the target is done with.
@@ -136,32 +142,32 @@ func (v *volume) resyncAcked(a wire.BlockAck, ok bool) {
 		return
 	}
 	v.sourceOver(x)
-	rs := v.rs
 	if ok {
 		if !v.dsk.gone() {
 			v.dsk.clear(x)
 		}
 	} else {
 		v.logf(Error, "resync: the peer cannot write sector %d+%d", a.Sector, a.Size/512)
-		if _, n := metadata.Covering(x.sector, x.size); rs != nil && !rs.target {
-			rs.failed += n
+		if _, n := metadata.Covering(x.sector, x.size); v.source != nil {
+			v.source.failed += n
 		}
 	}
-	v.checkSource()
+	v.source.checkEnd()
 }
 
-// targetMayEnd tells that all which is marked on b is on its way to the target, which can end the resync without that disk.
-func (v *volume) targetMayEnd(b *backing) bool {
-	return v.rs != nil && !v.rs.target && b.bm.Count() <= covered(v.clearing.sent)+v.onlyMarkedHere()
+// targetMayEnd reports whether all out-of-sync blocks are on their way, so that the target can end the resync without this disk. s may be nil.
+func (s *syncSource) targetMayEnd() bool {
+	return s != nil && s.disk.bm.Count() <= covered(s.v.clearing.sent)+s.onlyMarkedHere()
 }
 
-// targetMayHaveAll tells that a ping of the target may be the last one of the resync. Its answers to the blocks came before.
-func (v *volume) targetMayHaveAll() bool {
-	return v.rs != nil && !v.rs.target && !v.dsk.gone() && v.dsk.bm.Count() <= v.rs.failed+v.onlyMarkedHere()
+// targetMayHaveAll reports whether a ping of the target may be the last one of the resync. The target has acknowledged its blocks
+// before that ping. s may be nil.
+func (s *syncSource) targetMayHaveAll() bool {
+	return s != nil && s.disk.bm.Count() <= s.failed+s.onlyMarkedHere()
 }
 
-// onlyMarkedHere is how many marks of a source its target lacks, at most. It clears those of a write without waiting for this disk.
-func (v *volume) onlyMarkedHere() uint64 { return v.rs.remarked + covered(v.clearing.writes) }
+// onlyMarkedHere is the most bits that can be set here but not on the target, which clears those of a write without waiting for this disk.
+func (s *syncSource) onlyMarkedHere() uint64 { return s.remarked + covered(s.v.clearing.writes) }
 
 // covered counts the bits of blocks.
 func covered(blocks []*rsBlock) (bits uint64) {
@@ -172,64 +178,50 @@ func covered(blocks []*rsBlock) (bits uint64) {
 	return bits
 }
 
-// checkSource finishes when the target has everything.
-func (v *volume) checkSource() {
-	rs := v.rs
-	if rs == nil || rs.target || rs.finishes || v.dsk.gone() || len(v.clearing.sent) > 0 || v.st.Conn != wire.SyncSource {
+// nothingLeft reports whether the target has acknowledged every block that can be synced, and the end has not begun.
+func (s *syncSource) nothingLeft() bool {
+	running := !s.finishes && s.v.st.Conn == wire.SyncSource
+	return running && len(s.v.clearing.sent) == 0 && s.disk.bm.Count() <= s.failed
+}
+
+// checkEnd finishes the resync to a target with protocol version 95 or older, where both sides end it by themselves. s may be nil.
+//
+// A newer target reports when all data is stable there (see finishedByPeer), however long its last flush takes. A source that
+// ended the resync earlier would forget what the target needs after an interruption, and everything would be synced again.
+func (s *syncSource) checkEnd() {
+	if s == nil || s.total == 0 || !s.nothingLeft() {
 		return
 	}
-	if rs.total == 0 || v.dsk.bm.Count() > rs.failed {
-		return
+	if r := s.v.r; r.peer.dialect.Version <= 95 {
+		s.turn.stop()
+		s.turn = r.after(sourcePatience, s.scope.do(func() {
+			if s.nothingLeft() {
+				s.finishSoon(s.finish)
+			}
+		}))
 	}
-	// The target says when all of it is stable there (finishedByPeer), however long its last
-	// flush takes: whoever ends the resync before forgets what the target would have to find
-	// again after a break, and all of it is synced anew. One that is not alive does not answer
-	// pings. Until version 95 both sides end it by themselves.
-	if v.r.peer.dialect.Version > 95 {
-		return
-	}
-	rs.turn.stop()
-	rs.turn = v.r.after(sourcePatience, rs.scope.do(func() {
-		if len(v.clearing.sent) == 0 && v.dsk.bm.Count() <= rs.failed && v.st.Conn == wire.SyncSource && !rs.finishes {
-			v.finishSoon()
-		}
-	}))
 }
 
 // sourcePatience is how long a source that has nothing left to send waits for
 // the word of an old target.
 const sourcePatience = 10 * time.Second
 
-// syncedBlocks looks, after writes of the application cleared bits, whether
-// nothing is left to be synced.
-func (v *volume) syncedBlocks(n uint64) {
-	if n > 0 && v.rs != nil {
-		v.r.soon(func() {
-			v.checkSource()
-			if rs := v.rs; rs != nil && rs.target {
-				v.checkTarget()
-			}
-		})
-	}
-}
-
 // finishedByPeer is the target's P_STATE at the end (section 10.5, step 3): it has all
 // of it, or what it could not get is all that is left. It tells whether the
-// resync is over. Marks that only this node has are synced anew.
-func (v *volume) finishedByPeer(disk wire.DiskState) bool {
-	rs := v.rs
-	if rs == nil || rs.target || v.dsk.gone() {
+// resync is over. Marks that only this node has are synced anew. s may be nil.
+func (s *syncSource) finishedByPeer(disk wire.DiskState) bool {
+	if s == nil {
 		return false
 	}
-	left := v.dsk.bm.Count()
-	if left > rs.failed && disk != wire.UpToDate {
+	v, left := s.v, s.disk.bm.Count()
+	if left > s.failed && disk != wire.UpToDate {
 		return false
 	}
-	rs.finishes = true
+	s.finishes = true
 	if disk == wire.UpToDate {
-		rs.failed = 0 // it got them after all
+		s.failed = 0 // it got them after all
 	}
-	v.finishResync()
+	s.finish()
 	if left > 0 && disk == wire.UpToDate {
 		v.logf(Info, "%d blocks are still out of sync on this node", left)
 		v.syncMarked()

@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"cmp"
 	"slices"
 
 	"example.org/classicha.git/drbdd/replica/gi"
@@ -8,33 +9,31 @@ import (
 	"example.org/classicha.git/drbdd/wire"
 )
 
-// startFullSync marks everything as different, and then begins as source or
-// target (section 13.5).
+// startFullSync marks every block as out of sync, and then begins as source or target (section 13.5).
 func (v *volume) startFullSync(c wire.ConnState) {
-	if v.dsk.gone() {
+	b := v.dsk
+	if b.gone() {
 		return
 	}
-	v.dsk.forgetAll()
+	b.forgetAll()
 	unblock := func() {}
 	if c == wire.StartingSyncT {
 		unblock = v.r.block() // the source may be ready before us
 	}
-	v.dsk.setAll(func() {
-		defer unblock()
-		if v.st.Conn != c || v.dsk.gone() {
-			return
-		}
-		if c == wire.StartingSyncT {
+	b.setAll(b.connectedScope().doThen(func() {
+		switch {
+		case v.st.Conn != c:
+		case c == wire.StartingSyncS:
+			v.startSource(causeInvalidate)
+		default:
 			v.due.cause = causeInvalidate
 			v.apply(state.SetConn(wire.WFSyncUUID), true)
 			if x := v.due.uuid; x != 0 {
 				v.due.uuid = 0
 				v.gotSyncUUID(x)
 			}
-			return
 		}
-		v.startSource(causeInvalidate)
-	})
+	}, unblock))
 }
 
 // resyncDue is a resync that is about to begin.
@@ -119,18 +118,18 @@ func (v *volume) startSource(cause resyncCause) {
 func (v *volume) beSource(x uint64, from wire.ConnState, cause resyncCause) {
 	v.held.peerIsOutdated() // it has sent its marks
 	v.send(wire.CmdSyncUUID, wire.SyncUUID{UUID: x})
-	v.beginResync(false)
-	v.rs.newStorage, v.rs.fromAhead = from == wire.Connected, from == wire.Ahead
+	s := &syncSource{resync: newResync(v), newStorage: from == wire.Connected, fromAhead: from == wire.Ahead}
+	v.source = s
 	// The target was in sync and nothing that it said shows that it knows better: one that asked for a full sync
 	// keeps a good disk if our consent gets lost.
-	v.data.SourceBegan(v.rs.newStorage || from == wire.StartingSyncS)
+	v.data.SourceBegan(s.newStorage || from == wire.StartingSyncS)
 	if rc := v.apply(state.Join(state.SetConn(wire.SyncSource), state.SetPDisk(wire.Inconsistent)), true); !rc.Ok() {
 		v.endResync()
 		v.logf(Error, "State change failed: %s", rc.Text())
 		return
 	}
-	v.began(cause)
-	v.checkSource()
+	s.logStart(cause)
+	s.checkEnd()
 }
 
 // syncMarked begins a resync to a peer that came back while I/O was frozen, if
@@ -185,7 +184,7 @@ func (v *volume) gotSyncUUID(x uint64) {
 		v.due.uuid = x // the source may be ready before its consent has arrived on the other socket
 		return
 	}
-	if v.rs != nil && !v.rs.target || v.starting() { // a role changed while a handler held the handshake up, or the device grew
+	if v.source != nil || v.starting() { // a role changed while a handler held the handshake up, or the device grew
 		r.lose(wire.NetworkFailure, "both nodes have started a resync as the source; reconnecting")
 		return
 	}
@@ -209,26 +208,18 @@ func (v *volume) gotSyncUUID(x uint64) {
 		v.discarded()
 		gi.StartAsTarget(&b.super.UUIDs, x, v.st.Role == wire.Primary)
 		v.logUUIDs("updated sync UUID")
-		v.beginResync(true)
-		v.data.TargetBegan()
+		t := newSyncTarget(v)
 		if rc := v.apply(state.Join(state.SetConn(wire.SyncTarget), state.SetDisk(wire.Inconsistent)), true); !rc.Ok() {
 			v.endResync()
 			v.logf(Error, "State change failed: %s", rc.Text())
 			unblock()
 			return
 		}
-		v.began(cause)
-		rs := v.rs
+		t.logStart(cause)
 		// What differs, and that the disk is of no use alone from now on, has to be on
 		// record before anything of it is overwritten: if this node crashes in the
 		// middle, the source has forgotten what it sent.
-		b.syncMarks(func() {
-			unblock()
-			if rs.scope.active() {
-				rs.ready = true
-				v.targetTurn()
-			}
-		})
+		b.syncMarks(t.scope.doThen(t.start, unblock))
 	})
 }
 
@@ -240,29 +231,18 @@ func (v *volume) ignoreSync() {
 	}
 }
 
-func (v *volume) beginResync(target bool) {
-	v.endResync()
-	v.due.starts, v.due.cause, v.peer.decided = nil, "", false
-	b := v.dsk
-	v.rs = &resync{target: target, total: b.bm.Count(), began: v.r.now, skip: map[uint64]bool{}, crash: v.peer.uuids != nil && (v.data.Crashed() || v.peer.uuids.Flags&wire.UUIDCrashedPrimary != 0)}
-	v.rs.scope = b.resyncScope(v.rs)
-	v.rs.marks = []Mark{{v.r.now, v.rs.total}}
-	v.rs.brake.Reset(v.app.sectors)
-	v.newRate()
-	v.saveNow()
-}
-
-// began logs the start of the resync with its cause, and starts to record the progress.
-func (v *volume) began(cause resyncCause) {
-	as := wire.SyncSource
-	if v.rs.target {
-		as = wire.SyncTarget
+// logStart logs the start of the resync with its cause, and starts to record the progress.
+func (rs *resync) logStart(cause resyncCause) {
+	v := rs.v
+	as := wire.SyncTarget
+	if rs.isSource() {
+		as = wire.SyncSource
 	}
-	v.logCause(cause)
-	v.logf(Info, "Began resync as %s (will sync %d KB [%d bits set]).", as, v.rs.total*4, v.rs.total)
-	v.logUnprotected()
+	v.logf(Info, "Resync cause: %s", cmp.Or(cause, causeUnknown))
+	v.logf(Info, "Began resync as %s (will sync %d KB [%d bits set]).", as, rs.total*4, rs.total)
+	rs.logUnprotected()
 	if v.st.Paused() {
-		v.rs.pausedAt = v.r.now
+		rs.pausedAt = v.r.now
 	}
-	v.markSoon()
+	rs.markSoon()
 }

@@ -1,77 +1,169 @@
 package replica
 
 import (
+	"slices"
 	"time"
 
 	"example.org/classicha.git/drbdd/metadata"
+	"example.org/classicha.git/drbdd/replica/rate"
 	"example.org/classicha.git/drbdd/wire"
 )
 
-// The target's side of a resync: it asks for blocks and writes what comes.
+// syncTarget is the target's side of a resync: it requests the out-of-sync blocks and writes what arrives.
+type syncTarget struct {
+	*resync
+	ready      bool // the start of the resync is on disk, so blocks may be overwritten
+	afterCrash bool // a Primary has crashed, so csums-after-crash-only applies
 
-// targetTurn asks for as many blocks as the speed allows, ten times a second.
-func (v *volume) targetTurn() {
-	rs, b, r := v.rs, v.dsk, v.r
-	rs.turn.stop()
-	if b.gone() || !rs.ready || rs.finishes {
+	blocks []*rsBlock      // requested, and not written yet
+	pages  uint64          // of these blocks, 4 KiB each
+	next   uint64          // the bit at which the next request starts to search
+	skip   map[uint64]bool // bits that have failed and are not requested again
+
+	pace    *rate.Controller
+	brake   rate.Brake
+	arrived uint64 // sectors since the last turn
+	want    uint64 // KiB/s
+	gaveWay bool   // to the application, in this turn
+}
+
+// newSyncTarget begins a resync to this node. It requests nothing until start is called.
+func newSyncTarget(v *volume) *syncTarget {
+	t := &syncTarget{resync: newResync(v), skip: map[uint64]bool{}}
+	v.target = t
+	v.data.TargetBegan()
+	if u := v.peer.uuids; u != nil {
+		t.afterCrash = v.data.Crashed() || u.Flags&wire.UUIDCrashedPrimary != 0
+	}
+	t.brake.Reset(v.app.sectors)
+	t.newRate()
+	return t
+}
+
+// start sends the first requests.
+func (t *syncTarget) start() {
+	t.ready = true
+	t.takeTurn()
+}
+
+// requesting reports whether blocks are requested now: the resync has started, is not paused, and is not ending.
+func (t *syncTarget) requesting() bool {
+	return t.ready && !t.finishes && t.v.st.Conn == wire.SyncTarget
+}
+
+// newRate applies the speed options of the disk. t may be nil.
+func (t *syncTarget) newRate() {
+	if t != nil {
+		t.pace = t.disk.newPace()
+	}
+}
+
+// newPace returns a speed controller for a resync or a verify.
+func (b *backing) newPace() *rate.Controller {
+	o := b.opts
+	return rate.New(rate.Params{
+		ResyncRate: o.ResyncRate, PlanAhead: o.PlanAhead, DelayTarget: o.DelayTarget,
+		FillTarget: o.FillTarget, MaxRate: o.MaxRate, MaxBuffers: b.v.r.net.MaxBuffers,
+	})
+}
+
+// find returns the request for a range, or nil if there is none. t may be nil.
+func (t *syncTarget) find(sector uint64, size uint32) *rsBlock {
+	if t == nil {
+		return nil
+	}
+	for _, x := range t.blocks {
+		if x.sector == sector && x.size == size {
+			return x
+		}
+	}
+	return nil
+}
+
+// remove forgets a request.
+func (t *syncTarget) remove(x *rsBlock) {
+	if i := slices.Index(t.blocks, x); i >= 0 {
+		t.blocks = slices.Delete(t.blocks, i, i+1)
+		t.pages -= uint64(x.size+4095) / 4096
+	}
+	t.v.count.Pending--
+}
+
+// dropRequests lets the writes continue that wait for the requests of a resync that has ended.
+func (t *syncTarget) dropRequests() {
+	v := t.v
+	v.count.Pending -= len(t.blocks)
+	v.r.soon(func() {
+		for _, x := range t.blocks {
+			v.peerOrder.leave(x.span)
+		}
+	})
+}
+
+// takeTurn requests as many blocks as the speed allows, ten times a second. After a pause, followSync calls it again.
+func (t *syncTarget) takeTurn() {
+	t.turn.stop()
+	if !t.requesting() {
 		return
 	}
-	if v.st.Conn != wire.SyncTarget {
-		return // paused: followSync begins again
-	}
-	rs.turn = r.after(100*time.Millisecond, v.targetTurn)
-	n, want := rs.pace.Turn(rs.arrived)
-	rs.arrived, rs.want = 0, uint64(want)
-	if rs.gaveWay = v.givesWay(); rs.gaveWay {
+	t.turn = t.v.r.after(100*time.Millisecond, t.scope.do(t.takeTurn))
+	n, want := t.pace.Turn(t.arrived)
+	t.arrived, t.want = 0, want
+	if t.gaveWay = t.givesWay(); t.gaveWay {
 		n = 0
 	}
-	v.askFor(n)
-	v.checkTarget()
+	t.askFor(n)
+	t.checkEnd()
 }
 
 // askOn goes on between two turns when what was asked for has made room: a fast
 // disk and network need not wait for the next turn.
-func (v *volume) askOn() {
-	rs := v.rs
-	if rs.ready && !rs.finishes && !rs.gaveWay && v.st.Conn == wire.SyncTarget && rs.pages <= uint64(v.r.net.MaxBuffers/4) {
-		v.askFor(rs.pace.Allowed())
+func (t *syncTarget) askOn() {
+	if t.requesting() && !t.gaveWay && t.pages <= uint64(t.v.r.net.MaxBuffers/4) {
+		t.askFor(t.pace.Allowed())
 	}
 }
 
 // askFor asks for n blocks, as far as there is room.
-func (v *volume) askFor(n int) {
-	rs, b := v.rs, v.dsk
-	limit := uint64(v.r.net.MaxBuffers / 2)
+func (t *syncTarget) askFor(n int) {
+	b := t.disk
+	limit := uint64(t.v.r.net.MaxBuffers / 2)
 	sent := uint64(0)
-	for sent < uint64(n) && rs.pages < limit {
-		if rs.next >= b.bm.Bits() {
+	for sent < uint64(n) && t.pages < limit {
+		if t.next >= b.bm.Bits() {
 			break
 		}
-		bit := b.bm.NextSet(rs.next)
+		bit := b.bm.NextSet(t.next)
 		if bit >= b.bm.Bits() {
-			rs.next = bit
+			t.next = bit
 			break
 		}
-		if rs.skip[bit] {
-			rs.next = bit + 1
+		if t.skip[bit] {
+			t.next = bit + 1
 			continue
 		}
 		var size uint32
-		if thin := v.thinBlocks(); thin == 0 {
-			size = v.piece(bit, min(uint64(n)-sent, limit-rs.pages))
-		} else if size = v.thinPiece(bit, thin); rs.pages > 0 && rs.pages+uint64(size)/4096 > limit {
+		if thin := t.thinBlocks(); thin == 0 {
+			size = t.piece(bit, min(uint64(n)-sent, limit-t.pages))
+		} else if size = t.thinPiece(bit, thin); t.pages > 0 && t.pages+uint64(size)/4096 > limit {
 			break // wait for room, because a part of the piece could not be discarded
 		}
-		size = v.beforeOffer(bit, size)
-		rs.next = bit + (uint64(size)+4095)/4096
-		v.ask(bit*8, size)
+		size = t.beforeOffer(bit, size)
+		t.next = bit + (uint64(size)+4095)/4096
+		t.ask(bit*8, size)
 		sent += (uint64(size) + 4095) / 4096
 	}
-	rs.pace.Sent(int(sent))
+	t.pace.Sent(int(sent))
+}
+
+// wants reports whether a block is still to be requested.
+func (t *syncTarget) wants(bit uint64) bool {
+	return bit < t.disk.bm.Bits() && t.disk.bm.Test(bit) && !t.skip[bit]
 }
 
 // maxPiece is the size in bytes of the largest resync request.
-func (v *volume) maxPiece() uint64 {
+func (t *syncTarget) maxPiece() uint64 {
+	v := t.v
 	if v.peer.maxBio >= 4096 {
 		return uint64(min(v.maxIO(), v.peer.maxBio))
 	}
@@ -80,26 +172,26 @@ func (v *volume) maxPiece() uint64 {
 
 // thinPiece is how many bytes from a set bit on are requested at once with rs-discard-granularity. The piece ends at
 // the next multiple of thin blocks, even if the rate allows fewer: the target can only discard whole units.
-func (v *volume) thinPiece(bit, thin uint64) uint32 {
-	bm := v.dsk.bm
-	end := min(bit-bit%thin+thin, bit+v.maxPiece()/4096, (bit|4095)+1, bm.Bits()) // not beyond a resync extent
+func (t *syncTarget) thinPiece(bit, thin uint64) uint32 {
+	bm := t.disk.bm
+	end := min(bit-bit%thin+thin, bit+t.maxPiece()/4096, (bit|4095)+1, bm.Bits()) // not beyond a resync extent
 	next := bit + 1
-	for next < end && bm.Test(next) && !v.rs.skip[next] {
+	for next < end && t.wants(next) {
 		next++
 	}
-	return uint32(min((next-bit)*4096, (v.size-bit*8)*512))
+	return uint32(min((next-bit)*4096, (t.v.sizing.sectors-bit*8)*512))
 }
 
 // piece is how many bytes from a set bit on are asked for at once (section 13).
-func (v *volume) piece(bit, pages uint64) uint32 {
-	b, maxBio := v.dsk, v.maxPiece()
+func (t *syncTarget) piece(bit, pages uint64) uint32 {
+	maxBio := t.maxPiece()
 	size, align := uint64(4096), uint(1)
 	for size+4096 <= maxBio && size/4096 < pages {
 		if bit*8&(1<<(align+3)-1) != 0 {
 			break // the start is not aligned for a larger piece
 		}
 		next := bit + size/4096
-		if next&4095 == 0 || next >= b.bm.Bits() || !b.bm.Test(next) || v.rs.skip[next] {
+		if next&4095 == 0 || !t.wants(next) {
 			break
 		}
 		size += 4096
@@ -107,88 +199,80 @@ func (v *volume) piece(bit, pages uint64) uint32 {
 			align++
 		}
 	}
-	return uint32(min(size, (v.size-bit*8)*512))
+	return uint32(min(size, (t.v.sizing.sectors-bit*8)*512))
 }
 
 // ask requests one block, or offers its checksum.
-func (v *volume) ask(sector uint64, size uint32) {
-	rs := v.rs
+func (t *syncTarget) ask(sector uint64, size uint32) {
+	v := t.v
 	x := &rsBlock{sector: sector, size: size, span: reading(sector, size)}
-	rs.blocks = append(rs.blocks, x)
-	rs.pages += uint64(size+4095) / 4096
+	t.blocks = append(t.blocks, x)
+	t.pages += uint64(size+4095) / 4096
 	v.count.Pending++
-	v.peerOrder.enter(x.span, func() {
-		if rs.scope.active() {
-			v.requestBlock(x)
-		}
-	})
+	v.peerOrder.enter(x.span, t.scope.do(func() { t.requestBlock(x) }))
 }
 
 // requestBlock sends the request for a block, or the offer of its checksum.
-func (v *volume) requestBlock(x *rsBlock) {
-	r, rs, b := v.r, v.rs, v.dsk
-	sector, size := x.sector, x.size
-	req := wire.BlockReq{Sector: sector, BlockID: wire.IDSyncer, Size: size}
-	n := r.peer.number
-	d := r.peer.dialect
-	if size <= metadata.BlockSize && v.offersToKeep(sector/8) {
+func (t *syncTarget) requestBlock(x *rsBlock) {
+	v, r := t.v, t.v.r
+	req := wire.BlockReq{Sector: x.sector, BlockID: wire.IDSyncer, Size: x.size}
+	checksums := r.net.CsumsAlg != "" && r.peer.dialect.Version >= 89
+	switch {
+	case x.size <= metadata.BlockSize && t.offersToKeep(x.sector/8):
 		req.BlockID = wire.IDUndecided
 		v.send(wire.CmdRSDataRequest, req)
-		return
+	case checksums && (!r.net.CsumsCrash || t.afterCrash):
+		t.offerChecksum(req, r.net.CsumsAlg)
+	case t.thinBlocks() > 0:
+		v.send(wire.CmdRSThinReq, req)
+	default:
+		v.send(wire.CmdRSDataRequest, req)
 	}
-	if alg := r.net.CsumsAlg; alg != "" && d.Version >= 89 && (!r.net.CsumsCrash || rs.crash) {
-		s := reading(sector, size)
-		v.diskOrder.enter(s, func() {
-			if b.gone() {
-				v.diskOrder.leave(s)
-				return
+}
+
+// offerChecksum reads the local copy of a block and sends its checksum. If the block cannot be read, it requests the
+// source's data, which will repair it.
+func (t *syncTarget) offerChecksum(req wire.BlockReq, alg string) {
+	v, r := t.v, t.v.r
+	s := reading(req.Sector, req.Size)
+	leave := func() { v.diskOrder.leave(s) }
+	v.diskOrder.enter(s, t.disk.scope().doOr(func() {
+		t.disk.submit(Disk{Op: Read, Sector: req.Sector, Size: req.Size, Digest: alg}, func(d DiskDone) {
+			r.free(d.Buf)
+			leave()
+			switch {
+			case !t.scope.active():
+			case d.OK:
+				r.do(Send{Sock: wire.DataSocket, Vol: v.nr, Cmd: wire.CmdCsumRSRequest, Body: req, Digest: d.Digest})
+			default:
+				v.send(wire.CmdRSDataRequest, req)
 			}
-			b.submit(Disk{Op: Read, Sector: sector, Size: size, Digest: alg}, func(dd DiskDone) {
-				r.free(dd.Buf)
-				v.diskOrder.leave(s)
-				if v.rs != rs || !r.alive(n) {
-					return
-				}
-				if !dd.OK { // the data of the source will mend it
-					v.send(wire.CmdRSDataRequest, req)
-					return
-				}
-				r.do(Send{Sock: wire.DataSocket, Vol: v.nr, Cmd: wire.CmdCsumRSRequest, Body: req, Digest: dd.Digest})
-			})
 		})
-		return
-	}
-	cmd := wire.CmdRSDataRequest
-	if v.thinBlocks() > 0 {
-		cmd = wire.CmdRSThinReq
-	}
-	v.send(cmd, req)
+	}, leave))
 }
 
 // givesWay tells whether the resync should wait for the application (c-min-rate).
-func (v *volume) givesWay() bool {
-	rs, b := v.rs, v.dsk
-	m := rs.marks[max(0, len(rs.marks)-2)]
+func (t *syncTarget) givesWay() bool {
+	v := t.v
+	b := t.disk
+	m := t.marks[max(0, len(t.marks)-2)]
 	speed := uint64(0)
 	if dt, left := v.r.now.Sub(m.At), b.bm.Count(); dt >= 100*time.Millisecond && m.Left > left {
 		speed = (m.Left - left) * 4000 / uint64(dt.Milliseconds())
 	}
-	return rs.brake.Pause(b.opts.MinRate, v.app.sectors, len(b.al.want) > 0, speed)
+	return t.brake.Pause(b.opts.MinRate, v.app.sectors, len(b.al.want) > 0, speed)
 }
 
 // gotResyncData writes what the source sent.
 func (v *volume) gotResyncData(p Packet, d wire.Data) {
-	r, b, n := v.r, v.dsk, v.r.peer.number
+	r := v.r
 	if d.BlockID != wire.IDSyncer || !inside(v, d.Sector, p.Size) {
 		r.free(p.Buf)
 		r.protocolError("P_RS_DATA_REPLY beyond end of local disk: %ds + %d", d.Sector, p.Size)
 		return
 	}
-	if rs := v.rs; rs != nil {
-		rs.arrived += uint64(p.Size / 512)
-	}
 	v.count.RecvKiB += uint64(p.Size) / 1024
-	v.writeSynced(n, d.Sector, p.Size, Disk{Op: Write, Sector: d.Sector, Size: p.Size, Buf: p.Buf}, b)
+	v.writeSynced(Disk{Op: Write, Sector: d.Sector, Size: p.Size, Buf: p.Buf})
 }
 
 // gotDeallocated frees what is zero on the source.
@@ -197,142 +281,104 @@ func (v *volume) gotDeallocated(d wire.BlockDesc) {
 		v.r.protocolError("P_RS_DEALLOCATED beyond end of local disk: %ds + %d", d.Sector, d.Size)
 		return
 	}
-	if rs := v.rs; rs != nil {
-		rs.arrived += uint64(d.Size / 512)
-	}
 	disk := Disk{Sector: d.Sector, Size: d.Size}
 	if b := v.dsk; !b.gone() {
 		disk = b.freeing(disk, true)
 	}
-	v.writeSynced(v.r.peer.number, d.Sector, d.Size, disk, v.dsk)
+	v.writeSynced(disk)
 }
 
-// writeSynced writes a block of the source, clears its bits and tells the
-// source.
-func (v *volume) writeSynced(session, sector uint64, size uint32, disk Disk, b *backing) {
-	r := v.r
-	a := wire.BlockAck{Sector: sector, BlockID: wire.IDSyncer, Size: size}
-	asked := func() *rsBlock {
-		if rs := v.rs; rs != nil && rs.target {
-			return rs.find(sector, size)
-		}
-		return nil
+// writeSynced writes a block of the source, or refuses it if the running resync has not requested it.
+func (v *volume) writeSynced(d Disk) {
+	t := v.target
+	if t != nil {
+		t.arrived += uint64(d.Size / 512)
 	}
-	x := asked()
-	if !v.usable() || x == nil {
-		r.free(disk.Buf)
-		v.ackBlock(session, wire.CmdNegAck, a)
+	if x := t.find(d.Sector, d.Size); x != nil && v.usable() {
+		t.write(x, d)
 		return
 	}
-	rs := v.rs
+	v.r.free(d.Buf)
+	v.ackBlock(v.r.connectionScope(), wire.CmdNegAck, wire.BlockAck{Sector: d.Sector, BlockID: wire.IDSyncer, Size: d.Size})
+}
+
+// write writes a requested block, clears its bits and acknowledges it. The source gets an answer even if the resync ends meanwhile.
+func (t *syncTarget) write(x *rsBlock, d Disk) {
+	v, b, connection := t.v, t.disk, t.v.r.connectionScope()
+	s := writing(d.Sector, d.Size)
+	end := func(done DiskDone) {
+		v.r.free(d.Buf)
+		if connection.active() {
+			v.count.Unacked--
+		}
+		cmd := wire.CmdRSWriteAck
+		if !done.OK {
+			cmd = wire.CmdNegAck
+			v.diskFailed(b, "WRITE", d.Sector, d.Size)
+		}
+		if t.scope.active() {
+			t.blockOver(x, done.OK)
+		}
+		v.ackBlock(connection, cmd, wire.BlockAck{Sector: d.Sector, BlockID: wire.IDSyncer, Size: d.Size})
+		v.diskOrder.leave(s)
+		if t.scope.active() {
+			t.askOn()
+			t.checkEnd()
+		}
+	}
 	v.count.Unacked++
-	s := writing(sector, size)
-	v.diskOrder.enter(s, func() {
-		end := func(d DiskDone) {
-			r.free(disk.Buf)
-			if r.alive(session) {
-				v.count.Unacked--
-			}
-			cmd := wire.CmdRSWriteAck
-			if !d.OK {
-				cmd = wire.CmdNegAck
-				v.diskFailed(b, "WRITE", sector, size)
-			}
-			if v.rs == rs && r.alive(session) {
-				v.blockOver(x, d.OK)
-			}
-			v.ackBlock(session, cmd, a)
-			v.diskOrder.leave(s)
-			if v.rs == rs && r.alive(session) {
-				if !b.gone() {
-					v.askOn()
-				}
-				v.checkTarget()
-			}
-		}
-		if b.gone() {
-			end(DiskDone{})
-			return
-		}
-		b.submit(disk, end)
-	})
+	v.diskOrder.enter(s, b.scope().doOr(func() { b.submit(d, end) }, func() { end(DiskDone{}) }))
 }
 
 // blockOver ends a block on the target: its bits are cleared, or it failed.
-func (v *volume) blockOver(x *rsBlock, ok bool) {
-	rs, b := v.rs, v.dsk
-	rs.remove(x)
-	v.count.Pending--
-	defer v.peerOrder.leave(x.span)
+func (t *syncTarget) blockOver(x *rsBlock, ok bool) {
+	t.remove(x)
+	defer t.v.peerOrder.leave(x.span)
 	if ok {
-		if !b.gone() {
-			b.clear(x)
-		}
+		t.disk.clear(x)
 		return
 	}
 	first, n := metadata.Covering(x.sector, x.size)
-	rs.failed += n
+	t.failed += n
 	for i := range n {
-		rs.skip[first+i] = true
+		t.skip[first+i] = true
 	}
 }
 
-// resyncEqual is a block whose checksum was equal on the source.
-func (v *volume) resyncEqual(a wire.BlockAck) {
-	rs := v.rs
-	if rs == nil || !rs.target {
+// gotAnswer handles an answer of the source that has no data. t may be nil.
+func (t *syncTarget) gotAnswer(cmd wire.Command, a wire.BlockAck) {
+	x := t.find(a.Sector, a.Size)
+	if x == nil {
 		return
 	}
-	if x := rs.find(a.Sector, a.Size); x != nil && a.BlockID == wire.IDUndecided {
-		v.keptByBoth(x)
-	} else if x != nil {
-		rs.arrived += uint64(a.Size / 512)
+	if cmd == wire.CmdRSCancel { // the source has gone Ahead
+		t.remove(x)
+		t.next = 0
+		t.v.peerOrder.leave(x.span)
+		return
+	}
+	t.arrived += uint64(a.Size / 512)
+	switch {
+	case cmd == wire.CmdNegRSDReply:
+		t.v.logf(Error, "resync: the peer cannot read sector %d+%d", a.Sector, a.Size/512)
+	case a.BlockID == wire.IDUndecided: // the source agrees that both nodes keep their copy
+		x.skipped = true
+	default: // the checksums are equal
 		_, n := metadata.Covering(a.Sector, a.Size)
-		rs.same += n
-		v.blockOver(x, true)
-		v.checkTarget()
+		t.same += n
 	}
+	t.blockOver(x, cmd == wire.CmdRSIsInSync)
+	t.checkEnd()
 }
 
-// resyncRefused is a block that the source cannot read.
-func (v *volume) resyncRefused(a wire.BlockAck) {
-	rs := v.rs
-	if rs == nil || !rs.target {
-		return
+// checkEnd finishes the resync when nothing is left to request. t may be nil.
+func (t *syncTarget) checkEnd() {
+	switch {
+	case t == nil || !t.scope.active():
+	case !t.requesting() || len(t.blocks) > 0:
+	case t.disk.bm.Count() <= t.failed:
+		t.finishSoon(t.finish)
+	case t.next >= t.disk.bm.Bits():
+		t.next = 0 // blocks were marked again behind the search
 	}
-	if x := rs.find(a.Sector, a.Size); x != nil {
-		v.logf(Error, "resync: the peer cannot read sector %d+%d", a.Sector, a.Size/512)
-		rs.arrived += uint64(a.Size / 512)
-		v.blockOver(x, false)
-		v.checkTarget()
-	}
-}
-
-// resyncCancelled is a request that the source dropped because it went Ahead.
-func (v *volume) resyncCancelled(a wire.BlockAck) {
-	rs := v.rs
-	if rs == nil || !rs.target {
-		return
-	}
-	if x := rs.find(a.Sector, a.Size); x != nil {
-		rs.remove(x)
-		v.count.Pending--
-		rs.next = 0
-		v.peerOrder.leave(x.span)
-	}
-}
-
-// checkTarget finishes when nothing is left to be asked for.
-func (v *volume) checkTarget() {
-	rs, b := v.rs, v.dsk
-	if rs == nil || !rs.target || rs.finishes || !rs.ready || b.gone() || len(rs.blocks) > 0 || v.st.Conn != wire.SyncTarget {
-		return
-	}
-	if b.bm.Count() > rs.failed {
-		if rs.next >= b.bm.Bits() {
-			rs.next = 0 // marked again behind us
-		}
-		return
-	}
-	v.finishSoon()
 }

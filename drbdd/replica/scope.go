@@ -1,6 +1,6 @@
 package replica
 
-// scope is the lifetime that a callback belongs to: a connection, an attached disk, both, or a resync.
+// scope is the lifetime that a callback belongs to: a connection, an attached disk, both, or a resync or verify.
 //
 // I/O, handlers and timers always end, even if the connection, disk or resync for which they were started
 // is gone by then. A callback that ran then would act on the successor: it could, for example, finish a
@@ -11,7 +11,7 @@ type scope struct {
 	resource *Resource // not nil if the scope ends with the connection
 	session  uint64    // the number of that connection
 	disk     *backing  // not nil if the scope ends when this disk fails or is detached
-	resync   *resync   // not nil if the scope ends with this resync of the disk
+	ended    *bool     // not nil if the scope also ends by a call of end
 }
 
 // connectionScope returns the scope of the present connection. Without a connection it has already ended.
@@ -27,22 +27,25 @@ func (b *backing) connectedScope() scope {
 	return s
 }
 
-// resyncScope returns the scope of the running resync rs, which also ends with the disk and the connection.
-func (b *backing) resyncScope(rs *resync) scope {
+// jobScope returns a new scope for a resync or a verify. It ends with the disk, with the connection, or by a call of end.
+func (b *backing) jobScope() scope {
 	s := b.connectedScope()
-	s.resync = rs
+	s.ended = new(bool)
 	return s
 }
+
+// end ends a scope that jobScope has returned.
+func (s scope) end() { *s.ended = true }
 
 // active reports whether the scope has not ended yet.
 func (s scope) active() bool {
 	switch {
-	case s.resource != nil && !s.resource.alive(s.session):
+	case s.resource != nil && (!s.resource.peer.up || s.resource.peer.number != s.session):
 		return false
 	case s.disk != nil && s.disk.gone():
 		return false
 	}
-	return s.resync == nil || s.disk.v.rs == s.resync
+	return s.ended == nil || !*s.ended
 }
 
 // do returns a callback that calls f, unless the scope has ended.
@@ -61,5 +64,25 @@ func (s scope) doThen(f, release func()) func() {
 			f()
 		}
 		release()
+	}
+}
+
+// doOr is like do, but the callback calls cancelled instead if the scope has ended.
+func (s scope) doOr(f, cancelled func()) func() {
+	return func() {
+		if s.active() {
+			f()
+		} else {
+			cancelled()
+		}
+	}
+}
+
+// doIfOK is like do for the result of a flush or a ping: the callback calls f only after a success.
+func (s scope) doIfOK(f func()) func(ok bool) {
+	return func(ok bool) {
+		if ok && s.active() {
+			f()
+		}
 	}
 }

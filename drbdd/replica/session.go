@@ -103,7 +103,7 @@ func (r *Resource) up(e Up) {
 	for _, v := range r.vols {
 		v.peer = peerInfo{}
 		v.sendSyncParam()
-		v.sendSizes(0)
+		v.sizing.send(0)
 		if v.st.Disk >= wire.Negotiating {
 			v.sendUUIDs(0)
 		}
@@ -247,7 +247,7 @@ func (v *volume) settleDisk() {
 		v.r.settled()
 	}
 	v.whenArrived(func() {
-		if v.dsk == b && v.unstableData() {
+		if b.scope().active() && v.unstableData() {
 			b.makeStable(over)
 			return
 		}
@@ -426,20 +426,13 @@ func (r *Resource) stalled(e Stalled) {
 	}
 }
 
-// alive tells whether session n is still there.
-func (r *Resource) alive(n uint64) bool { return r.peer.up && r.peer.number == n }
-
 // block holds back the packets of the data socket until the returned function is
 // called; after the session it does nothing.
 func (r *Resource) block() (unblock func()) {
-	n := r.peer.number
 	r.peer.blocked++
-	return func() {
-		if !r.alive(n) {
-			return
-		}
+	return r.connectionScope().do(func() {
 		if r.peer.blocked--; r.peer.blocked == 0 {
 			r.soon(r.drain)
 		}
-	}
+	})
 }

@@ -7,12 +7,15 @@ import (
 	"example.org/classicha.git/drbdd/wire"
 )
 
-// sizing is what belongs to the size of the device, in sectors.
+// sizing owns the size of the device, and agrees on it with the peer (section 8). Sizes are in sectors.
 type sizing struct {
+	v *volume
+
+	sectors   uint64 // 0 until it is known
 	shown     uint64 // that the front end was told
 	told      uint64 // that the peer was told the own disk has
 	grewFrom  uint64 // before the new storage whose resync began last, or is due
-	resize    resizing
+	pending   resizing
 	peerBlock uint32 // see VolumeView
 }
 
@@ -22,20 +25,21 @@ type resizing struct {
 	clean bool // --assume-clean: it is not
 }
 
-// sendSizes tells what the device could be. flags are those of wire.Sizes.
-func (v *volume) sendSizes(flags uint16) {
-	v.sendSizesAs(flags, v.size)
+// send tells what the device could be. flags are those of wire.Sizes.
+func (z *sizing) send(flags uint16) {
+	z.sendAs(flags, z.sectors)
 }
 
-func (v *volume) sendSizesAs(flags uint16, csize uint64) {
+func (z *sizing) sendAs(flags uint16, csize uint64) {
+	v := z.v
 	if !v.r.peer.up {
 		return
 	}
 	s := wire.Sizes{CSize: csize, MaxBioSize: 1 << 20, Flags: flags}
-	block := max(512, v.sizing.peerBlock) // without a disk it is that of the device
+	block := max(512, z.peerBlock) // without a disk it is that of the device
 	s.Limits = wire.QueueLimits{PhysicalBlock: block, LogicalBlock: block, IOMin: block}
 	if b := v.dsk; b != nil && v.st.Disk >= wire.Negotiating {
-		s.DSize, s.USize, s.MaxBioSize = v.offer(), b.opts.Size, b.maxBio
+		s.DSize, s.USize, s.MaxBioSize = z.offer(), b.opts.Size, b.maxBio
 		s.Limits = b.limits
 	}
 	v.send(wire.CmdSizes, s.For(v.r.peer.dialect))
@@ -57,14 +61,14 @@ func (v *volume) maxIO() uint32 {
 }
 
 // gotSizes takes the peer's sizes (section 8).
-func (v *volume) gotSizes(s wire.Sizes) {
-	r := v.r
+func (z *sizing) gotSizes(s wire.Sizes) {
+	v, r := z.v, z.v.r
 	v.peer.size, v.peer.maxBio, v.peer.grown = s.DSize, s.MaxBioSize, 0
 	v.peer.sizes = s
-	v.gotBlock(s)
+	z.gotBlock(s)
 	b := v.dsk
 	if b.gone() || v.st.Disk < wire.Negotiating {
-		v.gotSizesDiskless(s)
+		z.gotSizesDiskless(s)
 		return
 	}
 	for _, w := range []string{size.Considerable(size.LowerLevel, b.usable, s.DSize), size.Considerable(size.UserRequested, b.opts.Size, s.USize)} {
@@ -72,19 +76,19 @@ func (v *volume) gotSizes(s wire.Sizes) {
 			v.logf(Warn, "%s", w)
 		}
 	}
-	if v.shrinks(s) {
+	if z.shrinks(s) {
 		return
 	}
 	limit := size.User(b.opts.Size, s.USize, v.st.Conn)
-	sectors, complaint := size.Agreed(size.Limits{Own: v.offer(), Peer: s.DSize, Last: b.super.LaSizeSect, User: limit})
-	if t := size.TooSmall(sectors, v.size, v.st.Conn, v.st.Disk, v.st.PDisk); t != "" {
+	sectors, complaint := size.Agreed(size.Limits{Own: z.offer(), Peer: s.DSize, Last: b.super.LaSizeSect, User: limit})
+	if t := size.TooSmall(sectors, z.sectors, v.st.Conn, v.st.Disk, v.st.PDisk); t != "" {
 		v.logf(Error, "%s", t)
 		r.disconnected()
 		return
 	}
-	if l := b.grown; l != nil && sectors > v.size {
+	if l := b.grown; l != nil && sectors > z.sectors {
 		// The metadata makes room first; then this packet is looked at again.
-		v.moveMeta(b, *l, b.size, b.connectedScope().doThen(func() { v.gotSizes(s) }, r.block()))
+		b.moveMeta(*l, b.size, b.connectedScope().doThen(func() { z.gotSizes(s) }, r.block()))
 		return
 	}
 	if limit != b.opts.Size {
@@ -95,63 +99,64 @@ func (v *volume) gotSizes(s wire.Sizes) {
 		v.logf(Error, "%s", complaint)
 	}
 	if v.bitmaps.in != nil && metadata.Bits(sectors) != b.bm.Bits() { // its end would never come
-		v.setSize(sectors, true)
+		z.set(sectors, true)
 		r.lose(wire.NetworkFailure, "the device size changed while a bitmap was being received; reconnecting")
 		return
 	}
 	// A peer that follows a part of the way, since its disk has grown once more meanwhile, has that part synced.
-	back := sectors < v.size && sectors <= v.sizing.grewFrom && s.CSize != 0 && v.st.Conn > wire.WFReportParams
-	grown := !back && (sectors > v.size && v.size != 0 || v.sizing.resize.grown)
+	back := sectors < z.sectors && sectors <= z.grewFrom && s.CSize != 0 && v.st.Conn > wire.WFReportParams
+	grown := !back && (sectors > z.sectors && z.sectors != 0 || z.pending.grown)
 	// The answer to a resize from here may come without the flag.
-	clean := s.Flags&wire.DDSNoResync != 0 || v.sizing.resize.clean
-	answer := r.peer.dialect.Nine && sectors > v.size // it asks for none, and begins no resync without
-	v.setSize(sectors, !clean)
+	clean := s.Flags&wire.DDSNoResync != 0 || z.pending.clean
+	answer := r.peer.dialect.Nine && sectors > z.sectors // it asks for none, and begins no resync without
+	z.set(sectors, !clean)
 	if n := min(s.MaxBioSize, 1<<20); b.super.LaPeerMaxBioSize != n {
 		b.super.LaPeerMaxBioSize = n
 		v.superSoon()
 	}
 	if back {
-		v.notGrown()
+		z.notGrown()
 	}
 	if v.st.Conn > wire.WFReportParams {
-		if answer || s.CSize != v.size || v.sizing.told != v.offer() {
-			v.sizing.told = v.offer()
-			v.sendSizes(s.Flags)
+		if answer || s.CSize != z.sectors || z.told != z.offer() {
+			z.told = z.offer()
+			z.send(s.Flags)
 		}
 		if grown && v.st.Conn == wire.Connected && v.st.Disk == wire.UpToDate && v.st.PDisk == wire.UpToDate {
 			if clean {
 				v.logf(Info, "Resync of new storage suppressed with --assume-clean")
 			} else {
-				v.resyncAfterGrow()
+				z.resyncAfterGrow()
 			}
 		}
-		v.sizing.resize = resizing{}
+		z.pending = resizing{}
 	}
-	v.sizing.told = v.offer()
+	z.told = z.offer()
 }
 
 // mayNotGrow: new storage has to be synced at once, which takes two good disks and nothing else going on
 // or wanted. A peer whose disk has errors would be the source if it is Primary, and overwrite the only good data.
-func (v *volume) mayNotGrow() bool {
-	s := v.st
+func (z *sizing) mayNotGrow() bool {
+	s := z.v.st
 	if s.Conn != wire.Connected || s.Disk < wire.Inconsistent || s.PDisk < wire.Inconsistent {
 		return s.Conn > wire.Connected
 	}
-	return v.r.cw != nil || s.Disk != wire.UpToDate || s.PDisk != wire.UpToDate
+	return z.v.r.cw != nil || s.Disk != wire.UpToDate || s.PDisk != wire.UpToDate
 }
 
 // offer is how many sectors the own disk has for the device, as far as that may use them now.
-func (v *volume) offer() uint64 {
-	if n := v.dsk.usable; v.size == 0 || !v.mayNotGrow() {
+func (z *sizing) offer() uint64 {
+	if n := z.v.dsk.usable; z.sectors == 0 || !z.mayNotGrow() {
 		return n
 	} else {
-		return min(n, v.size)
+		return min(n, z.sectors)
 	}
 }
 
 // gotBlock notes how large the logical sectors of the peer's disk are: the device needs the larger
 // ones of both. A kernel does the same with what it is told.
-func (v *volume) gotBlock(s wire.Sizes) {
+func (z *sizing) gotBlock(s wire.Sizes) {
+	v := z.v
 	n := s.Limits.LogicalBlock
 	if !s.HasLimits || s.DSize == 0 || n < 512 || n > 65536 || n&(n-1) != 0 {
 		return
@@ -160,50 +165,52 @@ func (v *volume) gotBlock(s wire.Sizes) {
 	if b := v.dsk; !b.gone() {
 		own = b.limits.LogicalBlock
 	}
-	if own != 0 && own != n && (v.st.Conn == wire.WFReportParams || v.sizing.peerBlock != n) {
+	if own != 0 && own != n && (v.st.Conn == wire.WFReportParams || z.peerBlock != n) {
 		v.logf(Warn, "logical block sizes do not match (me:%d, peer:%d); the device will use the larger size when this node is promoted", own, n)
 	}
-	if v.sizing.peerBlock != n {
-		v.sizing.peerBlock = n
+	if z.peerBlock != n {
+		z.peerBlock = n
 		v.r.changes++
 	}
 }
 
 // shrinks tells whether the peer was told to make the device smaller than a disk that has shrunk:
 // then the metadata, which was cut off, is written anew, and the packet looked at again.
-func (v *volume) shrinks(s wire.Sizes) bool {
-	b := v.dsk
+func (z *sizing) shrinks(s wire.Sizes) bool {
+	v, b := z.v, z.v.dsk
 	x := b.shrunk
-	if x == nil || v.st.Conn != wire.Connected || s.USize == 0 || s.USize > min(x.Usable, v.size) {
+	if x == nil || v.st.Conn != wire.Connected || s.USize == 0 || s.USize > min(x.Usable, z.sectors) {
 		return false
 	}
 	b.shrunk, b.grown = nil, nil
 	b.size, b.usable = x.Backing, x.Usable
-	v.takeSize(s.USize, false)
-	v.moveMeta(b, x.Layout, x.Backing, b.connectedScope().doThen(func() { v.gotSizes(s) }, v.r.block()))
+	z.take(s.USize, false)
+	b.moveMeta(x.Layout, x.Backing, b.connectedScope().doThen(func() { z.gotSizes(s) }, v.r.block()))
 	return true
 }
 
 // gotSizesDiskless takes the peer's size for a node without a disk.
-func (v *volume) gotSizesDiskless(s wire.Sizes) {
-	sectors, warning, refusal := size.Diskless(s, v.size, v.st.Role == wire.Primary)
+func (z *sizing) gotSizesDiskless(s wire.Sizes) {
+	v := z.v
+	sectors, warning, refusal := size.Diskless(s, z.sectors, v.st.Role == wire.Primary)
 	switch {
 	case refusal != "":
 		v.logf(Error, "%s", refusal)
 		v.r.disconnected()
 	case warning != "":
 		v.logf(Warn, "%s", warning)
-	case sectors > v.sizing.shown && v.st.Role == wire.Primary && !v.st.PeerServes():
+	case sectors > z.shown && v.st.Role == wire.Primary && !v.st.PeerServes():
 		v.peer.grown = sectors // it may refuse that disk, and its own would be too small then
 	case sectors != 0:
-		v.setSize(sectors, false)
+		z.set(sectors, false)
 	}
 }
 
 // growWithPeer gives the device of a Primary without a disk the size of the peer's, once it goes on with that.
-func (v *volume) growWithPeer() {
-	if v.peer.grown > v.sizing.shown && v.dsk.gone() && v.st.PeerServes() {
-		v.setSize(v.peer.grown, false)
+func (z *sizing) growWithPeer() {
+	v := z.v
+	if v.peer.grown > z.shown && v.dsk.gone() && v.st.PeerServes() {
+		z.set(v.peer.grown, false)
 	}
 }
 
@@ -230,13 +237,13 @@ func (r *Resource) capacity(e Capacity) {
 	}
 }
 
-// setSize changes the size of the device, and writes what belongs to it; set marks new
+// set changes the size of the device, and writes what belongs to it; set marks new
 // storage as out of sync.
-func (v *volume) setSize(sectors uint64, set bool) {
-	b := v.dsk
-	if !v.takeSize(sectors, set) || b.gone() {
+func (z *sizing) set(sectors uint64, set bool) {
+	b := z.v.dsk
+	if !z.take(sectors, set) || b.gone() {
 		if b.gone() || b.sized == b.sizings { // else it is being recorded
-			v.showSize()
+			z.show()
 		}
 		return
 	}
@@ -249,23 +256,24 @@ func (v *volume) setSize(sectors uint64, set bool) {
 	b.syncSuper(b.scope().do(func() {
 		if b.sizings == n {
 			b.sized = n
-			v.showSize()
+			z.show()
 		}
 	}))
 }
 
-// showSize tells the front end.
-func (v *volume) showSize() {
-	if v.sizing.shown != v.size {
-		v.sizing.shown = v.size
+// show tells the front end.
+func (z *sizing) show() {
+	v := z.v
+	if z.shown != z.sectors {
+		z.shown = z.sectors
 		v.r.changes++
-		v.r.do(Resized{Vol: v.nr, Sectors: v.size})
+		v.r.do(Resized{Vol: v.nr, Sectors: z.sectors})
 	}
 }
 
-// takeSize is setSize without the writing: it tells whether there is something to write.
-func (v *volume) takeSize(sectors uint64, set bool) (changed bool) {
-	b := v.dsk
+// take is set without the writing: it tells whether there is something to write.
+func (z *sizing) take(sectors uint64, set bool) (changed bool) {
+	v, b := z.v, z.v.dsk
 	if !b.gone() {
 		if n := metadata.Bits(sectors); n != b.bm.Bits() {
 			if err := b.bm.Resize(n, set && b.super.LaSizeSect != 0); err != nil {
@@ -282,22 +290,23 @@ func (v *volume) takeSize(sectors uint64, set bool) (changed bool) {
 			b.sizings++
 		}
 	}
-	if v.size != sectors {
-		if sectors > v.size && !v.sizing.resize.grown && !v.starting() {
-			v.sizing.grewFrom = v.size
+	if z.sectors != sectors {
+		if sectors > z.sectors && !z.pending.grown && !v.starting() {
+			z.grewFrom = z.sectors
 		}
-		v.size = sectors
+		z.sectors = sectors
 		v.logf(Info, "size = %s (%d KB)", metadata.HumanKiB(sectors/2), sectors/2)
 		v.r.changes++
-		if sectors < v.sizing.shown {
-			v.showSize()
+		if sectors < z.shown {
+			z.show()
 		}
 	}
 	return changed
 }
 
 // givesNewStorage tells whether this node is the source of new storage: the Primary is, else the node that breaks ties.
-func (v *volume) givesNewStorage() bool {
+func (z *sizing) givesNewStorage() bool {
+	v := z.v
 	if v.st.Role != v.st.Peer {
 		return v.st.Role == wire.Primary
 	}
@@ -305,8 +314,9 @@ func (v *volume) givesNewStorage() bool {
 }
 
 // resyncAfterGrow starts the resync of the storage that both disks gained.
-func (v *volume) resyncAfterGrow() {
-	if v.givesNewStorage() {
+func (z *sizing) resyncAfterGrow() {
+	v := z.v
+	if z.givesNewStorage() {
 		v.startSource(causeResize)
 		return
 	}
@@ -319,8 +329,9 @@ func (v *volume) resyncAfterGrow() {
 
 // notGrown: the peer keeps the size that the device had, since something else came first there (mayNotGrow). It
 // takes no part in a resync of new storage.
-func (v *volume) notGrown() {
-	switch rs := v.rs; {
+func (z *sizing) notGrown() {
+	v := z.v
+	switch source := v.source; {
 	case v.st.Conn == wire.Connected:
 		if v.starting() && v.st.PDisk == wire.UpToDate {
 			v.dsk.super.UUIDs.Bitmap = 0 // it may be that of the resync already
@@ -328,9 +339,9 @@ func (v *volume) notGrown() {
 		}
 		v.due.starts = nil
 		v.syncMarked()
-	case rs != nil && rs.newStorage && v.peer.disk == wire.UpToDate:
-		v.finishedByPeer(wire.UpToDate)
-	case rs != nil && rs.newStorage:
+	case source != nil && source.newStorage && v.peer.disk == wire.UpToDate:
+		v.source.finishedByPeer(wire.UpToDate)
+	case source != nil && source.newStorage:
 		v.apply(state.Join(state.SetConn(wire.Connected), state.SetPDisk(v.peer.disk)), true)
 	case v.due.newStorage && v.due.saidOutdated:
 		v.r.lose(wire.NetworkFailure, "The peer may have withheld writes from this disk while it was waiting for the resync of added storage")

@@ -138,7 +138,7 @@ func (b *backing) delaysWrite(sector uint64, size uint32, retry func()) bool {
 		b.v.r.soon(func() { b.syncSuper(retry) })
 		return true
 	}
-	b.forget(metadata.Inside(sector, size, b.v.size))
+	b.forget(metadata.Inside(sector, size, b.v.sizing.sectors))
 	return false
 }
 
@@ -162,14 +162,14 @@ func (b *backing) countUndecided() (waiting, withoutBit uint64) {
 }
 
 // offersToKeep reports whether this node, as the target of a resync, asks the source to skip a block.
-func (v *volume) offersToKeep(bit uint64) bool {
-	return v.peer.keepsUndecided && v.dsk.undecided.blocks.Protects(bit, 1)
+func (t *syncTarget) offersToKeep(bit uint64) bool {
+	return t.v.peer.keepsUndecided && t.disk.undecided.blocks.Protects(bit, 1)
 }
 
 // beforeOffer shortens a resync request of size bytes, so that each block which this node offers to keep has a request of its own.
-func (v *volume) beforeOffer(bit uint64, size uint32) uint32 {
-	for _, d := range v.dsk.undecided.blocks.Within(metadata.Covering(bit*8, size)) {
-		if d.Protected && v.peer.keepsUndecided {
+func (t *syncTarget) beforeOffer(bit uint64, size uint32) uint32 {
+	for _, d := range t.disk.undecided.blocks.Within(metadata.Covering(bit*8, size)) {
+		if d.Protected && t.v.peer.keepsUndecided {
 			return min(size, uint32(max(d.First, bit+1)-bit)*metadata.BlockSize)
 		}
 	}
@@ -180,14 +180,6 @@ func (v *volume) beforeOffer(bit uint64, size uint32) uint32 {
 func (x *syncRead) agreesToKeep() bool {
 	b := x.v.dsk
 	return x.offered && !b.gone() && x.block.size <= metadata.BlockSize && b.undecided.blocks.Protects(x.block.sector/8, 1)
-}
-
-// keptByBoth ends the target's request for a block that the source has agreed to skip.
-func (v *volume) keptByBoth(x *rsBlock) {
-	x.skipped = true
-	v.rs.arrived += uint64(x.size / 512)
-	v.blockOver(x, true)
-	v.checkTarget()
 }
 
 // logUndecided tells the operator that a decision is pending.
@@ -209,8 +201,9 @@ func (v *volume) logUndecided() {
 }
 
 // logUnprotected warns at the start of a resync that copies undecided blocks because the peer cannot skip them.
-func (v *volume) logUnprotected() {
-	b, n := v.dsk, uint64(0)
+func (rs *resync) logUnprotected() {
+	v := rs.v
+	b, n := rs.disk, uint64(0)
 	for _, d := range b.undecided.blocks.Runs() {
 		if d.Protected {
 			n += b.bm.CountRange(d.First, d.N)
@@ -218,15 +211,16 @@ func (v *volume) logUnprotected() {
 	}
 	if n > 0 && !v.peer.keepsUndecided {
 		v.logf(Warn, "This resync also copies %d KiB that verify found to differ, %s: the peer runs DRBD or an older drbdd, "+
-			"which cannot distinguish them from written blocks", n*4, direction(!v.rs.target))
+			"which cannot distinguish them from written blocks", n*4, direction(rs.isSource()))
 	}
 }
 
 // logCopied reports at the end of a resync what became of the undecided blocks.
-func (v *volume) logCopied() {
-	u := &v.dsk.undecided
+func (rs *resync) logCopied() {
+	v := rs.v
+	u := &rs.disk.undecided
 	if u.copied > 0 {
-		v.logf(Info, "%d KiB that verify found to differ were copied %s", u.copied*4, direction(!v.rs.target))
+		v.logf(Info, "%d KiB that verify found to differ were copied %s", u.copied*4, direction(rs.isSource()))
 	}
 	u.copied = 0
 	v.logUndecided()

@@ -13,6 +13,10 @@ import (
 
 // verify is an online verify under way, on either side (section 14).
 type verify struct {
+	v     *volume
+	disk  *backing
+	scope scope // of its callbacks
+
 	source bool // VerifyS: asks
 	began  time.Time
 	marks  []Mark
@@ -35,11 +39,17 @@ type verify struct {
 // verifyPos is where the last verify ended.
 type verifyPos struct{ start, stop uint64 }
 
+// newVerify begins a verify at the given bit, on either side.
+func newVerify(v *volume, start uint64) *verify {
+	v.ov = &verify{v: v, disk: v.dsk, scope: v.dsk.jobScope(), began: v.r.now, start: start, locks: map[uint64]*span{}}
+	return v.ov
+}
+
 // startVerify begins on the side that asked for it; the peer has agreed.
 func (v *volume) startVerify(pos verifyPos) {
 	b := v.dsk
-	o := &verify{source: true, began: v.r.now, locks: map[uint64]*span{}}
-	o.start = min(pos.start/8, b.bm.Bits())
+	o := newVerify(v, min(pos.start/8, b.bm.Bits()))
+	o.source = true
 	o.next, o.stop = o.start, b.bm.Bits()
 	// Other peers cannot be told that it ends early.
 	if d := v.r.peer.dialect.Version; pos.stop != 0 && d >= 97 && d != 100 {
@@ -47,74 +57,70 @@ func (v *volume) startVerify(pos verifyPos) {
 	}
 	o.left = o.stop - o.start
 	o.marks = []Mark{{v.r.now, o.left}}
-	p := b.opts
-	o.pace = rate.New(rate.Params{ResyncRate: p.ResyncRate, PlanAhead: p.PlanAhead, DelayTarget: p.DelayTarget, FillTarget: p.FillTarget, MaxRate: p.MaxRate, MaxBuffers: v.r.net.MaxBuffers})
-	v.ov = o
+	o.pace = b.newPace()
 	v.logf(Info, "Starting Online Verify from sector %d", o.start*8)
-	v.verifyTurn()
-	v.markVerify()
+	o.takeTurn()
+	o.markSoon()
 }
 
-func (v *volume) markVerify() {
-	o := v.ov
-	v.r.after(3*time.Second, func() {
-		if v.ov != o {
-			return
-		}
-		if o.marks = append(o.marks, Mark{v.r.now, o.left}); len(o.marks) > 8 {
+// markSoon records the progress every 3 s.
+func (o *verify) markSoon() {
+	r := o.v.r
+	r.after(3*time.Second, o.scope.do(func() {
+		if o.marks = append(o.marks, Mark{r.now, o.left}); len(o.marks) > 8 {
 			o.marks = o.marks[1:]
 		}
-		v.markVerify()
-	})
+		o.markSoon()
+	}))
 }
 
-// verifyTurn asks for more, ten times a second.
-func (v *volume) verifyTurn() {
-	o, r := v.ov, v.r
+// takeTurn asks for more, ten times a second.
+func (o *verify) takeTurn() {
+	v, r := o.v, o.v.r
 	o.turn.stop()
 	if v.st.Conn != wire.VerifyS || o.over {
 		return
 	}
-	o.turn = r.after(100*time.Millisecond, v.verifyTurn)
+	o.turn = r.after(100*time.Millisecond, o.scope.do(o.takeTurn))
 	n, want := o.pace.Turn(o.arrived)
 	o.arrived, o.want = 0, want
 	limit := uint64(r.net.MaxBuffers / 2)
 	sent := 0
 	for sent < n && o.flying < limit && o.next < o.stop {
 		sector := o.next * 8
-		size := uint32(min(4096, (v.size-sector)*512))
+		size := uint32(min(4096, (v.sizing.sectors-sector)*512))
 		o.next++
 		o.flying++
 		sent++
 		v.count.Pending++
-		session := r.peer.number
-		o.lock(v, sector, size, func() {
-			if v.ov == o && r.alive(session) {
-				v.send(wire.CmdOVRequest, wire.BlockReq{Sector: sector, BlockID: wire.IDSyncer, Size: size})
-			}
-		})
+		o.lock(sector, size, o.scope.do(func() {
+			v.send(wire.CmdOVRequest, wire.BlockReq{Sector: sector, BlockID: wire.IDSyncer, Size: size})
+		}))
 	}
 	o.pace.Sent(sent)
-	v.checkVerify()
+	o.checkEnd()
 }
 
 // lock keeps the application here from changing a block until both sides have read
 // it. Writes of the peer are kept back there, and arrive before its answer.
-func (o *verify) lock(v *volume, sector uint64, size uint32, run func()) {
+func (o *verify) lock(sector uint64, size uint32, run func()) {
 	o.locks[sector] = reading(sector, size)
-	v.peerOrder.enter(o.locks[sector], run)
+	o.v.peerOrder.enter(o.locks[sector], run)
 }
 
-func (o *verify) unlock(v *volume, sector uint64) {
+func (o *verify) unlock(sector uint64) {
 	if s := o.locks[sector]; s != nil {
 		delete(o.locks, sector)
-		v.peerOrder.leave(s)
+		o.v.peerOrder.leave(s)
 	}
 }
 
+// waitsFor reports whether a block is locked until its result arrives. o may be nil.
+func (o *verify) waitsFor(sector uint64) bool { return o != nil && o.locks[sector] != nil }
+
 // gotVerifyRequest reads a block for the node that compares.
 func (v *volume) gotVerifyRequest(q wire.BlockReq) {
-	r, b, n := v.r, v.dsk, v.r.peer.number
+	r, b, connection := v.r, v.dsk, v.r.connectionScope()
 	if !inside(v, q.Sector, q.Size) || q.Size > 1<<20 {
 		v.beyondEnd(q.Sector, q.Size)
 		return
@@ -128,7 +134,7 @@ func (v *volume) gotVerifyRequest(q wire.BlockReq) {
 	answer := func(digest []byte) {
 		r.do(Send{Sock: wire.DataSocket, Vol: v.nr, Cmd: wire.CmdOVReply, Body: wire.BlockReq{Sector: q.Sector, BlockID: wire.IDSyncer, Size: q.Size}, Digest: digest})
 	}
-	if s := v.st; v.ov == nil && s.Conn == wire.Connected && s.Disk == wire.UpToDate && s.PDisk == wire.UpToDate && !b.gone() {
+	if v.ov == nil && v.st.InSync() {
 		// What the peer said of itself before it had our consent looked like the end of the verify.
 		v.apply(state.SetConn(wire.VerifyT), true)
 	}
@@ -139,10 +145,11 @@ func (v *volume) gotVerifyRequest(q wire.BlockReq) {
 		return
 	}
 	if v.ov == nil {
-		v.ov = &verify{began: r.now, locks: map[uint64]*span{}, start: q.Sector / 8, left: (v.size+7)/8 - q.Sector/8}
-		v.ov.marks = []Mark{{r.now, v.ov.left}}
+		o := newVerify(v, q.Sector/8)
+		o.left = (v.sizing.sectors+7)/8 - o.start
+		o.marks = []Mark{{r.now, o.left}}
 		v.logf(Info, "Online Verify start sector: %d", q.Sector)
-		v.markVerify()
+		o.markSoon()
 	}
 	o := v.ov
 	if o.source || o.locks[q.Sector] != nil {
@@ -150,19 +157,19 @@ func (v *volume) gotVerifyRequest(q wire.BlockReq) {
 		return
 	}
 	v.serve()
-	o.lock(v, q.Sector, q.Size, func() {
+	o.lock(q.Sector, q.Size, func() {
 		d := Disk{Op: Read, Sector: q.Sector, Size: q.Size, Digest: alg}
-		v.readForPeer(b, d, func() bool { return v.ov == o }, func(d DiskDone) {
-			v.served(n)
+		v.readForPeer(b, d, o.scope.active, func(d DiskDone) {
+			v.served(connection)
 			r.free(d.Buf)
-			if !r.alive(n) {
+			if !connection.active() {
 				return
 			}
 			if !d.OK {
 				d.Digest = make([]byte, size) // differs from any
 			}
 			answer(d.Digest)
-			if v.ov == o {
+			if o.scope.active() {
 				v.count.Pending++
 			}
 		})
@@ -171,17 +178,17 @@ func (v *volume) gotVerifyRequest(q wire.BlockReq) {
 
 // gotVerifyReply compares the peer's digest with our block.
 func (v *volume) gotVerifyReply(q wire.BlockReq, digest []byte) {
-	r, b, o, n := v.r, v.dsk, v.ov, v.r.peer.number
+	r, b, o, connection := v.r, v.dsk, v.ov, v.r.connectionScope()
 	if !inside(v, q.Sector, q.Size) {
 		r.protocolError("P_OV_REPLY beyond end of local disk: %ds + %d", q.Sector, q.Size)
 		return
 	}
 	a := wire.BlockAck{Sector: q.Sector, BlockID: wire.OVSame, Size: q.Size}
-	if o == nil || !o.source || b.gone() || o.locks[q.Sector] == nil {
+	if !o.waitsFor(q.Sector) || !o.source {
 		if v.peer.keepsUndecided {
 			a.BlockID = wire.OVNotCompared
 		}
-		v.ackBlock(n, wire.CmdOVResult, a)
+		v.ackBlock(connection, wire.CmdOVResult, a)
 		return
 	}
 	o.arrived += uint64(q.Size / 512)
@@ -192,28 +199,28 @@ func (v *volume) gotVerifyReply(q wire.BlockReq, digest []byte) {
 	s := reading(q.Sector, q.Size)
 	v.diskOrder.enter(s, func() {
 		b.submit(Disk{Op: Read, Sector: q.Sector, Size: q.Size, Digest: alg}, func(d DiskDone) {
-			v.served(n)
+			v.served(connection)
 			r.free(d.Buf)
 			same := d.OK && bytes.Equal(d.Digest, digest)
 			if !d.OK {
-				v.unreadable(b, q.Sector, q.Size)
-			} else if !same && !b.gone() && isZero(digest) && !b.isUndecided(q.Sector, q.Size) {
-				b.oos(q.Sector, q.Size) // the peer could not read the block, or has lost its disk
+				b.unreadable(q.Sector, q.Size)
+			} else if !same && isZero(digest) {
+				b.unreadableOnPeer(q.Sector, q.Size)
 			}
 			if !same {
 				a.BlockID = wire.OVDiffers
 			}
-			v.ackBlock(n, wire.CmdOVResult, a)
+			v.ackBlock(connection, wire.CmdOVResult, a)
 			v.diskOrder.leave(s)
-			if v.ov != o {
+			if !o.scope.active() {
 				return
 			}
 			o.flying--
 			v.count.Pending--
-			v.verified(a)
-			o.unlock(v, q.Sector) // what waited for it may end the verify
-			if v.ov == o {
-				v.checkVerify()
+			o.count(a)
+			o.unlock(q.Sector) // what waited for it may end the verify
+			if o.scope.active() {
+				o.checkEnd()
 			}
 		})
 	})
@@ -223,9 +230,17 @@ func isZero(digest []byte) bool {
 	return !slices.ContainsFunc(digest, func(c byte) bool { return c != 0 })
 }
 
+// unreadableOnPeer marks a block for which the peer has sent no checksum, because it could not read it or has lost its disk.
+func (b *backing) unreadableOnPeer(sector uint64, size uint32) {
+	if !b.gone() && !b.isUndecided(sector, size) {
+		b.oos(sector, size)
+	}
+}
+
 // unreadable handles a block that verify could not read here. The peer's copy is the only one, so the block needs no decision:
 // it is marked in the bitmap of both nodes, and the resync of this disk rewrites it.
-func (v *volume) unreadable(b *backing, sector uint64, size uint32) {
+func (b *backing) unreadable(sector uint64, size uint32) {
+	v := b.v
 	if b.gone() {
 		return
 	}
@@ -240,36 +255,36 @@ func (v *volume) unreadable(b *backing, sector uint64, size uint32) {
 	}
 }
 
-// gotVerifyResult is the outcome on the side that was asked.
-func (v *volume) gotVerifyResult(a wire.BlockAck) {
-	o := v.ov
-	if o == nil || o.source || o.locks[a.Sector] == nil {
+// gotResult takes the result for a block on the side that was asked. o may be nil.
+func (o *verify) gotResult(a wire.BlockAck) {
+	if !o.waitsFor(a.Sector) || o.source {
 		return
 	}
-	v.count.Pending--
-	v.verified(a)
-	o.unlock(v, a.Sector)
+	o.v.count.Pending--
+	o.count(a)
+	o.unlock(a.Sector)
 	if o.left == 0 && len(o.locks) == 0 {
-		v.verifyDone()
+		o.v.verifyDone()
 	}
 }
 
-// verified counts a result; differing blocks become undecided, nothing is synced.
-func (v *volume) verified(result wire.BlockAck) {
-	o, sector, size := v.ov, result.Sector, result.Size
+// count counts a result; differing blocks become undecided, nothing is synced.
+func (o *verify) count(result wire.BlockAck) {
+	v := o.v
+	sector, size := result.Sector, result.Size
 	same := result.BlockID != wire.OVDiffers
 	if o.left > 0 {
 		o.left--
 	}
-	switch b := v.dsk; {
+	switch b := o.disk; {
 	case b.gone() || !inside(v, sector, size) || result.BlockID == wire.OVNotCompared:
 	case same:
-		b.forget(metadata.Inside(sector, size, v.size))
+		b.forget(metadata.Inside(sector, size, v.sizing.sectors))
 	default:
 		b.differs(sector, size)
 	}
 	if same {
-		v.logDiffering()
+		o.logDiffering()
 		return
 	}
 	n := uint64(size / 512)
@@ -278,41 +293,37 @@ func (v *volume) verified(result wire.BlockAck) {
 		o.oosLen += n
 		return
 	}
-	v.logDiffering()
+	o.logDiffering()
 	o.oosAt, o.oosLen = sector, n
 }
 
-func (v *volume) logDiffering() {
-	if o := v.ov; o.oosLen > 0 {
-		v.logf(Error, "Out of sync: start=%d, size=%d (sectors)", o.oosAt, o.oosLen)
+func (o *verify) logDiffering() {
+	if o.oosLen > 0 {
+		o.v.logf(Error, "Out of sync: start=%d, size=%d (sectors)", o.oosAt, o.oosLen)
 		o.oosLen = 0
 	}
 }
 
-// checkVerify ends when every block has its result.
-func (v *volume) checkVerify() {
-	o := v.ov
+// checkEnd ends when every block has its result.
+func (o *verify) checkEnd() {
+	v := o.v
 	if o.over || o.next < o.stop || o.flying > 0 {
 		return
 	}
 	o.over = true
-	v.r.ping(func(ok bool) {
-		if ok && v.ov == o {
-			v.verifyDone()
-		}
-	})
+	v.r.ping(o.scope.doIfOK(v.verifyDone))
 }
 
 // verifyDone ends a verify on this side.
 func (v *volume) verifyDone() {
 	o := v.ov
 	if o == nil {
-		if v.st.Conn == wire.VerifyT || v.st.Conn == wire.VerifyS {
+		if v.st.Verifying() {
 			v.apply(state.SetConn(wire.Connected), true)
 		}
 		return
 	}
-	v.logDiffering()
+	o.logDiffering()
 	v.logDone("Online verify done", o.began, 0, max(o.stop, o.start)-o.start)
 	if o.source && o.stop < v.dsk.bm.Bits() {
 		v.logf(Info, "Online Verify reached sector %d", o.stop*8)
@@ -338,6 +349,7 @@ func (v *volume) endVerify() {
 		return
 	}
 	v.ov = nil
+	o.scope.end()
 	o.turn.stop()
 	if o.source {
 		v.count.Pending -= int(o.flying)

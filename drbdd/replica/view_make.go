@@ -59,8 +59,8 @@ func (v *volume) progress() *Progress {
 		if !rs.pausedAt.IsZero() {
 			p.Paused += now.Sub(rs.pausedAt)
 		}
-		if rs.target {
-			p.Want = rs.want
+		if t := v.target; t != nil {
+			p.Want = t.want
 		}
 		return p
 	}

@@ -15,7 +15,6 @@ type volume struct {
 	nr, minor     int
 	st            state.State // without the flags that all volumes share: see state()
 	quiet         bool        // changes are logged by the caller
-	size          uint64      // sectors, 0 = not known
 	sizing        sizing
 	count         Counters
 	discardMyData bool // after a split brain: see discarded
@@ -43,7 +42,9 @@ type volume struct {
 
 	due      resyncDue
 	bitmaps  bitmaps
-	rs       *resync
+	rs       *resync // not nil during a resync; then one of the next two is set
+	source   *syncSource
+	target   *syncTarget
 	clearing clearing
 	ov       *verify
 }
@@ -191,7 +192,7 @@ func (v *volume) lostPeer() {
 	v.endVerify()
 	v.due.catchUp.stop()
 	v.due.consider = false
-	v.sizing.resize = resizing{}
+	v.sizing.pending = resizing{}
 	v.count.Unacked = 0
 	v.peerIO.goOn = nil
 }
