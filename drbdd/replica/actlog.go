@@ -60,16 +60,17 @@ func extentsOf(sector uint64, size uint32) (first, last uint32) {
 // drop. It does that at once if it can.
 func (al *activityLog) hold(sector uint64, size uint32, run func()) {
 	first, last := extentsOf(sector, size)
-	if b := al.b; al.off && !b.failed && b.super.Flags.Has(metadata.PrimaryInd) && !b.led {
-		b.syncSuper(run) // that somebody writes here is all that a restart will know
-		return
-	}
-	if al.off || al.b.failed || len(al.want) == 0 && al.take(first, last) {
+	switch b := al.b; {
+	case b.failed:
 		run()
-		return
+	case al.off && b.super.Flags.Has(metadata.PrimaryInd) && !b.led:
+		b.syncSuper(run) // without the log, PRIMARY_IND is all that tells a restart of the writes
+	case al.off || (len(al.want) == 0 && al.take(first, last)):
+		run()
+	default:
+		al.want = append(al.want, &alWait{first, last, run})
+		al.wake()
 	}
-	al.want = append(al.want, &alWait{first, last, run})
-	al.wake()
 }
 
 // take holds extents that are hot already.

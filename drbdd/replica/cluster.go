@@ -66,13 +66,14 @@ func (v *volume) overtaken(c state.Change, b *backing) bool {
 func (v *volume) agreed(c state.Change) wire.Result {
 	ns, rc, _ := state.Decide(v.state(), c, v.r.env(v), true)
 	switch {
-	case rc.Ok() && promotes(c) && ns.Peer == wire.Primary && !v.r.twoPrimaries():
+	case !rc.Ok():
+	case promotes(c) && ns.Peer == wire.Primary && !v.r.twoPrimaries():
 		v.logf(Error, "The peer became Primary while the state change request was pending")
 		return wire.TwoPrimaries
-	case rc.Ok() && promotes(c) && v.st.Disk < ns.Disk && v.st.PeerServes():
+	case promotes(c) && v.st.Disk < ns.Disk && v.st.PeerServes():
 		v.logf(Error, "The peer's disk was forced UpToDate while the state change request was pending")
 		return wire.InTransientState
-	case !rc.Ok() || ns.Role != wire.Primary || ns.Disk == wire.UpToDate || ns.PDisk == wire.UpToDate:
+	case !ns.NoData():
 	case promotes(c):
 		v.logf(Error, "Access to UpToDate data was lost while the state change request was pending")
 		return wire.NoUpToDateDisk

@@ -70,8 +70,7 @@ func (r *Resource) netOptions(id uint64, o NetOptions) {
 	}
 	old := *r.net
 	o.DiscardMyData, o.Tentative = old.DiscardMyData, old.Tentative
-	told := o.Protocol != old.Protocol || o.IntegrityAlg != old.IntegrityAlg || o.AfterSB0P != old.AfterSB0P ||
-		o.AfterSB1P != old.AfterSB1P || o.AfterSB2P != old.AfterSB2P || o.TwoPrimaries != old.TwoPrimaries
+	told := sharedOptions(&o) != sharedOptions(&old)
 	if r.peer.up && told && r.peer.dialect.Version < 100 {
 		r.failed(id, errNeedAPV100)
 		return

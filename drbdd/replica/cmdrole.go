@@ -171,10 +171,11 @@ func (p *promotion) promoted() {
 	u := &b.super.UUIDs
 	// Until a resync has begun its target gets no writes, and between disks of one generation nothing tells who has them.
 	unmirrored := v.st.Conn == wire.WFBitMapS && u.Bitmap == 0
+	diverges := p.forced || unmirrored
 	switch alone := v.st.Conn < wire.Connected || v.st.PDisk <= wire.Failed; {
 	case p.forced && p.began != v.data.Generations() && v.st.Conn < wire.Connected:
 		// The peer was declared outdated with it. A second generation would drop the one that both have in common.
-	case p.forced || unmirrored || alone && v.data.Shared(v.situation()):
+	case diverges || (alone && v.data.Shared(v.situation())):
 		v.newCurrent()
 	case v.st.Conn < wire.Connected:
 		v.replaceCurrent()
@@ -184,7 +185,7 @@ func (p *promotion) promoted() {
 	if v.st.Disk < wire.UpToDate && v.peer.uuids != nil {
 		v.data.Expose(v.peer.uuids.Current) // a sync target, or a node that attaches, shows its peer's data, and has to find that again
 	}
-	if p.forced || unmirrored || p.alone || v.st.PDisk <= wire.Failed { // a peer without a disk may work with this generation next
+	if diverges || p.alone || v.st.PDisk <= wire.Failed { // a peer without a disk may work with this generation next
 		v.sendUUIDs(0)
 	}
 	v.sendState()

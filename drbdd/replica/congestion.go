@@ -11,8 +11,10 @@ import (
 // peer that cannot keep up (section 9.7).
 func (v *volume) congestion() {
 	r, b := v.r, v.dsk
-	if r.net == nil || r.net.OnCongestion == Block || !r.peer.up || b.gone() || v.st.Disk != wire.UpToDate ||
-		v.st.Conn < wire.Connected || v.st.Conn >= wire.Ahead || r.peer.dialect.Version < 96 || !v.replicates() {
+	if !v.connected() || r.net.OnCongestion == Block || r.peer.dialect.Version < 96 {
+		return
+	}
+	if v.st.Disk != wire.UpToDate || !v.replicates() { // which also excludes Ahead and Behind
 		return
 	}
 	if r.net.OnCongestion == PullAhead && (v.data.TargetMayHaveEnded() || v.source.targetMayEnd()) {

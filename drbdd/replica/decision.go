@@ -97,7 +97,7 @@ func (v *volume) refusesPrimaryTarget(id uint64, keepLocal bool) bool {
 // refusesFullSync answers invalidate or invalidate-remote if it would replace blocks on a Primary that are known to differ.
 func (v *volume) refusesFullSync(id uint64, keepLocal bool) bool {
 	n, _ := v.dsk.countUndecided()
-	return n > 0 && v.st.Conn == wire.Connected && v.seemsEqual() && v.refusesPrimaryTarget(id, keepLocal)
+	return n > 0 && v.idleAndEqual() && v.refusesPrimaryTarget(id, keepLocal)
 }
 
 // startDecided starts the resync with the means of DRBD 8.4, so that every peer takes part. The source wins by a new
@@ -164,7 +164,7 @@ func (v *volume) followDecision(os state.State) {
 	if os.Conn >= wire.Connected {
 		return
 	}
-	equal := s.Conn == wire.Connected && v.seemsEqual()
+	equal := v.idleAndEqual()
 	fromHere := s.Role == wire.Primary && (source || equal)
 	fromPeer := s.Peer == wire.Primary && target
 	switch {
@@ -191,3 +191,6 @@ func (v *volume) resyncReason(d gi.Decision, ps state.State) string {
 	}
 	return d.Why
 }
+
+// idleAndEqual reports whether the disks seem to be equal, and no resync or verify is running.
+func (v *volume) idleAndEqual() bool { return v.st.Conn == wire.Connected && v.seemsEqual() }

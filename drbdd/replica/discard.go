@@ -71,7 +71,7 @@ func (b *backing) noDiscards() string {
 func (v *volume) peerNoDiscards() string {
 	p, s := &v.r.peer, v.peer.sizes
 	switch {
-	case !p.up || v.st.Conn < wire.Connected:
+	case !v.connected():
 		return ""
 	case !v.r.canSend(Discard):
 		return "the peer's protocol version does not support discards (upgrade the peer)"

@@ -30,17 +30,14 @@ func (v *volume) followData(os, ns state.State) {
 	if os.Disk == wire.UpToDate && ns.Disk < wire.UpToDate {
 		v.r.tl.next() // the peer's disk is the only one that has it
 	}
-	degraded := func(s state.State) bool {
-		return s.Role == wire.Primary && s.Disk < wire.UpToDate && s.PDisk < wire.UpToDate
-	}
-	if degraded(ns) && !degraded(os) {
+	if ns.NoData() && !os.NoData() {
 		v.r.helper("pri-on-incon-degr", v.nr, nil)
 	}
 	if os.Disk == wire.Inconsistent && os.PDisk == wire.Inconsistent && os.Peer == wire.Secondary && ns.Peer == wire.Primary {
 		v.due.consider = true // the peer was forced: its data counts now
 	}
 	v.sizing.growWithPeer()
-	if os.PDisk >= wire.Inconsistent && os.PDisk != wire.DUnknown && ns.PDisk <= wire.Failed {
+	if os.PeerHasDisk() && ns.PDisk <= wire.Failed {
 		v.due.starts = nil // they were for that disk: the next one is compared
 		v.peerDiskLost()
 	}
@@ -121,11 +118,11 @@ func (v *volume) followDisk(os, ns state.State) {
 			})
 		}
 	}
-	version, better := v.r.peer.dialect.Version, os.Disk == wire.Consistent && ns.Disk == wire.UpToDate
+	better := os.Disk == wire.Consistent && ns.Disk == wire.UpToDate
 	for _, tell := range [...]bool{
 		os.Disk == wire.UpToDate && ns.Disk == wire.Inconsistent && os.Conn == ns.Conn && connected, // (l)
 		os.Disk < wire.UpToDate && os.Conn >= wire.SyncSource && ns.Conn == wire.Connected,          // (m)
-		os.Conn == wire.VerifyS && ns.Conn == wire.Connected && version >= 97 && version != 100,     // (n)
+		os.Conn == wire.VerifyS && ns.Conn == wire.Connected && v.r.verifyCanStopEarly(),            // (n)
 		os.Conn == wire.WFSyncUUID && ns.Conn == wire.Connected && ns.Disk == wire.Outdated,         // it became that without a word
 		os.Conn == wire.Connected && ns.PDisk <= wire.Failed && better,                              // a Primary goes on with it
 	} {
@@ -155,12 +152,17 @@ func (v *volume) followFencing(os, ns state.State) {
 	if b == nil || b.opts.Fencing == DontCare || ns.Role != wire.Primary {
 		return
 	}
-	if os.Conn >= wire.Connected && ns.Conn < wire.Connected && ns.PDisk >= wire.DUnknown {
+	handshakeUndidFencing := os.Conn == wire.WFReportParams && os.PDisk <= wire.Outdated && ns.PDisk == wire.DUnknown
+	if lostConnection(os, ns) && ns.PDisk >= wire.DUnknown {
 		// Two Primaries that meet again cannot make their disks equal, and the result of the handler would not count.
 		v.r.fenceFirst = v.r.fenceFirst || os.Peer == wire.Primary
 		v.r.soon(v.r.lostUnfenced)
-	} else if ns.SuspFen && !os.SuspFen || os.Conn == wire.WFReportParams && os.PDisk <= wire.Outdated && ns.PDisk == wire.DUnknown {
-		// By a disk that was attached, or by a handshake that has undone the fencing.
+	} else if (ns.SuspFen && !os.SuspFen) || handshakeUndidFencing { // an attach can suspend I/O, too
 		v.r.soon(v.r.lostUnfenced)
 	}
+}
+
+// lostConnection reports whether a change of the state ends an established connection.
+func lostConnection(os, ns state.State) bool {
+	return os.Conn >= wire.Connected && ns.Conn < wire.Connected
 }

@@ -44,7 +44,11 @@ func (r *Resource) gotProtocol(p wire.Protocol) {
 // adoptProtocol takes options over that the peer changed on a running
 // connection.
 func (r *Resource) adoptProtocol(p wire.Protocol) {
-	if p.Protocol < 1 || p.Protocol > 3 || p.TwoPrimaries != 0 && p.Protocol != 3 || p.TwoPrimaries == 0 && r.bothPrimary() {
+	usable := p.Protocol >= 1 && p.Protocol <= 3 && !r.bothPrimary()
+	if p.TwoPrimaries != 0 {
+		usable = p.Protocol == 3
+	}
+	if !usable {
 		r.protocolError("unusable P_PROTOCOL_UPDATE: protocol %d, allow-two-primaries %d", p.Protocol, p.TwoPrimaries)
 		return
 	}
@@ -186,8 +190,8 @@ func attaches(self, peer state.State) bool {
 	if self.Conn < wire.Connected {
 		return false
 	}
-	return self.Role == wire.Primary && self.Disk == wire.Negotiating && self.PDisk == wire.UpToDate ||
-		peer.Role == wire.Primary && peer.Disk == wire.Negotiating && peer.PDisk == wire.UpToDate
+	served := func(s state.State) bool { return s.AttachingPrimary() && s.PDisk == wire.UpToDate }
+	return served(self) || served(peer)
 }
 
 // steps logs and runs handlers, one after the other, and then calls f if the

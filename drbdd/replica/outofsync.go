@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"example.org/classicha.git/drbdd/metadata"
+	"example.org/classicha.git/drbdd/replica/state"
 	"example.org/classicha.git/drbdd/wire"
 )
 
@@ -69,6 +70,9 @@ func (b *backing) taint(first, n uint64) {
 	each(b.v.clearing.sent)
 	each(b.v.clearing.writes)
 }
+
+// writesClearBits reports whether a write that reaches both disks clears the out-of-sync bits of its blocks.
+func writesClearBits(s state.State) bool { return s.Resyncing() || s.Verifying() }
 
 // willClear notes a write that is going to clear the bits of its blocks on both
 // nodes.

@@ -106,7 +106,9 @@ func (r *Resource) wholeEpoch(ep *peerEpoch, b *backing) bool {
 // writes as the last one: an application that waits for each of its writes, or for groups of them, then does
 // not wait for the flush as well.
 func (r *Resource) expectBarrier(ep *peerEpoch) {
-	if ep != r.peer.epoch || ep.early || ep.active > 0 || r.peer.usual == 0 || ep.size < r.peer.usual || len(r.peer.queue) > 0 {
+	idle := ep == r.peer.epoch && ep.active == 0 && len(r.peer.queue) == 0
+	usualSize := r.peer.usual > 0 && ep.size >= r.peer.usual
+	if ep.early || !idle || !usualSize {
 		return
 	}
 	ep.early = true

@@ -133,7 +133,7 @@ func (v *volume) beyondEnd(sector uint64, size uint32) {
 	v.r.protocolError("request from peer beyond end of local disk: capacity: %ds < sector: %ds + size: %d", v.sizing.sectors, sector, size)
 }
 
-// inside tells whether a range of the peer lies on the device.
+// inside tells whether a range of whole sectors lies on the device.
 func inside(v *volume, sector uint64, size uint32) bool {
 	return size > 0 && size%512 == 0 && sector < v.sizing.sectors && uint64(size/512) <= v.sizing.sectors-sector
 }

@@ -86,7 +86,7 @@ func (v *volume) sameEnd(own wire.ConnState, ps state.State) bool {
 // wait for that, so beside one it takes a write that was answered.
 func (v *volume) attachMayBeOld(os, ps state.State) bool {
 	u := v.peer.uuids
-	if os.Role != wire.Primary || os.Disk != wire.Negotiating || ps.Disk != wire.Negotiating || u == nil {
+	if !os.AttachingPrimary() || ps.Disk != wire.Negotiating || u == nil {
 		return false
 	}
 	return u.Current&^1 == v.dsk.super.UUIDs.Current&^1 && (ps.Role != wire.Primary || v.data.DiskLacksWrites())
@@ -114,13 +114,11 @@ func (v *volume) endedByPeer(os state.State, disk wire.DiskState) bool {
 		// Either it said that before it agreed to a full sync on the other socket, or it takes no part in it.
 		v.r.lose(wire.NetworkFailure, "the peer reports its disk as UpToDate before the full sync has started there; reconnecting")
 		return true
-	case os.Conn >= wire.SyncSource && os.Disk == wire.UpToDate && disk == wire.UpToDate && (os.PDisk == wire.Inconsistent || os.PDisk == wire.Consistent):
+	case os.Conn >= wire.SyncSource && os.PeerNeedsResync() && disk == wire.UpToDate:
 		v.source.finishedByPeer(disk)
 		return true
 	case os.Conn == wire.SyncSource && disk == wire.Inconsistent && v.rs != nil && v.data.PeerMayBeSynced():
-		if b := v.dsk; !b.gone() {
-			v.rs.failed = max(v.rs.failed, b.bm.Count())
-		}
+		v.rs.failed = max(v.rs.failed, v.dsk.bm.Count())
 		if v.rs.failed > 0 && v.source.finishedByPeer(disk) {
 			v.data.TargetReported()
 			return true // it could not get everything
@@ -135,7 +133,7 @@ func (v *volume) endedByPeer(os state.State, disk wire.DiskState) bool {
 // newsOfDisk is what the peer's disk is worth now, though it says disk.
 func newsOfDisk(os, ps state.State, disk wire.DiskState) wire.DiskState {
 	switch {
-	case os.Conn > wire.Connected && os.Disk == wire.UpToDate && (os.PDisk == wire.Inconsistent || os.PDisk == wire.Consistent) && disk == wire.UpToDate:
+	case os.Conn > wire.Connected && os.PeerNeedsResync() && disk == wire.UpToDate:
 		if ps.Conn > wire.Connected && ps.Conn < wire.SyncSource {
 			return wire.Inconsistent // it began a resync and its state is on the way
 		}
@@ -155,12 +153,18 @@ func newsOfDisk(os, ps state.State, disk wire.DiskState) wire.DiskState {
 
 // considers tells whether it has to be found out who has the newer data.
 func (v *volume) considers(os, ps state.State) bool {
-	if v.peer.uuids == nil || ps.Disk < wire.Negotiating || os.Disk < wire.Negotiating || v.dsk.gone() {
+	switch {
+	case v.peer.uuids == nil || min(os.Disk, ps.Disk) < wire.Negotiating:
+		return false // there are no two disks to compare
+	case v.due.consider || os.Conn < wire.Connected:
+		return true
+	case os.Conn > wire.Connected:
 		return false
 	}
-	return v.due.consider || os.Conn < wire.Connected || os.Conn == wire.Connected &&
-		(ps.Disk == wire.Negotiating || os.Disk == wire.Negotiating || ps.Conn >= wire.StartingSyncS && ps.Conn <= wire.WFBitMapT ||
-			os.PDisk <= wire.Failed) // refused when it was attached, and the peer keeps it
+	attach := os.Disk == wire.Negotiating || ps.Disk == wire.Negotiating
+	peerStartsResync := ps.Conn >= wire.StartingSyncS && ps.Conn <= wire.WFBitMapT
+	peerKeptRefusedDisk := os.PDisk <= wire.Failed
+	return attach || peerStartsResync || peerKeptRefusedDisk
 }
 
 // takeState goes on with the peer's state when it is known who syncs whom (10.5, steps 8 and 9).
@@ -178,7 +182,7 @@ func (v *volume) takeState(ps state.State, disk wire.DiskState, conn wire.ConnSt
 	os := v.state()
 	// A Primary without a disk goes on with ours: it found the generation that its application
 	// knows. A disk that was attached again may have been outdated by its detach alone.
-	serves := ps.Role == wire.Primary && ps.Disk <= wire.Failed && ps.PDisk == wire.UpToDate && ps.Conn >= wire.Connected
+	serves := ps.DisklessPrimary()
 	own, with := v.ownDiskWith(ps, conn, serves)
 	c := state.Join(state.SetPeer(ps.Role), state.SetPDisk(disk), state.SetPeerISP(ps.AftrISP || ps.UserISP), state.SetConn(conn), with)
 	soft := os.Conn < wire.Connected && conn >= wire.Connected
@@ -195,7 +199,7 @@ func (v *volume) takeState(ps state.State, disk wire.DiskState, conn wire.ConnSt
 	if os.Conn != wire.WFBitMapS && v.st.Conn == wire.WFBitMapS && v.st.Role == wire.Primary && ps.Disk == wire.UpToDate {
 		v.held.untilPeerIsOutdated() // it gets no writes for now, and was not fenced if this node had no disk when it lost it
 	}
-	if serves && v.st.Disk == wire.UpToDate && v.st.PeerMayWrite() && !v.dsk.gone() {
+	if serves && v.st.Disk == wire.UpToDate && v.st.PeerMayWrite() {
 		v.nextGeneration()
 	}
 	if serves && v.st.Disk == wire.Outdated || os.Disk == wire.UpToDate && v.st.Disk == v.data.BeforeFrozenPeer() {
@@ -214,7 +218,7 @@ func (v *volume) takeState(ps state.State, disk wire.DiskState, conn wire.ConnSt
 	if met && (v.st.Role == wire.Primary || v.st.Peer == wire.Secondary && v.begins(own, ps.Disk)) {
 		v.syncMarked()
 	}
-	if u := v.peer.uuids; met && v.st.Role == wire.Primary && r.twoPrimaries() && u != nil && u.DirtyBits > 0 && v.seemsEqual() {
+	if met && v.st.Role == wire.Primary && r.twoPrimaries() && v.peer.hasBits() && v.seemsEqual() {
 		v.syncFromHere(0) // the peer was Primary, too, and was demoted while both were frozen
 	}
 	r.peerIsBack()
@@ -259,7 +263,7 @@ func (v *volume) ownDiskWith(ps state.State, conn wire.ConnState, serves bool) (
 // they met, the other one was ahead of it. Else, since the disks may have grown while they were apart, it is the one that
 // breaks ties.
 func (v *volume) begins(own, peer wire.DiskState) bool {
-	ownMarks, peerMarks := v.peer.dirtyTold > 0, v.peer.uuids != nil && v.peer.uuids.DirtyBits > 0
+	ownMarks, peerMarks := v.peer.dirtyTold > 0, v.peer.hasBits()
 	if ownMarks != peerMarks {
 		return ownMarks
 	}

@@ -1,10 +1,6 @@
 package replica
 
-import (
-	"time"
-
-	"example.org/classicha.git/drbdd/wire"
-)
+import "time"
 
 // refencePause is how long a fence-peer handler that failed is left alone. A reset that
 // took too long may have succeeded meanwhile.
@@ -44,7 +40,7 @@ func (r *Resource) dialAfterFence() {
 // unfenced: a Primary whose peer may have the data and cannot be asked.
 func (r *Resource) unfenced() bool {
 	for _, v := range r.vols {
-		if v.st.Role == wire.Primary && v.st.Conn < wire.Connected && v.st.PDisk > wire.Outdated && v.dsk != nil && v.dsk.opts.Fencing != DontCare {
+		if v.st.Unfenced() && v.dsk != nil && v.dsk.opts.Fencing != DontCare {
 			return true
 		}
 	}

@@ -56,7 +56,7 @@ func (r *Resource) request(e Request) {
 	case v.st.Role != wire.Primary:
 		r.do(Complete{Vol: e.Vol, ID: e.ID, Err: EROFS})
 		return
-	case e.Op != Flush && (e.Size == 0 || e.Size%512 != 0 || e.Sector+uint64(e.Size/512) > v.sizing.sectors || e.Sector > v.sizing.sectors):
+	case e.Op != Flush && !inside(v, e.Sector, e.Size):
 		r.do(Complete{Vol: e.Vol, ID: e.ID, Err: EINVAL})
 		return
 	}
@@ -114,7 +114,7 @@ func (v *volume) leaveWrite(s, a *span) {
 // until there is one (on-no-data-accessible).
 func (q *appReq) noData() {
 	v := q.v
-	if v.r.opts.SuspendOnNoData && !v.r.noDataFails && v.st.Role == wire.Primary && v.st.Disk < wire.UpToDate && v.st.PDisk < wire.UpToDate {
+	if v.r.opts.SuspendOnNoData && !v.r.noDataFails && v.st.NoData() {
 		v.apply(state.SetSuspNod(true), true)
 		q.freeze()
 		return
@@ -141,13 +141,16 @@ func (v *volume) usable() bool {
 	return !v.dsk.gone() && v.st.Disk >= wire.Inconsistent
 }
 
+// connected reports whether the handshake of the volume has ended, and the connection still exists.
+func (v *volume) connected() bool { return v.r.peer.up && v.st.Conn >= wire.Connected }
+
 // replicates tells whether writes are sent to the peer (section 9.3).
 func (v *volume) replicates() bool {
-	if !v.r.peer.up || v.st.Conn < wire.Connected {
+	if !v.connected() {
 		return false
 	}
 	s := v.st
-	known := s.PDisk >= wire.Inconsistent && s.PDisk != wire.DUnknown
+	known := s.PeerHasDisk()
 	switch s.Conn {
 	case wire.Ahead:
 		return false
@@ -197,7 +200,7 @@ func (q *appReq) write() {
 	if v.replicates() && q.Size > r.sendLimit(q.Op) && q.oversized() {
 		return
 	}
-	if r.peer.up && v.st.Conn >= wire.Connected && !r.canSend(q.Op) || q.refusesDiscard() {
+	if (v.connected() && !r.canSend(q.Op)) || q.refusesDiscard() {
 		q.answerWrite(ENOTSUP)
 		return
 	}

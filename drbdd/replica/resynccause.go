@@ -41,9 +41,8 @@ func (v *volume) handshakeCause(d gi.Decision, ps state.State) resyncCause {
 // inSyncBefore reports whether a handshake starts a partial resync between nodes that were connected and in sync.
 // The generation identifiers then look as if one node had continued alone, although it has only started this resync.
 func (v *volume) inSyncBefore(d gi.Decision) bool {
-	established := v.st.Conn == wire.Connected && v.st.Disk == wire.UpToDate && v.st.PDisk == wire.UpToDate
 	partial := d.OK && !d.FullSync && d.Conn != wire.Connected
-	return established && partial
+	return v.st.InSync() && partial
 }
 
 // targetCause returns the cause of the resync that the peer begins now.

@@ -104,7 +104,7 @@ func (s *syncSource) finish() {
 	b.syncSuper(nil)
 	if b.opts.Fencing != DontCare {
 		for _, o := range r.vols {
-			if o.st.Disk != wire.UpToDate || o.st.PDisk != wire.UpToDate {
+			if !o.st.BothUpToDate() {
 				return
 			}
 		}

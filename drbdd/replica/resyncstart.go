@@ -171,7 +171,7 @@ func (v *volume) unequal() bool { return v.seemsEqual() && v.dsk.bm.Count() > 0 
 // seemsEqual tells that both disks are good, and of one generation.
 func (v *volume) seemsEqual() bool {
 	b := v.dsk
-	return !b.gone() && v.st.Disk == wire.UpToDate && v.st.PDisk == wire.UpToDate && b.super.UUIDs.Bitmap == 0
+	return !b.gone() && v.st.BothUpToDate() && b.super.UUIDs.Bitmap == 0
 }
 
 // gotSyncUUID begins a resync from the peer.

@@ -116,16 +116,23 @@ func (r *Resource) up(e Up) {
 	}
 }
 
+// ownProtocol is the body of P_PROTOCOL.
 func (r *Resource) ownProtocol(flags uint32) wire.Body {
+	p := sharedOptions(r.net)
+	p.Flags = flags
+	return p.For(r.peer.dialect)
+}
+
+// sharedOptions returns the options on which both nodes must agree.
+func sharedOptions(o *NetOptions) wire.Protocol {
 	p := wire.Protocol{
-		Protocol:  uint32(r.net.Protocol-'A') + 1,
-		AfterSB0P: r.net.AfterSB0P, AfterSB1P: r.net.AfterSB1P, AfterSB2P: r.net.AfterSB2P,
-		Flags: flags, Integrity: r.net.IntegrityAlg,
+		Protocol:  uint32(o.Protocol-'A') + 1,
+		AfterSB0P: o.AfterSB0P, AfterSB1P: o.AfterSB1P, AfterSB2P: o.AfterSB2P, Integrity: o.IntegrityAlg,
 	}
-	if r.net.TwoPrimaries {
+	if o.TwoPrimaries {
 		p.TwoPrimaries = 1
 	}
-	return p.For(r.peer.dialect)
+	return p
 }
 
 // protocolError drops the connection because of what the peer sent.

@@ -122,7 +122,7 @@ func (z *sizing) gotSizes(s wire.Sizes) {
 			z.told = z.offer()
 			z.send(s.Flags)
 		}
-		if grown && v.st.Conn == wire.Connected && v.st.Disk == wire.UpToDate && v.st.PDisk == wire.UpToDate {
+		if grown && v.st.InSync() {
 			if clean {
 				v.logf(Info, "Resync of new storage suppressed with --assume-clean")
 			} else {
@@ -141,7 +141,7 @@ func (z *sizing) mayNotGrow() bool {
 	if s.Conn != wire.Connected || s.Disk < wire.Inconsistent || s.PDisk < wire.Inconsistent {
 		return s.Conn > wire.Connected
 	}
-	return z.v.r.cw != nil || s.Disk != wire.UpToDate || s.PDisk != wire.UpToDate
+	return z.v.r.cw != nil || !s.BothUpToDate()
 }
 
 // offer is how many sectors the own disk has for the device, as far as that may use them now.
@@ -158,7 +158,7 @@ func (z *sizing) offer() uint64 {
 func (z *sizing) gotBlock(s wire.Sizes) {
 	v := z.v
 	n := s.Limits.LogicalBlock
-	if !s.HasLimits || s.DSize == 0 || n < 512 || n > 65536 || n&(n-1) != 0 {
+	if !s.HasLimits || s.DSize == 0 || !validBlockSize(n) {
 		return
 	}
 	own := uint32(0)
@@ -173,6 +173,9 @@ func (z *sizing) gotBlock(s wire.Sizes) {
 		v.r.changes++
 	}
 }
+
+// validBlockSize reports whether a disk can have logical sectors of n bytes.
+func validBlockSize(n uint32) bool { return n >= 512 && n <= 65536 && n&(n-1) == 0 }
 
 // shrinks tells whether the peer was told to make the device smaller than a disk that has shrunk:
 // then the metadata, which was cut off, is written anew, and the packet looked at again.

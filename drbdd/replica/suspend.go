@@ -65,14 +65,14 @@ func (v *volume) followFrozen(os, ns state.State) {
 	}
 	if ns.SuspFen && os.PDisk > wire.Outdated && ns.PDisk <= wire.Outdated {
 		r.soon(func() { // fenced: this is the only data, in all volumes
-			if r.suspFen && !r.peer.up && !r.unfenced() {
+			if r.waitsForFencing() && !r.unfenced() {
 				r.resume(wire.SuspFen)
 			}
 		})
 	}
 	known := os.Unsettled() && !ns.Unsettled()
 	// What is too large for the peer waits for the own disk, or for another peer.
-	better := os.Disk == wire.Inconsistent && ns.Disk != wire.Inconsistent || os.Conn >= wire.Connected && ns.Conn < wire.Connected
+	better := (os.Disk == wire.Inconsistent && ns.Disk != wire.Inconsistent) || lostConnection(os, ns)
 	if len(v.app.frozen) > 0 && (known || better) {
 		r.soon(func() {
 			if !r.suspended() {
@@ -81,6 +81,9 @@ func (v *volume) followFrozen(os, ns state.State) {
 		})
 	}
 }
+
+// waitsForFencing reports whether I/O is suspended until the lost peer is fenced.
+func (r *Resource) waitsForFencing() bool { return r.suspFen && !r.peer.up }
 
 // peerIsBack lets I/O go on that was frozen because the peer was lost: once each
 // volume is connected, and either both disks are equal or the peer knows that
@@ -138,7 +141,7 @@ func (r *Resource) suspendIO(id uint64) {
 
 // resumeIO lets it go on, whatever froze it.
 func (r *Resource) resumeIO(id uint64) {
-	if r.suspFen && !r.peer.up {
+	if r.waitsForFencing() {
 		r.logf(Warn, "I/O is resumed by resume-io, although the peer was not fenced")
 	}
 	if r.suspNod {

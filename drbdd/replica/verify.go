@@ -39,6 +39,11 @@ type verify struct {
 // verifyPos is where the last verify ended.
 type verifyPos struct{ start, stop uint64 }
 
+// verifyCanStopEarly reports whether the peer's protocol version lets a verify end before the end of the device.
+func (r *Resource) verifyCanStopEarly() bool {
+	return r.peer.dialect.Version >= 97 && r.peer.dialect.Version != 100
+}
+
 // newVerify begins a verify at the given bit, on either side.
 func newVerify(v *volume, start uint64) *verify {
 	v.ov = &verify{v: v, disk: v.dsk, scope: v.dsk.jobScope(), began: v.r.now, start: start, locks: map[uint64]*span{}}
@@ -51,8 +56,7 @@ func (v *volume) startVerify(pos verifyPos) {
 	o := newVerify(v, min(pos.start/8, b.bm.Bits()))
 	o.source = true
 	o.next, o.stop = o.start, b.bm.Bits()
-	// Other peers cannot be told that it ends early.
-	if d := v.r.peer.dialect.Version; pos.stop != 0 && d >= 97 && d != 100 {
+	if pos.stop != 0 && v.r.verifyCanStopEarly() {
 		o.stop = max(o.start, min((pos.stop+7)/8, o.stop))
 	}
 	o.left = o.stop - o.start

@@ -68,6 +68,9 @@ type peerInfo struct {
 	decided        bool // it has announced wire.UUIDDecided, and that resync has not started yet
 }
 
+// hasBits reports whether the peer has announced out-of-sync blocks.
+func (p *peerInfo) hasBits() bool { return p.uuids != nil && p.uuids.DirtyBits > 0 }
+
 // state is the state with the flags that belong to the resource.
 func (v *volume) state() state.State {
 	s := v.st

@@ -65,7 +65,7 @@ func CheckValid(s State, env Env) wire.Result {
 		return wire.NoVerifyAlg
 	case verify(s.Conn) && env.Version < 88:
 		return wire.NotSupported
-	case s.noData(): // 11
+	case s.NoData(): // 11
 		return wire.NoUpToDateDisk
 	case starting(s.Conn) && s.PDisk == wire.DUnknown: // 12
 		return wire.NeedConnection

@@ -72,13 +72,13 @@ func attached(before, now wire.DiskState) bool {
 	return before <= wire.Negotiating && now > wire.Negotiating
 }
 
-// unfenced: a Primary whose peer may have the data and cannot be asked.
-func (s State) unfenced() bool {
+// Unfenced reports whether this is a Primary whose peer may have the data and cannot be asked.
+func (s State) Unfenced() bool {
 	return s.Role == wire.Primary && s.Conn < wire.Connected && s.PDisk > wire.Outdated
 }
 
-// noData: a Primary without access to good data.
-func (s State) noData() bool {
+// NoData reports whether this is a Primary without access to good data.
+func (s State) NoData() bool {
 	return s.Role == wire.Primary && s.Disk < wire.UpToDate && s.PDisk < wire.UpToDate
 }
 
@@ -135,10 +135,10 @@ func Sanitize(os, ns State, env Env) (_ State, warn string) {
 	if w := ns.clamp(); w != "" {
 		warn = w
 	}
-	if env.Fencing == ResourceAndStonith && ns.unfenced() && !os.unfenced() {
+	if env.Fencing == ResourceAndStonith && ns.Unfenced() && !os.Unfenced() {
 		ns.SuspFen = true
 	}
-	if env.SuspendOnNoData && ns.noData() && !os.noData() {
+	if env.SuspendOnNoData && ns.NoData() && !os.NoData() {
 		ns.SuspNod = true
 	}
 	if c := pausedConn(ns.Conn, ns.Paused()); c != ns.Conn {
