@@ -154,7 +154,7 @@ func newsOfDisk(os, ps state.State, disk wire.DiskState) wire.DiskState {
 // considers tells whether it has to be found out who has the newer data.
 func (v *volume) considers(os, ps state.State) bool {
 	switch {
-	case v.peer.uuids == nil || min(os.Disk, ps.Disk) < wire.Negotiating:
+	case v.peer.uuids == nil || v.dsk.gone() || min(os.Disk, ps.Disk) < wire.Negotiating:
 		return false // there are no two disks to compare
 	case v.due.consider || os.Conn < wire.Connected:
 		return true
@@ -199,7 +199,7 @@ func (v *volume) takeState(ps state.State, disk wire.DiskState, conn wire.ConnSt
 	if os.Conn != wire.WFBitMapS && v.st.Conn == wire.WFBitMapS && v.st.Role == wire.Primary && ps.Disk == wire.UpToDate {
 		v.held.untilPeerIsOutdated() // it gets no writes for now, and was not fenced if this node had no disk when it lost it
 	}
-	if serves && v.st.Disk == wire.UpToDate && v.st.PeerMayWrite() {
+	if serves && v.st.Disk == wire.UpToDate && v.st.PeerMayWrite() && v.usable() {
 		v.nextGeneration()
 	}
 	if serves && v.st.Disk == wire.Outdated || os.Disk == wire.UpToDate && v.st.Disk == v.data.BeforeFrozenPeer() {

@@ -80,13 +80,13 @@ func (t *syncTarget) find(sector uint64, size uint32) *rsBlock {
 	return nil
 }
 
-// remove forgets a request.
+// remove forgets a request. It can be gone already: a late P_RS_CANCEL of the previous resync may have matched it.
 func (t *syncTarget) remove(x *rsBlock) {
 	if i := slices.Index(t.blocks, x); i >= 0 {
 		t.blocks = slices.Delete(t.blocks, i, i+1)
 		t.pages -= uint64(x.size+4095) / 4096
+		t.v.count.Pending--
 	}
-	t.v.count.Pending--
 }
 
 // dropRequests lets the writes continue that wait for the requests of a resync that has ended.

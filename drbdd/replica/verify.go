@@ -28,7 +28,7 @@ type verify struct {
 	found         uint64 // bits that differ
 	oosAt, oosLen uint64 // sectors of the differing range that is not logged yet
 
-	flying  uint64
+	flying  uint64 // blocks for which this node waits: on the source for the checksum, on the target for the result
 	arrived uint64
 	locks   map[uint64]*span // ranges that are kept until the result, by sector
 	pace    *rate.Controller
@@ -138,11 +138,11 @@ func (v *volume) gotVerifyRequest(q wire.BlockReq) {
 	answer := func(digest []byte) {
 		r.do(Send{Sock: wire.DataSocket, Vol: v.nr, Cmd: wire.CmdOVReply, Body: wire.BlockReq{Sector: q.Sector, BlockID: wire.IDSyncer, Size: q.Size}, Digest: digest})
 	}
-	if v.ov == nil && v.st.InSync() {
+	if v.ov == nil && v.st.InSync() && !b.gone() {
 		// What the peer said of itself before it had our consent looked like the end of the verify.
 		v.apply(state.SetConn(wire.VerifyT), true)
 	}
-	if v.ov == nil && v.st.Conn != wire.VerifyT {
+	if v.ov == nil && (v.st.Conn != wire.VerifyT || b.gone()) {
 		// It ended here, by an error of the disk, and the peer does not know it yet. What is locked now
 		// would stay so: a later resync waits for it.
 		answer(make([]byte, size))
@@ -174,6 +174,7 @@ func (v *volume) gotVerifyRequest(q wire.BlockReq) {
 			}
 			answer(d.Digest)
 			if o.scope.active() {
+				o.flying++
 				v.count.Pending++
 			}
 		})
@@ -261,9 +262,10 @@ func (b *backing) unreadable(sector uint64, size uint32) {
 
 // gotResult takes the result for a block on the side that was asked. o may be nil.
 func (o *verify) gotResult(a wire.BlockAck) {
-	if !o.waitsFor(a.Sector) || o.source {
+	if !o.waitsFor(a.Sector) || o.source || o.flying == 0 {
 		return
 	}
+	o.flying--
 	o.v.count.Pending--
 	o.count(a)
 	o.unlock(a.Sector)
@@ -355,9 +357,7 @@ func (v *volume) endVerify() {
 	v.ov = nil
 	o.scope.end()
 	o.turn.stop()
-	if o.source {
-		v.count.Pending -= int(o.flying)
-	}
+	v.count.Pending -= int(o.flying)
 	locks := o.locks
 	o.locks = nil
 	for _, sector := range sortedKeys(locks) {
