@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"example.org/classicha.git/drbdd/replica/internal/invariants"
 	"example.org/classicha.git/drbdd/replica/state"
 	"example.org/classicha.git/drbdd/wire"
 	"example.org/classicha.git/internal/random"
@@ -29,6 +30,8 @@ type Resource struct {
 	waiting []waiter // for the next change of a state
 
 	vols []*volume // by number
+
+	checker *checker // nil except in tests and simulations
 
 	// What follows is of the connection.
 	net                    *NetOptions
@@ -61,6 +64,9 @@ func New(cfg Config, seed uint64) *Resource {
 		helpers: map[uint64]func(int){}, sent: map[uint64]func(){},
 	}
 	r.tl.reset()
+	if invariants.Enabled {
+		r.checker = newChecker(r)
+	}
 	return r
 }
 
@@ -71,6 +77,9 @@ func (r *Resource) Step(now time.Time, ev Event) []Action {
 		r.now = now
 	}
 	r.out = r.out[:0]
+	if r.checker != nil {
+		r.checker.beforeStep(ev)
+	}
 	r.timers.run(r.now)
 	switch e := ev.(type) {
 	case Request:
@@ -111,6 +120,9 @@ func (r *Resource) Step(now time.Time, ev Event) []Action {
 	}
 	if p, ok := ev.(Packet); r.peer.owed == 0 && !(ok && p.More) {
 		r.promise()
+	}
+	if r.checker != nil {
+		r.checker.afterStep(ev)
 	}
 	return r.out
 }

@@ -95,6 +95,9 @@ func (q *appReq) start() {
 // answer completes a request to the application.
 func (q *appReq) answer(err Errno, from Buf) {
 	v := q.v
+	if c := v.r.checker; c != nil && err == OK && q.Op != Read {
+		c.acknowledging(q)
+	}
 	q.done, q.relied, q.starting = true, err == OK, false
 	v.count.Application--
 	v.r.do(Complete{Vol: v.nr, ID: q.ID, Err: err, From: from})

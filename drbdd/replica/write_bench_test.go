@@ -66,6 +66,7 @@ func completeMeta(r *Resource, actions []Action) (others []Action) {
 // BenchmarkPrimaryWrite measures a write of the application from its request to its completion.
 func BenchmarkPrimaryWrite(b *testing.B) {
 	r := connectedVolume(b, wire.Primary, wire.Secondary).r
+	r.checker = nil // as in drbdd
 	write := Request{ID: 1, Op: Write, Size: 4096, Buf: 1}
 	actions, completed := completeMeta(r, r.Step(r.now, write)), 0
 	b.ReportAllocs()
@@ -100,6 +101,7 @@ func BenchmarkPrimaryWrite(b *testing.B) {
 // BenchmarkSecondaryWrite measures a write of the peer from its packet to its acknowledgement.
 func BenchmarkSecondaryWrite(b *testing.B) {
 	r := connectedVolume(b, wire.Secondary, wire.Primary).r
+	r.checker = nil // as in drbdd
 	write := Packet{Sock: wire.DataSocket, Cmd: wire.CmdData, Body: wire.Data{BlockID: 1, Flags: wire.DPSendWriteAck}, Buf: 1, Size: 4096}
 	b.ReportAllocs()
 	for b.Loop() {
