@@ -32,16 +32,5 @@ func setLost(p *peer) {
 // forgetReports makes p a peer that has not reported its groups.
 func forgetReports(p *peer) { p.res.forget() }
 
-// isDown reports whether p is dead and known to run nothing.
-func isDown(p *peer) bool { return p.declaredDead() && p.runsNothing() }
-
 // lostClasses returns the classes that an earlier incarnation of p may have left running.
 func lostClasses(p *peer) Class { return p.doubt.classes }
-
-// pendingFenceID returns the ID of the pending fence operation against a node, or 0.
-func pendingFenceID(n *Node, name string) uint64 {
-	if s := n.byName[name].Fence(); s != nil {
-		return s.ID
-	}
-	return 0
-}
