@@ -11,15 +11,15 @@ import (
 type Action interface{ action() }
 
 // Level is a severity word of the original's log.
-type Level = model.Level
+type Level model.Level
 
 const (
-	Debug  = model.Debug
-	Info   = model.Info
-	Notice = model.Notice
-	Warn   = model.Warn
-	Error  = model.Error
-	Crit   = model.Crit
+	Debug  = Level(model.Debug)
+	Info   = Level(model.Info)
+	Notice = Level(model.Notice)
+	Warn   = Level(model.Warn)
+	Error  = Level(model.Error)
+	Crit   = Level(model.Crit)
 )
 
 // JobKind says what a Run action does with its groups.

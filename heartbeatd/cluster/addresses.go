@@ -3,13 +3,13 @@ package cluster
 import "example.org/classicha.git/heartbeatd/cluster/internal/lostaddr"
 
 // Place is the state of the interface that had a missing address.
-type Place = lostaddr.Place
+type Place lostaddr.Place
 
 // The states, from the best to the worst.
 const (
-	PlaceReady = lostaddr.PlaceReady // up, with the machine's own address, if it had one
-	PlaceBare  = lostaddr.PlaceBare  // up, but its own address is missing too: the network is being started
-	PlaceDown  = lostaddr.PlaceDown  // down or gone
+	PlaceReady = Place(lostaddr.PlaceReady) // up, with the machine's own address, if it had one
+	PlaceBare  = Place(lostaddr.PlaceBare)  // up, but its own address is missing too: the network is being started
+	PlaceDown  = Place(lostaddr.PlaceDown)  // down or gone
 )
 
 // Addresses tells which service addresses of a running group are on no interface any more. The

@@ -8,22 +8,22 @@ import (
 // This file connects the node with package notify, which decides which alerts it sends.
 
 // AlertEvent is a kind of change that is worth a message.
-type AlertEvent = notify.AlertEvent
+type AlertEvent notify.AlertEvent
 
 const (
-	AlertNodeDead       AlertEvent = notify.NodeDead // or heartbeat was stopped there
-	AlertNodeBack       AlertEvent = notify.NodeBack // after a node_dead
-	AlertMoved          AlertEvent = notify.Moved    // a group, From one node To another
-	AlertFailed         AlertEvent = notify.Failed   // a group, or a Resource of it
-	AlertWell           AlertEvent = notify.Well     // after a failed
+	AlertNodeDead       AlertEvent = AlertEvent(notify.NodeDead) // or heartbeat was stopped there
+	AlertNodeBack       AlertEvent = AlertEvent(notify.NodeBack) // after a node_dead
+	AlertMoved          AlertEvent = AlertEvent(notify.Moved)    // a group, From one node To another
+	AlertFailed         AlertEvent = AlertEvent(notify.Failed)   // a group, or a Resource of it
+	AlertWell           AlertEvent = AlertEvent(notify.Well)     // after a failed
 	AlertResetDone      AlertEvent = "reset_done"
 	AlertResetFailed    AlertEvent = "reset_failed"
-	AlertLinkFaulty     AlertEvent = notify.LinkFaulty
-	AlertLinkWell       AlertEvent = notify.LinkWell
-	AlertSplit          AlertEvent = notify.Split // a partition that has ended: both sides may have run the same groups
-	AlertDrift          AlertEvent = notify.Drift // files differ between the nodes
-	AlertWitnessLost    AlertEvent = notify.WitnessLost
-	AlertWitnessBack    AlertEvent = notify.WitnessBack
+	AlertLinkFaulty     AlertEvent = AlertEvent(notify.LinkFaulty)
+	AlertLinkWell       AlertEvent = AlertEvent(notify.LinkWell)
+	AlertSplit          AlertEvent = AlertEvent(notify.Split) // a partition that has ended: both sides may have run the same groups
+	AlertDrift          AlertEvent = AlertEvent(notify.Drift) // files differ between the nodes
+	AlertWitnessLost    AlertEvent = AlertEvent(notify.WitnessLost)
+	AlertWitnessBack    AlertEvent = AlertEvent(notify.WitnessBack)
 	AlertMaintenanceOn  AlertEvent = "maintenance_on"
 	AlertMaintenanceOff AlertEvent = "maintenance_off"
 )
@@ -45,7 +45,7 @@ func (Alert) action() {}
 
 // alert sends an alert, unless another node that notices the same change sends it.
 func (n *Node) alert(a Alert) {
-	n.alerts.Raise(n.alertSnapshot(), notify.Alert{Event: a.Event, Node: a.Node, Group: a.Group, Resource: a.Resource, From: a.From, To: a.To, Reason: a.Reason})
+	n.alerts.Raise(n.alertSnapshot(), notify.Alert{Event: notify.AlertEvent(a.Event), Node: a.Node, Group: a.Group, Resource: a.Resource, From: a.From, To: a.To, Reason: a.Reason})
 }
 
 func (n *Node) alertTimers() {

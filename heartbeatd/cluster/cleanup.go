@@ -27,7 +27,7 @@ type (
 	}
 
 	// Forgotten is what a Cleanup has found of one resource on one node.
-	Forgotten = model.Forgotten
+	Forgotten model.Forgotten
 )
 
 func (Cleanup) event()      {}
@@ -37,13 +37,13 @@ func (n *Node) cleanup(ev Cleanup) {
 	words := n.cfg.resourcesMeant(n.cfg.Secrets.Resolve(ev.Resource))
 	done := CleanupDone{ID: ev.ID, Unknown: len(words) == 0}
 	for _, word := range words {
-		done.Forgotten = append(done.Forgotten, n.forgetEverywhere(word)...)
+		done.Forgotten = append(done.Forgotten, mapList(n.forgetEverywhere(word), exportForgotten)...)
 	}
 	n.do(done)
 }
 
 // forgetEverywhere drops the failures of a resource here, and asks the other nodes to do the same.
-func (n *Node) forgetEverywhere(resource string) []Forgotten {
+func (n *Node) forgetEverywhere(resource string) []model.Forgotten {
 	list := append(n.forget(resource), n.services.ForgetReported(resource)...)
 	if slices.ContainsFunc(n.others, func(p *peer) bool { return p.ours && p.alive() }) {
 		m := message.New("t", typeCleanup)
@@ -56,7 +56,7 @@ func (n *Node) forgetEverywhere(resource string) []Forgotten {
 }
 
 // forget drops what is remembered here of a resource's failures.
-func (n *Node) forget(resource string) []Forgotten {
+func (n *Node) forget(resource string) []model.Forgotten {
 	resource = n.cfg.Secrets.Resolve(resource)
 	list := n.failedOps.ForgetStarts(resource, n.services.Forget(resource), func(g int) bool {
 		policy, excludes := n.policy.(readmitter)

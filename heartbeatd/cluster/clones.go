@@ -39,7 +39,7 @@ func (n *Node) cloneTroubles() []Trouble {
 	if n.withdrawn != "" {
 		return []Trouble{{Kind: clone.KindDuplicate, Subject: n.cfg.Node, Critical: true, Text: n.withdrawn}}
 	}
-	list := n.clones.Troubles()
+	list := mapList(n.clones.Troubles(), exportTrouble)
 	if b := &n.baton; b.clone.addr != "" && n.partner() != nil && !slices.ContainsFunc(list, func(t Trouble) bool { return t.Subject == n.cfg.Node }) {
 		list = append(list, b.clone.troubles(n.cfg.Node, b.hears())...)
 	}
@@ -59,5 +59,5 @@ func (n *Node) restartAbove(generation uint64, p *peer) {
 	n.do(DisarmWatchdog{})
 	n.do(StopClients{})
 	n.log(Info, "Performing heartbeat restart exec.")
-	n.do(Reexec{Saved: Saved{Services: n.services.Save(), Maintenance: n.maint, UsedGeneration: generation}})
+	n.do(Reexec{Saved: Saved{Services: mapList(n.services.Save(), exportService), Maintenance: n.maint, UsedGeneration: generation}})
 }

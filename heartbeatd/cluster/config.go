@@ -124,7 +124,7 @@ type Saved struct {
 }
 
 // SavedStuck is a group whose stop has failed. Some of it may be stopped, so it must not pass for running.
-type SavedStuck = failedops.SavedStuck
+type SavedStuck failedops.SavedStuck
 
 func (c *Config) groupsOf(home string) (own []int) {
 	for i, g := range c.Groups {

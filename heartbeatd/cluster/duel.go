@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster/internal/member"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mirror"
 )
 
 // This file keeps two nodes that lost each other from resetting each other at the same moment, and keeps a node that
@@ -109,7 +110,7 @@ const defenceTries = 3
 // drbddAnswers: a mirror is connected, and with two nodes there is only one that it can be connected with.
 func (f *fencing) drbddAnswers() bool {
 	n := f.n
-	return len(n.peers) == 2 && !n.mutated(shootWhoAnswers) && slices.ContainsFunc(n.mirrors, MirrorView.Connected)
+	return len(n.peers) == 2 && !n.mutated(shootWhoAnswers) && slices.ContainsFunc(n.mirrors, mirror.MirrorView.Connected)
 }
 
 // patience counts the delays before this node resets p. Both nodes see the same reports; where they may differ, the

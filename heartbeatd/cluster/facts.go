@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster/internal/clone"
+	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 )
 
 // facts is everything that the packages under internal/ can find out about the cluster. Each of them declares the few
@@ -133,14 +134,16 @@ func indexOf(p *peer) (node int, ok bool) {
 
 // A node.
 
-func (f facts) Alive(node int) bool         { return f.n.peers[node].alive() }
-func (f facts) Active(node int) bool        { return f.n.peers[node].active() }
-func (f facts) Proved(node int) bool        { return f.n.peers[node].Proved() }
-func (f facts) Generation(node int) uint64  { return f.n.peers[node].Generation() }
-func (f facts) SendsAlerts(node int) bool   { return f.n.peers[node].picture.tells }
-func (f facts) Reported(node int) []Trouble { return f.n.peers[node].picture.ails }
-func (f facts) Allowed(node, g int) bool    { return f.n.allowed(f.n.peers[node], g) }
-func (f facts) Marked(node, g int) bool     { return f.n.markedAt(f.n.peers[node], g) }
+func (f facts) Alive(node int) bool        { return f.n.peers[node].alive() }
+func (f facts) Active(node int) bool       { return f.n.peers[node].active() }
+func (f facts) Proved(node int) bool       { return f.n.peers[node].Proved() }
+func (f facts) Generation(node int) uint64 { return f.n.peers[node].Generation() }
+func (f facts) SendsAlerts(node int) bool  { return f.n.peers[node].picture.tells }
+func (f facts) Reported(node int) []model.Trouble {
+	return mapList(f.n.peers[node].picture.ails, importTrouble)
+}
+func (f facts) Allowed(node, g int) bool { return f.n.allowed(f.n.peers[node], g) }
+func (f facts) Marked(node, g int) bool  { return f.n.markedAt(f.n.peers[node], g) }
 
 func (f facts) InMaintenance(node int) bool {
 	if node == f.n.self.index {

@@ -3,14 +3,16 @@ package cluster
 import (
 	"slices"
 
-	"example.org/classicha.git/heartbeatd/cluster/internal/failedops"
 	"example.org/classicha.git/heartbeatd/message"
 )
 
 // This file connects the node with package failedops, which keeps failed starts and stops visible.
 
 // SavedFailedStop is a failed stop that is still reported after a restart in place.
-type SavedFailedStop = failedops.SavedFailedStop
+type SavedFailedStop struct {
+	Node string
+	SavedStuck
+}
 
 // noteStarts records the results of the starts in a job that has ended.
 func (n *Node) noteStarts(j *job, ev JobDone) {
@@ -53,9 +55,9 @@ func (n *Node) fencingEndsStops(m *message.Message) {
 
 func (n *Node) viewFailedStops(v *View) {
 	failures, troubles := n.failedOps.Stops()
-	v.Failures = append(v.Failures, failures...)
+	v.Failures = append(v.Failures, mapList(failures, exportFailure)...)
 	for _, t := range troubles {
-		v.addTrouble(t)
+		v.addTrouble(Trouble(t))
 	}
 }
 

@@ -8,7 +8,7 @@ import (
 )
 
 // FailureView is the last failure of a group or of a monitored resource on a node, while it counts.
-type FailureView = failedops.FailureView
+type FailureView failedops.FailureView
 
 // failure is the last one of a group here.
 type failure struct {

@@ -30,7 +30,7 @@ func (n *Node) viewFiles(v *View) {
 		if !p.alive() {
 			continue
 		}
-		for _, t := range n.files.Troubles(p.index) {
+		for _, t := range mapList(n.files.Troubles(p.index), exportTrouble) {
 			if !slices.Contains(v.Troubles, t) {
 				v.addTrouble(t)
 			}

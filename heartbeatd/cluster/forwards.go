@@ -47,11 +47,15 @@ func meant(typed, resource string) bool { return model.Means(typed, resource) }
 
 func withoutParameters(word string) string { return model.WithoutParameters(word) }
 
-func (n *Node) savedServices() []SavedService { return n.services.Save() }
+func (n *Node) savedServices() []SavedService { return mapList(n.services.Save(), exportService) }
 
-func (n *Node) savedFailedStarts() []SavedStuck { return n.failedOps.SaveStarts() }
+func (n *Node) savedFailedStarts() []SavedStuck {
+	return mapList(n.failedOps.SaveStarts(), exportStuck)
+}
 
-func (n *Node) savedFailedStops() []SavedFailedStop { return n.failedOps.SaveStops() }
+func (n *Node) savedFailedStops() []SavedFailedStop {
+	return mapList(n.failedOps.SaveStops(), exportStop)
+}
 
 func (n *Node) offers(p *peer, g int) bool { return n.services.Offers(p.index, g) }
 
@@ -66,7 +70,7 @@ func (n *Node) carrierAllowsFailback(home *peer, groups []int) bool {
 func (n *Node) ownLinkDown(name string) bool { return n.carriers.LinkDown(name) }
 
 func (n *Node) mirrorTroubles(selected func(group int) bool) []Trouble {
-	return n.mirrors.Of(n.layout, selected).LostRedundancy()
+	return mapList(n.mirrors.Of(n.layout, selected).LostRedundancy(), exportTrouble)
 }
 
 func (n *Node) probeSoon() { n.strays.ProbeSoon() }

@@ -13,7 +13,7 @@ import (
 var LateSteps = linkhealth.LateSteps
 
 // Lateness counts by how much the interval between two heartbeats on a link has exceeded keepalive.
-type Lateness = linkhealth.Lateness
+type Lateness linkhealth.Lateness
 
 // linkChanged is called when a link has gone up or down. A FAULTY link does so without a log line and without ipfail.
 func (n *Node) linkChanged(p *peer, l *link) {
@@ -72,7 +72,7 @@ func (n *Node) countPacket(p *peer, name string, seq uint64, status bool) {
 func (l *link) view() LinkView {
 	s := l.health.Stats()
 	v := LinkView{Name: l.name, Status: "dead", Faulty: l.health.Faulty(), FaultySince: s.FaultySince, Downs: s.Downs,
-		Packets: s.Sent, Lost: s.Lost, LateMaxMS: s.LateMax.Milliseconds(), Late: s.Lateness}
+		Packets: s.Sent, Lost: s.Lost, LateMaxMS: s.LateMax.Milliseconds(), Late: Lateness(s.Lateness)}
 	if l.up {
 		v.Status = "up"
 	}

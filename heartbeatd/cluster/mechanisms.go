@@ -48,7 +48,7 @@ func (c *Config) layout() *model.Layout {
 	for g, group := range c.Groups {
 		groups[g] = model.Group{Key: group.Key, Resources: group.Resources}
 	}
-	return model.NewLayout(c.Nodes, slices.Index(c.Nodes, c.Node), groups, c.Monitors)
+	return model.NewLayout(c.Nodes, slices.Index(c.Nodes, c.Node), groups, mapList(c.Monitors, importMonitor))
 }
 
 func (n *Node) initMechanisms() {
@@ -64,7 +64,7 @@ func (n *Node) initMechanisms() {
 		strays:     stray.New(l, f, out),
 		files:      filecompare.New(l, serial, cfg.Keepalive, f, out),
 		clones:     clone.New(l, clone.Config{Host: cfg.Host, Generation: cfg.Generation, Keepalive: cfg.Keepalive, Deadtime: cfg.Deadtime}, f, out),
-		silence:    silence.New(cfg.Ways, cfg.Deadtime),
+		silence:    silence.New(mapList(cfg.Ways, importWay), cfg.Deadtime),
 		ipfail:     ipfail.New(l, cfg.Keepalive, cfg.AutoFailback == FailbackOn, f, out),
 		clients:    apiclient.New(cfg.Node, out),
 
@@ -106,11 +106,11 @@ func (s *mechanisms) forgetIncarnation(p *peer) {
 
 // ails returns the troubles of this node, which it also reports to its peers.
 func (n *Node) ails() []Trouble {
-	return slices.Concat(
+	return mapList(slices.Concat(
 		n.carriers.Troubles(), n.addresses.Troubles(n.carriers.GroupUnreachable),
-		n.cloneTroubles(), n.clones.RestoredTroubles(),
-		n.strays.Troubles(), n.interruptedTroubles(), n.failedOps.StopTroubles(),
-		n.services.Troubles(), n.host.all(), n.mirrors.Troubles(n.layout, facts{n}.MayRun),
+		mapList(n.cloneTroubles(), importTrouble), n.clones.RestoredTroubles(),
+		n.strays.Troubles(), mapList(n.interruptedTroubles(), importTrouble), n.failedOps.StopTroubles(),
+		n.services.Troubles(), mapList(n.host.all(), importTrouble), n.mirrors.Troubles(n.layout, facts{n}.MayRun),
 		n.strays.ObstacleTroubles(), n.failedOps.StartTroubles(),
-	)
+	), exportTrouble)
 }

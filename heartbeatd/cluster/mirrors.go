@@ -3,7 +3,7 @@ package cluster
 import "example.org/classicha.git/heartbeatd/cluster/internal/mirror"
 
 // MirrorView is a volume of a DRBD resource that a group uses (drbddisk), as this node sees it.
-type MirrorView = mirror.MirrorView
+type MirrorView mirror.MirrorView
 
 // Mirrors reports the state of the mirrors when it has changed.
 type Mirrors struct{ List []MirrorView }

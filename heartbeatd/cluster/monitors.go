@@ -12,7 +12,7 @@ import (
 // This file connects the node with package supervise, which runs the monitors.
 
 // Monitor is a resource that is checked while its group runs on this node.
-type Monitor = model.Monitor
+type Monitor model.Monitor
 
 type (
 	// Ask wants to know how the resource of a monitor does; Answered ends it.
@@ -38,10 +38,10 @@ func (DropAsk) action() {}
 func (Answered) event() {}
 
 // CheckView is a monitored resource on a node: one that runs on this node, or one with remembered failures.
-type CheckView = supervise.CheckView
+type CheckView supervise.CheckView
 
 // SavedService is what a daemon that restarts in place hands over about a monitored service that has failed.
-type SavedService = supervise.SavedService
+type SavedService supervise.SavedService
 
 // leaveLimit is the time after which a failover that has not begun counts as refused.
 const leaveLimit = 2*standbyReply + 2*time.Second

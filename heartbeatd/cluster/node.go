@@ -4,6 +4,7 @@ import (
 	"net/netip"
 	"time"
 
+	"example.org/classicha.git/heartbeatd/cluster/internal/lostaddr"
 	"example.org/classicha.git/heartbeatd/cluster/internal/stray"
 	"example.org/classicha.git/heartbeatd/cluster/internal/transport"
 	"example.org/classicha.git/heartbeatd/message"
@@ -152,8 +153,8 @@ func New(cfg Config, seed uint64, saved Saved) *Node {
 		n.remindAt = n.maint.Since // at once
 	}
 	n.peerWait.over = len(saved.Groups) > 0 && !saved.Found && !n.maint.On() // it served a moment ago
-	n.services.Resume(saved.Services)
-	n.failedOps.ResumeStarts(saved.FailedStarts)
+	n.services.Resume(mapList(saved.Services, importService))
+	n.failedOps.ResumeStarts(mapList(saved.FailedStarts, importStuck))
 	switch {
 	case cfg.NoResources:
 		n.policy = &unmanaged{n: n}
@@ -166,7 +167,7 @@ func New(cfg Config, seed uint64, saved Saved) *Node {
 	}
 	n.recallLeft(cfg.Left)
 	n.recallPromises()
-	n.failedOps.ResumeStops(saved.FailedStops, saved.Stuck)
+	n.failedOps.ResumeStops(mapList(saved.FailedStops, importStop), mapList(saved.Stuck, importStuck))
 	n.adaptGroups(saved)
 	n.alerts.Resume(saved.Dead, n.runningGroups(), n.groupsIn(GroupStuck))
 	return n
@@ -216,7 +217,7 @@ func (n *Node) Step(now time.Time, ev Event) []Action {
 	case JobDone:
 		n.jobDone(ev)
 	case Mirrors:
-		n.mirrors = ev.List
+		n.mirrors = mapList(ev.List, importMirror)
 		n.services.MirrorsChanged(n.mirrors)
 	case HostTroubles:
 		n.host.set(ev)
@@ -227,7 +228,7 @@ func (n *Node) Step(now time.Time, ev Event) []Action {
 	case VirtualIPs:
 		n.virtualIPs.Set(ev.Present)
 	case Addresses:
-		n.addresses.Seen(ev.Group, ev.Missing, ev.Routes, ev.Place)
+		n.addresses.Seen(ev.Group, ev.Missing, ev.Routes, lostaddr.Place(ev.Place))
 	case Answered:
 		n.answered(ev)
 	case Probed:

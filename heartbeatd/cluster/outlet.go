@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"example.org/classicha.git/heartbeatd/cluster/internal/clone"
+	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/notify"
 	"example.org/classicha.git/heartbeatd/message"
 )
@@ -18,16 +19,18 @@ func (o outlet) Alert(a notify.Alert) {
 	if o.n.mutated(leaveToFirst) && o.n.self.index > 0 && a.To != o.n.cfg.Node {
 		return
 	}
-	o.n.do(Alert{Event: a.Event, Node: a.Node, Group: a.Group, Resource: a.Resource, From: a.From, To: a.To, Reason: a.Reason})
+	o.n.do(Alert{Event: AlertEvent(a.Event), Node: a.Node, Group: a.Group, Resource: a.Resource, From: a.From, To: a.To, Reason: a.Reason})
 }
 
-func (o outlet) Logf(level Level, format string, args ...any) { o.n.log(level, format, args...) }
-func (o outlet) LogAs(source, text string)                    { o.n.do(Log{Level: Info, Source: source, Text: text}) }
-func (o outlet) Count(counter string)                         { o.n.counters[counter]++ }
-func (o outlet) Ask(monitor int, id uint64)                   { o.n.do(Ask{Monitor: monitor, ID: id}) }
-func (o outlet) DropAsk(id uint64)                            { o.n.do(DropAsk{ID: id}) }
-func (o outlet) Probe(id uint64, resources []ResourceAt)      { o.n.do(Probe{ID: id, Resources: resources}) }
-func (o outlet) Announce(g int)                               { o.n.do(Announce{Groups: []int{g}}) }
+func (o outlet) Logf(level model.Level, format string, args ...any) {
+	o.n.log(Level(level), format, args...)
+}
+func (o outlet) LogAs(source, text string)               { o.n.do(Log{Level: Info, Source: source, Text: text}) }
+func (o outlet) Count(counter string)                    { o.n.counters[counter]++ }
+func (o outlet) Ask(monitor int, id uint64)              { o.n.do(Ask{Monitor: monitor, ID: id}) }
+func (o outlet) DropAsk(id uint64)                       { o.n.do(DropAsk{ID: id}) }
+func (o outlet) Probe(id uint64, resources []ResourceAt) { o.n.do(Probe{ID: id, Resources: resources}) }
+func (o outlet) Announce(g int)                          { o.n.do(Announce{Groups: []int{g}}) }
 
 func (o outlet) SendAlsoTo(m *message.Message, routes []clone.Route) {
 	o.n.send(m)
@@ -37,9 +40,9 @@ func (o outlet) SendAlsoTo(m *message.Message, routes []clone.Route) {
 	}
 }
 
-func (o outlet) DropReported(node int, matches func(Trouble) bool) {
+func (o outlet) DropReported(node int, matches func(model.Trouble) bool) {
 	report := &o.n.peers[node].picture
-	report.ails = slices.DeleteFunc(report.ails, matches)
+	report.ails = slices.DeleteFunc(report.ails, func(t Trouble) bool { return matches(model.Trouble(t)) })
 }
 
 func (o outlet) ExpectGeneration(node int, generation uint64) {

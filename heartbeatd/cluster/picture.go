@@ -47,7 +47,7 @@ type peerPicture struct {
 }
 
 // Trouble is a problem that the states of the groups do not show, such as a virtual IP that the system has dropped.
-type Trouble = model.Trouble
+type Trouble model.Trouble
 
 // runs is the letters of our groups. What waits for its turn is starting or stopping.
 func (n *Node) runs() string {
@@ -185,8 +185,8 @@ func (n *Node) viewPicture(v *View) {
 	n.viewEvidence(v)
 	n.viewUnchecked(v)
 	n.viewVirtualIPs(v)
-	v.Mirrors = slices.Clone(n.mirrors)
-	v.Checks = n.services.View()
+	v.Mirrors = mapList(n.mirrors, exportMirror)
+	v.Checks = mapList(n.services.View(), exportCheck)
 	unreported := func(g int) bool { return v.Groups[g].Assumed || v.Groups[g].Owner == "" }
 	for _, t := range append(n.ails(), n.mirrorTroubles(unreported)...) {
 		t.Node = n.cfg.Node

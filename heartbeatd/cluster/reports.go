@@ -1,6 +1,10 @@
 package cluster
 
-import "slices"
+import (
+	"slices"
+
+	"example.org/classicha.git/heartbeatd/cluster/internal/mirror"
+)
 
 // currentReports returns the problems that p has reported and that may still exist. A node that has stopped cannot
 // withdraw its last report, and it counts as alive until deadtime has passed. A mirror that is connected has no split
@@ -11,6 +15,6 @@ func (n *Node) currentReports(p *peer) []Trouble {
 	}
 	return slices.DeleteFunc(slices.Clone(p.picture.ails), func(t Trouble) bool {
 		return t.Kind == KindMirrorSplitBrain &&
-			slices.ContainsFunc(n.mirrors, func(m MirrorView) bool { return m.Name == t.Subject && m.Connected() })
+			slices.ContainsFunc(n.mirrors, func(m mirror.MirrorView) bool { return m.Name == t.Subject && m.Connected() })
 	})
 }

@@ -10,7 +10,7 @@ import (
 // This file connects the node with package silence, which explains why a node has not been heard.
 
 // Way is how a link carries messages, for advice.
-type Way = silence.Way
+type Way silence.Way
 
 // PacketFrom is a Packet whose sender's address is known.
 type PacketFrom struct {
