@@ -6,6 +6,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/cluster/internal/clone"
 	"example.org/classicha.git/heartbeatd/cluster/internal/model"
+	"example.org/classicha.git/heartbeatd/monitor"
 )
 
 // facts is everything that the packages under internal/ can find out about the cluster. Each of them declares the few
@@ -66,6 +67,13 @@ func (f facts) Undisturbed(g int) bool {
 }
 
 func (f facts) Watched(g int) bool {
+	if f.n.mutated(restartUnasked) {
+		for i, m := range f.n.cfg.Monitors {
+			if state, _, _ := f.n.services.Status(i); m.Group == g && state == monitor.Restarting {
+				return true
+			}
+		}
+	}
 	return f.n.mutated(watchWhatMoves) || (f.Running(g) && f.Undisturbed(g))
 }
 

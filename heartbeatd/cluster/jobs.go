@@ -126,7 +126,7 @@ func (n *Node) startJob() {
 				n.here[g].moves(s)
 			}
 		}
-		if !n.mutated(watchWhatMoves) {
+		if !n.mutated(watchWhatMoves) && !n.mutated(restartUnasked) {
 			n.services.JobBegins(j.groups)
 		}
 		n.strays.JobBegins(j.groups)
