@@ -12,7 +12,8 @@ var checking bool
 
 // checkInvariants panics if the state after a Step is inconsistent, or if the Step has taken a forbidden action.
 func (n *Node) checkInvariants() {
-	if !checking {
+	// With a rule disabled, the simulation's checkers must notice the fault, and a panic would end their run.
+	if !checking || (mutationsEnabled && !n.mutated(soundRules)) {
 		return
 	}
 	if err := firstViolation(n); err != nil {

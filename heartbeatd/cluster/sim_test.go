@@ -437,7 +437,7 @@ func (w *simWorld) firstError() error {
 // on from the first seed; the log has the new number.
 var noticedAt = map[mutation]uint64{
 	deafIsAlone: 109, ignoreInitdead: 95, stuckIsReleased: 193, startWhatMoved: 147, believeAnyFence: 881, forgetPromises: 34,
-	watchdogAsUsual: 34, restoreWhatLeft: 198, believeOldNumbers: 834, believeRecordings: 346,
+	watchdogAsUsual: 34, tellTwice: 214, restoreWhatLeft: 198, believeOldNumbers: 834, believeRecordings: 346,
 	believeOldRuns: 98, ignoreIsStable: 61, believeUnsigned: 148, anywhere: 46, judgeOnce: 59, takeoverWithoutDeadtime: 51,
 	hearingIsEnough: 34, ignoreRefusal: 67, joinUnheard: 102, goOnAlone: 34, leaveToFirst: 30,
 	neverYield: 91074369, countWhoIsLost: 95033342, silenceGrants: 95040392,
