@@ -97,8 +97,8 @@ func TestServices(t *testing.T) {
 		s.write(file, text, 0o600)
 	}
 	s.write("/etc/init.d/meter", meter, 0o755)
-	for _, unit := range []string{"apache2", "nginx", "postgresql", "redis-server", "openvpn"} {
-		s.run("systemctl", "disable", unit)
+	for _, unit := range []string{"apache2", "nginx", "postgresql", "redis-server", "openvpn", "heartbeat"} {
+		s.run("systemctl", "disable", unit) // Heartbeat must not start the groups before their disk and databases exist.
 	}
 	version := s.run("sh", "-c", "ls /usr/lib/postgresql")
 	s.write("/etc/ha.d/haresources", strings.ReplaceAll(s.read("/etc/ha.d/haresources"), "@15-", "@"+version+"-"), 0o644)
@@ -110,7 +110,7 @@ func TestServices(t *testing.T) {
 		b.await(fmt.Sprintf("%d %s", len(units), state), append([]string{"sh", "-c", `systemctl is-active "$@" | sort | uniq -c`, "sh"}, units...)...)
 	}
 
-	b.await("active", "systemctl", "is-active", "systemd-journald")
+	b.awaitBoot()
 	b.must("sh", "-ec", `
 openvpn --genkey secret /etc/openvpn/static.key
 [ -e /etc/postgresql/$1/main ] || pg_createcluster $1 main
@@ -121,7 +121,7 @@ mount /dev/sda1 /run/data
 install -d -o redis /run/data/redis
 umount /run/data
 sed -i 's,^dir .*,dir /run/data/redis,' /etc/redis/redis.conf
-systemctl daemon-reload`, "sh", version)
+systemctl enable heartbeat`, "sh", version)
 	// checkFinds compares the warnings and failures about resources. Only Redis has its data on the group's file system.
 	checkFinds := func(more ...string) {
 		t.Helper()
@@ -134,7 +134,6 @@ systemctl daemon-reload`, "sh", version)
 		}
 	}
 	checkFinds()
-	b.must("systemctl", "stop", "heartbeat")
 	b.must("sh", "-c", "systemctl disable heartbeat && echo old >/run/data/dump.rdb && systemctl start heartbeat")
 	all("active")
 	checkFinds("heartbeat does not start at boot", "the mount on /run/data hides files")
@@ -230,12 +229,12 @@ func TestMonitoredServices(t *testing.T) {
 	}
 	s.write("/var/www/html/index.html", "welcome\n", 0o644)
 	s.run("ln", "-sf", "which.debianutils", "/usr/bin/which") // the apache agent needs it, and this system has no alternatives
-	s.run("systemctl", "disable", "postgresql", "apache2")
+	s.run("systemctl", "disable", "postgresql", "apache2", "heartbeat")
 	version := s.run("sh", "-c", "ls /usr/lib/postgresql")
 	b := s.boot(plugDisk(t, dir))
-	b.await("active", "systemctl", "is-active", "systemd-journald")
+	b.awaitBoot()
 	b.must("sh", "-ec", "[ -e /etc/postgresql/$1/main ] || pg_createcluster $1 main; systemctl daemon-reload", "sh", version)
-	b.must("systemctl", "restart", "heartbeat")
+	b.must("systemctl", "start", "heartbeat")
 	defer func() {
 		if t.Failed() {
 			t.Logf("ha-log:\n%s", s.read("/var/log/ha-log"))

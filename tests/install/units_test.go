@@ -126,7 +126,7 @@ func (b *booted) must(args ...string) string {
 	out, err := b.try(args...)
 	if err != nil {
 		journal, _ := b.try("journalctl", "--no-pager", "-n", "60")
-		b.t.Fatalf("%v: %v\n%s\njournal:\n%s", args, err, out, journal)
+		b.t.Fatalf("journal:\n%s\n%v: %v\n%s", journal, args, err, out)
 	}
 	return out
 }
@@ -140,8 +140,15 @@ func (b *booted) await(text string, args ...string) {
 		return strings.Contains(out, text)
 	}); err != nil {
 		journal, _ := b.try("journalctl", "--no-pager", "-n", "60")
-		b.t.Fatalf("%v, which is:\n%s\njournal:\n%s", err, out, journal)
+		b.t.Fatalf("journal:\n%s\n%v, which is:\n%s", journal, err, out)
 	}
+}
+
+// awaitBoot waits until systemd has started all enabled units. Before that, it empties /tmp and creates directories in /run,
+// which would disturb the commands of a test.
+func (b *booted) awaitBoot() {
+	b.t.Helper()
+	b.await("booted", "sh", "-c", "case $(systemctl is-system-running) in running | degraded) echo booted ;; esac")
 }
 
 // needSystemd skips where no systemd can be booted.
@@ -225,7 +232,9 @@ func TestUnits(t *testing.T) {
 	}
 	b := s.boot(plugDisk(t, dir))
 
-	b.await("active", "systemctl", "is-active", "drbdd")
+	b.awaitBoot()
+	b.must("systemctl", "is-active", "drbdd")
+	b.must("systemctl", "stop", "heartbeat") // It would mount the device as soon as that is possible.
 	b.must("drbdadm", "--", "--force", "create-md", "user")
 	b.must("systemctl", "restart", "drbd")
 	b.must("drbdadm", "primary", "--force", "user")
