@@ -35,6 +35,9 @@ func (n *Node) same() string {
 	if c.Alerts {
 		all = append(all, sameAlerts)
 	}
+	if c.PerGroup {
+		all = append(all, samePerGroup)
+	}
 	if c.Fencing && c.FenceDelay > 0 {
 		all = append(all, fenceDelay+"="+c.FenceDelay.String())
 	}

@@ -19,10 +19,16 @@ func (k *many) eligible(p *peer, i int, awayToo bool) bool {
 		return k.state == resStable && k.n.allowed(p, i) && !k.n.handsOff() && k.n.here[i].state != GroupFailed && (awayToo || !k.groups[i].away && !k.n.markedAt(p, i))
 	}
 	r := &p.res
-	if !p.active() || !p.ours || !k.n.allowed(p, i) || p.inMaintenance() || !r.known || !r.stable || p.leaving() || r.many.failed == nil {
+	if !k.ready(p) || !k.n.allowed(p, i) {
 		return false
 	}
 	return !r.many.failed[i] && (awayToo || !r.many.away[i] && !k.n.markedAt(p, i))
+}
+
+// ready reports whether p can claim groups now.
+func (k *many) ready(p *peer) bool {
+	r := &p.res
+	return p.active() && p.ours && !p.inMaintenance() && r.known && r.stable && !p.leaving() && r.many.failed != nil
 }
 
 // first is the node that ought to run group i. A node without carrier gets it only if no other node can.
@@ -72,7 +78,7 @@ func (k *many) awaits(i int) bool {
 // unowned: nobody has group i, and nobody who may have it is unaccounted for.
 func (k *many) unowned(i int, claimant *peer, asked []*peer) bool {
 	g := &k.groups[i]
-	if g.held || g.busy || k.n.here[i].state == GroupStuck {
+	if g.held || g.busy || k.n.here[i].state == GroupStuck || k.pairIsUnsettled() {
 		return false
 	}
 	if g.grantee != nil && g.grantee != claimant {
@@ -182,6 +188,9 @@ func (k *many) maybeStable() {
 
 // retryFences: the node that was to reset a dead one died itself.
 func (k *many) retryFences() {
+	if k.pair() != nil {
+		return
+	}
 	for _, p := range k.n.others {
 		if !p.State().Unfenced() || k.n.returns(p) && !k.n.mutated(shootWhoReturns) {
 			continue
@@ -287,6 +296,7 @@ func (k *many) won() {
 			if k.state == resStable && k.unowned(i, nil, asked) {
 				k.had(k.n.self, i)
 				g.held, g.took, g.lost, g.away, g.offered = true, g.lost, false, false, nil
+				g.pinned = k.pair() != nil && k.pair().res.many.away != nil && k.pair().res.many.away[i]
 				got = append(got, i)
 			}
 		}
@@ -294,20 +304,28 @@ func (k *many) won() {
 	if ended {
 		k.report("") // also if a group has found an owner meanwhile: who granted it keeps it for us until he is told
 	}
+	if k.pair() != nil && len(got) > 0 {
+		k.acquire(got...) // One job, as with classic, so that groups_at_once applies.
+		return
+	}
 	for _, i := range got {
 		k.acquire(i)
 	}
 }
 
-func (k *many) acquire(i int) {
-	g := &k.groups[i]
-	g.busy = true
-	k.n.jobs.gate.start([]int{i}, g.took, func(failed []int) {
-		g.busy = false
-		if len(failed) > 0 {
+func (k *many) acquire(groups ...int) {
+	taking := false
+	for _, i := range groups {
+		k.groups[i].busy, taking = true, taking || k.groups[i].took
+	}
+	k.n.jobs.gate.start(groups, taking, func(failed []int) {
+		for _, i := range groups {
+			k.groups[i].busy = false
+		}
+		for _, i := range failed {
 			k.n.log(Error, "group %s could not be started on %s", k.n.cfg.Groups[i].Key, k.n.cfg.Node)
 			if !k.n.here[i].state.runs() { // a start that could not be undone keeps the claim
-				g.held, g.took = false, false
+				k.groups[i].held, k.groups[i].took = false, false
 			}
 		}
 		if k.state != resShutdown {
@@ -343,7 +361,7 @@ func (k *many) release(groups []int, to *peer) {
 
 func (k *many) considerFailback(i int) {
 	home := k.n.byName[k.n.cfg.Groups[i].Home]
-	if k.n.cfg.AutoFailback == FailbackOff || k.n.handsOff() || k.frozen(i) || home == nil || home == k.n.self || !k.n.jobs.idle() || !k.eligible(home, i, false) {
+	if k.n.cfg.AutoFailback == FailbackOff || k.n.handsOff() || k.frozen(i) || home == nil || home == k.n.self || k.groups[i].pinned || !k.n.jobs.idle() || !k.eligible(home, i, false) {
 		return
 	}
 	if !k.n.mayReturn(home, []int{i}) {
@@ -363,6 +381,11 @@ func (k *many) message(p *peer, t string, m *message.Message) bool {
 	case "hbd_grant":
 		if p != k.n.self {
 			k.granted(p, m)
+		}
+		return true
+	case typeMove:
+		if wanted := k.parse(m.Get("hbd_groups")); p.Proved() {
+			k.handTo(p, func(i int) bool { return wanted[i] })
 		}
 		return true
 	case "ip-request", "ip-request-resp":
@@ -433,37 +456,28 @@ func (k *many) granted(p *peer, m *message.Message) {
 // ask: hb_standby here. The groups go to whoever is next.
 func (k *many) ask(p *peer, m *message.Message) {
 	class, ok := ParseClass(m.Get("rsc_hold"))
-	if p != k.n.self || !ok || m.Get("info") != "me" || k.state != resStable || k.refuses() {
-		return
-	}
-	var give []int
-	for i := range k.groups {
-		g := &k.groups[i]
-		if g.held && (k.stays(i) || k.onlyFencedTakers(i)) {
-			continue
-		}
-		if g.held && !g.busy && class&k.n.classAt(p, i) != 0 {
-			g.away = true
-			give = append(give, i)
-		}
-	}
-	k.n.log(Info, "%s wants to go standby [%s]", p.name, class)
-	if len(give) > 0 {
-		k.release(give, nil)
+	if p == k.n.self && ok && m.Get("info") == "me" {
+		k.standBy(class.String(), func(i int) bool { return class&k.n.classAt(p, i) != 0 })
 	}
 }
 
 // takeoverRequest: hb_takeover on p. Whoever has the groups hands them to it; p itself
 // forgets what kept it from running them.
 func (k *many) takeoverRequest(p *peer, m *message.Message) {
-	class, ok := ParseClass(m.Get("rsc_hold"))
-	if !ok || k.state != resStable || k.refuses() || p.inMaintenance() || k.n.refusesTarget(p) {
+	if class, ok := ParseClass(m.Get("rsc_hold")); ok {
+		k.handTo(p, func(i int) bool { return class&k.n.classAt(p, i) != 0 })
+	}
+}
+
+// handTo releases the chosen groups for p, which has asked for them.
+func (k *many) handTo(p *peer, chosen func(i int) bool) {
+	if k.state != resStable || k.refuses() || p.inMaintenance() || k.n.refusesTarget(p) {
 		return
 	}
 	var give []int
 	for i := range k.groups {
 		g := &k.groups[i]
-		if class&k.n.classAt(p, i) == 0 {
+		if !chosen(i) {
 			continue
 		}
 		if p == k.n.self {
@@ -512,8 +526,11 @@ func (k *many) stop() {
 func (k *many) idle() bool { return k.state == resStable }
 
 func (k *many) saved() Saved {
-	var s Saved
+	s := Saved{PerGroup: k.pair() != nil}
 	for i := range k.groups {
+		if k.groups[i].held && k.groups[i].pinned {
+			s.Pinned = append(s.Pinned, k.n.cfg.Groups[i].Key)
+		}
 		switch key := k.n.cfg.Groups[i].Key; {
 		case !k.groups[i].held:
 		case k.n.here[i].state != GroupStopped:

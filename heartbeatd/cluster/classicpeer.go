@@ -94,11 +94,7 @@ func (c *classic) left(p *peer) {
 
 // restarted: the other runs anew. What its old run held is gone, or it will say.
 func (c *classic) restarted(p *peer) {
-	lost, gen := c.lostBy(p)
-	p.doubt = doubt{classes: lost, gen: gen}
-	if lost != HoldNone {
-		p.doubt.until = c.n.now.Add(doubtWait)
-	}
+	p.noteDoubt(c.n.now)
 	c.cancelStandby()
 	mayHold := p.res.mayHold || p.res.holds != HoldNone
 	p.res.forget()

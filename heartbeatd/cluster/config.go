@@ -65,6 +65,7 @@ type Config struct {
 	Settings      []string // lines of haext.cf that shall be the same on all nodes
 	AutoFailback  Failback
 	FailbackDelay time.Duration
+	PerGroup      bool // failover per-group (pergroup.go)
 	WaitForPeer   time.Duration
 	Groups        []Group
 	Monitors      []Monitor
@@ -113,6 +114,9 @@ type Saved struct {
 	Maintenance Maintenance
 	Idle        []string  // in maintenance: keys of groups that are held and do not run (three nodes and more)
 	Confirmed   time.Time // when the last status was sent that others got
+
+	PerGroup bool     // two nodes were placing each group on its own
+	Pinned   []string // keys of groups that do not fail back from here
 
 	UsedGeneration uint64 // a peer has seen this generation of the node, so the next one must be higher; 0: none
 

@@ -27,6 +27,8 @@ func (n *Node) dispatch(p *peer, m *message.Message) {
 			}
 		}
 		n.hearPicture(p, m)
+		_, p.picture.placesGroups = m.Lookup("hbd_groups")
+		n.choosePolicy()
 		n.policy.resource(p, m)
 		n.do(Deliver{Msg: m})
 	case "ask_resources":

@@ -22,8 +22,17 @@ type doubt struct {
 	until   time.Time // The current incarnation must have reported them by this time.
 }
 
+// noteDoubt records what the incarnation of p that has just ended may have left running.
+func (p *peer) noteDoubt(now time.Time) {
+	lost, gen := lostBy(p)
+	p.doubt = doubt{classes: lost, gen: gen}
+	if lost != HoldNone {
+		p.doubt.until = now.Add(doubtWait)
+	}
+}
+
 // lostBy is what the run of p that has just ended may have left running, in p's own words.
-func (c *classic) lostBy(p *peer) (cl Class, gen uint64) {
+func lostBy(p *peer) (cl Class, gen uint64) {
 	r := &p.res
 	cl, gen = p.doubt.classes, p.doubt.gen
 	if p.runsNothing() {

@@ -87,5 +87,5 @@ func (k *many) returns(i int) bool {
 	if home == k.n.self {
 		away = k.groups[i].away
 	}
-	return k.n.cfg.AutoFailback != FailbackOff && !away && !k.frozen(i)
+	return k.n.cfg.AutoFailback != FailbackOff && !away && !k.groups[i].pinned && !k.frozen(i)
 }

@@ -26,6 +26,7 @@ var options = map[string]func(m *machine) any{
 	"nodes":          func(m *machine) any { return &m.files.Nodes },
 	"links":          func(m *machine) any { return &m.files.Links },
 	"fencing":        func(m *machine) any { return &m.files.Fencing },
+	"per_group":      func(m *machine) any { return &m.files.PerGroup },
 	"stonith_delay":  func(m *machine) any { return &m.files.FenceDelay },
 	"no_quorum":      func(m *machine) any { return &m.files.Quorum.Policy },
 	"stop_time":      func(m *machine) any { return &m.files.Quorum.Time },
@@ -238,6 +239,8 @@ var nodeCommands = map[string]func(m *machine, a args){
 	"hb_takeover": func(m *machine, a args) {
 		m.fifo(append([]string{"t", "hb_takeover", "rsc_hold", a.word(0)}, a.pairs()...))
 	},
+	"gives": func(m *machine, a args) { m.reply(cluster.MoveGroup{Group: int(a.word(0)[0] - 'a')}) },
+	"takes": func(m *machine, a args) { m.reply(cluster.MoveGroup{Group: int(a.word(0)[0] - 'a'), Here: true}) },
 	"standby": func(m *machine, a args) {
 		var ev cluster.Standby
 		m.h.assign(&ev.Class, a.word(0))

@@ -110,6 +110,7 @@ var peerCommands = map[string]func(m *machine, a args){
 		m.h.wait(a.optionalDuration())
 	},
 	"restarts":           func(m *machine, _ args) { m.powerOff(); m.peer.generation, m.peer.seq = m.peer.generation+1, 0 },
+	"becomes-heartbeat":  func(m *machine, _ args) { m.peer.heartbeatd = false },
 	"generation":         func(m *machine, a args) { m.peer.generation = a.hex(0) },
 	"sequence":           func(m *machine, a args) { m.peer.seq = a.hex(0) },
 	"skips":              func(m *machine, a args) { m.peer.seq += a.hex(0) },

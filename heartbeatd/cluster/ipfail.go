@@ -48,11 +48,11 @@ func (n *Node) ipfailTimers() {
 	if scope == ipfail.All {
 		class = HoldAll
 	}
-	c, ok := n.policy.(*classic)
-	if !ok || c.held&class == HoldNone {
+	holds, now := n.policy.givable(class)
+	if !holds {
 		return
 	}
-	if !c.mayGive() || class == HoldForeign && !n.mayReturn(c.other, c.groups(HoldForeign)) {
+	if !now {
 		n.ipfail.Postpone()
 		return
 	}

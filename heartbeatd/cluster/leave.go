@@ -1,6 +1,10 @@
 package cluster
 
-import "example.org/classicha.git/heartbeatd/message"
+import (
+	"slices"
+
+	"example.org/classicha.git/heartbeatd/message"
+)
 
 // This file lets a group go since a service in it fails here. It goes as with hb_standby: it stays
 // where it went until somebody moves it, or its home starts anew.
@@ -55,4 +59,21 @@ func (k *many) offersItself(p *peer, i int) bool { return k.eligible(p, i, true)
 func (k *many) leave(i int) {
 	k.groups[i].away = true
 	k.release([]int{i}, nil)
+}
+
+func (c *classic) givable(class Class) (holds, now bool) {
+	if c.held&class == HoldNone {
+		return false, false
+	}
+	return true, c.mayGive() && (class != HoldForeign || c.n.mayReturn(c.other, c.groups(HoldForeign)))
+}
+
+func (k *many) givable(class Class) (holds, now bool) {
+	groups := slices.DeleteFunc(k.n.allGroups(), func(i int) bool { return !k.groups[i].held || class&k.n.classAt(k.n.self, i) == 0 })
+	if len(groups) == 0 {
+		return false, false
+	}
+	to := k.standbyTarget(groups[0])
+	quiet := k.state == resStable && k.n.jobs.idle() && !k.n.handsOff()
+	return true, quiet && to != nil && (class != HoldForeign || k.n.mayReturn(to, groups))
 }

@@ -39,6 +39,7 @@ type manyGroup struct {
 	took    bool // its owner was declared dead
 	away    bool // we handed it over by command: others first
 	lost    bool // its owner was declared dead and nobody has it yet
+	pinned  bool // of two nodes: the peer gave it up on purpose, so it does not fail back
 	busy    bool // a job for it is queued or runs
 	offered *peer
 	offerAt time.Time
@@ -84,6 +85,7 @@ func newMany(n *Node, saved Saved) *many {
 				k.had(n.self, i)
 			}
 		}
+		k.groups[i].pinned = slices.Contains(saved.Pinned, g.Key)
 		if slices.Contains(saved.Idle, g.Key) {
 			k.groups[i].held = true // on paper: another node may have had it since
 		}
@@ -138,6 +140,9 @@ func (k *many) report(info string) {
 
 // class is the summary in the original's words.
 func (k *many) class() Class {
+	if k.pair() != nil {
+		return k.pairClass()
+	}
 	var c Class
 	own, ownHeld := 0, 0
 	for i, g := range k.n.cfg.Groups {
@@ -170,6 +175,10 @@ func (k *many) starting(p *peer, m *message.Message) {
 	}
 	if k.n.newestReport(p, m) { // its report may have overtaken it
 		p.res.stable = false
+	}
+	if k.pair() != nil && p.picture.at.IsZero() {
+		k.report("partition") // The answer shows which policy the peer supports.
+		return
 	}
 	k.report("")
 }
@@ -215,6 +224,7 @@ func (k *many) resource(p *peer, m *message.Message) {
 		if k.has(p, i) {
 			k.had(p, i)
 			g.lost = false
+			g.away = g.away && (g.held || k.pair() == nil) // The peer has pinned it, and this node is its only failover target.
 			if g.offered == p {
 				g.offered, placed = nil, true
 			}
@@ -298,6 +308,9 @@ func (k *many) proved(p *peer) {
 }
 
 func (k *many) restarted(p *peer) {
+	if k.pair() != nil {
+		p.noteDoubt(k.n.now) // If there is any, classic takes over and resolves it.
+	}
 	held := p.res.many.held
 	for i := range k.groups {
 		if g := &k.groups[i]; g.last == p && g.lastEnd.IsZero() {
@@ -314,6 +327,7 @@ func (k *many) restarted(p *peer) {
 func (k *many) mayHold(p *peer) bool { return !p.shutDown() }
 
 func (k *many) takeOver(p *peer) {
+	p.doubt = doubt{}
 	for i := range k.groups {
 		g := &k.groups[i]
 		if k.has(p, i) {

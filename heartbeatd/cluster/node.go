@@ -163,7 +163,7 @@ func New(cfg Config, seed uint64, saved Saved) *Node {
 	case cfg.AutoFailback == FailbackLegacy:
 		n.policy = newLegacy(n, saved)
 	default:
-		n.policy = newClassic(n, saved)
+		n.policy = pairPolicy(n, saved)
 	}
 	n.recallLeft(cfg.Left)
 	n.recallPromises()
@@ -212,6 +212,8 @@ func (n *Node) Step(now time.Time, ev Event) []Action {
 		if n.policy.mayAsk() {
 			n.send(message.New("t", "ask_resources", "rsc_hold", ev.Class.String(), "info", "me"))
 		}
+	case MoveGroup:
+		n.moveGroup(ev)
 	case GroupChanged:
 		n.groupChanged(ev)
 	case JobDone:
@@ -300,6 +302,7 @@ func (n *Node) timers() {
 	}
 	n.fenceTimers()
 	n.quorumTimers()
+	n.choosePolicy()
 	n.policy.timers()
 	n.newGroupTimers()
 	n.shutdownTimers()

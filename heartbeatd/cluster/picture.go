@@ -43,6 +43,9 @@ type peerPicture struct {
 	tells  bool // people are told of changes there
 	waits  bool // it has a FenceDelay
 
+	perGroup     bool // it has Config.PerGroup
+	placesGroups bool // its last report lists single groups
+
 	noSettings bool // it tells nothing of its haext.cf
 }
 
@@ -111,6 +114,7 @@ func (n *Node) hearPicture(p *peer, m *message.Message) {
 	pic.ails = readTroubles(m.Get(fieldAils))
 	readKinds(m.Get(fieldKinds), pic.ails)
 	pic.tells = slices.Contains(strings.Fields(same), sameAlerts)
+	pic.perGroup = slices.Contains(strings.Fields(same), samePerGroup)
 	n.compare(p, same)
 	if len(runs) != len(n.cfg.Groups) || pic.differs(sameResources) {
 		pic.runs = ""

@@ -35,15 +35,16 @@ type policy interface {
 	couldLeave(group int) bool                                 // another node may have a group that runs here, now
 	leave(group int)                                           // it shall; those of together go with it
 	together(group int) []int
-	returns(group int) bool // it goes home by itself
-	offered(group int) bool // no other node is asked to take it, should it not start here
-	moving() bool           // a hand-over is under way
-	rest()                  // maintenance begins
-	resume()                // it is over: what does not run of ours is started
-	asFound()               // it is over before communication is up: only what runs is ours
-	aside(p *peer)          // p is dead, and this node takes nothing from it
-	stop()                  // graceful stop: release everything, then n.released
-	idle() bool             // nothing is in motion: a reload may happen
+	givable(class Class) (holds, now bool) // whether this node holds groups of the class, and can hand them over now
+	returns(group int) bool                // it goes home by itself
+	offered(group int) bool                // no other node is asked to take it, should it not start here
+	moving() bool                          // a hand-over is under way
+	rest()                                 // maintenance begins
+	resume()                               // it is over: what does not run of ours is started
+	asFound()                              // it is over before communication is up: only what runs is ours
+	aside(p *peer)                         // p is dead, and this node takes nothing from it
+	stop()                                 // graceful stop: release everything, then n.released
+	idle() bool                            // nothing is in motion: a reload may happen
 	saved() Saved
 	timers()
 	next() time.Time
@@ -80,6 +81,7 @@ func (base) startedByHand([]int)                                       {}
 func (base) couldLeave(int) bool                                       { return false }
 func (base) leave(int)                                                 {}
 func (base) together(g int) []int                                      { return []int{g} }
+func (base) givable(Class) (holds, now bool)                           { return false, false }
 func (base) returns(int) bool                                          { return false }
 func (base) offered(int) bool                                          { return false }
 func (base) moving() bool                                              { return false }

@@ -26,7 +26,7 @@ func (k *many) recoverer(p *peer) bool {
 	if k.n.handsOff() || p.isLeft() {
 		return false
 	}
-	if p.wasFenced() {
+	if p.wasFenced() || k.pair() != nil {
 		return true
 	}
 	if k.state == resInit || k.state == resStarting {

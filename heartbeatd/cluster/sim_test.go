@@ -37,6 +37,7 @@ func (w *simWorld) play() *simWorld {
 	w.fallIll(chaos)
 	w.maintenance(chaos)
 	w.quorumFaults(chaos)
+	w.perGroup.operate(chaos)
 	w.RunUntil(chaos)
 	w.heal()
 	rest := w.Now() + 40*time.Second + 2*w.base.Initdead

@@ -146,6 +146,7 @@ func (w *simWorld) checkRest() {
 			w.fail("H2: %s is not stable at the end: %s standby %q", n.name, v.ResState, v.Standby)
 		}
 	}
+	w.perGroup.check()
 	w.checkPicture()
 	w.checkAlerts()
 	for g, gr := range w.base.Groups {

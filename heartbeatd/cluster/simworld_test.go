@@ -50,7 +50,8 @@ type simWorld struct {
 
 	services *simServices
 	alerts   simAlerts
-	quorum   *simQuorum // nil: no_quorum ignore
+	quorum   *simQuorum   // nil: no_quorum ignore
+	perGroup *simPerGroup // nil: no node ever has failover per-group
 
 	simDuel
 
@@ -153,6 +154,9 @@ func newSimWorld(seed uint64, m mutation, tracing bool) *simWorld {
 // draw makes the cluster of this seed.
 func (w *simWorld) draw() {
 	count := []int{2, 2, 2, 2, 2, 2, 3, 3, 3, 4, 5, 1}[w.Intn(12)]
+	if w.perGroup != nil {
+		count = 2
+	}
 	ka := []time.Duration{100, 500, 1000, 1000}[w.Intn(4)] * time.Millisecond
 	dead := time.Duration(3+w.Intn(4)) * ka
 	dead += ka / 2
@@ -172,6 +176,9 @@ func (w *simWorld) draw() {
 	}
 	if w.Chance(0.3) {
 		c.AutoFailback = FailbackOn
+	}
+	if w.perGroup != nil && c.AutoFailback == FailbackLegacy {
+		c.AutoFailback = FailbackOff
 	}
 	for i := range count {
 		c.Nodes = append(c.Nodes, fmt.Sprintf("node%d", i+1))
@@ -223,6 +230,7 @@ func (n *simNode) startWith(saved Saved, again bool) {
 	c.UUID[0], c.Host = byte(n.i+1), fmt.Sprint(n.name, "@", int64(n.downAt))
 	c.Left, c.Promises = n.maint.others, n.promises
 	n.readLines(&c)
+	c.PerGroup = w.perGroup.has(n)
 	c.Quorum.Mind, c.Quorum.Unwritten = n.mind, n.unwritten
 	n.asker = quorum.Asker{Node: n.name, Run: n.gen}
 	if saved.Confirmed.IsZero() {

@@ -42,6 +42,7 @@ func (n *Node) View() View {
 	n.viewFailedStops(&v)
 	n.viewWait(&v)
 	n.viewFailback(&v)
+	n.viewFailover(&v)
 	v.Failures = mapList(n.failedOps.AddStarts(mapList(v.Failures, importFailure)), exportFailure)
 	n.viewQuorum(&v)
 	n.jobs.gate.view(&v)

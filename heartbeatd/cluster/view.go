@@ -20,6 +20,7 @@ type View struct {
 	Shutdown   bool      `json:"shutdown"` // a graceful stop has begun
 
 	AutoFailback string `json:"auto_failback"`  // on, off, legacy
+	Failover     string `json:"failover"`       // per-group, or per-node if all groups of a preferred node move together
 	ResState     string `json:"resource_state"` // init, starting, bothstarting, rscrcvd, stable, shutdown
 	Holds        string `json:"holds"`          // none, local, foreign, all (ours, cl_status's classes)
 	Stable       bool   `json:"stable"`         // false: cl_status rscstatus says "transition"

@@ -37,6 +37,7 @@ type Ext struct {
 	FailbackDelay time.Duration // a home that is back gets its groups after so long
 	WaitForPeer   time.Duration // nothing is taken over from a node that was never heard, for so long after a start
 	Prefer        []PreferLine
+	PerGroup      bool // failover per-group: two nodes place each group on its own
 
 	RunsEverywhere []Word // resources that are not reported when they run on a node that does not own them
 
@@ -63,6 +64,7 @@ var ExtDirectives = []Directive{
 	{Name: "arp_repeat", Once: true, Syntax: "TIME", Default: "60", Doc: "interval at which the virtual IPs are announced again; 0 disables that"},
 	{Name: "emergency", Once: true, Syntax: "reboot|exit|log", Default: "reboot", Doc: "what to do when a resource cannot be stopped, or a failfast program ends"},
 	{Name: "metrics", Once: true, Own: true, Whole: true, Syntax: "ADDRESS:PORT", Doc: "address and port on which Prometheus metrics are served"},
+	{Name: "failover", Once: true, Own: true, Syntax: "per-node|per-group", Default: "per-node", Doc: "with two nodes: whether all groups of a preferred node move together, or each group on its own"},
 	{Name: "failback_delay", Once: true, Syntax: "TIME", Default: "0", Doc: "with auto_failback on: how long a node must be active before its groups fail back; their DRBD disks must also be UpToDate"},
 	{Name: "wait_for_peer", Once: true, Syntax: "TIME|forever", Default: "0", Doc: "how long to wait after startup for a peer that has not been seen, before taking over its groups"},
 	{Name: "prefer", Whole: true, Syntax: "GROUP NODE... [only]", Doc: "with three or more nodes: the order of failover targets after the group's preferred node"},
@@ -96,6 +98,7 @@ var extSet = map[string]func(e *Ext, v string) string{
 	"arp_repeat":      extTime(func(e *Ext) *time.Duration { return &e.ARPRepeat }, 0),
 	"failback_delay":  extTime(func(e *Ext) *time.Duration { return &e.FailbackDelay }, 0),
 	"wait_for_peer":   waitForPeer,
+	"failover":        extWord(func(e *Ext, v string) { e.PerGroup = v == "per-group" }, "per-node", "per-group"),
 	"emergency":       extWord(func(e *Ext, v string) { e.Emergency = v }, "reboot", "exit", "log"),
 }
 

@@ -124,6 +124,18 @@ func (h *Haresources) distinctKeys(groups []int) string {
 	return "add the preferred node: write " + strings.Join(keys, " or ")
 }
 
+// GroupCalled returns the index of the one group that a name, a key or NODE/KEY refers to.
+func (h *Haresources) GroupCalled(word string) (int, error) {
+	switch groups := h.groupsCalled(word); len(groups) {
+	case 0:
+		return 0, fmt.Errorf("%q is neither the name nor the first resource of a group; %s", word, h.listGroups())
+	case 1:
+		return groups[0], nil
+	default:
+		return 0, fmt.Errorf("%q is the first resource of %d groups; %s", word, len(groups), h.distinctKeys(groups))
+	}
+}
+
 // groupsCalled returns the groups that a name, a key or NODE/KEY refers to.
 func (h *Haresources) groupsCalled(word string) []int {
 	if i := slices.IndexFunc(h.Groups, func(g Group) bool { return g.Name == word }); i >= 0 && word != "" {

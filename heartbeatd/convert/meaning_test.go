@@ -26,7 +26,7 @@ func TestPacemakerMeaning(t *testing.T) {
 		"restart is default":    {source: web + " on-fail=restart\n", has: "monitor nginx", lacks: "action=restart"},
 		"endless restarts":      {source: web + " meta migration-threshold=5000\n", lost: "keeps trying on the same node"},
 		"only a deep check":     {source: web + " OCF_CHECK_LEVEL=10\n", has: "monitor nginx", lost: "only the basic check runs"},
-		"shared failover":       {source: web + "\nprimitive s lsb:s\n", lost: "a failure of one of them moves all of them"},
+		"separate failover":     {source: web + "\nprimitive s lsb:s\n", has: "failover per-group"},
 		"label in nic":          {source: crmNodes + "primitive v IPaddr2 params ip=192.0.2.10 nic=eth0:web\n", has: "192.0.2.10//eth0:web"},
 		"label without nic":     {source: crmNodes + "primitive v IPaddr2 params ip=192.0.2.10 iflabel=web\n", has: "::iflabel=web"},
 		"exclusive volumes":     {source: crmNodes + "primitive l LVM params volgrpname=vg exclusive=true\n", lost: "takes no lock"},

@@ -169,18 +169,13 @@ func (w *writer) runsAgent(n int) bool {
 	return strings.HasPrefix(strings.Fields(w.resources[len(w.resources)-1].text)[n], "OCF::")
 }
 
-// sharedFailover reports groups that failed over separately, and now do so together. With two nodes, the protocol of
-// Heartbeat can only move all groups of one preferred node.
-func (w *writer) sharedFailover() {
-	if len(w.c.Nodes) != 2 {
-		return
+// separateFailover keeps groups of one preferred node failing over on their own, as they did in the source.
+func (w *writer) separateFailover() {
+	shares := func(node string) bool {
+		return len(slices.DeleteFunc(slices.Clone(w.resources), func(l line) bool { return l.row.home != node })) > 1
 	}
-	for _, node := range w.c.Nodes {
-		groups := slices.DeleteFunc(slices.Clone(w.resources), func(l line) bool { return l.row.home != node })
-		if len(groups) > 1 && slices.ContainsFunc(w.monitors, func(m watched) bool { return m.row.home == node && !strings.Contains(m.text, "action=") }) {
-			w.leave(Place{len(w.c.Sources), 0}, "separate failover of the "+strconv.Itoa(len(groups))+" groups that prefer "+node,
-				"in a two-node cluster, a failure of one of them moves all of them")
-		}
+	if len(w.c.Nodes) == 2 && slices.ContainsFunc(w.c.Nodes, shares) {
+		w.ext = append(w.ext, line{text: "failover per-group", note: "each group fails over on its own"})
 	}
 }
 

@@ -78,7 +78,7 @@ func (c *Cluster) Files(m Machine) (files []File, left int) {
 	w.fencing()
 	w.haresources()
 	w.name()
-	w.sharedFailover()
+	w.separateFailover()
 	w.dependences()
 	w.alerts()
 	w.audit()

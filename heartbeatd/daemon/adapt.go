@@ -119,7 +119,8 @@ func has(g resource.Group, word string) bool {
 // heldBy is what the next run must know: what runs here, and the haresources by which it was
 // started.
 func (d *Daemon) heldBy(s cluster.Saved) state.Held {
-	h := state.Held{Class: s.Held.String(), Took: s.Took.String(), Groups: s.Groups, Idle: s.Idle, Dead: s.Dead}
+	h := state.Held{Class: s.Held.String(), Took: s.Took.String(), Groups: s.Groups, Idle: s.Idle, Dead: s.Dead,
+		PerGroup: s.PerGroup, Pinned: s.Pinned}
 	for _, g := range d.groups {
 		line := state.HeldGroup{Home: g.Node, Runs: slices.Contains(s.Groups, g.Key())}
 		for _, r := range g.Resources {

@@ -39,6 +39,7 @@ type MediumStatus struct {
 //	debug [LEVEL]     the debug level, or a new one
 //	standby CLASS     as hb_standby
 //	takeover CLASS    as hb_takeover
+//	move here|away GROUP   as hb_takeover GROUP and hb_standby GROUP
 //	reload            as SIGHUP, but a refusal is the reply
 //	takegroup, givegroup KEY MARK CALLER   as ResourceManager, see byhand.go
 //	fences            what hb_check --fence has noted of the STONITH devices is read
@@ -99,6 +100,8 @@ func (d *Daemon) handle(ctx context.Context, p ctl.Peer, verb string, args []str
 			d.post(cluster.FromScript{Frame: m.AppendText(nil, nil, false)})
 		}
 		return nil, nil
+	case "move":
+		return nil, d.moveGroup(ctx, args)
 	case "off":
 		if len(args) != 1 || !slices.Contains(d.conf.HA.Nodes, args[0]) || args[0] == d.conf.HA.Node {
 			return nil, fmt.Errorf("usage: off NODE, where NODE is another node in ha.cf")

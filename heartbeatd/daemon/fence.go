@@ -2,7 +2,6 @@ package daemon
 
 import (
 	"context"
-	"errors"
 	"path/filepath"
 
 	"example.org/classicha.git/heartbeatd/cluster"
@@ -44,17 +43,8 @@ func (d *Daemon) fence(node string, id uint64) {
 
 // declareOff answers hb_takeover --off. It returns the reason if the core refuses.
 func (d *Daemon) declareOff(ctx context.Context, node string) error {
-	refusal := make(chan error, 1)
-	d.call(func() {
-		refusal <- d.node.CheckOff(node)
-		d.step(cluster.IsOff{Node: node})
+	return d.command(ctx, func() error {
+		defer d.step(cluster.IsOff{Node: node})
+		return d.node.CheckOff(node)
 	})
-	select {
-	case err := <-refusal:
-		return err
-	case <-d.done:
-		return errors.New("heartbeat is stopping")
-	case <-ctx.Done():
-		return ctx.Err()
-	}
 }

@@ -387,7 +387,7 @@ func (d *Daemon) saved(core cluster.Config) cluster.Saved {
 		s.Took, _ = cluster.ParseClass(h.Took)
 		s.Groups, s.Idle = h.Groups, h.Idle
 		s.Services, s.FailedStops = savedServices(h.Services), savedFailedStops(h.FailedStops)
-		s.Dead = h.Dead
+		s.Dead, s.PerGroup, s.Pinned = h.Dead, h.PerGroup, h.Pinned
 		if len(h.Lines) > 0 {
 			d.changedGroups(h.Lines, &s)
 		}

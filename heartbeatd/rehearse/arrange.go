@@ -45,9 +45,14 @@ func (w *World) Arrange(s *timeline.Scene) {
 	}
 }
 
+// groupOf returns the index of a recorded group, or -1.
+func (w *World) groupOf(p timeline.Placed) int {
+	return slices.IndexFunc(w.s.Config.Groups, func(g cluster.Group) bool { return g.Key == w.s.Config.Secrets.Resolve(p.Key) && g.Home == p.Home })
+}
+
 // wrongOwner is the machine that has the group instead of the recorded one, or nil.
 func (w *World) wrongOwner(p timeline.Placed) *machine {
-	g := slices.IndexFunc(w.s.Config.Groups, func(g cluster.Group) bool { return g.Key == w.s.Config.Secrets.Resolve(p.Key) && g.Home == p.Home })
+	g := w.groupOf(p)
 	if g < 0 || p.Owner == "" {
 		return nil
 	}
@@ -68,7 +73,11 @@ func (w *World) move(p timeline.Placed) {
 		if m.name == p.Home {
 			class = cluster.HoldLocal
 		}
-		m.event(cluster.Standby{Class: class})
+		if w.s.Config.PerGroup {
+			m.event(cluster.MoveGroup{Group: w.groupOf(p)})
+		} else {
+			m.event(cluster.Standby{Class: class})
+		}
 		w.Rest()
 	}
 }

@@ -186,6 +186,9 @@ func (a *Answers) haext() string {
 	var t text
 	a.nameGroups(&t)
 	t.explained("monitor all", "restart a failed resource; fail over if that does not help, or if the client link is lost")
+	if len(a.Nodes) == 2 && !a.sets("auto_failback", "legacy") {
+		t.explained("failover per-group", "a failed group moves alone; the other groups stay where they are")
+	}
 	all := slices.Concat(a.Services, a.otherResources())
 	var same []string
 	for i, word := range all {

@@ -57,6 +57,7 @@ type drill struct {
 	socket         string
 	group, node    string // its key; this node
 	class          string // that moves with it
+	alone          string // NODE/KEY if the group moves on its own
 	ask            func(ctx context.Context) error
 	port           string // of --tcp without a host, until the group is known
 	wait           time.Duration
@@ -125,20 +126,14 @@ func (d *drill) prepare(v cluster.View) bool {
 		return false
 	}
 	d.group = publicName(d.group)
-	i := slices.IndexFunc(v.Groups, func(g cluster.GroupView) bool {
-		return g.Key == d.group || g.Label() == d.group || g.Home+"/"+g.Key == d.group
-	})
-	var keys []string
-	for _, g := range v.Groups {
-		keys = append(keys, g.Label())
-	}
+	i := slices.IndexFunc(v.Groups, func(g cluster.GroupView) bool { return isCalled(g, d.group) })
 	switch {
 	case d.group == "" && len(v.Groups) == 1:
 		i = 0
 	case i < 0 && d.group == "":
-		return no("name the group to switch over; the groups are %s", strings.Join(keys, ", "))
+		return no("name the group to switch over; the groups are %s", groupLabels(&v))
 	case i < 0:
-		return no("unknown group %q; the groups are %s", d.group, strings.Join(keys, ", "))
+		return no("unknown group %q; the groups are %s", d.group, groupLabels(&v))
 	}
 	g := v.Groups[i]
 	d.group = g.Label()
@@ -159,6 +154,9 @@ func (d *drill) prepare(v cluster.View) bool {
 	if g.Home == v.Node {
 		d.class = "local"
 	}
+	if v.Failover == cluster.FailoverPerGroup {
+		d.alone = g.Home + "/" + g.Key
+	}
 	well := true
 	for _, why := range inTheWay(v, g) {
 		well = no("%s", why)
@@ -172,7 +170,8 @@ func (d *drill) prepare(v cluster.View) bool {
 	}
 	var along []string
 	for _, o := range v.Groups {
-		if o.Owner == g.Owner && (o.Home == v.Node) == (g.Home == v.Node) {
+		sameClass := o.Owner == g.Owner && (o.Home == v.Node) == (g.Home == v.Node)
+		if o.Key == g.Key && o.Home == g.Home || sameClass && d.alone == "" {
 			along = append(along, strings.Join(o.Resources, " "))
 		}
 	}
@@ -261,18 +260,25 @@ func (d *drill) home(why error) int {
 	return drillFailed
 }
 
+// request asks the daemon for the switchover.
+func (d *drill) request(here bool) error {
+	switch {
+	case d.alone != "":
+		return requestMove(d.ctx, d.socket, d.alone, here)
+	case here:
+		return clusterMessage(message.New("t", "hb_takeover", "rsc_hold", d.class))
+	}
+	return clusterMessage(message.New("t", "ask_resources", "rsc_hold", d.class, "info", "me"))
+}
+
 // move has the group change places, and measures how long it was away.
 func (d *drill) move(here bool) (away string, err error) {
-	m := message.New("t", "hb_takeover", "rsc_hold", d.class)
-	if !here {
-		m = message.New("t", "ask_resources", "rsc_hold", d.class, "info", "me")
-	}
 	var p *prober
 	if d.ask != nil {
 		p = newProber(d.ctx, d.ask)
 		defer p.stop()
 	}
-	if err := clusterMessage(m); err != nil {
+	if err := d.request(here); err != nil {
 		return "", err
 	}
 	began := time.Now()

@@ -2,6 +2,7 @@ package tools
 
 import (
 	"bytes"
+	"fmt"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -9,6 +10,9 @@ import (
 	"testing"
 
 	"golang.org/x/sys/unix"
+
+	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/daemon/ctl"
 )
 
 // fifoReader makes a FIFO that HA_FIFO names and a reader for it, as the
@@ -41,12 +45,12 @@ func fifoReader(t *testing.T) (read func() string) {
 // heartbeat-behaviour 4, and the texts of the original scripts.
 func TestFIFOCommands(t *testing.T) {
 	read := fifoReader(t)
-	const standbyUsage = "/usr/share/heartbeat/hb_standby [all|foreign|local|failback]\n"
-	const takeoverUsage = "/usr/share/heartbeat/hb_takeover [all|foreign|local|failback]\n" +
+	const groupUsage = " GROUP   (a group's name in haext.cf, or its first resource)\n"
+	const standbyUsage = "/usr/share/heartbeat/hb_standby [all|foreign|local|failback]\n/usr/share/heartbeat/hb_standby" + groupUsage
+	const takeoverUsage = "/usr/share/heartbeat/hb_takeover [all|foreign|local|failback]\n/usr/share/heartbeat/hb_takeover" + groupUsage +
 		"/usr/share/heartbeat/hb_takeover --off NODE   (declares that the unreachable NODE is powered off)\n"
-	noName := func(name string) string {
-		return name + " takes no group name: it selects groups by their preferred node, which is the first word of their line in haresources. See " + name + "(8).\n"
-	}
+	_, noDaemon := ctl.View(t.Context(), config.ControlSocket)
+	noName := func(name string) string { return fmt.Sprintf("%s: %v\n", name, noDaemon) }
 	commands := map[string]func([]string, *bytes.Buffer, *bytes.Buffer) int{
 		"hb_standby":   func(a []string, o, e *bytes.Buffer) int { return HbStandby(a, o, e) },
 		"hb_takeover":  func(a []string, o, e *bytes.Buffer) int { return HbTakeover(a, o, e) },

@@ -18,6 +18,9 @@ import (
 // program's name. It returns the exit code: 0 as soon as the daemon has the
 // request.
 func HbStandby(args []string, stdout, stderr io.Writer) int {
+	if namesGroup(args) {
+		return moveGroup("hb_standby", args[0], stdout, stderr)
+	}
 	class, ok := classArgument("hb_standby", args, stdout, stderr)
 	if !ok {
 		return 1
@@ -45,6 +48,9 @@ func HbStandby(args []string, stdout, stderr io.Writer) int {
 func HbTakeover(args []string, stdout, stderr io.Writer) int {
 	if len(args) > 0 && args[0] == "--off" {
 		return takeoverFromOff(args[1:], stderr)
+	}
+	if namesGroup(args) {
+		return moveGroup("hb_takeover", args[0], stdout, stderr)
 	}
 	class, ok := classArgument("hb_takeover", args, stdout, stderr)
 	if !ok {
@@ -110,11 +116,9 @@ func classArgument(name string, args []string, stdout, stderr io.Writer) (class 
 	}
 	fmt.Fprintln(stdout, "usage:")
 	_, _ = fmt.Fprintf(stderr, "%s [%s]\n", prog, strings.Join(holdClasses, "|"))
+	_, _ = fmt.Fprintf(stderr, "%s GROUP   (a group's name in haext.cf, or its first resource)\n", prog)
 	if name == "hb_takeover" {
 		_, _ = fmt.Fprintf(stderr, "%s --off NODE   (declares that the unreachable NODE is powered off)\n", prog)
-	}
-	if len(args) == 1 && !strings.HasPrefix(class, "-") {
-		_, _ = fmt.Fprintf(stderr, "%s takes no group name: it selects groups by their preferred node, which is the first word of their line in haresources. See %[1]s(8).\n", name)
 	}
 	return "", false
 }

@@ -14,7 +14,8 @@ type Config struct {
 	Fencing  replica.Fencing // of drbd.conf
 	Rate     uint32          // of a resync, KiB/s; 0: drawn
 	Failback cluster.Failback
-	Groups   int // each with a resource of its own
+	PerGroup bool // failover per-group
+	Groups   int  // each with a resource of its own
 	Serial   bool
 	Shared   bool // the replication uses the cable of eth
 	Signed   bool // authkeys: sha1, else crc

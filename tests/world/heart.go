@@ -48,7 +48,7 @@ func (w *World) cluster() {
 		Nodes: []string{"serv-a", "serv-b"}, Links: w.media,
 		Keepalive: w.c.Keepalive, Deadtime: w.c.Deadtime, Warntime: w.c.Deadtime / 2, Initdead: w.c.Initdead,
 		Deadping: w.c.Deadtime, MaxRexmitDelay: 250 * time.Millisecond, HopFudge: 1,
-		Keys: w.keys, LogBadPack: true, AutoFailback: w.c.Failback, Fencing: w.c.Stonith,
+		Keys: w.keys, LogBadPack: true, AutoFailback: w.c.Failback, Fencing: w.c.Stonith, PerGroup: w.c.PerGroup,
 	}
 	for g := range w.c.Groups {
 		words := []string{fmt.Sprintf("drbddisk::r%d", g), fmt.Sprintf("Filesystem::/dev/drbd%d::/data%d::ext4", g, g), fmt.Sprintf("10.0.0.%d", 10+g), fmt.Sprintf("app%d", g)}

@@ -88,6 +88,9 @@ func (c *Config) set(name, value string) (err error) {
 	case "stonith":
 		word(&n, "off", "on")
 		c.Stonith = n == 1
+	case "failover":
+		word(&n, "per-node", "per-group")
+		c.PerGroup = n == 1
 	case "serial":
 		word(&n, "off", "on")
 		c.Serial = n == 1

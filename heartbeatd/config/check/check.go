@@ -48,6 +48,7 @@ func Files(files config.Files, env Env) config.Findings {
 		k.monitors()
 		k.clientLinks()
 		k.placement()
+		k.perGroup()
 	}
 	k.summaries(files)
 	return k.found

@@ -78,7 +78,10 @@ func (s *storage) sharedResources() {
 			level := config.Warn
 			if p.group != q.group {
 				text = fmt.Sprintf("%s: the group in line %d also has %s: stopping one group would demote the device while the other group uses it", p.r.Raw, q.r.Pos.Line, q.r.Raw)
-				if s.home(p.group) != s.home(q.group) {
+				switch {
+				case s.home(p.group) == s.home(q.group) && s.c.Ext.PerGroup:
+					level, text = config.Fail, fmt.Sprintf("%s: the group in line %d also has %s, and with failover per-group it may run on the other node: only one node can be Primary", p.r.Raw, q.r.Pos.Line, q.r.Raw)
+				case s.home(p.group) != s.home(q.group):
 					level, text = config.Fail, fmt.Sprintf("%s: the group in line %d, which prefers another node, also has %s: only one node can be Primary", p.r.Raw, q.r.Pos.Line, q.r.Raw)
 				}
 			}

@@ -45,7 +45,7 @@ func (k *checker) monitors() {
 	case k.c.HA.AutoFailback == config.FailbackLegacy:
 		k.warn(at, "monitor: with auto_failback legacy, a failed monitor causes no failover, because that protocol has no switchover", "write auto_failback on or off in ha.cf, the same on all nodes")
 		return
-	case len(k.c.HA.Nodes) != 2:
+	case len(k.c.HA.Nodes) != 2 || k.c.Ext.PerGroup:
 		return
 	}
 	said := map[string]bool{}
@@ -59,7 +59,7 @@ func (k *checker) monitors() {
 		}
 		if m.Rule.Action == monitor.Failover && lines > 1 && !said[home] {
 			said[home] = true
-			k.add(config.Info, m.Pos, fmt.Sprintf("monitor: the %d groups of %s fail over together when one of them fails: a two-node cluster always moves all groups of a preferred node at once", lines, home), "")
+			k.add(config.Info, m.Pos, fmt.Sprintf("monitor: the %d groups of %s fail over together when one of them fails: with \"failover per-group\" in haext.cf, only the failed group would move", lines, home), "")
 		}
 	}
 }
@@ -72,6 +72,18 @@ func (k *checker) placement() {
 	for _, s := range k.c.Ext.Statements {
 		if s.Name == "failback_delay" {
 			k.warn(s.Pos, fmt.Sprintf("failback_delay has no effect with auto_failback %s, because there is no automatic failback", k.c.HA.AutoFailback), "remove the line, or write auto_failback on in ha.cf")
+		}
+	}
+}
+
+// perGroup warns if "failover per-group" cannot be enforced.
+func (k *checker) perGroup() {
+	if !k.c.Ext.PerGroup || len(k.c.HA.Nodes) != 2 || k.c.HA.AutoFailback != config.FailbackLegacy {
+		return
+	}
+	for _, s := range k.c.Ext.Statements {
+		if s.Name == "failover" {
+			k.warn(s.Pos, "failover per-group is not enforced with auto_failback legacy", "write auto_failback on or off in ha.cf, the same on both nodes")
 		}
 	}
 }

@@ -23,6 +23,9 @@ type Held struct {
 	Took   string   `json:"took"` // those of them that were taken over from a dead node
 	Groups []string `json:"groups"`
 	Idle   []string `json:"idle,omitempty"` // in maintenance: held, and not running
+	// PerGroup is set if two nodes were placing each group on its own. Pinned lists the groups that do not fail back.
+	PerGroup bool     `json:"per_group,omitempty"`
+	Pinned   []string `json:"pinned,omitempty"`
 	// Lines is the haresources that the groups were started by; none from earlier versions.
 	Lines []HeldGroup `json:"lines,omitempty"`
 	// Services is those with monitors that have failed; none from earlier versions.

@@ -1,0 +1,67 @@
+package tools
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"time"
+
+	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/daemon/ctl"
+)
+
+// namesGroup reports whether the arguments of hb_standby or hb_takeover are meant as the name of a group.
+func namesGroup(args []string) bool {
+	return len(args) == 1 && !slices.Contains(holdClasses, args[0]) && !strings.HasPrefix(args[0], "-")
+}
+
+// moveGroup is hb_standby GROUP and hb_takeover GROUP. A word that is not a group gets Heartbeat's usage message.
+func moveGroup(command, word string, stdout, stderr io.Writer) int {
+	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
+	defer cancel()
+	v, err := ctl.View(ctx, config.ControlSocket)
+	if err == nil && !hasGroup(&v, publicName(word)) {
+		err = fmt.Errorf("unknown group %q; the groups are %s", publicName(word), groupLabels(&v))
+	}
+	if err != nil {
+		classArgument(command, []string{publicName(word)}, stdout, stderr)
+		return fail(stderr, command, err)
+	}
+	here := command == "hb_takeover"
+	if err := checkSwitchover(command, config.ControlSocket, here, stderr); err != nil {
+		return fail(stderr, command, err)
+	}
+	if err := requestMove(ctx, config.ControlSocket, word, here); err != nil {
+		return fail(stderr, command, err)
+	}
+	return 0
+}
+
+// requestMove asks the daemon to switch one group over to this node, or away from it.
+func requestMove(ctx context.Context, socket, group string, here bool) error {
+	direction := "away"
+	if here {
+		direction = "here"
+	}
+	return ctl.Do(ctx, socket, nil, "move", direction, group)
+}
+
+// isCalled reports whether a word is the name of a group, its key, or NODE/KEY.
+func isCalled(g cluster.GroupView, word string) bool {
+	return g.Key == word || g.Label() == word || g.Home+"/"+g.Key == word
+}
+
+func hasGroup(v *cluster.View, word string) bool {
+	return slices.ContainsFunc(v.Groups, func(g cluster.GroupView) bool { return isCalled(g, word) })
+}
+
+func groupLabels(v *cluster.View) string {
+	var labels []string
+	for _, g := range v.Groups {
+		labels = append(labels, g.Label())
+	}
+	return strings.Join(labels, ", ")
+}
