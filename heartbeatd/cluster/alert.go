@@ -96,12 +96,11 @@ func (n *Node) alertSnapshot() *notify.Snapshot {
 }
 
 // tellReset: a reset that this node tried has ended. It is tried until it works; the first failure is told.
-func (n *Node) tellReset(p *peer, s *fenceState, result string) {
+func (n *Node) tellReset(p *peer, failedBefore bool, result string) {
 	switch {
 	case result == "OK":
 		n.alert(Alert{Event: AlertResetDone, Node: p.name, Reason: p.name + " was fenced (STONITH)"})
-	case !s.told:
-		s.told = true
+	case !failedBefore:
 		n.alert(Alert{Event: AlertResetFailed, Node: p.name, Reason: p.name + " could not be fenced (STONITH): the failover of its groups is blocked, and fencing is being retried"})
 	}
 }

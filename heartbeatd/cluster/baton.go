@@ -180,7 +180,7 @@ func (b *baton) watchWitness(p *peer) {
 			n.alert(a)
 		}
 	}
-	if n.mayBeClone() {
+	if n.clones.MayBeClone() {
 		return
 	}
 	do, every := quorum.Look, b.every()

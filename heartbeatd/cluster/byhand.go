@@ -37,7 +37,7 @@ func (v Verdict) String() string {
 
 func (n *Node) byHand(ev ByHand) {
 	answer := func(v Verdict, text string) { n.do(ByHandDone{ID: ev.ID, Verdict: v, Text: text}) }
-	name := n.groupLabels(ev.Groups)
+	name := n.cfg.groupLabels(ev.Groups)
 	w, owner := n.whoseAll(ev.Groups)
 	if n.mutated(obeyScripts) {
 		w, ev.From = ours, FromPerson
@@ -131,17 +131,17 @@ func (n *Node) whoseAll(groups []int) (w whose, owner string) {
 	return w, ""
 }
 
-func (n *Node) groupLabels(groups []int) string {
+func (c *Config) groupLabels(groups []int) string {
 	var labels []string
 	for _, g := range groups {
-		labels = append(labels, n.cfg.Groups[g].Label())
+		labels = append(labels, c.Groups[g].Label())
 	}
 	return strings.Join(labels, ", ")
 }
 
-func (n *Node) keysOf(groups []int) (keys []string) {
+func (c *Config) keysOf(groups []int) (keys []string) {
 	for _, g := range groups {
-		keys = append(keys, n.cfg.Groups[g].Key)
+		keys = append(keys, c.Groups[g].Key)
 	}
 	return keys
 }

@@ -48,7 +48,7 @@ func (n *Node) carrierTimers() {
 
 func (c *classic) switchTarget(g int, acceptable func(*peer) bool) *peer {
 	class := c.classOf(g)
-	if c.held&class == 0 || c.contested || !c.mayGive() || c.otherHas(class) || !acceptable(c.other) {
+	if !c.movable(class) || !acceptable(c.other) {
 		return nil
 	}
 	return c.other
@@ -80,7 +80,7 @@ func (c *classic) refusesBlindFailback(p *peer, class Class) bool {
 }
 
 func (k *many) switchTarget(i int, acceptable func(*peer) bool) *peer {
-	if g := &k.groups[i]; k.state != resStable || !g.held || g.busy || k.frozen(i) {
+	if !k.movable(i) {
 		return nil
 	}
 	return k.firstOf(i, func(p *peer) bool { return p != k.n.self && acceptable(p) })

@@ -33,8 +33,8 @@ func (k *many) ready(p *peer) bool {
 
 // first is the node that ought to run group i. A node without carrier gets it only if no other node can.
 func (k *many) first(i int) *peer {
-	if k.n.allSendCarrier() {
-		if p := k.firstOf(i, func(p *peer) bool { return !k.n.lacksCarrier(p, i) }); p != nil {
+	if k.n.carriers.AllKnown() {
+		if p := k.firstOf(i, func(p *peer) bool { return !k.n.carriers.Lacks(p.index, i) }); p != nil {
 			return p
 		}
 	}

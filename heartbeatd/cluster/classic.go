@@ -197,7 +197,7 @@ func (c *classic) report(info string) {
 
 // failedKeys lists the groups that could not be started here.
 func (c *classic) failedKeys() string {
-	return strings.Join(c.n.keysOf(c.n.groupsIn(GroupFailed)), " ")
+	return strings.Join(c.n.cfg.keysOf(c.n.groupsIn(GroupFailed)), " ")
 }
 
 func (c *classic) starting(p *peer, m *message.Message) {
@@ -445,7 +445,7 @@ func (c *classic) idle() bool {
 func (c *classic) saved() Saved {
 	// What an earlier run left behind, and was not settled yet, is no more ours for the next.
 	s := Saved{Held: c.held, Took: c.took, Found: c.adopted != HoldNone}
-	s.Groups = c.n.keysOf(c.n.groupsLeft())
+	s.Groups = c.n.cfg.keysOf(c.n.groupsLeft())
 	return s
 }
 

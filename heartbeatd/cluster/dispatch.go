@@ -1,7 +1,10 @@
 package cluster
 
 import (
+	"example.org/classicha.git/heartbeatd/cluster/internal/filecompare"
 	"example.org/classicha.git/heartbeatd/cluster/internal/member"
+	"example.org/classicha.git/heartbeatd/cluster/internal/notify"
+	"example.org/classicha.git/heartbeatd/cluster/internal/stray"
 	"example.org/classicha.git/heartbeatd/message"
 )
 
@@ -46,14 +49,14 @@ func (n *Node) dispatch(p *peer, m *message.Message) {
 			p.Apply(member.ShutdownDone)
 			n.baton.goodbye(p, m)
 		}
-	case typeCompare:
-		n.compareRequested(p, m)
-	case typeCompared:
-		n.compared(p, m)
-	case typeFilesRequest:
-		n.filesRequested(p, m)
-	case typeFilesPiece:
-		n.filesPieceReceived(p, m)
+	case stray.TypeCompare:
+		n.strays.CompareRequested(p.index, m)
+	case stray.TypeCompared:
+		n.strays.Compared(p.index, m)
+	case filecompare.TypeRequest:
+		n.files.Requested(p.index, m)
+	case filecompare.TypePiece:
+		n.files.PieceReceived(p.index, m)
 	case typeCleanup:
 		if p != n.self {
 			n.forget(m.Get("resource"))
@@ -62,9 +65,9 @@ func (n *Node) dispatch(p *peer, m *message.Message) {
 		if p != n.self {
 			n.forgetLinks(m.Get("link"))
 		}
-	case typeTold:
+	case notify.TypeTold:
 		if p != n.self {
-			n.toldElsewhere(p, m)
+			n.alerts.Told(n.alertSnapshot(), p.index, seqOf(m), m)
 		}
 	case "stonith":
 		n.fencingEndsStops(m)
@@ -80,7 +83,7 @@ func (n *Node) dispatch(p *peer, m *message.Message) {
 		n.clientStatus(p, m)
 	case "num_ping_nodes", "abort_giveup", "you_are_dead":
 		if n.cfg.Ipfail {
-			n.ipfailMessage(p, t, m)
+			n.ipfail.Receive(p.index, seqOf(m), m)
 		} else {
 			n.do(Deliver{Msg: m})
 		}

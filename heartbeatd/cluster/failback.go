@@ -16,7 +16,7 @@ func (n *Node) ripeAt(home *peer) time.Time { return home.activeAt.Add(n.cfg.Fai
 
 // mayReturn tells whether groups may go home now.
 func (n *Node) mayReturn(home *peer, groups []int) bool {
-	if !n.carrierAllowsFailback(home, groups) {
+	if !n.carriers.AllowsFailback(home.index, groups) {
 		return false
 	}
 	if n.cfg.FailbackDelay == 0 {
@@ -28,7 +28,7 @@ func (n *Node) mayReturn(home *peer, groups []int) bool {
 	if (n.now.Before(n.ripeAt(home)) || !n.wholeFor(groups)) && !n.mutated(returnAtOnce) {
 		return false
 	}
-	n.log(Info, "group %s fails back to %s, which has been active for %s", n.groupLabels(groups), home.name, n.now.Sub(home.activeAt).Round(time.Second))
+	n.log(Info, "group %s fails back to %s, which has been active for %s", n.cfg.groupLabels(groups), home.name, n.now.Sub(home.activeAt).Round(time.Second))
 	return true
 }
 
@@ -37,7 +37,7 @@ func (n *Node) wholeFor(groups []int) bool {
 	for _, g := range groups {
 		in[g] = true
 	}
-	return len(n.mirrorTroubles(func(g int) bool { return in[g] })) == 0
+	return len(mapList(n.mirrors.Of(n.layout, func(g int) bool { return in[g] }).LostRedundancy(), exportTrouble)) == 0
 }
 
 // failbackTimers lets the time stand still while somebody works on one of the two.

@@ -13,9 +13,6 @@ type fencing struct {
 	lastID uint64
 }
 
-// fenceState is what tellReset needs to know of a fence operation.
-type fenceState struct{ told bool }
-
 const fenceRetry = 5 * time.Second
 
 func (f *fencing) next() time.Time {
@@ -31,7 +28,7 @@ func (f *fencing) next() time.Time {
 // start resets p, or waits until it may be.
 func (f *fencing) start(p *peer) {
 	n := f.n
-	if n.handsOff() || n.awaited(p) || n.withdrawn != "" {
+	if n.handsOff() || n.peerWait.awaits(p) || n.withdrawn != "" {
 		return
 	}
 	s := p.RequestFence(n.now)
@@ -69,7 +66,7 @@ func (n *Node) fenceDone(ev FenceDone) {
 	if !ev.OK && n.fence.leftAlone(p, s) {
 		return
 	}
-	n.tellReset(p, &fenceState{told: s.Failed}, result)
+	n.tellReset(p, s.Failed, result)
 	if !ev.OK {
 		n.log(Error, "STONITH of %s failed.  Retrying...", p.name)
 		s.Failed, s.RetryAt = true, n.now.Add(fenceRetry)
@@ -112,7 +109,7 @@ func (f *fencing) fenced(p *peer, s *member.Fence) {
 func (n *Node) wantReset(p *peer) {
 	switch {
 	case p == nil || !p.failed() || !n.fence.enabled():
-	case p.isLeft(), n.awaited(p), n.returns(p): // These nodes may be serving, and are spared on purpose.
+	case p.isLeft(), n.peerWait.awaits(p), n.returns(p): // These nodes may be serving, and are spared on purpose.
 	case n.fencePending(p) || !n.baton.mayShoot(p):
 	case n.fence.resetInThisDeath(p):
 		n.do(WasReset{Node: p.name})
@@ -179,7 +176,7 @@ func (n *Node) returnedAfterPartition(p *peer, m *message.Message) {
 	n.log(Warn, "Deadtime value may be too small.")
 	n.log(Info, "See FAQ for information on tuning deadtime.")
 	n.log(Info, "URL: http://linux-ha.org/wiki/FAQ#Heavy_Load")
-	n.noticeReturn(p, m)
+	n.alerts.Returned(n.alertSnapshot(), p.index, seqOf(m))
 	if n.shutdown.phase == running {
 		n.policy.returned(p)
 	}

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+
+	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 )
 
 // This file puts the names that haext.cf gives to groups into texts for operators. The core, the wire and the state files
@@ -39,7 +41,7 @@ func (v *View) GroupNames() GroupNames {
 }
 
 func (names GroupNames) add(name string, keys ...string) {
-	keys = append(keys, withoutParameters(keys[0]))
+	keys = append(keys, model.WithoutParameters(keys[0]))
 	slices.Sort(keys)
 	for _, key := range slices.Compact(keys) {
 		if _, shared := names[key]; shared {
@@ -115,7 +117,7 @@ func (v *View) NameGroups() {
 // and the argument itself if it is a resource or empty.
 func (c *Config) resourcesMeant(typed string) (words []string) {
 	for _, g := range c.Groups {
-		if slices.ContainsFunc(g.Resources, func(r string) bool { return meant(typed, r) }) {
+		if slices.ContainsFunc(g.Resources, func(r string) bool { return model.Means(typed, r) }) {
 			words = []string{typed}
 		}
 	}
@@ -123,7 +125,7 @@ func (c *Config) resourcesMeant(typed string) (words []string) {
 		return []string{typed}
 	}
 	if i := slices.IndexFunc(c.Groups, func(g Group) bool { return g.Name == typed }); i >= 0 {
-		words = append(words, slices.DeleteFunc(slices.Clone(c.Groups[i].Resources), func(r string) bool { return meant(typed, r) })...)
+		words = append(words, slices.DeleteFunc(slices.Clone(c.Groups[i].Resources), func(r string) bool { return model.Means(typed, r) })...)
 	}
 	return words
 }

@@ -132,5 +132,5 @@ func (s *shutdown) halted(stuck []int) {
 	n.do(DisarmWatchdog{})
 	n.do(StopClients{})
 	n.log(Info, "Performing heartbeat restart exec.")
-	n.do(Reexec{Saved: Saved{Services: n.savedServices(), FailedStops: n.savedFailedStops()}})
+	n.do(Reexec{Saved: Saved{Services: mapList(n.services.Save(), exportService), FailedStops: mapList(n.failedOps.SaveStops(), exportStop)}})
 }

@@ -55,9 +55,9 @@ func (n *Node) leaveRunning() {
 // saved is what the next run has to know.
 func (n *Node) saved() Saved {
 	s := n.policy.saved()
-	s.FailedStarts = n.savedFailedStarts()
-	s.Services, s.Maintenance, s.Dead = n.savedServices(), n.maint, n.deadNodes()
-	s.Stuck, s.FailedStops, s.Confirmed = n.savedStuck(), n.savedFailedStops(), n.LastConfirmed()
+	s.FailedStarts = mapList(n.failedOps.SaveStarts(), exportStuck)
+	s.Services, s.Maintenance, s.Dead = mapList(n.services.Save(), exportService), n.maint, n.alerts.DeadNodes()
+	s.Stuck, s.FailedStops, s.Confirmed = n.savedStuck(), mapList(n.failedOps.SaveStops(), exportStop), n.LastConfirmed()
 	return s
 }
 

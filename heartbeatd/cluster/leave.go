@@ -14,14 +14,14 @@ func (c *classic) together(g int) []int { return c.groups(c.classOf(g)) }
 // couldLeave: two nodes hand over whole classes.
 func (c *classic) couldLeave(g int) bool {
 	p, cl := c.other, c.classOf(g)
-	if c.held&cl == 0 || c.contested || !c.mayGive() || p.inMaintenance() || c.otherHas(cl) {
+	if !c.movable(cl) || p.inMaintenance() {
 		return false
 	}
 	if !p.ours && c.offers[g] == p.Generation() {
 		return false // it tells nothing of its services: once in each run of it is enough
 	}
 	for _, o := range c.together(g) {
-		if c.n.lacksCarrier(p, o) || c.n.markedAt(p, o) && !c.n.offers(p, o) || c.n.stateThere(p, o) == GroupFailed {
+		if c.n.carriers.Lacks(p.index, o) || c.n.markedAt(p, o) && !c.n.services.Offers(p.index, o) || c.n.stateThere(p, o) == GroupFailed {
 			return false
 		}
 	}
@@ -40,13 +40,23 @@ func (c *classic) offered(g int) bool { return c.other != nil && c.offers[g] == 
 // With auto_failback legacy nobody takes a group back that its home could not start.
 func (l *legacy) offered(int) bool { return true }
 
-func (k *many) couldLeave(i int) bool {
+// movable reports whether this node alone holds the class, and could release it now.
+func (c *classic) movable(class Class) bool {
+	return c.held&class != 0 && !c.contested && c.mayGive() && !c.otherHas(class)
+}
+
+// movable reports whether this node holds group i, and could release it now.
+func (k *many) movable(i int) bool {
 	g := &k.groups[i]
-	if k.state != resStable || !g.held || g.busy || k.frozen(i) {
+	return k.state == resStable && g.held && !g.busy && !k.frozen(i)
+}
+
+func (k *many) couldLeave(i int) bool {
+	if !k.movable(i) {
 		return false
 	}
 	for _, p := range k.n.others {
-		if (k.eligible(p, i, false) || k.offersItself(p, i)) && !k.n.lacksCarrier(p, i) {
+		if (k.eligible(p, i, false) || k.offersItself(p, i)) && !k.n.carriers.Lacks(p.index, i) {
 			return true
 		}
 	}
@@ -54,7 +64,9 @@ func (k *many) couldLeave(i int) bool {
 }
 
 // offersItself reports that p is marked for group i and takes it all the same.
-func (k *many) offersItself(p *peer, i int) bool { return k.eligible(p, i, true) && k.n.offers(p, i) }
+func (k *many) offersItself(p *peer, i int) bool {
+	return k.eligible(p, i, true) && k.n.services.Offers(p.index, i)
+}
 
 func (k *many) leave(i int) {
 	k.groups[i].away = true

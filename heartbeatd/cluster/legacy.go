@@ -213,7 +213,7 @@ func (l *legacy) stop() {
 	l.n.queueJob(Release, l.n.allGroups(), false, l.n.released)
 }
 
-func (l *legacy) saved() Saved { return Saved{Groups: l.n.keysOf(l.n.groupsLeft())} }
+func (l *legacy) saved() Saved { return Saved{Groups: l.n.cfg.keysOf(l.n.groupsLeft())} }
 
 func (l *legacy) timers() {
 	for g := range l.n.cfg.Groups { // in order: maps decide nothing

@@ -134,7 +134,7 @@ func (k *many) asFound() {
 func (k *many) aside(p *peer) {
 	switch {
 	case p.picture.maint.Left:
-	case k.pair() != nil, k.n.awaited(p): // The end of maintenance mode comes back to it.
+	case k.pair() != nil, k.n.peerWait.awaits(p): // The end of maintenance mode comes back to it.
 	case k.n.cfg.Fencing:
 		k.waitReset(p)
 	case k.n.votes() && !p.shutDown() && !k.n.baton.inherits(p): // this node still grants groups, and p may run them

@@ -104,7 +104,7 @@ func (n *Node) beginMaintenance() {
 func (n *Node) endMaintenance() {
 	n.log(Info, "maintenance mode on %s has ended: starting the resources that this node holds and that are not running", n.cfg.Node)
 	n.remindAt = time.Time{}
-	n.probeSoon()
+	n.strays.ProbeSoon()
 	n.sendStatus()
 	if n.adaptLater != nil {
 		n.adaptLater()

@@ -337,7 +337,7 @@ func (ms *membership) pingReply(p *peer, linkName, t string, m *message.Message)
 		n.do(RunRC{Type: "status", Msg: m})
 		n.do(Deliver{Msg: m})
 		ms.linkHeard(p, p.name)
-		n.ipfailPingChanged()
+		n.ipfail.SendCount()
 		return
 	}
 	ms.linkHeard(p, p.name)
@@ -356,7 +356,7 @@ func (ms *membership) pingDead(p *peer) {
 	m := message.New("t", "status", "st", "dead", "src", p.name, "seq", "1", "info", info, "ts", hex(uint64(n.now.Unix())))
 	n.do(RunRC{Type: "status", Msg: m})
 	n.do(Deliver{Msg: m})
-	n.ipfailPingChanged()
+	n.ipfail.SendCount()
 }
 
 // maxGraces bounds how often our own pauses excuse the same silence: a loop that is

@@ -28,7 +28,7 @@ func (n *Node) CheckMove(ev MoveGroup) error {
 	g := n.cfg.Groups[ev.Group]
 	if with := n.policy.together(ev.Group); len(with) > 1 {
 		return fmt.Errorf("group %s cannot move alone: all groups of %s move together (%s) until \"failover per-group\" is in haext.cf on both nodes",
-			g.Label(), g.Home, n.groupLabels(with))
+			g.Label(), g.Home, n.cfg.groupLabels(with))
 	}
 	w, owner := n.policy.whose(ev.Group)
 	k, perGroup := n.policy.(*many)
@@ -61,7 +61,7 @@ func (k *many) checkTakeover(i int, owner *peer) error {
 		return fmt.Errorf("haext.cf does not allow group %s to run on this node", label)
 	case owner.inMaintenance():
 		return fmt.Errorf("group %s is on %s, which is in maintenance mode", label, owner.name)
-	case k.n.clones.Host(owner.index) == "": // Releases that send no host do not know typeMove.
+	case k.pair() == nil && k.n.clones.Host(owner.index) == "": // Releases that send no host do not know typeMove.
 		return fmt.Errorf("group %s is on %s, whose release cannot hand over a single group; upgrade that node", label, owner.name)
 	}
 	return nil

@@ -318,7 +318,7 @@ func (n *Node) timers() {
 	}
 	n.maintenanceTimers()
 	n.failbackTimers()
-	n.waitTimers()
+	n.peerWait.timers()
 	n.judgeSilence()
 	n.files.Timers()
 	n.alertTimers()

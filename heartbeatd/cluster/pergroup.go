@@ -148,10 +148,13 @@ func (k *many) pair() *peer {
 // pairIsUnsettled reports whether the peer of a two-node cluster may run or start a group without asking this node.
 func (k *many) pairIsUnsettled() bool {
 	p := k.pair()
-	if p == nil {
+	switch {
+	case p == nil:
 		return false
+	case p.stays():
+		return !p.picture.placesGroups || p.doubt.classes != HoldNone
 	}
-	return p.unreset() || p.stays() && (!p.picture.placesGroups || p.doubt.classes != HoldNone)
+	return p.unreset()
 }
 
 // viewFailover shows how groups move, and warns if that is not what haext.cf says.

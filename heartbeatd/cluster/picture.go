@@ -5,7 +5,11 @@ import (
 	"strings"
 	"time"
 
+	"example.org/classicha.git/heartbeatd/cluster/internal/carrier"
+	"example.org/classicha.git/heartbeatd/cluster/internal/filecompare"
 	"example.org/classicha.git/heartbeatd/cluster/internal/model"
+	"example.org/classicha.git/heartbeatd/cluster/internal/supervise"
+	"example.org/classicha.git/heartbeatd/cluster/internal/vipmap"
 	"example.org/classicha.git/heartbeatd/message"
 )
 
@@ -89,7 +93,7 @@ func (n *Node) tellPicture(t string, m *message.Message) {
 		return
 	}
 	m.Set(fieldSame, n.same())
-	for _, f := range [][2]string{{fieldRuns, runs}, {fieldAils, ails}, {fieldKinds, kinds}, {fieldChecks, checks}, {fieldHealth, health}, {fieldFails, fails}, {fieldMaintenance, maint}, {fieldCarrier, n.carriers.Letters()}, {fieldVirtualIPs, vips}, {fieldFiles, n.files.Announcement()}} {
+	for _, f := range [][2]string{{fieldRuns, runs}, {fieldAils, ails}, {fieldKinds, kinds}, {supervise.FieldChecks, checks}, {supervise.FieldHealth, health}, {supervise.FieldFails, fails}, {fieldMaintenance, maint}, {carrier.Field, n.carriers.Letters()}, {vipmap.Field, vips}, {filecompare.Field, n.files.Announcement()}} {
 		if f[1] != "" { // a field without a value is rare: nobody knows what becomes of it elsewhere
 			m.Set(f[0], f[1])
 		}
@@ -192,7 +196,7 @@ func (n *Node) viewPicture(v *View) {
 	v.Mirrors = mapList(n.mirrors, exportMirror)
 	v.Checks = mapList(n.services.View(), exportCheck)
 	unreported := func(g int) bool { return v.Groups[g].Assumed || v.Groups[g].Owner == "" }
-	for _, t := range append(n.ails(), n.mirrorTroubles(unreported)...) {
+	for _, t := range append(n.ails(), mapList(n.mirrors.Of(n.layout, unreported).LostRedundancy(), exportTrouble)...) {
 		t.Node = n.cfg.Node
 		v.Troubles = append(v.Troubles, t)
 		v.Warnings = append(v.Warnings, t.Text)

@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"example.org/classicha.git/heartbeatd/cluster/internal/member"
+	"example.org/classicha.git/heartbeatd/cluster/internal/notify"
 	"example.org/classicha.git/heartbeatd/cluster/internal/transport"
 	"example.org/classicha.git/heartbeatd/message"
 )
@@ -66,7 +67,7 @@ func (ms *membership) tooEarly(p *peer, t string, m *message.Message) bool {
 	switch t {
 	case "status", "reqnodes", "repnodes", "query-cstatus", "respond-cstatus", "hbd_claim":
 		return false
-	case "starting", "shutdone", "ip-request", typeTold:
+	case "starting", "shutdone", "ip-request", notify.TypeTold:
 		p.Hold(m)
 	}
 	ms.n.counters["held back: its sender has not answered yet"]++

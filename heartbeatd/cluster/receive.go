@@ -212,7 +212,7 @@ func (n *Node) learnUUID(p *peer, u []byte) {
 
 // heardOurselves: a broadcast comes back to its sender, which shows that the link works.
 func (n *Node) heardOurselves(linkName string, m *message.Message) {
-	if g, err := hexField(m, "hg"); err == nil && g == n.cfg.Generation && !n.ownLinkDown(linkName) {
+	if g, err := hexField(m, "hg"); err == nil && g == n.cfg.Generation && !n.carriers.LinkDown(linkName) {
 		n.members.linkHeard(n.self, linkName)
 	}
 }

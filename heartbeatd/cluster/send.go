@@ -4,6 +4,7 @@ import (
 	"strconv"
 	"time"
 
+	"example.org/classicha.git/heartbeatd/cluster/internal/clone"
 	"example.org/classicha.git/heartbeatd/cluster/internal/transport"
 	"example.org/classicha.git/heartbeatd/message"
 )
@@ -35,7 +36,7 @@ func (n *Node) send(m *message.Message) {
 	m.Set("src", n.cfg.Node)
 	m.SetBin("srcuuid", n.cfg.UUID[:])
 	if n.cfg.Host != "" {
-		m.Set(fieldHost, n.cfg.Host)
+		m.Set(clone.FieldHost, n.cfg.Host)
 	}
 	s := Send(n.transport.Seal(n.now, m, transport.Envelope{
 		Load: n.load, TTL: n.cfg.HopFudge + len(n.peers) + len(n.pings),
@@ -47,7 +48,7 @@ func (n *Node) send(m *message.Message) {
 	if !isNS(t) {
 		n.loop = append(n.loop, m)
 	}
-	if n.withdrawn == "" || t == typeHere {
+	if n.withdrawn == "" || t == clone.TypeHere {
 		n.do(s)
 	}
 }

@@ -62,7 +62,7 @@ func (s *shutdown) begin() {
 	n.log(Info, "Heartbeat shutdown in progress. (%d)", n.cfg.Pid)
 	s.phase = releasing
 	if n.handsOff() && n.mayKeep() {
-		n.tellWaiting()
+		n.alerts.Flush(n.alertSnapshot())
 		n.leaveRunning()
 		return
 	}
@@ -71,7 +71,7 @@ func (s *shutdown) begin() {
 		n.released(nil)
 		return
 	}
-	n.tellWaiting()
+	n.alerts.Flush(n.alertSnapshot())
 	n.log(Info, "Giving up all HA resources.")
 	n.policy.stop()
 	n.sendStatus()
@@ -168,7 +168,7 @@ func (s *shutdown) tryReload() {
 		s.at = n.now.Add(reloadPoll)
 		return
 	}
-	n.tellWaiting()
+	n.alerts.Flush(n.alertSnapshot())
 	n.log(Info, "Restarting heartbeat.")
 	s.raisedDT = true
 	n.sendStatusDT(s.announcedDeadtime())

@@ -40,7 +40,7 @@ func (n *Node) View() View {
 	n.viewFiles(&v)
 	v.Failures = n.failures(&v)
 	n.viewFailedStops(&v)
-	n.viewWait(&v)
+	n.peerWait.view(&v)
 	n.viewFailback(&v)
 	n.viewFailover(&v)
 	v.Failures = mapList(n.failedOps.AddStarts(mapList(v.Failures, importFailure)), exportFailure)

@@ -98,7 +98,7 @@ func (t *startGate) groupBlocker(g int) blocker {
 // peerReason names what keeps this node from knowing that p does not run group g.
 func (t *startGate) peerReason(p *peer, g int) blockReason {
 	switch state := p.State(); {
-	case state.Dead() && t.n.awaited(p):
+	case state.Dead() && t.n.peerWait.awaits(p):
 		return blockedByWaitForPeer
 	case p.isLeft():
 		return blockedByUnmanagedPeer

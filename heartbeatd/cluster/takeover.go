@@ -26,7 +26,7 @@ func (n *Node) recover(p *peer) {
 		n.policy.aside(p)
 		return
 	}
-	if n.awaited(p) {
+	if n.peerWait.awaits(p) {
 		n.peerWait.begin(p)
 		return
 	}

@@ -23,15 +23,16 @@ func (w *peerWait) until() time.Time {
 	return w.n.members.hearing(w.n.started).Add(w.n.cfg.WaitForPeer)
 }
 
-// awaited: nothing is taken over from p yet.
-func (n *Node) awaited(p *peer) bool {
-	return n.cfg.WaitForPeer > 0 && !n.peerWait.over && !p.Proved() && n.now.Before(n.peerWait.until()) && !n.mutated(neverWait)
+// awaits reports whether nothing may be taken over from p yet.
+func (w *peerWait) awaits(p *peer) bool {
+	n := w.n
+	return n.cfg.WaitForPeer > 0 && !w.over && !p.Proved() && n.now.Before(w.until()) && !n.mutated(neverWait)
 }
 
-// waitTimers ends the wait.
-func (n *Node) waitTimers() {
-	if n.due(n.peerWait.endAt) {
-		n.peerWait.end("wait_for_peer has expired")
+// timers ends the wait.
+func (w *peerWait) timers() {
+	if w.n.due(w.endAt) {
+		w.end("wait_for_peer has expired")
 	}
 }
 
@@ -66,13 +67,14 @@ func (w *peerWait) text(p *peer) string {
 	return fmt.Sprintf("%s was not heard since this start: what it may run is not started here, %s (wait_for_peer); hb_takeover on this node ends the wait", p.name, limit)
 }
 
-func (n *Node) viewWait(v *View) {
+func (w *peerWait) view(v *View) {
+	n := w.n
 	for _, p := range n.others {
-		if p.status != StatusDead || !n.awaited(p) {
+		if p.status != StatusDead || !w.awaits(p) {
 			continue
 		}
-		v.Warnings = append(v.Warnings, n.peerWait.text(p))
+		v.Warnings = append(v.Warnings, w.text(p))
 		idle := len(n.groupsIn(GroupStopped)) > 0
-		v.Troubles = append(v.Troubles, Trouble{Node: p.name, Kind: "waiting_for_peer", Subject: p.name, Text: n.peerWait.text(p), Critical: idle && len(n.peers) == 2})
+		v.Troubles = append(v.Troubles, Trouble{Node: p.name, Kind: "waiting_for_peer", Subject: p.name, Text: w.text(p), Critical: idle && len(n.peers) == 2})
 	}
 }
