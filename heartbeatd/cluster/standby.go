@@ -286,6 +286,9 @@ func (c *classic) standbyTimers() {
 		c.n.log(Error, "standby of %s resources timed out", s.class)
 	}
 	c.cancelStandby()
+	if !c.giveUpAt.IsZero() && c.n.now.Before(c.yieldsUntil) { // The peer's offer of a failed group comes first.
+		c.giveUpAt = c.giveUpAt.Add(2 * standbyReply)
+	}
 	c.report("")
 	c.failbackAt = c.n.now.Add(time.Second)
 }
