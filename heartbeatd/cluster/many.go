@@ -176,7 +176,7 @@ func (k *many) starting(p *peer, m *message.Message) {
 	if k.n.newestReport(p, m) { // its report may have overtaken it
 		p.res.stable = false
 	}
-	if k.pair() != nil && p.picture.at.IsZero() {
+	if k.pair() != nil && !p.hasReported() {
 		k.report("partition") // The answer shows which policy the peer supports.
 		return
 	}

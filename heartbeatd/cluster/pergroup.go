@@ -95,7 +95,10 @@ func (k *many) canEnd(p *peer) bool {
 			return false
 		}
 	}
-	return !p.picture.placesGroups || p.hasReported() && k.splitClasses(p) == HoldNone
+	if !p.ours {
+		return true
+	}
+	return p.hasReported() && (!p.picture.placesGroups || k.splitClasses(p) == HoldNone)
 }
 
 // splitClasses returns the classes of which both this node and p hold a group.
