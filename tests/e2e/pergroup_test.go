@@ -1,10 +1,12 @@
 package e2e
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/tests/lab"
 )
 
@@ -34,8 +36,17 @@ func TestPerGroup(t *testing.T) {
 	settled := func(what, places string) {
 		t.Helper()
 		q.want(what, places, limit)
-		shows(one, "OK:")
-		shows(two, "OK:")
+		for _, node := range []string{"node1", "node2"} {
+			var v cluster.View
+			if err := lab.Wait(limit, node+" has settled", func() bool {
+				v = q.view(node)
+				return v.Stable && v.Health != nil && !slices.ContainsFunc(v.Health.Problems, func(p cluster.Problem) bool {
+					return !strings.Contains(p.Text, "no watchdog is open") // The lab has none.
+				})
+			}); err != nil {
+				t.Fatalf("%v: %+v", err, v.Health)
+			}
+		}
 	}
 	const reload = " /etc/ha.d/haext.cf && " + lab.HeartbeatProgram + " -r"
 	q.start("node1", "node2")
