@@ -178,9 +178,9 @@ func (n *Node) viewFailover(v *View) {
 	switch {
 	case why == "":
 	case perGroup && k.splitClasses(p) != HoldNone:
-		v.Warn("per_group_ending", p.name, "failover per-group is still in effect although "+why+
-			": bring the groups of each preferred node together with hb_standby or hb_takeover")
+		v.addTrouble(Trouble{Node: n.cfg.Node, Kind: "per_group_ending", Subject: p.name, Text: "failover per-group is still in effect although " + why +
+			": bring the groups of each preferred node together with hb_standby or hb_takeover"})
 	case !perGroup && n.cfg.PerGroup:
-		v.Warn("per_group_not_enforced", p.name, "failover per-group is not enforced: "+why)
+		v.addTrouble(Trouble{Node: n.cfg.Node, Kind: "per_group_not_enforced", Subject: p.name, Text: "failover per-group is not enforced: " + why})
 	}
 }
