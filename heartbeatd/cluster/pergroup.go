@@ -157,7 +157,7 @@ func (k *many) pairIsUnsettled() bool {
 	case p.stays():
 		return !p.picture.placesGroups || p.doubt.classes != HoldNone
 	}
-	return p.unreset()
+	return p.unreset() || k.n.peerWait.awaits(p)
 }
 
 // viewFailover shows how groups move, and warns if that is not what haext.cf says.
