@@ -107,9 +107,10 @@ func TestChangedQuorumWaits(t *testing.T) {
 	b.boot(options{})
 	policy(a, "ignore")
 	for _, f := range []string{a.paths.lines(), a.paths.mind(), a.paths.confirmed()} {
-		if _, err := os.Stat(f); err == nil {
-			t.Errorf("%s is left", f)
-		}
+		a.until(f+" is removed", func() bool { // The writer process does that, a little later.
+			_, err := os.Stat(f)
+			return err != nil
+		})
 	}
 }
 
