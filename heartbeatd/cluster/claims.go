@@ -19,7 +19,7 @@ func (k *many) eligible(p *peer, i int, awayToo bool) bool {
 		return k.state == resStable && k.n.allowed(p, i) && !k.n.handsOff() && k.n.here[i].state != GroupFailed && (awayToo || !k.groups[i].away && !k.n.markedAt(p, i))
 	}
 	r := &p.res
-	if !k.ready(p) || !k.n.allowed(p, i) {
+	if !k.ready(p) || !k.n.allowed(p, i) || k.lacks(p, i) {
 		return false
 	}
 	return !r.many.failed[i] && (awayToo || !r.many.away[i] && !k.n.markedAt(p, i))
@@ -477,7 +477,7 @@ func (k *many) handTo(p *peer, chosen func(i int) bool) {
 	var give []int
 	for i := range k.groups {
 		g := &k.groups[i]
-		if !chosen(i) {
+		if !chosen(i) || k.keepsUnknown(p, i) {
 			continue
 		}
 		if p == k.n.self {

@@ -59,6 +59,7 @@ type manyGroup struct {
 // manyView is what a peer said of each group.
 type manyView struct {
 	held, took, away, failed, claims []bool
+	others                           []bool    // of two nodes: it has the group in its haresources, and does not hold it
 	offers                           []string  // to which node the group is reserved
 	fencedAt                         time.Time // another node said that it was reset, before we saw it die
 }
@@ -127,6 +128,9 @@ func (k *many) report(info string) {
 	m.Set("hbd_away", k.list(func(i int) bool { return k.groups[i].away }))
 	m.Set("hbd_failed", k.list(func(i int) bool { return k.n.here[i].state == GroupFailed }))
 	m.Set("hbd_claims", k.list(func(i int) bool { return k.groups[i].claim != 0 }))
+	if k.pair() != nil {
+		m.Set("hbd_others", k.list(func(i int) bool { return !k.groups[i].held }))
+	}
 	var offers []string
 	for i := range k.groups {
 		if p := k.groups[i].offered; p != nil {
@@ -201,6 +205,10 @@ func (k *many) resource(p *peer, m *message.Message) {
 		v := &r.many
 		v.held, v.took = k.parse(m.Get("hbd_groups")), k.parse(m.Get("hbd_took"))
 		v.away, v.failed, v.claims = k.parse(m.Get("hbd_away")), k.parse(m.Get("hbd_failed")), k.parse(m.Get("hbd_claims"))
+		v.others = nil
+		if list, ok := m.Lookup("hbd_others"); ok {
+			v.others = k.parse(list)
+		}
 		v.offers = make([]string, len(k.names))
 		for _, w := range strings.Fields(m.Get("hbd_offers")) {
 			if name, node, ok := strings.Cut(w, ">"); ok {
@@ -251,6 +259,11 @@ func (k *many) guess(p *peer) {
 }
 
 func (k *many) has(p *peer, i int) bool { return p.res.many.held != nil && p.res.many.held[i] }
+
+// lacks reports whether the haresources of p is known not to have group i.
+func (k *many) lacks(p *peer, i int) bool {
+	return p.res.many.others != nil && !p.res.many.others[i] && !k.has(p, i)
+}
 
 func (k *many) soon() {
 	if k.evalAt.IsZero() || k.evalAt.After(k.n.now) {

@@ -47,6 +47,8 @@ func (n *Node) CheckMove(ev MoveGroup) error {
 		return fmt.Errorf("group %s cannot move: a dead node that may claim it has not been fenced yet", g.Label())
 	case ev.Here:
 		return k.checkTakeover(ev.Group, n.byName[owner])
+	case k.pair() != nil && k.lacks(k.pair(), ev.Group):
+		return unknownGroup(g, k.pair())
 	case k.standbyTarget(ev.Group) == nil:
 		return fmt.Errorf("no other node can take group %s now; hb_mon shows their state", g.Label())
 	}
@@ -100,6 +102,19 @@ func (k *many) standbyTarget(i int) *peer {
 	return nil
 }
 
+func unknownGroup(g Group, p *peer) error {
+	return fmt.Errorf("group %s stays on this node: the haresources of %s does not have it; run ha_propagate -y, and reload that node", g.Label(), p.name)
+}
+
+// keepsUnknown reports whether this node holds group i and must not release it for p, which could not start it.
+func (k *many) keepsUnknown(p *peer, i int) bool {
+	if p == nil || !k.groups[i].held || !k.lacks(p, i) {
+		return false
+	}
+	k.n.log(Warn, "%v", unknownGroup(k.n.cfg.Groups[i], p))
+	return true
+}
+
 // standBy releases the chosen groups that this node holds. what names them for the log.
 func (k *many) standBy(what string, chosen func(i int) bool) {
 	if k.state != resStable || k.refuses() {
@@ -120,7 +135,7 @@ func (k *many) standBy(what string, chosen func(i int) bool) {
 		if !g.held || k.stays(i) || k.onlyFencedTakers(i) {
 			continue
 		}
-		if !g.busy && chosen(i) {
+		if !g.busy && chosen(i) && !k.keepsUnknown(to, i) {
 			g.away = true
 			give = append(give, i)
 		}

@@ -2,8 +2,10 @@ package tools
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
+	"os"
 	"slices"
 	"strings"
 	"time"
@@ -23,6 +25,9 @@ func moveGroup(command, word string, stdout, stderr io.Writer) int {
 	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
 	defer cancel()
 	v, err := ctl.View(ctx, config.ControlSocket)
+	if errors.Is(err, context.DeadlineExceeded) || errors.Is(err, os.ErrDeadlineExceeded) {
+		return fail(stderr, command, errors.New("heartbeat does not answer on this node; it may be hung, see hb_mon on the peer"))
+	}
 	if err == nil && !hasGroup(&v, publicName(word)) {
 		err = fmt.Errorf("unknown group %q; the groups are %s", publicName(word), groupLabels(&v))
 	}
