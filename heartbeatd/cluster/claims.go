@@ -3,6 +3,7 @@ package cluster
 import (
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"example.org/classicha.git/heartbeatd/message"
@@ -496,6 +497,9 @@ func (k *many) handTo(p *peer, chosen func(i int) bool) {
 		k.report("")
 		k.soon()
 	} else if len(give) > 0 {
+		if k.pair() != nil { // As with classic. hb_timeline takes the cause of the switchover from this line.
+			k.n.log(Info, "%s wants to go standby [%s]", k.n.cfg.Node, strings.ReplaceAll(k.n.cfg.groupLabels(give), ", ", ","))
+		}
 		k.release(give, p)
 	}
 }
