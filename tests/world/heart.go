@@ -94,6 +94,9 @@ func (h *heart) begin(saved cluster.Saved) {
 		saved.Found = len(saved.Groups) > 0
 		h.mayRun = slices.Clone(saved.Groups)
 		for g, s := range h.m.services {
+			if key := c.Groups[g].Key; slices.Contains(saved.Groups, key) && !s.complete() {
+				saved.Interrupted = append(saved.Interrupted, key)
+			}
 			// A job that ended with its daemon may have left nothing at all.
 			if s.active && !slices.Contains(saved.Groups, c.Groups[g].Key) && !s.some() {
 				s.active = false
