@@ -16,20 +16,22 @@ import (
 type checker struct {
 	r       *Resource
 	disks   map[*volume]*checkedDisk
-	writing map[uint64]func() // by the ID of a Meta action: records the super block in it as persisted
+	writing map[uint64]func(ok bool) // by the ID of a Meta action: records the super block in it as persisted
 }
 
 // checkedDisk is the last super block that is known to be on an attached disk.
 type checkedDisk struct {
 	backing *backing
 	super   metadata.Superblock
+	// unwritable is set if the last write of the super block has failed.
+	unwritable bool
 }
 
 // promotionFlags are the flags that let a node be promoted after a restart without its peer.
 const promotionFlags = metadata.WasUpToDate | metadata.PeerOutdated
 
 func newChecker(r *Resource) *checker {
-	return &checker{r: r, disks: map[*volume]*checkedDisk{}, writing: map[uint64]func(){}}
+	return &checker{r: r, disks: map[*volume]*checkedDisk{}, writing: map[uint64]func(ok bool){}}
 }
 
 // require panics unless ok is true.
@@ -55,8 +57,8 @@ func (c *checker) disk(v *volume) *checkedDisk {
 // beforeStep notes a super block that has become stable, because the same Step may rely on it.
 func (c *checker) beforeStep(ev Event) {
 	if done, ok := ev.(MetaDone); ok {
-		if persisted := c.writing[done.ID]; persisted != nil && done.OK {
-			persisted()
+		if ended := c.writing[done.ID]; ended != nil {
+			ended(done.OK)
 		}
 		delete(c.writing, done.ID)
 	}
@@ -98,7 +100,11 @@ func (c *checker) noteWrites(m Meta) {
 			continue
 		}
 		if super, err := metadata.ParseSuperblock(w.Data); err == nil {
-			c.writing[m.ID] = func() { d.super = super }
+			c.writing[m.ID] = func(ok bool) {
+				if d.unwritable = !ok; ok {
+					d.super = super
+				}
+			}
 		}
 	}
 }
@@ -118,7 +124,7 @@ func (c *checker) acknowledging(q *appReq) {
 	}
 	c.require(v, v.data.FirstHold() == currency.None, "C2", "a request that only one disk has is acknowledged during a hold")
 	switch {
-	case d == nil || d.backing.metaBad:
+	case d == nil || d.backing.metaBad || d.unwritable:
 	case here && v.st.Disk == wire.UpToDate:
 		c.require(v, currency.Same(d.super.UUIDs.Current, d.backing.super.UUIDs.Current), "C3", "a request is acknowledged without the peer before the current UUID is on disk")
 	case there && q.disk == d.backing: // a disk that was attached later has yet to be compared
