@@ -95,11 +95,16 @@ func (f facts) MirrorsWhole(g int) bool {
 	return f.n.mirrors.Of(f.n.layout, func(o int) bool { return o == g || slices.Contains(f.Together(g), o) }).InSync()
 }
 
-func (f facts) MayLeave(g int) bool {
-	if f.FailoverForbidden() || !f.MirrorsWhole(g) {
-		return false
+func (f facts) FailoverObstacle(g int) string {
+	switch {
+	case f.FailoverForbidden():
+		return `"emergency exit" keeps a failed group on its node`
+	case !f.MirrorsWhole(g):
+		return "the peer's DRBD disk may not be up to date"
+	case f.n.policy.couldLeave(g), f.n.mutated(leaveAnyway):
+		return ""
 	}
-	return f.n.policy.couldLeave(g) || f.n.mutated(leaveAnyway)
+	return "no other node can take it now"
 }
 
 func (f facts) Owns(g int) bool {

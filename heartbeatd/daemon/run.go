@@ -165,7 +165,9 @@ func reloadOther(p Paths, o options, pid int, stderr io.Writer) int {
 	c, found := precheck(p.Conf, resolve.Default)
 	lines, ok := config.StartLog(found)
 	if !ok {
-		sayOnce(c, stderr, lines)
+		// The lines before this one are Heartbeat's, which say "not started" for a reload too.
+		keeps := fmt.Sprintf("The reload is refused: heartbeat [pid %d] continues with its current configuration.", pid)
+		sayOnce(c, stderr, append(lines, config.LogLine{Level: "ERROR", Text: keeps}))
 		return config.ExitReloadError
 	}
 	sayOnce(c, stderr, []config.LogLine{{Level: "info", Text: fmt.Sprintf("Signalling heartbeat pid %d to reread config files", pid)}})

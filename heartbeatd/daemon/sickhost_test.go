@@ -154,6 +154,8 @@ func TestTheReloadCommandReportsARefusal(t *testing.T) {
 	n.want(0, "")
 	n.rewrite("ha.cf", func(s string) string { return s + "ucast nosuch0 127.0.0.1\n" })
 	n.want(config.ExitReloadError, "has refused the reload and keeps its current configuration: ", "-r")
+	n.rewrite("ha.cf", func(s string) string { return s + "nosuchdirective 1\n" })
+	n.want(config.ExitReloadError, "continues with its current configuration.", "-r")
 	n.want(0, "heartbeat OK", "-s")
 	n.want(0, "", "-k")
 }

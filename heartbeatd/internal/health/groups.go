@@ -105,7 +105,19 @@ func (j *judge) stopped(g cluster.GroupView) {
 		j.moving(g, "waiting to be started")
 		return
 	}
-	j.add(byText, Critical, kindGroupStopped, g.Key, j.v.Node, fmt.Sprintf("group %s runs nowhere", g.Key)+whyStopped(j.v))
+	text := fmt.Sprintf("group %s runs nowhere", g.Key) + whyStopped(j.v)
+	if peer := unfencedOwner(g); peer != "" {
+		text = fmt.Sprintf("group %s is not known to run anywhere (%s may still run it)", g.Key, peer)
+	}
+	j.add(byText, Critical, kindGroupStopped, g.Key, j.v.Node, text)
+}
+
+// unfencedOwner returns the silent peer that may still run group g because it has not been fenced, or else "".
+func unfencedOwner(g cluster.GroupView) string {
+	if why := g.NotStarted; why != nil && slices.Contains([]string{"fencing", "fence_failed", "drbd_connected", "peer_lost"}, why.Reason) {
+		return why.Peer
+	}
+	return ""
 }
 
 // lostVoteHolder returns the peer if it is not heard and has won the vote of the witness against this node, or else "".

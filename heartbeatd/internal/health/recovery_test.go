@@ -16,6 +16,15 @@ func TestThirdNodeSaysThatTheFailoverWaitsForFencing(t *testing.T) {
 	}
 }
 
+func TestAGroupOnAnUnfencedPeerIsNotSaidToRunNowhere(t *testing.T) {
+	v := healthy()
+	v.Groups[0].State, v.Groups[0].Owner, v.Nodes[1].Status = "stopped", "", "dead"
+	v.Groups[0].NotStarted = &cluster.NotStartedView{Reason: "fence_failed", Peer: "b"}
+	if got := Judge(v, History{}).Summary; !strings.HasPrefix(got, "group db is not known to run anywhere (b may still run it)") {
+		t.Errorf("the summary is %q", got)
+	}
+}
+
 func TestRestartIsShownWithItsDuration(t *testing.T) {
 	const text = "db fails on b: no response"
 	view := func(state string) cluster.View {

@@ -20,6 +20,9 @@ func (s *Supervisor) failed(i, from int, reason string) {
 	case want == monitor.Again:
 		m.Hold(monitor.Restarting, now)
 	case want == monitor.Away && s.failOver(i):
+	case want == monitor.Away:
+		s.out.Logf(model.Warn, "group %s cannot fail over: %s", key, s.obstacle(i))
+		s.stayFailed(i)
 	default:
 		s.stayFailed(i)
 	}
@@ -101,10 +104,22 @@ func (s *Supervisor) StartedInPart(g, from int, reason string) {
 	}
 }
 
+// obstacle says why the group of a failed service cannot fail over now. It returns "" if it can.
+func (s *Supervisor) obstacle(i int) string {
+	switch g, now := s.Monitors[i].Group, s.cluster.Now(); {
+	case s.groups[g].pause.Active(now):
+		return "its monitors are paused"
+	case now.Before(s.services[i].leaveAfter):
+		return "no other node took it over at the last attempt"
+	default:
+		return s.cluster.FailoverObstacle(g)
+	}
+}
+
 // failOver requests the failover of the group of a failed service, and reports whether another node can take it now.
 func (s *Supervisor) failOver(i int) bool {
 	m, g, now := &s.services[i], s.Monitors[i].Group, s.cluster.Now()
-	if s.groups[g].pause.Active(now) || now.Before(m.leaveAfter) || !s.cluster.MayLeave(g) {
+	if s.obstacle(i) != "" {
 		return false
 	}
 	name, key := s.names(i)

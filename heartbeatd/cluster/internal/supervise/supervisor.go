@@ -31,8 +31,8 @@ type Cluster interface {
 	Restarting() (monitor int, ok bool)
 	// MayRestart reports that no job runs, and that no other node has the group or is about to get it.
 	MayRestart(group int) bool
-	// MayLeave reports that another node can take the group now.
-	MayLeave(group int) bool
+	// FailoverObstacle says why the group cannot fail over now. It returns "" if it can.
+	FailoverObstacle(group int) string
 	// Unreachable reports that the resource is a virtual IP whose interface has no carrier.
 	Unreachable(r model.ResourceAt) bool
 	Alive(node int) bool
