@@ -27,6 +27,8 @@ type feed struct {
 	volume  int          // bytes of payload of this turn
 	drained bool         // the last read of this turn took all there was
 	gotten  *blockdev.Buffer
+
+	lowWater lowWater
 }
 
 // start begins to read. The session's wg is done when nothing is read any more.
@@ -88,6 +90,7 @@ func (r *receiver) drain() (more bool) {
 		}
 		switch err := r.packet(); {
 		case err == errLater:
+			r.setLowWater()
 			return false
 		case err != nil:
 			r.over = true

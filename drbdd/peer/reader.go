@@ -75,7 +75,8 @@ func newReceiver(s *Session, sock wire.Socket, conn *socket, size int) *receiver
 // readv is one system call; false when there was nothing to read and a goroutine shall wait.
 func (r *receiver) readv(fd uintptr) bool {
 	for {
-		n, _, no := syscall.Syscall(unix.SYS_READV, fd, uintptr(unsafe.Pointer(&r.iov[0])), uintptr(r.iovs))
+		// The socket does not block, so a raw system call is safe (block-device 8).
+		n, _, no := syscall.RawSyscall(unix.SYS_READV, fd, uintptr(unsafe.Pointer(&r.iov[0])), uintptr(r.iovs))
 		if no == unix.EINTR {
 			continue
 		}

@@ -13,9 +13,9 @@ import (
 	"example.org/classicha.git/drbdd/wire/digest"
 )
 
-// directMax is the largest batch that Flush writes itself: copying more would keep its
-// caller from other work.
-const directMax = 128 << 10
+// directMax is the largest batch that Flush writes itself, as far as the socket has room. That saves waking the writer.
+// It is Linux's default limit for a send buffer, plus packet headers: copying more would keep the caller from other work.
+const directMax = 4<<20 + 64<<10
 
 // noSum keeps the place of a digest until it is computed.
 var noSum [64]byte

@@ -167,7 +167,8 @@ func (q *sender) sendmsg(fd uintptr) bool {
 		flags |= unix.MSG_MORE // the next call is about to follow
 	}
 	for {
-		n, _, no := syscall.Syscall(unix.SYS_SENDMSG, fd, uintptr(unsafe.Pointer(&q.hdr)), uintptr(flags))
+		// The call does not block, so a raw system call is safe (block-device 8).
+		n, _, no := syscall.RawSyscall(unix.SYS_SENDMSG, fd, uintptr(unsafe.Pointer(&q.hdr)), uintptr(flags))
 		if no == unix.EINTR {
 			continue
 		}
