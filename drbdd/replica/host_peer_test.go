@@ -142,7 +142,10 @@ func (s *script) recv(a *args) {
 		p.More = a.flag("more")
 		switch cmd {
 		case wire.CmdOVReply:
-			p.Digest = []byte{1, 2, 3, 4} // The host's disk has the digest 0, so the blocks differ.
+			p.Digest = []byte{1, 2, 3, 4} // The host's disk has another digest, so the blocks differ.
+			if a.flag("unreadable") {
+				p.Digest = make([]byte, 4)
+			}
 		case wire.CmdEnableReplication, wire.CmdEnableReplicationNext:
 			p.Payload = []byte{1, 0, 0, 0}
 		}

@@ -221,7 +221,7 @@ func (h *host) finish(a replica.Action, ok bool, handlerCode int) {
 			done.Buf = h.lend()
 		}
 		if ok && a.Digest != "" {
-			done.Digest = make([]byte, 4)
+			done.Digest = []byte{4, 3, 2, 1}
 		}
 		h.post(done)
 	case replica.Meta:

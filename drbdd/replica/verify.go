@@ -190,9 +190,7 @@ func (v *volume) gotVerifyReply(q wire.BlockReq, digest []byte) {
 	}
 	a := wire.BlockAck{Sector: q.Sector, BlockID: wire.OVSame, Size: q.Size}
 	if !o.waitsFor(q.Sector) || !o.source {
-		if v.peer.keepsUndecided {
-			a.BlockID = wire.OVNotCompared
-		}
+		a.BlockID = v.notCompared(wire.OVSame)
 		v.ackBlock(connection, wire.CmdOVResult, a)
 		return
 	}
@@ -207,12 +205,15 @@ func (v *volume) gotVerifyReply(q wire.BlockReq, digest []byte) {
 			v.served(connection)
 			r.free(d.Buf)
 			same := d.OK && bytes.Equal(d.Digest, digest)
-			if !d.OK {
+			compared := same || d.OK && !isZero(digest)
+			switch {
+			case !d.OK:
 				b.unreadable(q.Sector, q.Size)
-			} else if !same && isZero(digest) {
+				a.BlockID = v.notCompared(wire.OVDiffers)
+			case !compared:
 				b.unreadableOnPeer(q.Sector, q.Size)
-			}
-			if !same {
+				a.BlockID = v.notCompared(wire.OVDiffers)
+			case !same:
 				a.BlockID = wire.OVDiffers
 			}
 			v.ackBlock(connection, wire.CmdOVResult, a)
@@ -222,13 +223,25 @@ func (v *volume) gotVerifyReply(q wire.BlockReq, digest []byte) {
 			}
 			o.flying--
 			v.count.Pending--
-			o.count(a)
+			if compared {
+				o.record(a)
+			}
+			o.count(q.Sector, q.Size, same)
 			o.unlock(q.Sector) // what waited for it may end the verify
 			if o.scope.active() {
 				o.checkEnd()
 			}
 		})
 	})
+}
+
+// notCompared is the result for a block that was not compared. DRBD has no such result, and gets the substitute. drbdd must
+// not get either: OVSame would make it forget an undecided block, and OVDiffers would make an equal block undecided.
+func (v *volume) notCompared(substitute uint64) uint64 {
+	if v.peer.keepsUndecided {
+		return wire.OVNotCompared
+	}
+	return substitute
 }
 
 func isZero(digest []byte) bool {
@@ -267,27 +280,30 @@ func (o *verify) gotResult(a wire.BlockAck) {
 	}
 	o.flying--
 	o.v.count.Pending--
-	o.count(a)
+	o.record(a)
+	o.count(a.Sector, a.Size, a.BlockID != wire.OVDiffers)
 	o.unlock(a.Sector)
 	if o.left == 0 && len(o.locks) == 0 {
 		o.v.verifyDone()
 	}
 }
 
-// count counts a result; differing blocks become undecided, nothing is synced.
-func (o *verify) count(result wire.BlockAck) {
-	v := o.v
-	sector, size := result.Sector, result.Size
-	same := result.BlockID != wire.OVDiffers
-	if o.left > 0 {
-		o.left--
-	}
+// record makes a block that differs undecided, and forgets one that is equal. Nothing is synced.
+func (o *verify) record(result wire.BlockAck) {
+	v, sector, size := o.v, result.Sector, result.Size
 	switch b := o.disk; {
 	case b.gone() || !inside(v, sector, size) || result.BlockID == wire.OVNotCompared:
-	case same:
-		b.forget(metadata.Inside(sector, size, v.sizing.sectors))
-	default:
+	case result.BlockID == wire.OVDiffers:
 		b.differs(sector, size)
+	default:
+		b.forget(metadata.Inside(sector, size, v.sizing.sectors))
+	}
+}
+
+// count counts a result for the progress and for the log.
+func (o *verify) count(sector uint64, size uint32, same bool) {
+	if o.left > 0 {
+		o.left--
 	}
 	if same {
 		o.logDiffering()

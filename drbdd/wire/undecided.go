@@ -13,7 +13,7 @@ const (
 	// target since. If the same holds on the source, it answers P_RS_IS_IN_SYNC with this ID, and both nodes keep their copy.
 	// Otherwise it answers as if the ID were IDSyncer.
 	IDUndecided = IDSyncer - 1
-	// OVNotCompared is the block ID of a P_OV_RESULT that follows the abort of a verify. OVSame would make the peer forget
-	// that an earlier verify marked the block.
+	// OVNotCompared is the block ID of a P_OV_RESULT that follows the abort of a verify or a read error. OVSame would make the
+	// peer forget that an earlier verify marked the block, and OVDiffers would make it undecided.
 	OVNotCompared = IDSyncer - 2
 )
