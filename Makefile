@@ -253,11 +253,13 @@ bench: build bench-drbd
 	@go run ./tests/bench
 	@go run ./tests/bench/pair
 
+# bench-drbd: drbdd beside the raw disk. BENCH holds options, such as BENCH='-jobs w4q1,files'; BENCH=-h lists them.
 bench-drbd:
-	@tests/needs.sh drbd
-	@go run ./tests/drbd/bench
+	@tests/needs.sh bench-drbd
+	@go run ./tests/drbd/bench $(BENCH)
 
 # bench-kernel: the front ends and the kernel's DRBD, in virtual machines with the kernel of Debian 13.
+# A short run: BENCH='-parts guests -fronts kernel,ublk -jobs w1m,w4sync'.
 bench-kernel:
 	@tests/needs.sh kernel
-	@go run ./tests/drbd/bench -parts guests,slow-disks
+	@go run ./tests/drbd/bench -parts guests-alone,guests,slow-disks $(BENCH)

@@ -11,7 +11,8 @@ kernel="qemu-system-x86 drbd-utils tcpdump iproute2 e2fsprogs fio xz-utils redis
 [ -e /usr/lib/qemu/virtiofsd ] || ! apt-cache show virtiofsd >/dev/null 2>&1 || kernel="$kernel virtiofsd" # in QEMU 7, a package of its own since
 case "${1:-test}" in
 demo) want="iproute2 iptables nftables apache2 redis-server e2fsprogs" ;;
-drbd) want="iproute2 nftables e2fsprogs fio drbd-utils qemu-utils qemu-system-common nbdkit" ;;
+drbd) want="iproute2 nftables e2fsprogs fio drbd-utils" ;;
+bench-drbd) want="iproute2 e2fsprogs fio postgresql" ;;
 pacemaker) want="iproute2 nftables e2fsprogs resource-agents psmisc" ;; # Pacemaker itself is fetched by the test, and not installed
 recipes) want="iproute2 openssh-server ansible-core python3-apt ruby $machines" ;;
 machines) shift && want="$machines $*" ;;
@@ -20,7 +21,7 @@ databases) want=$databases ;;
 race) want=$race ;;
 kernel) want=$kernel ;;
 system) want="$units $machines $databases $race $kernel" ;;
-*) want="acl iproute2 iptables nftables apache2 curl redis-server heartbeat cluster-glue resource-agents fence-agents keepalived e2fsprogs xfsprogs man-db mandoc iputils-arping drbd-utils fio libnbd-bin qemu-utils qemu-system-common nbdkit rpm logrotate shellcheck zsh fish" ;;
+*) want="acl iproute2 iptables nftables apache2 curl redis-server heartbeat cluster-glue resource-agents fence-agents keepalived e2fsprogs xfsprogs man-db mandoc iputils-arping drbd-utils fio libnbd-bin qemu-utils rpm logrotate shellcheck zsh fish" ;;
 esac
 missing=
 for p in $want; do

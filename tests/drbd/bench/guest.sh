@@ -1,6 +1,6 @@
 #!/bin/sh
 # What guests.go does in a virtual machine. Each function takes a front (fuse, ublk, nbd, kernel), most then a minor.
-# Each front but the kernel has a drbdd of its own.
+# Each front but the kernel has a drbdd of its own. A front such as ublk-2 is ublk with another build.
 set -eu
 
 setup() {
@@ -24,7 +24,7 @@ await() {
 }
 
 daemon() {
-	dir=/run/$1 kind=$1
+	dir=/run/$1 kind=${1%%-*}
 	if [ "$1" = kernel ] || [ -d "$dir" ]; then return; fi
 	if [ "$1" = nbd ]; then kind="export"; fi
 	mkdir "$dir"

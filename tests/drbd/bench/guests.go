@@ -3,6 +3,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	_ "embed"
 	"errors"
@@ -26,27 +27,42 @@ const (
 	slowOps    = 250 // a second, of a slow disk
 )
 
-// fronts are the ways to a device in a guest; kernel is the kernel's own DRBD.
-var fronts = []string{"fuse", "ublk", "nbd", "kernel"}
+// allFronts are the ways to a device in a guest; kernel is the kernel's own DRBD.
+var allFronts = []string{"kernel", "fuse", "ublk", "nbd"}
+
+// front is a subject in the guests.
+type front struct {
+	name  string // as guest.sh knows it
+	label string
+	drbdd string // empty for the drbdd of this tree
+}
+
+// guestFronts are the chosen front ends, with the kernel first, and ublk with each other build.
+func guestFronts(p *plan) (fronts []front) {
+	for _, name := range p.fronts {
+		fronts = append(fronts, front{name: name, label: name})
+	}
+	for _, s := range p.subjects {
+		if s.program != "" {
+			fronts = append(fronts, front{name: fmt.Sprint("ublk-", len(fronts)), label: "ublk, " + s.name, drbdd: s.program})
+		}
+	}
+	return fronts
+}
 
 // setting is one table: each front has a resource for it, with a disk in each guest.
 type setting struct {
 	title    string
 	mirrored bool
-	ops      int    // that a disk does in a second; 0: no limit
-	base     string // the front that the others are compared with
-	longer   int    // factor for the time of a job
+	ops      int // that a disk does in a second; 0: no limit
+	longer   int // factor for the time of a job
 }
 
 // guestParts are the parts that need virtual machines.
-var guestParts = map[string][]setting{
-	"guests": {
-		{title: "alone", base: "fuse", longer: 1},
-		{title: "protocol C", mirrored: true, base: "fuse", longer: 1},
-	},
-	"slow-disks": {
-		{title: fmt.Sprintf("protocol C, disks with %d operations a second", slowOps), mirrored: true, ops: slowOps, base: "kernel", longer: 2},
-	},
+var guestParts = map[string]setting{
+	"guests-alone": {title: "no peer", longer: 1},
+	"guests":       {title: "protocol C", mirrored: true, longer: 1},
+	"slow-disks":   {title: fmt.Sprintf("protocol C, disks limited to %d IOPS", slowOps), mirrored: true, ops: slowOps, longer: 2},
 }
 
 //go:embed guest.sh
@@ -55,22 +71,29 @@ var guestScript string
 // guests are two virtual machines with the kernel of Debian 13. The first one is Primary.
 type guests struct {
 	*rig.Script
-	plan
-	settings []setting
+	*plan
+	fronts   []front
 	drbdd    string
 	machines [2]*vm.Machine
 }
 
 // minor is the number of the resource, and of its disks.
-func minor(setting, front int) int { return setting*len(fronts) + front }
+func (g *guests) minor(setting, front int) int { return setting*len(g.fronts) + front }
 
-func inGuests(s *rig.Script, p plan, settings []setting) {
+// call is a line of shell that calls a function of guest.sh for a front.
+func (g *guests) call(function string, setting, front int, args ...string) string {
+	f := g.fronts[front]
+	program := "'" + strings.ReplaceAll(cmp.Or(f.drbdd, g.drbdd), "'", `'\''`) + "'"
+	return fmt.Sprintf("DRBDD=%s; %s %s %d %s", program, function, f.name, g.minor(setting, front), strings.Join(args, " "))
+}
+
+func inGuests(s *rig.Script, p *plan) {
 	for _, why := range []string{vm.Missing(), vm.MissingShared(), rig.Missing("nbd-client")} {
 		if why != "" {
 			s.Fatalf("%s", why)
 		}
 	}
-	g := &guests{Script: s, plan: p, settings: settings}
+	g := &guests{Script: s, plan: p, fronts: guestFronts(p)}
 	g.build()
 	defer g.both(func(n int) error { g.machines[n].Kill(); return nil })
 	g.both(g.boot)
@@ -116,8 +139,8 @@ func (g *guests) build() {
 	for n := range g.machines {
 		g.machines[n] = vm.NewMachine(image, network, n+1, dir)
 		for i, s := range g.settings {
-			for f := range fronts {
-				path := filepath.Join(dir, fmt.Sprintf("disk%d-%d", n, minor(i, f)))
+			for f := range g.fronts {
+				path := filepath.Join(dir, fmt.Sprintf("disk%d-%d", n, g.minor(i, f)))
 				g.must(errors.Join(os.WriteFile(path, nil, 0o600), os.Truncate(path, guestDisk)))
 				g.machines[n].AddScratchDisk(path, s.ops)
 			}
@@ -130,24 +153,29 @@ func (g *guests) boot(n int) error {
 	if err := g.machines[n].Boot(); err != nil {
 		return err
 	}
+	_, err := g.run(n, g.setUp(n)...)
+	return err
+}
+
+// setUp returns the lines of shell that start the resources of a machine.
+func (g *guests) setUp(n int) []string {
 	var up, primary []string
 	for i, s := range g.settings {
-		for f, front := range fronts {
-			m := minor(i, f)
-			ends := fmt.Sprintf("%s %d ipv4:%s:%d ipv4:%s:%[4]d", front, m, vm.Addr(1+n), 7788+m, vm.Addr(2-n))
-			up = append(up, fmt.Sprintf("up %s %d %s", front, m, vm.Device(m)), "connect "+ends)
+		for f := range g.fronts {
+			m := g.minor(i, f)
+			ends := fmt.Sprintf("ipv4:%s:%d ipv4:%s:%[2]d", vm.Addr(1+n), 7788+m, vm.Addr(2-n))
+			up = append(up, g.call("up", i, f, vm.Device(m)), g.call("connect", i, f, ends))
 			if n != 0 {
 				continue
 			}
-			primary = append(primary, fmt.Sprintf("level %s %d", front, m))
+			primary = append(primary, g.call("level", i, f))
 			if !s.mirrored { // only now: the kernel's DRBD cuts requests into 4 KiB until it has seen a peer
-				primary = append(primary, "disconnect "+ends)
+				primary = append(primary, g.call("disconnect", i, f, ends))
 			}
-			primary = append(primary, fmt.Sprintf("primary %s %d", front, m))
+			primary = append(primary, g.call("primary", i, f))
 		}
 	}
-	_, err := g.run(n, slices.Concat(up, primary)...)
-	return err
+	return slices.Concat(up, primary)
 }
 
 // run runs lines of shell, which may use the functions of guest.sh.
@@ -162,37 +190,57 @@ func (g *guests) run(n int, lines ...string) (string, error) {
 // measure prints a table for each setting.
 func (g *guests) measure() {
 	for i, s := range g.settings {
-		p, got := g.plan, results{}
-		p.on, p.size, p.each = fronts, guestDisk, p.each*time.Duration(s.longer)
-		for round := range p.rounds {
-			progress(fmt.Sprintf("round %d of %d: %s", round+1, p.rounds, s.title))
-			g.round(p, i, got)
+		rows := g.emptyRows()
+		for round := range g.rounds {
+			progress(fmt.Sprintf("round %d of %d: %s", round+1, g.rounds, s.title))
+			out, err := g.run(0, g.fioLine(i))
+			g.must(err)
+			g.must(g.recordRound(rows, out))
 		}
-		for f, front := range fronts {
+		for f := range g.fronts {
 			if s.mirrored { // one that lost its peer would look fast
-				_, err := g.run(0, fmt.Sprintf("mirrors %s %d", front, minor(i, f)))
+				_, err := g.run(0, g.call("mirrors", i, f))
 				g.must(err)
 			}
 		}
-		fmt.Printf("\n%s: I/Os a second (or MB/s), medians of %d rounds of %v (smallest–largest); ratio to %s\n", s.title, p.rounds, p.each, s.base)
-		got.table(fronts, s.base, false).print()
+		fmt.Printf("\nGuests, %s: ratios to the kernel's DRBD in %d rounds\n%s", s.title, g.rounds, details(rows))
 	}
 }
 
-// round runs each job on each front, all in one fio: under emulation its start takes seconds.
-func (g *guests) round(p plan, setting int, got results) {
-	args := []string{"fio", "--output-format=json", "--thread"}
-	for _, j := range jobs {
-		for f := range fronts {
-			args = append(append(args, j.section(p, fmt.Sprint("/dev/bench", minor(setting, f)))...), "--stonewall")
+func (g *guests) emptyRows() (rows []row) {
+	for _, j := range g.guestJobs {
+		for _, f := range g.fronts {
+			rows = append(rows, row{job: j, subject: f.label})
 		}
 	}
-	out, err := g.run(0, strings.Join(args, " "))
-	g.must(err)
-	reports, err := parseFio(out, len(jobs)*len(fronts))
-	g.must(err)
-	for i, r := range reports {
-		j := jobs[i/len(fronts)]
-		got.add(fronts[i%len(fronts)], j, j.result(r, 0))
+	return rows
+}
+
+// fioLine runs each job on each front, all in one fio: under emulation its start takes seconds.
+func (g *guests) fioLine(setting int) string {
+	args := slices.Clone(fioCommand)
+	each := g.each * time.Duration(g.settings[setting].longer)
+	for _, j := range g.guestJobs {
+		for f := range g.fronts {
+			options := fmt.Sprintf("%s --size=%d --stonewall", j.fio, guestDisk*3/4)
+			args = append(args, fioSection(fmt.Sprint("/dev/bench", g.minor(setting, f)), each, options)...)
+		}
 	}
+	return strings.Join(args, " ")
+}
+
+// recordRound adds the output of fioLine to the rows, which are in the same order.
+func (g *guests) recordRound(rows []row, out string) error {
+	reports, err := parseFio(out, len(rows))
+	if err != nil {
+		return err
+	}
+	for first := 0; first < len(rows); first += len(g.fronts) {
+		var samples []sample
+		for _, r := range reports[first:][:len(g.fronts)] {
+			samples = append(samples, r.sample(rows[first].job.unit))
+		}
+		record(rows[first:], samples)
+	}
+	return nil
 }

@@ -2,202 +2,112 @@
 
 package main
 
-import (
-	"context"
-	"errors"
-	"fmt"
-	"io"
-	"net"
-	"os"
-	"strconv"
-	"time"
+import "time"
 
-	"golang.org/x/sys/unix"
+const (
+	resyncWindow = 10 * time.Second
+	linkSpeed    = 125 // MB/s, which is 1 Gbit/s
+	bytesPerBit  = 4096
+
+	unlimited = "c-plan-ahead 0; resync-rate 4G; c-max-rate 4G;"
 )
 
-// roleEnv makes this program an end of the plain TCP stream, inside a machine.
-const roleEnv = "DRBD_BENCH_ROLE"
-
-const streamPort = "10810"
-
-// resync measures a full resync, with a fixed rate and with the dynamic control
-// that has a high limit, against a TCP stream that is written to the peer's disk
-// with direct I/O and flushed at the end.
-func (b *bench) resync() {
-	modes := []struct {
-		name string
-		opt  []string
-	}{
-		{"resync, fixed rate", []string{"--c-plan-ahead=0", "--resync-rate=4G"}},
-		{"resync, dynamic", []string{"--c-plan-ahead=20", "--c-max-rate=4G", "--c-fill-target=100k"}},
-	}
-	b.device("C")
-	got := map[string][]float64{}
-	const plain = "one TCP stream"
-	for round := range b.rounds {
-		progress(fmt.Sprintf("round %d of %d: resync", round+1, b.rounds))
-		got[plain] = append(got[plain], b.stream())
-		for _, m := range modes {
-			b.B.Do(append([]string{"drbdsetup", "disk-options", "0"}, m.opt...)...)
-			size := b.A.DeviceSize(0)
-			at := time.Now()
-			b.B.Do("drbdadm", "invalidate", "r0")
-			b.Wait(limit, "the resync begins", func() bool { v := b.B.Volume(0); return v.Progress != nil || time.Since(at) > 3*time.Second })
-			at = time.Now()
-			b.A.Expect(inSync, limit)
-			got[m.name] = append(got[m.name], float64(size)/time.Since(at).Seconds()/1e6)
-		}
-	}
-	fmt.Printf("\nFull resync of %d MiB, MB/s, medians of %d (smallest–largest)\n", b.size>>20, b.rounds)
-	tab := newTable("", "MB/s", "", "ratio")
-	for _, name := range []string{plain, modes[0].name, modes[1].name} {
-		v := got[name]
-		tab.row(name, fmt.Sprintf("%.0f", median(v)), fmt.Sprintf("(%.0f–%.0f)", least(v), most(v)), fmt.Sprintf("%.2f", median(v)/median(got[plain])))
-	}
-	tab.print()
+// The disk is larger than what the default c-max-rate allows within resyncWindow.
+var resyncDefaultsStage = stage{
+	part: "resync", title: "Resync of a full disk with default settings", size: 1152 * mib, filled: 1150 * mib,
+	maxRounds: 1, mirrorsOnly: true,
+	jobs: []job{{
+		name: "resync-defaults", title: "resync with defaults, first 10 s", unit: megabytes, yardstick: "c-max-rate", run: resyncStart,
+	}},
 }
 
-// stream sends the contents of serv-a's sda3 into that of serv-b; MB/s.
-func (b *bench) stream() float64 {
-	self, err := os.Executable()
-	b.Must(err)
-	ctx, cancel := context.WithTimeout(context.Background(), limit)
-	defer cancel()
-	sink := b.B.Command(ctx, roleEnv+"=sink", self, "/dev/sda3")
-	sink.Stderr = os.Stderr
-	out, err := sink.StdoutPipe()
-	b.Must(err)
-	b.Must(sink.Start())
-	defer sink.Wait()
-	if _, err := out.Read(make([]byte, 1)); err != nil {
-		b.Fatalf("the sink does not start: %v", err)
+// The source must read the empty space too, so a modelled disk limits the first of these rows. The second shows the limit of drbdd.
+var (
+	sparseStage       = sparseResync("resync-sparse", "resync of a disk that is 10% full", "")
+	sparseMemoryStage = sparseResync("resync-sparse-mem", "resync of a disk in memory that is 10% full", "mem")
+)
+
+func sparseResync(name, title, disk string) stage {
+	return stage{
+		part: "resync", title: "Over 1 Gbit/s, without a rate limit: " + title, size: 512 * mib, filled: 51 * mib,
+		disk: disk, diskOptions: unlimited, needs: []string{"tc"}, maxRounds: 3, mirrorsOnly: true,
+		prepare: limitLink,
+		jobs:    []job{{name: name, title: title, unit: megabytes, yardstick: "1 Gbit/s", run: fullResync}},
 	}
-	at := time.Now()
-	b.A.Do("/usr/bin/env", roleEnv+"=source", self, "/dev/sda3", strconv.FormatInt(b.size, 10))
-	return float64(b.size) / time.Since(at).Seconds() / 1e6
 }
 
-// play is an end of the stream.
-func play(role string, args []string) error {
-	f, err := os.OpenFile(args[0], os.O_RDWR|unix.O_DIRECT, 0)
-	if err != nil {
-		return err
-	}
-	defer f.Close()
-	switch role {
-	case "sink":
-		return sink(f)
-	case "source":
-		size, err := strconv.ParseInt(args[1], 10, 64)
-		if err != nil {
-			return err
-		}
-		return source(f, size)
-	}
-	return errors.New("no role " + role)
+var resyncLatencyStage = stage{
+	part: "resync", title: "4k writes at depth 1 during a resync at 100 MiB/s", size: 512 * mib, filled: 510 * mib,
+	diskOptions: "c-plan-ahead 0; resync-rate 100M; c-min-rate 0;", maxRounds: 3, mirrorsOnly: true,
+	prepare: func(p *pair) { p.touchExtents(128 * mib / extent) },
+	jobs: []job{{
+		name: "resync-latency", title: "write latency during a resync, p99", unit: "ms", yardstick: "p50", run: writeDuringResync,
+	}},
 }
 
-const chunk = 1 << 20
-
-// buffers are aligned for direct I/O.
-func buffers(n int) (chan []byte, error) {
-	c := make(chan []byte, n)
-	for range n {
-		p, err := unix.Mmap(-1, 0, chunk, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_ANON|unix.MAP_PRIVATE)
-		if err != nil {
-			return nil, err
-		}
-		c <- p
+func limitLink(p *pair) {
+	for _, n := range p.nodes() {
+		p.do(n, "tc", "qdisc", "add", "dev", link, "root", "tbf", "rate", "1gbit", "burst", "256k", "latency", "20ms")
 	}
-	return c, nil
 }
 
-// sink writes what comes from the network, receiving and writing at the same time.
-func sink(f *os.File) error {
-	ln, err := net.Listen("tcp", ":"+streamPort)
-	if err != nil {
-		return err
-	}
-	fmt.Print("x")
-	c, err := ln.Accept()
-	if err != nil {
-		return err
-	}
-	free, err := buffers(4)
-	if err != nil {
-		return err
-	}
-	full, written := make(chan []byte, 4), make(chan error, 1)
-	go func() {
-		var off int64
-		var err error
-		for p := range full {
-			if err == nil {
-				_, err = f.WriteAt(p, off)
-			}
-			off += int64(len(p))
-			free <- p[:chunk]
-		}
-		if err == nil {
-			err = f.Sync()
-		}
-		written <- err
-	}()
-	for {
-		p := <-free
-		n, err := io.ReadFull(c, p)
-		if n > 0 {
-			full <- p[:n]
-		}
-		if err != nil {
-			break
-		}
-	}
-	close(full)
-	if err := <-written; err != nil {
-		return err
-	}
-	_, err = c.Write([]byte{1})
-	c.Close()
-	return err
+// invalidate starts a full resync to B.
+func (p *pair) invalidate() {
+	p.do(p.B, "drbdsetup", "invalidate", "0")
 }
 
-// source reads the disk and sends, at the same time, and waits until all is stable.
-func source(f *os.File, size int64) error {
-	c, err := net.Dial("tcp", "130.66.201.2:"+streamPort)
-	if err != nil {
-		return err
+// resynced is the number of bytes that B no longer lacks after invalidate.
+func (p *pair) resynced() float64 {
+	v := p.B.Volume(0)
+	return float64(v.Size)*512 - float64(v.OOS)*bytesPerBit
+}
+
+func (p *pair) awaitResync() {
+	p.expect(p.B, secondaryInSync)
+	p.expect(p.A, primaryInSync)
+}
+
+// hurryResync lets the rest of a resync run at full speed, and then restores the options of drbd.conf.
+func (p *pair) hurryResync() {
+	p.do(p.B, "drbdsetup", "disk-options", "0", "--c-plan-ahead=0", "--resync-rate=4G", "--c-max-rate=4G")
+	p.awaitResync()
+	p.do(p.B, "drbdadm", "disk-options", "r0")
+}
+
+func resyncStart(p *pair) sample {
+	maxRate := float64(p.B.Volume(0).Options.MaxRate) * 1024
+	before, start := p.usage(), time.Now()
+	p.invalidate()
+	for time.Since(start) < resyncWindow && p.B.State(0) != secondaryInSync {
+		p.sleep(min(100*time.Millisecond, resyncWindow-time.Since(start)))
 	}
-	free, err := buffers(4)
-	if err != nil {
-		return err
+	done, took := p.resynced(), time.Since(start)
+	s := sample{value: done / took.Seconds() / 1e6, yardstick: maxRate / 1e6, ops: done / mib, used: p.usage().since(before)}
+	s.notes = []note{{"MiB", done / mib}}
+	p.hurryResync()
+	return s
+}
+
+func fullResync(p *pair) sample {
+	size, start := float64(p.A.DeviceSize(0)), time.Now()
+	p.invalidate()
+	p.awaitResync()
+	return sample{value: size / time.Since(start).Seconds() / 1e6, yardstick: linkSpeed, ops: size / mib}
+}
+
+func writeDuringResync(p *pair) sample {
+	p.invalidate()
+	before, start := p.resynced(), time.Now()
+	// The duration is fixed, because the job must end before the resync does.
+	latency := p.fio(writeDepth1 + " --size=128M --ramp_time=300ms --runtime=2s")[0].Write.Latency.Percentile
+	rate := (p.resynced() - before) / time.Since(start).Seconds()
+	if p.B.State(0) == secondaryInSync {
+		p.Fatalf("%s: the resync ended before the writes did", p.name)
 	}
-	full, failed := make(chan []byte, 4), make(chan error, 1)
-	go func() {
-		defer close(full)
-		for off := int64(0); off < size; off += chunk {
-			p := <-free
-			n, err := f.ReadAt(p, off)
-			if n == 0 || err != nil && err != io.EOF {
-				failed <- err
-				return
-			}
-			full <- p[:n]
-		}
-		failed <- nil
-	}()
-	for p := range full {
-		if _, err := c.Write(p); err != nil {
-			return err
-		}
-		free <- p[:chunk]
+	p50, p99 := latency["50.000000"]/1e6, latency["99.000000"]/1e6
+	if p50 <= 0 || p99 <= 0 {
+		p.Fatalf("%s: fio reports no latency percentiles", p.name)
 	}
-	if err := <-failed; err != nil {
-		return err
-	}
-	if err := c.(*net.TCPConn).CloseWrite(); err != nil {
-		return err
-	}
-	_, err = io.ReadFull(c, make([]byte, 1))
-	return err
+	p.hurryResync()
+	return sample{value: p99, yardstick: p50, notes: []note{{"p50", p50}, {"MB/s of the resync", rate / 1e6}}}
 }

@@ -85,18 +85,43 @@ func build(pair bool) error {
 	}
 	for i, names := range [][]string{links, links[:2]} {
 		root := filepath.Join(dir, fmt.Sprint(i))
-		sbin := filepath.Join(root, "usr/sbin")
-		if err := os.MkdirAll(sbin, 0o755); err != nil {
+		if err := linkCommands(prog, root, names); err != nil {
 			return err
-		}
-		for _, n := range append([]string{"drbdd"}, names...) {
-			if err := os.Link(prog, filepath.Join(sbin, n)); err != nil {
-				return err
-			}
 		}
 		built.images[i] = &lab.Image{Name: []string{"ours", "real drbdadm"}[i], Root: root}
 	}
 	return nil
+}
+
+// linkCommands installs prog below root, as drbdd and under the other names.
+func linkCommands(prog, root string, names []string) error {
+	sbin := filepath.Join(root, "usr/sbin")
+	if err := os.MkdirAll(sbin, 0o755); err != nil {
+		return err
+	}
+	for _, n := range append([]string{"drbdd"}, names...) {
+		if err := os.Link(prog, filepath.Join(sbin, n)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// image returns what the machines of a rig have installed.
+func (o Options) image(t TB) (*lab.Image, error) {
+	if o.Program == "" {
+		return image(o.Image)
+	}
+	dir, remove, err := lab.Scratch("drbdrig-")
+	if err != nil {
+		return nil, err
+	}
+	t.Cleanup(remove)
+	prog := filepath.Join(dir, "drbdd")
+	if out, err := exec.Command("cp", o.Program, prog).CombinedOutput(); err != nil {
+		return nil, fmt.Errorf("copy %s: %w\n%s", o.Program, err, out)
+	}
+	return &lab.Image{Name: "ours", Root: dir}, linkCommands(prog, dir, links)
 }
 
 // Cleanup removes what was built.

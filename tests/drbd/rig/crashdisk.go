@@ -99,12 +99,8 @@ func (d *CrashDisk) Plug() (int, error) {
 	if _, err := fmt.Sscanf(f.Loop(), "/dev/loop%d", &n); err != nil {
 		return 0, err
 	}
-	// A recycled loop device keeps "write through" from its last user, and the kernel then drops all flushes.
-	cache := fmt.Sprintf("/sys/block/loop%d/queue/write_cache", n)
-	if mode, err := os.ReadFile(cache); err == nil && string(mode) != "write back\n" {
-		if err := os.WriteFile(cache, []byte("write back"), 0); err != nil {
-			return 0, err
-		}
+	if err := enableWriteCache(n); err != nil {
+		return 0, err
 	}
 	return n, autoclear(n)
 }

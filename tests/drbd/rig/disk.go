@@ -46,12 +46,14 @@ func NewFileDisk(path string, size int64) (*FileDisk, error) {
 }
 
 // Plug implements Disk.
-func (d *FileDisk) Plug() (int, error) {
+func (d *FileDisk) Plug() (int, error) { return d.plug(d.f) }
+
+func (d *FileDisk) plug(file *os.File) (int, error) {
 	flags := uint32(unix.LO_FLAGS_DIRECT_IO)
 	if d.Sector > 512 {
 		flags = 0 // not every file system below takes it
 	}
-	f, n, err := attachLoop(d.f, max(512, d.Sector), flags)
+	f, n, err := attachLoop(file, max(512, d.Sector), flags)
 	d.loop = f
 	return n, err
 }
@@ -85,6 +87,9 @@ func (d *FileDisk) forget() error {
 
 // Size implements Disk.
 func (d *FileDisk) Size() int64 { return d.size }
+
+// File is the file that holds the disk's content.
+func (d *FileDisk) File() *os.File { return d.f }
 
 // Grow makes the disk larger while it is in use.
 func (d *FileDisk) Grow(size int64) error {
@@ -123,6 +128,9 @@ func attachLoop(file *os.File, sector, flags uint32) (*os.File, int, error) {
 		copy(cfg.Info.File_name[:len(cfg.Info.File_name)-1], file.Name())
 		err = unix.IoctlLoopConfigure(int(f.Fd()), &cfg)
 		if err == nil {
+			err = enableWriteCache(n)
+		}
+		if err == nil {
 			return f, n, nil
 		}
 		f.Close()
@@ -131,6 +139,16 @@ func attachLoop(file *os.File, sector, flags uint32) (*os.File, int, error) {
 		}
 	}
 	return nil, 0, errors.New("others take every free loop device")
+}
+
+// enableWriteCache makes flushes reach a loop device. A recycled one keeps "write through" from its last user,
+// and the kernel then drops all flushes.
+func enableWriteCache(n int) error {
+	cache := fmt.Sprintf("/sys/block/loop%d/queue/write_cache", n)
+	if mode, err := os.ReadFile(cache); err == nil && string(mode) != "write back\n" {
+		return os.WriteFile(cache, []byte("write back"), 0)
+	}
+	return nil
 }
 
 // autoclear makes a loop device of others end when nobody has it open any more.

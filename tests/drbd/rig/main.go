@@ -90,8 +90,6 @@ func pkg(program string) string {
 	switch program {
 	case "drbdadm":
 		return "drbd-utils"
-	case "qemu-storage-daemon", "qemu-img", "qemu-nbd", "qemu-io":
-		return "qemu-utils"
 	case "mkfs.ext3", "mkfs.ext4", "e2fsck", "resize2fs":
 		return "e2fsprogs"
 	case "mkfs.xfs", "xfs_repair":

@@ -26,6 +26,8 @@ type TB interface {
 // Options describe a rig.
 type Options struct {
 	Image Image
+	// Program, if set, is a drbdd that replaces Image: the machines have its commands only.
+	Program string
 	// Conf is /etc/drbd.conf of both machines.
 	Conf string
 	// Settings are lines of drbdd.cf.
@@ -76,7 +78,7 @@ func FileDisks(size int64) func(int, string) (map[string]Disk, error) {
 // is shown when the test fails.
 func New(t TB, opt Options) *Rig {
 	t.Helper()
-	img, err := image(opt.Image)
+	img, err := opt.image(t)
 	if err != nil {
 		t.Fatalf("%v", err)
 	}
