@@ -2,6 +2,7 @@ package mdio
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"example.org/classicha.git/drbdd/metadata"
@@ -86,27 +87,25 @@ func (s *Store) applyAL(mark func([]uint32) (uint64, error), finish func() error
 	return a, finish()
 }
 
-// markExtents sets the bits of hot extents on disk, 4 KiB blocks at a time.
+// markExtents sets the bits of hot extents on disk. It takes the bitmap in pieces of up to one chunk, because a large log
+// can touch 65534 blocks, and the resource cannot start before this has ended.
 func (s *Store) markExtents(extents []uint32) (marked uint64, err error) {
 	size := min(metadata.BitmapBytes(s.Super.LaSizeSect), s.Layout.BMSize)
-	block := make([]byte, metadata.BlockSize)
-	for len(extents) > 0 {
-		blk := metadata.BlocksOfExtent(extents[0])
-		n := 1
-		for n < len(extents) && metadata.BlocksOfExtent(extents[n]) == blk {
+	blockAt := func(i int) int64 { return int64(metadata.BlocksOfExtent(extents[i])) * metadata.BlockSize }
+	var piece []byte
+	for len(extents) > 0 && blockAt(0) < size { // ascending: the rest lies behind the device as well
+		off, n := blockAt(0), 1
+		for n < len(extents) && blockAt(n) < min(off+chunk, size) {
 			n++
 		}
-		off := int64(blk) * metadata.BlockSize
-		if off >= size {
-			break // ascending: the rest lies behind the device as well
-		}
-		b := block[:min(metadata.BlockSize, size-off)]
-		if _, err := s.Dev.ReadAt(b, s.Layout.BM+off); err != nil {
+		length := int(min(blockAt(n-1)+metadata.BlockSize, size) - off)
+		piece = slices.Grow(piece[:0], length)[:length]
+		if _, err := s.Dev.ReadAt(piece, s.Layout.BM+off); err != nil {
 			return marked, fmt.Errorf("read bitmap: %w", err)
 		}
-		if m := metadata.MarkExtents(b, off, extents[:n]); m > 0 {
+		if m := metadata.MarkExtents(piece, off, extents[:n]); m > 0 {
 			marked += m
-			if _, err := s.Dev.WriteAt(b, s.Layout.BM+off); err != nil {
+			if _, err := s.Dev.WriteAt(piece, s.Layout.BM+off); err != nil {
 				return marked, fmt.Errorf("write bitmap: %w", err)
 			}
 		}
