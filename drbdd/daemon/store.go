@@ -9,8 +9,6 @@ import (
 	"syscall"
 	"time"
 
-	"golang.org/x/sync/errgroup"
-
 	"example.org/classicha.git/drbdd/blockdev"
 	"example.org/classicha.git/drbdd/blockdev/align"
 	"example.org/classicha.git/drbdd/control"
@@ -28,7 +26,6 @@ type store struct {
 	data, meta *disk.Disk
 	io         blockdev.Backend // data, and what lets peers with smaller sectors write to it
 	index      metadata.Index
-	flushMeta  bool // md-flushes
 	where      whereabouts
 	movedFrom  int64 // bytes of the disk when its metadata was put where the attach found it; 0: in its place
 
@@ -60,7 +57,7 @@ func openStore(ring *uring.Thread, where whereabouts, meta, index string, o repl
 	if err != nil {
 		return nil, at, err
 	}
-	st := &store{index: x, flushMeta: o.MDFlushes, where: where}
+	st := &store{index: x, where: where}
 	if st.data, err = openDisk(lower, disk.Options{Exclusive: true, Lock: true, Ring: ring}, control.ErrOpenDisk, control.ErrDiskClaimed); err != nil {
 		return nil, at, err
 	}
@@ -70,7 +67,7 @@ func openStore(ring *uring.Thread, where whereabouts, meta, index string, o repl
 	}
 	st.meta = st.data
 	if meta != lower {
-		if st.meta, err = openDisk(meta, disk.Options{Exclusive: true}, control.ErrOpenMeta, control.ErrMetaClaimed); err != nil {
+		if st.meta, err = openDisk(meta, disk.Options{Exclusive: true, Ring: ring}, control.ErrOpenMeta, control.ErrMetaClaimed); err != nil {
 			st.data.Close()
 			return nil, at, err
 		}
@@ -315,48 +312,4 @@ func zero(b []byte) bool {
 		}
 	}
 	return true
-}
-
-// writeMeta starts a Meta action. The core has one under way for each volume.
-func (st *store) writeMeta(r *resource, a replica.Meta) {
-	if st == nil {
-		r.later(replica.MetaDone{ID: a.ID})
-		return
-	}
-	go func() {
-		err := st.writeAll(a.Writes)
-		ok := err == nil
-		if !ok {
-			r.s.logf(replica.Error, r.logName(a.Vol), "%v", err)
-		}
-		if ok && st.flushMeta {
-			if err := st.meta.Sync(); err != nil {
-				ok = false
-				r.s.logf(replica.Error, r.logName(a.Vol), "metadata: %v", err)
-			}
-		}
-		r.loop.post(replica.MetaDone{ID: a.ID, OK: ok})
-	}()
-}
-
-// metaWriters is how many writes of one Meta action are under way at a time.
-const metaWriters = 16
-
-// writeAll carries out the writes of a Meta action, which have no order among each other.
-func (st *store) writeAll(ws []replica.MetaWrite) error {
-	write := func(w replica.MetaWrite) error {
-		if _, err := st.meta.WriteAt(w.Data, w.Off); err != nil {
-			return fmt.Errorf("metadata at %d: %w", w.Off, err)
-		}
-		return nil
-	}
-	if len(ws) == 1 { // an application may be waiting for it: spare the goroutine
-		return write(ws[0])
-	}
-	var g errgroup.Group
-	g.SetLimit(metaWriters)
-	for _, w := range ws {
-		g.Go(func() error { return write(w) })
-	}
-	return g.Wait()
 }

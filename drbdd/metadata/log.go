@@ -1,6 +1,9 @@
 package metadata
 
-import "fmt"
+import (
+	"fmt"
+	"slices"
+)
 
 // Log is the slot table of a running activity log: it builds the transactions that
 // make changes of the hot extents durable. Which extent goes where, and when one
@@ -14,6 +17,7 @@ type Log struct {
 	ring  Ring
 	slots []uint32
 	next  uint32 // number of the next transaction
+	at    uint32 // its place in the ring; next modulo the ring's size would jump when next wraps
 	start int    // first slot of the next context
 }
 
@@ -45,16 +49,39 @@ func (l *Log) Next(dst []byte, updates []SlotUpdate) (block []byte, offset int64
 	if len(updates) == 0 || len(updates) > ALUpdates {
 		panic(fmt.Sprintf("metadata: %d updates in one activity log transaction", len(updates)))
 	}
+	return l.transaction(dst, updates)
+}
+
+// LogBlock is a transaction and its byte offset within the activity log.
+type LogBlock struct {
+	Data   []byte
+	Offset int64
+}
+
+// Restart begins the log again on a ring that was initialized. It returns the transactions that repeat all slots in use
+// as their context, in the order in which they must be written: at most 72.
+func (l *Log) Restart() (blocks []LogBlock) {
+	l.next, l.at, l.start = 0, 0, 0
+	inUse := func(extent uint32) bool { return extent != ALFree }
+	for i := 0; i < len(l.slots) && slices.ContainsFunc(l.slots[i:], inUse); i += ALContextSlots {
+		data, offset := l.transaction(nil, nil)
+		blocks = append(blocks, LogBlock{data, offset})
+	}
+	return blocks
+}
+
+func (l *Log) transaction(dst []byte, updates []SlotUpdate) (block []byte, offset int64) {
 	t := Transaction{
 		Number: l.next, ContextSize: uint16(len(l.slots)), ContextStart: uint16(l.start), Updates: updates,
 		Context: l.slots[l.start:min(l.start+ALContextSlots, len(l.slots))],
 	}
 	block = t.Append(dst[:0]) // before the updates: the context is the committed content
-	offset = int64(l.ring.Block(l.next)) * ALBlockSize
+	offset = int64(l.ring.Block(l.at)) * ALBlockSize
 	for _, u := range updates {
 		l.slots[u.Slot] = u.Extent
 	}
 	l.next++
+	l.at = (l.at + 1) % l.ring.Blocks()
 	if l.start += ALContextSlots; l.start >= len(l.slots) {
 		l.start = 0
 	}

@@ -47,14 +47,25 @@ type Disk struct {
 	WantZeroes bool
 }
 
-// Meta writes metadata and makes it stable: all writes in any order, then a
-// flush; answered by MetaDone with its ID. Off is the byte offset on the
+// Meta writes metadata, all writes in any order, and makes it stable as Sync
+// says; answered by MetaDone with its ID. Off is the byte offset on the
 // metadata device. The data is the shell's.
 type Meta struct {
 	Vol    int
 	ID     uint64
 	Writes []MetaWrite
+	Sync   MetaSync
 }
+
+// MetaSync is how the writes of a Meta action become stable.
+type MetaSync uint8
+
+// The ways in which metadata becomes stable.
+const (
+	MetaFlush   MetaSync = iota // the metadata device is flushed after the writes
+	MetaFUA                     // there is one write, and it has FUA; the rest of the device's cache need not be flushed
+	MetaNoFlush                 // md-flushes no: the operator has promised that a completed write is stable
+)
 
 // MetaWrite is a run of whole 4 KiB blocks.
 type MetaWrite struct {

@@ -157,8 +157,7 @@ func (v *volume) newBacking(d Attach) (b *backing, err error) {
 	b.deriveFlags()
 	found := b.super.Find(v.st.Role == wire.Primary, v.r.suspNod)
 	v.data.DiskAttached(&s, found.CrashedPrimary)
-	b.opts.ALExtents = min(b.opts.ALExtents, uint32(s.Ring().MaxExtents()))
-	if b.al, err = newActivityLog(b); err != nil {
+	if err = b.openActivityLog(); err != nil {
 		return nil, err
 	}
 	b.super.Magic, b.super.ALExtents = metadata.MagicUnclean, b.opts.ALExtents

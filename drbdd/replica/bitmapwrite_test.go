@@ -24,7 +24,7 @@ func largeDisk(t *testing.T) *backing {
 		v: &volume{r: New(Config{Name: "r0"}, 1)}, bm: bm, opts: DefaultDiskOptions(), led: true,
 		layout: metadata.Layout{AL: testLogAt, BM: testBitmapAt}, super: metadata.Superblock{ALStripes: 1, ALStripeSize4k: 8},
 	}
-	if b.al, err = newActivityLog(b); err != nil {
+	if err = b.openActivityLog(); err != nil {
 		t.Fatal(err)
 	}
 	return b

@@ -76,6 +76,11 @@ func (v *volume) diskOptions(id uint64, o DiskOptions) {
 	}
 	o.Size, o.ALExtents = b.opts.Size, b.opts.ALExtents
 	o.ALUpdates = b.opts.ALUpdates
+	if o.MDFlushes && !b.opts.MDFlushes {
+		// The FUA of later transactions would leave the earlier ones in the cache.
+		b.opts.MDFlushes = true
+		b.syncSuper(nil)
+	}
 	b.opts = o
 	v.target.newRate()
 	if r.peer.up {

@@ -177,7 +177,7 @@ func (v *volume) discardDisk(b *backing) {
 	v.held.untilPeerHasNewUUID()
 	b.dropJobs()
 	r.soon(func() {
-		b.al.release()
+		b.al.Abandon()
 		b.whenIdle(func() { v.leaveFailed(b, old) })
 	})
 }

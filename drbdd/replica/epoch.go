@@ -89,7 +89,7 @@ func (r *Resource) closeIdleEpoch() {
 // peer may free.
 func (r *Resource) extentsWanted() bool {
 	for _, v := range r.vols {
-		if b := v.dsk; b != nil && len(b.al.want) > 0 && !b.al.queued {
+		if b := v.dsk; b != nil && b.al.Starving() {
 			return true
 		}
 	}

@@ -83,7 +83,7 @@ func (h *host) describe(a replica.Action) record {
 		line = "disk " + strings.ToLower(a.Op.String()) + wordIf(a.Op != replica.Flush, fmt.Sprint("sector=", a.Sector)) +
 			wordIf(a.FUA, "fua") + wordIf(a.Digest != "", "digest")
 	case replica.Meta:
-		line = "meta" + h.describeSuperblock(a)
+		line = "meta" + wordIf(a.Sync == replica.MetaFUA, "fua") + wordIf(a.Sync == replica.MetaNoFlush, "no-flush") + h.describeSuperblock(a)
 	case replica.Remember:
 		line = fmt.Sprint("remember size=", a.Sectors)
 	case replica.Send:

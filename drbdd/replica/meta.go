@@ -98,7 +98,13 @@ func (b *backing) dropJobs() {
 }
 
 // writeMeta starts a Meta action as a stage.
-func (b *backing) writeMeta(ws []MetaWrite) {
+func (b *backing) writeMeta(ws []MetaWrite) { b.startMeta(MetaFlush, ws) }
+
+// startMeta is writeMeta with a choice of how the writes become stable.
+func (b *backing) startMeta(sync MetaSync, ws []MetaWrite) {
+	if !b.opts.MDFlushes {
+		sync = MetaNoFlush
+	}
 	v, r := b.v, b.v.r
 	id, late := r.id(), b.watchIO()
 	b.pending++
@@ -113,7 +119,7 @@ func (b *backing) writeMeta(ws []MetaWrite) {
 		b.step()
 		b.idle()
 	}
-	r.do(Meta{Vol: v.nr, ID: id, Writes: ws})
+	r.do(Meta{Vol: v.nr, ID: id, Writes: ws, Sync: sync})
 }
 
 // superWrite is the super block as it stands now.

@@ -22,7 +22,7 @@ type moving struct {
 	oldSize  uint64
 	wiped    int64 // the old place is zeroed up to here
 	log      []MetaWrite
-	hot      []metadata.SlotUpdate
+	hot      []metadata.LogBlock
 	bits     bitmapWriter
 	primary  metadata.Flags // PRIMARY_IND, if it is on record
 	finished bool
@@ -114,28 +114,22 @@ func (m *moving) wipe() bool {
 // writeLog begins the activity log anew at its new place: all its blocks, and as the last those that
 // say which extents are hot.
 func (m *moving) writeLog() bool {
-	b, al := m.b, &m.b.al
+	b := m.b
 	if m.log == nil {
 		blank := metadata.InitTransaction().Append(nil)
 		for off := int64(0); off < m.to.ALSize; off += metadata.ALBlockSize {
 			m.log = append(m.log, MetaWrite{Off: m.to.AL + off, Data: blank})
 		}
-		if l, err := metadata.NewLog(b.super.Ring(), al.log.Slots()); err == nil {
-			al.log = l
-		}
-		for _, e := range sortedKeys(al.slots) {
-			m.hot = append(m.hot, metadata.SlotUpdate{Slot: uint16(al.slots[e].slot), Extent: e})
-		}
+		m.hot = b.al.Restart()
 		b.writeMeta(m.log)
 		return true
 	}
 	if len(m.hot) == 0 {
 		return false
 	}
-	k := min(len(m.hot), metadata.ALUpdates)
-	block, off := al.log.Next(nil, m.hot[:k])
-	m.hot = m.hot[k:]
-	b.writeMeta([]MetaWrite{{Off: m.to.AL + off, Data: block}})
+	block := m.hot[0]
+	m.hot = m.hot[1:]
+	b.writeMeta([]MetaWrite{{Off: m.to.AL + block.Offset, Data: block.Data}})
 	return true
 }
 

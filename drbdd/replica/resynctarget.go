@@ -260,7 +260,7 @@ func (t *syncTarget) givesWay() bool {
 	if dt, left := v.r.now.Sub(m.At), b.bm.Count(); dt >= 100*time.Millisecond && m.Left > left {
 		speed = (m.Left - left) * 4000 / uint64(dt.Milliseconds())
 	}
-	return t.brake.Pause(b.opts.MinRate, v.app.sectors, len(b.al.want) > 0, speed)
+	return t.brake.Pause(b.opts.MinRate, v.app.sectors, b.al.Waiting(), speed)
 }
 
 // gotResyncData writes what the source sent.

@@ -166,6 +166,7 @@ func diskOptions(a *args) replica.DiskOptions {
 	choose(a, "on-io-error", map[string]replica.OnIOError{"pass_on": replica.PassOn}, &o.OnIOError)
 	choose(a, "read-balancing", map[string]replica.ReadBalancing{"prefer-remote": replica.PreferRemote}, &o.Balancing)
 	choose(a, "al-updates", yesNo, &o.ALUpdates)
+	choose(a, "md-flushes", yesNo, &o.MDFlushes)
 	o.ALExtents = uint32(a.number("al-extents", uint64(o.ALExtents)))
 	if rate := a.number("resync-rate", 0); rate != 0 {
 		o.PlanAhead, o.ResyncRate = 0, uint32(rate)

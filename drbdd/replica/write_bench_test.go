@@ -12,7 +12,12 @@ import (
 // connectedVolume returns a volume that is connected and in sync, with protocol C and without timeouts.
 func connectedVolume(tb testing.TB, role, peer wire.Role) *volume {
 	tb.Helper()
-	const sectors = 32768
+	return connectedVolumeOf(tb, role, peer, 32768)
+}
+
+// connectedVolumeOf is connectedVolume with a size.
+func connectedVolumeOf(tb testing.TB, role, peer wire.Role, sectors uint64) *volume {
+	tb.Helper()
 	bm, err := metadata.NewBitmap(metadata.Bits(sectors))
 	if err != nil {
 		tb.Fatal(err)
