@@ -133,7 +133,7 @@ func (a *app) issue() {
 		if x := a.n.vol(v.nr); w.sizes.grow && x != nil {
 			blocks = min(blocks, x.Size/perBlock)
 		}
-		b := v.hotspots[w.Intn(len(v.hotspots))]
+		b := a.nextBlock(v)
 		if b >= blocks {
 			return // its device has not grown yet
 		}

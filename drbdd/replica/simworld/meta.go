@@ -85,7 +85,7 @@ func (m *metaDev) WriteAt(p []byte, off int64) (int, error) {
 
 // create makes metadata as create-md does.
 func (m *metaDev) create() {
-	l, err := metadata.NewLayout(m.index, m.size, metadata.DefaultRing)
+	l, err := metadata.NewLayout(m.index, m.size, m.n.w.ring)
 	if err != nil {
 		panic(err)
 	}
@@ -131,6 +131,7 @@ func (m *metaDev) start(a replica.Meta) {
 		w.fail("contract", "%s: a second Meta action %d while %d is under way", m.n, a.ID, m.fly.a.ID)
 		return
 	}
+	m.checkSync(a)
 	io := &metaIO{a: a, pages: map[int64][]byte{}}
 	for _, x := range a.Writes {
 		if x.Off%page != 0 || len(x.Data)%page != 0 || len(x.Data) == 0 || !m.inside(x.Off, int64(len(x.Data))) {

@@ -31,6 +31,22 @@ func TestCrowded(t *testing.T) { simulate(t, simworld.RunCrowded) }
 // TestMainlinePeer has Secondaries that acknowledge a barrier before they flush.
 func TestMainlinePeer(t *testing.T) { simulate(t, simworld.RunMainline) }
 
+// TestLargeDisk has disks that are much larger than their activity logs. It has no trace hashes.
+func TestLargeDisk(t *testing.T) {
+	first, count, show := seeds.Chosen("RP", 100)
+	if show {
+		if _, err := simworld.RunLargeDisk(first, core, os.Stdout); err != nil {
+			t.Fatal(err)
+		}
+		return
+	}
+	bad, total := run(simworld.RunLargeDisk, first, count, core, 25)
+	for _, f := range bad {
+		t.Errorf("%v\nrepeat: RP_SEED=%d go test -run '%s$' ./drbdd/replica/simworld", f.Err, f.Seed, t.Name())
+	}
+	t.Logf("%d seeds, %d failed; %s", count, len(bad), total)
+}
+
 // TestRareSeeds runs those that come to a corner which takes thousands of seeds to find.
 func TestRareSeeds(t *testing.T) {
 	for seed, corner := range map[uint64]string{

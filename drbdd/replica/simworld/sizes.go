@@ -141,7 +141,7 @@ func (v *nodeVol) grow(to uint64) {
 // capacity is what the shell finds when it looks at a disk.
 func (n *node) capacity(nr int) replica.Capacity {
 	v := n.vols[nr]
-	l, err := metadata.NewLayout(v.meta.index, v.meta.size, metadata.DefaultRing)
+	l, err := metadata.NewLayout(v.meta.index, v.meta.size, n.w.ring)
 	if err != nil {
 		panic(err)
 	}

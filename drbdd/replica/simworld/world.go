@@ -16,11 +16,13 @@ type world struct {
 	out   io.Writer
 	p     params
 	sizes sizes
-	theme *theme // nil: none
+	theme *theme        // nil: none
+	ring  metadata.Ring // of the activity log
 	// strict is the order in which the cores have their peers write: see order.go.
 	strict     bool
 	disorderly bool // they know no order
 	mainline   bool // the nodes take each other for a kernel: see mainline.go
+	streams    bool // the applications also write in sequence: see largedisk.go
 	bad        []error
 	stats      Stats
 
@@ -65,6 +67,7 @@ type volume struct {
 	sectors    uint64 // the most that applications had
 	extents    int
 	hotspots   []uint64 // blocks that the application uses
+	stream     uint64   // the extent that the sequential writer entered last
 	fresh      []uint64 // those that it will, of storage that the device does not have yet
 	canDiscard [2]bool
 	lin        [2]lineage
@@ -102,7 +105,7 @@ func newWorld(seed uint64, f Factory, out io.Writer, adjust func(w *world)) *wor
 // newWorldIn makes a world in the time of another. adjust, if there is one, changes
 // what was drawn.
 func newWorldIn(in *sim.World, seed uint64, f Factory, out io.Writer, adjust func(w *world)) *world {
-	w := &world{World: in, seed: seed, make: f, out: out, victim: -1}
+	w := &world{World: in, seed: seed, make: f, out: out, victim: -1, ring: metadata.DefaultRing}
 	w.writes = append(w.writes, nil)
 	w.draw()
 	if adjust != nil {
@@ -148,7 +151,7 @@ func (w *world) addVolume(nr int) {
 		d.zeroes = w.p.zeroes[i]
 		v.canDiscard[i] = w.p.discards[i]
 		n.vols = append(n.vols, &nodeVol{meta: m, disk: d})
-		l, err := metadata.NewLayout(index, size, metadata.DefaultRing)
+		l, err := metadata.NewLayout(index, size, w.ring)
 		if err != nil {
 			panic(err)
 		}
