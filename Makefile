@@ -101,18 +101,18 @@ sim:
 	HB_SEEDS=1000 $(GOTEST) -timeout 20m -run 'TestSimulation' -v ./heartbeatd/cluster
 	$(GOTEST) -tags mutations -timeout 20m -run 'TestMutations' -v ./heartbeatd/cluster
 	RP_SEEDS=1000 $(GOTEST) -timeout 20m -run 'TestSimulation$$|TestTwoPrimaries|TestCrowded|Mutations$$' -v ./drbdd/replica/simworld
-	RP_SEEDS=300 $(GOTEST) -timeout 20m -run 'TestMainlinePeer|TestUndecided$$' -v ./drbdd/replica/simworld
+	RP_SEEDS=300 $(GOTEST) -timeout 20m -run 'TestMainlinePeer|TestCommits|TestUndecided$$' -v ./drbdd/replica/simworld
 	WORLD_SEEDS=1000 $(GOTEST) -timeout 20m -v ./tests/world
 
 # sim-hashes: rewrite the committed trace hashes after an intended change (docs/internals/testing.md).
 .PHONY: sim-hashes
 sim-hashes:
-	$(GOTEST) -timeout 20m -run 'Test(Simulation|TwoPrimaries|Crowded|MainlinePeer|Undecided)$$' -v ./drbdd/replica/simworld -update
+	$(GOTEST) -timeout 20m -run 'Test(Simulation|TwoPrimaries|Crowded|MainlinePeer|Undecided|Commits)$$' -v ./drbdd/replica/simworld -update
 	$(GOTEST) -timeout 20m -run 'TestSimulation$$' -v ./heartbeatd/cluster -update
 
 soak:
 	HB_SEED=$$(date +%s) HB_SEEDS=$(SEEDS) $(GOTEST) -timeout 0 -run 'TestSimulation$$' -v ./heartbeatd/cluster
-	RP_SEED=$$(date +%s) RP_SEEDS=$(SEEDS) $(GOTEST) -timeout 0 -run 'TestSimulation$$|TestTwoPrimaries|TestCrowded|TestMainlinePeer|TestUndecided$$' -v ./drbdd/replica/simworld
+	RP_SEED=$$(date +%s) RP_SEEDS=$(SEEDS) $(GOTEST) -timeout 0 -run 'TestSimulation$$|TestTwoPrimaries|TestCrowded|TestMainlinePeer|TestCommits|TestUndecided$$' -v ./drbdd/replica/simworld
 	WORLD_SEED=$$(date +%s) WORLD_SEEDS=$(SEEDS) $(GOTEST) -timeout 0 -run 'TestWorld$$' -v ./tests/world
 	$(MAKE) fuzz
 

@@ -167,7 +167,7 @@ func (st *store) read(at *replica.Attach) error {
 	at.Super, at.Layout = md.Super, md.Layout
 	st.where.uuid = md.Super.DeviceUUID
 	i := st.data.Info()
-	at.MaxBioSize = uint32(i.IOLimit())
+	at.MaxBioSize, at.WriteThrough = uint32(i.IOLimit()), st.data.WriteThrough()
 	at.CanDiscard, at.DiscardZeroes, at.DiscardGranularity = i.Discard, i.DiscardZeroes, uint32(st.data.DiscardGranularity())
 	at.Limits = wire.QueueLimits{PhysicalBlock: uint32(i.BlockSize), LogicalBlock: uint32(i.BlockSize), IOMin: uint32(i.BlockSize)}
 	return nil

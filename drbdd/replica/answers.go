@@ -132,6 +132,7 @@ func (r *Resource) promisedEpoch(epoch uint32) {
 	}
 	gone := slices.Clone(t.reqs[:n])
 	t.reqs = slices.Delete(t.reqs, 0, n)
+	uncountCached(gone)
 	for _, q := range gone {
 		if q.unpromised() && q.v.st.Disk != wire.UpToDate {
 			r.changed() // see seen
@@ -156,6 +157,16 @@ func (r *Resource) promisedEpoch(epoch uint32) {
 	if t.sectors == 0 {
 		for _, v := range r.vols {
 			v.leaveAhead()
+		}
+	}
+}
+
+// uncountCached takes writes that have left the transfer log out of appIO.cachedOnPeer. Call it before any of them
+// continues, because one that is sent again is counted again.
+func uncountCached(reqs []*appReq) {
+	for _, q := range reqs {
+		if q.cached {
+			q.v.app.cachedOnPeer--
 		}
 	}
 }
@@ -211,6 +222,7 @@ func (r *Resource) tlLost() {
 	}
 	t.cur++
 	t.reset()
+	uncountCached(reqs)
 	for _, q := range reqs {
 		q.miss()
 		q.net = currency.Failed

@@ -152,7 +152,7 @@ func (v *volume) newBacking(d Attach) (b *backing, err error) {
 		v: v, opts: d.Options, super: s, layout: d.Layout, bm: d.Bitmap, size: d.Backing, place: d.Backing, usable: d.Usable, marked: s.LaSizeSect,
 		limits: announcedLimits(d), maxBio: max(4096, min(d.MaxBioSize, 1<<20)), discards: newDiscards(d), name: d.Name,
 		dirtyWrites: 1, // without disk-flushes, what a former user wrote may still be in the disk's cache only
-		led:         s.Flags.Has(metadata.PrimaryInd), recorded: s.Flags,
+		led:         s.Flags.Has(metadata.PrimaryInd), recorded: s.Flags, writeThrough: d.WriteThrough,
 	}
 	b.deriveFlags()
 	found := b.super.Find(v.st.Role == wire.Primary, v.r.suspNod)

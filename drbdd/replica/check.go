@@ -117,6 +117,8 @@ func (c *checker) acknowledging(q *appReq) {
 		c.require(v, q.local != currency.Pending && q.net != currency.Pending, "C1", "a write is acknowledged while a disk is still writing it")
 		c.require(v, q.proto != 'C' || q.net != currency.Received, "C1", "a write with protocol C is acknowledged before the peer has written it")
 		here, there = q.local == currency.Written, q.net.Arrived()
+	} else {
+		c.require(v, v.app.cachedOnPeer == c.cachedOnPeer(v), "C9", "the counter of writes in the peer's cache is wrong")
 	}
 	c.require(v, here || there, "C1", "a request is acknowledged that no disk has completed")
 	if here && there {
@@ -185,6 +187,16 @@ func (c *checker) checkStates(v *volume) {
 	n := v.count
 	c.require(v, min(n.Local, n.Unacked, n.Application) >= 0, "C9", "a counter is negative")
 	c.require(v, n.Pending == c.awaitedFromPeer(v), "C9", "the counter of requests to the peer is wrong")
+}
+
+// cachedOnPeer counts the writes of a volume in the transfer log that need a barrier.
+func (c *checker) cachedOnPeer(v *volume) (n int) {
+	for _, q := range c.r.tl.reqs {
+		if q.v == v && q.cached {
+			n++
+		}
+	}
+	return n
 }
 
 // awaitedFromPeer counts the requests of a volume that the peer has to answer.

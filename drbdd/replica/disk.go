@@ -29,6 +29,8 @@ type backing struct {
 
 	discards discards
 
+	writeThrough bool // see Attach.WriteThrough
+
 	undecided undecided
 
 	grown   *metadata.Layout // where the metadata belongs on the disk that has grown

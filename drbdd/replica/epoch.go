@@ -59,7 +59,7 @@ func (q *appReq) endsEpoch() bool {
 	if q.net == currency.Received && !v.r.peer.dialect.Ordered {
 		return true
 	}
-	return q.FUA && (q.net != currency.Written || v.r.peer.dialect.Version < 95) // else the peer wrote it through its cache
+	return q.FUA && (q.net != currency.Written || !q.peerHonoursFUA()) // else the peer wrote it through its cache
 }
 
 // closeIdleEpoch asks for the promise of a closed epoch when nothing else is

@@ -162,6 +162,9 @@ type (
 		CanDiscard, DiscardZeroes bool
 		// DiscardGranularity is the smallest range that a discard frees, in bytes; 0 if unknown.
 		DiscardGranularity uint32
+		// WriteThrough says that the disk has no volatile write cache, so that FUA costs nothing. If it is wrong, writes
+		// are slower, but none is less safe.
+		WriteThrough bool
 		// Name is for the log: sda1.
 		Name string
 	}

@@ -1,13 +1,16 @@
 package replica
 
+// hasCachedWrites reports whether a write without FUA has completed since the last successful flush began.
+func (b *backing) hasCachedWrites() bool { return b.dirtyWrites != b.stableWrites }
+
 // unstable tells that completed writes may be in the cache of the disk only, which is flushed then.
 func (b *backing) unstable() bool {
-	return b.dirtyWrites != b.stableWrites && (b.opts.Flushes || b.opts.MDFlushes)
+	return b.hasCachedWrites() && (b.opts.Flushes || b.opts.MDFlushes)
 }
 
 // unstableData is unstable for what a peer waits for: only disk-flushes counts.
 func (v *volume) unstableData() bool {
-	return v.usable() && v.dsk.opts.Flushes && v.dsk.dirtyWrites != v.dsk.stableWrites
+	return v.usable() && v.dsk.opts.Flushes && v.dsk.hasCachedWrites()
 }
 
 // flushData starts a flush of the data as a stage if anything is not stable;

@@ -40,7 +40,7 @@ var (
 	blockIDs   = map[string]uint64{"syncer": wire.IDSyncer, "differs": wire.OVDiffers, "not-compared": wire.OVNotCompared}
 	uuidFlags  = map[string]uint64{
 		"discard-my-data": wire.UUIDDiscardMyData, "crashed-primary": wire.UUIDCrashedPrimary, "skip-initial-sync": wire.UUIDSkipInitialSync,
-		"keeps-undecided": wire.UUIDKeepsUndecided, "decided": wire.UUIDDecided,
+		"keeps-undecided": wire.UUIDKeepsUndecided, "decided": wire.UUIDDecided, "write-through": wire.UUIDWriteThrough,
 	}
 	superFlags = byName(metadata.Consistent, metadata.PrimaryInd, metadata.ConnectedInd, metadata.FullSync, metadata.WasUpToDate,
 		metadata.PeerOutdated, metadata.CrashedPrimary)
@@ -119,7 +119,7 @@ func (h *host) describeSuperblock(m replica.Meta) string {
 func describeBody(s replica.Send) string {
 	switch b := s.Body.(type) {
 	case wire.Data:
-		return fmt.Sprintf(" sector=%d", b.Sector) + wordIf(s.Cmd == wire.CmdRSDataReply, "id="+blockIDName(b.BlockID))
+		return fmt.Sprintf(" sector=%d", b.Sector) + wordIf(b.Flags&wire.DPFUA != 0, "fua") + wordIf(s.Cmd == wire.CmdRSDataReply, "id="+blockIDName(b.BlockID))
 	case wire.BlockAck:
 		return fmt.Sprintf(" sector=%d", b.Sector) + wordIf(s.Cmd == wire.CmdOVResult, fmt.Sprintf("size=%d id=%s", b.Size, blockIDName(b.BlockID)))
 	case wire.BlockReq:

@@ -56,6 +56,8 @@ func (p *peerModel) receive(s replica.Send) {
 		if s.Cmd == wire.CmdData {
 			p.lastWrite = wire.BlockAck{Sector: b.Sector, BlockID: b.BlockID, Size: s.Size}
 		}
+	case wire.Trim:
+		p.lastWrite = wire.BlockAck{Sector: b.Sector, BlockID: b.BlockID, Size: b.Size}
 	case wire.Barrier:
 		p.barriers = append(p.barriers, b.Number)
 	case wire.BlockReq:

@@ -91,7 +91,7 @@ func (v *volume) dataPacket(p Packet) {
 	case wire.CmdSizes:
 		v.sizing.gotSizes(p.Body.(wire.Sizes))
 	case wire.CmdUUIDs:
-		v.gotUUIDs(v.takeUUIDFlags(p.Body.(wire.UUIDs)))
+		v.gotUUIDs(v.takeUUIDFlags(v.takeWriteThroughFlag(p.Body.(wire.UUIDs))))
 	case wire.CmdState:
 		v.gotState(p.Body.(wire.StateInfo).State)
 	case wire.CmdStateChgReq:

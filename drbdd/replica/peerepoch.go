@@ -10,6 +10,7 @@ import (
 // (section 9.4).
 type peerEpoch struct {
 	size   uint32 // writes received
+	cached uint32 // of them without FUA
 	active int    // of them not finished
 	early  bool   // was flushed before its barrier
 	closed bool
@@ -32,7 +33,9 @@ type epochWrite struct {
 func (r *Resource) gotBarrier(b wire.Barrier) {
 	ep := r.peer.epoch
 	ep.closed, ep.number = true, b.Number
-	r.peer.usual = ep.size
+	if ep.cached > 0 {
+		r.peer.usual = ep.cached
+	}
 	ep.end = r.block()
 	r.peer.epoch = &peerEpoch{}
 	r.epochEnds(ep, r.connectionScope())
@@ -95,7 +98,7 @@ func (ep *peerEpoch) add(w *peerWrite) {
 // wholeEpoch tells whether a write that is about to begin is all of its epoch, as the barrier is here, too, and the
 // disk has nothing else to flush: written through the cache it needs no flush behind it.
 func (r *Resource) wholeEpoch(ep *peerEpoch, b *backing) bool {
-	if ep.size != 1 || len(r.peer.queue) == 0 || !b.opts.Flushes || b.dirtyWrites != b.stableWrites {
+	if ep.size != 1 || len(r.peer.queue) == 0 || !b.opts.Flushes || b.hasCachedWrites() {
 		return false
 	}
 	_, last := r.peer.queue[0].Body.(wire.Barrier)
@@ -104,10 +107,10 @@ func (r *Resource) wholeEpoch(ep *peerEpoch, b *backing) bool {
 
 // expectBarrier begins to make an epoch stable before its barrier is here, once it has as many
 // writes as the last one: an application that waits for each of its writes, or for groups of them, then does
-// not wait for the flush as well.
+// not wait for the flush as well. Writes with FUA do not count, because they need no flush and end no epoch.
 func (r *Resource) expectBarrier(ep *peerEpoch) {
 	idle := ep == r.peer.epoch && ep.active == 0 && len(r.peer.queue) == 0
-	usualSize := r.peer.usual > 0 && ep.size >= r.peer.usual
+	usualSize := r.peer.usual > 0 && ep.cached >= r.peer.usual
 	if ep.early || !idle || !usualSize {
 		return
 	}

@@ -14,6 +14,9 @@ type appIO struct {
 	remoteReads map[uint64]*appReq // by their number on the wire
 	peersTurn   bool               // to be read from, by the policy round-robin
 	sectors     uint64             // so far, of those of the peer, too: for c-min-rate
+
+	flushes      flushPattern
+	cachedOnPeer int // writes in the transfer log that only a barrier makes stable on the peer
 }
 
 // appReq is a request of the application, from the moment it came until both
@@ -35,6 +38,7 @@ type appReq struct {
 	clears    *rsBlock // sent during a resync
 	counted   bool     // counts as one that the peer has to answer
 	inTL      bool
+	cached    bool     // counts in appIO.cachedOnPeer while it is in the transfer log
 	done      bool     // the application was answered
 	relied    bool     // and with success: it relies on the data
 	onOwnDisk bool     // and the own disk, which was good then, has it
@@ -63,6 +67,8 @@ func (r *Resource) request(e Request) {
 	v.count.Application++
 	v.app.sectors += uint64(e.Size / 512)
 	q := &appReq{Request: e, v: v, since: r.now}
+	q.FUA = e.FUA || e.Op == Write && v.writesThrough()
+	v.app.flushes.observe(e)
 	q.start()
 }
 

@@ -36,7 +36,7 @@ func (s *script) event(name string, a *args) bool {
 			s.post(packet(wire.CmdRSDataRequest, wire.BlockReq{Sector: block * 8, BlockID: wire.IDSyncer, Size: 4096}))
 			s.step(packet(wire.CmdRSWriteAck, wire.BlockAck{Sector: block * 8, BlockID: wire.IDSyncer, Size: 4096}))
 		}
-	case "read", "write", "flush":
+	case "read", "write", "zero", "flush":
 		s.request(name, a)
 	case "grow":
 		sectors := a.parseNumber(a.next())
@@ -54,7 +54,7 @@ func (s *script) event(name string, a *args) bool {
 }
 
 func (s *script) request(name string, a *args) {
-	q := replica.Request{Op: map[string]replica.Op{"read": replica.Read, "write": replica.Write, "flush": replica.Flush}[name]}
+	q := replica.Request{Op: map[string]replica.Op{"read": replica.Read, "write": replica.Write, "zero": replica.Zero, "flush": replica.Flush}[name]}
 	if q.Op != replica.Flush {
 		q.Sector, q.Size, q.FUA = a.number("sector", 0), 4096, a.flag("fua")
 	}
@@ -166,6 +166,7 @@ func diskOptions(a *args) replica.DiskOptions {
 	choose(a, "on-io-error", map[string]replica.OnIOError{"pass_on": replica.PassOn}, &o.OnIOError)
 	choose(a, "read-balancing", map[string]replica.ReadBalancing{"prefer-remote": replica.PreferRemote}, &o.Balancing)
 	choose(a, "al-updates", yesNo, &o.ALUpdates)
+	choose(a, "disk-flushes", yesNo, &o.Flushes)
 	choose(a, "md-flushes", yesNo, &o.MDFlushes)
 	o.ALExtents = uint32(a.number("al-extents", uint64(o.ALExtents)))
 	if rate := a.number("resync-rate", 0); rate != 0 {
@@ -181,6 +182,7 @@ func diskOptions(a *args) replica.DiskOptions {
 func (s *script) attach(a *args, stored *metadata.Superblock) replica.Attach {
 	c := newDisk(s.t)
 	c.Vol, c.Options = int(a.number("volume", 0)), diskOptions(a)
+	c.WriteThrough = a.flag("write-through")
 	super := &c.Super
 	if !a.flag("data=new") {
 		flags := metadata.Consistent | metadata.WasUpToDate

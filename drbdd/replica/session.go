@@ -27,7 +27,7 @@ type session struct {
 	// which owed are still to come.
 	promises []wire.BarrierAck
 	owed     int
-	usual    uint32 // writes of the last epoch
+	usual    uint32 // writes without FUA of the last epoch that had any
 	withheld int    // failed disks that the peer must know about before the promises are sent
 
 	roundTrips []func() // see whenPeerHasRead; in the order of the requests

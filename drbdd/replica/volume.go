@@ -66,6 +66,7 @@ type peerInfo struct {
 
 	keepsUndecided bool // it has announced wire.UUIDKeepsUndecided
 	decided        bool // it has announced wire.UUIDDecided, and that resync has not started yet
+	writeThrough   bool // it has announced wire.UUIDWriteThrough
 }
 
 // hasBits reports whether the peer has announced out-of-sync blocks.
@@ -103,7 +104,7 @@ func (v *volume) sendUUIDs(flags uint64) {
 	u := wire.UUIDs{
 		Current: b.super.UUIDs.Current, Bitmap: b.super.UUIDs.Bitmap,
 		History0: b.super.UUIDs.History0, History1: b.super.UUIDs.History1,
-		DirtyBits: v.peer.dirtyTold, Flags: v.ownUUIDFlags(flags),
+		DirtyBits: v.peer.dirtyTold, Flags: v.ownUUIDFlags(flags) | b.writeThroughFlag(),
 	}
 	if v.discardMyData {
 		u.Flags |= wire.UUIDDiscardMyData

@@ -18,6 +18,8 @@ type app struct {
 	pausing func() // to be called when nothing is open any more; no new requests
 	left    int    // requests still to be issued, -1: no end
 	think   bool   // a request is about to be issued
+
+	position [2]int // in params.pattern, for each volume
 }
 
 // request is a request of the application.
@@ -128,6 +130,7 @@ func (a *app) issue() {
 		r.op = replica.Write
 		r.fua = w.Chance(w.p.fua)
 	}
+	a.followPattern(r)
 	if r.op != replica.Flush {
 		blocks := v.sectors / perBlock
 		if x := a.n.vol(v.nr); w.sizes.grow && x != nil {

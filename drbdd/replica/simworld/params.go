@@ -20,6 +20,7 @@ type params struct {
 	features         [2]wire.Feature
 	zeroes, discards [2]bool
 	maxBio           [2]uint32
+	writeThrough     [2]bool // the disk claims to have no volatile cache
 
 	net  replica.NetOptions
 	disk replica.DiskOptions
@@ -37,6 +38,7 @@ type params struct {
 	think                 time.Duration
 	burst                 float64
 	reads, flushes, trims int
+	pattern               []replica.Op // see RunCommits
 	fua, small            float64
 	overlap               bool
 	chaos                 time.Duration

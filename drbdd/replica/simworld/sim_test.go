@@ -47,6 +47,9 @@ func TestLargeDisk(t *testing.T) {
 	t.Logf("%d seeds, %d failed; %s", count, len(bad), total)
 }
 
+// TestCommits has an application that flushes after single writes, so that the core adds FUA to them.
+func TestCommits(t *testing.T) { simulate(t, simworld.RunCommits) }
+
 // TestRareSeeds runs those that come to a corner which takes thousands of seeds to find.
 func TestRareSeeds(t *testing.T) {
 	for seed, corner := range map[uint64]string{
@@ -269,6 +272,7 @@ func TestMutations(t *testing.T) {
 	mutate(t, simworld.RunTwoPrimaries, simworld.TwoPrimariesMutations)
 	mutate(t, simworld.RunCrowded, simworld.CrowdedMutations)
 	mutate(t, simworld.RunMainline, simworld.MainlineMutations)
+	mutate(t, simworld.RunCommits, simworld.CommitsMutations)
 }
 
 func mutate(t *testing.T, one kind, mutations []simworld.Mutation) {
