@@ -113,7 +113,9 @@ func (d *Disk) startServer(fuse *os.File) error {
 	cmd.Args[0] = "modeldisk"
 	cmd.Env = []string{serverEnv + "=" + string(options)}
 	cmd.ExtraFiles, cmd.Stderr = []*os.File{fuse, d.Memory}, os.Stderr
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true} // Ctrl-C must not take the disk from its users.
+	// Ctrl-C must not take the disk from its users. A new session would also give the server another
+	// share of the CPUs than they have, where the kernel schedules by session (sched_autogroup_enabled).
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	if err := cmd.Start(); err != nil {
 		return err
 	}
