@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"strconv"
+	"syscall"
 )
 
 // mountKeeper is a process in a machine's mount namespace that is not among the
@@ -52,6 +53,7 @@ func keepMounts(pid string) (*mountKeeper, error) {
 	}
 	cmd := exec.Command("nsenter", "-t", pid, "-m", "--", "/bin/sh", "-c", keeperScript)
 	cmd.Stdin = r
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // It must survive Ctrl-C, because the cleanup needs it.
 	out, err := cmd.StdoutPipe()
 	if err == nil {
 		err = cmd.Start()
