@@ -1,6 +1,8 @@
 package daemon
 
 import (
+	"sync"
+
 	"example.org/classicha.git/drbdd/blockdev"
 	"example.org/classicha.git/drbdd/replica"
 )
@@ -17,6 +19,20 @@ type payload struct {
 	sent  func()            // posts it; for any goroutine
 
 	giveBack func() // releases memory that was stranded: see strand
+}
+
+// spareReceived has the records of packets that the loop has taken. Any reader of any resource may use them again.
+var spareReceived = sync.Pool{New: func() any { return new(received) }}
+
+func newReceived(l *link, p replica.Packet, payload *blockdev.Buffer) *received {
+	e := spareReceived.Get().(*received)
+	*e = received{l, p, payload}
+	return e
+}
+
+func (e *received) recycle() {
+	*e = received{}
+	spareReceived.Put(e)
 }
 
 // payloads are those of one resource. A number is never given twice; the records are used again.

@@ -99,14 +99,15 @@ func (l *loop) take(now time.Time, ev posted, rest []posted) {
 		l.step(now, l.r.diskDone(e))
 	case *payload:
 		l.r.bufs.unuse(e)
-	case received:
+	case *received:
 		if p, ok := e.take(); ok {
 			if len(rest) > 0 {
-				next, another := rest[0].what.(received)
+				next, another := rest[0].what.(*received)
 				p.More = another && next.l == e.l
 			}
 			l.step(now, p)
 		}
+		e.recycle()
 	case handed:
 		if l.r.dials == e.l.n {
 			l.step(now, replica.Sent{Token: e.token})

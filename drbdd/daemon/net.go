@@ -149,16 +149,16 @@ func (l *link) Packet(s *peer.Session, sock wire.Socket, vol int, cmd wire.Comma
 		s.Hold() // what follows on the socket comes after it
 		go func() {
 			l.r.lookAtDisk(vol)
-			l.r.loop.post(received{l, p, payload})
+			l.r.loop.post(newReceived(l, p, payload))
 			s.Release()
 		}()
 		return
 	}
-	l.r.loop.post(received{l, p, payload})
+	l.r.loop.post(newReceived(l, p, payload))
 }
 
 // take is called in the loop.
-func (e received) take() (replica.Packet, bool) {
+func (e *received) take() (replica.Packet, bool) {
 	r := e.l.r
 	if r.dials != e.l.n {
 		if e.payload != nil {

@@ -39,6 +39,11 @@ func (al *activityLog) hold(sector uint64, size uint32, run func()) {
 	}
 }
 
+// holdNow holds the extents if they are hot, which needs no closure. If it returns false, the caller uses hold.
+func (al *activityLog) holdNow(sector uint64, size uint32) bool {
+	return !al.off && !al.b.failed && al.HoldNow(actlog.Range{Sector: sector, Size: size})
+}
+
 // drop gives up the extents that hold got. The write must have ended on this disk, or be marked in the bitmap.
 func (al *activityLog) drop(sector uint64, size uint32) {
 	if !al.off && !al.b.failed {

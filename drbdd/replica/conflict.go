@@ -79,7 +79,7 @@ func (v *volume) rival(s *span) *appReq {
 // contend is the turn of a write of the peer on a node that may write itself.
 func (w *peerWrite) contend() {
 	v, r := w.v, w.v.r
-	q := v.rival(w.span)
+	q := v.rival(&w.span)
 	switch {
 	case !w.scope.active() && v.st.Role == wire.Primary:
 		w.refuse(wire.CmdNegAck) // it might replace what the application here has been promised since
@@ -90,7 +90,7 @@ func (w *peerWrite) contend() {
 	default:
 		own := writing(q.Sector, q.Size)
 		cmd, first := wire.CmdRetryWrite, "remote"
-		if own.covers(w.span) && q.local == currency.Written && (q.FUA || !w.disk.FUA) {
+		if own.covers(&w.span) && q.local == currency.Written && (q.FUA || !w.disk.FUA) {
 			cmd, first = wire.CmdSuperseded, "local"
 		}
 		if q.Sector != w.disk.Sector || q.Size != w.disk.Size {

@@ -59,12 +59,24 @@ func (b *backing) gone() bool { return b == nil || b.failed }
 
 // submit starts I/O on the data. f runs in any case, also for a disk that has
 // failed meanwhile.
-func (b *backing) submit(d Disk, f func(DiskDone)) {
+func (b *backing) submit(d Disk, f func(DiskDone)) { b.submitFor(diskFunc(f), d) }
+
+// diskUser waits for the end of a Disk action. Requests implement it themselves, which saves a closure for each.
+type diskUser interface {
+	diskEnded(b *backing, done DiskDone)
+}
+
+type diskFunc func(DiskDone)
+
+func (f diskFunc) diskEnded(_ *backing, done DiskDone) { f(done) }
+
+// submitFor is submit for a diskUser.
+func (b *backing) submitFor(user diskUser, d Disk) {
 	v, r := b.v, b.v.r
 	d.Vol, d.ID = v.nr, r.id()
 	b.pending++
 	v.count.Local++
-	r.disks[d.ID] = diskIO{b: b, op: d.Op, fua: d.FUA, size: d.Size, late: b.watchIO(), then: f}
+	r.disks[d.ID] = diskIO{b: b, op: d.Op, fua: d.FUA, size: d.Size, late: b.watchIO(), user: user}
 	r.do(d)
 }
 
@@ -75,7 +87,7 @@ type diskIO struct {
 	fua  bool
 	size uint32
 	late *timer // disk-timeout
-	then func(DiskDone)
+	user diskUser
 }
 
 func (io *diskIO) ended(done DiskDone) {
@@ -97,7 +109,7 @@ func (io *diskIO) ended(done DiskDone) {
 		}
 	}
 	b.noteDiscard(done)
-	io.then(done)
+	io.user.diskEnded(b, done)
 	b.idle()
 }
 

@@ -39,12 +39,19 @@ func writing(sector uint64, size uint32) *span {
 
 // enter adds an entry and runs it: at once if nothing is in the way, else when that has left.
 func (rs *ranges) enter(s *span, run func()) {
-	s.run = run
-	rs.list = append(rs.list, s)
-	if rs.free(len(rs.list) - 1) {
-		s.running = true
-		s.run()
+	if rs.enterNow(s) {
+		run()
+	} else {
+		s.run = run
 	}
+}
+
+// enterNow adds an entry, and reports whether it may run at once. If not, the caller must set its run function.
+// Unlike enter, this needs no closure for a write that does not wait.
+func (rs *ranges) enterNow(s *span) bool {
+	rs.list = append(rs.list, s)
+	s.running = rs.free(len(rs.list) - 1)
+	return s.running
 }
 
 // free tells that nothing is in the way of entry i.

@@ -26,16 +26,17 @@ func (q *appReq) read() {
 }
 
 func (q *appReq) localRead() {
-	b := q.v.dsk
-	b.submit(Disk{Op: Read, Sector: q.Sector, Size: q.Size, Buf: q.Buf}, func(d DiskDone) {
-		if d.OK {
-			q.answer(OK, 0)
-			return
-		}
-		q.tries |= 1
-		q.v.diskFailed(b, "READ", q.Sector, q.Size)
-		q.start()
-	})
+	q.v.dsk.submitFor(q, Disk{Op: Read, Sector: q.Sector, Size: q.Size, Buf: q.Buf})
+}
+
+func (q *appReq) localReadEnded(b *backing, ok bool) {
+	if ok {
+		q.answer(OK, 0)
+		return
+	}
+	q.tries |= 1
+	q.v.diskFailed(b, "READ", q.Sector, q.Size)
+	q.start()
 }
 
 func (q *appReq) remoteRead() {

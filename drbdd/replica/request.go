@@ -48,6 +48,9 @@ type appReq struct {
 	lostThere bool     // the peer's disk failed before it was stable there
 	marked    *backing // has a mark because the peer lacks it; a resync may have cleared that since
 	tries     int      // reads: disks that failed
+
+	spans     [2]span // memory for diskSpan and peerSpan: see newSpan
+	spansUsed uint8
 }
 
 // request takes a request of the application.
@@ -86,16 +89,36 @@ func (q *appReq) start() {
 		q.flush()
 	default:
 		q.starting = true
-		q.peerSpan = writing(q.Sector, q.Size)
-		v.peerOrder.enter(q.peerSpan, func() {
-			if v.r.twoPrimaries() {
-				q.hotWrite()
-				return
-			}
-			q.diskSpan = writing(q.Sector, q.Size)
-			v.diskOrder.enter(q.diskSpan, func() { q.hotWrite() })
-		})
+		if q.peerSpan = q.newSpan(); v.peerOrder.enterNow(q.peerSpan) {
+			q.enterDiskOrder()
+		} else {
+			q.peerSpan.run = q.enterDiskOrder
+		}
 	}
+}
+
+// enterDiskOrder continues a write when it has its turn on the local disk. With two Primaries it takes that turn later.
+func (q *appReq) enterDiskOrder() {
+	v := q.v
+	if !v.r.twoPrimaries() {
+		if q.diskSpan = q.newSpan(); !v.diskOrder.enterNow(q.diskSpan) {
+			q.diskSpan.run = q.hotWrite
+			return
+		}
+	}
+	q.hotWrite()
+}
+
+// newSpan returns an entry for the range of the write. No entry is used twice, because that of an earlier attempt may
+// still be in a list.
+func (q *appReq) newSpan() *span {
+	if int(q.spansUsed) == len(q.spans) {
+		return writing(q.Sector, q.Size)
+	}
+	s := &q.spans[q.spansUsed]
+	q.spansUsed++
+	*s = *writing(q.Sector, q.Size)
+	return s
 }
 
 // answer completes a request to the application.
@@ -188,8 +211,10 @@ func (q *appReq) hotWrite() {
 	if b := v.dsk; v.usable() && q.hotOn != b {
 		q.hotOn, q.starting = b, true // also one that begins anew, which other news must not end meanwhile
 		q.leaveDisk()
-		b.al.hold(q.Sector, q.Size, func() { q.write() })
-		return
+		if !b.al.holdNow(q.Sector, q.Size) {
+			b.al.hold(q.Sector, q.Size, q.write)
+			return
+		}
 	}
 	q.write()
 }
@@ -223,8 +248,9 @@ func (q *appReq) write() {
 	case q.diskSpan == nil: // with two Primaries its turn on the disk comes last
 		q.diskSpan, q.starting = writing(q.Sector, q.Size), true
 		v.diskOrder.enter(q.diskSpan, func() { q.write() })
-	case local && v.dsk.delaysWrite(q.Sector, q.Size, func() { q.write() }):
+	case local && v.dsk.delaysWrite(q.Sector, q.Size):
 		q.starting = true
+		v.dsk.afterDelay(q.write)
 	default:
 		q.issue(local, remote)
 	}
@@ -277,7 +303,7 @@ func (q *appReq) issue(local, remote bool) {
 	}
 	if local {
 		q.local = currency.Pending
-		b.submit(q.diskAction(b), func(done DiskDone) { q.localWritten(b, done.OK) })
+		b.submitFor(q, q.diskAction(b))
 	} else {
 		q.leaveDisk()
 	}
@@ -303,6 +329,15 @@ func (r *Resource) canSend(op Op) bool {
 		return d.Version >= 100 && d.Features&wire.FeatTrim != 0 && r.net.IntegrityAlg == ""
 	}
 	return true
+}
+
+// diskEnded implements diskUser.
+func (q *appReq) diskEnded(b *backing, done DiskDone) {
+	if q.Op == Read {
+		q.localReadEnded(b, done.OK)
+	} else {
+		q.localWritten(b, done.OK)
+	}
 }
 
 // localWritten is the end of the local part.

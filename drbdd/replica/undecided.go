@@ -125,9 +125,9 @@ func (b *backing) forget(first, n uint64) uint64 {
 func (b *backing) forgetAll() { b.forget(0, b.bm.Bits()) }
 
 // delaysWrite is called right before a write of an application goes to the disk. If the super block may protect one of
-// its blocks, delaysWrite returns true and calls retry when that has ended. Otherwise it forgets the blocks that the write
+// its blocks, delaysWrite returns true, and the caller uses afterDelay. Otherwise it forgets the blocks that the write
 // replaces completely: they will be equal, or the bitmap or the activity log will cover them.
-func (b *backing) delaysWrite(sector uint64, size uint32, retry func()) bool {
+func (b *backing) delaysWrite(sector uint64, size uint32) bool {
 	u := &b.undecided
 	if len(u.blocks.Runs()) == 0 && len(u.unsaved) == 0 {
 		return false
@@ -135,12 +135,14 @@ func (b *backing) delaysWrite(sector uint64, size uint32, retry func()) bool {
 	first, n := metadata.Covering(sector, size)
 	b.unprotect(first, n)
 	if slices.ContainsFunc(u.unsaved, func(x Run) bool { return x.First < first+n && first < x.First+x.N }) {
-		b.v.r.soon(func() { b.syncSuper(retry) })
 		return true
 	}
 	b.forget(metadata.Inside(sector, size, b.v.sizing.sectors))
 	return false
 }
+
+// afterDelay calls retry when a write that delaysWrite has delayed may try again.
+func (b *backing) afterDelay(retry func()) { b.v.r.soon(func() { b.syncSuper(retry) }) }
 
 // isUndecided reports whether a range has a block in which the disks are known to differ.
 func (b *backing) isUndecided(sector uint64, size uint32) bool {

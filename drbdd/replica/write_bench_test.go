@@ -68,14 +68,14 @@ func completeMeta(r *Resource, actions []Action) (others []Action) {
 	return others
 }
 
-// BenchmarkPrimaryWrite measures a write of the application from its request to its completion.
-func BenchmarkPrimaryWrite(b *testing.B) {
-	r := connectedVolume(b, wire.Primary, wire.Secondary).r
+// primaryWriter returns a function that takes a write of the application from its request to its completion.
+func primaryWriter(tb testing.TB) func() {
+	tb.Helper()
+	r := connectedVolume(tb, wire.Primary, wire.Secondary).r
 	r.checker = nil // as in drbdd
-	write := Request{ID: 1, Op: Write, Size: 4096, Buf: 1}
-	actions, completed := completeMeta(r, r.Step(r.now, write)), 0
-	b.ReportAllocs()
-	for b.Loop() {
+	write := Request{ID: 1, Op: Write, Size: 4096, Buf: bigBuf}
+	actions := completeMeta(r, r.Step(r.now, write))
+	return func() {
 		var disk DiskDone
 		var ack wire.BlockAck
 		var barrier *wire.Barrier
@@ -95,24 +95,48 @@ func BenchmarkPrimaryWrite(b *testing.B) {
 			r.Step(r.now, Packet{Sock: wire.MetaSocket, Cmd: wire.CmdBarrierAck, Body: wire.BarrierAck{Number: barrier.Number, SetSize: r.net.MaxEpochSize}})
 		}
 		r.Step(r.now, disk)
-		completed += len(r.Step(r.now, Packet{Sock: wire.MetaSocket, Cmd: wire.CmdWriteAck, Body: ack}))
+		if len(r.Step(r.now, Packet{Sock: wire.MetaSocket, Cmd: wire.CmdWriteAck, Body: ack})) == 0 {
+			tb.Fatal("the write is not completed")
+		}
 		actions = r.Step(r.now, write)
-	}
-	if completed < b.N {
-		b.Fatalf("%d of %d writes were completed", completed, b.N)
 	}
 }
 
-// BenchmarkSecondaryWrite measures a write of the peer from its packet to its acknowledgement.
-func BenchmarkSecondaryWrite(b *testing.B) {
-	r := connectedVolume(b, wire.Secondary, wire.Primary).r
+// secondaryWriter returns a function that takes a write of the peer from its packet to its acknowledgement.
+func secondaryWriter(tb testing.TB) func() {
+	tb.Helper()
+	r := connectedVolume(tb, wire.Secondary, wire.Primary).r
 	r.checker = nil // as in drbdd
-	write := Packet{Sock: wire.DataSocket, Cmd: wire.CmdData, Body: wire.Data{BlockID: 1, Flags: wire.DPSendWriteAck}, Buf: 1, Size: 4096}
-	b.ReportAllocs()
-	for b.Loop() {
+	write := Packet{Sock: wire.DataSocket, Cmd: wire.CmdData, Body: wire.Data{BlockID: 1, Flags: wire.DPSendWriteAck}, Buf: bigBuf, Size: 4096}
+	return func() {
 		disk := r.Step(r.now, write)[0].(Disk)
 		if actions := r.Step(r.now, DiskDone{ID: disk.ID, OK: true}); len(actions) != 2 {
-			b.Fatalf("the end of the write caused %v, want Free and an acknowledgement", actions)
+			tb.Fatalf("the end of the write caused %v, want Free and an acknowledgement", actions)
 		}
+	}
+}
+
+// bigBuf is a buffer number as in a daemon that has run for a while. Go puts numbers below 256 into an interface for free.
+const bigBuf = 1000
+
+func BenchmarkPrimaryWrite(b *testing.B)   { repeat(b, primaryWriter(b)) }
+func BenchmarkSecondaryWrite(b *testing.B) { repeat(b, secondaryWriter(b)) }
+
+func repeat(b *testing.B, write func()) {
+	b.Helper()
+	b.ReportAllocs()
+	for b.Loop() {
+		write()
+	}
+}
+
+// A write allocates its own record, one value for each action, and one for the body of each packet. On the Primary
+// that includes the acknowledgement, which this test makes in the place of the shell.
+func TestAllocationsOfAWrite(t *testing.T) {
+	if got := testing.AllocsPerRun(1000, primaryWriter(t)); got > 6 {
+		t.Errorf("a write allocates %.0f times on the Primary, want at most 6", got)
+	}
+	if got := testing.AllocsPerRun(1000, secondaryWriter(t)); got > 5 {
+		t.Errorf("a write allocates %.0f times on the Secondary, want at most 5", got)
 	}
 }

@@ -61,13 +61,16 @@ func New(ring metadata.Ring, slots int, schedule func()) (Log, error) {
 // Hold calls run when all extents of r are hot, which may be at once, and keeps them hot until Drop.
 // Writes that overlap start in the order of their calls.
 func (l *Log) Hold(r Range, run func()) {
-	if l.mayPass(r, l.waiting) && l.take(r) {
+	if l.HoldNow(r) {
 		run()
 		return
 	}
 	l.waiting = append(l.waiting, waiter{r, run})
 	l.wake()
 }
+
+// HoldNow is Hold for a write that need not wait. If it returns false, it has held nothing.
+func (l *Log) HoldNow(r Range) bool { return l.mayPass(r, l.waiting) && l.take(r) }
 
 // Drop gives up the extents of a write. written is the number of writes that the disk has completed by now; see
 // Transaction.Written.
