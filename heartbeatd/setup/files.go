@@ -265,6 +265,7 @@ resource r0 {
     }
     disk {
         fencing %-21s # when replication breaks, dopd outdates or fences the peer
+        al-extents 65534;             # fast random writes, but a longer resync after a crash: see drbdmeta(8)
         resync-rate 33M;
         c-max-rate 300M;
         rs-discard-granularity 65536; # a resync does not allocate zeroes on a thin volume

@@ -238,32 +238,33 @@ func hasSystemd() bool {
 }
 
 // diskWarning says what the manual steps would destroy. It examines the disk only if this machine is one of the nodes.
-func (i *initializing) diskWarning(job *plan.Job) (text string, inUse bool) {
+func (i *initializing) diskWarning(job *plan.Job) (text string, disk plan.Disk) {
 	text = fmt.Sprintf("WARNING: these commands ERASE %s on both nodes. First run \"lsblk -f %[1]s\" on each node, and make sure that the disk is unused and holds nothing that you need.", job.Disk)
 	host := sysenv.Env(i.dir).Hostname
 	if !slices.ContainsFunc(job.Nodes, func(n plan.Node) bool { return strings.EqualFold(n.Name, host) }) {
-		return text, false
+		return text, disk
 	}
 	disk, err := (&bringup.Cluster{Job: job, Dir: i.dir}).LocalDisk(i.ctx)
 	switch {
 	case err != nil || disk.Size == 0:
 		text += fmt.Sprintf("\nhb_init could not examine %s on %s.", job.Disk, host)
+		return text, plan.Disk{}
 	case len(disk.Users) > 0:
 		return fmt.Sprintf("WARNING: %s is in use on %s: %s.\nThe remaining commands would erase it, so they are not shown. Choose another disk, or release this one, and run hb_init again.",
-			job.Disk, host, strings.Join(disk.Users, ", ")), true
+			job.Disk, host, strings.Join(disk.Users, ", ")), disk
 	case disk.Dirty || len(disk.Signatures) > 0:
 		text += fmt.Sprintf("\n%s on %s is NOT EMPTY.", job.Disk, host)
 	}
-	return text, false
+	return text, disk
 }
 
 // nextSteps prints the commands that remain when only the files were written.
 func (i *initializing) nextSteps(job *plan.Job) {
 	first := job.Nodes[0].Name
 	systemd, warning := hasSystemd(), ""
+	var disk plan.Disk
 	if job.Disk != "" {
-		var inUse bool
-		if warning, inUse = i.diskWarning(job); inUse {
+		if warning, disk = i.diskWarning(job); len(disk.Users) > 0 {
 			i.say("%s", warning)
 			return
 		}
@@ -279,7 +280,7 @@ func (i *initializing) nextSteps(job *plan.Job) {
 	if warning != "" {
 		i.say("%s", warning)
 	}
-	for _, command := range bringup.ManualSteps(job, systemd) {
+	for _, command := range bringup.ManualSteps(job, systemd, disk.Size) {
 		where := first
 		if command.Everywhere {
 			where = "all nodes"

@@ -74,6 +74,8 @@ func (c *Cluster) performOn(ctx context.Context, s *plan.State, kind plan.Kind, 
 		return c.testWitness()
 	case plan.Erase:
 		return c.erase(ctx, n, s.Facts[n].Disk.Size)
+	case plan.CreateMetadata:
+		_, err = c.change(ctx, n, createMetadataScript(s))
 	case plan.AwaitSync:
 		return c.awaitSync(ctx)
 	case plan.Format:

@@ -13,8 +13,8 @@ type Command struct {
 	Line       string
 }
 
-// ManualSteps returns the commands that take the place of --apply.
-func ManualSteps(job *plan.Job, systemd bool) (list []Command) {
+// ManualSteps returns the commands that take the place of --apply. diskSize is 0 if it is unknown.
+func ManualSteps(job *plan.Job, systemd bool, diskSize int64) (list []Command) {
 	add := func(everywhere bool, format string, args ...any) {
 		list = append(list, Command{everywhere, fmt.Sprintf(format, args...)})
 	}
@@ -37,7 +37,7 @@ func ManualSteps(job *plan.Job, systemd bool) (list []Command) {
 		}
 	}
 	if job.Disk != "" {
-		add(true, "mkdir -p %s; drbdadm create-md %s   # ERASES %s", job.Mount, plan.Resource, job.Disk)
+		add(true, "mkdir -p %s; %s   # ERASES %s", job.Mount, plan.CreateMetadataCommand(diskSize), job.Disk)
 		start("drbdd drbd", "drbd")
 		list[len(list)-1].Line += "   # waits for the peer"
 		add(false, "drbdadm primary --force %s && mkfs.ext4 %s", plan.Resource, plan.Device)

@@ -12,9 +12,8 @@ import (
 
 // scripts are the steps that need nothing but the variables of the prelude.
 var scripts = map[plan.Kind]string{
-	plan.Hold:           "systemctl -q disable heartbeat\nsync -f /etc",
-	plan.CreateMetadata: sameDisk + `drbdadm -- --force create-md "$res"`,
-	plan.Connect:        "systemctl start drbdd\n" + `drbdadm adjust "$res"`,
+	plan.Hold:    "systemctl -q disable heartbeat\nsync -f /etc",
+	plan.Connect: "systemctl start drbdd\n" + `drbdadm adjust "$res"`,
 	plan.SkipSync: `for _ in $(seq 120); do [ "$(drbdadm cstate "$res")" != Connected ] || break; sleep 0.5; done
 [ "$(drbdadm cstate "$res")" = Connected ] || fail "the mirror does not connect; check the replication link and the firewalls, and see journalctl -u drbdd"
 drbdadm -- --clear-bitmap new-current-uuid "$res"`,
@@ -27,6 +26,11 @@ drbdadm -- --clear-bitmap new-current-uuid "$res"`,
 const sameDisk = `[ "$(drbdadm sh-ll-dev "$res") $(drbdadm sh-dev "$res")" = "$disk $device" ] ||
 	fail "drbd.conf does not define $device on $disk as the resource $res; correct the file, or --drbd"
 `
+
+// createMetadataScript gives all nodes the same activity log, so that equal disks have equal room for data.
+func createMetadataScript(s *plan.State) string {
+	return sameDisk + plan.CreateMetadataCommand(s.MirrorSize(), "--force")
+}
 
 const unmountScratch = `if mountpoint -q "$scratch"; then umount "$scratch"; fi
 `
