@@ -42,6 +42,7 @@ const (
 	Fast                    // WriteZeroes: ErrUnsupported rather than writing zeroes as data, which whoever asks can do as well
 	// Hole, on WriteZeroes with Unmap, says that the request may stand for a discard, so it must not allocate space.
 	// A mirror refuses it where it refuses discards. A disk that cannot unmap overwrites only blocks that hold data.
+	// So does every disk for Hole without Unmap, which neither allocates nor frees space.
 	Hole
 	Trim    // with Hole: a disk may use discards that do not guarantee zeroes, and then checks the result
 	Trusted // with Trim: aligned discards are known to read as zeroes, so the check is left out

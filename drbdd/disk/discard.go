@@ -3,6 +3,7 @@ package disk
 import (
 	"bytes"
 	"cmp"
+	"sync"
 	"unsafe"
 
 	"golang.org/x/sys/unix"
@@ -57,7 +58,7 @@ func (d *Disk) DiscardLeftData() bool { return d.leftData.Load() }
 // allocates nothing.
 func (d *Disk) free(r *blockdev.Request) error {
 	info := d.Info()
-	if info.DiscardZeroes {
+	if info.DiscardZeroes && mayUnmap(r) {
 		if err := d.fallocate(unix.FALLOC_FL_PUNCH_HOLE, r.Off, r.Len); !refused(err) {
 			return err
 		}
@@ -93,15 +94,24 @@ func (d *Disk) free(r *blockdev.Request) error {
 	return err
 }
 
+// mayUnmap reports whether a request allows the disk to free the space of its range.
+func mayUnmap(r *blockdev.Request) bool {
+	return r.Op == blockdev.Discard || r.Flags&blockdev.Unmap != 0
+}
+
 // clearStep is how many bytes clear reads at a time.
 const clearStep = 1 << 20
+
+// clearBuffers holds the buffers of clear. A resync of an empty disk would otherwise allocate as much memory as it reads.
+var clearBuffers = sync.Pool{New: func() any { return (*[clearStep]byte)(blockdev.Aligned(clearStep)) }}
 
 // clear makes a range read as zeroes by overwriting the blocks that do not. It reports whether there were any.
 func (d *Disk) clear(from, to int64) (wrote bool, err error) {
 	if from == to {
 		return false, nil
 	}
-	buf := blockdev.Aligned(int(min(to-from, clearStep)))
+	buf := clearBuffers.Get().(*[clearStep]byte)
+	defer clearBuffers.Put(buf)
 	block := d.Info().BlockSize
 	for ; from < to; from += clearStep {
 		b := buf[:min(to-from, clearStep)]

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"golang.org/x/sys/unix"
@@ -106,6 +107,84 @@ func TestOnlyPlainThinVolumesAreTrusted(t *testing.T) {
 		copy(table.params[:], c.params)
 		if got := table.isPlainThin(); got != c.want {
 			t.Errorf("%+v: got %v", c, got)
+		}
+	}
+}
+
+// A hole without Unmap leaves zeroes in exactly its range, and the allocation of a file as it was.
+func TestZeroesKeepTheAllocation(t *testing.T) {
+	const size, data, off, n = 8 << 20, 2 << 20, 1<<20 + 4096, 5 << 20
+	for _, name := range []string{"sparse", "preallocated", "sparse behind a loop device", "preallocated behind a loop device"} {
+		t.Run(name, func(t *testing.T) {
+			engines(t, func(t *testing.T, ring *uring.Thread) {
+				file := filepath.Join(t.TempDir(), "disk")
+				device := file
+				if strings.Contains(name, "loop") {
+					device = loopOn(t, size)
+					backing, err := os.ReadFile("/sys/block/" + filepath.Base(device) + "/loop/backing_file")
+					if err != nil {
+						t.Fatal(err)
+					}
+					file = string(bytes.TrimSpace(backing))
+				}
+				f, err := os.OpenFile(file, os.O_RDWR|os.O_CREATE, 0o600)
+				if err != nil {
+					t.Fatal(err)
+				}
+				defer func() { _ = f.Close() }()
+				want := append(bytes.Repeat([]byte{0xa5}, data), make([]byte, size-data)...)
+				_, err = f.WriteAt(want[:data], 0)
+				if err = errors.Join(err, f.Truncate(size)); strings.HasPrefix(name, "preallocated") {
+					err = errors.Join(err, unix.Fallocate(int(f.Fd()), 0, 0, size))
+				}
+				var before, after unix.Stat_t
+				if err := errors.Join(err, f.Sync(), unix.Stat(file, &before)); err != nil {
+					t.Fatal(err)
+				}
+				d := mustOpen(t, device, Options{Ring: ring})
+				defer func() { _ = d.Close() }()
+				done := make(chan error, 1)
+				r := &blockdev.Request{Op: blockdev.WriteZeroes, Flags: blockdev.Hole, Off: off, Len: n, Done: func(_ *blockdev.Request, err error) { done <- err }}
+				r.Start()
+				d.Submit(r)
+				if err := errors.Join(<-done, d.Sync(), unix.Stat(file, &after)); err != nil {
+					t.Fatal(err)
+				}
+				if after.Blocks != before.Blocks {
+					t.Errorf("the file has %d sectors allocated, and had %d", after.Blocks, before.Blocks)
+				}
+				clear(want[off : off+n])
+				got := make([]byte, size)
+				if _, err := d.ReadAt(got, 0); err != nil || !bytes.Equal(got, want) {
+					t.Errorf("the disk does not read zeroes in exactly that range; error %v", err)
+				}
+			})
+		})
+	}
+}
+
+// The devices are a partition of a RAID on a thin volume in a pool.
+func TestUnzeroedPoolIsFoundBelowOtherDevices(t *testing.T) {
+	raid := t.TempDir()
+	thin := raid + "/slaves/dm-1"
+	pool := thin + "/slaves/dm-0"
+	if err := errors.Join(os.MkdirAll(raid+"/md0p1/partition", 0o755), os.MkdirAll(thin+"/dm", 0o755), os.MkdirAll(pool+"/dm", 0o755),
+		os.WriteFile(thin+"/dev", []byte("253:1\n"), 0o600), os.WriteFile(pool+"/dev", []byte("253:0\n"), 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	for features, want := range map[string]bool{"0": false, "1 ignore_discard": false, "2 skip_block_zeroing ignore_discard": true, "unreadable": true} {
+		read := func(dev uint64) (*dmTable, bool) {
+			table := &dmTable{head: unix.DmIoctl{Target_count: 1, Data_start: unix.SizeofDmIoctl}}
+			target, params := "thin", "253:0 7"
+			if dev == unix.Mkdev(253, 0) {
+				target, params = "thin-pool", "7:0 7:1 128 0 "+features
+			}
+			copy(table.target.Target_type[:], target)
+			copy(table.params[:], params)
+			return table, features != "unreadable"
+		}
+		if got := aboveUnzeroedPool(raid+"/md0p1", read); got != want {
+			t.Errorf("a pool with the features %q: got %v, want %v", features, got, want)
 		}
 	}
 }

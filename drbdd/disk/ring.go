@@ -189,8 +189,10 @@ func (d *Disk) fallocMode(r *blockdev.Request) (mode uint32, ok bool) {
 	switch {
 	case r.Flags&blockdev.FUA != 0 || (r.Op == blockdev.Discard || r.Flags&blockdev.Hole != 0) && !d.Info().DiscardZeroes:
 		return 0, false
-	case r.Op == blockdev.Discard || r.Flags&blockdev.Unmap != 0:
+	case mayUnmap(r):
 		return unix.FALLOC_FL_PUNCH_HOLE, true
+	case r.Flags&blockdev.Hole != 0: // ZERO_RANGE would allocate
+		return 0, false
 	}
 	return unix.FALLOC_FL_ZERO_RANGE, true
 }
