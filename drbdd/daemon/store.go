@@ -169,6 +169,7 @@ func (st *store) read(at *replica.Attach) error {
 	i := st.data.Info()
 	at.MaxBioSize, at.WriteThrough = uint32(i.IOLimit()), st.data.WriteThrough()
 	at.CanDiscard, at.DiscardZeroes, at.DiscardGranularity = i.Discard, i.DiscardZeroes, uint32(st.data.DiscardGranularity())
+	at.UnreliableZeroes = st.data.UnreliableZeroes()
 	at.Limits = wire.QueueLimits{PhysicalBlock: uint32(i.BlockSize), LogicalBlock: uint32(i.BlockSize), IOMin: uint32(i.BlockSize)}
 	return nil
 }
@@ -274,7 +275,7 @@ func (st *store) readNew(r *resource, a replica.Disk) {
 				}
 			}
 			if err == nil && a.WantZeroes {
-				done.Zeroes = zero(b.B)
+				done.Zeroes = allZeroes(b.B)
 			}
 			r.loop.post(func(*replica.Resource) {
 				done.Buf = r.bufs.addBuffer(b)
@@ -282,7 +283,7 @@ func (st *store) readNew(r *resource, a replica.Disk) {
 			})
 		}
 		q.Done = func(_ *blockdev.Request, err error) {
-			if a.Digest != "" || a.WantZeroes {
+			if a.Digest != "" {
 				go end(err) // others have use for the thread that tells us
 				return
 			}

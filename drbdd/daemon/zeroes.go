@@ -1,6 +1,7 @@
 package daemon
 
 import (
+	"bytes"
 	"sync"
 
 	"golang.org/x/sys/unix"
@@ -22,6 +23,10 @@ func zeroFlags(a replica.Disk) blockdev.Flags {
 	}
 	return f
 }
+
+// allZeroes reports whether b holds only zeroes: its first byte is zero, and each byte equals the next. It stops at the
+// first data and compares many bytes at a time, so it can run in the thread that completes disk requests.
+func allZeroes(b []byte) bool { return len(b) == 0 || b[0] == 0 && bytes.Equal(b[1:], b[:len(b)-1]) }
 
 // zeroWindow is how many pieces of a zeroing that is written as data are under way.
 const zeroWindow = 4

@@ -14,6 +14,8 @@ import (
 //	unmaps, and guarantees zeroes        Discard         Zero, Unmap              accepts
 //	discards, discard-zeroes-if-aligned  SparseTrusted   SparseChecked            accepts
 //	any other                            SparseCompared  SparseCompared           refuses
+//
+// P_RS_DEALLOCATED frees space only with rs-discard-granularity: see resynczeroes.go.
 
 // Sparse says how a Zero action avoids allocating space on a disk that cannot zero by unmapping.
 type Sparse uint8
@@ -35,10 +37,12 @@ type discards struct {
 	zeroes      bool   // it guarantees that a discarded range reads as zeroes
 	leavesData  bool   // a checked discard did not read as zeroes, so discard-zeroes-if-aligned is wrong for it
 	granularity uint32 // bytes of the smallest range that it frees; 0 if unknown
+
+	unreliableZeroes bool // see Attach.UnreliableZeroes
 }
 
 func newDiscards(d Attach) discards {
-	return discards{supported: d.CanDiscard, zeroes: d.DiscardZeroes, granularity: d.DiscardGranularity}
+	return discards{supported: d.CanDiscard, zeroes: d.DiscardZeroes, granularity: d.DiscardGranularity, unreliableZeroes: d.UnreliableZeroes}
 }
 
 // announcedLimits are the queue limits for P_SIZES. A disk that accepts discards always announces that they read as
@@ -173,9 +177,8 @@ func (b *backing) noteDiscard(done DiskDone) {
 // thinBlocks is rs-discard-granularity in blocks of 4 KiB, rounded up to a multiple of the disk's discard granularity.
 // It is 0 if the option is off, or if the disk or the peer cannot use it.
 func (t *syncTarget) thinBlocks() uint64 {
-	b, d := t.disk, t.v.r.peer.dialect
-	peerCan := d.Features&wire.FeatThinResync != 0 && d.Version >= 101
-	if b.opts.RSDiscard == 0 || b.noDiscards() != "" || !peerCan {
+	b := t.disk
+	if b.opts.RSDiscard == 0 || b.noDiscards() != "" || !t.v.peerReportsZeroes() {
 		return 0
 	}
 	unit := max(1, (uint64(b.discards.granularity)+4095)/4096)

@@ -11,6 +11,7 @@ import (
 type discardDisk struct {
 	discards, zeroes, ifAligned bool
 	granularity, rsDiscard      uint32
+	unreliableZeroes            bool
 }
 
 var (
@@ -31,6 +32,7 @@ func startWithDisk(t *testing.T, d discardDisk, peer wire.Dialect, limits wire.Q
 	attach := s.attach(&args{script: s, words: []string{"resync-rate=1000"}}, nil) // This is 25 blocks per turn.
 	attach.Options.DiscardZeroesIfAligned, attach.Options.RSDiscard = d.ifAligned, d.rsDiscard
 	attach.CanDiscard, attach.DiscardZeroes, attach.DiscardGranularity = d.discards, d.zeroes, d.granularity
+	attach.UnreliableZeroes = d.unreliableZeroes
 	s.peer.dialect, s.peer.limits = peer, limits
 	s.run("new-minor")
 	s.postCommand("attach", attach)

@@ -165,6 +165,8 @@ type (
 		// WriteThrough says that the disk has no volatile write cache, so that FUA costs nothing. If it is wrong, writes
 		// are slower, but none is less safe.
 		WriteThrough bool
+		// UnreliableZeroes says that a range which reads as zeroes can change unless the zeroes are written.
+		UnreliableZeroes bool
 		// Name is for the log: sda1.
 		Name string
 	}

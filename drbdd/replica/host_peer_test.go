@@ -61,7 +61,7 @@ func (p *peerModel) receive(s replica.Send) {
 	case wire.Barrier:
 		p.barriers = append(p.barriers, b.Number)
 	case wire.BlockReq:
-		if s.Cmd == wire.CmdRSDataRequest {
+		if s.Cmd == wire.CmdRSDataRequest || s.Cmd == wire.CmdRSThinReq {
 			p.requests = append(p.requests, b)
 		}
 	case wire.SyncUUID:

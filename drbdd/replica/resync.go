@@ -44,8 +44,12 @@ type rsBlock struct {
 	span   *span  // of the target's request, in volume.peerOrder
 	kept   []bits // marked meanwhile: these bits stay
 
-	skipped bool // both nodes keep their copy: see undecided
+	asked   time.Time // when the target decided to request it
+	skipped bool      // both nodes keep their copy: see undecided
 }
+
+// pages is the size of the block in units of 4 KiB.
+func (x *rsBlock) pages() uint64 { return uint64(x.size+4095) / 4096 }
 
 // saveSoon writes the bitmap every 10 s, so that the resync need not start again from the beginning after a crash.
 func (rs *resync) saveSoon() {

@@ -2,9 +2,9 @@ package replica
 
 import (
 	"slices"
-	"time"
 
 	"example.org/classicha.git/drbdd/metadata"
+	"example.org/classicha.git/drbdd/replica/internal/pace"
 	"example.org/classicha.git/drbdd/replica/rate"
 	"example.org/classicha.git/drbdd/wire"
 )
@@ -20,11 +20,7 @@ type syncTarget struct {
 	next   uint64          // the bit at which the next request starts to search
 	skip   map[uint64]bool // bits that have failed and are not requested again
 
-	pace    *rate.Controller
-	brake   rate.Brake
-	arrived uint64 // sectors since the last turn
-	want    uint64 // KiB/s
-	gaveWay bool   // to the application, in this turn
+	pace *pace.Pacer
 }
 
 // newSyncTarget begins a resync to this node. It requests nothing until start is called.
@@ -35,8 +31,7 @@ func newSyncTarget(v *volume) *syncTarget {
 	if u := v.peer.uuids; u != nil {
 		t.afterCrash = v.data.Crashed() || u.Flags&wire.UUIDCrashedPrimary != 0
 	}
-	t.brake.Reset(v.app.sectors)
-	t.newRate()
+	t.pace = pace.New(t.disk.paceOptions(), v.app.sectors)
 	return t
 }
 
@@ -54,17 +49,17 @@ func (t *syncTarget) requesting() bool {
 // newRate applies the speed options of the disk. t may be nil.
 func (t *syncTarget) newRate() {
 	if t != nil {
-		t.pace = t.disk.newPace()
+		t.pace.Set(t.disk.paceOptions())
 	}
 }
 
-// newPace returns a speed controller for a resync or a verify.
-func (b *backing) newPace() *rate.Controller {
+// paceOptions are the options that set the speed of a resync or a verify.
+func (b *backing) paceOptions() pace.Options {
 	o := b.opts
-	return rate.New(rate.Params{
+	return pace.Options{MinRate: o.MinRate, Params: rate.Params{
 		ResyncRate: o.ResyncRate, PlanAhead: o.PlanAhead, DelayTarget: o.DelayTarget,
 		FillTarget: o.FillTarget, MaxRate: o.MaxRate, MaxBuffers: b.v.r.net.MaxBuffers,
-	})
+	}}
 }
 
 // find returns the request for a range, or nil if there is none. t may be nil.
@@ -84,7 +79,7 @@ func (t *syncTarget) find(sector uint64, size uint32) *rsBlock {
 func (t *syncTarget) remove(x *rsBlock) {
 	if i := slices.Index(t.blocks, x); i >= 0 {
 		t.blocks = slices.Delete(t.blocks, i, i+1)
-		t.pages -= uint64(x.size+4095) / 4096
+		t.pages -= x.pages()
 		t.v.count.Pending--
 	}
 }
@@ -106,54 +101,35 @@ func (t *syncTarget) takeTurn() {
 	if !t.requesting() {
 		return
 	}
-	t.turn = t.v.r.after(100*time.Millisecond, t.scope.do(t.takeTurn))
-	n, want := t.pace.Turn(t.arrived)
-	t.arrived, t.want = 0, want
-	if t.gaveWay = t.givesWay(); t.gaveWay {
-		n = 0
-	}
-	t.askFor(n)
+	t.turn = t.v.r.after(pace.Turn, t.scope.do(t.takeTurn))
+	t.pace.Turn(t.v.app.sectors, t.disk.al.Waiting())
+	t.askOn()
 	t.checkEnd()
 }
 
-// askOn goes on between two turns when what was asked for has made room: a fast
-// disk and network need not wait for the next turn.
+// askOn requests blocks as far as the rate and the window allow. Each answer calls it, because it makes room in the window.
 func (t *syncTarget) askOn() {
-	if t.requesting() && !t.gaveWay && t.pages <= uint64(t.v.r.net.MaxBuffers/4) {
-		t.askFor(t.pace.Allowed())
-	}
-}
-
-// askFor asks for n blocks, as far as there is room.
-func (t *syncTarget) askFor(n int) {
-	b := t.disk
-	limit := uint64(t.v.r.net.MaxBuffers / 2)
-	sent := uint64(0)
-	for sent < uint64(n) && t.pages < limit {
-		if t.next >= b.bm.Bits() {
-			break
+	bm := t.disk.bm
+	for t.requesting() && t.next < bm.Bits() {
+		blocks := t.pace.Next(t.pages, t.v.app.sectors)
+		if blocks == 0 {
+			return
 		}
-		bit := b.bm.NextSet(t.next)
-		if bit >= b.bm.Bits() {
-			t.next = bit
-			break
-		}
-		if t.skip[bit] {
-			t.next = bit + 1
+		bit := bm.NextSet(t.next)
+		if bit >= bm.Bits() || t.skip[bit] {
+			t.next = min(bit+1, bm.Bits())
 			continue
 		}
 		var size uint32
 		if thin := t.thinBlocks(); thin == 0 {
-			size = t.piece(bit, min(uint64(n)-sent, limit-t.pages))
-		} else if size = t.thinPiece(bit, thin); t.pages > 0 && t.pages+uint64(size)/4096 > limit {
-			break // wait for room, because a part of the piece could not be discarded
+			size = t.piece(bit, blocks)
+		} else if size = t.thinPiece(bit, thin); t.pages > 0 && !t.pace.Fits(t.pages+uint64(size)/4096) {
+			return // wait for room, because a part of the piece could not be discarded
 		}
 		size = t.beforeOffer(bit, size)
 		t.next = bit + (uint64(size)+4095)/4096
 		t.ask(bit*8, size)
-		sent += (uint64(size) + 4095) / 4096
 	}
-	t.pace.Sent(int(sent))
 }
 
 // wants reports whether a block is still to be requested.
@@ -205,9 +181,10 @@ func (t *syncTarget) piece(bit, pages uint64) uint32 {
 // ask requests one block, or offers its checksum.
 func (t *syncTarget) ask(sector uint64, size uint32) {
 	v := t.v
-	x := &rsBlock{sector: sector, size: size, span: reading(sector, size)}
+	x := &rsBlock{sector: sector, size: size, span: reading(sector, size), asked: v.r.now}
 	t.blocks = append(t.blocks, x)
-	t.pages += uint64(size+4095) / 4096
+	t.pages += x.pages()
+	t.pace.Requested(x.pages())
 	v.count.Pending++
 	v.peerOrder.enter(x.span, t.scope.do(func() { t.requestBlock(x) }))
 }
@@ -223,7 +200,7 @@ func (t *syncTarget) requestBlock(x *rsBlock) {
 		v.send(wire.CmdRSDataRequest, req)
 	case checksums && (!r.net.CsumsCrash || t.afterCrash):
 		t.offerChecksum(req, r.net.CsumsAlg)
-	case t.thinBlocks() > 0:
+	case v.peerReportsZeroes():
 		v.send(wire.CmdRSThinReq, req)
 	default:
 		v.send(wire.CmdRSDataRequest, req)
@@ -251,18 +228,6 @@ func (t *syncTarget) offerChecksum(req wire.BlockReq, alg string) {
 	}, leave))
 }
 
-// givesWay tells whether the resync should wait for the application (c-min-rate).
-func (t *syncTarget) givesWay() bool {
-	v := t.v
-	b := t.disk
-	m := t.marks[max(0, len(t.marks)-2)]
-	speed := uint64(0)
-	if dt, left := v.r.now.Sub(m.At), b.bm.Count(); dt >= 100*time.Millisecond && m.Left > left {
-		speed = (m.Left - left) * 4000 / uint64(dt.Milliseconds())
-	}
-	return t.brake.Pause(b.opts.MinRate, v.app.sectors, b.al.Waiting(), speed)
-}
-
 // gotResyncData writes what the source sent.
 func (v *volume) gotResyncData(p Packet, d wire.Data) {
 	r := v.r
@@ -275,25 +240,9 @@ func (v *volume) gotResyncData(p Packet, d wire.Data) {
 	v.writeSynced(Disk{Op: Write, Sector: d.Sector, Size: p.Size, Buf: p.Buf})
 }
 
-// gotDeallocated frees what is zero on the source.
-func (v *volume) gotDeallocated(d wire.BlockDesc) {
-	if !inside(v, d.Sector, d.Size) {
-		v.r.protocolError("P_RS_DEALLOCATED beyond end of local disk: %ds + %d", d.Sector, d.Size)
-		return
-	}
-	disk := Disk{Sector: d.Sector, Size: d.Size}
-	if b := v.dsk; !b.gone() {
-		disk = b.freeing(disk, true)
-	}
-	v.writeSynced(disk)
-}
-
 // writeSynced writes a block of the source, or refuses it if the running resync has not requested it.
 func (v *volume) writeSynced(d Disk) {
 	t := v.target
-	if t != nil {
-		t.arrived += uint64(d.Size / 512)
-	}
 	if x := t.find(d.Sector, d.Size); x != nil && v.usable() {
 		t.write(x, d)
 		return
@@ -333,6 +282,7 @@ func (t *syncTarget) write(x *rsBlock, d Disk) {
 // blockOver ends a block on the target: its bits are cleared, or it failed.
 func (t *syncTarget) blockOver(x *rsBlock, ok bool) {
 	t.remove(x)
+	t.pace.Arrived(x.pages(), t.v.r.now.Sub(x.asked))
 	defer t.v.peerOrder.leave(x.span)
 	if ok {
 		t.disk.clear(x)
@@ -357,7 +307,6 @@ func (t *syncTarget) gotAnswer(cmd wire.Command, a wire.BlockAck) {
 		t.v.peerOrder.leave(x.span)
 		return
 	}
-	t.arrived += uint64(a.Size / 512)
 	switch {
 	case cmd == wire.CmdNegRSDReply:
 		t.v.logf(Error, "resync: the peer cannot read sector %d+%d", a.Sector, a.Size/512)
@@ -368,7 +317,10 @@ func (t *syncTarget) gotAnswer(cmd wire.Command, a wire.BlockAck) {
 		t.same += n
 	}
 	t.blockOver(x, cmd == wire.CmdRSIsInSync)
-	t.checkEnd()
+	if t.scope.active() {
+		t.askOn()
+		t.checkEnd()
+	}
 }
 
 // checkEnd finishes the resync when nothing is left to request. t may be nil.

@@ -61,7 +61,7 @@ func (v *volume) startVerify(pos verifyPos) {
 	}
 	o.left = o.stop - o.start
 	o.marks = []Mark{{v.r.now, o.left}}
-	o.pace = b.newPace()
+	o.pace = rate.New(b.paceOptions().Params)
 	v.logf(Info, "Starting Online Verify from sector %d", o.start*8)
 	o.takeTurn()
 	o.markSoon()

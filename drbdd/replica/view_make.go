@@ -60,7 +60,7 @@ func (v *volume) progress() *Progress {
 			p.Paused += now.Sub(rs.pausedAt)
 		}
 		if t := v.target; t != nil {
-			p.Want = t.want
+			p.Want = t.pace.Rate()
 		}
 		return p
 	}

@@ -268,7 +268,7 @@ resource r0 {
         al-extents 65534;             # fast random writes, but a longer resync after a crash: see drbdmeta(8)
         resync-rate 33M;
         c-max-rate 300M;
-        rs-discard-granularity 65536; # a resync does not allocate zeroes on a thin volume
+        rs-discard-granularity 65536; # a resync discards zeroes; remove this for a preallocated file
     }
     handlers { fence-peer "%s/drbd-peer-outdater -t 30"; }
     device /dev/drbd0;

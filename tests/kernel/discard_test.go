@@ -1,7 +1,13 @@
 package kernel
 
 import (
+	"errors"
+	"fmt"
+	"os"
+	"regexp"
 	"testing"
+
+	"golang.org/x/sys/unix"
 
 	"example.org/classicha.git/tests/kernel/talk"
 )
@@ -100,4 +106,52 @@ func TestThinResync(t *testing.T) {
 		must(t, source, "secondary", "0")
 		p.finish()
 	})
+}
+
+// Without rs-discard-granularity, a kernel source reports zeroes to drbdd, and a kernel target gets them as data.
+// Neither target discards anything.
+func TestResyncOfZeroes(t *testing.T) {
+	const zeroesAt, zeroes = 4 << 20, 16 << 20
+	w := newWorld(t)
+	for _, name := range []string{"ours", "kernel"} {
+		t.Run(name, func(t *testing.T) {
+			p := w.bare(t, options{disk: []string{"--c-plan-ahead=20"}})
+			source := map[string]side{"ours": p.o, "kernel": p.k}[name]
+			target := p.other(source)
+			fillImage(t, source.image(), 1001)
+			fillImage(t, target.image(), 1002)
+			image, err := os.OpenFile(source.image(), os.O_WRONLY, 0)
+			if err == nil {
+				_, err = image.WriteAt(make([]byte, zeroes), zeroesAt)
+				err = errors.Join(err, image.Close())
+			}
+			if err != nil {
+				t.Fatal(err)
+			}
+			for _, s := range p.sides() {
+				mustMeta(t, s, "create-md", "--force")
+				p.attach(s)
+			}
+			p.fullSync(source)
+			wantKiB := p.size / 1024
+			if source == side(p.k) {
+				wantKiB -= zeroes / 1024
+			}
+			var gotKiB int64
+			await(t, stateLimit, func() string {
+				text := target.proc()
+				_, _ = fmt.Sscanf(regexp.MustCompile(`nr:\d+`).FindString(text), "nr:%d", &gotKiB)
+				if gotKiB < wantKiB || gotKiB > wantKiB+2048 { // a request can hold both data and zeroes
+					return fmt.Sprintf("the target has not received about %d KiB:\n%s", wantKiB, text)
+				}
+				return ""
+			})
+			must(t, source, "secondary", "0")
+			p.finish()
+			var st unix.Stat_t
+			if err := unix.Stat(target.image(), &st); err != nil || st.Blocks*512 < p.size {
+				t.Errorf("the target has %d of %d bytes allocated; error %v", st.Blocks*512, p.size, err)
+			}
+		})
+	}
 }

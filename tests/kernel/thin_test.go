@@ -211,3 +211,35 @@ func testThinOrigin(t *testing.T) {
 	}
 	requireEqualDisks(t, a, b, "at the end")
 }
+
+// TestThinResyncOfZeroes: without rs-discard-granularity, a full resync allocates no zeroes on a thin volume. In a pool
+// that does not zero new chunks it must, because the first write to a chunk would otherwise uncover old data.
+func TestThinResyncOfZeroes(t *testing.T) {
+	if runInThinMachine(t, "") {
+		return
+	}
+	for name, c := range map[string]struct {
+		features          []string
+		leastKiB, mostKiB int
+	}{
+		"zeroing pool":       {nil, 2 << 10, 4 << 10},
+		"skip_block_zeroing": {[]string{"skip_block_zeroing"}, 126 << 10, 128 << 10},
+	} {
+		t.Run(name, func(t *testing.T) {
+			a, b := newThinNode(t, "fuse", 0), newThinNode(t, "fuse", 1)
+			b.volume = newThinVolume(t, "target", "", c.features...)
+			b.backing = b.volume.path
+			fillRange(t, a.backing, 8<<20, 1<<20)
+			fillRange(t, b.backing, 16<<20, 1<<20)
+			a.up(t)
+			b.up(t)
+			a.awaitDisks(t, "Inconsistent")
+			a.setup(t, "primary", "0", "--force")
+			b.awaitDisks(t, "UpToDate")
+			if got := b.volume.allocatedKiB(t); got < c.leastKiB || got > c.mostKiB {
+				t.Errorf("the target has %d KiB allocated, want %d to %d", got, c.leastKiB, c.mostKiB)
+			}
+			requireEqualDisks(t, a, b, "after the resync")
+		})
+	}
+}

@@ -114,11 +114,12 @@ func mapped(t *testing.T, name string, size int64, target string) string {
 // thinVolume is a dm-thin volume in a pool of its own, which is large enough to hold all of it.
 type thinVolume struct{ name, path string }
 
-// newThinVolume makes an empty volume. origin is an external origin, or empty.
-func newThinVolume(t *testing.T, name, origin string) thinVolume {
+// newThinVolume makes an empty volume. origin is an external origin, or empty. features are those of the pool.
+func newThinVolume(t *testing.T, name, origin string, features ...string) thinVolume {
 	t.Helper()
 	meta, data := loopInMemory(t, 8<<20), loopInMemory(t, 2*thinVolumeSize)
-	pool := mapped(t, name+"-pool", 2*thinVolumeSize, fmt.Sprintf("thin-pool %s %s %d 0", meta, data, thinChunk/512))
+	pool := mapped(t, name+"-pool", 2*thinVolumeSize, fmt.Sprintf("thin-pool %s %s %d 0 %d %s",
+		meta, data, thinChunk/512, len(features), strings.Join(features, " ")))
 	mustRun(t, "dmsetup", "message", name+"-pool", "0", "create_thin 0")
 	return thinVolume{name, mapped(t, name, thinVolumeSize, "thin "+pool+" 0 "+origin)}
 }

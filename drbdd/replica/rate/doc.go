@@ -1,5 +1,5 @@
-// Package rate says how much of a resync to request next (drbd-wire 13.1). It is
-// pure; the caller turns it every 100 ms on a sync target or a verify source.
+// Package rate is DRBD's rate controller (drbd-wire 13.1). It is pure; the source
+// of a verify turns it every 100 ms. A resync uses only its options and its Brake.
 //
 //	c-plan-ahead 0: always resync-rate
 //	otherwise:      data that arrived ──► plan of corrections ──► requests

@@ -2,6 +2,7 @@ package e2e
 
 import (
 	"fmt"
+	"os/exec"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -104,6 +105,42 @@ func TestResyncKeepsTheTargetThin(t *testing.T) {
 			r.A.Expect(primary, syncLimit)
 			if source, target := allocatedBytes(t, files[0]), allocatedBytes(t, files[1]); target > source+mib/2 {
 				t.Errorf("the target has %d bytes allocated, and the source %d", target, source)
+			}
+			r.Equal("sda1", r.A.DeviceSize(0))
+		})
+	}
+}
+
+// TestResyncSkipsZeroes: with default options, a full resync sends no zeroes. The target reads zeroes afterwards, a sparse
+// file does not grow by them, and a preallocated file gets no holes.
+func TestResyncSkipsZeroes(t *testing.T) {
+	need(t)
+	for name, c := range map[string]struct{ preallocated, noDiscard bool }{
+		"sparse":       {},
+		"preallocated": {preallocated: true},
+		"no discards":  {noDiscard: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			var files [2]string
+			text := strings.Replace(conf("", ""), "c-plan-ahead 0;  resync-rate 200M;", "", 1)
+			r := fresh(t, rig.Options{Conf: text, Disks: sparseDisks(t, &files, [2]bool{false, c.noDiscard})})
+			r.A.Do("dd", "if=/dev/urandom", "of=/dev/sda1", "bs=1M", "seek=3", "count=2", "oflag=direct")
+			r.B.Do("dd", "if=/dev/urandom", "of=/dev/sda1", "bs=1M", "seek=20", "count=8", "oflag=direct")
+			if c.preallocated {
+				if out, err := exec.Command("fallocate", "--length=64MiB", files[1]).CombinedOutput(); err != nil {
+					t.Fatalf("fallocate: %v: %s", err, out)
+				}
+			}
+			before := allocatedBytes(t, files[1])
+			r.A.Do("drbdadm", "primary", "--force", "r0")
+			r.A.Expect(primary, syncLimit)
+			if sent := r.A.Volume(0).Counters.SentKiB; sent > 3<<10 {
+				t.Errorf("the source has sent %d KiB, and has 2048 KiB of data", sent)
+			}
+			// On ramfs, reading a hole allocates it.
+			if after := allocatedBytes(t, files[1]); after < before || after > before+3*mib && !c.noDiscard {
+				t.Errorf("the target has %d bytes allocated, and had %d before it got 2 MiB of data", after, before)
 			}
 			r.Equal("sda1", r.A.DeviceSize(0))
 		})
