@@ -129,6 +129,9 @@ func (d *disk) start(a replica.Disk) {
 				w.fail("contract", "%s: DISCARD on a device that cannot", d.n)
 			}
 		}
+		if (a.Op == replica.Discard || a.Unmap) && w.p.trims == 0 && w.p.disk.RSDiscard == 0 {
+			w.fail("contract", "%s: %s frees %d+%d, although no application and no option has asked for that", d.n, a.Op, a.Sector, a.Size)
+		}
 		d.each(a.Sector, io.data, func(slot int, _, _ uint64, _ []cell) {
 			io.slots = append(io.slots, slot)
 			d.at(slot).flying++
@@ -218,7 +221,14 @@ func (d *disk) land(io *diskIO, lets func() bool, fua bool) {
 		if io.a.Op == replica.Discard && !d.zeroes && w.Chance(0.5) {
 			continue // the device keeps what it likes
 		}
-		d.put(slot, io.after(d.g, slot, s.cur), fua)
+		after := io.after(d.g, slot, s.cur)
+		if io.a.Sparse == replica.SparseCompared && !fua && after == s.cur {
+			continue // the block is not written, so its zeroes may still be in the cache only
+		}
+		if io.a.Sparse == replica.SparseCompared && !io.a.Unmap {
+			w.at(resyncZeroesData)
+		}
+		d.put(slot, after, fua)
 	}
 }
 

@@ -181,6 +181,10 @@ func (w *world) addVolume(nr int) {
 	}
 	for _, b := range v.hotspots {
 		w.fill(v, b)
+		// Each of two unequal disks has zeroes in some extents where the other has data, which a resync must overwrite.
+		if extent := b / 1024; !w.p.equal && extent%2 == 1 {
+			w.nodes[extent/2%2].vols[nr].disk.put(v.g.add(b), block{}, true)
+		}
 	}
 }
 
