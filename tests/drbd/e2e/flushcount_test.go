@@ -1,6 +1,7 @@
 package e2e
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -64,4 +65,44 @@ func TestActivityLogFlushes(t *testing.T) {
 	if flushes == 0 || float64(flushes) > 0.03*sequential {
 		t.Errorf("writing %d MiB in sequence took %d flushes, want some, but at most 0.03 for each MiB", sequential, flushes)
 	}
+}
+
+// TestExt4FsyncFlushesTheSecondaryTwice: ext4 flushes before and after its commit block. drbdd has to learn that
+// pattern first, and its timers add flushes on a busy machine. Neither removes a flush, so the test checks the
+// lower limit for every fsync, and the upper limit for one unbroken series.
+func TestExt4FsyncFlushesTheSecondaryTwice(t *testing.T) {
+	need(t, "mkfs.ext4")
+	t.Parallel()
+	r := synced(t, rig.Options{Disks: memoryDisks(t, 128*mib)})
+	// A small journal would fill up, and its checkpoints have flushes of their own.
+	r.A.Do("mkfs.ext4", "-q", "-b", "4096", "-J", "size=32", "-E", "nodiscard,lazy_itable_init=0,lazy_journal_init=0", "/dev/drbd0")
+	r.A.Do("mkdir", "/run/data")
+	r.A.Do("mount", "/dev/drbd0", "/run/data")
+	defer r.A.Do("umount", "/run/data")
+
+	const files, wantSeries = 500, 10
+	var counts []int64
+	for series := 0; series < wantSeries; {
+		if len(counts) == files {
+			t.Fatalf("want %d calls of fsync in a row with 2 flushes on the Secondary, got %v", wantSeries, counts)
+		}
+		flushes := flushesDuring(r.B, func() { r.Must(writeAndSync(r.A.Path(fmt.Sprint("/run/data/", len(counts))))) })
+		counts = append(counts, flushes)
+		if flushes < 2 {
+			t.Fatalf("both flushes of each fsync must reach the Secondary's disk, got %v", counts)
+		}
+		if series++; flushes > 2 {
+			series = 0
+		}
+	}
+	t.Logf("flushes for each fsync: %v", counts)
+}
+
+func writeAndSync(path string) error {
+	f, err := os.Create(path)
+	if err != nil {
+		return err
+	}
+	_, err = f.Write(make([]byte, 4096))
+	return errors.Join(err, f.Sync(), f.Close())
 }
