@@ -43,7 +43,8 @@ func (o *Op) Fallocate(fd int, mode uint32, off, n int64) {
 }
 
 // Await is a command of a driver (URING_CMD) that ends when the driver has something to tell, and
-// that may be never: Stop waits for it, and whoever counts what is under way does not.
+// that may be never: Stop waits for it, and whoever counts what is under way does not. Submitting the command must not
+// block, unless it is given to Now.
 func (o *Op) Await(fd int, command uint32, arg [2]uint64) {
 	o.mem, o.idle, o.e = nil, true, sqe{opcode: opCommand, fd: int32(fd), off: commandWord(command, bigEndian), arg: arg}
 }

@@ -66,7 +66,7 @@ func longest(set time.Duration) time.Duration {
 // await hands what is queued to the kernel and waits for a completion.
 func (t *Thread) await() error {
 	if t.patience.max == 0 || t.flying-t.watches-1 > pollDepth { // 1: the wake descriptor
-		return t.ring.enter(true)
+		return t.enter(true)
 	}
 	began := time.Now()
 	err := t.ask(began)
@@ -76,13 +76,13 @@ func (t *Thread) await() error {
 
 func (t *Thread) ask(now time.Time) error {
 	for end := now.Add(t.patience.now); now.Before(end) && t.patience.now > 0; {
-		if err := t.ring.enter(false); err != nil || t.ring.ready() {
+		if err := t.enter(false); err != nil || t.ring.ready() {
 			return err
 		}
-		_, _, _ = syscall.Syscall(unix.SYS_SCHED_YIELD, 0, 0, 0)
+		_, _, _ = syscall.RawSyscall(unix.SYS_SCHED_YIELD, 0, 0, 0)
 		before := now
 		now = time.Now()
 		t.patience.left(before, now)
 	}
-	return t.ring.enter(true)
+	return t.enter(true)
 }

@@ -32,6 +32,7 @@ const (
 	featNoDrop     = 1 << 1
 
 	enterGetEvents = 1 << 0
+	enterExtArg    = 1 << 3 // Linux 5.11
 	cqeMore        = 1 << 1 // the operation goes on
 
 	registerProbe = 8
@@ -95,6 +96,7 @@ type ring struct {
 	cqTail  *uint32
 	cqMask  uint32
 	cqes    []cqe
+	limit   waitLimit
 }
 
 // newRing makes a ring of n entries for submission, a power of two, and cq for completion. The
@@ -196,16 +198,19 @@ func (r *ring) next() *sqe {
 	return e
 }
 
+// queued is how many entries the kernel has not taken yet.
+func (r *ring) queued() uint32 { return r.tail - atomic.LoadUint32(r.sqHead) }
+
 // enter hands the entries to the kernel, and waits for a completion if wait is set. Entries may be
 // left: they stay in the queue.
 func (r *ring) enter(wait bool) error {
 	atomic.StoreUint32(r.sqTail, r.tail)
-	n := r.tail - atomic.LoadUint32(r.sqHead)
+	n := r.queued()
 	least := uintptr(0)
 	if wait {
 		least = 1
 	}
-	// Not a raw system call: a garbage collection would wait for it.
+	// Not a raw system call: it can block for an unlimited time, and a garbage collection would wait for it.
 	_, _, no := syscall.Syscall6(unix.SYS_IO_URING_ENTER, uintptr(r.fd), uintptr(n), least, enterGetEvents, 0, 0)
 	if no != 0 {
 		return no

@@ -17,8 +17,6 @@ const (
 	maxFlying = 1024
 	// retryAfter is when a submission is tried again that the kernel had no memory for.
 	retryAfter = time.Millisecond
-	// yieldAfter: see Thread.yield.
-	yieldAfter = 6 * time.Millisecond
 )
 
 // Thread is a ring and its thread.
@@ -35,6 +33,7 @@ type Thread struct {
 	// What follows belongs to the thread.
 	ring          *ring
 	patience      patience
+	activity      activity
 	before, after func()
 	table         []*Op // under way, by number
 	free          []uint32
@@ -46,7 +45,6 @@ type Thread struct {
 	spareQueue    []*Op
 	spareFuncs    []func()
 	spareAgain    []*Watch
-	yielded       time.Time
 }
 
 // Options of a thread.
@@ -201,24 +199,6 @@ func (t *Thread) run() {
 	}
 }
 
-// yield calls the scheduler from time to time. It takes a goroutine that never does for one that
-// is stuck: the runtime's watcher would take its processor away every 10 ms, and look
-// each 20 us then whether there is more to do, for as long as all the rest of the work takes.
-// As this goroutine has a thread of its own, that is two changes of threads: what is queued is handed to the kernel
-// before, and goes on meanwhile.
-func (t *Thread) yield() error {
-	now := time.Now()
-	if now.Sub(t.yielded) < yieldAfter {
-		return nil
-	}
-	t.yielded = now
-	err := t.ring.enter(false)
-	if err == nil {
-		runtime.Gosched()
-	}
-	return err
-}
-
 // processors adds to the processors of the runtime: each thread keeps one while it sleeps, and
 // when there are none to spare that is taken from it each time.
 func processors(n int) {
@@ -244,14 +224,13 @@ func (t *Thread) submit(ops []*Op, wait bool) {
 	}
 	// What did not fit goes on when something has ended; but the queue may just have been full.
 	wait = wait && (len(t.backlog) == 0 || t.flying >= maxFlying)
-	err := t.yield()
-	switch {
-	case err != nil:
-	case wait:
+	var err error
+	if wait {
 		err = t.await()
-	default:
-		err = t.ring.enter(false)
+	} else {
+		err = t.enter(false)
 	}
+	t.noteActivity()
 	switch {
 	case err == nil, errors.Is(err, unix.EINTR):
 	case errors.Is(err, unix.EAGAIN), errors.Is(err, unix.EBUSY), errors.Is(err, unix.ENOMEM):

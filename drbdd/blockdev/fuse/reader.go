@@ -87,7 +87,8 @@ func (s *session) receive(head, rest []byte) (int, error) {
 		s.iov[i].SetLen(len(b))
 	}
 	for {
-		n, _, no := syscall.Syscall(unix.SYS_READV, uintptr(s.fd), uintptr(unsafe.Pointer(&s.iov)), 2)
+		// The descriptor does not block, so a raw system call is safe (block-device 8).
+		n, _, no := syscall.RawSyscall(unix.SYS_READV, uintptr(s.fd), uintptr(unsafe.Pointer(&s.iov)), 2)
 		switch no {
 		case 0:
 			return int(n), nil

@@ -181,7 +181,12 @@ func (s *session) writev(iov *[2]unix.Iovec, parts ...[]byte) error {
 		return os.ErrClosed
 	}
 	for {
-		_, _, no := syscall.Syscall(unix.SYS_WRITEV, uintptr(s.fd), uintptr(unsafe.Pointer(iov)), uintptr(n))
+		var no syscall.Errno
+		if isNotification(parts[0]) { // it may wait for locked pages
+			_, _, no = syscall.Syscall(unix.SYS_WRITEV, uintptr(s.fd), uintptr(unsafe.Pointer(iov)), uintptr(n))
+		} else { // a reply waits for nothing, so a raw system call is safe (block-device 8)
+			_, _, no = syscall.RawSyscall(unix.SYS_WRITEV, uintptr(s.fd), uintptr(unsafe.Pointer(iov)), uintptr(n))
+		}
 		switch no {
 		case 0:
 			return nil
@@ -191,6 +196,9 @@ func (s *session) writev(iov *[2]unix.Iovec, parts ...[]byte) error {
 		return no
 	}
 }
+
+// isNotification reports whether a message answers no request: its "unique" field is 0.
+func isNotification(head []byte) bool { return ne.Uint64(head[8:]) == 0 }
 
 // answer sends a reply. A request that the kernel gave up meanwhile (ENOENT) and the end
 // of the connection need no further notice.
