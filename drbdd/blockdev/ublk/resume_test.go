@@ -63,9 +63,12 @@ func server(args []string) int {
 			b = hanging{back}
 		}
 		var d *Device
-		if Left(opt.File) {
+		switch {
+		case Left(opt.File):
 			d, err = Resume(ctx, b, opt)
-		} else {
+		case args[2] == "small-requests":
+			d, err = attach(smallRequests{}, b, opt)
+		default:
 			d, err = Attach(b, opt)
 		}
 		if err != nil {
@@ -164,7 +167,7 @@ func TestKilledUnderFio(t *testing.T) {
 		killUnderFio(t, "slow", "--bsrange=4k-32k", "--io_size=24m", "--rate=1m", "--fsync=64")
 	})
 	t.Run("fast", func(t *testing.T) {
-		killUnderFio(t, "fast", "--bsrange=4k-256k", "--time_based", "--runtime=20", "--verify_backlog=64")
+		killUnderFio(t, "fast", "--bsrange=4k-1m", "--time_based", "--runtime=20", "--verify_backlog=64")
 	})
 }
 
