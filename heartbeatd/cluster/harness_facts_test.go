@@ -27,7 +27,7 @@ type fact struct {
 var (
 	actionKinds = strings.Fields(`send job fence log alert probe suspect was_reset reset_lied announce remember run_rc exit reexec emergency
 		ask_witness quorum_taken maintain_done by_hand_done cleanup_done links_reset drop_ask check_off`)
-	viewKinds = strings.Fields("self peer link group trouble cause warning failure check mirror drift counter witness")
+	viewKinds = strings.Fields("self peer link group trouble cause warning failure check mirror drift counter witness serving")
 )
 
 // envelope lists the fields of a message that are not printed.
@@ -116,8 +116,9 @@ func (m *machine) viewFacts() []fact {
 			add(l, "", "link", n.Name, l.Name)
 		}
 	}
-	for _, g := range v.Groups {
+	for i, g := range v.Groups {
 		add(g, "", "group", g.Key)
+		add(m.daemon().Serving(i), "", "serving", g.Key)
 	}
 	for _, t := range v.Troubles {
 		add(t, t.Text, "trouble", t.Kind)

@@ -50,6 +50,8 @@ type View struct {
 	Takeovers []TakeoverView `json:"takeovers,omitempty"`     // to this node since the daemon was started; set by it
 	Changed   time.Time      `json:"config_changed,omitzero"` // the newest file of the configuration; set by the daemon
 
+	Announcements []AnnouncementView `json:"announcements,omitempty"` // set by the daemon
+
 	DeadtimeMS, KeepaliveMS int64
 }
 
