@@ -13,6 +13,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/daemon"
 	"example.org/classicha.git/heartbeatd/internal/compose"
+	"example.org/classicha.git/heartbeatd/internal/hetzner"
 	"example.org/classicha.git/heartbeatd/rehearse/hbsim"
 	"example.org/classicha.git/heartbeatd/tools"
 	"example.org/classicha.git/heartbeatd/witness"
@@ -58,6 +59,7 @@ var commands = map[string]func(args []string) int{
 	"findif":          func(a []string) int { return tools.FindIf(a, os.Stdout, os.Stderr) },
 	"hb_whohas":       func(a []string) int { return tools.HbWhohas(a, os.Stdout, os.Stderr) },
 	"hb_wake":         func(a []string) int { return tools.HbWake(a, os.Stderr) },
+	"hb_hetzner":      func(a []string) int { return hetzner.Main(a, daemon.DefaultPaths().Conf, os.Stdout, os.Stderr) },
 	"ha_clustermsg":   func(a []string) int { return tools.HaClustermsg(a, os.Stdin, os.Stdout, os.Stderr) },
 
 	"drbd-peer-outdater": func(a []string) int { return tools.PeerOutdater(a, os.Stdout, os.Stderr) },

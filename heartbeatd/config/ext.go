@@ -47,6 +47,8 @@ type Ext struct {
 	PerNode []Word // files and directories that are never compared or copied
 	Groups  []GroupLine
 
+	Announces []AnnounceLine
+
 	Statements []Statement
 }
 
@@ -73,6 +75,8 @@ var ExtDirectives = []Directive{
 	{Name: "monitor", Whole: true, Syntax: "RESOURCE|all [OPTION=VALUE...] [CHECK]", Doc: "check a resource regularly, restart it when it fails, and fail its group over if that does not help"},
 	{Name: "runs_everywhere", Whole: true, Syntax: "RESOURCE...", Doc: "these resources may also run on a node that does not own their group"},
 	{Name: "alert", Whole: true, Syntax: "ADDRESS|/PROGRAM [ARGUMENT...]", Doc: "notify operators of changes in the cluster, by mail or through a program"},
+	// Shared compares only a part of these lines.
+	{Name: "announce", Whole: true, Own: true, Syntax: "ADDRESS route|dns|/PROGRAM ...", Doc: "make the traffic for an address follow its group through a route, a DNS record or a program"},
 	// Older releases refuse the next three, so they are not part of Shared: a rolling upgrade would show a difference.
 	{Name: "same", Whole: true, Own: true, Syntax: "PATH...", Doc: "warn when these files or directories differ between the nodes, and copy them with ha_propagate"},
 	{Name: "per_node", Whole: true, Own: true, Syntax: "PATH...", Doc: "never compare or copy these files or directories"},
@@ -105,6 +109,7 @@ var extSet = map[string]func(e *Ext, v string) string{
 // extLines reads the directives that take more than one value: each says what it read, as Statement has it, or nothing,
 // and what is wrong with it. at tells the place of a token in the file.
 var extLines = map[string]func(e *Ext, word, rest token, at func(token) Pos) (args []string, fs Findings){
+	"announce":  parseAnnounce,
 	"prefer":    parsePrefer,
 	"same":      parseSame,
 	"per_node":  parsePerNode,

@@ -34,6 +34,8 @@ type Config struct {
 	Monitors  []Monitor // in the order of haresources
 	Prefer    []Prefer
 
+	Announcements []Announcement
+
 	RunsEverywhere []string // words of haresources that haext.cf allows on all nodes
 }
 
@@ -74,6 +76,8 @@ func Load(files Files, env Env) (*Config, Findings) {
 			c.Monitors, fs = resolveMonitors(c.Ext, c.Resources, c.HA.Nodes)
 			all = append(all, fs...)
 			c.RunsEverywhere, fs = resolveRunsEverywhere(c.Ext, c.Resources)
+			all = append(all, fs...)
+			c.Announcements, fs = resolveAnnouncements(c.Ext, c.Resources, c.HA.Nodes)
 			all = append(all, fs...)
 			c.Prefer, fs = resolvePrefer(c.Ext, c.Resources, c.HA.Nodes)
 			all = append(all, fs...)

@@ -34,6 +34,7 @@ func (e *Ext) Shared() (lines []string) {
 			lines = append(lines, s.Name+" "+strings.Join(args, " "))
 		}
 	}
+	lines = append(lines, e.sharedAnnounces()...)
 	slices.Sort(lines)
 	return lines
 }

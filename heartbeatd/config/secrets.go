@@ -46,6 +46,9 @@ func (c *Config) Secrets() *redact.Set {
 		for _, a := range c.Ext.Alerts {
 			secrets = append(secrets, commandSecrets(strings.Join(a.words(), " "))...)
 		}
+		for _, a := range c.Ext.Announces {
+			secrets = append(secrets, commandSecrets(strings.Join(a.Program, " "))...)
+		}
 	}
 	return redact.New(names, secrets)
 }

@@ -135,6 +135,8 @@ type Daemon struct {
 	wantDopd   bool
 	dopd       *dopd.Server
 
+	announcements []*announcement
+
 	runningSaved <-chan struct{} // see persistRunning; nil before the first write
 
 	// no_quorum and witness, see quorum.go

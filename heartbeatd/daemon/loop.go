@@ -53,7 +53,7 @@ func (d *Daemon) patience(now time.Time) time.Duration {
 	if len(d.waitingRC) > 0 && !d.jobRuns {
 		wait = min(wait, d.jobEndedAt.Add(firstAnswers).Sub(now))
 	}
-	return max(wait, 0)
+	return max(d.announcementWait(now, wait), 0)
 }
 
 // turn handles first (may be nil) and everything else that waits, then what is due.
@@ -73,6 +73,7 @@ func (d *Daemon) turn(first cluster.Event) {
 	}
 	d.reportWatchdog()
 	d.reportWitnessName()
+	d.reconcileAnnouncements()
 	d.releaseRC()
 	d.publish()
 }

@@ -330,6 +330,7 @@ func (d *Daemon) startScripts() error {
 		d.runner.Adopt(h.Abandoned...)
 	}
 	d.startAlerts(env)
+	d.startAnnouncements(env)
 	d.newFencer()
 	d.addresses = newAddressWatch(d.post)
 	var clients []respawn.Client

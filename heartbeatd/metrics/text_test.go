@@ -38,6 +38,11 @@ func view() cluster.View {
 		Drift:        []cluster.DriftView{{File: "haresources", Node: "serv-b"}},
 		Takeovers:    []cluster.TakeoverView{{Group: "mysql", Cause: "dead", Count: 2}},
 		Quorum:       &cluster.QuorumView{Have: true, Votes: 2, Expected: 3, Witness: &cluster.WitnessView{Status: "dead"}},
+
+		Announcements: []cluster.AnnouncementView{
+			{Subject: "10.0.0.3", Method: "route", Group: "10.0.0.3", State: "announced", LastRead: time.Unix(1700000000, 0)},
+			{Subject: "db.example.org", Method: "dns", Group: "10.0.0.3", State: "failed"},
+		},
 	}
 }
 
@@ -83,6 +88,10 @@ func TestText(t *testing.T) {
 		{2, "ha_cluster_corosync_quorum_votes", "type total_votes"},
 		{2, "ha_cluster_corosync_quorum_votes", "type quorum"},
 		{0, "heartbeat_witness_up", ""},
+		{1, "heartbeat_announced", "subject 10.0.0.3 method route group 10.0.0.3"},
+		{0, "heartbeat_announced", "subject db.example.org method dns group 10.0.0.3"},
+		{1700000000, "heartbeat_announce_read_timestamp_seconds", "subject 10.0.0.3 method route group 10.0.0.3"},
+		{0, "heartbeat_announce_read_timestamp_seconds", "subject db.example.org method dns group 10.0.0.3"},
 		{1, "heartbeat_config_drift", "file haresources node serv-b"},
 	} {
 		if got := m.Value(t, c.name, strings.Fields(c.labels)...); got != c.want {

@@ -7,6 +7,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/config/sysenv"
+	"example.org/classicha.git/heartbeatd/internal/hetzner"
 	"example.org/classicha.git/heartbeatd/netaddr"
 	"example.org/classicha.git/internal/complete"
 	"example.org/classicha.git/internal/getopt"
@@ -39,6 +40,7 @@ func Lines() map[string]func([]string) complete.Line {
 		"hb_setweight": line(nil, "NODE"),
 		"hb_setsite":   line(nil, "NODE"),
 		"hb_whohas":    line(whoHasOptions, "ADDRESS INTERFACE"),
+		"hb_hetzner":   line(hetzner.Options),
 		"hb_wake":      line(wakeOptions),
 	}
 }

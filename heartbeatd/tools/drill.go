@@ -18,6 +18,7 @@ import (
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/daemon/ctl"
 	"example.org/classicha.git/heartbeatd/fence"
+	"example.org/classicha.git/heartbeatd/internal/announce"
 	"example.org/classicha.git/heartbeatd/message"
 	"example.org/classicha.git/internal/getopt"
 )
@@ -221,10 +222,23 @@ func inTheWay(v cluster.View, g cluster.GroupView) (why []string) {
 			add("STONITH device %s %s (hb_check --fence)", f.Name(), f.Text(v.Now))
 		}
 	}
+	for _, text := range announceProblems(v, announce.KindFailed, announce.KindStale, announce.KindUnreadable) {
+		add("%s", text)
+	}
 	if q := v.Quorum; q != nil && !q.Have {
 		add("this node has no quorum (no_quorum)")
 	}
 	return why
+}
+
+// announceProblems returns the texts of the problems of these kinds, on any node.
+func announceProblems(v cluster.View, kinds ...string) (texts []string) {
+	for _, t := range v.Troubles {
+		if slices.Contains(kinds, t.Kind) {
+			texts = append(texts, t.Text)
+		}
+	}
+	return texts
 }
 
 // run moves the group here, and back if that is wanted.
@@ -290,6 +304,9 @@ func (d *drill) move(here bool) (away string, err error) {
 		i := slices.IndexFunc(v.Groups, func(g cluster.GroupView) bool { return g.Label() == d.group })
 		switch {
 		case err != nil || i < 0: // the daemon is busy
+		case len(announceProblems(v, announce.KindPending)) > 0: // The outage lasts until the traffic has followed.
+		case p == nil && len(announceProblems(v, announce.KindFailed)) > 0:
+			return "", errors.New(announceProblems(v, announce.KindFailed)[0])
 		case v.Groups[i].State == "running" && (v.Groups[i].Owner == d.node) == here && v.Stable:
 			if p == nil {
 				return "at most " + seconds(time.Since(began)), nil

@@ -12,6 +12,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/daemon/ctl"
+	"example.org/classicha.git/heartbeatd/internal/announce"
 )
 
 // checkSwitchover returns why the daemon would drop a request for a switchover, to this node or away from it. If no
@@ -73,7 +74,7 @@ func runsScripts(v *cluster.View) bool {
 
 // startObstacles are the kinds of problems, besides those of mirrors, that may keep a group from starting on their node.
 var startObstacles = []string{"state_unwritable", "quorum_state_unwritable", "operation_hung", "daemon_hung", "standby_no_carrier",
-	"stray_resource", "group_barred", "no_quorum", "duplicate_node", cluster.KindDrift}
+	"stray_resource", "group_barred", "no_quorum", "duplicate_node", cluster.KindDrift, announce.KindUnreadable}
 
 func receiverProblems(v *cluster.View, toThisNode bool) (texts []string) {
 	for _, t := range v.Troubles {

@@ -24,7 +24,7 @@ func TestDirectives(t *testing.T) {
 		other []string // sections whose entries are no directives
 	}{
 		{"ha.cf.5", config.Directives, []string{"FENCING"}},
-		{"haext.cf.5", config.ExtDirectives, []string{"FENCING", "MONITORS", "ALERTS"}},
+		{"haext.cf.5", config.ExtDirectives, []string{"FENCING", "MONITORS", "ANNOUNCEMENTS", "ALERTS"}},
 	} {
 		p := page(t, c.page)
 		for _, d := range c.table {
@@ -190,6 +190,7 @@ func TestJSONMembers(t *testing.T) {
 	words := strings.FieldsFunc(text.String(), func(r rune) bool { return strings.ContainsRune(" ,;().", r) })
 	for _, typ := range []reflect.Type{
 		reflect.TypeFor[cluster.View](), reflect.TypeFor[cluster.NodeView](), reflect.TypeFor[cluster.LinkView](), reflect.TypeFor[cluster.GroupView](), reflect.TypeFor[cluster.Trouble](), reflect.TypeFor[cluster.MirrorView](), reflect.TypeFor[cluster.CheckView](),
+		reflect.TypeFor[cluster.AnnouncementView](),
 	} {
 		for i := range typ.NumField() {
 			name, _, _ := strings.Cut(typ.Field(i).Tag.Get("json"), ",")

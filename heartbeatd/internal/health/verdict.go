@@ -14,6 +14,7 @@ import (
 	"unicode"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/internal/announce"
 	"example.org/classicha.git/internal/wording"
 )
 
@@ -110,6 +111,10 @@ func (j *judge) troubles() {
 			severity = Critical
 		}
 		kind, subject := identify(t)
+		if kind == announce.KindPending {
+			j.add(ifOnlyCause, Busy, kind, subject, t.Node, t.Text)
+			continue
+		}
 		j.add(byText, severity, kind, subject, t.Node, t.Text)
 		j.found[len(j.found)-1].Relayed = t.Relayed &&
 			!slices.ContainsFunc(j.v.Troubles, func(o cluster.Trouble) bool { return o.Kind == KindAlertsBroken && o.Node == t.Node })
@@ -122,7 +127,7 @@ func (j *judge) warnings() {
 	type identity struct{ kind, subject string }
 	ofText, ofIdentity := map[string]int{}, map[identity]int{}
 	for i, f := range j.found {
-		if f.Severity != Busy {
+		if f.Severity != Busy || f.Kind == announce.KindPending {
 			ofText[f.Text], ofIdentity[identity{f.Kind, f.Subject}] = i, i
 		}
 	}

@@ -180,6 +180,9 @@ func (c *classic) ours() {
 			c.line("Failback: %s %s", g.Label(), text)
 		}
 	}
+	for _, a := range c.v.Announcements {
+		c.line("Announce: %s (%s): %s", a.Subject, a.Method, announcementText(a, c.v))
+	}
 	c.fencing()
 	if q := c.v.Quorum; q != nil && q.Witness != nil {
 		c.line("Witness: %s", witness(q.Witness))
