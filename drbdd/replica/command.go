@@ -126,7 +126,13 @@ func (r *Resource) command(c Command) {
 		}
 		r.resumeIO(id)
 	case Probe:
-		r.ping(nil)
+		r.probe()
+		r.reply(id, wire.Success)
+	case PeerFenced:
+		r.peerFenced()
+		r.reply(id, wire.Success)
+	case RetryFencing:
+		r.retryFencing()
 		r.reply(id, wire.Success)
 	case Outdate:
 		vol(d.Vol, func(v *volume) { v.outdate(id) })

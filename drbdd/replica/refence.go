@@ -53,6 +53,8 @@ func (r *Resource) unfenced() bool {
 func (r *Resource) fenceEnded(was fenceEnd) {
 	r.fenceAgain.stop()
 	r.fenceAgain = nil
+	hinted := r.fenceHinted
+	r.fenceHinted = false
 	switch was {
 	case fenceOK, fenceNot:
 		r.fenceDue, r.fenceFailed = false, false
@@ -65,6 +67,9 @@ func (r *Resource) fenceEnded(was fenceEnd) {
 			r.logf(Info, "retrying fence-peer every %d s: %s", refencePause/time.Second, fenceCodeText(r.fenceCode))
 		}
 		r.fenceFailed = true
+		if hinted {
+			break
+		}
 		r.fenceAgain = r.after(refencePause, func() {
 			r.fenceAgain = nil
 			r.refence()

@@ -49,6 +49,7 @@ type Resource struct {
 	fenceFailed            bool   // the handler is tried again: fenceCode was its last word
 	fenceCode              int    // of a handler that failed
 	fenceAgain             *timer // calls it again
+	fenceHinted            bool   // RetryFencing came while the handler ran
 	sessions               uint64
 	dialing                bool // the peer is looked for as soon as the disks are settled
 	changes                uint64

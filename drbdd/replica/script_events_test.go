@@ -101,7 +101,7 @@ func (s *script) command(name string, a *args) replica.Verb {
 	return map[string]replica.Verb{
 		"outdate": replica.Outdate{}, "verify": replica.Verify{}, "invalidate": replica.Invalidate{}, "invalidate-remote": replica.InvalidateRemote{},
 		"suspend-io": replica.SuspendIO{On: true}, "resume-io": replica.SuspendIO{}, "pause-sync": replica.PauseSync{On: true},
-		"abandon-io": replica.AbandonIO{},
+		"abandon-io": replica.AbandonIO{}, "probe": replica.Probe{}, "peer-fenced": replica.PeerFenced{}, "retry-fencing": replica.RetryFencing{},
 	}[name]
 }
 
@@ -153,6 +153,9 @@ func (s *script) netOptions(a *args) replica.NetOptions {
 	algorithms := map[string]string{"none": "", "crc32c": "crc32c"}
 	choose(a, "csums-alg", algorithms, &o.CsumsAlg)
 	choose(a, "verify-alg", algorithms, &o.VerifyAlg)
+	if timeout, ok := a.value("ping-timeout"); ok {
+		o.PingTimeout = a.parseDuration(timeout)
+	}
 	o.CongExtents = uint32(a.number("congestion-extents", uint64(o.CongExtents)))
 	return *o
 }

@@ -111,6 +111,13 @@ func (p *Pair) Probe(i int) {
 	}
 }
 
+// PeerFenced reports to the daemon that the peer's machine was powered off.
+func (p *Pair) PeerFenced(i int) {
+	if n := p.w.nodes[i]; n.core != nil {
+		n.command(replica.PeerFenced{}, nil)
+	}
+}
+
 // NextWrite is the version that the next Write makes.
 func (p *Pair) NextWrite() uint32 { return uint32(len(p.w.writes)) }
 
