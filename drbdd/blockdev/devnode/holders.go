@@ -77,10 +77,9 @@ func holdersOf(dev uint64, except map[int]bool) (h []blockdev.Holder, err error)
 	for _, u := range up {
 		h = append(h, blockdev.Holder{Name: "device", What: filepath.Base(u)})
 	}
-	loops, _ := filepath.Glob("/sys/block/loop*/loop/backing_file")
-	for _, l := range loops {
-		if file, err := os.ReadFile(l); err == nil && strings.HasPrefix(string(file), "/dev/") && IsDevice(strings.TrimSpace(string(file)), dev) {
-			h = append(h, blockdev.Holder{Name: "device", What: strings.Split(l, "/")[3]})
+	for _, l := range Loops() {
+		if strings.HasPrefix(l.File, "/dev/") && IsDevice(l.File, dev) {
+			h = append(h, blockdev.Holder{Name: "device", What: "loop" + strconv.Itoa(l.Number)})
 		}
 	}
 	return unique(append(h, nvmeTargets(dev)...)), nil
@@ -191,8 +190,14 @@ func mountsOf(proc string, dev uint64) []blockdev.Holder {
 	if err != nil {
 		return nil // The process has exited meanwhile.
 	}
+	known := map[string]bool{} // Bind mounts repeat their source.
 	return matchMounts(table, dev, func(source string) bool {
-		return strings.HasPrefix(source, "/dev/") && IsDevice(source, dev)
+		is, ok := known[source]
+		if !ok {
+			is = strings.HasPrefix(source, "/dev/") && IsDevice(source, dev)
+			known[source] = is
+		}
+		return is
 	})
 }
 

@@ -21,9 +21,14 @@ type partition struct {
 }
 
 func partitions(dev uint64) (parts []partition) {
-	files, _ := filepath.Glob("/sys/dev/block/" + Number(dev) + "/*/partition")
-	for _, f := range files {
-		dir := filepath.Dir(f)
+	disk := "/sys/dev/block/" + Number(dev)
+	entries, _ := os.ReadDir(disk)
+	for _, e := range entries {
+		dir := filepath.Join(disk, e.Name())
+		f := dir + "/partition"
+		if !e.IsDir() || attribute(f) == "" {
+			continue
+		}
 		var major, minor uint32
 		if _, err := fmt.Sscanf(attribute(dir+"/dev"), "%d:%d", &major, &minor); err != nil {
 			continue // it was deleted meanwhile

@@ -118,7 +118,8 @@ func (d *Device) disconnect() {
 		if err := d.lp.clear(); err != nil {
 			d.opt.Log("%s: %v", d.opt.Name, err)
 		}
-		d.lp.release()
+		d.lp.close()
+		go d.lp.remove() // The kernel takes tens of milliseconds for it, which would delay a switchover.
 		d.lp = nil
 	}
 }
@@ -204,20 +205,11 @@ func Clean(file, node string) error {
 	if there && alive(file) {
 		return fmt.Errorf("%s is served by another process", file)
 	}
-	loops, err := filepath.Glob("/sys/block/loop*/loop/backing_file")
-	if err != nil {
-		return err
-	}
-	for _, l := range loops {
-		name, err := os.ReadFile(l)
-		if err != nil || !backing(string(name), file) {
+	for _, attached := range devnode.Loops() {
+		if !backing(attached.File, file) {
 			continue
 		}
-		var n int
-		if _, err := fmt.Sscanf(l, "/sys/block/loop%d/", &n); err != nil {
-			continue
-		}
-		if l, err := openLoop(n); err == nil {
+		if l, err := openLoop(attached.Number); err == nil {
 			devnode.Leave(node, l.dev)
 			l.clear()
 			l.release()

@@ -46,14 +46,12 @@ func unusedLoop() (*loop, error) {
 }
 
 // newLoop creates a loop device and opens it. An unused device in our range was left by a process that
-// was killed; it is removed and created again, so such devices do not accumulate.
+// was killed. It is removed in the background, so that such devices neither accumulate nor delay a promotion.
 func newLoop(ctl int) (*loop, error) {
 	for n := firstOwnLoop; n <= lastOwnLoop; n++ {
 		err := unix.IoctlSetInt(ctl, unix.LOOP_CTL_ADD, n)
-		if errors.Is(err, unix.EEXIST) && unix.IoctlSetInt(ctl, unix.LOOP_CTL_REMOVE, n) == nil {
-			err = unix.IoctlSetInt(ctl, unix.LOOP_CTL_ADD, n)
-		}
 		if errors.Is(err, unix.EEXIST) {
+			go (&loop{number: n}).remove()
 			continue
 		}
 		if err != nil {
@@ -81,12 +79,21 @@ func awaitEnd(c *child.Call) {
 	_ = c.Wait(ctx)
 }
 
-// release closes the loop device and removes it if it is one of ours. The kernel refuses the removal
-// while the device is open or attached; newLoop removes it later.
+// release closes the loop device and removes it.
 func (l *loop) release() {
+	l.close()
+	l.remove()
+}
+
+func (l *loop) close() {
 	awaitEnd(l.clearing)
 	_ = devnode.DeletePartitions(l.f, l.dev) // one that is open stays; attachLoop deletes it
 	_ = l.f.Close()
+}
+
+// remove removes a closed loop device if it is one of ours. The kernel refuses the removal while the
+// device is open or attached; newLoop removes it later.
+func (l *loop) remove() {
 	if l.number < firstOwnLoop {
 		return
 	}

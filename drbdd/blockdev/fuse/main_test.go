@@ -28,7 +28,8 @@ func TestMain(m *testing.M) {
 		os.Exit(helpers[helper](os.Args[1:]))
 	}
 	if base != "" {
-		goleak.VerifyTestMain(m)
+		// The removal of a loop device is a single system call that nobody waits for.
+		goleak.VerifyTestMain(m, goleak.IgnoreAnyFunction("example.org/classicha.git/drbdd/blockdev/fuse.(*loop).remove"))
 	}
 	dir, err := os.MkdirTemp("", "drbdfuse")
 	if err != nil {
