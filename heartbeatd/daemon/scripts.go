@@ -19,6 +19,7 @@ import (
 // run works through a job in a goroutine. The core has one at a time.
 func (d *Daemon) run(a cluster.Run) {
 	d.jobRuns = true
+	stopped := !slices.ContainsFunc(a.Groups, func(i int) bool { return slices.Contains(d.mayRun, d.groups[i].Key()) })
 	d.jobBegins(a)
 	groups := append([]int(nil), a.Groups...)
 	env := append(modeEnv(d.conf, d.ownStatus()), ctl.JobEnv+"="+d.jobMark())
@@ -30,12 +31,13 @@ func (d *Daemon) run(a cluster.Run) {
 			<-listed
 		}
 		awaitChecks(checks)
-		d.post(d.job(a, groups, env, atOnce))
+		d.post(d.job(a, groups, env, atOnce, stopped))
 	})
 }
 
 // job starts or stops the groups in their order, atOnce at a time, and tells the loop of each.
-func (d *Daemon) job(a cluster.Run, groups []int, env []string, atOnce int) cluster.JobDone {
+// stopped means that none of them ran before the job.
+func (d *Daemon) job(a cluster.Run, groups []int, env []string, atOnce int, stopped bool) cluster.JobDone {
 	done := cluster.JobDone{Job: a.Job}
 	switch a.Kind {
 	case cluster.Adapt:
@@ -50,7 +52,7 @@ func (d *Daemon) job(a cluster.Run, groups []int, env []string, atOnce int) clus
 	}
 	results := make([]resource.GroupResult, len(groups))
 	d.sideBySide(len(groups), atOnce, func(n int, o resource.GroupOptions) {
-		o.Env = env
+		o.Env, o.Stopped = env, stopped
 		if a.Kind == cluster.Acquire {
 			results[n] = d.take(a, groups[n], o)
 		} else {

@@ -13,7 +13,7 @@ func (r *Runner) StartAgain(ctx context.Context, res Resource, o GroupOptions) e
 		return err
 	}
 	defer r.unlockGroups()
-	run, _ := r.takeOne(ctx, res, r.o.HaDir, r.env(r.o.HaDir, o.Env))
+	run, _ := r.takeOne(ctx, res, r.o.HaDir, r.env(r.o.HaDir, o.Env), false)
 	switch {
 	case run.OK():
 		return nil

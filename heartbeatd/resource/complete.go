@@ -15,7 +15,7 @@ func (r *Runner) CompleteGroup(ctx context.Context, g Group, more []Resource, o 
 	env := r.env(r.o.HaDir, o.Env)
 	r.log(entityRM, "info", "Completing resource group: "+g.Words())
 	for _, res := range more {
-		run, started := r.takeOne(ctx, res, r.o.HaDir, env)
+		run, started := r.takeOne(ctx, res, r.o.HaDir, env, false)
 		if started {
 			out.Started++
 		}

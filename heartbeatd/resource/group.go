@@ -23,6 +23,8 @@ type GroupOptions struct {
 	Keep bool
 	// Held: the caller has [Runner.Hold], and works on several groups at a time.
 	Held bool
+	// Stopped: the caller has no reason to believe that anything of the group runs here.
+	Stopped bool
 }
 
 // GroupResult is the end of a group operation.
@@ -61,7 +63,7 @@ func (r *Runner) TakeGroup(ctx context.Context, g Group, o GroupOptions) GroupRe
 	r.orderGroup(ctx, g)
 	out.OK = true
 	for i, res := range g.Resources {
-		run, started := r.takeOne(ctx, res, dir, env)
+		run, started := r.takeOne(ctx, res, dir, env, o.Stopped)
 		if started {
 			out.Started++
 		}
@@ -87,11 +89,14 @@ func (r *Runner) TakeGroup(ctx context.Context, g Group, o GroupOptions) GroupRe
 	return out
 }
 
-// takeOne makes one resource run.
-func (r *Runner) takeOne(ctx context.Context, res Resource, dir string, env []string) (run Result, started bool) {
+// takeOne makes one resource run. stopped is that of GroupOptions.
+func (r *Runner) takeOne(ctx context.Context, res Resource, dir string, env []string, stopped bool) (run Result, started bool) {
 	t, err := r.locate(ctx, res, dir)
 	if err != nil {
 		return r.noScript(res, "start", err), false
+	}
+	if stopped && startChecksItself(t) {
+		return r.doScript(ctx, t, "start", env), true
 	}
 	st, _, err := r.status(ctx, t, env)
 	if err != nil {

@@ -37,7 +37,7 @@ func (r *Runner) restart(ctx context.Context, part Group, env []string, out *Gro
 		if out.Err = ctx.Err(); out.Err != nil {
 			return
 		}
-		run, started := r.takeOne(ctx, res, r.o.HaDir, env)
+		run, started := r.takeOne(ctx, res, r.o.HaDir, env, false)
 		if started {
 			out.Started++
 		}

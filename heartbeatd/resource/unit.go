@@ -14,8 +14,11 @@ import (
 	"example.org/classicha.git/internal/proc"
 )
 
-// settleTime is how often a unit that is on its way is looked at.
-const settleTime = 100 * time.Millisecond
+// settlePause is the time until the next look at a unit that has been starting or stopping for so long. It adds at most a
+// tenth to a short operation.
+func settlePause(elapsed time.Duration) time.Duration {
+	return min(max(elapsed/10, 5*time.Millisecond), 100*time.Millisecond)
+}
 
 // killTime is what a unit may need to end after systemd has begun to kill it.
 const killTime = time.Minute
@@ -213,7 +216,7 @@ func (r *Runner) started(ctx context.Context, t target, res Result, limit time.D
 			res.TimedOut = true
 			return res.fail(124, fmt.Errorf("%w (%s): %s is %s", errTimeLimit, limit, parts[i].ID, parts[i]))
 		}
-		if !pace.Sleep(ctx, settleTime) {
+		if !pace.Sleep(ctx, settlePause(res.Duration)) {
 			return res.fail(1, context.Cause(ctx))
 		}
 	}
@@ -259,7 +262,7 @@ func (r *Runner) stopped(ctx context.Context, t target, res Result, limit time.D
 			res.TimedOut = true
 			return res.fail(124, fmt.Errorf("%w (%s): %s", errTimeLimit, limit, text))
 		}
-		pace.Sleep(ctx, settleTime)
+		pace.Sleep(ctx, settlePause(res.Duration))
 	}
 }
 

@@ -1,0 +1,24 @@
+package resource
+
+import (
+	"bytes"
+	"os"
+	"path/filepath"
+
+	resourced "example.org/classicha.git/resource.d"
+)
+
+// startChecksItself reports whether the start of a script succeeds without harm if the resource runs already, so that a
+// status call before it would only delay the failover. That is known only of our own scripts, as we installed them.
+func startChecksItself(t target) bool {
+	name := filepath.Base(t.path)
+	if !t.script || name != "drbddisk" && name != "Filesystem" {
+		return false
+	}
+	shipped, err := resourced.Scripts.ReadFile(name)
+	if err != nil {
+		return false
+	}
+	installed, err := os.ReadFile(t.path)
+	return err == nil && bytes.Equal(installed, shipped)
+}
