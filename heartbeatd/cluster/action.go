@@ -74,7 +74,10 @@ type (
 	}
 
 	// Suspect tells that a node is silent and will be declared dead soon if that goes on.
-	Suspect struct{ Node string }
+	Suspect struct {
+		Node string
+		Dead bool // It has been declared dead, and may lose its power at any moment. This is repeated.
+	}
 
 	// Run starts a job; JobDone ends it. At most one job runs at a time.
 	Run struct {

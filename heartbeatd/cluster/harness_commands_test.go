@@ -277,6 +277,7 @@ var nodeCommands = map[string]func(m *machine, a args){
 		a.fill(&mirror)
 		m.reply(cluster.Mirrors{List: []cluster.MirrorView{mirror}})
 	},
+	"ping-timeout": func(m *machine, a args) { m.reply(cluster.Mirrors{PingTimeout: a.duration()}) },
 	"carrier": func(m *machine, a args) {
 		v := a.named("lost", "links", "replication")
 		ev := cluster.Carriers{Links: list(v["links"]), Replication: m.groups(v["replication"])}

@@ -166,26 +166,12 @@ func (n *Node) deadline(p *peer) time.Time {
 	return later(at, p.graceUntil)
 }
 
-// suspectBefore is how long before its dead time a silent node is suspected.
-const suspectBefore = 700 * time.Millisecond
-
-// suspicion is when a silent member is suspected, once in each silence: whoever has a
-// connection to it can look whether it still answers, so that this is known when it is
-// declared dead, at deadline. Zero: never. Nothing in the cluster depends on it.
-func (n *Node) suspicion(p *peer, deadline time.Time) time.Time {
-	if deadline.IsZero() || !n.commUp || p.lastStatus.IsZero() || p.suspected.Equal(p.lastStatus) {
-		return time.Time{}
-	}
-	return later(deadline.Add(-suspectBefore), p.lastStatus.Add(2*n.cfg.Keepalive))
-}
-
 func (n *Node) membershipTimers() {
 	for _, p := range n.peers {
 		if p != n.self {
 			deadline := n.deadline(p)
 			if n.due(n.suspicion(p, deadline)) {
-				p.suspected = p.lastStatus
-				n.do(Suspect{Node: p.name})
+				n.suspect(p)
 			}
 			if n.due(deadline) {
 				n.members.declareDead(p)

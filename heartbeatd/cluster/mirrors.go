@@ -1,12 +1,19 @@
 package cluster
 
-import "example.org/classicha.git/heartbeatd/cluster/internal/mirror"
+import (
+	"time"
+
+	"example.org/classicha.git/heartbeatd/cluster/internal/mirror"
+)
 
 // MirrorView is a volume of a DRBD resource that a group uses (drbddisk), as this node sees it.
 type MirrorView mirror.MirrorView
 
 // Mirrors reports the state of the mirrors when it has changed.
-type Mirrors struct{ List []MirrorView }
+type Mirrors struct {
+	List        []MirrorView
+	PingTimeout time.Duration // the longest ping-timeout of drbdd's resources; zero if it is not known
+}
 
 func (Mirrors) event() {}
 

@@ -90,6 +90,8 @@ type Node struct {
 	adaptLater func()    // what a changed haresources means for what runs here
 	peerWait   peerWait
 
+	pingTimeout time.Duration // see Mirrors
+
 	picture picture
 	mechanisms
 
@@ -219,8 +221,7 @@ func (n *Node) Step(now time.Time, ev Event) []Action {
 	case JobDone:
 		n.jobDone(ev)
 	case Mirrors:
-		n.mirrors = mapList(ev.List, importMirror)
-		n.services.MirrorsChanged(n.mirrors)
+		n.mirrorsChanged(ev)
 	case HostTroubles:
 		n.host.set(ev)
 	case Files:
@@ -302,6 +303,7 @@ func (n *Node) timers() {
 	}
 	n.fenceTimers()
 	n.quorumTimers()
+	n.reportRights()
 	n.choosePolicy()
 	n.policy.timers()
 	n.newGroupTimers()
@@ -361,6 +363,7 @@ func (n *Node) Next() time.Time {
 			t.add(deadline)
 			t.add(n.suspicion(p, deadline))
 			t.add(p.NextRequest())
+			t.add(n.baton.nextStep(p))
 		}
 		n.linkDeadlines(p, &t)
 	}

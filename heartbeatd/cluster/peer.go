@@ -32,11 +32,12 @@ type peer struct {
 	activeAt    time.Time     // since when it is active, without the time in maintenance
 	stillAt     time.Time     // that began then
 	heardAt     time.Time     // when something came that was not there before, a status or not
-	suspected   time.Time     // lastStatus at the last Suspect
 	dt          time.Duration // its announced deadtime; 0 before its first status
 	graceUntil  time.Time     // after a pause of our own: not declared dead before
 	graces      int           // pauses of our own since its last status
 	links       []link
+
+	hints hints
 
 	vote       vote
 	remembered Promise   // on the disk

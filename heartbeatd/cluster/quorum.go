@@ -84,6 +84,22 @@ func (b *baton) mustWait(p *peer, need bool) bool {
 	return true
 }
 
+// nextStep is when the failover from the lost node p can go on: this node may request the vote, or p has had the time to
+// stop. Zero means that it waits for no such time.
+func (b *baton) nextStep(p *peer) time.Time {
+	if !p.vote.waits || !b.n.votes() {
+		return time.Time{}
+	}
+	var t earliest
+	if at := b.stoppedBy(p); at.After(b.n.now) {
+		t.add(at)
+	}
+	if b.mind.MayAsk() && b.askAt.After(b.n.now) {
+		t.add(b.askAt)
+	}
+	return t.at
+}
+
 // goodbye: p has stopped everything. Of two nodes the word comes first.
 func (b *baton) goodbye(p *peer, m *message.Message) {
 	n := b.n

@@ -33,7 +33,7 @@ func (d *Daemon) perform(actions []cluster.Action) {
 			d.noteConfirmed()
 			continue
 		case cluster.Suspect:
-			d.suspect()
+			d.suspect(a)
 			continue
 		case cluster.Log:
 			d.logCore(a)
@@ -74,9 +74,9 @@ func (d *Daemon) perform(actions []cluster.Action) {
 		case cluster.Emergency:
 			d.emergency.Act(d.names.Text(a.Reason))
 		case cluster.WasReset:
-			if d.dopd != nil {
-				d.dopd.Reset(a.Node)
-			}
+			d.wasFenced(a.Node)
+		case cluster.MayContinue:
+			d.mayContinue()
 		case cluster.Announce:
 			d.announce(a.Groups)
 		case cluster.Deliver:

@@ -63,6 +63,7 @@ type Daemon struct {
 	groups    []resource.Group
 	fencer    *fencer.Fencer
 	lookAgain chan struct{}      // at the mirrors, soon
+	probing   atomic.Bool        // a hint about a dead node is on its way to drbdd
 	lookNow   chan chan struct{} // at the mirrors; what is sent is closed when the core has been told
 	prober    *probe.Prober
 	announcer *netaddr.Announcer

@@ -25,7 +25,7 @@ import (
 const (
 	mirrorEvery = 5 * time.Second
 	mirrorSoon  = time.Second            // while one is not as it should be: that it is again shall be known soon
-	mirrorClose = 200 * time.Millisecond // while a node is silent: whether it is reset may depend on it
+	mirrorClose = 100 * time.Millisecond // while a node is silent: whether it is reset may depend on it
 	mirrorLimit = 2 * time.Second        // a drbdd that hangs is a trouble, not a reason to wait
 	kernelProc  = "/proc/drbd"
 )
@@ -43,6 +43,7 @@ type volume struct {
 	suspended        cluster.Suspension
 	pending          int    // requests of applications
 	moved            uint64 // KiB read, written, sent and received
+	pingTimeout      time.Duration
 }
 
 // mirrorUse is a drbddisk of a group.
@@ -68,7 +69,7 @@ func mirrorUses(groups []resource.Group) (uses []mirrorUse) {
 func (d *Daemon) watchMirrors() {
 	uses := mirrorUses(d.groups)
 	d.spawn(func() {
-		var told []cluster.MirrorView
+		var told cluster.Mirrors
 		closely := 0
 		var stalls stallWatch
 		untold := false
@@ -83,9 +84,9 @@ func (d *Daemon) watchMirrors() {
 				d.post(untoldMirrors(d.conf.HA.Node))
 			}
 			list := mirrorViews(uses, func() ([]volume, error) { return volumes, err })
-			if !reflect.DeepEqual(list, told) {
-				told = list
-				d.post(cluster.Mirrors{List: list})
+			if now := (cluster.Mirrors{List: list, PingTimeout: longestPingTimeout(volumes)}); !reflect.DeepEqual(now, told) {
+				told = now
+				d.post(now)
 			}
 			for _, told := range waiting {
 				close(told)
@@ -103,7 +104,7 @@ func (d *Daemon) watchMirrors() {
 			case told := <-d.lookNow:
 				waiting = append(waiting, told)
 			case <-d.lookAgain:
-				closely = int(mirrorEvery / mirrorClose)
+				closely = int((mirrorEvery + told.PingTimeout) / mirrorClose)
 			case <-d.ctx.Done():
 				return
 			}
@@ -214,6 +215,9 @@ func drbddVolumes(a control.Answer) (out []volume) {
 		for i, v := range r.View.Volumes {
 			x := volume{resource: r.View.Name, number: v.Vol, role: v.Role.String(), conn: v.Conn.String(), disk: v.Disk.String(), peer: v.Pdsk.String()}
 			x.readFaults(r, i)
+			if net := r.View.Net; net != nil {
+				x.pingTimeout = net.Options.PingTimeout
+			}
 			if p := v.Progress; p != nil && !p.Verify && p.Total > 0 {
 				x.percent = percent(100 * float64(p.Total-min(p.Left, p.Total)) / float64(p.Total))
 			}

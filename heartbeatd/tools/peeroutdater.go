@@ -152,7 +152,9 @@ func (p *peerOutdater) run() int {
 		p.say(level, fmt.Sprintf("resource %s, peer %s: %d (%s)", p.request.Resource, p.request.Peer, value, outdate.Meaning(value))+fmt.Sprintf(format, a...))
 		return value
 	}
+	var pacer requestPacer
 	for {
+		began := time.Now()
 		value, err := p.ask(deadline)
 		now := time.Now()
 		pause := dopdRetry
@@ -161,7 +163,7 @@ func (p *peerOutdater) run() int {
 			if last != value {
 				p.say(hlog.Info, fmt.Sprintf("resource %s: the request to %s was refused or failed; retrying for %v", p.request.Resource, p.request.Peer, time.Until(deadline).Round(time.Second)))
 			}
-			last, giveUp, pause = value, now.Add(failedRetry+patience), failedRetry
+			last, giveUp, pause = value, now.Add(failedRetry+patience), pacer.refused(began, now)
 		case err == nil && value == outdate.Failed:
 			return result(hlog.Warn, value, "")
 		case err == nil:
@@ -177,6 +179,17 @@ func (p *peerOutdater) run() int {
 		}
 		time.Sleep(pause)
 	}
+}
+
+// requestPacer allows two requests per failedRetry. dopd holds a request until something changes, and a longer pause
+// would keep the writes frozen after a fence or a vote.
+type requestPacer struct{ previous time.Time }
+
+// refused returns the pause after the refusal of a request.
+func (p *requestPacer) refused(began, now time.Time) time.Duration {
+	pause := max(p.previous.Add(failedRetry).Sub(now), 0)
+	p.previous = began
+	return pause
 }
 
 // orIgnorance is the result of a run whose time is over: what was answered, if anything was.

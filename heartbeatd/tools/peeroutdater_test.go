@@ -162,6 +162,23 @@ func TestPeerOutdaterRefused(t *testing.T) {
 	}
 }
 
+// A request must be waiting in dopd when the fence or the vote comes, but quick refusals must not cause a busy loop.
+func TestPeerOutdaterPausesOnlyAfterQuickRefusals(t *testing.T) {
+	const ms = time.Millisecond
+	var pacer requestPacer
+	now := time.Unix(1000, 0)
+	for i, c := range []struct{ held, pause time.Duration }{
+		{200 * ms, 0}, {2000 * ms, 0}, {100 * ms, 0}, {1000 * ms, 0}, {0, 0}, {0, 1000 * ms}, {0, 0}, {0, 1000 * ms},
+	} {
+		began := now
+		now = now.Add(c.held)
+		if got := pacer.refused(began, now); got != c.pause {
+			t.Errorf("request %d, refused after %v: the pause is %v, want %v", i+1, c.held, got, c.pause)
+		}
+		now = now.Add(c.pause)
+	}
+}
+
 // TestPeerOutdaterIgnorance: where heartbeat has a STONITH device, a peer of which nothing is
 // heard is not called unreachable.
 func TestPeerOutdaterIgnorance(t *testing.T) {

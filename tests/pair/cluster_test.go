@@ -45,6 +45,7 @@ type cluster struct {
 type options struct {
 	short bool   // among the tests of -short
 	haCf  string // further lines
+	net   string // replaces the net section of drbd.conf
 	slow  bool   // in an emulated machine: more patience, fewer records
 	allow []string
 	size  [2]int64
@@ -66,6 +67,9 @@ func newCluster(t *testing.T, opt options) *cluster {
 	if opt.slow {
 		timing, drbdConf = slowTiming, strings.Replace(drbdConf, net, slowNet, 1)
 		pause, patience, first = 100*time.Millisecond, 5*time.Second, 10
+	}
+	if opt.net != "" {
+		drbdConf = strings.Replace(drbdConf, net, opt.net, 1)
 	}
 	files := map[string]string{"ha.cf": timing + haCf + opt.haCf, "authkeys": "auth 1\n1 sha1 secret\n", "haresources": haresources}
 	maps.Copy(files, opt.files)

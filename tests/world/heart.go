@@ -203,6 +203,9 @@ func (h *heart) carryOut(a cluster.Action) {
 		w.fence(h.m, a)
 	case cluster.WasReset:
 		h.dopd.event(outdate.Reset{Node: a.Node})
+		for _, p := range w.pairs {
+			p.PeerFenced(h.m.i)
+		}
 	case cluster.Deliver:
 		h.dopd.event(outdate.Heard{Msg: a.Msg})
 	case cluster.CommUp:

@@ -67,6 +67,8 @@ type Options struct {
 	Limit time.Duration
 	// Patience is how long a drbdadm that fails is repeated; 0 is outdate.Patience.
 	Patience time.Duration
+	// QuorumWait is how long a request waits for the quorum decision before it is refused; 0 is a second.
+	QuorumWait time.Duration
 }
 
 const (
@@ -93,6 +95,8 @@ type Server struct {
 	mu      sync.Mutex
 	clients map[uint64]client
 	last    uint64
+
+	quorumChanged chan struct{} // closed and replaced by QuorumChanged; guarded by mu
 }
 
 type client struct {
@@ -103,10 +107,11 @@ type client struct {
 // Listen starts dopd.
 func Listen(o Options) (*Server, error) {
 	o.Limit = cmp.Or(o.Limit, time.Minute)
+	o.QuorumWait = cmp.Or(o.QuorumWait, defaultQuorumWait)
 	if o.Start == nil {
 		o.Start = (*exec.Cmd).Start
 	}
-	s := &Server{o: o, inbox: make(chan outdate.Event, inboxSize), clients: map[uint64]client{}}
+	s := &Server{o: o, inbox: make(chan outdate.Event, inboxSize), clients: map[uint64]client{}, quorumChanged: make(chan struct{})}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	// A socket there is that of a dead run, or of a dopd that ours replaces.
 	if st, err := os.Lstat(o.Path); err == nil && st.Mode()&os.ModeSocket != 0 {
@@ -304,6 +309,9 @@ func (s *Server) serve(id uint64, c *net.UnixConn) {
 		if _, err := c.Write(clientapi.AppendFrame(nil, outdate.Hello(s.o.Node))); err != nil {
 			return
 		}
+	}
+	if n.lacksQuorum() {
+		n = s.awaitQuorum(r.Peer)
 	}
 	ev := outdate.Asked{Client: id, Request: r, Type: n.Type, Status: n.Status, Left: n.Left, Reset: n.Reset, Without: n.Without}
 	ev.Promotes = s.o.Fencing && n.Left && s.secondary(r.Resource)

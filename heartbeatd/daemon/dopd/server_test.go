@@ -111,6 +111,9 @@ func ask(t *testing.T, path string, r outdate.Request) int {
 		t.Fatal(err)
 	}
 	m, err := clientapi.ReadFrame(c)
+	if err == nil && outdate.IsHello(m) {
+		m, err = clientapi.ReadFrame(c)
+	}
 	if err != nil {
 		return -1
 	}
