@@ -1,10 +1,8 @@
 package e2e
 
 import (
-	"fmt"
 	"os/exec"
 	"path/filepath"
-	"strconv"
 	"strings"
 	"testing"
 
@@ -39,21 +37,6 @@ func allocatedBytes(t *testing.T, file string) int64 {
 	return st.Blocks * 512
 }
 
-// writtenBytes is how much was written or zeroed on a machine's disk.
-func writtenBytes(t *testing.T, n *rig.Node) int64 {
-	t.Helper()
-	var st unix.Stat_t
-	if err := unix.Stat(n.Path("/dev/sda1"), &st); err != nil {
-		t.Fatal(err)
-	}
-	fields := strings.Fields(n.Do("cat", fmt.Sprintf("/sys/dev/block/%d:%d/stat", unix.Major(st.Rdev), unix.Minor(st.Rdev))))
-	sectors, err := strconv.ParseInt(fields[6], 10, 64)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return sectors * 512
-}
-
 // TestDiscardIsNotWritten: if either disk cannot discard, a discard is refused and not turned into writes. Explicit
 // zeroes still reach both disks.
 func TestDiscardIsNotWritten(t *testing.T) {
@@ -70,10 +53,10 @@ func TestDiscardIsNotWritten(t *testing.T) {
 			var files [2]string
 			r := synced(t, rig.Options{Disks: sparseDisks(t, &files, c.noDiscard)})
 			r.A.Do("dd", "if=/dev/urandom", "of=/dev/drbd0", "bs=1M", "count=8", "oflag=direct")
-			before := [2]int64{writtenBytes(t, r.A), writtenBytes(t, r.B)}
+			before := [2]int64{r.A.DiskStats("sda1").WrittenBytes, r.B.DiskStats("sda1").WrittenBytes}
 			r.A.Run("blkdiscard", "--force", "/dev/drbd0") // whether the refusal is reported depends on the kernel
 			for i, n := range []*rig.Node{r.A, r.B} {
-				if got := writtenBytes(t, n) - before[i]; got > mib {
+				if got := n.DiskStats("sda1").WrittenBytes - before[i]; got > mib {
 					t.Errorf("the discard wrote %d bytes on %s", got, n.Name())
 				}
 			}
