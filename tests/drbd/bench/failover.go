@@ -9,28 +9,47 @@ import (
 	"path/filepath"
 	"time"
 
+	"example.org/classicha.git/drbdd/control"
 	"example.org/classicha.git/tests/drbd/rig"
 )
 
-// deadTime passes between the cut and the promotion, and does not count. drbdd's own timeouts are longer.
-const deadTime = 2 * time.Second
+const (
+	// deadTime passes between the cut and the promotion, and does not count. It is shorter than DRBD's default ping-int.
+	deadTime = 2 * time.Second
+	// pingLead is how long before the end of the dead time heartbeatd has drbdd ping a silent peer, with the default ping-timeout.
+	pingLead = 700 * time.Millisecond
+)
 
-var failoverStage = stage{
-	part: "failover", title: "Failover after a cut cable", size: 256 * mib, needs: []string{"mkfs.ext4"},
-	maxRounds: 3, mirrorsOnly: true, singleUse: true,
-	prepare: makeFileSystem,
-	jobs: []job{{
-		name: "failover", title: "failover with ext4 after the dead time", unit: "ms", yardstick: "the mount alone", run: failover,
-	}},
+// No heartbeatd runs here; tests/bench/pair measures both daemons together. The first job sends heartbeatd's request
+// for a ping. The second shows what remains under a cluster manager that does not.
+var (
+	failoverStage        = failoverWith("failover", "failover with ext4, after heartbeatd's request for a ping", true)
+	unaidedFailoverStage = failoverWith("failover-unaided", "failover with ext4, without a request for a ping", false)
+)
+
+func failoverWith(name, title string, ping bool) stage {
+	return stage{
+		part: "failover", title: "After a cut cable and the dead time: " + title, size: 256 * mib, needs: []string{"mkfs.ext4"},
+		maxRounds: 3, mirrorsOnly: true, singleUse: true,
+		prepare: makeFileSystem,
+		jobs: []job{{
+			name: name, title: title, unit: "ms", yardstick: "the mount alone", run: func(p *pair) sample { return failover(p, ping) },
+		}},
+	}
 }
 
 // failover cuts the cable under a mounted file system, and measures the time until the peer has written to it.
-func failover(p *pair) sample {
+func failover(p *pair, ping bool) sample {
 	repo, err := rig.Repo()
 	p.Must(err)
 	written := p.smallFiles("before", time.Second/2)
 	p.do(p.A, "ip", "link", "set", link, "down")
-	p.sleep(deadTime)
+	p.sleep(deadTime - pingLead)
+	if ping {
+		_, err := control.Call(p.ctx, p.B.Socket(), control.Request{Cmd: "probe", Minor: -1})
+		p.Must(err)
+	}
+	p.sleep(pingLead)
 	var r failoverResult
 	p.inNode(p.B, &r, "failover", filepath.Join(repo, "resource.d/drbddisk"), "r0", "start")
 	for i := range written.Files {

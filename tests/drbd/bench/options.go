@@ -80,7 +80,7 @@ func parseOptions(args []string, usage io.Writer) (*plan, error) {
 	}
 	quick := f.Bool("quick", false, "run one round of half a second")
 	f.IntVar(&p.rounds, "rounds", 5, "number of rounds; resyncs and failovers have at most 3")
-	f.DurationVar(&p.each, "each", time.Second, "duration of a job")
+	f.DurationVar(&p.each, "each", 800*time.Millisecond, "duration of a job")
 	f.StringVar(&o.disk, "disk", "ssd", "the disk of each node: "+names(diskKinds))
 	f.StringVar(&p.dir, "dir", "/var/tmp", "directory for the files of -disk file")
 	f.StringVar(&o.parts, "parts", "io,big,fs,resync,failover", "parts to run; "+names(guestParts)+" need virtual machines")

@@ -21,7 +21,8 @@ var resyncDefaultsStage = stage{
 	}},
 }
 
-// The source must read the empty space too, so a modelled disk limits the first of these rows. The second shows the limit of drbdd.
+// The source must read the empty space too, so the disk's bandwidth limits the first of these rows: to 3.2 with -disk ssd.
+// The second row shows the limit of drbdd.
 var (
 	sparseStage       = sparseResync("resync-sparse", "resync of a disk that is 10% full", "")
 	sparseMemoryStage = sparseResync("resync-sparse-mem", "resync of a disk in memory that is 10% full", "mem")

@@ -70,7 +70,7 @@ type row struct {
 }
 
 var stages = []stage{ioStage, bigStage, largeLogStage, filesStage, postgresStage,
-	resyncDefaultsStage, sparseMemoryStage, sparseStage, resyncLatencyStage, failoverStage}
+	resyncDefaultsStage, sparseMemoryStage, sparseStage, resyncLatencyStage, failoverStage, unaidedFailoverStage}
 
 // measure runs the jobs of a stage, and removes its nodes.
 func (st stage) measure(ctx context.Context, p *plan) ([]row, error) {
