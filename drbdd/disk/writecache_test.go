@@ -8,13 +8,13 @@ import (
 
 func TestWriteThrough(t *testing.T) {
 	file := mustOpen(t, newFile(t, 1<<20), Options{})
-	defer file.Close()
+	t.Cleanup(func() { _ = file.Close() })
 	if file.WriteThrough() {
 		t.Error("a file is taken for a disk without a cache")
 	}
 	loop := loopOn(t, 1<<20)
 	d := mustOpen(t, loop, Options{})
-	defer d.Close()
+	t.Cleanup(func() { _ = d.Close() })
 	setting := filepath.Join("/sys/block", filepath.Base(loop), "queue/write_cache")
 	// A loop device keeps this setting for its next user, so "write back" comes last and nothing ends the test before it.
 	for _, mode := range []string{"write through", "write back"} {

@@ -165,3 +165,33 @@ func TestKernelLosesItsCache(t *testing.T) {
 	}
 	p.compare()
 }
+
+// has reports whether the sector at off is only in the cache.
+func (d *cachedDisk) has(off int64) bool {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.cache[off] != nil
+}
+
+// drbdd adds FUA to a write that a flush will follow, and then sends no barrier for that flush. The kernel must have
+// written such a block through its disk's cache when it acknowledges it, even with disk-flushes no.
+func TestKernelHonoursFUA(t *testing.T) {
+	const learning, commits = 12, 24
+	w, d := newCachedWorld(t)
+	p := w.newPair(t, options{diskKernel: []string{"--disk-flushes=no"}})
+	p.fullSync(p.o)
+	for i := range int64(commits) {
+		off := 4<<20 + i*4096
+		if err := p.o.write(off, 4096, 4096, 1, 4711); err != nil {
+			t.Fatal(err)
+		}
+		if cached := d.has(off); i == 0 && !cached {
+			t.Fatal("the first write is not in the cache, so this test cannot see whether FUA has an effect")
+		} else if i >= learning && cached {
+			t.Errorf("write %d is acknowledged, but only in the kernel's cache", i)
+		}
+		if err := p.o.flush(); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
