@@ -21,7 +21,7 @@ databases) want=$databases ;;
 race) want=$race ;;
 kernel) want=$kernel ;;
 system) want="$units $machines $databases $race $kernel" ;;
-*) want="acl iproute2 iptables nftables apache2 curl redis-server heartbeat cluster-glue resource-agents fence-agents keepalived e2fsprogs xfsprogs man-db mandoc iputils-arping drbd-utils fio libnbd-bin qemu-utils rpm logrotate shellcheck zsh fish bird2 bind9 bind9-dnsutils" ;;
+*) want="acl iproute2 iptables nftables apache2 curl redis-server heartbeat cluster-glue resource-agents fence-agents keepalived e2fsprogs xfsprogs man-db mandoc iputils-arping drbd-utils fio libnbd-bin qemu-utils rpm logrotate openssl shellcheck zsh fish bird2 bind9 bind9-dnsutils" ;;
 esac
 missing=
 for p in $want; do

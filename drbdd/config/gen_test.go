@@ -98,7 +98,7 @@ func (g *confGen) options(s config.Section) string {
 func (g *confGen) option(s config.Section) string {
 	var defs []*config.OptionDef
 	for _, d := range config.Options {
-		if d.Section == s {
+		if d.Section == s && d.Applies != config.Extension { // The real drbdadm judges these files.
 			defs = append(defs, d)
 		}
 	}

@@ -25,6 +25,10 @@ func (p *parser) option(s Section, t token, w wanted, into func(Section) *[]Opti
 		p.skipStatement()
 		return
 	}
+	if d := Lookup(s, t.text); p.inShow && slices.Contains(tlsNames, d) {
+		p.optionValue(t, d, s, false, into(s))
+		return
+	}
 	name := p.keyword(t, w, optionNames(s)...)
 	if name != "" {
 		if slices.Contains(droppedOptions, name) {

@@ -29,7 +29,7 @@ func (c *Config) NetArgs(r *Resource) []string {
 			opts[i].Value = "discard-local"
 		}
 	}
-	return setupArgs(opts)
+	return setupArgs(c.withTLS(r, opts))
 }
 
 const discardNode = "discard-node-"

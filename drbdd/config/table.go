@@ -1,5 +1,7 @@
 package config
 
+import "slices"
+
 // Section is a place where an option may stand.
 type Section uint8
 
@@ -66,6 +68,8 @@ const (
 	Anytime  Applies = iota // It can also be changed while the resource is running.
 	AtAttach                // attach accepts it; disk-options does not, and leaves its value alone.
 	Never                   // It is valid in drbd.conf, but drbdsetup does not know it.
+	// Extension is like Anytime, but DRBD 8.4 lacks the option. The help omits it, and drbdsetup show prints it only if it is set.
+	Extension
 )
 
 // OptionDef describes one option of today (8.4). The parser, the commands' options, their help and
@@ -117,7 +121,7 @@ type OldWord struct {
 }
 
 // Options are all options of 8.4, section by section.
-var Options = concat(optionsTable, netTable, diskTable, startupTable, proxyTable, handlersTable, globalTable)
+var Options = concat(optionsTable, netTable, tlsTable, diskTable, startupTable, proxyTable, handlersTable, globalTable)
 
 var (
 	optionByID = indexDefs()
@@ -144,7 +148,7 @@ func concat(tables ...[]OptionDef) []*OptionDef {
 
 func indexDefs() map[defID]*OptionDef {
 	m := map[defID]*OptionDef{}
-	for _, d := range Options {
+	for _, d := range slices.Concat(Options, tlsNames) {
 		m[defID{d.Section, d.Name}] = d
 	}
 	return m

@@ -38,7 +38,6 @@ var drbd9 = map[Section]map[string]newWord{
 		"transport":             {Values: []string{"tcp", ""}, Instead: "write transport tcp; on both hosts"},
 		"load-balance-paths":    {Values: []string{"no"}, Instead: "remove it on both hosts, and bond the interfaces instead"},
 		"allow-remote-read":     {Values: []string{"yes", ""}},
-		"tls":                   {Values: []string{"no"}, Instead: "write tls no; on both hosts, and replicate through an encrypted tunnel instead"},
 		"tls-keyring":           {Harmless: true},
 		"tls-privkey":           {Harmless: true},
 		"tls-certificate":       {Harmless: true},

@@ -105,7 +105,7 @@ func TestTableIsThatOfDrbdsetup(t *testing.T) {
 		}
 	}
 	for _, d := range config.Options {
-		own := d.Section != config.SectionDisk && d.Section != config.SectionNet && d.Section != config.SectionOptions || d.Applies == config.Never
+		own := d.Section != config.SectionDisk && d.Section != config.SectionNet && d.Section != config.SectionOptions || d.Applies == config.Never || d.Applies == config.Extension
 		if !own && !seen[d] {
 			t.Errorf("%s { %s } is unknown to drbdsetup", d.Section, d.Name)
 		}

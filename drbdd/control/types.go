@@ -81,7 +81,18 @@ type Resource struct {
 	Local   string   `json:"local,omitempty"`
 	Remote  string   `json:"remote,omitempty"`
 	Volumes []Volume `json:"volumes,omitempty"` // same order as View.Volumes
+	// Encryption is that of the present connection.
+	Encryption Encryption `json:"encryption,omitzero"`
 }
+
+// Encryption describes the TLS of a connection. It is the zero value if there is no connection, or one in clear text.
+type Encryption struct {
+	Cipher string `json:"cipher"`
+	Keys   string `json:"keys"` // "shared-secret" or "certificates"
+}
+
+// Encrypted reports whether the resource is connected, and with TLS.
+func (r Resource) Encrypted() bool { return r.Encryption.Cipher != "" }
 
 // Volume is what the daemon knows of a volume beyond the core's view.
 type Volume struct {

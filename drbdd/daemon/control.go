@@ -340,12 +340,17 @@ func (s *Server) connect(ctx context.Context, r *resource, q control.Request) co
 	if code := unknownAlgorithm(words); code != 0 {
 		return refused(code)
 	}
+	notes, err := checkTLS(s.tlsConfig(words, q.Args[0], q.Args[1]))
+	if err != nil {
+		return control.Answer{Usage: err.Error()}
+	}
 	kept := options.Merge(config.SectionNet, nil, words, true)
 	r.mu.Lock()
 	r.local, r.remote = q.Args[0], q.Args[1]
 	r.net = kept
 	r.mu.Unlock()
 	a := result(r.command(ctx, replica.Connect{Options: o}))
+	a.Notes = notes
 	if a.Error != 0 || a.State != 0 || a.Usage != "" {
 		r.mu.Lock()
 		r.net, r.local, r.remote = nil, "", ""
@@ -374,6 +379,7 @@ func (s *Server) netOptions(ctx context.Context, r *resource, q control.Request)
 	r.mu.Lock()
 	m := options.Merge(config.SectionNet, r.net, q.Options, q.Defaults)
 	configured := r.net != nil
+	keysChange := !sameTLS(s.tlsConfig(r.net, r.local, r.remote), s.tlsConfig(m, r.local, r.remote))
 	r.mu.Unlock()
 	if !configured && q.Keep {
 		// The old syncer comes before net: what it says waits for connect.
@@ -394,6 +400,9 @@ func (s *Server) netOptions(ctx context.Context, r *resource, q control.Request)
 	}
 	if code := unknownAlgorithm(m); code != 0 {
 		return refused(code)
+	}
+	if keysChange {
+		return s.changeTLS(ctx, r, m, o)
 	}
 	a := result(r.command(ctx, replica.NetOptionsCmd{Options: o}))
 	if a.Error == 0 && a.Usage == "" {

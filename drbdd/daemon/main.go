@@ -44,6 +44,7 @@ const usage = `usage: drbdd [-f FILE] [--SETTING=VALUE ...] [--reexec]
        drbdd --install | --uninstall
 
 drbdd replicates the block devices that drbdadm and drbdsetup configure.
+With tls yes in drbd.conf, it encrypts the connection to the peer.
 
   -f FILE          read the settings from FILE instead of /etc/drbdd.cf
   --SETTING=VALUE  override a setting of that file; see drbdd.cf(5)
@@ -104,6 +105,9 @@ func Main(args []string, stdout, stderr io.Writer) int {
 		if err == nil {
 			err = set.Set(w[0], w[1])
 		}
+	}
+	if err == nil {
+		err = set.tlsFiles().Check()
 	}
 	if err == nil && lost != "" {
 		if err = giveUp(set, lost); err == nil {

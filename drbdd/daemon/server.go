@@ -240,8 +240,9 @@ func (s *Server) minor(n int) *volume {
 // describe is a resource for the tools.
 func (r *resource) describe() control.Resource {
 	var w replica.View
+	var encryption control.Encryption
 	r.loop.call(func(c *replica.Resource) {
-		w = c.View()
+		w, encryption = c.View(), r.encryption()
 		if w.Net != nil && r.sess != nil && r.sess.Congested() {
 			w.Net.Congested = true
 			for i := range w.Volumes {
@@ -252,7 +253,7 @@ func (r *resource) describe() control.Resource {
 	r.s.splits.see(w)
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	out := control.Resource{View: w, Options: r.options, Net: r.net, Local: r.local, Remote: r.remote}
+	out := control.Resource{View: w, Options: r.options, Net: r.net, Local: r.local, Remote: r.remote, Encryption: encryption}
 	for _, x := range w.Volumes {
 		var cv control.Volume
 		for _, v := range r.vols {

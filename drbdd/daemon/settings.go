@@ -2,6 +2,7 @@ package daemon
 
 import (
 	"fmt"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -33,6 +34,8 @@ type Settings struct {
 	Metrics  string        // address of the page for Prometheus; empty: none
 	Features wire.Feature
 	Strict   bool // order of writes on the peer, see replica.Config
+
+	TLSCertificate, TLSKey, TLSTrust string // PEM files for tls yes; all or none
 }
 
 // DefaultSettings are those without a drbdd.cf.
@@ -55,6 +58,17 @@ type setting struct {
 
 func text(at func(*Settings) *string) func(*Settings, string) error {
 	return func(s *Settings, v string) error { *at(s) = v; return nil }
+}
+
+// pemFile is a setting that names a file. The daemon opens it later, whatever its working directory is then.
+func pemFile(name string, at func(*Settings) *string) setting {
+	return setting{name, func(s *Settings, v string) error {
+		if !filepath.IsAbs(v) {
+			return fmt.Errorf("%s takes the absolute path of a file in PEM format", name)
+		}
+		*at(s) = v
+		return nil
+	}}
 }
 
 // settingTable are the words of drbdd.cf; each takes one value.
@@ -125,6 +139,9 @@ var settingTable = []setting{
 		s.Metrics = address
 		return nil
 	}},
+	pemFile("tls-certificate", func(s *Settings) *string { return &s.TLSCertificate }),
+	pemFile("tls-key", func(s *Settings) *string { return &s.TLSKey }),
+	pemFile("tls-trust", func(s *Settings) *string { return &s.TLSTrust }),
 }
 
 // Set sets one word.

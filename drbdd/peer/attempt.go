@@ -10,8 +10,10 @@ import (
 	"syscall"
 	"time"
 
+	"example.org/classicha.git/drbdd/peer/internal/record"
 	"example.org/classicha.git/drbdd/peer/meet"
 	"example.org/classicha.git/drbdd/wire"
+	"example.org/classicha.git/internal/tlskeys"
 )
 
 // attempt does what one machine wants. Its loop owns the machine and the connections;
@@ -28,12 +30,15 @@ type attempt struct {
 	next   meet.Conn
 	dialed context.CancelFunc // ends the outgoing attempt under way
 	end    meet.Action
+
+	accepted map[meet.Conn]bool // the peer has opened it
+	tls      map[meet.Conn]*tlsHandshake
 }
 
 func newAttempt(c *Connector, m *meet.Machine) *attempt {
 	a := &attempt{
 		c: c, m: m, posts: make(chan func() meet.Event),
-		conns: map[meet.Conn]*net.TCPConn{},
+		conns: map[meet.Conn]*net.TCPConn{}, accepted: map[meet.Conn]bool{},
 	}
 	a.ctx, a.cancel = context.WithCancel(c.ctx)
 	return a
@@ -132,16 +137,18 @@ func (a *attempt) do(act meet.Action) {
 		a.acc.stop()
 		ready(a.conns[act.Data], prioData)
 		ready(a.conns[act.Meta], prioMeta)
+	case meet.Secure:
+		a.secure(act)
 	case meet.Send:
 		// A failure shows when the answer is read.
 		nc := a.conns[act.Conn]
 		_ = nc.SetWriteDeadline(time.Now().Add(4 * a.c.cfg.PingTimeout))
-		_, _ = nc.Write(act.Dialect.Append(nil, &act.Packet))
+		_, _ = a.stream(act.Conn).Write(act.Dialect.Append(nil, &act.Packet))
 		_ = nc.SetWriteDeadline(time.Time{})
 	case meet.Expect:
-		nc := a.conns[act.Conn]
+		stream := a.stream(act.Conn)
 		a.wg.Go(func() {
-			ev := expect(nc, act)
+			ev := expect(stream, act)
 			a.post(func() meet.Event { return ev })
 		})
 	case meet.Log:
@@ -151,11 +158,44 @@ func (a *attempt) do(act meet.Action) {
 	}
 }
 
+// secure begins the TLS handshakes. The host that has accepted a socket is its server.
+func (a *attempt) secure(act meet.Secure) {
+	a.tls = map[meet.Conn]*tlsHandshake{}
+	for _, c := range []meet.Conn{act.Data, act.Meta} {
+		a.tls[c] = &tlsHandshake{conn: a.conns[c], role: tlskeys.Client}
+		if a.accepted[c] {
+			a.tls[c].role = tlskeys.Server
+		}
+	}
+	data, meta := a.tls[act.Data], a.tls[act.Meta]
+	a.wg.Go(func() {
+		ev := meet.Secured{OK: true}
+		if err := secure(a.ctx, *a.c.cfg.TLS, data, meta); err != nil {
+			ev = meet.Secured{Text: err.Error()}
+		} else {
+			e := data.encryption()
+			ev.Text = fmt.Sprintf("The connection is encrypted with TLS 1.3 (%s) and authenticated by %s", e.Cipher, e.Keys)
+		}
+		a.post(func() meet.Event { return ev })
+	})
+}
+
+// stream carries the packets of the handshake.
+func (a *attempt) stream(c meet.Conn) io.ReadWriter {
+	if h := a.tls[c]; h != nil {
+		return h.stream
+	}
+	return a.conns[c]
+}
+
 // listen begins to accept connections of the peer. It is done before our own first
 // attempt begins: so of two nodes that start together one at least finds the other.
 func (a *attempt) listen() meet.Event {
 	a.acc = &acceptor{cfg: &a.c.cfg, first: func(nc *net.TCPConn, cmd wire.Command) {
-		a.postConn(nc, func(c meet.Conn) meet.Event { return meet.FirstPacket{Conn: c, Cmd: cmd} })
+		a.postConn(nc, func(c meet.Conn) meet.Event {
+			a.accepted[c] = true
+			return meet.FirstPacket{Conn: c, Cmd: cmd}
+		})
 	}}
 	a.c.mu.Lock()
 	a.c.acc = a.acc
@@ -188,9 +228,13 @@ func (a *attempt) connect(number int) {
 }
 
 // expect reads one packet of the handshake, and not a byte more.
-func expect(nc *net.TCPConn, e meet.Expect) meet.Event {
+func expect(nc io.Reader, e meet.Expect) meet.Event {
 	b := make([]byte, e.Dialect.HeaderSize(), wire.SocketBuffer)
-	if err := readFull(nc, b); err != nil {
+	err := readFull(nc, b)
+	if record.Resembles(b) { // An alert is shorter than a header.
+		err = errPeerUsesTLS
+	}
+	if err != nil {
 		return meet.Lost{Text: err.Error()}
 	}
 	h, _, err := e.Dialect.ParseHeader(b)
@@ -216,7 +260,7 @@ func expect(nc *net.TCPConn, e meet.Expect) meet.Event {
 }
 
 // readFull has the kernel's lines as errors.
-func readFull(nc *net.TCPConn, b []byte) error {
+func readFull(nc io.Reader, b []byte) error {
 	_, err := io.ReadFull(nc, b)
 	if err == nil {
 		return nil
@@ -228,6 +272,8 @@ func readFull(nc *net.TCPConn, b []byte) error {
 func readError(err error) string {
 	var no syscall.Errno
 	switch {
+	case errors.As(err, new(tlsError)):
+		return err.Error()
 	case errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF):
 		return "sock was shut down by peer"
 	case errors.Is(err, syscall.ECONNRESET):

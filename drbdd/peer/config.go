@@ -11,6 +11,7 @@ import (
 	"example.org/classicha.git/drbdd/peer/meet"
 	"example.org/classicha.git/drbdd/uring"
 	"example.org/classicha.git/drbdd/wire"
+	"example.org/classicha.git/internal/tlskeys"
 )
 
 // Level of a log line: Info, Warn or Err.
@@ -35,6 +36,8 @@ type Config struct {
 
 	CramAlg, Secret string // cram-hmac-alg ("" = no authentication) and shared-secret
 	Features        wire.Feature
+	// TLS has the keys of tls yes. It is nil for a connection in clear text.
+	TLS *tlskeys.Config
 	// MinVersion and MaxVersion narrow the protocol versions; 0 = all that we speak.
 	MinVersion, MaxVersion int
 
@@ -93,7 +96,7 @@ func (c *Config) features() wire.Features {
 func (c *Config) meeting() (meet.Config, error) {
 	m := meet.Config{
 		ConnectInt: c.ConnectInt, PingTimeout: c.PingTimeout, SockCheck: c.SockCheckTimeo,
-		Features: c.features(), CramAlg: c.CramAlg, Secret: c.Secret,
+		Features: c.features(), CramAlg: c.CramAlg, Secret: c.Secret, TLS: c.TLS != nil,
 	}
 	var seed [8]byte
 	if _, err := io.ReadFull(rand.Reader, seed[:]); err != nil {

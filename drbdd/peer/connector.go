@@ -107,6 +107,9 @@ func (c *Connector) attempt() meet.Action {
 			c.cfg.Log(Err, err.Error())
 			return meet.Retry{Reason: err.Error()}
 		}
+		if c.cfg.TLS != nil {
+			s.encrypt(a.tls[end.Data], a.tls[end.Meta])
+		}
 		if !c.tell(true, func() { c.h.Up(s) }) {
 			s.abandon()
 			return nil

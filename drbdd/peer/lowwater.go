@@ -17,6 +17,9 @@ func (r *receiver) missing() int {
 	if r.payload == nil || r.want-r.got <= largeBelow {
 		return 1
 	}
+	if r.tls != nil { // The beginning of the next record has left the socket already.
+		return max(1, r.want-r.got-r.tls.Buffered())
+	}
 	return r.want - r.got
 }
 

@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"example.org/classicha.git/drbdd/blockdev"
+	"example.org/classicha.git/drbdd/peer/internal/record"
 	"example.org/classicha.git/drbdd/verbatim"
 	"example.org/classicha.git/drbdd/wire"
 	"example.org/classicha.git/drbdd/wire/digest"
@@ -28,8 +29,9 @@ type receiver struct {
 	s    *Session
 	sock wire.Socket
 	conn *socket
-	d    wire.Dialect // with the digest of this direction
-	hash hash.Hash    // of data-integrity-alg, nil = none
+	d    wire.Dialect   // with the digest of this direction
+	hash hash.Hash      // of data-integrity-alg, nil = none
+	tls  *record.Reader // nil for clear text
 
 	buf  []byte
 	r, w int // unread bytes of buf
@@ -95,6 +97,9 @@ const (
 // more reads: into dst first, the rest into the free part of buf. It returns how many
 // dst got. A goroutine waits; in a ring the error is errLater when there is nothing.
 func (r *receiver) more(dst []byte) (int, error) {
+	if r.tls != nil {
+		return r.moreDecrypted(dst)
+	}
 	if r.drained && !r.watch.Ended() {
 		return 0, errLater
 	}

@@ -137,7 +137,7 @@ func (q *sender) flush() {
 		return
 	}
 	q.open = nil
-	if q.busy || b.size > directMax || b.sums {
+	if q.busy || q.takesLong(b) {
 		q.ready = append(q.ready, b)
 		if !q.busy {
 			q.busy = true
@@ -171,6 +171,11 @@ func (q *sender) flush() {
 	if left && ended {
 		q.drop(b)
 	}
+}
+
+// takesLong reports whether writing a batch would keep the caller of Flush from its other work.
+func (q *sender) takesLong(b *batch) bool {
+	return b.sums || b.size > directMax || q.tls != nil && b.size > tlsBatch
 }
 
 func (q *sender) signal() {

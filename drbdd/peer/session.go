@@ -16,6 +16,7 @@ import (
 type Session struct {
 	Dialect          wire.Dialect // Digest is not used: each direction has its own
 	ResolveConflicts bool
+	Encryption       Encryption
 
 	cfg    *Config
 	h      Handler

@@ -26,6 +26,7 @@ type writing struct {
 	no        syscall.Errno
 	hdr       unix.Msghdr
 	call      func(fd uintptr) bool
+	tls       *encryptor // nil for clear text
 }
 
 // write sends a batch and finishes its items as they go. It tells whether something is
@@ -124,7 +125,8 @@ func (q *sender) finish(b *batch) {
 	}
 }
 
-// once writes at least one byte. Without block the error is EAGAIN if there is no
+// once writes at least one byte to the socket, and returns how many bytes of the batch that completes.
+// Without block the error is EAGAIN if there is no
 // room; with it, it waits, and tells the handler after each Timeout.
 func (q *sender) once(block bool) (int, error) {
 	for expired := false; ; {

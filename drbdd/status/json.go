@@ -102,19 +102,20 @@ func (j *jsonWriter) resource(r control.Resource) {
 	j.close(']')
 	j.open("connections", '[')
 	if hasNet(r) {
-		j.connection(v)
+		j.connection(v, r.Encrypted())
 	}
 	j.close(']')
 	j.close('}')
 }
 
-func (j *jsonWriter) connection(v replica.View) {
+func (j *jsonWriter) connection(v replica.View, encrypted bool) {
 	j.open("", '{')
 	j.count("peer-node-id", 0)
 	j.str("name", peerName)
 	j.str("connection-state", conn9(v.Conn))
 	j.is("congested", v.Net != nil && v.Net.Congested)
 	j.str("peer-role", v.Peer.String())
+	j.is("tls", encrypted)
 	j.open("peer_devices", '[')
 	for _, d := range v.Volumes {
 		j.peerDevice(d)

@@ -18,7 +18,7 @@ var (
 )
 
 // MetricsTable is what drbdd serves: the names and labels of drbd-reactor 1.9, the split brain of
-// ha_cluster_exporter, and our own gauge of blocks that verify marked. Of drbd-reactor's it lacks what an 8.4 does not count: the score of a promotion, bytes in flight,
+// ha_cluster_exporter, and our own gauges for TLS and for blocks that verify marked. Of drbd-reactor's it lacks what an 8.4 does not count: the score of a promotion, bytes in flight,
 // whether a device is open.
 var MetricsTable = []metrics.Family{
 	{Name: "drbdreactor_up", Type: "gauge", Help: "always 1; the Grafana dashboard uses it to find the nodes"},
@@ -30,6 +30,7 @@ var MetricsTable = []metrics.Family{
 	{Name: "drbd_resource_forceiofailures", Type: "gauge", Help: "always 0", Labels: ofResource},
 	{Name: "drbd_connection_state", Type: "gauge", Help: "1: the connection is in this state", Labels: append(slices.Clone(ofConnection), "drbd_connection_state")},
 	{Name: "drbd_connection_congested", Type: "gauge", Help: "1: the send buffer of the data connection is more than 80 % full", Labels: ofConnection},
+	{Name: "drbd_connection_tls", Type: "gauge", Help: "1: the peer is connected, and the connection is encrypted", Labels: ofConnection},
 	{Name: "drbd_peerdevice_outofsync_bytes", Type: "gauge", Help: "out-of-sync data according to the bitmap", Labels: ofPeerDevice},
 	{Name: "drbd_peerdevice_sent_bytes", Type: "counter", Help: "data sent to the peer", Labels: ofPeerDevice},
 	{Name: "drbd_peerdevice_received_bytes", Type: "counter", Help: "data received from the peer", Labels: ofPeerDevice},
@@ -87,6 +88,7 @@ func (m metricsWriter) resource(r control.Resource) {
 		peer := []string{v.Name, peerName, "0"}
 		m.states("drbd_connection_state", conns9, conn9(v.Conn), peer...)
 		m.Is("drbd_connection_congested", v.Net != nil && v.Net.Congested, peer...)
+		m.Is("drbd_connection_tls", r.Encrypted(), peer...)
 		for _, d := range v.Volumes {
 			of := append(peer[:3:3], strconv.Itoa(d.Vol))
 			m.Add("drbd_peerdevice_outofsync_bytes", float64(d.OOS)*kibPerBit*1024, of...)

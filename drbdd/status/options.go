@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"io"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -61,10 +62,15 @@ func quote(s string) string {
 	return `"` + strings.NewReplacer(`\`, `\\`, `"`, `\"`).Replace(s) + `"`
 }
 
+// shownOptions are those of DRBD 8.4, and of drbdd's extensions those that are set.
+func shownOptions(s config.Section, set map[string]string) []*config.OptionDef {
+	return append(config.SetupOptions(s), slices.DeleteFunc(config.Extensions(s), func(d *config.OptionDef) bool { return set[d.Name] == "" })...)
+}
+
 // section prints one section of options with 8.4's `show`, even an empty one.
 func section(w io.Writer, indent string, name string, s config.Section, set map[string]string, defaults bool) {
 	fmt.Fprintf(w, "%s%s {\n", indent, name)
-	for _, d := range config.SetupOptions(s) {
+	for _, d := range shownOptions(s, set) {
 		o := lookOption(s, d.Name, set)
 		if o.isDeflt && !defaults {
 			continue

@@ -93,7 +93,7 @@ func (j *showWriter) end(name, given string) {
 // options leaves an empty section out. Numbers are strings there, with their suffix.
 func (j *showWriter) options(name string, s config.Section, set map[string]string) {
 	opened := false
-	for _, d := range config.SetupOptions(s) {
+	for _, d := range shownOptions(s, set) {
 		o := lookOption(s, d.Name, set)
 		if o.isDeflt && !j.defaults {
 			continue

@@ -116,6 +116,13 @@ func (p *statusPrinter) connection() {
 	if p.Verbose || congested {
 		p.field(6, "congested", yesNo(congested))
 	}
+	if e := p.r.Encryption; p.r.Encrypted() {
+		p.field(6, "tls", "yes")
+		if p.Verbose {
+			p.field(6, "tls-keys", e.Keys)
+			p.field(6, "tls-cipher", e.Cipher)
+		}
+	}
 	if v.Net != nil && v.Net.Dialect.Nine {
 		p.field(6, "peer-drbd", "9")
 		p.field(6, "attach", "only-disconnected")

@@ -104,7 +104,7 @@ func TestEveryOptionHasItsPlace(t *testing.T) {
 	nowhere := map[string]string{
 		"unplug-watermark": "no elevator of the kernel to unplug", "disk-barrier": "barriers are gone since Linux 2.6.37",
 		"max-bio-bvecs": "no bio is made here", "use-bmbv": "no effect since 8.4", "disable-write-same": "not offered",
-		"cpu-mask": "the shell's",
+		"cpu-mask": "the shell's", "tls": "the daemon reads it together with its own settings",
 	}
 	for _, d := range config.Options {
 		var ok bool

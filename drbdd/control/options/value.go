@@ -46,6 +46,7 @@ const (
 const (
 	maxSecret = 64
 	maxString = 127
+	maxNames  = 1024 // the names of a host section, for TLS
 )
 
 // Value is what a user wrote for an option as Request.Options has it: a number in
@@ -88,6 +89,8 @@ func Value(d *config.OptionDef, text string) (string, error) {
 	limit := maxString
 	if d.Name == "shared-secret" {
 		limit = maxSecret
+	} else if d.Applies == config.Extension {
+		limit = maxNames
 	}
 	if len(text) > limit {
 		return "", refuse("Option --%s: longer than %d bytes", d.Name, limit)

@@ -6,7 +6,7 @@
 //	connecting --connected--> waiting --first packet--> settling
 //	    ^  ^                     |                         | both alive
 //	    |  +------ timeout ------+                         v
-//	    +---------------- one of them is dead      features -> challenge -> response
+//	    +---------------- one of them is dead      [securing] -> features -> challenge -> response
 //
 // A Machine is one attempt. It ends with Established, Retry or GiveUp as its last
 // action, and both nodes keep these promises to each other:

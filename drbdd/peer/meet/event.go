@@ -42,6 +42,7 @@ type Config struct {
 
 	CramAlg string // cram-hmac-alg, "" = no authentication
 	Secret  string
+	TLS     bool // both sockets are secured before any packet but the first is sent
 
 	// Seed and Challenge are the randomness of this attempt; Challenge must not be
 	// used twice.
@@ -88,6 +89,11 @@ type (
 	// Lost answers Expect when nothing, or half a packet, came: the connection ended, or
 	// had no header. Text is for the log.
 	Lost struct{ Text string }
+	// Secured answers Secure. Text is for the log: the agreed parameters, or why it has failed.
+	Secured struct {
+		OK   bool
+		Text string
+	}
 )
 
 func (Tick) event()          {}
@@ -98,6 +104,7 @@ func (FirstPacket) event()   {}
 func (Checked) event()       {}
 func (Got) event()           {}
 func (Lost) event()          {}
+func (Secured) event()       {}
 
 // Action is something to do: one of the types below, in their order.
 type Action interface{ action() }
@@ -117,6 +124,8 @@ type (
 	// Settled: these are the two sockets. The listener is closed and every other
 	// connection too.
 	Settled struct{ Data, Meta Conn }
+	// Secure runs a TLS handshake on both sockets. The answer is Secured.
+	Secure struct{ Data, Meta Conn }
 	// Send sends a packet.
 	Send struct {
 		Conn    Conn
@@ -155,6 +164,7 @@ func (CancelConnect) action() {}
 func (Drop) action()          {}
 func (Check) action()         {}
 func (Settled) action()       {}
+func (Secure) action()        {}
 func (Send) action()          {}
 func (Expect) action()        {}
 func (Log) action()           {}

@@ -14,6 +14,33 @@ import (
 func (m *Machine) settled() {
 	m.do(Settled{m.data, m.meta})
 	m.dropQueue()
+	if m.cfg.TLS {
+		m.enter(securing, max(tlsTimeout, 4*m.cfg.PingTimeout))
+		m.do(Secure{m.data, m.meta})
+		return
+	}
+	m.sendFeatures()
+}
+
+// tlsTimeout is DRBD's default for timeout, which bounds the TLS handshakes of DRBD 9.
+const tlsTimeout = 6 * time.Second
+
+// secured never gives up after a failure: the hosts are reconfigured one after the other, and a peer that has not been
+// authenticated must not be able to make the connection StandAlone.
+func (m *Machine) secured(ev Secured) {
+	switch {
+	case m.phase != securing:
+	case ev.OK:
+		m.log(Info, ev.Text)
+		m.sendFeatures()
+	default:
+		text := "TLS handshake failed: " + ev.Text
+		m.log(Err, text)
+		m.retry(text)
+	}
+}
+
+func (m *Machine) sendFeatures() {
 	m.send(wire.Packet{Cmd: wire.CmdFeatures, Body: m.cfg.Features})
 	m.expect(features, wire.CmdFeatures)
 }

@@ -15,6 +15,7 @@ const (
 	connecting       // an outgoing attempt is under way
 	waiting          // for an incoming connection
 	settling         // both sockets are there; the pause before they are looked at
+	securing         // the TLS handshakes are under way
 	features         // the peer's P_CONNECTION_FEATURES is expected
 	challenge        // its P_AUTH_CHALLENGE
 	response         // its P_AUTH_RESPONSE
@@ -77,7 +78,7 @@ func (m *Machine) Step(now time.Time, ev Event) []Action {
 	case Tick:
 		m.tick()
 	case ListenFailed:
-		if m.phase < features { // afterwards nobody needs to connect
+		if m.phase < securing { // afterwards nobody needs to connect
 			m.log(Err, ev.Text)
 			m.giveUp(ev.Text)
 		}
@@ -93,6 +94,8 @@ func (m *Machine) Step(now time.Time, ev Event) []Action {
 		m.got(ev)
 	case Lost:
 		m.lost(ev)
+	case Secured:
+		m.secured(ev)
 	}
 	return m.out
 }
@@ -128,6 +131,8 @@ func (m *Machine) tick() {
 	case settling:
 		m.check = checkSettled
 		m.do(Check{m.data, m.meta})
+	case securing:
+		m.secured(Secured{Text: "the peer has not answered in time; if it runs DRBD 9, check that tlshd runs there"})
 	default:
 		m.stepLost("") // no answer in time
 	}

@@ -64,7 +64,7 @@ const (
 func tableOpts(defs []*config.OptionDef) []option {
 	var out []option
 	for _, d := range defs {
-		out = append(out, option{name: d.Name, def: d})
+		out = append(out, option{name: d.Name, def: d, hidden: d.Applies == config.Extension})
 	}
 	return out
 }
@@ -103,7 +103,7 @@ func init() {
 	}
 	const any = objResource | objMinor | objAll
 	disk := tableOpts(config.OptionsOf(config.SectionDisk, config.Anytime))
-	net := tableOpts(config.SetupOptions(config.SectionNet))
+	net := tableOpts(append(config.SetupOptions(config.SectionNet), config.Extensions(config.SectionNet)...))
 	res := tableOpts(config.SetupOptions(config.SectionOptions))
 	overwrite := option{name: "overwrite-data-of-peer", kind: boolOpt, hidden: true, as: "force"}
 	commands = []*command{
