@@ -42,7 +42,12 @@ type Mirror struct {
 	Floating bool
 	// Metadata has an entry for each volume that has a disk.
 	Metadata []MetadataArea
+	// TLS is nil unless the resource has tls yes.
+	TLS *MirrorTLS
 }
+
+// MirrorTLS is what drbd.conf contributes to the keys of an encrypted mirror.
+type MirrorTLS struct{ Name, PeerName, Secret string }
 
 // MetadataArea is where a volume keeps its DRBD metadata.
 type MetadataArea struct {

@@ -40,6 +40,7 @@ type volume struct {
 	undecided        uint64 // KiB
 	outOfSync        uint64 // KiB
 	splitBrain       bool
+	encrypted        bool
 	suspended        cluster.Suspension
 	pending          int    // requests of applications
 	moved            uint64 // KiB read, written, sent and received
@@ -152,7 +153,7 @@ func mirrorViews(uses []mirrorUse, read func() ([]volume, error)) (list []cluste
 			}
 			found = true
 			list = append(list, cluster.MirrorView{Group: u.group, Name: v.name(volumes), Connection: v.conn, Disk: v.disk, PeerDisk: v.peer, Percent: v.percent,
-				Undecided: v.undecided, OutOfSync: v.differing(), SplitBrain: v.splitBrain, Suspended: v.suspended})
+				Undecided: v.undecided, OutOfSync: v.differing(), SplitBrain: v.splitBrain, Suspended: v.suspended, Encrypted: v.encrypted})
 		}
 		if !found {
 			m := cluster.MirrorView{Group: u.group, Name: u.resource, Problem: "it is not up"}
@@ -214,6 +215,7 @@ func drbddVolumes(a control.Answer) (out []volume) {
 	for _, r := range a.Resources {
 		for i, v := range r.View.Volumes {
 			x := volume{resource: r.View.Name, number: v.Vol, role: v.Role.String(), conn: v.Conn.String(), disk: v.Disk.String(), peer: v.Pdsk.String()}
+			x.encrypted = r.Encrypted()
 			x.readFaults(r, i)
 			if net := r.View.Net; net != nil {
 				x.pingTimeout = net.Options.PingTimeout

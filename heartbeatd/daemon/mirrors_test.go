@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"example.org/classicha.git/drbdd/control"
+	"example.org/classicha.git/drbdd/replica"
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
 )
@@ -41,6 +43,16 @@ func TestMirrorViews(t *testing.T) {
 	}
 	if got := mirrorViews(uses, func() ([]volume, error) { return kernelVolumes([]byte("version: 9.2.1\n"), procConf) }); got != nil {
 		t.Errorf("DRBD 9: %+v", got)
+	}
+}
+
+func TestMirrorViewShowsEncryption(t *testing.T) {
+	for _, e := range []control.Encryption{{}, {Cipher: "TLS_AES_128_GCM_SHA256", Keys: "shared-secret"}} {
+		answer := control.Answer{Resources: []control.Resource{{View: replica.View{Name: "r0", Volumes: []replica.VolumeView{{}}}, Encryption: e}}}
+		got := mirrorViews(mirrorUses(groupsOf("node1 drbddisk::r0")), func() ([]volume, error) { return drbddVolumes(answer), nil })
+		if len(got) != 1 || got[0].Encrypted != (e.Cipher != "") {
+			t.Errorf("%+v is shown as %+v", e, got)
+		}
 	}
 }
 

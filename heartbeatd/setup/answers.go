@@ -50,6 +50,9 @@ type Answers struct {
 	Links  []string // interfaces on which the nodes can hear each other
 	Keys   []byte   // an authkeys
 	Secret string   // for the mirror
+
+	Encrypt   bool // the mirror uses TLS
+	NoEncrypt bool // the operator wants none, so support for it is not detected
 }
 
 // odd are characters that a file of heartbeat or a shell would not leave alone.
@@ -167,6 +170,15 @@ func (a *Answers) SetGateway(s string) error {
 		return fmt.Errorf("%s belongs to the cluster itself; use the address of the router on the clients' network, or none", ip)
 	}
 	a.Gateway = ip
+	return nil
+}
+
+// SetEncrypt takes yes or no.
+func (a *Answers) SetEncrypt(s string) error {
+	if s != "yes" && s != "no" {
+		return fmt.Errorf("%q is neither yes nor no", s)
+	}
+	a.Encrypt, a.NoEncrypt = s == "yes", s == "no"
 	return nil
 }
 

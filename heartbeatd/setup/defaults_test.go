@@ -47,6 +47,19 @@ func TestDefaultsAreSafe(t *testing.T) {
 	}
 }
 
+func TestEncryptionOfTheMirror(t *testing.T) {
+	for answer, want := range map[string]bool{"yes": true, "no": false} {
+		a := twoNodes(t)
+		pairOf(t, a.SetDisk("/dev/sdb:/srv"), a.SetEncrypt(answer))
+		if _, _, text := load(a); strings.Contains(text, " tls yes;") != want || a.Job().TLS != want {
+			t.Errorf("--encrypt=%s gives the job %+v and the files\n%s", answer, a.Job(), text)
+		}
+	}
+	if twoNodes(t).SetEncrypt("maybe") == nil {
+		t.Error("--encrypt=maybe is accepted")
+	}
+}
+
 func TestNFSStartsBeforeTheVirtualIP(t *testing.T) {
 	a := twoNodes(t)
 	pairOf(t, a.SetAddress("192.0.2.10/24"), a.AddService("web"), a.AddService("nfs-server"), a.AddService("nginx"), a.SetDisk("/dev/sdb:/srv/nfs"))

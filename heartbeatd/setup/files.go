@@ -243,6 +243,10 @@ func (a *Answers) drbdConf() string {
 	if len(a.Devices) > 0 || a.Witness != "" || a.sets("stonith_host", "") {
 		fencing = "resource-and-stonith"
 	}
+	tls := "#tls yes;"
+	if a.Encrypt {
+		tls = "tls yes;"
+	}
 	var on strings.Builder
 	for _, n := range a.Nodes {
 		addr := n.drbdAddress().String()
@@ -262,6 +266,7 @@ resource r0 {
         verify-alg sha256;            # lets "drbdadm verify r0" compare the disks
         cram-hmac-alg sha1;
         shared-secret "%s";
+        %-29s # encryption; both nodes need a drbdd that supports it
     }
     disk {
         fencing %-21s # when replication breaks, dopd outdates or fences the peer
@@ -275,7 +280,7 @@ resource r0 {
     disk %s;
     meta-disk internal;
 %s}
-`, a.Secret, fencing+";", config.BinDir, drbdWord(a.Disk), on.String())
+`, a.Secret, tls, fencing+";", config.BinDir, drbdWord(a.Disk), on.String())
 }
 
 // drbdWord quotes a path that the parser of drbd.conf would not take for one word.

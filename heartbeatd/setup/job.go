@@ -22,6 +22,7 @@ func isService(word string) bool {
 // Job returns what hb_init --apply needs to know of the answers.
 func (a *Answers) Job() *plan.Job {
 	j := &plan.Job{Disk: a.Disk, Mount: a.Mount, Gateway: a.Gateway, Witness: a.Witness != "", Fenced: len(a.Devices) > 0 || a.sets("stonith_host", "")}
+	j.TLS = a.Encrypt && a.Disk != ""
 	for _, n := range a.Nodes {
 		j.Nodes = append(j.Nodes, plan.Node{Name: n.Name, Addr: n.Addr, Replication: n.drbdAddress()})
 	}

@@ -25,6 +25,9 @@ func (i *initializing) detect(a *setup.Answers) {
 	_, _ = rand.Read(secret)
 	a.Secret = hex.EncodeToString(secret)
 	a.NoMailer = i.usual() && !hasMailer() // With -d the files may be for other machines.
+	if a.Disk != "" && !a.Encrypt && !a.NoEncrypt && i.usual() {
+		a.Encrypt = bringup.SupportsTLS(i.ctx)
+	}
 	if a.Links = linksOf(a.Nodes); len(a.Links) == 0 && !a.HasMedia() {
 		a.Links = []string{"eth0"}
 		i.say("Note: this machine has none of the nodes' addresses, so eth0 is a guess. Check the bcast line in ha.cf.")
@@ -41,6 +44,9 @@ func (i *initializing) warnOfGaps(a *setup.Answers) {
 	if targets := a.Undeliverable(); len(targets) > 0 {
 		i.say("Warning: alerts CANNOT be mailed to %s, because this machine has neither sendmail nor mail. The line is commented out in haext.cf;\n"+
 			"enable it after installing a mail transfer agent on all nodes.", strings.Join(targets, " and "))
+	}
+	if a.Disk != "" && a.Encrypt && !i.apply {
+		i.say("Note: replication is encrypted, so the peer needs a drbdd that supports tls yes. DRBD 8.4 in the kernel does not (see --encrypt).")
 	}
 	if a.Disk != "" && !a.Job().Fenced && a.Witness == "" {
 		i.say("Warning: with neither a fence device nor a witness, both nodes write to their disks if all links between them fail (split brain).")

@@ -91,6 +91,10 @@ func mirror(conf *drbd.Config, r *drbd.Resource) config.Mirror {
 	if h == nil {
 		return out
 	}
+	if own, peer, on := conf.TLSNames(r); on && own != "" {
+		secret, _ := drbd.Last(conf.Merged(r, drbd.SectionNet), "shared-secret")
+		out.TLS = &config.MirrorTLS{Name: own, PeerName: peer, Secret: secret.Value}
+	}
 	handler, _ := conf.Handler(r, "fence-peer")
 	out.Outdater = strings.Contains(handler, "drbd-peer-outdater")
 	out.OutdaterTime = outdaterTime(handler)

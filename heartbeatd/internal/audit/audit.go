@@ -1,6 +1,6 @@
 // Package audit compares haresources with the state of a node, and finds what would go wrong at the next boot or
 // failover: units that start at boot or fail to, service data outside the mirror, mount points that hide data, disks
-// without DRBD metadata, and file owners whose IDs differ between the nodes.
+// without DRBD metadata, TLS keys that are unusable or about to expire, and file owners whose IDs differ between the nodes.
 //
 // The package only reads. Its findings never keep the daemon from starting. Where it cannot know, it says so in a
 // finding of level Info. Each finding names the node, so that hb_check --peer does not merge those of two nodes.
@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"example.org/classicha.git/heartbeatd/config"
 )
@@ -53,6 +54,7 @@ func (h *Host) Check(c *config.Config) config.Findings {
 	a.checkFstab()
 	a.checkMountUnits()
 	a.checkMetadata()
+	a.checkTLS(time.Now())
 	for _, f := range a.filesystems {
 		a.checkHiddenData(f)
 	}

@@ -109,6 +109,7 @@ service() { # INDEX SCRIPT UNIT PATTERNS ARGUMENT...
 
 const observeStorage = `
 need_unit drbdd.service
+` + supportsTLS + ` || fact no-tls
 need mkfs.ext4 wipefs blkdiscard blockdev fallocate findmnt cmp
 { drbdadm sh-resources | tr ' ' '\n'; drbdsetup events2 --now | sed -n 's/^exists resource name:\([^ ]*\).*/\1/p'; } 2>/dev/null |
 	sort -u | grep -vx -e "$res" -e '' | facts other-resource
@@ -280,7 +281,7 @@ func parseFacts(out string, services int) plan.Facts {
 	f := plan.Facts{Addresses: map[string][]netip.Prefix{}, IDs: map[plan.Owner]string{}, Services: make([]plan.ServiceFacts, services)}
 	flags := map[string]*bool{
 		"systemd": &f.Systemd, "mailer": &f.Mailer, "heartbeat-enabled": &f.HeartbeatEnabled, "heartbeat-running": &f.HeartbeatRunning,
-		"mirror-up": &f.Mirror.Up, "disk-dirty": &f.Disk.Dirty, "data-mirrored": &f.Data.Mirrored, "data-retired": &f.Data.Retired,
+		"mirror-up": &f.Mirror.Up, "no-tls": &f.Mirror.NoTLS, "disk-dirty": &f.Disk.Dirty, "data-mirrored": &f.Data.Mirrored, "data-retired": &f.Data.Retired,
 	}
 	texts := map[string]*string{"hostname": &f.Hostname, "disk-id": &f.Disk.ID, "obstacle": &f.Data.Obstacle, "fingerprint": &f.Data.Fingerprint}
 	lists := map[string]*[]string{

@@ -200,6 +200,9 @@ func (c *classic) ours() {
 			}
 			state += " " + m.Disk + "/" + m.PeerDisk
 		}
+		if m.Encrypted {
+			state += ", encrypted"
+		}
 		c.line("%-8s %s %s", title, m.Name, state)
 	}
 	for _, text := range decisions(c.v) {

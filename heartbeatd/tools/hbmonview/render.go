@@ -331,6 +331,9 @@ func mirrors(v cluster.View, o Options) []screen.Line {
 		if m.Percent > 0 {
 			conn += fmt.Sprintf(" %.1f %%", m.Percent)
 		}
+		if m.Encrypted {
+			conn += ", encrypted"
+		}
 		if m.Problem != "" {
 			conn, style = m.Problem, screen.Yellow
 		}

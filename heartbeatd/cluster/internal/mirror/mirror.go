@@ -24,6 +24,7 @@ type MirrorView struct {
 	OutOfSync  uint64     `json:"out_of_sync_kib,omitempty"`
 	SplitBrain bool       `json:"split_brain,omitempty"`
 	Suspended  Suspension `json:"suspended,omitempty"` // why applications wait
+	Encrypted  bool       `json:"encrypted,omitempty"` // it is connected, and with TLS
 }
 
 // Whole reports whether both nodes have all data. A running verify does not change that.

@@ -32,6 +32,7 @@ type Job struct {
 	Services []Service
 	Disk     string // "" without a mirror
 	Mount    string
+	TLS      bool // the mirror is encrypted
 
 	Links    []string // interfaces that all nodes need, because heartbeats are broadcast on them
 	Gateway  netip.Addr
@@ -177,4 +178,5 @@ type Mirror struct {
 	Others    []string // resources of the existing drbd.conf, or of the running daemon, other than ours
 	Up        bool
 	MountedOn []string
+	NoTLS     bool // drbdd does not support tls yes
 }

@@ -100,6 +100,9 @@ func (p *preflight) software(n int) {
 		}
 		p.refuse(n, what+" is missing", remedy)
 	}
+	if p.Job.TLS && f.Mirror.NoTLS && !slices.Contains(f.Missing, "drbdd.service") {
+		p.refuse(n, "drbdd is too old to encrypt replication", "upgrade the package drbdd, or run hb_init again with all its options and --encrypt=no")
+	}
 	installed := true
 	for i, s := range f.Services {
 		if s.Kind == "" {
