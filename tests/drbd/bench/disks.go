@@ -32,6 +32,9 @@ var diskKinds = map[string]diskKind{
 	"mem": {"files in memory, which leaves the cost of the software", func(size int64, _ string) (*disk, error) {
 		return newFileDisk(size, "/dev/shm")
 	}},
+	"sparse-mem": {"sparse files in memory", func(size int64, _ string) (*disk, error) {
+		return newSparseDisk(size, "/dev/shm")
+	}},
 	"file": {"files on one file system, so both nodes share a disk and its flushes", newFileDisk},
 }
 
@@ -55,8 +58,17 @@ func modelled(m modeldisk.Model) diskKind {
 	}
 }
 
-// newFileDisk makes a file of zeroes in dir. It has no name, so that it goes away however this process ends.
+// newFileDisk makes a file of zeroes in dir. Unless it is huge, no first write has to allocate its blocks.
 func newFileDisk(size int64, dir string) (*disk, error) {
+	d, err := newSparseDisk(size, dir)
+	if err != nil || size > hugeDisk {
+		return d, err
+	}
+	return d, d.overwrite(size, func([]byte, int64) {})
+}
+
+// newSparseDisk makes a sparse file in dir. It has no name, so that it goes away however this process ends.
+func newSparseDisk(size int64, dir string) (*disk, error) {
 	own, err := os.MkdirTemp(dir, "bench-")
 	if err != nil {
 		return nil, err
@@ -66,12 +78,7 @@ func newFileDisk(size int64, dir string) (*disk, error) {
 	if err != nil {
 		return nil, err
 	}
-	d := &disk{Disk: file, content: file.File()}
-	if size > hugeDisk {
-		return d, nil
-	}
-	// No first write should have to allocate its blocks.
-	return d, d.overwrite(size, func([]byte, int64) {})
+	return &disk{Disk: file, content: file.File()}, nil
 }
 
 // fill writes n bytes of data to the start of the disk. No two blocks are equal.

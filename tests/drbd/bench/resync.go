@@ -25,7 +25,7 @@ var resyncDefaultsStage = stage{
 // The second row shows the limit of drbdd.
 var (
 	sparseStage       = sparseResync("resync-sparse", "resync of a disk that is 10% full", "")
-	sparseMemoryStage = sparseResync("resync-sparse-mem", "resync of a disk in memory that is 10% full", "mem")
+	sparseMemoryStage = sparseResync("resync-sparse-mem", "resync of a disk in memory that is 10% full", "sparse-mem")
 )
 
 func sparseResync(name, title, disk string) stage {
@@ -70,9 +70,13 @@ func (p *pair) awaitResync() {
 
 // hurryResync lets the rest of a resync run at full speed, and then restores the options of drbd.conf.
 func (p *pair) hurryResync() {
+	options := p.B.Volume(0).Options
 	p.do(p.B, "drbdsetup", "disk-options", "0", "--c-plan-ahead=0", "--resync-rate=4G", "--c-max-rate=4G")
 	p.awaitResync()
-	p.do(p.B, "drbdadm", "disk-options", "r0")
+	p.do(p.B, "drbdadm", "adjust", "r0")
+	if got := p.B.Volume(0).Options; got != options {
+		p.Fatalf("%s: the disk options are %+v after drbdadm adjust, want %+v", p.name, got, options)
+	}
 }
 
 func resyncStart(p *pair) sample {
