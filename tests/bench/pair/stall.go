@@ -4,8 +4,8 @@ package main
 
 import (
 	"os"
-	"slices"
-	"sync"
+	"strconv"
+	"strings"
 	"syscall"
 	"time"
 
@@ -83,8 +83,7 @@ func stall() {
 }
 
 func (c cluster) stallAfter(k stallCase) time.Duration {
-	w := c.startWriter()
-	defer w.stop()
+	c.A.Do("bash", "-c", writer)
 	began := time.Now()
 	k.fault(c)
 	if request := c.A.LogPath("power-off"); k.decided == fenced {
@@ -96,42 +95,27 @@ func (c cluster) stallAfter(k stallCase) time.Duration {
 	}
 	decided := c.logged(c.A, began, k.decided)
 	var resumed time.Time
-	c.Wait(patient, "a write after the fence", func() bool { resumed = w.firstAfter(decided); return !resumed.IsZero() })
+	c.Wait(patient, "a write after the fence", func() bool { resumed = c.firstSyncAfter(decided); return !resumed.IsZero() })
+	c.A.Do("rm", "/run/writing")
 	c.printTrace(k.name, began)
 	return resumed.Sub(decided)
 }
 
-// writer writes and syncs one block of a file on serv-a again and again.
-type writer struct {
-	stop func()
+// writer syncs one block of a file again and again, and logs the time of each success. It runs on the node: a thread of
+// this process that waits for the mirror would keep an interrupted benchmark from ending.
+const writer = `: >/run/writing; : >/var/log/syncs
+while [ -e /run/writing ] && dd if=/dev/zero of=` + mount + `/writes bs=4k count=1 conv=notrunc,fsync status=none; do
+	echo "${EPOCHREALTIME/./}"
+done >>/var/log/syncs 2>/dev/null </dev/null &`
 
-	mu    sync.Mutex
-	syncs []time.Time
-}
-
-func (c cluster) startWriter() *writer {
-	f, err := os.Create(c.A.Path(mount + "/writes"))
+// firstSyncAfter returns the end of the writer's first fsync after a time, or zero.
+func (c cluster) firstSyncAfter(at time.Time) time.Time {
+	syncs, err := os.ReadFile(c.A.LogPath("syncs"))
 	c.Must(err)
-	w := &writer{stop: func() { _ = f.Close() }}
-	go func() {
-		for block := make([]byte, 4096); ; time.Sleep(2 * time.Millisecond) {
-			if _, err := f.WriteAt(block, 0); err != nil || f.Sync() != nil {
-				return
-			}
-			w.mu.Lock()
-			w.syncs = append(w.syncs, time.Now())
-			w.mu.Unlock()
+	for field := range strings.FieldsSeq(string(syncs)) {
+		if us, err := strconv.ParseInt(field, 10, 64); err == nil && us > at.UnixMicro() {
+			return time.UnixMicro(us)
 		}
-	}()
-	return w
-}
-
-// firstAfter returns the end of the first fsync after a time, or zero.
-func (w *writer) firstAfter(at time.Time) time.Time {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	if i := slices.IndexFunc(w.syncs, at.Before); i >= 0 {
-		return w.syncs[i]
 	}
 	return time.Time{}
 }
