@@ -116,7 +116,13 @@ func (p *promotion) try(c state.Change) {
 			})
 		case rc == wire.TwoPrimaries && !p.waited && r.net != nil:
 			p.waited = true
-			r.after(r.net.PingTimeout+100*time.Millisecond, func() { again(c) })
+			r.retry(r.net.PingTimeout+100*time.Millisecond, func() bool {
+				if v.st.Peer == wire.Primary {
+					return false
+				}
+				again(c) // The peer has become Secondary, or is lost.
+				return true
+			}, func() { again(c) })
 		case rc == wire.InTransientState:
 			r.retry(patience, func() bool {
 				if v.would(c) == wire.InTransientState {
