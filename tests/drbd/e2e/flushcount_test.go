@@ -39,7 +39,7 @@ func flushesDuring(n *rig.Node, f func()) int64 {
 func TestActivityLogFlushes(t *testing.T) {
 	need(t, "fio")
 	t.Parallel()
-	r := synced(t, rig.Options{Disks: memoryDisks(t, 32 << 30)})
+	r := synced(t, rig.Options{Disks: memoryDisks(t, 32<<30)})
 	write := func(options ...string) {
 		r.A.Do(append([]string{"fio", "--name=j", "--filename=/dev/drbd0", "--direct=1", "--ioengine=libaio"}, options...)...)
 	}
