@@ -11,9 +11,6 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// programBudget bounds the part of the program's file that All loads, in bytes.
-const programBudget = 8 << 20
-
 // All locks what the program uses, now and later.
 //
 // It must be MCL_ONFAULT: the Go runtime reserves address space by the gigabyte, and 32 MiB of its
@@ -27,12 +24,13 @@ func All() error {
 	if err := unix.Mlockall(unix.MCL_CURRENT | unix.MCL_FUTURE | unix.MCL_ONFAULT); err != nil {
 		return err
 	}
-	loadProgram(programBudget)
+	loadProgram()
 	return nil
 }
 
-// loadProgram loads our own mapped file, code first, up to budget bytes.
-func loadProgram(budget int) {
+// loadProgram loads the whole mapped file. The code alone is not enough: the runtime reads the function
+// tables whenever it grows or scans a stack.
+func loadProgram() {
 	exe, err := os.Readlink("/proc/self/exe")
 	if err != nil {
 		return
@@ -42,22 +40,10 @@ func loadProgram(budget int) {
 		return
 	}
 	defer func() { _ = f.Close() }()
-	var code, rest []mapping
 	for sc := bufio.NewScanner(f); sc.Scan(); {
-		m, ok := parseMapping(sc.Text())
-		if !ok || m.path != exe || m.perms[0] != 'r' {
-			continue
+		if m, ok := parseMapping(sc.Text()); ok && m.path == exe && m.perms[0] == 'r' {
+			m.load()
 		}
-		if m.perms[2] == 'x' {
-			code = append(code, m)
-		} else {
-			rest = append(rest, m)
-		}
-	}
-	for _, m := range append(code, rest...) {
-		n := min(int(m.end-m.start), budget)
-		budget -= n
-		m.load(n)
 	}
 }
 
@@ -85,12 +71,9 @@ func parseMapping(line string) (m mapping, ok bool) {
 	return mapping{uintptr(a), uintptr(b), f[1], strings.Join(f[5:], " ")}, true
 }
 
-// load asks the kernel to bring n bytes in; kernels before 5.14 refuse, and
+// load asks the kernel to bring the mapping in; kernels before 5.14 refuse, and
 // then each page waits for its first use as in any program.
-func (m mapping) load(n int) {
-	if n <= 0 {
-		return
-	}
+func (m mapping) load() {
 	// A raw call, since the address is not one of Go's.
-	_, _, _ = unix.Syscall(unix.SYS_MADVISE, m.start, uintptr(n), unix.MADV_POPULATE_READ)
+	_, _, _ = unix.Syscall(unix.SYS_MADVISE, m.start, m.end-m.start, unix.MADV_POPULATE_READ)
 }
