@@ -97,3 +97,40 @@ func TestNoQuorumStopWantsAWatchdog(t *testing.T) {
 		}
 	}
 }
+
+func TestPerGroupFindings(t *testing.T) {
+	const (
+		perGroup = "# The finding names the next line.\nfailover per-group\n"
+		shared   = "node1 10.0.0.1 drbddisk::user\nnode1 10.0.0.2 drbddisk::user\n"
+		separate = "node1 10.0.0.1 drbddisk::user\nnode1 10.0.0.2 drbddisk::mail\n"
+	)
+	legacy := strings.Replace(configtest.GoodHA, "auto_failback on", "auto_failback legacy", 1)
+	for _, c := range []struct{ name, ha, ext, hares, want string }{
+		{"separate DRBD resources", configtest.GoodHA, perGroup, separate, ""},
+		{"shared DRBD resource", configtest.GoodHA, perGroup, shared,
+			"FAIL /etc/ha.d/haresources:2:16: drbddisk::user: the group in line 1 also has drbddisk::user, and with failover per-group " +
+				"it may run on the other node: only one node can be Primary; remove one of them, or merge the two groups"},
+		{"shared DRBD resource, per-node", configtest.GoodHA, "failover per-node\n", shared, ""},
+		{"legacy", legacy, perGroup, separate,
+			"WARN /etc/ha.d/haext.cf:2:1: failover per-group is not enforced with auto_failback legacy; " +
+				"write auto_failback on or off in ha.cf, the same on both nodes"},
+		{"legacy, per-node", legacy, "failover per-node\n", separate, ""},
+		{"legacy, three nodes", legacy + "node node3\n", perGroup, separate, ""},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			files := configtest.Files(c.ha, configtest.Auth, c.hares)
+			files.Ext = configtest.Present("haext.cf", c.ext, 0o644)
+			env := machine()
+			env.Mirrors = twoMirrors
+			var found []string
+			for _, f := range check.Files(files, env) {
+				if strings.Contains(f.Text, "failover per-group") {
+					found = append(found, f.Level.String()+" "+f.Sentence())
+				}
+			}
+			if got := strings.Join(found, "\n"); got != c.want {
+				t.Errorf("got  %q\nwant %q", got, c.want)
+			}
+		})
+	}
+}
