@@ -63,7 +63,7 @@ func (n *Node) byHand(ev ByHand) {
 	case n.handsOff() && within:
 		n.log(Info, "a script requested to %s %s: ignored, because this node is in maintenance mode", ev.Kind, name)
 		answer(HandDone, "")
-	case n.handsOff() && n.shutdown.phase == running && (ev.Kind == Release || w != theirs):
+	case n.jobsSuspended() && (ev.Kind == Release || w != theirs):
 		answer(HandUnmanaged, "") // who types that works on it
 	case n.shutdown.phase != running && ev.Kind == Release:
 		answer(HandBusy, "") // it is released, and then nobody answers
@@ -178,7 +178,7 @@ func (c *classic) whose(g int) (whose, string) {
 		return ours, "" // whatever else of its class the other one has, perhaps for long since it could not be stopped there
 	case c.contested:
 		return unsettled, ""
-	case c.held&cl != 0 && c.other != nil && c.other.alive() && c.otherHas(cl):
+	case c.held&cl != 0 && c.otherAlive() && c.otherHas(cl):
 		return unsettled, "" // both have it
 	case c.held&cl != 0, c.other == nil:
 		return ours, ""
@@ -228,7 +228,7 @@ func (k *many) startedByHand(failed []int) {
 func (l *legacy) whose(g int) (whose, string) {
 	_, asking := l.asking[g]
 	switch {
-	case !l.n.commUp || l.stops || asking || l.giving[g]:
+	case !l.operating() || asking || l.giving[g]:
 		return unsettled, ""
 	case l.n.here[g].state == GroupRunning || l.alone():
 		return ours, ""

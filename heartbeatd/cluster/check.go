@@ -84,7 +84,7 @@ func checkAction(n *Node, a Action) error {
 		if j == nil || j.id != a.Job {
 			return fmt.Errorf("job %d is started, but is not the running one", a.Job)
 		}
-		if n.handsOff() && n.shutdown.phase == running {
+		if n.jobsSuspended() {
 			return fmt.Errorf("a job of the kind %s is started in maintenance mode", a.Kind)
 		}
 		if a.Kind == Acquire && (n.jobs.gate.refuses() || !n.baton.mayStart()) {

@@ -13,24 +13,38 @@ import (
 
 // eligible: p could run group i. Who gave it up, or had a service of it fail, is asked only when nobody else is left.
 func (k *many) eligible(p *peer, i int, awayToo bool) bool {
-	if k.n.beingFenced(p) {
+	if k.n.beingFenced(p) || !k.ready(p) || !k.canRun(p, i) {
 		return false
 	}
-	if p == k.n.self {
-		return k.state == resStable && k.n.allowed(p, i) && !k.n.handsOff() && k.n.here[i].state != GroupFailed && (awayToo || !k.groups[i].away && !k.n.markedAt(p, i))
-	}
-	r := &p.res
-	if !k.ready(p) || !k.n.allowed(p, i) || k.lacks(p, i) {
-		return false
-	}
-	return !r.many.failed[i] && (awayToo || !r.many.away[i] && !k.n.markedAt(p, i))
+	return awayToo || (!k.gaveUp(p, i) && !k.n.markedAt(p, i))
 }
 
-// ready reports whether p can claim groups now.
+// ready reports whether p, which may be this node, can claim groups now.
 func (k *many) ready(p *peer) bool {
-	r := &p.res
-	return p.active() && p.ours && !p.inMaintenance() && r.known && r.stable && !p.leaving() && r.many.failed != nil
+	if p == k.n.self {
+		return k.state == resStable && !k.n.handsOff()
+	}
+	return p.ready() && p.takesUnowned() && p.res.many.failed != nil
 }
+
+// canRun reports whether the configuration lets p run group i, and its start has not failed there. p must be ready.
+func (k *many) canRun(p *peer, i int) bool {
+	if p == k.n.self {
+		return k.permits(i) && k.n.here[i].state != GroupFailed
+	}
+	return k.n.allowed(p, i) && !k.lacks(p, i) && !p.res.many.failed[i]
+}
+
+// gaveUp reports whether p, which may be this node, has released group i on purpose.
+func (k *many) gaveUp(p *peer, i int) bool {
+	if p == k.n.self {
+		return k.groups[i].away
+	}
+	return p.res.many.away != nil && p.res.many.away[i]
+}
+
+// atRest reports whether this node is ready and runs no job, so that it can begin a switchover by itself.
+func (k *many) atRest() bool { return k.ready(k.n.self) && k.n.jobs.idle() }
 
 // first is the node that ought to run group i. A node without carrier gets it only if no other node can.
 func (k *many) first(i int) *peer {
@@ -69,8 +83,7 @@ func (k *many) awaits(i int) bool {
 		return false
 	}
 	return slices.ContainsFunc(k.n.others, func(p *peer) bool {
-		r := &p.res
-		starts := p.alive() && p.ours && r.known && !r.stable && !p.leaving()
+		starts := p.alive() && p.negotiates() && !p.res.stable
 		return starts && k.n.now.Before(later(k.startsAt, p.activeAt.Add(manySettle))) &&
 			k.n.allowed(p, i) && !p.inMaintenance() && k.rank(p, i) < k.rank(k.n.self, i)
 	})
@@ -90,7 +103,7 @@ func (k *many) unowned(i int, claimant *peer, asked []*peer) bool {
 			continue
 		}
 		// Nobody speaks for a living node that the claimant does not ask, and that has not told this one what it holds.
-		untold := p.alive() && p.ours && !p.res.known && !p.shutDown() && !slices.Contains(asked, p)
+		untold := p.alive() && p.reportIsMissing() && !slices.Contains(asked, p)
 		if k.keptBy(p, i, asked) || untold || k.has(p, i) || !p.Proved() && p.alive() {
 			return false
 		}
@@ -150,11 +163,11 @@ func (k *many) timers() {
 	for i := range k.groups {
 		g := &k.groups[i]
 		switch {
-		case g.held && !g.busy && n.here[i].interrupted:
+		case g.heldAtRest() && n.here[i].interrupted:
 			k.completeInterrupted(i)
-		case g.held && !g.busy:
+		case g.heldAtRest():
 			k.considerFailback(i)
-		case g.claim != 0 || g.busy || !k.unowned(i, nil, asked) || n.now.Before(g.retryAt) || k.awaits(i):
+		case g.claim != 0 || !k.unowned(i, nil, asked) || n.now.Before(g.retryAt) || k.awaits(i):
 		default:
 			if to := k.reserved(i); to != nil {
 				if to == n.self {
@@ -233,7 +246,7 @@ func (k *many) askUnknown() {
 		return // every report that comes in leads here
 	}
 	for _, p := range k.n.others {
-		if p.active() && p.ours && !p.res.known && !p.shutDown() {
+		if p.active() && p.reportIsMissing() {
 			k.askAt = k.n.now.Add(askEvery)
 			k.report("partition")
 			return
@@ -297,7 +310,7 @@ func (k *many) won() {
 			if k.state == resStable && k.unowned(i, nil, asked) {
 				k.had(k.n.self, i)
 				g.held, g.took, g.lost, g.away, g.offered = true, g.lost, false, false, nil
-				g.pinned = k.pair() != nil && k.pair().res.many.away != nil && k.pair().res.many.away[i]
+				g.pinned = k.pair() != nil && k.gaveUp(k.pair(), i)
 				got = append(got, i)
 			}
 		}
@@ -361,11 +374,11 @@ func (k *many) release(groups []int, to *peer) {
 }
 
 func (k *many) considerFailback(i int) {
-	home := k.n.byName[k.n.cfg.Groups[i].Home]
-	if k.n.cfg.AutoFailback == FailbackOff || k.n.handsOff() || k.frozen(i) || home == nil || home == k.n.self || k.groups[i].pinned || !k.n.jobs.idle() || !k.eligible(home, i, false) {
+	if !k.atRest() || !k.failsBack(i) {
 		return
 	}
-	if !k.n.mayReturn(home, []int{i}) {
+	home := k.n.otherNode(k.n.cfg.Groups[i].Home)
+	if home == nil || !k.eligible(home, i, false) || !k.n.mayReturn(home, []int{i}) {
 		return
 	}
 	k.n.log(Info, "group %s fails back to %s", k.n.cfg.Groups[i].Key, home.name)
@@ -472,7 +485,7 @@ func (k *many) takeoverRequest(p *peer, m *message.Message) {
 
 // handTo releases the chosen groups for p, which has asked for them.
 func (k *many) handTo(p *peer, chosen func(i int) bool) {
-	if k.state != resStable || k.refuses() || p.inMaintenance() || k.n.refusesTarget(p) {
+	if !k.acceptsSwitchover() || p.inMaintenance() || k.n.refusesTarget(p) {
 		return
 	}
 	var give []int
@@ -488,7 +501,7 @@ func (k *many) handTo(p *peer, chosen func(i int) bool) {
 			}
 		} else if g.held && !k.n.allowed(p, i) {
 			k.n.log(Warn, "group %s stays on this node: haext.cf does not allow it to run on %s", k.n.cfg.Groups[i].Key, p.name)
-		} else if g.held && !g.busy && p.active() && !k.stays(i) {
+		} else if g.heldAtRest() && p.active() && !k.stays(i) {
 			g.away = true
 			give = append(give, i)
 		}

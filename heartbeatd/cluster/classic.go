@@ -273,14 +273,13 @@ func (c *classic) resource(p *peer, m *message.Message) {
 // bothFresh: the other one is ours, starts too, and what it holds leaves nothing to
 // wait for. Real nodes wait ten seconds here.
 func (c *classic) bothFresh(p *peer) bool {
-	r := &p.res
-	if !p.ours || !p.active() || !r.known || p.leaving() {
+	if !p.active() || !p.negotiates() {
 		return false
 	}
 	if c.held&HoldLocal != 0 || c.otherHas(HoldLocal) {
 		return true // nothing to take
 	}
-	return r.holds == HoldNone && !r.mayHold
+	return p.res.holdsNothing()
 }
 
 // note records a report of the other node.

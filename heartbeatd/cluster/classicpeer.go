@@ -8,8 +8,10 @@ import (
 
 // This file is what becomes of the other node: it dies, leaves, restarts, comes up.
 
+// otherAlive reports whether the cluster has a second node, and that node is alive.
+func (c *classic) otherAlive() bool { return c.other != nil && c.other.alive() }
+
 func (c *classic) mayHold(p *peer) bool {
-	r := &p.res
 	if p.shutDown() {
 		return false
 	}
@@ -18,7 +20,7 @@ func (c *classic) mayHold(p *peer) bool {
 	}
 	// Only a node that was stable without anything while we hold everything surely runs
 	// nothing: a starting one, or one whose last words are missing, may have begun.
-	idle := r.known && r.stable && r.holds == HoldNone && !r.mayHold && !p.leaving()
+	idle := p.settled() && p.res.holdsNothing()
 	return !idle || c.held != HoldAll || c.standby.state != standbyNot || p.Missing() > 0
 }
 

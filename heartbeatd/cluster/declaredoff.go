@@ -33,7 +33,7 @@ func (n *Node) declareOff(node string) {
 		n.log(Warn, "no failover is waiting for quorum or for the fencing of %s", p.name)
 		return
 	}
-	if n.votes() && (!p.vote.off || n.partner() == p && !n.baton.mind.Takes()) {
+	if n.votes() && (!p.vote.off || n.baton.needsVoteAgainst(p)) {
 		n.log(Warn, "the operator has declared that %s is powered off", p.name)
 		p.vote.off, p.vote.sworn, p.vote.waits = true, true, true
 	}

@@ -82,10 +82,10 @@ func (c *classic) returns(i int) bool {
 }
 
 func (k *many) returns(i int) bool {
-	home := k.n.byName[k.n.cfg.Groups[i].Home]
-	away := home.res.many.away != nil && home.res.many.away[i]
-	if home == k.n.self {
-		away = k.groups[i].away
-	}
-	return k.n.cfg.AutoFailback != FailbackOff && !away && !k.groups[i].pinned && !k.frozen(i)
+	return k.failsBack(i) && !k.gaveUp(k.n.byName[k.n.cfg.Groups[i].Home], i)
+}
+
+// failsBack reports whether group i returns to its preferred node once that node is eligible.
+func (k *many) failsBack(i int) bool {
+	return k.n.cfg.AutoFailback != FailbackOff && !k.groups[i].pinned && !k.frozen(i)
 }

@@ -18,7 +18,7 @@ const fenceRetry = 5 * time.Second
 func (f *fencing) next() time.Time {
 	var t earliest
 	for _, p := range f.n.others {
-		if s := p.Fence(); s != nil && !s.Running {
+		if s := p.Fence(); s.Waits() {
 			t.add(s.RetryAt)
 		}
 	}
@@ -52,7 +52,7 @@ func (n *Node) fenceDone(ev FenceDone) {
 		return
 	}
 	s := p.Fence()
-	if s == nil || !s.Running || s.ID != ev.ID && !n.mutated(believeAnyFence) {
+	if !s.AgentRuns() || (s.ID != ev.ID && !n.mutated(believeAnyFence)) {
 		return
 	}
 	s.Running = false
@@ -145,7 +145,7 @@ func (f *fencing) resetInThisDeath(p *peer) bool {
 func (n *Node) fenceTimers() {
 	for _, p := range n.peers {
 		s := p.Fence()
-		if s == nil || s.Running || !n.due(s.RetryAt) {
+		if !s.Waits() || !n.due(s.RetryAt) {
 			continue
 		}
 		if p.status != StatusDead && p.doubt.classes == HoldNone {

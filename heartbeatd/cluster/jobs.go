@@ -103,7 +103,7 @@ func (n *Node) startJob() {
 		if j.admit != nil {
 			j.groups = j.admit(j.groups)
 		}
-		if n.handsOff() && n.shutdown.phase == running {
+		if n.jobsSuspended() {
 			n.notNow(j)
 			n.drainLoop()
 			continue
@@ -191,3 +191,7 @@ func (n *Node) jobDone(ev JobDone) {
 
 // runningGroups lists the groups that run here, to be announced again.
 func (n *Node) runningGroups() []int { return n.groupsIn(GroupRunning) }
+
+// jobsSuspended reports whether maintenance mode forbids running resource scripts. A daemon that is stopping is exempt,
+// because it must stop its groups if a peer would take them over.
+func (n *Node) jobsSuspended() bool { return n.handsOff() && n.shutdown.phase == running }

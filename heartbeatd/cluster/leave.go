@@ -47,8 +47,7 @@ func (c *classic) movable(class Class) bool {
 
 // movable reports whether this node holds group i, and could release it now.
 func (k *many) movable(i int) bool {
-	g := &k.groups[i]
-	return k.state == resStable && g.held && !g.busy && !k.frozen(i)
+	return k.state == resStable && k.groups[i].heldAtRest() && !k.frozen(i)
 }
 
 func (k *many) couldLeave(i int) bool {
@@ -86,6 +85,5 @@ func (k *many) givable(class Class) (holds, now bool) {
 		return false, false
 	}
 	to := k.standbyTarget(groups[0])
-	quiet := k.state == resStable && k.n.jobs.idle() && !k.n.handsOff()
-	return true, quiet && to != nil && (class != HoldForeign || k.n.mayReturn(to, groups))
+	return true, k.atRest() && to != nil && (class != HoldForeign || k.n.mayReturn(to, groups))
 }

@@ -42,7 +42,7 @@ func (l *legacy) commUp() {
 // becameActive: the other may have been dead when we looked, and alive again before it
 // was fenced.
 func (l *legacy) becameActive(*peer) {
-	if !l.n.commUp || l.stops {
+	if !l.operating() {
 		return
 	}
 	for _, g := range l.n.cfg.groupsOf(l.n.cfg.Node) {
@@ -231,3 +231,6 @@ func (l *legacy) next() time.Time {
 	}
 	return t.at
 }
+
+// operating reports whether this node has joined the cluster and is not stopping.
+func (l *legacy) operating() bool { return l.n.commUp && !l.stops }

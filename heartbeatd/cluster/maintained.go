@@ -74,7 +74,7 @@ func (c *classic) knowsOther() bool {
 	case p.status == StatusDead:
 		return p.runsNothing()
 	}
-	return p.res.known && p.res.stable && !p.leaving()
+	return p.settled()
 }
 
 // startAnew lets what does not run here go the way of a start of heartbeat: the other node may have taken it while this
@@ -149,7 +149,7 @@ func (k *many) resume() {
 	for i := range k.groups {
 		g := &k.groups[i]
 		switch s := k.n.here[i].state; {
-		case !g.held || g.busy || s == GroupStuck || k.n.here[i].interrupted:
+		case !g.heldAtRest() || s == GroupStuck || k.n.here[i].interrupted:
 		case s == GroupRunning:
 			k.acquire(i)
 		default:

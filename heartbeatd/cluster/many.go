@@ -56,6 +56,9 @@ type manyGroup struct {
 	lastEnd time.Time // when that was lost; zero: it was not
 }
 
+// heldAtRest reports whether this node holds the group, and is neither starting nor stopping it.
+func (g *manyGroup) heldAtRest() bool { return g.held && !g.busy }
+
 // manyView is what a peer said of each group.
 type manyView struct {
 	held, took, away, failed, claims []bool
@@ -226,7 +229,7 @@ func (k *many) resource(p *peer, m *message.Message) {
 	placed := false
 	for i := range k.groups {
 		g := &k.groups[i]
-		if g.grantee == p && !k.has(p, i) && !(r.many.claims != nil && r.many.claims[i]) {
+		if g.grantee == p && !k.hasOrClaims(p, i) {
 			g.grantee = nil
 		}
 		if k.has(p, i) {
@@ -260,6 +263,11 @@ func (k *many) guess(p *peer) {
 
 func (k *many) has(p *peer, i int) bool { return p.res.many.held != nil && p.res.many.held[i] }
 
+// hasOrClaims reports whether the last report of p lists group i as held or as claimed.
+func (k *many) hasOrClaims(p *peer, i int) bool {
+	return k.has(p, i) || (p.res.many.claims != nil && p.res.many.claims[i])
+}
+
 // lacks reports whether the haresources of p is known not to have group i.
 func (k *many) lacks(p *peer, i int) bool {
 	return p.res.many.others != nil && !p.res.many.others[i] && !k.has(p, i)
@@ -274,13 +282,13 @@ func (k *many) soon() {
 // settle resolves the conflicts about groups that p holds too (conflict.go). If tell is set, the winner repeats its claim,
 // but at most once a second, because the loser answers with its own until its scripts have ended.
 func (k *many) settle(p *peer, tell bool) {
-	if k.state != resStable || p.leaving() || !p.ours || !p.res.known {
+	if k.state != resStable || !p.negotiates() {
 		return
 	}
 	var kept []int
 	for i := range k.groups {
 		g := &k.groups[i]
-		if !g.held || g.busy || !k.has(p, i) {
+		if !g.heldAtRest() || !k.has(p, i) {
 			continue
 		}
 		switch lose := k.losesTo(p, i); {

@@ -146,18 +146,16 @@ func (n *Node) deadline(p *peer) time.Time {
 	switch {
 	case p.ping:
 		at = p.lastStatus.Add(n.cfg.Deadping)
-	case !n.commUp && p.lastStatus.IsZero():
+	case p.lastStatus.IsZero():
 		at = n.members.initdead()
 	case !n.commUp:
 		at = n.members.hearing(p.lastStatus).Add(max(n.cfg.Initdead, p.dt))
-	case p.lastStatus.IsZero():
-		at = n.members.initdead()
 	case p.dt > 0:
 		at = p.lastStatus.Add(p.dt)
 	default:
 		at = p.lastStatus.Add(n.cfg.Deadtime)
 	}
-	if n.mutated(takeoverWithoutDeadtime) && n.commUp && !p.ping && !p.lastStatus.IsZero() {
+	if n.mutated(takeoverWithoutDeadtime) && !p.ping && n.members.deadtimeApplies(p) {
 		at = p.lastStatus.Add(n.cfg.Keepalive + n.cfg.Keepalive/4)
 	}
 	if !p.ping && !p.Proved() {
@@ -398,3 +396,6 @@ func (n *Node) noticePause() {
 		p.graceUntil = n.now.Add(n.cfg.Deadping / 2)
 	}
 }
+
+// deadtimeApplies reports whether the silence of p is measured against deadtime. Until then, initdead applies.
+func (ms *membership) deadtimeApplies(p *peer) bool { return ms.n.commUp && !p.lastStatus.IsZero() }

@@ -117,7 +117,7 @@ func (k *many) keepsUnknown(p *peer, i int) bool {
 
 // standBy releases the chosen groups that this node holds. what names them for the log.
 func (k *many) standBy(what string, chosen func(i int) bool) {
-	if k.state != resStable || k.refuses() {
+	if !k.acceptsSwitchover() {
 		return
 	}
 	to := k.pair()
@@ -145,3 +145,6 @@ func (k *many) standBy(what string, chosen func(i int) bool) {
 		k.release(give, to)
 	}
 }
+
+// acceptsSwitchover reports whether this node acts on hb_standby and hb_takeover now.
+func (k *many) acceptsSwitchover() bool { return k.state == resStable && !k.refuses() }

@@ -76,6 +76,9 @@ type peerReport struct {
 // forget discards everything that the peer has reported.
 func (r *peerReport) forget() { *r = peerReport{} }
 
+// holdsNothing reports whether the peer neither holds a class nor may still be releasing one.
+func (r *peerReport) holdsNothing() bool { return r.holds == HoldNone && !r.mayHold }
+
 type link struct {
 	name   string
 	up     bool
@@ -119,7 +122,21 @@ func (p *peer) leaving() bool { return p.State().Leaving() }
 func (p *peer) runsNothing() bool { return p.State().RunsNothing() }
 
 // ready reports whether p is active, has reported a stable state, and is not stopping.
-func (p *peer) ready() bool { return p.active() && p.reportsStable() && !p.leaving() }
+func (p *peer) ready() bool { return p.active() && p.settled() }
+
+// settled reports whether p has reported a stable state and is not stopping.
+func (p *peer) settled() bool { return p.reportsStable() && !p.leaving() }
+
+// negotiates reports whether ownership can be agreed with p by heartbeatd's rules: p runs heartbeatd, has reported what
+// it holds, and is not stopping.
+func (p *peer) negotiates() bool { return p.ours && p.hasReported() && !p.leaving() }
+
+// reportIsMissing reports whether p runs heartbeatd and may hold groups, but has not reported which.
+func (p *peer) reportIsMissing() bool { return p.ours && !p.hasReported() && !p.shutDown() }
+
+// takesUnowned reports whether p starts groups that have no owner by itself. Heartbeat 3.0.6 does not, and neither does
+// a node in maintenance mode.
+func (p *peer) takesUnowned() bool { return p.ours && !p.inMaintenance() }
 
 // reportsStable reports whether the current report of p says that none of its resources are in transition.
 func (p *peer) reportsStable() bool { return p.res.known && p.res.stable }

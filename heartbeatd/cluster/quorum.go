@@ -179,3 +179,6 @@ func (b *baton) takenMeanwhile(groups []int) bool {
 		return state.runs() && state != GroupStuck
 	})
 }
+
+// needsVoteAgainst reports whether a witness decides between this node and p, and this node has not won that vote yet.
+func (b *baton) needsVoteAgainst(p *peer) bool { return b.n.partner() == p && !b.mind.Takes() }

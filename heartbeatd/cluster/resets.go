@@ -87,7 +87,7 @@ func (k *many) involved(p *peer, i int) bool {
 	if !g.lastEnd.IsZero() && p.lastStatus.Sub(g.lastEnd).Abs() < k.n.cfg.Deadtime && !k.n.mutated(forgetCompany) {
 		return true
 	}
-	if k.has(p, i) || p.res.many.claims != nil && p.res.many.claims[i] || g.grantee == p || g.offered == p || g.last == p {
+	if k.hasOrClaims(p, i) || g.grantee == p || g.offered == p || g.last == p {
 		return true
 	}
 	for _, q := range k.n.peers {

@@ -180,7 +180,7 @@ func (c *classic) orphanTimers() {
 		}
 	}
 	// A real node never takes back its own class by itself.
-	if c.other == nil || c.other.ours && !c.other.inMaintenance() || c.nobodys()&HoldForeign == 0 {
+	if c.other == nil || c.other.takesUnowned() || c.nobodys()&HoldForeign == 0 {
 		c.alienAt = time.Time{}
 	} else if c.alienAt.IsZero() {
 		c.alienAt = n.now.Add(rcvdTimeout)

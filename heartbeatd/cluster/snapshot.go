@@ -139,7 +139,7 @@ func (c *classic) view(v *View) {
 			nv.Holds = c.other.res.holds.String()
 		}
 	}
-	if c.other == nil || !c.other.alive() {
+	if !c.otherAlive() {
 		return
 	}
 	for i := range v.Groups {

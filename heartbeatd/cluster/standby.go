@@ -98,7 +98,7 @@ func (c *classic) ask(p *peer, m *message.Message) {
 		}
 		c.askMe(p, own, class, seq)
 	case info == "other" && own:
-	case info == "other" && !own && s.requested() && class == s.class:
+	case info == "other" && s.requested() && class == s.class:
 		c.n.newestReport(p, m)
 		s.since = seq
 		c.release()
@@ -119,7 +119,7 @@ func (c *classic) ask(p *peer, m *message.Message) {
 	case info == "done" && own && s.state == standbyNot:
 		// The end of an acquisition after the other's graceful stop.
 	case info == "done" && p.shutDown():
-	case info == "other" && !own && s.requested():
+	case info == "other" && s.requested():
 		// An answer to another request of ours: ours is still to be answered.
 	default:
 		c.ignored(info, p)
@@ -297,7 +297,7 @@ func (c *classic) standbyTimers() {
 // (auto_failback on).
 func (c *classic) considerFailback() {
 	c.failbackAt = time.Time{}
-	if c.n.cfg.AutoFailback != FailbackOn || c.held&c.took&HoldForeign == 0 || c.other == nil || !c.other.alive() || c.state != resStable || c.n.handsOff() || c.other.inMaintenance() {
+	if c.n.cfg.AutoFailback != FailbackOn || c.held&c.took&HoldForeign == 0 || !c.otherAlive() || c.state != resStable || c.n.handsOff() || c.other.inMaintenance() {
 		return
 	}
 	// After a partition both hold everything: that is settled elsewhere, not by a hand-over.

@@ -37,7 +37,7 @@ func (n *Node) suspicion(p *peer, deadline time.Time) time.Time {
 	if n.awaitsPowerOff(p) && slices.ContainsFunc(n.mirrors, mirror.MirrorView.Connected) {
 		return later(p.hints.watched.Add(watchEvery), n.now)
 	}
-	if deadline.IsZero() || !n.commUp || p.lastStatus.IsZero() || p.hints.silence.Equal(p.lastStatus) {
+	if deadline.IsZero() || !n.members.deadtimeApplies(p) || p.hints.silence.Equal(p.lastStatus) {
 		return time.Time{}
 	}
 	overdue := p.lastStatus.Add(n.cfg.Keepalive + n.cfg.Keepalive/4)
@@ -50,7 +50,7 @@ func (n *Node) awaitsPowerOff(p *peer) bool {
 	if !p.failed() {
 		return false
 	}
-	if s := p.Fence(); s != nil && s.Running {
+	if p.Fence().AgentRuns() {
 		return true
 	}
 	fencedByOthers := len(n.peers) > 2 && n.fence.enabled() && p.unreset() && !n.fencePending(p)
@@ -86,7 +86,7 @@ func (n *Node) mirrorsChanged(ev Mirrors) {
 	n.mirrors, n.pingTimeout = mapList(ev.List, importMirror), ev.PingTimeout
 	n.services.MirrorsChanged(n.mirrors)
 	for _, p := range n.others {
-		if s := p.Fence(); s != nil && s.Spared && !s.Running && !n.fence.drbddAnswers() {
+		if s := p.Fence(); s.Waits() && s.Spared && !n.fence.drbddAnswers() {
 			s.RetryAt = n.now
 		}
 	}

@@ -78,7 +78,7 @@ func (n *Node) takeStopped(p *peer) {
 
 // inherit: p was reset. Of two nodes the word comes first.
 func (n *Node) inherit(p *peer) {
-	if n.partner() == p && n.votes() && !n.baton.mind.Takes() {
+	if n.votes() && n.baton.needsVoteAgainst(p) {
 		p.vote.off, p.vote.waits = true, true
 		return
 	}

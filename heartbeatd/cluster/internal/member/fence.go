@@ -19,6 +19,12 @@ type Fence struct {
 	TriesLeft int
 }
 
+// AgentRuns reports whether an operation is pending and its agent runs. f may be nil.
+func (f *Fence) AgentRuns() bool { return f != nil && f.Running }
+
+// Waits reports whether an operation is pending and waits for the next run of its agent. f may be nil.
+func (f *Fence) Waits() bool { return f != nil && !f.Running }
+
 // Fence returns the pending fence operation, or nil.
 func (m *Member) Fence() *Fence { return m.fence }
 
@@ -40,5 +46,5 @@ const (
 )
 
 func (r fenceRule) cancels(f *Fence) bool {
-	return f != nil && (r == cancelFence || r == cancelWaitingFence && !f.Running)
+	return r == cancelFence || (r == cancelWaitingFence && f.Waits())
 }
