@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster/internal/failedops"
+	"example.org/classicha.git/heartbeatd/internal/seal"
 	"example.org/classicha.git/heartbeatd/message"
 	"example.org/classicha.git/internal/redact"
 )
@@ -77,6 +78,8 @@ type Config struct {
 	Netstring     bool // msgfmt netstring
 	CompressAbove int  // traditional_compression: larger frames are compressed; 0 never
 	LogBadPack    bool
+	Encrypt       seal.Mode
+	CanDecrypt    []string // the last RememberDecrypting of an earlier incarnation
 
 	Quorum     Quorum
 	NextQuorum *Quorum // changed lines, until all nodes hear each other; nil: none

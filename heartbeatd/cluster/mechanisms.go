@@ -38,6 +38,7 @@ type mechanisms struct {
 	clients    *apiclient.Registry
 	mirrors    mirror.List
 	host       hostTroubles
+	encryption encryption
 
 	alerts      *notify.Notifier
 	alertBuffer *notify.Snapshot // see alertSnapshot
@@ -111,6 +112,6 @@ func (n *Node) ails() []Trouble {
 		mapList(n.cloneTroubles(), importTrouble), n.clones.RestoredTroubles(),
 		n.strays.Troubles(), mapList(n.interruptedTroubles(), importTrouble), n.failedOps.StopTroubles(),
 		n.services.Troubles(), mapList(n.host.all(), importTrouble), n.mirrors.Troubles(n.layout, facts{n}.MayRun),
-		n.strays.ObstacleTroubles(), n.failedOps.StartTroubles(),
+		n.strays.ObstacleTroubles(), n.failedOps.StartTroubles(), n.encryptionTroubles(),
 	), exportTrouble)
 }

@@ -181,6 +181,7 @@ func (n *Node) Step(now time.Time, ev Event) []Action {
 	first := n.started.IsZero()
 	n.now = now
 	if first {
+		n.beginEncryption()
 		n.begin()
 		n.tellUnadapted()
 	}

@@ -9,6 +9,7 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster/internal/clone"
 	"example.org/classicha.git/heartbeatd/cluster/internal/member"
 	"example.org/classicha.git/heartbeatd/cluster/internal/transport"
+	"example.org/classicha.git/heartbeatd/internal/seal"
 	"example.org/classicha.git/heartbeatd/message"
 )
 
@@ -21,7 +22,7 @@ func (n *Node) receive(linkName string, frame []byte) {
 		m, _, err = message.Parse(frame, nil)
 	}
 	if err != nil {
-		n.badFrame(linkName, err)
+		n.badFrame(linkName, frame, err)
 		return
 	}
 	t, src := m.Get("t"), m.Get("src")
@@ -48,6 +49,7 @@ func (n *Node) receive(linkName string, frame []byte) {
 		n.complain("dropped: no seq", "noseq", Error, "process_clustermsg: %s: iface %s, missing seqno", src, linkName)
 		return
 	}
+	n.receiveEncryption(t, src, seq, m)
 	if n.screenClones(linkName, src, m) {
 		return
 	}
@@ -153,7 +155,11 @@ func orUnknown(s string) string {
 
 // badFrame counts and, once, logs a frame that did not parse or verify, in the words
 // of the original (heartbeat-wire 6).
-func (n *Node) badFrame(linkName string, err error) {
+func (n *Node) badFrame(linkName string, frame []byte, err error) {
+	if seal.IsSealed(frame) {
+		n.undecryptable(linkName)
+		return
+	}
 	var pe *message.ParseError
 	if !errors.As(err, &pe) {
 		n.counters["dropped: garbage"]++

@@ -35,6 +35,7 @@ func (n *Node) View() View {
 	n.warn(&v)
 	n.viewPicture(&v)
 	n.viewSilence(&v)
+	n.viewEncryption(&v)
 	n.fence.view(&v)
 	v.Drift, v.Disks = n.drift(), []DiskView{}
 	n.viewFiles(&v)

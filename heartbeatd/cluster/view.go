@@ -52,6 +52,8 @@ type View struct {
 
 	Announcements []AnnouncementView `json:"announcements,omitempty"` // set by the daemon
 
+	Encryption *EncryptionView `json:"encryption,omitempty"` // with encrypt yes or require
+
 	DeadtimeMS, KeepaliveMS int64
 }
 

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"example.org/classicha.git/heartbeatd/internal/seal"
 	"example.org/classicha.git/internal/filetext"
 )
 
@@ -49,6 +50,8 @@ type Ext struct {
 
 	Announces []AnnounceLine
 
+	Encrypt seal.Mode
+
 	Statements []Statement
 }
 
@@ -75,6 +78,8 @@ var ExtDirectives = []Directive{
 	{Name: "monitor", Whole: true, Syntax: "RESOURCE|all [OPTION=VALUE...] [CHECK]", Doc: "check a resource regularly, restart it when it fails, and fail its group over if that does not help"},
 	{Name: "runs_everywhere", Whole: true, Syntax: "RESOURCE...", Doc: "these resources may also run on a node that does not own their group"},
 	{Name: "alert", Whole: true, Syntax: "ADDRESS|/PROGRAM [ARGUMENT...]", Doc: "notify operators of changes in the cluster, by mail or through a program"},
+	// The nodes announce this setting in a field of its own.
+	{Name: "encrypt", Once: true, Own: true, Syntax: "no|yes|require", Default: "no", Doc: "encrypt the heartbeats and the requests to the witness"},
 	// Shared compares only a part of these lines.
 	{Name: "announce", Whole: true, Own: true, Syntax: "ADDRESS route|dns|/PROGRAM ...", Doc: "make the traffic for an address follow its group through a route, a DNS record or a program"},
 	// Older releases refuse the next three, so they are not part of Shared: a rolling upgrade would show a difference.
@@ -103,6 +108,7 @@ var extSet = map[string]func(e *Ext, v string) string{
 	"failback_delay":  extTime(func(e *Ext) *time.Duration { return &e.FailbackDelay }, 0),
 	"wait_for_peer":   waitForPeer,
 	"failover":        extWord(func(e *Ext, v string) { e.PerGroup = v == "per-group" }, "per-node", "per-group"),
+	"encrypt":         extWord(func(e *Ext, v string) { e.Encrypt = seal.Mode(v) }, "no", "yes", "require"),
 	"emergency":       extWord(func(e *Ext, v string) { e.Emergency = v }, "reboot", "exit", "log"),
 }
 

@@ -3,6 +3,7 @@ package config
 import (
 	"io/fs"
 
+	"example.org/classicha.git/heartbeatd/internal/seal"
 	"example.org/classicha.git/heartbeatd/message"
 )
 
@@ -61,6 +62,10 @@ func Load(files Files, env Env) (*Config, Findings) {
 		all = append(all, fs...)
 	} else {
 		all = append(all, unreadableExt(files.Ext)...)
+	}
+	if fs = c.Ext.CheckKeys(c.Keys); fs.Refused() {
+		all = append(all, fs...)
+		c.Ext.Encrypt = seal.No // A restart in place continues in spite of errors, and must still send heartbeats.
 	}
 	all = append(all, fenceSettings(c)...)
 	if c.HA != nil && !all.stage(StageExt).Refused() {

@@ -47,8 +47,8 @@ func (r *corosync) read(lines []filetext.Line) {
 // corosyncKnown are the settings of each section that are converted, or that only tune Corosync's own protocol and logs.
 var corosyncKnown = map[string]valueTable{
 	"": {"compatibility": ""},
-	"totem": {"version": "", "cluster_name": "", "cluster_uuid": "", "config_version": "", "token": "", "transport": "knet udp udpu", "crypto_cipher": "none",
-		"crypto_hash": "", "crypto_model": "", "secauth": no, "keyfile": "", "ip_version": "", "link_mode": "", "rrp_mode": "", "threads": "", "join": "", "consensus": "",
+	"totem": {"version": "", "cluster_name": "", "cluster_uuid": "", "config_version": "", "token": "", "transport": "knet udp udpu", "crypto_cipher": "",
+		"crypto_hash": "", "crypto_model": "", "secauth": yes + " " + no, "keyfile": "", "ip_version": "", "link_mode": "", "rrp_mode": "", "threads": "", "join": "", "consensus": "",
 		"max_messages": "", "vsftype": "none", "clear_node_high_bit": "", "token_retransmits_before_loss_const": "", "netmtu": "", "nodeid": "", "window_size": ""},
 	"totem.interface": {"ringnumber": "", "linknumber": "", "bindnetaddr": "", "mcastaddr": "", "mcastport": "", "broadcast": "", "ttl": "1",
 		"knet_link_priority": "", "knet_transport": "udp"},
@@ -68,11 +68,7 @@ func (in *intake) unknownSettings(section string, set Settings, known valueTable
 		if known.has(s.Name, s.Value) {
 			continue
 		}
-		why := ignored
-		if s.Name == "crypto_cipher" || s.Name == "secauth" || s.Name == "tls" {
-			why = notEncrypted
-		}
-		in.leave(s.At.Line, strings.TrimSpace(section+" "+plain(s.Name)), why)
+		in.leave(s.At.Line, strings.TrimSpace(section+" "+plain(s.Name)), ignored)
 	}
 }
 
@@ -88,6 +84,7 @@ func (r *corosync) section(name string, set Settings, line int) {
 	}
 	switch name {
 	case "totem":
+		r.totemEncryption(set)
 		if s, ok := set.Find("cluster_name"); ok {
 			r.c.Properties = append(r.c.Properties, Setting{Name: "cluster-name", Value: s.Value, At: s.At})
 		}

@@ -112,12 +112,9 @@ var withoutEffect = valueTable{
 	"--start": "", "--enable": "", "--local": "", "--no-expire-check": "", "--corosync_conf": "", "--overwrite": "", "--no-keys-sync": "",
 }
 
-const notEncrypted = "heartbeats are signed but not encrypted, so use a private link or a VPN"
-
 // consequences explain what is lost with a word that is not converted.
 var consequences = map[string]string{
 	"symmetrical":     "resources always stop in the reverse of their start order",
 	"non-symmetrical": "resources always stop in the reverse of their start order",
 	"node-attribute":  "nodes have no attributes, so the resources run on the same node",
-	"cipher":          notEncrypted, "--encryption": notEncrypted,
 }

@@ -291,7 +291,10 @@ func (in *intake) quorumOption(s Setting) {
 func (in *intake) quorumDevice(model string, options Settings, line int) {
 	if host, ok := options.Find("host"); ok && model == "net" {
 		in.c.Ours = append(in.c.Ours, Setting{Name: "witness", Value: host.Value, What: "quorum device; run heartbeatd --witness on that host", At: in.at(line)})
-		in.unknownSettings("quorum device", options, valueTable{"host": "", "algorithm": "ffsplit", "tls": no})
+		in.unknownSettings("quorum device", options, valueTable{"host": "", "algorithm": "ffsplit", "tls": yes + " required " + no})
+		if tls, _ := options.Find("tls"); tls.On() || tls.Value == "required" {
+			in.encrypted("tls of the quorum device", in.at(line))
+		}
 		return
 	}
 	in.leave(line, "quorum device "+model, "this model is not supported; use a witness, which is a host that runs heartbeatd --witness")

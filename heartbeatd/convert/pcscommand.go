@@ -256,10 +256,14 @@ func (r *pcsCommands) setup(c *call) {
 	if name == "" {
 		name, words = words[0], words[1:]
 		if !slices.ContainsFunc(words, func(w string) bool { return w == "udp" || w == "udpu" || strings.HasPrefix(w, "cipher=") }) {
-			r.leave(c.line, "the encryption that pcs cluster setup turns on", notEncrypted)
+			r.encrypted("the default of pcs cluster setup", r.at(c.line))
 		}
 	}
 	r.take("--name", name)
+	if value := c.options["--encryption"]; value == "0" || value == "1" {
+		r.take("--encryption", value, "--encryption="+value)
+		r.totemEncryption(Settings{{Name: "secauth", Value: value, At: r.at(c.line)}})
+	}
 	r.c.Properties = append(r.c.Properties, Setting{Name: "cluster-name", Value: name, At: r.at(c.line)})
 	links := 0 // of this node
 	for i, w := range words {
@@ -292,6 +296,8 @@ func (r *pcsCommands) setupOptions(words []string, line int) {
 		case slices.Contains(setupSections, w):
 			section = w
 		case section == "transport" && slices.Contains([]string{"knet", "udp", "udpu"}, w), w == "cipher=none":
+		case ok && section == "crypto" && s.Name == "cipher":
+			r.encrypted("crypto cipher", s.At)
 		case ok && section == "totem":
 			(&corosync{intake: r.intake}).section("totem", Settings{s}, line)
 		case ok && section == "quorum":

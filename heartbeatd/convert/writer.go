@@ -75,6 +75,7 @@ func (c *Cluster) Files(m Machine) (files []File, left int) {
 	w.homes()
 	w.properties()
 	w.network()
+	w.encryption()
 	w.fencing()
 	w.haresources()
 	w.name()

@@ -24,7 +24,7 @@ func (d *Daemon) perform(actions []cluster.Action) {
 			continue
 		case cluster.Echo:
 			if m := d.pings[a.Node]; m != nil {
-				d.put(m, a.Frame)
+				d.put(m, d.echo(a.Frame))
 			}
 			continue
 		case cluster.Alive:
@@ -88,6 +88,8 @@ func (d *Daemon) perform(actions []cluster.Action) {
 			}
 		case cluster.Remember:
 			d.remember(a)
+		case cluster.RememberDecrypting:
+			d.keep(d.paths.decrypting(), "the list of peers that can decrypt", a.Peers)
 		case cluster.RememberLeft:
 			d.keep(d.paths.left(), "the list of nodes stopped in maintenance mode", a.List)
 		case cluster.RememberPromises:

@@ -37,7 +37,7 @@ func (d *Daemon) sendTo(a cluster.SendTo) {
 			return
 		}
 		_ = conn.SetWriteDeadline(time.Now().Add(10 * time.Millisecond))
-		_, _ = conn.Write(a.Datagram)
+		_, _ = conn.Write(d.datagram(a.Datagram))
 		_ = conn.Close()
 		return
 	}

@@ -57,7 +57,7 @@ func coreConfig(c *config.Config, o options, pid int) cluster.Config {
 		cc.Groups[p.Group].Prefer, cc.Groups[p.Group].Only = p.Nodes, p.Only
 	}
 	if c.Ext != nil {
-		cc.PerGroup = c.Ext.PerGroup
+		cc.PerGroup, cc.Encrypt = c.Ext.PerGroup, c.Ext.Encrypt
 		cc.FailbackDelay, cc.WaitForPeer = c.Ext.FailbackDelay, min(c.Ext.WaitForPeer, cluster.WaitForever)
 	}
 	for _, m := range c.Monitors {

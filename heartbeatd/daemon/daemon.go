@@ -20,6 +20,7 @@ import (
 	"example.org/classicha.git/heartbeatd/daemon/state"
 	"example.org/classicha.git/heartbeatd/daemon/watchdog"
 	"example.org/classicha.git/heartbeatd/fencer"
+	"example.org/classicha.git/heartbeatd/internal/seal"
 	"example.org/classicha.git/heartbeatd/media"
 	"example.org/classicha.git/heartbeatd/message"
 	"example.org/classicha.git/heartbeatd/metrics"
@@ -86,6 +87,7 @@ type Daemon struct {
 	disks   atomic.Pointer[[]cluster.DiskView] // of this machine
 	changed atomic.Pointer[time.Time]          // when the newest file of the configuration in use was
 
+	keyring  atomic.Pointer[seal.Keyring] // for encrypted frames
 	fileKeys atomic.Pointer[message.Keys] // for the digests of the compared files
 
 	testing atomic.Pointer[state.TestOptions] // packets that are lost on purpose; nil: none
@@ -150,6 +152,8 @@ type Daemon struct {
 	keys       *message.Keys
 	generation uint64
 	host       string // see hostID
+
+	witnessInClear bool // see reportWitnessEncryption
 }
 
 // ending is why the loop ends.

@@ -73,6 +73,7 @@ func (d *Daemon) turn(first cluster.Event) {
 	}
 	d.reportWatchdog()
 	d.reportWitnessName()
+	d.reportWitnessEncryption()
 	d.reconcileAnnouncements()
 	d.releaseRC()
 	d.publish()

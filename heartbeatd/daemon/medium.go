@@ -132,6 +132,7 @@ func (d *Daemon) closeMedia() {
 
 // receive is called by the media's readers.
 func (d *Daemon) receive(p media.Packet) {
+	p.Frame, _ = d.keyring.Load().Open(p.Frame) // The core reports a frame that is still sealed.
 	if t := d.testing.Load(); t != nil && t.LosesReceived(rand.Float64(), d.conf.HA.Node, func() string { return sender(p.Frame) }) {
 		return
 	}
@@ -162,9 +163,9 @@ func (d *Daemon) send(a cluster.Send) {
 		switch {
 		case m.Ping():
 		case m.Text():
-			d.put(m, a.Line)
+			d.put(m, d.line(a.Line))
 		default:
-			d.put(m, a.Datagram)
+			d.put(m, d.datagram(a.Datagram))
 		}
 	}
 }

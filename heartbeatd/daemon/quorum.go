@@ -115,6 +115,7 @@ func (d *Daemon) useQuorum() (err error) {
 	if err != nil {
 		return fmt.Errorf("witness: %w", err)
 	}
+	w.SetEncrypt(d.encryptMode())
 	ctx, end := context.WithCancel(d.ctx)
 	d.witness, d.asks, d.endWitness = w, rules.Witness, end
 	d.spawn(func() { w.Run(ctx) })

@@ -15,6 +15,7 @@ import (
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/config/sysenv"
 	"example.org/classicha.git/heartbeatd/daemon/watch"
+	"example.org/classicha.git/heartbeatd/internal/seal"
 	"example.org/classicha.git/internal/hlog"
 )
 
@@ -75,7 +76,7 @@ func (d *Daemon) usable() (*configSource, error) {
 		lines = append(lines, config.LogLine{Level: "ERROR", Text: fmt.Sprintf("the name of this node changed from %s to %s: stop and start heartbeat instead", d.conf.HA.Node, next.HA.Node)})
 	}
 	if ok {
-		if err := d.tryMedia(next.HA.Media); err != nil {
+		if err := cmp.Or(d.checkRequire(next.Ext), d.tryMedia(next.HA.Media)); err != nil {
 			ok = false
 			lines = append(lines, config.LogLine{Level: "ERROR", Text: err.Error()})
 		}
@@ -103,6 +104,7 @@ func (d *Daemon) reloadKeys(is map[string]time.Time) error {
 	if f.Err != nil {
 		found = config.MissingAuthkeys(f.Name, f.Err)
 	}
+	found = append(found, extOf(d.conf).CheckKeys(keys)...)
 	if f.Err != nil || found.Refused() {
 		for _, x := range found {
 			if x.Level >= config.Warn {
@@ -117,6 +119,7 @@ func (d *Daemon) reloadKeys(is map[string]time.Time) error {
 	at := newest(d.stamps)
 	d.changed.Store(&at)
 	d.unread.Store(nil)
+	d.keyring.Store(seal.NewKeyring(keys))
 	d.post(cluster.NewKeys{Keys: keys})
 	d.fileKeys.Store(keys)
 	d.call(func() {

@@ -21,6 +21,7 @@ import (
 	"example.org/classicha.git/heartbeatd/daemon/watchdog"
 	"example.org/classicha.git/heartbeatd/internal/nic"
 	"example.org/classicha.git/heartbeatd/internal/resolve"
+	"example.org/classicha.git/heartbeatd/internal/seal"
 	"example.org/classicha.git/heartbeatd/media"
 	"example.org/classicha.git/heartbeatd/monitor"
 	"example.org/classicha.git/heartbeatd/netaddr"
@@ -146,6 +147,7 @@ func newDaemon(p Paths, o options, l loaded, log *hlog.Logger) *Daemon {
 		names:      groupNames(l.Config),
 	}
 	d.source.Store(l.source)
+	d.keyring.Store(seal.NewKeyring(l.Keys))
 	at := newest(l.stamps)
 	d.changed.Store(&at)
 	d.ctx, d.stop = context.WithCancel(context.Background())
@@ -212,6 +214,7 @@ func (d *Daemon) start(sched rt.Status) error {
 	}
 	d.watchServices(core.Monitors, checks)
 	core.Ways = ways(ha)
+	core.CanDecrypt = d.recallDecrypting()
 	if err := d.tolerate(d.startQuorum(&core)); err != nil {
 		return err
 	}

@@ -28,6 +28,7 @@ var Table = []metrics.Family{
 	{Name: "heartbeat_monitor_seconds", Type: "gauge", Help: "duration of the last check of a monitored resource", Labels: []string{"resource"}},
 	{Name: "heartbeat_stonith_proven_timestamp_seconds", Type: "gauge", Help: "time of the last successful call of a fence device, in seconds since 1970; 0 means never", Labels: []string{"device", "node"}},
 	{Name: "heartbeat_witness_up", Type: "gauge", Help: "1 if this node can reach the witness"},
+	{Name: "heartbeat_encrypted", Type: "gauge", Help: "1 if the heartbeats between the nodes are encrypted"},
 	{Name: "heartbeat_announced", Type: "gauge", Help: "1 if the reporting node runs the group and has confirmed that the traffic of this announce line goes to it", Labels: []string{"subject", "method", "group"}},
 	{Name: "heartbeat_announce_read_timestamp_seconds", Type: "gauge", Help: "time of the reporting node's last successful read for this announce line, in seconds since 1970; 0 means never", Labels: []string{"subject", "method", "group"}},
 	{Name: "heartbeat_config_drift", Type: "gauge", Help: "1 if the file differs between the reporting node and the named node", Labels: []string{"file", "node"}},

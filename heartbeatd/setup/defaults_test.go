@@ -165,3 +165,16 @@ func TestFurtherGroupsAreNamed(t *testing.T) {
 		t.Errorf("names %q, findings %+v:\n%s", got, found, text)
 	}
 }
+
+func TestEncryptionOfHeartbeats(t *testing.T) {
+	for _, c := range []struct {
+		key       string
+		off, want bool
+	}{{"sha1 secret", false, true}, {"sha1 secret", true, false}, {"crc", false, false}} {
+		a := twoNodes(t)
+		a.Keys, a.NoEncrypt = []byte("auth 1\n1 "+c.key+"\n"), c.off
+		if text := a.haext(); strings.Contains(text, "\nencrypt yes") != c.want {
+			t.Errorf("%+v gives\n%s", c, text)
+		}
+	}
+}

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/internal/seal"
 	"example.org/classicha.git/heartbeatd/internal/services"
 )
 
@@ -182,6 +183,18 @@ func (a *Answers) nameGroups(t *text) {
 // syslogAlert works on a machine that cannot send mail.
 const syslogAlert = `/bin/sh -c 'exec logger --priority daemon.warning -t heartbeat-alert -- "$HA_alert_event: ${HA_alert_reason#resolved: }"'`
 
+// encryption writes yes and not require, because the files may be for a running cluster, which would refuse the reload.
+func (a *Answers) encryption(t *text) {
+	keys, _ := config.ParseAuthkeys(config.AuthkeysName, a.Keys, 0o600)
+	switch ext := (config.Ext{Encrypt: seal.Yes}); {
+	case a.NoEncrypt:
+	case ext.CheckKeys(keys).Refused():
+		t.explained("# encrypt yes", "not possible while authkeys has a crc key")
+	default:
+		t.explained("encrypt yes", "encrypt the heartbeats with the secret in authkeys")
+	}
+}
+
 func (a *Answers) haext() string {
 	var t text
 	a.nameGroups(&t)
@@ -206,6 +219,7 @@ func (a *Answers) haext() string {
 	if len(same) > 0 {
 		t.explained("same "+strings.Join(same, " "), "warn if this differs between the nodes; ha_propagate copies it")
 	}
+	a.encryption(&t)
 	a.alerts(&t)
 	if len(a.Devices) > 0 {
 		t.explained("stonith_delay 5s", "the standby waits before fencing, so the active node wins a fencing race")

@@ -33,7 +33,7 @@ var answerOptions = []struct {
 	{getopt.Row{Name: "service", Value: "NAME", Help: "a systemd unit or resource script; repeat in start order"}, (*setup.Answers).AddService},
 	{getopt.Row{Name: "drbd", Value: "DISK[:MOUNT]", Help: "mirror DISK and mount it on the data directory MOUNT"}, (*setup.Answers).SetDisk},
 	{getopt.Row{Name: "replication", Value: "NAME=ADDRESS", Help: "a node's address on the replication link"}, (*setup.Answers).SetReplication},
-	{getopt.Row{Name: "encrypt", Value: "yes|no", Help: "encrypt replication (default: if drbdd supports it)"}, (*setup.Answers).SetEncrypt},
+	{getopt.Row{Name: "encrypt", Value: "yes|no", Help: "encrypt heartbeats and replication (default: yes)"}, (*setup.Answers).SetEncrypt},
 	{getopt.Row{Name: "gateway", Value: "ADDRESS", Help: "the router that the active node must reach, or none"}, (*setup.Answers).SetGateway},
 	{getopt.Row{Name: "fence", Value: "DEVICE", Help: "a fence device, as NODE=AGENT:NAME=VALUE,..."}, (*setup.Answers).AddDevice},
 	{getopt.Row{Name: "witness", Value: "HOST", Help: "a third host that acts as a tie-breaker"}, (*setup.Answers).SetWitness},

@@ -12,6 +12,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/internal/resolve"
+	"example.org/classicha.git/heartbeatd/internal/seal"
 	"example.org/classicha.git/heartbeatd/message"
 	"example.org/classicha.git/heartbeatd/quorum"
 )
@@ -28,6 +29,9 @@ type Client struct {
 	mu    sync.Mutex // guards the rest
 	keys  *message.Keys
 	asker quorum.Asker
+
+	keyring *seal.Keyring
+	link    seal.WitnessLink
 
 	send chan quorum.Request
 	conn net.PacketConn
@@ -56,11 +60,15 @@ func Dial(addr, cluster, node string, run uint64, keys *message.Keys, said func(
 		return nil, err
 	}
 	return &Client{host: host, port: uint16(port), cluster: cluster, nonce: hex(rand.Uint64()), said: said, names: resolve.Default,
-		keys: keys, conn: conn, asker: quorum.Asker{Node: node, Run: run}, send: make(chan quorum.Request, 1)}, nil
+		keys: keys, keyring: seal.NewKeyring(keys), conn: conn, asker: quorum.Asker{Node: node, Run: run}, send: make(chan quorum.Request, 1)}, nil
 }
 
 // SetKeys replaces authkeys.
-func (c *Client) SetKeys(k *message.Keys) { c.mu.Lock(); c.keys = k; c.mu.Unlock() }
+func (c *Client) SetKeys(k *message.Keys) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.keys, c.keyring = k, seal.NewKeyring(k)
+}
 
 // Ask puts a question; the one before it is over.
 func (c *Client) Ask(id uint64, do quorum.Op) { c.AskAs(id, do, "") }
@@ -124,10 +132,12 @@ func (c *Client) sendToAll(r quorum.Request) bool {
 		return false
 	}
 	c.mu.Lock()
-	frame := appendAsk(c.cluster, c.nonce, r, c.keys)
+	frames := c.forms(appendAsk(c.cluster, c.nonce, r, c.keys))
 	c.mu.Unlock()
 	for _, a := range addrs {
-		_, _ = c.conn.WriteTo(frame, net.UDPAddrFromAddrPort(netip.AddrPortFrom(a, c.port))) // The missing answer shows a failure.
+		for _, frame := range frames {
+			_, _ = c.conn.WriteTo(frame, net.UDPAddrFromAddrPort(netip.AddrPortFrom(a, c.port))) // The missing answer shows a failure.
+		}
 	}
 	return true
 }
@@ -159,10 +169,12 @@ func (c *Client) receive() {
 			continue
 		}
 		c.mu.Lock()
-		a, nonce, err := parseSay(buf[:n], c.keys)
+		frame, sealed := c.keyring.Open(buf[:n])
+		a, nonce, err := parseSay(frame, c.keys)
 		var id uint64
 		var again *quorum.Request
 		if err == nil && nonce == c.nonce {
+			c.link.Answered(sealed)
 			id, again = c.asker.Hear(a)
 		}
 		c.mu.Unlock()
@@ -180,7 +192,8 @@ func Reached(c *config.Config) bool {
 	if c.HA == nil || c.Keys == nil {
 		return true // something else is wrong
 	}
-	return Answers(c.Ext.Quorum.WitnessAddr(), c.HA.Cluster, c.HA.Node, c.Keys, 3*time.Second)
+	_, answered := look(c.Ext.Quorum.WitnessAddr(), c.HA.Cluster, c.HA.Node, c.Keys, c.Ext.Encrypt, 3*time.Second)
+	return answered
 }
 
 // DiskProblem is for --check: what the witness of a configuration says is wrong with its disk, or "".
@@ -188,17 +201,17 @@ func DiskProblem(c *config.Config) string {
 	if c.HA == nil || c.Keys == nil {
 		return ""
 	}
-	a, _ := look(c.Ext.Quorum.WitnessAddr(), c.HA.Cluster, c.HA.Node, c.Keys, 3*time.Second)
+	a, _ := look(c.Ext.Quorum.WitnessAddr(), c.HA.Cluster, c.HA.Node, c.Keys, c.Ext.Encrypt, 3*time.Second)
 	return a.Disk
 }
 
 // Answers asks once whether a witness is there.
 func Answers(addr, cluster, node string, keys *message.Keys, limit time.Duration) bool {
-	_, answered := look(addr, cluster, node, keys, limit)
+	_, answered := look(addr, cluster, node, keys, seal.No, limit)
 	return answered
 }
 
-func look(addr, cluster, node string, keys *message.Keys, limit time.Duration) (a quorum.Answer, answered bool) {
+func look(addr, cluster, node string, keys *message.Keys, mode seal.Mode, limit time.Duration) (a quorum.Answer, answered bool) {
 	heard := make(chan quorum.Answer, 1)
 	c, err := Dial(addr, cluster, node+" (hb_check)", uint64(time.Now().UnixNano()), keys, func(_ uint64, a quorum.Answer) {
 		select {
@@ -214,6 +227,10 @@ func look(addr, cluster, node string, keys *message.Keys, limit time.Duration) (
 	go func() { c.Run(ctx); close(over) }()
 	defer func() { stop(); <-over }()
 	for id := uint64(1); id <= 3; id++ {
+		c.SetEncrypt(mode)
+		if id == 1 && mode.On() {
+			c.SetEncrypt(seal.Require) // A witness that can decrypt gets no clear text.
+		}
 		c.Ask(id, quorum.Look)
 		select {
 		case a = <-heard:

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/internal/seal"
 	"example.org/classicha.git/heartbeatd/message"
 	"example.org/classicha.git/heartbeatd/quorum"
 	"example.org/classicha.git/internal/hlog"
@@ -39,6 +40,8 @@ type cluster struct {
 	stamp time.Time // of authkeys
 	store store
 	disk  string // the problem of the disk that was logged last
+
+	keyring *seal.Keyring // of keys
 }
 
 const (
@@ -93,13 +96,8 @@ func hostOf(addr net.Addr) string {
 
 // answer does what a packet from the address from asks for.
 func (s *Server) answer(frame []byte, from string) (answer []byte, name string, err error) {
-	m, _, err := message.Parse(frame, nil) // only to know whose keys to take
-	if err != nil {
-		return nil, "", errWire
-	}
-	name = m.Get("cluster")
-	if m.Get("t") != typeAsk {
-		return nil, "", errNotForUs
+	if name, err = clusterOf(frame); err != nil {
+		return nil, "", err
 	}
 	if !plain(name) {
 		return nil, "", errWire
@@ -108,6 +106,7 @@ func (s *Server) answer(frame []byte, from string) (answer []byte, name string, 
 	if err != nil {
 		return nil, name, err
 	}
+	frame, sealed := c.keyring.Open(frame)
 	r, nonce, err := parseAsk(frame, c.keys)
 	if err != nil {
 		return nil, name, fmt.Errorf("cluster %s: the request is not signed with the secret in %s", name, s.authkeys(name))
@@ -124,7 +123,11 @@ func (s *Server) answer(frame []byte, from string) (answer []byte, name string, 
 	c.store.save(c.baton.Holder)
 	a.Disk = c.store.trouble()
 	s.logChanges(name, c, was, waited, a.Disk)
-	return appendSay(nonce, a, c.keys), name, nil
+	answer = appendSay(nonce, a, c.keys)
+	if sealed {
+		answer = encrypt(c.keyring, "", answer)
+	}
+	return answer, name, nil
 }
 
 func (s *Server) logChanges(name string, c *cluster, was string, waited bool, disk string) {
@@ -197,7 +200,7 @@ func (s *Server) cluster(name string) (*cluster, error) {
 		s.clusters[name] = c
 	}
 	if read.keys != nil {
-		c.keys, c.stamp = read.keys, read.stamp
+		c.keys, c.keyring, c.stamp = read.keys, seal.NewKeyring(read.keys), read.stamp
 	}
 	return c, nil
 }

@@ -17,7 +17,7 @@ var pure = []string{
 	"heartbeatd/cluster/internal/member",
 	"heartbeatd/cluster", "heartbeatd/message", "heartbeatd/config", "heartbeatd/config/check", "heartbeatd/monitor", "heartbeatd/metrics", "heartbeatd/fence", "heartbeatd/outdate", "heartbeatd/quorum", "heartbeatd/rehearse", "heartbeatd/timeline", "heartbeatd/setup", "heartbeatd/convert", "heartbeatd/ipaddr", "heartbeatd/internal/vip",
 	"heartbeatd/internal/health", "heartbeatd/internal/manifest", "heartbeatd/internal/bringup/plan", "heartbeatd/internal/services", "heartbeatd/internal/published",
-	"heartbeatd/internal/announce", "heartbeatd/internal/announce/tsigkey",
+	"heartbeatd/internal/announce", "heartbeatd/internal/announce/tsigkey", "heartbeatd/internal/seal",
 	"heartbeatd/cluster/internal/transport",
 	"heartbeatd/cluster/internal/apiclient", "heartbeatd/cluster/internal/carrier", "heartbeatd/cluster/internal/clone",
 	"heartbeatd/cluster/internal/failedops", "heartbeatd/cluster/internal/filecompare", "heartbeatd/cluster/internal/ipfail",
@@ -35,6 +35,7 @@ func init() {
 	for _, p := range []string{
 		"bufio", "bytes", "cmp", "compress/bzip2", "compress/zlib", "container/heap", "crypto/hmac", "crypto/md5",
 		"crypto/sha1", "crypto/sha256", "crypto/sha512", "crypto/subtle", "encoding/base64", "encoding/binary", "encoding/hex", "encoding/json",
+		"crypto/cipher", "crypto/hkdf", "golang.org/x/crypto/chacha20poly1305",
 		"errors", "fmt", "hash", "hash/crc32", "io", "io/fs", "iter", "maps", "math", "math/bits", "net/netip", "net/url", "path",
 		"regexp", "slices", "sort", "strconv", "strings", "text/tabwriter", "time", "unicode", "unicode/utf16", "unicode/utf8",
 	} {

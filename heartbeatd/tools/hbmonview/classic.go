@@ -164,6 +164,9 @@ func (c *classic) state(g cluster.GroupView, resource string) string {
 func (c *classic) ours() {
 	c.line("")
 	if l := mediaStates(c.v); len(l) > 0 {
+		if c.v.Encryption != nil {
+			l = append(l, "("+encryptionWord(c.v)+")")
+		}
 		c.line("Links:   %s", strings.Join(l, "  "))
 	}
 	for _, n := range c.v.Nodes {

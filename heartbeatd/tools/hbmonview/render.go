@@ -42,6 +42,13 @@ func Render(v cluster.View, o Options) []screen.Line {
 	return out
 }
 
+func encryptionWord(v cluster.View) string {
+	if v.Encrypted() {
+		return "encrypted"
+	}
+	return "not encrypted"
+}
+
 func words(text string) []screen.Line {
 	var out []screen.Line
 	for _, w := range strings.Fields(text) {
@@ -100,6 +107,9 @@ func state(v cluster.View, o Options) []screen.Line {
 		if q.Witness != nil {
 			add("Witness", witness(q.Witness), screen.Plain)
 		}
+	}
+	if v.Encryption != nil {
+		add("Heartbeats", encryptionWord(v), screen.Plain)
 	}
 	add("Keepalive", seconds(v.KeepaliveMS), screen.Plain)
 	add("Deadtime", seconds(v.DeadtimeMS), screen.Plain)

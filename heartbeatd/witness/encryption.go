@@ -1,0 +1,65 @@
+package witness
+
+import (
+	"crypto/rand"
+
+	"example.org/classicha.git/heartbeatd/internal/seal"
+	"example.org/classicha.git/heartbeatd/message"
+)
+
+func encrypt(keyring *seal.Keyring, cluster string, frame []byte) []byte {
+	var nonce seal.Nonce
+	_, _ = rand.Read(nonce[:]) // It never returns an error.
+	return keyring.Seal(nonce, cluster, frame)
+}
+
+// clusterOf returns the name of the cluster whose keys a request needs. The name is not authenticated.
+func clusterOf(frame []byte) (string, error) {
+	if seal.IsSealed(frame) {
+		if name := seal.Cluster(frame); name != "" {
+			return name, nil
+		}
+		return "", errNotForUs
+	}
+	m, _, err := message.Parse(frame, nil)
+	if err != nil {
+		return "", errWire
+	}
+	if m.Get("t") != typeAsk {
+		return "", errNotForUs
+	}
+	return m.Get("cluster"), nil
+}
+
+// SetEncrypt sets the value of the encrypt directive for the following requests.
+func (c *Client) SetEncrypt(mode seal.Mode) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.link.Mode = mode
+}
+
+// Decrypts reports whether the witness has recently answered an encrypted request.
+func (c *Client) Decrypts() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.link.Confirmed()
+}
+
+// ClearOnly reports whether encryption is wanted, but the witness answers only clear text.
+func (c *Client) ClearOnly() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.link.ClearOnly()
+}
+
+// forms returns the datagrams to send for a request. The caller holds the mutex.
+func (c *Client) forms(frame []byte) (datagrams [][]byte) {
+	sealed, clearText := c.link.Request()
+	if sealed {
+		datagrams = append(datagrams, encrypt(c.keyring, c.cluster, frame))
+	}
+	if clearText {
+		datagrams = append(datagrams, frame)
+	}
+	return datagrams
+}
