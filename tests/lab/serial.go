@@ -17,6 +17,7 @@ type Line struct {
 	ends    [2]lineEnd
 	cut     atomic.Bool
 	carried [2]atomic.Uint64 // bytes that came out at end i
+	capture atomic.Pointer[Capture]
 	wg      sync.WaitGroup
 }
 
@@ -104,6 +105,9 @@ func (l *Line) Inject(end int, b []byte) error {
 	_ = e.pty.SetWriteDeadline(time.Now().Add(50 * time.Millisecond))
 	n, err := e.pty.Write(b)
 	l.carried[end].Add(uint64(n))
+	if c := l.capture.Load(); c != nil {
+		c.addSerial(e, b)
+	}
 	if errors.Is(err, os.ErrDeadlineExceeded) {
 		return nil
 	}
