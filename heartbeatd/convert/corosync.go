@@ -47,7 +47,7 @@ func (r *corosync) read(lines []filetext.Line) {
 // corosyncKnown are the settings of each section that are converted, or that only tune Corosync's own protocol and logs.
 var corosyncKnown = map[string]valueTable{
 	"": {"compatibility": ""},
-	"totem": {"version": "", "cluster_name": "", "cluster_uuid": "", "config_version": "", "token": "", "transport": "knet udp udpu", "crypto_cipher": "",
+	"totem": {"version": "", "cluster_name": "", "cluster_uuid": "", "config_version": "", "token": "", "transport": "knet udp udpu", "crypto_cipher": "none aes128 aes192 aes256 3des",
 		"crypto_hash": "", "crypto_model": "", "secauth": yes + " " + no, "keyfile": "", "ip_version": "", "link_mode": "", "rrp_mode": "", "threads": "", "join": "", "consensus": "",
 		"max_messages": "", "vsftype": "none", "clear_node_high_bit": "", "token_retransmits_before_loss_const": "", "netmtu": "", "nodeid": "", "window_size": ""},
 	"totem.interface": {"ringnumber": "", "linknumber": "", "bindnetaddr": "", "mcastaddr": "", "mcastport": "", "broadcast": "", "ttl": "1",
