@@ -2,6 +2,7 @@ package lab
 
 import (
 	"bytes"
+	"encoding/binary"
 	"slices"
 	"sync"
 )
@@ -45,6 +46,16 @@ func (c *Capture) addSerial(end *lineEnd, b []byte) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.serial[end] = append(c.serial[end], b...)
+}
+
+// DiscardAnswers removes the frames recorded so far that a service has sent from this TCP port over IPv4.
+func (c *Capture) DiscardAnswers(port uint16) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.frames = slices.DeleteFunc(c.frames, func(f Frame) bool {
+		isTCP := len(f) >= 54 && binary.BigEndian.Uint16(f[12:]) == 0x0800 && f[23] == 6
+		return isTCP && binary.BigEndian.Uint16(f[14+int(f[14]&15)*4:]) == port
+	})
 }
 
 // Contains reports whether the text has crossed any link.

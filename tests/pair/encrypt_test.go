@@ -88,6 +88,8 @@ func (c *cluster) expectReadable(active *rig.Node, want bool) {
 		active.Do("sh", "-c", "echo "+marker+" | dd of="+mount+"/marker conv=fsync; sleep 0.1")
 		return len(capture.Heartbeats()) >= 10
 	})
+	capture.Close()
+	capture.DiscardAnswers(6379) // Redis tells the client its node's name on each new connection.
 	for _, text := range []string{marker, "serv-a", "serv-b"} {
 		if capture.Contains(text) != want {
 			c.t.Errorf("%q is readable on the links: %v", text, !want)
