@@ -22,6 +22,7 @@ type writing struct {
 	next      int          // the first that is not written
 	moreReady bool         // another batch follows at once
 	patient   bool         // wait until there is room
+	broken    bool         // a batch was abandoned, perhaps within a packet or a TLS record, so nothing may follow
 	n         int
 	no        syscall.Errno
 	hdr       unix.Msghdr
@@ -32,6 +33,10 @@ type writing struct {
 // write sends a batch and finishes its items as they go. It tells whether something is
 // left: only if it may not block. A batch that fails is released.
 func (q *sender) write(b *batch, block bool) (left bool) {
+	if q.broken {
+		q.drop(b)
+		return false
+	}
 	if b.sums && b.done == 0 {
 		b.addSums()
 	}
@@ -39,6 +44,7 @@ func (q *sender) write(b *batch, block bool) (left bool) {
 		if errors.Is(err, unix.EAGAIN) {
 			return true
 		}
+		q.broken = true
 		q.failed(err)
 		q.drop(b)
 	}
