@@ -95,6 +95,9 @@ func (c *Connector) run() {
 // attempt runs one machine to its end, and Up if that is a success.
 func (c *Connector) attempt() meet.Action {
 	mc, err := c.cfg.meeting()
+	if err == nil {
+		err = c.cfg.checkKeys()
+	}
 	if err != nil {
 		c.cfg.Log(Err, err.Error())
 		return meet.Retry{Reason: err.Error()}

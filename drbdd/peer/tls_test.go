@@ -5,6 +5,7 @@ import (
 	"context"
 	"io"
 	"net"
+	"os"
 	"os/exec"
 	"strings"
 	"sync"
@@ -77,7 +78,7 @@ func TestTLSMismatchesAreExplainedAndRetried(t *testing.T) {
 		"expired": {func(a, b *Config) {
 			a.TLS, b.TLS = certifiedKeys(ca, "a", "b"), certifiedKeys(ca, "b", "a")
 			b.TLS.Files = ca.Issue("b", keystest.ExpiresIn(-time.Hour))
-		}, "", "expired on"}, // b may close the sockets before a has begun its handshake.,
+		}, "", "expired on"}, // b does not contact a.
 		"untrusted": {func(a, b *Config) {
 			a.TLS, b.TLS = certifiedKeys(ca, "a", "b"), certifiedKeys(keystest.NewAuthority(t), "b", "a")
 			b.TLS.Files.Trust = a.TLS.Files.Trust
@@ -245,4 +246,19 @@ func exchangeWithOpenSSL(t *testing.T, h *tlsHandshake, in io.Writer, out *bufio
 		h.stream.in.Received(n)
 	}
 	exchange()
+}
+
+// DRBD 9 can become StandAlone after a failed handshake, so a host whose own keys are unusable must not begin one.
+func TestTLSUnusableKeysAreReportedWithoutAPeer(t *testing.T) {
+	ca := keystest.NewAuthority(t)
+	a, b := two(t, func(a, b *Config) { a.TLS, b.TLS = certifiedKeys(ca, "a", "b"), certifiedKeys(ca, "b", "a") })
+	if err := os.Chmod(a.cfg.TLS.Files.Key, 0o644); err != nil {
+		t.Fatal(err)
+	}
+	a.dial()
+	a.awaitLog("other users have access to the TLS key")
+	if err := os.Chmod(a.cfg.TLS.Files.Key, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	up(t, a, b)
 }

@@ -67,6 +67,18 @@ type tlsHandshake struct {
 	err      error
 }
 
+// checkKeys keeps a host whose own keys are unusable away from its peer. A failed handshake can leave DRBD 9 StandAlone,
+// and the pair would then stay disconnected after the keys have been fixed.
+func (c *Config) checkKeys() error {
+	if c.TLS == nil {
+		return nil
+	}
+	if _, err := c.TLS.Load(time.Now()); err != nil {
+		return fmt.Errorf("cannot connect with TLS: %w", err)
+	}
+	return nil
+}
+
 // secure runs both handshakes at the same time, as DRBD 9 does. It returns early if ctx ends.
 func secure(ctx context.Context, c tlskeys.Config, data, meta *tlsHandshake) error {
 	keys, err := c.Load(time.Now()) // The files are read each time, so that a renewed certificate needs no restart.
