@@ -18,7 +18,8 @@
 //	INTEROP_KERNEL=1           run at all
 //	INTEROP_KERNEL_ACCEL       kvm or tcg; without it KVM is tried
 //	INTEROP_KERNEL_PACKAGE     another kernel package of Debian
-//	INTEROP_KERNEL_NINE=DIR    the peer is a DRBD 9, whose modules for that kernel are there
+//	INTEROP_KERNEL_NINE=DIR    the peer is a DRBD 9, whose modules for that kernel are there; with tlshd and
+//	                           a drbdsetup that knows --tls in DIR, and Linux 6.5 or later, TLS is tested too
 //	INTEROP_KERNEL_RELEASE     of Debian, whose kernel the tests of ublk have (trixie); trixie-backports has a newer one
 //	INTEROP_KERNEL_DRBDD       test this program instead of building it
 //	INTEROP_KERNEL_KEEP=DIR    keep logs and, with tcpdump, the packets of each test

@@ -26,6 +26,7 @@ type ours struct {
 	fuse bool   // a device in place of an export
 	at   int    // the minor that is written and read
 	img  string
+	args []string // further options of the daemon
 	cmd  *exec.Cmd
 	done chan struct{}
 }
@@ -48,6 +49,7 @@ func (o *ours) start(t *testing.T) {
 	}
 	o.cmd = exec.Command("nice", "-n", "5", lab.drbdd, "--run-dir="+d, "--socket="+d+"/ctl", "--proc-file="+d+"/proc", "--dev-dir="+d+"/dev",
 		"--front-end="+front, "--helper=none", "--logfile="+d+"/log", "--mlock=no")
+	o.cmd.Args = append(o.cmd.Args, o.args...)
 	o.cmd.Env = append(os.Environ(), "HA_EMERGENCY=log")
 	stderr, err := os.OpenFile(filepath.Join(d, "stderr"), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o644)
 	if err != nil {

@@ -102,6 +102,7 @@ type options struct {
 	// Of one side only.
 	netOurs, netKernel   []string
 	diskOurs, diskKernel []string
+	daemon               []string // of drbdd itself
 }
 
 // common options: limits that an emulated machine keeps, resyncs without a brake.
@@ -151,7 +152,7 @@ func (w *world) bare(t *testing.T, opt options) *pair {
 		t.Fatal(err)
 	}
 	p := &pair{t: t, w: w, opt: opt}
-	p.o = &ours{net: w.net, dir: dir, img: filepath.Join(dir, "disk")}
+	p.o = &ours{net: w.net, dir: dir, img: filepath.Join(dir, "disk"), args: opt.daemon}
 	p.k = &theirs{m: w.m, n: w.next, img: w.files[w.next], nine: &nine{}}
 	w.next++
 	if st, err := os.Stat(w.m.Console()); err == nil {

@@ -42,10 +42,15 @@ func operation(q talk.Request) (r talk.Reply, err error) {
 		return r, nil
 	case talk.OpRun:
 		return run(q)
+	case talk.OpStart:
+		return r, startDaemon(q.Args)
 	case talk.OpCat:
 		b, err := os.ReadFile(q.Path)
 		return talk.Reply{Out: string(b)}, err
 	case talk.OpPut:
+		if err := os.MkdirAll(filepath.Dir(q.Path), 0o755); err != nil {
+			return r, err
+		}
 		return r, os.WriteFile(q.Path, []byte(q.Args[0]), 0o644)
 	case talk.OpHelpers:
 		return helpers()
@@ -196,4 +201,11 @@ func helpers() (r talk.Reply, err error) {
 		r.Out += string(b)
 	}
 	return r, err
+}
+
+// startDaemon starts a program that runs until the machine ends.
+func startDaemon(args []string) error {
+	cmd := exec.Command(args[0], args[1:]...)
+	cmd.Stdout, cmd.Stderr = os.Stdout, os.Stderr
+	return cmd.Start()
 }

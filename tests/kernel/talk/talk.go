@@ -33,6 +33,7 @@ type Request struct {
 const (
 	OpPing    = "ping"
 	OpRun     = "run"     // a program; Out is what it printed, Code its exit code
+	OpStart   = "start"   // a program that keeps running; it prints to the console
 	OpCat     = "cat"     // a file
 	OpPut     = "put"     // Args[0] becomes the content of a file
 	OpWrite   = "write"   // Fill(Seed) to a device, direct, in pieces of Size
