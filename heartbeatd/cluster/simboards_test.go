@@ -56,7 +56,7 @@ func (w *simWorld) resets(n *simNode, target string) (hit *simNode, lies bool) {
 		w.fail("H3: %s resets itself instead of %s", n.name, target)
 	case hit.name != target:
 		w.fail("H3: %s resets %s instead of %s", n.name, hit.name, target)
-	case p.status != StatusDead && !w.except(exceptions{restartedWithoutReport: p.doubt.classes != HoldNone}):
+	case p.status != StatusDead:
 		w.fail("H3: %s resets %s, which it hears", n.name, target)
 	}
 	n.used[hit.i] = ladder[0]

@@ -185,5 +185,7 @@ func (w *simWorld) stopHasFailed(g int) bool { return w.except(exceptions{failed
 
 // waitsForPerson: a stop of the group has failed, and a node shows that. It cannot know that nothing of it runs.
 func (w *simWorld) waitsForPerson(g int) bool {
-	return w.stuck[g] && slices.ContainsFunc(w.nodes, func(n *simNode) bool { return n.core != nil && n.core.here[g].state == GroupStuck })
+	return w.stuck[g] && slices.ContainsFunc(w.nodes, func(n *simNode) bool {
+		return n.core != nil && n.inputs.hasFailed(Release, g) && n.core.here[g].state == GroupStuck
+	})
 }

@@ -183,7 +183,8 @@ func (w *simWorld) mirrors(connection string) {
 // it is, can find it out.
 func (w *simWorld) toldLie(n, target *simNode) {
 	w.liedAbout[target.i] = true
-	if p := n.core.byName[target.name]; !w.except(exceptions{lieNotDetectable: !p.HasGeneration() || !n.core.fencePending(p)}) {
+	_, heard := n.inputs.heard[target.name]
+	if p := n.core.byName[target.name]; !w.except(exceptions{lieNotDetectable: !heard || !n.core.fencePending(p)}) {
 		w.lied[[2]int{n.i, target.i}] = w.Now()
 	}
 }

@@ -23,7 +23,6 @@ const (
 	splitBrainWithoutFencing exception = "splitBrainWithoutFencing"
 	fenceDeviceLied          exception = "fenceDeviceLied"
 	peerStopsItself          exception = "peerStopsItself"
-	restartedWithoutReport   exception = "restartedWithoutReport"
 	lossyNetwork             exception = "lossyNetwork"
 	recentOutage             exception = "recentOutage"
 	peerDidNotHearUs         exception = "peerDidNotHearUs"
@@ -67,7 +66,6 @@ const (
 	justResumed            exception = "justResumed"
 	staleMaintenanceRecord exception = "staleMaintenanceRecord"
 	restartNotHeard        exception = "restartNotHeard"
-	lostAgain              exception = "lostAgain"
 )
 
 // These exceptions are under the heading "Alerts".

@@ -93,7 +93,8 @@ func (m *simMaintenance) powerOff() {
 }
 
 func (m *simMaintenance) check(n *simNode, does string) {
-	if m.On() && n.core != nil && !n.w.except(exceptions{shutdownInMaintenance: n.core.shutdown.phase != running}) {
+	mayStop := does == Release.String() && (n.inputs.stopRequested || n.w.quorum != nil)
+	if m.On() && n.core != nil && !n.w.except(exceptions{shutdownInMaintenance: mayStop && n.core.shutdown.phase != running}) {
 		n.w.fail("M4: %s is in maintenance: %s", n.name, does)
 	}
 }

@@ -289,9 +289,8 @@ func (n *simNode) toWitness(name string, r quorum.Request) {
 
 // checkFence: a node that returns from a reset is not reset for having been away.
 func (n *simNode) checkFence(t *simNode) {
-	p := n.core.peers[t.i]
 	justStarted := t.core != nil && n.w.Now()-t.began < 2*n.w.base.Keepalive
-	if n.w.quorum != nil && justStarted && !n.w.except(exceptions{restartNotHeard: p.Generation() != t.gen, lostAgain: p.declaredGen == t.gen}) {
+	if n.w.quorum != nil && justStarted && !n.w.except(exceptions{restartNotHeard: n.inputs.heard[t.name].generation != t.gen}) {
 		n.w.fail("Q3: %s resets %s, which has just started again", n.name, t.name)
 	}
 }

@@ -98,6 +98,7 @@ type simNode struct {
 	downAt time.Duration     // when the power went last
 	inbox  []func()
 	tick   *sim.Timer
+	inputs simInputs
 
 	active    []bool          // group g is or may be active on this machine
 	crashed   []bool          // was active when the power went, nobody made sure it is gone
@@ -256,6 +257,7 @@ func (n *simNode) startWith(saved Saved, again bool) {
 		w.alerts.knows(n, dead)
 	}
 	n.placementBegins(saved)
+	n.inputs.restart(c.Groups, saved)
 	n.core, n.began = New(c, w.Uint64(), saved), w.Now()
 	n.core.broken, n.core.parse = w.mutation, w.reader.parse
 	core := n.core
@@ -296,6 +298,7 @@ func (n *simNode) step(ev Event) {
 		panic(fmt.Sprintf("seed %d: %s spins: now %s next %s", n.w.seed, n.name, n.core.now, n.core.Next()))
 	}
 	now := n.clock.Read(n.w.Now())
+	n.inputs.record(n, ev)
 	acts := append(make([]Action, 0, 8), n.core.Step(now, ev)...) // what they cause may step the core again
 	n.hashActions(now, acts)
 	n.w.alerts.learns(n)
@@ -420,6 +423,7 @@ func (n *simNode) carryOut(a Action) {
 	case MaintainDone:
 		n.maintained(a)
 	case Run:
+		n.inputs.job = a
 		n.maint.check(n, a.Kind.String())
 		switch a.Kind {
 		case Acquire:
@@ -477,7 +481,7 @@ func (n *simNode) carryOut(a Action) {
 	case Reexec:
 		for g := range n.core.here {
 			s := n.core.here[g].state
-			if s == GroupFailed {
+			if n.inputs.hasFailed(Acquire, g) && s == GroupFailed {
 				w.byHandStopped[g] = true // the log says how to start it
 			}
 		}

@@ -192,7 +192,7 @@ func (v *volume) checkFenced(n *node) {
 	case w.except(forcedPromotion, x.Role == wire.Primary && p.forcing > 0):
 	case w.except(provisionalSource, x.Role != wire.Primary && x.Conn == wire.WFBitMapS && n.vol(v.nr).Conn < wire.Connected):
 	case w.except(partlyForced, v.forced[p.i] && v.lin[p.i].br == nil):
-	case w.except(outdatedOnDisk, err == nil && !sb.Flags.Has(metadata.WasUpToDate)):
+	case w.except(outdatedOnDisk, p.askedToLeave() && err == nil && !sb.Flags.Has(metadata.WasUpToDate)):
 	default:
 		w.fail("D1", "%s vol %d: a write was acknowledged without %s, which is %s and was not fenced", n, v.nr, p, x.Disk)
 	}

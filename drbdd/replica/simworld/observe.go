@@ -41,6 +41,7 @@ func (n *node) observe() {
 		v, old := w.vols[x.Vol], n.seen[x.Vol]
 		now := seen{x.Conn, x.Disk, x.Pdsk, x.Role}
 		n.seen[x.Vol] = now
+		v.history[n.i].record(now)
 		if x.Role == wire.Primary && x.Peer == wire.Primary && !w.p.net.TwoPrimaries {
 			w.fail("D5", "%s vol %d: Primary/Primary", n, v.nr)
 		}
@@ -53,7 +54,7 @@ func (n *node) observe() {
 		if x.Role == wire.Primary && x.Conn < wire.Connected {
 			v.alone[n.i] = true
 		}
-		v.wentOn[n.i] = v.wentOn[n.i] || v.alone[n.i] || x.Disk == wire.UpToDate && x.UUIDs.Bitmap != 0
+		v.wentOn[n.i] = v.wentOn[n.i] || v.alone[n.i] || v.history[n.i].wasAhead && x.Disk == wire.UpToDate && x.UUIDs.Bitmap != 0
 		if now == old {
 			continue
 		}
@@ -109,7 +110,8 @@ func (v *volume) followSync(n *node, old, now seen) {
 		}
 		// A Primary that works with the peer's disk attaches one that is of no use.
 		useless := old.disk == wire.Negotiating && old.pdsk == wire.UpToDate && !n.vols[v.nr].meta.flags.Has(metadata.Consistent)
-		v.lin[n.i].spent = v.lin[n.i].spent || v.w.except(inconsistentTarget, useless)
+		damaged := v.history[n.i].wasInconsistent || n.vols[v.nr].disk.everFailed
+		v.lin[n.i].spent = v.lin[n.i].spent || v.w.except(inconsistentTarget, damaged && useless)
 		v.becameTarget(n, now.conn, was)
 	}
 	if now.conn == wire.WFBitMapS && old.disk == wire.Outdated && n.app != nil {
@@ -179,7 +181,8 @@ func (v *volume) becameTarget(n *node, c wire.ConnState, was wire.DiskState) {
 	}
 	if x, y := n.vol(v.nr), n.peer().vol(v.nr); w.p.net.Protocol != 'C' && w.tenureNode == n && n.app == nil && y != nil {
 		// The last Primary gives up what it had not sent: its disk has errors, or the peer's has begun a generation.
-		v.orphan = v.orphan || was == wire.Inconsistent || y.UUIDs.Bitmap != 0 && y.UUIDs.Bitmap&^1 == x.UUIDs.Current&^1
+		peerServed := v.history[1-n.i].wasPrimary || v.history[n.i].lostAsPrimary
+		v.orphan = v.orphan || was == wire.Inconsistent || peerServed && y.UUIDs.Bitmap != 0 && y.UUIDs.Bitmap&^1 == x.UUIDs.Current&^1
 	}
 	if t.current && same {
 		t.fell = w.next() // until it is written to, it may as well be the source next time
@@ -208,7 +211,7 @@ func (v *volume) mayOverwriteNewest(n *node, was wire.DiskState) bool {
 		w.except(splitBrainPolicy, w.p.policies() && sourceHasData && bothWentOn) ||
 		w.except(inconsistentTarget, was == wire.Inconsistent && (idle || neverWritten)) ||
 		async && w.except(asyncUnnoticedSplit, w.unruly && unnoticed) ||
-		async && w.except(asyncLostDisk, was == wire.Outdated && n.app == nil && sameUUID)
+		async && w.except(asyncLostDisk, v.history[n.i].lostAsPrimary && was == wire.Outdated && n.app == nil && sameUUID)
 }
 
 // nothingAcknowledgedSince reports whether no write was acknowledged in the history of the target t since the source s left it.
@@ -297,6 +300,7 @@ func (v *volume) pairing() {
 	}
 	v.paired = true
 	v.alone, v.wentOn = [2]bool{}, [2]bool{}
+	v.history = [2]diskHistory{}
 	l := &v.lin
 	from := 0
 	switch {

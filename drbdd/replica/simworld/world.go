@@ -82,6 +82,7 @@ type volume struct {
 	inVain     [2]bool   // see waitsInVain
 	synced     [2]bool   // has ended a resync as its target, of which the source has not heard
 	based      bool      // D3 counts: they were equal once
+	history    [2]diskHistory
 	followers  [2]follower
 	flushes    []flushed // since both were in sync, in the order of their ends
 }

@@ -1,0 +1,79 @@
+package cluster
+
+import (
+	"slices"
+	"time"
+)
+
+// simInputs records what the simulator has delivered to one incarnation of a daemon. The checkers take their exceptions
+// from it, so that a core with a wrong belief cannot excuse itself.
+type simInputs struct {
+	stopRequested bool
+	job           Run                  // This is the last job that the daemon has started.
+	failed        map[int]JobKind      // The last start or stop of these groups has failed.
+	heard         map[string]simStatus // This is the newest status from each node.
+}
+
+// simStatus is what a node has announced on the wire.
+type simStatus struct {
+	generation, sequence uint64
+	deadtime             time.Duration
+}
+
+// restart begins the record of a new incarnation, which inherits the failed stops that are in its saved state.
+func (in *simInputs) restart(groups []Group, saved Saved) {
+	*in = simInputs{failed: map[int]JobKind{}, heard: map[string]simStatus{}}
+	for g, group := range groups {
+		if slices.ContainsFunc(saved.Stuck, func(s SavedStuck) bool { return s.Group == group.Key }) {
+			in.failed[g] = Release
+		}
+	}
+}
+
+func (in *simInputs) record(n *simNode, ev Event) {
+	switch ev := ev.(type) {
+	case Stop:
+		in.stopRequested = true
+	case Packet:
+		in.recordFrame(n, ev.Frame)
+	case JobDone:
+		if in.job.Kind != Acquire && in.job.Kind != Release {
+			return
+		}
+		for _, g := range in.job.Groups {
+			delete(in.failed, g)
+		}
+		for _, g := range ev.Failed {
+			in.failed[g] = in.job.Kind
+		}
+	}
+}
+
+// recordFrame notes the two messages that announce a generation: a status, and the answer to a replay challenge.
+func (in *simInputs) recordFrame(n *simNode, frame []byte) {
+	m, _, err := n.w.reader.parse(frame, n.w.keys)
+	if err != nil {
+		return
+	}
+	t := m.Get("t")
+	if t != "status" && (t != "respond-cstatus" || m.Get("dest") != n.name) {
+		return
+	}
+	generation, _ := hexField(m, "hg")
+	sequence, _ := hexField(m, "seq")
+	s := in.heard[m.Get("src")]
+	if generation > s.generation {
+		s = simStatus{generation: generation}
+	}
+	if t == "status" && generation == s.generation && sequence > s.sequence {
+		ms, _ := hexField(m, "dt")
+		s.sequence, s.deadtime = sequence, time.Duration(ms)*time.Millisecond
+	}
+	in.heard[m.Get("src")] = s
+}
+
+// hasFailed reports whether the last start or stop of group g was of this kind, and has failed.
+func (in *simInputs) hasFailed(kind JobKind, g int) bool {
+	last, failed := in.failed[g]
+	return failed && last == kind
+}
