@@ -9,6 +9,8 @@
 package control
 
 import (
+	"encoding/json"
+
 	"example.org/classicha.git/drbdd/replica"
 	"example.org/classicha.git/drbdd/wire"
 )
@@ -59,6 +61,8 @@ type Answer struct {
 	Helper *Helper `json:"helper,omitempty"`
 	Now    int64   `json:"now,omitempty"` // Unix nanoseconds of the daemon's clock
 	Last   bool    `json:"last,omitempty"`
+	// Data is the result of a command about snapshots.
+	Data json.RawMessage `json:"data,omitempty"`
 }
 
 // Helper tells of a handler that runs or ran.

@@ -28,7 +28,7 @@ func (s *Server) handle(ctx context.Context, q control.Request, reply func(contr
 	}
 	ctx, cancel := context.WithTimeout(ctx, control.Limit(q.Cmd))
 	defer cancel()
-	a := s.change(ctx, q)
+	a := s.execute(ctx, q, reply)
 	a.Now, a.Last = time.Now().UnixNano(), true
 	reply(a)
 }

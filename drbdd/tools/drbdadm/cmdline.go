@@ -45,6 +45,7 @@ const (
 	saveLetter  = 3 // split-brain --save
 	listLetter  = 4 // split-brain --list
 	nineLetter  = 5 // one of nineOptions
+	ownLetter   = 6 // see ownLong
 )
 
 // longOptions are the general ones, then those of drbdsetup, command by
@@ -74,7 +75,7 @@ func (t *tool) options(args []string) error {
 	if len(args) > 0 && t.refusesNine(args[0]) { // before its options, which are not known either
 		return exitUsage
 	}
-	p := getopt.New(t.prog, args, shortOptions, append(longOptions(), nineLong(args)...)...)
+	p := getopt.New(t.prog, args, shortOptions, slices.Concat(longOptions(), nineLong(args), ownLong(args))...)
 	p.Stderr = t.err
 	var given []getopt.Opt // those of drbdsetup
 	var wantVersion, wantHelp bool
@@ -113,7 +114,7 @@ func (t *tool) options(args []string) error {
 		case setupLetter:
 			given = append(given, o)
 			t.opts = append(t.opts, setupWord(o))
-		case nineLetter:
+		case nineLetter, ownLetter:
 			given = append(given, o)
 		case styleLetter:
 			given = append(given, o)
@@ -197,6 +198,10 @@ func (t *tool) words(words []string, dashes bool, given []getopt.Opt, wantHelp b
 	}
 	if c.name == "primary" {
 		t.opts = ofToday(t.opts)
+	}
+	t.given = given
+	if err := t.splitOperands(); err != nil {
+		return err
 	}
 	return t.foreign(given)
 }

@@ -39,6 +39,9 @@ type command struct {
 	group group
 	names names
 	scope scope
+	// operands, if not 0, is how many words may follow the command's only resource. usage names them in the help.
+	operands int
+	usage    string
 	// run is called for each target, all once with no target.
 	run func(*tool, target) (int, error)
 	all func(*tool) (int, error)

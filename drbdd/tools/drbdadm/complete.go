@@ -74,6 +74,8 @@ func (c *command) words() string {
 	switch {
 	case c.names == ignored:
 		return ""
+	case c.operands > 0:
+		return " RESOURCE"
 	case c.scope == whole:
 		return " all|RESOURCE..."
 	}

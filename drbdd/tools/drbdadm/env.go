@@ -27,6 +27,8 @@ type Env struct {
 	// StateDir has links from what was configured to its file; ProcFile the text of
 	// /proc/drbd, which the daemon writes.
 	StateDir, ProcFile string
+	// Socket is the control socket of the daemon.
+	Socket string
 	// Executable is our own program, "" if unknown: drbdsetup may lie beside it.
 	Executable string
 
@@ -69,7 +71,7 @@ func System() Env {
 	}
 	return Env{
 		Config: sysenv.System(), Pretending: os.Getenv(sysenv.NodeVariable) != "",
-		ConfigFiles: sysenv.MainFiles, StateDir: stateDir, ProcFile: procFile, Executable: self,
+		ConfigFiles: sysenv.MainFiles, StateDir: stateDir, ProcFile: procFile, Executable: self, Socket: control.Path(),
 		LookPath: exec.LookPath, NotSetuid: sysenv.NotSetuid, Readlink: os.Readlink, Start: startProcess, Status: askDaemon, SaveChanges: saveChanges,
 		IsTerminal: isTerminal, Width: width, Console: openConsole,
 		Random: rand.Uint64, PID: os.Getpid(), Note: control.HelperNote(),

@@ -8,6 +8,7 @@ import (
 
 	"example.org/classicha.git/drbdd/config"
 	"example.org/classicha.git/drbdd/config/sysenv"
+	"example.org/classicha.git/internal/getopt"
 )
 
 // tool is one call of drbdadm.
@@ -21,7 +22,9 @@ type tool struct {
 	// From the command line.
 	cmd                  *command
 	names                []string
-	opts                 []string // for drbdsetup
+	operands             []string     // after the resource, see command.operands
+	given                []getopt.Opt // options of the command
+	opts                 []string     // for drbdsetup
 	dry, stacked         bool
 	verbose              int
 	configFile, testFile string

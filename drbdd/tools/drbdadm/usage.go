@@ -18,7 +18,11 @@ func (t *tool) help(c *command, code exit, reason ...string) error {
 	if c != nil {
 		name = c.name
 	}
-	fmt.Fprintf(t.out, "\nUSAGE: %s %s [OPTION...] {all|RESOURCE...}\n\nGENERAL OPTIONS:\n", t.prog, name)
+	words := "{all|RESOURCE...}"
+	if c != nil && c.usage != "" {
+		words = "RESOURCE " + c.usage
+	}
+	_, _ = fmt.Fprintf(t.out, "\nUSAGE: %s %s [OPTION...] %s\n\nGENERAL OPTIONS:\n", t.prog, name, words)
 	for _, o := range generalOptions {
 		value, short := "", ""
 		if o.Arg == getopt.Required {
