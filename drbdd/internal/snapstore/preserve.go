@@ -1,0 +1,229 @@
+package snapstore
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+
+	"golang.org/x/sync/errgroup"
+)
+
+const (
+	// batchBytes and batchChunks limit what one flush covers.
+	batchBytes  = 8 << 20
+	batchChunks = 128
+	// readDepth limits the reads of old content that are in flight.
+	readDepth = 16
+)
+
+// NeedsCopy reports whether a write or discard of the range must wait for Preserve. It does not
+// allocate and never waits for I/O. It is false once the store has failed or is closed.
+func (s *Store) NeedsCopy(vol int, off, n int64) bool {
+	s.mu.RLock()
+	_, needed := s.index.firstNeeded(vol, off, off+n)
+	s.mu.RUnlock()
+	return needed && !s.ended.Load()
+}
+
+// SetHold selects what a full store does: fail with ErrFull, or drop its oldest snapshots, which
+// is the default. An open Reader does not prevent a drop.
+func (s *Store) SetHold(hold bool) { s.hold.Store(hold) }
+
+// request is the part of a Preserve call that no batch has covered yet.
+type request struct {
+	vol      int
+	off, end int64
+	done     chan error
+}
+
+// queue has at most one request for each blocked caller. The callers take turns to serve it.
+type queue struct {
+	turn    chan struct{}
+	mu      sync.Mutex
+	waiting []*request
+}
+
+func (q *queue) add(requests ...*request) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	q.waiting = append(q.waiting, requests...)
+}
+
+func (q *queue) next() *request {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if len(q.waiting) == 0 {
+		return nil
+	}
+	r := q.waiting[0]
+	q.waiting = q.waiting[1:]
+	return r
+}
+
+// Preserve returns when the old content of the range is durable in the store. Concurrent calls
+// share their flushes. After ErrFull the caller must not write the range. Any other error has
+// ended all snapshots, so the caller may write.
+func (s *Store) Preserve(vol int, off, n int64) error {
+	if !s.NeedsCopy(vol, off, n) {
+		return s.Err()
+	}
+	r := &request{vol: vol, off: off, end: off + n, done: make(chan error, 1)}
+	s.queue.add(r)
+	for {
+		select {
+		case err := <-r.done:
+			return err
+		case s.queue.turn <- struct{}{}:
+			if len(r.done) == 0 {
+				s.serveBatch()
+			}
+			<-s.queue.turn
+		}
+	}
+}
+
+// serveBatch copies one batch. A request that is larger goes to the back of the queue, so that
+// a long discard does not hold up small writes.
+func (s *Store) serveBatch() {
+	s.writer.Lock()
+	defer s.writer.Unlock()
+	var served []*request
+	var keys []key
+	for len(keys) < s.batchLimit() {
+		r := s.queue.next()
+		if r == nil {
+			break
+		}
+		served, keys = append(served, r), s.collect(keys, r)
+	}
+	err := s.copyChunks(keys)
+	for _, r := range served {
+		if err == nil && r.off < r.end {
+			s.queue.add(r)
+		} else {
+			r.done <- err
+		}
+	}
+}
+
+func (s *Store) batchLimit() int { return int(min(batchBytes/s.geo.chunk, batchChunks, s.geo.slots)) }
+
+// collect moves the chunks that need a copy from r to keys, until the batch is full.
+func (s *Store) collect(keys []key, r *request) []key {
+	for len(keys) < s.batchLimit() {
+		k, needed := s.index.firstNeeded(r.vol, r.off, r.end)
+		if !needed {
+			r.off = r.end
+			break
+		}
+		if !slices.Contains(keys, k) {
+			keys = append(keys, k)
+		}
+		r.off = (k.chunk() + 1) * s.geo.chunk
+	}
+	return keys
+}
+
+// oldChunk is the content of a chunk before its first overwrite.
+type oldChunk struct {
+	key  key
+	data []byte
+}
+
+func (s *Store) copyChunks(keys []key) error {
+	if err := s.Err(); err != nil {
+		return s.fail(err)
+	}
+	chunks, err := s.readChunks(keys)
+	if err != nil {
+		return s.fail(err)
+	}
+	for {
+		data, zero := s.classify(chunks)
+		if len(data)+len(zero) == 0 {
+			return nil
+		}
+		if s.hasRoom(data, zero) {
+			return s.writeChunks(data, zero)
+		}
+		if s.hold.Load() {
+			return ErrFull
+		}
+		if err := s.dropOldest(); err != nil {
+			return err
+		}
+	}
+}
+
+func (s *Store) readChunks(keys []key) ([]oldChunk, error) {
+	if s.batch == nil {
+		s.batch = alignedBuffer(int64(s.batchLimit()) * s.geo.chunk)
+	}
+	chunks := make([]oldChunk, len(keys))
+	var reads errgroup.Group
+	reads.SetLimit(readDepth)
+	for i, k := range keys {
+		b := s.batch[int64(i)*s.geo.chunk:][:s.geo.chunk]
+		chunks[i] = oldChunk{k, b}
+		reads.Go(func() error { return s.disks[k.volume()].read(k.volume(), b, k.chunk()*s.geo.chunk) })
+	}
+	return chunks, reads.Wait()
+}
+
+// classify separates the chunks that need a slot from the zero chunks. It leaves out those that
+// only a dropped snapshot needed.
+func (s *Store) classify(chunks []oldChunk) (data []oldChunk, zero chunkSet) {
+	zero = chunkSet{}
+	for _, c := range chunks {
+		switch {
+		case !s.index.needs(c.key):
+		case isZero(c.data):
+			zero[c.key.group()] |= c.key.bit()
+		default:
+			data = append(data, c)
+		}
+	}
+	return data, zero
+}
+
+func (s *Store) hasRoom(data []oldChunk, zero chunkSet) bool {
+	groups := s.index.zeroGroups
+	for group := range zero {
+		if s.index.newest().zero[group] == 0 {
+			groups++
+		}
+	}
+	return groups <= s.geo.zeroGroups && s.index.slots.count+int64(len(data)) <= s.geo.slots
+}
+
+func (s *Store) writeChunks(data []oldChunk, zero chunkSet) error {
+	records := make([]record, 0, len(data)+len(zero))
+	for i, slot := range s.index.slots.lowestFree(len(data)) {
+		c := data[i]
+		if _, err := s.file.WriteAt(c.data, s.geo.slotOff(slot)); err != nil {
+			return s.fail(fmt.Errorf("write a chunk: %w", err))
+		}
+		records = append(records, dataRecord{c.key, slotRef{slot, checksum(c.data)}})
+	}
+	for _, group := range slices.Sorted(maps.Keys(zero)) {
+		records = append(records, zeroRecord{group, zero[group]})
+	}
+	return s.commit(records...)
+}
+
+// dropOldest drops a protected snapshot only if no other is left. A rollback never gets that
+// far: once its target is the newest snapshot, every chunk that it writes is already preserved.
+func (s *Store) dropOldest() error {
+	s.mu.RLock()
+	i := slices.IndexFunc(s.index.layers, func(l *layer) bool { return !l.protected })
+	victim := s.describe(s.index.layers[max(i, 0)])
+	s.mu.RUnlock()
+	if err := s.commit(deleteRecord(victim.ID)); err != nil {
+		return err
+	}
+	if s.dropped != nil {
+		s.dropped(victim)
+	}
+	return nil
+}
