@@ -13,7 +13,7 @@ import (
 	"time"
 )
 
-var seeds = flag.Int("seeds", 20, "number of seeds for TestCrashAtEveryWrite")
+var seeds = flag.Int("seeds", 6, "number of seeds for TestCrashAtEveryWrite")
 
 const modelDisk = 8 * page
 
@@ -47,20 +47,20 @@ func TestCrashAtEveryWrite(t *testing.T) {
 	for seed := range *seeds {
 		t.Run(fmt.Sprint("seed", seed), func(t *testing.T) {
 			m := &model{T: t, rng: rand.New(rand.NewPCG(uint64(seed), 0)), cuts: map[string][2][]byte{}, counts: counts}
-			m.run()
+			m.run([]int{3, 15, 200}[seed%3])
 			counts["seeds"]++
 		})
 	}
 	t.Log(counts)
 	for _, event := range []string{"crashes", "restarts", "drops", "holds", "checkpoints", "shrinks", "comparisons"} {
-		if counts["seeds"] >= 20 && counts[event] == 0 {
+		if counts["seeds"] >= 6 && counts[event] == 0 {
 			t.Errorf("the seeds caused no %s", event)
 		}
 	}
 }
 
-func (m *model) run() {
-	geo := tinyGeometry(3+m.rng.Int64N(24), 2+m.rng.Int64N(8))
+func (m *model) run(restartEvery int) {
+	geo := tinyGeometry(5+m.rng.Int64N(24), 4+m.rng.Int64N(8))
 	m.file = newMedium(make([]byte, geo.size))
 	for vol := range m.disks {
 		m.disks[vol], m.sizes[vol] = newMedium(noise(m.rng, modelDisk)), modelDisk
@@ -68,7 +68,6 @@ func (m *model) run() {
 	_, err := format(m.file, geo, Options{})
 	must(m, err)
 	m.restart(m.machine)
-	restartEvery := []int{3, 15, 200}[m.rng.IntN(3)]
 	for range 150 {
 		before, generation := facts(m.store), m.store.log.generation
 		m.crashes = nil

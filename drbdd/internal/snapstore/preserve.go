@@ -187,14 +187,20 @@ func (s *Store) classify(chunks []oldChunk) (data []oldChunk, zero chunkSet) {
 	return data, zero
 }
 
+// hasRoom reserves one chunk of each volume for a rollback, which overwrites the first chunk with
+// its marker. Without the reserve, that write would make a full store drop the rollback's target.
 func (s *Store) hasRoom(data []oldChunk, zero chunkSet) bool {
-	groups := s.index.zeroGroups
+	reserve := int64(len(s.disks))
+	if slices.ContainsFunc(s.index.layers, func(l *layer) bool { return l.protected }) {
+		reserve = 0
+	}
+	groups := s.index.zeroGroups + reserve
 	for group := range zero {
 		if s.index.newest().zero[group] == 0 {
 			groups++
 		}
 	}
-	return groups <= s.geo.zeroGroups && s.index.slots.count+int64(len(data)) <= s.geo.slots
+	return groups <= s.geo.zeroGroups && s.index.slots.count+reserve+int64(len(data)) <= s.geo.slots
 }
 
 func (s *Store) writeChunks(data []oldChunk, zero chunkSet) error {
