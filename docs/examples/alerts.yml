@@ -90,6 +90,11 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "verify found {{ $value | humanize1024 }}B of {{ $labels.name }} that differ; choose the good copy"
+      - alert: SnapshotStoreProblem
+        expr: drbd_snapshot_store_problem == 1
+        labels: {severity: warning}
+        annotations:
+          summary: "the snapshots of {{ $labels.name }} on {{ $labels.instance }} have a problem; run drbdadm snapshots"
       - alert: MirrorSplitBrain
         expr: ha_cluster_drbd_split_brain == 1
         labels: {severity: critical}

@@ -87,6 +87,8 @@ type Resource struct {
 	Volumes []Volume `json:"volumes,omitempty"` // same order as View.Volumes
 	// Encryption is that of the present connection.
 	Encryption Encryption `json:"encryption,omitzero"`
+	// Snapshots is nil unless the resource has a snapshot-store.
+	Snapshots *SnapshotStore `json:"snapshots,omitempty"`
 }
 
 // Encryption describes the TLS of a connection. It is the zero value if there is no connection, or one in clear text.

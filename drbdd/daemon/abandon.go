@@ -14,6 +14,7 @@ func (st *store) abandon(r *resource) {
 	if st == nil {
 		return
 	}
+	st.snaps.Abandon()
 	for q := st.calls; q != nil; q = q.next {
 		switch {
 		case q.Buf != nil: // it has a copy of its own

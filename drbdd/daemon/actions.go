@@ -68,6 +68,7 @@ func (r *resource) act(a replica.Action) {
 		if v := r.volume(a.Vol); v != nil && v.disk != nil {
 			st := v.disk
 			v.disk = nil
+			st.snaps.Detach()
 			r.mu.Lock()
 			v.lower, v.meta, v.index, v.options = "", "", "", nil
 			r.mu.Unlock()

@@ -146,6 +146,10 @@ func (s *Server) attach(ctx context.Context, v *volume, q control.Request) contr
 		s.logf(replica.Warn, v, "cannot record the location of the metadata: %v", err)
 	}
 	at.Vol = v.nr
+	if err := v.r.wrapDisk(st, &at); err != nil {
+		st.close()
+		return refused(control.ErrMetaIO, err.Error())
+	}
 	v.r.loop.call(func(*replica.Resource) {
 		v.disk = st
 		v.sectors.own = st.data.Info().BlockSize
@@ -311,6 +315,9 @@ func (s *Server) resize(ctx context.Context, v *volume, q control.Request) contr
 			delete(v.options, "size")
 		}
 		v.r.mu.Unlock()
+		if v.r.snaps != nil {
+			v.r.snaps.Resized()
+		}
 	}
 	return a
 }

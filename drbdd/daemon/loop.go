@@ -120,7 +120,11 @@ func (l *loop) take(now time.Time, ev posted, rest []posted) {
 }
 
 func (l *loop) step(now time.Time, ev replica.Event) {
-	for _, a := range l.core.Step(now, ev) {
+	actions := l.core.Step(now, ev)
+	if l.r.snaps != nil {
+		l.r.showSnapshots()
+	}
+	for _, a := range actions {
 		l.r.act(a)
 	}
 }

@@ -107,7 +107,7 @@ func Main(args []string, stdout, stderr io.Writer) int {
 		}
 	}
 	if err == nil {
-		err = set.tlsFiles().Check()
+		err = errors.Join(set.tlsFiles().Check(), set.snapshots.Check())
 	}
 	if err == nil && lost != "" {
 		if err = giveUp(set, lost); err == nil {

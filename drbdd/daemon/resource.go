@@ -6,9 +6,11 @@ import (
 	"encoding/binary"
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"syscall"
 
 	"example.org/classicha.git/drbdd/blockdev"
+	"example.org/classicha.git/drbdd/internal/snapshots"
 	"example.org/classicha.git/drbdd/peer"
 	"example.org/classicha.git/drbdd/replica"
 	"example.org/classicha.git/drbdd/uring"
@@ -19,6 +21,9 @@ type resource struct {
 	s    *Server
 	name string
 	loop *loop
+
+	snaps      *snapshots.Manager // nil without a snapshot-store
+	storeHangs atomic.Bool
 
 	// What follows belongs to the loop.
 	bufs      payloads
@@ -32,6 +37,7 @@ type resource struct {
 	diskFirst bool       // a write among it waits for no answer of the peer: see flush
 	dials     uint64     // searches and sessions begun or given up; see link
 	changes   uint64
+	snapsSeen uint64 // the changes that snaps has observed
 
 	// What was configured; guarded by mu.
 	mu            sync.Mutex
@@ -65,6 +71,7 @@ func newResource(s *Server, name string, o replica.ResourceOptions) (*resource, 
 	r.loop = newLoop(r, replica.New(replica.Config{Name: name, Options: o, StrictOrder: s.set.Strict}, binary.LittleEndian.Uint64(seed[:])))
 	r.bufs = payloads{post: r.loop.post, m: map[replica.Buf]*payload{}}
 	r.loop.call(func(c *replica.Resource) { r.view = c.View() })
+	r.startSnapshots()
 	if r.ring, err = uring.Start(uring.Options{Before: r.loop.hold, After: r.loop.release, Poll: s.set.Poll}); err != nil {
 		s.noRing.Do(func() {
 			s.logf(replica.Notice, "drbd", "%v; drbdd continues without io_uring, which uses more CPU time", err)

@@ -251,9 +251,10 @@ func (r *resource) describe() control.Resource {
 		}
 	})
 	r.s.splits.see(w)
+	snapshots := r.snapshotStatus()
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	out := control.Resource{View: w, Options: r.options, Net: r.net, Local: r.local, Remote: r.remote, Encryption: encryption}
+	out := control.Resource{View: w, Options: r.options, Net: r.net, Local: r.local, Remote: r.remote, Encryption: encryption, Snapshots: snapshots}
 	for _, x := range w.Volumes {
 		var cv control.Volume
 		for _, v := range r.vols {

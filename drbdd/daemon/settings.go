@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"example.org/classicha.git/drbdd/internal/snapshots"
 	"example.org/classicha.git/drbdd/metadata/lastknown"
 	"example.org/classicha.git/drbdd/status"
 	"example.org/classicha.git/drbdd/wire"
@@ -36,6 +37,8 @@ type Settings struct {
 	Strict   bool // order of writes on the peer, see replica.Config
 
 	TLSCertificate, TLSKey, TLSTrust string // PEM files for tls yes; all or none
+
+	snapshots *snapshots.Settings
 }
 
 // DefaultSettings are those without a drbdd.cf.
@@ -71,7 +74,7 @@ func pemFile(name string, at func(*Settings) *string) setting {
 	}}
 }
 
-// settingTable are the words of drbdd.cf; each takes one value.
+// settingTable are the words of drbdd.cf; each takes one value, except those of takesWords.
 var settingTable = []setting{
 	{"socket", text(func(s *Settings) *string { return &s.Socket })},
 	{"run-dir", text(func(s *Settings) *string { return &s.RunDir })},
@@ -142,7 +145,19 @@ var settingTable = []setting{
 	pemFile("tls-certificate", func(s *Settings) *string { return &s.TLSCertificate }),
 	pemFile("tls-key", func(s *Settings) *string { return &s.TLSKey }),
 	pemFile("tls-trust", func(s *Settings) *string { return &s.TLSTrust }),
+	{"snapshot-store", func(s *Settings, v string) (err error) {
+		s.snapshots, err = s.snapshots.WithStore(v)
+		return err
+	}},
+	{"snapshot", func(s *Settings, v string) (err error) {
+		s.snapshots, err = s.snapshots.WithSchedule(v)
+		return err
+	}},
 }
+
+// takesWords reports whether the value of a setting consists of several words. It also accepts misspellings, so that
+// the error is about the name.
+func takesWords(name string) bool { return strings.HasPrefix(strings.ToLower(name), "snapshot") }
 
 // Set sets one word.
 func (s *Settings) Set(word, value string) error {

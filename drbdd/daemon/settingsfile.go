@@ -41,6 +41,9 @@ func (s *Settings) statement(words []string) error {
 	if word = strings.TrimSpace(word); joined && !strings.Contains(word, " ") {
 		return fmt.Errorf("separate the setting from its value with a space; write %s %s", word, strings.TrimSpace(value))
 	}
+	if takesWords(words[0]) {
+		return s.Set(words[0], strings.Join(words[1:], " "))
+	}
 	if len(words) != 2 {
 		return fmt.Errorf("%q takes one value, got %d; write one setting and its value per line, and start comments with #", words[0], len(words)-1)
 	}

@@ -13,7 +13,11 @@ import (
 type snapshotCommand func(s *Server, ctx context.Context, r *resource, q control.Request, reply func(control.Answer) error) control.Answer
 
 // snapshotCommands are the handlers by Request.Cmd.
-var snapshotCommands = map[string]snapshotCommand{}
+var snapshotCommands = map[string]snapshotCommand{
+	"snapshot":        (*Server).snapshot,
+	"snapshots":       (*Server).listSnapshots,
+	"snapshot-delete": (*Server).deleteSnapshot,
+}
 
 // execute carries out any request that is not a query.
 func (s *Server) execute(ctx context.Context, q control.Request, reply func(control.Answer) error) control.Answer {

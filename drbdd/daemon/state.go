@@ -49,6 +49,9 @@ func (s *Server) save() {
 	defer s.saving.Unlock()
 	out := saved{Hung: s.hung.paths()}
 	for _, r := range s.all() {
+		if r.storeHangs.Load() {
+			out.Hung = append(out.Hung, "the snapshot store of "+r.name)
+		}
 		r.mu.Lock()
 		x := savedResource{Name: r.name, Options: r.options, Net: r.net, Connected: r.net != nil && r.view.Net != nil, Local: r.local, Remote: r.remote}
 		x.Suspended = r.view.Susp

@@ -13,6 +13,7 @@ import (
 	"example.org/classicha.git/drbdd/blockdev/align"
 	"example.org/classicha.git/drbdd/control"
 	"example.org/classicha.git/drbdd/disk"
+	"example.org/classicha.git/drbdd/internal/snapshots"
 	"example.org/classicha.git/drbdd/metadata"
 	"example.org/classicha.git/drbdd/metadata/mdio"
 	"example.org/classicha.git/drbdd/replica"
@@ -25,6 +26,7 @@ import (
 type store struct {
 	data, meta *disk.Disk
 	io         blockdev.Backend // data, and what lets peers with smaller sectors write to it
+	snaps      *snapshots.Disk  // nil without a snapshot-store; otherwise it is also io
 	index      metadata.Index
 	where      whereabouts
 	movedFrom  int64 // bytes of the disk when its metadata was put where the attach found it; 0: in its place
@@ -175,6 +177,7 @@ func (st *store) read(at *replica.Attach) error {
 }
 
 func (st *store) close() {
+	st.snaps.Detach()
 	if st.meta != nil && st.meta != st.data {
 		st.meta.Close()
 	}

@@ -30,7 +30,7 @@ func (st *store) startMeta(a replica.Meta, done func(error)) {
 		return
 	}
 	go func() {
-		err := st.writeAll(a.Writes)
+		err := st.snaps.WriteMeta(a.Writes, st.writeAll)
 		if err == nil && a.Sync == replica.MetaFlush {
 			if err = st.meta.Sync(); err != nil {
 				err = fmt.Errorf("metadata: %w", err)

@@ -45,10 +45,18 @@ type Superblock struct {
 	ALStripeSize4k   uint32
 	// Differences lists the blocks that verify marked, as Differences.Encode returns them. DRBD has no such field.
 	Differences string `json:"-"`
+	// Seal ties the disk to its snapshot store. DRBD has no such field, and erases it.
+	Seal Seal `json:"-"`
 }
 
+// Seal is a random number in the padding of the super block, or zero.
+type Seal [16]byte
+
+// sealOffset is in the first sector, so that a power cut cannot tear the seal.
+const sealOffset = 112
+
 // Append appends the 4096 bytes of s. The bytes after the last field are zero, as
-// the kernel writes them, unless there are Differences.
+// the kernel writes them, unless there are Differences or a Seal.
 func (s *Superblock) Append(b []byte) []byte {
 	n := len(b)
 	be := binary.BigEndian
@@ -63,6 +71,7 @@ func (s *Superblock) Append(b []byte) []byte {
 		b = be.AppendUint32(b, v)
 	}
 	b = append(b, make([]byte, SuperSize-(len(b)-n))...)
+	copy(b[n+sealOffset:], s.Seal[:])
 	putRecord(b[n:], s.Differences)
 	return b
 }
@@ -97,6 +106,7 @@ func ParseSuperblock(b []byte) (Superblock, error) {
 	s.LaPeerMaxBioSize = be.Uint32(b[84:])
 	s.ALStripes = be.Uint32(b[88:])
 	s.ALStripeSize4k = be.Uint32(b[92:])
+	s.Seal = Seal(b[sealOffset:])
 	s.Differences = recordOf(b)
 	return s, nil
 }

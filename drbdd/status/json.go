@@ -87,6 +87,7 @@ func (j *jsonWriter) resource(r control.Resource) {
 	j.is("suspended-quorum", false)
 	j.is("force-io-failures", false)
 	j.str("write-ordering", ordering(v))
+	j.snapshots(r.Snapshots)
 	j.open("devices", '[')
 	for _, d := range v.Volumes {
 		j.open("", '{')

@@ -47,6 +47,12 @@ var MetricsTable = []metrics.Family{
 	{Name: "drbd_device_lowerpending", Type: "gauge", Help: "requests to the backing disk that are not complete yet", Labels: ofDevice},
 	{Name: "drbd_device_alsuspended", Type: "gauge", Help: "1: the activity log is suspended", Labels: ofDevice},
 	{Name: "drbd_device_verify_undecided_bytes", Type: "gauge", Help: "data that verify found to differ, and for which the operator has to choose the good copy", Labels: ofDevice},
+	{Name: "drbd_snapshot_store_problem", Type: "gauge", Help: "1: the snapshot store has failed or is full, or snapshots were lost or could not be taken", Labels: ofResource},
+	{Name: "drbd_snapshot_store_size_bytes", Type: "gauge", Help: "size of the snapshot store", Labels: ofResource},
+	{Name: "drbd_snapshot_store_used_bytes", Type: "gauge", Help: "space used in the snapshot store", Labels: ofResource},
+	{Name: "drbd_snapshots", Type: "gauge", Help: "number of snapshots on this node", Labels: ofResource},
+	{Name: "drbd_snapshots_dropped_total", Type: "counter", Help: "snapshots that were deleted because the store was full", Labels: ofResource},
+	{Name: "drbd_snapshot_newest_timestamp_seconds", Type: "gauge", Help: "when the newest snapshot was taken", Labels: ofResource},
 	{Name: "ha_cluster_drbd_split_brain", Type: "gauge", Help: "1: both copies changed while the nodes were disconnected", Labels: []string{"resource", "volume"}},
 }
 
@@ -84,6 +90,7 @@ func (m metricsWriter) resource(r control.Resource) {
 	m.Is("drbd_resource_suspended", isSuspended(v), v.Name)
 	m.Is("drbd_resource_maypromote", mayPromote(v), v.Name)
 	m.Add("drbd_resource_forceiofailures", 0, v.Name)
+	m.snapshots(v.Name, r.Snapshots)
 	if hasNet(r) {
 		peer := []string{v.Name, peerName, "0"}
 		m.states("drbd_connection_state", conns9, conn9(v.Conn), peer...)

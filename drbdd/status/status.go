@@ -24,6 +24,7 @@ func Status(w io.Writer, r control.Resource, o Options) {
 	}
 	p := statusPrinter{wrapper: wrapper{w: w, width: o.Width}, Options: o, colors: palette{o.Color}, r: r, single: len(r.View.Volumes) == 1}
 	p.resource()
+	p.snapshots()
 	for _, v := range r.View.Volumes {
 		p.device(v)
 	}

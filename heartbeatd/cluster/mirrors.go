@@ -39,6 +39,7 @@ const (
 	KindMirrorDiskFailed   = mirror.KindMirrorDiskFailed
 	KindMirrorDisconnected = mirror.KindMirrorDisconnected
 	KindMirrorResync       = mirror.KindMirrorResync
+	KindSnapshotStore      = mirror.KindSnapshotStore
 	KindMirrorDifferences  = mirror.KindMirrorDifferences
 	KindMirrorUnknown      = mirror.KindMirrorUnknown
 )

@@ -34,6 +34,9 @@ func (v *volume) readFaults(r control.Resource, i int) {
 	v.undecided, v.outOfSync = view.Undecided*kibPerBit, view.OOS*kibPerBit
 	v.pending, v.moved = c.Application, c.ReadKiB+c.WrittenKiB+c.SentKiB+c.RecvKiB
 	v.splitBrain = i < len(r.Volumes) && drbdstatus.IsSplit(view, r.Volumes[i].Split)
+	if r.Snapshots != nil {
+		v.snapshotProblem = r.Snapshots.Problem
+	}
 	switch {
 	case r.View.SuspFen:
 		v.suspended = cluster.SuspendedFencing

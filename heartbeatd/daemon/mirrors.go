@@ -40,6 +40,7 @@ type volume struct {
 	undecided        uint64 // KiB
 	outOfSync        uint64 // KiB
 	splitBrain       bool
+	snapshotProblem  string
 	encrypted        bool
 	suspended        cluster.Suspension
 	pending          int    // requests of applications
@@ -153,7 +154,8 @@ func mirrorViews(uses []mirrorUse, read func() ([]volume, error)) (list []cluste
 			}
 			found = true
 			list = append(list, cluster.MirrorView{Group: u.group, Name: v.name(volumes), Connection: v.conn, Disk: v.disk, PeerDisk: v.peer, Percent: v.percent,
-				Undecided: v.undecided, OutOfSync: v.differing(), SplitBrain: v.splitBrain, Suspended: v.suspended, Encrypted: v.encrypted})
+				Undecided: v.undecided, OutOfSync: v.differing(), SplitBrain: v.splitBrain, Suspended: v.suspended, Encrypted: v.encrypted,
+				SnapshotProblem: v.snapshotProblem})
 		}
 		if !found {
 			m := cluster.MirrorView{Group: u.group, Name: u.resource, Problem: "it is not up"}

@@ -61,6 +61,14 @@ func (t *tool) splitOperands() error {
 // request sends a request about the target's resource, and decodes the answer's data into result unless that is nil.
 // It prints any error and returns the exit code. The caller handles --dry-run.
 func (t *tool) request(x target, q control.Request, result any) int {
+	if err := t.callDaemon(x, q, result); err != nil {
+		return t.commandFailed(x, err)
+	}
+	return 0
+}
+
+// callDaemon is request without the output.
+func (t *tool) callDaemon(x target, q control.Request, result any) error {
 	q.Resource, q.Minor = x.res.Name, -1
 	a, err := control.Call(context.Background(), t.env.Socket, q)
 	switch {
@@ -74,10 +82,7 @@ func (t *tool) request(x target, q control.Request, result any) int {
 	case result != nil:
 		err = json.Unmarshal(a.Data, result)
 	}
-	if err != nil {
-		return t.commandFailed(x, err)
-	}
-	return 0
+	return err
 }
 
 // commandFailed prints why the command failed for a target, and returns the exit code.

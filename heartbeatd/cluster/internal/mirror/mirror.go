@@ -25,6 +25,8 @@ type MirrorView struct {
 	SplitBrain bool       `json:"split_brain,omitempty"`
 	Suspended  Suspension `json:"suspended,omitempty"` // why applications wait
 	Encrypted  bool       `json:"encrypted,omitempty"` // it is connected, and with TLS
+	// SnapshotProblem is what is wrong with the snapshot store of the resource on this node.
+	SnapshotProblem string `json:"snapshot_problem,omitempty"`
 }
 
 // Whole reports whether both nodes have all data. A running verify does not change that.

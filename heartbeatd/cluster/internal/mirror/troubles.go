@@ -31,6 +31,7 @@ const (
 	KindMirrorResync       = "mirror_resync"
 	KindMirrorDifferences  = "mirror_verify_differences"
 	KindMirrorUnknown      = "mirror_unknown"
+	KindSnapshotStore      = "snapshot_store" // without "mirror_", because it belongs to one node
 )
 
 // Troubles returns the problems that this node reports to its peers. The active node of a group reports the state of its
@@ -43,6 +44,18 @@ func (l List) Troubles(layout *model.Layout, active func(group int) bool) (list 
 		if m.SplitBrain {
 			list = append(list, m.trouble(KindMirrorSplitBrain, true,
 				"mirror %[1]s has a split brain: both copies have changed (run \"drbdadm split-brain %[1]s\")", m.Name))
+		}
+	}
+	return append(list, l.snapshotTroubles(layout.Node())...)
+}
+
+// snapshotTroubles reports each snapshot store once. Every node has its own stores, so the standby reports them too.
+func (l List) snapshotTroubles(node string) (list []model.Trouble) {
+	seen := map[string]bool{}
+	for _, m := range l {
+		if m.Name, _, _ = strings.Cut(m.Name, "/"); m.SnapshotProblem != "" && !seen[m.Name] {
+			seen[m.Name] = true
+			list = append(list, m.trouble(KindSnapshotStore, false, "snapshots of %s on %s: %s", m.Name, node, m.SnapshotProblem))
 		}
 	}
 	return list

@@ -1,0 +1,42 @@
+package control
+
+import "time"
+
+// StoreState is the state of a resource's snapshot store.
+type StoreState string
+
+// The states of a snapshot store.
+const (
+	StoreDetached StoreState = "detached" // no disk is attached, so the store is not open
+	StoreOK       StoreState = "ok"
+	StoreFull     StoreState = "full"   // when-full=hold has disconnected the resource
+	StoreFailed   StoreState = "failed" // there are no snapshots, and the mirror continues without the store
+)
+
+// SnapshotStore is the status of a resource's snapshot store.
+type SnapshotStore struct {
+	Path     string     `json:"path"`
+	State    StoreState `json:"state"`
+	Problem  string     `json:"problem,omitempty"` // what the operator has to know; it may be set in any state
+	WhenFull string     `json:"when_full"`
+	Size     int64      `json:"size_bytes"`
+	Used     int64      `json:"used_bytes"`
+	Count    int        `json:"count"`
+	Newest   time.Time  `json:"newest,omitzero"`
+	Dropped  int        `json:"dropped"` // snapshots deleted for lack of space since the resource came up
+}
+
+// Snapshot describes one snapshot.
+type Snapshot struct {
+	Name    string    `json:"name"`
+	Created time.Time `json:"created"`
+	Reason  string    `json:"reason"`
+	Used    int64     `json:"used_bytes"`
+}
+
+// SnapshotList is the Data of the answer to "snapshots". The oldest snapshot comes first.
+type SnapshotList struct {
+	Resource  string        `json:"resource"`
+	Store     SnapshotStore `json:"store"`
+	Snapshots []Snapshot    `json:"snapshots"`
+}

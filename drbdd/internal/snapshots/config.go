@@ -1,0 +1,153 @@
+package snapshots
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// WhenFull is what happens when the store has no room for a chunk.
+type WhenFull string
+
+// The values of when-full.
+const (
+	Drop WhenFull = "drop" // the oldest snapshot is deleted
+	Hold WhenFull = "hold" // a Secondary disconnects and keeps all snapshots
+)
+
+// Config is what drbdd.cf says about the snapshots of one resource.
+type Config struct {
+	Path        string
+	Size        int64 // bytes
+	WhenFull    WhenFull
+	Every, Keep time.Duration // zero without a schedule
+}
+
+// Settings holds the Config of each resource. It is immutable, and nil is the empty value.
+type Settings struct{ resources map[string]Config }
+
+// Of returns the settings of a resource, and whether it has a store.
+func (s *Settings) Of(resource string) (Config, bool) {
+	c, ok := s.all()[resource]
+	return c, ok
+}
+
+func (s *Settings) all() map[string]Config {
+	if s == nil {
+		return nil
+	}
+	return s.resources
+}
+
+func (s *Settings) with(resource string, c Config) *Settings {
+	next := &Settings{map[string]Config{}}
+	maps.Copy(next.resources, s.all())
+	next.resources[resource] = c
+	return next
+}
+
+// Check reports a schedule whose resource has no store. The two lines may come in any order.
+func (s *Settings) Check() error {
+	for _, name := range slices.Sorted(maps.Keys(s.all())) {
+		if s.resources[name].Path == "" {
+			return fmt.Errorf("snapshot %s has no store; add a line such as snapshot-store %[1]s /var/lib/drbdd/%[1]s.snap 20G", name)
+		}
+	}
+	return nil
+}
+
+const (
+	minSize      = 16 << 20
+	maxSize      = 64 << 40
+	maxScheduled = 200
+)
+
+// WithStore applies the value of a snapshot-store line.
+func (s *Settings) WithStore(value string) (*Settings, error) {
+	words := strings.Fields(value)
+	if len(words) < 3 || len(words) > 4 {
+		return s, errors.New("write snapshot-store RESOURCE FILE SIZE [when-full=drop|hold], for example snapshot-store r0 /var/lib/drbdd/r0.snap 20G")
+	}
+	resource := words[0]
+	if err := checkResource(resource); err != nil {
+		return s, err
+	}
+	c, _ := s.Of(resource)
+	c.Path, c.WhenFull = filepath.Clean(words[1]), Drop
+	if !filepath.IsAbs(c.Path) {
+		return s, fmt.Errorf("%q is not an absolute path; write the store as in /var/lib/drbdd/%s.snap", words[1], resource)
+	}
+	for name, other := range s.all() {
+		if name != resource && other.Path == c.Path {
+			return s, fmt.Errorf("%s is already the store of %s; give each resource its own file", c.Path, name)
+		}
+	}
+	c.Size = scaled(strings.ToUpper(words[2]), map[byte]int64{'M': 1 << 20, 'G': 1 << 30, 'T': 1 << 40}, maxSize)
+	if c.Size < minSize {
+		return s, fmt.Errorf("%q is not a size from 16M to 64T; write a whole number with M, G or T, such as 20G", words[2])
+	}
+	switch option := strings.Join(words[3:], ""); option {
+	case "", "when-full=drop":
+	case "when-full=hold":
+		c.WhenFull = Hold
+	default:
+		return s, fmt.Errorf("unknown option %q; write when-full=drop or when-full=hold", option)
+	}
+	return s.with(resource, c), nil
+}
+
+// WithSchedule applies the value of a snapshot line.
+func (s *Settings) WithSchedule(value string) (*Settings, error) {
+	usage := errors.New("write snapshot RESOURCE every=TIME keep=TIME, for example snapshot r0 every=1h keep=48h")
+	words := strings.Fields(value)
+	if len(words) != 3 {
+		return s, usage
+	}
+	if err := checkResource(words[0]); err != nil {
+		return s, err
+	}
+	times := map[string]time.Duration{}
+	for _, word := range words[1:] {
+		name, text, _ := strings.Cut(word, "=")
+		if name != "every" && name != "keep" || times[name] != 0 {
+			return s, fmt.Errorf("unexpected %q; %w", word, usage)
+		}
+		const day = 86400
+		seconds := scaled(text, map[byte]int64{'s': 1, 'm': 60, 'h': 3600, 'd': day}, 3650*day)
+		if seconds == 0 {
+			return s, fmt.Errorf("%q is not a time from 1s to 3650d; write a whole number with s, m, h or d, such as %s=12h", text, name)
+		}
+		times[name] = time.Duration(seconds) * time.Second
+	}
+	c, _ := s.Of(words[0])
+	c.Every, c.Keep = times["every"], times["keep"]
+	if n := c.Keep / c.Every; n < 1 || n > maxScheduled {
+		return s, fmt.Errorf("this schedule would keep %d snapshots; make keep from 1 to %d times as long as every", int64(n), maxScheduled)
+	}
+	return s.with(words[0], c), nil
+}
+
+func checkResource(name string) error {
+	if name == "all" || strings.ContainsAny(name, `/="',;`) {
+		return fmt.Errorf("%q is not the name of a resource; name one whole resource, such as r0", name)
+	}
+	return nil
+}
+
+// scaled parses a whole number with a unit. It returns 0 if the text is invalid or the value is above limit.
+func scaled(text string, units map[byte]int64, limit int64) int64 {
+	if text == "" {
+		return 0
+	}
+	unit := units[text[len(text)-1]]
+	n, err := strconv.ParseUint(text[:len(text)-1], 10, 63)
+	if err != nil || unit == 0 || int64(n) > limit/unit {
+		return 0
+	}
+	return int64(n) * unit
+}

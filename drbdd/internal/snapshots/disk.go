@@ -1,0 +1,143 @@
+package snapshots
+
+import (
+	"errors"
+	"io"
+	"sync/atomic"
+	"time"
+
+	"example.org/classicha.git/drbdd/blockdev"
+	"example.org/classicha.git/drbdd/internal/snapstore"
+	"example.org/classicha.git/drbdd/replica"
+)
+
+// Device is a backing device or a metadata device.
+type Device interface {
+	io.ReaderAt
+	io.WriterAt
+	Sync() error
+	Info() blockdev.Info
+}
+
+// Disk is the copy-before-write wrapper of one attached disk.
+type Disk struct {
+	m      *Manager
+	vol    int
+	lower  blockdev.Backend
+	data   Device
+	sealer *sealer
+
+	attachedConsistent bool // according to the super block
+
+	session atomic.Pointer[session] // the last one that accepted the seal, or nil
+	size    atomic.Int64            // bytes of the mirrored device
+	extent  atomic.Int64            // the largest size that it has had
+	timeout atomic.Int64            // disk-timeout
+}
+
+var errSlow = errors.New("a write took more than half of disk-timeout")
+
+// Info implements blockdev.Backend.
+func (d *Disk) Info() blockdev.Info { return d.lower.Info() }
+
+// delayLimit is how long the store may delay a write without getting the disk detached. 0 means no limit.
+func (d *Disk) delayLimit() time.Duration { return time.Duration(d.timeout.Load()) / 2 }
+
+// Submit implements blockdev.Backend.
+func (d *Disk) Submit(q *blockdev.Request) {
+	if !q.Op.Changes() {
+		d.lower.Submit(q)
+		return
+	}
+	done := q.Done
+	q.Done = func(q *blockdev.Request, err error) {
+		q.Done = done
+		d.m.gate.leave(d)
+		done(q, err)
+	}
+	if d.m.gate.enter(d, q) {
+		d.start(q)
+	}
+}
+
+// start begins a write that has passed the gate. It does not wait.
+func (d *Disk) start(q *blockdev.Request) {
+	s := d.session.Load()
+	if s.saved(d.vol, q.Off, q.Len) || !s.alive() && d.sealer.erased.Load() {
+		d.lower.Submit(q)
+		return
+	}
+	go func() {
+		err := d.save(s, q.Off, q.Len)
+		for errors.Is(err, snapstore.ErrFull) {
+			if d.m.hold() {
+				q.Complete(nil) // it is never acknowledged, so the next resync brings it again
+				return
+			}
+			err = d.save(s, q.Off, q.Len)
+		}
+		if err != nil {
+			q.Complete(err)
+			return
+		}
+		d.lower.Submit(q)
+	}()
+}
+
+// save makes it safe to overwrite a range: either its old data is in the store, or the seal is erased.
+// An error is ErrFull, or one of the disk itself.
+func (d *Disk) save(s *session, off, n int64) error {
+	if s.alive() {
+		stop := s.failAfter(d.delayLimit(), errSlow)
+		err := s.call(func() error { return s.store.Preserve(d.vol, off, n) })
+		stop()
+		if err == nil || errors.Is(err, snapstore.ErrFull) {
+			return err
+		}
+		s.fail(err)
+	}
+	return d.sealer.erase()
+}
+
+// WriteMeta prepares the writes of a Meta action, and calls write with them. Transactions of the activity log may
+// bypass it, because they only overwrite the log. d may be nil.
+func (d *Disk) WriteMeta(ws []replica.MetaWrite, write func([]replica.MetaWrite) error) error {
+	if d == nil {
+		return write(ws)
+	}
+	for _, w := range ws {
+		s, n := d.session.Load(), int64(len(w.Data))
+		if d.sealer.dev != d.data || w.Off >= d.extent.Load() || s.saved(d.vol, w.Off, n) {
+			continue
+		}
+		// Internal metadata moves into what was data before the device shrank.
+		err := d.save(s, w.Off, n)
+		if errors.Is(err, snapstore.ErrFull) {
+			s.fail(err)
+			err = d.sealer.erase()
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return d.sealer.stamp(ws, write)
+}
+
+// Abandon is called when the core stops waiting for a disk that hangs. The store may be waiting for it too, and must
+// not delay the other volumes. d may be nil.
+func (d *Disk) Abandon() {
+	if d == nil {
+		return
+	}
+	if s := d.session.Load(); s != nil {
+		s.fail(errors.New("a backing disk does not respond"))
+	}
+	d.m.gate.remove(d)
+}
+
+// Detach ends the use of the disk without waiting. It may be called again, and d may be nil.
+func (d *Disk) Detach() {
+	if d != nil && !d.sealer.detached.Swap(true) {
+		d.m.detach(d)
+	}
+}

@@ -1,0 +1,110 @@
+package snapshots
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"example.org/classicha.git/drbdd/control"
+	"example.org/classicha.git/drbdd/internal/snapstore"
+	"example.org/classicha.git/drbdd/replica"
+)
+
+// health is what the operator has to know about the store.
+type health struct {
+	failure error  // why it cannot be used now
+	warning string // of a past loss; a manual snapshot or warningLife ends it
+	warned  time.Time
+}
+
+const warningLife = 24 * time.Hour
+
+func (m *Manager) unusable(cause error) error {
+	return fmt.Errorf("the store %s cannot be used: %w", m.config.Path, cause)
+}
+
+func (m *Manager) storeFailed(cause error) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	failure := m.unusable(cause)
+	if old := m.health.failure; old == nil || old.Error() != failure.Error() {
+		m.host.Log(replica.Alert, fmt.Sprintf("snapshots: %v. The mirror continues without snapshots; after the repair, run drbdadm snapshot", failure))
+	}
+	m.health.failure = failure
+}
+
+func (m *Manager) storeWorks(s *session) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.current.Store(s)
+	m.observeFull()
+	if s.alive() {
+		m.health.failure = nil
+	}
+}
+
+func (m *Manager) warn(format string, args ...any) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	text := fmt.Sprintf(format, args...)
+	if text != m.health.warning {
+		m.host.Log(replica.Error, "snapshots: "+text)
+	}
+	m.health.warning, m.health.warned = text, time.Now()
+}
+
+func (m *Manager) taken(name, reason string) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.host.Log(replica.Info, "snapshot "+name+" taken")
+	if reason == Manual {
+		m.health.warning = ""
+	}
+}
+
+func (m *Manager) dropped(s snapstore.Snapshot) {
+	m.drops.Add(1)
+	m.host.Log(replica.Warn, "snapshot "+s.Name+" dropped, because the store is full")
+}
+
+// hung reports whether a system call on the store still hangs, which keeps the process from exiting.
+func (m *Manager) hung() bool {
+	s := m.latest.Load()
+	if s == nil || s.alive() || errors.Is(context.Cause(s.ctx), errClosed) {
+		return false
+	}
+	select {
+	case <-s.closed:
+		return false
+	default:
+		return true
+	}
+}
+
+// Status describes the store and its snapshots. It does not wait for I/O.
+func (m *Manager) Status() (control.SnapshotStore, []control.Snapshot) {
+	out := control.SnapshotStore{
+		Path: m.config.Path, State: control.StoreDetached, WhenFull: string(m.config.WhenFull), Size: m.config.Size, Dropped: int(m.drops.Load()),
+	}
+	list := []control.Snapshot{}
+	if store, err := m.Store(); err == nil {
+		for _, s := range store.List() {
+			out.Newest = s.Time.UTC()
+			list = append(list, control.Snapshot{Name: s.Name, Created: out.Newest, Reason: s.Reason, Used: s.Bytes})
+		}
+		usage := store.Usage()
+		out.State, out.Size, out.Used, out.Count = control.StoreOK, usage.Capacity, usage.Used, len(list)
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	switch h := m.health; {
+	case h.failure != nil:
+		out.State, out.Problem = control.StoreFailed, h.failure.Error()
+	case m.full == held:
+		out.State, out.Problem = control.StoreFull, heldText
+	case h.warning != "" && time.Since(h.warned) < warningLife:
+		out.Problem = h.warning + " (drbdadm snapshot clears this warning)"
+	}
+	return out, list
+}
