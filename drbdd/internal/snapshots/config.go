@@ -9,6 +9,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"example.org/classicha.git/drbdd/internal/snapstore"
 )
 
 // WhenFull is what happens when the store has no room for a chunk.
@@ -63,7 +65,7 @@ func (s *Settings) Check() error {
 
 const (
 	minSize      = 16 << 20
-	maxSize      = 64 << 40
+	maxSize      = snapstore.MaxSize
 	maxScheduled = 200
 )
 
@@ -89,7 +91,7 @@ func (s *Settings) WithStore(value string) (*Settings, error) {
 	}
 	c.Size = scaled(strings.ToUpper(words[2]), map[byte]int64{'M': 1 << 20, 'G': 1 << 30, 'T': 1 << 40}, maxSize)
 	if c.Size < minSize {
-		return s, fmt.Errorf("%q is not a size from 16M to 64T; write a whole number with M, G or T, such as 20G", words[2])
+		return s, fmt.Errorf("%q is not a size from 16M to 4T; write a whole number with M, G or T, such as 20G", words[2])
 	}
 	switch option := strings.Join(words[3:], ""); option {
 	case "", "when-full=drop":

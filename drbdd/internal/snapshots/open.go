@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"syscall"
 	"time"
 
 	"example.org/classicha.git/drbdd/internal/snapstore"
@@ -31,7 +32,9 @@ func (m *Manager) ready() (*session, error) {
 	} else {
 		err = s.bindAll(disks)
 	}
-	if errors.Is(err, errBypassed) || errors.Is(err, snapstore.ErrInvalid) || errors.Is(err, snapstore.ErrCorrupt) {
+	invalid := errors.Is(err, errBypassed) || errors.Is(err, snapstore.ErrInvalid) || errors.Is(err, snapstore.ErrCorrupt)
+	// After an I/O error, the snapshots may still be valid when the file works again.
+	if _, ioError := errors.AsType[syscall.Errno](err); invalid && !ioError {
 		m.warn("all snapshots were invalid and have been deleted: %v", err)
 		s, err = m.open(disks, (*session).format)
 	}
