@@ -25,6 +25,7 @@ type conn struct {
 	backend    blockdev.Backend
 	pool       *blockdev.Pool
 	structured bool
+	contexts   []MetaContext // selected by the client
 	limit      int           // bytes of a piece
 	timeout    time.Duration // of one write to the socket
 	slots      chan struct{}
@@ -81,6 +82,10 @@ func (c *conn) read() error {
 
 // begin carries out one command. An error ends the connection.
 func (c *conn) begin(j *job) error {
+	if j.cmd.kind == cmdBlockStatus && len(c.contexts) > 0 {
+		c.blockStatus(j)
+		return nil
+	}
 	op, flags, err := j.cmd.operation()
 	if err == nil {
 		err = c.check(j, op)
@@ -218,9 +223,7 @@ func (j *job) pieceDone(p *piece) {
 	case !last:
 		p.head = nil // writes answer once; of a failed read only the end is told
 	case read && c.structured:
-		p.head = appendChunk(p.hd[:0], chunkDone, chunkError, j.cmd.cookie, 6)
-		p.head = binary.BigEndian.AppendUint32(p.head, wireError(err))
-		p.head = binary.BigEndian.AppendUint16(p.head, 0)
+		p.head = appendErrorChunk(p.hd[:0], j.cmd.cookie, err)
 	default:
 		p.head = appendSimple(p.hd[:0], j.cmd.cookie, wireError(err))
 	}

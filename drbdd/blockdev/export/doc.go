@@ -3,7 +3,8 @@
 //
 // Fixed newstyle negotiation with NBD_OPT_EXPORT_NAME, ABORT, LIST, INFO, GO and STRUCTURED_REPLY;
 // READ, WRITE, FLUSH, TRIM, WRITE_ZEROES with FUA, many requests in flight, answers in the order of
-// completion. No TLS: who may connect is decided by the socket's place and mode.
+// completion. With Options.Contexts it also has LIST_META_CONTEXT, SET_META_CONTEXT and BLOCK_STATUS.
+// No TLS: who may connect is decided by the socket's place and mode.
 //
 //	socket ─► reader: header, payload ─► backend ─► Done ─► outbox ─► writer ─► socket
 //	                 └ waits for a slot and a buffer of the connection's own pool

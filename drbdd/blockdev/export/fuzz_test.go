@@ -24,10 +24,11 @@ func FuzzNegotiate(f *testing.F) {
 	f.Add(appendOption(appendOption(hello(1), optStructuredReply, nil), optExportName, []byte("drbd0")))
 	f.Add(appendOption(appendOption(hello(3), optList, nil), optAbort, nil))
 	f.Add(appendOption(hello(3), optInfo, []byte{0, 0, 0, 1, 'x', 0, 1, 0, 3}))
+	f.Add(appendOption(hello(3), optListMetaContext, make([]byte, 8)))
 	f.Add(appendOption(hello(3), 99, []byte("?")))
 	f.Fuzz(func(t *testing.T, b []byte) {
 		c := &talk{in: bytes.NewReader(b)}
-		a, err := negotiate(c, "drbd0", func() blockdev.Info { return blockdev.Info{Size: 1 << 30, BlockSize: 512} }, func() bool { return true })
+		a, err := negotiate(c, "drbd0", []MetaContext{{Name: "base:allocation"}}, func() blockdev.Info { return blockdev.Info{Size: 1 << 30, BlockSize: 512} }, func() bool { return true })
 		if err == nil && !a.over && c.out.Len() < 18+10 {
 			t.Errorf("granted after an answer of %d bytes", c.out.Len())
 		}

@@ -14,13 +14,14 @@ const maxOptions = 64
 // agreed is what a negotiation ended with.
 type agreed struct {
 	structured bool
+	contexts   []MetaContext
 	over       bool // the client only asked and left
 }
 
 // negotiate speaks the fixed newstyle handshake. name is the export's; a client may also
 // ask for the empty name, which means the default. info is asked once, at the end.
 // grant is asked just before the client is told that it may begin: false ends it.
-func negotiate(rw io.ReadWriter, name string, info func() blockdev.Info, grant func() bool) (agreed, error) {
+func negotiate(rw io.ReadWriter, name string, contexts []MetaContext, info func() blockdev.Info, grant func() bool) (agreed, error) {
 	var a agreed
 	hello := binary.BigEndian.AppendUint64(nil, magicServer)
 	hello = binary.BigEndian.AppendUint64(hello, magicOption)
@@ -81,6 +82,8 @@ func negotiate(rw io.ReadWriter, name string, info func() blockdev.Info, grant f
 				a.structured = true
 			}
 			reply = appendOptionReply(nil, o.number, kind, nil)
+		case optListMetaContext, optSetMetaContext:
+			reply = a.replyMeta(o.number, data, name, contexts)
 		default:
 			reply = appendOptionReply(nil, o.number, repErrUnsup, nil)
 		}

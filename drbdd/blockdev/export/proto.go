@@ -33,13 +33,16 @@ const (
 	optInfo            = 6
 	optGo              = 7
 	optStructuredReply = 8
+	optListMetaContext = 9
+	optSetMetaContext  = 10
 
-	repAck        = 1
-	repServer     = 2
-	repInfo       = 3
-	repErrUnsup   = 1<<31 + 1
-	repErrInvalid = 1<<31 + 3
-	repErrUnknown = 1<<31 + 6
+	repAck         = 1
+	repServer      = 2
+	repInfo        = 3
+	repMetaContext = 4
+	repErrUnsup    = 1<<31 + 1
+	repErrInvalid  = 1<<31 + 3
+	repErrUnknown  = 1<<31 + 6
 
 	infoExport    = 0
 	infoName      = 1
@@ -66,16 +69,19 @@ const (
 	cmdFlush       = 3
 	cmdTrim        = 4
 	cmdWriteZeroes = 6
+	cmdBlockStatus = 7
 
 	cmdFlagFUA    = 1 << 0
 	cmdFlagNoHole = 1 << 1
 	cmdFlagDF     = 1 << 2
+	cmdFlagReqOne = 1 << 3
 )
 
 // Structured chunks.
 const (
 	chunkDone        = 1 << 0
 	chunkData        = 1
+	chunkBlockStatus = 5
 	chunkError       = 1<<15 + 1
 	chunkErrorOffset = 1<<15 + 2
 )
@@ -221,6 +227,13 @@ func appendChunk(b []byte, flags, kind uint16, cookie uint64, size int) []byte {
 	b = binary.BigEndian.AppendUint16(b, kind)
 	b = binary.BigEndian.AppendUint64(b, cookie)
 	return binary.BigEndian.AppendUint32(b, uint32(size))
+}
+
+// appendErrorChunk writes the last chunk of a command that failed.
+func appendErrorChunk(b []byte, cookie uint64, err error) []byte {
+	b = appendChunk(b, chunkDone, chunkError, cookie, 6)
+	b = binary.BigEndian.AppendUint32(b, wireError(err))
+	return binary.BigEndian.AppendUint16(b, 0)
 }
 
 // wireError is the number that NBD has for an error of the backend.

@@ -24,6 +24,8 @@ type Options struct {
 	Name string      // of the export: "drbd0"; clients may also ask for ""
 	Mode os.FileMode // of the socket; 0600 by default
 
+	Contexts []MetaContext // offered for NBD_CMD_BLOCK_STATUS
+
 	MaxConns int // clients at a time; 8 by default, further ones are turned away
 	PoolSize int // bytes of buffers of each connection, allocated by Listen; 8 MiB by default
 
@@ -173,7 +175,7 @@ func (s *Server) serve(nc *net.UnixConn, cl *client, pool *blockdev.Pool) error 
 	a, err := negotiate(struct {
 		io.Reader
 		io.Writer
-	}{br, nc}, s.opt.Name, s.backend.Info, func() bool {
+	}{br, nc}, s.opt.Name, s.opt.Contexts, s.backend.Info, func() bool {
 		// Before the client knows: a device that somebody may use is busy.
 		s.mu.Lock()
 		defer s.mu.Unlock()
@@ -188,7 +190,7 @@ func (s *Server) serve(nc *net.UnixConn, cl *client, pool *blockdev.Pool) error 
 	}
 	c := &conn{
 		nc: nc, br: br, backend: s.backend, pool: pool, structured: a.structured, limit: min(s.backend.Info().IOLimit(), blockdev.MaxBuffer),
-		timeout: s.opt.WriteTimeout, slots: make(chan struct{}, maxInFlight),
+		timeout: s.opt.WriteTimeout, slots: make(chan struct{}, maxInFlight), contexts: a.contexts,
 	}
 	c.ctx, c.cancel = context.WithCancel(context.Background())
 	defer c.cancel()
