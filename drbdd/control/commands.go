@@ -16,6 +16,7 @@ import "time"
 //	new-current-uuid                                     Minor
 //	save-changes                                         Minor, Args FILE
 //	snapshot snapshots snapshot-delete                   Resource, Args [NAME]
+//	view views view-close                                Resource, Args [NAME]
 //	role cstate dstate show-gi get-gi check-resize       Minor                   query
 //	show sh-status events                                Minor, Resource or All  query
 //	status events2                                       Resource or All         query
@@ -52,7 +53,7 @@ var slow = map[string]bool{
 	"attach": true, "detach": true, "down": true, "primary": true, "secondary": true, "disconnect": true,
 	"invalidate": true, "invalidate-remote": true, "resize": true, "outdate": true, "new-current-uuid": true,
 	"suspend-io": true, "verify": true, "pause-sync": true, "resume-sync": true,
-	"snapshot": true, "snapshot-delete": true,
+	"snapshot": true, "snapshot-delete": true, "view": true, "view-close": true,
 }
 
 // Limit is the time after which a command without an answer counts as failed.

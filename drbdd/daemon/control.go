@@ -26,8 +26,11 @@ func (s *Server) handle(ctx context.Context, q control.Request, reply func(contr
 		s.query(ctx, q, reply)
 		return
 	}
-	ctx, cancel := context.WithTimeout(ctx, control.Limit(q.Cmd))
-	defer cancel()
+	if q.Cmd != "view" || !q.Follow { // a held view lasts as long as its client
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, control.Limit(q.Cmd))
+		defer cancel()
+	}
 	a := s.execute(ctx, q, reply)
 	a.Now, a.Last = time.Now().UnixNano(), true
 	reply(a)
@@ -242,6 +245,7 @@ func (s *Server) addMinor(ctx context.Context, r *resource, d replica.NewMinor) 
 
 // remove forgets a resource that has nothing any more.
 func (s *Server) remove(r *resource) {
+	r.endViews("the resource was deleted")
 	r.end()
 	s.mu.Lock()
 	s.resources = slices.DeleteFunc(s.resources, func(x *resource) bool { return x == r })
@@ -256,6 +260,7 @@ func (s *Server) down(ctx context.Context, r *resource) control.Answer {
 		a.Info = append(a.Info, "failed to demote")
 		return a
 	}
+	r.endViews("the resource is going down")
 	a := result(r.command(ctx, replica.DownCmd{}))
 	if a.Error != 0 || a.State != 0 || a.Usage != "" {
 		return a

@@ -28,6 +28,7 @@ func (s *Server) handOver() {
 }
 
 func (r *resource) handOver(s *Server) {
+	r.endViews("drbdd is exiting")
 	ctx, stop := context.WithTimeout(context.Background(), handoverPatience)
 	defer stop()
 	r.writeBack(ctx)

@@ -11,6 +11,7 @@ import (
 
 	"example.org/classicha.git/drbdd/blockdev"
 	"example.org/classicha.git/drbdd/internal/snapshots"
+	"example.org/classicha.git/drbdd/internal/views"
 	"example.org/classicha.git/drbdd/peer"
 	"example.org/classicha.git/drbdd/replica"
 	"example.org/classicha.git/drbdd/uring"
@@ -21,6 +22,8 @@ type resource struct {
 	s    *Server
 	name string
 	loop *loop
+
+	views views.Set // of snapshots
 
 	snaps      *snapshots.Manager // nil without a snapshot-store
 	storeHangs atomic.Bool

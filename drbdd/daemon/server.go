@@ -88,6 +88,7 @@ func (s *Server) Run(ctx context.Context) error {
 	}
 	s.changed() // replaces the text that a killed predecessor left
 	go s.follow()
+	s.cleanViews()
 	s.restore()
 	go s.serveMetrics(ctx)
 	served := make(chan error, 1)

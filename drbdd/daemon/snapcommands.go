@@ -17,6 +17,9 @@ var snapshotCommands = map[string]snapshotCommand{
 	"snapshot":        (*Server).snapshot,
 	"snapshots":       (*Server).listSnapshots,
 	"snapshot-delete": (*Server).deleteSnapshot,
+	"view":            (*Server).viewOpen,
+	"view-close":      (*Server).viewClose,
+	"views":           (*Server).viewList,
 }
 
 // execute carries out any request that is not a query.

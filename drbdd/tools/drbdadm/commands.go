@@ -174,6 +174,7 @@ func init() {
 		&command{name: "syncer", group: ours, run: (*tool).syncer},
 		splitReport,
 		snapshotCommand, snapshotsCommand, snapshotDeleteCommand,
+		viewCommand, viewCloseCommand, viewsCommand,
 		&command{name: "state", group: unlisted, as: "role", deprecated: true},
 		// Names of DRBD 9, which keeps the options of a resync for each peer.
 		&command{name: "peer-device-options", group: unlisted, as: "disk-options"},

@@ -71,8 +71,15 @@ func (t *tool) request(x target, q control.Request, result any) int {
 func (t *tool) callDaemon(x target, q control.Request, result any) error {
 	q.Resource, q.Minor = x.res.Name, -1
 	a, err := control.Call(context.Background(), t.env.Socket, q)
+	if err != nil {
+		return err
+	}
+	return decodeAnswer(a, result)
+}
+
+// decodeAnswer returns the error that an answer reports, or decodes its data into result unless that is nil.
+func decodeAnswer(a control.Answer, result any) (err error) {
 	switch {
-	case err != nil:
 	case a.Error == control.ErrMinorUnknown:
 		err = errors.New("the running drbdd is too old for this command; run drbdd --reexec")
 	case a.Error != 0:
