@@ -122,14 +122,15 @@ soak-drbd:
 	@tests/needs.sh drbd
 	HA_EMERGENCY=log DRBD_CRASHES=$(CRASHES) $(GOTEST) -timeout 0 -v ./tests/drbd/crash
 
-# databases: PostgreSQL and SQLite lose no acknowledged commit in CUTS power cuts.
+# databases: PostgreSQL and SQLite lose no acknowledged commit in CUTS power cuts, and PostgreSQL recovers from SNAPSHOTS snapshots.
 CUTS = 8
+SNAPSHOTS = 3
 databases:
 	@tests/needs.sh databases
-	HA_EMERGENCY=log DRBD_CUTS=$(CUTS) $(GOTEST) -timeout $$((10 + $(CUTS)))m -v -run '^TestDatabases$$' ./tests/drbd/crash
+	HA_EMERGENCY=log DRBD_CUTS=$(CUTS) DRBD_SNAPSHOTS=$(SNAPSHOTS) $(GOTEST) -timeout $$((10 + $(CUTS) + $(SNAPSHOTS)))m -v -run '^Test(Databases|SnapshotsUnderPgbench)$$' ./tests/drbd/crash
 
 soak-databases:
-	$(MAKE) databases CUTS=200
+	$(MAKE) databases CUTS=200 SNAPSHOTS=50
 
 # unit leaves the long runs of the simulations to sim. Most packages wait for programs that they start: four at a time,
 # those that take minutes first.

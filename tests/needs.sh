@@ -7,7 +7,7 @@ machines="systemd systemd-sysv dbus e2fsprogs openssh-server openipmi ipmitool f
 databases="iproute2 nftables e2fsprogs xfsprogs postgresql sqlite3"
 race="gcc libc6-dev"
 # The kernel itself is fetched by the test, and not installed.
-kernel="qemu-system-x86 drbd-utils tcpdump iproute2 e2fsprogs fio xz-utils redis-server nbd-client udev lvm2 mdadm btrfs-progs bcache-tools systemd"
+kernel="qemu-system-x86 postgresql drbd-utils tcpdump iproute2 e2fsprogs fio xz-utils redis-server nbd-client udev lvm2 mdadm btrfs-progs bcache-tools systemd"
 [ -e /usr/lib/qemu/virtiofsd ] || ! apt-cache show virtiofsd >/dev/null 2>&1 || kernel="$kernel virtiofsd" # in QEMU 7, a package of its own since
 case "${1:-test}" in
 demo) want="iproute2 iptables nftables apache2 redis-server e2fsprogs" ;;
@@ -21,7 +21,7 @@ databases) want=$databases ;;
 race) want=$race ;;
 kernel) want=$kernel ;;
 system) want="$units $machines $databases $race $kernel" ;;
-*) want="acl iproute2 iptables nftables apache2 curl redis-server heartbeat cluster-glue resource-agents fence-agents keepalived e2fsprogs xfsprogs man-db mandoc iputils-arping drbd-utils fio libnbd-bin qemu-utils rpm logrotate openssl shellcheck zsh fish bird2 bind9 bind9-dnsutils" ;;
+*) want="acl iproute2 iptables nftables apache2 curl redis-server heartbeat cluster-glue resource-agents fence-agents keepalived e2fsprogs xfsprogs man-db mandoc iputils-arping drbd-utils fio libnbd-bin qemu-utils restic rpm logrotate openssl shellcheck zsh fish bird2 bind9 bind9-dnsutils" ;;
 esac
 missing=
 for p in $want; do

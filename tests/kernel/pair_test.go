@@ -39,6 +39,12 @@ func newWorld(t *testing.T) *world {
 func newWorldOf(t *testing.T, size int64) *world {
 	t.Helper()
 	prepare(t)
+	return newWorldFrom(t, lab.image, size)
+}
+
+// newWorldFrom boots the machine from an image. The caller has called prepare.
+func newWorldFrom(t *testing.T, image *vm.Image, size int64) *world {
+	t.Helper()
 	dir, err := os.MkdirTemp(lab.dir, "")
 	if err != nil {
 		t.Fatal(err)
@@ -59,7 +65,7 @@ func newWorldOf(t *testing.T, size int64) *world {
 		}
 		w.files = append(w.files, f)
 	}
-	w.m = vm.NewMachine(lab.image, w.net, 1, dir, w.files...)
+	w.m = vm.NewMachine(image, w.net, 1, dir, w.files...)
 	if err := w.m.Boot(); err != nil {
 		t.Fatal(err)
 	}

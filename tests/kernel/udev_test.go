@@ -111,6 +111,7 @@ func testUdevInGuest(t *testing.T, program string) {
 			testNothingIsActivated(t)
 		})
 	}
+	t.Run("views", testViewsAreNotProbed)
 	t.Run("other loop devices", testOtherLoopDevices)
 	// This comes last: with a systemd running, LVM's rule would ask it to activate volume groups.
 	systemctl := startSystemd(t)
@@ -126,9 +127,10 @@ func testUdevInGuest(t *testing.T, program string) {
 }
 
 // startPrimary starts drbdd and promotes r0 until the end of the test.
-func startPrimary(t *testing.T, frontEnd string) {
+func startPrimary(t *testing.T, frontEnd string, settings ...string) {
 	t.Helper()
 	daemon := exec.Command("drbdd", "--front-end="+frontEnd, "--helper=none", "--mlock=no", "--logfile=/run/drbdd.log")
+	daemon.Args = append(daemon.Args, settings...)
 	if err := daemon.Start(); err != nil {
 		t.Fatal(err)
 	}
@@ -164,6 +166,23 @@ func testNothingIsActivated(t *testing.T) {
 	script(t, `for link in by-res/r0 by-disk/loop99; do [ $(stat -Lc %r /dev/drbd/$link) = $(stat -c %r /dev/drbd0) ]; done`)
 	// "mount LABEL=" and the Filesystem script still find the device, because libblkid scans where udev has no link.
 	script(t, `[ $(stat -Lc %r "$(blkid -L guest)") = $(stat -c %r /dev/drbd0) ]`)
+}
+
+// testViewsAreNotProbed opens views of a volume group and of a file system.
+func testViewsAreNotProbed(t *testing.T) {
+	startPrimary(t, "fuse", "--snapshot-store=r0 /run/r0.snap 8M")
+	for _, c := range udevContents {
+		if c.name != "LVM" && c.name != "ext4" {
+			continue
+		}
+		view := script(t, "dd if=/run/$1.img of=/dev/drbd0 bs=1M count=2 conv=fsync status=none; drbdadm view r0 now", c.name)
+		script(t, "blkid -p $1; udevadm settle; udevadm trigger --settle -c add $1", view)
+		if out, err := tryScript(c.active, view); err == nil {
+			t.Errorf("%s: udev has acted on the contents of a view: %s", c.name, out)
+			_, _ = tryScript(c.release)
+		}
+		script(t, "drbdadm view-close r0 $1", view)
+	}
 }
 
 // testPartitionIsNotProbed adds a partition by hand, as partx and partprobe do.
