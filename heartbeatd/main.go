@@ -13,6 +13,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/daemon"
 	"example.org/classicha.git/heartbeatd/internal/compose"
+	"example.org/classicha.git/heartbeatd/internal/drill"
 	"example.org/classicha.git/heartbeatd/internal/hetzner"
 	"example.org/classicha.git/heartbeatd/rehearse/hbsim"
 	"example.org/classicha.git/heartbeatd/tools"
@@ -44,7 +45,7 @@ var commands = map[string]func(args []string) int{
 	"hb_convert": func(a []string) int {
 		return tools.HbConvert(a, tools.ThisMachine(daemon.DefaultPaths().Conf), os.Stdin, os.Stdout, os.Stderr)
 	},
-	"hb_drill":        func(a []string) int { return tools.HbDrill(a, os.Stdout, os.Stderr) },
+	"hb_drill":        hbDrill,
 	"hb_ra":           func(a []string) int { return tools.HbRa(a, daemon.DefaultPaths().Conf, os.Stdout, os.Stderr) },
 	"hb_check":        check,
 	"hb_addnode":      func(a []string) int { return tools.HbAddnode(a, os.Stdout, os.Stderr) },
@@ -116,6 +117,9 @@ func heartbeat(args []string) int {
 	if len(args) > 0 && args[0] == "--compose" { // for the resource script Compose
 		return compose.Main(args[1:], os.Stdout, os.Stderr)
 	}
+	if len(args) > 0 && args[0] == drill.StageOption {
+		return drill.Stage(args[1:])
+	}
 	for _, m := range modes {
 		if i := slices.Index(args, m.option); i == 0 || i > 0 && m.option == "--check" {
 			return m.run(slices.Delete(slices.Clone(args), i, i+1))
@@ -128,6 +132,11 @@ func heartbeat(args []string) int {
 func check(args []string) int {
 	p := daemon.DefaultPaths()
 	return tools.HbCheck(args, tools.CheckPlaces{Conf: p.Conf, State: p.State, Run: p.Run}, os.Stdin, os.Stdout, os.Stderr)
+}
+
+func hbDrill(args []string) int {
+	p := daemon.DefaultPaths()
+	return tools.HbDrillAt(args, tools.CheckPlaces{Conf: p.Conf, State: p.State, Run: p.Run}, os.Stdout, os.Stderr)
 }
 
 func names() []string {

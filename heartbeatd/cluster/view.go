@@ -28,6 +28,8 @@ type View struct {
 	Fencing      bool   `json:"fencing"`        // a STONITH device is configured
 	Maintenance  bool   `json:"maintenance"`    // of this node; since when, and why, stands in nodes
 
+	Drills []DrillView `json:"drills,omitempty"` // set by the daemon
+
 	Quorum *QuorumView `json:"quorum,omitempty"` // with no_quorum freeze or stop
 
 	Nodes        []NodeView       `json:"nodes"`         // order of ha.cf, ping nodes last

@@ -34,6 +34,8 @@ type Ext struct {
 	Metrics  string // address of the page for Prometheus; empty: none
 	// Alerts are the lines that say who is told of changes.
 	Alerts []AlertLine
+	// Drills are the lines with the settings of hb_drill --standby.
+	Drills []DrillLine
 
 	FailbackDelay time.Duration // a home that is back gets its groups after so long
 	WaitForPeer   time.Duration // nothing is taken over from a node that was never heard, for so long after a start
@@ -69,6 +71,7 @@ var ExtDirectives = []Directive{
 	{Name: "arp_repeat", Once: true, Syntax: "TIME", Default: "60", Doc: "interval at which the virtual IPs are announced again; 0 disables that"},
 	{Name: "emergency", Once: true, Syntax: "reboot|exit|log", Default: "reboot", Doc: "what to do when a resource cannot be stopped, or a failfast program ends"},
 	{Name: "metrics", Once: true, Own: true, Whole: true, Syntax: "ADDRESS:PORT", Doc: "address and port on which Prometheus metrics are served"},
+	{Name: "drill", Whole: true, Own: true, Syntax: "GROUP|all OPTION=VALUE...", Doc: "test on a schedule that the standby can start a group, as hb_drill --standby does"},
 	{Name: "failover", Once: true, Own: true, Syntax: "per-node|per-group", Default: "per-node", Doc: "with two nodes: whether all groups of a preferred node move together, or each group on its own"},
 	{Name: "failback_delay", Once: true, Syntax: "TIME", Default: "0", Doc: "with auto_failback on: how long a node must be active before its groups fail back; their DRBD disks must also be UpToDate"},
 	{Name: "wait_for_peer", Once: true, Syntax: "TIME|forever", Default: "0", Doc: "how long to wait after startup for a peer that has not been seen, before taking over its groups"},
@@ -117,6 +120,7 @@ var extSet = map[string]func(e *Ext, v string) string{
 var extLines = map[string]func(e *Ext, word, rest token, at func(token) Pos) (args []string, fs Findings){
 	"announce":  parseAnnounce,
 	"prefer":    parsePrefer,
+	"drill":     parseDrill,
 	"same":      parseSame,
 	"per_node":  parsePerNode,
 	"group":     parseGroup,

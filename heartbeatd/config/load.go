@@ -78,6 +78,7 @@ func Load(files Files, env Env) (*Config, Findings) {
 		all = append(all, fs...)
 		if !fs.Refused() { // else the resources are not known
 			all = append(all, c.Resources.SetNames(c.Ext, c.HA.Nodes)...)
+			all = append(all, checkDrills(c.Ext, c.Resources)...)
 			c.Monitors, fs = resolveMonitors(c.Ext, c.Resources, c.HA.Nodes)
 			all = append(all, fs...)
 			c.RunsEverywhere, fs = resolveRunsEverywhere(c.Ext, c.Resources)

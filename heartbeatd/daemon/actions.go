@@ -198,6 +198,7 @@ func (d *Daemon) snapshot() cluster.View {
 		v.Disks = *disks
 	}
 	d.history.See(&v)
+	d.viewDrills(&v)
 	d.viewAnnouncements(&v)
 	if v.Quorum != nil && v.Quorum.Witness != nil {
 		v.Quorum.Witness.Host = d.quorum.Witness

@@ -139,6 +139,7 @@ type Daemon struct {
 	dopd       *dopd.Server
 
 	announcements []*announcement
+	drills        drills
 
 	runningSaved <-chan struct{} // see persistRunning; nil before the first write
 

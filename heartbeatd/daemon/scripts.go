@@ -30,6 +30,7 @@ func (d *Daemon) run(a cluster.Run) {
 		if listed != nil {
 			<-listed
 		}
+		d.abortDrill()
 		awaitChecks(checks)
 		d.post(d.job(a, groups, env, atOnce, stopped))
 	})

@@ -218,6 +218,7 @@ func (d *Daemon) start(sched rt.Status) error {
 	if err := d.tolerate(d.startQuorum(&core)); err != nil {
 		return err
 	}
+	d.abortDrill()
 	saved := d.saved(core)
 	d.recallUnfinished(&saved)
 	saved.Confirmed = d.lastConfirmed()
@@ -252,6 +253,7 @@ func (d *Daemon) start(sched rt.Status) error {
 	d.watchDirectories()
 	if d.fileKeys.Store(d.conf.Keys); len(ha.Nodes) > 1 && !d.opt.noManage {
 		d.spawn(d.watchFiles)
+		d.spawn(d.watchDrills)
 	}
 	if d.opt.handover != nil {
 		d.spawn(d.noteUnread)

@@ -38,7 +38,7 @@ func (d *Daemon) probe(a cluster.Probe) {
 			if runsEverywhere(r) || slices.Contains(d.conf.RunsEverywhere, r.Word) {
 				continue
 			}
-			switch running, out, err := d.runner.Status(ctx, r); {
+			switch running, out, err := d.statusBesideDrill(ctx, r); {
 			case strings.Contains(out, resource.PartlyActive):
 				done.Running = append(done.Running, at)
 			case err != nil:

@@ -29,17 +29,21 @@ var drillOptions = getopt.Table{
 	{Name: "wait", Value: "TIME", Help: "how long to wait for the service after the switchover [1m]"},
 	{Name: "back", Help: "switch the group back afterwards"},
 	{Letter: 'y', Name: "yes", Help: "perform the switchover"},
+	{Name: "standby", Help: "start the group in a sandbox on this node, and leave the service alone"},
+	{Name: "forget", Help: "with --standby: only delete the last result and its warning"},
 	{Letter: 'h', Name: "help", Help: "show this help"},
 	{Name: "socket", Value: "PATH", Help: "control socket [" + config.ControlSocket + "]"},
 }
 
 var drillUsageText = `usage: hb_drill [--url=URL | --tcp=[HOST:]PORT] [--wait=TIME] [--back] [-y] [GROUP]
+       hb_drill --standby [--forget] [GROUP]
 Tests a switchover. Run it on the standby: this node takes a group over from the peer and reports the outage.
 Without -y, hb_drill only checks that the cluster is ready. GROUP is a group's name in haext.cf, or its first resource.
+With --standby, nothing moves: this node starts and checks an isolated copy of the group on a snapshot of its data.
 
 ` + drillOptions.Help(24) + `
 Exit code: 0 passed; 1 not attempted, for the reasons printed; 2 usage error; 3 the service did not answer in time,
-and the group was switched back.
+and the group was switched back. With --standby: 1 not run or aborted; 3 failed; 4 incomplete.
 `
 
 // Exit codes of hb_drill.
@@ -47,6 +51,8 @@ const (
 	drillWell   = 0
 	drillNot    = 1
 	drillFailed = 3
+
+	drillIncomplete = 4
 )
 
 // drillPatience is how long a move may take.
@@ -67,11 +73,24 @@ type drill struct {
 
 // HbDrill is hb_drill. args is without the program's name. It returns the exit code.
 func HbDrill(args []string, stdout, stderr io.Writer) int {
-	d := &drill{socket: config.ControlSocket, wait: time.Minute, stdout: stdout, stderr: stderr}
-	yes, back := false, false
+	return HbDrillAt(args, CheckPlaces{Conf: config.HADir, State: config.StateDir, Run: config.RunDir}, stdout, stderr)
+}
+
+// HbDrillAt is HbDrill for the daemon that uses these directories.
+func HbDrillAt(args []string, places CheckPlaces, stdout, stderr io.Writer) int {
+	d := &drill{socket: places.Run + "/ctl", wait: time.Minute, stdout: stdout, stderr: stderr}
+	var yes, back, standby, forget bool
+	switchoverOption := ""
 	p := drillOptions.Command("hb_drill", drillUsageText, args, stdout, stderr)
 	for o := range p.Options {
+		if slices.Contains([]string{"url", "tcp", "wait", "back"}, o.Long) {
+			switchoverOption = o.Long
+		}
 		switch {
+		case o.Long == "standby":
+			standby = true
+		case o.Long == "forget":
+			forget = true
 		case o.Short == 'y':
 			yes = true
 		case o.Long == "back":
@@ -96,6 +115,12 @@ func HbDrill(args []string, stdout, stderr io.Writer) int {
 	if p.Done {
 		return p.Exit
 	}
+	if standby && switchoverOption != "" {
+		return p.Refuse("--%s is for a switchover; --standby uses the monitor and drill lines of haext.cf", switchoverOption)
+	}
+	if forget && !standby {
+		return p.Refuse("--forget needs --standby")
+	}
 	if words := p.Operands(); len(words) > 1 {
 		return p.Refuse("unexpected argument %q; name only one group", words[1])
 	} else if len(words) == 1 {
@@ -108,6 +133,9 @@ func HbDrill(args []string, stdout, stderr io.Writer) int {
 	if err != nil {
 		_, _ = fmt.Fprintf(stderr, "hb_drill: %s\n", hbmonSentence(hbmonOptions{socket: d.socket}, err))
 		return drillNot
+	}
+	if standby {
+		return d.onStandby(v, places, forget)
 	}
 	if !d.prepare(v) {
 		return drillNot

@@ -182,6 +182,9 @@ func (c *classic) ours() {
 		if text := failback(g, c.v); text != "" {
 			c.line("Failback: %s %s", g.Label(), text)
 		}
+		if _, text := lastDrill(c.v, g); text != "" {
+			c.line("Drill:   %s %s", g.Label(), text)
+		}
 	}
 	for _, a := range c.v.Announcements {
 		c.line("Announce: %s (%s): %s", a.Subject, a.Method, announcementText(a, c.v))

@@ -295,6 +295,7 @@ func groups(v cluster.View, o Options) []screen.Line {
 		}
 		out = append(out, checkLines(v, g, o)...)
 		out = append(out, announcementLines(v, g, o)...)
+		out = append(out, drillLines(v, g, o)...)
 		if g.Check == cluster.CheckNone && !g.Assumed {
 			out = append(out, flow(screen.Text("    ", screen.Plain), 4, words("not monitored: a failure of this group would go unnoticed"), 1, o.Width)...)
 		}

@@ -1,0 +1,181 @@
+package sandbox
+
+import (
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"syscall"
+
+	"golang.org/x/sys/unix"
+
+	"example.org/classicha.git/internal/infile"
+	"example.org/classicha.git/internal/mounts"
+)
+
+// The new root is assembled in a tmpfs that covers /sys, which exists on every host and is not needed meanwhile. So not
+// even a mount point is left on the host.
+const (
+	staging = "/sys"
+	newRoot = staging + "/root"
+)
+
+// localTypes are the file systems that get an overlay. Reading the others could hang, or would reach another host.
+var localTypes = []string{"bcachefs", "btrfs", "erofs", "ext2", "ext3", "ext4", "f2fs", "jfs", "overlay", "ramfs", "reiserfs", "squashfs", "tmpfs", "xfs", "zfs"}
+
+// ownTrees are not taken from the host: the sandbox has its own, or they belong to the boot loader or to containers.
+var ownTrees = []string{"/proc", "/sys", "/dev", "/run", "/boot", "/efi", "/var/lib/docker", "/var/lib/containers", "/var/lib/nfs/rpc_pipefs"}
+
+func below(path string, dirs []string) bool {
+	return slices.ContainsFunc(dirs, func(dir string) bool { return strings.HasPrefix(path+"/", dir+"/") })
+}
+
+// enterRoot replaces the root directory, and detaches all mounts of the host.
+func enterRoot(s Spec, absent func(mountPoint, why string)) error {
+	table, err := mounts.Read(mounts.Self)
+	if err != nil {
+		return err
+	}
+	visible := map[string]*mounts.Mount{}
+	for _, m := range table {
+		visible[m.Mountpoint] = m
+	}
+	if err := mount("tmpfs", staging, 0, "mode=755,size=25%"); err != nil {
+		return err
+	}
+	if err := overlay("/", 0, 0); err != nil {
+		return err
+	}
+	left := slices.Concat(ownTrees, s.Hidden)
+	for i, dir := range slices.Sorted(maps.Keys(visible)) {
+		if dir == "/" || below(dir, left) {
+			continue
+		}
+		if err := provide(visible[dir], i+1); err != nil {
+			absent(dir, err.Error())
+			left = append(left, dir)
+		}
+	}
+	if err := copyRun(visible, s.Cgroup != ""); err != nil {
+		return err
+	}
+	if err := mountKernel(s); err != nil {
+		return err
+	}
+	if err := os.Chdir(newRoot); err != nil {
+		return err
+	}
+	if err := unix.PivotRoot(".", "."); err != nil {
+		return fmt.Errorf("pivot_root: %w", err)
+	}
+	if err := unix.Unmount(".", unix.MNT_DETACH); err != nil {
+		return fmt.Errorf("detach the host's mounts: %w", err)
+	}
+	// As on a host, a service with a mount namespace of its own sees later mounts.
+	if err := unix.Mount("", "/", "", unix.MS_REC|unix.MS_SHARED, ""); err != nil {
+		return fmt.Errorf("share the sandbox's mounts: %w", err)
+	}
+	return os.Chdir("/")
+}
+
+// provide makes one mount of the host visible, with the restrictions that could keep a service from starting.
+func provide(m *mounts.Mount, number int) error {
+	if !slices.Contains(localTypes, m.FSType) || strings.HasPrefix(m.Source, "/dev/drbd") {
+		return fmt.Errorf("%s (%s) is not a local file system", m.Source, m.FSType)
+	}
+	info, err := os.Stat(m.Mountpoint)
+	if err != nil {
+		return err
+	}
+	if !info.IsDir() {
+		return copyEntry(m.Mountpoint, newRoot+m.Mountpoint, info)
+	}
+	var flags uintptr
+	for option := range strings.SplitSeq(m.Options, ",") {
+		flags |= map[string]uintptr{"ro": unix.MS_RDONLY, "noexec": unix.MS_NOEXEC, "nosuid": unix.MS_NOSUID}[option]
+	}
+	return overlay(m.Mountpoint, number, flags)
+}
+
+// overlay mounts a copy-on-write copy of dir. Its sockets and FIFOs are not connected to those of the host.
+func overlay(dir string, number int, flags uintptr) error {
+	info, err := os.Stat(dir)
+	if err != nil {
+		return err
+	}
+	upper, work := staging+"/upper"+strconv.Itoa(number), staging+"/work"+strconv.Itoa(number)
+	for _, made := range []string{upper, work} {
+		if err := copyEntry(dir, made, info); err != nil {
+			return err
+		}
+	}
+	lower := strings.NewReplacer(`\`, `\\`, ",", `\,`, ":", `\:`).Replace(dir)
+	return mount("overlay", newRoot+dir, flags|unix.MS_NODEV, "lowerdir="+lower+",upperdir="+upper+",workdir="+work)
+}
+
+func mount(fsType, dir string, flags uintptr, options string) error {
+	if err := os.MkdirAll(dir, 0o755); err != nil {
+		return err
+	}
+	if err := unix.Mount(fsType, dir, fsType, flags, options); err != nil {
+		return fmt.Errorf("mount %s on %s: %w", fsType, strings.TrimPrefix(dir, newRoot), err)
+	}
+	return nil
+}
+
+// copyRun makes a /run that has the host's directories, which services expect from the boot, but none of its PID files,
+// locks and sockets. Units that were added or masked at run time are kept.
+func copyRun(mounted map[string]*mounts.Mount, withSystemd bool) error {
+	if err := mount("tmpfs", newRoot+"/run", unix.MS_NODEV|unix.MS_NOSUID, "mode=755,size=10%"); err != nil {
+		return err
+	}
+	return filepath.WalkDir("/run", func(path string, entry fs.DirEntry, _ error) error {
+		isUnit := withSystemd && (path == "/run/systemd" || below(path, []string{runtimeUnits}))
+		foreign := path != "/run" && mounted[path] != nil && mounted[path].FSType != "tmpfs"
+		switch {
+		case entry == nil:
+			return nil
+		case foreign, !isUnit && below(path, []string{"/run/systemd", "/run/udev", "/run/user", "/run/credentials"}):
+			if entry.IsDir() {
+				return fs.SkipDir
+			}
+		case isUnit, entry.IsDir(), entry.Type() == fs.ModeSymlink:
+			if info, err := entry.Info(); err == nil { // Otherwise it has just been removed.
+				return copyEntry(path, newRoot+path, info)
+			}
+		}
+		return nil
+	})
+}
+
+// copyEntry copies a small file, a symbolic link, or a directory without its contents. It ignores special files.
+func copyEntry(from, to string, info fs.FileInfo) (err error) {
+	switch info.Mode().Type() {
+	case fs.ModeSymlink:
+		target, err := os.Readlink(from)
+		if err != nil {
+			return err
+		}
+		return os.Symlink(target, to)
+	case fs.ModeDir:
+		err = os.MkdirAll(to, 0o700)
+	case 0:
+		var data []byte
+		if data, err = infile.Read(from, infile.Config); err == nil {
+			err = os.WriteFile(to, data, 0o600)
+		}
+	default:
+		return nil
+	}
+	if stat, ok := info.Sys().(*syscall.Stat_t); ok && err == nil {
+		err = os.Chown(to, int(stat.Uid), int(stat.Gid))
+	}
+	if err != nil {
+		return err
+	}
+	return os.Chmod(to, info.Mode())
+}
