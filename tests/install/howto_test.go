@@ -23,12 +23,16 @@ import (
 type recipe struct {
 	page string // without .md
 
+	// continues, if set, is a page that is followed first, up to its power cut.
+	continues string
+
 	// surroundings, if set, provides what the page requires outside the nodes, such as web servers.
 	surroundings func(*fresh)
 }
 
 var recipes = []recipe{
 	{page: "postgresql"},
+	{page: "standby-drill", continues: "postgresql"},
 	{page: "containers"},
 	{page: "load-balancer", surroundings: webServers},
 }
@@ -68,7 +72,16 @@ func (r recipe) follow(t *testing.T, file string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	cut := slices.IndexFunc(blocks, func(b manual.Block) bool { return strings.Contains(b.After, powerCut) })
+	isCut := func(b manual.Block) bool { return strings.Contains(b.After, powerCut) }
+	if r.continues != "" {
+		first, err := manual.Read(filepath.Join(filepath.Dir(file), r.continues+".md"), "sh", "log")
+		if err != nil {
+			t.Fatal(err)
+		}
+		r.run(t, file, append(first[:slices.IndexFunc(first, isCut)], blocks...))
+		return
+	}
+	cut := slices.IndexFunc(blocks, isCut)
 	if cut < 0 || !slices.ContainsFunc(blocks[cut:], func(b manual.Block) bool { return slices.Contains(b.Nodes, "client") && len(b.Shown) > 0 }) {
 		t.Fatalf("%s must show what the client reads after a node %s", file, powerCut)
 	}

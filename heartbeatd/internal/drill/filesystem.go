@@ -81,13 +81,16 @@ func fsck(ctx context.Context, device, fsType string) (printed []byte, err error
 		}
 		return exec.CommandContext(ctx, "xfs_repair", "-n", device).CombinedOutput()
 	}
-	// The snapshot of a mounted file system has orphan inodes and stale free counts, so harmless corrections are normal.
+	// Only the journal and the orphan inodes are processed. Any other repair would hide damage that a failover would meet.
 	const corrected = 1
-	printed, err = exec.CommandContext(ctx, "e2fsck", "-f", "-p", device).CombinedOutput()
+	printed, err = exec.CommandContext(ctx, "e2fsck", "-p", "-E", "journal_only", device).CombinedOutput()
 	if exit, ok := errors.AsType[*exec.ExitError](err); ok && exit.ExitCode() == corrected {
 		err = nil
 	}
-	return printed, err
+	if err != nil {
+		return printed, err
+	}
+	return exec.CommandContext(ctx, "e2fsck", "-f", "-n", device).CombinedOutput()
 }
 
 func replayXFS(device string) error {

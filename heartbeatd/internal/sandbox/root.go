@@ -1,6 +1,7 @@
 package sandbox
 
 import (
+	"errors"
 	"fmt"
 	"io/fs"
 	"maps"
@@ -91,6 +92,9 @@ func provide(m *mounts.Mount, number int) error {
 	if err != nil {
 		return err
 	}
+	if info.Mode().IsRegular() && info.Size() > infile.Config {
+		return bindReadOnly(m.Mountpoint)
+	}
 	if !info.IsDir() {
 		return copyEntry(m.Mountpoint, newRoot+m.Mountpoint, info)
 	}
@@ -99,6 +103,17 @@ func provide(m *mounts.Mount, number int) error {
 		flags |= map[string]uintptr{"ro": unix.MS_RDONLY, "noexec": unix.MS_NOEXEC, "nosuid": unix.MS_NOSUID}[option]
 	}
 	return overlay(m.Mountpoint, number, flags)
+}
+
+// bindReadOnly is for a mounted file that is too large to copy.
+func bindReadOnly(file string) error {
+	if err := unix.Mount(file, newRoot+file, "", unix.MS_BIND, ""); err != nil {
+		return err
+	}
+	if err := unix.Mount("", newRoot+file, "", unix.MS_BIND|unix.MS_REMOUNT|unix.MS_RDONLY, ""); err != nil {
+		return errors.Join(err, unix.Unmount(newRoot+file, unix.MNT_DETACH))
+	}
+	return nil
 }
 
 // overlay mounts a copy-on-write copy of dir. Its sockets and FIFOs are not connected to those of the host.
