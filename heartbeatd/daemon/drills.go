@@ -62,6 +62,19 @@ func (d *Daemon) maySeeDrill(ctx context.Context, r resource.Resource) bool {
 	return err == nil && q.Unit == ""
 }
 
+// recallDrills is part of the start. A restart in place finds the results in the runtime directory, and must not wait for the disk.
+func (d *Daemon) recallDrills() {
+	if d.opt.restart {
+		return
+	}
+	for i := range d.groups {
+		g := d.conf.Resources.Groups[i]
+		if err := drillstate.FileOf(d.paths.State, g).CopyTo(drillstate.FileOf(d.paths.Run, g)); err != nil {
+			d.log.Warnf("the last standby drill of %s cannot be shown: %v", g.Label(), err)
+		}
+	}
+}
+
 // watchDrills reads the results from their files, so a drill that an operator has started counts like a scheduled one.
 func (d *Daemon) watchDrills() {
 	trackers := make([]*drillstate.Tracker, len(d.groups))
@@ -83,10 +96,11 @@ func (d *Daemon) watchDrills() {
 		}
 		if t := drillstate.MostDue(time.Now(), trackers); t != nil && running == nil && drillstate.LockIn(d.paths.Run).Holder() == 0 {
 			running = t
-			d.spawn(func() { attempts <- d.runDrill(t.Group.Home + "/" + t.Group.Key) })
+			d.spawn(func() { attempts <- d.runDrill(t.Group.Home + "/" + d.secrets.Text(t.Group.Key)) })
 		}
 		select {
 		case attempt := <-attempts:
+			d.readDrills(trackers) // A new result would erase the attempt.
 			running.Attempted(attempt)
 			running = nil
 		case <-time.After(readDrillsEvery):
@@ -98,7 +112,7 @@ func (d *Daemon) watchDrills() {
 func (d *Daemon) readDrills(trackers []*drillstate.Tracker) (troubles []cluster.Trouble) {
 	var views []cluster.DrillView
 	for _, t := range trackers {
-		last, err := drillstate.FileOf(d.paths.State, t.Group).Load()
+		last, err := drillstate.FileOf(d.paths.Run, t.Group).Load()
 		now := time.Now()
 		t.Observe(now, d.view.Load(), last, err)
 		troubles = append(troubles, t.Troubles(now, d.conf.HA.Node)...)
@@ -115,7 +129,7 @@ func (d *Daemon) runDrill(group string) drillstate.Result {
 	notRun := func(why string) drillstate.Result {
 		return drillstate.Result{Outcome: drillstate.NotRun, Reason: why, Ended: time.Now()}
 	}
-	cmd := exec.CommandContext(d.ctx, "/proc/self/exe", "--standby", "--", d.secrets.Text(group))
+	cmd := exec.CommandContext(d.ctx, "/proc/self/exe", "--standby", "--", group)
 	cmd.Args[0], cmd.Env = "hb_drill", childEnv(d.conf, d.paths)
 	out, err := cmd.StdoutPipe()
 	if err != nil {

@@ -253,6 +253,7 @@ func (d *Daemon) start(sched rt.Status) error {
 	d.watchDirectories()
 	if d.fileKeys.Store(d.conf.Keys); len(ha.Nodes) > 1 && !d.opt.noManage {
 		d.spawn(d.watchFiles)
+		d.recallDrills()
 		d.spawn(d.watchDrills)
 	}
 	if d.opt.handover != nil {

@@ -43,9 +43,10 @@ func (d *drill) onStandby(v cluster.View, places CheckPlaces, forget bool) int {
 	if err != nil {
 		return end(drillstate.NotRun, err.Error())
 	}
-	label, file := v.Groups[group].Label(), drillstate.FileOf(places.State, c.Resources.Groups[group])
+	label, g := v.Groups[group].Label(), c.Resources.Groups[group]
+	shown, stored := drillstate.FileOf(places.Run, g), drillstate.FileOf(places.State, g)
 	if forget {
-		if err := file.Forget(); err != nil {
+		if err := errors.Join(shown.Forget(), stored.Forget()); err != nil {
 			return fail(d.stderr, "hb_drill", err)
 		}
 		show("The last result of " + label + " on " + v.Node + " is forgotten.")
@@ -61,7 +62,7 @@ func (d *drill) onStandby(v cluster.View, places CheckPlaces, forget bool) int {
 	r := standbydrill.Run(d.ctx, job, func(ctx context.Context) string { return d.standbyObstacle(ctx, group) }, show)
 	r.Reason = strings.ReplaceAll(clean(r.Reason), "|", "/") // A bar would begin the performance data of hb_mon -s.
 	if slices.Contains(drillstate.Verdicts, r.Outcome) {
-		if err := file.Save(r); err != nil {
+		if err := errors.Join(shown.Save(r), stored.Save(r)); err != nil {
 			return end(drillstate.NotRun, fmt.Sprintf("the result (%s) cannot be stored: %v", r.Outcome, err))
 		}
 	}

@@ -88,6 +88,7 @@ func TestStandbyDrillLeavesNothingButItsResult(t *testing.T) {
 
 	p.expect("touch /etc/ha.d/broken; hb_drill --standby shop", 3, "app.conf is missing")
 	p.Stop(p.B)
+	p.Cut(p.B)
 	p.Start(p.B)
 	const warning = "the standby drill of shop on node2 failed"
 	p.await("hb_mon -s", warning)

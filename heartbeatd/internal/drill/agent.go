@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"os/exec"
 	"regexp"
-	"slices"
 	"strings"
 	"time"
 
@@ -82,7 +81,11 @@ func (a agent) run(ctx context.Context) bool {
 			what, s.Monitors = "status of ", []config.Monitor{{Rule: monitor.DefaultRule()}}
 		}
 		for _, m := range s.Monitors {
-			if !perform(what+s.Resource.Word, func() event { return a.check(ctx, s.Resource, m, since) }) {
+			subject := what + s.Resource.Word
+			if m.Check.Target != "" {
+				subject += " (" + m.Check.Target + ")"
+			}
+			if !perform(subject, func() event { return a.check(ctx, s.Resource, m, since) }) {
 				return false
 			}
 		}
@@ -118,10 +121,10 @@ func (a agent) start(ctx context.Context, r resource.Resource) event {
 	}
 	journal := a.journal(ctx, began)
 	e := event{Kind: failed, Output: append(resource.Lines(result.Output, outputLines), journal...)}
-	// The journal is thrown away with the sandbox, so its first error is of more use than the advice to read it.
-	switch i := slices.IndexFunc(journal, namesError.MatchString); {
-	case i >= 0 && !result.TimedOut:
-		e.Text = journal[i]
+	// The journal is thrown away with the sandbox, so its error message is of more use than the advice to read it.
+	switch cause := causeIn(journal); {
+	case cause != "" && !result.TimedOut:
+		e.Text = cause
 	case result.Err != nil:
 		e.Text, _, _ = strings.Cut(result.Err.Error(), "; see systemctl status")
 	default:
@@ -130,7 +133,26 @@ func (a agent) start(ctx context.Context, r resource.Resource) event {
 	return e
 }
 
-var namesError = regexp.MustCompile(`(?i)\b(error|fatal|emerg|no such file|permission denied|assertion failed)\b`)
+var (
+	// causes are tried in this order, because a wrapper often reports a vague error before it quotes the service.
+	causes = []*regexp.Regexp{
+		regexp.MustCompile(`(?i)\b(fatal|emerg|panic|could not open|no such file|permission denied|assertion failed)\b`),
+		regexp.MustCompile(`(?i)\berror\b`),
+	}
+	logPrefix = regexp.MustCompile(`^\d{4}-\d\d-\d\d [\d:.]+ \S+ \[\d+\] (LOG: +)?`)
+)
+
+// causeIn returns the line that most likely says why a service did not start, or "".
+func causeIn(journal []string) string {
+	for _, cause := range causes {
+		for _, line := range journal {
+			if cause.MatchString(line) && !strings.Contains(line, "Can't open PID file") { // That is only a consequence.
+				return logPrefix.ReplaceAllString(line, "")
+			}
+		}
+	}
+	return ""
+}
 
 // check repeats a monitor until it succeeds, or has failed as often after its grace time as the daemon would allow.
 func (a agent) check(ctx context.Context, r resource.Resource, m config.Monitor, started time.Time) event {

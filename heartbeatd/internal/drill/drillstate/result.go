@@ -41,13 +41,14 @@ type Result struct {
 	TookMS  int64     `json:"took_ms"`
 }
 
-// File holds the last result of one group on this node.
+// File holds the last result of one group on this node. Each result is stored twice: in the state directory to survive a
+// reboot, and in the runtime directory, which the daemon can poll without hanging on a failed disk.
 type File string
 
 // FileOf names the file by a hash, because a group's key can be long and can contain slashes and passwords.
-func FileOf(stateDir string, g config.Group) File {
+func FileOf(dir string, g config.Group) File {
 	sum := sha256.Sum256([]byte(g.Home + "/" + g.Key))
-	return File(filepath.Join(stateDir, "drills", fmt.Sprintf("%x.json", sum[:8])))
+	return File(filepath.Join(dir, "drills", fmt.Sprintf("%x.json", sum[:8])))
 }
 
 // Load returns the zero Result if the file does not exist.
@@ -77,12 +78,25 @@ func (f File) Save(r Result) error {
 	if err != nil {
 		return err
 	}
+	return f.write(append(data, '\n'))
+}
+
+func (f File) write(data []byte) error {
 	file := durable.File{Path: string(f), Mode: 0o600}
 	reserveErr := file.Reserve()
-	if err := file.Write(append(data, '\n')); err != nil {
+	if err := file.Write(data); err != nil {
 		return errors.Join(reserveErr, err)
 	}
 	return nil
+}
+
+// CopyTo makes another file equal to this one, even if this one is damaged. A file that cannot be read counts as absent.
+func (f File) CopyTo(other File) error {
+	data, err := infile.Read(string(f), infile.State)
+	if err != nil {
+		return other.Forget()
+	}
+	return other.write(data)
 }
 
 // Forget removes the result, if there is one.

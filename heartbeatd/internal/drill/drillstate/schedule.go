@@ -20,7 +20,7 @@ const (
 
 const (
 	// settleTime keeps a scheduled drill away from a start or a switchover.
-	settleTime = 30 * time.Second
+	settleTime = 10 * time.Second
 	// retryPause follows a drill that ended without a verdict.
 	retryPause = 10 * time.Minute
 	// missedAfter is how long a due drill may be prevented before that is a problem.
