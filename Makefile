@@ -127,7 +127,7 @@ CUTS = 8
 SNAPSHOTS = 3
 databases:
 	@tests/needs.sh databases
-	HA_EMERGENCY=log DRBD_CUTS=$(CUTS) DRBD_SNAPSHOTS=$(SNAPSHOTS) $(GOTEST) -timeout $$((10 + $(CUTS) + $(SNAPSHOTS)))m -v -run '^Test(Databases|SnapshotsUnderPgbench)$$' ./tests/drbd/crash
+	HA_EMERGENCY=log DRBD_CUTS=$(CUTS) DRBD_SNAPSHOTS=$(SNAPSHOTS) $(GOTEST) -timeout $$((10 + $(CUTS) + $(SNAPSHOTS)))m -v -run '^Test(Databases.*|SnapshotsUnderPgbench)$$' ./tests/drbd/crash
 
 soak-databases:
 	$(MAKE) databases CUTS=200 SNAPSHOTS=50

@@ -17,6 +17,7 @@ import "time"
 //	save-changes                                         Minor, Args FILE
 //	snapshot snapshots snapshot-delete                   Resource, Args [NAME]
 //	view views view-close                                Resource, Args [NAME]
+//	rollback-plan rollback                               Resource, Args [NAME]
 //	role cstate dstate show-gi get-gi check-resize       Minor                   query
 //	show sh-status events                                Minor, Resource or All  query
 //	status events2                                       Resource or All         query
@@ -58,7 +59,7 @@ var slow = map[string]bool{
 
 // Limit is the time after which a command without an answer counts as failed.
 func Limit(cmd string) time.Duration {
-	if cmd == "save-changes" {
+	if cmd == "save-changes" || cmd == "rollback" {
 		return copyLimit
 	}
 	if slow[cmd] {

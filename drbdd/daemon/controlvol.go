@@ -86,6 +86,10 @@ func (s *Server) withdraw(v *volume) {
 // promote makes the node Primary, and the device appear.
 func (s *Server) promote(ctx context.Context, v *volume, force bool) control.Answer {
 	defer s.save()
+	defer v.r.rollbacks.exclude()()
+	if err := v.refuseMixedData(ctx); err != nil {
+		return errorAnswer(err)
+	}
 	a := result(v.r.command(ctx, replica.PrimaryCmd{Vol: v.nr, Force: force}))
 	if a.Error != 0 || a.State != 0 || a.Usage != "" {
 		return a
@@ -99,7 +103,11 @@ func (s *Server) promote(ctx context.Context, v *volume, force bool) control.Ans
 		return control.Answer{Usage: err.Error()}
 	}
 	defer v.unlockRole()
-	if err := v.open(ctx); err != nil {
+	err := v.refuseMixedData(ctx)
+	if err == nil {
+		err = v.open(ctx)
+	}
+	if err != nil {
 		back := result(v.r.command(ctx, replica.SecondaryCmd{Vol: v.nr}))
 		s.logf(replica.Error, v, "cannot create the device: %v", err)
 		return control.Answer{Usage: fmt.Sprintf("cannot create the device of %s: %v", v.name(), err), Info: back.Info}

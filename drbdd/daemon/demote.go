@@ -19,6 +19,10 @@ func succeeded(a control.Answer) bool { return a.Error == 0 && a.State == 0 && a
 func (s *Server) demote(ctx context.Context, vols ...*volume) control.Answer {
 	defer s.save()
 	for _, v := range vols {
+		defer v.r.rollbacks.exclude()()
+		if err := v.r.interruptRollback(ctx); err != nil {
+			return errorAnswer(err)
+		}
 		if err := v.lockRole(ctx); err != nil {
 			return result(replica.Reply{}, err)
 		}

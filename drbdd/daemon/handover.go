@@ -31,6 +31,7 @@ func (r *resource) handOver(s *Server) {
 	r.endViews("drbdd is exiting")
 	ctx, stop := context.WithTimeout(context.Background(), handoverPatience)
 	defer stop()
+	_ = r.interruptRollback(ctx) // otherwise the successor resumes it as after a crash
 	r.writeBack(ctx)
 	for _, v := range r.volumes() {
 		if !v.primary() {

@@ -23,7 +23,8 @@ type resource struct {
 	name string
 	loop *loop
 
-	views views.Set // of snapshots
+	views     views.Set // of snapshots
+	rollbacks rollbackGate
 
 	snaps      *snapshots.Manager // nil without a snapshot-store
 	storeHangs atomic.Bool

@@ -20,6 +20,8 @@ var snapshotCommands = map[string]snapshotCommand{
 	"view":            (*Server).viewOpen,
 	"view-close":      (*Server).viewClose,
 	"views":           (*Server).viewList,
+	"rollback-plan":   (*Server).planRollback,
+	"rollback":        (*Server).rollBack,
 }
 
 // execute carries out any request that is not a query.

@@ -34,6 +34,7 @@ func (r *resource) startSnapshots() {
 		},
 	})
 	go r.snaps.Run(r.ctx)
+	go r.resumeRollbacks()
 }
 
 // showSnapshots passes a changed state of the core to the Manager. It is called in the loop.
@@ -72,6 +73,7 @@ func (r *resource) snapshotStatus() *control.SnapshotStore {
 		return nil
 	}
 	store, _ := r.snaps.Status()
+	r.showRollback(&store)
 	return &store
 }
 
@@ -105,6 +107,7 @@ func (*Server) listSnapshots(_ context.Context, r *resource, _ control.Request, 
 		return errorAnswer(err)
 	}
 	store, list := m.Status()
+	r.showRollback(&store)
 	return dataAnswer(control.SnapshotList{Resource: r.name, Store: store, Snapshots: list})
 }
 

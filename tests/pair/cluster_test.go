@@ -50,6 +50,7 @@ type options struct {
 	allow []string
 	size  [2]int64
 	files map[string]string // further files of /etc/ha.d
+	drbdd []string          // lines of drbdd.cf
 }
 
 // newCluster brings up the service on serv-a, with the client writing.
@@ -75,7 +76,7 @@ func newCluster(t *testing.T, opt options) *cluster {
 	maps.Copy(files, opt.files)
 	c.Rig = rig.New(t, rig.Options{
 		Image: rig.Pair, Conf: drbdConf, Own: machineFiles, Allow: opt.allow,
-		Cluster: files,
+		Cluster: files, Settings: opt.drbdd,
 		Segments: []lab.Segment{
 			{Prefix: netip.MustParsePrefix("130.66.201.0/24"), Hub: 254},
 			{Prefix: netip.MustParsePrefix("10.0.8.0/24"), Hub: 254},

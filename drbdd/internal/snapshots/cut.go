@@ -65,12 +65,7 @@ func (m *Manager) Observe(w replica.View) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if slices.ContainsFunc(w.Volumes, overwritten) && m.cut.refusal == nil {
-		reason := safetyReason(m.view)
-		m.queueCut(context.Background(), "", reason, func(_ string, err error) {
-			if err != nil {
-				m.warn("the safety snapshot (%s) could not be taken: %v", reason, err)
-			}
-		})
+		m.queueSafetyCut(safetyReason(m.view))
 	}
 	for _, v := range w.Volumes {
 		if d := m.disks[v.Vol]; d != nil && v.Disk >= wire.Inconsistent && v.Size > 0 {
@@ -79,6 +74,15 @@ func (m *Manager) Observe(w replica.View) {
 	}
 	m.view, m.cut = w, m.cutOf(w)
 	m.observeFull()
+}
+
+// queueSafetyCut is called with mu held.
+func (m *Manager) queueSafetyCut(reason string) {
+	m.queueCut(context.Background(), "", reason, func(_ string, err error) {
+		if err != nil && !errors.Is(err, errRollingBack) {
+			m.warn("the safety snapshot (%s) could not be taken: %v", reason, err)
+		}
+	})
 }
 
 func (d *Disk) observe(v replica.VolumeView) {
@@ -175,6 +179,9 @@ func (m *Manager) create(c cut, name, reason string) (string, error) {
 		for _, d := range c.disks {
 			if d.sealer.detached.Load() {
 				return errDetached
+			}
+			if err := d.refuseRollingBack(); err != nil {
+				return err
 			}
 			if err := s.store.Resize(d.vol, d.size.Load()); err != nil {
 				return err

@@ -49,6 +49,7 @@ func (d *Disk) Submit(q *blockdev.Request) {
 		d.lower.Submit(q)
 		return
 	}
+	d.m.noticeRollback(q)
 	done := q.Done
 	q.Done = func(q *blockdev.Request, err error) {
 		q.Done = done

@@ -2,6 +2,7 @@ package snapshots
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"time"
 
@@ -71,6 +72,8 @@ func (m *Manager) maintain(ctx context.Context, plan *schedule, list []snapstore
 	}
 	if _, err := m.Take(ctx, "", Scheduled); err == nil {
 		plan.done = now.Truncate(plan.every)
+	} else if errors.Is(err, errRollingBack) {
+		plan.retry = now.Add(min(retryAfter, plan.every))
 	} else if m.settled() && ctx.Err() == nil {
 		plan.retry = now.Add(min(retryAfter, plan.every))
 		m.warn("a scheduled snapshot could not be taken: %v", err)
