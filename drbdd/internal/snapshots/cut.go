@@ -72,6 +72,9 @@ func (m *Manager) Observe(w replica.View) {
 			d.observe(v)
 		}
 	}
+	if w.Net != nil {
+		m.peerLimit.Store(int64(w.Net.Options.Timeout) * int64(w.Net.Options.KoCount))
+	}
 	m.view, m.cut = w, m.cutOf(w)
 	m.observeFull()
 }

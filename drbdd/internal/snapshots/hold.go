@@ -14,6 +14,7 @@ const (
 	dropOldest fullState = iota
 	disconnect           // when-full=hold, on a Secondary whose peer can continue alone
 	held                 // that has happened, and the remaining writes of the connection are left out
+	orphaned             // the connection was lost first; its remaining writes were not acknowledged, and are left out too
 )
 
 const heldText = "the store is full, so this node has disconnected to keep its snapshots; check the data on the Primary, " +
@@ -22,15 +23,21 @@ const heldText = "the store is full, so this node has disconnected to keep its s
 // observeFull is called with mu held.
 func (m *Manager) observeFull() {
 	w := m.view
-	needed := func(v replica.VolumeView) bool { return v.Conn < wire.Connected || v.Pdsk != wire.UpToDate }
+	connected := func(v replica.VolumeView) bool { return v.Conn >= wire.Connected }
+	needed := func(v replica.VolumeView) bool { return !connected(v) || v.Pdsk != wire.UpToDate }
 	switch {
 	case m.config.WhenFull != Hold || w.Role == wire.Primary:
 		m.full = dropOldest
 	case m.full == held && w.Conn <= wire.Disconnecting:
+	case m.full != dropOldest && m.protocol == 'C' && !slices.ContainsFunc(w.Volumes, connected):
+		m.full = orphaned
 	case slices.ContainsFunc(w.Volumes, needed):
 		m.full = dropOldest // this disk may have the only copy of the write
 	default:
 		m.full = disconnect
+		if w.Net != nil {
+			m.protocol = w.Net.Options.Protocol
+		}
 	}
 	if s := m.current.Load(); s != nil {
 		s.store.SetHold(m.full != dropOldest)

@@ -30,31 +30,35 @@ type Manager struct {
 	config    Config
 	host      Host
 	openFile  func() (storeFile, error)
-	hangLimit time.Duration
+	peerLimit atomic.Int64 // after which the peer gives up a write; 0 means never
 	gate      *gate
 
 	latest  atomic.Pointer[session] // it may not have opened the store
 	current atomic.Pointer[session] // the last one whose snapshots were found valid
 	drops   atomic.Int64
 
-	mu     sync.Mutex // never held during I/O
-	disks  map[int]*Disk
-	view   replica.View
-	cut    cut // what a snapshot would hold now
-	full   fullState
-	health health
+	mu       sync.Mutex // never held during I/O
+	disks    map[int]*Disk
+	view     replica.View
+	cut      cut // what a snapshot would hold now
+	full     fullState
+	protocol byte // of the last connection
+	health   health
 }
 
-// hangLimit is how long one system call on the store may take. It is well below the time after which a Primary gives
-// up its peer by default, and below the time after which heartbeatd reports a stalled mirror.
-const hangLimit = 10 * time.Second
+// hangLimit is how long one system call on the store may take. It is below the time after which the Primary gives up
+// its peer, and below the time after which heartbeatd reports a stalled mirror.
+func (m *Manager) hangLimit() time.Duration {
+	const longest = 10 * time.Second
+	return min(longest, cmp.Or(time.Duration(m.peerLimit.Load())/2, longest))
+}
 
 var errNoDisk = errors.New("no disk is attached; run drbdadm attach first")
 
 // New makes a Manager. It opens the store when the first disk is attached, and closes it with the last.
 func New(config Config, host Host) *Manager {
 	return &Manager{
-		config: config, host: host, hangLimit: hangLimit, gate: newGate(), disks: map[int]*Disk{}, cut: cut{refusal: errNoDisk},
+		config: config, host: host, gate: newGate(), disks: map[int]*Disk{}, cut: cut{refusal: errNoDisk},
 		openFile: func() (storeFile, error) { return openFile(config.Path, host.DevDir) },
 	}
 }

@@ -148,7 +148,9 @@ func TestHangingStore(t *testing.T) {
 	n.must(err)
 	reader, err := store.OpenReader("lost", 0)
 	n.must(err)
-	n.hangLimit = 10 * time.Millisecond
+	w := viewOf(wire.Connected, wire.UpToDate)
+	w.Net = &replica.NetView{Options: replica.NetOptions{Timeout: 10 * time.Millisecond, KoCount: 2}}
+	n.Observe(w)
 	release := n.block()
 	n.must(n.submit(0, 0, 1)())
 	if _, err := reader.ReadAt(make([]byte, 512), 0); err == nil {
@@ -206,6 +208,21 @@ func TestHoldNeverLosesTheOnlyCopy(t *testing.T) {
 		m.Observe(w)
 		if leftOut := m.hold(); leftOut != (name == "") || leftOut != (len(commands) == 3) {
 			t.Errorf("%q: left out: %v, commands: %v", name, leftOut, commands)
+		}
+	}
+}
+
+// TestHoldAfterLostConnection: under protocols A and B, the writes still in flight may have been acknowledged.
+func TestHoldAfterLostConnection(t *testing.T) {
+	for _, options := range []replica.NetOptions{{Protocol: 'A'}, {Protocol: 'B'}, {Protocol: 'C'}} {
+		var commands []replica.Verb
+		m := New(Config{WhenFull: Hold}, Host{Command: func(decide func() []replica.Verb) { commands = decide() }})
+		w := viewOf(wire.Connected, wire.UpToDate)
+		w.Net = &replica.NetView{Options: options}
+		m.Observe(w)
+		m.Observe(viewOf(wire.NetworkFailure, wire.UpToDate))
+		if leftOut := m.hold(); leftOut != (options.Protocol == 'C') || len(commands) > 0 {
+			t.Errorf("protocol %c: left out: %v, commands: %v", options.Protocol, leftOut, commands)
 		}
 	}
 }

@@ -76,7 +76,7 @@ func (s *session) watch(f func() error) error {
 	if !s.alive() {
 		return context.Cause(s.ctx)
 	}
-	defer s.failAfter(s.m.hangLimit, errHangs)()
+	defer s.failAfter(s.m.hangLimit(), errHangs)()
 	return f()
 }
 
