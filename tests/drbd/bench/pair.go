@@ -62,7 +62,16 @@ func newPair(ctx context.Context, script *rig.Script, p *plan, st stage, s subje
 			}
 			script.Cleanup(func() { _ = d.content.Close() })
 			pr.disks[node] = d
-			return map[string]rig.Disk{"sda1": d.Disk}, nil
+			disks := map[string]rig.Disk{"sda1": d.Disk}
+			if st.store > 0 && node > 0 {
+				store, err := kind.create(st.store*5/4, p.dir)
+				if err != nil {
+					return nil, err
+				}
+				script.Cleanup(func() { _ = store.content.Close() })
+				disks["sdb1"] = store.Disk
+			}
+			return disks, nil
 		},
 	})
 	pr.stopIfInterrupted()
@@ -101,7 +110,7 @@ func (p *pair) plugCable() {
 // bringUp makes A the Primary without an initial sync.
 func (p *pair) bringUp() {
 	for _, n := range p.nodes() {
-		n.Start()
+		n.Start(p.prepareStore(n)...)
 		n.Do(append([]string{"drbdmeta", "--force", "0", "v08", "/dev/sda1", "internal", "create-md"}, p.stage.createMD...)...)
 		n.Do("drbdadm", "up", "r0")
 	}

@@ -24,6 +24,7 @@ type stage struct {
 	part, title string
 	size        int64    // bytes of each disk
 	filled      int64    // bytes at the start of the Primary's disk that hold data which the peer lacks
+	store       int64    // bytes of a snapshot store on the Secondary, which has a disk of its own
 	disk        string   // replaces the disk that the command line chose
 	createMD    []string // options of drbdmeta create-md
 	diskOptions string   // of drbd.conf
@@ -69,7 +70,7 @@ type row struct {
 	samples []sample
 }
 
-var stages = []stage{ioStage, bigStage, largeLogStage, filesStage, postgresStage,
+var stages = []stage{ioStage, bigStage, largeLogStage, filesStage, postgresStage, snapshotPostgresStage, firstWriteStage,
 	resyncDefaultsStage, sparseMemoryStage, sparseStage, resyncLatencyStage, failoverStage, unaidedFailoverStage}
 
 // measure runs the jobs of a stage, and removes its nodes.
