@@ -2,6 +2,7 @@ package status
 
 import (
 	"testing"
+	"time"
 
 	"example.org/classicha.git/drbdd/control"
 	"example.org/classicha.git/drbdd/metadata"
@@ -14,6 +15,7 @@ import (
 func TestMetrics(t *testing.T) {
 	rs := machine()
 	rs[0].View.Volumes[0].Size = 1 << 21
+	rs[0].Snapshots = &control.SnapshotStore{Problem: "lost", Size: 8192, Used: 4096, Count: 2, Newest: time.Unix(1000, 0)}
 	m := metricstest.Parse(t, Metrics(rs, "8.4.11", "0.1.0"), MetricsTable)
 	for _, c := range []struct {
 		want   float64
@@ -35,6 +37,9 @@ func TestMetrics(t *testing.T) {
 		{1, "drbd_device_state", []string{"name", "web", "volume", "1", "minor", "4", "drbd_device_state", "UpToDate"}},
 		{1, "drbd_device_unintentionaldiskless", []string{"minor", "5"}},
 		{0, "drbd_device_unintentionaldiskless", []string{"minor", "6"}},
+		{1, "drbd_snapshot_store_problem", []string{"name", "user"}},
+		{4096, "drbd_snapshot_store_used_bytes", []string{"name", "user"}},
+		{1000, "drbd_snapshot_newest_timestamp_seconds", []string{"name", "user"}},
 		{0, "ha_cluster_drbd_split_brain", []string{"resource", "user", "volume", "0"}},
 	} {
 		if got := m.Value(t, c.name, c.labels...); got != c.want {

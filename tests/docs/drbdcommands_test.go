@@ -44,7 +44,7 @@ func onlyWords(words []string) []string {
 // TestCommandsOfDrbdadm: those of its tables, also those that its help does not list.
 func TestCommandsOfDrbdadm(t *testing.T) {
 	known := onlyWords(literals(t, "tools/drbdadm/commands.go", behindName))
-	known = append(known, onlyWords(columns(say(t, "drbdadm", "hidden-commands"), `(?m)^ ([a-z][a-z0-9-]+ +(?:[a-z][a-z0-9-]+)? *)$`))...)
+	known = append(known, onlyWords(columns(say(t, "drbdadm", "help")+say(t, "drbdadm", "hidden-commands"), `(?m)^ ([a-z][a-z0-9-]+ +(?:[a-z][a-z0-9-]+)? *)$`))...)
 	slices.Sort(known)
 	known = slices.Compact(known)
 	if len(known) < 70 {

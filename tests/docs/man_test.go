@@ -156,7 +156,7 @@ func TestPagesRender(t *testing.T) {
 }
 
 // elsewhere are pages of other packages that ours refer to.
-var elsewhere = []string{"ip(8)", "syslog(3)"}
+var elsewhere = []string{"fsfreeze(8)", "ip(8)", "syslog(3)"}
 
 var pageName = regexp.MustCompile(`^([A-Za-z_.]+) ?\(([1-9])\)`)
 

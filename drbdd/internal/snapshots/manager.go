@@ -63,7 +63,7 @@ func New(config Config, host Host) *Manager {
 	}
 }
 
-// Attach wraps a disk before the core gets at. lower carries out requests on data. A problem with the store shows only
+// Attach wraps a disk before at is passed to the core. lower carries out requests on data. A problem with the store shows only
 // in the log and in Status.
 func (m *Manager) Attach(lower blockdev.Backend, data, meta Device, at *replica.Attach) *Disk {
 	d := &Disk{m: m, vol: at.Vol, lower: lower, data: data, sealer: newSealer(meta, at), attachedConsistent: at.Super.Flags.Has(metadata.Consistent)}
