@@ -90,6 +90,7 @@ func (m *Manager) queueSafetyCut(reason string) {
 
 func (d *Disk) observe(v replica.VolumeView) {
 	size := int64(v.Size) * metadata.SectorSize
+	d.syncTarget.Store(overwritten(v) && v.Role != wire.Primary) // an application may change its buffer during a write
 	d.timeout.Store(int64(v.Options.DiskTimeout))
 	d.extent.Store(max(d.extent.Load(), size))
 	if d.size.Swap(size) != size {

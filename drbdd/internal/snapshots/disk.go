@@ -1,6 +1,7 @@
 package snapshots
 
 import (
+	"bytes"
 	"errors"
 	"io"
 	"sync/atomic"
@@ -33,6 +34,8 @@ type Disk struct {
 	size    atomic.Int64            // bytes of the mirrored device
 	extent  atomic.Int64            // the largest size that it has had
 	timeout atomic.Int64            // disk-timeout
+
+	syncTarget atomic.Bool
 }
 
 var errSlow = errors.New("a write took more than half of disk-timeout")
@@ -69,7 +72,10 @@ func (d *Disk) start(q *blockdev.Request) {
 		return
 	}
 	go func() {
-		err := d.save(s, q.Off, q.Len)
+		var err error
+		if !d.changesNothing(q) {
+			err = d.save(s, q.Off, q.Len)
+		}
 		for errors.Is(err, snapstore.ErrFull) {
 			if d.m.hold() {
 				q.Complete(nil) // it is never acknowledged, so the next resync brings it again
@@ -83,6 +89,17 @@ func (d *Disk) start(q *blockdev.Request) {
 		}
 		d.lower.Submit(q)
 	}()
+}
+
+// changesNothing reports whether a sync target already has the data of a write. That is true for most of a resync
+// after a crash of the Primary, which would otherwise fill the store and displace the snapshots.
+func (d *Disk) changesNothing(q *blockdev.Request) bool {
+	if q.Op != blockdev.Write || !d.syncTarget.Load() {
+		return false
+	}
+	old := blockdev.Aligned(len(q.Data))
+	_, err := d.data.ReadAt(old, q.Off)
+	return err == nil && bytes.Equal(old, q.Data)
 }
 
 // save makes it safe to overwrite a range: either its old data is in the store, or the seal is erased.

@@ -141,6 +141,18 @@ func TestSafetySnapshotSeparatesWrites(t *testing.T) {
 	}
 }
 
+func TestResyncOfEqualDataTakesNoSpace(t *testing.T) {
+	n := newNode(t)
+	want := n.image()
+	n.Observe(viewOf(wire.SyncTarget, wire.Inconsistent))
+	n.must(n.submit(0, 0, 0xff)())
+	n.must(n.submit(0, chunk, 0xff)())
+	n.must(n.submit(0, chunk, 1)())
+	if status, list := n.Status(); status.Used != chunk || n.read(list[0].Name) != want {
+		t.Errorf("one chunk has changed, and the store is %+v", status)
+	}
+}
+
 func TestHangingStore(t *testing.T) {
 	n := newNode(t)
 	n.take("lost")

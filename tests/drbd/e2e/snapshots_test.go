@@ -145,15 +145,15 @@ func TestSnapshotsSurviveRestarts(t *testing.T) {
 	sum := p.take(p.A, "kept")
 	p.take(p.B, "kept")
 	for i, restart := range []func(){
-		func() { p.A.Kill(); p.A.Start() },
 		func() { p.reexec(p.A) },
 		func() { p.B.Kill(); p.B.Start() },
 		func() { p.B.Do("sh", "-ec", "drbdadm down r0; drbdadm up r0") },
 		func() { p.B.Power(); p.B.Restore(); p.B.Start(); p.B.Do("drbdadm", "up", "r0") },
+		func() { p.A.Kill(); p.A.Start() },
 	} {
-		used := p.list(p.B).Store.Used
+		used := p.list(p.A).Store.Used
 		p.A.Do("sh", "-c", `(dd if=/dev/urandom of=/dev/drbd0 bs=4k seek=$0 count=1000 oflag=direct conv=fsync && touch /run/done$0) >/dev/null 2>&1 &`, fmt.Sprint(i*1000))
-		p.Wait(soon, "chunks are being copied", func() bool { return p.list(p.B).Store.Used > used })
+		p.Wait(soon, "chunks are being copied", func() bool { return p.list(p.A).Store.Used > used })
 		restart()
 		p.Wait(syncLimit, "the writer succeeds", func() bool { return p.A.Run("test", "-e", fmt.Sprint("/run/done", i*1000)).Code == 0 })
 		p.inSync()
