@@ -39,6 +39,8 @@ func view() cluster.View {
 		Takeovers:    []cluster.TakeoverView{{Group: "mysql", Cause: "dead", Count: 2}},
 		Quorum:       &cluster.QuorumView{Have: true, Votes: 2, Expected: 3, Witness: &cluster.WitnessView{Status: "dead"}},
 
+		Drills: []cluster.DrillView{{Group: "mysql", Home: "serv-b", Result: "failed", Ended: time.Unix(1700000000, 0), TookMS: 2500}},
+
 		Announcements: []cluster.AnnouncementView{
 			{Subject: "10.0.0.3", Method: "route", Group: "10.0.0.3", State: "announced", LastRead: time.Unix(1700000000, 0)},
 			{Subject: "db.example.org", Method: "dns", Group: "10.0.0.3", State: "failed"},
@@ -88,6 +90,10 @@ func TestText(t *testing.T) {
 		{2, "ha_cluster_corosync_quorum_votes", "type total_votes"},
 		{2, "ha_cluster_corosync_quorum_votes", "type quorum"},
 		{0, "heartbeat_witness_up", ""},
+		{1, "heartbeat_drill_result", "group mysql preferred_node serv-b result failed"},
+		{0, "heartbeat_drill_result", "group mysql result passed"},
+		{1700000000, "heartbeat_drill_timestamp_seconds", "group mysql"},
+		{2.5, "heartbeat_drill_duration_seconds", "group mysql"},
 		{1, "heartbeat_announced", "subject 10.0.0.3 method route group 10.0.0.3"},
 		{0, "heartbeat_announced", "subject db.example.org method dns group 10.0.0.3"},
 		{1700000000, "heartbeat_announce_read_timestamp_seconds", "subject 10.0.0.3 method route group 10.0.0.3"},
