@@ -14,7 +14,7 @@ import (
 // takes as its Secondary.
 func TestSnapshotsOfKernelPrimary(t *testing.T) {
 	prepare(t)
-	image, err := vm.BuildSharedOn(t.Context(), vm.Trixie, onTrixie(t), t.Logf, "drbd")
+	image, err := vm.BuildSharedOn(t.Context(), vm.Trixie, onTrixie(t), t.Logf, "drbd", "virtio_blk")
 	if err != nil {
 		t.Fatal(err)
 	}

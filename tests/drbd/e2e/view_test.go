@@ -122,6 +122,13 @@ func TestViewCommands(t *testing.T) {
 	r.B.Do("drbdadm", "view-close", "r0", device)
 	expectNoViews(r, r.B)
 	r.B.Expect(secondary, soon)
+
+	r.Step("the disk is detached below a view")
+	device = shell(r.B, "drbdadm view r0 now; drbdadm detach r0")
+	r.Wait(soon, "the view has failed", func() bool { return strings.Contains(r.B.Do("drbdadm", "views", "r0"), "failed: ") })
+	r.B.Fails(1, []string{"Input/output error"}, "head", "-c1", device)
+	shell(r.B, "drbdadm attach r0; drbdadm view-close r0 $1", device)
+	expectNoViews(r, r.B)
 }
 
 // TestViewEnds interrupts a backup in every way. It must fail and leave nothing behind, and the mirror must go on.
