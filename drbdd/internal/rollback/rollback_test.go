@@ -31,11 +31,15 @@ func newMachine(content []byte) *machine {
 	return &machine{cached: bytes.Clone(content), durable: bytes.Clone(content), afterWrite: func() {}}
 }
 
-// afterPowerLoss lets each volume keep none, half or all of its unflushed sectors.
+// afterPowerLoss lets each volume keep none, half or all of its unflushed sectors or pages.
 func (m *machine) afterPowerLoss(rng *rand.Rand) []byte {
 	content, keep := bytes.Clone(m.durable), [2]int{rng.IntN(3), rng.IntN(3)}
+	unit, survives := []int{sector, MarkerSize}[rng.IntN(2)], false
 	for off := 0; off < len(content); off += sector {
-		if rng.IntN(2) < keep[off/volumeSize] {
+		if off%volumeSize%unit == 0 {
+			survives = rng.IntN(2) < keep[off/volumeSize]
+		}
+		if survives {
 			copy(content[off:], m.cached[off:][:sector])
 		}
 	}
@@ -93,7 +97,7 @@ func TestMixedDataIsAlwaysMarked(t *testing.T) {
 	m, rng := newMachine(filled(2)), rand.New(rand.NewPCG(1, 1))
 	var crashes [][]byte
 	m.afterWrite = func() {
-		for range 30 {
+		for range 60 {
 			crashes = append(crashes, m.afterPowerLoss(rng))
 		}
 	}
@@ -101,7 +105,7 @@ func TestMixedDataIsAlwaysMarked(t *testing.T) {
 	for i, c := range crashes {
 		whole := bytes.Equal(c, filled(1)) || bytes.Equal(c, filled(2))
 		if !whole && ParseMarker(c) == nil && ParseMarker(c[volumeSize:]) == nil {
-			t.Fatalf("a crash after write %d leaves mixed data without a marker", i/30)
+			t.Fatalf("a crash after write %d leaves mixed data without a marker", i/60)
 		}
 		newMachine(c).rollBack(t, filled(1))
 	}

@@ -243,3 +243,43 @@ func TestRollbackOfASyncTargetWhoseSourceDied(t *testing.T) {
 	p.settle()
 	p.wantData(p.A, good)
 }
+
+func TestRollbackOfTwoVolumesBesideAPeerWithoutAStore(t *testing.T) {
+	need(t)
+	t.Parallel()
+	r := rig.New(t, rig.Options{
+		Conf: strings.NewReplacer("device /dev/drbd0;", "volume 0 { device /dev/drbd0;",
+			"meta-disk internal;", "meta-disk internal; } volume 1 { device /dev/drbd1; disk /dev/sda2; meta-disk internal; }").Replace(databaseConf),
+		Disks: func(machine int, dir string) (map[string]rig.Disk, error) {
+			disks, err := crashDisks(24*mib, 1)(machine, dir)
+			disks["sda2"] = must(rig.NewFileDisk(dir+"/sda2", 4*mib))
+			return disks, err
+		},
+	})
+	const store, scribbleSecond = "--snapshot-store='r0 /var/lib/drbd/r0.snap 128M'", "shred -n1 /dev/drbd1; cksum /dev/drbd1"
+	r.A.Start(store)
+	r.B.Start()
+	for _, n := range []*rig.Node{r.A, r.B} {
+		script(n, "drbdadm -- --force create-md r0; drbdadm up r0")
+	}
+	for minor := range 2 {
+		r.A.ExpectOf(minor, "Connected Secondary/Secondary Inconsistent/Inconsistent", soon)
+		r.A.Do("drbdsetup", "new-current-uuid", fmt.Sprint(minor), "--clear-bitmap")
+	}
+	promote(r, r.A)
+	p := rollbackPair{r, r.A.DeviceSize(0)}
+	good, goodSecond := scribble(p.A, 20), p.A.Do("sh", "-ec", scribbleSecond)
+	p.A.Do("drbdadm", "snapshot", "r0", "good")
+	scribble(p.A, 20)
+	script(p.A, scribbleSecond+"; drbdadm secondary r0")
+
+	p.halfway(p.A.Kill)
+	p.peerRefuses()
+	p.B.Fails(20, []string{unfinished}, "drbdadm", "primary", "r0/1")
+	p.A.Start(store)
+	p.settle()
+	p.wantData(p.B, good)
+	if got := p.B.Do("sh", "-ec", "drbdadm primary r0; cksum /dev/drbd1"); got != goodSecond {
+		t.Errorf("the second volume has the checksum %q, want %q", got, goodSecond)
+	}
+}
