@@ -25,6 +25,11 @@ start() {
 	rm -f $PGDATA/postmaster.pid $PGHOST/log
 	owner pg_ctl -s -t 300 -l $PGHOST/log start || { cat $PGHOST/log; exit 1; }
 }
+stop() {
+	owner pg_ctl -s -t 300 -m fast stop # it returns before the server has exited
+	for i in $(seq 100); do ! umount /mnt 2>/dev/null || return 0; sleep 0.1; done
+	umount /mnt
+}
 count() { psql -XAtc 'select count(*) from pgbench_history'; }
 `
 
@@ -69,9 +74,8 @@ sums=$(psql -XAtc 'select sum(abalance) from pgbench_accounts union select sum(b
 	union select sum(tbalance) from pgbench_tellers union select sum(delta) from pgbench_history')
 [ $(echo "$sums" | wc -l) = 1 ] || { echo "the balances differ: $sums"; exit 1; }
 count
-owner pg_ctl -s -t 300 -m fast stop
 trap - EXIT
-umount /mnt
+stop
 out=$(e2fsck -fn $device 2>&1) || { echo "$out"; exit 1; }
 drbdadm view-close r0 $device
 drbdadm snapshot-delete r0 $name`
@@ -115,5 +119,5 @@ func Run(t *testing.T, snapshots int, primary, standby Shell) {
 			t.Logf("snapshot %d is clean and has %d commits", k, got)
 		}
 	}
-	primary(prelude + "owner pg_ctl -s -t 300 -m fast stop; umount /mnt")
+	primary(prelude + "stop")
 }
