@@ -18,7 +18,7 @@ func TestSnapshotsOfKernelPrimary(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p := newWorldFrom(t, image, pgsnap.DiskSize).bare(t, options{net: []string{"--ping-timeout=100"}})
+	p := newWorldFrom(t, image, pgsnap.DiskSize).bare(t, options{net: []string{"--ping-timeout=300", "--ko-count=0"}})
 	p.o.kill()
 	p.o.args = []string{"--snapshot-store=r0 " + p.o.dir + "/r0.snap 256M"}
 	p.o.fuse = true
@@ -31,16 +31,6 @@ func TestSnapshotsOfKernelPrimary(t *testing.T) {
 		}
 		return r.Out
 	}
-	primary("mkdir -p /run/lock")
-	for _, s := range p.sides() {
-		mustMeta(t, s, "create-md", "--force")
-		p.attach(s)
-	}
-	p.connectBoth("Inconsistent/Inconsistent")
-	must(t, p.k, "new-current-uuid", "0", "--clear-bitmap")
-	state(t, p.o, stateLimit, "Connected", "", "UpToDate/UpToDate")
-	must(t, p.k, "primary", "0")
-
 	conf := fmt.Sprintf(udevConf, p.o.img) // drbdadm needs only the resource's name from it
 	if err := os.WriteFile(p.o.dir+"/drbd.conf", []byte(conf), 0o600); err != nil {
 		t.Fatal(err)
@@ -51,5 +41,17 @@ func TestSnapshotsOfKernelPrimary(t *testing.T) {
 	standby := func(text string) string {
 		return mustRun(t, "unshare", "--mount", "--uts", "--ipc", "sh", "-ec", private+text)
 	}
+	pgsnap.Create(standby, p.o.img) // this would take minutes in an emulated machine
+	mustRun(t, "dd", "if="+p.o.img, "of="+p.k.img, "bs=1M", "conv=notrunc,sparse,fsync")
+	primary("mkdir -p /run/lock")
+	for _, s := range p.sides() {
+		mustMeta(t, s, "create-md", "--force")
+		p.attach(s)
+	}
+	p.connectBoth("Inconsistent/Inconsistent")
+	must(t, p.k, "new-current-uuid", "0", "--clear-bitmap")
+	state(t, p.o, stateLimit, "Connected", "", "UpToDate/UpToDate")
+	must(t, p.k, "primary", "0")
+
 	pgsnap.Run(t, pgsnap.Count(t, 3), primary, standby)
 }

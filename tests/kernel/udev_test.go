@@ -175,7 +175,8 @@ func testViewsAreNotProbed(t *testing.T) {
 		if c.name != "LVM" && c.name != "ext4" {
 			continue
 		}
-		view := script(t, "dd if=/run/$1.img of=/dev/drbd0 bs=1M count=2 conv=fsync status=none; drbdadm view r0 now", c.name)
+		script(t, "dd if=/dev/zero of=$1 bs=1M count=2 conv=fsync; set -- $(realpath /dev/drbd/by-res/r0); "+c.create, "/dev/drbd0")
+		view := script(t, "drbdadm view r0 now")
 		script(t, "blkid -p $1; udevadm settle; udevadm trigger --settle -c add $1", view)
 		if out, err := tryScript(c.active, view); err == nil {
 			t.Errorf("%s: udev has acted on the contents of a view: %s", c.name, out)

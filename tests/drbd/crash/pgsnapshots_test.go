@@ -18,6 +18,7 @@ func TestSnapshotsUnderPgbench(t *testing.T) {
 	on := func(n *rig.Node) pgsnap.Shell {
 		return func(text string) string { return n.Do("sh", "-ec", text) }
 	}
+	pgsnap.Create(on(r.A), "/dev/drbd0")
 	pgsnap.Run(t, count, on(r.A), on(r.B))
 	r.Equal("sda1", r.A.DeviceSize(0))
 }

@@ -33,9 +33,9 @@ stop() {
 count() { psql -XAtc 'select count(*) from pgbench_history'; }
 `
 
-// create starts the load. The small WAL causes frequent checkpoints, so snapshots also cut writes to the data files.
-const create = `mkfs.ext4 -q -F -b 4096 -E nodiscard /dev/drbd0
-mount /dev/drbd0 /mnt
+// create makes the database on $device. The small WAL causes frequent checkpoints, so snapshots also cut writes to the data files.
+const create = `mkfs.ext4 -q -F -b 4096 -E nodiscard $device 248M
+mount $device /mnt
 install -d -o postgres $PGDATA
 owner initdb --data-checksums --no-sync --no-locale --auth=trust --wal-segsize=1
 cat >>$PGDATA/postgresql.conf <<END
@@ -47,10 +47,13 @@ min_wal_size = 4MB
 max_wal_size = 8MB
 recovery_init_sync_method = syncfs
 END
-sync -f /mnt
 start
 psql -Xqc 'create extension amcheck'
 pgbench -q -i -s 1
+stop`
+
+const load = `mount /dev/drbd0 /mnt
+start
 setsid pgbench -n -c 4 -R 200 -T 3600 >/run/pg/bench 2>&1 </dev/null &
 `
 
@@ -98,12 +101,16 @@ func number(t *testing.T, text string) int {
 	return n
 }
 
-// Run needs a connected resource r0 with protocol C. Each snapshot is checked under load, after the next one was
+// Create makes the database on a device or an image of DiskSize, and leaves room for internal metadata.
+func Create(sh Shell, device string) { sh(prelude + "device=" + device + "\n" + create) }
+
+// Run needs a connected resource r0 with protocol C that holds the result of Create.
+// Each snapshot is checked under load, after the next one was
 // taken. It must have every commit that was visible before it was taken, and none that began afterwards.
 func Run(t *testing.T, snapshots int, primary, standby Shell) {
 	t.Helper()
 	const clients = 4 // each can have a commit that is on disk but not visible yet
-	primary(prelude + create)
+	primary(prelude + load)
 	var least, most []int
 	for i := range snapshots + 1 {
 		if i < snapshots {
