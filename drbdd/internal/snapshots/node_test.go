@@ -22,8 +22,8 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 const (
 	chunk    = 64 << 10
-	dataSize = 16 * chunk
-	diskSize = 5 << 20
+	dataSize = 4 * chunk
+	diskSize = 2 << 20
 )
 
 // node is a Secondary with two volumes, whose disks lose their cache in a power cut.

@@ -59,9 +59,13 @@ func (s *session) hasDetachedDisk() bool {
 func (m *Manager) open(disks []*Disk, start func(*session) error) (*session, error) {
 	if old := m.latest.Load(); old != nil {
 		old.close()
+		limit := m.hangLimit()
+		if m.hung() { // writes have already waited for it once
+			limit /= 10
+		}
 		select {
 		case <-old.closed:
-		case <-time.After(time.Second):
+		case <-time.After(limit):
 			m.storeFailed(errHangs)
 			return old, errHangs
 		}
