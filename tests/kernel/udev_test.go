@@ -170,7 +170,7 @@ func testNothingIsActivated(t *testing.T) {
 
 // testViewsAreNotProbed opens views of a volume group and of a file system.
 func testViewsAreNotProbed(t *testing.T) {
-	startPrimary(t, "fuse", "--snapshot-store=r0 /run/r0.snap 8M")
+	startPrimary(t, "fuse", "--snapshot-store=r0 /run/r0.snap 16M")
 	for _, c := range udevContents {
 		if c.name != "LVM" && c.name != "ext4" {
 			continue
