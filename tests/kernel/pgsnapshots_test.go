@@ -18,7 +18,7 @@ func TestSnapshotsOfKernelPrimary(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p := newWorldFrom(t, image, pgsnap.DiskSize).bare(t, options{net: []string{"--ping-timeout=300", "--ko-count=0"}})
+	p := newWorldFrom(t, image, pgsnap.DiskSize).bare(t, options{net: []string{"--ping-timeout=100", "--socket-check-timeout=15", "--ko-count=0"}})
 	p.o.kill()
 	p.o.args = []string{"--snapshot-store=r0 " + p.o.dir + "/r0.snap 256M"}
 	p.o.fuse = true
