@@ -100,7 +100,11 @@ func (s *stub) nextMeta() {
 	s.metaQ = s.metaQ[1:]
 	s.id++
 	s.on[s.id] = func(bool, replica.DiskDone) { s.metaOn = false; f(); s.nextMeta() }
-	s.do(replica.Meta{ID: s.id, Writes: []replica.MetaWrite{{Off: s.attach.Layout.Super, Data: s.super.Append(nil)}}})
+	write := replica.Meta{ID: s.id, Writes: []replica.MetaWrite{{Off: s.attach.Layout.Super, Data: s.super.Append(nil)}}}
+	if !s.attach.Options.MDFlushes {
+		write.Sync = replica.MetaNoFlush
+	}
+	s.do(write)
 }
 
 func (s *stub) send(sock wire.Socket, c wire.Command, b wire.Body) {
