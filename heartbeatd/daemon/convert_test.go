@@ -48,7 +48,7 @@ func TestCoreConfig(t *testing.T) {
 			{Home: "node1", Key: "IPaddr2::10.0.0.9/24/eth0", Resources: []string{"IPaddr2::10.0.0.9/24/eth0", "apache"}},
 			{Home: "node2", Key: "10.0.0.10", Resources: []string{"10.0.0.10"}},
 		},
-		Keys: c.Keys, Netstring: true, CompressAbove: 4096, LogBadPack: true, Fencing: true, Ipfail: true, Pid: 77,
+		Keys: c.Keys, Netstring: true, CompressAbove: 4096, LogBadPack: true, Fencing: true, Ipfail: true, Pid: 77, Encrypt: "no",
 	}
 	if !reflect.DeepEqual(got, want) {
 		t.Errorf("got  %+v\nwant %+v", got, want)

@@ -14,7 +14,7 @@ func TestKernelInvalidatesSnapshots(t *testing.T) {
 	p := w.bare(t, options{})
 	p.oursAt, p.o.img = w.next, w.files[w.next]
 	p.o.kill()
-	p.o.settings = []string{"--snapshot-store=r0 " + p.o.dir + "/store 32M"}
+	p.o.args = []string{"--snapshot-store=r0 " + p.o.dir + "/store 32M"}
 	p.o.start(t)
 	for i, s := range p.sides() {
 		fillImage(t, s.image(), uint64(1001+i))
