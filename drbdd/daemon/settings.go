@@ -8,11 +8,11 @@ import (
 	"strings"
 	"time"
 
-	"example.org/classicha.git/drbdd/internal/snapshots"
 	"example.org/classicha.git/drbdd/metadata/lastknown"
 	"example.org/classicha.git/drbdd/status"
 	"example.org/classicha.git/drbdd/wire"
 	"example.org/classicha.git/internal/metrics"
+	"example.org/classicha.git/internal/snapconfig"
 )
 
 // Settings are those of drbdd.cf and of the command line. The classic files have
@@ -38,7 +38,7 @@ type Settings struct {
 
 	TLSCertificate, TLSKey, TLSTrust string // PEM files for tls yes; all or none
 
-	snapshots *snapshots.Settings
+	snapshots *snapconfig.Settings
 }
 
 // DefaultSettings are those without a drbdd.cf.

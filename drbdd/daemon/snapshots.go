@@ -62,7 +62,7 @@ func (r *resource) wrapDisk(st *store, at *replica.Attach) error {
 
 func (r *resource) snapshots() (*snapshots.Manager, error) {
 	if r.snaps == nil {
-		return nil, fmt.Errorf(`the resource has no snapshot store; add "snapshot-store %s /var/lib/drbdd/%[1]s.snap 20G" to drbdd.cf and run drbdd --reexec`, r.name)
+		return nil, fmt.Errorf(`the resource has no snapshot store; add "snapshot-store %s /var/lib/drbdd/%[1]s.snap 20G" to drbdd.cf and restart drbdd`, r.name)
 	}
 	return r.snaps, nil
 }

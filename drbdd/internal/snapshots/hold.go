@@ -5,6 +5,7 @@ import (
 
 	"example.org/classicha.git/drbdd/replica"
 	"example.org/classicha.git/drbdd/wire"
+	"example.org/classicha.git/internal/snapconfig"
 )
 
 // fullState is what happens to a write for which the store has no room.
@@ -26,7 +27,7 @@ func (m *Manager) observeFull() {
 	connected := func(v replica.VolumeView) bool { return v.Conn >= wire.Connected }
 	needed := func(v replica.VolumeView) bool { return !connected(v) || v.Pdsk != wire.UpToDate }
 	switch {
-	case m.config.WhenFull != Hold || w.Role == wire.Primary:
+	case m.config.WhenFull != snapconfig.Hold || w.Role == wire.Primary:
 		m.full = dropOldest
 	case m.full == held && w.Conn <= wire.Disconnecting:
 	case m.full != dropOldest && m.protocol == 'C' && !slices.ContainsFunc(w.Volumes, connected):

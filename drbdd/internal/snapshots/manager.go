@@ -13,6 +13,7 @@ import (
 	"example.org/classicha.git/drbdd/internal/snapstore"
 	"example.org/classicha.git/drbdd/metadata"
 	"example.org/classicha.git/drbdd/replica"
+	"example.org/classicha.git/internal/snapconfig"
 )
 
 // Host is what a Manager needs from the daemon.
@@ -27,7 +28,7 @@ type Host struct {
 
 // Manager owns the snapshots of one resource. Its methods are safe for concurrent use.
 type Manager struct {
-	config    Config
+	config    snapconfig.Config
 	host      Host
 	openFile  func() (storeFile, error)
 	peerLimit atomic.Int64 // after which the peer gives up a write; 0 means never
@@ -56,7 +57,7 @@ func (m *Manager) hangLimit() time.Duration {
 var errNoDisk = errors.New("no disk is attached; run drbdadm attach first")
 
 // New makes a Manager. It opens the store when the first disk is attached, and closes it with the last.
-func New(config Config, host Host) *Manager {
+func New(config snapconfig.Config, host Host) *Manager {
 	return &Manager{
 		config: config, host: host, gate: newGate(), disks: map[int]*Disk{}, cut: cut{refusal: errNoDisk},
 		openFile: func() (storeFile, error) { return openFile(config.Path, host.DevDir) },

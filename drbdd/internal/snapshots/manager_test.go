@@ -12,6 +12,7 @@ import (
 	"example.org/classicha.git/drbdd/control"
 	"example.org/classicha.git/drbdd/replica"
 	"example.org/classicha.git/drbdd/wire"
+	"example.org/classicha.git/internal/snapconfig"
 )
 
 // TestFaultAtEveryStoreWrite runs a script in which the k-th write or flush of the store fails, alone or with the power.
@@ -214,7 +215,7 @@ func TestHoldNeverLosesTheOnlyCopy(t *testing.T) {
 		"lost peer":     func(w *replica.View) { *w = viewOf(wire.NetworkFailure, wire.UpToDate) },
 	} {
 		var commands []replica.Verb
-		m := New(Config{WhenFull: Hold}, Host{Log: func(replica.Level, string) {}, Command: func(decide func() []replica.Verb) { commands = decide() }})
+		m := New(snapconfig.Config{WhenFull: snapconfig.Hold}, Host{Log: func(replica.Level, string) {}, Command: func(decide func() []replica.Verb) { commands = decide() }})
 		w := viewOf(wire.Connected, wire.UpToDate)
 		change(&w)
 		m.Observe(w)
@@ -228,7 +229,7 @@ func TestHoldNeverLosesTheOnlyCopy(t *testing.T) {
 func TestHoldAfterLostConnection(t *testing.T) {
 	for _, options := range []replica.NetOptions{{Protocol: 'A'}, {Protocol: 'B'}, {Protocol: 'C'}} {
 		var commands []replica.Verb
-		m := New(Config{WhenFull: Hold}, Host{Command: func(decide func() []replica.Verb) { commands = decide() }})
+		m := New(snapconfig.Config{WhenFull: snapconfig.Hold}, Host{Command: func(decide func() []replica.Verb) { commands = decide() }})
 		w := viewOf(wire.Connected, wire.UpToDate)
 		w.Net = &replica.NetView{Options: options}
 		m.Observe(w)

@@ -16,6 +16,7 @@ import (
 	"example.org/classicha.git/drbdd/metadata/mdio/mdiotest"
 	"example.org/classicha.git/drbdd/replica"
 	"example.org/classicha.git/drbdd/wire"
+	"example.org/classicha.git/internal/snapconfig"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -83,7 +84,7 @@ func (n *node) must(err error) {
 }
 
 func (n *node) up() {
-	n.Manager = New(Config{Path: n.path, Size: minSize, WhenFull: Drop}, Host{Log: func(replica.Level, string) {}})
+	n.Manager = New(snapconfig.Config{Path: n.path, Size: snapconfig.MinSize, WhenFull: snapconfig.Drop}, Host{Log: func(replica.Level, string) {}})
 	n.openFile = func() (storeFile, error) {
 		f, err := openFile(n.path, filepath.Dir(n.path))
 		if err != nil {

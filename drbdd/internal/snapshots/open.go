@@ -125,7 +125,7 @@ func (s *session) load() (err error) {
 	if len(s.store.List()) == 0 {
 		return s.format()
 	}
-	m.host.Log(replica.Notice, "the snapshot store keeps its old size; to change it, delete all snapshots and run drbdd --reexec")
+	m.host.Log(replica.Notice, "the snapshot store keeps its old size; to change it, delete all snapshots and restart drbdd")
 	return nil
 }
 

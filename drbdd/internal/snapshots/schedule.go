@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/drbdd/internal/snapstore"
+	"example.org/classicha.git/internal/snapconfig"
 )
 
 const (
@@ -95,7 +96,7 @@ func (p *schedule) due(list []snapstore.Snapshot, now time.Time) bool {
 
 // expired returns the names of the snapshots that are no longer kept. A scheduled one also needs enough successors, so
 // that neither a long downtime nor a wrong clock deletes the whole history.
-func expired(list []snapstore.Snapshot, c Config, now time.Time) (names []string) {
+func expired(list []snapstore.Snapshot, c snapconfig.Config, now time.Time) (names []string) {
 	newer := map[string]int64{}
 	for _, s := range slices.Backward(list) {
 		age, over := now.Sub(s.Time), false

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/drbdd/internal/snapstore"
+	"example.org/classicha.git/internal/snapconfig"
 )
 
 var noon = time.Date(2030, 1, 1, 12, 0, 0, 0, time.UTC)
@@ -33,7 +34,7 @@ func TestExpired(t *testing.T) {
 		{Name: "fifth resync", Reason: BeforeResync, Time: noon},
 	}
 	list = append(list, slices.Repeat([]snapstore.Snapshot{{Name: "resync", Reason: BeforeResync, Time: noon}}, 4)...)
-	got := expired(list, Config{Every: time.Hour, Keep: 2 * time.Hour}, noon)
+	got := expired(list, snapconfig.Config{Every: time.Hour, Keep: 2 * time.Hour}, noon)
 	if want := []string{"fifth resync", "old discard", "third newest"}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}

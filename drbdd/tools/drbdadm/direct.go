@@ -81,7 +81,7 @@ func (t *tool) callDaemon(x target, q control.Request, result any) error {
 func decodeAnswer(a control.Answer, result any) (err error) {
 	switch {
 	case a.Error == control.ErrMinorUnknown:
-		err = errors.New("the running drbdd is too old for this command; run drbdd --reexec")
+		err = errors.New("the running drbdd is too old for this command; restart drbdd")
 	case a.Error != 0:
 		err = errors.New(control.ErrorText(a.Error))
 	case a.Usage != "":

@@ -55,6 +55,7 @@ func (h *Host) Check(c *config.Config) config.Findings {
 	a.checkMountUnits()
 	a.checkMetadata()
 	a.checkTLS(time.Now())
+	a.checkSnapshots()
 	for _, f := range a.filesystems {
 		a.checkHiddenData(f)
 	}

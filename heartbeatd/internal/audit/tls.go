@@ -41,11 +41,9 @@ func (a *audit) checkTLS(now time.Time) {
 // tlsFiles returns the files that drbdd.cf names.
 func (a *audit) tlsFiles() (f tlskeys.Files) {
 	places := map[string]*string{"tls-certificate": &f.Certificate, "tls-key": &f.Key, "tls-trust": &f.Trust}
-	text, _ := a.read("/etc/drbdd.cf") // The file is optional.
-	for line := range strings.Lines(text) {
-		line, _, _ = strings.Cut(line, "#")
-		if words := strings.Fields(line); len(words) == 2 && places[words[0]] != nil {
-			*places[words[0]] = words[1]
+	for _, s := range a.drbddSettings() {
+		if place := places[s.name]; place != nil {
+			*place = s.value
 		}
 	}
 	return f

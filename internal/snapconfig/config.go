@@ -1,4 +1,5 @@
-package snapshots
+// Package snapconfig parses the snapshot settings of drbdd.cf. drbdd applies them, and hb_check examines them.
+package snapconfig
 
 import (
 	"errors"
@@ -9,8 +10,6 @@ import (
 	"strconv"
 	"strings"
 	"time"
-
-	"example.org/classicha.git/drbdd/internal/snapstore"
 )
 
 // WhenFull is what happens when the store has no room for a chunk.
@@ -63,11 +62,13 @@ func (s *Settings) Check() error {
 	return nil
 }
 
+// The limits of a store, in bytes. The upper one is that of the file format.
 const (
-	minSize      = 16 << 20
-	maxSize      = snapstore.MaxSize
-	maxScheduled = 200
+	MinSize = 16 << 20
+	MaxSize = 4 << 40
 )
+
+const maxScheduled = 200
 
 // WithStore applies the value of a snapshot-store line.
 func (s *Settings) WithStore(value string) (*Settings, error) {
@@ -89,8 +90,8 @@ func (s *Settings) WithStore(value string) (*Settings, error) {
 			return s, fmt.Errorf("%s is already the store of %s; give each resource its own file", c.Path, name)
 		}
 	}
-	c.Size = scaled(strings.ToUpper(words[2]), map[byte]int64{'M': 1 << 20, 'G': 1 << 30, 'T': 1 << 40}, maxSize)
-	if c.Size < minSize {
+	c.Size = scaled(strings.ToUpper(words[2]), map[byte]int64{'M': 1 << 20, 'G': 1 << 30, 'T': 1 << 40}, MaxSize)
+	if c.Size < MinSize {
 		return s, fmt.Errorf("%q is not a size from 16M to 4T; write a whole number with M, G or T, such as 20G", words[2])
 	}
 	switch option := strings.Join(words[3:], ""); option {

@@ -1,4 +1,4 @@
-package snapshots
+package snapconfig
 
 import (
 	"path/filepath"
@@ -42,7 +42,7 @@ func FuzzSettings(f *testing.F) {
 			return
 		}
 		for _, c := range s.all() {
-			if !filepath.IsAbs(c.Path) || c.Size < minSize || c.Size > maxSize || c.Every < 0 || c.Keep < c.Every {
+			if !filepath.IsAbs(c.Path) || c.Size < MinSize || c.Size > MaxSize || c.Every < 0 || c.Keep < c.Every {
 				t.Errorf("accepted %+v", c)
 			}
 		}

@@ -1,0 +1,68 @@
+package audit
+
+import (
+	"slices"
+	"strings"
+
+	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/internal/filetext"
+	"example.org/classicha.git/internal/snapconfig"
+)
+
+const drbddCF = "/etc/drbdd.cf"
+
+// drbddSetting is a line of drbdd.cf.
+type drbddSetting struct {
+	pos         config.Pos
+	name, value string
+}
+
+func (a *audit) drbddSettings() (list []drbddSetting) {
+	text, _ := a.read(drbddCF) // The file is optional.
+	for _, l := range filetext.Read([]byte(text), filetext.Words).Lines {
+		line, _, _ := strings.Cut(l.Text, "#")
+		if words := strings.Fields(line); len(words) > 0 {
+			list = append(list, drbddSetting{config.Pos{File: drbddCF, Line: l.Num}, strings.ToLower(words[0]), strings.Join(words[1:], " ")})
+		}
+	}
+	return list
+}
+
+// checkSnapshots reports the snapshot settings that drbdd would refuse or not use. drbdd does not read drbd.conf, so it
+// cannot notice a misspelled resource name. It would attach the disk without its store, which invalidates the snapshots.
+func (a *audit) checkSnapshots() {
+	if len(a.mirrors) == 0 {
+		return
+	}
+	refused := func(pos config.Pos, err error) {
+		problem, remedy, _ := strings.Cut(err.Error(), "; ")
+		a.add(config.Fail, pos, remedy, "drbdd would not start on %s: %s", a.Name, problem)
+	}
+	var all *snapconfig.Settings
+	for _, s := range a.drbddSettings() {
+		var err error
+		resource, _, _ := strings.Cut(s.value, " ")
+		switch s.name {
+		case "snapshot-store":
+			if c, _ := all.Of(resource); c.Path != "" {
+				a.add(config.Warn, s.pos, "remove one of the lines", "this line replaces an earlier snapshot-store of %s on %s", resource, a.Name)
+			}
+			all, err = all.WithStore(s.value)
+		case "snapshot":
+			all, err = all.WithSchedule(s.value)
+		default:
+			continue
+		}
+		if err != nil {
+			refused(s.pos, err)
+			return
+		}
+		if !slices.ContainsFunc(a.Mirrors().List, func(m config.Mirror) bool { return m.Name == resource }) {
+			a.add(config.Fail, s.pos, "correct the name before drbdd restarts: a disk that is attached without its store loses its snapshots",
+				"drbd.conf on %s has no resource %q", a.Name, resource)
+		}
+	}
+	if err := all.Check(); err != nil {
+		refused(config.Pos{File: drbddCF}, err)
+	}
+}

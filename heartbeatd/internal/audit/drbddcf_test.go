@@ -1,0 +1,23 @@
+package audit
+
+import "testing"
+
+func TestSnapshotSettings(t *testing.T) {
+	const store = "snapshot-store r0 /var/r0.snap 20G\n"
+	for name, c := range map[string]struct {
+		text string
+		want []string
+	}{
+		"correct":          {text: "snapshot r0 every=1h keep=48h # hourly\r\n" + store},
+		"unknown resource": {"snapshot-store ro /var/r0.snap 20G\n", []string{`FAIL has no resource "ro"`}},
+		"invalid time":     {store + "snapshot r0 every=1hr keep=48h\n", []string{`FAIL "1hr" is not a time`}},
+		"no store":         {"snapshot r0 every=1h keep=48h\n", []string{"FAIL has no store"}},
+		"two stores":       {store + store, []string{"WARN replaces an earlier"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := scenario{haresources: onMirror, files: tree{"/srv/": "", drbddCF: c.text}}
+			h, conf := s.host(t)
+			expect(t, h.Check(conf), c.want...)
+		})
+	}
+}
