@@ -151,7 +151,7 @@ func took(past []*timeline.Episode, secrets *redact.Set) func(resource, op strin
 // read reads the files for any machine: on which one this runs does not matter, and the secret is not needed.
 func read(dir string) (*config.Config, error) {
 	files := sysenv.Files(dir)
-	files.Authkeys = config.File{Name: "authkeys", Data: []byte("auth 1\n1 crc\n"), Mode: 0o600}
+	files.Authkeys = config.File{Name: "authkeys", Data: []byte("auth 1\n1 sha1 placeholder-for-the-simulation\n"), Mode: 0o600}
 	if files.HA.Err != nil {
 		return nil, fmt.Errorf("%s/%s: %w; use -C to name the configuration directory", dir, config.HACfName, files.HA.Err)
 	}
