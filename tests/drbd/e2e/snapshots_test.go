@@ -332,6 +332,7 @@ func TestSnapshotStoreFaults(t *testing.T) {
 	p.A.Fails(20, []string{"on the mirrored device /dev/drbd0"}, "drbdadm", "snapshot", "r0")
 	p.A.Do("sh", "-ec", "rm /run/store; mkdir /run/store; mount --bind /run/data /run/store")
 	p.reexec(p.A)
+	p.A.Expect(primary, syncLimit)
 	p.reports(p.A, control.StoreFailed, "on the mirrored device /dev/drbd0")
 	p.A.Do("sh", "-ec", "test ! -e /run/data/r0.snap; umount /run/store")
 
