@@ -41,6 +41,7 @@ type Stats struct {
 	Connects, Resyncs, SplitBrains  int
 	Verifies, Handlers, EIOs, Metas int
 	Renewals                        int
+	ZeroedBlocks                    int // blocks with data that a resync has zeroed without receiving them
 	Corners                         Corners
 	Virtual                         time.Duration
 }
@@ -103,6 +104,7 @@ func (s *Stats) Add(o Stats) {
 	s.Connects, s.Resyncs, s.SplitBrains = s.Connects+o.Connects, s.Resyncs+o.Resyncs, s.SplitBrains+o.SplitBrains
 	s.Verifies, s.Handlers, s.EIOs, s.Metas = s.Verifies+o.Verifies, s.Handlers+o.Handlers, s.EIOs+o.EIOs, s.Metas+o.Metas
 	s.Renewals += o.Renewals
+	s.ZeroedBlocks += o.ZeroedBlocks
 	for i, n := range o.Corners {
 		s.Corners[i] += n
 	}

@@ -30,7 +30,6 @@ const (
 	superseded
 	retried
 	primariesPart
-	resyncZeroesData
 	corners
 )
 
@@ -40,7 +39,6 @@ var cornerNames = [corners]string{
 	"attach without a peer", "attach with a peer", "source of a resync loses its disk", "target of a resync loses its disk",
 	"last flush of a resync takes more than 10 s", "no buffers for what the peer sends", "packets wait in the core",
 	"two Primaries write", "a write is superseded", "a write is made again", "one of two Primaries goes on alone",
-	"zeroes that a resync has not sent replace data",
 }
 
 // Corners counts runs by the corners that they came to.

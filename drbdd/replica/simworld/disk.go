@@ -226,7 +226,7 @@ func (d *disk) land(io *diskIO, lets func() bool, fua bool) {
 			continue // the block is not written, so its zeroes may still be in the cache only
 		}
 		if io.a.Sparse == replica.SparseCompared && !io.a.Unmap {
-			w.at(resyncZeroesData)
+			w.stats.ZeroedBlocks++
 		}
 		d.put(slot, after, fua)
 	}
