@@ -265,7 +265,7 @@ func (b *baton) majorityStays() bool {
 // only two majorities of nodes that are asked have one in common, which grants a group once.
 func (b *baton) majorityIsAsked() bool {
 	return b.fresh(b.confirmedBy(func(p *peer) bool {
-		return (!p.shutDown() || b.n.mutated(countWhoLeft)) && (!p.declaredDead() || b.n.mutated(countWhoIsLost))
+		return (!p.shutDown() || b.n.mutated(countWhoLeft)) && !p.declaredDead()
 	}))
 }
 

@@ -60,7 +60,6 @@ const (
 	joinUnheard        // who went on alone takes part again only when the other one has heard it
 	forgetPromises     // a lost node is waited for by what it said, also after a restart
 	neverYield         // of two failbacks that have crossed, one waits
-	countWhoIsLost     // nothing is started by the last word of a node that is lost
 	silenceGrants      // who goes without an answer has granted nothing
 	forgetStuck        // a group that could not be stopped is no better after a reload
 	holdWhatStopped    // a standby that fails leaves to the other node what that has, and has stopped here

@@ -214,3 +214,19 @@ func TestFencingOfTheOtherSideIsCompletedWithoutDelay(t *testing.T) {
 		t.Errorf("after fencing node3, this node waits %d delays before it fences node2", got)
 	}
 }
+
+// A dead node's last confirmation stays recent for a while, but that node is asked for no grant. If it counted, a node
+// that has just lost both peers could start a group that they have given to each other.
+func TestDeadNodesDoNotCountTowardsTheMajorityForAStart(t *testing.T) {
+	n, _ := gateNode(testConfig("node1", "node2", "node3"))
+	n.cfg.Quorum.Policy = quorum.Stop
+	for _, p := range n.others {
+		p.vote.confirmed = t0
+	}
+	if setLost(n.others[0]); !n.baton.mayStart() {
+		t.Error("two of three nodes may not start a group")
+	}
+	if setLost(n.others[1]); n.baton.mayStart() {
+		t.Error("a node may start a group although it has declared both peers dead")
+	}
+}
