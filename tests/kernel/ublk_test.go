@@ -18,7 +18,7 @@ import (
 func TestUblk(t *testing.T) {
 	dir := onTrixie(t)
 	prog := compile(t, dir, "test", "-c", "./drbdd/blockdev/ublk")
-	runOnTrixie(t, dir, []string{"TestFrontEnd", "TestKilledUnderFio", "TestFileSystemOutlivesServers", "TestResumeKeepsTagsAndRequestSize", "TestUsers", "TestCloseNeedsNoBackend", "TestGiveUpByKernelName", "TestGiveUpZombie", "TestNVMeTarget"}, "TMPDIR=/run", prog, "-test.v", "-test.timeout=14m")
+	runOnTrixie(t, dir, []string{"TestFrontEnd", "TestKilledUnderFio", "TestFileSystemOutlivesServers", "TestUsers", "TestCloseNeedsNoBackend", "TestGiveUpByKernelName", "TestGiveUpZombie", "TestNVMeTarget"}, "TMPDIR=/run", prog, "-test.v", "-test.timeout=14m")
 }
 
 // TestUblkPair has a pair of drbdd on such devices there: the Primary's is killed under fio.

@@ -15,12 +15,11 @@ import (
 	"example.org/classicha.git/drbdd/uring"
 )
 
-// A new device has depth tags, and requests of up to maxIO bytes, which is the largest packet of DRBD. Each tag needs a
-// buffer of that size, because the kernel fills it before it reports a write: 32 MiB in all. A resumed device keeps the
-// values that it was created with, so the queue takes them from the kernel.
+// depth is how many requests the kernel has under way, maxIO the largest of them. Each tag has a buffer of that size, which
+// the kernel fills before a write comes, so that is memory: 32 MiB.
 const (
-	depth = 32
-	maxIO = 1 << 20
+	depth = 128
+	maxIO = 256 << 10
 )
 
 // queue serves the requests of one device.
@@ -78,7 +77,7 @@ func openQueue(i info, b blockdev.Backend, opt *Options) (*queue, error) {
 		return nil, fmt.Errorf("open %s: %w", path, err)
 	}
 	q := &queue{fd: uring.CloseEarly(fd), backend: blockdev.Split(b), ring: opt.Ring, log: opt.Log, lost: opt.Lost, over: make(chan struct{})}
-	if q.memory, err = mapBuffers((int(i.depth) + 1) * int(i.maxIO)); err != nil {
+	if q.memory, err = unix.Mmap(-1, 0, (int(i.depth)+1)*int(i.maxIO), unix.PROT_READ|unix.PROT_WRITE, unix.MAP_ANON|unix.MAP_PRIVATE); err != nil {
 		_ = unix.Close(q.fd)
 		return nil, fmt.Errorf("allocate buffers: %w", err)
 	}
@@ -87,16 +86,6 @@ func openQueue(i info, b blockdev.Backend, opt *Options) (*queue, error) {
 		q.tags[n].buf = q.memory[n*int(i.maxIO):][:i.maxIO:i.maxIO]
 	}
 	return q, nil
-}
-
-// mapBuffers maps memory that becomes resident one small page at a time. With huge pages, a request of 4 KiB would make
-// the whole buffers of two tags resident.
-func mapBuffers(size int) ([]byte, error) {
-	memory, err := unix.Mmap(-1, 0, size, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_ANON|unix.MAP_PRIVATE)
-	if err == nil {
-		_ = unix.Madvise(memory, unix.MADV_NOHUGEPAGE) // fails only if the kernel has no huge pages
-	}
-	return memory, err
 }
 
 // nobodys is the buffer of requests that are not carried out.
@@ -287,6 +276,6 @@ func (q *queue) ended(limit time.Duration) error {
 	case <-q.over:
 		return nil
 	case <-time.After(limit):
-		return fmt.Errorf("the kernel has not released %d requests", len(q.tags))
+		return fmt.Errorf("the kernel has not released %d requests", depth)
 	}
 }

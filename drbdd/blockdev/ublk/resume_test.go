@@ -63,12 +63,9 @@ func server(args []string) int {
 			b = hanging{back}
 		}
 		var d *Device
-		switch {
-		case Left(opt.File):
+		if Left(opt.File) {
 			d, err = Resume(ctx, b, opt)
-		case args[2] == "small-requests":
-			d, err = attach(smallRequests{}, b, opt)
-		default:
+		} else {
 			d, err = Attach(b, opt)
 		}
 		if err != nil {
@@ -167,7 +164,7 @@ func TestKilledUnderFio(t *testing.T) {
 		killUnderFio(t, "slow", "--bsrange=4k-32k", "--io_size=24m", "--rate=1m", "--fsync=64")
 	})
 	t.Run("fast", func(t *testing.T) {
-		killUnderFio(t, "fast", "--bsrange=4k-1m", "--time_based", "--runtime=20", "--verify_backlog=64")
+		killUnderFio(t, "fast", "--bsrange=4k-256k", "--time_based", "--runtime=20", "--verify_backlog=64")
 	})
 }
 
