@@ -35,7 +35,10 @@ const (
 	endLimit = 10 * time.Second
 )
 
-var errTimeout = errors.New("timeout")
+var (
+	errTimeout = errors.New("timeout")
+	errKilled  = errors.New("the drill was killed; heartbeat does that before it starts or stops a resource")
+)
 
 // Run performs a drill, and passes each line of its progress to show. obstacle returns why the drill must not begin or
 // continue, or "". When ctx ends, the drill is aborted.
@@ -45,7 +48,7 @@ func Run(ctx context.Context, job Job, obstacle func(context.Context) string, sh
 	defer cancel()
 	s := session{job: job, obstacle: obstacle, show: show, doing: "the preparation"}
 	if err := s.run(ctx); err != nil {
-		s.conclude(drillstate.NotRun, err.Error())
+		s.interrupt(ctx, drillstate.NotRun, err.Error())
 	}
 	s.result.Ended, s.result.TookMS = time.Now(), time.Since(began).Milliseconds()
 	return s.result
@@ -64,6 +67,23 @@ type session struct {
 // conclude keeps the first outcome; what follows is only the cleanup.
 func (s *session) conclude(outcome drillstate.Outcome, reason string) {
 	s.result = cmp.Or(s.result, drillstate.Result{Outcome: outcome, Reason: reason})
+}
+
+// interrupt concludes a drill that cannot continue. Every call fails after the timeout, so the timeout takes precedence.
+func (s *session) interrupt(ctx context.Context, outcome drillstate.Outcome, reason string) {
+	if timedOut(ctx) {
+		outcome, reason = drillstate.Failed, fmt.Sprintf("%s did not finish within the drill's timeout of %v", s.doing, s.job.Timeout)
+	}
+	s.conclude(outcome, reason)
+}
+
+// timedOut reports whether the timeout has ended ctx. In a process that was suspended, a socket can notice the deadline
+// before the timer of ctx has fired.
+func timedOut(ctx context.Context) bool {
+	if deadline, ok := ctx.Deadline(); ok && !time.Now().Before(deadline) {
+		<-ctx.Done()
+	}
+	return errors.Is(context.Cause(ctx), errTimeout)
 }
 
 func (s *session) run(ctx context.Context) error {
@@ -94,19 +114,12 @@ func (s *session) run(ctx context.Context) error {
 			continue
 		}
 		if err := s.release(ctx, warden.Process.Pid, input); err != nil {
-			s.conclude(drillstate.NotRun, err.Error())
+			s.interrupt(ctx, drillstate.NotRun, err.Error())
 			break
 		}
 		go s.guard(ctx, abort)
 	}
-	switch cause := context.Cause(ctx); {
-	case errors.Is(cause, errTimeout):
-		s.conclude(drillstate.Failed, fmt.Sprintf("%s did not finish within the drill's timeout of %v", s.doing, s.job.Timeout))
-	case cause != nil:
-		s.conclude(drillstate.Aborted, cause.Error())
-	default:
-		s.conclude(drillstate.Aborted, "the drill was killed; heartbeat does that before it starts or stops a resource")
-	}
+	s.interrupt(ctx, drillstate.Aborted, cmp.Or(context.Cause(ctx), errKilled).Error())
 	abort(nil)
 	ended := make(chan error, 1)
 	go func() { ended <- warden.Wait() }()
@@ -122,7 +135,7 @@ func (s *session) run(ctx context.Context) error {
 // or is seen here.
 func (s *session) release(ctx context.Context, warden int, input io.Writer) (err error) {
 	if why := s.obstacle(ctx); why != "" {
-		s.conclude(drillstate.Aborted, why)
+		s.interrupt(ctx, drillstate.Aborted, why)
 		return errors.New(why)
 	}
 	if s.job.Sandbox.Network, err = sandbox.HostNetwork(); err != nil {
@@ -138,7 +151,7 @@ func (s *session) release(ctx context.Context, warden int, input io.Writer) (err
 
 func (s *session) guard(ctx context.Context, abort context.CancelCauseFunc) {
 	for pace.Sleep(ctx, guardEvery) {
-		if why := s.obstacle(ctx); why != "" {
+		if why := s.obstacle(ctx); why != "" && !timedOut(ctx) {
 			abort(errors.New(why))
 		}
 	}
