@@ -323,8 +323,8 @@ func (s *Server) resize(ctx context.Context, v *volume, q control.Request) contr
 			delete(v.options, "size")
 		}
 		v.r.mu.Unlock()
-		if v.r.snaps != nil {
-			v.r.snaps.Resized()
+		if m := v.r.snaps.Load(); m != nil {
+			m.Resized()
 		}
 	}
 	return a

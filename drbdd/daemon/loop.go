@@ -121,8 +121,8 @@ func (l *loop) take(now time.Time, ev posted, rest []posted) {
 
 func (l *loop) step(now time.Time, ev replica.Event) {
 	actions := l.core.Step(now, ev)
-	if l.r.snaps != nil {
-		l.r.showSnapshots()
+	if m := l.r.snaps.Load(); m != nil {
+		l.r.showSnapshots(m)
 	}
 	for _, a := range actions {
 		l.r.act(a)

@@ -26,8 +26,9 @@ type resource struct {
 	views     views.Set // of snapshots
 	rollbacks rollbackGate
 
-	snaps      *snapshots.Manager // nil without a snapshot-store
-	storeHangs atomic.Bool
+	snaps       atomic.Pointer[snapshots.Manager] // nil without a store; the first attach may replace it
+	firstAttach sync.Once
+	storeHangs  atomic.Bool
 
 	// What follows belongs to the loop.
 	bufs      payloads

@@ -196,7 +196,7 @@ func (j *rollbackJob) abandon(ctx context.Context) error {
 }
 
 func (r *resource) protect(ctx context.Context, name string, on bool) error {
-	store, err := r.snaps.Store()
+	store, err := r.snaps.Load().Store()
 	if err != nil {
 		return err
 	}

@@ -92,10 +92,11 @@ func (r *resource) interruptRollback(ctx context.Context) error {
 // rollbackTargets returns the snapshots to which this node has begun to roll back. There is more than one only while
 // one rollback replaces another.
 func (r *resource) rollbackTargets() (targets []snapstore.Snapshot) {
-	if r.snaps == nil {
+	m := r.snaps.Load()
+	if m == nil {
 		return nil
 	}
-	if store, err := r.snaps.Store(); err == nil {
+	if store, err := m.Store(); err == nil {
 		for _, s := range store.List() {
 			if s.Protected {
 				targets = append(targets, s)

@@ -4,22 +4,56 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"example.org/classicha.git/drbdd/control"
 	"example.org/classicha.git/drbdd/internal/snapshots"
 	"example.org/classicha.git/drbdd/replica"
+	"example.org/classicha.git/internal/snapconfig"
 )
 
 // startSnapshots gives a new resource its Manager, if drbdd.cf names a store for it.
 func (r *resource) startSnapshots() {
-	config, ok := r.s.set.snapshots.Of(r.name)
-	if !ok {
-		return
+	if config, ok := r.s.set.snapshots.Of(r.name); ok {
+		r.snaps.Store(r.newManager(config))
 	}
-	r.snaps = snapshots.New(config, snapshots.Host{
-		DevDir: r.s.set.DevDir,
-		Log:    func(l replica.Level, text string) { r.s.logf(l, "drbd "+r.name, "%s", text) },
+}
+
+// chooseStore runs before the first disk is attached. If the store of another line has the disk's seal, the resource
+// uses that store: obeying drbdd.cf would lose the snapshots, and refusing the disk would stop the mirror.
+func (r *resource) chooseStore(at *replica.Attach) {
+	own, _ := r.s.set.snapshots.Of(r.name)
+	isOther := func(line snapconfig.Line) bool { return line.Path != own.Path }
+	if lines := slices.DeleteFunc(r.s.set.snapshots.Candidates(r.name), r.s.storeIsOpen); slices.ContainsFunc(lines, isOther) {
+		if line, ok := snapshots.FindStore(lines, at, r.s.set.DevDir); ok && isOther(line) {
+			m := r.newManager(line.Config)
+			m.Misassigned(line)
+			r.snaps.Store(m)
+		}
+	}
+	if m := r.snaps.Load(); m != nil {
+		go m.Run(r.ctx)
+		go r.resumeRollbacks()
+	}
+}
+
+func (s *Server) storeIsOpen(line snapconfig.Line) bool {
+	return slices.ContainsFunc(s.all(), func(r *resource) bool {
+		m := r.snaps.Load()
+		if m == nil || m.Path() != line.Path {
+			return false
+		}
+		_, err := m.Store()
+		return err == nil
+	})
+}
+
+func (r *resource) newManager(config snapconfig.Config) *snapshots.Manager {
+	return snapshots.New(config, snapshots.Host{
+		Resource: r.name,
+		DevDir:   r.s.set.DevDir,
+		Log:      func(l replica.Level, text string) { r.s.logf(l, "drbd "+r.name, "%s", text) },
 		HungChanged: func(hung bool) {
 			r.storeHangs.Store(hung)
 			r.s.save()
@@ -33,23 +67,22 @@ func (r *resource) startSnapshots() {
 			})
 		},
 	})
-	go r.snaps.Run(r.ctx)
-	go r.resumeRollbacks()
 }
 
 // showSnapshots passes a changed state of the core to the Manager. It is called in the loop.
-func (r *resource) showSnapshots() {
+func (r *resource) showSnapshots(m *snapshots.Manager) {
 	if n := r.loop.core.Changes(); n != r.snapsSeen {
 		r.snapsSeen = n
-		r.snaps.Observe(r.loop.core.View())
+		m.Observe(r.loop.core.View())
 	}
 }
 
 // wrapDisk sends all writes to a newly opened disk through the snapshot store. Without a store, it invalidates any
 // snapshots that the disk had.
 func (r *resource) wrapDisk(st *store, at *replica.Attach) error {
-	if r.snaps != nil {
-		st.snaps = r.snaps.Attach(st.io, st.data, st.meta, at)
+	r.firstAttach.Do(func() { r.chooseStore(at) })
+	if m := r.snaps.Load(); m != nil {
+		st.snaps = m.Attach(st.io, st.data, st.meta, at)
 		st.io = st.snaps
 		return nil
 	}
@@ -61,18 +94,20 @@ func (r *resource) wrapDisk(st *store, at *replica.Attach) error {
 }
 
 func (r *resource) snapshots() (*snapshots.Manager, error) {
-	if r.snaps == nil {
+	m := r.snaps.Load()
+	if m == nil {
 		return nil, fmt.Errorf(`the resource has no snapshot store; add "snapshot-store %s /var/lib/drbdd/%[1]s.snap 20G" to drbdd.cf and restart drbdd`, r.name)
 	}
-	return r.snaps, nil
+	return m, nil
 }
 
 // snapshotStatus is nil without a store.
 func (r *resource) snapshotStatus() *control.SnapshotStore {
-	if r.snaps == nil {
+	m := r.snaps.Load()
+	if m == nil {
 		return nil
 	}
-	store, _ := r.snaps.Status()
+	store, _ := m.Status()
 	r.showRollback(&store)
 	return &store
 }

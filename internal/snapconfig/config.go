@@ -30,7 +30,36 @@ type Config struct {
 }
 
 // Settings holds the Config of each resource. It is immutable, and nil is the empty value.
-type Settings struct{ resources map[string]Config }
+type Settings struct {
+	resources map[string]Config
+	lines     []Line // The last line comes first.
+}
+
+// Line is a snapshot-store line.
+type Line struct {
+	Resource string
+	Config
+}
+
+// Candidates returns a line for each file that may hold the snapshots of a resource if a name is wrong. The resource's
+// own line comes first, and lines that later ones have replaced are included. All have the resource's own schedule,
+// because another schedule could delete its snapshots early.
+func (s *Settings) Candidates(resource string) (lines []Line) {
+	if s == nil {
+		return nil
+	}
+	own, ok := s.Of(resource)
+	if ok {
+		lines = append(lines, Line{resource, own})
+	}
+	for _, line := range s.lines {
+		if !slices.ContainsFunc(lines, func(l Line) bool { return l.Path == line.Path }) {
+			line.Every, line.Keep = own.Every, own.Keep
+			lines = append(lines, line)
+		}
+	}
+	return lines
+}
 
 // Of returns the settings of a resource, and whether it has a store.
 func (s *Settings) Of(resource string) (Config, bool) {
@@ -46,7 +75,10 @@ func (s *Settings) all() map[string]Config {
 }
 
 func (s *Settings) with(resource string, c Config) *Settings {
-	next := &Settings{map[string]Config{}}
+	next := &Settings{resources: map[string]Config{}}
+	if s != nil {
+		next.lines = s.lines
+	}
 	maps.Copy(next.resources, s.all())
 	next.resources[resource] = c
 	return next
@@ -101,7 +133,9 @@ func (s *Settings) WithStore(value string) (*Settings, error) {
 	default:
 		return s, fmt.Errorf("unknown option %q; write when-full=drop or when-full=hold", option)
 	}
-	return s.with(resource, c), nil
+	next := s.with(resource, c)
+	next.lines = append([]Line{{resource, c}}, next.lines...)
+	return next, nil
 }
 
 // WithSchedule applies the value of a snapshot line.

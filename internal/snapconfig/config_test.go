@@ -2,6 +2,7 @@ package snapconfig
 
 import (
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -31,6 +32,17 @@ func TestSettings(t *testing.T) {
 		if _, err := s.WithSchedule(value); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v, want %q", value, err, want)
 		}
+	}
+}
+
+func TestCandidates(t *testing.T) {
+	s, _ := (*Settings)(nil).WithSchedule("r1 every=1s keep=1s")
+	for _, line := range []string{"r1 /a 1G", "r0 /b 1G", "r0 /b 2G", "r1 /c 1G"} {
+		s, _ = s.WithStore(line)
+	}
+	want := []Line{{"r0", Config{"/b", 2 << 30, Drop, 0, 0}}, {"r1", Config{"/c", 1 << 30, Drop, 0, 0}}, {"r1", Config{"/a", 1 << 30, Drop, 0, 0}}}
+	if got := s.Candidates("r0"); !slices.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
 	}
 }
 

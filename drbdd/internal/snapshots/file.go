@@ -38,11 +38,8 @@ const (
 // openFile opens or creates the file. It creates no directory but drbdd's own, because a missing one usually means that
 // a file system is not mounted.
 func openFile(path, devDir string) (storeFile, error) {
-	if err := checkLocation(path, devDir); err != nil {
+	if err := checkPath(path, devDir); err != nil {
 		return nil, err
-	}
-	if info, err := os.Stat(path); err == nil && !info.Mode().IsRegular() {
-		return nil, errors.New("it is not a regular file; name a file on a local file system")
 	}
 	if filepath.Dir(path) == defaultDir {
 		_ = os.Mkdir(defaultDir, 0o755) // OpenFile reports what matters
@@ -63,6 +60,17 @@ func openFile(path, devDir string) (storeFile, error) {
 			return nil, fmt.Errorf("it cannot be locked, so it may be in use as a disk or as another store: %w", err)
 		}
 	}
+}
+
+// checkPath refuses a path that must not be opened as a store.
+func checkPath(path, devDir string) error {
+	if err := checkLocation(path, devDir); err != nil {
+		return err
+	}
+	if info, err := os.Stat(path); err == nil && !info.Mode().IsRegular() {
+		return errors.New("it is not a regular file; name a file on a local file system")
+	}
+	return nil
 }
 
 func (o *osFile) ReadAt(p []byte, off int64) (int, error) {

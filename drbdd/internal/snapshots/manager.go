@@ -18,8 +18,9 @@ import (
 
 // Host is what a Manager needs from the daemon.
 type Host struct {
-	DevDir string // has the nodes of the mirrored devices
-	Log    func(replica.Level, string)
+	Resource string
+	DevDir   string // has the nodes of the mirrored devices
+	Log      func(replica.Level, string)
 	// Command calls decide between two steps of the core, and starts the commands that it returns before any other event.
 	Command func(decide func() []replica.Verb)
 	// HungChanged reports whether a system call on the store hangs, which keeps the process from exiting.
@@ -47,11 +48,12 @@ type Manager struct {
 	health   health
 }
 
+const longestHang = 10 * time.Second
+
 // hangLimit is how long one system call on the store may take. It is below the time after which the Primary gives up
 // its peer, and below the time after which heartbeatd reports a stalled mirror.
 func (m *Manager) hangLimit() time.Duration {
-	const longest = 10 * time.Second
-	return min(longest, cmp.Or(time.Duration(m.peerLimit.Load())/2, longest))
+	return min(longestHang, cmp.Or(time.Duration(m.peerLimit.Load())/2, longestHang))
 }
 
 var errNoDisk = errors.New("no disk is attached; run drbdadm attach first")

@@ -30,11 +30,12 @@ const (
 // node is a Secondary with two volumes, whose disks lose their cache in a power cut.
 type node struct {
 	*Manager
-	t       *testing.T
-	path    string
-	raw     [2]*disktest.Disk
-	wrapped [2]*Disk
-	fault   atomic.Pointer[func() error] // runs before each write and flush of the store
+	t        *testing.T
+	resource string
+	path     string
+	raw      [2]*disktest.Disk
+	wrapped  [2]*Disk
+	fault    atomic.Pointer[func() error] // runs before each write and flush of the store
 }
 
 type faultyFile struct {
@@ -58,7 +59,7 @@ func (f faultyFile) Sync() error {
 }
 
 func newNode(t *testing.T) *node {
-	n := &node{t: t, path: filepath.Join(t.TempDir(), "store")}
+	n := &node{t: t, resource: "r0", path: filepath.Join(t.TempDir(), "store")}
 	for i := range n.raw {
 		n.raw[i] = disktest.New(diskSize, disktest.Options{})
 		layout, err := metadata.NewLayout(metadata.Internal, diskSize, metadata.DefaultRing)
@@ -84,7 +85,7 @@ func (n *node) must(err error) {
 }
 
 func (n *node) up() {
-	n.Manager = New(snapconfig.Config{Path: n.path, Size: snapconfig.MinSize, WhenFull: snapconfig.Drop}, Host{Log: func(replica.Level, string) {}})
+	n.Manager = New(snapconfig.Config{Path: n.path, Size: snapconfig.MinSize, WhenFull: snapconfig.Drop}, Host{Resource: n.resource, Log: func(replica.Level, string) {}})
 	n.openFile = func() (storeFile, error) {
 		f, err := openFile(n.path, filepath.Dir(n.path))
 		if err != nil {

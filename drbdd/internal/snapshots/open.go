@@ -2,8 +2,6 @@ package snapshots
 
 import (
 	"context"
-	"encoding/hex"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -168,20 +166,20 @@ func (s *session) bindAll(disks []*Disk) error {
 
 // bind checks the seal of a disk, and replaces it so that older copies of the disk or the store no longer match.
 func (s *session) bind(d *Disk) error {
-	seals := map[int][]string{} // by volume; the store accepts two while the seal is replaced
-	if record := s.store.Seal(); len(record) > 0 && (json.Unmarshal(record, &seals) != nil || seals == nil) {
-		return snapstore.ErrCorrupt
+	record, err := parseSealRecord(s.store.Seal())
+	if err != nil {
+		return err
 	}
-	text := func(seal metadata.Seal) string { return hex.EncodeToString(seal[:]) }
-	accept := func(values ...string) error {
-		seals[d.vol] = values
-		record, _ := json.Marshal(seals) // it has only strings
-		return s.call(func() error { return s.store.SetSeal(record) })
+	accept := func(seals ...metadata.Seal) error {
+		data := record.update(s.m.host.Resource, d.vol, seals)
+		return s.call(func() error { return s.store.SetSeal(data) })
 	}
-	old, next := text(d.sealer.get()), newSeal()
-	both := []string{text(next)}
-	if slices.Contains(seals[d.vol], old) {
+	old, next := d.sealer.get(), newSeal()
+	both := []metadata.Seal{next}
+	if record.accepts(d.vol, old) {
 		both = append(both, old)
+	} else if err := record.checkOwner(s.m.host.Resource); err != nil && len(s.store.List()) > 0 {
+		return err
 	} else if s.hasSnapshotOf(d.vol) {
 		return errBypassed
 	}
@@ -194,7 +192,7 @@ func (s *session) bind(d *Disk) error {
 	if err := d.sealer.set(next); err != nil {
 		return fmt.Errorf("metadata of volume %d: %w", d.vol, err)
 	}
-	return accept(text(next))
+	return accept(next)
 }
 
 func (s *session) hasSnapshotOf(vol int) bool {

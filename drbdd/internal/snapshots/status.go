@@ -16,6 +16,8 @@ type health struct {
 	failure error  // why it cannot be used now
 	warning string // of a past loss; a manual snapshot or warningLife ends it
 	warned  time.Time
+
+	misassigned string // the mistake in drbdd.cf despite which the store is used
 }
 
 const warningLife = 24 * time.Hour
@@ -105,6 +107,8 @@ func (m *Manager) Status() (control.SnapshotStore, []control.Snapshot) {
 		out.State, out.Problem = control.StoreFull, heldText
 	case h.warning != "" && time.Since(h.warned) < warningLife:
 		out.Problem = h.warning + " (drbdadm snapshot clears this warning)"
+	default:
+		out.Problem = h.misassigned
 	}
 	return out, list
 }

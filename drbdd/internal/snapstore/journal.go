@@ -110,13 +110,22 @@ func (j *journal) syncHeader() error {
 	return j.file.Sync()
 }
 
-func recoverJournal(f File) (*journal, *index, error) {
+// readJournal replays the log without writing to the file.
+func readJournal(f File) (*journal, *index, error) {
 	h, err := readHeader(f)
 	if err != nil {
 		return nil, nil, err
 	}
 	j, x := &journal{f, h}, newIndex(h.geometry)
 	if err := j.replay(x); err != nil {
+		return nil, nil, err
+	}
+	return j, x, nil
+}
+
+func recoverJournal(f File) (*journal, *index, error) {
+	j, x, err := readJournal(f)
+	if err != nil {
 		return nil, nil, err
 	}
 	// A killed process may have left its last header in the page cache only. The other area

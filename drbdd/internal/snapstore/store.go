@@ -193,6 +193,15 @@ func (s *Store) Seal() []byte {
 	return bytes.Clone(s.index.seal)
 }
 
+// ReadSeal returns the seal of a store that is not open. It does not write to f.
+func ReadSeal(f File) ([]byte, error) {
+	_, x, err := readJournal(f)
+	if err != nil {
+		return nil, err
+	}
+	return x.seal, nil
+}
+
 // SetSeal replaces the seal atomically and durably.
 func (s *Store) SetSeal(b []byte) error {
 	if len(b) > MaxSeal {

@@ -29,7 +29,7 @@ func (a *audit) drbddSettings() (list []drbddSetting) {
 }
 
 // checkSnapshots reports the snapshot settings that drbdd would refuse or not use. drbdd does not read drbd.conf, so it
-// cannot notice a misspelled resource name. It would attach the disk without its store, which invalidates the snapshots.
+// notices a misspelled resource name only if the store already belongs to a disk.
 func (a *audit) checkSnapshots() {
 	if len(a.mirrors) == 0 {
 		return
@@ -58,8 +58,7 @@ func (a *audit) checkSnapshots() {
 			return
 		}
 		if !slices.ContainsFunc(a.Mirrors().List, func(m config.Mirror) bool { return m.Name == resource }) {
-			a.add(config.Fail, s.pos, "correct the name before drbdd restarts: a disk that is attached without its store loses its snapshots",
-				"drbd.conf on %s has no resource %q", a.Name, resource)
+			a.add(config.Fail, s.pos, "correct the name and restart drbdd", "drbd.conf on %s has no resource %q", a.Name, resource)
 		}
 	}
 	if err := all.Check(); err != nil {

@@ -16,6 +16,8 @@ import (
 // keptStore is in a directory that survives a power cut of a node.
 const keptStore = "/var/lib/heartbeat/r0.snap"
 
+const storeNet = "verify-alg md5; connect-int 1;"
+
 // storePair is a pair whose disks start with random data. A is Primary.
 type storePair struct{ *rig.Rig }
 
@@ -23,13 +25,24 @@ func newStorePair(t *testing.T, opt rig.Options, settings ...string) storePair {
 	t.Helper()
 	need(t)
 	t.Parallel()
-	opt.Settings, opt.Conf = settings, conf("verify-alg md5; connect-int 1;", "")
+	opt.Settings, opt.Conf = settings, conf(storeNet, "")
 	if opt.Disks == nil {
 		opt.Disks = rig.FileDisks(24 * mib)
 	}
 	p := storePair{synced(t, opt)}
 	p.overwrite(p.A, 0, 23)
 	return p
+}
+
+// withSpareDisk gives each node a second disk, sdb1.
+func withSpareDisk(size int64) func(int, string) (map[string]rig.Disk, error) {
+	return func(machine int, dir string) (map[string]rig.Disk, error) {
+		disks, err := rig.FileDisks(24*mib)(machine, dir)
+		if err == nil {
+			disks["sdb1"], err = rig.NewFileDisk(filepath.Join(dir, "sdb1"), size)
+		}
+		return disks, err
+	}
 }
 
 // overwrite writes random data. Both numbers are MiB.
@@ -286,13 +299,7 @@ func TestSnapshotStoreFull(t *testing.T) {
 
 func TestSnapshotStoreFaults(t *testing.T) {
 	need(t, "mkfs.ext4", "fsfreeze")
-	p := newStorePair(t, rig.Options{Disks: func(machine int, dir string) (map[string]rig.Disk, error) {
-		disks, err := rig.FileDisks(24*mib)(machine, dir)
-		if err == nil {
-			disks["sdb1"], err = rig.NewFileDisk(filepath.Join(dir, "sdb1"), 64*mib)
-		}
-		return disks, err
-	}}, "snapshot-store r0 /run/store/r0.snap 32M")
+	p := newStorePair(t, rig.Options{Disks: withSpareDisk(64 * mib)}, "snapshot-store r0 /run/store/r0.snap 32M")
 	p.reports(p.B, control.StoreFailed, "directory does not exist")
 
 	p.Step("another file is never overwritten")
