@@ -1,7 +1,9 @@
 package snapshots
 
 import (
+	"bytes"
 	"fmt"
+	"os"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -238,4 +240,26 @@ func TestHoldAfterLostConnection(t *testing.T) {
 			t.Errorf("protocol %c: left out: %v, commands: %v", options.Protocol, leftOut, commands)
 		}
 	}
+}
+
+func TestDamagedChunkShowsInTheStatus(t *testing.T) {
+	n := newNode(t)
+	n.take("s")
+	n.must(n.submit(0, 0, 1)())
+	file, err := os.ReadFile(n.path)
+	n.must(err)
+	file[bytes.LastIndexByte(file, 0xff)] = 0
+	n.must(os.WriteFile(n.path, file, 0o600))
+	store, err := n.Store()
+	n.must(err)
+	reader, err := store.OpenReader("s", 0)
+	n.must(err)
+	if _, err := reader.ReadAt(make([]byte, 512), 0); err == nil {
+		t.Fatal("a damaged chunk was read")
+	}
+	if status, _ := n.Status(); !strings.Contains(status.Problem, "snapshot s is damaged") {
+		t.Errorf("the status is %+v", status)
+	}
+	_, err = reader.ReadAt(make([]byte, 512), chunk)
+	n.must(err)
 }

@@ -97,9 +97,17 @@ func (s *session) live(start func(*session) error, opened chan<- error) {
 	}
 }
 
+func (s *session) options() snapstore.Options {
+	return snapstore.Options{Dropped: s.m.dropped, Damaged: func(name string) {
+		if s.alive() { // all reads fail once the session has ended
+			s.m.warn("snapshot %s is damaged: a chunk in %s is unreadable or has a wrong checksum; check the disk of the store", name, s.m.config.Path)
+		}
+	}}
+}
+
 func (s *session) load() (err error) {
 	m := s.m
-	s.store, err = snapstore.Open(watchedFile{s}, snapstore.Options{Dropped: m.dropped})
+	s.store, err = snapstore.Open(watchedFile{s}, s.options())
 	switch {
 	case errors.Is(err, snapstore.ErrBlank):
 		if err := s.watch(s.checkEmpty); err != nil {
@@ -140,7 +148,7 @@ func (s *session) checkEmpty() error {
 func (s *session) format() error {
 	err := s.watch(func() error { return s.file.Allocate(s.m.config.Size) })
 	if err == nil {
-		s.store, err = snapstore.Format(watchedFile{s}, s.m.config.Size, snapstore.Options{Dropped: s.m.dropped})
+		s.store, err = snapstore.Format(watchedFile{s}, s.m.config.Size, s.options())
 	}
 	return err
 }

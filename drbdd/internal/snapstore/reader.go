@@ -112,6 +112,9 @@ func (r *Reader) readChunk(k key, buf []byte, start, end int64) error {
 		}
 		before := at.place
 		if at, err = r.locate(k); err == nil && at.place == before {
+			if readErr != nil && before == inSlot && s.damaged != nil {
+				s.damaged(r.layer.name)
+			}
 			return readErr
 		}
 	}

@@ -64,6 +64,8 @@ type Options struct {
 	ChunkSize int64
 	// Dropped is called when a full store has dropped a snapshot. It must not change the store.
 	Dropped func(Snapshot)
+	// Damaged is called when a Reader of the named snapshot cannot get a chunk from the file.
+	Damaged func(name string)
 }
 
 // Store is an open snapshot store.
@@ -71,6 +73,7 @@ type Store struct {
 	file    File
 	geo     geometry
 	dropped func(Snapshot)
+	damaged func(name string)
 	hold    atomic.Bool
 	ending  sync.Once
 	ended   atomic.Bool // Writes to the disks no longer have to wait for the store.
@@ -117,7 +120,7 @@ func Open(f File, o Options) (*Store, error) {
 }
 
 func newStore(log *journal, x *index, o Options) *Store {
-	s := &Store{file: log.file, geo: x.geo, dropped: o.Dropped, log: log, index: x, disks: map[int]origin{}}
+	s := &Store{file: log.file, geo: x.geo, dropped: o.Dropped, damaged: o.Damaged, log: log, index: x, disks: map[int]origin{}}
 	s.queue.turn = make(chan struct{}, 1)
 	s.buffers.New = func() any { return new(alignedBuffer(s.geo.chunk)) }
 	return s
