@@ -16,7 +16,8 @@ import (
 // keptStore is in a directory that survives a power cut of a node.
 const keptStore = "/var/lib/heartbeat/r0.snap"
 
-const storeNet = "verify-alg md5; connect-int 1;"
+// storeNet has a long ping-timeout, because a reconnect on a busy machine would add a safety snapshot.
+const storeNet = quickConnect + "ping-int 1; verify-alg md5;"
 
 // storePair is a pair whose disks start with random data. A is Primary.
 type storePair struct{ *rig.Rig }
@@ -123,9 +124,27 @@ func (p storePair) inSync() {
 
 func (p storePair) reexec(n *rig.Node, options ...string) {
 	p.Helper()
-	old := n.Daemon()
-	n.Start(append(options, "--reexec")...)
-	p.Wait(soon, "another process serves", func() bool { pid := n.Daemon(); return pid != 0 && pid != old })
+	restartAndWait(p.Rig, n, func(n *rig.Node) { n.Start(append(options, "--reexec")...) })
+}
+
+// killDaemon also waits for the exit. A flush can delay that for longer than the next daemon waits for the lock.
+func killDaemon(r *rig.Rig, n *rig.Node) {
+	r.Helper()
+	pid := n.Daemon()
+	n.Kill()
+	r.Wait(syncLimit, "the killed drbdd has closed its files", func() bool {
+		open, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/fd/*", pid))
+		return len(open) == 0
+	})
+}
+
+// restartAndWait calls restart and waits until the new daemon answers. Start alone may get its answer from the old one.
+func restartAndWait(r *rig.Rig, n *rig.Node, restart func(*rig.Node)) {
+	r.Helper()
+	lockHolder := func() string { return strings.TrimSpace(n.Do("cat", "/run/drbdd/drbdd.pid")) }
+	old := lockHolder()
+	restart(n)
+	r.Wait(syncLimit, "another drbdd has the lock", func() bool { pid := lockHolder(); return pid != "" && pid != old })
 	n.Answers()
 }
 
@@ -159,10 +178,10 @@ func TestSnapshotsSurviveRestarts(t *testing.T) {
 	p.take(p.B, "kept")
 	for i, restart := range []func(){
 		func() { p.reexec(p.A) },
-		func() { p.B.Kill(); p.B.Start() },
+		func() { killDaemon(p.Rig, p.B); p.B.Start() },
 		func() { p.B.Do("sh", "-ec", "drbdadm down r0; drbdadm up r0") },
 		func() { p.B.Power(); p.B.Restore(); p.B.Start(); p.B.Do("drbdadm", "up", "r0") },
-		func() { p.A.Kill(); p.A.Start() },
+		func() { killDaemon(p.Rig, p.A); p.A.Start() },
 	} {
 		used := p.list(p.A).Store.Used
 		p.A.Do("sh", "-c", `(dd if=/dev/urandom of=/dev/drbd0 bs=4k seek=$0 count=1000 oflag=direct conv=fsync && touch /run/done$0) >/dev/null 2>&1 &`, fmt.Sprint(i*1000))
@@ -329,7 +348,7 @@ func TestSnapshotStoreFaults(t *testing.T) {
 	if n := p.A.Logged("Handshake successful"); n != 1 {
 		t.Errorf("the mirror has connected %d times", n)
 	}
-	p.B.Kill()
+	killDaemon(p.Rig, p.B)
 	p.B.Start()
 	p.reports(p.B, control.StoreOK, "all snapshots were invalid")
 	p.lacks(p.B, "lost")
@@ -374,7 +393,7 @@ func TestReleaseInvalidatesSnapshots(t *testing.T) {
 	}
 	p := newStorePair(t, rig.Options{}, "snapshot-store r0 "+keptStore+" 32M")
 	p.take(p.B, "stale")
-	p.B.Kill()
+	killDaemon(p.Rig, p.B)
 	p.B.Do("sh", "-c", "$0 </dev/null >>/var/log/drbdd.out 2>&1 &", filepath.Join(root, "usr/sbin/drbdd"))
 	p.B.Answers()
 	p.B.Fails(20, []string{"too old"}, "drbdadm", "snapshot", "r0")

@@ -71,11 +71,14 @@ func TestTLSHidesTheDataAndRefusesChangedRecords(t *testing.T) {
 		func(record []byte) []byte { record[len(record)/2] ^= 1; return record },
 		func(record []byte) []byte { return slices.Concat(record, record) },
 	} {
+		connections := r.B.LoggedInTheEnd("The connection is encrypted")
 		x.fault.Store(&fault)
 		r.Wait(syncLimit, "the standby refuses the record", func() bool {
 			put(r.A, 2+i, marker)
 			return r.B.Logged("a TLS record failed authentication") > i
 		})
+		// The log line can come before either node has left the state Connected.
+		r.Wait(syncLimit, "the standby reconnects", func() bool { return r.B.Logged("The connection is encrypted") > connections })
 		expectEncrypted(r, true)
 	}
 	r.Equal("sda1", r.A.DeviceSize(0))
@@ -161,9 +164,8 @@ func TestTLSSurvivesRestartsUnderLoad(t *testing.T) {
 	for name, restart := range restarts {
 		for _, n := range []*rig.Node{r.A, r.B} {
 			r.Step("%s on %s", name, n.Name())
-			before := n.Logged("The connection is encrypted")
-			restart(n)
-			r.Wait(syncLimit, "the new daemon connects", func() bool { return n.Logged("The connection is encrypted") > before })
+			restartAndWait(r, n, restart)
+			n.Expect("Connected */* UpToDate/UpToDate", syncLimit) // until then, the peer may show the old connection
 			expectEncrypted(r, true)
 		}
 	}

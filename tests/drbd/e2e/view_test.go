@@ -31,10 +31,7 @@ func viewPair(t *testing.T, mkfs string, size int64) *rig.Rig {
 const viewExt4 = "mkfs.ext4 -q -b 4096 -E nodiscard,lazy_itable_init=0"
 
 func replaceDaemon(r *rig.Rig, n *rig.Node, words ...string) {
-	old := n.Daemon()
-	n.Start(append(words, "--reexec")...)
-	r.Wait(soon, "drbdd is replaced", func() bool { return n.Daemon() != old && n.Daemon() != 0 })
-	n.Answers()
+	restartAndWait(r, n, func(n *rig.Node) { n.Start(append(words, "--reexec")...) })
 	n.Expect("Connected */* UpToDate/UpToDate", syncLimit)
 }
 
@@ -150,7 +147,7 @@ func TestViewEnds(t *testing.T) {
 		name string
 		do   func()
 	}{
-		{"kill -9", func() { n.Kill(); n.Start() }},
+		{"kill -9", func() { killDaemon(r, n); n.Start() }},
 		{"--reexec", func() { replaceDaemon(r, n) }},
 		{"down", func() { shell(n, "drbdadm down r0; drbdadm up r0") }},
 	} {
