@@ -107,7 +107,7 @@ func Main(args []string, stdout, stderr io.Writer) int {
 		}
 	}
 	if err == nil {
-		err = errors.Join(set.tlsFiles().Check(), set.snapshots.Check())
+		err = errors.Join(set.tlsFiles().Check(), set.snapshots.Refusal())
 	}
 	if err == nil && lost != "" {
 		if err = giveUp(set, lost); err == nil {
@@ -152,6 +152,9 @@ func run(set Settings, reexec bool, stderr io.Writer) int {
 	defer stop()
 	s.logf(replica.Info, "drbd", "initialized. Version: %s (api:1/proto:86-101)", Version)
 	s.logf(replica.Info, "drbd", "%s", ownVersion())
+	if err := set.snapshots.Check(); err != nil {
+		s.logf(replica.Error, "drbd", "drbdd.cf: %v", err)
+	}
 	if err := s.Run(ctx); err != nil {
 		fmt.Fprintln(stderr, "drbdd:", err)
 		return 1

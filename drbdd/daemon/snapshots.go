@@ -101,15 +101,24 @@ func (r *resource) snapshots() (*snapshots.Manager, error) {
 	return m, nil
 }
 
-// snapshotStatus is nil without a store.
+// snapshotStatus is nil for a resource that has neither a store nor a schedule.
 func (r *resource) snapshotStatus() *control.SnapshotStore {
-	m := r.snaps.Load()
-	if m == nil {
+	store := control.SnapshotStore{State: control.StoreFailed}
+	if m := r.snaps.Load(); m != nil {
+		store, _ = m.Status()
+	} else if config, _ := r.s.set.snapshots.Of(r.name); config.Every == 0 {
 		return nil
 	}
-	store, _ := m.Status()
-	r.showRollback(&store)
+	r.showProblems(&store)
 	return &store
+}
+
+// showProblems adds what the Manager does not know. A schedule without a store may have been meant for any resource.
+func (r *resource) showProblems(store *control.SnapshotStore) {
+	r.showRollback(store)
+	if err := r.s.set.snapshots.Check(); err != nil && store.Problem == "" {
+		store.Problem = "drbdd.cf: " + err.Error()
+	}
 }
 
 // takeSnapshot makes a snapshot of all volumes and returns its name, which is generated if name is empty.
@@ -142,7 +151,7 @@ func (*Server) listSnapshots(_ context.Context, r *resource, _ control.Request, 
 		return errorAnswer(err)
 	}
 	store, list := m.Status()
-	r.showRollback(&store)
+	r.showProblems(&store)
 	return dataAnswer(control.SnapshotList{Resource: r.name, Store: store, Snapshots: list})
 }
 

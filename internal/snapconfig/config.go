@@ -63,8 +63,8 @@ func (s *Settings) Candidates(resource string) (lines []Line) {
 
 // Of returns the settings of a resource, and whether it has a store.
 func (s *Settings) Of(resource string) (Config, bool) {
-	c, ok := s.all()[resource]
-	return c, ok
+	c := s.all()[resource]
+	return c, c.Path != ""
 }
 
 func (s *Settings) all() map[string]Config {
@@ -88,10 +88,21 @@ func (s *Settings) with(resource string, c Config) *Settings {
 func (s *Settings) Check() error {
 	for _, name := range slices.Sorted(maps.Keys(s.all())) {
 		if s.resources[name].Path == "" {
-			return fmt.Errorf("snapshot %s has no store; add a line such as snapshot-store %[1]s /var/lib/drbdd/%[1]s.snap 20G", name)
+			return fmt.Errorf("snapshot %s has no store; use the same resource name in both lines, or add a line such as snapshot-store %[1]s /var/lib/drbdd/%[1]s.snap 20G", name)
 		}
 	}
 	return nil
+}
+
+// Refusal returns the error of Check if drbdd must not start with it. Beside a store without a schedule, the likely
+// cause is one misspelled name, which loses no snapshots and is not worth stopping the mirror.
+func (s *Settings) Refusal() error {
+	for _, c := range s.all() {
+		if c.Every == 0 {
+			return nil
+		}
+	}
+	return s.Check()
 }
 
 // The limits of a store, in bytes. The upper one is that of the file format.

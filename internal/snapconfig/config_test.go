@@ -10,7 +10,7 @@ import (
 
 func TestSettings(t *testing.T) {
 	s, err := (*Settings)(nil).WithSchedule("r0 keep=2d every=90m")
-	if err != nil || s.Check() == nil {
+	if err != nil || s.Check() == nil || s.Refusal() == nil {
 		t.Fatalf("a schedule alone: %v, %v", err, s.Check())
 	}
 	s, err = s.WithStore("r0 /var//r0.snap 20g when-full=hold")

@@ -61,7 +61,10 @@ func (a *audit) checkSnapshots() {
 			a.add(config.Fail, s.pos, "correct the name and restart drbdd", "drbd.conf on %s has no resource %q", a.Name, resource)
 		}
 	}
-	if err := all.Check(); err != nil {
+	if err := all.Refusal(); err != nil {
 		refused(config.Pos{File: drbddCF}, err)
+	} else if err := all.Check(); err != nil {
+		problem, remedy, _ := strings.Cut(err.Error(), "; ")
+		a.add(config.Fail, config.Pos{File: drbddCF}, remedy, "%s on %s", problem, a.Name)
 	}
 }

@@ -11,6 +11,7 @@ func TestSnapshotSettings(t *testing.T) {
 		"correct":          {text: "snapshot r0 every=1h keep=48h # hourly\r\n" + store},
 		"unknown resource": {"snapshot-store ro /var/r0.snap 20G\n", []string{`FAIL has no resource "ro"`}},
 		"invalid time":     {store + "snapshot r0 every=1hr keep=48h\n", []string{`FAIL "1hr" is not a time`}},
+		"names differ":     {store + "snapshot ro every=1h keep=48h\n", []string{`FAIL has no resource "ro"`, "FAIL snapshot ro has no store on"}},
 		"no store":         {"snapshot r0 every=1h keep=48h\n", []string{"FAIL has no store"}},
 		"two stores":       {store + store, []string{"WARN replaces an earlier"}},
 	} {

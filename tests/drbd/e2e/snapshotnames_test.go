@@ -32,6 +32,15 @@ func TestSnapshotsSurviveAMisspelledResource(t *testing.T) {
 	p.take(p.B, "later")
 	p.reports(p.B, control.StoreOK, "belongs to r0")
 
+	p.Step("only one of the two lines has the wrong name")
+	p.reexec(p.B, storeOption("ro", keptStore), "--snapshot='r0 every=1h keep=2h'")
+	p.reports(p.B, control.StoreOK, "belongs to r0")
+	p.Wait(soon, "the schedule applies", func() bool { return p.B.Logged("snapshot scheduled-") > 0 })
+	p.reexec(p.B, storeOption("r0", keptStore), "--snapshot='ro every=1h keep=2h'")
+	p.reports(p.B, control.StoreOK, "snapshot ro has no store")
+	p.reexec(p.A, storeOption("ro", keptStore), "--snapshot='r0 every=1h keep=2h'") // it has never had a store
+	p.reports(p.A, control.StoreFailed, "snapshot r0 has no store")
+
 	p.Step("the name is corrected")
 	p.reexec(p.B, storeOption("r0", keptStore))
 	p.reports(p.B, control.StoreOK, "")
