@@ -24,6 +24,10 @@ var (
 	ErrNoReply     = errors.New("timed out waiting for reply")
 )
 
+// ErrClosed means that the daemon closed the connection without an answer. A daemon that has been killed does so, because
+// its socket accepts connections until the last of its threads has ended.
+var ErrClosed = errors.New("closed the connection")
+
 // Path is where the daemon listens: DRBDD_SOCKET, or Socket.
 func Path() string {
 	return cmp.Or(os.Getenv("DRBDD_SOCKET"), Socket)
@@ -112,7 +116,7 @@ func lost(ctx context.Context, socket string, err error) error {
 	case errors.Is(err, os.ErrDeadlineExceeded) || ctx.Err() != nil:
 		return fmt.Errorf("%w", ErrNoReply)
 	case errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) || isClosed(err):
-		return fmt.Errorf("drbdd at %s closed the connection", socket)
+		return fmt.Errorf("drbdd at %s %w", socket, ErrClosed)
 	}
 	return fmt.Errorf("drbdd at %s: %w", socket, err)
 }

@@ -2,6 +2,7 @@ package drbdadm
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
@@ -16,12 +17,12 @@ var styles = map[string]status.Style{"0.7": status.Style07, "8.0": status.Style8
 // procLimit bounds asking the daemon.
 const procLimit = 5 * time.Second
 
-// daemonGone reports whether no daemon listens. A file that a killed daemon left is out of date.
+// daemonGone reports whether the daemon has ended, or is ending. A file that a killed daemon left is out of date.
 func (t *tool) daemonGone() bool {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 	defer cancel()
 	_, err := t.env.Status(ctx)
-	return control.NotRunning(err)
+	return control.NotRunning(err) || errors.Is(err, control.ErrClosed)
 }
 
 // proc prints the text of /proc/drbd: that which the daemon keeps in a file, or

@@ -10,10 +10,15 @@
 package overview
 
 import (
+	"errors"
 	"fmt"
 	"io"
+	"os/exec"
 	"strings"
 )
+
+// exitNoDaemon is the exit code of "drbdadm proc" if drbdd does not run.
+const exitNoDaemon = 20
 
 // ProcFile is where the daemon keeps the text of /proc/drbd.
 const ProcFile = "/run/drbd/proc"
@@ -50,9 +55,12 @@ func Main(args []string, stdout, stderr io.Writer, env Env) int {
 		}
 	}
 	text, err := env.ReadFile(file)
-	if len(text) == 0 && file == ProcFile { // a running daemon may be unable to write it
-		if text = env.output("drbdadm", "proc"); strings.HasPrefix(string(text), "version:") {
-			err = nil
+	if file == ProcFile { // a running daemon may be unable to write the file, and a killed one cannot remove it
+		current, failure := env.Run("drbdadm", "proc")
+		if strings.HasPrefix(string(current), "version:") {
+			text, err = current, nil
+		} else if exit, ok := errors.AsType[*exec.ExitError](failure); ok && exit.ExitCode() == exitNoDaemon {
+			err = failure
 		}
 	}
 	if err != nil {

@@ -115,6 +115,9 @@ func TestProcTextOfKilledDaemon(t *testing.T) {
 	if res := n.Run("drbdadm", "proc"); res.Code == 0 || strings.Contains(res.Out, "cs:") {
 		t.Errorf("drbdadm proc without a daemon: exit code %d\n%s", res.Code, res.Out)
 	}
+	if out := n.Do("drbd-overview"); !strings.Contains(out, "drbd not loaded") {
+		t.Errorf("drbd-overview without a daemon:\n%s", out)
+	}
 	n.Do("sh", "-ec", "rm "+stateFile+"; mount -o remount,ro /run/drbd")
 	n.Start()
 	r.Wait(soon, "the text of the killed daemon is withdrawn", func() bool { return contents(n, procFile) == "" })
