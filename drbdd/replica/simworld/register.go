@@ -190,7 +190,7 @@ func (v *volume) readEnds(n *node, r *request, got payload) {
 	for i := range r.sectors {
 		s := r.sector + uint64(i)
 		x := got.at(i)
-		if x != r.first[i] && !slices.Contains(r.allowed(i), x) {
+		if x != r.first[i] && !slices.Contains(r.allowed(i), x) && !v.overwrittenAfterParting(n, r.br, s) {
 			w.fail("D6", "%s vol %d: read of sector %d (block %d) returned %s; allowed: %s", n, v.nr, s, s/perBlock,
 				w.name(x, s), w.names(r.allowed(i), s))
 			return

@@ -133,6 +133,22 @@ func (v *volume) parts(n *node, r *request) {
 	w.note("vol %d: history %d begins on %s: the other Primary goes on alone", v.nr, l.br.id, p)
 }
 
+// overwrittenAfterParting reports whether the Primary n cannot know the content of a sector in the history br. That is so if
+// n is a sync target, and its source has lost the connection, continued alone and written to that sector since.
+func (v *volume) overwrittenAfterParting(n *node, br *branch, sector uint64) bool {
+	w, source := v.w, n.peer()
+	unfenced := w.p.net.TwoPrimaries && w.p.disk.Fencing != replica.ResourceAndStonith
+	unnoticed := n.connected() && !source.connected()
+	if !unfenced || !unnoticed || n.vol(v.nr).Disk == wire.UpToDate {
+		return false
+	}
+	overwritten := false
+	v.sectorsOf(sector, 1, func(_ uint64, slot, i int) {
+		overwritten = slices.ContainsFunc(br.at(slot)[i], func(c cand) bool { return c.since > v.lostPeer[source.i] })
+	})
+	return w.except(sourceWentOnAlone, overwritten && br == v.lin[source.i].br)
+}
+
 // leftBehind: the Primary n has ended a resync whose source has lost that disk at parted, and has gone on alone. Without STONITH
 // nothing stops either. The disk of n has a history of its own, which lacks only what the source was promised since.
 func (v *volume) leftBehind(n *node, parted uint64) {
