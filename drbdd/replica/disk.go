@@ -57,6 +57,9 @@ type backing struct {
 // gone tells that the disk takes no I/O any more.
 func (b *backing) gone() bool { return b == nil || b.failed }
 
+// draining reports whether the disk has failed, and is closed when its outstanding I/O has ended.
+func (b *backing) draining() bool { return b != nil && b.failed && b.pending > 0 }
+
 // submit starts I/O on the data. f runs in any case, also for a disk that has
 // failed meanwhile.
 func (b *backing) submit(d Disk, f func(DiskDone)) { b.submitFor(diskFunc(f), d) }
@@ -187,17 +190,18 @@ func (v *volume) discardDisk(b *backing) {
 	if b.ioError && b.opts.OnIOError == CallLocalIOError {
 		r.helper("local-io-error", v.nr, nil)
 	}
-	old := v.data.DiskFailed(v.situation(), b.recorded, !b.metaBad)
+	v.data.DiskFailed(v.situation(), b.recorded, !b.metaBad)
 	v.held.untilPeerHasNewUUID()
 	b.dropJobs()
 	r.soon(func() {
 		b.al.Abandon()
-		b.whenIdle(func() { v.leaveFailed(b, old) })
+		b.whenIdle(func() { v.leaveFailed(b) })
 	})
 }
 
 // leaveFailed makes the failed and quiet disk b Diskless, after a last write if it has something to record.
-func (v *volume) leaveFailed(b *backing, old bool) {
+func (v *volume) leaveFailed(b *backing) {
+	old := v.data.Holds(currency.FailureNotOnDisk)
 	leave := func() {
 		if old {
 			v.held.release(currency.FailureNotOnDisk)

@@ -1,6 +1,8 @@
 package replica
 
 import (
+	"slices"
+
 	"example.org/classicha.git/drbdd/replica/internal/currency"
 	"example.org/classicha.git/drbdd/wire"
 )
@@ -42,6 +44,19 @@ func (h *heldAcks) release(why currency.Reason) {
 		} else {
 			q.advance()
 		}
+	}
+}
+
+// remove forgets a request that has been answered. A held write fails, for example, when the last good disk is lost.
+func (h *heldAcks) remove(q *appReq) {
+	h.requests = slices.DeleteFunc(h.requests, func(held *appReq) bool { return held == q })
+}
+
+// untilFailureOnDisk is called for a write that goes only to the peer. A disk that failed while the peer was away had
+// nothing to record then. If it is still open, acknowledgements wait until its super block says that it is behind.
+func (h *heldAcks) untilFailureOnDisk() {
+	if v := h.v; v.st.Disk == wire.Failed && v.dsk.draining() {
+		v.data.FailedDiskBypassed(v.dsk.recorded, !v.dsk.metaBad)
 	}
 }
 

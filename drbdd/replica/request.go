@@ -128,6 +128,7 @@ func (q *appReq) answer(err Errno, from Buf) {
 		c.acknowledging(q)
 	}
 	q.done, q.relied, q.starting = true, err == OK, false
+	v.held.remove(q)
 	v.count.Application--
 	v.r.do(Complete{Vol: v.nr, ID: q.ID, Err: err, From: from})
 }
@@ -305,6 +306,7 @@ func (q *appReq) issue(local, remote bool) {
 		q.local = currency.Pending
 		b.submitFor(q, q.diskAction(b))
 	} else {
+		v.held.untilFailureOnDisk()
 		q.leaveDisk()
 	}
 }

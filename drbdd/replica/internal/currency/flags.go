@@ -71,3 +71,12 @@ func (f *Facts) DiskFailed(v Volume, written metadata.Flags, writable bool) bool
 	}
 	return f.disk.behind
 }
+
+// FailedDiskBypassed records that a write goes only to the peer, after DiskFailed and before the disk is closed. It has
+// the same parameters, and holds FailureNotOnDisk if the super block must now be written after all.
+func (f *Facts) FailedDiskBypassed(written metadata.Flags, writable bool) {
+	if !f.disk.behind && writable && written.Has(metadata.WasUpToDate) {
+		f.disk.behind = true
+		f.Hold(FailureNotOnDisk)
+	}
+}
