@@ -63,7 +63,7 @@ func (n *Node) dispatch(p *peer, m *message.Message) {
 		}
 	case typeLinkReset:
 		if p != n.self {
-			n.forgetLinks(m.Get("link"))
+			n.links.Reset(m.Get("link"))
 		}
 	case notify.TypeTold:
 		if p != n.self {

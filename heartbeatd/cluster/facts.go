@@ -5,8 +5,10 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster/internal/clone"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mirror"
 	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/monitor"
+	"example.org/classicha.git/heartbeatd/quorum"
 )
 
 // facts is everything that the packages under internal/ can find out about the cluster. Each of them declares the few
@@ -42,6 +44,10 @@ func (f facts) Restarting() (monitor int, ok bool) {
 		return j.monitor, true
 	}
 	return 0, false
+}
+
+func (f facts) MirrorConnected() bool {
+	return slices.ContainsFunc(f.n.mirrors, mirror.MirrorView.Connected)
 }
 
 // A group on this node.
@@ -188,4 +194,32 @@ func (f facts) AnswersProbes(node int) bool {
 func (f facts) MachineUp(node int) bool {
 	p := f.n.peers[node]
 	return p.alive() || p.isLeft() || p.shutDown()
+}
+
+func (f facts) Dead(node int) bool         { return f.n.peers[node].status == StatusDead }
+func (f facts) DeclaredDead(node int) bool { return f.n.peers[node].declaredDead() }
+
+func (f facts) SilentSince(node int) (at time.Time, deadtimeApplies bool) {
+	p := f.n.peers[node]
+	return p.lastStatus, f.n.members.deadtimeApplies(p)
+}
+
+func (f facts) AwaitsPowerOff(node int) bool {
+	n, p := f.n, f.n.peers[node]
+	if !p.failed() {
+		return false
+	}
+	if p.Fence().AgentRuns() {
+		return true
+	}
+	fencedByOthers := len(n.peers) > 2 && n.fence.enabled() && p.unreset() && !n.fencePending(p)
+	return fencedByOthers || (n.votes() && n.now.Before(n.baton.stoppedBy(p)))
+}
+
+func (f facts) RightWithout(node int) (right quorum.Right, gone bool) {
+	p := f.n.peers[node]
+	if !p.declaredDead() && !p.shutDown() {
+		return quorum.Unasked, false
+	}
+	return f.n.baton.without(p), true
 }

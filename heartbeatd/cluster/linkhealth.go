@@ -22,11 +22,8 @@ func (n *Node) linkChanged(p *peer, l *link) {
 	if l.up {
 		word = "up"
 		l.health.CameUp(n.now)
-	} else if member && p.heardBeside(l, n.linkTimeout(p)/2) && l.health.WentDown(n.now) {
-		minutes := int(linkhealth.FaultyTime.Minutes())
-		n.log(Warn, "Link %s:%s is FAULTY: it went down %d times in %d minutes. It stays in use, but its state changes are not logged until it has been up for %d minutes or you run \"hb_link reset\"",
-			p.name, l.name, linkhealth.FaultyDowns, minutes, minutes)
-		n.alert(Alert{Event: AlertLinkFaulty, Node: p.name, Resource: l.name, Reason: "link " + l.name + " between " + n.cfg.Node + " and " + p.name + " is faulty: it went down repeatedly"})
+	} else if member && p.heardBeside(l, n.linkTimeout(p)/2) {
+		n.links.Failed(l.health)
 	}
 	if !quiet {
 		n.log(Info, "Link %s:%s %s.", p.name, l.name, word)
@@ -45,28 +42,6 @@ func (p *peer) heardBeside(l *link, margin time.Duration) bool {
 		}
 	}
 	return false
-}
-
-// linkWell takes the label from links that have been up for long.
-func (n *Node) linkWell(p *peer) {
-	for i := range p.links {
-		if l := &p.links[i]; l.up && l.health.Recovered(n.now) {
-			l.health.ClearLabel()
-			n.reportLinkHealthy(p, l, "it has been up for "+linkhealth.FaultyTime.String())
-		}
-	}
-}
-
-func (n *Node) reportLinkHealthy(p *peer, l *link, why string) {
-	n.log(Info, "Link %s:%s is no longer FAULTY: %s", p.name, l.name, why)
-	n.alert(Alert{Event: AlertLinkWell, Node: p.name, Resource: l.name, Reason: "link " + l.name + " between " + n.cfg.Node + " and " + p.name + " is healthy again: " + why})
-}
-
-// countPacket counts a packet of p on the link on which it has arrived.
-func (n *Node) countPacket(p *peer, name string, seq uint64, status bool) {
-	if l := p.link(name); l != nil && l.health.Packet(n.now, p.Generation(), seq) && status {
-		l.health.Heartbeat(n.now, n.cfg.Keepalive, n.now.Before(p.graceUntil))
-	}
 }
 
 func (l *link) view() LinkView {
@@ -108,7 +83,7 @@ func (n *Node) resetLinks(ev ResetLinks) {
 		done.Unknown = done.Unknown && ev.Link != "" && p.link(ev.Link) == nil
 	}
 	if !done.Unknown {
-		done.Faulty = n.forgetLinks(ev.Link)
+		done.Faulty = n.links.Reset(ev.Link)
 		if ours {
 			m := message.New("t", typeLinkReset)
 			if ev.Link != "" { // a field without a value is rare on the wire
@@ -118,21 +93,4 @@ func (n *Node) resetLinks(ev ResetLinks) {
 		}
 	}
 	n.do(done)
-}
-
-func (n *Node) forgetLinks(name string) (faulty int) {
-	for _, p := range n.peers {
-		for i := range p.links {
-			l := &p.links[i]
-			if name != "" && l.name != name {
-				continue
-			}
-			if l.health.Faulty() {
-				faulty++
-				n.reportLinkHealthy(p, l, "hb_link reset")
-			}
-			l.health.Reset()
-		}
-	}
-	return faulty
 }

@@ -1,9 +1,9 @@
 package cluster
 
 import (
-	"strconv"
-	"strings"
 	"time"
+
+	"example.org/classicha.git/heartbeatd/cluster/internal/maintenance"
 )
 
 // This file is hb_maint. A node in maintenance starts, stops, asks and resets nothing, takes nothing over and gives
@@ -49,10 +49,7 @@ type (
 func (Maintain) event()      {}
 func (MaintainDone) action() {}
 
-const (
-	fieldMaintenance = "hbd_maint"
-	maintainRemind   = time.Hour
-)
+const fieldMaintenance = "hbd_maint"
 
 // handsOff: this node is in maintenance.
 func (n *Node) handsOff() bool { return n.maint.On() && !n.mutated(workInMaintenance) }
@@ -86,14 +83,14 @@ func (n *Node) maintain(ev Maintain) {
 	case done.Changed && !ev.On:
 		n.alert(Alert{Event: AlertMaintenanceOff, Node: n.cfg.Node, Reason: "maintenance mode on " + n.cfg.Node + " has ended"})
 		n.endMaintenance()
-	case done.Changed && n.remindAt.IsZero():
+	case done.Changed && n.reminder.Next().IsZero():
 		n.alert(Alert{Event: AlertMaintenanceOn, Node: n.cfg.Node, Reason: n.maintenanceText(n.self)})
 		n.beginMaintenance()
 	}
 }
 
 func (n *Node) beginMaintenance() {
-	n.remindAt = n.now.Add(maintainRemind)
+	n.reminder.Start(n.now)
 	n.log(Warn, "%s: heartbeat does not start, stop, monitor, fence or take over anything on this node until you run \"hb_maint off\"", n.maintenanceText(n.self))
 	n.cancelAllFences()
 	n.ipfail.Cancel()
@@ -103,7 +100,7 @@ func (n *Node) beginMaintenance() {
 
 func (n *Node) endMaintenance() {
 	n.log(Info, "maintenance mode on %s has ended: starting the resources that this node holds and that are not running", n.cfg.Node)
-	n.remindAt = time.Time{}
+	n.reminder.Stop()
 	n.strays.ProbeSoon()
 	n.sendStatus()
 	if n.adaptLater != nil {
@@ -122,24 +119,12 @@ func (n *Node) endMaintenance() {
 	}
 }
 
-// maintenanceTimers reminds.
-func (n *Node) maintenanceTimers() {
-	if n.due(n.remindAt) {
-		n.remindAt = n.now.Add(maintainRemind)
-		n.log(Warn, "%s, for %s: run \"hb_maint off\" to end maintenance mode", n.maintenanceText(n.self), n.now.Sub(n.maint.Since).Round(time.Minute))
-	}
-}
-
 func (n *Node) maintenanceText(p *peer) string {
 	m := p.picture.maint
 	if p == n.self {
 		m = n.maint
 	}
-	text := p.name + " is in maintenance"
-	if m.Reason != "" {
-		text += " (" + m.Reason + ")"
-	}
-	return text
+	return maintenance.Mode(m).Describe(p.name)
 }
 
 // notNow ends a job that would have begun in maintenance. What runs cannot be given up.
@@ -163,33 +148,10 @@ func (n *Node) unaware() (names []string) {
 	return names
 }
 
-// writeMaintenance is the field: 0, or 1 (2 if heartbeat is being stopped), the time and the reason.
-func (n *Node) writeMaintenance() string {
-	if !n.maint.On() {
-		return "0"
-	}
-	mode := "1:"
-	if n.shutdown.keeps {
-		mode = "2:"
-	}
-	return mode + hex(uint64(n.maint.Since.Unix())) + ":" + oneField(n.maint.Reason)
-}
-
-func readMaintenance(s string) (m Maintenance) {
-	f := strings.SplitN(s, ":", 3)
-	if len(f) < 3 {
-		return m
-	}
-	if at, err := strconv.ParseInt(f[1], 16, 40); err == nil && at > 0 {
-		m = Maintenance{Since: time.Unix(at, 0), Reason: oneField(f[2]), Left: f[0] == "2"}
-	}
-	return m
-}
-
 // hearMaintenance takes what p told.
 func (n *Node) hearMaintenance(p *peer, field string) {
 	was, pic := p.picture.maint, &p.picture
-	pic.maint, p.knowsMaint = readMaintenance(field), field != ""
+	pic.maint, p.knowsMaint = Maintenance(maintenance.Decode(field)), field != ""
 	if pic.maint.Left != was.Left {
 		n.rememberLeft()
 	}

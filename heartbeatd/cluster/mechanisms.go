@@ -6,10 +6,14 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster/internal/apiclient"
 	"example.org/classicha.git/heartbeatd/cluster/internal/carrier"
 	"example.org/classicha.git/heartbeatd/cluster/internal/clone"
+	"example.org/classicha.git/heartbeatd/cluster/internal/drbdhint"
+	"example.org/classicha.git/heartbeatd/cluster/internal/encryption"
 	"example.org/classicha.git/heartbeatd/cluster/internal/failedops"
 	"example.org/classicha.git/heartbeatd/cluster/internal/filecompare"
 	"example.org/classicha.git/heartbeatd/cluster/internal/ipfail"
+	"example.org/classicha.git/heartbeatd/cluster/internal/linkhealth"
 	"example.org/classicha.git/heartbeatd/cluster/internal/lostaddr"
+	"example.org/classicha.git/heartbeatd/cluster/internal/maintenance"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mirror"
 	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/notify"
@@ -38,7 +42,10 @@ type mechanisms struct {
 	clients    *apiclient.Registry
 	mirrors    mirror.List
 	host       hostTroubles
-	encryption encryption
+	encryption *encryption.Negotiator
+	hints      *drbdhint.Scheduler
+	links      *linkhealth.Tracker
+	reminder   *maintenance.Reminder
 
 	alerts      *notify.Notifier
 	alertBuffer *notify.Snapshot // see alertSnapshot
@@ -68,9 +75,18 @@ func (n *Node) initMechanisms() {
 		silence:    silence.New(mapList(cfg.Ways, importWay), cfg.Deadtime),
 		ipfail:     ipfail.New(l, cfg.Keepalive, cfg.AutoFailback == FailbackOn, f, out),
 		clients:    apiclient.New(cfg.Node, out),
+		encryption: encryption.New(l, cfg.encryption(), f, out),
+		hints:      drbdhint.New(l, cfg.Keepalive, f, out),
+		links:      linkhealth.NewTracker(cfg.Node, cfg.Keepalive, f, out),
+		reminder:   maintenance.NewReminder(cfg.Node, out),
 
 		alerts:      notify.New(l, cfg.Links, cfg.Deadtime, out),
 		alertBuffer: notify.NewSnapshot(l),
+	}
+	for _, p := range slices.Concat(n.peers, n.pings) {
+		for i := range p.links {
+			p.links[i].health = n.links.Add(p.name, p.links[i].name)
+		}
 	}
 }
 
@@ -112,6 +128,6 @@ func (n *Node) ails() []Trouble {
 		mapList(n.cloneTroubles(), importTrouble), n.clones.RestoredTroubles(),
 		n.strays.Troubles(), mapList(n.interruptedTroubles(), importTrouble), n.failedOps.StopTroubles(),
 		n.services.Troubles(), mapList(n.host.all(), importTrouble), n.mirrors.Troubles(n.layout, facts{n}.MayRun),
-		n.strays.ObstacleTroubles(), n.failedOps.StartTroubles(), n.encryptionTroubles(),
+		n.strays.ObstacleTroubles(), n.failedOps.StartTroubles(), n.encryption.Troubles(),
 	), exportTrouble)
 }

@@ -168,8 +168,8 @@ func (n *Node) membershipTimers() {
 	for _, p := range n.peers {
 		if p != n.self {
 			deadline := n.deadline(p)
-			if n.due(n.suspicion(p, deadline)) {
-				n.suspect(p)
+			if n.due(n.hints.Next(p.index, deadline)) {
+				n.hints.Suspect(p.index)
 			}
 			if n.due(deadline) {
 				n.members.declareDead(p)
@@ -289,7 +289,11 @@ func (ms *membership) checkLinks(p *peer) {
 			n.linkDead(p, l)
 		}
 	}
-	n.linkWell(p)
+	for i := range p.links {
+		if l := &p.links[i]; l.up {
+			n.links.StillUp(l.health)
+		}
+	}
 }
 
 func (ms *membership) linkDeadline(p *peer, l *link) time.Time {

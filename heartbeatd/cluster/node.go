@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster/internal/lostaddr"
+	"example.org/classicha.git/heartbeatd/cluster/internal/maintenance"
 	"example.org/classicha.git/heartbeatd/cluster/internal/stray"
 	"example.org/classicha.git/heartbeatd/cluster/internal/transport"
 	"example.org/classicha.git/heartbeatd/message"
@@ -86,11 +87,8 @@ type Node struct {
 	initial   bool // "Initial resource acquisition complete" was logged
 
 	maint      Maintenance
-	remindAt   time.Time // of it
-	adaptLater func()    // what a changed haresources means for what runs here
+	adaptLater func() // what a changed haresources means for what runs here
 	peerWait   peerWait
-
-	pingTimeout time.Duration // see Mirrors
 
 	picture picture
 	mechanisms
@@ -151,9 +149,7 @@ func New(cfg Config, seed uint64, saved Saved) *Node {
 	n.initHere(saved)
 	n.initInterrupted(saved)
 	n.maint = saved.Maintenance
-	if n.maint.On() {
-		n.remindAt = n.maint.Since // at once
-	}
+	n.reminder.Resume(maintenance.Mode(n.maint))
 	n.peerWait.over = len(saved.Groups) > 0 && !saved.Found && !n.maint.On() // it served a moment ago
 	n.services.Resume(mapList(saved.Services, importService))
 	n.failedOps.ResumeStarts(mapList(saved.FailedStarts, importStuck))
@@ -181,7 +177,7 @@ func (n *Node) Step(now time.Time, ev Event) []Action {
 	first := n.started.IsZero()
 	n.now = now
 	if first {
-		n.beginEncryption()
+		n.encryption.Begin()
 		n.begin()
 		n.tellUnadapted()
 	}
@@ -304,7 +300,7 @@ func (n *Node) timers() {
 	}
 	n.fenceTimers()
 	n.quorumTimers()
-	n.reportRights()
+	n.hints.ReportRights()
 	n.choosePolicy()
 	n.policy.timers()
 	n.newGroupTimers()
@@ -319,7 +315,7 @@ func (n *Node) timers() {
 	if n.findsStrays() {
 		n.strays.Timers()
 	}
-	n.maintenanceTimers()
+	n.reminder.Timers(n.now, maintenance.Mode(n.maint))
 	n.failbackTimers()
 	n.peerWait.timers()
 	n.judgeSilence()
@@ -352,7 +348,7 @@ func (n *Node) Next() time.Time {
 	t.add(n.addresses.Next())
 	t.add(n.services.Next())
 	t.add(n.files.Next())
-	t.add(n.remindAt)
+	t.add(n.reminder.Next())
 	t.add(n.alerts.Next())
 	t.add(n.peerWait.endAt)
 	if at := n.lastCall(); at.After(n.now) {
@@ -362,7 +358,7 @@ func (n *Node) Next() time.Time {
 		if p != n.self {
 			deadline := n.deadline(p)
 			t.add(deadline)
-			t.add(n.suspicion(p, deadline))
+			t.add(n.hints.Next(p.index, deadline))
 			t.add(p.NextRequest())
 			t.add(n.baton.nextStep(p))
 		}

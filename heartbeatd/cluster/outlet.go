@@ -49,6 +49,20 @@ func (o outlet) ExpectGeneration(node int, generation uint64) {
 	o.n.peers[node].ExpectGeneration(generation)
 }
 
+func (o outlet) WarnRarely(counter, key, text string) { o.n.complain(counter, key, Warn, "%s", text) }
+func (o outlet) RememberDecrypting(peers []string)    { o.n.do(RememberDecrypting{Peers: peers}) }
+func (o outlet) MayContinue(node int)                 { o.n.do(MayContinue{Node: o.n.peers[node].name}) }
+
+func (o outlet) Suspect(node int, dead bool) { o.n.do(Suspect{Node: o.n.peers[node].name, Dead: dead}) }
+
+func (o outlet) AlertLink(faulty bool, node, link, reason string) {
+	a := Alert{Event: AlertLinkWell, Node: node, Resource: link, Reason: reason}
+	if faulty {
+		a.Event = AlertLinkFaulty
+	}
+	o.n.alert(a)
+}
+
 // The remaining requests can start or stop resources. None of them starts a group that this node does not own.
 
 // Restart queues a job that is dropped if the group is no longer ours when its turn comes.

@@ -37,8 +37,6 @@ type peer struct {
 	graces      int           // pauses of our own since its last status
 	links       []link
 
-	hints hints
-
 	vote       vote
 	remembered Promise   // on the disk
 	told       time.Time // that a group is ours and not p's: not again before
@@ -83,7 +81,7 @@ type link struct {
 	name   string
 	up     bool
 	last   time.Time
-	health linkhealth.Health
+	health *linkhealth.Health
 }
 
 // alive: it is a member as far as we know.

@@ -7,6 +7,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/cluster/internal/carrier"
 	"example.org/classicha.git/heartbeatd/cluster/internal/filecompare"
+	"example.org/classicha.git/heartbeatd/cluster/internal/maintenance"
 	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/supervise"
 	"example.org/classicha.git/heartbeatd/cluster/internal/vipmap"
@@ -86,7 +87,7 @@ func (n *Node) tellPicture(t string, m *message.Message) {
 		n.noteTried(i, n.cfg.Node, runs[i])
 	}
 	n.noteServes(n.self)
-	health, fails, maint := n.services.Health(), n.services.Fails(), n.writeMaintenance()
+	health, fails, maint := n.services.Health(), n.services.Fails(), maintenance.Mode(n.maint).Encode(n.shutdown.keeps)
 	vips := n.virtualIPs.ToSend()
 	said := runs + ails + checks + health + fails + maint + n.carriers.Letters() + vips + n.files.Announcement()
 	if t == "status" && said == n.picture.said && n.now.Before(n.picture.at) && !n.shutdown.keeps {

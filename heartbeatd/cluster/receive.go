@@ -7,7 +7,9 @@ import (
 	"strings"
 
 	"example.org/classicha.git/heartbeatd/cluster/internal/clone"
+	"example.org/classicha.git/heartbeatd/cluster/internal/linkhealth"
 	"example.org/classicha.git/heartbeatd/cluster/internal/member"
+	"example.org/classicha.git/heartbeatd/cluster/internal/silence"
 	"example.org/classicha.git/heartbeatd/cluster/internal/transport"
 	"example.org/classicha.git/heartbeatd/internal/seal"
 	"example.org/classicha.git/heartbeatd/message"
@@ -49,7 +51,9 @@ func (n *Node) receive(linkName string, frame []byte) {
 		n.complain("dropped: no seq", "noseq", Error, "process_clustermsg: %s: iface %s, missing seqno", src, linkName)
 		return
 	}
-	n.receiveEncryption(t, src, seq, m)
+	if t == "status" {
+		n.encryption.Receive(src, seq, m)
+	}
 	if n.screenClones(linkName, src, m) {
 		return
 	}
@@ -109,7 +113,7 @@ func (n *Node) receive(linkName string, frame []byte) {
 		p.ours = true
 	}
 	n.transport.Challenge(n.now, &p.Peer)
-	n.countPacket(p, linkName, seq, t == "status")
+	n.links.Packet(p.name, linkName, linkhealth.Packet{Generation: p.Generation(), Seq: seq, Heartbeat: t == "status", AfterPause: n.now.Before(p.graceUntil)})
 	verdict := n.transport.Accept(n.now, &p.Peer, seq)
 	if n.mutated(believeOldNumbers) {
 		verdict = transport.Deliver
@@ -157,7 +161,7 @@ func orUnknown(s string) string {
 // of the original (heartbeat-wire 6).
 func (n *Node) badFrame(linkName string, frame []byte, err error) {
 	if seal.IsSealed(frame) {
-		n.undecryptable(linkName)
+		n.encryption.Undecryptable(silence.Sender(n.from), linkName)
 		return
 	}
 	var pe *message.ParseError

@@ -35,7 +35,9 @@ func (n *Node) View() View {
 	n.warn(&v)
 	n.viewPicture(&v)
 	n.viewSilence(&v)
-	n.viewEncryption(&v)
+	if e := n.encryption; n.cfg.Encrypt.On() {
+		v.Encryption = &EncryptionView{Mode: string(n.cfg.Encrypt), Active: e.BothWays(), Unconfirmed: e.Unconfirmed()}
+	}
 	n.fence.view(&v)
 	v.Drift, v.Disks = n.drift(), []DiskView{}
 	n.viewFiles(&v)

@@ -19,6 +19,7 @@ var pure = []string{
 	"heartbeatd/internal/health", "heartbeatd/internal/manifest", "heartbeatd/internal/bringup/plan", "heartbeatd/internal/services", "heartbeatd/internal/published",
 	"heartbeatd/internal/announce", "heartbeatd/internal/announce/tsigkey", "heartbeatd/internal/seal",
 	"heartbeatd/cluster/internal/transport",
+	"heartbeatd/cluster/internal/drbdhint", "heartbeatd/cluster/internal/encryption", "heartbeatd/cluster/internal/maintenance",
 	"heartbeatd/cluster/internal/apiclient", "heartbeatd/cluster/internal/carrier", "heartbeatd/cluster/internal/clone",
 	"heartbeatd/cluster/internal/failedops", "heartbeatd/cluster/internal/filecompare", "heartbeatd/cluster/internal/ipfail",
 	"heartbeatd/cluster/internal/linkhealth", "heartbeatd/cluster/internal/lostaddr", "heartbeatd/cluster/internal/mirror",

@@ -45,6 +45,8 @@ type Stats struct {
 
 // Health is the record of one node on one link. The zero value is a link that has carried nothing.
 type Health struct {
+	node, link string
+
 	stats Stats
 	downs []time.Time // the last FaultyDowns
 	upAt  time.Time
