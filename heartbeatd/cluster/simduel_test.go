@@ -184,7 +184,11 @@ func (w *simWorld) mirrors(connection string) {
 func (w *simWorld) toldLie(n, target *simNode) {
 	w.liedAbout[target.i] = true
 	_, heard := n.inputs.heard[target.name]
-	if p := n.core.byName[target.name]; !w.except(exceptions{lieNotDetectable: !heard || !n.core.fencePending(p)}) {
+	cancelled := !n.core.fencePending(n.core.byName[target.name])
+	if cancelled && n.inputs.mustFence[target.name] {
+		w.fail("F4: %s has cancelled the fencing of %s without a cause", n.name, target.name)
+	}
+	if !w.except(exceptions{lieNotDetectable: !heard || cancelled}) {
 		w.lied[[2]int{n.i, target.i}] = w.Now()
 	}
 }

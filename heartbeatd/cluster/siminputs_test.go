@@ -12,6 +12,8 @@ type simInputs struct {
 	job           Run                  // This is the last job that the daemon has started.
 	failed        map[int]JobKind      // The last start or stop of these groups has failed.
 	heard         map[string]simStatus // This is the newest status from each node.
+	// mustFence has the nodes against which an agent was started, until an input arrives that may end the operation.
+	mustFence map[string]bool
 }
 
 // simStatus is what a node has announced on the wire.
@@ -22,7 +24,7 @@ type simStatus struct {
 
 // restart begins the record of a new incarnation, which inherits the failed stops that are in its saved state.
 func (in *simInputs) restart(groups []Group, saved Saved) {
-	*in = simInputs{failed: map[int]JobKind{}, heard: map[string]simStatus{}}
+	*in = simInputs{failed: map[int]JobKind{}, heard: map[string]simStatus{}, mustFence: map[string]bool{}}
 	for g, group := range groups {
 		if slices.ContainsFunc(saved.Stuck, func(s SavedStuck) bool { return s.Group == group.Key }) {
 			in.failed[g] = Release
@@ -34,6 +36,10 @@ func (in *simInputs) record(n *simNode, ev Event) {
 	switch ev := ev.(type) {
 	case Stop:
 		in.stopRequested = true
+	case Maintain, IsOff:
+		clear(in.mustFence)
+	case FenceDone:
+		delete(in.mustFence, ev.Node)
 	case Packet:
 		in.recordFrame(n, ev.Frame)
 	case JobDone:
@@ -50,11 +56,13 @@ func (in *simInputs) record(n *simNode, ev Event) {
 }
 
 // recordFrame notes the two messages that announce a generation: a status, and the answer to a replay challenge.
+// Any message may end a fence operation against its sender.
 func (in *simInputs) recordFrame(n *simNode, frame []byte) {
 	m, _, err := n.w.reader.parse(frame, n.w.keys)
 	if err != nil {
 		return
 	}
+	delete(in.mustFence, m.Get("src"))
 	t := m.Get("t")
 	if t != "status" && (t != "respond-cstatus" || m.Get("dest") != n.name) {
 		return

@@ -450,6 +450,7 @@ func (n *simNode) carryOut(a Action) {
 	case Fence:
 		n.maint.check(n, "fence")
 		n.checkFence(w.node(a.Node))
+		n.inputs.mustFence[a.Node] = true
 		n.fence(a.Node, a.ID)
 	case ResetLied:
 		n.liars[n.used[w.node(a.Node).i]] = true
