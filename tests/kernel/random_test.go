@@ -106,6 +106,7 @@ func (p *pair) event(r *rand.Rand, primary side) side {
 		return secondary
 	case 7:
 		t.Logf("verify, begun by %s", secondary.name())
+		p.synced() // a verify is refused during a resync
 		must(t, secondary, "verify", "0")
 		meanwhile()
 	case 8:
