@@ -102,6 +102,7 @@ func (v *volume) followSync(os, ns state.State) {
 		v.endResync()
 	}
 	if os.Verifying() && os.Conn != ns.Conn {
+		v.ov.markIfPeerFailed(ns)
 		v.endVerify()
 	}
 	rs := v.rs

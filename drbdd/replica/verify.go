@@ -28,6 +28,8 @@ type verify struct {
 	found         uint64 // bits that differ
 	oosAt, oosLen uint64 // sectors of the differing range that is not logged yet
 
+	ambiguous metadata.Differences // reported by a peer that has the same result for a difference and for a read error
+
 	flying  uint64 // blocks for which this node waits: on the source for the checksum, on the target for the result
 	arrived uint64
 	locks   map[uint64]*span // ranges that are kept until the result, by sector
@@ -281,10 +283,29 @@ func (o *verify) gotResult(a wire.BlockAck) {
 	o.flying--
 	o.v.count.Pending--
 	o.record(a)
+	if a.BlockID == wire.OVDiffers && !o.v.peer.keepsUndecided && inside(o.v, a.Sector, a.Size) {
+		first, n := metadata.Covering(a.Sector, a.Size)
+		o.ambiguous.Add(metadata.Difference{First: first, N: n})
+	}
 	o.count(a.Sector, a.Size, a.BlockID != wire.OVDiffers)
 	o.unlock(a.Sector)
 	if o.left == 0 && len(o.locks) == 0 {
 		o.v.verifyDone()
+	}
+}
+
+// markIfPeerFailed is called when a verify ends in the state s. If the peer's disk has failed, the blocks that the peer
+// has reported may be unreadable there. As in DRBD, the resync of that disk then rewrites them. o may be nil.
+func (o *verify) markIfPeerFailed(s state.State) {
+	if o == nil || o.disk.gone() || s.PDisk > wire.Inconsistent {
+		return
+	}
+	for _, d := range o.ambiguous.Runs() {
+		o.disk.unprotect(d.First, d.N)
+		o.disk.bm.Set(d.First, d.N)
+	}
+	if len(o.ambiguous.Runs()) > 0 {
+		o.disk.syncBitmap(nil)
 	}
 }
 
