@@ -45,6 +45,7 @@ type Thread struct {
 	spareQueue    []*Op
 	spareFuncs    []func()
 	spareAgain    []*Watch
+	yielded       time.Time
 }
 
 // Options of a thread.

@@ -1,6 +1,7 @@
 package uring
 
 import (
+	"runtime"
 	"sync/atomic"
 	"syscall"
 	"time"
@@ -23,6 +24,8 @@ const (
 	shortWait = 50 * time.Millisecond
 	// busyAfter is how many groups of completions in a row make a thread busy. A keep-alive packet and its answer do not.
 	busyAfter = 8
+	// yieldAfter is less than the 10 ms after which the runtime preempts a goroutine.
+	yieldAfter = 6 * time.Millisecond
 )
 
 // activity decides whether a thread is busy.
@@ -53,11 +56,21 @@ func (t *Thread) enter(wait bool) error {
 		return r.enter(true)
 	}
 	if r.mayBlock() {
+		t.yield()
 		if err := r.enter(false); err != nil || !wait || r.ready() || r.queued() > 0 {
 			return err
 		}
 	}
 	return r.enterRaw(wait)
+}
+
+// yield starts a new time slice if the current one may end during the next ordinary system call. The runtime would then
+// take the thread's P away, however short the call is.
+func (t *Thread) yield() {
+	if now := t.activity.last; now.Sub(t.yielded) >= yieldAfter {
+		t.yielded = now
+		runtime.Gosched()
+	}
 }
 
 // noteActivity follows each attempt to collect completions.
