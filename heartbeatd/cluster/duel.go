@@ -148,7 +148,16 @@ func (c *classic) serving(held Class, runs string) (serves Class) {
 	return held & serves
 }
 
-func (k *many) patience(p *peer) int   { return k.n.fence.patienceOfSides(p) }
+// patience allows for a peer that runs classic, while "failover per-group" is turned on or off. As the second node in
+// ha.cf, such a peer can wait for one delay although only it serves. The first node must then wait for two.
+func (k *many) patience(p *peer) int {
+	delays := k.n.fence.patienceOfSides(p)
+	if delays == 1 && k.n.self.index < p.index && k.pairMayRunClassic() {
+		return 2
+	}
+	return delays
+}
+
 func (l *legacy) patience(p *peer) int { return l.n.fence.patienceOfSides(p) }
 
 // patienceOfSides is for policies that know groups, not classes. Nodes that fell silent together with p are on its side,

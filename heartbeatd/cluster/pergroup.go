@@ -148,6 +148,15 @@ func (k *many) pair() *peer {
 	return k.n.others[0]
 }
 
+// pairMayRunClassic reports whether the peer of a two-node cluster runs classic, or may have returned to it unheard.
+func (k *many) pairMayRunClassic() bool {
+	p := k.pair()
+	if p == nil {
+		return false
+	}
+	return !p.picture.placesGroups || !p.picture.perGroup || !k.n.cfg.PerGroup
+}
+
 // pairIsUnsettled reports whether the peer of a two-node cluster may run or start a group without asking this node.
 func (k *many) pairIsUnsettled() bool {
 	p := k.pair()
