@@ -392,7 +392,7 @@ func (v *volume) promoted(n *node, force bool) {
 		v.checkContent(src, "promoted as the second Primary", nil)
 		v.merge(src)
 		return
-	case n.peer().app != nil:
+	case n.peer().app != nil && !v.demotionUnanswered(n.peer()):
 		v.checkContent(src, "promoted beside another Primary", nil)
 		v.fork(src, secondPrimary, false)
 		w.allowSplitBrain(managerPromotesBoth, true)

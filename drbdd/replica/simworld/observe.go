@@ -180,9 +180,9 @@ func (v *volume) becameTarget(n *node, c wire.ConnState, was wire.DiskState) {
 		v.merge(1 - n.i)
 	}
 	if x, y := n.vol(v.nr), n.peer().vol(v.nr); w.p.net.Protocol != 'C' && w.tenureNode == n && n.app == nil && y != nil {
-		// The last Primary gives up what it had not sent: its disk has errors, or the peer's has begun a generation.
+		// The last Primary gives up what it had not sent: its disk has errors, the operator discards its data, or the peer's has begun a generation.
 		peerServed := v.history[1-n.i].wasPrimary || v.history[n.i].lostAsPrimary
-		v.orphan = v.orphan || was == wire.Inconsistent || peerServed && y.UUIDs.Bitmap != 0 && y.UUIDs.Bitmap&^1 == x.UUIDs.Current&^1
+		v.orphan = v.orphan || was == wire.Inconsistent || n.discard || peerServed && y.UUIDs.Bitmap != 0 && y.UUIDs.Bitmap&^1 == x.UUIDs.Current&^1
 	}
 	if t.current && same {
 		t.fell = w.next() // until it is written to, it may as well be the source next time

@@ -49,6 +49,12 @@ func (v *volume) joins(n *node) bool {
 	return v.w.p.net.TwoPrimaries && (n.peer().app != nil || x.Peer == wire.Primary) && x.Conn >= wire.Connected
 }
 
+// demotionUnanswered reports whether n is already a Secondary in sync, although its application still waits for the end of
+// the demotion. A promotion of its peer is then a switchover, and no split brain.
+func (v *volume) demotionUnanswered(n *node) bool {
+	return n.app.serving && v.inSync() && n.vol(v.nr).Role != wire.Primary
+}
+
 // oneLeaves ends one of two applications that get along, when the faults are over.
 func (w *world) oneLeaves(n *node) bool {
 	x := n.vol(0)
