@@ -93,7 +93,18 @@ func (v *volume) gotSyncParam(p wire.SyncParam) {
 		}
 		r.net = &n
 	}
-	if b := v.dsk; b != nil {
+	v.peer.rates = &p
+	if v.connected() {
+		v.adoptRates(v.st.PDisk)
+	}
+}
+
+// adoptRates applies the resync rates that the peer has sent, once the state of its disk is known. A peer without a disk
+// sends defaults, which must not replace the configured rates.
+func (v *volume) adoptRates(peerDisk wire.DiskState) {
+	p := v.peer.rates
+	v.peer.rates = nil
+	if b := v.dsk; b != nil && p != nil && peerDisk > wire.Failed {
 		b.opts.ResyncRate = max(1, min(p.Rate, 4<<20))
 		if p.HasController() {
 			b.opts.PlanAhead, b.opts.DelayTarget = min(p.PlanAhead, 300), min(p.DelayTarget, 100)

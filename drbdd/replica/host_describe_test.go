@@ -202,6 +202,7 @@ func (h *host) facts() map[string]string {
 	for name, flag := range superFlags {
 		facts[name], facts["stored."+name] = yes(v.Flags.Has(flag)), yes(h.stored.super.Flags.Has(flag))
 	}
+	facts["resync-rate"] = fmt.Sprint(v.Options.ResyncRate)
 	facts["stored.undecided"], facts["stored.protected"] = h.storedDifferences()
 	for _, other := range view.Volumes[1:] {
 		prefix := fmt.Sprintf("volume%d.", other.Vol)

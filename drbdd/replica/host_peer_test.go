@@ -177,6 +177,8 @@ func (s *script) packetBody(cmd wire.Command, a *args) wire.Body {
 			p.TwoPrimaries = 1
 		}
 		return p
+	case wire.CmdSyncParam89:
+		return wire.SyncParam{Rate: uint32(a.number("resync-rate", 250))}
 	case wire.CmdSizes:
 		return wire.Sizes{
 			DSize: a.number("capacity", hostSectors), CSize: a.number("size", hostSectors), Flags: uint16(a.number("flags", 0)),

@@ -13,6 +13,7 @@ func (v *volume) gotState(w wire.State) {
 		r.protocolError("illegal state word %#x", uint32(w))
 		return
 	}
+	v.adoptRates(ps.Disk)
 	disk := ps.Disk
 	if disk == wire.Negotiating {
 		disk = wire.Consistent

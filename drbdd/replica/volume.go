@@ -51,7 +51,8 @@ type volume struct {
 
 // peerInfo is what the peer told of its volume on this connection.
 type peerInfo struct {
-	sizes wire.Sizes // its last P_SIZES
+	sizes wire.Sizes      // its last P_SIZES
+	rates *wire.SyncParam // of its handshake, until its P_STATE arrives
 
 	uuids      *wire.UUIDs // nil: not told
 	size       uint64      // d_size, sectors
