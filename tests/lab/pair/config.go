@@ -14,8 +14,8 @@ type Config struct {
 	Auth      string    // sha1 (default), md5, crc
 	Failback  string    // on (default), off, legacy
 	Keepalive string    // 200ms
-	Deadtime  string    // 1
-	Initdead  string    // 3
+	Deadtime  string    // 1, or 3 with only a serial line
+	Initdead  string    // 3, or 6 with only a serial line
 	Resources string    // haresources; default: group a (of two) on node1, b on node2
 	Extra     []string  // further lines of ha.cf
 	Authkeys  string    // whole file instead of Auth
@@ -41,11 +41,16 @@ func or(s, def string) string {
 
 // haCf is the ha.cf of both nodes.
 func (c *Config) haCf() string {
+	deadtime, initdead := "1", "3"
+	if c.Media == "serial" {
+		// The test process carries the bytes of the line, and can stall for more than a second on a busy machine.
+		deadtime, initdead = "3", "6"
+	}
 	lines := []string{
 		"logfacility local0",
 		"keepalive " + or(c.Keepalive, "200ms"),
-		"deadtime " + or(c.Deadtime, "1"),
-		"initdead " + or(c.Initdead, "3"),
+		"deadtime " + or(c.Deadtime, deadtime),
+		"initdead " + or(c.Initdead, initdead),
 		"udpport 694",
 	}
 	ucast := func(dev, net string) []string {
