@@ -28,8 +28,7 @@ func TestReleaseWithoutEncrypt(t *testing.T) {
 // downgradeWhileEncrypting replaces node2 by a program that cannot decrypt. The pair fails if a group ever runs twice.
 func downgradeWhileEncrypting(t *testing.T, old *lab.Image) {
 	p := pair.New(t, pair.Config{Roles: [2]string{"ours", "ours"}, Media: "all", Deadtime: "3", Initdead: "6",
-		// After a reload, the serial line may deliver frames of the old generation later than UDP delivers the new one.
-		Allow: []string{"encrypt require:", "its current configuration", "Cannot chdir to [/var/lib/heartbeat/cores", "attempted replay attack [node1]"},
+		Allow: []string{"encrypt require:", "its current configuration", "Cannot chdir to [/var/lib/heartbeat/cores"},
 		Files: map[string]string{"haext.cf": "encrypt require\n"}})
 	replace := func(img *lab.Image, ext string) {
 		settle(p)

@@ -164,6 +164,10 @@ func (p *Pair) severeLines() []string {
 			if l.By == lab.Real && strings.Contains(l.Text, "Ignored standby message 'done' from "+n.Name()+" in state 0") {
 				continue
 			}
+			// After a reload, one link can deliver a frame of the old generation later than another delivers the new one.
+			if p.cfg.Media == "all" && strings.Contains(l.Text, "attempted replay attack") {
+				continue
+			}
 			if hasAny(l.Text, severe) && !hasAny(l.Text, usual) && !hasAny(l.Text, p.cfg.Allow) {
 				found = append(found, fmt.Sprintf("%8.3f %s (%s) logged: %s", l.Time.Sub(p.began).Seconds(), n.Name(), l.By.Name, l.Text))
 			}
