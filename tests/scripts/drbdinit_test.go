@@ -236,3 +236,21 @@ func TestDrbdInitScriptTable(t *testing.T) {
 		t.Errorf("the original (%v) prints\n%s\nwe print\n%s", err, out, ours)
 	}
 }
+
+// drbdd empties its PID file before it flushes its log and exits. A restart in that interval would find the lock taken.
+func TestDrbdInitScriptWaitsForTheExit(t *testing.T) {
+	if _, err := os.Stat("/run/systemd/system"); err == nil {
+		t.Skip("systemd is here")
+	}
+	stageDrbd(t)
+	slowExit := "trap 'echo >/run/dr/run/drbdd.pid; sleep 1; : >/run/dr/flushed; exit 0'"
+	put(t, "/run/dr/drbdd", strings.Replace(read("/run/dr/drbdd"), "trap 'exit 0'", slowExit, 1))
+	for _, verb := range []string{"start", "stop"} {
+		if out, exit := drbdInit(t, verb); exit != 0 {
+			t.Fatalf("%s: exit code %d\n%s", verb, exit, out)
+		}
+	}
+	if _, err := os.Stat("/run/dr/flushed"); err != nil {
+		t.Errorf("stop returned while the daemon was still running: %v", err)
+	}
+}
