@@ -58,7 +58,7 @@ func follow(events io.Reader, out io.Writer, verbose bool) ([]result, error) {
 		case e.Action == "output" && !strings.HasPrefix(e.Output, "=== "):
 			running[e.testID] = append(running[e.testID], e.Output)
 		case e.Action == "fail":
-			_, _ = io.WriteString(out, strings.Join(running[e.testID], ""))
+			printFailed(out, running[e.testID])
 			delete(running, e.testID)
 		case e.Action == "pass" || e.Action == "skip":
 			r := result{testID: e.testID, Skipped: e.Action == "skip"}
@@ -72,6 +72,30 @@ func follow(events io.Reader, out io.Writer, verbose bool) ([]result, error) {
 			}
 		}
 	}
+}
+
+// repeatedMessages is the number of messages that printFailed repeats.
+const repeatedMessages = 8
+
+// printFailed prints the output of a failed test. Many tests end with the logs of their nodes, which push the failed
+// assertion out of sight. For those it repeats the first lines of the last messages next to the result line.
+func printFailed(out io.Writer, output []string) {
+	var body, firstLines, verdict []string
+	for line := range strings.Lines(strings.Join(output, "")) {
+		switch {
+		case strings.HasPrefix(strings.TrimSpace(line), "--- FAIL: "):
+			verdict = append(verdict, line)
+			continue
+		case strings.HasPrefix(line, "    ") && !strings.HasPrefix(line, "        "):
+			firstLines = append(firstLines, line)
+		}
+		body = append(body, line)
+	}
+	if len(firstLines) > 0 && len(body)-len(firstLines) > repeatedMessages {
+		body = append(body, "The last messages began with these lines:\n")
+		body = append(body, firstLines[max(0, len(firstLines)-repeatedMessages):]...)
+	}
+	_, _ = io.WriteString(out, strings.Join(append(body, verdict...), ""))
 }
 
 // printUnfinished prints the output of the tests that a panic or a timeout cut short.

@@ -13,7 +13,7 @@ import (
 // sample is a package for the real "go test". STAGE chooses what its tests do.
 const sample = `package sample
 
-import ("os"; "testing")
+import ("os"; "strings"; "testing")
 
 func TestGated(t *testing.T) {
 	if os.Getenv("STAGE") != "system" { t.Skip("another stage runs it") }
@@ -26,6 +26,7 @@ func TestTool(t *testing.T) {
 func TestBroken(t *testing.T) {
 	switch t.Log("what led to it"); os.Getenv("STAGE") {
 	case "fail": t.Fail()
+	case "logs": t.Error("the assertion"); t.Log("log of a node:" + strings.Repeat("\nline", 50))
 	case "exit": os.Exit(3)
 	}
 }
@@ -100,6 +101,7 @@ func TestCauseOfAFailureIsPrinted(t *testing.T) {
 	enterSample(t)
 	for _, c := range []struct{ stage, source, want string }{
 		{"fail", sample, "what led to it"},
+		{"logs", sample, "the assertion\n    sample_test.go:16: log of a node:\n--- FAIL: TestBroken"},
 		{"exit", sample, "what led to it"},
 		{"build", sample + "var _ = missing", "undefined: missing"},
 	} {
