@@ -129,6 +129,7 @@ func (c *checker) acknowledging(q *appReq) {
 	case d == nil || d.backing.metaBad || d.unwritable:
 	case here && v.st.Disk == wire.UpToDate:
 		c.require(v, currency.Same(d.super.UUIDs.Current, d.backing.super.UUIDs.Current), "C3", "a request is acknowledged without the peer before the current UUID is on disk")
+	case v.st.Disk == wire.Diskless && q.local == currency.Unused: // This is the exception rejectedDisk.
 	case there && q.disk == d.backing: // a disk that was attached later has yet to be compared
 		c.require(v, !d.super.Flags.Has(metadata.WasUpToDate), "C3", "a write is acknowledged without the local disk, whose super block says that it is up to date")
 	}
