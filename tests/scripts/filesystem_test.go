@@ -298,8 +298,8 @@ func work(t *testing.T, dir string) worker {
 	go func() { _ = cmd.Wait(); close(w.ended) }()
 	t.Cleanup(func() { _ = cmd.Process.Kill(); <-w.ended })
 	eventually(t, "the program to work in "+dir, func() bool {
-		_, err := os.Stat(fmt.Sprintf("%s/open.%d", dir, w.pid))
-		return err == nil
+		// The shell opens the file first. Until its exec, it would also find a sleep that the test installs next.
+		return read(fmt.Sprintf("/proc/%d/comm", w.pid)) == "sleep\n"
 	})
 	return w
 }
