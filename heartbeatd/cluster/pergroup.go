@@ -91,7 +91,8 @@ func (c *classic) asMany() *many {
 func (k *many) canEnd(p *peer) bool {
 	for i, g := range k.groups {
 		granted := g.grantee != nil && !k.has(p, i)
-		if granted || g.claim != 0 || g.offered != nil {
+		arriving := g.claim != 0 || !g.held && k.reserved(i) == k.n.self
+		if granted || arriving || g.offered != nil {
 			return false
 		}
 	}
