@@ -200,9 +200,10 @@ interop-kernel:
 	HA_EMERGENCY=log INTEROP_KERNEL=1 $(GOTEST) -count=1 -timeout 30m -v -run '^(TestClockStep|TestShortMemory)$$' ./tests/pair
 
 # kernel-subset: the part of interop-kernel that CI runs.
+KERNEL_TESTS = InitialSync|Verify|Overwritten|Ublk|Udev
 kernel-subset:
 	@tests/needs.sh kernel
-	HA_EMERGENCY=log INTEROP_KERNEL=1 $(GOTEST) -timeout 30m -v -run '^Test(InitialSync|Verify|Overwritten|Ublk|Udev)$$' ./tests/kernel
+	HA_EMERGENCY=log INTEROP_KERNEL=1 $(GOTEST) -timeout 30m -v -run '^Test($(KERNEL_TESTS))$$' ./tests/kernel
 
 upgrade:
 	@tests/needs.sh test
@@ -227,16 +228,16 @@ test: needs build
 	tests/beside.sh -n '$(MAKE) vet lint sim' '$(MAKE) unit && tests/beside.sh "$(MAKE) interop" "$(MAKE) e2e"'
 
 # The recipe, systemd and upgrade tests mostly wait. The other parts need the processors and run one at a time: an emulated machine
-# on a busy host misses its timeouts.
+# on a busy host misses its timeouts. TestUdev has no peer that could time out, so it uses the CPU that the race tests leave idle.
 test-system: build
 	@tests/needs.sh test
 	@tests/needs.sh system
 	$(MAKE) apidiff
 	tests/beside.sh '$(MAKE) recipes ONLY=postgresql' 'tests/beside.sh "$(MAKE) units interop-config" "$(MAKE) upgrade"'
 	$(MAKE) campaign SCHEDULES=fixed
-	$(MAKE) race
+	tests/beside.sh '$(MAKE) kernel-subset KERNEL_TESTS=Udev' '$(MAKE) race'
 	$(MAKE) databases
-	$(MAKE) kernel-subset
+	$(MAKE) kernel-subset KERNEL_TESTS='$(KERNEL_TESTS:|Udev=)'
 
 demo: build
 	@tests/needs.sh demo

@@ -10,7 +10,7 @@ trap 'exit 130' HUP INT TERM
 chmod 755 "$tmp" # Nodes run some programs as the user hacluster.
 
 go build -race -o "$tmp" ./heartbeatd ./drbdd
-$gotest -race -p 2 -timeout 15m ./heartbeatd/daemon/... ./drbdd/daemon/... ./drbdd/peer/... ./drbdd/blockdev/... \
+$gotest -race -p 3 -timeout 15m ./heartbeatd/daemon/... ./drbdd/daemon/... ./drbdd/peer/... ./drbdd/blockdev/... \
 	./heartbeatd/media/... ./heartbeatd/clientapi/...
 
 # A daemon goes on after a race, and no test reads its standard error. So each process writes its reports to a file.
