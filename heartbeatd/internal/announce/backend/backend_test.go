@@ -139,6 +139,7 @@ func TestRoute(t *testing.T) {
 		route := Route{Address: netip.MustParseAddr(c.address), Table: 1000}
 		expectError(t, route, announce.Set, "no interface has the address "+c.address)
 		command(t, "ip addr add "+c.address+" dev "+c.nic)
+		t.Cleanup(func() { command(t, "ip addr del "+c.address+" dev "+c.nic) })
 		command(t, "ip route add "+c.address+" dev peer0 table 1000 proto bird")
 		expect(t, route, announce.Get, gone)
 		expect(t, route, announce.Set, gone)
