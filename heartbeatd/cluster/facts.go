@@ -107,10 +107,22 @@ func (f facts) FailoverObstacle(g int) string {
 		return `"emergency exit" keeps a failed group on its node`
 	case !f.MirrorsWhole(g):
 		return "the peer's DRBD disk may not be up to date"
-	case f.n.policy.couldLeave(g), f.n.mutated(leaveAnyway):
+	case f.n.mutated(leaveAnyway):
 		return ""
+	case f.n.policy.couldLeave(g):
+		return f.harmToOtherGroups(g)
 	}
 	return "no other node can take it now"
+}
+
+// harmToOtherGroups returns why a failover of group g would take down a healthy group that moves with it, or "".
+func (f facts) harmToOtherGroups(g int) string {
+	for _, o := range f.Together(g) {
+		if node, failed := f.n.failedOps.PeerWithFailedStart(o); failed && o != g && f.n.services.Works(o) {
+			return "group " + f.n.cfg.Groups[o].Label() + " would move too, and its last start on " + node + " failed (fix that, then run hb_cleanup)"
+		}
+	}
+	return ""
 }
 
 func (f facts) Owns(g int) bool {

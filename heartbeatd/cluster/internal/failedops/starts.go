@@ -46,6 +46,16 @@ func (r *Record) isStartOf(g int) func(model.Trouble) bool {
 	}
 }
 
+// PeerWithFailedStart returns the name of a peer that reports a failed start of group g.
+func (r *Record) PeerWithFailedStart(g int) (name string, ok bool) {
+	for _, node := range r.Others {
+		if r.reports(node, r.isStartOf(g)) {
+			return r.Nodes[node], true
+		}
+	}
+	return "", false
+}
+
 // AddStarts adds the failed starts of all nodes that the list lacks.
 func (r *Record) AddStarts(list []FailureView) []FailureView {
 	add := func(f FailureView) {

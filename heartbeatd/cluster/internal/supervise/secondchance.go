@@ -150,6 +150,11 @@ func (s *Supervisor) chanceLetter(g int) byte {
 	return chanceNone
 }
 
+// Works reports whether group g runs on this node, and none of its services has failed.
+func (s *Supervisor) Works(g int) bool {
+	return s.cluster.Running(g) && s.chanceLetter(g) != chanceFailed
+}
+
 // gatherEvidence needs no timer of its own, because each heartbeat runs it.
 func (s *Supervisor) gatherEvidence(g int) {
 	switch h := &s.groups[g]; {
