@@ -37,8 +37,9 @@ func TestWorld(t *testing.T) {
 // TestRareSeeds runs those that come to a corner which takes thousands of seeds to find.
 func TestRareSeeds(t *testing.T) {
 	for seed, corner := range map[uint64]string{
-		93002852: "both machines stand still when the faults end",
-		93013411: "a Primary that stood still hears after the takeover that the peer has its last write",
+		93002852:   "both machines stand still when the faults end",
+		93013411:   "a Primary that stood still hears after the takeover that the peer has its last write",
+		1798452360: "drbddisk is stopped while the promotion of its killed start waits for fencing",
 	} {
 		if _, err := world.Run(world.Draw(seed), nil); err != nil {
 			t.Errorf("%s: %v", corner, err)

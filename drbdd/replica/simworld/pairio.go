@@ -66,7 +66,7 @@ func (p *Pair) Demote(i int, then func(ok bool)) {
 	switch {
 	case n.core == nil:
 		then(n.app == nil)
-	case n.app == nil && n.look().Role == wire.Primary:
+	case n.app == nil && n.vol(0) != nil: // On a Secondary, the command cancels a promotion that is under way.
 		n.order(replica.SecondaryCmd{Vol: 0}, func(r replica.Reply) { then(ok(r)) })
 	case n.app == nil:
 		then(true)
