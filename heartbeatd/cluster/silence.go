@@ -28,7 +28,7 @@ func (n *Node) refusedFrame(linkName string, pe *message.ParseError) {
 	}
 	src := orUnknown(pe.Message.Get("src"))
 	n.counters[n.silence.Counter(pe.Reason.String(), src, n.from)]++
-	if p := n.byName[src]; p == nil || p.ping || p == n.self {
+	if p := n.byName[src]; p == nil || p.ping || p == n.self || n.silence.CountAsDamage(src, linkName, p.heardAt) {
 		return
 	}
 	if text := n.silence.Refused(n.now, src, linkName, n.from); n.cfg.LogBadPack {

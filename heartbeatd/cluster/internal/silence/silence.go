@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"fmt"
 	"net/netip"
+	"slices"
 	"strings"
 	"time"
 
@@ -17,6 +18,9 @@ const Kind = "node_never_heard"
 
 // maxSenders bounds how many senders of refused packets have a counter of their own.
 const maxSenders = 32
+
+// maxDamaged is how many bad signatures in a row can be explained by noise on a serial line.
+const maxDamaged = 2
 
 // Way is how a link carries messages, for advice.
 type Way struct {
@@ -48,6 +52,13 @@ type Diagnosis struct {
 	judged   bool
 	senders  map[string]bool    // counters
 	refusals map[string]refusal // by node
+	damaged  map[string]streak  // by node
+}
+
+// streak counts the bad signatures on serial lines since a node's last authentic packet.
+type streak struct {
+	since time.Time
+	count int
 }
 
 // refusal is the last packet in a node's name whose signature did not fit.
@@ -59,7 +70,7 @@ type refusal struct {
 
 // New returns a Diagnosis that has not started.
 func New(ways []Way, deadtime time.Duration) *Diagnosis {
-	return &Diagnosis{ways: ways, deadtime: deadtime, senders: map[string]bool{}, refusals: map[string]refusal{}}
+	return &Diagnosis{ways: ways, deadtime: deadtime, senders: map[string]bool{}, refusals: map[string]refusal{}, damaged: map[string]streak{}}
 }
 
 // Start sets the time by which every node should have been heard on each link.
@@ -93,6 +104,21 @@ func (d *Diagnosis) Counter(reason, src string, from netip.Addr) string {
 	}
 	d.senders[counter] = true
 	return counter
+}
+
+// CountAsDamage reports whether a bad signature can still be explained by line noise, and counts it. A serial line has
+// no checksum, unlike UDP. heardAt is the time of the node's last authentic packet on any link.
+func (d *Diagnosis) CountAsDamage(node, link string, heardAt time.Time) bool {
+	if !slices.ContainsFunc(d.ways, func(w Way) bool { return w.Link == link && w.Kind == "serial" }) {
+		return false
+	}
+	s := d.damaged[node]
+	if !s.since.Equal(heardAt) {
+		s = streak{since: heardAt}
+	}
+	s.count++
+	d.damaged[node] = s
+	return s.count <= maxDamaged
 }
 
 // Refused records a packet in the name of a peer whose signature does not fit, and returns the sentence about it.
