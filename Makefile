@@ -200,7 +200,8 @@ interop-kernel:
 	HA_EMERGENCY=log INTEROP_KERNEL=1 $(GOTEST) -count=1 -timeout 30m -v -run '^(TestClockStep|TestShortMemory)$$' ./tests/pair
 
 # kernel-subset: the part of interop-kernel that CI runs.
-KERNEL_TESTS = InitialSync|Verify|Overwritten|Ublk|Udev
+KERNEL_ALONE = Udev|SerialUnplugged
+KERNEL_TESTS = InitialSync|Verify|Overwritten|Ublk|$(KERNEL_ALONE)
 kernel-subset:
 	@tests/needs.sh kernel
 	HA_EMERGENCY=log INTEROP_KERNEL=1 $(GOTEST) -timeout 30m -v -run '^Test($(KERNEL_TESTS))$$' ./tests/kernel
@@ -228,16 +229,16 @@ test: needs build
 	tests/beside.sh -n '$(MAKE) vet lint sim' '$(MAKE) unit && tests/beside.sh "$(MAKE) interop" "$(MAKE) e2e"'
 
 # The recipe, systemd and upgrade tests mostly wait. The other parts need the processors and run one at a time: an emulated machine
-# on a busy host misses its timeouts. TestUdev has no peer that could time out, so it uses the CPU that the race tests leave idle.
+# on a busy host misses its timeouts. The tests of KERNEL_ALONE have no peer that could time out, so they use the CPU that the race tests leave idle.
 test-system: build
 	@tests/needs.sh test
 	@tests/needs.sh system
 	$(MAKE) apidiff
 	tests/beside.sh '$(MAKE) recipes ONLY=postgresql' 'tests/beside.sh "$(MAKE) units interop-config" "$(MAKE) upgrade"'
 	$(MAKE) campaign SCHEDULES=fixed
-	tests/beside.sh '$(MAKE) kernel-subset KERNEL_TESTS=Udev' '$(MAKE) race'
+	tests/beside.sh '$(MAKE) kernel-subset KERNEL_TESTS="$(KERNEL_ALONE)"' '$(MAKE) race'
 	$(MAKE) databases
-	$(MAKE) kernel-subset KERNEL_TESTS='$(KERNEL_TESTS:|Udev=)'
+	$(MAKE) kernel-subset KERNEL_TESTS='$(KERNEL_TESTS:|$(KERNEL_ALONE)=)'
 
 demo: build
 	@tests/needs.sh demo

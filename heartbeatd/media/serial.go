@@ -20,6 +20,8 @@ const (
 	serialPiece = 512
 	// serialWriteTimeout is how long one piece may wait for the line.
 	serialWriteTimeout = 500 * time.Millisecond
+	// serialAbort ends an interrupted frame that the peer may still be collecting (heartbeat-wire 3.3).
+	serialAbort = "abort=\x00\n<<<\n"
 )
 
 // NewSerial is a serial line, usually a null modem cable to the one other node.
@@ -63,6 +65,7 @@ type serialConn struct {
 	framer message.Framer
 	buf    []byte
 	closed chan struct{}
+	prefix string // It precedes the next frame: serialAbort, unless the last frame was written completely.
 }
 
 func openSerial(s Spec) (*serialConn, error) {
@@ -71,7 +74,7 @@ func openSerial(s Spec) (*serialConn, error) {
 		return nil, err
 	}
 	c := &serialConn{
-		path: s.TTY, lock: lock, buf: make([]byte, 4096), closed: make(chan struct{}),
+		path: s.TTY, lock: lock, buf: make([]byte, 4096), closed: make(chan struct{}), prefix: serialAbort,
 		pause: serialPiece * time.Second / time.Duration(s.Baud/8),
 	}
 	if err := c.open(s.Baud); err != nil {
@@ -139,12 +142,30 @@ func (c *serialConn) close() {
 		close(c.closed)
 	}
 	if c.f != nil {
-		c.f.Close()
+		c.closeFile()
 	}
 	if c.port != nil {
 		c.port.Close()
 	}
 	c.lock.release()
+}
+
+// closeFile ends all I/O, and discards the queued output if the line cannot send it. CTS is low when the cable is
+// unplugged or the peer is down. Linux would then block the last close(2) for 30 s, and a reload would be silent on all links.
+func (c *serialConn) closeFile() {
+	var spare int
+	err := c.control(func(fd int) (err error) {
+		spare, err = unix.FcntlInt(uintptr(fd), unix.F_DUPFD_CLOEXEC, 0)
+		return err
+	})
+	_ = c.f.Close() // This comes first, so that the writer cannot fill the queue again.
+	if err != nil {
+		return
+	}
+	if lines, err := unix.IoctlGetUint32(spare, unix.TIOCMGET); err == nil && lines&unix.TIOCM_CTS == 0 {
+		_ = unix.IoctlSetInt(spare, unix.TCFLSH, unix.TCOFLUSH)
+	}
+	_ = unix.Close(spare)
 }
 
 // check finds out whether the path leads to another device now, as after an
@@ -184,6 +205,8 @@ func (c *serialConn) read(deliver func([]byte)) (garbage int, err error) {
 // directions are emptied and the rest of the frame is lost, so that the other
 // side does not get old news from the buffers once it reads again.
 func (c *serialConn) write(frame []byte) error {
+	frame = append([]byte(c.prefix), frame...)
+	c.prefix = serialAbort
 	for first := true; len(frame) > 0; first = false {
 		if !first && !c.sleep(c.pause) {
 			return errClosed
@@ -198,6 +221,7 @@ func (c *serialConn) write(frame []byte) error {
 			return wording.Pathless(err)
 		}
 	}
+	c.prefix = ""
 	return nil
 }
 

@@ -2,7 +2,6 @@ package kernel
 
 import (
 	"context"
-	"flag"
 	"fmt"
 	"os"
 	"os/exec"
@@ -12,8 +11,6 @@ import (
 	"syscall"
 	"testing"
 	"time"
-
-	"example.org/classicha.git/tests/kernel/vm"
 )
 
 // udevProgramEnv names the drbdd to install. It is set only inside the virtual machine.
@@ -28,34 +25,7 @@ func TestUdev(t *testing.T) {
 		return
 	}
 	dir := onTrixie(t)
-	drbdd := compile(t, dir, "build", "./drbdd")
-	self, err := os.Executable()
-	if err != nil {
-		t.Fatal(err)
-	}
-	image, err := vm.BuildSharedOn(t.Context(), vm.Trixie, dir, t.Logf, "dm_mod", "raid1", "bcache")
-	if err != nil {
-		t.Fatal(err)
-	}
-	network, err := vm.NewNetwork()
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer network.Close()
-	m := vm.NewMachine(image, network, 1, dir)
-	if err := m.Boot(); err != nil {
-		t.Fatal(err)
-	}
-	defer m.Kill()
-	subtests := "^TestUdev$"
-	if _, below, ok := strings.Cut(flag.Lookup("test.run").Value.String(), "/"); ok {
-		subtests += "/" + below
-	}
-	r, err := m.Run(15*time.Minute, udevProgramEnv+"="+drbdd, self, "-test.v", "-test.run="+subtests, "-test.timeout=14m")
-	t.Logf("in the machine:\n%s", r.Out)
-	if err != nil || r.Code != 0 || !strings.Contains(r.Out, "--- PASS: TestUdev ") {
-		t.Errorf("exit code %d, %v", r.Code, err)
-	}
+	runSelfInGuest(t, dir, udevProgramEnv+"="+compile(t, dir, "build", "./drbdd"), "dm_mod", "raid1", "bcache")
 }
 
 // udevContents is what a guest or an iSCSI initiator may put on its disk. Each command takes the device as $1.

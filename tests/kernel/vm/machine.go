@@ -161,7 +161,7 @@ func (m *Machine) power(ctl string) error {
 		share, priority = systemWords, "0"
 	}
 	args := append(memory, "-accel", m.image.Accel, "-cpu", m.image.CPU, "-M", "q35", "-smp", "1", "-display", "none", "-nodefaults", "-no-reboot",
-		"-serial", "stdio", "-kernel", m.image.Kernel.Image, "-initrd", m.image.Initrd,
+		"-serial", "stdio", "-serial", "null", "-kernel", m.image.Kernel.Image, "-initrd", m.image.Initrd,
 		"-append", fmt.Sprintf("console=ttyS0 quiet no_timer_check panic=-1 oops=panic mitigations=off classicha.name=kernel%d classicha.ip=%s%s", m.n, Addr(m.n), share),
 		"-device", "virtio-serial-pci", "-chardev", "socket,id=ctl,path="+ctl, "-device", "virtserialport,chardev=ctl,name="+talk.Port,
 		"-netdev", "tap,id=n0,ifname="+tap+",script=no,downscript=no", "-device", fmt.Sprintf("virtio-net-pci,netdev=n0,mac=52:54:00:88:00:%02x", m.n))
