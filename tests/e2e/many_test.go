@@ -30,8 +30,9 @@ func TestManyDaemonsOnAFewProcessors(t *testing.T) {
 		fmt.Fprintf(&groups, "%s LabRsc::g%d\n", name, i)
 		specs = append(specs, lab.NodeSpec{Name: name, Host: i, Image: img})
 	}
+	// The nodes start one after the other, so initdead must cover all the starts.
 	l, err := lab.New(lab.Options{Nodes: specs, Logf: t.Logf, Lines: [][2]string{}, Files: map[string]string{
-		"ha.cf":       "logfacility local0\nkeepalive 1\ndeadtime 10\ninitdead 12\nbcast eth0\nauto_failback off\n" + nodes.String(),
+		"ha.cf":       "logfacility local0\nkeepalive 1\ndeadtime 10\ninitdead 120\nbcast eth0\nauto_failback off\n" + nodes.String(),
 		"haresources": groups.String(),
 		"authkeys":    "auth 1\n1 sha1 many\n",
 	}})

@@ -18,6 +18,7 @@ import (
 	"os/exec"
 	"os/user"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -202,10 +203,10 @@ func (w *writer) stop() {
 }
 
 // logged waits for a text in what a machine's Heartbeat logged.
-func (c *cluster) logged(n *rig.Node, text string) {
+func (c *cluster) logged(n *rig.Node, anyOf ...string) {
 	c.Helper()
-	c.Wait(limit, n.Name()+" logs "+text, func() bool {
+	c.Wait(limit, n.Name()+" logs "+strings.Join(anyOf, " or "), func() bool {
 		b, _ := os.ReadFile(n.LogPath("syslog"))
-		return strings.Contains(string(b), text)
+		return slices.ContainsFunc(anyOf, func(text string) bool { return strings.Contains(string(b), text) })
 	})
 }

@@ -105,7 +105,9 @@ func TestAllLinksCut(t *testing.T) {
 			}
 			w.more(20)
 			if roles[0] == "ours" {
-				c.logged(c.A, "Cluster node: serv-b: status: dead: resource r0 there cannot be outdated")
+				// The text depends on whether heartbeat declares the peer dead before or after the request.
+				const dead = "Cluster node: serv-b: status: dead: "
+				c.logged(c.A, dead+"its data cannot be outdated", dead+"resource r0 there cannot be outdated")
 			}
 			c.Must(lab.Wait(limit, "serv-a calls serv-b dead", func() bool { return c.A.Sees("serv-b") == "dead" }))
 			if got := c.B.Volume(0).Disk.String(); got != "UpToDate" && got != "Consistent" {
