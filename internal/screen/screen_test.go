@@ -184,7 +184,7 @@ func TestTerminal(t *testing.T) {
 				t.Errorf("event %+v, want %+v", e, want)
 			}
 		case <-time.After(10 * time.Second):
-			t.Fatalf("no event, want %+v", want)
+			t.Errorf("no event, want %+v", want)
 		}
 	}
 	master.WriteString("q")

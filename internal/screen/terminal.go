@@ -26,6 +26,7 @@ type Terminal struct {
 	stdin  int // descriptor that is read and whose settings were changed
 	saved  *term.State
 	events chan Event
+	caught chan os.Signal
 	quit   chan struct{}
 	wake   [2]int // pipe that ends the reader's wait
 	wg     sync.WaitGroup
@@ -48,8 +49,12 @@ func Open(stdin, stdout *os.File) (*Terminal, error) {
 	if err := unix.Pipe2(t.wake[:], unix.O_CLOEXEC); err != nil {
 		return nil, fmt.Errorf("terminal: %w", err)
 	}
+	// Signals are caught for as long as the terminal is in raw mode.
+	t.caught = make(chan os.Signal, 4)
+	signal.Notify(t.caught, syscall.SIGWINCH, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGINT)
 	var err error
 	if t.saved, err = term.MakeRaw(t.stdin); err != nil {
+		signal.Stop(t.caught)
 		unix.Close(t.wake[0])
 		unix.Close(t.wake[1])
 		return nil, fmt.Errorf("terminal: %w", err)
@@ -99,6 +104,7 @@ func (t *Terminal) Draw(lines []Line, colour bool) error {
 
 // Close gives the terminal back as it was.
 func (t *Terminal) Close() error {
+	defer signal.Stop(t.caught)
 	close(t.quit)
 	unix.Close(t.wake[1])
 	t.wg.Wait()
@@ -136,12 +142,9 @@ func (t *Terminal) readKeys() {
 }
 
 func (t *Terminal) readSignals() {
-	c := make(chan os.Signal, 4)
-	signal.Notify(c, syscall.SIGWINCH, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGINT)
-	defer signal.Stop(c)
 	for {
 		select {
-		case s := <-c:
+		case s := <-t.caught:
 			t.send(Event{Resize: s == syscall.SIGWINCH, End: s != syscall.SIGWINCH})
 		case <-t.quit:
 			return
