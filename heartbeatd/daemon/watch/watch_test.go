@@ -23,7 +23,7 @@ func TestChangesAreReportedOnceQuiet(t *testing.T) {
 	put("ha.cf", "a")
 	put("authkeys", "a")
 	calls := make(chan []string, 100)
-	w, err := Dir(dir, DefaultNames, 100*time.Millisecond, func(n []string) { calls <- n }, nil)
+	w, err := Dir(dir, DefaultNames, time.Second, func(n []string) { calls <- n }, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -45,7 +45,7 @@ func TestChangesAreReportedOnceQuiet(t *testing.T) {
 		time.Sleep(20 * time.Millisecond)
 	}
 	expect("several writes", "ha.cf")
-	if d := time.Since(begin); d < 180*time.Millisecond {
+	if d := time.Since(begin); d < 1080*time.Millisecond {
 		t.Errorf("reported after %v, before it was quiet", d)
 	}
 
@@ -70,7 +70,7 @@ func TestChangesAreReportedOnceQuiet(t *testing.T) {
 	select {
 	case n := <-calls:
 		t.Errorf("%v was reported after Close", n)
-	case <-time.After(150 * time.Millisecond):
+	case <-time.After(1100 * time.Millisecond):
 	}
 }
 

@@ -71,7 +71,7 @@ func (s *server) serve() error {
 			s.receive(buf)
 		case errors.Is(errno, unix.EAGAIN):
 			s.wait()
-		case errors.Is(errno, unix.ENODEV):
+		case errors.Is(errno, unix.ENODEV), errors.Is(errno, unix.ECONNABORTED): // The second means an unmount during the read.
 			return nil
 		case !errors.Is(errno, unix.EINTR) && !errors.Is(errno, unix.ENOENT):
 			return fmt.Errorf("read /dev/fuse: %w", errno)
