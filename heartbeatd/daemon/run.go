@@ -17,6 +17,7 @@ import (
 	"example.org/classicha.git/internal/hlog"
 
 	"example.org/classicha.git/heartbeatd/daemon/ctl"
+	"example.org/classicha.git/internal/fdwait"
 	"example.org/classicha.git/internal/writer"
 	"golang.org/x/sys/unix"
 )
@@ -151,7 +152,7 @@ func kill(p Paths, stderr io.Writer) int {
 	for {
 		if fdErr != nil {
 			time.Sleep(100 * time.Millisecond)
-		} else if n, err := unix.Poll([]unix.PollFd{{Fd: int32(fd), Events: unix.POLLIN}}, -1); err == nil && n > 0 {
+		} else if ended, _ := fdwait.Ready(fd, unix.POLLIN, fdwait.Forever); ended {
 			return reportUnstopped(p, stderr)
 		}
 		if now, st := state.CheckPID(p.PID); st != state.Running || now != pid {

@@ -13,6 +13,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/monitor"
 
+	"example.org/classicha.git/internal/fdwait"
 	"example.org/classicha.git/internal/pace"
 	"golang.org/x/sys/unix"
 )
@@ -86,8 +87,8 @@ func Hold(file string) (*Process, error) {
 // lives: a process that nobody has waited for yet has ended all the same.
 func (p *Process) lives() bool {
 	if p.f != nil {
-		n, err := unix.Poll([]unix.PollFd{{Fd: int32(p.fd), Events: unix.POLLIN}}, 0)
-		return err == nil && n == 0
+		ended, err := fdwait.Ready(p.fd, unix.POLLIN, 0)
+		return err == nil && !ended
 	}
 	b, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", p.pid))
 	at := strings.LastIndexByte(string(b), ')')

@@ -7,6 +7,7 @@ import (
 	"syscall"
 	"time"
 
+	"example.org/classicha.git/internal/fdwait"
 	"golang.org/x/sys/unix"
 )
 
@@ -33,8 +34,8 @@ func SyslogStaysStalled(path string, wait time.Duration) bool {
 	if unix.Connect(fd, &unix.SockaddrUnix{Name: path}) != nil {
 		return false
 	}
-	n, err := unix.Poll([]unix.PollFd{{Fd: int32(fd), Events: unix.POLLOUT}}, int(wait.Milliseconds()))
-	return err == nil && n == 0
+	writable, err := fdwait.Ready(fd, unix.POLLOUT, wait)
+	return err == nil && !writable
 }
 
 // syslogWriter sends each line as one message to the local syslog socket. Go's

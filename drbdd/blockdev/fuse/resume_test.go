@@ -22,6 +22,7 @@ import (
 	"example.org/classicha.git/drbdd/blockdev/fuse/keeper"
 	"example.org/classicha.git/drbdd/disk"
 	"example.org/classicha.git/drbdd/uring"
+	"example.org/classicha.git/internal/fdwait"
 )
 
 func init() {
@@ -260,7 +261,7 @@ func waitKeeper(t *testing.T, pid int) {
 		return
 	}
 	defer unix.Close(h)
-	if n, err := unix.Poll([]unix.PollFd{{Fd: int32(h), Events: unix.POLLIN}}, 15000); n != 1 {
+	if ended, err := fdwait.Ready(h, unix.POLLIN, 15*time.Second); !ended {
 		t.Errorf("the idle keeper %d does not end: %v", pid, err)
 		unix.PidfdSendSignal(h, unix.SIGKILL, nil, 0)
 	}
@@ -443,7 +444,7 @@ func testAllKilledWhileWriting(t *testing.T) {
 		go func() { dd.Wait(); over <- "dd" }()
 		go func() { d.cmd.Wait(); over <- "the server" }()
 		go func() {
-			unix.Poll([]unix.PollFd{{Fd: int32(keeper), Events: unix.POLLIN}}, 60000)
+			_, _ = fdwait.Ready(keeper, unix.POLLIN, time.Minute)
 			over <- "the keeper"
 		}()
 		ended := ""

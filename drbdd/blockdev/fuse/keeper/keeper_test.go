@@ -16,6 +16,7 @@ import (
 	"testing"
 	"time"
 
+	"example.org/classicha.git/internal/fdwait"
 	"go.uber.org/goleak"
 	"golang.org/x/sys/unix"
 )
@@ -233,7 +234,7 @@ func TestKilledOwner(t *testing.T) {
 	}
 	c.Close()
 	// Idle, it ends by itself.
-	if n, err := unix.Poll([]unix.PollFd{{Fd: int32(handle), Events: unix.POLLIN}}, 15000); n != 1 {
+	if ended, err := fdwait.Ready(handle, unix.POLLIN, 15*time.Second); !ended {
 		t.Errorf("the idle keeper is still there: %v", err)
 	}
 }
