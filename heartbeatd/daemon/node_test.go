@@ -243,6 +243,11 @@ func bootPair(t *testing.T, extra ...string) (a, b *testNode, hub *mediatest.Hub
 	b.runsOnly("b")
 	a.settled()
 	b.settled()
+	for _, n := range []*testNode{a, b} { // The probe calls scripts, and tests count those calls.
+		n.until("the end of the first probe for strays", func() bool {
+			return !strings.Contains(strings.Join(n.view().Warnings, "\n"), "has not yet checked")
+		})
+	}
 	return a, b, hub
 }
 
