@@ -22,9 +22,6 @@ UDEVDIR    = $(SYSCONFDIR)/udev/rules.d
 SEEDS      = 100000
 
 GO      = CGO_ENABLED=0 go
-# Of both programs and their packages: what --version, hb_mon and the logs name beside the release that they behave as.
-VERSION = 0.1.0
-LDFLAGS = -s -w -X example.org/classicha.git/internal/release.Version=$(VERSION)
 BUILD   = $(GO) build -trimpath -ldflags '$(LDFLAGS)'
 COMMANDS = heartbeat cl_status hb_standby hb_takeover hb_cleanup hb_maint hb_link hb_ra hb_drill hb_convert hb_init hb_timeline hb_sim ha_propagate hb_keygen hb_mon hb_check hb_addnode hb_delnode hb_setweight hb_setsite \
 	send_arp send_ua findif ResourceManager mach_down req_resource ha_clustermsg drbd-peer-outdater hb_whohas hb_wake
@@ -44,10 +41,18 @@ $(TESTS): export GOFLAGS = $(TESTFLAGS)
 # CI puts tests/internal/testlog here, which records the skipped tests.
 GOTEST ?= go test
 
-# The last release. Upgrade tests and apidiff compare with it.
-RELEASED = 0e8be240d667c873b9bdf2767212cbf7bfd45b3b
+# Runs a command in the Debian test system, with these sets of tests/packages.txt.
+SETS   = all
+SYSTEM = tests/debian.sh $(SETS) -- env
+demo demo-pair: SETS = demo
+demo-drbd soak-drbd: SETS = drbd
+bench-drbd databases: SETS = drbd databases
+playground: SETS = machines
+recipes: SETS = $(if $(ONLY),machines $(if $(filter nfs,$(ONLY)),kernel),recipes)
 
 all: build
+
+include etc/packaging/version.mk
 
 build:
 	@mkdir -p bin
@@ -79,7 +84,7 @@ clean:
 	rm -rf bin
 
 needs:
-	@tests/needs.sh test
+	@$(SYSTEM) true
 
 vet:
 	@test -z "$$(gofmt -l $$(git ls-files '*.go'))" || { echo "gofmt would change:"; gofmt -l $$(git ls-files '*.go'); exit 1; }
@@ -120,15 +125,13 @@ soak:
 # soak-drbd: so many times kill -9 of drbdd on either machine, power cuts and replaced daemons; 50 take about 6 minutes.
 CRASHES = 50
 soak-drbd:
-	@tests/needs.sh drbd
-	HA_EMERGENCY=log DRBD_CRASHES=$(CRASHES) $(GOTEST) -timeout 0 -v ./tests/drbd/crash
+	$(SYSTEM) DRBD_CRASHES=$(CRASHES) $(GOTEST) -timeout 0 -v ./tests/drbd/crash
 
 # databases: PostgreSQL and SQLite lose no acknowledged commit in CUTS power cuts, and PostgreSQL recovers from SNAPSHOTS snapshots.
 CUTS = 8
 SNAPSHOTS = 3
 databases:
-	@tests/needs.sh databases
-	HA_EMERGENCY=log DRBD_CUTS=$(CUTS) DRBD_SNAPSHOTS=$(SNAPSHOTS) $(GOTEST) -timeout $$((10 + $(CUTS) + $(SNAPSHOTS)))m -v -run '^Test(Databases.*|SnapshotsUnderPgbench)$$' ./tests/drbd/crash
+	$(SYSTEM) DRBD_CUTS=$(CUTS) DRBD_SNAPSHOTS=$(SNAPSHOTS) $(GOTEST) -timeout $$((10 + $(CUTS) + $(SNAPSHOTS)))m -v -run '^Test(Databases.*|SnapshotsUnderPgbench)$$' ./tests/drbd/crash
 
 soak-databases:
 	$(MAKE) databases CUTS=200 SNAPSHOTS=50
@@ -136,84 +139,69 @@ soak-databases:
 # unit leaves the long runs of the simulations to sim. Most packages wait for programs that they start: four at a time,
 # those that take minutes first.
 unit:
-	HA_EMERGENCY=log HB_SEEDS=1 RP_SEEDS=1 WORLD_SEEDS=1 $(GOTEST) -p 4 -timeout 15m -skip 'TestMutations$$' \
+	$(SYSTEM) HB_SEEDS=1 RP_SEEDS=1 WORLD_SEEDS=1 $(GOTEST) -p 4 -timeout 15m -skip 'TestMutations$$' \
 		$$(go list ./tests/install ./tests/docs ./tests/scripts ./heartbeatd/daemon ./drbdd/blockdev/fuse ./heartbeatd/media ./... | grep -v '/tests/interop$$\|/tests/e2e$$\|/tests/drbd/\(e2e\|crash\|outdate\)$$\|/tests/pair$$')
 
 # pair: both daemons together, with faults. test has those of -short.
 SCHEDULES = 50
 pair: build
-	@tests/needs.sh test
-	HA_EMERGENCY=log PAIR_SCHEDULES=$(SCHEDULES) $(GOTEST) -timeout 60m -v ./tests/pair
+	$(SYSTEM) PAIR_SCHEDULES=$(SCHEDULES) $(GOTEST) -timeout 60m -v ./tests/pair
 
 # units: the packages, and services of the distribution, on machines that a systemd of their own boots.
 units:
-	@tests/needs.sh test
-	@tests/needs.sh units
-	HA_EMERGENCY=log INSTALL_SYSTEMD=1 $(GOTEST) -count=1 -timeout 20m -v -run 'TestUnits$$|TestServices$$|TestMonitoredServices$$' ./tests/install
+	$(SYSTEM) INSTALL_SYSTEMD=1 $(GOTEST) -count=1 -timeout 20m -v -run 'TestUnits$$|TestServices$$|TestMonitoredServices$$' ./tests/install
 
 # campaign: random faults on clusters that systemd boots, judged by an outside client. SCHEDULES=fixed runs those of test-system,
 # ONLY=NAME one of them. COMMIT tests the packages of another commit.
 SEED     = 1
 CLUSTERS = 4
 campaign:
-	@tests/needs.sh test
-	@tests/needs.sh units
-	HA_EMERGENCY=log INSTALL_SYSTEMD=1 CAMPAIGN_SCHEDULES=$(SCHEDULES) CAMPAIGN_SEED=$(SEED) CAMPAIGN_CLUSTERS=$(CLUSTERS) CAMPAIGN_COMMIT=$(COMMIT) \
+	$(SYSTEM) INSTALL_SYSTEMD=1 CAMPAIGN_SCHEDULES=$(SCHEDULES) CAMPAIGN_SEED=$(SEED) CAMPAIGN_CLUSTERS=$(CLUSTERS) CAMPAIGN_COMMIT=$(COMMIT) \
 		$(GOTEST) -timeout $$((20 + 2 * $(SCHEDULES:fixed=0)))m -v -run '^TestCampaign$$/$(ONLY)' ./tests/install
 
 # recipes: the pages of docs/how-to, and the examples for Ansible and Chef, each on machines of its own. ONLY=NAME runs one page.
 recipes:
-	@tests/needs.sh $(if $(ONLY),machines,recipes)
-	@$(if $(filter-out nfs,$(ONLY)),:,tests/needs.sh machines qemu-system-x86 netbase udev kmod xz-utils)
-	HA_EMERGENCY=log INSTALL_SYSTEMD=1 INSTALL_RECIPES=1 $(GOTEST) -timeout 100m -v \
+	$(SYSTEM) INSTALL_SYSTEMD=1 INSTALL_RECIPES=1 $(GOTEST) -timeout 100m -v \
 		-run '$(if $(ONLY),^TestRecipes$$/^$(ONLY)$$$(if $(filter nfs,$(ONLY)),|^TestRecipeNFS$$),^Test(Recipe|Ansible|Chef))' ./tests/install
 
 # playground: the machines of the recipes, for a person. WITH names more packages of the distribution.
 MINUTES = 60
 playground:
-	@tests/needs.sh machines $(WITH)
 	@flock Makefile go test -c -o bin/playground.test ./tests/install
-	@cd tests/install && HA_EMERGENCY=log INSTALL_SYSTEMD=1 PLAYGROUND_MINUTES=$(MINUTES) PLAYGROUND_WITH='$(WITH)' \
-		exec ../../bin/playground.test -test.run '^TestPlayground$$'
+	@exec $(SYSTEM) -C tests/install INSTALL_SYSTEMD=1 PLAYGROUND_MINUTES=$(MINUTES) PLAYGROUND_WITH='$(WITH)' \
+		../../bin/playground.test -test.run '^TestPlayground$$'
 
 # pacemaker: that of the distribution runs drbdd on two machines. Only they see it; nothing of it is installed.
 pacemaker:
-	@tests/needs.sh pacemaker
-	HA_EMERGENCY=log INTEROP_PACEMAKER=1 $(GOTEST) -count=1 -timeout 20m -v ./tests/drbd/pacemaker
+	$(SYSTEM) INTEROP_PACEMAKER=1 $(GOTEST) -count=1 -timeout 20m -v ./tests/drbd/pacemaker
 
 e2e: build
-	HA_EMERGENCY=log $(GOTEST) -timeout 10m -v ./tests/e2e
-	HA_EMERGENCY=log $(GOTEST) -timeout 10m -v ./tests/drbd/e2e ./tests/drbd/crash ./tests/drbd/outdate
-	HA_EMERGENCY=log $(GOTEST) -timeout 10m -short -v ./tests/pair
+	$(SYSTEM) $(GOTEST) -timeout 10m -v ./tests/e2e
+	$(SYSTEM) $(GOTEST) -timeout 10m -v ./tests/drbd/e2e ./tests/drbd/crash ./tests/drbd/outdate
+	$(SYSTEM) $(GOTEST) -timeout 10m -short -v ./tests/pair
 
 interop: build
-	HA_EMERGENCY=log $(GOTEST) -timeout 15m -v ./tests/interop
+	$(SYSTEM) $(GOTEST) -timeout 15m -v ./tests/interop
 
 # interop-config: the real Heartbeat accepts and refuses the same configuration files as heartbeatd.
 interop-config:
-	@tests/needs.sh test
-	HA_EMERGENCY=log HB_INTEROP=1 $(GOTEST) -timeout 10m -v -run '^TestReal' ./heartbeatd/config
+	$(SYSTEM) HB_INTEROP=1 $(GOTEST) -timeout 10m -v -run '^TestReal' ./heartbeatd/config
 
 interop-kernel:
-	@tests/needs.sh kernel
-	HA_EMERGENCY=log INTEROP_KERNEL=1 $(GOTEST) -count=1 -timeout 90m -v ./tests/kernel
-	HA_EMERGENCY=log INTEROP_KERNEL=1 $(GOTEST) -count=1 -timeout 30m -v -run '^(TestClockStep|TestShortMemory)$$' ./tests/pair
+	$(SYSTEM) INTEROP_KERNEL=1 $(GOTEST) -count=1 -timeout 90m -v ./tests/kernel
+	$(SYSTEM) INTEROP_KERNEL=1 $(GOTEST) -count=1 -timeout 30m -v -run '^(TestClockStep|TestShortMemory)$$' ./tests/pair
 
 # kernel-subset: the part of interop-kernel that CI runs.
 KERNEL_ALONE = Udev|SerialUnplugged
 KERNEL_TESTS = InitialSync|Verify|Overwritten|Ublk|$(KERNEL_ALONE)
 kernel-subset:
-	@tests/needs.sh kernel
-	HA_EMERGENCY=log INTEROP_KERNEL=1 $(GOTEST) -timeout 30m -v -run '^Test($(KERNEL_TESTS))$$' ./tests/kernel
+	$(SYSTEM) INTEROP_KERNEL=1 $(GOTEST) -timeout 30m -v -run '^Test($(KERNEL_TESTS))$$' ./tests/kernel
 
 upgrade:
-	@tests/needs.sh test
-	tests/upgrade.sh $(RELEASED)
+	$(SYSTEM) tests/upgrade.sh $(RELEASED)
 
 race:
-	@tests/needs.sh test
-	@tests/needs.sh race
-	tests/race.sh
+	$(SYSTEM) tests/race.sh
 
 apidiff:
 	tests/apidiff.sh $(RELEASED)
@@ -231,8 +219,6 @@ test: needs build
 # The recipe, systemd and upgrade tests mostly wait. The other parts need the processors and run one at a time: an emulated machine
 # on a busy host misses its timeouts. The tests of KERNEL_ALONE have no peer that could time out, so they use the CPU that the race tests leave idle.
 test-system: build
-	@tests/needs.sh test
-	@tests/needs.sh system
 	$(MAKE) apidiff
 	tests/beside.sh '$(MAKE) recipes ONLY=postgresql' 'tests/beside.sh "$(MAKE) units interop-config" "$(MAKE) upgrade"'
 	$(MAKE) campaign SCHEDULES=fixed
@@ -241,29 +227,24 @@ test-system: build
 	$(MAKE) kernel-subset KERNEL_TESTS='$(KERNEL_TESTS:|$(KERNEL_ALONE)=)'
 
 demo: build
-	@tests/needs.sh demo
-	@go run ./tests/demo -all
+	@$(SYSTEM) go run ./tests/demo -all
 
 # demo-pair: heartbeatd and drbdd together.
 demo-pair: build
-	@go run ./tests/demo -pair
+	@$(SYSTEM) go run ./tests/demo -pair
 
 demo-drbd:
-	@tests/needs.sh drbd
-	@go run ./tests/drbd/demo
+	@$(SYSTEM) go run ./tests/drbd/demo
 
 bench: build bench-drbd
-	@tests/needs.sh test
-	@go run ./tests/bench
-	@go run ./tests/bench/pair
+	@$(SYSTEM) go run ./tests/bench
+	@$(SYSTEM) go run ./tests/bench/pair
 
 # bench-drbd: drbdd beside the raw disk. BENCH holds options, such as BENCH='-jobs w4q1,files'; BENCH=-h lists them.
 bench-drbd:
-	@tests/needs.sh bench-drbd
-	@go run ./tests/drbd/bench $(BENCH)
+	@$(SYSTEM) go run ./tests/drbd/bench $(BENCH)
 
 # bench-kernel: the front ends and the kernel's DRBD, in virtual machines with the kernel of Debian 13.
 # A short run: BENCH='-parts guests -fronts kernel,ublk -jobs w1m,w4sync'.
 bench-kernel:
-	@tests/needs.sh kernel
-	@go run ./tests/drbd/bench -parts guests-alone,guests,slow-disks $(BENCH)
+	@$(SYSTEM) go run ./tests/drbd/bench -parts guests-alone,guests,slow-disks $(BENCH)
