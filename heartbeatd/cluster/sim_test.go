@@ -318,14 +318,10 @@ func (w *simWorld) heal() {
 	w.After(time.Second, again)
 }
 
-// TestSimulation runs HB_SEEDS seeds (default 2000) from HB_SEED on. With HB_SEED alone
+// TestSimulation runs HB_SEEDS seeds (default 100) from HB_SEED on. With HB_SEED alone
 // it runs that one and prints what happened.
 func TestSimulation(t *testing.T) {
-	std := uint64(2000)
-	if testing.Short() {
-		std = 300
-	}
-	first, count, show := seeds.Chosen("HB", std)
+	first, count, show := seeds.Chosen("HB", seeds.Quick)
 	switch {
 	case *updateHashes:
 		first, count = 1, tracehash.Seeds

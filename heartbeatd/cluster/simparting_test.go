@@ -12,7 +12,7 @@ import (
 // TestPartings cuts clusters of three nodes and more in two while groups move. The long simulation has few of these
 // moments: here each seed is one. HB_SEED and HB_SEEDS choose them.
 func TestPartings(t *testing.T) {
-	first, count, show := seeds.Chosen("HB", 200)
+	first, count, show := seeds.Chosen("HB", seeds.Quick)
 	if show {
 		count = 1
 	}

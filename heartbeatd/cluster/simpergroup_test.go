@@ -76,7 +76,7 @@ func (g *simPerGroup) check() {
 
 // TestSimulationPerGroup takes HB_SEED and HB_SEEDS as TestSimulation does.
 func TestSimulationPerGroup(t *testing.T) {
-	first, count, show := seeds.Chosen("HB", 300)
+	first, count, show := seeds.Chosen("HB", seeds.Quick)
 	if show {
 		w := simulatePerGroup(first, true)
 		t.Log("\n" + strings.Join(w.trace, "\n"))

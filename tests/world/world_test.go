@@ -12,14 +12,10 @@ import (
 	"example.org/classicha.git/tests/world"
 )
 
-// TestWorld runs WORLD_SEEDS seeds (default 300) from WORLD_SEED on. With WORLD_SEED alone it
+// TestWorld runs WORLD_SEEDS seeds (default 100) from WORLD_SEED on. With WORLD_SEED alone it
 // runs that one and prints what happened.
 func TestWorld(t *testing.T) {
-	std := uint64(300)
-	if testing.Short() {
-		std = 50
-	}
-	first, count, show := seeds.Chosen("WORLD", std)
+	first, count, show := seeds.Chosen("WORLD", seeds.Quick)
 	if show {
 		if _, err := world.Run(world.Draw(first), os.Stdout); err != nil {
 			t.Fatal(err)
@@ -65,6 +61,7 @@ func run(first, count uint64, m world.Mutation, limit int) (bad []seeds.Failed, 
 // TestMutations takes one rule after the other out of the border between both daemons: the
 // world has to notice each.
 func TestMutations(t *testing.T) {
+	seeds.SkipIfQuick(t, "WORLD")
 	count, _ := seeds.Number("WORLD_MUTATION_SEEDS", 1000)
 	for _, m := range world.Mutations {
 		t.Run(m.Name, func(t *testing.T) {

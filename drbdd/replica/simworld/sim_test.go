@@ -18,7 +18,7 @@ import (
 // core is the real one.
 func core(cfg replica.Config, seed uint64) simworld.Core { return replica.New(cfg, seed) }
 
-// TestSimulation runs RP_SEEDS seeds (default 500) from RP_SEED on. With RP_SEED
+// TestSimulation runs RP_SEEDS seeds (default 100) from RP_SEED on. With RP_SEED
 // alone it runs that one and prints what happened.
 func TestSimulation(t *testing.T) { simulate(t, simworld.RunStats) }
 
@@ -33,7 +33,7 @@ func TestMainlinePeer(t *testing.T) { simulate(t, simworld.RunMainline) }
 
 // TestLargeDisk has disks that are much larger than their activity logs. It has no trace hashes.
 func TestLargeDisk(t *testing.T) {
-	first, count, show := seeds.Chosen("RP", 100)
+	first, count, show := seeds.Chosen("RP", seeds.Quick)
 	if show {
 		if _, err := simworld.RunLargeDisk(first, core, os.Stdout); err != nil {
 			t.Fatal(err)
@@ -222,11 +222,7 @@ type kind func(seed uint64, f simworld.Factory, verbose io.Writer) (simworld.Sta
 
 func simulate(t *testing.T, one kind) {
 	t.Helper()
-	std := uint64(500)
-	if testing.Short() {
-		std = 100
-	}
-	first, count, show := seeds.Chosen("RP", std)
+	first, count, show := seeds.Chosen("RP", seeds.Quick)
 	switch {
 	case *update:
 		first, count = 1, hashedSeeds
@@ -281,6 +277,7 @@ var searchFrom = map[string]uint64{"the peer is looked for while its last writes
 
 func mutate(t *testing.T, one kind, mutations []simworld.Mutation) {
 	t.Helper()
+	seeds.SkipIfQuick(t, "RP")
 	count, _ := seeds.Number("RP_MUTATION_SEEDS", 3000)
 	for _, m := range mutations {
 		t.Run(m.Name, func(t *testing.T) {

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strconv"
 	"sync"
+	"testing"
 
 	"golang.org/x/sys/unix"
 )
@@ -35,6 +36,17 @@ func Chosen(prefix string, std uint64) (first, count uint64, show bool) {
 	count, many := Number(prefix+"_SEEDS", std)
 	first, one := Number(prefix+"_SEED", 1)
 	return first, count, one && !many
+}
+
+// Quick is the number of seeds that a simulation runs by default.
+const Quick = 100
+
+// SkipIfQuick skips a slow test unless PREFIX_SEEDS is set.
+func SkipIfQuick(t *testing.T, prefix string) {
+	t.Helper()
+	if os.Getenv(prefix+"_SEEDS") == "" {
+		t.Skipf("this test is slow and needs %s_SEEDS; make sim runs it", prefix)
+	}
 }
 
 // Failed is a seed that failed.
