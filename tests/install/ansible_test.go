@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"example.org/classicha.git/internal/testkit"
 	"example.org/classicha.git/tests/lab"
 )
 
@@ -39,7 +40,7 @@ func newPlaybook(t *testing.T) *playbook {
 		t.Fatal(err)
 	}
 	for _, m := range p.both() {
-		m.write("/root/.ssh/authorized_keys", string(public), 0o600)
+		m.Write("/root/.ssh/authorized_keys", string(public), 0o600)
 		m.must("sh", "-ec", `mkdir -p /run/sshd; grep -q ^sshd: /etc/passwd || useradd --system --home /run/sshd --shell /usr/sbin/nologin sshd
 ssh-keygen -q -t ed25519 -N "" -f /etc/ssh/lab; /usr/sbin/sshd -f /dev/null -h /etc/ssh/lab -o "Subsystem=sftp internal-sftp"`)
 		if err := m.node.ServeName("80"); err != nil {
@@ -105,7 +106,7 @@ func (p *playbook) served(t *testing.T, while string, atMost time.Duration) {
 // secret is that of the cluster. Nobody may have printed or logged it.
 func (p *playbook) secret(t *testing.T) string {
 	t.Helper()
-	keys := strings.Fields(p.a.read("/etc/ha.d/authkeys")) // auth 1 1 sha1 SECRET
+	keys := strings.Fields(p.a.Read("/etc/ha.d/authkeys")) // auth 1 1 sha1 SECRET
 	said := p.printed.String()
 	for _, m := range p.both() {
 		log, _ := os.ReadFile(m.node.LogPath("syslog"))
@@ -127,7 +128,7 @@ func TestAnsible(t *testing.T) {
 	install := "heartbeatd_package=" + pack(t, "heartbeatd", "deb")
 
 	p.run(t, "--check", "-e", install)
-	p.a.want(false, "/usr/sbin/hb_init", "/etc/ha.d")
+	p.a.Want(false, "/usr/sbin/hb_init", "/etc/ha.d")
 
 	p.run(t, "-e", install)
 	p.isCluster(t)
@@ -147,7 +148,7 @@ func TestAnsible(t *testing.T) {
 	if !strings.Contains(p.a.must("hb_mon", "-j"), `"DeadtimeMS":6000`) {
 		t.Error("the new deadtime does not count")
 	}
-	if !strings.HasSuffix(p.b.read("/etc/ha.d/authkeys"), "\n2 sha1 of-the-vault\n") {
+	if !strings.HasSuffix(p.b.Read("/etc/ha.d/authkeys"), "\n2 sha1 of-the-vault\n") {
 		t.Error("the secret of the vault is not there")
 	}
 	p.secret(t)
@@ -180,20 +181,20 @@ func TestAnsibleRolls(t *testing.T) {
 func TestAnsibleJoins(t *testing.T) {
 	p := newPlaybook(t)
 	file := pack(t, "heartbeatd", "deb")
-	p.b.copyIn(file)
+	p.b.CopyIn(file)
 	p.b.must("sh", "-ec", `dpkg --force-confold --install /root/heartbeatd_*.deb
 hb_init -y --node=serv-a=192.0.2.11 --node=serv-b=192.0.2.12 --vip=192.0.2.10/24/eth0 --service=meter --set="deadtime 5" --set="initdead 12"
 update-rc.d meter disable; /etc/init.d/heartbeat start`)
-	if err := lab.Wait(time.Minute, "serv-b serves alone", func() bool { return slices.Equal(p.serving(), []string{"serv-b"}) }); err != nil {
+	if err := testkit.Wait(time.Minute, "serv-b serves alone", func() bool { return slices.Equal(p.serving(), []string{"serv-b"}) }); err != nil {
 		t.Fatal(err)
 	}
-	secret := p.b.read("/etc/ha.d/authkeys")
+	secret := p.b.Read("/etc/ha.d/authkeys")
 
 	p.serves()
 	p.run(t, "-e", "heartbeatd_package="+file, "--limit", "serv-a")
 	p.isCluster(t)
 	p.served(t, "while serv-a was set up", time.Second)
-	if p.secret(t); p.a.read("/etc/ha.d/authkeys") != secret {
+	if p.secret(t); p.a.Read("/etc/ha.d/authkeys") != secret {
 		t.Error("the new machine made a secret of its own")
 	}
 }

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/tests/internal/judge"
+	"example.org/classicha.git/tests/internal/machines"
 )
 
 const (
@@ -43,12 +44,12 @@ func (c *cluster) observe() observation {
 	var requests sync.WaitGroup
 	for _, n := range c.nodes {
 		requests.Go(func() {
-			out, err := n.try("hb_mon", "-s")
+			out, err := n.Try("hb_mon", "-s")
 			mu.Lock()
 			defer mu.Unlock()
-			o.OK[n.name] = err == nil
-			if o.status[n.name], _, _ = strings.Cut(out, " | "); out == "" {
-				o.status[n.name] = fmt.Sprint(err)
+			o.OK[n.Name()] = err == nil
+			if o.status[n.Name()], _, _ = strings.Cut(out, " | "); out == "" {
+				o.status[n.Name()] = fmt.Sprint(err)
 			}
 		})
 	}
@@ -58,7 +59,7 @@ func (c *cluster) observe() observation {
 		mu.Lock()
 		defer mu.Unlock()
 		if answered {
-			o.Direct, o.direct[n.name+":"+what] = append(o.Direct, n.name), true
+			o.Direct, o.direct[n.Name()+":"+what] = append(o.Direct, n.Name()), true
 		}
 	}
 	for service := range services {
@@ -72,7 +73,7 @@ func (c *cluster) observe() observation {
 			}
 		})
 		for _, n := range c.nodes {
-			requests.Go(func() { direct(n, service, c.request(service, n.address(managementNet), "select 1") != "") })
+			requests.Go(func() { direct(n, service, c.request(service, n.Address(machines.ProbeNet), "select 1") != "") })
 		}
 	}
 	for _, n := range c.nodes {
@@ -85,7 +86,7 @@ func (c *cluster) observe() observation {
 
 // hasVirtualIP reports whether the node's kernel refuses a connection to a closed port of the virtual IP.
 func (c *cluster) hasVirtualIP(n *node) bool {
-	conn, err := c.network.dial(virtualIP+":9", n.port(managementNet), addressLimit)
+	conn, err := c.lab.Dial(virtualIP+":9", n.Port(machines.ProbeNet), addressLimit)
 	if err == nil {
 		_ = conn.Close()
 	}
@@ -94,7 +95,7 @@ func (c *cluster) hasVirtualIP(n *node) bool {
 
 // request returns a web server's page or the result of the query, and "" after any failure.
 func (c *cluster) request(service, host, query string) string {
-	conn, err := c.network.dial(net.JoinHostPort(host, services[service]), "", requestLimit)
+	conn, err := c.lab.Dial(net.JoinHostPort(host, services[service]), "", requestLimit)
 	if err != nil {
 		return ""
 	}

@@ -3,10 +3,8 @@ package install
 import (
 	"bufio"
 	"context"
-	"errors"
 	"fmt"
 	"net"
-	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -14,16 +12,21 @@ import (
 	"time"
 
 	"example.org/classicha.git/tests/internal/judge"
-	"example.org/classicha.git/tests/lab"
+	"example.org/classicha.git/tests/internal/machines"
 )
+
+// node is a machine of the campaign.
+type node struct {
+	*machines.Machine
+	fenceBroken atomic.Bool // The device that would fence this node fails.
+}
 
 // cluster is two nodes, their network, and the world around them: fence devices and the recipient of alerts.
 type cluster struct {
 	nodes    []*node
-	network  *network
+	lab      *machines.Lab
 	listener net.Listener
 	servers  sync.WaitGroup
-	delete   func()
 
 	judge    *judge.Judge
 	timeline timeline
@@ -33,41 +36,39 @@ type cluster struct {
 
 // newCluster installs and boots two nodes, and starts heartbeat on their mirror.
 // The caller must close the cluster, even after an error.
-func newCluster(image *system) (*cluster, error) {
+func newCluster(image *machines.System) (*cluster, error) {
 	c := &cluster{judge: judge.New(detectionTime)}
 	c.timeline.reset()
-	dir, remove, err := lab.Scratch("hb-campaign-")
-	if err != nil {
+	var err error
+	if c.lab, err = machines.NewLab("192.168.77.254"); err != nil {
 		return c, err
 	}
-	c.delete = remove
-	if c.network, err = newNetwork("192.168.77.254"); err != nil {
-		return c, err
-	}
-	if err := c.network.inside(func() (err error) {
+	if err := c.lab.Inside(func() (err error) {
 		c.listener, err = new(net.ListenConfig).Listen(context.Background(), "tcp4", ":7000")
 		return err
 	}); err != nil {
 		return c, err
 	}
 	for i, name := range []string{"serv-a", "serv-b"} {
-		n := &node{name: name, number: i + 1, dir: filepath.Join(dir, name), image: image, network: c.network, target: "multi-user.target"}
-		for segment, format := range []string{"192.168.77.%d", "10.0.1.%d", "10.0.2.%d", "10.9.%d.1"} {
-			n.addresses[segment] = fmt.Sprintf(format, n.number)
+		spec := machines.Spec{
+			Name: name, Image: image, VarSize: varSize, Addresses: map[machines.Segment]string{},
+			Hosts: []string{fmt.Sprintf("10.9.%d.254 outside", i+1)},
 		}
-		c.nodes = append(c.nodes, n)
+		for segment, format := range []string{"192.168.77.%d", "10.0.1.%d", "10.0.2.%d", "10.9.%d.1"} {
+			spec.Addresses[machines.Segment(segment)] = fmt.Sprintf(format, i+1)
+		}
+		m, err := c.lab.Add(spec)
+		if err != nil {
+			return c, err
+		}
+		if err := m.AddDisk("sda1", dataSize, image.Path("/root/data.img")); err != nil {
+			return c, err
+		}
+		c.nodes = append(c.nodes, &node{Machine: m})
 	}
 	c.servers.Go(c.serve)
 	for _, n := range c.nodes {
-		if err := n.install(n.outside() + " outside"); err != nil {
-			return c, err
-		}
-		if err := errors.Join(n.addDisk("sda1", "/root/data.img", dataSize), n.addDisk(varDisk, "/root/var.img", dataSize)); err != nil {
-			return c, err
-		}
-	}
-	for _, n := range c.nodes {
-		if err := n.powerOn(); err != nil {
+		if err := n.PowerOn(); err != nil {
 			return c, err
 		}
 	}
@@ -86,40 +87,34 @@ func (c *cluster) setUp() error {
 	} {
 		for _, n := range step.nodes {
 			const await = `await() { for _ in $(seq 250); do "$@" >/dev/null 2>&1 && return; sleep 0.2; done; "$@"; }; `
-			if out, err := n.try("sh", "-ec", await+step.script); err != nil {
-				return fmt.Errorf("%s: %s: %w\n%s", n.name, step.script, err, out)
+			if out, err := n.Try("sh", "-ec", await+step.script); err != nil {
+				return fmt.Errorf("%s: %s: %w\n%s", n.Name(), step.script, err, out)
 			}
 		}
 	}
 	return nil
 }
 
-func (c *cluster) close() (err error) {
+func (c *cluster) close() error {
 	if c.listener != nil {
 		_ = c.listener.Close()
 		c.servers.Wait()
 	}
-	for _, n := range c.nodes {
-		err = errors.Join(err, n.remove())
+	if c.lab == nil {
+		return nil
 	}
-	if c.network != nil {
-		c.network.close()
-	}
-	if c.delete != nil {
-		c.delete()
-	}
-	return err
+	return c.lab.Close()
 }
 
 // node returns the node of that name, or nil.
 func (c *cluster) node(name string) *node {
-	if i := slices.IndexFunc(c.nodes, func(n *node) bool { return n.name == name }); i >= 0 {
+	if i := slices.IndexFunc(c.nodes, func(n *node) bool { return n.Name() == name }); i >= 0 {
 		return c.nodes[i]
 	}
 	return nil
 }
 
-func (c *cluster) peer(n *node) *node { return c.nodes[2-n.number] }
+func (c *cluster) peer(n *node) *node { return c.nodes[1-slices.Index(c.nodes, n)] }
 
 // serve answers the alert program and the fence agent. Each sends "KIND NODE WORD REST".
 func (c *cluster) serve() {
@@ -154,27 +149,27 @@ func (c *cluster) fence(from *node, action string, target *node) string {
 	c.fencing.Lock()
 	defer c.fencing.Unlock()
 	switch {
-	case !from.on():
+	case !from.On():
 		return "the sender has no power"
 	case c.peer(from).fenceBroken.Load():
-		c.timeline.add("fence device: %s from %s fails", action, from.name)
+		c.timeline.add("fence device: %s from %s fails", action, from.Name())
 		return "Unable to connect/login to fencing device"
 	case action == "monitor" || action == "status" || action == "list":
 		return "done"
 	case action != "reboot" || target == nil:
 		return "unknown action or plug"
 	}
-	c.timeline.add("fence device: %s reboots %s", from.name, target.name)
-	if !target.on() {
+	c.timeline.add("fence device: %s reboots %s", from.Name(), target.Name())
+	if !target.On() {
 		return "done" // A node whose power cord was pulled stays off.
 	}
-	if err := target.powerOff(); err != nil {
+	if err := target.PowerOff(); err != nil {
 		c.timeline.fail("harness", err.Error())
 		return "the power is still on"
 	}
 	c.servers.Go(func() {
 		time.Sleep(2 * time.Second) // the firmware
-		if err := target.powerOn(); err != nil {
+		if err := target.PowerOn(); err != nil {
 			c.timeline.fail("harness", err.Error())
 		}
 	})

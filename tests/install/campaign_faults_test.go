@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"example.org/classicha.git/tests/internal/machines"
 )
 
 // fault is something that happens to a node, or that an operator does there.
@@ -62,7 +64,7 @@ var faults = func() map[string]fault {
 		"read-only":       {incident, shell("mountpoint -q " + dataDir + " && mount -o remount,abort " + dataDir), nil},
 		"kill-drbdd":      {condition, shell("systemctl kill -s KILL --kill-who=main drbdd"), nil},
 		"kill-heartbeatd": {loss, shell("systemctl kill -s KILL --kill-who=main heartbeat"), shell("systemctl start --no-block heartbeat")},
-		"power-cut":       {loss, func(_ *cluster, n *node) error { return n.powerOff() }, func(_ *cluster, n *node) error { return n.powerOn() }},
+		"power-cut":       {loss, func(_ *cluster, n *node) error { return n.PowerOff() }, func(_ *cluster, n *node) error { return n.PowerOn() }},
 		"switchover":      {operation, shell("hb_standby"), nil},
 		// A reload without a change would do nothing.
 		"reload":      {operation, reload, nil},
@@ -78,15 +80,15 @@ var faults = func() map[string]fault {
 	for service, hang := range hangScript {
 		all["hang-"+service] = fault{incident, shell(hang), nil}
 	}
-	for segment := range managementNet {
+	for segment := range machines.ProbeNet {
 		eth, other := fmt.Sprint("eth", segment), fmt.Sprint("lan", segment)
 		all["pull-"+eth] = fault{
 			condition,
-			func(_ *cluster, n *node) error { return n.pullCable(segment, true) },
-			func(_ *cluster, n *node) error { return n.pullCable(segment, false) },
+			func(_ *cluster, n *node) error { return n.PullCable(segment, true) },
+			func(_ *cluster, n *node) error { return n.PullCable(segment, false) },
 		}
 		all["rename-"+eth] = fault{condition, rename(eth, other), rename(other, eth)}
-		all["recreate-"+eth] = fault{condition, func(_ *cluster, n *node) error { return n.recreateInterface(segment) }, nil}
+		all["recreate-"+eth] = fault{condition, func(_ *cluster, n *node) error { return n.RecreateInterface(segment) }, nil}
 	}
 	return all
 }()
@@ -95,8 +97,8 @@ var faults = func() map[string]fault {
 // the script's target, or made the cluster refuse the command.
 func shell(script string) func(*cluster, *node) error {
 	return func(c *cluster, n *node) error {
-		if out, err := n.try("sh", "-c", "PATH=$PATH:/usr/share/heartbeat; "+script); err != nil {
-			c.timeline.add("%s# %s: %v: %s", n.name, script, err, out[strings.LastIndex(out, "\n")+1:])
+		if out, err := n.Try("sh", "-c", "PATH=$PATH:/usr/share/heartbeat; "+script); err != nil {
+			c.timeline.add("%s# %s: %v: %s", n.Name(), script, err, out[strings.LastIndex(out, "\n")+1:])
 		}
 		return nil
 	}
@@ -117,7 +119,7 @@ func breakFence(broken bool) func(*cluster, *node) error {
 func reload(c *cluster, n *node) error {
 	for _, n := range []*node{n, c.peer(n)} {
 		// The files are changed from outside, because a node may have no power.
-		if err := runOutside("sed", "-i", "s/^warntime 2$/warntime 1900ms/; t; s/^warntime .*/warntime 2/", n.root()+"/etc/ha.d/ha.cf"); err != nil {
+		if err := machines.RunOnHost("sed", "-i", "s/^warntime 2$/warntime 1900ms/; t; s/^warntime .*/warntime 2/", n.Path("/etc/ha.d/ha.cf")); err != nil {
 			return err
 		}
 	}
@@ -136,8 +138,8 @@ func byHand(stop, start string) func(*cluster, *node) error {
 			node   *node
 			script string
 		}{{n, "! hb_maint"}, {c.peer(n), "! hb_maint"}, {n, stop}, {c.peer(n), start}} {
-			if _, err := s.node.try("sh", "-c", "PATH=$PATH:/usr/share/heartbeat; "+s.script); err != nil {
-				c.timeline.add("%s# %s: %v", s.node.name, s.script, err)
+			if _, err := s.node.Try("sh", "-c", "PATH=$PATH:/usr/share/heartbeat; "+s.script); err != nil {
+				c.timeline.add("%s# %s: %v", s.node.Name(), s.script, err)
 				break
 			}
 		}

@@ -2,10 +2,10 @@ package install
 
 import (
 	"os"
-	"os/exec"
-	"path/filepath"
 	"testing"
 	"time"
+
+	"example.org/classicha.git/tests/internal/machines"
 )
 
 // detectionTime is how long the configuration below may take to notice a failure. The slowest case
@@ -17,6 +17,7 @@ const (
 	virtualIP  = "192.168.77.100"
 	dataDir    = "/var/lib/postgresql"
 	dataSize   = 96 << 20
+	varSize    = 64 << 20
 	ocfService = "OCF::heartbeat:anything::app"
 )
 
@@ -71,11 +72,10 @@ resource r0 {
 	"/etc/app/app.conf": "daemon off; master_process off; pid /tmp/app-nginx.pid; error_log stderr; include /etc/app/conf.d/*.conf; events {}\n" +
 		"http { access_log off; server { listen 8080; return 200 $hostname; } }\n",
 	"/etc/nginx/sites-available/default": "server { listen 80; return 200 $hostname; }\n",
-	"/etc/machine-id":                    "",
 }
 
 // campaignPrograms are installed on both nodes. The alert program and the fence agent send one line
-// to the test over the management network, and so need neither disk space nor the cluster's links.
+// to the test over the probe cable, and so need neither disk space nor the cluster's links.
 var campaignPrograms = map[string]string{
 	"/etc/ha.d/alert": `#!/bin/bash
 echo "alert $HOSTNAME $HA_alert_event $HA_alert_reason" >/dev/tcp/outside/7000
@@ -111,16 +111,8 @@ exit 1
 `,
 }
 
-// sharedKernelScript turns off what would change the kernel that the machines share with the host,
-// or start at a random time.
-const sharedKernelScript = `
-mkdir -p /var/log/journal
-systemctl mask timers.target getty.target systemd-sysctl.service systemd-binfmt.service systemd-modules-load.service \
-	systemd-pstore.service systemd-random-seed.service e2scrub_reap.service proc-sys-fs-binfmt_misc.automount
-`
-
 // imageScript creates the database.
-const imageScript = sharedKernelScript + `
+const imageScript = `
 version=$(ls /usr/lib/postgresql)
 [ ! -e /etc/postgresql/$version/main ] || pg_dropcluster $version main
 pg_createcluster -o listen_addresses='*' -o ssl=off -o shared_buffers=16MB -o max_wal_size=8MB -o min_wal_size=4MB $version main -- --wal-segsize=1 --no-sync
@@ -131,41 +123,25 @@ mkdir -p /etc/app/conf.d
 systemctl disable nginx postgresql heartbeat
 mkfs.ext4 -q -b 4096 -e remount-ro -E root_owner=$(id -u postgres):$(id -g postgres) -d ` + dataDir + ` /root/data.img 90M
 rm -r ` + dataDir + `/*
-mkfs.ext4 -q -b 4096 -m 0 -d /var /root/var.img 64M
 `
 
 // campaignImage builds the system from which all machines are copied. It has the packages of this
 // tree, or those of the commit that CAMPAIGN_COMMIT names.
-func campaignImage(t *testing.T) *system {
+func campaignImage(t *testing.T) *machines.System {
 	t.Helper()
-	dir, err := scratch()
-	if err != nil {
-		t.Fatal(err)
-	}
-	script := `make -s packages FORMATS=deb PACKAGES="$1"`
-	if os.Getenv("CAMPAIGN_COMMIT") != "" {
-		script = `tests/released.sh "$CAMPAIGN_COMMIT" "$1/src" && cd "$1/src" && ` + script
-	}
-	cmd := exec.CommandContext(t.Context(), "sh", "-c", script, "sh", dir)
-	cmd.Dir = repo
-	if out, err := cmd.CombinedOutput(); err != nil {
-		t.Fatalf("%s: %v\n%s", script, err, out)
-	}
-	packages, _ := filepath.Glob(filepath.Join(dir, "*.deb"))
-
-	s := serviceSystem(t, dir, "nginx", "postgresql", "psmisc", "procps")
+	s := machines.NewImage(t, "nginx", "postgresql", "psmisc", "procps")
 	// The agent and its shell library need none of the many packages on which resource-agents depends.
-	if err := runOutside("sh", "-c", `tar -C /usr/lib -chf - ocf/lib/heartbeat ocf/resource.d/heartbeat/anything | tar -C "$1/usr/lib" -xf -`, "sh", s.dir); err != nil {
+	if err := machines.RunOnHost("sh", "-c", `tar -C /usr/lib -chf - ocf/lib/heartbeat ocf/resource.d/heartbeat/anything | tar -C "$1/usr/lib" -xf -`, "sh", s.Path("/")); err != nil {
 		t.Fatal(err)
 	}
-	s.install(packages...)
+	s.Install(machines.BuildPackages(t, os.Getenv("CAMPAIGN_COMMIT"))...)
 	for file, text := range campaignFiles {
-		s.write(file, text, 0o644)
+		s.Write(file, text, 0o644)
 	}
-	s.run("chmod", "600", "/etc/ha.d/authkeys")
+	s.Run("chmod", "600", "/etc/ha.d/authkeys")
 	for file, text := range campaignPrograms {
-		s.write(file, text, 0o755)
+		s.Write(file, text, 0o755)
 	}
-	s.run("sh", "-ec", imageScript)
+	s.Run("sh", "-ec", imageScript)
 	return s
 }

@@ -106,8 +106,8 @@ func (r *run) awaitOK(failure string, followUps ...func()) bool {
 			}
 			r.during(func() {
 				for _, n := range r.nodes {
-					if out, err := n.try("sh", "-c", operatorScript); err == nil {
-						r.timeline.add("%s: the operator reads: %s", n.name, strings.ReplaceAll(out, "\n", "; "))
+					if out, err := n.Try("sh", "-c", operatorScript); err == nil {
+						r.timeline.add("%s: the operator reads: %s", n.Name(), strings.ReplaceAll(out, "\n", "; "))
 					}
 				}
 			})
@@ -127,7 +127,7 @@ func (r *run) awaitOK(failure string, followUps ...func()) bool {
 
 // act injects or repairs a fault.
 func (r *run) act(what string, n *node, action func(*cluster, *node) error) {
-	r.timeline.add("%s on %s", what, n.name)
+	r.timeline.add("%s on %s", what, n.Name())
 	r.during(func() {
 		if err := action(r.cluster, n); err != nil {
 			r.timeline.fail("harness", err.Error())

@@ -11,6 +11,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"example.org/classicha.git/tests/internal/machines"
 )
 
 // schedule is one test of the campaign.
@@ -34,7 +36,7 @@ var fixedSchedules = []schedule{
 }
 
 // TestCampaign injects faults into clusters that systemd boots, while a client compares what it
-// gets with what the nodes say. See "The campaign" in docs/internals/testing.md.
+// gets with what the nodes say. See "The campaign" in docs/internals/machines.md.
 func TestCampaign(t *testing.T) {
 	if os.Getenv("CAMPAIGN_SCHEDULES") == "" {
 		t.Skip("make campaign runs it")
@@ -84,7 +86,7 @@ func (q *scheduleQueue) next(active string) (schedule, bool) {
 }
 
 // work runs schedules on one cluster, and replaces the cluster after a failure.
-func work(t *testing.T, image *system, queue *scheduleQueue) {
+func work(t *testing.T, image *machines.System, queue *scheduleQueue) {
 	t.Helper()
 	var r *run
 	discard := func() {
@@ -152,6 +154,6 @@ func (r *run) report(t *testing.T, s schedule) {
 		return
 	}
 	for _, n := range r.nodes {
-		save(n.name, n.journal(fmt.Sprint("--since=@", r.timeline.start.Add(-10*time.Second).Unix())))
+		save(n.Name(), n.Journal(fmt.Sprint("--since=@", r.timeline.start.Add(-10*time.Second).Unix())))
 	}
 }

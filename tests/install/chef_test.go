@@ -58,7 +58,7 @@ func TestChef(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		m.write("/root/chef/cluster.json", string(text), 0o600)
+		m.Write("/root/chef/cluster.json", string(text), 0o600)
 		args := append(slices.Clone(client), "-c", "/root/chef/solo.rb")
 		out = m.must(append(args, more...)...)
 		found := regexp.MustCompile(`(\d+)/\d+ resources (?:would have been )?updated`).FindStringSubmatch(out)
@@ -72,11 +72,11 @@ func TestChef(t *testing.T) {
 		return out, found[1]
 	}
 	for _, m := range s.both() {
-		if out, err := exec.Command("cp", "-r", repo+"/docs/examples/chef", m.path("/root/chef")).CombinedOutput(); err != nil {
+		if out, err := exec.Command("cp", "-r", repo+"/docs/examples/chef", m.Path("/root/chef")).CombinedOutput(); err != nil {
 			t.Fatalf("%v: %s", err, out)
 		}
-		m.write("/root/chef/stand-in.rb", string(read("testdata/solo.rb")), 0o644)
-		m.copyIn(file)
+		m.Write("/root/chef/stand-in.rb", string(read("testdata/solo.rb")), 0o644)
+		m.CopyIn(file)
 	}
 
 	if r := s.a.try(append(slices.Clone(client), "-c", "/root/chef/solo.rb")...); r.Code == 0 || !strings.Contains(r.Out, "hb_keygen prints its lines, and all nodes need the same") {
@@ -85,7 +85,7 @@ func TestChef(t *testing.T) {
 	answers["authkeys"], answers["package"], answers["services"] = []string{"auth 1", "1 sha1 not-to-be-printed"}, "/root/"+filepath.Base(file), []string{"meter"}
 	if len(mounts) > 0 { // the script has no dry run
 		converge(s.a, "--why-run")
-		s.a.want(false, "/usr/sbin/hb_init", "/etc/ha.d")
+		s.a.Want(false, "/usr/sbin/hb_init", "/etc/ha.d")
 	}
 	for _, m := range s.both() {
 		converge(m)
@@ -110,7 +110,7 @@ func TestChef(t *testing.T) {
 
 	answers["settings"] = []string{"dedtime 6"}
 	text, _ := json.Marshal(cluster)
-	s.a.write("/root/chef/cluster.json", string(text), 0o600)
+	s.a.Write("/root/chef/cluster.json", string(text), 0o600)
 	if r := s.a.try(append(slices.Clone(client), "-c", "/root/chef/solo.rb")...); r.Code == 0 || !strings.Contains(r.Out, `unknown directive "dedtime"`) {
 		t.Errorf("a mistake: exit code %d\n%s", r.Code, r.Out)
 	}

@@ -10,7 +10,9 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"example.org/classicha.git/internal/testkit"
 	"example.org/classicha.git/tests/drbd/rig"
+	"example.org/classicha.git/tests/internal/machines"
 	"example.org/classicha.git/tests/lab"
 )
 
@@ -48,7 +50,8 @@ const diskSize = 8 << 20
 
 // machine is a node of the lab that sees nothing but a system of its own.
 type machine struct {
-	*system
+	*machines.System
+	t    *testing.T
 	node *lab.Node
 	loop int // number of the loop device that is its disk
 }
@@ -70,7 +73,7 @@ func (m machine) boot() {
 
 // try runs a command on the machine.
 func (m machine) try(args ...string) lab.Result {
-	args = append(append([]string{"chroot", inside, "env", "-i"}, environment...), args...)
+	args = append(append([]string{"chroot", inside, "env", "-i"}, machines.Environment()...), args...)
 	return m.node.RunFor(2*time.Minute, args...)
 }
 
@@ -96,21 +99,21 @@ func TestCluster(t *testing.T) {
 	t.Parallel()
 	heartbeatd, drbdd := pack(t, "heartbeatd", "deb"), pack(t, "drbdd", "deb")
 	var specs []lab.NodeSpec
-	var systems []*system
+	var systems []*machines.System
 	var disks []rig.Disk
 	var loops []int
 	for i, name := range []string{"serv-a", "serv-b"} {
-		s := newSystem(t)
-		s.install(heartbeatd, drbdd)
+		s := machines.NewSystem(t)
+		s.Install(heartbeatd, drbdd)
 		for file, text := range map[string]string{
 			"/etc/ha.d/ha.cf": articleHaCf, "/etc/ha.d/haresources": articleHaresources, "/etc/ha.d/authkeys": articleAuthkeys,
 			"/etc/drbd.conf": articleDrbdConf, "/etc/drbdd.cf": "front-end export\nhelper none\n", "/etc/hostname": name + "\n",
 			"/etc/default/heartbeat": "HA_EMERGENCY=log\n",
 		} {
-			s.write(file, text, 0o600)
+			s.Write(file, text, 0o600)
 		}
-		s.write("/usr/sbin/init", "", 0o755) // no init: it is no machine for invoke-rc.d, and nothing is stopped
-		disk, err := rig.NewFileDisk(filepath.Join(filepath.Dir(s.dir), "disk"), diskSize)
+		s.Write("/usr/sbin/init", "", 0o755) // no init: it is no machine for invoke-rc.d, and nothing is stopped
+		disk, err := rig.NewFileDisk(filepath.Join(filepath.Dir(s.Path("/")), "disk"), diskSize)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -121,7 +124,7 @@ func TestCluster(t *testing.T) {
 		t.Cleanup(func() { _ = disk.Unplug(false) })
 		disks, loops = append(disks, disk), append(loops, loop)
 		systems = append(systems, s)
-		specs = append(specs, lab.NodeSpec{Name: name, Host: i + 1, Binds: map[string]string{s.dir: inside}})
+		specs = append(specs, lab.NodeSpec{Name: name, Host: i + 1, Binds: map[string]string{s.Path("/"): inside}})
 	}
 	// The image says only what a node sees of this machine, which is outside its root.
 	l, err := lab.New(lab.Options{Nodes: specs, Logf: t.Logf})
@@ -129,7 +132,7 @@ func TestCluster(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(l.Close)
-	a, b := machine{systems[0], l.Node("serv-a"), loops[0]}, machine{systems[1], l.Node("serv-b"), loops[1]}
+	a, b := machine{systems[0], t, l.Node("serv-a"), loops[0]}, machine{systems[1], t, l.Node("serv-b"), loops[1]}
 	t.Cleanup(func() {
 		if t.Failed() {
 			for _, m := range []machine{a, b} {
@@ -140,7 +143,7 @@ func TestCluster(t *testing.T) {
 	})
 	await := func(limit time.Duration, what string, cond func() bool) {
 		t.Helper()
-		if err := lab.Wait(limit, what, cond); err != nil {
+		if err := testkit.Wait(limit, what, cond); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -200,7 +203,7 @@ func TestCluster(t *testing.T) {
 	}
 
 	// What runs does not lose its daemon, even if nobody may stop it.
-	b.write("/usr/sbin/policy-rc.d", "#!/bin/sh\nexit 101\n", 0o755)
+	b.Write("/usr/sbin/policy-rc.d", "#!/bin/sh\nexit 101\n", 0o755)
 	for _, name := range []string{"heartbeatd", "drbdd"} {
 		if r := b.try("dpkg", "--remove", name); r.Code == 0 || !strings.Contains(r.Out, "then try again") {
 			t.Errorf("removal of %s while it runs and may not be stopped: exit code %d\n%s", name, r.Code, r.Out)
@@ -209,7 +212,7 @@ func TestCluster(t *testing.T) {
 	if !b.serves() {
 		t.Error("a refused removal ended the service")
 	}
-	if err := os.Remove(b.path("/usr/sbin/policy-rc.d")); err != nil {
+	if err := os.Remove(b.Path("/usr/sbin/policy-rc.d")); err != nil {
 		t.Fatal(err)
 	}
 

@@ -5,6 +5,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"example.org/classicha.git/tests/internal/machines"
 )
 
 // engineSetup imports an image, and defines the shell functions of engineSteps. The project's path has a space.
@@ -113,7 +115,7 @@ func TestRecipeEngines(t *testing.T) {
 	image := freshImage(t, "podman", "podman-compose", "aardvark-dns", "docker.io", "docker-compose", "busybox-static", "iptables")
 	dockerTool := "docker-compose"
 	if plugin := os.Getenv("INSTALL_COMPOSE"); plugin != "" {
-		if err := runOutside("install", "-D", plugin, image.path("/usr/libexec/docker/cli-plugins/docker-compose")); err != nil {
+		if err := machines.RunOnHost("install", "-D", plugin, image.Path("/usr/libexec/docker/cli-plugins/docker-compose")); err != nil {
 			t.Fatal(err)
 		}
 		dockerTool = "docker compose"
@@ -124,7 +126,7 @@ func TestRecipeEngines(t *testing.T) {
 			t.Parallel()
 			step := func(name, script string, want ...string) {
 				t.Helper()
-				out, code := f.run(blockLimit, e.node, "env", "ENGINE="+e.engine, "TOOL="+e.tool, "bash", "-c", engineSetup+script)
+				out, code := f.Run(blockLimit, e.node, "env", "ENGINE="+e.engine, "TOOL="+e.tool, "bash", "-c", engineSetup+script)
 				for _, text := range want {
 					if code != 0 || !strings.Contains(out, text) {
 						t.Fatalf("%s: exit code %d; want 0 and %q in:\n%s", name, code, text, out)
@@ -150,7 +152,7 @@ func TestRecipeEngines(t *testing.T) {
 			// The container "control" shows that the engine does start containers at boot.
 			step("before the power cut", `C start; systemctl enable podman-restart
 				$ENGINE run -d --name control --restart always localhost/box:1 sleep 9999; sync; C status`, "Running OK")
-			if err := f.happen(e.node + " " + powerCut + " and " + e.node + " is powered on"); err != nil {
+			if err := f.Event(e.node + " " + machines.PowerCut + " and " + e.node + " is powered on"); err != nil {
 				t.Fatal(err)
 			}
 			step("after the power cut", `for _ in $(seq 240); do systemctl is-active -q multi-user.target 2>/dev/null && break; sleep 0.5; done

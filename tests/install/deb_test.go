@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"example.org/classicha.git/tests/internal/machines"
 )
 
 // packaged is where a package has what make install puts at a path.
@@ -27,8 +29,8 @@ func packaged(path string) string {
 // known to dpkg as such, and what the originals' packages set up is set up.
 func TestDebInstall(t *testing.T) {
 	t.Parallel()
-	s := newSystem(t)
-	s.install(pack(t, "heartbeatd", "deb"), pack(t, "drbdd", "deb"))
+	s := machines.NewSystem(t)
+	s.Install(pack(t, "heartbeatd", "deb"), pack(t, "drbdd", "deb"))
 
 	files := 0
 	err := filepath.WalkDir(made.stage, func(path string, d fs.DirEntry, err error) error {
@@ -39,7 +41,7 @@ func TestDebInstall(t *testing.T) {
 		name := packaged(strings.TrimPrefix(path, made.stage))
 		if d.Type()&os.ModeSymlink != 0 {
 			want, _ := os.Readlink(path)
-			if to, err := os.Readlink(s.path(name)); err != nil || to != want {
+			if to, err := os.Readlink(s.Path(name)); err != nil || to != want {
 				t.Errorf("%s leads to %q (%v), want %q", name, to, err, want)
 			}
 			return nil
@@ -48,7 +50,7 @@ func TestDebInstall(t *testing.T) {
 		if err != nil {
 			return err
 		}
-		mode, err := os.Stat(s.path(name))
+		mode, err := os.Stat(s.Path(name))
 		if err != nil {
 			t.Error(err)
 			return nil
@@ -57,7 +59,7 @@ func TestDebInstall(t *testing.T) {
 			t.Errorf("%s has mode %v, want %v", name, mode.Mode(), wantMode.Mode())
 		}
 		want, _ := os.ReadFile(path)
-		if got := s.read(name); !strings.HasSuffix(name, ".gz") && len(want) < 1<<20 && got != string(want) {
+		if got := s.Read(name); !strings.HasSuffix(name, ".gz") && len(want) < 1<<20 && got != string(want) {
 			t.Errorf("%s is not what make install installs", name)
 		}
 		return nil
@@ -66,26 +68,26 @@ func TestDebInstall(t *testing.T) {
 		t.Fatalf("%d files compared: %v", files, err)
 	}
 
-	conffiles := " " + s.run("dpkg-query", "-W", "-f", "${Conffiles}\n", "heartbeatd", "drbdd")
-	for name := range strings.Lines(s.run("dpkg-query", "-L", "heartbeatd", "drbdd")) {
+	conffiles := " " + s.Run("dpkg-query", "-W", "-f", "${Conffiles}\n", "heartbeatd", "drbdd")
+	for name := range strings.Lines(s.Run("dpkg-query", "-L", "heartbeatd", "drbdd")) {
 		name = strings.TrimSpace(name)
-		if st, err := os.Lstat(s.path(name)); err == nil && st.Mode().IsRegular() && strings.HasPrefix(name, "/etc/") && !strings.Contains(conffiles, " "+name+" ") {
+		if st, err := os.Lstat(s.Path(name)); err == nil && st.Mode().IsRegular() && strings.HasPrefix(name, "/etc/") && !strings.Contains(conffiles, " "+name+" ") {
 			t.Errorf("dpkg does not know that %s is configuration", name)
 		}
 	}
 	// What an administrator writes, no package has: it could only be in the way.
-	s.want(false, "/etc/ha.d/ha.cf", "/etc/ha.d/haresources", "/etc/ha.d/authkeys", "/etc/ha.d/haext.cf", "/etc/drbd.conf", "/etc/drbdd.cf")
-	if out := s.run("dpkg", "--verify", "heartbeatd", "drbdd"); out != "" {
+	s.Want(false, "/etc/ha.d/ha.cf", "/etc/ha.d/haresources", "/etc/ha.d/authkeys", "/etc/ha.d/haext.cf", "/etc/drbd.conf", "/etc/drbdd.cf")
+	if out := s.Run("dpkg", "--verify", "heartbeatd", "drbdd"); out != "" {
 		t.Errorf("dpkg --verify: %s", out)
 	}
-	if passwd := s.read("/etc/passwd"); !strings.Contains(passwd, "\nhacluster:") || !strings.Contains(s.read("/etc/group"), "\nhaclient:") {
+	if passwd := s.Read("/etc/passwd"); !strings.Contains(passwd, "\nhacluster:") || !strings.Contains(s.Read("/etc/group"), "\nhaclient:") {
 		t.Errorf("no user hacluster, or no group haclient:\n%s", passwd)
 	}
 	// As the originals': heartbeat is started at boot, drbd if the administrator says so.
-	s.want(true, "/etc/systemd/system/multi-user.target.wants/heartbeat.service")
-	s.want(false, "/etc/systemd/system/multi-user.target.wants/drbd.service", "/etc/systemd/system/multi-user.target.wants/drbdd.service")
+	s.Want(true, "/etc/systemd/system/multi-user.target.wants/heartbeat.service")
+	s.Want(false, "/etc/systemd/system/multi-user.target.wants/drbd.service", "/etc/systemd/system/multi-user.target.wants/drbdd.service")
 	for script, want := range map[string]int{"heartbeat": 1, "drbd": 0} {
-		if found, _ := filepath.Glob(s.path("/etc/rc3.d/S*" + script)); len(found) != want {
+		if found, _ := filepath.Glob(s.Path("/etc/rc3.d/S*" + script)); len(found) != want {
 			t.Errorf("/etc/rc3.d has %q for %s, want %d", found, script, want)
 		}
 	}
@@ -94,7 +96,7 @@ func TestDebInstall(t *testing.T) {
 		"drbdsetup-84 --help": "drbdsetup", "/etc/init.d/heartbeat status": "Heartbeat not configured", "/usr/lib/drbdd/drbdsetup-84 --help": "drbdsetup",
 		"/usr/lib/ocf/resource.d/drbdd/drbd meta-data": "drbd_resource", "/usr/lib/ocf/resource.d/linbit/drbd meta-data": "replicated by drbdd",
 	} {
-		out, _ := runIn(s.dir, "", append([]string{"env", "PATH=/usr/sbin:/usr/bin:/usr/libexec/heartbeat"}, strings.Fields(command)...)...)
+		out, _ := s.Try("", append([]string{"env", "PATH=/usr/sbin:/usr/bin:/usr/libexec/heartbeat"}, strings.Fields(command)...)...)
 		if !strings.Contains(out, want) {
 			t.Errorf("%s says %q, want %q", command, out, want)
 		}
@@ -105,22 +107,22 @@ func TestDebInstall(t *testing.T) {
 // leaves what is not configuration or state of ours.
 func TestDebLife(t *testing.T) {
 	t.Parallel()
-	s := newSystem(t)
+	s := machines.NewSystem(t)
 	heartbeatd, drbdd := pack(t, "heartbeatd", "deb"), pack(t, "drbdd", "deb")
 	written := map[string]string{ // before anything is installed
 		"/etc/ha.d/ha.cf": "node serv-a serv-b\nbcast eth0\n", "/etc/ha.d/haresources": "serv-a 10.0.0.9\n", "/etc/ha.d/authkeys": "auth 1\n1 crc\n",
 		"/etc/drbd.conf": "include \"drbd.d/*.res\";\n", "/etc/drbd.d/user.res": "resource user { }\n", "/etc/drbdd.cf": "front-end export\n",
 	}
 	for name, text := range written {
-		s.write(name, text, 0o600)
+		s.Write(name, text, 0o600)
 	}
 	// ha.cf is there, so that it would be started; init scripts may be forbidden to.
-	s.write("/usr/sbin/policy-rc.d", "#!/bin/sh\nexit 101\n", 0o755)
-	s.install(heartbeatd, drbdd)
+	s.Write("/usr/sbin/policy-rc.d", "#!/bin/sh\nexit 101\n", 0o755)
+	s.Install(heartbeatd, drbdd)
 	kept := func(when string) {
 		t.Helper()
 		for name, text := range written {
-			if got, err := os.ReadFile(s.path(name)); err != nil || string(got) != text {
+			if got, err := os.ReadFile(s.Path(name)); err != nil || string(got) != text {
 				t.Errorf("%s: %s is %q (%v), want %q", when, name, got, err, text)
 			}
 		}
@@ -129,85 +131,85 @@ func TestDebLife(t *testing.T) {
 
 	// The administrator changes one file, removes one, and adds one.
 	for _, name := range []string{"/etc/ha.d/resource.d/Filesystem", "/etc/default/heartbeat", "/etc/init.d/drbd"} {
-		written[name] = s.read(name) + "# ours is different\n"
-		s.write(name, written[name], 0o755)
+		written[name] = s.Read(name) + "# ours is different\n"
+		s.Write(name, written[name], 0o755)
 	}
 	written["/etc/ha.d/resource.d/Own"] = "#!/bin/sh\n"
-	s.write("/etc/ha.d/resource.d/Own", "#!/bin/sh\n", 0o755)
-	if err := os.Remove(s.path("/etc/ha.d/rc.d/ip-request")); err != nil {
+	s.Write("/etc/ha.d/resource.d/Own", "#!/bin/sh\n", 0o755)
+	if err := os.Remove(s.Path("/etc/ha.d/rc.d/ip-request")); err != nil {
 		t.Fatal(err)
 	}
 	state := []string{"/var/lib/heartbeat/hb_uuid", "/var/lib/heartbeat/hb_generation", "/var/lib/heartbeat/hb_peers", "/var/lib/heartbeat/hb_fences", "/var/lib/heartbeat/hb_left",
 		"/var/lib/heartbeat/hb_maintenance", "/var/lib/heartbeat/hb_no_quorum", "/var/lib/heartbeat/hb_quorum", "/var/lib/heartbeat/witness/linux-ha", "/var/lib/drbd/drbd-minor-0.lkbd"}
 	for _, name := range append(state, "/var/lib/drbd/disk.img", "/var/lib/heartbeat/cores/root/core") {
-		s.write(name, "x", 0o600)
+		s.Write(name, "x", 0o600)
 	}
-	s.install(heartbeatd, drbdd)
+	s.Install(heartbeatd, drbdd)
 	kept("installed again")
 
 	// The next version has other texts of three files.
 	next := nextVersion(t, heartbeatd, "etc/ha.d/resource.d/Filesystem", "etc/ha.d/resource.d/Delay", "etc/default/heartbeat")
-	s.copyIn(next)
-	out, err := runIn(s.dir, "\n\n\n", "dpkg", "--install", "/root/"+filepath.Base(next)) // Enter: what is proposed
+	s.CopyIn(next)
+	out, err := s.Try("\n\n\n", "dpkg", "--install", "/root/"+filepath.Base(next)) // Enter: what is proposed
 	if err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
 	kept("upgraded")
-	if !strings.HasSuffix(s.read("/etc/ha.d/resource.d/Delay"), "# next version\n") {
+	if !strings.HasSuffix(s.Read("/etc/ha.d/resource.d/Delay"), "# next version\n") {
 		t.Error("a file that nobody changed is not that of the next version")
 	}
-	s.want(true, "/etc/ha.d/resource.d/Filesystem.dpkg-dist")
-	s.want(false, "/etc/ha.d/rc.d/ip-request")
+	s.Want(true, "/etc/ha.d/resource.d/Filesystem.dpkg-dist")
+	s.Want(false, "/etc/ha.d/rc.d/ip-request")
 
-	s.run("dpkg", "--remove", "heartbeatd", "drbdd")
+	s.Run("dpkg", "--remove", "heartbeatd", "drbdd")
 	kept("removed")
-	s.want(true, append(state, "/etc/init.d/heartbeat", "/etc/ha.d/harc", "/var/lib/drbd/disk.img")...)
-	s.want(false, "/usr/libexec/heartbeat/heartbeatd", "/usr/bin/cl_status", "/usr/share/heartbeat/hb_takeover", "/usr/sbin/drbdd", "/usr/sbin/drbdadm",
+	s.Want(true, append(state, "/etc/init.d/heartbeat", "/etc/ha.d/harc", "/var/lib/drbd/disk.img")...)
+	s.Want(false, "/usr/libexec/heartbeat/heartbeatd", "/usr/bin/cl_status", "/usr/share/heartbeat/hb_takeover", "/usr/sbin/drbdd", "/usr/sbin/drbdadm",
 		"/usr/lib/systemd/system/heartbeat.service", "/usr/share/man/man8/heartbeatd.8.gz")
 
 	// Installed again after a removal, what ran runs again, which an upgrade leaves alone.
-	s.write("/usr/sbin/policy-rc.d", "#!/bin/sh\necho \"$1 $2\" >>/root/asked\nexit 101\n", 0o755)
-	s.run("update-rc.d", "drbd", "enable")
+	s.Write("/usr/sbin/policy-rc.d", "#!/bin/sh\necho \"$1 $2\" >>/root/asked\nexit 101\n", 0o755)
+	s.Run("update-rc.d", "drbd", "enable")
 	again := func() {
 		t.Helper()
-		s.run("dpkg", "--force-confold", "--install", "/root/"+filepath.Base(heartbeatd), "/root/"+filepath.Base(drbdd))
+		s.Run("dpkg", "--force-confold", "--install", "/root/"+filepath.Base(heartbeatd), "/root/"+filepath.Base(drbdd))
 	}
 	again()
 	kept("removed and installed again")
 	for _, service := range []string{"heartbeat (start)\n", "drbd (start)\n"} {
-		if asked := s.read("/root/asked"); !strings.Contains(asked, service) {
+		if asked := s.Read("/root/asked"); !strings.Contains(asked, service) {
 			t.Errorf("the services that were asked for: %q, want %q among them", asked, service)
 		}
 	}
-	s.write("/root/asked", "", 0o644)
+	s.Write("/root/asked", "", 0o644)
 	again()
-	if asked := s.read("/root/asked"); asked != "" {
+	if asked := s.Read("/root/asked"); asked != "" {
 		t.Errorf("an upgrade asks for %q", asked)
 	}
-	s.run("dpkg", "--remove", "heartbeatd", "drbdd")
+	s.Run("dpkg", "--remove", "heartbeatd", "drbdd")
 
 	// Purged while the originals are there again: theirs are the files, then.
-	s.write("/usr/libexec/heartbeat/heartbeat", "theirs", 0o755)
-	s.write("/usr/sbin/drbdadm", "theirs", 0o755)
-	s.run("dpkg", "--purge", "heartbeatd", "drbdd")
+	s.Write("/usr/libexec/heartbeat/heartbeat", "theirs", 0o755)
+	s.Write("/usr/sbin/drbdadm", "theirs", 0o755)
+	s.Run("dpkg", "--purge", "heartbeatd", "drbdd")
 	for _, name := range []string{"/etc/ha.d/resource.d/Filesystem", "/etc/default/heartbeat", "/etc/init.d/drbd"} {
 		delete(written, name) // dpkg itself removes those
 	}
 	kept("purged beside the originals")
-	s.want(true, state...)
+	s.Want(true, state...)
 
-	s.install(heartbeatd, drbdd)
-	s.run("dpkg", "--purge", "heartbeatd", "drbdd")
+	s.Install(heartbeatd, drbdd)
+	s.Run("dpkg", "--purge", "heartbeatd", "drbdd")
 	for name := range written {
-		s.want(name == "/etc/ha.d/resource.d/Own", name)
+		s.Want(name == "/etc/ha.d/resource.d/Own", name)
 	}
-	s.want(false, append(state, "/etc/ha.d/harc", "/etc/ha.d/rc.d", "/etc/init.d/heartbeat", "/etc/init.d/drbd", "/etc/default/drbdd", "/etc/drbd.d",
+	s.Want(false, append(state, "/etc/ha.d/harc", "/etc/ha.d/rc.d", "/etc/init.d/heartbeat", "/etc/init.d/drbd", "/etc/default/drbdd", "/etc/drbd.d",
 		"/etc/systemd/system/multi-user.target.wants/heartbeat.service")...)
-	s.want(true, "/var/lib/drbd/disk.img", "/var/lib/heartbeat/cores/root/core")
-	if left, _ := filepath.Glob(s.path("/etc/rc?.d/*heartbeat")); len(left) > 0 {
+	s.Want(true, "/var/lib/drbd/disk.img", "/var/lib/heartbeat/cores/root/core")
+	if left, _ := filepath.Glob(s.Path("/etc/rc?.d/*heartbeat")); len(left) > 0 {
 		t.Errorf("left behind: %q", left)
 	}
-	if out, _ := runIn(s.dir, "", "dpkg-query", "-W", "-f", "${db:Status-Abbrev} ${Package}\n", "heartbeatd", "drbdd"); strings.Contains(out, "ii") || strings.Contains(out, "rc") {
+	if out, _ := s.Try("", "dpkg-query", "-W", "-f", "${db:Status-Abbrev} ${Package}\n", "heartbeatd", "drbdd"); strings.Contains(out, "ii") || strings.Contains(out, "rc") {
 		t.Errorf("dpkg still knows them: %s", out)
 	}
 }
@@ -261,63 +263,63 @@ func other(t *testing.T, name string, conffiles, programs []string) string {
 // there before takes nothing from us.
 func TestDebBesideOthers(t *testing.T) {
 	t.Parallel()
-	s := newSystem(t)
+	s := machines.NewSystem(t)
 	heartbeatd, drbdd := pack(t, "heartbeatd", "deb"), pack(t, "drbdd", "deb")
-	s.install(
+	s.Install(
 		other(t, "heartbeat", []string{"/etc/init.d/heartbeat", "/etc/ha.d/harc", "/etc/ha.d/resource.d/IPaddr2"}, []string{"/usr/libexec/heartbeat/heartbeat", "/lib/systemd/system/heartbeat.service"}),
 		other(t, "drbd-utils", []string{"/etc/drbd.conf", "/etc/init.d/drbd", "/etc/ha.d/resource.d/drbddisk"}, []string{"/sbin/drbdadm", "/lib/systemd/system/drbd.service"}),
 		other(t, "resource-agents", []string{"/etc/ha.d/shellfuncs"}, []string{"/usr/libexec/heartbeat/findif", "/usr/libexec/heartbeat/send_arp"}))
 
 	for name, file := range map[string]string{"heartbeat": heartbeatd, "drbd-utils": drbdd} {
-		s.copyIn(file)
-		if out, err := runIn(s.dir, "", "dpkg", "--install", "/root/"+filepath.Base(file)); err == nil || !strings.Contains(out, "conflicts with "+name) {
+		s.CopyIn(file)
+		if out, err := s.Try("", "dpkg", "--install", "/root/"+filepath.Base(file)); err == nil || !strings.Contains(out, "conflicts with "+name) {
 			t.Errorf("dpkg installed %s beside %s (%v):\n%s", filepath.Base(file), name, err, out)
 		}
 	}
-	if s.read("/usr/libexec/heartbeat/heartbeat") != "of heartbeat\n" || s.read("/usr/sbin/drbdadm") != "of drbd-utils\n" {
+	if s.Read("/usr/libexec/heartbeat/heartbeat") != "of heartbeat\n" || s.Read("/usr/sbin/drbdadm") != "of drbd-utils\n" {
 		t.Error("a refused installation changed something")
 	}
 
 	// heartbeatd on top of the DRBD of the kernel, and in the place of heartbeat.
 	answers := "\n\n\n\n\n\n\n\n" // keep what is there, where dpkg asks
-	s.run("dpkg", "--remove", "heartbeat")
-	if out, err := runIn(s.dir, answers, "dpkg", "--install", "--force-confnew", "/root/"+filepath.Base(heartbeatd)); err != nil {
+	s.Run("dpkg", "--remove", "heartbeat")
+	if out, err := s.Try(answers, "dpkg", "--install", "--force-confnew", "/root/"+filepath.Base(heartbeatd)); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
 	for _, f := range []string{"findif", "send_arp"} {
-		if to, _ := os.Readlink(s.path("/usr/libexec/heartbeat/" + f)); to != "heartbeatd" {
+		if to, _ := os.Readlink(s.Path("/usr/libexec/heartbeat/" + f)); to != "heartbeatd" {
 			t.Errorf("%s leads to %q, want heartbeatd", f, to)
 		}
 	}
-	if s.read("/usr/sbin/drbdadm") != "of drbd-utils\n" {
+	if s.Read("/usr/sbin/drbdadm") != "of drbd-utils\n" {
 		t.Error("the drbdadm of drbd-utils is gone")
 	}
 	for _, f := range []string{"/etc/ha.d/resource.d/drbddisk", "/etc/ha.d/shellfuncs", "/etc/ha.d/resource.d/IPaddr2", "/etc/init.d/heartbeat"} {
-		if strings.HasPrefix(s.read(f), "of ") {
-			t.Errorf("%s is still %q", f, s.read(f))
+		if strings.HasPrefix(s.Read(f), "of ") {
+			t.Errorf("%s is still %q", f, s.Read(f))
 		}
 	}
-	s.run("dpkg", "--purge", "heartbeat")
-	s.want(true, "/etc/init.d/heartbeat", "/etc/ha.d/harc", "/etc/ha.d/resource.d/IPaddr2", "/usr/lib/systemd/system/heartbeat.service")
+	s.Run("dpkg", "--purge", "heartbeat")
+	s.Want(true, "/etc/init.d/heartbeat", "/etc/ha.d/harc", "/etc/ha.d/resource.d/IPaddr2", "/usr/lib/systemd/system/heartbeat.service")
 
 	// drbdd in the place of drbd-utils.
-	s.run("dpkg", "--remove", "drbd-utils")
-	s.run("chmod", "-x", "/etc/init.d/drbd") // as the postrm of Debian's package does
-	if out, err := runIn(s.dir, answers, "dpkg", "--install", "--force-confnew", "/root/"+filepath.Base(drbdd)); err != nil {
+	s.Run("dpkg", "--remove", "drbd-utils")
+	s.Run("chmod", "-x", "/etc/init.d/drbd") // as the postrm of Debian's package does
+	if out, err := s.Try(answers, "dpkg", "--install", "--force-confnew", "/root/"+filepath.Base(drbdd)); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
-	s.want(true, "/usr/sbin/drbdadm", "/usr/lib/systemd/system/drbd.service", "/etc/drbd.conf")
-	s.run("test", "-x", "/etc/init.d/drbd")
-	s.run("dpkg", "--remove", "drbdd")
-	s.want(true, "/etc/drbd.conf")
-	s.run("dpkg", "--purge", "drbdd")
-	s.want(true, "/etc/drbd.conf") // drbd-utils may come back for it
+	s.Want(true, "/usr/sbin/drbdadm", "/usr/lib/systemd/system/drbd.service", "/etc/drbd.conf")
+	s.Run("test", "-x", "/etc/init.d/drbd")
+	s.Run("dpkg", "--remove", "drbdd")
+	s.Want(true, "/etc/drbd.conf")
+	s.Run("dpkg", "--purge", "drbdd")
+	s.Want(true, "/etc/drbd.conf") // drbd-utils may come back for it
 
-	s.run("dpkg", "--remove", "heartbeatd")
+	s.Run("dpkg", "--remove", "heartbeatd")
 	for _, f := range []string{"findif", "send_arp"} {
-		if s.read("/usr/libexec/heartbeat/"+f) != "of resource-agents\n" {
+		if s.Read("/usr/libexec/heartbeat/"+f) != "of resource-agents\n" {
 			t.Errorf("%s is not that of resource-agents again", f)
 		}
 	}
-	s.want(false, "/usr/libexec/heartbeat/findif.resource-agents")
+	s.Want(false, "/usr/libexec/heartbeat/findif.resource-agents")
 }

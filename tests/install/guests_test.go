@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"example.org/classicha.git/tests/internal/machines"
 	"example.org/classicha.git/tests/kernel/talk"
 	"example.org/classicha.git/tests/kernel/vm"
 	"example.org/classicha.git/tests/lab/manual"
@@ -37,15 +38,9 @@ type guest struct {
 	powered atomic.Bool
 }
 
-// downloadScript downloads the packages $2..., and those of their dependencies that the system $1 lacks.
-const downloadScript = `root=$1; shift; mkdir -p "$root/root/debs/partial"
-apt-get install -qq --download-only --no-install-recommends -o Debug::NoLocking=1 -o APT::Sandbox::User=root \
-	-o Dir::State::status="$root/var/lib/dpkg/status" -o Dir::Cache::archives="$root/root/debs" -o Dir::Cache::pkgcache= "$@"`
-
 // guestScript does what Debian's installer would have done, and lets root log in from one machine to another.
 // Timers, console logins and unused kernel features are turned off to save CPU time.
-const guestScript = `chmod 666 /dev/null; chmod 1777 /tmp /var/tmp
-mkdir -p /var/lib/apt/lists/partial /var/cache/apt/archives/partial /var/log/journal
+const guestScript = `mkdir -p /var/log/journal
 cp /usr/share/libc-bin/nsswitch.conf /etc; touch /etc/fstab
 depmod $(ls /lib/modules)
 systemd-sysusers
@@ -95,33 +90,19 @@ func newGuests(t *testing.T, blocks []manual.Block) *guests {
 	return g
 }
 
-// system builds the root file system of a machine. Packages that the host has are copied, and the others are downloaded.
-func (g *guests) system(blocks []manual.Block, name string, debs ...string) *system {
+// system builds the root file system of a machine.
+func (g *guests) system(blocks []manual.Block, name string, debs ...string) *machines.System {
 	g.t.Helper()
-	copied, missing := []string{"netbase", "udev", "kmod", "dbus", "procps", "iputils-ping", "openssh-server"}, []string{}
-	for _, p := range installedBy(slices.DeleteFunc(slices.Clone(blocks), func(b manual.Block) bool { return !slices.Contains(b.Nodes, name) })) {
-		if _, err := closure([]string{p}); err == nil {
-			copied = append(copied, p)
-		} else {
-			missing = append(missing, p)
-		}
-	}
-	dir, err := scratch()
-	g.must(err)
-	s := serviceSystem(g.t, dir, copied...)
-	s.copyAlternatives()
+	packages := installedBy(slices.DeleteFunc(slices.Clone(blocks), func(b manual.Block) bool { return !slices.Contains(b.Nodes, name) }))
+	s := machines.NewImage(g.t, append(packages, "netbase", "udev", "kmod", "dbus", "procps", "iputils-ping", "openssh-server")...)
 	for _, deb := range g.image.Kernel.Debs {
-		g.outside("sh", "-ec", `dpkg-deb --fsys-tarfile "$1" | tar -C "$2" --keep-directory-symlink --exclude=./boot -xf -`, "sh", deb, s.dir)
+		g.outside("sh", "-ec", `dpkg-deb --fsys-tarfile "$1" | tar -C "$2" --keep-directory-symlink --exclude=./boot -xf -`, "sh", deb, s.Path("/"))
 	}
-	s.run("sh", "-ec", guestScript)
-	out, err := exec.CommandContext(g.t.Context(), "sh", append([]string{"-ec", downloadScript, "sh", s.dir}, missing...)...).CombinedOutput()
-	if err != nil {
-		g.t.Fatalf("download %v: %v\n%s", missing, err, out)
+	s.Run("sh", "-ec", guestScript)
+	if len(debs) > 0 {
+		s.Install(debs...)
 	}
-	for _, deb := range debs {
-		s.copyIn(deb)
-	}
-	s.run("sh", "-ec", `apt-get install -qq $(find /root -name '*.deb'); rm /usr/sbin/policy-rc.d; : >/etc/machine-id
+	s.Run("sh", "-ec", `rm /usr/sbin/policy-rc.d; : >/etc/machine-id
 		[ ! -e /usr/bin/python3 ] || python3 -m compileall -q -l /usr/lib/python3.*/ /usr/lib/python3.*/[celrux]*/ /usr/lib/python3/dist-packages/pexpect /usr/share/fence
 		touch /etc/.updated /var/.updated`)
 	return s
@@ -135,14 +116,14 @@ func (g *guests) must(err error) {
 }
 
 // install copies the system to the root disk of a new machine, which also gets an empty disk.
-func (g *guests) install(s *system, name string, host int) {
+func (g *guests) install(s *machines.System, name string, host int) {
 	g.t.Helper()
-	s.write("/etc/hostname", name+"\n", 0o644)
-	s.write("/etc/hosts", "127.0.0.1 localhost\n192.0.2.11 serv-a\n192.0.2.12 serv-b\n", 0o644)
-	s.write("/etc/systemd/system/networking.service", fmt.Sprintf(guestNetwork, host), 0o644)
-	s.run("systemctl", "enable", "networking")
+	s.Write("/etc/hostname", name+"\n", 0o644)
+	s.Write("/etc/hosts", "127.0.0.1 localhost\n192.0.2.11 serv-a\n192.0.2.12 serv-b\n", 0o644)
+	s.Write("/etc/systemd/system/networking.service", fmt.Sprintf(guestNetwork, host), 0o644)
+	s.Run("systemctl", "enable", "networking")
 	root, data := filepath.Join(g.dir, name+".root"), filepath.Join(g.dir, name+".data")
-	g.outside("mkfs.ext4", "-q", "-d", s.dir, root, "2G")
+	g.outside("mkfs.ext4", "-q", "-d", s.Path("/"), root, "2G")
 	g.outside("truncate", "-s", "128M", data)
 	m := vm.NewMachine(g.image, g.network, host, g.dir)
 	m.AddScratchDisk(root, 0)
@@ -205,7 +186,7 @@ func (g *guests) boot(name string) error {
 
 // sh runs a shell in root's home directory. The exit code is -1 if the machine does not answer.
 func (g *guests) sh(name string, args ...string) (string, int) {
-	command := append(append([]string{"/usr/bin/env", "-C", "/root"}, environment...), "/bin/bash")
+	command := append(append([]string{"/usr/bin/env", "-C", "/root"}, machines.Environment()...), "/bin/bash")
 	r, err := g.machines[name].Call(guestLimit, talk.Request{Op: talk.OpRun, Args: append(command, args...)})
 	if err != nil {
 		return err.Error(), -1

@@ -5,6 +5,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"example.org/classicha.git/tests/internal/machines"
 )
 
 // commands are the blocks of docs/how-to/install.md that begin with "```sh WHERE".
@@ -27,9 +29,9 @@ func commands(t *testing.T, where string) (out []string) {
 // TestGuide does what docs/how-to/install.md says; build has done the first block.
 func TestGuide(t *testing.T) {
 	t.Parallel()
-	s := newSystem(t)
+	s := machines.NewSystem(t)
 	for _, name := range []string{"heartbeatd", "drbdd"} {
-		s.copyIn(pack(t, name, "deb"))
+		s.CopyIn(pack(t, name, "deb"))
 	}
 	blocks := commands(t, "machine")
 	after := []struct{ there, gone string }{
@@ -39,8 +41,8 @@ func TestGuide(t *testing.T) {
 		t.Fatalf("the guide has %d blocks for a machine, want %d", len(blocks), len(after))
 	}
 	for i, text := range blocks {
-		t.Logf("%s\n%s", text, s.run("sh", "-e", "-c", "cd /root\n"+text))
-		s.want(true, after[i].there)
-		s.want(false, after[i].gone)
+		t.Logf("%s\n%s", text, s.Run("sh", "-e", "-c", "cd /root\n"+text))
+		s.Want(true, after[i].there)
+		s.Want(false, after[i].gone)
 	}
 }

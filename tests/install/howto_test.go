@@ -2,9 +2,7 @@ package install
 
 import (
 	"fmt"
-	"net"
 	"net/http"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -12,11 +10,12 @@ import (
 	"testing"
 	"time"
 
-	"example.org/classicha.git/tests/lab"
+	"example.org/classicha.git/internal/testkit"
+	"example.org/classicha.git/tests/internal/machines"
 	"example.org/classicha.git/tests/lab/manual"
 )
 
-// recipe is a page of docs/how-to that runs on fresh machines (see freshLayout). The page's markup is that of
+// recipe is a page of docs/how-to that runs on fresh machines (see machines.SiteLayout). The page's markup is that of
 // package manual; the machines are serv-a, serv-b and client, and "after" names one of the events.
 //
 // The machines get the packages that the page installs with "apt-get install", and nothing else is done to them.
@@ -40,13 +39,7 @@ var recipes = []recipe{
 // webServers starts the two backends of the load balancer, which answer with their names.
 func webServers(f *fresh) {
 	for name, address := range map[string]string{"web-1": "192.0.2.31", "web-2": "192.0.2.32"} {
-		f.must(f.network.run("ip addr add " + address + "/24 dev br0"))
-		var listener net.Listener
-		f.must(f.network.inside(func() (err error) {
-			listener, err = new(net.ListenConfig).Listen(f.t.Context(), "tcp4", address+":80")
-			return err
-		}))
-		f.serveHTTP(listener, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = fmt.Fprintln(w, name) }))
+		f.AddWebServer(address, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = fmt.Fprintln(w, name) }))
 	}
 }
 
@@ -72,7 +65,7 @@ func (r recipe) follow(t *testing.T, file string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	isCut := func(b manual.Block) bool { return strings.Contains(b.After, powerCut) }
+	isCut := func(b manual.Block) bool { return strings.Contains(b.After, machines.PowerCut) }
 	if r.continues != "" {
 		first, err := manual.Read(filepath.Join(filepath.Dir(file), r.continues+".md"), "sh", "log")
 		if err != nil {
@@ -83,7 +76,7 @@ func (r recipe) follow(t *testing.T, file string) {
 	}
 	cut := slices.IndexFunc(blocks, isCut)
 	if cut < 0 || !slices.ContainsFunc(blocks[cut:], func(b manual.Block) bool { return slices.Contains(b.Nodes, "client") && len(b.Shown) > 0 }) {
-		t.Fatalf("%s must show what the client reads after a node %s", file, powerCut)
+		t.Fatalf("%s must show what the client reads after a node %s", file, machines.PowerCut)
 	}
 	r.run(t, file, blocks)
 }
@@ -110,24 +103,24 @@ func TestRecipesOfTheTutorials(t *testing.T) {
 func (r recipe) run(t *testing.T, file string, blocks []manual.Block) {
 	t.Helper()
 	f := newFresh(t, freshImage(t, installedBy(blocks)...))
-	defer f.report(r.page)
+	defer f.Report(r.page)
 	if r.surroundings != nil {
 		r.surroundings(f)
 	}
 	since := time.Now()
 	for _, b := range blocks {
-		if len(b.Nodes) == 0 || slices.ContainsFunc(b.Nodes, func(name string) bool { return f.machine(name) == nil }) {
+		if len(b.Nodes) == 0 || slices.ContainsFunc(b.Nodes, func(name string) bool { return f.Machine(name) == nil }) {
 			t.Fatalf("%s:%d: the block must name serv-a, serv-b or client; a block of the kind text is not run", file, b.Line)
 		}
 		if b.After != "" {
 			since = time.Now()
-			f.must(f.happen(b.After))
+			noError(f.t, f.Event(b.After))
 		}
-		var machines sync.WaitGroup
+		var running sync.WaitGroup
 		for _, name := range b.Nodes {
-			machines.Go(func() { f.do(b, name, since) })
+			running.Go(func() { f.do(b, name, since) })
 		}
-		machines.Wait()
+		running.Wait()
 		if t.Failed() {
 			t.Fatalf("%s:%d: the page cannot be followed any further", file, b.Line)
 		}
@@ -150,9 +143,9 @@ func installedBy(blocks []manual.Block) (packages []string) {
 func (f *fresh) do(b manual.Block, name string, since time.Time) {
 	if b.Kind == "log" {
 		for _, line := range b.Lines {
-			if err := lab.Wait(blockLimit, name+" logs "+line, func() bool {
+			if err := testkit.Wait(blockLimit, name+" logs "+line, func() bool {
 				time.Sleep(time.Second)
-				return manual.Pattern(line).MatchString(f.machine(name).journal(since.Format("--since=2006-01-02 15:04:05")))
+				return manual.Pattern(line).MatchString(f.Machine(name).Journal(since.Format("--since=2006-01-02 15:04:05")))
 			}); err != nil {
 				f.t.Errorf("line %d: %v", b.Line, err)
 				return
@@ -162,24 +155,11 @@ func (f *fresh) do(b manual.Block, name string, since time.Time) {
 	}
 	began := time.Now()
 	printed, err := b.Run(blockLimit, func(args ...string) (string, int) {
-		return f.run(blockLimit, name, append([]string{"bash"}, args...)...)
+		return f.Run(blockLimit, name, append([]string{"bash"}, args...)...)
 	})
 	if err != nil {
 		f.t.Errorf("%s: %v", name, err)
 		return
 	}
 	f.t.Logf("line %d on %s, %.1f s:\n%s%s", b.Line, name, time.Since(began).Seconds(), b.Text(), printed)
-}
-
-// report prints the end of the nodes' journals after a failure. With HB_LOGS it saves the whole journals.
-func (f *fresh) report(page string) {
-	for _, n := range f.machines[:2] {
-		if f.t.Failed() {
-			f.t.Logf("the journal of %s:\n%s", n.name, n.journal("--lines=120"))
-		}
-		if logs := os.Getenv("HB_LOGS"); logs != "" {
-			f.must(os.MkdirAll(logs, 0o755))
-			f.must(os.WriteFile(filepath.Join(logs, page+"."+n.name), []byte(n.journal()), 0o644))
-		}
-	}
 }

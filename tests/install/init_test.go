@@ -5,8 +5,6 @@ import (
 	"regexp"
 	"testing"
 	"time"
-
-	"example.org/classicha.git/tests/lab"
 )
 
 const (
@@ -20,7 +18,7 @@ const (
 // expect runs a script on a machine, and ends the test unless it has that exit code and its output matches.
 func (f *fresh) expect(name, script string, code int, pattern string) string {
 	f.t.Helper()
-	out, got := f.run(8*time.Minute, name, "bash", "-c", "cd /; "+script)
+	out, got := f.Run(8*time.Minute, name, "bash", "-c", "cd /; "+script)
 	f.t.Logf("%s# %s\n%s", name, script, out)
 	if got != code || !regexp.MustCompile("(?s)"+pattern).MatchString(out) {
 		f.t.Fatalf("exit code %d, want %d and %s", got, code, pattern)
@@ -44,11 +42,8 @@ func (f *fresh) interruptAt(step, then string) {
 
 func (f *fresh) powerCycle(name string) {
 	f.t.Helper()
-	f.must(f.happen(name + " loses power and " + name + " is powered on"))
-	f.must(lab.Wait(3*time.Minute, name+" has booted", func() bool {
-		state, _ := f.machine(name).try("systemctl", "is-system-running")
-		return state == "running" || state == "degraded"
-	}))
+	noError(f.t, f.Event(name+" loses power and "+name+" is powered on"))
+	f.Machine(name).AwaitBoot(f.t)
 }
 
 // TestRecipeInit gives hb_init bad input and then interrupts it in every step. The database must come through.
@@ -56,7 +51,7 @@ func TestRecipeInit(t *testing.T) {
 	needRecipes(t)
 	needSystemd(t)
 	f := newFresh(t, freshImage(t, "postgresql", "fence-agents", "ipmitool", "acl", "attr"))
-	defer f.report("init")
+	defer f.Report("init")
 	const sql = `su postgres -c 'psql -Atc "%s"'`
 	f.expect("serv-a", fmt.Sprintf(sql, "create table t as select 1 n")+`; cd /var/lib/postgresql; pg_conftool set work_mem 7MB
 		truncate -s 600M sparse; echo x >file; ln file link; setfacl -m u:nobody:r file; setfattr -n user.tag -v kept file`, 0, "")
@@ -73,7 +68,7 @@ func TestRecipeInit(t *testing.T) {
 	f.expect("serv-a", "! systemctl -q is-active heartbeat && "+fmt.Sprintf(sql, "insert into t values (2)"), 0, "INSERT")
 	f.interruptAt("Disable postgresql", kill)
 	f.interruptAt("Copy /var", "kill -STOP $!")
-	f.must(f.happen("serv-b loses power"))
+	noError(f.t, f.Event("serv-b loses power"))
 	f.expect("serv-a", "pid=$(cat /root/init.pid); kill -CONT $pid; timeout 300 tail --pid=$pid -f /dev/null; cat /root/init.log", 0, "failed: serv-b.*postgresql is STOPPED on serv-a.*original data .* is intact")
 	f.powerCycle("serv-b")
 	f.interruptAt("Leave the present", kill)
@@ -104,11 +99,11 @@ func refuseBadInput(f *fresh) {
 	f.expect("serv-a", initCommand, 1, "cannot log in to serv-b"+unchanged)
 	f.allowSSH()
 	f.expect("serv-b", "mkdir -p /mnt; mkfs.ext4 -q /dev/sdb; mount /dev/sdb /mnt; echo precious >/mnt/file; sed -i '/^postgres:/s/:x:/:x:9/' /etc/passwd", 0, "")
-	f.must(f.happen("the replication cable of serv-b is pulled"))
+	noError(f.t, f.Event("the replication cable of serv-b is pulled"))
 	f.expect("serv-a", "exec 3>/var/lib/postgresql/file; "+initCommand+" --overwrite=/dev/sdb --service=nosuch --gateway=192.0.2.2", 1,
 		"no usable unit for nosuch.*gateway 192.0.2.2 does not answer.*198.51.100.12:7788 cannot be reached.*serv-b: /dev/sdb is in use: mounted on /mnt"+
 			".*would not stop.*the user postgres has the ID 9"+unchanged)
-	f.must(f.happen("the replication cable of serv-b is plugged in"))
+	noError(f.t, f.Event("the replication cable of serv-b is plugged in"))
 	f.expect("serv-b", "umount /mnt; sed -i '/^postgres:/s/:x:9/:x:/' /etc/passwd", 0, "")
 	f.expect("serv-b", "mountpoint /var && fallocate -l $(($(stat -f -c '%a * %S' /var) - 500000)) /var/filler", 0, "")
 	f.expect("serv-a", initCommand, 1, "serv-b: the file system of /var/lib/postgresql is full"+unchanged)
@@ -129,7 +124,7 @@ func TestRecipeInitWithoutMirror(t *testing.T) {
 	needRecipes(t)
 	needSystemd(t)
 	f := newFresh(t, freshImage(t, "nginx"))
-	defer f.report("init-without-mirror")
+	defer f.Report("init-without-mirror")
 	f.allowSSH()
 	const command = initNodes + ` --service=nginx --witness=192.0.2.100 --set="no_quorum freeze" --set="ucast eth0 192.0.2.11" --set="ucast eth0 192.0.2.12"`
 	f.expect("serv-a", command, 1, "serv-a: /dev/watchdog is missing")

@@ -1,17 +1,15 @@
 package install
 
 import (
-	"bytes"
 	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"runtime"
 	"strings"
 	"sync"
 	"testing"
 
-	"example.org/classicha.git/tests/drbd/rig"
+	"example.org/classicha.git/tests/internal/machines"
 	"example.org/classicha.git/tests/lab"
 )
 
@@ -19,18 +17,15 @@ const repo = "../.."
 
 // made is what all tests share.
 var made struct {
-	packages, root sync.Once
-	remove         []func()
-	dir            string // of the packages
-	stage          string // what "make install" installs
-	base           string // a clean system
-	err, rootErr   error
+	packages sync.Once
+	remove   []func()
+	dir      string // of the packages
+	stage    string // what "make install" installs
+	err      error
 }
 
 func TestMain(m *testing.M) {
-	if os.Getenv("INSTALL_SYSTEMD") != "" {
-		rig.Isolate() // for the mounts of rig.CrashDisk
-	}
+	machines.Isolate()
 	code := m.Run()
 	for _, f := range made.remove {
 		f()
@@ -85,18 +80,9 @@ func pack(t *testing.T, name, format string) string {
 	return found[0]
 }
 
-// needRoot skips where no clean system can be made.
-func needRoot(t *testing.T) {
+// needSystemd skips the test if no machine can be booted, and otherwise runs it in parallel.
+func needSystemd(t *testing.T) {
 	t.Helper()
-	if why := lab.Missing(); why != "" {
-		t.Skip(why)
-	}
-	if runtime.GOOS != "linux" || len(dpkgInfo()) == 0 && os.Getenv("INSTALL_ROOT") == "" {
-		t.Skip("no Debian system: there is no dpkg database to copy a clean system from")
-	}
-}
-
-func dpkgInfo() []byte {
-	out, _ := exec.Command("dpkg-query", "-W", "-f", "${Package}\n", "dpkg").Output()
-	return bytes.TrimSpace(out)
+	machines.Require(t)
+	t.Parallel()
 }

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"example.org/classicha.git/tests/internal/machines"
 	"example.org/classicha.git/tests/lab/manual"
 )
 
@@ -14,7 +15,7 @@ import (
 // It does not run in parallel, because emulated machines on a busy host miss the cluster's timeouts.
 func TestRecipeNFS(t *testing.T) {
 	needRecipes(t)
-	needRoot(t)
+	machines.RequireDebian(t)
 	blocks, err := manual.Read(filepath.Join(repo, "docs/how-to/nfs.md"), "sh")
 	if err != nil {
 		t.Fatal(err)

@@ -5,33 +5,35 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"example.org/classicha.git/tests/internal/machines"
 )
 
 // bring copies a program alone into the system, as scp does.
-func (s *system) bring(name string) {
-	s.t.Helper()
-	data, err := os.ReadFile(program(s.t, name))
+func bring(t *testing.T, s *machines.System, name string) {
+	t.Helper()
+	data, err := os.ReadFile(program(t, name))
 	if err != nil {
-		s.t.Fatal(err)
+		t.Fatal(err)
 	}
-	s.write("/root/"+name, string(data), 0o755)
+	s.Write("/root/"+name, string(data), 0o755)
 }
 
 // TestOneFile does what docs/how-to/install.md says of one copied file, on a machine that has the
 // originals: it says what it kept and what to type next, and that works.
 func TestOneFile(t *testing.T) {
 	t.Parallel()
-	s := newSystem(t)
-	s.install(
+	s := machines.NewSystem(t)
+	s.Install(
 		other(t, "heartbeat", []string{"/etc/init.d/heartbeat", "/etc/ha.d/harc"}, []string{"/usr/libexec/heartbeat/heartbeat", "/usr/bin/cl_status"}),
 		other(t, "drbd-utils", []string{"/etc/drbd.conf", "/etc/init.d/drbd"}, []string{"/usr/sbin/drbdadm"}))
-	s.bring("heartbeatd")
-	s.bring("drbdd")
+	bring(t, s, "heartbeatd")
+	bring(t, s, "drbdd")
 	blocks := commands(t, "file")
 	if len(blocks) != 2 {
 		t.Fatalf("the guide has %d blocks for one file", len(blocks))
 	}
-	out := s.run("sh", "-e", "-c", "cd /root\n"+blocks[0])
+	out := s.Run("sh", "-e", "-c", "cd /root\n"+blocks[0])
 	t.Logf("%s", out)
 	for _, want := range []string{
 		"heartbeatd 1.2.3 is installed", "drbdd 1.2.3 is installed",
@@ -43,15 +45,15 @@ func TestOneFile(t *testing.T) {
 			t.Errorf("it does not say %q", want)
 		}
 	}
-	if s.read("/etc/drbd.conf") != "of drbd-utils\n" {
+	if s.Read("/etc/drbd.conf") != "of drbd-utils\n" {
 		t.Error("drbd.conf has changed")
 	}
 
 	// What it said to type, and the next version while this one runs.
-	s.write("/etc/ha.d/ha.cf", "keepalive 200ms\ndeadtime 2\ninitdead 2\nucast lo 127.0.0.1\nauto_failback off\nnode serv-a\n", 0o644)
-	s.write("/etc/ha.d/haresources", "", 0o644)
-	s.write("/etc/ha.d/authkeys", "auth 1\n1 sha1 secret\n", 0o600)
-	out = s.run("sh", "-e", "-c", `hostname serv-a; ip link set lo up
+	s.Write("/etc/ha.d/ha.cf", "keepalive 200ms\ndeadtime 2\ninitdead 2\nucast lo 127.0.0.1\nauto_failback off\nnode serv-a\n", 0o644)
+	s.Write("/etc/ha.d/haresources", "", 0o644)
+	s.Write("/etc/ha.d/authkeys", "auth 1\n1 sha1 secret\n", 0o600)
+	out = s.Run("sh", "-e", "-c", `hostname serv-a; ip link set lo up
 		heartbeatd --check || [ $? -lt 2 ]
 		/etc/init.d/heartbeat start
 		cp /root/heartbeatd /root/next; echo >>/root/next
@@ -75,8 +77,8 @@ func TestOneFile(t *testing.T) {
 		t.Error("--uninstall does not say that the daemon runs")
 	}
 
-	s.write("/etc/ha.d/shellfuncs", "# mine\n", 0o644)
-	out = s.run("sh", "-e", "-c", blocks[1])
+	s.Write("/etc/ha.d/shellfuncs", "# mine\n", 0o644)
+	out = s.Run("sh", "-e", "-c", blocks[1])
 	t.Logf("%s", out)
 	for _, want := range []string{"kept, because it was modified: /etc/ha.d/shellfuncs\n", "saved by the installation; rename it to restore it: /usr/sbin/drbdadm.before\n",
 		"heartbeatd was removed: ", "drbdd was removed: "} {
@@ -84,22 +86,22 @@ func TestOneFile(t *testing.T) {
 			t.Errorf("it does not say %q", want)
 		}
 	}
-	s.want(false, "/usr/sbin/heartbeatd", "/usr/libexec/heartbeat/heartbeatd", "/usr/sbin/drbdd", "/usr/sbin/drbdadm", "/etc/init.d/heartbeat", "/etc/systemd/system/drbd.service",
+	s.Want(false, "/usr/sbin/heartbeatd", "/usr/libexec/heartbeat/heartbeatd", "/usr/sbin/drbdd", "/usr/sbin/drbdadm", "/etc/init.d/heartbeat", "/etc/systemd/system/drbd.service",
 		"/usr/share/doc/heartbeatd", "/usr/share/man/man8/heartbeatd.8", "/etc/ha.d/resource.d")
-	s.want(true, "/etc/ha.d/ha.cf", "/etc/ha.d/authkeys", "/etc/drbd.conf", "/etc/ha.d/shellfuncs", "/var/lib/heartbeat/hb_uuid", "/etc/logrotate.d", "/usr/bin/cl_status.before")
+	s.Want(true, "/etc/ha.d/ha.cf", "/etc/ha.d/authkeys", "/etc/drbd.conf", "/etc/ha.d/shellfuncs", "/var/lib/heartbeat/hb_uuid", "/etc/logrotate.d", "/usr/bin/cl_status.before")
 }
 
 // TestReadOnly: a system that cannot be written to is as it was.
 func TestReadOnly(t *testing.T) {
 	t.Parallel()
-	s := newSystem(t)
-	s.bring("heartbeatd")
-	before, _ := tree(t, s.path("/etc"))
-	out, err := runIn(s.dir, "", "sh", "-c", "mount --bind /usr /usr && mount -o remount,ro,bind /usr && /root/heartbeatd --install")
+	s := machines.NewSystem(t)
+	bring(t, s, "heartbeatd")
+	before, _ := tree(t, s.Path("/etc"))
+	out, err := s.Try("", "sh", "-c", "mount --bind /usr /usr && mount -o remount,ro,bind /usr && /root/heartbeatd --install")
 	if err == nil || !strings.Contains(out, "read-only file system; nothing was changed. Make the file system writable") {
 		t.Errorf("%v %s", err, out)
 	}
-	if after, _ := tree(t, s.path("/etc")); !slices.Equal(before, after) {
+	if after, _ := tree(t, s.Path("/etc")); !slices.Equal(before, after) {
 		t.Errorf("/etc has changed:\n%q\n%q", before, after)
 	}
 }

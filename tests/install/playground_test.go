@@ -9,6 +9,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"example.org/classicha.git/tests/internal/machines"
 )
 
 const playgroundHelp = `
@@ -42,7 +44,7 @@ func TestPlayground(t *testing.T) {
 	f := newFresh(t, freshImage(t, packages...))
 	ctx, cancel := context.WithTimeout(t.Context(), duration)
 	defer cancel()
-	fmt.Printf(playgroundHelp, freshLayout, f.control(), eventList(), time.Now().Add(duration).Format("15:04 MST"), os.Getpid())
+	fmt.Printf(playgroundHelp, machines.SiteLayout, f.Control(), machines.EventList(), time.Now().Add(duration).Format("15:04 MST"), os.Getpid())
 	select {
 	case <-signals:
 	case <-ctx.Done():

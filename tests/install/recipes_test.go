@@ -3,12 +3,13 @@ package install
 import (
 	"net/netip"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
+	"example.org/classicha.git/internal/testkit"
+	"example.org/classicha.git/tests/internal/machines"
 	"example.org/classicha.git/tests/lab"
 )
 
@@ -34,7 +35,7 @@ func needRecipes(t *testing.T) {
 func newSite(t *testing.T, packages []string, mounts ...string) site {
 	t.Helper()
 	t.Parallel()
-	needRoot(t)
+	machines.RequireDebian(t)
 	dir, err := scratch()
 	if err != nil {
 		t.Fatal(err)
@@ -44,23 +45,16 @@ func newSite(t *testing.T, packages []string, mounts ...string) site {
 		t.Fatal(err)
 	}
 	specs := []lab.NodeSpec{{Name: "serv-a", Host: 11}, {Name: "serv-b", Host: 12}, {Name: "control", Host: 9}}
-	var systems []*system
+	var systems []*machines.System
 	for i, name := range []string{"serv-a", "serv-b"} {
-		s := &system{t, filepath.Join(dir, name)}
-		if i == 0 {
-			if err := makeBase(s.dir, packages...); err != nil {
-				t.Fatalf("no machines to manage: %v", err)
-			}
-			s.write("/usr/sbin/init", "", 0o755) // no init: it is no machine for invoke-rc.d
-			s.write("/etc/default/heartbeat", "HA_EMERGENCY=log\n", 0o644)
-			s.write("/etc/init.d/meter", meter, 0o755)
-			s.run("update-rc.d", "meter", "defaults")
-		} else if out, err := exec.Command("cp", "-a", "--reflink=auto", systems[0].dir, s.dir).CombinedOutput(); err != nil {
-			t.Fatalf("%v: %s", err, out)
-		}
-		s.write("/etc/hostname", name+"\n", 0o644)
+		s := machines.NewSystem(t, packages...)
+		s.Write("/usr/sbin/init", "", 0o755) // no init: it is no machine for invoke-rc.d
+		s.Write("/etc/default/heartbeat", "HA_EMERGENCY=log\n", 0o644)
+		s.Write("/etc/init.d/meter", meter, 0o755)
+		s.Run("update-rc.d", "meter", "defaults")
+		s.Write("/etc/hostname", name+"\n", 0o644)
 		systems = append(systems, s)
-		specs[i].Binds = map[string]string{s.dir: inside}
+		specs[i].Binds = map[string]string{s.Path("/"): inside}
 	}
 	segments := []lab.Segment{
 		{Prefix: netip.MustParsePrefix("192.0.2.0/24"), Hub: 254},
@@ -71,7 +65,7 @@ func newSite(t *testing.T, packages []string, mounts ...string) site {
 		t.Fatal(err)
 	}
 	t.Cleanup(l.Close)
-	s := site{l, machine{systems[0], l.Node("serv-a"), 0}, machine{systems[1], l.Node("serv-b"), 0}, l.Node("control"), home}
+	s := site{l, machine{systems[0], t, l.Node("serv-a"), 0}, machine{systems[1], t, l.Node("serv-b"), 0}, l.Node("control"), home}
 	for _, m := range s.both() {
 		m.boot()
 		for _, d := range mounts {
@@ -107,17 +101,17 @@ func (s site) serving() (names []string) {
 func (s site) isCluster(t *testing.T) {
 	t.Helper()
 	for _, m := range s.both() {
-		if err := lab.Wait(time.Minute, m.node.Name()+" says that all is well", func() bool { return strings.HasPrefix(m.try("hb_mon", "-s").Out, "OK") }); err != nil {
+		if err := testkit.Wait(time.Minute, m.node.Name()+" says that all is well", func() bool { return strings.HasPrefix(m.try("hb_mon", "-s").Out, "OK") }); err != nil {
 			t.Fatalf("%v\n%s", err, m.try("hb_mon", "-1", "-v").Out)
 		}
-		if links, _ := filepath.Glob(m.path("/etc/rc[2-5].d/S*meter")); len(links) > 0 {
+		if links, _ := filepath.Glob(m.Path("/etc/rc[2-5].d/S*meter")); len(links) > 0 {
 			t.Errorf("%s starts the service at boot, whoever runs it: %q", m.node.Name(), links)
 		}
-		if links, _ := filepath.Glob(m.path("/etc/rc[2-5].d/S*heartbeat")); len(links) != 4 {
+		if links, _ := filepath.Glob(m.Path("/etc/rc[2-5].d/S*heartbeat")); len(links) != 4 {
 			t.Errorf("%s does not start heartbeat at boot: %q", m.node.Name(), links)
 		}
 	}
-	if keys := s.a.read("/etc/ha.d/authkeys"); keys != s.b.read("/etc/ha.d/authkeys") {
+	if keys := s.a.Read("/etc/ha.d/authkeys"); keys != s.b.Read("/etc/ha.d/authkeys") {
 		t.Error("the secrets differ")
 	}
 	if who := s.serving(); len(who) != 1 {

@@ -4,44 +4,13 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
-)
 
-// serviceSystem is a clean system with services as the distribution ships and sets them up:
-// the packages that bring users, units or configuration are unpacked as they are on this machine,
-// and configured there.
-func serviceSystem(t *testing.T, dir string, services ...string) *system {
-	t.Helper()
-	s := &system{t, filepath.Join(dir, "root")}
-	base := []string{"systemd", "systemd-sysv", "e2fsprogs"}
-	if err := makeBase(s.dir, slices.Concat(base, services)...); err != nil {
-		t.Fatalf("no system with services: %v", err)
-	}
-	old, err := closure(base)
-	if err != nil {
-		t.Fatal(err)
-	}
-	makes := regexp.MustCompile(`adduser|addgroup|deb-systemd-helper|ucf|createcluster|configure_version`)
-	paragraphs := strings.Split(s.read("/var/lib/dpkg/status"), "\n\n")
-	for i, p := range paragraphs {
-		name, _, _ := strings.Cut(strings.TrimPrefix(p, "Package: "), "\n")
-		script, _ := os.ReadFile(s.path("/var/lib/dpkg/info/" + name + ".postinst"))
-		if !slices.Contains(old, name) && makes.Match(script) {
-			paragraphs[i] = strings.Replace(p, "\nStatus: install ok installed", "\nStatus: install ok unpacked", 1)
-		}
-	}
-	s.write("/var/lib/dpkg/status", strings.Join(paragraphs, "\n\n"), 0o644)
-	s.write("/usr/sbin/policy-rc.d", "#!/bin/sh\nexit 101\n", 0o755) // nothing starts before the machine does
-	for _, kind := range []string{"auth", "account", "password", "session"} {
-		s.write("/etc/pam.d/common-"+kind, kind+" required pam_permit.so\n", 0o644) // who makes a user needs them
-	}
-	s.run("dpkg", "--configure", "-a")
-	return s
-}
+	"example.org/classicha.git/tests/internal/machines"
+)
 
 // meter is a service of before systemd: systemd makes a unit of it that stays active when its
 // daemon has died.
@@ -66,17 +35,13 @@ esac
 // stop, and at power-off they do so in the order of haresources: line by line, each from its end.
 func TestServices(t *testing.T) {
 	needSystemd(t)
-	dir, err := scratch()
-	if err != nil {
-		t.Fatal(err)
-	}
-	s := serviceSystem(t, dir, "apache2", "nginx", "postgresql", "redis-server", "openvpn")
-	s.install(pack(t, "heartbeatd", "deb"))
+	s := machines.NewImage(t, "apache2", "nginx", "postgresql", "redis-server", "openvpn")
+	s.Install(pack(t, "heartbeatd", "deb"))
 	for file, text := range map[string]string{
 		"/etc/ha.d/ha.cf": "logfile /var/log/ha-log\nkeepalive 200ms\ndeadtime 2\ninitdead 3\nbcast eth0\nnode serv-a serv-b\nauto_failback on\n",
 		"/etc/ha.d/haresources": "serv-a 192.168.77.100/24/eth0 Filesystem::/dev/sda1::/run/data::ext4 apache2 postgresql@15-main postgresql@15-second redis-server openvpn::office\n" +
 			"serv-a nginx meter exports\n",
-		"/etc/ha.d/authkeys": articleAuthkeys, "/etc/default/heartbeat": "HA_EMERGENCY=log\n", "/etc/hostname": "serv-a\n", "/etc/machine-id": "",
+		"/etc/ha.d/authkeys": articleAuthkeys, "/etc/default/heartbeat": "HA_EMERGENCY=log\n",
 		"/etc/nginx/sites-available/default": "server { listen 8080; root /var/www/html; }\n",
 		"/etc/openvpn/office.conf": "dev null\nproto udp\nport 11194\nsecret static.key\ncipher AES-256-CBC\n" +
 			"ignore-unknown-option allow-deprecated-insecure-static-crypto\nallow-deprecated-insecure-static-crypto\n",
@@ -94,24 +59,24 @@ func TestServices(t *testing.T) {
 		"/etc/systemd/system/service.d/order.conf":               "[Service]\nExecStopPost=-+/bin/sh -c 'echo %n >>/var/log/stops'\n",
 		"/etc/systemd/system/openvpn@office.service.d/slow.conf": "[Service]\nExecStop=/bin/sleep 5\n",
 	} {
-		s.write(file, text, 0o600)
+		s.Write(file, text, 0o600)
 	}
-	s.write("/etc/init.d/meter", meter, 0o755)
+	s.Write("/etc/init.d/meter", meter, 0o755)
 	for _, unit := range []string{"apache2", "nginx", "postgresql", "redis-server", "openvpn", "heartbeat"} {
-		s.run("systemctl", "disable", unit) // Heartbeat must not start the groups before their disk and databases exist.
+		s.Run("systemctl", "disable", unit) // Heartbeat must not start the groups before their disk and databases exist.
 	}
-	version := s.run("sh", "-c", "ls /usr/lib/postgresql")
-	s.write("/etc/ha.d/haresources", strings.ReplaceAll(s.read("/etc/ha.d/haresources"), "@15-", "@"+version+"-"), 0o644)
+	version := s.Run("sh", "-c", "ls /usr/lib/postgresql")
+	s.Write("/etc/ha.d/haresources", strings.ReplaceAll(s.Read("/etc/ha.d/haresources"), "@15-", "@"+version+"-"), 0o644)
 	main, second := "postgresql@"+version+"-main", "postgresql@"+version+"-second"
-	b := s.boot(plugDisk(t, dir))
+	b := bootAlone(t, s)
 	units := []string{"apache2", main, second, "redis-server", "openvpn@office", "nginx", "meter", "exports"}
 	all := func(state string) { // each of them is in it
 		t.Helper()
-		b.await(fmt.Sprintf("%d %s", len(units), state), append([]string{"sh", "-c", `systemctl is-active "$@" | sort | uniq -c`, "sh"}, units...)...)
+		b.Await(t, fmt.Sprintf("%d %s", len(units), state), append([]string{"sh", "-c", `systemctl is-active "$@" | sort | uniq -c`, "sh"}, units...)...)
 	}
 
-	b.awaitBoot()
-	b.must("sh", "-ec", `
+	b.AwaitBoot(t)
+	b.Must(t, "sh", "-ec", `
 openvpn --genkey secret /etc/openvpn/static.key
 [ -e /etc/postgresql/$1/main ] || pg_createcluster $1 main
 pg_createcluster $1 second
@@ -127,76 +92,76 @@ systemctl enable heartbeat`, "sh", version)
 		t.Helper()
 		want := append(more, main+" keeps data in /var/lib/postgresql/", second+" keeps data in /var/lib/postgresql/",
 			"redis-server on serv-a loses acknowledged writes")
-		out, _ := b.try("hb_check")
+		out, _ := b.Try("hb_check")
 		found := regexp.MustCompile(`(?m)^(WARN|FAIL) +(haresources:|boot).*`).FindAllString(out, -1)
 		if len(found) != len(want) || slices.ContainsFunc(want, func(w string) bool { return !strings.Contains(strings.Join(found, "\n"), w) }) {
 			t.Errorf("hb_check should report exactly %q:\n%s", want, out)
 		}
 	}
 	checkFinds()
-	b.must("sh", "-c", "systemctl disable heartbeat && echo old >/run/data/dump.rdb && systemctl start heartbeat")
+	b.Must(t, "sh", "-c", "systemctl disable heartbeat && echo old >/run/data/dump.rdb && systemctl start heartbeat")
 	all("active")
 	checkFinds("heartbeat does not start at boot", "the mount on /run/data hides files")
-	b.must("systemctl", "enable", "heartbeat")
-	b.must("redis-cli", "set", "key", "value")
-	if out := b.must("redis-cli", "save"); out != "OK" || !strings.Contains(b.must("ls", "/run/data/redis"), "dump.rdb") {
+	b.Must(t, "systemctl", "enable", "heartbeat")
+	b.Must(t, "redis-cli", "set", "key", "value")
+	if out := b.Must(t, "redis-cli", "save"); out != "OK" || !strings.Contains(b.Must(t, "ls", "/run/data/redis"), "dump.rdb") {
 		t.Errorf("redis cannot save on the file system of its group: %s", out)
 	}
 
 	const manager = "/usr/share/heartbeat/ResourceManager"
 	status := func(word string, want bool) {
 		t.Helper()
-		if out, err := b.try(manager, "status", word); (err == nil) != want {
+		if out, err := b.Try(manager, "status", word); (err == nil) != want {
 			t.Errorf("status of %s: %v %s, want running %v", word, err, out, want)
 		}
 	}
 	for _, word := range []string{"apache2", main, second, "redis-server", "redis", "openvpn::office", "nginx", "meter", "exports"} {
 		status(word, true)
 	}
-	b.must("systemctl", "kill", "-s", "KILL", second)
-	b.await("failed", "systemctl", "is-active", second)
+	b.Must(t, "systemctl", "kill", "-s", "KILL", second)
+	b.Await(t, "failed", "systemctl", "is-active", second)
 	status(second, false)
 	status(main, true)
-	b.must(manager, "takegroup", "192.168.77.100/24/eth0")
+	b.Must(t, manager, "takegroup", "192.168.77.100/24/eth0")
 	all("active")
-	b.must("sh", "-c", "kill -KILL $(cat /run/meter.pid)")
-	b.await("exited", "systemctl", "show", "-p", "SubState", "meter")
+	b.Must(t, "sh", "-c", "kill -KILL $(cat /run/meter.pid)")
+	b.Await(t, "exited", "systemctl", "show", "-p", "SubState", "meter")
 	status("meter", false)
-	b.must(manager, "takegroup", "nginx")
+	b.Must(t, manager, "takegroup", "nginx")
 	status("meter", true)
 
-	b.must("systemctl", "stop", "heartbeat")
+	b.Must(t, "systemctl", "stop", "heartbeat")
 	all("inactive")
-	if out, _ := b.try("sh", "-c", "ls -d /run/systemd/system/*.d"); strings.Contains(out, "apache2") || strings.Contains(out, "openvpn") {
+	if out, _ := b.Try("sh", "-c", "ls -d /run/systemd/system/*.d"); strings.Contains(out, "apache2") || strings.Contains(out, "openvpn") {
 		t.Errorf("systemd still waits with the units: %s", out)
 	}
-	b.must("systemctl", "mask", "nginx")
-	if out, err := b.try(manager, "takegroup", "nginx"); err == nil || !strings.Contains(s.read("/var/log/ha-log")+out, "nginx.service is masked") {
+	b.Must(t, "systemctl", "mask", "nginx")
+	if out, err := b.Try(manager, "takegroup", "nginx"); err == nil || !strings.Contains(readLog(t, b, "ha-log")+out, "nginx.service is masked") {
 		t.Errorf("a masked service was started: %v %s", err, out)
 	}
-	b.must("systemctl", "unmask", "nginx")
+	b.Must(t, "systemctl", "unmask", "nginx")
 
 	// A stop that comes while services are being started waits for them, so they must not wait for it.
-	b.must("sh", "-c", `mkdir -p $1 && printf '[Service]\nExecStartPre=/bin/sleep 3\n' >$1/slow.conf && systemctl daemon-reload`,
+	b.Must(t, "sh", "-c", `mkdir -p $1 && printf '[Service]\nExecStartPre=/bin/sleep 3\n' >$1/slow.conf && systemctl daemon-reload`,
 		"sh", "/etc/systemd/system/apache2.service.d")
-	b.must("systemctl", "start", "heartbeat")
-	b.await("activating", "systemctl", "is-active", "apache2")
-	b.must("systemctl", "stop", "heartbeat")
+	b.Must(t, "systemctl", "start", "heartbeat")
+	b.Await(t, "activating", "systemctl", "is-active", "apache2")
+	b.Must(t, "systemctl", "stop", "heartbeat")
 	all("inactive")
 
-	b.must("systemctl", "start", "heartbeat")
+	b.Must(t, "systemctl", "start", "heartbeat")
 	all("active")
-	b.must("systemctl", "start", "storage")
-	b.must("rm", "/var/log/stops")
-	b.powerOff()
+	b.Must(t, "systemctl", "start", "storage")
+	b.Must(t, "rm", "/var/log/stops")
+	shutDown(t, b)
 	var stops []string
-	for unit := range strings.FieldsSeq(s.read("/var/log/stops")) {
+	for unit := range strings.FieldsSeq(readLog(t, b, "stops")) {
 		if unit = strings.TrimSuffix(unit, ".service"); unit == "heartbeat" || unit == "storage" || slices.Contains(units, unit) {
 			stops = append(stops, unit)
 		}
 	}
 	if want := []string{"openvpn@office", "redis-server", second, main, "apache2", "exports", "meter", "nginx", "heartbeat", "storage"}; !slices.Equal(stops, want) {
-		t.Errorf("at power-off the services ended in the order %q, want %q\n%s", stops, want, s.read("/var/log/ha-log"))
+		t.Errorf("at power-off the services ended in the order %q, want %q\n%s", stops, want, readLog(t, b, "ha-log"))
 	}
 }
 
@@ -204,45 +169,40 @@ systemctl enable heartbeat`, "sh", version)
 // service and of real OCF agents are noticed and repaired. A start that leaves nothing running has failed.
 func TestMonitoredServices(t *testing.T) {
 	needSystemd(t)
-	dir, err := scratch()
-	if err != nil {
-		t.Fatal(err)
-	}
-	s := serviceSystem(t, dir, "postgresql", "apache2", "curl")
+	s := machines.NewImage(t, "postgresql", "apache2", "curl")
 	// Only the agents themselves: their package depends on much that they do not need here.
-	if out, err := exec.Command("cp", "-a", "/usr/lib/ocf", s.path("/usr/lib")).CombinedOutput(); err != nil {
+	if out, err := exec.Command("cp", "-a", "/usr/lib/ocf", s.Path("/usr/lib")).CombinedOutput(); err != nil {
 		t.Fatalf("cannot copy the agents of resource-agents: %v: %s", err, out)
 	}
-	s.install(pack(t, "heartbeatd", "deb"))
+	s.Install(pack(t, "heartbeatd", "deb"))
 	for file, text := range map[string]string{
 		"/etc/ha.d/ha.cf": "logfile /var/log/ha-log\nkeepalive 200ms\ndeadtime 2\ninitdead 3\nbcast eth0\nnode serv-a serv-b\nauto_failback on\n",
 		"/etc/ha.d/haresources": "serv-a postgresql\nserv-a shop.target\n" +
 			"serv-a OCF::anything::app::binfile=/bin/sleep::cmdline_options=4711::pidfile=/run/app.pid::workdir=/\n" +
 			"serv-a OCF::apache::web::configfile=/etc/apache2/apache2.conf::statusurl=http://127.0.0.1/::testregex=welcome\n",
 		"/etc/ha.d/haext.cf": "monitor all interval=1s fall=1 grace=20s restarts=9\n",
-		"/etc/ha.d/authkeys": articleAuthkeys, "/etc/default/heartbeat": "HA_EMERGENCY=log\n", "/etc/hostname": "serv-a\n", "/etc/machine-id": "",
+		"/etc/ha.d/authkeys": articleAuthkeys, "/etc/default/heartbeat": "HA_EMERGENCY=log\n",
 		"/etc/systemd/system/shop.target":     "[Unit]\nWants=cart.service\n",
 		"/etc/systemd/system/cart.service":    "[Unit]\nPartOf=shop.target\n[Service]\nExecStart=/bin/sleep infinity\n",
 		"/etc/systemd/system/skipped.service": "[Unit]\nConditionPathExists=/nothing\n[Service]\nExecStart=/bin/sleep infinity\n",
 	} {
-		s.write(file, text, 0o600)
+		s.Write(file, text, 0o600)
 	}
-	s.write("/var/www/html/index.html", "welcome\n", 0o644)
-	s.run("ln", "-sf", "which.debianutils", "/usr/bin/which") // the apache agent needs it, and this system has no alternatives
-	s.run("systemctl", "disable", "postgresql", "apache2", "heartbeat")
-	version := s.run("sh", "-c", "ls /usr/lib/postgresql")
-	b := s.boot(plugDisk(t, dir))
-	b.awaitBoot()
-	b.must("sh", "-ec", "[ -e /etc/postgresql/$1/main ] || pg_createcluster $1 main; systemctl daemon-reload", "sh", version)
-	b.must("systemctl", "start", "heartbeat")
+	s.Write("/var/www/html/index.html", "welcome\n", 0o644)
+	s.Run("systemctl", "disable", "postgresql", "apache2", "heartbeat")
+	version := s.Run("sh", "-c", "ls /usr/lib/postgresql")
+	b := bootAlone(t, s)
+	b.AwaitBoot(t)
+	b.Must(t, "sh", "-ec", "[ -e /etc/postgresql/$1/main ] || pg_createcluster $1 main; systemctl daemon-reload", "sh", version)
+	b.Must(t, "systemctl", "start", "heartbeat")
 	defer func() {
 		if t.Failed() {
-			t.Logf("ha-log:\n%s", s.read("/var/log/ha-log"))
+			t.Logf("ha-log:\n%s", readLog(t, b, "ha-log"))
 		}
 	}()
 	allGood := func() {
 		t.Helper()
-		b.await("[4]", "sh", "-c", `echo "[$(hb_mon -j | grep -o '"state": *"good"' | wc -l)]"`)
+		b.Await(t, "[4]", "sh", "-c", `echo "[$(hb_mon -j | grep -o '"state": *"good"' | wc -l)]"`)
 	}
 	allGood()
 
@@ -253,18 +213,18 @@ func TestMonitoredServices(t *testing.T) {
 		{"echo broken >/var/www/html/index.html; chmod 0 /var/www/html", "Failed to access httpd status page",
 			"echo welcome >/var/www/html/index.html; chmod 755 /var/www/html", "curl -s http://127.0.0.1/", "welcome"},
 	} {
-		b.must("sh", "-c", c.fault)
-		b.await(c.logged, "grep", "has failed: ", "/var/log/ha-log")
-		b.must("sh", "-c", c.repair)
-		b.await(c.prints, "sh", "-c", c.works)
+		b.Must(t, "sh", "-c", c.fault)
+		b.Await(t, c.logged, "grep", "has failed: ", "/var/log/ha-log")
+		b.Must(t, "sh", "-c", c.repair)
+		b.Await(t, c.prints, "sh", "-c", c.works)
 		allGood()
 	}
 
-	b.must("systemctl", "stop", "heartbeat")
-	b.must("sh", "-c", "echo 'no such setting' >>/etc/postgresql/$1/main/postgresql.conf", "sh", version)
-	s.write("/etc/ha.d/haresources", "serv-a postgresql\nserv-a skipped\n", 0o644)
+	b.Must(t, "systemctl", "stop", "heartbeat")
+	b.Must(t, "sh", "-c", "echo 'no such setting' >>/etc/postgresql/$1/main/postgresql.conf", "sh", version)
+	noError(t, os.WriteFile(b.Path("/etc/ha.d/haresources"), []byte("serv-a postgresql\nserv-a skipped\n"), 0o644))
 	for group, want := range map[string]string{"postgresql": "-main.service is not running after the start", "skipped": "skipped.service is not running after its start"} {
-		if out, err := b.try("/usr/share/heartbeat/ResourceManager", "takegroup", group); err == nil || !strings.Contains(s.read("/var/log/ha-log")+out, want) {
+		if out, err := b.Try("/usr/share/heartbeat/ResourceManager", "takegroup", group); err == nil || !strings.Contains(readLog(t, b, "ha-log")+out, want) {
 			t.Errorf("the start of %s: %v %s, want a failure with %q", group, err, out, want)
 		}
 	}

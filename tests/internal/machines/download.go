@@ -1,4 +1,4 @@
-package install
+package machines
 
 import (
 	"os"
@@ -6,12 +6,6 @@ import (
 	"path/filepath"
 	"slices"
 )
-
-// notForTheHost are packages that only the machines get. On the host, a container engine would replace the
-// administrator's own, and would start at the next boot.
-var notForTheHost = []string{"podman", "podman-compose", "aardvark-dns", "docker.io", "docker-compose", "busybox-static"}
-
-func isNotForTheHost(name string) bool { return slices.Contains(notForTheHost, name) }
 
 // podmanScript fits Podman to a host that may not let its guests raise resource limits or use cgroup controllers.
 // crun 1.8 always raises RLIMIT_MEMLOCK, so runc takes its place.
@@ -23,8 +17,8 @@ pids_limit = 0
 runtime = "runc"
 END`
 
-// download installs packages of the distribution, and what they depend on, without installing them on the host.
-func (s *system) download(names ...string) {
+// download installs packages and their dependencies in the system. It uses the host's apt sources and package lists.
+func (s *System) download(names []string) {
 	s.t.Helper()
 	if len(names) == 0 {
 		return
@@ -32,20 +26,21 @@ func (s *system) download(names ...string) {
 	if slices.Contains(names, "podman") {
 		names = append(names, "runc")
 	}
-	dir := s.path("/root/downloads")
+	dir := s.Path("/root/downloads")
 	if err := os.MkdirAll(filepath.Join(dir, "partial"), 0o755); err != nil {
 		s.t.Fatal(err)
 	}
 	args := []string{
 		"install", "--download-only", "--no-install-recommends", "--yes", "--quiet", "-o", "Debug::NoLocking=1",
-		"-o", "Dir::State::status=" + s.path("/var/lib/dpkg/status"), "-o", "Dir::State::extended_states=" + dir + "/states",
+		"-o", "Dir::State::status=" + s.Path("/var/lib/dpkg/status"), "-o", "Dir::State::extended_states=" + dir + "/states",
 		"-o", "Dir::Cache=" + dir, "-o", "Dir::Cache::archives=" + dir,
 	}
 	if out, err := exec.CommandContext(s.t.Context(), "apt-get", append(args, names...)...).CombinedOutput(); err != nil {
 		s.t.Fatalf("cannot download %v: %v\n%s", names, err, out)
 	}
-	s.run("sh", "-ec", `dpkg --unpack --force-unsafe-io --force-depends /root/downloads/*.deb; dpkg --configure -a; rm -r /root/downloads`)
-	if s.has("/usr/bin/podman") {
-		s.run("sh", "-ec", podmanScript)
+	s.Run("sh", "-ec", `apt-get install -qq --no-install-recommends -o DPkg::Options::=--force-unsafe-io $(find /root/downloads -name '*.deb')
+		rm -r /root/downloads`)
+	if s.Has("/usr/bin/podman") {
+		s.Run("sh", "-ec", podmanScript)
 	}
 }

@@ -1,0 +1,78 @@
+package machines
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+)
+
+// Port returns the name of the interface in the lab's Network at the other end of a cable.
+func (m *Machine) Port(segment Segment) string { return fmt.Sprintf("port%d-%d", m.number, segment) }
+
+// Address returns the machine's address on a segment.
+func (m *Machine) Address(segment Segment) string { return m.spec.Addresses[segment] }
+
+// segments returns the segments to which the machine has a cable.
+func (m *Machine) segments() []Segment { return slices.Sorted(maps.Keys(m.spec.Addresses)) }
+
+// proberAddress returns the test's address on the machine's probe cable.
+func (m *Machine) proberAddress() string {
+	address := m.Address(ProbeNet)
+	return address[:strings.LastIndex(address, ".")] + ".254"
+}
+
+// addInterface creates and configures an interface of a running machine. The caller holds m.power.
+func (m *Machine) addInterface(segment Segment) error {
+	port, pid := m.Port(segment), m.pid.Load()
+	script := fmt.Sprintf("ip link add %s type veth peer name eth%d address 02:00:00:00:0%[2]d:0%d netns %d\n", port, segment, m.number, pid)
+	if !m.pulled[segment] {
+		script += "ip link set " + port + " up\n"
+	}
+	if segment == ProbeNet {
+		// With this route, a socket that is bound to the port reaches the virtual IP only on this machine.
+		script += fmt.Sprintf("ip addr add %s/24 dev %s; ip route add %s via %s metric %d\n", m.proberAddress(), port, m.lab.clients, m.Address(segment), m.number)
+	} else {
+		script += fmt.Sprintf("ip link set %s master br%d\n", port, segment)
+	}
+	inside := fmt.Sprintf("ip addr add %s/24 brd + dev eth%d; ip link set eth%[2]d up", m.Address(segment), segment)
+	if segment == ClientNet && m.spec.Gateway != "" {
+		inside += "; ip route add default via " + m.spec.Gateway
+	}
+	return m.lab.Shell(script + fmt.Sprintf("nsenter -t %d -n sh -ec '%s'", pid, inside))
+}
+
+// RecreateInterface does what reloading a driver or restarting a network manager does.
+func (m *Machine) RecreateInterface(segment Segment) error {
+	m.power.Lock()
+	defer m.power.Unlock()
+	if !m.On() {
+		return nil
+	}
+	if err := m.lab.Shell("ip link del " + m.Port(segment)); err != nil {
+		return err
+	}
+	return m.addInterface(segment)
+}
+
+// PullCable pulls a cable or plugs it in. A pulled cable stays so when the machine reboots.
+func (m *Machine) PullCable(segment Segment, pulled bool) error {
+	m.power.Lock()
+	defer m.power.Unlock()
+	m.pulled[segment] = pulled
+	switch {
+	case !m.On():
+		return nil
+	case pulled:
+		return m.lab.Shell("ip link set " + m.Port(segment) + " down")
+	}
+	return m.lab.Shell("ip link set " + m.Port(segment) + " up")
+}
+
+func (m *Machine) removeCables() error {
+	var ports string
+	for _, segment := range m.segments() {
+		ports += " " + m.Port(segment)
+	}
+	return m.lab.Shell("for p in" + ports + "; do ip link set $p down; done; for p in" + ports + "; do ip link del $p; done")
+}

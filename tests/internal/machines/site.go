@@ -1,0 +1,158 @@
+package machines
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"testing"
+	"time"
+
+	"example.org/classicha.git/tests/drbd/rig"
+)
+
+// SiteLayout describes the machines of a Site.
+const SiteLayout = `          eth0 (clients)  eth1 (replication)  eth2 (BMCs)    its BMC
+serv-a    192.0.2.11      198.51.100.11       203.0.113.21   203.0.113.11
+serv-b    192.0.2.12      198.51.100.12       203.0.113.22   203.0.113.12
+client    192.0.2.100                         203.0.113.100
+gateway   192.0.2.1
+
+Each node has an empty disk, /dev/sdb. The BMCs speak IPMI 1.5, and IPMI 2.0 with cipher suite 3 (lanplus=1,cipher=3;
+without cipher=3 each request takes over a minute). Their user is admin and the password is bmc-secret.
+The client is also the administrator's workstation: it can log in to both nodes as root with ssh.
+The nodes can resolve each other's names, but have no ssh keys for each other.`
+
+const siteGateway = "192.0.2.1"
+
+// Site is what a new user has: two nodes with newly installed packages, their BMCs, a gateway and a client.
+// A power cut loses the page cache of /var and of the mirror, and a random part of the write cache of
+// /dev/sdb. The other directories are on the host's file system and lose nothing.
+type Site struct {
+	*Lab
+	t       testing.TB
+	control string
+}
+
+// SiteOptions are the options of NewSite.
+type SiteOptions struct {
+	DiskSize int64 // of /dev/sdb in bytes; the default is 512 MiB
+}
+
+// NewSite boots the machines of SiteLayout from an image of NewServerImage, and removes them at the end of the test.
+func NewSite(t testing.TB, image *System, options SiteOptions) *Site {
+	t.Helper()
+	l, err := NewLab(siteGateway)
+	must(t, err)
+	t.Cleanup(func() { must(t, l.Close()) })
+	s := &Site{Lab: l, t: t}
+	specs := []Spec{
+		{Name: "serv-a", Addresses: map[Segment]string{ClientNet: "192.0.2.11", ReplicationNet: "198.51.100.11", ManagementNet: "203.0.113.21"}},
+		{Name: "serv-b", Addresses: map[Segment]string{ClientNet: "192.0.2.12", ReplicationNet: "198.51.100.12", ManagementNet: "203.0.113.22"}},
+		// The client shares the image, but runs none of its services.
+		{Name: "client", Addresses: map[Segment]string{ClientNet: "192.0.2.100", ManagementNet: "203.0.113.100"}, Target: "basic.target"},
+	}
+	s.install(image, specs)
+	s.control = ServeControl(t, s.dir, s.Event, s.state)
+	for _, m := range s.Nodes() {
+		m.disks["sdb"], err = rig.NewCrashDisk("sdb", cmp.Or(options.DiskSize, 512<<20), uint64(m.number))
+		must(t, err)
+		must(t, m.ConnectBMC(true))
+		StartBMC(t, s.control, m.Name(), m.bmcAddress(), func(cmd *exec.Cmd) error { return s.Inside(cmd.Start) })
+	}
+	for _, m := range s.machines {
+		must(t, m.PowerOn())
+	}
+	for _, m := range s.machines {
+		m.AwaitBoot(t)
+	}
+	return s
+}
+
+// install adds the machines, with each other's names and the ssh keys.
+func (s *Site) install(image *System, specs []Spec) {
+	s.t.Helper()
+	for _, spec := range specs {
+		spec.Image, spec.Gateway, spec.VarSize, spec.Volatile = image, siteGateway, 1<<30, true
+		for _, other := range specs {
+			if other.Name != spec.Name { // As on Debian, a machine's own name is 127.0.1.1.
+				spec.Hosts = append(spec.Hosts, other.Addresses[ClientNet]+" "+other.Name)
+			}
+		}
+		_, err := s.Add(spec)
+		must(s.t, err)
+	}
+	must(s.t, RunOnHost("sh", "-ec", keysScript, "sh", s.dir))
+}
+
+// keysScript gives each node a host key, and lets the client log in to it.
+const keysScript = `cd "$1"; client=client/root/root/.ssh
+mkdir -m 700 $client; ssh-keygen -q -t ed25519 -N '' -C admin@client -f $client/id_ed25519
+for node in serv-a serv-b; do
+	key=$node/root/etc/ssh/ssh_host_ed25519_key
+	ssh-keygen -q -t ed25519 -N '' -C root@$node -f $key
+	echo "$node $(cat $key.pub)" >>$client/known_hosts
+	mkdir -m 700 $node/root/root/.ssh; cp $client/id_ed25519.pub $node/root/root/.ssh/authorized_keys
+done`
+
+// Nodes returns serv-a and serv-b.
+func (s *Site) Nodes() []*Machine { return slices.Clone(s.machines[:2]) }
+
+// Control returns the path of the program that operates the machines from a shell of the host.
+func (s *Site) Control() string { return s.control }
+
+func (s *Site) state(name string) string {
+	m := s.Machine(name)
+	if m == nil {
+		return "0"
+	}
+	m.power.Lock()
+	defer m.power.Unlock()
+	return fmt.Sprint(m.pid.Load(), " ", m.group)
+}
+
+// Run runs a command in the environment of a root login, and returns its output and exit code.
+// The code is -1 after a timeout.
+func (s *Site) Run(timeout time.Duration, name string, args ...string) (string, int) {
+	ctx, cancel := context.WithTimeout(context.Background(), timeout)
+	defer cancel()
+	cmd := exec.CommandContext(ctx, s.control, append([]string{name}, args...)...)
+	cmd.WaitDelay = time.Second // Only nsenter is killed at the timeout, and its child holds the pipe.
+	out, err := cmd.CombinedOutput()
+	if code := cmd.ProcessState.ExitCode(); code >= 0 {
+		return string(out), code
+	}
+	return fmt.Sprintf("%s\n%v", out, errors.Join(err, ctx.Err())), -1
+}
+
+// AddWebServer serves HTTP on port 80 of a new address on ClientNet until the end of the test.
+func (s *Site) AddWebServer(address string, handler http.Handler) {
+	s.t.Helper()
+	must(s.t, s.Shell("ip addr add "+address+"/24 dev br0"))
+	var listener net.Listener
+	must(s.t, s.Inside(func() (err error) {
+		listener, err = new(net.ListenConfig).Listen(s.t.Context(), "tcp4", address+":80")
+		return err
+	}))
+	serveHTTP(s.t, listener, handler)
+}
+
+// Report prints the end of the nodes' journals if the test has failed. If HB_LOGS names a directory,
+// Report saves the whole journals there as PREFIX.NODE.
+func (s *Site) Report(prefix string) {
+	for _, m := range s.Nodes() {
+		if s.t.Failed() {
+			s.t.Logf("the journal of %s:\n%s", m.Name(), m.Journal("--lines=120"))
+		}
+		if logs := os.Getenv("HB_LOGS"); logs != "" {
+			must(s.t, os.MkdirAll(logs, 0o755))
+			must(s.t, os.WriteFile(filepath.Join(logs, prefix+"."+m.Name()), []byte(m.Journal()), 0o644))
+		}
+	}
+}
