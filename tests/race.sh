@@ -14,10 +14,9 @@ $gotest -race -p 3 -timeout 15m ./heartbeatd/daemon/... ./drbdd/daemon/... ./drb
 	./heartbeatd/media/... ./heartbeatd/clientapi/...
 
 # A daemon goes on after a race, and no test reads its standard error. So each process writes its reports to a file.
-"$tmp/heartbeatd" --install DESTDIR="$tmp/root" >/dev/null
 mkdir -m 1777 "$tmp/reports"
 status=0
-CGO_ENABLED=0 GORACE="log_path=$tmp/reports/race atexit_sleep_ms=0" HB_INSTALLED=$tmp/root DRBD_RIG_DRBDD=$tmp/drbdd \
+CGO_ENABLED=0 GORACE="log_path=$tmp/reports/race atexit_sleep_ms=0" HA_TEST_PROGRAMS=$tmp \
 	$gotest -timeout 10m -v -run '^(TestTruePicture|TestArticle)$' ./tests/e2e ./tests/drbd/e2e || status=1
 for report in "$tmp"/reports/*; do
 	[ -e "$report" ] || continue

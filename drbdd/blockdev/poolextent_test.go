@@ -2,10 +2,11 @@ package blockdev
 
 import (
 	"testing"
-	"time"
 	"unsafe"
 
 	"golang.org/x/sys/unix"
+
+	"example.org/classicha.git/internal/testkit"
 )
 
 // present counts the pages of a pool that have memory.
@@ -49,17 +50,11 @@ func TestPoolGrowsAndShrinks(t *testing.T) {
 	}
 	idle := func() {
 		t.Helper()
-		for deadline := time.Now().Add(10 * time.Second); ; time.Sleep(time.Millisecond) {
+		testkit.Eventually(t, "the extent is idle", func() bool {
 			p.mu.Lock()
-			busy := p.extent.busy
-			p.mu.Unlock()
-			if !busy {
-				return
-			}
-			if time.Now().After(deadline) {
-				t.Fatal("the pool grows for ever")
-			}
-		}
+			defer p.mu.Unlock()
+			return !p.extent.busy
+		})
 	}
 	idle()
 	p.shrink() // all of it was needed since the last look

@@ -21,6 +21,7 @@ import (
 	"example.org/classicha.git/drbdd/wire"
 	"example.org/classicha.git/internal/emergency"
 	"example.org/classicha.git/internal/hlog"
+	"example.org/classicha.git/internal/testkit"
 )
 
 // testServer is a daemon with exports for devices, which needs no rights.
@@ -207,10 +208,8 @@ func mirrored(t *testing.T, net map[string]string) (v *volume, disks [2]string) 
 	}
 	wait := func(what string, ok func(w replica.VolumeView) bool) {
 		t.Helper()
-		for at := time.Now(); !ok(s[0].resource("r0").describe().View.Volumes[0]); time.Sleep(20 * time.Millisecond) {
-			if time.Since(at) > 30*time.Second {
-				t.Fatalf("not in time: %s: %+v", what, s[0].resource("r0").describe().View.Volumes[0])
-			}
+		if !testkit.Poll(testkit.Timeout, func() bool { return ok(s[0].resource("r0").describe().View.Volumes[0]) }) {
+			t.Fatalf("not in time: %s: %+v", what, s[0].resource("r0").describe().View.Volumes[0])
 		}
 	}
 	wait("a connection", func(w replica.VolumeView) bool { return w.Conn == wire.Connected })
@@ -240,10 +239,8 @@ func TestWritesReachBothDisks(t *testing.T) {
 			}
 			writers.Wait()
 			for _, path := range disks {
-				for end := time.Now().Add(20 * time.Second); !holds(t, path, want); time.Sleep(20 * time.Millisecond) {
-					if time.Now().After(end) {
-						t.Fatalf("%s lacks writes that were answered", path)
-					}
+				if !testkit.Poll(testkit.Timeout, func() bool { return holds(t, path, want) }) {
+					t.Fatalf("%s lacks writes that were answered", path)
 				}
 			}
 		})

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/drbdd/wire"
+	"example.org/classicha.git/internal/testkit"
 )
 
 const (
@@ -169,16 +170,16 @@ func TestRedial(t *testing.T) {
 func raw(t *testing.T, from string, to netip.AddrPort) net.Conn {
 	t.Helper()
 	d := net.Dialer{LocalAddr: &net.TCPAddr{IP: net.ParseIP(from)}}
-	for end := time.Now().Add(5 * time.Second); ; time.Sleep(5 * time.Millisecond) {
-		nc, err := d.Dial("tcp", to.String())
-		if err == nil {
-			t.Cleanup(func() { nc.Close() })
-			return nc
-		}
-		if time.Now().After(end) {
-			t.Fatal(err)
-		}
+	var nc net.Conn
+	var err error
+	if !testkit.Poll(testkit.Timeout, func() bool {
+		nc, err = d.Dial("tcp", to.String())
+		return err == nil
+	}) {
+		t.Fatal(err)
 	}
+	t.Cleanup(func() { _ = nc.Close() })
+	return nc
 }
 
 // ended waits until the other side closes a connection.

@@ -4,11 +4,11 @@ import (
 	"bytes"
 	"net"
 	"testing"
-	"time"
 
 	"golang.org/x/sys/unix"
 
 	"example.org/classicha.git/drbdd/wire"
+	"example.org/classicha.git/internal/testkit"
 )
 
 var newest = wire.Dialect{Version: 101}
@@ -39,13 +39,12 @@ func awaitLowWater(t *testing.T, s *Session, want int) {
 		want = 1
 	}
 	got := 0
-	for end := time.Now().Add(20 * time.Second); time.Now().Before(end); time.Sleep(time.Millisecond) {
+	if !testkit.Poll(testkit.Timeout, func() bool {
 		s.in[0].conn.fd(func(fd int) { got, _ = unix.GetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_RCVLOWAT) })
-		if got == want {
-			return
-		}
+		return got == want
+	}) {
+		t.Fatalf("SO_RCVLOWAT is %d, want %d", got, want)
 	}
-	t.Fatalf("SO_RCVLOWAT is %d, want %d", got, want)
 }
 
 // The last byte of a large packet wakes the receiver, and so does a short packet after it.

@@ -10,6 +10,7 @@ import (
 
 	"example.org/classicha.git/drbdd/blockdev"
 	"example.org/classicha.git/drbdd/wire"
+	"example.org/classicha.git/internal/testkit"
 )
 
 func block(n int, seed byte) []byte {
@@ -88,10 +89,8 @@ func talk(t *testing.T, from *Session, to *node, all []got) {
 			}
 		}
 	}
-	for end := time.Now().Add(5 * time.Second); released.Load() != int32(len(all)); time.Sleep(time.Millisecond) {
-		if time.Now().After(end) {
-			t.Fatalf("%d of %d payloads released", released.Load(), len(all))
-		}
+	if !testkit.Poll(testkit.Timeout, func() bool { return released.Load() == int32(len(all)) }) {
+		t.Fatalf("%d of %d payloads released", released.Load(), len(all))
 	}
 	for _, s := range []wire.Socket{wire.DataSocket, wire.MetaSocket} {
 		if n := from.QueuedBytes(s); n != 0 {

@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"example.org/classicha.git/internal/testkit"
 )
 
 func TestActivity(t *testing.T) {
@@ -104,15 +106,6 @@ func inSystemCalls() uint64 {
 	return s[0].Value.Uint64()
 }
 
-func eventually(t *testing.T, what string, f func() bool) {
-	t.Helper()
-	for end := time.Now().Add(time.Minute); !f(); time.Sleep(time.Millisecond) {
-		if time.Now().After(end) {
-			t.Fatalf("waited in vain until %s", what)
-		}
-	}
-}
-
 // A busy thread hides its waits from the runtime. When completions cease, it goes back to an ordinary system call.
 func TestOnlyBusyThreadsWaitRaw(t *testing.T) {
 	if !inChild(t) {
@@ -126,7 +119,7 @@ func TestOnlyBusyThreadsWaitRaw(t *testing.T) {
 		}
 	}
 	rest()
-	eventually(t, "the idle thread is in an ordinary system call", func() bool { return inSystemCalls() == 1 })
+	testkit.Eventually(t, "the idle thread is in an ordinary system call", func() bool { return inSystemCalls() == 1 })
 }
 
 // A submission that hangs in the kernel, as on a hanging disk, does not stop the garbage collector. Here it waits for
@@ -161,7 +154,7 @@ func TestHangingSubmissionStopsNobodyElse(t *testing.T) {
 		_, _ = unix.Splice(pipe[0], nil, sockets[0], nil, size, 0)
 		_ = unix.PthreadSigmask(unix.SIG_UNBLOCK, &all, nil)
 	}()
-	eventually(t, "the splice has begun", func() bool {
+	testkit.Eventually(t, "the splice has begun", func() bool {
 		n, _ := unix.IoctlGetInt(sockets[1], unix.SIOCINQ)
 		return n > 0
 	})

@@ -16,6 +16,7 @@ import (
 	"example.org/classicha.git/heartbeatd/media"
 	"example.org/classicha.git/heartbeatd/media/mediatest"
 	"example.org/classicha.git/internal/hlog"
+	"example.org/classicha.git/internal/testkit"
 
 	"go.uber.org/goleak"
 )
@@ -171,14 +172,12 @@ func (n *testNode) log() string {
 // until waits for a condition.
 func (n *testNode) until(what string, ok func() bool) {
 	n.t.Helper()
-	for end := time.Now().Add(patience); !ok(); time.Sleep(5 * time.Millisecond) {
-		if time.Now().After(end) {
-			text := n.log()
-			if n.peer != nil {
-				text += n.peer.name + ":\n" + n.peer.log()
-			}
-			n.t.Fatalf("%s: waited in vain: %s\nlog:\n%s", n.name, what, text)
+	if !testkit.Poll(testkit.Timeout, ok) {
+		text := n.log()
+		if n.peer != nil {
+			text += n.peer.name + ":\n" + n.peer.log()
 		}
+		n.t.Fatalf("%s: waited in vain: %s\nlog:\n%s", n.name, what, text)
 	}
 }
 

@@ -5,9 +5,10 @@ import (
 	"fmt"
 	"os"
 	"testing"
-	"time"
 
 	"golang.org/x/sys/unix"
+
+	"example.org/classicha.git/internal/testkit"
 )
 
 // A reload, a kill or a power cut can interrupt a frame at any byte. The first frame of the next process must arrive intact.
@@ -27,7 +28,7 @@ func TestSerialAfterInterruptedFrame(t *testing.T) {
 		}
 		next := textFrame(cut, 100)
 		sender.Send(next)
-		within(t, 10*time.Second, fmt.Sprintf("the frame after %q arrives", frame[:cut]), func() bool { return in.has(string(next)) })
+		testkit.Eventually(t, fmt.Sprintf("the frame after %q arrives", frame[:cut]), func() bool { return in.has(string(next)) })
 		if err := sender.Close(); err != nil {
 			t.Fatal(err)
 		}
@@ -58,10 +59,10 @@ func TestSerialAfterWriteTimeout(t *testing.T) {
 		return b
 	})
 	sender.Send(fmt.Appendf(nil, ">>>\nt=%s\n<<<\n", bytes.Repeat([]byte("v"), 30000)))
-	within(t, 20*time.Second, "the write times out", func() bool { return sender.Stats().SendErrors > 0 })
+	testkit.Eventually(t, "the write times out", func() bool { return sender.Stats().SendErrors > 0 })
 	modem.disturb(nil)
 	setFlow(unix.TCOON)
 	next := textFrame(1, 100)
 	sender.Send(next)
-	within(t, 10*time.Second, "the next frame arrives", func() bool { return in.has(string(next)) })
+	testkit.Eventually(t, "the next frame arrives", func() bool { return in.has(string(next)) })
 }

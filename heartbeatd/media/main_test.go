@@ -6,10 +6,10 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	"example.org/classicha.git/heartbeatd/media"
 	"example.org/classicha.git/internal/hlog"
+	"example.org/classicha.git/internal/testkit"
 	"go.uber.org/goleak"
 )
 
@@ -84,20 +84,10 @@ func start(t *testing.T, s media.Spec) (media.Medium, *inbox, *logBook) {
 	return m, in, book
 }
 
-// within waits for a condition.
-func within(t *testing.T, limit time.Duration, what string, cond func() bool) {
-	t.Helper()
-	for end := time.Now().Add(limit); !cond(); time.Sleep(10 * time.Millisecond) {
-		if time.Now().After(end) {
-			t.Fatalf("not within %v: %s", limit, what)
-		}
-	}
-}
-
 // keepSending sends a frame every 20 ms until the other side has it.
 func keepSending(t *testing.T, from media.Medium, to *inbox, frame string) {
 	t.Helper()
-	within(t, 10*time.Second, "frame "+frame+" arrives", func() bool {
+	testkit.Eventually(t, "frame "+frame+" arrives", func() bool {
 		from.Send([]byte(frame))
 		return to.has(frame)
 	})

@@ -2,10 +2,10 @@ package media_test
 
 import (
 	"testing"
-	"time"
 
 	"example.org/classicha.git/heartbeatd/media"
 	"example.org/classicha.git/heartbeatd/netaddr/nstest"
+	"example.org/classicha.git/internal/testkit"
 )
 
 // Without its interface a medium persists, and works as soon as there is one.
@@ -29,5 +29,5 @@ func TestPersistWithoutInterface(t *testing.T) {
 	}
 	nstest.Cable(t, a, "eth0", b, "eth0")
 	addresses(t, a, b)
-	within(t, 5*time.Second, "the medium opens when its interface is there", func() bool { return m.Stats().Open })
+	testkit.Eventually(t, "the medium opens when its interface is there", func() bool { return m.Stats().Open })
 }

@@ -8,6 +8,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/media"
 	"example.org/classicha.git/heartbeatd/netaddr/nstest"
+	"example.org/classicha.git/internal/testkit"
 )
 
 func TestPing(t *testing.T) {
@@ -87,7 +88,7 @@ func TestPingMediaOfOneHostAreApart(t *testing.T) {
 		m2.Send([]byte("src=g"))
 		time.Sleep(5 * time.Millisecond)
 	}
-	within(t, 3*time.Second, "both get replies", func() bool { return in1.len() > 10 && in2.len() > 10 })
+	testkit.Eventually(t, "both get replies", func() bool { return in1.len() > 10 && in2.len() > 10 })
 	if in1.has("src=g") || in2.has("src=host") {
 		t.Error("one medium got the frames of the other")
 	}
@@ -134,7 +135,7 @@ func TestPingForgedReplies(t *testing.T) {
 		t.Errorf("%d counted as garbage, want the 3 from our host with our id", g)
 	}
 	forge("10.77.0.2", 0x2345, sent, "genuine")
-	within(t, time.Second, "a reply that is as asked for is handed on", func() bool { return in.len() == before+1 })
+	testkit.Eventually(t, "a reply that is as asked for is handed on", func() bool { return in.len() == before+1 })
 }
 
 // The raw socket sees the replies to everybody's pings; the kernel keeps all other

@@ -13,6 +13,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/media"
 	"example.org/classicha.git/heartbeatd/media/mediatest"
+	"example.org/classicha.git/internal/testkit"
 	"golang.org/x/sys/unix"
 )
 
@@ -94,7 +95,7 @@ func TestSerialPausesBetweenPieces(t *testing.T) {
 	_, in, _ := start(t, serialSpec(t, modem.b))
 	begin := time.Now()
 	m.Send(textFrame(1, 1500)) // three pieces, two pauses
-	within(t, 5*time.Second, "the frame arrives", func() bool { return in.len() == 1 })
+	testkit.Eventually(t, "the frame arrives", func() bool { return in.len() == 1 })
 	if took := time.Since(begin); took < 200*time.Millisecond || took > 4*time.Second {
 		t.Errorf("three pieces took %v, want two pauses of 107 ms", took)
 	}
@@ -197,7 +198,7 @@ func TestSerialHangUpAndReturn(t *testing.T) {
 	keepSending(t, m, in, string(textFrame(1, 200)))
 
 	modem.unplug()
-	within(t, 3*time.Second, "both notice the hang-up", func() bool { return !m.Stats().Open && !peer.Stats().Open })
+	testkit.Eventually(t, "both notice the hang-up", func() bool { return !m.Stats().Open && !peer.Stats().Open })
 	before := cpuTime(t)
 	sendFor(m, time.Second)
 	if used := cpuTime(t) - before; used > 300*time.Millisecond {

@@ -6,6 +6,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/media"
 	"example.org/classicha.git/heartbeatd/netaddr/nstest"
+	"example.org/classicha.git/internal/testkit"
 )
 
 // The interface goes down, comes up, is deleted and made anew under its name: the
@@ -36,7 +37,7 @@ func TestMediaSurviveTheirInterface(t *testing.T) {
 
 			a.Remove(t, "eth0")
 			sendFor(m, 300*time.Millisecond)
-			within(t, 3*time.Second, "the medium notices that its interface is gone", func() bool { return !m.Stats().Open })
+			testkit.Eventually(t, "the medium notices that its interface is gone", func() bool { return !m.Stats().Open })
 			if s := m.Stats(); s.LastError == "" {
 				t.Errorf("statistics name no error while the interface is gone: %+v", s)
 			}
@@ -49,7 +50,7 @@ func TestMediaSurviveTheirInterface(t *testing.T) {
 			if spec.Kind != media.KindBcast {
 				return // the end of trouble is logged after some calm; once is enough
 			}
-			within(t, 5*time.Second, "the log says that it works again", func() bool {
+			testkit.Eventually(t, "the log says that it works again", func() bool {
 				m.Send([]byte("x"))
 				return book.count(spec.Kind+" eth0 works again") == 1
 			})

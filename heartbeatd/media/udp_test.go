@@ -12,6 +12,7 @@ import (
 	"example.org/classicha.git/heartbeatd/media"
 	"example.org/classicha.git/heartbeatd/media/mediatest"
 	"example.org/classicha.git/heartbeatd/netaddr/nstest"
+	"example.org/classicha.git/internal/testkit"
 	"github.com/mdlayher/packet"
 )
 
@@ -159,7 +160,7 @@ func TestUcastToOneself(t *testing.T) {
 	for i, m := range to[:2] { // node a's lines
 		m.Send([]byte{byte('0' + i)})
 	}
-	within(t, 3*time.Second, "each line of node a reaches the node it names", func() bool {
+	testkit.Eventually(t, "each line of node a reaches the node it names", func() bool {
 		return (ins[0].has("0") || ins[1].has("0")) && (ins[2].has("1") || ins[3].has("1"))
 	})
 }

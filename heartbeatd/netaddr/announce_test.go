@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/netaddr/nstest"
+	"example.org/classicha.git/internal/testkit"
 	"github.com/mdlayher/packet"
 )
 
@@ -73,7 +74,7 @@ func TestPeersNeighbourCacheFollowsTheAddress(t *testing.T) {
 				t.Fatalf("before the announcement the client has %s for %s, want still %s of the old node", got, vip, a.MAC(t, "eth0"))
 			}
 			must(t, b.Do(func() error { return announceOnce(Target{Interface: "eth0", IP: vip}) }))
-			within(t, time.Second, "client's neighbour cache holds the new node", func() bool {
+			testkit.Eventually(t, "client's neighbour cache holds the new node", func() bool {
 				return client.Neighbour(t, "eth0", vip.String()) == b.MAC(t, "eth0")
 			})
 		})
@@ -91,7 +92,7 @@ func TestEachFormAloneChangesTheCache(t *testing.T) {
 			talk(t, client, ip("10.0.0.100"), a.MAC(t, "eth0"))
 			a.DelAddr(t, "eth0", "10.0.0.100/24")
 			must(t, b.Do(func() error { return SendARP("eth0", ip("10.0.0.100"), nil, form) }))
-			within(t, time.Second, "cache changed by the "+name+" form", func() bool {
+			testkit.Eventually(t, "cache changed by the "+name+" form", func() bool {
 				return client.Neighbour(t, "eth0", "10.0.0.100") == b.MAC(t, "eth0")
 			})
 		})
@@ -141,7 +142,7 @@ func TestTentativeAddressesAreReported(t *testing.T) {
 	if err := send(); !errors.Is(err, ErrTentative) {
 		t.Fatalf("right after adding: got %v, want %v", err, ErrTentative)
 	}
-	within(t, 5*time.Second, "the announcement works once detection is over", func() bool { return send() == nil })
+	testkit.Eventually(t, "the announcement works once detection is over", func() bool { return send() == nil })
 }
 
 func TestAnnounceErrorsAndExceptions(t *testing.T) {
@@ -164,16 +165,6 @@ func must(t *testing.T, err error) {
 	}
 }
 
-// within waits for a condition.
-func within(t *testing.T, limit time.Duration, what string, cond func() bool) {
-	t.Helper()
-	for end := time.Now().Add(limit); !cond(); time.Sleep(10 * time.Millisecond) {
-		if time.Now().After(end) {
-			t.Fatalf("not within %v: %s", limit, what)
-		}
-	}
-}
-
 // talk has the client send datagrams to ip until its neighbour cache holds mac.
 func talk(t *testing.T, client *nstest.Space, ip netip.Addr, mac string) {
 	t.Helper()
@@ -183,7 +174,7 @@ func talk(t *testing.T, client *nstest.Space, ip netip.Addr, mac string) {
 		return err
 	}))
 	defer conn.Close()
-	within(t, 3*time.Second, "client found "+ip.String(), func() bool {
+	testkit.Eventually(t, "client found "+ip.String(), func() bool {
 		conn.Write([]byte("x"))
 		return client.Neighbour(t, "eth0", ip.String()) == mac
 	})

@@ -6,7 +6,8 @@ import (
 	"os"
 	"strings"
 	"testing"
-	"time"
+
+	"example.org/classicha.git/internal/testkit"
 )
 
 func TestInfiniBandIsAnnouncedWithIpoibarping(t *testing.T) {
@@ -25,9 +26,10 @@ func TestInfiniBandIsAnnouncedWithIpoibarping(t *testing.T) {
 		t.Fatal(err)
 	}
 	var args []byte
-	for end := time.Now().Add(time.Minute); len(args) == 0 && time.Now().Before(end); time.Sleep(10 * time.Millisecond) {
+	testkit.Eventually(t, "ipoibarping runs", func() bool {
 		args, _ = os.ReadFile(dir + "/ipoibarping.args")
-	}
+		return len(args) > 0
+	})
 	if want := "-q -c 1 -U -I ib0 192.0.2.3\n"; string(args) != want {
 		t.Errorf("ipoibarping got %q, want %q", args, want)
 	}

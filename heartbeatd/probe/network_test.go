@@ -9,9 +9,9 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
-	"time"
 
 	"example.org/classicha.git/heartbeatd/monitor"
+	"example.org/classicha.git/internal/testkit"
 )
 
 func TestHTTP(t *testing.T) {
@@ -91,10 +91,8 @@ func TestHTTP(t *testing.T) {
 	if redirected.Load() {
 		t.Error("a redirect was followed")
 	}
-	for end := time.Now().Add(patience); open.Load() > 1; time.Sleep(5 * time.Millisecond) { // that of /hang knows it when it answers
-		if time.Now().After(end) {
-			t.Fatalf("%d connections stay open", open.Load())
-		}
+	if !testkit.Poll(testkit.Timeout, func() bool { return open.Load() <= 1 }) { // that of /hang knows it when it answers
+		t.Fatalf("%d connections stay open", open.Load())
 	}
 }
 

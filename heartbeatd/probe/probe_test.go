@@ -14,6 +14,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/monitor"
 	"example.org/classicha.git/heartbeatd/resource"
+	"example.org/classicha.git/internal/testkit"
 
 	"go.uber.org/goleak"
 )
@@ -166,10 +167,8 @@ func (b *bench) gone(file string) {
 	}
 	for _, word := range pids {
 		pid, _ := strconv.Atoi(word)
-		for end := time.Now().Add(patience); lives(pid); time.Sleep(5 * time.Millisecond) {
-			if time.Now().After(end) {
-				b.t.Fatalf("process %d of the check still runs", pid)
-			}
+		if !testkit.Poll(testkit.Timeout, func() bool { return !lives(pid) }) {
+			b.t.Fatalf("process %d of the check still runs", pid)
 		}
 	}
 }
@@ -270,11 +269,10 @@ func TestDroppedCheckEndsAtOnce(t *testing.T) {
 	b.script("resource.d/Svc", "echo $$ >"+b.dir+"/pids; exec sleep 1000")
 	ctx, cancel := context.WithCancel(t.Context())
 	go func() {
-		for end := time.Now().Add(patience); time.Now().Before(end); time.Sleep(time.Millisecond) {
-			if text, _ := os.ReadFile(b.dir + "/pids"); len(text) > 0 {
-				break
-			}
-		}
+		testkit.Poll(testkit.Timeout, func() bool {
+			text, _ := os.ReadFile(b.dir + "/pids")
+			return len(text) > 0
+		})
 		cancel()
 	}()
 	turn := NewTurn()
@@ -349,14 +347,10 @@ func TestPausedProcess(t *testing.T) {
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
-	for end := time.Now().Add(patience); ; time.Sleep(time.Millisecond) {
-		if _, err := os.Stat(b.dir + "/asked"); err == nil {
-			break
-		}
-		if time.Now().After(end) {
-			t.Fatal("the helper asks nothing")
-		}
-	}
+	testkit.Eventually(t, "the helper runs the check", func() bool {
+		_, err := os.Stat(b.dir + "/asked")
+		return err == nil
+	})
 	_ = cmd.Process.Signal(syscall.SIGSTOP)
 	time.Sleep(1200 * time.Millisecond)
 	_ = cmd.Process.Signal(syscall.SIGCONT)

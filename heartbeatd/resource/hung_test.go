@@ -8,6 +8,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/fence"
 	"example.org/classicha.git/internal/sickfs"
+	"example.org/classicha.git/internal/testkit"
 )
 
 // hungEnv also returns the names of the calls that are reported as hung now.
@@ -52,7 +53,7 @@ func TestAStartInStateDIsAbandonedAndKeepsItsGroup(t *testing.T) {
 			}
 
 			disk.Thaw()
-			waitFor(t, "the start has ended", func() bool { return hung() == "" })
+			testkit.Eventually(t, "the start has ended", func() bool { return hung() == "" })
 			if res := e.r.GiveGroup(t.Context(), g, GroupOptions{}); !res.OK {
 				t.Errorf("after the start has ended: %+v, want the group released", res)
 			}
@@ -90,7 +91,7 @@ func TestAStopThatIsRetriedForEverIsReported(t *testing.T) {
 	e.script("svc", "test -e $HA_DIR/repaired")
 	released := make(chan bool, 1)
 	go func() { released <- e.r.GiveGroup(t.Context(), group("node1", "svc"), GroupOptions{}).OK }()
-	waitFor(t, "the stop is reported", func() bool { return hung() == "stop of svc" })
+	testkit.Eventually(t, "the stop is reported", func() bool { return hung() == "stop of svc" })
 	e.touch("repaired")
 	if !<-released || hung() != "" {
 		t.Errorf("after the repair, reported as hung: %q", hung())

@@ -6,20 +6,13 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"example.org/classicha.git/internal/testkit"
 )
 
 const testHarc = `#!/bin/sh
 echo "begin $1" >>$CALLS; "$HA_DIR/rc.d/$1" "$@"; echo "end $1" >>$CALLS
 `
-
-func waitFor(t *testing.T, what string, ok func() bool) {
-	t.Helper()
-	for end := time.Now().Add(5 * time.Second); !ok(); time.Sleep(2 * time.Millisecond) {
-		if time.Now().After(end) {
-			t.Fatalf("timeout waiting for %s", what)
-		}
-	}
-}
 
 // heartbeat-behaviour 2.1: one at a time, in order.
 func TestRCJobsAreQueued(t *testing.T) {
@@ -59,15 +52,15 @@ func TestRCWaitsForGroups(t *testing.T) {
 	go func() {
 		end <- e.r.TakeGroup(t.Context(), group("n", "slow"), GroupOptions{}).OK
 	}()
-	waitFor(t, "the group to start", func() bool { b, _ := os.ReadFile(e.dir + "/calls"); return len(b) > 0 })
+	testkit.Eventually(t, "the group to start", func() bool { b, _ := os.ReadFile(e.dir + "/calls"); return len(b) > 0 })
 	e.r.RunRC("status", nil)
 	<-end
-	waitFor(t, "the job", func() bool { b, _ := os.ReadFile(e.dir + "/calls"); return strings.Contains(string(b), "begin") })
+	testkit.Eventually(t, "the job", func() bool { b, _ := os.ReadFile(e.dir + "/calls"); return strings.Contains(string(b), "begin") })
 	if !e.r.TakeGroup(t.Context(), group("n", "slow"), GroupOptions{}).OK { // while the job hangs
 		t.Error("take failed")
 	}
 	e.touch("go")
-	waitFor(t, "the job's end", func() bool { b, _ := os.ReadFile(e.dir + "/calls"); return strings.Contains(string(b), "end status") })
+	testkit.Eventually(t, "the job's end", func() bool { b, _ := os.ReadFile(e.dir + "/calls"); return strings.Contains(string(b), "end status") })
 	if got, want := e.calls(), "start, started, begin status, start, started, end status"; got != want {
 		t.Errorf("order: %s, want %s", got, want)
 	}
@@ -78,7 +71,7 @@ func TestRCQueueIsBounded(t *testing.T) {
 	e.write("harc", testHarc)
 	e.write("rc.d/status", "#!/bin/sh\nsleep 60\n")
 	e.r.RunRC("status", nil)
-	waitFor(t, "the first job", func() bool { b, _ := os.ReadFile(e.dir + "/calls"); return len(b) > 0 })
+	testkit.Eventually(t, "the first job", func() bool { b, _ := os.ReadFile(e.dir + "/calls"); return len(b) > 0 })
 	taken := 0
 	for range 10 {
 		if e.r.RunRC("status", nil) {

@@ -9,6 +9,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"example.org/classicha.git/internal/testkit"
 )
 
 func TestStartOutcomes(t *testing.T) {
@@ -74,13 +76,12 @@ func TestTimeLimit(t *testing.T) {
 
 func waitGone(t *testing.T, pid int) {
 	t.Helper()
-	for end := time.Now().Add(5 * time.Second); time.Now().Before(end); time.Sleep(5 * time.Millisecond) {
+	if !testkit.Poll(testkit.Timeout, func() bool {
 		b, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
-		if err != nil || strings.Contains(string(b), ") Z ") {
-			return
-		}
+		return err != nil || strings.Contains(string(b), ") Z ")
+	}) {
+		t.Errorf("process %d still runs", pid)
 	}
-	t.Errorf("process %d still runs", pid)
 }
 
 // A script that traps TERM and exits 0 was still cut off.
@@ -109,14 +110,10 @@ echo $! >$HA_DIR/pid`)
 	pid, _ := strconv.Atoi(strings.TrimSpace(string(b)))
 	defer syscall.Kill(pid, syscall.SIGKILL)
 	e.touch("go")
-	for end := time.Now().Add(5 * time.Second); ; time.Sleep(5 * time.Millisecond) {
-		if _, err := os.Stat(e.dir + "/printed"); err == nil {
-			break
-		}
-		if time.Now().After(end) {
-			t.Fatal("the service could not print after the run")
-		}
-	}
+	testkit.Eventually(t, "the service prints after its script has ended", func() bool {
+		_, err := os.Stat(e.dir + "/printed")
+		return err == nil
+	})
 	e.script("fine", "exit 0")
 	if r := e.r.Start(t.Context(), ParseWord("fine")); r.Output != "" {
 		t.Errorf("the service's lines %q went to another run", r.Output)

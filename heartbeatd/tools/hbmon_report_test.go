@@ -14,6 +14,7 @@ import (
 	"example.org/classicha.git/heartbeatd/daemon/ctl"
 	"example.org/classicha.git/heartbeatd/metrics"
 	"example.org/classicha.git/internal/metrics/metricstest"
+	"example.org/classicha.git/internal/testkit"
 )
 
 // The exit codes are those that monitoring systems know.
@@ -85,14 +86,12 @@ func TestHbMonPage(t *testing.T) {
 	}()
 	await := func(word string) {
 		t.Helper()
-		for end := time.Now().Add(20 * time.Second); ; time.Sleep(20 * time.Millisecond) {
-			text, err := os.ReadFile(file)
-			if err == nil && strings.Contains(string(text), word) {
-				return
-			}
-			if time.Now().After(end) {
-				t.Fatalf("no %q on the page: %v\n%s", word, err, text)
-			}
+		var text []byte
+		if !testkit.Poll(testkit.Timeout, func() bool {
+			text, _ = os.ReadFile(file)
+			return strings.Contains(string(text), word)
+		}) {
+			t.Fatalf("no %q on the page:\n%s", word, text)
 		}
 	}
 	await(`http-equiv="refresh" content="1"`)

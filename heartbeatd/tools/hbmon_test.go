@@ -16,6 +16,7 @@ import (
 	"example.org/classicha.git/heartbeatd/daemon/ctl"
 	"example.org/classicha.git/heartbeatd/tools/hbmonview"
 	"example.org/classicha.git/internal/screen"
+	"example.org/classicha.git/internal/testkit"
 
 	"github.com/creack/pty"
 )
@@ -181,16 +182,16 @@ func (s *shown) from(r io.Reader) {
 // next waits for text and forgets everything up to its end.
 func (s *shown) next(t *testing.T, text string) {
 	t.Helper()
-	for end := time.Now().Add(20 * time.Second); time.Now().Before(end); time.Sleep(2 * time.Millisecond) {
+	if testkit.Poll(testkit.Timeout, func() bool {
 		s.mu.Lock()
+		defer s.mu.Unlock()
 		i := strings.Index(s.b.String(), text)
 		if i >= 0 {
 			s.b.Next(i + len(text))
 		}
-		s.mu.Unlock()
-		if i >= 0 {
-			return
-		}
+		return i >= 0
+	}) {
+		return
 	}
 	t.Fatalf("%q was not shown; rest: %q", text, s.b.String())
 }

@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"example.org/classicha.git/internal/testkit"
 )
 
 // standIn is an ssh that reaches the machines of a test: each runs its command in a mount and a network namespace of its
@@ -98,10 +100,10 @@ func text(path string) string {
 	return string(data)
 }
 
-// installHere builds heartbeatd for both machines.
+// installHere installs heartbeatd for both machines.
 func installHere(t *testing.T) {
 	t.Helper()
-	if out, err := exec.Command("go", "build", "-o", filepath.Join(os.Getenv("MACHINES"), "bin", "heartbeatd"), "..").CombinedOutput(); err != nil {
+	if out, err := exec.Command("cp", testkit.Program(t, "heartbeatd"), filepath.Join(os.Getenv("MACHINES"), "bin", "heartbeatd")).CombinedOutput(); err != nil {
 		t.Fatalf("%v %s", err, out)
 	}
 }

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/netaddr/nstest"
+	"example.org/classicha.git/internal/testkit"
 	"github.com/mdlayher/packet"
 )
 
@@ -201,7 +202,7 @@ func TestSendArpPidFile(t *testing.T) {
 	holds := func(want string) bool { b, _ := os.ReadFile(pid); return string(b) == want }
 
 	first := helper(t, a, "send_arp", long)
-	eventually(t, "the pid file holds the number, without a newline", func() bool { return holds(fmt.Sprint(first.Process.Pid)) })
+	testkit.Eventually(t, "the pid file holds the number, without a newline", func() bool { return holds(fmt.Sprint(first.Process.Pid)) })
 	_, _, stderr := in(a, sendArp, short...)
 	if want := fmt.Sprintf("info: Killed old send_arp process [%d]\n", first.Process.Pid); !strings.HasSuffix(stderr, want) {
 		t.Errorf("got %q, want %q", stderr, want)
@@ -220,7 +221,7 @@ func TestSendArpPidFile(t *testing.T) {
 
 	// IPaddr's stop: SIGTERM ends it in silence.
 	second := helper(t, a, "send_arp", long)
-	eventually(t, "the second one runs", func() bool { return holds(fmt.Sprint(second.Process.Pid)) })
+	testkit.Eventually(t, "the second one runs", func() bool { return holds(fmt.Sprint(second.Process.Pid)) })
 	second.Process.Signal(syscall.SIGTERM)
 	if err := second.Wait(); err != nil {
 		t.Errorf("ended by SIGTERM: %v, want exit code 0", err)
@@ -280,14 +281,5 @@ func TestSendUAWaitsForTentativeAddress(t *testing.T) {
 	got, _ := collect(ch)
 	if code != 0 || stdout != "" || len(got) == 0 {
 		t.Errorf("exit code %d, %q, heard %q; want it to wait and then announce", code, stdout, got)
-	}
-}
-
-func eventually(t *testing.T, what string, cond func() bool) {
-	t.Helper()
-	for end := time.Now().Add(5 * time.Second); !cond(); time.Sleep(10 * time.Millisecond) {
-		if time.Now().After(end) {
-			t.Fatalf("not within 5 s: %s", what)
-		}
 	}
 }

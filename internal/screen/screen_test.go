@@ -13,6 +13,8 @@ import (
 	"github.com/creack/pty"
 	"go.uber.org/goleak"
 	"golang.org/x/sys/unix"
+
+	"example.org/classicha.git/internal/testkit"
 )
 
 func TestMain(m *testing.M) {
@@ -127,13 +129,12 @@ func (x *tail) run(r io.Reader) {
 
 func (x *tail) wait(t *testing.T, text string) {
 	t.Helper()
-	for end := time.Now().Add(10 * time.Second); time.Now().Before(end); time.Sleep(2 * time.Millisecond) {
+	if testkit.Poll(testkit.Timeout, func() bool {
 		x.mu.Lock()
-		ok := strings.Contains(string(x.b), text)
-		x.mu.Unlock()
-		if ok {
-			return
-		}
+		defer x.mu.Unlock()
+		return strings.Contains(string(x.b), text)
+	}) {
+		return
 	}
 	t.Fatalf("%q never came, got %q", text, x.b)
 }

@@ -46,6 +46,6 @@ func Poll(timeout time.Duration, condition func() bool) bool {
 		if began.After(deadline) {
 			return false
 		}
-		time.Sleep(max(pause, min(5*time.Since(began), 200*time.Millisecond)))
+		time.Sleep(max(pause, min(2*time.Since(began), 100*time.Millisecond)))
 	}
 }

@@ -14,6 +14,7 @@ import (
 
 	"example.org/classicha.git/internal/durable"
 	"example.org/classicha.git/internal/sickfs"
+	"example.org/classicha.git/internal/testkit"
 )
 
 func startProcess(t *testing.T) {
@@ -22,15 +23,6 @@ func startProcess(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { Stop(0) })
-}
-
-func until(t *testing.T, what string, done func() bool) {
-	t.Helper()
-	for end := time.Now().Add(time.Minute); !done(); time.Sleep(10 * time.Millisecond) {
-		if time.Now().After(end) {
-			t.Fatalf("gave up waiting until %s", what)
-		}
-	}
 }
 
 func content(path string) string {
@@ -45,9 +37,9 @@ func TestWatchReportsEachSicknessAndSavesAfterwards(t *testing.T) {
 	go Watch(t.Context(), disk.Dir, func(err error) { reports <- err })
 	expect := func(want error) {
 		t.Helper()
-		until(t, fmt.Sprint("the report is ", want), func() bool { return len(reports) > 0 && errors.Is(<-reports, want) })
+		testkit.Eventually(t, fmt.Sprint("the report is ", want), func() bool { return len(reports) > 0 && errors.Is(<-reports, want) })
 	}
-	readOnly := func() { until(t, "the remount works", func() bool { return disk.ReadOnly() == nil }) }
+	readOnly := func() { testkit.Eventually(t, "the remount works", func() bool { return disk.ReadOnly() == nil }) }
 	for i, c := range []struct {
 		sicken, heal func()
 		want         error
@@ -61,7 +53,7 @@ func TestWatchReportsEachSicknessAndSavesAfterwards(t *testing.T) {
 		}
 		c.heal()
 		expect(nil)
-		until(t, "the content is saved", func() bool { return content(f.Path) == "new\n" && len(Unsaved()) == 0 })
+		testkit.Eventually(t, "the content is saved", func() bool { return content(f.Path) == "new\n" && len(Unsaved()) == 0 })
 	}
 }
 
@@ -88,7 +80,7 @@ func TestTheWriterOfAnEarlierDaemonCannotUndoAWrite(t *testing.T) {
 	if err := <-result; err != nil {
 		t.Fatal(err)
 	}
-	until(t, "the old writer has ended", func() bool { return syscall.Kill(old, 0) != nil })
+	testkit.Eventually(t, "the old writer has ended", func() bool { return syscall.Kill(old, 0) != nil })
 	if got := content(f.Path); got != "newest\n" {
 		t.Errorf("the file has %q, want the newest content", got)
 	}
@@ -105,7 +97,7 @@ func TestAKilledWriterIsReplaced(t *testing.T) {
 	}
 	<-killed.ended
 	dir := t.TempDir()
-	until(t, "writes work again", func() bool { return Try(context.Background(), dir) == nil })
+	testkit.Eventually(t, "writes work again", func() bool { return Try(context.Background(), dir) == nil })
 }
 
 func TestRequestsDoNotPileUp(t *testing.T) {

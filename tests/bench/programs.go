@@ -51,7 +51,7 @@ func choose(names []string, scratch string) ([]program, error) {
 		why := ""
 		switch n {
 		case "ours":
-			img, err := lab.Install(".", scratch)
+			img, err := lab.Install(scratch)
 			if err != nil {
 				return nil, err
 			}

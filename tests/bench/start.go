@@ -3,10 +3,11 @@
 package main
 
 import (
-	"context"
 	"fmt"
+	"slices"
 	"time"
 
+	"example.org/classicha.git/internal/testkit"
 	"example.org/classicha.git/tests/lab"
 )
 
@@ -52,11 +53,9 @@ func coldStart(prog program) (time.Duration, error) {
 			return 0, err
 		}
 	}
-	err = lab.Wait(40*time.Second, "the first answer", func() bool {
-		_, err := l.Get(context.Background(), vip+":80", 200*time.Millisecond)
-		return err == nil
-	})
-	if err != nil {
+	client := l.Client(vip+":80", 10*time.Millisecond, 200*time.Millisecond, nil)
+	defer client.Stop()
+	if err := testkit.Wait(40*time.Second, "the first answer", func() bool { return slices.ContainsFunc(client.Shots(), lab.Shot.OK) }); err != nil {
 		return 0, logged(l, err)
 	}
 	return time.Since(begin), nil

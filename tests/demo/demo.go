@@ -61,7 +61,7 @@ func (d *demo) build(tmp string) error {
 	img, changes, program := lab.Real, append(append([]change{}, shorter...), forReal...), "the real Heartbeat 3.0.6"
 	if !d.real {
 		var err error
-		if img, err = lab.Install(".", tmp); err != nil {
+		if img, err = lab.Install(tmp); err != nil {
 			return err
 		}
 		changes, program = shorter, "heartbeatd"

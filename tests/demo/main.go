@@ -58,7 +58,7 @@ func playOne(ctx context.Context, real, both bool, file string) error {
 	if both {
 		rig.Isolate()
 	}
-	if err := prepare(ctx, real, both); err != nil {
+	if err := prepare(real, both); err != nil {
 		return err
 	}
 	out := newTimeline(os.Stdout)

@@ -3,11 +3,9 @@
 package main
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"os"
-	"os/exec"
 	"slices"
 	"strings"
 
@@ -30,26 +28,20 @@ var pairNeeds = []need{
 	{"/usr/sbin/mkfs.ext3", "e2fsprogs", "the file system"},
 }
 
-// prepare checks what the demo needs and installs missing packages.
-func prepare(ctx context.Context, real, pair bool) error {
+// prepare checks what the demo needs.
+func prepare(real, pair bool) error {
 	if os.Geteuid() != 0 {
 		return errors.New(`root is needed.
 It builds two machines out of network, mount, UTS, IPC and PID namespaces on this one, with
 virtual Ethernet and a pseudo-terminal as the serial line, and runs a real web server in them.
-Nothing outside these namespaces is changed, except that packages which it uses are
-installed if they are missing. Try: sudo make demo`)
+The servers are installed in a cache directory, not on the host. Try: sudo make demo`)
 	}
 	all := needs
 	if pair {
 		all = slices.Concat(needs, pairNeeds)
 	}
-	if len(missing(all)) > 0 {
-		cmd := exec.CommandContext(ctx, "sh", "tests/needs.sh", "demo")
-		cmd.Stdout, cmd.Stderr = os.Stdout, os.Stderr
-		_ = cmd.Run() // what is missing then is said
-	}
 	if still := missing(all); len(still) > 0 {
-		return fmt.Errorf("install these packages first: %s", strings.Join(still, ", "))
+		return fmt.Errorf("run the demo with \"make demo\", which provides these packages: %s", strings.Join(still, ", "))
 	}
 	if why := lab.Missing(); why != "" {
 		return errors.New(why)

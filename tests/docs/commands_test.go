@@ -2,7 +2,6 @@ package docs
 
 import (
 	"bytes"
-	"fmt"
 	"go/ast"
 	"go/parser"
 	"go/token"
@@ -13,7 +12,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 	"testing"
 
 	"example.org/classicha.git/heartbeatd/daemon"
@@ -21,6 +19,7 @@ import (
 	"example.org/classicha.git/heartbeatd/tools"
 	"example.org/classicha.git/internal/complete"
 	"example.org/classicha.git/internal/getopt"
+	"example.org/classicha.git/internal/testkit"
 )
 
 const mainFile = "../../heartbeatd/main.go"
@@ -99,30 +98,6 @@ func TestLinkedPages(t *testing.T) {
 	}
 }
 
-// built is heartbeatd, built once for all tests.
-var built struct {
-	sync.Once
-	dir string
-	err error
-}
-
-func program(t *testing.T) string {
-	t.Helper()
-	built.Do(func() {
-		if built.dir, built.err = os.MkdirTemp("", "docs-test-"); built.err != nil {
-			return
-		}
-		out, err := exec.Command("go", "build", "-o", built.dir, "../../heartbeatd").CombinedOutput()
-		if err != nil {
-			built.err = fmt.Errorf("%w: %s", err, out)
-		}
-	})
-	if built.err != nil {
-		t.Fatal(built.err)
-	}
-	return filepath.Join(built.dir, "heartbeatd")
-}
-
 // ask runs a command with paths that lead nowhere, so that nothing can be started.
 func ask(t *testing.T, bin string, args ...string) string {
 	t.Helper()
@@ -140,7 +115,7 @@ var option = regexp.MustCompile(`(?:^|, )(--?[A-Za-z0-9][a-z]*)([ =][A-Z]+)?`)
 // TestOptionsExist: the program knows every option that a page documents. An option
 // that it does not know follows behind, so that it never gets beyond its command line.
 func TestOptionsExist(t *testing.T) {
-	bin := program(t)
+	bin := testkit.Program(t, "heartbeatd")
 	commands := map[string][]string{ // page -> commands that share its options
 		"heartbeatd.8": {"heartbeat"}, "hb_mon.8": {"hb_mon"}, "hb_cleanup.8": {"hb_cleanup"}, "hb_maint.8": {"hb_maint"}, "hb_link.8": {"hb_link"}, "hb_ra.8": {"hb_ra"}, "hb_drill.8": {"hb_drill"}, "hb_convert.8": {"hb_convert"}, "hb_init.8": {"hb_init"}, "hb_timeline.8": {"hb_timeline"}, "hb_sim.8": {"hb_sim"}, "ha_propagate.8": {"ha_propagate"}, "hb_keygen.8": {"hb_keygen"}, "send_arp.8": {"send_arp", "send_ua", "findif", "hb_whohas", "hb_wake"},
 		"hb_check.8": {"hb_check"}, "hb_tools.8": {"hb_addnode", "hb_delnode", "hb_setweight", "hb_setsite"},
@@ -266,7 +241,7 @@ func hasOption(tag, option string) bool {
 
 // TestClStatusSubCommands: the page has those of the usage, and no other.
 func TestClStatusSubCommands(t *testing.T) {
-	usage := ask(t, program(t), "cl_status")
+	usage := ask(t, testkit.Program(t, "heartbeatd"), "cl_status")
 	_, usage, _ = strings.Cut(usage, "Sub-commands:\n")
 	var want, got []string
 	for line := range strings.Lines(usage) {

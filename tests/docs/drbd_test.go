@@ -12,41 +12,21 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 	"testing"
 
 	"example.org/classicha.git/drbdd/config"
 	"example.org/classicha.git/drbdd/daemon"
+	"example.org/classicha.git/internal/testkit"
 )
 
-// builtDRBD is drbdd, built once for all tests, with a link for each of its names.
-var builtDRBD struct {
-	sync.Once
-	dir string
-	err error
-}
-
+// drbdProgram returns a link to drbdd under one of its names.
 func drbdProgram(t *testing.T, name string) string {
 	t.Helper()
-	builtDRBD.Do(func() {
-		if builtDRBD.dir, builtDRBD.err = os.MkdirTemp("", "docs-test-"); builtDRBD.err != nil {
-			return
-		}
-		out, err := exec.Command("go", "build", "-o", builtDRBD.dir, "../../drbdd").CombinedOutput()
-		if err != nil {
-			builtDRBD.err = fmt.Errorf("%w: %s", err, out)
-			return
-		}
-		for _, n := range []string{"drbdadm", "drbdsetup", "drbdmeta", "drbd-overview"} {
-			if err := os.Symlink("drbdd", filepath.Join(builtDRBD.dir, n)); err != nil {
-				builtDRBD.err = err
-			}
-		}
-	})
-	if builtDRBD.err != nil {
-		t.Fatal(builtDRBD.err)
+	link := filepath.Join(t.TempDir(), name)
+	if err := os.Symlink(testkit.Program(t, "drbdd"), link); err != nil {
+		t.Fatal(err)
 	}
-	return filepath.Join(builtDRBD.dir, name)
+	return link
 }
 
 // say runs a command that only prints something.

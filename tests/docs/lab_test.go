@@ -17,11 +17,6 @@ import (
 func TestMain(m *testing.M) {
 	code := m.Run()
 	pair.Cleanup()
-	for _, dir := range []string{built.dir, builtDRBD.dir} {
-		if dir != "" {
-			_ = os.RemoveAll(dir)
-		}
-	}
 	os.Exit(code)
 }
 

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"example.org/classicha.git/internal/testkit"
 	"example.org/classicha.git/tests/lab"
 	"example.org/classicha.git/tests/lab/pair"
 )
@@ -37,7 +38,7 @@ func newRouted(t *testing.T, resources, haext string, programs ...string) *route
 	oursOnly(t, "has no announce")
 	for _, program := range programs {
 		if _, err := exec.LookPath(program); err != nil {
-			t.Skip(program + " is not installed; tests/needs.sh installs it")
+			t.Skip(program + " is not installed; the set all of tests/debian.sh has it")
 		}
 	}
 	r := &routed{service: func() string { return routedVIP }, Pair: pair.New(t, pair.Config{
@@ -112,13 +113,7 @@ func (r *routed) killDaemon(n *lab.Node) {
 func (r *routed) await(what string, condition func() bool) {
 	r.T.Helper()
 	r.Step("%s", what)
-	r.Must(lab.Wait(routedLimit, what, func() bool {
-		met := condition()
-		if !met {
-			time.Sleep(100 * time.Millisecond) // Most conditions start a process.
-		}
-		return met
-	}))
+	r.Must(testkit.Wait(routedLimit, what, condition))
 }
 
 func (r *routed) clientReaches(n *lab.Node) {

@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"example.org/classicha.git/internal/testkit"
 	"example.org/classicha.git/tests/kernel/vm"
 )
 
@@ -76,13 +77,8 @@ func build() error {
 	if lab.drbdd = os.Getenv("INTEROP_KERNEL_DRBDD"); lab.drbdd != "" {
 		return nil
 	}
-	lab.drbdd = filepath.Join(dir, "drbdd")
-	cmd := exec.CommandContext(ctx, "go", "build", "-o", lab.drbdd, "example.org/classicha.git/drbdd")
-	cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
-	if out, err := cmd.CombinedOutput(); err != nil {
-		return fmt.Errorf("build drbdd: %w: %s", err, out)
-	}
-	return nil
+	lab.drbdd, err = testkit.Build("drbdd")
+	return err
 }
 
 // cleanUp is what remains to do when this program has ended, in whatever way: what it

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"example.org/classicha.git/internal/testkit"
 )
 
 // side is one of the two nodes: drbdd or the kernel. Both take the same commands and
@@ -127,15 +129,8 @@ func countLogged(s side, pattern string) int {
 // await polls until what is wrong is nothing.
 func await(t *testing.T, limit time.Duration, wrong func() string) {
 	t.Helper()
-	end := time.Now().Add(limit)
-	for {
-		w := wrong()
-		if w == "" {
-			return
-		}
-		if time.Now().After(end) {
-			t.Fatalf("after %v: %s", limit, w)
-		}
-		time.Sleep(100 * time.Millisecond)
+	var last string
+	if !testkit.Poll(limit, func() bool { last = wrong(); return last == "" }) {
+		t.Fatalf("after %v: %s", limit, last)
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/drbdd/disk"
+	"example.org/classicha.git/internal/testkit"
 	"example.org/classicha.git/tests/kernel/vm"
 )
 
@@ -38,7 +39,7 @@ func runInThinMachine(t *testing.T, release string) bool {
 	dir := onTrixie(t)
 	drbdd := os.Getenv("INTEROP_KERNEL_DRBDD")
 	if drbdd == "" {
-		drbdd = compile(t, dir, "build", "./drbdd")
+		drbdd = testkit.Program(t, "drbdd")
 	}
 	self, err := os.Executable()
 	if err != nil {

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"example.org/classicha.git/internal/testkit"
 	"example.org/classicha.git/tests/drbd/rig"
 	"example.org/classicha.git/tests/kernel/vm"
 )
@@ -17,15 +18,15 @@ import (
 // every front end, and kill -9 of the server under fio and below a mounted file system.
 func TestUblk(t *testing.T) {
 	dir := onTrixie(t)
-	prog := compile(t, dir, "test", "-c", "./drbdd/blockdev/ublk")
+	prog := compile(t, dir, "./drbdd/blockdev/ublk")
 	runOnTrixie(t, dir, []string{"TestFrontEnd", "TestKilledUnderFio", "TestFileSystemOutlivesServers", "TestUsers", "TestCloseNeedsNoBackend", "TestGiveUpByKernelName", "TestGiveUpZombie", "TestNVMeTarget"}, "TMPDIR=/run", prog, "-test.v", "-test.timeout=14m")
 }
 
 // TestUblkPair has a pair of drbdd on such devices there: the Primary's is killed under fio.
 func TestUblkPair(t *testing.T) {
 	dir := onTrixie(t)
-	drbdd := compile(t, dir, "build", "./drbdd")
-	prog := compile(t, dir, "test", "-c", "./tests/drbd/crash")
+	drbdd := testkit.Program(t, "drbdd")
+	prog := compile(t, dir, "./tests/drbd/crash")
 	runOnTrixie(t, dir, []string{"TestKillPrimary"}, rig.ProgramEnv+"="+drbdd, rig.UblkEnv+"=1", "DRBD_CRASHES=3",
 		prog, "-test.v", "-test.timeout=8m", "-test.run=^TestKillPrimary$")
 }
@@ -33,8 +34,8 @@ func TestUblkPair(t *testing.T) {
 // TestUblkHangingDisk gives up a hanging disk below a ublk device, whose tags get new buffers then.
 func TestUblkHangingDisk(t *testing.T) {
 	dir := onTrixie(t)
-	drbdd := compile(t, dir, "build", "./drbdd")
-	prog := compile(t, dir, "test", "-c", "./tests/drbd/e2e")
+	drbdd := testkit.Program(t, "drbdd")
+	prog := compile(t, dir, "./tests/drbd/e2e")
 	runOnTrixie(t, dir, []string{"TestAbandonedReadGetsThePeersData", "TestAbandonedWriteKeepsItsData"}, rig.ProgramEnv+"="+drbdd, rig.UblkEnv+"=1",
 		prog, "-test.v", "-test.timeout=8m", "-test.parallel=1", "-test.run=^TestAbandoned")
 }
@@ -52,11 +53,10 @@ func onTrixie(t *testing.T) string {
 }
 
 // compile has the go command make a program of a package, its last argument.
-func compile(t *testing.T, dir string, args ...string) (program string) {
+func compile(t *testing.T, dir, pkg string) (program string) {
 	t.Helper()
-	pkg := args[len(args)-1]
-	program = filepath.Join(dir, filepath.Base(pkg)+"."+args[0])
-	cmd := exec.CommandContext(t.Context(), "go", append(args[:len(args)-1:len(args)-1], "-o", program, pkg)...)
+	program = filepath.Join(dir, filepath.Base(pkg)+".test")
+	cmd := exec.CommandContext(t.Context(), "go", "test", "-c", "-o", program, pkg)
 	cmd.Dir = "../.."
 	cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
 	if out, err := cmd.CombinedOutput(); err != nil {

@@ -11,6 +11,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"example.org/classicha.git/internal/testkit"
 )
 
 // udevProgramEnv names the drbdd to install. It is set only inside the virtual machine.
@@ -25,7 +27,7 @@ func TestUdev(t *testing.T) {
 		return
 	}
 	dir := onTrixie(t)
-	runSelfInGuest(t, dir, udevProgramEnv+"="+compile(t, dir, "build", "./drbdd"), "dm_mod", "raid1", "bcache")
+	runSelfInGuest(t, dir, udevProgramEnv+"="+testkit.Program(t, "drbdd"), "dm_mod", "raid1", "bcache")
 }
 
 // udevContents is what a guest or an iSCSI initiator may put on its disk. Each command takes the device as $1.

@@ -5,6 +5,8 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+
+	"example.org/classicha.git/internal/testkit"
 )
 
 // Image says which programs a node sees.
@@ -36,16 +38,18 @@ func RealMissing() string {
 	return ""
 }
 
-// Install runs "make install" of the project at repo into dir, which must be
-// readable for everyone, and returns the image of it.
-func Install(repo, dir string) (*Image, error) {
+// Install installs both programs below dir as "make install" does, and returns the image. All users must be able to read dir.
+func Install(dir string) (*Image, error) {
 	root := filepath.Join(dir, "root")
-	cmd := exec.Command("make", "-s", "-C", repo, "install", "DESTDIR="+root)
-	if out, err := cmd.CombinedOutput(); err != nil {
-		return nil, fmt.Errorf("make install: %w\n%s", err, out)
-	}
-	if _, err := os.Stat(filepath.Join(root, HeartbeatProgram)); err != nil {
-		return nil, fmt.Errorf("make install did not bring the daemon: %w", err)
+	for _, name := range []string{"heartbeatd", "drbdd"} {
+		program, err := testkit.Build(name)
+		if err != nil {
+			return nil, err
+		}
+		cmd := exec.Command(program, "--install", "DESTDIR="+root)
+		if out, err := cmd.CombinedOutput(); err != nil {
+			return nil, fmt.Errorf("%s: %w\n%s", cmd, err, out)
+		}
 	}
 	return &Image{Name: "ours", Root: root}, nil
 }

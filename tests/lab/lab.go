@@ -1,14 +1,16 @@
 package lab
 
 import (
-	"context"
 	"fmt"
 	"net/netip"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"sync"
+	"testing"
 	"time"
+
+	"example.org/classicha.git/internal/testkit"
 )
 
 // Options describe a lab. The zero value is two nodes, node1 and node2, with
@@ -48,8 +50,15 @@ type Lab struct {
 }
 
 // Missing says why no lab can be built here, or is empty. Losing and cutting
-// packets needs nft too.
+// packets needs nft too. A test that calls Missing is a system test.
 func Missing() string {
+	if why := testkit.MissingSystem(); why != "" && testing.Testing() {
+		return why
+	}
+	return missingOnHost()
+}
+
+func missingOnHost() string {
 	if os.Geteuid() != 0 {
 		return "root is needed (network, mount and PID namespaces)"
 	}
@@ -80,7 +89,7 @@ func (o *Options) setDefaults() {
 // New builds a lab and boots its nodes; no cluster program runs yet. The caller
 // must Close it.
 func New(opt Options) (*Lab, error) {
-	if why := Missing(); why != "" {
+	if why := missingOnHost(); why != "" {
 		return nil, fmt.Errorf("lab: %s", why)
 	}
 	opt.setDefaults()
@@ -192,19 +201,5 @@ func removeDir(dir string) error {
 	return err
 }
 
-// Wait polls cond every 10 ms until it is true; what names the thing waited for
-// in the error that comes after the limit.
-func Wait(limit time.Duration, what string, cond func() bool) error {
-	ctx, cancel := context.WithTimeout(context.Background(), limit)
-	defer cancel()
-	tick := time.NewTicker(10 * time.Millisecond)
-	defer tick.Stop()
-	for !cond() {
-		select {
-		case <-ctx.Done():
-			return fmt.Errorf("not within %v: %s", limit, what)
-		case <-tick.C:
-		}
-	}
-	return nil
-}
+// Wait is testkit.Wait.
+var Wait = testkit.Wait

@@ -3,6 +3,7 @@ package lab
 import (
 	"bufio"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net"
 	"os"
@@ -116,7 +117,8 @@ func (c *initConfig) runDirs() error {
 		if err := os.MkdirAll(p, 0o750); err != nil {
 			return err
 		}
-		if err := os.Chown(p, c.Uid, c.Gid); err != nil {
+		// EINVAL means a user namespace that has no user but root.
+		if err := os.Chown(p, c.Uid, c.Gid); err != nil && !errors.Is(err, unix.EINVAL) {
 			return err
 		}
 	}

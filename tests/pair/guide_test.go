@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"example.org/classicha.git/internal/testkit"
 	"example.org/classicha.git/tests/drbd/rig"
 	"example.org/classicha.git/tests/lab/manual"
 )
@@ -15,7 +16,7 @@ import (
 // readGuide returns the commands and log lines of a page.
 func readGuide(t *testing.T, name string) []manual.Block {
 	t.Helper()
-	repo, err := rig.Repo()
+	repo, err := testkit.Repo()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -32,11 +32,7 @@ func runInMachine(t *testing.T, limit time.Duration) {
 		t.Fatal(err)
 	}
 	t.Cleanup(remove)
-	repo, err := rig.Repo()
-	if err != nil {
-		t.Fatal(err)
-	}
-	installed, err := lab.Install(repo, dir)
+	installed, err := lab.Install(dir)
 	if err != nil {
 		t.Fatal(err)
 	}

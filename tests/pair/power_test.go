@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"example.org/classicha.git/internal/testkit"
 	"example.org/classicha.git/tests/drbd/rig"
 )
 
@@ -15,7 +16,7 @@ import (
 func TestPlannedPowerDown(t *testing.T) {
 	c := newCluster(t, options{})
 	a, s := c.active()
-	repo, err := rig.Repo()
+	repo, err := testkit.Repo()
 	if err != nil {
 		t.Fatal(err)
 	}

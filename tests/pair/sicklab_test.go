@@ -15,6 +15,7 @@ import (
 
 	core "example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/internal/sickfs"
+	"example.org/classicha.git/internal/testkit"
 	"example.org/classicha.git/tests/lab"
 )
 
@@ -111,10 +112,8 @@ func (s *sickLab) shell(host, command string) {
 // await polls slowly, because many conditions start a program.
 func (s *sickLab) await(what string, cond func() bool) {
 	s.t.Helper()
-	for end := time.Now().Add(sickPatience); !cond(); time.Sleep(300 * time.Millisecond) {
-		if time.Now().After(end) {
-			s.t.Fatalf("waited in vain until %s\n%s", what, s.Node(activeHost).Run("hb_mon", "-1").Out+s.Node(standbyHost).Run("hb_mon", "-1").Out)
-		}
+	if !testkit.Poll(sickPatience, cond) {
+		s.t.Fatalf("waited in vain until %s\n%s", what, s.Node(activeHost).Run("hb_mon", "-1").Out+s.Node(standbyHost).Run("hb_mon", "-1").Out)
 	}
 }
 

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"example.org/classicha.git/internal/testkit"
 )
 
 func has(addr string) func() bool {
@@ -139,12 +141,12 @@ func TestAnnouncementDoesNotHoldUpStart(t *testing.T) {
 		t.Errorf("start took %s", r.took)
 	}
 	want := "send_arp -i 200 -r 5 -p /run/resource-agents/send_arp-10.88.0.50 eth0 10.88.0.50 auto not_used not_used\n"
-	eventually(t, "the announcement", func() bool { return read(calls) == want })
+	testkit.Eventually(t, "the announcement", func() bool { return read(calls) == want })
 	pidfile := "/run/resource-agents/send_arp-10.88.0.50"
-	eventually(t, "its pid file", func() bool { return read(pidfile) != "" })
+	testkit.Eventually(t, "its pid file", func() bool { return read(pidfile) != "" })
 	pid := strings.TrimSpace(read(pidfile))
 	// "sleep" is not send_arp: a foreign process of that number must be left alone.
-	eventually(t, "another program", func() bool { return read("/proc/"+pid+"/comm") == "sleep\n" })
+	testkit.Eventually(t, "another program", func() bool { return read("/proc/"+pid+"/comm") == "sleep\n" })
 	run(t, "IPaddr2", "10.88.0.50/24/eth0", "stop").ok(t)
 	if read("/proc/"+pid+"/comm") != "sleep\n" {
 		t.Error("a process that is no announcer was killed")
@@ -156,16 +158,16 @@ func TestStopEndsAnnouncer(t *testing.T) {
 	tool(t, "send_arp", `while [ "$1" != -p ]; do shift; done; echo $$ >"$2"; while :; do sleep 0.05; done`)
 	run(t, "IPaddr2", "10.88.0.50/24/eth0", "start").ok(t)
 	pidfile := "/run/resource-agents/send_arp-10.88.0.50"
-	eventually(t, "its pid file", func() bool { return read(pidfile) != "" })
+	testkit.Eventually(t, "its pid file", func() bool { return read(pidfile) != "" })
 	pid := strings.TrimSpace(read(pidfile))
 	run(t, "IPaddr2", "10.88.0.50/24/eth0", "stop").ok(t)
-	eventually(t, "the announcer's end", func() bool { return !strings.Contains(read("/proc/"+pid+"/cmdline"), "send_arp") })
+	testkit.Eventually(t, "the announcer's end", func() bool { return !strings.Contains(read("/proc/"+pid+"/cmdline"), "send_arp") })
 }
 
 func TestSendArp(t *testing.T) {
 	announcers(t)
 	cycle(t, nil, "SendArp", "10.88.0.70/eth0")
-	eventually(t, "the announcement", func() bool { return strings.Contains(read(calls), " eth0 10.88.0.70 auto ") })
+	testkit.Eventually(t, "the announcement", func() bool { return strings.Contains(read(calls), " eth0 10.88.0.70 auto ") })
 	if has("10.88.0.70")() {
 		t.Error("SendArp added the address")
 	}

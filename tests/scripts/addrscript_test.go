@@ -16,6 +16,7 @@ import (
 	"example.org/classicha.git/heartbeatd/netaddr"
 	"example.org/classicha.git/heartbeatd/resource"
 	"example.org/classicha.git/heartbeatd/resource/addrscript"
+	"example.org/classicha.git/internal/testkit"
 
 	"github.com/mdlayher/packet"
 )
@@ -70,7 +71,7 @@ var logged = regexp.MustCompile(`(?m)^\S+ +\S+ +\S+ +(\S+)\[\d+\]: +(.*)$`)
 func scriptLines(t *testing.T, last bool) (all []string) {
 	t.Helper()
 	if last {
-		eventually(t, "the last log line", func() bool { return strings.Contains(read("/run/ha-log"), "INFO:  Success\n") })
+		testkit.Eventually(t, "the last log line", func() bool { return strings.Contains(read("/run/ha-log"), "INFO:  Success\n") })
 	}
 	for _, m := range logged.FindAllStringSubmatch(read("/run/ha-log"), -1) {
 		all = append(all, m[1]+": "+m[2])
@@ -306,7 +307,7 @@ func TestAnnouncedWithoutScript(t *testing.T) {
 	want := "IPaddr2(IPaddr2_10.90.0.50): WARN: 10.90.0.50 is also in use on another machine, MAC address " + mac +
 		" on lan0: clients may reach either. Remove the address from that machine (ip addr del 10.90.0.50/24 dev INTERFACE), or power that machine off"
 	var said []string
-	eventually(t, "the warning", func() bool { said = append(said, log.take()...); return slices.Contains(said, want) })
+	testkit.Eventually(t, "the warning", func() bool { said = append(said, log.take()...); return slices.Contains(said, want) })
 	do("10.90.0.50/24/lan0", "stop")
 
 	left := exec.Command("sh", "-c", "sleep 60; : send_arp")
@@ -314,7 +315,7 @@ func TestAnnouncedWithoutScript(t *testing.T) {
 		t.Fatal(err)
 	}
 	// Start can return before the kernel shows the new command line, by which the announcer is recognised.
-	eventually(t, "the announcer's command line", func() bool {
+	testkit.Eventually(t, "the announcer's command line", func() bool {
 		return strings.Contains(read("/proc/"+strconv.Itoa(left.Process.Pid)+"/cmdline"), "send_arp")
 	})
 	pidfile := "/run/resource-agents/send_arp-10.88.0.50"

@@ -4,8 +4,6 @@ import (
 	"encoding/binary"
 	"net"
 	"net/netip"
-	"os"
-	"os/exec"
 	"testing"
 	"time"
 
@@ -17,19 +15,7 @@ const etherARP = 0x0806
 // With the project's own send_arp: the neighbour at the other end of the cable hears
 // of the address while start is hardly over.
 func TestAnnouncementIsHeard(t *testing.T) {
-	bin := t.TempDir() + "/heartbeatd"
-	build := exec.Command("go", "build", "-o", bin, "./heartbeatd")
-	build.Dir = root
-	build.Env = append(os.Environ(), "CGO_ENABLED=0")
-	if out, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("heartbeatd cannot be built: %s", out)
-	}
-	for _, name := range []string{"send_arp", "send_ua"} {
-		if err := os.Symlink(bin, "/run/bin/"+name); err != nil {
-			t.Fatal(err)
-		}
-		defer os.Remove("/run/bin/" + name)
-	}
+	ownPrograms(t, "send_arp", "send_ua")
 	wire, err := net.InterfaceByName("wire")
 	if err != nil {
 		t.Fatal(err)

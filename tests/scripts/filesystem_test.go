@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"example.org/classicha.git/internal/testkit"
 )
 
 // disk makes a block device with a file system; it is detached at the end.
@@ -99,7 +101,7 @@ func TestFilesystemSaysWhatToDo(t *testing.T) {
 	dir := t.TempDir()
 	os.Remove("/run/ha-log")
 	run(t, "Filesystem", dev, dir+"/made", "ext4", "start").ok(t)
-	eventually(t, "a word about the mount point that was made", func() bool {
+	testkit.Eventually(t, "a word about the mount point that was made", func() bool {
 		return strings.Contains(read("/run/ha-log"), "WARN: the mount point "+dir+"/made did not exist and was created: check its spelling in haresources")
 	})
 	run(t, "Filesystem", other, dir+"/made", "ext4", "start").fails(t, ": unmount it, or give one of them another mount point in haresources")
@@ -112,7 +114,7 @@ func TestFilesystemSaysWhatToDo(t *testing.T) {
 	os.Remove("/run/ha-log")
 	command(t, "mount", dev, dir+"/m")
 	run(t, "Filesystem", dev, dir+"/second", "ext4", "start").ok(t)
-	eventually(t, "a word about the device of two resources", func() bool {
+	testkit.Eventually(t, "a word about the device of two resources", func() bool {
 		return strings.Contains(read("/run/ha-log"), "WARN: "+dev+" is mounted on "+dir+"/m too: if two resources in haresources use this device, give each its own")
 	})
 	run(t, "Filesystem", dev, dir+"/second", "ext4", "stop").ok(t)
@@ -246,13 +248,13 @@ func TestFilesystemBusy(t *testing.T) {
 				defer c.Process.Kill()
 			}
 			os.Remove("/run/ha-log")
-			eventually(t, "the file to be open", func() bool { _, err := os.Stat(dir + "/open"); return err == nil })
+			testkit.Eventually(t, "the file to be open", func() bool { _, err := os.Stat(dir + "/open"); return err == nil })
 			r := runEnv(t, []string{"HA_FS_ROUNDS=1"}, "Filesystem", dev, dir, "ext4", "stop").ok(t)
 			if mounted(dir)() {
 				t.Fatalf("still mounted\n%s%s", r.out, r.err)
 			}
 			for _, want := range []string{"sending signal TERM to:", "sending signal KILL to:", fmt.Sprintf(" sleep[%d]", polite.Process.Pid), fmt.Sprintf(" sh[%d]", stubborn.Process.Pid)} {
-				eventually(t, "the log to name who was ended ("+want+")", func() bool { return strings.Contains(read("/run/ha-log"), want) })
+				testkit.Eventually(t, "the log to name who was ended ("+want+")", func() bool { return strings.Contains(read("/run/ha-log"), want) })
 			}
 			if r.took > 6*time.Second {
 				t.Errorf("stop took %s", r.took)
@@ -297,7 +299,7 @@ func work(t *testing.T, dir string) worker {
 	w := worker{cmd.Process.Pid, make(chan struct{})}
 	go func() { _ = cmd.Wait(); close(w.ended) }()
 	t.Cleanup(func() { _ = cmd.Process.Kill(); <-w.ended })
-	eventually(t, "the program to work in "+dir, func() bool {
+	testkit.Eventually(t, "the program to work in "+dir, func() bool {
 		// The shell opens the file first. Until its exec, it would also find a sleep that the test installs next.
 		return read(fmt.Sprintf("/proc/%d/comm", w.pid)) == "sleep\n"
 	})

@@ -151,15 +151,6 @@ func command(t *testing.T, args ...string) string {
 	return string(out)
 }
 
-func eventually(t *testing.T, what string, ok func() bool) {
-	t.Helper()
-	for end := time.Now().Add(10 * time.Second); !ok(); time.Sleep(10 * time.Millisecond) {
-		if time.Now().After(end) {
-			t.Fatalf("timeout waiting for %s", what)
-		}
-	}
-}
-
 func needs(t *testing.T, programs ...string) {
 	t.Helper()
 	for _, p := range programs {

@@ -16,6 +16,8 @@ import (
 	"path/filepath"
 	"syscall"
 	"testing"
+
+	"example.org/classicha.git/internal/testkit"
 )
 
 func TestMain(m *testing.M) {
@@ -36,8 +38,8 @@ func TestMain(m *testing.M) {
 		}
 		os.Exit(initProcess())
 	}
-	if os.Getuid() != 0 {
-		fmt.Println("skipping the tests of resource scripts: they need root (namespaces, loop devices)")
+	if why := testkit.MissingSystem(); why != "" {
+		fmt.Println("skipping the tests of the resource scripts:", why)
 		os.Exit(0)
 	}
 	cmd := again("init")

@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"example.org/classicha.git/internal/testkit"
 )
 
 // recurring is the environment of a monitor's check.
@@ -79,7 +81,7 @@ func TestApacheIgnoresAReusedPID(t *testing.T) {
 		if err := cmd.Start(); err != nil {
 			t.Fatal(err)
 		}
-		eventually(t, "its command line", func() bool { return strings.Contains(read(fmt.Sprintf("/proc/%d/cmdline", cmd.Process.Pid)), c.conf) })
+		testkit.Eventually(t, "its command line", func() bool { return strings.Contains(read(fmt.Sprintf("/proc/%d/cmdline", cmd.Process.Pid)), c.conf) })
 		put(t, dir+"/web.pid", fmt.Sprintln(cmd.Process.Pid))
 		status(t, c.runs, "apache", dir+"/web.conf")
 		_ = in.Close()

@@ -2,48 +2,31 @@ package scripts
 
 import (
 	"bytes"
-	"fmt"
 	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strconv"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
 	"github.com/mdlayher/packet"
-)
 
-var heartbeatd struct {
-	sync.Once
-	bin string
-	err error
-}
+	"example.org/classicha.git/internal/testkit"
+)
 
 // ownPrograms puts commands of the project into the PATH of the scripts.
 func ownPrograms(t *testing.T, names ...string) (bin string) {
 	t.Helper()
-	heartbeatd.Do(func() {
-		heartbeatd.bin = "/run/stage/heartbeatd"
-		build := exec.Command("go", "build", "-o", heartbeatd.bin, "./heartbeatd")
-		build.Dir = root
-		build.Env = append(os.Environ(), "CGO_ENABLED=0")
-		if out, err := build.CombinedOutput(); err != nil {
-			heartbeatd.err = fmt.Errorf("%w: %s", err, out)
-		}
-	})
-	if heartbeatd.err != nil {
-		t.Fatalf("heartbeatd cannot be built: %v", heartbeatd.err)
-	}
+	bin = testkit.Program(t, "heartbeatd")
 	for _, name := range names {
-		if err := os.Symlink(heartbeatd.bin, "/run/bin/"+name); err != nil {
+		if err := os.Symlink(bin, "/run/bin/"+name); err != nil {
 			t.Fatal(err)
 		}
 		t.Cleanup(func() { os.Remove("/run/bin/" + name) })
 	}
-	return heartbeatd.bin
+	return bin
 }
 
 // neighbour makes a second machine: a network namespace with a cable to the
@@ -59,7 +42,7 @@ func neighbour(t *testing.T, near string, addrs ...string) (mac string) {
 	t.Cleanup(func() { machine.Process.Kill(); machine.Wait() })
 	pid := strconv.Itoa(machine.Process.Pid)
 	own, _ := os.Readlink("/proc/self/ns/net")
-	eventually(t, "the namespace", func() bool {
+	testkit.Eventually(t, "the namespace", func() bool {
 		its, err := os.Readlink("/proc/" + pid + "/ns/net")
 		return err == nil && its != own
 	})
@@ -78,8 +61,8 @@ func neighbour(t *testing.T, near string, addrs ...string) (mac string) {
 		}
 		command(t, args...)
 	}
-	eventually(t, "the cable", func() bool { return strings.TrimSpace(read("/sys/class/net/"+near+"/operstate")) == "up" })
-	eventually(t, "the link-local addresses", func() bool {
+	testkit.Eventually(t, "the cable", func() bool { return strings.TrimSpace(read("/sys/class/net/"+near+"/operstate")) == "up" })
+	testkit.Eventually(t, "the link-local addresses", func() bool {
 		ready := func(list string) bool { return strings.Contains(list, "fe80:") && !strings.Contains(list, "tentative") }
 		return ready(command(t, "ip", "-6", "addr", "show", "dev", near)) && ready(command(t, append(in, "ip", "-6", "addr", "show", "dev", "far")...))
 	})
@@ -101,7 +84,7 @@ func TestContestedAddressIsReported(t *testing.T) {
 	mac := neighbour(t, "lan0", "10.90.0.50/24", "10.90.0.9/24", "fd90::50/64")
 	os.Remove("/run/ha-log")
 	run(t, "IPv6addr", "fd90::50/64/lan0", "start").ok(t)
-	eventually(t, "the warning", func() bool {
+	testkit.Eventually(t, "the warning", func() bool {
 		return strings.Contains(read("/run/ha-log"), "WARN: fd90::50 is also in use on another machine, MAC address "+mac+" on lan0")
 	})
 	run(t, "IPv6addr", "fd90::50/64/lan0", "stop").ok(t)
@@ -109,14 +92,14 @@ func TestContestedAddressIsReported(t *testing.T) {
 		os.Remove("/run/ha-log")
 		run(t, script, "10.90.0.50/24/lan0", "start").ok(t)
 		want := "WARN: 10.90.0.50 is also in use on another machine, MAC address " + mac + " on lan0: clients may reach either. Remove the address from that machine (ip addr del 10.90.0.50/24 dev INTERFACE), or power that machine off"
-		eventually(t, "the warning", func() bool { return strings.Contains(read("/run/ha-log"), want) })
+		testkit.Eventually(t, "the warning", func() bool { return strings.Contains(read("/run/ha-log"), want) })
 		status(t, true, script, "10.90.0.50/24/lan0")
 		run(t, script, "10.90.0.50/24/lan0", "stop").ok(t)
 	}
 	// One that is free: no word of it, and no process stays.
 	os.Remove("/run/ha-log")
 	run(t, "IPaddr2", "10.90.0.51/24/lan0", "start").ok(t)
-	eventually(t, "the question to be over", func() bool { return !strings.Contains(processes(), "hb_whohas") })
+	testkit.Eventually(t, "the question to be over", func() bool { return !strings.Contains(processes(), "hb_whohas") })
 	if log := read("/run/ha-log"); strings.Contains(log, "WARN") {
 		t.Errorf("a free address is warned about:\n%s", log)
 	}
@@ -133,9 +116,9 @@ func TestContestDoesNotHoldUpStart(t *testing.T) {
 	for _, script := range []string{"IPaddr2", "IPaddr"} {
 		os.Remove(asked)
 		run(t, script, "10.88.0.50/24/eth0", "start").ok(t)
-		eventually(t, "the question", func() bool { return read(asked) != "" })
+		testkit.Eventually(t, "the question", func() bool { return read(asked) != "" })
 		pid := strings.TrimSpace(read(asked))
-		eventually(t, "a question that is still open", func() bool { return read("/proc/"+pid+"/comm") == "sleep\n" })
+		testkit.Eventually(t, "a question that is still open", func() bool { return read("/proc/"+pid+"/comm") == "sleep\n" })
 		command(t, "kill", pid)
 		run(t, script, "10.88.0.50/24/eth0", "stop").ok(t)
 	}
@@ -285,10 +268,10 @@ func TestWakeOnLan(t *testing.T) {
 			t.Errorf("%q: %d frames and %d datagrams came, want three of both (the frames that leave here are seen too)", args, f, d)
 		}
 		status(t, true, "WakeOnLan", args...)
-		eventually(t, "a word in the log", func() bool {
+		testkit.Eventually(t, "a word in the log", func() bool {
 			return strings.Contains(read("/run/ha-log"), "INFO: sent the magic packet that wakes "+args[0])
 		})
-		eventually(t, "the sender's end", func() bool { return !strings.Contains(processes(), "hb_wake") })
+		testkit.Eventually(t, "the sender's end", func() bool { return !strings.Contains(processes(), "hb_wake") })
 		heard(50*time.Millisecond, 100) // what is left of it
 		run(t, "WakeOnLan", append(args, "start")...).ok(t)
 		run(t, "WakeOnLan", append(args, "stop")...).ok(t)
@@ -300,7 +283,7 @@ func TestWakeOnLan(t *testing.T) {
 	// Nothing of it keeps a service from running, but a word that is no address does.
 	os.Remove("/run/ha-log")
 	run(t, "WakeOnLan", "00:11:22:aa:bb:cc", "eth9", "start").ok(t)
-	eventually(t, "the warning", func() bool {
+	testkit.Eventually(t, "the warning", func() bool {
 		return strings.Contains(read("/run/ha-log"), "WARN: 00:11:22:aa:bb:cc could not be woken up: hb_wake: wake 00:11:22:aa:bb:cc: interface eth9")
 	})
 	run(t, "WakeOnLan", "00:11:22:aa:bb:cc", "eth9", "stop").ok(t)

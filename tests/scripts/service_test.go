@@ -9,6 +9,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"example.org/classicha.git/internal/testkit"
 )
 
 // apacheConf writes a configuration for a server on the loopback interface.
@@ -56,7 +58,7 @@ func TestApache(t *testing.T) {
 	run(t, "apache", conf, "start").ok(t)
 	pid, _ := strconv.Atoi(strings.TrimSpace(read(pidfile)))
 	syscall.Kill(pid, syscall.SIGKILL) // a crash leaves the pid file behind
-	eventually(t, "the server's end", func() bool { return read(fmt.Sprintf("/proc/%d/comm", pid)) == "" })
+	testkit.Eventually(t, "the server's end", func() bool { return read(fmt.Sprintf("/proc/%d/comm", pid)) == "" })
 	status(t, false, "apache", conf)
 	command(t, "sh", "-c", "pkill -KILL apache2 || :")
 	run(t, "apache", conf, "start").ok(t)

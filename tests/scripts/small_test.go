@@ -9,6 +9,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/convert"
 	"example.org/classicha.git/heartbeatd/resource"
+	"example.org/classicha.git/internal/testkit"
 )
 
 func execOut(args ...string) (string, error) {
@@ -19,7 +20,7 @@ func execOut(args ...string) (string, error) {
 func TestMailTo(t *testing.T) {
 	tool(t, "mail", `cat >>/run/mailed`)
 	cycle(t, nil, "MailTo", "root,ops@example.org", "Web")
-	eventually(t, "a notice of each kind", func() bool {
+	testkit.Eventually(t, "a notice of each kind", func() bool {
 		c := read(calls)
 		return strings.Contains(c, "Takeover in progress at ") && strings.Contains(c, "Migrating resource away at ")
 	})
@@ -39,7 +40,7 @@ func TestMailToWithoutMail(t *testing.T) {
 	coverProgram(t, "mail", "/dev/null")
 	coverProgram(t, "sendmail", "/dev/null")
 	cycle(t, nil, "MailTo", "root")
-	eventually(t, "the warning", func() bool {
+	testkit.Eventually(t, "the warning", func() bool {
 		return strings.Contains(read("/run/ha-log"), `WARN: the notification "Takeover in progress" to root could not be sent`)
 	})
 }
@@ -50,7 +51,7 @@ func TestMailToHostileAddress(t *testing.T) {
 	called()
 	run(t, "MailTo", "-A/etc/shadow", "start").ok(t)
 	run(t, "MailTo", "root,-A/etc/shadow", "start").ok(t)
-	eventually(t, "the warning", func() bool { return strings.Contains(read("/run/ha-log"), "looks like an option") })
+	testkit.Eventually(t, "the warning", func() bool { return strings.Contains(read("/run/ha-log"), "looks like an option") })
 	if c := called(); c != "" {
 		t.Errorf("called: %s", c)
 	}

@@ -19,6 +19,7 @@ import (
 
 	"example.org/classicha.git/drbdd/blockdev"
 	"example.org/classicha.git/drbdd/blockdev/blocktest"
+	"example.org/classicha.git/internal/testkit"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -216,7 +217,7 @@ func TestHostileClients(t *testing.T) {
 				t.Fatalf("another client's read: %v", err)
 			}
 		}
-		wait(t, "the stuck client is cut off", func() bool { return strings.Contains(log.all(), "timeout") })
+		testkit.Eventually(t, "the stuck client is cut off", func() bool { return strings.Contains(log.all(), "timeout") })
 	})
 	t.Run("stops within a payload", func(t *testing.T) {
 		nc, err := net.Dial("unix", s.Device())
@@ -234,7 +235,7 @@ func TestHostileClients(t *testing.T) {
 		}
 	})
 	t.Run("too many", func(t *testing.T) {
-		wait(t, "the others are gone", func() bool { h, _ := s.Holders(); return len(h) == 1 })
+		testkit.Eventually(t, "the others are gone", func() bool { h, _ := s.Holders(); return len(h) == 1 })
 		a, b := dial(t, s.Device(), false), dial(t, s.Device(), false)
 		defer a.close()
 		defer b.close()
@@ -242,19 +243,8 @@ func TestHostileClients(t *testing.T) {
 			t.Errorf("a client beyond the limit got %d bytes", len(got))
 		}
 	})
-	wait(t, "every connection's end was told", func() bool { return strings.Contains(log.all(), "refused a client") })
+	testkit.Eventually(t, "every connection's end was told", func() bool { return strings.Contains(log.all(), "refused a client") })
 	t.Logf("log:\n%s", log.all())
-}
-
-func wait(t *testing.T, what string, cond func() bool) {
-	t.Helper()
-	for range 500 {
-		if cond() {
-			return
-		}
-		time.Sleep(10 * time.Millisecond)
-	}
-	t.Fatalf("waited in vain until %s", what)
 }
 
 func TestSocketPlace(t *testing.T) {

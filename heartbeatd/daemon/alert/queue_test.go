@@ -15,6 +15,7 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/internal/hlog"
+	"example.org/classicha.git/internal/testkit"
 )
 
 type lines struct {
@@ -50,15 +51,6 @@ func read(file string) string {
 	return string(b)
 }
 
-func wait(t *testing.T, what string, is func() bool) {
-	t.Helper()
-	for end := time.Now().Add(30 * time.Second); !is(); time.Sleep(10 * time.Millisecond) {
-		if time.Now().After(end) {
-			t.Fatalf("this never came: %s", what)
-		}
-	}
-}
-
 func start(cmd *exec.Cmd) error { return cmd.Start() }
 
 func queue(log *lines, program string, args ...string) *Queue {
@@ -90,13 +82,13 @@ sleep 300`)
 	q := New(Options{Lines: []config.AlertLine{{Program: program}}, Env: []string{"PATH=" + os.Getenv("PATH")}, Log: log, Start: start, limit: time.Second, end: 10 * time.Second})
 	q.Tell(cluster.Alert{Event: cluster.AlertNodeDead, Node: "a"})
 	q.Tell(cluster.Alert{Event: cluster.AlertNodeDead, Node: "b"})
-	wait(t, "the second alert", func() bool { return strings.Contains(read(file), "told b") })
+	testkit.Eventually(t, "the second alert", func() bool { return strings.Contains(read(file), "told b") })
 	q.Close()
 	pid, _ := strconv.Atoi(strings.Fields(read(file))[0])
 	if pid < 2 {
 		t.Fatalf("%q", read(file))
 	}
-	wait(t, "the end of what it started", func() bool {
+	testkit.Eventually(t, "the end of what it started", func() bool {
 		return syscall.Kill(pid, 0) != nil || strings.Contains(read(fmt.Sprintf("/proc/%d/stat", pid)), ") Z")
 	})
 	if !log.has("was killed with its child processes") {
@@ -112,7 +104,7 @@ echo "$HA_alert_event $HA_alert_reason"`)
 	gate := filepath.Join(t.TempDir(), "open")
 	q := queue(&lines{}, program, gate)
 	q.Tell(cluster.Alert{Event: cluster.AlertNodeDead})
-	wait(t, "the first one runs", func() bool { q.mu.Lock(); defer q.mu.Unlock(); return len(q.waiting) == 0 })
+	testkit.Eventually(t, "the first one runs", func() bool { q.mu.Lock(); defer q.mu.Unlock(); return len(q.waiting) == 0 })
 	begin := time.Now()
 	for range queueSize + 7 {
 		q.Tell(cluster.Alert{Event: cluster.AlertNodeBack})
@@ -123,7 +115,7 @@ echo "$HA_alert_event $HA_alert_reason"`)
 	if err := os.WriteFile(gate, nil, 0o644); err != nil {
 		t.Fatal(err)
 	}
-	wait(t, "the last line", func() bool { return strings.Contains(read(file), "left_out") })
+	testkit.Eventually(t, "the last line", func() bool { return strings.Contains(read(file), "left_out") })
 	q.Close()
 	if got := strings.Split(strings.TrimSpace(read(file)), "\n"); len(got) != queueSize+2 || !strings.Contains(got[len(got)-1], "7 dropped") {
 		t.Errorf("%d lines, the last is %q", len(got), got[len(got)-1])

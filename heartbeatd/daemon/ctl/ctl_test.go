@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/internal/testkit"
 
 	"go.uber.org/goleak"
 )
@@ -296,14 +297,10 @@ func TestBadClients(t *testing.T) {
 	for _, c := range conns {
 		c.Close()
 	}
-	for end := time.Now().Add(10 * time.Second); ; time.Sleep(5 * time.Millisecond) {
-		if _, err := View(within(t), s.o.Path); err == nil {
-			break
-		}
-		if time.Now().After(end) {
-			t.Fatal("the server does not recover")
-		}
-	}
+	testkit.Eventually(t, "the server recovers", func() bool {
+		_, err := View(within(t), s.o.Path)
+		return err == nil
+	})
 }
 
 // Close ends everything while requests and watchers are under way (goleak

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/internal/hlog"
+	"example.org/classicha.git/internal/testkit"
 
 	"go.uber.org/goleak"
 )
@@ -49,15 +50,6 @@ func (l *lines) has(text string) bool {
 		}
 	}
 	return false
-}
-
-func eventually(t *testing.T, what string, cond func() bool) {
-	t.Helper()
-	for end := time.Now().Add(20 * time.Second); !cond(); time.Sleep(5 * time.Millisecond) {
-		if time.Now().After(end) {
-			t.Fatalf("never happened: %s", what)
-		}
-	}
 }
 
 func script(t *testing.T, name, body string) string {
@@ -157,7 +149,7 @@ func TestSlowEndsAreForgiven(t *testing.T) {
 	var log lines
 	s := New(Options{Log: &log, Delay: time.Millisecond, Fast: time.Nanosecond}, []Client{me("/bin/false")})
 	s.Start()
-	eventually(t, "20 starts", func() bool { return s.States()[0].Starts > 20 })
+	testkit.Eventually(t, "20 starts", func() bool { return s.States()[0].Starts > 20 })
 	s.Stop()
 	if log.has("respawning too fast") {
 		t.Error("it was given up")
@@ -213,7 +205,7 @@ func TestStopInReverseOrder(t *testing.T) {
 	deaf := script(t, "deaf", "trap '' TERM; touch "+dir+"/deaf; while :; do sleep 0.01; done")
 	s := New(Options{Log: &log, KillAfter: 100 * time.Millisecond}, []Client{me(a), me(deaf), me(b)})
 	s.Start()
-	eventually(t, "all run", func() bool {
+	testkit.Eventually(t, "all run", func() bool {
 		for _, n := range []string{"a", "b", "deaf"} {
 			if _, err := os.Stat(filepath.Join(dir, n)); err != nil {
 				return false
@@ -283,7 +275,7 @@ func TestFailfast(t *testing.T) {
 	cl.Failfast = true
 	s := New(Options{Log: &log, Emergency: func(r string) { t.Errorf("emergency %q at a graceful stop", r) }}, []Client{cl})
 	s.Start()
-	eventually(t, "it runs", func() bool { return s.States()[0].PID != 0 })
+	testkit.Eventually(t, "it runs", func() bool { return s.States()[0].PID != 0 })
 	s.Stop()
 }
 

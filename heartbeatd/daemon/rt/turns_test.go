@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"example.org/classicha.git/internal/testkit"
 )
 
 // A program that cannot be read yet, as on a disk that hangs: a write lease on its file holds whoever
@@ -46,14 +48,10 @@ func TestOthersRunWhileAProgramIsRead(t *testing.T) {
 	go func() { started <- Starter{}.Start(cmd) }()
 	// The kernel says when somebody waits for the lease: it wants it down then.
 	var garbage []byte
-	for end := time.Now().Add(20 * time.Second); ; time.Sleep(time.Millisecond) {
-		if l, _ := unix.FcntlInt(uintptr(fd), unix.F_GETLEASE, 0); l != unix.F_WRLCK {
-			break
-		}
-		if time.Now().After(end) {
-			t.Fatal("nobody wants to read the program")
-		}
-	}
+	testkit.Eventually(t, "a process opens the program", func() bool {
+		lease, _ := unix.FcntlInt(uintptr(fd), unix.F_GETLEASE, 0)
+		return lease != unix.F_WRLCK
+	})
 	for range 100 { // work goes on, and leaves enough behind for the collector
 		garbage = make([]byte, 1<<20)
 		time.Sleep(time.Millisecond)

@@ -12,11 +12,11 @@ import (
 	"sync"
 	"syscall"
 	"testing"
-	"time"
 
 	"golang.org/x/sys/unix"
 
 	"example.org/classicha.git/internal/complete"
+	"example.org/classicha.git/internal/testkit"
 )
 
 // Shells are those that Open can start.
@@ -158,10 +158,8 @@ func (s *Shell) seen() string {
 
 func (s *Shell) until(what string, is func() bool) {
 	s.t.Helper()
-	for end := time.Now().Add(30 * time.Second); !is(); time.Sleep(5 * time.Millisecond) {
-		if time.Now().After(end) {
-			s.t.Fatalf("no %s:\n%s", what, s.seen())
-		}
+	if !testkit.Poll(testkit.Timeout, is) {
+		s.t.Fatalf("no %s:\n%s", what, s.seen())
 	}
 }
 

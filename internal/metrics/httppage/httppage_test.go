@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/internal/metrics/page"
+	"example.org/classicha.git/internal/testkit"
 )
 
 // serve runs a page until the test ends, and returns when it accepts connections.
@@ -25,13 +26,10 @@ func serve(t *testing.T, p *page.Page) {
 	var wg sync.WaitGroup
 	wg.Go(func() { p.Serve(t.Context()) })
 	t.Cleanup(wg.Wait)
-	for end := time.Now().Add(30 * time.Second); time.Now().Before(end); time.Sleep(10 * time.Millisecond) {
-		if c, err := net.Dial("tcp", p.Address); err == nil {
-			_ = c.Close()
-			return
-		}
-	}
-	t.Fatal("the page is not served")
+	testkit.Eventually(t, "the page is served", func() bool {
+		c, err := net.Dial("tcp", p.Address)
+		return err == nil && c.Close() == nil
+	})
 }
 
 func fetch(t *testing.T, method, url string) (status int, body string) {

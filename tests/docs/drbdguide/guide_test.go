@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"example.org/classicha.git/internal/testkit"
 	"example.org/classicha.git/tests/drbd/rig"
 	"example.org/classicha.git/tests/lab/manual"
 )
@@ -47,7 +48,7 @@ func TestStartGuide(t *testing.T) {
 	if why := rig.Missing("mkfs.ext4", "mount"); why != "" {
 		t.Skip(why)
 	}
-	repo, err := rig.Repo()
+	repo, err := testkit.Repo()
 	if err != nil {
 		t.Fatal(err)
 	}

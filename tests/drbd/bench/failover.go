@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/drbdd/control"
-	"example.org/classicha.git/tests/drbd/rig"
+	"example.org/classicha.git/internal/testkit"
 )
 
 const (
@@ -40,7 +40,7 @@ func failoverWith(name, title string, ping bool) stage {
 
 // failover cuts the cable under a mounted file system, and measures the time until the peer has written to it.
 func failover(p *pair, ping bool) sample {
-	repo, err := rig.Repo()
+	repo, err := testkit.Repo()
 	p.Must(err)
 	written := p.smallFiles("before", time.Second/2)
 	p.do(p.A, "ip", "link", "set", link, "down")

@@ -9,13 +9,13 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
 	"time"
 
+	"example.org/classicha.git/internal/testkit"
 	"example.org/classicha.git/tests/drbd/rig"
 	"example.org/classicha.git/tests/kernel/vm"
 	"example.org/classicha.git/tests/lab"
@@ -125,10 +125,8 @@ func (g *guests) build() {
 	g.must(err)
 	g.Cleanup(remove)
 	if g.drbdd = os.Getenv(rig.ProgramEnv); g.drbdd == "" {
-		g.drbdd = filepath.Join(dir, "drbdd")
-		cmd := exec.CommandContext(ctx, "go", "build", "-o", g.drbdd, "example.org/classicha.git/drbdd")
-		cmd.Env, cmd.Stderr = append(os.Environ(), "CGO_ENABLED=0"), os.Stderr
-		g.must(cmd.Run())
+		g.drbdd, err = testkit.Build("drbdd")
+		g.must(err)
 	}
 	image, err := vm.BuildSharedOn(ctx, vm.Trixie, dir, g.Logf, "virtio_blk", "nbd", "drbd")
 	g.must(err)

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"example.org/classicha.git/internal/testkit"
 	"example.org/classicha.git/tests/drbd/rig"
 )
 
@@ -12,7 +13,7 @@ import (
 func TestHandlers(t *testing.T) {
 	need(t)
 	t.Parallel()
-	repo, err := rig.Repo()
+	repo, err := testkit.Repo()
 	if err != nil {
 		t.Fatal(err)
 	}

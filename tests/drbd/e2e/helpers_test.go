@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"example.org/classicha.git/internal/testkit"
 	"example.org/classicha.git/tests/drbd/rig"
 )
 
@@ -22,7 +23,7 @@ func crashDisks(size int64) func(int, string) (map[string]rig.Disk, error) {
 // drbdd.cf.
 func initScript(t *testing.T, settings ...string) map[string]string {
 	t.Helper()
-	repo, err := rig.Repo()
+	repo, err := testkit.Repo()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"example.org/classicha.git/internal/testkit"
 	"example.org/classicha.git/tests/drbd/rig"
 )
 
@@ -169,7 +170,7 @@ func TestViewEnds(t *testing.T) {
 // TestFailoverBesideViews uses XFS, which refuses to mount a UUID twice.
 func TestFailoverBesideViews(t *testing.T) {
 	r := viewPair(t, "mkfs.xfs -q -K", 304*mib)
-	repo, err := rig.Repo()
+	repo, err := testkit.Repo()
 	r.Must(err)
 	uuid := shell(r.A, "blkid -p -o value -s UUID /dev/drbd0")
 	device := shell(r.B, "drbdadm view r0 now")

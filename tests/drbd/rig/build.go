@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"sync"
 
+	"example.org/classicha.git/internal/testkit"
 	"example.org/classicha.git/tests/lab"
 )
 
@@ -60,26 +61,23 @@ func build(pair bool) error {
 		built.images[Pair] = &lab.Image{Name: "ours", Root: root}
 		return nil
 	}
-	repo, err := Repo()
-	if err != nil {
-		return err
-	}
 	dir, remove, err := lab.Scratch("drbdrig-")
 	if err != nil {
 		return err
 	}
 	built.remove = append(built.remove, remove)
 	if pair {
-		built.images[Pair], err = lab.Install(repo, dir)
+		built.images[Pair], err = lab.Install(dir)
 		return err
 	}
 	prog := filepath.Join(dir, "drbdd")
-	cmd := exec.Command("go", "build", "-trimpath", "-o", prog, "./drbdd")
-	if made := os.Getenv(ProgramEnv); made != "" {
-		cmd = exec.Command("cp", made, prog)
+	source := os.Getenv(ProgramEnv)
+	if source == "" {
+		if source, err = testkit.Build("drbdd"); err != nil {
+			return err
+		}
 	}
-	cmd.Dir = repo
-	cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
+	cmd := exec.Command("cp", source, prog)
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return fmt.Errorf("%s: %w\n%s", cmd, err, out)
 	}
@@ -132,20 +130,4 @@ func Cleanup() {
 		f()
 	}
 	built.remove = nil
-}
-
-// Repo is the directory of the project.
-func Repo() (string, error) {
-	dir, err := os.Getwd()
-	if err != nil {
-		return "", err
-	}
-	for d := dir; ; d = filepath.Dir(d) {
-		if _, err := os.Stat(filepath.Join(d, "go.mod")); err == nil {
-			return d, nil
-		}
-		if d == "/" {
-			return "", fmt.Errorf("no go.mod above %s", dir)
-		}
-	}
 }

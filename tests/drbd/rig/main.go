@@ -20,9 +20,9 @@ const private = "/mnt"
 const isolatedEnv = "DRBD_RIG_ISOLATED"
 
 // Isolate runs this program again in a mount namespace of its own. It returns
-// in the new one, or in the old one without root.
+// in the new one, or in the old one if no lab can be built.
 func Isolate() {
-	if os.Getenv(isolatedEnv) != "" || os.Geteuid() != 0 {
+	if os.Getenv(isolatedEnv) != "" || lab.Missing() != "" {
 		os.Unsetenv(isolatedEnv)
 		return
 	}

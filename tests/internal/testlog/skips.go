@@ -66,7 +66,7 @@ func check(out io.Writer, dir, listFile string) error {
 		}
 	}
 	if unexpected > 0 {
-		return fmt.Errorf("%d unexpected skips; install what these tests need in tests/needs.sh, or add them to %s", unexpected, listFile)
+		return fmt.Errorf("%d unexpected skips; add what these tests need to tests/packages.txt, or add the tests to %s", unexpected, listFile)
 	}
 	_, err = fmt.Fprintf(out, "%d tests and subtests passed; %d skips are allowed by %s\n", len(passed), allowed, listFile)
 	return err

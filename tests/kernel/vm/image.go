@@ -51,7 +51,7 @@ func MissingShared() string {
 		return why
 	}
 	if virtiofsd() == "" {
-		return "virtiofsd is needed (tests/needs.sh kernel installs it)"
+		return "virtiofsd is needed (the set kernel of tests/debian.sh has it)"
 	}
 	return ""
 }
@@ -62,7 +62,7 @@ func missing() string {
 	}
 	for _, p := range []string{"qemu-system-x86_64", "apt-get", "dpkg-deb"} {
 		if _, err := exec.LookPath(p); err != nil {
-			return p + " is needed (tests/needs.sh kernel installs it)"
+			return p + " is needed (the set kernel of tests/debian.sh has it)"
 		}
 	}
 	return ""

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"example.org/classicha.git/internal/testkit"
 	"example.org/classicha.git/tests/kernel/talk"
 )
 
@@ -93,7 +94,7 @@ func (m *Machine) Run(limit time.Duration, args ...string) (talk.Reply, error) {
 	if err != nil {
 		return talk.Reply{}, err
 	}
-	env := []string{"/usr/bin/env", "-C", here, "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "HOME=/root", "HA_EMERGENCY=log"}
+	env := []string{"/usr/bin/env", "-C", here, "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "HOME=/root", "HA_EMERGENCY=log", testkit.SystemEnv + "=guest"}
 	r, err := m.Call(limit, talk.Request{Op: talk.OpRun, Args: append(env, args...)})
 	if err != nil {
 		err = fmt.Errorf("%w; the console ends with:\n%s", err, m.tail())

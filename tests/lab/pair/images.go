@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"strings"
 	"sync"
 	"testing"
@@ -26,30 +25,15 @@ func Image(role string) (*lab.Image, error) {
 	case "real":
 		return lab.Real, nil
 	case "ours":
-		if root := os.Getenv("HB_INSTALLED"); root != "" { // A tree that is installed already, such as a build with -race.
-			return &lab.Image{Name: "ours", Root: root}, nil
-		}
 		ours.Do(func() {
 			var dir string
 			if dir, ours.remove, ours.err = lab.Scratch("hb-ours-"); ours.err == nil {
-				ours.image, ours.err = lab.Install(repoRoot(), dir)
+				ours.image, ours.err = lab.Install(dir)
 			}
 		})
 		return ours.image, ours.err
 	}
 	return nil, fmt.Errorf("role %q: want real or ours", role)
-}
-
-// repoRoot is the directory of go.mod above the current one.
-func repoRoot() string {
-	d, _ := os.Getwd()
-	for d != "/" {
-		if _, err := os.Stat(filepath.Join(d, "go.mod")); err == nil {
-			return d
-		}
-		d = filepath.Dir(d)
-	}
-	return "."
 }
 
 // Cleanup removes what the package made for all tests; TestMain calls it.

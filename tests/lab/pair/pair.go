@@ -31,6 +31,15 @@ type Pair struct {
 // partition, no unexpected errors in the logs.
 func New(t testing.TB, cfg Config) *Pair {
 	t.Helper()
+	if why := Missing(cfg.Roles); why != "" {
+		t.Skip(why)
+	}
+	return NewOnHost(t, cfg)
+}
+
+// NewOnHost is New for a test that needs no packages, and so also runs outside the test system.
+func NewOnHost(t testing.TB, cfg Config) *Pair {
+	t.Helper()
 	opt := lab.Options{Files: cfg.files(), Logf: t.Logf}
 	for i, role := range cfg.Roles {
 		img, err := Image(role)

@@ -14,6 +14,7 @@ import (
 	"example.org/classicha.git/heartbeatd/internal/announce"
 	"example.org/classicha.git/heartbeatd/netaddr/nstest"
 	"example.org/classicha.git/internal/proc"
+	"example.org/classicha.git/internal/testkit"
 )
 
 // TestMain moves the tests into a network namespace of their own.
@@ -34,15 +35,6 @@ func expectError(t *testing.T, target Target, op announce.Op, want string) {
 	t.Helper()
 	if got := call(target, op); !strings.Contains(got.Err, want) {
 		t.Errorf("operation %d on %v: got %+v, want the error %q", op, target, got, want)
-	}
-}
-
-func eventually(t *testing.T, what string, condition func() bool) {
-	t.Helper()
-	for end := time.Now().Add(time.Minute); !condition(); time.Sleep(20 * time.Millisecond) {
-		if time.Now().After(end) {
-			t.Fatalf("timeout while waiting for %s", what)
-		}
 	}
 }
 
@@ -86,7 +78,7 @@ func TestNoChildOfAProgramSurvives(t *testing.T) {
 			ended <- (&Caller{Target: script("trap '' TERM; sleep 600 & echo $! >" + file + "; " + end), Timeout: time.Hour}).Call(ctx, announce.Set)
 		}()
 		pid := 0
-		eventually(t, "the child", func() bool {
+		testkit.Eventually(t, "the child", func() bool {
 			text, _ := os.ReadFile(file)
 			pid, _ = strconv.Atoi(strings.TrimSpace(string(text)))
 			return pid != 0
@@ -96,7 +88,7 @@ func TestNoChildOfAProgramSurvives(t *testing.T) {
 		}
 		<-ended
 		cancel()
-		eventually(t, "the end of the child", func() bool {
+		testkit.Eventually(t, "the end of the child", func() bool {
 			state, _ := proc.Stat(pid)
 			return state == "" || state == "Z"
 		})
@@ -122,7 +114,7 @@ func TestCallThatCannotBeEnded(t *testing.T) {
 		}
 	}
 	close(target)
-	eventually(t, "a call that works", func() bool { return c.Call(context.Background(), announce.Get).Here })
+	testkit.Eventually(t, "a call that works", func() bool { return c.Call(context.Background(), announce.Get).Here })
 }
 
 func TestRoute(t *testing.T) {

@@ -15,6 +15,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/internal/announce"
+	"example.org/classicha.git/internal/testkit"
 )
 
 const testZone = `$TTL 3600
@@ -76,7 +77,7 @@ func TestDNSWithBIND(t *testing.T) {
 	dir := startBIND(t)
 	key := dir + "/good.key"
 	a, b := record("a", "db.example.org", key), record("b", "db.example.org", key)
-	eventually(t, "the name server", func() bool { return call(a, announce.Get).Err == "" })
+	testkit.Eventually(t, "the name server", func() bool { return call(a, announce.Get).Err == "" })
 	none, here := announce.Reading{}, announce.Reading{Here: true}
 
 	expect(t, a, announce.Get, none)
