@@ -1,13 +1,12 @@
 # make            build bin/ (two programs and their links) [VERSION=]
 # make install    install both [DESTDIR= PREFIX=/usr SYSCONFDIR=/etc]; make install-heartbeatd, install-drbdd: one
 # make packages   a .deb and an .rpm of each in bin/packages [PACKAGES=DIR VERSION= FORMATS=deb]
-# make demo       a two-node cluster on this machine: power cut, takeover, failback (root)
-# make test       linters, simulations, unit and end-to-end tests (root; installs what it needs)
-# make test-system   the kernel's DRBD and udev, systemd, upgrades, databases, the race detector, apidiff (root; installs what it needs)
-#                 CI (.ci/run) runs both. Parts of test-system: make apidiff units interop-config upgrade race databases kernel-subset,
-#                 make campaign SCHEDULES=fixed and make recipes ONLY=postgresql
+# make demo       a two-node cluster on this machine: power cut, failover, failback (root)
+# make test       every package, 100 seeds of each simulation, and a failover; it needs only Go
+# make test-system   the rest of CI: linters, more seeds, real peers, systemd, kernels, upgrades, the race detector (root)
+#                 Targets that need root run in a cached Debian system, and install no servers on the host [DEBIAN=13].
 # make demo-drbd  one disk on two machines: first sync, file system, move, killed daemon, power cut (root)
-# make check      the quick part, without root
+# make check      go vet and make test
 # make soak       long random runs: simulations and fuzzing; make soak-drbd soak-databases: killed daemons and power cuts (root)
 # make campaign   random faults on machines with systemd, PostgreSQL and nginx; a client judges the status [SCHEDULES=50 SEED=1] (root)
 # make recipes    the pages of docs/how-to and the Ansible and Chef examples, each on fresh machines [ONLY=postgresql] (root)
@@ -21,6 +20,16 @@ UNITDIR    = $(SYSCONFDIR)/systemd/system
 UDEVDIR    = $(SYSCONFDIR)/udev/rules.d
 SEEDS      = 100000
 
+# sudo replaces PATH, so look for Go in its usual places too. Any Go from 1.21 on downloads the version that go.mod names.
+GO_PLACES = go $(GOROOT:%=%/bin/go) /usr/local/go/bin/go /usr/lib/go-1.*/bin/go /snap/bin/go
+GO_FOUND := $(shell for go in $(GO_PLACES); do "$$go" env GOTOOLCHAIN 2>/dev/null | grep -q . && command -v "$$go" && break; done)
+ifneq ($(GO_FOUND),$(shell command -v go))
+export PATH := $(patsubst %/go,%:,$(GO_FOUND))$(PATH)
+endif
+ifeq ($(GO_FOUND)$(filter clean,$(MAKECMDGOALS)),)
+$(error Go 1.26 is needed and was not found. Install it from https://go.dev/dl/, or pass your PATH to sudo: sudo env "PATH=$$PATH" make $(MAKECMDGOALS))
+endif
+
 GO      = CGO_ENABLED=0 go
 BUILD   = $(GO) build -trimpath -ldflags '$(LDFLAGS)'
 COMMANDS = heartbeat cl_status hb_standby hb_takeover hb_cleanup hb_maint hb_link hb_ra hb_drill hb_convert hb_init hb_timeline hb_sim ha_propagate hb_keygen hb_mon hb_check hb_addnode hb_delnode hb_setweight hb_setsite \
@@ -28,18 +37,26 @@ COMMANDS = heartbeat cl_status hb_standby hb_takeover hb_cleanup hb_maint hb_lin
 
 DRBD_COMMANDS = drbdadm drbdsetup drbdsetup-84 drbdsetup-83 drbdmeta drbd-overview
 
-.PHONY: all build install install-heartbeatd install-drbdd packages clean demo demo-pair demo-drbd test check e2e pair interop soak soak-drbd bench bench-drbd bench-kernel fuzz vet unit sim units recipes playground pacemaker needs lint \
-	test-system apidiff interop-config upgrade race databases kernel-subset soak-databases interop-kernel campaign
-
 # Tests, vet and lint build as "make" does, so that each package is compiled once, and once for all clones. No result comes from the
 # cache: it does not know of the programs that tests build and start.
-TESTS     = test check vet lint unit sim sim-hashes fuzz e2e interop pair soak soak-drbd test-system apidiff units interop-config upgrade race databases kernel-subset soak-databases campaign recipes playground
-TESTFLAGS := $(shell go env GOFLAGS 2>/dev/null) -trimpath -ldflags=-s -vet=off -count=1
+TESTS     = test check compile test-simulations test-packages test-daemons vet lint sim sim-hashes fuzz soak soak-drbd soak-databases \
+	test-system compile-system apidiff unit guides e2e e2e-heartbeat e2e-drbd e2e-pair pair interop interop-config units upgrade race databases \
+	kernel-subset kernel-alone kernel-peer interop-kernel campaign campaign-fixed recipes recipe-postgresql playground pacemaker demo demo-pair demo-drbd
+.PHONY: all build install install-heartbeatd install-drbdd packages clean needs skips bench bench-drbd bench-kernel $(TESTS)
+TESTFLAGS := $(shell '$(GO_FOUND)' env GOFLAGS 2>/dev/null) -trimpath -ldflags=-s -vet=off -count=1
 $(TESTS): export CGO_ENABLED = 0
+$(TESTS): export HA_EMERGENCY = log
 $(TESTS): export GOFLAGS = $(TESTFLAGS)
 
-# CI puts tests/internal/testlog here, which records the skipped tests.
+# tests/stages.sh puts tests/internal/testlog here, which records the failed and the skipped tests.
 GOTEST ?= go test
+
+# The packages that have a stage of their own.
+SIMULATIONS = ./drbdd/replica/simworld ./heartbeatd/cluster ./tests/world
+DAEMONS     = ./heartbeatd/daemon ./drbdd/daemon ./tests/failover
+LABS        = ./tests/interop ./tests/e2e ./tests/drbd/e2e ./tests/drbd/crash ./tests/drbd/outdate ./tests/pair
+GUIDES      = ./tests/install ./tests/docs/...
+list        = $(shell '$(GO_FOUND)' list -e $1)
 
 # Runs a command in the Debian test system, with these sets of tests/packages.txt.
 SETS   = all
@@ -95,11 +112,7 @@ LINTED = 366138fe81397bcef680039875c125c4d4a326d9
 lint:
 	tests/lint.sh $(LINTED)
 
-# check: no root, no packages, under two minutes.
-check: build vet
-	HB_SEEDS=100 RP_SEEDS=100 $(GOTEST) -short -skip TestMutations ./heartbeatd/cluster/... ./heartbeatd/message ./heartbeatd/config/... \
-		./drbdd/replica/... ./drbdd/wire/... ./drbdd/peer ./drbdd/metadata ./drbdd/metadata/v09 ./drbdd/config ./drbdd/control/... ./drbdd/status ./drbdd/changes \
-		./internal/... ./tests/rules
+check: build vet test
 
 # sim: seeds of each simulated program, and of both in one world (soak has the long runs), and the rules that it must miss when they are taken out.
 sim:
@@ -111,7 +124,6 @@ sim:
 	WORLD_SEEDS=1000 $(GOTEST) -timeout 20m -v ./tests/world
 
 # sim-hashes: rewrite the committed trace hashes after an intended change (docs/internals/testing.md).
-.PHONY: sim-hashes
 sim-hashes:
 	$(GOTEST) -timeout 20m -run 'Test(Simulation|TwoPrimaries|Crowded|MainlinePeer|Undecided|Commits)$$' -v ./drbdd/replica/simworld -update
 	$(GOTEST) -timeout 20m -run 'TestSimulation$$' -v ./heartbeatd/cluster -update
@@ -136,15 +148,17 @@ databases:
 soak-databases:
 	$(MAKE) databases CUTS=200 SNAPSHOTS=50
 
-# unit leaves the long runs of the simulations to sim. Most packages wait for programs that they start: four at a time,
-# those that take minutes first.
+# unit: the packages' own tests once more, with root and the distribution's programs. The slowest start first.
 unit:
-	$(SYSTEM) HB_SEEDS=1 RP_SEEDS=1 WORLD_SEEDS=1 $(GOTEST) -p 4 -timeout 15m -skip 'TestMutations$$' \
-		$$(go list ./tests/install ./tests/docs ./tests/scripts ./heartbeatd/daemon ./drbdd/blockdev/fuse ./heartbeatd/media ./... | grep -v '/tests/interop$$\|/tests/e2e$$\|/tests/drbd/\(e2e\|crash\|outdate\)$$\|/tests/pair$$')
+	$(SYSTEM) $(GOTEST) -p 4 -timeout 15m $(filter-out $(call list,$(SIMULATIONS) $(LABS) $(GUIDES)),$(call list,./tests/scripts $(DAEMONS) ./drbdd/blockdev/fuse ./...))
 
-# pair: both daemons together, with faults. test has those of -short.
+# guides: the commands of the manual, and the Debian packages.
+guides:
+	$(SYSTEM) $(GOTEST) -timeout 15m $(GUIDES)
+
+# pair: both daemons together, with faults. e2e-pair runs a sample.
 SCHEDULES = 50
-pair: build
+pair:
 	$(SYSTEM) PAIR_SCHEDULES=$(SCHEDULES) $(GOTEST) -timeout 60m -v ./tests/pair
 
 # units: the packages, and services of the distribution, on machines that a systemd of their own boots.
@@ -175,12 +189,15 @@ playground:
 pacemaker:
 	$(SYSTEM) INTEROP_PACEMAKER=1 $(GOTEST) -count=1 -timeout 20m -v ./tests/drbd/pacemaker
 
-e2e: build
+e2e: e2e-heartbeat e2e-drbd e2e-pair
+e2e-heartbeat:
 	$(SYSTEM) $(GOTEST) -timeout 10m -v ./tests/e2e
+e2e-drbd:
 	$(SYSTEM) $(GOTEST) -timeout 10m -v ./tests/drbd/e2e ./tests/drbd/crash ./tests/drbd/outdate
+e2e-pair:
 	$(SYSTEM) $(GOTEST) -timeout 10m -short -v ./tests/pair
 
-interop: build
+interop:
 	$(SYSTEM) $(GOTEST) -timeout 15m -v ./tests/interop
 
 # interop-config: the real Heartbeat accepts and refuses the same configuration files as heartbeatd.
@@ -211,26 +228,50 @@ FUZZTIME = 30
 fuzz:
 	tests/fuzz.sh $(FUZZTIME)
 
-# The simulations and the linters compute; the other tests mostly wait for something, those with the real
-# Heartbeat most of all.
-test: needs build
-	tests/beside.sh -n '$(MAKE) vet lint sim' '$(MAKE) unit && tests/beside.sh "$(MAKE) interop" "$(MAKE) e2e"'
+# Real daemons have timeouts, so they never run beside the compiler or the simulations.
+test:
+	@tests/stages.sh compile test-simulations test-packages test-daemons
 
-# The recipe, systemd and upgrade tests mostly wait. The other parts need the processors and run one at a time: an emulated machine
-# on a busy host misses its timeouts. The tests of KERNEL_ALONE have no peer that could time out, so they use the CPU that the race tests leave idle.
-test-system: build
-	$(MAKE) apidiff
-	tests/beside.sh '$(MAKE) recipes ONLY=postgresql' 'tests/beside.sh "$(MAKE) units interop-config" "$(MAKE) upgrade"'
+compile:
+	go list -export -test ./... >/dev/null
+	for program in heartbeatd drbdd; do go run -exec true ./$$program || exit; done
+test-simulations:
+	$(GOTEST) $(SIMULATIONS)
+test-packages:
+	$(GOTEST) -p 4 $(filter-out $(call list,$(SIMULATIONS) $(DAEMONS)),$(call list,./...))
+test-daemons:
+	$(GOTEST) -p 4 $(DAEMONS)
+
+# The first step computes. In the later steps, tests that mostly wait run side by side. An emulated machine with a peer
+# runs alone, because it misses its timeouts on a busy host.
+test-system: needs
+	@tests/stages.sh \
+		'compile-system version-check apidiff vet lint | sim' \
+		'unit | guides' \
+		'interop | e2e-heartbeat e2e-drbd e2e-pair' \
+		'recipe-postgresql | units interop-config | upgrade' \
+		campaign-fixed 'kernel-alone | race' databases kernel-peer
+
+compile-system: compile build
+	$(SYSTEM) tests/race.sh compile
+recipe-postgresql:
+	$(MAKE) recipes ONLY=postgresql
+campaign-fixed:
 	$(MAKE) campaign SCHEDULES=fixed
-	tests/beside.sh '$(MAKE) kernel-subset KERNEL_TESTS="$(KERNEL_ALONE)"' '$(MAKE) race'
-	$(MAKE) databases
+kernel-alone:
+	$(MAKE) kernel-subset KERNEL_TESTS='$(KERNEL_ALONE)'
+kernel-peer:
 	$(MAKE) kernel-subset KERNEL_TESTS='$(KERNEL_TESTS:|$(KERNEL_ALONE)=)'
 
-demo: build
+# skips is the last stage of CI. It reads what tests/stages.sh has recorded.
+skips:
+	"$$HA_TEST_RESULTS/testlog" check "$$HA_TEST_RESULTS" .ci/allowed-skips
+
+demo:
 	@$(SYSTEM) go run ./tests/demo -all
 
 # demo-pair: heartbeatd and drbdd together.
-demo-pair: build
+demo-pair:
 	@$(SYSTEM) go run ./tests/demo -pair
 
 demo-drbd:

@@ -5,6 +5,7 @@ cd "$(dirname "$0")/.."
 since=$1
 version=2.12.2
 
+[ -z "${CI:-}" ] || tests/tools.sh shellcheck=shellcheck
 go mod tidy -diff
 
 if ! git cat-file -e "$since^{commit}" 2>/dev/null; then

@@ -13,7 +13,7 @@ const SystemEnv = "HA_TEST_SYSTEM"
 // in their stock configuration, so they do not run on the host.
 func MissingSystem() string {
 	if os.Getenv(SystemEnv) == "" {
-		return `this needs root and the Debian test system; run "make test-system" or "tests/debian.sh all -- go test PACKAGE"`
+		return "this needs the test system of tests/debian.sh; make test-system runs it"
 	}
 	return ""
 }

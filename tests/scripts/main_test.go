@@ -10,6 +10,7 @@
 package scripts
 
 import (
+	"flag"
 	"fmt"
 	"os"
 	"os/exec"
@@ -38,9 +39,10 @@ func TestMain(m *testing.M) {
 		}
 		os.Exit(initProcess())
 	}
-	if why := testkit.MissingSystem(); why != "" {
-		fmt.Println("skipping the tests of the resource scripts:", why)
-		os.Exit(0)
+	if testkit.MissingSystem() != "" {
+		flag.Parse()
+		_ = flag.Set("test.run", "^TestOwnNamespaces$")
+		os.Exit(m.Run())
 	}
 	cmd := again("init")
 	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL,
@@ -53,6 +55,14 @@ func TestMain(m *testing.M) {
 		os.Exit(1)
 	}
 	os.Exit(0)
+}
+
+// TestOwnNamespaces is the only test that runs outside the test system, where it reports why the others do not.
+func TestOwnNamespaces(t *testing.T) {
+	testkit.NeedSystem(t)
+	if name, _ := os.Hostname(); name != "node1" || os.Getppid() != 1 {
+		t.Errorf("the host name is %q and the parent's PID is %d, want node1 and 1", name, os.Getppid())
+	}
 }
 
 // stageVar tells the test binary what it is this time.

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 )
@@ -17,11 +18,11 @@ const module = "example.org/classicha.git/"
 // testID names a test or a subtest. An empty Test stands for the package itself.
 type testID struct{ Package, Test string }
 
-// result is a test that passed or was skipped. A failure ends CI before the check and is not recorded.
+// result is the end of a test, or the failure of a package.
 type result struct {
 	testID
-	Skipped bool
-	Reason  string // the last message of a skipped test
+	Action string // "pass", "fail" or "skip"
+	Reason string // the last message of a skipped test
 }
 
 // event is a line of "go test -json"; see "go doc test2json".
@@ -31,8 +32,8 @@ type event struct {
 	Elapsed        float64
 }
 
-// follow reads the events of "go test -json". It prints the result of each package and the output of each
-// test that failed or never ended. With verbose it also prints the result of each top-level test.
+// follow reads the events of "go test -json". It prints one line for each package, and the output of each test that
+// failed or never ended. With verbose it also prints the result of each top-level test, and the simulations' counts.
 func follow(events io.Reader, out io.Writer, verbose bool) ([]result, error) {
 	var results []result
 	running := map[testID][]string{} // output so far
@@ -51,27 +52,64 @@ func follow(events io.Reader, out io.Writer, verbose bool) ([]result, error) {
 		}
 		e.Package = strings.TrimPrefix(e.Package, module)
 		switch {
-		case e.Test == "" && e.Action == "fail":
-			printUnfinished(out, running, e.Package)
-		case e.Test == "":
+		case e.Package == "": // The compiler's messages have no package.
 			_, _ = io.WriteString(out, e.Output)
 		case e.Action == "output" && !strings.HasPrefix(e.Output, "=== "):
 			running[e.testID] = append(running[e.testID], e.Output)
-		case e.Action == "fail":
-			printFailed(out, running[e.testID])
+		case e.Action == "pass" || e.Action == "fail" || e.Action == "skip":
+			output := running[e.testID]
 			delete(running, e.testID)
-		case e.Action == "pass" || e.Action == "skip":
-			r := result{testID: e.testID, Skipped: e.Action == "skip"}
-			if r.Skipped {
-				r.Reason = lastMessage(running[e.testID])
-			}
-			results = append(results, r)
-			delete(running, e.testID)
-			if verbose && !strings.Contains(e.Test, "/") {
-				_, _ = fmt.Fprintf(out, "--- %s: %s (%.2fs)\n", strings.ToUpper(e.Action), e.Test, e.Elapsed)
+			r := result{testID: e.testID, Action: e.Action}
+			switch {
+			case e.Test != "":
+				if e.Action == "skip" {
+					r.Reason = lastMessage(output)
+				}
+				results = append(results, r)
+				printTest(out, e, output, verbose)
+			case e.Action == "fail":
+				results = append(results, r)
+				printUnfinished(out, running, e.Package)
+				_, _ = io.WriteString(out, strings.Join(output, ""))
+			case e.Action == "pass":
+				_, _ = fmt.Fprintf(out, "ok  \t%s%s\t%.3fs%s\n", module, e.Package, e.Elapsed, skipSummary(results, e.Package))
 			}
 		}
 	}
+}
+
+// exceptionCounts matches the message in which a simulation reports how often each checker exception applied.
+var exceptionCounts = regexp.MustCompile(`(?m)^    \S+: checker exceptions.*\n(?:        .*\n)*`)
+
+func printTest(out io.Writer, e event, output []string, verbose bool) {
+	switch {
+	case e.Action == "fail":
+		printFailed(out, output)
+	case verbose && !strings.Contains(e.Test, "/"):
+		_, _ = fmt.Fprintf(out, "--- %s: %s (%.2fs)\n", strings.ToUpper(e.Action), e.Test, e.Elapsed)
+		_, _ = io.WriteString(out, exceptionCounts.FindString(strings.Join(output, "")))
+	}
+}
+
+// skipSummary says how many tests of a package were skipped, and gives the most frequent reason.
+func skipSummary(results []result, pkg string) string {
+	total, commonest, count := 0, "", map[string]int{}
+	for _, r := range results {
+		if r.Package == pkg && r.Action == "skip" {
+			_, reason, _ := strings.Cut(r.Reason, ": ") // The message begins with its file and line.
+			total++
+			if count[reason]++; count[reason] > count[commonest] {
+				commonest = reason
+			}
+		}
+	}
+	switch len(count) {
+	case 0:
+		return ""
+	case 1:
+		return fmt.Sprintf("\t(%d skipped: %s)", total, commonest)
+	}
+	return fmt.Sprintf("\t(%d skipped, for example: %s)", total, commonest)
 }
 
 // repeatedMessages is the number of messages that printFailed repeats.

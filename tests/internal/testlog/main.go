@@ -1,6 +1,7 @@
-// Testlog makes an unexpected skip fail CI.
+// Testlog shortens the output of "go test", lists the failures of several runs, and makes an unexpected skip fail CI.
 //
 //	testlog run DIR ARGS...   runs "go test ARGS" and records the result of each test in DIR
+//	testlog failures DIR      lists the tests and packages that failed in any recorded run
 //	testlog check DIR LIST    fails if a test was skipped, passed in no recorded run, and is not on LIST
 //
 // The check covers all runs together. A test that one stage of CI turns off and another stage runs
@@ -14,6 +15,7 @@ import (
 	"os"
 	"os/exec"
 	"slices"
+	"strings"
 )
 
 func main() {
@@ -23,8 +25,10 @@ func main() {
 		err = run(os.Stdout, args[1], args[2:])
 	case len(args) == 3 && args[0] == "check":
 		err = check(os.Stdout, args[1], args[2])
+	case len(args) == 2 && args[0] == "failures":
+		err = listFailures(os.Stdout, args[1])
 	default:
-		err = errors.New("usage: testlog run DIR ARGS... | testlog check DIR LIST")
+		err = errors.New("usage: testlog run DIR ARGS... | testlog failures DIR | testlog check DIR LIST")
 	}
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "testlog:", err)
@@ -51,4 +55,17 @@ func run(out io.Writer, dir string, args []string) error {
 		return fmt.Errorf("go test %q ran no test; correct its -run pattern", args)
 	}
 	return nil
+}
+
+// listFailures prints each failed test, and each package that failed without one, as after a compile error or a timeout.
+func listFailures(out io.Writer, dir string) error {
+	results, err := load(dir)
+	listed := map[string]bool{}
+	for _, r := range results {
+		if r.Action == "fail" && (r.Test != "" || !listed[r.Package]) {
+			listed[r.Package] = true
+			_, _ = fmt.Fprintln(out, strings.TrimSpace("FAIL "+r.Package+" "+r.Test))
+		}
+	}
+	return err
 }

@@ -48,16 +48,19 @@ func check(out io.Writer, dir, listFile string) error {
 	if err != nil {
 		return err
 	}
-	passed := map[testID]bool{}
+	if len(results) == 0 {
+		return fmt.Errorf("%s has no results; run the tests with \"testlog run\" first", dir)
+	}
+	ran := map[testID]bool{}
 	for _, r := range results {
-		if !r.Skipped {
-			passed[r.testID] = true
+		if r.Action != "skip" {
+			ran[r.testID] = true
 		}
 	}
 	allowed, unexpected := 0, 0
 	for _, r := range results {
 		switch {
-		case passed[r.testID]:
+		case ran[r.testID]:
 		case slices.ContainsFunc(list, func(a allowance) bool { return a.covers(r) }):
 			allowed++
 		default:
@@ -68,7 +71,7 @@ func check(out io.Writer, dir, listFile string) error {
 	if unexpected > 0 {
 		return fmt.Errorf("%d unexpected skips; add what these tests need to tests/packages.txt, or add the tests to %s", unexpected, listFile)
 	}
-	_, err = fmt.Fprintf(out, "%d tests and subtests passed; %d skips are allowed by %s\n", len(passed), allowed, listFile)
+	_, err = fmt.Fprintf(out, "%d tests and subtests ran; %d skips are allowed by %s\n", len(ran), allowed, listFile)
 	return err
 }
 
@@ -86,9 +89,6 @@ func save(dir string, results []result) error {
 
 func load(dir string) ([]result, error) {
 	files, _ := filepath.Glob(filepath.Join(dir, "*.json"))
-	if len(files) == 0 {
-		return nil, fmt.Errorf("%s has no results; run the tests with \"testlog run\" first", dir)
-	}
 	var all []result
 	for _, file := range files {
 		data, err := os.ReadFile(file)

@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"example.org/classicha.git/internal/testkit"
 )
 
 // sample is a package for the real "go test". STAGE chooses what its tests do.
@@ -115,6 +117,44 @@ func TestCauseOfAFailureIsPrinted(t *testing.T) {
 	}
 }
 
+func TestPassingPackagePrintsOneLineWithItsSkips(t *testing.T) {
+	enterSample(t)
+	t.Setenv("STAGE", "system")
+	var out strings.Builder
+	err := run(&out, t.TempDir(), []string{"-count=1", "."})
+	if got := out.String(); err != nil || strings.Count(got, "\n") != 1 || !strings.HasSuffix(got, "(1 skipped: the tool is not installed)\n") {
+		t.Errorf("%v; printed %q, want one line with the reason of the skip", err, got)
+	}
+}
+
+func TestVerboseRunPrintsExceptionCounts(t *testing.T) {
+	const counts = "    sim_test.go:7: checker exceptions in 5 seeds:\n        late-flush 3\n"
+	var out strings.Builder
+	printTest(&out, event{testID: testID{"sim", "TestSim"}, Action: "pass"}, []string{counts, "    sim_test.go:9: other\n"}, true)
+	if want := "--- PASS: TestSim (0.00s)\n" + counts; out.String() != want {
+		t.Errorf("printed %q, want %q", &out, want)
+	}
+}
+
+func TestStagesGoOnAndListAllFailures(t *testing.T) {
+	testkit.NeedPrograms(t, "make", "bash", "flock")
+	stages, err := filepath.Abs("../../stages.sh")
+	if err != nil {
+		t.Fatal(err)
+	}
+	enterSample(t)
+	dir, _ := os.Getwd()
+	write(t, "stages.mk", "x-test:; cd "+dir+" && STAGE=fail $(GOTEST) .\n"+
+		"x-nested:; tests/stages.sh 'x-false x-after | x-beside'\nx-false:; false\nx-after x-beside x-last:; true\n")
+	cmd := exec.CommandContext(t.Context(), stages, "x-test x-nested", "x-last")
+	cmd.Env = append(os.Environ(), "HA_TEST_RESULTS=", "MAKEFLAGS=", "MAKEFILES="+dir+"/stages.mk")
+	out, err := cmd.CombinedOutput()
+	const list = "== All failures:\nFAIL sample TestBroken\nFAIL make x-test\nFAIL make x-false\nFAIL make x-nested\n"
+	if err == nil || !strings.HasSuffix(string(out), list) || strings.Count(string(out), " passed after ") != 3 {
+		t.Errorf("%v; printed:\n%s\nwant a failure, three stages that passed, and at the end:\n%s", err, out, list)
+	}
+}
+
 func FuzzList(f *testing.F) {
 	committed, err := os.ReadFile("../../../.ci/allowed-skips")
 	if err == nil {
@@ -128,7 +168,7 @@ func FuzzList(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string) {
 		list, _ := parseList(text)
 		for _, a := range list {
-			if a.covers(result{testID: testID{a.pkg, a.test}, Skipped: true}) {
+			if a.covers(result{testID: testID{a.pkg, a.test}, Action: "skip"}) {
 				t.Errorf("%+v allows a skip without a reason", a)
 			}
 		}
