@@ -57,7 +57,7 @@ func (d *Disk) PowerCut(seed uint64) Cut {
 	}
 	for _, r := range waiting {
 		if r.Op.Changes() && d.info.Check(r) == nil && rng.IntN(2) == 0 {
-			d.store(r.Off, d.payload(r), func() bool { return rng.IntN(2) == 0 })
+			d.store(r, func() bool { return rng.IntN(2) == 0 })
 		}
 		d.q.Push(r)
 	}
@@ -68,16 +68,16 @@ func (d *Disk) PowerCut(seed uint64) Cut {
 		v := d.cache[b]
 		switch last := len(v) - 1; {
 		case rng.Float64() < keep:
-			copy(d.block(d.stable, b), v[last])
+			d.persist(b, v[last])
 		default:
 			c.Lost++
 			if i := rng.IntN(len(v)) - 1; i >= 0 { // an earlier version, or the stable one
-				copy(d.block(d.stable, b), v[i])
+				d.persist(b, v[i])
 			}
 		}
 	}
 	clear(d.cache)
-	copy(d.now, d.stable)
+	d.cached = 0
 	return c
 }
 
@@ -99,18 +99,16 @@ func (d *Disk) Unstable() int {
 func (d *Disk) Content() []byte {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	return slices.Clone(d.now)
+	content := make([]byte, d.info.Size)
+	d.read(content, 0)
+	return content
 }
 
 // Resize changes the size, keeping the content.
 func (d *Disk) Resize(size int64) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	fit := func(b []byte) []byte {
-		n := make([]byte, size)
-		copy(n, b)
-		return n
-	}
 	d.flush()
-	d.now, d.stable, d.info.Size = fit(d.now), fit(d.stable), size
+	d.stable.resize(size)
+	d.info.Size = size
 }

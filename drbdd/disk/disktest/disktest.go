@@ -10,7 +10,7 @@ package disktest
 
 import (
 	"math/rand/v2"
-	"slices"
+	"os"
 	"sync"
 	"time"
 
@@ -25,6 +25,8 @@ type Options struct {
 	Latency        time.Duration // each request takes up to this long (with Workers)
 	DiscardGarbage bool          // discarded blocks read as anything, and Info says so
 	Seed           uint64
+	File           *os.File // an empty file that holds the stable content in place of memory; the caller closes it
+	CacheSize      int      // bytes of writes after which the device flushes its cache by itself; 0: never
 }
 
 // Faults are probabilities of failure, from 0 to 1. A write that fails may have stored a part.
@@ -39,8 +41,8 @@ type Disk struct {
 
 	mu     sync.Mutex
 	info   blockdev.Info
-	now    []byte           // what reads see
-	stable []byte           // what certainly survives
+	stable medium           // what certainly survives
+	cached int              // bytes written to the cache since it was emptied
 	cache  map[int][][]byte // block -> versions later than stable, oldest first
 	rng    *rand.Rand
 	faults Faults
@@ -64,10 +66,14 @@ func New(size int64, opt Options) *Disk {
 		opt.Atomic = opt.BlockSize
 	}
 	d := &Disk{
-		opt: opt, now: make([]byte, size), stable: make([]byte, size), cache: map[int][][]byte{},
+		opt: opt, stable: &memoryMedium{}, cache: map[int][][]byte{},
 		rng:  rand.New(rand.NewPCG(opt.Seed, 0xd15c)),
 		info: blockdev.Info{Size: size, BlockSize: opt.BlockSize, MaxIO: blockdev.DefaultMaxIO, Discard: true, DiscardZeroes: !opt.DiscardGarbage},
 	}
+	if opt.File != nil {
+		d.stable = fileMedium{opt.File}
+	}
+	d.stable.resize(size)
 	for range opt.Workers {
 		d.wg.Go(func() {
 			for r := d.q.Pop(); r != nil; r = d.q.Pop() {
@@ -133,11 +139,11 @@ func (d *Disk) carryOut(r *blockdev.Request) error {
 	}
 	switch r.Op {
 	case blockdev.Read:
-		copy(r.Data, d.now[r.Off:])
+		d.read(r.Data, r.Off)
 	case blockdev.Flush:
 		d.flush()
 	default:
-		d.store(r.Off, d.payload(r), func() bool { return true })
+		d.store(r, func() bool { return true })
 		if r.Flags&blockdev.FUA != 0 {
 			d.settle(r.Off, r.Len)
 		}
@@ -145,55 +151,79 @@ func (d *Disk) carryOut(r *blockdev.Request) error {
 	return nil
 }
 
-// payload is what a changing request stores.
+// payload is what a changing request stores, or nil for zeroes.
 func (d *Disk) payload(r *blockdev.Request) []byte {
 	if r.Op == blockdev.Write {
 		return r.Data
 	}
+	if r.Op != blockdev.Discard || !d.opt.DiscardGarbage {
+		return nil
+	}
 	b := make([]byte, r.Len)
-	if r.Op == blockdev.Discard && d.opt.DiscardGarbage {
-		for i := range b {
-			b[i] = byte(d.rng.Uint32())
-		}
+	for i := range b {
+		b[i] = byte(d.rng.Uint32())
 	}
 	return b
 }
 
-// store puts those blocks of p into the cache that choose picks.
-func (d *Disk) store(off int64, p []byte, choose func() bool) {
-	a := d.opt.Atomic
-	for len(p) > 0 {
-		b := int(off) / a
-		n := min(len(p), (b+1)*a-int(off))
-		if choose() {
-			copy(d.now[off:], p[:n])
-			d.cache[b] = append(d.cache[b], slices.Clone(d.block(d.now, b)))
+// store puts those blocks of a changing request into the cache that choose picks.
+func (d *Disk) store(r *blockdev.Request, choose func() bool) {
+	a, p := int64(d.opt.Atomic), d.payload(r)
+	for off := r.Off; off < r.End(); off += a - off%a {
+		if !choose() {
+			continue
 		}
-		p, off = p[n:], off+int64(n)
+		b, start := int(off/a), off-off%a
+		version := make([]byte, min(a, d.info.Size-start))
+		changed := version[off-start : min(a, r.End()-start)]
+		if len(changed) < len(version) {
+			d.read(version, start)
+			clear(changed)
+		}
+		if p != nil {
+			copy(changed, p[off-r.Off:])
+		}
+		d.cache[b] = append(d.cache[b], version)
+		if d.cached += len(version); d.opt.CacheSize > 0 && d.cached > d.opt.CacheSize {
+			d.flush()
+		}
 	}
 }
 
-func (d *Disk) block(of []byte, b int) []byte {
-	return of[b*d.opt.Atomic : min((b+1)*d.opt.Atomic, len(of))]
+// read fills p with the latest content, whether it is stable or cached.
+func (d *Disk) read(p []byte, off int64) {
+	d.stable.read(p, off)
+	a := int64(d.opt.Atomic)
+	for at := off; at < off+int64(len(p)); at += a - at%a {
+		if v := d.cache[int(at/a)]; v != nil {
+			copy(p[at-off:], v[len(v)-1][at%a:])
+		}
+	}
 }
 
+// persist makes one version of a block its stable content.
+func (d *Disk) persist(b int, version []byte) { d.stable.write(version, int64(b)*int64(d.opt.Atomic)) }
+
 func (d *Disk) tear(r *blockdev.Request) {
-	d.store(r.Off, d.payload(r), func() bool { return d.rng.IntN(2) == 0 })
+	d.store(r, func() bool { return d.rng.IntN(2) == 0 })
 }
 
 // settle makes a range stable, and only that.
 func (d *Disk) settle(off, n int64) {
 	for b := int(off) / d.opt.Atomic; int64(b*d.opt.Atomic) < off+n; b++ {
-		copy(d.block(d.stable, b), d.block(d.now, b))
-		delete(d.cache, b)
+		if v := d.cache[b]; v != nil {
+			d.persist(b, v[len(v)-1])
+			delete(d.cache, b)
+		}
 	}
 }
 
 func (d *Disk) flush() {
-	for b := range d.cache {
-		copy(d.block(d.stable, b), d.block(d.now, b))
+	for b, v := range d.cache {
+		d.persist(b, v[len(v)-1])
 	}
 	clear(d.cache)
+	d.cached = 0
 }
 
 func (d *Disk) fault(r *blockdev.Request) error {

@@ -5,6 +5,8 @@ import (
 	"context"
 	"errors"
 	"math/rand/v2"
+	"os"
+	"path/filepath"
 	"slices"
 	"syscall"
 	"testing"
@@ -47,7 +49,7 @@ func TestPowerCutModel(t *testing.T) {
 	for seed := range uint64(200) {
 		rng := rand.New(rand.NewPCG(seed, 0))
 		d := New(64<<10, Options{Seed: seed})
-		blocks := len(d.now) / 512
+		blocks := int(d.Info().Size) / 512
 		versions := make([][]byte, blocks) // fill bytes that a block may have; the first is stable
 		for b := range versions {
 			versions[b] = []byte{0}
@@ -176,5 +178,30 @@ func TestFaults(t *testing.T) {
 	}
 	if failed < 20 || failed > 80 {
 		t.Errorf("%d of 100 writes failed at probability 0.5", failed)
+	}
+}
+
+func newInFile(t *testing.T) *Disk {
+	t.Helper()
+	file, err := os.Create(filepath.Join(t.TempDir(), "disk"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = file.Close() })
+	return New(16<<20, Options{Atomic: 4096, File: file, CacheSize: 16 * 4096})
+}
+
+func TestInFile(t *testing.T) {
+	Test(t, func(t *testing.T) Device { return newInFile(t) })
+}
+
+func TestCacheSizeLimitsWhatIsUnstable(t *testing.T) {
+	d := newInFile(t)
+	mustWrite(t, d, fill(1, 100*4096), 0)
+	if cut := d.PowerCut(1); cut.Cached == 0 || cut.Cached > 16 {
+		t.Errorf("%d blocks were in the cache, want 1 to 16", cut.Cached)
+	}
+	if !bytes.HasPrefix(d.Content(), fill(1, 84*4096)) {
+		t.Error("the power cut has lost blocks that had left the cache")
 	}
 }

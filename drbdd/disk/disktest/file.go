@@ -27,7 +27,7 @@ func (d *Disk) ReadAt(p []byte, off int64) (int, error) {
 	if err := d.fault(&blockdev.Request{Op: blockdev.Read, Off: off, Len: n}); err != nil {
 		return 0, err
 	}
-	copy(p, d.now[off:off+n])
+	d.read(p[:n], off)
 	if int(n) < len(p) {
 		return int(n), io.EOF
 	}

@@ -31,12 +31,23 @@ type CrashDisk struct {
 
 // NewCrashDisk makes a disk of zeroes.
 func NewCrashDisk(name string, size int64, seed uint64) (*CrashDisk, error) {
+	return newCrashDisk(name, size, disktest.Options{Seed: seed})
+}
+
+// NewCrashDiskInFile makes a disk of zeroes whose content is in an empty file, which the caller closes.
+// Only its write cache of 16 MiB is in memory.
+func NewCrashDiskInFile(file *os.File, size int64, seed uint64) (*CrashDisk, error) {
+	return newCrashDisk(filepath.Base(file.Name()), size, disktest.Options{Seed: seed, File: file, CacheSize: 16 << 20})
+}
+
+func newCrashDisk(name string, size int64, options disktest.Options) (*CrashDisk, error) {
 	dir, err := os.MkdirTemp(private, name+"-")
 	if err != nil {
 		return nil, err
 	}
-	d := disktest.New(size, disktest.Options{BlockSize: 512, Atomic: 4096, Workers: 8, Seed: seed})
-	return &CrashDisk{Disk: d, dir: dir, name: name, seed: seed, staller: staller{Disk: d}}, nil
+	options.BlockSize, options.Atomic, options.Workers = 512, 4096, 8
+	d := disktest.New(size, options)
+	return &CrashDisk{Disk: d, dir: dir, name: name, seed: options.Seed, staller: staller{Disk: d}}, nil
 }
 
 // Stall makes requests wait, or lets them go.
