@@ -1,11 +1,8 @@
-// Package install tests the packages that "make packages" builds: what installing,
-// upgrading, removing and purging them does to a clean Debian system, and that two
-// machines on which nothing else of ours was put are a cluster.
+// Package install tests the packages that "make packages" builds: their installation, upgrade and removal
+// on a clean Debian system, and the clusters that the manual builds from them.
 //
-// A clean system is a directory: what Debian calls essential and what our packages
-// depend on, copied from this machine by dpkg's own lists, with a dpkg database that
-// knows nothing else. It takes seconds and no network. INSTALL_ROOT=FILE.tar takes one
-// that debootstrap or mmdebstrap made instead:
+// Package machines provides the systems; see docs/internals/machines.md. They are normally copied from
+// the host. INSTALL_ROOT=FILE.tar uses an archive from debootstrap or mmdebstrap instead:
 //
 //	mmdebstrap --variant=minbase --include=adduser,iproute2,mount bookworm root.tar
 //	INSTALL_ROOT=$PWD/root.tar go test -v ./tests/install

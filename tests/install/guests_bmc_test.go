@@ -11,12 +11,12 @@ import (
 func (g *guests) startBMCs() {
 	g.t.Helper()
 	g.t.Cleanup(g.booting.Wait)
-	control := machines.ServeControl(g.t, g.dir, g.happen, func(name string) string {
+	control := machines.ServeControl(g.t, g.dir, machines.Controls{Event: g.happen, State: func(name string) string {
 		if m := g.machines[name]; m != nil && m.powered.Load() {
 			return "1"
 		}
 		return "0"
-	})
+	}})
 	for _, name := range []string{"serv-a", "serv-b"} {
 		machines.StartBMC(g.t, control, name, fmt.Sprint("203.0.113.", g.machines[name].host), g.network.Start)
 	}
@@ -28,7 +28,7 @@ func (g *guests) happen(text string) error {
 	for phrase := range strings.SplitSeq(text, " and ") {
 		name, event, _ := strings.Cut(phrase, " ")
 		switch m := g.machines[name]; {
-		case m != nil && event == machines.PowerCut:
+		case m != nil && (event == machines.PowerCut || event == "is fenced"):
 			m.Kill()
 			m.powered.Store(false)
 		case m != nil && event == "is powered on":

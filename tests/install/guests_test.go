@@ -43,7 +43,6 @@ type guest struct {
 const guestScript = `mkdir -p /var/log/journal
 cp /usr/share/libc-bin/nsswitch.conf /etc; touch /etc/fstab
 depmod $(ls /lib/modules)
-systemd-sysusers
 systemctl mask timers.target getty.target e2scrub_reap.service systemd-logind.service \
 	dev-hugepages.mount dev-mqueue.mount sys-kernel-debug.mount sys-kernel-tracing.mount modprobe@.service systemd-binfmt.service
 mkdir -p -m 700 /root/.ssh; ssh-keygen -q -t ed25519 -N '' -f /root/.ssh/id_ed25519

@@ -5,6 +5,8 @@ import (
 	"regexp"
 	"testing"
 	"time"
+
+	"example.org/classicha.git/tests/internal/machines"
 )
 
 const (
@@ -50,7 +52,7 @@ func (f *fresh) powerCycle(name string) {
 func TestRecipeInit(t *testing.T) {
 	needRecipes(t)
 	needSystemd(t)
-	f := newFresh(t, freshImage(t, "postgresql", "fence-agents", "ipmitool", "acl", "attr"))
+	f := newFresh(t, freshImage(t, "postgresql", machines.FenceAgents(), "ipmitool", "acl", "attr"))
 	defer f.Report("init")
 	const sql = `su postgres -c 'psql -Atc "%s"'`
 	f.expect("serv-a", fmt.Sprintf(sql, "create table t as select 1 n")+`; cd /var/lib/postgresql; pg_conftool set work_mem 7MB
@@ -127,8 +129,8 @@ func TestRecipeInitWithoutMirror(t *testing.T) {
 	defer f.Report("init-without-mirror")
 	f.allowSSH()
 	const command = initNodes + ` --service=nginx --witness=192.0.2.100 --set="no_quorum freeze" --set="ucast eth0 192.0.2.11" --set="ucast eth0 192.0.2.12"`
-	f.expect("serv-a", command, 1, "serv-a: /dev/watchdog is missing")
-	f.expect("serv-a", "ln -s null /dev/watchdog && ssh serv-b ln -s null /dev/watchdog", 0, "")
+	f.expect("serv-a", "mv /dev/watchdog /dev/hidden; "+command, 1, "serv-a: /dev/watchdog is missing")
+	f.expect("serv-a", "mv /dev/hidden /dev/watchdog", 0, "")
 	refusal := f.expect("serv-a", command, 1, "the witness 192.0.2.100 does not answer")
 	f.expect("client", regexp.MustCompile(`(?s)install -d.*heartbeat-witness`).FindString(refusal), 0, "")
 	f.expect("serv-b", "ip rule add table local pref 2 && ip rule del pref 0 && ip rule add iif eth0 ipproto 17 dport 694 blackhole pref 1", 0, "")

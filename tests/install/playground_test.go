@@ -19,9 +19,10 @@ The machines are ready.
 %s
 
 M=%s
-$M serv-a                       opens a root shell; the machines are serv-a, serv-b and client
+$M serv-a                       opens a root shell; the machines are serv-a, serv-b, client and witness
 $M serv-a COMMAND...            runs a command; for pipes and redirections use: $M serv-a sh -c '...'
 $M fill serv-a /var             fills /var or a mounted mirror; all other directories are on the host's disk, so do not fill them
+$M console serv-a [LINE]        prints the output of /dev/console and the causes of resets, or types a line there
 $M event serv-a loses power     makes something happen to the hardware. Join several events with "and". The events are:
 %s
 
@@ -40,8 +41,8 @@ func TestPlayground(t *testing.T) {
 	signals := make(chan os.Signal, 1)
 	signal.Notify(signals, syscall.SIGTERM, syscall.SIGINT, syscall.SIGHUP)
 	fmt.Println("Building the packages and installing the machines. This takes a minute or two.")
-	packages := append(strings.Fields(os.Getenv("PLAYGROUND_WITH")), "fence-agents", "ipmitool", "curl", "less")
-	f := newFresh(t, freshImage(t, packages...))
+	packages := append(strings.Fields(os.Getenv("PLAYGROUND_WITH")), machines.FenceAgents(), "ipmitool", "curl", "less")
+	f := machines.NewSite(t, freshImage(t, packages...), machines.SiteOptions{Witness: true})
 	ctx, cancel := context.WithTimeout(t.Context(), duration)
 	defer cancel()
 	fmt.Printf(playgroundHelp, machines.SiteLayout, f.Control(), machines.EventList(), time.Now().Add(duration).Format("15:04 MST"), os.Getpid())

@@ -35,6 +35,9 @@ func (m *Machine) bmcAddress() string { return fmt.Sprint("203.0.113.", 10+m.num
 
 // ConnectBMC makes the machine's BMC reachable or unreachable.
 func (m *Machine) ConnectBMC(connected bool) error {
+	if !m.hasBMC {
+		return fmt.Errorf("%s has no BMC", m.Name())
+	}
 	if connected {
 		return m.lab.Shell(fmt.Sprintf("ip addr replace %s/32 dev br%d; ip route replace 203.0.113.0/24 dev br%[2]d", m.bmcAddress(), ManagementNet))
 	}

@@ -8,7 +8,6 @@ import (
 	"io"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -22,8 +21,8 @@ import (
 const rootScript = `mount --bind "$ROOT" "$ROOT" && cd "$ROOT" &&
 mount -t overlay -o "lowerdir=$IMAGE/usr,upperdir=$ROOT.usr,workdir=$ROOT.work" usr usr && mount --move . / && exec chroot . /bin/sh -c "$BOOT"`
 
-// bootScript waits for the cables before it becomes systemd. The journal is kept outside /var, so that it
-// can explain a failure after /var was full.
+// bootScript does the work of a container manager, waits for the cables and devices, and becomes systemd.
+// The journal is kept outside /var, so that it can explain a failure after /var was full.
 const bootScript = `set -e
 mount -t proc proc /proc; mount -t sysfs sysfs /sys; mount -t cgroup2 cgroup2 /sys/fs/cgroup; mount -t fusectl fusectl /sys/fs/fuse/connections
 mount -t tmpfs -o mode=755 dev /dev; mkdir /dev/pts /dev/shm
@@ -35,6 +34,7 @@ mount -t tmpfs -o size=32M,mode=755 run /run; mount -t tmpfs tmp /tmp
 [ ! -e /dev/` + varDisk + ` ] || mount /dev/` + varDisk + ` /var
 mkdir -p /var/log/journal; mount --bind /journal /var/log/journal
 cat /proc/sys/kernel/random/uuid >/dev/.boot_id; mount --bind /dev/.boot_id /proc/sys/kernel/random/boot_id
+mount --make-rshared /
 hostname -F /etc/hostname; ip link set lo up
 echo >&3; read -r _
 exec env -i container=lab PATH=/usr/sbin:/usr/bin:/sbin:/bin /lib/systemd/systemd systemd.unit=$TARGET systemd.setenv=HA_EMERGENCY=log 3>&- </dev/null`
@@ -85,38 +85,44 @@ func newCgroup() (*os.File, error) {
 	return os.Open(dir)
 }
 
-// startBootScript returns when the script waits for a line on proceed.
-func (m *Machine) startBootScript(group *os.File) (cmd *exec.Cmd, proceed io.WriteCloser, err error) {
-	console, err := os.Create(filepath.Join(m.dir, "console"))
+// initProcess is the first process of a machine.
+type initProcess struct {
+	*exec.Cmd
+	proceed io.WriteCloser // A line lets the boot script start systemd.
+	ioctls  ioctlListener
+}
+
+// startBootScript returns when the script is ready to proceed.
+func (m *Machine) startBootScript(group *os.File) (*initProcess, error) {
+	console, err := m.openConsoleLog()
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	defer func() { _ = console.Close() }()
 	ready, announce, err := os.Pipe()
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	defer func() { _ = ready.Close() }()
-	cmd = exec.CommandContext(context.Background(), "/bin/sh", "-c", rootScript)
+	cmd := &initProcess{Cmd: exec.Command("/bin/sh", "-c", rootScript)}
 	cmd.Dir, cmd.Env = "/", slices.Concat(Environment(), []string{"LOOPS=" + m.loops, "TARGET=" + cmp.Or(m.spec.Target, "multi-user.target"), "IMAGE=" + m.spec.Image.dir, "ROOT=" + m.Path("/"), "BOOT=" + bootScript})
 	cmd.Stdout, cmd.Stderr, cmd.ExtraFiles = console, console, []*os.File{announce}
 	cmd.SysProcAttr = &syscall.SysProcAttr{
 		Setsid: true, UseCgroupFD: true, CgroupFD: int(group.Fd()), Unshareflags: unix.CLONE_NEWNS | unix.CLONE_NEWCGROUP,
 		Cloneflags: unix.CLONE_NEWPID | unix.CLONE_NEWNET | unix.CLONE_NEWUTS | unix.CLONE_NEWIPC,
 	}
-	if proceed, err = cmd.StdinPipe(); err == nil {
-		err = cmd.Start()
+	if cmd.proceed, err = cmd.StdinPipe(); err == nil {
+		cmd.ioctls, err = startWithListener(cmd.Cmd)
 	}
 	_ = announce.Close()
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	if _, err := ready.Read(make([]byte, 1)); err != nil {
-		err = cmd.Wait()
-		text, _ := os.ReadFile(console.Name())
-		return nil, nil, fmt.Errorf("boot %s: %w\n%s", m.spec.Name, err, text)
+		err = errors.Join(cmd.Wait(), cmd.ioctls.close())
+		return nil, fmt.Errorf("boot %s: %w\n%s", m.spec.Name, err, m.Console())
 	}
-	return cmd, proceed, nil
+	return cmd, nil
 }
 
 // startSwitch starts switchScript. The function that it returns kills the machine and waits for its end.

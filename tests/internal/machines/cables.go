@@ -57,6 +57,9 @@ func (m *Machine) RecreateInterface(segment Segment) error {
 
 // PullCable pulls a cable or plugs it in. A pulled cable stays so when the machine reboots.
 func (m *Machine) PullCable(segment Segment, pulled bool) error {
+	if m.Address(segment) == "" {
+		return fmt.Errorf("%s has no eth%d", m.Name(), segment)
+	}
 	m.power.Lock()
 	defer m.power.Unlock()
 	m.pulled[segment] = pulled

@@ -11,7 +11,7 @@ find_machine() {
 }
 
 case ${1:-} in
-serv-a | serv-b | client)
+serv-a | serv-b | client | witness)
 	find_machine "$1"
 	[ "$pid" != 0 ] || { echo "$1 has no power" >&2 && exit 255; }
 	shift
@@ -24,6 +24,12 @@ event)
 	shift
 	event "$@"
 	;;
+console)
+	[ $# -gt 2 ] || exec cat "${0%/*}/${2:?name a machine}/console"
+	machine=$2
+	shift 2
+	request --data-urlencode "text=$*" "http://machines/$machine/console"
+	;;
 fill)
 	# shellcheck disable=SC2016
 	"$0" "$2" sh -ec '[ "$(stat -c %Hd "$1")" = 7 ] || { echo "$1 is not on a disk of this machine; use /var or a mounted mirror" >&2; exit 1; }
@@ -35,14 +41,14 @@ fill)
 chassis) # ipmi_sim calls this as: chassis NODE get power, or chassis NODE set power 0
 	case "$3 $4 ${5:-}" in
 	"get power "*) find_machine "$2" && echo "power:$((pid != 0))" ;;
-	"set power 0") event "$2 loses power" ;;
+	"set power 0") event "$2 is fenced" ;;
 	"set power 1") event "$2 is powered on" ;;
-	"set reset 1") event "$2 loses power and $2 is powered on" ;;
+	"set reset 1") event "$2 is fenced and $2 is powered on" ;;
 	*) exit 1 ;;
 	esac
 	;;
 *)
-	echo "usage: $0 serv-a|serv-b|client [COMMAND...] | event TEXT | fill NODE DIRECTORY" >&2
+	echo "usage: $0 serv-a|serv-b|client|witness [COMMAND...] | event TEXT | fill NODE DIRECTORY | console NODE [LINE]" >&2
 	exit 2
 	;;
 esac

@@ -3,10 +3,13 @@ package machines
 import (
 	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
+	"time"
 
 	"golang.org/x/sys/unix"
 
+	"example.org/classicha.git/drbdd/disk/disktest"
 	"example.org/classicha.git/tests/drbd/rig"
 )
 
@@ -25,6 +28,53 @@ func (m *Machine) AddDisk(name string, size int64, contents string) error {
 		return nil
 	}
 	return RunOnHost("dd", "if="+contents, "of="+file, "bs=64K", "conv=notrunc,sparse,fsync")
+}
+
+// DiskState is the health of a machine's data disk.
+type DiskState int
+
+// The states of a data disk. A power cycle ends DiskHangs, but not the other faults.
+const (
+	DiskWorks DiskState = iota
+	DiskFails           // Every request fails with EIO.
+	DiskHangs           // No request completes.
+	DiskSlow            // Every flush takes SlowFlush.
+)
+
+// SlowFlush is how long a flush of a slow disk takes.
+const SlowFlush = 4 * time.Second
+
+// AddDataDisk adds the empty disk /dev/sdb before the first boot. The disk has a write cache, and SetDisk can make it fail.
+func (m *Machine) AddDataDisk(size int64) (err error) {
+	if m.dataFile, err = os.Create(filepath.Join(m.dir, "sdb")); err != nil {
+		return err
+	}
+	if m.data, err = rig.NewCrashDiskInFile(m.dataFile, size, uint64(m.number)); err != nil {
+		return errors.Join(err, m.dataFile.Close())
+	}
+	m.disks["sdb"] = m.data
+	return nil
+}
+
+// SetDisk changes the state of the data disk.
+func (m *Machine) SetDisk(state DiskState) error {
+	if m.data == nil {
+		return fmt.Errorf("%s has no data disk", m.Name())
+	}
+	m.power.Lock()
+	defer m.power.Unlock()
+	var faults disktest.Faults
+	var flush time.Duration
+	switch state {
+	case DiskFails:
+		faults = disktest.Faults{Read: 1, Write: 1, Flush: 1}
+	case DiskSlow:
+		flush = SlowFlush
+	}
+	m.data.SetFaults(faults)
+	m.data.FlushTime(flush)
+	m.data.Stall(state == DiskHangs && m.On())
+	return nil
 }
 
 // installVar copies the image's /var to a disk or to the machine's directory.
@@ -75,5 +125,9 @@ func (m *Machine) unplugDisks(cut bool) (err error) {
 func (m *Machine) removeDisks() error {
 	m.power.Lock()
 	defer m.power.Unlock()
-	return m.unplugDisks(false)
+	err := m.unplugDisks(false)
+	if m.data != nil {
+		err = errors.Join(err, m.data.Close(), m.dataFile.Close())
+	}
+	return err
 }

@@ -23,6 +23,17 @@ var events = map[string]func(*Machine) error{
 	"the client cable of NODE is plugged in":      func(m *Machine) error { return m.PullCable(ClientNet, false) },
 	"the replication cable of NODE is pulled":     func(m *Machine) error { return m.PullCable(ReplicationNet, true) },
 	"the replication cable of NODE is plugged in": func(m *Machine) error { return m.PullCable(ReplicationNet, false) },
+	"the management cable of NODE is pulled":      func(m *Machine) error { return m.PullCable(ManagementNet, true) },
+	"the management cable of NODE is plugged in":  func(m *Machine) error { return m.PullCable(ManagementNet, false) },
+	"the disk of NODE fails":                      func(m *Machine) error { return m.SetDisk(DiskFails) },
+	"the disk of NODE hangs":                      func(m *Machine) error { return m.SetDisk(DiskHangs) },
+	"the disk of NODE is slow":                    func(m *Machine) error { return m.SetDisk(DiskSlow) },
+	"the disk of NODE works":                      func(m *Machine) error { return m.SetDisk(DiskWorks) },
+	"NODE is paused":                              func(m *Machine) error { return m.Pause(true) },
+	"NODE is resumed":                             func(m *Machine) error { return m.Pause(false) },
+	"NODE is fenced":                              func(m *Machine) error { return m.Reset(Fenced) },
+	"the watchdog of NODE expires":                func(m *Machine) error { return m.Reset(Watchdog) },
+	"NODE has an emergency reset":                 func(m *Machine) error { return m.Reset(Emergency) },
 }
 
 // EventList returns the events, one on each indented line.

@@ -55,6 +55,14 @@ func hostHas(name string) bool {
 	return bytes.HasPrefix(status, []byte("installed"))
 }
 
+// FenceAgents returns the package that contains fence_ipmilan. Since Debian 13, each agent has a package of its own.
+func FenceAgents() string {
+	if hostHas("fence-agents-ipmilan") {
+		return "fence-agents-ipmilan"
+	}
+	return "fence-agents"
+}
+
 // BuildPackages builds the .deb files of a commit, or of the working tree if commit is empty.
 func BuildPackages(t testing.TB, commit string) []string {
 	t.Helper()

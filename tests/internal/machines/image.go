@@ -17,7 +17,8 @@ var bootPackages = []string{"systemd", "systemd-sysv", "e2fsprogs"}
 func NewImage(t testing.TB, packages ...string) *System {
 	t.Helper()
 	s := NewSystem(t, slices.DeleteFunc(slices.Concat(bootPackages, packages), func(name string) bool { return !hostHas(name) })...)
-	s.Write("/usr/sbin/policy-rc.d", "#!/bin/sh\nexit 101\n", 0o755) // No service may start before the machine boots.
+	s.Write("/usr/sbin/policy-rc.d", "#!/bin/sh\nexit 101\n", 0o755)          // No service may start before the machine boots.
+	s.Run("sh", "-ec", "systemd-sysusers; systemctl enable remote-fs.target") // The postinst script of systemd does this.
 	s.configureServices()
 	s.download(slices.DeleteFunc(slices.Concat(bootPackages, packages), hostHas))
 	s.copyAlternatives()

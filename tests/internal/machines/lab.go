@@ -59,14 +59,17 @@ type Spec struct {
 }
 
 // installScript copies the image $1 to the directory $2 of the machine $3. It masks the units that
-// would change the kernel, which is the host's, or would start at a random time.
+// would change the kernel, which is the host's, or would start at a random time. Emergency messages go to the console,
+// where the lab watches for them.
 const installScript = `mkdir -p "$2" "$2.usr" "$2.work"; cd "$2"; mkdir usr var root journal
 tar -C "$1" --anchored --exclude=./usr --exclude=./var --exclude=./root -cf - . | tar -xf -
 echo $3 >etc/hostname; echo "127.0.1.1 $3" >>etc/hosts; echo "$4" >>etc/hosts; : >etc/machine-id
-for unit in timers.target getty.target systemd-sysctl.service systemd-binfmt.service systemd-modules-load.service \
+for unit in timers.target systemd-sysctl.service systemd-binfmt.service systemd-modules-load.service \
 	systemd-pstore.service systemd-random-seed.service e2scrub_reap.service proc-sys-fs-binfmt_misc.automount; do
 	ln -sf /dev/null etc/systemd/system/$unit
-done`
+done
+mkdir -p etc/systemd/journald.conf.d
+printf '%s\n' [Journal] ForwardToConsole=yes MaxLevelConsole=emerg >etc/systemd/journald.conf.d/lab.conf`
 
 // Add installs a machine, but does not power it on. A lab can have up to nine machines.
 func (l *Lab) Add(spec Spec) (*Machine, error) {

@@ -25,22 +25,32 @@ type Machine struct {
 	lab    *Lab
 	number int // from 1
 	dir    string
+	hasBMC bool
 	disks  map[string]rig.Disk // by their names in /dev
 
-	pid atomic.Int64 // of its systemd, or 0 without power
+	data     *rig.CrashDisk // /dev/sdb, or nil
+	dataFile *os.File       // holds its content
 
-	power  sync.Mutex // guards the fields below, and the machine's cables
-	pulled [ProbeNet + 1]bool
-	loops  string       // "NAME:MINOR" of each plugged disk, for the boot script
-	group  string       // the cgroup of the running machine
-	varDir *os.File     // keeps /var of a volatile machine mounted until the power is cut
-	cut    func() error // cuts the power of the running machine
+	pid    atomic.Int64 // of its systemd, or 0 without power
+	paused atomic.Bool
+
+	power   sync.Mutex // guards the fields below, and the machine's cables
+	pulled  [ProbeNet + 1]bool
+	loops   string       // "NAME:MINOR" of each plugged disk, for the boot script
+	group   string       // the cgroup of the running machine
+	varDir  *os.File     // keeps /var of a volatile machine mounted until the power is cut
+	cut     func() error // cuts the power of the running machine
+	detach  func()       // ends the console and the watchdog of the running machine
+	console *os.File     // the test's end of /dev/console
+	resets  []Reset
 }
 
 const (
 	commandTimeout = time.Minute
 	bootTimeout    = 5 * time.Minute
 )
+
+var errNoPower = errors.New("no power")
 
 // Name returns the host name.
 func (m *Machine) Name() string { return m.spec.Name }
@@ -53,7 +63,7 @@ func (m *Machine) Path(name string) string { return filepath.Join(m.dir, "root",
 func (m *Machine) Try(args ...string) (string, error) {
 	pid := m.pid.Load()
 	if pid == 0 {
-		return "", errors.New("no power")
+		return "", errNoPower
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), commandTimeout)
 	defer cancel()

@@ -13,8 +13,6 @@ import (
 	"slices"
 	"testing"
 	"time"
-
-	"example.org/classicha.git/tests/drbd/rig"
 )
 
 // SiteLayout describes the machines of a Site.
@@ -22,12 +20,15 @@ const SiteLayout = `          eth0 (clients)  eth1 (replication)  eth2 (BMCs)   
 serv-a    192.0.2.11      198.51.100.11       203.0.113.21   203.0.113.11
 serv-b    192.0.2.12      198.51.100.12       203.0.113.22   203.0.113.12
 client    192.0.2.100                         203.0.113.100
+witness   192.0.2.101                         203.0.113.101
 gateway   192.0.2.1
 
 Each node has an empty disk, /dev/sdb. The BMCs speak IPMI 1.5, and IPMI 2.0 with cipher suite 3 (lanplus=1,cipher=3;
 without cipher=3 each request takes over a minute). Their user is admin and the password is bmc-secret.
 The client is also the administrator's workstation: it can log in to both nodes as root with ssh.
-The nodes can resolve each other's names, but have no ssh keys for each other.`
+The nodes can resolve each other's names, but have no ssh keys for each other.
+eth2 is the management network. The witness host runs only sshd until you enable heartbeat-witness, and has the client's ssh key.
+/dev/watchdog resets its machine, and so does a daemon that reports an emergency to syslog.`
 
 const siteGateway = "192.0.2.1"
 
@@ -43,6 +44,7 @@ type Site struct {
 // SiteOptions are the options of NewSite.
 type SiteOptions struct {
 	DiskSize int64 // of /dev/sdb in bytes; the default is 512 MiB
+	Witness  bool  // The witness host exists only if this is set.
 }
 
 // NewSite boots the machines of SiteLayout from an image of NewServerImage, and removes them at the end of the test.
@@ -58,11 +60,14 @@ func NewSite(t testing.TB, image *System, options SiteOptions) *Site {
 		// The client shares the image, but runs none of its services.
 		{Name: "client", Addresses: map[Segment]string{ClientNet: "192.0.2.100", ManagementNet: "203.0.113.100"}, Target: "basic.target"},
 	}
+	if options.Witness {
+		specs = append(specs, Spec{Name: "witness", Addresses: map[Segment]string{ClientNet: "192.0.2.101", ManagementNet: "203.0.113.101"}})
+	}
 	s.install(image, specs)
-	s.control = ServeControl(t, s.dir, s.Event, s.state)
+	s.control = ServeControl(t, s.dir, Controls{Event: s.Event, State: s.state, Type: s.typeLine})
 	for _, m := range s.Nodes() {
-		m.disks["sdb"], err = rig.NewCrashDisk("sdb", cmp.Or(options.DiskSize, 512<<20), uint64(m.number))
-		must(t, err)
+		must(t, m.AddDataDisk(cmp.Or(options.DiskSize, 512<<20)))
+		m.hasBMC = true
 		must(t, m.ConnectBMC(true))
 		StartBMC(t, s.control, m.Name(), m.bmcAddress(), func(cmd *exec.Cmd) error { return s.Inside(cmd.Start) })
 	}
@@ -89,17 +94,25 @@ func (s *Site) install(image *System, specs []Spec) {
 		must(s.t, err)
 	}
 	must(s.t, RunOnHost("sh", "-ec", keysScript, "sh", s.dir))
+	if s.Machine("witness") != nil {
+		must(s.t, RunOnHost("sh", "-ec", witnessScript, "sh", s.dir))
+	}
 }
 
-// keysScript gives each node a host key, and lets the client log in to it.
+// keysScript gives each server a host key, and lets the client log in to it.
 const keysScript = `cd "$1"; client=client/root/root/.ssh
 mkdir -m 700 $client; ssh-keygen -q -t ed25519 -N '' -C admin@client -f $client/id_ed25519
-for node in serv-a serv-b; do
+for node in serv-a serv-b witness; do
+	[ -d $node ] || continue
 	key=$node/root/etc/ssh/ssh_host_ed25519_key
 	ssh-keygen -q -t ed25519 -N '' -C root@$node -f $key
 	echo "$node $(cat $key.pub)" >>$client/known_hosts
 	mkdir -m 700 $node/root/root/.ssh; cp $client/id_ed25519.pub $node/root/root/.ssh/authorized_keys
 done`
+
+// witnessScript lets the witness log in to the nodes, and disables the services that it has from their image.
+const witnessScript = `cd "$1"; cp -p client/root/root/.ssh/* witness/root/root/.ssh
+find witness/root/etc/systemd/system/multi-user.target.wants -name '*.service' ! -name ssh.service -delete`
 
 // Nodes returns serv-a and serv-b.
 func (s *Site) Nodes() []*Machine { return slices.Clone(s.machines[:2]) }
@@ -115,6 +128,14 @@ func (s *Site) state(name string) string {
 	m.power.Lock()
 	defer m.power.Unlock()
 	return fmt.Sprint(m.pid.Load(), " ", m.group)
+}
+
+func (s *Site) typeLine(name, line string) error {
+	m := s.Machine(name)
+	if m == nil {
+		return fmt.Errorf("unknown machine %q", name)
+	}
+	return m.Type(line)
 }
 
 // Run runs a command in the environment of a root login, and returns its output and exit code.
@@ -148,7 +169,7 @@ func (s *Site) AddWebServer(address string, handler http.Handler) {
 func (s *Site) Report(prefix string) {
 	for _, m := range s.Nodes() {
 		if s.t.Failed() {
-			s.t.Logf("the journal of %s:\n%s", m.Name(), m.Journal("--lines=120"))
+			s.t.Logf("%s had the resets %v, and its journal ends with:\n%s", m.Name(), m.Resets(), m.Journal("--lines=120"))
 		}
 		if logs := os.Getenv("HB_LOGS"); logs != "" {
 			must(s.t, os.MkdirAll(logs, 0o755))
