@@ -34,6 +34,10 @@ mount -t tmpfs -o size=32M,mode=755 run /run; mount -t tmpfs tmp /tmp
 [ ! -e /dev/` + varDisk + ` ] || mount /dev/` + varDisk + ` /var
 mkdir -p /var/log/journal; mount --bind /journal /var/log/journal
 cat /proc/sys/kernel/random/uuid >/dev/.boot_id; mount --bind /dev/.boot_id /proc/sys/kernel/random/boot_id
+if [ -d /sys/class/watchdog ]; then # hb_check must find the emulated watchdog there, and not that of the host.
+	mount -t tmpfs -o mode=755 watchdog /sys/class/watchdog; mkdir /sys/class/watchdog/watchdog0
+	for a in identity=lab nowayout=0 min_timeout=1 timeout=60; do echo ${a#*=} >/sys/class/watchdog/watchdog0/${a%=*}; done
+fi
 mount --make-rshared /
 hostname -F /etc/hostname; ip link set lo up
 echo >&3; read -r _
