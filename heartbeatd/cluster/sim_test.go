@@ -320,27 +320,35 @@ func (w *simWorld) heal() {
 
 // TestSimulation runs HB_SEEDS seeds (default 100) from HB_SEED on. With HB_SEED alone
 // it runs that one and prints what happened.
-func TestSimulation(t *testing.T) {
+func TestSimulation(t *testing.T) { runSimulation(t, newSimWorld) }
+
+// worldMaker creates the world of a seed for one kind of simulation.
+type worldMaker func(seed uint64, m mutation, tracing bool) *simWorld
+
+func runSimulation(t *testing.T, newWorld worldMaker) {
+	t.Helper()
 	first, count, show := seeds.Chosen("HB", seeds.Quick)
 	switch {
 	case *updateHashes:
 		first, count = 1, tracehash.Seeds
 	case *actionsFile != "":
-		listActions(t, first)
+		listActions(t, newWorld(first, soundRules, false))
 		return
 	case show:
-		w := simulate(first, soundRules, true)
+		w := newWorld(first, soundRules, true).play()
 		t.Log("\n" + strings.Join(w.trace, "\n"))
+		reportExceptions(t, w.excepted)
 		if len(w.errs) > 0 {
 			t.Fatal(strings.Join(w.errs, "\n"))
 		}
 		return
 	}
-	failed, hashes := runHashed(first, count)
+	failed, hashes, excepted := runHashed(newWorld, first, count)
 	for _, f := range failed {
-		t.Errorf("seed %d: %v\nrepeat: HB_SEED=%d go test -v -run 'TestSimulation$' ./heartbeatd/cluster", f.Seed, f.Err, f.Seed)
+		t.Errorf("seed %d: %v\nrepeat: HB_SEED=%d go test -v -run '%s$' ./heartbeatd/cluster", f.Seed, f.Err, f.Seed, t.Name())
 	}
 	t.Logf("%d seeds, %d failed", count, len(failed))
+	reportExceptions(t, excepted)
 	if len(failed) == 0 {
 		tracehash.Check(t, hashes, *updateHashes, "./heartbeatd/cluster", "HB_SEED")
 	}

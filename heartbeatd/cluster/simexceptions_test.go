@@ -5,13 +5,14 @@ import (
 	goparser "go/parser"
 	"go/token"
 	"maps"
-	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"testing"
+
+	"example.org/classicha.git/internal/sim"
+	"example.org/classicha.git/internal/sim/invariants"
 )
 
 // exception names a case in which a checker accepts what an invariant would otherwise forbid.
@@ -77,17 +78,23 @@ const (
 // exceptions says for each exception that a checker allows whether it applies now.
 type exceptions map[exception]bool
 
-// except reports whether one of the exceptions applies, and names those that do in the trace.
+// except reports whether one of the exceptions applies, counts those that do, and names them in the trace.
 // A checker calls it when it has found what would otherwise be a violation.
 func (w *simWorld) except(allowed exceptions) bool {
 	found := false
 	for _, name := range slices.Sorted(maps.Keys(allowed)) {
 		if allowed[name] {
 			w.note("exception %s applies", name)
+			w.excepted[string(name)]++
 			found = true
 		}
 	}
 	return found
+}
+
+func reportExceptions(t *testing.T, applied sim.Tally) {
+	t.Helper()
+	invariants.Report(t, applied, "../..", invariants.Cluster)
 }
 
 // exceptionsInUse returns the keys of all literals of the type exceptions. It checks that they are the declared constants.
@@ -133,18 +140,12 @@ func identifier(e ast.Expr) string {
 
 // TestExceptionsAreDocumented checks that the exceptions in the code and the rows of invariants.md are the same.
 func TestExceptionsAreDocumented(t *testing.T) {
-	page, err := os.ReadFile("../../docs/specs/invariants.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, section, _ := strings.Cut(string(page), "\n### Exceptions of the cluster checkers\n")
-	section, _, _ = strings.Cut(section, "\n## ")
 	used := exceptionsInUse(t)
-	for _, row := range regexp.MustCompile("(?m)^\\| `(\\w+)` \\|").FindAllStringSubmatch(section, -1) {
-		if !used[row[1]] {
-			t.Errorf("invariants.md has a row for %s, but no checker uses that exception, or the row is there twice", row[1])
+	for _, row := range invariants.Exceptions(t, "../..", invariants.Cluster) {
+		if !used[row] {
+			t.Errorf("invariants.md has a row for %s, but no checker uses that exception, or the row is there twice", row)
 		}
-		delete(used, row[1])
+		delete(used, row)
 	}
 	for name := range used {
 		t.Errorf("exception %s needs a row in docs/specs/invariants.md", name)
@@ -155,6 +156,9 @@ func TestOnlyAnExceptionThatAppliesExcuses(t *testing.T) {
 	w := newSimWorld(1, soundRules, true)
 	if w.except(nil) || !w.except(exceptions{lossyNetwork: false, failedStop: true}) || w.except(exceptions{lossyNetwork: false}) {
 		t.Error("a violation must be excused exactly if one of the exceptions applies")
+	}
+	if !maps.Equal(w.excepted, sim.Tally{"failedStop": 1}) {
+		t.Errorf("the counts are %#v, want failedStop once", w.excepted)
 	}
 	if len(w.trace) != 1 || !strings.Contains(w.trace[0], "failedStop") {
 		t.Errorf("the trace is %q, want one line that names failedStop", w.trace)

@@ -3,9 +3,11 @@ package cluster
 import (
 	"errors"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
+	"example.org/classicha.git/internal/sim"
 	"example.org/classicha.git/internal/sim/seeds"
 )
 
@@ -16,6 +18,8 @@ func TestPartings(t *testing.T) {
 	if show {
 		count = 1
 	}
+	var mu sync.Mutex
+	excepted := sim.Tally{}
 	for _, f := range seeds.Run(first, count, 10, func(seed uint64) error {
 		w := calmWorld(seed, soundRules, time.Millisecond)
 		if len(w.nodes) < 3 {
@@ -24,6 +28,9 @@ func TestPartings(t *testing.T) {
 		w.tracing = show
 		w.withBoards(duelDelay * time.Duration(seed%2))
 		w.parting()
+		mu.Lock()
+		excepted.Add(w.excepted)
+		mu.Unlock()
 		if show {
 			t.Log("\n" + strings.Join(w.trace, "\n"))
 		}
@@ -34,6 +41,7 @@ func TestPartings(t *testing.T) {
 	}) {
 		t.Errorf("seed %d: %v", f.Seed, f.Err)
 	}
+	reportExceptions(t, excepted)
 }
 
 // calmWorld is the cluster of a seed without faults; a packet takes as long as that, at most.

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"example.org/classicha.git/heartbeatd/message"
 	"example.org/classicha.git/internal/random"
 	"example.org/classicha.git/internal/sim/seeds"
 )
@@ -17,13 +18,15 @@ type simPerGroup struct {
 	w    *simWorld
 	dice random.Source
 	set  [2]bool // the setting is in the haext.cf of the node
+
+	// misread is a mutation, or nil. It changes each message that a node receives.
+	misread func(*message.Message)
 }
 
-func simulatePerGroup(seed uint64, tracing bool) *simWorld {
-	w := newSimWorld(seed, soundRules, tracing)
-	g := &simPerGroup{w: w, dice: random.Source(seed + 2), set: [2]bool{true, true}}
-	w.perGroup = g
-	return w.play()
+func newPerGroupWorld(seed uint64, m mutation, tracing bool) *simWorld {
+	w := newSimWorld(seed, m, tracing)
+	w.perGroup = &simPerGroup{w: w, dice: random.Source(seed + 2), set: [2]bool{true, true}}
+	return w
 }
 
 func (g *simPerGroup) has(n *simNode) bool { return g != nil && g.set[n.i] }
@@ -75,19 +78,77 @@ func (g *simPerGroup) check() {
 }
 
 // TestSimulationPerGroup takes HB_SEED and HB_SEEDS as TestSimulation does.
-func TestSimulationPerGroup(t *testing.T) {
-	first, count, show := seeds.Chosen("HB", seeds.Quick)
-	if show {
-		w := simulatePerGroup(first, true)
-		t.Log("\n" + strings.Join(w.trace, "\n"))
-		if err := w.firstError(); err != nil {
-			t.Fatal(err)
-		}
+func TestSimulationPerGroup(t *testing.T) { runSimulation(t, newPerGroupWorld) }
+
+// mutate makes a core misread its messages, if the world has such a mutation.
+func (g *simPerGroup) mutate(core *Node) {
+	if g == nil || g.misread == nil {
 		return
 	}
-	failed := seeds.Run(first, count, 30, func(seed uint64) error { return simulatePerGroup(seed, false).firstError() })
-	for _, f := range failed {
-		t.Errorf("seed %d: %v\nrepeat: HB_SEED=%d go test -v -run TestSimulationPerGroup ./heartbeatd/cluster", f.Seed, f.Err, f.Seed)
+	core.parse = func(frame []byte, keys *message.Keys) (*message.Message, message.Info, error) {
+		m, info, err := message.Parse(frame, keys)
+		if err == nil {
+			g.misread(m)
+		}
+		return m, info, err
 	}
-	t.Logf("%d seeds, %d failed", count, len(failed))
+}
+
+// replaceField returns a mutation that sets a field in all messages that have the field marker.
+func replaceField(marker, field, value string) func(*message.Message) {
+	return func(m *message.Message) {
+		if _, ok := m.Lookup(marker); ok {
+			m.Set(field, value)
+		}
+	}
+}
+
+func hideSetting(m *message.Message) {
+	if same := m.Get(fieldSame); same != "" {
+		m.Set(fieldSame, strings.ReplaceAll(same, samePerGroup, ""))
+	}
+}
+
+// TestMutationsPerGroup breaks one rule at a time, and expects a violation of the invariant that depends on it. The rules
+// of the per-group protocol are broken in its messages, so the core needs no switches for them.
+func TestMutationsPerGroup(t *testing.T) {
+	needMutations(t)
+	for _, c := range []struct {
+		name, invariant string
+		first           uint64 // The search starts at the seed that found the violation last time.
+		disabled        mutation
+		misread         func(*message.Message)
+	}{
+		{"no claim is granted", "H2", 2, soundRules, replaceField("hbd_yes", "hbd_yes", "")},
+		{"reports list no groups", "H2", 5, soundRules, replaceField("hbd_took", "hbd_groups", "")},
+		{"reports show no class to a peer with per-node failover", "H1", 64, soundRules, replaceField("hbd_groups", "rsc_hold", "none")},
+		{"the setting is not announced", "G1", 2, soundRules, hideSetting},
+		{"failover without deadtime", "H1", 111, takeoverWithoutDeadtime, nil},
+		{"failover without fencing", "H3", 148, skipFencing, nil},
+		{"failover before the peer has stopped its groups", "H1", 34, takeAtOnce, nil},
+		{"a node continues without the vote", "Q1", 19, ignoreRefusal, nil},
+		{"a failed stop counts as a success", "H1", 410, stuckIsReleased, nil},
+		{"both nodes fence at once", "F1", 1, shootAtOnce, nil},
+		{"a group that fails everywhere keeps moving", "M1", 19, moveForEver, nil},
+		{"groups start and stop in maintenance mode", "M4", 1, workInMaintenance, nil},
+		{"a group is released although no node can take it", "M5", 15, leaveAnyway, nil},
+		{"failback_delay is ignored", "P2", 2, returnAtOnce, nil},
+		{"wait_for_peer is ignored", "P3", 2, neverWait, nil},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			const count = 3000
+			failed := seeds.Run(c.first, count, 1, func(seed uint64) error {
+				w := newPerGroupWorld(seed, c.disabled, false)
+				w.perGroup.misread = c.misread
+				if err := w.play().firstError(); err != nil && strings.Contains(err.Error(), " "+c.invariant+":") {
+					return err
+				}
+				return nil
+			})
+			if len(failed) == 0 {
+				t.Fatalf("%d seeds found no violation of %s", count, c.invariant)
+			}
+			t.Logf("seed %d: %v", failed[0].Seed, failed[0].Err)
+		})
+	}
 }

@@ -9,11 +9,12 @@ import (
 	"testing"
 	"time"
 
+	"example.org/classicha.git/internal/sim"
 	"example.org/classicha.git/internal/sim/seeds"
 	"example.org/classicha.git/internal/sim/tracehash"
 )
 
-// This file computes the trace hashes of the simulation (docs/internals/testing.md).
+// This file computes the trace hashes of the simulation (docs/internals/simulations.md).
 
 var (
 	updateHashes = flag.Bool("update", false, "rewrite the trace hashes in testdata")
@@ -74,41 +75,45 @@ func (f frameText) String() string      { return fmt.Sprintf("%q", []byte(f)) }
 func (a hashedDelivery) String() string { return fmt.Sprintf("%q", a.Msg) }
 func (a hashedScript) String() string   { return fmt.Sprintf("%s %q", a.Type, a.Msg) }
 
-// simulateHashed runs one seed and adds its actions to the trace. No action shows the counters, so they are added at the end.
-func simulateHashed(seed uint64, trace *tracehash.Trace) error {
-	w := newSimWorld(seed, soundRules, false)
+// playHashed runs the world and adds its actions to the trace. No action shows the counters, so they are added at the end.
+func (w *simWorld) playHashed(trace *tracehash.Trace) {
 	w.hashes = trace
 	for _, n := range w.play().nodes {
 		if n.core != nil {
 			trace.Add(n.i+1, n.core.now, n.core.counters, nil)
 		}
 	}
-	return w.firstError()
 }
 
-// runHashed runs seeds until ten have failed. It also returns the hashes of those seeds that have committed ones.
-func runHashed(first, count uint64) ([]seeds.Failed, tracehash.Table) {
+// runHashed runs seeds until ten have failed. It also returns the hashes of those seeds that have committed ones, and the
+// exceptions that have applied.
+func runHashed(newWorld worldMaker, first, count uint64) ([]seeds.Failed, tracehash.Table, sim.Tally) {
 	var mu sync.Mutex
-	table := tracehash.Table{}
+	table, excepted := tracehash.Table{}, sim.Tally{}
 	failed := seeds.Run(first, count, 10, func(seed uint64) error {
+		w := newWorld(seed, soundRules, false)
 		if seed > tracehash.Seeds {
-			return simulate(seed, soundRules, false).firstError()
+			w.play()
+		} else {
+			w.playHashed(&tracehash.Trace{})
 		}
-		var trace tracehash.Trace
-		err := simulateHashed(seed, &trace)
 		mu.Lock()
 		defer mu.Unlock()
-		table[seed] = trace.Sums()
-		return err
+		if w.hashes != nil {
+			table[seed] = w.hashes.Sums()
+		}
+		excepted.Add(w.excepted)
+		return w.firstError()
 	})
-	return failed, table
+	return failed, table, excepted
 }
 
-// listActions runs one seed and writes its actions to the file that -actions names.
-func listActions(t *testing.T, seed uint64) {
+// listActions runs a world and writes its actions to the file that -actions names.
+func listActions(t *testing.T, w *simWorld) {
 	t.Helper()
 	var list bytes.Buffer
-	if err := simulateHashed(seed, &tracehash.Trace{List: &list}); err != nil {
+	w.playHashed(&tracehash.Trace{List: &list})
+	if err := w.firstError(); err != nil {
 		t.Error(err)
 	}
 	if err := os.WriteFile(*actionsFile, list.Bytes(), 0o600); err != nil {

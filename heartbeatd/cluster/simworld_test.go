@@ -43,6 +43,7 @@ type simWorld struct {
 	trouble  time.Duration    // when something last began or ended that may cost packets everywhere
 	lossy    bool             // packets get lost all the time
 	errs     []string
+	excepted sim.Tally
 	recorded []recordedFrame
 	false_   map[[2]int]time.Duration // when a node last wrongly declared another dead
 	keys     *message.Keys
@@ -143,7 +144,7 @@ func (w *simWorld) note(format string, args ...any) {
 }
 
 func newSimWorld(seed uint64, m mutation, tracing bool) *simWorld {
-	w := &simWorld{World: sim.NewWorld(seed), seed: seed, mutation: m, tracing: tracing,
+	w := &simWorld{World: sim.NewWorld(seed), seed: seed, mutation: m, tracing: tracing, excepted: sim.Tally{},
 		broken: map[string]bool{}, stuck: map[int]bool{}, false_: map[[2]int]time.Duration{},
 		scriptDice: random.Source(seed), hands: map[uint64]func(Verdict){}, byHandStopped: map[int]bool{}}
 	w.net = sim.NewNet(w.World, func(to int, medium string, frame []byte) {
@@ -260,6 +261,7 @@ func (n *simNode) startWith(saved Saved, again bool) {
 	n.inputs.restart(c.Groups, saved)
 	n.core, n.began = New(c, w.Uint64(), saved), w.Now()
 	n.core.broken, n.core.parse = w.mutation, w.reader.parse
+	w.perGroup.mutate(n.core)
 	core := n.core
 	core.encoded = func(m *message.Message, s Send) { w.reader.sent(m, s, core.cfg.Keys) }
 	n.silent = max(n.silent, w.Now())

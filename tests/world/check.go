@@ -21,7 +21,7 @@ func (w *World) activate(s *service) {
 	o := s.m.peer().services[s.g]
 	if o.active {
 		w.note("group %d is active on %s and %s", s.g, s.m, o.m)
-		if !w.excused() {
+		if !w.except("splitBrainWithoutFencing", w.excused()) {
 			w.fail("H1", "group %d is started on %s while it is active on %s", s.g, s.m, o.m)
 		}
 	}
@@ -113,7 +113,7 @@ func (w *World) forked(g int, f fork) {
 	}
 	w.stats.Forks++
 	w.note("group %d: history %d of %s comes from %d: %s (nothing missing: %v)", g, f.History, w.machines[f.Node], f.Parent, f.Why, f.Whole)
-	if w.c.strict() && !w.calm && !w.loose {
+	if !w.except("forkWithoutFencing", !w.c.strict()) && !w.except("livePeerUnreachable", w.loose) && !w.except("forkInRecovery", w.calm) {
 		w.fail("X1", "group %d: STONITH and fencing resource-and-stonith are configured, but %s begins a second history: %s", g, w.machines[f.Node], f.Why)
 	}
 }
@@ -155,7 +155,7 @@ func (w *World) settled() string {
 				why = append(why, fmt.Sprintf("%s sees %s as %s", m, o.Name, o.Status))
 			}
 		}
-		if !v.Stable && v.ResState != "legacy" {
+		if !v.Stable && !w.except("legacyFailback", v.ResState == "legacy") {
 			why = append(why, fmt.Sprintf("%s is not stable: %s %s", m, v.ResState, v.Standby))
 		}
 	}
@@ -171,7 +171,7 @@ func (w *World) settled() string {
 			why = append(why, fmt.Sprintf("group %d runs on %v", g, on))
 		case !on[0].services[g].complete():
 			why = append(why, fmt.Sprintf("group %d runs only in part on %s: %s", g, on[0], on[0].services[g]))
-		case w.c.Failback != cluster.FailbackOff && !w.commands && on[0].name != gr.Home:
+		case w.c.Failback != cluster.FailbackOff && on[0].name != gr.Home && !w.except("movedForAReason", w.commands):
 			why = append(why, fmt.Sprintf("group %d runs on %s, its home is %s", g, on[0], gr.Home))
 		}
 	}

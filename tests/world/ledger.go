@@ -85,15 +85,16 @@ func (l *ledger) check(m *machine, history, record int, number uint64) {
 // weaker tells what excuses a missing record: each needs more than one fault, or is what the
 // protocol does not promise (drbd.conf(5)).
 func (l *ledger) weaker(m *machine, e *entry, record int) string {
+	w := l.c.w
 	other := 1 - e.on // who went on with the data
 	switch {
 	case m.i == e.on && l.wentOn[other] < e.at:
 		return "" // nobody: its own disk was flushed
-	case l.lostAt[other][record] > e.at:
+	case w.except("takeoverAfterPowerCut", l.lostAt[other][record] > e.at):
 		return "both machines lost their power, and the one whose disk was flushed is not back"
-	case l.c.w.c.Protocol == 'A':
+	case w.except("takeoverWithProtocolA", w.c.Protocol == 'A'):
 		return "protocol A: the last writes may be lost"
-	case l.c.w.c.Protocol == 'B' && l.boots(other) != e.boot:
+	case w.except("takeoverWithProtocolB", w.c.Protocol == 'B' && l.boots(other) != e.boot):
 		return "protocol B: both machines failed"
 	}
 	return ""

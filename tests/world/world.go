@@ -47,6 +47,7 @@ type Stats struct {
 	Acked, Verified, Forks, Handlers, Stuck    int
 	PowerCuts, Kills, Cuts, Pauses             int
 	Virtual                                    time.Duration
+	Exceptions                                 sim.Tally // including those of the replication checkers
 }
 
 // Violation is a broken promise.
@@ -73,11 +74,15 @@ func Run(c Config, out io.Writer) (st Stats, err error) {
 	}
 	w.live()
 	w.stats.Virtual = w.Now()
+	for _, p := range w.pairs {
+		w.stats.Exceptions.Add(*p.Stats().Exceptions)
+	}
 	return w.stats, w.err()
 }
 
 func newWorld(c Config, out io.Writer) *World {
 	w := &World{World: sim.NewWorld(c.Seed), c: c, out: out, wrong: map[[2]int]time.Duration{}}
+	w.stats.Exceptions = sim.Tally{}
 	w.keys = &message.Keys{Current: 1, ByNum: map[int]message.Key{1: {Method: message.CRC}}}
 	if c.Signed {
 		w.keys.ByNum[1] = message.Key{Method: message.SHA1, Secret: []byte("world")}
@@ -183,6 +188,15 @@ func (w *World) fail(rule, format string, args ...any) {
 	w.note("VIOLATION %s: %s", v.Rule, v.Text)
 }
 
+// except returns applies, and counts the exception if it does. The name must have a row in docs/specs/invariants.md.
+func (w *World) except(name string, applies bool) bool {
+	if applies {
+		w.stats.Exceptions[name]++
+		w.note("exception %s applies", name)
+	}
+	return applies
+}
+
 // note writes a line of the trace.
 func (w *World) note(format string, args ...any) {
 	if w.out != nil {
@@ -197,4 +211,8 @@ func (s *Stats) Add(o Stats) {
 	s.Acked, s.Verified, s.Forks, s.Handlers = s.Acked+o.Acked, s.Verified+o.Verified, s.Forks+o.Forks, s.Handlers+o.Handlers
 	s.PowerCuts, s.Kills, s.Cuts, s.Pauses = s.PowerCuts+o.PowerCuts, s.Kills+o.Kills, s.Cuts+o.Cuts, s.Pauses+o.Pauses
 	s.Virtual += o.Virtual
+	if s.Exceptions == nil {
+		s.Exceptions = sim.Tally{}
+	}
+	s.Exceptions.Add(o.Exceptions)
 }

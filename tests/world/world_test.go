@@ -17,7 +17,9 @@ import (
 func TestWorld(t *testing.T) {
 	first, count, show := seeds.Chosen("WORLD", seeds.Quick)
 	if show {
-		if _, err := world.Run(world.Draw(first), os.Stdout); err != nil {
+		stats, err := world.Run(world.Draw(first), os.Stdout)
+		reportExceptions(t, stats)
+		if err != nil {
 			t.Fatal(err)
 		}
 		return
@@ -28,6 +30,7 @@ func TestWorld(t *testing.T) {
 		t.Errorf("seed %d: %v\nrepeat: WORLD_SEED=%d go test -v -run 'TestWorld$' ./tests/world", f.Seed, f.Err, f.Seed)
 	}
 	t.Logf("%d seeds, %d failed, %s; %+v", count, len(bad), time.Since(start).Round(time.Millisecond), total)
+	reportExceptions(t, total)
 }
 
 // TestRareSeeds runs those that come to a corner which takes thousands of seeds to find.

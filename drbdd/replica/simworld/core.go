@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/drbdd/replica"
+	"example.org/classicha.git/internal/sim"
 )
 
 // Core is what is attacked: *replica.Resource, or something around it.
@@ -44,6 +45,7 @@ type Stats struct {
 	ZeroedBlocks                    int // blocks with data that a resync has zeroed without receiving them
 	Corners                         Corners
 	Virtual                         time.Duration
+	Exceptions                      *sim.Tally // a pointer, so that Stats stays comparable
 }
 
 // Run lives through one seed. The error is a *Violation. With verbose it is
@@ -109,4 +111,10 @@ func (s *Stats) Add(o Stats) {
 		s.Corners[i] += n
 	}
 	s.Virtual += o.Virtual
+	if s.Exceptions == nil {
+		s.Exceptions = &sim.Tally{}
+	}
+	if o.Exceptions != nil {
+		s.Exceptions.Add(*o.Exceptions)
+	}
 }

@@ -66,8 +66,11 @@ const (
 	addedStorage      exception = "addedStorage"
 )
 
-// except returns applies. If that is true, the trace names the exception, unless it was the last one named.
+// except returns applies. If that is true, the exception is counted, and the trace names it unless it was the last one named.
 func (w *world) except(e exception, applies bool) bool {
+	if applies {
+		(*w.stats.Exceptions)[string(e)]++
+	}
 	if applies && w.out != nil && w.lastException != e {
 		w.lastException = e
 		w.note("exception %s applies", e)

@@ -1,7 +1,6 @@
 package simworld_test
 
 import (
-	"fmt"
 	"io"
 	"os"
 	"strings"
@@ -11,6 +10,7 @@ import (
 
 	"example.org/classicha.git/drbdd/replica"
 	"example.org/classicha.git/drbdd/replica/simworld"
+	"example.org/classicha.git/internal/sim/invariants"
 	"example.org/classicha.git/internal/sim/seeds"
 	"example.org/classicha.git/internal/sim/tracehash"
 )
@@ -35,16 +35,15 @@ func TestMainlinePeer(t *testing.T) { simulate(t, simworld.RunMainline) }
 func TestLargeDisk(t *testing.T) {
 	first, count, show := seeds.Chosen("RP", seeds.Quick)
 	if show {
-		if _, err := simworld.RunLargeDisk(first, core, os.Stdout); err != nil {
-			t.Fatal(err)
-		}
+		showSeed(t, simworld.RunLargeDisk, first)
 		return
 	}
 	bad, total := run(simworld.RunLargeDisk, first, count, core, 25)
 	for _, f := range bad {
 		t.Errorf("%v\nrepeat: RP_SEED=%d go test -run '%s$' ./drbdd/replica/simworld", f.Err, f.Seed, t.Name())
 	}
-	t.Logf("%d seeds, %d failed; %s", count, len(bad), total)
+	t.Logf("%d seeds, %d failed; %+v", count, len(bad), total)
+	reportExceptions(t, total)
 }
 
 // TestCommits has an application that flushes after single writes, so that the core adds FUA to them.
@@ -230,9 +229,7 @@ func simulate(t *testing.T, one kind) {
 		listActions(t, one, first)
 		return
 	case show:
-		if _, err := one(first, core, os.Stdout); err != nil {
-			t.Fatal(err)
-		}
+		showSeed(t, one, first)
 		return
 	}
 	start := time.Now()
@@ -241,16 +238,31 @@ func simulate(t *testing.T, one kind) {
 	for _, f := range bad {
 		t.Errorf("%v\nrepeat: RP_SEED=%d go test -run '%s$' ./drbdd/replica/simworld", f.Err, f.Seed, t.Name())
 	}
-	t.Logf("%d seeds, %d failed, %s; %s", count, len(bad), time.Since(start).Round(time.Millisecond), total)
+	t.Logf("%d seeds, %d failed, %s; %+v", count, len(bad), time.Since(start).Round(time.Millisecond), total)
+	reportExceptions(t, total)
 	if len(bad) == 0 {
 		checkHashes(t, hashes)
 	}
 }
 
+// showSeed runs one seed and prints its trace.
+func showSeed(t *testing.T, one kind, seed uint64) {
+	t.Helper()
+	stats, err := one(seed, core, os.Stdout)
+	reportExceptions(t, stats)
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func reportExceptions(t *testing.T, stats simworld.Stats) {
+	t.Helper()
+	invariants.Report(t, *stats.Exceptions, "../../..", invariants.Replication)
+}
+
 // run runs seeds until limit of them failed, and adds up what happened.
-func run(one kind, first, count uint64, f simworld.Factory, limit int) (bad []seeds.Failed, sum string) {
+func run(one kind, first, count uint64, f simworld.Factory, limit int) (bad []seeds.Failed, all simworld.Stats) {
 	var mu sync.Mutex
-	var all simworld.Stats
 	bad = seeds.Run(first, count, limit, func(seed uint64) error {
 		st, err := one(seed, f, nil)
 		mu.Lock()
@@ -258,7 +270,7 @@ func run(one kind, first, count uint64, f simworld.Factory, limit int) (bad []se
 		all.Add(st)
 		return err
 	})
-	return bad, fmt.Sprintf("%+v", all)
+	return bad, all
 }
 
 // TestMutations takes one rule after the other out of the core: the world has to

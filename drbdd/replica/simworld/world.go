@@ -107,6 +107,7 @@ func newWorld(seed uint64, f Factory, out io.Writer, adjust func(w *world)) *wor
 // what was drawn.
 func newWorldIn(in *sim.World, seed uint64, f Factory, out io.Writer, adjust func(w *world)) *world {
 	w := &world{World: in, seed: seed, make: f, out: out, victim: -1, ring: metadata.DefaultRing}
+	w.stats.Exceptions = &sim.Tally{}
 	w.writes = append(w.writes, nil)
 	w.draw()
 	if adjust != nil {

@@ -14,7 +14,7 @@ type Sums struct{ Behaviour, Texts string }
 // Table holds the hashes of one simulation by seed.
 type Table map[uint64]Sums
 
-const header = "# seed, hash of the behaviour, hash of the texts: see docs/internals/testing.md\n"
+const header = "# seed, hash of the behaviour, hash of the texts: see docs/internals/simulations.md\n"
 
 // Format returns the table as it is committed, with one line for each seed.
 func (t Table) Format() []byte {
