@@ -19,7 +19,7 @@ import (
 func RunUndecided(seed uint64, f Factory, verbose io.Writer) (Stats, error) {
 	c := &corruption{blocks: map[volumeBlock]*corruptBlock{}}
 	c.w = newWorld(seed, func(cfg replica.Config, seed uint64) Core {
-		return &corruptCore{Core: f(cfg, seed), c: c, reads: map[uint64]volumeBlock{}, supers: map[uint64][]*corruptBlock{}}
+		return &corruptCore{Core: f(cfg, seed), c: c, reads: map[uint64]volumeBlock{}, storing: map[uint64]int{}}
 	}, verbose, func(w *world) {
 		w.crowd()
 		p := &w.p
@@ -41,8 +41,8 @@ type volumeBlock struct {
 // corruptBlock is a block that differs, as far as verify can tell.
 type corruptBlock struct {
 	at volumeBlock
-	// persisted: the node has stored the block as protected since a verify reported it.
-	persisted [2]bool
+	// due is set for each node that has had the chance to store the block since a verify reported it.
+	due [2]bool
 }
 
 // corruption is the state of all corrupt blocks of a world.
@@ -97,7 +97,7 @@ func (c *corruption) decide(n *node, v *volume) {
 // release lets every block be overwritten until a verify has found it again.
 func (c *corruption) release() {
 	for _, b := range c.blocks {
-		b.persisted = [2]bool{}
+		b.due = [2]bool{}
 	}
 }
 
@@ -114,10 +114,10 @@ func (c *corruption) each(vol int, sector uint64, size uint32, f func(*corruptBl
 // corruptCore is a core on a disk with corrupt blocks.
 type corruptCore struct {
 	Core
-	c      *corruption
-	reads  map[uint64]volumeBlock     // of a verify, under way
-	found  []*corruptBlock            // by a verify, and not stored yet
-	supers map[uint64][]*corruptBlock // writes of the super block under way, with the blocks that they store
+	c       *corruption
+	reads   map[uint64]volumeBlock // of a verify, under way
+	found   []*corruptBlock        // by a verify, and not due yet
+	storing map[uint64]int         // the volume of each flush and metadata write that is under way
 }
 
 // node is the index of the node that runs this core.
@@ -144,7 +144,6 @@ func (x *corruptCore) Step(now time.Time, ev replica.Event) []replica.Action {
 	if x.deciding() {
 		x.c.release()
 		x.found = nil
-		clear(x.supers)
 	}
 	actions := x.Core.Step(now, x.follow(ev))
 	for _, a := range actions {
@@ -153,35 +152,49 @@ func (x *corruptCore) Step(now time.Time, ev replica.Event) []replica.Action {
 			if a.Digest != "" && x.node() == 1 {
 				x.reads[a.ID] = volumeBlock{a.Vol, a.Sector / perBlock}
 			}
+			if a.Op == replica.Flush {
+				x.storing[a.ID] = a.Vol
+			}
+		case replica.Meta:
+			x.storing[a.ID] = a.Vol
+			x.checkReadable(a)
 		case replica.Send:
 			x.result(a.Vol, a.Cmd, a.Body, wire.VerifyS)
 		}
 	}
-	for _, a := range actions {
-		if m, ok := a.(replica.Meta); ok && len(m.Writes) == 1 {
-			x.persists(m)
-		}
-	}
+	x.markDue()
 	return actions
 }
 
-// persists notes which of the differences that were found a write of the super block protects.
-func (x *corruptCore) persists(m replica.Meta) {
-	s, err := metadata.ParseSuperblock(m.Writes[0].Data)
-	if err != nil {
+// markDue makes D9 apply to the blocks that a verify has found, as soon as the node waits for neither a flush nor a
+// metadata write of their volume. What the core has written plays no part, or a core that stores nothing would excuse itself.
+func (x *corruptCore) markDue() {
+	if len(x.found) == 0 {
 		return
 	}
-	stored, err := metadata.ParseDifferences(s.Differences)
-	if err != nil {
-		x.c.w.fail("contract", "vol %d: %v", m.Vol, err)
-	}
+	vols, busy := x.Core.View().Volumes, slices.Collect(maps.Values(x.storing))
 	x.found = slices.DeleteFunc(x.found, func(b *corruptBlock) bool {
-		protected := b.at.vol == m.Vol && stored.Protects(b.at.nr, 1)
-		if protected {
-			x.supers[m.ID] = append(x.supers[m.ID], b)
+		switch vol := b.at.vol; {
+		case vol >= len(vols) || vols[vol].Disk < wire.Inconsistent: // The disk has failed or was detached first.
+		case slices.Contains(busy, vol):
+			return false
+		default:
+			b.due[x.node()] = true
 		}
-		return protected
+		return true
 	})
+}
+
+// checkReadable checks that the list of blocks can be parsed, if m writes the super block.
+func (x *corruptCore) checkReadable(m replica.Meta) {
+	if len(m.Writes) != 1 {
+		return
+	}
+	if s, err := metadata.ParseSuperblock(m.Writes[0].Data); err == nil {
+		if _, err := metadata.ParseDifferences(s.Differences); err != nil {
+			x.c.w.fail("contract", "vol %d: %v", m.Vol, err)
+		}
+	}
 }
 
 // deciding reports whether a command that may choose a direction is under way on either node.
@@ -210,13 +223,11 @@ func (x *corruptCore) follow(ev replica.Event) replica.Event {
 			c.release()
 		}
 	case replica.MetaDone:
-		for _, b := range x.supers[e.ID] {
-			b.persisted[x.node()] = e.OK
-		}
-		delete(x.supers, e.ID)
+		delete(x.storing, e.ID)
 	case replica.DiskDone:
 		at, ok := x.reads[e.ID]
 		delete(x.reads, e.ID)
+		delete(x.storing, e.ID)
 		if !e.OK {
 			c.release() // a block that cannot be read needs no decision
 			x.found = nil
@@ -251,7 +262,7 @@ func (x *corruptCore) overwritten(b *corruptBlock) {
 		first, n := metadata.Covering(q.Sector, q.Size)
 		return q.Vol == b.at.vol && first <= b.at.nr && b.at.nr < first+n
 	}
-	if !x.c.w.except(undecidedNotStored, !b.persisted[0] || !b.persisted[1]) && !slices.ContainsFunc(x.c.writes, writes) {
+	if !x.c.w.except(undecidedNotStored, !b.due[0] || !b.due[1]) && !slices.ContainsFunc(x.c.writes, writes) {
 		x.c.w.fail("D9", "%s vol %d: a resync overwrites block %d, which verify marked, and no direction was chosen", x.c.w.nodes[x.node()], b.at.vol, b.at.nr)
 	}
 	delete(x.c.blocks, b.at)
@@ -260,6 +271,7 @@ func (x *corruptCore) overwritten(b *corruptBlock) {
 // UndecidedMutations are the rules that RunUndecided must miss when they are taken out.
 var UndecidedMutations = []Mutation{
 	{"the blocks that verify marked are forgotten at a restart", "D9", forgetUndecided},
+	{"the blocks that verify marked are never stored", "D9", neverStoreUndecided},
 	{"a resync skips no block that verify marked", "D9", neverSkip},
 	{"a block that verify marked stays protected on disk when it is written", "D1 D2 D3 D6", staysProtected},
 }
@@ -274,6 +286,18 @@ func forgetUndecided(m *mutant) {
 			}
 		}
 		return ev
+	}
+}
+
+func neverStoreUndecided(m *mutant) {
+	m.action = func(a replica.Action, out func(replica.Action), _ func(replica.Event)) {
+		if w, ok := a.(replica.Meta); ok && len(w.Writes) == 1 {
+			if s, err := metadata.ParseSuperblock(w.Writes[0].Data); err == nil {
+				s.Differences = ""
+				w.Writes[0].Data = s.Append(nil)
+			}
+		}
+		out(a)
 	}
 }
 
