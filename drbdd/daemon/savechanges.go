@@ -14,6 +14,7 @@ import (
 	"example.org/classicha.git/drbdd/metadata"
 	"example.org/classicha.git/drbdd/replica"
 	"example.org/classicha.git/drbdd/wire"
+	"example.org/classicha.git/internal/durable"
 )
 
 // saveChanges writes what is marked in the bitmap of a volume to a new file. Nothing
@@ -133,7 +134,7 @@ func (s *Server) copyChanges(ctx context.Context, v *volume, w replica.VolumeVie
 	if err != nil {
 		return err
 	}
-	if err := errors.Join(out.End(), f.Sync()); err != nil {
+	if err := errors.Join(out.End(), f.Sync(), durable.SyncDir(filepath.Dir(path))); err != nil {
 		return err
 	}
 	now, err := v.quiet()
