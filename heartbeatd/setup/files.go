@@ -5,6 +5,7 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"time"
 
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/internal/seal"
@@ -252,6 +253,16 @@ func (a *Answers) alerts(t *text) {
 	}
 }
 
+// outdaterSeconds returns how long drbd-peer-outdater waits for dopd. If the peer has failed, dopd can answer only after
+// deadtime, stonith_delay and the fence operation. An earlier timeout would leave writes suspended.
+func (a *Answers) outdaterSeconds() int {
+	const fencing, least = 15 * time.Second, 30 * time.Second
+	// hb_init reports mistakes in these files when it checks them.
+	ha, _ := config.ParseHA(config.HACfName, []byte(a.withLines(a.haCf(), false)), config.Env{})
+	ext, _ := config.ParseExt(config.ExtName, []byte(a.withLines(a.haext(), true)))
+	return int(max(ha.Deadtime+ext.StonithDelay+fencing, least) / time.Second)
+}
+
 func (a *Answers) drbdConf() string {
 	fencing := "resource-only"
 	if len(a.Devices) > 0 || a.Witness != "" || a.sets("stonith_host", "") {
@@ -289,12 +300,12 @@ resource r0 {
         c-max-rate 300M;
         rs-discard-granularity 65536; # a resync discards zeroes; remove this for a preallocated file
     }
-    handlers { fence-peer "%s/drbd-peer-outdater -t 30"; }
+    handlers { fence-peer "%s/drbd-peer-outdater -t %d"; }
     device /dev/drbd0;
     disk %s;
     meta-disk internal;
 %s}
-`, a.Secret, tls, fencing+";", config.BinDir, drbdWord(a.Disk), on.String())
+`, a.Secret, tls, fencing+";", config.BinDir, a.outdaterSeconds(), drbdWord(a.Disk), on.String())
 }
 
 // drbdWord quotes a path that the parser of drbd.conf would not take for one word.
