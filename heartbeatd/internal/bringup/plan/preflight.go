@@ -94,7 +94,7 @@ func (p *preflight) software(n int) {
 		case what == p.Job.Watchdog:
 			remedy = "a cluster with a witness needs a watchdog; load the driver, or softdog if the host has no watchdog, now and at boot"
 		case slices.Contains(p.Job.Agents, what):
-			remedy = "install the package fence-agents, or correct --fence"
+			remedy = "install the agent's package, such as fence-agents-ipmilan (on Debian 12, fence-agents has all agents), or correct --fence"
 		case remedy == "":
 			remedy = "install the package that provides it"
 		}
