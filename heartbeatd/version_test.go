@@ -42,7 +42,7 @@ func TestVersion(t *testing.T) {
 		out, _ := io.ReadAll(r)
 		_ = r.Close()
 		lines := strings.Split(string(out), "\n")
-		if code != 0 || len(lines) != 3 || !strings.HasPrefix(lines[0], "3.0.6 (node: ") || lines[1] != "heartbeatd "+release.Version+", behaves as Heartbeat 3.0.6" {
+		if code != 0 || len(lines) != 3 || !strings.HasPrefix(lines[0], "3.0.6 (node: ") || !strings.HasPrefix(lines[1], "heartbeatd "+release.Version+", behaves as Heartbeat 3.0.6") {
 			t.Errorf("%s --version: %d %q", name, code, out)
 		}
 	}

@@ -6,7 +6,16 @@ tmp=$(mktemp -d)
 trap 'rm -rf "$tmp"' EXIT
 trap 'exit 130' HUP INT TERM
 chmod 755 "$tmp" # Nodes run some programs as the user hacluster.
+unset MAKEFLAGS  # The caller's VERSION must not apply to a release.
 
+# This release has no encryption, snapshots, per-group failover or undecided blocks. The tests for a peer that lacks
+# one of these use it instead of COMMIT.
+early=0e8be240d667c873b9bdf2767212cbf7bfd45b3b
+
+tests/released.sh "$early" "$tmp/early-src"
+make -s -C "$tmp/early-src" install DESTDIR="$tmp/early"
 tests/released.sh "$1" "$tmp/src"
 make -s -C "$tmp/src" install DESTDIR="$tmp/root"
-HB_RELEASE=$tmp/root HA_EMERGENCY=log ${GOTEST:-go test} -timeout 15m -v -run '^TestRelease' ./tests/interop ./tests/drbd/e2e
+
+export HB_RELEASE="$tmp/root" HB_EARLY_RELEASE="$tmp/early" HA_EMERGENCY=log
+${GOTEST:-go test} -timeout 15m -v -run '^TestRelease' ./tests/interop ./tests/drbd/e2e

@@ -1,6 +1,13 @@
-# Of both programs and their packages: what --version, hb_mon and the logs name beside the release that they behave as.
-VERSION = 0.1.0
-LDFLAGS = -s -w -X example.org/classicha.git/internal/release.Version=$(VERSION)
+# internal/release/release.go has the version of both programs and their packages.
+VERSION := $(shell sed -n 's/^var Version = "\(.*\)"$$/\1/p' internal/release/release.go)
 
-# The last release. Upgrade tests and apidiff compare with it.
-RELEASED = 0e8be240d667c873b9bdf2767212cbf7bfd45b3b
+# Without the test for .git, an archive that is unpacked inside another repository would report that repository's commit.
+BUILD_COMMIT = $(shell [ ! -e .git ] || git describe --always --dirty --abbrev=12 --exclude='*' 2>/dev/null)
+LDFLAGS = -s -w $(addprefix -X example.org/classicha.git/internal/release.,Version=$(VERSION) $(addprefix commit=,$(BUILD_COMMIT)))
+
+# The last release. The upgrade tests, apidiff and version-check compare with it.
+RELEASED = 59d8a0e86bc4598b91b7c5b17a3ee92a22fa1aeb
+
+.PHONY: version-check
+version-check:
+	@etc/packaging/version-check.sh '$(VERSION)' '$(RELEASED)'

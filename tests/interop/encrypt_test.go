@@ -22,7 +22,7 @@ func TestEncryptBesideHeartbeat(t *testing.T) {
 
 func TestReleaseWithoutEncrypt(t *testing.T) {
 	t.Parallel()
-	downgradeWhileEncrypting(t, release(t))
+	downgradeWhileEncrypting(t, earlyRelease(t))
 }
 
 // downgradeWhileEncrypting replaces node2 by a program that cannot decrypt. The pair fails if a group ever runs twice.
@@ -61,7 +61,7 @@ func downgradeWhileEncrypting(t *testing.T, old *lab.Image) {
 // TestReleaseAsWitness checks that nodes with encrypt yes still reach a witness that cannot decrypt, and warn.
 func TestReleaseAsWitness(t *testing.T) {
 	t.Parallel()
-	old := release(t)
+	old := earlyRelease(t)
 	must := func(err error) {
 		t.Helper()
 		if err != nil {

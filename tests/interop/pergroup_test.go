@@ -18,7 +18,7 @@ func TestPerGroupBesideHeartbeat(t *testing.T) {
 // TestReleaseWithoutPerGroup: the same beside the earlier release.
 func TestReleaseWithoutPerGroup(t *testing.T) {
 	t.Parallel()
-	old := release(t)
+	old := earlyRelease(t)
 	p := pair.New(t, pair.Config{Roles: [2]string{"ours", "ours"}})
 	p.Cut(p.B)
 	p.B.SetImage(old)

@@ -13,13 +13,24 @@ import (
 	"example.org/classicha.git/tests/lab/pair"
 )
 
-// release is a node that runs an earlier release of ours: HB_RELEASE names what its
-// "make install DESTDIR=" left.
+// release is the image of the last release.
 func release(t *testing.T) *lab.Image {
 	t.Helper()
-	root := os.Getenv("HB_RELEASE")
+	return releaseIn(t, "HB_RELEASE")
+}
+
+// earlyRelease is the image of a release without encryption and per-group failover.
+func earlyRelease(t *testing.T) *lab.Image {
+	t.Helper()
+	return releaseIn(t, "HB_EARLY_RELEASE")
+}
+
+// releaseIn returns the image in the directory that an environment variable names. tests/upgrade.sh installs it there.
+func releaseIn(t *testing.T, variable string) *lab.Image {
+	t.Helper()
+	root := os.Getenv(variable)
 	if root == "" {
-		t.Skip("HB_RELEASE names no earlier release")
+		t.Skip(variable + " names no earlier release")
 	}
 	if why := pair.Missing(); why != "" {
 		t.Skip(why)
@@ -199,7 +210,16 @@ func faultless(t *testing.T, nodes []*lab.Node, since time.Time) {
 // here: told to with "heartbeat -r", or started again after it was killed.
 func TestReleaseReplaced(t *testing.T) {
 	t.Parallel()
-	old := release(t)
+	replaceProgram(t, release(t))
+}
+
+// TestReleaseEarlyReplaced does the same to a daemon that passes its state on only in files.
+func TestReleaseEarlyReplaced(t *testing.T) {
+	t.Parallel()
+	replaceProgram(t, earlyRelease(t))
+}
+
+func replaceProgram(t *testing.T, old *lab.Image) {
 	for how, script := range map[string]string{
 		"reload": "echo \"# changed\" >>/etc/ha.d/ha.cf; /usr/libexec/heartbeat/heartbeat -r",
 		"killed": "kill -9 $(cat /var/run/heartbeat.pid); sleep 0.3; /usr/libexec/heartbeat/heartbeat",

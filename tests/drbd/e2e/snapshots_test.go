@@ -387,9 +387,9 @@ func TestSnapshotFreeze(t *testing.T) {
 
 // TestReleaseInvalidatesSnapshots: an earlier release can use the disk, and the snapshots are gone afterwards.
 func TestReleaseInvalidatesSnapshots(t *testing.T) {
-	root := os.Getenv("HB_RELEASE")
+	root := os.Getenv("HB_EARLY_RELEASE")
 	if root == "" {
-		t.Skip("HB_RELEASE names no earlier release")
+		t.Skip("HB_EARLY_RELEASE names no earlier release")
 	}
 	p := newStorePair(t, rig.Options{}, "snapshot-store r0 "+keptStore+" 32M")
 	p.take(p.B, "stale")

@@ -291,9 +291,9 @@ func TestManyUndecidedBlocksSurviveARestart(t *testing.T) {
 
 // Both commands work with an earlier release as the peer, and that release attaches a disk with undecided blocks.
 func TestReleaseWithUndecidedBlocks(t *testing.T) {
-	root := os.Getenv("HB_RELEASE")
+	root := os.Getenv("HB_EARLY_RELEASE")
 	if root == "" {
-		t.Skip("HB_RELEASE names no earlier release")
+		t.Skip("HB_EARLY_RELEASE names no earlier release")
 	}
 	d := newDiffering(t, rig.Options{Etc: initScript(t)})
 	d.B.Do("drbdadm", "down", "r0")
