@@ -11,8 +11,11 @@ import (
 	"slices"
 	"strings"
 
+	"golang.org/x/sys/unix"
+
 	"example.org/classicha.git/drbdd/blockdev/fuse/keeper"
 	"example.org/classicha.git/drbdd/daemon"
+	"example.org/classicha.git/drbdd/internal/inherit"
 	"example.org/classicha.git/drbdd/tools/drbdadm"
 	"example.org/classicha.git/drbdd/tools/drbdmeta"
 	"example.org/classicha.git/drbdd/tools/drbdsetup"
@@ -67,6 +70,9 @@ func run(name string, args []string) int {
 			_, _ = fmt.Fprintf(os.Stderr, "drbdd: unknown command %q; the commands are %s\n", args[0], strings.Join(names(), ", "))
 			return 2
 		}
+	}
+	if inherit.Needed() {
+		_ = inherit.Prctl(unix.PR_SET_IO_FLUSHER) // The daemon checks the result with flusher.Protect, and logs a failure.
 	}
 	return daemon.Main(args, os.Stdout, os.Stderr)
 }

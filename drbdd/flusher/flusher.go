@@ -31,6 +31,12 @@ func Protect() error {
 			return nil // inherited from who started us
 		}
 	}
+	if no == unix.ENOTSUP {
+		// A build with cgo has to inherit the state. Reading it fails for the same reasons as setting it.
+		if _, _, refusal := unix.Syscall6(unix.SYS_PRCTL, unix.PR_GET_IO_FLUSHER, 0, 0, 0, 0, 0); refusal != 0 {
+			no = refusal
+		}
+	}
 	switch no {
 	case 0:
 	case unix.EPERM:

@@ -29,7 +29,7 @@ func All() error {
 }
 
 // loadProgram loads the whole mapped file. The code alone is not enough: the runtime reads the function
-// tables whenever it grows or scans a stack.
+// tables whenever it grows or scans a stack. A build with cgo also needs the C library, which starts its threads.
 func loadProgram() {
 	exe, err := os.Readlink("/proc/self/exe")
 	if err != nil {
@@ -41,7 +41,7 @@ func loadProgram() {
 	}
 	defer func() { _ = f.Close() }()
 	for sc := bufio.NewScanner(f); sc.Scan(); {
-		if m, ok := parseMapping(sc.Text()); ok && m.path == exe && m.perms[0] == 'r' {
+		if m, ok := parseMapping(sc.Text()); ok && (m.path == exe || m.isLibrary()) && m.perms[0] == 'r' {
 			m.load()
 		}
 	}
@@ -69,6 +69,10 @@ func parseMapping(line string) (m mapping, ok bool) {
 		return mapping{}, false
 	}
 	return mapping{uintptr(a), uintptr(b), f[1], strings.Join(f[5:], " ")}, true
+}
+
+func (m mapping) isLibrary() bool {
+	return strings.HasSuffix(m.path, ".so") || strings.Contains(m.path, ".so.")
 }
 
 // load asks the kernel to bring the mapping in; kernels before 5.14 refuse, and
