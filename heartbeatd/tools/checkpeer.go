@@ -223,18 +223,21 @@ func withoutRepeatedBoot(found config.Findings, thisNode string) config.Findings
 	})
 }
 
-var checkLine = regexp.MustCompile(`^(WARN|FAIL) +(\S+) {2,}(.*)$`)
+var checkLine = regexp.MustCompile(`^(INFO|WARN|FAIL) +(\S+) {2,}(.*)$`)
 
 // ownFindings are those of the other node's own check that this one does not have as well.
 func ownFindings(there *remote.Facts, name string, found config.Findings) (fs config.Findings) {
 	lines := strings.Split(there.Check, "\n")
 	for i, line := range lines {
 		m := checkLine.FindStringSubmatch(line)
-		if m == nil || slices.ContainsFunc(found, func(f config.Finding) bool { return f.Text == m[3] }) {
+		if m == nil || m[1] == "INFO" && m[2] != daemonsTopic || slices.ContainsFunc(found, func(f config.Finding) bool { return f.Text == m[3] }) {
 			continue
 		}
 		f := config.Finding{Level: config.Warn, Stage: config.StageCheck, Pos: config.Pos{File: name + ":" + m[2]}, Text: m[3]}
-		if m[1] == "FAIL" {
+		switch m[1] {
+		case "INFO":
+			f.Level = config.Info
+		case "FAIL":
 			f.Level = config.Fail
 		}
 		if i+1 < len(lines) {

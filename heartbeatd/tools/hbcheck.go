@@ -80,9 +80,12 @@ func HbCheck(args []string, at CheckPlaces, stdin io.Reader, stdout, stderr io.W
 	if filepath.Clean(dir) == filepath.Clean(at.Conf) {
 		state = at.State // what is known of devices is that of the configuration in use
 	}
-	more := []Finder{Fencing(state, filepath.Join(at.Run, "ctl"), ask)}
+	socket := filepath.Join(at.Run, "ctl")
+	more := []Finder{Fencing(state, socket, ask)}
 	if state != "" {
-		more = append(more, writableDirs(at.State, at.Run))
+		more = append(more, writableDirs(at.State, at.Run), func(c *config.Config, _ config.Findings) config.Findings {
+			return daemonFindings(c.HA.Node, localDaemons(socket))
+		})
 	}
 	if len(peers) > 0 {
 		more = append(more, Peers(dir, peers, ask, isPerson(stdin)))

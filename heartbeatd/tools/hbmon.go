@@ -175,13 +175,15 @@ func hbmonOnce(o hbmonOptions, colour bool, out *os.File, stdout, stderr io.Writ
 		}
 		return hbmonFail(o, err, stderr)
 	}
-	text := ""
+	text, width := "", 0
 	if o.verbose || o.counters {
+		width = hbmonWidth(out)
 		// Not cut: a pipe may go to grep, and a terminal can wrap a long word.
-		text = screen.Encode(hbmonview.Render(v, hbmonview.Options{Width: hbmonWidth(out), Counters: o.counters, Zone: time.Local}), 0, colour)
+		text = screen.Encode(hbmonview.Render(v, hbmonview.Options{Width: width, Counters: o.counters, Zone: time.Local}), 0, colour)
 	} else {
 		text = hbmonview.Classic(v, hbmonview.ClassicOptions{Colour: colour, Zone: time.Local, Agent: AgentOf})
 	}
+	text += screen.Encode(restartLines(pendingRestarts(localDaemons(o.socket)), v.Node, width), 0, colour)
 	if _, err := io.WriteString(stdout, text); err != nil {
 		return hbmonNotRunning
 	}
@@ -208,9 +210,10 @@ func hbmonJSON(o hbmonOptions, stdout, stderr io.Writer) int {
 		return hbmonFail(o, err, stderr)
 	}
 	defer c.Close()
+	var restarts restartCache
 	once := errors.New("one line is enough")
 	err = c.Watch(ctx, 0, func(line []byte, _ cluster.View) error {
-		if _, err := stdout.Write(line); err != nil {
+		if _, err := stdout.Write(withRestarts(line, restarts.get(o.socket))); err != nil {
 			return errHbmonOutput
 		}
 		if !o.watch {

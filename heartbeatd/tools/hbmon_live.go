@@ -20,8 +20,9 @@ const hbmonRetry = time.Second
 
 // hbmonUpdate is what the feed tells the display: a view, or why there is none.
 type hbmonUpdate struct {
-	view cluster.View
-	err  error
+	view     cluster.View
+	restarts []pendingRestart
+	err      error
 }
 
 // hbmonScreen is the state of the live display. It belongs to one goroutine.
@@ -78,7 +79,10 @@ func hbmonFeed(ctx context.Context, o hbmonOptions, updates chan<- hbmonUpdate) 
 	for ctx.Err() == nil {
 		c, err := ctl.Dial(ctx, o.socket)
 		if err == nil {
-			err = c.Watch(ctx, cmp.Or(o.interval, 2*time.Second), func(_ []byte, v cluster.View) error { return send(hbmonUpdate{view: v}) })
+			var restarts restartCache
+			err = c.Watch(ctx, cmp.Or(o.interval, 2*time.Second), func(_ []byte, v cluster.View) error {
+				return send(hbmonUpdate{view: v, restarts: restarts.get(o.socket)})
+			})
 			c.Close()
 		}
 		if send(hbmonUpdate{err: err}) != nil {
@@ -100,6 +104,7 @@ func (s *hbmonScreen) frame(width, height int) []screen.Line {
 			screen.Text("retrying every second", screen.Dim)}
 	default:
 		lines = hbmonview.Render(s.last.view, hbmonview.Options{Width: width, Counters: s.o.counters, Zone: time.Local})
+		lines = append(lines, restartLines(s.last.restarts, s.last.view.Node, width)...)
 	}
 	room := max(height-1, 1)
 	s.offset = max(min(s.offset, len(lines)-room), 0)
