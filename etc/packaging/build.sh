@@ -19,6 +19,9 @@ trap 'exit 1' HUP INT TERM
 : "${SOURCE_DATE_EPOCH:=$(git log -1 --format=%ct 2>/dev/null || date +%s)}"
 export SOURCE_DATE_EPOCH
 
+# As in the module path, example.org is a placeholder for the address of the project.
+export MAINTAINER="${MAINTAINER:-heartbeatd and drbdd maintainers <classicha@example.org>}"
+
 # contents ROOT: what nfpm is to pack. Directories that other packages have too are theirs.
 contents() {
 	echo "contents:"
@@ -41,6 +44,25 @@ contents() {
 	done
 }
 
+# add_notices PACKAGE FORMAT ROOT adds the licence, and the other files that Debian's policy requires.
+add_notices() {
+	doc=usr/share/doc/$1
+	if [ "$2" != deb ]; then
+		install -m 644 LICENSE "$3/$doc/copyright"
+		return
+	fi
+	install -m 644 "$here/copyright" "$3/$doc/copyright"
+	install -D -m 644 "$here/$1/lintian-overrides" "$3/usr/share/lintian/overrides/$1"
+	gzip -9n >"$3/$doc/changelog.Debian.gz" <<EOF
+$1 ($version-1) unstable; urgency=medium
+
+  * Release $version. For the changes that affect an existing cluster, see
+    "Upgrade" in /$doc/how-to/install.md.
+
+ -- $MAINTAINER  $(date -u -R -d "@$SOURCE_DATE_EPOCH")
+EOF
+}
+
 mkdir -p "$dir" "$work/empty"
 dir=$(cd "$dir" && pwd)
 for package; do
@@ -48,11 +70,13 @@ for package; do
 	# Units and rules of a package stand below /usr/lib: /etc is for the administrator's.
 	"$MAKE" -s -o build "install-$package" DESTDIR="$work/root" PREFIX=/usr SYSCONFDIR=/etc \
 		UNITDIR=/usr/lib/systemd/system UDEVDIR=/usr/lib/udev/rules.d >/dev/null
-	install -m 644 LICENSE "$work/root/usr/share/doc/$package/copyright"
 	find "$work/root/usr/share/man" -type f -exec gzip -9n {} +
 	cp -r "$here/$package" "$work/scripts"
-	{ cat "$here/$package.yaml" && contents "$work/root"; } >"$work/$package.yaml"
 	for format in $FORMATS; do
+		root=$work/$package.$format
+		cp -al "$work/root" "$root"
+		add_notices "$package" "$format" "$root"
+		{ cat "$here/$package.yaml" && contents "$root"; } >"$work/$package.yaml"
 		# Where nothing is: a link to "drbdd" beside a directory drbdd would be packed as one.
 		(cd "$work/empty" && VERSION=$version ARCH=$(go env GOARCH) $NFPM package -f "../$package.yaml" -p "$format" -t "$dir")
 	done

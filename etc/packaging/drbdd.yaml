@@ -4,7 +4,7 @@ version: ${VERSION}
 release: "1"
 arch: ${ARCH}
 section: admin
-maintainer: heartbeatd and drbdd <root@localhost>
+maintainer: ${MAINTAINER}
 license: Apache-2.0
 description: |
   replicated block devices, compatible with DRBD 8.4

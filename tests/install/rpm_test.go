@@ -38,7 +38,8 @@ func TestRpm(t *testing.T) {
 		files := 0
 		for line := range strings.Lines(ask("dpkg-deb", "-c", deb)) {
 			f := strings.Fields(line)
-			if line[0] == 'd' {
+			onlyDebian := strings.Contains(line, "/changelog.Debian.gz") || strings.Contains(line, "/lintian/")
+			if line[0] == 'd' || onlyDebian {
 				continue
 			}
 			files++
