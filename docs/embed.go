@@ -8,7 +8,7 @@ import "embed"
 //go:embed *.md tutorial how-to recovery reference examples man/[^d]* man/dopd.8 man/drbd-peer-outdater.8
 var Heartbeat embed.FS
 
-// Moved lists the guides that the first release installed at the top of its documentation directory.
+// Moved lists the guides that version 0.1.0 installed at the top of its documentation directory.
 var Moved = []string{
 	"bad-days.md", "coming-from.md", "differences.md", "durability.md", "everyday.md", "from-drbd9.md", "metrics.md",
 	"migration-drbd.md", "migration.md", "neighbours.md", "packages.md", "performance.md", "power.md", "security.md",
