@@ -15,7 +15,7 @@ early=0e8be240d667c873b9bdf2767212cbf7bfd45b3b
 tests/released.sh "$early" "$tmp/early-src"
 make -s -C "$tmp/early-src" install DESTDIR="$tmp/early"
 tests/released.sh "$1" "$tmp/src"
-make -s -C "$tmp/src" install DESTDIR="$tmp/root"
+make -s -C "$tmp/src" install packages DESTDIR="$tmp/root" FORMATS=deb PACKAGES="$tmp/packages"
 
-export HB_RELEASE="$tmp/root" HB_EARLY_RELEASE="$tmp/early" HA_EMERGENCY=log
-${GOTEST:-go test} -timeout 15m -v -run '^TestRelease' ./tests/interop ./tests/drbd/e2e
+export HB_RELEASE="$tmp/root" HB_EARLY_RELEASE="$tmp/early" HB_RELEASE_PACKAGES="$tmp/packages" INSTALL_SYSTEMD=1 HA_EMERGENCY=log
+${GOTEST:-go test} -timeout 15m -v -run '^TestRelease' ./tests/interop ./tests/install ./tests/drbd/e2e

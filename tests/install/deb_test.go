@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"example.org/classicha.git/internal/testkit"
 	"example.org/classicha.git/tests/internal/machines"
 )
 
@@ -100,6 +101,18 @@ func TestDebInstall(t *testing.T) {
 		if !strings.Contains(out, want) {
 			t.Errorf("%s says %q, want %q", command, out, want)
 		}
+	}
+}
+
+// TestDebLintian checks that lintian finds no error, and that every override is needed.
+func TestDebLintian(t *testing.T) {
+	testkit.NeedSystem(t)
+	testkit.NeedPrograms(t, "lintian")
+	t.Parallel()
+	cmd := exec.Command("lintian", "--no-cfg", "--fail-on=error", "--display-info", pack(t, "heartbeatd", "deb"), pack(t, "drbdd", "deb"))
+	cmd.Env = append(os.Environ(), "TMPDIR="+t.TempDir())
+	if out, err := cmd.CombinedOutput(); err != nil || strings.Contains(string(out), "-override ") {
+		t.Errorf("lintian: %v\n%s", err, out)
 	}
 }
 
