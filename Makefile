@@ -52,7 +52,7 @@ $(TESTS): export GOFLAGS = $(TESTFLAGS)
 GOTEST ?= go test
 
 # The packages that have a stage of their own.
-SIMULATIONS = ./drbdd/replica/simworld ./heartbeatd/cluster ./tests/world
+SIMULATIONS = ./drbdd/replica/simworld ./heartbeatd/cluster ./heartbeatd/quorum ./tests/world ./drbdd/replica
 DAEMONS     = ./heartbeatd/daemon ./drbdd/daemon ./tests/failover
 LABS        = ./tests/interop ./tests/e2e ./tests/drbd/e2e ./tests/drbd/crash ./tests/drbd/outdate ./tests/pair
 GUIDES      = ./tests/install ./tests/docs/...
@@ -123,13 +123,13 @@ sim:
 	RP_SEEDS=100 $(GOTEST) -timeout 20m -run 'TestLargeDisk$$' -v ./drbdd/replica/simworld
 	WORLD_SEEDS=1000 $(GOTEST) -timeout 20m -v ./tests/world
 
-# sim-hashes: rewrite the committed trace hashes after an intended change (docs/internals/testing.md).
+# sim-hashes: rewrite the committed trace hashes after an intended change (docs/internals/simulations.md).
 sim-hashes:
 	$(GOTEST) -timeout 20m -run 'Test(Simulation|TwoPrimaries|Crowded|MainlinePeer|Undecided|Commits)$$' -v ./drbdd/replica/simworld -update
-	$(GOTEST) -timeout 20m -run 'TestSimulation$$' -v ./heartbeatd/cluster -update
+	$(GOTEST) -timeout 20m -run 'TestSimulation' -v ./heartbeatd/cluster -update
 
 soak:
-	HB_SEED=$$(date +%s) HB_SEEDS=$(SEEDS) $(GOTEST) -timeout 0 -run 'TestSimulation$$' -v ./heartbeatd/cluster
+	HB_SEED=$$(date +%s) HB_SEEDS=$(SEEDS) $(GOTEST) -timeout 0 -run 'TestSimulation' -v ./heartbeatd/cluster
 	RP_SEED=$$(date +%s) RP_SEEDS=$(SEEDS) $(GOTEST) -timeout 0 -run 'TestSimulation$$|TestTwoPrimaries|TestCrowded|TestMainlinePeer|TestCommits|TestLargeDisk|TestUndecided$$' -v ./drbdd/replica/simworld
 	WORLD_SEED=$$(date +%s) WORLD_SEEDS=$(SEEDS) $(GOTEST) -timeout 0 -run 'TestWorld$$' -v ./tests/world
 	$(MAKE) fuzz
@@ -163,7 +163,7 @@ pair:
 
 # units: the packages, and services of the distribution, on machines that a systemd of their own boots.
 units:
-	$(SYSTEM) INSTALL_SYSTEMD=1 $(GOTEST) -count=1 -timeout 20m -v -run 'TestUnits$$|TestServices$$|TestMonitoredServices$$' ./tests/install
+	$(SYSTEM) INSTALL_SYSTEMD=1 $(GOTEST) -count=1 -timeout 20m -v -run 'TestUnits$$|TestServices$$|TestMonitoredServices$$|TestMachines$$' ./tests/install
 
 # campaign: random faults on clusters that systemd boots, judged by an outside client. SCHEDULES=fixed runs those of test-system,
 # ONLY=NAME one of them. COMMIT tests the packages of another commit.
@@ -209,7 +209,7 @@ interop-kernel:
 	$(SYSTEM) INTEROP_KERNEL=1 $(GOTEST) -count=1 -timeout 30m -v -run '^(TestClockStep|TestShortMemory)$$' ./tests/pair
 
 # kernel-subset: the part of interop-kernel that CI runs.
-KERNEL_ALONE = Udev|SerialUnplugged
+KERNEL_ALONE = Udev|SerialUnplugged|CgoBuild
 KERNEL_TESTS = InitialSync|Verify|Overwritten|Ublk|$(KERNEL_ALONE)
 kernel-subset:
 	$(SYSTEM) INTEROP_KERNEL=1 $(GOTEST) -timeout 30m -v -run '^Test($(KERNEL_TESTS))$$' ./tests/kernel
@@ -254,6 +254,7 @@ test-system: needs
 
 compile-system: compile build
 	$(SYSTEM) tests/race.sh compile
+	tests/upgrade.sh $(RELEASED) compile
 recipe-postgresql:
 	$(MAKE) recipes ONLY=postgresql
 campaign-fixed:

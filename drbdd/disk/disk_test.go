@@ -60,8 +60,12 @@ func engines(t *testing.T, f func(t *testing.T, ring *uring.Thread)) {
 		if err != nil {
 			t.Skip(err)
 		}
+		defer func() {
+			if !t.Failed() {
+				r.Stop() // hangs while anything is under way
+			}
+		}()
 		f(t, r)
-		r.Stop() // hangs while anything is under way
 	})
 }
 

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/tools"
+	"example.org/classicha.git/internal/testkit"
 )
 
 // asCommand is this test program called by the name of a command, as scripts do.
@@ -37,6 +38,7 @@ func (n *testNode) manage(args ...string) (code int, out string) {
 }
 
 func TestResourceManagerAsksTheDaemon(t *testing.T) {
+	testkit.NeedRoot(t)
 	a, b, _ := bootPair(t)
 	if code, out := a.manage("takegroup", "Rsc::b"); code != 1 || !strings.Contains(out, "group Rsc::b is owned by node2: to switch it over, run hb_takeover") {
 		t.Errorf("takegroup of the other's group: exit %d, %q", code, out)
@@ -111,6 +113,7 @@ echo done >>`+n.dir+`/scripts
 // A resource script makes room for its group, and asks for another one that it needs. The job
 // that it belongs to does not wait for itself.
 func TestResourceScriptsThatCallResourceManager(t *testing.T) {
+	testkit.NeedRoot(t)
 	a, b, _ := bootPair(t)
 	b.write("resource.d/Room", `#!/bin/sh
 case $1 in

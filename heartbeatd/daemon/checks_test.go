@@ -14,6 +14,7 @@ import (
 	"example.org/classicha.git/heartbeatd/daemon/ctl"
 	"example.org/classicha.git/heartbeatd/media/mediatest"
 	"example.org/classicha.git/heartbeatd/monitor"
+	"example.org/classicha.git/internal/testkit"
 )
 
 // worker is a daemon that carries actions out, without a core: the test gives them, and reads the
@@ -259,6 +260,7 @@ esac
 }
 
 func TestCleanupRequest(t *testing.T) {
+	testkit.NeedRoot(t)
 	n := newTestNode(t, mediatest.NewHub(1), "node1")
 	n.boot(options{})
 	if err := n.ask("cleanup", "a", "b"); err == nil || err.Error() != "usage: cleanup [RESOURCE]" {

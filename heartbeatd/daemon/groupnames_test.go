@@ -11,11 +11,13 @@ import (
 	"example.org/classicha.git/heartbeatd/media/mediatest"
 	"example.org/classicha.git/heartbeatd/metrics"
 	"example.org/classicha.git/heartbeatd/tools/hbmonview"
+	"example.org/classicha.git/internal/testkit"
 )
 
 // Two nodes with different names for one group form a healthy cluster, and each uses its own name, also for what the
 // peer reports. Released members keep the key.
 func TestGroupNames(t *testing.T) {
+	testkit.NeedRoot(t)
 	hub := mediatest.NewHub(1)
 	a, b := newTestNode(t, hub, "node1"), newTestNode(t, hub, "node2")
 	a.peer, b.peer = b, a

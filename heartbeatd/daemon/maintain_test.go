@@ -11,6 +11,7 @@ import (
 	"example.org/classicha.git/heartbeatd/daemon/ctl"
 	"example.org/classicha.git/heartbeatd/daemon/state"
 	"example.org/classicha.git/heartbeatd/media/mediatest"
+	"example.org/classicha.git/internal/testkit"
 )
 
 func (n *testNode) maintain(on bool, reason string) cluster.MaintainDone {
@@ -37,6 +38,7 @@ func (n *testNode) leave() {
 
 // What somebody works on stays as it is: while the other node asks for it or dies, and over a stop of heartbeat.
 func TestMaintenance(t *testing.T) {
+	testkit.NeedRoot(t)
 	a, b, _ := bootPair(t)
 	if done := a.maintain(true, "new disks"); !done.Changed || done.Now.Reason != "new disks" || len(done.Unaware) > 0 {
 		t.Errorf("hb_maint on: %+v", done)
@@ -94,6 +96,7 @@ func TestMaintenance(t *testing.T) {
 
 // hb_takeover is the way to what a node has left that will not come back.
 func TestTakeoverOfWhatWasLeft(t *testing.T) {
+	testkit.NeedRoot(t)
 	a, b, _ := bootPair(t)
 	a.maintain(true, "")
 	b.until("hearing of it", func() bool { return b.view().Nodes[0].Maintenance != nil })
@@ -108,6 +111,7 @@ func TestTakeoverOfWhatWasLeft(t *testing.T) {
 }
 
 func TestMaintenanceWithoutOthers(t *testing.T) {
+	testkit.NeedRoot(t)
 	n := newTestNode(t, mediatest.NewHub(1), "node1")
 	n.boot(options{})
 	n.maintain(true, "first start") // before communication is up
@@ -126,6 +130,7 @@ func TestMaintenanceWithoutOthers(t *testing.T) {
 // A daemon that is killed in maintenance goes on holding what somebody works on, also after a boot, and reads its files
 // again without touching anything.
 func TestMaintenanceOutlivesTheDaemon(t *testing.T) {
+	testkit.NeedRoot(t)
 	a, b, _ := bootPair(t)
 	a.maintain(true, "")
 	if err := os.Remove(filepath.Join(a.dir, "up-a")); err != nil {

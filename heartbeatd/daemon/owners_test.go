@@ -14,6 +14,7 @@ import (
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/media/mediatest"
 	"example.org/classicha.git/heartbeatd/resource"
+	"example.org/classicha.git/internal/testkit"
 )
 
 // set creates or removes a state file of the script Rsc.
@@ -59,6 +60,7 @@ func bootNodes(t *testing.T, prepare func(*testNode), names ...string) (nodes []
 }
 
 func TestMaintenanceDoesNotEndWithSecondCopy(t *testing.T) {
+	testkit.NeedRoot(t)
 	t.Parallel()
 	for _, names := range [][]string{{"node1", "node2"}, {"node1", "node2", "node3"}} {
 		t.Run(names[len(names)-1], func(t *testing.T) {
@@ -114,6 +116,7 @@ func TestServiceStartedAtBootOnStandbyIsReported(t *testing.T) {
 }
 
 func TestGroupIsStoppedAfterBootInMaintenance(t *testing.T) {
+	testkit.NeedRoot(t)
 	t.Parallel()
 	nodes := bootNodes(t, nil, "node1", "node2")
 	a := nodes[0]
@@ -131,6 +134,7 @@ func TestGroupIsStoppedAfterBootInMaintenance(t *testing.T) {
 }
 
 func TestFailedStopSurvivesKilledDaemon(t *testing.T) {
+	testkit.NeedRoot(t)
 	t.Parallel()
 	nodes := bootNodes(t, nil, "node1", "node2", "node3")
 	a := nodes[0]

@@ -16,6 +16,7 @@ import (
 	"example.org/classicha.git/heartbeatd/daemon/ctl"
 	"example.org/classicha.git/heartbeatd/media"
 	"example.org/classicha.git/heartbeatd/message"
+	"example.org/classicha.git/internal/testkit"
 )
 
 // reset is what a power cut does to a machine: nothing runs there any more.
@@ -78,6 +79,7 @@ func TestGracefulStop(t *testing.T) {
 }
 
 func TestStandbyByFIFOAndControlSocket(t *testing.T) {
+	testkit.NeedRoot(t)
 	a, b, _ := bootPair(t)
 	f, err := os.OpenFile(a.paths.fifo(), os.O_WRONLY, 0)
 	if err != nil {
@@ -112,6 +114,7 @@ func TestStandbyByFIFOAndControlSocket(t *testing.T) {
 }
 
 func TestClientAPI(t *testing.T) {
+	testkit.NeedRoot(t)
 	a, b, _ := bootPair(t, "apiauth default uid=root", "apiauth anon uid=root")
 	c, err := clientapi.Dial(a.paths.register(), "", time.Now().Add(patience))
 	if err != nil {

@@ -11,6 +11,7 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/daemon/state"
 	"example.org/classicha.git/heartbeatd/media/mediatest"
+	"example.org/classicha.git/internal/testkit"
 )
 
 // rewrite changes a file of the configuration and its time stamp.
@@ -121,6 +122,7 @@ func TestReloadWithAMediumThatCannotBeOpened(t *testing.T) {
 }
 
 func TestReloadOfKeys(t *testing.T) {
+	testkit.NeedRoot(t)
 	a, b, _ := bootPair(t)
 	a.rewrite("authkeys", func(string) string { return "auth 1\n" })
 	a.hangup()
@@ -146,6 +148,7 @@ func TestReloadOfKeys(t *testing.T) {
 }
 
 func TestDebugSignals(t *testing.T) {
+	testkit.NeedRoot(t)
 	a, _, _ := bootPair(t)
 	a.d.signalled(syscall.SIGUSR1)
 	a.logged("debug now set to 1 [pid ")

@@ -11,6 +11,7 @@ import (
 	"example.org/classicha.git/heartbeatd/daemon/state"
 	"example.org/classicha.git/heartbeatd/fence"
 	"example.org/classicha.git/heartbeatd/media/mediatest"
+	"example.org/classicha.git/internal/testkit"
 )
 
 func TestFailedStartIsShownAndGivenAway(t *testing.T) {
@@ -32,6 +33,7 @@ func TestFailedStartIsShownAndGivenAway(t *testing.T) {
 }
 
 func TestFailedStopIsAnEmergency(t *testing.T) {
+	testkit.NeedRoot(t)
 	a, b, _ := bootPair(t, "env STOPRETRYMAX=1")
 	if err := os.WriteFile(filepath.Join(a.dir, "fail-stop-a"), nil, 0o644); err != nil {
 		t.Fatal(err)

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"os"
 	"os/exec"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -30,7 +31,7 @@ func TestInitForeseesDataOutsideTheMirror(t *testing.T) {
 	i, a, _ := initHere(t, [2]string{"drbd", "/dev/sdb:" + mount}, [2]string{"service", "OCF::pgsql::db::pgdata=" + mount})
 	foreseen := func() (list []plan.Refusal) {
 		for _, r := range i.foresee(a.Files(), nil) {
-			if !strings.Contains(r.Problem, "there is no program") { // heartbeatd need not be installed.
+			if !regexp.MustCompile("there is no (program|user|resource script)").MatchString(r.Problem) { // heartbeatd need not be installed.
 				list = append(list, r)
 			}
 		}

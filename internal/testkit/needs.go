@@ -26,6 +26,14 @@ func NeedSystem(t testing.TB) {
 	}
 }
 
+// NeedRoot skips the test for an ordinary user.
+func NeedRoot(t testing.TB) {
+	t.Helper()
+	if os.Geteuid() != 0 {
+		t.Skip("this needs root")
+	}
+}
+
 // NeedPrograms skips the test unless all these programs are in PATH.
 func NeedPrograms(t testing.TB, names ...string) {
 	t.Helper()

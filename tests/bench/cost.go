@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"example.org/classicha.git/internal/testkit"
 	"example.org/classicha.git/tests/lab"
 )
 
@@ -48,7 +49,7 @@ func cost(prog program, span time.Duration) ([]string, error) {
 			return nil, err
 		}
 	}
-	if err := lab.Wait(40*time.Second, "both nodes settled", func() bool { return prog.ready(l) && server(l) != nil }); err != nil {
+	if err := testkit.Wait(40*time.Second, "both nodes settled", func() bool { return prog.ready(l) && server(l) != nil }); err != nil {
 		return nil, logged(l, err)
 	}
 	time.Sleep(12 * time.Second) // what follows a start is over: the 10 s of a real pair, early status messages

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"example.org/classicha.git/internal/testkit"
 	"example.org/classicha.git/tests/lab"
 )
 
@@ -75,7 +76,7 @@ func takeMany(h heartbeat, kind string, groups int, ext string) (time.Duration, 
 			return 0, err
 		}
 	}
-	if err := lab.Wait(3*time.Minute, "both nodes settled", func() bool {
+	if err := testkit.Wait(3*time.Minute, "both nodes settled", func() bool {
 		return h.ready(l) && l.Nodes[0].Holding() != "none"
 	}); err != nil {
 		return 0, logged(l, err)

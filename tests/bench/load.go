@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"example.org/classicha.git/internal/testkit"
 	"example.org/classicha.git/tests/lab"
 )
 
@@ -42,7 +43,7 @@ func loaded(prog program, span time.Duration) ([]string, error) {
 			return nil, err
 		}
 	}
-	if err := lab.Wait(40*time.Second, "both nodes settled", func() bool { return prog.ready(l) && server(l) != nil }); err != nil {
+	if err := testkit.Wait(40*time.Second, "both nodes settled", func() bool { return prog.ready(l) && server(l) != nil }); err != nil {
 		return nil, logged(l, err)
 	}
 	tap, err := l.Tap(prog.packets)

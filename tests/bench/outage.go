@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"example.org/classicha.git/internal/testkit"
 	"example.org/classicha.git/tests/lab"
 )
 
@@ -72,7 +73,7 @@ func cuts(prog program, t timers, n int) ([]cutResult, error) {
 	}
 	var out []cutResult
 	for len(out) < n {
-		if err := lab.Wait(40*time.Second, "both nodes settled", func() bool { return prog.ready(l) && server(l) != nil }); err != nil {
+		if err := testkit.Wait(40*time.Second, "both nodes settled", func() bool { return prog.ready(l) && server(l) != nil }); err != nil {
 			return nil, logged(l, err)
 		}
 		victim := server(l)
@@ -139,7 +140,7 @@ func cut(l *lab.Lab, prog program, t timers, victim *lab.Node) (cutResult, error
 	defer client.Stop()
 	time.Sleep(400*time.Millisecond + time.Duration(rand.Int64N(int64(t.phase))))
 	// The tap sees the last packet if one came since it was opened.
-	if err := lab.Wait(3*time.Second, "a packet of the victim", func() bool { return tap.Sent(victim.Name()).Frames > 0 }); err != nil {
+	if err := testkit.Wait(3*time.Second, "a packet of the victim", func() bool { return tap.Sent(victim.Name()).Frames > 0 }); err != nil {
 		return cutResult{}, err
 	}
 	if t.phase >= time.Second { // that wait has chosen the phase: choose it again
@@ -150,14 +151,14 @@ func cut(l *lab.Lab, prog program, t timers, victim *lab.Node) (cutResult, error
 		return cutResult{}, err
 	}
 	var first lab.Shot
-	if err := lab.Wait(20*time.Second, "an answer of the survivor", func() (ok bool) {
+	if err := testkit.Wait(20*time.Second, "an answer of the survivor", func() (ok bool) {
 		_, first, ok = lab.Outage(client.Shots(), at)
 		return ok
 	}); err != nil {
 		return cutResult{}, err
 	}
 	client.Stop()
-	if err := lab.Wait(3*time.Second, "the announcement", func() bool { return arp.Sent(other.Name()).Frames > 0 }); err != nil {
+	if err := testkit.Wait(3*time.Second, "the announcement", func() bool { return arp.Sent(other.Name()).Frames > 0 }); err != nil {
 		return cutResult{}, err
 	}
 	dead, err := other.WaitLog(at, prog.deadText(victim), 5*time.Second)

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"time"
 
+	"example.org/classicha.git/internal/testkit"
 	"example.org/classicha.git/tests/drbd/rig"
-	"example.org/classicha.git/tests/lab"
 	"example.org/classicha.git/tests/lab/records"
 )
 
@@ -139,7 +139,7 @@ func (p *pair) served(at time.Time, by string) {
 
 // until waits for a condition with a limit.
 func (p *pair) until(limit time.Duration, what string, cond func() bool) {
-	p.must(lab.Wait(limit, what, cond))
+	p.must(testkit.Wait(limit, what, cond))
 }
 
 // acknowledged waits until some more records are.

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"example.org/classicha.git/internal/testkit"
 	"example.org/classicha.git/tests/lab"
 )
 
@@ -16,7 +17,7 @@ func (d *demo) play() error {
 			return err
 		}
 	}
-	if err := lab.Wait(40*time.Second, "the page from serv-a", d.served("serv-a")); err != nil {
+	if err := testkit.Wait(40*time.Second, "the page from serv-a", d.served("serv-a")); err != nil {
 		return err
 	}
 	first := time.Now()
@@ -32,7 +33,7 @@ func (d *demo) play() error {
 	}
 	d.out.power("serv-a", cut, false)
 	d.out.event(cut, "serv-a", red, "power cut: the machine stops without a shutdown")
-	if err := lab.Wait(30*time.Second, "the page from serv-b", d.served("serv-b")); err != nil {
+	if err := testkit.Wait(30*time.Second, "the page from serv-b", d.served("serv-b")); err != nil {
 		return err
 	}
 	time.Sleep(3 * time.Second)
@@ -48,7 +49,7 @@ func (d *demo) play() error {
 	if err := d.start(d.a); err != nil {
 		return err
 	}
-	if err := lab.Wait(40*time.Second, "the page from serv-a again", d.served("serv-a")); err != nil {
+	if err := testkit.Wait(40*time.Second, "the page from serv-a again", d.served("serv-a")); err != nil {
 		return err
 	}
 	time.Sleep(2 * time.Second)

@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"example.org/classicha.git/internal/testkit"
 	"example.org/classicha.git/tests/lab"
 	"example.org/classicha.git/tests/lab/pair"
 )
@@ -27,7 +28,7 @@ func TestServiceAddress(t *testing.T) {
 	defer c.Stop()
 	answered := func(by *lab.Node, limit time.Duration) {
 		t.Helper()
-		p.Must(lab.Wait(limit, "an answer of "+by.Name(), func() bool {
+		p.Must(testkit.Wait(limit, "an answer of "+by.Name(), func() bool {
 			s := c.Shots()
 			return len(s) > 0 && s[len(s)-1].OK() && s[len(s)-1].Body == by.Name()+"\n"
 		}))

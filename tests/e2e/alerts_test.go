@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"example.org/classicha.git/internal/testkit"
 	"example.org/classicha.git/tests/lab"
 	"example.org/classicha.git/tests/lab/pair"
 )
@@ -37,7 +38,7 @@ func expectAlerts(t *testing.T, p *pair.Pair) {
 		p.B: {"moved node2 LabRsc::a node1 node2 resource", "node_back node1 node", "node_dead node1 node"},
 	}
 	for n, lines := range want {
-		if lab.Wait(10*time.Second, "", func() bool { return slices.Equal(told(n), lines) }) != nil {
+		if testkit.Wait(10*time.Second, "", func() bool { return slices.Equal(told(n), lines) }) != nil {
 			t.Errorf("%s tells\n  %s\nwant\n  %s", n.Name(), strings.Join(told(n), "\n  "), strings.Join(lines, "\n  "))
 		}
 	}

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"example.org/classicha.git/tests/lab"
+	"example.org/classicha.git/internal/testkit"
 	"example.org/classicha.git/tests/lab/pair"
 )
 
@@ -30,7 +30,7 @@ func TestDeadNodeStillAnswers(t *testing.T) {
 			}
 		}
 	}
-	p.Must(lab.Wait(takeoverLimit, "the group on node2", func() bool { return p.B.Runs("a2") }))
+	p.Must(testkit.Wait(takeoverLimit, "the group on node2", func() bool { return p.B.Runs("a2") }))
 	if !strings.Contains(p.A.Run("ip", "-o", "addr", "show", "dev", "eth0").Out, " "+vip+"/") {
 		t.Fatal("the address of the killed node is gone: this proves nothing")
 	}
@@ -39,7 +39,7 @@ func TestDeadNodeStillAnswers(t *testing.T) {
 	if _, err := p.B.WaitLog(at, vip+" is also in use on another machine, MAC address "+mac+" on eth0", 5*time.Second); err != nil {
 		t.Error(err)
 	}
-	p.Must(lab.Wait(takeoverLimit, "the contested address in hb_mon", func() bool {
+	p.Must(testkit.Wait(takeoverLimit, "the contested address in hb_mon", func() bool {
 		return strings.Contains(p.B.Run("hb_mon", "-1").Out, "virtual IP "+vip+" of node2 (MAC address "+mac)
 	}))
 	p.Cut(p.A)

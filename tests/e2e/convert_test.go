@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"example.org/classicha.git/internal/testkit"
 	"example.org/classicha.git/tests/lab"
 	"example.org/classicha.git/tests/lab/pair"
 )
@@ -97,9 +98,9 @@ func TestConverted(t *testing.T) {
 			}
 			second := strings.HasPrefix(files, "crm") // it has a group for node2 as well
 			p.Start(p.A, p.B)
-			p.Must(lab.Wait(bootLimit, "node1 serves", func() bool { return serves(p.A) && p.B.Runs("b") == second && p.B.Sees("node1") == "active" }))
+			p.Must(testkit.Wait(bootLimit, "node1 serves", func() bool { return serves(p.A) && p.B.Runs("b") == second && p.B.Sees("node1") == "active" }))
 			p.Cut(p.A)
-			p.Must(lab.Wait(bootLimit, "node2 serves", func() bool { return serves(p.B) }))
+			p.Must(testkit.Wait(bootLimit, "node2 serves", func() bool { return serves(p.B) }))
 		})
 	}
 }
@@ -118,9 +119,9 @@ func TestConvertedSample(t *testing.T) {
 	}
 	addresses := func(n *lab.Node) int { return strings.Count(n.Run("ip", "-4", "addr").Out, "/32 ") }
 	p.Start(p.A, p.B)
-	p.Must(lab.Wait(bootLimit, "each has its six addresses", func() bool { return addresses(p.A) == 6 && addresses(p.B) == 6 }))
+	p.Must(testkit.Wait(bootLimit, "each has its six addresses", func() bool { return addresses(p.A) == 6 && addresses(p.B) == 6 }))
 	p.Stop(p.A)
-	p.Must(lab.Wait(moveLimit, "node2 has all", func() bool { return addresses(p.A) == 0 && addresses(p.B) == 12 }))
+	p.Must(testkit.Wait(moveLimit, "node2 has all", func() bool { return addresses(p.A) == 0 && addresses(p.B) == 12 }))
 }
 
 // TestConvertedManuals: the commands of pcs(8) and of Pacemaker's "Clusters from Scratch", with the lab's network, nodes and files.
@@ -154,9 +155,9 @@ pcs constraint location WebSite prefers node2=50
 			}
 			home := w.Nodes[c.home]
 			w.Start(w.A, w.B)
-			w.Must(lab.Wait(bootLimit, "it runs at home", func() bool { return serves(home) }))
+			w.Must(testkit.Wait(bootLimit, "it runs at home", func() bool { return serves(home) }))
 			w.Stop(home)
-			w.Must(lab.Wait(bootLimit, "it runs on the other node", func() bool { return serves(w.Peer(home)) }))
+			w.Must(testkit.Wait(bootLimit, "it runs on the other node", func() bool { return serves(w.Peer(home)) }))
 		})
 	}
 }

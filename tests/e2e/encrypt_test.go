@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/internal/testkit"
 	"example.org/classicha.git/tests/lab"
 	"example.org/classicha.git/tests/lab/pair"
 )
@@ -137,7 +138,7 @@ func TestEncryptRefusesChangedAndReplayedFrames(t *testing.T) {
 	t.Cleanup(func() { _ = conn.Close() })
 	refused := func(counter string) {
 		before := counterOf(p.A, counter)
-		p.Must(lab.Wait(encryptLimit, counter, func() bool {
+		p.Must(testkit.Wait(encryptLimit, counter, func() bool {
 			for _, frame := range recorded {
 				_, err := conn.Write(frame)
 				p.Must(err)

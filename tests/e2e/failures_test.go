@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"example.org/classicha.git/internal/testkit"
 	"example.org/classicha.git/tests/lab"
 	"example.org/classicha.git/tests/lab/pair"
 )
@@ -45,7 +46,7 @@ func TestStopFails(t *testing.T) {
 	if r := p.A.RunFor(time.Minute, lab.HeartbeatProgram, "-k"); r.Code != 1 || !strings.Contains(r.Out, "group LabRsc::a could not be stopped: stop of LabRsc::a") {
 		t.Errorf("heartbeat -k: exit code %d: %s", r.Code, r.Out)
 	}
-	p.Must(lab.Wait(takeoverLimit, "the report on node2", func() bool {
+	p.Must(testkit.Wait(takeoverLimit, "the report on node2", func() bool {
 		return strings.Contains(p.B.Run("hb_mon", "-s").Out, "group LabRsc::a may still run on node1")
 	}))
 }
@@ -58,7 +59,7 @@ func TestStartFails(t *testing.T) {
 	p := pair.New(t, pair.Config{Roles: roles(t), Failback: "off", Allow: []string{"Return code 1", "Giving up resources", "could not be started"}})
 	p.Must(p.A.Conf("fail-start-a2", ""))
 	p.Start(p.A, p.B)
-	p.Must(lab.Wait(70*time.Second, "node2 serves node1's group", func() bool {
+	p.Must(testkit.Wait(70*time.Second, "node2 serves node1's group", func() bool {
 		return !p.A.Runs("a") && p.B.Runs("a") && p.B.Runs("a2") && p.B.Runs("b")
 	}))
 }
@@ -83,7 +84,7 @@ func TestKilled(t *testing.T) {
 	if killed == 0 {
 		t.Fatal("found no daemon to kill")
 	}
-	p.Must(lab.Wait(takeoverLimit, "takeover by node2", func() bool { return p.B.Runs("a") && p.B.Holding() == "all" }))
+	p.Must(testkit.Wait(takeoverLimit, "takeover by node2", func() bool { return p.B.Runs("a") && p.B.Holding() == "all" }))
 	p.Cut(p.A)
 	p.Tolerate(false)
 	p.Start(p.A)
@@ -113,7 +114,7 @@ func TestKilledAndStartedAgain(t *testing.T) {
 	if killed == 0 {
 		t.Fatal("found no daemon to kill")
 	}
-	p.Must(lab.Wait(3*time.Second, "end of the killed daemon", func() bool {
+	p.Must(testkit.Wait(3*time.Second, "end of the killed daemon", func() bool {
 		for _, proc := range p.B.Processes() {
 			if proc.IsHeartbeat() {
 				return false
@@ -195,10 +196,10 @@ func TestIpfail(t *testing.T) {
 		Extra: []string{"bcast eth1", "ping 192.168.77.254", "respawn hacluster /usr/libexec/heartbeat/ipfail", "apiauth ipfail uid=hacluster"},
 	})
 	p.Start(p.A, p.B)
-	p.Must(lab.Wait(bootLimit, "service on node1", func() bool { return p.A.Runs("a") && p.A.Holding() == "local" }))
+	p.Must(testkit.Wait(bootLimit, "service on node1", func() bool { return p.A.Runs("a") && p.A.Holding() == "local" }))
 	time.Sleep(12 * time.Second) // two real nodes settle in ten
 	p.Must(p.A.Cable(0, false))
-	p.Must(lab.Wait(25*time.Second, "node2 serves", func() bool { return p.B.Runs("a") && !p.A.Runs("a") }))
+	p.Must(testkit.Wait(25*time.Second, "node2 serves", func() bool { return p.B.Runs("a") && !p.A.Runs("a") }))
 }
 
 // TestOneWay: node2 hears node1 no more, node1 hears node2. Both must end with
@@ -216,7 +217,7 @@ func TestOneWay(t *testing.T) {
 	}
 	time.Sleep(2 * time.Second)
 	p.Must(p.Heal())
-	p.Must(lab.Wait(60*time.Second, "each service once, at home", func() bool {
+	p.Must(testkit.Wait(60*time.Second, "each service once, at home", func() bool {
 		return p.A.Runs("a") && p.B.Runs("b") && !p.A.Runs("b") && !p.B.Runs("a") && p.A.Holding() == "local" && p.B.Holding() == "local"
 	}))
 	p.Tolerate(false)

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"example.org/classicha.git/internal/testkit"
 	"example.org/classicha.git/tests/lab"
 	"example.org/classicha.git/tests/lab/pair"
 )
@@ -49,7 +50,7 @@ func TestFirstCluster(t *testing.T) {
 	}
 
 	p.Start(p.A, p.B)
-	p.Must(lab.Wait(bootLimit, "a drill would go well", func() bool { return p.B.Run("hb_drill", "--tcp", "80").Code == 0 }))
+	p.Must(testkit.Wait(bootLimit, "a drill would go well", func() bool { return p.B.Run("hb_drill", "--tcp", "80").Code == 0 }))
 	types(p, p.B, "hb_drill -y --back --tcp 80", 0, `\noutage: .* requests failed\); outage when switching back: .* requests failed\)\n$`)
 	types(p, p.B, "hb_timeline --peer all", 0, `(?s)on node1\n.* node1  stops page.* node2  starts IPaddr.* on node2\n.* node2  stops page.* node1  starts IPaddr`)
 }
@@ -71,7 +72,7 @@ func TestBadDayIsTold(t *testing.T) {
 	p.Stop(p.B)
 	rests(pair.AllA, moveLimit)
 	p.Start(p.B)
-	p.Must(lab.Wait(bootLimit, "node2 could take over", func() bool { return p.B.Run("hb_drill", "LabRsc::a").Code == 0 && p.A.Sees("node2") == "active" }))
+	p.Must(testkit.Wait(bootLimit, "node2 could take over", func() bool { return p.B.Run("hb_drill", "LabRsc::a").Code == 0 && p.A.Sees("node2") == "active" }))
 	rests(pair.AllA, bootLimit)
 	p.Must(p.A.Standby("local"))
 	rests(pair.Place{OfA: "node2", OfB: "node1"}, moveLimit)

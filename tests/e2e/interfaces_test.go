@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"example.org/classicha.git/internal/testkit"
 	"example.org/classicha.git/tests/lab"
 	"example.org/classicha.git/tests/lab/pair"
 )
@@ -27,7 +28,7 @@ func interfacePair(t *testing.T, resources string, files map[string]string) *pai
 func prints(t *testing.T, n *lab.Node, command, text string, want bool) {
 	t.Helper()
 	var out string
-	if err := lab.Wait(changeLimit, "", func() bool { out = n.Run("sh", "-c", command).Out; return strings.Contains(out, text) == want }); err != nil {
+	if err := testkit.Wait(changeLimit, "", func() bool { out = n.Run("sh", "-c", command).Out; return strings.Contains(out, text) == want }); err != nil {
 		t.Fatalf("%s: %s: contains %q: want %v:\n%s", n.Name(), command, text, want, out)
 	}
 }

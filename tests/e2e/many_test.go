@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"example.org/classicha.git/internal/testkit"
 	"example.org/classicha.git/tests/lab"
 	"example.org/classicha.git/tests/lab/pair"
 )
@@ -54,7 +55,7 @@ func TestManyDaemonsOnAFewProcessors(t *testing.T) {
 		}
 		return n
 	}
-	err = lab.Wait(90*time.Second, "each group runs on one node", func() bool {
+	err = testkit.Wait(90*time.Second, "each group runs on one node", func() bool {
 		for g := 1; g <= count; g++ {
 			if places(g) != 1 {
 				return false

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"example.org/classicha.git/internal/testkit"
 	"example.org/classicha.git/tests/lab"
 	"example.org/classicha.git/tests/lab/pair"
 )
@@ -39,7 +40,7 @@ func TestServiceLeavesBrokenNodeAgain(t *testing.T) {
 	at := p.Cut(p.B)
 	fails(p, p.A, at)
 	p.Start(p.B)
-	p.Must(lab.Wait(40*time.Second, "the service runs on node2, where it is well", func() bool { return p.B.Runs("a") && p.B.Runs("a2") && !p.A.Runs("a") }))
+	p.Must(testkit.Wait(40*time.Second, "the service runs on node2, where it is well", func() bool { return p.B.Runs("a") && p.B.Runs("a2") && !p.A.Runs("a") }))
 }
 
 // TestReloadMovesNoFailedService: what is broken on both nodes stays where it is when the configuration is read again.

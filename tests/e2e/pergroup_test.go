@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/internal/testkit"
 	"example.org/classicha.git/tests/lab"
 )
 
@@ -20,7 +21,7 @@ func TestPerGroup(t *testing.T) {
 	shows := func(n *lab.Node, text string) {
 		t.Helper()
 		out := ""
-		if err := lab.Wait(limit, n.Name()+" shows "+text, func() bool {
+		if err := testkit.Wait(limit, n.Name()+" shows "+text, func() bool {
 			out = n.Run("hb_mon", "-1").Out
 			return strings.Contains(out, text)
 		}); err != nil {
@@ -38,7 +39,7 @@ func TestPerGroup(t *testing.T) {
 		q.want(what, places, limit)
 		for _, node := range []string{"node1", "node2"} {
 			var v cluster.View
-			if err := lab.Wait(limit, node+" has settled", func() bool {
+			if err := testkit.Wait(limit, node+" has settled", func() bool {
 				v = q.view(node)
 				return v.Stable && v.Health != nil && !slices.ContainsFunc(v.Health.Problems, func(p cluster.Problem) bool {
 					return !strings.Contains(p.Text, "no watchdog is open") // The lab has none.

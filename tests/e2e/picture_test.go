@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"example.org/classicha.git/internal/testkit"
 	"example.org/classicha.git/tests/lab"
 	"example.org/classicha.git/tests/lab/pair"
 )
@@ -25,7 +26,7 @@ func TestTruePicture(t *testing.T) {
 	says := func(n *lab.Node, text string) {
 		t.Helper()
 		var out string
-		if err := lab.Wait(bootLimit, n.Name()+" says "+text, func() bool {
+		if err := testkit.Wait(bootLimit, n.Name()+" says "+text, func() bool {
 			out = n.Run("hb_mon", "-1", "-v").Out
 			return strings.Contains(strings.Join(strings.Fields(out), " "), text)
 		}); err != nil {

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"example.org/classicha.git/internal/testkit"
 	"example.org/classicha.git/tests/lab"
 	"example.org/classicha.git/tests/lab/pair"
 )
@@ -43,7 +44,7 @@ func TestPlannedPowerDown(t *testing.T) {
 	if p.A.Runs("a") || p.A.Runs("a2") {
 		t.Error("the hook has ended, and services run here")
 	}
-	p.Must(lab.Wait(moveLimit, "node2 to serve everything", func() bool { return p.B.Runs("a") && p.B.Runs("a2") && p.B.Runs("b") }))
+	p.Must(testkit.Wait(moveLimit, "node2 to serve everything", func() bool { return p.B.Runs("a") && p.B.Runs("a2") && p.B.Runs("b") }))
 	t.Logf("served by the other node %s after the hook began", time.Since(at).Round(10*time.Millisecond))
 	if _, err := p.B.WaitLog(at, "Received shutdown notice from 'node1'", time.Second); err != nil {
 		t.Error(err)

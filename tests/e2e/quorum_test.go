@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/internal/testkit"
 	"example.org/classicha.git/tests/lab"
 )
 
@@ -84,7 +85,7 @@ func (q *quorumLab) on(g rune) (on []string) {
 func (q *quorumLab) want(what, places string, limit time.Duration) {
 	q.t.Helper()
 	is := ""
-	err := lab.Wait(limit, what+": "+places, func() bool {
+	err := testkit.Wait(limit, what+": "+places, func() bool {
 		is = ""
 		for _, g := range q.groups {
 			for _, n := range q.on(g) {
@@ -116,7 +117,7 @@ func (q *quorumLab) view(node string) (v cluster.View) {
 // agreed waits until the two nodes rely on the witness, or, without one, go on by themselves.
 func (q *quorumLab) agreed(witness string) {
 	q.t.Helper()
-	err := lab.Wait(20*time.Second, "both nodes agree, the witness is "+witness, func() bool {
+	err := testkit.Wait(20*time.Second, "both nodes agree, the witness is "+witness, func() bool {
 		for _, n := range []string{"node1", "node2"} {
 			v := q.view(n).Quorum
 			if v == nil || !v.Have || v.Word != "both" || v.Witness.Status != witness {
@@ -176,7 +177,7 @@ func TestWitness(t *testing.T) {
 	if _, err := q.Node("node2").PowerCut(); err != nil {
 		t.Fatal(err)
 	}
-	if err := lab.Wait(15*time.Second, "hb_mon says what to type", func() bool {
+	if err := testkit.Wait(15*time.Second, "hb_mon says what to type", func() bool {
 		return strings.Contains(q.Node("node1").Run("hb_mon", "-s").Out, `type "hb_takeover --off node2"`)
 	}); err != nil {
 		t.Fatal(err)

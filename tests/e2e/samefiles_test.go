@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"example.org/classicha.git/internal/testkit"
 	"example.org/classicha.git/tests/lab"
 	"example.org/classicha.git/tests/lab/pair"
 )
@@ -25,7 +26,7 @@ func sameFilesPair(t *testing.T) *pair.Pair {
 func summaryHas(p *pair.Pair, n *lab.Node, texts ...string) {
 	p.T.Helper()
 	var out string
-	if err := lab.Wait(2*time.Minute, n.Name()+" reports "+strings.Join(texts, ", "), func() bool {
+	if err := testkit.Wait(2*time.Minute, n.Name()+" reports "+strings.Join(texts, ", "), func() bool {
 		out = n.Run("hb_mon", "-s").Out
 		for _, text := range texts {
 			if !strings.Contains(out, text) {

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"unicode/utf8"
 
+	"example.org/classicha.git/internal/testkit"
 	"example.org/classicha.git/tests/lab"
 	"example.org/classicha.git/tests/lab/pair"
 )
@@ -66,7 +67,7 @@ func TestNoOutputHasASecretOrAControlCharacter(t *testing.T) {
 	const second = "Share::user=u,password=REDACTED-2"
 	await := func(n *lab.Node, want string, command ...string) {
 		t.Helper()
-		if lab.Wait(bootLimit, "", func() bool { return strings.Contains(n.Run(command...).Out, want) }) != nil {
+		if testkit.Wait(bootLimit, "", func() bool { return strings.Contains(n.Run(command...).Out, want) }) != nil {
 			t.Fatalf("%s: %q does not show %q:\n%s", n.Name(), command, want, n.Run(command...).Out)
 		}
 	}

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/internal/testkit"
 	"example.org/classicha.git/tests/lab"
 	"example.org/classicha.git/tests/lab/pair"
 )
@@ -109,7 +110,7 @@ func (w web) signal(n *lab.Node, pids []int, sig syscall.Signal) {
 func (w web) serves(limit time.Duration) {
 	w.T.Helper()
 	var err error
-	if lab.Wait(limit, "", func() bool {
+	if testkit.Wait(limit, "", func() bool {
 		_, err = w.Get(context.Background(), "192.168.77.100:80", time.Second)
 		return err == nil
 	}) != nil {
@@ -121,7 +122,7 @@ func (w web) serves(limit time.Duration) {
 func (w web) says(n *lab.Node, texts ...string) {
 	w.T.Helper()
 	var out, lacks string
-	if lab.Wait(20*time.Second, "", func() bool {
+	if testkit.Wait(20*time.Second, "", func() bool {
 		out = n.Run("hb_mon", "-1").Out
 		folded := strings.Join(strings.Fields(out), " ")
 		i := slices.IndexFunc(texts, func(text string) bool { return !strings.Contains(folded, text) })
@@ -138,7 +139,7 @@ func (w web) says(n *lab.Node, texts ...string) {
 func (w web) does(n *lab.Node, state string, limit time.Duration) {
 	w.T.Helper()
 	var out string
-	if err := lab.Wait(limit, "", func() bool {
+	if err := testkit.Wait(limit, "", func() bool {
 		var v cluster.View
 		out = n.Run("hb_mon", "-j").Out
 		return json.Unmarshal([]byte(out), &v) == nil && slices.ContainsFunc(v.Checks, func(c cluster.CheckView) bool {
@@ -159,7 +160,7 @@ func (w web) addressStays(n *lab.Node) (check func()) {
 	w.Must(cmd.Start())
 	listens := func(probe string) (text string) { // it has told all that came before
 		w.T.Helper()
-		w.Must(lab.Wait(10*time.Second, "ip monitor tells of a new address", func() bool {
+		w.Must(testkit.Wait(10*time.Second, "ip monitor tells of a new address", func() bool {
 			must(w.T, n, "ip addr add "+probe+"/32 dev lo; ip addr del "+probe+"/32 dev lo")
 			b, err := os.ReadFile(out.Name())
 			text = string(b)
@@ -255,7 +256,7 @@ func TestBrokenEverywhere(t *testing.T) {
 			began := time.Now()
 			w.signal(w.A, w.processes(w.A), syscall.SIGKILL)
 			var last *lab.Node
-			w.Must(lab.Wait(60*time.Second, "one node keeps the group", func() bool {
+			w.Must(testkit.Wait(60*time.Second, "one node keeps the group", func() bool {
 				for _, n := range w.Nodes {
 					if _, ok := n.FindLog(began, "has failed for good"); ok {
 						last = n
@@ -305,7 +306,7 @@ func TestMoveToRealHeartbeat(t *testing.T) {
 	end := func() { must(t, p.A, "rm /run/labrsc/a2") }
 	p.Step("a2 ends on node1")
 	end()
-	p.Must(lab.Wait(20*time.Second, "a2 runs again", func() bool { return p.A.Runs("a2") }))
+	p.Must(testkit.Wait(20*time.Second, "a2 runs again", func() bool { return p.A.Runs("a2") }))
 	p.Expect(pair.Home, 5*time.Second)
 	p.Quiet(p.B, since, "standby")
 	p.Step("it ends again")
@@ -342,7 +343,7 @@ func TestBrokenOnThreeNodes(t *testing.T) {
 		}
 	}
 	home := l.Node("node1")
-	if err := lab.Wait(bootLimit, "", func() bool { return home.Runs("a2") && strings.HasPrefix(home.Run("hb_mon", "-s").Out, "OK") }); err != nil {
+	if err := testkit.Wait(bootLimit, "", func() bool { return home.Runs("a2") && strings.HasPrefix(home.Run("hb_mon", "-s").Out, "OK") }); err != nil {
 		t.Fatalf("%v: %s", err, home.Run("hb_mon", "-1").Out)
 	}
 	since := time.Now()
@@ -356,7 +357,7 @@ func TestBrokenOnThreeNodes(t *testing.T) {
 		return strings.Count(string(calls), " a2 start")
 	}
 	var last *lab.Node
-	if err := lab.Wait(50*time.Second, "the service has failed for good", func() bool {
+	if err := testkit.Wait(50*time.Second, "the service has failed for good", func() bool {
 		for _, n := range l.Nodes {
 			if _, ok := n.FindLog(since, "has failed for good"); ok {
 				last = n

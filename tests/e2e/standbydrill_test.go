@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"example.org/classicha.git/tests/lab"
+	"example.org/classicha.git/internal/testkit"
 	"example.org/classicha.git/tests/lab/pair"
 )
 
@@ -50,7 +50,7 @@ func newDrillPair(t *testing.T, moreResources, haext string) drillPair {
 func (p drillPair) await(command, want string) {
 	p.T.Helper()
 	var out string
-	if err := lab.Wait(3*time.Minute, command+" prints "+want, func() bool {
+	if err := testkit.Wait(3*time.Minute, command+" prints "+want, func() bool {
 		time.Sleep(100 * time.Millisecond)
 		out = p.B.Run("sh", "-c", command).Out
 		return strings.Contains(out, want)
@@ -92,7 +92,7 @@ func TestStandbyDrillLeavesNothingButItsResult(t *testing.T) {
 	p.Start(p.B)
 	const warning = "the standby drill of shop on node2 failed"
 	p.await("hb_mon -s", warning)
-	p.Must(lab.Wait(bootLimit, "the active node warns", func() bool { return strings.Contains(p.A.Run("hb_mon", "-s").Out, warning) }))
+	p.Must(testkit.Wait(bootLimit, "the active node warns", func() bool { return strings.Contains(p.A.Run("hb_mon", "-s").Out, warning) }))
 	p.expect("rm /etc/ha.d/broken; hb_drill --standby --forget", 0, "forgotten")
 	p.await("hb_mon -s", "OK: ")
 

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"example.org/classicha.git/internal/testkit"
 	"example.org/classicha.git/tests/lab"
 	"example.org/classicha.git/tests/lab/pair"
 )
@@ -63,7 +64,7 @@ func TestThreeNodes(t *testing.T) {
 		t.Helper()
 		var is string
 		var since time.Time
-		err := lab.Wait(limit, "one of "+strings.Join(places, " "), func() bool {
+		err := testkit.Wait(limit, "one of "+strings.Join(places, " "), func() bool {
 			now := where()
 			if now != is {
 				is, since = now, time.Now()

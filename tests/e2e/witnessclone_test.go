@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/internal/testkit"
 	"example.org/classicha.git/tests/lab"
 )
 
@@ -35,9 +36,9 @@ func TestWitnessCloneAndRestore(t *testing.T) {
 	q.start("node3")
 	_, err := clone.WaitLog(time.Time{}, "another machine is running as node2", 30*time.Second)
 	check(err)
-	check(lab.Wait(30*time.Second, "both nodes show the clone", shown(true)))
+	check(testkit.Wait(30*time.Second, "both nodes show the clone", shown(true)))
 	check(clone.Stop(30 * time.Second))
-	check(lab.Wait(30*time.Second, "no node shows the clone", shown(false)))
+	check(testkit.Wait(30*time.Second, "no node shows the clone", shown(false)))
 
 	check(node2.Stop(30 * time.Second))
 	must(t, node2, "echo 3 >/var/lib/heartbeat/hb_generation && echo 3 >/var/lib/heartbeat/hb_generation_limit")

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"testing"
 
+	"example.org/classicha.git/internal/testkit"
 	"example.org/classicha.git/tests/internal/machines"
 	"example.org/classicha.git/tests/lab"
 )
@@ -44,6 +45,7 @@ func scratch() (string, error) {
 // build makes the packages, and installs beside them what they are made of.
 func build(t *testing.T) {
 	t.Helper()
+	testkit.NeedSystem(t)
 	made.packages.Do(func() {
 		dir, err := scratch()
 		if err != nil {

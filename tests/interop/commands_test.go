@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"example.org/classicha.git/tests/lab"
+	"example.org/classicha.git/internal/testkit"
 	"example.org/classicha.git/tests/lab/pair"
 )
 
@@ -69,7 +69,7 @@ func TestCommands(t *testing.T) {
 // ("Other side is in flux").
 func settle(p *pair.Pair) {
 	p.T.Helper()
-	p.Must(lab.Wait(moveLimit, "both nodes settled", func() bool {
+	p.Must(testkit.Wait(moveLimit, "both nodes settled", func() bool {
 		for _, n := range p.Nodes {
 			if h := n.Holding(); h == "" || h == "transition" {
 				return false
@@ -82,7 +82,7 @@ func settle(p *pair.Pair) {
 
 // waitActive waits until both nodes say of each other that they are active.
 func waitActive(p *pair.Pair) error {
-	return lab.Wait(bootLimit, "both nodes active", func() bool {
+	return testkit.Wait(bootLimit, "both nodes active", func() bool {
 		for _, n := range p.Nodes {
 			if n.Sees(p.Peer(n).Name()) != "active" {
 				return false

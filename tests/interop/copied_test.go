@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"example.org/classicha.git/internal/testkit"
 	"example.org/classicha.git/tests/lab"
 	"example.org/classicha.git/tests/lab/pair"
 )
@@ -58,7 +59,7 @@ func TestCopiedDirectory(t *testing.T) {
 				p.Start(p.A, p.B)
 				p.Expect(pair.Home, bootLimit)
 				p.Cut(p.A)
-				p.Must(lab.Wait(returnLimit, "node2 has the address", func() bool { return has(p.B) }))
+				p.Must(testkit.Wait(returnLimit, "node2 has the address", func() bool { return has(p.B) }))
 				p.Start(p.A)
 				p.Expect(pair.Home, 2*returnLimit) // the original's scripts are slow
 				settle(p)

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"example.org/classicha.git/internal/testkit"
 	"example.org/classicha.git/tests/lab"
 	"example.org/classicha.git/tests/lab/pair"
 )
@@ -70,7 +71,7 @@ func TestDopd(t *testing.T) {
 			outdates(p, n, n.Name(), 5)
 		}
 		p.Cut(p.B)
-		p.Must(lab.Wait(takeoverLimit, "node2 is dead", func() bool { return p.A.Sees("node2") == "dead" }))
+		p.Must(testkit.Wait(takeoverLimit, "node2 is dead", func() bool { return p.A.Sees("node2") == "dead" }))
 		outdates(p, p.A, "node2", 5)
 	})
 }
@@ -99,7 +100,7 @@ func TestDopdDies(t *testing.T) {
 			code := p.A.RunFor(20*time.Second, outdaterProgram, "-p", "node2", "-r", "r0", "-t", "8").Code
 			ended <- end{code, time.Since(begin)}
 		}()
-		p.Must(lab.Wait(5*time.Second, "drbdadm of node2 runs", func() bool { _, err := os.Stat(p.B.Path("/run/asked")); return err == nil }))
+		p.Must(testkit.Wait(5*time.Second, "drbdadm of node2 runs", func() bool { _, err := os.Stat(p.B.Path("/run/asked")); return err == nil }))
 		p.Cut(p.B)
 		e := <-ended
 		if e.code != 5 || (e.took > 5*time.Second) == (r[0] == "ours") {
@@ -127,7 +128,7 @@ func outdatesBy(p *pair.Pair, n *lab.Node, program, peer string, want int) {
 	p.T.Helper()
 	var r lab.Result
 	// The dopd of 3.0.6 may just be starting again after the question before.
-	err := lab.Wait(6*time.Second, "", func() bool {
+	err := testkit.Wait(6*time.Second, "", func() bool {
 		r = n.RunFor(20*time.Second, program, "-p", peer, "-r", "r0", "-t", "5")
 		return r.Code == want
 	})

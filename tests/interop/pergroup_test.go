@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"example.org/classicha.git/tests/lab"
+	"example.org/classicha.git/internal/testkit"
 	"example.org/classicha.git/tests/lab/pair"
 )
 
@@ -33,7 +33,7 @@ func notEnforced(p *pair.Pair, why string) {
 	}
 	p.Start(p.A, p.B)
 	p.Expect(pair.Home, bootLimit)
-	p.Must(lab.Wait(moveLimit, "hb_mon says that "+why, func() bool {
+	p.Must(testkit.Wait(moveLimit, "hb_mon says that "+why, func() bool {
 		return strings.Contains(p.A.Run("hb_mon", "-1").Out, "failover per-group is not enforced: "+why)
 	}))
 	settle(p)

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"example.org/classicha.git/internal/testkit"
 	"example.org/classicha.git/tests/lab"
 	"example.org/classicha.git/tests/lab/pair"
 )
@@ -131,7 +132,7 @@ func TestReleaseAmongThree(t *testing.T) {
 			places := func(limit time.Duration, what string, want ...string) {
 				t.Helper()
 				is, since := "", time.Now()
-				if err := lab.Wait(limit, what, func() bool {
+				if err := testkit.Wait(limit, what, func() bool {
 					now := ""
 					for _, r := range []string{"a", "b", "c"} {
 						for _, n := range l.Nodes {

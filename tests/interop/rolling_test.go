@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"example.org/classicha.git/internal/testkit"
 	"example.org/classicha.git/tests/lab"
 	"example.org/classicha.git/tests/lab/pair"
 )
@@ -38,7 +39,7 @@ func TestRolling(t *testing.T) {
 	defer c.Stop()
 	answered := func(by *lab.Node) {
 		t.Helper()
-		p.Must(lab.Wait(5*time.Second, "an answer of "+by.Name(), func() bool {
+		p.Must(testkit.Wait(5*time.Second, "an answer of "+by.Name(), func() bool {
 			s := c.Shots()
 			return len(s) > 0 && s[len(s)-1].OK() && s[len(s)-1].Body == by.Name()+"\n"
 		}))

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"example.org/classicha.git/internal/testkit"
 	"example.org/classicha.git/tests/lab"
 	"example.org/classicha.git/tests/lab/pair"
 )
@@ -60,14 +61,14 @@ func TestPartition(t *testing.T) {
 			p.Tolerate(true)
 			p.Step("partition")
 			p.Must(p.Partition())
-			p.Must(lab.Wait(takeoverLimit, "both nodes serve all", func() bool {
+			p.Must(testkit.Wait(takeoverLimit, "both nodes serve all", func() bool {
 				return p.A.Holding() == "all" && p.B.Holding() == "all" && p.A.Runs("b") && p.B.Runs("a")
 			}))
 			time.Sleep(time.Second)
 			p.Step("healed")
 			healed := time.Now()
 			p.Must(p.Heal())
-			p.Must(lab.Wait(10*time.Second, "nothing runs twice", func() bool {
+			p.Must(testkit.Wait(10*time.Second, "nothing runs twice", func() bool {
 				return !(p.A.Runs("a") && p.B.Runs("a")) && !(p.A.Runs("b") && p.B.Runs("b"))
 			}))
 			p.Step("nothing runs twice any more, %.1fs after healing", time.Since(healed).Seconds())

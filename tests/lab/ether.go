@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/vishvananda/netlink"
+
+	"example.org/classicha.git/internal/testkit"
 )
 
 // Segment is one Ethernet: a bridge in the hub with a port for every node.
@@ -110,7 +112,7 @@ func (n *Node) plug() error {
 // meanwhile been restarted then gets.
 func (n *Node) waitPort(seg int) error {
 	name := portName(n.spec.Name, seg)
-	return Wait(3*time.Second, "port "+name+" forwards", func() bool {
+	return testkit.Wait(3*time.Second, "port "+name+" forwards", func() bool {
 		link, err := n.lab.hub.nl.LinkByName(name)
 		return err == nil && link.Attrs().OperState == netlink.OperUp
 	})

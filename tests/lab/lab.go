@@ -200,6 +200,3 @@ func removeDir(dir string) error {
 	}
 	return err
 }
-
-// Wait is testkit.Wait.
-var Wait = testkit.Wait

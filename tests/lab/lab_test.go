@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"go.uber.org/goleak"
+
+	"example.org/classicha.git/internal/testkit"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -75,7 +77,7 @@ func TestPowerCutLosesMemoryAndKeepsDisk(t *testing.T) {
 	if _, err := n.WaitLog(time.Time{}, "hello", time.Second); err != nil {
 		t.Error(err)
 	}
-	if err := Wait(5*time.Second, "the sleep alone", func() bool {
+	if err := testkit.Wait(5*time.Second, "the sleep alone", func() bool {
 		p := n.Processes()
 		return len(p) == 1 && strings.HasPrefix(p[0].Args, "sleep")
 	}); err != nil {
@@ -96,7 +98,7 @@ func TestPowerCutLosesMemoryAndKeepsDisk(t *testing.T) {
 		t.Errorf("after the boot:\n%s", r.Out)
 	}
 	// The neighbour that did not answer is asked for again after a while.
-	if err := Wait(10*time.Second, "node1 answers after its boot", func() bool {
+	if err := testkit.Wait(10*time.Second, "node1 answers after its boot", func() bool {
 		return l.Node("node2").Run("ping", "-c1", "-W1", "192.168.77.1").Code == 0
 	}); err != nil {
 		t.Error(err)
@@ -110,7 +112,7 @@ func TestRebootCommandKillsOnlyTheNode(t *testing.T) {
 	if b, err := os.ReadFile(n.LogPath("reboot-called")); err != nil || !strings.Contains(string(b), "reboot -nf") {
 		t.Errorf("the call was not recorded: %q %v", b, err)
 	}
-	if err := Wait(5*time.Second, "all processes of the node have ended", func() bool { return len(n.Processes()) == 0 }); err != nil {
+	if err := testkit.Wait(5*time.Second, "all processes of the node have ended", func() bool { return len(n.Processes()) == 0 }); err != nil {
 		t.Errorf("%v: %v", err, n.Processes())
 	}
 }
@@ -183,7 +185,7 @@ func TestClientAndTapFollowAnAddress(t *testing.T) {
 			return len(s) > 0 && s[len(s)-1].OK() && s[len(s)-1].Body == by+"\n"
 		}
 	}
-	if err := Wait(3*time.Second, "answer of node1", answered("node1")); err != nil {
+	if err := testkit.Wait(3*time.Second, "answer of node1", answered("node1")); err != nil {
 		t.Fatal(err, c.Stop())
 	}
 	at, err := a.PowerCut()
@@ -198,7 +200,7 @@ func TestClientAndTapFollowAnAddress(t *testing.T) {
 	if err := l.hub.do(func() error { return exec.Command("ip", "neigh", "flush", "dev", "br0").Run() }); err != nil {
 		t.Fatal(err)
 	}
-	if err := Wait(5*time.Second, "answer of node2", answered("node2")); err != nil {
+	if err := testkit.Wait(5*time.Second, "answer of node2", answered("node2")); err != nil {
 		t.Fatal(err)
 	}
 	late := func(s Shot) bool {
@@ -248,14 +250,14 @@ func TestRealPair(t *testing.T) {
 		}
 	}
 	a, b := l.Nodes[0], l.Nodes[1]
-	if err := Wait(25*time.Second, "both services", func() bool { return a.Runs("a") && b.Runs("b") }); err != nil {
+	if err := testkit.Wait(25*time.Second, "both services", func() bool { return a.Runs("a") && b.Runs("b") }); err != nil {
 		t.Fatalf("%v\n%v", err, a.Log())
 	}
 	at, err := a.PowerCut()
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := Wait(5*time.Second, "takeover", func() bool { return b.Runs("a") && b.Holding() == "all" }); err != nil {
+	if err := testkit.Wait(5*time.Second, "takeover", func() bool { return b.Runs("a") && b.Holding() == "all" }); err != nil {
 		t.Fatal(err)
 	}
 	dead, err := b.WaitLog(at, "node node1: is dead", time.Second)

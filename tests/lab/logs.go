@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"example.org/classicha.git/internal/testkit"
 )
 
 // LogLine is one datagram that a node's /dev/log received.
@@ -81,7 +83,7 @@ func (n *Node) FindLog(since time.Time, text string) (LogLine, bool) {
 // WaitLog waits for such a line.
 func (n *Node) WaitLog(since time.Time, text string, limit time.Duration) (LogLine, error) {
 	var found LogLine
-	err := Wait(limit, n.Name()+" logs "+strconv.Quote(text), func() (ok bool) {
+	err := testkit.Wait(limit, n.Name()+" logs "+strconv.Quote(text), func() (ok bool) {
 		found, ok = n.FindLog(since, text)
 		return ok
 	})

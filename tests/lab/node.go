@@ -3,11 +3,13 @@ package lab
 import (
 	"bufio"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
 	"os/user"
 	"path/filepath"
+	"regexp"
 	"strconv"
 	"strings"
 	"sync"
@@ -239,27 +241,32 @@ func (n *Node) initConfig() (*initConfig, error) {
 	return c, n.accounts(c)
 }
 
+var clusterAccounts = regexp.MustCompile(`(?m)^(hacluster|haclient):.*\n`)
+
 // accounts finds hacluster and haclient, or gives the node its own passwd and
 // group files that have them.
 func (n *Node) accounts(c *initConfig) error {
-	if u, err := user.Lookup("hacluster"); err == nil {
+	id := 996
+	if errors.Is(os.Chown(c.Stage, id, id), unix.EINVAL) {
+		id = 0 // This user namespace has no user but root.
+	} else if u, err := user.Lookup("hacluster"); err == nil {
 		c.Uid, _ = strconv.Atoi(u.Uid)
 		if g, err := user.LookupGroup("haclient"); err == nil {
 			c.Gid, _ = strconv.Atoi(g.Gid)
 			return nil
 		}
 	}
-	c.Uid, c.Gid = 996, 996
+	c.Uid, c.Gid = id, id
 	for file, line := range map[string]string{
-		"/etc/passwd": "hacluster:x:996:996::/var/lib/heartbeat:/usr/sbin/nologin\n",
-		"/etc/group":  "haclient:x:996:\n",
+		"/etc/passwd": "hacluster:x:%[1]d:%[1]d::/var/lib/heartbeat:/usr/sbin/nologin\n",
+		"/etc/group":  "haclient:x:%d:\n",
 	} {
 		old, err := os.ReadFile(file)
 		if err != nil {
 			return err
 		}
 		own := filepath.Join(n.dir, filepath.Base(file))
-		if err := os.WriteFile(own, append(old, line...), 0o644); err != nil {
+		if err := os.WriteFile(own, fmt.Appendf(clusterAccounts.ReplaceAll(old, nil), line, id), 0o644); err != nil {
 			return err
 		}
 		c.Binds = append(c.Binds, bind{own, file})

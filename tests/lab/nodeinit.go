@@ -3,7 +3,6 @@ package lab
 import (
 	"bufio"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"net"
 	"os"
@@ -117,8 +116,7 @@ func (c *initConfig) runDirs() error {
 		if err := os.MkdirAll(p, 0o750); err != nil {
 			return err
 		}
-		// EINVAL means a user namespace that has no user but root.
-		if err := os.Chown(p, c.Uid, c.Gid); err != nil && !errors.Is(err, unix.EINVAL) {
+		if err := os.Chown(p, c.Uid, c.Gid); err != nil {
 			return err
 		}
 	}

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"time"
+
+	"example.org/classicha.git/internal/testkit"
 )
 
 // Reload replaces a file of ha.d, reloads heartbeat, and waits until the node logs the text.
@@ -22,7 +24,7 @@ func (n *Node) Reload(name, content, logged string, limit time.Duration) error {
 // WaitStatus waits until the output of hb_mon -1 contains all the texts.
 func (n *Node) WaitStatus(limit time.Duration, texts ...string) error {
 	out := ""
-	err := Wait(limit, fmt.Sprintf("hb_mon on %s shows %q", n.Name(), texts), func() bool {
+	err := testkit.Wait(limit, fmt.Sprintf("hb_mon on %s shows %q", n.Name(), texts), func() bool {
 		out = n.Run("hb_mon", "-1").Out
 		for _, text := range texts {
 			if !strings.Contains(out, text) {

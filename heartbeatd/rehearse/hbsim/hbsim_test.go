@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/daemon"
+	"example.org/classicha.git/internal/testkit"
 )
 
 var update = flag.Bool("update", false, "write what hb_sim prints now into testdata, to be read as a diff")
@@ -31,6 +32,9 @@ func TestStories(t *testing.T) {
 			data, err := os.ReadFile(name)
 			if err != nil {
 				t.Fatal(err)
+			}
+			if strings.Contains(string(data), "* fence_apc") { // Only the agent knows that it has plugs.
+				testkit.NeedPrograms(t, "/usr/sbin/fence_apc")
 			}
 			got := play(t, string(data))
 			if *update {

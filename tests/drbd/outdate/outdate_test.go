@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"example.org/classicha.git/internal/testkit"
 	"example.org/classicha.git/tests/lab"
 	"example.org/classicha.git/tests/lab/pair"
 )
@@ -109,7 +110,7 @@ func TestAllLinksCut(t *testing.T) {
 				const dead = "Cluster node: serv-b: status: dead: "
 				c.logged(c.A, dead+"its data cannot be outdated", dead+"resource r0 there cannot be outdated")
 			}
-			c.Must(lab.Wait(limit, "serv-a calls serv-b dead", func() bool { return c.A.Sees("serv-b") == "dead" }))
+			c.Must(testkit.Wait(limit, "serv-a calls serv-b dead", func() bool { return c.A.Sees("serv-b") == "dead" }))
 			if got := c.B.Volume(0).Disk.String(); got != "UpToDate" && got != "Consistent" {
 				t.Errorf("serv-b, which nobody could reach, is %s", got)
 			}

@@ -11,6 +11,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"example.org/classicha.git/internal/testkit"
 	"example.org/classicha.git/tests/lab"
 )
 
@@ -127,7 +128,7 @@ func (n *Node) SetConf(text string) error {
 // Answers waits until drbdd answers.
 func (n *Node) Answers() {
 	n.r.Helper()
-	if err := lab.Wait(time.Minute, "drbdd of "+n.Name()+" answers", func() bool {
+	if err := testkit.Wait(time.Minute, "drbdd of "+n.Name()+" answers", func() bool {
 		_, err := n.Status("")
 		return err == nil
 	}); err != nil {
@@ -171,7 +172,7 @@ func (n *Node) dump() {
 	pid := n.Daemon()
 	_ = syscall.Kill(pid, syscall.SIGCONT)
 	_ = syscall.Kill(pid, syscall.SIGQUIT)
-	_ = lab.Wait(3*time.Second, "", func() bool { return n.Daemon() != pid })
+	_ = testkit.Wait(3*time.Second, "", func() bool { return n.Daemon() != pid })
 }
 
 // Kill ends drbdd with -9.

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"example.org/classicha.git/internal/testkit"
 	"example.org/classicha.git/tests/lab"
 )
 
@@ -234,7 +235,7 @@ func (r *Rig) Must(err error) {
 // Wait waits for a condition, for a limited time.
 func (r *Rig) Wait(limit time.Duration, what string, cond func() bool) {
 	r.Helper()
-	r.Must(lab.Wait(limit, what, cond))
+	r.Must(testkit.Wait(limit, what, cond))
 }
 
 // Cut separates the machines, or joins them again.

@@ -10,7 +10,7 @@ import (
 
 	"example.org/classicha.git/drbdd/control"
 	"example.org/classicha.git/drbdd/replica"
-	"example.org/classicha.git/tests/lab"
+	"example.org/classicha.git/internal/testkit"
 )
 
 // Status asks the daemon about a resource, or all.
@@ -61,7 +61,7 @@ func (n *Node) Expect(want string, limit time.Duration) { n.r.Helper(); n.Expect
 func (n *Node) ExpectOf(minor int, want string, limit time.Duration) {
 	n.r.Helper()
 	got := ""
-	if lab.Wait(limit, "", func() bool { got = n.State(minor); return matches(got, want) }) != nil {
+	if testkit.Wait(limit, "", func() bool { got = n.State(minor); return matches(got, want) }) != nil {
 		n.r.Fatalf("%s: after %v drbd%d is %q, want %q", n.Name(), limit, minor, got, want)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"example.org/classicha.git/internal/testkit"
 	"example.org/classicha.git/tests/lab"
 )
 
@@ -26,7 +27,7 @@ func (p *Pair) Expect(want Place, limit time.Duration) {
 	p.T.Helper()
 	start := time.Now()
 	var wrong []string
-	err := lab.Wait(limit, "", func() bool {
+	err := testkit.Wait(limit, "", func() bool {
 		// Asking cl_status costs two processes: only when the rest is right.
 		if wrong = p.wrongPlaces(want); len(wrong) == 0 {
 			wrong = p.wrongHoldings(want)
@@ -43,7 +44,7 @@ func (p *Pair) Expect(want Place, limit time.Duration) {
 func (p *Pair) ExpectPlaces(want Place, limit time.Duration) {
 	p.T.Helper()
 	var wrong []string
-	if err := lab.Wait(limit, "", func() bool { wrong = p.wrongPlaces(want); return len(wrong) == 0 }); err != nil {
+	if err := testkit.Wait(limit, "", func() bool { wrong = p.wrongPlaces(want); return len(wrong) == 0 }); err != nil {
 		p.T.Fatalf("after %v: %s", limit, strings.Join(wrong, "; "))
 	}
 	p.Step("as expected: node1's groups on %s, node2's on %s", or(want.OfA, "none"), or(want.OfB, "none"))
@@ -55,7 +56,7 @@ func (p *Pair) ExpectOnce(span, limit time.Duration) {
 	p.T.Helper()
 	var last string
 	since := time.Now()
-	err := lab.Wait(limit, "", func() bool {
+	err := testkit.Wait(limit, "", func() bool {
 		now, once := "", true
 		for _, names := range [][]string{p.cfg.groups()["node1"], p.cfg.groups()["node2"]} {
 			for _, r := range names {
