@@ -40,7 +40,7 @@ DRBD_COMMANDS = drbdadm drbdsetup drbdsetup-84 drbdsetup-83 drbdmeta drbd-overvi
 # Tests, vet and lint build as "make" does, so that each package is compiled once, and once for all clones. No result comes from the
 # cache: it does not know of the programs that tests build and start.
 TESTS     = test check compile test-simulations test-packages test-daemons vet lint sim sim-hashes fuzz soak soak-drbd soak-databases \
-	test-system compile-system apidiff unit guides e2e e2e-heartbeat e2e-drbd e2e-pair pair interop interop-config units upgrade race databases \
+	test-system compile-system apidiff unit builds guides e2e e2e-heartbeat e2e-drbd e2e-pair pair interop interop-config units upgrade race databases \
 	kernel-subset kernel-alone kernel-peer interop-kernel campaign campaign-fixed recipes recipe-postgresql playground pacemaker demo demo-pair demo-drbd
 .PHONY: all build install install-heartbeatd install-drbdd packages clean needs skips bench bench-drbd bench-kernel $(TESTS)
 TESTFLAGS := $(shell '$(GO_FOUND)' env GOFLAGS 2>/dev/null) -trimpath -ldflags=-s -vet=off -count=1
@@ -154,7 +154,11 @@ unit:
 
 # guides: the commands of the manual, and the Debian packages.
 guides:
-	$(SYSTEM) $(GOTEST) -timeout 15m $(GUIDES)
+	$(SYSTEM) $(GOTEST) -timeout 15m -skip '^TestGoInstall$$' $(GUIDES)
+
+# builds: the documented go install. It compiles everything again, so it does not run beside daemons.
+builds:
+	$(SYSTEM) $(GOTEST) -timeout 20m -run '^TestGoInstall$$' ./tests/install
 
 # pair: both daemons together, with faults. e2e-pair runs a sample.
 SCHEDULES = 50
@@ -246,7 +250,7 @@ test-daemons:
 # runs alone, because it misses its timeouts on a busy host.
 test-system: needs
 	@tests/stages.sh \
-		'compile-system version-check apidiff vet lint | sim' \
+		'compile-system version-check apidiff vet lint | sim builds' \
 		'unit | guides' \
 		'interop | e2e-heartbeat e2e-drbd e2e-pair' \
 		'recipe-postgresql | units interop-config | upgrade' \

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/media"
-	netlab "example.org/classicha.git/tests/lab"
+	"example.org/classicha.git/internal/testkit"
 	"golang.org/x/sys/unix"
 )
 
@@ -44,7 +44,7 @@ func TestSerialUnplugged(t *testing.T) {
 
 	const frame = ">>>\nt=status\n<<<\n"
 	line.Send([]byte(frame))
-	check(netlab.Wait(10*time.Second, "the frame waits in the driver", func() bool {
+	check(testkit.Wait(10*time.Second, "the frame waits in the driver", func() bool {
 		queued, err := unix.IoctlGetUint32(fd, unix.TIOCOUTQ)
 		return err == nil && int(queued) >= len(frame)
 	}))
