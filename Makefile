@@ -51,9 +51,9 @@ $(TESTS): export GOFLAGS = $(TESTFLAGS)
 # tests/stages.sh puts tests/internal/testlog here, which records the failed and the skipped tests.
 GOTEST ?= go test
 
-# The packages that have a stage of their own.
+# The packages that have a stage of their own. DAEMONS run the daemons, or parts of them, with real timeouts.
 SIMULATIONS = ./drbdd/replica/simworld ./heartbeatd/cluster ./heartbeatd/quorum ./tests/world ./drbdd/replica
-DAEMONS     = ./heartbeatd/daemon ./drbdd/daemon ./tests/failover
+DAEMONS     = ./heartbeatd/daemon ./drbdd/blockdev/fuse ./heartbeatd/media ./drbdd/peer ./heartbeatd/probe ./drbdd/daemon ./tests/failover
 LABS        = ./tests/interop ./tests/e2e ./tests/drbd/e2e ./tests/drbd/crash ./tests/drbd/outdate ./tests/pair
 GUIDES      = ./tests/install ./tests/docs/...
 list        = $(shell '$(GO_FOUND)' list -e $1)
@@ -150,7 +150,7 @@ soak-databases:
 
 # unit: the packages' own tests once more, with root and the distribution's programs. The slowest start first.
 unit:
-	$(SYSTEM) $(GOTEST) -p 4 -timeout 15m $(filter-out $(call list,$(SIMULATIONS) $(LABS) $(GUIDES)),$(call list,./tests/scripts $(DAEMONS) ./drbdd/blockdev/fuse ./...))
+	$(SYSTEM) $(GOTEST) -p 4 -timeout 15m $(filter-out $(call list,$(SIMULATIONS) $(LABS) $(GUIDES)),$(call list,./tests/scripts $(DAEMONS) ./...))
 
 # guides: the commands of the manual, and the Debian packages.
 guides:

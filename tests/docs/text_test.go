@@ -221,7 +221,11 @@ func inOne(texts, parts []string) bool {
 // TestVariablesExist: the environment variables that pages and guides name are known to a
 // program or script.
 func TestVariablesExist(t *testing.T) {
-	src := strings.Join(sources(t), "\n")
+	testSystem, err := os.ReadFile("../debian.sh")
+	if err != nil {
+		t.Fatal(err)
+	}
+	src := strings.Join(sources(t), "\n") + string(testSystem)
 	pages, err := filepath.Glob(docsDir + "/man/*.[158]")
 	if err != nil {
 		t.Fatal(err)
