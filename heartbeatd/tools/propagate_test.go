@@ -7,6 +7,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"example.org/classicha.git/internal/testkit"
 )
 
 const (
@@ -129,6 +131,7 @@ serv-b  haext.cf removed; the backup is haext.cf.DATE
 
 // TestPropagateTrouble: a sentence says where it stands, and the other nodes get their files.
 func TestPropagateTrouble(t *testing.T) {
+	testkit.NeedSystem(t) // The check on the other node looks for the scripts IPaddr and apache2.
 	etc := aPair(t)
 	same := "serv-b  ha.cf, haresources, authkeys agree\n"
 	propagate(t, etc, 1, "ha_propagate: locked: the ssh login failed; append this node's public key (ssh-keygen creates one) to ~/.ssh/authorized_keys of root@locked, from its console or from a host that can log in there\n"+

@@ -15,6 +15,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/config/sysenv"
+	"example.org/classicha.git/internal/testkit"
 	resourced "example.org/classicha.git/resource.d"
 )
 
@@ -240,6 +241,7 @@ serv-b  /etc/typo  is listed under same, but exists on neither node
 }
 
 func TestPropagateNeverWidensAnACL(t *testing.T) {
+	testkit.NeedPrograms(t, "setfacl", "getfacl")
 	etc := servicePair(t, "apache2", "same ETC/app")
 	in := func(host, script string) string {
 		t.Helper()
