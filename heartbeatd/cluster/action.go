@@ -110,6 +110,12 @@ type (
 		ID   uint64
 	}
 
+	// ProbeFence asks the fence devices of a node for their status, and changes nothing. FenceDone ends it.
+	ProbeFence Fence
+
+	// AbortFence ends the running Fence or ProbeFence of a node early. Its FenceDone still follows.
+	AbortFence struct{ Node string }
+
 	// WasReset tells that a node that is dead was reset in this death.
 	WasReset struct{ Node string }
 
@@ -165,6 +171,8 @@ func (Run) action()            {}
 func (ByHandDone) action()     {}
 func (RunRC) action()          {}
 func (Fence) action()          {}
+func (ProbeFence) action()     {}
+func (AbortFence) action()     {}
 func (WasReset) action()       {}
 func (Announce) action()       {}
 func (Deliver) action()        {}

@@ -3,6 +3,7 @@ package cluster
 import (
 	"time"
 
+	"example.org/classicha.git/heartbeatd/internal/arbiter"
 	"example.org/classicha.git/heartbeatd/quorum"
 )
 
@@ -71,10 +72,17 @@ type baton struct {
 	witnessDisk string    // what the witness says is wrong with its disk
 	apart       time.Time // since when the nodes hear each other and are not ready to ask for the vote
 
+	elected    bool      // This node is alone because it won the vote, and not because of a goodbye, a fence or the operator.
+	unanswered int       // This many requests have been sent since the last answer.
+	backAt     time.Time // The witness answered again at this time, after silentAfter requests.
+
 	clone witnessClone
 }
 
 const batonAgain = 500 * time.Millisecond // the question of a split, or a write that failed, is repeated
+
+// silentAfter is the number of unanswered requests that show an outage of the witness or of the network.
+const silentAfter = 3
 
 // partner is the other one of two nodes with a witness; nil: there is no witness.
 func (n *Node) partner() *peer {
@@ -158,6 +166,9 @@ func (b *baton) agree(p *peer) {
 		if want.Word == quorum.Both && b.mind.Word != quorum.Both && !b.fresh(p.vote.confirmed) && !n.mutated(joinUnheard) {
 			return // its last status that the other one is known to have got is an old one: with that word it would count as cut off, and stop
 		}
+		if arbiter.GivesUpVote(b.mind, want) && n.peerOverratesCopy() {
+			return
+		}
 		if want != b.mind {
 			b.become(want)
 		}
@@ -184,28 +195,41 @@ func (b *baton) watchWitness(p *peer) {
 		return
 	}
 	do, every := quorum.Look, b.every()
-	switch {
-	case n.due(n.lastCall()):
+	switch d := b.voteEvidence(p).Decide(); d.Verdict {
+	case arbiter.WatchWitness:
+	case arbiter.SeekWitness:
+		every = batonAgain
+	case arbiter.AwaitTurn:
+		b.askAt = d.Until
+		return
+	case arbiter.RequestVote:
 		do, every = quorum.Take, batonAgain
-	case p.vote.deadAt.IsZero() && b.inStep(p) && b.holder == n.cfg.Node:
-		do, every = quorum.Free, batonAgain
-	case p.gone() && b.mind.MayAsk() && !n.handsOff():
-		from := p.vote.deadAt
-		if !n.runsSomething() && !p.shutDown() {
-			from = from.Add(2 * n.cfg.Keepalive)
-		}
-		if n.now.Before(from) {
-			b.askAt = from
-			return
-		}
-		do, every = quorum.Take, batonAgain
-	case b.mind.Word == quorum.Alone && !p.together():
-		// Claim the vote again and again: the witness may have lost its state, or may never have been asked.
+	case arbiter.RenewVote:
 		do = quorum.Take
+	case arbiter.ReturnVote:
+		do, every = quorum.Free, batonAgain
 	}
 	if do != b.asked || n.due(b.askAt) || b.askAt.IsZero() || b.askAt.After(n.now.Add(every)) {
 		n.askWitness(p, do, every)
 	}
+}
+
+func (b *baton) voteEvidence(p *peer) arbiter.Vote {
+	n := b.n
+	v := arbiter.Vote{
+		Now: n.now, Keepalive: n.cfg.Keepalive, Deadtime: n.cfg.Deadtime, State: b.mind, Holds: b.holder == n.cfg.Node, Maintenance: n.handsOff(),
+		InContact: p.together(), Agreed: b.inStep(p), Left: p.shutDown(), DeadAt: p.vote.deadAt, Urgent: b.urgent(),
+		Active: n.runsSomething(), CutOff: p.fencing.cutOff, Futile: n.futile() != "", Silent: b.unanswered > silentAfter, BackAt: b.backAt,
+	}
+	if n.shutdown.mustStop() {
+		v.StopAt = n.shutdown.stopBegin()
+	}
+	return v
+}
+
+// urgent reports whether this node needs the vote although its peer is not dead.
+func (b *baton) urgent() bool {
+	return b.n.due(b.n.lastCall()) || b.mind.MayAsk() && b.n.claimUnanswered()
 }
 
 func (n *Node) witnessSaid(ev WitnessSaid) {
@@ -217,7 +241,10 @@ func (n *Node) witnessSaid(ev WitnessSaid) {
 		return
 	}
 	b.heard, b.took, b.holder = n.now, n.now.Sub(b.askedAt), ev.Holder
-	b.witnessDisk = ev.Disk
+	if b.unanswered > silentAfter {
+		b.backAt = n.now
+	}
+	b.witnessDisk, b.unanswered = ev.Disk, 0
 	if !ev.Waiting {
 		b.waiting = time.Time{}
 	} else if b.waiting.IsZero() {
@@ -227,11 +254,11 @@ func (n *Node) witnessSaid(ev WitnessSaid) {
 	case b.asked != quorum.Take:
 	case b.mind.Word == quorum.Alone:
 		n.baton.checkVote(p)
-	case !p.gone() && !n.due(n.lastCall()), !b.mind.MayAsk():
+	case !p.gone() && !b.urgent(), !b.mind.MayAsk():
 	case ev.Holder == n.cfg.Node || n.mutated(ignoreRefusal):
 		n.log(Info, "the witness has given its vote to this node, which continues without %s", p.name)
 		n.baton.become(b.mind.Won())
-		b.held = true
+		b.held, b.elected = true, true
 	case ev.Holder != "":
 		n.log(Warn, "the witness has given its vote to %s: this node does not take over", ev.Holder)
 		n.baton.become(b.mind.Refused())

@@ -26,6 +26,10 @@ type fenceTarget struct {
 	fencedAt  time.Time // when this node fenced it in its current death; zero: it did not
 	fencedGen uint64    // the incarnation that was fenced; 0: it was never heard
 	targets   []string  // the nodes that it is fencing, according to its last status
+
+	aborted     uint64 // ID of the last agent that was aborted
+	cutOff      bool   // This node lost its clients together with that node.
+	declaredOff bool   // The operator has confirmed its current death.
 }
 
 // agentRuns reports whether a fence agent of this node may be about to cut the power of p.

@@ -212,7 +212,7 @@ func (k *many) retryFences() {
 		switch {
 		case p.wasFenced():
 			k.n.failOver(p)
-		case k.n.cfg.Fencing && !k.n.fencePending(p) && k.recoverer(p) && k.n.baton.mayShoot(p):
+		case k.n.cfg.Fencing && !k.n.fencePending(p) && k.recoverer(p) && k.n.baton.loss(p).MayFence():
 			k.n.fence.start(p)
 		}
 	}

@@ -92,6 +92,12 @@ type Config struct {
 	Alerts     bool               // people are told of changes
 	Pid        int                // only for the text of log lines
 
+	FenceInSteps       bool          // stonith_sequence status-off-on: the shell answers ProbeFence
+	PauseWithoutQuorum bool          // no_quorum_pause: the shell answers PauseGroups
+	TrackCopies        bool          // track_copies: the shell answers StoreCopies
+	FailoverLease      time.Duration // failover_lease; it needs TrackCopies, and excludes a witness
+	Copies             CopyRecords   // the last StoreCopies of an earlier incarnation
+
 	// Secrets gives the public names of resources. It may be nil.
 	Secrets *redact.Set
 

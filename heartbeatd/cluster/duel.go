@@ -3,52 +3,51 @@ package cluster
 import (
 	"slices"
 	"strings"
-	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster/internal/member"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mirror"
+	"example.org/classicha.git/heartbeatd/internal/arbiter"
 )
 
-// This file keeps two nodes that lost each other from resetting each other at the same moment, and keeps a node that
-// lives from being reset. It acts with Config.FenceDelay (stonith_delay) only.
-//
-// Who serves resets the other at once, even if that runs nothing: it would reset this one otherwise. Who runs nothing
-// waits for the delay, and is off by then if the other lives. If both serve, or none does, the order of ha.cf decides.
-// A node that was heard on any medium within its dead time, or whose drbdd answers, is not reset.
+// This file collects the evidence by which package arbiter keeps two nodes from fencing each other at the same moment.
 
-// drbddAgain is how soon a peer's drbdd is looked at again.
-const drbddAgain = time.Second
-
-// mayReset is the one question before a device is told to reset p: zero for now, else when to ask again.
-func (f *fencing) mayReset(p *peer, s *member.Fence) (again time.Time) {
+func (f *fencing) evidence(p *peer) arbiter.Fence {
 	n := f.n
-	if p.status == StatusDead && (!n.baton.mayShoot(p) || f.sparesReturning(p)) {
-		return n.now.Add(time.Second)
+	e := arbiter.Fence{
+		Loss: n.baton.loss(p), Dead: p.status == StatusDead, Returning: f.sparesReturning(p), Futile: arbiter.Reason(n.futile()),
+		Delay: n.cfg.FenceDelay, Rank: n.policy.patience(p), CutOff: p.fencing.cutOff, Connected: f.drbddAnswers(),
+		Probes: n.cfg.FenceInSteps, Keepalive: n.cfg.Keepalive,
 	}
-	if n.cfg.FenceDelay == 0 || p.status != StatusDead || n.mutated(shootAtOnce) {
-		return again // one that is heard is reset for what an earlier run of it left behind (doubt.go)
+	if s := p.Fence(); s != nil {
+		e.Requested, e.Reached = s.Since, s.Reached
 	}
-	at := s.Since
-	if !n.votes() || !n.baton.mayTake() { // else the witness or the majority has decided
-		at = at.Add(time.Duration(n.policy.patience(p)) * n.cfg.FenceDelay)
+	if !p.heardAt.IsZero() {
+		e.SilentAt = p.heardAt.Add(n.linkTimeout(p))
 	}
-	if silent := p.heardAt.Add(n.linkTimeout(p)); !p.heardAt.IsZero() && silent.After(at) {
-		at = silent
+	return e
+}
+
+// decide returns the next step of the pending operation s, and logs a new reason for waiting.
+func (f *fencing) decide(p *peer, s *member.Fence) arbiter.Decision[arbiter.FenceVerdict] {
+	n, e := f.n, f.evidence(p)
+	if n.mutated(shootAtOnce) {
+		e.Delay = 0
 	}
-	if soon := n.now.Add(time.Second); at.After(soon) && !n.mutated(judgeOnce) {
-		return soon // who serves may change until then
-	} else if at.After(n.now) {
-		return at
+	d := e.Decide()
+	if n.mutated(judgeOnce) && d.Verdict == arbiter.FenceLater {
+		d.Until = later(d.Until, e.Turn())
 	}
-	if !f.drbddAnswers() {
-		s.Spared = false
-		return again
+	why, level := d.Reason.About(p.name), Crit
+	if d.Verdict == arbiter.FenceLater {
+		if level = Warn; s.Spared {
+			return d
+		}
 	}
-	if !s.Spared {
-		s.Spared = true
-		n.log(Crit, "node %s sends no heartbeats, but its drbdd is still connected: it is not fenced, and there is no failover", p.name)
+	if why != s.Reason && why != "" {
+		n.log(level, "%s", why)
 	}
-	return n.now.Add(drbddAgain)
+	s.Reason, s.Spared = why, d.Verdict == arbiter.SpareConnected
+	return d
 }
 
 // sparesReturning reports whether the dead node p has just begun a new incarnation, which must not be fenced for the old one.
@@ -56,15 +55,10 @@ func (f *fencing) sparesReturning(p *peer) bool {
 	return f.n.returns(p) && !f.n.mutated(shootWhoReturns)
 }
 
-// defend resets a silent node that holds nothing, since it is going to reset this one. A node that does not wait
-// before it does so is left alone: both would go down. Where some groups were stopped by hand, this node may have
-// to wait for one delay; the other one waits for two.
+// defend fences a silent node that holds nothing, if it would fence this one otherwise.
 func (f *fencing) defend(p *peer) {
 	n := f.n
-	if n.cfg.FenceDelay == 0 || !n.cfg.Fencing || n.fencePending(p) {
-		return
-	}
-	if !p.fencesAfterDelay() || n.policy.patience(p) > 1 {
+	if n.fencePending(p) || !f.evidence(p).Defends(p.fencesAfterDelay()) {
 		return
 	}
 	n.log(Info, "fencing node %s although it holds no groups: it may still be alive and would then fence this node", p.name)
@@ -94,8 +88,8 @@ func (f *fencing) leftAlone(p *peer, s *member.Fence) bool {
 // pendingReset says what a silent node waits for.
 func (f *fencing) pendingReset(p *peer) string {
 	switch s := p.Fence(); {
-	case s.Spared:
-		return "node " + p.name + " sends no heartbeats, but its drbdd is still connected: it is not fenced, and there is no failover"
+	case s.Reason != "":
+		return s.Reason
 	case s.TriesLeft > 0:
 		return "node " + p.name + " is being fenced (STONITH)"
 	case s.Failed:
@@ -113,25 +107,14 @@ func (f *fencing) drbddAnswers() bool {
 	return len(n.peers) == 2 && !n.mutated(shootWhoAnswers) && slices.ContainsFunc(n.mirrors, mirror.MirrorView.Connected)
 }
 
-// patience counts the delays before this node resets p. Both nodes see the same reports; where they may differ, the
-// numbers still do: a node that holds nothing and has no plain picture waits longer than any other.
-func (c *classic) patience(p *peer) int {
-	r, second := &p.res, 0
-	if c.n.self.index > p.index {
-		second = 1
-	}
+func (c *classic) patience(p *peer) arbiter.Rank {
 	all := c.classOf(c.groups(HoldAll)...) // a class without groups is held, too
-	ours, theirs := c.serving(c.held, c.n.runs())&all, c.serving(r.holds.swap(), p.picture.runs)&all
-	peerServesAll := theirs == all && all != HoldNone
-	switch {
-	case ours == all && theirs == HoldNone && all != HoldNone:
-		return 0
-	case ours != HoldNone:
-		return second
-	case c.settled() && p.reportsStable() && peerServesAll:
-		return 1
-	}
-	return 2 + second
+	ours, theirs := c.serving(c.held, c.n.runs())&all, c.serving(p.res.holds.swap(), p.picture.runs)&all
+	return arbiter.Classes{
+		Second: c.n.self.index > p.index, Serves: ours != HoldNone,
+		ServesAll:     all != HoldNone && ours == all && theirs == HoldNone,
+		PeerServesAll: all != HoldNone && theirs == all && c.settled() && p.reportsStable(),
+	}.Rank()
 }
 
 // serving is what of the held classes runs, or may: somebody may have stopped all groups of one by hand. A node that does
@@ -150,7 +133,7 @@ func (c *classic) serving(held Class, runs string) (serves Class) {
 
 // patience allows for a peer that runs classic, while "failover per-group" is turned on or off. As the second node in
 // ha.cf, such a peer can wait for one delay although only it serves. The first node must then wait for two.
-func (k *many) patience(p *peer) int {
+func (k *many) patience(p *peer) arbiter.Rank {
 	delays := k.n.fence.patienceOfSides(p)
 	if delays == 1 && k.n.self.index < p.index && k.pairMayRunClassic() {
 		return 2
@@ -158,23 +141,20 @@ func (k *many) patience(p *peer) int {
 	return delays
 }
 
-func (l *legacy) patience(p *peer) int { return l.n.fence.patienceOfSides(p) }
+func (l *legacy) patience(p *peer) arbiter.Rank { return l.n.fence.patienceOfSides(p) }
 
 // patienceOfSides is for policies that know groups, not classes. Nodes that fell silent together with p are on its side,
 // those that were heard since are on ours. If we have just stopped to serve, the other side may not know it, and wait for
 // one delay as the second of two that serve: the first one waits for two. What we began to serve so late that no keepalive
 // told the other side for certain counts for nothing. The cut is the same one for each node that is lost by it, or one of
 // them would be reset at once while another still has its time.
-func (f *fencing) patienceOfSides(p *peer) int {
+func (f *fencing) patienceOfSides(p *peer) arbiter.Rank {
 	n := f.n
 	beyond := func(q *peer) bool {
 		return q != n.self && (q == p || q.lastStatus.Sub(p.lastStatus).Abs() < n.cfg.Deadtime/2)
 	}
 	// Who has begun to reset the other side goes on, whatever has stopped here since: one that is left would shoot back.
 	begun := func(q *peer) bool { return q != p && beyond(q) && q.fencing.agentAt.After(q.lastStatus) }
-	if !p.lastStatus.IsZero() && slices.ContainsFunc(n.peers, begun) {
-		return 0
-	}
 	told := p.lastStatus // what was said a keepalive before is known on both sides
 	for _, q := range n.peers {
 		if beyond(q) {
@@ -204,21 +184,14 @@ func (f *fencing) patienceOfSides(p *peer) int {
 	}
 	// A node of this side that has booted since the cut may have been reset by the other side, which goes on then.
 	booted := func(q *peer) bool { return q != p && q.restartedAt.After(p.lastStatus.Add(n.cfg.Deadtime)) }
-	if !p.lastStatus.IsZero() && slices.ContainsFunc(n.others, booted) {
-		return 2 + second
+	if n.mutated(judgeOnce) {
+		known, stopped = true, false
 	}
-	if serves[0] && !known && !n.mutated(judgeOnce) {
-		serves[0], stopped = false, true
-	}
-	switch {
-	case serves[0] && serves[1]:
-		return second
-	case serves[0]:
-		return 0
-	case serves[1] && (second == 1 || !stopped || n.mutated(judgeOnce)):
-		return 1
-	}
-	return 2 + second
+	heard := !p.lastStatus.IsZero()
+	return arbiter.Sides{
+		Second: second == 1, Serves: serves[0] && known, PeerServes: serves[1], Changed: stopped || serves[0] && !known,
+		Begun: heard && slices.ContainsFunc(n.peers, begun), Rebooted: heard && slices.ContainsFunc(n.others, booted),
+	}.Rank()
 }
 
 // noteServes remembers when p began and stopped to serve.

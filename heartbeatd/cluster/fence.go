@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster/internal/member"
+	"example.org/classicha.git/heartbeatd/internal/arbiter"
 	"example.org/classicha.git/heartbeatd/message"
 )
 
@@ -35,14 +36,31 @@ func (f *fencing) start(p *peer) {
 	if s.Running && s.Generation == p.Generation() {
 		return
 	}
-	if again := f.mayReset(p, s); !again.IsZero() {
-		s.Running, s.RetryAt = false, again
+	d := f.decide(p, s)
+	if !d.Until.IsZero() {
+		s.Running, s.RetryAt = false, d.Until
 		return
 	}
-	s.Running, p.fencing.agentAt = true, n.now
+	s.Running, s.Probing = true, d.Verdict == arbiter.ProbeDevice
+	if !s.Probing {
+		p.fencing.agentAt = n.now
+	}
 	f.lastID++
 	s.ID, s.Generation, p.fencing.agent = f.lastID, p.Generation(), f.lastID
-	n.do(Fence{Node: p.name, ID: s.ID})
+	if s.Probing {
+		n.do(ProbeFence{Node: p.name, ID: s.ID})
+	} else {
+		n.do(Fence{Node: p.name, ID: s.ID})
+	}
+}
+
+// abortIfAlive ends the fence agent of a node that is heard again. Both nodes' agents may have waited for the network.
+func (f *fencing) abortIfAlive(p *peer) {
+	t := &p.fencing
+	if t.agent != 0 && t.aborted != t.agent && p.doubt.classes == HoldNone && f.evidence(p).Aborts() {
+		t.aborted = t.agent
+		f.n.do(AbortFence{Node: p.name})
+	}
 }
 
 func (n *Node) fenceDone(ev FenceDone) {
@@ -55,7 +73,15 @@ func (n *Node) fenceDone(ev FenceDone) {
 	if !s.AgentRuns() || (s.ID != ev.ID && !n.mutated(believeAnyFence)) {
 		return
 	}
-	s.Running = false
+	s.Running, s.Reached = false, time.Time{}
+	switch {
+	case ev.OK && s.Probing:
+		s.Reached, s.RetryAt = n.now, n.now
+		return
+	case !ev.OK && p.fencing.aborted == ev.ID:
+		s.RetryAt = n.now
+		return
+	}
 	result := ev.Result
 	if ev.OK {
 		result = "OK"
@@ -98,6 +124,9 @@ func (f *fencing) fenced(p *peer, s *member.Fence) {
 	}
 	again := p.fencedHere() && p.runsNothing()
 	p.fencing.fencedGen, p.fencing.fencedAt = p.Generation(), n.now
+	for _, m := range n.tracked() {
+		m.Fenced(n.now)
+	}
 	n.do(WasReset{Node: p.name})
 	if again {
 		return // a start that failed wanted it: trying that anew would reset the node for ever, while it boots
@@ -110,7 +139,7 @@ func (n *Node) wantReset(p *peer) {
 	switch {
 	case p == nil || !p.failed() || !n.fence.enabled():
 	case p.isLeft(), n.peerWait.awaits(p), n.returns(p): // These nodes may be serving, and are spared on purpose.
-	case n.fencePending(p) || !n.baton.mayShoot(p):
+	case n.fencePending(p) || !n.baton.loss(p).MayFence():
 	case n.fence.resetInThisDeath(p):
 		n.do(WasReset{Node: p.name})
 	default:
@@ -144,6 +173,7 @@ func (f *fencing) resetInThisDeath(p *peer) bool {
 // fenceTimers tries again. A node that is alive again in the meantime is left alone.
 func (n *Node) fenceTimers() {
 	for _, p := range n.peers {
+		n.fence.abortIfAlive(p)
 		s := p.Fence()
 		if !s.Waits() || !n.due(s.RetryAt) {
 			continue

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"example.org/classicha.git/heartbeatd/internal/arbiter"
 	"example.org/classicha.git/heartbeatd/quorum"
 )
 
@@ -61,44 +62,59 @@ func (s *shutdown) mustStop() bool {
 	return !n.handsOff() || !s.lastConfirmed().After(n.maint.Since)
 }
 
-// timeLeft is for the watchdog. Its usual time would end behind stopLimit if the daemon hangs some time after a cut.
-func (s *shutdown) timeLeft() time.Duration {
+func (s *shutdown) evidence() arbiter.Stop {
 	n := s.n
-	if !s.mustStop() || n.mutated(watchdogAsUsual) {
+	e := arbiter.Stop{
+		Quorum: n.baton.evidence(), Now: n.now, Begin: s.stopBegin(), Limit: s.stopLimit(), Keepalive: n.cfg.Keepalive,
+		Stopping: s.phase != running, Pause: n.pause.stage, CanPause: n.canPause(),
+		Blocking: !n.pause.connectedAt.IsZero() && n.due(n.pause.connectedAt.Add(n.cfg.Deadtime)),
+	}
+	if p := n.partner(); p != nil {
+		e.PeerDead, e.Agreed = !p.vote.deadAt.IsZero(), n.baton.inStep(p)
+	}
+	return e
+}
+
+// timeLeft is the time for the watchdog; zero means the usual one.
+func (s *shutdown) timeLeft() time.Duration {
+	if !s.mustStop() || s.n.mutated(watchdogAsUsual) {
 		return 0
 	}
-	left := s.stopLimit().Sub(n.now)
-	switch {
-	case !n.baton.mayGoOn():
-		return max(left, time.Nanosecond)
-	case n.partner() == nil: // it may not know yet that it is cut off; if it is not, it has to live to see its next status
-		return max(left, n.cfg.Keepalive+2*time.Second)
-	}
-	return 0
+	return s.evidence().Watchdog()
 }
 
 func (s *shutdown) haltTimers() {
 	n := s.n
-	if !s.mustStop() || n.baton.mayGoOn() || n.mutated(goOnAlone) {
+	if !s.mustStop() && n.pause.stage == arbiter.NotPaused || n.mutated(goOnAlone) {
 		return
 	}
-	limit := s.stopLimit()
-	p := n.partner()
-	refused := p != nil && !p.vote.deadAt.IsZero() && n.baton.mind.Word == quorum.Out
-	switch {
-	case n.now.Add(n.cfg.Keepalive).After(limit): // the next look would be too late
-		if s.alarmed.IsZero() || n.due(s.alarmed.Add(n.cfg.Deadtime)) { // With HA_EMERGENCY=log the node runs on.
-			s.alarmed = n.now
-			n.do(Emergency{Reason: "this node is cut off from the cluster and could not stop all resources in time"})
+	d := s.evidence().Decide()
+	switch why := d.Reason.About(n.others[0].name); d.Verdict {
+	case arbiter.NoChange:
+	case arbiter.StopGroups:
+		s.beginHalt(why)
+	case arbiter.PauseGroups:
+		n.beginPause(why)
+	case arbiter.ResumeGroups:
+		n.endPause(why)
+	case arbiter.ResetMachine:
+		if n.pause.stage != arbiter.NotPaused {
+			n.pause.stage, n.pause.reason = arbiter.Overtaken, why
 		}
-	case s.phase != running:
-	case refused, s.lateForStop():
-		s.beginHalt()
+		s.emergency(why)
 	}
 }
 
-// lateForStop: the scripts have to begin now if they are to end in time.
-func (s *shutdown) lateForStop() bool { return s.n.now.After(s.stopLimit().Add(-s.timeToStop())) }
+// emergency resets the machine. With HA_EMERGENCY=log the node runs on, and repeats the message after each deadtime.
+func (s *shutdown) emergency(reason string) {
+	if n := s.n; s.alarmed.IsZero() || n.due(s.alarmed.Add(n.cfg.Deadtime)) {
+		s.alarmed = n.now
+		n.do(Emergency{Reason: reason})
+	}
+}
+
+// stopBegin is when the scripts must begin if they are to end in time.
+func (s *shutdown) stopBegin() time.Time { return s.stopLimit().Add(-s.timeToStop()) }
 
 // timeToStop is what of the time of no_quorum is left for the scripts: before, the witness is asked. A node that has just
 // started counts as lost a little later.
@@ -106,9 +122,9 @@ func (s *shutdown) timeToStop() time.Duration {
 	return min(s.n.cfg.Quorum.Time*3/4, s.n.cfg.Quorum.Time-raisedBy-time.Second)
 }
 
-func (s *shutdown) beginHalt() {
+func (s *shutdown) beginHalt(reason string) {
 	n := s.n
-	n.log(Crit, "this node is cut off from the cluster: stopping all resources (no_quorum stop)")
+	n.log(Crit, "%s", reason)
 	s.phase, s.halt, s.reload = releasing, true, false
 	s.at = time.Time{}
 	for _, j := range n.jobs.queue {

@@ -137,7 +137,7 @@ func (k *many) aside(p *peer) {
 	case k.pair() != nil, k.n.peerWait.awaits(p): // The end of maintenance mode comes back to it.
 	case k.n.cfg.Fencing:
 		k.waitReset(p)
-	case k.n.votes() && !p.shutDown() && !k.n.baton.inherits(p): // this node still grants groups, and p may run them
+	case k.n.votes() && !p.shutDown() && !k.n.baton.loss(p).Inherits(): // this node still grants groups, and p may run them
 		p.vote.waits = true
 	default:
 		k.n.failOver(p)

@@ -6,6 +6,7 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster/internal/apiclient"
 	"example.org/classicha.git/heartbeatd/cluster/internal/carrier"
 	"example.org/classicha.git/heartbeatd/cluster/internal/clone"
+	"example.org/classicha.git/heartbeatd/cluster/internal/copies"
 	"example.org/classicha.git/heartbeatd/cluster/internal/drbdhint"
 	"example.org/classicha.git/heartbeatd/cluster/internal/encryption"
 	"example.org/classicha.git/heartbeatd/cluster/internal/failedops"
@@ -41,6 +42,7 @@ type mechanisms struct {
 	ipfail     *ipfail.Client
 	clients    *apiclient.Registry
 	mirrors    mirror.List
+	copies     *copies.Tracker // nil without track_copies
 	host       hostTroubles
 	encryption *encryption.Negotiator
 	hints      *drbdhint.Scheduler

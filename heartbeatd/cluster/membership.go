@@ -22,6 +22,7 @@ type membership struct {
 func (n *Node) begin() {
 	n.started = n.now
 	n.transport.Start(n.now)
+	n.beginTracking()
 	if n.shutdown.confirmed.IsZero() {
 		n.shutdown.confirmed = n.now // what is found running here has the time of no_quorum to stop
 	}
@@ -60,6 +61,7 @@ func (ms *membership) status(p *peer, m *message.Message) {
 	p.formerSeq, p.statusSeq = p.statusSeq, seq
 	n.hearPicture(p, m)
 	n.fence.receive(p, m)
+	n.receiveCopies(p, m)
 	if v, err := strconv.ParseUint(m.Get("dt"), 16, 40); err == nil && v > 0 {
 		p.dt = time.Duration(v) * time.Millisecond
 		if p.dt > maxAnnounced {
@@ -209,6 +211,7 @@ func (ms *membership) becomeDead(p *peer) {
 	n.log(Warn, "node %s: is dead", p.name)
 	n.log(Info, "%s", n.lastHeard(p))
 	p.Apply(member.DeclaredDead)
+	p.fencing.cutOff, p.fencing.declaredOff = n.lostClientsWith(p), false
 	p.status, p.announced, p.declaredGen = StatusDead, true, p.Generation()
 	for i := range p.links {
 		if p.links[i].up {
@@ -367,6 +370,9 @@ func (n *Node) noticePause() {
 	gap := n.now.Sub(n.promised)
 	if gap <= minSlack {
 		return
+	}
+	for _, m := range n.tracked() {
+		m.Delayed(n.promised.Add(-n.cfg.Keepalive), n.now)
 	}
 	if gap > min(answerSlack, n.cfg.Deadtime/4) {
 		if !n.mutated(blameTheService) {

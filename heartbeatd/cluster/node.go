@@ -84,6 +84,7 @@ type Node struct {
 	policy    policy
 	fence     fencing
 	shutdown  shutdown
+	pause     pause
 	initial   bool // "Initial resource acquisition complete" was logged
 
 	maint      Maintenance
@@ -247,6 +248,12 @@ func (n *Node) Step(now time.Time, ev Event) []Action {
 		n.witnessSaid(ev)
 	case MindKept:
 		n.mindKept(ev)
+	case CopiesStored:
+		n.copies.Written(n.now, ev.OK)
+	case GroupsPaused:
+		n.groupsPaused(ev)
+	case GroupsResumed:
+		n.groupsResumed()
 	case IsOff:
 		n.declareOff(ev.Node)
 	case WantReset:
@@ -321,6 +328,7 @@ func (n *Node) timers() {
 	n.judgeSilence()
 	n.files.Timers()
 	n.alertTimers()
+	n.copyTimers()
 }
 
 // Next is the earliest time at which Step wants a Tick; zero means never.

@@ -3,6 +3,7 @@ package cluster
 import (
 	"time"
 
+	"example.org/classicha.git/heartbeatd/internal/arbiter"
 	"example.org/classicha.git/heartbeatd/message"
 )
 
@@ -49,8 +50,8 @@ type policy interface {
 	timers()
 	next() time.Time
 	view(v *View)
-	recoverer(p *peer) bool // this node is the one that fences p
-	patience(p *peer) int   // and waits so many delays before it does (duel.go)
+	recoverer(p *peer) bool        // this node is the one that fences p
+	patience(p *peer) arbiter.Rank // and waits so many delays before it does (duel.go)
 }
 
 // base has the answers of a policy that does not care.
@@ -94,7 +95,7 @@ func (base) saved() Saved                                              { return 
 func (base) timers()                                                   {}
 func (base) next() (t time.Time)                                       { return t }
 func (base) recoverer(p *peer) bool                                    { return true }
-func (base) patience(p *peer) int                                      { return 0 }
+func (base) patience(p *peer) arbiter.Rank                             { return 0 }
 
 // unmanaged is the policy of -M: this daemon starts and stops nothing.
 type unmanaged struct {

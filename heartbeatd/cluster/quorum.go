@@ -4,58 +4,40 @@ import (
 	"slices"
 	"time"
 
+	"example.org/classicha.git/heartbeatd/internal/arbiter"
 	"example.org/classicha.git/heartbeatd/message"
 	"example.org/classicha.git/heartbeatd/quorum"
 )
 
-// This file is the one place that says whether this node may act without others (no_quorum of haext.cf): go on, reset
-// a lost node, take over from it.
+// This file collects the evidence about quorum (no_quorum of haext.cf) for package arbiter.
 
-// mayShoot: this node is the one that resets a lost node, if anybody does.
-func (b *baton) mayShoot(p *peer) bool {
-	if !b.n.votes() || b.mayTake() {
-		return true
+func (b *baton) evidence() arbiter.Quorum {
+	q := arbiter.Quorum{Enforced: b.n.votes(), Witness: b.n.partner() != nil, State: b.mind}
+	switch {
+	case q.Witness, !b.n.quorate():
+	case b.majorityIsAsked():
+		q.Majority = arbiter.MajorityAlive
+	case b.majorityStays():
+		q.Majority = arbiter.MajorityWithDead
+	case b.majority():
+		q.Majority = arbiter.MajorityWithLeft
 	}
-	// Without a witness the devices decide. Who boots, and did not take part with the other one, does not shoot back.
-	return b.n.partner() == p && b.mind.Keeps() && p.vote.joined
+	return q
 }
 
-// fences reports whether this node has a fence device and may use it against the lost node p.
-func (b *baton) fences(p *peer) bool { return b.n.cfg.Fencing && b.mayShoot(p) }
-
-// mayTake: this node may start what others ran, once they have surely stopped.
-func (b *baton) mayTake() bool {
-	if b.n.partner() != nil {
-		return b.mind.Takes()
+func (b *baton) loss(p *peer) arbiter.Loss {
+	return arbiter.Loss{
+		Quorum: b.evidence(), Now: b.n.now, StoppedBy: b.stoppedBy(p), Left: p.shutDown(), Joined: p.vote.joined, FenceDevice: b.n.cfg.Fencing,
 	}
-	return b.majorityStays()
 }
-
-// mayGoOn: this node may go on with what it runs.
-func (b *baton) mayGoOn() bool {
-	if p := b.n.partner(); p != nil {
-		return b.mind.Keeps()
-	}
-	return b.majority()
-}
-
-// inherits: this node may take over from a lost one at once.
-func (b *baton) inherits(p *peer) bool { return b.mayTake() && b.hasStopped(p) }
 
 // without is what this node may do without p, for a DRBD Primary that has lost it.
 func (b *baton) without(p *peer) quorum.Right {
-	n := b.n
-	switch {
-	case !n.votes():
-		return quorum.Unasked
-	case n.mutated(goOnUnasked) && !b.mayGoOn():
+	l := b.loss(p)
+	if b.n.mutated(goOnUnasked) && l.Enforced && !l.MayContinue() {
 		return quorum.GoesOn
-	case n.partner() == nil && !b.heardSince(), !b.mayGoOn():
-		return quorum.Nothing
-	case b.inherits(p):
-		return quorum.Inherits
 	}
-	return quorum.GoesOn
+	return l.Right(l.Enforced && b.heardSince())
 }
 
 // heardSince: enough others have heard this node since the last death. One that is cut off from all others still counts them
@@ -67,20 +49,6 @@ func (b *baton) heardSince() bool {
 			return false
 		}
 	}
-	return true
-}
-
-// mustWait: nothing follows the death of a node yet. quorumTimers comes back to it.
-func (b *baton) mustWait(p *peer, need bool) bool {
-	switch {
-	case !b.n.votes():
-		return false
-	case !need && (b.mayTake() || !p.shutDown() && b.mayGoOn()): // there is nothing to take, or it has left
-		return false
-	case need && (b.inherits(p) || b.fences(p)):
-		return false
-	}
-	p.vote.waits = true
 	return true
 }
 
@@ -138,13 +106,13 @@ func (n *Node) quorumTimers() {
 		v, lost := &p.vote, p.declaredDead()
 		switch {
 		case !v.waits || n.shutdown.phase != running:
-		case p.shutDown() && n.baton.mayTake():
+		case p.shutDown() && n.baton.evidence().MayTakeOver():
 			v.waits = false
 			n.policy.left(p)
 		case !lost && !p.shutDown():
 			v.waits = false
 		case !lost:
-		case n.baton.inherits(p), n.baton.fences(p) && !n.fencePending(p) && !v.off, !n.votes():
+		case n.baton.loss(p).Inherits(), n.baton.loss(p).CanFence() && !n.fencePending(p) && !v.off, !n.votes():
 			v.waits = false
 			n.recover(p)
 			v.waits = v.waits || n.fencePending(p)
@@ -153,20 +121,15 @@ func (n *Node) quorumTimers() {
 	n.shutdown.haltTimers()
 }
 
-// mayStart: a job may start groups now. It waits for a word that has to be written first.
+// mayStart reports whether no_quorum lets a job start groups now.
 func (b *baton) mayStart() bool {
 	n := b.n
-	p := n.partner()
-	switch {
-	case !n.votes():
-		return true
-	case p == nil:
-		return b.majorityIsAsked()
-	case p.together():
-		stops := n.cfg.Quorum.Policy == quorum.Stop && !b.mayGoOn() && n.shutdown.lateForStop() // p is heard, but has not heard this node for long
-		return !b.mind.Yields(p.vote.mind, n.self.index == 0) && (!stops || n.mutated(startUnheard))
+	s := arbiter.Start{Quorum: b.evidence()}
+	if p := n.partner(); p != nil && p.together() {
+		s.InContact, s.First, s.Peer = true, n.self.index == 0, p.vote.mind
+		s.Overdue = n.cfg.Quorum.Policy == quorum.Stop && n.now.After(n.shutdown.stopBegin()) && !n.mutated(startUnheard)
 	}
-	return b.mayGoOn()
+	return s.Allowed()
 }
 
 // takenMeanwhile: one of the groups runs on the partner, which may have gone on alone while their start waited here. It is

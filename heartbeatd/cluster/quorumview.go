@@ -36,7 +36,7 @@ type WitnessView struct {
 // haveQuorum: this node may go on as it does.
 func (b *baton) haveQuorum() bool {
 	p := b.n.partner()
-	return !b.n.votes() || p != nil && p.together() || b.mayGoOn()
+	return !b.n.votes() || p != nil && p.together() || b.evidence().MayContinue()
 }
 
 func (n *Node) viewQuorum(v *View) {
@@ -116,6 +116,8 @@ func (b *baton) witnessTroubles(p *peer) (list []Trouble) {
 		add("witness_unreachable", p.name, "%s cannot reach the witness: if a node fails now, there will be no failover", p.name)
 	case lasts(b.waiting):
 		add("witness_cannot_vote", witness, "the witness has restarted and cannot vote until both nodes have contacted it: if a node fails now, there will be no failover")
+	case lasts(b.apart) && b.mind.Keeps() && n.peerOverratesCopy():
+		add("quorum_not_agreed", p.name, "%s may have an out-of-date copy of a mirror, so it cannot take over until DRBD has connected", p.name)
 	case lasts(b.apart):
 		add("quorum_not_agreed", p.name, "%s and %s have not agreed to use the witness, so a failover would not work now; check that both can write /var/lib/heartbeat", n.cfg.Node, p.name)
 	case b.mind.Word == quorum.Alone && b.holder == p.name && p.declaredDead() && !p.vote.off:
@@ -138,7 +140,7 @@ func (b *baton) awaitsOperator(p *peer) bool {
 		return false
 	case p.State() == member.Down, p.shutDown() && !p.vote.waits:
 		return false
-	case b.mayTake(): // The peer has not promised to stop, and cannot be fenced.
+	case b.evidence().MayTakeOver(): // The peer has not promised to stop, and cannot be fenced.
 		return p.vote.waits && !n.cfg.Fencing && b.stoppedBy(p).IsZero()
 	case n.partner() == nil:
 		return false // The lack of a majority is reported.
@@ -149,7 +151,7 @@ func (b *baton) awaitsOperator(p *peer) bool {
 // whyWaiting gives the reason for awaitsOperator.
 func (b *baton) whyWaiting(p *peer) string {
 	switch {
-	case b.mayTake():
+	case b.evidence().MayTakeOver():
 		return p.name + " may still run its groups (no_quorum freeze, or maintenance) and no fence device is configured"
 	case b.mind.Word == quorum.Out:
 		return p.name + " went on without " + b.n.cfg.Node + " and has the newer data"

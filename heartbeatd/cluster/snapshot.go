@@ -47,6 +47,7 @@ func (n *Node) View() View {
 	n.viewFailback(&v)
 	n.viewFailover(&v)
 	v.Failures = mapList(n.failedOps.AddStarts(mapList(v.Failures, importFailure)), exportFailure)
+	n.pause.view(&v)
 	n.viewQuorum(&v)
 	n.jobs.gate.view(&v)
 	return v

@@ -17,6 +17,7 @@ import (
 //	maintenance     this node is in maintenance mode              it is dropped
 //	joining         communication is not up                       it is deferred
 //	placement       "prefer ... only" excludes this node          it is deferred
+//	copy            the peer is gone, and may have newer data     it is deferred
 //	quorum          no_quorum does not let this node act          the queue waits
 //	peer            a peer may still run the group                it is deferred
 //
@@ -86,6 +87,8 @@ func (t *startGate) groupBlocker(g int) blocker {
 		return blocker{reason: blockedByJoining}
 	case !n.policy.permits(g):
 		return blocker{reason: blockedByPlacement}
+	case n.copyObstacle(g) != "":
+		return blocker{reason: blockedByCopy, peer: n.other()}
 	}
 	for _, p := range n.others {
 		if !p.runsNothing() && n.policy.mayRun(p, g) {

@@ -21,6 +21,7 @@ const (
 	blockedByMaintenance   blockReason = "maintenance"
 	blockedByJoining       blockReason = "joining"
 	blockedByPlacement     blockReason = "not_allowed"
+	blockedByCopy          blockReason = "copy_not_current"
 	blockedByQuorum        blockReason = "no_quorum"
 	blockedByWaitForPeer   blockReason = "wait_for_peer"
 	blockedByUnmanagedPeer blockReason = "peer_unmanaged"
@@ -86,6 +87,8 @@ func (t *startGate) explain(g int, b blocker) string {
 		return "this node waits for the other nodes, until initdead expires at the latest"
 	case blockedByPlacement:
 		return "a prefer line in haext.cf does not allow it on this node"
+	case blockedByCopy:
+		return n.copyObstacle(g)
 	case blockedByQuorum:
 		return t.explainQuorum()
 	case notStartedAfterFailure:

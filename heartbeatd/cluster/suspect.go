@@ -10,6 +10,10 @@ func (MayContinue) action() {}
 // mirrorsChanged applies a new state of the mirrors. A fence that waited only for DRBD to lose its peer begins at once.
 func (n *Node) mirrorsChanged(ev Mirrors) {
 	n.mirrors = mapList(ev.List, importMirror)
+	if n.copies != nil {
+		n.copies.Observe(n.now, n.mirrors)
+	}
+	n.pause.noteMirrors(n.now, facts{n}.MirrorConnected())
 	n.hints.SetPingTimeout(ev.PingTimeout)
 	n.services.MirrorsChanged(n.mirrors)
 	for _, p := range n.others {

@@ -34,6 +34,7 @@ func (n *Node) standing(p *peer) quorum.Standing {
 func (n *Node) askWitness(p *peer, do quorum.Op, next time.Duration) {
 	b := &n.baton
 	b.askID++
+	b.unanswered++
 	b.asked, b.askedAt, b.askAt = do, n.now, n.now.Add(next)
 	n.do(AskWitness{ID: b.askID, Do: do, Word: b.mind.Word.String(), Standing: n.standing(p), Lease: 3 * b.every()})
 }

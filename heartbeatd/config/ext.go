@@ -46,6 +46,11 @@ type Ext struct {
 
 	Quorum QuorumLines
 
+	FenceInSteps       bool          // stonith_sequence status-off-on
+	PauseWithoutQuorum bool          // no_quorum_pause
+	TrackCopies        bool          // track_copies
+	FailoverLease      time.Duration // failover_lease; 0: the standby's right to take over never expires
+
 	Same    []Word // files and directories that must be equal on all nodes; they may contain wildcards
 	PerNode []Word // files and directories that are never compared or copied
 	Groups  []GroupLine
@@ -68,6 +73,10 @@ var ExtDirectives = []Directive{
 	{Name: "stonith_delay", Once: true, Syntax: "TIME", Default: "0", Doc: "how long the standby waits before fencing, so that the active node wins a fencing race"},
 	{Name: "stonith_check", Once: true, Syntax: "TIME", Default: "1h", Doc: "interval between status checks of the fence devices; 0 disables them"},
 	{Name: "stonith_need", Once: true, Syntax: "one|all", Default: "one", Doc: "whether one or all fence devices of a node must succeed; use all for redundant power supplies"},
+	{Name: "stonith_sequence", Once: true, Syntax: "reboot|status-off-on", Default: "reboot", Doc: "whether a fence agent is called once, or first for its status and then to power the node off and on"},
+	{Name: "track_copies", Once: true, Syntax: "no|yes", Default: "no", Doc: "record which node has a current copy of each mirror, so that the active node can continue without the standby's DRBD"},
+	{Name: "failover_lease", Once: true, Syntax: "TIME", Default: "0", Doc: "without a witness: the standby must fence within this time, and afterwards the active node continues alone; 0 disables that"},
+	{Name: "no_quorum_pause", Once: true, Syntax: "no|yes", Default: "no", Doc: "a node that has lost its peer and the witness pauses its groups, if a suspended mirror keeps it from stopping them"},
 	{Name: "arp_repeat", Once: true, Syntax: "TIME", Default: "60", Doc: "interval at which the virtual IPs are announced again; 0 disables that"},
 	{Name: "emergency", Once: true, Syntax: "reboot|exit|log", Default: "reboot", Doc: "what to do when a resource cannot be stopped, or a failfast program ends"},
 	{Name: "metrics", Once: true, Own: true, Whole: true, Syntax: "ADDRESS:PORT", Doc: "address and port on which Prometheus metrics are served"},
@@ -99,20 +108,24 @@ var extSynonyms = map[string]string{
 
 // extSet applies one directive of a single value; it returns what is wrong with it, empty if nothing.
 var extSet = map[string]func(e *Ext, v string) string{
-	"logformat":       extWord(func(e *Ext, v string) { e.LogJSON = v == "json" }, "classic", "json"),
-	"start_timeout":   extTime(func(e *Ext) *time.Duration { return &e.StartTimeout }, time.Second),
-	"stop_timeout":    extTime(func(e *Ext) *time.Duration { return &e.StopTimeout }, time.Second),
-	"groups_at_once":  groupsAtOnce,
-	"stonith_timeout": extTime(func(e *Ext) *time.Duration { return &e.StonithTime }, time.Second),
-	"stonith_delay":   extTime(func(e *Ext) *time.Duration { return &e.StonithDelay }, 0),
-	"stonith_check":   extCheck,
-	"stonith_need":    extWord(func(e *Ext, v string) { e.StonithAll = v == "all" }, "one", "all"),
-	"arp_repeat":      extTime(func(e *Ext) *time.Duration { return &e.ARPRepeat }, 0),
-	"failback_delay":  extTime(func(e *Ext) *time.Duration { return &e.FailbackDelay }, 0),
-	"wait_for_peer":   waitForPeer,
-	"failover":        extWord(func(e *Ext, v string) { e.PerGroup = v == "per-group" }, "per-node", "per-group"),
-	"encrypt":         extWord(func(e *Ext, v string) { e.Encrypt = seal.Mode(v) }, "no", "yes", "require"),
-	"emergency":       extWord(func(e *Ext, v string) { e.Emergency = v }, "reboot", "exit", "log"),
+	"logformat":        extWord(func(e *Ext, v string) { e.LogJSON = v == "json" }, "classic", "json"),
+	"start_timeout":    extTime(func(e *Ext) *time.Duration { return &e.StartTimeout }, time.Second),
+	"stop_timeout":     extTime(func(e *Ext) *time.Duration { return &e.StopTimeout }, time.Second),
+	"groups_at_once":   groupsAtOnce,
+	"stonith_timeout":  extTime(func(e *Ext) *time.Duration { return &e.StonithTime }, time.Second),
+	"stonith_delay":    extTime(func(e *Ext) *time.Duration { return &e.StonithDelay }, 0),
+	"stonith_check":    extCheck,
+	"stonith_need":     extWord(func(e *Ext, v string) { e.StonithAll = v == "all" }, "one", "all"),
+	"stonith_sequence": extWord(func(e *Ext, v string) { e.FenceInSteps = v != "reboot" }, "reboot", "status-off-on"),
+	"track_copies":     extWord(func(e *Ext, v string) { e.TrackCopies = v == "yes" }, "no", "yes"),
+	"failover_lease":   extTime(func(e *Ext) *time.Duration { return &e.FailoverLease }, 0),
+	"no_quorum_pause":  extWord(func(e *Ext, v string) { e.PauseWithoutQuorum = v == "yes" }, "no", "yes"),
+	"arp_repeat":       extTime(func(e *Ext) *time.Duration { return &e.ARPRepeat }, 0),
+	"failback_delay":   extTime(func(e *Ext) *time.Duration { return &e.FailbackDelay }, 0),
+	"wait_for_peer":    waitForPeer,
+	"failover":         extWord(func(e *Ext, v string) { e.PerGroup = v == "per-group" }, "per-node", "per-group"),
+	"encrypt":          extWord(func(e *Ext, v string) { e.Encrypt = seal.Mode(v) }, "no", "yes", "require"),
+	"emergency":        extWord(func(e *Ext, v string) { e.Emergency = v }, "reboot", "exit", "log"),
 }
 
 // extLines reads the directives that take more than one value: each says what it read, as Statement has it, or nothing,

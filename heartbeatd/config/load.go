@@ -70,6 +70,7 @@ func Load(files Files, env Env) (*Config, Findings) {
 	all = append(all, fenceSettings(c)...)
 	if c.HA != nil && !all.stage(StageExt).Refused() {
 		all = append(all, checkQuorum(c.Ext, c.HA)...)
+		all = append(all, checkArbitration(c.Ext, c.HA)...)
 	}
 	if files.Haresources.Err != nil {
 		all = append(all, MissingHaresources(files.Haresources.Name, files.Haresources.Err)...)

@@ -60,6 +60,16 @@ func (d *Daemon) perform(actions []cluster.Action) {
 			d.alerts.Tell(public(d.secrets, d.names.Alert(a)))
 		case cluster.Fence:
 			d.fence(a.Node, a.ID)
+		case cluster.ProbeFence:
+			d.probeFence(a.Node, a.ID)
+		case cluster.AbortFence:
+			d.abortFence(a.Node)
+		case cluster.StoreCopies:
+			d.storeCopies(a.Records)
+		case cluster.PauseGroups:
+			d.pauseGroups(a.Groups)
+		case cluster.ResumeGroups:
+			close(d.resume)
 		case cluster.ResetLied:
 			d.spawn(func() { d.fencer.Lied(a.Node) })
 		case cluster.AskWitness:

@@ -57,6 +57,11 @@ func coreConfig(c *config.Config, o options, pid int) cluster.Config {
 		cc.Groups[p.Group].Prefer, cc.Groups[p.Group].Only = p.Nodes, p.Only
 	}
 	if c.Ext != nil {
+		cc.FenceInSteps, cc.PauseWithoutQuorum = c.Ext.FenceInSteps, c.Ext.PauseWithoutQuorum
+		cc.TrackCopies = c.Ext.TrackCopies && (cc.Fencing || cc.Quorum.Witness != "")
+		if cc.Quorum.Witness == "" {
+			cc.FailoverLease = c.Ext.FailoverLease
+		}
 		cc.PerGroup, cc.Encrypt = c.Ext.PerGroup, c.Ext.Encrypt
 		cc.FailbackDelay, cc.WaitForPeer = c.Ext.FailbackDelay, min(c.Ext.WaitForPeer, cluster.WaitForever)
 	}

@@ -13,6 +13,7 @@ func (p Paths) fences() string { return filepath.Join(p.State, fencer.FileName) 
 
 // newFencer is ready before the core is.
 func (d *Daemon) newFencer() {
+	d.fenceCalls = map[string]fenceCalls{}
 	d.fencer = fencer.New(d.conf, d.runner, d.log, d.paths.fences(), d.reportFencing)
 }
 
@@ -32,13 +33,42 @@ func (d *Daemon) watchFencing() {
 	}
 }
 
-// fence resets a node behind the loop's back.
+// fenceCalls is the context of all running agents against one node.
+type fenceCalls struct {
+	ctx   context.Context
+	abort context.CancelFunc
+}
+
+func (d *Daemon) fenceContext(node string) context.Context {
+	calls, ok := d.fenceCalls[node]
+	if !ok {
+		calls.ctx, calls.abort = context.WithCancel(d.ctx)
+		d.fenceCalls[node] = calls
+	}
+	return calls.ctx
+}
+
+func (d *Daemon) abortFence(node string) {
+	if calls, ok := d.fenceCalls[node]; ok {
+		d.log.Infof("node %s is alive again: its fence agent is ended", node)
+		calls.abort()
+		delete(d.fenceCalls, node)
+	}
+}
+
+// fence fences a node in the background.
 func (d *Daemon) fence(node string, id uint64) {
+	ctx := d.fenceContext(node)
 	d.spawn(func() {
-		d.fencer.Reset(d.ctx, node, func(ok bool, result string) {
+		d.fencer.Fence(ctx, d.ctx, node, func(ok bool, result string) {
 			d.post(cluster.FenceDone{Node: node, ID: id, OK: ok, Result: result})
 		})
 	})
+}
+
+func (d *Daemon) probeFence(node string, id uint64) {
+	ctx := d.fenceContext(node)
+	d.spawn(func() { d.post(cluster.FenceDone{Node: node, ID: id, OK: d.fencer.Probe(ctx, node)}) })
 }
 
 // declareOff answers hb_takeover --off. It returns the reason if the core refuses.

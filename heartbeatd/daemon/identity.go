@@ -24,6 +24,7 @@ func (d *Daemon) identity(core cluster.Config) (cluster.Config, error) {
 	d.log.Infof("Heartbeat generation: %d", core.Generation)
 	core.Known = d.memory.load(d.paths.peers(), core.Nodes)
 	core.Left = recall[[]cluster.LeftRunning](d, d.paths.left())
+	core.Copies = d.recallCopies()
 	core.Promises = recall[map[string]cluster.Promise](d, d.paths.promises())
 	return core, nil
 }

@@ -71,7 +71,7 @@ func mirrorUses(groups []resource.Group) (uses []mirrorUse) {
 func (d *Daemon) watchMirrors() {
 	uses := mirrorUses(d.groups)
 	d.spawn(func() {
-		var told cluster.Mirrors
+		told := cluster.Mirrors{PingTimeout: -1} // The first report is sent even if it is empty.
 		closely := 0
 		var stalls stallWatch
 		untold := false
@@ -155,7 +155,7 @@ func mirrorViews(uses []mirrorUse, read func() ([]volume, error)) (list []cluste
 			found = true
 			list = append(list, cluster.MirrorView{Group: u.group, Name: v.name(volumes), Connection: v.conn, Disk: v.disk, PeerDisk: v.peer, Percent: v.percent,
 				Undecided: v.undecided, OutOfSync: v.differing(), SplitBrain: v.splitBrain, Suspended: v.suspended, Encrypted: v.encrypted,
-				SnapshotProblem: v.snapshotProblem})
+				SnapshotProblem: v.snapshotProblem, Primary: v.role == "Primary"})
 		}
 		if !found {
 			m := cluster.MirrorView{Group: u.group, Name: u.resource, Problem: "it is not up"}

@@ -31,6 +31,7 @@ type Devices interface {
 type Fencer struct {
 	members fence.Cluster
 	all     bool          // a node is off when all its devices have said so
+	steps   bool          // stonith_sequence status-off-on
 	every   time.Duration // the devices are asked this often; 0 never
 	runner  Devices
 	log     Log
@@ -46,6 +47,7 @@ type Fencer struct {
 	devices  []fence.Device
 	proofs   map[string]proof   // by the device's key
 	used     map[string][]int   // the devices that reset a node last
+	answered map[string][]int   // the devices that answered the last Probe of a node
 	stop     context.CancelFunc // interrupts the current round
 	resets   int                // in progress
 	unlisted map[string]bool    // by the device's key: its last list action has failed
@@ -59,7 +61,7 @@ func New(c *config.Config, runner Devices, log Log, file string, changed func())
 		ext = config.DefaultExt()
 	}
 	f := &Fencer{members: c.HA.Members(), all: ext.StonithAll, every: ext.StonithCheck, runner: runner, log: log, file: file, changed: changed,
-		used: map[string][]int{}, unlisted: map[string]bool{}, configured: c.HA.FencingConfigured(),
+		steps: ext.FenceInSteps, answered: map[string][]int{}, used: map[string][]int{}, unlisted: map[string]bool{}, configured: c.HA.FencingConfigured(),
 		busy: make(chan struct{}, 1), relist: make(chan struct{}, 1), recheck: make(chan struct{}, 1)}
 	f.Use(c.HA.Devices(ext.FromTheTop()))
 	return f

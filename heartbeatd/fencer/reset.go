@@ -3,6 +3,7 @@ package fencer
 import (
 	"context"
 	"slices"
+	"sync"
 
 	"example.org/classicha.git/heartbeatd/fence"
 	"example.org/classicha.git/heartbeatd/resource"
@@ -11,10 +12,20 @@ import (
 // Reset tries the devices of a node in turn, and then those that had not said whose they are. done gets a word for the
 // message to the other nodes; the disk, which may be slow, comes after that.
 func (f *Fencer) Reset(ctx context.Context, node string, done func(ok bool, result string)) {
+	f.Fence(ctx, ctx, node, done)
+}
+
+// Fence is like Reset, but the end of ctx aborts only the fencing. A node that may be off is powered on under restore.
+func (f *Fencer) Fence(ctx, restore context.Context, node string, done func(ok bool, result string)) {
 	f.stopAsking()
 	a := &attempt{f: f, node: node, tried: map[int]bool{}, listed: map[int]bool{}, result: "bad"}
 	done(a.reset(ctx))
-	f.resumeAsking()
+	var restoring sync.WaitGroup
+	for _, d := range a.switchedOff {
+		restoring.Go(func() { f.powerOn(restore, d, node) })
+	}
+	defer f.resumeAsking()
+	defer restoring.Wait()
 	for _, c := range a.calls {
 		f.note(c.d, node, c.res)
 	}
@@ -49,6 +60,8 @@ type attempt struct {
 	tried  map[int]bool
 	result string
 	calls  []call
+
+	switchedOff []fence.Device // These must power the node on afterwards.
 
 	listed      map[int]bool // devices whose list was requested during this attempt
 	failedLists []call
@@ -115,8 +128,8 @@ func (a *attempt) run(ctx context.Context) bool {
 			return true
 		}
 	}
-	for _, i := range a.f.members.Ladder(a.node, a.f.known()) {
-		if a.tried[i] {
+	for _, i := range a.f.ladder(a.node) {
+		if a.tried[i] || len(a.tried) > 0 && ctx.Err() != nil {
 			continue
 		}
 		d, fences := a.current(ctx, i)
@@ -124,7 +137,7 @@ func (a *attempt) run(ctx context.Context) bool {
 			continue
 		}
 		a.tried[i] = true
-		res := a.f.runner.Fence(ctx, d, a.node)
+		res := a.fence(ctx, d)
 		a.record(ctx, d, res)
 		if res.OK() {
 			a.f.remember(a.node, i)
@@ -144,6 +157,9 @@ func (a *attempt) cycle(ctx context.Context, devices []fence.Device, supplies []
 		res := a.f.runner.FencePower(ctx, devices[i], a.node, false)
 		a.record(ctx, devices[i], res)
 		if !res.OK() {
+			if ctx.Err() != nil && !devices[i].StaysOff() {
+				a.switchedOff = append(a.switchedOff, devices[i])
+			}
 			a.result = word(devices[i], res)
 			a.f.log.Errorf("%s still has power from %s: the node is not fenced", a.node, resource.DescribeDevice(devices[i]))
 			break
@@ -154,7 +170,13 @@ func (a *attempt) cycle(ctx context.Context, devices []fence.Device, supplies []
 		if devices[i].StaysOff() {
 			continue
 		}
-		if res := a.f.runner.FencePower(ctx, devices[i], a.node, true); !res.OK() {
+		switch {
+		case a.f.steps:
+			a.switchedOff = append(a.switchedOff, devices[i])
+		case a.f.runner.FencePower(ctx, devices[i], a.node, true).OK():
+		case ctx.Err() != nil:
+			a.switchedOff = append(a.switchedOff, devices[i])
+		default:
 			a.f.log.Errorf("%s did not restore power to %s: power the node on by hand", resource.DescribeDevice(devices[i]), a.node)
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"example.org/classicha.git/heartbeatd/internal/arbiter"
 	"example.org/classicha.git/heartbeatd/message"
 	"example.org/classicha.git/heartbeatd/quorum"
 )
@@ -27,6 +28,10 @@ type (
 		Promotes bool
 		// Without is what this node may do without the peer.
 		Without quorum.Right
+		// Local is what the cluster knows about the resource.
+		Local arbiter.Local
+		// Again marks new evidence for a request. It is used only if the client still waits and may now continue.
+		Again bool
 	}
 	// Gone: the program does not wait any more.
 	Gone struct{ Client uint64 }
@@ -139,6 +144,7 @@ type ask struct {
 	id       string // no two questions have the same, in no two runs of dopd
 	clients  []uint64
 	quorum   bool      // no_quorum decides: nothing that is not known lets the Primary go on
+	tracked  bool      // track_copies decides whether a fence came in time
 	complain time.Time // zero: was done
 	dead     bool      // the peer's reset is waited for
 	late     time.Time // when it is said that it was not reset yet
@@ -224,6 +230,13 @@ func (m *Machine) warnf(format string, args ...any) {
 
 // asked: the peer is asked, unless heartbeat knows that this is in vain.
 func (m *Machine) asked(now time.Time, ev Asked) {
+	d := arbiter.Mirror{
+		Dead: ev.Status == "dead", Left: ev.Left, Fenced: ev.Reset, FenceDevice: m.Fencing, Right: ev.Without, Promotes: ev.Promotes, Local: ev.Local,
+	}.Decide()
+	if ev.Again && (!d.Verdict.Allows() || !m.withdraw(ev.Client)) {
+		return
+	}
+	why := d.Reason.AboutMirror(ev.Peer, ev.Resource)
 	refuse := func(value int, format string, args ...any) {
 		m.refused(now, ev.Resource, fmt.Sprintf(format, args...))
 		m.do(Reply{ev.Client, value})
@@ -238,21 +251,22 @@ func (m *Machine) asked(now time.Time, ev Asked) {
 	case ev.Type != "normal":
 		refuse(Ignorance(m.Fencing), "Cluster node: %s: status: %s is not a normal node", ev.Peer, ev.Status)
 		return
-	case ev.Without == quorum.Nothing && (ev.Left || ev.Status == "dead"):
-		refuse(Failed, "Cluster node: %s: status: %s: this node has no quorum to continue without it yet (no_quorum)", ev.Peer, ev.Status)
+	case d.Verdict == arbiter.Refuse:
+		refuse(Failed, "%s", why)
 		return
-	case ev.Status == "dead" && m.Fencing && ev.Reset:
-		m.warnf("resource %s: Cluster node: %s: status: dead, and it was fenced", ev.Resource, ev.Peer)
+	case d.Verdict == arbiter.Unreachable:
+		refuse(Unreachable, "%s", why)
+		return
+	case d.Verdict == arbiter.PeerFenced:
+		m.warnf("resource %s: %s", ev.Resource, why)
 		m.do(Reply{ev.Client, Stonithed})
 		return
-	case ev.Left && m.Fencing && !ev.Promotes:
-		// A drbd that says goodbye to a Primary is Outdated, and nobody asks. So it was
-		// connected, may be alive, and heartbeat there may be started again.
-		refuse(Failed, "Cluster node: %s: heartbeat was stopped on that node, but drbd may still run: stop drbd or run \"drbdadm outdate %s\" there; if that machine is off, run \"drbdadm resume-io %s\" here",
-			ev.Peer, ev.Resource, ev.Resource)
-		return
-	case ev.Left || ev.Status == "dead" && (!m.Fencing || ev.Without == quorum.Inherits):
-		refuse(Unreachable, "Cluster node: %s: status: %s: its data cannot be outdated", ev.Peer, ev.Status)
+	case d.Verdict == arbiter.PeerBarred:
+		m.logf("resource %s: %s", ev.Resource, why)
+		m.do(Reply{ev.Client, Outdated})
+		if !ev.Again && ev.Status != "dead" { // The peer's DRBD should show it too, but nothing waits for that.
+			m.start(m.newAsk(now, ev))
+		}
 		return
 	}
 	for _, a := range m.asks {
@@ -269,15 +283,34 @@ func (m *Machine) asked(now time.Time, ev Asked) {
 			return
 		}
 	}
-	m.last++
-	a := &ask{Request: ev.Request, clients: []uint64{ev.Client}, complain: now.Add(silence), quorum: ev.Without != quorum.Unasked}
-	a.id = fmt.Sprintf("%x.%x", now.UnixNano(), m.last)
+	a := m.newAsk(now, ev)
 	m.asks = append(m.asks, a)
-	if ev.Status == "dead" {
+	if d.Verdict == arbiter.AwaitFence {
 		m.waitReset(now, a)
 		return
 	}
 	m.start(a)
+}
+
+func (m *Machine) newAsk(now time.Time, ev Asked) *ask {
+	m.last++
+	return &ask{
+		Request: ev.Request, id: fmt.Sprintf("%x.%x", now.UnixNano(), m.last), clients: []uint64{ev.Client}, complain: now.Add(silence),
+		quorum: ev.Without != quorum.Unasked, tracked: ev.Local.Tracking != nil,
+	}
+}
+
+// withdraw takes a client out of its question, and reports whether it was waiting.
+func (m *Machine) withdraw(client uint64) bool {
+	for _, a := range m.asks {
+		if i := slices.Index(a.clients, client); i >= 0 {
+			if a.clients = slices.Delete(a.clients, i, i+1); len(a.clients) == 0 {
+				m.finish(a, 0)
+			}
+			return true
+		}
+	}
+	return false
 }
 
 // refused logs why a question was answered at once; not again each second, in which an
@@ -305,7 +338,7 @@ func (m *Machine) waitReset(now time.Time, a *ask) {
 
 func (m *Machine) reset(node string) {
 	for _, a := range slices.Clone(m.asks) {
-		if a.Peer == node {
+		if a.Peer == node && !a.tracked {
 			m.logf("resource %s: %s was fenced", a.Resource, node)
 			m.finish(a, Stonithed)
 		}

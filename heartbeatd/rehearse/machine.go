@@ -34,6 +34,7 @@ type machine struct {
 	known    map[string]uint64 // what the daemon keeps on the disk
 	left     []cluster.LeftRunning
 	promises map[string]cluster.Promise
+	copies   cluster.CopyRecords
 	mind     quorum.Mind
 	lines    *cluster.Quorum
 	asker    quorum.Asker
@@ -63,7 +64,7 @@ func (m *machine) start(saved cluster.Saved) {
 	m.run++
 	c := m.w.s.Config
 	c.Node, c.Generation, c.Known, c.Left = m.name, uint64(100+m.run), map[string]uint64{}, m.left
-	c.Promises = m.promises
+	c.Promises, c.Copies = m.promises, m.copies
 	maps.Copy(c.Known, m.known)
 	c.UUID = [16]byte{byte(m.i + 1)}
 	if m.lines != nil && !m.lines.SameLines(c.Quorum) {
@@ -211,6 +212,11 @@ func (m *machine) carryOut(a cluster.Action) {
 		m.check(a)
 	case cluster.Fence:
 		w.reset(m, a)
+	case cluster.ProbeFence:
+		m.later(moment, func() { m.event(cluster.FenceDone{Node: a.Node, ID: a.ID, OK: true}) })
+	case cluster.StoreCopies:
+		m.copies = a.Records
+		m.later(moment, func() { m.event(cluster.CopiesStored{OK: true}) })
 	case cluster.AskWitness:
 		m.asker.Word = a.Word
 		m.toWitness(m.asker.Ask(a.ID, a.Do))

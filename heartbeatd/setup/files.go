@@ -5,7 +5,6 @@ import (
 	"path"
 	"slices"
 	"strings"
-	"time"
 
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/internal/seal"
@@ -45,10 +44,7 @@ const watchdog = "/dev/watchdog"
 func (a *Answers) haCf() string {
 	var t text
 	t.line("logfacility local0")
-	t.explained("keepalive 1", "seconds between heartbeats")
-	t.explained("warntime 5", "log a warning if a heartbeat is this late")
-	t.explained("deadtime 10", "declare the peer dead after this many seconds without a heartbeat")
-	t.explained("initdead 60", "how long to wait for the peer at startup")
+	a.timings(&t)
 	for i, l := range a.Links {
 		if i == 0 {
 			t.explained("bcast "+l, "heartbeat link; with two, one broken cable cannot split the cluster")
@@ -222,14 +218,7 @@ func (a *Answers) haext() string {
 	}
 	a.encryption(&t)
 	a.alerts(&t)
-	if len(a.Devices) > 0 {
-		t.explained("stonith_delay 5s", "the standby waits before fencing, so the active node wins a fencing race")
-		t.explained("stonith_check 1d", "how often each fence device is asked for its status")
-	}
-	if a.Witness != "" {
-		t.explained("no_quorum stop 20s", "a node that has lost its peer and the witness's vote stops its services in this time")
-		t.line("witness %s", a.Witness)
-	}
+	a.arbitration(&t)
 	return t.String()
 }
 
@@ -251,67 +240,4 @@ func (a *Answers) alerts(t *text) {
 		t.line("# Alerts only go to the system log: journalctl -t heartbeat-alert")
 		t.line("alert %s", syslogAlert)
 	}
-}
-
-// outdaterSeconds returns how long drbd-peer-outdater waits for dopd. If the peer has failed, dopd can answer only after
-// deadtime, stonith_delay and the fence operation. An earlier timeout would leave writes suspended.
-func (a *Answers) outdaterSeconds() int {
-	const fencing, least = 15 * time.Second, 30 * time.Second
-	// hb_init reports mistakes in these files when it checks them.
-	ha, _ := config.ParseHA(config.HACfName, []byte(a.withLines(a.haCf(), false)), config.Env{})
-	ext, _ := config.ParseExt(config.ExtName, []byte(a.withLines(a.haext(), true)))
-	return int(max(ha.Deadtime+ext.StonithDelay+fencing, least) / time.Second)
-}
-
-func (a *Answers) drbdConf() string {
-	fencing := "resource-only"
-	if len(a.Devices) > 0 || a.Witness != "" || a.sets("stonith_host", "") {
-		fencing = "resource-and-stonith"
-	}
-	tls := "#tls yes;"
-	if a.Encrypt {
-		tls = "tls yes;"
-	}
-	var on strings.Builder
-	for _, n := range a.Nodes {
-		addr := n.drbdAddress().String()
-		if n.drbdAddress().Is6() {
-			addr = "ipv6 [" + addr + "]"
-		}
-		fmt.Fprintf(&on, "    on %s { address %s:7788; }\n", n.Name, addr)
-	}
-	return fmt.Sprintf(`global { usage-count no; }
-resource r0 {
-    startup {
-        wfc-timeout 0;                # at boot, wait for the peer, which may have newer data
-        degr-wfc-timeout 120;         # but not for long if the peer was already missing
-    }
-    net {
-        protocol C;                   # a write is acknowledged when both nodes have it
-        verify-alg sha256;            # lets "drbdadm verify r0" compare the disks
-        cram-hmac-alg sha1;
-        shared-secret "%s";
-        %-29s # encryption; both nodes need a drbdd that supports it
-    }
-    disk {
-        fencing %-21s # when replication breaks, dopd outdates or fences the peer
-        al-extents 65534;             # fast random writes, but a longer resync after a crash: see drbdmeta(8)
-        resync-rate 33M;
-        c-max-rate 300M;
-        rs-discard-granularity 65536; # a resync discards zeroes; remove this for a preallocated file
-    }
-    handlers { fence-peer "%s/drbd-peer-outdater -t %d"; }
-    device /dev/drbd0;
-    disk %s;
-    meta-disk internal;
-%s}
-`, a.Secret, tls, fencing+";", config.BinDir, a.outdaterSeconds(), drbdWord(a.Disk), on.String())
-}
-
-// drbdWord quotes a path that the parser of drbd.conf would not take for one word.
-func drbdWord(s string) string {
-	if strings.ContainsAny(s, ":,=+@%~^[]") {
-		return `"` + s + `"`
-	}
-	return s
 }

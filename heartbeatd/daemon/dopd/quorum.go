@@ -3,6 +3,7 @@ package dopd
 import (
 	"time"
 
+	"example.org/classicha.git/heartbeatd/outdate"
 	"example.org/classicha.git/heartbeatd/quorum"
 )
 
@@ -17,29 +18,42 @@ func (s *Server) QuorumChanged() {
 	s.quorumChanged = make(chan struct{})
 }
 
-// awaitQuorum returns the state of a node. While a request would be refused for lack of quorum, it first waits for the
-// decision, so that a frozen Primary continues when the vote arrives and not at the next request.
-func (s *Server) awaitQuorum(name string) Node {
-	limit := time.NewTimer(s.o.QuorumWait)
-	defer limit.Stop()
-	for {
+// decide gives a request to the Machine, and again after each QuorumChanged, until the client hangs up. A request that
+// would be refused only for the moment is held for QuorumWait, so that a suspended Primary continues without a retry.
+func (s *Server) decide(id uint64, r outdate.Request, ended <-chan struct{}) {
+	hold := time.After(s.o.QuorumWait)
+	for again := false; ; {
 		s.mu.Lock()
 		changed := s.quorumChanged
 		s.mu.Unlock()
-		n := s.o.Cluster.Node(name)
-		if !n.lacksQuorum() {
-			return n
+		n, err := s.evidence(r)
+		if err != nil {
+			return
+		}
+		if hold == nil || !n.undecided() {
+			s.post(outdate.Asked{
+				Client: id, Request: r, Type: n.Type, Status: n.Status, Left: n.Left, Reset: n.Reset, Without: n.Without, Local: n.Local,
+				Promotes: s.o.Fencing && n.Left && s.secondary(r.Resource), Again: again,
+			})
+			hold, again = nil, true
 		}
 		select {
 		case <-changed:
-		case <-limit.C:
-			return n
-		case <-s.ctx.Done():
-			return n
+		case <-hold:
+			hold = nil
+		case <-ended:
+			return
 		}
 	}
 }
 
-func (n Node) lacksQuorum() bool {
-	return n.Without == quorum.Nothing && (n.Left || n.Status == "dead")
+func (s *Server) evidence(r outdate.Request) (Node, error) {
+	if s.o.Evidence == nil {
+		return s.o.Cluster.Node(r.Peer), nil
+	}
+	return s.o.Evidence(r)
+}
+
+func (n Node) undecided() bool {
+	return n.Without == quorum.Nothing && (n.Left || n.Status == "dead") || n.Local.Tracking != nil && n.Local.Tracking.Yields
 }

@@ -22,6 +22,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/clientapi"
+	"example.org/classicha.git/heartbeatd/internal/arbiter"
 	"example.org/classicha.git/heartbeatd/message"
 	"example.org/classicha.git/heartbeatd/outdate"
 	"example.org/classicha.git/heartbeatd/quorum"
@@ -49,7 +50,8 @@ type Node struct {
 	Left   bool // it stopped gracefully
 	Reset  bool // it is dead and was reset since
 
-	Without quorum.Right // what this node may do without it
+	Without quorum.Right  // what this node may do without it
+	Local   arbiter.Local // only from Options.Evidence
 }
 
 // Options belong to a Server.
@@ -60,6 +62,8 @@ type Options struct {
 	Log     func(level hlog.Level, text string)
 	// Fencing: heartbeat has a STONITH device.
 	Fencing bool
+	// Evidence is like Cluster.Node, and adds what is known about the resource. It may be nil.
+	Evidence func(outdate.Request) (Node, error)
 	// Env is the environment of drbdadm; its PATH says where that is looked for.
 	Env   []string
 	Start func(*exec.Cmd) error // nil is cmd.Start
@@ -310,15 +314,14 @@ func (s *Server) serve(id uint64, c *net.UnixConn) {
 			return
 		}
 	}
-	if n.lacksQuorum() {
-		n = s.awaitQuorum(r.Peer)
-	}
-	ev := outdate.Asked{Client: id, Request: r, Type: n.Type, Status: n.Status, Left: n.Left, Reset: n.Reset, Without: n.Without}
-	ev.Promotes = s.o.Fencing && n.Left && s.secondary(r.Resource)
-	s.post(ev)
 	_ = c.SetReadDeadline(time.Time{})
-	var b [1]byte
-	_, _ = c.Read(b[:]) // nothing more is expected: its end
+	ended := make(chan struct{})
+	s.wg.Go(func() {
+		var b [1]byte
+		_, _ = c.Read(b[:]) // nothing more is expected: its end
+		close(ended)
+	})
+	s.decide(id, r, ended)
 	s.post(outdate.Gone{Client: id})
 }
 

@@ -201,3 +201,11 @@ func (t *Tracker) Unreachable(r model.ResourceAt) bool {
 	l := t.lost[r.Group]
 	return l != nil && t.cluster.Running(r.Group) && l.has(r.Resource)
 }
+
+// LostAt returns when a group lost carrier on this node, or the zero time if it has carrier.
+func (t *Tracker) LostAt(g int) time.Time {
+	if l := t.lost[g]; l != nil {
+		return l.since
+	}
+	return time.Time{}
+}

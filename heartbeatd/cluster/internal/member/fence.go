@@ -12,6 +12,10 @@ type Fence struct {
 	Generation uint64    // That run was started against this incarnation of the peer.
 	RetryAt    time.Time // The agent is run again at this time, if it may be.
 
+	Probing bool      // That run only asks the device for its status.
+	Reached time.Time // The device answered such a call at this time, and no run has failed since.
+	Reason  string    // This is why the operation waits, if that is unusual. It has been logged.
+
 	Failed bool // A run has failed, and the operator has been notified.
 	Spared bool // The agent is not run because the peer's drbdd is still connected. That has been logged.
 	// TriesLeft limits the runs of an operation that only protects this node from being fenced. It is 0 if a failover

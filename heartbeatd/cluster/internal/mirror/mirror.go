@@ -5,6 +5,7 @@ package mirror
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 )
@@ -27,6 +28,7 @@ type MirrorView struct {
 	Encrypted  bool       `json:"encrypted,omitempty"` // it is connected, and with TLS
 	// SnapshotProblem is what is wrong with the snapshot store of the resource on this node.
 	SnapshotProblem string `json:"snapshot_problem,omitempty"`
+	Primary         bool   `json:"-"`
 }
 
 // Whole reports whether both nodes have all data. A running verify does not change that.
@@ -71,4 +73,25 @@ func (l List) Of(layout *model.Layout, selected func(group int) bool) (list List
 // InSync reports whether both nodes have the same data on all mirrors.
 func (l List) InSync() bool {
 	return !slices.ContainsFunc(l, func(m MirrorView) bool { return !m.Whole() || m.Undecided > 0 })
+}
+
+// Resource returns the name of the DRBD resource.
+func (m MirrorView) Resource() string {
+	name, _, _ := strings.Cut(m.Name, "/")
+	return name
+}
+
+// AwaitsFencing reports whether writes are suspended because the peer was lost.
+func (m MirrorView) AwaitsFencing() bool {
+	return !m.Connected() && (m.Suspended == SuspendedFencing || m.Suspended == SuspendedByKernel)
+}
+
+// OfResource returns the volumes of a DRBD resource.
+func (l List) OfResource(name string) List {
+	return slices.DeleteFunc(slices.Clone(l), func(m MirrorView) bool { return m.Resource() != name })
+}
+
+// Primary reports whether there are volumes, and this node is Primary for all of them.
+func (l List) Primary() bool {
+	return len(l) > 0 && !slices.ContainsFunc(l, func(m MirrorView) bool { return !m.Primary })
 }

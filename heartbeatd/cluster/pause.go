@@ -1,0 +1,93 @@
+package cluster
+
+import (
+	"slices"
+	"time"
+
+	"example.org/classicha.git/heartbeatd/cluster/internal/mirror"
+	"example.org/classicha.git/heartbeatd/internal/arbiter"
+)
+
+// This file implements no_quorum_pause. A pause occupies the job queue from PauseGroups to GroupsResumed, so that no
+// monitor, restart or switchover touches the groups meanwhile.
+
+type (
+	// PauseGroups removes the virtual IPs of the groups and freezes their services. GroupsPaused ends it.
+	PauseGroups struct{ Groups []int }
+	// GroupsPaused has the reason why a resource could not be paused, or none.
+	GroupsPaused struct{ Problem string }
+	// ResumeGroups undoes PauseGroups, even one that has failed. GroupsResumed ends it.
+	ResumeGroups struct{}
+	// GroupsResumed ends the pause. The monitors find whatever could not be resumed.
+	GroupsResumed struct{}
+)
+
+func (PauseGroups) action()  {}
+func (ResumeGroups) action() {}
+func (GroupsPaused) event()  {}
+func (GroupsResumed) event() {}
+
+type pause struct {
+	stage       arbiter.Pause
+	job         *job
+	reason      string
+	failedAt    time.Time // The last pause failed at this time.
+	connectedAt time.Time // A mirror has been connected since this time.
+}
+
+// canPause reports whether a suspended mirror would block a stop, and nothing prevents a pause.
+func (n *Node) canPause() bool {
+	if !n.cfg.PauseWithoutQuorum || !n.jobs.idle() || n.pause.failedAt.After(n.shutdown.lastConfirmed()) {
+		return false
+	}
+	mirrors := n.mirrors.Of(n.layout, facts{n}.MayRun)
+	return len(mirrors) > 0 && !slices.ContainsFunc(mirrors, func(m mirror.MirrorView) bool { return !m.AwaitsFencing() }) &&
+		!slices.ContainsFunc(n.here, func(h groupHere) bool { return h.state.runs() && h.state != GroupRunning })
+}
+
+func (n *Node) beginPause(reason string) {
+	n.log(Crit, "%s", reason)
+	groups := n.runningGroups()
+	n.pause = pause{stage: arbiter.Pausing, reason: reason, job: &job{kind: Restore, groups: groups}}
+	n.jobs.running = n.pause.job
+	n.services.JobBegins(groups)
+	n.do(PauseGroups{Groups: groups})
+}
+
+func (n *Node) groupsPaused(ev GroupsPaused) {
+	switch {
+	case n.pause.stage != arbiter.Pausing:
+	case ev.Problem == "":
+		n.pause.stage = arbiter.Paused
+	default:
+		n.pause.failedAt = n.now
+		n.endPause("the groups cannot be paused: " + ev.Problem)
+	}
+}
+
+func (n *Node) endPause(reason string) {
+	n.log(Warn, "%s", reason)
+	n.pause.stage = arbiter.NotPaused
+	n.do(ResumeGroups{})
+}
+
+func (n *Node) groupsResumed() {
+	if n.pause.stage == arbiter.NotPaused && n.jobs.running == n.pause.job {
+		n.jobs.running = nil
+	}
+}
+
+// noteMirrors records since when a mirror has been connected.
+func (p *pause) noteMirrors(now time.Time, connected bool) {
+	if !connected {
+		p.connectedAt = time.Time{}
+	} else if p.connectedAt.IsZero() {
+		p.connectedAt = now
+	}
+}
+
+func (p *pause) view(v *View) {
+	if p.stage != arbiter.NotPaused {
+		v.addTrouble(Trouble{Node: v.Node, Kind: "groups_paused", Subject: v.Node, Critical: true, Text: p.reason})
+	}
+}

@@ -1,0 +1,47 @@
+package daemon
+
+import (
+	"encoding/json"
+	"path/filepath"
+
+	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/daemon/state"
+	"example.org/classicha.git/internal/durable"
+	"example.org/classicha.git/internal/hlog"
+	"example.org/classicha.git/internal/writer"
+)
+
+// copiesFile is the content of hb_copies.
+type copiesFile struct {
+	Version int                 `json:"version"`
+	Copies  cluster.CopyRecords `json:"copies"`
+}
+
+const copiesVersion = 1
+
+func (p Paths) copies() durable.File { return state.JSONFile(filepath.Join(p.State, "hb_copies")) }
+
+// recallCopies reads hb_copies. Without track_copies it removes the file, which would be wrong when that is set again.
+func (d *Daemon) recallCopies() cluster.CopyRecords {
+	if !extOf(d.conf).TrackCopies {
+		d.discard(d.paths.copies())
+		return nil
+	}
+	if f := recall[copiesFile](d, d.paths.copies().Path); f.Version == copiesVersion {
+		return f.Copies
+	}
+	return nil
+}
+
+func (d *Daemon) storeCopies(records cluster.CopyRecords) {
+	d.spawn(func() {
+		text, err := json.Marshal(copiesFile{copiesVersion, records})
+		if err == nil {
+			err = writer.Write(d.paths.copies(), append(text, '\n'))
+		}
+		if err != nil {
+			d.often.Log("hb_copies", hlog.Error, err.Error())
+		}
+		d.post(cluster.CopiesStored{OK: err == nil})
+	})
+}

@@ -1,0 +1,168 @@
+package arbiter
+
+import (
+	"time"
+
+	"example.org/classicha.git/heartbeatd/quorum"
+)
+
+// Lead is what a node tells its peer about the peer's copy of a mirror.
+type Lead uint8
+
+// These are the values of Lead.
+const (
+	LeadUnknown Lead = iota // The mirror has not been connected since this daemon started.
+	Level                   // The peer has every write that this node has acknowledged.
+	Ahead                   // This node may acknowledge writes that the peer lacks.
+)
+
+// Record is what a node has learned from its peer about its own copy. The values are stored in hb_copies.
+type Record string
+
+// These are the values of Record.
+const (
+	Unrecorded Record = ""
+	Current    Record = "current"
+	Stale      Record = "stale"
+)
+
+// Report is the part of a heartbeat that is about one mirror.
+type Report struct {
+	Lead   Lead
+	Barred bool // The sender will not be promoted alone, even after a reboot, until the receiver reports Level.
+}
+
+// Disk sums up the local state of a DRBD resource.
+type Disk uint8
+
+// These are the values of Disk.
+const (
+	DiskUnknown  Disk = iota // DRBD does not answer, or is between two states.
+	PeerUpToDate             // The mirror is connected, and the peer has all data.
+	PeerBehind               // The local disk is UpToDate, and DRBD knows that the peer's is not.
+	PeerUnknown              // The local disk was UpToDate when the connection was lost.
+	NeverMet                 // The local disk is Consistent: DRBD has not met its peer since it attached the disk.
+	Unusable                 // The mirror is disconnected, and the local disk is Outdated or worse.
+)
+
+// Copy is one node's state of the protocol of track_copies, for one mirror.
+type Copy struct {
+	Disk    Disk
+	Primary bool
+
+	Lead    Lead
+	AheadAt time.Time // Lead became Ahead at this time.
+	Record  Record
+
+	Peer    Report
+	HeardAt time.Time // The peer's last report arrived at this time.
+	EchoOf  time.Time // The peer had then received the report that this node sent at this time.
+
+	GrantedAt time.Time // The peer's lease began no later than this.
+	LeasedAt  time.Time // This node's lease began at this time.
+	FencedAt  time.Time // The peer was first known to be off at this time, and has not answered since.
+}
+
+// Observe takes the state of DRBD.
+func (c *Copy) Observe(now time.Time, disk Disk, primary bool) {
+	c.Disk, c.Primary = disk, primary
+	if disk == PeerUpToDate {
+		c.Lead, c.AheadAt, c.GrantedAt = Level, time.Time{}, later(c.GrantedAt, c.HeardAt)
+	}
+	if disk == PeerBehind {
+		c.Claim(now)
+	}
+}
+
+// Claim announces that this node may write alone. It must precede every answer that lets DRBD do so.
+func (c *Copy) Claim(now time.Time) {
+	if c.Lead != Ahead {
+		c.Lead, c.AheadAt = Ahead, now
+	}
+}
+
+// Receive takes the peer's newest report. echoOf is zero if the peer has not heard this incarnation; the report may then
+// be older than the record on disk.
+func (c *Copy) Receive(now time.Time, r Report, echoOf time.Time) {
+	c.Peer, c.HeardAt, c.EchoOf = r, now, echoOf
+	if c.Lead == Level || c.GrantedAt.IsZero() { // An earlier incarnation may have granted a lease too.
+		c.GrantedAt = now
+	}
+	if echoOf.After(c.FencedAt) {
+		c.FencedAt = time.Time{}
+	}
+	switch {
+	case r.Lead == Ahead:
+		c.Record = Stale
+	case r.Lead == Level && !echoOf.IsZero():
+		c.Record, c.LeasedAt = Current, echoOf
+	}
+}
+
+// Fenced notes that the peer is off.
+func (c *Copy) Fenced(now time.Time) {
+	if c.FencedAt.IsZero() {
+		c.FencedAt = now
+	}
+}
+
+// Delayed corrects the times of the events after since, when the daemon finds that it has been suspended. It dates the
+// events that have queued up meanwhile to the start of the suspension, which would let the two leases overlap.
+func (c *Copy) Delayed(since, now time.Time) {
+	for _, at := range []*time.Time{&c.HeardAt, &c.GrantedAt, &c.FencedAt} {
+		if at.After(since) {
+			*at = now
+		}
+	}
+}
+
+// Acknowledged reports whether the peer has barred itself in answer to the present claim.
+func (c *Copy) Acknowledged() bool {
+	return c.Lead == Ahead && c.Peer.Barred && !c.EchoOf.Before(c.AheadAt)
+}
+
+// Settled reports whether the peer's record can be relied on. Until then, this node must keep the witness's vote.
+func (c *Copy) Settled() bool { return c.Lead == Level || c.Acknowledged() }
+
+// Tracking is the evidence of track_copies about one mirror.
+type Tracking struct {
+	Copy
+	Now       time.Time
+	Lease     time.Duration // This node must fence within this time. It is zero if the peer never continues without that.
+	PeerLease time.Duration // The peer has promised the same. It is zero if the peer has not.
+	Electable bool          // This node has won the witness's vote in a contest, or can still request it.
+	Yields    bool          // The peer can reach the clients and take over, and this node cannot reach them.
+}
+
+// PeerLeaseEnd returns when the peer has lost its right to be promoted, even if its clock is slow. Zero means never.
+func (t *Tracking) PeerLeaseEnd() time.Time {
+	if t.PeerLease == 0 || t.GrantedAt.IsZero() {
+		return time.Time{}
+	}
+	return t.GrantedAt.Add(quorum.Waits(t.PeerLease))
+}
+
+// Claims reports whether this node is a Primary that has lost its peer and wants to continue.
+func (t *Tracking) Claims() bool {
+	return t.Primary && t.Disk == PeerUnknown && t.Record != Stale && !t.Yields
+}
+
+const orForce = `; start PEER, or accept the loss of its last writes with "drbdadm primary --force RESOURCE"`
+
+// Obstacle returns why this copy must not be promoted while the peer is gone, or "" if it may.
+func (t *Tracking) Obstacle() Reason {
+	off := t.FencedAt
+	if off.IsZero() {
+		off = t.Now
+	}
+	switch {
+	case t.Primary, t.Disk == PeerBehind:
+	case t.Record == Stale, t.Disk == Unusable:
+		return "the local copy of RESOURCE is out of date" + orForce
+	case t.Disk == NeverMet && (t.Record != Current || !t.Electable):
+		return "PEER may have written to RESOURCE while this node was down" + orForce
+	case t.Lease > 0 && off.After(t.LeasedAt.Add(t.Lease)):
+		return `PEER was not fenced within failover_lease, and may have written to RESOURCE alone; start PEER, or accept the loss of such writes with "hb_takeover --off PEER"`
+	}
+	return ""
+}

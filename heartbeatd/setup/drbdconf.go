@@ -1,0 +1,77 @@
+package setup
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"example.org/classicha.git/heartbeatd/config"
+)
+
+// outdaterSeconds returns how long drbd-peer-outdater waits for dopd. If the peer has failed, dopd can answer only after
+// deadtime, stonith_delay and the fence operation. An earlier timeout would leave writes suspended.
+func (a *Answers) outdaterSeconds() int {
+	const fencing, least = 15 * time.Second, 30 * time.Second
+	// hb_init reports mistakes in these files when it checks them.
+	ha, _ := config.ParseHA(config.HACfName, []byte(a.withLines(a.haCf(), false)), config.Env{})
+	ext, _ := config.ParseExt(config.ExtName, []byte(a.withLines(a.haext(), true)))
+	return int(max(ha.Deadtime+ext.StonithDelay+fencing, least) / time.Second)
+}
+
+func (a *Answers) drbdConf() string {
+	fencing := "resource-only"
+	if len(a.Devices) > 0 || a.Witness != "" || a.sets("stonith_host", "") {
+		fencing = "resource-and-stonith"
+	}
+	startup := `wfc-timeout 0;                # at boot, wait for the peer, which may have newer data
+        degr-wfc-timeout 120;         # but not for long if the peer was already missing`
+	if a.Witness != "" {
+		startup = `wfc-timeout 3;                # at boot, heartbeat asks the witness whether this copy is current
+        degr-wfc-timeout 3;`
+	}
+	tls := "#tls yes;"
+	if a.Encrypt {
+		tls = "tls yes;"
+	}
+	var on strings.Builder
+	for _, n := range a.Nodes {
+		addr := n.drbdAddress().String()
+		if n.drbdAddress().Is6() {
+			addr = "ipv6 [" + addr + "]"
+		}
+		fmt.Fprintf(&on, "    on %s { address %s:7788; }\n", n.Name, addr)
+	}
+	return fmt.Sprintf(`global { usage-count no; }
+resource r0 {
+    startup {
+        %s
+    }
+    net {
+        protocol C;                   # a write is acknowledged when both nodes have it
+        verify-alg sha256;            # lets "drbdadm verify r0" compare the disks
+        cram-hmac-alg sha1;
+        shared-secret "%s";
+        %-29s # encryption; both nodes need a drbdd that supports it
+    }
+    disk {
+        fencing %-21s # when replication breaks, dopd outdates or fences the peer
+        al-extents 65534;             # fast random writes, but a longer resync after a crash: see drbdmeta(8)
+        resync-rate 33M;
+        c-max-rate 300M;
+        rs-discard-granularity 65536; # a resync discards zeroes; remove this for a preallocated file
+    }
+    handlers { fence-peer "%s/drbd-peer-outdater -t %d"; }
+    device /dev/drbd0;
+    disk %s;
+    meta-disk internal;
+%s}
+`, startup, a.Secret, tls, fencing+";", config.BinDir, a.outdaterSeconds(), drbdWord(a.Disk), on.String())
+}
+
+// drbdWord quotes a path that the parser of drbd.conf would not take for one word.
+func drbdWord(s string) string {
+	if strings.ContainsAny(s, ":,=+@%~^[]") {
+		return `"` + s + `"`
+	}
+	return s
+}
