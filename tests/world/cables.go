@@ -7,6 +7,10 @@ import "time"
 type cables struct {
 	ethIn, ethOut [2]int // how many cuts of this way there are
 	serial, repl  [2]int // by the machine that hears nothing
+
+	management [2]int // from a machine to the BMCs and the witness
+	bmc        [2]int
+	witness    int
 }
 
 const (
@@ -46,7 +50,7 @@ func (w *World) wire() {
 	for to := range 2 {
 		noEth := k.ethIn[to] > 0 || k.ethOut[1-to] > 0
 		w.net.Path(eth, 1-to, to).Cut = noEth
-		w.net.Path(serial, 1-to, to).Cut = k.serial[to] > 0
+		w.net.Path(serial, 1-to, to).Cut = k.serial[to] > 0 || k.management != [2]int{}
 		cut := k.repl[to] > 0
 		if w.c.Shared {
 			cut = noEth

@@ -25,14 +25,14 @@ func (w *World) activate(s *service) {
 			w.fail("H1", "group %d is started on %s while it is active on %s", s.g, s.m, o.m)
 		}
 	}
-	if w.c.Stonith && o.crashed {
+	if w.c.Stonith && o.crashed && !w.except("stoppedByQuorum", w.c.Witness && w.vote.Holder == s.m.name) {
 		w.fail("H3", "group %d is taken over by %s, but %s was not reset", s.g, s.m, o.m)
 	}
 }
 
 // excused: without STONITH two machines that lost each other run the same group; then the log
 // of one says that the other is dead, although it is not.
-func (w *World) excused() bool { return !w.c.Stonith && len(w.wrong) > 0 }
+func (w *World) excused() bool { return !w.c.Stonith && !w.c.Witness && len(w.wrong) > 0 }
 
 // heardLog notes which death was declared wrongly, and when such an error ended.
 func (w *World) heardLog(m *machine, text string) {
@@ -113,7 +113,10 @@ func (w *World) forked(g int, f fork) {
 	}
 	w.stats.Forks++
 	w.note("group %d: history %d of %s comes from %d: %s (nothing missing: %v)", g, f.History, w.machines[f.Node], f.Parent, f.Why, f.Whole)
-	if !w.except("forkWithoutFencing", !w.c.strict()) && !w.except("livePeerUnreachable", w.loose) && !w.except("forkInRecovery", w.calm) {
+	if w.except("pausedPrimary", f.Whole && w.machines[1-f.Node].services[g].paused()) {
+		return
+	}
+	if !w.except("forkWithoutFencing", !w.c.strict()) && !w.except("livePeerUnreachable", w.loose) && !w.except("forkInRecovery", w.calm && !w.c.Arbitrated) {
 		w.fail("X1", "group %d: STONITH and fencing resource-and-stonith are configured, but %s begins a second history: %s", g, w.machines[f.Node], f.Why)
 	}
 }

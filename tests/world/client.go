@@ -11,6 +11,8 @@ type client struct {
 	found  *machine // where its packets for the address go: who announced it last
 	last   uint64   // number of the last attempt
 	gone   bool
+
+	committed time.Duration // when the last durable write was acknowledged
 }
 
 // clientPatience is how long it waits for an answer.
@@ -57,6 +59,9 @@ func (c *client) ask() {
 			s.app.change(record, number, sync, func() {
 				if w.reachable(s.m) {
 					w.stats.Acked++
+					if sync {
+						c.checkProgress()
+					}
 					next()
 				}
 			})

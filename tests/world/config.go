@@ -24,6 +24,10 @@ type Config struct {
 	StonithFail float64 // how often the device fails
 	StonithLate float64 // how often it answers late
 
+	Arbitrated bool // The cluster has the settings of hb_init.
+	Witness    bool
+	Progress   Progress
+
 	Keepalive, Deadtime, Initdead time.Duration
 	WFC, DegrWFC                  time.Duration // wfc-timeout, degr-wfc-timeout
 	HandlerTime                   time.Duration // drbd-peer-outdater -t
@@ -41,7 +45,9 @@ type Config struct {
 
 // strict: nothing can make two histories of the data. Both sides have to be fenced before
 // anybody goes on alone.
-func (c *Config) strict() bool { return c.Stonith && c.Fencing == replica.ResourceAndStonith }
+func (c *Config) strict() bool {
+	return (c.Stonith || c.Witness) && c.Fencing == replica.ResourceAndStonith
+}
 
 // defaults are what a file in testdata need not say.
 func defaults() Config {

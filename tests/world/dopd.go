@@ -2,6 +2,8 @@ package world
 
 import (
 	"fmt"
+	"maps"
+	"slices"
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
@@ -15,6 +17,7 @@ type dopd struct {
 	h       *heart
 	m       *outdate.Machine
 	clients map[uint64]func(value int)
+	asked   []string // the resource of each client
 	last    uint64
 	tick    *sim.Event
 }
@@ -90,11 +93,31 @@ func name(g int) string { return fmt.Sprintf("r%d", g) }
 func (d *dopd) ask(resource string, answer func(value int)) (id uint64) {
 	d.last++
 	id = d.last
-	d.clients[id] = answer
+	d.clients[id], d.asked = answer, append(d.asked, resource)
+	d.decide(id, false)
+	return id
+}
+
+// reconsider gives the requests that wait new evidence.
+func (d *dopd) reconsider() {
+	if d == nil {
+		return
+	}
+	for _, id := range slices.Sorted(maps.Keys(d.clients)) {
+		d.decide(id, true)
+	}
+}
+
+func (d *dopd) decide(id uint64, again bool) {
+	if d.h.readMirrors(); d.h.dopd != d {
+		return
+	}
+	resource := d.asked[id-1]
 	peer := d.h.m.peer().name
-	ev := outdate.Asked{Client: id, Request: outdate.Request{Peer: peer, Resource: resource}}
+	ev := outdate.Asked{Client: id, Request: outdate.Request{Peer: peer, Resource: resource}, Again: again, Local: d.h.core.MirrorEvidence(resource)}
 	for _, n := range d.h.core.View().Nodes {
 		if n.Name == peer {
+			ev.Without = n.Without
 			ev.Type, ev.Status, ev.Left, ev.Reset = n.Type, n.Status, n.Left, n.Reset || d.h.m.w.c.Mutation == StonithLies
 		}
 	}
@@ -104,7 +127,6 @@ func (d *dopd) ask(resource string, answer func(value int)) (id uint64) {
 		}
 	}
 	d.event(ev)
-	return id
 }
 
 // outdater is a drbd-peer-outdater that runs: see heartbeatd/tools/peeroutdater.go.
@@ -131,7 +153,7 @@ const (
 func (m *machine) fencePeer(g int, done func(code int)) {
 	w := m.w
 	w.stats.Handlers++
-	o := &outdater{m: m, g: g, deadline: w.Now() + w.c.HandlerTime, giveUp: w.Now() + dopdPatience, last: outdate.Ignorance(w.c.Stonith)}
+	o := &outdater{m: m, g: g, deadline: w.Now() + w.c.HandlerTime, giveUp: w.Now() + dopdPatience, last: outdate.Ignorance(w.c.Stonith || w.c.Witness)}
 	o.done = func(value int) {
 		if o.over {
 			return

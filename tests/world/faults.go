@@ -2,6 +2,7 @@ package world
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -35,15 +36,8 @@ var faults = map[string]func(w *World, m *machine, f Fault){
 			w.After(f.For, m.on)
 		}
 	},
-	"power on": func(w *World, m *machine, f Fault) { m.on() },
-	"break": func(w *World, m *machine, f Fault) { // nobody gets it going before its time
-		m.off()
-		m.broken = true
-		w.After(f.For, func() {
-			m.broken = false
-			m.on()
-		})
-	},
+	"power on":        func(w *World, m *machine, f Fault) { m.on() },
+	"break":           breakMachine,
 	"pause":           func(w *World, m *machine, f Fault) { m.pause(f.For) },
 	"kill drbdd":      func(w *World, m *machine, f Fault) { m.killDrbdd(f.For) },
 	"kill heartbeatd": func(w *World, m *machine, f Fault) { m.killHeart(f.For) },
@@ -69,6 +63,29 @@ var faults = map[string]func(w *World, m *machine, f Fault){
 	"cut everything": func(w *World, m *machine, f Fault) {
 		w.cut(f.For, f.String(), append(append(w.both(&w.cables.serial), w.both(&w.cables.repl)...), &w.cables.ethIn[m.i], &w.cables.ethOut[m.i])...)
 	},
+	"cut management": func(w *World, m *machine, f Fault) { w.cut(f.For, f.String(), &w.cables.management[m.i]) },
+	"cut bmc":        func(w *World, m *machine, f Fault) { w.cut(f.For, f.String(), &w.cables.bmc[m.i]) },
+	"cut witness":    func(w *World, _ *machine, f Fault) { w.cut(f.For, f.String(), &w.cables.witness) },
+	"cut data":       func(w *World, m *machine, f Fault) { w.cut(f.For, f.String(), w.dataCables(m)...) },
+	"isolate": func(w *World, m *machine, f Fault) {
+		w.cut(f.For, f.String(), append(w.dataCables(m), &w.cables.management[m.i])...)
+	},
+	"cut switch": func(w *World, m *machine, f Fault) {
+		w.cut(f.For, f.String(), slices.Concat(w.dataCables(m), w.dataCables(m.peer()), w.both(&w.cables.management))...)
+	},
+	"unplug": func(w *World, m *machine, f Fault) {
+		w.cut(f.For, f.String(), &w.cables.bmc[m.i])
+		breakMachine(w, m, f)
+	},
+	"hang drbdd": func(w *World, m *machine, f Fault) {
+		for _, p := range w.pairs {
+			p.Pause(m.i, f.For)
+		}
+	},
+	"fail state disk": func(w *World, m *machine, f Fault) {
+		m.heart.sickDisk++
+		w.After(f.For, func() { m.heart.sickDisk-- })
+	},
 	"reset replication": func(w *World, m *machine, f Fault) {
 		for _, p := range w.pairs {
 			p.Reset()
@@ -77,6 +94,20 @@ var faults = map[string]func(w *World, m *machine, f Fault){
 }
 
 func (w *World) both(way *[2]int) []*int { return []*int{&way[0], &way[1]} }
+
+func (w *World) dataCables(m *machine) []*int {
+	return append(w.both(&w.cables.repl), &w.cables.ethIn[m.i], &w.cables.ethOut[m.i])
+}
+
+// breakMachine powers a machine off, and nothing can power it on before the fault ends.
+func breakMachine(w *World, m *machine, f Fault) {
+	m.off()
+	m.broken = true
+	w.After(f.For, func() {
+		m.broken = false
+		m.on()
+	})
+}
 
 // do lets a fault happen.
 func (w *World) do(f Fault) {

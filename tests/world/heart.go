@@ -25,6 +25,9 @@ type heart struct {
 	dopd   *dopd             // nil: communication is not up
 	again  bool              // it executes itself again
 
+	arbitration
+	agents int // It counts the aborts of fence agents.
+
 	spinAt time.Duration
 	spins  int
 	second time.Duration // in which messages were counted
@@ -53,6 +56,9 @@ func (w *World) cluster() {
 	for g := range w.c.Groups {
 		words := []string{fmt.Sprintf("drbddisk::r%d", g), fmt.Sprintf("Filesystem::/dev/drbd%d::/data%d::ext4", g, g), fmt.Sprintf("10.0.0.%d", 10+g), fmt.Sprintf("app%d", g)}
 		w.base.Groups = append(w.base.Groups, cluster.Group{Home: w.base.Nodes[g%2], Key: words[0], Resources: words})
+	}
+	if w.c.Arbitrated {
+		w.arbitrate()
 	}
 	w.net = sim.NewNet(w.World, func(to int, medium string, frame []byte) {
 		w.machines[to].heart.event(cluster.Packet{Link: medium, Frame: frame})
@@ -103,9 +109,11 @@ func (h *heart) begin(saved cluster.Saved) {
 			}
 		}
 	}
+	h.recall(&c, &saved)
 	h.core = cluster.New(c, w.Uint64(), saved)
 	w.note("%s: heartbeat starts, generation %d %+v", h.m, h.gen, saved)
 	h.event(tick)
+	h.watchHost(h.run)
 }
 
 // leftBehind are the groups that may run and of which a resource says so.
@@ -121,7 +129,7 @@ func (h *heart) leftBehind() (keys []string) {
 // off: the machine is gone, or the daemon was killed.
 func (h *heart) off() {
 	h.kill()
-	h.mayRun = nil
+	h.mayRun, h.unwritten, h.confirmed = nil, nil, time.Time{}
 }
 
 func (h *heart) kill() {
@@ -200,7 +208,11 @@ func (h *heart) carryOut(a cluster.Action) {
 	case cluster.RunRC:
 		h.copiedScript(a)
 	case cluster.Fence:
-		w.fence(h.m, a)
+		if w.c.Arbitrated {
+			h.fenceInSteps(a)
+		} else {
+			w.fence(h.m, a)
+		}
 	case cluster.WasReset:
 		h.dopd.event(outdate.Reset{Node: a.Node})
 		for _, p := range w.pairs {
@@ -226,6 +238,8 @@ func (h *heart) carryOut(a cluster.Action) {
 				h.begin(a.Saved)
 			}
 		})
+	default:
+		h.arbitrationAction(a)
 	}
 }
 

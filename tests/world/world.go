@@ -9,6 +9,7 @@ import (
 	"example.org/classicha.git/drbdd/replica/simworld"
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/message"
+	"example.org/classicha.git/heartbeatd/quorum"
 	"example.org/classicha.git/internal/sim"
 )
 
@@ -28,6 +29,7 @@ type World struct {
 	base     cluster.Config
 	keys     *message.Keys
 	cables   cables
+	vote     quorum.Baton // of the witness
 	machines [2]*machine
 	pairs    []*simworld.Pair // by group
 	clients  []*client        // by group
@@ -94,11 +96,13 @@ func newWorld(c Config, out io.Writer) *World {
 		w.pairs = append(w.pairs, simworld.NewPair(w.World, simworld.Setup{
 			Factory: func(cfg replica.Config, seed uint64) simworld.Core { return replica.New(cfg, seed) },
 			Seed:    c.Seed, Out: out, Protocol: c.Protocol, Fencing: c.Fencing, Rate: c.Rate, Records: records,
-			FencePeer: func(i int, done func(code int)) { w.machines[i].fencePeer(g, done) },
-			Emergency: func(i int, reason string) { w.machines[i].reboot(reason) },
-			Forked:    func(f simworld.Fork) { w.forked(g, f) },
-			Lost:      func(i, record int) { w.clients[g].ledger.lost(i, record, w.Now()) },
-			Paired:    func() { w.clients[g].ledger.paired() },
+			ClusterBars: c.Arbitrated,
+			Paused:      func(i int) bool { return w.machines[i].services[g].paused() },
+			FencePeer:   func(i int, done func(code int)) { w.machines[i].fencePeer(g, done) },
+			Emergency:   func(i int, reason string) { w.machines[i].reboot(reason) },
+			Forked:      func(f simworld.Fork) { w.forked(g, f) },
+			Lost:        func(i, record int) { w.clients[g].ledger.lost(i, record, w.Now()) },
+			Paired:      func() { w.clients[g].ledger.paired() },
 		}))
 	}
 	for i := range w.machines {
@@ -119,6 +123,9 @@ func (w *World) live() {
 		w.After(f.At-w.Now(), func() { w.do(f) })
 	}
 	w.run(max(w.c.Chaos, w.Now()))
+	for _, c := range w.clients {
+		c.checkProgress()
+	}
 	w.heal()
 }
 

@@ -9,6 +9,8 @@ const (
 	splitBrainAllowed     exception = "splitBrainAllowed"
 	managerPromotesBoth   exception = "managerPromotesBoth"
 	clusterWithoutFencing exception = "clusterWithoutFencing"
+	barredByCluster       exception = "barredByCluster"
+	pausedPeer            exception = "pausedPeer"
 	forcedWithoutFencing  exception = "forcedWithoutFencing"
 	resumedWithoutFencing exception = "resumedWithoutFencing"
 	outdateForgotten      exception = "outdateForgotten"

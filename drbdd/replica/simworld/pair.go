@@ -28,6 +28,11 @@ type Setup struct {
 	Rate     uint32 // of a resync, KiB/s; 0: drawn
 	Records  int    // blocks that Write and Read may name: 0 to Records-1
 
+	// ClusterBars says that the cluster can prevent the promotion of a disk that is still UpToDate. It needs Paused.
+	ClusterBars bool
+	// Paused reports whether the cluster has frozen the applications of a node.
+	Paused func(node int) bool
+
 	// FencePeer is the fence-peer handler; done takes its exit code.
 	FencePeer func(node int, done func(code int))
 	// Emergency is a machine that its daemon wants to be restarted.

@@ -1,0 +1,145 @@
+package world_test
+
+import (
+	"fmt"
+	"io"
+	"os"
+	"slices"
+	"testing"
+	"time"
+
+	"example.org/classicha.git/internal/sim/seeds"
+	"example.org/classicha.git/tests/world"
+)
+
+const (
+	active, standby = "serv-a", "serv-b"
+	faultAt         = 25 * time.Second
+	lasting         = 55 * time.Second
+)
+
+// survive runs faults on a setup, with and without heartbeats on the management network. WORLD_TRACE=1 prints the runs.
+func survive(t *testing.T, setup string, p world.Progress, faults ...world.Fault) (total world.Stats) {
+	t.Helper()
+	var out io.Writer
+	if os.Getenv("WORLD_TRACE") == "1" {
+		out = os.Stdout
+	}
+	first, count, _ := seeds.Chosen("WORLD", seeds.Quick)
+	for seed := first; seed < first+max(count/250, 2); seed++ {
+		c := world.Arbitrated(setup, seed)
+		c.Serial, c.Faults, c.Progress, c.Chaos = seed%2 == 0, faults, p, p.From+max(p.Outage, 30*time.Second)+5*time.Second
+		stats, err := world.Run(c, out)
+		if err != nil {
+			t.Fatalf("seed %d: %v", seed, err)
+		}
+		total.Add(stats)
+	}
+	return total
+}
+
+// TestSingleFaults checks rule X2 for each fault that lasts.
+func TestSingleFaults(t *testing.T) {
+	ofBoth := []string{"break", "unplug", "pause", "cut data", "isolate"}
+	faults := map[string][]string{
+		active:  ofBoth,
+		standby: slices.Concat(ofBoth, []string{"hang drbdd", "kill drbdd", "kill heartbeatd", "cut replication", "cut management", "cut witness"}),
+	}
+	for _, setup := range world.Setups {
+		for _, node := range []string{active, standby} {
+			for _, fault := range faults[node] {
+				limit, needsLease := 15*time.Second, setup == "F" && fault == "unplug"
+				switch {
+				case needsLease && node == active:
+					continue // The standby cannot tell this from its own isolation.
+				case needsLease:
+					limit = 30 * time.Second
+				case node == active:
+					limit = 45 * time.Second
+				}
+				t.Run(setup+"/"+node+"/"+fault, func(t *testing.T) {
+					t.Parallel()
+					survive(t, setup, world.Progress{From: faultAt, Outage: limit}, world.Fault{At: faultAt, Do: fault, On: node, For: lasting})
+				})
+			}
+		}
+	}
+}
+
+// A standby whose only disk hangs can write neither DRBD's metadata nor hb_copies.
+func TestStandbyWithoutAnyDisk(t *testing.T) {
+	for _, setup := range world.Setups {
+		survive(t, setup, world.Progress{From: faultAt, Outage: 15 * time.Second},
+			world.Fault{At: faultAt, Do: "hang drbdd", On: standby, For: lasting}, world.Fault{At: faultAt, Do: "fail state disk", On: standby, For: lasting})
+	}
+}
+
+func TestNetworkOutageResetsNoNode(t *testing.T) {
+	step := time.Second
+	if _, count, _ := seeds.Chosen("WORLD", seeds.Quick); count <= seeds.Quick {
+		step = 8 * time.Second
+	}
+	for _, setup := range world.Setups {
+		for length := 2 * time.Second; length <= 42*time.Second; length += step {
+			t.Run(fmt.Sprint(setup, "/", length), func(t *testing.T) {
+				t.Parallel()
+				stats := survive(t, setup, world.Progress{From: faultAt + length, Outage: 15 * time.Second}, world.Fault{At: faultAt, Do: "cut switch", For: length})
+				if stats.PowerCuts > 0 {
+					t.Errorf("%d nodes were fenced, and %d have reset themselves", stats.Resets, stats.Reboots)
+				}
+			})
+		}
+	}
+}
+
+func TestOneNodeReturnsFromASitePowerCut(t *testing.T) {
+	const dark, firmware = 10 * time.Second, 11 * time.Second
+	for _, setup := range []string{"W", "FW"} {
+		for _, nodes := range [][2]string{{active, standby}, {standby, active}} {
+			survive(t, setup, world.Progress{From: faultAt + dark + firmware, Outage: 45 * time.Second},
+				world.Fault{At: faultAt, Do: "unplug", On: nodes[0], For: dark}, world.Fault{At: faultAt, Do: "unplug", On: nodes[1], For: 2 * lasting})
+		}
+	}
+}
+
+// In each case the active node writes alone, and dies later. The standby must then stay a standby.
+func TestStaleCopyIsNotPromoted(t *testing.T) {
+	const s, death = time.Second, 90 * time.Second
+	for name, faults := range map[string][]world.Fault{
+		"hung drbdd":              {{At: faultAt, Do: "hang drbdd", On: standby, For: 66 * s}},
+		"hung drbdd and a reboot": {{At: faultAt, Do: "hang drbdd", On: standby, For: 66 * s}, {At: death, Do: "power off", On: standby, For: s}},
+		"no disk and a reboot": {{At: faultAt, Do: "hang drbdd", On: standby, For: 66 * s}, {At: faultAt, Do: "fail state disk", On: standby, For: 66 * s},
+			{At: death, Do: "power off", On: standby, For: s}},
+		"isolation":              {{At: faultAt, Do: "isolate", On: standby, For: 66 * s}, {At: faultAt, Do: "cut bmc", On: standby, For: 66 * s}},
+		"only heartbeats return": {{At: faultAt, Do: "isolate", On: standby, For: 45 * s}, {At: faultAt, Do: "cut bmc", On: standby, For: 66 * s}, {At: faultAt, Do: "cut replication", For: 80 * s}},
+	} {
+		for _, setup := range world.Setups {
+			t.Run(setup+"/"+name, func(t *testing.T) {
+				t.Parallel()
+				end := []world.Fault{{At: death, Do: "break", On: active, For: 80 * s}, {At: death + 70*s, Do: "group 0 runs nowhere"}}
+				survive(t, setup, world.Progress{From: death + 40*s}, slices.Concat(faults, end)...)
+			})
+		}
+	}
+}
+
+// TestArbitratedWorld checks safety under several faults at once. Its runs are long, so it has a third of the seeds.
+func TestArbitratedWorld(t *testing.T) {
+	first, count, show := seeds.Chosen("WORLD", seeds.Quick)
+	var out io.Writer
+	if show {
+		out = os.Stdout
+	}
+	results := make([]world.Stats, max(count/3, 1))
+	for _, f := range seeds.Run(first, uint64(len(results)), 25, func(seed uint64) (err error) {
+		results[seed-first], err = world.Run(world.DrawArbitrated(seed), out)
+		return err
+	}) {
+		t.Errorf("seed %d: %v\nrepeat: WORLD_SEED=%d go test -v -run TestArbitratedWorld ./tests/world", f.Seed, f.Err, f.Seed)
+	}
+	var total world.Stats
+	for _, stats := range results {
+		total.Add(stats)
+	}
+	reportExceptions(t, total)
+}
