@@ -73,6 +73,7 @@ type baton struct {
 	apart       time.Time // since when the nodes hear each other and are not ready to ask for the vote
 
 	elected    bool      // This node is alone because it won the vote, and not because of a goodbye, a fence or the operator.
+	changedAt  time.Time // mind.Word last changed at this time.
 	unanswered int       // This many requests have been sent since the last answer.
 	backAt     time.Time // The witness answered again at this time, after silentAfter requests.
 

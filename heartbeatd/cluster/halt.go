@@ -71,6 +71,8 @@ func (s *shutdown) evidence() arbiter.Stop {
 	}
 	if p := n.partner(); p != nil {
 		e.PeerDead, e.Agreed = !p.vote.deadAt.IsZero(), n.baton.inStep(p)
+		e.Confirmed = p.vote.confirmed.After(n.baton.changedAt)
+		e.PeerAlone = p.vote.known && p.vote.mind.Word == quorum.Alone
 	}
 	return e
 }

@@ -161,6 +161,13 @@ func (m *machine) carryOut(action cluster.Action) {
 		if m.fenceDevice != "" && m.fenceDevice != "hangs" {
 			m.endFence(a, m.fenceDevice)
 		}
+	case cluster.ProbeFence:
+		m.fences = append(m.fences, cluster.Fence(a))
+	case cluster.StoreCopies:
+		m.files.Copies = a.Records
+		m.reply(cluster.CopiesStored{OK: true})
+	case cluster.ResumeGroups:
+		m.reply(cluster.GroupsResumed{})
 	case cluster.Ask:
 		m.check(a)
 	case cluster.Probe:

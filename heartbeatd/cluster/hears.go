@@ -92,7 +92,7 @@ func (b *baton) tellVote(t string, m *message.Message) {
 	}
 	var hears []string
 	for _, p := range n.others {
-		if b.listensTo(p) {
+		if b.listensTo(p) && !n.staysLost(p) {
 			hears = append(hears, p.name+">"+hex(p.vote.run)+"."+hex(p.vote.seq))
 		}
 	}

@@ -77,6 +77,15 @@ func (n *Node) groupsResumed() {
 	}
 }
 
+// staysLost reports whether this node must not tell p that it hears it, because this node may be about to reset itself.
+// Otherwise p would take it for a second owner, and might stop the groups that it has taken over.
+func (n *Node) staysLost(p *peer) bool {
+	if !n.cfg.PauseWithoutQuorum || !n.shutdown.mustStop() {
+		return false
+	}
+	return n.pause.stage != arbiter.NotPaused && !p.vote.known || n.shutdown.evidence().Decide().Verdict == arbiter.ResetMachine
+}
+
 // noteMirrors records since when a mirror has been connected.
 func (p *pause) noteMirrors(now time.Time, connected bool) {
 	if !connected {

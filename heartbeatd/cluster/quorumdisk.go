@@ -66,7 +66,7 @@ func (b *baton) setMind(next quorum.Mind) {
 	n := b.n
 	if b.mind.Word != next.Word {
 		n.log(Info, "quorum: %s -> %s", b.mind.Word, next.Word)
-		b.held, b.elected = false, false
+		b.held, b.elected, b.changedAt = false, false, n.now
 	}
 	b.mind = next
 	b.noteUnwritten()

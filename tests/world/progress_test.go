@@ -128,7 +128,7 @@ func TestArbitratedWorld(t *testing.T) {
 	first, count, show := seeds.Chosen("WORLD", seeds.Quick)
 	var out io.Writer
 	if show {
-		out = os.Stdout
+		out, count = os.Stdout, 1
 	}
 	results := make([]world.Stats, max(count/3, 1))
 	for _, f := range seeds.Run(first, uint64(len(results)), 25, func(seed uint64) (err error) {

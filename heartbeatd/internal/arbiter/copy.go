@@ -118,7 +118,7 @@ func (c *Copy) Delayed(since, now time.Time) {
 
 // Acknowledged reports whether the peer has barred itself in answer to the present claim.
 func (c *Copy) Acknowledged() bool {
-	return c.Lead == Ahead && c.Peer.Barred && !c.EchoOf.Before(c.AheadAt)
+	return c.Lead == Ahead && c.Peer.Barred && c.EchoOf.After(c.AheadAt)
 }
 
 // Settled reports whether the peer's record can be relied on. Until then, this node must keep the witness's vote.

@@ -25,12 +25,16 @@ type Stop struct {
 	Limit     time.Time // so that the groups have stopped at this time.
 	Keepalive time.Duration
 	PeerDead  bool
+	PeerAlone bool // The peer has said that it continues alone.
 	Agreed    bool // The two nodes are in contact, and both take part.
 	Stopping  bool // The daemon is already stopping its groups.
 
 	Pause    Pause
 	CanPause bool // no_quorum_pause is set, and a suspended mirror would block the stop.
-	Blocking bool // A mirror has been connected again for deadtime, so the peer cannot be promoted.
+	// Confirmed says that the peer has heard the present State. Otherwise a delayed message with an earlier Out could
+	// let the peer take part again after a failover, and this node would never learn that it has lost.
+	Confirmed bool
+	Blocking  bool // A mirror has been connected again for deadtime, so the peer cannot be promoted.
 }
 
 // StopVerdict is what such a node must do.
@@ -49,7 +53,7 @@ const (
 func (s Stop) Decide() Decision[StopVerdict] {
 	lost := s.Witness && s.State.Word == quorum.Out
 	switch {
-	case s.Pause == Overtaken, s.Pause != NotPaused && (lost || s.Stopping):
+	case s.Pause == Overtaken, s.Pause != NotPaused && (lost || s.PeerAlone || s.Stopping):
 		return because(ResetMachine, "this node has no quorum, and cannot stop its paused groups while their mirror is suspended")
 	case s.Pause == Paused:
 		return s.whilePaused()
@@ -57,7 +61,7 @@ func (s Stop) Decide() Decision[StopVerdict] {
 	case s.Now.Add(s.Keepalive).After(s.Limit): // The next decision would come too late.
 		return because(ResetMachine, "this node is cut off from the cluster and could not stop all resources in time")
 	case s.Stopping, s.Pause == Pausing:
-	case s.Now.After(s.Begin) && s.CanPause && s.Witness && !lost:
+	case s.Now.After(s.Begin) && s.CanPause && s.Confirmed && !lost:
 		return because(PauseGroups, "this node is cut off from the cluster: its groups are paused until it reaches PEER or the witness (no_quorum_pause)")
 	case s.Now.After(s.Begin), lost && s.PeerDead:
 		return because(StopGroups, "this node is cut off from the cluster: stopping all resources (no_quorum stop)")

@@ -17,6 +17,10 @@ const (
 	maxMissing  = 500 // So are all gaps of a peer if they add up to more than this.
 	maxRequests = 240 // This is one minute with the default max_rexmit_delay.
 	ackEvery    = 10
+
+	// After a long outage hundreds of messages are missing. Requests for all of them at once would flood a slow link.
+	burstRequests = 25
+	burstTime     = 250 * time.Millisecond
 )
 
 // sequence follows the sequence numbers of one generation of a peer.
@@ -24,6 +28,9 @@ type sequence struct {
 	known   bool
 	last    uint64 // This is the highest number that has arrived.
 	missing []missing
+
+	burst    int // This many requests have been sent in the burst that ends at burstEnd.
+	burstEnd time.Time
 }
 
 // missing is a message that has not arrived.
@@ -123,11 +130,14 @@ func (e *Endpoint) requestDelay() time.Duration {
 func (e *Endpoint) RequestMissing(now time.Time, p *Peer) {
 	keep := p.rx.missing[:0]
 	for _, m := range p.rx.missing {
-		if !now.Before(m.requestAt) {
-			if m.requests >= maxRequests {
-				e.logLoss(p, m.seq)
-				continue
-			}
+		switch {
+		case now.Before(m.requestAt):
+		case m.requests >= maxRequests:
+			e.logLoss(p, m.seq)
+			continue
+		case !p.rx.mayRequest(now):
+			m.requestAt = p.rx.burstEnd
+		default:
 			m.requests++
 			m.requestAt = now.Add(e.cfg.MaxRexmitDelay)
 			decimal := strconv.FormatUint(m.seq, 10)
@@ -136,6 +146,14 @@ func (e *Endpoint) RequestMissing(now time.Time, p *Peer) {
 		keep = append(keep, m)
 	}
 	p.rx.missing = keep
+}
+
+func (s *sequence) mayRequest(now time.Time) bool {
+	if !now.Before(s.burstEnd) {
+		s.burst, s.burstEnd = 0, now.Add(burstTime)
+	}
+	s.burst++
+	return s.burst <= burstRequests
 }
 
 func (e *Endpoint) logLoss(p *Peer, seq uint64) {
