@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math/bits"
+	"os"
 	"sync"
 
 	"golang.org/x/sys/unix"
@@ -32,6 +33,7 @@ var ErrPoolClosed = errors.New("buffer pool is closed")
 type Pool struct {
 	mu      sync.Mutex
 	mem     []byte
+	file    *os.File            // holds mem if the pool is shared
 	bufs    []Buffer            // one for each page; bufs[i] is used when a block begins at page i
 	free    [maxOrder + 1]int32 // first free block of each order, -1 for none
 	next    []int32
@@ -56,16 +58,24 @@ type Buffer struct {
 	page  int32
 	order int8
 	owned bool
+
+	released func() // if set, Release calls it
 }
 
 // NewPool makes a pool of size bytes, rounded up to a multiple of MaxBuffer.
 func NewPool(size int) (*Pool, error) {
-	size = max(size+MaxBuffer-1, MaxBuffer) &^ (MaxBuffer - 1)
+	size = wholeBlocks(size)
 	mem, err := mapLarge(size)
 	if err != nil {
 		return nil, fmt.Errorf("allocate %d bytes for buffers: %w", size, err)
 	}
-	n := size / PageSize
+	return newPool(mem)
+}
+
+func wholeBlocks(size int) int { return max(size+MaxBuffer-1, MaxBuffer) &^ (MaxBuffer - 1) }
+
+func newPool(mem []byte) (*Pool, error) {
+	n := len(mem) / PageSize
 	p := &Pool{mem: mem, bufs: make([]Buffer, n), next: make([]int32, n), prev: make([]int32, n), state: make([]int8, n)}
 	for i := range p.state {
 		p.state[i] = -1
@@ -187,6 +197,9 @@ func (p *Pool) take(n int) *Buffer {
 
 // Release gives the buffer back. Nothing of it may be used afterwards.
 func (b *Buffer) Release() {
+	if b.released != nil {
+		defer b.released()
+	}
 	p := b.pool
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -262,6 +275,9 @@ func (p *Pool) unmap() {
 		panic("blockdev: munmap of a pool: " + err.Error()) // only a broken invariant can cause it
 	}
 	p.mem = nil
+	if p.file != nil {
+		_ = p.file.Close()
+	}
 }
 
 func (p *Pool) push(i int32, o int8) {

@@ -29,6 +29,7 @@ const (
 type extent struct {
 	cold  []int32   // blocks without memory, by their first page
 	ready int       // blocks that have it
+	spare int       // cold blocks that only a stretched shared pool may use
 	peak  int       // pages that were used at once since the last look
 	busy  bool      // blocks are on their way, in one of the two directions
 	again time.Time // nothing is asked for until then
@@ -43,11 +44,11 @@ func (p *Pool) block(page int32) []byte {
 // and need what is being written meanwhile: nobody waits for it here. The caller has the lock.
 func (p *Pool) grow() {
 	x := &p.extent
-	if x.busy || p.closed || len(x.cold) == 0 || time.Now().Before(x.again) {
+	if x.busy || p.closed || len(x.cold) <= x.spare || time.Now().Before(x.again) {
 		return
 	}
 	x.busy = true
-	n := min(x.ready, len(x.cold))
+	n := min(x.ready, len(x.cold)-x.spare)
 	pages := append([]int32(nil), x.cold[len(x.cold)-n:]...)
 	x.cold = x.cold[:len(x.cold)-n]
 	go func() {
@@ -56,7 +57,7 @@ func (p *Pool) grow() {
 			short := populate(p.block(pages[i])) != nil
 			if time.Since(began) > patience {
 				short = true
-				discard(p.block(pages[i]))
+				p.discard(pages[i])
 			}
 			p.mu.Lock()
 			if short {
@@ -76,9 +77,7 @@ func (p *Pool) grow() {
 		p.mu.Lock()
 		defer p.mu.Unlock()
 		x.busy = false
-		if x.timer == nil && x.ready > reserve {
-			x.timer = time.AfterFunc(shrinkAfter, p.shrink)
-		}
+		p.shrinkLater()
 		p.serve()
 		p.unmap()
 	}()
@@ -111,7 +110,7 @@ func (p *Pool) shrink() {
 		x.busy = true
 		p.mu.Unlock()
 		for _, i := range pages {
-			discard(p.block(i))
+			p.discard(i)
 		}
 		p.mu.Lock()
 		x.busy = false
@@ -119,7 +118,12 @@ func (p *Pool) shrink() {
 		p.serve() // somebody may need it again by now
 		p.unmap()
 	}
-	if x.ready > reserve && !p.closed {
+	p.shrinkLater()
+}
+
+// shrinkLater schedules shrink if the pool has more than its reserve. The caller has the lock.
+func (p *Pool) shrinkLater() {
+	if x := &p.extent; x.timer == nil && x.ready > reserve && !p.closed {
 		x.timer = time.AfterFunc(shrinkAfter, p.shrink)
 	}
 }
@@ -138,7 +142,12 @@ func populate(b []byte) error {
 }
 
 // discard takes its memory from a block, also where it is locked (mlockall).
-func discard(b []byte) {
+func (p *Pool) discard(page int32) {
+	if p.file != nil { // MADV_REMOVE refuses locked memory.
+		_ = unix.Fallocate(int(p.file.Fd()), unix.FALLOC_FL_PUNCH_HOLE|unix.FALLOC_FL_KEEP_SIZE, int64(page)*PageSize, MaxBuffer)
+		return
+	}
+	b := p.block(page)
 	if unix.Madvise(b, unix.MADV_DONTNEED) == nil || unix.Madvise(b, unix.MADV_DONTNEED_LOCKED) == nil {
 		return
 	}

@@ -2,6 +2,7 @@ package blockdev
 
 import (
 	"sync"
+	"sync/atomic"
 	"unsafe"
 )
 
@@ -29,8 +30,18 @@ func (r *Request) Strand() (giveBack func()) {
 	r.Buf = old.pool.Overdraw(len(r.Data))
 	copy(r.Buf.B, r.Data)
 	r.Data = r.Buf.B
+	release := old.Release
+	if old.pool.file != nil { // The front end has recorded old.Offset, so both it and the caller must be done.
+		var oneDone atomic.Bool
+		release = func() {
+			if oneDone.Swap(true) {
+				old.Release()
+			}
+		}
+		r.Buf.released = release
+	}
 	return func() {
-		old.Release()
+		release()
 		end()
 	}
 }
@@ -68,8 +79,11 @@ func (p *Pool) Overdraw(n int) *Buffer {
 	return p.heapBuffer(n)
 }
 
-// takeSpill returns a buffer from the heap if the pool is stretched and has room for it, else nil. The caller has the lock.
+// takeSpill returns a further buffer if the pool is stretched and has room for it, else nil. The caller has the lock.
 func (p *Pool) takeSpill(n int) *Buffer {
+	if p.spill.stretched > 0 && p.file != nil {
+		return p.takeCold(n)
+	}
 	if p.spill.stretched == 0 || p.spill.pages+1<<orderOf(n) > len(p.state) {
 		return nil
 	}

@@ -58,6 +58,9 @@ const DefaultPool = 24 << 20
 type state struct {
 	File, Node string
 	Loop       int
+	// Journal is the version of the request journal, or 0 without one. Its table and its buffers follow /dev/fuse and
+	// the loop device among the files. drbdd 0.1.0 refuses more than two files, and so fails the device's I/O.
+	Journal int `json:",omitempty"`
 }
 
 // Device is a front end: see blockdev.FrontEnd.
@@ -146,18 +149,22 @@ func Resume(b blockdev.Backend, opt Options, st []byte, files []*os.File) (*Devi
 // inherit checks what the keeper had of a device. If it fails, it has closed the files.
 func inherit(st []byte, files []*os.File) (s state, l *loop, err error) {
 	var lo unix.Stat_t
-	if err = json.Unmarshal(st, &s); err != nil || len(files) != 2 {
+	if err = json.Unmarshal(st, &s); err != nil || len(files) < 2 {
 		err = fmt.Errorf("the keeper returned an invalid state %.200q with %d file descriptors: %v", st, len(files), err)
 	} else {
 		err = unix.Fstat(int(files[1].Fd()), &lo)
 	}
 	if err != nil {
-		for _, f := range files {
-			f.Close()
-		}
+		closeFiles(files)
 		return s, nil, err
 	}
 	return s, &loop{f: files[1], number: s.Loop, dev: lo.Rdev}, nil
+}
+
+func closeFiles(files []*os.File) {
+	for _, f := range files {
+		_ = f.Close()
+	}
 }
 
 // resume returns an error and a Device when that is to be aborted.
@@ -166,6 +173,7 @@ func resume(b blockdev.Backend, opt Options, st []byte, files []*os.File) (*Devi
 	if err != nil {
 		return nil, err
 	}
+	defer closeFiles(files[2:])
 	opt.File, opt.Node = s.File, s.Node
 	fd, err := unix.FcntlInt(files[0].Fd(), unix.F_DUPFD_CLOEXEC, 3)
 	files[0].Close()
@@ -180,9 +188,9 @@ func resume(b blockdev.Backend, opt Options, st []byte, files []*os.File) (*Devi
 		files[1].Close()
 		return nil, err
 	}
-	d.lp, d.kept, d.s.resend = lp, opt.Keeper != nil, true
-	if err := d.s.repeat(); err != nil {
-		return d, err // the connection is dead: nothing can be saved
+	d.lp, d.kept = lp, opt.Keeper != nil
+	if err := d.recoverRequests(files[2:]); err != nil {
+		return d, err // The unanswered requests would wait for ever.
 	}
 	d.s.start()
 	if err := d.lp.wantDirect(); err != nil {
@@ -217,6 +225,11 @@ func (d *Device) bring() (err error) {
 	if err := d.s.handshake(); err != nil {
 		return err
 	}
+	if d.opt.Keeper != nil && d.s.probes {
+		if err := d.useJournal(d.opt.PoolSize); err != nil {
+			d.opt.Log("cannot create the request journal: %v", err)
+		}
+	}
 	d.s.attaching.Store(true)
 	d.s.start()
 	d.lp, err = attachLoop(d.st.File, d.backend.Info())
@@ -226,7 +239,7 @@ func (d *Device) bring() (err error) {
 	}
 	d.st.Loop = d.lp.number
 	// The keeper comes before the node: what applications can open is safe already.
-	if d.opt.Keeper != nil && d.s.resend {
+	if d.opt.Keeper != nil && d.s.recoverable() {
 		if err := d.put(); err != nil {
 			return err
 		}
@@ -239,7 +252,11 @@ func (d *Device) put() error {
 	if err != nil {
 		return err
 	}
-	if err := d.opt.Keeper.Put(d.opt.Name, text, d.s.f, d.lp.f); err != nil {
+	files := []*os.File{d.s.f, d.lp.f}
+	if d.s.journal != nil {
+		files = append(files, d.s.journal.file, d.pool.File())
+	}
+	if err := d.opt.Keeper.Put(d.opt.Name, text, files...); err != nil {
 		return fmt.Errorf("%s: cannot pass the file descriptors to the keeper: %w", d.opt.Name, err)
 	}
 	d.kept = true
@@ -250,7 +267,7 @@ func (d *Device) put() error {
 func (d *Device) Keep(k Keeper) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if d.gone || d.lp == nil || !d.s.resend {
+	if d.gone || d.lp == nil || !d.s.recoverable() {
 		return fmt.Errorf("%s: this device cannot survive a restart of drbdd", d.opt.Name)
 	}
 	d.opt.Keeper = k

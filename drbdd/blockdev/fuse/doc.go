@@ -13,7 +13,8 @@
 // two descriptors. When the server is killed, I/O waits; a successor gets the descriptors,
 // asks the kernel for the unanswered requests once more and goes on. Requests may so be carried
 // out twice; that is harmless, for a write that was not answered has no content that anybody may rely on.
-// Without a keeper, or before Linux 6.9, the end of the process ends every I/O with EIO.
+// Before Linux 6.9 the kernel cannot resend requests, so the keeper also holds a journal of them in shared memory.
+// Without a keeper, the end of the process ends every I/O with EIO.
 //
 // Who owns what: the Device owns mount, loop device and node; the session owns the
 // descriptor of /dev/fuse and the requests. One goroutine reads requests; answers are

@@ -20,6 +20,7 @@ func Forget(opt Options, st []byte, files []*os.File) error {
 	if err != nil {
 		return errors.Join(err, opt.Keeper.Drop(opt.Name))
 	}
+	closeFiles(files[2:])
 	dirty, _ := l.dirty()
 	if err = l.detach(); err != nil {
 		_, _ = files[0].Close(), l.f.Close()

@@ -26,6 +26,8 @@ const (
 
 	notifyInvalInode = 2
 	notifyResend     = 7
+
+	interruptBit = 1 // turns the ID of a request into the ID of its INTERRUPT
 )
 
 // Flags of INIT. The kernel's answer tells which it has.
@@ -88,6 +90,19 @@ func parseHeader(b []byte, n int) (inHeader, error) {
 // ioArgs are offset and size of READ and WRITE; the layouts agree that far.
 func ioArgs(arg []byte) (off int64, size int) {
 	return int64(ne.Uint64(arg[8:])), int(ne.Uint32(arg[16:]))
+}
+
+// checkLength checks that a READ or WRITE is as long as its arguments require.
+func checkLength(h inHeader, arg []byte) error {
+	n := int(h.length)
+	switch _, size := ioArgs(arg); {
+	case h.opcode != opRead && h.opcode != opWrite:
+	case n < requestSize:
+		return fmt.Errorf("READ or WRITE request of %d bytes is too short", n)
+	case h.opcode == opWrite && (n != requestSize+size || size > maxIO):
+		return fmt.Errorf("WRITE request has %d bytes, but its header says %d", n-requestSize, size)
+	}
+	return nil
 }
 
 type fallocArgs struct {

@@ -2,7 +2,6 @@ package fuse
 
 import (
 	"context"
-	"fmt"
 	"sync/atomic"
 	"syscall"
 	"time"
@@ -21,25 +20,32 @@ const readGroup = 64
 type reading struct {
 	attaching atomic.Bool // the loop device is being attached, which flushes the file
 
-	watch  *uring.Watch // of the ring
-	ended  bool         // the connection ended, or the session is halted
-	head   []byte
+	watch  *uring.Watch     // of the ring
+	ended  bool             // the connection ended, or the session is halted
+	slot   *slot            // for the header of the next request
 	big    *blockdev.Buffer // for the payload of the next request
-	short  bool             // the ring's thread waits for a buffer
+	short  bool             // the ring's thread waits for a buffer or a slot
 	single bool             // the last time there was one request only
 	second bool             // one was taken; is there another?
 	iov    [2]unix.Iovec
 	halted atomic.Bool
+
+	oldWrites, oldOthers []inherited // not started yet
 }
 
 func (s *session) start() {
 	s.ctx, s.cancel = context.WithCancel(context.Background())
-	s.head = make([]byte, requestSize)
+	if s.journal == nil {
+		s.slot = new(slot)
+	}
 	if s.ring == nil {
 		s.reader.Go(func() { s.over(s.readAll()) })
 		return
 	}
-	s.ring.Post(func() { s.watch = s.ring.Watch(s.fd, s.drain) })
+	s.ring.Post(func() {
+		s.replayWrites()
+		s.watch = s.ring.Watch(s.fd, s.drain)
+	})
 }
 
 // over notes the end of the connection.
@@ -101,6 +107,7 @@ func (s *session) receive(head, rest []byte) (int, error) {
 
 // readAll takes requests until the session is halted or the connection ends.
 func (s *session) readAll() (err error) {
+	s.replayWrites()
 	if s.big, err = s.pool.Get(s.ctx, maxIO); err != nil {
 		return err
 	}
@@ -187,28 +194,49 @@ func (s *session) wait(n int, then func(b *blockdev.Buffer)) error {
 
 // next takes one request; EAGAIN when there is none.
 func (s *session) next() error {
-	n, err := s.receive(s.head, s.big.B)
+	if len(s.oldOthers) > 0 {
+		in := s.oldOthers[0]
+		s.oldOthers = s.oldOthers[1:]
+		return s.dispatch(in.inHeader, in.at)
+	}
+	if s.slot == nil {
+		if s.nextSlot(); s.slot == nil {
+			return nil // The caller sees that the session is halted or has to wait.
+		}
+	}
+	at := s.slot
+	at.payload.Store(s.big.Offset())
+	n, err := s.receive(at.head[:], s.big.B)
 	if err != nil {
 		return err
 	}
-	h, err := parseHeader(s.head, n)
+	h, err := parseHeader(at.head[:], n)
 	if err != nil {
 		return err
 	}
-	arg := s.head[inHeaderSize:]
+	if err := checkLength(h, at.head[inHeaderSize:]); err != nil {
+		return err
+	}
+	if h.opcode == opForget || h.opcode == opBatchForget {
+		return nil // These have no answer.
+	}
+	if s.journal != nil {
+		s.journal.hold(h.unique, at)
+		s.slot = nil
+	}
+	return s.dispatch(h, at)
+}
+
+// dispatch starts a request. The payload of a write is in big.
+func (s *session) dispatch(h inHeader, at *slot) error {
+	arg := at.head[inHeaderSize:]
 	switch h.opcode {
 	case opRead:
-		if n < requestSize {
-			return fmt.Errorf("READ request of %d bytes is too short", n)
-		}
 		off, size := ioArgs(arg)
 		return s.read(h.unique, off, size)
 	case opWrite:
 		off, size := ioArgs(arg)
-		if n != requestSize+size || size > maxIO {
-			return fmt.Errorf("WRITE request has %d bytes, but its header says %d", n-requestSize, size)
-		}
-		return s.write(h.unique, off, size)
+		return s.write(at, h.unique, off, size)
 	case opFsync:
 		if s.attaching.Load() { // nothing was written yet, and the backend may be suspended
 			s.reply(h.unique, 0, nil)
@@ -244,10 +272,11 @@ func (s *session) read(unique uint64, off int64, size int) error {
 
 // write passes the payload in big on, by copy when it is small; otherwise another buffer takes its
 // place.
-func (s *session) write(unique uint64, off int64, size int) error {
+func (s *session) write(at *slot, unique uint64, off int64, size int) error {
 	if size < copyBelow {
 		if b := s.pool.TryGet(size); b != nil {
 			copy(b.B, s.big.B)
+			at.payload.Store(b.Offset())
 			s.submit(unique, blockdev.Write, 0, off, int64(size), b)
 			return nil
 		}

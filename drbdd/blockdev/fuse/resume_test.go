@@ -154,7 +154,7 @@ func startDaemon(t *testing.T, name, image, socket string) *daemon {
 	}
 	if !kept {
 		d.end("close")
-		t.Skip("this kernel cannot repeat unanswered requests (before Linux 6.9)")
+		t.Fatal("the device would not survive its server")
 	}
 	return d
 }
@@ -269,7 +269,9 @@ func waitKeeper(t *testing.T, pid int) {
 
 // TestFileSystemOutlivesServers: a mounted ext4 is written while servers are killed and
 // hand over in order; it stays writable, keeps everything, and fsck is content.
-func TestFileSystemOutlivesServers(t *testing.T) {
+func TestFileSystemOutlivesServers(t *testing.T) { testFileSystemOutlivesServers(t, "fs") }
+
+func testFileSystemOutlivesServers(t *testing.T, name string) {
 	withRing(t)
 	needDevices(t)
 	for _, p := range []string{"mkfs.ext4", "e2fsck"} {
@@ -278,8 +280,8 @@ func TestFileSystemOutlivesServers(t *testing.T) {
 		}
 	}
 	image, socket := newImage(t, 48<<20), filepath.Join(base, "keeper2")
-	d := startDaemon(t, "fs", image, socket)
-	node, dir := filepath.Join(base, "fs.node"), filepath.Join(base, "fs.dir")
+	d := startDaemon(t, name, image, socket)
+	node, dir := filepath.Join(base, name+".node"), filepath.Join(base, name+".dir")
 	defer func() {
 		unix.Unmount(dir, unix.MNT_DETACH)
 		d.end("close")
@@ -336,7 +338,7 @@ func TestFileSystemOutlivesServers(t *testing.T) {
 		} else if s := d.end("handover"); s != "" {
 			t.Errorf("handover: %s", s)
 		}
-		d = startDaemon(t, "fs", image, socket)
+		d = startDaemon(t, name, image, socket)
 	}
 	more()
 	close(stop)

@@ -2,6 +2,7 @@ package fuse
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"sync"
@@ -35,6 +36,8 @@ type session struct {
 	gate    blockdev.Gate
 	calls   sync.Pool
 	resend  bool      // the kernel can repeat unanswered requests
+	probes  bool      // the kernel reports whether a request is unanswered: see waits
+	journal *journal  // nil unless a successor needs it
 	refused sync.Once // told that discards are
 
 	reading
@@ -119,9 +122,23 @@ func (s *session) handshake() error {
 	if flags&initAsyncDIO == 0 || flags&initMaxPages == 0 {
 		return fmt.Errorf("the kernel lacks FUSE features: it has %#x of %#x", flags, uint64(wantFlags))
 	}
-	s.resend = flags&initResend != 0
-	return s.send(putHeader(make([]byte, outHeaderSize), h.unique, 0, len(out)), out)
+	s.resend = flags&initResend != 0 && os.Getenv(forceJournalEnv) == ""
+	head := putHeader(make([]byte, outHeaderSize), h.unique, 0, len(out))
+	if s.resend {
+		return s.send(head, out)
+	}
+	// The kernel does not document what waits relies on, so it is tried on INIT.
+	before, _ := s.waits(h.unique)
+	if err := s.send(head, out); err != nil {
+		return err
+	}
+	after, err := s.waits(h.unique)
+	s.probes = before && !after && err == nil
+	return nil
 }
+
+// recoverable reports whether a successor could get the unanswered requests.
+func (s *session) recoverable() bool { return s.resend || s.journal != nil }
 
 // repeat makes the kernel send all unanswered requests again. It comes before start, for it
 // would repeat our own requests as well.
@@ -149,7 +166,13 @@ func (s *session) close() error {
 		return nil
 	}
 	s.closed = true
-	return s.f.Close()
+	if s.journal == nil {
+		return s.f.Close()
+	}
+	for _, in := range s.oldWrites { // The session never started.
+		in.data.Release()
+	}
+	return errors.Join(s.f.Close(), s.journal.close())
 }
 
 // err is why the session ended by itself: the kernel's end of the connection.
@@ -204,6 +227,9 @@ func isNotification(head []byte) bool { return ne.Uint64(head[8:]) == 0 }
 // of the connection need no further notice.
 func (s *session) answer(iov *[2]unix.Iovec, head []byte, data []byte) {
 	err := s.writev(iov, head, data)
+	if s.journal != nil {
+		s.journal.answered(ne.Uint64(head[8:]))
+	}
 	if err == nil || err == os.ErrClosed || err == unix.ENOENT || err == unix.ENODEV {
 		return
 	}
@@ -238,8 +264,6 @@ func (s *session) fallocate(unique uint64, a fallocArgs) {
 func (s *session) rest(h inHeader, arg []byte) {
 	var out []byte
 	switch h.opcode {
-	case opForget, opBatchForget:
-		return // these have no answer
 	case opGetattr:
 		out = attrOut(s.backend.Info().Size)
 	case opOpen:

@@ -47,3 +47,30 @@ func TestReleaseUpgrade(t *testing.T) {
 		r.Equal("sda1", n.DeviceSize(0))
 	}
 }
+
+// TestReleaseWithoutJournal goes back to 0.1.0 under a mounted file system, as on a kernel before Linux 6.9.
+// That release cannot read the request journal. It must say so, fail the I/O, and leave the synced data intact.
+func TestReleaseWithoutJournal(t *testing.T) {
+	root := os.Getenv("HB_EARLY_RELEASE")
+	if root == "" {
+		t.Skip("HB_EARLY_RELEASE names no earlier release")
+	}
+	need(t, "mkfs.ext4", "e2fsck")
+	r := rig.New(t, rig.Options{Conf: conf("", ""), Disks: rig.FileDisks(16 * mib), Journal: true})
+	for _, n := range []*rig.Node{r.A, r.B} {
+		n.Start()
+		n.Do("sh", "-ec", "drbdadm -- --force create-md all; drbdadm up all")
+	}
+	r.A.Expect("Connected Secondary/Secondary Inconsistent/Inconsistent", soon)
+	r.A.Do("drbdadm", "primary", "--force", "r0")
+	r.A.Expect(primary, syncLimit)
+	r.A.Do("sh", "-ec", "mkfs.ext4 -q /dev/drbd0; mkdir /run/data; mount /dev/drbd0 /run/data; echo synced >/run/data/old; sync -f /run/data")
+
+	r.A.Kill()
+	r.A.Do("sh", "-ec", "PATH=$0:$PATH; "+r.A.DaemonCommand()+" </dev/null >>/var/log/drbdd.out 2>&1 &", filepath.Join(root, "usr/sbin"))
+	r.A.Fails(1, nil, "dd", "if=/dev/zero", "of=/run/data/new", "count=1", "conv=fsync")
+	r.Wait(soon, "the release logs the state that it refuses", func() bool { return r.A.Logged("Journal") > 0 })
+	r.A.Expect(primary, syncLimit)
+	r.A.Do("sh", "-ec", "umount /run/data; mount /dev/drbd0 /run/data; grep synced /run/data/old; umount /run/data; e2fsck -fn /dev/drbd0")
+	r.Equal("sda1", r.A.DeviceSize(0))
+}

@@ -109,7 +109,11 @@ func (n *Node) Restore() {
 // Start starts drbdd and waits until it answers.
 func (n *Node) Start(words ...string) {
 	n.r.Helper()
-	if r := n.Run("sh", "-c", "( exec "+n.DaemonCommand(words...)+" </dev/null >>/var/log/drbdd.out 2>&1 ) &"); r.Code != 0 {
+	env := ""
+	if n.r.opt.Journal {
+		env = "export DRBDD_TEST_JOURNAL=1; "
+	}
+	if r := n.Run("sh", "-c", env+"( exec "+n.DaemonCommand(words...)+" </dev/null >>/var/log/drbdd.out 2>&1 ) &"); r.Code != 0 {
 		n.r.Fatalf("%s: start drbdd: %s", n.Name(), r.Out)
 	}
 	n.Answers()

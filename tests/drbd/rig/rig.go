@@ -33,6 +33,8 @@ type Options struct {
 	Conf string
 	// Settings are lines of drbdd.cf.
 	Settings []string
+	// Journal makes the daemons of Node.Start use the request journal, as they do on kernels before Linux 6.9.
+	Journal bool
 	// Etc are further files of both machines: place inside -> text. Those in
 	// /etc/init.d, bin and sbin are executable.
 	Etc map[string]string

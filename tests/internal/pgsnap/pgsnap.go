@@ -1,4 +1,5 @@
 // Package pgsnap takes snapshots on a standby while pgbench runs on the Primary, and recovers PostgreSQL from each.
+// It also runs that load through faults that PostgreSQL must not notice.
 package pgsnap
 
 import (
@@ -66,17 +67,20 @@ for i in $(seq 300); do
 done
 cat /run/pg/bench; exit 1`
 
-// check prints the number of commits in the snapshot $name. Each adds the same amount to four tables.
+// consistent checks the database. Each commit adds the same amount to four tables.
+const consistent = `pg_amcheck --heapallindexed --parent-check postgres
+sums=$(psql -XAtc 'select sum(abalance) from pgbench_accounts union select sum(bbalance) from pgbench_branches
+	union select sum(tbalance) from pgbench_tellers union select sum(delta) from pgbench_history')
+[ $(echo "$sums" | wc -l) = 1 ] || { echo "the balances differ: $sums"; exit 1; }
+`
+
+// check prints the number of commits in the snapshot $name.
 const check = `device=$(drbdadm view r0 $name)
 mount $device /mnt
 start
 trap 'owner pg_ctl -s -m immediate stop' EXIT
 grep -q 'automatic recovery in progress' $PGHOST/log
-pg_amcheck --heapallindexed --parent-check postgres
-sums=$(psql -XAtc 'select sum(abalance) from pgbench_accounts union select sum(bbalance) from pgbench_branches
-	union select sum(tbalance) from pgbench_tellers union select sum(delta) from pgbench_history')
-[ $(echo "$sums" | wc -l) = 1 ] || { echo "the balances differ: $sums"; exit 1; }
-count
+` + consistent + `count
 trap - EXIT
 stop
 out=$(e2fsck -fn $device 2>&1) || { echo "$out"; exit 1; }
