@@ -98,7 +98,7 @@ func (p *promotion) try(c state.Change) {
 			v.logf(Warn, "Forced to consider local data as UpToDate!")
 			again(state.Join(c, state.SetDisk(wire.UpToDate)))
 		case rc == wire.NoUpToDateDisk && v.st.Disk == wire.Consistent && !has(wire.DiskMask):
-			r.fence(func(ok bool) {
+			v.fenceOrMeet(func() { again(c) }, func(ok bool) {
 				if !ok {
 					p.done(rc)
 					return
@@ -106,7 +106,7 @@ func (p *promotion) try(c state.Change) {
 				again(state.Join(c, state.SetDisk(wire.UpToDate)))
 			})
 		case rc == wire.PrimaryNop && !has(wire.PdskMask):
-			r.fence(func(ok bool) {
+			v.fenceOrMeet(func() { again(c) }, func(ok bool) {
 				if !ok && p.force && v.st.Conn < wire.Connected {
 					r.logf(Warn, "Forced into split brain situation!")
 					again(state.Join(c, state.SetPDisk(wire.Outdated)))

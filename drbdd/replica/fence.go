@@ -2,6 +2,7 @@ package replica
 
 import (
 	"slices"
+	"time"
 
 	"example.org/classicha.git/drbdd/replica/state"
 	"example.org/classicha.git/drbdd/wire"
@@ -25,7 +26,8 @@ func (r *Resource) stonithWithA(f Fencing) bool {
 
 // fence has the handler fence-peer make sure that the peer does not go on by
 // itself (section 15), and tells whether it is fenced.
-func (r *Resource) fence(done func(ok bool)) {
+// Once cancelled, which may be nil, reports true, done is not called any more.
+func (r *Resource) fence(cancelled func() bool, done func(ok bool)) {
 	if done == nil {
 		done = func(bool) {}
 	}
@@ -38,7 +40,7 @@ func (r *Resource) fence(done func(ok bool)) {
 		done(true)
 		return
 	}
-	w := fenceWait{session: r.sessions, done: done}
+	w := fenceWait{session: r.sessions, cancelled: cancelled, done: done}
 	if r.fencing {
 		r.fenceWaits = append(r.fenceWaits, w)
 		return
@@ -51,8 +53,11 @@ func (r *Resource) fence(done func(ok bool)) {
 		waits := r.fenceWaits
 		r.fenceWaits = nil
 		for _, w := range waits {
+			if w.cancelled != nil && w.cancelled() {
+				continue
+			}
 			if was == fenceIgnored && w.session == r.sessions {
-				r.fence(w.done) // the handler ran already when this was wanted
+				r.fence(w.cancelled, w.done) // the handler ran already when this was wanted
 				continue
 			}
 			w.done(was == fenceOK)
@@ -64,10 +69,33 @@ func (r *Resource) fence(done func(ok bool)) {
 	r.do(RunHandler{ID: id, Name: "fence-peer", Vol: -1, Again: again})
 }
 
+// fenceOrMeet is fence for a promotion. If the volume connects before the handler ends, it calls met instead of done:
+// the peer then decides on the promotion itself, and the handler's result will be ignored.
+func (v *volume) fenceOrMeet(met func(), done func(ok bool)) {
+	r, connected := v.r, false
+	over := r.after(time.Hour, func() {}) // A waiter needs a timer. The shell ends a handler much earlier.
+	r.fence(func() bool { return connected }, func(ok bool) {
+		over.stop()
+		done(ok)
+	})
+	if over.stopped {
+		return
+	}
+	r.waiting = append(r.waiting, waiter{over: over, try: func() bool {
+		if v.st.Conn < wire.Connected {
+			return false
+		}
+		connected = true
+		met()
+		return true
+	}})
+}
+
 // fenceWait is somebody who waits for the handler.
 type fenceWait struct {
-	session uint64 // the last one before
-	done    func(ok bool)
+	session   uint64 // the last one before
+	cancelled func() bool
+	done      func(ok bool)
 }
 
 // fenceEnd is what became of a run of the handler.

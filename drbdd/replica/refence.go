@@ -24,7 +24,7 @@ func (r *Resource) refence() {
 	case !r.unfenced():
 		r.fenceDue, r.fenceFailed = false, false
 	default:
-		r.fence(nil)
+		r.fence(nil, nil)
 	}
 	r.dialAfterFence()
 }
