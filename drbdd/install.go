@@ -7,6 +7,8 @@ import (
 	"example.org/classicha.git/drbdd/daemon"
 	"example.org/classicha.git/etc"
 	"example.org/classicha.git/internal/install"
+	"example.org/classicha.git/internal/release"
+	"example.org/classicha.git/internal/running"
 )
 
 // onPath are the commands that people type. The others are for programs, or have no options.
@@ -36,6 +38,7 @@ func files(to install.Places) (l install.List) {
 
 	l.Files(to.Sysconf+"/init.d", etc.Drbd, "init.d/*")
 	l.Files(to.Sysconf+"/logrotate.d", etc.Drbd, "logrotate.d/*")
+	l.Files(to.Sysconf+"/needrestart/conf.d", etc.Drbd, "needrestart/*")
 	l.Files(to.Unit, etc.Drbd, "systemd/*")
 	l.Files(to.Udev, etc.Drbd, "udev/*")
 	l.Defaults(to.Sysconf+"/default", etc.Drbd, "default/*")
@@ -50,22 +53,35 @@ func files(to install.Places) (l install.List) {
 }
 
 var itself = install.Program{
-	Name: "drbdd", Files: files, PID: running, Next: next, Packages: []string{"drbd-utils", "drbdd"},
+	Name: "drbdd", Files: files, PID: daemonPID, Next: next, Packages: []string{"drbd-utils", "drbdd"},
 	Stop: "systemctl stop drbd drbdd (without systemd: /etc/init.d/drbd stop)",
 }
 
-// running is the process of the daemon, 0 if there is none.
-func running() int { return daemon.MachineSettings().Running() }
+// daemonPID is the process of the daemon, 0 if there is none.
+func daemonPID() int { return daemon.MachineSettings().Running() }
+
+// restartAdvice says how to replace the running daemon with this program. It is empty if no daemon runs.
+func restartAdvice() string {
+	pid := daemonPID()
+	if pid == 0 {
+		return ""
+	}
+	r := running.Restart{
+		Daemon: "drbdd", Running: running.Daemon{Name: "drbdd", PID: pid}.Version(), Installed: release.Version,
+		Kernel: running.Kernel(), Systemd: install.Systemd(),
+	}
+	return "To replace the running drbdd: " + r.Advice() + ".\n"
+}
 
 func next(old bool) string {
-	reload, start, restart := "", "/etc/init.d/drbd start", "setsid drbdd --reexec &"
+	reload, start := "", "/etc/init.d/drbd start"
 	if install.Systemd() {
-		reload, start, restart = "systemctl daemon-reload && ", "systemctl enable --now drbdd drbd", "systemctl restart drbdd"
+		reload, start = "systemctl daemon-reload && ", "systemctl enable --now drbdd drbd"
 	}
 	if old {
-		return "The previous drbdd is still running. To replace it, on Linux 6.9 or later, run:\n  " + reload + restart + "\nOn older kernels this causes I/O errors on open devices; see the upgrade steps in /usr/share/doc/drbdd/how-to/install.md.\n"
+		return install.ReloadAdvice() + restartAdvice()
 	}
-	if running() != 0 {
+	if daemonPID() != 0 {
 		return ""
 	}
 	if _, err := os.Stat("/proc/drbd"); err == nil {

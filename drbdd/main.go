@@ -60,6 +60,9 @@ func run(name string, args []string) int {
 		switch args[0] {
 		case "--install", "--uninstall":
 			return itself.Main(args, os.Stdout, os.Stderr)
+		case "--restart-advice":
+			_, _ = os.Stdout.WriteString(restartAdvice())
+			return 0
 		case "--complete":
 			return completion().Main(args[1:], os.Stdout)
 		}

@@ -9,6 +9,7 @@ import (
 	"example.org/classicha.git/heartbeatd/daemon"
 	"example.org/classicha.git/heartbeatd/daemon/state"
 	"example.org/classicha.git/internal/install"
+	"example.org/classicha.git/internal/running"
 	resourced "example.org/classicha.git/resource.d"
 )
 
@@ -47,6 +48,7 @@ func files(to install.Places) (l install.List) {
 	l.Files(ha+"/resource.d", resourced.Scripts, "*")
 	l.Files(to.Sysconf+"/init.d", etc.Heartbeat, "init.d/*")
 	l.Files(to.Sysconf+"/logrotate.d", etc.Heartbeat, "logrotate.d/*")
+	l.Files(to.Sysconf+"/needrestart/conf.d", etc.Heartbeat, "needrestart/*")
 	l.Files(to.Unit, etc.Heartbeat, "systemd/*")
 	l.Defaults(to.Sysconf+"/default", etc.Heartbeat, "default/*")
 	l.Dirs("/var/lib/heartbeat")
@@ -62,12 +64,13 @@ func files(to install.Places) (l install.List) {
 }
 
 func next(old bool) string {
-	start, restart := "/etc/init.d/heartbeat start", "/etc/init.d/heartbeat restart"
+	start := "/etc/init.d/heartbeat start"
 	if install.Systemd() {
-		start, restart = "systemctl daemon-reload && systemctl enable --now heartbeat", "systemctl daemon-reload && "+restart
+		start = "systemctl daemon-reload && systemctl enable --now heartbeat"
 	}
 	if old {
-		return "To switch to the new program, run hb_standby, wait until the peer runs all groups, and then run:\n  " + restart + "\n"
+		r := running.Restart{Daemon: "heartbeatd", Systemd: install.Systemd()}
+		return install.ReloadAdvice() + "To replace the running heartbeatd: " + r.Advice() + ".\n"
 	}
 	paths := daemon.DefaultPaths()
 	if _, s := state.CheckPID(paths.PID); s == state.Running {

@@ -2,15 +2,20 @@ package tools
 
 import (
 	"bytes"
+	"context"
 	"encoding/json"
 	"fmt"
+	"slices"
+	"strings"
 	"time"
 
 	"example.org/classicha.git/drbdd/control"
 	"example.org/classicha.git/drbdd/flusher"
+	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/internal/running"
+	"example.org/classicha.git/heartbeatd/daemon/ctl"
 	"example.org/classicha.git/internal/install"
+	"example.org/classicha.git/internal/running"
 	"example.org/classicha.git/internal/screen"
 )
 
@@ -47,20 +52,21 @@ func (r pendingRestart) text(node string) string {
 func pendingRestarts(daemons []running.Daemon) (list []pendingRestart) {
 	for _, d := range daemons {
 		if runs, installed, differ := d.Versions(); differ {
-			list = append(list, pendingRestart{d.Name, runs, installed, restartRemedy(d.Name)})
+			list = append(list, pendingRestart{Daemon: d.Name, Running: runs, Installed: installed})
 		}
 	}
 	return list
 }
 
-// restartRemedy always includes a switchover: not every kernel keeps the devices of drbdd open during a restart.
-// It does not name hb_standby, because monitoring scripts take the word "standby" in hb_mon's output for a problem.
-func restartRemedy(daemon string) string {
-	command := map[string]string{"heartbeatd": "/etc/init.d/heartbeat restart", "drbdd": "/etc/init.d/drbd restart"}
-	if install.Systemd() {
-		command = map[string]string{"heartbeatd": "systemctl restart heartbeat", "drbdd": "systemctl stop drbd drbdd && systemctl start drbd"}
+// withRemedies returns a copy of the list with the advice for a node in this state. The view is empty if it is unknown.
+func withRemedies(list []pendingRestart, v cluster.View) []pendingRestart {
+	idle := v.Holds == "none" && v.Stable && !v.Maintenance && !slices.ContainsFunc(v.Groups, func(g cluster.GroupView) bool { return g.Owner == v.Node })
+	list = slices.Clone(list)
+	for i, p := range list {
+		r := running.Restart{Daemon: p.Daemon, Running: p.Running, Installed: p.Installed, Kernel: running.Kernel(), Systemd: install.Systemd(), Idle: idle}
+		list[i].Remedy = r.Advice() + "; see Upgrade in how-to/install.md"
 	}
-	return fmt.Sprintf("switch all groups over to the peer, then run %q; see Upgrade in how-to/install.md", command[daemon])
+	return list
 }
 
 // restartCache limits how often a continuous display runs the programs for their versions.
@@ -78,10 +84,12 @@ func (c *restartCache) get(socket string) []pendingRestart {
 }
 
 // restartLines are the last lines of hb_mon's text. A width of 0 does not fold them.
-func restartLines(list []pendingRestart, node string, width int) (lines []screen.Line) {
-	for _, r := range list {
+func restartLines(list []pendingRestart, v cluster.View, width int) (lines []screen.Line) {
+	for _, r := range withRemedies(list, v) {
+		// Monitoring scripts take the word "standby" in this text for a problem, so it names the equivalent command.
+		remedy := strings.Replace(r.Remedy, running.Switchover, "run hb_takeover on the peer", 1)
 		lines = append(lines, nil)
-		for _, part := range fold("Restart pending: "+r.text(node)+"; "+r.Remedy, width) {
+		for _, part := range fold("Restart pending: "+r.text(v.Node)+"; "+remedy, width) {
 			lines = append(lines, screen.Text(part, screen.Cyan))
 		}
 	}
@@ -100,8 +108,13 @@ func withRestarts(line []byte, list []pendingRestart) []byte {
 }
 
 // daemonFindings is hb_check's advice about the daemons of a node.
-func daemonFindings(node string, daemons []running.Daemon) (found config.Findings) {
-	for _, r := range pendingRestarts(daemons) {
+func daemonFindings(node, socket string, daemons []running.Daemon) (found config.Findings) {
+	var v cluster.View
+	pending := pendingRestarts(daemons)
+	if len(pending) > 0 {
+		v, _ = ctl.View(context.Background(), socket)
+	}
+	for _, r := range withRemedies(pending, v) {
 		found = append(found, pairFinding(config.Info, daemonsTopic, r.text(node), r.Remedy)...)
 	}
 	for _, d := range daemons {

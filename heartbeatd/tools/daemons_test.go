@@ -14,10 +14,11 @@ import (
 	"testing"
 
 	"example.org/classicha.git/drbdd/flusher"
+	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/daemon/ctl"
-	"example.org/classicha.git/heartbeatd/internal/running"
 	"example.org/classicha.git/heartbeatd/remote"
+	"example.org/classicha.git/internal/running"
 	"example.org/classicha.git/internal/screen"
 	"example.org/classicha.git/internal/testkit"
 )
@@ -92,9 +93,18 @@ func TestStatusNamesPendingRestart(t *testing.T) {
 		if status.Node != "serv-a" || (status.Restarts != nil) != pending || pending && status.Restarts[0]["installed"] != c.installed {
 			t.Errorf("%s: hb_mon -j prints %+v", c.script, status)
 		}
-		found := daemonFindings("serv-a", localDaemons(socket))
+		found := daemonFindings("serv-a", socket, localDaemons(socket))
 		if found.ExitCode() != 0 || (found != nil) != pending || pending && !strings.HasPrefix(found[0].Text, want) {
 			t.Errorf("%s: hb_check finds %+v", c.script, found)
+		}
+	}
+}
+
+func TestOnlyANodeWithGroupsIsToldToSwitchOver(t *testing.T) {
+	for holds, want := range map[string]bool{"none": false, "all": true, "": true} {
+		got := withRemedies([]pendingRestart{{Daemon: "heartbeatd"}}, cluster.View{Holds: holds, Stable: true})[0].Remedy
+		if strings.Contains(got, "hb_standby") != want {
+			t.Errorf("a node that holds %q is told: %s", holds, got)
 		}
 	}
 }
@@ -103,7 +113,7 @@ func TestUnprotectedDrbddIsAdviceOnBothNodes(t *testing.T) {
 	if threads, _ := flusher.Exposed(os.Getpid()); len(threads) == 0 {
 		t.Skip("the test has inherited PR_SET_IO_FLUSHER")
 	}
-	found := daemonFindings("serv-b", []running.Daemon{{Name: "drbdd", PID: os.Getpid()}})
+	found := daemonFindings("serv-b", "", []running.Daemon{{Name: "drbdd", PID: os.Getpid()}})
 	found = append(found, pairFinding(config.Info, "ha.cf", "other advice is not repeated on the peer", "")...)
 	report := screen.Encode(checkReport("/etc/ha.d", "serv-b", found, 0), 0, false)
 	got := ownFindings(&remote.Facts{Check: report}, "serv-b", nil)

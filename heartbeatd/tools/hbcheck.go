@@ -84,7 +84,7 @@ func HbCheck(args []string, at CheckPlaces, stdin io.Reader, stdout, stderr io.W
 	more := []Finder{Fencing(state, socket, ask)}
 	if state != "" {
 		more = append(more, writableDirs(at.State, at.Run), func(c *config.Config, _ config.Findings) config.Findings {
-			return daemonFindings(c.HA.Node, localDaemons(socket))
+			return daemonFindings(c.HA.Node, socket, localDaemons(socket))
 		})
 	}
 	if len(peers) > 0 {

@@ -183,7 +183,7 @@ func hbmonOnce(o hbmonOptions, colour bool, out *os.File, stdout, stderr io.Writ
 	} else {
 		text = hbmonview.Classic(v, hbmonview.ClassicOptions{Colour: colour, Zone: time.Local, Agent: AgentOf})
 	}
-	text += screen.Encode(restartLines(pendingRestarts(localDaemons(o.socket)), v.Node, width), 0, colour)
+	text += screen.Encode(restartLines(pendingRestarts(localDaemons(o.socket)), v, width), 0, colour)
 	if _, err := io.WriteString(stdout, text); err != nil {
 		return hbmonNotRunning
 	}
@@ -212,8 +212,8 @@ func hbmonJSON(o hbmonOptions, stdout, stderr io.Writer) int {
 	defer c.Close()
 	var restarts restartCache
 	once := errors.New("one line is enough")
-	err = c.Watch(ctx, 0, func(line []byte, _ cluster.View) error {
-		if _, err := stdout.Write(withRestarts(line, restarts.get(o.socket))); err != nil {
+	err = c.Watch(ctx, 0, func(line []byte, v cluster.View) error {
+		if _, err := stdout.Write(withRestarts(line, withRemedies(restarts.get(o.socket), v))); err != nil {
 			return errHbmonOutput
 		}
 		if !o.watch {

@@ -104,7 +104,7 @@ func (s *hbmonScreen) frame(width, height int) []screen.Line {
 			screen.Text("retrying every second", screen.Dim)}
 	default:
 		lines = hbmonview.Render(s.last.view, hbmonview.Options{Width: width, Counters: s.o.counters, Zone: time.Local})
-		lines = append(lines, restartLines(s.last.restarts, s.last.view.Node, width)...)
+		lines = append(lines, restartLines(s.last.restarts, s.last.view, width)...)
 	}
 	room := max(height-1, 1)
 	s.offset = max(min(s.offset, len(lines)-room), 0)

@@ -183,5 +183,13 @@ func packages(names []string) (found []string) {
 	return found
 }
 
+// ReloadAdvice is the line that comes before the advice to restart a daemon. It is empty without systemd.
+func ReloadAdvice() string {
+	if !Systemd() {
+		return ""
+	}
+	return "First run \"systemctl daemon-reload\".\n"
+}
+
 // Systemd tells whether systemd runs this machine.
 func Systemd() bool { return exists("/run/systemd/system") }

@@ -42,7 +42,8 @@ func TestReleasePackages(t *testing.T) {
 		u.install(node, "upgrade", newDebs)
 		pending := fmt.Sprintf("%[1]s runs heartbeatd %[2]s.*, but %[3]s.*%[1]s runs drbdd %[2]s.*, but %[3]s", node, oldVersion, release.Version)
 		u.expect(node, "hb_mon -1", 0, "^OK: .*Restart pending: "+pending)
-		u.expect(node, "hb_check", 0, pending)
+		u.expect(node, "hb_check", 0, pending+`.*systemctl\s+restart\s+drbdd`)
+		u.expect(node, "drbdd --restart-advice", 0, `run "systemctl restart drbdd"`)
 		u.restart(node, release.Version)
 	}
 	for _, node := range []string{"serv-a", "serv-b"} {

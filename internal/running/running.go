@@ -1,4 +1,4 @@
-// Package running compares the daemons of this node with their programs on disk.
+// Package running compares the daemons of this node with their programs on disk, and says how to restart them.
 //
 // After an upgrade the tools are new while the daemons are still old, so the comparison needs no help from a daemon:
 // the kernel names the process that listens on a control socket, and /proc has the program that it runs.
@@ -12,6 +12,7 @@ import (
 	"os/exec"
 	"regexp"
 	"strings"
+	"syscall"
 	"time"
 
 	"example.org/classicha.git/internal/proc"
@@ -53,6 +54,16 @@ func (d Daemon) Versions() (running, installed string, differ bool) {
 	}
 	running, installed = d.version(dir+"exe"), d.version(dir+"root"+path)
 	return running, installed, running != "" && installed != "" && running != installed
+}
+
+// Version returns the running version, or "" if it is unknown or the process belongs to another user.
+func (d Daemon) Version() string {
+	dir := fmt.Sprintf("/proc/%d/", d.PID)
+	var st syscall.Stat_t
+	if syscall.Stat(dir, &st) != nil || int(st.Uid) != os.Geteuid() {
+		return ""
+	}
+	return d.version(dir + "exe")
 }
 
 func (d Daemon) version(program string) string {
