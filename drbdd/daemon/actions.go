@@ -40,6 +40,10 @@ func (r *resource) act(a replica.Action) {
 		r.volumeStore(a.Vol).writeMeta(r, a)
 	case replica.Remember:
 		r.volumeStore(a.Vol).remember(r, a)
+	case replica.RecordFailure:
+		r.recordFailure(a)
+	case replica.Readmit:
+		r.readmit(a)
 	case replica.Send:
 		r.send(a)
 	case replica.Free:

@@ -260,6 +260,9 @@ func (s *Server) down(ctx context.Context, r *resource) control.Answer {
 		a.Info = append(a.Info, "failed to demote")
 		return a
 	}
+	for _, v := range vols {
+		v.evicted.Store(nil)
+	}
 	r.endViews("the resource is going down")
 	a := result(r.command(ctx, replica.DownCmd{}))
 	if a.Error != 0 || a.State != 0 || a.Usage != "" {

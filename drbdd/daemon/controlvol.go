@@ -28,6 +28,8 @@ func (s *Server) changeVolume(ctx context.Context, v *volume, q control.Request)
 		return s.delMinor(ctx, v)
 	case "detach":
 		defer s.save()
+		v.evicted.Store(nil)
+		defer v.evicted.Store(nil) // The disk may fail before the core has the command.
 		return do(replica.DetachCmd{Vol: v.nr, Force: force})
 	case "primary":
 		was := v.primary()
@@ -121,6 +123,11 @@ func (s *Server) promote(ctx context.Context, v *volume, force bool) control.Ans
 func (s *Server) attach(ctx context.Context, v *volume, q control.Request) control.Answer {
 	s.config.Lock()
 	defer s.config.Unlock()
+	return s.attachLocked(ctx, v, q)
+}
+
+// attachLocked is attach for a caller that holds s.config.
+func (s *Server) attachLocked(ctx context.Context, v *volume, q control.Request) control.Answer {
 	if len(q.Args) != 3 {
 		return control.Answer{Usage: "attach needs LOWER_DEV META_DEV META_INDEX"}
 	}
@@ -154,12 +161,16 @@ func (s *Server) attach(ctx context.Context, v *volume, q control.Request) contr
 		s.logf(replica.Warn, v, "cannot record the location of the metadata: %v", err)
 	}
 	at.Vol = v.nr
+	if err := v.readFailure(&at); err != nil {
+		s.logf(replica.Warn, v, "%v", err)
+	}
+	evicted := v.evicted.Load()
 	if err := v.r.wrapDisk(st, &at); err != nil {
 		st.close()
 		return refused(control.ErrMetaIO, err.Error())
 	}
 	v.r.loop.call(func(*replica.Resource) {
-		v.disk = st
+		v.disk, v.failures.device = st, at.Super.DeviceUUID
 		v.sectors.own = st.data.Info().BlockSize
 	})
 	v.r.mu.Lock()
@@ -180,6 +191,8 @@ func (s *Server) attach(ctx context.Context, v *volume, q control.Request) contr
 		if open {
 			st.close()
 		}
+	} else {
+		v.evicted.CompareAndSwap(evicted, nil)
 	}
 	s.save()
 	return a
@@ -229,6 +242,7 @@ func (s *Server) delMinor(ctx context.Context, v *volume) control.Answer {
 	}
 	a := result(v.r.command(ctx, replica.DelMinor{Vol: v.nr}))
 	if a.Error == 0 && a.Usage == "" {
+		v.evicted.Store(nil)
 		devnode.Unreserve(s.node(v))
 		r := v.r
 		r.mu.Lock()

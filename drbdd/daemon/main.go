@@ -47,7 +47,7 @@ drbdd replicates the block devices that drbdadm and drbdsetup configure.
 With tls yes in drbd.conf, it encrypts the connection to the peer.
 
   -f FILE          read the settings from FILE instead of /etc/drbdd.cf
-  --SETTING=VALUE  override a setting of that file; see drbdd.cf(5)
+  --SETTING=VALUE  override a setting of that file, such as evict-after; see drbdd.cf(5)
   --reexec         replace the running drbdd with this program;
                    I/O pauses briefly
   --give-up        remove a ublk device whose drbdd is gone; waiting I/O fails

@@ -73,7 +73,8 @@ func newResource(s *Server, name string, o replica.ResourceOptions) (*resource, 
 	if err != nil {
 		return nil, fmt.Errorf("cannot allocate the buffers of resource %s: %w", name, err)
 	}
-	r.loop = newLoop(r, replica.New(replica.Config{Name: name, Options: o, StrictOrder: s.set.Strict}, binary.LittleEndian.Uint64(seed[:])))
+	cfg := replica.Config{Name: name, Options: o, StrictOrder: s.set.Strict, RecordFailures: s.set.StateDir != "", EvictAfter: s.set.EvictAfter}
+	r.loop = newLoop(r, replica.New(cfg, binary.LittleEndian.Uint64(seed[:])))
 	r.bufs = payloads{post: r.loop.post, m: map[replica.Buf]*payload{}}
 	r.loop.call(func(c *replica.Resource) { r.view = c.View() })
 	r.startSnapshots()

@@ -256,10 +256,13 @@ func (r *resource) describe() control.Resource {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	out := control.Resource{View: w, Options: r.options, Net: r.net, Local: r.local, Remote: r.remote, Encryption: encryption, Snapshots: snapshots}
-	for _, x := range w.Volumes {
+	for i, x := range w.Volumes {
 		var cv control.Volume
 		for _, v := range r.vols {
 			if v.nr == x.Vol {
+				if d := v.evicted.Load(); d != nil && !x.HasDisk {
+					out.View.Volumes[i].Delays.Evicted = d.Reason
+				}
 				at := v.device()
 				cv = control.Volume{Device: at.path, FrontEnd: at.kind, Disk: v.lower, Meta: v.meta, Index: v.index, Options: v.options, Split: r.s.splits.of(r.name, v.nr)}
 			}

@@ -20,7 +20,7 @@ import (
 type Settings struct {
 	Socket   string // control socket
 	RunDir   string // state, keeper, mounts of devices
-	StateDir string // where metadata stands, for drbdmeta; it has no word in drbdd.cf
+	StateDir string // for the location of metadata and the records of failed disks; it has no word in drbdd.cf
 	ProcFile string // copy of the text of /proc/drbd
 	DevDir   string // where devices appear
 	Config   string // drbd.conf for handlers; empty: drbdadm's own
@@ -35,6 +35,8 @@ type Settings struct {
 	Metrics  string        // address of the page for Prometheus; empty: none
 	Features wire.Feature
 	Strict   bool // order of writes on the peer, see replica.Config
+
+	EvictAfter time.Duration // see replica.Config
 
 	TLSCertificate, TLSKey, TLSTrust string // PEM files for tls yes; all or none
 
@@ -132,6 +134,14 @@ var settingTable = []setting{
 			return fmt.Errorf("%q is not a valid write-order; write flush or strict", v)
 		}
 		s.Strict = v == "strict"
+		return nil
+	}},
+	{"evict-after", func(s *Settings, v string) error {
+		n, err := strconv.Atoi(v)
+		if err != nil || n != 0 && (n < 4 || n > 600) {
+			return fmt.Errorf("%q is neither 0 nor a number of seconds from 4 to 600", v)
+		}
+		s.EvictAfter = time.Duration(n) * time.Second
 		return nil
 	}},
 	{"metrics", func(s *Settings, v string) error {

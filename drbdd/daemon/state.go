@@ -35,6 +35,7 @@ type savedVolume struct {
 	Lower, Meta, Index string            `json:",omitempty"`
 	Options            map[string]string `json:",omitempty"`
 	Exposed            uint64            `json:",omitempty"` // UUID of the data that applications saw
+	Evicted            *evictedDisk      `json:",omitempty"`
 }
 
 func (set Settings) stateFile() string { return filepath.Join(set.RunDir, "state.json") }
@@ -56,7 +57,7 @@ func (s *Server) save() {
 		x := savedResource{Name: r.name, Options: r.options, Net: r.net, Connected: r.net != nil && r.view.Net != nil, Local: r.local, Remote: r.remote}
 		x.Suspended = r.view.Susp
 		for _, v := range r.vols {
-			y := savedVolume{Vol: v.nr, Minor: v.minor, Lower: v.lower, Meta: v.meta, Index: v.index, Options: v.options}
+			y := savedVolume{Vol: v.nr, Minor: v.minor, Lower: v.lower, Meta: v.meta, Index: v.index, Options: v.options, Evicted: v.evicted.Load()}
 			for _, w := range r.view.Volumes {
 				if w.Vol == v.nr && (w.Role == wire.Primary || w.Waits) {
 					y.Exposed = w.Exposed
@@ -121,6 +122,9 @@ func (s *Server) restore() {
 			}
 			s.must(x.Name, "new-minor", s.addMinor(ctx, r, replica.NewMinor{Vol: y.Vol, Minor: y.Minor, Exposed: exposed}))
 			v := r.volume(y.Vol)
+			if v != nil && y.Evicted != nil && s.set.EvictAfter > 0 {
+				v.readmitAfter(y.Evicted, readmitEvery)
+			}
 			if v == nil || y.Lower == "" {
 				continue
 			}

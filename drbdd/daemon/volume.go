@@ -27,6 +27,9 @@ type volume struct {
 	options            map[string]string
 	waiting            map[string]string // of the old syncer, for the next attach
 
+	failures failureWriter
+	evicted  atomic.Pointer[evictedDisk] // nil unless a disk waits for its readmission
+
 	resuming *resuming // after the end of a predecessor
 
 	roleLock chan struct{} // holds a token during a demotion: see lockRole

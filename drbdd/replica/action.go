@@ -1,6 +1,10 @@
 package replica
 
-import "example.org/classicha.git/drbdd/wire"
+import (
+	"time"
+
+	"example.org/classicha.git/drbdd/wire"
+)
 
 // Action is something the shell has to do.
 type Action interface{ action() }
@@ -144,6 +148,26 @@ func (AbandonDisk) action() {}
 // CloseDisk tells that no Disk or Meta action of the volume will come any more
 // until the next Attach, and none is under way unless it was abandoned.
 type CloseDisk struct{ Vol int }
+
+// RecordFailure stores durably, outside the volume's last disk, that this disk is outdated while its current UUID is one
+// of UUIDs. Without UUIDs it removes the record. These actions must take effect in order; MetaDone answers each.
+type RecordFailure struct {
+	Vol   int
+	ID    uint64
+	UUIDs []uint64
+}
+
+func (RecordFailure) action() {}
+
+// Readmit precedes the CloseDisk of a disk that was given up for a fault. The shell attaches that disk again when it
+// works, but not before After has passed.
+type Readmit struct {
+	Vol    int
+	After  time.Duration
+	Reason string
+}
+
+func (Readmit) action() {}
 
 // Resized tells that the size of the device changed. Larger it is when that is on record: what
 // applications write there would be out of their reach after a new start.

@@ -13,11 +13,17 @@ func (v *volume) detach(id uint64, force bool) {
 }
 
 // detachThen calls done when the disk is closed.
-func (v *volume) detachThen(force bool, done func(wire.Result)) {
+func (v *volume) detachThen(force bool, reply func(wire.Result)) {
 	b := v.dsk
+	v.eviction.fault = ""
 	if b == nil {
-		done(wire.NothingToDo)
+		reply(wire.NothingToDo)
 		return
+	}
+	b.unwanted = true
+	done := func(rc wire.Result) {
+		b.unwanted = rc.Ok()
+		reply(rc)
 	}
 	ended := func() { done(wire.Success) }
 	if force || b.failed {

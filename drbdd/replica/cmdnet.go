@@ -39,6 +39,7 @@ func (r *Resource) connect(id uint64, o NetOptions) {
 	for _, v := range r.vols {
 		v.discardMyData = o.DiscardMyData
 	}
+	r.evict.forgetPause()
 	r.setConn(wire.Unconnected)
 	r.dial()
 	r.reply(id, wire.Success)

@@ -183,6 +183,7 @@ func (r *Resource) delMinor(id uint64, v *volume) {
 }
 
 func (r *Resource) removeVolume(v *volume) {
+	v.record.stop()
 	for i, o := range r.vols {
 		if o == v {
 			r.vols = append(r.vols[:i], r.vols[i+1:]...)

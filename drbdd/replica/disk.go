@@ -1,6 +1,8 @@
 package replica
 
 import (
+	"time"
+
 	"example.org/classicha.git/drbdd/metadata"
 	"example.org/classicha.git/drbdd/replica/internal/currency"
 	"example.org/classicha.git/drbdd/replica/state"
@@ -28,6 +30,7 @@ type backing struct {
 	grace   *timer // not nil once disk-timeout or detach --force has given the disk up: see hang.go
 
 	discards discards
+	unwanted bool // a command is detaching it, so it is not readmitted
 
 	writeThrough bool // see Attach.WriteThrough
 
@@ -79,18 +82,19 @@ func (b *backing) submitFor(user diskUser, d Disk) {
 	d.Vol, d.ID = v.nr, r.id()
 	b.pending++
 	v.count.Local++
-	r.disks[d.ID] = diskIO{b: b, op: d.Op, fua: d.FUA, size: d.Size, late: b.watchIO(), user: user}
+	r.disks[d.ID] = diskIO{b: b, op: d.Op, fua: d.FUA, size: d.Size, late: b.watchIO(), user: user, since: r.now}
 	r.do(d)
 }
 
 // diskIO is a Disk action under way.
 type diskIO struct {
-	b    *backing
-	op   Op
-	fua  bool
-	size uint32
-	late *timer // disk-timeout
-	user diskUser
+	b     *backing
+	op    Op
+	fua   bool
+	size  uint32
+	late  *timer // disk-timeout
+	user  diskUser
+	since time.Time
 }
 
 func (io *diskIO) ended(done DiskDone) {
@@ -111,6 +115,7 @@ func (io *diskIO) ended(done DiskDone) {
 			b.dirtyWrites++
 		}
 	}
+	v.r.evict.local.Completed(io.size)
 	b.noteDiscard(done)
 	io.user.diskEnded(b, done)
 	b.idle()
@@ -147,6 +152,9 @@ func (v *volume) diskFailed(b *backing, what string, sector uint64, size uint32)
 	case PassOn:
 		v.logf(Error, "Local IO failed in %s.", what)
 		if v.st.Disk > wire.Inconsistent {
+			if v.st.InSync() {
+				v.record.begin()
+			}
 			v.data.DiskDegraded(v.situation())
 			v.apply(state.SetDisk(wire.Inconsistent), true)
 			v.held.untilErrorOnDisk(b)
@@ -175,6 +183,9 @@ func (v *volume) metaFailed(b *backing) {
 
 // fail takes the disk out of use; when its I/O has ended it is Diskless.
 func (v *volume) fail(b *backing) {
+	if b.grace == nil {
+		b.noteFault("has I/O errors")
+	}
 	v.apply(state.SetDisk(wire.Failed), true)
 	if !b.failed {
 		v.discardDisk(b)
@@ -235,6 +246,7 @@ func (v *volume) closeDisk() {
 	v.dsk = nil
 	v.data.DiskClosed()
 	v.rs, v.source, v.target, v.ov = nil, nil, nil, nil
+	v.readmitLater()
 	v.r.do(CloseDisk{Vol: v.nr})
 	for _, f := range v.whenClosed {
 		f()

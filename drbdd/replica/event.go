@@ -169,6 +169,8 @@ type (
 		UnreliableZeroes bool
 		// Name is for the log: sda1.
 		Name string
+		// Recorded says that there is a RecordFailure for this disk, and Outdated that it lists the current UUID of Super.
+		Recorded, Outdated bool
 	}
 	// DetachCmd takes the disk away; the shell closes the device after Reply.
 	DetachCmd struct {

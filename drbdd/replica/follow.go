@@ -9,6 +9,7 @@ import (
 // followed does what a change of the state demands (section 10.6, whose letters are named), in the order
 // of the section.
 func (v *volume) followed(os, ns state.State) {
+	v.record.follow(os.Disk)
 	if v.dsk != nil {
 		v.dsk.persistState()
 	}

@@ -15,6 +15,7 @@ func (b *backing) watchIO() *timer {
 	return v.r.after(b.opts.DiskTimeout, func() {
 		if b.grace == nil {
 			v.logf(Error, "Local backing device failed to meet the disk-timeout")
+			b.noteFault("has exceeded disk-timeout")
 			v.forceDetach(b)
 		}
 	})

@@ -84,6 +84,10 @@ func (h *host) describe(a replica.Action) record {
 			wordIf(a.FUA, "fua") + wordIf(a.Digest != "", "digest")
 	case replica.Meta:
 		line = "meta" + wordIf(a.Sync == replica.MetaFUA, "fua") + wordIf(a.Sync == replica.MetaNoFlush, "no-flush") + h.describeSuperblock(a)
+	case replica.RecordFailure:
+		line = "record" + wordIf(len(a.UUIDs) == 0, "remove")
+	case replica.Readmit:
+		line = "readmit"
 	case replica.Remember:
 		line = fmt.Sprint("remember size=", a.Sectors)
 	case replica.Send:

@@ -226,6 +226,8 @@ func (h *host) finish(a replica.Action, ok bool, handlerCode int) {
 		h.post(done)
 	case replica.Meta:
 		h.post(replica.MetaDone{ID: a.ID, OK: ok})
+	case replica.RecordFailure:
+		h.post(replica.MetaDone{ID: a.ID, OK: ok})
 	case replica.Remember:
 		h.post(replica.MetaDone{ID: a.ID, OK: ok})
 	case replica.RunHandler:

@@ -34,16 +34,18 @@ type timedSetup struct {
 	empty      uint64 // This many bytes at the end of the source are zeroes.
 	net        replica.NetOptions
 	options    replica.DiskOptions
+	evictAfter time.Duration
 }
 
 // timedPair runs two cores in simulated time. Unlike the simulation, it has no faults and no data: it measures speed.
 type timedPair struct {
 	*sim.World
 	timedSetup
-	t              *testing.T
-	source, target *timedNode
-	lastID         uint64
-	ends           map[uint64]func() // These run when a request of the application is completed.
+	t                   *testing.T
+	source, target      *timedNode
+	lastID              uint64
+	hangUps, reconnects int
+	ends                map[uint64]func() // These run when a request of the application is completed.
 }
 
 type timedNode struct {
@@ -53,6 +55,7 @@ type timedNode struct {
 	tick       *sim.Timer
 	disk, link channel
 	sentBytes  uint64
+	dialing    bool
 }
 
 // startTimedResync returns a pair in the moment in which its full resync begins. The source is Primary.
@@ -87,7 +90,7 @@ func (p *timedPair) newNode(seed uint64) *timedNode {
 	must(err)
 	bitmap, err := store.ReadBitmap(p.size / 512)
 	must(err)
-	n := &timedNode{pair: p, core: replica.New(replica.Config{Name: "r0"}, seed), disk: p.disk, link: p.link}
+	n := &timedNode{pair: p, core: replica.New(replica.Config{Name: "r0", EvictAfter: p.evictAfter}, seed), disk: p.disk, link: p.link}
 	n.tick = p.NewTimer(func() { n.step(replica.Tick{}) })
 	n.command(replica.NewMinor{})
 	n.command(replica.Attach{
@@ -193,6 +196,12 @@ func (n *timedNode) perform(a replica.Action) {
 		n.after(0, replica.MetaDone{ID: a.ID, OK: true})
 	case replica.RunHandler:
 		n.after(0, replica.HandlerDone{ID: a.ID})
+	case replica.HangUp:
+		p.hangUps++
+		n.link.free = 0
+		n.peer.after(0, replica.Down{Cause: wire.BrokenPipe})
+	case replica.Dial:
+		n.redial()
 	case replica.Send:
 		n.send(a)
 	case replica.Complete:
@@ -215,8 +224,23 @@ func (n *timedNode) send(s replica.Send) {
 	if s.Sock == wire.DataSocket {
 		delay = n.link.transfer(n.pair.Now(), header+s.Size)
 	}
-	n.peer.after(delay, packet)
+	hangUps := n.pair.hangUps
+	n.pair.After(delay, func() {
+		if n.pair.hangUps == hangUps {
+			n.peer.step(packet)
+		}
+	})
 	if s.Token != 0 {
 		n.after(0, replica.Sent{Token: s.Token})
+	}
+}
+
+// redial connects the nodes again after a HangUp, once both want that.
+func (n *timedNode) redial() {
+	if n.dialing = n.pair.hangUps > 0; n.dialing && n.peer.dialing {
+		n.dialing, n.peer.dialing = false, false
+		n.pair.reconnects++
+		n.after(0, replica.Up{Dialect: drbddPeer, Resolve: true})
+		n.peer.after(0, replica.Up{Dialect: drbddPeer})
 	}
 }

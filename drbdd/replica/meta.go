@@ -2,6 +2,7 @@ package replica
 
 import (
 	"slices"
+	"time"
 
 	"example.org/classicha.git/drbdd/metadata"
 )
@@ -14,6 +15,7 @@ type metaQueue struct {
 	jobs    []*metaJob
 	busy    bool
 	writing uint64        // ID of the Meta action under way, or 0
+	since   time.Time     // when that action began
 	filling *bitmapWriter // of the latest setAll, until it has ended
 }
 
@@ -108,7 +110,7 @@ func (b *backing) startMeta(sync MetaSync, ws []MetaWrite) {
 	v, r := b.v, b.v.r
 	id, late := r.id(), b.watchIO()
 	b.pending++
-	b.meta.writing = id
+	b.meta.writing, b.meta.since = id, r.now
 	r.metas[id] = func(ok bool) {
 		late.stop()
 		b.pending--
@@ -116,6 +118,7 @@ func (b *backing) startMeta(sync MetaSync, ws []MetaWrite) {
 		if !ok {
 			b.v.metaFailed(b)
 		}
+		v.record.metaEnded(ok)
 		b.step()
 		b.idle()
 	}
@@ -138,6 +141,7 @@ func (b *backing) superWith(flags metadata.Flags) MetaWrite {
 	s := b.super
 	s.Flags, s.LaSizeSect = flags, min(s.LaSizeSect, b.marked)
 	s.Differences, _ = b.undecided.blocks.Encode()
+	b.v.record.writingSuper(&s)
 	return MetaWrite{Off: b.layout.Super, Data: s.Append(make([]byte, 0, metadata.SuperSize))}
 }
 

@@ -143,6 +143,9 @@ func (r *Resource) metaPacket(p Packet) {
 		r.pingAck()
 		return
 	case wire.CmdBarrierAck:
+		if r.net.Protocol == 'A' { // Its writes have no acknowledgements of their own.
+			r.evict.peer.Completed(uint32(min(r.tl.sectors, epochRoom) * 512))
+		}
 		r.barrierAck(p.Body.(wire.BarrierAck))
 		return
 	case wire.CmdConnStChgReply:
@@ -161,6 +164,7 @@ func (r *Resource) metaPacket(p Packet) {
 		}
 	case wire.BlockAck:
 		v.peer.numbers.ack = b.Seq
+		r.evict.peer.Completed(b.Size)
 		v.gotAck(p.Cmd, b)
 		v.contendAgain()
 	default:

@@ -51,6 +51,11 @@ func (q *appReq) remoteRead() {
 
 // dataReply answers a read with what the peer sent.
 func (v *volume) dataReply(p Packet, body wire.Data) {
+	if v.r.evict.endsProbe(body.BlockID, true) {
+		v.r.free(p.Buf)
+		return
+	}
+	v.r.evict.peer.Completed(p.Size)
 	q := v.app.remoteReads[body.BlockID]
 	if q == nil || q.Sector != body.Sector || q.Size != p.Size {
 		v.r.free(p.Buf)
@@ -65,6 +70,9 @@ func (v *volume) dataReply(p Packet, body wire.Data) {
 
 // negDReply is a read that the peer could not serve.
 func (v *volume) negDReply(a wire.BlockAck) {
+	if v.r.evict.endsProbe(a.BlockID, false) {
+		return
+	}
 	q := v.app.remoteReads[a.BlockID]
 	if q == nil || q.Sector != a.Sector {
 		v.r.protocolError("failed to find request %#x, sector %ds", a.BlockID, a.Sector)

@@ -31,6 +31,11 @@ type Resource struct {
 
 	vols []*volume // by number
 
+	evict      eviction
+	records    bool     // see Config.RecordFailures
+	unrecorded int      // volumes with the hold FailureNotRecorded
+	withheld   []Action // see withhold
+
 	checker *checker // nil except in tests and simulations
 
 	// What follows is of the connection.
@@ -63,6 +68,10 @@ func New(cfg Config, seed uint64) *Resource {
 		name: cfg.Name, strict: cfg.StrictOrder, opts: cfg.Options, dice: random.Source(seed),
 		disks: map[uint64]diskIO{}, metas: map[uint64]func(bool){},
 		helpers: map[uint64]func(int){}, sent: map[uint64]func(){},
+	}
+	r.records, r.evict = cfg.RecordFailures, eviction{r: r, limit: cfg.EvictAfter}
+	if cfg.EvictAfter > 0 {
+		r.after(0, r.evict.sample)
 	}
 	r.tl.reset()
 	if invariants.Enabled {
@@ -142,7 +151,11 @@ func (r *Resource) settle() {
 // Next is when a Tick is wanted; the zero time is never.
 func (r *Resource) Next() time.Time { return r.timers.next() }
 
-func (r *Resource) do(a Action) { r.out = append(r.out, a) }
+func (r *Resource) do(a Action) {
+	if r.unrecorded == 0 || !r.withhold(a) {
+		r.out = append(r.out, a)
+	}
+}
 
 // soon runs f when the present event is processed.
 func (r *Resource) soon(f func()) { r.later = append(r.later, f) }
@@ -164,6 +177,7 @@ func (r *Resource) volume(nr int) *volume {
 }
 
 func (r *Resource) addVolume(v *volume) {
+	v.record.v = v
 	i, _ := slices.BinarySearchFunc(r.vols, v.nr, func(a *volume, nr int) int { return a.nr - nr })
 	r.vols = slices.Insert(r.vols, i, v)
 }

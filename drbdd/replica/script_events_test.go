@@ -3,6 +3,7 @@ package replica_test
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"example.org/classicha.git/drbdd/metadata"
 	"example.org/classicha.git/drbdd/metadata/mdio"
@@ -108,7 +109,11 @@ func (s *script) command(name string, a *args) replica.Verb {
 // startNode replaces the host with a new one that has attached its disk and is looking for its peer.
 func (s *script) startNode(a *args, super *metadata.Superblock) {
 	// By default every write ends an epoch, so that a case can count the barriers.
-	s.replaceHost(replica.Config{Name: "r0", StrictOrder: !a.flag("long-epochs")})
+	config := replica.Config{Name: "r0", StrictOrder: !a.flag("long-epochs"), RecordFailures: a.flag("records")}
+	if a.flag("evicts") {
+		config.RecordFailures, config.EvictAfter = true, 6*time.Second
+	}
+	s.replaceHost(config)
 	s.peerOptions(a)
 	s.postCommand("new-minor", replica.NewMinor{Exposed: a.number("exposed", 0)})
 	s.postCommand("attach", s.attach(a, super))

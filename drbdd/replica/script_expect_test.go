@@ -201,7 +201,7 @@ func (s *script) pattern(terms []string) pattern {
 
 // vocabulary has the words that records and facts can contain, apart from numbers and the names of requests and commands.
 var vocabulary = slices.Concat(
-	strings.Fields(`disk meta remember send complete reply handler log dial read write flush zero discard super fua no-flush digest again
+	strings.Fields(`disk meta remember record remove readmit send complete reply handler log dial read write flush zero discard super fua no-flush digest again
 		round-trip fence-peer before-resync-source sector size capacity flags number id lines current bitmap marked conn role pdsk
 		yes no none pending ConfigError`),
 	levelNames, slices.Collect(maps.Values(errnoNames)), slices.Collect(maps.Values(resultNames)),

@@ -185,6 +185,8 @@ func (r *Resource) down(e Down) {
 func (r *Resource) dropSession() session {
 	p := r.peer
 	r.peer = session{}
+	r.evict.peerProbe = peerProbe{}
+	r.dropWithheld()
 	for _, v := range r.vols {
 		v.data.Disconnecting(false)
 	}
@@ -265,6 +267,9 @@ func (v *volume) settleDisk() {
 // settled goes on with dial when no disk has to be waited for any more.
 func (r *Resource) settled() {
 	if !r.dialing || r.fenceFirst || r.cs != wire.WFConnection || r.net == nil {
+		return
+	}
+	if r.hidesFailure() || r.evict.delaysDial() {
 		return
 	}
 	for _, v := range r.vols {
@@ -395,7 +400,7 @@ func (p *session) watch(r *Resource) {
 		limit := r.net.Timeout * time.Duration(r.net.KoCount)
 		if r.peer.up && len(r.tl.reqs) > 0 {
 			q := r.tl.reqs[0] // the oldest
-			if r.now.Sub(q.since) > limit {
+			if r.now.Sub(q.since) > limit && !r.evict.decides() {
 				what := "Remote failed to finish a request within"
 				if !q.counted {
 					what = "Remote failed to answer a P_BARRIER (sent) within"
@@ -419,7 +424,7 @@ func (r *Resource) stalled(e Stalled) {
 		r.lose(wire.Timeout, "sending on the meta socket timed out")
 		return
 	}
-	if r.net.KoCount == 0 {
+	if r.net.KoCount == 0 || r.evict.decides() {
 		return
 	}
 	p.ko--

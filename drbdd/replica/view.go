@@ -66,6 +66,8 @@ type VolumeView struct {
 	DiskCongested, NetCongested, ALCongested, ALSuspended bool
 	// WriteOrdering is 'f' flush, 'd' drain, 'n' none.
 	WriteOrdering byte
+
+	Delays Delays `json:",omitzero"`
 }
 
 // Counters of /proc/drbd (drbd-cli 5.1). Those named KiB count since the volume

@@ -49,6 +49,7 @@ func (v *volume) view() VolumeView {
 		w.CanDiscard = v.r.peer.up && v.noDiscards() == ""
 	}
 	w.Progress = v.progress()
+	w.Delays = v.r.evict.delays(v)
 	return w
 }
 

@@ -27,6 +27,8 @@ type volume struct {
 
 	data      currency.Facts // which disk has which data
 	held      heldAcks
+	record    failureRecord
+	eviction  diskEviction
 	published uint64 // seen() after the last Step
 
 	app         appIO

@@ -98,6 +98,7 @@ func (j *jsonWriter) resource(r control.Resource) {
 		j.is("quorum", true)
 		j.counters(deviceCounters(d))
 		j.undecided(v.Name, d)
+		eachDelay(d.Delays, j.str)
 		j.close('}')
 	}
 	j.close(']')

@@ -91,6 +91,7 @@ func (p *statusPrinter) device(v replica.VolumeView) {
 	}
 	p.newline()
 	p.undecided(v)
+	p.delays(v)
 }
 
 // frontEnd is the kind of device that applications have, where it is not the usual one.

@@ -62,6 +62,7 @@ type node struct {
 type nodeVol struct {
 	meta      *metaDev
 	disk      *disk
+	failure   failureFile
 	attached  bool          // an Attach was given to the core, and no CloseDisk came yet
 	lastBad   time.Duration // when it was seen not to be good
 	led       bool          // it became Primary with good data
@@ -294,6 +295,9 @@ func (n *node) carryOut(a replica.Action) {
 		if v := n.device(a.Vol, "Remember"); v != nil {
 			v.meta.remember(a)
 		}
+	case replica.RecordFailure:
+		n.recordFailure(a)
+	case replica.Readmit: // The simulated operator attaches every missing disk.
 	case replica.Resized:
 		n.resized(a)
 	case replica.Log:

@@ -32,13 +32,16 @@ func TestCrowded(t *testing.T) { simulate(t, simworld.RunCrowded) }
 func TestMainlinePeer(t *testing.T) { simulate(t, simworld.RunMainline) }
 
 // TestLargeDisk has disks that are much larger than their activity logs. It has no trace hashes.
-func TestLargeDisk(t *testing.T) {
+func TestLargeDisk(t *testing.T) { simulateUnhashed(t, simworld.RunLargeDisk) }
+
+func simulateUnhashed(t *testing.T, one kind) {
+	t.Helper()
 	first, count, show := seeds.Chosen("RP", seeds.Quick)
 	if show {
-		showSeed(t, simworld.RunLargeDisk, first)
+		showSeed(t, one, first)
 		return
 	}
-	bad, total := run(simworld.RunLargeDisk, first, count, core, 25)
+	bad, total := run(one, first, count, core, 25)
 	for _, f := range bad {
 		t.Errorf("%v\nrepeat: RP_SEED=%d go test -run '%s$' ./drbdd/replica/simworld", f.Err, f.Seed, t.Name())
 	}

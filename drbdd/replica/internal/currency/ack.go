@@ -13,11 +13,12 @@ type Reason uint8
 const (
 	None Reason = iota
 
-	NewUUIDNotOnDisk // the new current UUID is not in the local super block yet
-	FailureNotOnDisk // the local disk has failed, and its super block still says that it is up to date
-	ErrorNotOnDisk   // an error has made the local disk Inconsistent, and its super block does not say so yet
-	PeerHasOldUUID   // the local disk has failed, and the peer has not reported a new current UUID yet
-	PeerNotOutdated  // the peer gets no writes and is not fenced, but may still regard its disk as UpToDate
+	NewUUIDNotOnDisk   // the new current UUID is not in the local super block yet
+	FailureNotOnDisk   // the local disk has failed, and its super block still says that it is up to date
+	FailureNotRecorded // the local disk is behind, and neither its super block nor the state directory says so yet
+	ErrorNotOnDisk     // an error has made the local disk Inconsistent, and its super block does not say so yet
+	PeerHasOldUUID     // the local disk has failed, and the peer has not reported a new current UUID yet
+	PeerNotOutdated    // the peer gets no writes and is not fenced, but may still regard its disk as UpToDate
 
 	NotIssued        // the write waits for its turn, for the activity log, or for I/O to resume
 	LocalDiskPending // the local disk has not completed it
@@ -29,13 +30,13 @@ const (
 	PeerFlushPending // it asks for stable storage, and the peer has not flushed it
 )
 
-var holdReasons = [...]Reason{NewUUIDNotOnDisk, FailureNotOnDisk, ErrorNotOnDisk, PeerHasOldUUID, PeerNotOutdated}
+var holdReasons = [...]Reason{NewUUIDNotOnDisk, FailureNotOnDisk, FailureNotRecorded, ErrorNotOnDisk, PeerHasOldUUID, PeerNotOutdated}
 
 var reasonNames = [...]string{
 	None: "None", NewUUIDNotOnDisk: "NewUUIDNotOnDisk", FailureNotOnDisk: "FailureNotOnDisk", ErrorNotOnDisk: "ErrorNotOnDisk",
 	PeerHasOldUUID: "PeerHasOldUUID", PeerNotOutdated: "PeerNotOutdated", NotIssued: "NotIssued", LocalDiskPending: "LocalDiskPending",
 	Conflict: "Conflict", PeerPending: "PeerPending", PeerDiskPending: "PeerDiskPending", PeerMayTakeOver: "PeerMayTakeOver",
-	NoGoodCopy: "NoGoodCopy", PeerFlushPending: "PeerFlushPending",
+	NoGoodCopy: "NoGoodCopy", PeerFlushPending: "PeerFlushPending", FailureNotRecorded: "FailureNotRecorded",
 }
 
 // String returns the name of the constant.

@@ -1,0 +1,98 @@
+package daemon
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"syscall"
+
+	"example.org/classicha.git/drbdd/replica"
+	"example.org/classicha.git/internal/durable"
+	"example.org/classicha.git/internal/infile"
+	"example.org/classicha.git/internal/writer"
+)
+
+// failureRecord is the content of drbd-minor-N.failed. See replica.RecordFailure.
+type failureRecord struct {
+	DeviceUUID uint64   `json:"device_uuid"`
+	Outdated   []uint64 `json:"outdated"`
+}
+
+// failureWriter writes the records of one volume in order. It belongs to the loop.
+type failureWriter struct {
+	device  uint64        // the device UUID of the last disk
+	last    chan struct{} // closed when the last action has ended; nil before the first
+	failing bool          // the last action has failed, and that was logged
+}
+
+func (v *volume) failureFile() durable.File {
+	return durable.File{Path: filepath.Join(v.r.s.set.StateDir, fmt.Sprintf("drbd-minor-%d.failed", v.minor)), Mode: 0o644}
+}
+
+// readFailure adds the stored record to an attach, and reserves the space for the next one.
+func (v *volume) readFailure(at *replica.Attach) error {
+	if v.r.s.set.StateDir == "" {
+		return nil
+	}
+	file := v.failureFile()
+	writer.Reserve(file)
+	data, err := infile.Read(file.Path, infile.State)
+	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR) {
+		return nil
+	}
+	var record failureRecord
+	if err == nil {
+		err = json.Unmarshal(data, &record)
+	}
+	if err != nil {
+		if _, missing := os.Lstat(file.Path); missing == nil { // The file exists only after a failure.
+			at.Recorded, at.Outdated = true, true
+		}
+		return fmt.Errorf("cannot read %s: %w", file.Path, err)
+	}
+	if record.DeviceUUID == at.Super.DeviceUUID {
+		at.Recorded, at.Outdated = true, slices.Contains(record.Outdated, at.Super.UUIDs.Current&^1)
+	}
+	return nil
+}
+
+// recordFailure starts a RecordFailure action.
+func (r *resource) recordFailure(a replica.RecordFailure) {
+	v := r.volume(a.Vol)
+	if v == nil {
+		r.later(replica.MetaDone{ID: a.ID})
+		return
+	}
+	w := &v.failures
+	record, before, done := failureRecord{DeviceUUID: w.device, Outdated: a.UUIDs}, w.last, make(chan struct{})
+	w.last = done
+	go func() {
+		if before != nil {
+			<-before
+		}
+		err := record.save(v.failureFile())
+		close(done)
+		r.loop.post(func(*replica.Resource) {
+			if err != nil && !w.failing {
+				r.s.logf(replica.Error, v, "cannot update the record of the disk failure: %v", err)
+			}
+			w.failing = err != nil
+			r.later(replica.MetaDone{ID: a.ID, OK: err == nil})
+		})
+	}()
+}
+
+func (f failureRecord) save(file durable.File) error {
+	if len(f.Outdated) == 0 {
+		return writer.Remove(file)
+	}
+	data, err := json.Marshal(f)
+	if err != nil {
+		return err
+	}
+	return writer.Write(file, append(data, '\n'))
+}
