@@ -33,6 +33,7 @@ func (v *volume) readFaults(r control.Resource, i int) {
 	c := view.Counters
 	v.undecided, v.outOfSync = view.Undecided*kibPerBit, view.OOS*kibPerBit
 	v.pending, v.moved = c.Application, c.ReadKiB+c.WrittenKiB+c.SentKiB+c.RecvKiB
+	v.slow, v.evicted, v.waitsFor = view.Delays.Slow, view.Delays.Evicted, view.Delays.WaitsFor
 	v.splitBrain = i < len(r.Volumes) && drbdstatus.IsSplit(view, r.Volumes[i].Split)
 	if r.Snapshots != nil {
 		v.snapshotProblem = r.Snapshots.Problem
@@ -85,6 +86,14 @@ func (v volume) differing() uint64 {
 	return v.outOfSync
 }
 
+// stalledOn is what the requests of a stalled volume wait for, if drbdd reports that.
+func (v volume) stalledOn() string {
+	if v.suspended != cluster.SuspendedStalled {
+		return ""
+	}
+	return v.waitsFor
+}
+
 // stallLimit is how long requests may wait without any data being moved before the mirror counts as suspended.
 const stallLimit = 15 * time.Second
 
@@ -106,6 +115,7 @@ func (w *stallWatch) mark(now time.Time, volumes []volume) (stalling bool) {
 	next := stallWatch{}
 	for i := range volumes {
 		v := &volumes[i]
+		stalling = stalling || v.waitsFor != ""
 		if v.pending == 0 || v.suspended != "" {
 			continue
 		}

@@ -41,6 +41,8 @@ type volume struct {
 	outOfSync        uint64 // KiB
 	splitBrain       bool
 	snapshotProblem  string
+	slow, evicted    string
+	waitsFor         string
 	encrypted        bool
 	suspended        cluster.Suspension
 	pending          int    // requests of applications
@@ -95,7 +97,7 @@ func (d *Daemon) watchMirrors() {
 			}
 			waiting = nil
 			wait := mirrorEvery
-			if stalling || slices.ContainsFunc(list, func(m cluster.MirrorView) bool { return !m.Whole() || m.Suspended != "" }) {
+			if stalling || slices.ContainsFunc(list, func(m cluster.MirrorView) bool { return !m.Whole() || m.Suspended != "" || m.Slow != "" }) {
 				wait = mirrorSoon
 			}
 			if closely > 0 {
@@ -155,12 +157,15 @@ func mirrorViews(uses []mirrorUse, read func() ([]volume, error)) (list []cluste
 			found = true
 			list = append(list, cluster.MirrorView{Group: u.group, Name: v.name(volumes), Connection: v.conn, Disk: v.disk, PeerDisk: v.peer, Percent: v.percent,
 				Undecided: v.undecided, OutOfSync: v.differing(), SplitBrain: v.splitBrain, Suspended: v.suspended, Encrypted: v.encrypted,
-				SnapshotProblem: v.snapshotProblem, Primary: v.role == "Primary"})
+				SnapshotProblem: v.snapshotProblem, Slow: v.slow, Evicted: v.evicted, WaitsFor: v.stalledOn(), Primary: v.role == "Primary"})
 		}
 		if !found {
 			m := cluster.MirrorView{Group: u.group, Name: u.resource, Problem: "it is not up"}
 			if err != nil {
 				m.Problem = err.Error()
+			}
+			if errors.Is(err, errDrbddSilent) {
+				m.Slow = m.Problem
 			}
 			if errors.Is(err, errDrbddSilent) || errors.Is(err, errDrbddGone) {
 				m.Suspended = cluster.SuspendedNoDaemon

@@ -28,9 +28,9 @@ func TestMirrorViews(t *testing.T) {
 	uses := mirrorUses(groupsOf("node1 10.0.0.3 drbddisk::r0 apache|node2 drbddisk::r0/1|node2 drbddisk::r7"))
 	got := mirrorViews(uses, func() ([]volume, error) { return kernelVolumes([]byte(procText), procConf) })
 	want := []cluster.MirrorView{
-		{Group: "10.0.0.3", Name: "r0/0", Connection: "SyncSource", Disk: "UpToDate", PeerDisk: "Inconsistent", Percent: 34.5},
-		{Group: "10.0.0.3", Name: "r0/1", Connection: "Connected", Disk: "UpToDate", PeerDisk: "UpToDate"},
-		{Group: "drbddisk::r0/1", Name: "r0/1", Connection: "Connected", Disk: "UpToDate", PeerDisk: "UpToDate"},
+		{Group: "10.0.0.3", Name: "r0/0", Connection: "SyncSource", Disk: "UpToDate", PeerDisk: "Inconsistent", Percent: 34.5, Primary: true},
+		{Group: "10.0.0.3", Name: "r0/1", Connection: "Connected", Disk: "UpToDate", PeerDisk: "UpToDate", Primary: true},
+		{Group: "drbddisk::r0/1", Name: "r0/1", Connection: "Connected", Disk: "UpToDate", PeerDisk: "UpToDate", Primary: true},
 		{Group: "drbddisk::r7", Name: "r7", Problem: "it is not up"},
 	}
 	if !reflect.DeepEqual(got, want) {

@@ -49,6 +49,9 @@ resource r0 {
     net {
         protocol C;                   # a write is acknowledged when both nodes have it
         verify-alg sha256;            # lets "drbdadm verify r0" compare the disks
+        timeout 30;                   # in tenths of a second; see also evict-after in drbdd.cf(5)
+        ping-int 4;                   # a silent peer is dropped after this many seconds
+        connect-int 4;
         cram-hmac-alg sha1;
         shared-secret "%s";
         %-29s # encryption; both nodes need a drbdd that supports it

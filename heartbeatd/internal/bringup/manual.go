@@ -38,6 +38,7 @@ func ManualSteps(job *plan.Job, systemd bool, diskSize int64) (list []Command) {
 	}
 	if job.Disk != "" {
 		add(true, "mkdir -p %s; %s   # ERASES %s", job.Mount, plan.CreateMetadataCommand(diskSize), job.Disk)
+		add(true, "%s   # continue without a hung disk or link", addEviction)
 		start("drbdd drbd", "drbd")
 		list[len(list)-1].Line += "   # waits for the peer"
 		add(false, "drbdadm primary --force %s && mkfs.ext4 %s", plan.Resource, plan.Device)

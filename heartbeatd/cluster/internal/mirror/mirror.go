@@ -29,6 +29,10 @@ type MirrorView struct {
 	// SnapshotProblem is what is wrong with the snapshot store of the resource on this node.
 	SnapshotProblem string `json:"snapshot_problem,omitempty"`
 	Primary         bool   `json:"-"`
+
+	Slow     string `json:"slow,omitempty"`        // a part that hangs or is very slow
+	Evicted  string `json:"evicted,omitempty"`     // why drbdd has dropped a copy, which it will readmit
+	WaitsFor string `json:"waiting_for,omitempty"` // what stalled requests wait for
 }
 
 // Whole reports whether both nodes have all data. A running verify does not change that.

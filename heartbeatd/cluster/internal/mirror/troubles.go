@@ -32,6 +32,7 @@ const (
 	KindMirrorDifferences  = "mirror_verify_differences"
 	KindMirrorUnknown      = "mirror_unknown"
 	KindSnapshotStore      = "snapshot_store" // without "mirror_", because it belongs to one node
+	KindSlowCopy           = "slow_copy"      // it also belongs to one node
 )
 
 // Troubles returns the problems that this node reports to its peers. The active node of a group reports the state of its
@@ -41,12 +42,25 @@ func (l List) Troubles(layout *model.Layout, active func(group int) bool) (list 
 		list = append(append(list, m.outage(layout.Node())...), m.lostRedundancy()...)
 	}
 	for _, m := range l {
+		list = append(list, m.slowCopy(layout.Node())...)
 		if m.SplitBrain {
 			list = append(list, m.trouble(KindMirrorSplitBrain, true,
 				"mirror %[1]s has a split brain: both copies have changed (run \"drbdadm split-brain %[1]s\")", m.Name))
 		}
 	}
 	return append(list, l.snapshotTroubles(layout.Node())...)
+}
+
+// slowCopy names a slow or evicted part. The standby reports it too, because the active node cannot distinguish the
+// standby's disk and drbdd from the link.
+func (m MirrorView) slowCopy(node string) []model.Trouble {
+	switch {
+	case m.Slow != "":
+		return []model.Trouble{m.trouble(KindSlowCopy, false, "mirror %s on %s: %s", m.Name, node, m.Slow)}
+	case m.Evicted != "":
+		return []model.Trouble{m.trouble(KindSlowCopy, false, "mirror %s on %s: %s; that copy is evicted until it works again", m.Name, node, m.Evicted)}
+	}
+	return nil
 }
 
 // snapshotTroubles reports each snapshot store once. Every node has its own stores, so the standby reports them too.
@@ -88,6 +102,9 @@ func (m MirrorView) outage(node string) []model.Trouble {
 	switch {
 	case m.Suspended != "":
 		why := strings.ReplaceAll(suspensionTexts[m.Suspended], "NAME", m.Name)
+		if m.WaitsFor != "" {
+			why += "; requests wait for " + m.WaitsFor
+		}
 		return []model.Trouble{m.trouble(KindMirrorSuspended, true, "I/O on %s is suspended on %s %s", m.Name, node, why)}
 	case failedDisk(m.Disk) && m.PeerDisk != "UpToDate":
 		return []model.Trouble{m.trouble(KindMirrorNoData, true, "I/O on %s fails on %s: its disk is %s and the peer's is %s", m.Name, node, m.Disk, m.PeerDisk)}
