@@ -17,7 +17,11 @@ type attention struct {
 	last time.Time
 	lost time.Duration   // time in which this process did not run
 	beat <-chan struct{} // closed when the trivial program has ended
+	slow bool            // it has run for longer than slowPulse
 }
+
+// slowPulse is about a thousand times what the trivial program usually needs. A check starts many such programs.
+const slowPulse = 2 * time.Second
 
 func newAttention(p *pulse, begin time.Time, limit time.Duration) *attention {
 	return &attention{pulse: p, begin: begin, limit: limit, last: begin, period: min(max(limit/40, 10*time.Millisecond), 250*time.Millisecond)}
@@ -32,6 +36,11 @@ func (a *attention) look(now time.Time) {
 	if a.beat == nil && now.Sub(a.begin) >= a.limit/2 {
 		a.beat = a.pulse.again()
 	}
+	select {
+	case <-a.beat:
+	default:
+		a.slow = now.Sub(a.begin) >= a.limit/2+slowPulse
+	}
 }
 
 // stalled says at the end of the time why the check cannot be blamed, or "".
@@ -42,6 +51,9 @@ func (a *attention) stalled(now time.Time) string {
 	}
 	select {
 	case <-a.beat:
+		if a.slow {
+			return "the machine is stalled: even an empty script took seconds"
+		}
 		return ""
 	default:
 		return "the machine is stalled: even an empty script did not finish"

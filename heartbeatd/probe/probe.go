@@ -34,6 +34,8 @@ type Prober struct {
 	scratch []string
 	isFull  func(dir string) bool
 
+	pressureFile string
+
 	histories sync.Map // from Turn to *history
 }
 
@@ -44,7 +46,7 @@ func New(runner *resource.Runner, start func(*exec.Cmd) error) *Prober {
 		start = (*exec.Cmd).Start
 	}
 	return &Prober{runner: runner, start: start, pulse: pulse{start: start, command: []string{"/bin/sh", "-c", ":"}},
-		names: resolve.Default, scratch: []string{"/tmp", "/run", "/var/tmp"}, isFull: isFull}
+		names: resolve.Default, scratch: []string{"/tmp", "/run", "/var/tmp"}, isFull: isFull, pressureFile: "/proc/pressure/memory"}
 }
 
 // Question is one check of one resource.
@@ -90,7 +92,7 @@ type Result struct {
 // Ask runs a check. It returns when the time is over at the latest, or when ctx ends: nobody wants
 // the answer then.
 func (p *Prober) Ask(ctx context.Context, q Question) Result {
-	begin := time.Now()
+	begin, before := time.Now(), p.memoryPressure()
 	ctx, cancel := context.WithTimeout(ctx, q.Timeout)
 	defer cancel()
 	h := p.history(q.Turn)
@@ -136,6 +138,9 @@ func (p *Prober) Ask(ctx context.Context, q Question) Result {
 		} else if obstacle, _ := h.obstacle.Load().(string); obstacle != "" {
 			r.Answer, r.Reason = monitor.Mute, obstacle
 		}
+	}
+	if (r.Answer == monitor.Bad || r.Answer == monitor.Late) && p.shortOfMemory(before, r.Took) {
+		r.Answer, r.Reason = monitor.Stalled, line("the machine is short of memory: "+r.Reason)
 	}
 	return r
 }

@@ -45,7 +45,9 @@ func newBench(t testing.TB, dir string) *bench {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = r.Close() })
-	return &bench{Prober: New(r, nil), t: t, dir: dir}
+	p := New(r, nil)
+	p.pressureFile = dir + "/pressure"
+	return &bench{Prober: p, t: t, dir: dir}
 }
 
 // script writes a program and returns its path.
