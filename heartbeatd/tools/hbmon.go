@@ -246,5 +246,10 @@ func hbmonSentence(o hbmonOptions, err error) string {
 			return fmt.Sprintf("heartbeat is running on this machine (pid %d), but %s does not exist: it is still starting, or it is the original Heartbeat; try cl_status", pid, o.socket)
 		}
 	}
+	if o.socket == config.ControlSocket {
+		if why := bootWait(os.DirFS("/proc")); why != "" {
+			return why
+		}
+	}
 	return ctl.ErrNotRunning.Error()
 }

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"fmt"
 	"io"
+	"os"
 	"slices"
 	"strings"
 	"syscall"
@@ -61,6 +62,9 @@ type terminal struct {
 func (t *tool) terminal() (*terminal, error) {
 	if t.env.IsTerminal(t.in) && t.env.IsTerminal(t.out) {
 		return &terminal{in: t.in, out: t.out, close: func() {}}, nil
+	}
+	if os.Getenv("DRBDADM_NO_CONSOLE") != "" {
+		return &terminal{out: t.out, close: func() {}}, nil
 	}
 	const warning = "WARN: stdin/stdout is not a TTY; using /dev/console"
 	fmt.Fprint(t.err, warning)
