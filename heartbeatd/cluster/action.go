@@ -88,6 +88,7 @@ type (
 		Direct bool  // a standby: there the original starts ResourceManager itself, not through harc
 		From   int   // Restart: the first resource of the group
 		Keep   []int // Acquire: groups of which stays what was started, if the rest cannot be
+		Kill   []int // monitors with the option kill whose resource has failed
 	}
 
 	// ByHandDone answers a ByHand, at once or at the end of its job.

@@ -5,8 +5,10 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster/internal/clone"
+	"example.org/classicha.git/heartbeatd/cluster/internal/copies"
 	"example.org/classicha.git/heartbeatd/cluster/internal/mirror"
 	"example.org/classicha.git/heartbeatd/cluster/internal/model"
+	"example.org/classicha.git/heartbeatd/internal/arbiter"
 	"example.org/classicha.git/heartbeatd/monitor"
 	"example.org/classicha.git/heartbeatd/quorum"
 )
@@ -136,6 +138,22 @@ func (f facts) Owns(g int) bool {
 }
 
 // A group on other nodes.
+
+// PeerCanReplace needs track_copies: without it, the last state that drbdd has reported may be out of date.
+func (f facts) PeerCanReplace() bool {
+	n := f.n
+	if n.copies == nil || !n.copies.PeerReachable() || f.FailoverForbidden() {
+		return false
+	}
+	p := n.other()
+	for g, group := range n.cfg.Groups {
+		behind := func(m *copies.Mirror) bool { return m.Group == group.Key && (m.Lead != arbiter.Level || m.Peer.Barred) }
+		if f.MayRun(g) && (!n.allowed(p, g) || n.markedAt(p, g) || slices.ContainsFunc(n.tracked(), behind)) {
+			return false
+		}
+	}
+	return p.available() && !p.leaving()
+}
 
 func (f facts) ActivePeer(g int) (node int, ok bool) { return indexOf(f.n.runnerOf(g)) }
 

@@ -130,7 +130,7 @@ func (n *Node) startJob() {
 			n.services.JobBegins(j.groups)
 		}
 		n.strays.JobBegins(j.groups)
-		run := Run{Job: j.id, Kind: j.kind, Groups: j.groups, Taking: j.taking, Direct: j.direct, From: j.from}
+		run := Run{Job: j.id, Kind: j.kind, Groups: j.groups, Taking: j.taking, Direct: j.direct, From: j.from, Kill: n.services.Killable(j.groups)}
 		if j.kind == Acquire {
 			run.Keep = n.keepable(j.groups)
 		}

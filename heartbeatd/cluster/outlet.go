@@ -81,6 +81,8 @@ func (o outlet) Restore(g int, cancelled func()) {
 
 func (o outlet) Leave(g int) { o.n.policy.leave(g) }
 
+func (o outlet) Emergency(reason string) { o.n.shutdown.emergency(reason) }
+
 func (o outlet) Withdraw() { o.n.withdraw() }
 
 func (o outlet) RestartAbove(generation uint64, seenBy int) {

@@ -189,7 +189,7 @@ func commandWords(s string, options []Directive) (args []string, at int, wrong, 
 		switch {
 		case slices.Contains(shellSigns, raw) || strings.HasSuffix(raw, ";"):
 			return nil, start, fmt.Sprintf("%s has no special meaning here, because no shell reads the line", raw), "write /bin/sh -c 'COMMAND'" + quoted
-		case len(args) > 0 && named && find(options, strings.ToLower(name)) != nil && !isForeignCodes(raw):
+		case len(args) > 0 && named && find(options, strings.ToLower(name)) != nil && !isProgramArgument(raw):
 			return nil, start, fmt.Sprintf("%s would be an argument of %s, which takes the rest of the line", raw, args[0]), "put it before the program" + quoted
 		case len(args) == 0 && (len(arg) < 2 || arg[1] == '/' || strings.HasSuffix(arg, "/")):
 			remedy = "write the absolute path of a program"
@@ -203,8 +203,12 @@ func commandWords(s string, options []Directive) (args []string, at int, wrong, 
 	return args, 0, "", ""
 }
 
-// isForeignCodes reports whether word is an argument such as codes=200,301, which cannot be meant as the monitor's option.
-func isForeignCodes(word string) bool {
+// isProgramArgument reports whether a word that looks like a monitor option is left to the program: codes=200,301 cannot be
+// meant as the option, and kill= was a valid argument before it became an option.
+func isProgramArgument(word string) bool {
+	if strings.HasPrefix(strings.ToLower(word), "kill=") {
+		return true
+	}
 	value, ok := strings.CutPrefix(strings.ToLower(word), "codes=")
 	return ok && !slices.Contains([]string{"auto", "plain", "nagios"}, value)
 }

@@ -61,6 +61,7 @@ var MonitorOptions = []Directive{
 	{Name: "within", Syntax: "TIME", Default: "1h", Doc: "period for which restarts and failovers are counted"},
 	{Name: "action", Syntax: "failover|restart|alert", Default: "failover", Doc: "restart and then fail over, only restart, or only report the failure"},
 	{Name: "codes", Syntax: "auto|plain|nagios", Default: "auto", Doc: "what the exit codes of a check program mean; 1 is a warning for a Nagios plugin"},
+	{Name: "kill", Syntax: "TIME", Default: "0", Doc: "time after which a failed systemd service that does not stop is killed; 0 leaves that to systemd"},
 }
 
 // monitorSet applies a value in lower case; it returns what is wrong and what to write.
@@ -68,6 +69,7 @@ var monitorSet = map[string]func(r *monitor.Rule, v string) (wrong, remedy strin
 	"interval": ruleTime("interval", time.Second, func(r *monitor.Rule) *time.Duration { return &r.Interval }),
 	"timeout":  ruleTime("timeout", time.Second, func(r *monitor.Rule) *time.Duration { return &r.Timeout }),
 	"grace":    ruleTime("grace", 0, func(r *monitor.Rule) *time.Duration { return &r.Grace }),
+	"kill":     ruleTime("kill", 0, func(r *monitor.Rule) *time.Duration { return &r.Kill }),
 	"within":   ruleTime("within", time.Minute, func(r *monitor.Rule) *time.Duration { return &r.Within }),
 	"fall": func(r *monitor.Rule, v string) (string, string) {
 		return ruleNumber("fall", v, 1, &r.Fall, "write fall=1 to act on the first failed check")

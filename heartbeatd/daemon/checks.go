@@ -3,13 +3,16 @@ package daemon
 import (
 	"context"
 	"fmt"
+	"net"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/monitor"
 	"example.org/classicha.git/heartbeatd/probe"
+	"example.org/classicha.git/heartbeatd/resource"
 )
 
 // This file asks the monitored services when the core wants to know, behind the loop's back.
@@ -31,6 +34,8 @@ type watched struct {
 	id      uint64             // of the newest check
 	stop    context.CancelFunc // ends it; nil: there was none yet
 	dropped bool
+
+	killable atomic.Bool // The running job may kill the resource.
 }
 
 // watchServices takes the monitors of the core and what each of them asks, in the same order.
@@ -67,6 +72,9 @@ func (d *Daemon) answer(ctx context.Context, a cluster.Ask, q probe.Question, mi
 	if mirrored && (r.Answer == monitor.Bad || r.Answer == monitor.Late) {
 		d.refreshMirrors(ctx) // a pause of the mirror excuses the failure, and may have begun since the last look
 	}
+	if r.Answer == monitor.Late && q.Check.Kind == monitor.Status && d.seenRunning(q.Resource) {
+		r.Answer, r.Reason = monitor.Stalled, r.Reason+", but the resource is running"
+	}
 	if ctx.Err() != nil {
 		return
 	}
@@ -86,6 +94,37 @@ func (d *Daemon) answer(ctx context.Context, a cluster.Ask, q probe.Question, mi
 		d.post(cluster.Answered{Monitor: a.Monitor, Answer: monitor.Bad, Reason: r.Process.String() + " has ended"})
 	case <-ctx.Done():
 	}
+}
+
+// seenRunning reports whether the daemon can see without a script that a virtual IP is there, or a mirror is Primary.
+func (d *Daemon) seenRunning(res resource.Resource) bool {
+	if ip, _, ok := resource.Address(res); ok {
+		local, _ := net.InterfaceAddrs()
+		return slices.ContainsFunc(local, func(a net.Addr) bool { return strings.HasPrefix(a.String(), ip.String()+"/") })
+	}
+	uses, disks := mirrorUses([]resource.Group{{Resources: []resource.Resource{res}}}), d.disks.Load()
+	if len(uses) == 0 || disks == nil {
+		return false
+	}
+	primary := false
+	for _, disk := range *disks {
+		if name := uses[0].resource; name == "all" || strings.HasPrefix(disk.Resource+"/", name+"/") {
+			if primary = disk.Role == "Primary"; !primary {
+				break
+			}
+		}
+	}
+	return primary
+}
+
+// killAfter implements resource.Options.KillAfter.
+func (d *Daemon) killAfter(res resource.Resource) time.Duration {
+	for _, w := range d.watched {
+		if w.killable.Load() && d.groups[w.Group].Resources[w.Resource].Word == res.Word {
+			return w.Kill
+		}
+	}
+	return 0
 }
 
 // dropAsk ends a check.

@@ -42,3 +42,16 @@ func TestFailedCheckRefreshesMirrors(t *testing.T) {
 		}
 	}
 }
+
+func TestDaemonSeesMirrorsAndVirtualIPsWithoutAScript(t *testing.T) {
+	var d Daemon
+	d.disks.Store(&[]cluster.DiskView{{Resource: "r0/0", Role: "Primary"}, {Resource: "r01", Role: "Secondary"}})
+	for word, want := range map[string]bool{
+		"drbddisk::r0": true, "drbddisk::r01": false, "drbddisk": false, "nginx": false,
+		"IPaddr2::127.0.0.1/8": true, "IPaddr2::192.0.2.213": false,
+	} {
+		if got := d.seenRunning(resource.ParseWord(word)); got != want {
+			t.Errorf("%s: got %v, want %v", word, got, want)
+		}
+	}
+}

@@ -21,6 +21,9 @@ func (d *Daemon) run(a cluster.Run) {
 	d.jobRuns = true
 	stopped := !slices.ContainsFunc(a.Groups, func(i int) bool { return slices.Contains(d.mayRun, d.groups[i].Key()) })
 	d.jobBegins(a)
+	for i, w := range d.watched {
+		w.killable.Store(slices.Contains(a.Kill, i))
+	}
 	groups := append([]int(nil), a.Groups...)
 	env := append(modeEnv(d.conf, d.ownStatus()), ctl.JobEnv+"="+d.jobMark())
 	checks, atOnce := d.droppedChecks(groups), extOf(d.conf).GroupsAtOnce

@@ -28,6 +28,9 @@ type Rule struct {
 	Within   time.Duration // how long a start, and a move, is remembered
 	Action   Action
 	Codes    Codes // what the exit codes of a check program mean
+
+	// Kill is how long the stop of the failed resource may take before its systemd units are killed. Zero means never.
+	Kill time.Duration
 }
 
 // DefaultRule is a line without options.

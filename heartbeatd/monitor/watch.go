@@ -169,6 +169,7 @@ func (w *Watch) Answer(now time.Time, a Answer, reason string) (failure bool) {
 // follows after wait.
 func (w *Watch) Excuse(now time.Time, reason string, wait time.Duration) {
 	w.asked, w.bad, w.stalled, w.next = false, 0, time.Time{}, now.Add(wait)
+	w.Warning = ""
 	switch w.State {
 	case Failed:
 		w.next = now.Add(w.Interval)

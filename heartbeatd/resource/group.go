@@ -181,7 +181,7 @@ func (r *Runner) stopOne(ctx context.Context, res Resource, dir string, env []st
 		if err != nil {
 			return r.noScript(res, "stop", err), nil
 		}
-		run := r.ensureAddressGone(res, r.doScript(ctx, t, "stop", env))
+		run := r.ensureAddressGone(res, r.stopOrKill(ctx, res, t, env))
 		if run.OK() || (r.o.StopRetryMax > 0 && retries >= r.o.StopRetryMax) {
 			return run, nil
 		}

@@ -72,6 +72,10 @@ type Options struct {
 	// the release goes on and its result says StopFailed.
 	Emergency func(reason string)
 
+	// KillAfter returns how long the stop of a resource may take before its systemd units are killed. It may be nil or
+	// return zero, which leaves that to systemd.
+	KillAfter func(Resource) time.Duration
+
 	// Prepare sees every command just before it is started: reset of scheduling
 	// and niceness, credentials. It may set SysProcAttr fields but not Setpgid.
 	Prepare func(*exec.Cmd)

@@ -61,7 +61,7 @@ func (r *Runner) stopAgain(ctx context.Context, res Resource, env []string) Resu
 		return Result{Path: res.Script, Args: withOp(res.Args, "stop"), Exit: 1, Err: err}
 	}
 	for try := 1; ; try++ {
-		run := r.doScript(ctx, t, "stop", env)
+		run := r.stopOrKill(ctx, res, t, env)
 		if run.OK() || run.Unfinished() {
 			return run
 		}

@@ -57,7 +57,7 @@ var table = []Service{
 		Programs: "/usr/lib/postgresql/*/bin/postgres",
 		// The exit codes of pg_isready fit those of Nagios: a server in crash recovery (1) is a warning and is not restarted.
 		// As root, each check would leave a failed login in the server's log.
-		Monitor:      "interval=10s codes=nagios /usr/bin/setpriv --reuid=postgres --regid=postgres --clear-groups --reset-env /usr/bin/pg_isready",
+		Monitor:      "interval=5s kill=10s codes=nagios /usr/bin/setpriv --reuid=postgres --regid=postgres --clear-groups --reset-env /usr/bin/pg_isready",
 		InstanceArgs: "--cluster %I",
 		Hint:         "PostgreSQL accepts clients at the virtual IP only if listen_addresses and pg_hba.conf allow them.",
 	},

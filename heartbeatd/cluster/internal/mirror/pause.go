@@ -41,6 +41,7 @@ func (p *Pause) Update(now time.Time, mirrors List) {
 func (p *Pause) Active(now time.Time) bool { return p.active && !model.Due(now, p.giveUp) }
 
 // Covers reports whether a check that began at that time did so before the last pause had been over for longer than grace.
-func (p *Pause) Covers(began time.Time, grace time.Duration) bool {
-	return !p.resumed.IsZero() && !began.After(p.resumed.Add(grace))
+// As after a start, the grace time ends early with a check that passes; the last such check began at passed.
+func (p *Pause) Covers(began, passed time.Time, grace time.Duration) bool {
+	return !p.resumed.IsZero() && !passed.After(p.resumed) && !began.After(p.resumed.Add(grace))
 }

@@ -4,20 +4,12 @@ import (
 	"slices"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/cluster/internal/mirror"
 	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/monitor"
 )
 
 // This file decides when a failed check is not the fault of its service: the group's mirror is paused, or the cluster
 // itself has left the service stopped. Such a check is not counted, and nothing is restarted for it.
-
-// MirrorsChanged takes the new state of the mirrors.
-func (s *Supervisor) MirrorsChanged(mirrors mirror.List) {
-	for g := range s.groups {
-		s.groups[g].pause.Update(s.cluster.Now(), mirrors.Of(s.Layout, func(o int) bool { return o == g }))
-	}
-}
 
 // excuse takes an answer that must not count against the service of monitor i, and reports whether this is one.
 func (s *Supervisor) excuse(i int, answer monitor.Answer, reason string) bool {
@@ -26,7 +18,7 @@ func (s *Supervisor) excuse(i int, answer monitor.Answer, reason string) bool {
 	}
 	m, pause, now := &s.services[i], &s.groups[s.Monitors[i].Group].pause, s.cluster.Now()
 	switch {
-	case pause.Active(now), pause.Covers(m.askedAt, m.Grace):
+	case pause.Active(now), pause.Covers(m.askedAt, m.passedAt, m.Grace):
 		if m.State == monitor.Well {
 			name, key := s.names(i)
 			s.out.Logf(model.Info, "the check of %s of group %s has failed during or just after a pause of its mirror, and is not counted: %s", name, key, reason)

@@ -76,7 +76,33 @@ func (s *Supervisor) restart(i int) {
 			s.services[o].Started(s.cluster.Now())
 		}
 	}
-	s.out.Restart(i, min(s.services[i].from, s.groups[at.Group].halted))
+	s.out.Restart(i, s.firstFailed(i))
+}
+
+// firstFailed returns the resource at which the restart for monitor i begins. An earlier resource whose last check has
+// failed is the likely cause, even if its monitor has not counted enough failed checks yet.
+func (s *Supervisor) firstFailed(i int) int {
+	g := s.Monitors[i].Group
+	from := min(s.services[i].from, s.groups[g].halted)
+	if index, lost := s.lostDevice(g); lost {
+		from = min(from, index)
+	}
+	for _, o := range s.groups[g].monitors {
+		if m := &s.services[o]; m.State == monitor.Doubt && m.down && m.Action != monitor.Alert {
+			from = min(from, s.Monitors[o].Resource)
+		}
+	}
+	return from
+}
+
+// Killable returns the monitors of these groups that have failed and have the option kill.
+func (s *Supervisor) Killable(groups []int) (monitors []int) {
+	for i := range s.services {
+		if m := &s.services[i]; m.failing && m.Kill > 0 && slices.Contains(groups, s.Monitors[i].Group) {
+			monitors = append(monitors, i)
+		}
+	}
+	return monitors
 }
 
 // Restarted takes the result of a restart. After a successful one the checks begin again, with their grace period.

@@ -23,6 +23,10 @@ type Cluster interface {
 	Maintenance() bool
 	Running(group int) bool
 	Stopped(group int) bool
+	// MayRun reports that some resource of the group may be running here.
+	MayRun(group int) bool
+	// PeerCanReplace reports that the peer has all data, and would take over all groups after a reset of this node.
+	PeerCanReplace() bool
 	// Undisturbed reports that this node is not stopping or in maintenance mode, and has no job for the group.
 	Undisturbed(group int) bool
 	// Watched reports that the group runs here and is undisturbed.
@@ -49,6 +53,8 @@ type Output interface {
 	Restart(monitor, from int)
 	// Leave asks the policy to move the group to another node.
 	Leave(group int)
+	// Emergency resets the machine.
+	Emergency(reason string)
 }
 
 const (
@@ -86,6 +92,9 @@ type service struct {
 	pauses  int64 // Supervisor.pauses at that time
 	took    time.Duration
 
+	passedAt time.Time // when the last check that passed began
+	down     bool      // the last check has failed, and not by a timeout
+
 	heard time.Time // the last conclusive answer, or when the checks began
 	stall string    // why the answers since then were inconclusive
 
@@ -99,6 +108,7 @@ type group struct {
 	marked   bool   // this node has given the group up, because a service failed or did not start
 	chance   chance // valid while marked
 	pause    mirror.Pause
+	device   mirror.Device
 }
 
 // New returns a Supervisor. A failover that has not begun after leaveLimit counts as refused.
@@ -180,6 +190,7 @@ func (s *Supervisor) Timers() {
 	}
 	for g := range s.groups {
 		s.gatherEvidence(g)
+		s.leaveHungDevice(g)
 	}
 }
 
@@ -243,6 +254,7 @@ func (s *Supervisor) Answered(i int, id uint64, answer monitor.Answer, reason st
 	case id == s.groups[s.Monitors[i].Group].chance.ask:
 		s.standbyAnswered(i, answer)
 	case id != m.ask || !m.Asked():
+	case answer == monitor.Bad && s.failByLostDevice(i):
 	case s.excuse(i, answer, reason):
 	case answer == monitor.Late && m.pauses != s.pauses: // It was this machine that was late.
 		s.judge(i, monitor.Stalled, reason)
@@ -260,6 +272,10 @@ func (s *Supervisor) judge(i int, answer monitor.Answer, reason string) {
 	}
 	was, warning := m.State, m.Warning
 	m.took = now.Sub(m.askedAt)
+	m.down = answer == monitor.Bad
+	if answer == monitor.Good || answer == monitor.Degraded {
+		m.passedAt = m.askedAt
+	}
 	failure := m.Answer(now, answer, reason)
 	if g := &s.groups[at.Group]; m.State == monitor.Well && at.Resource == g.halted {
 		g.halted++ // It has been started by other means.

@@ -1,0 +1,39 @@
+package resource
+
+import (
+	"context"
+	"fmt"
+	"sync"
+
+	"example.org/classicha.git/internal/pace"
+)
+
+// stopOrKill runs one stop of a resource, and kills its units if that takes longer than Options.KillAfter allows.
+// systemd still decides whether they have stopped.
+func (r *Runner) stopOrKill(ctx context.Context, res Resource, t target, env []string) Result {
+	if t.unit != "" && r.o.KillAfter != nil {
+		var killer sync.WaitGroup
+		defer killer.Wait() // A late kill must not hit the next start.
+		stopping, stopped := context.WithCancel(ctx)
+		defer stopped()
+		killer.Go(func() {
+			if limit := r.o.KillAfter(res); limit > 0 && pace.Sleep(stopping, limit) {
+				r.log(entityRM, "WARN", fmt.Sprintf("%s has failed its checks and has not stopped within %v: killing it", t.unit, limit))
+				r.killUnit(ctx, t.unit)
+			}
+		})
+	}
+	return r.doScript(ctx, t, "stop", env)
+}
+
+// killUnit kills a unit and those of its parts that are being stopped with it.
+func (r *Runner) killUnit(ctx context.Context, unit string) {
+	args := []string{"kill", "--signal=KILL", "--", unit}
+	_, parts, _ := r.look(ctx, unit) // If systemd does not answer, the stop reports that.
+	for _, p := range parts {
+		if p.Active == "deactivating" {
+			args = append(args, p.ID)
+		}
+	}
+	_, _ = r.systemctl(ctx, args...)
+}

@@ -1,0 +1,20 @@
+package resource
+
+import (
+	"strings"
+	"testing"
+	"time"
+)
+
+func TestHungServiceIsKilled(t *testing.T) {
+	e := withSystemd(t, Options{})
+	e.r.o.KillAfter = func(Resource) time.Duration { return time.Millisecond }
+	e.unit("web.service", "LoadState=loaded\nType=forking\nActiveState=active\n")
+	e.write("systemd/web.service.stop", `for i in $(seq 300); do
+		if grep -q "^kill --signal=KILL web.service" $CALLS; then state $u failed; exit 0; fi
+		sleep 0.1
+	done; exit 1`)
+	if got := e.r.RestartGroup(t.Context(), Group{Resources: []Resource{ParseWord("web")}}, 0, GroupOptions{}); !got.OK {
+		t.Errorf("the restart has failed: %v %s", got.Result.Err, strings.TrimSpace(got.Result.Output))
+	}
+}
