@@ -168,7 +168,7 @@ pair:
 
 # units: the packages, and services of the distribution, on machines that a systemd of their own boots.
 units:
-	$(SYSTEM) INSTALL_SYSTEMD=1 $(GOTEST) -count=1 -timeout 20m -v -run 'TestUnits$$|TestServices$$|TestMonitoredServices$$|TestMachines$$' ./tests/install
+	$(SYSTEM) INSTALL_SYSTEMD=1 $(GOTEST) -count=1 -timeout 20m -v -run 'TestUnits|TestServices$$|TestMonitoredServices$$|TestMachines$$' ./tests/install
 
 # campaign: random faults on clusters that systemd boots, judged by an outside client. SCHEDULES=fixed runs those of test-system,
 # ONLY=NAME one of them. COMMIT tests the packages of another commit.

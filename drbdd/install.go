@@ -23,6 +23,7 @@ func files(to install.Places) (l install.List) {
 	l.Links(sbin, "drbdd", "drbdadm", "drbdsetup", "drbdsetup-84", "drbdsetup-83", "drbdmeta", "drbd-overview")
 	// For the drbdadm of drbd-utils (drbdadm(8)), which must not find ours there.
 	l.Links(lib+"/drbdd", "../../sbin/drbdd", "drbdsetup", "drbdsetup-84")
+	l.Files(lib+"/drbdd", etc.Drbd, "drbd/guard.sh")
 	// Handlers that drbd.conf files name.
 	l.Files(lib+"/drbd", etc.Drbd, "drbd/notify.sh")
 	l.MissingLinks(lib+"/drbd", "notify.sh",

@@ -21,6 +21,7 @@ import (
 	"example.org/classicha.git/internal/infile"
 	"example.org/classicha.git/internal/memlock"
 	"example.org/classicha.git/internal/release"
+	"example.org/classicha.git/internal/sdnotify"
 	"example.org/classicha.git/internal/writer"
 )
 
@@ -150,6 +151,10 @@ func run(set Settings, reexec bool, stderr io.Writer) int {
 	defer s.writePID("")
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, syscall.SIGINT)
 	defer stop()
+	if systemd := sdnotify.FromEnv(); systemd != "" {
+		_ = os.Unsetenv(sdnotify.Variable) // The socket is not meant for child processes.
+		go s.feedWatchdog(ctx, systemd)
+	}
 	s.logf(replica.Info, "drbd", "initialized. Version: %s (api:1/proto:86-101)", Version)
 	s.logf(replica.Info, "drbd", "%s", ownVersion())
 	if err := set.snapshots.Check(); err != nil {

@@ -111,6 +111,7 @@ type Daemon struct {
 	watchdog   *watchdog.Device
 	unguarded  string // the problem of the watchdog that was reported last
 	service    notify.Manager
+	restarts   autoRestart
 	now        time.Time // of the last Step
 	next       time.Time // what the core's Next said after it
 	loadFile   *os.File

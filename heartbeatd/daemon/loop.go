@@ -77,6 +77,7 @@ func (d *Daemon) turn(first cluster.Event) {
 	d.reconcileAnnouncements()
 	d.releaseRC()
 	d.publish()
+	d.superviseSelf()
 }
 
 // drain steps through everything that waits.

@@ -32,6 +32,7 @@ import (
 	"example.org/classicha.git/internal/hlog"
 
 	"example.org/classicha.git/internal/proc"
+	"example.org/classicha.git/internal/sdnotify"
 	"example.org/classicha.git/internal/writer"
 	"golang.org/x/sys/unix"
 )
@@ -156,7 +157,11 @@ func newDaemon(p Paths, o options, l loaded, log *hlog.Logger) *Daemon {
 	if err != nil {
 		log.Warnf("%v", err)
 	}
-	d.emergency = &emergency.Actor{Policy: policy, Log: log, Flush: func() { log.Flush(hlogFlush) }}
+	d.restarts.systemd = sdnotify.FromEnv()
+	d.emergency = &emergency.Actor{Policy: policy, Log: log, Flush: func() {
+		d.forbidRestart()
+		log.Flush(hlogFlush)
+	}}
 	return d
 }
 
@@ -311,7 +316,7 @@ func (d *Daemon) startScripts() error {
 		HaDir: d.paths.Conf, Node: d.conf.HA.Node, Env: env,
 		Log: d.logScript, Debug: d.secrets.Writer(scriptOutput(d.conf.HA.Log.DebugFile)),
 		StartTimeout: ext.StartTimeout, StopTimeout: ext.StopTimeout, FenceTimeout: ext.StonithTime,
-		Emergency: d.emergency.Act, Start: d.startScript, Hung: d.callsHang,
+		Emergency: d.emergency.Act, Start: d.startScript, Hung: d.callsHang, KillAfter: d.killAfter,
 	}
 	if n, err := strconv.Atoi(proc.Getenv(env, "HA_STOPRETRYMAX")); err == nil {
 		if o.StopRetryMax = n; n == 0 {

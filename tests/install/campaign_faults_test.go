@@ -61,8 +61,9 @@ var faults = func() map[string]fault {
 		"break-fence":    {condition, breakFence(true), breakFence(false)},
 		"delete-address": {incident, shell("ip addr flush to " + virtualIP), nil},
 		// This is what ext4 does after an I/O error. A plain remount fails while files are open for writing.
-		"read-only":       {incident, shell("mountpoint -q " + dataDir + " && mount -o remount,abort " + dataDir), nil},
-		"kill-drbdd":      {condition, shell("systemctl kill -s KILL --kill-who=main drbdd"), nil},
+		"read-only":  {incident, shell("mountpoint -q " + dataDir + " && mount -o remount,abort " + dataDir), nil},
+		"kill-drbdd": {condition, shell("systemctl kill -s KILL --kill-who=main drbdd"), nil},
+		// systemd restarts the daemon, unless it is killed during its start or a reload.
 		"kill-heartbeatd": {loss, shell("systemctl kill -s KILL --kill-who=main heartbeat"), shell("systemctl start --no-block heartbeat")},
 		"power-cut":       {loss, func(_ *cluster, n *node) error { return n.PowerOff() }, func(_ *cluster, n *node) error { return n.PowerOn() }},
 		"switchover":      {operation, shell("hb_standby"), nil},

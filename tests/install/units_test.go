@@ -39,11 +39,9 @@ func readLog(t *testing.T, m *machines.Machine, name string) string {
 	return string(text)
 }
 
-// TestUnits: the packages on a machine that systemd boots. The units start in their order, a
-// restart of drbdd and its death leave a mounted file system alone, and when the machine is
-// powered off the services end before what they stand on.
-// It boots a systemd, which not every machine lets one do: make units.
-func TestUnits(t *testing.T) {
+// bootServing boots a machine without a peer, on which heartbeat has mounted a mirror at /srv.
+func bootServing(t *testing.T) *machines.Machine {
+	t.Helper()
 	needSystemd(t)
 	s := machines.NewImage(t)
 	s.Install(pack(t, "heartbeatd", "deb"), pack(t, "drbdd", "deb"))
@@ -77,6 +75,15 @@ func TestUnits(t *testing.T) {
 	b.Must(t, "drbdadm", "secondary", "user")
 	b.Must(t, "systemctl", "restart", "heartbeat")
 	b.Await(t, "/dev/drbd0", "findmnt", "-n", "-o", "SOURCE", "/srv")
+	return b
+}
+
+// TestUnits: the packages on a machine that systemd boots. The units start in their order, a
+// restart of drbdd and its death leave a mounted file system alone, and when the machine is
+// powered off the services end before what they stand on.
+// It boots a systemd, which not every machine lets one do: make units.
+func TestUnits(t *testing.T) {
+	b := bootServing(t)
 	if journal := b.Must(t, "journalctl", "--no-pager", "-u", "heartbeat"); strings.Count(journal, "Configuration validated") > 2 {
 		t.Errorf("lines of the start are in the journal twice:\n%s", journal)
 	}

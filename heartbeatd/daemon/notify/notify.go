@@ -8,6 +8,7 @@ import (
 
 	"github.com/coreos/go-systemd/v22/daemon"
 
+	"example.org/classicha.git/internal/sdnotify"
 	"example.org/classicha.git/internal/wording"
 )
 
@@ -21,14 +22,13 @@ type Manager struct {
 	known bool
 }
 
-// Ready says that the start is complete.
-func (m *Manager) Ready() { send(daemon.SdNotifyReady) }
+// Ready says that the start is complete. It is the only method that waits for a busy systemd.
+func (m *Manager) Ready() { _, _ = daemon.SdNotify(false, daemon.SdNotifyReady) }
 
 // Status sets the line that `systemctl status` shows; the same line again is not sent.
 func (m *Manager) Status(line string) {
-	if line != m.last {
+	if line != m.last && send("STATUS="+wording.OneLine(line)) {
 		m.last = line
-		send("STATUS=" + wording.OneLine(line))
 	}
 }
 
@@ -71,4 +71,4 @@ func (m *Manager) WatchdogInterval() time.Duration {
 	return m.every
 }
 
-func send(state string) { _, _ = daemon.SdNotify(false, state) }
+func send(state string) bool { return sdnotify.FromEnv().Send(state) }
