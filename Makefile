@@ -9,6 +9,7 @@
 # make check      go vet and make test
 # make soak       long random runs: simulations and fuzzing; make soak-drbd soak-databases: killed daemons and power cuts (root)
 # make campaign   random faults on machines with systemd, PostgreSQL and nginx; a client judges the status [SCHEDULES=50 SEED=1] (root)
+# make availability   the outage that each single fault causes for a PostgreSQL client [SETUP=F,W,FW FAULT=cords,disk- PAIRS=50 SWITCH=2-40] (root)
 # make recipes    the pages of docs/how-to and the Ansible and Chef examples, each on fresh machines [ONLY=postgresql] (root)
 # make playground two fresh machines and a client to try things on [WITH="postgresql haproxy" MINUTES=60] (root)
 # make e2e pair interop fuzz bench bench-drbd bench-kernel   single parts; see docs/internals/testing.md
@@ -41,7 +42,7 @@ DRBD_COMMANDS = drbdadm drbdsetup drbdsetup-84 drbdsetup-83 drbdmeta drbd-overvi
 # cache: it does not know of the programs that tests build and start.
 TESTS     = test check compile test-simulations test-packages test-daemons vet lint sim sim-hashes fuzz soak soak-drbd soak-databases \
 	test-system compile-system apidiff unit builds guides e2e e2e-heartbeat e2e-drbd e2e-pair pair interop interop-config units upgrade race databases \
-	kernel-subset kernel-alone kernel-peer interop-kernel campaign campaign-fixed recipes recipe-postgresql playground pacemaker demo demo-pair demo-drbd
+	kernel-subset kernel-alone kernel-peer interop-kernel availability availability-sample campaign campaign-fixed recipes recipe-postgresql playground pacemaker demo demo-pair demo-drbd
 .PHONY: all build install install-heartbeatd install-drbdd packages clean needs skips bench bench-drbd bench-kernel $(TESTS)
 TESTFLAGS := $(shell '$(GO_FOUND)' env GOFLAGS 2>/dev/null) -trimpath -ldflags=-s -vet=off -count=1
 $(TESTS): export CGO_ENABLED = 0
@@ -64,7 +65,7 @@ SYSTEM = tests/debian.sh $(SETS) -- env
 demo demo-pair: SETS = demo
 demo-drbd soak-drbd: SETS = drbd
 bench-drbd databases: SETS = drbd databases
-playground: SETS = machines
+availability playground: SETS = machines
 recipes: SETS = $(if $(ONLY),machines $(if $(filter nfs,$(ONLY)),kernel),recipes)
 
 all: build
@@ -178,6 +179,11 @@ campaign:
 	$(SYSTEM) INSTALL_SYSTEMD=1 CAMPAIGN_SCHEDULES=$(SCHEDULES) CAMPAIGN_SEED=$(SEED) CAMPAIGN_CLUSTERS=$(CLUSTERS) CAMPAIGN_COMMIT=$(COMMIT) \
 		$(GOTEST) -timeout $$((20 + 2 * $(SCHEDULES:fixed=0)))m -v -run '^TestCampaign$$/$(ONLY)' ./tests/install
 
+# availability: the fault matrix. docs/internals/machines.md explains the options.
+availability:
+	$(SYSTEM) INSTALL_SYSTEMD=1 $(foreach v,SETUP FAULT PAIRS SEED SWITCH LIMITS COMMIT,AVAILABILITY_$v='$(value $v)') \
+		$(GOTEST) -timeout 6h -v -run '^TestAvailability$$' ./tests/availability
+
 # recipes: the pages of docs/how-to, and the examples for Ansible and Chef, each on machines of its own. ONLY=NAME runs one page.
 recipes:
 	$(SYSTEM) INSTALL_SYSTEMD=1 INSTALL_RECIPES=1 $(GOTEST) -timeout 100m -v \
@@ -253,7 +259,7 @@ test-system: needs
 	@tests/stages.sh \
 		'compile-system version-check apidiff vet lint | sim builds' \
 		'unit | guides' \
-		'interop | e2e-heartbeat e2e-drbd e2e-pair' \
+		'interop availability-sample | e2e-heartbeat e2e-drbd e2e-pair' \
 		'recipe-postgresql | units interop-config | upgrade' \
 		campaign-fixed 'kernel-alone | race' databases kernel-peer
 
@@ -262,6 +268,8 @@ compile-system: compile build
 	tests/upgrade.sh $(RELEASED) compile
 recipe-postgresql:
 	$(MAKE) recipes ONLY=postgresql
+availability-sample:
+	$(MAKE) availability SETUP=FW FAULT=cords/standby,all-cables/active LIMITS=no
 campaign-fixed:
 	$(MAKE) campaign SCHEDULES=fixed
 kernel-alone:

@@ -3,6 +3,7 @@ package machines
 import (
 	"fmt"
 	"maps"
+	"os"
 	"slices"
 	"strings"
 )
@@ -12,6 +13,12 @@ func (m *Machine) Port(segment Segment) string { return fmt.Sprintf("port%d-%d",
 
 // Address returns the machine's address on a segment.
 func (m *Machine) Address(segment Segment) string { return m.spec.Addresses[segment] }
+
+// HasAddress reports whether the machine runs, is not paused, and has the IPv4 address. It starts no process.
+func (m *Machine) HasAddress(address string) bool {
+	routes, _ := os.ReadFile(fmt.Sprintf("/proc/%d/net/fib_trie", m.pid.Load())) // Without power, there is no such file.
+	return !m.paused.Load() && strings.Contains(string(routes), "-- "+address+"\n")
+}
 
 // segments returns the segments to which the machine has a cable.
 func (m *Machine) segments() []Segment { return slices.Sorted(maps.Keys(m.spec.Addresses)) }

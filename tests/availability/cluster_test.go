@@ -1,0 +1,220 @@
+package availability
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"example.org/classicha.git/tests/internal/machines"
+)
+
+// setup is F, W or FW.
+type setup string
+
+func (s setup) hasFencing() bool { return strings.Contains(string(s), "F") }
+func (s setup) hasWitness() bool { return strings.Contains(string(s), "W") }
+
+// cluster is a site that runs the PostgreSQL recipe, and its client.
+type cluster struct {
+	*machines.Site
+	t         *testing.T
+	client    *client
+	twoOwners atomic.Int64 // counts the ticks at which both nodes had the virtual IP
+}
+
+const tick = 100 * time.Millisecond
+
+// firmwareUnit delays a boot by up to a minute while slowBootFile exists. A machine of the lab boots in seconds,
+// so its return would otherwise hide that the peer cannot continue without it.
+const (
+	slowBootFile = "/root/slow-boot"
+	firmwareUnit = `[Unit]
+DefaultDependencies=no
+Before=sysinit.target
+[Service]
+Type=oneshot
+RemainAfterExit=yes
+ExecStart=-timeout 60 sh -c 'while [ -e ` + slowBootFile + ` ]; do sleep 0.5; done'
+[Install]
+WantedBy=sysinit.target
+`
+)
+
+func newImage(t *testing.T, commit string) *machines.System {
+	t.Helper()
+	image := machines.NewServerImage(t, machines.BuildPackages(t, commit), "postgresql", machines.FenceAgents(), "ipmitool")
+	image.Write("/etc/systemd/system/firmware.service", firmwareUnit, 0o644)
+	image.Run("sh", "-ec", `systemctl enable firmware
+		pg_conftool set listen_addresses '*'
+		echo 'host shop shop 192.0.2.0/24 scram-sha-256' >>"$(pg_conftool -s show hba_file)"`)
+	return image
+}
+
+const createDatabase = `su - postgres -c 'psql -v ON_ERROR_STOP=1' <<'END'
+CREATE ROLE shop LOGIN PASSWORD 'shop-secret';
+CREATE DATABASE shop OWNER shop;
+\connect shop
+SET ROLE shop;
+CREATE TABLE probe (id bigint, pad text);
+END`
+
+// newCluster follows docs/how-to/postgresql.md, and changes nothing that hb_init writes.
+func newCluster(t *testing.T, image *machines.System, s setup) *cluster {
+	t.Helper()
+	c := &cluster{t: t, Site: machines.NewSite(t, image, machines.SiteOptions{DiskSize: 192 << 20, Witness: s.hasWitness()})}
+	run := func(name, script string) {
+		if out, code := c.Run(10*time.Minute, name, "sh", "-ec", script); code != 0 {
+			defer c.Report(string(s) + "-setup")
+			t.Fatalf("%s: %s: exit code %d\n%s", name, script, code, out)
+		}
+	}
+	run("serv-a", createDatabase)
+	run("serv-a", "ssh-keygen -q -t ed25519 -N '' -f /root/.ssh/id_ed25519")
+	run("client", "ssh serv-a cat .ssh/id_ed25519.pub | ssh serv-b tee -a .ssh/authorized_keys")
+	run("serv-a", "ssh -o StrictHostKeyChecking=accept-new serv-b hostname")
+	if s.hasWitness() {
+		run("serv-a", s.initCommand()+" || test -e /etc/ha.d/authkeys") // hb_init stops, because the witness lacks the secret.
+		run("witness", `install -d -m 700 /etc/ha.d/witness/linux-ha
+			scp serv-a:/etc/ha.d/authkeys /etc/ha.d/witness/linux-ha/authkeys
+			systemctl enable --now heartbeat-witness`)
+	}
+	run("serv-a", s.initCommand())
+	c.client = startClient(t, c.Network)
+	repeat(t, tick, func() {
+		// The second look excludes an address that moved between the readings of the two nodes.
+		if owners := c.owners(); len(owners) == 2 && owners[0].HasAddress(virtualIP) {
+			c.twoOwners.Add(1)
+		}
+	})
+	must(t, c.restore())
+	return c
+}
+
+func (s setup) initCommand() string {
+	command := `hb_init --node=serv-a=192.0.2.11 --node=serv-b=192.0.2.12 \
+		--replication=serv-a=198.51.100.11 --replication=serv-b=198.51.100.12 --gateway=192.0.2.1 \
+		--drbd=/dev/sdb:/var/lib/postgresql --service=postgresql --apply -y --vip=` + virtualIP + "/24"
+	if s.hasFencing() {
+		const device = "=fence_ipmilan:username=admin,password=bmc-secret,lanplus=1,cipher=3,ip="
+		command += " --fence=serv-a" + device + "203.0.113.11 --fence=serv-b" + device + "203.0.113.12"
+	}
+	if s.hasWitness() {
+		command += " --witness=203.0.113.101"
+	}
+	return command
+}
+
+func (c *cluster) owners() []*machines.Machine {
+	return slices.DeleteFunc(c.Nodes(), func(m *machines.Machine) bool { return !m.HasAddress(virtualIP) })
+}
+
+func (c *cluster) peer(m *machines.Machine) *machines.Machine {
+	return c.Nodes()[1-slices.Index(c.Nodes(), m)]
+}
+
+// onBoth calls f for both nodes at the same time.
+func (c *cluster) onBoth(f func(*machines.Machine) error) error {
+	var group errgroup.Group
+	for _, m := range c.Nodes() {
+		group.Go(func() error { return f(m) })
+	}
+	return group.Wait()
+}
+
+func (c *cluster) setSlowBoot(slow bool) {
+	must(c.t, c.onBoth(func(m *machines.Machine) error {
+		if slow {
+			return os.WriteFile(m.Path(slowBootFile), nil, 0o600)
+		}
+		return os.RemoveAll(m.Path(slowBootFile))
+	}))
+}
+
+// The conditions for await.
+const (
+	isRedundant = "drbdadm dstate r0 | grep -q UpToDate/UpToDate && hb_mon -s | grep -q '2 of 2 nodes active'"
+	isOK        = "hb_mon -s | grep -q ^OK"
+)
+
+// await reports whether the client is served and the condition holds on both nodes within the timeout.
+func (c *cluster) await(timeout time.Duration, condition string) bool {
+	fails := func(m *machines.Machine) bool { return shell(m, condition) != nil }
+	for end := time.Now().Add(timeout); time.Now().Before(end); time.Sleep(time.Second) {
+		if c.client.served(2*time.Second) && len(c.owners()) == 1 && !slices.ContainsFunc(c.Nodes(), fails) {
+			return true
+		}
+	}
+	return false
+}
+
+// restore does what an operator would do to get the status OK, and finally cycles the power. It never discards data.
+func (c *cluster) restore() error {
+	for attempt := range 5 {
+		if attempt == 3 {
+			c.t.Logf("cycling the power, because the status is:\n%s", c.status())
+			must(c.t, c.onBoth((*machines.Machine).PowerOff))
+		}
+		must(c.t, c.onBoth((*machines.Machine).PowerOn))
+		_ = c.onBoth(func(m *machines.Machine) error { // This fails on a node that still boots.
+			return shell(m, isRedundant+" || { drbdadm adjust r0; systemctl start --no-block heartbeat; }; hb_cleanup; hb_link reset")
+		})
+		if c.await(time.Duration(1+attempt)*8*time.Second, isOK) {
+			return nil
+		}
+	}
+	c.t.Log(c.status())
+	return errors.New("the cluster does not return to OK")
+}
+
+func (c *cluster) status() (text string) {
+	for _, m := range c.Nodes() {
+		out, _ := m.Try("timeout", "-s", "KILL", "3", "hb_mon", "-1")
+		text += fmt.Sprintf("%s (powered: %t): %s\n", m.Name(), m.On(), out)
+	}
+	return text
+}
+
+// journals merges what the nodes and the witness have logged since start.
+func (c *cluster) journals(start time.Time) string {
+	var lines []string
+	for _, m := range append(c.Nodes(), c.Machine("witness")) {
+		if m != nil {
+			lines = slices.AppendSeq(lines, strings.Lines(m.Journal("--quiet", fmt.Sprint("--since=@", start.Unix()-1))))
+		}
+	}
+	slices.Sort(lines)
+	return strings.Join(lines, "")
+}
+
+func shell(m *machines.Machine, script string) error {
+	if out, err := m.Try("timeout", "-s", "KILL", "15", "sh", "-c", script); err != nil {
+		return fmt.Errorf("%s: %s: %w: %s", m.Name(), script, err, out)
+	}
+	return nil
+}
+
+// repeat calls f in the background at each interval until the end of the test.
+func repeat(t *testing.T, interval time.Duration, f func()) {
+	var running sync.WaitGroup
+	t.Cleanup(running.Wait)
+	running.Go(func() {
+		for ticks := time.Tick(interval); t.Context().Err() == nil; <-ticks {
+			f()
+		}
+	})
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
