@@ -11,6 +11,11 @@ import (
 // leaseMargin is the least time that failover_lease must leave for the calls of the fence agent.
 const leaseMargin = 5 * time.Second
 
+// AdvisedLease returns a failover_lease that leaves the standby 13 s for the status call and the power-off.
+func AdvisedLease(ha *HA, e *Ext) time.Duration {
+	return ha.Deadtime + 4*ha.Keepalive + e.StonithDelay + 13*time.Second
+}
+
 // checkArbitration checks the settings that only work together with others.
 func checkArbitration(e *Ext, ha *HA) (fs Findings) {
 	add := func(level Level, name, text, remedy string) {

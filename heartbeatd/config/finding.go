@@ -61,6 +61,9 @@ func (p Pos) String() string {
 	return fmt.Sprintf("%s:%d:%d", p.File, p.Line, p.Col)
 }
 
+// FaultsTopic is the place of the advice about single faults that the cluster would not survive.
+const FaultsTopic = "faults"
+
 // Finding is one thing to tell the administrator.
 type Finding struct {
 	Level  Level

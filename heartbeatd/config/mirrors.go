@@ -38,6 +38,8 @@ type Mirror struct {
 	FenceHandler string
 	// OutdaterTime is how long that waits for the answer.
 	OutdaterTime time.Duration
+	// BootTimeout is true if wfc-timeout limits the wait for the peer at boot.
+	BootTimeout bool
 	// Floating says that a host has no name, only an address.
 	Floating bool
 	// Metadata has an entry for each volume that has a disk.

@@ -58,9 +58,8 @@ func (d Device) mayFenceGuest() bool {
 	return !slices.ContainsFunc(hardware, func(name string) bool { return strings.HasPrefix(d.Type, "fence_"+name) })
 }
 
-// lease leaves the standby 13 s for the status call and the power-off.
 func (a *Answers) lease(haext string) time.Duration {
 	ha, _ := config.ParseHA(config.HACfName, []byte(a.withLines(a.haCf(), false)), config.Env{})
 	ext, _ := config.ParseExt(config.ExtName, []byte(a.withLines(haext, true)))
-	return ha.Deadtime + 4*ha.Keepalive + ext.StonithDelay + 13*time.Second
+	return config.AdvisedLease(ha, ext)
 }

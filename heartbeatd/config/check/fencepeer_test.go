@@ -35,7 +35,7 @@ func TestCheckOutdater(t *testing.T) {
 	env.Mirrors = outdated
 	env.Script = func(string) (string, bool) { return "x", true }
 	for _, f := range check.Files(configtest.Files(configtest.GoodHA+"respawn hacluster /usr/lib/heartbeat/dopd\n", "auth 1\n1 sha1 x\n", "node1 drbddisk::user\n"), env) {
-		if strings.Contains(f.Sentence(), "fence-peer") {
+		if strings.Contains(f.Text, "fence-peer") {
 			t.Errorf("with dopd: %s", f.Sentence())
 		}
 	}

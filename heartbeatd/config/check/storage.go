@@ -62,6 +62,7 @@ func (k *checker) storage() {
 	for _, m := range s.mounts {
 		s.mirrored(m)
 	}
+	s.singleFaults()
 }
 
 func (s *storage) fail(r config.Resource, text, remedy string) {

@@ -107,6 +107,9 @@ func mirror(conf *drbd.Config, r *drbd.Resource) config.Mirror {
 			out.FenceHandler = handler
 		}
 	}
+	if wait, ok := drbd.Last(conf.Merged(r, drbd.SectionStartup), "wfc-timeout"); ok {
+		out.BootTimeout = wait.Value != "0"
+	}
 	var meta []string
 	for _, v := range h.Volumes {
 		out.Devices = append(out.Devices, v.DeviceName())
