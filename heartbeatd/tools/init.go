@@ -84,6 +84,7 @@ type initializing struct {
 	in                 *bufio.Reader
 	stdout, stderr     io.Writer
 	ctx                context.Context
+	shell              *remote.Shell // All steps share it, so that ssh asks for a password only once.
 
 	closed map[string]fs.FileMode // with --join: the permissions that each file lacks on the other node
 }
@@ -116,7 +117,8 @@ func HbInit(args []string, dir string, stdin io.Reader, stdout, stderr io.Writer
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, unix.SIGTERM, unix.SIGHUP)
 	defer stop()
-	i.ctx = ctx
+	i.ctx, i.shell = ctx, remote.Open(i.person)
+	defer i.shell.Close()
 	switch words := p.Operands(); {
 	case len(words) > 0 && i.has("fence"): // It may be the rest of a password.
 		return i.fail(initUsage, errors.New(`unexpected argument; if a fence password contains a space, quote it twice, as in --fence='...,password="a b"'`))
@@ -266,9 +268,7 @@ func (i *initializing) join(host string) int {
 	if err := remote.CheckHost(host); err != nil {
 		return i.fail(initUsage, err)
 	}
-	shell := remote.Open(i.person)
-	defer shell.Close()
-	set, err := shell.Read(i.ctx, host, i.systemDir)
+	set, err := i.shell.Read(i.ctx, host, i.systemDir)
 	if err != nil {
 		return i.fail(initNot, err)
 	}

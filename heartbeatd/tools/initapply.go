@@ -14,7 +14,6 @@ import (
 	"example.org/classicha.git/heartbeatd/config/sysenv"
 	"example.org/classicha.git/heartbeatd/internal/bringup"
 	"example.org/classicha.git/heartbeatd/internal/bringup/plan"
-	"example.org/classicha.git/heartbeatd/remote"
 	"example.org/classicha.git/heartbeatd/setup"
 	"example.org/classicha.git/internal/redact"
 )
@@ -42,7 +41,6 @@ func (i *initializing) bringUp(r *initRecord, files []setup.File) int {
 	}
 	defer unlock()
 	c := i.cluster(r, files)
-	defer c.Shell.Close()
 	s := &plan.State{Job: r.Job, Progress: r.Progress, NewFiles: files != nil}
 	if err := i.preflight(c, s, files); err != nil {
 		if bringup.Interrupted(i.ctx, err) {
@@ -96,7 +94,7 @@ func (i *initializing) lock() (unlock func(), err error) {
 
 func (i *initializing) cluster(r *initRecord, files []setup.File) *bringup.Cluster {
 	return &bringup.Cluster{
-		Job: r.Job, Dir: i.dir, Shell: remote.Open(i.person), Out: i.stdout,
+		Job: r.Job, Dir: i.dir, Shell: i.shell, Out: i.stdout,
 		Write: func() error {
 			if err := i.writeFiles(files); err != nil {
 				return err

@@ -10,6 +10,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/config/sysenv"
 	"example.org/classicha.git/heartbeatd/internal/bringup/plan"
+	"example.org/classicha.git/heartbeatd/remote"
 	"example.org/classicha.git/heartbeatd/setup"
 )
 
@@ -66,6 +67,7 @@ func TestInitSaysWhetherTheServiceRuns(t *testing.T) {
 func TestInitPrintsNoCommandsAfterAFailedLogin(t *testing.T) {
 	i, a, out := initHere(t, [2]string{"drbd", "/dev/sdb:/srv/data"}, [2]string{"service", "db"})
 	t.Setenv("PATH", t.TempDir()) // There is no ssh.
+	i.shell = remote.Open(false)
 	i.bringUp(i.newRecord(a, nil), nil)
 	if got := out.String(); !strings.Contains(got, "cannot log in") || strings.Contains(got, "create-md") {
 		t.Error(got)

@@ -37,6 +37,9 @@ func (i *initializing) detect(a *setup.Answers) {
 		a.Gateway = gw
 		i.say("Note: the default gateway %s is used as the ping node (see --gateway).", gw)
 	}
+	if i.apply {
+		i.addManagementLinks(a)
+	}
 }
 
 // warnOfGaps names the protection that the cluster will lack.

@@ -1,12 +1,17 @@
 package tools
 
 import (
+	"context"
 	"net"
 	"net/netip"
 	"slices"
 	"strings"
+	"time"
+
+	"github.com/vishvananda/netlink"
 
 	"example.org/classicha.git/heartbeatd/convert"
+	"example.org/classicha.git/heartbeatd/internal/bringup"
 	"example.org/classicha.git/heartbeatd/setup"
 )
 
@@ -53,4 +58,45 @@ func linksOf(nodes []setup.Node) (links []string) {
 		return links
 	}
 	return append(links, others...)
+}
+
+// addManagementLinks adds the networks of the fence devices and the witness to the heartbeat links, so that a failed data
+// switch is not taken for a dead peer. It leaves out a link that does not work, which would make the setup fail.
+func (i *initializing) addManagementLinks(a *setup.Answers) {
+	c := &bringup.Cluster{Job: a.Job(), Dir: i.dir, Shell: i.shell}
+	if a.HasMedia() || !i.isFirst(c.Job) {
+		return
+	}
+	links := slices.DeleteFunc(linksTo(i.ctx, a.ManagementHosts()), func(link string) bool { return slices.Contains(a.Links, link) })
+	if len(links) == 0 || c.Reach(i.ctx) != nil { // The preflight reports an unreachable peer.
+		return
+	}
+	for _, link := range links {
+		if err := c.CheckLink(i.ctx, link, a.HeartbeatPort()); err != nil {
+			i.say("Note: heartbeats do not use the management network on %s, because %v.", link, err)
+			continue
+		}
+		a.Links = append(a.Links, link)
+		i.say("Note: heartbeats also use the management network on %s.", link)
+	}
+}
+
+// linksTo returns the usable interfaces through which this machine reaches the hosts.
+func linksTo(ctx context.Context, hosts []string) (links []string) {
+	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
+	defer cancel()
+	var routes []netlink.Route
+	for _, host := range hosts {
+		if ips, err := net.DefaultResolver.LookupIP(ctx, "ip", host); err == nil {
+			found, _ := netlink.RouteGet(ips[0]) // A later step reports a host that cannot be reached.
+			routes = append(routes, found...)
+		}
+	}
+	for _, link := range usableLinks() {
+		nic, err := net.InterfaceByName(link.Name)
+		if err == nil && slices.ContainsFunc(routes, func(r netlink.Route) bool { return r.LinkIndex == nic.Index }) {
+			links = append(links, link.Name)
+		}
+	}
+	return links
 }

@@ -121,6 +121,24 @@ func refuseBadInput(f *fresh) {
 	f.expect("serv-b", "debugfs -R 'cat file' /dev/sdb; pg_isready", 0, "precious")
 }
 
+// TestRecipeInitManagementLink uses a wrong BMC password, which stops hb_init after it has written the files.
+func TestRecipeInitManagementLink(t *testing.T) {
+	needRecipes(t)
+	needSystemd(t)
+	f := newFresh(t, freshImage(t, "postgresql", machines.FenceAgents(), "ipmitool"))
+	f.allowSSH()
+	const firewall = "ip rule add table local pref 2; ip rule del pref 0; ip rule add iif eth2 ipproto 17 dport 694 blackhole pref 1"
+	for i, c := range []struct{ node, change, note, links string }{
+		{"serv-a", firewall, "serv-b gets no answer from UDP port 694 of 203.0.113.21", "2"},
+		{"serv-a", "ip rule del pref 1", "also use the management network on eth2", "3"},
+		{"serv-b", "ip link set eth2 down; ip link set eth2 name bmc0 up", "serv-b has no eth2", "2"},
+	} {
+		f.expect(c.node, c.change, 0, "")
+		f.expect("serv-a", fmt.Sprint(initPair, "wrong", i), 1, c.note+".*The configuration is written")
+		f.expect("serv-a", "grep -c ^bcast /etc/ha.d/ha.cf", 0, c.links)
+	}
+}
+
 // TestRecipeInitWithoutMirror sets up a virtual IP, a web server and a witness, first behind a firewall that drops the heartbeats of serv-a.
 func TestRecipeInitWithoutMirror(t *testing.T) {
 	needRecipes(t)

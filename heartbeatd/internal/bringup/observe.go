@@ -54,8 +54,7 @@ case $(systemctl is-active heartbeat) in
 active | activating | deactivating | reloading) fact heartbeat-running ;;
 *) ! heartbeatd -s >/dev/null 2>&1 || fact heartbeat-running ;;
 esac
-ip -o addr show up | awk '{ print $2, $4 }' | facts address
-`
+` + observeAddresses
 
 // writableFunction reports each file system once. A directory that does not exist yet is created in its parent.
 const writableFunction = `

@@ -1,0 +1,29 @@
+package setup
+
+import (
+	"slices"
+	"strings"
+
+	"example.org/classicha.git/heartbeatd/config"
+)
+
+// ManagementHosts returns the names or addresses of the fence devices and the witness.
+func (a *Answers) ManagementHosts() (hosts []string) {
+	for _, d := range a.Devices {
+		for _, p := range d.Params {
+			if name, value, _ := strings.Cut(p, "="); slices.Contains([]string{"ip", "ipaddr"}, name) {
+				hosts = append(hosts, value)
+			}
+		}
+	}
+	if ext, _ := config.ParseExt(config.ExtName, []byte(a.withLines(a.haext(), true))); ext.Quorum.Witness != "" {
+		hosts = append(hosts, ext.Quorum.Witness)
+	}
+	return hosts
+}
+
+// HeartbeatPort returns the UDP port of the heartbeats.
+func (a *Answers) HeartbeatPort() int {
+	ha, _ := config.ParseHA(config.HACfName, []byte(a.withLines(a.haCf(), false)), config.Env{})
+	return ha.UDPPort
+}
