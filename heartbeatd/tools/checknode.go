@@ -31,7 +31,9 @@ func nodeFindings(c *config.Config, dir string) config.Findings {
 	if host == nil {
 		return nil
 	}
-	return withTimeout(auditTimeout, "the checks of the disks, units and service data of "+host.Name, func() config.Findings { return host.Check(c) })
+	return withTimeout(auditTimeout, "the checks of the disks, units and service data of "+host.Name, func() config.Findings {
+		return append(host.Check(c), host.SingleFaults(c)...)
+	})
 }
 
 // ownerFindings compares the IDs of the users and groups that own files on the mirror with those of the peer.

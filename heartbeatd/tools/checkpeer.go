@@ -230,7 +230,7 @@ func ownFindings(there *remote.Facts, name string, found config.Findings) (fs co
 	lines := strings.Split(there.Check, "\n")
 	for i, line := range lines {
 		m := checkLine.FindStringSubmatch(line)
-		if m == nil || m[1] == "INFO" && m[2] != daemonsTopic || slices.ContainsFunc(found, func(f config.Finding) bool { return f.Text == m[3] }) {
+		if m == nil || m[1] == "INFO" && m[2] != daemonsTopic && m[2] != config.FaultsTopic || slices.ContainsFunc(found, func(f config.Finding) bool { return f.Text == m[3] }) {
 			continue
 		}
 		f := config.Finding{Level: config.Warn, Stage: config.StageCheck, Pos: config.Pos{File: name + ":" + m[2]}, Text: m[3]}
