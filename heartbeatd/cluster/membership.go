@@ -372,7 +372,9 @@ func (n *Node) noticePause() {
 		return
 	}
 	for _, m := range n.tracked() {
-		m.Delayed(n.promised.Add(-n.cfg.Keepalive), n.now)
+		if gap > n.cfg.FailoverLease/50 { // The margin of the lease covers less, and a busy host must not prolong it for ever.
+			m.Delayed(n.promised.Add(-n.cfg.Keepalive), n.now)
+		}
 	}
 	if gap > min(answerSlack, n.cfg.Deadtime/4) {
 		if !n.mutated(blameTheService) {
