@@ -269,7 +269,7 @@ compile-system: compile build
 recipe-postgresql:
 	$(MAKE) recipes ONLY=postgresql
 availability-sample:
-	$(MAKE) availability SETUP=FW FAULT=cords/standby,all-cables/active LIMITS=no
+	$(MAKE) availability SETUP=FW FAULT=switch-18s,cords/standby,all-cables/active LIMITS=no
 campaign-fixed:
 	$(MAKE) campaign SCHEDULES=fixed
 kernel-alone:

@@ -37,6 +37,7 @@ func (d *Daemon) pauseGroups(groups []int) {
 			d.announcer.Keep(addresses(g)...)
 			d.watchGroup(groups[n], g)
 		}
+		d.addresses.again(groups) // The core may still take an address for lost.
 		d.post(cluster.GroupsResumed{})
 	})
 }

@@ -28,6 +28,7 @@ func (d *Daemon) restart(a cluster.Run, groups []int, env []string, done *cluste
 		if len(ips) > 0 {
 			d.announcer.Add(ips...)
 			d.watchGroup(i, g)
+			d.addresses.again([]int{i})
 		}
 	}
 }

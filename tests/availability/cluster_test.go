@@ -160,6 +160,9 @@ func (c *cluster) restore() error {
 	for attempt := range 5 {
 		if attempt == 3 {
 			c.t.Logf("cycling the power, because the status is:\n%s", c.status())
+			if option("PAIRS") == "" {
+				c.t.Error("a single fault has left the cluster in need of a power cycle")
+			}
 			must(c.t, c.onBoth((*machines.Machine).PowerOff))
 		}
 		must(c.t, c.onBoth((*machines.Machine).PowerOn))
