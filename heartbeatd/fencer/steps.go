@@ -70,6 +70,7 @@ func switchable(d fence.Device) bool {
 func (a *attempt) fence(ctx context.Context, d fence.Device) (res resource.Result) {
 	steps := a.f.steps && switchable(d)
 	if steps {
+		a.f.log.Infof("Resetting node %s with [%s]", a.node, resource.DescribeDevice(d))
 		res = a.f.runner.FencePower(ctx, d, a.node, false)
 	} else {
 		res = a.f.runner.Fence(ctx, d, a.node)
