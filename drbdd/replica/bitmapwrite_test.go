@@ -21,7 +21,7 @@ func largeDisk(t *testing.T) *backing {
 	}
 	bm.SetAll()
 	b := &backing{
-		v: &volume{r: New(Config{Name: "r0"}, 1)}, bm: bm, opts: DefaultDiskOptions(), led: true,
+		v: newVolume(New(Config{Name: "r0"}, 1), 0, 0), bm: bm, opts: DefaultDiskOptions(), led: true,
 		layout: metadata.Layout{AL: testLogAt, BM: testBitmapAt}, super: metadata.Superblock{ALStripes: 1, ALStripeSize4k: 8},
 	}
 	if err = b.openActivityLog(); err != nil {

@@ -9,7 +9,7 @@ import (
 
 func newVolume(r *Resource, nr, minor int) *volume {
 	v := &volume{r: r, nr: nr, minor: minor, st: state.Unconfigured, app: appIO{remoteReads: map[uint64]*appReq{}}}
-	v.held.v, v.sizing.v = v, v
+	v.held.v, v.sizing.v, v.record.v = v, v, v
 	return v
 }
 

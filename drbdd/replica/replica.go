@@ -177,7 +177,6 @@ func (r *Resource) volume(nr int) *volume {
 }
 
 func (r *Resource) addVolume(v *volume) {
-	v.record.v = v
 	i, _ := slices.BinarySearchFunc(r.vols, v.nr, func(a *volume, nr int) int { return a.nr - nr })
 	r.vols = slices.Insert(r.vols, i, v)
 }

@@ -288,7 +288,7 @@ func TestMutations(t *testing.T) {
 
 // searchFrom is the first seed for a mutation that few seeds notice. If a change makes it stale, find the next one with a
 // larger RP_MUTATION_SEEDS.
-var searchFrom = map[string]uint64{"the peer is looked for while its last writes are in the cache": 28409}
+var searchFrom = map[string]uint64{"the peer is looked for while its last writes are in the cache": 30513}
 
 func mutate(t *testing.T, one kind, mutations []simworld.Mutation) {
 	t.Helper()
