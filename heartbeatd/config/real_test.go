@@ -129,6 +129,9 @@ func TestRealDaemonAgrees(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
+			if c.name == "stonith null" {
+				out = withoutStonithFile(out)
+			}
 			rc, err := os.ReadFile(filepath.Join(base, "rc"))
 			if err != nil {
 				t.Fatal(err)
@@ -162,6 +165,17 @@ func TestRealDaemonAgrees(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+}
+
+// withoutStonithFile removes the file name from Heartbeat's messages about a stonith line that has none. Heartbeat prints
+// a few arbitrary bytes there, which differ from run to run.
+func withoutStonithFile(out []byte) []byte {
+	m := regexp.MustCompile(`(?s)Invalid Stonith config file \[(.{0,8})\]\n`).FindSubmatch(out)
+	if m == nil {
+		return out
+	}
+	name := string(m[1])
+	return []byte(strings.NewReplacer("Cannot open "+name, "Cannot open ", "file ["+name+"]", "file []").Replace(string(out)))
 }
 
 // coreDump are the lines that depend on the settings of the machine's kernel.
