@@ -171,3 +171,20 @@ func TestAnnouncerForReal(t *testing.T) {
 		}
 	}
 }
+
+func TestAnnouncerWaitsAfterAPause(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := &world{held: []netip.Addr{ip("10.0.0.1"), ip("10.0.0.2")}}
+		options := w.options()
+		options.Bursts = options.Bursts[:1]
+		a := NewAnnouncer(options)
+		defer a.Close()
+		a.Add(ip("10.0.0.1"), ip("10.0.0.2"))
+		w.expect(t, "0s 10.0.0.1", "0s 10.0.0.2")
+		a.ask(func(*schedule) { time.Sleep(30 * time.Second) })
+		time.Sleep(30*time.Second + 100*time.Millisecond)
+		w.hold(ip("10.0.0.2"))
+		time.Sleep(time.Second)
+		w.expect(t, "30.5s 10.0.0.2")
+	})
+}

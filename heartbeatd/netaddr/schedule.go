@@ -66,6 +66,10 @@ func (s *schedule) advance(e *entry, now time.Time) {
 	}
 }
 
+// afterPause delays an announcement that is overdue by more than that time. The machine may have been paused while its peer
+// took over, and the announcement would draw the clients back before this node has given the address up.
+const afterPause = 500 * time.Millisecond
+
 // due lists the addresses whose time has come, and with them those whose time comes soon, and
 // sets their next times.
 func (s *schedule) due(now time.Time) (ips []netip.Addr) {
@@ -74,6 +78,10 @@ func (s *schedule) due(now time.Time) (ips []netip.Addr) {
 	}
 	for _, e := range s.entries {
 		if e.next.IsZero() || e.next.Sub(now) > together {
+			continue
+		}
+		if now.Sub(e.next) > afterPause {
+			e.next = now.Add(afterPause)
 			continue
 		}
 		ips = append(ips, e.ip)
