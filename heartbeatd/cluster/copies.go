@@ -44,7 +44,7 @@ func (n *Node) tracked() []*copies.Mirror {
 
 func (n *Node) reportCopies(status *message.Message) {
 	if n.copies != nil {
-		status.Set(copies.Field, n.copies.Send(n.now, n.reachesAllClients()))
+		status.Set(copies.Field, n.copies.Send(n.now, n.reachesAllClients() && n.mirrors.Promotable()))
 	}
 }
 
@@ -64,7 +64,7 @@ func (n *Node) tracking(m *copies.Mirror) *arbiter.Tracking {
 	t.Electable = n.partner() != nil && n.votes() && (b.elected || b.mind.MayAsk())
 	undecided := m.Primary && m.Disk == arbiter.PeerUnknown && m.Lead == arbiter.Level
 	t.Yields = undecided && !n.handsOff() && !n.cfg.FailedStay && p.available() && !p.leaving() &&
-		n.copies.PeerReachable() && !n.clientsLostAt(m.Since).IsZero()
+		n.copies.PeerCanServe() && !n.clientsLostAt(m.Since).IsZero()
 	return t
 }
 

@@ -96,7 +96,7 @@ func (f facts) MayRestart(g int) bool {
 }
 
 func (f facts) MayRestore(g int) bool {
-	return f.JobsIdle() && (f.settled(g) || f.n.mutated(restoreWhatLeft))
+	return f.JobsIdle() && !f.n.shutdown.overdue() && (f.settled(g) || f.n.mutated(restoreWhatLeft))
 }
 
 func (f facts) MirrorsWhole(g int) bool {
@@ -142,7 +142,7 @@ func (f facts) Owns(g int) bool {
 // PeerCanReplace needs track_copies: without it, the last state that drbdd has reported may be out of date.
 func (f facts) PeerCanReplace() bool {
 	n := f.n
-	if n.copies == nil || !n.copies.PeerReachable() || f.FailoverForbidden() {
+	if n.copies == nil || !n.copies.PeerCanServe() || f.FailoverForbidden() {
 		return false
 	}
 	p := n.other()

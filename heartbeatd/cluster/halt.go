@@ -12,7 +12,10 @@ import (
 // again and waits, as after a boot, for the others or for the baton. What does not stop in time takes the machine down.
 
 // Emergency: this node must not run any more.
-type Emergency struct{ Reason string }
+type Emergency struct {
+	Reason  string
+	Overdue bool // The stop time of no_quorum is over, so a peer may have the virtual IPs.
+}
 
 func (Emergency) action() {}
 
@@ -107,11 +110,16 @@ func (s *shutdown) haltTimers() {
 	}
 }
 
+// overdue reports whether this node runs groups that a peer may have started too.
+func (s *shutdown) overdue() bool {
+	return s.mustStop() && s.evidence().Decide().Verdict == arbiter.ResetMachine
+}
+
 // emergency resets the machine. With HA_EMERGENCY=log the node runs on, and repeats the message after each deadtime.
 func (s *shutdown) emergency(reason string) {
 	if n := s.n; s.alarmed.IsZero() || n.due(s.alarmed.Add(n.cfg.Deadtime)) {
 		s.alarmed = n.now
-		n.do(Emergency{Reason: reason})
+		n.do(Emergency{Reason: reason, Overdue: s.overdue()})
 	}
 }
 

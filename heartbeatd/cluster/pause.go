@@ -83,7 +83,7 @@ func (n *Node) staysLost(p *peer) bool {
 	if !n.cfg.PauseWithoutQuorum || !n.shutdown.mustStop() {
 		return false
 	}
-	return n.pause.stage != arbiter.NotPaused && !p.vote.known || n.shutdown.evidence().Decide().Verdict == arbiter.ResetMachine
+	return n.pause.stage != arbiter.NotPaused && !p.vote.known || n.shutdown.overdue()
 }
 
 // noteMirrors records since when a mirror has been connected.

@@ -83,6 +83,9 @@ func (d *Daemon) perform(actions []cluster.Action) {
 		case cluster.KeepMind:
 			d.keepMind(a)
 		case cluster.Emergency:
+			if a.Overdue {
+				d.dropVirtualIPs()
+			}
 			d.emergency.Act(d.names.Text(a.Reason))
 		case cluster.WasReset:
 			d.wasFenced(a.Node)

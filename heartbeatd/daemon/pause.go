@@ -1,9 +1,13 @@
 package daemon
 
 import (
+	"time"
+
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/daemon/ctl"
+	"example.org/classicha.git/heartbeatd/internal/vip"
 	"example.org/classicha.git/heartbeatd/resource"
+	"example.org/classicha.git/heartbeatd/resource/addrscript"
 )
 
 // pauseGroups carries out no_quorum_pause. The groups stay paused until d.resume is closed.
@@ -40,4 +44,28 @@ func (d *Daemon) pauseGroups(groups []int) {
 		d.addresses.again(groups) // The core may still take an address for lost.
 		d.post(cluster.GroupsResumed{})
 	})
+}
+
+// dropLimit is how long the removal of the virtual IPs may delay a reset.
+const dropLimit = 100 * time.Millisecond
+
+// dropVirtualIPs precedes a reset, which can take seconds. A virtual machine that resumes after a failover would answer
+// clients for that long.
+func (d *Daemon) dropVirtualIPs() {
+	done := make(chan struct{})
+	d.spawn(func() {
+		defer close(done)
+		var agent addrscript.Agent // The runner's agent may be busy.
+		for _, g := range d.groups {
+			for _, r := range g.Resources {
+				if v, ok := vip.Parse(r.Word); ok {
+					_, _ = agent.Remove(v.IP, v.Interface) // The reset removes what is left.
+				}
+			}
+		}
+	})
+	select {
+	case <-done:
+	case <-time.After(dropLimit):
+	}
 }

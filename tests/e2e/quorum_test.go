@@ -233,3 +233,32 @@ func TestWitnessIdle(t *testing.T) {
 		}
 	}
 }
+
+// A reset can take seconds, and in this lab it never comes.
+func TestPausedNodeDropsItsVirtualIP(t *testing.T) {
+	q := newQuorumLab(t, "node1 node2", "node1 IPaddr2::10.77.0.100/24/eth0\n", "no_quorum stop 5s\nwitness 10.77.0.3\n", "")
+	must(t, q.Node("node3"), lab.HeartbeatProgram+" --witness >/var/log/witness 2>&1 </dev/null &")
+	holds := func(node string) bool { return strings.Contains(q.Node(node).Run("ip", "addr").Out, "10.77.0.100/") }
+	await := func(node string) {
+		if err := testkit.Wait(time.Minute, node+" has the virtual IP", func() bool { return holds(node) }); err != nil {
+			t.Fatal(err)
+		}
+	}
+	q.start("node1", "node2")
+	await("node1")
+	q.agreed("up")
+	paused := q.Node("node1")
+	must(t, paused, "kill -STOP $(cat /run/heartbeat.pid)")
+	await("node2")
+	if err := paused.Cable(0, false); err != nil {
+		t.Fatal(err)
+	}
+	since := time.Now()
+	must(t, paused, "kill -CONT $(cat /run/heartbeat.pid)")
+	if _, err := paused.WaitLog(since, "could not stop all resources in time", time.Minute); err != nil {
+		t.Fatal(err)
+	}
+	if err := testkit.Wait(10*time.Second, "node1 drops the virtual IP", func() bool { return !holds("node1") }); err != nil {
+		t.Error(err)
+	}
+}

@@ -136,9 +136,9 @@ func (t *Tracker) entries() (list []entry) {
 func (t *Tracker) HasNews() bool { return !slices.Equal(t.sent, t.entries()) }
 
 // Send returns the value of Field for a status.
-func (t *Tracker) Send(now time.Time, reachable bool) string {
+func (t *Tracker) Send(now time.Time, canServe bool) string {
 	t.sent = t.entries()
-	f := field{sent: stamp{t.generation, now.Sub(t.started)}, lease: t.lease, reachable: reachable, entries: t.sent}
+	f := field{sent: stamp{t.generation, now.Sub(t.started)}, lease: t.lease, canServe: canServe, entries: t.sent}
 	if t.peer != nil {
 		f.echo = t.peer.sent
 	}
@@ -176,8 +176,8 @@ func (t *Tracker) answered() bool { return t.peer != nil && t.peer.echo.generati
 // PeerTracks reports whether the peer's last status had Field.
 func (t *Tracker) PeerTracks() bool { return t.peer != nil }
 
-// PeerReachable reports whether the peer has said that it can reach the clients.
-func (t *Tracker) PeerReachable() bool { return t.peer != nil && t.peer.reachable }
+// PeerCanServe reports whether the peer has said that it could serve every group.
+func (t *Tracker) PeerCanServe() bool { return t.peer != nil && t.peer.canServe }
 
 // Leases returns the lease that binds this node, and the one that binds the peer. Zero means none.
 func (t *Tracker) Leases() (own, peers time.Duration) {

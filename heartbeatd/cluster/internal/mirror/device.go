@@ -2,6 +2,7 @@ package mirror
 
 import (
 	"cmp"
+	"strings"
 	"time"
 )
 
@@ -33,7 +34,8 @@ func (d *Device) Update(now time.Time, mirrors List) {
 			d.promoted[m.Resource()] = true
 		}
 		switch {
-		case m.Suspended == SuspendedStalled && m.Disk != "UpToDate": // It is the peer's disk that hangs.
+		case m.Suspended == SuspendedStalled && (m.Disk != "UpToDate" || strings.HasSuffix(m.WaitsFor, "the peer")):
+			// The peer's disk hangs, so a failover would not help.
 		case hangLimits[m.Suspended] > 0:
 			d.hung = m
 		case m.Suspended == "" && m.Problem == "" && !m.Primary && d.promoted[m.Resource()]:

@@ -99,3 +99,8 @@ func (l List) OfResource(name string) List {
 func (l List) Primary() bool {
 	return len(l) > 0 && !slices.ContainsFunc(l, func(m MirrorView) bool { return !m.Primary })
 }
+
+// Promotable reports whether DRBD answers, and all local disks are UpToDate.
+func (l List) Promotable() bool {
+	return !slices.ContainsFunc(l, func(m MirrorView) bool { return m.Problem != "" || m.Disk != "UpToDate" })
+}
