@@ -46,8 +46,8 @@ func (d *Daemon) pauseGroups(groups []int) {
 	})
 }
 
-// dropLimit is how long the removal of the virtual IPs may delay a reset.
-const dropLimit = 100 * time.Millisecond
+// removalLimit is how long the removal of the virtual IPs may delay a reset.
+const removalLimit = 100 * time.Millisecond
 
 // dropVirtualIPs precedes a reset, which can take seconds. A virtual machine that resumes after a failover would answer
 // clients for that long.
@@ -66,6 +66,6 @@ func (d *Daemon) dropVirtualIPs() {
 	})
 	select {
 	case <-done:
-	case <-time.After(dropLimit):
+	case <-time.After(removalLimit):
 	}
 }
