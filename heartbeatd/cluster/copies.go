@@ -104,9 +104,6 @@ func (n *Node) claimCopy(m *copies.Mirror) {
 		Right: n.baton.without(p), Promotes: !m.Primary, Local: n.MirrorEvidence(m.Name),
 	}
 	answer := e.Decide().Verdict
-	if m.Disk == arbiter.PeerUpToDate {
-		answer = arbiter.Refuse // DRBD ignores the handler once it is connected.
-	}
 	if e.Tracking.Claims() || answer.Allows() {
 		m.Claim(n.now)
 	}

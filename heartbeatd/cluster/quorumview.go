@@ -89,10 +89,18 @@ func (n *Node) viewQuorum(v *View) {
 	}
 	for _, o := range n.others {
 		switch {
-		case !n.commUp || !n.baton.awaitsOperator(o):
+		case !n.commUp:
+		case !n.baton.awaitsOperator(o):
+			if why := n.futile(); why != "" && !n.fencePending(o) {
+				add(critical("takeover_blocked", o.name, "there is no failover: %s", why))
+			}
 		case n.recent(o.vote.raw): // Declaring it off would make a second owner.
 			add(critical("takeover_blocked", o.name, "%s is running but receives no heartbeats from %s: failover is blocked; check the firewall and the links, and see hb_mon and the log on %s",
 				o.name, n.cfg.Node, o.name))
+		case n.fence.drbddAnswers():
+			add(critical("takeover_blocked", o.name, "the drbdd of %s is connected, but its heartbeats do not arrive: failover is blocked; check the firewall and the links, and see hb_mon on that node", o.name))
+		case n.futile() != "": // Declaring it off would not be enough, and the command that helps loses data.
+			add(critical("takeover_blocked", o.name, "%s; there is no failover: %s", n.baton.whyWaiting(o), n.futile()))
 		default:
 			add(critical("takeover_blocked", o.name, "%s: nothing is taken over; if %s is off, type \"hb_takeover --off %s\"", n.baton.whyWaiting(o), o.name, o.name))
 		}

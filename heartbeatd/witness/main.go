@@ -15,6 +15,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/internal/hlog"
+	"example.org/classicha.git/internal/sdnotify"
 	"example.org/classicha.git/internal/writer"
 
 	"golang.org/x/sys/unix"
@@ -62,7 +63,7 @@ func Main(args []string, conf, varlib string, stderr io.Writer) int {
 	if found, _ := filepath.Glob(filepath.Join(s.Conf, "*", config.AuthkeysName)); len(found) == 0 {
 		log.Warnf("no cluster is configured yet: copy a cluster's authkeys to %s/CLUSTER/%s", s.Conf, config.AuthkeysName)
 	}
-	if err := s.Serve(conn); err != nil {
+	if err := s.Serve(&supervisedConn{PacketConn: conn, systemd: sdnotify.FromEnv()}); err != nil {
 		log.Errorf("%v", err)
 		return 1
 	}

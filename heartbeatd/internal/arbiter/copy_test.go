@@ -18,3 +18,13 @@ func TestSuspendedDaemonDoesNotStretchALease(t *testing.T) {
 		t.Errorf("events that were queued during the suspension count from its start: %+v", c)
 	}
 }
+
+func TestHandlerThatOutlivesTheDisconnectHasNoEffect(t *testing.T) {
+	for _, dead := range []bool{false, true} {
+		m := arbiter.Mirror{Dead: dead, FenceDevice: true}
+		m.Tracking = &arbiter.Tracking{Copy: arbiter.Copy{Disk: arbiter.PeerUpToDate, Primary: true}}
+		if d := m.Decide(); d.Verdict != arbiter.Refuse {
+			t.Errorf("dead=%t: %+v", dead, d)
+		}
+	}
+}

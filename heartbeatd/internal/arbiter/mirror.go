@@ -41,6 +41,8 @@ func (m Mirror) Decide() Decision[MirrorVerdict] {
 	case gone && m.Right == quorum.Nothing:
 		return because(Refuse, m.status()+": this node has no quorum to continue without it yet (no_quorum)")
 	case t == nil:
+	case t.Disk == PeerUpToDate:
+		return because(Refuse, "the mirror is connected again, so DRBD no longer needs an answer")
 	case t.Record == Stale && (gone || !t.Primary):
 		return because(Refuse, "the local copy is out of date, because PEER has continued without it")
 	case t.Yields:

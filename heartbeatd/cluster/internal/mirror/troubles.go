@@ -39,7 +39,11 @@ const (
 // mirrors. A split brain is reported by any node, because the handshake may have shown it to only one of them.
 func (l List) Troubles(layout *model.Layout, active func(group int) bool) (list []model.Trouble) {
 	for _, m := range l.Of(layout, active) {
-		list = append(append(list, m.outage(layout.Node())...), m.lostRedundancy()...)
+		degraded := m.lostRedundancy()
+		if !m.Whole() { // The standby shows this text too, where "this disk" would mean its own.
+			degraded[0].Text += " (as seen on " + layout.Node() + ")"
+		}
+		list = append(append(list, m.outage(layout.Node())...), degraded...)
 	}
 	for _, m := range l {
 		list = append(list, m.slowCopy(layout.Node())...)
