@@ -18,7 +18,7 @@ import (
 
 // failureRecord is the content of drbd-minor-N.failed. See replica.RecordFailure.
 type failureRecord struct {
-	DeviceUUID uint64   `json:"device_uuid"`
+	DeviceUUID uint64   `json:"device_uuid"` // 0 matches every disk
 	Outdated   []uint64 `json:"outdated"`
 }
 
@@ -40,13 +40,9 @@ func (v *volume) readFailure(at *replica.Attach) error {
 	}
 	file := v.failureFile()
 	writer.Reserve(file)
-	data, err := infile.Read(file.Path, infile.State)
+	record, err := loadFailureRecord(file)
 	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR) {
 		return nil
-	}
-	var record failureRecord
-	if err == nil {
-		err = json.Unmarshal(data, &record)
 	}
 	if err != nil {
 		if _, missing := os.Lstat(file.Path); missing == nil { // The file exists only after a failure.
@@ -54,7 +50,7 @@ func (v *volume) readFailure(at *replica.Attach) error {
 		}
 		return fmt.Errorf("cannot read %s: %w", file.Path, err)
 	}
-	if record.DeviceUUID == at.Super.DeviceUUID {
+	if record.DeviceUUID == 0 || record.DeviceUUID == at.Super.DeviceUUID {
 		at.Recorded, at.Outdated = true, slices.Contains(record.Outdated, at.Super.UUIDs.Current&^1)
 	}
 	return nil
@@ -74,7 +70,11 @@ func (r *resource) recordFailure(a replica.RecordFailure) {
 		if before != nil {
 			<-before
 		}
-		err := record.save(v.failureFile())
+		store := record.save
+		if a.AnyDisk {
+			store = record.addTo
+		}
+		err := store(v.failureFile())
 		close(done)
 		r.loop.post(func(*replica.Resource) {
 			if err != nil && !w.failing {
@@ -84,6 +84,40 @@ func (r *resource) recordFailure(a replica.RecordFailure) {
 			r.later(replica.MetaDone{ID: a.ID, OK: err == nil})
 		})
 	}()
+}
+
+func loadFailureRecord(file durable.File) (failureRecord, error) {
+	data, err := infile.Read(file.Path, infile.State)
+	if err != nil {
+		return failureRecord{}, err
+	}
+	return parseFailureRecord(data)
+}
+
+var errDamagedRecord = errors.New("the record is damaged")
+
+func parseFailureRecord(data []byte) (f failureRecord, err error) {
+	if json.Unmarshal(data, &f) != nil || len(f.Outdated) == 0 {
+		return failureRecord{}, errDamagedRecord
+	}
+	return f, nil
+}
+
+// addTo adds the generations to the stored record, and makes that apply to every disk.
+func (f failureRecord) addTo(file durable.File) error {
+	old, err := loadFailureRecord(file)
+	switch {
+	case errors.Is(err, errDamagedRecord):
+		return nil // Such a file outdates every disk already.
+	case errors.Is(err, fs.ErrNotExist):
+		err = os.MkdirAll(filepath.Dir(file.Path), 0o755) // No attach may have created it yet.
+	}
+	if err != nil {
+		return err
+	}
+	all := slices.Concat(old.Outdated, f.Outdated)
+	slices.Sort(all)
+	return failureRecord{Outdated: slices.Compact(all)}.save(file)
 }
 
 func (f failureRecord) save(file durable.File) error {

@@ -1,11 +1,15 @@
 package daemon
 
 import (
+	"encoding/json"
 	"os"
+	"path/filepath"
+	"reflect"
 	"testing"
 
 	"example.org/classicha.git/drbdd/control"
 	"example.org/classicha.git/drbdd/wire"
+	"example.org/classicha.git/internal/durable"
 	"example.org/classicha.git/internal/testkit"
 )
 
@@ -17,7 +21,7 @@ func TestFailureRecordOutdatesOnlyItsDiskAndGeneration(t *testing.T) {
 	for _, c := range []struct {
 		device, offset uint64
 		want           wire.DiskState
-	}{{1, 0, wire.Outdated}, {1, 2, wire.UpToDate}, {2, 0, wire.UpToDate}} {
+	}{{1, 0, wire.Outdated}, {1, 2, wire.UpToDate}, {0, 0, wire.Outdated}, {0, 2, wire.UpToDate}, {2, 0, wire.UpToDate}} {
 		testkit.Eventually(t, "the record is removed", func() bool {
 			_, err := os.Stat(v.failureFile().Path)
 			return err != nil
@@ -34,4 +38,36 @@ func TestFailureRecordOutdatesOnlyItsDiskAndGeneration(t *testing.T) {
 			t.Errorf("%+v: the disk is %s", c, got)
 		}
 	}
+}
+
+func TestRecordOfAnUnknownDiskKeepsEarlierGenerations(t *testing.T) {
+	file := durable.File{Path: filepath.Join(t.TempDir(), "new", "failed"), Mode: 0o644}
+	for _, ids := range [][]uint64{{10, 20}, {30, 20}} {
+		if err := (failureRecord{DeviceUUID: 1, Outdated: ids}).addTo(file); err != nil {
+			t.Fatal(err)
+		}
+	}
+	want := failureRecord{Outdated: []uint64{10, 20, 30}}
+	if got, err := loadFailureRecord(file); !reflect.DeepEqual(got, want) {
+		t.Errorf("got %+v and %v, want %+v", got, err, want)
+	}
+}
+
+func FuzzParseFailureRecord(f *testing.F) {
+	for _, seed := range []string{`{"device_uuid":1,"outdated":[4660,18446744073709551614]}`, `{"outdated":[-1]}`, `{"outd`, "{}", "null", ""} {
+		f.Add([]byte(seed))
+	}
+	f.Fuzz(func(t *testing.T, data []byte) {
+		record, err := parseFailureRecord(data)
+		if err != nil {
+			return
+		}
+		text, err := json.Marshal(record)
+		if err != nil || len(record.Outdated) == 0 {
+			t.Fatalf("accepted %+v, which drbdd would not write: %v", record, err)
+		}
+		if again, err := parseFailureRecord(text); !reflect.DeepEqual(again, record) {
+			t.Errorf("%+v is read back as %+v: %v", record, again, err)
+		}
+	})
 }

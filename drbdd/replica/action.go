@@ -155,6 +155,8 @@ type RecordFailure struct {
 	Vol   int
 	ID    uint64
 	UUIDs []uint64
+	// AnyDisk is set if the volume has had no disk. UUIDs then apply to every disk, and are added to an earlier record.
+	AnyDisk bool
 }
 
 func (RecordFailure) action() {}

@@ -293,6 +293,7 @@ func (v *volume) outdate(id uint64) {
 	}
 	if v.dsk.gone() {
 		v.data.OutdatedWhileDetached()
+		v.record.begin()
 	}
 	v.request(state.SetDisk(wire.Outdated), func(rc wire.Result) {
 		if rc == wire.InTransientState && v.st.Disk == wire.Negotiating {
@@ -309,8 +310,8 @@ func (v *volume) outdate(id uint64) {
 			// The peer has given this connection up. What it said on it before would make the disk good again.
 			v.r.lose(wire.NetworkFailure, "the disk was outdated during the handshake; reconnecting")
 		}
-		if b := v.dsk; rc.Ok() && !b.gone() {
-			b.syncSuper(func() { v.r.reply(id, rc) })
+		if rc.Ok() || rc == wire.LowerThanOutdated {
+			v.record.confirmOutdate(id, rc)
 			return
 		}
 		v.r.reply(id, rc)

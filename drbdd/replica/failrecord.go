@@ -30,6 +30,9 @@ type failureRecord struct {
 	behind   bool     // the claims are false
 	corrects bool     // a super block is being written, and the disk has not fallen behind since that began
 	exists   bool     // the shell may have a record
+	stored   bool     // the shell has a record of the claims
+	seen     bool     // a disk has been attached; until then, the claims are inferred from the peer's UUIDs
+	standby  bool     // when last connected, this node was the Secondary of a Primary that may have continued since
 	writing  uint64   // the ID of the action whose result counts
 	retry    *timer
 	limit    *timer
@@ -48,7 +51,7 @@ func (f *failureRecord) attaching(d Attach) {
 	current := d.Super.UUIDs.Current &^ 1
 	stale := d.Outdated || f.behind && slices.Contains(f.claims, current)
 	f.claims, f.exists = claimOf(&d.Super), f.exists || d.Recorded
-	f.next, f.behind = f.claims, stale
+	f.next, f.behind, f.stored, f.seen = f.claims, stale, d.Outdated, true
 	if stale && len(f.claims) > 0 {
 		f.v.logf(Warn, "%s is outdated: it failed earlier, and the peer continued without it", d.Name)
 		f.v.data.OutdatedWhileDetached()
@@ -59,7 +62,7 @@ func (f *failureRecord) attaching(d Attach) {
 func (f *failureRecord) writingSuper(s *metadata.Superblock) {
 	f.next, f.corrects = claimOf(s), f.v.st.Disk > wire.Failed
 	if len(f.next) > 0 && !slices.Contains(f.claims, f.next[0]) {
-		f.claims = slices.Concat(f.claims, f.next)
+		f.claims, f.stored = slices.Concat(f.claims, f.next), false
 	}
 }
 
@@ -77,21 +80,28 @@ func (f *failureRecord) metaEnded(ok bool) {
 	if f.exists {
 		f.v.r.do(RecordFailure{Vol: f.v.nr, ID: f.v.r.id()})
 	}
-	f.behind, f.exists = false, false
+	f.behind, f.exists, f.stored = false, false, false
 	f.stop()
 }
 
 // follow is called after each change of the state, before the peer is notified. A disk that was the last good copy
 // when it failed gets no record, unless a peer with its data, or a successor of that data, appears later.
+// The disk of a disconnected standby gets its record at once: the Primary resumes as soon as a handshake shows the failure.
 func (f *failureRecord) follow(was wire.DiskState) {
 	v, u := f.v, f.v.peer.uuids
+	if v.st.PDisk != wire.DUnknown || v.st.Role == wire.Primary {
+		f.standby = v.st.PeerServes() && v.st.Peer == wire.Primary && v.st.Role != wire.Primary
+	}
 	switch {
 	case v.st.Disk > wire.Failed:
 	case was > wire.Negotiating:
-		if v.st.PeerServes() || !v.dsk.super.Flags.Has(metadata.WasUpToDate) {
+		if v.st.PeerServes() || f.standby && !v.dsk.unwanted || !v.dsk.super.Flags.Has(metadata.WasUpToDate) {
 			f.begin()
 		}
 	case v.st.PeerServes() && u != nil:
+		if !f.seen && !f.behind { // The disk could not be attached. If it is newer than the peer's, it has another UUID.
+			f.claims = slices.DeleteFunc([]uint64{u.Current &^ 1, u.Bitmap &^ 1}, func(id uint64) bool { return id == 0 })
+		}
 		if slices.Contains(f.claims, u.Current&^1) || slices.Contains(f.claims, u.Bitmap&^1) {
 			f.begin()
 		}
@@ -104,7 +114,7 @@ func (f *failureRecord) begin() {
 	if !r.records || len(f.claims) == 0 || f.behind && !f.corrects {
 		return
 	}
-	f.behind, f.exists, f.corrects = true, true, false
+	f.behind, f.exists, f.corrects, f.stored = true, true, false, false
 	if !v.data.Holds(currency.FailureNotRecorded) {
 		v.data.Hold(currency.FailureNotRecorded)
 		r.unrecorded++
@@ -121,12 +131,45 @@ func (f *failureRecord) write() {
 		switch {
 		case f.writing != id:
 		case ok:
+			f.stored = true
 			f.stop()
 		default:
 			f.retry = r.after(recordRetry, f.write)
 		}
 	}
-	r.do(RecordFailure{Vol: f.v.nr, ID: id, UUIDs: f.claims})
+	r.do(RecordFailure{Vol: f.v.nr, ID: id, UUIDs: f.claims, AnyDisk: !f.seen})
+}
+
+// outdated reports whether the disk would attach as Outdated or worse after a power cut.
+func (f *failureRecord) outdated() bool { return len(f.claims) == 0 || f.stored }
+
+// confirmOutdate answers an outdate command with rc, which lets the peer continue alone, once the super block or the
+// record is on disk. The command fails if neither can be written.
+func (f *failureRecord) confirmOutdate(id uint64, rc wire.Result) {
+	r, b := f.v.r, f.v.dsk
+	confirmed := func() bool {
+		if f.outdated() {
+			r.reply(id, rc)
+		}
+		return f.outdated()
+	}
+	refuse := func() { r.failed(id, errMetaIO, "the disk has failed, and it could not be recorded as Outdated") }
+	conclude := func() {
+		switch {
+		case !b.gone():
+			r.reply(id, rc)
+		case confirmed():
+		case f.writing != 0:
+			r.retry(recordLimit, confirmed, refuse)
+		default:
+			refuse()
+		}
+	}
+	if b.gone() || !rc.Ok() && f.outdated() {
+		conclude()
+	} else {
+		b.syncSuper(conclude)
+	}
 }
 
 // overdue handles a record that cannot be written. The attempts to write it continue in every case.
@@ -152,6 +195,9 @@ func (f *failureRecord) disconnect() {
 
 // stop ends the attempts to write the record.
 func (f *failureRecord) stop() {
+	if f.writing != 0 {
+		f.v.r.soon(f.v.r.changed) // confirmOutdate may be waiting.
+	}
 	f.writing = 0
 	f.retry.stop()
 	f.release()

@@ -54,7 +54,9 @@ func (n *node) recordFailure(a replica.RecordFailure) {
 			return
 		}
 		ok := w.calm || w.Chance(0.8)
-		if ok {
+		if ok && a.AnyDisk {
+			f.uuids = slices.Concat(f.uuids, a.UUIDs)
+		} else if ok {
 			f.uuids = a.UUIDs
 		}
 		n.event(replica.MetaDone{ID: a.ID, OK: ok})
