@@ -174,7 +174,7 @@ func (s *Server) attachLocked(ctx context.Context, v *volume, q control.Request)
 		v.sectors.own = st.data.Info().BlockSize
 	})
 	v.r.mu.Lock()
-	v.lower, v.meta, v.index = q.Args[0], q.Args[1], q.Args[2]
+	v.lower, v.meta, v.index, v.deviceUUID = q.Args[0], q.Args[1], q.Args[2], at.Super.DeviceUUID
 	v.options = options.Merge(config.SectionDisk, nil, words, true)
 	v.r.mu.Unlock()
 	a := result(v.r.command(ctx, at))

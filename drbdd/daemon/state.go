@@ -35,6 +35,7 @@ type savedVolume struct {
 	Lower, Meta, Index string            `json:",omitempty"`
 	Options            map[string]string `json:",omitempty"`
 	Exposed            uint64            `json:",omitempty"` // UUID of the data that applications saw
+	DeviceUUID         uint64            `json:",omitempty"`
 	Evicted            *evictedDisk      `json:",omitempty"`
 }
 
@@ -58,6 +59,7 @@ func (s *Server) save() {
 		x.Suspended = r.view.Susp
 		for _, v := range r.vols {
 			y := savedVolume{Vol: v.nr, Minor: v.minor, Lower: v.lower, Meta: v.meta, Index: v.index, Options: v.options, Evicted: v.evicted.Load()}
+			y.DeviceUUID = v.deviceUUID
 			for _, w := range r.view.Volumes {
 				if w.Vol == v.nr && (w.Role == wire.Primary || w.Waits) {
 					y.Exposed = w.Exposed
@@ -121,14 +123,9 @@ func (s *Server) restore() {
 				exposed = 0 // no application waits
 			}
 			s.must(x.Name, "new-minor", s.addMinor(ctx, r, replica.NewMinor{Vol: y.Vol, Minor: y.Minor, Exposed: exposed}))
-			v := r.volume(y.Vol)
-			if v != nil && y.Evicted != nil && s.set.EvictAfter > 0 {
-				v.readmitAfter(y.Evicted, readmitEvery)
+			if v := r.volume(y.Vol); v != nil {
+				s.restoreDisk(v, y)
 			}
-			if v == nil || y.Lower == "" {
-				continue
-			}
-			s.must(x.Name, "attach", s.attach(ctx, v, control.Request{Args: []string{y.Lower, y.Meta, y.Index}, Options: y.Options}))
 		}
 		if x.Suspended && len(x.Volumes) > 0 {
 			s.logf(replica.Warn, "drbd "+x.Name, "I/O stays suspended until you run drbdadm resume-io %s", x.Name)
@@ -148,6 +145,23 @@ func (s *Server) restore() {
 	}
 	s.keepState.Store(false)
 	s.save()
+}
+
+// restoreDisk attaches the predecessor's disk. With evict-after, a disk that does not work now is readmitted later.
+func (s *Server) restoreDisk(v *volume, y savedVolume) {
+	if y.Lower != "" {
+		a := s.attach(s.ctx, v, control.Request{Args: []string{y.Lower, y.Meta, y.Index}, Options: y.Options})
+		if s.must(v.r.name, "attach", a); succeeded(a) {
+			return
+		}
+		y.Evicted = &evictedDisk{
+			Lower: y.Lower, Meta: y.Meta, Index: y.Index, Options: y.Options, DeviceUUID: y.DeviceUUID,
+			Reason: "the disk " + filepath.Base(y.Lower) + " could not be attached after a restart of drbdd",
+		}
+	}
+	if y.Evicted != nil && s.set.EvictAfter > 0 {
+		v.readmitAfter(y.Evicted, readmitEvery)
+	}
 }
 
 func (s *Server) must(name, what string, a control.Answer) {

@@ -24,6 +24,7 @@ type volume struct {
 	disk      *store // nil: none; belongs to the loop
 	// What was configured, for show and for a successor; guarded by r.mu.
 	lower, meta, index string
+	deviceUUID         uint64
 	options            map[string]string
 	waiting            map[string]string // of the old syncer, for the next attach
 
