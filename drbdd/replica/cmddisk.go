@@ -88,6 +88,7 @@ func (v *volume) diskOptions(id uint64, o DiskOptions) {
 		b.syncSuper(nil)
 	}
 	b.opts = o
+	v.eviction.trust()
 	v.target.newRate()
 	if r.peer.up {
 		v.sendSyncParam()

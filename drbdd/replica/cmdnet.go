@@ -39,7 +39,7 @@ func (r *Resource) connect(id uint64, o NetOptions) {
 	for _, v := range r.vols {
 		v.discardMyData = o.DiscardMyData
 	}
-	r.evict.forgetPause()
+	r.evict.trustPeer()
 	r.setConn(wire.Unconnected)
 	r.dial()
 	r.reply(id, wire.Success)
@@ -77,6 +77,7 @@ func (r *Resource) netOptions(id uint64, o NetOptions) {
 		return
 	}
 	r.net = &o
+	r.evict.trustPeer()
 	if r.peer.up {
 		if told {
 			r.tl.next()

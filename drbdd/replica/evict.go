@@ -182,6 +182,15 @@ func (e *eviction) forgetPause() {
 	e.evictedAt, e.dialAt, e.standbyAt = time.Time{}, time.Time{}, time.Time{}
 }
 
+// trustPeer forgets the peer's evictions, because the operator has configured the connection again.
+func (e *eviction) trustPeer() {
+	e.backoff = lag.Backoff{}
+	e.forgetPause()
+}
+
+// trust forgets the disk's evictions, because the operator has configured the disk again.
+func (d *diskEviction) trust() { d.backoff = lag.Backoff{} }
+
 // judgePeer disconnects a slow peer, if every local disk has all data and works.
 func (e *eviction) judgePeer() {
 	r := e.r

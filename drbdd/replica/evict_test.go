@@ -40,6 +40,7 @@ func TestOnlyTheSlowCopyIsEvicted(t *testing.T) {
 		{"both slow", slow, slow, 1e9, 1, ""},
 		{"similar disks", 400 * time.Millisecond, time.Second, 1e9, 1, ""},
 		{"long queue on a busy link", fast, fast, 3e5, 128, ""},
+		{"bursts between long waits", fast, 2500 * time.Millisecond, 1e9, 256, ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			p := evictingPair(t)
@@ -109,5 +110,20 @@ func TestEvictedPeerReturnsWithBackOff(t *testing.T) {
 		if v := p.source.volume(); v.Pdsk != wire.UpToDate || v.Delays != (replica.Delays{}) {
 			t.Errorf("%s: after the repair the peer is %s, with %+v", name, v.Pdsk, v.Delays)
 		}
+	}
+}
+
+func TestNetOptionsForgetsEvictions(t *testing.T) {
+	p := evictingPair(t)
+	p.startWriter(1, 200*time.Millisecond)
+	p.source.link.bytesPerSecond = 2000
+	p.run(2 * time.Minute)
+	p.source.link = p.link
+	p.source.command(replica.NetOptionsCmd{Options: p.net})
+	p.run(5 * time.Second)
+	p.target.disk.latency = time.Hour
+	p.run(5 * time.Second)
+	if v := p.source.volume(); v.Pdsk != wire.UpToDate {
+		t.Errorf("the peer is %s; it should return at once and get the whole of evict-after", v.Pdsk)
 	}
 }

@@ -86,6 +86,8 @@ type trial struct {
 // measure runs a cell and fills in its result. It ends the test if the cluster is of no use for another cell.
 func (c *cluster) measure(r *result) {
 	must(c.t, testkit.Wait(time.Minute, "a node has the virtual IP", func() bool { return len(c.owners()) > 0 }))
+	// drbdd evicts sooner and for longer after an earlier eviction. These commands make each cell a first fault.
+	must(c.t, c.onBoth(func(m *machines.Machine) error { return shell(m, "drbdadm net-options r0 && drbdadm disk-options r0") }))
 	t := &trial{cluster: c, result: r, wasActive: c.owners()[0]}
 	start := time.Now()
 	defer t.finish(start)

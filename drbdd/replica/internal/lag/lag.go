@@ -14,13 +14,13 @@ const (
 	// Slow is the age from which a request is slow.
 	Slow = 500 * time.Millisecond
 
-	ratio         = 10              // An evicted copy is at least this many times slower than the other one.
+	ratio         = 10              // An evicted copy is at least this many times slower than the remaining copy.
 	probeValidity = 2 * time.Second // This counts from the start of the probe.
 
 	// A copy that completes busyRate bytes a second has a long queue because it is busy, which is not a fault.
 	busyRate    = 1 << 20
 	requestCost = 32 << 10         // A smaller request counts as this many bytes.
-	maxCredit   = 2 * time.Second  // Completed work excuses at most this much waiting.
+	maxCredit   = 2 * time.Second  // Completed work excuses at most this much later waiting.
 	hung        = 30 * time.Second // Other work does not excuse a request of this age.
 )
 
@@ -33,15 +33,20 @@ type Copy struct {
 	probed time.Time // when the last successful probe began
 }
 
-// Completed records that the copy has completed a request of that many bytes.
+// Completed records that the copy has completed a request of that many bytes. Work beyond maxCredit reduces the delay.
+// A saturated disk with a write cache alternates between bursts and long flushes, and the flushes would otherwise add up.
 func (c *Copy) Completed(size uint32) {
-	c.credit = min(c.credit+time.Duration(max(size, requestCost))*time.Second/busyRate, maxCredit)
+	c.credit += time.Duration(max(size, requestCost)) * time.Second / busyRate
+	if surplus := c.credit - maxCredit; surplus > 0 && c.wait < hung {
+		c.delay = max(c.delay-surplus, 0)
+	}
+	c.credit = min(c.credit, maxCredit)
 }
 
 // Probed records a successful probe.
 func (c *Copy) Probed(began, now time.Time) { c.probed, c.peak = began, max(c.peak, now.Sub(began)) }
 
-// Sample takes the age of the oldest request of this copy and of the other one. The delay does not grow beyond limit.
+// Sample takes the age of the oldest request of this copy (wait) and of its mirror (other). The delay does not grow beyond limit.
 func (c *Copy) Sample(wait, other, limit time.Duration) {
 	busy := c.credit >= Interval && wait < hung
 	switch {
@@ -64,7 +69,7 @@ func (c *Copy) Waiting() bool { return c.wait >= Slow }
 // Delay returns the delay that the copy has collected.
 func (c *Copy) Delay() time.Duration { return c.delay }
 
-// Outruns reports whether this copy is known to work, and to be much faster than the other one.
+// Outruns reports whether this copy is known to work, and to be much faster than the given copy.
 func (c *Copy) Outruns(other *Copy, now time.Time) bool {
 	return !c.Waiting() && now.Sub(c.probed) <= probeValidity && c.peak*ratio <= other.peak
 }
