@@ -67,6 +67,9 @@ func (v *volume) primary() bool {
 func (v *volume) handOver(ctx context.Context) error {
 	v.mu.Lock()
 	defer v.mu.Unlock()
+	if err := v.renewKeeper(); err != nil {
+		return err
+	}
 	f, ok := v.front.(interface {
 		Handover(ctx context.Context) error
 	})

@@ -83,6 +83,7 @@ func (s *Server) keeperClient() (*keeper.Client, error) {
 		return nil, err
 	}
 	s.keeper = k
+	s.keeperWatch.Do(func() { go s.watchKeeper() })
 	return k, nil
 }
 

@@ -47,9 +47,10 @@ type Server struct {
 
 	unkillable sync.Map // the process groups of handlers that have outlived SIGKILL, by handler and target
 
-	config   sync.Mutex // commands that change what is configured, one after the other
-	keeperMu sync.Mutex
-	keeper   *keeper.Client
+	config      sync.Mutex // commands that change what is configured, one after the other
+	keeperMu    sync.Mutex
+	keeper      *keeper.Client
+	keeperWatch sync.Once
 	// emergency ends the machine where on-io-error panic wants it, or does what HA_EMERGENCY says instead.
 	emergency *emergency.Actor
 	noRing    sync.Once     // told that there is no io_uring

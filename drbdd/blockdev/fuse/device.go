@@ -270,8 +270,23 @@ func (d *Device) Keep(k Keeper) error {
 	if d.gone || d.lp == nil || !d.s.recoverable() {
 		return fmt.Errorf("%s: this device cannot survive a restart of drbdd", d.opt.Name)
 	}
+	old := d.opt.Keeper
 	d.opt.Keeper = k
-	return d.put()
+	err := d.put()
+	if err != nil {
+		d.opt.Keeper = old
+	}
+	return err
+}
+
+// KeptBy returns the keeper that was last given the descriptors, or nil.
+func (d *Device) KeptBy() Keeper {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if !d.kept {
+		return nil
+	}
+	return d.opt.Keeper
 }
 
 // Resumable says whether the device outlives this process. When it does not, the end of

@@ -2,6 +2,7 @@ package e2e
 
 import (
 	"strings"
+	"syscall"
 	"testing"
 
 	"example.org/classicha.git/tests/drbd/rig"
@@ -68,5 +69,23 @@ func TestSuspendIOSurvivesARestart(t *testing.T) {
 			put(r.A, 0, "data")
 			r.A.Expect(primary, soon)
 		})
+	}
+}
+
+func TestKilledKeeperIsReplaced(t *testing.T) {
+	need(t)
+	t.Parallel()
+	r := synced(t, rig.Options{Conf: conf("connect-int 1;", ""), Settings: []string{"front-end fuse"}})
+	r.A.Do("sh", "-c", "exec 3</dev/drbd0; sleep 600 >/dev/null 2>&1 & echo $! >/run/holder")
+	for i, name := range []string{"reexec", "kill"} {
+		pid := r.A.Keeper()
+		if pid == 0 {
+			t.Fatal("no keeper is running")
+		}
+		r.Must(syscall.Kill(pid, syscall.SIGKILL))
+		r.Wait(soon, "a new keeper holds the device", func() bool { return r.A.Logged("a new keeper") > i })
+		restarts[name](r.A)
+		r.Wait(soon, "the new daemon is Primary", func() bool { return r.A.Logged("Primary again; application I/O resumes") > i })
+		r.A.Do("timeout", "20", "sh", "-c", "dd if=/proc/$(cat /run/holder)/fd/3 of=/dev/null bs=4k count=1 iflag=direct")
 	}
 }

@@ -176,6 +176,17 @@ func (c *Client) List() ([]string, error) {
 	return r.Names, err
 }
 
+// Ended reports whether the connection has ended, as it does when the keeper is killed. It sends no request, because
+// a timeout would close the connection to a keeper that is only slow.
+func (c *Client) Ended() bool {
+	var events int
+	raw, err := c.conn.SyscallConn()
+	if err == nil {
+		err = raw.Control(func(fd uintptr) { events, _ = unix.Poll([]unix.PollFd{{Fd: int32(fd), Events: unix.POLLRDHUP}}, 0) })
+	}
+	return err != nil || events > 0
+}
+
 // PID is the keeper's process.
 func (c *Client) PID() int { return c.pid }
 
