@@ -75,7 +75,7 @@ func TestSuspendIOSurvivesARestart(t *testing.T) {
 func TestKilledKeeperIsReplaced(t *testing.T) {
 	need(t)
 	t.Parallel()
-	r := synced(t, rig.Options{Conf: conf("connect-int 1;", ""), Settings: []string{"front-end fuse"}})
+	r := synced(t, rig.Options{Conf: conf("connect-int 1;", ""), Settings: []string{"front-end fuse"}, Journal: true})
 	r.A.Do("sh", "-c", "exec 3</dev/drbd0; sleep 600 >/dev/null 2>&1 & echo $! >/run/holder")
 	for i, name := range []string{"reexec", "kill"} {
 		pid := r.A.Keeper()

@@ -154,7 +154,7 @@ func (n *Node) Keeper() int {
 func (n *Node) find(which func(args string) bool) int {
 	for _, p := range n.Processes() {
 		f := strings.Fields(p.Args)
-		if p.Exe == "drbdd" && len(f) > 0 && filepath.Base(f[0]) == "drbdd" && which(p.Args) {
+		if p.Exe == "drbdd" && len(f) > 0 && (filepath.Base(f[0]) == "drbdd" || f[0] == "keeper") && which(p.Args) {
 			return p.Pid
 		}
 	}
