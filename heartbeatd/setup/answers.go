@@ -41,6 +41,7 @@ type Answers struct {
 	Witness  string
 	Groups   []string // further lines of haresources
 	Lines    []Line
+	Slow     bool // --timings=slow
 
 	Gateway   netip.Addr // the ping node; not valid: none
 	NoGateway bool       // the operator wants none, so none is detected

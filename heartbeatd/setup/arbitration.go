@@ -14,21 +14,6 @@ import (
 // arbitrated reports whether a wrong verdict on a peer cannot create a second owner.
 func (a *Answers) arbitrated() bool { return len(a.Devices) > 0 || a.Witness != "" }
 
-// timings are shorter in an arbitrated cluster, unless the operator has set one of them: the others must fit that one.
-func (a *Answers) timings(t *text) {
-	keepalive, warntime, deadtime, initdead := "1", "5", "10", "60"
-	if a.arbitrated() && !a.sets("deadtime", "") && !a.sets("keepalive", "") && !a.sets("warntime", "") {
-		keepalive, warntime, deadtime = "0.5", "3", "5"
-		if a.Witness != "" {
-			initdead = "25"
-		}
-	}
-	t.explained("keepalive "+keepalive, "seconds between heartbeats")
-	t.explained("warntime "+warntime, "log a warning if a heartbeat is this late")
-	t.explained("deadtime "+deadtime, "declare the peer dead after this many seconds without a heartbeat")
-	t.explained("initdead "+initdead, "how long to wait for the peer at startup")
-}
-
 func (a *Answers) arbitration(t *text) {
 	if len(a.Devices) > 0 {
 		t.explained("stonith_delay 5s", "the standby waits before fencing, so the active node wins a fencing race")
@@ -36,7 +21,7 @@ func (a *Answers) arbitration(t *text) {
 		t.explained("stonith_sequence status-off-on", "a network outage starts no race, and a failover does not wait for the power-on")
 	}
 	if a.Witness != "" {
-		t.explained("no_quorum stop 20s", "a node that has lost its peer and the witness's vote stops its services in this time")
+		t.explained(fmt.Sprintf("no_quorum stop %ds", a.stopSeconds()), "a node that has lost its peer and the witness's vote stops its services in this time")
 		t.line("witness %s", a.Witness)
 	}
 	if a.Disk == "" || !a.arbitrated() {
@@ -46,7 +31,7 @@ func (a *Answers) arbitration(t *text) {
 	switch {
 	case a.Witness != "":
 		t.explained("no_quorum_pause yes", "pause the services during a network outage, instead of rebooting")
-	case !slices.ContainsFunc(a.Devices, Device.mayFenceGuest) && !a.sets("track_copies", "no"):
+	case !a.Slow && !slices.ContainsFunc(a.Devices, Device.mayFenceGuest) && !a.sets("track_copies", "no"):
 		t.explained(fmt.Sprintf("failover_lease %ds", a.lease(t.String())/time.Second), "the standby must fence in this time; then the active node continues even if it cannot fence")
 	}
 }
@@ -59,7 +44,6 @@ func (d Device) mayFenceGuest() bool {
 }
 
 func (a *Answers) lease(haext string) time.Duration {
-	ha, _ := config.ParseHA(config.HACfName, []byte(a.withLines(a.haCf(), false)), config.Env{})
 	ext, _ := config.ParseExt(config.ExtName, []byte(a.withLines(haext, true)))
-	return config.AdvisedLease(ha, ext)
+	return config.AdvisedLease(a.ha(), ext)
 }

@@ -12,10 +12,7 @@ import (
 // deadtime, stonith_delay and the fence operation. An earlier timeout would leave writes suspended.
 func (a *Answers) outdaterSeconds() int {
 	const fencing, least = 15 * time.Second, 30 * time.Second
-	// hb_init reports mistakes in these files when it checks them.
-	ha, _ := config.ParseHA(config.HACfName, []byte(a.withLines(a.haCf(), false)), config.Env{})
-	ext, _ := config.ParseExt(config.ExtName, []byte(a.withLines(a.haext(), true)))
-	return int(max(ha.Deadtime+ext.StonithDelay+fencing, least) / time.Second)
+	return int(max(a.ha().Deadtime+a.ext().StonithDelay+fencing, least) / time.Second)
 }
 
 func (a *Answers) drbdConf() string {
@@ -28,6 +25,10 @@ func (a *Answers) drbdConf() string {
 	if a.Witness != "" {
 		startup = `wfc-timeout 3;                # at boot, heartbeat asks the witness whether this copy is current
         degr-wfc-timeout 3;`
+	}
+	timeout, pingTimeout := a.drbdSeconds(), ""
+	if a.Slow {
+		pingTimeout = "\n        ping-timeout 30;"
 	}
 	tls := "#tls yes;"
 	if a.Encrypt {
@@ -49,9 +50,9 @@ resource r0 {
     net {
         protocol C;                   # a write is acknowledged when both nodes have it
         verify-alg sha256;            # lets "drbdadm verify r0" compare the disks
-        timeout 30;                   # in tenths of a second; see also evict-after in drbdd.cf(5)
-        ping-int 4;                   # a silent peer is dropped after this many seconds
-        connect-int 4;
+        %-29s # in tenths of a second; see also evict-after in drbdd.cf(5)
+        %-29s # a silent peer is dropped after this many seconds
+        connect-int %d;%s
         cram-hmac-alg sha1;
         shared-secret "%s";
         %-29s # encryption; both nodes need a drbdd that supports it
@@ -68,7 +69,8 @@ resource r0 {
     disk %s;
     meta-disk internal;
 %s}
-`, startup, a.Secret, tls, fencing+";", config.BinDir, a.outdaterSeconds(), drbdWord(a.Disk), on.String())
+`, startup, fmt.Sprintf("timeout %d;", 10*timeout), fmt.Sprintf("ping-int %d;", timeout+1), timeout+1, pingTimeout,
+		a.Secret, tls, fencing+";", config.BinDir, a.outdaterSeconds(), drbdWord(a.Disk), on.String())
 }
 
 // drbdWord quotes a path that the parser of drbd.conf would not take for one word.

@@ -3,8 +3,6 @@ package setup
 import (
 	"slices"
 	"strings"
-
-	"example.org/classicha.git/heartbeatd/config"
 )
 
 // ManagementHosts returns the names or addresses of the fence devices and the witness.
@@ -16,7 +14,7 @@ func (a *Answers) ManagementHosts() (hosts []string) {
 			}
 		}
 	}
-	if ext, _ := config.ParseExt(config.ExtName, []byte(a.withLines(a.haext(), true))); ext.Quorum.Witness != "" {
+	if ext := a.ext(); ext.Quorum.Witness != "" {
 		hosts = append(hosts, ext.Quorum.Witness)
 	}
 	return hosts
@@ -24,6 +22,5 @@ func (a *Answers) ManagementHosts() (hosts []string) {
 
 // HeartbeatPort returns the UDP port of the heartbeats.
 func (a *Answers) HeartbeatPort() int {
-	ha, _ := config.ParseHA(config.HACfName, []byte(a.withLines(a.haCf(), false)), config.Env{})
-	return ha.UDPPort
+	return a.ha().UDPPort
 }

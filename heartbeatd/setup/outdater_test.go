@@ -11,7 +11,7 @@ func TestOutdaterTimeoutFollowsTheTimings(t *testing.T) {
 		"deadtime 3":        "30",
 		"deadtime 40":       "60",
 		"deadtime 25000ms":  "45",
-		"stonith_delay 20s": "40",
+		"stonith_delay 20s": "38",
 		"stonith_delay x":   "30",
 	} {
 		a := twoNodes(t)

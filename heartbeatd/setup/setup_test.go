@@ -36,7 +36,7 @@ func TestFiles(t *testing.T) {
 		{"haresources", "serv-a drbddisk::r0 Filesystem::/dev/drbd0::/data::ext4 10.0.0.3/24 mysql apache2\n"},
 		{"ha.cf", "\nbcast eth1\n"}, {"ha.cf", "\nrespawn hacluster /usr/libexec/heartbeat/dopd\n"},
 		{"ha.cf", "\nstonith_host serv-b fence_ipmilan ip=10.0.1.1 username=admin password=x\nstonith_host serv-a fence_ipmilan ip=10.0.1.2\n"},
-		{"haext.cf", "\nno_quorum stop 20s\nwitness gw.example.org\n"},
+		{"haext.cf", "\nno_quorum stop 18s\nwitness gw.example.org\n"},
 		{"drbd.conf", "\n        fencing resource-and-stonith;"}, {"drbd.conf", "\n    on serv-b { address 10.0.0.2:7788; }\n"},
 	} {
 		if !strings.Contains(withoutComments(text[c[0]]), c[1]) {

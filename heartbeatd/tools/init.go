@@ -37,6 +37,7 @@ var answerOptions = []struct {
 	{getopt.Row{Name: "gateway", Value: "ADDRESS", Help: "the router that the active node must reach, or none"}, (*setup.Answers).SetGateway},
 	{getopt.Row{Name: "fence", Value: "DEVICE", Help: "a fence device, as NODE=AGENT:NAME=VALUE,..."}, (*setup.Answers).AddDevice},
 	{getopt.Row{Name: "witness", Value: "HOST", Help: "a third host that acts as a tie-breaker"}, (*setup.Answers).SetWitness},
+	{getopt.Row{Name: "timings", Value: "normal|slow", Help: "slow tolerates pauses of a virtual machine"}, (*setup.Answers).SetTimings},
 	{getopt.Row{Name: "alert", Value: "TARGET", Help: "a mail address or program that receives alerts"}, (*setup.Answers).AddAlert},
 	{getopt.Row{Name: "group", Value: "LINE", Help: "an additional line for haresources"}, (*setup.Answers).AddGroup},
 	{getopt.Row{Name: "set", Value: "LINE", Help: "a line for ha.cf or haext.cf"}, (*setup.Answers).Set},
@@ -202,6 +203,7 @@ func (i *initializing) run() int {
 		return i.fail(initUsage, err)
 	}
 	i.warnOfGaps(a)
+	i.say("%s", a.ExpectedOutage())
 	if i.apply {
 		return i.bringUp(record, files)
 	}

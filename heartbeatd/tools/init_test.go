@@ -30,10 +30,11 @@ func TestHbInit(t *testing.T) {
 	}
 	pair := []string{"--node", "serv-a=10.0.0.1", "--node", "serv-b=10.0.0.2"}
 	all := append(pair, "--vip", "10.0.0.3/24", "--service", "apache2", "-d", dir)
-	written := "Note: this machine has none of the nodes' addresses, so eth0 is a guess. Check the bcast line in ha.cf.\n" +
+	written := "plus the time that your services need to start.\n" +
 		dir + "/ha.cf  haresources  authkeys  haext.cf: written for serv-a and serv-b\n" +
 		"Next, copy the files to /nowhere/ha.d on serv-a (drbd.conf belongs in /etc), and run these commands:\n  serv-a:    ha_propagate\n"
-	start(0, written, all...)
+	start(0, "Note: this machine has none of the nodes' addresses, so eth0 is a guess. Check the bcast line in ha.cf.\n"+
+		"Expect an outage of about 10 s if the active node loses power or hangs, "+written, all...)
 	if got := text(filepath.Join(dir, "haresources")); got != "serv-a 10.0.0.3/24 apache2\n" {
 		t.Errorf("haresources: %q", got)
 	}

@@ -1,0 +1,110 @@
+package setup
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"example.org/classicha.git/heartbeatd/fence"
+
+	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/quorum"
+)
+
+// This file chooses deadtime, and derives the other timeouts and the expected outage from it.
+
+// SetTimings takes normal or slow.
+func (a *Answers) SetTimings(s string) error {
+	if s != "normal" && s != "slow" {
+		return fmt.Errorf(`%q is not valid; use normal or slow, or set a time with --set="deadtime 8"`, s)
+	}
+	a.Slow = s == "slow"
+	return nil
+}
+
+// timings are short where a wrong verdict is both unlikely and harmless. If the operator has set one of them, the others
+// keep the values that fit most settings.
+func (a *Answers) timings(t *text) {
+	keepalive, warntime, deadtime, initdead := "1", "5", "10", "60"
+	switch {
+	case a.Slow:
+		warntime, deadtime = "10", "20"
+	case !a.arbitrated(), a.sets("deadtime", ""), a.sets("keepalive", ""), a.sets("warntime", ""):
+	default:
+		keepalive, warntime, deadtime = "0.5", "3", "5"
+		if a.linkCount() > 1 {
+			warntime, deadtime = "1.5", "3"
+		}
+		if a.Witness != "" {
+			initdead = "25"
+		}
+	}
+	t.explained("keepalive "+keepalive, "seconds between heartbeats")
+	t.explained("warntime "+warntime, "log a warning if a heartbeat is this late")
+	t.explained("deadtime "+deadtime, "declare the peer dead after this many seconds without a heartbeat")
+	t.explained("initdead "+initdead, "how long to wait for the peer at startup")
+}
+
+// linkCount returns the number of interfaces and serial ports that carry heartbeats.
+func (a *Answers) linkCount() int {
+	if !a.HasMedia() {
+		return len(a.Links)
+	}
+	links := map[string]bool{}
+	for _, l := range a.Lines {
+		text, _, _ := strings.Cut(l.Text, "#")
+		for i, word := range strings.Fields(text) {
+			if l.Medium && (i == 1 || i > 1 && (l.name() == "bcast" || l.name() == "serial")) {
+				links[word] = true
+			}
+		}
+	}
+	return len(links)
+}
+
+// ha and ext return the settings with the operator's own lines. hb_init reports mistakes in them when it checks the files.
+func (a *Answers) ha() *config.HA {
+	ha, _ := config.ParseHA(config.HACfName, []byte(a.withLines(a.haCf(), false)), config.Env{})
+	return ha
+}
+
+func (a *Answers) ext() *config.Ext {
+	ext, _ := config.ParseExt(config.ExtName, []byte(a.withLines(a.haext(), true)))
+	return ext
+}
+
+func seconds(d time.Duration) int { return int((d + time.Second - 1) / time.Second) }
+
+// stopSeconds returns the stop time of no_quorum. It leaves the scripts 15 s, and one more pause that deadtime tolerates.
+func (a *Answers) stopSeconds() int { return 15 + min(seconds(a.ha().Deadtime), 60) }
+
+// drbdSeconds returns DRBD's timeout, within the range in which a commit may wait for a retransmission.
+func (a *Answers) drbdSeconds() int { return min(max(seconds(a.ha().Deadtime/2), 3), 30) }
+
+// ExpectedOutage returns a sentence about the time until a failover begins.
+func (a *Answers) ExpectedOutage() string {
+	const agent = time.Second // A fast BMC needs this for a status call or for a node that is already off.
+	ha, ext := a.ha(), a.ext()
+	off, hung := ha.Deadtime, ha.Deadtime
+	switch {
+	case len(a.Devices) > 0 || a.sets("stonith_host", ""):
+		if hung += 2*ha.Keepalive + 4*agent; a.Witness == "" {
+			hung += ext.StonithDelay
+		}
+		plugin := slices.ContainsFunc(a.Devices, func(d Device) bool { return !fence.Agent(d.Type) })
+		if off = hung; ext.FenceInSteps && !plugin {
+			if off = ha.Deadtime + agent; a.Witness != "" {
+				off += 2 * ha.Keepalive
+			}
+		}
+	case ext.Quorum.Policy == quorum.Stop:
+		off = quorum.Waits(ha.Deadtime + ext.Quorum.Time)
+		hung = off
+	}
+	cases := "loses power or hangs"
+	if hung != off {
+		cases = fmt.Sprintf("loses power, and %d s if it hangs", seconds(hung))
+	}
+	return fmt.Sprintf("Expect an outage of about %d s if the active node %s, plus the time that your services need to start.", seconds(off), cases)
+}
