@@ -27,6 +27,7 @@ type fenceTarget struct {
 	fencedGen uint64    // the incarnation that was fenced; 0: it was never heard
 	targets   []string  // the nodes that it is fencing, according to its last status
 
+	probe       statusCall
 	aborted     uint64 // ID of the last agent that was aborted
 	cutOff      bool   // This node lost its clients together with that node.
 	declaredOff bool   // The operator has confirmed its current death.

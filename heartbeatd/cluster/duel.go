@@ -16,7 +16,7 @@ func (f *fencing) evidence(p *peer) arbiter.Fence {
 	e := arbiter.Fence{
 		Loss: n.baton.loss(p), Dead: p.status == StatusDead, Returning: f.sparesReturning(p), Futile: arbiter.Reason(n.futile()),
 		Delay: n.cfg.FenceDelay, Rank: n.policy.patience(p), CutOff: p.fencing.cutOff, Connected: f.drbddAnswers(),
-		Probes: n.cfg.FenceInSteps, Keepalive: n.cfg.Keepalive,
+		Probes: n.cfg.FenceInSteps, OffAt: p.offAt(), Keepalive: n.cfg.Keepalive, Deadtime: n.cfg.Deadtime,
 	}
 	if s := p.Fence(); s != nil {
 		e.Requested, e.Reached = s.Since, s.Reached
@@ -38,6 +38,9 @@ func (f *fencing) decide(p *peer, s *member.Fence) arbiter.Decision[arbiter.Fenc
 		d.Until = later(d.Until, e.Turn())
 	}
 	why, level := d.Reason.About(p.name), Crit
+	if d.Verdict == arbiter.FenceNow {
+		level = Info
+	}
 	if d.Verdict == arbiter.FenceLater {
 		if level = Warn; s.Spared {
 			return d

@@ -83,6 +83,7 @@ type (
 		ID     uint64 // of the Fence
 		OK     bool
 		Result string // OK, bad, badhost: the word of the stonith message
+		Off    bool   // ProbeFence has found the node powered off.
 	}
 
 	// WantReset: somebody who depends on a dead node doing nothing any more (dopd) wants it

@@ -22,6 +22,7 @@ func (f *fencing) next() time.Time {
 		if s := p.Fence(); s.Waits() {
 			t.add(s.RetryAt)
 		}
+		t.add(f.probeAt(p))
 	}
 	return t.at
 }
@@ -42,16 +43,14 @@ func (f *fencing) start(p *peer) {
 		return
 	}
 	s.Running, s.Probing = true, d.Verdict == arbiter.ProbeDevice
-	if !s.Probing {
-		p.fencing.agentAt = n.now
-	}
-	f.lastID++
-	s.ID, s.Generation, p.fencing.agent = f.lastID, p.Generation(), f.lastID
 	if s.Probing {
-		n.do(ProbeFence{Node: p.name, ID: s.ID})
+		s.ID = f.probe(p)
 	} else {
+		f.lastID++
+		s.ID, p.fencing.agentAt = f.lastID, n.now
 		n.do(Fence{Node: p.name, ID: s.ID})
 	}
+	s.Generation, p.fencing.agent = p.Generation(), s.ID
 }
 
 // abortIfAlive ends the fence agent of a node that is heard again. Both nodes' agents may have waited for the network.
@@ -69,6 +68,7 @@ func (n *Node) fenceDone(ev FenceDone) {
 	if p == nil {
 		return
 	}
+	p.fencing.probe.ended(ev)
 	s := p.Fence()
 	if !s.AgentRuns() || (s.ID != ev.ID && !n.mutated(believeAnyFence)) {
 		return
@@ -174,6 +174,9 @@ func (f *fencing) resetInThisDeath(p *peer) bool {
 func (n *Node) fenceTimers() {
 	for _, p := range n.peers {
 		n.fence.abortIfAlive(p)
+		if p != n.self && n.due(n.fence.probeAt(p)) {
+			n.fence.probe(p)
+		}
 		s := p.Fence()
 		if !s.Waits() || !n.due(s.RetryAt) {
 			continue

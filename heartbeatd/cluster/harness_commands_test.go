@@ -340,7 +340,7 @@ func (m *machine) endFenceCommand(a args) {
 	if len(a.words) > 2 && a.oneOf(2, "first") != "" {
 		agents = agents[:1]
 	}
-	m.endFence(agents[len(agents)-1], a.oneOf(1, "works", "fails", "lies"))
+	m.endFence(agents[len(agents)-1], a.oneOf(1, "works", "fails", "lies", "off"))
 }
 
 func (m *machine) endProbe(a args) {

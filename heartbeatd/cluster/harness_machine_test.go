@@ -266,7 +266,7 @@ func (m *machine) endFence(f cluster.Fence, device string) {
 	if device == "works" {
 		m.h.machine(f.Node).powerOff()
 	}
-	m.reply(cluster.FenceDone{Node: f.Node, ID: f.ID, OK: device != "fails"})
+	m.reply(cluster.FenceDone{Node: f.Node, ID: f.ID, OK: device != "fails", Off: device == "off"})
 }
 
 var checkAnswers = map[string]monitor.Answer{

@@ -185,6 +185,7 @@ func (d *Daemon) publish() {
 	}
 	d.dirty, d.publishAt = false, now.Add(publishEvery)
 	d.record.See(&v)
+	d.notePoweredOn(&v)
 	if d.control != nil {
 		d.control.Changed()
 	}

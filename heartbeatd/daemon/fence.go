@@ -3,6 +3,7 @@ package daemon
 import (
 	"context"
 	"path/filepath"
+	"slices"
 
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/fencer"
@@ -68,7 +69,20 @@ func (d *Daemon) fence(node string, id uint64) {
 
 func (d *Daemon) probeFence(node string, id uint64) {
 	ctx := d.fenceContext(node)
-	d.spawn(func() { d.post(cluster.FenceDone{Node: node, ID: id, OK: d.fencer.Probe(ctx, node)}) })
+	d.spawn(func() {
+		reached, off := d.fencer.Probe(ctx, node)
+		d.post(cluster.FenceDone{Node: node, ID: id, OK: reached, Off: off})
+	})
+}
+
+// notePoweredOn tells the fencer about the nodes that are back although their power-on has failed.
+func (d *Daemon) notePoweredOn(v *cluster.View) {
+	for _, t := range v.Troubles {
+		back := func(n cluster.NodeView) bool { return n.Name == t.Subject && n.Status == cluster.StatusActive.String() }
+		if t.Kind == fencer.PowerOnFailed && t.Node == v.Node && slices.ContainsFunc(v.Nodes, back) {
+			d.spawn(func() { d.fencer.Returned(t.Subject) })
+		}
+	}
 }
 
 // declareOff answers hb_takeover --off. It returns the reason if the core refuses.

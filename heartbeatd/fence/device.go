@@ -34,6 +34,8 @@ type Device struct {
 	Lied bool
 	// Listed is set if Outlets came from an agent's list action. Such a list can change at any time.
 	Listed bool
+	// AsksPower is set for a call that needs the power state, even of a device that has only one machine.
+	AsksPower bool
 	// Able is what the agent's metadata says.
 	Able Ability
 }
@@ -201,7 +203,7 @@ func (d Device) plugs(node string) (plugs []string) {
 
 // ChecksPlug reports whether the agent can be asked for the state of a node's plug. The monitor action only logs in, so it
 // succeeds with a plug that does not exist.
-func (d Device) ChecksPlug() bool { return d.Able.Status && (d.Able.Plugs || d.Boards) }
+func (d Device) ChecksPlug() bool { return d.Able.Status && (d.Able.Plugs || d.Boards || d.AsksPower) }
 
 // param is the last value of a parameter.
 func (d Device) param(name string) string {

@@ -45,12 +45,13 @@ type Fencer struct {
 
 	mu       sync.Mutex // guards what follows
 	devices  []fence.Device
-	proofs   map[string]proof   // by the device's key
-	used     map[string][]int   // the devices that reset a node last
-	answered map[string][]int   // the devices that answered the last Probe of a node
-	stop     context.CancelFunc // interrupts the current round
-	resets   int                // in progress
-	unlisted map[string]bool    // by the device's key: its last list action has failed
+	proofs   map[string]proof        // by the device's key
+	used     map[string][]int        // the devices that reset a node last
+	answered map[string][]int        // the devices that answered the last Probe of a node
+	switches map[string]*powerSwitch // by node
+	stop     context.CancelFunc      // interrupts the current round
+	resets   int                     // in progress
+	unlisted map[string]bool         // by the device's key: its last list action has failed
 }
 
 // New takes the devices of ha.cf. What is known of them stands in file; changed is called when that changes. Both may
@@ -62,7 +63,7 @@ func New(c *config.Config, runner Devices, log Log, file string, changed func())
 	}
 	f := &Fencer{members: c.HA.Members(), all: ext.StonithAll, every: ext.StonithCheck, runner: runner, log: log, file: file, changed: changed,
 		steps: ext.FenceInSteps, answered: map[string][]int{}, used: map[string][]int{}, unlisted: map[string]bool{}, configured: c.HA.FencingConfigured(),
-		busy: make(chan struct{}, 1), relist: make(chan struct{}, 1), recheck: make(chan struct{}, 1)}
+		switches: map[string]*powerSwitch{}, busy: make(chan struct{}, 1), relist: make(chan struct{}, 1), recheck: make(chan struct{}, 1)}
 	f.Use(c.HA.Devices(ext.FromTheTop()))
 	return f
 }

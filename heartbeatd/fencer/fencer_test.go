@@ -38,6 +38,10 @@ func (r *room) do(what string, d fence.Device, node string) resource.Result {
 		r.died = r.died || len(r.dark) == 2
 	case "on":
 		delete(r.dark, d.Type)
+	case "status":
+		if d.AsksPower && r.dark[d.Type] {
+			return resource.Result{Exit: 2}
+		}
 	}
 	return resource.Result{}
 }

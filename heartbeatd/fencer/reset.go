@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 	"sync"
+	"time"
 
 	"example.org/classicha.git/heartbeatd/fence"
 	"example.org/classicha.git/heartbeatd/resource"
@@ -19,10 +20,13 @@ func (f *Fencer) Reset(ctx context.Context, node string, done func(ok bool, resu
 func (f *Fencer) Fence(ctx, restore context.Context, node string, done func(ok bool, result string)) {
 	f.stopAsking()
 	a := &attempt{f: f, node: node, tried: map[int]bool{}, listed: map[int]bool{}, result: "bad"}
-	done(a.reset(ctx))
+	release := f.blockPowerOn(node)
+	ok, result := a.reset(ctx)
+	release()
+	done(ok, result)
 	var restoring sync.WaitGroup
-	for _, d := range a.switchedOff {
-		restoring.Go(func() { f.powerOn(restore, d, node) })
+	if len(a.switchedOff) > 0 {
+		restoring.Go(func() { f.powerOn(restore, node, a.switchedOff, time.Now()) })
 	}
 	defer f.resumeAsking()
 	defer restoring.Wait()

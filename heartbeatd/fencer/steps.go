@@ -8,37 +8,36 @@ import (
 
 	"example.org/classicha.git/heartbeatd/fence"
 	"example.org/classicha.git/heartbeatd/resource"
-	"example.org/classicha.git/internal/pace"
 )
 
-// This file has the steps around the fencing itself: the status call before it, and the power-on after it.
+// This file has the steps of stonith_sequence status-off-on up to the power-off.
 
-const (
-	// preferredGrace is how long a probe waits for the first device of a node after another one has answered.
-	preferredGrace = 2 * time.Second
-	powerOnTries   = 30
-	powerOnPause   = 10 * time.Second
-)
+// preferredGrace is how long a probe waits for the other devices of a node after one has answered.
+const preferredGrace = 2 * time.Second
 
-// Probe reports whether a device of the node answers. Only fence agents are asked, because other devices may be able to
-// fence although their status fails. The next Reset tries the devices that have answered first.
-func (f *Fencer) Probe(ctx context.Context, node string) bool {
+// Probe reports whether a device of the node answers, and whether the node is powered off. Only fence agents are asked,
+// because other devices may be able to fence although their status fails. The next Reset tries the devices that have
+// answered first.
+func (f *Fencer) Probe(ctx context.Context, node string) (reached, off bool) {
 	devices := f.known()
 	ladder := f.members.Ladder(node, devices)
 	if len(ladder) == 0 || slices.ContainsFunc(ladder, func(i int) bool { return !fence.Agent(devices[i].Type) }) {
-		return true
+		return true, false
 	}
 	f.stopAsking()
 	defer f.resumeAsking()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	answered := make([]bool, len(devices))
+	answered, isOff := make([]bool, len(devices)), make([]bool, len(devices))
 	var calls sync.WaitGroup
 	for _, i := range ladder {
 		calls.Go(func() {
-			res := f.runner.FenceStatus(ctx, devices[i], node)
-			switch answered[i] = res.OK() || resource.PlugIsOff(devices[i], node, res); {
-			case answered[i] && i == ladder[0]:
+			d := devices[i]
+			d.AsksPower = true
+			res := f.runner.FenceStatus(ctx, d, node)
+			isOff[i] = resource.PlugIsOff(d, node, res)
+			switch answered[i] = res.OK() || isOff[i]; {
+			case answered[i] && i == ladder[0] && !f.all:
 				cancel()
 			case answered[i]:
 				time.AfterFunc(preferredGrace, cancel)
@@ -48,8 +47,17 @@ func (f *Fencer) Probe(ctx context.Context, node string) bool {
 	calls.Wait()
 	f.mu.Lock()
 	defer f.mu.Unlock()
+	mayBeOn := slices.ContainsFunc(ladder, func(i int) bool {
+		return (answered[i] || f.all) && (!isOff[i] || !f.knowsPower(devices[i], node))
+	})
 	f.answered[node] = slices.DeleteFunc(ladder, func(i int) bool { return !answered[i] })
-	return len(f.answered[node]) > 0
+	reached = len(f.answered[node]) > 0
+	return reached, reached && !mayBeOn
+}
+
+// knowsPower reports whether the answer "off" of a device means that the node does not run. The caller holds mu.
+func (f *Fencer) knowsPower(d fence.Device, node string) bool {
+	return cutsPower(d) && !d.Able.Fabric && !d.Lied && f.proofFor(d, node).Off.IsZero()
 }
 
 // ladder returns the devices of a node in the order in which they are tried. A device may appear twice.
@@ -82,17 +90,4 @@ func (a *attempt) fence(ctx context.Context, d fence.Device) (res resource.Resul
 		a.switchedOff = append(a.switchedOff, d)
 	}
 	return res
-}
-
-// powerOn restores the power of a node. The failover does not wait for it.
-func (f *Fencer) powerOn(ctx context.Context, d fence.Device, node string) {
-	for range powerOnTries {
-		if ctx.Err() == nil && f.runner.FencePower(ctx, d, node, true).OK() {
-			return
-		}
-		if !pace.Sleep(ctx, powerOnPause) {
-			break
-		}
-	}
-	f.log.Errorf("%s did not restore power to %s: power the node on by hand", resource.DescribeDevice(d), node)
 }

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"example.org/classicha.git/heartbeatd/fence"
 )
 
 const inSteps = "stonith_check 1d\nstonith_sequence status-off-on\n"
@@ -32,10 +34,11 @@ func TestDeviceThatAnswersIsTriedFirst(t *testing.T) {
 	var r room
 	f := r.open(t, "", inSteps, "fence_a", "fence_b")
 	r.broken["fence_a"], r.broken["fence_b"] = "no power", "no power"
-	if f.Probe(t.Context(), "node2") {
+	if reached, _ := f.Probe(t.Context(), "node2"); reached {
 		t.Fatal("the probe succeeded without an answer")
 	}
-	if delete(r.broken, "fence_b"); !f.Probe(t.Context(), "node2") {
+	delete(r.broken, "fence_b")
+	if reached, _ := f.Probe(t.Context(), "node2"); !reached {
 		t.Fatal("the probe failed although the second device answers")
 	}
 	f.Reset(t.Context(), "node2", func(bool, string) {})
@@ -54,5 +57,28 @@ func TestAbortedAgentLeavesTheNodeOn(t *testing.T) {
 	f.Fence(aborted, t.Context(), "node2", func(bool, string) { clear(r.broken) })
 	if r.calls() != "reset fence_a node2, on fence_a node2" {
 		t.Error(r.calls())
+	}
+}
+
+func TestProbeReportsOffOnlyWithoutDoubt(t *testing.T) {
+	for name, c := range map[string]struct {
+		dark, broken string
+		fabric, off  bool
+	}{
+		"both supplies are off":       {dark: "fence_a fence_b", off: true},
+		"one supply is on":            {dark: "fence_a"},
+		"one supply is unknown":       {dark: "fence_a", broken: "fence_b"},
+		"only the storage is cut off": {dark: "fence_a fence_b", fabric: true},
+	} {
+		var r room
+		f := r.open(t, "", inSteps+"stonith_need all\n", "fence_a", "fence_b")
+		for i, d := range f.devices {
+			f.devices[i].Able = fence.Ability{Status: true, Fabric: c.fabric}
+			r.dark[d.Type] = strings.Contains(c.dark, d.Type)
+		}
+		r.broken[c.broken] = "no answer"
+		if reached, off := f.Probe(t.Context(), "node2"); !reached || off != c.off {
+			t.Errorf("%s: reached %t, off %t", name, reached, off)
+		}
 	}
 }

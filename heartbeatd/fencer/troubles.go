@@ -1,6 +1,7 @@
 package fencer
 
 import (
+	"cmp"
 	"fmt"
 
 	"example.org/classicha.git/heartbeatd/cluster"
@@ -60,6 +61,11 @@ func (f *Fencer) Troubles() (list []cluster.Trouble) {
 	self := f.members.Self
 	for _, g := range f.Gaps() {
 		add("fence_no_device", g.Node, "%s cannot fence %s: %s", self, g.Node, g.Why)
+	}
+	for _, node := range f.members.Nodes {
+		if _, p := f.leftOff(node); p.overdue() {
+			add(PowerOnFailed, node, "%s was fenced and has not been powered on again (%s); power it on by hand", node, cmp.Or(p.Why, "heartbeat was stopped"))
+		}
 	}
 	count := map[string]int{}
 	for _, d := range f.View() {

@@ -3,6 +3,7 @@ package fencer
 import (
 	"context"
 	"slices"
+	"sync"
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
@@ -20,8 +21,12 @@ const (
 
 // Watch asks the devices whom they reset and whether they work, now and from time to time.
 func (f *Fencer) Watch(ctx context.Context) {
+	var resuming sync.WaitGroup
+	defer resuming.Wait()
+	resume := sync.OnceFunc(func() { resuming.Go(func() { f.resumePowerOn(ctx) }) })
 	for ctx.Err() == nil {
 		f.Ask(ctx)
+		resume() // The plugs are known now.
 		if ctx.Err() == nil {
 			f.uncovered()
 		}

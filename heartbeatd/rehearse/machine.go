@@ -213,7 +213,8 @@ func (m *machine) carryOut(a cluster.Action) {
 	case cluster.Fence:
 		w.reset(m, a)
 	case cluster.ProbeFence:
-		m.later(moment, func() { m.event(cluster.FenceDone{Node: a.Node, ID: a.ID, OK: true}) })
+		off := !w.nodes[slices.Index(w.s.Config.Nodes, a.Node)].on
+		m.later(moment, func() { m.event(cluster.FenceDone{Node: a.Node, ID: a.ID, OK: true, Off: off}) })
 	case cluster.StoreCopies:
 		m.copies = a.Records
 		m.later(moment, func() { m.event(cluster.CopiesStored{OK: true}) })

@@ -20,7 +20,7 @@ var said = []string{
 }
 
 // worth are lines that explain what happens, though nothing is wrong.
-var worth = []string{"group ", "failback", "waits ", "wait_for_peer", "no other node has taken"}
+var worth = []string{"group ", "failback", "waits ", "wait_for_peer", "without stonith_delay", "has had time to stop", "no other node has taken"}
 
 // meant is what the words of no_quorum stand for.
 var meant = map[string]string{

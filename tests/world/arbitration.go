@@ -35,9 +35,9 @@ func (w *World) arbitrate() {
 		b.FenceDelay, b.FenceInSteps = 5*second, true
 	}
 	if w.c.Witness {
-		b.Quorum, b.PauseWithoutQuorum = cluster.Quorum{Policy: quorum.Stop, Time: 20 * second, Witness: "witness"}, true
+		b.Quorum, b.PauseWithoutQuorum = cluster.Quorum{Policy: quorum.Stop, Time: 18 * second, Witness: "witness"}, true
 	} else {
-		b.FailoverLease = 25 * second
+		b.FailoverLease = 23 * second
 	}
 }
 

@@ -19,7 +19,7 @@ func Arbitrated(setup string, seed uint64) Config {
 	c := defaults()
 	c.Seed, c.Arbitrated, c.Stonith, c.Witness = seed, true, setup != "W", setup != "F"
 	c.Fencing, c.PerGroup, c.HandlerTime = replica.ResourceAndStonith, true, 30*second
-	c.Deadtime, c.Initdead, c.WFC = 5*second, 25*second, 3*second
+	c.Deadtime, c.Initdead, c.WFC = 3*second, 25*second, 3*second
 	return c
 }
 

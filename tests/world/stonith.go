@@ -43,9 +43,10 @@ const agentTimeout = 20 * second
 // callBMC is one run of an IPMI agent. It waits for the network, and a command that has arrived cannot be taken back.
 func (h *heart) callBMC(a cluster.Fence, command func()) {
 	w, run, agents, limit := h.m.w, h.run, h.agents, h.m.w.Now()+agentTimeout
+	off := false
 	end := func(ok bool) {
 		if h.run == run {
-			h.event(cluster.FenceDone{Node: a.Node, ID: a.ID, OK: ok && h.agents == agents})
+			h.event(cluster.FenceDone{Node: a.Node, ID: a.ID, OK: ok && h.agents == agents, Off: off})
 		}
 	}
 	var try func()
@@ -60,6 +61,7 @@ func (h *heart) callBMC(a cluster.Fence, command func()) {
 		default:
 			w.After(w.Between(50*time.Millisecond, 1500*time.Millisecond), func() {
 				command()
+				off = !h.m.peer().power
 				var late time.Duration
 				if !w.calm && w.Chance(w.c.StonithLate) {
 					late = w.Between(second, 10*second)

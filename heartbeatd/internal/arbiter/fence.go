@@ -78,9 +78,11 @@ type Fence struct {
 	SilentAt  time.Time // No link has carried a packet of the peer for its deadtime at this time.
 	Connected bool      // The peer's DRBD still answers.
 
-	Probes    bool      // stonith_sequence status-off-on
-	Reached   time.Time // The device answered a status call at this time. It is zero after a failed call.
-	Keepalive time.Duration
+	Probes  bool      // stonith_sequence status-off-on
+	Reached time.Time // The device answered a status call at this time. It is zero after a failed call.
+	OffAt   time.Time // A status call that began at this time, after the peer's last heartbeat, has answered "off".
+
+	Keepalive, Deadtime time.Duration
 }
 
 // FenceVerdict is the next step of a fence operation.
@@ -110,6 +112,10 @@ func (f Fence) Decide() Decision[FenceVerdict] {
 		return because(SpareFutile, "node PEER is not fenced, and there is no failover: "+f.Futile).until(soon)
 	case f.Delay == 0:
 		return because(FenceNow, "")
+	case f.cannotRace() && f.Connected:
+		return because(FenceLater, "").until(f.Now.Add(reconsider / 20)) // DRBD is about to notice, unless the device is wrong.
+	case f.cannotRace():
+		return because(FenceNow, "node PEER is powered off, so it is fenced without stonith_delay")
 	case f.Probes && f.Reached.IsZero():
 		return because(ProbeDevice, "")
 	}
@@ -126,6 +132,15 @@ func (f Fence) Decide() Decision[FenceVerdict] {
 		return because(SpareConnected, "node PEER sends no heartbeats, but its drbdd is still connected: it is not fenced, and there is no failover").until(soon)
 	}
 	return because(FenceNow, "")
+}
+
+// cannotRace reports whether the peer was off so recently that it cannot be fencing this node. It may have powered itself
+// on again, but then it waits for at least deadtime and two delays. Because of that possibility it is still sent "off".
+func (f Fence) cannotRace() bool { return f.Now.Before(f.OffAt.Add(f.Deadtime + f.Delay)) }
+
+// ProbeTime returns when the device of a silent peer is first asked, so that its answer is there when deadtime ends.
+func ProbeTime(lastHeartbeat time.Time, keepalive, deadtime time.Duration) time.Time {
+	return lastHeartbeat.Add(max(deadtime/2, 2*keepalive))
 }
 
 // Turn returns when the delay of this node ends.
