@@ -23,7 +23,7 @@ const (
 	dropLimit = 5 * time.Second
 	// endPause is the least time between an answer and the news that the process has ended: one that
 	// always ends shall not be asked for all the time.
-	endPause = time.Second
+	endPause = 250 * time.Millisecond
 )
 
 // watched is a monitor of the core with its question.
@@ -64,7 +64,7 @@ func (d *Daemon) ask(a cluster.Ask) {
 	})
 }
 
-// answer runs a check. The process of a pid file is held until the next question: the core hears
+// answer runs a check. The process of a pid file or unit is held until the next question: the core hears
 // at once that it has ended, by an answer to no question.
 func (d *Daemon) answer(ctx context.Context, a cluster.Ask, q probe.Question, mirrored bool) {
 	r := d.prober.Ask(ctx, q)
@@ -75,7 +75,7 @@ func (d *Daemon) answer(ctx context.Context, a cluster.Ask, q probe.Question, mi
 	if r.Answer == monitor.Late && q.Check.Kind == monitor.Status && d.seenRunning(q.Resource) {
 		r.Answer, r.Reason = monitor.Stalled, r.Reason+", but the resource is running"
 	}
-	if ctx.Err() != nil {
+	if r.Answer = d.prober.Explain(ctx, q, r); ctx.Err() != nil {
 		return
 	}
 	if d.log.DebugLevel() > 0 {

@@ -47,10 +47,12 @@ const (
 	Bad
 	Late
 	Stalled
-	Mute     // the health is unknown: the check cannot tell, or could not be carried out
-	Degraded // the service works, and the check reports a warning
+	Mute      // the health is unknown: the check cannot tell, or could not be carried out
+	Degraded  // the service works, and the check reports a warning
+	Crashed   // as Bad, and the process has died without a stop, so more checks would add nothing
+	InRestart // as Bad, but systemd is carrying out an operator's command for the unit
 )
 
 func (a Answer) String() string {
-	return [...]string{"good", "bad", "late", "stalled", "mute", "degraded"}[a]
+	return [...]string{"good", "bad", "late", "stalled", "mute", "degraded", "crashed", "in restart"}[a]
 }

@@ -158,7 +158,7 @@ func (w *Watch) Answer(now time.Time, a Answer, reason string) (failure bool) {
 	case Well, Doubt:
 		w.State = Doubt
 		w.bad++
-		failure = w.bad >= w.Fall
+		failure = w.bad >= w.Fall || a == Crashed
 	case Failed:
 		w.next = now.Add(w.Interval)
 	}

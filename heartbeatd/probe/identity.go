@@ -69,12 +69,12 @@ func (p *Prober) confirm(ctx context.Context, q Question, id identity) Result {
 		// The script is not asked: most scripts would be misled by the same PID.
 		return bad("process %d of %s has ended, and its PID now belongs to %s", id.pid, file, id.name)
 	case id.youngerThanFile():
-		if works(p.status(ctx, q)) {
+		if works(p.statusOnly(ctx, q)) {
 			return unknown("process %d (%s) is younger than %s; if it is the service, touch that file", id.pid, id.name, file)
 		}
 		return bad("%s is stale: process %d (%s) started after the file was written", file, id.pid, id.name)
 	case known.pid != 0 && id.name != known.name:
-		if r := p.status(ctx, q); r.Answer == monitor.Bad {
+		if r := p.statusOnly(ctx, q); r.Answer == monitor.Bad {
 			return r
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"os"
 	"strconv"
 	"strings"
+	"sync"
 	"syscall"
 	"time"
 
@@ -28,7 +29,10 @@ func (p *Prober) process(ctx context.Context, q Question) Result {
 	if err != nil {
 		r := p.status(ctx, q)
 		if r.Answer == monitor.Mute {
-			return bad("%v", err)
+			r = bad("%v", err)
+		}
+		if r.Answer == monitor.Bad && r.cause == monitor.Good && errors.Is(err, errNotRunning) && staysStale(ctx, q) {
+			r.cause = monitor.Crashed
 		}
 		return r
 	}
@@ -40,6 +44,16 @@ func (p *Prober) process(ctx context.Context, q Question) Result {
 	return Result{Process: held}
 }
 
+var errNotRunning = errors.New("is not running")
+
+// staysStale reports whether a PID file still names a dead process after a moment, in which a stop script removes it.
+func staysStale(ctx context.Context, q Question) bool {
+	pace.Sleep(ctx, min(unitLook, q.Timeout/10))
+	held, err := Hold(q.Check.Target)
+	held.Close()
+	return errors.Is(err, errNotRunning)
+}
+
 // Process is one that lived when its pid file was read. It is held by a descriptor: its number may
 // belong to another one later.
 type Process struct {
@@ -47,6 +61,7 @@ type Process struct {
 	written time.Time // when its PID file was last changed
 	fd      int       // of file; its method Fd would have everybody wait for it in system calls
 	f       *os.File  // nil before Linux 5.3: then only the number is known
+	next    *Process  // another main process of the same resource
 }
 
 // Hold finds the process whose number a file has. The error is one sentence.
@@ -68,10 +83,19 @@ func Hold(file string) (*Process, error) {
 	if err != nil || pid <= 0 {
 		return nil, fmt.Errorf("%s contains no PID", file)
 	}
-	p := &Process{pid: pid}
+	p := hold(pid)
+	if p == nil {
+		return nil, fmt.Errorf("process %d of %s %w", pid, file, errNotRunning)
+	}
 	if fi, err := f.Stat(); err == nil {
 		p.written = fi.ModTime()
 	}
+	return p, nil
+}
+
+// hold returns nil if the process does not run.
+func hold(pid int) *Process {
+	p := &Process{pid: pid}
 	fd, err := unix.PidfdOpen(pid, 0)
 	if err == nil {
 		_ = unix.SetNonblock(fd, true) // os.NewFile has the runtime wait for it then
@@ -79,9 +103,9 @@ func Hold(file string) (*Process, error) {
 	}
 	if errors.Is(err, unix.ESRCH) || !p.lives() { // other errors are old kernels, containers, too many files
 		p.Close()
-		return nil, fmt.Errorf("process %d of %s is not running", pid, file)
+		return nil
 	}
-	return p, nil
+	return p
 }
 
 // lives: a process that nobody has waited for yet has ended all the same.
@@ -95,8 +119,23 @@ func (p *Process) lives() bool {
 	return err == nil && at > 0 && !strings.HasPrefix(string(b[at:]), ") Z") || errors.Is(syscall.Kill(p.pid, 0), syscall.EPERM)
 }
 
-// Ended waits for the end of the process. It is false if ctx ended before.
+// Ended waits for the end of the process, or of any main process of a unit. It is false if ctx ended before.
 func (p *Process) Ended(ctx context.Context) bool {
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	var waits sync.WaitGroup
+	for each := p; each != nil; each = each.next {
+		waits.Go(func() {
+			if each.wait(ctx) {
+				cancel(errNotRunning)
+			}
+		})
+	}
+	waits.Wait()
+	return errors.Is(context.Cause(ctx), errNotRunning)
+}
+
+func (p *Process) wait(ctx context.Context) bool {
 	if p.f == nil {
 		for p.lives() {
 			if !pace.Sleep(ctx, time.Second) {
@@ -118,7 +157,9 @@ func (p *Process) String() string { return fmt.Sprintf("process %d", p.pid) }
 
 // Close lets go of the process, if there is one.
 func (p *Process) Close() {
-	if p != nil && p.f != nil {
-		_ = p.f.Close()
+	for ; p != nil; p = p.next {
+		if p.f != nil {
+			_ = p.f.Close()
+		}
 	}
 }

@@ -86,7 +86,9 @@ type Result struct {
 	Reason string // one line; empty if the answer is good
 	Took   time.Duration
 
-	Process *Process // of a pid file, if it lives; the caller closes it
+	Process *Process // of a pid file or unit, if it lives; the caller closes it
+
+	cause monitor.Answer // what Explain makes of Bad; Good if the check has not found that out
 }
 
 // Ask runs a check. It returns when the time is over at the latest, or when ctx ends: nobody wants
@@ -158,6 +160,14 @@ func (p *Prober) check(ctx context.Context, q Question) Result {
 		return p.program(ctx, q)
 	}
 	return p.status(ctx, q)
+}
+
+// statusOnly is for a check that watches a process of its own.
+func (p *Prober) statusOnly(ctx context.Context, q Question) Result {
+	r := p.status(ctx, q)
+	r.Process.Close()
+	r.Process = nil
+	return r
 }
 
 func works(r Result) bool { return r.Answer == monitor.Good || r.Answer == monitor.Degraded }

@@ -3,15 +3,10 @@ package probe
 import (
 	"context"
 	"syscall"
-	"time"
 
 	"example.org/classicha.git/heartbeatd/monitor"
 	"example.org/classicha.git/heartbeatd/resource"
-	"example.org/classicha.git/internal/pace"
 )
-
-// unitLook is how often a unit that is on its way is looked at.
-const unitLook = 250 * time.Millisecond
 
 // status asks the script of a resource, or systemd.
 func (p *Prober) status(ctx context.Context, q Question) Result {
@@ -49,27 +44,6 @@ func judgeStatus(q Question, o outcome) Result {
 		return bad("%s status: exit code %d", q.Resource.Script, exit)
 	}
 	return bad("%s", reason)
-}
-
-// unit asks systemd. A unit that is on its way is neither good nor bad, but not for ever: one that
-// dies again and again waits for its next start most of the time.
-func (p *Prober) unit(ctx context.Context, unit string, patience time.Duration) Result {
-	for end := time.Now().Add(patience); ; {
-		word, text, err := p.runner.AskUnit(ctx, unit)
-		switch {
-		case err != nil:
-			return unknown("%v", err)
-		case word == resource.Runs:
-			return Result{}
-		case word == resource.Nothing:
-			return unknown("%s", text)
-		case word != resource.Moving || time.Now().After(end):
-			return bad("%s is %s", unit, text)
-		}
-		if !pace.Sleep(ctx, unitLook) {
-			return bad("%s is %s", unit, text)
-		}
-	}
 }
 
 // unstarted is the answer of a check that could not be started. That is never the fault of the service.

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"example.org/classicha.git/heartbeatd/resource/systemd"
 )
 
 // Word is what a resource says of itself when a monitor asks for its status.
@@ -80,25 +82,36 @@ const reloadLimit = 90 * time.Second
 
 // AskUnit asks systemd for a unit. The error says that systemd did not answer.
 func (r *Runner) AskUnit(ctx context.Context, unit string) (Word, string, error) {
+	word, text, _, err := r.InspectUnit(ctx, unit)
+	return word, text, err
+}
+
+// InspectUnit is like AskUnit, and also returns the unit and its parts.
+func (r *Runner) InspectUnit(ctx context.Context, unit string) (Word, string, []systemd.Unit, error) {
 	u, parts, err := r.look(ctx, unit)
 	if err != nil {
-		return Nothing, "", err
+		return Nothing, "", nil, err
 	}
+	word, text := r.wordOf(ctx, u, parts)
+	return word, text, append(parts, u), nil
+}
+
+func (r *Runner) wordOf(ctx context.Context, u systemd.Unit, parts []systemd.Unit) (Word, string) {
 	st, text := r.stateOf(ctx, u, parts)
 	switch {
 	case st == moving:
-		return Moving, text, nil
+		return Moving, text
 	case u.Completed():
-		return Runs, text, nil
+		return Runs, text
 	case st != up:
-		return Stopped, text, nil
+		return Stopped, text
 	}
 	var now unix.Timespec
 	_ = unix.ClockGettime(unix.CLOCK_MONOTONIC, &now) // cannot fail for this clock
 	for _, p := range append(parts, u) {
 		if p.Reloading(time.Duration(now.Nano())) > reloadLimit {
-			return Nothing, fmt.Sprintf("%s has been reloading for more than %v", p.ID, reloadLimit), nil
+			return Nothing, fmt.Sprintf("%s has been reloading for more than %v", p.ID, reloadLimit)
 		}
 	}
-	return Runs, text, nil
+	return Runs, text
 }

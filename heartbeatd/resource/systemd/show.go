@@ -15,6 +15,9 @@ const Properties = "Id,LoadState,ActiveState,SubState,Result,Type,Job,KillMode,T
 // AllProperties adds those that are needed to judge targets, oneshot services and reloads.
 const AllProperties = Properties + ",Requires,BindsTo,RemainAfterExit,StateChangeTimestampMonotonic"
 
+// ProcessProperties are those that tell a crash from a restart.
+const ProcessProperties = "MainPID,NRestarts"
+
 // Unit is what systemd says of a unit.
 type Unit struct {
 	ID     string
@@ -30,6 +33,9 @@ type Unit struct {
 	remains bool          // RemainAfterExit
 	changed time.Duration // when it entered its state, on the monotonic clock
 	needs   []string      // Requires and BindsTo
+
+	MainPID       int  // 0 if it has no main process
+	autoRestarted bool // Restart= has acted since the last start by a command.
 
 	killMode string
 	tasks    uint64 // processes in its control group; 0 if systemd does not know
@@ -83,6 +89,10 @@ func (u *Unit) set(name, value string) {
 		u.Type = value
 	case "Job":
 		u.Job = value != "" && value != "0"
+	case "MainPID":
+		u.MainPID, _ = strconv.Atoi(value)
+	case "NRestarts":
+		u.autoRestarted = value != "0"
 	case "KillMode":
 		u.killMode = value
 	case "TasksCurrent":
@@ -171,6 +181,11 @@ func (u Unit) Skipped() bool {
 
 // Crashed reports that the process has ended, and that systemd waits to start it again.
 func (u Unit) Crashed() bool { return strings.HasPrefix(u.Sub, "auto-restart") }
+
+// Commanded reports that systemd is stopping or starting the unit on request, and not because of Restart=.
+func (u Unit) Commanded() bool {
+	return u.Job && !u.Running() && !u.Crashed() && (u.Active != "activating" || !u.autoRestarted)
+}
 
 // Reloading returns for how long the unit has been reloading at the time now of the monotonic clock, or 0.
 func (u Unit) Reloading(now time.Duration) time.Duration {

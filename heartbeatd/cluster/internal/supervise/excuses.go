@@ -8,17 +8,22 @@ import (
 	"example.org/classicha.git/heartbeatd/monitor"
 )
 
-// This file decides when a failed check is not the fault of its service: the group's mirror is paused, or the cluster
-// itself has left the service stopped. Such a check is not counted, and nothing is restarted for it.
+// This file decides when a failed check is not the fault of its service: the group's mirror is paused, an operator
+// restarts the service, or the cluster has left it stopped. Such a check is not counted, and nothing is restarted for it.
 
 // excuse takes an answer that must not count against the service of monitor i, and reports whether this is one.
 func (s *Supervisor) excuse(i int, answer monitor.Answer, reason string) bool {
-	if answer != monitor.Bad && answer != monitor.Late && answer != monitor.Stalled {
+	if !isDown(answer) && answer != monitor.Late && answer != monitor.Stalled {
 		return false
 	}
 	m, pause, now := &s.services[i], &s.groups[s.Monitors[i].Group].pause, s.cluster.Now()
+	if answer == monitor.InRestart && m.restartAt.IsZero() {
+		m.restartAt = now
+	}
 	switch {
-	case pause.Active(now), pause.Covers(m.askedAt, m.passedAt, m.Grace):
+	case answer == monitor.InRestart && now.Sub(m.restartAt) < m.Grace:
+		m.Excuse(now, "systemd is restarting it: "+reason, time.Second)
+	case pause.Active(now), answer != monitor.Crashed && pause.Covers(m.askedAt, m.passedAt, m.Grace):
 		if m.State == monitor.Well {
 			name, key := s.names(i)
 			s.out.Logf(model.Info, "the check of %s of group %s has failed during or just after a pause of its mirror, and is not counted: %s", name, key, reason)
@@ -49,4 +54,9 @@ func (m *service) beingRecovered() bool {
 		return !m.RetryAt().IsZero()
 	}
 	return m.State == monitor.Restarting || m.State == monitor.Leaving
+}
+
+// isDown reports whether a check has failed, and not by a timeout.
+func isDown(a monitor.Answer) bool {
+	return a == monitor.Bad || a == monitor.Crashed || a == monitor.InRestart
 }

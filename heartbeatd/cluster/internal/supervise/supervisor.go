@@ -92,8 +92,9 @@ type service struct {
 	pauses  int64 // Supervisor.pauses at that time
 	took    time.Duration
 
-	passedAt time.Time // when the last check that passed began
-	down     bool      // the last check has failed, and not by a timeout
+	passedAt  time.Time // when the last check that passed began
+	restartAt time.Time // when an operator's restart was first seen after that check
+	down      bool      // the last check has failed, and not by a timeout
 
 	heard time.Time // the last conclusive answer, or when the checks began
 	stall string    // why the answers since then were inconclusive
@@ -254,7 +255,7 @@ func (s *Supervisor) Answered(i int, id uint64, answer monitor.Answer, reason st
 	case id == s.groups[s.Monitors[i].Group].chance.ask:
 		s.standbyAnswered(i, answer)
 	case id != m.ask || !m.Asked():
-	case answer == monitor.Bad && s.failByLostDevice(i):
+	case isDown(answer) && s.failByLostDevice(i):
 	case s.excuse(i, answer, reason):
 	case answer == monitor.Late && m.pauses != s.pauses: // It was this machine that was late.
 		s.judge(i, monitor.Stalled, reason)
@@ -272,9 +273,9 @@ func (s *Supervisor) judge(i int, answer monitor.Answer, reason string) {
 	}
 	was, warning := m.State, m.Warning
 	m.took = now.Sub(m.askedAt)
-	m.down = answer == monitor.Bad
+	m.down = isDown(answer)
 	if answer == monitor.Good || answer == monitor.Degraded {
-		m.passedAt = m.askedAt
+		m.passedAt, m.restartAt = m.askedAt, time.Time{}
 	}
 	failure := m.Answer(now, answer, reason)
 	if g := &s.groups[at.Group]; m.State == monitor.Well && at.Resource == g.halted {
