@@ -11,12 +11,12 @@ import (
 )
 
 func TestExt(t *testing.T) {
-	want := config.Ext{GroupsAtOnce: 1, StartTimeout: 15 * time.Minute, StopTimeout: 15 * time.Minute, StonithTime: time.Minute, StonithCheck: time.Hour, ARPRepeat: time.Minute, Emergency: "reboot", Encrypt: "no"}
+	want := config.Ext{GroupsAtOnce: 1, StartTimeout: 15 * time.Minute, StopTimeout: 15 * time.Minute, StonithTime: time.Minute, StonithCheck: time.Hour, ARPRepeat: time.Minute, Emergency: "reboot", Encrypt: "no", ResetClients: "planned"}
 	if d := cmp.Diff(want, *config.DefaultExt()); d != "" {
 		t.Errorf("an absent haext.cf means (-want +got)\n%s", d)
 	}
 	e, found := config.ParseExt("/etc/ha.d/haext.cf", []byte("# ours\nlogformat json\n start_timeout 30s # x\nstop_timeout 2m\nstonith_timeout 1500ms\narp_repeat 0\nemergency exit\r\ngroups_at_once 8\n"))
-	want = config.Ext{File: "/etc/ha.d/haext.cf", LogJSON: true, GroupsAtOnce: 8, StartTimeout: 30 * time.Second, StopTimeout: 2 * time.Minute, StonithTime: 1500 * time.Millisecond, StonithCheck: time.Hour, Emergency: "exit", Encrypt: "no"}
+	want = config.Ext{File: "/etc/ha.d/haext.cf", LogJSON: true, GroupsAtOnce: 8, StartTimeout: 30 * time.Second, StopTimeout: 2 * time.Minute, StonithTime: 1500 * time.Millisecond, StonithCheck: time.Hour, Emergency: "exit", Encrypt: "no", ResetClients: "planned"}
 	e.Statements = nil
 	if d := cmp.Diff(want, *e); d != "" || len(found) > 0 {
 		t.Errorf("findings %q (-want +got)\n%s", sentences(found), d)

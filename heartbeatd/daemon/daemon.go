@@ -21,6 +21,7 @@ import (
 	"example.org/classicha.git/heartbeatd/daemon/watchdog"
 	"example.org/classicha.git/heartbeatd/fencer"
 	"example.org/classicha.git/heartbeatd/internal/seal"
+	"example.org/classicha.git/heartbeatd/internal/tickle"
 	"example.org/classicha.git/heartbeatd/media"
 	"example.org/classicha.git/heartbeatd/message"
 	"example.org/classicha.git/heartbeatd/metrics"
@@ -60,37 +61,38 @@ type Daemon struct {
 	wg    sync.WaitGroup // goroutines of this package
 	view  atomic.Pointer[cluster.View]
 
-	runner     *resource.Runner
-	groups     []resource.Group
-	fencer     *fencer.Fencer
-	fenceCalls map[string]fenceCalls // by node
-	resume     chan struct{}         // closed to end the pause of the groups
-	lookAgain  chan struct{}         // at the mirrors, soon
-	probing    atomic.Bool           // a hint about a dead node is on its way to drbdd
-	lookNow    chan chan struct{}    // at the mirrors; what is sent is closed when the core has been told
-	prober     *probe.Prober
-	announcer  *netaddr.Announcer
-	addresses  *addressWatch
-	clients    *clientapi.Server
-	control    *ctl.Server
-	fifo       *state.FIFO
-	respawn    *respawn.Supervisor
-	emergency  *emergency.Actor
-	alerts     *alert.Queue
-	record     *record.Keeper
-	starter    rt.Starter
-	stamps     map[string]time.Time                   // of the configuration in use; the reloader's
-	reloading  sync.Mutex                             // held by the reloader
-	newMedium  func(media.Spec) (media.Medium, error) // media.New; tests have media in memory
-	questions  atomic.Uint64                          // numbers of AskClient, ByHand and Cleanup
-	mark       string                                 // of this run, for the scripts of its jobs
-	unread     atomic.Pointer[string]                 // names of files that changed and wait for a reload
+	runner      *resource.Runner
+	groups      []resource.Group
+	fencer      *fencer.Fencer
+	fenceCalls  map[string]fenceCalls // by node
+	resume      chan struct{}         // closed to end the pause of the groups
+	lookAgain   chan struct{}         // at the mirrors, soon
+	probing     atomic.Bool           // a hint about a dead node is on its way to drbdd
+	lookNow     chan chan struct{}    // at the mirrors; what is sent is closed when the core has been told
+	prober      *probe.Prober
+	announcer   *netaddr.Announcer
+	addresses   *addressWatch
+	connections *tickle.Tracker // nil without reset_clients always
+	clients     *clientapi.Server
+	control     *ctl.Server
+	fifo        *state.FIFO
+	respawn     *respawn.Supervisor
+	emergency   *emergency.Actor
+	alerts      *alert.Queue
+	record      *record.Keeper
+	starter     rt.Starter
+	stamps      map[string]time.Time                   // of the configuration in use; the reloader's
+	reloading   sync.Mutex                             // held by the reloader
+	newMedium   func(media.Spec) (media.Medium, error) // media.New; tests have media in memory
+	questions   atomic.Uint64                          // numbers of AskClient, ByHand and Cleanup
+	mark        string                                 // of this run, for the scripts of its jobs
+	unread      atomic.Pointer[string]                 // names of files that changed and wait for a reload
 
 	disks   atomic.Pointer[[]cluster.DiskView] // of this machine
 	changed atomic.Pointer[time.Time]          // when the newest file of the configuration in use was
 
 	keyring  atomic.Pointer[seal.Keyring] // for encrypted frames
-	fileKeys atomic.Pointer[message.Keys] // for the digests of the compared files
+	fileKeys atomic.Pointer[message.Keys] // for the digests of the compared files, and for connection reports
 
 	testing atomic.Pointer[state.TestOptions] // packets that are lost on purpose; nil: none
 

@@ -136,6 +136,9 @@ func (d *Daemon) receive(p media.Packet) {
 	if t := d.testing.Load(); t != nil && t.LosesReceived(rand.Float64(), d.conf.HA.Node, func() string { return sender(p.Frame) }) {
 		return
 	}
+	if d.receiveConnections(p.Frame) {
+		return
+	}
 	if d.log.DebugLevel() >= debugPackets {
 		d.logPacket("received on "+p.Link+":", p.Frame)
 	}

@@ -237,6 +237,7 @@ func (d *Daemon) start(sched rt.Status) error {
 	}
 	d.onExit(exitTimers, "loop timer", d.waker.close)
 	d.catchSignals()
+	d.trackConnections(core.Generation)
 	if err := d.openMedia(); err != nil {
 		return err
 	}
@@ -316,7 +317,7 @@ func (d *Daemon) startScripts() error {
 		HaDir: d.paths.Conf, Node: d.conf.HA.Node, Env: env,
 		Log: d.logScript, Debug: d.secrets.Writer(scriptOutput(d.conf.HA.Log.DebugFile)),
 		StartTimeout: ext.StartTimeout, StopTimeout: ext.StopTimeout, FenceTimeout: ext.StonithTime,
-		Emergency: d.emergency.Act, Start: d.startScript, Hung: d.callsHang, KillAfter: d.killAfter,
+		Emergency: d.emergency.Act, Start: d.startScript, Hung: d.callsHang, KillAfter: d.killAfter, BeforeRelease: d.closeConnections,
 	}
 	if n, err := strconv.Atoi(proc.Getenv(env, "HA_STOPRETRYMAX")); err == nil {
 		if o.StopRetryMax = n; n == 0 {

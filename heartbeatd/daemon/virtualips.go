@@ -6,13 +6,15 @@ import (
 	"slices"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/internal/tickle"
 	"example.org/classicha.git/heartbeatd/resource"
 )
 
 // virtualIPWatch finds the virtual IPs of all groups on this host, whichever node owns them. It runs no script.
 type virtualIPWatch struct {
-	ips      []virtualIP
-	reported *cluster.VirtualIPs
+	ips         []virtualIP
+	reported    *cluster.VirtualIPs
+	connections *tickle.Tracker // It may be nil.
 }
 
 type virtualIP struct {
@@ -21,6 +23,7 @@ type virtualIP struct {
 }
 
 func (d *Daemon) newVirtualIPWatch() (w virtualIPWatch) {
+	w.connections = d.connections
 	for g, group := range d.groups {
 		for i, r := range group.Resources {
 			if ip, _, ok := resource.Address(r); ok && !slices.Contains(d.conf.RunsEverywhere, r.Word) {
@@ -50,13 +53,17 @@ func (w *virtualIPWatch) check(post func(cluster.Event)) {
 		}
 	}
 	var ev cluster.VirtualIPs
+	var local []netip.Addr
 	for _, v := range w.ips {
 		if present[v.ip] {
-			ev.Present = append(ev.Present, v.at)
+			ev.Present, local = append(ev.Present, v.at), append(local, v.ip)
 		}
 	}
 	if w.reported == nil || !slices.Equal(ev.Present, w.reported.Present) {
 		w.reported = &ev
 		post(ev)
+		if w.connections != nil {
+			w.connections.SetLocal(local)
+		}
 	}
 }

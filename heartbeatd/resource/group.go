@@ -132,6 +132,9 @@ func (r *Runner) release(ctx context.Context, g Group, dir string, env []string)
 	out := GroupResult{Group: g, OK: true}
 	r.log(entityRM, "info", "Releasing resource group: "+g.Words())
 	for _, res := range slices.Backward(g.Resources) {
+		if r.o.BeforeRelease != nil {
+			r.o.BeforeRelease(res)
+		}
 		run, err := r.stopOne(ctx, res, dir, env)
 		if err != nil {
 			out.OK, out.Failed, out.Result, out.Err = false, res, run, err

@@ -81,6 +81,8 @@ type Options struct {
 	Prepare func(*exec.Cmd)
 	Start   func(*exec.Cmd) error // instead of cmd.Start, for the daemon to fork outside of its real-time class
 
+	// BeforeRelease is called before each resource of a group is stopped, unless it is nil or the stop is part of a restart.
+	BeforeRelease func(Resource)
 	// Addresses does the work of our address scripts, where they are unchanged; nil: they run.
 	Addresses *addrscript.Agent
 

@@ -216,6 +216,9 @@ func (a *Answers) haext() string {
 	if len(same) > 0 {
 		t.explained("same "+strings.Join(same, " "), "warn if this differs between the nodes; ha_propagate copies it")
 	}
+	if a.Address != "" || len(a.Groups) > 0 {
+		t.explained("reset_clients always", "after a failover, waiting clients get a TCP reset and can reconnect")
+	}
 	a.encryption(&t)
 	a.alerts(&t)
 	a.arbitration(&t)

@@ -10,3 +10,12 @@ func (l *Lab) Listen(addr string) (ln net.Listener, err error) {
 	})
 	return ln, err
 }
+
+// Listen opens a TCP listener in the node's network namespace. It outlives a power cut.
+func (n *Node) Listen(addr string) (ln net.Listener, err error) {
+	err = n.space.do(func() (err error) {
+		ln, err = net.Listen("tcp", addr)
+		return err
+	})
+	return ln, err
+}
