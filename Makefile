@@ -12,7 +12,7 @@
 # make availability   the outage that each single fault causes for a PostgreSQL client [SETUP=F,W,FW FAULT=cords,disk- PAIRS=50 SWITCH=2-40] (root)
 # make recipes    the pages of docs/how-to and the Ansible and Chef examples, each on fresh machines [ONLY=postgresql] (root)
 # make playground two fresh machines and a client to try things on [WITH="postgresql haproxy" MINUTES=60] (root)
-# make e2e pair interop fuzz bench bench-drbd bench-kernel   single parts; see docs/internals/testing.md
+# make e2e pair interop fuzz overload bench bench-rivals bench-drbd bench-kernel   single parts; see docs/internals/testing.md
 # make interop-kernel   in a virtual machine: drbdd against the DRBD of a Linux kernel, and the clock set to other years (root; long without KVM)
 
 PREFIX     = /usr
@@ -42,7 +42,7 @@ DRBD_COMMANDS = drbdadm drbdsetup drbdsetup-84 drbdsetup-83 drbdmeta drbd-overvi
 # cache: it does not know of the programs that tests build and start.
 TESTS     = test check compile test-simulations test-packages test-daemons vet lint sim sim-hashes fuzz soak soak-drbd soak-databases \
 	test-system compile-system apidiff unit builds guides e2e e2e-heartbeat e2e-drbd e2e-pair pair interop interop-config units upgrade race databases \
-	kernel-subset kernel-alone kernel-peer interop-kernel availability availability-sample campaign campaign-fixed recipes recipe-postgresql playground pacemaker demo demo-pair demo-drbd
+	kernel-subset kernel-alone kernel-peer interop-kernel availability availability-sample bench-rivals overload campaign campaign-fixed recipes recipe-postgresql playground pacemaker demo demo-pair demo-drbd
 .PHONY: all build install install-heartbeatd install-drbdd packages clean needs skips bench bench-drbd bench-kernel $(TESTS)
 TESTFLAGS := $(shell '$(GO_FOUND)' env GOFLAGS 2>/dev/null) -trimpath -ldflags=-s -vet=off -count=1
 $(TESTS): export CGO_ENABLED = 0
@@ -65,7 +65,7 @@ SYSTEM = tests/debian.sh $(SETS) -- env
 demo demo-pair: SETS = demo
 demo-drbd soak-drbd: SETS = drbd
 bench-drbd databases: SETS = drbd databases
-availability playground: SETS = machines
+availability bench-rivals overload playground: SETS = machines
 recipes: SETS = $(if $(ONLY),machines $(if $(filter nfs,$(ONLY)),kernel),recipes)
 
 all: build
@@ -294,6 +294,17 @@ demo-drbd:
 bench: build bench-drbd
 	@$(SYSTEM) go run ./tests/bench
 	@$(SYSTEM) go run ./tests/bench/pair
+
+# bench-rivals: a PostgreSQL client's outage with heartbeatd, Pacemaker and Patroni. ONLY and FAULT select stacks and events.
+RUNS = 5
+bench-rivals:
+	$(SYSTEM) INSTALL_SYSTEMD=1 $(foreach v,RUNS LABS FAULT COMMIT,AVAILABILITY_$v='$(value $v)') \
+		$(GOTEST) -timeout 3h -v -run '^TestRivals$$/$(value ONLY)' ./tests/availability
+
+# overload: no false failover during MINUTES of CPU, memory and disk overload with packet loss.
+overload:
+	$(SYSTEM) INSTALL_SYSTEMD=1 AVAILABILITY_MINUTES=$(MINUTES) AVAILABILITY_SETUP=$(SETUP) \
+		$(GOTEST) -timeout $$((30 + $(MINUTES)))m -v -run '^TestOverload$$' ./tests/availability
 
 # bench-drbd: drbdd beside the raw disk. BENCH holds options, such as BENCH='-jobs w4q1,files'; BENCH=-h lists them.
 bench-drbd:

@@ -22,7 +22,7 @@ const (
 	answerTimeout  = 3 * time.Second
 )
 
-// client commits numbered rows at the virtual IP, and remembers which of them were acknowledged.
+// client commits numbered rows, and remembers which of them were acknowledged.
 type client struct {
 	db *sql.DB
 
@@ -31,15 +31,21 @@ type client struct {
 	times commits
 }
 
-// startClient runs a client until the end of the test.
-func startClient(t *testing.T, network *machines.Network) *client {
+// openDatabase connects to the first of the comma-separated hosts that accepts writes.
+func openDatabase(t *testing.T, hosts string, d dialer) *sql.DB {
 	t.Helper()
-	connector, err := pq.NewConnector("postgres://shop:shop-secret@" + virtualIP + ":5432/shop?sslmode=disable")
+	connector, err := pq.NewConnector("user=shop password=shop-secret dbname=shop sslmode=disable target_session_attrs=read-write host=" + hosts)
 	must(t, err)
-	connector.Dialer(dialer{network})
-	c := &client{db: sql.OpenDB(connector)}
+	connector.Dialer(d)
+	return sql.OpenDB(connector)
+}
+
+// startClient runs a client until the end of the test.
+func startClient(t *testing.T, hosts string, d dialer, interval time.Duration) *client {
+	t.Helper()
+	c := &client{db: openDatabase(t, hosts, d)}
 	t.Cleanup(func() { _ = c.db.Close() })
-	repeat(t, commitInterval, c.commit)
+	repeat(t, interval, c.commit)
 	return c
 }
 
@@ -73,6 +79,16 @@ func (c *client) outage(start time.Time) time.Duration {
 	return c.times.longestGap(start, time.Now())
 }
 
+// firstAfter returns the time of the first commit after start, or zero.
+func (c *client) firstAfter(start time.Time) time.Time {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if i, _ := slices.BinarySearchFunc(c.times, start, time.Time.Compare); i < len(c.times) {
+		return c.times[i]
+	}
+	return time.Time{}
+}
+
 // served reports whether commits have succeeded throughout the last period.
 func (c *client) served(period time.Duration) bool {
 	return c.outage(time.Now().Add(-period)) < period/2
@@ -90,10 +106,13 @@ func (c commits) longestGap(start, end time.Time) (longest time.Duration) {
 }
 
 // dialer connects from the lab's client network.
-type dialer struct{ network *machines.Network }
+type dialer struct {
+	network                       *machines.Network
+	connectTimeout, answerTimeout time.Duration
+}
 
 func (d dialer) Dial(network, address string) (net.Conn, error) {
-	return d.DialTimeout(network, address, connectTimeout)
+	return d.DialTimeout(network, address, d.connectTimeout)
 }
 
 func (d dialer) DialTimeout(_, address string, timeout time.Duration) (net.Conn, error) {
@@ -101,14 +120,20 @@ func (d dialer) DialTimeout(_, address string, timeout time.Duration) (net.Conn,
 	if err != nil {
 		return nil, err
 	}
-	return boundedConn{conn}, nil
+	if tcp, ok := conn.(*net.TCPConn); ok {
+		_ = tcp.SetKeepAlive(false) // By default, libpq sends none for two hours.
+	}
+	return boundedConn{conn, d.answerTimeout}, nil
 }
 
 // boundedConn limits the wait for each answer. A context cannot do that: pq would ask the dead server to cancel the query.
-type boundedConn struct{ net.Conn }
+type boundedConn struct {
+	net.Conn
+	answerTimeout time.Duration
+}
 
 func (c boundedConn) Write(request []byte) (int, error) {
-	if err := c.SetDeadline(time.Now().Add(answerTimeout)); err != nil {
+	if err := c.SetDeadline(time.Now().Add(c.answerTimeout)); err != nil {
 		return 0, err
 	}
 	return c.Conn.Write(request)

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path"
 	"slices"
 	"strings"
 	"sync"
@@ -48,9 +49,9 @@ WantedBy=sysinit.target
 `
 )
 
-func newImage(t *testing.T, commit string) *machines.System {
+func newImage(t *testing.T, debs []string, packages ...string) *machines.System {
 	t.Helper()
-	image := machines.NewServerImage(t, machines.BuildPackages(t, commit), "postgresql", machines.FenceAgents(), "ipmitool")
+	image := machines.NewServerImage(t, debs, append([]string{"postgresql", machines.FenceAgents(), "ipmitool"}, packages...)...)
 	image.Write("/etc/systemd/system/firmware.service", firmwareUnit, 0o644)
 	image.Run("sh", "-ec", `systemctl enable firmware
 		pg_conftool set listen_addresses '*'
@@ -66,28 +67,11 @@ SET ROLE shop;
 CREATE TABLE probe (id bigint, pad text);
 END`
 
-// newCluster follows docs/how-to/postgresql.md, and changes nothing that hb_init writes.
 func newCluster(t *testing.T, image *machines.System, s setup) *cluster {
 	t.Helper()
 	c := &cluster{t: t, Site: machines.NewSite(t, image, machines.SiteOptions{DiskSize: 192 << 20, Witness: s.hasWitness()})}
-	run := func(name, script string) {
-		if out, code := c.Run(10*time.Minute, name, "sh", "-ec", script); code != 0 {
-			defer c.Report(string(s) + "-setup")
-			t.Fatalf("%s: %s: exit code %d\n%s", name, script, code, out)
-		}
-	}
-	run("serv-a", createDatabase)
-	run("serv-a", "ssh-keygen -q -t ed25519 -N '' -f /root/.ssh/id_ed25519")
-	run("client", "ssh serv-a cat .ssh/id_ed25519.pub | ssh serv-b tee -a .ssh/authorized_keys")
-	run("serv-a", "ssh -o StrictHostKeyChecking=accept-new serv-b hostname")
-	if s.hasWitness() {
-		run("serv-a", s.initCommand()+" || test -e /etc/ha.d/authkeys") // hb_init stops, because the witness lacks the secret.
-		run("witness", `install -d -m 700 /etc/ha.d/witness/linux-ha
-			scp serv-a:/etc/ha.d/authkeys /etc/ha.d/witness/linux-ha/authkeys
-			systemctl enable --now heartbeat-witness`)
-	}
-	run("serv-a", s.initCommand())
-	c.client = startClient(t, c.Network)
+	c.install(s)
+	c.client = startClient(t, virtualIP, dialer{c.Network, connectTimeout, answerTimeout}, commitInterval)
 	repeat(t, tick, func() {
 		// The second look excludes an address that moved between the readings of the two nodes.
 		if owners := c.owners(); len(owners) == 2 && owners[0].HasAddress(virtualIP) {
@@ -96,6 +80,30 @@ func newCluster(t *testing.T, image *machines.System, s setup) *cluster {
 	})
 	must(t, c.restore())
 	return c
+}
+
+// run ends the test if the script fails.
+func (c *cluster) run(machine, script string) {
+	c.t.Helper()
+	if out, code := c.Run(10*time.Minute, machine, "sh", "-ec", script); code != 0 {
+		defer c.Report(path.Base(c.t.Name()) + "-setup")
+		c.t.Fatalf("%s: %s: exit code %d\n%s", machine, script, code, out)
+	}
+}
+
+// install follows docs/how-to/postgresql.md, and changes nothing that hb_init writes.
+func (c *cluster) install(s setup) {
+	c.run("serv-a", createDatabase)
+	c.run("serv-a", "ssh-keygen -q -t ed25519 -N '' -f /root/.ssh/id_ed25519")
+	c.run("client", "ssh serv-a cat .ssh/id_ed25519.pub | ssh serv-b tee -a .ssh/authorized_keys")
+	c.run("serv-a", "ssh -o StrictHostKeyChecking=accept-new serv-b hostname")
+	if s.hasWitness() {
+		c.run("serv-a", s.initCommand()+" || test -e /etc/ha.d/authkeys") // hb_init stops, because the witness lacks the secret.
+		c.run("witness", `install -d -m 700 /etc/ha.d/witness/linux-ha
+			scp serv-a:/etc/ha.d/authkeys /etc/ha.d/witness/linux-ha/authkeys
+			systemctl enable --now heartbeat-witness`)
+	}
+	c.run("serv-a", s.initCommand())
 }
 
 func (s setup) initCommand() string {

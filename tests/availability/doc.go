@@ -3,4 +3,7 @@
 // A cell of the matrix is one fault in one setup: fence devices (F), a witness (W), or both (FW). The verdict depends
 // on the client's commits and on the machines, and never on what the daemons report. "make availability" runs the
 // matrix; see docs/internals/machines.md.
+//
+// The same lab and client compare the outage with Pacemaker and Patroni ("make bench-rivals"), and look for false
+// failovers on overloaded nodes ("make overload").
 package availability

@@ -31,7 +31,7 @@ func TestAvailability(t *testing.T) {
 		r := &result{cell: c}
 		results, queues[c.setup] = append(results, r), append(queues[c.setup], r)
 	}
-	image := newImage(t, option("COMMIT"))
+	image := newImage(t, machines.BuildPackages(t, option("COMMIT")))
 	var labs sync.WaitGroup
 	for s, queue := range queues {
 		labs.Go(func() { runSetup(t, image, s, queue) })

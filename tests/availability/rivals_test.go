@@ -1,0 +1,200 @@
+package availability
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"example.org/classicha.git/internal/testkit"
+	"example.org/classicha.git/tests/internal/machines"
+)
+
+// The rows of the comparison. All but the last are events.
+const (
+	switchover   = "switchover"
+	kill9        = "postmaster-kill"
+	standbyPower = "standby-power"
+	activePower  = "active-power"
+	pgbenchPower = "active-power-pgbench"
+	waiterReset  = "waiting-client"
+)
+
+var rows = []string{switchover, kill9, standbyPower, activePower, pgbenchPower, waiterReset}
+
+const (
+	pgbench = "PGPASSWORD=shop-secret PGTARGETSESSIONATTRS=read-write pgbench -U shop -h "
+	// waiterLimit is how long a waiting client is watched after the service has returned.
+	waiterLimit = 3 * time.Second
+	// quietFor is the part of an outage in which no other lab boots, runs pgbench or begins an event.
+	quietFor = 6 * time.Second
+)
+
+// contest is the lab of one stack.
+type contest struct {
+	*cluster
+	stack   stack
+	cpu     *sync.Mutex
+	results map[string][]time.Duration
+}
+
+// TestRivals measures the outage of the same events with heartbeatd, Pacemaker and Patroni. It fails only if a stack
+// loses a commit or does not recover.
+func TestRivals(t *testing.T) {
+	if option("RUNS") == "" {
+		t.Skip("make bench-rivals runs it")
+	}
+	machines.Require(t)
+	debs, cpu := machines.BuildPackages(t, option("COMMIT")), new(sync.Mutex)
+	var contests []*contest
+	var labs errgroup.Group
+	labs.SetLimit(number(t, cmp.Or(option("LABS"), "3")))
+	for _, s := range stacks() {
+		c := &contest{stack: s, cpu: cpu, results: map[string][]time.Duration{}}
+		contests = append(contests, c)
+		labs.Go(func() error { t.Run(s.name, func(t *testing.T) { c.compete(t, debs) }); return nil })
+	}
+	must(t, labs.Wait())
+	fmt.Print("\nMedians and ranges in seconds:\n\n| stack | ", strings.Join(rows, " | "), " |\n", strings.Repeat("|---", 1+len(rows)), "|\n")
+	for _, c := range contests {
+		fmt.Print("| ", c.stack.name)
+		for _, row := range rows {
+			fmt.Print(" | ", summary(row, slices.Sorted(slices.Values(c.results[row]))))
+		}
+		fmt.Println(" |")
+	}
+}
+
+func summary(row string, sorted []time.Duration) string {
+	switch n := len(sorted); {
+	case n == 0:
+		return "–"
+	case row == waiterReset && sorted[n/2] >= waiterLimit:
+		return "no reset"
+	default:
+		return fmt.Sprintf("%.2f (%.2f to %.2f)", (sorted[(n-1)/2]+sorted[n/2]).Seconds()/2, sorted[0].Seconds(), sorted[n-1].Seconds())
+	}
+}
+
+// alone keeps the other labs from loading the host while f runs.
+func (c *contest) alone(f func()) {
+	c.cpu.Lock()
+	defer c.cpu.Unlock()
+	f()
+}
+
+func (c *contest) compete(t *testing.T, debs []string) {
+	selected, err := regexp.Compile(option("FAULT"))
+	must(t, err)
+	c.cluster = &cluster{t: t}
+	c.alone(func() {
+		c.Site = machines.NewSite(t, c.stack.image(c.cluster, debs), machines.SiteOptions{DiskSize: 768 << 20})
+	})
+	defer c.Report(c.stack.name)
+	c.stack.install(c.cluster)
+	c.client = startClient(t, c.stack.hosts, dialer{c.Network, 100 * time.Millisecond, time.Second}, 50*time.Millisecond)
+	c.stack.awaitReady(c.cluster)
+	c.alone(func() { c.run("client", pgbench+c.stack.hosts+" -i -s 2") })
+	must(t, c.onBoth(func(m *machines.Machine) error { return shell(m, "sync -f /var") }))
+	runs := number(t, option("RUNS"))
+	for _, event := range rows[:len(rows)-1] {
+		for run := 0; run < runs && selected.MatchString(event); run++ {
+			c.measureEvent(event, (float64(run)+rand.Float64())/float64(runs))
+		}
+	}
+}
+
+// measureEvent waits for a share of the stack's polling interval first, so that the runs cover all phases of it.
+func (c *contest) measureEvent(event string, phase float64) {
+	m := c.stack.awaitReady(c.cluster)
+	c.setSlowBoot(true)
+	var reset <-chan time.Time
+	period := time.Second
+	switch event {
+	case kill9:
+		period = cmp.Or(c.stack.polls, period)
+	case activePower:
+		reset = c.startWaiter()
+	}
+	time.Sleep(2*time.Second + time.Duration(phase*float64(period)))
+
+	var start time.Time
+	var command errgroup.Group
+	back := func() bool {
+		moved := event != switchover || c.stack.hosts != virtualIP || !m.HasAddress(virtualIP)
+		return moved && time.Since(start) > 2*time.Second && c.client.served(400*time.Millisecond)
+	}
+	c.alone(func() {
+		if event == pgbenchPower {
+			c.run("client", "systemd-run -u load sh -c '"+pgbench+c.stack.hosts+" -n -c 4 -T 60'; sleep 8; systemctl is-active load")
+			defer c.run("client", "systemctl stop load || :; systemctl reset-failed")
+		}
+		start = time.Now()
+		command.Go(func() error { return c.cause(event, m) })
+		_ = testkit.Wait(quietFor, "the service", back) // A longer outage is awaited below.
+	})
+	must(c.t, command.Wait())
+	must(c.t, testkit.Wait(3*time.Minute, "the service after "+event, func() bool { return back() && c.client.served(time.Second) }))
+	c.record(event, c.client.outage(start))
+	if reset != nil {
+		returned := c.client.firstAfter(start.Add(time.Second))
+		select {
+		case at := <-reset:
+			c.record(waiterReset, at.Sub(returned))
+		case <-time.After(waiterLimit):
+			c.record(waiterReset, waiterLimit)
+		}
+	}
+	c.repair(event)
+}
+
+func (c *contest) cause(event string, m *machines.Machine) error {
+	switch event {
+	case switchover:
+		return c.withPeer(m, c.stack.switchover)
+	case kill9:
+		return shell(m, "kill -9 $(head -n 1 /var/lib/postgresql/*/main/postmaster.pid)")
+	case standbyPower:
+		return c.peer(m).PowerOff()
+	}
+	return m.PowerOff()
+}
+
+// repair checks the commits, and boots the node that has lost power.
+func (c *contest) repair(event string) {
+	c.checkCommits()
+	if event != switchover && event != kill9 {
+		c.alone(func() {
+			c.setSlowBoot(false)
+			must(c.t, c.onBoth((*machines.Machine).PowerOn))
+			time.Sleep(3 * time.Second)
+		})
+	}
+}
+
+func (c *contest) record(row string, d time.Duration) {
+	c.results[row] = append(c.results[row], d)
+	fmt.Printf("%s %s: %s: %.2f s\n", time.Now().UTC().Format(time.TimeOnly), c.stack.name, row, d.Seconds())
+}
+
+// startWaiter begins a long query, and reports when it gets an error.
+func (c *contest) startWaiter() <-chan time.Time {
+	db := openDatabase(c.t, c.stack.hosts, dialer{c.Network, time.Second, 10 * time.Minute})
+	conn, err := db.Conn(c.t.Context()) // A query on db would be repeated on a new connection.
+	must(c.t, err)
+	failed := make(chan time.Time, 1)
+	go func() {
+		_, _ = conn.ExecContext(context.Background(), "SELECT pg_sleep(600)")
+		failed <- time.Now()
+		_, _ = conn.Close(), db.Close()
+	}()
+	return failed
+}
