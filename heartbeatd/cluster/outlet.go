@@ -25,12 +25,14 @@ func (o outlet) Alert(a notify.Alert) {
 func (o outlet) Logf(level model.Level, format string, args ...any) {
 	o.n.log(Level(level), format, args...)
 }
-func (o outlet) LogAs(source, text string)               { o.n.do(Log{Level: Info, Source: source, Text: text}) }
-func (o outlet) Count(counter string)                    { o.n.counters[counter]++ }
-func (o outlet) Ask(monitor int, id uint64)              { o.n.do(Ask{Monitor: monitor, ID: id}) }
-func (o outlet) DropAsk(id uint64)                       { o.n.do(DropAsk{ID: id}) }
-func (o outlet) Probe(id uint64, resources []ResourceAt) { o.n.do(Probe{ID: id, Resources: resources}) }
-func (o outlet) Announce(g int)                          { o.n.do(Announce{Groups: []int{g}}) }
+func (o outlet) LogAs(source, text string)  { o.n.do(Log{Level: Info, Source: source, Text: text}) }
+func (o outlet) Count(counter string)       { o.n.counters[counter]++ }
+func (o outlet) Ask(monitor int, id uint64) { o.n.do(Ask{Monitor: monitor, ID: id}) }
+func (o outlet) DropAsk(id uint64)          { o.n.do(DropAsk{ID: id}) }
+func (o outlet) Probe(id uint64, resources []ResourceAt, routine bool) {
+	o.n.do(Probe{ID: id, Resources: resources, Routine: routine})
+}
+func (o outlet) Announce(g int) { o.n.do(Announce{Groups: []int{g}}) }
 
 func (o outlet) SendAlsoTo(m *message.Message, routes []clone.Route) {
 	o.n.send(m)

@@ -18,6 +18,7 @@ type (
 	Probe struct {
 		ID        uint64
 		Resources []ResourceAt
+		Routine   bool // The shell may use a recent result for a resource that was stopped.
 	}
 	// Probed ends a Probe. The daemon leaves out resources that may run on all nodes.
 	Probed struct {

@@ -41,6 +41,7 @@ type watched struct {
 // watchServices takes the monitors of the core and what each of them asks, in the same order.
 func (d *Daemon) watchServices(monitors []cluster.Monitor, checks []monitor.Check) {
 	d.prober = probe.New(d.runner, d.startScript)
+	d.stopped = map[cluster.ResourceAt]stoppedResult{}
 	d.onExit(exitServices, "monitors", d.endChecks)
 	for i, m := range monitors {
 		d.watched = append(d.watched, &watched{Monitor: m, check: checks[i], turn: probe.NewTurn()})

@@ -72,7 +72,8 @@ type Daemon struct {
 	prober      *probe.Prober
 	announcer   *netaddr.Announcer
 	addresses   *addressWatch
-	connections *tickle.Tracker // nil without reset_clients always
+	stopped     map[cluster.ResourceAt]stoppedResult // belongs to the running Probe
+	connections *tickle.Tracker                      // nil without reset_clients always
 	clients     *clientapi.Server
 	control     *ctl.Server
 	fifo        *state.FIFO

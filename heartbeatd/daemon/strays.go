@@ -30,8 +30,14 @@ func (d *Daemon) probe(a cluster.Probe) {
 		ctx, cancel := context.WithTimeout(d.ctx, probeLimit)
 		defer cancel()
 		done := cluster.Probed{ID: a.ID}
+		now, units := time.Now(), unitChanges()
 		for _, at := range a.Resources {
 			r := d.groups[at.Group].Resources[at.Resource]
+			if a.Routine && d.stopped[at].holds(now, units) {
+				continue
+			}
+			delete(d.stopped, at)
+			obstacles := len(done.Obstacles)
 			if why := d.runner.Obstacle(ctx, d.groups[at.Group], at.Resource); why != "" {
 				done.Obstacles = append(done.Obstacles, cluster.Obstacle{ResourceAt: at, Reason: why})
 			}
@@ -45,6 +51,8 @@ func (d *Daemon) probe(a cluster.Probe) {
 				done.Unknown = append(done.Unknown, at)
 			case running && !strings.Contains(strings.ToLower(out), "usage") && !d.harmless(r):
 				done.Running = append(done.Running, at)
+			case len(done.Obstacles) == obstacles:
+				d.stopped[at] = d.foundStopped(ctx, at, now, units)
 			}
 		}
 		d.post(done)

@@ -123,6 +123,13 @@ func MatchName(pattern, name string) bool {
 	if !HasWildcard(pattern) || name == "" || name[0] == '.' && pattern[0] != '.' {
 		return false
 	}
+	literal := strings.TrimLeft(pattern, "*?")
+	if end := strings.IndexAny(literal, "*?"); end >= 0 {
+		literal = literal[:end]
+	}
+	if !strings.Contains(name, literal) { // This is much cheaper, and decides nearly all calls of a scan.
+		return false
+	}
 	ok, _ := path.Match(literalBrackets.Replace(pattern), name)
 	return ok
 }

@@ -45,8 +45,11 @@ func init() {
 		}
 	}
 	debug.SetGCPercent(25)
-	serve(os.Stdin, os.Stdout)
-	syscall.Exit(0)
+	go func() { // The goroutine of init is locked to its thread, so each step of a scan would switch threads twice.
+		serve(os.Stdin, os.Stdout)
+		syscall.Exit(0)
+	}()
+	select {}
 }
 
 func serve(in io.Reader, out io.Writer) {

@@ -44,7 +44,7 @@ type Output interface {
 	model.Logger
 	model.Sender
 	// Probe asks for the status of resources on this node. Probed reports the result.
-	Probe(id uint64, resources []model.ResourceAt)
+	Probe(id uint64, resources []model.ResourceAt, routine bool)
 }
 
 // Obstacle says why a resource could not be started on this node.
@@ -152,7 +152,7 @@ func (f *Finder) probe() {
 		f.Probed(f.id, Result{})
 		return
 	}
-	f.out.Probe(f.id, list)
+	f.out.Probe(f.id, list, f.scope == probeMonitored)
 }
 
 // toProbe returns the resources that the next probe covers.
