@@ -299,7 +299,7 @@ bench: build bench-drbd
 RUNS = 5
 bench-rivals:
 	$(SYSTEM) INSTALL_SYSTEMD=1 $(foreach v,RUNS LABS FAULT COMMIT,AVAILABILITY_$v='$(value $v)') \
-		$(GOTEST) -timeout 3h -v -run '^TestRivals$$/$(value ONLY)' ./tests/availability
+		$(GOTEST) -timeout 3h -v -run '^TestRivals$$/($(value ONLY))' ./tests/availability
 
 # overload: no false failover during MINUTES of CPU, memory and disk overload with packet loss.
 overload:

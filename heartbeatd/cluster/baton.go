@@ -102,6 +102,12 @@ func (b *baton) hears() bool {
 	return b.n.cfg.Quorum.Witness != "" && b.n.now.Sub(last) < b.patience()
 }
 
+// lostOnlyWitness reports whether the peer was still heard well after the witness fell silent. Otherwise this node may
+// receive nothing at all, and must not ask its peer to do without the witness.
+func (b *baton) lostOnlyWitness(p *peer) bool {
+	return !b.hears() && p.lastStatus.Sub(b.heard) > b.patience()/2
+}
+
 func (b *baton) patience() time.Duration { return max(b.n.cfg.Deadtime, 3*b.every()) }
 
 // every is how often the witness is looked at while all is well.
@@ -162,7 +168,7 @@ func (b *baton) agree(p *peer) {
 		if b.mind.Word == quorum.Both && p.vote.mind.Word == quorum.Both {
 			p.vote.joined = true
 		}
-		lost := !b.hears() || !b.sharesWitness(p) || b.leavesWitness()
+		lost := b.lostOnlyWitness(p) || !b.sharesWitness(p) || b.leavesWitness()
 		want := b.mind.Met(p.vote.mind, n.self.index == 0, lost)
 		if want.Word == quorum.Both && b.mind.Word != quorum.Both && !b.fresh(p.vote.confirmed) && !n.mutated(joinUnheard) {
 			return // its last status that the other one is known to have got is an old one: with that word it would count as cut off, and stop
@@ -221,6 +227,7 @@ func (b *baton) voteEvidence(p *peer) arbiter.Vote {
 		Now: n.now, Keepalive: n.cfg.Keepalive, Deadtime: n.cfg.Deadtime, State: b.mind, Holds: b.holder == n.cfg.Node, Maintenance: n.handsOff(),
 		InContact: p.together(), Agreed: b.inStep(p), Left: p.shutDown(), DeadAt: p.vote.deadAt, Urgent: b.urgent(),
 		Active: n.runsSomething(), CutOff: p.fencing.cutOff, Futile: n.futile() != "", Silent: b.unanswered > silentAfter, BackAt: b.backAt,
+		Deaf: b.unanswered > 1 && b.asked != quorum.Take,
 	}
 	if n.shutdown.mustStop() {
 		v.StopAt = n.shutdown.stopBegin()

@@ -3,6 +3,8 @@ package cluster
 import (
 	"slices"
 	"time"
+
+	"example.org/classicha.git/heartbeatd/internal/arbiter"
 )
 
 // This file judges whether clients can reach this node, from the carrier of the virtual IPs and from the ping nodes.
@@ -48,4 +50,15 @@ func (n *Node) reachesAllClients() bool {
 		}
 	}
 	return len(n.pings) == 0 || slices.ContainsFunc(n.pings, func(p *peer) bool { return p.lastStatus.After(n.recentPing()) })
+}
+
+// muteIfIsolated drops the messages of this Step, as a broken cable would. Pings and requests to the witness continue.
+func (n *Node) muteIfIsolated() {
+	if n.copies == nil || !n.other().fencing.cutOff || n.handsOff() {
+		return
+	}
+	e := arbiter.Isolation{PeerSilent: !n.recent(n.other().heardAt), ClientsLost: !n.clientsLostAt(n.recentPing()).IsZero(), Primary: n.mirrors.Primary()}
+	if e.Mutes() {
+		n.acts = slices.DeleteFunc(n.acts, func(a Action) bool { _, sends := a.(Send); return sends })
+	}
 }

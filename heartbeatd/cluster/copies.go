@@ -56,7 +56,7 @@ func (n *Node) receiveCopies(p *peer, status *message.Message) {
 
 func (n *Node) tracking(m *copies.Mirror) *arbiter.Tracking {
 	p, b := n.other(), &n.baton
-	t := &arbiter.Tracking{Copy: m.Copy, Now: n.now}
+	t := &arbiter.Tracking{Copy: m.Copy, Now: n.now, PeerLate: n.now.Sub(p.heardAt) > n.cfg.Keepalive*3/2}
 	t.Lease, t.PeerLease = n.copies.Leases()
 	if p.shutDown() || p.isLeft() || p.fencing.declaredOff { // Without its daemon, the peer cannot continue alone.
 		t.Lease = 0
@@ -104,7 +104,7 @@ func (n *Node) claimCopy(m *copies.Mirror) {
 		Right: n.baton.without(p), Promotes: !m.Primary, Local: n.MirrorEvidence(m.Name),
 	}
 	answer := e.Decide().Verdict
-	if e.Tracking.Claims() || answer.Allows() {
+	if e.Tracking.Claims() && !e.Tracking.PeerLate || answer.Allows() {
 		m.Claim(n.now)
 	}
 	if answer != m.Answer && answer.Allows() {

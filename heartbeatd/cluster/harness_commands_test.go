@@ -211,7 +211,7 @@ var nodeCommands = map[string]func(m *machine, a args){
 	"pauses":    func(m *machine, a args) { m.pausedTill = m.h.now.Add(a.duration()); m.h.wait(a.duration()) },
 	"is-late":   func(m *machine, a args) { m.lateBy = a.duration() },
 	"disk":      func(m *machine, a args) { m.disk = a.oneOf(0, "works", "fails", "hangs") },
-	"witness":   func(m *machine, a args) { m.noWitness = a.oneOf(0, "reachable", "unreachable") == "unreachable" },
+	"witness":   func(m *machine, a args) { m.witness = a.oneOf(0, "reachable", "unreachable", "inaudible") },
 
 	// Jobs, fence agents and probes.
 	"holds-jobs": func(m *machine, _ args) { m.holdsJobs = true },

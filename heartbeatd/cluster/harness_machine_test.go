@@ -38,7 +38,7 @@ type machine struct {
 	fences      []cluster.Fence            // all that were requested
 	fenceDevice string
 	disk        string // of the quorum state
-	noWitness   bool
+	witness     string
 	probe       *cluster.Probe
 	checks      map[string]string       // the answer of each check; good if there is none
 	unanswered  []cluster.Ask           // checks that hang
@@ -173,7 +173,9 @@ func (m *machine) carryOut(action cluster.Action) {
 	case cluster.Probe:
 		m.probe = &a
 	case cluster.AskWitness:
-		if !m.noWitness {
+		if m.witness == "inaudible" {
+			m.h.witness.ask(&m.asker, a)
+		} else if m.witness != "unreachable" {
 			m.reply(m.h.witness.ask(&m.asker, a))
 		}
 	case cluster.Alert:

@@ -273,6 +273,7 @@ func (n *Node) Step(now time.Time, ev Event) []Action {
 		n.drainLoop()
 	}
 	n.startJob()
+	n.muteIfIsolated()
 	n.checkInvariants()
 	n.promised = n.Next()
 	if !n.promised.IsZero() && n.promised.Before(n.now) {

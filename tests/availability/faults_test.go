@@ -3,6 +3,7 @@ package availability
 import (
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"slices"
 	"time"
 
@@ -58,6 +59,8 @@ func faults(s setup) []fault {
 		{name: "client-cable", effect: cables(machines.ClientNet), watch: briefly},
 		{name: "data-cables", effect: cables(dataCables...)},
 		{name: "all-cables", effect: cables(allCables...)},
+		{name: "deaf", effect: deaf("ether type ip")},
+		{name: "deaf-udp", effect: deaf("ip protocol udp")},
 		{name: "pause-30s", effect: pause, lasts: 30 * time.Second, watch: 38 * time.Second},
 		{name: "disk-error", effect: disk(machines.DiskFails), watch: briefly, heal: briefly},
 		{name: "disk-hang", effect: disk(machines.DiskHangs)},
@@ -76,6 +79,7 @@ func faults(s setup) []fault {
 		switchOutage("data-switch", 30, dataCables),
 		fault{name: "replication-cable", role: both, effect: cables(machines.ReplicationNet)},
 		fault{name: "management-cable", role: active, effect: cables(machines.ManagementNet), watch: briefly},
+		fault{name: "client-flaps", role: active, effect: flap, watch: briefly},
 		fault{name: "link-lossy", role: both, effect: lossyLink, watch: 45 * time.Second},
 		fault{name: "link-64kbit", role: both, effect: slowLink, watch: 45 * time.Second},
 		fault{name: "gateway-silent", role: both, effect: drop("ip", "input", "icmp type echo-request")},
@@ -151,12 +155,31 @@ func disk(state machines.DiskState) effect {
 // drop makes the switch or the gateway drop the packets that match an nftables expression.
 func drop(family, hook, match string) effect {
 	return func(c *cluster, _ *machines.Machine, on bool) error {
+		table := fmt.Sprintf("%s fault%x", family, crc32.ChecksumIEEE([]byte(match)))
 		if !on {
-			return c.Shell("nft delete table " + family + " fault")
+			return c.Shell("nft delete table " + table)
 		}
-		return c.Shell(fmt.Sprintf(`nft 'add table %s fault; add chain %[1]s fault lose { type filter hook %s priority 0; };
-			add rule %[1]s fault lose %[3]s drop'`, family, hook, match))
+		return c.Shell(fmt.Sprintf(`nft 'add table %s; add chain %[1]s lose { type filter hook %s priority 0; };
+			add rule %[1]s lose %[3]s drop'`, table, hook, match))
 	}
+}
+
+// deaf drops the matching packets to a node, as its firewall might. The node can still send.
+func deaf(match string) effect {
+	return func(c *cluster, m *machines.Machine, on bool) error {
+		ports := fmt.Sprintf("oifname { %q, %q, %q } ", m.Port(allCables[0]), m.Port(allCables[1]), m.Port(allCables[2]))
+		return drop("bridge", "postrouting", ports+match)(c, m, on)
+	}
+}
+
+// flap pulls the client cable for less than a port needs to renegotiate, until the service has moved or a minute has passed.
+func flap(_ *cluster, m *machines.Machine, on bool) (err error) {
+	for end := time.Now().Add(time.Minute); on && m.HasAddress(virtualIP) && time.Now().Before(end); time.Sleep(time.Second) {
+		err = errors.Join(err, m.PullCable(machines.ClientNet, true))
+		time.Sleep(3500 * time.Millisecond)
+		err = errors.Join(err, m.PullCable(machines.ClientNet, false))
+	}
+	return err
 }
 
 func lossyLink(c *cluster, m *machines.Machine, on bool) error {

@@ -31,7 +31,7 @@ const mirrored = "grep -q 'cs:Connected ro:Primary/Secondary ds:UpToDate/UpToDat
 func stacks() []stack {
 	ours := stack{
 		name: "heartbeatd", debs: ".deb", hosts: virtualIP, install: func(c *cluster) { c.install("F") },
-		ready: mirrored + "hb_cleanup; hb_link reset; " + isOK, switchover: "hb_standby",
+		ready: mirrored + "hb_cleanup || :; hb_link reset; " + isOK, switchover: "hb_standby",
 	}
 	list := []stack{patroni(""), pacemaker(""), ours, patroni("-tuned"), pacemaker("-tuned")}
 	list[0].polls, list[1].polls = 10*time.Second, 30*time.Second

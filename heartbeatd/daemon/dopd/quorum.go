@@ -55,5 +55,9 @@ func (s *Server) evidence(r outdate.Request) (Node, error) {
 }
 
 func (n Node) undecided() bool {
-	return n.Without == quorum.Nothing && (n.Left || n.Status == "dead") || n.Local.Tracking != nil && n.Local.Tracking.Yields
+	if n.Left || n.Status == "dead" {
+		return n.Without == quorum.Nothing
+	}
+	t := n.Local.Tracking
+	return t != nil && (t.Yields || t.PeerLate)
 }

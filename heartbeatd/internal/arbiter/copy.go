@@ -131,6 +131,7 @@ type Tracking struct {
 	Lease     time.Duration // This node must fence within this time. It is zero if the peer never continues without that.
 	PeerLease time.Duration // The peer has promised the same. It is zero if the peer has not.
 	Electable bool          // This node has won the witness's vote in a contest, or can still request it.
+	PeerLate  bool          // This node may be unable to receive, so it must not make the peer give up its copy.
 	Yields    bool          // The peer can reach the clients and take over, and this node cannot reach them.
 }
 

@@ -51,6 +51,9 @@ func (m Mirror) Decide() Decision[MirrorVerdict] {
 		if why := m.barred(); why != "" {
 			return because(PeerBarred, why)
 		}
+		if t.PeerLate && !gone {
+			return because(Refuse, "PEER is not outdated while its heartbeats are late")
+		}
 	case gone && t.Obstacle() != "":
 		return because(Refuse, t.Obstacle())
 	case gone && t.Disk == NeverMet && m.Right == quorum.Inherits:
@@ -99,3 +102,12 @@ func (m Mirror) status() Reason {
 
 // GivesWay is why a node resets itself when Tracking.Yields has lasted. Its suspended mirror would block a switchover.
 const GivesWay Reason = "this node has lost both its clients and the replication of RESOURCE, so PEER must take over"
+
+// Isolation is the evidence about an active node that may be able to send but not to receive.
+type Isolation struct {
+	PeerSilent, ClientsLost bool
+	Primary                 bool // This node is Primary for all mirrors, so its peer never falls silent in the same way.
+}
+
+// Mutes reports whether the node stops its heartbeats, which would keep the standby from fencing it and taking over.
+func (i Isolation) Mutes() bool { return i.PeerSilent && i.ClientsLost && i.Primary }

@@ -25,6 +25,7 @@ type Vote struct {
 	Futile bool      // This node could start no group.
 	StopAt time.Time // An active node must begin to stop at this time. It is zero if it need not.
 
+	Deaf   bool      // The last requests were not answered, and none of them was for the vote.
 	Silent bool      // The witness has not answered the last few requests.
 	BackAt time.Time // The last such silence ended at this time.
 }
@@ -47,7 +48,7 @@ func (v Vote) Decide() Decision[VoteVerdict] {
 	contested := (v.Left || !v.DeadAt.IsZero()) && v.State.MayAsk() && !v.Maintenance
 	switch {
 	case v.Urgent:
-		return because(RequestVote, "")
+		return v.request()
 	case v.DeadAt.IsZero() && v.Agreed && v.Holds:
 		return because(ReturnVote, "")
 	case v.State.Word == quorum.Alone && !v.InContact:
@@ -59,6 +60,14 @@ func (v Vote) Decide() Decision[VoteVerdict] {
 		return because(SeekWitness, "")
 	case v.Now.Before(v.turn()):
 		return because(AwaitTurn, "").until(v.turn())
+	}
+	return v.request()
+}
+
+// request waits for any answer first. A node that can send but not receive would win a vote that it never learns of.
+func (v Vote) request() Decision[VoteVerdict] {
+	if v.Deaf {
+		return because(SeekWitness, "")
 	}
 	return because(RequestVote, "")
 }

@@ -108,9 +108,11 @@ func (t *Tracker) better(node, g int) bool {
 // settled reports whether a node has been better for the whole delay. That takes a recent status from after the delay
 // and no gap before it: the node may have lost its carrier together with us, or be cut off from us.
 func (t *Tracker) settled(node, g int) bool {
-	since := model.Later(t.lost[g].since, t.regained(node, t.cluster.Together(g)))
+	l := t.lost[g]
+	credit := min(l.earlier, l.delay()-lookEvery) // The peer needs a moment to report a loss of its own.
+	since := model.Later(l.since.Add(-credit), t.regained(node, t.cluster.Together(g)))
 	at, complete := t.cluster.LastStatus(node)
-	return complete && t.cluster.Now().Sub(at) <= t.keepalive && !at.Before(since.Add(t.lost[g].delay()))
+	return complete && t.cluster.Now().Sub(at) <= t.keepalive && !at.Before(since.Add(l.delay()))
 }
 
 // Troubles lists the groups that clients cannot reach on this node, then the interfaces that keep this node from

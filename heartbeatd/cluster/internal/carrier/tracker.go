@@ -73,6 +73,7 @@ type Tracker struct {
 	links       []string      // heartbeat links without carrier
 	replication []int         // groups whose DRBD replication uses an interface without carrier
 	lost        map[int]*loss // by group
+	flaps       map[int]flap  // by group
 	lookAt      time.Time     // a failover is not considered again before
 }
 
@@ -86,9 +87,18 @@ type loss struct {
 	addresses []LostCarrier
 	monitors  []monitor.Rule // of those addresses
 	since     time.Time
-	tries     int       // failovers that were attempted
-	retryAt   time.Time // the next one is not attempted earlier
+	earlier   time.Duration // how long carrier was missing in the losses just before this one
+	tries     int           // failovers that were attempted
+	retryAt   time.Time     // the next one is not attempted earlier
 }
+
+// flap is a loss that has ended. Its time counts towards the next loss unless carrier stays for flapMemory.
+type flap struct {
+	ended time.Time
+	down  time.Duration
+}
+
+const flapMemory = 2 * Settle
 
 // has reports whether a resource is a virtual IP on a known interface without carrier.
 func (l *loss) has(resource int) bool {
@@ -97,7 +107,7 @@ func (l *loss) has(resource int) bool {
 
 // New returns a Tracker that knows nothing yet.
 func New(layout *model.Layout, keepalive time.Duration, cluster Cluster, log model.Logger) *Tracker {
-	return &Tracker{Layout: layout, keepalive: keepalive, cluster: cluster, log: log, nodes: make([]nodeCarrier, len(layout.Nodes))}
+	return &Tracker{Layout: layout, keepalive: keepalive, cluster: cluster, log: log, flaps: map[int]flap{}, nodes: make([]nodeCarrier, len(layout.Nodes))}
 }
 
 // Set replaces what lacks carrier on this node: virtual IPs, heartbeat links, and the replication of groups.
@@ -111,7 +121,9 @@ func (t *Tracker) Set(addresses []LostCarrier, links []string, replication []int
 		if lost[a.Group] == nil {
 			l := loss{since: t.cluster.Now()}
 			if old := t.lost[a.Group]; old != nil {
-				l.since, l.tries, l.retryAt = old.since, old.tries, old.retryAt
+				l.since, l.earlier, l.tries, l.retryAt = old.since, old.earlier, old.tries, old.retryAt
+			} else if f := t.flaps[a.Group]; l.since.Sub(f.ended) < flapMemory {
+				l.earlier = f.down
 			}
 			lost[a.Group], letters[a.Group] = &l, down
 		}
@@ -120,6 +132,11 @@ func (t *Tracker) Set(addresses []LostCarrier, links []string, replication []int
 	for _, m := range t.Monitors {
 		if l := lost[m.Group]; l != nil && l.has(m.Resource) {
 			l.monitors = append(l.monitors, m.Rule)
+		}
+	}
+	for g, old := range t.lost {
+		if now := t.cluster.Now(); lost[g] == nil {
+			t.flaps[g] = flap{now, old.earlier + now.Sub(old.since)}
 		}
 	}
 	t.nodes[t.Self].letters = string(letters)
