@@ -8,6 +8,8 @@ import (
 	"regexp"
 	"strconv"
 	"time"
+
+	"example.org/classicha.git/tests/drbd/rig"
 )
 
 const (
@@ -31,10 +33,12 @@ var postgresStage = stage{
 }
 
 // makeFileSystem initializes everything at once, so that ext4 has no work left for the background.
-func makeFileSystem(p *pair) {
-	p.do(p.A, "mkfs.ext4", "-q", "-F", "-b", "4096", "-E", "nodiscard,lazy_itable_init=0,lazy_journal_init=0", p.device)
-	p.do(p.A, "mkdir", mountPoint)
-	p.do(p.A, "mount", p.device, mountPoint)
+func makeFileSystem(p *pair) { p.mountNew(p.A) }
+
+func (p *pair) mountNew(n *rig.Node) {
+	p.do(n, "mkfs.ext4", "-q", "-F", "-b", "4096", "-E", "nodiscard,lazy_itable_init=0,lazy_journal_init=0", p.device)
+	p.do(n, "mkdir", mountPoint)
+	p.do(n, "mount", p.device, mountPoint)
 }
 
 func unmount(p *pair) { p.do(p.A, "umount", mountPoint) }
@@ -63,12 +67,16 @@ func stopPostgres(p *pair) {
 
 // postgres runs a program of PostgreSQL as its user.
 func (p *pair) postgres(program string, args ...string) string {
+	return p.postgresOn(p.A, program, args...)
+}
+
+func (p *pair) postgresOn(n *rig.Node, program string, args ...string) string {
 	servers, _ := filepath.Glob("/usr/lib/postgresql/*/bin/initdb")
 	if len(servers) == 0 {
 		p.Fatalf("there is no server in /usr/lib/postgresql; install the package postgresql")
 	}
 	path := filepath.Join(filepath.Dir(servers[len(servers)-1]), program)
-	return p.do(p.A, append([]string{"setpriv", "--reuid=postgres", "--regid=postgres", "--init-groups", path}, args...)...)
+	return p.do(n, append([]string{"setpriv", "--reuid=postgres", "--regid=postgres", "--init-groups", path}, args...)...)
 }
 
 // pgbenchJob runs twice as long as other jobs, because pgbench counts whole seconds and its start is slow.

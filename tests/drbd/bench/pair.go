@@ -35,6 +35,7 @@ type pair struct {
 	*rig.Rig
 	subject
 	ctx    context.Context
+	script *rig.Script
 	stage  stage
 	each   time.Duration
 	device string // on A
@@ -43,17 +44,20 @@ type pair struct {
 }
 
 func newPair(ctx context.Context, script *rig.Script, p *plan, st stage, s subject) *pair {
-	pr := &pair{subject: s, ctx: ctx, stage: st, each: p.each, device: "/dev/sda1"}
+	pr := &pair{subject: s, ctx: ctx, script: script, stage: st, each: p.each, device: "/dev/sda1"}
 	kind := p.disk
 	if st.disk != "" {
 		kind = diskKinds[st.disk]
+	}
+	if st.streaming && !strings.Contains(s.net, "tls") {
+		s.net += encrypted
 	}
 	pr.Rig = rig.New(script, rig.Options{
 		Program:  s.program,
 		Conf:     fmt.Sprintf(conf, cmp.Or(s.protocol, "C"), s.net, st.diskOptions, s.disk),
 		Settings: []string{s.setting},
 		Disks: func(node int, _ string) (map[string]rig.Disk, error) {
-			if s.raw && node > 0 {
+			if pr.single() && node > 0 {
 				return map[string]rig.Disk{}, nil
 			}
 			d, err := kind.create(st.size, p.dir)
@@ -76,8 +80,10 @@ func newPair(ctx context.Context, script *rig.Script, p *plan, st stage, s subje
 	})
 	pr.stopIfInterrupted()
 	pr.Must(pr.disks[0].fill(st.filled))
-	if !s.raw {
+	if !pr.single() {
 		pr.plugCable()
+	}
+	if !s.raw {
 		pr.bringUp()
 	}
 	if st.prepare != nil {
@@ -86,24 +92,28 @@ func newPair(ctx context.Context, script *rig.Script, p *plan, st stage, s subje
 	return pr
 }
 
+func (p *pair) single() bool { return p.raw && !p.stage.streaming }
+
 func (p *pair) nodes() []*rig.Node {
-	if p.raw {
+	if p.single() {
 		return []*rig.Node{p.A}
 	}
 	return []*rig.Node{p.A, p.B}
 }
 
+func namespace(n *rig.Node) string { return strings.TrimSuffix(n.Path(""), "/root") + "/ns/net" }
+
+// plugCable works from outside, because a node cannot see the namespaces of the other node.
 func (p *pair) plugCable() {
-	// The command runs outside, because a node cannot see the namespaces of the other node.
-	namespace := func(n *rig.Node) string { return strings.TrimSuffix(n.Path(""), "/root") + "/ns/net" }
-	out, err := exec.CommandContext(p.ctx, "nsenter", "--net="+namespace(p.A),
-		"ip", "link", "add", link, "type", "veth", "peer", "name", link, "netns", namespace(p.B)).CombinedOutput()
-	if err != nil {
+	if p.stage.delay > 0 {
+		p.startDelayLine()
+	} else if out, err := exec.CommandContext(p.ctx, "nsenter", "--net="+namespace(p.A),
+		"ip", "link", "add", link, "type", "veth", "peer", "name", link, "netns", namespace(p.B)).CombinedOutput(); err != nil {
 		p.Fatalf("create the replication link: %v\n%s", err, out)
 	}
 	for i, n := range p.nodes() {
 		n.Do("ip", "address", "add", fmt.Sprintf("192.0.2.%d/24", i+1), "dev", link)
-		n.Do("ip", "link", "set", link, "up")
+		n.Do("ip", "link", "set", link, "up", "txqueuelen", "10000")
 	}
 }
 

@@ -31,6 +31,9 @@ type stage struct {
 	needs       []string // programs
 	maxRounds   int      // 0 for any number
 
+	streaming bool          // the raw disk gets a second node, and all replication uses TLS
+	delay     time.Duration // added to the round trip of the link
+
 	mirrorsOnly bool // the jobs have a yardstick of their own, and need a peer
 	singleUse   bool // a job leaves a split brain, so each round gets new nodes
 
@@ -70,7 +73,8 @@ type row struct {
 	samples []sample
 }
 
-var stages = []stage{ioStage, bigStage, largeLogStage, filesStage, postgresStage, snapshotPostgresStage, firstWriteStage,
+var stages = []stage{ioStage, bigStage, largeLogStage, filesStage, postgresStage, streamingStage(0), streamingStage(time.Millisecond),
+	snapshotPostgresStage, firstWriteStage,
 	resyncDefaultsStage, sparseMemoryStage, sparseStage, resyncLatencyStage, failoverStage, unaidedFailoverStage}
 
 // measure runs the jobs of a stage, and removes its nodes.
@@ -136,7 +140,7 @@ func (st stage) round(round int, pairs []*pair, rows []row) {
 // record adds the samples of one round to the first rows. Unless the job has its own yardstick, the first sample is the yardstick.
 func record(rows []row, samples []sample) {
 	for k, s := range samples {
-		if rows[k].job.yardstick == "" {
+		if y := rows[k].job.yardstick; y == "" || y == streamingYardstick {
 			s.yardstick = samples[0].value
 		}
 		rows[k].samples = append(rows[k].samples, s)
