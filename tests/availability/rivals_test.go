@@ -31,7 +31,7 @@ const (
 var rows = []string{switchover, kill9, standbyPower, activePower, pgbenchPower, waiterReset}
 
 const (
-	pgbench = "PGPASSWORD=shop-secret PGTARGETSESSIONATTRS=read-write pgbench -U shop -h "
+	pgbench = "PGDATABASE=shop PGPASSWORD=shop-secret PGTARGETSESSIONATTRS=read-write pgbench -U shop -h "
 	// waiterLimit is how long a waiting client is watched after the service has returned.
 	waiterLimit = 3 * time.Second
 	// quietFor is the part of an outage in which no other lab boots, runs pgbench or begins an event.
