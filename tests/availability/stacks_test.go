@@ -66,7 +66,7 @@ func patroni(tuning string) stack {
 func pacemaker(tuning string) stack {
 	return stack{
 		name: "Pacemaker" + tuning, debs: "/drbdd_", units: "corosync pacemaker", hosts: virtualIP,
-		packages: []string{"pacemaker", "pacemaker-cli-utils", "corosync", "resource-agents", "kmod", "psmisc"},
+		packages: []string{"pacemaker", "pacemaker-cli-utils", "corosync", "kmod", "psmisc"},
 		install: func(c *cluster) {
 			c.run("serv-a", createDatabase)
 			c.runScript("pacemaker.sh", "prepare_node "+tuning, "serv-a", "serv-b")
