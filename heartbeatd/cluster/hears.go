@@ -100,7 +100,7 @@ func (b *baton) tellVote(t string, m *message.Message) {
 		m.Set(fieldHears, strings.Join(hears, " "))
 	}
 	flags := 0
-	if b.hears() && !b.leavesWitness() {
+	if p := b.n.partner(); p != nil && !b.lostOnlyWitness(p) && !b.leavesWitness() {
 		flags |= flagWitness
 	}
 	if n.handsOff() {
