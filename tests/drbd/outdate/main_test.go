@@ -51,6 +51,13 @@ respawn hacluster /usr/lib/heartbeat/dopd
 const haCfReal = `apiauth dopd uid=hacluster gid=haclient
 `
 
+// arbitration is the haext.cf beside Heartbeat 3.0.6, which takes no part in these rules. They must not block our node.
+const arbitration = `track_copies yes
+failover_lease 20s
+stonith_sequence status-off-on
+no_quorum_pause yes
+`
+
 func drbdConf(fencing string) string {
 	return fmt.Sprintf(`global { usage-count no; }
 resource r0 {
@@ -85,14 +92,20 @@ func newCluster(t *testing.T, roles [2]string, fencing, resources string) *clust
 	if why := pair.Missing(roles); why != "" {
 		t.Skip(why)
 	}
-	cf := haCf
+	files := map[string]string{"ha.cf": haCf, "authkeys": "auth 1\n1 sha1 secret\n", "haresources": resources}
 	if roles[0] == "real" || roles[1] == "real" {
-		cf = strings.Replace(cf, "/usr/lib/", "/usr/libexec/", 1) + haCfReal
+		files["ha.cf"] = strings.Replace(haCf, "/usr/lib/", "/usr/libexec/", 1) + haCfReal
+		if resources == service {
+			// The settings need a fence device. This one does nothing, so it must not be used on a peer that starts slowly.
+			files["ha.cf"] = strings.Replace(files["ha.cf"], "initdead 5", "initdead 60", 1) +
+				"stonith_host " + rig.Names[max(0, slices.Index(roles[:], "ours"))] + " null serv-a serv-b\n"
+			files["haext.cf"] = arbitration
+		}
 	}
 	c := &cluster{roles: roles}
 	c.Rig = rig.New(t, rig.Options{
 		Image: rig.Pair, Conf: drbdConf(fencing), Disks: rig.FileDisks(64 << 20),
-		Cluster: map[string]string{"ha.cf": cf, "authkeys": "auth 1\n1 sha1 secret\n", "haresources": resources},
+		Cluster: files, Settings: []string{"evict-after 6"},
 		Segments: []lab.Segment{
 			{Prefix: netip.MustParsePrefix("130.66.201.0/24"), Hub: 254},
 			{Prefix: netip.MustParsePrefix("10.0.8.0/24"), Hub: 254},

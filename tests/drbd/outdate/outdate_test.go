@@ -167,3 +167,25 @@ func TestHeartbeatRestart(t *testing.T) {
 	w.more(20)
 	w.stop()
 }
+
+// TestMixedFailover cuts the power of the active node. The standby must take over with the last write, although
+// Heartbeat 3.0.6 grants no lease and reports no copies.
+func TestMixedFailover(t *testing.T) {
+	for _, roles := range pair.Roles([2]string{"ours", "real"}, [2]string{"real", "ours"}) {
+		t.Run(roles[0]+"+"+roles[1], func(t *testing.T) {
+			t.Parallel()
+			c := newCluster(t, roles, "resource-and-stonith", service)
+			c.Wait(limit, "the service runs on serv-a", func() bool { return c.A.Runs("svc") })
+			c.Wait(limit, "the cluster is quiet", func() bool { return c.A.Holding() != "transition" && c.B.Holding() != "transition" })
+			c.write(c.A).stop()
+			const checksum = "dd if=/dev/drbd0 bs=1M count=16 iflag=direct status=none | cksum"
+			want := c.A.Do("sh", "-c", checksum)
+			c.A.Power()
+			c.Wait(limit, "the service runs on serv-b", func() bool { return c.B.Runs("svc") })
+			if got := c.B.Do("sh", "-c", checksum); got != want {
+				t.Errorf("got the checksum %s after the failover, want %s", got, want)
+			}
+			c.write(c.B).stop()
+		})
+	}
+}
