@@ -30,7 +30,7 @@ func (w *world) hangDisksOften() {
 		}
 		n := w.nodes[w.Intn(2)]
 		d := n.vols[w.Intn(len(n.vols))].disk
-		d.hang = w.Now() + w.Between(time.Second, 8*time.Second)
+		d.hang = min(w.Now()+w.Between(time.Second, 8*time.Second), w.p.chaos) // Nothing here readmits a disk that is evicted later.
 		w.note("%s: disk hangs until %s", n, d.hang)
 		w.hangDisksOften()
 	})

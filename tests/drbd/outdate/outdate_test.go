@@ -171,6 +171,7 @@ func TestHeartbeatRestart(t *testing.T) {
 // TestMixedFailover cuts the power of the active node. The standby must take over with the last write, although
 // Heartbeat 3.0.6 grants no lease and reports no copies.
 func TestMixedFailover(t *testing.T) {
+	t.Parallel()
 	for _, roles := range pair.Roles([2]string{"ours", "real"}, [2]string{"real", "ours"}) {
 		t.Run(roles[0]+"+"+roles[1], func(t *testing.T) {
 			t.Parallel()
