@@ -64,7 +64,7 @@ func (f *Fencer) Troubles() (list []cluster.Trouble) {
 	}
 	for _, node := range f.members.Nodes {
 		if _, p := f.leftOff(node); p.overdue() {
-			add(PowerOnFailed, node, "%s was fenced and has not been powered on again (%s); power it on by hand", node, cmp.Or(p.Why, "heartbeat was stopped"))
+			add(PowerOnFailed, node, "%s was fenced, and its power-on is retried for only 5 minutes; power it on by hand (%s)", node, cmp.Or(p.Why, "heartbeat was stopped"))
 		}
 	}
 	count := map[string]int{}

@@ -22,16 +22,34 @@ func (r *Runner) Obstacle(ctx context.Context, g Group, i int) string {
 	case err != nil:
 		return r.missingScript(ctx, res, g.Resources[:i])
 	case t.unit != "":
-		if !t.masked {
-			if u, err := r.show(ctx, t.unit); err != nil || u.Load != "masked" {
-				return ""
-			}
+		if unit := r.maskedUnit(ctx, t); unit != "" {
+			return fmt.Sprintf("%s is masked (run systemctl unmask %[1]s there)", unit)
 		}
-		return fmt.Sprintf("%s is masked (run systemctl unmask %[1]s there)", t.unit)
 	case isCompose(res):
 		return r.composeObstacle(ctx, t)
 	case res.Script == "OCF" && len(res.Args) > 0:
 		return r.missingAgent(res.Args[0], g.Resources[:i])
+	}
+	return ""
+}
+
+// maskedUnit returns the unit itself or one of its instances, such as postgresql@15-main, if that is masked.
+// A masked instance has no PartOf, so it is not among the unit's parts.
+func (r *Runner) maskedUnit(ctx context.Context, t target) string {
+	if t.masked {
+		return t.unit
+	}
+	u, _ := r.show(ctx, t.unit) // Without an answer, no obstacle is known.
+	if u.Load == "masked" {
+		return t.unit
+	}
+	for _, wanted := range u.Wants {
+		if !strings.HasPrefix(wanted, strings.TrimSuffix(t.unit, ".service")+"@") {
+			continue
+		}
+		if file, _ := systemd.Find(r.o.UnitDirs, wanted); file.Masked {
+			return wanted
+		}
 	}
 	return ""
 }

@@ -44,6 +44,9 @@ func TestObstacle(t *testing.T) {
 	}
 	must(os.Symlink(data, agents+"/mine"))
 	check("OCF::mine:good::a", "")
+	must(os.Symlink("/dev/null", e.units+"/web@a.service"))
+	e.unit("web.service", "LoadState=loaded\nActiveState=inactive\nWants=other.service web@a.service\n")
+	check("web", "web@a.service is masked")
 	e.unit("web.service", "LoadState=masked\nActiveState=inactive\n")
 	check("web", "web.service is masked")
 	e.write("systemd/dead-bus", "")
