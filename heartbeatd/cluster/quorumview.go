@@ -100,7 +100,8 @@ func (n *Node) viewQuorum(v *View) {
 		case n.fence.drbddAnswers():
 			add(critical("takeover_blocked", o.name, "the drbdd of %s is connected, but its heartbeats do not arrive: failover is blocked; check the firewall and the links, and see hb_mon on that node", o.name))
 		case n.futile() != "": // Declaring it off would not be enough, and the command that helps loses data.
-			add(critical("takeover_blocked", o.name, "%s; there is no failover: %s", n.baton.whyWaiting(o), n.futile()))
+			add(critical("takeover_blocked", o.name, `%s; there is no failover: %s, after you have made sure that it is off and run "hb_takeover --off %s"`,
+				n.baton.whyWaiting(o), n.futile(), o.name))
 		default:
 			add(critical("takeover_blocked", o.name, "%s: nothing is taken over; if %s is off, type \"hb_takeover --off %s\"", n.baton.whyWaiting(o), o.name, o.name))
 		}

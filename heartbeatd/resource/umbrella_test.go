@@ -63,3 +63,14 @@ func TestMonitorFollowsNestedUmbrellaUnits(t *testing.T) {
 		}
 	}
 }
+
+func TestInstanceWithoutItsUmbrellaIsPartlyActive(t *testing.T) {
+	e := withSystemd(t, Options{})
+	e.unit("web.service", "LoadState=loaded\nActiveState=inactive\nWants=web@a.service\nConsistsOf=web@a.service\n")
+	for _, state := range []string{"inactive", "active"} {
+		e.unit("web@a.service", "LoadState=loaded\nActiveState="+state+"\n")
+		if running, out, err := e.r.Status(t.Context(), ParseWord("web")); running || err != nil || strings.Contains(out, PartlyActive) != (state == "active") {
+			t.Errorf("the instance is %s: %t %q %v", state, running, out, err)
+		}
+	}
+}

@@ -107,6 +107,9 @@ func (r *Runner) unitState(ctx context.Context, t target) (state, string, error)
 		return unknown, "", err
 	}
 	st, text := r.stateOf(ctx, u, parts)
+	if i := slices.IndexFunc(parts, func(p systemd.Unit) bool { return p.Running() && systemd.Template(p.ID) != "" }); st == down && i >= 0 {
+		text = PartlyActive + ": " + partText(u, parts[i]) // An instance was started without its umbrella unit.
+	}
 	return st, text, nil
 }
 
