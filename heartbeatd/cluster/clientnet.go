@@ -58,6 +58,8 @@ func (n *Node) muteIfIsolated() {
 		return
 	}
 	e := arbiter.Isolation{PeerSilent: !n.recent(n.other().heardAt), ClientsLost: !n.clientsLostAt(n.recentPing()).IsZero(), Primary: n.mirrors.Primary()}
+	lease, _ := n.copies.Leases()
+	e.Leased = n.now.Sub(n.other().heardAt) < lease && !n.fence.drbddAnswers()
 	if e.Mutes() {
 		n.acts = slices.DeleteFunc(n.acts, func(a Action) bool { _, sends := a.(Send); return sends })
 	}

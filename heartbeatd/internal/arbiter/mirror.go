@@ -103,11 +103,13 @@ func (m Mirror) status() Reason {
 // GivesWay is why a node resets itself when Tracking.Yields has lasted. Its suspended mirror would block a switchover.
 const GivesWay Reason = "this node has lost both its clients and the replication of RESOURCE, so PEER must take over"
 
-// Isolation is the evidence about an active node that may be able to send but not to receive.
+// Isolation is the evidence about a node that may be able to send but not to receive.
 type Isolation struct {
 	PeerSilent, ClientsLost bool
-	Primary                 bool // This node is Primary for all mirrors, so its peer never falls silent in the same way.
+	Primary                 bool // This node is Primary for all mirrors.
+	Leased                  bool // No mirror is connected, and the peer may be waiting for the end of this node's lease.
 }
 
-// Mutes reports whether the node stops its heartbeats, which would keep the standby from fencing it and taking over.
-func (i Isolation) Mutes() bool { return i.PeerSilent && i.ClientsLost && i.Primary }
+// Mutes reports whether the node stops its heartbeats, which would keep its peer from fencing it. Only a Primary does so
+// without a time limit, so that two nodes never wait for each other.
+func (i Isolation) Mutes() bool { return i.PeerSilent && i.ClientsLost && (i.Primary || i.Leased) }
