@@ -96,13 +96,13 @@ func newWorld(c Config, out io.Writer) *World {
 		w.pairs = append(w.pairs, simworld.NewPair(w.World, simworld.Setup{
 			Factory: func(cfg replica.Config, seed uint64) simworld.Core { return replica.New(cfg, seed) },
 			Seed:    c.Seed, Out: out, Protocol: c.Protocol, Fencing: c.Fencing, Rate: c.Rate, Records: records,
-			ClusterBars: c.Arbitrated,
-			Paused:      func(i int) bool { return w.machines[i].services[g].paused() },
-			FencePeer:   func(i int, done func(code int)) { w.machines[i].fencePeer(g, done) },
-			Emergency:   func(i int, reason string) { w.machines[i].reboot(reason) },
-			Forked:      func(f simworld.Fork) { w.forked(g, f) },
-			Lost:        func(i, record int) { w.clients[g].ledger.lost(i, record, w.Now()) },
-			Paired:      func() { w.clients[g].ledger.paired() },
+			ClusterBars: c.Arbitrated, QuickHandlers: c.Progress.Outage > 0,
+			Paused:    func(i int) bool { return w.machines[i].services[g].paused() },
+			FencePeer: func(i int, done func(code int)) { w.machines[i].fencePeer(g, done) },
+			Emergency: func(i int, reason string) { w.machines[i].reboot(reason) },
+			Forked:    func(f simworld.Fork) { w.forked(g, f) },
+			Lost:      func(i, record int) { w.clients[g].ledger.lost(i, record, w.Now()) },
+			Paired:    func() { w.clients[g].ledger.paired() },
 		}))
 	}
 	for i := range w.machines {

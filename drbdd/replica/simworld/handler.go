@@ -33,7 +33,7 @@ func (n *node) handler(a replica.RunHandler) {
 		n.event(replica.HandlerDone{ID: a.ID, Code: code})
 	}
 	d := w.Between(time.Millisecond, 300*time.Millisecond)
-	if !w.calm && w.Chance(0.1) {
+	if !w.calm && w.Chance(0.1) && (w.outside == nil || !w.outside.s.QuickHandlers) {
 		d = w.Between(time.Second, 10*time.Second)
 	}
 	switch a.Name {

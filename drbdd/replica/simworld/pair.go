@@ -28,6 +28,8 @@ type Setup struct {
 	Rate     uint32 // of a resync, KiB/s; 0: drawn
 	Records  int    // blocks that Write and Read may name: 0 to Records-1
 
+	// QuickHandlers leaves out the handlers that take seconds, which are faults of their own.
+	QuickHandlers bool
 	// ClusterBars says that the cluster can prevent the promotion of a disk that is still UpToDate. It needs Paused.
 	ClusterBars bool
 	// Paused reports whether the cluster has frozen the applications of a node.
