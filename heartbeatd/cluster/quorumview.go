@@ -129,6 +129,8 @@ func (b *baton) witnessTroubles(p *peer) (list []Trouble) {
 		add("quorum_not_agreed", p.name, "%s may have an out-of-date copy of a mirror, so it cannot take over until DRBD has connected", p.name)
 	case lasts(b.apart):
 		add("quorum_not_agreed", p.name, "%s and %s have not agreed to use the witness, so a failover would not work now; check that both can write /var/lib/heartbeat", n.cfg.Node, p.name)
+	case !b.apart.IsZero():
+		add("quorum_not_agreed", p.name, "%s and %s are still agreeing on the quorum, so a failover would not work yet", n.cfg.Node, p.name)
 	case b.mind.Word == quorum.Alone && b.holder == p.name && p.declaredDead() && !p.vote.off:
 		add("witness_vote_elsewhere", p.name, "%s is running alone, but %s has the vote of the witness: keep %s off until the two nodes can reach each other", n.cfg.Node, p.name, p.name)
 	}
