@@ -47,6 +47,7 @@ type Ext struct {
 	Quorum QuorumLines
 
 	FenceInSteps       bool          // stonith_sequence status-off-on
+	FenceByReboot      bool          // stonith_sequence reboot
 	PauseWithoutQuorum bool          // no_quorum_pause
 	ResetClients       string        // never, planned or always
 	TrackCopies        bool          // track_copies
@@ -74,7 +75,7 @@ var ExtDirectives = []Directive{
 	{Name: "stonith_delay", Once: true, Syntax: "TIME", Default: "0", Doc: "how long the standby waits before fencing, so that the active node wins a fencing race"},
 	{Name: "stonith_check", Once: true, Syntax: "TIME", Default: "1h", Doc: "interval between status checks of the fence devices; 0 disables them"},
 	{Name: "stonith_need", Once: true, Syntax: "one|all", Default: "one", Doc: "whether one or all fence devices of a node must succeed; use all for redundant power supplies"},
-	{Name: "stonith_sequence", Once: true, Syntax: "reboot|status-off-on", Default: "reboot", Doc: "whether a fence agent is called once, or first for its status and then to power the node off and on"},
+	{Name: "stonith_sequence", Once: true, Syntax: "auto|reboot|status-off-on", Default: "auto", Doc: "whether a fence agent is called once, or first for its status and then to power the node off and on"},
 	{Name: "track_copies", Once: true, Syntax: "no|yes", Default: "no", Doc: "record which node has a current copy of each mirror, so that the active node can continue without the standby's DRBD"},
 	{Name: "failover_lease", Once: true, Syntax: "TIME", Default: "0", Doc: "without a witness: the standby must fence within this time, and afterwards the active node continues alone; 0 disables that"},
 	{Name: "no_quorum_pause", Once: true, Syntax: "no|yes", Default: "no", Doc: "a node that has lost its peer and the witness pauses its groups, if a suspended mirror keeps it from stopping them"},
@@ -118,7 +119,7 @@ var extSet = map[string]func(e *Ext, v string) string{
 	"stonith_delay":    extTime(func(e *Ext) *time.Duration { return &e.StonithDelay }, 0),
 	"stonith_check":    extCheck,
 	"stonith_need":     extWord(func(e *Ext, v string) { e.StonithAll = v == "all" }, "one", "all"),
-	"stonith_sequence": extWord(func(e *Ext, v string) { e.FenceInSteps = v != "reboot" }, "reboot", "status-off-on"),
+	"stonith_sequence": extWord(func(e *Ext, v string) { e.FenceInSteps, e.FenceByReboot = v == "status-off-on", v == "reboot" }, "auto", "reboot", "status-off-on"),
 	"track_copies":     extWord(func(e *Ext, v string) { e.TrackCopies = v == "yes" }, "no", "yes"),
 	"failover_lease":   extTime(func(e *Ext) *time.Duration { return &e.FailoverLease }, 0),
 	"no_quorum_pause":  extWord(func(e *Ext, v string) { e.PauseWithoutQuorum = v == "yes" }, "no", "yes"),

@@ -32,6 +32,7 @@ type Fencer struct {
 	members fence.Cluster
 	all     bool          // a node is off when all its devices have said so
 	steps   bool          // stonith_sequence status-off-on
+	offOn   bool          // stonith_sequence auto with stonith_delay; without a delay, both nodes could stay off
 	every   time.Duration // the devices are asked this often; 0 never
 	runner  Devices
 	log     Log
@@ -62,7 +63,8 @@ func New(c *config.Config, runner Devices, log Log, file string, changed func())
 		ext = config.DefaultExt()
 	}
 	f := &Fencer{members: c.HA.Members(), all: ext.StonithAll, every: ext.StonithCheck, runner: runner, log: log, file: file, changed: changed,
-		steps: ext.FenceInSteps, answered: map[string][]int{}, used: map[string][]int{}, unlisted: map[string]bool{}, configured: c.HA.FencingConfigured(),
+		steps: ext.FenceInSteps, offOn: !ext.FenceByReboot && ext.StonithDelay > 0,
+		answered: map[string][]int{}, used: map[string][]int{}, unlisted: map[string]bool{}, configured: c.HA.FencingConfigured(),
 		switches: map[string]*powerSwitch{}, busy: make(chan struct{}, 1), relist: make(chan struct{}, 1), recheck: make(chan struct{}, 1)}
 	f.Use(c.HA.Devices(ext.FromTheTop()))
 	return f

@@ -73,10 +73,15 @@ func switchable(d fence.Device) bool {
 	return fence.Agent(d.Type) && cutsPower(d) && d.NoOff() == "" && !d.StaysOff()
 }
 
+// wantsReboot reports whether the operator has chosen a single command for the device.
+func wantsReboot(d fence.Device) bool {
+	return slices.ContainsFunc(d.Params, func(p fence.Param) bool { return p.Name == "action" || p.Name == "method" && p.Value == "cycle" })
+}
+
 // fence calls one device, and notes whether the node must be powered on afterwards. That is also so after a failure,
 // because the agent may have been ended between its off and its on.
 func (a *attempt) fence(ctx context.Context, d fence.Device) (res resource.Result) {
-	steps := a.f.steps && switchable(d)
+	steps := switchable(d) && (a.f.steps || a.f.offOn && d.Able.Status && !wantsReboot(d))
 	if steps {
 		a.f.log.Infof("Resetting node %s with [%s]", a.node, resource.DescribeDevice(d))
 		res = a.f.runner.FencePower(ctx, d, a.node, false)

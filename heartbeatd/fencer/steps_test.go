@@ -82,3 +82,20 @@ func TestProbeReportsOffOnlyWithoutDoubt(t *testing.T) {
 		}
 	}
 }
+
+func TestDefaultSequence(t *testing.T) {
+	const reboot, offOn = "reset fence_a node2", "off fence_a node2, on fence_a node2"
+	for _, c := range []struct{ ext, method, want string }{
+		{"", "onoff", reboot},
+		{"stonith_delay 5s\n", "onoff", offOn},
+		{"stonith_delay 5s\n", "cycle", reboot},
+		{"stonith_delay 5s\nstonith_sequence reboot\n", "onoff", reboot},
+	} {
+		var r room
+		f := r.open(t, "", c.ext, "fence_a")
+		f.devices[0].Able.Status, f.devices[0].Params = true, []fence.Param{{Name: "method", Value: c.method}}
+		if _, calls := r.reset(t, f); calls != c.want {
+			t.Errorf("%+v: got %s", c, calls)
+		}
+	}
+}
