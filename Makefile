@@ -298,7 +298,7 @@ bench: build bench-drbd
 # bench-rivals: a PostgreSQL client's outage with heartbeatd, Pacemaker and Patroni. ONLY and FAULT select stacks and events.
 RUNS = 5
 bench-rivals:
-	$(SYSTEM) INSTALL_SYSTEMD=1 $(foreach v,RUNS LABS FAULT COMMIT,AVAILABILITY_$v='$(value $v)') \
+	$(SYSTEM) INSTALL_SYSTEMD=1 $(foreach v,RUNS PARALLEL FAULT COMMIT,AVAILABILITY_$v='$(value $v)') \
 		$(GOTEST) -timeout 3h -v -run '^TestRivals$$/($(value ONLY))' ./tests/availability
 
 # overload: no false failover during MINUTES of CPU, memory and disk overload with packet loss.

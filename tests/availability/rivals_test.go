@@ -56,7 +56,7 @@ func TestRivals(t *testing.T) {
 	debs, cpu := machines.BuildPackages(t, option("COMMIT")), new(sync.Mutex)
 	var contests []*contest
 	var labs errgroup.Group
-	labs.SetLimit(number(t, cmp.Or(option("LABS"), "3")))
+	labs.SetLimit(number(t, cmp.Or(option("PARALLEL"), "3")))
 	for _, s := range stacks() {
 		c := &contest{stack: s, cpu: cpu, results: map[string][]time.Duration{}}
 		contests = append(contests, c)
@@ -99,12 +99,15 @@ func (c *contest) compete(t *testing.T, debs []string) {
 		c.Site = machines.NewSite(t, c.stack.image(c.cluster, debs), machines.SiteOptions{DiskSize: 768 << 20})
 	})
 	defer c.Report(c.stack.name)
-	c.stack.install(c.cluster)
+	c.alone(func() { c.stack.install(c.cluster) })
 	c.client = startClient(t, c.stack.hosts, dialer{c.Network, 100 * time.Millisecond, time.Second}, 50*time.Millisecond)
 	c.stack.awaitReady(c.cluster)
 	c.alone(func() { c.run("client", pgbench+c.stack.hosts+" -i -s 2") })
 	must(t, c.onBoth(func(m *machines.Machine) error { return shell(m, "sync -f /var") }))
 	runs := number(t, option("RUNS"))
+	if strings.HasSuffix(c.stack.name, "-tuned") {
+		runs = runs/2 + 1 // Their short polling intervals have fewer phases to cover.
+	}
 	for _, event := range rows[:len(rows)-1] {
 		for run := 0; run < runs && selected.MatchString(event); run++ {
 			c.measureEvent(event, (float64(run)+rand.Float64())/float64(runs))
