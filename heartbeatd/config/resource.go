@@ -7,6 +7,8 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
+
+	"example.org/classicha.git/heartbeatd/internal/catalog"
 )
 
 // Resource is one word of a group.
@@ -18,6 +20,16 @@ type Resource struct {
 	// logs and, for the first of a group, the group's key on the wire.
 	Raw string
 	Pos Pos
+
+	spec *catalog.Spec // It is set if the facts depend on more than the word.
+}
+
+// Spec returns what the resource is, whichever way it is spelled.
+func (r Resource) Spec() catalog.Spec {
+	if r.spec != nil {
+		return *r.spec
+	}
+	return catalog.Describe(r.Script, r.Args, nil)
 }
 
 // ipScripts take an address as their first argument: there any IPv6 address is

@@ -88,7 +88,7 @@ func adapt(was []state.HeldGroup, is []resource.Group) adaptation {
 		carried := false
 		for _, r := range w.Resources {
 			if gone := !kept[r.Word]; gone || carried {
-				a.stops = append(a.stops, resource.Resource(r))
+				a.stops = append(a.stops, resource.Resource{Word: r.Word, Script: r.Script, Args: r.Args})
 				carried = carried || gone && slices.Contains(carriers, r.Script)
 			} else {
 				up[r.Word] = true
@@ -124,7 +124,7 @@ func (d *Daemon) heldBy(s cluster.Saved) state.Held {
 	for _, g := range d.groups {
 		line := state.HeldGroup{Home: g.Node, Runs: slices.Contains(s.Groups, g.Key())}
 		for _, r := range g.Resources {
-			line.Resources = append(line.Resources, state.HeldResource(r))
+			line.Resources = append(line.Resources, state.HeldResource{Word: r.Word, Script: r.Script, Args: r.Args})
 		}
 		if i := slices.IndexFunc(s.Stuck, func(x cluster.SavedStuck) bool { return x.Group == g.Key() }); i >= 0 {
 			line.Stuck = &state.HeldFailure{Time: s.Stuck[i].Time, Reason: s.Stuck[i].Reason}

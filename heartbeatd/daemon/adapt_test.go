@@ -51,7 +51,7 @@ func TestAdapt(t *testing.T) {
 		for _, g := range groupsOf(c.was) {
 			h := state.HeldGroup{Home: g.Node, Runs: g.Node == "a"}
 			for _, r := range g.Resources {
-				h.Resources = append(h.Resources, state.HeldResource(r))
+				h.Resources = append(h.Resources, state.HeldResource{Word: r.Word, Script: r.Script, Args: r.Args})
 			}
 			was = append(was, h)
 		}

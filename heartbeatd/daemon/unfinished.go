@@ -108,7 +108,7 @@ func (d *Daemon) forgetStopped(left *state.Held) {
 		line := &left.Lines[i]
 		var g resource.Group
 		for _, r := range line.Resources {
-			g.Resources = append(g.Resources, resource.Resource(r))
+			g.Resources = append(g.Resources, resource.Resource{Word: r.Word, Script: r.Script, Args: r.Args})
 		}
 		if !line.Runs {
 			continue

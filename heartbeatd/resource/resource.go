@@ -3,6 +3,7 @@ package resource
 import (
 	"strings"
 
+	"example.org/classicha.git/heartbeatd/internal/catalog"
 	"example.org/classicha.git/heartbeatd/ipaddr"
 )
 
@@ -11,6 +12,16 @@ type Resource struct {
 	Word   string   // as log lines show it: "LabRsc::a", "192.168.1.1"
 	Script string   // "LabRsc", "IPaddr"
 	Args   []string // "a"
+
+	spec *catalog.Spec // FromConfig sets it.
+}
+
+// Spec returns what the resource is, whichever way it is spelled.
+func (r Resource) Spec() catalog.Spec {
+	if r.spec != nil {
+		return *r.spec
+	}
+	return catalog.Describe(r.Script, r.Args, nil)
 }
 
 // Group is one line of haresources: its home node and its resources in order.
