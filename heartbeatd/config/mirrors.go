@@ -1,6 +1,9 @@
 package config
 
-import "time"
+import (
+	"net/netip"
+	"time"
+)
 
 // Mirrors is what drbd.conf says, as far as haresources depends on it.
 type Mirrors struct {
@@ -24,6 +27,10 @@ type Mirror struct {
 	Hosts          []string
 	Here           bool
 	Devices, Disks []string
+	// Volumes belong to the same host as Devices.
+	Volumes []MirrorVolume
+	// Local and Peer are the ends of the connection. Both are valid, or neither is.
+	Local, Peer netip.Addr
 	// Alone says that drbd.conf itself makes it Primary here (become-primary-on):
 	// then no drbddisk is needed.
 	Alone bool
@@ -46,6 +53,13 @@ type Mirror struct {
 	Metadata []MetadataArea
 	// TLS is nil unless the resource has tls yes.
 	TLS *MirrorTLS
+}
+
+// MirrorVolume is one volume of a DRBD resource.
+type MirrorVolume struct {
+	Number, Minor int
+	Device        string // This is its name in drbd.conf, or /dev/drbdMINOR.
+	Disk          string // This is the backing disk, with symbolic links resolved.
 }
 
 // MirrorTLS is what drbd.conf contributes to the keys of an encrypted mirror.

@@ -95,6 +95,7 @@ func mirror(conf *drbd.Config, r *drbd.Resource) config.Mirror {
 		secret, _ := drbd.Last(conf.Merged(r, drbd.SectionNet), "shared-secret")
 		out.TLS = &config.MirrorTLS{Name: own, PeerName: peer, Secret: secret.Value}
 	}
+	out.Local, out.Peer = endpoints(r)
 	handler, _ := conf.Handler(r, "fence-peer")
 	out.Outdater = strings.Contains(handler, "drbd-peer-outdater")
 	out.OutdaterTime = outdaterTime(handler)
@@ -113,7 +114,9 @@ func mirror(conf *drbd.Config, r *drbd.Resource) config.Mirror {
 	var meta []string
 	for _, v := range h.Volumes {
 		out.Devices = append(out.Devices, v.DeviceName())
-		out.Disks = append(out.Disks, resource.RealPath(v.Disk))
+		disk := resource.RealPath(v.Disk)
+		out.Disks = append(out.Disks, disk)
+		out.Volumes = append(out.Volumes, config.MirrorVolume{Number: v.Number, Minor: v.Minor, Device: v.DeviceName(), Disk: disk})
 		if v.MetaDisk != "" && v.MetaDisk != drbd.MetaInternal {
 			meta = append(meta, resource.RealPath(v.MetaDisk))
 		}

@@ -3,7 +3,7 @@ package sysenv
 import (
 	"net/netip"
 
-	drbdenv "example.org/classicha.git/drbdd/config/sysenv"
+	drbd "example.org/classicha.git/drbdd/config"
 )
 
 // Replication is the connection of one DRBD resource.
@@ -14,25 +14,21 @@ type Replication struct {
 
 // Replications lists the connections that drbd.conf defines for this host.
 func Replications(dir string) (list []Replication) {
-	name, found := drbdConf(dir)
-	if !found {
-		return nil
-	}
-	env := drbdenv.System()
-	env.Hostname = uname(dir)
-	conf, _ := drbdenv.Load(name, nil, env)
-	if conf == nil {
-		return nil
-	}
-	for _, r := range conf.Resources {
-		if r.Me == nil || r.Peer == nil || r.Me.Address == nil || r.Peer.Address == nil {
-			continue
-		}
-		local, _ := netip.ParseAddr(r.Me.Address.IP)
-		peer, _ := netip.ParseAddr(r.Peer.Address.IP)
-		if local.IsValid() && peer.IsValid() {
-			list = append(list, Replication{r.Name, local.WithZone(""), peer.WithZone("")})
+	for _, m := range Mirrors(dir).List {
+		if m.Local.IsValid() {
+			list = append(list, Replication{m.Name, m.Local, m.Peer})
 		}
 	}
 	return list
+}
+
+func endpoints(r *drbd.Resource) (local, peer netip.Addr) {
+	if r.Me != nil && r.Peer != nil && r.Me.Address != nil && r.Peer.Address != nil {
+		local, _ = netip.ParseAddr(r.Me.Address.IP)
+		peer, _ = netip.ParseAddr(r.Peer.Address.IP)
+	}
+	if !local.IsValid() || !peer.IsValid() {
+		return netip.Addr{}, netip.Addr{}
+	}
+	return local.WithZone(""), peer.WithZone("")
 }
