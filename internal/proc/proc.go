@@ -1,6 +1,5 @@
-// Package proc is about other processes: how a script is started, where its output goes,
-// how it ended, and what /proc says. How long one may run, and what is killed then,
-// differs from caller to caller and stays there.
+// Package proc runs child processes and reads what /proc says about them. A caller of Run states its limits, and Run
+// enforces them. No other package signals a process group.
 package proc
 
 import (
@@ -19,16 +18,17 @@ import (
 // StartScript runs a program in a process group of its own; start completes the command
 // and starts it. A script without a "#!" line is given to the shell, as a shell does.
 func StartScript(path string, args []string, start func(*exec.Cmd) error) (*exec.Cmd, error) {
-	launch := func(path string, args []string) (*exec.Cmd, error) {
-		cmd := exec.Command(path, args...)
-		cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
-		return cmd, start(cmd)
-	}
-	cmd, err := launch(path, args)
+	cmd, err := startInGroup(path, args, start)
 	if errors.Is(err, syscall.ENOEXEC) {
-		return launch("/bin/sh", append([]string{path}, args...))
+		return startInGroup("/bin/sh", append([]string{path}, args...), start)
 	}
 	return cmd, err
+}
+
+func startInGroup(path string, args []string, start func(*exec.Cmd) error) (*exec.Cmd, error) {
+	cmd := exec.Command(path, args...)
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
+	return cmd, start(cmd)
 }
 
 // ExitStatus is that of the shell: 128 and the number of a signal, 127 for what never ran.

@@ -57,10 +57,12 @@ func GroupRuns(pgid int) bool {
 
 // GroupEnds waits at most limit until GroupRuns is false.
 func GroupEnds(pgid int, limit time.Duration) bool {
-	for end := time.Now().Add(limit); GroupRuns(pgid); time.Sleep(limit / 20) {
-		if time.Now().After(end) {
+	for begin, pause := time.Now(), time.Millisecond; GroupRuns(pgid); pause = min(2*pause, longestPause) {
+		left := limit - time.Since(begin)
+		if left <= 0 {
 			return false
 		}
+		time.Sleep(min(pause, left))
 	}
 	return true
 }
