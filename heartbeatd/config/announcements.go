@@ -5,8 +5,6 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
-
-	"example.org/classicha.git/heartbeatd/internal/vip"
 )
 
 // This file assigns the announce lines of haext.cf to the groups of haresources.
@@ -56,10 +54,7 @@ func resolveAnnouncements(e *Ext, h *Haresources, nodes []string) (list []Announ
 // is not in haresources is usually a typing error, and announcing it could take it from another host.
 func (h *Haresources) announcedGroup(l *AnnounceLine) (group int, isVirtual bool, wrong, remedy string) {
 	holder := slices.IndexFunc(h.Groups, func(g Group) bool {
-		return slices.ContainsFunc(g.Resources, func(r Resource) bool {
-			v, ok := vip.Parse(r.Raw)
-			return ok && v.IP == l.Address
-		})
+		return slices.ContainsFunc(g.Resources, func(r Resource) bool { return r.Spec().VIP.IP == l.Address })
 	})
 	switch {
 	case l.Group != "":

@@ -99,6 +99,10 @@ type Env struct {
 	StonithLacks func(typ string) string
 	// FenceAgent asks an agent of fence-agents what it can do.
 	FenceAgent func(name string) fence.Ability
+	// UnitFiles lists the file of a systemd unit, followed by its drop-ins in the order in which they apply.
+	UnitFiles func(unit string) []string
+	// MirrorOf returns the resource of drbd.conf that has a device, or "".
+	MirrorOf func(device string) string
 	// RealPath follows symbolic links; a path that does not exist stays as it is.
 	RealPath func(path string) string
 	// CorePattern and CoreUsesPID are the two files of /proc/sys/kernel without

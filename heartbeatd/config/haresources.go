@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"example.org/classicha.git/heartbeatd/internal/catalog"
 	"example.org/classicha.git/heartbeatd/ipaddr"
 	"example.org/classicha.git/internal/filetext"
 )
@@ -15,6 +16,8 @@ import (
 type Haresources struct {
 	File   string
 	Groups []Group
+
+	mirrorOf map[string]string // This has the DRBD resources of the devices that the groups name.
 }
 
 // Group is one logical line: a node and what it normally runs.
@@ -75,6 +78,7 @@ func ParseHaresources(name string, data []byte, nodes []string, env Env) (*Hares
 		}
 	}
 	p.checkKeys(h)
+	h.describe(&env)
 	if len(nodes) > 2 && len(h.Groups) > 0 {
 		p.add(Finding{Level: Warn, Pos: Pos{File: p.file},
 			Text:   fmt.Sprintf("%d nodes share these groups, but Heartbeat 3.0.6 supports only two: it would start the groups of a dead node on every surviving node", len(nodes)),
@@ -226,11 +230,11 @@ func (p *haresParser) resource(w groupWord) (Resource, bool) {
 	}
 	switch head, _, _ := strings.Cut(w.text, "::"); {
 	case ipaddr.LooksLikeIPv4(w.text):
-		_, r.Args, _ = splitResource("IPaddr::" + w.text)
-		r.Script = "IPaddr"
+		_, r.Args, _ = splitResource(catalog.IPaddr + "::" + w.text)
+		r.Script = catalog.IPaddr
 	case isIPv6Word(w.text):
 		p.warn(w.pos, fmt.Sprintf("%s was read as IPv6addr::%s", w.text, w.text), "write IPv6addr::"+w.text+": Heartbeat 3.0.6 accepts the short form only for IPv4")
-		r.Script, r.Args = "IPv6addr", []string{w.text}
+		r.Script, r.Args = catalog.IPv6addr, []string{w.text}
 	case head == "":
 		p.add(Finding{Level: Fail, Pos: w.pos, Text: fmt.Sprintf("%q has no script before the \"::\"", w.text), Remedy: "write SCRIPT::ARGUMENT"})
 		return r, false
@@ -265,8 +269,7 @@ func (p *haresParser) scriptName(name string) (found string, known bool) {
 
 // knownScripts are names from the world of Heartbeat, for suggestions where
 // the machine has nothing near.
-var knownScripts = []string{"drbddisk", "drbdupper", "Filesystem", "IPaddr", "IPaddr2", "IPv6addr", "IPsrcaddr", "MailTo", "LVM", "Raid1", "apache",
-	"SendArp", "portblock", "Delay", "db2", "WAS", "Xinetd", "ldirectord"}
+var knownScripts = catalog.Classic()
 
 // findScript corrects the letter case of a script's name and complains about
 // one that does not exist (each name once).

@@ -80,7 +80,7 @@ func (p *haresParser) twoInOne(r Resource) {
 // isAddress reports whether a word is a resource whose only argument is an address.
 func isAddress(word string) bool {
 	script, args, _ := splitResource(word)
-	return ipaddr.LooksLikeIPv4(word) || len(args) == 1 && slices.Contains(ipScripts, strings.ToLower(script))
+	return ipaddr.LooksLikeIPv4(word) || len(args) == 1 && takesAddress(script)
 }
 
 // meant says what to write for a word whose script does not exist because it was

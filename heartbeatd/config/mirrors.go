@@ -2,6 +2,10 @@ package config
 
 import (
 	"net/netip"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
 	"time"
 )
 
@@ -60,6 +64,30 @@ type MirrorVolume struct {
 	Number, Minor int
 	Device        string // This is its name in drbd.conf, or /dev/drbdMINOR.
 	Disk          string // This is the backing disk, with symbolic links resolved.
+}
+
+// VolumeAt returns the volume that a device path means, under any of its names.
+func (m Mirror) VolumeAt(device string) (MirrorVolume, bool) {
+	device = path.Clean(device)
+	byName := "/dev/drbd/by-res/" + m.Name
+	for _, v := range m.Volumes {
+		names := []string{v.Device, "/dev/drbd" + strconv.Itoa(v.Minor), byName + "/" + strconv.Itoa(v.Number), "/dev/drbd/by-disk" + strings.TrimPrefix(v.Disk, "/dev")}
+		if slices.Contains(names, device) || device == byName && len(m.Volumes) == 1 {
+			return v, true
+		}
+	}
+	return MirrorVolume{}, false
+}
+
+// ByDevice returns the resource and the volume that a device path means. It prefers the resources of this host, because
+// other hosts may use the same minors.
+func (m Mirrors) ByDevice(device string) (mirror Mirror, volume MirrorVolume, found bool) {
+	for _, r := range m.List {
+		if v, ok := r.VolumeAt(device); ok && (!found || r.Here && !mirror.Here) {
+			mirror, volume, found = r, v, true
+		}
+	}
+	return mirror, volume, found
 }
 
 // MirrorTLS is what drbd.conf contributes to the keys of an encrypted mirror.

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	bitlen "math/bits"
 	"net/netip"
-	"slices"
 	"strings"
 
 	"example.org/classicha.git/heartbeatd/internal/catalog"
@@ -21,7 +20,7 @@ type Resource struct {
 	Raw string
 	Pos Pos
 
-	spec *catalog.Spec // It is set if the facts depend on more than the word.
+	spec *catalog.Spec // ParseHaresources sets it.
 }
 
 // Spec returns what the resource is, whichever way it is spelled.
@@ -32,16 +31,16 @@ func (r Resource) Spec() catalog.Spec {
 	return catalog.Describe(r.Script, r.Args, nil)
 }
 
-// ipScripts take an address as their first argument: there any IPv6 address is
-// one argument.
-var ipScripts = []string{"ipaddr", "ipaddr2", "ipv6addr", "ipsrcaddr"}
+func takesAddress(script string) bool {
+	return catalog.Describe(script, nil, nil).Has(catalog.TakesAddress)
+}
 
 // splitResource takes a word apart. The original cuts at every "::", so that an
 // IPv6 address falls into pieces; sixes are the addresses that we kept whole.
 //
 // An address is recognised where an argument begins, as the longest run up to a
 // "::" or the end of the word that netip can read, if one of these speaks for it:
-//   - the script is one of ipScripts and this is its first argument;
+//   - the script takes an address and this is its first argument;
 //   - it has a single colon between groups (2001:db8::1), which two arguments
 //     hardly ever have;
 //   - it carries a prefix length (fd00::5/64).
@@ -52,7 +51,7 @@ var ipScripts = []string{"ipaddr", "ipaddr2", "ipv6addr", "ipsrcaddr"}
 func splitResource(word string) (script string, args, sixes []string) {
 	script, rest, more := strings.Cut(word, "::")
 	for first := true; more; first = false {
-		n := addressLen(rest, first && slices.Contains(ipScripts, strings.ToLower(script)))
+		n := addressLen(rest, first && takesAddress(script))
 		if n > 0 {
 			sixes = append(sixes, rest[:n])
 		} else if n = strings.Index(rest, "::"); n < 0 {
@@ -165,8 +164,11 @@ func ParseIPAddress(arg string) (IPAddress, error) {
 // Address is the address that a resource serves, if its script is one of those
 // that serve one.
 func (r Resource) Address() (IPAddress, bool, error) {
-	s := strings.ToLower(r.Script)
-	if !slices.Contains(ipScripts, s) || s == "ipsrcaddr" || len(r.Args) == 0 {
+	s := r.Spec()
+	if s.IsOCF() {
+		return IPAddress{Addr: s.VIP.IP, NIC: s.VIP.Interface}, s.VIP.IP.IsValid(), nil
+	}
+	if s.Kind != catalog.VirtualIP || len(r.Args) == 0 {
 		return IPAddress{}, false, nil
 	}
 	ip, err := ParseIPAddress(r.Args[0])

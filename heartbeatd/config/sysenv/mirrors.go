@@ -26,7 +26,7 @@ func drbdConf(dir string) (name string, found bool) {
 		full = dir
 	}
 	if full != config.HADir {
-		for _, name := range []string{filepath.Join(full, "drbd.conf"), filepath.Join(filepath.Dir(full), "drbd.conf")} {
+		for _, name := range mainFilesIn(full, filepath.Dir(full)) {
 			if stat(name).Kind == config.Regular {
 				return name, true
 			}

@@ -26,6 +26,7 @@ import (
 	"example.org/classicha.git/heartbeatd/internal/resolve"
 	"example.org/classicha.git/heartbeatd/media"
 	"example.org/classicha.git/heartbeatd/resource"
+	"example.org/classicha.git/heartbeatd/resource/systemd"
 	"example.org/classicha.git/internal/filetext"
 	"example.org/classicha.git/internal/infile"
 	"example.org/classicha.git/internal/wording"
@@ -59,6 +60,8 @@ func Env(dir string) config.Env {
 		StonithLacks: func(typ string) string { return stonithLacks(typ, programDirs, stonithDirs) },
 		FenceAgent:   cached(fenceAbility),
 		ReadFile:     func(path string) ([]byte, error) { return infile.Read(path, infile.Config) },
+		UnitFiles:    func(unit string) []string { return unitFiles(systemd.Dirs, unit) },
+		MirrorOf:     mirrorOf(dir),
 		RealPath:     resource.RealPath,
 		CorePattern:  firstLine("/proc/sys/kernel/core_pattern"),
 		CoreUsesPID:  firstLine("/proc/sys/kernel/core_uses_pid"),

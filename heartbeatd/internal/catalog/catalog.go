@@ -1,6 +1,11 @@
-// Package catalog knows what the resources of haresources are. It has one row for each known script or OCF agent, and
-// Describe turns any spelling of a resource into the same typed facts. It does no I/O.
+// Package catalog knows what the resources of haresources are. It has one row for each known script, unit or OCF agent,
+// and Describe turns any spelling of a resource into the same typed facts. It does no I/O.
 package catalog
+
+import (
+	"path"
+	"strings"
+)
 
 // Kind says what a resource does.
 type Kind uint8
@@ -19,37 +24,123 @@ const (
 // IsStorage reports whether the later resources of a group may keep their data on a resource of this kind.
 func (k Kind) IsStorage() bool { return k == Mirror || k == BlockLayer || k == Mount }
 
-// row describes a script, and the OCF agent of the same name.
+// These scripts are implied by the syntax of haresources, or have code of their own in heartbeatd.
+const (
+	IPaddr    = "IPaddr"
+	IPv6addr  = "IPv6addr"
+	DRBDDisk  = "drbddisk"
+	Compose   = "Compose"
+	WakeOnLan = "WakeOnLan"
+)
+
+// Trait is a property that does not follow from the kind.
+type Trait uint8
+
+// The traits.
+const (
+	TakesAddress    Trait = 1 << iota // The script's first argument is an IP address.
+	IdempotentStart                   // The start of our own script is harmless if the resource already runs.
+	Stacked                           // It promotes a stacked DRBD resource.
+	VolumeGroup                       // It activates an LVM volume group.
+	ManagesDRBD                       // It reads drbd.conf, although it is not a Mirror.
+	NoProgram                         // It is a Service, but runs no program and keeps no data.
+	Program                           // It is not a Service, but a daemon or a unit that might start at boot.
+	ExportsNFS                        // It serves the directories of /etc/exports.
+)
+
+// row describes scripts, and the units and OCF agents of the same names. Parameters have their OCF names.
 type row struct {
-	name       string
-	kind       Kind
-	positional []string // These are the OCF names of the script's arguments. The first one identifies the resource.
+	names    string // These names or lower-case patterns are separated by spaces.
+	kind     Kind
+	traits   Trait
+	args     string // These are the parameters that the script takes as arguments.
+	subject  string // This parameter identifies the resource.
+	provides string // The subject is a device, or a directory of devices, in this directory.
+	data     string // This parameter is the data directory.
+	needsIP  string // This parameter is an address that the node must have.
+	unit     string // This unit of the distribution runs the same service.
+	noDrill  string // This is why no namespace contains its work.
 }
+
+const (
+	hostDevices = "it would use the host's block devices"
+	hostKernel  = "its server is part of the host's kernel"
+	hostRoutes  = "it needs the host's routes"
+	guests      = "containers and virtual machines cannot run in the drill"
+	otherHosts  = "it acts on other hosts"
+)
 
 var rows = []row{
-	{"IPaddr", VirtualIP, []string{"ip"}},
-	{"IPaddr2", VirtualIP, []string{"ip"}},
-	{"IPv6addr", VirtualIP, []string{"ipv6addr"}},
-	{"IPsrcaddr", Route, nil},
-	{"Route", Route, nil},
-	{"drbddisk", Mirror, []string{"drbd_resource"}},
-	{"drbdupper", Mirror, []string{"drbd_resource"}},
-	{"LVM", BlockLayer, []string{"volgrpname"}},
-	{"LVM-activate", BlockLayer, []string{"vgname"}},
-	{"Raid1", BlockLayer, nil},
-	{"LinuxSCSI", BlockLayer, nil},
-	{"ServeRAID", BlockLayer, nil},
-	{"ICP", BlockLayer, nil},
-	{"Filesystem", Mount, []string{"device", "directory", "fstype", "options"}},
-	{"Compose", Service, []string{"project"}},
-	{"AudibleAlarm", Stateless, nil},
-	{"Delay", Stateless, nil},
-	{"MailTo", Stateless, nil},
-	{"portblock", Stateless, nil},
-	{"SendArp", Stateless, nil},
-	{"WakeOnLan", Stateless, nil},
-	{"WinPopup", Stateless, nil},
+	{names: "IPaddr IPaddr2", kind: VirtualIP, traits: TakesAddress, args: "ip", subject: "ip"},
+	{names: IPv6addr, kind: VirtualIP, traits: TakesAddress, args: "ipv6addr", subject: "ipv6addr"},
+	{names: "IPsrcaddr", kind: Route, traits: TakesAddress, args: "ipaddress", needsIP: "ipaddress", noDrill: hostRoutes},
+	{names: "Route", kind: Route, needsIP: "source", noDrill: hostRoutes},
+
+	{names: DRBDDisk, kind: Mirror, traits: IdempotentStart, args: "drbd_resource", subject: "drbd_resource"},
+	{names: "drbdupper", kind: Mirror, traits: Stacked, args: "drbd_resource", subject: "drbd_resource", noDrill: hostDevices},
+	{names: "drbd", kind: BlockLayer, traits: ManagesDRBD, subject: "drbd_resource", noDrill: hostDevices},
+	{names: "LVM", kind: BlockLayer, traits: VolumeGroup, args: "volgrpname", subject: "volgrpname", provides: "/dev", noDrill: hostDevices},
+	{names: "LVM-activate", kind: BlockLayer, traits: VolumeGroup, subject: "vgname", provides: "/dev", noDrill: hostDevices},
+	{names: "Raid1", kind: BlockLayer, args: "raidconf raiddev", subject: "raiddev", provides: "/dev", noDrill: hostDevices},
+	{names: "mdraid", kind: BlockLayer, subject: "md_dev", provides: "/dev", noDrill: hostDevices},
+	{names: "crypt", kind: BlockLayer, subject: "crypt_dev", provides: "/dev/mapper", noDrill: hostDevices},
+	{names: "systemd-cryptsetup", kind: BlockLayer, traits: Program, args: "crypt_dev", subject: "crypt_dev", provides: "/dev/mapper", noDrill: hostDevices},
+	{names: "ZFS", kind: BlockLayer, subject: "pool", provides: "/dev/zvol", noDrill: hostDevices},
+	{names: "LinuxSCSI ServeRAID ICP sfex sg_persist mpathpersist evms*", kind: BlockLayer, noDrill: hostDevices},
+	{names: "cryptdisks iscsi iscsid open-iscsi multipathd *.swap", kind: BlockLayer, traits: Program, noDrill: hostDevices},
+	{names: "Filesystem", kind: Mount, traits: IdempotentStart, args: "device directory fstype options"},
+	{names: "*.mount *.automount", kind: Mount, noDrill: hostDevices},
+
+	{names: "Delay portblock", kind: Stateless},
+	{names: "SendArp", kind: Stateless, args: "ip", needsIP: "ip"},
+	{names: "AudibleAlarm MailTo WakeOnLan WinPopup", kind: Stateless, noDrill: otherHosts},
+
+	{names: "Dummy ethmonitor symlink", traits: NoProgram},
+	{names: "apache", args: "configfile", subject: "configfile", unit: "apache2"},
+	{names: "pgsql", subject: "pgdata", data: "pgdata", unit: "postgresql"},
+	{names: "mysql", subject: "datadir", data: "datadir"},
+	{names: "exportfs", data: "directory", noDrill: hostKernel},
+	{names: "nfs nfs-server nfs-kernel-server nfsserver", traits: ExportsNFS, noDrill: hostKernel},
+	{names: "nfs-* nfsnotify nfslock rpc-statd iSCSITarget iSCSILogicalUnit target rtslib-fb-targetctl scst nvmet*", noDrill: hostKernel},
+	{names: Compose, args: "project engine", subject: "project", noDrill: guests},
+	{names: "VirtualDomain", subject: "config", noDrill: guests},
+	{names: "docker docker-compose* podman* containerd lxc lxd libvirtd libvirt-guests Xen xendomains systemd-nspawn", noDrill: guests},
+	{names: "awsvip awseip aws-vpc-* azure-events* gcp-* aliyun-* openstack-* dnsupdate", noDrill: otherHosts},
 }
 
-// sharedFilesystems may be mounted on several nodes at once.
-var sharedFilesystems = []string{"ceph", "cifs", "gfs", "gfs2", "glusterfs", "lustre", "nfs", "nfs4", "ocfs2", "smb3", "smbfs", "tmpfs"}
+// Classic returns the names of scripts that are common in Heartbeat clusters, for suggestions after a typing error.
+func Classic() []string {
+	return strings.Fields("drbddisk drbdupper Filesystem IPaddr IPaddr2 IPv6addr IPsrcaddr MailTo LVM Raid1 apache SendArp portblock Delay db2 WAS Xinetd ldirectord")
+}
+
+// byName and byPattern have a copy of each row for each of its names.
+var byName, byPattern = index()
+
+func index() (names map[string]row, patterns []row) {
+	names = map[string]row{}
+	for _, r := range rows {
+		for name := range strings.FieldsSeq(r.names) {
+			if r.names = name; strings.Contains(name, "*") {
+				patterns = append(patterns, r)
+			} else {
+				names[strings.ToLower(name)] = r
+			}
+		}
+	}
+	return names, patterns
+}
+
+// find returns the row for a name in any letter case. The row has only that one name.
+func find(name string) row {
+	lower := strings.ToLower(name)
+	if r, ok := byName[lower]; ok {
+		return r
+	}
+	for _, r := range byPattern {
+		if ok, _ := path.Match(r.names, lower); ok {
+			r.names = name
+			return r
+		}
+	}
+	return row{names: name}
+}
