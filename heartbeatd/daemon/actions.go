@@ -209,9 +209,7 @@ func (d *Daemon) snapshot() cluster.View {
 	if at := d.changed.Load(); at != nil {
 		v.Changed = *at
 	}
-	if disks := d.disks.Load(); disks != nil {
-		v.Disks = *disks
-	}
+	v.Disks = d.mirrors.Disks()
 	d.history.See(&v)
 	d.viewDrills(&v)
 	d.viewAnnouncements(&v)

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/daemon/internal/addresses"
 	"example.org/classicha.git/heartbeatd/daemon/state"
 	"example.org/classicha.git/heartbeatd/monitor"
 	"example.org/classicha.git/heartbeatd/resource"
@@ -174,7 +175,7 @@ func (d *Daemon) adaptGroups(groups []int, env []string, done *cluster.JobDone) 
 	o := resource.GroupOptions{Env: env}
 	if len(d.adapt.stops) > 0 {
 		old := resource.Group{Node: d.conf.HA.Node, Resources: d.adapt.stops}
-		d.announcer.Remove(addresses(old)...)
+		d.announcer.Remove(addresses.Of(old)...)
 		if res := d.runner.GiveGroup(context.WithoutCancel(d.ctx), old, o); !res.OK {
 			d.log.Errorf("resources that were removed from haresources may still run here: %s", failure(cluster.Release, res))
 		}
@@ -187,7 +188,7 @@ func (d *Daemon) adaptGroups(groups []int, env []string, done *cluster.JobDone) 
 			done.Failed = append(done.Failed, i)
 			done.Reason, done.Exit = failure(cluster.Acquire, res), res.Result.Exit
 		}
-		d.announcer.Add(addresses(g)...)
-		d.watchGroup(i, g)
+		d.announcer.Add(addresses.Of(g)...)
+		d.addresses.Begin(i, g)
 	}
 }

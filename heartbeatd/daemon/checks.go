@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/internal/drbd"
 	"example.org/classicha.git/heartbeatd/monitor"
 	"example.org/classicha.git/heartbeatd/probe"
 	"example.org/classicha.git/heartbeatd/resource"
@@ -58,7 +59,7 @@ func (d *Daemon) ask(a cluster.Ask) {
 	w.id, w.stop, w.dropped = a.ID, stop, false
 	q := probe.Question{Resource: d.groups[w.Group].Resources[w.Resource], Check: w.check, Timeout: w.Timeout, Turn: w.turn,
 		Interval: w.Interval, Codes: w.Codes}
-	mirrored := len(mirrorUses(d.groups[w.Group:w.Group+1])) > 0
+	mirrored := len(drbd.Uses(d.groups[w.Group])) > 0
 	d.spawn(func() {
 		defer stop()
 		d.answer(ctx, a, q, mirrored)
@@ -71,7 +72,7 @@ func (d *Daemon) answer(ctx context.Context, a cluster.Ask, q probe.Question, mi
 	r := d.prober.Ask(ctx, q)
 	defer r.Process.Close()
 	if mirrored && (r.Answer == monitor.Bad || r.Answer == monitor.Late) {
-		d.refreshMirrors(ctx) // a pause of the mirror excuses the failure, and may have begun since the last look
+		d.mirrors.Refresh(ctx) // a pause of the mirror excuses the failure, and may have begun since the last look
 	}
 	if r.Answer == monitor.Late && q.Check.Kind == monitor.Status && d.seenRunning(q.Resource) {
 		r.Answer, r.Reason = monitor.Stalled, r.Reason+", but the resource is running"
@@ -103,19 +104,7 @@ func (d *Daemon) seenRunning(res resource.Resource) bool {
 		local, _ := net.InterfaceAddrs()
 		return slices.ContainsFunc(local, func(a net.Addr) bool { return strings.HasPrefix(a.String(), ip.String()+"/") })
 	}
-	uses, disks := mirrorUses([]resource.Group{{Resources: []resource.Resource{res}}}), d.disks.Load()
-	if len(uses) == 0 || disks == nil {
-		return false
-	}
-	primary := false
-	for _, disk := range *disks {
-		if name := uses[0].resource; name == "all" || strings.HasPrefix(disk.Resource+"/", name+"/") {
-			if primary = disk.Role == "Primary"; !primary {
-				break
-			}
-		}
-	}
-	return primary
+	return d.mirrors.IsPrimary(res)
 }
 
 // killAfter implements resource.Options.KillAfter.

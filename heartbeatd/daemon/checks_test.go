@@ -1,6 +1,7 @@
 package daemon
 
 import (
+	"context"
 	"fmt"
 	"os"
 	"os/exec"
@@ -227,7 +228,7 @@ func TestRestartOfAddress(t *testing.T) {
 	w.write("resource.d/IPaddr", strings.ReplaceAll(`#!/bin/sh
 case $2 in
 stop) touch DIR/away; while [ ! -e DIR/go ]; do sleep 0.01; done; rm DIR/away;;
-status) [ -e DIR/away ] && echo stopped || echo running;;
+status) echo stopped;;
 esac
 `, "DIR", w.dir), 0o755)
 	w.write("haresources", "node1 192.0.2.7 Rsc::a\n", 0o644)
@@ -236,25 +237,23 @@ esac
 	if err := w.d.startScripts(); err != nil {
 		t.Fatal(err)
 	}
-	watched := func() int {
-		w.d.addresses.mu.Lock()
-		defer w.d.addresses.mu.Unlock()
-		return len(w.d.addresses.groups)
-	}
-	w.d.watchGroup(0, w.d.groups[0])
-	if watched() != 1 {
+	ended, cancel := context.WithCancel(t.Context())
+	cancel()
+	watched := func() bool { return w.d.addresses.Restore(ended, 0, nil) != nil } // Only an attempt to restore it can fail.
+	w.d.addresses.Begin(0, w.d.groups[0])
+	if !watched() {
 		t.Fatal("the address of a running group is not watched")
 	}
 	w.do(cluster.Run{Job: 1, Kind: cluster.Restart, Groups: []int{0}})
 	w.until("stop of the address", func() bool { return w.exists("away") })
-	if watched() != 0 {
+	if watched() {
 		t.Error("the address is watched while it is restarted")
 	}
 	w.touch("go")
 	if done, ok := w.event().(cluster.JobDone); !ok || len(done.Failed) > 0 {
 		t.Errorf("%+v, want the end of the restart", done)
 	}
-	if watched() != 1 {
+	if !watched() {
 		t.Error("the address is not watched again")
 	}
 }

@@ -3,13 +3,13 @@ package daemon
 import (
 	"bytes"
 	"net"
-	"net/netip"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/daemon/internal/addresses"
 	"example.org/classicha.git/heartbeatd/internal/tickle"
 	"example.org/classicha.git/heartbeatd/internal/vip"
 	"example.org/classicha.git/heartbeatd/media"
@@ -28,10 +28,7 @@ func (d *Daemon) trackConnections(generation uint64) {
 	if extOf(d.conf).ResetClients != "always" {
 		return
 	}
-	var ips []netip.Addr
-	for _, v := range d.newVirtualIPWatch().ips {
-		ips = append(ips, v.ip)
-	}
+	ips := addresses.Exclusive(d.groups, d.conf.RunsEverywhere)
 	d.connections = tickle.New(ips, func(report []byte) bool { return d.sendConnections(generation, report) }, d.log)
 	d.spawn(func() { d.connections.Report(d.ctx) })
 	d.spawn(func() { d.connections.Reset(d.ctx) })

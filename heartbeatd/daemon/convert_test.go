@@ -11,6 +11,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/daemon/internal/addresses"
 	"example.org/classicha.git/heartbeatd/media"
 	"example.org/classicha.git/heartbeatd/message"
 	"example.org/classicha.git/internal/proc"
@@ -64,7 +65,7 @@ func TestCoreConfig(t *testing.T) {
 	if len(groups) != 2 || groups[1].Key() != "10.0.0.10" || groups[1].Resources[0].Script != "IPaddr" {
 		t.Errorf("groups for the scripts: %+v", groups)
 	}
-	if ips := addresses(groups[0]); !slices.Equal(ips, []netip.Addr{netip.MustParseAddr("10.0.0.9")}) {
+	if ips := addresses.Of(groups[0]); !slices.Equal(ips, []netip.Addr{netip.MustParseAddr("10.0.0.9")}) {
 		t.Errorf("addresses of the first group: %v", ips)
 	}
 }

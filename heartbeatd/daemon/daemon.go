@@ -13,6 +13,7 @@ import (
 	"example.org/classicha.git/heartbeatd/daemon/alert"
 	"example.org/classicha.git/heartbeatd/daemon/ctl"
 	"example.org/classicha.git/heartbeatd/daemon/dopd"
+	"example.org/classicha.git/heartbeatd/daemon/internal/addresses"
 	"example.org/classicha.git/heartbeatd/daemon/notify"
 	"example.org/classicha.git/heartbeatd/daemon/record"
 	"example.org/classicha.git/heartbeatd/daemon/respawn"
@@ -20,6 +21,7 @@ import (
 	"example.org/classicha.git/heartbeatd/daemon/state"
 	"example.org/classicha.git/heartbeatd/daemon/watchdog"
 	"example.org/classicha.git/heartbeatd/fencer"
+	"example.org/classicha.git/heartbeatd/internal/drbd"
 	"example.org/classicha.git/heartbeatd/internal/seal"
 	"example.org/classicha.git/heartbeatd/internal/tickle"
 	"example.org/classicha.git/heartbeatd/media"
@@ -66,12 +68,11 @@ type Daemon struct {
 	fencer      *fencer.Fencer
 	fenceCalls  map[string]fenceCalls // by node
 	resume      chan struct{}         // closed to end the pause of the groups
-	lookAgain   chan struct{}         // at the mirrors, soon
 	probing     atomic.Bool           // a hint about a dead node is on its way to drbdd
-	lookNow     chan chan struct{}    // at the mirrors; what is sent is closed when the core has been told
 	prober      *probe.Prober
 	announcer   *netaddr.Announcer
-	addresses   *addressWatch
+	addresses   *addresses.Watch
+	mirrors     *drbd.Watch
 	stopped     map[cluster.ResourceAt]stoppedResult // belongs to the running Probe
 	connections *tickle.Tracker                      // nil without reset_clients always
 	clients     *clientapi.Server
@@ -89,8 +90,7 @@ type Daemon struct {
 	mark        string                                 // of this run, for the scripts of its jobs
 	unread      atomic.Pointer[string]                 // names of files that changed and wait for a reload
 
-	disks   atomic.Pointer[[]cluster.DiskView] // of this machine
-	changed atomic.Pointer[time.Time]          // when the newest file of the configuration in use was
+	changed atomic.Pointer[time.Time] // when the newest file of the configuration in use was
 
 	keyring  atomic.Pointer[seal.Keyring] // for encrypted frames
 	fileKeys atomic.Pointer[message.Keys] // for the digests of the compared files, and for connection reports

@@ -7,7 +7,6 @@ import (
 	"strings"
 	"testing"
 
-	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/media/mediatest"
 	"example.org/classicha.git/heartbeatd/metrics"
 	"example.org/classicha.git/internal/metrics/metricstest"
@@ -60,23 +59,5 @@ func TestMetricsPage(t *testing.T) {
 	}
 	if n := strings.Count(b.log(), "no metrics are served"); n != 1 {
 		t.Errorf("it was said %d times that the address is taken", n)
-	}
-}
-
-// TestDisks: the disks of a machine are shown whether a group uses them or not.
-func TestDisks(t *testing.T) {
-	n := newTestNode(t, mediatest.NewHub(1), "node1")
-	d := n.prepare(options{})
-	defer d.log.Close()
-	defer d.stop()
-	close(d.done) // there is no loop
-	volumes, err := kernelVolumes([]byte(procText), procConf)
-	if err != nil {
-		t.Fatal(err)
-	}
-	d.noteDisks(volumes)
-	want := cluster.DiskView{Resource: "r0/0", Role: "Primary", Disk: "UpToDate", PeerDisk: "Inconsistent", Connection: "SyncSource"}
-	if got := *d.disks.Load(); len(got) != 2 || got[0] != want {
-		t.Errorf("%+v, want %+v first", got, want)
 	}
 }

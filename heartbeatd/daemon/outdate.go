@@ -51,7 +51,7 @@ func (c dopdCluster) Node(name string) dopd.Node {
 
 // mirrorEvidence reads DRBD first. An older reading could still show the connection whose loss the handler reports.
 func (d *Daemon) mirrorEvidence(r outdate.Request) (dopd.Node, error) {
-	d.refreshMirrors(d.ctx)
+	d.mirrors.Refresh(d.ctx)
 	result := make(chan dopd.Node, 1)
 	err := d.command(d.ctx, func() error {
 		for left := len(d.inbox); left > 0 && d.ending == nil; left-- { // That reading may still be queued.

@@ -1,8 +1,6 @@
 package daemon
 
 import (
-	"net"
-	"net/netip"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -204,16 +202,6 @@ func TestResourcesThatRunEverywhere(t *testing.T) {
 		if got := dualPrimary(arg, mirrors); got != want {
 			t.Errorf("drbddisk::%s: got %v, want %v", arg, got, want)
 		}
-	}
-}
-
-func TestProxyARPContestsNoAddress(t *testing.T) {
-	ip := netip.MustParseAddr
-	router, rival := net.HardwareAddr{2, 0, 0, 0, 0, 1}, net.HardwareAddr{2, 0, 0, 0, 0, 2}
-	got := withoutProxies(map[netip.Addr]net.HardwareAddr{ip("10.0.0.100"): router, ip("10.0.0.101"): rival},
-		map[netip.Addr]net.HardwareAddr{ip("10.0.0.1"): router})
-	if len(got) != 1 || got[ip("10.0.0.101")] == nil {
-		t.Errorf("got %v, want only 10.0.0.101", got)
 	}
 }
 

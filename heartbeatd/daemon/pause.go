@@ -5,6 +5,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/daemon/ctl"
+	"example.org/classicha.git/heartbeatd/daemon/internal/addresses"
 	"example.org/classicha.git/heartbeatd/internal/vip"
 	"example.org/classicha.git/heartbeatd/resource"
 	"example.org/classicha.git/heartbeatd/resource/addrscript"
@@ -19,8 +20,8 @@ func (d *Daemon) pauseGroups(groups []int) {
 		var result cluster.GroupsPaused
 		var resumes []func() error
 		for _, i := range groups {
-			d.addresses.end(i)
-			d.announcer.Remove(addresses(d.groups[i])...)
+			d.addresses.End(i)
+			d.announcer.Remove(addresses.Of(d.groups[i])...)
 			resume, err := d.runner.PauseGroup(d.ctx, d.groups[i], options)
 			if resumes = append(resumes, resume); err != nil {
 				result.Problem = err.Error()
@@ -38,10 +39,10 @@ func (d *Daemon) pauseGroups(groups []int) {
 			if err := resume(); err != nil {
 				d.log.Errorf("group %s was not resumed completely: %v", g.Key(), err)
 			}
-			d.announcer.Keep(addresses(g)...)
-			d.watchGroup(groups[n], g)
+			d.announcer.Keep(addresses.Of(g)...)
+			d.addresses.Begin(groups[n], g)
 		}
-		d.addresses.again(groups) // The core may still take an address for lost.
+		d.addresses.Again(groups) // The core may still take an address for lost.
 		d.post(cluster.GroupsResumed{})
 	})
 }

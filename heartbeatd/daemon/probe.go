@@ -4,12 +4,12 @@ import (
 	"context"
 	"slices"
 	"strings"
-	"time"
 
 	"example.org/classicha.git/drbdd/control"
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/config/sysenv"
+	"example.org/classicha.git/heartbeatd/internal/drbd"
 )
 
 // This file passes the core's hints about a silent node to drbdd. Without them, drbdd notices a dead peer only after
@@ -28,10 +28,7 @@ func (d *Daemon) suspect(a cluster.Suspect) {
 		} else {
 			d.hint("", control.HintSilent)
 		}
-		select {
-		case d.lookAgain <- struct{}{}:
-		default:
-		}
+		d.mirrors.LookClosely()
 	}()
 }
 
@@ -52,13 +49,6 @@ func (d *Daemon) mayContinue() {
 		d.dopd.QuorumChanged()
 	}
 	go d.hint("", control.HintRetryFencing)
-}
-
-func longestPingTimeout(volumes []volume) (longest time.Duration) {
-	for _, v := range volumes {
-		longest = max(longest, v.pingTimeout)
-	}
-	return longest
 }
 
 // hintAbout gives a hint for the resources that are replicated to a node.
@@ -88,7 +78,7 @@ func hintsAbout(conf config.Mirrors, node, hint string) map[string]string {
 // hint gives drbdd a hint for one resource, or for all. With the kernel's DRBD, or a drbdd that is busy, DRBD's own
 // timeouts apply.
 func (d *Daemon) hint(resource, hint string) {
-	ctx, cancel := context.WithTimeout(d.ctx, mirrorLimit)
+	ctx, cancel := context.WithTimeout(d.ctx, drbd.CallLimit)
 	defer cancel()
 	_, _ = control.Call(ctx, control.Path(), control.Probe(resource, hint))
 }

@@ -2,6 +2,7 @@ package daemon
 
 import (
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/daemon/internal/addresses"
 	"example.org/classicha.git/heartbeatd/resource"
 )
 
@@ -11,9 +12,9 @@ func (d *Daemon) restart(a cluster.Run, groups []int, env []string, done *cluste
 		g := d.groups[i]
 		part := g
 		part.Resources = g.Resources[a.From:]
-		ips := addresses(part)
+		ips := addresses.Of(part)
 		if len(ips) > 0 { // while they are away on purpose, nobody puts them back
-			d.addresses.end(i)
+			d.addresses.End(i)
 			d.announcer.Remove(ips...)
 		}
 		res := d.runner.RestartGroup(d.ctx, g, a.From, resource.GroupOptions{Env: env})
@@ -27,8 +28,8 @@ func (d *Daemon) restart(a cluster.Run, groups []int, env []string, done *cluste
 		}
 		if len(ips) > 0 {
 			d.announcer.Add(ips...)
-			d.watchGroup(i, g)
-			d.addresses.again([]int{i})
+			d.addresses.Begin(i, g)
+			d.addresses.Again([]int{i})
 		}
 	}
 }

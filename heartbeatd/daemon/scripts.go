@@ -10,6 +10,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/daemon/ctl"
+	"example.org/classicha.git/heartbeatd/daemon/internal/addresses"
 	"example.org/classicha.git/heartbeatd/message"
 	"example.org/classicha.git/heartbeatd/resource"
 	"example.org/classicha.git/internal/hlog"
@@ -48,7 +49,11 @@ func (d *Daemon) job(a cluster.Run, groups []int, env []string, atOnce int, stop
 		d.adaptGroups(groups, env, &done)
 		return done
 	case cluster.Restore:
-		d.restore(groups, env, &done)
+		for _, i := range groups {
+			if err := d.addresses.Restore(d.ctx, i, env); err != nil {
+				done.Failed, done.Reason = append(done.Failed, i), err.Error()
+			}
+		}
 		return done
 	case cluster.Restart:
 		d.restart(a, groups, env, &done)
@@ -130,8 +135,8 @@ func (d *Daemon) take(a cluster.Run, i int, o resource.GroupOptions) resource.Gr
 	} else if !res.OK && res.Part == 0 {
 		state = cluster.GroupFailed
 	} else {
-		d.announcer.Keep(addresses(g)...)
-		d.watchGroup(i, g)
+		d.announcer.Keep(addresses.Of(g)...)
+		d.addresses.Begin(i, g)
 	}
 	d.post(cluster.GroupChanged{Group: i, State: state})
 	return res
@@ -140,8 +145,8 @@ func (d *Daemon) take(a cluster.Run, i int, o resource.GroupOptions) resource.Gr
 // give stops a group.
 func (d *Daemon) give(i int, o resource.GroupOptions) resource.GroupResult {
 	g := d.groups[i]
-	d.addresses.end(i)
-	d.announcer.Remove(addresses(g)...)
+	d.addresses.End(i)
+	d.announcer.Remove(addresses.Of(g)...)
 	res := d.runner.GiveGroup(context.WithoutCancel(d.ctx), g, o)
 	state := cluster.GroupStopped
 	if !res.OK {
@@ -216,24 +221,13 @@ func (d *Daemon) ownStatus() string {
 func (d *Daemon) announce(groups []int) {
 	var ips []netip.Addr
 	for _, i := range groups {
-		ips = append(ips, addresses(d.groups[i])...)
+		ips = append(ips, addresses.Of(d.groups[i])...)
 	}
 	if len(ips) == 0 {
 		return
 	}
 	d.log.Log(hlog.Info, fmt.Sprintf("announcing %d address(es) of this node again", len(ips)))
 	d.spawn(func() { d.announcer.Add(ips...) })
-}
-
-// addresses are the service addresses of a group.
-func addresses(g resource.Group) []netip.Addr {
-	var out []netip.Addr
-	for _, r := range g.Resources {
-		if a, _, ok := resource.Address(r); ok {
-			out = append(out, a)
-		}
-	}
-	return out
 }
 
 // prepareUnits has systemd leave the services of all groups to us, and says what of its

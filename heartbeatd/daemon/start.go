@@ -141,8 +141,6 @@ func newDaemon(p Paths, o options, l loaded, log *hlog.Logger) *Daemon {
 		cleanups: askers[uint64, cluster.CleanupDone]{}, linkResets: askers[uint64, cluster.LinksReset]{}, newMedium: media.New,
 		maint:      maintenance{asked: askers[uint64, cluster.MaintainDone]{}},
 		unfinished: unfinished{},
-		lookNow:    make(chan chan struct{}),
-		lookAgain:  make(chan struct{}, 1),
 		mark:       strconv.FormatUint(rand.Uint64(), 36),
 		groups:     scriptGroups(l.Config),
 		names:      groupNames(l.Config),
@@ -152,6 +150,7 @@ func newDaemon(p Paths, o options, l loaded, log *hlog.Logger) *Daemon {
 	at := newest(l.stamps)
 	d.changed.Store(&at)
 	d.ctx, d.stop = context.WithCancel(context.Background())
+	d.mirrors = d.newMirrorWatch()
 	d.registerOwnCleanup()
 	policy, err := emergency.Choose(extOf(l.Config).Emergency)
 	if err != nil {
@@ -249,9 +248,8 @@ func (d *Daemon) start(sched rt.Status) error {
 	if err := d.tolerate(d.listenControl(ids)); err != nil {
 		return err
 	}
-	d.watchAddresses(saved.Groups)
-	d.spawn(d.watchContested)
-	d.watchMirrors()
+	d.addresses.Start(d.groupsWithKeys(saved.Groups))
+	d.spawn(func() { d.mirrors.Run(d.ctx) })
 	if !d.opt.restart {
 		d.spawn(d.awaitNetwork)
 	}
@@ -344,7 +342,7 @@ func (d *Daemon) startScripts() error {
 	d.startAlerts(env)
 	d.startAnnouncements(env)
 	d.newFencer()
-	d.addresses = newAddressWatch(d.post)
+	d.addresses = d.newAddressWatch()
 	var clients []respawn.Client
 	for _, r := range d.conf.HA.Respawn {
 		if r.Builtin != "" {

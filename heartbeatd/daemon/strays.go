@@ -76,8 +76,8 @@ func (d *Daemon) harmless(r resource.Resource) bool {
 		nic := interfaceWith(ip)
 		return nic != nil && nic.Flags&net.FlagLoopback != 0
 	}
-	uses := mirrorUses([]resource.Group{{Resources: []resource.Resource{r}}})
-	return len(uses) > 0 && dualPrimary(uses[0].resource, sysenv.Mirrors(d.paths.Conf).List)
+	mirror := r.Spec().Mirror
+	return mirror != "" && dualPrimary(mirror, sysenv.Mirrors(d.paths.Conf).List)
 }
 
 // dualPrimary reports whether every DRBD resource that the argument of drbddisk names allows two primaries.

@@ -1,13 +1,13 @@
-package daemon
+package addresses
 
 import (
 	"reflect"
 	"slices"
-	"strings"
 
 	"example.org/classicha.git/heartbeatd/cluster"
-	"example.org/classicha.git/heartbeatd/config/sysenv"
-	"example.org/classicha.git/heartbeatd/internal/vip"
+	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/internal/catalog"
+	"example.org/classicha.git/heartbeatd/internal/drbd"
 	"example.org/classicha.git/heartbeatd/netaddr"
 	"example.org/classicha.git/heartbeatd/resource"
 )
@@ -15,31 +15,29 @@ import (
 // carrierWatch finds the interfaces without carrier among those of all virtual IPs and heartbeat links, whether their
 // groups run here or not. After the start only the goroutine of the address watch uses it.
 type carrierWatch struct {
-	groups       []resource.Group
-	vips         []*watchedVIP
-	links        []string
-	replications func() []sysenv.Replication
-	reported     *cluster.Carriers
+	groups   []resource.Group
+	vips     []*watchedVIP
+	links    []string
+	mirrors  func() config.Mirrors
+	reported *cluster.Carriers
 }
 
 type watchedVIP struct {
-	vip.VIP
+	catalog.VIP
 	group, resource int
 	last            string // the interface on which it was last located
 }
 
-func (d *Daemon) newCarrierWatch() *carrierWatch {
-	w := &carrierWatch{groups: slices.Clone(d.groups), replications: func() []sysenv.Replication { return sysenv.Replications(d.paths.Conf) }}
+func newCarrierWatch(o Options) *carrierWatch {
+	w := &carrierWatch{groups: o.Groups, links: o.Links, mirrors: o.Mirrors}
+	if o.Unmanaged {
+		return w
+	}
 	for g, group := range w.groups {
 		for r, res := range group.Resources {
-			if v, ok := vip.Parse(res.Word); ok && !d.opt.noManage {
+			if v := res.Spec().VIP; v.IP.IsValid() {
 				w.vips = append(w.vips, &watchedVIP{VIP: v, group: g, resource: r})
 			}
-		}
-	}
-	for _, way := range ways(d.conf.HA) {
-		if way.Kind != "serial" && !slices.Contains(w.links, way.Link) {
-			w.links = append(w.links, way.Link)
 		}
 	}
 	return w
@@ -79,14 +77,13 @@ func (v *watchedVIP) locate(m netaddr.Machine) string {
 
 // unreplicated lists the groups with a DRBD resource that cannot reach its peer.
 func (w *carrierWatch) unreplicated(m netaddr.Machine) (groups []int) {
-	if len(mirrorUses(w.groups)) == 0 {
+	if len(drbd.Uses(w.groups...)) == 0 {
 		return nil
 	}
-	broken := slices.DeleteFunc(w.replications(), func(r sysenv.Replication) bool { return m.Connects(r.Local, r.Peer) })
-	for g := range w.groups {
-		affected := slices.ContainsFunc(mirrorUses(w.groups[g:g+1]), func(u mirrorUse) bool {
-			name, _, _ := strings.Cut(u.resource, "/")
-			return slices.ContainsFunc(broken, func(r sysenv.Replication) bool { return name == "all" || name == r.Resource })
+	broken := slices.DeleteFunc(w.mirrors().List, func(r config.Mirror) bool { return !r.Local.IsValid() || m.Connects(r.Local, r.Peer) })
+	for g, group := range w.groups {
+		affected := slices.ContainsFunc(drbd.Uses(group), func(u drbd.Use) bool {
+			return slices.ContainsFunc(broken, func(r config.Mirror) bool { return u.Covers(r.Name) })
 		})
 		if affected {
 			groups = append(groups, g)

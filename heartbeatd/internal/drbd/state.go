@@ -1,4 +1,5 @@
-package daemon
+// Package drbd reads the state of the mirrors from drbdd or from the kernel's /proc/drbd, and reports it to the core.
+package drbd
 
 import (
 	"bufio"
@@ -8,7 +9,6 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"reflect"
 	"regexp"
 	"slices"
 	"strconv"
@@ -18,17 +18,14 @@ import (
 	"example.org/classicha.git/drbdd/control"
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/config/sysenv"
+	"example.org/classicha.git/heartbeatd/internal/catalog"
 	"example.org/classicha.git/heartbeatd/resource"
 )
 
-const (
-	mirrorEvery = 5 * time.Second
-	mirrorSoon  = time.Second            // while one is not as it should be: that it is again shall be known soon
-	mirrorClose = 100 * time.Millisecond // while a node is silent: whether it is reset may depend on it
-	mirrorLimit = 2 * time.Second        // a drbdd that hangs is a trouble, not a reason to wait
-	kernelProc  = "/proc/drbd"
-)
+// CallLimit bounds a request to drbdd. A drbdd that hangs is a problem to report, and no reason to wait.
+const CallLimit = 2 * time.Second
+
+const kernelProc = "/proc/drbd"
 
 // volume is a volume of a mirror, as drbdd or the kernel's DRBD tells.
 type volume struct {
@@ -50,108 +47,45 @@ type volume struct {
 	pingTimeout      time.Duration
 }
 
-// mirrorUse is a drbddisk of a group.
-type mirrorUse struct{ group, resource string } // resource: "all", NAME or NAME/VOLUME
+// Use is a resource of a group that promotes mirrors.
+type Use struct {
+	group    string
+	resource string // This is "all", NAME or NAME/VOLUME.
+}
 
-func mirrorUses(groups []resource.Group) (uses []mirrorUse) {
+// Uses returns those of the groups.
+func Uses(groups ...resource.Group) (uses []Use) {
 	for _, g := range groups {
 		for _, r := range g.Resources {
-			if !strings.EqualFold(r.Script, "drbddisk") && !strings.EqualFold(r.Script, "drbdupper") {
-				continue
+			if spec := r.Spec(); spec.Kind == catalog.Mirror {
+				uses = append(uses, Use{g.Key(), spec.Mirror})
 			}
-			u := mirrorUse{g.Key(), "all"}
-			if len(r.Args) > 0 {
-				u.resource = r.Args[0]
-			}
-			uses = append(uses, u)
 		}
 	}
 	return uses
 }
 
-// watchMirrors tells the core how the mirrors are that groups use, and the status outputs how all are.
-func (d *Daemon) watchMirrors() {
-	uses := mirrorUses(d.groups)
-	d.spawn(func() {
-		told := cluster.Mirrors{PingTimeout: -1} // The first report is sent even if it is empty.
-		closely := 0
-		var stalls stallWatch
-		untold := false
-		var waiting []chan struct{}
-		for {
-			waiting = append(waiting, d.lookRequests()...)
-			volumes, err := readMirrors(d.ctx, d.paths.Conf)
-			d.noteDisks(volumes)
-			stalling := stalls.mark(time.Now(), volumes)
-			if !untold && len(uses) > 0 && errors.Is(err, errUntold) {
-				untold = true
-				d.post(untoldMirrors(d.conf.HA.Node))
-			}
-			list := mirrorViews(uses, func() ([]volume, error) { return volumes, err })
-			if now := (cluster.Mirrors{List: list, PingTimeout: longestPingTimeout(volumes)}); !reflect.DeepEqual(now, told) {
-				told = now
-				d.post(now)
-			}
-			for _, told := range waiting {
-				close(told)
-			}
-			waiting = nil
-			wait := mirrorEvery
-			if stalling || slices.ContainsFunc(list, func(m cluster.MirrorView) bool { return !m.Whole() || m.Suspended != "" || m.Slow != "" }) {
-				wait = mirrorSoon
-			}
-			if closely > 0 {
-				closely, wait = closely-1, mirrorClose
-			}
-			select {
-			case <-time.After(wait):
-			case told := <-d.lookNow:
-				waiting = append(waiting, told)
-			case <-d.lookAgain:
-				closely = int((mirrorEvery + told.PingTimeout) / mirrorClose)
-			case <-d.ctx.Done():
-				return
-			}
-		}
-	})
+// Covers reports whether u promotes the DRBD resource with that name.
+func (u Use) Covers(name string) bool {
+	own, _, _ := strings.Cut(u.resource, "/")
+	return own == "all" || own == name
 }
 
-// lookRequests takes all waiting requests, so that one look serves them.
-func (d *Daemon) lookRequests() (list []chan struct{}) {
-	for {
-		select {
-		case told := <-d.lookNow:
-			list = append(list, told)
-		default:
-			return list
-		}
-	}
-}
-
-// refreshMirrors returns when the core has been sent the present state of the mirrors, or when ctx ends.
-func (d *Daemon) refreshMirrors(ctx context.Context) {
-	told := make(chan struct{})
-	select {
-	case d.lookNow <- told:
-	case <-ctx.Done():
-	}
-	select {
-	case <-told:
-	case <-ctx.Done():
-	}
+func (u Use) has(v volume) bool {
+	_, number, one := strings.Cut(u.resource, "/")
+	return u.Covers(v.resource) && (!one || number == strconv.Itoa(v.number))
 }
 
 // mirrorViews is what read tells of the volumes that groups use.
-func mirrorViews(uses []mirrorUse, read func() ([]volume, error)) (list []cluster.MirrorView) {
+func mirrorViews(uses []Use, read func() ([]volume, error)) (list []cluster.MirrorView) {
 	volumes, err := read()
 	if errors.Is(err, errUntold) {
 		return nil
 	}
 	for _, u := range uses {
-		name, vol, one := strings.Cut(u.resource, "/")
 		found := false
 		for _, v := range volumes {
-			if name != "all" && name != v.resource || one && vol != strconv.Itoa(v.number) {
+			if !u.has(v) {
 				continue
 			}
 			found = true
@@ -184,23 +118,12 @@ func (v volume) name(all []volume) string {
 	return v.resource
 }
 
-// noteDisks keeps what the status outputs show of all volumes.
-func (d *Daemon) noteDisks(volumes []volume) {
-	list := []cluster.DiskView{}
-	for _, v := range volumes {
-		list = append(list, cluster.DiskView{Resource: v.name(volumes), Role: v.role, Disk: v.disk, PeerDisk: v.peer, Connection: v.conn})
-	}
-	if old := d.disks.Swap(&list); old == nil || !slices.Equal(*old, list) {
-		d.call(func() { d.dirty = true })
-	}
-}
-
 // errUntold: a kernel with DRBD 9, which does not tell it in /proc/drbd.
 var errUntold = errors.New("this DRBD version does not report its state")
 
 // readMirrors asks drbdd; without one the kernel's DRBD tells.
-func readMirrors(ctx context.Context, confDir string) ([]volume, error) {
-	ctx, cancel := context.WithTimeout(ctx, mirrorLimit)
+func readMirrors(ctx context.Context, conf func() config.Mirrors) ([]volume, error) {
+	ctx, cancel := context.WithTimeout(ctx, CallLimit)
 	defer cancel()
 	answer, err := control.Call(ctx, control.Path(), control.Request{Cmd: "status", All: true, Minor: -1})
 	if err == nil {
@@ -215,7 +138,7 @@ func readMirrors(ctx context.Context, confDir string) ([]volume, error) {
 	} else if err != nil {
 		return nil, err
 	}
-	return kernelVolumes(text, sysenv.Mirrors(confDir))
+	return kernelVolumes(text, conf())
 }
 
 func drbddVolumes(a control.Answer) (out []volume) {
@@ -272,8 +195,10 @@ func kernelVolumes(text []byte, conf config.Mirrors) (out []volume, err error) {
 
 func byMinor(conf config.Mirrors, minor string) (name string, number int, ok bool) {
 	for _, r := range conf.List {
-		if i := slices.Index(r.Devices, "/dev/drbd"+minor); i >= 0 && r.Here {
-			return r.Name, i, true
+		for _, v := range r.Volumes {
+			if r.Here && strconv.Itoa(v.Minor) == minor {
+				return r.Name, v.Number, true
+			}
 		}
 	}
 	return "", 0, false

@@ -1,14 +1,13 @@
-package daemon
+package addresses
 
 import (
 	"context"
 	"net/netip"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/internal/vip"
+	"example.org/classicha.git/heartbeatd/internal/catalog"
 	"example.org/classicha.git/heartbeatd/netaddr"
 	"example.org/classicha.git/heartbeatd/resource"
 	"example.org/classicha.git/internal/pace"
@@ -31,11 +30,11 @@ type groupRoutes struct {
 
 // newGroupRoutes returns nil for a group without such resources.
 func newGroupRoutes(g resource.Group) *groupRoutes {
-	r := &groupRoutes{ips: addresses(g)}
+	r := &groupRoutes{ips: Of(g)}
 	for _, res := range g.Resources {
-		if vip.IsRoute(res.Word) {
+		if spec := res.Spec(); spec.Kind == catalog.Route {
 			r.resources = append(r.resources, res)
-			r.known = append(r.known, strings.EqualFold(res.Script, "IPsrcaddr") || res.Script == "OCF")
+			r.known = append(r.known, len(spec.Params) > 0) // A script with unknown arguments is the operator's, and may have no status.
 		}
 	}
 	if len(r.resources) == 0 {
@@ -53,7 +52,7 @@ func (r *groupRoutes) remember() {
 }
 
 // missing returns the resources that have stopped. While none has, it remembers the routes.
-func (r *groupRoutes) missing(ctx context.Context, runner *resource.Runner) (words []string) {
+func (r *groupRoutes) missing(ctx context.Context, runner Runner) (words []string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for i, res := range r.resources {
@@ -85,68 +84,45 @@ func (r *groupRoutes) restoreSources(lost []netip.Addr) (errs []error) {
 }
 
 // watchRoutes looks at the route resources of the running groups after each change of the network.
-func (d *Daemon) watchRoutes() {
-	if !slices.ContainsFunc(d.groups, func(g resource.Group) bool {
-		return slices.ContainsFunc(g.Resources, func(r resource.Resource) bool { return vip.IsRoute(r.Word) })
+func (w *Watch) watchRoutes() {
+	if !slices.ContainsFunc(w.o.Groups, func(g resource.Group) bool {
+		return slices.ContainsFunc(g.Resources, func(r resource.Resource) bool { return r.Spec().Kind == catalog.Route })
 	}) {
 		return
 	}
 	changed := make(chan struct{}, 1)
-	err := netaddr.RouteChanges(d.ctx, func() {
+	err := netaddr.RouteChanges(w.ctx, func() {
 		select {
 		case changed <- struct{}{}:
 		default:
 		}
 	})
 	if err != nil {
-		d.log.Warnf("%v: polling instead, so a lost route is detected within %v", err, addressPoll)
+		w.o.Warnf("%v: polling instead, so a lost route is detected within %v", err, addressPoll)
 	}
-	groups := len(d.groups)
-	d.spawn(func() {
-		for pace.Sleep(d.ctx, routePause) {
-			for i := range groups {
-				d.checkRoutes(d.ctx, i)
+	w.o.Spawn(func() {
+		for pace.Sleep(w.ctx, routePause) {
+			for i := range w.o.Groups {
+				w.checkRoutes(w.ctx, i)
 			}
 			select {
 			case <-changed:
 			case <-time.After(addressPoll):
-			case <-d.ctx.Done():
+			case <-w.ctx.Done():
 			}
 		}
 	})
 }
 
 // checkRoutes passes the missing routes of a group to the address watch.
-func (d *Daemon) checkRoutes(ctx context.Context, group int) {
-	g := d.addresses.group(group)
+func (w *Watch) checkRoutes(ctx context.Context, group int) {
+	g := w.group(group)
 	if g == nil || g.routes == nil {
 		return
 	}
-	missing := g.routes.missing(ctx, d.runner)
-	d.addresses.mu.Lock()
+	missing := g.routes.missing(ctx, w.o.Runner)
+	w.mu.Lock()
 	g.lostRoutes = missing
-	d.addresses.mu.Unlock()
-	d.addresses.changed()
-}
-
-// restoreRoutes follows the restoration of a group's lost addresses, and returns what has failed.
-func (d *Daemon) restoreRoutes(ctx context.Context, group int, lost []netip.Addr, env []string) (why []string) {
-	g := d.addresses.group(group)
-	if g == nil || g.routes == nil {
-		return nil
-	}
-	for _, err := range g.routes.restoreSources(lost) {
-		d.log.Warnf("%v", err) // If a resource needs the route, its start fails below.
-	}
-	missing := g.routes.missing(ctx, d.runner)
-	for _, r := range g.routes.resources {
-		if !slices.Contains(missing, r.Word) {
-			continue
-		}
-		if err := d.runner.StartAgain(ctx, r, resource.GroupOptions{Env: env}); err != nil {
-			why = append(why, err.Error())
-		}
-	}
-	d.checkRoutes(ctx, group)
-	return why
+	w.mu.Unlock()
+	w.changed()
 }

@@ -1,4 +1,4 @@
-package daemon
+package addresses
 
 import (
 	"net"
@@ -6,15 +6,16 @@ import (
 	"slices"
 
 	"example.org/classicha.git/heartbeatd/cluster"
-	"example.org/classicha.git/heartbeatd/internal/tickle"
+	"example.org/classicha.git/heartbeatd/netaddr"
 	"example.org/classicha.git/heartbeatd/resource"
 )
 
 // virtualIPWatch finds the virtual IPs of all groups on this host, whichever node owns them. It runs no script.
 type virtualIPWatch struct {
-	ips         []virtualIP
-	reported    *cluster.VirtualIPs
-	connections *tickle.Tracker // It may be nil.
+	ips      []virtualIP
+	reported *cluster.VirtualIPs
+	post     func(cluster.Event)
+	setLocal func([]netip.Addr)
 }
 
 type virtualIP struct {
@@ -22,11 +23,11 @@ type virtualIP struct {
 	ip netip.Addr
 }
 
-func (d *Daemon) newVirtualIPWatch() (w virtualIPWatch) {
-	w.connections = d.connections
-	for g, group := range d.groups {
+func newVirtualIPWatch(o Options) (w virtualIPWatch) {
+	w.post, w.setLocal = o.Post, o.SetLocal
+	for g, group := range o.Groups {
 		for i, r := range group.Resources {
-			if ip, _, ok := resource.Address(r); ok && !slices.Contains(d.conf.RunsEverywhere, r.Word) {
+			if ip := r.Spec().VIP.IP; ip.IsValid() && !slices.Contains(o.RunsEverywhere, r.Word) {
 				w.ips = append(w.ips, virtualIP{cluster.ResourceAt{Group: g, Resource: i}, ip})
 			}
 		}
@@ -36,20 +37,14 @@ func (d *Daemon) newVirtualIPWatch() (w virtualIPWatch) {
 
 // check posts the virtual IPs that are present if they have changed. One on the loopback interface or on an interface
 // that is down answers no ARP request of a client, and does not count.
-func (w *virtualIPWatch) check(post func(cluster.Event)) {
+func (w *virtualIPWatch) check(m netaddr.Machine) {
 	if len(w.ips) == 0 {
 		return
 	}
-	nics, err := net.Interfaces()
-	if err != nil {
-		return // The next tick looks again.
-	}
 	present := map[netip.Addr]bool{}
-	for i := range nics {
-		if nics[i].Flags&(net.FlagUp|net.FlagLoopback) == net.FlagUp {
-			for _, ip := range addressesOf(&nics[i]) {
-				present[ip] = true
-			}
+	for _, a := range m.Addresses {
+		if m.Interfaces[a.Interface]&(net.FlagUp|net.FlagLoopback) == net.FlagUp {
+			present[a.IP()] = true
 		}
 	}
 	var ev cluster.VirtualIPs
@@ -61,9 +56,15 @@ func (w *virtualIPWatch) check(post func(cluster.Event)) {
 	}
 	if w.reported == nil || !slices.Equal(ev.Present, w.reported.Present) {
 		w.reported = &ev
-		post(ev)
-		if w.connections != nil {
-			w.connections.SetLocal(local)
-		}
+		w.post(ev)
+		w.setLocal(local)
 	}
+}
+
+// Exclusive returns the virtual IPs of the groups that only one node may have.
+func Exclusive(groups []resource.Group, runsEverywhere []string) (ips []netip.Addr) {
+	for _, v := range newVirtualIPWatch(Options{Groups: groups, RunsEverywhere: runsEverywhere}).ips {
+		ips = append(ips, v.ip)
+	}
+	return ips
 }

@@ -1,4 +1,4 @@
-package daemon
+package drbd
 
 import (
 	"errors"
@@ -10,6 +10,7 @@ import (
 	"example.org/classicha.git/drbdd/replica"
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/resource"
 )
 
 const procText = `version: 8.4.11 (api:1/proto:86-101)
@@ -22,10 +23,10 @@ srcversion: 1234
 `
 
 var procConf = config.Mirrors{File: "/etc/drbd.conf", List: []config.Mirror{
-	{Name: "r0", Here: true, Devices: []string{"/dev/drbd0", "/dev/drbd1"}}, {Name: "r7", Here: true, Devices: []string{"/dev/drbd7"}}}}
+	{Name: "r0", Here: true, Volumes: []config.MirrorVolume{{}, {Number: 1, Minor: 1}}}, {Name: "r7", Here: true, Volumes: []config.MirrorVolume{{Minor: 7}}}}}
 
 func TestMirrorViews(t *testing.T) {
-	uses := mirrorUses(groupsOf("node1 10.0.0.3 drbddisk::r0 apache|node2 drbddisk::r0/1|node2 drbddisk::r7"))
+	uses := Uses(groupOf("10.0.0.3", "drbddisk::r0", "apache"), groupOf("drbddisk::r0/1"), groupOf("drbddisk::r7"))
 	got := mirrorViews(uses, func() ([]volume, error) { return kernelVolumes([]byte(procText), procConf) })
 	want := []cluster.MirrorView{
 		{Group: "10.0.0.3", Name: "r0/0", Connection: "SyncSource", Disk: "UpToDate", PeerDisk: "Inconsistent", Percent: 34.5, Primary: true},
@@ -49,7 +50,7 @@ func TestMirrorViews(t *testing.T) {
 func TestMirrorViewShowsEncryption(t *testing.T) {
 	for _, e := range []control.Encryption{{}, {Cipher: "TLS_AES_128_GCM_SHA256", Keys: "shared-secret"}} {
 		answer := control.Answer{Resources: []control.Resource{{View: replica.View{Name: "r0", Volumes: []replica.VolumeView{{}}}, Encryption: e}}}
-		got := mirrorViews(mirrorUses(groupsOf("node1 drbddisk::r0")), func() ([]volume, error) { return drbddVolumes(answer), nil })
+		got := mirrorViews(Uses(groupOf("drbddisk::r0")), func() ([]volume, error) { return drbddVolumes(answer), nil })
 		if len(got) != 1 || got[0].Encrypted != (e.Cipher != "") {
 			t.Errorf("%+v is shown as %+v", e, got)
 		}
@@ -65,4 +66,39 @@ func FuzzKernelVolumes(f *testing.F) {
 			t.Errorf("%d volumes of %d, %v", len(list), n, err)
 		}
 	})
+}
+
+func TestWaitingApplicationsAreASuspension(t *testing.T) {
+	var r control.Resource
+	r.View.Volumes = []replica.VolumeView{{Waits: true}, {}}
+	got := drbddVolumes(control.Answer{Resources: []control.Resource{r}})
+	if got[0].suspended != cluster.SuspendedResuming || got[1].suspended != "" {
+		t.Errorf("the volumes are %+v", got)
+	}
+}
+
+func groupOf(words ...string) (g resource.Group) {
+	for _, word := range words {
+		g.Resources = append(g.Resources, resource.ParseWord(word))
+	}
+	return g
+}
+
+func TestKernelMirrorWithNamedDevicesAndVolumesFromOne(t *testing.T) {
+	volumes, err := kernelVolumes([]byte(procText), config.Mirrors{List: []config.Mirror{{Name: "r0", Here: true,
+		Volumes: []config.MirrorVolume{{Number: 1, Minor: 1, Device: "/dev/drbd_data"}, {Number: 2, Minor: 0, Device: "/dev/drbd_log"}}}}})
+	want := cluster.DiskView{Resource: "r0/2", Role: "Primary", Disk: "UpToDate", PeerDisk: "Inconsistent", Connection: "SyncSource"}
+	if got := diskViews(volumes); err != nil || len(got) != 2 || got[0] != want {
+		t.Errorf("got %+v (%v), want %+v first", got, err, want)
+	}
+}
+
+func TestIsPrimary(t *testing.T) {
+	w := NewWatch(Options{})
+	w.volumes.Store(&[]volume{{resource: "r0", role: "Primary"}, {resource: "r01", role: "Secondary"}})
+	for word, want := range map[string]bool{"drbddisk::r0": true, "drbddisk::r0/0": true, "drbddisk::r01": false, "drbddisk": false, "nginx": false} {
+		if got := w.IsPrimary(resource.ParseWord(word)); got != want {
+			t.Errorf("%s: got %v, want %v", word, got, want)
+		}
+	}
 }

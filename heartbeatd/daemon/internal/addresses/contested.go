@@ -1,4 +1,4 @@
-package daemon
+package addresses
 
 import (
 	"context"
@@ -22,39 +22,35 @@ const (
 )
 
 // watchContested probes the virtual IPs of the groups that run here, until the daemon ends.
-func (d *Daemon) watchContested() {
+func (w *Watch) watchContested() {
 	var probed []netip.Addr
 	var probedAt time.Time
 	var reported []cluster.Trouble
-	for pace.Sleep(d.ctx, contestPoll) {
-		ips := d.servedAddresses()
+	for pace.Sleep(w.ctx, contestPoll) {
+		ips := w.servedAddresses()
 		if len(reported) == 0 && slices.Equal(ips, probed) && time.Since(probedAt) < contestEvery {
 			continue
 		}
 		probed, probedAt = ips, time.Now()
-		found := contested(d.ctx, ips)
+		found := contested(w.ctx, ips)
 		var list []cluster.Trouble
-		for _, ip := range d.servedAddresses() { // after a switchover during the probe, the peer is right to answer
+		for _, ip := range w.servedAddresses() { // after a switchover during the probe, the peer is right to answer
 			if hw := found[ip]; hw != nil {
 				list = append(list, cluster.Trouble{Kind: "address_contested", Subject: ip.String(), Critical: true,
-					Text: fmt.Sprintf("another machine also answers for virtual IP %s of %s (MAC address %s): clients may reach either; remove the address from that machine", ip, d.conf.HA.Node, hw)})
+					Text: fmt.Sprintf("another machine also answers for virtual IP %s of %s (MAC address %s): clients may reach either; remove the address from that machine", ip, w.o.Node, hw)})
 			}
 		}
 		if !slices.Equal(list, reported) {
 			reported = list
-			d.post(cluster.HostTroubles{Source: "contested", List: list})
+			w.o.Post(cluster.HostTroubles{Source: "contested", List: list})
 		}
 	}
 }
 
-func (d *Daemon) servedAddresses() (ips []netip.Addr) {
-	v := d.view.Load()
-	if v == nil || v.Maintenance {
-		return nil
-	}
-	for i, g := range v.Groups {
-		if g.Owner == v.Node && g.State == cluster.GroupRunning.String() {
-			ips = append(ips, addresses(d.groups[i])...)
+func (w *Watch) servedAddresses() (ips []netip.Addr) {
+	for i := range w.o.Groups {
+		if g := w.group(i); g != nil && w.o.Serves(i) {
+			ips = append(ips, Of(g.started)...)
 		}
 	}
 	return ips
@@ -66,20 +62,23 @@ func contested(ctx context.Context, ips []netip.Addr) map[netip.Addr]net.Hardwar
 	if len(ips) == 0 {
 		return found
 	}
-	nics, _ := net.Interfaces()
-	for i := range nics {
-		all := addressesOf(&nics[i])
+	list, _ := netaddr.List() // The next probe tries again.
+	byInterface := map[string][]netip.Addr{}
+	for _, a := range list {
+		byInterface[a.Interface] = append(byInterface[a.Interface], a.IP())
+	}
+	for name, all := range byInterface {
 		virtual := slices.DeleteFunc(slices.Clone(all), func(ip netip.Addr) bool { return !slices.Contains(ips, ip) })
 		if len(virtual) == 0 {
 			continue
 		}
 		// An interface that cannot be probed, such as a tunnel, has no neighbours that could answer.
-		answers, _ := netaddr.WhoHas(ctx, nics[i].Name, virtual, netaddr.ProbeTime)
+		answers, _ := netaddr.WhoHas(ctx, name, virtual, netaddr.ProbeTime)
 		if len(answers) == 0 {
 			continue
 		}
 		fixed := slices.DeleteFunc(all, func(ip netip.Addr) bool { return slices.Contains(ips, ip) || ip.IsLinkLocalUnicast() })
-		proxies, _ := netaddr.WhoHas(ctx, nics[i].Name, fixed, netaddr.ProbeTime)
+		proxies, _ := netaddr.WhoHas(ctx, name, fixed, netaddr.ProbeTime)
 		maps.Copy(found, withoutProxies(answers, proxies))
 	}
 	return found
