@@ -1,13 +1,11 @@
 package daemon
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"net/netip"
 	"os"
 	"os/exec"
-	"syscall"
 	"time"
 
 	"example.org/classicha.git/drbdd/control"
@@ -56,13 +54,11 @@ func (r *resource) runHelper(prog, name, target string, again bool) int {
 		return exitKilled
 	}
 	r.s.unkillable.Delete(call)
-	ctx, cancel := context.WithTimeout(r.ctx, handlerLimit)
-	defer cancel()
 	args := []string{name, target}
 	if c := r.s.set.Config; c != "" {
 		args = append([]string{"-c", c}, args...)
 	}
-	cmd := exec.CommandContext(ctx, prog, args...)
+	cmd := proc.Command{Path: prog, Args: args, Timeout: handlerLimit}
 	// The original's drbdadm asks the kernel module for its version; we have none (drbd-cli 2.1).
 	cmd.Env = []string{"HOME=/", "TERM=linux", "PATH=/sbin:/usr/sbin:/bin:/usr/bin", "DRBD_DRIVER_VERSION_OVERRIDE=" + Version}
 	for _, k := range []string{"DRBDD_SOCKET", emergency.Variable} {
@@ -78,7 +74,11 @@ func (r *resource) runHelper(prog, name, target string, again bool) int {
 	}
 	notes, err := control.NewNotes()
 	if err == nil {
-		cmd.ExtraFiles, cmd.Env = []*os.File{notes.File()}, append(cmd.Env, notes.Env())
+		cmd.Env = append(cmd.Env, notes.Env())
+		cmd.Start = func(c *exec.Cmd) error {
+			c.ExtraFiles = []*os.File{notes.File()}
+			return c.Start()
+		}
 		defer func() {
 			if lines := notes.Lines(); !again {
 				for _, l := range lines {
@@ -87,30 +87,18 @@ func (r *resource) runHelper(prog, name, target string, again bool) int {
 			}
 		}()
 	}
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
-	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
-	cmd.WaitDelay = time.Second
-	if err = cmd.Start(); err == nil {
-		err = proc.Wait(ctx, cmd)
-		if ctx.Err() != nil && !proc.GroupEnds(cmd.Process.Pid, proc.KillWait) {
-			r.s.unkillable.Store(call, cmd.Process.Pid)
-			r.s.logf(replica.Error, "drbd "+r.name, "handler %s cannot be killed and is treated as failed; it is probably waiting for a disk", name)
-		}
-	}
-	var exit *exec.ExitError
-	switch {
-	case err == nil, errors.Is(err, exec.ErrWaitDelay):
+	res := proc.Run(r.ctx, cmd)
+	switch code, err := res.ExitCode(); {
+	case err == nil:
+		return code
+	case res.Group == 0:
+		r.s.logf(replica.Error, "drbd "+r.name, "helper %s cannot be run: %v", prog, err)
 		return 0
 	case errors.Is(err, proc.ErrUnkillable):
-		return exitKilled
-	case errors.As(err, &exit):
-		if c := exit.ExitCode(); c >= 0 {
-			return c
-		}
-		return exitKilled
+		r.s.unkillable.Store(call, res.Group)
+		r.s.logf(replica.Error, "drbd "+r.name, "handler %s cannot be killed and is treated as failed; it is probably waiting for a disk", name)
 	}
-	r.s.logf(replica.Error, "drbd "+r.name, "helper %s cannot be run: %v", prog, err)
-	return 0
+	return exitKilled
 }
 
 func family(a netip.AddrPort) string {

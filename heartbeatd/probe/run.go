@@ -4,11 +4,8 @@ import (
 	"cmp"
 	"context"
 	"os"
-	"os/exec"
 	"syscall"
 	"time"
-
-	"golang.org/x/sys/unix"
 
 	"example.org/classicha.git/internal/proc"
 )
@@ -47,65 +44,26 @@ func (p *Prober) run(ctx context.Context, q Question, path string, args []string
 	}
 	defer func() { _ = remarks.f.Close() }()
 	kills := oomKills()
-	cmd, err := proc.StartScript(path, args, func(cmd *exec.Cmd) error {
-		cmd.Env, cmd.Dir, cmd.Stdout, cmd.Stderr = p.runner.MonitorEnviron(q.Timeout, q.Interval), "/", out.f, remarks.f
-		return p.start(cmd)
-	})
-	if err != nil {
-		return outcome{}, err
-	}
 	h, looks, seen := p.history(q.Turn), 0, 0
-	err = await(ctx, cmd, func() {
+	watch := func(pid int) {
 		out.cut()
 		remarks.cut()
 		if looks++; looks%systemctlLooks != 0 {
 			return
 		}
-		if seen++; !runsSystemctl(cmd.Process.Pid, maxDepth) {
+		if seen++; !runsSystemctl(pid, maxDepth) {
 			seen = 0
 		}
 		h.waitFor(ctx, seen > 1, systemctlHangs)
-	})
-	o := outcome{exit: proc.ExitStatus(cmd.ProcessState), stdout: out.text(), stderr: remarks.text()}
-	o.outOfMemory = o.exit == 128+int(syscall.SIGKILL) && oomKills() != kills
-	return o, err
-}
-
-// await waits for the end of a program and ends what is left of its group. As long as the program
-// has not been waited for, the number of the group cannot belong to anyone else.
-func await(ctx context.Context, cmd *exec.Cmd, look func()) error {
-	pid := cmd.Process.Pid
-	ended := make(chan struct{})
-	go func() {
-		defer close(ended)
-		for unix.Waitid(unix.P_PID, pid, nil, unix.WEXITED|unix.WNOWAIT, nil) == unix.EINTR {
-		}
-	}()
-	defer func() {
-		_ = syscall.Kill(-pid, syscall.SIGKILL)
-		_ = cmd.Wait() // the state is read from cmd.ProcessState
-	}()
-	tick := time.NewTicker(floodLook)
-	defer tick.Stop()
-	var kill <-chan time.Time
-	done := ctx.Done()
-	for {
-		select {
-		case <-ended:
-			if done == nil {
-				return ctx.Err()
-			}
-			return nil
-		case <-tick.C:
-			look()
-		case <-done:
-			done = nil
-			_ = syscall.Kill(-pid, syscall.SIGTERM)
-			kill = time.After(killGrace)
-		case <-kill:
-			_ = syscall.Kill(-pid, syscall.SIGKILL)
-		}
 	}
+	res := proc.Run(ctx, proc.Command{
+		Path: path, Args: args, Env: p.runner.MonitorEnviron(q.Timeout, q.Interval), Dir: "/", Script: true,
+		Stdout: out.f, Stderr: remarks.f, Start: p.start, Watch: watch, WatchEvery: floodLook,
+		Grace: killGrace, AbandonAfter: proc.Never, KillLeftovers: true,
+	})
+	o := outcome{exit: proc.ExitStatus(res.State), stdout: out.text(), stderr: remarks.text()}
+	o.outOfMemory = o.exit == 128+int(syscall.SIGKILL) && oomKills() != kills
+	return o, res.Err
 }
 
 // capture is the output of a program, in a file in memory: a pipe would kill a service that the

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"os/exec"
 	"path"
 	"slices"
 	"strings"
@@ -15,6 +14,7 @@ import (
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/internal/manifest"
 	"example.org/classicha.git/heartbeatd/internal/samefiles"
+	"example.org/classicha.git/internal/proc"
 )
 
 // Services is this node's side of the files that must be equal besides those of a Set: the paths that haext.cf lists
@@ -179,8 +179,8 @@ func packageOf(ctx context.Context, file string) string {
 	// A package may still list a file of /usr/lib under /lib.
 	for _, name := range slices.Compact([]string{file, strings.TrimPrefix(file, "/usr")}) {
 		for _, command := range [][]string{{"dpkg-query", "-S", findLiteral.Replace(name)}, {"rpm", "-qf", "--qf", "%{NAME}:", name}} {
-			if out, err := exec.CommandContext(ctx, command[0], command[1:]...).Output(); err == nil {
-				owner, _, _ := strings.Cut(string(out), ":")
+			if out, err := proc.Output(ctx, 0, command[0], command[1:]...); err == nil {
+				owner, _, _ := strings.Cut(out, ":")
 				return owner
 			}
 		}

@@ -42,7 +42,7 @@ func (r Result) String() string {
 	return s
 }
 
-var errTimeLimit = errors.New("time limit exceeded")
+var errTimeLimit = proc.ErrTimeout
 
 // exitTimedOut is the exit status of a run that was cut off and has no other, as in timeout(1).
 const exitTimedOut = 124
@@ -88,28 +88,29 @@ func (r *Runner) run(ctx context.Context, p program) Result {
 		res.Duration = time.Since(begin)
 		return res
 	}
-	cmd, err := proc.StartScript(p.path, p.args, func(cmd *exec.Cmd) error { return r.start(cmd, p) })
-	if err != nil {
-		res.Err = err
-		if errors.Is(err, syscall.EACCES) {
-			res.Exit = 126
-		}
-		res.Duration = time.Since(begin)
-		return res
-	}
 	var tail bytes.Buffer
-	res.Exit, err = r.wait(ctx, cmd, p, &tail)
-	res.Duration = time.Since(begin)
-	if !p.both {
-		p.out.collect(&tail)
-	}
-	res.Output = tail.String()
-	if err != nil {
-		res.Err = err
-		res.TimedOut = errors.Is(err, errTimeLimit) || errors.Is(err, proc.ErrUnkillable)
-		if res.Exit == 0 { // it trapped the signal and said all is well
-			res.Exit = exitTimedOut
+	collect := func() {
+		if !p.both {
+			p.out.collect(&tail)
 		}
+	}
+	end := proc.Run(ctx, proc.Command{
+		Path: p.path, Args: p.args, Env: p.env, Dir: r.o.Dir, Script: true, Timeout: p.limit, Grace: r.o.KillGrace,
+		Start: func(cmd *exec.Cmd) error { return r.start(cmd, p) },
+		Watch: func(int) { collect() }, WatchEvery: time.Second,
+	})
+	res.Exit, res.Err, res.Duration = proc.ExitStatus(end.State), end.Err, time.Since(begin)
+	collect()
+	res.Output, res.TimedOut = tail.String(), errors.Is(end.Err, errTimeLimit)
+	switch {
+	case errors.Is(end.Err, proc.ErrUnkillable):
+		r.Adopt(HungCall{Name: p.shownName(), Group: end.Group, Key: p.key()})
+		res.Exit, res.TimedOut = exitTimedOut, true
+	case errors.Is(end.Err, syscall.EACCES):
+		res.Exit = 126
+	case end.Err != nil && res.Exit == 0, // It has trapped the signal.
+		end.Group == 0 && ctx.Err() != nil: // 127 would say that the program is missing.
+		res.Exit = exitTimedOut
 	}
 	return res
 }
@@ -137,8 +138,6 @@ func (r *Runner) byItself(p program, res *Result) bool {
 }
 
 func (r *Runner) start(cmd *exec.Cmd, p program) error {
-	cmd.Env = p.env
-	cmd.Dir = r.o.Dir
 	cmd.Stdout, cmd.Stderr = p.out.f, p.out.f
 	if p.stdin != nil {
 		cmd.Stdin = p.stdin
@@ -157,65 +156,6 @@ func (r *Runner) start(cmd *exec.Cmd, p program) error {
 		cmd.SysProcAttr.Setpgid = true
 	}
 	return r.o.Start(cmd)
-}
-
-// wait returns the exit status, and no error when the program ended by itself.
-func (r *Runner) wait(ctx context.Context, cmd *exec.Cmd, p program, tail *bytes.Buffer) (exit int, err error) {
-	ended := make(chan struct{})
-	go func() {
-		cmd.Wait() // the state is read from cmd.ProcessState
-		close(ended)
-	}()
-	var late <-chan time.Time
-	if p.limit > 0 {
-		t := time.NewTimer(p.limit)
-		defer t.Stop()
-		late = t.C
-	}
-	tick := time.NewTicker(time.Second)
-	defer tick.Stop()
-	for {
-		select {
-		case <-ended:
-			return proc.ExitStatus(cmd.ProcessState), nil
-		case <-tick.C:
-			if !p.both {
-				p.out.collect(tail)
-			}
-		case <-late:
-			return r.end(cmd, p, ended, fmt.Errorf("%w (%s)", errTimeLimit, p.limit))
-		case <-ctx.Done():
-			return r.end(cmd, p, ended, context.Cause(ctx))
-		}
-	}
-}
-
-// end stops the process group of a run, and abandons it if even KILL does not end it. After a timeout the whole group must
-// end, because what hangs is usually a command that the script has started.
-func (r *Runner) end(cmd *exec.Cmd, p program, ended <-chan struct{}, why error) (exit int, err error) {
-	pgid := cmd.Process.Pid
-	gone := func() bool {
-		select {
-		case <-ended:
-			return !errors.Is(why, errTimeLimit) || !proc.GroupRuns(pgid)
-		default:
-			return false
-		}
-	}
-	for _, step := range []struct {
-		signal syscall.Signal
-		wait   time.Duration
-	}{{syscall.SIGTERM, r.o.KillGrace}, {syscall.SIGKILL, proc.KillWait}} {
-		_ = syscall.Kill(-pgid, step.signal)
-		for pause, end := time.Millisecond, time.Now().Add(step.wait); time.Now().Before(end); pause = min(2*pause, abandonedPoll) {
-			time.Sleep(min(pause, time.Until(end)))
-			if gone() {
-				return proc.ExitStatus(cmd.ProcessState), why
-			}
-		}
-	}
-	r.Adopt(HungCall{Name: p.shownName(), Group: pgid, Key: p.key()})
-	return exitTimedOut, fmt.Errorf("%w, and %w: it is probably blocked on disk I/O", why, proc.ErrUnkillable)
 }
 
 // hungAfter is when a run should have ended or been abandoned.

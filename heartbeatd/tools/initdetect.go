@@ -4,9 +4,9 @@ import (
 	"crypto/rand"
 	"encoding/hex"
 	"net/netip"
-	"os/exec"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/vishvananda/netlink"
 
@@ -14,6 +14,7 @@ import (
 	"example.org/classicha.git/heartbeatd/config/sysenv"
 	"example.org/classicha.git/heartbeatd/internal/bringup"
 	"example.org/classicha.git/heartbeatd/setup"
+	"example.org/classicha.git/internal/proc"
 )
 
 // This file finds the defaults of hb_init on this machine.
@@ -99,11 +100,11 @@ func gatewayOf(a *setup.Answers) netip.Addr {
 
 // blankDisks lists the block devices that have no signature, no partition and no mount, each with its size.
 func (i *initializing) blankDisks() (disks []string) {
-	out, _ := exec.CommandContext(i.ctx, "lsblk", "-nrpo", "NAME,SIZE,TYPE,RO,FSTYPE,MOUNTPOINT").Output()
-	parents, _ := exec.CommandContext(i.ctx, "lsblk", "-nrpo", "PKNAME").Output()
-	for line := range strings.Lines(string(out)) {
+	out, _ := proc.Output(i.ctx, time.Minute, "lsblk", "-nrpo", "NAME,SIZE,TYPE,RO,FSTYPE,MOUNTPOINT")
+	parents, _ := proc.Output(i.ctx, time.Minute, "lsblk", "-nrpo", "PKNAME")
+	for line := range strings.Lines(out) {
 		f := strings.Fields(line)
-		if len(f) == 4 && f[1] != "0B" && f[2] != "rom" && f[2] != "loop" && f[3] == "0" && !slices.Contains(strings.Fields(string(parents)), f[0]) {
+		if len(f) == 4 && f[1] != "0B" && f[2] != "rom" && f[2] != "loop" && f[3] == "0" && !slices.Contains(strings.Fields(parents), f[0]) {
 			disks = append(disks, f[0]+" ("+f[1]+")")
 		}
 	}

@@ -18,7 +18,6 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
-	"syscall"
 	"time"
 
 	"example.org/classicha.git/heartbeatd/clientapi"
@@ -352,69 +351,46 @@ func (s *Server) run(resource string) {
 }
 
 func (s *Server) drbdadm(resource string) (int, error) {
-	out, err := s.command(s.o.Limit, "outdate", resource)
-	for line := range strings.Lines(out) {
+	res := s.command(s.o.Limit, "outdate", resource)
+	for line := range strings.Lines(res.Stdout) {
 		if line = strings.TrimSpace(line); line != "" {
 			s.log(hlog.Info, "drbdadm outdate "+resource+": "+line)
 		}
 	}
-	var exit *exec.ExitError
-	switch {
-	case err == nil, errors.Is(err, exec.ErrWaitDelay):
-		return 0, nil
-	case !errors.As(err, &exit):
-		return 0, err
-	case exit.ExitCode() < 0:
-		return 0, errors.New(exit.String())
-	}
-	return exit.ExitCode(), nil
+	return res.ExitCode()
 }
 
 // secondary: all volumes of a resource are Secondary here, as far as can be found out.
 func (s *Server) secondary(resource string) bool {
-	out, err := s.command(roleTime, "role", resource)
-	lines := strings.Fields(out)
+	res := s.command(roleTime, "role", resource)
+	lines := strings.Fields(res.Stdout)
 	for _, l := range lines {
 		if !strings.HasPrefix(l, "Secondary/") {
 			return false
 		}
 	}
-	return err == nil && len(lines) > 0
+	return res.Failure() == nil && len(lines) > 0
 }
 
-// command runs drbdadm and returns what it printed. One that does not end in its time is
+// command runs drbdadm. One that does not end in its time is
 // killed with all that it started, and left behind if not even that ends it: it may wait for a
 // disk.
-func (s *Server) command(limit time.Duration, args ...string) (string, error) {
+func (s *Server) command(limit time.Duration, args ...string) proc.Result {
 	prog, err := lookPath("drbdadm", s.o.Env)
 	if err != nil {
-		return "", err
+		return proc.Result{Err: err}
 	}
-	ctx, cancel := context.WithTimeout(s.ctx, limit)
-	defer cancel()
-	cmd := exec.Command(prog, args...)
-	cmd.Args[0] = "drbdadm"
-	cmd.Env, cmd.Dir = s.o.Env, "/"
-	out := proc.Head{Limit: maxOutput}
-	cmd.Stdout, cmd.Stderr = &out, &out
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
-	cmd.WaitDelay = killedAfter
-	if err := s.o.Start(cmd); err != nil {
-		return "", err
+	res := proc.Run(s.ctx, proc.Command{
+		Path: prog, Args: args, Env: s.o.Env, Dir: "/", MaxOutput: maxOutput, Combined: true, Timeout: limit, AbandonAfter: killedAfter,
+		Start: func(cmd *exec.Cmd) error {
+			cmd.Args[0] = "drbdadm"
+			return s.o.Start(cmd)
+		},
+	})
+	if errors.Is(res.Err, proc.ErrTimeout) {
+		res.Err = fmt.Errorf("killed after %v", limit)
 	}
-	ended := make(chan error, 1)
-	go func() { ended <- cmd.Wait() }()
-	select {
-	case err = <-ended:
-		return string(out.Bytes), err
-	case <-ctx.Done():
-	}
-	_ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL)
-	select {
-	case <-ended:
-	case <-time.After(killedAfter):
-	}
-	return "", fmt.Errorf("killed after %v", limit)
+	return res
 }
 
 // maxOutput is how many bytes are kept of what a program prints.

@@ -90,12 +90,7 @@ func (c *client) start() (*exec.Cmd, error) {
 // wait reaps the process under the lock, after it has ended: while signal holds
 // the lock, the number cannot have gone to another process.
 func (c *client) wait(cmd *exec.Cmd) {
-	for {
-		err := unix.Waitid(unix.P_PID, cmd.Process.Pid, nil, unix.WEXITED|unix.WNOWAIT, nil)
-		if err != unix.EINTR {
-			break
-		}
-	}
+	proc.AwaitExit(cmd.Process.Pid)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	_ = cmd.Wait() // what it says is in ProcessState
@@ -174,6 +169,6 @@ func (c *client) signal(sig syscall.Signal) bool {
 		return false
 	}
 	c.o.logf(hlog.Info, "killing %s process group %d with signal %d", c.Command, c.pid, sig)
-	_ = syscall.Kill(-c.pid, sig) // fails only if all ended just now
+	proc.SignalGroup(c.pid, sig)
 	return true
 }

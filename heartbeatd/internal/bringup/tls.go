@@ -2,7 +2,8 @@ package bringup
 
 import (
 	"context"
-	"os/exec"
+
+	"example.org/classicha.git/internal/proc"
 )
 
 // supportsTLS is a command that succeeds if the installed drbdd supports tls yes. The distribution's drbdadm cannot be
@@ -11,5 +12,5 @@ const supportsTLS = `PATH=$PATH:/usr/sbin:/sbin drbdd --help 2>/dev/null | grep 
 
 // SupportsTLS reports whether this machine has a drbdd that can encrypt replication.
 func SupportsTLS(ctx context.Context) bool {
-	return exec.CommandContext(ctx, "/bin/sh", "-c", supportsTLS).Run() == nil
+	return proc.Run(ctx, proc.Command{Path: "/bin/sh", Args: []string{"-c", supportsTLS}}).Failure() == nil
 }

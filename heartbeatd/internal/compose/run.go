@@ -6,10 +6,8 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"os/exec"
 	"slices"
 	"strings"
-	"syscall"
 
 	"example.org/classicha.git/internal/proc"
 )
@@ -38,12 +36,11 @@ func (p program) run(ctx context.Context, args ...string) (stdout, stderr string
 		}
 		defer func() { _ = files[i].Close() }()
 	}
-	cmd := exec.CommandContext(ctx, p.words[0], slices.Concat(p.words[1:], args)...)
-	cmd.Dir, cmd.Stdout, cmd.Stderr = cmp.Or(p.dir, "/"), files[0], files[1]
-	cmd.Env = slices.Concat([]string{"HOME=/root"}, slices.DeleteFunc(cmd.Environ(), belongsToDaemon), p.env)
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
-	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
-	err = cmd.Run()
+	dir := cmp.Or(p.dir, "/")
+	err = proc.Run(ctx, proc.Command{
+		Path: p.words[0], Args: slices.Concat(p.words[1:], args), Dir: dir, Stdout: files[0], Stderr: files[1], DieWithCaller: true,
+		Env: slices.Concat([]string{"HOME=/root"}, slices.DeleteFunc(os.Environ(), belongsToDaemon), []string{"PWD=" + dir}, p.env),
+	}).Failure()
 	stdout, stderr = contents(files[0]), contents(files[1])
 	switch {
 	case err != nil && ctx.Err() != nil:

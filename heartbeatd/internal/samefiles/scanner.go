@@ -6,7 +6,6 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"maps"
-	"os/exec"
 	"os/user"
 	"slices"
 	"strconv"
@@ -16,6 +15,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/internal/manifest"
+	"example.org/classicha.git/internal/proc"
 )
 
 // Limits of one scan. A root that exceeds one of them is unknown, as is a single file that is too large.
@@ -219,9 +219,7 @@ func (s *Scanner) Owner(uid, gid uint32) (userName, groupName string) {
 
 // getent finds the accounts of a directory service, which a program without the C library does not see.
 func getent(database, id string) string {
-	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
-	defer cancel()
-	out, _ := exec.CommandContext(ctx, "getent", database, id).Output()
-	name, _, _ := strings.Cut(string(out), ":")
+	out, _ := proc.Output(context.Background(), 5*time.Second, "getent", database, id)
+	name, _, _ := strings.Cut(out, ":")
 	return cmp.Or(name, id)
 }

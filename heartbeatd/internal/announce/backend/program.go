@@ -8,23 +8,14 @@ import (
 	"net/netip"
 	"os/exec"
 	"path/filepath"
-	"runtime"
 	"slices"
 	"strings"
-	"syscall"
-	"time"
-
-	"golang.org/x/sys/unix"
 
 	"example.org/classicha.git/heartbeatd/internal/announce"
 	"example.org/classicha.git/internal/proc"
 )
 
-const (
-	outputLimit = 64 << 10
-	// pipeWait is how long a process that has left the program's group may keep its output open.
-	pipeWait = 500 * time.Millisecond
-)
+const outputLimit = 64 << 10
 
 // Program is a target that a program reads and sets: PROGRAM [ARGUMENT...] get|set ADDRESS NODE.
 type Program struct {
@@ -58,39 +49,16 @@ func (p *Program) Set(ctx context.Context) error {
 // run returns the standard output. Nothing of the program's process group is left afterwards, because a change that
 // continued in the background could take effect after a failover.
 func (p *Program) run(ctx context.Context, verb string) (string, error) {
-	// Pdeathsig ends the program if the daemon is killed. The kernel ties it to the thread that starts the program.
-	runtime.LockOSThread()
-	defer runtime.UnlockOSThread()
-	stdout, stderr := &proc.Head{Limit: outputLimit}, &proc.Head{Limit: outputLimit}
-	args := append(slices.Clone(p.Command[1:]), verb, p.Address.String(), p.Node)
-	cmd, err := proc.StartScript(p.Command[0], args, func(cmd *exec.Cmd) error {
-		cmd.Env, cmd.Dir, cmd.Stdout, cmd.Stderr, cmd.WaitDelay = p.Env, "/", stdout, stderr, pipeWait
-		cmd.SysProcAttr.Pdeathsig = syscall.SIGKILL
-		if err := ctx.Err(); err != nil {
-			return err
-		}
-		return p.Start(cmd)
+	res := proc.Run(ctx, proc.Command{
+		Path: p.Command[0], Args: append(slices.Clone(p.Command[1:]), verb, p.Address.String(), p.Node), Env: p.Env, Dir: "/", Script: true,
+		MaxOutput: outputLimit, Start: p.Start, AbandonAfter: proc.Never, KillLeftovers: true, DieWithCaller: true,
 	})
-	if err != nil {
-		return "", fmt.Errorf("%s cannot be run: %w", p.Command[0], cmp.Or(errors.Unwrap(err), err))
+	if res.Group == 0 {
+		return "", fmt.Errorf("%s cannot be run: %w", p.Command[0], cmp.Or(errors.Unwrap(res.Err), res.Err))
 	}
-	// Until cmd.Wait has collected the program, no other process group can have its number.
-	pid, exited := cmd.Process.Pid, make(chan struct{})
-	go func() {
-		defer close(exited)
-		for unix.Waitid(unix.P_PID, pid, nil, unix.WEXITED|unix.WNOWAIT, nil) == unix.EINTR {
-		}
-	}()
-	select {
-	case <-exited:
-	case <-ctx.Done():
-	}
-	_ = syscall.Kill(-pid, syscall.SIGKILL)
-	<-exited
-	_ = cmd.Wait() // The exit status says everything.
-	output := strings.TrimSpace(string(stdout.Bytes))
-	if code := proc.ExitStatus(cmd.ProcessState); code != 0 {
-		text := cmp.Or(strings.TrimSpace(string(stderr.Bytes)), output, fmt.Sprintf("exit code %d", code))
+	output := strings.TrimSpace(res.Stdout)
+	if code := proc.ExitStatus(res.State); code != 0 {
+		text := cmp.Or(strings.TrimSpace(res.Stderr), output, fmt.Sprintf("exit code %d", code))
 		text = text[strings.LastIndexByte(text, '\n')+1:]
 		return "", fmt.Errorf("%v %s: %s", p, verb, strings.TrimPrefix(text, p.String()+": "))
 	}
