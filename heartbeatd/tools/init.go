@@ -65,7 +65,8 @@ copies the service's data onto it and starts the cluster. Without options it ask
 If a run was interrupted, repeat the command or run hb_init --apply.
 
 ` + allInitOptions().Help(32) + `
-An existing file is kept as FILE.DATE. Exit code: 0 done; 1 refused or failed; 2 wrong usage.
+It never replaces the files of a running cluster. Any other existing file is kept as FILE.DATE.
+Exit code: 0 done; 1 refused or failed; 2 wrong usage.
 `
 
 // Exit codes of hb_init.
@@ -87,7 +88,9 @@ type initializing struct {
 	ctx                context.Context
 	shell              *remote.Shell // All steps share it, so that ssh asks for a password only once.
 
-	closed map[string]fs.FileMode // with --join: the permissions that each file lacks on the other node
+	joins   bool                   // --join was given.
+	resumes bool                   // The mirror, if it is up, belongs to the unfinished setup that this call corrects.
+	closed  map[string]fs.FileMode // with --join: the permissions that each file lacks on the other node
 }
 
 // HbInit is hb_init. dir is the directory that heartbeat reads. It returns the exit code.
@@ -130,6 +133,7 @@ func HbInit(args []string, dir string, stdin io.Reader, stdout, stderr io.Writer
 	case i.apply && (join != "" || !i.usual()):
 		return i.fail(initUsage, fmt.Errorf("--apply sets up a new cluster in %s, and cannot be combined with --join or -d", dir))
 	case join != "":
+		i.joins = true
 		return i.join(join)
 	}
 	return i.run()
@@ -187,16 +191,20 @@ func (i *initializing) run() int {
 	case i.continues(old) && (i.apply || offer && old.begun()):
 		return i.bringUp(old, nil)
 	}
+	if reason := heartbeatInUse(); reason != "" && i.usual() && !i.apply { // Do not ask questions in vain.
+		return i.fail(initNot, refuseInUse(reason))
+	}
 	a, code := i.answers()
 	if a == nil {
 		return code
 	}
 	record := i.newRecord(a, old)
-	if i.apply || offer && old.begun() {
+	if i.apply || old.begun() {
 		if err := i.mayReplace(old, record); err != nil {
 			return i.fail(initNot, err)
 		}
 		i.keepSecrets(a, old)
+		i.resumes = offer
 	}
 	files := a.Files()
 	if err := understood(files, a.Nodes[0].Name); err != nil {

@@ -25,6 +25,12 @@ func (i *initializing) isFirst(job *plan.Job) bool {
 	return strings.EqualFold(sysenv.Env(i.dir).Hostname, job.Nodes[0].Name)
 }
 
+// isNode reports that this machine is one of the job's nodes.
+func (i *initializing) isNode(job *plan.Job) bool {
+	host := sysenv.Env(i.systemDir).Hostname
+	return slices.ContainsFunc(job.Nodes, func(n plan.Node) bool { return strings.EqualFold(n.Name, host) })
+}
+
 // bringUp shows the remaining steps and performs them. files is nil if the configuration is already written.
 func (i *initializing) bringUp(r *initRecord, files []setup.File) int {
 	if r.Progress.Stage == plan.Done {
@@ -239,10 +245,13 @@ func hasSystemd() bool {
 func (i *initializing) diskWarning(job *plan.Job) (text string, disk plan.Disk) {
 	text = fmt.Sprintf("WARNING: these commands ERASE %s on both nodes. First run \"lsblk -f %[1]s\" on each node, and make sure that the disk is unused and holds nothing that you need.", job.Disk)
 	host := sysenv.Env(i.dir).Hostname
-	if !slices.ContainsFunc(job.Nodes, func(n plan.Node) bool { return strings.EqualFold(n.Name, host) }) {
+	if !i.isNode(job) {
 		return text, disk
 	}
 	disk, err := (&bringup.Cluster{Job: job, Dir: i.dir}).LocalDisk(i.ctx)
+	if len(disk.Signatures) > 1 && slices.Contains(disk.Signatures, "drbd") {
+		disk.Users = append(disk.Users, "it holds the data of a DRBD mirror (see STARTING OVER in hb_init(8))")
+	}
 	switch {
 	case err != nil || disk.Size == 0:
 		text += fmt.Sprintf("\nhb_init could not examine %s on %s.", job.Disk, host)
@@ -258,6 +267,16 @@ func (i *initializing) diskWarning(job *plan.Job) (text string, disk plan.Disk) 
 
 // nextSteps prints the commands that remain when only the files were written.
 func (i *initializing) nextSteps(job *plan.Job) {
+	if i.usual() || i.isNode(job) {
+		reason := heartbeatInUse()
+		if reason == "" && job.Disk != "" {
+			reason = i.mirrorInUse()
+		}
+		if reason != "" {
+			i.say("WARNING: %s. The commands for a new cluster would destroy the existing one, so they are not shown.\n%s.", reason, changeAdvice)
+			return
+		}
+	}
 	first := job.Nodes[0].Name
 	systemd, warning := hasSystemd(), ""
 	var disk plan.Disk

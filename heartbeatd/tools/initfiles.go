@@ -65,6 +65,9 @@ func (i *initializing) show(files []setup.File) {
 
 // put shows the files, asks, and writes them.
 func (i *initializing) put(files []setup.File, nodes string) int {
+	if err := i.mayWrite(files); err != nil {
+		return i.fail(initNot, err)
+	}
 	if !i.yes && (i.usual() || len(i.existing(files)) > 0) {
 		if !i.person {
 			return i.fail(initUsage, errors.New("there is no terminal to ask for confirmation; add -y, or write to a new directory with -d DIR"))
@@ -72,6 +75,9 @@ func (i *initializing) put(files []setup.File, nodes string) int {
 		i.show(files)
 		if !i.agrees("Write these files?") {
 			return i.fail(initNot, errors.New("nothing was written"))
+		}
+		if err := i.mayWrite(files); err != nil { // The answer may have taken long.
+			return i.fail(initNot, err)
 		}
 	}
 	if err := i.writeFiles(files); err != nil {

@@ -102,7 +102,7 @@ func (i *initializing) mayReplace(old, next *initRecord) error {
 	switch {
 	case !old.begun():
 	case old.Progress.Stage >= plan.Released:
-		return fmt.Errorf("a cluster was already set up here with other options, and nothing was changed. To change it, edit the files in %s and run ha_propagate.\n"+
+		return fmt.Errorf("a cluster was already set up here, and nothing was changed. To change it, edit the files in %s and run ha_propagate.\n"+
 			"To finish or check that setup, run hb_init --apply without other options. To discard it, see STARTING OVER in hb_init(8)", i.dir)
 	case !old.Job.SameStorage(next.Job):
 		return fmt.Errorf("an unfinished setup uses other nodes, or another disk or mount point (%s:%s), and nothing was changed.\n"+

@@ -112,3 +112,19 @@ func FuzzParseFacts(f *testing.F) {
 		}
 	})
 }
+
+func TestManualStepsWriteOnlyToANewMirror(t *testing.T) {
+	dir := t.TempDir()
+	shell(t, dir, `for p in mkfs.ext4 mkdir mount cp umount; do printf '#!/bin/sh\necho ran %s\n' $p >$p; chmod +x $p; done`)
+	for state, want := range map[string]int{"Inconsistent/Inconsistent": 5, "UpToDate/UpToDate": 0, "Inconsistent/UpToDate": 0, "Inconsistent/DUnknown": 0, "": 0} {
+		script := "set +e; PATH=$PWD; drbdadm() { echo " + state + "; }\n"
+		for _, c := range ManualSteps(&plan.Job{Disk: "/dev/sdb", Mount: "/srv"}, true, 0) {
+			if strings.Contains(c.Line, plan.Device) {
+				script += c.Line + "\n"
+			}
+		}
+		if out := shell(t, dir, script+":"); strings.Count(out, "ran ") != want {
+			t.Errorf("with the disk states %q, want %d commands:\n%s", state, want, out)
+		}
+	}
+}

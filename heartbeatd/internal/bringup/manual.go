@@ -41,8 +41,10 @@ func ManualSteps(job *plan.Job, systemd bool, diskSize int64) (list []Command) {
 		add(true, "%s   # continue without a hung disk or link", addEviction)
 		start("drbdd drbd", "drbd")
 		list[len(list)-1].Line += "   # waits for the peer"
-		add(false, "drbdadm primary --force %s && mkfs.ext4 %s", plan.Resource, plan.Device)
-		add(false, "mkdir -p %[3]s && mount %[1]s %[3]s && cp -a %[2]s/. %[3]s/ && umount %[3]s", plan.Device, job.Mount, plan.Scratch)
+		// The line may be pasted later, elsewhere or twice. Only a new mirror has no valid data on either node.
+		add(false, `if [ "$(drbdadm dstate %[1]s)" = Inconsistent/Inconsistent ]; then drbdadm primary --force %[1]s && mkfs.ext4 %[2]s && `+
+			`mkdir -p %[4]s && mount %[2]s %[4]s && cp -a %[3]s/. %[4]s/ && umount %[4]s; `+
+			`else echo "STOP: %[1]s holds data or is not connected"; false; fi`, plan.Resource, plan.Device, job.Mount, plan.Scratch)
 		add(false, "drbdadm wait-sync %s && drbdadm secondary %[1]s", plan.Resource)
 	}
 	start("heartbeat", "heartbeat")
