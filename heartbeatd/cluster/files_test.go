@@ -97,3 +97,14 @@ func TestAlertOfFileDrift(t *testing.T) {
 	h.scanned("node2", func(m *manifest.Manifest) { m.Entries[7].Mode = 0o600 })
 	h.run(`wait 11m; expect alert drift "/etc/app/007"`)
 }
+
+func TestLinkThatDanglesOnOneNode(t *testing.T) {
+	h := newHarness(t).run(healthyPair)
+	h.scanned("node1", func(m *manifest.Manifest) { m.Entries[0].Target.Kind = manifest.File })
+	h.scanned("node2", func(m *manifest.Manifest) { m.Entries[0].Target.Kind = manifest.Missing })
+	h.run("wait 30s")
+	for node, peer := range map[string]string{"node1": "node2", "node2": "node1"} {
+		h.wantTroubles(node, "config_drift: files are not the same on "+node+" and "+peer+": /etc/app/000 (a link to a file that is missing on node2); "+
+			"list the link's target under same or per_node in haext.cf, and run ha_propagate on the node that has the correct files")
+	}
+}

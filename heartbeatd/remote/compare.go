@@ -29,7 +29,7 @@ type Change struct {
 
 // Compare finds the files that do not say the same. Comments and blanks do not count, nor do ucast lines, in which each
 // node may name the other. Only an haext.cf that is not here is something to change: the other files there may be that
-// node's own.
+// node's own. agree is for the operator, and mentions ucast lines that differ.
 func Compare(here, there Set) (differ []Difference, agree []string) {
 	for _, f := range here {
 		o := there.Find(f.Name)
@@ -38,7 +38,9 @@ func Compare(here, there Set) (differ []Difference, agree []string) {
 			continue
 		}
 		a, b := statements(f.Name, o.Data), statements(f.Name, f.Data)
-		if f.Name == config.HACfName {
+		name := f.Name
+		if f.Name == config.HACfName && !slices.Equal(a, b) {
+			name += " (except for its ucast lines)"
 			a, b = withoutUcast(a, b)
 		}
 		switch changes := diff(a, b); {
@@ -47,7 +49,7 @@ func Compare(here, there Set) (differ []Difference, agree []string) {
 		case o.Mode&^f.Mode&0o044 != 0 && config.HasSecrets(f.Name, string(o.Data)):
 			differ = append(differ, Difference{Name: f.Name, Exposed: true})
 		default:
-			agree = append(agree, f.Name)
+			agree = append(agree, name)
 		}
 	}
 	for _, o := range there {
@@ -111,6 +113,27 @@ func redacted(changes []Change, files ...File) []Change {
 func isUcast(line string) bool {
 	word, _, _ := strings.Cut(strings.ToLower(line), " ")
 	return word == "ucast" || word == "ucast6"
+}
+
+// unevenUcast returns a note if the nodes have ucast lines for different numbers of interfaces, as after a link was added
+// on one node. The names of the interfaces may differ.
+func unevenUcast(here, there []byte, us, host string) []Item {
+	a, b := ucastInterfaces(here), ucastInterfaces(there)
+	if len(a) == len(b) || len(a) == 0 || len(b) == 0 { // If one node has none, the lines are compared and copied.
+		return nil
+	}
+	return []Item{{Path: config.HACfName, Text: fmt.Sprintf("has ucast lines for %s on %s, but for %s on %s; ha_propagate does not copy ucast lines, so edit them on each node",
+		strings.Join(a, " and "), us, strings.Join(b, " and "), host)}}
+}
+
+func ucastInterfaces(data []byte) (list []string) {
+	for _, line := range statements(config.HACfName, data) {
+		if words := strings.Fields(line); isUcast(line) && len(words) > 1 {
+			list = append(list, words[1])
+		}
+	}
+	slices.Sort(list)
+	return slices.Compact(list)
 }
 
 // withoutUcast drops these lines where both files have some.

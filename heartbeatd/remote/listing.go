@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/internal/manifest"
 	"example.org/classicha.git/heartbeatd/internal/samefiles"
 )
@@ -20,8 +21,10 @@ import (
 // listing is what a peer has.
 type listing struct {
 	manifest *manifest.Manifest
-	details  map[string]detail // by path
-	program  string            // the SHA-256 of its heartbeatd; empty if it has none
+	details  map[string]detail          // by path
+	targets  map[string]manifest.Target // by the path of our link: what that link finds on the peer, or would find
+	ucast    []byte                     // these lines of its ha.cf
+	program  string                     // the SHA-256 of its heartbeatd; empty if it has none
 }
 
 // detail is what a listing has of a path besides its entry.
@@ -53,13 +56,22 @@ list() { # PATH...
 		say entries; walk -printf '%P\0-\0\0\0\0\0\0\0\0' -o -printf '%P\0%y\0%m\0%u\0%g\0%s\0%Ts\0%l\0` + versionFormat + `\0' || say failed
 	done
 }
+target() { # LINK PATH SUM: the contents are read only if SUM is not empty
+	at=$(readlink -m "$2" && echo .) && at=${at%??}
+	if mounted "$at"; then return; fi
+	say target; printf '%s\0' "$1"
+	if [ ! -e "$at" ]; then printf 0; elif [ -d "$at" ]; then printf d; else
+		printf f
+		[ -z "$3" ] || [ ! -f "$at" ] || head -c "$largest" "$at" | sha256sum
+	fi
+}
 `
 
 const listedFields = 9
 
 // list examines the roots on host. It does not enter the mount points of tree, nor those of the peer's DRBD devices.
 func (s *Shell) list(ctx context.Context, host string, tree *samefiles.Tree, ours *manifest.Manifest) (*listing, error) {
-	parts, err := s.Run(ctx, host, surveyScript)
+	parts, err := s.Run(ctx, host, surveyScript+"say ucast; grep -asi '^[[:space:]]*ucast' "+Quote(path.Join(tree.Spec.Dir, config.HACfName))+" || :\n")
 	if err != nil {
 		return nil, err
 	}
@@ -67,10 +79,11 @@ func (s *Shell) list(ctx context.Context, host string, tree *samefiles.Tree, our
 		b, _ := parts.Find(name)
 		return string(b)
 	}
-	l := &listing{manifest: &manifest.Manifest{Roots: ours.Roots, Excluded: ours.Excluded}, details: map[string]detail{}}
+	l := &listing{manifest: &manifest.Manifest{Roots: ours.Roots, Excluded: ours.Excluded}, details: map[string]detail{}, targets: map[string]manifest.Target{}}
+	l.ucast, _ = parts.Find("ucast")
 	l.program, _, _ = strings.Cut(strings.TrimSpace(text("program")), " ")
 	mounts := slices.Concat(tree.Mounts, samefiles.DRBDMounts(text("mounts"), strings.Fields(text("devices"))))
-	if parts, err = s.Run(ctx, host, listScript(ours, mounts)); err != nil {
+	if parts, err = s.Run(ctx, host, listScript(ours, mounts)+targetScript(tree)); err != nil {
 		return nil, err
 	}
 	l.read(parts, tree)
@@ -98,6 +111,16 @@ func listScript(ours *manifest.Manifest, mounts []string) string {
 	return b.String()
 }
 
+func targetScript(tree *samefiles.Tree) string {
+	var b strings.Builder
+	for _, f := range tree.Files {
+		if f.Target.Kind != 0 {
+			fmt.Fprintf(&b, "target %s %s %s\n", Quote(f.Path), Quote(f.LeadsTo), Quote(f.Target.Sum))
+		}
+	}
+	return b.String()
+}
+
 // read adds what listScript has printed.
 func (l *listing) read(parts Parts, tree *samefiles.Tree) {
 	var root, at string
@@ -115,6 +138,10 @@ func (l *listing) read(parts Parts, tree *samefiles.Tree) {
 			add(root, manifest.Unknown, samefiles.ReasonTooMany)
 		case "failed":
 			add(root, manifest.Unknown, "GNU find could not list it")
+		case "target":
+			if link, found, _ := strings.Cut(text, "\x00"); found != "" {
+				l.targets[link] = manifest.Target{Kind: manifest.Kind(found[0]), Sum: strings.TrimRight(found[1:], " -\n")}
+			}
 		case "sums":
 			sums = readSums(text)
 		case "at":

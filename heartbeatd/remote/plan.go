@@ -89,7 +89,7 @@ func (s *Shell) Plan(ctx context.Context, host string, services *Services) (*Pla
 	p := &Plan{services: services, theirs: theirs}
 	p.addUnknown(services.node, ours.Unknowns(theirs.manifest))
 	p.addUnknown(host, theirs.manifest.Unknowns(ours))
-	var kept samefiles.Mounts
+	kept := p.compareTargets(host, ours)
 	for _, d := range manifest.Compare(ours, theirs.manifest) {
 		if !kept.Contain(d.Path) && p.mayChange(ctx, host, d) {
 			p.all = append(p.all, d)
@@ -101,17 +101,49 @@ func (s *Shell) Plan(ctx context.Context, host string, services *Services) (*Pla
 		p.Changes = append(p.Changes, Item{Path: manifest.Printable(d.Path), Text: p.describe(host, d), Removal: d.Ours == nil})
 	}
 	for _, e := range ours.Entries {
-		if other := theirs.manifest.Find(e.Path); other != nil && (e.Kind == manifest.File || e.Kind == manifest.Link) && *other == withoutStock(e) {
+		if other := theirs.manifest.Find(e.Path); other != nil && (e.Kind == manifest.File || e.Kind == manifest.Link) && *other == asListed(e) &&
+			!e.Target.Differs(theirs.targets[e.Path]) {
 			p.Equal++
 		}
 	}
 	p.noteUnused(ours)
+	if ha := Here(tree.Spec.Dir).Find(config.HACfName); ha != nil {
+		p.Notes = append(p.Notes, unevenUcast(ha.Data, theirs.ucast, services.node, host)...)
+	}
 	return p, nil
 }
 
-func withoutStock(e manifest.Entry) manifest.Entry {
-	e.Stock = false
+// asListed returns e without what the entries of a listing do not have.
+func asListed(e manifest.Entry) manifest.Entry {
+	e.Stock, e.Target = false, manifest.Target{}
 	return e
+}
+
+// compareTargets reports the links that lead to something else on the peer. It returns those that would dangle there: a
+// copy could replace a link that works.
+func (p *Plan) compareTargets(host string, ours *manifest.Manifest) (dangling samefiles.Mounts) {
+	inSet := manifest.NewPatterns(p.services.inSet())
+	for _, e := range ours.Entries {
+		if e.Target.Kind == 0 || inSet.Cover(e.Path) {
+			continue
+		}
+		theirs := p.theirs.targets[e.Path]
+		item := Item{Path: manifest.Printable(e.Path), Text: "is a link to " + manifest.Printable(path.Clean(p.services.tree.Files[e.Path].LeadsTo))}
+		switch {
+		case e.Target.Differs(theirs):
+			item.Text += ", which " + e.Target.Aspect(theirs, p.services.node, host)
+			item.Remedy = "list the target or its directory under same or per_node in haext.cf, or install its package"
+			if link := p.theirs.manifest.Find(e.Path); theirs.Kind == manifest.Missing && (link == nil || link.Sum != e.Sum) {
+				item.Text += ", so the link is not copied"
+				dangling = append(dangling, e.Path)
+			}
+			p.Skipped = append(p.Skipped, item)
+		case theirs.Kind == manifest.Dir:
+			item.Text += ", a directory whose contents are not compared"
+			p.Notes = append(p.Notes, item)
+		}
+	}
+	return dangling
 }
 
 func (p *Plan) addUnknown(node string, list []manifest.Entry) {

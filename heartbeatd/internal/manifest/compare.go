@@ -79,7 +79,30 @@ func scopeOf(m *Manifest) scope {
 
 func (s scope) compares(name string) bool { return s.roots.Cover(name) && !s.excluded.Cover(name) }
 
-func equal(a, b *Entry) bool {
+func equal(a, b *Entry) bool { return equalItself(a, b) && !a.Target.Differs(b.Target) }
+
+// Differs reports whether two targets are known to differ.
+func (t Target) Differs(other Target) bool {
+	return t.Kind != 0 && other.Kind != 0 && (t.Kind != other.Kind || t.Sum != "" && other.Sum != "" && t.Sum != other.Sum)
+}
+
+// Aspect is the predicate of a sentence about a target that differs. us and them are the names of the nodes.
+func (t Target) Aspect(other Target, us, them string) string {
+	switch {
+	case t.Kind == Missing:
+		return "is missing on " + us
+	case other.Kind == Missing:
+		return "is missing on " + them
+	}
+	return "differs"
+}
+
+// OnlyTarget reports whether two links are equal, but lead to different things. Copying the link does not help then.
+func (d Difference) OnlyTarget() bool {
+	return d.Ours != nil && d.Theirs != nil && equalItself(d.Ours, d.Theirs)
+}
+
+func equalItself(a, b *Entry) bool {
 	return a.Kind == b.Kind && SameContents(a, b) && a.Mode == b.Mode && a.User == b.User && a.Group == b.Group
 }
 
@@ -94,6 +117,8 @@ func (d Difference) Aspect(us, them string) string {
 		return "only on " + us
 	case a == nil:
 		return "only on " + them
+	case d.OnlyTarget():
+		return "a link to a file that " + a.Target.Aspect(b.Target, us, them)
 	case a.Kind != b.Kind:
 		return "file type"
 	case !SameContents(a, b) && a.Kind == Link:

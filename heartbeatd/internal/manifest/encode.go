@@ -39,7 +39,11 @@ func (m *Manifest) Encode() string {
 		record("exclude", p)
 	}
 	for _, e := range m.Entries {
-		record("entry", e.Path, string(rune(e.Kind)), strconv.FormatUint(uint64(e.Mode), 8), e.User, e.Group, e.Sum, strconv.FormatBool(e.Stock))
+		fields := []string{"entry", e.Path, string(rune(e.Kind)), strconv.FormatUint(uint64(e.Mode), 8), e.User, e.Group, e.Sum, strconv.FormatBool(e.Stock)}
+		if e.Target.Kind != 0 {
+			fields = append(fields, string(rune(e.Target.Kind)), e.Target.Sum)
+		}
+		record(fields...)
 	}
 	_ = z.Close()
 	return base64.RawStdEncoding.EncodeToString(packed.Bytes())
@@ -88,7 +92,11 @@ func (m *Manifest) addRecord(f []string) (ok bool) {
 			return false
 		}
 		mode, err := strconv.ParseUint(f[3], 8, 12)
-		m.Entries = append(m.Entries, Entry{Path: f[1], Kind: Kind(f[2][0]), Mode: uint32(mode), User: f[4], Group: f[5], Sum: f[6], Stock: f[7] == "true"})
+		e := Entry{Path: f[1], Kind: Kind(f[2][0]), Mode: uint32(mode), User: f[4], Group: f[5], Sum: f[6], Stock: f[7] == "true"}
+		if len(f) >= 10 && len(f[8]) == 1 && f[8][0] < 0x80 {
+			e.Target = Target{Kind(f[8][0]), f[9]}
+		}
+		m.Entries = append(m.Entries, e)
 		return err == nil
 	}
 	return true

@@ -22,6 +22,7 @@ const (
 	Link    Kind = 'l'
 	Ignored Kind = '-' // deliberately not compared, for example because a group mounts it
 	Unknown Kind = '?' // could not be read
+	Missing Kind = '0' // only for a Target
 )
 
 // Entry describes one path.
@@ -34,6 +35,14 @@ type Entry struct {
 	// Stock is set for a script that is exactly as the node's release of this program ships it. Two stock scripts count
 	// as equal, or every rolling upgrade would cause a warning.
 	Stock bool
+	// Target is set for a link that leads out of the compared paths. Earlier releases do not send it.
+	Target Target
+}
+
+// Target is what a service finds when it follows a link.
+type Target struct {
+	Kind Kind   // Missing, Dir, or File for everything else; 0 if it was not examined
+	Sum  string // the digest of the contents, if they count and could be read
 }
 
 // Manifest is what one node has.

@@ -19,7 +19,7 @@ func TestPatterns(t *testing.T) {
 
 func FuzzDecode(f *testing.F) {
 	m := &Manifest{Roots: []string{"/etc/a"}, Excluded: []string{"/etc/a/*"}, Lines: "1",
-		Entries: []Entry{{Path: "/etc/a\n\xff", Kind: File, Mode: 0o4755, User: "u", Group: "g", Sum: "s", Stock: true}}}
+		Entries: []Entry{{Path: "/etc/a\n\xff", Kind: File, Mode: 0o4755, User: "u", Group: "g", Sum: "s", Stock: true, Target: Target{File, "t"}}}}
 	if back, err := Decode(m.Encode()); err != nil || !reflect.DeepEqual(back, m) {
 		f.Fatalf("%+v comes back as %+v, %v", m, back, err)
 	}

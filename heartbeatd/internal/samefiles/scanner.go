@@ -43,6 +43,8 @@ type File struct {
 	manifest.Entry
 	Origin  Origin
 	Changed time.Time
+	// LeadsTo is the absolute target of a link. It is not cleaned, because ".." after another link is not lexical.
+	LeadsTo string
 	// publicSum is the digest of the file without its recognizable secrets. It is empty if not all users may read the file.
 	publicSum string
 }
@@ -63,14 +65,19 @@ func (t *Tree) Manifest() *manifest.Manifest {
 		return manifest.Unreadable(t.Failure)
 	}
 	m := &manifest.Manifest{Excluded: t.Spec.Excluded(), Lines: digest([]byte(strings.Join(t.Spec.Same, "\x00") + "\x00\x00" + strings.Join(t.Spec.PerNode, "\x00")))}
-	for _, r := range t.Roots {
-		m.Roots = append(m.Roots, r.Pattern)
-	}
+	m.Roots = t.patterns()
 	for _, f := range t.Files {
 		m.Entries = append(m.Entries, f.Entry)
 	}
 	m.Sort()
 	return m
+}
+
+func (t *Tree) patterns() (list []string) {
+	for _, r := range t.Roots {
+		list = append(list, r.Pattern)
+	}
+	return list
 }
 
 func digest(data []byte) string { return fmt.Sprintf("%x", sha256.Sum256(data)) }
@@ -117,6 +124,7 @@ func (s *Scanner) Scan(spec Spec) *Tree {
 			}
 		}
 	}
+	s.addTargets(t, &walk{scanner: s, spec: spec, links: links, excluded: excluded, left: left})
 	s.digests.Range(func(name, _ any) bool {
 		if _, exists := t.Files[name.(string)]; !exists {
 			s.digests.Delete(name)

@@ -28,6 +28,11 @@ func (t *Tree) Sealed(secret []byte) *manifest.Manifest {
 	}
 	for i := range m.Entries {
 		e := &m.Entries[i]
+		if e.Target.Sum != "" && len(secret) > 0 {
+			e.Target.Sum = seal(e.Path, e.Target.Sum)
+		} else {
+			e.Target.Sum = ""
+		}
 		switch public := t.Files[e.Path].publicSum; {
 		case e.Kind != manifest.File && e.Kind != manifest.Link:
 		case len(secret) > 0:

@@ -63,13 +63,15 @@ func (w *walk) expand(dir string, pattern []string) {
 	}
 }
 
-// notFollowed are the trees of packages and of the running system. A link into them is compared, but its target is not.
+// notFollowed are the trees of packages and of the running system. A link into them is compared, but not the contents of its target.
 var notFollowed = Mounts{"/usr", "/bin", "/sbin", "/lib", "/lib64", "/dev", "/proc", "/sys", "/run"}
+
+func ofSystem(name string) bool { return notFollowed.Contain(name) && !Below(name, "/usr/local") }
 
 // follow makes the target of a root another root, because that is what a service reads.
 func (w *walk) follow(link string) {
 	target := w.links.resolve(link)
-	if strings.Count(target, "/") > 1 && !manifest.HasWildcard(target) && (!notFollowed.Contain(target) || Below(target, "/usr/local")) {
+	if strings.Count(target, "/") > 1 && !manifest.HasWildcard(target) && !ofSystem(target) {
 		w.targets = append(w.targets, Root{target, w.root.Origin})
 	}
 }
@@ -151,9 +153,11 @@ func (w *walk) visit(name, resolved string, public bool) (f File) {
 			w.visit(path.Join(name, child), path.Join(resolved, child), public && f.Mode&0o001 != 0)
 		}
 	case fs.ModeSymlink:
-		var target string
-		target, err = os.Readlink(resolved)
-		f.Kind, f.Sum = manifest.Link, digest([]byte(target))
+		f.LeadsTo, err = os.Readlink(resolved)
+		f.Kind, f.Sum = manifest.Link, digest([]byte(f.LeadsTo))
+		if !path.IsAbs(f.LeadsTo) {
+			f.LeadsTo = path.Dir(name) + "/" + f.LeadsTo
+		}
 		f.publicSum = f.Sum
 	case 0:
 		f.Kind = manifest.File

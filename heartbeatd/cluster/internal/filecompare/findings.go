@@ -29,11 +29,12 @@ const (
 
 // finding is a path that differs from a peer's, or that one of the two nodes cannot read.
 type finding struct {
-	path      string // printable
-	detail    string // what differs, or why it cannot be read
-	unknownOn string // the node that cannot read it; empty for a difference
-	since     time.Time
-	reported  bool
+	path       string // printable
+	detail     string // what differs, or why it cannot be read
+	unknownOn  string // the node that cannot read it; empty for a difference
+	onlyTarget bool   // it is an equal link that leads to something else
+	since      time.Time
+	reported   bool
 }
 
 // compare renews the findings after one of the two manifests has changed.
@@ -54,7 +55,7 @@ func (c *Comparer) compare(node int) {
 		list = append(list, finding{path: manifest.Printable(e.Path), detail: model.OneField(e.Sum), unknownOn: name})
 	}
 	for _, d := range manifest.Topmost(manifest.Compare(ours, theirs)) {
-		list = append(list, finding{path: manifest.Printable(d.Path), detail: d.Aspect(c.Node(), name)})
+		list = append(list, finding{path: manifest.Printable(d.Path), detail: d.Aspect(c.Node(), name), onlyTarget: d.OnlyTarget()})
 	}
 	earlier := map[[2]string]finding{}
 	for _, x := range p.findings {
@@ -133,8 +134,12 @@ func (c *Comparer) trouble(node int, unknownOn string) model.Trouble {
 		names += fmt.Sprintf(" and %d more", more)
 	}
 	if unknownOn == "" {
+		remedy := "run ha_propagate on the node that has the correct files"
+		if slices.ContainsFunc(list, func(x finding) bool { return x.onlyTarget }) {
+			remedy = "list the link's target under same or per_node in haext.cf, and " + remedy
+		}
 		return model.Trouble{Node: name, Kind: KindDrift, Subject: "files",
-			Text: fmt.Sprintf("files are not the same on %s and %s: %s; run ha_propagate on the node that has the correct files", c.Node(), name, names)}
+			Text: fmt.Sprintf("files are not the same on %s and %s: %s; %s", c.Node(), name, names, remedy)}
 	}
 	text := fmt.Sprintf("%s cannot compare %s; fix the cause, or list the path under per_node in haext.cf", unknownOn, names)
 	if list[0].path == "/" {
