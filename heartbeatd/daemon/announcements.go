@@ -62,7 +62,7 @@ func (d *Daemon) announceTarget(a config.Announcement, env []string) targets.Tar
 	case config.AnnounceRoute:
 		return targets.Route{Address: a.Address, Table: a.Table, Metric: a.Metric}
 	case config.AnnounceDNS:
-		return &targets.DNS{Announcement: a, Node: node, Peers: slices.DeleteFunc(slices.Clone(d.conf.HA.Nodes), func(n string) bool { return n == node })}
+		return &targets.DNS{Announcement: a, All: d.conf.Announcements, Node: node, Peers: slices.DeleteFunc(slices.Clone(d.conf.HA.Nodes), func(n string) bool { return n == node })}
 	}
 	return &targets.Program{Command: a.Program, Address: a.Address, Node: node, Env: env, Start: d.starter.Start}
 }

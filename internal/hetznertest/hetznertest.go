@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"net/http"
 	"strconv"
+	"strings"
 	"sync"
 )
 
@@ -26,6 +27,8 @@ const (
 	ActionFails  Fault = "fails the action"
 	BadGateway   Fault = "is behind a failing proxy"
 	Redirects    Fault = "redirects"
+	Blocks       Fault = "has blocked the floating IP"
+	NoServerByID Fault = "fails the request for one server"
 )
 
 // API has one floating IP, which is on the second page of the list. The ID of a server is its place in Servers, from 1.
@@ -102,7 +105,7 @@ func (a *API) answer(r *http.Request, server int) (int, object) {
 		return 0, nil
 	case a.fault == RevokesToken, r.Header.Get("Authorization") != "Bearer "+Token:
 		return failure(http.StatusUnauthorized, "unauthorized")
-	case a.fault == RateLimits:
+	case a.fault == RateLimits, a.fault == NoServerByID && strings.HasPrefix(r.URL.Path, "/v1/servers/"):
 		return failure(http.StatusTooManyRequests, "rate_limit_exceeded")
 	case a.fault == ReadOnly && r.Method != http.MethodGet:
 		return failure(http.StatusForbidden, "token_readonly")
@@ -133,7 +136,7 @@ func (a *API) floatingIPs(page string) object {
 	if page != "2" {
 		return object{"floating_ips": []object{{"id": 41, "ip": "198.51.100.77", "server": 1}}, "meta": object{"pagination": object{"page": 1, "next_page": 2}}}
 	}
-	ip := object{"id": 42, "ip": a.IP, "server": nil}
+	ip := object{"id": 42, "ip": a.IP, "server": nil, "blocked": a.fault == Blocks}
 	if a.holder != 0 {
 		ip["server"] = a.holder
 	}

@@ -58,8 +58,9 @@ const (
 
 // Reading is the answer to a Get.
 type Reading struct {
-	Here   bool   // The traffic goes to this node and nowhere else.
-	Target string // Otherwise it goes to this node or address. Empty means nowhere.
+	Here    bool   // The traffic that the announcement controls goes to this node and nowhere else.
+	Target  string // Otherwise it goes to this node or address. Empty means nowhere.
+	Warning string // With Here, this says why some clients may go elsewhere all the same. A Set would not help.
 }
 
 // Result ends a call. Err is empty if the call has succeeded.
@@ -119,6 +120,7 @@ type Reconciler struct {
 	known    knowledge
 	target   string    // with unread, the node that ran the group last; with elsewhere, Reading.Target
 	err      string    // why the last round has failed
+	warning  string    // with here and wasHere, Reading.Warning
 	errOp    Op        // the operation that has caused err
 	graceEnd time.Time // until then, an announcement that is not confirmed is no problem
 	goodFrom time.Time // since when every round has found what it should; zero if the last one has not
@@ -233,7 +235,7 @@ func (r *Reconciler) readAsActive(c call, reading Reading) {
 		if c.verifies {
 			r.log(cluster.Info, "traffic now goes to "+r.cfg.Node)
 		}
-		r.known, r.target, r.graceEnd = here, r.cfg.Node, time.Time{}
+		r.known, r.target, r.warning, r.graceEnd = here, r.cfg.Node, reading.Warning, time.Time{}
 		r.succeed()
 		r.backOff(r.cfg.Interval)
 		return

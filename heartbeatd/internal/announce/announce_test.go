@@ -213,3 +213,14 @@ func TestStandbyWithdrawsItsOwnRoute(t *testing.T) {
 		t.Error("a standby would keep its route when the daemon ends")
 	}
 }
+
+func TestWarningOfAReadIsShownAndCausesNoSet(t *testing.T) {
+	s := newStory(t, false)
+	s.takesOver()
+	s.readsAfter(time.Second)
+	s.answer(Result{Reading: Reading{Here: true, Warning: "there is an AAAA record"}})
+	s.shows(KindPartial, "announce ip: there is an AAAA record")
+	s.readsAfter(2 * time.Second)
+	s.answer(atB)
+	s.shows("", "")
+}

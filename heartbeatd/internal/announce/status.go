@@ -17,6 +17,8 @@ const (
 	KindFailed = "announce_failed"
 	// KindUnreadable means that the service works as far as is known, but that a failover would not move its traffic.
 	KindUnreadable = "announce_unreadable"
+	// KindPartial means that some clients may not follow the announcement.
+	KindPartial = "announce_partial"
 	// KindStale means that a standby attracts traffic.
 	KindStale = "announce_stale"
 )
@@ -49,12 +51,14 @@ func (r *Reconciler) state() string {
 // Problem returns what is wrong. Its Kind is empty if nothing is.
 func (r *Reconciler) Problem() cluster.Trouble {
 	state := r.state()
-	if state == StateAnnounced || state == StateStandby && r.err == "" {
+	if state == StateAnnounced && r.warning == "" || state == StateStandby && r.err == "" {
 		return cluster.Trouble{}
 	}
 	c := &r.cfg
 	t := cluster.Trouble{Subject: c.Subject}
 	switch {
+	case state == StateAnnounced:
+		t.Kind, t.Text = KindPartial, r.warning
 	case state == StatePending:
 		t.Kind, t.Text = KindPending, "traffic is being directed to "+c.Node
 	case state == StateFailed:

@@ -33,9 +33,10 @@ type client struct {
 }
 
 type floatingIP struct {
-	ID     int64  `json:"id"`
-	IP     string `json:"ip"`     // an IPv4 address, or an IPv6 network with its prefix length
-	Server *int64 `json:"server"` // null if it is not assigned
+	ID      int64  `json:"id"`
+	IP      string `json:"ip"`     // an IPv4 address, or an IPv6 network with its prefix length
+	Server  *int64 `json:"server"` // null if it is not assigned
+	Blocked bool   `json:"blocked"`
 }
 
 type server struct {

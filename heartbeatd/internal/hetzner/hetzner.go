@@ -25,6 +25,7 @@ const (
 	tokenName       = "hetzner.token"
 	// timeLimit is for a run by hand. The daemon applies the timeout of the announce line.
 	timeLimit = 5 * time.Minute
+	nameLimit = 2 * time.Second // for the name of the server that has the address
 
 	exitFailed = 1
 )
@@ -146,20 +147,43 @@ func (c *command) call(ctx context.Context, api *client) (holder string, err err
 	case err != nil:
 		return "", err
 	case c.verb == "set":
-		return "", api.assign(ctx, ip, own)
+		return "", move(ctx, api, ip, own)
 	case ip.Server == nil:
 		return "", nil
 	case *ip.Server == own.ID:
-		return c.node, nil
+		holder = c.node
+	default:
+		holder = c.nodeOf(ctx, api, *ip.Server)
 	}
-	other, err := api.server(ctx, *ip.Server)
+	if ip.Blocked { // This is no error, because a failed read would keep the address from following a failover.
+		holder += " (blocked)"
+	}
+	return holder, nil
+}
+
+// move also assigns a blocked address, once, so that it is in the right place when the block ends.
+func move(ctx context.Context, api *client, ip floatingIP, to server) (err error) {
+	if !ip.Blocked || ip.Server == nil || *ip.Server != to.ID {
+		err = api.assign(ctx, ip, to)
+	}
+	if err == nil && ip.Blocked {
+		return fmt.Errorf("the floating IP %s is blocked by Hetzner; ask their support to unblock it", ip.IP)
+	}
+	return err
+}
+
+// nodeOf names another server. The name is only for messages, so its lookup must neither fail nor hold up a failover.
+func (c *command) nodeOf(ctx context.Context, api *client, id int64) string {
+	ctx, cancel := context.WithTimeout(ctx, nameLimit)
+	defer cancel()
+	other, _ := api.server(ctx, id)
 	for node, name := range c.servers {
 		if strings.EqualFold(name, other.Name) && node != c.node {
-			return node, err
+			return node
 		}
 	}
 	if other.Name == "" || strings.EqualFold(other.Name, c.node) { // The name would be taken for this node.
-		return fmt.Sprintf("server %d", *ip.Server), err
+		return fmt.Sprintf("server %d", id)
 	}
-	return other.Name, err
+	return other.Name
 }

@@ -106,3 +106,31 @@ func TestTokenIsNotSentInClearText(t *testing.T) {
 		}
 	}
 }
+
+func TestReadFailsOnlyIfTheAddressCannotMove(t *testing.T) {
+	t.Parallel()
+	api := &hetznertest.API{IP: floating, Servers: []string{"a", "b"}}
+	api.Assign(1)
+	run, _ := standIn(t, api)
+	for _, step := range []struct {
+		fault hetznertest.Fault
+		verb  string
+		code  int
+		want  string
+	}{
+		{hetznertest.NoServerByID, "get", 0, "server 1\n"},
+		{hetznertest.Blocks, "get", 0, "a (blocked)\n"},
+		{hetznertest.Blocks, "set", 1, "is blocked by Hetzner"},
+		{hetznertest.Blocks, "get", 0, "b (blocked)\n"},
+		{hetznertest.Blocks, "set", 1, "is blocked by Hetzner"},
+		{hetznertest.Healthy, "get", 0, "b\n"},
+	} {
+		api.Misbehave(step.fault)
+		if code, got := run(step.verb, floating, "b"); code != step.code || !strings.Contains(got, step.want) {
+			t.Errorf("%+v: exit code %d and %q", step, code, got)
+		}
+	}
+	if _, assigns := api.State(); assigns != 1 {
+		t.Errorf("the address was assigned %d times", assigns)
+	}
+}

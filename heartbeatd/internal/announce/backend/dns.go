@@ -24,8 +24,9 @@ const tsigFudge = 300
 // read finds a key that the server no longer accepts, and is answered from the same view as an update.
 type DNS struct {
 	config.Announcement
-	Node  string   // this node
-	Peers []string // the other nodes
+	Node  string                // this node
+	Peers []string              // the other nodes
+	All   []config.Announcement // those of haext.cf, one of which may manage the other address family
 }
 
 func (d *DNS) String() string { return "the name server " + d.Server.Addr().String() }
@@ -36,7 +37,7 @@ func (d *DNS) Get(ctx context.Context) (announce.Reading, error) {
 	if err != nil {
 		return announce.Reading{}, err
 	}
-	reply, err := d.query(ctx, d.recordType())
+	reply, err := d.query(ctx, d.Name, d.recordType())
 	if err != nil {
 		return announce.Reading{}, err
 	}
@@ -49,8 +50,10 @@ func (d *DNS) Get(ctx context.Context) (announce.Reading, error) {
 			ip = record.A.To4()
 		case *dns.AAAA:
 			ip = record.AAAA
+		case *dns.DNAME:
+			return announce.Reading{}, fmt.Errorf("%s is below a DNAME and cannot have an address; announce a name in %s", d.Name, record.Target)
 		case *dns.CNAME:
-			return announce.Reading{}, fmt.Errorf("%s is a CNAME and cannot have an address; announce the name that it refers to", d.Name)
+			return d.readAlias(ctx, record)
 		}
 		if address, ok := netip.AddrFromSlice(ip); ok {
 			found, ttl = append(found, address), record.Header().Ttl
@@ -63,7 +66,48 @@ func (d *DNS) Get(ctx context.Context) (announce.Reading, error) {
 	case ttl != d.TTL:
 		return announce.Reading{Target: fmt.Sprintf("%s with a TTL of %d s", d.Node, ttl)}, nil
 	}
-	return announce.Reading{Here: true}, nil
+	return announce.Reading{Here: true, Warning: d.otherFamily(ctx)}, nil
+}
+
+// readAlias tells a CNAME record from an answer that the server has made from a wildcard, which does not prevent an
+// update. Wildcards do not apply to the prerequisites of an update (RFC 2136, 1.1.3), and this update changes nothing.
+func (d *DNS) readAlias(ctx context.Context, alias *dns.CNAME) (announce.Reading, error) {
+	zone, err := d.zone(ctx)
+	if err != nil {
+		return announce.Reading{}, err
+	}
+	probe := new(dns.Msg).SetUpdate(zone)
+	probe.RRsetNotUsed([]dns.RR{alias})
+	if reply, err := d.exchange(ctx, probe); err == nil && reply.Rcode == dns.RcodeYXRrset {
+		return announce.Reading{}, fmt.Errorf("%s is a CNAME and cannot have an address; delete that record, or announce another name", d.Name)
+	}
+	// If the probe has failed, Set finds the cause. A server ignores an address for a name that has a CNAME (3.4.2.2).
+	return announce.Reading{Target: strings.TrimSuffix(alias.Target, ".")}, nil
+}
+
+// otherFamily returns a warning if the name has an address of the other family that no line manages.
+func (d *DNS) otherFamily(ctx context.Context) string {
+	if slices.ContainsFunc(d.All, func(a config.Announcement) bool {
+		return a.Method == config.AnnounceDNS && dns.CanonicalName(a.Name) == dns.CanonicalName(d.Name) && a.Address.Is4() != d.Address.Is4()
+	}) {
+		return ""
+	}
+	other := dns.TypeA
+	if d.Address.Is4() {
+		other = dns.TypeAAAA
+	}
+	reply, err := d.query(ctx, d.Name, other)
+	switch {
+	case err != nil:
+		return fmt.Sprintf("it is unknown whether the name also has an %v record: %v", dns.Type(other), err)
+	case hasType(reply.Answer, other):
+		return fmt.Sprintf("the name also has an %v record, which does not follow a failover; add announce lines for that address family, or delete the record", dns.Type(other))
+	}
+	return ""
+}
+
+func hasType(records []dns.RR, recordType uint16) bool {
+	return slices.ContainsFunc(records, func(r dns.RR) bool { return r.Header().Rrtype == recordType })
 }
 
 // Set replaces all addresses of the name's family in one update, so that the name always resolves.
@@ -93,6 +137,10 @@ func (d *DNS) Set(ctx context.Context) error {
 	case err != nil:
 		return err
 	case reply.Rcode == dns.RcodeRefused:
+		// An update-policy judges each record, so it has nothing against an empty update.
+		if empty, err := d.exchange(ctx, new(dns.Msg).SetUpdate(zone)); err == nil && empty.Rcode == dns.RcodeRefused {
+			return fmt.Errorf("%v refuses all updates of zone %s: if the zone is frozen, run rndc thaw; otherwise allow the key to update it", d, strings.TrimSuffix(zone, "."))
+		}
 		return fmt.Errorf("%v refuses the update; allow the key to change %s in the zone's update-policy", d, d.Name)
 	case reply.Rcode != dns.RcodeSuccess:
 		return fmt.Errorf("%v answers the update of zone %s with %s", d, zone, dns.RcodeToString[reply.Rcode])
@@ -153,20 +201,26 @@ func (d *DNS) zone(ctx context.Context) (string, error) {
 	if d.Zone != "" {
 		return dns.Fqdn(d.Zone), nil
 	}
-	reply, err := d.query(ctx, dns.TypeSOA)
-	if err != nil {
-		return "", err
-	}
-	for _, record := range slices.Concat(reply.Answer, reply.Ns) {
-		if soa, ok := record.(*dns.SOA); ok {
-			return soa.Hdr.Name, nil
+	for _, label := range dns.Split(d.Name) {
+		reply, err := d.query(ctx, d.Name[label:], dns.TypeSOA)
+		if err != nil {
+			return "", err
 		}
+		if hasType(reply.Answer, dns.TypeCNAME) { // The rest is about the alias's target. An alias is in the zone of its parent.
+			continue
+		}
+		for _, record := range slices.Concat(reply.Answer, reply.Ns) {
+			if soa, ok := record.(*dns.SOA); ok {
+				return soa.Hdr.Name, nil
+			}
+		}
+		break
 	}
 	return "", fmt.Errorf("%v does not say which zone has %s; add zone= to the announce line", d, d.Name)
 }
 
-func (d *DNS) query(ctx context.Context, recordType uint16) (*dns.Msg, error) {
-	question := new(dns.Msg).SetQuestion(dns.Fqdn(d.Name), recordType)
+func (d *DNS) query(ctx context.Context, name string, recordType uint16) (*dns.Msg, error) {
+	question := new(dns.Msg).SetQuestion(dns.Fqdn(name), recordType)
 	question.RecursionDesired = false
 	reply, err := d.exchange(ctx, question)
 	switch {

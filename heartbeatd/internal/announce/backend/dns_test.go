@@ -24,6 +24,11 @@ const testZone = `$TTL 3600
 ns A 127.0.0.1
 slow A 10.0.1.5
 alias CNAME ns
+*.in.wild CNAME ns
+*.out.wild CNAME www.example.net.
+*.none.wild CNAME nothing
+real.in.wild CNAME ns
+moved DNAME example.net.
 `
 
 func writeFile(t *testing.T, path, text string) {
@@ -47,8 +52,9 @@ func startBIND(t *testing.T) string {
 	writeFile(t, dir+"/named.conf", fmt.Sprintf(`include "%[1]s/good.key";
 options { directory "%[1]s"; pid-file none; session-keyfile none; recursion no; notify no; dnssec-validation no;
 	listen-on port 5353 { 127.0.0.1; }; listen-on-v6 { none; }; };
-controls { };
-zone "example.org" { type primary; file "zone"; update-policy { grant cluster name db.example.org A AAAA; grant cluster name slow.example.org A; }; };
+controls { inet 127.0.0.1 port 5354 allow { 127.0.0.1; } keys { cluster; }; };
+zone "example.org" { type primary; file "zone"; update-policy { grant cluster name db.example.org A AAAA; grant cluster name slow.example.org A;
+	grant cluster subdomain wild.example.org A; }; };
 `, dir))
 	named := exec.Command("named", "-f", "-n", "1", "-L", dir+"/log", "-c", dir+"/named.conf")
 	named.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
@@ -90,6 +96,13 @@ func TestDNSWithBIND(t *testing.T) {
 	v6.Targets = []config.AnnounceTarget{{Address: v6.Address, VirtualIP: true}}
 	expect(t, v6, announce.Set, none)
 	expect(t, b, announce.Set, none)
+	for d, other := range map[*DNS]string{b: "AAAA", v6: "A"} {
+		if got := call(d, announce.Get); !got.Here || !strings.HasPrefix(got.Warning, "the name also has an "+other+" record") {
+			t.Errorf("no line manages the %s record, but got %+v", other, got)
+		}
+	}
+	b.Method = config.AnnounceDNS
+	v6.All = []config.Announcement{b.Announcement}
 	expect(t, v6, announce.Get, here)
 	if got := strings.Fields(command(t, "dig -p 5353 @127.0.0.1 +noall +answer db.example.org")); strings.Join(got, " ") != "db.example.org. 10 IN A 10.0.2.5" {
 		t.Errorf("dig prints %q, want only the address of b", got)
@@ -108,6 +121,15 @@ func TestDNSWithBIND(t *testing.T) {
 	expect(t, slow, announce.Set, none)
 	expect(t, slow, announce.Get, here)
 
+	for name, alias := range map[string]string{"db.in": "ns.example.org", "a.db.out": "www.example.net", "db.none": "nothing.example.org"} {
+		wild := record("a", name+".wild.example.org", key)
+		expect(t, wild, announce.Get, announce.Reading{Target: alias})
+		expect(t, wild, announce.Set, none)
+		expect(t, wild, announce.Get, here)
+	}
+	expectError(t, record("a", "real.in.wild.example.org", key), announce.Get, "is a CNAME")
+	expectError(t, record("a", "db.moved.example.org", key), announce.Get, "is below a DNAME")
+
 	expectError(t, record("a", "ns.example.org", key), announce.Set, "refuses the update; allow the key to change ns.example.org")
 	expectError(t, record("a", "alias.example.org", key), announce.Get, "is a CNAME")
 	expectError(t, record("a", "db.example.net", key), announce.Get, "must be the primary server of the zone")
@@ -117,6 +139,8 @@ func TestDNSWithBIND(t *testing.T) {
 	expectError(t, record("a", "db.example.org", dir+"/unknown.key"), announce.Get, "(BADKEY)")
 	expectError(t, record("a", "db.example.org", dir+"/zone"), announce.Get, "is not valid")
 	expectError(t, record("a", "db.example.org", dir), announce.Get, "is not a regular file")
+	command(t, "rndc -s 127.0.0.1 -p 5354 -k "+key+" freeze example.org")
+	expectError(t, b, announce.Set, "if the zone is frozen, run rndc thaw")
 	if err := os.Chmod(key, 0o644); err != nil {
 		t.Fatal(err)
 	}
