@@ -108,7 +108,8 @@ func TestRecipeDocker(t *testing.T) {
 }
 
 // TestRecipeEngines runs the resource Compose by hand with the real engines. INSTALL_COMPOSE may name the program of
-// Docker's Compose plugin, which Debian 12 lacks; it is then used in place of docker-compose.
+// Docker's Compose plugin, which Debian 12 lacks; it is then used in place of docker-compose. INSTALL_PODMAN_COMPOSE may
+// name the file podman_compose.py of another version.
 func TestRecipeEngines(t *testing.T) {
 	needRecipes(t)
 	needSystemd(t)
@@ -119,6 +120,9 @@ func TestRecipeEngines(t *testing.T) {
 			t.Fatal(err)
 		}
 		dockerTool = "docker compose"
+	}
+	if script := os.Getenv("INSTALL_PODMAN_COMPOSE"); script != "" {
+		noError(t, machines.RunOnHost("install", script, image.Path("/usr/bin/podman-compose")))
 	}
 	f := newFresh(t, image)
 	for _, e := range []struct{ node, engine, tool string }{{"serv-a", "podman", "podman-compose"}, {"serv-b", "docker", dockerTool}} {
@@ -146,8 +150,8 @@ func TestRecipeEngines(t *testing.T) {
 			}
 			if e.engine == "podman" {
 				step("conmon killed too", `readlink /proc/$(pgrep aardvark-dns)/cwd | sed 's/.*/DNS server in &./'
-					kill -9 $(podman inspect -f '{{.State.ConmonPid}} {{.State.Pid}}' $(of app)); eventually "ocf-monitor-result:[17]"; C stop; count`,
-					"DNS server in /.", "containers: 0.")
+					kill -9 $(podman inspect -f '{{.State.ConmonPid}} {{.State.Pid}}' $(of app)); eventually "ocf-monitor-result:[17]"; C stop; count; echo pods: $(podman pod ps -q).`,
+					"DNS server in /.", "containers: 0.", "pods: .")
 			}
 			// The container "control" shows that the engine does start containers at boot.
 			step("before the power cut", `C start; systemctl enable podman-restart

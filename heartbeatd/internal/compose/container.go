@@ -31,6 +31,7 @@ type container struct {
 	lost   bool // The engine calls it running, but its process has ended.
 
 	ID, Name string
+	Pod      string // the ID; only Podman has pods
 	State    struct {
 		Status      string
 		ExitCode    int

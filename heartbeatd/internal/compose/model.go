@@ -19,6 +19,7 @@ const defaultGrace = 10 * time.Second
 // model is what we read of a project after the Compose tool has merged its files and expanded its variables.
 type model struct {
 	Name     string
+	Include  any // only in a file that has not been merged
 	Services map[string]definition
 }
 
@@ -57,9 +58,13 @@ func parseModel(data []byte) (*model, error) {
 	return &m, nil
 }
 
+func splitProfiles(setting string) []string {
+	return strings.FieldsFunc(setting, func(r rune) bool { return r == ',' || r == ' ' })
+}
+
 // enabled returns the services that the profiles select, in the order of their names.
 func (m *model) enabled(profiles string) ([]service, error) {
-	active := strings.FieldsFunc(profiles, func(r rune) bool { return r == ',' || r == ' ' })
+	active := splitProfiles(profiles)
 	selects := func(profile string) bool { return slices.Contains(active, profile) || slices.Contains(active, "*") }
 	depths := m.depths()
 	var list []service

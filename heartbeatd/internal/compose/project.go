@@ -14,6 +14,7 @@ import (
 type project struct {
 	engine   engine
 	tool     program
+	options  []string // for every call of the tool
 	files    []string
 	name     string
 	model    *model
@@ -33,6 +34,9 @@ func (a *agent) load(ctx context.Context, e engine, tool program) (*project, err
 	// These settings replace those of the caller's environment: a start by hand must select the same services as the daemon's.
 	p := &project{engine: e, tool: tool, files: files}
 	p.tool.dir, p.tool.env = dir, []string{"COMPOSE_PROFILES=" + settings["COMPOSE_PROFILES"]}
+	if p.options, err = p.profileOptions(ctx, settings["COMPOSE_PROFILES"]); err != nil {
+		return nil, err
+	}
 	name := settings["COMPOSE_PROJECT_NAME"]
 	merged, complaint, err := p.compose(ctx, files, "config")
 	if err != nil && strings.Contains(complaint, "invalid choice: 'config'") {
@@ -68,7 +72,7 @@ func (p *project) mergeWithoutConfig(ctx context.Context) (string, error) {
 }
 
 func (p *project) compose(ctx context.Context, files []string, args ...string) (stdout, stderr string, err error) {
-	var options []string
+	options := slices.Clone(p.options)
 	for _, file := range files {
 		options = append(options, "-f", file)
 	}

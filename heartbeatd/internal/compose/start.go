@@ -82,6 +82,9 @@ func (a *agent) create(ctx context.Context, p *project, r *record, shared storag
 	options := []string{"--no-start"}
 	if p.engine == podman { // Otherwise "podman start" runs a completed dependency again.
 		options = append(options, "--no-deps")
+		if p, err = p.withoutRequires(); err != nil {
+			return nil, err
+		}
 	}
 	hint, err := a.up(ctx, p, options...)
 	if err != nil {

@@ -45,7 +45,7 @@ func (a *agent) stop(ctx context.Context) error {
 		}
 		a.note("WARN: container %s is stopped, but cannot be removed", c.Name)
 	}
-	a.removeNetworks(ctx, first)
+	a.removePodsAndNetworks(ctx, first)
 	for _, file := range []string{a.recordFile(), a.overrideFile()} {
 		if err := os.Remove(file); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			a.note("WARN: %v", err)
@@ -124,19 +124,20 @@ func (a *agent) logFailed(ctx context.Context, r *record, containers []container
 	}
 }
 
-// removeNetworks removes the networks of the containers' projects, so that a changed definition takes effect on every
+// removePodsAndNetworks cleans up after the containers' projects, so that a changed definition takes effect on every
 // node. The engine keeps a network that is in use, and an unused one is harmless, so errors are ignored.
-func (a *agent) removeNetworks(ctx context.Context, containers []container) {
+func (a *agent) removePodsAndNetworks(ctx context.Context, containers []container) {
 	ctx, cancel := context.WithTimeout(ctx, answerLimit)
 	defer cancel()
-	projects := map[string]engine{}
+	projects := map[string]container{}
 	for _, c := range containers {
-		projects[c.Config.Labels[labelProject]] = c.engine
+		projects[c.Config.Labels[labelProject]] = c
 	}
-	for name, e := range projects {
-		out, _ := e.run(ctx, "network", "ls", "--quiet", "--filter", "label="+labelProject+"="+name)
+	for name, c := range projects {
+		c.removePod(ctx)
+		out, _ := c.engine.run(ctx, "network", "ls", "--quiet", "--filter", "label="+labelProject+"="+name)
 		for network := range strings.FieldsSeq(out) {
-			_, _ = e.run(ctx, "network", "rm", network)
+			_, _ = c.engine.run(ctx, "network", "rm", network)
 		}
 	}
 }
