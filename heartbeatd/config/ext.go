@@ -276,7 +276,7 @@ func ParseExt(name string, data []byte) (*Ext, Findings) {
 			first[d.Name] = at(word)
 			v := strings.ToLower(rest.text)
 			if wrong := extSet[d.Name](e, v); wrong != "" {
-				remedy := "write " + d.Name + " " + d.Default + " for the default"
+				remedy := valueRemedy(d, v)
 				if words := strings.Fields(rest.text); len(words) > 0 && unwrap(d, words[0], true) != "" {
 					remedy = unwrap(d, words[0], true)
 				} else if len(words) > 1 {

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -97,7 +98,7 @@ var monitorSet = map[string]func(r *monitor.Rule, v string) (wrong, remedy strin
 			}
 		}
 		remedy := "write action=failover for the default"
-		if ours := actionOf[v]; ours != "" {
+		if ours := cmp.Or(actionOf[v], Nearest(v, []string{"failover", "restart", "alert"})); ours != "" {
 			remedy = "write action=" + ours
 		}
 		return fmt.Sprintf("action: %q is not one of failover, restart, alert", v), remedy

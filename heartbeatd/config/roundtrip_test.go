@@ -40,7 +40,7 @@ func dropPos(v reflect.Value) {
 func diff(a, b any) string {
 	dropPos(reflect.ValueOf(a))
 	dropPos(reflect.ValueOf(b))
-	return cmp.Diff(a, b, cmp.Comparer(func(x, y netip.Addr) bool { return x == y }), cmp.Comparer(func(x, y netip.AddrPort) bool { return x == y }))
+	return cmp.Diff(a, b, cmp.AllowUnexported(config.Haresources{}, config.Resource{}), cmp.Comparer(func(x, y netip.Addr) bool { return x == y }), cmp.Comparer(func(x, y netip.AddrPort) bool { return x == y }))
 }
 
 type reporter interface{ Fatalf(string, ...any) }

@@ -40,7 +40,7 @@ const whoMay = "access control lists are not supported; root and the group hacli
 
 func (r *crm) read(lines []filetext.Line) {
 	r.uses = map[*Resource]string{}
-	for _, s := range statements(lines) {
+	for _, s := range r.statements(lines) {
 		s.words[0] = strings.ToLower(s.words[0])
 		what := strings.Join(s.words[:min(2, len(s.words))], " ")
 		switch read := crmStatements[s.words[0]]; {

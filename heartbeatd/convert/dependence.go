@@ -1,8 +1,11 @@
 package convert
 
 import (
+	"io/fs"
 	"slices"
-	"strings"
+
+	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/internal/catalog"
 )
 
 // This file reports resources that convert word for word, but rely on something that the result no longer provides.
@@ -15,7 +18,7 @@ func (w *writer) dependences() {
 		}
 		for _, x := range l.row.members {
 			if i := slices.IndexFunc(x.Params, func(p Setting) bool {
-				return strings.HasPrefix(p.Value, "/dev/drbd") && !strings.HasPrefix(p.Value, "/dev/drbdpool")
+				return catalog.IsDRBDDevice(p.Value)
 			}); i >= 0 && !hasMirror {
 				w.leave(x.At, x.What+" "+plain(x.Params[i].Name), "nothing in its group makes the DRBD device Primary, and drbdd has no auto-promote; put drbddisk::RESOURCE before it in haresources")
 			}
@@ -32,4 +35,28 @@ func (w *writer) dependences() {
 func needsLockManager(x *Resource) bool {
 	return slices.Contains([]string{"controld", "dlm", "lvmlockd", "clvm", "clvmd"}, x.Type) ||
 		x.Params.Get("fstype") == "gfs2" || x.Params.Get("vg_access_mode") == "lvmlockd" || x.Params.Get("vg_access_mode") == "clvmd"
+}
+
+// groupDependences reports groups that need each other although no constraint has joined them. together is true if two
+// of them stay on one node only without failover per-group.
+func (w *writer) groupDependences() (together bool) {
+	read := func(name string) ([]byte, error) {
+		if i := slices.IndexFunc(w.more, func(f File) bool { return f.Name == name }); i >= 0 {
+			return []byte(w.more[i].Text), nil
+		}
+		return nil, fs.ErrNotExist
+	}
+	h, _ := config.ParseHaresources(config.HaresourcesName, file(config.HaresourcesName, w.resources).Data, w.c.Nodes, config.Env{ReadFile: read})
+	if len(h.Groups) != len(w.resources) {
+		return false // A line is refused, which is reported.
+	}
+	for _, d := range (&config.Config{Resources: h}).Dependencies() {
+		l, other := w.resources[d.Group], w.resources[d.Other]
+		effect := "they may run on different nodes"
+		if len(w.c.Nodes) == 2 && l.row.home == other.row.home {
+			together, effect = true, "failover per-group is not set and all groups of a node fail over together"
+		}
+		w.leave(l.at, l.what, "no constraint keeps it with "+other.what+" although "+d.Reason+", so "+effect+"; merge the two lines of haresources")
+	}
+	return together
 }

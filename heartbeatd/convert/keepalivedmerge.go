@@ -96,7 +96,7 @@ func (k *keepalived) group(m *vrrpMachine, i *vrrpInstance) *Group {
 	}
 	g := &Group{ID: id, name: i.name, What: "vrrp_instance " + i.name, At: m.at(i.line)}
 	m.c.Groups = append(m.c.Groups, g)
-	for n, a := range i.addresses {
+	for _, a := range i.addresses {
 		if m.claimed(a) {
 			continue
 		}
@@ -112,7 +112,7 @@ func (k *keepalived) group(m *vrrpMachine, i *vrrpInstance) *Group {
 			}
 			x.Params = append(x.Params, Setting{Name: "cidr_netmask", Value: bits})
 		}
-		if top := k.preferred(i); n == 0 {
+		if top := k.preferred(i); len(g.Members) == 0 {
 			if !top.preempts() {
 				g.Meta = append(g.Meta, Setting{Name: "resource-stickiness", Value: "INFINITY", What: "nopreempt", At: g.At})
 			} else if top.delay.Name != "" {
@@ -153,9 +153,13 @@ func (k *keepalived) everywhere(address, link string) bool {
 // watch adds the checks of an instance and of its sync groups to its first address: when one fails, the group moves.
 func (k *keepalived) watch(m *vrrpMachine, i *vrrpInstance, g *Group) {
 	if len(g.Members) == 0 {
+		for _, t := range i.tracks {
+			m.leave(t.line, "track_script "+t.name, noAddressToCheck)
+		}
 		return
 	}
 	x := m.c.resource(g.Members[0])
+	x.checksGroup = true
 	tracks := slices.Clone(i.tracks)
 	for _, t := range m.together {
 		first := slices.IndexFunc(t.Refs, func(r Ref) bool {

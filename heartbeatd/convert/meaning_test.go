@@ -66,3 +66,31 @@ func TestAlertOfBothNodesIsWrittenOnce(t *testing.T) {
 		t.Errorf("want one alert line, got\n%s", got)
 	}
 }
+
+func TestNothingVanishesWithAnotherThing(t *testing.T) {
+	const mount = crmNodes + "primitive f Filesystem params device=/dev/sdb directory=/srv\n"
+	const badAddress = "192.0.2.9/24 label \"a b\"\n"
+	checkMeanings(t, map[string]meaning{
+		"no constraint":  {source: mount + "primitive n nfsserver params nfs_shared_infodir=/srv/nfs\n", lacks: "\nfailover per-group", lost: "nfsserver::n needs Filesystem::"},
+		"parameter file": {source: mount + "primitive n exportfs params directory=\"/srv/a b\"\n", lacks: "\nfailover per-group", lost: "merge the two lines"},
+		"first address":  {source: strings.Replace(vrrp(""), "192.0.2.10/24", badAddress+"192.0.2.10/24", 1), has: "codes=plain /bin/probe", lost: "left out"},
+		"only address":   {source: strings.Replace(vrrp(""), "192.0.2.10/24", badAddress, 1), lost: "the check is not run"},
+	})
+}
+
+const crmScript = "#!/bin/sh\nset -e\nIP=192.0.2.10\ncrm configure node a; crm configure node b\nsudo /usr/sbin/crm -F configure primitive v \\\n IPaddr2 params ip=$IP\n"
+
+func TestCRMScript(t *testing.T) {
+	checkMeanings(t, map[string]meaning{
+		"commands":         {source: crmScript + "crm configure commit\ncrm status\n", has: "a IPaddr2::192.0.2.10 "},
+		"here-document":    {source: crmScript + "crm configure <<E\nprimitive w lsb:web\ngroup g v w\ncommit\nE\n", has: "192.0.2.10 web"},
+		"unknown variable": {source: crmScript + "crm configure primitive w lsb:$NAME\n", lost: "the value of $NAME"},
+		"later change":     {source: crmScript + "crm resource stop v\n", lost: "crm resource: the result does not include"},
+		"other command":    {source: crmScript + "mkdir /srv\n", lost: "only crm commands"},
+	})
+}
+
+func FuzzCRMScript(f *testing.F) {
+	f.Add(crmScript)
+	f.Fuzz(func(t *testing.T, text string) { holds(t, "crm", text) })
+}

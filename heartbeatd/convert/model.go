@@ -114,6 +114,8 @@ type Resource struct {
 	At                        Place
 
 	agentTimeouts bool // pcs adds the operations and timeouts that the agent's metadata suggests
+	// checksGroup means that Operations test the whole group, and not this resource.
+	checksGroup bool
 }
 
 // Operation is an action of a resource with its options. Check is what a monitor asks instead of the agent.

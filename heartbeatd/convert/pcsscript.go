@@ -22,9 +22,11 @@ var pcsQueries = []string{"show", "config", "status", "list"}
 var shellWithoutEffect = []string{"echo", "printf", "set", "sleep", "exit", "true", ":", "cd", "clear"}
 
 // commandAt is where the arguments of pcs begin, -1 if it is not called.
-func commandAt(words []string) int {
+func commandAt(words []string) int { return argumentsAt("pcs", words) }
+
+func argumentsAt(program string, words []string) int {
 	for i, w := range words {
-		if path.Base(w) == "pcs" && i+1 < len(words) {
+		if path.Base(w) == program && i+1 < len(words) {
 			return i + 1
 		}
 		if w != "sudo" && !strings.HasSuffix(w, "#") && !strings.HasSuffix(w, "$") && !strings.HasPrefix(w, "[") { // a prompt
@@ -70,18 +72,25 @@ func newCall(args []string, line int) (c *call, words []string) {
 
 func (r *pcsCommands) read(lines []filetext.Line) {
 	for _, s := range shellCommands(lines) {
-		switch i := commandAt(s.words); {
-		case i >= 0:
+		if i := commandAt(s.words); i >= 0 {
 			r.command(s, s.words[i:])
-		case slices.Contains(shellWithoutEffect, s.words[0]):
-		case len(s.words) == 1 && strings.HasSuffix(s.words[0], ")") && !strings.Contains(s.words[0], "("): // A pattern of "case", which is reported.
-		case opensBlock(s.words):
-			r.leave(s.line, "shell "+plain(strings.TrimRight(s.words[0], "(){")), "the script is not run, so each pcs command inside is converted as if it ran once")
-		case s.isInput: // The command that reads it is reported, unless it has no effect.
-		default:
-			name, _, _ := strings.Cut(s.words[0], "=")
-			r.leave(s.line, "command "+plain(path.Base(name)), "only pcs commands are converted; run it yourself if it is still needed")
+		} else {
+			r.shellCommand(s, "pcs")
 		}
+	}
+}
+
+// shellCommand accounts for a command of a script that does not call the program.
+func (in *intake) shellCommand(s shellCommand, program string) {
+	switch {
+	case slices.Contains(shellWithoutEffect, s.words[0]):
+	case len(s.words) == 1 && strings.HasSuffix(s.words[0], ")") && !strings.Contains(s.words[0], "("): // A pattern of "case", which is reported.
+	case opensBlock(s.words):
+		in.leave(s.line, "shell "+plain(strings.TrimRight(s.words[0], "(){")), "the script is not run, so each "+program+" command inside is converted as if it ran once")
+	case s.isInput: // The command that reads it is reported, unless it has no effect.
+	default:
+		name, _, _ := strings.Cut(s.words[0], "=")
+		in.leave(s.line, "command "+plain(path.Base(name)), "only "+program+" commands are converted; run it yourself if it is still needed")
 	}
 }
 

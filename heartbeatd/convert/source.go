@@ -45,6 +45,9 @@ func recognise(lines []filetext.Line) string {
 			points["pcs"]++
 			continue
 		}
+		if configuresCRM(l) {
+			points["crm"]++
+		}
 		for kind, words := range signs {
 			if slices.ContainsFunc(words, func(w string) bool {
 				rest, ok := strings.CutPrefix(text, w)

@@ -174,7 +174,7 @@ func (w *writer) separateFailover() {
 	shares := func(node string) bool {
 		return len(slices.DeleteFunc(slices.Clone(w.resources), func(l line) bool { return l.row.home != node })) > 1
 	}
-	if len(w.c.Nodes) == 2 && slices.ContainsFunc(w.c.Nodes, shares) {
+	if together := w.groupDependences(); !together && len(w.c.Nodes) == 2 && slices.ContainsFunc(w.c.Nodes, shares) {
 		w.ext = append(w.ext, line{text: "failover per-group", note: "each group fails over on its own"})
 	}
 }
@@ -199,3 +199,23 @@ func (w *writer) name() {
 		w.ext = append(w.ext, m.line)
 	}
 }
+
+// keepChecks moves the checks of a VRRP instance from an address that is left out to the first one that is written.
+func (w *writer) keepChecks(r *row, written []*Resource) {
+	for _, x := range r.members {
+		if !x.checksGroup || slices.Contains(written, x) {
+			continue
+		}
+		if len(written) > 0 {
+			written[0].Operations, x.Operations = slices.Concat(written[0].Operations, x.Operations), nil
+			continue
+		}
+		for _, op := range x.Operations {
+			if questionOf(op) != "" {
+				w.leave(op.At, op.What, noAddressToCheck)
+			}
+		}
+	}
+}
+
+const noAddressToCheck = "no virtual IP of its instance is converted, so the check is not run"

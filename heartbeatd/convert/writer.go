@@ -108,6 +108,7 @@ func (w *writer) haresources() {
 				words, monitored = append(words, word), append(monitored, x)
 			}
 		}
+		w.keepChecks(r, monitored[1:])
 		first := r.units[0]
 		l := line{text: strings.Join(words, " "), note: strings.Join(slices.Compact(append(notes, r.reasons...)), "; "), what: first.what, at: first.at, row: r}
 		switch {

@@ -11,7 +11,6 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/daemon/internal/addresses"
 	"example.org/classicha.git/heartbeatd/internal/tickle"
-	"example.org/classicha.git/heartbeatd/internal/vip"
 	"example.org/classicha.git/heartbeatd/media"
 	"example.org/classicha.git/heartbeatd/message"
 	"example.org/classicha.git/heartbeatd/resource"
@@ -88,8 +87,8 @@ func (d *Daemon) receiveConnections(frame []byte) bool {
 // closeConnections implements resource.Options.BeforeRelease. It spares an address that this host also has on its loopback
 // interface, as a server behind a load balancer does.
 func (d *Daemon) closeConnections(res resource.Resource) {
-	v, isVIP := vip.Parse(res.Word)
-	if !isVIP || extOf(d.conf).ResetClients == "never" {
+	v := res.Spec().VIP
+	if !v.IP.IsValid() || extOf(d.conf).ResetClients == "never" {
 		return
 	}
 	if lo, err := net.InterfaceByName("lo"); err != nil || slices.Contains(addressesOf(lo), v.IP) {

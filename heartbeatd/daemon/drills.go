@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/internal/catalog"
 	"example.org/classicha.git/heartbeatd/internal/drill/drillstate"
 	"example.org/classicha.git/heartbeatd/resource"
 	"example.org/classicha.git/internal/pace"
@@ -55,7 +56,7 @@ func (d *Daemon) statusBesideDrill(ctx context.Context, r resource.Resource) (ru
 }
 
 func (d *Daemon) maySeeDrill(ctx context.Context, r resource.Resource) bool {
-	if _, _, isAddress := resource.Address(r); isAddress || slices.Contains([]string{"Filesystem", "drbddisk", "drbdupper", "LVM", "Compose"}, r.Script) {
+	if s := r.Spec(); s.Kind == catalog.VirtualIP || s.Kind.IsStorage() || s.NoDrill != "" {
 		return false
 	}
 	q, err := d.runner.Question(ctx, r)

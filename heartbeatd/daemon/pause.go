@@ -6,7 +6,6 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/daemon/ctl"
 	"example.org/classicha.git/heartbeatd/daemon/internal/addresses"
-	"example.org/classicha.git/heartbeatd/internal/vip"
 	"example.org/classicha.git/heartbeatd/resource"
 	"example.org/classicha.git/heartbeatd/resource/addrscript"
 )
@@ -59,7 +58,7 @@ func (d *Daemon) dropVirtualIPs() {
 		var agent addrscript.Agent // The runner's agent may be busy.
 		for _, g := range d.groups {
 			for _, r := range g.Resources {
-				if v, ok := vip.Parse(r.Word); ok {
+				if v := r.Spec().VIP; v.IP.IsValid() {
 					_, _ = agent.Remove(v.IP, v.Interface) // The reset removes what is left.
 				}
 			}

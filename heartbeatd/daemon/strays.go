@@ -17,13 +17,6 @@ import (
 // probeLimit bounds one Probe, so that hb_maint gets an answer even if a status script hangs.
 const probeLimit = 25 * time.Second
 
-// statelessScripts run no service. Their status only says whether start was called last, or what the firewall or the
-// routing table looks like, so "running" on a standby is no second owner.
-var statelessScripts = []string{"AudibleAlarm", "Delay", "IPsrcaddr", "MailTo", "portblock", "SendArp", "WakeOnLan", "WinPopup"}
-
-// sharedFilesystems may be mounted on several nodes at once.
-var sharedFilesystems = []string{"ceph", "cifs", "gfs", "gfs2", "glusterfs", "lustre", "nfs", "nfs4", "ocfs2", "smb3", "smbfs", "tmpfs"}
-
 // probe carries out a Probe outside the loop.
 func (d *Daemon) probe(a cluster.Probe) {
 	d.spawn(func() {
@@ -60,14 +53,7 @@ func (d *Daemon) probe(a cluster.Probe) {
 }
 
 // runsEverywhere reports whether a resource is by its nature no second owner.
-func runsEverywhere(r resource.Resource) bool {
-	name := r.Script
-	if name == "OCF" && len(r.Args) > 0 {
-		name = r.Args[0][strings.LastIndex(r.Args[0], ":")+1:]
-	}
-	shared := func(arg string) bool { return slices.Contains(sharedFilesystems, strings.TrimPrefix(arg, "fstype=")) }
-	return slices.Contains(statelessScripts, name) || name == "Filesystem" && slices.ContainsFunc(r.Args, shared)
-}
+func runsEverywhere(r resource.Resource) bool { return r.Spec().ID == "" }
 
 // harmless reports whether a running resource is meant to run here as well: one of two DRBD primaries, or a virtual IP
 // that a real server of a load balancer has on its loopback interface.

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"example.org/classicha.git/heartbeatd/cluster"
-	"example.org/classicha.git/heartbeatd/internal/vip"
+	"example.org/classicha.git/heartbeatd/internal/catalog"
 )
 
 // This file simulates the cable of one interface of one node: it carries virtual IPs, heartbeats, or both.
@@ -16,12 +16,19 @@ type cable struct {
 	iface string
 }
 
+func (s Setting) specOf(group, index int, word string) catalog.Spec {
+	if s.Resources == nil {
+		return catalog.DescribeWord(word)
+	}
+	return s.Resources.Groups[group].Resources[index].Spec()
+}
+
 // virtualIPs lists those of all groups. The interface is empty where it is unknown.
 func (s Setting) virtualIPs() (list []cluster.LostCarrier) {
 	for g, group := range s.Config.Groups {
 		for r, word := range group.Resources {
-			v, ok := vip.Parse(word)
-			if !ok {
+			v := s.specOf(g, r, word).VIP
+			if !v.IP.IsValid() {
 				continue
 			}
 			if v.Interface == "" && s.InterfaceOf != nil {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/internal/catalog"
 	"example.org/classicha.git/heartbeatd/monitor"
 	"example.org/classicha.git/heartbeatd/quorum"
 	"example.org/classicha.git/internal/sim"
@@ -89,8 +90,8 @@ func (m *machine) mirrors() (list []cluster.MirrorView) {
 	}
 	for _, g := range m.w.s.Config.Groups {
 		for _, r := range g.Resources {
-			if script, arg, _ := strings.Cut(r, "::"); script == "drbddisk" {
-				list = append(list, cluster.MirrorView{Group: g.Key, Name: arg, Connection: connection, Disk: "UpToDate", PeerDisk: peerDisk})
+			if spec := catalog.DescribeWord(r); spec.Kind == catalog.Mirror {
+				list = append(list, cluster.MirrorView{Group: g.Key, Name: spec.Mirror, Connection: connection, Disk: "UpToDate", PeerDisk: peerDisk})
 			}
 		}
 	}
@@ -380,11 +381,10 @@ func (m *machine) took(resource, op string) (time.Duration, string) {
 		}
 	}
 	d := time.Second
-	script, _, args := strings.Cut(resource, "::")
-	switch {
-	case strings.HasPrefix(script, "IP"), !args && strings.Trim(resource, "0123456789./:") == "":
+	switch kind := catalog.DescribeWord(resource).Kind; {
+	case kind == catalog.VirtualIP, kind == catalog.Route:
 		d = 200 * time.Millisecond
-	case script == "drbddisk", script == "Filesystem":
+	case kind.IsStorage():
 		d = 500 * time.Millisecond
 	}
 	return d, ""

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/quorum"
 	"example.org/classicha.git/internal/sim"
 )
@@ -25,6 +26,8 @@ type Setting struct {
 	Took func(resource, op string) (d time.Duration, ok bool)
 	// InterfaceOf returns the interface of a virtual IP for which haresources names none; "" if it is unknown. It may be nil.
 	InterfaceOf func(netip.Addr) string
+	// Resources has the groups of Config with the facts from their parameter files. It may be nil.
+	Resources *config.Haresources
 }
 
 // Line is one thing that happens.

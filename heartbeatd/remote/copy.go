@@ -222,7 +222,7 @@ func copyScript(dir string, here, old Set, differ []Difference, plan *Plan, more
 	if len(same) > 0 {
 		before, after = []string{checkThere}, []string{notesThere}
 	}
-	switch dump := "drbdadm -c %s/drbd.conf dump"; {
+	switch dump := "drbdadm -c %s/" + samefiles.DRBDMainFile(filepath.Dir(dir)) + " dump"; {
 	case plan.includesMore() && (drbd || plan.changesDRBD()): // The stage lacks these files, so only the real ones can be checked.
 		steps = append(steps, step{"", "! command -v drbdadm >/dev/null || " + fmt.Sprintf(dump, etc) + " >/dev/null", ":"})
 	case drbd:
@@ -241,7 +241,7 @@ func copyScript(dir string, here, old Set, differ []Difference, plan *Plan, more
 		`why=$(mkdir "$stage" "$stage/drbd.d" 2>&1) || refuse "$dir cannot be written on that node: ${why##*: }"`,
 	}, same, more.verify, []string{ // the check sees a whole directory
 		"for f in nodeinfo " + strings.Join(names, " ") + `; do [ ! -f "$dir/$f" ] || cp -p "$dir/$f" "$stage/"; done`,
-		"cp -p " + etc + `/drbd.conf "$stage/" 2>/dev/null; cp -p ` + etc + `/drbd.d/* "$stage/drbd.d/" 2>/dev/null`,
+		"cp -p " + etc + `/drbd*.conf "$stage/" 2>/dev/null; cp -p ` + etc + `/drbd.d/* "$stage/drbd.d/" 2>/dev/null`,
 	}, write, before, ready, more.prepare, []string{
 		`[ -z "$backup" ] || find "$backup" -type f -exec sync {} +`,
 	}, same, more.verify, []string{

@@ -12,6 +12,7 @@ import (
 	"syscall"
 
 	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/internal/samefiles"
 	"example.org/classicha.git/internal/infile"
 )
 
@@ -78,7 +79,9 @@ func Here(dir string) (s Set) {
 		add(n, filepath.Join(dir, n))
 	}
 	etc := filepath.Dir(dir)
-	add("drbd.conf", filepath.Join(etc, "drbd.conf"))
+	for _, n := range samefiles.DRBDMainFiles() {
+		add(n, filepath.Join(etc, n))
+	}
 	for _, pattern := range drbdFiles {
 		found, _ := filepath.Glob(filepath.Join(etc, "drbd.d", pattern))
 		for _, path := range found {
@@ -108,7 +111,9 @@ func readScript(dir string) string {
 		fmt.Fprintf(&b, "show %s %s\n", n, Quote(filepath.Join(dir, n)))
 	}
 	etc := filepath.Dir(dir)
-	fmt.Fprintf(&b, "show drbd.conf %s\n", Quote(filepath.Join(etc, "drbd.conf")))
+	for _, n := range samefiles.DRBDMainFiles() {
+		fmt.Fprintf(&b, "show %s %s\n", n, Quote(filepath.Join(etc, n)))
+	}
 	fmt.Fprintf(&b, "cd %s 2>/dev/null && for f in %s; do\n\tcase $f in *'\n'*) ;; *) show \"drbd.d/$f\" \"$f\" ;; esac\ndone\n",
 		Quote(filepath.Join(etc, "drbd.d")), strings.Join(drbdFiles, " "))
 	return b.String()

@@ -47,7 +47,10 @@ func (s *Services) Shared(set Set) Set {
 // inSet returns the patterns of the DRBD files that a Set has.
 func (s *Services) inSet() []string {
 	etc := path.Dir(s.tree.Spec.Dir)
-	patterns := []string{path.Join(etc, "drbd.conf")}
+	var patterns []string
+	for _, name := range samefiles.DRBDMainFiles() {
+		patterns = append(patterns, path.Join(etc, name))
+	}
 	for _, name := range drbdFiles {
 		patterns = append(patterns, path.Join(etc, "drbd.d", name))
 	}

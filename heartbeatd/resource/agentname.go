@@ -9,8 +9,8 @@ import (
 // AgentOf names the script of a word of haresources as crm_mon names agents: lsb:apache2.
 func AgentOf(word string) string {
 	r := ParseWord(word)
-	if r.Script == "OCF" && len(r.Args) > 0 {
-		return "ocf::" + r.Args[0]
+	if s := r.Spec(); s.IsOCF() {
+		return "ocf::" + s.Agent
 	}
 	for _, d := range []struct{ dir, class string }{{config.HADir + "/resource.d/", "resource.d"}, {"/etc/init.d/", "lsb"}} {
 		if fi, err := os.Stat(d.dir + r.Script); err == nil && fi.Mode().IsRegular() && fi.Mode()&0o111 != 0 {

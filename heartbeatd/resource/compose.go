@@ -4,10 +4,12 @@ import (
 	"context"
 	"slices"
 	"strings"
+
+	"example.org/classicha.git/heartbeatd/internal/catalog"
 )
 
 // isCompose reports whether a resource is a Compose project.
-func isCompose(res Resource) bool { return res.Script == "Compose" && len(res.Args) > 0 }
+func isCompose(res Resource) bool { return res.Script == catalog.Compose && len(res.Args) > 0 }
 
 // PartlyActive is what a status prints if it has found containers, but no healthy project. Its exit code is that for
 // "no answer", so that a start is not skipped and a failed stop is not forgiven. On a standby it means a second owner.

@@ -22,8 +22,8 @@ func (r *Runner) UnitProblems(ctx context.Context, g Group) []check.UnitProblem 
 	var out []check.UnitProblem
 	var mounts, own []string
 	for i, res := range g.Resources {
-		if strings.EqualFold(res.Script, "Filesystem") && len(res.Args) > 1 {
-			mounts = append(mounts, res.Args[1])
+		if dir := res.Spec().FS.Dir; dir != "" {
+			mounts = append(mounts, dir)
 		}
 		t, err := r.locate(ctx, res, r.o.HaDir)
 		if err != nil || t.unit == "" {
@@ -51,7 +51,11 @@ func (r *Runner) UnitProblems(ctx context.Context, g Group) []check.UnitProblem 
 			add(remedy, " is also started at boot, even on the standby")
 		}
 		for _, s := range also {
-			add("systemctl disable --now "+s, " is also started by %s, even on the standby", s)
+			disable := "systemctl disable --now "
+			if u.Running() { // This may be the active node, and the stop of a socket or an umbrella unit stops the service.
+				disable = "systemctl disable "
+			}
+			add(disable+s, " is also started by %s, even on the standby", s)
 		}
 		for _, dir := range mounts {
 			if setting, allow := u.Forbids(dir, RealPath); setting != "" {

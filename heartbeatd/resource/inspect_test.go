@@ -46,6 +46,13 @@ func TestUnitProblems(t *testing.T) {
 	if !slices.Equal(got, want) {
 		t.Errorf("got\n%q\nwant\n%q", got, want)
 	}
+	e.unit("docker.service", "LoadState=loaded\nActiveState=active\nSubState=running\nTriggeredBy=docker.socket\n")
+	if got := problems("docker"); len(got) != 1 || strings.Contains(got[0], "--now") {
+		t.Errorf("the remedy must not stop a running service: %q", got)
+	}
+	if got := problems("OCF::Filesystem::f::directory=/run/data", "strict"); len(got) != 1 {
+		t.Errorf("want one problem with the mount point of an OCF agent, got %q", got)
+	}
 	if got := problems("docker.socket", "docker"); len(got) != 1 { // the socket is a resource, and enabled itself
 		t.Errorf("%q", got)
 	}

@@ -27,8 +27,8 @@ func (r *Runner) Obstacle(ctx context.Context, g Group, i int) string {
 		}
 	case isCompose(res):
 		return r.composeObstacle(ctx, t)
-	case res.Script == "OCF" && len(res.Args) > 0:
-		return r.missingAgent(res.Args[0], g.Resources[:i])
+	case res.Spec().IsOCF():
+		return r.missingAgent(res.Spec().Agent, g.Resources[:i])
 	}
 	return ""
 }
@@ -109,7 +109,8 @@ func mayAppear(paths []string, earlier []Resource) bool {
 			}
 			resolved, err := filepath.EvalSymlinks(path)
 			mounts := func(e Resource) bool {
-				return strings.EqualFold(e.Script, "Filesystem") && len(e.Args) > 1 && strings.HasPrefix(resolved+"/", RealPath(e.Args[1])+"/")
+				dir := e.Spec().FS.Dir
+				return dir != "" && strings.HasPrefix(resolved+"/", RealPath(dir)+"/")
 			}
 			if err != nil || slices.ContainsFunc(earlier, mounts) {
 				return true

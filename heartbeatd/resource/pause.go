@@ -7,6 +7,8 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+
+	"example.org/classicha.git/heartbeatd/internal/catalog"
 )
 
 // cgroupRoots are the places of the cgroup v2 hierarchy.
@@ -52,9 +54,7 @@ func (r *Runner) PauseGroup(ctx context.Context, g Group, o GroupOptions) (resum
 
 // freezersOf returns the cgroup.freeze files that halt all activity of a resource.
 func (r *Runner) freezersOf(ctx context.Context, res Resource) (files []string, err error) {
-	_, _, isAddress := Address(res)
-	onMirror := res.Script == "Filesystem" && len(res.Args) > 0 && strings.HasPrefix(res.Args[0], "/dev/drbd")
-	if isAddress || onMirror || res.Script == "drbddisk" {
+	if s := res.Spec(); s.VIP.IP.IsValid() || catalog.IsDRBDDevice(s.FS.Device) || s.Kind == catalog.Mirror && !s.Has(catalog.Stacked) {
 		return nil, nil
 	}
 	t, err := r.locate(ctx, res, r.o.HaDir)

@@ -56,7 +56,7 @@ func (g Group) Words() string {
 func ParseWord(word string) Resource {
 	r := Resource{Word: word}
 	if ipaddr.LooksLikeIPv4(word) {
-		r.Script = "IPaddr"
+		r.Script = catalog.IPaddr
 		r.Args = splitArgs(word)
 		return r
 	}

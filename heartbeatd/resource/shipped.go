@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 
+	"example.org/classicha.git/heartbeatd/internal/catalog"
 	resourced "example.org/classicha.git/resource.d"
 )
 
@@ -12,7 +13,7 @@ import (
 // status call before it would only delay the failover. That is known only of our own scripts, as we installed them.
 func startChecksItself(t target) bool {
 	name := filepath.Base(t.path)
-	if !t.script || name != "drbddisk" && name != "Filesystem" {
+	if !t.script || !catalog.Describe(name, nil, nil).Has(catalog.IdempotentStart) {
 		return false
 	}
 	shipped, err := resourced.Scripts.ReadFile(name)

@@ -3,20 +3,16 @@ package setup
 import (
 	"path"
 	"slices"
-	"strings"
 
 	"example.org/classicha.git/heartbeatd/fence"
 	"example.org/classicha.git/heartbeatd/internal/bringup/plan"
-	"example.org/classicha.git/heartbeatd/internal/vip"
+	"example.org/classicha.git/heartbeatd/internal/catalog"
 )
 
-// notServices are the scripts that are neither installed by a package of their own nor started at boot.
-var notServices = []string{"Delay", "drbddisk", "drbdupper", "Filesystem", "IPsrcaddr", "LVM", "MailTo", "portblock", "SendArp", "WakeOnLan"}
-
+// isService reports whether a resource has to be installed, and might start at boot.
 func isService(word string) bool {
-	script, _, _ := strings.Cut(word, "::")
-	_, isVIP := vip.Parse(word)
-	return !isVIP && !slices.Contains(notServices, script)
+	s := catalog.DescribeWord(word)
+	return s.RunsProgram() || s.MountUnit != "" || s.IsOCF() && s.Kind != catalog.VirtualIP
 }
 
 // Job returns what hb_init --apply needs to know of the answers.

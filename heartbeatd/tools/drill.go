@@ -173,7 +173,7 @@ func (d *drill) prepare(v cluster.View) bool {
 		return no("%s is not running: its state is %s", g.Label(), g.State)
 	}
 	if d.port != "" {
-		addr, ok := addressOf(g)
+		addr, ok := addressOf(g, config.HADir)
 		if !ok {
 			return no("--tcp=%s: %s has no virtual IP; use --tcp=HOST:%[1]s", d.port, g.Label())
 		}

@@ -8,13 +8,14 @@ import (
 	"net/http"
 	"net/netip"
 	"net/url"
-	"slices"
 	"strconv"
 	"strings"
 	"sync"
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/config/sysenv"
 )
 
 // askEvery is how often a service is asked in a drill, askWait how long it may take to answer.
@@ -68,15 +69,15 @@ func isPort(s string) bool {
 	return err == nil && n > 0
 }
 
-// addressOf is the first address that moves with a group.
-func addressOf(g cluster.GroupView) (netip.Addr, bool) {
-	for _, word := range g.Resources {
-		if script, arg, _ := strings.Cut(word, "::"); slices.Contains([]string{"IPaddr", "IPaddr2", "IPv6addr"}, script) {
-			word = arg
-		}
-		word, _, _ = strings.Cut(word, "/")
-		if a, err := netip.ParseAddr(word); err == nil {
-			return a, true
+// addressOf is the first address that moves with a group. dir has the parameter files.
+func addressOf(g cluster.GroupView, dir string) (netip.Addr, bool) {
+	line := g.Home + " " + strings.Join(g.Resources, " ") + "\n"
+	h, _ := config.ParseHaresources(config.FileIn(dir, config.HaresourcesName), []byte(line), []string{g.Home}, config.Env{ReadFile: sysenv.Env(dir).ReadFile})
+	for _, group := range h.Groups {
+		for _, r := range group.Resources {
+			if ip := r.Spec().VIP.IP; ip.IsValid() {
+				return ip, true
+			}
 		}
 	}
 	return netip.Addr{}, false

@@ -6,7 +6,6 @@ import (
 
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/internal/announce/tsigkey"
-	"example.org/classicha.git/heartbeatd/internal/vip"
 )
 
 const trafficStays = "traffic would not follow a failover"
@@ -61,8 +60,8 @@ func (k *checker) routedVirtualIPs(a config.Announcement) {
 		return
 	}
 	for _, r := range k.c.Resources.Groups[a.GroupIndex].Resources {
-		v, ok := vip.Parse(r.Raw)
-		if ok && v.IP == a.Address && v.Interface == "" && !v.ByGateway && k.env.InterfaceOf(v.IP) == "" {
+		v := r.Spec().VIP
+		if v.IP == a.Address && v.Interface == "" && !v.ByGateway && k.env.InterfaceOf(v.IP) == "" {
 			k.warn(r.Pos, fmt.Sprintf("%s: %s is in no subnet of this node, so the resource cannot choose an interface", r.Raw, v.IP),
 				fmt.Sprintf("name the interface, as in IPaddr2::%s/%d/eth0", v.IP, v.IP.BitLen()))
 		}

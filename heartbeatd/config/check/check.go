@@ -49,6 +49,7 @@ func Files(files config.Files, env Env) config.Findings {
 		k.clientLinks()
 		k.placement()
 		k.perGroup()
+		k.dependencies()
 		k.encryption()
 		k.announcements()
 	}

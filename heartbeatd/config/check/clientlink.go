@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/internal/vip"
 )
 
 // clientLinks warns, once, about a virtual IP that stays on a node whose cable to the clients is pulled.
@@ -21,32 +20,58 @@ func (k *checker) clientLinks() {
 	if k.failed(k.c.Resources.File) { // What cannot start at all comes first.
 		return
 	}
-	monitored := map[[2]int]bool{}
-	for _, m := range k.c.Monitors {
-		monitored[[2]int{m.Group, m.Resource}] = true
-	}
-	for g, group := range k.c.Resources.Groups {
-		for i, r := range group.Resources {
-			v, isVIP := vip.Parse(r.Raw)
-			if !isVIP || v.Interface == "lo" || monitored[[2]int{g, i}] {
+	for _, path := range k.unmonitoredPaths() {
+		if found := k.env.InterfaceOf(path.ip); path.iface == "" && found != "lo" {
+			path.iface = found
+		}
+		remedy := `add "monitor all" to haext.cf`
+		if ipfailActs(ha) {
+			if k.mayPingThrough(path.iface) {
 				continue
 			}
-			iface := cmp.Or(v.Interface, k.env.InterfaceOf(v.IP))
-			remedy := `add "monitor all" to haext.cf`
-			if ipfailActs(ha) {
-				if k.mayPingThrough(iface) {
-					continue
-				}
-				remedy += ", or a ping node on that network to ha.cf"
+			remedy += ", or a ping node on that network to ha.cf"
+		}
+		if ha.AutoFailback == config.FailbackLegacy {
+			remedy += ", and auto_failback on or off to ha.cf"
+		}
+		k.warn(config.Pos{}, fmt.Sprintf("%s: there is no failover when %s loses carrier, because neither a monitor nor ping with ipfail reacts to that",
+			path.subject, cmp.Or(path.iface, "its interface")), remedy)
+		return
+	}
+}
+
+// clientPath is a way in which clients reach a group. Its interface is empty if the routing table decides.
+type clientPath struct {
+	subject, iface string
+	ip             netip.Addr
+}
+
+// unmonitoredPaths lists the virtual IPs without a monitor, and the other announced addresses of groups without any monitor.
+func (k *checker) unmonitoredPaths() (paths []clientPath) {
+	monitored, hasMonitor := map[[2]int]bool{}, map[int]bool{}
+	for _, m := range k.c.Monitors {
+		monitored[[2]int{m.Group, m.Resource}], hasMonitor[m.Group] = true, true
+	}
+	judged := map[netip.Addr]bool{}
+	for g, group := range k.c.Resources.Groups {
+		for i, r := range group.Resources {
+			v := r.Spec().VIP
+			if !v.IP.IsValid() || v.Interface == "lo" && !monitored[[2]int{g, i}] { // On lo, it matters only if it is announced.
+				continue
 			}
-			if ha.AutoFailback == config.FailbackLegacy {
-				remedy += ", and auto_failback on or off to ha.cf"
+			if judged[v.IP] = true; !monitored[[2]int{g, i}] {
+				paths = append(paths, clientPath{"virtual IP " + v.IP.String(), v.Interface, v.IP})
 			}
-			iface = cmp.Or(iface, "its interface")
-			k.warn(config.Pos{}, fmt.Sprintf("virtual IP %s: there is no failover when %s loses carrier, because neither a monitor nor ping with ipfail reacts to that", v.IP, iface), remedy)
-			return
 		}
 	}
+	for _, a := range k.c.Announcements {
+		for _, t := range a.Targets {
+			if (t.VirtualIP || !hasMonitor[a.GroupIndex]) && !judged[t.Address] && (t.Node == "" || t.Node == k.c.HA.Node) {
+				paths = append(paths, clientPath{"announce " + a.Subject(), "", t.Address})
+			}
+		}
+	}
+	return paths
 }
 
 // mayPingThrough is false only if all ping nodes are known to be on the networks of other interfaces. The names can

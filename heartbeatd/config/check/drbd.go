@@ -7,14 +7,13 @@ import (
 	"strings"
 
 	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/internal/catalog"
 )
 
 // drbd checks that drbd.conf has what drbddisk or drbdupper names.
-func (s *storage) drbd(r config.Resource, group, index int, guessed bool) {
-	p := promotion{r: r, group: group, index: index, name: "all", guessed: guessed}
-	if len(r.Args) > 0 {
-		p.name, _, _ = strings.Cut(r.Args[0], "/") // RESOURCE/VOLUME
-	}
+func (s *storage) drbd(r config.Resource, spec catalog.Spec, group, index int) {
+	guessed := r.Spec().Kind != catalog.Mirror
+	p := promotion{r: r, group: group, index: index, name: spec.MirrorName(), guessed: guessed}
 	s.primaries = append(s.primaries, p)
 	known := s.mirrors != nil
 	m, ok := s.conf()
@@ -40,7 +39,7 @@ func (s *storage) drbd(r config.Resource, group, index int, guessed bool) {
 		return
 	}
 	res, ok := m.find(p.name)
-	upper := strings.EqualFold(r.Script, "drbdupper")
+	upper := spec.Has(catalog.Stacked)
 	switch {
 	case !ok:
 		remedy := "the defined resources are: " + strings.Join(m.names(), ", ")
@@ -91,15 +90,9 @@ func (s *storage) sharedResources() {
 	}
 }
 
-// isMirror tells whether a path is a device of DRBD by its name.
-func isMirror(dev string) bool {
-	n, ok := strings.CutPrefix(dev, "/dev/drbd")
-	return ok && (strings.HasPrefix(n, "/by-res/") || strings.Trim(n, "0123456789") == "" && n != "")
-}
-
 // mirrored checks a file system on a DRBD device, or on a disk below one.
 func (s *storage) mirrored(m mount) {
-	mirror := isMirror(m.dev)
+	mirror := catalog.IsDRBDDevice(m.dev)
 	if !mirror && (!strings.HasPrefix(m.dev, "/dev/") || len(s.primaries) == 0 && s.mirrors == nil) {
 		return
 	}
@@ -117,16 +110,16 @@ func (s *storage) mirrored(m mount) {
 		return
 	}
 	if !mirror {
-		if r, ok := conf.owner(m.dev, func(r config.Mirror) []string { return r.Disks }); ok {
+		if r, ok := conf.first(func(r config.Mirror) bool { return slices.Contains(r.Disks, m.dev) }); ok {
 			remedy := "use another device"
-			if len(r.Devices) > 0 {
-				remedy = "write " + r.Devices[max(0, min(slices.Index(r.Disks, m.dev), len(r.Devices)-1))]
+			if i := slices.IndexFunc(r.Volumes, func(v config.MirrorVolume) bool { return v.Disk == m.dev }); i >= 0 {
+				remedy = "write " + r.Volumes[i].Device
 			}
-			s.fail(m.r, fmt.Sprintf("%s: %s is the backing disk of the DRBD resource %s: writes to it are not replicated and corrupt the mirror", m.r.Raw, m.r.Args[0], r.Name), remedy)
+			s.fail(m.r, fmt.Sprintf("%s: %s is the backing disk of the DRBD resource %s: writes to it are not replicated and corrupt the mirror", m.r.Raw, m.Device, r.Name), remedy)
 		}
 		return
 	}
-	r, ok := conf.owner(m.dev, func(r config.Mirror) []string { return r.Devices })
+	r, _, ok := conf.ByDevice(m.dev)
 	if ok {
 		s.promoted(m, r)
 		return
@@ -141,7 +134,7 @@ func (s *storage) mirrored(m mount) {
 	if len(known) > 0 {
 		remedy = "the defined devices are " + strings.Join(known, ", ")
 	}
-	s.fail(m.r, fmt.Sprintf("%s: %s has no resource with the device %s", m.r.Raw, conf.File, m.r.Args[0]), remedy)
+	s.fail(m.r, fmt.Sprintf("%s: %s has no resource with the device %s", m.r.Raw, conf.File, m.Device), remedy)
 }
 
 // promoted checks that something makes the device's resource Primary before it is
@@ -161,7 +154,11 @@ func (s *storage) promoted(m mount, r config.Mirror) {
 		case p.group == m.group && fits:
 			later = &s.primaries[i]
 		case p.group < m.group && fits && s.home(p.group) == s.home(m.group):
-			s.warn(m.r.Pos, fmt.Sprintf("%s: the device is promoted by another group, in line %d", m.r.Raw, p.r.Pos.Line), "put "+p.r.Raw+" and this file system into one group")
+			level := config.Warn
+			if s.c.GroupsMoveAlone() {
+				level = config.Fail
+			}
+			s.add(level, m.r.Pos, fmt.Sprintf("%s: the device is promoted by another group, in line %d", m.r.Raw, p.r.Pos.Line), "put "+p.r.Raw+" and this file system into one group")
 			return
 		}
 	}
@@ -174,7 +171,7 @@ func (s *storage) promoted(m mount, r config.Mirror) {
 	case later != nil:
 		s.fail(m.r, fmt.Sprintf("%s: %s is listed after the file system, but a Secondary cannot be mounted", m.r.Raw, later.r.Raw), "write "+later.r.Raw+" before the file system")
 	case other != nil:
-		text := fmt.Sprintf("%s: %s is a device of the DRBD resource %s, but this group promotes %s", m.r.Raw, m.r.Args[0], name, other.name)
+		text := fmt.Sprintf("%s: %s is a device of the DRBD resource %s, but this group promotes %s", m.r.Raw, m.Device, name, other.name)
 		remedy := "write " + word
 		if conf, ok := s.conf(); ok {
 			if o, ok := conf.find(other.name); ok && len(o.Devices) > 0 {

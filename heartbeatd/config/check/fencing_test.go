@@ -24,7 +24,7 @@ func TestFenceWords(t *testing.T) {
 		{"the order does not matter", both, "stonith_delay 5m\nstonith_timeout 10m\n", ""},
 		{"no time", both, "stonith_delay five\n", `FAIL haext.cf:1:15: stonith_delay: "five" is not a valid time (examples: 30, 30s, 500ms, 15m); write stonith_delay 0 for the default`},
 		{"too often", both, "stonith_delay 5s\nstonith_check 5s\n", `FAIL haext.cf:2:15: stonith_check: "5s" is too short; the minimum is 1m0s, and 0 disables the check; write stonith_check 1h for the default`},
-		{"no number", both, "stonith_delay 5s\nstonith_need 2\n", `FAIL haext.cf:2:14: stonith_need: "2" is not one of one, all; write stonith_need one for the default`},
+		{"no number", both, "stonith_delay 5s\nstonith_need 2\n", `FAIL haext.cf:2:14: stonith_need: "2" is not one of one, all; write one of these values; the default is one`},
 		{"good", both, "stonith_delay 5s\nstonith_check 1d\nstonith_need one\n", ""},
 		{"each other's boards", both, "", mutual},
 		{"all boards for all", any, "", mutual},

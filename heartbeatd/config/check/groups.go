@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/internal/catalog"
 )
 
 // runnable asks for each resource whose script has the right name whether the
@@ -60,7 +61,7 @@ func (k *checker) units() {
 func (k *checker) wakes() {
 	for _, group := range k.c.Resources.Groups {
 		for _, r := range group.Resources {
-			if !strings.EqualFold(r.Script, "WakeOnLan") {
+			if !strings.EqualFold(r.Script, catalog.WakeOnLan) {
 				continue
 			}
 			if len(r.Args) == 0 || !isMAC(r.Args[0]) {

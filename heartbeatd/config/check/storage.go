@@ -2,10 +2,12 @@ package check
 
 import (
 	"fmt"
+	"path"
 	"slices"
 	"strings"
 
 	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/internal/catalog"
 )
 
 // storage checks what groups say about disks: DRBD resources, devices, mount
@@ -33,27 +35,33 @@ type mount struct {
 	r            config.Resource
 	group, index int
 	dev, dir     string // dev: links followed
-	fstype       string
-	options      string
+	catalog.FS
 }
 
 func (k *checker) storage() {
 	s := &storage{checker: k}
 	for g, group := range k.c.Resources.Groups {
 		for i, r := range group.Resources {
-			switch script := strings.ToLower(r.Script); {
-			case script == "filesystem":
+			spec := r.Spec()
+			if spec.Unknown != "" && (spec.IsOCF() || spec.MountUnit != "") { // The arguments of a script have findings of their own.
+				s.warn(r.Pos, fmt.Sprintf("%s: cannot determine %s, so this resource is not checked", r.Raw, spec.Unknown),
+					"set it in haresources, the parameter file or the mount unit, and run hb_check as root")
+				continue
+			}
+			switch {
+			case spec.Kind == catalog.Mount:
 				s.filesystem(r, g, i)
-			case script == "drbddisk" || script == "drbdupper":
-				s.drbd(r, g, i, false)
-			case config.EditDistance(script, "drbddisk", 3) < 3:
-				s.drbd(r, g, i, true)
-			case script == "ocf" && strings.Contains(strings.ToLower(strings.Join(r.Args, " ")), "drbd"):
+			case spec.Kind == catalog.Mirror:
+				s.drbd(r, spec, g, i)
+			case config.EditDistance(strings.ToLower(r.Script), catalog.DRBDDisk, 3) < 3:
+				s.drbd(r, catalog.Describe(catalog.DRBDDisk, r.Args, nil), g, i)
+			case strings.Contains(strings.ToLower(spec.Agent), "drbd") || spec.Params["drbd_resource"] != "":
 				s.primaries = append(s.primaries, promotion{r: r, group: g, index: i, name: "all", guessed: true})
 			}
 		}
 	}
 	s.outdaters()
+	s.peerSections()
 	s.fenceHandlers()
 	s.primariesAsk()
 	s.sharedResources()
@@ -92,11 +100,6 @@ func (m drbdConf) find(name string) (config.Mirror, bool) {
 	return m.first(func(r config.Mirror) bool { return r.Name == name })
 }
 
-// owner is the resource that has a device, or the disk below one.
-func (m drbdConf) owner(dev string, of func(config.Mirror) []string) (config.Mirror, bool) {
-	return m.first(func(r config.Mirror) bool { return slices.Contains(of(r), dev) })
-}
-
 func (m drbdConf) first(is func(config.Mirror) bool) (config.Mirror, bool) {
 	if i := slices.IndexFunc(m.List, is); i >= 0 {
 		return m.List[i], true
@@ -120,14 +123,19 @@ func (s *storage) sharedVolumeGroups() {
 	seen := map[string]place{}
 	for g, group := range s.c.Resources.Groups {
 		for _, r := range group.Resources {
-			if !strings.EqualFold(r.Script, "LVM") || len(r.Args) == 0 {
+			spec := r.Spec()
+			if spec.Provides == "" {
 				continue
 			}
-			if q, again := seen[r.Args[0]]; again && q.g != g {
-				s.fail(r, fmt.Sprintf("%s: the group in line %d also uses the volume group %s: two nodes could activate it at the same time", r.Raw, q.r.Pos.Line, r.Args[0]), "remove one of them, or merge the two groups")
+			if q, again := seen[spec.ID]; again && q.g != g {
+				what := spec.Provides
+				if spec.Has(catalog.VolumeGroup) {
+					what = "the volume group " + path.Base(what)
+				}
+				s.fail(r, fmt.Sprintf("%s: the group in line %d also uses %s: two nodes could activate it at the same time", r.Raw, q.r.Pos.Line, what), "remove one of them, or merge the two groups")
 				continue
 			}
-			seen[r.Args[0]] = place{r, g}
+			seen[spec.ID] = place{r, g}
 		}
 	}
 }

@@ -2,6 +2,7 @@ package check_test
 
 import (
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -14,13 +15,23 @@ import (
 // one for other machines, and one that is Primary on both.
 func twoMirrors() config.Mirrors {
 	hosts := []string{"node1", "node2"}
-	return config.Mirrors{File: "/etc/drbd.conf", List: []config.Mirror{
+	conf := config.Mirrors{File: "/etc/drbd.conf", List: []config.Mirror{
 		{Name: "user", Hosts: hosts, Here: true, Devices: []string{"/dev/drbd0"}, Disks: []string{"/dev/sda1"}},
 		{Name: "mail", Hosts: hosts, Here: true, Devices: []string{"/dev/drbd1", "/dev/drbd2"}, Disks: []string{"/dev/sda2", "/dev/sda3", "/dev/sda4"}},
 		{Name: "upper", Hosts: hosts, Here: true, Stacked: true, Devices: []string{"/dev/drbd10"}},
 		{Name: "away", Hosts: []string{"node8", "node9"}, Devices: []string{"/dev/drbd5"}},
 		{Name: "both", Hosts: hosts, Here: true, Alone: true, Devices: []string{"/dev/drbd7"}},
 	}}
+	for i, m := range conf.List {
+		for n, device := range m.Devices {
+			v := config.MirrorVolume{Number: n, Device: device}
+			if v.Minor, _ = strconv.Atoi(strings.TrimPrefix(device, "/dev/drbd")); n < len(m.Disks) {
+				v.Disk = m.Disks[n]
+			}
+			conf.List[i].Volumes = append(conf.List[i].Volumes, v)
+		}
+	}
+	return conf
 }
 
 // TestCheckStorage: what lines say about disks, one case for each finding.

@@ -9,7 +9,6 @@ package audit
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"example.org/classicha.git/heartbeatd/config"
@@ -38,6 +37,7 @@ type Mount struct{ Dir, Source, Type string }
 
 type audit struct {
 	*Host
+	conf        *config.Config
 	groups      []config.Group
 	mirrors     []mirror
 	filesystems []*filesystem
@@ -61,6 +61,7 @@ func (h *Host) Check(c *config.Config) config.Findings {
 	}
 	for _, s := range a.services() {
 		a.checkNotAtBoot(s)
+		a.checkNotRunning(s)
 		a.checkData(s)
 		a.checkRedis(s)
 	}
@@ -73,7 +74,7 @@ func (h *Host) Check(c *config.Config) config.Findings {
 }
 
 func (h *Host) newAudit(c *config.Config) *audit {
-	a := &audit{Host: h, groups: c.Resources.Groups}
+	a := &audit{Host: h, conf: c, groups: c.Resources.Groups}
 	a.findMirrors()
 	a.findFilesystems()
 	return a
@@ -101,33 +102,6 @@ func (a *audit) entries() (list []entry) {
 	return list
 }
 
-// agent returns the name of the OCF agent that runs the resource, or "" for any other resource.
-func (e entry) agent() string {
-	if e.Script != "OCF" || len(e.Args) == 0 {
-		return ""
-	}
-	return e.Args[0][strings.LastIndexByte(e.Args[0], ':')+1:]
-}
-
-// parameter returns a parameter of an OCF resource, from its arguments or else from its parameter file.
-func (a *audit) parameter(e entry, name string) (value string) {
-	if len(e.Args) < 2 {
-		return ""
-	}
-	text, _ := a.read(a.ConfDir + "/conf/OCF/" + e.agent() + "/" + e.Args[1])
-	for line := range strings.Lines(text) {
-		if v, ok := strings.CutPrefix(strings.TrimPrefix(strings.TrimSpace(line), "OCF_RESKEY_"), name+"="); ok {
-			value = firstValue(v)
-		}
-	}
-	for _, arg := range e.Args[2:] {
-		if v, ok := strings.CutPrefix(arg, name+"="); ok {
-			value = v
-		}
-	}
-	return value
-}
-
 // mirror is a DRBD resource of this node, with the first resource of haresources that depends on it.
 type mirror struct {
 	config.Mirror
@@ -135,19 +109,14 @@ type mirror struct {
 }
 
 func (a *audit) findMirrors() {
-	users := slices.DeleteFunc(a.entries(), func(e entry) bool {
-		return e.Script != "drbddisk" && e.Script != "drbdupper" && (e.Script != "Filesystem" || len(e.Args) == 0 || !strings.HasPrefix(e.Args[0], "/dev/drbd"))
-	})
+	users := slices.DeleteFunc(a.entries(), func(e entry) bool { return !e.Spec().UsesDRBD() })
 	if len(users) == 0 {
 		return
 	}
 	for _, m := range a.Mirrors().List {
 		i := slices.IndexFunc(users, func(e entry) bool {
-			if len(e.Args) == 0 {
-				return true
-			}
-			name, _, _ := strings.Cut(e.Args[0], "/")
-			return name == "all" || name == m.Name || slices.Contains(m.Devices, e.Args[0])
+			_, mounts := m.VolumeAt(e.Spec().FS.Device)
+			return mounts || e.Spec().Promotes(m.Name)
 		})
 		if i >= 0 && m.Here {
 			a.mirrors = append(a.mirrors, mirror{m, users[i]})

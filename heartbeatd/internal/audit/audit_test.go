@@ -67,6 +67,7 @@ func (s scenario) host(t *testing.T) (*Host, *config.Config) {
 	h.Beneath = func(dir string) (string, func(), error) { return h.Root + "/beneath" + dir, func() {}, nil }
 	h.Mirrors = func() config.Mirrors {
 		return config.Mirrors{List: []config.Mirror{{Name: "r0", Here: true, Devices: []string{"/dev/drbd0"}, Disks: []string{"/dev/sdb"},
+			Volumes:  []config.MirrorVolume{{Device: "/dev/drbd0", Disk: "/dev/sdb"}},
 			Metadata: []config.MetadataArea{{Device: "/dev/sdb", Index: "internal"}}}}}
 	}
 	if s.units != nil {
@@ -81,7 +82,8 @@ func (s scenario) host(t *testing.T) (*Host, *config.Config) {
 			return u
 		}
 	}
-	resources, found := config.ParseHaresources("haresources", []byte(s.haresources+"\n"), []string{"serv-a", "serv-b"}, config.Env{})
+	env := config.Env{ReadFile: func(name string) ([]byte, error) { return os.ReadFile(h.Root + name) }}
+	resources, found := config.ParseHaresources(config.HADir+"/haresources", []byte(s.haresources+"\n"), []string{"serv-a", "serv-b"}, env)
 	if found.Refused() {
 		t.Fatal(found)
 	}

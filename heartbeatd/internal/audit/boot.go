@@ -119,9 +119,30 @@ func (a *audit) checkNotAtBoot(s service) {
 	}
 }
 
+// checkNotRunning reports a service that runs without its group's file systems, as its package leaves it on a new node.
+// It is silent while heartbeat runs: the daemon reports that itself, and haresources may be ahead of what is mounted.
+func (a *audit) checkNotRunning(s service) {
+	if !a.InUse || s.unit["ActiveState"] != "active" || slices.Contains(a.conf.RunsEverywhere, s.Raw) {
+		return
+	}
+	missing := ""
+	for _, f := range a.filesystems {
+		if f.group == s.group && f.mounted {
+			return
+		}
+		if f.group == s.group && f.index < s.index {
+			missing = f.dir
+		}
+	}
+	if state := a.loaded("heartbeat.service")["ActiveState"]; missing != "" && (state == "inactive" || state == "failed") {
+		a.add(config.Warn, s.Pos, "systemctl disable --now "+s.unit["Id"],
+			"%s is running on %s although %s is not mounted there, so it does not use the cluster's data", s.unit["Id"], a.Name, missing)
+	}
+}
+
 func (a *audit) managedUnits() (names []string) {
 	for _, e := range a.entries() {
-		if name := systemd.UnitName(e.Script, e.Args); name != "" && !slices.Contains(plumbing, e.Script) {
+		if name := systemd.UnitName(e.Script, e.Args); name != "" && e.Spec().RunsProgram() {
 			if u := a.loaded(name); u != nil && !a.exists(a.ConfDir+"/"+config.ResourceDirName+"/"+e.Script) {
 				names = append(names, u["Id"])
 			}

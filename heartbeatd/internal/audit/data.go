@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/internal/catalog"
 )
 
 // location is a directory in which a service keeps data.
@@ -23,8 +24,9 @@ var errUnknownService = errors.New("hb_check cannot read the configuration of th
 
 // locations returns where a service keeps its data. With an error, the list is incomplete.
 func (a *audit) locations(s service) ([]location, error) {
-	if name, ok := agentDirs[s.agent()]; ok {
-		dir := a.parameter(s.entry, name)
+	spec := s.Spec()
+	if name := spec.DataParam; name != "" {
+		dir := spec.Params[name]
 		switch {
 		case dir == "":
 			return nil, fmt.Errorf("the parameter %s is not set", name)
@@ -38,9 +40,9 @@ func (a *audit) locations(s service) ([]location, error) {
 		name = s.stock.Name
 	}
 	switch {
-	case slices.Contains([]string{"nfs", "nfs-server", "nfs-kernel-server"}, name) || s.agent() == "nfsserver":
+	case spec.Has(catalog.ExportsNFS):
 		return a.exports()
-	case s.Script == "Compose" && len(s.Args) > 0 && a.resolve(s.Args[0]).on != nil: // The script checks the volumes itself.
+	case s.Script == catalog.Compose && len(s.Args) > 0 && a.resolve(s.Args[0]).on != nil: // The script checks the volumes itself.
 		return []location{{dir: s.Args[0], source: "its project directory"}}, nil
 	case s.stock != nil && len(s.stock.Data) == 0:
 		return nil, nil
@@ -63,9 +65,6 @@ func (a *audit) locations(s service) ([]location, error) {
 	}
 	return list, nil
 }
-
-// agentDirs are the parameters that give OCF agents their data directory.
-var agentDirs = map[string]string{"pgsql": "pgdata", "mysql": "datadir", "exportfs": "directory"}
 
 // checkData checks that the data of a service follows it to the next node, and is mounted before the service starts.
 func (a *audit) checkData(s service) {
@@ -117,8 +116,8 @@ func (a *audit) checkData(s service) {
 // name leaves out the arguments of a script, which can be long.
 func (s service) name() string {
 	switch {
-	case s.agent() != "":
-		return s.agent()
+	case s.Spec().IsOCF():
+		return s.Spec().Name
 	case s.custom:
 		return s.Script
 	}
@@ -135,7 +134,7 @@ func (a *audit) checkOrder(s service, what string, p place) {
 			a.add(config.Fail, s.Pos, "list "+s.name()+" after "+f.Raw, "%s, but is listed before the file system %s: it would start on the local disk instead of the mirror", what, f.dir)
 		default:
 			level := config.Fail
-			if f.group < s.group && a.groups[f.group].Home == a.groups[s.group].Home { // They normally run together.
+			if !a.conf.GroupsMoveAlone() && f.group < s.group && a.groups[f.group].Home == a.groups[s.group].Home { // They normally run together.
 				level = config.Warn
 			}
 			a.add(level, s.Pos, "put the service and its file system into one group", "%s, but %s is mounted by another group, in line %d", what, f.dir, f.Pos.Line)
@@ -143,9 +142,6 @@ func (a *audit) checkOrder(s service, what string, p place) {
 		return
 	}
 }
-
-// sharedTypes are the file systems that all nodes can mount at the same time.
-var sharedTypes = []string{"nfs", "nfs4", "cifs", "smb3", "ceph", "fuse.glusterfs", "fuse.ceph-fuse", "ocfs2", "gfs2", "lustre", "gpfs"}
 
 // isShared reports whether a path is on shared or replicated storage that is mounted by other means than haresources.
 func (a *audit) isShared(name string) bool {
@@ -155,5 +151,5 @@ func (a *audit) isShared(name string) bool {
 			inner = m
 		}
 	}
-	return slices.Contains(sharedTypes, inner.Type) || strings.HasPrefix(inner.Source, "/dev/drbd")
+	return catalog.FS{Type: inner.Type}.IsShared() || strings.HasPrefix(inner.Source, "/dev/drbd")
 }

@@ -33,7 +33,7 @@ func (h *Host) SingleFaults(c *config.Config) config.Findings {
 	if c.Resources == nil {
 		return nil
 	}
-	a, evicts := &audit{Host: h, groups: c.Resources.Groups}, false
+	a, evicts := &audit{Host: h, conf: c, groups: c.Resources.Groups}, false
 	a.findMirrors()
 	for _, s := range a.drbddSettings() {
 		if s.name == "evict-after" {

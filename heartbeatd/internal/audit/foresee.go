@@ -11,7 +11,7 @@ func (h *Host) ForeseeData(c *config.Config) config.Findings {
 	if c.Resources == nil {
 		return nil
 	}
-	a := &audit{Host: h, groups: c.Resources.Groups}
+	a := &audit{Host: h, conf: c, groups: c.Resources.Groups}
 	a.findFilesystems()
 	for _, f := range a.filesystems {
 		f.mounted = true

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/internal/catalog"
 )
 
 // checkFstab reports what the boot would mount although only the cluster may mount it.
@@ -67,7 +68,7 @@ func (a *audit) managedMount(device, dir string) (entry, bool) {
 		names := m.Disks
 		if !m.TwoPrimaries { // Otherwise every node may mount a cluster file system on it.
 			names = slices.Concat(names, m.Devices, a.aliases(m))
-			if within(device, "/dev/drbd/by-res/"+m.Name) {
+			if _, ok := m.VolumeAt(device); ok {
 				return m.by, true
 			}
 		}
@@ -78,19 +79,9 @@ func (a *audit) managedMount(device, dir string) (entry, bool) {
 	return entry{}, false
 }
 
-// deviceLinks are the directories in which udev resolves the tags of fstab and of the Filesystem script.
-var deviceLinks = [][2]string{
-	{"UUID=", "uuid"}, {"LABEL=", "label"}, {"PARTUUID=", "partuuid"}, {"PARTLABEL=", "partlabel"}, {"-U", "uuid"}, {"-L", "label"},
-}
-
 // device returns the canonical name of a block device.
 func (a *audit) device(name string) string {
-	for _, tag := range deviceLinks {
-		if value, ok := strings.CutPrefix(name, tag[0]); ok {
-			name = "/dev/disk/by-" + tag[1] + "/" + value
-		}
-	}
-	if !path.IsAbs(name) {
+	if name = catalog.DevicePath(name); !path.IsAbs(name) {
 		return name
 	}
 	return a.resolve(name).path

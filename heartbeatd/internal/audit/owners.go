@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/internal/catalog"
 	"example.org/classicha.git/heartbeatd/remote"
 )
 
@@ -37,7 +38,7 @@ func (h *Host) CompareOwners(c *config.Config, nodes [2]Node) config.Findings {
 	if c.Resources == nil {
 		return nil
 	}
-	a := &audit{Host: h, groups: c.Resources.Groups}
+	a := &audit{Host: h, conf: c, groups: c.Resources.Groups}
 	a.findFilesystems()
 	for g := range a.groups {
 		if err := a.compareGroupOwners(g, nodes); err != nil {
@@ -56,7 +57,7 @@ func (a *audit) compareGroupOwners(group int, nodes [2]Node) error {
 	var dirs, essential []string
 	script := walkScript
 	for _, f := range a.filesystems {
-		if f.group == group && f.moves() && !f.bind && !slices.Contains(sharedTypes, f.fstype) {
+		if f.group == group && f.moves() && !f.bind && !f.Spec().FS.IsShared() {
 			dirs, script = append(dirs, f.dir), script+"walk "+remote.Quote(f.dir)+"\n"
 		}
 	}
@@ -67,7 +68,7 @@ func (a *audit) compareGroupOwners(group int, nodes [2]Node) error {
 	for _, s := range a.services() {
 		switch {
 		case s.group != group:
-		case s.Script == "Compose": // Containers have their own accounts, and the host's names for their IDs mean nothing.
+		case s.Script == catalog.Compose: // Containers have their own accounts, and the host's names for their IDs mean nothing.
 			level = config.Info
 		case s.stock != nil && serviceAccounts[s.stock.Name] != "":
 			essential = append(essential, serviceAccounts[s.stock.Name])

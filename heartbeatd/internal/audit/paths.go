@@ -16,32 +16,22 @@ import (
 // filesystem is a mount that the cluster manages.
 type filesystem struct {
 	entry
-	device, dir, fstype string // dir has its symbolic links resolved
-	bind                bool   // device is a directory
-	mounted             bool   // on this node, now
+	device, dir string // dir has its symbolic links resolved
+	bind        bool   // device is a directory
+	mounted     bool   // on this node, now
 }
 
 // moves reports whether the contents follow the group to another node.
-func (f *filesystem) moves() bool { return f.fstype != "tmpfs" && f.fstype != "ramfs" }
+func (f *filesystem) moves() bool { return !f.Spec().FS.InMemory() }
 
 func (a *audit) findFilesystems() {
 	for _, e := range a.entries() {
-		var args []string
-		switch {
-		case e.Script == "Filesystem":
-			args = e.Args
-		case e.agent() == "Filesystem":
-			args = []string{a.parameter(e, "device"), a.parameter(e, "directory"), a.parameter(e, "fstype"), a.parameter(e, "options")}
-		case strings.HasSuffix(e.Script, ".mount") && a.Show != nil:
-			u := a.Show(e.Script)
-			args = []string{u["What"], u["Where"], u["Type"], u["Options"]}
-		}
-		args = slices.Concat(args, make([]string, 4))
-		if !path.IsAbs(args[1]) || path.Clean(args[1]) == "/" {
+		mount := e.Spec().FS
+		if !path.IsAbs(mount.Dir) || path.Clean(mount.Dir) == "/" {
 			continue
 		}
-		f := &filesystem{entry: e, device: args[0], dir: a.resolve(args[1]).path, fstype: args[2], bind: hasOption(args[3], "bind", "rbind")}
-		f.mounted = slices.ContainsFunc(a.Mounts, func(m Mount) bool { return m.Dir == f.dir || m.Dir == path.Clean(args[1]) })
+		f := &filesystem{entry: e, device: mount.Device, dir: a.resolve(mount.Dir).path, bind: mount.IsBind()}
+		f.mounted = slices.ContainsFunc(a.Mounts, func(m Mount) bool { return m.Dir == f.dir || m.Dir == path.Clean(mount.Dir) })
 		a.filesystems = append(a.filesystems, f)
 	}
 }

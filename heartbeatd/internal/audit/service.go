@@ -1,7 +1,7 @@
 package audit
 
 import (
-	"slices"
+	"cmp"
 	"strings"
 
 	"example.org/classicha.git/heartbeatd/config"
@@ -18,31 +18,16 @@ type service struct {
 	instance string
 }
 
-// plumbing are the scripts and OCF agents that keep no data.
-var plumbing = []string{
-	"IPaddr", "IPaddr2", "IPv6addr", "IPsrcaddr", "SendArp", "Route", "portblock", "MailTo", "WakeOnLan", "Delay", "Dummy", "ethmonitor",
-	"Filesystem", "LVM", "LVM-activate", "Raid1", "drbddisk", "drbdupper", "drbd", "symlink",
-}
-
-// stockUnits are the distribution's units for the services that these scripts and OCF agents run without systemd.
-var stockUnits = map[string]string{"apache": "apache2", "pgsql": "postgresql"}
-
 func (a *audit) services() (list []service) {
 	for _, e := range a.entries() {
-		name := e.Script
-		if agent := e.agent(); agent != "" {
-			name = agent
-		}
-		if slices.Contains(plumbing, name) || strings.HasSuffix(name, ".mount") {
+		spec := e.Spec()
+		if !spec.RunsProgram() {
 			continue
 		}
-		s := service{entry: e, stock: services.Find(name)}
-		if unit, ok := stockUnits[name]; ok {
-			s.stock = services.Find(unit)
-		}
+		s := service{entry: e, stock: services.Find(cmp.Or(spec.StockUnit, spec.Name))}
 		// A link in resource.d to an init script is the stock service.
 		script := a.ConfDir + "/" + config.ResourceDirName + "/" + e.Script
-		s.custom = e.Script == "OCF" || a.exists(script) && !within(a.resolve(script).path, a.resolve(systemd.InitDir).path)
+		s.custom = spec.IsOCF() || a.exists(script) && !within(a.resolve(script).path, a.resolve(systemd.InitDir).path)
 		if unit := systemd.UnitName(e.Script, e.Args); unit != "" && !s.custom {
 			_, s.instance, _ = strings.Cut(strings.TrimSuffix(unit, ".service"), "@")
 			s.unit = a.loaded(unit)
@@ -57,7 +42,7 @@ type Unit map[string]string
 
 // unitProperties are those that the audit reads.
 const unitProperties = "Id,LoadState,ActiveState,UnitFileState,WantedBy,RequiredBy,BoundBy,UpheldBy,TriggeredBy,ConsistsOf," +
-	"StateDirectory,Environment,ExecStart,What,Where,Type,Options"
+	"StateDirectory,Environment,ExecStart,What,Where"
 
 // loaded returns a unit, or nil if systemd does not run or cannot load the unit.
 func (a *audit) loaded(name string) Unit {

@@ -171,7 +171,7 @@ func TestStorage(t *testing.T) {
 		t.Fatal(err)
 	}
 	s, err := (&agent{path: dir + "/link"}).groupStorage()
-	if diff := cmp.Diff(storage{dir + "/mirror", "/srv/unit", "/srv/ocf"}, s); err != nil || diff != "" {
+	if diff := cmp.Diff([]string{dir + "/mirror", "/srv/unit", "/srv/ocf"}, s.own); err != nil || diff != "" {
 		t.Fatalf("%v\n%s", err, diff)
 	}
 	for path, want := range map[string]string{"/link/data": dir + "/mirror", "/mirror2": "", "/loop": ""} {

@@ -55,7 +55,7 @@ func TestNewerPodmanCompose(t *testing.T) {
 		t.Errorf("the profiles are unknown, but got %v", err)
 	}
 
-	_, err := a.create(t.Context(), p, &record{}, nil) // It fails at the end, because the stand-in lists no container.
+	_, err := a.create(t.Context(), p, &record{}, storage{}) // It fails at the end, because the stand-in lists no container.
 	for _, pod := range []string{"empty", "used", "foreign"} {
 		c := container{engine: podman, Pod: pod}
 		c.Config.Labels = map[string]string{labelProject: "app"}

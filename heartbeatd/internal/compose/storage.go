@@ -11,69 +11,53 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/coreos/go-systemd/v22/unit"
 	"golang.org/x/sys/unix"
 
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/config/sysenv"
+	"example.org/classicha.git/heartbeatd/internal/catalog"
 )
 
-// storage is the mount points that move with the resource.
-type storage []string
+// storage has the mount points that move with the resource, and those of the groups that move on their own.
+type storage struct{ own, foreign []string }
 
 // systemPaths may be mounted into a container for writing, although they are local: they hold no application data.
 var systemPaths = []string{"/dev", "/proc", "/sys", "/run", "/tmp", "/etc/localtime", "/etc/timezone", "/lib/modules", "/usr/lib/modules"}
 
-// groupStorage reads the mount points from haresources: those of the resource's group, and of the other groups with the
-// same preferred node. There are none if the resource is not in haresources.
+// groupStorage reads the mount points from haresources. There are none if the resource is not in haresources.
 func (a *agent) groupStorage() (storage, error) {
 	files := sysenv.Files(haDir())
 	for _, f := range []config.File{files.HA, files.Haresources} {
 		if f.Err != nil && !errors.Is(f.Err, fs.ErrNotExist) {
-			return nil, fmt.Errorf("cannot find out which file systems move with %s: %w", a.path, f.Err)
+			return storage{}, fmt.Errorf("cannot find out which file systems move with %s: %w", a.path, f.Err)
 		}
 	}
 	// The daemon and hb_check report the findings.
-	ha, _ := config.ParseHA(files.HA.Name, files.HA.Data, config.Env{})
-	resources, _ := config.ParseHaresources(files.Haresources.Name, files.Haresources.Data, ha.Nodes, config.Env{})
-	return storageOf(resources.Groups, a.path), nil
+	env := sysenv.Env(haDir())
+	files.HA.Err, files.Haresources.Err = nil, nil // A missing file counts as an empty one.
+	c, _ := config.Load(files, config.Env{ReadFile: env.ReadFile})
+	return storageOf(c, a.path), nil
 }
 
-func storageOf(groups []config.Group, path string) (s storage) {
-	isUs := func(r config.Resource) bool {
-		return strings.EqualFold(r.Script, "Compose") && len(r.Args) > 0 && filepath.Clean(r.Args[0]) == path
-	}
+func storageOf(c *config.Config, path string) (s storage) {
+	groups, id := c.Resources.Groups, catalog.Describe(catalog.Compose, []string{path}, nil).ID
+	isUs := func(r config.Resource) bool { return r.Spec().ID == id }
 	ours := slices.IndexFunc(groups, func(g config.Group) bool { return slices.ContainsFunc(g.Resources, isUs) })
-	for _, g := range groups {
-		if ours < 0 || g.Home != groups[ours].Home {
+	for i, g := range groups {
+		if ours < 0 || g.Home != groups[ours].Home && !c.GroupsMoveAlone() {
 			continue
 		}
 		for _, r := range g.Resources {
-			if dir := mountPoint(r); dir != "" {
-				s = append(s, realPath(dir))
+			switch dir := r.Spec().FS.Dir; {
+			case dir == "":
+			case i != ours && c.GroupsMoveAlone() && !slices.Contains(c.RunsEverywhere, r.Raw):
+				s.foreign = append(s.foreign, realPath(dir))
+			case g.Home == groups[ours].Home:
+				s.own = append(s.own, realPath(dir))
 			}
 		}
 	}
 	return s
-}
-
-// mountPoint returns the directory on which a resource mounts a file system, or "".
-func mountPoint(r config.Resource) (dir string) {
-	switch {
-	case strings.HasSuffix(r.Script, ".mount"):
-		return unit.UnitNamePathUnescape(strings.TrimSuffix(r.Script, ".mount"))
-	case len(r.Args) < 2:
-	case strings.EqualFold(r.Script, "Filesystem"):
-		return r.Args[1]
-	case r.Script == "OCF" && strings.HasSuffix(r.Args[0], "Filesystem"):
-		file, _ := os.ReadFile(filepath.Clean(filepath.Join(haDir(), "conf/OCF/Filesystem", r.Args[1]))) // It is optional.
-		for _, word := range append(strings.Fields(string(file)), r.Args...) {
-			if value, ok := strings.CutPrefix(word, "directory="); ok {
-				dir = strings.Trim(value, `"'`)
-			}
-		}
-	}
-	return dir
 }
 
 // realPath resolves the symbolic links of a path, even if their targets are on a file system that is not mounted.
@@ -102,13 +86,21 @@ func below(path, dir string) bool {
 	return strings.HasPrefix(path+"/", strings.TrimSuffix(dir, "/")+"/")
 }
 
-func (s storage) holds(path string) bool {
-	return slices.ContainsFunc(s, func(dir string) bool { return below(realPath(path), dir) })
+// innermost returns the longest of the mount points that contain a path, or "".
+func innermost(dirs []string, path string) (found string) {
+	for _, dir := range dirs {
+		if below(realPath(path), dir) && len(dir) > len(found) {
+			found = dir
+		}
+	}
+	return found
 }
+
+func (s storage) holds(path string) bool { return innermost(s.own, path) != "" }
 
 // unmounted returns a mount point above the path on which nothing is mounted, or "".
 func (s storage) unmounted(path string) string {
-	for _, dir := range s {
+	for _, dir := range slices.Concat(s.own, s.foreign) {
 		if below(realPath(path), dir) && !isMounted(dir) {
 			return dir
 		}
@@ -167,14 +159,17 @@ func (s storage) checkMount(ctx context.Context, c container, m mount) error {
 	default:
 		return nil
 	}
+	if dir := innermost(s.foreign, source); len(dir) > len(innermost(s.own, source)) {
+		return fmt.Errorf("service %s writes to %s, but %s is mounted by another group, which may run on another node; merge the two groups in haresources", c.service(), source, dir)
+	}
 	if dir := s.unmounted(source); dir != "" {
 		return fmt.Errorf("service %s writes to %s, but %s is not mounted; Filesystem must come before Compose in haresources", c.service(), source, dir)
 	}
-	if len(s) == 0 || s.holds(source) || !holdsLocalData(source) {
+	if len(s.own) == 0 || s.holds(source) || !holdsLocalData(source) {
 		return nil
 	}
 	return fmt.Errorf("service %s writes to %s, which is not on the mirror; move it below %s, mount it read-only (:ro), "+
-		"or add the label %s=%s if a failover may lose that data", c.service(), source, s[0], labelLocal, m.Destination)
+		"or add the label %s=%s if a failover may lose that data", c.service(), source, s.own[0], labelLocal, m.Destination)
 }
 
 // holdsLocalData reports whether a path is a file or directory that only this node has. The engine creates a directory

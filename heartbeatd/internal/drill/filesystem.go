@@ -11,29 +11,7 @@ import (
 	"strings"
 
 	"golang.org/x/sys/unix"
-
-	"example.org/classicha.git/heartbeatd/resource"
 )
-
-// filesystem has the arguments of the script Filesystem, or of the OCF agent of that name.
-type filesystem struct{ device, dir, fsType, options string }
-
-func filesystemOf(r resource.Resource) (filesystem, bool) {
-	if nameOf(r) != "filesystem" {
-		return filesystem{}, false
-	}
-	if r.Script != "OCF" {
-		var a [4]string
-		copy(a[:], r.Args)
-		return filesystem{a[0], a[1], a[2], a[3]}, true
-	}
-	named := map[string]string{}
-	for _, arg := range r.Args {
-		name, value, _ := strings.Cut(arg, "=")
-		named[name] = value
-	}
-	return filesystem{named["device"], named["directory"], named["fstype"], named["options"]}, true
-}
 
 // safeOptions has the file systems whose view can be mounted without a risk to the host, and the option that this takes.
 // An aborted drill loses its view, which must not panic the kernel. XFS would refuse the real device while a view with
@@ -41,34 +19,29 @@ func filesystemOf(r resource.Resource) (filesystem, bool) {
 var safeOptions = map[string]string{"ext2": "errors=remount-ro", "ext3": "errors=remount-ro", "ext4": "errors=remount-ro", "xfs": "nouuid"}
 
 // mountView makes a Filesystem resource mount a view. It returns why that is impossible, or "".
-func (s *step) mountView(f filesystem, volumes []volume) string {
-	hasOption := func(names ...string) bool {
-		return slices.ContainsFunc(strings.Split(f.options, ","), func(option string) bool {
-			name, _, _ := strings.Cut(option, "=")
-			return slices.Contains(names, name)
-		})
-	}
-	if f.fsType == "tmpfs" || hasOption("bind", "rbind") {
+func (s *step) mountView(volumes []volume) string {
+	f := s.Spec.FS
+	if f.InMemory() || f.IsBind() {
 		return ""
 	}
-	i := slices.IndexFunc(volumes, func(v volume) bool { return slices.Contains(v.paths, f.device) || slices.Contains(v.aliases, f.device) })
+	i := slices.IndexFunc(volumes, func(v volume) bool { return slices.Contains(v.paths, f.Device) || slices.Contains(v.aliases, f.Device) })
 	if i < 0 {
 		return "its device is not a mirror of this group, so there is no view of it"
 	}
 	v := volumes[i]
-	found := cmp.Or(v.tags["TYPE"], f.fsType, "ext4") // If the view has no file system, fsck reports that.
+	found := cmp.Or(v.tags["TYPE"], f.Type, "ext4") // If the view has no file system, fsck reports that.
 	switch {
 	case safeOptions[found] == "":
 		return "the drill can mount only ext2, ext3, ext4 and XFS, and this is " + found
-	case v.tags["EXT_JOURNAL"] != "" || hasOption("journal_dev", "journal_path", "logdev", "rtdev"):
+	case v.tags["EXT_JOURNAL"] != "" || f.HasOption("journal_dev", "journal_path", "logdev", "rtdev"):
 		return "its journal or a part of its data is on another device"
 	}
 	s.Device, s.FSType = v.paths[0], found
-	options := strings.TrimPrefix(f.options+","+safeOptions[found], ",")
-	if s.Resource.Script == "OCF" { // The last value of a parameter counts.
+	options := strings.TrimPrefix(f.Options+","+safeOptions[found], ",")
+	if s.Spec.IsOCF() { // The last value of a parameter counts.
 		s.Resource.Args = append(slices.Clip(s.Resource.Args), "device="+s.Device, "options="+options)
 	} else {
-		s.Resource.Args = []string{s.Device, f.dir, cmp.Or(f.fsType, found), options}
+		s.Resource.Args = []string{s.Device, f.Dir, cmp.Or(f.Type, found), options}
 	}
 	return ""
 }

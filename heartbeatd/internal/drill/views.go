@@ -37,13 +37,12 @@ func (v *views) close() (err error) {
 	return err
 }
 
-// open takes a view of each resource that the arguments of drbddisk name.
-func (v *views) open(ctx context.Context, args []string) (err error) {
-	var names string
-	if len(args) > 0 && args[0] != "all" {
-		names, _, _ = strings.Cut(args[0], "/")
-	} else if names, err = output(ctx, "drbdadm", "sh-resources"); err != nil {
-		return err
+// open takes a view of a DRBD resource, or of all of them.
+func (v *views) open(ctx context.Context, names string) (err error) {
+	if names == "all" {
+		if names, err = output(ctx, "drbdadm", "sh-resources"); err != nil {
+			return err
+		}
 	}
 	for name := range strings.FieldsSeq(names) {
 		if slices.Contains(v.resources, name) {

@@ -31,7 +31,7 @@ func runWarden(ctx context.Context, lock drillstate.Lock) error {
 	defer func() { _ = held.close() }()
 	for _, s := range job.Steps {
 		if s.isMirror() && s.Skip == "" {
-			if err := held.open(ctx, s.Resource.Args); err != nil {
+			if err := held.open(ctx, s.Spec.MirrorName()); err != nil {
 				return err
 			}
 		}

@@ -1,11 +1,14 @@
 package samefiles
 
 import (
+	"os"
 	"path"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
+
+	drbdenv "example.org/classicha.git/drbdd/config/sysenv"
 )
 
 var (
@@ -28,11 +31,36 @@ func DRBDStatements(text string) (lines []string) {
 // maxDRBDFiles bounds the files that are searched for include statements.
 const maxDRBDFiles = 1000
 
-// DRBDPatterns returns the path of drbd.conf in the directory etc, followed by the patterns that it includes, directly or
+// DRBDMainFiles returns the names that DRBD's main file can have, in drbdadm's order of preference.
+func DRBDMainFiles() (names []string) {
+	for _, name := range drbdenv.MainFiles {
+		names = append(names, path.Base(name))
+	}
+	return names
+}
+
+// DRBDMainFile returns the name of the file that drbdadm reads in the directory etc. It is drbd.conf if there is none.
+func DRBDMainFile(etc string) (name string) {
+	for _, name = range DRBDMainFiles() {
+		if _, err := os.Stat(path.Join(etc, name)); err == nil {
+			break
+		}
+	}
+	return name
+}
+
+// DRBDPatterns returns the possible paths of the main file in the directory etc, followed by the patterns that it includes, directly or
 // not. It does not use DRBD's parser, because files with syntax errors must be compared too.
 func DRBDPatterns(etc string) []string {
-	patterns, read := []string{path.Join(etc, "drbd.conf")}, 0
-	for i := 0; i < len(patterns); i++ {
+	var patterns []string
+	main, read := DRBDMainFile(etc), 0
+	for _, name := range DRBDMainFiles() {
+		if name != main { // The peer may have this file, and prefer it.
+			patterns = append(patterns, path.Join(etc, name))
+		}
+	}
+	patterns = append(patterns, path.Join(etc, main))
+	for i := len(patterns) - 1; i < len(patterns); i++ {
 		files, _ := filepath.Glob(patterns[i])
 		for _, file := range files {
 			if read++; read > maxDRBDFiles {

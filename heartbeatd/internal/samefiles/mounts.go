@@ -61,7 +61,7 @@ func newResolver(spec Spec) *resolver {
 		r.mounted[m.Mountpoint] = true
 	}
 	for _, resource := range spec.Resources {
-		if dir := spec.mountPoint(resource); len(dir) > 1 {
+		if dir := path.Join("/", resource.MountPoint); len(dir) > 1 {
 			r.avoid = append(r.avoid, dir, r.resolve(dir))
 		}
 	}

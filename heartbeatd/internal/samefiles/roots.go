@@ -83,10 +83,10 @@ func (s *Scanner) roots(spec Spec) (roots []Root) {
 // ocfAgent returns the pattern of the agent that a resource OCF::[PROVIDER:]AGENT calls, or "". DRBD's agent is left out,
 // because it comes with drbdd and differs during a rolling upgrade.
 func ocfAgent(r Resource) string {
-	if r.Script != "OCF" || len(r.Args) == 0 || strings.ContainsAny(r.Args[0], "/*?\x00") || strings.Contains(r.Args[0], "..") {
+	if strings.ContainsAny(r.Agent, "/*?\x00") || strings.Contains(r.Agent, "..") {
 		return ""
 	}
-	provider, agent, named := strings.Cut(r.Args[0], ":")
+	provider, agent, named := strings.Cut(r.Agent, ":")
 	if !named {
 		provider, agent = "*", provider
 	}

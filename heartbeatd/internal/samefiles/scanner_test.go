@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/internal/manifest"
 	resourced "example.org/classicha.git/resource.d"
 )
@@ -29,7 +30,7 @@ func newMachine(t *testing.T, resources ...string) *machine {
 	m.spec = Spec{Dir: m.root + "/etc/ha.d", Same: []string{m.root + "/etc/app"}}
 	for _, word := range resources {
 		parts := strings.Split(strings.ReplaceAll(word, "ROOT", m.root), "::")
-		m.spec.Resources = append(m.spec.Resources, Resource{parts[0], parts[1:]})
+		m.spec.Resources = append(m.spec.Resources, resourceOf(config.Resource{Script: parts[0], Args: parts[1:]}))
 	}
 	return m
 }
@@ -105,10 +106,9 @@ func TestDifferences(t *testing.T) {
 }
 
 func TestWhatIsNoDifference(t *testing.T) {
-	m := newMachine(t, "drbddisk::r0", "Filesystem::/dev/drbd0::ROOT/etc/app/data", "OCF::heartbeat:Filesystem::fs")
+	m := newMachine(t, "drbddisk::r0", "Filesystem::/dev/drbd0::ROOT/etc/app/data", "OCF::heartbeat:Filesystem::fs::directory=ROOT/srv")
 	m.spec.Same = append(m.spec.Same, m.root+"/etc/linked", m.root+"/etc/through/file", m.root+"/etc/ssh", m.root+"/etc/ha.d")
 	m.spec.PerNode = []string{m.root + "/etc/app/local/*.conf"}
-	m.write("OCF_RESKEY_directory=\""+m.root+"/srv\"\n", "/etc/ha.d/conf/OCF/Filesystem/fs")
 	m.write("resource r0 { a; }\n", "/etc/drbd.conf")
 	m.write("", "/etc/app/file", "/etc/ssh/sshd_config")
 	m.must(os.Symlink("../srv/conf", m.root+"/etc/linked"))

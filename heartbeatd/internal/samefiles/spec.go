@@ -10,7 +10,6 @@ import (
 	"io/fs"
 	"path"
 	"slices"
-	"strconv"
 	"strings"
 
 	"example.org/classicha.git/etc"
@@ -30,6 +29,14 @@ type Spec struct {
 type Resource struct {
 	Script string
 	Args   []string
+
+	Agent, MountPoint string
+	UsesDRBD          bool
+}
+
+func resourceOf(r config.Resource) Resource {
+	spec := r.Spec()
+	return Resource{r.Script, r.Args, spec.Agent, spec.FS.Dir, spec.UsesDRBD()}
 }
 
 // SpecOf returns the Spec of a configuration that was read from dir.
@@ -41,7 +48,7 @@ func SpecOf(c *config.Config, dir string) Spec {
 	if c.Resources != nil {
 		for _, g := range c.Resources.Groups {
 			for _, r := range g.Resources {
-				s.Resources = append(s.Resources, Resource{r.Script, r.Args})
+				s.Resources = append(s.Resources, resourceOf(r))
 			}
 		}
 	}
@@ -96,33 +103,5 @@ func IsLeftover(name string) bool {
 }
 
 func (s Spec) usesDRBD() bool {
-	return slices.ContainsFunc(s.Resources, func(r Resource) bool {
-		return r.Script == "drbddisk" || r.Script == "drbdupper" ||
-			slices.ContainsFunc(r.Args, func(arg string) bool { return strings.Contains(arg, "/dev/drbd") || arg == "linbit:drbd" })
-	})
-}
-
-// mountPoint returns the directory on which a resource mounts a file system, or "".
-func (s Spec) mountPoint(r Resource) string {
-	if r.Script == "Filesystem" && len(r.Args) > 1 {
-		return path.Join("/", r.Args[1])
-	}
-	if name, ok := strings.CutSuffix(r.Script, ".mount"); ok {
-		if dir, err := strconv.Unquote(`"/` + strings.ReplaceAll(name, "-", "/") + `"`); err == nil {
-			return path.Clean(dir)
-		}
-	}
-	if r.Script != "OCF" || len(r.Args) < 2 || !strings.HasSuffix(":"+r.Args[0], ":Filesystem") {
-		return ""
-	}
-	text, _ := ReadFile(path.Join(s.Dir, "conf/OCF/Filesystem", r.Args[1]))
-	dir := ""
-	for _, line := range slices.Concat(strings.Split(string(text), "\n"), r.Args[2:]) {
-		line = strings.TrimPrefix(strings.TrimPrefix(strings.TrimSpace(line), "export "), "OCF_RESKEY_")
-		if value, ok := strings.CutPrefix(line, "directory="); ok {
-			value, _, _ = strings.Cut(value, " #")
-			dir = path.Join("/", strings.Trim(value, "\"' \t"))
-		}
-	}
-	return dir
+	return slices.ContainsFunc(s.Resources, func(r Resource) bool { return r.UsesDRBD })
 }

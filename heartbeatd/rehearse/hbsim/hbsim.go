@@ -111,7 +111,7 @@ func Main(args []string, usual daemon.Paths, stdout, stderr io.Writer) int {
 
 // playThrough lets the events happen to a cluster that stands as in scene; nil is with all groups at home.
 func playThrough(c *config.Config, past []*timeline.Episode, scene *timeline.Scene, words []string) (*rehearse.World, error) {
-	s := rehearse.Setting{Config: daemon.CoreConfig(c), Took: took(past, c.Secrets()), InterfaceOf: sysenv.InterfaceOf}
+	s := rehearse.Setting{Config: daemon.CoreConfig(c), Took: took(past, c.Secrets()), InterfaceOf: sysenv.InterfaceOf, Resources: c.Resources}
 	if c.HA.Watchdog != "" {
 		s.Watchdog = time.Duration(watchdog.Timeout(c.HA.Deadtime)) * time.Second
 	}
@@ -163,7 +163,8 @@ func read(dir string) (*config.Config, error) {
 	if len(ha.Nodes) > 0 && !slices.Contains(ha.Nodes, strings.ToLower(host)) {
 		host = ha.Nodes[0]
 	}
-	c, found := config.Load(files, config.Env{Hostname: host, FenceAgent: sysenv.Env(dir).FenceAgent})
+	env := sysenv.Env(dir)
+	c, found := config.Load(files, config.Env{Hostname: host, FenceAgent: env.FenceAgent, ReadFile: env.ReadFile})
 	if i := slices.IndexFunc(found, func(f config.Finding) bool { return f.Refuse }); i >= 0 {
 		return nil, fmt.Errorf("heartbeat would not start: %s", found[i].Sentence())
 	}

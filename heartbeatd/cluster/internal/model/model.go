@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"example.org/classicha.git/heartbeatd/internal/catalog"
 	"example.org/classicha.git/heartbeatd/message"
 	"example.org/classicha.git/heartbeatd/monitor"
 )
@@ -115,7 +116,7 @@ func Later(a, b time.Time) time.Time {
 func Means(typed, resource string) bool {
 	script, _, more := strings.Cut(resource, "::")
 	if !more && strings.Trim(strings.SplitN(script, "/", 2)[0], "0123456789.") == "" {
-		script = "IPaddr"
+		script = catalog.IPaddr
 	}
 	return typed == "" || typed == resource || typed == script
 }

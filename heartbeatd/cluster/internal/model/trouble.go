@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"example.org/classicha.git/heartbeatd/internal/catalog"
 	"example.org/classicha.git/internal/redact"
 )
 
@@ -49,7 +50,7 @@ func OneField(text string) string {
 
 // WithoutParameters cuts the NAME=VALUE arguments off an OCF resource. They would leave no room for the reason in a trouble.
 func WithoutParameters(word string) string {
-	if parts := strings.SplitN(word, "::", 4); len(parts) == 4 && parts[0] == "OCF" {
+	if parts := strings.SplitN(word, "::", 4); len(parts) == 4 && catalog.DescribeWord(word).IsOCF() {
 		return strings.Join(parts[:3], "::")
 	}
 	return word

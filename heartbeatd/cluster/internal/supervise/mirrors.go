@@ -3,9 +3,9 @@ package supervise
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"example.org/classicha.git/heartbeatd/cluster/internal/mirror"
+	"example.org/classicha.git/heartbeatd/internal/catalog"
 	"example.org/classicha.git/heartbeatd/monitor"
 )
 
@@ -36,12 +36,7 @@ func (s *Supervisor) lostDevice(g int) (index int, lost bool) {
 	if name == "" {
 		return 0, false
 	}
-	index = slices.IndexFunc(s.Groups[g].Resources, func(word string) bool {
-		script, arg, _ := strings.Cut(word, "::")
-		arg, _, _ = strings.Cut(arg, "/")
-		promotes := strings.EqualFold(script, "drbddisk") || strings.EqualFold(script, "drbdupper")
-		return promotes && (arg == name || arg == "" || arg == "all")
-	})
+	index = slices.IndexFunc(s.Groups[g].Resources, func(word string) bool { return catalog.DescribeWord(word).Promotes(name) })
 	return index, index >= 0
 }
 
