@@ -284,8 +284,11 @@ var nodeCommands = map[string]func(m *machine, a args){
 	},
 	"ping-timeout": func(m *machine, a args) { m.reply(cluster.Mirrors{PingTimeout: a.duration()}) },
 	"carrier": func(m *machine, a args) {
-		v := a.named("lost", "links", "replication")
+		v := a.named("lost", "announced", "links", "replication")
 		ev := cluster.Carriers{Links: list(v["links"]), Replication: m.groups(v["replication"])}
+		for _, g := range m.groups(v["announced"]) {
+			ev.Lost = append(ev.Lost, cluster.LostCarrier{Group: g, Resource: -1, Address: "10.0.0.1", Interface: "eth0"})
+		}
 		for _, at := range m.resources(v["lost"]) {
 			ev.Lost = append(ev.Lost, cluster.LostCarrier{Group: at.Group, Resource: at.Resource, Address: "10.0.0.3", Interface: "eth0"})
 		}

@@ -23,7 +23,7 @@ func (d *Daemon) newMirrorWatch() *drbd.Watch {
 
 func (d *Daemon) newAddressWatch() *addresses.Watch {
 	o := addresses.Options{
-		Node: d.conf.HA.Node, Groups: d.groups, RunsEverywhere: d.conf.RunsEverywhere, Unmanaged: d.opt.noManage,
+		Node: d.conf.HA.Node, Groups: d.groups, Announcements: d.conf.Announcements, RunsEverywhere: d.conf.RunsEverywhere, Unmanaged: d.opt.noManage,
 		Runner: d.runner, Mirrors: d.mirrorConf, Post: d.post, Spawn: d.spawn, Warnf: d.log.Warnf,
 		Serves: func(g int) bool {
 			v := d.view.Load()

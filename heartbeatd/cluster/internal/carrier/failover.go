@@ -146,7 +146,11 @@ func (t *Tracker) Troubles() (list []model.Trouble) {
 
 func (a LostCarrier) standbyTrouble(node string) model.Trouble {
 	t := model.Trouble{Kind: "standby_no_carrier", Subject: cmp.Or(a.Interface, a.Address)}
-	t.Text = fmt.Sprintf("interface %s of %s is down or has no carrier: virtual IP %s would be unreachable after a failover (check the cable and the switch port)", a.Interface, node, a.Address)
+	what := "virtual IP"
+	if a.Resource == noResource {
+		what = "address"
+	}
+	t.Text = fmt.Sprintf("interface %s of %s is down or has no carrier: %s %s would be unreachable after a failover (check the cable and the switch port)", a.Interface, node, what, a.Address)
 	if a.Interface == "" {
 		t.Text = fmt.Sprintf("no interface of %s has a network for virtual IP %s: a failover would not work (bring the interface up, or name it in haresources)", node, a.Address)
 	}

@@ -26,9 +26,12 @@ const (
 	Settle = 5 * time.Second
 )
 
-// LostCarrier is a virtual IP whose interface has no carrier, is down or does not exist.
+// noResource is the Resource of an announced address that is not a virtual IP. Every monitor of its group covers it.
+const noResource = -1
+
+// LostCarrier is a virtual IP or an announced address whose interface has no carrier, is down or does not exist.
 type LostCarrier struct {
-	Group, Resource int // indices in the groups and in the resources of that group
+	Group, Resource int // indices in the groups and in the resources of that group; -1 if it is not a resource
 	Address         string
 	Interface       string // "" if no interface has a network for the address
 }
@@ -130,7 +133,7 @@ func (t *Tracker) Set(addresses []LostCarrier, links []string, replication []int
 		lost[a.Group].addresses = append(lost[a.Group].addresses, a)
 	}
 	for _, m := range t.Monitors {
-		if l := lost[m.Group]; l != nil && l.has(m.Resource) {
+		if l := lost[m.Group]; l != nil && (l.has(m.Resource) || l.has(noResource)) {
 			l.monitors = append(l.monitors, m.Rule)
 		}
 	}

@@ -1,6 +1,7 @@
 package addresses
 
 import (
+	"net/netip"
 	"reflect"
 	"slices"
 
@@ -20,6 +21,11 @@ type carrierWatch struct {
 	links    []string
 	mirrors  func() config.Mirrors
 	reported *cluster.Carriers
+
+	announced    []*announced
+	rerouting    bool // An announced address lacks carrier, and a new route may end that.
+	linkType     func(name string) string
+	defaultRoute func(netip.Addr) []string
 }
 
 type watchedVIP struct {
@@ -29,7 +35,7 @@ type watchedVIP struct {
 }
 
 func newCarrierWatch(o Options) *carrierWatch {
-	w := &carrierWatch{groups: o.Groups, links: o.Links, mirrors: o.Mirrors}
+	w := &carrierWatch{groups: o.Groups, links: o.Links, mirrors: o.Mirrors, linkType: linkType, defaultRoute: defaultRoute}
 	if o.Unmanaged {
 		return w
 	}
@@ -39,6 +45,9 @@ func newCarrierWatch(o Options) *carrierWatch {
 				w.vips = append(w.vips, &watchedVIP{VIP: v, group: g, resource: r})
 			}
 		}
+	}
+	for _, a := range o.Announcements {
+		w.addAnnounced(o.Node, a)
 	}
 	return w
 }
@@ -50,6 +59,8 @@ func (w *carrierWatch) check(m netaddr.Machine) (ev cluster.Carriers, changed bo
 			ev.Lost = append(ev.Lost, cluster.LostCarrier{Group: v.group, Resource: v.resource, Address: v.IP.String(), Interface: name})
 		}
 	}
+	lost := w.lostAnnounced(m)
+	ev.Lost, w.rerouting = append(ev.Lost, lost...), len(lost) > 0
 	for _, link := range w.links {
 		if !m.HasCarrier(link) {
 			ev.Links = append(ev.Links, link)

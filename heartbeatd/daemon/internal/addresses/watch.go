@@ -31,6 +31,7 @@ type Runner interface {
 type Options struct {
 	Node           string
 	Groups         []resource.Group
+	Announcements  []config.Announcement
 	RunsEverywhere []string // These words of haresources may be active on all nodes.
 	Links          []string // These are the interfaces of the heartbeat links.
 	Unmanaged      bool     // The daemon starts no groups, so their carrier does not matter.
@@ -182,7 +183,12 @@ func (w *Watch) run() {
 			w.o.Post(ev)
 		}
 		remind = false
+		var soon <-chan time.Time
+		if carriers.rerouting {
+			soon = time.After(routePause)
+		}
 		select {
+		case <-soon:
 		case <-w.ctx.Done():
 		case <-tick.C:
 			remind = true
