@@ -1,6 +1,7 @@
 package daemon
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -18,32 +19,45 @@ func (d *Daemon) startAlerts(env []string) {
 		Lines: extOf(d.conf).Alerts, Node: d.conf.HA.Node, Env: env, Log: d.log, Start: d.startScript,
 		Mail: config.MailProgram(sysenv.Executable),
 	}
+	if h := d.opt.handover; h != nil {
+		o.Saved = h.Alerts
+	}
 	if d.alerts = alert.New(o); d.alerts != nil {
-		d.onExit(exitAlerts, "alerts", func() { d.spawn(d.alerts.Close) })
+		d.onExit(exitAlerts, "alerts", func() {
+			if d.restartsInPlace() {
+				d.spawn(d.alerts.Suspend)
+			} else {
+				d.spawn(d.alerts.Close)
+			}
+		})
 		go d.watchAlertPrograms(o) // The daemon's end does not wait for it, since a program may be on a file system that hangs.
 	}
 }
 
-const alertProgramsEvery = 5 * time.Second
+const alertProgramsEvery = 2 * time.Second
 
-// watchAlertPrograms reports alert programs that could not be run, before an alert is lost.
+// watchAlertPrograms reports alert programs that fail, or could not be run.
 func (d *Daemon) watchAlertPrograms(o alert.Options) {
 	for last := []cluster.Trouble(nil); d.ctx.Err() == nil; pace.Sleep(d.ctx, alertProgramsEvery) {
-		if list := alertTroubles(o, sysenv.Executable); !slices.Equal(list, last) {
+		backlogs := d.alerts.Unsent()
+		failure := func(line int) string { return d.cleanOutput(backlogs[line].Failure) }
+		if list := alertTroubles(o, sysenv.Executable, failure); !slices.Equal(list, last) {
 			last = list
 			d.post(cluster.HostTroubles{Source: "alerts", List: list})
 		}
 	}
 }
 
-func alertTroubles(o alert.Options, executable func(path string) bool) (list []cluster.Trouble) {
-	for _, l := range o.Lines {
-		t := cluster.Trouble{Kind: health.KindAlertsBroken, Subject: l.Program, Text: o.Node + " cannot send alerts: "}
+func alertTroubles(o alert.Options, executable func(path string) bool, failure func(line int) string) (list []cluster.Trouble) {
+	for i, l := range o.Lines {
+		t := cluster.Trouble{Kind: health.KindAlertsBroken, Subject: cmp.Or(l.Address, l.Program), Text: o.Node + " cannot send alerts: "}
 		switch {
 		case l.Address == "" && !executable(l.Program):
 			t.Text += l.Program + " is missing or not executable"
 		case l.Address != "" && !executable(o.Mail):
-			t.Subject, t.Text = l.Address, t.Text+"it has neither sendmail nor mail (install one, then restart heartbeat)"
+			t.Text += "it has neither sendmail nor mail (install one, then restart heartbeat)"
+		case failure(i) != "":
+			t.Text += failure(i)
 		default:
 			continue
 		}

@@ -7,12 +7,12 @@ import (
 	"os"
 	"strconv"
 
+	"example.org/classicha.git/heartbeatd/daemon/alert"
 	"example.org/classicha.git/heartbeatd/daemon/state"
 	"example.org/classicha.git/heartbeatd/internal/health"
 	"example.org/classicha.git/heartbeatd/resource"
 	"example.org/classicha.git/internal/proc"
 	"example.org/classicha.git/internal/writer"
-
 	"golang.org/x/sys/unix"
 )
 
@@ -30,6 +30,7 @@ type handover struct {
 	UUID       [16]byte
 	Held       state.Held
 	Config     *configSource
+	Alerts     []alert.Backlog
 	Unsaved    []writer.Request
 	Abandoned  []resource.HungCall
 	Outages    health.Outages

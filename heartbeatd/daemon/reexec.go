@@ -76,6 +76,7 @@ func (d *Daemon) handover(held state.Held, sameProgram bool) *handover {
 	if d.runner != nil {
 		h.Abandoned = d.runner.Abandoned()
 	}
+	h.Alerts = d.alerts.Unsent()
 	if h.Config = d.source.Load(); !sameProgram {
 		h.Config = &configSource{Hostname: h.Config.Hostname}
 	}

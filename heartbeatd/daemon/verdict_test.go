@@ -23,7 +23,7 @@ func TestStatusOfAHungLoopIsNotOK(t *testing.T) {
 
 func TestAlertProgramsThatCannotRun(t *testing.T) {
 	o := alert.Options{Node: "a", Lines: []config.AlertLine{{Program: "/good"}, {Program: "/bad"}, {Address: "root@example.org"}}}
-	got := alertTroubles(o, func(path string) bool { return path == "/good" })
+	got := alertTroubles(o, func(path string) bool { return path == "/good" }, func(int) string { return "" })
 	if len(got) != 2 || got[0].Subject != "/bad" || got[1].Subject != "root@example.org" {
 		t.Errorf("got %+v, want troubles for /bad and for the mail", got)
 	}

@@ -1,15 +1,16 @@
-// Package alert tells people of changes in the cluster: by programs and by mail, one after the other.
+// Package alert delivers alerts by programs and by mail.
 //
-//	Tell --> queue (100) --> one goroutine --> for each line "alert": a program, 30 s at most
-//
-// Nothing waits for it. What finds no room is counted, and the count is told in place of it. At the end of the daemon
-// what still waits has a moment; what is left then is said in the log.
+// Each alert line has its own queue and goroutine, so a receiver that fails or hangs delays no other. A failed delivery
+// is retried with back-off. Alerts that find no room are counted, and the count is sent in their place.
 package alert
 
 import (
+	"cmp"
 	"context"
+	"crypto/sha256"
 	"fmt"
 	"os/exec"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -24,6 +25,12 @@ const (
 	queueSize = 100
 	runLimit  = 30 * time.Second
 	endLimit  = 2 * time.Second
+
+	firstRetry   = 2 * time.Second // The pause doubles after each retry.
+	longestRetry = 5 * time.Minute
+	retryFor     = 24 * time.Hour
+	// An alert is dropped when it has failed this often since a later one was delivered, because the receiver rejects it.
+	maxRejections = 3
 )
 
 // LeftOut is the event that stands for alerts that found no room.
@@ -40,30 +47,41 @@ type Options struct {
 	}
 	Start func(*exec.Cmd) error
 
-	limit, end time.Duration // of one program, and of the end; tests have shorter ones
+	Saved []Backlog // This is the result of Unsent before a reload.
+
+	limit, end, retry time.Duration // of one program, of the end, and before the first retry; tests have shorter ones
 }
 
 // Queue is the alerts that wait. Its methods may be called from anywhere, also of a nil Queue, which tells nobody.
 type Queue struct {
-	killed map[string]int // the process groups that have outlived SIGKILL, by program; owned by the worker
+	o         Options
+	ctx       context.Context // It ends the running programs.
+	stop      context.CancelFunc
+	closing   chan struct{}
+	workers   sync.WaitGroup
+	receivers []*receiver
 
-	o    Options
-	ctx  context.Context // ends what runs
-	stop context.CancelFunc
-	done chan struct{} // the goroutine has ended
+	mu     sync.Mutex // It also guards the backlogs of the receivers.
+	number int        // This is the number of the last alert.
+}
 
-	mu      sync.Mutex
-	waiting []told
-	left    int // found no room
-	closed  bool
-	some    chan struct{} // has an entry when there is something to do
+// Backlog is what one alert line has yet to deliver. It passes through a reload as JSON.
+type Backlog struct {
+	Line    string // This is a digest, because the arguments may contain a token.
+	Waiting []told
+	NoRoom  int    // This many alerts did not fit into Waiting.
+	Failure string // It is empty while deliveries succeed.
 }
 
 // told is an alert with its time and its number on this node.
 type told struct {
 	cluster.Alert
-	at     time.Time
-	number int
+	At    time.Time
+	Tried bool
+
+	number     int
+	overtaken  bool // A later alert has been delivered.
+	rejections int
 }
 
 // New starts a Queue; nil if nobody is to be told.
@@ -71,18 +89,44 @@ func New(o Options) *Queue {
 	if len(o.Lines) == 0 {
 		return nil
 	}
-	if o.limit == 0 {
-		o.limit, o.end = runLimit, endLimit
-	}
+	o.limit, o.end, o.retry = cmp.Or(o.limit, runLimit), cmp.Or(o.end, endLimit), cmp.Or(o.retry, firstRetry)
+	q := &Queue{o: o, closing: make(chan struct{})}
+	q.ctx, q.stop = context.WithCancel(context.Background())
 	for _, l := range o.Lines {
 		if l.Address != "" && o.Mail == "" {
 			o.Log.Log(hlog.Warn, fmt.Sprintf("alert %s: this machine has neither sendmail nor mail, so no alert mail can be sent", l.Address))
 		}
+		q.receivers = append(q.receivers, &receiver{q: q, line: l, Backlog: q.inherit(l), more: make(chan struct{}, 1)})
 	}
-	q := &Queue{o: o, done: make(chan struct{}), some: make(chan struct{}, 1)}
-	q.ctx, q.stop = context.WithCancel(context.Background())
-	go q.work()
+	for _, r := range q.receivers {
+		q.workers.Go(r.work)
+	}
 	return q
+}
+
+func digest(l config.AlertLine) string {
+	return fmt.Sprintf("%x", sha256.Sum256(fmt.Appendf(nil, "%q %q %q", l.Address, l.Program, l.Args)))
+}
+
+// inherit returns the saved backlog of a line. A new line gets that of a removed one, which it probably corrects.
+func (q *Queue) inherit(l config.AlertLine) Backlog {
+	b := Backlog{Line: digest(l)}
+	i := slices.IndexFunc(q.o.Saved, func(s Backlog) bool { return s.Line == b.Line })
+	if i < 0 {
+		i = slices.IndexFunc(q.o.Saved, func(s Backlog) bool {
+			return len(s.Waiting) > 0 && !slices.ContainsFunc(q.o.Lines, func(l config.AlertLine) bool { return digest(l) == s.Line })
+		})
+	}
+	if i < 0 || len(q.o.Saved[i].Waiting) == 0 {
+		return b
+	}
+	b.NoRoom, b.Failure = q.o.Saved[i].NoRoom, q.o.Saved[i].Failure
+	for _, a := range q.o.Saved[i].Waiting {
+		q.number++
+		a.number = q.number
+		b.Waiting = append(b.Waiting, a)
+	}
+	return b
 }
 
 // Tell takes an alert. It never waits.
@@ -92,82 +136,57 @@ func (q *Queue) Tell(a cluster.Alert) {
 	}
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	if q.closed || len(q.waiting) >= queueSize {
-		q.left++
-		return
-	}
 	a.Reason = oneLine(a.Reason)
-	q.waiting = append(q.waiting, told{Alert: a, at: time.Now()})
-	q.wake()
-}
-
-func (q *Queue) wake() {
-	select {
-	case q.some <- struct{}{}:
-	default:
-	}
-}
-
-// next takes the oldest alert. Behind the last one comes how many were left out.
-func (q *Queue) next() (a told, ok bool) {
-	q.mu.Lock()
-	defer q.mu.Unlock()
-	switch {
-	case len(q.waiting) > 0:
-		a, q.waiting = q.waiting[0], q.waiting[1:]
-	case q.left > 0 && !q.closed:
-		text := fmt.Sprintf("%d dropped: alerts were raised faster than they could be sent", q.left)
-		a, q.left = told{Alert: cluster.Alert{Event: LeftOut, Node: q.o.Node, Reason: text}, at: time.Now()}, 0
-		q.o.Log.Log(hlog.Warn, "alerts: "+text)
-	default:
-		return a, false
-	}
-	return a, true
-}
-
-func (q *Queue) work() {
-	defer close(q.done)
-	for number := 1; ; {
-		a, ok := q.next()
-		if !ok {
-			q.mu.Lock()
-			closed := q.closed
-			q.mu.Unlock()
-			if closed {
-				return
-			}
-			<-q.some
+	q.number++
+	for _, r := range q.receivers {
+		if len(r.Waiting) > queueSize { // One of them is being delivered.
+			r.NoRoom++
 			continue
 		}
-		a.number = number
-		number++
-		for _, l := range q.o.Lines {
-			if q.ctx.Err() != nil {
-				q.mu.Lock()
-				q.left++
-				q.mu.Unlock()
-				break
-			}
-			q.tell(l, a)
+		r.Waiting = append(r.Waiting, told{Alert: a, At: time.Now(), number: q.number})
+		select {
+		case r.more <- struct{}{}:
+		default:
 		}
 	}
 }
 
-// Close gives what waits a moment, ends what runs then, and says how much was not told.
-func (q *Queue) Close() {
+// Unsent returns the backlog of each line, in the order of Options.Lines.
+func (q *Queue) Unsent() (list []Backlog) {
 	if q == nil {
-		return
+		return nil
 	}
 	q.mu.Lock()
-	q.closed = true
-	q.wake()
-	q.mu.Unlock()
+	defer q.mu.Unlock()
+	for _, r := range q.receivers {
+		b := r.Backlog
+		b.Waiting = slices.Clone(b.Waiting)
+		list = append(list, b)
+	}
+	return list
+}
+
+// Suspend gives the new alerts a moment, and then ends all deliveries. The rest remains in Unsent.
+func (q *Queue) Suspend() {
+	if q == nil || q.ctx.Err() != nil {
+		return
+	}
+	close(q.closing)
 	t := time.AfterFunc(q.o.end, q.stop)
-	<-q.done
+	q.workers.Wait()
 	t.Stop()
 	q.stop()
-	if q.left > 0 {
-		q.o.Log.Log(hlog.Warn, fmt.Sprintf("alerts: %d dropped: heartbeat is stopping", q.left))
+}
+
+// Close is Suspend for a daemon without a successor. It logs how many alerts are lost.
+func (q *Queue) Close() {
+	q.Suspend()
+	lost := 0
+	for _, b := range q.Unsent() {
+		lost = max(lost, len(b.Waiting)+b.NoRoom)
+	}
+	if lost > 0 {
+		q.o.Log.Log(hlog.Warn, fmt.Sprintf("alerts: %d dropped: heartbeat is stopping", lost))
 	}
 }
 

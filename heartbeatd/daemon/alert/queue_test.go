@@ -1,6 +1,7 @@
 package alert
 
 import (
+	"encoding/json"
 	"fmt"
 	"os"
 	"os/exec"
@@ -104,7 +105,6 @@ echo "$HA_alert_event $HA_alert_reason"`)
 	gate := filepath.Join(t.TempDir(), "open")
 	q := queue(&lines{}, program, gate)
 	q.Tell(cluster.Alert{Event: cluster.AlertNodeDead})
-	testkit.Eventually(t, "the first one runs", func() bool { q.mu.Lock(); defer q.mu.Unlock(); return len(q.waiting) == 0 })
 	begin := time.Now()
 	for range queueSize + 7 {
 		q.Tell(cluster.Alert{Event: cluster.AlertNodeBack})
@@ -135,7 +135,7 @@ func TestEnd(t *testing.T) {
 	if d := time.Since(begin); d > 20*time.Second {
 		t.Errorf("the end took %s", d)
 	}
-	if !log.has("2 dropped: heartbeat is stopping") {
+	if !log.has("3 dropped: heartbeat is stopping") {
 		t.Errorf("%q", log.all)
 	}
 	q.Tell(cluster.Alert{}) // too late, and no harm
@@ -178,4 +178,56 @@ func TestMail(t *testing.T) {
 			t.Errorf("%s gets\n%s\nwant it to begin with\n%s", name, got, want)
 		}
 	}
+}
+
+// receiverScript accepts alerts while the file that its argument names exists, but never those about the node "bad".
+const receiverScript = `[ -e "$1" ] && [ "$HA_alert_node" != bad ] || { echo refused >&2; exit 7; }; echo "$HA_alert_node"`
+
+func retrying(t *testing.T, program, gate string, retry time.Duration, saved []Backlog, nodes ...string) *Queue {
+	t.Helper()
+	q := New(Options{Lines: []config.AlertLine{{Program: program, Args: []string{gate}}}, Log: &lines{}, Start: start, Saved: saved, retry: retry, end: time.Minute})
+	t.Cleanup(q.Close)
+	for _, node := range nodes {
+		q.Tell(cluster.Alert{Event: cluster.AlertNodeDead, Node: node})
+	}
+	return q
+}
+
+func awaitEmpty(t *testing.T, q *Queue, failing bool) {
+	t.Helper()
+	testkit.Eventually(t, "an empty backlog", func() bool { b := q.Unsent()[0]; return len(b.Waiting) == 0 && (b.Failure != "") == failing })
+}
+
+func TestFailedAlertIsRetried(t *testing.T) {
+	program, file := script(t, receiverScript)
+	q := retrying(t, program, file+".up", time.Millisecond, nil, "a")
+	testkit.Eventually(t, "the failure", func() bool { return strings.HasSuffix(q.Unsent()[0].Failure, "exit status 7: refused") })
+	if err := os.WriteFile(file+".up", nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if awaitEmpty(t, q, false); read(file) != "a\n" {
+		t.Errorf("delivered %q", read(file))
+	}
+}
+
+func TestCorrectedLineGetsTheBacklogAfterAReload(t *testing.T) {
+	program, file := script(t, receiverScript)
+	q := retrying(t, program, "/nowhere", time.Hour, nil, "a", "b")
+	q.Suspend()
+	var saved []Backlog
+	if data, err := json.Marshal(q.Unsent()); err != nil || json.Unmarshal(data, &saved) != nil {
+		t.Fatalf("%s: %v", data, err)
+	}
+	if awaitEmpty(t, retrying(t, program, "/", time.Hour, saved, "c"), false); read(file) != "a\nb\nc\n" {
+		t.Errorf("delivered %q", read(file))
+	}
+}
+
+func TestRetriesEnd(t *testing.T) {
+	program, file := script(t, receiverScript)
+	if awaitEmpty(t, retrying(t, program, "/", time.Millisecond, nil, "bad", "a"), false); read(file) != "a\n" {
+		t.Errorf("delivered %q after a rejected alert", read(file))
+	}
+	old := []Backlog{{Waiting: []told{{At: time.Now().Add(-retryFor)}}}}
+	awaitEmpty(t, retrying(t, program, "/nowhere", time.Hour, old), true)
 }

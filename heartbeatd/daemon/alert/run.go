@@ -2,6 +2,8 @@ package alert
 
 import (
 	"context"
+	"crypto/rand"
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -13,8 +15,6 @@ import (
 	"syscall"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/internal/hlog"
 	"example.org/classicha.git/internal/proc"
 )
 
@@ -26,41 +26,38 @@ const (
 // markName is in the environment of a program and of all that it starts.
 const markName = "HA_alert_run"
 
-// tell runs the program of one line for one alert.
-func (q *Queue) tell(l config.AlertLine, a told) {
+// deliver runs the program of the line for one alert.
+func (r *receiver) deliver(a told) error {
+	o, l := r.q.o, r.line
 	path, args, input := l.Program, l.Args, ""
 	if l.Address != "" {
-		if path = q.o.Mail; path == "" {
-			return // said at the start
+		if path = o.Mail; path == "" {
+			return errors.New("neither sendmail nor mail is installed")
 		}
-		args, input = letter(path, l.Address, q.o.Node, a)
+		args, input = letter(path, l.Address, o.Node, a)
 	}
-	if pgid, ok := q.killed[path]; ok && proc.GroupRuns(pgid) {
-		q.o.Log.Log(hlog.Warn, fmt.Sprintf("alert: %s is not run, because its previous call cannot be killed (%s)", path, a.Reason))
-		return
+	if r.killed != 0 && proc.GroupRuns(r.killed) {
+		return fmt.Errorf("%s is not run, because its previous call cannot be killed", path)
 	}
-	delete(q.killed, path)
-	ctx, cancel := context.WithTimeout(q.ctx, q.o.limit)
+	r.killed = 0
+	ctx, cancel := context.WithTimeout(r.q.ctx, o.limit)
 	defer cancel()
-	said, err := q.run(ctx, path, args, append(slices.Clone(q.o.Env), environ(l, q.o.Node, a)...), input)
+	said, err := r.run(ctx, path, args, append(slices.Clone(o.Env), environ(l, o.Node, a)...), input)
 	switch {
 	case err == nil:
-	case q.ctx.Err() != nil:
-		q.o.Log.Log(hlog.Warn, fmt.Sprintf("alert: %s was killed, because heartbeat is stopping (%s)", path, a.Reason))
+		return nil
 	case ctx.Err() != nil:
-		q.o.Log.Log(hlog.Warn, fmt.Sprintf("alert: %s was killed with its child processes: it ran for more than %s (%s)", path, q.o.limit, a.Reason))
-	default:
-		if said != "" {
-			said = ": " + said
-		}
-		q.o.Log.Log(hlog.Warn, fmt.Sprintf("alert: %s: %v%s (%s)", path, err, said, a.Reason))
+		return fmt.Errorf("%s was killed with its child processes: it ran for more than %s", path, o.limit)
+	case said != "":
+		return fmt.Errorf("%s: %w: %s", path, err, said)
 	}
+	return fmt.Errorf("%s: %w", path, err)
 }
 
 // run waits for the end of a program. What that has left in the background goes on: a mail server may deliver there.
 // When ctx ends, nothing of it is left.
-func (q *Queue) run(ctx context.Context, path string, args, env []string, input string) (said string, err error) {
-	mark := markName + "=" + strconv.Itoa(os.Getpid()) + "." + strconv.FormatInt(time.Now().UnixNano(), 36)
+func (r *receiver) run(ctx context.Context, path string, args, env []string, input string) (said string, err error) {
+	mark := markName + "=" + strconv.Itoa(os.Getpid()) + "." + rand.Text()
 	stdin, in, err := os.Pipe()
 	if err != nil {
 		return "", err
@@ -79,7 +76,7 @@ func (q *Queue) run(ctx context.Context, path string, args, env []string, input 
 	go listen(out, first)
 	cmd, err := proc.StartScript(path, args, func(cmd *exec.Cmd) error {
 		cmd.Env, cmd.Dir, cmd.Stdin, cmd.Stdout, cmd.Stderr = append(env, mark), "/", stdin, stdout, stdout
-		return q.o.Start(cmd)
+		return r.q.o.Start(cmd)
 	})
 	stdout.Close()
 	if err != nil {
@@ -102,10 +99,7 @@ func (q *Queue) run(ctx context.Context, path string, args, env []string, input 
 			time.Sleep(10 * time.Millisecond)
 		}
 		if !proc.GroupEnds(cmd.Process.Pid, killGrace) {
-			if q.killed == nil {
-				q.killed = map[string]int{}
-			}
-			q.killed[path] = cmd.Process.Pid
+			r.killed = cmd.Process.Pid
 		}
 		return "", ctx.Err()
 	}

@@ -24,12 +24,12 @@ var standardNames = map[cluster.AlertEvent]string{
 func environ(l config.AlertLine, node string, a told) []string {
 	env := []string{
 		"HA_alert_event=" + string(a.Event), "HA_alert_node=" + a.Node, "HA_alert_group=" + a.Group, "HA_alert_resource=" + a.Resource,
-		"HA_alert_from=" + a.From, "HA_alert_to=" + a.To, "HA_alert_reason=" + a.Reason, "HA_alert_time=" + a.at.Format(time.RFC3339),
+		"HA_alert_from=" + a.From, "HA_alert_to=" + a.To, "HA_alert_reason=" + a.Reason, "HA_alert_time=" + a.At.Format(time.RFC3339),
 		"HA_alert_kind=" + a.Kind, "HA_alert_severity=" + a.Severity, "HA_alert_group_name=" + cmp.Or(a.GroupName, a.Group),
 		"HA_alert_type=" + cmp.Or(standardNames[a.Event], string(a.Event)),
 		"CRM_alert_version=" + pacemaker, "CRM_alert_node_sequence=" + strconv.Itoa(a.number),
-		"CRM_alert_timestamp=" + a.at.Format("15:04:05.000000"), "CRM_alert_timestamp_epoch=" + strconv.FormatInt(a.at.Unix(), 10),
-		fmt.Sprintf("CRM_alert_timestamp_usec=%06d", a.at.Nanosecond()/1000),
+		"CRM_alert_timestamp=" + a.At.Format("15:04:05.000000"), "CRM_alert_timestamp_epoch=" + strconv.FormatInt(a.At.Unix(), 10),
+		fmt.Sprintf("CRM_alert_timestamp_usec=%06d", a.At.Nanosecond()/1000),
 	}
 	recipient := l.Address
 	if len(l.Args) > 0 {
@@ -95,7 +95,7 @@ func letter(program, address, node string, a told) (args []string, input string)
 	subject := strings.Join(strings.Fields(fmt.Sprintf("heartbeat on %s: %s", node, a.Reason)), " ")
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s\n\n", a.Reason)
-	for _, f := range [][2]string{{"time", a.at.Format(time.RFC1123Z)}, {"sent by", node}, {"event", string(a.Event)}, {"node", a.Node},
+	for _, f := range [][2]string{{"time", a.At.Format(time.RFC1123Z)}, {"sent by", node}, {"event", string(a.Event)}, {"node", a.Node},
 		{"severity", a.Severity}, {"kind", a.Kind}, {"group", cmp.Or(a.GroupName, a.Group)}, {"resource", a.Resource}, {"from", a.From}, {"to", a.To}} {
 		if f[1] != "" {
 			fmt.Fprintf(&b, "%-9s %s\n", f[0], f[1])
@@ -105,7 +105,7 @@ func letter(program, address, node string, a told) (args []string, input string)
 	if filepath.Base(program) != "sendmail" {
 		return []string{"-s", subject, address}, b.String()
 	}
-	head := "To: " + address + "\nSubject: " + mime.QEncoding.Encode("utf-8", subject) + "\nDate: " + a.at.Format(time.RFC1123Z) +
+	head := "To: " + address + "\nSubject: " + mime.QEncoding.Encode("utf-8", subject) + "\nDate: " + a.At.Format(time.RFC1123Z) +
 		"\nAuto-Submitted: auto-generated\nMIME-Version: 1.0\nContent-Type: text/plain; charset=UTF-8\n\n"
 	return []string{"-i", address}, head + b.String()
 }
