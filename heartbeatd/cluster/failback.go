@@ -37,7 +37,7 @@ func (n *Node) wholeFor(groups []int) bool {
 	for _, g := range groups {
 		in[g] = true
 	}
-	return len(mapList(n.mirrors.Of(n.layout, func(g int) bool { return in[g] }).LostRedundancy(), exportTrouble)) == 0
+	return len(mapList(n.mirrors.Of(n.layout, func(g int) bool { return in[g] }).LostRedundancy(n.layout), exportTrouble)) == 0
 }
 
 // failbackTimers lets the time stand still while somebody works on one of the two.

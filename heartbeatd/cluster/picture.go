@@ -197,7 +197,7 @@ func (n *Node) viewPicture(v *View) {
 	v.Mirrors = mapList(n.mirrors, exportMirror)
 	v.Checks = mapList(n.services.View(), exportCheck)
 	unreported := func(g int) bool { return v.Groups[g].Assumed || v.Groups[g].Owner == "" }
-	for _, t := range append(n.ails(), mapList(n.mirrors.Of(n.layout, unreported).LostRedundancy(), exportTrouble)...) {
+	for _, t := range append(n.ails(), mapList(n.mirrors.Of(n.layout, unreported).LostRedundancy(n.layout), exportTrouble)...) {
 		t.Node = n.cfg.Node
 		v.Troubles = append(v.Troubles, t)
 		v.Warnings = append(v.Warnings, t.Text)

@@ -101,6 +101,8 @@ func (n *Node) warn(v *View) {
 		for i := range p.links {
 			if l := &p.links[i]; l.health.Faulty() {
 				add(KindLinkFaulty, p.name+" "+l.name, "link %s to node %s is FAULTY: it went down %d times; after the repair, run \"hb_link reset\"", l.name, p.name, l.health.Stats().Downs)
+			} else if l.up && p.alive() && l.health.Lossy() {
+				add("link_lossy", p.name+" "+l.name, "link %s loses packets from %s to %s (see hb_link)", l.name, p.name, n.cfg.Node)
 			}
 		}
 		if n.fencePending(p) {
@@ -115,9 +117,9 @@ func (n *Node) warn(v *View) {
 	for i := range n.here {
 		switch n.here[i].state {
 		case GroupFailed:
-			add(KindGroupFailed, n.cfg.Groups[i].Key, "group %s could not be started here", n.cfg.Groups[i].Key)
+			add(KindGroupFailed, n.cfg.Groups[i].Key, "group %s could not be started on %s", n.cfg.Groups[i].Key, n.cfg.Node)
 		case GroupStuck:
-			add(KindStopFailed, n.cfg.Groups[i].Key, "group %s could not be stopped here", n.cfg.Groups[i].Key)
+			add(KindStopFailed, n.cfg.Groups[i].Key, "group %s could not be stopped on %s", n.cfg.Groups[i].Key, n.cfg.Node)
 		}
 	}
 }

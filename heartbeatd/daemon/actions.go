@@ -217,7 +217,7 @@ func (d *Daemon) snapshot() cluster.View {
 		v.Quorum.Witness.Host = d.quorum.Witness
 	}
 	if names := d.unread.Load(); names != nil {
-		v.Warn("reload_needed", v.Node, fmt.Sprintf("changed since heartbeat loaded the configuration: %s; run \"systemctl reload heartbeat\" (or \"heartbeat -r\")", *names))
+		v.Warn("reload_needed", v.Node, fmt.Sprintf("changed since heartbeat loaded the configuration: %s; run \"systemctl reload heartbeat\" (or \"heartbeat -r\") on %s", *names, v.Node))
 	}
 	for _, m := range d.media {
 		if s := m.Stats(); !s.Open {

@@ -18,6 +18,7 @@ const judgeEvery = time.Second
 type verdicts struct {
 	history health.History
 	alerter health.Alerter
+	relay   health.Relay
 	last    []cluster.Problem
 	next    time.Time
 }
@@ -27,6 +28,7 @@ func (s *verdicts) resume(h *handover) { s.history = health.Resume(time.Now(), h
 
 // judge puts the verdict into a View.
 func (s *verdicts) judge(v *cluster.View) {
+	s.relay.Merge(v)
 	s.history = s.history.Observe(time.Now(), *v)
 	verdict := health.Judge(*v, s.history)
 	v.Health, s.history = &verdict, s.history.After(verdict)
@@ -37,6 +39,9 @@ func (d *Daemon) reportVerdict(now time.Time, v *cluster.View) (changed bool) {
 	s := &d.verdicts
 	for _, a := range s.alerter.Step(now, *v) {
 		d.alerts.Tell(d.names.Alert(a))
+	}
+	if report, isNew := s.relay.Report(now, *v); isNew && d.ending == nil {
+		d.step(report)
 	}
 	changed = !slices.EqualFunc(s.last, v.Health.Problems, func(a, b cluster.Problem) bool {
 		a.Text, a.Detail = b.Text, b.Detail // Some count the seconds.

@@ -17,6 +17,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/internal/health"
 	"example.org/classicha.git/internal/hlog"
 	"example.org/classicha.git/internal/wording"
 )
@@ -136,7 +137,7 @@ func (q *Queue) Tell(a cluster.Alert) {
 	}
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	a.Reason = oneLine(a.Reason)
+	a.Reason = oneLine(health.NameNode(a.Reason, q.o.Node))
 	q.number++
 	for _, r := range q.receivers {
 		if len(r.Waiting) > queueSize { // One of them is being delivered.

@@ -63,7 +63,7 @@ func Judge(v cluster.View, h History) cluster.Health {
 	j.restarts()
 	slices.SortStableFunc(j.found, func(a, b finding) int { return Rank(b.Severity) - Rank(a.Severity) })
 
-	verdict := cluster.Health{Severity: OK, Summary: j.summary(), Problems: make([]cluster.Problem, len(j.found))}
+	verdict := cluster.Health{Severity: OK, Summary: NameNode(j.summary(), v.Node), Problems: make([]cluster.Problem, len(j.found))}
 	for i, f := range j.found {
 		verdict.Problems[i] = f.Problem
 	}
@@ -148,9 +148,12 @@ func (j *judge) warnings() {
 		if !known {
 			i, known = ofIdentity[identity{kind, subject}]
 		}
-		if !known {
+		switch {
+		case !known && kind == kindReloadNeeded:
+			j.add(byText, Warning, kind, subject, j.v.Node, text) // The summary would otherwise name only the peer.
+		case !known:
 			j.add(ifOnlyCause, Warning, kind, subject, j.v.Node, text)
-		} else if text != j.found[i].Text {
+		case text != j.found[i].Text:
 			j.found[i].Detail = text
 		}
 	}
@@ -180,8 +183,8 @@ func (j *judge) summary() string {
 		if f.mention == byText || f.mention == ifOnlyCause && !explained {
 			parts = append(parts, f.Text)
 		}
-		if f.Kind == cluster.KindLinkDead && links > 0 {
-			parts, links = append(parts, wording.Count(links, "link is", "links are")+" dead"), 0
+		if f.Kind == cluster.KindLinkDead && f.mention == byCount && links > 0 {
+			parts, links = append(parts, wording.Count(links, "link is", "links are")+" dead ("+f.Text+")"), 0
 		}
 		explained = explained || f.Severity != Busy
 	}

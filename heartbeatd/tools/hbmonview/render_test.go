@@ -153,7 +153,7 @@ func TestSummaries(t *testing.T) {
 	check("the worst first", Critical, "apache2 has failed on serv-b; group a has left serv-a; 2 of 2 nodes active, 2 of 2 groups running")
 	v = healthy()
 	v.Nodes[1].Links[0].Status = "dead"
-	check("a link", Warning, "1 link is dead; 2 of 2 nodes active, 2 of 2 groups running")
+	check("a link", Warning, "1 link is dead (serv-a receives no heartbeats from serv-b on eth0); 2 of 2 nodes active, 2 of 2 groups running")
 	v = healthy()
 	v.Nodes[1].Status = "up"
 	check("joining", Busy, "1 of 2 nodes active (serv-b is up), 2 of 2 groups running")

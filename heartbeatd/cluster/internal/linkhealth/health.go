@@ -2,7 +2,10 @@
 // down again and again. The label is only for the operator: the link carries heartbeats as before, and no group moves.
 package linkhealth
 
-import "time"
+import (
+	"math/bits"
+	"time"
+)
 
 // A link is FAULTY if it goes down FaultyDowns times within FaultyTime. It loses the label when it has been up for as long.
 const (
@@ -13,6 +16,13 @@ const (
 const (
 	maxGap    = 1 << 16               // a larger gap in the sequence numbers begins a new count
 	overtaken = 10 * time.Millisecond // a packet that fills a gap so soon was reordered, and not retransmitted
+)
+
+// A link is lossy if lossyGaps of the last 64 packets came after a gap, until at most soundGaps did. An outage is one
+// gap, however long it lasts.
+const (
+	lossyGaps = 6
+	soundGaps = 1
 )
 
 // LateSteps are the limits of the buckets of Lateness.
@@ -54,6 +64,9 @@ type Health struct {
 	generation, seq uint64    // of the newest packet
 	gapAt           time.Time // when the last gap was noticed
 	beat            time.Time // of the last heartbeat; zero after a gap, because what is lost is not late
+
+	gaps  uint64 // It has a bit for each of the last packets, which is set if a gap preceded it.
+	lossy bool
 }
 
 // Stats returns the counts and the label.
@@ -61,6 +74,9 @@ func (h *Health) Stats() Stats { return h.stats }
 
 // Faulty reports whether the link has the label.
 func (h *Health) Faulty() bool { return !h.stats.FaultySince.IsZero() }
+
+// Lossy reports whether the link keeps losing packets.
+func (h *Health) Lossy() bool { return h.lossy }
 
 // CameUp records that the link is up.
 func (h *Health) CameUp(now time.Time) { h.upAt = now }
@@ -85,7 +101,7 @@ func (h *Health) Recovered(now time.Time) bool { return h.Faulty() && now.Sub(h.
 func (h *Health) ClearLabel() { h.downs, h.stats.FaultySince, h.stats.Downs = nil, time.Time{}, 0 }
 
 // Reset forgets the counts too.
-func (h *Health) Reset() { h.downs, h.stats = nil, Stats{} }
+func (h *Health) Reset() { h.downs, h.stats, h.gaps, h.lossy = nil, Stats{}, 0, false }
 
 // Packet follows the sequence numbers of the node, which sends each packet on all links. It reports whether the packet
 // is the newest one.
@@ -97,10 +113,17 @@ func (h *Health) Packet(now time.Time, generation, seq uint64) (newest bool) {
 	case seq <= h.seq:
 		if h.stats.Lost > 0 && now.Sub(h.gapAt) < overtaken {
 			h.stats.Lost--
+			if seq < h.seq {
+				h.gaps &^= 1
+			}
 		}
 		return false
 	default:
+		gaps := bits.OnesCount64(h.gaps)
+		h.lossy = gaps >= lossyGaps || h.lossy && gaps > soundGaps
+		h.gaps <<= 1
 		if seq > h.seq+1 {
+			h.gaps |= 1
 			h.beat, h.gapAt = time.Time{}, now
 		}
 		h.stats.Sent += int64(seq - h.seq)

@@ -47,3 +47,20 @@ func TestReorderedPacketIsNotLostButRetransmittedOneIs(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyRepeatedLossesMakeALinkLossy(t *testing.T) {
+	var h Health
+	var seq uint64
+	for i, phase := range []struct {
+		packets, step uint64
+		want          bool
+	}{{10, 1, false}, {1, 500, false}, {10, 1, false}, {10, 2, true}, {60, 1, true}, {10, 1, false}} {
+		for range phase.packets {
+			seq += phase.step
+			h.Packet(time.Unix(int64(seq), 0), 1, seq)
+		}
+		if h.Lossy() != phase.want {
+			t.Errorf("phase %d: lossy is %v", i, h.Lossy())
+		}
+	}
+}

@@ -41,7 +41,24 @@ func (m MirrorView) Whole() bool {
 	return m.Problem == "" && connected && m.Disk == "UpToDate" && m.PeerDisk == "UpToDate"
 }
 
+// String describes the mirror for a reader on the same node.
 func (m MirrorView) String() string {
+	return m.describe(fmt.Sprintf(", this disk %s, the other %s", m.Disk, m.PeerDisk))
+}
+
+// onNodes describes the mirror for a reader on any node.
+func (m MirrorView) onNodes(layout *model.Layout) string {
+	node, peer := layout.Node(), "its peer"
+	if len(layout.Others) == 1 {
+		peer = layout.Nodes[layout.Others[0]]
+	}
+	if m.Problem != "" {
+		return m.String() + " on " + node
+	}
+	return m.describe(fmt.Sprintf(" on %s, the disk of %[1]s is %s, the disk of %s is %s", node, m.Disk, peer, m.PeerDisk))
+}
+
+func (m MirrorView) describe(disks string) string {
 	if m.Problem != "" {
 		return fmt.Sprintf("mirror %s of group %s: %s", m.Name, m.Group, m.Problem)
 	}
@@ -49,7 +66,7 @@ func (m MirrorView) String() string {
 	if m.Percent > 0 {
 		text += fmt.Sprintf(" %.1f %%", m.Percent)
 	}
-	return text + fmt.Sprintf(", this disk %s, the other %s", m.Disk, m.PeerDisk)
+	return text + disks
 }
 
 // Connected reports whether the peer answers, whatever the state of the disks is.

@@ -39,11 +39,7 @@ const (
 // mirrors. A split brain is reported by any node, because the handshake may have shown it to only one of them.
 func (l List) Troubles(layout *model.Layout, active func(group int) bool) (list []model.Trouble) {
 	for _, m := range l.Of(layout, active) {
-		degraded := m.lostRedundancy()
-		if !m.Whole() { // The standby shows this text too, where "this disk" would mean its own.
-			degraded[0].Text += " (as seen on " + layout.Node() + ")"
-		}
-		list = append(append(list, m.outage(layout.Node())...), degraded...)
+		list = append(append(list, m.outage(layout.Node())...), m.lostRedundancy(layout)...)
 	}
 	for _, m := range l {
 		list = append(list, m.slowCopy(layout.Node())...)
@@ -80,9 +76,9 @@ func (l List) snapshotTroubles(node string) (list []model.Trouble) {
 }
 
 // LostRedundancy lists why the two nodes do not hold the same current data.
-func (l List) LostRedundancy() (list []model.Trouble) {
+func (l List) LostRedundancy(layout *model.Layout) (list []model.Trouble) {
 	for _, m := range l {
-		list = append(list, m.lostRedundancy()...)
+		list = append(list, m.lostRedundancy(layout)...)
 	}
 	return list
 }
@@ -119,9 +115,9 @@ func (m MirrorView) outage(node string) []model.Trouble {
 func failedDisk(state string) bool { return state == "Diskless" || state == "Failed" }
 
 // lostRedundancy lists why the two nodes do not hold the same current data.
-func (m MirrorView) lostRedundancy() (list []model.Trouble) {
+func (m MirrorView) lostRedundancy(layout *model.Layout) (list []model.Trouble) {
 	if !m.Whole() {
-		list = append(list, m.trouble(m.degradation(), false, "%s", m))
+		list = append(list, m.trouble(m.degradation(), false, "%s", m.onNodes(layout)))
 	}
 	switch {
 	case m.Undecided > 0:
