@@ -10,6 +10,7 @@ package control
 
 import (
 	"encoding/json"
+	"time"
 
 	"example.org/classicha.git/drbdd/replica"
 	"example.org/classicha.git/drbdd/wire"
@@ -87,6 +88,8 @@ type Resource struct {
 	Volumes []Volume `json:"volumes,omitempty"` // same order as View.Volumes
 	// Encryption is that of the present connection.
 	Encryption Encryption `json:"encryption,omitzero"`
+	// Certificates is the zero value unless the connection needs certificates.
+	Certificates Certificates `json:"certificates,omitzero"`
 	// Snapshots is nil unless the resource has a snapshot-store.
 	Snapshots *SnapshotStore `json:"snapshots,omitempty"`
 }
@@ -95,6 +98,13 @@ type Resource struct {
 type Encryption struct {
 	Cipher string `json:"cipher"`
 	Keys   string `json:"keys"` // "shared-secret" or "certificates"
+}
+
+// Certificates describes the files that the next connection will use.
+type Certificates struct {
+	Problem string    `json:"problem,omitempty"` // It says why they cannot be used.
+	File    string    `json:"file,omitempty"`    // This file expires first.
+	Expires time.Time `json:"expires,omitzero"`
 }
 
 // Encrypted reports whether the resource is connected, and with TLS.

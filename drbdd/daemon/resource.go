@@ -57,6 +57,8 @@ type resource struct {
 	recvPool, readPool *blockdev.Pool
 	ctx                context.Context
 	cancel             context.CancelFunc
+
+	certificateCheck certificateCheck
 }
 
 func newResource(s *Server, name string, o replica.ResourceOptions) (*resource, error) {

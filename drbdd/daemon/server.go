@@ -253,10 +253,10 @@ func (r *resource) describe() control.Resource {
 		}
 	})
 	r.s.splits.see(w)
-	snapshots := r.snapshotStatus()
+	snapshots, certificates := r.snapshotStatus(), r.certificates(encryption)
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	out := control.Resource{View: w, Options: r.options, Net: r.net, Local: r.local, Remote: r.remote, Encryption: encryption, Snapshots: snapshots}
+	out := control.Resource{View: w, Options: r.options, Net: r.net, Local: r.local, Remote: r.remote, Encryption: encryption, Certificates: certificates, Snapshots: snapshots}
 	for i, x := range w.Volumes {
 		var cv control.Volume
 		for _, v := range r.vols {

@@ -31,6 +31,8 @@ var MetricsTable = []metrics.Family{
 	{Name: "drbd_connection_state", Type: "gauge", Help: "1: the connection is in this state", Labels: append(slices.Clone(ofConnection), "drbd_connection_state")},
 	{Name: "drbd_connection_congested", Type: "gauge", Help: "1: the send buffer of the data connection is more than 80 % full", Labels: ofConnection},
 	{Name: "drbd_connection_tls", Type: "gauge", Help: "1: the peer is connected, and the connection is encrypted", Labels: ofConnection},
+	{Name: "drbd_tls_certificate_expiry_timestamp_seconds", Type: "gauge", Help: "when the first of the certificates expires that the next connection needs", Labels: ofResource},
+	{Name: "drbd_tls_certificate_problem", Type: "gauge", Help: "1: the certificate, key or trust store cannot be used for the next connection", Labels: ofResource},
 	{Name: "drbd_peerdevice_outofsync_bytes", Type: "gauge", Help: "out-of-sync data according to the bitmap", Labels: ofPeerDevice},
 	{Name: "drbd_peerdevice_sent_bytes", Type: "counter", Help: "data sent to the peer", Labels: ofPeerDevice},
 	{Name: "drbd_peerdevice_received_bytes", Type: "counter", Help: "data received from the peer", Labels: ofPeerDevice},
@@ -91,6 +93,12 @@ func (m metricsWriter) resource(r control.Resource) {
 	m.Is("drbd_resource_maypromote", mayPromote(v), v.Name)
 	m.Add("drbd_resource_forceiofailures", 0, v.Name)
 	m.snapshots(v.Name, r.Snapshots)
+	if c := r.Certificates; c != (control.Certificates{}) {
+		m.Is("drbd_tls_certificate_problem", c.Problem != "", v.Name)
+		if !c.Expires.IsZero() {
+			m.Add("drbd_tls_certificate_expiry_timestamp_seconds", float64(c.Expires.Unix()), v.Name)
+		}
+	}
 	if hasNet(r) {
 		peer := []string{v.Name, peerName, "0"}
 		m.states("drbd_connection_state", conns9, conn9(v.Conn), peer...)

@@ -15,6 +15,7 @@ import (
 func TestMetrics(t *testing.T) {
 	rs := machine()
 	rs[0].View.Volumes[0].Size = 1 << 21
+	rs[0].Certificates.Expires = time.Unix(2000, 0)
 	rs[0].Snapshots = &control.SnapshotStore{Problem: "lost", Size: 8192, Used: 4096, Count: 2, Newest: time.Unix(1000, 0)}
 	m := metricstest.Parse(t, Metrics(rs, "8.4.11", "0.1.0"), MetricsTable)
 	for _, c := range []struct {
@@ -23,6 +24,7 @@ func TestMetrics(t *testing.T) {
 		labels []string
 	}{
 		{1, "drbdreactor_up", nil},
+		{2000, "drbd_tls_certificate_expiry_timestamp_seconds", []string{"name", "user"}},
 		{1, "drbd_version", []string{"kmod", "8.4.11", "utils", "0.1.0"}},
 		{3, "drbd_resource_resources", nil},
 		{1, "drbd_resource_role", []string{"name", "user", "drbd_resource_role", "Primary"}},

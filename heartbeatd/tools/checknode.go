@@ -10,6 +10,7 @@ import (
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/config/sysenv"
 	"example.org/classicha.git/heartbeatd/internal/audit"
+	"example.org/classicha.git/heartbeatd/internal/drbd"
 	"example.org/classicha.git/heartbeatd/remote"
 )
 
@@ -32,7 +33,11 @@ func nodeFindings(c *config.Config, dir string) config.Findings {
 		return nil
 	}
 	return withTimeout(auditTimeout, "the checks of the disks, units and service data of "+host.Name, func() config.Findings {
-		return append(host.Check(c), host.SingleFaults(c)...)
+		found := append(host.Check(c), host.SingleFaults(c)...)
+		if host.InUse {
+			found = append(found, drbd.Unapplied(context.Background(), c)...)
+		}
+		return found
 	})
 }
 

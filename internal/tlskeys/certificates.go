@@ -177,6 +177,9 @@ func (v verifier) isRevoked(cert *x509.Certificate) bool {
 	})
 }
 
+// ExpiryWarning is how long before its end a certificate is reported.
+const ExpiryWarning = 30 * 24 * time.Hour
+
 // Expiry is the date after which a file is of no use.
 type Expiry struct {
 	File string
@@ -184,7 +187,8 @@ type Expiry struct {
 }
 
 // Expiries returns when the host's certificates and trust stores expire. A certificate file expires with the first
-// certificate of its chain, and a trust store with its last certificate. Files that cannot be read are left out.
+// certificate of its chain, and a trust store with that chain's issuer, or else with its last certificate.
+// Files that cannot be read are left out.
 func (c Config) Expiries() (list []Expiry) {
 	files, _ := c.CertificateFiles() // Load reports the error.
 	byDate := func(a, b *x509.Certificate) int { return a.NotAfter.Compare(b.NotAfter) }
@@ -193,12 +197,26 @@ func (c Config) Expiries() (list []Expiry) {
 		if !ok || role == Server && f == files[Client] {
 			continue
 		}
-		if chain, err := c.readCertificates("certificate", f.Certificate); err == nil {
+		chain, err := c.readCertificates("certificate", f.Certificate)
+		if err == nil {
 			list = append(list, Expiry{f.Certificate, slices.MinFunc(chain, byDate).NotAfter})
 		}
 		if trusted, err := c.readCertificates("trust store", f.Trust); err == nil {
-			list = append(list, Expiry{f.Trust, slices.MaxFunc(trusted, byDate).NotAfter})
+			list = append(list, Expiry{f.Trust, slices.MaxFunc(issuersOrAll(trusted, chain), byDate).NotAfter})
 		}
 	}
 	return list
+}
+
+// issuersOrAll returns the trusted certificates that have signed the chain, or all of them if there is no such authority.
+func issuersOrAll(trusted, chain []*x509.Certificate) []*x509.Certificate {
+	issuers := slices.DeleteFunc(slices.Clone(trusted), func(ca *x509.Certificate) bool {
+		return !slices.ContainsFunc(chain, func(c *x509.Certificate) bool {
+			return !bytes.Equal(c.RawIssuer, c.RawSubject) && bytes.Equal(c.RawIssuer, ca.RawSubject) && c.CheckSignatureFrom(ca) == nil
+		})
+	})
+	if len(issuers) == 0 {
+		return trusted
+	}
+	return issuers
 }

@@ -4,9 +4,11 @@ import (
 	"crypto/ed25519"
 	"crypto/x509"
 	"encoding/hex"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -167,4 +169,15 @@ func FuzzTlshdConfiguration(f *testing.F) {
 			}
 		}
 	})
+}
+
+func TestAnotherTrustedCertificateDoesNotHideTheIssuersExpiry(t *testing.T) {
+	c := tlskeys.Config{Files: keystest.NewAuthority(t).Issue("a")}
+	want := c.Expiries()
+	issuer, err1 := os.ReadFile(c.Files.Trust)
+	other, err2 := os.ReadFile(keystest.NewAuthority(t).Issue("other", keystest.ExpiresIn(100000*time.Hour)).Certificate)
+	expect(t, "the trust store", errors.Join(err1, err2, os.WriteFile(c.Files.Trust, append(issuer, other...), 0o600)), "")
+	if got := c.Expiries(); !slices.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
+	}
 }

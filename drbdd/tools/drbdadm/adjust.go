@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"example.org/classicha.git/drbdd/config"
+	"example.org/classicha.git/internal/drbddiff"
 )
 
 // adjust asks what is configured now and plans the difference (drbd-cli 2.4).
@@ -27,7 +28,7 @@ func (t *tool) adjust(x target) (int, error) {
 		return 0, err
 	}
 	args := t.conf.ResourceArgs(x.res)
-	if len(compare(t.chatter(), parsed(config.SectionOptions, args), running.Options)) > 0 {
+	if len(drbddiff.Options(t.chatter(), drbddiff.Parsed(config.SectionOptions, args), running.Options)) > 0 {
 		words := append([]string{"resource-options", x.res.Name, "--set-defaults"}, args...)
 		t.plan.later(adjustRes, x, "resource-options", func(target) (int, error) { return t.call(t.setupCall(words...), short) })
 	}
@@ -150,8 +151,8 @@ func (t *tool) adjustVolume(x target, was *config.Volume) error {
 		t.planAttach(x)
 		return nil
 	}
-	differs := compare(t.chatter(), parsed(config.SectionDisk, args), was.DiskOptions)
-	if x.vol.Disk != was.Disk || metaName(x.vol) != metaName(was) || differs["max-bio-bvecs"] {
+	differs := drbddiff.Options(t.chatter(), drbddiff.Parsed(config.SectionDisk, args), was.DiskOptions)
+	if !drbddiff.SameDisks(x.vol, was) || differs["max-bio-bvecs"] {
 		t.planDetach(x, was)
 		t.planAttach(x)
 		return nil
@@ -168,30 +169,15 @@ func (t *tool) adjustVolume(x target, was *config.Volume) error {
 	return nil
 }
 
-// metaName is where the metadata is. The original does not compare the slot of an
-// indexed device (seen); a change of it alone means data of another volume.
-func metaName(v *config.Volume) string {
-	if v.MetaDisk == config.MetaInternal || v.MetaIndex == config.MetaInternal {
-		return config.MetaInternal
-	}
-	return v.MetaDisk
-}
-
 // adjustNetwork: other addresses are another connection.
 func (t *tool) adjustNetwork(x target, running *config.Resource) {
-	local, remote := addressOf(running.Me), addressOf(running.Peer)
-	if running.Peer == nil {
-		remote = remoteOf(running)
-	}
+	local, remote := drbddiff.Endpoints(running)
 	if local == nil || remote == nil {
 		t.plan.later(adjustNet, x, "connect", t.connect)
 		return
 	}
-	wantLocal, wantRemote := addressOf(x.res.Me), addressOf(x.res.Peer)
-	if p := x.res.Me.Proxy; p != nil && p.Inside != nil && wantRemote != nil {
-		wantRemote = p.Inside
-	}
-	if !sameAddress(local, wantLocal) || !sameAddress(remote, wantRemote) {
+	wantLocal, wantRemote := drbddiff.Endpoints(x.res)
+	if !drbddiff.SameAddress(local, wantLocal) || !drbddiff.SameAddress(remote, wantRemote) {
 		if w := t.chatter(); w != nil {
 			fmt.Fprintf(w, "Network addresses differ:\n\trunning: %s -- %s\n\t config: %s -- %s\n", addressWords(local), addressWords(remote), addressWords(wantLocal), addressWords(wantRemote))
 		}
@@ -203,25 +189,15 @@ func (t *tool) adjustNetwork(x target, running *config.Resource) {
 		return
 	}
 	args := t.conf.NetArgs(x.res)
-	if len(compare(t.chatter(), parsed(config.SectionNet, args), running.Net)) > 0 {
+	if len(drbddiff.Options(t.chatter(), drbddiff.Parsed(config.SectionNet, args), running.Net)) > 0 {
 		words := slices.Concat([]string{"--set-defaults"}, args)
 		t.plan.later(adjustNet, x, "net-options", func(x target) (int, error) { return t.onConnection(x, "net-options", words...) })
 	}
 }
 
-func addressOf(h *config.Host) *config.Address {
-	if h == nil {
-		return nil
+func addressWords(a *config.Address) string {
+	if a == nil {
+		return "N/A"
 	}
-	return h.Address
-}
-
-// remoteOf is the address of the other end in the output of show.
-func remoteOf(r *config.Resource) *config.Address {
-	for _, h := range r.Hosts {
-		if h.Kind == config.RemoteHost {
-			return h.Address
-		}
-	}
-	return nil
+	return a.Setup()
 }

@@ -15,6 +15,7 @@ import (
 	"example.org/classicha.git/drbdd/control"
 	"example.org/classicha.git/drbdd/replica"
 	"example.org/classicha.git/drbdd/status"
+	"example.org/classicha.git/internal/drbddiff"
 )
 
 // obedient is a daemon that does what up says, and shows it.
@@ -26,7 +27,7 @@ type obedient struct {
 // options converts arguments as drbdsetup does: numbers in the option's unit.
 func (o *obedient) options(s config.Section, args []string) map[string]string {
 	m := map[string]string{}
-	for _, a := range parsed(s, args) {
+	for _, a := range drbddiff.Parsed(s, args) {
 		m[a.Name] = a.Value
 		if a.Def.Type == config.Number {
 			n, err := a.Clamped()

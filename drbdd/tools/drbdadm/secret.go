@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"example.org/classicha.git/drbdd/control"
-	"example.org/classicha.git/internal/redact"
 )
 
 const secretOption = "--shared-secret"
@@ -44,12 +43,4 @@ func isOwnProgram(name string) bool {
 	}
 	self, err := os.Stat("/proc/self/exe")
 	return err == nil && os.SameFile(program, self)
-}
-
-// shownValue is the value of an option as messages show it.
-func shownValue(name, value string) string {
-	if "--"+name == secretOption {
-		return redact.Mark
-	}
-	return value
 }

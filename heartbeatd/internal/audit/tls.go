@@ -10,9 +10,6 @@ import (
 	"example.org/classicha.git/internal/tlskeys"
 )
 
-// expiryWarning is how long before its end a certificate is reported.
-const expiryWarning = 30 * 24 * time.Hour
-
 // checkTLS reports the mirrors with tls yes that cannot connect, or soon will not.
 func (a *audit) checkTLS(now time.Time) {
 	for _, m := range a.mirrors {
@@ -29,7 +26,7 @@ func (a *audit) checkTLS(now time.Time) {
 			continue
 		}
 		for _, e := range c.Expiries() {
-			if e.At.Sub(now) < expiryWarning {
+			if e.At.Sub(now) < tlskeys.ExpiryWarning {
 				a.add(config.Warn, m.by.Pos, "renew it; drbdd reads the new file when it next connects",
 					"the TLS certificate in %s on %s is valid only until %s, and the DRBD resource %s cannot reconnect with it after that",
 					e.File, a.Name, e.At.UTC().Format(time.DateOnly), m.Name)

@@ -121,11 +121,21 @@ func (v volume) name(all []volume) string {
 // errUntold: a kernel with DRBD 9, which does not tell it in /proc/drbd.
 var errUntold = errors.New("this DRBD version does not report its state")
 
-// readMirrors asks drbdd; without one the kernel's DRBD tells.
-func readMirrors(ctx context.Context, conf func() config.Mirrors) ([]volume, error) {
+func askDrbdd(ctx context.Context) (control.Answer, error) {
 	ctx, cancel := context.WithTimeout(ctx, CallLimit)
 	defer cancel()
-	answer, err := control.Call(ctx, control.Path(), control.Request{Cmd: "status", All: true, Minor: -1})
+	return control.Call(ctx, control.Path(), control.Request{Cmd: "status", All: true, Minor: -1})
+}
+
+// read asks drbdd, or the kernel's DRBD if drbdd does not run.
+func (w *Watch) read(ctx context.Context) ([]volume, error) {
+	answer, err := askDrbdd(ctx)
+	if len(w.uses) > 0 && (err == nil || control.NotRunning(err)) {
+		select {
+		case w.readings <- answer.Resources:
+		default: // No comparison is due.
+		}
+	}
 	if err == nil {
 		return drbddVolumes(answer), nil
 	}
@@ -138,7 +148,7 @@ func readMirrors(ctx context.Context, conf func() config.Mirrors) ([]volume, err
 	} else if err != nil {
 		return nil, err
 	}
-	return kernelVolumes(text, conf())
+	return kernelVolumes(text, w.o.Conf())
 }
 
 func drbddVolumes(a control.Answer) (out []volume) {

@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"example.org/classicha.git/drbdd/control"
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/resource"
@@ -33,6 +34,7 @@ type Options struct {
 type Watch struct {
 	o         Options
 	uses      []Use
+	readings  chan []control.Resource
 	lookAgain chan struct{}
 	lookNow   chan chan struct{} // What is sent is closed when the core has been sent a new reading.
 	volumes   atomic.Pointer[[]volume]
@@ -40,20 +42,21 @@ type Watch struct {
 
 // NewWatch returns a Watch that knows of no mirror until it runs.
 func NewWatch(o Options) *Watch {
-	w := &Watch{o: o, uses: Uses(o.Groups...), lookAgain: make(chan struct{}, 1), lookNow: make(chan chan struct{})}
+	w := &Watch{o: o, uses: Uses(o.Groups...), readings: make(chan []control.Resource), lookAgain: make(chan struct{}, 1), lookNow: make(chan chan struct{})}
 	w.volumes.Store(new([]volume))
 	return w
 }
 
 // Run reports the mirrors of the groups to the core whenever they change, until ctx ends.
 func (w *Watch) Run(ctx context.Context) {
+	go w.watchSettings(ctx)
 	reported := cluster.Mirrors{PingTimeout: -1} // The first report is sent even if it is empty.
 	closely, untold := 0, false
 	var stalls stallWatch
 	var waiting []chan struct{}
 	for {
 		waiting = append(waiting, w.lookRequests()...)
-		volumes, err := readMirrors(ctx, w.o.Conf)
+		volumes, err := w.read(ctx)
 		stalling := stalls.mark(time.Now(), volumes)
 		if old := w.volumes.Swap(&volumes); !slices.Equal(diskViews(*old), diskViews(volumes)) {
 			w.o.DisksChanged()

@@ -1,4 +1,6 @@
-package drbdadm
+// Package drbddiff compares drbd.conf with the running settings. drbdadm adjust applies the differences, and heartbeatd
+// warns about them.
+package drbddiff
 
 import (
 	"fmt"
@@ -7,13 +9,14 @@ import (
 	"strings"
 
 	"example.org/classicha.git/drbdd/config"
+	"example.org/classicha.git/internal/redact"
 )
 
 // What is configured is compared by meaning: numbers in the option's unit, and
 // an option that is not there has its default.
 
-// parsed turns arguments of drbdsetup back into options.
-func parsed(s config.Section, args []string) []config.Option {
+// Parsed turns arguments of drbdsetup back into options.
+func Parsed(s config.Section, args []string) []config.Option {
 	var out []config.Option
 	for _, a := range args {
 		name, value, ok := strings.Cut(strings.TrimPrefix(a, "--"), "=")
@@ -62,8 +65,8 @@ func (c *comparison) note(name, format string, args ...any) {
 	}
 }
 
-// compare finds the options that are not what they should be.
-func compare(w io.Writer, conf, running []config.Option) map[string]bool {
+// Options finds the options that are not what they should be.
+func Options(w io.Writer, conf, running []config.Option) map[string]bool {
 	c := comparison{w: w}
 	for _, o := range last(running) {
 		want, set := config.Last(conf, o.Name)
@@ -93,8 +96,8 @@ func last(opts []config.Option) []config.Option {
 	return out
 }
 
-// sameAddress compares by meaning where that is clear: 0:0::1 is ::1.
-func sameAddress(a, b *config.Address) bool {
+// SameAddress compares by meaning where that is clear: 0:0::1 is ::1.
+func SameAddress(a, b *config.Address) bool {
 	if a == nil || b == nil || a.Family != b.Family || a.Port != b.Port {
 		return a == b
 	}
@@ -103,9 +106,51 @@ func sameAddress(a, b *config.Address) bool {
 	return a.IP == b.IP || errX == nil && errY == nil && x == y
 }
 
-func addressWords(a *config.Address) string {
-	if a == nil {
-		return "N/A"
+// metaName is where the metadata is. The original does not compare the slot of an
+// indexed device (seen); a change of it alone means data of another volume.
+func metaName(v *config.Volume) string {
+	if v.MetaDisk == config.MetaInternal || v.MetaIndex == config.MetaInternal {
+		return config.MetaInternal
 	}
-	return a.Setup()
+	return v.MetaDisk
+}
+
+func addressOf(h *config.Host) *config.Address {
+	if h == nil {
+		return nil
+	}
+	return h.Address
+}
+
+// remoteOf is the address of the other end in the output of show.
+func remoteOf(r *config.Resource) *config.Address {
+	for _, h := range r.Hosts {
+		if h.Kind == config.RemoteHost {
+			return h.Address
+		}
+	}
+	return nil
+}
+
+// Endpoints returns the addresses of a connection, from drbd.conf or from drbdsetup show. They are nil if it has none.
+func Endpoints(r *config.Resource) (local, remote *config.Address) {
+	local, remote = addressOf(r.Me), addressOf(r.Peer)
+	if r.Peer == nil {
+		return local, remoteOf(r)
+	}
+	if r.Me != nil && r.Me.Proxy != nil && r.Me.Proxy.Inside != nil && remote != nil {
+		remote = r.Me.Proxy.Inside
+	}
+	return local, remote
+}
+
+// SameDisks reports whether two volumes have their data and their metadata in the same places.
+func SameDisks(a, b *config.Volume) bool { return a.Disk == b.Disk && metaName(a) == metaName(b) }
+
+// shownValue is the value of an option as messages show it.
+func shownValue(name, value string) string {
+	if name == "shared-secret" {
+		return redact.Mark
+	}
+	return value
 }

@@ -1,0 +1,119 @@
+package drbd
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	drbdconf "example.org/classicha.git/drbdd/config"
+	drbdenv "example.org/classicha.git/drbdd/config/sysenv"
+	"example.org/classicha.git/drbdd/control"
+	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/resource"
+	"example.org/classicha.git/internal/drbddiff"
+	"example.org/classicha.git/internal/pace"
+	"example.org/classicha.git/internal/tlskeys"
+)
+
+// This file finds what works now but would change or fail at the next boot or connection. Only drbdd reports enough for that.
+
+// settingsEvery is the shortest time between two comparisons with drbd.conf while they find nothing.
+const settingsEvery = 9 * time.Second
+
+// difference is one between drbd.conf and what runs.
+type difference struct{ subject, text, remedy string }
+
+// watchSettings examines the readings of Run. It has its own goroutine, because drbd.conf may be on a disk that hangs.
+func (w *Watch) watchSettings(ctx context.Context) {
+	var reported []cluster.Trouble
+	for {
+		var running []control.Resource
+		select {
+		case running = <-w.readings:
+		case <-ctx.Done():
+			return
+		}
+		list := keyTroubles(w.o.Node, running, time.Now())
+		for _, d := range differences(w.o.Node, drbdenv.MainFile(), w.uses, running) {
+			list = append(list, cluster.Trouble{Kind: "drbd_adjust_needed", Subject: d.subject, Text: d.text + " (" + d.remedy + ")"})
+		}
+		if !slices.Equal(list, reported) {
+			reported = list
+			w.o.Post(cluster.HostTroubles{Source: "drbd settings", List: list})
+		}
+		pause := settingsEvery
+		if len(list) > 0 {
+			pause = mirrorSoon
+		}
+		pace.Sleep(ctx, pause)
+	}
+}
+
+// Unapplied returns the findings of hb_check about the differences between this host's drbd.conf and its drbdd.
+func Unapplied(ctx context.Context, c *config.Config) (found config.Findings) {
+	answer, err := askDrbdd(ctx)
+	if err != nil || c.Resources == nil {
+		return nil
+	}
+	var uses []Use
+	for _, g := range c.Resources.Groups {
+		uses = append(uses, Uses(resource.FromConfig(g))...)
+	}
+	for _, d := range differences(c.HA.Node, drbdenv.MainFile(), uses, answer.Resources) {
+		found = append(found, config.Finding{Level: config.Warn, Stage: config.StageCheck, Text: d.text, Remedy: d.remedy})
+	}
+	return found
+}
+
+func differences(node, file string, uses []Use, running []control.Resource) (list []difference) {
+	if len(uses) == 0 || len(running) == 0 {
+		return nil
+	}
+	if _, err := os.Stat(file); err != nil { // The resources were set up from another file.
+		return nil
+	}
+	conf, found := drbdenv.Load(file, nil, drbdenv.System())
+	if len(found.AtLeast(drbdconf.Error)) > 0 {
+		return []difference{{file, fmt.Sprintf("%s on %s has errors, so drbdadm cannot manage the mirrors", file, node), `"drbdadm dump" shows them`}}
+	}
+	add := func(name, text string) {
+		list = append(list, difference{name, fmt.Sprintf("drbd.conf is not applied on %s: %s %s", node, name, text), fmt.Sprintf(`run "drbdadm adjust %s" on %s`, name, node)})
+	}
+	for _, r := range conf.Resources {
+		switch i := slices.IndexFunc(running, func(s control.Resource) bool { return s.View.Name == r.Name }); {
+		case r.Ignored || r.Me == nil:
+		case i >= 0:
+			if names := drbddiff.Unapplied(conf, r, running[i]); len(names) > 0 {
+				add(r.Name, "runs with other settings for "+strings.Join(names, ", "))
+			}
+		case !r.Stacked && !slices.ContainsFunc(uses, func(u Use) bool { return u.resource != "all" && u.Covers(r.Name) }):
+			add(r.Name, "is not up") // A mirror that a group names is reported with that group.
+		}
+	}
+	for _, s := range running {
+		if name := s.View.Name; conf.Resource(name) == nil {
+			list = append(list, difference{name, fmt.Sprintf("%s is up on %s, but drbd.conf no longer has it", name, node),
+				fmt.Sprintf(`restore it, or run "drbdsetup down %s" on %s`, name, node)})
+		}
+	}
+	return list
+}
+
+// keyTroubles reports the certificates of a node once, although all its mirrors use them.
+func keyTroubles(node string, running []control.Resource, now time.Time) (list []cluster.Trouble) {
+	for _, r := range running {
+		switch c := r.Certificates; {
+		case c.Problem != "":
+			return []cluster.Trouble{{Kind: "tls_keys_unusable", Subject: node,
+				Text: fmt.Sprintf("mirror %s could not reconnect on %s: %s", r.View.Name, node, c.Problem)}}
+		case !c.Expires.IsZero() && c.Expires.Sub(now) < tlskeys.ExpiryWarning:
+			list = []cluster.Trouble{{Kind: "tls_certificate_expiring", Subject: node,
+				Text: fmt.Sprintf("the TLS certificate in %s on %s expires on %s (renew it, or the mirrors cannot reconnect)", c.File, node, c.Expires.UTC().Format(time.DateOnly))}}
+		}
+	}
+	return list
+}
