@@ -11,6 +11,7 @@ import (
 	"example.org/classicha.git/heartbeatd/clientapi"
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/daemon/respawn"
+	"example.org/classicha.git/heartbeatd/internal/drbd"
 	"example.org/classicha.git/heartbeatd/message"
 	"example.org/classicha.git/internal/hlog"
 )
@@ -24,7 +25,7 @@ func bareLoop(t *testing.T) (*Daemon, func() string) {
 	file := filepath.Join(t.TempDir(), "log")
 	log := hlog.New(hlog.Options{Entity: "heartbeat"}, hlog.Config{LogFile: file, Facility: hlog.NoFacility})
 	t.Cleanup(log.Close)
-	d := &Daemon{log: log, paths: Paths{State: filepath.Dir(file)}, inbox: make(chan cluster.Event, inboxSize), calls: make(chan func(), callsSize), done: make(chan struct{})}
+	d := &Daemon{mirrors: drbd.NewWatch(drbd.Options{}), log: log, paths: Paths{State: filepath.Dir(file)}, inbox: make(chan cluster.Event, inboxSize), calls: make(chan func(), callsSize), done: make(chan struct{})}
 	d.clients = clientapi.NewServer(clientapi.Options{Path: filepath.Join(filepath.Dir(file), "register")}, backend{d})
 	d.respawn = respawn.New(respawn.Options{Log: log}, nil)
 	t.Cleanup(func() { _ = d.clients.Close(); d.respawn.Stop(); d.wg.Wait() })
