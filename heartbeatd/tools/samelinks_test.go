@@ -19,7 +19,7 @@ func TestPropagateKeepsALinkThatWorks(t *testing.T) {
 		t.Errorf("serv-b reads %q", got)
 	}
 	succeed(t, os.Remove(etc("serv-b", "live", "cert")), os.Symlink("../archive/new", etc("serv-b", "live", "cert")))
-	write(t, os.Getenv("MACHINES")+"/bin/heartbeatd", "#!/bin/sh\necho 3.0.6\n")
+	installHere(t)
 	if got := peerCheck(t, etc, 1, "--peer", "all"); !strings.Contains(got, "archive/new, which is missing on serv-b") {
 		t.Error(got)
 	}
