@@ -117,7 +117,7 @@ check: build vet test
 
 # sim: seeds of each simulated program, and of both in one world (soak has the long runs), and the rules that it must miss when they are taken out.
 sim:
-	HB_SEEDS=1000 $(GOTEST) -timeout 20m -run 'TestSimulation' -v ./heartbeatd/cluster
+	HB_SEEDS=1000 $(GOTEST) -timeout 20m -run 'TestSimulation' -v ./heartbeatd/cluster ./heartbeatd/daemon/internal/editsim
 	HB_SEEDS=1000 $(GOTEST) -timeout 20m -v ./heartbeatd/internal/arbiter
 	$(GOTEST) -tags mutations -timeout 20m -run 'TestMutations' -v ./heartbeatd/cluster
 	RP_SEEDS=1000 $(GOTEST) -timeout 20m -run 'TestSimulation$$|TestTwoPrimaries|TestCrowded|Mutations$$' -v ./drbdd/replica/simworld
@@ -131,7 +131,7 @@ sim-hashes:
 	$(GOTEST) -timeout 20m -run 'TestSimulation' -v ./heartbeatd/cluster -update
 
 soak:
-	HB_SEED=$$(date +%s) HB_SEEDS=$(SEEDS) $(GOTEST) -timeout 0 -run 'TestSimulation' -v ./heartbeatd/cluster
+	HB_SEED=$$(date +%s) HB_SEEDS=$(SEEDS) $(GOTEST) -timeout 0 -run 'TestSimulation' -v ./heartbeatd/cluster ./heartbeatd/daemon/internal/editsim
 	RP_SEED=$$(date +%s) RP_SEEDS=$(SEEDS) $(GOTEST) -timeout 0 -run 'TestSimulation$$|TestTwoPrimaries|TestCrowded|TestMainlinePeer|TestCommits|TestLargeDisk|TestEviction|TestUndecided$$' -v ./drbdd/replica/simworld
 	WORLD_SEED=$$(date +%s) WORLD_SEEDS=$(SEEDS) $(GOTEST) -timeout 0 -run 'World$$' -v ./tests/world
 	$(MAKE) fuzz

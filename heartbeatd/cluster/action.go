@@ -79,16 +79,19 @@ type (
 		Dead bool // It has been declared dead, and may lose its power at any moment. This is repeated.
 	}
 
-	// Run starts a job; JobDone ends it. At most one job runs at a time.
+	// Run starts a job; JobDone ends it. A group is in at most one running job.
 	Run struct {
 		Job    uint64
 		Kind   JobKind
 		Groups []int
-		Taking bool  // a takeover: the scripts' log says "Taking over resource group"
-		Direct bool  // a standby: there the original starts ResourceManager itself, not through harc
-		From   int   // Restart: the first resource of the group
-		Keep   []int // Acquire: groups of which stays what was started, if the rest cannot be
-		Kill   []int // monitors with the option kill whose resource has failed
+		Taking bool         // a takeover: the scripts' log says "Taking over resource group"
+		Direct bool         // a standby: there the original starts ResourceManager itself, not through harc
+		From   int          // Restart: the first resource of the group
+		Keep   []int        // Acquire: groups of which stays what was started, if the rest cannot be
+		Kill   []int        // monitors with the option kill whose resource has failed
+		Start  []int        // Adapt: These resources of the group are started. If there are none, the removed resources are stopped.
+		Absent []ResourceAt // These resources do not run, and must be left alone.
+		More   bool         // With Taking, further jobs of this failover are queued.
 	}
 
 	// ByHandDone answers a ByHand, at once or at the end of its job.

@@ -3,6 +3,8 @@ package cluster
 import (
 	"slices"
 	"time"
+
+	"example.org/classicha.git/heartbeatd/cluster/internal/member"
 )
 
 // This file is about a haresources that has changed when the daemon executes itself again. The
@@ -39,18 +41,74 @@ func (n *Node) adaptGroups(s Saved) {
 	if !s.Leftovers && len(changed) == 0 {
 		return
 	}
-	n.adaptLater = func() {
-		n.queueJob(Adapt, changed, false, func(failed []int) {
-			for _, g := range failed {
-				n.log(Error, "group %s keeps running without some of its new resources: %s", n.cfg.Groups[g].Key, n.here[g].reason)
-			}
-		})
+	n.leftovers = &leftovers{ids: s.LeftoverIDs}
+	for g := range n.here {
+		if s.Lines == nil || s.Lines[g].Edited {
+			n.leftovers.delays = append(n.leftovers.delays, g)
+		}
 	}
+	n.adaptLater = func() { n.stopLeftovers(changed) }
 	if !n.handsOff() {
 		n.adaptLater()
 		n.adaptLater = nil
 	}
 }
+
+// leftovers are resources that may run on this node, although none of its running lines has them any more.
+type leftovers struct {
+	ids     []string
+	delays  []int // The jobs of these groups wait until the leftovers have stopped.
+	failure string
+}
+
+func (l *leftovers) failed() bool { return l != nil && l.failure != "" }
+
+func (n *Node) stopLeftovers(changed []int) {
+	n.leftovers.failure = ""
+	n.queueJob(Adapt, changed, false, func([]int) {}).delays = n.leftovers.delays
+}
+
+// retryEdit is hb_cleanup for the stops and starts of an edit.
+func (n *Node) retryEdit() {
+	if n.leftovers.failed() && !n.handsOff() {
+		n.stopLeftovers(nil)
+	}
+	for g := range n.here {
+		if len(n.here[g].absent) > 0 {
+			n.here[g].retry = backoff{}
+		}
+	}
+}
+
+// savedLines returns the state of each line for the next incarnation.
+func (n *Node) savedLines(s *Saved) []SavedLine {
+	lines := make([]SavedLine, len(n.here))
+	for g := range lines {
+		h := &n.here[g]
+		runs := h.state.runs() && slices.Contains(s.Groups, n.cfg.Groups[g].Key)
+		lines[g] = SavedLine{Runs: runs, Absent: slices.Clone(h.absent), Due: n.jobs.gate.groups[g].deferred,
+			Stopped: h.state == GroupStopped && h.reason == stoppedOnRequest && n.policy.keeps(g)}
+	}
+	for _, g := range n.newGroups {
+		lines[g.group].Due = true
+	}
+	return lines
+}
+
+// recallDead takes over which peers were dead before a reload.
+func (n *Node) recallDead(s Saved) {
+	for _, p := range n.others {
+		switch lost := slices.Contains(s.Lost, p.name); {
+		case slices.Contains(s.Down, p.name) && (!lost || !n.cfg.Fencing):
+			p.beforeReload = member.Down
+		case lost:
+			p.beforeReload = member.Lost
+		}
+	}
+}
+
+// stillAs reports whether p had this state before the reload, and has not been heard since.
+func (p *peer) stillAs(state member.State) bool { return p.beforeReload == state && !p.wasHeard() }
 
 // tellUnadapted says what adaptGroups has left out.
 func (n *Node) tellUnadapted() {
@@ -77,7 +135,7 @@ func (n *Node) startNewGroup(g int, moved bool) bool {
 	switch {
 	case n.here[g].state != GroupStopped, w == theirs:
 		return true
-	case n.jobs.gate.refuses(), w == unsettled, !n.jobs.idle(), moved && !n.stoppedElsewhere(g):
+	case n.jobs.gate.refuses(), w == unsettled, !n.jobsAllow(g), moved && !n.stoppedElsewhere(g):
 		return false
 	}
 	n.log(Info, "group %s is new on this node: starting it", n.cfg.Groups[g].Key)

@@ -41,7 +41,7 @@ func (n *Node) same() string {
 	if c.Fencing && c.FenceDelay > 0 {
 		all = append(all, fenceDelay+"="+c.FenceDelay.String())
 	}
-	return strings.Join(all, " ")
+	return strings.Join(all, " ") + n.holdingsWord() + n.checksWord() + n.keysWord()
 }
 
 // fenceDelay need not be equal, but who resets a node wants to know whether that waits, too (duel.go).

@@ -73,7 +73,7 @@ func (n *Node) byHand(ev ByHand) {
 		answer(HandRefused, "group "+name+" is owned by "+owner+": to switch it over, run hb_takeover on this node or hb_standby on the owner")
 	case within && (w == unsettled || n.allRun(ev.Groups)):
 		answer(HandDone, "") // what has to be done is being done, or is done
-	case w == unsettled || !n.jobs.idle() && !within:
+	case w == unsettled || !n.jobsAllow(ev.Groups...) && !within:
 		answer(HandBusy, "")
 	case ev.Kind == Acquire && !within && n.jobs.gate.objection(ev.Groups) != "":
 		answer(HandRefused, n.jobs.gate.objection(ev.Groups))
@@ -103,6 +103,9 @@ func (n *Node) queueByHand(ev ByHand, within bool) {
 		}
 	}
 	if ev.Kind == Acquire {
+		if !within {
+			n.trustOperator(ev.Groups)
+		}
 		n.jobs.gate.start(ev.Groups, false, ended).still = func() bool {
 			w, _ := n.whoseAll(ev.Groups)
 			lost = w != ours && !n.mutated(obeyScripts)
@@ -146,10 +149,12 @@ func (c *Config) keysOf(groups []int) (keys []string) {
 	return keys
 }
 
+const stoppedOnRequest = "stopped by hand (ResourceManager givegroup)"
+
 // stoppedByHand notes why groups that are ours do not run.
 func (n *Node) stoppedByHand(groups []int) {
 	for _, g := range groups {
-		n.here[g].become(GroupStopped, "stopped by hand (ResourceManager givegroup)")
+		n.here[g].become(GroupStopped, stoppedOnRequest)
 		n.here[g].interrupted = false
 	}
 }
@@ -158,9 +163,9 @@ func (n *Node) allRun(groups []int) bool {
 	return !slices.ContainsFunc(groups, func(g int) bool { return n.here[g].state != GroupRunning })
 }
 
-// has: one of the groups is in the running job.
+// has reports whether one of the groups is in a running job.
 func (j *jobs) has(groups []int) bool {
-	return j.running != nil && slices.ContainsFunc(groups, func(g int) bool { return slices.Contains(j.running.groups, g) })
+	return slices.ContainsFunc(groups, func(g int) bool { return j.of(g) != nil })
 }
 
 func (c *classic) whose(g int) (whose, string) {

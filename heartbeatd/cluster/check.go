@@ -60,7 +60,7 @@ func checkPeer(n *Node, p *peer) error {
 
 func checkGroup(n *Node, g int) error {
 	h, key := &n.here[g], n.cfg.Groups[g].Key
-	inJob := n.jobs.running != nil && slices.Contains(n.jobs.running.groups, g)
+	inJob := n.jobs.of(g) != nil
 	moving := h.state == GroupStopping || (h.state == GroupStarting && !h.interrupted)
 	switch {
 	case moving && !inJob:
@@ -80,9 +80,9 @@ func checkAction(n *Node, a Action) error {
 			return fmt.Errorf("%s is fenced by itself or without a fence device", a.Node)
 		}
 	case Run:
-		j := n.jobs.running
-		if j == nil || j.id != a.Job {
-			return fmt.Errorf("job %d is started, but is not the running one", a.Job)
+		j := n.jobs.withID(a.Job)
+		if j == nil || slices.ContainsFunc(a.Groups, func(g int) bool { return n.jobs.of(g) != j }) {
+			return fmt.Errorf("job %d is started, but is not the running one of its groups", a.Job)
 		}
 		if n.jobsSuspended() {
 			return fmt.Errorf("a job of the kind %s is started in maintenance mode", a.Kind)

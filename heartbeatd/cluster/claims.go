@@ -43,8 +43,8 @@ func (k *many) gaveUp(p *peer, i int) bool {
 	return p.res.many.away != nil && p.res.many.away[i]
 }
 
-// atRest reports whether this node is ready and runs no job, so that it can begin a switchover by itself.
-func (k *many) atRest() bool { return k.ready(k.n.self) && k.n.jobs.idle() }
+// atRest reports whether this node is ready and no job is in the way, so that it can begin a switchover of the groups by itself.
+func (k *many) atRest(groups ...int) bool { return k.ready(k.n.self) && k.n.jobsAllow(groups...) }
 
 // first is the node that ought to run group i. A node without carrier gets it only if no other node can.
 func (k *many) first(i int) *peer {
@@ -140,6 +140,9 @@ func (k *many) timers() {
 	if k.state == resStarting {
 		k.maybeStable()
 	}
+	if n.due(k.reportAt) {
+		k.reportJobs()
+	}
 	if !n.due(k.evalAt) {
 		return
 	}
@@ -173,7 +176,7 @@ func (k *many) timers() {
 				if to == n.self {
 					want = append(want, i)
 				}
-			} else if k.first(i) == n.self {
+			} else if k.retryAsLastResort(i); k.first(i) == n.self {
 				want = append(want, i)
 			}
 		}
@@ -275,8 +278,15 @@ func (k *many) claim(want []int) {
 	}
 	if len(asked) > 1 {
 		id := k.claimID
-		k.n.send(message.New("t", "hbd_claim", "claim", hex(id), "hbd_asked", names(asked),
-			"hbd_groups", k.list(func(i int) bool { return k.groups[i].claim == id })))
+		m := message.New("t", "hbd_claim", "claim", hex(id), "hbd_asked", names(asked),
+			"hbd_groups", k.list(func(i int) bool { return k.groups[i].claim == id }))
+		if orphans := k.list(func(i int) bool {
+			g := &k.groups[i]
+			return g.claim == id && g.last != nil && g.last.runsNothing() && k.lacker(i) != nil
+		}); orphans != "" {
+			m.Set("hbd_orphans", orphans)
+		}
+		k.n.send(m)
 	}
 	k.won()
 }
@@ -319,7 +329,7 @@ func (k *many) won() {
 		k.report("") // also if a group has found an owner meanwhile: who granted it keeps it for us until he is told
 	}
 	if k.pair() != nil && len(got) > 0 {
-		k.acquire(got...) // One job, as with classic, so that groups_at_once applies.
+		k.n.inBatches(got, func(groups []int) { k.acquire(groups...) })
 		return
 	}
 	for _, i := range got {
@@ -343,14 +353,17 @@ func (k *many) acquire(groups ...int) {
 			}
 		}
 		if k.state != resShutdown {
-			k.report("")
-			k.soon()
+			k.jobEnded()
 		}
 	})
 }
 
 // release stops groups; they stay ours on the wire until the scripts have ended.
 func (k *many) release(groups []int, to *peer) {
+	k.n.inBatches(groups, func(groups []int) { k.releaseTogether(groups, to) })
+}
+
+func (k *many) releaseTogether(groups []int, to *peer) {
 	for _, i := range groups {
 		k.groups[i].busy = true
 	}
@@ -367,14 +380,13 @@ func (k *many) release(groups []int, to *peer) {
 			k.n.log(Crit, "group %s could not be stopped: it stays with %s", k.n.cfg.Groups[i].Key, k.n.cfg.Node)
 		}
 		if k.state != resShutdown {
-			k.report("")
-			k.soon()
+			k.jobEnded()
 		}
 	})
 }
 
 func (k *many) considerFailback(i int) {
-	if !k.atRest() || !k.failsBack(i) {
+	if !k.atRest(i) || !k.failsBack(i) {
 		return
 	}
 	home := k.n.otherNode(k.n.cfg.Groups[i].Home)
@@ -435,8 +447,14 @@ func (k *many) judge(p *peer, m *message.Message) {
 		g.grantee = p
 		yes[i] = true
 	}
-	k.n.send(message.New("t", "hbd_grant", "dest", p.name, "claim", m.Get("claim"),
-		"hbd_yes", k.list(func(i int) bool { return yes[i] })))
+	granted := k.list(func(i int) bool { return yes[i] })
+	for name := range strings.FieldsSeq(m.Get("hbd_orphans")) {
+		// A failover must not wait for this node's reload. The claimant's start gate asks about each resource.
+		if _, known := k.index[name]; !known && wanted != nil && !slices.ContainsFunc(k.n.others, func(o *peer) bool { return !o.runsNothing() && !slices.Contains(asked, o) }) {
+			granted += " " + name
+		}
+	}
+	k.n.send(message.New("t", "hbd_grant", "dest", p.name, "claim", m.Get("claim"), "hbd_yes", granted))
 	if yielded {
 		k.report("")
 	}
@@ -491,7 +509,7 @@ func (k *many) handTo(p *peer, chosen func(i int) bool) {
 	var give []int
 	for i := range k.groups {
 		g := &k.groups[i]
-		if !chosen(i) || k.keepsUnknown(p, i) {
+		if !chosen(i) || k.keepsUnknown(i) {
 			continue
 		}
 		if p == k.n.self {
@@ -532,12 +550,54 @@ func (k *many) stop() {
 		k.groups[i].claim, k.groups[i].waiting, k.groups[i].offered = 0, nil, nil
 	}
 	k.report("shutdown")
-	k.n.queueJob(Release, k.n.allGroups(), false, func(stuck []int) {
-		for i := range k.groups {
-			k.groups[i].held = false
-		}
-		k.n.released(stuck)
-	})
+	var stuck []int
+	pending := 0
+	release := func(groups []int) *job {
+		pending++
+		return k.n.queueJob(Release, groups, false, func(failed []int) {
+			stuck = append(stuck, failed...)
+			if pending--; pending == 0 {
+				k.stopped(stuck)
+			} else if len(groups) == 1 && len(failed) == 0 {
+				k.releaseEarly(groups[0])
+			}
+		})
+	}
+	k.n.inBatches(k.n.allGroups(), func(groups []int) { release(groups) })
+	if pending == 0 || k.n.leftovers != nil { // These belong to no group, and must have stopped too.
+		release(nil).alone = true
+	}
+}
+
+func (k *many) stopped(stuck []int) {
+	for i := range k.groups {
+		k.groups[i].held = false
+	}
+	k.reportAt = time.Time{}
+	k.n.released(stuck)
+}
+
+// releaseEarly lets a peer start group i while this node is still stopping other groups for its shutdown.
+func (k *many) releaseEarly(i int) {
+	if g := &k.groups[i]; g.held && !k.n.shutdown.halt {
+		g.held = false
+		k.jobEnded()
+	}
+}
+
+// jobEnded reports the result of a job. While others run, one report serves all that end within reportDelay.
+func (k *many) jobEnded() {
+	switch {
+	case !k.n.independent() || k.n.jobs.idle():
+		k.reportJobs()
+	case k.reportAt.IsZero():
+		k.reportAt = k.n.now.Add(reportDelay)
+	}
+}
+
+func (k *many) reportJobs() {
+	k.report("")
+	k.soon()
 }
 
 func (k *many) idle() bool { return k.state == resStable }
@@ -547,6 +607,9 @@ func (k *many) saved() Saved {
 	for i := range k.groups {
 		if k.groups[i].held && k.groups[i].pinned {
 			s.Pinned = append(s.Pinned, k.n.cfg.Groups[i].Key)
+		}
+		if k.groups[i].away && !k.groups[i].held && k.pair() == nil {
+			s.Away = append(s.Away, k.n.cfg.Groups[i].Key)
 		}
 		switch key := k.n.cfg.Groups[i].Key; {
 		case !k.groups[i].held:
@@ -562,6 +625,7 @@ func (k *many) saved() Saved {
 func (k *many) next() time.Time {
 	var t earliest
 	t.add(k.evalAt)
+	t.add(k.reportAt)
 	if k.state == resStarting {
 		t.add(k.startsAt)
 	}

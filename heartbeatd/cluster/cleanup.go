@@ -58,6 +58,7 @@ func (n *Node) forgetEverywhere(resource string) []model.Forgotten {
 // forget drops what is remembered here of a resource's failures.
 func (n *Node) forget(resource string) []model.Forgotten {
 	resource = n.cfg.Secrets.Resolve(resource)
+	n.retryEdit()
 	list := n.failedOps.ForgetStarts(resource, n.services.Forget(resource), func(g int) bool {
 		policy, excludes := n.policy.(readmitter)
 		return !excludes || policy.readmit(g)

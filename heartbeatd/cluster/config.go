@@ -1,9 +1,12 @@
 package cluster
 
 import (
+	"net/netip"
+	"slices"
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster/internal/failedops"
+	"example.org/classicha.git/heartbeatd/internal/plan"
 	"example.org/classicha.git/heartbeatd/internal/seal"
 	"example.org/classicha.git/heartbeatd/message"
 	"example.org/classicha.git/internal/redact"
@@ -42,6 +45,11 @@ type Group struct {
 	Resources []string
 	Name      string // from haext.cf, only for operators (groupnames.go); may be empty
 
+	// IDs has an identity for each resource, which is the same in any line and spelling. It is empty for a resource that
+	// may run on several nodes. Without IDs, only whole lines have an owner.
+	IDs       []string
+	Announced []string // These are the subjects of its announce lines.
+
 	Prefer []string // with three nodes and more: who is next when the home cannot have it
 	Only   bool     // and nobody else
 }
@@ -67,6 +75,7 @@ type Config struct {
 	AutoFailback  Failback
 	FailbackDelay time.Duration
 	PerGroup      bool // failover per-group (pergroup.go)
+	GroupsAtOnce  int  // Above 1, so many jobs may run side by side while each group is placed on its own.
 	WaitForPeer   time.Duration
 	Groups        []Group
 	Monitors      []Monitor
@@ -98,10 +107,13 @@ type Config struct {
 	FailoverLease      time.Duration // failover_lease; it needs TrackCopies, and excludes a witness
 	Copies             CopyRecords   // the last StoreCopies of an earlier incarnation
 
+	PeerAddrs          []netip.Addr // These are the targets of the ucast lines.
+	ReadsAnnouncements bool         // The shell will send AnnouncementsRead.
+
 	// Secrets gives the public names of resources. It may be nil.
 	Secrets *redact.Set
 
-	InPlace bool // this incarnation follows a reload or another restart in place; only the View uses it
+	InPlace bool // this incarnation follows a reload or another restart in place
 }
 
 // Saved is what a run hands to the next when the daemon executes itself again with
@@ -125,6 +137,7 @@ type Saved struct {
 	Confirmed   time.Time // when the last status was sent that others got
 
 	PerGroup bool     // two nodes were placing each group on its own
+	Away     []string // keys of groups that this node has given up on purpose
 	Pinned   []string // keys of groups that do not fail back from here
 
 	UsedGeneration uint64 // a peer has seen this generation of the node, so the next one must be higher; 0: none
@@ -134,6 +147,22 @@ type Saved struct {
 	New       []string // keys of groups that no other node can know of yet
 	Moved     []string // keys of groups that another node may run by the file as it was
 	Leftovers bool     // something runs here that no group has any more
+
+	LeftoverIDs []string // These are the identities of those resources.
+	// Lines has an entry for each line of haresources. It decides where keys are ambiguous, and may be nil.
+	Lines []SavedLine
+
+	// A reload sets these. They name the dead peers that run nothing, and those that may still run groups.
+	// A peer that counts as down only for lack of a fence device is in both.
+	Down, Lost []string
+}
+
+// SavedLine is the state of one line of haresources on this node.
+type SavedLine = plan.LineState
+
+// runs reports whether line i, whose key is given, runs on this node.
+func (s *Saved) runs(i int, key string) bool {
+	return slices.Contains(s.Groups, key) && (s.Lines == nil || s.Lines[i].Runs)
 }
 
 // SavedStuck is a group whose stop has failed. Some of it may be stopped, so it must not pass for running.

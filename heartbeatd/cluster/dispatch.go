@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"example.org/classicha.git/heartbeatd/cluster/internal/filecompare"
+	"example.org/classicha.git/heartbeatd/cluster/internal/holdings"
 	"example.org/classicha.git/heartbeatd/cluster/internal/member"
 	"example.org/classicha.git/heartbeatd/cluster/internal/notify"
 	"example.org/classicha.git/heartbeatd/cluster/internal/stray"
@@ -57,6 +58,8 @@ func (n *Node) dispatch(p *peer, m *message.Message) {
 		n.files.Requested(p.index, m)
 	case filecompare.TypePiece:
 		n.files.PieceReceived(p.index, m)
+	case holdings.Type:
+		n.holdings.Receive(p.index, seqOf(m), m)
 	case typeCleanup:
 		if p != n.self {
 			n.forget(m.Get("resource"))

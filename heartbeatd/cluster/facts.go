@@ -25,7 +25,8 @@ func (f facts) Nonce() string           { return f.n.transport.Nonce() }
 func (f facts) Joined() bool            { return f.n.commUp }
 func (f facts) Stopping() bool          { return f.n.shutdown.phase != running }
 func (f facts) Maintenance() bool       { return f.n.handsOff() }
-func (f facts) JobsIdle() bool          { return f.n.jobs.idle() }
+func (f facts) JobsIdle() bool          { return f.n.jobsAllow() }
+func (f facts) Busy() bool              { return !f.n.jobs.idle() }
 func (f facts) PolicyIdle() bool        { return f.n.policy.idle() }
 func (f facts) FailoverForbidden() bool { return f.n.cfg.FailedStay }
 func (f facts) IpfailRuns() bool        { return f.n.cfg.Ipfail && f.n.commUp }
@@ -41,8 +42,8 @@ func (f facts) Role() clone.Role {
 	return clone.Joining
 }
 
-func (f facts) Restarting() (monitor int, ok bool) {
-	if j := f.n.jobs.running; j != nil && j.kind == Restart {
+func (f facts) Restarting(g int) (monitor int, ok bool) {
+	if j := f.n.jobs.of(g); j != nil && j.kind == Restart {
 		return j.monitor, true
 	}
 	return 0, false
@@ -60,6 +61,8 @@ func (f facts) MayRun(g int) bool             { return f.n.here[g].state.runs() 
 func (f facts) Together(g int) []int          { return f.n.policy.together(g) }
 func (f facts) Barred(g int) bool             { return f.n.services.Barred(g) }
 func (f facts) Unreachable(r ResourceAt) bool { return f.n.carriers.Unreachable(r) }
+
+func (f facts) Absent(r ResourceAt) bool { return f.n.here[r.Group].lacks(r.Resource) }
 
 func (f facts) FailedEverywhere(g int) bool {
 	return f.n.here[g].state == GroupFailed && f.n.runnerOf(g) == nil
@@ -92,11 +95,11 @@ func (f facts) settled(g int) bool {
 }
 
 func (f facts) MayRestart(g int) bool {
-	return f.n.mutated(restartUnasked) || (f.JobsIdle() && f.settled(g))
+	return f.n.mutated(restartUnasked) || (f.n.jobsAllow(g) && f.settled(g))
 }
 
 func (f facts) MayRestore(g int) bool {
-	return f.JobsIdle() && !f.n.shutdown.overdue() && (f.settled(g) || f.n.mutated(restoreWhatLeft))
+	return f.n.jobsAllow(g) && !f.n.shutdown.overdue() && (f.settled(g) || f.n.mutated(restoreWhatLeft))
 }
 
 func (f facts) MirrorsWhole(g int) bool {
@@ -169,7 +172,7 @@ func (f facts) CanSwitch() bool {
 
 func (f facts) SwitchTarget(g int, acceptable func(node int) bool) (node int, ok bool) {
 	if policy, ok := f.n.policy.(switcher); ok {
-		return indexOf(policy.switchTarget(g, func(p *peer) bool { return acceptable(p.index) }))
+		return indexOf(policy.switchTarget(g, func(p *peer) bool { return acceptable(p.index) && f.n.fitness(p, f.Together(g)...).grade < unfit }))
 	}
 	return 0, false
 }

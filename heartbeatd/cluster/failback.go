@@ -16,7 +16,7 @@ func (n *Node) ripeAt(home *peer) time.Time { return home.activeAt.Add(n.cfg.Fai
 
 // mayReturn tells whether groups may go home now.
 func (n *Node) mayReturn(home *peer, groups []int) bool {
-	if !n.carriers.AllowsFailback(home.index, groups) {
+	if home.picture.unchecked || n.fitness(home, groups...).grade != fit || !n.carriers.AllowsFailback(home.index, groups) {
 		return false
 	}
 	if n.cfg.FailbackDelay == 0 {
@@ -87,5 +87,5 @@ func (k *many) returns(i int) bool {
 
 // failsBack reports whether group i returns to its preferred node once that node is eligible.
 func (k *many) failsBack(i int) bool {
-	return k.n.cfg.AutoFailback != FailbackOff && !k.groups[i].pinned && !k.frozen(i)
+	return k.n.cfg.AutoFailback != FailbackOff && !k.groups[i].pinned && !k.frozen(i) && k.lacker(i) == nil
 }

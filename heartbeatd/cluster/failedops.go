@@ -61,19 +61,31 @@ func (n *Node) viewFailedStops(v *View) {
 	}
 }
 
-// readmitter is a policy that never chooses a node on which the start of a group has failed.
+// readmitter is a policy that avoids a node on which the start of a group has failed.
 type readmitter interface {
 	// readmit makes this node a candidate for the group again, and reports whether it is one.
 	readmit(group int) bool
 }
 
-// readmit leaves a group failed while it runs nowhere, because hb_cleanup starts nothing.
+// retryAsLastResort makes this node a candidate for a group that has no owner and no other candidate, although its last
+// start here has failed.
+func (k *many) retryAsLastResort(g int) {
+	n, h := k.n, &k.n.here[g]
+	if h.state != GroupFailed || n.now.Before(h.retry.at) && !k.groups[g].lost {
+		return
+	}
+	if k.ready(n.self) && n.baton.mayStart() && k.first(g) == nil {
+		n.log(Warn, "group %s runs nowhere, and no other node can take it: trying again to start it on %s", n.cfg.Groups[g].Key, n.cfg.Node)
+		k.readmit(g)
+	}
+}
+
 func (k *many) readmit(g int) bool {
 	h := &k.n.here[g]
 	if h.state != GroupFailed {
 		return true
 	}
-	if k.n.runnerOf(g) == nil || k.state != resStable {
+	if k.state != resStable {
 		return false
 	}
 	h.become(GroupStopped, "")

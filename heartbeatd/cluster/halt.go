@@ -21,12 +21,11 @@ func (Emergency) action() {}
 
 // runsSomething: scripts of groups run here, or did not stop.
 func (n *Node) runsSomething() bool {
-	j := n.jobs.running
-	if j != nil && j.kind != Release {
+	if slices.ContainsFunc(n.jobs.running, func(j *job) bool { return j.kind != Release }) {
 		return true
 	}
 	for g := range n.here {
-		if n.here[g].state.runs() && (j == nil || !slices.Contains(j.empty, g)) {
+		if j := n.jobs.of(g); n.here[g].state.runs() && (j == nil || !slices.Contains(j.empty, g)) {
 			return true
 		}
 	}

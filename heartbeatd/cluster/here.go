@@ -1,6 +1,11 @@
 package cluster
 
-import "slices"
+import (
+	"slices"
+	"time"
+
+	"example.org/classicha.git/heartbeatd/internal/plan"
+)
 
 // This file is what this node knows of each group of haresources: what it does here, and what became of it here before.
 
@@ -13,6 +18,25 @@ type groupHere struct {
 	tried []string // nodes that could not start it, until one does
 
 	interrupted bool // GroupStarting without a job: a killed daemon left it incomplete (interrupted.go)
+
+	absent []plan.Absent // These resources of the running group have not been started (absent.go).
+	retry  backoff       // This delays the next start after a failed one.
+}
+
+// backoff spaces the repetitions of a start that keeps failing.
+type backoff struct {
+	failures int
+	at       time.Time
+}
+
+const (
+	firstRetry   = 30 * time.Second
+	longestRetry = 10 * time.Minute
+)
+
+func (b *backoff) failed(now time.Time) {
+	b.at = now.Add(min(firstRetry<<min(b.failures, 10), longestRetry))
+	b.failures++
 }
 
 // become: why tells what keeps it from running; "" is nothing.
@@ -24,12 +48,19 @@ func (g *groupHere) moves(s GroupState) { g.become(s, g.reason) }
 // initHere takes over the groups that run already.
 func (n *Node) initHere(saved Saved) {
 	n.here = make([]groupHere, len(n.cfg.Groups))
+	n.jobs.counts = map[int]int{}
 	n.jobs.gate = startGate{n: n, groups: make([]gatedGroup, len(n.here))}
 	for i, g := range n.cfg.Groups {
-		if !slices.Contains(saved.Groups, g.Key) || n.cfg.NoResources {
+		if saved.Lines != nil && saved.Lines[i].Stopped {
+			n.stoppedByHand([]int{i})
+		}
+		if !saved.runs(i, g.Key) || n.cfg.NoResources {
 			continue
 		}
 		n.here[i].become(GroupRunning, "")
+		if saved.Lines != nil {
+			n.here[i].absent = slices.Clone(saved.Lines[i].Absent)
+		}
 		for _, s := range saved.Stuck {
 			if s.Group == g.Key {
 				n.here[i].become(GroupStuck, s.Reason)

@@ -2,12 +2,13 @@ package cluster
 
 import "slices"
 
-// jobs runs the scripts of groups: one job at a time, in the order in which they
-// were asked for, so that a release never overtakes the start it has to undo.
+// jobs runs the scripts of groups. The jobs of one group run in the order in which they were requested, so that a
+// release never overtakes the start that it has to undo. schedule.go decides which jobs run side by side.
 type jobs struct {
 	gate    startGate
 	queue   []*job
-	running *job
+	running []*job
+	counts  map[int]int // For each group, this is the number of its queued and running jobs.
 	lastID  uint64
 	exit    int // of the script that failed in the job that ended last
 }
@@ -25,19 +26,19 @@ type job struct {
 	still   func() bool              // nil, or asked when its turn comes: false drops the groups
 	admit   func(groups []int) []int // nil, or called when its turn comes: it returns the groups that may start
 	empty   []int                    // Release: groups that do not run; their scripts are called all the same
+	delays  []int                    // Later jobs of these groups wait for this one too.
+	alone   bool                     // No other job runs beside this one.
+	start   []int                    // Adapt: these resources of the group are started.
 }
 
-func (j *jobs) idle() bool { return j.running == nil && len(j.queue) == 0 }
+func (j *jobs) idle() bool { return len(j.running) == 0 && len(j.queue) == 0 }
 
 // releasing: something is being stopped, or will be.
 func (j *jobs) releasing() bool { return len(j.letting()) > 0 }
 
 // letting is the groups that are being stopped, or will be.
 func (j *jobs) letting() (groups []int) {
-	if j.running != nil && j.running.kind == Release {
-		groups = append(groups, j.running.groups...)
-	}
-	for _, q := range j.queue {
+	for _, q := range slices.Concat(j.running, j.queue) {
 		if q.kind == Release {
 			groups = append(groups, q.groups...)
 		}
@@ -50,13 +51,15 @@ func (j *jobs) forget(groups []int) {
 	j.gate.cancel(groups)
 	for _, q := range j.queue {
 		if q.kind == Acquire {
+			j.count(q, -1)
 			q.groups = slices.DeleteFunc(slices.Clone(q.groups), func(g int) bool { return slices.Contains(groups, g) })
+			j.count(q, 1)
 		}
 	}
 }
 
 func (n *Node) groupChanged(ev GroupChanged) {
-	if ev.Group >= 0 && ev.Group < len(n.here) && n.jobs.running != nil {
+	if ev.Group >= 0 && ev.Group < len(n.here) && len(n.jobs.running) > 0 {
 		n.here[ev.Group].moves(ev.State)
 	}
 }
@@ -72,78 +75,83 @@ func (n *Node) queueJob(kind JobKind, groups []int, taking bool, done func(faile
 	n.jobs.lastID++
 	j := &job{id: n.jobs.lastID, kind: kind, groups: groups, taking: taking, done: done}
 	n.jobs.queue = append(n.jobs.queue, j)
+	n.jobs.count(j, 1)
 	return j
 }
 
-// startJob lets the next job run if none does. A job without groups ends at once.
+// startJob begins the jobs whose turn has come. A job without groups ends at once.
 func (n *Node) startJob() {
 	if n.stopping {
 		return
 	}
 	defer n.jobs.gate.logReasons()
-	if n.jobs.idle() {
+	if n.jobs.idle() || n.independent() {
 		n.jobs.gate.startDeferred()
 	}
-	for n.jobs.running == nil && len(n.jobs.queue) > 0 && !n.stopping {
-		j := n.jobs.queue[0]
+	for !n.stopping {
+		j := n.nextJob()
+		if j == nil {
+			return
+		}
 		if n.shutdown.phase == lingering && j.kind == Release {
 			// The end has stopped what it could, and said so. The rest is not free for being asked for again.
-			n.jobs.queue = n.jobs.queue[1:]
 			j.done(slices.DeleteFunc(slices.Clone(j.groups), func(g int) bool { return !n.here[g].state.runs() }))
 			n.drainLoop()
 			continue
 		}
-		if j.kind == Acquire && n.jobs.gate.holdsBack(j) {
-			return
-		}
-		n.jobs.queue = n.jobs.queue[1:]
 		if j.still != nil && !j.still() {
 			j.groups = nil
 		}
 		if j.admit != nil {
 			j.groups = j.admit(j.groups)
 		}
-		if n.jobsSuspended() {
+		switch {
+		case n.jobsSuspended():
 			n.notNow(j)
-			n.drainLoop()
-			continue
-		}
-		if len(j.groups) == 0 && j.kind != Adapt {
+		case len(j.groups) == 0 && (j.kind != Adapt || j.admit != nil):
 			j.done(nil)
-			n.drainLoop()
+		default:
+			n.runJob(j)
 			continue
 		}
-		n.jobs.running = j
-		s := GroupStarting
-		if j.kind == Release {
-			s = GroupStopping
-		}
-		for _, g := range j.groups {
-			if j.kind == Release && !n.here[g].state.runs() && !n.mutated(stopCounts) {
-				j.empty = append(j.empty, g)
-			}
-			if j.kind == Release || n.here[g].state != GroupRunning {
-				n.here[g].moves(s)
-			}
-		}
-		if !n.mutated(watchWhatMoves) && !n.mutated(restartUnasked) {
-			n.services.JobBegins(j.groups)
-		}
-		n.strays.JobBegins(j.groups)
-		run := Run{Job: j.id, Kind: j.kind, Groups: j.groups, Taking: j.taking, Direct: j.direct, From: j.from, Kill: n.services.Killable(j.groups)}
-		if j.kind == Acquire {
-			run.Keep = n.keepable(j.groups)
-		}
-		n.do(run)
+		n.drainLoop()
 	}
 }
 
+func (n *Node) runJob(j *job) {
+	n.jobs.begin(j)
+	s := GroupStarting
+	if j.kind == Release {
+		s = GroupStopping
+	}
+	for _, g := range j.groups {
+		if j.kind == Release && !n.here[g].state.runs() && !n.mutated(stopCounts) {
+			j.empty = append(j.empty, g)
+		}
+		if j.kind == Release || n.here[g].state != GroupRunning {
+			n.here[g].moves(s)
+		}
+	}
+	if !n.mutated(watchWhatMoves) && !n.mutated(restartUnasked) {
+		n.services.JobBegins(j.groups)
+	}
+	n.strays.JobBegins(j.groups)
+	run := Run{Job: j.id, Kind: j.kind, Groups: j.groups, Taking: j.taking, Direct: j.direct, From: j.from,
+		Kill: n.services.Killable(j.groups), Start: j.start, Absent: n.absentIn(j.groups)}
+	if j.kind == Acquire {
+		run.More = j.taking && n.independent() && slices.ContainsFunc(n.jobs.queue, func(q *job) bool { return q.taking })
+		run.Keep = n.keepable(j.groups)
+	}
+	n.do(run)
+}
+
 func (n *Node) jobDone(ev JobDone) {
-	j := n.jobs.running
-	if j == nil || j.id != ev.Job {
+	j := n.jobs.withID(ev.Job)
+	if j == nil {
 		return
 	}
-	n.jobs.running, n.jobs.exit = nil, ev.Exit
+	n.jobs.end(j)
+	n.jobs.exit = ev.Exit
 	defer n.noteStarts(j, ev)
 	if j.kind == Restore { // whatever came of it, the group runs
 		n.addresses.Restored(j.groups[0], len(ev.Failed) == 0, ev.Reason)
@@ -176,6 +184,7 @@ func (n *Node) jobDone(ev JobDone) {
 			n.here[g].failed = failure{n.now, ev.Reason}
 			if bad == GroupFailed {
 				n.services.StartFailed(g)
+				n.here[g].retry.failed(n.now)
 			}
 		}
 	}
@@ -186,6 +195,7 @@ func (n *Node) jobDone(ev JobDone) {
 		n.services.StartedInPart(p.Group, p.From, ev.Reason)
 	}
 	n.noteStops(j, ev)
+	n.noteAbsent(j, ev)
 	j.done(ev.Failed)
 }
 

@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"slices"
 	"time"
 )
 
@@ -10,10 +9,11 @@ import (
 
 // LeftRunning is a node whose heartbeat was stopped in maintenance. It stays so over a restart of ours.
 type LeftRunning struct {
-	Node   string      `json:"node"`
-	Maint  Maintenance `json:"maintenance"`
-	Holds  string      `json:"holds"`  // as it told
-	Groups []string    `json:"groups"` // keys of those that run there
+	Node      string      `json:"node"`
+	Maint     Maintenance `json:"maintenance"`
+	Holds     string      `json:"holds"`               // as it told
+	Groups    []string    `json:"groups"`              // keys of those that run there
+	Resources []string    `json:"resources,omitempty"` // These are the identities of the resources that run there.
 }
 
 // RememberLeft keeps all such nodes on the disk, for the next run's Left.
@@ -58,6 +58,7 @@ func (n *Node) saved() Saved {
 	s.FailedStarts = mapList(n.failedOps.SaveStarts(), exportStuck)
 	s.Services, s.Maintenance, s.Dead = mapList(n.services.Save(), exportService), n.maint, n.alerts.DeadNodes()
 	s.Stuck, s.FailedStops, s.Confirmed = n.savedStuck(), mapList(n.failedOps.SaveStops(), exportStop), n.LastConfirmed()
+	s.Lines, s.Leftovers = n.savedLines(&s), n.leftovers != nil
 	return s
 }
 
@@ -76,7 +77,10 @@ func (n *Node) rememberLeft() {
 		if !p.isLeft() {
 			continue
 		}
-		l := LeftRunning{Node: p.name, Maint: p.picture.maint, Holds: p.res.holds.String()}
+		if p.picture.left == nil {
+			p.picture.left = n.leftBy(p)
+		}
+		l := LeftRunning{Node: p.name, Resources: p.picture.left, Maint: p.picture.maint, Holds: p.res.holds.String()}
 		for i, g := range n.cfg.Groups {
 			if s := n.stateThere(p, i); s != GroupStopped && s != GroupFailed {
 				l.Groups = append(l.Groups, g.Key)
@@ -99,13 +103,16 @@ func (n *Node) recallLeft(list []LeftRunning) {
 		p.res.known = true
 		letters := make([]byte, len(n.cfg.Groups))
 		p.res.many.held = make([]bool, len(n.cfg.Groups))
-		for i, g := range n.cfg.Groups {
+		for i := range n.cfg.Groups {
 			letters[i] = groupLetters[GroupStopped]
-			if slices.Contains(l.Groups, g.Key) {
+			if l.includes(n, i) {
 				letters[i], p.res.many.held[i] = groupLetters[GroupRunning], true
 			}
 		}
 		p.picture.runs = string(letters)
+		if p.picture.left = l.Resources; l.Resources == nil {
+			p.picture.left = n.leftBy(p)
+		}
 	}
 }
 

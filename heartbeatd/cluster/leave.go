@@ -21,7 +21,7 @@ func (c *classic) couldLeave(g int) bool {
 		return false // it tells nothing of its services: once in each run of it is enough
 	}
 	for _, o := range c.together(g) {
-		if c.n.carriers.Lacks(p.index, o) || c.n.markedAt(p, o) && !c.n.services.Offers(p.index, o) || c.n.stateThere(p, o) == GroupFailed {
+		if c.n.fitness(p, o).grade == unfit || c.n.markedAt(p, o) && !c.n.services.Offers(p.index, o) || c.n.stateThere(p, o) == GroupFailed {
 			return false
 		}
 	}
@@ -47,7 +47,7 @@ func (c *classic) movable(class Class) bool {
 
 // movable reports whether this node holds group i, and could release it now.
 func (k *many) movable(i int) bool {
-	return k.state == resStable && k.groups[i].heldAtRest() && !k.frozen(i)
+	return k.state == resStable && k.groups[i].heldAtRest() && !k.frozen(i) && k.lacker(i) == nil
 }
 
 func (k *many) couldLeave(i int) bool {
@@ -55,7 +55,7 @@ func (k *many) couldLeave(i int) bool {
 		return false
 	}
 	for _, p := range k.n.others {
-		if (k.eligible(p, i, false) || k.offersItself(p, i)) && !k.n.carriers.Lacks(p.index, i) {
+		if (k.eligible(p, i, false) || k.offersItself(p, i)) && k.n.fitness(p, i).grade < unfit {
 			return true
 		}
 	}
@@ -85,5 +85,5 @@ func (k *many) givable(class Class) (holds, now bool) {
 		return false, false
 	}
 	to := k.standbyTarget(groups[0])
-	return true, k.atRest() && to != nil && (class != HoldForeign || k.n.mayReturn(to, groups))
+	return true, k.atRest(groups...) && to != nil && (class != HoldForeign || k.n.mayReturn(to, groups))
 }

@@ -24,6 +24,7 @@ type many struct {
 	base
 	n     *Node
 	names []string // names of the groups in messages: home/key
+	index map[string]int
 
 	state    resState
 	startsAt time.Time // when we stop waiting for reports of the others
@@ -31,6 +32,7 @@ type many struct {
 	groups   []manyGroup
 	claimID  uint64
 	askAt    time.Time // nobody is asked again before
+	reportAt time.Time // The results of the jobs that have ended are reported then.
 }
 
 // manyGroup is what we do with one group.
@@ -62,7 +64,7 @@ func (g *manyGroup) heldAtRest() bool { return g.held && !g.busy }
 // manyView is what a peer said of each group.
 type manyView struct {
 	held, took, away, failed, claims []bool
-	others                           []bool    // of two nodes: it has the group in its haresources, and does not hold it
+	others                           []bool    // it has the group in its haresources, and does not hold it
 	offers                           []string  // to which node the group is reserved
 	fencedAt                         time.Time // another node said that it was reset, before we saw it die
 }
@@ -71,11 +73,12 @@ const (
 	manyEval     = time.Second
 	manySettle   = 10 * time.Second
 	manyRetry    = 200 * time.Millisecond
+	reportDelay  = 100 * time.Millisecond
 	offerTimeout = 10 * time.Second
 )
 
 func newMany(n *Node, saved Saved) *many {
-	k := &many{n: n, groups: make([]manyGroup, len(n.cfg.Groups))}
+	k := &many{n: n, index: map[string]int{}, groups: make([]manyGroup, len(n.cfg.Groups))}
 	seen := map[string]int{}
 	for i, g := range n.cfg.Groups {
 		name := g.Home + "/" + g.Key
@@ -83,12 +86,12 @@ func newMany(n *Node, saved Saved) *many {
 			name += "+"
 		}
 		k.names = append(k.names, name)
-		for _, s := range saved.Groups {
-			if s == g.Key {
-				k.groups[i].held, k.groups[i].took = true, saved.Found
-				k.had(n.self, i)
-			}
+		k.index[name] = i
+		if saved.runs(i, g.Key) || saved.Lines != nil && saved.Lines[i].Stopped {
+			k.groups[i].held, k.groups[i].took = true, saved.Found
+			k.had(n.self, i)
 		}
+		k.groups[i].away = slices.Contains(saved.Away, g.Key)
 		k.groups[i].pinned = slices.Contains(saved.Pinned, g.Key)
 		if slices.Contains(saved.Idle, g.Key) {
 			k.groups[i].held = true // on paper: another node may have had it since
@@ -110,10 +113,8 @@ func (k *many) list(pick func(i int) bool) string {
 func (k *many) parse(s string) []bool {
 	b := make([]bool, len(k.names))
 	for _, w := range strings.Fields(s) {
-		for i, name := range k.names {
-			if name == w {
-				b[i] = true
-			}
+		if i, known := k.index[w]; known {
+			b[i] = true
 		}
 	}
 	return b
@@ -121,6 +122,7 @@ func (k *many) parse(s string) []bool {
 
 // report tells everything: our reports are absolute.
 func (k *many) report(info string) {
+	k.reportAt = time.Time{}
 	held := k.class()
 	if k.state == resShutdown {
 		held, info = HoldNone, "shutdown"
@@ -131,9 +133,7 @@ func (k *many) report(info string) {
 	m.Set("hbd_away", k.list(func(i int) bool { return k.groups[i].away }))
 	m.Set("hbd_failed", k.list(func(i int) bool { return k.n.here[i].state == GroupFailed }))
 	m.Set("hbd_claims", k.list(func(i int) bool { return k.groups[i].claim != 0 }))
-	if k.pair() != nil {
-		m.Set("hbd_others", k.list(func(i int) bool { return !k.groups[i].held }))
-	}
+	m.Set("hbd_others", k.list(func(i int) bool { return !k.groups[i].held }))
 	var offers []string
 	for i := range k.groups {
 		if p := k.groups[i].offered; p != nil {
@@ -215,10 +215,8 @@ func (k *many) resource(p *peer, m *message.Message) {
 		v.offers = make([]string, len(k.names))
 		for _, w := range strings.Fields(m.Get("hbd_offers")) {
 			if name, node, ok := strings.Cut(w, ">"); ok {
-				for i := range k.names {
-					if k.names[i] == name {
-						v.offers[i] = node
-					}
+				if i, known := k.index[name]; known {
+					v.offers[i] = node
 				}
 			}
 		}
@@ -271,6 +269,16 @@ func (k *many) hasOrClaims(p *peer, i int) bool {
 // lacks reports whether the haresources of p is known not to have group i.
 func (k *many) lacks(p *peer, i int) bool {
 	return p.res.many.others != nil && !p.res.many.others[i] && !k.has(p, i)
+}
+
+// lacker returns a live peer whose haresources lacks group i, or nil. Such a peer would not grant a switchover.
+func (k *many) lacker(i int) *peer {
+	for _, p := range k.n.others {
+		if p.stays() && k.lacks(p, i) {
+			return p
+		}
+	}
+	return nil
 }
 
 func (k *many) soon() {
@@ -334,6 +342,9 @@ func (k *many) restarted(p *peer) {
 	}
 	held := p.res.many.held
 	for i := range k.groups {
+		if g := &k.groups[i]; g.waiting[p] { // The new incarnation will not answer.
+			k.dropClaim(g)
+		}
 		if g := &k.groups[i]; g.last == p && g.lastEnd.IsZero() {
 			g.lastEnd = k.n.now.Add(-k.n.cfg.Deadtime)
 		}

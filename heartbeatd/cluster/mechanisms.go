@@ -11,6 +11,7 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster/internal/encryption"
 	"example.org/classicha.git/heartbeatd/cluster/internal/failedops"
 	"example.org/classicha.git/heartbeatd/cluster/internal/filecompare"
+	"example.org/classicha.git/heartbeatd/cluster/internal/holdings"
 	"example.org/classicha.git/heartbeatd/cluster/internal/ipfail"
 	"example.org/classicha.git/heartbeatd/cluster/internal/linkhealth"
 	"example.org/classicha.git/heartbeatd/cluster/internal/lostaddr"
@@ -44,6 +45,7 @@ type mechanisms struct {
 	mirrors    mirror.List
 	copies     *copies.Tracker // nil without track_copies
 	host       hostTroubles
+	holdings   *holdings.Exchange
 	encryption *encryption.Negotiator
 	hints      *drbdhint.Scheduler
 	links      *linkhealth.Tracker
@@ -67,6 +69,7 @@ func (n *Node) initMechanisms() {
 	n.mechanisms = mechanisms{
 		layout:     l,
 		services:   supervise.New(l, leaveLimit, &n.dice, f, out),
+		holdings:   holdings.New(l, cfg.Generation, cfg.Keepalive, f, out),
 		failedOps:  failedops.New(l, f, out),
 		addresses:  lostaddr.New(l, f, out),
 		carriers:   carrier.New(l, cfg.Keepalive, f, out),
@@ -119,6 +122,7 @@ func (s *mechanisms) forgetIncarnation(p *peer) {
 	s.carriers.PeerRestarted(p.index)
 	s.virtualIPs.PeerRestarted(p.index)
 	s.failedOps.ClearPeer(p.index)
+	s.holdings.Forget(p.index)
 	s.ipfail.PeerRestarted()
 	s.alerts.Restarted(p.index)
 }
@@ -128,7 +132,7 @@ func (n *Node) ails() []Trouble {
 	return mapList(slices.Concat(
 		n.carriers.Troubles(), n.addresses.Troubles(n.carriers.GroupUnreachable),
 		mapList(n.cloneTroubles(), importTrouble), n.clones.RestoredTroubles(),
-		n.strays.Troubles(), mapList(n.interruptedTroubles(), importTrouble), n.failedOps.StopTroubles(),
+		n.strays.Troubles(), mapList(n.interruptedTroubles(), importTrouble), n.absentTroubles(), n.failedOps.StopTroubles(),
 		n.services.Troubles(), mapList(n.host.all(), importTrouble), n.mirrors.Troubles(n.layout, facts{n}.MayRun),
 		n.strays.ObstacleTroubles(), n.failedOps.StartTroubles(), n.encryption.Troubles(),
 	), exportTrouble)

@@ -56,7 +56,8 @@ func (ms *membership) status(p *peer, m *message.Message) {
 	}
 	seq, _ := hexField(m, "seq")
 	if seq < p.statusSeq && !n.mutated(believeOldNumbers) {
-		return // sent again on request: older than what we know
+		n.hearPicture(p, m) // Most statuses lack it, so it may still be the newest.
+		return              // sent again on request: older than what we know
 	}
 	p.formerSeq, p.statusSeq = p.statusSeq, seq
 	n.hearPicture(p, m)
@@ -148,6 +149,10 @@ func (n *Node) deadline(p *peer) time.Time {
 	switch {
 	case p.ping:
 		at = p.lastStatus.Add(n.cfg.Deadping)
+	case p.stillAs(member.Down):
+		return later(n.started.Add(2*n.cfg.Keepalive), p.graceUntil)
+	case p.stillAs(member.Lost):
+		return later(n.members.hearing(n.started).Add(n.cfg.Deadtime), p.graceUntil)
 	case p.lastStatus.IsZero():
 		at = n.members.initdead()
 	case !n.commUp:
@@ -253,7 +258,7 @@ func (ms *membership) linkHeard(p *peer, name string) {
 	if l == nil {
 		return
 	}
-	l.last = ms.n.now
+	l.last, l.from = ms.n.now, ms.n.from
 	if !l.up {
 		l.up = true
 		ms.n.linkChanged(p, l)

@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"slices"
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster/internal/model"
@@ -46,17 +45,6 @@ type SavedService supervise.SavedService
 // leaveLimit is the time after which a failover that has not begun counts as refused.
 const leaveLimit = 2*standbyReply + 2*time.Second
 
-// about: a job that runs or waits has to do with a group.
-func (j *jobs) about(g int) bool {
-	if j.running != nil {
-		// A job's groups are usually sorted. This is asked for every monitor in every step, so try the quick way first.
-		if _, found := slices.BinarySearch(j.running.groups, g); found {
-			return true
-		}
-	}
-	return j.has([]int{g}) || slices.ContainsFunc(j.queue, func(q *job) bool { return slices.Contains(q.groups, g) })
-}
-
 func (n *Node) answered(ev Answered) {
 	if n.mutated(blameTheService) && ev.Answer == monitor.Stalled {
 		ev.Answer = monitor.Late
@@ -68,3 +56,20 @@ func (n *Node) answered(ev Answered) {
 func (n *Node) markedAt(p *peer, g int) bool {
 	return n.services.Marked(p.index, g) && (p == n.self || !n.mutated(moveForEver))
 }
+
+// stepRoutine handles an event that concerns only the check of a healthy service, and reports whether it was one.
+func (n *Node) stepRoutine(ev Event) bool {
+	if n.stopping || n.withdrawn != "" || !n.now.Before(n.timersAt) || n.now.Sub(n.promised) > minSlack {
+		return false
+	}
+	switch ev := ev.(type) {
+	case Tick:
+		return n.services.AskRoutine()
+	case Answered:
+		return ev.Answer == monitor.Good && n.services.StillHealthy(ev.Monitor, ev.ID)
+	}
+	return false
+}
+
+// Routine reports whether the last Step has only begun or passed checks of healthy services, so that the verdict stands.
+func (n *Node) Routine() bool { return n.routine }

@@ -1,8 +1,10 @@
 package cluster
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
+	"slices"
 
 	"example.org/classicha.git/heartbeatd/message"
 )
@@ -47,8 +49,8 @@ func (n *Node) CheckMove(ev MoveGroup) error {
 		return fmt.Errorf("group %s cannot move: a dead node that may claim it has not been fenced yet", g.Label())
 	case ev.Here:
 		return k.checkTakeover(ev.Group, n.byName[owner])
-	case k.pair() != nil && k.lacks(k.pair(), ev.Group):
-		return unknownGroup(g, k.pair())
+	case k.lacker(ev.Group) != nil:
+		return unknownGroup(g, k.lacker(ev.Group))
 	case k.standbyTarget(ev.Group) == nil:
 		return fmt.Errorf("no other node can take group %s now; hb_mon shows their state", g.Label())
 	}
@@ -94,7 +96,7 @@ func (n *Node) moveGroup(ev MoveGroup) {
 func (k *many) standbyTarget(i int) *peer {
 	p := k.pair()
 	if p == nil {
-		return k.firstOf(i, func(p *peer) bool { return p != k.n.self })
+		return cmp.Or(k.fitTarget(i), k.firstOf(i, func(p *peer) bool { return p != k.n.self }))
 	}
 	if k.ready(p) && !k.n.beingFenced(p) {
 		return p
@@ -102,13 +104,19 @@ func (k *many) standbyTarget(i int) *peer {
 	return nil
 }
 
+// fitTarget returns the best other node against which nothing is known, or nil.
+func (k *many) fitTarget(i int) *peer {
+	return k.firstOf(i, func(p *peer) bool { return p != k.n.self && k.n.fitness(p, i).grade == fit })
+}
+
 func unknownGroup(g Group, p *peer) error {
 	return fmt.Errorf("group %s stays on this node: the haresources of %s does not have it; run ha_propagate -y, and reload that node", g.Label(), p.name)
 }
 
-// keepsUnknown reports whether this node holds group i and must not release it for p, which could not start it.
-func (k *many) keepsUnknown(p *peer, i int) bool {
-	if p == nil || !k.groups[i].held || !k.lacks(p, i) {
+// keepsUnknown reports whether this node holds group i and must not release it, because a peer does not know it.
+func (k *many) keepsUnknown(i int) bool {
+	p := k.lacker(i)
+	if p == nil || !k.groups[i].held {
 		return false
 	}
 	k.n.log(Warn, "%v", unknownGroup(k.n.cfg.Groups[i], p))
@@ -135,12 +143,20 @@ func (k *many) standBy(what string, chosen func(i int) bool) {
 		if !g.held || k.stays(i) || k.onlyFencedTakers(i) {
 			continue
 		}
-		if !g.busy && chosen(i) && !k.keepsUnknown(to, i) {
+		if !g.busy && chosen(i) && !k.keepsUnknown(i) {
 			g.away = true
 			give = append(give, i)
 		}
 	}
 	k.n.log(Info, "%s wants to go standby [%s]", k.n.cfg.Node, what)
+	give = slices.DeleteFunc(give, func(i int) bool { // Otherwise the next node would take it, fit or not.
+		better := k.fitTarget(i)
+		if to != nil || better == nil || better == k.first(i) {
+			return false
+		}
+		k.release([]int{i}, better)
+		return true
+	})
 	if len(give) > 0 {
 		k.release(give, to)
 	}

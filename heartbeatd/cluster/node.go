@@ -57,6 +57,8 @@ type Node struct {
 
 	started  time.Time
 	promised time.Time // what Next said after the last Step
+	timersAt time.Time // This is the next deadline other than a routine check.
+	routine  bool
 
 	self   *peer
 	peers  []*peer // normal nodes in the order of ha.cf, self included
@@ -77,7 +79,8 @@ type Node struct {
 
 	newGroups   []newGroup // not started yet
 	newGroupsAt time.Time
-	unadapted   []int // have changed, and are stuck
+	leftovers   *leftovers // It is nil unless resources of an earlier haresources may still run.
+	unadapted   []int      // have changed, and are stuck
 
 	baton     baton
 	linesWait bool // it was said that changed lines of haext.cf wait
@@ -166,6 +169,7 @@ func New(cfg Config, seed uint64, saved Saved) *Node {
 	}
 	n.recallLeft(cfg.Left)
 	n.recallPromises()
+	n.recallDead(saved)
 	n.failedOps.ResumeStops(mapList(saved.FailedStops, importStop), mapList(saved.Stuck, importStuck))
 	n.adaptGroups(saved)
 	n.alerts.Resume(saved.Dead, n.runningGroups(), n.groupsIn(GroupStuck))
@@ -177,6 +181,10 @@ func (n *Node) Step(now time.Time, ev Event) []Action {
 	n.acts = n.acts[:0]
 	first := n.started.IsZero()
 	n.now = now
+	if n.routine = n.stepRoutine(ev); n.routine {
+		n.promised = later(n.now, n.Next())
+		return n.acts
+	}
 	if first {
 		n.encryption.Begin()
 		n.begin()
@@ -207,7 +215,9 @@ func (n *Node) Step(now time.Time, ev Event) []Action {
 	case Reload:
 		n.beginReload()
 	case NewKeys:
-		n.cfg.Keys = ev.Keys
+		n.setKeys(ev.Keys)
+	case AnnouncementsRead:
+		n.cfg.ReadsAnnouncements = false
 	case Standby:
 		if n.policy.mayAsk() {
 			n.send(message.New("t", "ask_resources", "rsc_hold", ev.Class.String(), "info", "me"))
@@ -274,7 +284,9 @@ func (n *Node) Step(now time.Time, ev Event) []Action {
 	}
 	n.startJob()
 	n.muteIfIsolated()
+	n.exchangeHoldings()
 	n.checkInvariants()
+	n.timersAt = n.nextTimer()
 	n.promised = n.Next()
 	if !n.promised.IsZero() && n.promised.Before(n.now) {
 		n.promised = n.now // a deadline that has just become an earlier one
@@ -312,6 +324,8 @@ func (n *Node) timers() {
 	n.choosePolicy()
 	n.policy.timers()
 	n.newGroupTimers()
+	n.resolveOverlaps()
+	n.completeGroups()
 	n.shutdownTimers()
 	if n.stopping { // nothing begins after the end of this run
 		return
@@ -334,9 +348,14 @@ func (n *Node) timers() {
 
 // Next is the earliest time at which Step wants a Tick; zero means never.
 func (n *Node) Next() time.Time {
-	if n.started.IsZero() {
-		return time.Time{}
+	t := earliest{n.timersAt}
+	if !n.stopping && n.withdrawn == "" {
+		t.add(n.services.NextRoutine())
 	}
+	return t.at
+}
+
+func (n *Node) nextTimer() time.Time {
 	if n.withdrawn != "" && !n.stopping {
 		return n.members.keepaliveAt
 	}
@@ -355,7 +374,7 @@ func (n *Node) Next() time.Time {
 	}
 	t.add(n.ipfail.Next())
 	t.add(n.addresses.Next())
-	t.add(n.services.Next())
+	t.add(n.services.Plan())
 	t.add(n.files.Next())
 	t.add(n.reminder.Next())
 	t.add(n.alerts.Next())

@@ -13,7 +13,10 @@ import (
 
 type (
 	// PauseGroups removes the virtual IPs of the groups and freezes their services. GroupsPaused ends it.
-	PauseGroups struct{ Groups []int }
+	PauseGroups struct {
+		Groups []int
+		Absent []ResourceAt
+	}
 	// GroupsPaused has the reason why a resource could not be paused, or none.
 	GroupsPaused struct{ Problem string }
 	// ResumeGroups undoes PauseGroups, even one that has failed. GroupsResumed ends it.
@@ -48,10 +51,10 @@ func (n *Node) canPause() bool {
 func (n *Node) beginPause(reason string) {
 	n.log(Crit, "%s", reason)
 	groups := n.runningGroups()
-	n.pause = pause{stage: arbiter.Pausing, reason: reason, job: &job{kind: Restore, groups: groups}}
-	n.jobs.running = n.pause.job
+	n.pause = pause{stage: arbiter.Pausing, reason: reason, job: &job{kind: Restore, groups: groups, alone: true}}
+	n.jobs.begin(n.pause.job)
 	n.services.JobBegins(groups)
-	n.do(PauseGroups{Groups: groups})
+	n.do(PauseGroups{Groups: groups, Absent: n.absentIn(groups)})
 }
 
 func (n *Node) groupsPaused(ev GroupsPaused) {
@@ -72,8 +75,8 @@ func (n *Node) endPause(reason string) {
 }
 
 func (n *Node) groupsResumed() {
-	if n.pause.stage == arbiter.NotPaused && n.jobs.running == n.pause.job {
-		n.jobs.running = nil
+	if n.pause.stage == arbiter.NotPaused {
+		n.jobs.end(n.pause.job)
 	}
 }
 

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"net/netip"
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster/internal/linkhealth"
@@ -48,6 +49,10 @@ type peer struct {
 	knowsMaint bool      // it tells whether it is in maintenance
 	fencing    fenceTarget
 
+	pieces       transport.Assembler
+	beforeReload member.State // This is Down or Lost if the previous incarnation had declared it dead.
+	signingKey   int          // Its newest status was signed with the key of this number.
+
 	res   peerReport
 	doubt doubt
 	prev  endedRun // the run before this one, if we knew it
@@ -81,6 +86,7 @@ type link struct {
 	name   string
 	up     bool
 	last   time.Time
+	from   netip.Addr // The last packet came from this address, if that is known.
 	health *linkhealth.Health
 }
 

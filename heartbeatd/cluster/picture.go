@@ -51,6 +51,11 @@ type peerPicture struct {
 	perGroup     bool // it has Config.PerGroup
 	placesGroups bool // its last report lists single groups
 
+	keys      []string // These are the fingerprints of its keys, or nil if it does not report them.
+	absent    []string // These are the words of fieldAbsent.
+	unchecked bool     // It has not yet checked whether it could serve.
+	left      []string // These resources kept running when its daemon was stopped in maintenance mode.
+
 	noSettings bool // it tells nothing of its haext.cf
 }
 
@@ -89,12 +94,12 @@ func (n *Node) tellPicture(t string, m *message.Message) {
 	n.noteServes(n.self)
 	health, fails, maint := n.services.Health(), n.services.Fails(), maintenance.Mode(n.maint).Encode(n.shutdown.keeps)
 	vips := n.virtualIPs.ToSend()
-	said := runs + ails + checks + health + fails + maint + n.carriers.Letters() + vips + n.files.Announcement()
+	said := runs + ails + checks + health + fails + maint + n.carriers.Letters() + vips + n.files.Announcement() + n.holdingsWord() + n.checksWord()
 	if t == "status" && said == n.picture.said && n.now.Before(n.picture.at) && !n.shutdown.keeps {
 		return
 	}
 	m.Set(fieldSame, n.same())
-	for _, f := range [][2]string{{fieldRuns, runs}, {fieldAils, ails}, {fieldKinds, kinds}, {supervise.FieldChecks, checks}, {supervise.FieldHealth, health}, {supervise.FieldFails, fails}, {fieldMaintenance, maint}, {carrier.Field, n.carriers.Letters()}, {vipmap.Field, vips}, {filecompare.Field, n.files.Announcement()}} {
+	for _, f := range [][2]string{{fieldRuns, runs}, {fieldAils, ails}, {fieldAbsent, n.absentField()}, {fieldKinds, kinds}, {supervise.FieldChecks, checks}, {supervise.FieldHealth, health}, {supervise.FieldFails, fails}, {fieldMaintenance, maint}, {carrier.Field, n.carriers.Letters()}, {vipmap.Field, vips}, {filecompare.Field, n.files.Announcement()}} {
 		if f[1] != "" { // a field without a value is rare: nobody knows what becomes of it elsewhere
 			m.Set(f[0], f[1])
 		}
@@ -117,6 +122,7 @@ func (n *Node) hearPicture(p *peer, m *message.Message) {
 	pic := &p.picture
 	pic.seq, pic.at, pic.runs = seq, n.now, runs
 	pic.ails = readTroubles(m.Get(fieldAils))
+	pic.absent = strings.Fields(m.Get(fieldAbsent))
 	readKinds(m.Get(fieldKinds), pic.ails)
 	pic.tells = slices.Contains(strings.Fields(same), sameAlerts)
 	pic.perGroup = slices.Contains(strings.Fields(same), samePerGroup)
@@ -124,6 +130,8 @@ func (n *Node) hearPicture(p *peer, m *message.Message) {
 	if len(runs) != len(n.cfg.Groups) || pic.differs(sameResources) {
 		pic.runs = ""
 	}
+	pic.keys, pic.unchecked = readFingerprints(same), strings.Contains(same, sameUnchecked)
+	n.holdings.Compared(p.index, same, !pic.differs(sameResources))
 	n.noteServes(p)
 	n.receiveReport(p.index, m, pic.runs)
 	for i := range pic.runs {
@@ -138,6 +146,9 @@ func (n *Node) noteTried(group int, node string, letter byte) {
 	switch {
 	case letter == groupLetters[GroupRunning]:
 		*t = nil
+		if h := &n.here[group]; len(h.absent) == 0 && !n.jobs.about(group) {
+			h.retry = backoff{}
+		}
 	case letter == groupLetters[GroupFailed] && !slices.Contains(*t, node):
 		*t = append(*t, node)
 	}
@@ -191,6 +202,8 @@ func (n *Node) viewPicture(v *View) {
 		}
 	}
 	n.viewLeft(v)
+	n.viewHoldings(v)
+	n.viewFitness(v)
 	n.viewEvidence(v)
 	n.viewUnchecked(v)
 	n.viewVirtualIPs(v)

@@ -32,6 +32,7 @@ type policy interface {
 	message(p *peer, t string, m *message.Message) (mine bool) // any other type
 	whose(group int) (w whose, owner string)                   // who may start it now
 	keeps(group int) bool                                      // it has run here, and we restarted in place
+	tookOver(group int) bool                                   // this node has it because its owner seemed dead
 	startedByHand(failed []int)                                // somebody had groups of ours started
 	couldLeave(group int) bool                                 // another node may have a group that runs here, now
 	leave(group int)                                           // it shall; those of together go with it
@@ -77,6 +78,7 @@ func (base) takeoverRequest(p *peer, m *message.Message)               {}
 func (base) fencedBy(p *peer, m *message.Message)                      {}
 func (base) message(p *peer, t string, m *message.Message) (mine bool) { return false }
 func (base) whose(int) (whose, string)                                 { return unsettled, "" }
+func (base) tookOver(int) bool                                         { return false }
 func (base) keeps(int) bool                                            { return true }
 func (base) startedByHand([]int)                                       {}
 func (base) couldLeave(int) bool                                       { return false }

@@ -3,6 +3,7 @@ package cluster
 import (
 	"bytes"
 	"errors"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -19,7 +20,7 @@ import (
 // changes any state but counters.
 func (n *Node) receive(linkName string, frame []byte) {
 	n.counters["frames received"]++
-	m, _, err := n.parse(frame, n.cfg.Keys)
+	m, info, err := n.parse(frame, n.cfg.Keys)
 	if err != nil && n.mutated(believeUnsigned) {
 		m, _, err = message.Parse(frame, nil)
 	}
@@ -90,7 +91,7 @@ func (n *Node) receive(linkName string, frame []byte) {
 		}
 		p.Apply(member.Heard)
 		n.members.linkHeard(p, linkName)
-		n.transport.Control(n.now, &p.Peer, m)
+		n.control(p, linkName, m)
 		return
 	}
 	if t != "status" && p.IsNewGeneration(gen) {
@@ -130,6 +131,9 @@ func (n *Node) receive(linkName string, frame []byte) {
 		return
 	}
 	p.heardAt = n.now
+	if t == "status" && seq > p.statusSeq {
+		p.noteKey(n.cfg.Keys, info)
+	}
 	n.clones.Follow(p.index, m, clone.Route{Link: linkName, Addr: n.from})
 	n.transport.Acknowledge(&p.Peer, seq)
 	if !n.forUs(m) {
@@ -162,6 +166,9 @@ func orUnknown(s string) string {
 func (n *Node) badFrame(linkName string, frame []byte, err error) {
 	if seal.IsSealed(frame) {
 		n.encryption.Undecryptable(silence.Sender(n.from), linkName)
+		if slices.Contains(n.cfg.PeerAddrs, n.from.WithZone("").Unmap()) {
+			n.peerWait.otherSecret()
+		}
 		return
 	}
 	var pe *message.ParseError

@@ -66,6 +66,10 @@ func (s *shutdown) begin() {
 		n.leaveRunning()
 		return
 	}
+	if n.adaptLater != nil { // Otherwise the peer would start what this node still runs.
+		n.adaptLater()
+		n.adaptLater = nil
+	}
 	if !n.commUp && n.jobs.idle() && len(n.groupsIn(GroupStopped)) == len(n.here) {
 		// Nothing was ever started: there is nothing to hand over and nobody to tell.
 		n.released(nil)
@@ -83,12 +87,12 @@ func (n *Node) released(stuck []int) {
 		n.shutdown.halted(stuck)
 		return
 	}
-	if len(stuck) == 0 && n.baton.leaves() {
+	if len(stuck) == 0 && !n.leftovers.failed() && n.baton.leaves() {
 		return
 	}
 	n.shutdown.phase = lingering
 	n.do(StopClients{})
-	if len(stuck) > 0 {
+	if len(stuck) > 0 || n.leftovers.failed() {
 		n.shutdown.stuck = true
 		n.log(Crit, "not all resources could be stopped, so they are not released to the other nodes")
 	} else {
@@ -177,7 +181,16 @@ func (s *shutdown) tryReload() {
 	n.do(DisarmWatchdog{})
 	n.do(StopClients{})
 	n.log(Info, "Performing heartbeat restart exec.")
-	n.do(Reexec{Saved: n.saved()})
+	saved := n.saved()
+	for _, p := range n.others {
+		if p.State().Unfenced() || p.failed() && !n.cfg.Fencing {
+			saved.Lost = append(saved.Lost, p.name)
+		}
+		if p.runsNothing() {
+			saved.Down = append(saved.Down, p.name)
+		}
+	}
+	n.do(Reexec{Saved: saved})
 }
 
 // announcedDeadtime is the dead time to announce, raised while we are about to restart.

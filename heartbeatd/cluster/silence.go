@@ -31,6 +31,7 @@ func (n *Node) refusedFrame(linkName string, pe *message.ParseError) {
 	if p := n.byName[src]; p == nil || p.ping || p == n.self || n.silence.CountAsDamage(src, linkName, p.heardAt) {
 		return
 	}
+	n.peerWait.otherSecret()
 	if text := n.silence.Refused(n.now, src, linkName, n.from); n.cfg.LogBadPack {
 		n.complain("refused by signature", "refused "+src+silence.Sender(n.from), Error, "%s", text)
 	}

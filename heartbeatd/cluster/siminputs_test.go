@@ -9,7 +9,7 @@ import (
 // from it, so that a core with a wrong belief cannot excuse itself.
 type simInputs struct {
 	stopRequested bool
-	job           Run                  // This is the last job that the daemon has started.
+	jobs          map[uint64]Run       // These are the jobs that the daemon has started.
 	failed        map[int]JobKind      // The last start or stop of these groups has failed.
 	heard         map[string]simStatus // This is the newest status from each node.
 	// mustFence has the nodes against which an agent was started, until an input arrives that may end the operation.
@@ -24,7 +24,7 @@ type simStatus struct {
 
 // restart begins the record of a new incarnation, which inherits the failed stops that are in its saved state.
 func (in *simInputs) restart(groups []Group, saved Saved) {
-	*in = simInputs{failed: map[int]JobKind{}, heard: map[string]simStatus{}, mustFence: map[string]bool{}}
+	*in = simInputs{jobs: map[uint64]Run{}, failed: map[int]JobKind{}, heard: map[string]simStatus{}, mustFence: map[string]bool{}}
 	for g, group := range groups {
 		if slices.ContainsFunc(saved.Stuck, func(s SavedStuck) bool { return s.Group == group.Key }) {
 			in.failed[g] = Release
@@ -43,14 +43,15 @@ func (in *simInputs) record(n *simNode, ev Event) {
 	case Packet:
 		in.recordFrame(n, ev.Frame)
 	case JobDone:
-		if in.job.Kind != Acquire && in.job.Kind != Release {
+		job := in.jobs[ev.Job]
+		if job.Kind != Acquire && job.Kind != Release {
 			return
 		}
-		for _, g := range in.job.Groups {
+		for _, g := range job.Groups {
 			delete(in.failed, g)
 		}
 		for _, g := range ev.Failed {
-			in.failed[g] = in.job.Kind
+			in.failed[g] = job.Kind
 		}
 	}
 }

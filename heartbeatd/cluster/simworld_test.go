@@ -232,7 +232,9 @@ func (n *simNode) startWith(saved Saved, again bool) {
 	c.UUID[0], c.Host = byte(n.i+1), fmt.Sprint(n.name, "@", int64(n.downAt))
 	c.Left, c.Promises = n.maint.others, n.promises
 	n.readLines(&c)
-	c.PerGroup = w.perGroup.has(n)
+	if c.PerGroup = w.perGroup.has(n); c.PerGroup || len(c.Nodes) > 2 {
+		c.GroupsAtOnce = []int{1, 2, 64}[w.seed%3]
+	}
 	c.Quorum.Mind, c.Quorum.Unwritten = n.mind, n.unwritten
 	n.asker = quorum.Asker{Node: n.name, Run: n.gen}
 	if saved.Confirmed.IsZero() {
@@ -425,7 +427,7 @@ func (n *simNode) carryOut(a Action) {
 	case MaintainDone:
 		n.maintained(a)
 	case Run:
-		n.inputs.job = a
+		n.inputs.jobs[a.Job] = a
 		n.maint.check(n, a.Kind.String())
 		switch a.Kind {
 		case Acquire:

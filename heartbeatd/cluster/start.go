@@ -20,8 +20,9 @@ import (
 //	copy            the peer is gone, and may have newer data     it is deferred
 //	quorum          no_quorum does not let this node act          the queue waits
 //	peer            a peer may still run the group                it is deferred
+//	resource        a peer has a resource in another line         the start ends before that resource
 //
-// wait_for_peer is a case of the last rule: it keeps a peer that was never heard from counting as down.
+// wait_for_peer is a case of the rule "peer": it keeps a peer that was never heard from counting as down.
 // A deferred start does not hold up the queue. It is made as soon as the gate opens, if the group is still this node's.
 
 // startGate decides whether a group may start on this node.
@@ -76,9 +77,21 @@ func (t *startGate) refusal() blocker {
 // refuses reports whether every start would be dropped. A policy asks this before it claims a group.
 func (t *startGate) refuses() bool { return t.refusal().blocks() }
 
-// groupBlocker applies the rules that defer the start of one group. A group that already runs here passes, because
-// starting what is missing of it does not give it another owner.
+// groupBlocker applies the rules that defer the start of one group. If a live peer has one of its later resources, the
+// group starts up to that resource.
 func (t *startGate) groupBlocker(g int) blocker {
+	if b := t.lineBlocker(g); b.blocks() || t.n.here[g].state.runs() {
+		return b
+	}
+	if admitted, _, b := t.divide(g); len(admitted) == 0 || b.reason != blockedByOtherLine {
+		return b
+	}
+	return blocker{}
+}
+
+// lineBlocker applies the rules for whole lines. A group that already runs here passes, because
+// starting what is missing of it does not give it another owner.
+func (t *startGate) lineBlocker(g int) blocker {
 	n := t.n
 	switch {
 	case n.here[g].state == GroupRunning:
@@ -161,6 +174,7 @@ func (t *startGate) admit(groups []int) (admitted []int) {
 		if b.blocks() {
 			t.logReason(g, b)
 		} else {
+			_, t.n.here[g].absent, _ = t.divide(g)
 			admitted = append(admitted, g)
 		}
 	}
@@ -174,13 +188,13 @@ func (t *startGate) startDeferred() {
 		switch w, _ := t.n.policy.whose(g); {
 		case w == theirs || t.refuses(): // The end of maintenance mode starts what this node holds.
 			t.groups[g].deferred = false
-		case w == ours && !t.blocker(g).blocks():
+		case w == ours && !t.n.jobs.about(g) && !t.blocker(g).blocks():
 			t.groups[g].deferred = false
 			ready = append(ready, g)
 		}
 	}
 	if len(ready) > 0 {
-		t.start(ready, false, func(failed []int) { t.n.policy.startedByHand(failed) })
+		t.n.inBatches(ready, func(groups []int) { t.start(groups, false, func(failed []int) { t.n.policy.startedByHand(failed) }) })
 	}
 }
 
@@ -196,7 +210,10 @@ func (t *startGate) deferred() (list []int) {
 
 // owesStart reports whether the start of a group that no peer claims is deferred.
 func (t *startGate) owesStart() bool {
-	return slices.ContainsFunc(t.deferred(), func(g int) bool { return t.groupBlocker(g).reason != blockedByOwner })
+	return slices.ContainsFunc(t.deferred(), func(g int) bool {
+		reason := t.groupBlocker(g).reason
+		return reason != blockedByOwner && reason != blockedByOtherLine && reason != blockedByUnmanagedPeer
+	})
 }
 
 // cancel forgets the deferred starts of groups that are to be stopped.

@@ -88,8 +88,8 @@ func TestReasonsOfTheStartGate(t *testing.T) {
 				t.Errorf("the explanation %q lacks %q", text, c.text)
 			}
 			gate.start([]int{1}, false, func([]int) {})
-			if n.startJob(); (n.jobs.running != nil) != (c.want == "") {
-				t.Errorf("the start runs: %v, with the reason %q", n.jobs.running != nil, c.want)
+			if n.startJob(); (len(n.jobs.running) > 0) != (c.want == "") {
+				t.Errorf("the start runs: %v, with the reason %q", len(n.jobs.running) > 0, c.want)
 			}
 		})
 	}
@@ -103,7 +103,7 @@ func deferredFailover(t *testing.T) (*Node, *peer) {
 	n.failOver(p)
 	p.Apply(member.Returned)
 	setHeard(p, StatusActive)
-	if n.startJob(); n.jobs.running != nil {
+	if n.startJob(); len(n.jobs.running) > 0 {
 		t.Fatal("the groups are started although the peer has returned and has not reported")
 	}
 	return n, p
@@ -115,7 +115,7 @@ func TestADeferredStartIsMadeWhenThePeerHasReported(t *testing.T) {
 		t.Fatal("the daemon reloads, and so forgets the deferred start")
 	}
 	setCandidate(p, 2)
-	if n.startJob(); n.jobs.running == nil || !slices.Equal(n.jobs.running.groups, []int{0, 1}) {
+	if n.startJob(); len(n.jobs.running) == 0 || !slices.Equal(n.jobs.running[0].groups, []int{0, 1}) {
 		t.Errorf("the running job is %+v, want a start of both groups", n.jobs.running)
 	}
 }
@@ -132,7 +132,7 @@ func TestAQueuedStartIsDroppedByAShutdown(t *testing.T) {
 	n, _ := gateNode(testConfig("node1", "node2"))
 	n.jobs.gate.start([]int{0}, false, func([]int) {})
 	n.shutdown.phase = releasing
-	if n.startJob(); n.jobs.running != nil {
+	if n.startJob(); len(n.jobs.running) > 0 {
 		t.Error("a group is started after the shutdown has begun")
 	}
 }

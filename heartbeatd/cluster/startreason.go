@@ -33,6 +33,7 @@ const (
 	blockedByRestartedPeer blockReason = "peer_restarted"
 	blockedByMissingReport blockReason = "peer_not_reported"
 	blockedByOwner         blockReason = "peer_holds"
+	blockedByOtherLine     blockReason = "peer_has_resource"
 )
 
 // These are the reasons why a group runs nowhere although the gate is open.
@@ -51,6 +52,9 @@ const (
 // whyNot returns why group g, which does not run here, is not being started here. There is always a reason.
 func (t *startGate) whyNot(g int) blocker {
 	b, failed := t.blocker(g), t.n.here[g].state == GroupFailed
+	if b.reason == blockedByMissingReport && !t.groups[g].deferred && !t.lineBlocker(g).blocks() {
+		b = blocker{} // The peer has not been asked about the resources.
+	}
 	switch {
 	case failed && (!b.blocks() || b.reason == blockedByOwner):
 		return blocker{reason: notStartedAfterFailure}
@@ -66,7 +70,7 @@ func (t *startGate) whyNot(g int) blocker {
 // objection returns a sentence about the first of the groups whose start would be deferred, or "" if there is none.
 func (t *startGate) objection(groups []int) string {
 	for _, g := range groups {
-		if b := t.groupBlocker(g); b.blocks() {
+		if b := t.lineBlocker(g); b.blocks() {
 			return "group " + t.n.cfg.Groups[g].Label() + " cannot be started on this node: " + t.explain(g, b)
 		}
 	}
@@ -117,6 +121,9 @@ func (t *startGate) explainPeer(g int, reason blockReason, p *peer) string {
 	mayRun := p.name + " may still run it"
 	switch reason {
 	case blockedByWaitForPeer:
+		if t.n.cfg.WaitForPeer == 0 {
+			return mayRun + `: it seems to use another secret; "hb_takeover" ends the wait`
+		}
 		return p.name + ` has not been heard since this node started (wait_for_peer); "hb_takeover" ends the wait`
 	case blockedByUnmanagedPeer:
 		return "heartbeat was stopped on " + p.name + ` in maintenance mode, and the group may run there; "hb_takeover" takes it over`
@@ -132,6 +139,8 @@ func (t *startGate) explainPeer(g int, reason blockReason, p *peer) string {
 		return p.name + " is shutting down and has not yet released its groups"
 	case blockedByRestartedPeer:
 		return mayRun + ": it restarted without a clean shutdown"
+	case blockedByOtherLine:
+		return mayRun + " under a different haresources (make the files equal, and reload all nodes)"
 	case blockedByMissingReport:
 		return p.name + " has not reported whether it runs the group"
 	}

@@ -1,6 +1,8 @@
 package cluster
 
 import (
+	"slices"
+
 	"example.org/classicha.git/heartbeatd/cluster/internal/transport"
 	"example.org/classicha.git/heartbeatd/message"
 )
@@ -37,3 +39,26 @@ func (o transportOutput) Complain(counter, key string, level transport.Level, te
 func isNS(t string) bool { return transport.IsControl(t) }
 
 func hexField(m *message.Message, name string) (uint64, error) { return transport.HexField(m, name) }
+
+// control handles a message without a sequence number. A heartbeatd peer that has missed a large frame gets it in pieces
+// too, because its size may be the reason. A serial line needs none.
+func (n *Node) control(p *peer, linkName string, m *message.Message) {
+	if m.Get("t") == transport.TypePiece {
+		if frame := p.pieces.Add(m); frame != nil {
+			n.receive(linkName, frame)
+		}
+		return
+	}
+	before := len(n.acts)
+	n.transport.Control(n.now, &p.Peer, m)
+	if !p.ours || slices.ContainsFunc(n.cfg.Ways, func(w Way) bool { return w.Kind == "serial" && p.link(w.Link) != nil && p.link(w.Link).up }) {
+		return
+	}
+	for _, a := range slices.Clone(n.acts[before:]) {
+		if resent, ok := a.(Send); ok {
+			for _, piece := range transport.Split(resent.Datagram, p.name) {
+				n.send(piece)
+			}
+		}
+	}
+}

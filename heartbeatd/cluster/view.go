@@ -113,6 +113,11 @@ type GroupView struct {
 	Check     CheckResult   `json:"check,omitempty"`     // what its monitors say on Owner
 	CheckMS   int64         `json:"check_ms,omitempty"`  // the shortest interval plus timeout of its monitors
 
+	// Absent lists the resources that have not been started although the group runs.
+	Absent []string `json:"absent,omitempty"`
+	// Unfit says for each node why the group should not be switched over to it.
+	Unfit []UnfitView `json:"unfit,omitempty"`
+
 	// NotStarted says why this node does not start the group. It is set while the group runs nowhere.
 	NotStarted *NotStartedView `json:"not_started,omitempty"`
 }

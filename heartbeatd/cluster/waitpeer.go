@@ -12,34 +12,54 @@ import (
 type peerWait struct {
 	n *Node
 
-	over  bool      // The wait has ended, or does not apply to this start.
-	endAt time.Time // The wait ends at this time. It is zero until an unheard peer has been declared dead.
+	over      bool      // The wait has ended, or does not apply to this start.
+	endAt     time.Time // The wait ends at this time. It is zero until an unheard peer has been declared dead.
+	refusedAt time.Time // The last packet of a peer with another secret came at this time.
 }
 
 // WaitForever is wait_for_peer forever, and more than any other time.
 const WaitForever = 50 * 365 * 24 * time.Hour
 
 func (w *peerWait) until() time.Time {
-	return w.n.members.hearing(w.n.started).Add(w.n.cfg.WaitForPeer)
+	return later(w.n.members.hearing(w.n.started).Add(w.n.cfg.WaitForPeer), w.refusedAt.Add(w.n.cfg.Deadtime))
+}
+
+// otherSecret notes a packet that seems to come from a peer but cannot be verified. A node that has never joined waits
+// while such packets arrive, because it may have missed a change of the secret while the peer serves.
+func (w *peerWait) otherSecret() {
+	if !w.n.commUp || !w.endAt.IsZero() {
+		w.refusedAt = w.n.now
+	}
+	if !w.endAt.IsZero() {
+		w.endAt = w.until()
+	}
+}
+
+func (w *peerWait) applies() bool {
+	return !w.over && (w.n.cfg.WaitForPeer > 0 || !w.refusedAt.IsZero())
 }
 
 // awaits reports whether nothing may be taken over from p yet.
 func (w *peerWait) awaits(p *peer) bool {
 	n := w.n
-	return n.cfg.WaitForPeer > 0 && !w.over && !p.Proved() && n.now.Before(w.until()) && !n.mutated(neverWait)
+	return w.applies() && !p.Proved() && n.now.Before(w.until()) && !n.mutated(neverWait)
 }
 
 // timers ends the wait.
 func (w *peerWait) timers() {
 	if w.n.due(w.endAt) {
-		w.end("wait_for_peer has expired")
+		why := "wait_for_peer has expired"
+		if w.n.cfg.WaitForPeer == 0 {
+			why = "the packets with another secret have stopped"
+		}
+		w.end(why)
 	}
 }
 
 func (w *peerWait) end(why string) {
 	n := w.n
 	w.endAt = time.Time{}
-	if w.over || n.cfg.WaitForPeer == 0 {
+	if !w.applies() {
 		return
 	}
 	w.over = true
@@ -60,6 +80,9 @@ func (w *peerWait) begin(p *peer) {
 }
 
 func (w *peerWait) text(p *peer) string {
+	if w.n.now.Before(w.refusedAt.Add(w.n.cfg.Deadtime)) {
+		return fmt.Sprintf("%s seems to run with another secret, so %s starts nothing that it may run: make authkeys the same and reload, or end the wait with hb_takeover", p.name, w.n.cfg.Node)
+	}
 	limit := "for " + w.until().Sub(w.n.now).Round(time.Second).String()
 	if w.n.cfg.WaitForPeer >= WaitForever {
 		limit = "until it is heard"

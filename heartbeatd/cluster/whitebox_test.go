@@ -26,7 +26,7 @@ func CheckStartThatWaited(t *testing.T, standby func() *Node, mutated bool) {
 			age  time.Duration
 		}{{"unconfirmed", n.within()}, {"confirmed", 0}} {
 			n.partner().vote.confirmed = n.now.Add(-step.age)
-			if n.startJob(); n.jobs.running != nil && got == "never" {
+			if n.startJob(); len(n.jobs.running) > 0 && got == "never" {
 				got = step.name
 			}
 		}

@@ -13,6 +13,9 @@ func (n *Node) withdraw() {
 	n.withdrawn = "another machine is running as " + n.cfg.Node + ", so this one runs no groups; shut down the clone or rename it, then restart heartbeat here"
 	n.log(Crit, "%s", n.withdrawn)
 	n.cancelAllFences()
+	for _, j := range n.jobs.queue {
+		n.jobs.count(j, -1)
+	}
 	n.jobs.queue = nil
 	if n.shutdown.reload {
 		n.shutdown.reload, n.shutdown.at = false, time.Time{}

@@ -15,6 +15,9 @@ type Dependency struct {
 	Pos          Pos    // This is the place of the resource in Group.
 }
 
+// Guessed reports whether the files only suggest the dependency.
+func (d Dependency) Guessed() bool { return strings.Contains(d.Reason, inventory.SeemsToNeed) }
+
 // GroupsMoveAlone reports whether groups with the same preferred node are allowed to run on different nodes.
 func (c *Config) GroupsMoveAlone() bool {
 	return c.Ext != nil && c.Ext.PerGroup || c.HA != nil && len(c.HA.Nodes) > 2

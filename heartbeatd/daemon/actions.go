@@ -42,6 +42,7 @@ func (d *Daemon) perform(actions []cluster.Action) {
 			d.run(a)
 		case cluster.Ask:
 			d.ask(a)
+			continue
 		case cluster.Probe:
 			d.probe(a)
 		case cluster.DropAsk:
@@ -68,7 +69,7 @@ func (d *Daemon) perform(actions []cluster.Action) {
 		case cluster.StoreCopies:
 			d.storeCopies(a.Records)
 		case cluster.PauseGroups:
-			d.pauseGroups(a.Groups)
+			d.pauseGroups(a)
 		case cluster.ResumeGroups:
 			close(d.resume)
 		case cluster.ResetLied:

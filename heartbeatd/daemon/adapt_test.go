@@ -8,80 +8,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/daemon/state"
-	"example.org/classicha.git/heartbeatd/resource"
 )
-
-func groupsOf(lines string) (out []resource.Group) {
-	for _, l := range strings.Split(lines, "|") {
-		if w := strings.Fields(l); len(w) > 0 {
-			g := resource.Group{Node: w[0]}
-			for _, r := range w[1:] {
-				g.Resources = append(g.Resources, resource.ParseWord(r))
-			}
-			out = append(out, g)
-		}
-	}
-	return out
-}
-
-// Node a runs the first line of the old file, and all lines that begin with a.
-func TestAdapt(t *testing.T) {
-	for _, c := range []struct{ name, was, is, want string }{
-		{"nothing", "a 1 2|b 3", "a 1 2|b 3", "runs 1"},
-		{"one more", "a 1 2|b 3", "a 1 2 x|b 3", "runs 1; start 1: x"},
-		{"one less", "a 1 2 4|b 3", "a 1 4|b 3", "runs 1; stop 2"},
-		{"other arguments", "a 1 S::x 4|b 3", "a 1 S::y 4|b 3", "runs 1; stop S::x; start 1: S::y"},
-		{"new first word", "a 1 2|b 3", "a 0 1 2|b 3", "runs 0; start 0: 0"},
-		{"first word goes", "a 1 2|b 3", "a 2|b 3", "runs 2; stop 1"},
-		{"new group", "a 1|b 3", "a 1|a 5 6|b 3|b 7", "runs 1; new 5 7"},
-		{"group goes", "a 1|a 2 4|b 3", "a 1|b 3", "runs 1; stop 2 4"},
-		{"group goes elsewhere", "a 1|b 3 4", "a 1|b 5", "runs 1; new 5"},
-		{"split", "a 1 2 4|b 3", "a 1|a 2 4|b 3", "runs 1 2"},
-		{"joined", "a 1|a 2|b 3", "a 1 2|b 3", "runs 1"},
-		{"joined with what the other runs", "a 1|b 3", "a 1 3", "runs 1; others 3"},
-		{"first word of what the other runs", "a 1|b 3 4", "a 1|b 4", "runs 1"},
-		{"moved from the other, with another first word", "a 1|b 3 4", "a 1|b 3|a 4", "runs 1; moved 4"},
-		{"a mail in every line", "a 1 M|b 3 M", "a 1 M|b 3 M|a 5 M", "runs 1; new 5"},
-		{"what stands on a file system", "a 1 Filesystem::x 4|b 3", "a 1 Filesystem::y 4|b 3", "runs 1; stop Filesystem::x 4; start 1: Filesystem::y 4"},
-		{"another home", "a 1|b 3", "a 1|a 3", "runs 1; moved 3"},
-		{"another home for what runs", "a 1|b 3", "b 1|b 3", "runs 1"},
-		{"order only", "a 1 2 4|b 3", "a 1 4 2|b 3", "runs 1"},
-	} {
-		var was []state.HeldGroup
-		for _, g := range groupsOf(c.was) {
-			h := state.HeldGroup{Home: g.Node, Runs: g.Node == "a"}
-			for _, r := range g.Resources {
-				h.Resources = append(h.Resources, state.HeldResource{Word: r.Word, Script: r.Script, Args: r.Args})
-			}
-			was = append(was, h)
-		}
-		a := adapt(was, groupsOf(c.is))
-		got := "runs " + strings.Join(a.running, " ")
-		if len(a.stops) > 0 {
-			got += "; stop " + words(a.stops)
-		}
-		for _, k := range a.changed {
-			got += "; start " + k + ": " + words(a.starts[k])
-		}
-		if len(a.fresh) > 0 {
-			got += "; new " + strings.Join(a.fresh, " ")
-		}
-		if len(a.moved) > 0 {
-			got += "; moved " + strings.Join(a.moved, " ")
-		}
-		if len(a.others) > 0 {
-			got += "; others " + strings.Join(a.others, " ")
-		}
-		if got != c.want {
-			t.Errorf("%s: %s, want %s", c.name, got, c.want)
-		}
-	}
-}
-
-func words(rs []resource.Resource) string {
-	_, w, _ := strings.Cut(resource.Group{Resources: rs}.Words(), " ")
-	return w
-}
 
 // reloadWith changes haresources and reloads, as a process that executes itself again does.
 func (n *testNode) reloadWith(lines string) {
@@ -187,5 +114,5 @@ func TestReloadRemembersAFailedStop(t *testing.T) {
 	a.reloadSaving("node1 Rsc::first Rsc::a Rsc::a2\nnode2 Rsc::b\n", func(s *cluster.Saved) {
 		s.Stuck = []cluster.SavedStuck{{Group: "Rsc::a", Reason: "stop of Rsc::a: exit code 1"}}
 	})
-	a.expectCalls("first start, a2 start")
+	a.expectCalls("a2 start, first start") // The peer is asked about the new resource meanwhile.
 }

@@ -27,6 +27,7 @@ type announcement struct {
 	cancel     context.CancelFunc // ends the running call
 	result     *announce.Result   // of the call that has just ended
 	problem    cluster.Trouble    // as the core has it
+	answered   bool               // A call has ended.
 }
 
 // routesAnnounced is a file that exists if a daemon has had a route line since the boot.
@@ -108,6 +109,9 @@ func (d *Daemon) reconcileAnnouncements() {
 	now, changed := time.Now(), false
 	for _, a := range d.announcements {
 		actions := a.reconciler.Step(now, d.node.Serving(a.group), a.result)
+		if a.result != nil && !a.answered {
+			a.answered, changed = true, true
+		}
 		a.result = nil
 		for _, action := range actions {
 			switch action := action.(type) {
@@ -133,6 +137,9 @@ func (d *Daemon) reconcileAnnouncements() {
 		}
 	}
 	d.step(report)
+	if !slices.ContainsFunc(d.announcements, func(a *announcement) bool { return !a.answered }) {
+		d.step(cluster.AnnouncementsRead{})
+	}
 }
 
 func (d *Daemon) callAnnouncement(a *announcement, op announce.Op) {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"slices"
 
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/daemon/ctl"
@@ -32,7 +33,8 @@ func (d *Daemon) byHand(ctx context.Context, p ctl.Peer, verb string, args []str
 		switch {
 		case args[2] == "rc":
 			ev.From = cluster.FromRC
-		case d.jobRuns && (args[1] == d.jobMark() || args[1] == "-" && descends(p.PID, os.Getpid())):
+		case slices.ContainsFunc(d.ledger.Jobs(), func(job uint64) bool { return args[1] == d.jobMark(job) }),
+			d.ledger.Busy() && args[1] == "-" && descends(p.PID, os.Getpid()):
 			ev.From = cluster.FromJob
 		case p.PID != d.lastByHand: // The command repeats its request while the cluster is busy.
 			d.lastByHand = p.PID
@@ -48,8 +50,8 @@ func (d *Daemon) byHand(ctx context.Context, p ctl.Peer, verb string, args []str
 	return ctl.GroupReply{Verdict: a.Verdict.String(), Text: a.Text, Exit: a.Exit}, nil
 }
 
-// jobMark is what the scripts of the running job have in their environment.
-func (d *Daemon) jobMark() string { return fmt.Sprintf("%s.%d", d.mark, d.lastRun.Job) }
+// jobMark is what the scripts of a job have in their environment.
+func (d *Daemon) jobMark(job uint64) string { return fmt.Sprintf("%s.%d", d.mark, job) }
 
 // descends follows the parents of a process up to another.
 func descends(pid, from int) bool {

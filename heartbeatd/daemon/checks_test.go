@@ -13,6 +13,8 @@ import (
 
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/daemon/ctl"
+	"example.org/classicha.git/heartbeatd/daemon/internal/reload"
+	"example.org/classicha.git/heartbeatd/daemon/internal/scripts"
 	"example.org/classicha.git/heartbeatd/media/mediatest"
 	"example.org/classicha.git/heartbeatd/monitor"
 	"example.org/classicha.git/internal/testkit"
@@ -32,6 +34,7 @@ func newWorker(t *testing.T, checks ...monitor.Check) *worker {
 	if err := w.d.startScripts(); err != nil {
 		t.Fatal(err)
 	}
+	w.d.ledger = *scripts.NewLedger(reload.Lines(w.d.conf), cluster.Saved{}, nil)
 	var monitors []cluster.Monitor
 	for range checks {
 		rule := monitor.DefaultRule()
@@ -234,6 +237,7 @@ esac
 	w.write("haresources", "node1 192.0.2.7 Rsc::a\n", 0o644)
 	w.finish()
 	w.d = w.prepare(options{})
+	w.d.ledger = *scripts.NewLedger(reload.Lines(w.d.conf), cluster.Saved{}, nil)
 	if err := w.d.startScripts(); err != nil {
 		t.Fatal(err)
 	}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/config/sysenv"
 )
 
 // configSource is everything that a configuration was parsed from. A restart in place parses it again instead of reading
@@ -130,4 +131,11 @@ func decodeResults(f reflect.Type, answer []json.RawMessage) (results []reflect.
 		results = append(results, v.Elem())
 	}
 	return results, true
+}
+
+// files returns the files that the configuration in dir was parsed from.
+func (s *configSource) files(dir string) config.Files {
+	files := sysenv.Files(dir)
+	s.replay(&files, &config.Env{}, map[string]time.Time{})
+	return files
 }

@@ -41,6 +41,7 @@ type MediumStatus struct {
 //	takeover CLASS    as hb_takeover
 //	move here|away GROUP   as hb_takeover GROUP and hb_standby GROUP
 //	reload            as SIGHUP, but a refusal is the reply
+//	plan              what a reload would do
 //	takegroup, givegroup KEY MARK CALLER   as ResourceManager, see byhand.go
 //	fences            what hb_check --fence has noted of the STONITH devices is read
 //	off NODE          as hb_takeover --off
@@ -107,6 +108,8 @@ func (d *Daemon) handle(ctx context.Context, p ctl.Peer, verb string, args []str
 			return nil, fmt.Errorf("usage: off NODE, where NODE is another node in ha.cf")
 		}
 		return nil, d.declareOff(ctx, args[0])
+	case "plan":
+		return d.previewReload()
 	case "reload":
 		err := d.reloadNow()
 		return reloadReply{OK: true, Restarts: d.reloadAccepted.Load()}, err

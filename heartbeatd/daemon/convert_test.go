@@ -33,6 +33,7 @@ func parse(t *testing.T, ha, haresources string) *config.Config {
 	return c
 }
 
+// The identities of the resources are sent and stored, so they must not change.
 func TestCoreConfig(t *testing.T) {
 	c := parse(t, "bcast eth0 eth1\nserial /dev/ttyS0\nucast eth1 10.0.0.2\nping 10.0.0.254\nping_group gw 10.0.0.1 10.0.0.2\n"+
 		"keepalive 500ms\ndeadtime 5\nwarntime 2\ninitdead 30\ndeadping 4\nhopfudge 3\nauto_failback off\nmsgfmt netstring\n"+
@@ -46,10 +47,11 @@ func TestCoreConfig(t *testing.T) {
 		Keepalive: 500 * time.Millisecond, Deadtime: 5 * time.Second, Warntime: 2 * time.Second, Initdead: 30 * time.Second, Deadping: 4 * time.Second,
 		MaxRexmitDelay: 250 * time.Millisecond, HopFudge: 3, AutoFailback: cluster.FailbackOff,
 		Groups: []cluster.Group{
-			{Home: "node1", Key: "IPaddr2::10.0.0.9/24/eth0", Resources: []string{"IPaddr2::10.0.0.9/24/eth0", "apache"}},
-			{Home: "node2", Key: "10.0.0.10", Resources: []string{"10.0.0.10"}},
+			{Home: "node1", Key: "IPaddr2::10.0.0.9/24/eth0", Resources: []string{"IPaddr2::10.0.0.9/24/eth0", "apache"}, IDs: []string{"0Yv7k6bM", "1-BMumqL"}},
+			{Home: "node2", Key: "10.0.0.10", Resources: []string{"10.0.0.10"}, IDs: []string{"hrMMDwzQ"}},
 		},
 		Keys: c.Keys, Netstring: true, CompressAbove: 4096, LogBadPack: true, Fencing: true, Ipfail: true, Pid: 77, Encrypt: "no",
+		GroupsAtOnce: 1, PeerAddrs: []netip.Addr{netip.MustParseAddr("10.0.0.2")},
 	}
 	if !reflect.DeepEqual(got, want) {
 		t.Errorf("got  %+v\nwant %+v", got, want)

@@ -1,11 +1,13 @@
 package daemon
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/daemon/internal/reload"
 	"example.org/classicha.git/heartbeatd/monitor"
 	"example.org/classicha.git/heartbeatd/quorum"
 	"example.org/classicha.git/heartbeatd/resource"
@@ -37,6 +39,9 @@ func coreConfig(c *config.Config, o options, pid int) cluster.Config {
 		cc.CompressAbove = ha.CompressionThreshold << 10
 	}
 	for _, m := range ha.Media {
+		if strings.HasPrefix(m.Kind, "ucast") && m.Addr.IsValid() {
+			cc.PeerAddrs = append(cc.PeerAddrs, m.Addr.WithZone(""))
+		}
 		switch {
 		case strings.HasPrefix(m.Kind, "ping"):
 			cc.Ping = append(cc.Ping, cluster.PingNode{Name: m.Link, Kind: m.Kind})
@@ -44,15 +49,7 @@ func coreConfig(c *config.Config, o options, pid int) cluster.Config {
 			cc.Links = append(cc.Links, m.Link)
 		}
 	}
-	if c.Resources != nil {
-		for _, g := range c.Resources.Groups {
-			words := make([]string, len(g.Resources))
-			for i, r := range g.Resources {
-				words[i] = r.Raw
-			}
-			cc.Groups = append(cc.Groups, cluster.Group{Home: g.Home, Key: g.Key, Name: g.Name, Resources: words})
-		}
-	}
+	cc.Groups, cc.GroupsAtOnce = coreGroups(c), concurrentJobs(c)
 	for _, p := range c.Prefer {
 		cc.Groups[p.Group].Prefer, cc.Groups[p.Group].Only = p.Nodes, p.Only
 	}
@@ -71,6 +68,41 @@ func coreConfig(c *config.Config, o options, pid int) cluster.Config {
 	// The original's ipfail ends at once in these two cases (heartbeat-behaviour 7).
 	cc.Ipfail = builtin(ha, "ipfail") && cc.AutoFailback != cluster.FailbackLegacy && !cc.NoResources
 	return cc
+}
+
+func coreGroups(c *config.Config) (groups []cluster.Group) {
+	for i, l := range reload.Lines(c) {
+		g := cluster.Group{Home: l.Home, Key: l.Key(), Name: c.Resources.Groups[i].Name}
+		for _, r := range l.Resources {
+			g.Resources, g.IDs = append(g.Resources, r.Word), append(g.IDs, r.ID)
+		}
+		groups = append(groups, g)
+	}
+	for _, a := range c.Announcements {
+		groups[a.GroupIndex].Announced = append(groups[a.GroupIndex].Announced, a.Subject())
+	}
+	return groups
+}
+
+// concurrentJobs returns how many groups are started or stopped side by side while each is placed on its own.
+// Groups that need each other keep the order of haresources.
+func concurrentJobs(c *config.Config) int {
+	const perGroupDefault = 64
+	ext := extOf(c)
+	explicit := slices.ContainsFunc(ext.Statements, func(s config.Statement) bool { return s.Name == "groups_at_once" })
+	if explicit || !ext.PerGroup || len(c.Dependencies()) > 0 {
+		return ext.GroupsAtOnce
+	}
+	return perGroupDefault
+}
+
+// reportDependencies warns about groups that need each other although they fail over on their own.
+func (d *Daemon) reportDependencies() {
+	if list := slices.DeleteFunc(d.conf.Dependencies(), config.Dependency.Guessed); len(list) > 0 && extOf(d.conf).PerGroup {
+		first, second := d.groups[list[0].Group].Key(), d.groups[list[0].Other].Key()
+		d.post(cluster.HostTroubles{Source: "dependencies", List: []cluster.Trouble{{Kind: "groups_dependent", Subject: first,
+			Text: fmt.Sprintf("group %s and group %s fail over separately, but %s (merge their lines in haresources)", first, second, list[0].Reason)}}})
+	}
 }
 
 // CoreConfig is the same for somebody who plays the rules through without a daemon.

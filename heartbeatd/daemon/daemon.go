@@ -14,6 +14,7 @@ import (
 	"example.org/classicha.git/heartbeatd/daemon/ctl"
 	"example.org/classicha.git/heartbeatd/daemon/dopd"
 	"example.org/classicha.git/heartbeatd/daemon/internal/addresses"
+	"example.org/classicha.git/heartbeatd/daemon/internal/scripts"
 	"example.org/classicha.git/heartbeatd/daemon/notify"
 	"example.org/classicha.git/heartbeatd/daemon/record"
 	"example.org/classicha.git/heartbeatd/daemon/respawn"
@@ -64,6 +65,7 @@ type Daemon struct {
 	view  atomic.Pointer[cluster.View]
 
 	runner      *resource.Runner
+	scripts     scripts.Executor
 	groups      []resource.Group
 	fencer      *fencer.Fencer
 	fenceCalls  map[string]fenceCalls // by node
@@ -119,16 +121,12 @@ type Daemon struct {
 	next       time.Time // what the core's Next said after it
 	loadFile   *os.File
 	loadAt     time.Time // when /proc/loadavg was read
-	jobRuns    bool
-	lastByHand int // the PID of the last ResourceManager command that was logged
+	lastByHand int       // the PID of the last ResourceManager command that was logged
 	jobEndedAt time.Time
-	lastRun    cluster.Run // the job that runs, or ran last
-	watched    []*watched  // the monitors, as the core numbers them
-	mayRun     []string    // keys of groups that may run here
-	unfinished unfinished  // those of them that are not whole
+	watched    []*watched // the monitors, as the core numbers them
 	waitingRC  []cluster.RunRC
 	answers    askers[string, cluster.Answer]
-	adapt      adaptation // what a changed haresources means for what runs here
+	ledger     scripts.Ledger
 	hands      askers[uint64, cluster.ByHandDone]
 	cleanups   askers[uint64, cluster.CleanupDone]
 	linkResets askers[uint64, cluster.LinksReset]

@@ -33,19 +33,20 @@ func (d *Daemon) hungTrouble(name, why string) cluster.Trouble {
 }
 
 // watchJob reports a job that does not end. The job calls the returned function when it has ended.
-func (d *Daemon) watchJob() (ended func()) {
+func (d *Daemon) watchJob(id uint64) (ended func()) {
+	source := fmt.Sprint("hung job ", id)
 	ext := extOf(d.conf)
 	limit := max(longestJob, ext.StartTimeout+ext.StopTimeout)
 	reported := make(chan struct{})
 	t := time.AfterFunc(limit, func() {
 		why := fmt.Sprintf("has run for more than %v; check the log", limit)
-		d.post(cluster.HostTroubles{Source: "hung job", List: []cluster.Trouble{d.hungTrouble("starting or stopping groups", why)}})
+		d.post(cluster.HostTroubles{Source: source, List: []cluster.Trouble{d.hungTrouble("starting or stopping groups", why)}})
 		close(reported)
 	})
 	return func() {
 		if !t.Stop() {
 			<-reported
-			d.post(cluster.HostTroubles{Source: "hung job"})
+			d.post(cluster.HostTroubles{Source: source})
 		}
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/internal/wording"
 )
 
 const (
@@ -50,7 +51,7 @@ func (d *Daemon) patience(now time.Time) time.Duration {
 		}
 	}
 	wait = min(wait, d.nextPublish().Sub(now))
-	if len(d.waitingRC) > 0 && !d.jobRuns {
+	if len(d.waitingRC) > 0 && !d.ledger.Busy() {
 		wait = min(wait, d.jobEndedAt.Add(firstAnswers).Sub(now))
 	}
 	return max(d.announcementWait(now, wait), 0)
@@ -108,8 +109,11 @@ func (d *Daemon) step(ev cluster.Event) {
 	switch ev := ev.(type) {
 	case cluster.Packet, cluster.PacketFrom, cluster.Load:
 	case cluster.JobDone:
-		d.jobRuns, d.jobEndedAt, d.dirty = false, now, true
-		d.jobEnded(ev)
+		d.jobEndedAt, d.dirty = now, true
+		d.ledger.End(now, ev, d.secrets.Output(wording.OneLine(ev.Reason)))
+		d.saveRunning()
+	case cluster.Answered:
+		defer func() { d.dirty = d.dirty || !d.node.Routine() }()
 	default:
 		d.dirty = true
 	}

@@ -3,7 +3,6 @@ package daemon
 import (
 	"os"
 	"path/filepath"
-	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -203,15 +202,4 @@ func TestResourcesThatRunEverywhere(t *testing.T) {
 			t.Errorf("drbddisk::%s: got %v, want %v", arg, got, want)
 		}
 	}
-}
-
-func FuzzParseUnfinished(f *testing.F) {
-	f.Add("unfinished Rsc::a")
-	f.Add("stop-failed Rsc::a 1700000000 stop of Rsc::a: exit code 1")
-	f.Fuzz(func(t *testing.T, entry string) {
-		u := parseUnfinished([]string{entry})
-		if again := parseUnfinished(u.entries()); !reflect.DeepEqual(u, again) {
-			t.Errorf("%q is written as %q", entry, u.entries())
-		}
-	})
 }

@@ -11,17 +11,19 @@ import (
 )
 
 // pauseGroups carries out no_quorum_pause. The groups stay paused until d.resume is closed.
-func (d *Daemon) pauseGroups(groups []int) {
+func (d *Daemon) pauseGroups(a cluster.PauseGroups) {
+	groups := a.Groups
 	ordered := make(chan struct{})
 	d.resume = ordered
-	options := resource.GroupOptions{Env: append(modeEnv(d.conf, d.ownStatus()), ctl.JobEnv+"="+d.jobMark())}
+	options := resource.GroupOptions{Held: true, Env: append(modeEnv(d.conf, d.ownStatus()), ctl.JobEnv+"="+d.jobMark(0))}
 	d.spawn(func() {
 		var result cluster.GroupsPaused
 		var resumes []func() error
 		for _, i := range groups {
 			d.addresses.End(i)
 			d.announcer.Remove(addresses.Of(d.groups[i])...)
-			resume, err := d.runner.PauseGroup(d.ctx, d.groups[i], options)
+			g, _ := d.scripts.Present(i, a.Absent)
+			resume, err := d.runner.PauseGroup(d.ctx, g, options)
 			if resumes = append(resumes, resume); err != nil {
 				result.Problem = err.Error()
 				break
@@ -34,7 +36,7 @@ func (d *Daemon) pauseGroups(groups []int) {
 			return
 		}
 		for n, resume := range resumes {
-			g := d.groups[groups[n]]
+			g, _ := d.scripts.Present(groups[n], a.Absent)
 			if err := resume(); err != nil {
 				d.log.Errorf("group %s was not resumed completely: %v", g.Key(), err)
 			}

@@ -1,12 +1,13 @@
 package daemon
 
 import (
-	"context"
 	"fmt"
 	"os"
 	"os/exec"
 	"slices"
 	"time"
+
+	"golang.org/x/sys/unix"
 
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
@@ -14,8 +15,6 @@ import (
 	"example.org/classicha.git/internal/hlog"
 	"example.org/classicha.git/internal/proc"
 	"example.org/classicha.git/internal/writer"
-
-	"golang.org/x/sys/unix"
 )
 
 const (
@@ -113,15 +112,11 @@ func (d *Daemon) restartable() error {
 	if isOwnImage(program) {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(d.ctx, tryProgramLimit)
-	defer cancel()
-	cmd := exec.CommandContext(ctx, program, "-V")
-	cmd.Args[0] = "heartbeat"
-	err := d.starter.Start(cmd)
-	if err == nil {
-		err = proc.Wait(ctx, cmd)
+	start := func(cmd *exec.Cmd) error {
+		cmd.Args[0] = "heartbeat"
+		return d.starter.Start(cmd)
 	}
-	if err != nil {
+	if err := proc.Run(d.ctx, proc.Command{Path: program, Args: []string{"-V"}, Timeout: tryProgramLimit, Start: start}).Failure(); err != nil {
 		return fmt.Errorf("the installed program %s does not run (%w); install it again", program, err)
 	}
 	return nil

@@ -14,6 +14,7 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/config/sysenv"
+	"example.org/classicha.git/heartbeatd/daemon/internal/reload"
 	"example.org/classicha.git/heartbeatd/daemon/watch"
 	"example.org/classicha.git/heartbeatd/internal/seal"
 	"example.org/classicha.git/internal/hlog"
@@ -36,6 +37,9 @@ func (d *Daemon) reloadNow() error {
 	}
 	is := stamps(d.paths.Conf)
 	what := changed(d.stamps, is)
+	if !what[config.HaresourcesName] && reload.FactsChanged(d.paths.Conf, d.conf) {
+		what[config.HaresourcesName] = true
+	}
 	switch {
 	case len(what) == 0:
 		d.unread.Store(nil)
@@ -82,7 +86,7 @@ func (d *Daemon) usable() (*configSource, error) {
 		}
 	}
 	if ok {
-		return next.source, nil
+		return next.source, d.approve(next.Config, next.source)
 	}
 	reason := ""
 	for _, l := range lines {
@@ -114,7 +118,12 @@ func (d *Daemon) reloadKeys(is map[string]time.Time) error {
 		d.log.Errorf("Authentication reparsing error: heartbeat keeps its current keys.")
 		return errors.New(f.Name + " has errors; see the log")
 	}
-	d.source.Store(d.source.Load().withKeys(f, is[config.AuthkeysName]))
+	next, source := *d.conf, d.source.Load().withKeys(f, is[config.AuthkeysName])
+	next.Keys = keys
+	if err := d.approve(&next, source); err != nil {
+		return err
+	}
+	d.source.Store(source)
 	d.stamps[config.AuthkeysName] = is[config.AuthkeysName]
 	at := newest(d.stamps)
 	d.changed.Store(&at)

@@ -12,8 +12,12 @@ import (
 	"strings"
 	"time"
 
+	"golang.org/x/sys/unix"
+
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/daemon/internal/reload"
+	"example.org/classicha.git/heartbeatd/daemon/internal/scripts"
 	"example.org/classicha.git/heartbeatd/daemon/record"
 	"example.org/classicha.git/heartbeatd/daemon/respawn"
 	"example.org/classicha.git/heartbeatd/daemon/rt"
@@ -30,11 +34,9 @@ import (
 	"example.org/classicha.git/heartbeatd/resource/addrscript"
 	"example.org/classicha.git/internal/emergency"
 	"example.org/classicha.git/internal/hlog"
-
 	"example.org/classicha.git/internal/proc"
 	"example.org/classicha.git/internal/sdnotify"
 	"example.org/classicha.git/internal/writer"
-	"golang.org/x/sys/unix"
 )
 
 // run is the daemon's process: start, loop, end.
@@ -139,11 +141,10 @@ func newDaemon(p Paths, o options, l loaded, log *hlog.Logger) *Daemon {
 		inbox: make(chan cluster.Event, inboxSize), calls: make(chan func(), callsSize), done: make(chan struct{}),
 		answers: askers[string, cluster.Answer]{}, hands: askers[uint64, cluster.ByHandDone]{},
 		cleanups: askers[uint64, cluster.CleanupDone]{}, linkResets: askers[uint64, cluster.LinksReset]{}, newMedium: media.New,
-		maint:      maintenance{asked: askers[uint64, cluster.MaintainDone]{}},
-		unfinished: unfinished{},
-		mark:       strconv.FormatUint(rand.Uint64(), 36),
-		groups:     scriptGroups(l.Config),
-		names:      groupNames(l.Config),
+		maint:  maintenance{asked: askers[uint64, cluster.MaintainDone]{}},
+		mark:   strconv.FormatUint(rand.Uint64(), 36),
+		groups: scriptGroups(l.Config),
+		names:  groupNames(l.Config),
 	}
 	d.source.Store(l.source)
 	d.keyring.Store(seal.NewKeyring(l.Keys))
@@ -224,7 +225,10 @@ func (d *Daemon) start(sched rt.Status) error {
 	}
 	d.abortDrill()
 	saved := d.saved(core)
-	d.recallUnfinished(&saved)
+	if d.ledger = *scripts.NewLedger(reload.Lines(d.conf), saved, d.scripts.Leftovers); len(saved.Groups) > 0 {
+		d.saveRunning() // The lines may have changed.
+	}
+	core.ReadsAnnouncements = len(d.announcements) > 0
 	saved.Confirmed = d.lastConfirmed()
 	core.InPlace = d.opt.restart
 	d.node = cluster.New(core, rand.Uint64(), saved)
@@ -248,12 +252,13 @@ func (d *Daemon) start(sched rt.Status) error {
 	if err := d.tolerate(d.listenControl(ids)); err != nil {
 		return err
 	}
-	d.addresses.Start(d.groupsWithKeys(saved.Groups))
+	d.addresses.Start(d.startedGroups(saved))
 	d.spawn(func() { d.mirrors.Run(d.ctx) })
 	if !d.opt.restart {
 		d.spawn(d.awaitNetwork)
 	}
 	d.watchConf()
+	d.reportDependencies()
 	d.watchDirectories()
 	if d.fileKeys.Store(d.conf.Keys); len(ha.Nodes) > 1 && !d.opt.noManage {
 		d.spawn(d.watchFiles)
@@ -326,11 +331,11 @@ func (d *Daemon) startScripts() error {
 	ao.Refresh = cmp.Or(ao.Refresh, -1)
 	d.announcer = netaddr.NewAnnouncer(ao)
 	d.onExit(exitServices, "announcer", d.announcer.Close)
-	scripts := &addrscript.Agent{Announcer: d.announcer, Log: func(script, instance, text string) {
+	agent := &addrscript.Agent{Announcer: d.announcer, Log: func(script, instance, text string) {
 		d.log.Script(hlog.ScriptTag(script, instance, os.Getpid()), text)
 	}}
-	d.onExit(exitServices, "address scripts", scripts.Close)
-	o.Addresses = scripts
+	d.onExit(exitServices, "address scripts", agent.Close)
+	o.Addresses = agent
 	var err error
 	if d.runner, err = resource.New(o); err != nil {
 		return err
@@ -343,6 +348,8 @@ func (d *Daemon) startScripts() error {
 	d.startAnnouncements(env)
 	d.newFencer()
 	d.addresses = d.newAddressWatch()
+	d.scripts = scripts.Executor{Node: d.conf.HA.Node, Groups: d.groups, AtOnce: ext.GroupsAtOnce, Runner: d.runner,
+		Announcer: d.announcer, Addresses: d.addresses, Post: d.post, Log: d.logScript}
 	var clients []respawn.Client
 	for _, r := range d.conf.HA.Respawn {
 		if r.Builtin != "" {
@@ -377,7 +384,6 @@ func (d *Daemon) saved(core cluster.Config) cluster.Saved {
 			return s
 		}
 	}
-	s.Maintenance = maint
 	h, ok := state.Held{}, true
 	if left != nil {
 		d.forgetStopped(left)
@@ -393,29 +399,17 @@ func (d *Daemon) saved(core cluster.Config) cluster.Saved {
 			d.log.Warnf("%v", err)
 		}
 	}
-	if ok {
-		s.Held, _ = cluster.ParseClass(h.Class)
-		s.Took, _ = cluster.ParseClass(h.Took)
-		s.Groups, s.Idle = h.Groups, h.Idle
-		s.Services, s.FailedStops = savedServices(h.Services), savedFailedStops(h.FailedStops)
-		s.Dead, s.PerGroup, s.Pinned = h.Dead, h.PerGroup, h.Pinned
-		if len(h.Lines) > 0 {
-			d.changedGroups(h.Lines, &s)
-		}
-	} else {
+	if !ok {
 		s.Held, _ = cluster.ParseClass(d.opt.held)
 		for _, g := range core.Groups {
 			if g.Home == core.Node && s.Held&cluster.HoldLocal != 0 || g.Home != core.Node && s.Held&cluster.HoldForeign != 0 {
 				s.Groups = append(s.Groups, g.Key)
 			}
 		}
+		h = d.heldBy(s)
 	}
-	for _, key := range s.Groups {
-		if !slices.ContainsFunc(core.Groups, func(g cluster.Group) bool { return g.Key == key }) {
-			d.log.Warnf("group %s is running here but is no longer in haresources: heartbeat will not stop it, so stop it by hand", key)
-		}
-	}
-	d.mayRun = slices.Clone(s.Groups)
+	s = d.resumeGroups(h)
+	s.Maintenance = maint
 	if left != nil {
 		d.log.Infof("started in maintenance, holding %s resources as before the stop: %s", s.Held, strings.Join(s.Groups, " "))
 		return s

@@ -9,7 +9,6 @@ import (
 	"example.org/classicha.git/heartbeatd/config/sysenv"
 	"example.org/classicha.git/heartbeatd/daemon/internal/addresses"
 	"example.org/classicha.git/heartbeatd/internal/drbd"
-	"example.org/classicha.git/heartbeatd/resource"
 )
 
 // This file connects the daemon with its watches of the network and of the mirrors.
@@ -41,15 +40,4 @@ func (d *Daemon) newAddressWatch() *addresses.Watch {
 		}
 	}
 	return addresses.New(d.ctx, o)
-}
-
-// groupsWithKeys returns those groups by their indices.
-func (d *Daemon) groupsWithKeys(keys []string) map[int]resource.Group {
-	groups := map[int]resource.Group{}
-	for i, g := range d.groups {
-		if slices.Contains(keys, g.Key()) {
-			groups[i] = g
-		}
-	}
-	return groups
 }

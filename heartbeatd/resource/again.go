@@ -9,10 +9,11 @@ import (
 // StartAgain runs the start of one resource of a group that runs, if it does not run any more by
 // its own word. The group is left as it is, whatever comes of it.
 func (r *Runner) StartAgain(ctx context.Context, res Resource, o GroupOptions) error {
-	if err := r.lockGroups(ctx); err != nil {
+	free, err := r.hold(ctx, o)
+	if err != nil {
 		return err
 	}
-	defer r.unlockGroups()
+	defer free()
 	run, _ := r.takeOne(ctx, res, r.o.HaDir, r.env(r.o.HaDir, o.Env), false)
 	switch {
 	case run.OK():

@@ -62,8 +62,9 @@ func (r *Runner) TakeGroup(ctx context.Context, g Group, o GroupOptions) GroupRe
 	r.log(entityRM, "info", "Acquiring resource group: "+g.Words())
 	r.orderGroup(ctx, g)
 	out.OK = true
+	seq := r.newSequence(g.Resources, dir, env, o.Stopped)
 	for i, res := range g.Resources {
-		run, started := r.takeOne(ctx, res, dir, env, o.Stopped)
+		run, started := seq.take(ctx, i)
 		if started {
 			out.Started++
 		}

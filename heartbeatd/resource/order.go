@@ -143,8 +143,8 @@ func (r *Runner) orderFile(unit string) string {
 // own service is being stopped, systemd would make the stop of a unit that is ordered before
 // it wait for that, for ever: the order has done its work and goes.
 func (r *Runner) freeToStop(ctx context.Context, t target) bool {
-	st, _, err := r.unitState(ctx, t)
-	already := err == nil && st == down
+	st, text, err := r.unitState(ctx, t)
+	already := err == nil && st == down && !strings.Contains(text, PartlyActive)
 	if r.own == "" {
 		return already
 	}

@@ -13,11 +13,12 @@ import (
 func (r *Runner) RestartGroup(ctx context.Context, g Group, from int, o GroupOptions) GroupResult {
 	begin := time.Now()
 	out := GroupResult{Group: g}
-	if err := r.lockGroups(ctx); err != nil {
+	free, err := r.hold(ctx, o)
+	if err != nil {
 		out.Err = err
 		return out
 	}
-	defer r.unlockGroups()
+	defer free()
 	env := r.env(r.o.HaDir, o.Env)
 	part := Group{Node: g.Node, Resources: g.Resources[from:]}
 	r.log(entityRM, "info", "Restarting resources: "+strings.TrimPrefix(part.Words(), g.Node+" "))

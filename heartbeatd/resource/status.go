@@ -53,6 +53,7 @@ const (
 	up
 	ended // moving, but for good: systemd calls it active, and what its init script started has died
 	unknown
+	suspect // It had no answer while its storage was down (sequence.go).
 )
 
 // statusUnknown is the exit status of a status run that has no answer (LSB).

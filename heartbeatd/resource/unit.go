@@ -254,7 +254,7 @@ func (r *Runner) stopped(ctx context.Context, t target, res Result, limit time.D
 			return res
 		case err != nil:
 			return res.fail(1, fmt.Errorf("it is unknown whether %s has stopped: %w", t.unit, err))
-		case st == down:
+		case st == down && !strings.Contains(text, PartlyActive):
 			res.Exit, res.Err, res.TimedOut = 0, nil, false
 			return res
 		case !res.OK():

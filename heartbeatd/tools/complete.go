@@ -21,8 +21,8 @@ func Lines() map[string]func([]string) complete.Line {
 	hold := strings.Join(holdClasses, "|")
 	return map[string]func([]string) complete.Line{
 		"cl_status":    clStatusLine,
-		"hb_standby":   line(nil, hold, "GROUP"),
-		"hb_takeover":  line(nil, hold, "GROUP", "--off NODE"),
+		"hb_standby":   line(nil, hold, "GROUP", "--force GROUP"),
+		"hb_takeover":  line(nil, hold, "GROUP", "--force GROUP", "--off NODE"),
 		"hb_mon":       line(hbmonTable),
 		"hb_cleanup":   line(askOptions, "RESOURCE"),
 		"hb_maint":     line(askOptions, "on|off"),

@@ -10,11 +10,14 @@ import (
 	"os/signal"
 	"slices"
 	"strings"
+	"time"
 
 	"golang.org/x/sys/unix"
 
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/config/sysenv"
+	"example.org/classicha.git/heartbeatd/daemon/ctl"
+	"example.org/classicha.git/heartbeatd/internal/plan"
 	"example.org/classicha.git/heartbeatd/remote"
 	"example.org/classicha.git/internal/getopt"
 	"example.org/classicha.git/internal/redact"
@@ -139,6 +142,15 @@ func (p *propagation) run(c *config.Config, found config.Findings, hosts []strin
 		i := slices.IndexFunc(found, func(f config.Finding) bool { return f.Refuse })
 		return p.complain("nothing was copied, because heartbeat would not start with this node's files: %s", found[i].Sentence())
 	}
+	preview := previewReload(p.dir)
+	if preview.Refusal != "" && mode != propagateCompare {
+		return p.complain("nothing was copied, because heartbeat would refuse to reload these files: %s", preview.Refusal)
+	}
+	if preview.Refusal != "" {
+		_, _ = fmt.Fprintf(p.stdout, "A reload of this node would be refused: %s\n", preview.Refusal)
+	} else if len(preview.Steps) > 0 {
+		_, _ = fmt.Fprintf(p.stdout, "A reload of this node will %s.\n", strings.Join(preview.Steps, ", "))
+	}
 	p.services = remote.ScanServices(c, p.dir)
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, unix.SIGTERM, unix.SIGHUP)
 	defer stop()
@@ -159,6 +171,17 @@ func (p *propagation) run(c *config.Config, found config.Findings, hosts []strin
 		return p.complain("nothing was changed")
 	}
 	return max(code, p.copy(ctx, targets))
+}
+
+// previewReload asks the local daemon what it would do with the files in dir. Without an answer, the reload of each node
+// still judges them.
+func previewReload(dir string) (preview plan.Preview) {
+	ctx, cancel := context.WithTimeout(context.Background(), 30*time.Second)
+	defer cancel()
+	if dir == config.HADir {
+		_ = ctl.Do(ctx, config.ControlSocket, &preview, "plan")
+	}
+	return preview
 }
 
 // otherNodes are the machines that a command is for: those that are named, or all other nodes of ha.cf.
@@ -299,6 +322,11 @@ func (p *propagation) copy(ctx context.Context, targets []target) (code int) {
 			continue
 		}
 		p.report(t, c)
+		if slices.ContainsFunc(t.differ, func(d remote.Difference) bool {
+			return d.Mended() && strings.Contains(d.Name, "drbd") && !strings.Contains(d.Name, config.ResourceDirName)
+		}) {
+			p.say(t.host, `to apply DRBD's files, run "drbdadm adjust all" there and on this node`)
+		}
 		cluster, services = cluster || slices.ContainsFunc(t.differ, remote.Difference.Mended), services || len(t.plan.Changes) > 0
 		if c.ReloadError != "" {
 			code = p.complain("%s: the files were copied, but systemctl daemon-reload failed (%s); run it on that node", t.host, wording.OneLine(c.ReloadError))

@@ -111,6 +111,7 @@ serv-b  authkeys copied; the backup is authkeys.DATE
 serv-b  drbd.conf copied
 serv-b  drbd.d/a b'$(id).res copied
 serv-b  haext.cf removed; the backup is haext.cf.DATE
+serv-b  to apply DRBD's files, run "drbdadm adjust all" there and on this node
 `+reloadHint, "-y")
 	for _, c := range [][2]string{
 		{etc("serv-b", "ha.d", "ha.cf"), theirs + "warntime 3\n"}, // its own

@@ -204,6 +204,7 @@ serv-b  /etc/systemd/system/app.service copied
 serv-b  /etc/systemd/system/app.service.d/old.conf removed
 serv-b  the files that were replaced or removed are in /var/lib/heartbeat/backup/DATE; see RESTORING in ha_propagate(8)
 serv-b  systemctl daemon-reload was run
+serv-b  to apply DRBD's files, run "drbdadm adjust all" there and on this node
 `+reloadHint+servicesHint, "-y")
 	if included, _ := filepath.Glob(etc("serv-b", "drbd.d/*")); len(included) != 1 {
 		t.Errorf("DRBD would read %q", included)

@@ -18,14 +18,15 @@ import (
 // program's name. It returns the exit code: 0 as soon as the daemon has the
 // request.
 func HbStandby(args []string, stdout, stderr io.Writer) int {
+	request, args := newSwitchover("hb_standby", args)
 	if namesGroup(args) {
-		return moveGroup("hb_standby", args[0], stdout, stderr)
+		return moveGroup(request, args[0], stdout, stderr)
 	}
 	class, ok := classArgument("hb_standby", args, stdout, stderr)
 	if !ok {
 		return 1
 	}
-	if err := checkSwitchover("hb_standby", config.ControlSocket, false, stderr); err != nil {
+	if err := request.check(class, stderr); err != nil {
 		return fail(stderr, "hb_standby", err)
 	}
 	if class == "failback" {
@@ -49,14 +50,15 @@ func HbTakeover(args []string, stdout, stderr io.Writer) int {
 	if len(args) > 0 && args[0] == "--off" {
 		return takeoverFromOff(args[1:], stderr)
 	}
+	request, args := newSwitchover("hb_takeover", args)
 	if namesGroup(args) {
-		return moveGroup("hb_takeover", args[0], stdout, stderr)
+		return moveGroup(request, args[0], stdout, stderr)
 	}
 	class, ok := classArgument("hb_takeover", args, stdout, stderr)
 	if !ok {
 		return 1
 	}
-	if err := checkSwitchover("hb_takeover", config.ControlSocket, true, stderr); err != nil {
+	if err := request.check(class, stderr); err != nil {
 		return fail(stderr, "hb_takeover", err)
 	}
 	if err := clusterMessage(message.New("t", "hb_takeover", "rsc_hold", class)); err != nil {
@@ -116,7 +118,7 @@ func classArgument(name string, args []string, stdout, stderr io.Writer) (class 
 	}
 	fmt.Fprintln(stdout, "usage:")
 	_, _ = fmt.Fprintf(stderr, "%s [%s]\n", prog, strings.Join(holdClasses, "|"))
-	_, _ = fmt.Fprintf(stderr, "%s GROUP   (a group's name in haext.cf, or its first resource)\n", prog)
+	_, _ = fmt.Fprintf(stderr, "%s GROUP   (a group's name in haext.cf, or its first resource)\n    --force moves groups even to a node that is known to be unfit\n", prog)
 	if name == "hb_takeover" {
 		_, _ = fmt.Fprintf(stderr, "%s --off NODE   (declares that the unreachable NODE is powered off)\n", prog)
 	}

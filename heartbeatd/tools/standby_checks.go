@@ -11,26 +11,75 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/daemon/ctl"
 	"example.org/classicha.git/heartbeatd/internal/announce"
 )
 
-// checkSwitchover returns why the daemon would drop a request for a switchover, to this node or away from it. If no
+// switchover is a request of hb_standby or hb_takeover.
+type switchover struct {
+	command    string
+	toThisNode bool
+	force      bool
+}
+
+// newSwitchover returns the request, and the arguments without its option.
+func newSwitchover(command string, args []string) (switchover, []string) {
+	rest := slices.DeleteFunc(slices.Clone(args), func(arg string) bool { return arg == "--force" })
+	return switchover{command, command == "hb_takeover", len(rest) < len(args)}, rest
+}
+
+// check returns why the daemon would drop the request for a class or a group, or why that would cause an outage. If no
 // reason is known, it warns about the problems of the node that would get the groups.
-func checkSwitchover(command, socket string, toThisNode bool, stderr io.Writer) error {
+func (s switchover) check(what string, stderr io.Writer) error {
 	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Second)
 	defer cancel()
-	v, err := ctl.View(ctx, socket)
+	v, err := ctl.View(ctx, config.ControlSocket)
 	if err != nil {
 		return nil //nolint:nilerr // The FIFO may still work, and its error is the clearer one.
 	}
-	if why := cmp.Or(refusedByMaintenance(&v), refusedByFencing(&v, toThisNode), refusedByState(&v, toThisNode)); why != "" {
+	if why := s.refusal(v, what); why != "" {
 		return errors.New(why)
 	}
-	for _, text := range receiverProblems(&v, toThisNode) {
-		_, _ = fmt.Fprintf(stderr, "%s: warning: the groups may not start: %s\n", command, text)
+	for _, text := range receiverProblems(&v, s.toThisNode) {
+		_, _ = fmt.Fprintf(stderr, "%s: warning: the groups may not start: %s\n", s.command, text)
 	}
 	return nil
+}
+
+func (s switchover) refusal(v cluster.View, what string) string {
+	meant := slices.DeleteFunc(slices.Clone(v.Groups), func(g cluster.GroupView) bool {
+		if !slices.Contains(holdClasses, what) {
+			return !isCalled(g, what)
+		}
+		all := what == "all" || what == "failback" && s.toThisNode
+		return !all && (what == "local") != (g.Home == v.Node)
+	})
+	if v.Failover == cluster.FailoverPerGroup {
+		v.Groups = meant // The scripts of other groups are no obstacle.
+	}
+	why := cmp.Or(refusedByMaintenance(&v), refusedByFencing(&v, s.toThisNode), refusedByState(&v, s.toThisNode))
+	for _, g := range meant {
+		if why == "" && !s.force && (g.Owner == v.Node) != s.toThisNode && g.Check != cluster.CheckFailed {
+			why = s.unfitTarget(&v, g)
+		}
+	}
+	return why
+}
+
+// unfitTarget refuses to move a working group if every node that could get it is known to be unfit.
+func (s switchover) unfitTarget(v *cluster.View, g cluster.GroupView) (why string) {
+	for _, n := range v.Nodes {
+		if n.Status != "active" || (n.Name == v.Node) != s.toThisNode {
+			continue
+		}
+		i := slices.IndexFunc(g.Unfit, func(u cluster.UnfitView) bool { return u.Node == n.Name })
+		if i < 0 {
+			return ""
+		}
+		why = fmt.Sprintf("group %s stays on %s: %s; use --force to switch over anyway", g.Label(), g.Owner, g.Unfit[i].Reason)
+	}
+	return why
 }
 
 // refusedByState covers the states in which the daemon drops the request. With three or more nodes, groups move one by

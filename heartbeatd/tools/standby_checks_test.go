@@ -51,3 +51,19 @@ func TestSwitchoverWarnsAboutReceiver(t *testing.T) {
 		t.Errorf("hb_takeover warns about the node that gives the groups up: %q", got)
 	}
 }
+
+func TestSwitchoverToAnUnfitNodeNeedsForce(t *testing.T) {
+	v := cluster.View{Node: "a", CommUp: true, Stable: true, Failover: cluster.FailoverPerGroup,
+		Nodes: []cluster.NodeView{{Name: "a", Status: "active"}, {Name: "b", Status: "active", Stable: true}},
+		Groups: []cluster.GroupView{
+			{Key: "db", Home: "a", Owner: "a", State: "running", Unfit: []cluster.UnfitView{{Node: "b", Reason: "no carrier"}}},
+			{Key: "web", Home: "a", Owner: "a", State: "running"},
+			{Key: "slow", Home: "b", Owner: "a", State: "starting"},
+		}}
+	for line, want := range map[string]string{"db": "no carrier", "local": "no carrier", "--force db": "", "web": "", "slow": "under way"} {
+		request, args := newSwitchover("hb_standby", strings.Fields(line))
+		if got := request.refusal(v, args[0]); (got == "") != (want == "") || !strings.Contains(got, want) {
+			t.Errorf("hb_standby %s: got %q, want %q", line, got, want)
+		}
+	}
+}

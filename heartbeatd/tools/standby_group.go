@@ -21,7 +21,8 @@ func namesGroup(args []string) bool {
 }
 
 // moveGroup is hb_standby GROUP and hb_takeover GROUP. A word that is not a group gets Heartbeat's usage message.
-func moveGroup(command, word string, stdout, stderr io.Writer) int {
+func moveGroup(request switchover, word string, stdout, stderr io.Writer) int {
+	command := request.command
 	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
 	defer cancel()
 	v, err := ctl.View(ctx, config.ControlSocket)
@@ -35,11 +36,10 @@ func moveGroup(command, word string, stdout, stderr io.Writer) int {
 		classArgument(command, []string{publicName(word)}, stdout, stderr)
 		return fail(stderr, command, err)
 	}
-	here := command == "hb_takeover"
-	if err := checkSwitchover(command, config.ControlSocket, here, stderr); err != nil {
+	if err := request.check(publicName(word), stderr); err != nil {
 		return fail(stderr, command, err)
 	}
-	if err := requestMove(ctx, config.ControlSocket, word, here); err != nil {
+	if err := requestMove(ctx, config.ControlSocket, word, request.toThisNode); err != nil {
 		return fail(stderr, command, err)
 	}
 	return 0

@@ -4,6 +4,8 @@ package main
 
 import (
 	"fmt"
+	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -21,6 +23,9 @@ status) [ -f "$f" ] && echo running || echo stopped ;;
 esac
 `
 
+// besideSlow has one more group, which comes first and takes 60 s to start. It is not waited for.
+const besideSlow = "scripts beside a slow one"
+
 // manyGroups measures the take-over of a node that had many groups, from the word that it is dead
 // to the end of the last script.
 func (p *plan) manyGroups() error {
@@ -31,7 +36,7 @@ func (p *plan) manyGroups() error {
 		if !ok {
 			continue
 		}
-		for _, kind := range []string{"addresses", "scripts", "scripts that wait 50 ms"} {
+		for _, kind := range []string{"addresses", "scripts", "scripts that wait 50 ms", besideSlow} {
 			progress("groups: %s, %s, %d power cuts", h.name(), kind, p.few())
 			var all []time.Duration
 			for range p.few() {
@@ -51,6 +56,10 @@ func (p *plan) manyGroups() error {
 func takeMany(h heartbeat, kind string, groups int, ext string) (time.Duration, error) {
 	o := h.options(slow)
 	var lines strings.Builder
+	if kind == besideSlow {
+		lines.WriteString("node1 Slow::slow\n")
+		o.Files["resource.d/Slow"] = strings.Replace(ownScript, "start) ", `start) [ "$(uname -n)" = node1 ] || sleep 60; `, 1)
+	}
 	for i := range groups {
 		if kind == "addresses" {
 			fmt.Fprintf(&lines, "node1 IPaddr2::10.99.%d.%d/16/eth0\n", i/250, i%250+1)
@@ -89,6 +98,23 @@ func takeMany(h heartbeat, kind string, groups int, ext string) (time.Duration, 
 	if err != nil {
 		return 0, err
 	}
+	if kind != "addresses" {
+		end, err := lastStart(l.Nodes[1], groups)
+		return end.Sub(dead.Time), err
+	}
 	end, err := l.Nodes[1].WaitLog(at, "mach_down takeover complete for node", 3*time.Minute)
 	return end.Time.Sub(dead.Time), err
+}
+
+// lastStart waits until so many of the quick scripts have started, and returns when the last one did.
+func lastStart(n *lab.Node, count int) (time.Time, error) {
+	var stamps []string
+	if err := testkit.Wait(3*time.Minute, "all groups run", func() bool {
+		stamps = strings.Fields(n.Run("sh", "-c", "sleep 1; stat -c %.6Y /run/own-[0-9]* 2>/dev/null | tr -d .").Out)
+		return len(stamps) == count
+	}); err != nil {
+		return time.Time{}, err
+	}
+	micros, err := strconv.ParseInt(slices.Max(stamps), 10, 64)
+	return time.UnixMicro(micros), err
 }

@@ -22,8 +22,12 @@ func (k *checker) dependencies() {
 		failed[f.Pos] = failed[f.Pos] || f.Level == config.Fail
 	}
 	for _, d := range k.c.Dependencies() {
+		level := config.Fail
+		if d.Guessed() { // A wrong guess must not prevent a reload.
+			level = config.Warn
+		}
 		if !failed[d.Pos] {
-			k.add(config.Fail, d.Pos, fmt.Sprintf("%s, but with %s this group and the group in line %d may run on different nodes",
+			k.add(level, d.Pos, fmt.Sprintf("%s, but with %s this group and the group in line %d may run on different nodes",
 				d.Reason, setting, k.c.Resources.Groups[d.Other].Pos.Line), "merge the two groups into one line")
 		}
 	}

@@ -2,7 +2,6 @@ package sysenv
 
 import (
 	"context"
-	"errors"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -50,19 +49,12 @@ func ask(dirs []string, name, input string, args ...string) (string, error) {
 		if !stat(path).Executable() {
 			continue
 		}
-		ctx, stop := context.WithTimeout(context.Background(), askLimit)
-		defer stop()
-		cmd := exec.CommandContext(ctx, path, args...)
-		var out strings.Builder
-		cmd.Stdin, cmd.Stdout = strings.NewReader(input), &out
-		cmd.WaitDelay = time.Second
-		if err = (rt.Starter{}).Start(cmd); err == nil { // the daemon reads its configuration again, too
-			err = proc.Wait(ctx, cmd)
+		start := func(cmd *exec.Cmd) error {
+			cmd.Stdin = strings.NewReader(input)
+			return rt.Starter{}.Start(cmd) // The daemon calls this too, and its children must not inherit its priority.
 		}
-		if errors.Is(err, proc.ErrUnkillable) {
-			return "", err
-		}
-		return out.String(), err
+		res := proc.Run(context.Background(), proc.Command{Path: path, Args: args, Timeout: askLimit, MaxOutput: 1 << 20, Start: start})
+		return res.Stdout, res.Failure()
 	}
 	return "", err
 }

@@ -8,6 +8,7 @@ import (
 	"os"
 	"time"
 
+	"example.org/classicha.git/heartbeatd/internal/plan"
 	"example.org/classicha.git/internal/durable"
 	"example.org/classicha.git/internal/writer"
 )
@@ -34,6 +35,12 @@ type Held struct {
 	Dead []string `json:"dead,omitempty"`
 	// FailedStops are those that are still reported; none from earlier versions.
 	FailedStops []HeldStop `json:"failed_stops,omitempty"`
+	// Earlier versions write none of the following members.
+	FailedStarts []HeldStop     `json:"failed_starts,omitempty"`
+	Away         []string       `json:"away,omitempty"`      // This node has given these groups up on purpose.
+	Leftovers    []HeldResource `json:"leftovers,omitempty"` // These were removed from haresources, and may still run.
+	Down         []string       `json:"down,omitempty"`      // These peers are dead and run nothing.
+	Lost         []string       `json:"lost,omitempty"`      // These peers are dead and may still run groups.
 }
 
 // HeldStop is a failed stop of a group on this node or on a peer.
@@ -62,6 +69,13 @@ type HeldGroup struct {
 	Runs      bool           `json:"runs"` // here
 	Resources []HeldResource `json:"resources"`
 	Stuck     *HeldFailure   `json:"stuck,omitempty"` // its stop has failed; none from earlier versions
+
+	// These are as in plan.LineState. Earlier versions do not write them.
+	Stopped bool          `json:"stopped,omitempty"`
+	Due     bool          `json:"due,omitempty"`
+	Absent  []plan.Absent `json:"absent,omitempty"`
+
+	Interrupted bool `json:"-"` // A killed daemon has left it partly started or stopped.
 }
 
 // HeldFailure is when and why a script failed.
@@ -75,6 +89,7 @@ type HeldResource struct {
 	Word   string   `json:"word"`
 	Script string   `json:"script"`
 	Args   []string `json:"args,omitempty"`
+	ID     string   `json:"id,omitempty"` // Earlier versions do not write it.
 }
 
 // Key is the name of the group: its first resource.

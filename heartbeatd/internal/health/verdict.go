@@ -111,7 +111,7 @@ func (j *judge) troubles() {
 			severity = Critical
 		}
 		kind, subject := identify(t)
-		if kind == announce.KindPending {
+		if kind == announce.KindPending || kind == cluster.KindCompleting {
 			j.add(ifOnlyCause, Busy, kind, subject, t.Node, t.Text)
 			continue
 		}
@@ -127,7 +127,7 @@ func (j *judge) warnings() {
 	type identity struct{ kind, subject string }
 	ofText, ofIdentity := map[string]int{}, map[identity]int{}
 	for i, f := range j.found {
-		if f.Severity != Busy || f.Kind == announce.KindPending {
+		if f.Severity != Busy || f.Kind == announce.KindPending || f.Kind == cluster.KindCompleting {
 			ofText[f.Text], ofIdentity[identity{f.Kind, f.Subject}] = i, i
 		}
 	}

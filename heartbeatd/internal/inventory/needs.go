@@ -120,7 +120,7 @@ func (f *finder) examine(it *Item) {
 	}
 	if nearest := f.provider(it, anyMount); nearest != nil && nearest.Group != it.Group {
 		for _, dir := range it.StockData {
-			f.uses(it, " seems to need ", f.holder(it, dir))
+			f.uses(it, SeemsToNeed, f.holder(it, dir))
 		}
 	}
 	// No configuration file says which device a volume group or a label is on.
@@ -155,6 +155,9 @@ func (f *finder) usesDevice(it *Item, device string) {
 
 func (f *finder) guessMirror(it *Item, keys ...string) {
 	if nearest := f.provider(it, anyMirror); nearest != nil && nearest.Group != it.Group {
-		f.uses(it, " seems to need ", f.provider(it, keys...))
+		f.uses(it, SeemsToNeed, f.provider(it, keys...))
 	}
 }
+
+// SeemsToNeed is in the reason of a dependency that the files only suggest.
+const SeemsToNeed = " seems to need "

@@ -24,7 +24,8 @@ type Cluster interface {
 	Nonce() string // differs between incarnations
 	Joined() bool  // communication is up
 	Maintenance() bool
-	JobsIdle() bool
+	// Busy reports that any job is queued or runs.
+	Busy() bool
 	PolicyIdle() bool
 	// Owns reports that this node runs the group or is entitled to start it.
 	Owns(group int) bool
@@ -134,7 +135,7 @@ func (f *Finder) Timers() {
 	case !f.cluster.Joined():
 	case first && f.cluster.PolicyIdle() && !slices.ContainsFunc(f.touched, f.disowns):
 		f.probe() // This node is not OK before its first probe, and it has stopped nothing that could linger.
-	case !f.cluster.JobsIdle() || !f.cluster.PolicyIdle(), first && f.at.IsZero():
+	case f.cluster.Busy() || !f.cluster.PolicyIdle(), first && f.at.IsZero():
 		f.at = model.Later(f.at, f.cluster.Now().Add(quietTime))
 	case model.Due(f.cluster.Now(), f.at):
 		f.probe()

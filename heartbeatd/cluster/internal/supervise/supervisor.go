@@ -31,14 +31,16 @@ type Cluster interface {
 	Undisturbed(group int) bool
 	// Watched reports that the group runs here and is undisturbed.
 	Watched(group int) bool
-	// Restarting returns the monitor whose restart is running.
-	Restarting() (monitor int, ok bool)
-	// MayRestart reports that no job runs, and that no other node has the group or is about to get it.
+	// Restarting returns the monitor of a group whose restart is running.
+	Restarting(group int) (monitor int, ok bool)
+	// MayRestart reports that a job could begin, and that no other node has the group or is about to get it.
 	MayRestart(group int) bool
 	// FailoverObstacle says why the group cannot fail over now. It returns "" if it can.
 	FailoverObstacle(group int) string
 	// Unreachable reports that the resource is a virtual IP whose interface has no carrier.
 	Unreachable(r model.ResourceAt) bool
+	// Absent reports that the start gate has not yet started this resource of a running group.
+	Absent(r model.ResourceAt) bool
 	Alive(node int) bool
 	// ActivePeer returns another node that runs the group.
 	ActivePeer(group int) (node int, ok bool)
@@ -77,6 +79,7 @@ type Supervisor struct {
 	services []service // by monitor
 	groups   []group
 	peers    []report // by node
+	agenda   agenda
 	lastAsk  uint64
 	pauses   int64 // how often this machine was suspended for so long that an answer may be late for that reason
 }
@@ -155,8 +158,7 @@ func (s *Supervisor) failsByCarrier(i int) bool {
 
 // checksExpected reports whether the checks of group g should be answering, so that a missing answer is a problem.
 func (s *Supervisor) checksExpected(g int) bool {
-	i, restarting := s.cluster.Restarting()
-	if restarting && s.Monitors[i].Group == g {
+	if _, restarting := s.cluster.Restarting(g); restarting {
 		return false
 	}
 	return s.cluster.Running(g) && !s.cluster.Maintenance()
@@ -168,11 +170,11 @@ func (s *Supervisor) Timers() {
 	for i := range s.services {
 		m, g := &s.services[i], s.Monitors[i].Group
 		m.failing = m.failing && !s.cluster.Stopped(g) // When the group returns, the service has not failed yet.
-		noCarrier := s.failsByCarrier(i)
-		if m.heard.IsZero() || noCarrier || !s.checksExpected(g) {
+		pointless := s.failsByCarrier(i) || s.cluster.Absent(model.ResourceAt{Group: g, Resource: s.Monitors[i].Resource})
+		if m.heard.IsZero() || pointless || !s.checksExpected(g) {
 			m.heard, m.stall = now, ""
 		}
-		if noCarrier || !s.cluster.Watched(g) {
+		if pointless || !s.cluster.Watched(g) {
 			s.endChecks(i)
 			continue
 		}
@@ -181,10 +183,7 @@ func (s *Supervisor) Timers() {
 			m.heard = now
 		}
 		s.recover(i)
-		if m.Due(now) {
-			m.askedAt, m.pauses = now, s.pauses
-			m.ask = s.ask(i)
-		}
+		s.askIfDue(i)
 	}
 	for g := range s.groups {
 		s.unmarkIfHealthy(g)
@@ -195,22 +194,11 @@ func (s *Supervisor) Timers() {
 	}
 }
 
-// Next returns when Timers has to be called, or the zero time.
-func (s *Supervisor) Next() (at time.Time) {
-	for i := range s.services {
-		if !s.cluster.Watched(s.Monitors[i].Group) {
-			continue
-		}
-		m := &s.services[i]
-		at = model.Earlier(at, m.Next())
-		switch m.State {
-		case monitor.Restarting:
-			at = model.Earlier(at, s.cluster.Now().Add(restartPoll))
-		case monitor.Leaving:
-			at = model.Earlier(at, m.leaveBy)
-		}
+func (s *Supervisor) askIfDue(i int) {
+	if m, now := &s.services[i], s.cluster.Now(); m.Due(now) {
+		m.askedAt, m.pauses = now, s.pauses
+		m.ask = s.ask(i)
 	}
-	return at
 }
 
 func (s *Supervisor) ask(i int) (id uint64) {
@@ -237,8 +225,8 @@ func (s *Supervisor) JobBegins(groups []int) {
 	for _, g := range groups {
 		s.dropStandbyCheck(g)
 	}
-	for i := range s.services {
-		if slices.Contains(groups, s.Monitors[i].Group) {
+	for _, g := range slices.Sorted(slices.Values(groups)) {
+		for _, i := range s.groups[g].monitors {
 			s.endChecks(i)
 		}
 	}

@@ -55,7 +55,7 @@ func (s *Supervisor) view(i int) CheckView {
 	c := CheckView{Resource: name, Group: key, Node: s.Node(), State: m.State.String(), RestartsLeft: m.Left(now), Restarts: m.Restarts,
 		IntervalMS: m.Interval.Milliseconds(), LastMS: m.took.Milliseconds(), Reason: m.Reason}
 	c.FailCount, c.Failed = m.Failures(now)
-	switch restarted, restarting := s.cluster.Restarting(); {
+	switch restarted, restarting := s.cluster.Restarting(s.Monitors[i].Group); {
 	case m.State != monitor.Off:
 	case s.failsByCarrier(i):
 		c.State, c.Reason = monitor.Failed.String(), "its interface is down or has no carrier"

@@ -295,7 +295,7 @@ func (w *Watch) Restore(ctx context.Context, group int, env []string) error {
 			if !missing(r) || w.group(group) != g { // A pause of the groups does not wait for this job.
 				continue
 			}
-			if err := w.o.Runner.StartAgain(ctx, r, resource.GroupOptions{Env: env}); err != nil {
+			if err := w.o.Runner.StartAgain(ctx, r, resource.GroupOptions{Env: env, Held: true}); err != nil {
 				failures = append(failures, err.Error())
 			}
 		}

@@ -1,0 +1,68 @@
+package cluster
+
+import (
+	"strings"
+	"time"
+
+	"example.org/classicha.git/heartbeatd/internal/plan"
+	"example.org/classicha.git/heartbeatd/message"
+)
+
+// This file gives package plan what it must know of the running cluster to judge an edit.
+
+// sameKeys begins the word in fieldSame that has the fingerprints of a node's keys.
+const sameKeys = " keys="
+
+func (n *Node) keysWord() string {
+	if n.holdingsWord() == "" {
+		return ""
+	}
+	return sameKeys + strings.Join(plan.Fingerprints(n.cfg.Keys), ",")
+}
+
+func readFingerprints(same string) []string {
+	_, rest, found := strings.Cut(same, sameKeys)
+	if !found {
+		return nil
+	}
+	word, _, _ := strings.Cut(rest, " ")
+	return strings.Split(word, ",")
+}
+
+// setKeys informs the peers at once, because the next step of a key change depends on it.
+func (n *Node) setKeys(keys *message.Keys) {
+	n.cfg.Keys, n.picture.at = keys, time.Time{}
+	n.members.keepaliveAt = n.now
+}
+
+func (p *peer) noteKey(keys *message.Keys, info message.Info) {
+	if p.signingKey = info.KeyNum; info.FallbackKey {
+		p.signingKey = keys.Current
+	}
+}
+
+// EditState returns the state against which a change of the configuration is judged.
+func (n *Node) EditState() plan.State {
+	s := plan.State{Lines: n.savedLines(&Saved{Groups: n.cfg.keysOf(n.allGroups())})}
+	for g := range n.here {
+		s.Serving = s.Serving || n.here[g].state.runs() || n.runnerOf(g) != nil
+	}
+	for _, p := range n.others {
+		peer := plan.Peer{Name: p.name, SigningKey: p.signingKey, Keys: p.picture.keys}
+		for _, l := range p.links {
+			if l.up {
+				peer.Paths = append(peer.Paths, plan.Path{Link: l.name, From: l.from.WithZone("").Unmap()})
+			}
+		}
+		reloads := p.dt >= n.cfg.Deadtime+reloadMargin && !p.picture.differs(sameDeadtime)
+		switch {
+		case p.stays() && p.ours && (reloads || p.picture.at.IsZero() && p.status != StatusActive || !n.commUp):
+			s.Unheard = append(s.Unheard, p.name)
+		case p.stays() && p.statusSeq > 0:
+			s.Peers = append(s.Peers, peer)
+		case n.cfg.InPlace && !n.commUp && !p.beforeReload.Dead():
+			s.Unheard = append(s.Unheard, p.name)
+		}
+	}
+	return s
+}

@@ -1,0 +1,79 @@
+package daemon
+
+import (
+	"errors"
+	"reflect"
+	"slices"
+	"strings"
+	"time"
+
+	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/daemon/internal/reload"
+	"example.org/classicha.git/heartbeatd/internal/plan"
+	"example.org/classicha.git/heartbeatd/witness"
+)
+
+// unheardWait lets a script reload one node right after another.
+const unheardWait = 5 * time.Second
+
+// approve logs the steps of a reload, or why it is refused.
+func (d *Daemon) approve(next *config.Config, source *configSource) error {
+	steps, err := d.planChange(next, source)
+	if err != nil {
+		d.log.Errorf("The reload is refused, and heartbeat keeps its current configuration: %v", err)
+	} else if len(steps) > 0 {
+		d.log.Infof("The reload will %s.", strings.Join(steps, ", "))
+	}
+	return err
+}
+
+// previewReload answers the request "plan" with what a reload would do now. It changes nothing.
+func (d *Daemon) previewReload() (any, error) {
+	d.reloading.Lock()
+	defer d.reloading.Unlock()
+	next, found := loadFor(d.paths.Conf, options{restart: true})
+	if i := slices.IndexFunc(found, func(f config.Finding) bool { return f.Refuse }); i >= 0 {
+		return plan.Preview{Refusal: found[i].Sentence()}, nil
+	}
+	steps, err := d.planChange(next.Config, next.source)
+	if err != nil {
+		return plan.Preview{Refusal: err.Error()}, nil //nolint:nilerr // The refusal is the answer.
+	}
+	return plan.Preview{Steps: steps}, nil
+}
+
+// planChange collects the facts for plan.Change. It runs outside of the loop.
+func (d *Daemon) planChange(next *config.Config, source *configSource) (steps []string, err error) {
+	dir := d.paths.Conf
+	found := reload.Check(dir, d.runner, d.source.Load().files(dir), source.files(dir))
+	old, model := reload.Model(d.conf, found[0]), reload.Model(next, found[1])
+	old.Keys = d.fileKeys.Load()
+	if d.losesWitness(next) {
+		model.Faults = append(model.Faults, plan.Fault{ID: "witness", Text: "the witness " + next.Ext.Quorum.Witness +
+			" does not answer with the new files, so there would be no failover; check its address, and give it the new key first"})
+	}
+	var p plan.Plan
+	for end := time.Now().Add(unheardWait); ; {
+		var now plan.State
+		if err := d.command(d.ctx, func() error { now = d.node.EditState(); return nil }); err != nil {
+			return nil, err
+		}
+		if p, err = plan.Change(old, model, now); !errors.Is(err, plan.ErrUnheard) || time.Now().After(end) {
+			break
+		}
+		time.Sleep(unheardWait / 50)
+	}
+	for _, step := range p.Describe(model.Lines) {
+		steps = append(steps, next.Secrets().Text(d.secrets.Text(step)))
+	}
+	return steps, err
+}
+
+// losesWitness reports whether the witness answers with the present configuration, but not with the next one.
+func (d *Daemon) losesWitness(next *config.Config) bool {
+	old := *d.conf
+	old.Keys = d.fileKeys.Load()
+	was, is := extOf(&old).Quorum, extOf(next).Quorum
+	same := was.Witness == is.Witness && old.HA.Cluster == next.HA.Cluster && reflect.DeepEqual(old.Keys, next.Keys)
+	return !same && was.Witness != "" && is.Witness != "" && !witness.Reached(next) && witness.Reached(&old)
+}
