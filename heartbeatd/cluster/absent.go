@@ -1,9 +1,11 @@
 package cluster
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/internal/plan"
@@ -88,7 +90,7 @@ func (n *Node) completeGroups() {
 			if j.start = n.completable(g); len(j.start) == 0 || len(groups) == 0 {
 				return nil
 			}
-			h.absent = h.absent[len(j.start):]
+			h.absent, h.completingSince = h.absent[len(j.start):], n.now
 			return groups
 		}
 	}
@@ -144,9 +146,16 @@ func (n *Node) trustOperator(groups []int) {
 // KindCompleting is the problem of a group whose new resources are about to run.
 const KindCompleting = "group_completing"
 
+// completionLimit is how long that counts as a normal transition.
+const completionLimit = 30 * time.Second
+
 func (n *Node) absentTroubles() (list []model.Trouble) {
 	for g := range n.here {
 		h, group := &n.here[g], &n.cfg.Groups[g]
+		if h.state == GroupStopped && h.reason == stoppedOnRequest && n.policy.keeps(g) && !n.handsOff() {
+			list = append(list, model.Trouble{Kind: "stopped_by_operator", Subject: group.Key,
+				Text: fmt.Sprintf(`group %s was stopped by hand on %s ("ResourceManager takegroup" on that node starts it)`, model.WithoutParameters(group.Key), n.cfg.Node)})
+		}
 		if h.state != GroupRunning {
 			continue
 		}
@@ -160,10 +169,16 @@ func (n *Node) absentTroubles() (list []model.Trouble) {
 		case b.blocks() && b.reason != blockedByJoining && b.reason != blockedByMissingReport:
 			word := model.WithoutParameters(group.Resources[withheld[0].Resource])
 			t.Text = fmt.Sprintf("%s is not started on %s: %s", word, n.cfg.Node, strings.ReplaceAll(n.jobs.gate.explain(g, b), "this node", n.cfg.Node))
+		case n.now.Sub(later(h.completingSince, n.started)) > completionLimit:
+			t.Text = fmt.Sprintf("the start of %s has not finished on %s", model.WithoutParameters(group.Resources[n.unstarted(g)[0]]), n.cfg.Node)
 		default:
 			t.Kind, t.Text = KindCompleting, fmt.Sprintf("group %s is getting its new resources on %s", model.WithoutParameters(group.Key), n.cfg.Node)
 		}
 		list = append(list, t)
+	}
+	if running := n.jobs.running; n.shutdown.reload && len(running) > 0 {
+		list = append(list, model.Trouble{Kind: "reload_waiting", Subject: n.cfg.Node,
+			Text: fmt.Sprintf("the reload of %s waits for the scripts of %s", n.cfg.Node, cmp.Or(n.cfg.groupLabels(running[0].groups), "removed resources"))})
 	}
 	if n.leftovers.failed() {
 		list = append(list, model.Trouble{Kind: "removal_failed", Subject: n.cfg.Node, Critical: true,
@@ -172,14 +187,25 @@ func (n *Node) absentTroubles() (list []model.Trouble) {
 	return list
 }
 
+// unstarted returns the resources of group g that are absent, or are just being added.
+func (n *Node) unstarted(g int) (resources []int) {
+	if j := n.jobs.of(g); j != nil {
+		resources = slices.Clone(j.start)
+	}
+	for _, a := range n.here[g].absent {
+		resources = append(resources, a.Resource)
+	}
+	return resources
+}
+
 // fieldAbsent has GROUP.RESOURCE for each absent resource, as indices.
 const fieldAbsent = "hbd_absent"
 
 func (n *Node) absentField() string {
 	var words []string
 	for g := range n.here {
-		for _, a := range n.here[g].absent {
-			words = append(words, fmt.Sprintf("%d.%d", g, a.Resource))
+		for _, r := range n.unstarted(g) {
+			words = append(words, fmt.Sprintf("%d.%d", g, r))
 		}
 	}
 	return strings.Join(words, " ")

@@ -24,14 +24,8 @@ type fitness struct {
 	why   string
 }
 
-// troubleGrades lists the problems of a node that count against it. Their subject is the group or one of its announce lines.
-var troubleGrades = map[string]grade{
-	"standby_cannot_start":        unfit,
-	failedops.KindLastStartFailed: doubtful,
-	supervise.KindBarred:          doubtful,
-	"stray_resource":              doubtful,
-	"announce_unreadable":         doubtful,
-}
+// doubts are the problems of a node that count against it. Their subject is the group or one of its announce lines.
+var doubts = []string{"standby_cannot_start", failedops.KindLastStartFailed, supervise.KindBarred, "stray_resource", "announce_unreadable"}
 
 // UnfitView says why a group should not be switched over to a node.
 type UnfitView struct {
@@ -75,10 +69,11 @@ func (n *Node) judgeFitness(p *peer, troubles []Trouble, groups []int) (worst fi
 			}
 		}
 		for _, t := range troubles {
-			if t.Kind == KindDrift {
+			concerns := func() bool {
+				return t.Subject == group.Key || t.Subject == oneField(group.Key) || slices.Contains(group.Announced, t.Subject)
+			}
+			if t.Kind == KindDrift || slices.Contains(doubts, t.Kind) && concerns() {
 				note(doubtful, t.Text)
-			} else if grade := troubleGrades[t.Kind]; grade > worst.grade && (t.Subject == oneField(group.Key) || t.Subject == group.Key || slices.Contains(group.Announced, t.Subject)) {
-				note(grade, t.Text)
 			}
 		}
 	}

@@ -19,8 +19,9 @@ type groupHere struct {
 
 	interrupted bool // GroupStarting without a job: a killed daemon left it incomplete (interrupted.go)
 
-	absent []plan.Absent // These resources of the running group have not been started (absent.go).
-	retry  backoff       // This delays the next start after a failed one.
+	absent          []plan.Absent // These resources of the running group have not been started (absent.go).
+	completingSince time.Time     // The last start of absent resources began at this time.
+	retry           backoff       // This delays the next start after a failed one.
 }
 
 // backoff spaces the repetitions of a start that keeps failing.

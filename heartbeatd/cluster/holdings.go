@@ -157,8 +157,8 @@ func (n *Node) resolveOverlap(p *peer, g int) {
 func (n *Node) viewHoldings(v *View) {
 	for g := range v.Groups {
 		gv, group := &v.Groups[g], &n.cfg.Groups[g]
-		for _, a := range n.here[g].absent {
-			gv.Absent = append(gv.Absent, group.Resources[a.Resource])
+		for _, r := range n.unstarted(g) {
+			gv.Absent = append(gv.Absent, group.Resources[r])
 		}
 		for _, p := range n.others {
 			list := n.holdings.Of(p.index)

@@ -334,7 +334,7 @@ func (n *Node) timers() {
 	n.addresses.Timers()
 	n.carrierTimers()
 	n.services.Timers()
-	if n.findsStrays() {
+	if n.findsStrays() && (n.leftovers == nil || n.jobs.idle()) { // A resource that is being stopped is not a stray.
 		n.strays.Timers()
 	}
 	n.reminder.Timers(n.now, maintenance.Mode(n.maint))

@@ -66,7 +66,7 @@ func (s *shutdown) begin() {
 		n.leaveRunning()
 		return
 	}
-	if n.adaptLater != nil { // Otherwise the peer would start what this node still runs.
+	if n.adaptLater != nil && len(n.leftovers.ids) > 0 { // Otherwise the peer would start what this node still runs.
 		n.adaptLater()
 		n.adaptLater = nil
 	}

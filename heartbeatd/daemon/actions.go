@@ -3,6 +3,7 @@ package daemon
 import (
 	"fmt"
 	"os"
+	"strings"
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
@@ -207,9 +208,8 @@ func (d *Daemon) snapshot() cluster.View {
 	if d.fencer != nil {
 		v.ShowFencing(d.fencer.View())
 	}
-	if at := d.changed.Load(); at != nil {
-		v.Changed = *at
-	}
+	var unread []string
+	unread, v.Changed = d.files.Status()
 	v.Disks = d.mirrors.Disks()
 	d.history.See(&v)
 	d.viewDrills(&v)
@@ -217,8 +217,8 @@ func (d *Daemon) snapshot() cluster.View {
 	if v.Quorum != nil && v.Quorum.Witness != nil {
 		v.Quorum.Witness.Host = d.quorum.Witness
 	}
-	if names := d.unread.Load(); names != nil {
-		v.Warn("reload_needed", v.Node, fmt.Sprintf("changed since heartbeat loaded the configuration: %s; run \"systemctl reload heartbeat\" (or \"heartbeat -r\") on %s", *names, v.Node))
+	if len(unread) > 0 && !d.reloadAccepted.Load() {
+		v.Warn("reload_needed", v.Node, fmt.Sprintf("changed since heartbeat loaded the configuration: %s; run \"systemctl reload heartbeat\" (or \"heartbeat -r\") on %s", strings.Join(unread, ", "), v.Node))
 	}
 	for _, m := range d.media {
 		if s := m.Stats(); !s.Open {

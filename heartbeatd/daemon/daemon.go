@@ -14,6 +14,7 @@ import (
 	"example.org/classicha.git/heartbeatd/daemon/ctl"
 	"example.org/classicha.git/heartbeatd/daemon/dopd"
 	"example.org/classicha.git/heartbeatd/daemon/internal/addresses"
+	"example.org/classicha.git/heartbeatd/daemon/internal/reload"
 	"example.org/classicha.git/heartbeatd/daemon/internal/scripts"
 	"example.org/classicha.git/heartbeatd/daemon/notify"
 	"example.org/classicha.git/heartbeatd/daemon/record"
@@ -85,14 +86,11 @@ type Daemon struct {
 	alerts      *alert.Queue
 	record      *record.Keeper
 	starter     rt.Starter
-	stamps      map[string]time.Time                   // of the configuration in use; the reloader's
+	files       reload.Tracker
 	reloading   sync.Mutex                             // held by the reloader
 	newMedium   func(media.Spec) (media.Medium, error) // media.New; tests have media in memory
 	questions   atomic.Uint64                          // numbers of AskClient, ByHand and Cleanup
 	mark        string                                 // of this run, for the scripts of its jobs
-	unread      atomic.Pointer[string]                 // names of files that changed and wait for a reload
-
-	changed atomic.Pointer[time.Time] // when the newest file of the configuration in use was
 
 	keyring  atomic.Pointer[seal.Keyring] // for encrypted frames
 	fileKeys atomic.Pointer[message.Keys] // for the digests of the compared files, and for connection reports
@@ -100,6 +98,7 @@ type Daemon struct {
 	testing atomic.Pointer[state.TestOptions] // packets that are lost on purpose; nil: none
 
 	source         atomic.Pointer[configSource] // what the next incarnation shall parse
+	loadedMirrors  func() config.Mirrors        // It returns drbd.conf as it was at the start.
 	reloadAccepted atomic.Bool
 	uuid           [16]byte
 	logDirs        writer.Checker

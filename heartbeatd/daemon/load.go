@@ -2,12 +2,11 @@ package daemon
 
 import (
 	"maps"
-	"os"
-	"path/filepath"
 	"time"
 
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/config/sysenv"
+	"example.org/classicha.git/heartbeatd/daemon/internal/reload"
 )
 
 // loaded is a configuration with the times at which its files had been changed.
@@ -24,7 +23,7 @@ func load(dir string) (loaded, config.Findings) { return loadFor(dir, options{})
 // loadFor is load for a daemon with these options. Groups may be running during a restart in
 // place, so a missing interface, serial device or host name must not end the daemon then.
 func loadFor(dir string, o options) (loaded, config.Findings) {
-	l := loaded{stamps: stamps(dir)}
+	l := loaded{stamps: reload.ReadStamps(dir)}
 	var found config.Findings
 	env := sysenv.Env(dir)
 	if o.restart {
@@ -32,7 +31,7 @@ func loadFor(dir string, o options) (loaded, config.Findings) {
 	} else if booting() {
 		env.Late = config.LateNetwork
 	}
-	var previous *configSource
+	previous := o.crashed
 	if o.handover != nil {
 		previous = o.handover.Config
 	}
@@ -41,35 +40,4 @@ func loadFor(dir string, o options) (loaded, config.Findings) {
 	l.stamps = maps.Clone(l.stamps)
 	l.Config, found = config.Load(files, env)
 	return l, found
-}
-
-func stamps(dir string) map[string]time.Time {
-	out := map[string]time.Time{}
-	for _, name := range []string{config.HACfName, config.HaresourcesName, config.AuthkeysName, config.ExtName} {
-		if st, err := os.Stat(filepath.Join(dir, name)); err == nil {
-			out[name] = st.ModTime()
-		}
-	}
-	return out
-}
-
-// newest is the last change of a configuration.
-func newest(stamps map[string]time.Time) (t time.Time) {
-	for _, s := range stamps {
-		if s.After(t) {
-			t = s
-		}
-	}
-	return t
-}
-
-// changed names the files that are not as they were.
-func changed(was, is map[string]time.Time) map[string]bool {
-	out := map[string]bool{}
-	for _, name := range []string{config.HACfName, config.HaresourcesName, config.AuthkeysName, config.ExtName} {
-		if !was[name].Equal(is[name]) {
-			out[name] = true
-		}
-	}
-	return out
 }

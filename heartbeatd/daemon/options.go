@@ -45,7 +45,8 @@ type options struct {
 	restart    bool   // -R: the daemon executed itself again
 	held       string // -C
 
-	handover *handover // from the previous incarnation, with -R; nil if there is none
+	handover *handover     // from the previous incarnation, with -R; nil if there is none
+	crashed  *configSource // These files were in use when the previous daemon crashed. It may be nil.
 }
 
 const usageText = `

@@ -1,6 +1,7 @@
 package daemon
 
 import (
+	"cmp"
 	"errors"
 	"reflect"
 	"slices"
@@ -8,8 +9,11 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/config/sysenv"
 	"example.org/classicha.git/heartbeatd/daemon/internal/reload"
+	"example.org/classicha.git/heartbeatd/internal/audit"
 	"example.org/classicha.git/heartbeatd/internal/plan"
+	"example.org/classicha.git/heartbeatd/resource"
 	"example.org/classicha.git/heartbeatd/witness"
 )
 
@@ -36,7 +40,7 @@ func (d *Daemon) previewReload() (any, error) {
 		return plan.Preview{Refusal: found[i].Sentence()}, nil
 	}
 	steps, err := d.planChange(next.Config, next.source)
-	if err != nil {
+	if err = cmp.Or(err, d.checkRequire(next.Ext), d.tryMedia(next.HA.Media)); err != nil {
 		return plan.Preview{Refusal: err.Error()}, nil //nolint:nilerr // The refusal is the answer.
 	}
 	return plan.Preview{Steps: steps}, nil
@@ -45,7 +49,17 @@ func (d *Daemon) previewReload() (any, error) {
 // planChange collects the facts for plan.Change. It runs outside of the loop.
 func (d *Daemon) planChange(next *config.Config, source *configSource) (steps []string, err error) {
 	dir := d.paths.Conf
-	found := reload.Check(dir, d.runner, d.source.Load().files(dir), source.files(dir))
+	env := sysenv.CheckEnv(dir)
+	env.Locate = func(r config.Resource) error {
+		_, err := d.runner.Locate(resource.Resource{Word: r.Raw, Script: r.Script, Args: r.Args})
+		return err
+	}
+	host := audit.System(d.conf.HA.Node, dir, env.Mirrors)
+	host.Mounts = nil // What counts is what the files mount.
+	found, complete := reload.Machine{Env: env, LoadedMirrors: d.loadedMirrors(), Host: host}.Check(d.source.Load().files(dir), source.files(dir))
+	if !complete {
+		d.log.Warnf("The devices, mount points and interfaces of the changed configuration were not checked, because something on this node hangs.")
+	}
 	old, model := reload.Model(d.conf, found[0]), reload.Model(next, found[1])
 	old.Keys = d.fileKeys.Load()
 	if d.losesWitness(next) {

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -35,17 +34,13 @@ func (d *Daemon) reloadNow() error {
 	if err := d.readTesting(); err != nil {
 		d.log.Errorf("%v", err)
 	}
-	is := stamps(d.paths.Conf)
-	what := changed(d.stamps, is)
-	if !what[config.HaresourcesName] && reload.FactsChanged(d.paths.Conf, d.conf) {
-		what[config.HaresourcesName] = true
-	}
-	switch {
+	is := reload.ReadStamps(d.paths.Conf)
+	switch what := d.files.Seen(is); {
+	case slices.ContainsFunc(what, func(name string) bool { return name != config.AuthkeysName }), reload.FactsChanged(d.paths.Conf, d.conf):
 	case len(what) == 0:
-		d.unread.Store(nil)
 		d.log.Log(hlog.Info, "Configuration unchanged.")
 		return nil
-	case !what[config.HACfName] && !what[config.HaresourcesName] && !what[config.ExtName]:
+	default:
 		return d.reloadKeys(is)
 	}
 	source, err := d.usable()
@@ -124,10 +119,8 @@ func (d *Daemon) reloadKeys(is map[string]time.Time) error {
 		return err
 	}
 	d.source.Store(source)
-	d.stamps[config.AuthkeysName] = is[config.AuthkeysName]
-	at := newest(d.stamps)
-	d.changed.Store(&at)
-	d.unread.Store(nil)
+	d.files.Loaded(is)
+	d.saveFilesInUse()
 	d.keyring.Store(seal.NewKeyring(keys))
 	d.post(cluster.NewKeys{Keys: keys})
 	d.fileKeys.Store(keys)
@@ -162,12 +155,6 @@ func (d *Daemon) noteUnread() {
 		return // a reload is just reading them
 	}
 	defer d.reloading.Unlock()
-	names := slices.Sorted(maps.Keys(changed(d.stamps, stamps(d.paths.Conf))))
-	if len(names) == 0 {
-		d.unread.Store(nil)
-	} else {
-		text := strings.Join(names, ", ")
-		d.unread.Store(&text)
-	}
+	d.files.Seen(reload.ReadStamps(d.paths.Conf))
 	d.call(func() { d.dirty = true })
 }

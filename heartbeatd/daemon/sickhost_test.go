@@ -13,6 +13,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/daemon/internal/reload"
 	"example.org/classicha.git/heartbeatd/daemon/state"
 	"example.org/classicha.git/heartbeatd/media/mediatest"
 	"example.org/classicha.git/internal/hlog"
@@ -186,7 +187,7 @@ func TestARestartInPlaceKeepsTheConfigurationInUse(t *testing.T) {
 	if l.HA.Node != "node1" || len(scriptGroups(l.Config)) != 2 {
 		t.Errorf("it is %s with %d groups, want node1 with 2", l.HA.Node, len(scriptGroups(l.Config)))
 	}
-	if !changed(l.stamps, stamps(n.paths.Conf))[config.AuthkeysName] {
+	if l.stamps[config.AuthkeysName].Equal(reload.ReadStamps(n.paths.Conf)[config.AuthkeysName]) {
 		t.Error("a later reload would not notice that the files have changed")
 	}
 

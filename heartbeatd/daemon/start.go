@@ -10,12 +10,14 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"golang.org/x/sys/unix"
 
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/config/sysenv"
 	"example.org/classicha.git/heartbeatd/daemon/internal/reload"
 	"example.org/classicha.git/heartbeatd/daemon/internal/scripts"
 	"example.org/classicha.git/heartbeatd/daemon/record"
@@ -47,6 +49,9 @@ func run(p Paths, o options, args []string) int {
 	passed := openHandover()
 	if o.restart {
 		o.handover, handoverErr = readHandover(passed, p)
+	}
+	if !o.restart && sdnotify.FromEnv() != "" {
+		o.crashed = readFilesInUse(p)
 	}
 	l, found := loadFor(p.Conf, o)
 	lines, ok := config.StartLog(found)
@@ -137,7 +142,7 @@ func run(p Paths, o options, args []string) int {
 
 func newDaemon(p Paths, o options, l loaded, log *hlog.Logger) *Daemon {
 	d := &Daemon{
-		paths: p, opt: o, conf: l.Config, stamps: l.stamps, log: log, secrets: l.Secrets(), often: hlog.NewLimiter(log, repeatErrorsEvery),
+		paths: p, opt: o, conf: l.Config, log: log, secrets: l.Secrets(), often: hlog.NewLimiter(log, repeatErrorsEvery),
 		inbox: make(chan cluster.Event, inboxSize), calls: make(chan func(), callsSize), done: make(chan struct{}),
 		answers: askers[string, cluster.Answer]{}, hands: askers[uint64, cluster.ByHandDone]{},
 		cleanups: askers[uint64, cluster.CleanupDone]{}, linkResets: askers[uint64, cluster.LinksReset]{}, newMedium: media.New,
@@ -148,8 +153,8 @@ func newDaemon(p Paths, o options, l loaded, log *hlog.Logger) *Daemon {
 	}
 	d.source.Store(l.source)
 	d.keyring.Store(seal.NewKeyring(l.Keys))
-	at := newest(l.stamps)
-	d.changed.Store(&at)
+	d.files.Loaded(l.stamps)
+	d.loadedMirrors = sync.OnceValue(func() config.Mirrors { return sysenv.Mirrors(p.Conf) })
 	d.ctx, d.stop = context.WithCancel(context.Background())
 	d.mirrors = d.newMirrorWatch()
 	d.registerOwnCleanup()
@@ -258,6 +263,8 @@ func (d *Daemon) start(sched rt.Status) error {
 		d.spawn(d.awaitNetwork)
 	}
 	d.watchConf()
+	go d.loadedMirrors() // The exit does not wait for a disk that hangs.
+	d.keepFilesInUse()
 	d.reportDependencies()
 	d.watchDirectories()
 	if d.fileKeys.Store(d.conf.Keys); len(ha.Nodes) > 1 && !d.opt.noManage {
@@ -265,7 +272,7 @@ func (d *Daemon) start(sched rt.Status) error {
 		d.recallDrills()
 		d.spawn(d.watchDrills)
 	}
-	if d.opt.handover != nil {
+	if d.opt.handover != nil || d.opt.crashed != nil {
 		d.spawn(d.noteUnread)
 	}
 	d.serveMetrics()

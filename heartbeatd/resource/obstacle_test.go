@@ -47,6 +47,9 @@ func TestObstacle(t *testing.T) {
 	must(os.Symlink("/dev/null", e.units+"/web@a.service"))
 	e.unit("web.service", "LoadState=loaded\nActiveState=inactive\nWants=other.service web@a.service\n")
 	check("web", "web@a.service is masked")
+	if res := e.r.Start(t.Context(), ParseWord("web")); !strings.Contains(res.String(), "web@a.service is masked") {
+		t.Errorf("the start with a masked instance: %v", res)
+	}
 	e.unit("web.service", "LoadState=masked\nActiveState=inactive\n")
 	check("web", "web.service is masked")
 	e.write("systemd/dead-bus", "")

@@ -168,6 +168,11 @@ func (r *Runner) startable(ctx context.Context, t target) error {
 	if err != nil {
 		return nil // the start will say why
 	}
+	if len(parts) == 0 && len(u.Wants) > 0 { // An umbrella unit whose only instance is masked would start nothing.
+		if unit := r.maskedUnit(ctx, t); unit != "" {
+			return maskedError(unit)
+		}
+	}
 	again := []string{"reset-failed", "--", t.unit} // and begin to count starts anew
 	for _, p := range parts {
 		again = append(again, p.ID)

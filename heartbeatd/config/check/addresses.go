@@ -63,9 +63,25 @@ func (k *checker) address(r config.Resource, ip config.IPAddress, nic string) {
 		k.add(config.Fail, r.Pos, fmt.Sprintf("%s: the label %s has %d characters, and Linux allows %d: the start would fail", r.Raw, ip.NIC, len(ip.NIC), maxLabel),
 			fmt.Sprintf("write %s without a label, or use a shorter label", strings.Replace(r.Raw, ip.NIC, nic, 1)))
 	}
+	if host := k.hostWith(ip.Addr); host != "" {
+		k.add(config.Fail, r.Pos, fmt.Sprintf("%s: %s is the address of %s", r.Raw, ip.Addr, host), "use an unused address in your network")
+	}
 	if a := ip.Addr; a.IsUnspecified() || a.IsLoopback() || a.IsMulticast() || a == ip.Broadcast {
 		k.add(config.Fail, r.Pos, fmt.Sprintf("%s: %s cannot be used as a virtual IP", r.Raw, a), "use an unused address in your network")
 	}
+}
+
+// hostWith returns the host to which the configuration gives an address, or "".
+func (k *checker) hostWith(addr netip.Addr) string {
+	for _, m := range k.c.HA.Media {
+		if m.Addr == addr {
+			return "a host in a " + m.Kind + " line of ha.cf"
+		}
+	}
+	if k.c.Ext.Quorum.Witness == addr.String() {
+		return "the witness"
+	}
+	return ""
 }
 
 // taken tells of an address that another machine answers for.

@@ -73,6 +73,17 @@ func (h *Host) Check(c *config.Config) config.Findings {
 	return a.found
 }
 
+// CheckData reports only the chosen services whose data would not fail over with them.
+func (h *Host) CheckData(c *config.Config, chosen func(config.Resource) bool) config.Findings {
+	a := h.newAudit(c)
+	for _, s := range a.services() {
+		if chosen(s.Resource) {
+			a.checkData(s)
+		}
+	}
+	return a.found
+}
+
 func (h *Host) newAudit(c *config.Config) *audit {
 	a := &audit{Host: h, conf: c, groups: c.Resources.Groups}
 	a.findMirrors()

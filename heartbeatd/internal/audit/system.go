@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"os"
-	"os/exec"
 	"path"
 	"strings"
 	"time"
@@ -12,7 +11,9 @@ import (
 	"golang.org/x/sys/unix"
 
 	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/daemon/rt"
 	"example.org/classicha.git/internal/mounts"
+	"example.org/classicha.git/internal/proc"
 )
 
 // System returns the running system as a Host, for the configuration in confDir.
@@ -32,12 +33,8 @@ func System(name, confDir string, mirrors func() config.Mirrors) *Host {
 const commandTimeout = 10 * time.Second
 
 func output(name string, args ...string) (string, error) {
-	ctx, cancel := context.WithTimeout(context.Background(), commandTimeout)
-	defer cancel()
-	cmd := exec.CommandContext(ctx, name, args...)
-	cmd.WaitDelay = time.Second
-	out, err := cmd.Output()
-	return string(out), err
+	res := proc.Run(context.Background(), proc.Command{Path: name, Args: args, Timeout: commandTimeout, MaxOutput: 4 << 20, Start: rt.Starter{}.Start})
+	return res.Stdout, res.Failure()
 }
 
 func cachedShow() func(string) Unit {

@@ -54,17 +54,18 @@ func (r Resource) call() string {
 func Identify(lines []Line) {
 	first, shared := map[string]int{}, map[string]bool{"": true}
 	for i, l := range lines {
-		for _, r := range l.Resources {
-			if at, seen := first[r.ID]; seen && at != i {
-				shared[r.ID] = true
+		for n, r := range l.Resources {
+			id := redact.Word(r.ID)
+			if at, seen := first[id]; seen && at != i {
+				shared[id] = true
 			}
-			first[r.ID] = i
+			first[id], l.Resources[n].ID = i, id
 		}
 	}
 	for _, l := range lines {
 		for i, r := range l.Resources {
 			if l.Resources[i].ID = ""; !shared[r.ID] {
-				sum := sha256.Sum256([]byte(redact.Word(r.ID)))
+				sum := sha256.Sum256([]byte(r.ID))
 				l.Resources[i].ID = base64.RawURLEncoding.EncodeToString(sum[:6])
 			}
 		}

@@ -84,6 +84,7 @@ func TestSteps(t *testing.T) {
 		{"another home", "a 1|b 3", "a 1|a 3", "runs 1; moved 3"},
 		{"another home for what runs", "a 1|b 3", "b 1|b 3", "runs 1"},
 		{"order only", "a 1 2 4|b 3", "a 1 4 2|b 3", "runs 1"},
+		{"a service moves after its storage", "a 1 db LVM::x web", "a 1 LVM::x db web", "runs 1; stop db; start db"},
 		{"another spelling", "a 1 db", "a 1 db.service", "runs 1"},
 		{"an address needs no storage", "a 1 LVM::x IPaddr::10.0.0.1", "a 1 IPaddr::10.0.0.1", "runs 1; stop LVM::x"},
 		{"the address moves to the service", "a db|b 3 IPaddr::10.0.0.1", "a IPaddr::10.0.0.1 db|b 3", "runs IPaddr::10.0.0.1; others IPaddr::10.0.0.1"},

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"example.org/classicha.git/heartbeatd/internal/catalog"
 	"example.org/classicha.git/heartbeatd/message"
 	"example.org/classicha.git/internal/redact"
 )
@@ -29,7 +30,7 @@ func refusal(old, next Model, s State) error {
 	if len(next.Lines) == 0 && s.Serving {
 		return errors.New(`haresources has no group, so all services would stop; if you mean that, stop them first with "ResourceManager givegroup"`)
 	}
-	if err := checkIdentities(old.Lines, next.Lines, s); err != nil {
+	if err := cmp.Or(checkIdentities(old.Lines, next.Lines, s), checkMounts(old.Lines, next.Lines, s)); err != nil {
 		return err
 	}
 	sameContact := slices.Equal(old.Links, next.Links) && slices.Equal(old.Nodes, next.Nodes) && old.Keys.Seal("") == next.Keys.Seal("") &&
@@ -40,6 +41,19 @@ func refusal(old, next Model, s State) error {
 	for _, p := range s.Peers {
 		if err := cmp.Or(p.checkLinks(old, next), p.checkKeys(old.Keys, next.Keys)); err != nil {
 			return err
+		}
+	}
+	return nil
+}
+
+// checkMounts refuses a running line that keeps its mirror and a service, but loses its last file system.
+func checkMounts(old, next []Line, s State) error {
+	has := func(l Line, kind catalog.Kind) bool {
+		return slices.ContainsFunc(l.Resources, func(r Resource) bool { return r.Kind == kind })
+	}
+	for i, from := range lineage(old, next) {
+		if l := next[i]; from >= 0 && s.Lines[from].Runs && has(old[from], catalog.Mount) && !has(l, catalog.Mount) && has(l, catalog.Mirror) && has(l, catalog.Service) {
+			return fmt.Errorf("group %s no longer mounts its mirror, so its services would restart without their data; if you mean that, stop the group first", redact.Word(l.Key()))
 		}
 	}
 	return nil
@@ -131,7 +145,7 @@ func (p *Peer) checkKeys(old, next *message.Keys) error {
 		known = Fingerprints(old)
 	}
 	if signing := fingerprint(next, next.Current); signing != fingerprint(old, old.Current) && !slices.Contains(known, signing) {
-		return fmt.Errorf("authkeys signs with key %d, which %s has not loaded, so the nodes would lose contact; %s", next.Current, p.Name, rotation)
+		return fmt.Errorf("authkeys signs with key %d, which %s has not loaded with the same secret, so the nodes would lose contact; %s", next.Current, p.Name, rotation)
 	}
 	return nil
 }

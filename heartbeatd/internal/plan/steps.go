@@ -37,6 +37,13 @@ func Steps(old, next []Line, s State) Plan {
 		}
 		p.Lines[i] = state
 	}
+	for i, l := range next {
+		if p.Lines[i].Runs && p.Lines[i].Edited {
+			for _, r := range startedTooEarly(started[p.From[i]], l) {
+				delete(kept, r.call())
+			}
+		}
+	}
 	up := map[string]bool{}
 	for _, resources := range started {
 		for _, r := range resources {
@@ -90,6 +97,20 @@ func successor(old, l Line, was LineState, origins map[string]Origin) LineState 
 	state.Runs = was.Runs && (old.Key() == l.Key() || slices.ContainsFunc(l.Resources, func(r Resource) bool { return r.ID != "" && origins[r.ID] == Own }))
 	state.Due = !state.Runs && !was.Stopped && (was.Due || was.Runs || old.Home != l.Home)
 	return state
+}
+
+// startedTooEarly returns the services that were started before some storage, and that the line now lists after it.
+func startedTooEarly(started []Resource, l Line) (list []Resource) {
+	latestStorage := -1
+	for _, r := range l.Resources {
+		switch at := slices.IndexFunc(started, func(s Resource) bool { return s.call() == r.call() }); {
+		case r.Kind.IsStorage():
+			latestStorage = max(latestStorage, at)
+		case r.Kind == catalog.Service && at >= 0 && at < latestStorage:
+			list = append(list, r)
+		}
+	}
+	return list
 }
 
 // stopRemoved stops the resources that no running line has any more, and those that may keep data on them.

@@ -174,6 +174,7 @@ func TestReloadForgetsNothing(t *testing.T) {
 		s.fenced = true
 		s.edit("a 10.0.0.9 S::db|a S::web", s.a, s.b)
 		s.runs(15, "S::db", "")
+		s.says(health.Critical, "stopped by hand on a")
 		s.b.powerOff()
 		s.wait(10 * time.Second)
 		s.a.step(cluster.ByHand{Kind: cluster.Release, Groups: []int{0}})
@@ -280,4 +281,15 @@ func TestThreeNodesKeepAndFailOverAHalfEditedGroup(t *testing.T) {
 	s.runs(15, "S::db", "b")
 	s.b.powerOff()
 	s.runs(10, "S::db", "c")
+}
+
+func TestHangingAdditionIsNamed(t *testing.T) {
+	s := newScene(t, "off", perGroup, "a S::db")
+	s.slow["start S::new"] = time.Hour
+	s.edit("a S::db S::new", s.a, s.b)
+	s.says(health.Busy, "getting its new resources")
+	s.wait(30 * time.Second)
+	s.says(health.Warning, "the start of S::new has not finished on a")
+	s.edit("a S::db", s.a)
+	s.says(health.Warning, "the reload of a waits for the scripts of S::db")
 }

@@ -9,11 +9,9 @@ import (
 	"strings"
 
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/config/check"
 	"example.org/classicha.git/heartbeatd/config/sysenv"
 	"example.org/classicha.git/heartbeatd/internal/nic"
 	"example.org/classicha.git/heartbeatd/internal/plan"
-	"example.org/classicha.git/heartbeatd/resource"
 )
 
 // Lines returns the model of haresources.
@@ -53,20 +51,6 @@ func Model(c *config.Config, found config.Findings) plan.Model {
 }
 
 var lineNumber = regexp.MustCompile(`line \d+`)
-
-// Check returns the findings for several sets of files, judged against the same state of the machine.
-func Check(dir string, runner *resource.Runner, sets ...config.Files) (found []config.Findings) {
-	env := sysenv.CheckEnv(dir)
-	env.Units = nil // It finds only warnings, and needs an answer from systemd.
-	env.Locate = func(r config.Resource) error {
-		_, err := runner.Locate(resource.Resource{Word: r.Raw, Script: r.Script, Args: r.Args})
-		return err
-	}
-	for _, files := range sets {
-		found = append(found, check.Files(files, env))
-	}
-	return found
-}
 
 // FactsChanged reports whether a parameter file or mount unit of a resource has changed since c was loaded.
 func FactsChanged(dir string, c *config.Config) bool {
