@@ -107,7 +107,7 @@ type Config struct {
 	FailoverLease      time.Duration // failover_lease; it needs TrackCopies, and excludes a witness
 	Copies             CopyRecords   // the last StoreCopies of an earlier incarnation
 
-	PeerAddrs          []netip.Addr // These are the targets of the ucast lines.
+	PeerAddrs          []netip.Addr // These are the targets of the ucast lines, and the last RememberPeerAddrs.
 	ReadsAnnouncements bool         // The shell will send AnnouncementsRead.
 
 	// Secrets gives the public names of resources. It may be nil.

@@ -1,6 +1,8 @@
 package cluster
 
 import (
+	"net/netip"
+	"slices"
 	"strings"
 	"time"
 
@@ -41,17 +43,41 @@ func (p *peer) noteKey(keys *message.Keys, info message.Info) {
 	}
 }
 
+// RememberPeerAddrs asks the shell to persist the addresses of the peers, for Config.PeerAddrs.
+type RememberPeerAddrs struct{ List []netip.Addr }
+
+func (RememberPeerAddrs) action() {}
+
+// maxPeerAddrs bounds that list. The oldest address makes room.
+const maxPeerAddrs = 64
+
+// notePeerAddr lets a later incarnation recognize a peer whose packets it cannot decrypt.
+func (n *Node) notePeerAddr(p *peer, addr netip.Addr) {
+	if known := n.cfg.PeerAddrs; addr.IsValid() && p != n.self && !p.ping && p.Proved() && !slices.Contains(known, addr) {
+		n.cfg.PeerAddrs = append(slices.Clone(known[max(0, len(known)+1-maxPeerAddrs):]), addr)
+		n.do(RememberPeerAddrs{n.cfg.PeerAddrs})
+	}
+}
+
 // EditState returns the state against which a change of the configuration is judged.
 func (n *Node) EditState() plan.State {
 	s := plan.State{Lines: n.savedLines(&Saved{Groups: n.cfg.keysOf(n.allGroups())})}
 	for g := range n.here {
-		s.Serving = s.Serving || n.here[g].state.runs() || n.runnerOf(g) != nil
+		if n.here[g].state.runs() || n.runnerOf(g) != nil {
+			s.Served = append(s.Served, g)
+		}
+	}
+	s.Hosts = map[netip.Addr]string{}
+	for _, p := range n.peers {
+		for _, l := range p.links {
+			s.Hosts[l.from] = p.name
+		}
 	}
 	for _, p := range n.others {
 		peer := plan.Peer{Name: p.name, SigningKey: p.signingKey, Keys: p.picture.keys}
 		for _, l := range p.links {
 			if l.up {
-				peer.Paths = append(peer.Paths, plan.Path{Link: l.name, From: l.from.WithZone("").Unmap()})
+				peer.Paths = append(peer.Paths, plan.Path{Link: l.name, From: l.from})
 			}
 		}
 		reloads := p.dt >= n.cfg.Deadtime+reloadMargin && !p.picture.differs(sameDeadtime)

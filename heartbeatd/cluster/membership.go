@@ -258,7 +258,8 @@ func (ms *membership) linkHeard(p *peer, name string) {
 	if l == nil {
 		return
 	}
-	l.last, l.from = ms.n.now, ms.n.from
+	l.last, l.from = ms.n.now, ms.n.from.WithZone("").Unmap()
+	ms.n.notePeerAddr(p, l.from)
 	if !l.up {
 		l.up = true
 		ms.n.linkChanged(p, l)

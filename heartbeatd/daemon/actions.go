@@ -106,6 +106,8 @@ func (d *Daemon) perform(actions []cluster.Action) {
 			d.remember(a)
 		case cluster.RememberDecrypting:
 			d.keep(d.paths.decrypting(), "the list of peers that can decrypt", a.Peers)
+		case cluster.RememberPeerAddrs:
+			d.keep(d.paths.peerAddrs(), "the addresses of the peers", a.List)
 		case cluster.RememberLeft:
 			d.keep(d.paths.left(), "the list of nodes stopped in maintenance mode", a.List)
 		case cluster.RememberPromises:

@@ -16,6 +16,8 @@ func (d *Daemon) encryptMode() seal.Mode { return extOf(d.conf).Encrypt }
 
 func (p Paths) decrypting() string { return filepath.Join(p.State, "hb_encrypt") }
 
+func (p Paths) peerAddrs() string { return filepath.Join(p.State, "hb_peer_addresses") }
+
 // recallDecrypting returns the peers that could decrypt when encryption was last on. A list that is out of date does
 // no harm, because the first status of each peer corrects it.
 func (d *Daemon) recallDecrypting() []string {

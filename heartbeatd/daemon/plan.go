@@ -33,6 +33,7 @@ func (d *Daemon) approve(next *config.Config, source *configSource) error {
 
 // previewReload answers the request "plan" with what a reload would do now. It changes nothing.
 func (d *Daemon) previewReload() (any, error) {
+	defer d.noteUnread() // The watcher skips that while the lock is held.
 	d.reloading.Lock()
 	defer d.reloading.Unlock()
 	next, found := loadFor(d.paths.Conf, options{restart: true})

@@ -15,6 +15,7 @@ import (
 	"example.org/classicha.git/heartbeatd/daemon/state"
 	"example.org/classicha.git/heartbeatd/internal/resolve"
 	"example.org/classicha.git/internal/hlog"
+	"example.org/classicha.git/internal/sdnotify"
 
 	"example.org/classicha.git/heartbeatd/daemon/ctl"
 	"example.org/classicha.git/internal/fdwait"
@@ -75,7 +76,10 @@ func start(p Paths, o options, args []string, stderr io.Writer) int {
 	if o.restart || isChild() {
 		return run(p, o, args)
 	}
-	l, found := load(p.Conf)
+	if sdnotify.FromEnv() != "" {
+		o.crashed = readFilesInUse(p)
+	}
+	l, found := loadFor(p.Conf, o)
 	lines, ok := config.StartLog(found)
 	if !ok {
 		sayOnce(l.Config, stderr, lines)

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
+	"net/netip"
 	"os"
 	"runtime/debug"
 	"slices"
@@ -49,9 +50,6 @@ func run(p Paths, o options, args []string) int {
 	passed := openHandover()
 	if o.restart {
 		o.handover, handoverErr = readHandover(passed, p)
-	}
-	if !o.restart && sdnotify.FromEnv() != "" {
-		o.crashed = readFilesInUse(p)
 	}
 	l, found := loadFor(p.Conf, o)
 	lines, ok := config.StartLog(found)
@@ -224,6 +222,7 @@ func (d *Daemon) start(sched rt.Status) error {
 	}
 	d.watchServices(core.Monitors, checks)
 	core.Ways = ways(ha)
+	core.PeerAddrs = append(recall[[]netip.Addr](d, p.peerAddrs()), core.PeerAddrs...)
 	core.CanDecrypt = d.recallDecrypting()
 	if err := d.tolerate(d.startQuorum(&core)); err != nil {
 		return err

@@ -11,7 +11,7 @@ import (
 
 // TestEdits mistypes a resource, changes the secret and merges two lines in a pair with a witness.
 func TestEdits(t *testing.T) {
-	const ext = "no_quorum stop 10s\nwitness 10.77.0.3\nfailover per-group\nmonitor all interval=1s\n"
+	const ext = "no_quorum stop 10s\nwitness 10.77.0.3\nfailover per-group\nencrypt yes\nmonitor all interval=1s\n"
 	q := newQuorumLab(t, "node1 node2", "node1 LabRsc::a\nnode2 LabRsc::b\n", ext, "ab")
 	one, two, witness := q.Node("node1"), q.Node("node2"), q.Node("node3")
 	must(t, witness, lab.HeartbeatProgram+" --witness >/var/log/witness 2>&1 </dev/null &")
@@ -46,5 +46,14 @@ func TestEdits(t *testing.T) {
 	must(t, one, reload)
 	if calls := must(t, one, "cat /var/log/labrsc"); strings.Contains(calls, "stop") {
 		t.Errorf("an edit has stopped a resource on node1:\n%s", calls)
+	}
+
+	// A node that has missed a change of the secret leaves the groups to its peer.
+	must(t, two, lab.HeartbeatProgram+" -k && printf 'auth 9\\n9 sha1 0b7e5d3a1c9f48e6\\n' >/etc/ha.d/authkeys")
+	q.start("node2")
+	if err := testkit.Wait(time.Minute, "node2 waits", func() bool {
+		return strings.Contains(two.Run("hb_mon", "-1", "-v").Out, "seems to run with another secret")
+	}); err != nil {
+		t.Fatalf("%v\n%s", err, two.Run("hb_mon", "-1").Out)
 	}
 }

@@ -20,6 +20,7 @@ type Model struct {
 	Links  []Link
 	Keys   *message.Keys
 	Faults []Fault
+	VIPs   []netip.Addr
 }
 
 // Line is one group of haresources.
@@ -89,11 +90,12 @@ type Fault struct {
 
 // State is what a node knows of the running cluster.
 type State struct {
-	Lines     []LineState // There is one for each line of the old model.
-	Leftovers []Resource  // An earlier change has not stopped these yet.
-	Serving   bool        // Some group runs on some node.
-	Peers     []Peer      // These are the live peers.
-	Unheard   []string    // Nothing is known of these peers for a moment, because they or this node have just reloaded.
+	Lines     []LineState           // There is one for each line of the old model.
+	Leftovers []Resource            // An earlier change has not stopped these yet.
+	Served    []int                 // These lines run on some node.
+	Hosts     map[netip.Addr]string // The nodes send their heartbeats from these addresses.
+	Peers     []Peer                // These are the live peers.
+	Unheard   []string              // Nothing is known of these peers for a moment, because they or this node have just reloaded.
 }
 
 // LineState is the state of a line on this node.

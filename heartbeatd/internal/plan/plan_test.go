@@ -127,8 +127,9 @@ func TestRefusals(t *testing.T) {
 		{func(*Model, *State) {}, ""},
 		{func(m *Model, _ *State) { m.Faults[0] = Fault{"new", "a typo"} }, "a typo"},
 		{func(m *Model, _ *State) { m.Lines = nil }, "no group"},
-		{func(m *Model, s *State) { m.Lines, s.Serving = nil, false }, ""},
+		{func(m *Model, s *State) { m.Lines, s.Served = nil, nil }, ""},
 		{func(m *Model, _ *State) { m.Lines[0].Resources[0].ID = "other" }, "another address"},
+		{func(m *Model, s *State) { m.VIPs, s.Hosts = []netip.Addr{peer}, map[netip.Addr]string{peer: "b"} }, "address of b"},
 		{func(m *Model, _ *State) { m.Nodes[1] = "c" }, "the node b"},
 		{func(m *Model, _ *State) { m.Links[0].Port++ }, "none of the links"},
 		{func(m *Model, _ *State) { m.Links[0].Target = peer.Next() }, "none of the links"},
@@ -146,7 +147,7 @@ func TestRefusals(t *testing.T) {
 			m.Keys, s.Peers[0].Keys = keys(1, "old", "new"), Fingerprints(keys(0, "old", "new"))
 		}, ""},
 	} {
-		next, s := model(), State{Lines: []LineState{{Runs: true}}, Serving: true, Peers: []Peer{{Name: "b", Paths: []Path{{"eth0", peer}}}}}
+		next, s := model(), State{Lines: []LineState{{Runs: true}}, Served: []int{0}, Peers: []Peer{{Name: "b", Paths: []Path{{"eth0", peer}}}}}
 		c.edit(&next, &s)
 		if _, err := Change(model(), next, s); (err == nil) != (c.want == "") || !strings.Contains(fmt.Sprint(err), c.want) {
 			t.Errorf("row %d: got %v, want %q", i, err, c.want)

@@ -27,11 +27,16 @@ func refusal(old, next Model, s State) error {
 			return errors.New(f.Text)
 		}
 	}
-	if len(next.Lines) == 0 && s.Serving {
+	if len(next.Lines) == 0 && len(s.Served) > 0 {
 		return errors.New(`haresources has no group, so all services would stop; if you mean that, stop them first with "ResourceManager givegroup"`)
 	}
 	if err := cmp.Or(checkIdentities(old.Lines, next.Lines, s), checkMounts(old.Lines, next.Lines, s)); err != nil {
 		return err
+	}
+	for _, ip := range next.VIPs {
+		if host := s.Hosts[ip]; host != "" && !slices.Contains(old.VIPs, ip) {
+			return fmt.Errorf("the new virtual IP %s is the address of %s; use an unused address", ip, host)
+		}
 	}
 	sameContact := slices.Equal(old.Links, next.Links) && slices.Equal(old.Nodes, next.Nodes) && old.Keys.Seal("") == next.Keys.Seal("") &&
 		slices.Equal(Fingerprints(old.Keys), Fingerprints(next.Keys))
@@ -52,7 +57,7 @@ func checkMounts(old, next []Line, s State) error {
 		return slices.ContainsFunc(l.Resources, func(r Resource) bool { return r.Kind == kind })
 	}
 	for i, from := range lineage(old, next) {
-		if l := next[i]; from >= 0 && s.Lines[from].Runs && has(old[from], catalog.Mount) && !has(l, catalog.Mount) && has(l, catalog.Mirror) && has(l, catalog.Service) {
+		if l := next[i]; slices.Contains(s.Served, from) && has(old[from], catalog.Mount) && !has(l, catalog.Mount) && has(l, catalog.Mirror) && has(l, catalog.Service) {
 			return fmt.Errorf("group %s no longer mounts its mirror, so its services would restart without their data; if you mean that, stop the group first", redact.Word(l.Key()))
 		}
 	}

@@ -61,7 +61,7 @@ func TestHarmfulEditsAreNewFaults(t *testing.T) {
 		found, _ := m.Check(files(line), edited)
 		next, _ := config.Load(edited, m.Env.Env)
 		conf, _ := config.Load(files(line), m.Env.Env)
-		_, err := plan.Change(Model(conf, found[0]), Model(next, found[1]), plan.State{Lines: []plan.LineState{{Runs: true}}})
+		_, err := plan.Change(Model(conf, found[0]), Model(next, found[1]), plan.State{Served: []int{0}, Lines: []plan.LineState{{Runs: true}}})
 		if (err == nil) != (c.want == "") || !strings.Contains(fmt.Sprint(err), c.want) {
 			t.Errorf("%q to %q: got %v, want %q", c.old, c.next, err, c.want)
 		}

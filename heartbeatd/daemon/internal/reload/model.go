@@ -10,8 +10,10 @@ import (
 
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/config/sysenv"
+	"example.org/classicha.git/heartbeatd/daemon/internal/addresses"
 	"example.org/classicha.git/heartbeatd/internal/nic"
 	"example.org/classicha.git/heartbeatd/internal/plan"
+	"example.org/classicha.git/heartbeatd/resource"
 )
 
 // Lines returns the model of haresources.
@@ -37,6 +39,9 @@ func Lines(c *config.Config) (lines []plan.Line) {
 // Model returns the model of a configuration. found has the findings of hb_check for it.
 func Model(c *config.Config, found config.Findings) plan.Model {
 	m := plan.Model{Lines: Lines(c), Nodes: c.HA.Nodes, Keys: c.Keys}
+	for i := range m.Lines {
+		m.VIPs = append(m.VIPs, addresses.Of(resource.FromConfig(c.Resources.Groups[i]))...)
+	}
 	for _, l := range c.HA.Media {
 		if !strings.HasPrefix(l.Kind, "ping") {
 			m.Links = append(m.Links, plan.Link{Kind: l.Kind, Name: l.Link, Device: nic.Default.Name(l.Link), Port: l.Port, Target: l.Addr.WithZone("")})
