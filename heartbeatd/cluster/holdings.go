@@ -33,7 +33,7 @@ func (n *Node) holdingsWord() string {
 	switch {
 	case len(n.cfg.Groups) > 0 && n.cfg.Groups[0].IDs == nil:
 		return ""
-	case n.editIsOpen():
+	case n.editIsOpen(), n.holdings.Waiting():
 		return holdings.Open
 	}
 	return holdings.Closed

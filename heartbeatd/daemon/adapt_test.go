@@ -53,6 +53,7 @@ func (n *testNode) expectCalls(want string) {
 }
 
 func TestReloadAppliesChangedResources(t *testing.T) {
+	t.Parallel()
 	a, b, _ := bootPair(t)
 	both := func(lines, ofA, ofB string) {
 		t.Helper()

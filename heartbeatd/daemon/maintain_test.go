@@ -38,6 +38,7 @@ func (n *testNode) leave() {
 
 // What somebody works on stays as it is: while the other node asks for it or dies, and over a stop of heartbeat.
 func TestMaintenance(t *testing.T) {
+	t.Parallel()
 	testkit.NeedRoot(t)
 	a, b, _ := bootPair(t)
 	if done := a.maintain(true, "new disks"); !done.Changed || done.Now.Reason != "new disks" || len(done.Unaware) > 0 {
@@ -96,6 +97,7 @@ func TestMaintenance(t *testing.T) {
 
 // hb_takeover is the way to what a node has left that will not come back.
 func TestTakeoverOfWhatWasLeft(t *testing.T) {
+	t.Parallel()
 	testkit.NeedRoot(t)
 	a, b, _ := bootPair(t)
 	a.maintain(true, "")

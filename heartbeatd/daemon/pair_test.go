@@ -34,6 +34,7 @@ func (n *testNode) calls(call string) int {
 }
 
 func TestTakeoverAndFailback(t *testing.T) {
+	t.Parallel()
 	a, b, _ := bootPair(t)
 	probes := b.calls("a2 status") // The standby has looked for strays.
 	a.reset()

@@ -51,6 +51,7 @@ func (n *testNode) again() {
 
 // Changed lines no_quorum wait until all nodes hear each other, also if the daemon is killed meanwhile; a stop ends that.
 func TestChangedQuorumWaits(t *testing.T) {
+	t.Parallel()
 	hub := mediatest.NewHub(1)
 	a, b := newTestNode(t, hub, "node1"), newTestNode(t, hub, "node2")
 	a.peer, b.peer = b, a

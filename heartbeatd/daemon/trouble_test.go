@@ -15,6 +15,7 @@ import (
 )
 
 func TestFailedStartIsShownAndGivenAway(t *testing.T) {
+	t.Parallel()
 	hub := mediatest.NewHub(1)
 	a, b := newTestNode(t, hub, "node1"), newTestNode(t, hub, "node2")
 	if err := os.WriteFile(filepath.Join(a.dir, "fail-start-a2"), nil, 0o644); err != nil {
@@ -58,6 +59,7 @@ func TestFailedStopIsAnEmergency(t *testing.T) {
 // Only after the fence has succeeded is anything taken over; a device that cannot is no end,
 // the next one is tried.
 func TestFencing(t *testing.T) {
+	t.Parallel()
 	hub := mediatest.NewHub(1)
 	a, b := newTestNode(t, hub, "node1", "stonith_host * null node2"), newTestNode(t, hub, "node2", "stonith_host * null node1")
 	a.boot(options{})

@@ -19,10 +19,11 @@ func TestUnitsRestartTheDaemons(t *testing.T) {
 	const supervised = "test -e /run/heartbeat/may-restart"
 
 	awaitScript(t, m, supervised)
+	sh("echo keepalvie 1 >>/etc/ha.d/ha.cf") // The restart must not read an edit that was never loaded.
 	sh("systemctl daemon-reload; systemctl kill -s STOP --kill-who=main heartbeat drbdd")
 	m.Await(t, "NRestarts=1", "systemctl", "show", "-p", "NRestarts", "heartbeat")
 	awaitScript(t, m, supervised+" && timeout 2 drbdadm role user | grep -q Primary")
-	sh("echo 1 >/srv/file; sync /srv/file")
+	sh("echo 1 >/srv/file; sync /srv/file; sed -i /keepalvie/d /etc/ha.d/ha.cf")
 
 	// An emergency removes the marker before it kills the daemon, and release 0.1.0 never creates it.
 	sh("rm /run/heartbeat/may-restart; systemctl kill -s KILL --kill-who=main heartbeat")

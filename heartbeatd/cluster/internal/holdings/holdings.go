@@ -87,6 +87,7 @@ type Exchange struct {
 	resend  time.Duration
 
 	open    bool
+	waiting bool // The list wants a resource.
 	own     List
 	version uint64
 	since   map[string]uint64 // Each resource has been in the list since this version.
@@ -139,10 +140,10 @@ func (e *Exchange) Receive(node int, seq uint64, m *message.Message) {
 
 func (e *Exchange) with(node int) bool {
 	p := &e.peers[node]
-	return p.supports && (p.differs || e.open) && e.cluster.Alive(node)
+	return p.supports && (p.differs || e.open || e.waiting) && e.cluster.Alive(node)
 }
 
-// Update sends this node's list if a peer needs it. open says that the node announces the word Open.
+// Update sends this node's list if a peer needs it. open says that the node runs more or less than its lines.
 func (e *Exchange) Update(open bool, own func() List) {
 	e.open = open
 	for _, node := range e.Others {
@@ -151,7 +152,7 @@ func (e *Exchange) Update(open bool, own func() List) {
 		}
 	}
 	if !slices.ContainsFunc(e.Others, e.with) {
-		e.own, e.since = nil, nil
+		e.own, e.since, e.waiting = nil, nil, false
 		return
 	}
 	changed := e.set(own())
@@ -178,7 +179,9 @@ func (e *Exchange) set(list List) (changed bool) {
 	}
 	e.version++
 	since := make(map[string]uint64, len(list))
-	for id := range list {
+	e.waiting = false
+	for id, claim := range list {
+		e.waiting = e.waiting || claim == Wants
 		if since[id] = e.since[id]; since[id] == 0 {
 			since[id] = e.version
 		}
@@ -186,6 +189,10 @@ func (e *Exchange) set(list List) (changed bool) {
 	e.own, e.since = list, since
 	return true
 }
+
+// Waiting reports whether a start still depends on the exchange. The node then announces Open even if the files become
+// equal, because a peer may have got the same line by its reload.
+func (e *Exchange) Waiting() bool { return e.waiting }
 
 // Current reports whether the peer has acknowledged this node's present list.
 func (e *Exchange) Current(node int) bool { return e.own != nil && e.peers[node].seen == e.version }

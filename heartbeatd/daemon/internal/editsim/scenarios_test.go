@@ -293,3 +293,19 @@ func TestHangingAdditionIsNamed(t *testing.T) {
 	s.edit("a S::db", s.a)
 	s.says(health.Warning, "the reload of a waits for the scripts of S::db")
 }
+
+// The status of a reloaded peer shows equal files before its report shows that it holds the split-off line too.
+func TestWithheldStartStillAsksWhenTheFilesBecomeEqual(t *testing.T) {
+	w := newWorld(1, 3, "off", perGroup, "b S::db S::web|b S::slow")
+	s, c := scene{w, t, w.nodes[0], w.nodes[1]}, w.nodes[2]
+	for _, n := range w.nodes {
+		n.boot()
+	}
+	s.runs(15, "S::web", "b")
+	s.edit("b S::db|c S::web|b S::slow", s.a, s.b)
+	s.slow["stop S::slow"] = 3 * time.Second
+	s.b.step(cluster.Stop{})
+	s.runs(15, "S::web", "c")
+	s.edit(s.a.disk.resources, c)
+	s.runs(10, "S::web", "c")
+}
