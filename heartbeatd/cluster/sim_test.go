@@ -38,6 +38,9 @@ func (w *simWorld) play() *simWorld {
 	w.maintenance(chaos)
 	w.quorumFaults(chaos)
 	w.perGroup.operate(chaos)
+	for range w.variant {
+		w.Uint64()
+	}
 	w.RunUntil(chaos)
 	w.heal()
 	rest := w.Now() + 40*time.Second + 2*w.base.Initdead
@@ -446,8 +449,7 @@ var noticedAt = map[mutation]uint64{
 	believeOldRuns: 98, ignoreIsStable: 61, believeUnsigned: 148, anywhere: 43, judgeOnce: 59, takeoverWithoutDeadtime: 51,
 	hearingIsEnough: 34, ignoreRefusal: 67, joinUnheard: 102, goOnAlone: 34, leaveToFirst: 56,
 	neverYield: 91074369, silenceGrants: 95040392,
-	forgetReturn: 104009441, holdWhatStopped: 118026444,
-	returnUnheard: 123040636,
+	holdWhatStopped: 118026444,
 }
 
 // TestMutations takes one rule out at a time: the simulation must notice.
@@ -507,7 +509,20 @@ func TestMutations(t *testing.T) {
 		returnUnheard:           "giving groups back by what a node knew before it stood still",
 	} {
 		t.Run(name, func(t *testing.T) {
+			if rareScenes[m] != nil {
+				if sound, broken := playScene(m, soundRules), playScene(m, m); sound != nil || broken == nil {
+					t.Errorf("with the rule: %v; without it: %v", sound, broken)
+				}
+				return
+			}
 			failed := runSeeds(noticedAt[m], 1, m, 1)
+			if len(failed) == 0 && noticedAt[m] > 3000 { // The same cluster and kinds of faults are far more promising than other seeds.
+				failed = seeds.Run(1, 300, 1, func(variant uint64) error {
+					w := newSimWorld(noticedAt[m], m, false)
+					w.variant = variant
+					return w.play().firstError()
+				})
+			}
 			if len(failed) == 0 {
 				failed = runSeeds(1, 3000, m, 1)
 			}

@@ -21,6 +21,7 @@ type simWorld struct {
 	*sim.World
 	net      *sim.Net
 	seed     uint64
+	variant  uint64 // It changes the random numbers that are drawn after the faults have been planned.
 	nodes    []*simNode
 	base     Config
 	media    []string

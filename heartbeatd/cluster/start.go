@@ -188,7 +188,7 @@ func (t *startGate) startDeferred() {
 		switch w, _ := t.n.policy.whose(g); {
 		case w == theirs || t.refuses(): // The end of maintenance mode starts what this node holds.
 			t.groups[g].deferred = false
-		case w == ours && !t.n.jobs.about(g) && !t.blocker(g).blocks():
+		case w == ours && !t.n.jobs.about(g) && !t.blocker(g).blocks() && !t.lingersElsewhere(g):
 			t.groups[g].deferred = false
 			ready = append(ready, g)
 		}
@@ -196,6 +196,11 @@ func (t *startGate) startDeferred() {
 	if len(ready) > 0 {
 		t.n.inBatches(ready, func(groups []int) { t.start(groups, false, func(failed []int) { t.n.policy.startedByHand(failed) }) })
 	}
+}
+
+// lingersElsewhere reports whether a peer's scripts are still at work on group g, although it no longer claims the group.
+func (t *startGate) lingersElsewhere(g int) bool {
+	return slices.ContainsFunc(t.n.others, func(p *peer) bool { return p.stays() && t.n.stateThere(p, g).runs() })
 }
 
 // deferred lists the groups whose start is deferred.

@@ -7,7 +7,7 @@ import (
 )
 
 func TestPropagateKeepsALinkThatWorks(t *testing.T) {
-	etc := servicePair(t, "apache2", "same ETC/live")
+	etc := servicePair(t, "10.0.0.3", "same ETC/live")
 	for host, name := range map[string]string{"serv-a": "new", "serv-b": "old"} {
 		write(t, etc(host, "archive", name), name)
 		succeed(t, os.Mkdir(etc(host, "live"), 0o755), os.Symlink("../archive/"+name, etc(host, "live", "cert")))

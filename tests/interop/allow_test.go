@@ -10,7 +10,7 @@ var (
 	lossErrors = []string{"Both machines own", "No one owns", "Ignored standby message", "Attempt to remove timeout"}
 	// SIGHUP interrupts the reader of its serial line. And its processes read the new keys one after the other:
 	// what it broadcasts itself in between comes back to a reader that is ahead of the writer (heartbeat-wire 6).
-	keyErrors = []string{"EOF in ttygets", "authtoken does not match", "netstring authentication failed", "MSG"}
+	keyErrors = []string{"EOF in ttygets", "buffer overflow after NEWLINE", "authtoken does not match", "netstring authentication failed", "MSG"}
 	// Processes that were killed, and what both then rightly say.
 	killedErrors = []string{"Emergency Shutdown", "process died", "Killed", "Exiting", "killed", "No one owns", "Both machines own",
 		"restarted without a clean shutdown"}

@@ -44,7 +44,11 @@ func TestReplicationLinkCut(t *testing.T) {
 			w.stop()
 
 			c.Step("sending the service to serv-b")
-			c.Must(c.A.Standby("all"))
+			if roles[0] == "ours" { // It knows that serv-b cannot serve.
+				c.Must(c.A.Standby("--force"))
+			} else {
+				c.Must(c.A.Standby("all"))
+			}
 			c.logged(c.B, "Giving up resources due to failure of drbddisk::r0")
 			if roles[1] == "ours" {
 				c.logged(c.B, "r0 cannot become Primary here: its disk is Outdated, because the peer wrote data after the connection was lost")

@@ -294,18 +294,15 @@ func TestHangingAdditionIsNamed(t *testing.T) {
 	s.says(health.Warning, "the reload of a waits for the scripts of S::db")
 }
 
-// The status of a reloaded peer shows equal files before its report shows that it holds the split-off line too.
-func TestWithheldStartStillAsksWhenTheFilesBecomeEqual(t *testing.T) {
-	w := newWorld(1, 3, "off", perGroup, "b S::db S::web|b S::slow")
-	s, c := scene{w, t, w.nodes[0], w.nodes[1]}, w.nodes[2]
-	for _, n := range w.nodes {
+// The peer finds the group after a kill, gives way, and withdraws its claim before its scripts have ended.
+func TestWithheldStartWaitsForThePeersStop(t *testing.T) {
+	s := newScene(t, "off", "", "b S::db|b S::web")
+	s.slow["stop S::web"] = 5 * time.Second
+	for _, n := range s.nodes {
+		n.disk.resources = "b S::db|a S::web"
+		n.kill()
 		n.boot()
+		s.runs(3, "S::web", "b")
 	}
-	s.runs(15, "S::web", "b")
-	s.edit("b S::db|c S::web|b S::slow", s.a, s.b)
-	s.slow["stop S::slow"] = 3 * time.Second
-	s.b.step(cluster.Stop{})
-	s.runs(15, "S::web", "c")
-	s.edit(s.a.disk.resources, c)
-	s.runs(10, "S::web", "c")
+	s.runs(10, "S::web", "a")
 }
