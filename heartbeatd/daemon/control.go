@@ -41,6 +41,7 @@ type MediumStatus struct {
 //	takeover CLASS    as hb_takeover
 //	move here|away GROUP   as hb_takeover GROUP and hb_standby GROUP
 //	reload            as SIGHUP, but a refusal is the reply
+//	refresh           the state of the mirrors is read again
 //	plan              what a reload would do
 //	takegroup, givegroup KEY MARK CALLER   as ResourceManager, see byhand.go
 //	fences            what hb_check --fence has noted of the STONITH devices is read
@@ -108,6 +109,9 @@ func (d *Daemon) handle(ctx context.Context, p ctl.Peer, verb string, args []str
 			return nil, fmt.Errorf("usage: off NODE, where NODE is another node in ha.cf")
 		}
 		return nil, d.declareOff(ctx, args[0])
+	case "refresh":
+		d.mirrors.Refresh(ctx)
+		return nil, d.command(ctx, func() error { return nil }) // The loop takes the new state before the next request.
 	case "plan":
 		return d.previewReload()
 	case "reload":

@@ -32,8 +32,9 @@ func newSwitchover(command string, args []string) (switchover, []string) {
 // check returns why the daemon would drop the request for a class or a group, or why that would cause an outage. If no
 // reason is known, it warns about the problems of the node that would get the groups.
 func (s switchover) check(what string, stderr io.Writer) error {
-	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Second)
+	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 	defer cancel()
+	_ = ctl.Do(ctx, config.ControlSocket, nil, "refresh") // A resync may just have ended. An older daemon lacks this request.
 	v, err := ctl.View(ctx, config.ControlSocket)
 	if err != nil {
 		return nil //nolint:nilerr // The FIFO may still work, and its error is the clearer one.

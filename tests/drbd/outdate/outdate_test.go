@@ -63,6 +63,9 @@ func TestReplicationLinkCut(t *testing.T) {
 			c.Must(c.Lab.Heal())
 			c.A.Expect("Connected Primary/Secondary UpToDate/UpToDate", limit)
 			c.Wait(limit, "the cluster is quiet", func() bool { return c.A.Holding() != "transition" && c.B.Holding() != "transition" })
+			if roles[0] == "ours" {
+				c.A.Run("/usr/share/heartbeat/hb_cleanup") // The failed start counts against serv-b until then.
+			}
 			// A request is dropped, with a line in the log, while the other side still settles: then it is typed again.
 			var typed time.Time
 			c.Wait(limit, "the service runs on serv-b", func() bool {
