@@ -105,7 +105,7 @@ func (t *startGate) resourceBlocker(g int, a plan.Absent) blocker {
 				return blocker{blockedByUnmanagedPeer, p}
 			}
 		case !p.alive():
-			if a.Origin == plan.Foreign {
+			if n.here[g].state.runs() || p.picture.differs(sameResources) { // Otherwise the policy knows enough from the lines.
 				return blocker{t.peerReason(p, g), p}
 			}
 		case answer == holdings.Awaited:

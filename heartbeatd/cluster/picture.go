@@ -7,6 +7,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/cluster/internal/carrier"
 	"example.org/classicha.git/heartbeatd/cluster/internal/filecompare"
+	"example.org/classicha.git/heartbeatd/cluster/internal/holdings"
 	"example.org/classicha.git/heartbeatd/cluster/internal/maintenance"
 	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/cluster/internal/supervise"
@@ -53,6 +54,7 @@ type peerPicture struct {
 
 	keys      []string // These are the fingerprints of its keys, or nil if it does not report them.
 	absent    []string // These are the words of fieldAbsent.
+	openEdit  bool     // It may run resources that belong to none of its lines.
 	unchecked bool     // It has not yet checked whether it could serve.
 	left      []string // These resources kept running when its daemon was stopped in maintenance mode.
 
@@ -131,6 +133,7 @@ func (n *Node) hearPicture(p *peer, m *message.Message) {
 		pic.runs = ""
 	}
 	pic.keys, pic.unchecked = readFingerprints(same), strings.Contains(same, sameUnchecked)
+	pic.openEdit = strings.Contains(same, holdings.Open)
 	n.holdings.Compared(p.index, same, !pic.differs(sameResources))
 	n.noteServes(p)
 	n.receiveReport(p.index, m, pic.runs)

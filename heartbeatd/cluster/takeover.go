@@ -26,7 +26,7 @@ func (n *Node) mode() arbiter.Mode {
 func (n *Node) recover(p *peer) {
 	d := arbiter.Failover{
 		Loss: n.baton.loss(p), Mode: n.mode(), Awaited: n.peerWait.awaits(p), Unmanaged: p.isLeft(),
-		MayHold: !p.stillAs(member.Down) && (!p.Proved() || n.policy.mayHold(p)), Returning: n.fence.sparesReturning(p), Delegated: !n.policy.recoverer(p),
+		MayHold: !p.stillAs(member.Down) && (!p.Proved() || p.picture.openEdit && !p.shutDown() || n.policy.mayHold(p)), Returning: n.fence.sparesReturning(p), Delegated: !n.policy.recoverer(p),
 	}.Decide()
 	why := d.Reason.About(p.name)
 	withoutFencing := func(result string) {

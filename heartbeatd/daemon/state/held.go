@@ -37,6 +37,7 @@ type Held struct {
 	FailedStops []HeldStop `json:"failed_stops,omitempty"`
 	// Earlier versions write none of the following members.
 	FailedStarts []HeldStop     `json:"failed_starts,omitempty"`
+	Found        bool           `json:"found,omitempty"`     // A killed daemon has left the groups, and their owner is not settled yet.
 	Away         []string       `json:"away,omitempty"`      // This node has given these groups up on purpose.
 	Leftovers    []HeldResource `json:"leftovers,omitempty"` // These were removed from haresources, and may still run.
 	Down         []string       `json:"down,omitempty"`      // These peers are dead and run nothing.

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/daemon/internal/reload"
 	"example.org/classicha.git/heartbeatd/internal/health"
 )
 
@@ -305,4 +306,33 @@ func TestWithheldStartWaitsForThePeersStop(t *testing.T) {
 		s.runs(3, "S::web", "b")
 	}
 	s.runs(10, "S::web", "a")
+}
+
+func TestWithheldResourceWaitsForTheFencing(t *testing.T) {
+	s := newScene(t, "off", "", "a S::db|b S::web")
+	s.fenced, s.b.disk.resources = true, "b S::web S::db"
+	s.b.powerOff()
+	s.b.boot()
+	s.runs(15, "S::web", "b")
+	s.a.kill()
+	s.runs(15, "S::db", "b")
+}
+
+func TestPeerThatStillStopsARemovedLineIsFenced(t *testing.T) {
+	s := newScene(t, "off", "", "a S::db|b S::web")
+	s.fenced, s.slow["stop S::web"] = true, time.Minute
+	s.edit("a S::db S::web", s.a, s.b)
+	s.b.kill()
+	s.runs(15, "S::web", "a")
+}
+
+func TestReloadRightAfterAKillStillCompletesTheGroup(t *testing.T) {
+	s := newScene(t, "off", "", "a S::db S::web")
+	s.a.kill()
+	delete(s.a.active, "S::web")
+	s.a.boot()
+	held := reload.Save(s.a.model.Lines, cluster.Saved{Held: cluster.HoldLocal, Groups: []string{"S::db"}, Found: true}, nil)
+	s.a.kill()
+	s.a.start(&held)
+	s.runs(15, "S::web", "a")
 }
