@@ -1,0 +1,64 @@
+package services
+
+import (
+	"slices"
+	"strings"
+)
+
+// GuardName is the drop-in that keeps a unit from starting while the mirror is not mounted.
+const GuardName = "hb_init.conf"
+
+// Helper is the program that examines, prepares and checks a service, as the packages install it. A node with an older
+// release lacks this link, so it reports the health as unknown instead of restarting the service.
+const Helper = "/usr/libexec/heartbeat/hb_service"
+
+// Layout is what a cluster needs to know to run a service as it is set up on one node.
+type Layout struct {
+	Data    []string `json:"data"`    // the directories for the mirror; the main one is first, and none lies in another
+	Config  []string `json:"config"`  // the paths for the line "same"
+	Monitor string   `json:"monitor"` // the options and the check of its monitor line
+	With    []string `json:"with"`    // further resources that use the data, and belong before it in its group
+	Unknown string   `json:"unknown"` // sentences about what is not known, if anything
+
+	// Prepare is a repeatable script that must run before the service is stopped and copied to a mirror.
+	// PrepareText describes it for a plan. Both are empty if there is nothing to do.
+	Prepare     string `json:"prepare"`
+	PrepareText string `json:"prepare_text"`
+}
+
+// StockLayout returns the layout of a resource as Debian packages it.
+func StockLayout(resource string) Layout {
+	s := Find(resource)
+	if s == nil {
+		return Layout{Unknown: Gaps{Data: true, Config: true, Check: true}.Explain(resource)}
+	}
+	return Layout{Data: slices.Clone(s.Data), Config: slices.Clone(s.Config), Monitor: s.MonitorOf(resource)}
+}
+
+// LayoutScript returns a script that prints the Layout of a resource as JSON.
+func LayoutScript(resource string) string { return helperScript("layout", resource) }
+
+// PrepareScript returns the script for Layout.Prepare.
+func PrepareScript(resource string) string { return helperScript("prepare", resource) }
+
+func helperScript(action, resource string) string {
+	return `PATH=$PATH:/usr/libexec/heartbeat:/usr/local/libexec/heartbeat heartbeatd hb_service ` + action + ` '` + strings.ReplaceAll(resource, `'`, `'\''`) + `'`
+}
+
+// Gaps are what is not known about a service.
+type Gaps struct{ Data, Config, Check bool }
+
+// Explain names the gaps and their remedies. It returns "" if there are none.
+func (g Gaps) Explain(resource string) string {
+	var sentences []string
+	if g.Data {
+		sentences = append(sentences, "The data directories of "+resource+" are unknown: name all of them after the disk, as in /dev/sdb:DIR,DIR.")
+	}
+	if g.Config {
+		sentences = append(sentences, "The configuration files of "+resource+` are unknown, so they are neither copied nor compared: add "same PATH..." to haext.cf.`)
+	}
+	if g.Check {
+		sentences = append(sentences, "No health check is known for "+resource+`, so it counts as healthy while it hangs: add "monitor `+resource+` CHECK" to haext.cf.`)
+	}
+	return strings.Join(sentences, " ")
+}
