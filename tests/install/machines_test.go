@@ -12,7 +12,7 @@ import (
 // TestMachines checks the lab itself: each feature that makes a machine resemble a real server must work.
 func TestMachines(t *testing.T) {
 	needSystemd(t)
-	site := machines.NewSite(t, freshImage(t, "ipmitool"), machines.SiteOptions{Witness: true, DiskSize: 16 << 20})
+	site := machines.NewSite(t, freshImage(t, "ipmitool"), machines.SiteOptions{Witness: true, SpareDisks: true, DiskSize: 16 << 20})
 	defer site.Report("machines")
 	for _, c := range []struct {
 		name, machine string
@@ -23,6 +23,7 @@ func TestMachines(t *testing.T) {
 		{"management", "serv-a", machineCheck.management},
 		{"watchdog", "serv-b", machineCheck.watchdog},
 		{"emergency", "serv-a", machineCheck.emergency},
+		{"replacement", "serv-b", machineCheck.replacement},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			m := site.Machine(c.machine)
@@ -118,6 +119,30 @@ func (c machineCheck) emergency() {
 	c.m.Await(c.t, "sleep 4711", "ps", "-eo", "args")
 	_, _ = c.m.Try("sh", "-c", "kill -KILL $(pgrep -xf '/bin/sleep 4711')") // The reset may come before the answer.
 	c.awaitReset(machines.Emergency)
+}
+
+func (c machineCheck) replacement() {
+	const (
+		grown = "for d in b c d; do test $(blockdev --getsize64 /dev/sd$d) = $((144 << 20)); done"
+		write = "for f in /dev/sdb /dev/sdc /etc/old /usr/old /var/old; do dd if=/etc/hostname of=$f conv=fsync; done"
+	)
+	c.event("the disk of serv-b grows and the spare disks of serv-b grow")
+	c.sh(grown + "; " + write)
+	_, _ = c.m.Try("systemctl", "reboot") // The machine may end before the answer.
+	c.m.Await(c.t, "rebooted", "sh", "-c", "test -e /run/before-reset || echo rebooted")
+	c.m.AwaitBoot(c.t)
+	c.sh("cmp -n 6 /etc/hostname /dev/sdb; cmp /etc/hostname /var/old")
+
+	c.event("the disk of serv-b fails and the disk of serv-b is replaced")
+	c.sh("cmp -n 6 /dev/zero /dev/sdb; " + write)
+
+	key := c.m.Must(c.t, "cat", "/etc/ssh/ssh_host_ed25519_key.pub")
+	c.event("serv-b is replaced")
+	c.m.AwaitBoot(c.t)
+	c.sh(grown + "; for d in b c; do cmp -n 6 /dev/zero /dev/sd$d; done; for d in etc usr var; do test ! -e /$d/old; done")
+	if c.site.Machine("client").Must(c.t, "ssh", "serv-b", "cat /etc/ssh/ssh_host_ed25519_key.pub") == key {
+		c.t.Error("the new machine has the old host key")
+	}
 }
 
 // startHeartbeat starts heartbeatd for this boot only, with one more line in ha.cf.

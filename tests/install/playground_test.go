@@ -42,7 +42,7 @@ func TestPlayground(t *testing.T) {
 	signal.Notify(signals, syscall.SIGTERM, syscall.SIGINT, syscall.SIGHUP)
 	fmt.Println("Building the packages and installing the machines. This takes a minute or two.")
 	packages := append(strings.Fields(os.Getenv("PLAYGROUND_WITH")), machines.FenceAgents(), "ipmitool", "curl", "less")
-	f := machines.NewSite(t, freshImage(t, packages...), machines.SiteOptions{Witness: true})
+	f := machines.NewSite(t, freshImage(t, packages...), machines.SiteOptions{Witness: true, SpareDisks: true})
 	ctx, cancel := context.WithTimeout(t.Context(), duration)
 	defer cancel()
 	fmt.Printf(playgroundHelp, machines.SiteLayout, f.Control(), machines.EventList(), time.Now().Add(duration).Format("15:04 MST"), os.Getpid())

@@ -151,3 +151,14 @@ func (d *CrashDisk) Cuts() []disktest.Cut {
 
 // Size implements Disk.
 func (d *CrashDisk) Size() int64 { return d.Info().Size }
+
+// Grow makes the disk larger while it is in use.
+func (d *CrashDisk) Grow(size int64) error {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.Resize(size)
+	if d.front == nil {
+		return nil
+	}
+	return d.front.Resize()
+}

@@ -77,14 +77,27 @@ func (m *Machine) SetDisk(state DiskState) error {
 	return nil
 }
 
+// GrowDisk adds that many bytes to /dev/NAME, as a hypervisor or a volume manager does. The machine may be running.
+func (m *Machine) GrowDisk(name string, bytes int64) error {
+	m.power.Lock()
+	defer m.power.Unlock()
+	disk, ok := m.disks[name].(interface{ Grow(size int64) error })
+	if !ok {
+		return fmt.Errorf("%s has no disk /dev/%s", m.Name(), name)
+	}
+	return disk.Grow(m.disks[name].Size() + bytes)
+}
+
 // installVar copies the image's /var to a disk or to the machine's directory.
 func (m *Machine) installVar() error {
 	source := m.spec.Image.Path("/var")
 	if m.spec.VarSize == 0 {
 		return RunOnHost("cp", "-a", source, m.Path("/"))
 	}
-	if err := m.AddDisk(varDisk, m.spec.VarSize, ""); err != nil {
-		return err
+	if m.disks[varDisk] == nil {
+		if err := m.AddDisk(varDisk, m.spec.VarSize, ""); err != nil {
+			return err
+		}
 	}
 	return RunOnHost("mkfs.ext4", "-q", "-b", "4096", "-m", "0", "-d", source, filepath.Join(m.dir, varDisk))
 }

@@ -1,6 +1,7 @@
 package machines
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -9,6 +10,9 @@ import (
 
 // PowerCut follows the name of a machine in the event that cuts its power.
 const PowerCut = "loses power"
+
+// Growth is how many bytes an event adds to a disk.
+const Growth = 128 << 20
 
 // events are the things that can happen to the hardware. A page names them after the word "after".
 //
@@ -29,6 +33,10 @@ var events = map[string]func(*Machine) error{
 	"the disk of NODE hangs":                      func(m *Machine) error { return m.SetDisk(DiskHangs) },
 	"the disk of NODE is slow":                    func(m *Machine) error { return m.SetDisk(DiskSlow) },
 	"the disk of NODE works":                      func(m *Machine) error { return m.SetDisk(DiskWorks) },
+	"the disk of NODE is replaced":                (*Machine).ReplaceDisk,
+	"the disk of NODE grows":                      func(m *Machine) error { return m.GrowDisk("sdb", Growth) },
+	"the spare disks of NODE grow":                func(m *Machine) error { return errors.Join(m.GrowDisk("sdc", Growth), m.GrowDisk("sdd", Growth)) },
+	"NODE is replaced":                            (*Machine).Replace,
 	"NODE is paused":                              func(m *Machine) error { return m.Pause(true) },
 	"NODE is resumed":                             func(m *Machine) error { return m.Pause(false) },
 	"NODE is fenced":                              func(m *Machine) error { return m.Reset(Fenced) },

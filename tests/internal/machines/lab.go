@@ -61,7 +61,7 @@ type Spec struct {
 // installScript copies the image $1 to the directory $2 of the machine $3. It masks the units that
 // would change the kernel, which is the host's, or would start at a random time. Emergency messages go to the console,
 // where the lab watches for them.
-const installScript = `mkdir -p "$2" "$2.usr" "$2.work"; cd "$2"; mkdir usr var root journal
+const installScript = `mkdir -p "$2" "$2.usr" "$2.work"; cd "$2"; mkdir -p usr var root journal
 tar -C "$1" --anchored --exclude=./usr --exclude=./var --exclude=./root -cf - . | tar -xf -
 echo $3 >etc/hostname; echo "127.0.1.1 $3" >>etc/hosts; echo "$4" >>etc/hosts; : >etc/machine-id
 for unit in timers.target systemd-sysctl.service systemd-binfmt.service systemd-modules-load.service \
@@ -75,10 +75,15 @@ printf '%s\n' [Journal] ForwardToConsole=yes MaxLevelConsole=emerg >etc/systemd/
 func (l *Lab) Add(spec Spec) (*Machine, error) {
 	m := &Machine{spec: spec, lab: l, number: len(l.machines) + 1, dir: filepath.Join(l.dir, spec.Name), disks: map[string]rig.Disk{}}
 	l.machines = append(l.machines, m)
-	if err := RunOnHost("sh", "-ec", installScript, "sh", spec.Image.dir, m.Path("/"), spec.Name, strings.Join(spec.Hosts, "\n")); err != nil {
-		return nil, err
+	return m, m.install()
+}
+
+// install copies the image to the machine.
+func (m *Machine) install() error {
+	if err := RunOnHost("sh", "-ec", installScript, "sh", m.spec.Image.dir, m.Path("/"), m.Name(), strings.Join(m.spec.Hosts, "\n")); err != nil {
+		return err
 	}
-	return m, m.installVar()
+	return m.installVar()
 }
 
 // Machine returns the machine of that name, or nil.

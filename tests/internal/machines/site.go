@@ -23,7 +23,8 @@ client    192.0.2.100                         203.0.113.100
 witness   192.0.2.101                         203.0.113.101
 gateway   192.0.2.1
 
-Each node has an empty disk, /dev/sdb. The BMCs speak IPMI 1.5, and IPMI 2.0 with cipher suite 3 (lanplus=1,cipher=3;
+Each node has an empty disk, /dev/sdb, and in the playground also the spare disks /dev/sdc and /dev/sdd.
+The BMCs speak IPMI 1.5, and IPMI 2.0 with cipher suite 3 (lanplus=1,cipher=3;
 without cipher=3 each request takes over a minute). Their user is admin and the password is bmc-secret.
 The client is also the administrator's workstation: it can log in to both nodes as root with ssh.
 The nodes can resolve each other's names, but have no ssh keys for each other.
@@ -45,6 +46,8 @@ type Site struct {
 type SiteOptions struct {
 	DiskSize int64 // of /dev/sdb in bytes; the default is 512 MiB
 	Witness  bool  // The witness host exists only if this is set.
+	// SpareDisks adds the empty disks /dev/sdc and /dev/sdd to each node. They have DiskSize, no write cache and no faults.
+	SpareDisks bool
 }
 
 // NewSite boots the machines of SiteLayout from an image of NewServerImage, and removes them at the end of the test.
@@ -66,7 +69,11 @@ func NewSite(t testing.TB, image *System, options SiteOptions) *Site {
 	s.install(image, specs)
 	s.control = ServeControl(t, s.dir, Controls{Event: s.Event, State: s.state, Type: s.typeLine})
 	for _, m := range s.Nodes() {
-		must(t, m.AddDataDisk(cmp.Or(options.DiskSize, 512<<20)))
+		size := cmp.Or(options.DiskSize, 512<<20)
+		must(t, m.AddDataDisk(size))
+		if options.SpareDisks {
+			must(t, errors.Join(m.AddDisk("sdc", size, ""), m.AddDisk("sdd", size, "")))
+		}
 		m.hasBMC = true
 		must(t, m.ConnectBMC(true))
 		StartBMC(t, s.control, m.Name(), m.bmcAddress(), func(cmd *exec.Cmd) error { return s.Inside(cmd.Start) })
@@ -93,22 +100,30 @@ func (s *Site) install(image *System, specs []Spec) {
 		_, err := s.Add(spec)
 		must(s.t, err)
 	}
-	must(s.t, RunOnHost("sh", "-ec", keysScript, "sh", s.dir))
+	must(s.t, RunOnHost("sh", "-ec", clientScript, "sh", s.dir))
+	for _, m := range s.machines {
+		if m.Name() != "client" {
+			must(s.t, m.installKeys())
+		}
+	}
 	if s.Machine("witness") != nil {
 		must(s.t, RunOnHost("sh", "-ec", witnessScript, "sh", s.dir))
 	}
 }
 
-// keysScript gives each server a host key, and lets the client log in to it.
-const keysScript = `cd "$1"; client=client/root/root/.ssh
-mkdir -m 700 $client; ssh-keygen -q -t ed25519 -N '' -C admin@client -f $client/id_ed25519
-for node in serv-a serv-b witness; do
-	[ -d $node ] || continue
-	key=$node/root/etc/ssh/ssh_host_ed25519_key
-	ssh-keygen -q -t ed25519 -N '' -C root@$node -f $key
-	echo "$node $(cat $key.pub)" >>$client/known_hosts
-	mkdir -m 700 $node/root/root/.ssh; cp $client/id_ed25519.pub $node/root/root/.ssh/authorized_keys
-done`
+// clientScript creates the ssh key of the client.
+const clientScript = `cd "$1/client/root/root"; mkdir -m 700 .ssh; : >.ssh/known_hosts
+ssh-keygen -q -t ed25519 -N '' -C admin@client -f .ssh/id_ed25519`
+
+// keysScript gives the server $2 a host key, and lets the client log in to it.
+const keysScript = `cd "$1"; client=client/root/root/.ssh key=$2/root/etc/ssh/ssh_host_ed25519_key
+ssh-keygen -q -t ed25519 -N '' -C root@$2 -f $key
+sed -i "/^$2 /d" $client/known_hosts; echo "$2 $(cat $key.pub)" >>$client/known_hosts
+mkdir -m 700 $2/root/root/.ssh; cp $client/id_ed25519.pub $2/root/root/.ssh/authorized_keys`
+
+func (m *Machine) installKeys() error {
+	return RunOnHost("sh", "-ec", keysScript, "sh", m.lab.dir, m.Name())
+}
 
 // witnessScript lets the witness log in to the nodes, and disables the services that it has from their image.
 const witnessScript = `cd "$1"; cp -p client/root/root/.ssh/* witness/root/root/.ssh
