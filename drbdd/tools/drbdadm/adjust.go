@@ -173,7 +173,9 @@ func (t *tool) adjustVolume(x target, was *config.Volume) error {
 func (t *tool) adjustNetwork(x target, running *config.Resource) {
 	local, remote := drbddiff.Endpoints(running)
 	if local == nil || remote == nil {
-		t.plan.later(adjustNet, x, "connect", t.connect)
+		if !t.omitsConnection(x.res) {
+			t.plan.later(adjustNet, x, "connect", t.connect)
+		}
 		return
 	}
 	wantLocal, wantRemote := drbddiff.Endpoints(x.res)

@@ -38,6 +38,7 @@ var differences = []difference{
 	{regexp.MustCompile(`adjust: show \|     _remote_host`), "a connection without the address of its other end is none; the original calls disconnect with N/A, or crashes"},
 	{regexp.MustCompile(`adjust: bare [13] `), "the original crashes when drbdsetup shows no _this_host"},
 	{regexp.MustCompile(`adjust: (volumes|other minors, more running)`), "all volumes that are configured no more go at once; the original takes the first of a row"},
+	{regexp.MustCompile(`one-host.conf \$ (-d )?(up|adjust) `), "a resource with one host is set up without a connection"},
 	{regexp.MustCompile(`adjust: one host`), "a connection that works is not cut when the new one cannot be made, because its peer is not known"},
 	{regexp.MustCompile(`\$ (-d |help )?split-brain( all| r\d)?$`), "split-brain with the name of a resource tells people of a split brain; the handler is called with minor-N, as the kernel module does"},
 	{regexp.MustCompile(`-v -v -v`), "what three -v tell is about all that was compared"},

@@ -19,6 +19,9 @@ func (t *tool) handler(x target) (int, error) {
 	if t.dry {
 		return 0, nil
 	}
+	if t.nobodyToFence(x.res) {
+		return peerUnreachable, nil
+	}
 	argv[2] = t.findOutdater(command)
 	done := t.inBackground(argv, t.handlerEnv(x))
 	if done == nil {

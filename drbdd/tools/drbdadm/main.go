@@ -232,7 +232,7 @@ func (t *tool) one(x target) (int, error) {
 
 // choosePeer follows --peer. A command that needs no peer does without one.
 func (t *tool) choosePeer(r *config.Resource) {
-	if t.peer == "" && (!t.cmd.needPeer || r.Peer != nil) {
+	if t.peer == "" && (!t.cmd.needPeer || r.Peer != nil) || t.omitsConnection(r) {
 		return
 	}
 	for _, f := range r.SetPeer(t.peer) {

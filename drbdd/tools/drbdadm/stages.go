@@ -145,7 +145,9 @@ func (t *tool) up(x target) (int, error) {
 	for _, v := range volumes {
 		t.planAttach(target{res: x.res, vol: v})
 	}
-	t.plan.later(adjustNet, x, "connect", t.connect)
+	if !t.omitsConnection(x.res) {
+		t.plan.later(adjustNet, x, "connect", t.connect)
+	}
 	return 0, nil
 }
 

@@ -26,6 +26,9 @@ func TestVectors(t *testing.T) {
 	}
 	local := map[string]bool{"10.0.0.1": true, "192.168.1.1": true, "192.168.23.1": true, "130.66.201.1": true, "fd00::1": true}
 	for _, r := range runs {
+		if r.Name == "one-host" && r.Args[1] == "up" {
+			continue // This differs on purpose: see TestSingleHost.
+		}
 		conf, err := os.ReadFile(confFile("vectors/" + r.File))
 		if err != nil {
 			t.Fatal(err)

@@ -116,7 +116,7 @@ func failedDisk(state string) bool { return state == "Diskless" || state == "Fai
 
 // lostRedundancy lists why the two nodes do not hold the same current data.
 func (m MirrorView) lostRedundancy(layout *model.Layout) (list []model.Trouble) {
-	if !m.Whole() {
+	if onlyCopy := len(layout.Others) == 0 && m.Connection == "StandAlone" && m.Disk == "UpToDate"; !m.Whole() && !onlyCopy {
 		list = append(list, m.trouble(m.degradation(), false, "%s", m.onNodes(layout)))
 	}
 	switch {
