@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 
+	"example.org/classicha.git/heartbeatd/internal/bringup/plan"
 	"example.org/classicha.git/heartbeatd/internal/services"
 )
 
@@ -21,6 +22,7 @@ type Node struct {
 	Addr netip.Addr
 
 	Replication netip.Addr // for DRBD; not valid: Addr
+	User        string     // for ssh; "": root
 }
 
 // Device resets a machine.
@@ -37,6 +39,8 @@ type Answers struct {
 	Services []string
 	Disk     string // the same name on both nodes; "": none
 	Mount    string
+	Binds    []string // the data directories, if there are several
+	Slot     plan.Slot
 	Devices  []Device
 	Witness  string
 	Groups   []string // further lines of haresources
@@ -47,6 +51,9 @@ type Answers struct {
 	NoGateway bool       // the operator wants none, so none is detected
 	Alerts    []string   // mail addresses and programs
 	NoMailer  bool       // this machine cannot send mail
+
+	// Layout examines a service on the node that has the data. If it is nil, the stock configuration is assumed.
+	Layout func(word string) services.Layout
 
 	Links  []string // interfaces on which the nodes can hear each other
 	Keys   []byte   // an authkeys
@@ -68,11 +75,18 @@ func word(what, s, instead string) error {
 	return nil
 }
 
-// AddNode takes NAME=ADDRESS.
+// AddNode takes [USER@]NAME=ADDRESS.
 func (a *Answers) AddNode(s string) error {
 	name, addr, ok := strings.Cut(s, "=")
 	if !ok {
-		return fmt.Errorf("%q has no address; use %s=192.0.2.11", s, s)
+		return fmt.Errorf("%q has no address; use %s=ADDRESS, with the node's own IP address", s, s)
+	}
+	user := ""
+	if before, after, ok := strings.Cut(name, "@"); ok {
+		user, name = before, after
+		if word("", user, "") != nil || user[0] == '-' {
+			return fmt.Errorf("%q is not a valid user name; use an account that has sudo without a password", user)
+		}
 	}
 	name = strings.ToLower(strings.TrimSpace(name))
 	if err := word("node name", name, "the name that uname -n prints on the node"); err != nil {
@@ -94,7 +108,7 @@ func (a *Answers) AddNode(s string) error {
 			return fmt.Errorf("%s=%s: the node %s already has this name or address", name, ip, n.Name)
 		}
 	}
-	a.Nodes = append(a.Nodes, Node{Name: name, Addr: ip})
+	a.Nodes = append(a.Nodes, Node{Name: name, Addr: ip, User: user})
 	return nil
 }
 
@@ -231,27 +245,60 @@ func (a *Answers) AddService(s string) error {
 	if strings.Contains(strings.SplitN(s, "::", 2)[0], "/") {
 		return fmt.Errorf("%q is a path, but a service is looked up by name in /etc/ha.d/resource.d, in /etc/init.d and among the systemd units; use %s", s, path.Base(s))
 	}
-	a.Services = append(a.Services, s)
+	for _, service := range append(slices.Clone(a.layout(s).With), s) {
+		if !slices.Contains(a.Services, service) {
+			a.Services = append(a.Services, service)
+		}
+	}
 	return nil
 }
 
-// DataDir returns the data directory of the first service whose data directory is known, or "".
-func (a *Answers) DataDir() string {
-	for _, name := range a.Services {
-		if s := services.Find(name); s != nil && len(s.Data) > 0 {
-			return s.Data[0]
+func (a *Answers) layout(word string) services.Layout {
+	if a.Layout == nil {
+		return services.StockLayout(word)
+	}
+	return a.Layout(word)
+}
+
+// Unknowns returns a warning for each service whose data, configuration or health check is unknown.
+func (a *Answers) Unknowns() (list []string) {
+	for _, word := range a.Services {
+		if text := a.layout(word).Unknown; text != "" {
+			list = append(list, text)
 		}
 	}
-	return ""
+	return list
 }
+
+// DataDir returns the known data directories of all services, separated by commas.
+func (a *Answers) DataDir() string {
+	var dirs []string
+	for _, name := range a.Services {
+		dirs = append(dirs, a.layout(name).Data...)
+	}
+	return strings.Join(outermost(dirs), ",")
+}
+
+// outermost leaves out the directories that are repeated or lie inside another one.
+func outermost(dirs []string) (list []string) {
+	for _, dir := range dirs {
+		if !slices.Contains(list, dir) && !slices.ContainsFunc(dirs, func(outer string) bool { return strings.HasPrefix(dir, outer+"/") }) {
+			list = append(list, dir)
+		}
+	}
+	return list
+}
+
+// mirrorsDir has the mount points of the mirrors that hold several directories.
+const mirrorsDir = "/var/lib/mirrors"
 
 // systemDirs cannot be replaced by a mount that comes and goes.
 var systemDirs = []string{
 	"/", "/bin", "/boot", "/dev", "/etc", "/etc/ha.d", "/lib", "/lib64", "/proc", "/root", "/run", "/sbin", "/sys", "/tmp",
-	"/usr", "/usr/bin", "/usr/lib", "/usr/libexec", "/usr/sbin", "/usr/share", "/var", "/var/lib", "/var/lib/heartbeat", "/var/log", "/var/run", "/var/tmp",
+	"/usr", "/usr/bin", "/usr/lib", "/usr/libexec", "/usr/sbin", "/usr/share", "/var", "/var/lib", "/var/lib/heartbeat", "/var/log", "/var/run", "/var/tmp", mirrorsDir,
 }
 
-// SetDisk takes DISK:MOUNT, or DISK alone if DataDir knows the mount point.
+// SetDisk takes DISK:DIR[,DIR]..., or DISK alone if DataDir knows the directories.
 func (a *Answers) SetDisk(s string) error {
 	disk, mount := s, a.DataDir()
 	if i := strings.Index(s, ":/"); i >= 0 { // The names in /dev/disk/by-path contain colons.
@@ -267,10 +314,21 @@ func (a *Answers) SetDisk(s string) error {
 			return err
 		}
 	}
-	if mount = path.Clean(mount); slices.Contains(systemDirs, mount) || strings.HasPrefix(mount, "/dev/") {
-		return fmt.Errorf("%s is a system directory and cannot be the mount point; use the service's data directory, such as /srv/data", mount)
+	var dirs []string
+	for dir := range strings.SplitSeq(mount, ",") {
+		if !path.IsAbs(dir) || strings.Contains(dir+":", "::") {
+			return fmt.Errorf("%q is not a valid data directory; use absolute paths, as in /dev/sdb:/srv/data,/srv/logs", dir)
+		}
+		if dir = path.Clean(dir); slices.Contains(systemDirs, dir) || strings.HasPrefix(dir, "/dev/") {
+			return fmt.Errorf("%s is a system directory and cannot be the mount point; use the service's data directory, such as /srv/data", dir)
+		}
+		dirs = append(dirs, dir)
 	}
-	a.Disk, a.Mount = disk, mount
+	if dirs = outermost(dirs); len(dirs) == 1 {
+		a.Disk, a.Mount, a.Binds = disk, dirs[0], nil
+	} else {
+		a.Disk, a.Mount, a.Binds = disk, mirrorsDir+"/"+a.Slot.Resource(), dirs
+	}
 	return nil
 }
 
@@ -288,18 +346,20 @@ func (a *Answers) SetWitness(s string) error {
 
 // Incomplete: a machine is missing, or something to serve.
 func (a *Answers) Incomplete() bool {
-	return len(a.Nodes) < 2 || a.Address == "" && len(a.Services) == 0 && a.Disk == "" && len(a.Groups) == 0
+	return len(a.Nodes) == 0 || a.Address == "" && len(a.Services) == 0 && a.Disk == "" && len(a.Groups) == 0
 }
 
 // Check looks at what belongs together.
 func (a *Answers) Check() error {
 	switch {
-	case len(a.Nodes) < 2:
-		return errors.New("a cluster needs two nodes; name both, as in --node=serv-a=192.0.2.11 --node=serv-b=192.0.2.12")
+	case len(a.Nodes) == 0:
+		return errors.New("the cluster has no node; name each one, as in --node=serv-a=192.0.2.11 --node=serv-b=192.0.2.12")
 	case a.Incomplete():
 		return errors.New("the cluster has no resource; give a virtual IP (--vip=192.0.2.10/24) or a service (--service=postgresql)")
+	case len(a.Nodes) == 1 && (a.arbitrated() || a.Gateway.IsValid()):
+		return errors.New("a single node uses no fence device, witness or gateway; name the second node too, or add them later with hb node add and hb witness")
 	case a.Disk != "" && len(a.Nodes) > 2:
-		return errors.New("a DRBD mirror needs exactly two nodes; remove --drbd or the third node")
+		return errors.New("a DRBD mirror has at most two nodes; remove --drbd or the third node")
 	case a.Witness != "" && len(a.Nodes) > 2:
 		return errors.New("three or more nodes decide by majority and use no witness; remove --witness")
 	case a.Gateway.IsValid() && len(a.Nodes) > 2:

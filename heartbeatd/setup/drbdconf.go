@@ -21,10 +21,12 @@ func (a *Answers) drbdConf() string {
 		fencing = "resource-and-stonith"
 	}
 	startup := `wfc-timeout 0;                # at boot, wait for the peer, which may have newer data
-        degr-wfc-timeout 120;         # but not for long if the peer was already missing`
+        degr-wfc-timeout 120;         # but not for long if the peer was already missing
+        outdated-wfc-timeout 120;`
 	if a.Witness != "" {
 		startup = `wfc-timeout 3;                # at boot, heartbeat asks the witness whether this copy is current
-        degr-wfc-timeout 3;`
+        degr-wfc-timeout 3;
+        outdated-wfc-timeout 3;`
 	}
 	timeout, pingTimeout := a.drbdSeconds(), ""
 	if a.Slow {

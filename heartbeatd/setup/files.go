@@ -98,7 +98,10 @@ func (a *Answers) sets(directive, word string) bool {
 // resources returns the resources of the first group.
 func (a *Answers) resources() (words []string) {
 	if a.Disk != "" {
-		words = append(words, "drbddisk::r0", "Filesystem::/dev/drbd0::"+a.Mount+"::ext4")
+		words = append(words, "drbddisk::"+a.Slot.Resource(), "Filesystem::"+a.Slot.Device()+"::"+a.Mount+"::ext4")
+	}
+	for _, dir := range a.Binds {
+		words = append(words, "Filesystem::"+a.Mount+dir+"::"+dir+"::none::bind")
 	}
 	early := 0 // The services keep their order, so all up to the last one that needs it start before the virtual IP.
 	for i, word := range a.Services {
@@ -196,26 +199,10 @@ func (a *Answers) haext() string {
 	var t text
 	a.nameGroups(&t)
 	t.explained("monitor all", "restart a failed resource; fail over if that does not help, or if the client link is lost")
-	if len(a.Nodes) == 2 && !a.sets("auto_failback", "legacy") {
+	if len(a.Nodes) <= 2 && !a.sets("auto_failback", "legacy") {
 		t.explained("failover per-group", "a failed group moves alone; the other groups stay where they are")
 	}
-	all := slices.Concat(a.Services, a.otherResources())
-	var same []string
-	for i, word := range all {
-		s := services.Find(word)
-		if s == nil {
-			continue
-		}
-		same = append(same, slices.DeleteFunc(slices.Clone(s.Config), func(p string) bool { return slices.Contains(same, p) })...)
-		// A monitor line replaces "all" for its resource, so the status needs a line too.
-		if unique := slices.Index(all, word) == i && !slices.Contains(all[i+1:], word); s.Monitor != "" && unique && !a.sets("monitor", word) {
-			t.line("monitor %s", word)
-			t.line("monitor %s %s", word, s.MonitorOf(word))
-		}
-	}
-	if len(same) > 0 {
-		t.explained("same "+strings.Join(same, " "), "warn if this differs between the nodes; ha_propagate copies it")
-	}
+	a.serviceLines(&t, nil)
 	if a.Address != "" || len(a.Groups) > 0 {
 		t.explained("reset_clients always", "after a failover, waiting clients get a TCP reset and can reconnect")
 	}
@@ -223,6 +210,24 @@ func (a *Answers) haext() string {
 	a.alerts(&t)
 	a.arbitration(&t)
 	return t.String()
+}
+
+// serviceLines writes the monitors of the services, and a same line for those of their paths that are not yet listed.
+func (a *Answers) serviceLines(t *text, listed []string) {
+	all := slices.Concat(a.Services, a.otherResources())
+	var same []string
+	for i, word := range all {
+		l := a.layout(word)
+		same = append(same, slices.DeleteFunc(slices.Clone(l.Config), func(p string) bool { return slices.Contains(same, p) || slices.Contains(listed, p) })...)
+		// A monitor line replaces "all" for its resource, so the status needs a line too.
+		if unique := slices.Index(all, word) == i && !slices.Contains(all[i+1:], word); l.Monitor != "" && unique && !a.sets("monitor", word) {
+			t.line("monitor %s", word)
+			t.line("monitor %s %s", word, l.Monitor)
+		}
+	}
+	if len(same) > 0 {
+		t.explained("same "+strings.Join(same, " "), "warn if this differs between the nodes; hb apply copies it")
+	}
 }
 
 // Undeliverable returns the mail addresses that are left out, because this machine cannot send mail.

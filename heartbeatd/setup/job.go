@@ -17,10 +17,10 @@ func isService(word string) bool {
 
 // Job returns what hb_init --apply needs to know of the answers.
 func (a *Answers) Job() *plan.Job {
-	j := &plan.Job{Disk: a.Disk, Mount: a.Mount, Gateway: a.Gateway, Witness: a.Witness != "", Fenced: len(a.Devices) > 0 || a.sets("stonith_host", "")}
+	j := &plan.Job{Slot: a.Slot, Disk: a.Disk, Mount: a.Mount, Binds: a.Binds, Gateway: a.Gateway, Witness: a.Witness != "", Fenced: len(a.Devices) > 0 || a.sets("stonith_host", "")}
 	j.TLS = a.Encrypt && a.Disk != ""
 	for _, n := range a.Nodes {
-		j.Nodes = append(j.Nodes, plan.Node{Name: n.Name, Addr: n.Addr, Replication: n.drbdAddress()})
+		j.Nodes = append(j.Nodes, plan.Node{Name: n.Name, Addr: n.Addr, Replication: n.drbdAddress(), User: n.User})
 	}
 	for i, word := range slices.Concat(a.Services, a.otherResources()) {
 		if isService(word) {

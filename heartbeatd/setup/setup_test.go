@@ -86,7 +86,7 @@ func TestMistakes(t *testing.T) {
 		err  error
 		want string
 	}{
-		{a.AddNode("serv-b"), `"serv-b" has no address; use serv-b=192.0.2.11`},
+		{a.AddNode("serv-b"), `"serv-b" has no address; use serv-b=ADDRESS`},
 		{a.AddNode("serv b=10.0.0.2"), `"serv b" is not a valid node name`},
 		{a.AddNode("serv-b;id=10.0.0.2"), `"serv-b;id" is not a valid node name`},
 		{a.AddNode("serv-b=127.0.0.1"), `"127.0.0.1" is not a valid host address`},
@@ -116,7 +116,7 @@ func TestMistakes(t *testing.T) {
 		{a.AddGroup("serv-b mysql"), `unknown node "serv-b"`},
 		{a.AddGroup("serv-a"), `the group of serv-a has no resource`},
 		{a.AddGroup("serv-a mysql #"), `"#" is not a valid resource`},
-		{a.Check(), "a cluster needs two nodes"},
+		{a.Check(), "the cluster has no resource"},
 	} {
 		if c.err == nil || !strings.Contains(c.err.Error(), c.want) {
 			t.Errorf("%v, want %s", c.err, c.want)

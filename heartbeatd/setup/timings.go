@@ -84,6 +84,9 @@ func (a *Answers) drbdSeconds() int { return min(max(seconds(a.ha().Deadtime/2),
 
 // ExpectedOutage returns a sentence about the time until a failover begins.
 func (a *Answers) ExpectedOutage() string {
+	if len(a.Nodes) == 1 {
+		return "A single node restarts failed services, but has no failover. Add the second node later with: hb node add HOST"
+	}
 	const agent = time.Second // A fast BMC needs this for a status call or for a node that is already off.
 	ha, ext := a.ha(), a.ext()
 	off, hung := ha.Deadtime, ha.Deadtime

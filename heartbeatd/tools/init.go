@@ -17,6 +17,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/config/sysenv"
+	"example.org/classicha.git/heartbeatd/internal/audit"
 	"example.org/classicha.git/heartbeatd/remote"
 	"example.org/classicha.git/heartbeatd/setup"
 	"example.org/classicha.git/internal/getopt"
@@ -28,10 +29,10 @@ var answerOptions = []struct {
 	getopt.Row
 	take func(a *setup.Answers, s string) error
 }{
-	{getopt.Row{Name: "node", Value: "NAME=ADDRESS", Help: "a node; the first is the preferred node, which has the data"}, (*setup.Answers).AddNode},
+	{getopt.Row{Name: "node", Value: "NAME=ADDRESS", Help: "a node; the first has the data; USER@NAME logs in with sudo"}, (*setup.Answers).AddNode},
 	{getopt.Row{Name: "vip", Value: "IP/BITS", Help: "the virtual IP, optionally followed by /INTERFACE"}, (*setup.Answers).SetAddress},
 	{getopt.Row{Name: "service", Value: "NAME", Help: "a systemd unit or resource script; repeat in start order"}, (*setup.Answers).AddService},
-	{getopt.Row{Name: "drbd", Value: "DISK[:MOUNT]", Help: "mirror DISK and mount it on the data directory MOUNT"}, (*setup.Answers).SetDisk},
+	{getopt.Row{Name: "drbd", Value: "DISK[:DIR,...]", Help: "mirror DISK and keep the data directories on it"}, (*setup.Answers).SetDisk},
 	{getopt.Row{Name: "replication", Value: "NAME=ADDRESS", Help: "a node's address on the replication link"}, (*setup.Answers).SetReplication},
 	{getopt.Row{Name: "encrypt", Value: "yes|no", Help: "encrypt heartbeats and replication (default: yes)"}, (*setup.Answers).SetEncrypt},
 	{getopt.Row{Name: "gateway", Value: "ADDRESS", Help: "the router that the active node must reach, or none"}, (*setup.Answers).SetGateway},
@@ -87,6 +88,8 @@ type initializing struct {
 	stdout, stderr     io.Writer
 	ctx                context.Context
 	shell              *remote.Shell // All steps share it, so that ssh asks for a password only once.
+
+	earlier, replies map[string]string // the answers of a dialogue whose setup failed, and of this one, by question
 
 	joins   bool                   // --join was given.
 	resumes bool                   // The mirror, if it is up, belongs to the unfinished setup that this call corrects.
@@ -185,10 +188,11 @@ func (i *initializing) run() int {
 		}
 	}
 	old, err := i.loadRecord()
+	i.loadReplies()
 	switch {
 	case err != nil && i.apply:
 		return i.fail(initNot, err)
-	case i.continues(old) && (i.apply || offer && old.begun()):
+	case i.continues(old) && (i.apply || offer && old.begun()) && !i.wantsCorrection(old):
 		return i.bringUp(old, nil)
 	}
 	if reason := heartbeatInUse(); reason != "" && i.usual() && !i.apply { // Do not ask questions in vain.
@@ -236,9 +240,12 @@ func (i *initializing) run() int {
 // answers collects the answers from the options, the operator and this machine. If that fails, it returns an exit code.
 func (i *initializing) answers() (*setup.Answers, int) {
 	a := new(setup.Answers)
-	// The nodes, or every resource, are missing. No question can repair half of the nodes.
+	if i.usual() { // With -d the files may be for other machines.
+		a.Layout = audit.System(sysenv.Env(i.dir).Hostname, i.dir, nil).Layout
+	}
+	// The nodes, or every resource, are missing.
 	nodes := len(slices.DeleteFunc(slices.Clone(i.given), func(g [2]string) bool { return g[0] != "node" }))
-	asks := i.person && nodes != 1 && (nodes == 0 || !slices.ContainsFunc([]string{"vip", "service", "drbd", "group"}, i.has))
+	asks := i.person && (nodes == 0 || !slices.ContainsFunc([]string{"vip", "service", "drbd", "group"}, i.has))
 	for _, g := range i.given { // Known early, these keep a wrong answer for a node from being accepted. Errors are reported below.
 		switch {
 		case nodes > 0:

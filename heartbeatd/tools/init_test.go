@@ -53,7 +53,7 @@ func TestHbInit(t *testing.T) {
 	}
 	start(2, "hb_init: the argument of -d or --join is empty; give a name, or omit the option\n", append(all, "-y", "-d", "")...)
 	start(2, "hb_init: the cluster has no resource; give a virtual IP (--vip=192.0.2.10/24) or a service (--service=postgresql)\n", pair...)
-	start(2, "hb_init: a cluster needs two nodes; name both, as in --node=serv-a=192.0.2.11 --node=serv-b=192.0.2.12\n")
+	start(2, "hb_init: the cluster has no node; name each one, as in --node=serv-a=192.0.2.11 --node=serv-b=192.0.2.12\n")
 	start(2, "hb_init: --service: \"my web\" is not a valid service name, because it is empty or contains a space or a special character; use the name of its unit or resource script, such as postgresql\n", append(pair, "--service", "my web")...)
 	start(2, "hb_init: unexpected argument \"serv-a\"; name a node with --node=serv-a=ADDRESS, or a service with --service=serv-a\n", "serv-a")
 	start(2, "hb_init: --join copies the whole configuration from serv-a; remove --node\n", append(pair, "--join", "serv-a")...)
@@ -140,7 +140,7 @@ func TestInitQuestions(t *testing.T) {
 	}
 	got := out.String()
 	for _, want := range []string{
-		`"serv-b" has no address; use serv-b=192.0.2.11` + "\nStandby node, as NAME=ADDRESS: ", `"sdb" is not a valid disk`, "mount point [/var/lib/postgresql]: ",
+		`"serv-b" has no address; use serv-b=ADDRESS`, `"sdb" is not a valid disk`, "mount point [/var/lib/postgresql]: ",
 		"# ==> " + dir + "/haresources\nserv-a drbddisk::r0 Filesystem::/dev/drbd0::/var/lib/postgresql::ext4 192.0.2.10/24 postgresql web\n",
 		"on serv-b { address 198.51.100.12:7788; }", "\nping 192.0.2.1 ", "\nalert /bin/true\n", "authkeys\n(secret, not shown)\n",
 		"Write these files? [y/N] " + dir + "/ha.cf  haresources  authkeys  haext.cf  drbd.conf: written for serv-a and serv-b\n",

@@ -49,6 +49,7 @@ func (i *initializing) bringUp(r *initRecord, files []setup.File) int {
 	c := i.cluster(r, files)
 	s := &plan.State{Job: r.Job, Progress: r.Progress, NewFiles: files != nil}
 	if err := i.preflight(c, s, files); err != nil {
+		i.saveReplies()
 		if bringup.Interrupted(i.ctx, err) {
 			return i.fail(initNot, fmt.Errorf("the run was interrupted while the nodes were examined\n%s", i.standing(c, s)))
 		}
@@ -73,9 +74,11 @@ func (i *initializing) bringUp(r *initRecord, files []setup.File) int {
 		return i.fail(initNot, fmt.Errorf("%w\n%s", err, i.standing(c, s)))
 	}
 	if err := c.Apply(i.ctx, s, steps); err != nil {
+		i.saveReplies()
 		s.NewFiles = !i.continues(i.savedRecord())
 		return i.fail(initNot, fmt.Errorf("%w\n%s", err, i.standing(c, s)))
 	}
+	_ = os.Remove(i.repliesPath())
 	i.summarize(s)
 	return initDone
 }
@@ -139,15 +142,7 @@ func (i *initializing) preflight(c *bringup.Cluster, s *plan.State, files []setu
 	if s.Progress.Stage < plan.Released {
 		s.Facts[0].Foreseen = i.foresee(files, sysenv.Answering)
 	}
-	refusals := s.Refusals()
-	if len(refusals) == 0 {
-		return nil
-	}
-	text := "the setup cannot go on until this is fixed:"
-	for _, r := range refusals {
-		text += "\n  " + r.Problem + "\n    -> " + r.Remedy
-	}
-	return errors.New(text)
+	return plan.Refuse(s.Refusals())
 }
 
 // confirmSteps shows what is about to happen and gets the operator's consent. -y does not cover the loss of data.
@@ -206,7 +201,7 @@ func describeServices(s *plan.State, facts []plan.ServiceFacts) (text string) {
 
 func describeStanding(s *plan.State, services func() string) string {
 	const again = " To continue, repeat the command or run: hb_init --apply"
-	intact := " The original data in " + s.Job.Mount + " is intact."
+	intact := " The original data in " + s.Job.DirList() + " is intact."
 	switch stage := s.Progress.Stage; {
 	case stage == plan.Configured && s.NewFiles:
 		return "No file was written, and no disk or service was changed. To continue, repeat the command."
@@ -228,10 +223,14 @@ func (i *initializing) summarize(s *plan.State) {
 	i.say("The cluster is running.")
 	if s.Job.Disk != "" {
 		i.say("The data is now on the mirror. The original is still in %s on %s, hidden while the mirror is mounted there;\n"+
-			"it is stale from now on. See THE ORIGINAL DATA in hb_init(8).", s.Job.Mount, s.Job.Nodes[0].Name)
+			"it is stale from now on. See THE ORIGINAL DATA in hb_init(8).", s.Job.DirList(), s.Job.Nodes[0].Name)
 	}
 	for _, hint := range s.Job.Hints() {
 		i.say("Note: %s", hint)
+	}
+	if len(s.Job.Nodes) == 1 {
+		i.say("Next, add the second node with: hb node add HOST")
+		return
 	}
 	i.say("Next, test a switchover. Run on %s: hb_drill -y --back", s.Job.Nodes[1].Name)
 }

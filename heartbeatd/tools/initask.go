@@ -2,11 +2,15 @@ package tools
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
+	"net"
 	"net/netip"
 	"os"
+	"slices"
 	"strings"
+	"time"
 
 	"golang.org/x/sys/unix"
 
@@ -21,6 +25,8 @@ var errEnded = errors.New("interrupted; nothing was written")
 
 // prompt asks until take accepts the answer. An empty answer means preset, and "none" means no answer at all.
 func (i *initializing) prompt(a *setup.Answers, question, preset string, take func(string) error) error {
+	optional := preset != ""
+	preset = cmp.Or(i.earlier[question], preset)
 	for before := *a; ; *a = before {
 		switch preset {
 		case "":
@@ -35,11 +41,13 @@ func (i *initializing) prompt(a *setup.Answers, question, preset string, take fu
 			i.say("")
 			return errEnded
 		}
-		if line = cmp.Or(line, preset); line == "none" && preset != "" {
+		if line = cmp.Or(line, preset); line == "none" && optional {
+			i.remember(question, line)
 			return nil
 		}
 		err := take(line)
 		if err == nil {
+			i.remember(question, line)
 			return nil
 		}
 		i.say("%s", redact.Text(err.Error()))
@@ -60,6 +68,9 @@ func eachWord(take func(string) error) func(string) error {
 
 // ask puts the questions that stand for an option, if it has any.
 func (i *initializing) ask(a *setup.Answers, option string) error {
+	if len(a.Nodes) == 1 && (option == "fence" || option == "witness") {
+		return nil
+	}
 	switch option {
 	case "node":
 		return i.askNodes(a)
@@ -95,17 +106,35 @@ func (i *initializing) askNodes(a *setup.Answers) error {
 	for len(a.Nodes) < 2 {
 		question := "Preferred node, which has the data, as NAME=ADDRESS"
 		if len(a.Nodes) > 0 {
-			question, preset = "Standby node, as NAME=ADDRESS", ""
+			question, preset = "Standby node, as NAME=ADDRESS", "none"
 		}
-		if err := i.prompt(a, question, preset, eachWord(a.AddNode)); err != nil {
+		if err := i.prompt(a, question, preset, eachWord(func(s string) error { return a.AddNode(i.withAddress(s)) })); err != nil || preset == "none" {
 			return err
 		}
 	}
 	return nil
 }
 
+// lookupHost is replaced in tests.
+var lookupHost = net.DefaultResolver.LookupNetIP
+
+// withAddress completes the name of a node with the address to which it resolves.
+func (i *initializing) withAddress(node string) string {
+	if strings.Contains(node, "=") || net.ParseIP(node) != nil {
+		return node
+	}
+	ctx, cancel := context.WithTimeout(i.ctx, 3*time.Second)
+	defer cancel()
+	found, _ := lookupHost(ctx, "ip4", node[strings.Index(node, "@")+1:])
+	if found = slices.DeleteFunc(found, netip.Addr.IsLoopback); len(found) == 1 {
+		node += "=" + found[0].Unmap().String()
+		i.say("Using %s.", node)
+	}
+	return node
+}
+
 func (i *initializing) askDisk(a *setup.Answers) error {
-	if len(a.Nodes) != 2 {
+	if len(a.Nodes) > 2 {
 		return nil
 	}
 	if disks := i.blankDisks(); len(disks) > 0 {

@@ -52,7 +52,10 @@ func (i *initializing) warnOfGaps(a *setup.Answers) {
 	if a.Disk != "" && a.Encrypt && !i.apply {
 		i.say("Note: replication is encrypted, so the peer needs a drbdd that supports tls yes. DRBD 8.4 in the kernel does not (see --encrypt).")
 	}
-	if a.Disk != "" && !a.Job().Fenced && a.Witness == "" {
+	for _, text := range a.Unknowns() {
+		i.say("Warning: %s", text)
+	}
+	if a.Disk != "" && len(a.Nodes) > 1 && !a.Job().Fenced && a.Witness == "" {
 		i.say("Warning: with neither a fence device nor a witness, both nodes write to their disks if all links between them fail (split brain).")
 	}
 }

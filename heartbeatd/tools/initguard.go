@@ -19,7 +19,7 @@ import (
 // This file keeps hb_init away from a cluster that runs on this node, whoever has configured it. With --apply, the
 // preflight does that for all nodes.
 
-const changeAdvice = "To add a service or a mirror, see CHANGING A CLUSTER in hb_init(8). To discard the cluster, see STARTING OVER there"
+const changeAdvice = "To add a service or a mirror, use hb add. To dissolve the cluster, use hb remove --all. See CHANGING A CLUSTER in hb_init(8)"
 
 // heartbeatInUse returns "" unless heartbeatd or Heartbeat runs on this node.
 func heartbeatInUse() string {

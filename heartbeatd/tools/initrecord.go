@@ -27,7 +27,11 @@ type initRecord struct {
 	Progress plan.Progress
 }
 
-const initRecordFormat = 1
+// A job with bind mounts has its own format, so that an older hb_init does not continue it without copying the data.
+const (
+	initRecordFormat      = 1
+	initRecordFormatBinds = 2
+)
 
 func (i *initializing) recordPath() string { return filepath.Join(i.dir, "hb_init.state") }
 
@@ -56,9 +60,9 @@ func parseInitRecord(data []byte) (*initRecord, error) {
 	}
 	p := r.Progress
 	switch {
-	case r.Format != initRecordFormat:
+	case r.Format != initRecordFormat && r.Format != initRecordFormatBinds:
 		return nil, fmt.Errorf("it has the unknown format %d", r.Format)
-	case r.Job == nil || len(r.Job.Nodes) < 2 || r.Job.Disk != "" && (len(r.Job.Nodes) != 2 || !filepath.IsAbs(r.Job.Mount)),
+	case r.Job == nil || len(r.Job.Nodes) == 0 || r.Job.Disk != "" && (len(r.Job.Nodes) > 2 || !filepath.IsAbs(r.Job.Mount)),
 		p.Stage < plan.Configured || p.Stage > plan.Done, (p.Stage > plan.Configured || p.UUID != "") && !uuidPattern.MatchString(p.UUID):
 		return nil, errors.New("it is damaged")
 	}
@@ -91,6 +95,9 @@ func (i *initializing) continues(r *initRecord) bool {
 
 func (i *initializing) newRecord(a *setup.Answers, old *initRecord) *initRecord {
 	r := &initRecord{Format: initRecordFormat, Options: i.optionsDigest(), Job: a.Job()}
+	if len(a.Binds) > 0 {
+		r.Format = initRecordFormatBinds
+	}
 	if old != nil && old.Job.SameStorage(r.Job) {
 		r.Progress = old.Progress
 	}
@@ -102,11 +109,11 @@ func (i *initializing) mayReplace(old, next *initRecord) error {
 	switch {
 	case !old.begun():
 	case old.Progress.Stage >= plan.Released:
-		return fmt.Errorf("a cluster was already set up here, and nothing was changed. To change it, edit the files in %s and run ha_propagate.\n"+
+		return fmt.Errorf("a cluster was already set up here, and nothing was changed. To change it, use hb add, or edit the files in %s and run hb apply.\n"+
 			"To finish or check that setup, run hb_init --apply without other options. To discard it, see STARTING OVER in hb_init(8)", i.dir)
 	case !old.Job.SameStorage(next.Job):
 		return fmt.Errorf("an unfinished setup uses other nodes, or another disk or mount point (%s:%s), and nothing was changed.\n"+
-			"To finish it, run hb_init --apply without other options. To discard it, see STARTING OVER in hb_init(8)", old.Job.Disk, old.Job.Mount)
+			"To finish it, run hb_init --apply without other options. To discard it, see STARTING OVER in hb_init(8)", old.Job.Disk, old.Job.DirList())
 	}
 	return nil
 }

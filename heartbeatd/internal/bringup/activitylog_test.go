@@ -22,7 +22,7 @@ func TestMetadataIsSizedForTheDisk(t *testing.T) {
 		{100 << 30, 20 << 30, "create-md"},
 		{100 << 30, 8 << 40, large},
 	} {
-		s := &plan.State{Facts: []plan.Facts{{Disk: plan.Disk{Size: c.here}}, {Disk: plan.Disk{Size: c.there}}}}
+		s := &plan.State{Job: &job, Facts: []plan.Facts{{Disk: plan.Disk{Size: c.here}}, {Disk: plan.Disk{Size: c.there}}}}
 		got := local(t, job)(`drbdadm() { case $1 in sh-ll-dev) echo "$disk" ;; sh-dev) echo "$device" ;; *) echo "$@" ;; esac; }
 ` + createMetadataScript(s))
 		if want := "-- --force " + c.want + " r0\n"; got != want {

@@ -15,6 +15,7 @@ import (
 	"example.org/classicha.git/heartbeatd/config/sysenv"
 	"example.org/classicha.git/heartbeatd/internal/audit"
 	"example.org/classicha.git/heartbeatd/internal/bringup/plan"
+	"example.org/classicha.git/heartbeatd/remote"
 	"example.org/classicha.git/heartbeatd/witness"
 	"example.org/classicha.git/internal/pace"
 )
@@ -27,7 +28,7 @@ func (c *Cluster) Apply(ctx context.Context, s *plan.State, steps []plan.Step) e
 			number++
 			_, _ = fmt.Fprintf(c.Out, "[%d] %s\n", number, step.Text)
 		}
-		err := c.perform(ctx, s, step)
+		err := c.Perform(ctx, s, step)
 		if Interrupted(ctx, err) {
 			return fmt.Errorf("the run was interrupted during the step %q", step.Kind)
 		}
@@ -47,7 +48,8 @@ func Interrupted(ctx context.Context, err error) bool {
 	return ctx.Err() != nil
 }
 
-func (c *Cluster) perform(ctx context.Context, s *plan.State, step plan.Step) error {
+// Perform performs one step.
+func (c *Cluster) Perform(ctx context.Context, s *plan.State, step plan.Step) error {
 	switch step.Kind {
 	case plan.Record:
 		return c.record(s, step.Stage)
@@ -79,7 +81,15 @@ func (c *Cluster) performOn(ctx context.Context, s *plan.State, kind plan.Kind, 
 	case plan.AwaitSync:
 		return c.awaitSync(ctx)
 	case plan.Format:
-		_, err = c.change(ctx, n, "uuid="+s.Progress.UUID+formatScript)
+		_, err = c.change(ctx, n, fmt.Sprintf("uuid=%s inodes=%d", remote.Quote(s.Progress.UUID), s.Inodes())+formatScript)
+	case plan.Prepare:
+		return c.prepareServices(ctx, s.Facts[n].Services)
+	case plan.SkipSync:
+		_, err = c.change(ctx, n, skipSyncScript(len(c.Job.Nodes)))
+	case plan.Retire:
+		_, err = c.change(ctx, n, c.retireAll())
+	case plan.Reopen:
+		_, err = c.change(ctx, n, forEach(c.Job.Dirs(), reopenScript))
 	case plan.StopServices:
 		_, err = c.change(ctx, n, c.stopScript(&s.Facts[n]))
 	case plan.Copy:
@@ -127,7 +137,8 @@ func (c *Cluster) testConfig(ctx context.Context, n int) error {
 }
 
 const fenceAdvice = `The usual causes are a wrong address, user name or password and, for IPMI, a missing lanplus=1 or a wrong cipher (try cipher=3 and cipher=17).
-Repeat the command with a corrected --fence option. Or correct the stonith_host line in %s on %s, and run there: hb_init --apply`
+Repeat the command with a corrected --fence option or password; the dialogue remembers your answers.
+Or correct the stonith_host line in %s on %s, and run there: hb_init --apply`
 
 // judgeCheck turns the failures in the output of hb_check -j into an error. Only the missing mirror is expected.
 func (c *Cluster) judgeCheck(n int, out string) error {

@@ -119,7 +119,7 @@ func TestManualStepsWriteOnlyToANewMirror(t *testing.T) {
 	for state, want := range map[string]int{"Inconsistent/Inconsistent": 5, "UpToDate/UpToDate": 0, "Inconsistent/UpToDate": 0, "Inconsistent/DUnknown": 0, "": 0} {
 		script := "set +e; PATH=$PWD; drbdadm() { echo " + state + "; }\n"
 		for _, c := range ManualSteps(&plan.Job{Disk: "/dev/sdb", Mount: "/srv"}, true, 0) {
-			if strings.Contains(c.Line, plan.Device) {
+			if strings.Contains(c.Line, "/dev/drbd0") {
 				script += c.Line + "\n"
 			}
 		}

@@ -121,7 +121,7 @@ func attributes(path string, buf []byte) (map[string]string, error) {
 	}
 	attrs := map[string]string{}
 	for name := range strings.SplitSeq(string(buf[:n]), "\x00") {
-		if name == "" || name == "security.selinux" { // The policy labels a new file system by itself.
+		if name == "" || !isCopied(name) {
 			continue
 		}
 		n, err := unix.Lgetxattr(path, name, buf)

@@ -14,23 +14,20 @@ import (
 
 const noteName = services.StaleNote
 
-// guardName is the drop-in that keeps a unit from starting while the mirror is not mounted.
-const guardName = "hb_init.conf"
-
-// guardFunction uses a condition, not an assertion, so that a package upgrade on the standby does not fail.
-const guardFunction = `guard() {
-	mkdir -p -m 755 "/etc/systemd/system/$1.d"
-	file=/etc/systemd/system/$1.d/` + guardName + `
-	cat >"$file.new" <<EOF
-# Written by hb_init. The data of this service is on the mirror. Without the
-# mount, the service would run on a stale copy or on an empty directory.
-[Unit]
-ConditionPathIsMountPoint=$dir
-EOF
-	chmod 644 "$file.new"
-	mv "$file.new" "$file"
+// MakeStandby disables, guards and stops the services on a node, and marks its own data as stale.
+func (c *Cluster) MakeStandby(ctx context.Context, s *plan.State, n int) error {
+	_, err := c.change(ctx, n, c.stopScript(&s.Facts[n])+"\n"+c.retireAll())
+	return err
 }
-`
+
+func (c *Cluster) prepareServices(ctx context.Context, list []plan.ServiceFacts) error {
+	for _, service := range list {
+		if _, err := c.change(ctx, 0, service.Prepare); err != nil {
+			return err
+		}
+	}
+	return nil
+}
 
 // stopScript makes sure that the services run on this node neither now nor after a reboot.
 func (c *Cluster) stopScript(f *plan.Facts) string {
@@ -47,9 +44,9 @@ func (c *Cluster) stopScript(f *plan.Facts) string {
 		if len(s.Enabled) > 0 {
 			disable = append(disable, "systemctl -q disable -- "+quoteAll(s.Enabled))
 		}
-		if service.OnMirror {
-			for _, unit := range guarded(service.Word, s.Units[0]) {
-				disable = append(disable, "guard "+remote.Quote(unit))
+		if service.OnMirror && c.Job.Mount != "" {
+			for _, unit := range append(templates(service.Word), s.Units[0]) {
+				disable = append(disable, "guard "+remote.Quote(unit)+" "+quoteAll(c.Job.MountPoints()))
 			}
 		}
 		stop = append(stop, "systemctl stop -- "+quoteAll(append(s.Units[:1:1], s.Running...)))
@@ -57,29 +54,25 @@ func (c *Cluster) stopScript(f *plan.Facts) string {
 	return guardFunction + strings.Join(slices.Concat(disable, []string{"sync -f /etc", "systemctl daemon-reload"}, stop), "\n")
 }
 
-// guarded returns the units that get the guard: the service's own, and the templates behind an umbrella unit.
-func guarded(word, unit string) []string {
-	units := []string{unit}
-	if known := services.Find(word); known != nil && !strings.Contains(unit, "@") {
-		for _, pattern := range known.Boot {
-			if strings.Contains(pattern, "@*") {
-				units = append(units, strings.Replace(pattern, "@*", "@", 1))
-			}
-		}
-	}
-	return units
-}
+// createDir gives a missing directory the owner of its parent, who could have created it.
+const createDir = `[ -d "$dir" ] || { umask 022; mkdir -p "$dir"; chown --reference="$dir/.." "$dir"; }`
 
-const quietScript = `[ -d "$dir" ] || { umask 022; mkdir -p "$dir"; }
+const quietScript = createDir + `
 for pid in $(writers); do
 	fail "$(cat "/proc/$pid/comm") (PID $pid) still has a file in $dir open; stop that process"
 done
-fingerprint`
+echo "fact fingerprint $(fingerprint)"`
 
-// copyScript names xattr because cp -a alone ignores a failure to copy extended attributes.
-const copyScript = `mkdir -p "$scratch"
+// mountScript closes the top directory, so that a copy below it is no easier to reach than through its bind mount.
+// A single data directory replaces that mode with its own.
+const mountScript = `mkdir -p "$scratch"
 mount -t ext4 "$device" "$scratch"
-exec cp -a --preserve=xattr --sparse=auto "$dir/." "$scratch/"`
+chmod 700 "$scratch"`
+
+// copyScript ignores a failure to copy an extended attribute. The comparison finds those that matter.
+const copyScript = `
+mkdir -p "$target"
+exec cp -a --sparse=auto "$dir/." "$target/"`
 
 // remountScript makes the verification read the disk instead of the page cache.
 const remountScript = `sync -f "$scratch"
@@ -89,28 +82,52 @@ mount -t ext4 -o ro "$device" "$scratch"`
 
 // copyData copies the original data onto the mirror, and returns the fingerprint of what it has copied.
 func (c *Cluster) copyData(ctx context.Context) (string, error) {
-	before, err := c.change(ctx, 0, quietScript)
+	before, err := c.quietFingerprint(ctx)
 	if err != nil {
 		return "", err
 	}
-	for _, script := range []string{copyScript, remountScript} {
+	list := []string{mountScript}
+	for _, dir := range c.Job.Dirs() {
+		list = append(list, "dir="+remote.Quote(dir)+" target="+remote.Quote(c.copyOf(dir))+copyScript)
+	}
+	for _, script := range append(list, remountScript) {
 		if _, err := c.change(ctx, 0, script); err != nil {
 			return "", err
 		}
 	}
-	if err := compareTrees(ctx, c.Job.Mount, plan.Scratch); err != nil {
-		return "", fmt.Errorf("the copy differs from the original: %w", err)
+	for _, dir := range c.Job.Dirs() {
+		if err := compareTrees(ctx, dir, c.copyOf(dir)); err != nil {
+			return "", fmt.Errorf("the copy differs from the original: %w", err)
+		}
 	}
-	after, err := c.change(ctx, 0, quietScript)
+	after, err := c.quietFingerprint(ctx)
 	if err == nil && after != before {
-		err = errors.New(c.Job.Mount + " changed during the copy; stop whatever writes to it")
+		err = errors.New(c.Job.DirList() + " changed during the copy; stop whatever writes to it")
 	}
-	return lastLine(before), err
+	return before, err
+}
+
+// quietFingerprint fails if a process has a file of the data open.
+func (c *Cluster) quietFingerprint(ctx context.Context) (string, error) {
+	out, err := c.change(ctx, 0, forEach(c.Job.Dirs(), quietScript))
+	return parseFacts(out, 0).Data.Fingerprint, err
+}
+
+// copyOf returns the directory to which a data directory is copied.
+func (c *Cluster) copyOf(dir string) string {
+	if dir == c.Job.Mount {
+		return plan.Scratch
+	}
+	return plan.Scratch + dir
+}
+
+func (c *Cluster) retireAll() string {
+	return forEach(c.Job.MountPoints(), createDir) + forEach(c.Job.Dirs(), `! mountpoint -q "$dir" || continue`+"\n"+retireScript)
 }
 
 // retireScript marks what the mount will hide. Mode 000 stops a service that does not run as root, however it is
 // started. The note records the mode first, so that it is never lost.
-const retireScript = `[ -d "$dir" ] || { umask 022; mkdir -p "$dir"; }
+const retireScript = createDir + `
 if [ ! -e "$dir/$note" ]; then
 	cat >"${scratch%/*}/note" <<EOF
 This directory is the mount point of a DRBD mirror, and the mirror is not
@@ -118,6 +135,8 @@ mounted here now. Any files beside this note are what $(uname -n) had on
 $(date -u '+%Y-%m-%d at %H:%M UTC'), when hb_init set up the cluster. They are STALE.
 Do not start a service on them. Delete them when you no longer need them.
 
+To leave the cluster with the CURRENT data, run "hb remove". That data is on
+$disk of the node that last ran the service.
 hb_init changed the mode of this directory to 000. To go back to these files,
 see STARTING OVER in hb_init(8). The original mode is restored by:
 
@@ -129,7 +148,9 @@ fi
 chmod 000 "$dir"
 sync -f "$dir"`
 
-const reopenScript = `mode=$(sed -n 's/^chmod \([0-7]*\) .*/\1/p' "$dir/$note")
-[ -z "$mode" ] || chmod "$mode" "$dir"
-rm "$dir/$note"
-sync -f "$dir"`
+const reopenScript = `if [ -e "$dir/$note" ]; then
+	mode=$(sed -n 's/^chmod \([0-7]*\) .*/\1/p' "$dir/$note")
+	[ -z "$mode" ] || chmod "$mode" "$dir"
+	rm "$dir/$note"
+	sync -f "$dir"
+fi`

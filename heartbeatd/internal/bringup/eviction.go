@@ -6,8 +6,8 @@ const (
 	addEviction = `printf '\nevict-after 6\n' >>/etc/drbdd.cf`
 )
 
-// evictionScript runs while no resource is up. It skips an older drbdd, which would refuse to start with the setting.
-const evictionScript = `if drbdd --help 2>/dev/null | grep -q evict-after; then
+// EvictionScript adds the setting, unless a resource is up. It skips an older drbdd, which would refuse to start with the setting.
+const EvictionScript = `if drbdd --help 2>/dev/null | grep -q evict-after && ! drbdsetup events2 --now 2>/dev/null | grep -q '^exists resource'; then
 	` + hasEviction + ` || ` + addEviction + `
 	sync -f /etc
 	systemctl try-restart drbdd

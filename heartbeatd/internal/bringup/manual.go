@@ -25,7 +25,11 @@ func ManualSteps(job *plan.Job, systemd bool, diskSize int64) (list []Command) {
 			add(true, "update-rc.d %s enable; /etc/init.d/%[1]s start", script)
 		}
 	}
-	add(false, "ha_propagate")
+	blank := "Inconsistent/DUnknown"
+	if len(job.Nodes) != 1 {
+		blank = "Inconsistent/Inconsistent"
+		add(false, "ha_propagate")
+	}
 	for _, s := range job.Services {
 		switch {
 		case strings.Contains(s.Word, "::"):
@@ -37,15 +41,23 @@ func ManualSteps(job *plan.Job, systemd bool, diskSize int64) (list []Command) {
 		}
 	}
 	if job.Disk != "" {
-		add(true, "mkdir -p %s; %s   # ERASES %s", job.Mount, plan.CreateMetadataCommand(diskSize), job.Disk)
+		add(true, "mkdir -p %s; %s   # ERASES %s", strings.Join(job.MountPoints(), " "), job.CreateMetadataCommand(diskSize), job.Disk)
 		add(true, "%s   # continue without a hung disk or link", addEviction)
 		start("drbdd drbd", "drbd")
 		list[len(list)-1].Line += "   # waits for the peer"
+		sources := job.Mount + "/."
+		if len(job.Binds) > 0 {
+			sources = "--parents " + strings.Join(job.Binds, " ")
+		}
 		// The line may be pasted later, elsewhere or twice. Only a new mirror has no valid data on either node.
-		add(false, `if [ "$(drbdadm dstate %[1]s)" = Inconsistent/Inconsistent ]; then drbdadm primary --force %[1]s && mkfs.ext4 %[2]s && `+
-			`mkdir -p %[4]s && mount %[2]s %[4]s && cp -a %[3]s/. %[4]s/ && umount %[4]s; `+
-			`else echo "STOP: %[1]s holds data or is not connected"; false; fi`, plan.Resource, plan.Device, job.Mount, plan.Scratch)
-		add(false, "drbdadm wait-sync %s && drbdadm secondary %[1]s", plan.Resource)
+		add(false, `if [ "$(drbdadm dstate %[1]s)" = `+blank+` ]; then drbdadm primary --force %[1]s && mkfs.ext4 %[2]s && `+
+			`mkdir -p %[4]s && mount %[2]s %[4]s && cp -a %[3]s %[4]s/ && umount %[4]s; `+
+			`else echo "STOP: %[1]s holds data or is not connected"; false; fi`, job.Resource(), job.Device(), sources, plan.Scratch)
+		if len(job.Nodes) == 1 {
+			add(false, "drbdadm secondary %s", job.Resource())
+		} else {
+			add(false, "drbdadm wait-sync %s && drbdadm secondary %[1]s", job.Resource())
+		}
 	}
 	start("heartbeat", "heartbeat")
 	add(false, "hb_check --peer all")

@@ -14,12 +14,17 @@ import (
 var scripts = map[plan.Kind]string{
 	plan.Hold:    "systemctl -q disable heartbeat\nsync -f /etc",
 	plan.Connect: "systemctl start drbdd\n" + `drbdadm adjust "$res"`,
-	plan.SkipSync: `for _ in $(seq 120); do [ "$(drbdadm cstate "$res")" != Connected ] || break; sleep 0.5; done
+	plan.Demote:  unmountScratch + `drbdadm secondary "$res"; drbdadm adjust "$res"`,
+}
+
+// skipSyncScript declares the zeroed disks UpToDate.
+func skipSyncScript(nodes int) string {
+	if nodes == 1 {
+		return `drbdsetup disk-options "$device" --fencing=dont-care; drbdadm primary --force "$res"; drbdadm secondary "$res"`
+	}
+	return `for _ in $(seq 120); do [ "$(drbdadm cstate "$res")" != Connected ] || break; sleep 0.5; done
 [ "$(drbdadm cstate "$res")" = Connected ] || fail "the mirror does not connect; check the replication link and the firewalls, and see journalctl -u drbdd"
-drbdadm -- --clear-bitmap new-current-uuid "$res"`,
-	plan.Demote: unmountScratch + `drbdadm secondary "$res"; drbdadm adjust "$res"`,
-	plan.Retire: retireScript,
-	plan.Reopen: reopenScript,
+drbdadm -- --clear-bitmap new-current-uuid "$res"`
 }
 
 // sameDisk guards against a drbd.conf that was edited after the operator agreed to use the disk.
@@ -29,7 +34,7 @@ const sameDisk = `[ "$(drbdadm sh-ll-dev "$res") $(drbdadm sh-dev "$res")" = "$d
 
 // createMetadataScript gives all nodes the same activity log, so that equal disks have equal room for data.
 func createMetadataScript(s *plan.State) string {
-	return sameDisk + evictionScript + plan.CreateMetadataCommand(s.MirrorSize(), "--force")
+	return sameDisk + EvictionScript + s.Job.CreateMetadataCommand(s.MirrorSize(), "--force")
 }
 
 const unmountScratch = `if mountpoint -q "$scratch"; then umount "$scratch"; fi
@@ -39,7 +44,8 @@ const unmountScratch = `if mountpoint -q "$scratch"; then umount "$scratch"; fi
 // suspend I/O for ever. No heartbeat runs that could promote the peer.
 const formatScript = "\n" + unmountScratch + `drbdsetup disk-options "$device" --fencing=dont-care
 drbdadm primary "$res"
-exec mkfs.ext4 -q -F -b 4096 -I 256 -e remount-ro -E nodiscard -U "$uuid" "$device"`
+[ "$inodes" != 0 ] || inodes=
+exec mkfs.ext4 ${inodes:+-N "$inodes"} -q -F -b 4096 -I 256 -e remount-ro -E nodiscard -U "$uuid" "$device"`
 
 // wipeScript takes the disk out of use. wipefs opens it exclusively, and so fails if the kernel still uses it.
 const wipeScript = unmountScratch + `if drbdsetup status "$res" >/dev/null 2>&1; then drbdsetup down "$res"; fi
@@ -87,9 +93,14 @@ func lastLine(out string) string {
 
 // awaitSync waits until both disks are UpToDate. The resync after a power cut covers only the activity log.
 func (c *Cluster) awaitSync(ctx context.Context) error {
+	want := `"Connected UpToDate/UpToDate"`
+	if len(c.Job.Nodes) == 1 {
+		want = `*" UpToDate/"*`
+	}
 	return poll(ctx, 5*time.Minute, func() error {
 		_, err := c.run(ctx, 0, `state="$(drbdadm cstate "$res") $(drbdadm dstate "$res")"
-[ "$state" = "Connected UpToDate/UpToDate" ] || fail "the mirror is $state; see drbdadm status and journalctl -u drbdd"`)
+case $state in `+want+`) exit 0 ;; esac
+fail "the mirror is $state; see drbdadm status and journalctl -u drbdd"`)
 		return err
 	})
 }

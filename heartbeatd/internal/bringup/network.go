@@ -21,10 +21,10 @@ func (c *Cluster) probeNetwork(ctx context.Context, facts []plan.Facts) {
 	if gw := c.Job.Gateway; gw.IsValid() && !AnswersPing(gw) {
 		facts[0].Unreachable = append(facts[0].Unreachable, fmt.Sprintf("the gateway %s does not answer ping; correct --gateway, or use --gateway=none", gw))
 	}
-	if c.Job.Disk == "" {
+	if c.Job.Disk == "" || len(facts) < 2 || !c.Job.Nodes[1].Replication.IsValid() {
 		return
 	}
-	from, to := c.Job.Nodes[0].Replication, netip.AddrPortFrom(c.Job.Nodes[1].Replication, plan.Port)
+	from, to := c.Job.Nodes[0].Replication, netip.AddrPortFrom(c.Job.Nodes[1].Replication, uint16(c.Job.Port()))
 	dialer := net.Dialer{Timeout: 5 * time.Second, LocalAddr: net.TCPAddrFromAddrPort(netip.AddrPortFrom(from, 0))}
 	if facts[1].Mirror.Up { // DRBD would take the probe for its peer.
 		return
@@ -37,7 +37,7 @@ func (c *Cluster) probeNetwork(ctx context.Context, facts []plan.Facts) {
 	case errors.Is(err, syscall.ECONNREFUSED), errors.Is(err, syscall.EADDRNOTAVAIL): // The peer answers, or the preflight reports our address.
 	default:
 		facts[1].Unreachable = append(facts[1].Unreachable,
-			fmt.Sprintf("%s cannot be reached from %s; check the replication link, and allow TCP port %d in the firewalls of both nodes", to, from, plan.Port))
+			fmt.Sprintf("%s cannot be reached from %s; check the replication link, and allow TCP port %d in the firewalls of both nodes", to, from, to.Port()))
 	}
 }
 

@@ -12,13 +12,33 @@ import (
 	"strings"
 
 	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/internal/audit"
 	"example.org/classicha.git/heartbeatd/internal/bringup/plan"
 	"example.org/classicha.git/heartbeatd/internal/services"
 	"example.org/classicha.git/heartbeatd/remote"
 )
 
-// Observe collects the facts of all nodes. It changes nothing.
+// Observe collects the facts for a setup, and must run on the first node. It changes nothing.
 func (c *Cluster) Observe(ctx context.Context) ([]plan.Facts, error) {
+	s, err := c.Examine(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if first := &s.Facts[0]; !first.Data.Mirrored && len(first.Data.Obstacles) == 0 {
+		host := audit.System(c.Job.Nodes[0].Name, c.Dir, nil)
+		for i, service := range c.Job.Services {
+			if service.OnMirror && !first.Data.Retired {
+				layout := host.Layout(service.Word)
+				first.Services[i].Prepare, first.Services[i].PrepareText = layout.Prepare, layout.PrepareText
+			}
+		}
+		first.Data.Demand, err = survey(ctx, c.Job.Dirs())
+	}
+	return s.Facts, err
+}
+
+// Examine collects the facts that any node can get from the others. It changes nothing.
+func (c *Cluster) Examine(ctx context.Context) (*plan.State, error) {
 	var all []plan.Facts
 	var owners []plan.Owner
 	for n := range c.Job.Nodes {
@@ -30,7 +50,7 @@ func (c *Cluster) Observe(ctx context.Context) ([]plan.Facts, error) {
 		owners = all[0].Data.Owners
 	}
 	c.probeNetwork(ctx, all)
-	return all, ctx.Err()
+	return &plan.State{Job: c.Job, Facts: all}, ctx.Err()
 }
 
 // Each fact is a line that starts with "fact", so that the complaints of a command cannot be taken for one.
@@ -68,13 +88,18 @@ writable() {
 }
 `
 
-const serviceFunction = `
+const unitFunctions = `
 is_loaded() { [ "$(systemctl show -p LoadState --value -- "$1")" = loaded ]; }
+resolve_alias() { # An alias disappears when its unit is disabled.
+	is_loaded "$unit" || unit=$(grep -lsE "^Alias=(.* )?$unit( |$)" /etc/systemd/system/*.service /lib/systemd/system/*.service | sed 's,.*/,,; q')
+}
+`
+
+const serviceFunction = unitFunctions + `
 service() { # INDEX SCRIPT UNIT PATTERNS ARGUMENT...
 	i=$1 script=$2 unit=$3 patterns=$4
 	shift 4
-	# An alias disappears when its unit is disabled.
-	is_loaded "$unit" || unit=$(grep -lsE "^Alias=(.* )?$unit( |$)" /etc/systemd/system/*.service /lib/systemd/system/*.service | sed 's,.*/,,; q')
+	resolve_alias
 	if [ -x "$hadir/resource.d/$script" ]; then
 		path=$hadir/resource.d/$script
 	elif [ -n "$unit" ] && is_loaded "$unit"; then
@@ -114,7 +139,7 @@ need mkfs.ext4 wipefs blkdiscard blockdev fallocate findmnt cmp
 	sort -u | grep -vx -e "$res" -e '' | facts other-resource
 ! drbdsetup status "$res" >/dev/null 2>&1 || fact mirror-up
 awk -v d="$device" '$1 == d { print $2 }' /proc/mounts | facts mirror-mounted
-` + observeDisk + observeMountPoint
+` + observeDisk
 
 const observeDisk = `
 if [ -b "$disk" ]; then
@@ -143,14 +168,16 @@ fi
 `
 
 const observeMountPoint = `
+examine=
 if awk -v d="$device" -v m="$dir" '$1 == d && $2 == m { found = 1 } END { exit !found }' /proc/mounts; then
 	fact data-mirrored
+	examine=owners
 elif [ "$(readlink -m "$dir")" != "$dir" ]; then
-	fact obstacle "leads through a symbolic link to $(readlink -m "$dir")"
+	fact obstacle "$dir leads through a symbolic link to $(readlink -m "$dir")"
 elif [ -e "$dir" ] && [ ! -d "$dir" ]; then
-	fact obstacle "is not a directory"
+	fact obstacle "$dir is not a directory"
 elif { cat /proc/mounts; grep -sv '^[[:space:]]*#' /etc/fstab; } | awk -v m="$dir" '$2 == m || index($2, m "/") == 1 { found = 1 } END { exit !found }'; then
-	fact obstacle "is or contains the mount point of another file system"
+	fact obstacle "$dir is or contains the mount point of another file system"
 elif [ -d "$dir" ]; then
 	[ ! -e "$dir/$note" ] || fact data-retired
 	fact data-files "$(find "$dir" -mindepth 1 ! -type d ! -name "$note" | head -n 1000 | wc -l)"
@@ -159,13 +186,16 @@ elif [ -d "$dir" ]; then
 fi
 `
 
-// observeOriginal looks at the data that will be copied.
+// observeOriginal looks at the data that will be copied. Its arguments are all data directories.
 const observeOriginal = `
-if [ -n "$examine" ]; then
+[ -z "$examine" ] || find "$dir" -xdev -printf 'user %u %U\ngroup %g %G\n' | awk '$2 != $3 && !seen[$0]++' | facts owner
+if [ "$examine" = yes ]; then
 	fact fingerprint "$(fingerprint)"
-	find "$dir" -xdev -printf 'user %u %U\ngroup %g %G\n' | awk '$2 != $3 && !seen[$0]++' | facts owner
 	find "$dir" -xdev -type l -xtype d | while read -r link; do
-		case $(readlink -f "$link")/ in "$dir"/*) ;; *) fact outside "$link" ;; esac
+		for inside; do
+			case $(readlink -f "$link")/ in "$inside"/*) continue 2 ;; esac
+		done
+		fact outside "$link"
 	done | head -n 20
 	for pid in $(writers); do
 		name=$(tr ' ' _ <"/proc/$pid/comm") cgroup=$(grep -E '^0::|name=systemd' "/proc/$pid/cgroup" | tr '\n' /)
@@ -187,9 +217,14 @@ func (c *Cluster) observeScript(first bool, owners []plan.Owner) string {
 	line("%s", c.servicesScript())
 	if c.Job.Disk != "" {
 		line("%s", observeStorage)
-		if first {
-			line("%s", observeOriginal)
+		if len(c.Job.Binds) > 0 {
+			line("{ %s } | grep '^fact obstacle'", observeMountPoint)
 		}
+		script := observeMountPoint
+		if first {
+			script += observeOriginal
+		}
+		line("set -- %s\n%s", quoteAll(c.Job.Dirs()), forEach(c.Job.Dirs(), script))
 	}
 	for _, o := range owners {
 		database := map[string]string{"user": "passwd", "group": "group"}[o.Kind]
@@ -203,7 +238,7 @@ func (c *Cluster) observeScript(first bool, owners []plan.Owner) string {
 func (c *Cluster) writtenDirs() []string {
 	dirs := []string{c.Dir, "/etc", "/etc/systemd/system", path.Dir(plan.Scratch), config.StateDir}
 	if c.Job.Disk != "" {
-		dirs = append([]string{c.Job.Mount}, append(dirs, "/var/lib/drbd", "/var/lock")...)
+		dirs = append(c.Job.MountPoints(), append(dirs, "/var/lib/drbd", "/var/lock")...)
 	}
 	for _, s := range c.Job.Services {
 		if known := services.Find(s.Word); known != nil {
@@ -282,10 +317,10 @@ func parseFacts(out string, services int) plan.Facts {
 		"systemd": &f.Systemd, "mailer": &f.Mailer, "heartbeat-enabled": &f.HeartbeatEnabled, "heartbeat-running": &f.HeartbeatRunning,
 		"mirror-up": &f.Mirror.Up, "no-tls": &f.Mirror.NoTLS, "disk-dirty": &f.Disk.Dirty, "data-mirrored": &f.Data.Mirrored, "data-retired": &f.Data.Retired,
 	}
-	texts := map[string]*string{"hostname": &f.Hostname, "disk-id": &f.Disk.ID, "obstacle": &f.Data.Obstacle, "fingerprint": &f.Data.Fingerprint}
+	texts := map[string]*string{"hostname": &f.Hostname, "disk-id": &f.Disk.ID}
 	lists := map[string]*[]string{
 		"missing": &f.Missing, "program": &f.Programs, "other-resource": &f.Mirror.Others, "mirror-mounted": &f.Mirror.MountedOn,
-		"disk-user": &f.Disk.Users, "signature": &f.Disk.Signatures, "outside": &f.Data.Outside,
+		"disk-user": &f.Disk.Users, "signature": &f.Disk.Signatures, "outside": &f.Data.Outside, "obstacle": &f.Data.Obstacles,
 	}
 	for line := range strings.Lines(out) {
 		rest, ok := strings.CutPrefix(strings.TrimSpace(line), "fact ")
@@ -298,6 +333,8 @@ func parseFacts(out string, services int) plan.Facts {
 			*texts[key] = value
 		case lists[key] != nil:
 			*lists[key] = append(*lists[key], value)
+		case key == "fingerprint":
+			f.Data.Fingerprint = strings.TrimSpace(f.Data.Fingerprint + " " + value)
 		case key == "unwritable":
 			cause, dir, _ := strings.Cut(value, " ")
 			f.Unwritable = append(f.Unwritable, plan.Unwritable{Dir: dir, Cause: cause})
@@ -333,14 +370,14 @@ func parseFields(f *plan.Facts, key string, w []string) {
 	case "disk-size":
 		f.Disk.Size = number
 	case "data-bytes":
-		f.Data.Bytes = number
+		f.Data.Bytes += number
 	case "data-files":
-		f.Data.Files = int(number)
+		f.Data.Files += int(number)
 	case "superblock":
 		parseSuperblock(&f.Disk, w[0])
 	case "owner":
-		if w[0] == "user" || w[0] == "group" {
-			f.Data.Owners = append(f.Data.Owners, plan.Owner{Kind: w[0], Name: w[1], ID: w[2]})
+		if o := (plan.Owner{Kind: w[0], Name: w[1], ID: w[2]}); (o.Kind == "user" || o.Kind == "group") && !slices.Contains(f.Data.Owners, o) {
+			f.Data.Owners = append(f.Data.Owners, o)
 		}
 	case "id":
 		f.IDs[plan.Owner{Kind: w[0], Name: w[1], ID: w[2]}] = w[3]

@@ -1,8 +1,9 @@
-// Package bringup carries out hb_init --apply. It observes the nodes and performs the steps that package plan has
+// Package bringup sets up a cluster or a group. It observes the nodes and performs the steps that package plan has
 // decided on, with shell scripts: directly on this node, and over ssh on the others. It holds no rules of its own.
 package bringup
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -28,6 +29,11 @@ type Cluster struct {
 	Check     func(hosts []string) error
 	Save      func(plan.Progress) error
 
+	// Exec, if it is set, runs the scripts in place of Shell.
+	Exec func(ctx context.Context, node, script string) (string, error)
+	// DRBDConf, if it is set, is used in place of the nodes' drbd.conf.
+	DRBDConf string
+
 	hosts []string // by which ssh reaches the nodes; "" for this node
 }
 
@@ -36,17 +42,22 @@ const keyAdvice = `If %[1]s has no ssh key for %[2]s yet:
   1. On %[1]s, unless the file exists: ssh-keygen -t ed25519 -N '' -f /root/.ssh/id_ed25519
   2. On your workstation: ssh root@%[1]s cat .ssh/id_ed25519.pub | ssh root@%[2]s 'mkdir -p -m 700 .ssh; cat >>.ssh/authorized_keys'
      Or append that public key to /root/.ssh/authorized_keys on the console of %[2]s.
-  3. On %[1]s, to accept the host key: ssh root@%[2]s true`
+  3. On %[1]s, to accept the host key: ssh root@%[2]s true
+If root may not log in, do this for an account that has sudo without a password, and use --node=USER@%[2]s=ADDRESS.`
 
 // Reach finds out whether ssh knows each peer by its name or by its address.
 func (c *Cluster) Reach(ctx context.Context) error {
 	c.hosts = []string{""}
 	for _, n := range c.Job.Nodes[1:] {
-		host := n.Name
+		login := ""
+		if n.User != "" {
+			login = n.User + "@"
+		}
+		host := login + n.Name
 		if _, byName := c.Shell.Run(ctx, host, ":"); byName != nil {
-			host = n.Addr.String()
+			host = login + n.Addr.String()
 			if _, byAddress := c.Shell.Run(ctx, host, ":"); byAddress != nil {
-				return fmt.Errorf("cannot log in to %s as root with ssh\n  by name: %w\n  by address: %w\n%s", n.Name, byName, byAddress, fmt.Sprintf(keyAdvice, c.Job.Nodes[0].Name, n.Name))
+				return fmt.Errorf("cannot log in to %s as %s with ssh\n  by name: %w\n  by address: %w\n%s", n.Name, cmp.Or(n.User, "root"), byName, byAddress, fmt.Sprintf(keyAdvice, c.Job.Nodes[0].Name, n.Name))
 			}
 		}
 		c.hosts = append(c.hosts, host)
@@ -63,7 +74,20 @@ func (c *Cluster) prelude() string {
 export PATH LC_ALL
 cd /
 hadir=%s disk=%s dir=%s res=%s device=%s scratch=%s note=%s
-`, remote.Quote(c.Dir), remote.Quote(c.Job.Disk), remote.Quote(c.Job.Mount), plan.Resource, plan.Device, plan.Scratch, noteName) + functions
+`, remote.Quote(c.Dir), remote.Quote(c.Job.Disk), remote.Quote(c.Job.Mount), remote.Quote(c.Job.Resource()), c.Job.Device(), plan.Scratch, noteName) + functions + c.privateConf()
+}
+
+// privateConf makes drbdadm read DRBDConf. The file is in /run, so a mirror that is half set up cannot delay a boot.
+func (c *Cluster) privateConf() string {
+	if c.DRBDConf == "" {
+		return ""
+	}
+	return `drbdadm() { command drbdadm -c "${scratch%/*}/drbd.conf" "$@"; }` + "\n"
+}
+
+// forEach returns a script that runs another one with each of the directories as $dir.
+func forEach(dirs []string, script string) string {
+	return "for dir in " + quoteAll(dirs) + "; do\n" + script + "\ndone\n"
 }
 
 const functions = `
@@ -78,6 +102,9 @@ writers() { # the PIDs of the processes that have a file of the data open
 func (c *Cluster) run(ctx context.Context, node int, script string) (string, error) {
 	script = c.prelude() + script
 	name := c.Job.Nodes[node].Name
+	if c.Exec != nil {
+		return c.Exec(ctx, name, script)
+	}
 	if node == 0 {
 		cmd := exec.CommandContext(ctx, "sh", "-c", script)
 		cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
@@ -111,6 +138,9 @@ func failure(node string, out []byte, status string) error {
 // change runs a script that changes a node, and stops at its first failing command. The lock keeps the script from
 // overlapping with one that an interrupted run has left behind, which might still be zeroing the disk.
 func (c *Cluster) change(ctx context.Context, node int, script string) (string, error) {
+	if c.DRBDConf != "" {
+		script = "(umask 077; {\n" + remote.Print([]byte(c.DRBDConf)) + "\n" + `} >"${scratch%/*}/drbd.conf")` + "\n" + script
+	}
 	return c.run(ctx, node, `set -e
 mkdir -p -m 700 "${scratch%/*}"
 exec 9>"${scratch%/*}/step.lock"

@@ -16,15 +16,17 @@ const (
 
 // CreateMetadataCommand returns the command that creates the metadata for a mirror of that many bytes. The options
 // are passed on to drbdmeta.
-func CreateMetadataCommand(size int64, options ...string) string {
+func (s Slot) CreateMetadataCommand(size int64, options ...string) string {
 	if size > defaultLogCovers {
 		options = append(options, largeLog)
 	}
 	if len(options) == 0 {
-		return "drbdadm create-md " + Resource
+		return "drbdadm create-md " + s.Resource()
 	}
-	return "drbdadm -- " + strings.Join(options, " ") + " create-md " + Resource
+	return "drbdadm -- " + strings.Join(options, " ") + " create-md " + s.Resource()
 }
 
 // MirrorSize returns the size of the smaller disk.
-func (s *State) MirrorSize() int64 { return min(s.Facts[0].Disk.Size, s.Facts[1].Disk.Size) }
+func (s *State) MirrorSize() int64 {
+	return min(s.Facts[0].Disk.Size, s.Facts[len(s.Facts)-1].Disk.Size)
+}

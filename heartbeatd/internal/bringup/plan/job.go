@@ -14,25 +14,45 @@ import (
 	"cmp"
 	"net/netip"
 	"slices"
+	"strconv"
+	"strings"
 
 	"example.org/classicha.git/heartbeatd/internal/services"
 )
 
-// The mirror that hb_init configures, and where it is mounted while it is being filled.
-const (
-	Resource = "r0"
-	Device   = "/dev/drbd0"
-	Port     = 7788
-	Scratch  = "/run/hb_init/mirror"
-)
+// Scratch is where the mirror is mounted while it is being filled.
+const Scratch = "/run/hb_init/mirror"
+
+// FirstPort is the TCP port of a cluster's first mirror.
+const FirstPort = 7788
+
+// Slot is what no two mirrors may share. Its zero value stands for r0 on /dev/drbd0 with FirstPort.
+type Slot struct {
+	ResourceName string `json:",omitempty"`
+	Minor        int    `json:",omitempty"`
+	TCPPort      int    `json:",omitempty"`
+}
+
+// Resource returns the name of the DRBD resource.
+func (s Slot) Resource() string { return cmp.Or(s.ResourceName, "r0") }
+
+// Device returns the DRBD device.
+func (s Slot) Device() string { return "/dev/drbd" + strconv.Itoa(s.Minor) }
+
+// Port returns the TCP port of the replication.
+func (s Slot) Port() int { return cmp.Or(s.TCPPort, FirstPort) }
 
 // Job is what is to be set up.
 type Job struct {
-	Nodes    []Node // the first is the node on which hb_init runs
+	Slot
+
+	Nodes    []Node // the first is the node that has the data
 	Services []Service
 	Disk     string // "" without a mirror
 	Mount    string
-	TLS      bool // the mirror is encrypted
+	Binds    []string `json:",omitempty"` // With several data directories, each DIR is a bind mount of Mount/DIR.
+	Adds     bool     `json:",omitempty"` // The job adds a group to a running cluster.
+	TLS      bool     // the mirror is encrypted
 
 	Links    []string // interfaces that all nodes need, because heartbeats are broadcast on them
 	Gateway  netip.Addr
@@ -47,6 +67,7 @@ type Job struct {
 type Node struct {
 	Name              string
 	Addr, Replication netip.Addr
+	User              string `json:",omitempty"` // the account for ssh, if it is not root
 }
 
 // Service is a resource of haresources other than a virtual IP or the mirror.
@@ -55,9 +76,28 @@ type Service struct {
 	OnMirror bool // it is in the group of the mirror
 }
 
+// Dirs returns the data directories.
+func (j *Job) Dirs() []string {
+	if len(j.Binds) > 0 || j.Mount == "" {
+		return j.Binds
+	}
+	return []string{j.Mount}
+}
+
+// DirList names the data directories in a message.
+func (j *Job) DirList() string { return strings.Join(j.Dirs(), ", ") }
+
+// MountPoints returns the mount points in the order in which they are mounted.
+func (j *Job) MountPoints() []string {
+	if j.Mount == "" {
+		return nil
+	}
+	return append([]string{j.Mount}, j.Binds...)
+}
+
 // SameStorage reports whether the progress of one job also counts for the other.
 func (j *Job) SameStorage(o *Job) bool {
-	return j.Disk == o.Disk && j.Mount == o.Mount && slices.EqualFunc(j.Nodes, o.Nodes, func(a, b Node) bool { return a.Name == b.Name })
+	return j.Disk == o.Disk && j.Mount == o.Mount && slices.Equal(j.Binds, o.Binds) && slices.EqualFunc(j.Nodes, o.Nodes, func(a, b Node) bool { return a.Name == b.Name })
 }
 
 // Hints returns what the operator may still have to configure in the services themselves.
@@ -96,7 +136,10 @@ func (s *State) Reached(stage Stage, uuid string) Progress {
 	next := s.Progress
 	next.Stage, next.UUID = stage, cmp.Or(next.UUID, uuid)
 	if stage == Claimed {
-		next.Disks = []string{s.Facts[0].Disk.ID, s.Facts[1].Disk.ID}
+		next.Disks = nil
+		for _, f := range s.Facts {
+			next.Disks = append(next.Disks, f.Disk.ID)
+		}
 	}
 	return next
 }
@@ -136,6 +179,8 @@ type ServiceFacts struct {
 	Units   []string // its own unit first, then those that belong to it or start it
 	Running []string // units, or the script
 	Enabled []string
+
+	Prepare, PrepareText string // These are those of services.Layout, on the first node only.
 }
 
 // Disk is the backing device of the mirror.
@@ -151,17 +196,24 @@ type Disk struct {
 	Mounts            int
 }
 
-// Data is the directory on which the mirror will be mounted.
+// Data describes all data directories together.
 type Data struct {
-	Obstacle    string // why nothing can be mounted there
-	Mirrored    bool   // the mirror is mounted there
-	Retired     bool   // it has the note that marks a stale copy
+	Obstacles   []string // Each names a mount point, and why nothing can be mounted there.
+	Mirrored    bool     // the mirror is mounted there
+	Retired     bool     // it has the note that marks a stale copy
 	Files       int
 	Bytes       int64
 	Fingerprint string
 	Owners      []Owner
 	Outside     []string // symbolic links to directories that are not copied
 	Writers     []Process
+	Demand      Demand // This is known only on the first node.
+}
+
+// Demand is what a copy of the data needs from ext4.
+type Demand struct {
+	Bytes, Inodes int64
+	Uncopyable    []string // Each names a file, and what ext4 cannot store of it.
 }
 
 // Owner is a user or group that owns some of the data.

@@ -2,15 +2,30 @@ package plan
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"maps"
 	"net/netip"
 	"slices"
 	"strings"
+
+	"example.org/classicha.git/heartbeatd/internal/services"
 )
 
 // Refusal is a reason not to begin.
 type Refusal struct{ Problem, Remedy string }
+
+// Refuse returns the refusals as one error, or nil if there are none.
+func Refuse(refusals []Refusal) error {
+	if len(refusals) == 0 {
+		return nil
+	}
+	text := "the setup cannot go on until this is fixed:"
+	for _, r := range refusals {
+		text += "\n  " + r.Problem + "\n    -> " + r.Remedy
+	}
+	return errors.New(text)
+}
 
 type preflight struct {
 	*State
@@ -35,7 +50,9 @@ func (s *State) Refusals() []Refusal {
 		return p.list
 	}
 	for n := range s.Facts {
-		p.host(n)
+		if p.host(n) {
+			p.heartbeat(n)
+		}
 	}
 	if len(p.list) > 0 { // The other facts mean little on such a node.
 		return p.list
@@ -57,25 +74,71 @@ func (s *State) Refusals() []Refusal {
 	return p.list
 }
 
-// released refuses to start the cluster if the service has also run on the original data since the copy.
-func (p *preflight) released() {
-	if p.Job.Disk == "" || !p.originalChanged() || p.Facts[0].HeartbeatRunning || p.Facts[1].HeartbeatRunning {
-		return
+// JoinRefusals returns why a node could not run the group that the first node has. It leaves out the node's disk.
+func (s *State) JoinRefusals(n int) []Refusal {
+	p := &preflight{State: s}
+	if !p.host(n) {
+		return p.list
 	}
-	p.refuse(0, fmt.Sprintf("the original data in %s has changed since it was copied, and the mirror may have been in service too", p.Job.Mount),
-		"decide which copy is current. To use the mirror, run on both nodes: systemctl enable --now drbdd drbd heartbeat. To use the original, see STARTING OVER in hb_init(8)")
+	p.software(n)
+	p.network(n)
+	p.mountPoints(n)
+	p.writable(n)
+	if s.hasUnit() {
+		p.list = append(p.list, s.ownerConflicts(n)...)
+	}
+	return p.list
 }
 
-func (p *preflight) host(n int) {
+// DiskRefusals returns why the disk of a node cannot become part of a mirror, whatever it holds.
+func (s *State) DiskRefusals(n int) []Refusal {
+	p, f := &preflight{State: s}, &s.Facts[n]
+	switch {
+	case f.Disk.Size == 0:
+		p.refuse(n, s.Job.Disk+" is not a block device", "attach the disk or correct its name, which must be the same on both nodes (see lsblk)")
+	case len(f.Disk.Users) > 0 && !f.Mirror.Up:
+		p.refuse(n, s.Job.Disk+" is in use: "+strings.Join(f.Disk.Users, ", "), "choose another disk, or release this one")
+	}
+	return p.list
+}
+
+// released refuses to start the cluster if the service has also run on the original data since the copy.
+func (p *preflight) released() {
+	if p.Job.Disk == "" || !p.originalChanged() || !p.Job.Adds && slices.ContainsFunc(p.Facts, func(f Facts) bool { return f.HeartbeatRunning }) {
+		return
+	}
+	useMirror := "run on both nodes: systemctl enable --now drbdd drbd heartbeat"
+	if p.Job.Adds {
+		useMirror = "move the original files away, except " + services.StaleNote + ", and repeat the command"
+		if p.Facts[0].Data.Files == 0 {
+			return
+		}
+	}
+	p.refuse(0, fmt.Sprintf("the original data in %s has changed since it was copied, and the mirror may have been in service too", p.Job.DirList()),
+		"decide which copy is current. To use the mirror, "+useMirror+". To use the original, see STARTING OVER in hb_init(8)")
+}
+
+// host reports whether the node is the right one, and can be examined.
+func (p *preflight) host(n int) bool {
 	f, name := &p.Facts[n], p.Job.Nodes[n].Name
 	switch {
 	case !strings.EqualFold(f.Hostname, name):
 		p.refuse(n, "the host calls itself "+f.Hostname, "correct --node, or run there: hostnamectl set-hostname "+name)
 	case !f.Systemd:
 		p.refuse(n, "the host does not run systemd, which --apply needs", "run hb_init with -y and without --apply: it writes the files and prints the remaining commands")
-	case f.HeartbeatRunning:
+	default:
+		return true
+	}
+	return false
+}
+
+func (p *preflight) heartbeat(n int) {
+	switch running := p.Facts[n].HeartbeatRunning; {
+	case !running && p.Job.Adds:
+		p.refuse(n, "heartbeat is not running", "run there: systemctl start heartbeat")
+	case running && !p.Job.Adds:
 		p.refuse(n, "heartbeat is running, so this node already belongs to a cluster",
-			"to change that cluster, edit its files and run ha_propagate; to replace one of its nodes, use hb_init --join; to discard it, stop heartbeat on all nodes")
+			"to add a service, use hb add; to add or replace a node, use hb node add; to dissolve the cluster, use hb remove --all")
 	}
 }
 
@@ -107,7 +170,7 @@ func (p *preflight) software(n int) {
 	for i, s := range f.Services {
 		if s.Kind == "" {
 			installed = false
-			p.refuse(n, "there is no resource script and no usable unit for "+p.Job.Services[i].Word, "install the service on every node, unmask its unit, or correct --service")
+			p.refuse(n, "there is no resource script and no usable unit for "+p.Job.Services[i].Word, "install the service on every node, unmask its unit, or correct its name")
 		}
 	}
 	if first := p.Facts[0].Programs; installed && len(first) > 0 && !slices.Equal(f.Programs, first) {
@@ -122,7 +185,7 @@ func (p *preflight) software(n int) {
 func (p *preflight) network(n int) {
 	f, node := &p.Facts[n], p.Job.Nodes[n]
 	has := func(addr netip.Addr) bool {
-		return slices.ContainsFunc(slices.Concat(slices.Collect(maps.Values(f.Addresses))...), func(p netip.Prefix) bool { return p.Addr() == addr })
+		return !addr.IsValid() || slices.ContainsFunc(slices.Concat(slices.Collect(maps.Values(f.Addresses))...), func(p netip.Prefix) bool { return p.Addr() == addr })
 	}
 	if !has(node.Addr) {
 		p.refuse(n, "no interface has the address "+node.Addr.String(), "correct --node, or configure the address permanently")
@@ -164,37 +227,36 @@ const smallestDisk = 32 << 20
 
 func (p *preflight) storage(n int) {
 	f, disk := &p.Facts[n], p.Job.Disk
-	if len(f.Mirror.Others) > 0 {
+	if len(f.Mirror.Others) > 0 && !p.Job.Adds {
 		p.refuse(n, "DRBD is already configured for "+strings.Join(f.Mirror.Others, ", ")+", and hb_init would replace drbd.conf",
 			"write the files to another directory with -d DIR, and merge them by hand")
 	}
 	elsewhere := slices.DeleteFunc(slices.Clone(f.Mirror.MountedOn), func(dir string) bool { return dir == Scratch })
-	switch {
-	case f.Disk.Size == 0:
-		p.refuse(n, disk+" is not a block device", "correct --drbd; the disk must have the same name on both nodes (see lsblk)")
+	switch unusable := p.DiskRefusals(n); {
 	case len(elsewhere) > 0 || f.Disk.hasMetadata() && len(p.foreign(&f.Disk)) > 0:
 		p.refuse(n, disk+" belongs to a DRBD mirror that has been in use, and hb_init never erases such a disk",
-			"to keep its data, start that mirror with its own configuration (on a replaced node: hb_init --join). To discard its data, see STARTING OVER in hb_init(8)")
+			"to keep its data, start that mirror with its own configuration (on a replaced node: hb node add). To discard its data, see STARTING OVER in hb_init(8)")
 	case n < len(p.Progress.Disks) && p.Progress.Disks[n] != f.Disk.ID && (f.Disk.Dirty || len(f.Disk.Signatures) > 0):
 		p.refuse(n, disk+" is no longer the device with which this setup began, and it is not empty",
 			"device names can change at a reboot; see STARTING OVER in hb_init(8), and use a stable name such as that of a logical volume")
 	case f.Mirror.Up && p.Progress.Stage < Claimed:
-		p.refuse(n, "the DRBD resource "+Resource+" is up, and this setup did not create it", "if it is no longer needed, run: drbdadm down "+Resource)
-	case len(f.Disk.Users) > 0 && !f.Mirror.Up:
-		p.refuse(n, disk+" is in use: "+strings.Join(f.Disk.Users, ", "), "choose another disk, or release this one")
+		p.refuse(n, "the DRBD resource "+p.Job.Resource()+" is up, and this setup did not create it", "if it is no longer needed, run: drbdadm down "+p.Job.Resource())
+	case len(unusable) > 0:
+		p.list = append(p.list, unusable...)
 	case f.Disk.Size < smallestDisk:
 		p.refuse(n, fmt.Sprintf("%s has only %s", disk, Size(f.Disk.Size)), "choose a disk of at least "+Size(smallestDisk))
-	case p.Facts[0].Data.Bytes > capacity(f.Disk.Size) && p.needsCopy():
-		p.refuse(n, fmt.Sprintf("%s (%s) is too small for the %s in %s", disk, Size(f.Disk.Size), Size(p.Facts[0].Data.Bytes), p.Job.Mount), "choose a larger disk")
+	case p.neededBytes() > capacity(f.Disk.Size) && p.needsCopy():
+		p.refuse(n, fmt.Sprintf("%s (%s) is too small for the %s in %s", disk, Size(f.Disk.Size), Size(p.neededBytes()), p.Job.DirList()), "choose a larger disk")
 	}
-	if f.Data.Obstacle != "" {
-		p.refuse(n, p.Job.Mount+" "+f.Data.Obstacle,
-			"the mount point must be a plain directory; put the data into one and remove any entry for it from /etc/fstab, or correct --drbd")
-	}
+	p.mountPoints(n)
 }
 
-// capacity is how much data safely fits beside the metadata, the inodes, the journal and the blocks reserved for root.
-func capacity(disk int64) int64 { return disk/10*9 - 8<<20 }
+func (p *preflight) mountPoints(n int) {
+	for _, obstacle := range p.Facts[n].Data.Obstacles {
+		p.refuse(n, obstacle,
+			"the mount point must be a plain directory; put the data into one and remove any entry for it from /etc/fstab, or name another directory")
+	}
+}
 
 // foreign returns the signatures on a disk that this setup cannot account for.
 func (s *State) foreign(d *Disk) []string {
@@ -207,22 +269,28 @@ func (s *State) foreign(d *Disk) []string {
 const wrongWay = 16 << 20
 
 func (p *preflight) data() {
-	here, there, mount := &p.Facts[0].Data, &p.Facts[1].Data, p.Job.Mount
+	here, mount := &p.Facts[0].Data, p.Job.DirList()
 	if !p.needsCopy() {
 		return
 	}
 	if here.Retired && p.Progress.Stage < Copied {
 		p.refuse(0, mount+" holds the stale copy that an earlier setup left behind", "if you want to go back to that data, see STARTING OVER in hb_init(8)")
 	}
-	if !there.Retired && (there.Bytes > here.Bytes+wrongWay || here.Files == 0 && there.Files > 0) {
-		p.refuse(1, fmt.Sprintf("%s holds more data (%s) than on %s (%s), but the mirror would hide it", mount, there.size(), p.Job.Nodes[0].Name, here.size()),
-			"run hb_init on the node that has the data and name that node first, or move the unwanted data away")
-	}
 	if strangers := p.strangers(); len(strangers) > 0 {
-		p.refuse(0, fmt.Sprintf("files in %s are open in processes that hb_init would not stop: %s", mount, strings.Join(strangers, ", ")), "stop them, or name their service with --service")
+		p.refuse(0, fmt.Sprintf("files in %s are open in processes that hb_init would not stop: %s", mount, strings.Join(strangers, ", ")), "stop them, or name their service too")
+	}
+	for _, problem := range here.Demand.Uncopyable {
+		p.refuse(0, problem, "list the attributes with getfattr -d -m-, and remove those that you do not need with setfattr -x")
+	}
+	if len(p.Facts) == 1 {
+		return
+	}
+	if there := &p.Facts[1].Data; !there.Retired && (there.Bytes > here.Bytes+wrongWay || here.Files == 0 && there.Files > 0) {
+		p.refuse(1, fmt.Sprintf("%s holds more data (%s) than on %s (%s), but the mirror would hide it", mount, there.size(), p.Job.Nodes[0].Name, here.size()),
+			"run the command on the node that has the data (hb_init needs that node named first), or move the unwanted data away")
 	}
 	if p.hasUnit() {
-		p.list = append(p.list, p.ownerConflicts()...)
+		p.list = append(p.list, p.ownerConflicts(1)...)
 	}
 }
 
@@ -236,14 +304,14 @@ func (s *State) hasUnit() bool {
 	return false
 }
 
-func (s *State) ownerConflicts() (list []Refusal) {
-	first, peer := s.Job.Nodes[0].Name, s.Job.Nodes[1].Name
+func (s *State) ownerConflicts(n int) (list []Refusal) {
+	first, peer := s.Job.Nodes[0].Name, s.Job.Nodes[n].Name
 	for _, o := range s.Facts[0].Data.Owners {
 		flag := map[string]string{"user": "-u", "group": "-g"}[o.Kind]
-		switch id := s.Facts[1].IDs[o]; id {
+		switch id := s.Facts[n].IDs[o]; id {
 		case o.ID:
 		case "":
-			list = append(list, Refusal{fmt.Sprintf("%s: the %s %s, which owns files in %s, does not exist", peer, o.Kind, o.Name, s.Job.Mount),
+			list = append(list, Refusal{fmt.Sprintf("%s: the %s %s, which owns files in %s, does not exist", peer, o.Kind, o.Name, s.Job.DirList()),
 				fmt.Sprintf("run there: %sadd %s %s %s", o.Kind, flag, o.ID, o.Name)})
 		default:
 			list = append(list, Refusal{fmt.Sprintf("%s: the %s %s has the ID %s, but %s on %s, so it would not own its files after a failover", peer, o.Kind, o.Name, id, o.ID, first),
@@ -277,20 +345,28 @@ func (s *State) Losses() (list []string) {
 		return nil
 	}
 	for n := range s.Facts {
-		d := &s.Facts[n].Disk
-		held := s.foreign(d)
-		if s.Progress.Stage < Claimed {
-			held = d.Signatures
-		}
-		where := fmt.Sprintf("%s on %s (%s)", s.Job.Disk, s.Job.Nodes[n].Name, Size(d.Size))
-		switch {
-		case len(held) > 0:
-			list = append(list, where+" holds "+describe(held))
-		case d.Dirty && s.Progress.Stage < Claimed:
-			list = append(list, where+" holds data of an unknown kind")
+		if held := s.DiskContents(n); held != "" {
+			list = append(list, held)
 		}
 	}
 	return list
+}
+
+// DiskContents says what the disk of a node holds, apart from what this setup has put there. It returns "" for nothing.
+func (s *State) DiskContents(n int) string {
+	d := &s.Facts[n].Disk
+	held := s.foreign(d)
+	if s.Progress.Stage < Claimed {
+		held = d.Signatures
+	}
+	where := fmt.Sprintf("%s on %s (%s)", s.Job.Disk, s.Job.Nodes[n].Name, Size(d.Size))
+	switch {
+	case len(held) > 0:
+		return where + " holds " + describe(held)
+	case d.Dirty && s.Progress.Stage < Claimed:
+		return where + " holds data of an unknown kind"
+	}
+	return ""
 }
 
 func describe(signatures []string) string {
@@ -314,17 +390,20 @@ func (s *State) Notes() (list []string) {
 	if !s.needsCopy() {
 		return nil
 	}
+	for _, link := range s.Facts[0].Data.Outside {
+		list = append(list, fmt.Sprintf("%s is a symbolic link to a directory outside %s. The data there is NOT mirrored.", link, s.Job.DirList()))
+	}
+	if len(s.Facts) == 1 {
+		return list
+	}
 	if a, b := s.Facts[0].Disk.Size, s.Facts[1].Disk.Size; min(a, b) < max(a, b)/100*99 {
 		list = append(list, fmt.Sprintf("The disks differ in size (%s and %s). The mirror has the size of the smaller disk.", Size(a), Size(b)))
 	}
-	for _, link := range s.Facts[0].Data.Outside {
-		list = append(list, fmt.Sprintf("%s is a symbolic link to a directory outside %s. The data there is NOT mirrored.", link, s.Job.Mount))
-	}
 	if there := &s.Facts[1].Data; there.Files > 0 {
-		list = append(list, fmt.Sprintf("%s has its own %s in %s. That data is not copied, and the mirror will hide it.", s.Job.Nodes[1].Name, there.size(), s.Job.Mount))
+		list = append(list, fmt.Sprintf("%s has its own %s in %s. That data is not copied, and the mirror will hide it.", s.Job.Nodes[1].Name, there.size(), s.Job.DirList()))
 	}
 	if !s.hasUnit() {
-		for _, c := range s.ownerConflicts() {
+		for _, c := range s.ownerConflicts(1) {
 			list = append(list, c.Problem+". This is harmless if the files belong to a container.")
 		}
 	}

@@ -39,7 +39,7 @@ func TestRefusals(t *testing.T) {
 		{Configured, func(_ *world, _, b *Facts) { b.Mirror.Others = []string{"web"} }, "already configured for web"},
 		{Configured, func(_ *world, _, b *Facts) { b.Mirror.Up = true }, "did not create it"},
 		{Configured, func(_ *world, _, b *Facts) { b.Disk.Signatures = []string{"drbd", "ext4"} }, "never erases"},
-		{Configured, func(_ *world, _, b *Facts) { b.Data.Obstacle = "is not a directory" }, "/srv is not a directory"},
+		{Configured, func(_ *world, _, b *Facts) { b.Data.Obstacles = []string{"/srv is not a directory"} }, "/srv is not a directory"},
 		{Configured, func(_ *world, _, b *Facts) { b.Data.Bytes = 1 << 30 }, "holds more data"},
 		{Configured, func(_ *world, a, _ *Facts) { a.Data.Retired = true }, "stale copy"},
 		{Configured, func(_ *world, a, _ *Facts) { a.Data.Writers = []Process{{"9", "vi", "0::/user.slice"}} }, "vi (PID 9)"},

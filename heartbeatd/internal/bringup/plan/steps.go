@@ -15,6 +15,7 @@ type Kind int
 const (
 	Record Kind = iota // persist Step.Stage
 	Hold
+	Prepare
 	Write
 	Propagate
 	TestConfig
@@ -41,7 +42,8 @@ var kindNames = map[Kind]string{
 	CreateMetadata: "create the DRBD metadata", Connect: "connect the mirror", SkipSync: "skip the initial sync",
 	AwaitSync: "wait until the mirror is in sync", Reopen: "unmark the original data", Format: "create the file system",
 	StopServices: "disable and stop the services", Copy: "copy the data", Demote: "unmount the mirror", Retire: "mark the original data as stale",
-	Start: "start the cluster", AwaitOK: "wait until hb_mon reports OK", Check: "run hb_check",
+	Prepare: "prepare the services",
+	Start:   "start the cluster", AwaitOK: "wait until hb_mon reports OK", Check: "run hb_check",
 }
 
 // String names the step in messages. Its number would change from one run to the next.
@@ -103,14 +105,19 @@ func (s *State) Steps() []Step {
 		return nil
 	}
 	p := &steps{State: s}
+	if s.Job.Adds {
+		p.addition()
+		return p.list
+	}
 	all, here := s.all(), []int{0}
 	idle := s.where(func(f *Facts) bool { return !f.HeartbeatRunning })
 	switch {
 	case s.Progress.Stage < Released:
-		p.prepare()
+		p.configure()
+		p.moveData()
 		p.record(Released)
 	case s.Job.Disk != "" && len(idle) == len(all):
-		p.add(Connect, all, "Connect the mirror.")
+		p.connect()
 		p.add(AwaitSync, here, "")
 	}
 	units := "heartbeat"
@@ -124,14 +131,40 @@ func (s *State) Steps() []Step {
 	return p.list
 }
 
-// prepare adds everything that comes before the first start of heartbeat.
-func (s *steps) prepare() {
+// addition adds the steps after which the group can be put into the files of the running cluster.
+func (s *steps) addition() {
+	switch {
+	case s.Progress.Stage < Released:
+		s.prepareServices()
+		s.moveData()
+		s.record(Released)
+	case s.Job.Disk != "":
+		s.connect()
+		s.add(AwaitSync, []int{0}, "")
+	}
+}
+
+func (s *steps) prepareServices() {
+	var texts []string
+	for _, service := range s.Facts[0].Services {
+		if service.Prepare != "" {
+			texts = append(texts, service.PrepareText)
+		}
+	}
+	if len(texts) > 0 {
+		s.add(Prepare, []int{0}, "On %s, %s.", s.Job.Nodes[0].Name, strings.Join(texts, ", and "))
+	}
+}
+
+// configure adds the steps that give a new cluster its files.
+func (s *steps) configure() {
 	all, here := s.all(), []int{0}
 	// The package enables heartbeat, which would start at the next boot as soon as ha.cf exists.
 	s.add(Hold, s.where(func(f *Facts) bool { return f.HeartbeatEnabled }), "Keep heartbeat from starting at boot until the setup is complete.")
 	if s.NewFiles {
 		s.add(Write, here, "Write the configuration files.")
 	}
+	s.prepareServices()
 	s.add(Propagate, all[1:], "Copy the configuration to %s with ha_propagate, which keeps the files that it replaces.", s.names(all[1:]))
 	if s.Job.Fenced {
 		s.add(TestConfig, all, "Ask each fence device for its status. No node is fenced.")
@@ -141,6 +174,11 @@ func (s *steps) prepare() {
 	if s.Job.Witness {
 		s.add(TestWitness, here, "Check that the witness answers.")
 	}
+}
+
+// moveData adds the steps that stop the services and put their data on the mirror.
+func (s *steps) moveData() {
+	all, here := s.all(), []int{0}
 	if s.Job.Disk == "" {
 		s.stopServices()
 		return
@@ -154,11 +192,11 @@ func (s *steps) prepare() {
 	}
 	s.stopServices()
 	if s.needsCopy() {
-		s.add(Copy, here, "Copy %s of %s (%s) onto the mirror, and verify the copy.", s.Job.Mount, s.names(here), s.sizeToCopy())
+		s.add(Copy, here, "Copy %s of %s (%s) onto the mirror, and verify the copy.", s.Job.DirList(), s.names(here), s.sizeToCopy())
 		s.record(Copied)
 	}
 	s.add(Demote, here, "")
-	s.add(Retire, all, "Leave the present contents of %s in place on %s, hidden by the mount and marked as stale.", s.Job.Mount, s.names(all))
+	s.add(Retire, all, "Leave the present contents of %s in place on %s, hidden by the mount and marked as stale.", s.Job.DirList(), s.names(all))
 	s.add(AwaitSync, here, "") // The copy goes on if the replication link breaks.
 }
 
@@ -169,17 +207,29 @@ func (s *steps) mirror() {
 		if s.needsCopy() && s.Progress.Stage > Synced {
 			s.record(Synced)
 		}
-		s.add(Connect, all, "Connect the mirror.")
+		s.connect()
 		s.add(AwaitSync, here, "")
 		return
 	}
 	s.record(Claimed)
-	s.add(Erase, all, "Erase %s on %s. Two disks that read as zeroes need no initial sync.", s.Job.Disk, s.names(all))
+	why := ""
+	if len(all) > 1 {
+		why = " Two disks that read as zeroes need no initial sync."
+	}
+	s.add(Erase, all, "Erase %s on %s.%s", s.Job.Disk, s.names(all), why)
 	s.add(CreateMetadata, all, "Create the DRBD metadata.")
-	s.add(Connect, all, "Connect the mirror.")
+	s.connect()
 	s.add(SkipSync, here, "")
 	s.add(AwaitSync, here, "")
 	s.record(Synced)
+}
+
+func (s *steps) connect() {
+	if len(s.Facts) == 1 {
+		s.add(Connect, s.all(), "Start the mirror, which has no peer yet.")
+	} else {
+		s.add(Connect, s.all(), "Connect the mirror.")
+	}
 }
 
 func (s *steps) stopServices() {
@@ -201,7 +251,7 @@ func (s *steps) stopServices() {
 	}
 	text := "Disable " + strings.Join(words, ", ") + " at boot on " + s.names(s.all()) + "."
 	if len(running) > 0 {
-		text += " STOP " + strings.Join(running, "; ") + ". Clients have no service until the cluster has started."
+		text += " STOP " + strings.Join(running, "; ") + ". Clients have no service until the cluster has started it."
 	}
 	s.add(StopServices, s.all(), "%s", text)
 }

@@ -28,7 +28,7 @@ func newWorld(t *testing.T) *world {
 	owner := Owner{"user", "db", "104"}
 	for i, name := range []string{"serv-a", "serv-b"} {
 		addr := netip.MustParsePrefix(fmt.Sprintf("192.0.2.1%d/24", i+1))
-		w.job.Nodes = append(w.job.Nodes, Node{name, addr.Addr(), addr.Addr()})
+		w.job.Nodes = append(w.job.Nodes, Node{Name: name, Addr: addr.Addr(), Replication: addr.Addr()})
 		w.facts = append(w.facts, Facts{
 			Hostname: name, Systemd: true, HeartbeatEnabled: true, Addresses: map[string][]netip.Prefix{"eth0": {addr}}, IDs: map[Owner]string{owner: "104"},
 			Services: []ServiceFacts{{Kind: "unit", Units: []string{"db.service"}, Running: []string{"db.service"}, Enabled: []string{"db.service"}}},

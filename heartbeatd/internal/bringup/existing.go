@@ -1,0 +1,95 @@
+package bringup
+
+import (
+	"cmp"
+	"net/netip"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+
+	drbd "example.org/classicha.git/drbdd/config"
+	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/fence"
+	"example.org/classicha.git/heartbeatd/internal/bringup/plan"
+)
+
+// JobsOf describes a group of an existing cluster. It returns a job for each DRBD volume of the group, with the disk
+// that the last of the nodes has, or one job without a disk. mirrors may be nil.
+func JobsOf(conf *config.Config, mirrors *drbd.Config, g config.Group, nodes []plan.Node) []*plan.Job {
+	jobs := storageOf(mirrors, g.Resources, nodes)
+	if len(jobs) == 0 {
+		jobs = []*plan.Job{{Nodes: nodes}}
+	}
+	for _, job := range jobs {
+		mounted := false
+		for _, r := range g.Resources {
+			mounted = mounted || path.Clean(r.Spec().FS.Dir) == job.Mount
+			if r.Spec().RunsProgram() && !slices.Contains(conf.RunsEverywhere, r.Raw) {
+				job.Services = append(job.Services, plan.Service{Word: r.Raw, OnMirror: mounted})
+			}
+		}
+		for _, m := range conf.HA.Media {
+			if m.Kind == "bcast" {
+				job.Links = append(job.Links, m.Link)
+			}
+		}
+		for _, d := range conf.HA.Stonith {
+			if fence.Agent(d.Type) && !slices.Contains(job.Agents, d.Type) {
+				job.Agents = append(job.Agents, d.Type)
+			}
+		}
+		job.Fenced, job.Witness, job.Watchdog = conf.HA.FencingConfigured(), conf.Ext.Quorum.Witness != "", conf.HA.Watchdog
+	}
+	return jobs
+}
+
+// storageOf returns a job without services for each DRBD volume that the resources promote.
+func storageOf(mirrors *drbd.Config, resources []config.Resource, nodes []plan.Node) (jobs []*plan.Job) {
+	if mirrors == nil {
+		return nil
+	}
+	for _, r := range mirrors.Resources {
+		if len(r.Hosts) == 0 || !slices.ContainsFunc(resources, func(w config.Resource) bool { return w.Spec().Promotes(r.Name) }) {
+			continue
+		}
+		host := cmp.Or(HostOf(r, nodes[len(nodes)-1].Name), r.Hosts[0])
+		tls, set := drbd.Last(mirrors.Merged(r, drbd.SectionNet), "tls")
+		for _, v := range host.Volumes {
+			job := &plan.Job{Slot: plan.Slot{ResourceName: r.Name, Minor: v.Minor}, Nodes: slices.Clone(nodes), Disk: v.Disk, TLS: set && tls.Value != "no"}
+			for n, node := range nodes {
+				if h := HostOf(r, node.Name); h != nil && h.Address != nil {
+					job.Nodes[n].Replication, _ = netip.ParseAddr(h.Address.IP)
+					job.TCPPort, _ = strconv.Atoi(h.Address.Port)
+				}
+			}
+			findMounts(job, v, resources)
+			jobs = append(jobs, job)
+		}
+	}
+	return jobs
+}
+
+// HostOf returns the section of a node in a DRBD resource, or nil. Unlike drbd.conf, ha.cf ignores the letter case.
+func HostOf(r *drbd.Resource, node string) *drbd.Host {
+	for _, h := range r.Hosts {
+		if slices.ContainsFunc(h.Names, func(name string) bool { return strings.EqualFold(name, node) }) {
+			return h
+		}
+	}
+	return nil
+}
+
+func findMounts(job *plan.Job, v *drbd.Volume, resources []config.Resource) {
+	mirror := config.Mirror{Name: job.Resource(), Volumes: []config.MirrorVolume{{Number: v.Number, Minor: v.Minor, Device: v.DeviceName(), Disk: v.Disk}}}
+	for _, r := range resources {
+		mount := r.Spec().FS
+		switch _, onVolume := mirror.VolumeAt(mount.Device); {
+		case !path.IsAbs(mount.Dir):
+		case onVolume && job.Mount == "":
+			job.Mount = path.Clean(mount.Dir)
+		case job.Mount != "" && strings.HasPrefix(path.Clean(mount.Device)+"/", job.Mount+"/"):
+			job.Binds = append(job.Binds, path.Clean(mount.Dir))
+		}
+	}
+}
