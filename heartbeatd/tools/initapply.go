@@ -118,7 +118,13 @@ func (i *initializing) cluster(r *initRecord, files []setup.File) *bringup.Clust
 			return err
 		},
 		Check: func(hosts []string) error {
-			if Check(i.dir, i.stdout, i.stderr, Peers(i.dir, hosts, false, i.person)) > 1 {
+			var code int
+			if len(hosts) == 0 {
+				code = Check(i.dir, i.stdout, i.stderr)
+			} else {
+				code = Check(i.dir, i.stdout, i.stderr, Peers(i.dir, hosts, false, i.person))
+			}
+			if code > 1 {
 				return errors.New("hb_check has found the failures above")
 			}
 			return nil

@@ -126,7 +126,11 @@ func (s *State) Steps() []Step {
 	}
 	p.add(Start, all, "Enable and start %s on %s.", units, s.names(all))
 	p.add(AwaitOK, all, "Wait until hb_mon reports OK.")
-	p.add(Check, here, "Run hb_check --peer all.")
+	if len(all) == 1 {
+		p.add(Check, here, "Run hb_check.")
+	} else {
+		p.add(Check, here, "Run hb_check --peer all.")
+	}
 	p.record(Done)
 	return p.list
 }
