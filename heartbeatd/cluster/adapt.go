@@ -87,7 +87,7 @@ func (n *Node) savedLines(s *Saved) []SavedLine {
 		h := &n.here[g]
 		runs := h.state.runs() && slices.Contains(s.Groups, n.cfg.Groups[g].Key)
 		lines[g] = SavedLine{Runs: runs, Absent: slices.Clone(h.absent), Due: n.jobs.gate.groups[g].deferred,
-			Stopped: h.state == GroupStopped && h.reason == stoppedOnRequest && n.policy.keeps(g)}
+			Parked: h.parked, Stopped: h.state == GroupStopped && (h.reason == stoppedOnRequest || h.parked) && n.policy.keeps(g)}
 	}
 	for _, g := range n.newGroups {
 		lines[g.group].Due = true
@@ -95,11 +95,12 @@ func (n *Node) savedLines(s *Saved) []SavedLine {
 	return lines
 }
 
-// recallDead takes over which peers were dead before a reload.
+// recallDead takes over which peers were dead before a reload. A node that is added to a cluster of one has never had
+// a group, so it is neither awaited nor fenced.
 func (n *Node) recallDead(s Saved) {
 	for _, p := range n.others {
 		switch lost := slices.Contains(s.Lost, p.name); {
-		case slices.Contains(s.Down, p.name) && (!lost || !n.cfg.Fencing):
+		case s.Single, slices.Contains(s.Down, p.name) && (!lost || !n.cfg.Fencing):
 			p.beforeReload = member.Down
 		case lost:
 			p.beforeReload = member.Lost
@@ -133,7 +134,7 @@ func (n *Node) startNewGroup(g int, moved bool) bool {
 		w, moved = ours, false
 	}
 	switch {
-	case n.here[g].state != GroupStopped, w == theirs:
+	case n.here[g].state != GroupStopped, w == theirs, n.here[g].parked:
 		return true
 	case n.jobs.gate.refuses(), w == unsettled, !n.jobsAllow(g), moved && !n.stoppedElsewhere(g):
 		return false

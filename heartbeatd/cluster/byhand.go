@@ -112,7 +112,7 @@ func (n *Node) queueByHand(ev ByHand, within bool) {
 			return !lost
 		}
 	} else {
-		n.queueJob(ev.Kind, ev.Groups, false, ended)
+		n.queueJob(ev.Kind, ev.Groups, false, ended).admit = nil // The operator also means a disabled group.
 	}
 	if within {
 		done(HandDone)

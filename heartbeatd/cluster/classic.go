@@ -144,7 +144,7 @@ func (c *classic) tidy() {
 		return // completeAdopted starts what is missing
 	}
 	for _, g := range c.groups(c.held) {
-		if !c.n.here[g].state.runs() && !c.n.isNew(g) && c.n.here[g].reason != stoppedOnRequest {
+		if !c.n.here[g].state.runs() && !c.n.isNew(g) && !c.n.here[g].parked && !c.n.disabled(g) && c.n.here[g].reason != stoppedOnRequest {
 			// It failed before, or haresources has changed: then the other node may still run
 			// it by the old file, so nobody but a person can say where it belongs.
 			c.n.log(Warn, "group %s is not running after the restart: make sure that it is stopped on all other nodes, then start it with \"/usr/share/heartbeat/ResourceManager takegroup %s\"",

@@ -44,6 +44,7 @@ type Group struct {
 	Key       string // second word
 	Resources []string
 	Name      string // from haext.cf, only for operators (groupnames.go); may be empty
+	Disabled  bool   // haext.cf has a stopped line for it (stopped.go).
 
 	// IDs has an identity for each resource, which is the same in any line and spelling. It is empty for a resource that
 	// may run on several nodes. Without IDs, only whole lines have an owner.
@@ -155,6 +156,8 @@ type Saved struct {
 	// A reload sets these. They name the dead peers that run nothing, and those that may still run groups.
 	// A peer that counts as down only for lack of a fence device is in both.
 	Down, Lost []string
+	// Single says that the cluster had no other node before the reload.
+	Single bool
 }
 
 // SavedLine is the state of one line of haresources on this node.

@@ -132,7 +132,7 @@ func (f facts) harmToOtherGroups(g int) string {
 
 func (f facts) Owns(g int) bool {
 	switch n := f.n; {
-	case f.MayRun(g) || n.jobs.about(g):
+	case f.MayRun(g) || n.jobs.about(g) || n.disabled(g):
 		return true
 	case n.cfg.NoResources, n.cfg.AutoFailback == FailbackLegacy && len(n.peers) <= 2: // These policies keep no record of ownership.
 		return n.cfg.Groups[g].Home == n.cfg.Node

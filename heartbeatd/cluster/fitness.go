@@ -63,6 +63,9 @@ func (n *Node) judgeFitness(p *peer, troubles []Trouble, groups []int) (worst fi
 	}
 	for _, g := range groups {
 		group := &n.cfg.Groups[g]
+		if by := n.disabler(g); by != nil && (n.here[g].state.runs() || n.runnerOf(g) != nil) {
+			note(unfit, "haext.cf on "+by.name+" has a stopped line for group "+group.Label())
+		}
 		for _, m := range n.mirrors {
 			if m.Group == group.Key {
 				note(n.judgeMirror(p, g, m))

@@ -18,6 +18,7 @@ type groupHere struct {
 	tried []string // nodes that could not start it, until one does
 
 	interrupted bool // GroupStarting without a job: a killed daemon left it incomplete (interrupted.go)
+	parked      bool // A stopped line has left the group to the operator (stopped.go).
 
 	absent          []plan.Absent // These resources of the running group have not been started (absent.go).
 	completingSince time.Time     // The last start of absent resources began at this time.
@@ -52,7 +53,9 @@ func (n *Node) initHere(saved Saved) {
 	n.jobs.counts = map[int]int{}
 	n.jobs.gate = startGate{n: n, groups: make([]gatedGroup, len(n.here))}
 	for i, g := range n.cfg.Groups {
-		if saved.Lines != nil && saved.Lines[i].Stopped {
+		if saved.Lines != nil && saved.Lines[i].Parked {
+			n.here[i].parked = true
+		} else if saved.Lines != nil && saved.Lines[i].Stopped {
 			n.stoppedByHand([]int{i})
 		}
 		if !saved.runs(i, g.Key) || n.cfg.NoResources {

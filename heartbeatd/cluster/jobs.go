@@ -24,7 +24,7 @@ type job struct {
 	monitor int
 	done    func(failed []int)
 	still   func() bool              // nil, or asked when its turn comes: false drops the groups
-	admit   func(groups []int) []int // nil, or called when its turn comes: it returns the groups that may start
+	admit   func(groups []int) []int // nil, or called when its turn comes: it returns the groups whose scripts may run
 	empty   []int                    // Release: groups that do not run; their scripts are called all the same
 	delays  []int                    // Later jobs of these groups wait for this one too.
 	alone   bool                     // No other job runs beside this one.
@@ -74,6 +74,9 @@ func (n *Node) queueJob(kind JobKind, groups []int, taking bool, done func(faile
 	}
 	n.jobs.lastID++
 	j := &job{id: n.jobs.lastID, kind: kind, groups: groups, taking: taking, done: done}
+	if kind == Release {
+		j.admit = n.spareRepairs
+	}
 	n.jobs.queue = append(n.jobs.queue, j)
 	n.jobs.count(j, 1)
 	return j
@@ -125,6 +128,7 @@ func (n *Node) runJob(j *job) {
 		s = GroupStopping
 	}
 	for _, g := range j.groups {
+		n.here[g].parked = false
 		if j.kind == Release && !n.here[g].state.runs() && !n.mutated(stopCounts) {
 			j.empty = append(j.empty, g)
 		}

@@ -28,6 +28,9 @@ func (n *Node) CheckMove(ev MoveGroup) error {
 		return errors.New("heartbeat does not manage this group")
 	}
 	g := n.cfg.Groups[ev.Group]
+	if n.disabled(ev.Group) {
+		return fmt.Errorf("group %s is stopped on purpose; \"hb start\" starts it", g.Label())
+	}
 	if with := n.policy.together(ev.Group); len(with) > 1 {
 		return fmt.Errorf("group %s cannot move alone: all groups of %s move together (%s) until \"failover per-group\" is in haext.cf on both nodes",
 			g.Label(), g.Home, n.cfg.groupLabels(with))

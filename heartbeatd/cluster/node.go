@@ -321,6 +321,7 @@ func (n *Node) timers() {
 	n.fenceTimers()
 	n.quorumTimers()
 	n.hints.ReportRights()
+	n.applyStoppedLines()
 	n.choosePolicy()
 	n.policy.timers()
 	n.newGroupTimers()

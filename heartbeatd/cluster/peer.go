@@ -53,9 +53,10 @@ type peer struct {
 	beforeReload member.State // This is Down or Lost if the previous incarnation had declared it dead.
 	signingKey   int          // Its newest status was signed with the key of this number.
 
-	res   peerReport
-	doubt doubt
-	prev  endedRun // the run before this one, if we knew it
+	stopped stoppedReport
+	res     peerReport
+	doubt   doubt
+	prev    endedRun // the run before this one, if we knew it
 }
 
 type endedRun struct {

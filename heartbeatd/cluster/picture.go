@@ -88,6 +88,7 @@ func (n *Node) tellPicture(t string, m *message.Message) {
 	if t != "status" && t != "resource" {
 		return
 	}
+	n.reportStopped(m)
 	troubles := n.troublesToSend()
 	runs, ails, kinds, checks := n.runs(), writeTroubles(troubles), writeKinds(troubles), string(n.services.Results(n.self.index))
 	for i := range runs {
@@ -113,6 +114,7 @@ func (n *Node) tellPicture(t string, m *message.Message) {
 
 // hearPicture takes what p told in a status or a report.
 func (n *Node) hearPicture(p *peer, m *message.Message) {
+	p.receiveStopped(m)
 	runs, same := m.Get(fieldRuns), m.Get(fieldSame)
 	if p == n.self || !p.Proved() || runs == "" && same == "" {
 		return

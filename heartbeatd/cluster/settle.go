@@ -128,7 +128,7 @@ func (c *classic) nobodys() Class {
 // completeAdopted starts what is missing of a class that was found running at the start, or
 // that could not be given up, once it is clear that the other node has nothing of it.
 func (c *classic) completeAdopted() {
-	again := (c.adopted | c.stuck()) & c.held
+	again := (c.adopted | c.classOf(slices.DeleteFunc(c.n.groupsIn(GroupStuck), c.n.staysStopped)...)) & c.held
 	if again == HoldNone || !c.atRest() || c.contested {
 		return
 	}

@@ -182,6 +182,7 @@ func (s *shutdown) tryReload() {
 	n.do(StopClients{})
 	n.log(Info, "Performing heartbeat restart exec.")
 	saved := n.saved()
+	saved.Single = len(n.others) == 0
 	for _, p := range n.others {
 		if p.State().Unfenced() || p.failed() && !n.cfg.Fencing {
 			saved.Lost = append(saved.Lost, p.name)

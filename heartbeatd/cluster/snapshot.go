@@ -24,7 +24,7 @@ func (n *Node) View() View {
 		v.Nodes = append(v.Nodes, n.nodeView(p))
 	}
 	for i, g := range n.cfg.Groups {
-		gv := GroupView{Key: g.Key, Name: g.Name, Home: g.Home, Resources: g.Resources, State: n.here[i].state.String(), Reason: n.here[i].reason}
+		gv := GroupView{Key: g.Key, Name: g.Name, Home: g.Home, Resources: g.Resources, State: n.here[i].state.String(), Reason: n.here[i].reason, Disabled: n.disabled(i)}
 		if n.here[i].state.runs() {
 			gv.Owner = n.cfg.Node
 		}

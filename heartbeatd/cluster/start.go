@@ -15,6 +15,7 @@ import (
 //	withdrawn       another machine has this node's name          it is dropped
 //	shutdown        this daemon is stopping                       it is dropped
 //	maintenance     this node is in maintenance mode              it is dropped
+//	stopped         a live node has "stopped GROUP" (stopped.go)  it is deferred
 //	joining         communication is not up                       it is deferred
 //	placement       "prefer ... only" excludes this node          it is deferred
 //	copy            the peer is gone, and may have newer data     it is deferred
@@ -93,7 +94,9 @@ func (t *startGate) groupBlocker(g int) blocker {
 // starting what is missing of it does not give it another owner.
 func (t *startGate) lineBlocker(g int) blocker {
 	n := t.n
-	switch {
+	switch b := t.stoppedBlocker(g); {
+	case b.blocks():
+		return b
 	case n.here[g].state == GroupRunning:
 		return blocker{}
 	case !n.commUp:
@@ -145,6 +148,7 @@ func (t *startGate) start(groups []int, taking bool, done func(failed []int)) *j
 	if t.refuses() {
 		groups = nil // Otherwise the peers would be told that the groups are starting.
 	}
+	groups = slices.DeleteFunc(slices.Clone(groups), t.n.staysStopped) // resumeGroup makes up for these starts.
 	j := t.n.queueJob(Acquire, groups, taking, done)
 	j.admit = t.admit
 	return j
@@ -216,8 +220,8 @@ func (t *startGate) deferred() (list []int) {
 // owesStart reports whether the start of a group that no peer claims is deferred.
 func (t *startGate) owesStart() bool {
 	return slices.ContainsFunc(t.deferred(), func(g int) bool {
-		reason := t.groupBlocker(g).reason
-		return reason != blockedByOwner && reason != blockedByOtherLine && reason != blockedByUnmanagedPeer
+		lasting := []blockReason{blockedByOwner, blockedByOtherLine, blockedByUnmanagedPeer, blockedByStoppedLine, blockedByParkedPeer}
+		return !slices.Contains(lasting, t.groupBlocker(g).reason)
 	})
 }
 
@@ -254,7 +258,7 @@ func (k *many) mayRun(p *peer, i int) bool {
 		return true
 	case p.alive():
 		// A peer that has granted the group, or has started since, does not start it without asking this node.
-		granted := k.groups[i].held && !k.n.here[i].interrupted
+		granted := k.groups[i].held && !k.n.here[i].interrupted && !k.n.here[i].parked
 		return !granted && !p.hasReported()
 	}
 	return k.blockedBy(p, i, asked) // A majority can rule out a dead peer that has not been fenced (resets.go).

@@ -14,11 +14,16 @@ type NotStartedView struct {
 // blockReason is the word in NotStartedView.Reason.
 type blockReason string
 
+// ReasonResuming is the reason of a group whose stopped line is gone, while the nodes check that none of them runs it.
+const ReasonResuming = "resuming"
+
 // These are the reasons of the gate.
 const (
 	blockedByNameConflict  blockReason = "name_conflict"
 	blockedByShutdown      blockReason = "shutdown"
 	blockedByMaintenance   blockReason = "maintenance"
+	blockedByStoppedLine   blockReason = "disabled"
+	blockedByParkedPeer    blockReason = ReasonResuming
 	blockedByJoining       blockReason = "joining"
 	blockedByPlacement     blockReason = "not_allowed"
 	blockedByCopy          blockReason = "copy_not_current"
@@ -87,6 +92,10 @@ func (t *startGate) explain(g int, b blocker) string {
 		return "heartbeat is stopping on this node"
 	case blockedByMaintenance:
 		return `this node is in maintenance mode; run "hb_maint off" to end it`
+	case blockedByStoppedLine:
+		return "it is stopped on purpose by a line in haext.cf on " + b.peer.name + `; "hb start" starts it`
+	case blockedByParkedPeer:
+		return b.peer.name + " has not confirmed that nothing of it was started there by hand while it was stopped"
 	case blockedByJoining:
 		return "this node waits for the other nodes, until initdead expires at the latest"
 	case blockedByPlacement:

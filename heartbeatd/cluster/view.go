@@ -113,6 +113,8 @@ type GroupView struct {
 	Check     CheckResult   `json:"check,omitempty"`     // what its monitors say on Owner
 	CheckMS   int64         `json:"check_ms,omitempty"`  // the shortest interval plus timeout of its monitors
 
+	// Disabled says that this node or a live peer has a stopped line for the group in haext.cf.
+	Disabled bool `json:"disabled,omitempty"`
 	// Absent lists the resources that have not been started although the group runs.
 	Absent []string `json:"absent,omitempty"`
 	// Unfit says for each node why the group should not be switched over to it.

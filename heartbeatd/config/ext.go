@@ -56,6 +56,7 @@ type Ext struct {
 	Same    []Word // files and directories that must be equal on all nodes; they may contain wildcards
 	PerNode []Word // files and directories that are never compared or copied
 	Groups  []GroupLine
+	Stopped []Word // These groups must not run.
 
 	Announces []AnnounceLine
 
@@ -88,6 +89,7 @@ var ExtDirectives = []Directive{
 	{Name: "failback_delay", Once: true, Syntax: "TIME", Default: "0", Doc: "with auto_failback on: how long a node must be active before its groups fail back; their DRBD disks must also be UpToDate"},
 	{Name: "wait_for_peer", Once: true, Syntax: "TIME|forever", Default: "0", Doc: "how long to wait after startup for a peer that has not been seen, before taking over its groups"},
 	{Name: "prefer", Whole: true, Syntax: "GROUP NODE... [only]", Doc: "with three or more nodes: the order of failover targets after the group's preferred node"},
+	{Name: "stopped", Whole: true, Syntax: "GROUP", Doc: "stop a group, and keep it stopped on all nodes"},
 	{Name: "no_quorum", Once: true, Whole: true, Syntax: "ignore|freeze|stop [TIME]", Default: "ignore", Doc: "what a node does when it has lost quorum"},
 	{Name: "witness", Once: true, Whole: true, Syntax: "HOST[:PORT]", Doc: "a third host that runs heartbeatd --witness and acts as the tie-breaker between two nodes"},
 	{Name: "monitor", Whole: true, Syntax: "RESOURCE|all [OPTION=VALUE...] [CHECK]", Doc: "check a resource regularly, restart it when it fails, and fail its group over if that does not help"},
@@ -137,6 +139,7 @@ var extSet = map[string]func(e *Ext, v string) string{
 var extLines = map[string]func(e *Ext, word, rest token, at func(token) Pos) (args []string, fs Findings){
 	"announce":  parseAnnounce,
 	"prefer":    parsePrefer,
+	"stopped":   parseStopped,
 	"drill":     parseDrill,
 	"same":      parseSame,
 	"per_node":  parsePerNode,

@@ -34,6 +34,7 @@ type Config struct {
 	Ext       *Ext
 	Monitors  []Monitor // in the order of haresources
 	Prefer    []Prefer
+	Stopped   []int // These are the indices of the groups that have a stopped line.
 
 	Announcements []Announcement
 
@@ -85,6 +86,8 @@ func Load(files Files, env Env) (*Config, Findings) {
 			c.RunsEverywhere, fs = resolveRunsEverywhere(c.Ext, c.Resources)
 			all = append(all, fs...)
 			c.Announcements, fs = resolveAnnouncements(c.Ext, c.Resources, c.HA.Nodes)
+			all = append(all, fs...)
+			c.Stopped, fs = resolveStopped(c.Ext, c.Resources)
 			all = append(all, fs...)
 			c.Prefer, fs = resolvePrefer(c.Ext, c.Resources, c.HA.Nodes)
 			all = append(all, fs...)

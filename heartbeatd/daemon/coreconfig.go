@@ -72,7 +72,7 @@ func coreConfig(c *config.Config, o options, pid int) cluster.Config {
 
 func coreGroups(c *config.Config) (groups []cluster.Group) {
 	for i, l := range reload.Lines(c) {
-		g := cluster.Group{Home: l.Home, Key: l.Key(), Name: c.Resources.Groups[i].Name}
+		g := cluster.Group{Home: l.Home, Key: l.Key(), Name: c.Resources.Groups[i].Name, Disabled: l.Disabled}
 		for _, r := range l.Resources {
 			g.Resources, g.IDs = append(g.Resources, r.Word), append(g.IDs, r.ID)
 		}

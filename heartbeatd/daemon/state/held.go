@@ -42,6 +42,7 @@ type Held struct {
 	Leftovers    []HeldResource `json:"leftovers,omitempty"` // These were removed from haresources, and may still run.
 	Down         []string       `json:"down,omitempty"`      // These peers are dead and run nothing.
 	Lost         []string       `json:"lost,omitempty"`      // These peers are dead and may still run groups.
+	Single       bool           `json:"single,omitempty"`    // ha.cf had no other node.
 }
 
 // HeldStop is a failed stop of a group on this node or on a peer.
@@ -73,6 +74,7 @@ type HeldGroup struct {
 
 	// These are as in plan.LineState. Earlier versions do not write them.
 	Stopped bool          `json:"stopped,omitempty"`
+	Parked  bool          `json:"parked,omitempty"`
 	Due     bool          `json:"due,omitempty"`
 	Absent  []plan.Absent `json:"absent,omitempty"`
 

@@ -185,7 +185,7 @@ func knownOver(p cluster.Problem, v cluster.View) bool {
 	if p.Kind == cluster.KindLinkDead {
 		p.Node = p.Subject
 	}
-	if g := groupOf(p, v); g != nil && !works(*g) {
+	if g := groupOf(p, v); g != nil && !works(*g) && !StoppedOnPurpose(*g) {
 		return false
 	}
 	return !slices.ContainsFunc(v.Nodes, func(n cluster.NodeView) bool { return n.Name == p.Node && n.Status == "dead" })

@@ -81,6 +81,8 @@ func (j *judge) checks(g cluster.GroupView) {
 func (j *judge) moving(g cluster.GroupView, doing string) {
 	node, text := cmp.Or(g.Owner, j.v.Node), fmt.Sprintf("group %s is %s", g.Key, doing)
 	switch age := j.history.age(condition{unavailable, g.Key}); {
+	case g.Disabled && age <= transitionLimit:
+		j.add(byCount, Busy, "group_moving", g.Key, node, text)
 	case age > j.history.slowAfter(g):
 		// The problem is this node's own, so that it stays the same one while the group changes its owner.
 		j.add(byText, Warning, kindGroupSlow, g.Key, j.v.Node, fmt.Sprintf("group %s has been unavailable for %s and is %s", g.Key, wording.Age(age), doing))
@@ -95,12 +97,15 @@ func (j *judge) moving(g cluster.GroupView, doing string) {
 
 // stopped judges a group that no node runs or starts. A transition excuses that for outageLimit.
 func (j *judge) stopped(g cluster.GroupView) {
+	if g.Disabled {
+		return
+	}
 	if peer := lostVoteHolder(j.v); peer != "" {
 		j.add(byText, Warning, kindGroupUnknown, g.Key, j.v.Node,
 			fmt.Sprintf("the state of group %s is unknown: %s has the vote of the witness and may run it, but %s cannot reach %s", g.Key, peer, j.v.Node, peer))
 		return
 	}
-	inTransition := !j.v.Stable || j.v.Shutdown
+	inTransition := !j.v.Stable || j.v.Shutdown || g.NotStarted != nil && g.NotStarted.Reason == cluster.ReasonResuming
 	if inTransition && !j.history.nowhere[g.Key] && j.history.age(condition{unavailable, g.Key}) <= outageLimit {
 		j.moving(g, "waiting to be started")
 		return
@@ -149,10 +154,23 @@ func groupCount(v cluster.View) string {
 		return ""
 	}
 	running := 0
+	var disabled []string
 	for _, g := range v.Groups {
 		if g.State == "running" {
 			running++
+		} else if StoppedOnPurpose(g) {
+			disabled = append(disabled, "group "+g.Key)
 		}
 	}
-	return fmt.Sprintf(", %d of %s running", running, wording.Count(len(v.Groups), "group", "groups"))
+	text := fmt.Sprintf(", %d of %s running", running, wording.Count(len(v.Groups), "group", "groups"))
+	switch len(disabled) {
+	case 0:
+		return text
+	case 1:
+		return text + " (" + disabled[0] + " is stopped on purpose)"
+	}
+	return fmt.Sprintf("%s (%d are stopped on purpose)", text, len(disabled))
 }
+
+// StoppedOnPurpose reports whether a stopped line of haext.cf has taken effect for g.
+func StoppedOnPurpose(g cluster.GroupView) bool { return g.Disabled && g.State == "stopped" }

@@ -60,7 +60,7 @@ func (h History) Observe(now time.Time, v cluster.View) History {
 	starting := slices.ContainsFunc(v.Nodes, func(n cluster.NodeView) bool { return n.Status == "init" || n.Status == "up" })
 	note(unsettled, !v.Stable || v.Standby != "" || v.Shutdown || starting)
 	for _, g := range v.Groups {
-		down, never := g.State != "running" || g.Check == cluster.CheckPending, condition{neverAvailable, g.Key}
+		down, never := g.State != "running" && !StoppedOnPurpose(g) || g.Check == cluster.CheckPending, condition{neverAvailable, g.Key}
 		note(condition{unavailable, g.Key}, down)
 		note(never, down && (v.Status == "init" || v.Status == "up" || h.holds(never)))
 		note(condition{runsTwice, g.Key}, len(g.AlsoOn) > 0)

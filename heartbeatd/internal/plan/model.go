@@ -27,6 +27,7 @@ type Model struct {
 type Line struct {
 	Home      string
 	Resources []Resource
+	Disabled  bool // haext.cf has a stopped line for it.
 }
 
 // Key returns the first word of the group.
@@ -105,6 +106,7 @@ type LineState struct {
 	Due     bool // It is to start as soon as no other node can have it.
 	Edited  bool // The last change has affected it.
 	Absent  []Absent
+	Parked  bool // A stopped line has kept it stopped, so the operator may have started parts of it by hand.
 }
 
 // Absent is a resource of a running line that has not been started.

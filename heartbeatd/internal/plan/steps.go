@@ -9,9 +9,10 @@ import (
 // Plan is what a node does for a change. It first stops Stops from the last to the first. It then starts the absent
 // resources of each running line in order, as far as the start gate lets it.
 type Plan struct {
-	Stops []Resource
-	Lines []LineState // There is one for each line of the new model.
-	From  []int       // Each new line continues the old line of this index, or -1 if it is new.
+	Stops   []Resource
+	Lines   []LineState // There is one for each line of the new model.
+	From    []int       // Each new line continues the old line of this index, or -1 if it is new.
+	Toggled []int       // These new lines have gained or lost their stopped line. Only Change sets it.
 }
 
 // Change returns the plan for going from one model to the next, or why that would harm the running cluster.
@@ -19,7 +20,13 @@ func Change(old, next Model, s State) (Plan, error) {
 	if err := refusal(old, next, s); err != nil {
 		return Plan{}, err
 	}
-	return Steps(old.Lines, next.Lines, s), nil
+	p := Steps(old.Lines, next.Lines, s)
+	for i, from := range p.From {
+		if was := from >= 0 && old.Lines[from].Disabled; was != next.Lines[i].Disabled {
+			p.Toggled = append(p.Toggled, i)
+		}
+	}
+	return p, nil
 }
 
 // Steps returns the plan for a change that is already in force.
@@ -92,7 +99,7 @@ func survey(old []Line, s State) (started [][]Resource, origins map[string]Origi
 
 // successor returns the state of a line that continues an old one.
 func successor(old, l Line, was LineState, origins map[string]Origin) LineState {
-	state := LineState{Stopped: was.Stopped, Edited: !slices.EqualFunc(old.Resources, l.Resources, func(a, b Resource) bool { return a.Word == b.Word })}
+	state := LineState{Stopped: was.Stopped, Parked: was.Parked, Edited: !slices.EqualFunc(old.Resources, l.Resources, func(a, b Resource) bool { return a.Word == b.Word })}
 	// A part that is split off before it has ever started here may still be a peer's line.
 	state.Runs = was.Runs && (old.Key() == l.Key() || slices.ContainsFunc(l.Resources, func(r Resource) bool { return r.ID != "" && origins[r.ID] == Own }))
 	state.Due = !state.Runs && !was.Stopped && (was.Due || was.Runs || old.Home != l.Home)
@@ -180,10 +187,22 @@ func (p *Plan) Describe(next []Line) (steps []string) {
 	}
 	for i, l := range p.Lines {
 		for _, a := range l.Absent {
-			steps = append(steps, "start "+next[i].Resources[a.Resource].Word)
+			if !next[i].Disabled {
+				steps = append(steps, "start "+next[i].Resources[a.Resource].Word)
+			}
 		}
 		if p.From[i] < 0 {
 			steps = append(steps, "add group "+next[i].Key())
+		}
+	}
+	for _, i := range p.Toggled {
+		switch key := next[i].Key(); {
+		case !next[i].Disabled:
+			steps = append(steps, "let group "+key+" start again")
+		case p.Lines[i].Runs:
+			steps = append(steps, "stop group "+key+" and keep it stopped")
+		default:
+			steps = append(steps, "keep group "+key+" stopped")
 		}
 	}
 	return steps

@@ -12,6 +12,7 @@ package stray
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -27,7 +28,7 @@ type Cluster interface {
 	// Busy reports that any job is queued or runs.
 	Busy() bool
 	PolicyIdle() bool
-	// Owns reports that this node runs the group or is entitled to start it.
+	// Owns reports that this node runs the group or is entitled to start it, or that a stopped line leaves it to the operator.
 	Owns(group int) bool
 	// OwnedElsewhere reports that a live peer has the group, so that this node will not start it.
 	OwnedElsewhere(group int) bool
@@ -95,12 +96,13 @@ type Finder struct {
 	active    []model.ResourceAt // everything that ran at the last probeAll
 	obstacles []Obstacle
 
+	inspected  map[int]uint64 // Inspect waits for a probe of these groups whose ID is higher than this.
 	comparison comparison
 }
 
 // New returns a Finder that has not probed yet.
 func New(layout *model.Layout, cluster Cluster, out Output) *Finder {
-	return &Finder{Layout: layout, cluster: cluster, out: out}
+	return &Finder{Layout: layout, cluster: cluster, out: out, inspected: map[int]uint64{}}
 }
 
 func (f *Finder) disowns(g int) bool { return !f.cluster.Owns(g) }
@@ -126,8 +128,26 @@ func (f *Finder) ProbeSoon() {
 	}
 }
 
+// Inspect reports whether a probe that began after the first call has found nothing of group g running. The caller
+// repeats the call until then.
+func (f *Finder) Inspect(g int) (clean bool) {
+	after, asked := f.inspected[g]
+	if !asked {
+		if f.inspected[g] = f.id; f.next != probeAll {
+			f.next, f.at = probeUnowned, f.cluster.Now()
+		}
+		return false
+	}
+	if f.running || f.id == after || slices.ContainsFunc(f.strays, func(r model.ResourceAt) bool { return r.Group == g }) {
+		return false
+	}
+	delete(f.inspected, g)
+	return true
+}
+
 // Timers begins a probe if one is due. It needs no deadline of its own, because each heartbeat runs it.
 func (f *Finder) Timers() {
+	maps.DeleteFunc(f.inspected, func(g int, _ uint64) bool { return f.cluster.Owns(g) }) // No probe covers these.
 	switch first := f.id == 0; {
 	case f.running:
 	case f.next == probeAll:
@@ -172,8 +192,9 @@ func (f *Finder) toProbe() (list []model.ResourceAt) {
 		if f.next != probeAll && f.cluster.Owns(g) {
 			continue
 		}
+		_, inspected := f.inspected[g]
 		for i := range group.Resources {
-			if r := (model.ResourceAt{Group: g, Resource: i}); whole || wanted[r] {
+			if r := (model.ResourceAt{Group: g, Resource: i}); whole || inspected || wanted[r] {
 				list = append(list, r)
 			}
 		}

@@ -22,6 +22,7 @@ import (
 //	E3 a node says OK only if all its resources run, apart from the time that it needs to find out
 //	E4 when all nodes have the same files, exactly their resources run, and all nodes say OK
 //	E5 a mistyped file is refused, and no accepted change of keys makes a node lose a peer
+//	E6 a group with a stopped line is stopped, and nothing starts it
 type operator struct {
 	*world
 	lines   [][]string // Each has a node and its resources.
@@ -240,6 +241,53 @@ func (o *operator) mistakeRound() {
 	o.settle()
 }
 
+// stopRound keeps one group stopped for a while. Without faults, the operator starts a part of it by hand meanwhile.
+func (o *operator) stopRound() {
+	line, ext := o.lines[o.Intn(len(o.lines))][1:], o.nodes[0].disk.ext
+	o.faulty, o.steady, o.barred = o.Chance(0.5), map[string]bool{}, map[string]bool{}
+	for word := range o.surroundings() {
+		o.steady[word] = !o.faulty && !slices.Contains(line, word)
+	}
+	spread := func(text string, beforeLast func()) {
+		first := o.Intn(len(o.nodes))
+		for i := range o.nodes {
+			if i == len(o.nodes)-1 {
+				beforeLast()
+			}
+			n := o.nodes[(first+i)%len(o.nodes)]
+			n.disk.ext = text
+			_ = n.reload() // settle tries it again.
+			o.watch(o.Between(0, []time.Duration{time.Second / 4, 12 * time.Second}[o.Intn(2)]))
+		}
+	}
+	for _, word := range line {
+		o.barred[word] = true
+	}
+	last := o.owners(line[0])
+	spread(ext+"|stopped "+line[0], func() {})
+	for i := 0; o.faulty && i < 3; i++ {
+		o.fault()
+		o.watch(o.Between(0, 15*time.Second))
+	}
+	if o.settle(); slices.ContainsFunc(line, func(word string) bool { return o.owners(word) != "" }) {
+		o.failf("E6: %s still runs", line[0])
+	}
+	repaired := o.anyNode()
+	spread(ext, func() {
+		if o.barred = nil; o.faulty {
+			o.fault()
+		} else {
+			repaired.active[line[0]] = true
+		}
+	})
+	if !o.faulty && repaired.name != last {
+		delete(repaired.active, line[0])
+	}
+	if o.settle(); !o.faulty && o.owners(line[0]) != last {
+		o.failf("E6: %s has moved from %s to %s", line[0], last, o.owners(line[0]))
+	}
+}
+
 func simulate(seed uint64, tamper func(*cluster.Config)) *world {
 	ext := []string{"", "failover per-group|"}[seed%2] + []string{"", "monitor all interval=3s"}[seed/2%2]
 	o := &operator{world: newWorld(seed, []int{2, 2, 3}[seed%3], []string{"on", "off"}[seed/4%2], ext, ""), wrongOK: map[*node]int{}}
@@ -254,6 +302,9 @@ func simulate(seed uint64, tamper func(*cluster.Config)) *world {
 		} else {
 			o.editRound()
 		}
+	}
+	if len(o.errs) == 0 && o.Chance(0.5) {
+		o.stopRound()
 	}
 	return o.world
 }

@@ -28,7 +28,8 @@ type scene struct {
 	a, b *node
 }
 
-func newScene(t *testing.T, failback, ext, lines string) scene {
+// coldScene returns a pair that has not booted.
+func coldScene(t *testing.T, failback, ext, lines string) scene {
 	t.Helper()
 	w := newWorld(1, 2, failback, ext, lines)
 	t.Cleanup(func() {
@@ -36,7 +37,12 @@ func newScene(t *testing.T, failback, ext, lines string) scene {
 			t.Errorf("%v\n%s", err, strings.Join(w.trace[max(0, len(w.trace)-40):], "\n"))
 		}
 	})
-	s := scene{w, t, w.nodes[0], w.nodes[1]}
+	return scene{w, t, w.nodes[0], w.nodes[1]}
+}
+
+func newScene(t *testing.T, failback, ext, lines string) scene {
+	t.Helper()
+	s := coldScene(t, failback, ext, lines)
 	s.a.boot()
 	s.b.boot()
 	s.wait(15 * time.Second)

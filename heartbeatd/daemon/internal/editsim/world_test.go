@@ -19,6 +19,7 @@ import (
 	"example.org/classicha.git/heartbeatd/internal/health"
 	"example.org/classicha.git/heartbeatd/internal/plan"
 	"example.org/classicha.git/heartbeatd/monitor"
+	"example.org/classicha.git/heartbeatd/quorum"
 	"example.org/classicha.git/internal/sim"
 )
 
@@ -30,6 +31,8 @@ type world struct {
 	mtu    int                      // Larger frames are lost, unless it is 0.
 	slow   map[string]time.Duration // The key is "start WORD" or "stop WORD".
 	steady map[string]bool          // These resources must not stop.
+	barred map[string]bool          // These resources must not start.
+	votes  map[string]string        // Each witness has given its vote to this node.
 	// twice allows two owners, as in a partition without fencing.
 	twice bool
 	// tamper changes the configuration of each core. It may be nil.
@@ -47,12 +50,15 @@ type node struct {
 	name string
 	disk files
 
-	powered    bool
-	active     map[string]bool
-	broken     string   // The start of this resource fails.
-	entries    []string // This is the ledger in /run.
-	left       []cluster.LeftRunning
-	generation uint64
+	powered            bool
+	active             map[string]bool
+	broken             string   // The start of this resource fails.
+	entries            []string // This is the ledger in /run.
+	left               []cluster.LeftRunning
+	generation         uint64
+	quorum, nextQuorum cluster.Quorum // These are the settings in force with the persisted state, and those of the file.
+	confirmed          time.Time
+	mirrors            []cluster.MirrorView
 
 	core      *cluster.Node // It is nil while no daemon runs.
 	loaded    files         // The daemon has accepted these last.
@@ -64,7 +70,7 @@ type node struct {
 }
 
 func newWorld(seed uint64, nodes int, failback, ext, lines string) *world {
-	w := &world{World: sim.NewWorld(seed), slow: map[string]time.Duration{}}
+	w := &world{World: sim.NewWorld(seed), slow: map[string]time.Duration{}, votes: map[string]string{}}
 	w.net = sim.NewNet(w.World, func(to int, link string, frame []byte) { w.nodes[to].step(cluster.Packet{Link: link, Frame: frame}) })
 	names := []string{"a", "b", "c"}[:nodes]
 	ha := "keepalive 1\ndeadtime 6\ninitdead 30\nbcast eth0\nauto_failback " + failback + "\nnode " + strings.Join(names, " ") + "\n"
@@ -136,6 +142,13 @@ func (n *node) start(held *state.Held) {
 	cfg := daemon.CoreConfig(c)
 	n.generation++
 	cfg.Generation, cfg.UUID[0], cfg.Fencing, cfg.Left, cfg.InPlace, cfg.Host = n.generation, byte(n.i+1), n.w.fenced, n.left, held != nil, n.name
+	cfg.FindStrays = true
+	if n.nextQuorum = cfg.Quorum; held == nil {
+		n.takeQuorum()
+	} else if !n.quorum.SameLines(cfg.Quorum) {
+		cfg.NextQuorum = &n.nextQuorum
+	}
+	cfg.Quorum = n.quorum
 	if n.w.tamper != nil {
 		n.w.tamper(&cfg)
 	}
@@ -143,6 +156,7 @@ func (n *node) start(held *state.Held) {
 	if record := scripts.Parse(n.entries); held != nil {
 		record.Mark(held)
 		saved, n.leftovers = reload.Resume(*held, model.Lines)
+		saved.Confirmed = n.confirmed
 	} else {
 		saved, n.leftovers = record.Recover(model.Lines, n.status)
 	}
@@ -150,7 +164,29 @@ func (n *node) start(held *state.Held) {
 	n.model, n.monitors, n.ledger = model, cfg.Monitors, scripts.NewLedger(model.Lines, saved, n.leftovers)
 	n.entries, n.core = n.ledger.Entries(), cluster.New(cfg, n.w.Uint64(), saved)
 	n.step(cluster.Tick{})
+	if n.mirrors != nil {
+		n.step(cluster.Mirrors{List: n.mirrors})
+	}
 }
+
+func (n *node) takeQuorum() {
+	mind := n.quorum.Mind
+	if n.quorum = n.nextQuorum; n.quorum.Policy != quorum.Ignore {
+		n.quorum.Mind = mind
+	}
+}
+
+func (n *node) askWitness(a cluster.AskWitness) {
+	votes, host := n.w.votes, n.quorum.Witness
+	if a.Do == quorum.Take && votes[host] == "" {
+		votes[host] = n.name
+	} else if a.Do == quorum.Free && votes[host] == n.name {
+		delete(votes, host)
+	}
+	n.answer(cluster.WitnessSaid{ID: a.ID, Holder: votes[host]})
+}
+
+func (n *node) answer(ev cluster.Event) { n.after(time.Millisecond, func() { n.step(ev) }) }
 
 func (n *node) status(g state.HeldGroup) (some, all bool) {
 	all = true
@@ -237,7 +273,23 @@ func (n *node) perform(action cluster.Action) {
 		if n.active[n.model.Lines[m.Group].Resources[m.Resource].Word] {
 			answer = monitor.Good
 		}
-		n.after(time.Millisecond, func() { n.step(cluster.Answered{Monitor: a.Monitor, ID: a.ID, Answer: answer}) })
+		n.answer(cluster.Answered{Monitor: a.Monitor, ID: a.ID, Answer: answer})
+	case cluster.Probe:
+		stopped := func(at cluster.ResourceAt) bool {
+			return !n.active[n.model.Lines[at.Group].Resources[at.Resource].Word]
+		}
+		n.answer(cluster.Probed{ID: a.ID, Running: slices.DeleteFunc(slices.Clone(a.Resources), stopped)})
+	case cluster.AskWitness:
+		n.askWitness(a)
+	case cluster.KeepMind:
+		n.quorum.Mind = a.Mind
+		n.answer(cluster.MindKept{ID: a.ID, OK: true})
+	case cluster.QuorumTaken:
+		n.takeQuorum()
+	case cluster.StoreCopies:
+		n.answer(cluster.CopiesStored{OK: true})
+	case cluster.Emergency, cluster.PauseGroups:
+		w.failf("%s: unexpected %#v", n.name, a)
 	case cluster.Fence:
 		n.after(w.Between(100*time.Millisecond, time.Second), func() {
 			w.nodes[a.Node[0]-'a'].powerOff()
@@ -249,6 +301,7 @@ func (n *node) perform(action cluster.Action) {
 		n.kill()
 	case cluster.Reexec:
 		held := reload.Save(n.model.Lines, a.Saved, n.leftovers)
+		n.confirmed = a.Saved.Confirmed
 		n.kill()
 		n.after(w.Between(20*time.Millisecond, 200*time.Millisecond), func() { n.start(&held) })
 	}
@@ -301,6 +354,8 @@ func (n *node) execute(run cluster.Run, list []operation, done cluster.JobDone) 
 		return
 	case op.verb == "stop" && w.steady[op.word]:
 		w.failf("E2: %s interrupts %s, which the edit has not changed", n.name, op.word)
+	case op.verb == "start" && w.barred[op.word]:
+		w.failf("E6: %s starts %s in spite of a stopped line", n.name, op.word)
 	case op.verb == "start" && op.word == n.broken:
 		done.Failed, done.Reason, done.Exit, rest = []int{op.at.Group}, "start of "+op.word+": exit code 1", 1, nil
 		if run.Kind == cluster.Adapt {
@@ -333,7 +388,7 @@ func (n *node) verdict() cluster.Health {
 func (n *node) unserved() string {
 	for _, l := range n.model.Lines {
 		for _, r := range l.Resources {
-			if n.w.owners(r.Word) == "" {
+			if n.w.owners(r.Word) == "" && !l.Disabled {
 				return r.Word
 			}
 		}

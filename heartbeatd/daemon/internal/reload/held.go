@@ -14,11 +14,12 @@ import (
 // leftovers are those that Resume has returned.
 func Save(lines []plan.Line, s cluster.Saved, leftovers []plan.Resource) state.Held {
 	h := state.Held{Class: s.Held.String(), Took: s.Took.String(), Groups: s.Groups, Idle: s.Idle, Dead: s.Dead,
-		PerGroup: s.PerGroup, Pinned: s.Pinned, Away: s.Away, Found: s.Found, Down: s.Down, Lost: s.Lost}
+		PerGroup: s.PerGroup, Pinned: s.Pinned, Away: s.Away, Found: s.Found, Down: s.Down, Lost: s.Lost, Single: s.Single}
 	for i, l := range lines {
 		line := state.HeldGroup{Home: l.Home, Runs: slices.Contains(s.Groups, l.Key()), Resources: SaveResources(l.Resources)}
 		if s.Lines != nil {
 			line.Runs, line.Stopped, line.Due, line.Absent = s.Lines[i].Runs, s.Lines[i].Stopped, s.Lines[i].Due, s.Lines[i].Absent
+			line.Parked = s.Lines[i].Parked
 		}
 		if i := slices.IndexFunc(s.Stuck, func(x cluster.SavedStuck) bool { return x.Group == l.Key() }); i >= 0 {
 			line.Stuck = &state.HeldFailure{Time: s.Stuck[i].Time, Reason: s.Stuck[i].Reason}
@@ -61,7 +62,7 @@ func loadLines(h *state.Held) (lines []plan.Line, s plan.State) {
 	identified := false
 	for _, l := range h.Lines {
 		lines = append(lines, plan.Line{Home: l.Home, Resources: loadResources(l.Resources)})
-		s.Lines = append(s.Lines, plan.LineState{Runs: l.Runs, Stopped: l.Stopped, Due: l.Due, Absent: l.Absent})
+		s.Lines = append(s.Lines, plan.LineState{Runs: l.Runs, Stopped: l.Stopped, Parked: l.Parked, Due: l.Due, Absent: l.Absent})
 		identified = identified || slices.ContainsFunc(l.Resources, func(r state.HeldResource) bool { return r.ID != "" })
 	}
 	if s.Leftovers = loadResources(h.Leftovers); identified {
@@ -78,7 +79,7 @@ func loadLines(h *state.Held) (lines []plan.Line, s plan.State) {
 
 // Resume translates what Save has returned to the present lines. The leftovers must be stopped, from the last to the first.
 func Resume(h state.Held, lines []plan.Line) (s cluster.Saved, leftovers []plan.Resource) {
-	s = cluster.Saved{Found: h.Found, Dead: h.Dead, PerGroup: h.PerGroup, Down: h.Down, Lost: h.Lost}
+	s = cluster.Saved{Found: h.Found, Dead: h.Dead, PerGroup: h.PerGroup, Down: h.Down, Lost: h.Lost, Single: h.Single}
 	s.Held, _ = cluster.ParseClass(h.Class)
 	s.Took, _ = cluster.ParseClass(h.Took)
 	if len(h.Lines) == 0 && len(h.Groups) > 0 { // An earlier release has saved only the keys.

@@ -21,8 +21,8 @@ func Lines(c *config.Config) (lines []plan.Line) {
 	if c.Resources == nil {
 		return nil
 	}
-	for _, g := range c.Resources.Groups {
-		l := plan.Line{Home: g.Home}
+	for i, g := range c.Resources.Groups {
+		l := plan.Line{Home: g.Home, Disabled: slices.Contains(c.Stopped, i)}
 		for _, r := range g.Resources {
 			spec := r.Spec()
 			if slices.Contains(c.RunsEverywhere, r.Raw) {
