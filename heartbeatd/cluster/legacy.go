@@ -41,9 +41,13 @@ func (l *legacy) commUp() {
 
 // becameActive: the other may have been dead when we looked, and alive again before it
 // was fenced.
-func (l *legacy) becameActive(*peer) {
+func (l *legacy) becameActive(p *peer) {
 	if !l.operating() {
 		return
+	}
+	if p.ours { // This protocol has no reports, so the peer learns only from a status which groups run here.
+		l.n.picture.at = time.Time{}
+		l.n.sendStatus()
 	}
 	for _, g := range l.n.cfg.groupsOf(l.n.cfg.Node) {
 		if _, asked := l.asking[g]; !asked {
