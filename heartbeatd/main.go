@@ -14,6 +14,7 @@ import (
 	"example.org/classicha.git/heartbeatd/daemon"
 	"example.org/classicha.git/heartbeatd/internal/compose"
 	"example.org/classicha.git/heartbeatd/internal/drill"
+	"example.org/classicha.git/heartbeatd/internal/hbservice"
 	"example.org/classicha.git/heartbeatd/internal/hetzner"
 	"example.org/classicha.git/heartbeatd/rehearse/hbsim"
 	"example.org/classicha.git/heartbeatd/tools"
@@ -44,6 +45,10 @@ var commands = map[string]func(args []string) int{
 	},
 	"hb_convert": func(a []string) int {
 		return tools.HbConvert(a, tools.ThisMachine(daemon.DefaultPaths().Conf), os.Stdin, os.Stdout, os.Stderr)
+	},
+	"hb_service": func(a []string) int {
+		p := daemon.DefaultPaths()
+		return hbservice.Main(a, p.Conf, p.Run, os.Stdout, os.Stderr)
 	},
 	"hb_drill":        hbDrill,
 	"hb_ra":           func(a []string) int { return tools.HbRa(a, daemon.DefaultPaths().Conf, os.Stdout, os.Stderr) },

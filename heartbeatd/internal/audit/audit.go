@@ -28,6 +28,10 @@ type Host struct {
 	Attached func(resource string) bool
 	// Show returns the properties of a systemd unit, or nil if systemd does not answer. It is nil without systemd.
 	Show func(unit string) Unit
+	// Ask runs a program of a service that prints its settings. It may be nil.
+	Ask func(program string, args ...string) (string, error)
+	// HelperDir is the directory of hb_service, if that is not where the packages install it.
+	HelperDir string
 	// Beneath returns a path to the directory that the mount on dir hides. The path is valid until done is called.
 	Beneath func(dir string) (path string, done func(), err error)
 }
@@ -64,6 +68,8 @@ func (h *Host) Check(c *config.Config) config.Findings {
 		a.checkNotRunning(s)
 		a.checkData(s)
 		a.checkRedis(s)
+		a.checkMySQL(s)
+		a.checkSafeguards(s)
 	}
 	if !h.InUse { // Provisioning tools check new files before they prepare the disks and the services.
 		for i := range a.found {

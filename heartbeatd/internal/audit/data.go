@@ -17,6 +17,7 @@ type location struct {
 	dir      string
 	source   string // the setting that names it
 	optional bool   // the service may keep nothing of value there
+	served   bool   // the service may only read it, so a copy on each node can be enough
 	guide    string // the end of the remedy, if no setting names the directory
 }
 
@@ -54,6 +55,14 @@ func (a *audit) locations(s service) ([]location, error) {
 		return a.mysql(s)
 	case name == "redis":
 		return a.redis(s)
+	case name == "cyrus":
+		return a.cyrus(s)
+	case name == "dovecot":
+		return a.dovecot(s)
+	case name == "samba":
+		return a.samba(s)
+	case name == "apache", name == "nginx":
+		return a.webRoots(s)
 	}
 	var list []location
 	for _, word := range s.unit.list("StateDirectory") {
@@ -89,6 +98,11 @@ func (a *audit) checkData(s service) {
 		case p.on != nil && p.on.moves():
 			a.checkOrder(s, what, p)
 		case p.on == nil && a.isShared(p.path):
+		case l.served:
+			if len(mounts) > 0 && !isSystemDir(p.path) && !a.isListed(l.dir) {
+				a.add(a.gapLevel(s), s.Pos, "move the files below "+strings.Join(mounts, " or ")+`, or add "same `+l.dir+`" to haext.cf`,
+					"%s, which is neither on the mirror nor compared: after a failover from %s the service may serve other files", what, a.Name)
+			}
 		case len(mounts) > 0:
 			level := config.Fail
 			if l.optional {
@@ -145,11 +159,16 @@ func (a *audit) checkOrder(s service, what string, p place) {
 
 // isShared reports whether a path is on shared or replicated storage that is mounted by other means than haresources.
 func (a *audit) isShared(name string) bool {
-	var inner Mount
+	inner := a.mountOf(name)
+	return catalog.FS{Type: inner.Type}.IsShared() || strings.HasPrefix(inner.Source, "/dev/drbd")
+}
+
+// mountOf returns the mounted file system that contains a path.
+func (a *audit) mountOf(name string) (inner Mount) {
 	for _, m := range a.Mounts {
 		if within(name, m.Dir) && len(m.Dir) >= len(inner.Dir) {
 			inner = m
 		}
 	}
-	return catalog.FS{Type: inner.Type}.IsShared() || strings.HasPrefix(inner.Source, "/dev/drbd")
+	return inner
 }

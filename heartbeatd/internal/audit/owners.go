@@ -19,7 +19,7 @@ type Node struct {
 
 // serviceAccounts are the names of the user and the group that own the data of a stock service. They are compared even
 // if the mirror is not mounted.
-var serviceAccounts = map[string]string{"postgresql": "postgres", "mariadb": "mysql", "redis": "redis"}
+var serviceAccounts = map[string]string{"postgresql": "postgres", "mariadb": "mysql", "redis": "redis", "cyrus": "cyrus"}
 
 // walkScript prints the owners of the files in a mounted file system. The top levels get a walk of their own, because
 // the limit could otherwise be used up inside one large directory.

@@ -40,10 +40,15 @@ func (a *audit) redisSettings(s service) (settings, error) {
 
 func (s *settings) is(name, value string) bool { return strings.EqualFold(s.values[name].value, value) }
 
+func (s *settings) isRedisCache() bool {
+	save, ok := s.values["save"]
+	return ok && save.value == "" && !s.is("appendonly", "yes")
+}
+
 // redis returns the directory of Redis, or nothing if Redis is a cache that writes no files.
 func (a *audit) redis(s service) ([]location, error) {
 	conf, err := a.redisSettings(s)
-	if save, ok := conf.values["save"]; err != nil || ok && save.value == "" && !conf.is("appendonly", "yes") {
+	if err != nil || conf.isRedisCache() {
 		return nil, err
 	}
 	return []location{conf.location("dir")}, nil
@@ -51,7 +56,7 @@ func (a *audit) redis(s service) ([]location, error) {
 
 // checkRedis checks that Redis writes what it acknowledges to the mirror, and that its next start finds the data.
 func (a *audit) checkRedis(s service) {
-	if s.stock == nil || s.stock.Name != "redis" || s.custom {
+	if !s.is("redis") {
 		return
 	}
 	conf, err := a.redisSettings(s)
@@ -68,7 +73,7 @@ func (a *audit) checkRedis(s service) {
 	const effect = "%s on %s loses acknowledged writes if the active node fails, because %s"
 	switch {
 	case !conf.is("appendonly", "yes"):
-		a.add(config.Warn, s.Pos, "do not just edit the file, because Redis would then start empty; follow REDIS in hb_init(8)", effect, s.name(), a.Name, `appendonly is not "yes"`)
+		a.add(config.Warn, s.Pos, "do not just edit the file, because Redis would then start empty; on the active node, run "+a.helper()+" prepare "+s.Raw+" and then hb apply", effect, s.name(), a.Name, `appendonly is not "yes"`)
 	case !conf.is("appendfsync", "always"):
 		a.add(config.Warn, s.Pos, "run redis-cli config set appendfsync always, and set it in the file on all nodes", effect, s.name(), a.Name, `appendfsync is not "always"`)
 	case conf.is("no-appendfsync-on-rewrite", "yes"):
@@ -78,21 +83,27 @@ func (a *audit) checkRedis(s service) {
 
 // checkAppendOnlyFile finds an "appendonly yes" that was only written into the file. Redis then ignores its dump at the next start.
 func (a *audit) checkAppendOnlyFile(s service, conf *settings) {
-	dir, name := conf.values["dir"].value, conf.values["appendfilename"].value
+	dir := conf.values["dir"].value
 	if _, err := a.onDisk(dir); err != nil {
 		a.add(config.Info, s.Pos, rootHint(err), "cannot tell on %s whether %s has an append-only file: %v", a.Name, s.name(), err)
 		return
 	}
-	// Redis 7 has a manifest, and also reads the single file of older versions.
-	if a.exists(path.Join(dir, conf.values["appenddirname"].value, name+".manifest")) || a.exists(path.Join(dir, name)) {
-		return
-	}
-	// A running server writes its dump when it stops.
-	if a.exists(path.Join(dir, conf.values["dbfilename"].value)) || s.unit["ActiveState"] == "active" {
-		a.add(config.Fail, s.Pos, `if Redis is running, run "`+services.RedisEnableAOF+`" before any restart or switchover; otherwise set "appendonly no" before it starts; see REDIS in hb_init(8)`,
+	if a.lacksAppendOnlyFile(s, conf) {
+		a.add(config.Fail, s.Pos, `if Redis is running, run "`+services.RedisEnableAOF+`" before any restart or switchover; otherwise set "appendonly no" before it starts; see hb_service(8)`,
 			`%s would lose all its keys at the next start: %s has "appendonly yes", but %s on %s has no append-only file, and Redis does not read its dump instead`,
 			s.name(), conf.values["appendonly"].file, dir, a.Name)
 	}
+}
+
+// lacksAppendOnlyFile reports whether Redis may have keys, but has no append-only file.
+func (a *audit) lacksAppendOnlyFile(s service, conf *settings) bool {
+	dir, name := conf.values["dir"].value, conf.values["appendfilename"].value
+	// Redis 7 has a manifest, and also reads the single file of older versions.
+	if a.exists(path.Join(dir, conf.values["appenddirname"].value, name+".manifest")) || a.exists(path.Join(dir, name)) {
+		return false
+	}
+	// A running server writes its dump when it stops.
+	return a.exists(path.Join(dir, conf.values["dbfilename"].value)) || s.unit["ActiveState"] == "active"
 }
 
 func parseRedis(text string, set func(name, value string), include func(pattern string)) {

@@ -2,6 +2,7 @@ package audit
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 
 	"example.org/classicha.git/heartbeatd/config"
@@ -20,29 +21,37 @@ type service struct {
 
 func (a *audit) services() (list []service) {
 	for _, e := range a.entries() {
-		spec := e.Spec()
-		if !spec.RunsProgram() {
-			continue
+		if e.Spec().RunsProgram() {
+			list = append(list, a.service(e))
 		}
-		s := service{entry: e, stock: services.Find(cmp.Or(spec.StockUnit, spec.Name))}
-		// A link in resource.d to an init script is the stock service.
-		script := a.ConfDir + "/" + config.ResourceDirName + "/" + e.Script
-		s.custom = spec.IsOCF() || a.exists(script) && !within(a.resolve(script).path, a.resolve(systemd.InitDir).path)
-		if unit := systemd.UnitName(e.Script, e.Args); unit != "" && !s.custom {
-			_, s.instance, _ = strings.Cut(strings.TrimSuffix(unit, ".service"), "@")
-			s.unit = a.loaded(unit)
-		}
-		list = append(list, s)
 	}
 	return list
 }
+
+func (a *audit) service(e entry) service {
+	spec := e.Spec()
+	s := service{entry: e, stock: services.Find(cmp.Or(spec.StockUnit, spec.Name))}
+	// A link in resource.d to an init script is the stock service.
+	script := a.ConfDir + "/" + config.ResourceDirName + "/" + e.Script
+	s.custom = spec.IsOCF() || a.exists(script) && !within(a.resolve(script).path, a.resolve(systemd.InitDir).path)
+	if unit := systemd.UnitName(e.Script, e.Args); unit != "" && !s.custom {
+		_, s.instance, _ = strings.Cut(strings.TrimSuffix(unit, ".service"), "@")
+		if s.unit = a.loaded(unit); s.unit == nil && s.stock != nil { // An alias disappears when its unit is disabled.
+			s.unit = a.loaded(strings.Replace(unit, spec.Name, s.stock.Units[0], 1))
+		}
+	}
+	return s
+}
+
+// is reports whether the service is the one of this row, and is started as its package does it.
+func (s service) is(name string) bool { return s.stock != nil && s.stock.Name == name && !s.custom }
 
 // Unit holds the properties that "systemctl show" prints.
 type Unit map[string]string
 
 // unitProperties are those that the audit reads.
 const unitProperties = "Id,LoadState,ActiveState,UnitFileState,WantedBy,RequiredBy,BoundBy,UpheldBy,TriggeredBy,ConsistsOf," +
-	"StateDirectory,Environment,ExecStart,What,Where"
+	"StateDirectory,Environment,ExecStart,What,Where,MainPID,FreezerState,FragmentPath,DropInPaths"
 
 // loaded returns a unit, or nil if systemd does not run or cannot load the unit.
 func (a *audit) loaded(name string) Unit {
@@ -76,6 +85,15 @@ func (u Unit) command() (words []string) {
 		}
 	}
 	return words
+}
+
+// option returns the word after an option of the unit's command, or "".
+func (u Unit) option(name string) string {
+	words := u.command()
+	if i := slices.Index(words, name); i >= 0 && i+1 < len(words) {
+		return words[i+1]
+	}
+	return ""
 }
 
 func (u Unit) variable(name string) string {

@@ -52,6 +52,26 @@ func (a *audit) load(s *settings, file string, parse syntax) error {
 	return err
 }
 
+// ask returns what a program of a service prints.
+func (a *audit) ask(program string, args ...string) (string, error) {
+	if a.Ask == nil {
+		return "", errUnknownService
+	}
+	text, err := a.Ask(program, args...)
+	if err != nil {
+		return text, fmt.Errorf("%s: %w", program, err)
+	}
+	return text, nil
+}
+
+// fixedPart returns the directory that contains all paths that a template with variables can stand for.
+func fixedPart(template string) string {
+	if i := strings.IndexAny(template, "%$"); i > 0 {
+		return path.Dir(template[:i])
+	}
+	return template
+}
+
 func (s *settings) location(name string) location {
 	return location{dir: s.values[name].value, source: name + " in " + s.values[name].file}
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"os/exec"
 	"path"
 	"strings"
 	"time"
@@ -18,7 +19,10 @@ import (
 
 // System returns the running system as a Host, for the configuration in confDir.
 func System(name, confDir string, mirrors func() config.Mirrors) *Host {
-	h := &Host{Name: name, ConfDir: confDir, InUse: confDir == config.HADir, Mirrors: mirrors, Attached: attached, Beneath: beneath}
+	h := &Host{Name: name, ConfDir: confDir, InUse: confDir == config.HADir, Mirrors: mirrors, Attached: attached, Beneath: beneath, Ask: ask}
+	if self, err := os.Executable(); err == nil && strings.HasSuffix(path.Dir(self), "/libexec/heartbeat") {
+		h.HelperDir = path.Dir(self)
+	}
 	table, _ := mounts.Read(mounts.Self)
 	for _, m := range table {
 		h.Mounts = append(h.Mounts, Mount{Source: m.Source, Dir: m.Mountpoint, Type: m.FSType})
@@ -35,6 +39,16 @@ const commandTimeout = 10 * time.Second
 func output(name string, args ...string) (string, error) {
 	res := proc.Run(context.Background(), proc.Command{Path: name, Args: args, Timeout: commandTimeout, MaxOutput: 4 << 20, Start: rt.Starter{}.Start})
 	return res.Stdout, res.Failure()
+}
+
+// ask also finds a program for a user whose PATH lacks the directories of daemons.
+func ask(program string, args ...string) (string, error) {
+	for _, dir := range []string{"", "/usr/sbin/", "/usr/libexec/"} {
+		if file, err := exec.LookPath(dir + program); err == nil {
+			return output(file, args...)
+		}
+	}
+	return "", exec.ErrNotFound
 }
 
 func cachedShow() func(string) Unit {

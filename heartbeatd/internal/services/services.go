@@ -1,4 +1,4 @@
-// Package services is the table of what hb_init and hb_check know about stock services, as Debian packages them.
+// Package services is the table of what hb_init and hb_check know about stock services, as Debian and the RHEL family package them.
 // The package is pure: callers find out which of the paths and units exist on a node.
 package services
 
@@ -22,10 +22,19 @@ type Service struct {
 	Boot []string
 	// Config are the files and directories that must be the same on all nodes.
 	Config []string
+	// MoreConfig are like Config, but only some installations have them.
+	MoreConfig []string
+	// With are further services that use the same data. Those that run on a node belong into the group.
+	With []string
+	// Process is a regular expression for the name of the main process, for a node without systemd.
+	Process string
+	// StatusIsEnough is set if the resource needs neither a further check nor a line "same".
+	StatusIsEnough bool
 	// Programs is a pattern that must match the same paths on all nodes, because the data format depends on the version.
 	Programs string
 	// Monitor is the options and the check of a monitor line that is run in addition to the status.
 	// It must pass with any working configuration. For an instance, InstanceArgs is added, with %I replaced as systemd does.
+	// ProtocolMonitor gets the resource as its argument.
 	Monitor, InstanceArgs string
 	// BeforeVIP is set if clients must not reach the service while it starts or stops.
 	BeforeVIP bool
@@ -36,16 +45,8 @@ type Service struct {
 // RedisEnableAOF makes a running Redis write its data to an append-only file.
 const RedisEnableAOF = "redis-cli config set appendonly yes"
 
-const redisHint = `Redis keeps acknowledged writes through a failover only with an append-only file.
-  Do NOT just set "appendonly yes" in redis.conf: Redis would ignore its dump and start EMPTY.
-  After the setup, do this on the active node, while Redis is running:
-    redis-cli config set appendfsync always
-    ` + RedisEnableAOF + `
-    redis-cli info persistence    # repeat until it shows aof_rewrite_in_progress:0,
-                                  # aof_rewrite_scheduled:0 and aof_last_bgrewrite_status:ok
-  Only then put both settings into redis.conf, and run ha_propagate.
-  Clients at the virtual IP also need "bind" to include it, and a password ("requirepass"),
-  because protected mode refuses them otherwise. See REDIS in hb_init(8).`
+// ProtocolMonitor checks a service in its own protocol, on the sockets that its main process listens on.
+const ProtocolMonitor = "interval=10s timeout=10s kill=10s codes=nagios " + Helper + " check"
 
 var table = []Service{
 	{
@@ -59,21 +60,47 @@ var table = []Service{
 		// As root, each check would leave a failed login in the server's log.
 		Monitor:      "interval=5s kill=10s codes=nagios /usr/bin/setpriv --reuid=postgres --regid=postgres --clear-groups --reset-env /usr/bin/pg_isready",
 		InstanceArgs: "--cluster %I",
+		Process:      "postgres|postmaster",
 		Hint:         "PostgreSQL accepts clients at the virtual IP only if listen_addresses and pg_hba.conf allow them.",
 	},
 	{
 		Name: "mariadb", Units: []string{"mariadb", "mysql", "mysqld"},
 		Data:   []string{"/var/lib/mysql"},
 		Boot:   []string{"mariadb.socket", "mariadb-extra.socket"},
-		Config: []string{"/etc/mysql"},
-		Hint:   "The database accepts clients at the virtual IP only if bind-address allows them.",
+		Config: []string{"/etc/mysql"}, MoreConfig: []string{"/etc/my.cnf", "/etc/my.cnf.d"},
+		Monitor: ProtocolMonitor, Process: "mariadbd|mysqld",
+		Hint: "The database accepts clients at the virtual IP only if bind-address allows them.",
 	},
 	{
 		Name: "redis", Units: []string{"redis-server", "redis"},
 		Data:   []string{"/var/lib/redis"},
-		Config: []string{"/etc/redis"},
-		Hint:   redisHint,
+		Config: []string{"/etc/redis"}, MoreConfig: []string{"/etc/redis.conf"},
+		Monitor: ProtocolMonitor, Process: "redis-server",
+		Hint: `Redis accepts clients at the virtual IP only if "bind" includes it and a password is set with "requirepass".`,
 	},
+	{
+		Name: "cyrus", Units: []string{"cyrus-imapd"},
+		Data:       []string{"/var/lib/cyrus", "/var/spool/cyrus", "/var/spool/sieve"},
+		Config:     []string{"/etc/imapd.conf", "/etc/cyrus.conf"},
+		MoreConfig: []string{"/etc/default/cyrus-imapd", "/etc/sysconfig/cyrus-imapd", "/etc/sasldb2", "/etc/sasl2/sasldb2"},
+		Monitor:    ProtocolMonitor, Process: "cyrmaster|cyrus-master",
+	},
+	{
+		Name: "dovecot", Units: []string{"dovecot"},
+		Data:    []string{"/var/mail", "/home"},
+		Config:  []string{"/etc/dovecot"},
+		Monitor: ProtocolMonitor, Process: "dovecot",
+		Hint: "Each Unix account that has mail must exist on all nodes, with the same IDs and password.",
+	},
+	{
+		Name: "samba", Units: []string{"smbd", "smb"}, With: []string{"nmbd", "nmb", "winbind"},
+		Data:   []string{"/var/lib/samba"},
+		Config: []string{"/etc/samba"}, MoreConfig: []string{"/etc/default/samba", "/etc/sysconfig/samba"},
+		Monitor: ProtocolMonitor, Process: "smbd",
+		Hint: `Samba keeps its name and SID through a failover only if smb.conf sets "netbios name". Each user needs a Unix account with the same IDs on all nodes.`,
+	},
+	{Units: []string{"nmbd", "nmb"}, StatusIsEnough: true},
+	{Units: []string{"winbind"}, StatusIsEnough: true},
 	{
 		// There is no Data: /etc/exports names the data, and nfs.conf can move the state out of /var/lib/nfs.
 		Name: "nfs", Units: []string{"nfs-server", "nfs-kernel-server"},
@@ -84,12 +111,22 @@ var table = []Service{
 		BeforeVIP: true,
 		Hint:      "NFS clients keep their locks through a failover only with the settings in /usr/share/doc/heartbeatd/how-to/nfs.md.",
 	},
-	{Name: "nginx", Units: []string{"nginx"}, Config: []string{"/etc/nginx"}},
-	{Name: "haproxy", Units: []string{"haproxy"}, Config: []string{"/etc/haproxy"}},
-	{Name: "apache", Units: []string{"apache2"}, Config: []string{"/etc/apache2"}},
 	{
-		Units: []string{"Compose"}, // The script itself checks the data, the health and what the engine could start at boot.
-		Hint:  "A failover of containers needs their images on the standby; \"/etc/ha.d/resource.d/Compose DIRECTORY save\" on the active node stores them with the project.",
+		Name: "nginx", Units: []string{"nginx"},
+		Data:    []string{"/var/www"},
+		Config:  []string{"/etc/nginx"},
+		Monitor: ProtocolMonitor, Process: "nginx",
+	},
+	{Name: "haproxy", Units: []string{"haproxy"}, Config: []string{"/etc/haproxy"}},
+	{
+		Name: "apache", Units: []string{"apache2", "httpd"},
+		Data:   []string{"/var/www"},
+		Config: []string{"/etc/apache2"}, MoreConfig: []string{"/etc/httpd/conf", "/etc/httpd/conf.d", "/etc/httpd/conf.modules.d"},
+		Monitor: ProtocolMonitor, Process: "apache2|httpd|/usr/sbin/apach",
+	},
+	{
+		Units: []string{"Compose"}, StatusIsEnough: true, // The script itself checks the data, the health and what the engine could start at boot.
+		Hint: "A failover of containers needs their images on the standby; \"/etc/ha.d/resource.d/Compose DIRECTORY save\" on the active node stores them with the project.",
 	},
 }
 
@@ -100,11 +137,21 @@ func Find(resource string) *Service {
 	if i := slices.IndexFunc(table, func(s Service) bool { return slices.Contains(s.Units, name) }); i >= 0 {
 		return &table[i]
 	}
+	// The PostgreSQL project's RPM packages have one unit for each major version.
+	if version, ok := strings.CutPrefix(name, "postgresql-"); ok && version != "" && strings.Trim(version, "0123456789.") == "" {
+		s := *Find("postgresql")
+		s.Units, s.Data, s.Boot, s.Config = []string{name}, []string{"/var/lib/pgsql/" + version}, nil, nil
+		s.Programs, s.Monitor = "/usr/pgsql-"+version+"/bin/postgres", ProtocolMonitor
+		return &s
+	}
 	return nil
 }
 
 // MonitorOf returns Monitor as it applies to a resource of this service.
 func (s *Service) MonitorOf(resource string) string {
+	if s.Monitor == ProtocolMonitor {
+		return s.Monitor + " " + resource
+	}
 	if _, instance := split(resource); instance != "" && s.InstanceArgs != "" {
 		return s.Monitor + " " + strings.ReplaceAll(s.InstanceArgs, "%I", strings.Replace(instance, "-", "/", 1))
 	}

@@ -45,13 +45,34 @@ func find(dirs []string, unit string) (File, bool) {
 			switch {
 			case err != nil || fi.IsDir():
 			case fi.Mode().IsRegular():
-				return File{Unit: unit, Path: path}, true
+				return File{Unit: linked(dirs, unit, path), Path: path}, true
 			default:
 				return File{Unit: unit, Path: path, Masked: true}, true
 			}
 		}
 	}
 	return File{}, false
+}
+
+// linked returns the real name of a unit whose file may be a link to that of another unit, as mysql.service is.
+// A link that leads out of dirs does not change the name.
+func linked(dirs []string, unit, file string) string {
+	target, err := filepath.EvalSymlinks(file)
+	inside := func(dir string) bool {
+		resolved, _ := filepath.EvalSymlinks(dir)
+		return resolved == filepath.Dir(target)
+	}
+	name := filepath.Base(target)
+	if err != nil || name == filepath.Base(file) || path.Ext(name) != path.Ext(unit) || !slices.ContainsFunc(dirs, inside) {
+		return unit
+	}
+	if prefix, _, isTemplate := strings.Cut(name, "@."); isTemplate {
+		if _, instance, ok := strings.Cut(unit, "@"); ok {
+			return prefix + "@" + instance
+		}
+		return unit
+	}
+	return name
 }
 
 // aliased is the unit that has a name as "Alias=" in its file, empty if none has. The link that

@@ -79,17 +79,20 @@ func TestFind(t *testing.T) {
 	put(t, dir+"/lib/hidden.service", "[Unit]")
 	put(t, dir+"/generator/container.service", "[Unit]")
 	put(t, dir+"/etc/x", "")
+	put(t, dir+"/opt/v2.service", "[Unit]")
 	put(t, dir+"/lib/named.service", "[Unit]\nDescription=Alias=web2.service\n[Install]\nWantedBy=multi-user.target\nAlias=bind9.service dns.service\n")
 	put(t, dir+"/lib/valkey@.service", "[Install]\nAlias = redis@.service\n")
 	put(t, dir+"/etc/changed.service", "[Install]\n")
 	put(t, dir+"/lib/changed.service", "[Install]\nAlias=before.service\n")
-	for link, to := range map[string]string{"hidden.service": "/dev/null", "www.service": dir + "/lib/web.service", "gone.service": "/nowhere/gone.service"} {
+	for link, to := range map[string]string{"hidden.service": "/dev/null", "www.service": dir + "/lib/web.service", "gone.service": "/nowhere/gone.service",
+		"sql@.service": "../lib/db@.service", "app.service": "../opt/v2.service"} {
 		if err := os.Symlink(to, dir+"/etc/"+link); err != nil {
 			t.Fatal(err)
 		}
 	}
 	for unit, want := range map[string]File{
-		"web.service": {Path: dir + "/lib/web.service"}, "www.service": {Path: dir + "/etc/www.service"},
+		"web.service": {Path: dir + "/lib/web.service"}, "www.service": {Unit: "web.service", Path: dir + "/etc/www.service"},
+		"sql@a.service": {Unit: "db@a.service", Path: dir + "/etc/sql@.service"}, "app.service": {Path: dir + "/etc/app.service"},
 		"db@15-main.service": {Path: dir + "/lib/db@.service"}, "db@own.service": {Path: dir + "/lib/db@own.service"},
 		"container.service": {Path: dir + "/generator/container.service"},
 		"hidden.service":    {Path: dir + "/etc/hidden.service", Masked: true},

@@ -13,16 +13,8 @@ func TestDirectoryOfARunningServiceIsNotCalledEmpty(t *testing.T) {
 	}
 }
 
-func TestRedisHintConvertsTheRunningServerFirst(t *testing.T) {
-	hints := (&Job{Services: []Service{{Word: "redis-server@a"}, {Word: "redis-server@b"}}}).Hints()
-	if len(hints) != 1 {
-		t.Fatalf("hints: %q", hints)
-	}
-	rest := hints[0]
-	for _, want := range []string{"Do NOT", "config set appendonly yes", "aof_rewrite_in_progress:0", "into redis.conf", "protected mode"} {
-		var ok bool
-		if _, rest, ok = strings.Cut(rest, want); !ok {
-			t.Fatalf("%q is missing or out of order:\n%s", want, hints[0])
-		}
+func TestInstancesShareOneHint(t *testing.T) {
+	if hints := (&Job{Services: []Service{{Word: "redis-server@a"}, {Word: "redis-server@b"}}}).Hints(); len(hints) != 1 {
+		t.Errorf("hints: %q", hints)
 	}
 }

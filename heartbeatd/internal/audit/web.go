@@ -1,0 +1,57 @@
+package audit
+
+import (
+	"cmp"
+	"maps"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// webRoots returns the document roots of Apache or nginx. It reads their files, because apachectl -S omits the roots of
+// virtual hosts, and nginx -T creates files.
+func (a *audit) webRoots(s service) (list []location, err error) {
+	file := cmp.Or(s.unit.option("-c"), "/etc/nginx/nginx.conf")
+	base := path.Dir(file)
+	if s.is("apache") {
+		base = strings.TrimSuffix("/etc/apache2-"+s.instance, "-")
+		if file = base + "/apache2.conf"; !a.exists(file) {
+			base, file = "/etc/httpd", "/etc/httpd/conf/"+cmp.Or(s.instance, "httpd")+".conf"
+		}
+	}
+	if !a.exists(file) {
+		return nil, nil
+	}
+	var conf settings
+	err = a.load(&conf, file, webSyntax(base))
+	for _, dir := range slices.Sorted(maps.Keys(conf.values)) {
+		list = append(list, location{dir: dir, source: conf.values[dir].value + " in " + conf.values[dir].file, served: true})
+	}
+	return list, err
+}
+
+var webDirective = regexp.MustCompile(`(?i)(?:^|[;{}])\s*(include|includeoptional|root|(?:virtual)?documentroot)\s+([^;]+)`)
+
+// webSyntax reads the files of both servers. A directive can occur often, so each root becomes the name of a setting.
+func webSyntax(base string) syntax {
+	return func(text string, set func(name, value string), include func(pattern string)) {
+		for line := range strings.Lines(text) {
+			line, _, _ = strings.Cut(line, "#")
+			for _, m := range webDirective.FindAllStringSubmatch(line, -1) {
+				value := firstValue(m[2])
+				if !strings.HasPrefix(strings.ToLower(m[1]), "include") {
+					set(fixedPart(value), m[1])
+					continue
+				}
+				if strings.HasSuffix(value, "/") {
+					value += "*"
+				}
+				if !path.IsAbs(value) {
+					value = path.Join(base, value)
+				}
+				include(value)
+			}
+		}
+	}
+}

@@ -1,0 +1,64 @@
+// Package hbservice is the command hb_service, which checks a stock service and prepares it for a mirror.
+//
+// A check takes the addresses from the sockets of the running process. It therefore follows any change of the
+// configuration, and is not misled by an edit that the service has not loaded yet.
+package hbservice
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"slices"
+	"time"
+
+	"example.org/classicha.git/heartbeatd/internal/audit"
+)
+
+const usage = `usage: hb_service check|layout|prepare RESOURCE
+  check    ask the running service in its own protocol; the exit codes are those of a Nagios plugin
+  layout   print its data directories, configuration and monitor line as JSON
+  prepare  change its settings so that it can run on a mirror
+`
+
+// The exit codes of a Nagios plugin.
+const (
+	healthy = iota
+	degraded
+	failed
+	unknown
+)
+
+// checkTimeout is longer than the timeout of the monitor, which can tell a stalled machine from a hung service.
+const checkTimeout = time.Minute
+
+// Main is hb_service.
+func Main(args []string, confDir, runDir string, stdout, stderr io.Writer) int {
+	if len(args) == 1 && (args[0] == "-h" || args[0] == "--help") {
+		fmt.Fprint(stdout, usage)
+		return 0
+	}
+	if len(args) != 2 || args[1] == "" || !slices.Contains([]string{"check", "layout", "prepare"}, args[0]) {
+		fmt.Fprint(stderr, usage)
+		return unknown
+	}
+	host, word := audit.System("", confDir, nil), args[1]
+	var err error
+	switch args[0] {
+	case "check":
+		ctx, cancel := context.WithTimeout(context.Background(), checkTimeout)
+		defer cancel()
+		code, text := check(ctx, host, word, runDir, busyTime)
+		fmt.Fprintln(stdout, word, text)
+		return code
+	case "layout":
+		err = json.NewEncoder(stdout).Encode(host.Layout(word))
+	default:
+		err = prepare(context.Background(), host, word)
+	}
+	if err != nil {
+		fmt.Fprintf(stderr, "hb_service: %v\n", err)
+		return 1
+	}
+	return 0
+}
