@@ -20,6 +20,7 @@ const (
 	dotsBefore  = 10 // seconds, a dot each, before anything is said
 	endingChars = 3  // ctrl-c or ctrl-d so often mean yes
 	prompt      = " To abort waiting enter 'yes' [ -- ]:"
+	killHint    = " To abort waiting for DRBD connections, kill this process: kill %d\n"
 )
 
 // waitConInt waits for the connections of all resources. It ends with 0 whatever
@@ -56,6 +57,8 @@ type terminal struct {
 	in    io.Reader
 	out   io.Writer
 	close func()
+	// console says that out is /dev/console, which an operator who uses ssh does not see.
+	console bool
 }
 
 // terminal finds one: our own, or the console of a machine that boots.
@@ -78,7 +81,7 @@ func (t *tool) terminal() (*terminal, error) {
 		return nil, err
 	}
 	fmt.Fprint(c, warning)
-	return &terminal{in: c, out: c, close: func() { c.Close() }}, nil
+	return &terminal{in: c, out: c, console: true, close: func() { c.Close() }}, nil
 }
 
 // waiters are the calls of drbdsetup that wait, each for one volume.
@@ -198,8 +201,11 @@ func (d *dialog) speak() bool {
 		"   (These values are for resource '%s'; 0 sec -> wait forever)\n", strings.Repeat("*", 63), degr, wfc, name)
 	fmt.Fprint(d.tty.out, d.reasons()) // ours: which of them it is, and what is left of it
 	if d.tty.in == nil {
-		fmt.Fprintf(d.tty.out, " To abort waiting for DRBD connections, kill this process: kill %d\n", d.env.PID)
+		fmt.Fprintf(d.tty.out, killHint, d.env.PID)
 		return false
+	}
+	if d.tty.console {
+		_, _ = fmt.Fprintf(d.err, "\n DRBD's startup script waits for the peer node(s) to appear.\n%s"+killHint, d.reasons(), d.env.PID)
 	}
 	fmt.Fprint(d.tty.out, prompt+" ")
 	d.counter()

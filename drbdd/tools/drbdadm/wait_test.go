@@ -104,6 +104,9 @@ func TestDialog(t *testing.T) {
 				if got != c.want {
 					t.Errorf("on the screen\n%q, want\n%q", got, c.want)
 				}
+				if strings.Contains(got, prompt) != strings.Contains(b.err.String(), "kill this process: kill ") {
+					t.Errorf("the console has %q, but the log has %q", got, &b.err)
+				}
 				time.Sleep(time.Hour) // the typist ends
 			})
 		})
