@@ -162,4 +162,5 @@ var helpText = `Usage: heartbeatd [-f] [-d] [-l] [-M] [-v]     run the daemon
 
 ` + Options.Help(17) + `
 The configuration is in /etc/ha.d: ha.cf, haresources, authkeys, and haext.cf if it exists.
+To operate a cluster, run hb: it shows the status and lists its verbs, such as hb init, hb check and hb move.
 `

@@ -114,7 +114,7 @@ var clCommands = map[string]clCommand{
 // codes of the original. args is without the program's name. HA_REGISTER
 // overrides the path of the daemon's socket.
 func ClStatus(args []string, stdout, stderr io.Writer) int {
-	if len(args) == 0 || len(args) == 1 && args[0] == "-h" {
+	if len(args) == 0 || len(args) == 1 && (args[0] == "-h" || args[0] == "--help") {
 		io.WriteString(stdout, clUsage)
 		return clOK
 	}

@@ -138,7 +138,6 @@ const otherLines = `
 
 -h
 -h bogus
---help
 bogus
 bogus -h
 hbstat

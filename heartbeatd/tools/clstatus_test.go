@@ -36,3 +36,10 @@ func TestAtoi(t *testing.T) {
 		}
 	}
 }
+
+func TestClStatusHelp(t *testing.T) {
+	var out bytes.Buffer
+	if code := ClStatus([]string{"--help"}, &out, &out); code != 0 || out.String() != clUsage {
+		t.Errorf("exit code %d, output %q", code, &out)
+	}
+}

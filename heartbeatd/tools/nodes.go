@@ -58,5 +58,10 @@ func sendLine(prog string, stderr io.Writer, kv ...string) int {
 	if err := clusterMessage(message.New(kv...)); err != nil {
 		return fail(stderr, prog, err)
 	}
+	_, _ = fmt.Fprint(stderr, prog+ignoredRequest)
 	return 0
 }
+
+const ignoredRequest = `: only Heartbeat 3.0.6 obeys this request; heartbeatd ignores it.
+To add or replace a node, run "hb node add HOST". For other changes, edit ha.cf and run "hb apply".
+`

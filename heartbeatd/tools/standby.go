@@ -18,6 +18,9 @@ import (
 // program's name. It returns the exit code: 0 as soon as the daemon has the
 // request.
 func HbStandby(args []string, stdout, stderr io.Writer) int {
+	if switchoverHelp("hb_standby", "from this node to the peer", args, stdout) {
+		return 0
+	}
 	request, args := newSwitchover("hb_standby", args)
 	if namesGroup(args) {
 		return moveGroup(request, args[0], stdout, stderr)
@@ -47,6 +50,9 @@ func HbStandby(args []string, stdout, stderr io.Writer) int {
 // HbTakeover is hb_takeover [all|foreign|local|failback]: the other node gives
 // resources to this one.
 func HbTakeover(args []string, stdout, stderr io.Writer) int {
+	if switchoverHelp("hb_takeover", "from the peer to this node", args, stdout) {
+		return 0
+	}
 	if len(args) > 0 && args[0] == "--off" {
 		return takeoverFromOff(args[1:], stderr)
 	}
@@ -94,6 +100,23 @@ func takeoverFromOff(args []string, stderr io.Writer) int {
 	_, _ = fmt.Fprintf(stderr, "hb_takeover: this node is taking over from %s. Reconnect that node before you power it on\n", args[0])
 	return 0
 }
+
+// switchoverHelp prints the help if the arguments ask for it.
+func switchoverHelp(name, direction string, args []string, stdout io.Writer) (asked bool) {
+	if !slices.Contains(args, "--help") && !slices.Contains(args, "-h") {
+		return false
+	}
+	classArgument(name, []string{"--help"}, stdout, stdout)
+	_, _ = fmt.Fprintf(stdout, switchoverText, direction)
+	return true
+}
+
+const switchoverText = `
+Requests a switchover of resource groups %s.
+"all" is the default. "local" means the groups that prefer this node, and
+"foreign" those that prefer the peer. The command does not wait for the result;
+"hb move GROUP" does.
+`
 
 // holdClasses are the parts of the resources that can be moved.
 var holdClasses = []string{"all", "foreign", "local", "failback"}
