@@ -154,6 +154,12 @@ soak-databases:
 unit:
 	$(SYSTEM) $(GOTEST) -p 4 -timeout 15m $(filter-out $(call list,$(SIMULATIONS) $(LABS) $(GUIDES)),$(call list,./tests/scripts $(DAEMONS) ./...))
 
+# browser: the status page in Chromium. HB_LOGS=DIR saves screenshots.
+.PHONY: browser
+browser:
+	@tests/tools.sh chromium=chromium
+	HA_TEST_BROWSER=1 $(GOTEST) ./heartbeatd/internal/overview/page
+
 # guides: the commands of the manual, and the Debian packages.
 guides:
 	$(SYSTEM) $(GOTEST) -timeout 15m -skip '^TestGoInstall$$' $(GUIDES)
@@ -257,7 +263,7 @@ test-daemons:
 # runs alone, because it misses its timeouts on a busy host.
 test-system: needs
 	@tests/stages.sh \
-		'compile-system version-check apidiff vet lint | sim builds' \
+		'compile-system version-check apidiff vet lint | sim builds browser' \
 		'unit | guides' \
 		'interop availability-sample | e2e-heartbeat e2e-drbd e2e-pair' \
 		'recipe-postgresql | units interop-config | upgrade' \

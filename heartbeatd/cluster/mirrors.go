@@ -9,6 +9,15 @@ import (
 // MirrorView is a volume of a DRBD resource that a group uses (drbddisk), as this node sees it.
 type MirrorView mirror.MirrorView
 
+// Connected reports whether the mirror has a connection to its peer.
+func (m MirrorView) Connected() bool { return mirror.MirrorView(m).Connected() }
+
+// Resource returns the name of the mirror without its volume.
+func (m MirrorView) Resource() string { return mirror.MirrorView(m).Resource() }
+
+// AwaitsFencing reports whether I/O is suspended until the peer has been fenced.
+func (m MirrorView) AwaitsFencing() bool { return mirror.MirrorView(m).AwaitsFencing() }
+
 // Mirrors reports the state of the mirrors when it has changed.
 type Mirrors struct {
 	List        []MirrorView
@@ -42,4 +51,5 @@ const (
 	KindSnapshotStore      = mirror.KindSnapshotStore
 	KindMirrorDifferences  = mirror.KindMirrorDifferences
 	KindMirrorUnknown      = mirror.KindMirrorUnknown
+	KindSlowCopy           = mirror.KindSlowCopy
 )

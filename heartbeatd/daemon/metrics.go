@@ -10,13 +10,13 @@ import (
 	"example.org/classicha.git/internal/metrics/page"
 )
 
-// serveMetrics serves the page for Prometheus, if haext.cf wants one.
+// serveMetrics serves the metrics and the status page, if haext.cf has an address for them.
 func (d *Daemon) serveMetrics() {
 	address := extOf(d.conf).Metrics
 	if address == "" {
 		return
 	}
-	p := page.Page{Address: address, Server: httppage.Serve,
+	p := page.Page{Address: address, Server: httppage.Serve, Index: &page.Page{Text: d.statusPage()},
 		Text: func(ctx context.Context) string {
 			v, err := d.freshView(ctx)
 			if err != nil {

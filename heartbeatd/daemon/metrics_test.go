@@ -57,6 +57,16 @@ func TestMetricsPage(t *testing.T) {
 	if s := page("heartbeat_group_outage_seconds", "group", "Rsc::b"); s < 0.3 {
 		t.Errorf("the group was away for %v s, and the dead time is 0.4 s", s)
 	}
+	a.until("the status page shows the failover", func() bool {
+		r, err := client.Get("http://" + address + "/")
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer func() { _ = r.Body.Close() }()
+		text, _ := io.ReadAll(r.Body)
+		return strings.HasPrefix(r.Header.Get("Content-Type"), "text/html") &&
+			strings.Contains(string(text), "<span>Rsc::b</span> <b>up on node1") && strings.Contains(string(text), "started or reloaded on node1")
+	})
 	if n := strings.Count(b.log(), "no metrics are served"); n != 1 {
 		t.Errorf("it was said %d times that the address is taken", n)
 	}

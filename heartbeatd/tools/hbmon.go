@@ -14,6 +14,8 @@ import (
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/daemon/ctl"
 	"example.org/classicha.git/heartbeatd/daemon/state"
+	"example.org/classicha.git/heartbeatd/internal/overview"
+	"example.org/classicha.git/heartbeatd/internal/overview/local"
 	"example.org/classicha.git/heartbeatd/tools/hbmonview"
 	"example.org/classicha.git/internal/getopt"
 	"example.org/classicha.git/internal/screen"
@@ -31,7 +33,7 @@ const (
 var hbmonTable = getopt.Table{
 	{Letter: '1', Name: "once", Help: "print the status once: a summary, then the format of crm_mon -1"},
 	{Letter: '1', Name: "one-shot", Hidden: true},
-	{Letter: 'v', Name: "verbose", Help: "with -1: print the tables of the live display"},
+	{Letter: 'v', Name: "verbose", Help: "show detailed tables, live or with -1"},
 	{Letter: 's', Name: "status", Help: "print only the summary, with the exit code of a Nagios plugin"},
 	{Letter: 'j', Name: "json", Help: "print the status once as one line of JSON"},
 	{Name: "html", Value: "FILE", Help: "write the status to FILE as an HTML page"},
@@ -51,8 +53,8 @@ Shows the cluster status as this node sees it: nodes, links, resource groups and
 
 ` + hbmonTable.Help(24) + `  -r -f -n -A           ignored; accepted for compatibility with crm_mon
 
-Without -1, -s, -j, --metrics or --html, the display is live: q or Ctrl-C quits, c shows or hides the
-counters, the arrow and page keys scroll, and Ctrl-L redraws the screen.
+Without -1, -s, -j, --metrics or --html, the display is live: q or Ctrl-C quits, v and c show or hide the
+details and the counters, the arrow and page keys scroll, and Ctrl-L redraws the screen.
 Exit code: 0 the status was shown; 1 heartbeat is not running or does not answer; 2 usage error.
 With -s: 0 OK or BUSY, 1 WARNING, 2 CRITICAL, 3 unknown or usage error.
 `
@@ -247,9 +249,16 @@ func hbmonSentence(o hbmonOptions, err error) string {
 		}
 	}
 	if o.socket == config.ControlSocket {
-		if why := bootWait(os.DirFS("/proc")); why != "" {
-			return why
+		if pid := local.BootWait(os.DirFS("/proc")); pid != "" {
+			return "heartbeat has not started, because DRBD is waiting for the peer, which may have newer data; start the peer, " +
+				`or accept the loss of its last writes: make sure that it is off, and run "drbdadm primary --force all" and "kill ` + pid + `"`
 		}
 	}
 	return ctl.ErrNotRunning.Error()
+}
+
+// hbmonUnknown is the status while there is no view.
+func hbmonUnknown(o hbmonOptions, err error) overview.Status {
+	cause := local.Cause(err, o.socket, config.HADir)
+	return overview.Unknown(cause.Subject, time.Now(), cause)
 }

@@ -10,6 +10,8 @@ import (
 
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/daemon/ctl"
+	"example.org/classicha.git/heartbeatd/internal/overview"
+	statustext "example.org/classicha.git/heartbeatd/internal/overview/terminal"
 	"example.org/classicha.git/heartbeatd/tools/hbmonview"
 	"example.org/classicha.git/internal/pace"
 	"example.org/classicha.git/internal/screen"
@@ -95,17 +97,18 @@ func hbmonFeed(ctx context.Context, o hbmonOptions, updates chan<- hbmonUpdate) 
 // frame is the whole screen: the view, scrolled, and a line of help at the bottom.
 func (s *hbmonScreen) frame(width, height int) []screen.Line {
 	var lines []screen.Line
+	layout := statustext.Options{Width: width, Zone: time.Local}
 	switch {
 	case !s.seen:
 		lines = []screen.Line{screen.Text("connecting to heartbeat ...", screen.Dim)}
 	case s.last.err != nil:
-		lines = []screen.Line{
-			screen.Text(hbmonSentence(s.o, s.last.err), screen.Yellow|screen.Bold),
-			screen.Text("retrying every second", screen.Dim)}
-	default:
+		lines = append(statustext.Lines(hbmonUnknown(s.o, s.last.err), layout), nil, screen.Text("retrying every second", screen.Dim))
+	case s.o.verbose, s.o.counters:
 		lines = hbmonview.Render(s.last.view, hbmonview.Options{Width: width, Counters: s.o.counters, Zone: time.Local})
-		lines = append(lines, restartLines(s.last.restarts, s.last.view, width)...)
+	default:
+		lines = statustext.Lines(overview.Of(s.last.view), layout)
 	}
+	lines = append(lines, restartLines(s.last.restarts, s.last.view, width)...)
 	room := max(height-1, 1)
 	s.offset = max(min(s.offset, len(lines)-room), 0)
 	more := len(lines) - room - s.offset
@@ -120,7 +123,7 @@ func (s *hbmonScreen) frame(width, height int) []screen.Line {
 	for len(out) < room {
 		out = append(out, nil)
 	}
-	help := screen.Text(" q", screen.Bold).Add(" quit  ", screen.Dim).Add("c", screen.Bold).Add(" counters", screen.Dim)
+	help := screen.Text(" q", screen.Bold).Add(" quit  ", screen.Dim).Add("v", screen.Bold).Add(" details  ", screen.Dim).Add("c", screen.Bold).Add(" counters", screen.Dim)
 	switch {
 	case more > 0:
 		help = help.Add(fmt.Sprintf("  %d more below", more), screen.Cyan)
@@ -139,6 +142,8 @@ func (s *hbmonScreen) handle(ev screen.Event, height int) bool {
 	switch ev.Key {
 	case 'q', 'Q', screen.CtrlC:
 		return false
+	case 'v', 'V':
+		s.o.verbose, s.o.counters = !s.o.verbose && !s.o.counters, false
 	case 'c', 'C':
 		s.o.counters = !s.o.counters
 	case screen.KeyUp, 'k':

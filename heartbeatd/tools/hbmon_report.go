@@ -11,6 +11,8 @@ import (
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/daemon/ctl"
 	"example.org/classicha.git/heartbeatd/daemon/state"
+	"example.org/classicha.git/heartbeatd/internal/overview"
+	"example.org/classicha.git/heartbeatd/internal/overview/page"
 	"example.org/classicha.git/heartbeatd/tools/hbmonview"
 	"example.org/classicha.git/internal/pace"
 )
@@ -67,7 +69,7 @@ const pageInterval = 30 * time.Second
 
 // hbmonHTML writes the page: once, or with -w at every change, and then also while heartbeat is away.
 func hbmonHTML(ctx context.Context, o hbmonOptions, stderr io.Writer) int {
-	page := hbmonview.PageOptions{Zone: time.Local}
+	layout := page.Options{Zone: time.Local}
 	var unwritten error
 	write := func(text []byte, err error) error {
 		if err == nil {
@@ -76,29 +78,34 @@ func hbmonHTML(ctx context.Context, o hbmonOptions, stderr io.Writer) int {
 		unwritten = err
 		return err
 	}
+	var journal overview.Journal
+	show := func(_ []byte, v cluster.View) error {
+		status := journal.See(v)
+		return write(page.HTML(status, journal.Events, layout))
+	}
 	if !o.watch {
 		v, err := ctl.View(ctx, o.socket)
 		if err == nil {
-			err = write(hbmonview.Page(v, page))
+			err = show(nil, v)
 		}
 		if err != nil {
 			return hbmonFail(o, err, stderr)
 		}
 		return hbmonFine
 	}
-	page.Renewed = pageInterval
+	layout.Renewed = pageInterval
 	if o.interval > 0 {
-		page.Renewed = max(o.interval.Round(time.Second), time.Second)
+		layout.Renewed = max(o.interval.Round(time.Second), time.Second)
 	}
 	for ctx.Err() == nil {
-		err := hbmonFollow(ctx, o, page.Renewed, func(_ []byte, v cluster.View) error { return write(hbmonview.Page(v, page)) })
+		err := hbmonFollow(ctx, o, layout.Renewed, show)
 		if unwritten == nil && ctx.Err() == nil {
-			_ = write(hbmonview.PageWithout(hbmonSentence(o, err), time.Now(), page))
+			_ = write(page.HTML(hbmonUnknown(o, err), journal.Events, layout))
 		}
 		if unwritten != nil {
 			return hbmonFail(o, unwritten, stderr)
 		}
-		pace.Sleep(ctx, min(page.Renewed, 5*time.Second))
+		pace.Sleep(ctx, min(layout.Renewed, 5*time.Second))
 	}
 	return hbmonFine
 }

@@ -96,9 +96,9 @@ func TestHbMonPage(t *testing.T) {
 	}
 	await(`http-equiv="refresh" content="1"`)
 	_ = d.srv.Close()
-	await("heartbeat is not running on this machine")
+	await("heartbeat is not running on ")
 	d.start(t)
-	await("1 of 1 group running")
+	await("web is up")
 	stop()
 	if code := <-ended; code != 0 {
 		t.Errorf("exit %d after a signal", code)

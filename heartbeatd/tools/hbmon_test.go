@@ -215,16 +215,18 @@ func TestHbMonLive(t *testing.T) {
 	code := make(chan int, 1)
 	go func() { code <- HbMon([]string{"--socket", d.path, "-i", "60"}, tty, tty, io.Discard) }()
 	out.next(t, "\x1b[?1049h")
-	out.next(t, "heartbeat is not running on this machine")
+	out.next(t, "systemctl start heartbeat")
 	d.start(t)
 	out.next(t, "\x1b[1;32mOK:")
+	out.next(t, "up on serv-a")
+	_, _ = master.WriteString("v")
 	out.next(t, "Generation\x1b[0m   0")
 	d.change()
 	out.next(t, "Generation\x1b[0m   1")
 	master.WriteString("c")
 	out.next(t, "malformed  2")
 	d.srv.Close()
-	out.next(t, "heartbeat is not running on this machine")
+	out.next(t, "systemctl start heartbeat")
 	d.start(t)
 	out.next(t, "Generation\x1b[0m   1")
 	master.WriteString("q")
@@ -239,7 +241,7 @@ func TestHbMonFrames(t *testing.T) {
 	for i := range 40 {
 		v.Groups = append(v.Groups, cluster.GroupView{Key: "group-" + string(rune('A'+i)), Home: "serv-a", Owner: "serv-a", State: "running"})
 	}
-	s := hbmonScreen{last: hbmonUpdate{view: v}, seen: true}
+	s := hbmonScreen{o: hbmonOptions{verbose: true}, last: hbmonUpdate{view: v}, seen: true}
 	const w, h = 80, 12
 	show := func() string { return screen.Encode(s.frame(w, h), w, false) }
 	press := func(k screen.Key) { s.handle(screen.Event{Key: k}, h) }

@@ -43,26 +43,13 @@ func checkText(c cluster.CheckView) string {
 	return text
 }
 
-// checkColour is the class of a state on the page.
-func checkColour(state string) string {
+func checkStyle(state string) screen.Style {
 	switch state {
 	case "good":
-		return OK.String()
-	case "starting", "restarting", "leaving":
-		return Busy.String()
-	case "failed":
-		return Critical.String()
-	}
-	return Warning.String()
-}
-
-func checkStyle(state string) screen.Style {
-	switch checkColour(state) {
-	case OK.String():
 		return screen.Green
-	case Busy.String():
+	case "starting", "restarting", "leaving":
 		return screen.Cyan
-	case Critical.String():
+	case "failed":
 		return screen.Red | screen.Bold
 	}
 	return screen.Yellow

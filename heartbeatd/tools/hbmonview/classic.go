@@ -143,6 +143,8 @@ func (c *classic) agent(word string) string {
 // state is that of a resource. What moves is not "Stopped": nobody is to be woken by a command.
 func (c *classic) state(g cluster.GroupView, resource string) string {
 	switch {
+	case health.StoppedOnPurpose(g):
+		return "Stopped (disabled)"
 	case g.Owner == "" || g.State == "stopped" || g.State == "failed", slices.Contains(g.Absent, resource):
 		return "Stopped"
 	case g.State == "starting":

@@ -143,11 +143,6 @@ func TestChecks(t *testing.T) {
 	v := serviceFailed()
 	v.Checks = append(v.Checks, cluster.CheckView{Resource: "mysql-debian", Group: "mysql-debian", Node: "serv-a", State: "good"},
 		cluster.CheckView{Resource: "mysql-debian", Group: "mysql-debian", Node: "serv-b", State: "moved", FailCount: 1, Reason: "no answer in 20 s"})
-	page, err := Page(v, PageOptions{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	words := pageWords(t, string(page))
 	table := ""
 	for _, l := range Render(v, Options{Width: 120}) {
 		table += l.Encode(0, false) + "\n"
@@ -156,11 +151,8 @@ func TestChecks(t *testing.T) {
 		if w := strings.Replace(want, "%s", ":", 1); !strings.Contains(table, "    "+w+"\n") {
 			t.Errorf("no %q in\n%s", w, table)
 		}
-		if w := strings.Replace(want, "%s", "", 1); !strings.Contains(words, w) {
-			t.Errorf("no %q in\n%s", w, words)
-		}
 	}
-	if strings.Contains(table+words, "good") {
-		t.Errorf("what is well is told, too:\n%s\n%s", table, words)
+	if strings.Contains(table, "good") {
+		t.Errorf("what is well is told, too:\n%s", table)
 	}
 }

@@ -3,7 +3,6 @@ package hbmonview
 import (
 	"strings"
 	"testing"
-	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
 
@@ -14,20 +13,21 @@ import (
 // names becomes markup, and a browser asks nobody else for anything.
 func TestPage(t *testing.T) {
 	hostile := troubled()
+	hostile.Groups[0].State = "failed"
 	hostile.Groups[0].Reason = `"><script src=//x.example/y.js></script><b class='`
 	hostile.Nodes[1].Name = "</title><img src=x>"
 	hostile.Node = hostile.Nodes[1].Name
 	for name, v := range map[string]cluster.View{"healthy": healthy(), "failure": afterFailure(), "transition": transition(), "starting": starting(), "hostile": hostile} {
 		t.Run(name, func(t *testing.T) {
-			text, err := Page(v, PageOptions{Renewed: 30 * time.Second})
+			text, err := Page(v, PageOptions{})
 			if err != nil {
 				t.Fatal(err)
 			}
 			words := pageWords(t, string(text))
-			sev, sum := Summary(v)
-			wants := []string{sev.String(), sum, "00:25:43", "every 30 seconds"}
+			sev, _ := Summary(v)
+			wants := []string{sev.String(), "00:25:43", "snapshot"}
 			for _, g := range v.Groups {
-				wants = append(wants, g.Key, g.State, g.Reason)
+				wants = append(wants, g.Key, g.Reason)
 			}
 			for _, n := range v.Nodes {
 				wants = append(wants, n.Name)
@@ -41,7 +41,7 @@ func TestPage(t *testing.T) {
 		})
 	}
 	text, err := PageWithout("heartbeat is not running on this machine", now, PageOptions{})
-	if words := pageWords(t, string(text)); err != nil || !strings.Contains(words, "CRITICAL heartbeat is not running") || strings.Contains(words, "every") {
+	if words := pageWords(t, string(text)); err != nil || !strings.Contains(words, "heartbeat is not running") || strings.Contains(words, "every") {
 		t.Errorf("%v\n%s", err, words)
 	}
 }

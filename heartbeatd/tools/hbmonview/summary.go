@@ -1,8 +1,6 @@
 package hbmonview
 
 import (
-	"slices"
-
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/internal/health"
 	"example.org/classicha.git/internal/screen"
@@ -33,19 +31,4 @@ func (s Severity) style() screen.Style {
 func Summary(v cluster.View) (Severity, string) {
 	verdict := health.Of(v)
 	return Severity(health.Rank(verdict.Severity)), verdict.Summary
-}
-
-// groupSeverity is how bad things are for one group. A running group is only OK if nothing keeps it from working.
-func groupSeverity(v cluster.View, all []cluster.Problem, g cluster.GroupView) string {
-	worst := colour(g.State)
-	if g.Check == cluster.CheckFailed {
-		worst = health.Critical
-	}
-	for _, p := range all {
-		ofMirror := func(m cluster.MirrorView) bool { return m.Group == g.Key && m.Name == p.Subject }
-		if health.Rank(p.Severity) > health.Rank(worst) && (p.Subject == g.Key || slices.ContainsFunc(v.Mirrors, ofMirror)) {
-			worst = p.Severity
-		}
-	}
-	return worst
 }

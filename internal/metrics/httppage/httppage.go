@@ -15,12 +15,19 @@ import (
 // Serve is a Server for page.Page.
 func Serve(ctx context.Context, l net.Listener, p *page.Page) error {
 	mux := http.NewServeMux()
-	mux.HandleFunc("GET "+page.Path, func(w http.ResponseWriter, _ *http.Request) {
-		text := p.Current(ctx) // not the request's context: other clients get the same text
-		w.Header().Set("Content-Type", page.ContentType)
-		w.Header().Set("Content-Length", strconv.Itoa(len(text)))
-		_, _ = w.Write(text)
-	})
+	handle := func(path, contentType string, p *page.Page) {
+		mux.HandleFunc("GET "+path, func(w http.ResponseWriter, _ *http.Request) {
+			text := p.Current(ctx) // not the request's context: other clients get the same text
+			w.Header().Set("Content-Type", contentType)
+			w.Header().Set("Content-Length", strconv.Itoa(len(text)))
+			w.Header().Set("Cache-Control", "no-store")
+			_, _ = w.Write(text)
+		})
+	}
+	handle(page.Path, page.ContentType, p)
+	if p.Index != nil {
+		handle("/{$}", "text/html; charset=utf-8", p.Index)
+	}
 	s := &http.Server{
 		Handler:     mux,
 		ReadTimeout: page.Timeout, ReadHeaderTimeout: page.Timeout, WriteTimeout: page.Timeout,

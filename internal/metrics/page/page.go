@@ -40,6 +40,8 @@ type Page struct {
 	Log     func(warn bool, text string)
 	// Server answers the connections of l until l fails or ctx ends. nil is the server of this package.
 	Server func(ctx context.Context, l net.Listener, p *Page) error
+	// Index has the HTML text that package httppage serves at "/". It may be nil.
+	Index *Page
 
 	mu   sync.Mutex
 	text []byte

@@ -1,0 +1,125 @@
+package page
+
+import (
+	"bufio"
+	"encoding/json"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"example.org/classicha.git/internal/testkit"
+)
+
+// browser is one tab of a headless Chromium, which is driven through the DevTools protocol on a pair of pipes.
+type browser struct {
+	t        *testing.T
+	requests *os.File
+	replies  *bufio.Reader
+	id       int
+	session  string
+}
+
+type object = map[string]any
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func openBrowser(t *testing.T) *browser {
+	if os.Getenv("HA_TEST_BROWSER") == "" {
+		t.Skip("make browser runs it")
+	}
+	dir := t.TempDir()
+	cmd := exec.Command("chromium", "--headless", "--disable-gpu", "--disable-quic", "--no-first-run", "--disable-background-networking",
+		"--disable-component-update", "--disable-sync", "--disable-dev-shm-usage", "--hide-scrollbars", "--no-proxy-server",
+		"--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1", "--remote-debugging-pipe", "--user-data-dir="+dir, "about:blank")
+	if os.Geteuid() == 0 {
+		cmd.Args = append(cmd.Args, "--no-sandbox")
+	}
+	in, requests, err := os.Pipe()
+	must(t, err)
+	replies, out, err := os.Pipe()
+	must(t, err)
+	must(t, replies.SetDeadline(time.Now().Add(3*testkit.Timeout)))
+	cmd.Env, cmd.ExtraFiles = append(os.Environ(), "HOME="+dir), []*os.File{in, out}
+	cmd.Stderr, cmd.WaitDelay = t.Output(), testkit.Timeout // Wait thereby also waits for the child processes.
+	must(t, cmd.Start())
+	_, _ = in.Close(), out.Close()
+	t.Cleanup(func() {
+		_, _ = requests.Close(), replies.Close() // This makes Chromium exit.
+		defer time.AfterFunc(testkit.Timeout, func() { _ = cmd.Process.Kill() }).Stop()
+		_ = cmd.Wait()
+	})
+	b := &browser{t: t, requests: requests, replies: bufio.NewReader(replies)}
+	tab := b.call("Target.createTarget", object{"url": "about:blank"}).TargetID
+	b.session = b.call("Target.attachToTarget", object{"targetId": tab, "flatten": true}).SessionID
+	return b
+}
+
+// result has the members that the test needs of any reply.
+type result struct {
+	TargetID, SessionID string
+	Data                []byte
+	Result              struct{ Value any }
+}
+
+func (b *browser) call(method string, params object) result {
+	b.t.Helper()
+	b.id++
+	request := object{"id": b.id, "method": method, "params": params}
+	if b.session != "" {
+		request["sessionId"] = b.session
+	}
+	text, err := json.Marshal(request)
+	must(b.t, err)
+	_, err = b.requests.Write(append(text, 0))
+	must(b.t, err)
+	for {
+		text, err := b.replies.ReadBytes(0)
+		must(b.t, err)
+		var reply struct {
+			ID     int
+			Result result
+			Error  any
+		}
+		must(b.t, json.Unmarshal(text[:len(text)-1], &reply))
+		if reply.Error != nil {
+			b.t.Fatalf("%s: %v", method, reply.Error)
+		}
+		if reply.ID == b.id {
+			return reply.Result
+		}
+	}
+}
+
+func (b *browser) eval(expression string) any {
+	return b.call("Runtime.evaluate", object{"expression": expression}).Result.Value
+}
+
+func (b *browser) await(condition string) {
+	b.t.Helper()
+	testkit.Eventually(b.t, condition, func() bool { return b.eval(condition) == true })
+}
+
+func (b *browser) open(url string) {
+	b.call("Page.navigate", object{"url": url})
+	b.await(`location.href == "` + url + `" && document.readyState == "complete"`)
+}
+
+func (b *browser) resize(width int) {
+	b.call("Emulation.setDeviceMetricsOverride", object{"width": width, "height": 400, "deviceScaleFactor": 1, "mobile": false})
+}
+
+// screenshot saves the whole page in the directory $HB_LOGS, if that is set.
+func (b *browser) screenshot(name string) {
+	if dir := os.Getenv("HB_LOGS"); dir != "" {
+		picture := b.call("Page.captureScreenshot", object{"captureBeyondViewport": true}).Data
+		must(b.t, os.MkdirAll(dir, 0o755))
+		must(b.t, os.WriteFile(filepath.Join(dir, name+".png"), picture, 0o644))
+	}
+}
