@@ -14,6 +14,7 @@ import (
 	"example.org/classicha.git/heartbeatd/daemon"
 	"example.org/classicha.git/heartbeatd/internal/compose"
 	"example.org/classicha.git/heartbeatd/internal/drill"
+	"example.org/classicha.git/heartbeatd/internal/hb"
 	"example.org/classicha.git/heartbeatd/internal/hbservice"
 	"example.org/classicha.git/heartbeatd/internal/hetzner"
 	"example.org/classicha.git/heartbeatd/rehearse/hbsim"
@@ -69,6 +70,13 @@ var commands = map[string]func(args []string) int{
 	"ha_clustermsg":   func(a []string) int { return tools.HaClustermsg(a, os.Stdin, os.Stdout, os.Stderr) },
 
 	"drbd-peer-outdater": func(a []string) int { return tools.PeerOutdater(a, os.Stdout, os.Stderr) },
+}
+
+// hb calls the other commands, so it cannot be in their table's initializer.
+func init() {
+	commands["hb"] = func(args []string) int {
+		return hb.Program{Dir: daemon.DefaultPaths().Conf, Commands: commands, In: os.Stdin, Out: os.Stdout, Err: os.Stderr}.Main(args)
+	}
 }
 
 func main() { os.Exit(run(filepath.Base(os.Args[0]), os.Args[1:])) }

@@ -139,3 +139,25 @@ func (s *configSource) files(dir string) config.Files {
 	s.replay(&files, &config.Env{}, map[string]time.Time{})
 	return files
 }
+
+// proposedIn returns the files in dir as a source. A file that cannot be read is left to the loader, which names the cause.
+func proposedIn(dir, hostname string) *configSource {
+	files := sysenv.Files(dir)
+	s := &configSource{Files: map[string]sourceFile{}, Hostname: hostname}
+	for name, f := range filesByName(&files) {
+		if f.Err == nil || errors.Is(f.Err, fs.ErrNotExist) {
+			s.Files[name] = sourceFile{Data: f.Data, Mode: f.Mode, Missing: f.Err != nil}
+		}
+	}
+	return s
+}
+
+func (s *configSource) texts() map[string][]byte {
+	texts := map[string][]byte{}
+	for name, f := range s.Files {
+		if !f.Missing {
+			texts[name] = f.Data
+		}
+	}
+	return texts
+}

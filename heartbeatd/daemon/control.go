@@ -42,7 +42,8 @@ type MediumStatus struct {
 //	move here|away GROUP   as hb_takeover GROUP and hb_standby GROUP
 //	reload            as SIGHUP, but a refusal is the reply
 //	refresh           the state of the mirrors is read again
-//	plan              what a reload would do
+//	plan [DIR]        what a reload would do, with the files in DIR if that is given
+//	files             the files in use, by name
 //	takegroup, givegroup KEY MARK CALLER   as ResourceManager, see byhand.go
 //	fences            what hb_check --fence has noted of the STONITH devices is read
 //	off NODE          as hb_takeover --off
@@ -113,7 +114,9 @@ func (d *Daemon) handle(ctx context.Context, p ctl.Peer, verb string, args []str
 		d.mirrors.Refresh(ctx)
 		return nil, d.command(ctx, func() error { return nil }) // The loop takes the new state before the next request.
 	case "plan":
-		return d.previewReload()
+		return d.previewReload(args)
+	case "files":
+		return d.source.Load().texts(), nil
 	case "reload":
 		err := d.reloadNow()
 		return reloadReply{OK: true, Restarts: d.reloadAccepted.Load()}, err

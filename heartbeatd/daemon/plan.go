@@ -22,7 +22,7 @@ const unheardWait = 5 * time.Second
 
 // approve logs the steps of a reload, or why it is refused.
 func (d *Daemon) approve(next *config.Config, source *configSource) error {
-	steps, err := d.planChange(next, source)
+	steps, err := d.planChange(next, source, d.paths.Conf)
 	if err != nil {
 		d.log.Errorf("The reload is refused, and heartbeat keeps its current configuration: %v", err)
 	} else if len(steps) > 0 {
@@ -32,25 +32,27 @@ func (d *Daemon) approve(next *config.Config, source *configSource) error {
 }
 
 // previewReload answers the request "plan" with what a reload would do now. It changes nothing.
-func (d *Daemon) previewReload() (any, error) {
+func (d *Daemon) previewReload(args []string) (any, error) {
 	defer d.noteUnread() // The watcher skips that while the lock is held.
 	d.reloading.Lock()
 	defer d.reloading.Unlock()
-	next, found := loadFor(d.paths.Conf, options{restart: true})
+	from := cmp.Or(strings.Join(args, " "), d.paths.Conf)
+	next, found := loadFrom(d.paths.Conf, proposedIn(from, d.source.Load().Hostname), config.LateDevice)
 	if i := slices.IndexFunc(found, func(f config.Finding) bool { return f.Refuse }); i >= 0 {
 		return plan.Preview{Refusal: found[i].Sentence()}, nil
 	}
-	steps, err := d.planChange(next.Config, next.source)
+	steps, err := d.planChange(next.Config, next.source, from)
 	if err = cmp.Or(err, d.checkRequire(next.Ext), d.tryMedia(next.HA.Media)); err != nil {
 		return plan.Preview{Refusal: err.Error()}, nil //nolint:nilerr // The refusal is the answer.
 	}
 	return plan.Preview{Steps: steps}, nil
 }
 
-// planChange collects the facts for plan.Change. It runs outside of the loop.
-func (d *Daemon) planChange(next *config.Config, source *configSource) (steps []string, err error) {
+// planChange collects the facts for plan.Change, with the drbd.conf that belongs to the directory from. It runs outside of the loop.
+func (d *Daemon) planChange(next *config.Config, source *configSource, from string) (steps []string, err error) {
 	dir := d.paths.Conf
 	env := sysenv.CheckEnv(dir)
+	env.Mirrors = func() config.Mirrors { return sysenv.Mirrors(from) }
 	env.Locate = func(r config.Resource) error {
 		_, err := d.runner.Locate(resource.Resource{Word: r.Raw, Script: r.Script, Args: r.Args})
 		return err

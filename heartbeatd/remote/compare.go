@@ -144,8 +144,8 @@ func withoutUcast(a, b []string) (x, y []string) {
 	return slices.DeleteFunc(a, isUcast), slices.DeleteFunc(b, isUcast)
 }
 
-// keepUcast is the ha.cf for the other node: the one here, with the ucast lines that it has.
-func keepUcast(here, there []byte) []byte {
+// KeepUcast is the ha.cf for the other node: the one here, with the ucast lines that it has.
+func KeepUcast(here, there []byte) []byte {
 	var theirs [][]byte
 	is := func(line []byte) bool { return isUcast(strings.Join(strings.Fields(string(line)), " ")) }
 	for line := range bytes.Lines(there) {

@@ -209,7 +209,7 @@ func copyScript(dir string, here, old Set, differ []Difference, plan *Plan, more
 		case config.AuthkeysName:
 			mode = 0o600
 		case config.HACfName:
-			data = keepUcast(f.Data, o.Data)
+			data = KeepUcast(f.Data, o.Data)
 		}
 		drbd = drbd || strings.HasPrefix(d.Name, "drbd")
 		write = append(write, fmt.Sprintf("{\n%s\n} >\"$stage\"/%s || refuse \"$dir cannot be written on that node; is the file system full?\"", Print(data), name))

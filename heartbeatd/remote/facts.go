@@ -3,7 +3,6 @@ package remote
 import (
 	"context"
 	"fmt"
-	"os/exec"
 	"strconv"
 	"strings"
 	"time"
@@ -104,7 +103,7 @@ func (s *Shell) Facts(ctx context.Context, host, dir string, names []string, che
 	var parts Parts
 	var err error
 	if host == "" {
-		parts, err = s.runHere(ctx, factsScript(dir, names, check))
+		parts, err = runHere(ctx, factsScript(dir, names, check), Patience)
 	} else {
 		parts, err = s.Run(ctx, host, factsScript(dir, names, check))
 	}
@@ -131,19 +130,4 @@ func (s *Shell) Facts(ctx context.Context, host, dir string, names []string, che
 		f.Ahead = [2]time.Duration{time.Unix(late, 0).Sub(after), time.Unix(early+1, 0).Sub(before)}
 	}
 	return f, nil
-}
-
-// runHere is Run on this machine.
-func (s *Shell) runHere(ctx context.Context, script string) (Parts, error) {
-	ctx, cancel := context.WithTimeout(ctx, Patience)
-	defer cancel()
-	mark := newMark()
-	cmd := exec.CommandContext(ctx, "sh")
-	cmd.Stdin = strings.NewReader(framed(mark, script))
-	out, err := cmd.Output()
-	parts := split(out, mark)
-	if n := len(parts); n > 0 && parts[n-1].Name == "end" {
-		return parts[:n-1], nil
-	}
-	return nil, fmt.Errorf("this node cannot be examined: %w", err)
 }

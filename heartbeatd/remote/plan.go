@@ -9,6 +9,7 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"syscall"
 	"time"
 
 	"example.org/classicha.git/heartbeatd/config"
@@ -284,4 +285,38 @@ func (p *Plan) includesMore() bool {
 func (p *Plan) changesDRBD() bool {
 	included := rootsOf(p.services.tree, samefiles.DRBD)
 	return slices.ContainsFunc(p.all, func(d manifest.Difference) bool { return included.Cover(d.Path) })
+}
+
+// Files returns the files and links that the plan changes, and those of them that were changed later on the peer.
+func (p *Plan) Files() (all, newer []string) {
+	for _, d := range p.all {
+		if d.Ours != nil && d.Ours.Kind == manifest.Dir || d.Theirs != nil && d.Theirs.Kind == manifest.Dir {
+			continue
+		}
+		all = append(all, d.Path)
+		if d.Theirs != nil && (d.Ours == nil || d.Ours.Sum != d.Theirs.Sum) && p.theirs.details[d.Path].changed.After(lastChange(d.Path)) {
+			newer = append(newer, d.Path)
+		}
+	}
+	return all, newer
+}
+
+// lastChange returns when a file was changed, or the latest time at which it may have been removed.
+func lastChange(name string) time.Time {
+	for ; len(name) > 1; name = path.Dir(name) {
+		if info, err := os.Lstat(name); err == nil {
+			return time.Unix(info.Sys().(*syscall.Stat_t).Ctim.Unix())
+		}
+	}
+	return time.Time{}
+}
+
+// Subtract removes the changes that another plan has too.
+func (p *Plan) Subtract(other *Plan) {
+	known := map[string]bool{}
+	for _, d := range other.all {
+		known[manifest.Printable(d.Path)] = true
+	}
+	p.all = slices.DeleteFunc(p.all, func(d manifest.Difference) bool { return known[manifest.Printable(d.Path)] })
+	p.Changes = slices.DeleteFunc(p.Changes, func(i Item) bool { return known[i.Path] })
 }

@@ -8,17 +8,19 @@ package remote
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/rand"
-	"crypto/sha256"
 	"encoding/hex"
 	"errors"
 	"fmt"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
+	"sync"
+	"syscall"
 	"time"
 )
 
@@ -30,29 +32,35 @@ var ErrCut = errors.New("the connection was lost")
 
 // Shell runs scripts on other nodes, as root there.
 type Shell struct {
-	ask    bool   // for passwords: a person is there
-	shared string // directory of connections that are used again, so that a password is asked once
-	hosts  []string
+	ask   bool // for passwords: a person is there
+	reuse bool // Connections stay open, so that a password is asked once.
+
+	mu        sync.Mutex
+	routes    map[string]route // by host, once a script has run there
+	addresses []string
+	sockets   map[int]string // the directories of open connections, by the local account that runs ssh
 }
 
 // Open prepares for a person who can be asked for a password, or for nobody.
 func Open(ask bool) *Shell {
-	s := &Shell{ask: ask}
-	if ask {
-		s.shared, _ = os.MkdirTemp("", "hb-ssh-") // without it each script asks again
-	}
-	return s
+	return &Shell{ask: ask, reuse: ask}
 }
+
+// KeepOpen prepares for many scripts: it reuses connections, and tries these addresses for a host that it cannot reach by
+// name. The caller must check which host has answered.
+func (s *Shell) KeepOpen(addresses []string) { s.reuse, s.addresses = true, addresses }
 
 // Close ends the connections.
 func (s *Shell) Close() {
-	for _, h := range s.hosts {
-		ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
-		_ = exec.CommandContext(ctx, "ssh", append(s.options(h), "-O", "exit", "--", login(h))...).Run()
-		cancel()
+	for _, r := range s.routes {
+		if s.reuse {
+			ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
+			_ = s.ssh(ctx, r, "-O", "exit", "--", r.login).Run()
+			cancel()
+		}
 	}
-	if s.shared != "" {
-		_ = os.RemoveAll(s.shared)
+	for _, dir := range s.sockets {
+		_ = os.RemoveAll(dir)
 	}
 }
 
@@ -75,19 +83,6 @@ func login(host string) string {
 		return host
 	}
 	return "root@" + host
-}
-
-func (s *Shell) options(host string) []string {
-	o := []string{"-T", "-o", "ConnectTimeout=10", "-o", "ServerAliveInterval=5", "-o", "ServerAliveCountMax=3"}
-	switch {
-	case !s.ask:
-		o = append(o, "-o", "BatchMode=yes")
-	case s.shared != "":
-		// The name of a socket is short, and ssh does not look to whom it leads.
-		path := filepath.Join(s.shared, fmt.Sprintf("%.8x", sha256.Sum256([]byte(host))))
-		o = append(o, "-o", "ControlMaster=auto", "-o", "ControlPersist=60", "-o", "ControlPath="+path)
-	}
-	return o
 }
 
 // Part is one thing that a script had to say.
@@ -140,21 +135,71 @@ func (s *Shell) run(ctx context.Context, host, script string, limit time.Duratio
 	}
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	if s.shared != "" && !slices.Contains(s.hosts, host) {
-		s.hosts = append(s.hosts, host)
+	a := s.connect(ctx, host, func(r route) attempt {
+		command, input := r.rootShell()
+		return execute(s.ssh(ctx, r, "--", r.login, command), input, script)
+	})
+	if a.complete {
+		return a.parts, nil
 	}
+	return a.parts, trouble(ctx, host, a.err, a.stderr, len(a.parts) > 0)
+}
+
+// attempt is the result of sending a script to a shell.
+type attempt struct {
+	parts    Parts
+	complete bool
+	stderr   string
+	refusal  refusal
+	err      error
+}
+
+func execute(cmd *exec.Cmd, input, script string) attempt {
 	mark := newMark()
-	cmd := exec.CommandContext(ctx, "ssh", append(s.options(host), "--", login(host), "sh")...)
-	cmd.Stdin = strings.NewReader(framed(mark, script))
+	cmd.Stdin = strings.NewReader(input + framed(mark, script))
 	var out, errs bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &out, &errs
 	cmd.WaitDelay = 2 * time.Second // a shared connection may keep standard error
-	err := cmd.Run()
-	parts := split(out.Bytes(), mark)
-	if n := len(parts); n > 0 && parts[n-1].Name == "end" {
-		return parts[:n-1], nil
+	a := attempt{err: cmd.Run()}
+	a.parts, a.stderr = split(out.Bytes(), mark), errs.String()
+	if n := len(a.parts); n > 0 && a.parts[n-1].Name == "end" {
+		a.parts, a.complete = a.parts[:n-1], true
+	} else if n == 0 {
+		a.refusal = refusalIn(a.stderr + out.String())
 	}
-	return parts, trouble(ctx, host, err, errs.String(), len(parts) > 0)
+	return a
+}
+
+// Exec runs a script on host, or on this machine if host is empty, and returns its output and its exit code. The script
+// runs to its end even if this process is killed.
+func (s *Shell) Exec(ctx context.Context, host, script string, limit time.Duration) (output string, code int, err error) {
+	script = "cd /; umask 022; say begun\nout=$( (\n" + script + "\n) 2>&1 )\ncode=$?\nsay code; printf %s $code; say out; [ -z \"$out\" ] || printf '%s\\n' \"$out\""
+	var parts Parts
+	if host == "" {
+		parts, err = runHere(ctx, script, limit)
+	} else {
+		parts, err = s.run(ctx, host, script, limit)
+	}
+	if err != nil {
+		return "", 0, err
+	}
+	out, _ := parts.Find("out")
+	text, _ := parts.Find("code")
+	code, err = strconv.Atoi(string(text))
+	return string(out), code, err
+}
+
+// runHere is run on this machine.
+func runHere(ctx context.Context, script string, limit time.Duration) (Parts, error) {
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	cmd := exec.CommandContext(ctx, "sh")
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
+	a := execute(cmd, "", script)
+	if !a.complete {
+		return nil, fmt.Errorf("a command on this node did not finish: %w", cmp.Or(ctx.Err(), a.err))
+	}
+	return a.parts, nil
 }
 
 // split takes the output apart at the lines with the mark.

@@ -21,7 +21,7 @@ func (a *Answers) arbitration(t *text) {
 		t.explained("stonith_sequence status-off-on", "a network outage starts no race, and a failover does not wait for the power-on")
 	}
 	if a.Witness != "" {
-		t.explained(fmt.Sprintf("no_quorum stop %ds", a.stopSeconds()), "a node that has lost its peer and the witness's vote stops its services in this time")
+		t.explained(fmt.Sprintf("no_quorum stop %ds", StopSeconds(a.ha().Deadtime)), "a node that has lost its peer and the witness's vote stops its services in this time")
 		t.line("witness %s", a.Witness)
 	}
 	if a.Disk == "" || !a.arbitrated() {

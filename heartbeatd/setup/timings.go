@@ -76,8 +76,8 @@ func (a *Answers) ext() *config.Ext {
 
 func seconds(d time.Duration) int { return int((d + time.Second - 1) / time.Second) }
 
-// stopSeconds returns the stop time of no_quorum. It leaves the scripts 15 s, and one more pause that deadtime tolerates.
-func (a *Answers) stopSeconds() int { return 15 + min(seconds(a.ha().Deadtime), 60) }
+// StopSeconds returns the stop time of no_quorum. It leaves the scripts 15 s, and one more pause that deadtime tolerates.
+func StopSeconds(deadtime time.Duration) int { return 15 + min(seconds(deadtime), 60) }
 
 // drbdSeconds returns DRBD's timeout, within the range in which a commit may wait for a retransmission.
 func (a *Answers) drbdSeconds() int { return min(max(seconds(a.ha().Deadtime/2), 3), 30) }
