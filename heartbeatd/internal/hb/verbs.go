@@ -35,7 +35,7 @@ const (
 // verbs returns the table in the order of the help.
 func verbs() []verb {
 	return []verb{
-		{Name: "status", Summary: "show the status", Command: "hb_mon", Access: readsNode},
+		statusVerb,
 
 		initVerb,
 		applyVerb,
@@ -54,7 +54,7 @@ func verbs() []verb {
 		rekeyVerb,
 		rollingVerb,
 
-		// report
+		reportVerb,
 
 		{Name: "check", Summary: "check the configuration and the setup", Command: "hb_check"},
 		{Name: "drill", Summary: "rehearse a failover on the standby", Command: "hb_drill"},

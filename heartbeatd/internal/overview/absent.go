@@ -4,10 +4,9 @@ import "example.org/classicha.git/heartbeatd/internal/health"
 
 // This file has the causes for which a node has no View.
 
-// Kinds of these causes. Waiting does not help with the exported ones.
 const (
-	KindNoCluster = "no_cluster"
-	KindNoAccess  = "no_access"
+	kindNoCluster = "no_cluster"
+	kindNoAccess  = "no_access"
 	kindBootWait  = "boot_waits_for_peer"
 )
 
@@ -19,7 +18,7 @@ func absent(kind, node, text string, next ...Step) Problem {
 
 // NoCluster is the cause on a machine without a configuration.
 func NoCluster(node, file string) Problem {
-	p := absent(KindNoCluster, node, file+" does not exist",
+	p := absent(kindNoCluster, node, file+" does not exist",
 		Step{"To set up a cluster", "hb init"}, Step{"To join an existing cluster, run on one of its nodes", "hb node add " + word(node)})
 	p.Severity = health.Warning
 	return p
@@ -27,7 +26,7 @@ func NoCluster(node, file string) Problem {
 
 // NoAccess is the cause for a user who may not ask the daemon.
 func NoAccess(node string) Problem {
-	p := absent(KindNoAccess, node, "only root and members of the group haclient may read the status", Step{"Run", "sudo hb status"})
+	p := absent(kindNoAccess, node, "only root and members of the group haclient may read the status", Step{"Run", "sudo hb status"})
 	p.Severity = health.Warning
 	return p
 }
@@ -60,4 +59,9 @@ func BootWait(node, pid string) Problem {
 // Starting is the cause in a daemon that has not made its first View yet.
 func Starting() Problem {
 	return Problem{Severity: health.Busy, Kind: "node_starting", Text: "heartbeat is starting"}
+}
+
+// MayImprove reports whether there is a problem, and waiting for its end makes sense.
+func (s Status) MayImprove() bool {
+	return len(s.Problems) > 0 && !oneOf(s.Problems[0].Kind, kindNoCluster, kindNoAccess)
 }

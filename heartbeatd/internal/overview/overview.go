@@ -55,7 +55,7 @@ func Of(v cluster.View) Status {
 func Unknown(node string, now time.Time, cause Problem) Status {
 	s := Status{Severity: cause.Severity, Headline: "the state of the groups is unknown", Node: node, Time: now,
 		Groups: []Group{}, Problems: []Problem{cause}, Nodes: []Node{}, Mirrors: []Mirror{}}
-	if cause.Kind == KindNoCluster {
+	if cause.Kind == kindNoCluster {
 		s.Headline = "there is no cluster yet"
 	}
 	return s

@@ -5,6 +5,8 @@
 package report
 
 import (
+	"crypto/rand"
+	"errors"
 	"fmt"
 	"path"
 	"regexp"
@@ -33,9 +35,10 @@ type Source struct {
 
 // prelude bounds the time and the size of each part. A line that the limit has cut is dropped, because the rest of a
 // secret would not be recognised.
-const prelude = `run() {
-	say "$1"; shift
-	{ echo; timeout -k 1 15 "$@" 2>&1 || echo "[exit code $?]"; } | tail -c 8000000 | sed 1d
+const prelude = `part() { printf '\n%s %s\n' "$boundary" "$1"; }
+run() {
+	part "$1"; shift
+	{ echo; timeout -k 1 12 "$@" 2>&1 || echo "[exit code $?]"; } | tail -c 8000000 | sed 1d
 }
 files() {
 	class=$1; shift
@@ -59,15 +62,20 @@ run 'text check.txt' hb_check
 
 // Collect gathers the parts of a node with the function that runs scripts there. The files come first, so that no log
 // is collected without the secrets that it may contain.
-func (s Source) Collect(name string, run func(script string) (remote.Parts, error)) Node {
-	n := Node{Name: name}
+func (s Source) Collect(name string, run func(script string) (output string, err error)) Node {
+	n, mark := Node{Name: name}, rand.Text()
 	for _, script := range []func() string{s.files, func() string { return s.logs(n.Parts) }, func() string { return commands }} {
-		parts, err := run(prelude + script())
+		output, err := run("boundary=" + mark + "\n" + prelude + script())
 		if n.Err = err; err != nil {
-			n.Parts = append(n.Parts, parts[:max(len(parts)-1, 0)]...) // The last part may end within a secret.
+			if output != "" { // The error may quote it.
+				n.Err = errors.New("the collection was interrupted")
+			}
 			break
 		}
-		n.Parts = append(n.Parts, parts...)
+		for _, piece := range strings.Split(output, "\n"+mark+" ")[1:] {
+			name, text, _ := strings.Cut(piece, "\n")
+			n.Parts = append(n.Parts, remote.Part{Name: name, Text: []byte(text)})
+		}
 	}
 	return n
 }
@@ -75,7 +83,8 @@ func (s Source) Collect(name string, run func(script string) (remote.Parts, erro
 func (s Source) files() string {
 	return fmt.Sprintf(`conf=%s etc=%s state=%s
 files private "$conf"/authkeys* "$conf"/*.token "$conf"/*.cf?* "$conf"/haresources?*
-find "$state/changes" -type f -size -128 2>/dev/null | while IFS= read -r saved; do say "private $saved"; cat "$saved"; done
+find "$state/changes" -type f 2>/dev/null | grep -E '/(authkeys|ha|drbd)[^/]*$|/drbd\.d/' |
+	while IFS= read -r saved; do part "private $saved"; cat "$saved"; done
 files config "$conf/ha.cf" "$conf/haresources" "$conf/haext.cf" "$etc"/drbd*.conf "$etc/drbdd.cf" "$etc"/drbd.d/*.conf "$etc"/drbd.d/*.res
 run 'config drbd-configured.conf' drbdadm dump
 run 'config drbd-running.conf' drbdsetup show all
@@ -103,7 +112,7 @@ func (s Source) logs(files remote.Parts) string {
 	}
 	return fmt.Sprintf(`files private %s
 for log in %s %s; do files text "$log.1" "$log"; done
-journal='journalctl --no-pager -o short-iso-precise --since=-%[4]dd'
+journal='journalctl --no-pager -n 50000 -o short-iso-precise --since=-%[4]dd'
 run 'text journal.txt' $journal -u 'heartbeat*' -u 'drbd*'
 run 'text kernel.txt' $journal _TRANSPORT=kernel
 run 'text timeline.txt' hb_timeline --since=%[4]dd

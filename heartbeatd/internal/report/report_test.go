@@ -42,15 +42,9 @@ func unpacked(t *testing.T, nodes ...Node) string {
 }
 
 // runScript runs a script that can read files, but only echoes the commands that would examine this machine.
-func runScript(script string) (parts remote.Parts, err error) {
-	out, err := exec.Command("sh", "-ec", `say() { printf '\0%s\n' "$1"; }
-timeout() { shift 3; case $1 in tail) "$@" ;; *) echo "$1" ;; esac; }
-`+script).Output()
-	for _, piece := range strings.Split(string(out), "\x00")[1:] {
-		name, text, _ := strings.Cut(piece, "\n")
-		parts = append(parts, remote.Part{Name: name, Text: []byte(text)})
-	}
-	return parts, err
+func runScript(script string) (string, error) {
+	out, err := exec.Command("sh", "-c", `timeout() { shift 3; case $1 in tail) "$@" ;; *) echo "$1" ;; esac; }; `+script).Output()
+	return string(out), err
 }
 
 // Every secret of this test contains "Zq".
@@ -95,10 +89,8 @@ announce 192.0.2.10 dns key=ROOT/tsig
 	}
 	source := Source{Conf: root + "/etc/ha.d", State: root + "/state", Days: 1}
 	text := unpacked(t, source.Collect("serv-a", runScript),
-		source.Collect("serv-b", func(string) (remote.Parts, error) {
-			return remote.Parts{{Name: "text ../../log", Text: []byte(log)}, {Name: "text cut", Text: []byte("Zq-ke")}}, remote.ErrCut
-		}),
-		source.Collect("serv-c", func(string) (remote.Parts, error) { return nil, remote.ErrCut }))
+		Node{Name: "serv-b", Parts: remote.Parts{{Name: "text ../../log", Text: []byte(log)}}, Err: remote.ErrCut},
+		source.Collect("serv-c", func(string) (string, error) { return "Zq-ke", errors.New("Zq-ke") }))
 	for line := range strings.Lines(text) {
 		if strings.Contains(line, "Zq") || strings.Contains(line, "authkeys") || strings.Contains(line, "/changes/") {
 			t.Errorf("the report has %q", line)
