@@ -42,7 +42,7 @@ DRBD_COMMANDS = drbdadm drbdsetup drbdsetup-84 drbdsetup-83 drbdmeta drbd-overvi
 # cache: it does not know of the programs that tests build and start.
 TESTS     = test check compile test-simulations test-packages test-daemons vet lint sim sim-hashes fuzz soak soak-drbd soak-databases \
 	test-system compile-system apidiff unit builds guides e2e e2e-heartbeat e2e-drbd e2e-pair pair interop interop-config units upgrade race databases \
-	kernel-subset kernel-alone kernel-peer interop-kernel availability availability-sample bench-rivals overload campaign campaign-fixed recipes recipe-postgresql playground pacemaker demo demo-pair demo-drbd
+	kernel-subset kernel-alone kernel-peer interop-kernel availability availability-sample bench-rivals overload campaign campaign-fixed recipes recipe-postgresql life playground pacemaker demo demo-pair demo-drbd
 .PHONY: all build install install-heartbeatd install-drbdd packages clean needs skips bench bench-drbd bench-kernel $(TESTS)
 TESTFLAGS := $(shell '$(GO_FOUND)' env GOFLAGS 2>/dev/null) -trimpath -ldflags=-s -vet=off -count=1
 $(TESTS): export CGO_ENABLED = 0
@@ -66,6 +66,7 @@ demo demo-pair: SETS = demo
 demo-drbd soak-drbd: SETS = drbd
 bench-drbd databases: SETS = drbd databases
 availability bench-rivals overload playground: SETS = machines
+life: SETS = machines mariadb-server sudo
 recipes: SETS = $(if $(ONLY),machines $(if $(filter nfs,$(ONLY)),kernel),recipes)
 
 all: build
@@ -176,6 +177,10 @@ pair:
 # units: the packages, and services of the distribution, on machines that a systemd of their own boots.
 units:
 	$(SYSTEM) INSTALL_SYSTEMD=1 $(GOTEST) -count=1 -timeout 20m -v -run 'TestUnits|TestServices$$|TestMonitoredServices$$|TestMachines$$' ./tests/install
+
+# life: a cluster from one server to two and back, with the verbs of hb. KILL=yes kills each verb in each step and repeats it.
+life:
+	$(SYSTEM) INSTALL_SYSTEMD=1 LIFE_KILL=$(KILL) $(GOTEST) -timeout 60m -v -run '^TestLife' ./tests/install
 
 # campaign: random faults on clusters that systemd boots, judged by an outside client. SCHEDULES=fixed runs those of test-system,
 # ONLY=NAME one of them. COMMIT tests the packages of another commit.

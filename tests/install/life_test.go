@@ -1,0 +1,147 @@
+package install
+
+import (
+	"slices"
+	"strings"
+	"testing"
+)
+
+// TestLife takes a cluster from one server to two and back, with the verbs of hb alone, while clients commit.
+func TestLife(t *testing.T) {
+	needSystemd(t)
+	l := newLife(t)
+	l.step("one server", l.begin)
+	l.step("a second node", func() {
+		l.authorize("serv-a", "serv-b")
+		l.hb("serv-a", "node add serv-b --replication=198.51.100.12")
+	})
+	l.step("a witness", func() {
+		l.authorize("serv-b", "witness")
+		l.hb("serv-b", "witness witness")
+	})
+	l.step("MariaDB", l.addMariaDB)
+	l.step("new keys", l.rekey)
+	l.step("bad edits", l.badEdits)
+	l.step("an edit that stops a service", l.failingEdit, "mariadb")
+	l.step("stop, start, restart and move", l.controlGroup, "mariadb")
+	l.step("rolling reboots", l.reboots, "postgresql", "mariadb")
+	l.step("a dead node", func() {
+		l.hb("serv-b", "move mariadb serv-a")
+		noError(t, l.Event("serv-a is replaced"))
+		l.Machine("serv-a").AwaitBoot(t)
+	}, "mariadb")
+	l.step("a replaced node", func() {
+		l.want(l.hbExits(1, "serv-b", "stop mariadb"), "Nothing was changed", "--without=serv-a")
+		l.authorize("serv-b", "serv-a")
+		l.hb("serv-b", "node add serv-a")
+	})
+	l.step("back to one server", l.end, "postgresql", "mariadb")
+}
+
+func (l *life) begin() {
+	l.sh("serv-a", `cd /etc/postgresql/*/main
+echo "listen_addresses = '*'" >conf.d/listen.conf
+echo 'host all postgres 192.0.2.100/32 trust' >>pg_hba.conf
+su - postgres -c "psql -c 'CREATE TABLE orders (id bigint); INSERT INTO orders VALUES (1)'"`)
+	l.hb("serv-a", "init --node=serv-a=192.0.2.11 --replication=serv-a=198.51.100.11 --vip=192.0.2.10/24 --service=postgresql --drbd=/dev/sdb --apply")
+	l.startClient("postgresql", "psql -qAt -v ON_ERROR_STOP=1 'host=192.0.2.10 user=postgres connect_timeout=2'")
+}
+
+func (l *life) addMariaDB() {
+	l.sh("serv-a", `printf '[mysqld]\nbind-address = 0.0.0.0\nskip-name-resolve\n' >/etc/mysql/mariadb.conf.d/90-listen.cnf
+mariadb -e "CREATE DATABASE shop; CREATE TABLE shop.orders (id bigint); INSERT INTO shop.orders VALUES (1); GRANT ALL ON shop.* TO shop IDENTIFIED BY 'shop-secret'"`)
+	l.hb("serv-a", "add mariadb --disk=/dev/sdc --vip=192.0.2.20/24")
+	l.startClient("mariadb", "mariadb -BNn --skip-reconnect --connect-timeout=2 -h 192.0.2.20 -u shop -pshop-secret shop")
+}
+
+func (l *life) rekey() {
+	const secrets = `grep -ohE '[0-9a-f]{32,}' /etc/ha.d/authkeys /etc/drbd.conf`
+	old := strings.Fields(l.sh("serv-a", secrets))
+	l.hb("serv-a", "rekey")
+	inUse := l.sh("serv-b", "cat /etc/ha.d/authkeys; drbdsetup show all") + l.sh("witness", "cat /etc/ha.d/witness/*/authkeys")
+	next := strings.Fields(l.sh("serv-a", secrets))
+	l.want(inUse, next...)
+	if len(next) != 3 || slices.ContainsFunc(old, func(s string) bool { return strings.Contains(inUse, s) }) {
+		l.t.Errorf("the secrets were %q and are %q, and this is in use:\n%s", old, next, inUse)
+	}
+}
+
+// sameFiles returns a function that checks that both nodes have their present files again.
+func (l *life) sameFiles() func() {
+	const files = "cd /etc/ha.d; cat ha.cf haresources haext.cf ../drbd.conf ../postgresql/*/main/conf.d/*"
+	before := l.sh("serv-a", files) + l.sh("serv-b", files)
+	return func() {
+		l.t.Helper()
+		if after := l.sh("serv-a", files) + l.sh("serv-b", files); after != before {
+			l.t.Fatalf("the files were:\n%s\nand are:\n%s", before, after)
+		}
+	}
+}
+
+func (l *life) badEdits() {
+	restored := l.sameFiles()
+	l.sh("serv-a", "sed -i 's/ postgresql/ postgresq/' /etc/ha.d/haresources")
+	l.want(l.hbExits(1, "serv-b", "apply"), "postgresq", "Nothing was changed")
+	l.want(l.hbExits(1, "serv-b", "stop mariadb"), "haresources on serv-a has an edit")
+	l.hb("serv-b", "undo")
+	restored()
+
+	l.sh("serv-a", "sed -i 's/resync-rate 33M/resync-rate 2M/' /etc/drbd.conf")
+	l.sh("serv-b", `sed -i 's/resync-rate 33M/resync-rate 1M/' /etc/drbd.conf
+sed -i '/^serv.* postgresql/s|$| 192.0.2.30/24|' /etc/ha.d/haresources
+cd /etc/postgresql/*/main/conf.d; echo 'work_mem = 1TB' | tee -a listen.conf more.conf`)
+	l.want(l.hbExits(1, "serv-a", "apply"), "changed differently", "resync-rate 1M", "resync-rate 2M")
+	l.hb("serv-b", "apply --overwrite")
+	l.want(l.sh("serv-a", "drbdsetup show r0; ip address; cat /etc/postgresql/*/main/conf.d/more.conf"), "1024k", "192.0.2.30/24", "1TB")
+	l.hb("serv-a", "undo")
+	l.exits(1, "serv-a", "{ drbdsetup show r0; ip address; } | grep -E 'resync-rate.*1024k|192.0.2.30/'")
+	restored()
+}
+
+func (l *life) failingEdit() {
+	restored := l.sameFiles()
+	l.sh("serv-a", `printf '[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=/bin/false\n' >/etc/systemd/system/broken.service
+sed -i '/^serv.* mariadb/s/ mariadb/ broken mariadb/' /etc/ha.d/haresources`)
+	l.want(l.hbExits(1, "serv-a", "apply"), "broken", "The previous files are in effect again")
+	restored()
+}
+
+func (l *life) controlGroup() {
+	// The command runs on the standby as a second operator. Its failure must spare the active node.
+	l.hb("serv-a", "move mariadb serv-a")
+	l.want(l.hbExits(1, "serv-a", "rolling 'hb stop postgresql -y'"), "serv-b: hb stop: another hb command is running on serv-a", "not touched")
+	l.hb("serv-b", "stop mariadb")
+	l.exits(1, "serv-a", "pidof mariadbd || ssh serv-b pidof mariadbd")
+	l.want(l.sh("serv-a", "hb status"), "stopped on purpose")
+	l.hb("serv-a", "start mariadb")
+	l.hb("serv-a", "move mariadb serv-a")
+	pid := l.sh("serv-a", "pidof mariadbd")
+	l.hb("serv-b", "restart mariadb")
+	if l.sh("serv-a", "pidof mariadbd") == pid {
+		l.t.Error("MariaDB was not restarted")
+	}
+	l.hb("serv-a", "move mariadb")
+	l.sh("serv-b", "pidof mariadbd")
+}
+
+func (l *life) reboots() {
+	l.hbExits(3, "serv-a", "rolling --reboot 'touch /run/before-reboot; echo once >>/root/patched'")
+	l.Machine("serv-a").Await(l.t, "No such file", "sh", "-c", "[ -d /run/systemd/system ] && LC_ALL=C ls /run/before-reboot 2>&1; :")
+	l.sh("serv-b", "hb status --wait")
+	for _, m := range l.Nodes() {
+		if out := l.sh(m.Name(), "[ ! -e /run/before-reboot ]; cat /root/patched"); out != "once\n" {
+			l.t.Errorf("the command must run once on %s:\n%s", m.Name(), out)
+		}
+	}
+}
+
+// end leaves the data on the replaced node, which proves its copies, and boots that node alone.
+func (l *life) end() {
+	l.hb("serv-a", "move postgresql serv-a")
+	l.hb("serv-a", "move mariadb serv-a")
+	l.hb("serv-a", "remove --all")
+	noError(l.t, l.Event("serv-b loses power and serv-a loses power"))
+	noError(l.t, l.Machine("serv-a").PowerOn())
+	l.Machine("serv-a").AwaitBoot(l.t)
+	l.exits(3, "serv-a", "systemctl is-active heartbeat")
+}

@@ -1,0 +1,22 @@
+#!/bin/bash
+# life-kill.sh COMMAND...: kills the command in each of its steps, and runs it again until it ends by itself.
+declare -A seen
+step='^(\[[0-9/]+\]|    -) (.*)'
+for _ in {1..80}; do
+	exec 3< <(exec "$@" 2>&1)
+	pid=$!
+	while IFS= read -r line <&3; do
+		echo "$line"
+		if [[ $line =~ $step && -z ${seen[${BASH_REMATCH[2]}]} ]]; then
+			seen[${BASH_REMATCH[2]}]=yes
+			sleep "0.0$((RANDOM % 5))"
+			kill -9 $pid
+			break
+		fi
+	done
+	wait $pid 2>/dev/null
+	code=$?
+	[ $code = 137 ] || exit $code
+	echo "--- killed"
+done
+exit 137
