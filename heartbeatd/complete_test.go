@@ -34,6 +34,10 @@ func TestCompletion(t *testing.T) {
 		t.Run(shell, func(t *testing.T) {
 			s := completetest.Open(t, shell, "heartbeatd", completetest.Itself(t, asHeartbeatd, "HA_CONFDIR="+conf), onPath)
 			for _, c := range [][2]string{
+				{"hb rek", "rekey"},
+				{"hb move my", "move mysql"},
+				{"hb move mysql --for", "move mysql --force"},
+				{"hb maint of", "maint off"},
 				{"hb_standby fo", "foreign"},
 				{"hb_mon --cou", "--counters"},
 				{"hb_mon --colour=al", "--colour=always"},

@@ -67,7 +67,8 @@ func TestDiff(t *testing.T) {
 func TestConnectionOfItsOwn(t *testing.T) {
 	s := Open(true)
 	defer s.Close()
-	if o := s.options("cluster-node2"); slices.Equal(o, s.options("cluster-node3")) {
+	options := func(host string) []string { return s.ssh(t.Context(), route{login: login(host)}).Args }
+	if o := options("cluster-node2"); slices.Equal(o, options("cluster-node3")) {
 		t.Errorf("both are reached with %q", o)
 	}
 }

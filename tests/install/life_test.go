@@ -24,6 +24,7 @@ func TestLife(t *testing.T) {
 	l.step("bad edits", l.badEdits)
 	l.step("an edit that stops a service", l.failingEdit, "mariadb")
 	l.step("stop, start, restart and move", l.controlGroup, "mariadb")
+	l.step("an account with sudo, and no DNS", l.withSudo)
 	l.step("rolling reboots", l.reboots, "postgresql", "mariadb")
 	l.step("a dead node", func() {
 		l.hb("serv-b", "move mariadb serv-a")
@@ -122,6 +123,17 @@ func (l *life) controlGroup() {
 	}
 	l.hb("serv-a", "move mariadb")
 	l.sh("serv-b", "pidof mariadbd")
+}
+
+func (l *life) withSudo() {
+	const account = `useradd -m admin; echo 'admin ALL=(ALL) NOPASSWD: ALL' >/etc/sudoers.d/admin; cp -r /root/.ssh ~admin; chown -R admin ~admin
+`
+	l.sh("serv-b", account+"mv /root/.ssh /root/ssh")
+	l.sh("serv-a", account+`cp /etc/hosts /root/hosts; grep -v serv-b /root/hosts >/etc/hosts
+echo '# A comment of the admin.' >>/etc/ha.d/authkeys
+su - admin -c 'hb apply -y'
+cp /root/hosts /etc/hosts`)
+	l.sh("serv-b", "grep admin /etc/ha.d/authkeys; mv /root/ssh /root/.ssh")
 }
 
 func (l *life) reboots() {

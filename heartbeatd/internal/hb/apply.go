@@ -5,13 +5,16 @@ import (
 	"context"
 	"io"
 	"slices"
+	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/daemon/ctl"
 	"example.org/classicha.git/heartbeatd/internal/hb/change"
 	"example.org/classicha.git/heartbeatd/internal/hb/session"
+	"example.org/classicha.git/heartbeatd/internal/health"
 	"example.org/classicha.git/internal/getopt"
+	"example.org/classicha.git/internal/pace"
 )
 
 var initVerb = verb{
@@ -63,7 +66,11 @@ func (c *call) conclude(ctx context.Context, err error) error {
 	if err != nil || c.Preview {
 		return err
 	}
-	if v, err := c.status(ctx); err == nil {
+	v, err := c.status(ctx)
+	for try := 0; try < 10 && err == nil && v.Health.Severity == health.Busy && pace.Sleep(ctx, 300*time.Millisecond); try++ {
+		v, err = c.status(ctx) // The peer's report may be on its way.
+	}
+	if err == nil {
 		c.Printf("Done. %s: %s", v.Health.Severity, v.Health.Summary)
 	} else {
 		c.Printf("Done. heartbeat is not running, and reads the files when it starts.")

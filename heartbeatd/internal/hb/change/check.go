@@ -47,10 +47,19 @@ func (c *Change) check(ctx context.Context) error {
 			return err
 		}
 		if len(steps) > 0 {
-			c.effects = append(c.effects, fmt.Sprintf("On %s, heartbeat will %s.", n.name, strings.Join(steps, ", ")))
+			c.effects = append(c.effects, c.withGroupNames(fmt.Sprintf("On %s, heartbeat will %s.", n.name, strings.Join(steps, ", "))))
 		}
 	}
 	return nil
+}
+
+func (c *Change) withGroupNames(text string) string {
+	for _, g := range c.conf.Resources.Groups {
+		for _, end := range []string{" ", ",", "."} {
+			text = strings.ReplaceAll(text, "group "+g.Key+end, "group "+g.Label()+end)
+		}
+	}
+	return text
 }
 
 // keepsDisk fails if drbdadm adjust would take a disk or a device away from the resource $r.

@@ -33,6 +33,8 @@ func Edits(ctx context.Context, s *session.Session, overwrite, keepWarnings bool
 	}
 	c := newChange(s, v, m, Options{Services: allServices, KeepWarnings: keepWarnings})
 	if err := c.check(ctx); err != nil {
+		c.effects = nil
+		c.Show()
 		return fmt.Errorf("%w\nNothing was changed. Correct the cause and run \"hb apply\" again, or discard the edit with \"hb undo\"", err)
 	}
 	for peer, p := range c.services {
@@ -85,6 +87,10 @@ func Undo(ctx context.Context, s *session.Session) error {
 			last.Phase = restoring
 		}
 		return resume(ctx, s, v)
+	}
+	if edits := newChange(s, v, m, Options{Services: allServices}); len(m.edits) == 0 && edits.load(ctx) == nil && len(edits.ServiceFiles) > 0 {
+		return fmt.Errorf(`%s differs between the nodes, and hb cannot tell which version is the previous one; run "hb apply --overwrite" on the node that has the version to keep`,
+			wording.OneLine(edits.ServiceFiles[0]))
 	}
 	undoes, text, err := v.reverse(&m)
 	if err != nil {

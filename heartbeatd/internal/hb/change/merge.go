@@ -25,17 +25,21 @@ func (n *node) running(name string) (text string, known bool) {
 // recorded returns the version that the last change has left on a node.
 func (v *survey) recorded(n *node, name string) (text string, known bool) {
 	for _, r := range slices.Backward(v.history) {
-		if files := r.result(n.name); files != nil {
+		switch files := r.result(n.name); {
+		case files == nil:
+		case n.finished != r.ID && r.explains(n, name): // The node was lost during the change.
+			return n.disk[name], true
+		default:
 			return files[name], true
 		}
 	}
 	return "", false
 }
 
-// behind reports whether the last change was made without the node, by nodes that knew all of its changes.
+// behind reports whether the last change was finished without the node, by nodes that knew all of its changes.
 func (v *survey) behind(n *node) bool {
 	last, own := v.history.last(), n.history.last()
-	return last != nil && last.next[n.name] == nil && (own == nil || slices.ContainsFunc(v.nodes, func(other *node) bool {
+	return last != nil && n.finished != last.ID && (!last.unfinished() || last.next[n.name] == nil) && (own == nil || slices.ContainsFunc(v.nodes, func(other *node) bool {
 		return other.history.last() == last && (other.history.find(own.ID) != nil || len(other.history) >= historySize && own.ID < other.history[0].ID)
 	}))
 }
@@ -90,12 +94,17 @@ func adapt(name, text, sourceOld, targetOld string) string {
 // has found or written is no edit.
 func (v *survey) wanted(n *node, name string) (text string, edited bool) {
 	text = n.disk[name]
-	if r := v.history.last(); r.unfinished() && r.next[n.name] != nil {
-		if found, ok := r.found[n.name][name]; ok && text == found || text == r.old[n.name][name] || text == r.next[n.name][name] {
-			return r.result(n.name)[name], false
-		}
+	if r := v.history.last(); r.unfinished() && r.explains(n, name) {
+		return r.result(n.name)[name], false
 	}
 	return text, text != v.inEffect(n, name)
+}
+
+// explains reports whether a node has a version of a file that the change has found or written.
+func (r *record) explains(n *node, name string) bool {
+	text := n.disk[name]
+	found, ok := r.found[n.name][name]
+	return r.next[n.name] != nil && (ok && text == found || text == r.old[n.name][name] || text == r.next[n.name][name])
 }
 
 // merged has the files of each node.
@@ -141,7 +150,7 @@ func (v *survey) unify(m *merged, name string) {
 		recorded, isRecorded := v.recorded(n, name)
 		outdated := v.behind(n) && (!isRecorded || equivalent(name, text, recorded))
 		switch {
-		case edited && !equivalent(name, text, m.old[n.name][name]), diverged && !outdated && text != "":
+		case edited && !equivalent(name, text, m.old[n.name][name]), diverged && !outdated && (text != "" || isRecorded):
 			sources = append(sources, n)
 		case edited:
 			commenters = append(commenters, n)

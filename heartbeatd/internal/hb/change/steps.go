@@ -222,7 +222,7 @@ func (c *Change) fail(ctx context.Context, cause error) error {
 	if ctx.Err() != nil {
 		return cause
 	}
-	c.s.Printf("The change has failed: %v\nRestoring the previous files.", cause)
+	c.s.Printf("The change has failed, so the previous files are restored.")
 	if err := c.restore(ctx); err != nil {
 		return fmt.Errorf("%w\nThe previous state is not fully restored: %w\nSee \"hb status\". When the cause is fixed, repeat the command", cause, err)
 	}

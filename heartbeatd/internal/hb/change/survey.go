@@ -26,6 +26,7 @@ type node struct {
 	up         []string      // These DRBD resources are up.
 	unadjusted []string      // These run with other settings than the files have. A lone "?" means that the files have errors.
 	history    history
+	finished   string // This is the ID of the last change whose end the node has seen.
 }
 
 // survey is what was found on all nodes, the local one first.
@@ -93,7 +94,9 @@ func (n *node) examine(ctx context.Context, s *session.Session) (err error) {
 		}
 	}
 	archive, err := readBinary(ctx, s, n.name, readHistoryScript)
-	n.history = parseHistory(archive)
+	if n.history = parseHistory(archive); n.history != nil && !n.history.last().unfinished() {
+		n.finished = n.history.last().ID
+	}
 	return err
 }
 

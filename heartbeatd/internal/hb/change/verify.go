@@ -86,6 +86,9 @@ func (j *verdict) observe(problems []cluster.Problem, now time.Duration) (waitin
 
 func (c *Change) verify(ctx context.Context) error {
 	j, start := verdict{record: c.record, since: map[string]time.Duration{}}, time.Now()
+	if len(c.nodes) < len(c.next) { // A node was lost during the change, which explains new warnings.
+		c.Options.KeepWarnings = true
+	}
 	cleared := map[string]bool{}
 	return c.s.Await(ctx, 2*time.Hour, func() (string, error) {
 		var problems []cluster.Problem
