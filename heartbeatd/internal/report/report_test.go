@@ -53,6 +53,8 @@ func TestReportHasNoSecret(t *testing.T) {
 bare: Zq-key-1 Zq-key-2 Zq-old-key Zq-named Zq-positional Zq-retired Zq-device Zq-mirror Zq-old-mirror Zq-unquoted
 bare: Zq-mount Zq-webhook Zq-query Zq-login Zq-option Zq-cloud Zq-tsig+a== Zq-respawn Zq345678901234567890 Zq two Zq
 unknown: password=Zq1 https://example.org/hook/Zq2 https://Zq3@example.org shared-secret "Zq4"; --shared-secret=Zq5
+tls-keys:shared-secret
+{"key":"web","home":"a"} {"home":"a","key":"db"} {"key":"Zq7"}
 bad line: stonith_host * apc pdu admin Zq6
 `
 	root := filepath.Join(t.TempDir(), "$x")
@@ -96,7 +98,8 @@ announce 192.0.2.10 dns key=ROOT/tsig
 			t.Errorf("the report has %q", line)
 		}
 	}
-	for _, want := range []string{"deadtime 10 #\n", "lanplus=1", "resource r1", "$x/log\nserv-b at 203.0.113.12 has a bad status", "== report/serv-b/log",
+	for _, want := range []string{"deadtime 10 #\n", "lanplus=1", `{"key":"web","home":"a"} {"home":"a","key":"db"}`,
+		"resource r1", "$x/log\nserv-b at 203.0.113.12 has a bad status", "== report/serv-b/log",
 		"== report/serv-a/journal.txt", "serv-a is included", "serv-b is incomplete", "serv-c is missing"} {
 		if !strings.Contains(text, want) {
 			t.Errorf("%q is missing in %s", want, text)

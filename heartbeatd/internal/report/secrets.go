@@ -19,6 +19,7 @@ var (
 	urlPath = regexp.MustCompile(`(://[^\s/?"'\\]+[/?])(?:[^\s"'\\]|\\u00)+`)
 	// longWord is a possible token among the arguments of an unknown program.
 	longWord = regexp.MustCompile(`[A-Za-z0-9]{20,}`)
+	groupKey = regexp.MustCompile(`("home":"[^"]*",)"key"(:)|"key"(:"[^"]*","home":)`)
 	keyLine  = regexp.MustCompile(`(?m)^[# \t]*\d+[ \t]*[A-Za-z]\S*[ \t]+(.*\S)`)
 )
 
@@ -117,5 +118,10 @@ func clean(secrets *redact.Set, class, text string) string {
 	if class == "config" {
 		return comment.ReplaceAllString(secrets.Output(mask(text)), "#")
 	}
-	return mask(secrets.Output(text))
+	// The key of a group is its first resource, and no secret. It has another name while the rules are applied.
+	lines := strings.Split(secrets.Output(groupKey.ReplaceAllString(text, `${1}"first resource"${2}${3}`)), "\n")
+	for i, line := range lines {
+		lines[i] = strings.ReplaceAll(mask(line), `"first resource":`, `"key":`)
+	}
+	return strings.Join(lines, "\n")
 }
