@@ -25,7 +25,7 @@ type Problem struct {
 var causeKinds = []string{
 	cluster.KindMirrorSplitBrain, cluster.KindMirrorDiskFailed, cluster.KindNodeDead, "heartbeat_late", cluster.KindMaintenance,
 	cluster.KindMirrorNoData, cluster.KindMirrorSuspended, cluster.KindSlowCopy, "carrier_lost", "address_lost",
-	cluster.KindStopFailed, cluster.KindGroupFailed, "stopped_by_operator", "service_failed", "reload_needed",
+	cluster.KindStopFailed, cluster.KindGroupFailed, "stopped_by_operator", "service_failed", "reload_needed", "node_starting",
 }
 
 // blockerKinds say why the loss of a node is not followed by a failover. The most specific one comes first.
@@ -106,6 +106,9 @@ func (f *facts) explains(cause, p cluster.Problem) bool {
 			isSymptom(p) && p.Subject == f.mirror(cause.Subject).Group
 	case "carrier_lost", "address_lost", cluster.KindStopFailed, cluster.KindGroupFailed, "stopped_by_operator", "service_failed":
 		return same && (isSymptom(p) || oneOf(p.Kind, "last_start_failed", "group_barred"))
+	case "node_starting":
+		return len(f.awaitedNodes()) > 0 &&
+			(isOutage(p) || oneOf(p.Kind, cause.Kind, cluster.KindStraysUnchecked, cluster.KindMirrorDisconnected, "transition_stalled"))
 	case "reload_needed":
 		return p.Kind == cause.Kind || p.Kind == cluster.KindDrift && p.Subject != "files"
 	}
@@ -129,7 +132,12 @@ func (f *facts) followsLoss(node string, p cluster.Problem) bool {
 		return false
 	}
 	why := notStarted(f.group(p.Subject))
-	return why.Peer == node || why.Peer == "" && oneOf(why.Reason, "no_quorum", "copy_not_current", "not_allowed", "joining")
+	return f.recovers(p) || why.Peer == node || why.Peer == "" && oneOf(why.Reason, "no_quorum", "copy_not_current", "not_allowed", "joining")
+}
+
+// recovers reports whether p is the outage of a group that a node is already starting.
+func (f *facts) recovers(p cluster.Problem) bool {
+	return isOutage(p) && oneOf(f.group(p.Subject).State, stateStarting, "running")
 }
 
 // describe says what is wrong, without the remedy.
@@ -138,6 +146,18 @@ func (f *facts) describe(p cluster.Problem) string {
 	switch p.Kind {
 	case cluster.KindNodeDead:
 		return describeLoss(f.node(p.Subject), text)
+	case "node_starting":
+		if f.node(p.Subject).LastMS < 0 && p.Subject != f.Node {
+			return f.Node + " has not heard " + p.Subject + " since heartbeat started"
+		}
+		if awaited := f.awaitedNodes(); len(awaited) > 0 {
+			return "heartbeat has started on " + p.Subject + " and waits for " + strings.Join(awaited, " and ")
+		}
+		return "heartbeat is starting on " + p.Subject
+	case "reload_needed":
+		if _, files, ok := strings.Cut(text, "loaded the configuration: "); ok {
+			return "changes on " + p.Node + " have not been applied: " + files
+		}
 	case cluster.KindGroupFailed, cluster.KindStopFailed:
 		if reason := f.group(p.Subject).Reason; reason != "" {
 			return text + ": " + reason

@@ -45,6 +45,9 @@ func (j *Journal) See(v cluster.View) Status {
 		for _, l := range n.Links {
 			part("link "+l.Name+" to "+n.Name, l.State, l.Severity)
 		}
+		if n.State == "dead" && j.states["node "+n.Name] == "fenced" { // A View shows a fencing only for some seconds.
+			n.State = "fenced"
+		}
 		part("node "+n.Name, n.State, n.Severity)
 	}
 	if w := s.Witness; w != nil {

@@ -88,6 +88,8 @@ func (f *facts) groupState(g cluster.GroupView) (state, note string) {
 		return stateUnknown, why.Peer + " may run it"
 	case oneOf(why.Reason, "fencing", "fence_failed", "peer_lost"):
 		return stateDown, "unless " + why.Peer + " still runs it"
+	case len(f.awaitedNodes()) > 0:
+		return stateDown, "unless " + strings.Join(f.awaitedNodes(), " or ") + " runs it"
 	case f.has("group_moving", g.Key):
 		return stateStarting, ""
 	}
@@ -119,6 +121,8 @@ func (f *facts) runningState(g cluster.GroupView) (state, note string) {
 		return stateUnknown, "its last check failed"
 	case g.Assumed:
 		return stateUp, "not confirmed"
+	case g.Check == cluster.CheckUnknown && f.node(g.Owner).Maintenance != nil:
+		return stateUnknown, "not checked in maintenance"
 	case g.Check == cluster.CheckUnknown:
 		return stateUnknown, "its check has no result"
 	case g.Failback != nil:

@@ -124,6 +124,8 @@ func (f *facts) nextAfterLoss(n cluster.NodeView, effects []cluster.Problem) []S
 		}
 	}
 	switch {
+	case slices.ContainsFunc(effects, f.recovers):
+		return []Step{{"The failover is under way. To watch it", "hb mon"}}
 	case n.Left, n.Maintenance != nil && n.Maintenance.Left:
 		return []Step{{"Unless " + n.Name + " is rebooting, run there", startCommand}}
 	case n.Name == f.partner() && slices.ContainsFunc(f.Mirrors, cluster.MirrorView.Connected),
@@ -144,7 +146,7 @@ func (f *facts) nextForGroup(p cluster.Problem) []Step {
 	case p.Kind == cluster.KindStopFailed:
 		return []Step{{"Stop what is left of the group on " + p.Node + ", then run there", "hb cleanup"}}
 	case p.Kind == "service_failed":
-		return []Step{{"If the cluster does not recover it, fix the cause on " + p.Node + " and run", "hb cleanup " + name}}
+		return []Step{{"If the cluster does not recover it, fix the cause on " + p.Node + " and run", "hb start " + name}}
 	case oneOf(p.Kind, "group_barred", "last_start_failed", "last_stop_failed"):
 		return []Step{{"Fix the cause on " + p.Node + ", then run", "hb cleanup " + name}}
 	case oneOf(p.Kind, "carrier_lost", "address_lost") && len(f.peers()) > 0:
@@ -167,8 +169,8 @@ func (f *facts) nextForMirror(p cluster.Problem) []Step {
 		return []Step{{"See what each node has changed", "drbdadm split-brain " + resource},
 			{"Then name the node whose changes are to be discarded", "hb disk discard " + group + " NODE"}}
 	case cluster.KindMirrorDiskFailed:
-		if failed := f.failedDisks(m); len(failed) == 1 && failed[0] != UnnamedPeer && oneOf("UpToDate", m.Disk, m.PeerDisk) && !f.has(cluster.KindSlowCopy, m.Name) {
-			return []Step{{"Replace the disk of " + failed[0] + ", then run", "hb disk replace " + group + " " + word(failed[0])}}
+		if failed := f.failedDisks(m); len(failed) == 1 && failed[0] != UnnamedPeer && oneOf("UpToDate", m.Disk, m.PeerDisk) {
+			return []Step{{"If the disk of " + failed[0] + " does not recover, replace it and run", "hb disk replace " + group + " " + word(failed[0])}}
 		}
 		return []Step{{"Do not replace a disk yet. First run on each node", inspect}}
 	case cluster.KindMirrorDisconnected:
@@ -190,6 +192,10 @@ func (f *facts) nextForMirror(p cluster.Problem) []Step {
 
 func (f *facts) nextForNode(p cluster.Problem) []Step {
 	switch p.Kind {
+	case "node_starting":
+		if len(f.awaitedNodes()) > 0 {
+			return []Step{{"Start " + strings.Join(f.awaitedNodes(), " and ") + ", or let initdead expire. To wait for the result", waitCommand}}
+		}
 	case cluster.KindMaintenance:
 		return []Step{{"When the work is done, run on " + p.Subject, "hb maint off"}}
 	case "reload_needed", "drbd_adjust_needed":

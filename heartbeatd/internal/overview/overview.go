@@ -147,6 +147,14 @@ func (f *facts) peers() (names []string) {
 	return names
 }
 
+// awaitedNodes returns the peers for which a daemon that has just started is waiting.
+func (f *facts) awaitedNodes() []string {
+	if !oneOf(f.Status, "init", "up") {
+		return nil
+	}
+	return slices.DeleteFunc(f.peers(), func(name string) bool { return f.node(name).LastMS >= 0 })
+}
+
 // partner returns the other node of a pair, or else "".
 func (f *facts) partner() string {
 	if peers := f.peers(); len(peers) == 1 {

@@ -77,3 +77,11 @@ func TestJournal(t *testing.T) {
 		t.Errorf("got %v", j.Events)
 	}
 }
+
+func TestFailoverInProgressIsAnEffect(t *testing.T) {
+	v := samples.DeadNode()
+	v.Groups[0].State = "starting"
+	if list := Of(v).Problems; len(list) != 1 || list[0].Next[0].Command != "hb mon" {
+		t.Errorf("got %+v", list)
+	}
+}

@@ -14,7 +14,7 @@ import (
 var All = map[string]func() cluster.View{
 	"healthy": Healthy, "dead-node": DeadNode, "blocked": Blocked, "resync": Resync,
 	"split-brain": splitBrain, "failed-disk": failedDisk, "failed-start": failedStart,
-	"stopped": stopped, "one-node": oneNode, "three-nodes": threeNodes, "long-names": longNames,
+	"stopped": stopped, "boots-alone": bootsAlone, "one-node": oneNode, "three-nodes": threeNodes, "long-names": longNames,
 }
 
 func node(name string) cluster.NodeView {
@@ -91,7 +91,8 @@ func failedDisk() cluster.View {
 	v := Healthy()
 	m := &v.Mirrors[0]
 	m.PeerDisk = "Diskless"
-	v.Troubles = []cluster.Trouble{{Node: "serv-a", Kind: cluster.KindMirrorDiskFailed, Subject: m.Name, Text: m.String()}}
+	v.Troubles = []cluster.Trouble{{Node: "serv-a", Kind: cluster.KindMirrorDiskFailed, Subject: m.Name, Text: m.String()},
+		{Node: "serv-a", Kind: cluster.KindSlowCopy, Subject: m.Name, Text: "mirror r0 on serv-a: the disk sdb has I/O errors"}}
 	return v
 }
 
@@ -106,6 +107,15 @@ func failedStart() cluster.View {
 func stopped() cluster.View {
 	v := Healthy()
 	v.Groups[1].State, v.Groups[1].Owner, v.Groups[1].Disabled = "stopped", "", true
+	return v
+}
+
+func bootsAlone() cluster.View {
+	v := DeadNode()
+	v.Status, v.Stable, v.Nodes[1].Status, v.Nodes[0].Status, v.Nodes[0].LastMS = "up", false, "up", "init", -1
+	for i := range v.Groups {
+		v.Groups[i].State, v.Groups[i].Owner = "stopped", ""
+	}
 	return v
 }
 

@@ -24,6 +24,7 @@ type Options struct {
 // These limits keep the cause and the next step on the screen.
 const (
 	maxRows    = 8 // of groups, and of mirrors
+	maxCause   = 3 // lines
 	maxEffects = 3
 	maxFurther = 4
 )
@@ -96,10 +97,15 @@ func (l *layout) wrap(text string, style screen.Style) { l.flow(l.start(), margi
 
 // item adds an entry of a list, which gets one line unless the layout is full.
 func (l *layout) item(text string, style screen.Style) {
-	if room := l.Width - margin; !l.Full && utf8.RuneCountInString(text) > room {
+	l.flow(l.start(), margin+2, words(l.shorten(text, 1), style))
+}
+
+// shorten cuts a text to the characters of some lines, unless the layout is full.
+func (l *layout) shorten(text string, lines int) string {
+	if room := lines * (l.Width - margin); !l.Full && utf8.RuneCountInString(text) > room {
 		text, l.shortened = screen.Cut(text, room-3)+"...", true
 	}
-	l.flow(l.start(), margin+2, words(text, style))
+	return text
 }
 
 // limited shows the entries of a list in at most limit lines. If they do not fit, the worst are shown.
@@ -153,7 +159,7 @@ func (l *layout) problems(list []overview.Problem) {
 
 func (l *layout) explain(p overview.Problem) {
 	l.lines, l.label = append(l.lines, nil), "Cause"
-	l.wrap(p.Text, styles[p.Severity])
+	l.wrap(l.shorten(p.Text, maxCause), styles[p.Severity])
 	l.label = "Next"
 	for _, step := range p.Next {
 		l.wrap(step.Sentence(), screen.Plain)
@@ -190,7 +196,7 @@ func (l *layout) parts(s overview.Status) {
 	if l.label = "Witness"; s.Witness != nil {
 		row(states(nil, *s.Witness))
 	}
-	if l.label = "Ping"; len(s.Pings) > 0 {
+	if l.label = "Ping"; slices.ContainsFunc(s.Pings, func(p overview.Part) bool { return l.Full || p.Severity != health.OK }) {
 		row(states(nil, s.Pings...))
 	}
 	l.label = "Mirrors"
