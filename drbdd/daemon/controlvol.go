@@ -340,6 +340,9 @@ func (s *Server) resize(ctx context.Context, v *volume, q control.Request) contr
 		if m := v.r.snaps.Load(); m != nil {
 			m.Resized()
 		}
+		if err := v.awaitSize(ctx); err != nil {
+			return control.Answer{Usage: err.Error()}
+		}
 	}
 	return a
 }

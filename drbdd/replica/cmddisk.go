@@ -146,7 +146,7 @@ func (z *sizing) resize(id uint64, d Resize) {
 		grown := sectors > z.sectors
 		z.set(sectors, !d.AssumeClean)
 		if v.st.Conn == wire.Connected {
-			z.pending = resizing{grown: grown, clean: d.AssumeClean}
+			z.pending = resizing{asked: v.st.PDisk >= wire.Negotiating, grown: grown, clean: d.AssumeClean}
 			flags := uint16(0)
 			if d.AssumePeer {
 				flags |= wire.DDSForced

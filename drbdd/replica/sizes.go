@@ -21,8 +21,16 @@ type sizing struct {
 
 // resizing is a resize that was begun here, until the peer answers.
 type resizing struct {
+	asked bool // the peer has a disk, so it will answer
 	grown bool // the device is larger already: new storage is synced then
 	clean bool // --assume-clean: it is not
+}
+
+// Resizing reports whether the size of a volume may still change because of a Resize: the peer has not answered yet,
+// or the new size is not yet on disk.
+func (r *Resource) Resizing(vol int) bool {
+	v := r.volume(vol)
+	return v != nil && !v.dsk.gone() && (v.sizing.pending.asked || v.sizing.shown != v.sizing.sectors)
 }
 
 // send tells what the device could be. flags are those of wire.Sizes.

@@ -113,14 +113,13 @@ func TestResize(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	r.A.Do("drbdadm", "resize", "r0")
-	r.Wait(soon, "the device grows", func() bool { return r.A.DeviceSize(0) > 127*mib })
+	seen := strings.TrimSpace(r.A.Do("sh", "-c", "drbdsetup resize 0 && blockdev --getsize64 /dev/drbd0"))
 	size := r.A.DeviceSize(0)
+	if size < 127*mib || seen != fmt.Sprint(size) {
+		t.Fatalf("after the resize, drbdd reports %d bytes and the kernel %s", size, seen)
+	}
 	r.Step("from %d to %d bytes", was, size)
 	r.A.Expect(primary, syncLimit)
-	r.Wait(soon, "the kernel knows the size", func() bool {
-		return strings.TrimSpace(r.A.Do("blockdev", "--getsize64", "/dev/drbd0")) == fmt.Sprint(size)
-	})
 	if res := r.A.Run("resize2fs", "/dev/drbd0"); strings.Contains(res.Out, "Permission denied to resize") {
 		r.Step("no CAP_SYS_RESOURCE: the file system grows unmounted")
 		r.A.Do("umount", "/run/m")
