@@ -311,5 +311,6 @@ func (i *initializing) join(host string) int {
 		return code
 	}
 	Check(i.dir, i.stdout, i.stderr)
+	i.say("Only the cluster's files were copied. To set up the services and mirrors of this node, run on %s: hb node add %s", host, own)
 	return initDone
 }

@@ -48,7 +48,10 @@ func verbs() []verb {
 		restartVerb,
 		moveVerb,
 
-		// node, disk
+		nodeAddVerb,
+		diskGrowVerb,
+		diskReplaceVerb,
+		diskDiscardVerb,
 
 		witnessVerb,
 		rekeyVerb,

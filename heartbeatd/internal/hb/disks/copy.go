@@ -111,7 +111,7 @@ func (c Copy) lineage(peer Copy) lineage {
 
 // variables begins every script.
 func (c Copy) variables() string {
-	return fmt.Sprintf("export res=%s volume=%s minor=%d device=%s disk=%s\n",
+	return fmt.Sprintf("res=%s volume=%s minor=%d device=%s disk=%s\n",
 		remote.Quote(c.Resource), remote.Quote(c.Name()), c.Volume.Minor, remote.Quote(c.Volume.DeviceName()), remote.Quote(c.Volume.Disk))
 }
 

@@ -30,14 +30,10 @@ esac
 e2fsck -f -p "$device" || [ $? = 1 ]
 resize2fs "$device"`
 
-// whilePrimary promotes the node for the time of a script. The script has its own session and output, because an
-// interrupted resize2fs would damage an unmounted file system.
-func whilePrimary(script string) string {
-	script = `drbdadm primary "$res"
+// whilePrimary promotes the node until the script ends. udev may keep the device open for a moment.
+const whilePrimary = `drbdadm primary "$res"
 trap 'for _ in 1 2 3 4 5; do ! drbdadm secondary "$res" || break; sleep 1; done' EXIT
-` + script
-	return "setsid -w sh -c " + remote.Quote(`out=$(sh -ec "$1" 2>&1); code=$?; echo "$out"; exit $code`) + " sh " + remote.Quote(script) + " || exit"
-}
+`
 
 // Grow returns the steps that make a mirror and its file system fill the smaller disk. stopped says that the group is
 // kept stopped, so that no other node will be promoted.
@@ -54,10 +50,10 @@ func Grow(m Mirror, group string, stopped bool) (steps []Step, err error) {
 		return nil, fmt.Errorf("no node is Primary for %s; wait until %s runs, or keep it stopped with: hb stop %[2]s", m[0].Name(), group)
 	}
 	c := m[i]
-	variables := fmt.Sprintf("export size=%d offline=%s\n", size, remote.Quote(fmt.Sprintf("run: hb stop %s; hb disk grow %[1]s; hb start %[1]s", group)))
+	variables := fmt.Sprintf("size=%d offline=%s\n", size, remote.Quote(fmt.Sprintf("run: hb stop %s; hb disk grow %[1]s; hb start %[1]s", group)))
 	resize, grow, caution := resizeScript, growMountedScript, ""
 	if stopped && c.MountedOn == "" {
-		resize, grow, caution = whilePrimary(resize), whilePrimary(growUnmountedScript), " It is not mounted, so it needs e2fsck if the power fails in this step."
+		resize, grow, caution = whilePrimary+resize, whilePrimary+growUnmountedScript, " It is not mounted, so it needs e2fsck if the power fails in this step."
 	}
 	if size > c.Size {
 		steps = append(steps, c.step(variables+resize, "Grow %s from %s to %s.", c.Name(), plan.Size(c.Size), plan.Size(size)))
