@@ -15,7 +15,12 @@ func (a *Answers) outdaterSeconds() int {
 	return int(max(a.ha().Deadtime+a.ext().StonithDelay+fencing, least) / time.Second)
 }
 
-func (a *Answers) drbdConf() string {
+// DRBDGlobal is the beginning of a new drbd.conf.
+const DRBDGlobal = "global { usage-count no; }\n"
+
+func (a *Answers) drbdConf() string { return DRBDGlobal + a.drbdResource() }
+
+func (a *Answers) drbdResource() string {
 	fencing := "resource-only"
 	if len(a.Devices) > 0 || a.Witness != "" || a.sets("stonith_host", "") {
 		fencing = "resource-and-stonith"
@@ -42,16 +47,15 @@ func (a *Answers) drbdConf() string {
 		if n.drbdAddress().Is6() {
 			addr = "ipv6 [" + addr + "]"
 		}
-		fmt.Fprintf(&on, "    on %s { address %s:7788; }\n", n.Name, addr)
+		fmt.Fprintf(&on, "    on %s { address %s:%d; }\n", n.Name, addr, a.Slot.Port())
 	}
-	return fmt.Sprintf(`global { usage-count no; }
-resource r0 {
+	return fmt.Sprintf(`resource %s {
     startup {
         %s
     }
     net {
         protocol C;                   # a write is acknowledged when both nodes have it
-        verify-alg sha256;            # lets "drbdadm verify r0" compare the disks
+        verify-alg sha256;            # lets "drbdadm verify %s" compare the disks
         %-29s # in tenths of a second; see also evict-after in drbdd.cf(5)
         %-29s # a silent peer is dropped after this many seconds
         connect-int %d;%s
@@ -67,12 +71,12 @@ resource r0 {
         rs-discard-granularity 65536; # a resync discards zeroes; remove this for a preallocated file
     }
     handlers { fence-peer "%s/drbd-peer-outdater -t %d"; }
-    device /dev/drbd0;
+    device %s;
     disk %s;
     meta-disk internal;
 %s}
-`, startup, fmt.Sprintf("timeout %d;", 10*timeout), fmt.Sprintf("ping-int %d;", timeout+1), timeout+1, pingTimeout,
-		a.Secret, tls, fencing+";", config.BinDir, a.outdaterSeconds(), drbdWord(a.Disk), on.String())
+`, a.Slot.Resource(), startup, a.Slot.Resource(), fmt.Sprintf("timeout %d;", 10*timeout), fmt.Sprintf("ping-int %d;", timeout+1), timeout+1, pingTimeout,
+		a.Secret, tls, fencing+";", config.BinDir, a.outdaterSeconds(), a.Slot.Device(), drbdWord(a.Disk), on.String())
 }
 
 // drbdWord quotes a path that the parser of drbd.conf would not take for one word.

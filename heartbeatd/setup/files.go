@@ -160,12 +160,12 @@ func serviceName(words []string) string {
 }
 
 // nameGroups writes a group line for each group that has a good and unambiguous name.
-func (a *Answers) nameGroups(t *text) {
+func (a *Answers) nameGroups(t *text, inUse []string) {
 	groups := [][]string{a.resources()}
 	for _, line := range a.Groups {
 		groups = append(groups, strings.Fields(line)[1:])
 	}
-	taken := append([]string{"all", "local", "foreign", "failback", "none", "only"}, a.Names()...)
+	taken := slices.Concat([]string{"all", "local", "foreign", "failback", "none", "only"}, a.Names(), inUse)
 	for i, words := range groups {
 		name := serviceName(slices.DeleteFunc(slices.Clone(words), func(word string) bool { return !isService(word) }))
 		if name == "" {
@@ -197,7 +197,7 @@ func (a *Answers) encryption(t *text) {
 
 func (a *Answers) haext() string {
 	var t text
-	a.nameGroups(&t)
+	a.nameGroups(&t, nil)
 	t.explained("monitor all", "restart a failed resource; fail over if that does not help, or if the client link is lost")
 	if len(a.Nodes) <= 2 && !a.sets("auto_failback", "legacy") {
 		t.explained("failover per-group", "a failed group moves alone; the other groups stay where they are")

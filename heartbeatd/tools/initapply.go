@@ -146,7 +146,7 @@ func (i *initializing) preflight(c *bringup.Cluster, s *plan.State, files []setu
 		return err
 	}
 	if s.Progress.Stage < plan.Released {
-		s.Facts[0].Foreseen = i.foresee(files, sysenv.Answering)
+		s.Facts[0].Foreseen = bringup.Foresee(i.dir, files, sysenv.Answering)
 	}
 	return plan.Refuse(s.Refusals())
 }

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"example.org/classicha.git/heartbeatd/config/sysenv"
+	"example.org/classicha.git/heartbeatd/internal/bringup"
 	"example.org/classicha.git/heartbeatd/internal/bringup/plan"
 	"example.org/classicha.git/heartbeatd/remote"
 	"example.org/classicha.git/heartbeatd/setup"
@@ -31,7 +32,7 @@ func TestInitForeseesDataOutsideTheMirror(t *testing.T) {
 	mount, outside := t.TempDir(), t.TempDir()
 	i, a, _ := initHere(t, [2]string{"drbd", "/dev/sdb:" + mount}, [2]string{"service", "OCF::pgsql::db::pgdata=" + mount})
 	foreseen := func() (list []plan.Refusal) {
-		for _, r := range i.foresee(a.Files(), nil) {
+		for _, r := range bringup.Foresee(i.dir, a.Files(), nil) {
 			if !regexp.MustCompile("there is no (program|user|resource script)").MatchString(r.Problem) { // heartbeatd need not be installed.
 				list = append(list, r)
 			}

@@ -36,8 +36,7 @@ func (c *Cluster) stopScript(f *plan.Facts) string {
 		service := c.Job.Services[i]
 		if len(s.Units) == 0 {
 			if len(s.Running) > 0 {
-				script, args := splitWord(service.Word)
-				stop = append(stop, fmt.Sprintf(`path=$hadir/resource.d/%s; [ -x "$path" ] || path=/etc/init.d/%[1]s; "$path" %s stop 9>&-`, remote.Quote(script), quoteAll(args)))
+				stop = append(stop, scriptCall(service.Word, "stop"))
 			}
 			continue
 		}
@@ -45,7 +44,7 @@ func (c *Cluster) stopScript(f *plan.Facts) string {
 			disable = append(disable, "systemctl -q disable -- "+quoteAll(s.Enabled))
 		}
 		if service.OnMirror && c.Job.Mount != "" {
-			for _, unit := range append(templates(service.Word), s.Units[0]) {
+			for _, unit := range append(Templates(service.Word), s.Units[0]) {
 				disable = append(disable, "guard "+remote.Quote(unit)+" "+quoteAll(c.Job.MountPoints()))
 			}
 		}
@@ -154,3 +153,40 @@ const reopenScript = `if [ -e "$dir/$note" ]; then
 	rm "$dir/$note"
 	sync -f "$dir"
 fi`
+
+// Revert gives up a setup whose mirror was never in service. The first node runs the services on their original data again.
+func (c *Cluster) Revert(ctx context.Context, s *plan.State) error {
+	for n := len(s.Facts) - 1; n >= 0; n-- {
+		script, start := guardFunction, ""
+		if c.Job.Disk != "" && s.Progress.Stage >= plan.Claimed {
+			script += downScript + forEach(c.Job.Dirs(), reopenScript)
+			if n < len(s.Progress.Disks) && s.Progress.Disks[n] == s.Facts[n].Disk.ID && s.DiskContents(n) == "" {
+				script += `wipefs -q --all "$disk"` + "\n"
+			}
+		}
+		for i, service := range s.Facts[n].Services {
+			word := c.Job.Services[i].Word
+			if len(service.Units) == 0 {
+				start += scriptCall(word, "start") + "\n"
+				continue
+			}
+			for _, unit := range append(Templates(word), service.Units[0]) {
+				script += "guard " + remote.Quote(unit) + "\n"
+			}
+			start += "systemctl -q enable --now -- " + remote.Quote(service.Units[0]) + "\n"
+		}
+		if script += "systemctl daemon-reload\n"; n == 0 {
+			script += start
+		}
+		if _, err := c.change(ctx, n, script); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// scriptCall returns the command that runs a resource script.
+func scriptCall(word, action string) string {
+	script, args := splitWord(word)
+	return fmt.Sprintf(`path=$hadir/resource.d/%s; [ -x "$path" ] || path=/etc/init.d/%[1]s; "$path" %s %s 9>&-`, remote.Quote(script), quoteAll(args), action)
+}

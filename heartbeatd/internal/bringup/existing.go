@@ -93,3 +93,25 @@ func findMounts(job *plan.Job, v *drbd.Volume, resources []config.Resource) {
 		}
 	}
 }
+
+// FreeSlot returns a resource name, a minor and a port that no mirror has. mirrors may be nil.
+func FreeSlot(mirrors *drbd.Config) plan.Slot {
+	names, minors, ports := map[string]bool{}, map[int]bool{}, map[string]bool{}
+	for _, r := range cmp.Or(mirrors, &drbd.Config{}).Resources {
+		names[r.Name] = true
+		for _, h := range r.Hosts {
+			for _, v := range h.Volumes {
+				minors[v.Minor] = true
+			}
+			if h.Address != nil {
+				ports[h.Address.Port] = true
+			}
+		}
+	}
+	for n := 0; ; n++ {
+		s := plan.Slot{ResourceName: "r" + strconv.Itoa(n), Minor: n, TCPPort: plan.FirstPort + n}
+		if !names[s.ResourceName] && !minors[n] && !ports[strconv.Itoa(s.TCPPort)] {
+			return s
+		}
+	}
+}

@@ -51,8 +51,11 @@ const guardServiceFunction = `guard_service() { # SCRIPT UNIT TEMPLATES MOUNTPOI
 }
 `
 
-// templates returns the template units behind an umbrella unit, which need the guard too.
-func templates(word string) (units []string) {
+// StandaloneDropIn orders a service that has left the cluster after its mounts and addresses.
+const StandaloneDropIn = "standalone.conf"
+
+// Templates returns the template units behind an umbrella unit, which need the guard too.
+func Templates(word string) (units []string) {
 	if known := services.Find(word); known != nil && !strings.Contains(unitOf(splitWord(word)), "@") {
 		for _, pattern := range known.Boot {
 			if strings.Contains(pattern, "@*") {
@@ -92,7 +95,7 @@ func guardCalls(conf *config.Config, mirrors *drbd.Config) (script string) {
 	}
 	for _, word := range slices.Sorted(maps.Keys(needs)) {
 		name, args := splitWord(word)
-		script += "guard_service " + quoteAll(append([]string{name, unitOf(name, args), strings.Join(templates(word), " ")}, needs[word]...)) + "\n"
+		script += "guard_service " + quoteAll(append([]string{name, unitOf(name, args), strings.Join(Templates(word), " ")}, needs[word]...)) + "\n"
 	}
 	return script
 }

@@ -20,7 +20,7 @@ var scripts = map[plan.Kind]string{
 // skipSyncScript declares the zeroed disks UpToDate.
 func skipSyncScript(nodes int) string {
 	if nodes == 1 {
-		return `drbdsetup disk-options "$device" --fencing=dont-care; drbdadm primary --force "$res"; drbdadm secondary "$res"`
+		return `drbdadm primary --force "$res"; drbdadm secondary "$res"`
 	}
 	return `for _ in $(seq 120); do [ "$(drbdadm cstate "$res")" != Connected ] || break; sleep 0.5; done
 [ "$(drbdadm cstate "$res")" = Connected ] || fail "the mirror does not connect; check the replication link and the firewalls, and see journalctl -u drbdd"
@@ -47,9 +47,11 @@ drbdadm primary "$res"
 [ "$inodes" != 0 ] || inodes=
 exec mkfs.ext4 ${inodes:+-N "$inodes"} -q -F -b 4096 -I 256 -e remount-ro -E nodiscard -U "$uuid" "$device"`
 
+const downScript = unmountScratch + `if drbdsetup status "$res" >/dev/null 2>&1; then drbdsetup down "$res"; fi
+`
+
 // wipeScript takes the disk out of use. wipefs opens it exclusively, and so fails if the kernel still uses it.
-const wipeScript = unmountScratch + `if drbdsetup status "$res" >/dev/null 2>&1; then drbdsetup down "$res"; fi
-wipefs -q --all "$disk"`
+const wipeScript = downScript + `wipefs -q --all "$disk"`
 
 // zeroScript zeroes the disk from $at on for a few seconds, and prints how far it has come. It tries the methods in the
 // order of their cost. On a block device, punching a hole succeeds only if the device guarantees zeroes. A discard

@@ -115,6 +115,7 @@ service() { # INDEX SCRIPT UNIT PATTERNS ARGUMENT...
 		return
 	fi
 	fact kind "$i" unit
+	grep -so '^Wants=standalone-.*' "/etc/systemd/system/$unit.d/` + StandaloneDropIn + `" | cut -d= -f2 | facts "standalone $i"
 	for u in $({
 		systemctl show -p Id --value -- "$unit"
 		systemctl show -p ConsistsOf -p TriggeredBy --value -- "$unit" | tr ' ' '\n'
@@ -361,6 +362,8 @@ func parseFields(f *plan.Facts, key string, w []string) {
 		}
 	case "kind":
 		service.Kind = w[1]
+	case "standalone":
+		service.Standalone = w[1]
 	case "unit":
 		service.Units = append(service.Units, w[1])
 	case "running":

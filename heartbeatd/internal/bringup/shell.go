@@ -82,7 +82,15 @@ func (c *Cluster) privateConf() string {
 	if c.DRBDConf == "" {
 		return ""
 	}
-	return `drbdadm() { command drbdadm -c "${scratch%/*}/drbd.conf" "$@"; }` + "\n"
+	return `drbdadm() { command drbdadm -c "${scratch%/*}/$res.conf" "$@"; }` + "\n"
+}
+
+// HandOver ends the use of DRBDConf. The handlers of a mirror read the file from which it was brought up, so that file
+// becomes a link to drbd.conf. The mirror then starts at boot.
+func (c *Cluster) HandOver(ctx context.Context) error {
+	c.DRBDConf = ""
+	return c.everywhere(ctx, `ln -sf /etc/drbd.conf "${scratch%/*}/$res.conf"
+systemctl -q is-enabled drbd || { systemctl -q enable drbdd drbd 2>&1; sync -f /etc; }`)
 }
 
 // forEach returns a script that runs another one with each of the directories as $dir.
@@ -139,7 +147,7 @@ func failure(node string, out []byte, status string) error {
 // overlapping with one that an interrupted run has left behind, which might still be zeroing the disk.
 func (c *Cluster) change(ctx context.Context, node int, script string) (string, error) {
 	if c.DRBDConf != "" {
-		script = "(umask 077; {\n" + remote.Print([]byte(c.DRBDConf)) + "\n" + `} >"${scratch%/*}/drbd.conf")` + "\n" + script
+		script = `rm -f "${scratch%/*}/$res.conf"` + "\n(umask 077; {\n" + remote.Print([]byte(c.DRBDConf)) + "\n" + `} >"${scratch%/*}/$res.conf")` + "\n" + script
 	}
 	return c.run(ctx, node, `set -e
 mkdir -p -m 700 "${scratch%/*}"

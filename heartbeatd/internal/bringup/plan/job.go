@@ -180,6 +180,8 @@ type ServiceFacts struct {
 	Running []string // units, or the script
 	Enabled []string
 
+	Standalone string // hb remove has written this unit for its mounts and addresses.
+
 	Prepare, PrepareText string // These are those of services.Layout, on the first node only.
 }
 

@@ -168,6 +168,10 @@ func (p *preflight) software(n int) {
 	}
 	installed := true
 	for i, s := range f.Services {
+		if s.Standalone != "" {
+			p.refuse(n, p.Job.Services[i].Word+" still gets its mounts and addresses from "+s.Standalone+", which hb remove has written",
+				fmt.Sprintf("run there: systemctl disable --now %s; grep -lF %[1]s /etc/systemd/system/*.d/standalone.conf | xargs rm", s.Standalone))
+		}
 		if s.Kind == "" {
 			installed = false
 			p.refuse(n, "there is no resource script and no usable unit for "+p.Job.Services[i].Word, "install the service on every node, unmask its unit, or correct its name")
@@ -287,7 +291,7 @@ func (p *preflight) data() {
 	}
 	if there := &p.Facts[1].Data; !there.Retired && (there.Bytes > here.Bytes+wrongWay || here.Files == 0 && there.Files > 0) {
 		p.refuse(1, fmt.Sprintf("%s holds more data (%s) than on %s (%s), but the mirror would hide it", mount, there.size(), p.Job.Nodes[0].Name, here.size()),
-			"run the command on the node that has the data (hb_init needs that node named first), or move the unwanted data away")
+			"name the node that has the data (first for hb_init, with --from for hb add), or move the unwanted data away")
 	}
 	if p.hasUnit() {
 		p.list = append(p.list, p.ownerConflicts(1)...)

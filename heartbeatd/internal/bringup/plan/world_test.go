@@ -72,6 +72,43 @@ func (w *world) run(halves int) bool {
 	return true
 }
 
+// TestAdditionInterruptedAtEveryStep ends with the start of the group, as hb add causes it by applying the files.
+func TestAdditionInterruptedAtEveryStep(t *testing.T) {
+	for _, event := range []func(*world){func(*world) {}, (*world).rescue, func(w *world) { w.facts[0].Mirror = Mirror{} }, func(w *world) { w.facts[1].Mirror = Mirror{} }} {
+		for point, done := 0, false; !done; point++ {
+			w := newWorld(t)
+			w.job.Adds, w.shared = true, true
+			for n := range w.facts {
+				w.facts[n].HeartbeatRunning, w.facts[n].Mirror.Others = true, []string{"r0"}
+			}
+			done = w.run(point)
+			event(w)
+			w.require(w.run(1000) && w.saved.Stage == Released && w.connected(), "the group is not ready to start")
+			w.require(w.facts[0].HeartbeatEnabled && !w.written, "the running cluster was changed")
+			w.startHeartbeat(0)
+		}
+	}
+}
+
+func TestWhatExt4CannotHoldIsKnownInAdvance(t *testing.T) {
+	for _, c := range []struct {
+		demand  Demand
+		inodes  int64
+		refused bool
+	}{
+		{Demand{Inodes: 1000}, 0, false},
+		{Demand{Inodes: 100_000}, 200_000, false},
+		{Demand{Inodes: 3_000_000}, 6_000_000, true},
+		{Demand{Bytes: 1 << 30}, 0, true},
+		{Demand{Uncopyable: []string{"/srv/file"}}, 0, true},
+	} {
+		s := newWorld(t).observe()
+		if s.Facts[0].Data.Demand = c.demand; s.Inodes() != c.inodes || len(s.Refusals()) > 0 != c.refused {
+			t.Errorf("%+v: %d inodes, refusals %v", c, s.Inodes(), s.Refusals())
+		}
+	}
+}
+
 func (w *world) connected() bool { return w.facts[0].Mirror.Up && w.facts[1].Mirror.Up }
 
 // begin checks what a step relies on, and does the damage that it leaves behind if it is interrupted.

@@ -1,8 +1,9 @@
-package tools
+package bringup
 
 import (
 	"path/filepath"
 	"slices"
+	"time"
 
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/config/check"
@@ -12,23 +13,30 @@ import (
 	"example.org/classicha.git/heartbeatd/setup"
 )
 
-// foresee returns the failures that hb_check would report on this node after the setup, as far as they can be known
+// Foresee returns the failures that hb_check would report on this node after the setup, as far as they can be known
 // before anything is written. files is nil if the configuration is already written. answering may be nil.
-func (i *initializing) foresee(files []setup.File, answering func([]check.AddressAsk, []string) []check.AddressAnswer) (list []plan.Refusal) {
-	set := sysenv.Files(i.dir)
+func Foresee(dir string, files []setup.File, answering func([]check.AddressAsk, []string) []check.AddressAnswer) (list []plan.Refusal) {
+	set := sysenv.Files(dir)
 	places := map[string]*config.File{config.HACfName: &set.HA, config.AuthkeysName: &set.Authkeys, config.HaresourcesName: &set.Haresources, config.ExtName: &set.Ext}
 	for _, f := range files {
 		if place := places[f.Name]; place != nil {
-			*place = config.File{Name: filepath.Join(i.dir, f.Name), Data: []byte(f.Text), Mode: fileMode(f)}
+			*place = config.File{Name: filepath.Join(dir, f.Name), Data: []byte(f.Text), Mode: 0o600}
 		}
 	}
-	env := sysenv.CheckEnv(i.dir)
+	env := sysenv.CheckEnv(dir)
 	env.Mirrors = nil                                       // drbd.conf may not be written yet.
 	env.Locate = func(config.Resource) error { return nil } // The preflight looks for the services on all nodes.
 	env.Answering = answering
 	c, _ := config.Load(set, env.Env)
-	host := audit.System(env.Hostname, i.dir, nil)
-	data := withTimeout(auditTimeout, "the check of the service data", func() config.Findings { return host.ForeseeData(c) })
+	host := audit.System(env.Hostname, dir, nil)
+	var data config.Findings
+	result := make(chan config.Findings, 1)
+	go func() { result <- host.ForeseeData(c) }()
+	select {
+	case data = <-result:
+	case <-time.After(time.Minute):
+		list = append(list, plan.Refusal{Problem: "the check of the service data does not finish", Remedy: "look for a disk or a file system that hangs"})
+	}
 	secrets := c.Secrets()
 	for _, f := range slices.Concat(check.Files(set, env), data) {
 		if f.Level == config.Fail {
