@@ -53,6 +53,7 @@ func allInitOptions() (all getopt.Table) {
 		{Name: "overwrite", Value: "DISK", Help: "allow --apply to erase DISK although it is not empty"},
 		{Name: "join", Value: "HOST", Of: "NODE", Help: "copy the configuration from the existing node HOST"},
 		{Letter: 'd', Name: "dir", Value: "DIR", Help: "write the files to DIR instead of " + config.HADir},
+		{Letter: 'n', Name: "dry-run", Help: "show the steps of --apply and change nothing"},
 		{Letter: 'y', Name: "yes", Help: "do not ask for confirmation; this never erases data"},
 		{Letter: 'h', Name: "help", Help: "print this help"},
 	}...)
@@ -81,6 +82,7 @@ const (
 type initializing struct {
 	dir, systemDir     string // where the files are written, and the directory that heartbeat reads
 	yes, person, apply bool
+	preview            bool
 	overwrite          []string
 	given              [][2]string // the answerOptions of the command line: name and value
 	stdin              io.Reader
@@ -109,6 +111,8 @@ func HbInit(args []string, dir string, stdin io.Reader, stdout, stderr io.Writer
 			i.dir = o.Arg
 		case o.Short == 'y':
 			i.yes = true
+		case o.Short == 'n':
+			i.apply, i.preview = true, true
 		case o.Long == "apply":
 			i.apply = true
 		case o.Long == "overwrite":
@@ -142,12 +146,13 @@ func HbInit(args []string, dir string, stdin io.Reader, stdout, stderr io.Writer
 	return i.run()
 }
 
-// releasedAbbreviations keeps --g meaning --group, although --gateway starts with the same letter.
+// releasedAbbreviations keeps the meaning of abbreviations that later options have made ambiguous.
 func releasedAbbreviations(args []string) []string {
 	args = slices.Clone(args)
 	for n, arg := range args {
-		if arg == "--g" || strings.HasPrefix(arg, "--g=") {
-			args[n] = "--group" + arg[3:]
+		short, _, _ := strings.Cut(arg, "=")
+		if long := map[string]string{"--g": "--group", "--dr": "--drbd"}[short]; long != "" {
+			args[n] = long + arg[len(short):]
 		}
 	}
 	return args
@@ -183,7 +188,7 @@ func (i *initializing) run() int {
 		if os.Geteuid() != 0 {
 			return i.fail(initNot, errors.New("--apply must be run as root"))
 		}
-		if !i.yes && !i.person {
+		if !i.yes && !i.person && !i.preview {
 			return i.fail(initUsage, errors.New("there is no terminal to ask for confirmation; add -y"))
 		}
 	}

@@ -66,7 +66,10 @@ func (i *initializing) bringUp(r *initRecord, files []setup.File) int {
 	if files != nil && !i.yes {
 		i.show(files)
 	}
-	if err := i.confirmSteps(s, steps); err != nil {
+	if i.showSteps(s, steps); i.preview {
+		return initDone
+	}
+	if err := i.confirmSteps(s); err != nil {
 		if !i.apply {
 			i.say("%s", i.standing(c, s))
 			return initDone
@@ -151,8 +154,7 @@ func (i *initializing) preflight(c *bringup.Cluster, s *plan.State, files []setu
 	return plan.Refuse(s.Refusals())
 }
 
-// confirmSteps shows what is about to happen and gets the operator's consent. -y does not cover the loss of data.
-func (i *initializing) confirmSteps(s *plan.State, steps []plan.Step) error {
+func (i *initializing) showSteps(s *plan.State, steps []plan.Step) {
 	i.say("Remaining steps:")
 	for n, step := range slices.DeleteFunc(slices.Clone(steps), func(s plan.Step) bool { return s.Text == "" }) {
 		i.say("%3d. %s", n+1, step.Text)
@@ -160,11 +162,14 @@ func (i *initializing) confirmSteps(s *plan.State, steps []plan.Step) error {
 	for _, note := range slices.Concat(s.Notes(), s.Job.Hints()) {
 		i.say("Note: %s", note)
 	}
-	losses := s.Losses()
-	for _, loss := range losses {
+	for _, loss := range s.Losses() {
 		i.say("DATA LOSS: %s, which would be erased.", loss)
 	}
-	if len(losses) > 0 && !slices.Contains(i.overwrite, s.Job.Disk) {
+}
+
+// confirmSteps gets the operator's consent. -y does not cover the loss of data.
+func (i *initializing) confirmSteps(s *plan.State) error {
+	if len(s.Losses()) > 0 && !slices.Contains(i.overwrite, s.Job.Disk) {
 		if i.yes {
 			return fmt.Errorf("%s is not empty; choose another disk, or add --overwrite=%[1]s to erase it on both nodes", s.Job.Disk)
 		}

@@ -30,7 +30,7 @@ func (i *initializing) loadReplies() {
 
 // saveReplies ignores errors, because the answers are only a convenience.
 func (i *initializing) saveReplies() {
-	if data, err := json.Marshal(i.replies); err == nil && len(i.replies) > 0 {
+	if data, err := json.Marshal(i.replies); err == nil && len(i.replies) > 0 && !i.preview {
 		_ = os.WriteFile(i.repliesPath(), data, 0o600)
 	}
 }

@@ -68,6 +68,8 @@ func (c *Cluster) performOn(ctx context.Context, s *plan.State, kind plan.Kind, 
 	switch kind {
 	case plan.Write:
 		return c.Write()
+	case plan.Trust:
+		c.trust(ctx, n)
 	case plan.Propagate:
 		return c.Propagate(c.hosts[n])
 	case plan.TestConfig:

@@ -54,15 +54,28 @@ func (c *Cluster) Reach(ctx context.Context) error {
 			login = n.User + "@"
 		}
 		host := login + n.Name
-		if _, byName := c.Shell.Run(ctx, host, ":"); byName != nil {
+		if byName := c.Shell.BecomeRoot(ctx, host); byName != nil {
 			host = login + n.Addr.String()
-			if _, byAddress := c.Shell.Run(ctx, host, ":"); byAddress != nil {
+			if byAddress := c.Shell.BecomeRoot(ctx, host); byAddress != nil {
 				return fmt.Errorf("cannot log in to %s as %s with ssh\n  by name: %w\n  by address: %w\n%s", n.Name, cmp.Or(n.User, "root"), byName, byAddress, fmt.Sprintf(keyAdvice, c.Job.Nodes[0].Name, n.Name))
 			}
 		}
 		c.hosts = append(c.hosts, host)
 	}
 	return nil
+}
+
+// trust lets a node log in to the others. The cluster works without that, so a failure is only reported.
+func (c *Cluster) trust(ctx context.Context, from int) {
+	machine := func(n int) remote.Machine { return remote.Machine{Name: c.Job.Nodes[n].Name, Host: c.hosts[n]} }
+	for to := range c.hosts {
+		if to == from {
+			continue
+		}
+		if err := c.Shell.Trust(ctx, machine(from), machine(to)); err != nil {
+			_, _ = fmt.Fprintf(c.Out, "    Warning: %v\n    Until you set it up, hb cannot change the cluster from %s.\n", err, machine(from).Name)
+		}
+	}
 }
 
 // Hosts returns the names by which ssh reaches the peers.
@@ -88,6 +101,9 @@ func (c *Cluster) privateConf() string {
 // HandOver ends the use of DRBDConf. The handlers of a mirror read the file from which it was brought up, so that file
 // becomes a link to drbd.conf. The mirror then starts at boot.
 func (c *Cluster) HandOver(ctx context.Context) error {
+	if c.DRBDConf == "" {
+		return nil
+	}
 	c.DRBDConf = ""
 	return c.everywhere(ctx, `ln -sf /etc/drbd.conf "${scratch%/*}/$res.conf"
 systemctl -q is-enabled drbd || { systemctl -q enable drbdd drbd 2>&1; sync -f /etc; }`)

@@ -41,7 +41,8 @@ func verbs() []verb {
 		applyVerb,
 		undoVerb,
 
-		// add, remove
+		addVerb,
+		removeVerb,
 
 		stopVerb,
 		startVerb,

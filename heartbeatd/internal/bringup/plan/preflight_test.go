@@ -100,7 +100,7 @@ func TestWithoutAMirror(t *testing.T) {
 	for _, step := range steps {
 		kinds = append(kinds, step.Kind)
 	}
-	if want := []Kind{Hold, Write, Propagate, TestConfig, StopServices, Record, Start, AwaitOK, Check, Record}; !slices.Equal(kinds, want) {
+	if want := []Kind{Hold, Write, Trust, Propagate, TestConfig, StopServices, Record, Start, AwaitOK, Check, Record}; !slices.Equal(kinds, want) {
 		t.Fatalf("steps %v, want %v", kinds, want)
 	}
 	if text := steps[4].Text; !strings.Contains(text, "STOP db.service on serv-a; db.service on serv-b") {

@@ -17,6 +17,7 @@ const (
 	Hold
 	Prepare
 	Write
+	Trust
 	Propagate
 	TestConfig
 	TestWitness
@@ -42,8 +43,8 @@ var kindNames = map[Kind]string{
 	CreateMetadata: "create the DRBD metadata", Connect: "connect the mirror", SkipSync: "skip the initial sync",
 	AwaitSync: "wait until the mirror is in sync", Reopen: "unmark the original data", Format: "create the file system",
 	StopServices: "disable and stop the services", Copy: "copy the data", Demote: "unmount the mirror", Retire: "mark the original data as stale",
-	Prepare: "prepare the services",
-	Start:   "start the cluster", AwaitOK: "wait until hb_mon reports OK", Check: "run hb_check",
+	Prepare: "prepare the services", Trust: "set up ssh",
+	Start: "start the cluster", AwaitOK: "wait until hb_mon reports OK", Check: "run hb_check",
 }
 
 // String names the step in messages. Its number would change from one run to the next.
@@ -169,6 +170,9 @@ func (s *steps) configure() {
 		s.add(Write, here, "Write the configuration files.")
 	}
 	s.prepareServices()
+	if len(all) > 1 {
+		s.add(Trust, all, "Let root on %s log in to each other with ssh keys, so that hb works on every node.", s.names(all))
+	}
 	s.add(Propagate, all[1:], "Copy the configuration to %s with ha_propagate, which keeps the files that it replaces.", s.names(all[1:]))
 	if s.Job.Fenced {
 		s.add(TestConfig, all, "Ask each fence device for its status. No node is fenced.")

@@ -56,6 +56,13 @@ func (s *Session) Lock(ctx context.Context) (err error) {
 	return nil
 }
 
+// Unlock lets a verb on another node take the place of this one.
+func (s *Session) Unlock() {
+	if s.lock != nil {
+		_ = s.lock.Close()
+	}
+}
+
 // AwaitScripts waits for the scripts that an interrupted verb has left running on a host. Lock does that for all nodes.
 func (s *Session) AwaitScripts(ctx context.Context, node string) error {
 	return s.Await(ctx, time.Hour, func() (string, error) {

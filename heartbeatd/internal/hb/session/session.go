@@ -93,9 +93,7 @@ func peerAddresses(dir string) (list []string) {
 // Close releases the lock and the connections.
 func (s *Session) Close() {
 	s.Shell.Close()
-	if s.lock != nil {
-		_ = s.lock.Close()
-	}
+	s.Unlock()
 }
 
 // Reach makes a host that is not a node available under a name. login is [USER@]HOST.

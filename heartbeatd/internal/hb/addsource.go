@@ -1,0 +1,105 @@
+package hb
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"time"
+
+	"example.org/classicha.git/heartbeatd/internal/bringup/plan"
+	"example.org/classicha.git/heartbeatd/internal/hb/change"
+	"example.org/classicha.git/heartbeatd/internal/hb/session"
+	"example.org/classicha.git/heartbeatd/setup"
+)
+
+// hb add reads the data and the configuration of a service directly, so it runs on the node that has them.
+
+// dataSource returns the node that has the data.
+func (c *call) dataSource(ctx context.Context, old *addition) (string, error) {
+	switch from := strings.ToLower(c.value("from")); {
+	case c.has("from") && !slices.Contains(c.Nodes, from):
+		return "", usageError("--from: unknown node %q; the nodes are %s", from, change.List(c.Nodes))
+	case old.Job != nil && from != "" && from != old.Job.Nodes[0].Name:
+		return "", old.unfinished()
+	case old.Job != nil:
+		return old.Job.Nodes[0].Name, nil
+	case from != "":
+		return from, nil
+	}
+	if _, _, err := c.group(ctx); err == nil { // The cluster already has the service.
+		return c.Local, nil
+	}
+	var a setup.Answers
+	for _, node := range c.Reached() {
+		a.Nodes = append(a.Nodes, setup.Node{Name: node})
+	}
+	for _, word := range c.Args {
+		if err := a.AddService(word); err != nil {
+			return "", usageError("%v", err)
+		}
+	}
+	s, err := c.setupCluster(a.Job()).Examine(ctx)
+	if err != nil {
+		return "", err
+	}
+	first := slices.IndexFunc(s.Facts, func(f plan.Facts) bool {
+		return slices.ContainsFunc(f.Services, func(s plan.ServiceFacts) bool { return len(s.Running) > 0 })
+	})
+	return a.Nodes[max(first, 0)].Name, nil
+}
+
+// addOn lets a peer run the verb. It runs to its end there even if this process is killed.
+func (c *call) addOn(ctx context.Context, node string) error {
+	words := []string{"heartbeatd", "hb", "add", "--from=" + node}
+	for _, name := range []string{"disk", "vip", "replication", "overwrite"} {
+		for _, value := range c.options[name] {
+			words = append(words, "--"+name+"="+value)
+		}
+	}
+	run := func(ctx context.Context, mode string) error {
+		return c.relay(ctx, node, session.Command(slices.Concat(words, []string{mode, "--"}, c.Args)...))
+	}
+	c.Printf("%s has the data, so the command runs there.", node)
+	c.Unlock()
+	if c.Yes && !c.Preview {
+		return run(ctx, "-y")
+	}
+	if err := run(ctx, "-n"); err != nil || c.Preview {
+		return err
+	}
+	return c.Do(ctx, []session.Step{{Text: "Let " + node + " carry out the steps above.", Run: func(ctx context.Context) error { return run(ctx, "-y") }}})
+}
+
+// relay runs a command on a peer, and prints its output while it runs.
+func (c *call) relay(ctx context.Context, node, command string) error {
+	log, err := c.Run(ctx, node, "mkdir -p -m 700 "+session.RunDir+"; mktemp "+session.RunDir+"/output.XXXXXX")
+	if err != nil {
+		return err
+	}
+	setLog, done := "log="+session.Command(strings.TrimSpace(log)), make(chan error, 1)
+	go func() {
+		_, code, err := c.Shell.Exec(ctx, c.Host(node), setLog+`exec >"$log" 2>&1`+"\n"+command, 7*24*time.Hour)
+		if err == nil && code != 0 {
+			err = exitCode(code)
+		}
+		done <- err
+	}()
+	for lines, ended := 0, false; !ended; {
+		script := fmt.Sprintf(`tail -n +%d "$log"`, lines+1)
+		select {
+		case err = <-done:
+			script, ended = script+`; rm "$log"`, true
+		case <-time.After(time.Second):
+		}
+		if out, err := c.Run(ctx, node, setLog+script); err == nil {
+			lines += strings.Count(out, "\n")
+			_, _ = io.WriteString(c.Out, out)
+		}
+	}
+	if ctx.Err() != nil {
+		c.Printf("The command continues on %s.", node)
+	}
+	return err
+}
