@@ -25,6 +25,7 @@ import (
 // commands are the names that we can be called by. A function gets what follows the
 // name and returns the exit code.
 var commands = map[string]func(args []string) int{
+	"hb":          nil, // init sets it.
 	"cl_status":   func(a []string) int { return tools.ClStatus(a, os.Stdout, os.Stderr) },
 	"hb_standby":  func(a []string) int { return tools.HbStandby(a, os.Stdout, os.Stderr) },
 	"hb_takeover": func(a []string) int { return tools.HbTakeover(a, os.Stdout, os.Stderr) },

@@ -29,6 +29,21 @@ status) if runs; then echo running; else echo stopped; fi ;;
 esac
 `
 
+// connectWithSSH starts sshd on serv-b, and gives serv-a a /run/bin/ssh that can log in there.
+func connectWithSSH(t *testing.T, a, b *lab.Node) {
+	t.Helper()
+	run(t, a, manual.Block{Lines: []string{
+		"mkdir /run/bin; ssh-keygen -q -t ed25519 -N '' -f /run/key",
+		`printf '#!/bin/sh\nexec /usr/bin/ssh -i /run/key -o HostName=192.0.2.12 -o UserKnownHostsFile=/run/known -o StrictHostKeyChecking=accept-new "$@"\n' >/run/bin/ssh`,
+		"chmod 755 /run/bin/ssh",
+	}})
+	run(t, b, manual.Block{Lines: []string{
+		"mkdir -p -m 755 /run/sshd; ssh-keygen -q -t ed25519 -N '' -f /run/key",
+		"echo '" + a.Run("cat", "/run/key.pub").Out + "' >/run/authorized",
+		`/usr/sbin/sshd -f /dev/null -h /run/key -o AuthorizedKeysFile=/run/authorized -o StrictModes=no -o "SetEnv=PATH=$PATH"`,
+	}})
+}
+
 // TestEverydayGuide does what docs/how-to/operate.md says on a cluster as docs/tutorial/first-cluster.md makes it.
 func TestEverydayGuide(t *testing.T) {
 	t.Parallel()
@@ -58,6 +73,7 @@ func TestEverydayGuide(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+	connectWithSSH(t, l.Nodes[0], l.Nodes[1])
 	well := manual.Block{Watch: true, Lines: []string{"hb_mon -1"}, Shown: []string{"OK: "}}
 	answers := manual.Block{Watch: true, Lines: []string{"curl -sf http://127.0.0.1/ && echo it answers"}, Shown: []string{"it answers"}}
 	renaming := false
@@ -70,7 +86,7 @@ func TestEverydayGuide(t *testing.T) {
 			t.Fatalf("line %d: what is to be done for %q?", b.Line, b.After)
 		}
 		// The stand-in for Apache has no init script in /etc/init.d.
-		b.Lines = []string{strings.ReplaceAll(b.Text(), "/etc/init.d/apache2", "/etc/ha.d/resource.d/apache2")}
+		b.Lines = []string{"PATH=/run/bin:$PATH", strings.ReplaceAll(b.Text(), "/etc/init.d/apache2", "/etc/ha.d/resource.d/apache2")}
 		for _, name := range b.Nodes {
 			n := nodes[name]
 			if n == nil {

@@ -13,6 +13,7 @@ import (
 	"example.org/classicha.git/heartbeatd/internal/hb/change"
 	"example.org/classicha.git/heartbeatd/internal/hb/session"
 	"example.org/classicha.git/heartbeatd/internal/health"
+	"example.org/classicha.git/heartbeatd/internal/overview"
 	"example.org/classicha.git/internal/getopt"
 	"example.org/classicha.git/internal/pace"
 )
@@ -71,11 +72,18 @@ func (c *call) conclude(ctx context.Context, err error) error {
 		v, err = c.status(ctx) // The peer's report may be on its way.
 	}
 	if err == nil {
-		c.Printf("Done. %s: %s", v.Health.Severity, v.Health.Summary)
+		c.Printf("Done. %s", brief(overview.Of(v)))
 	} else {
 		c.Printf("Done. heartbeat is not running, and reads the files when it starts.")
 	}
 	return nil
+}
+
+func brief(s overview.Status) string {
+	if len(s.Problems) == 0 {
+		return s.Severity + ": " + s.Headline
+	}
+	return s.Severity + ": " + s.Headline + ": " + s.Problems[0].Text + ` (see "hb status")`
 }
 
 // status returns the view of the first node on which heartbeat answers.

@@ -223,11 +223,13 @@ func (r *rollout) bootID(ctx context.Context, node string) string {
 	return id
 }
 
-// rebootScript can be repeated. The delay lets the caller get its answer.
+// rebootScript can be repeated. The delay lets the caller get its answer. heartbeat stops at once, so that neither the
+// status nor another verb counts on this node meanwhile.
 const rebootScript = `[ ! -e ` + session.RunDir + `/rebooting ] || exit 0
-if [ -d /run/systemd/system ]; then systemd-run -q --on-active=2 --timer-property=AccuracySec=100ms systemctl reboot
-else setsid sh -c 'sleep 2; reboot' >/dev/null 2>&1 & fi
-touch ` + session.RunDir + `/rebooting`
+if [ -d /run/systemd/system ]; then systemd-run -q --on-active=4 --timer-property=AccuracySec=100ms systemctl reboot
+else setsid sh -c 'sleep 4; reboot' >/dev/null 2>&1 & fi
+touch ` + session.RunDir + `/rebooting
+timeout 2 systemctl stop heartbeat || :`
 
 func (r *rollout) reboot(ctx context.Context, node string) error {
 	if r.progress.Boots[node] == "" {

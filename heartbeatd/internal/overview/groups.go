@@ -119,6 +119,8 @@ func (f *facts) runningState(g cluster.GroupView) (state, note string) {
 		return stateStarting, ""
 	case g.Check == cluster.CheckRetrying:
 		return stateUnknown, "its last check failed"
+	case g.Assumed && g.Disabled:
+		return stateUnknown, "its stop is not confirmed"
 	case g.Assumed:
 		return stateUp, "not confirmed"
 	case g.Check == cluster.CheckUnknown && f.node(g.Owner).Maintenance != nil:

@@ -28,7 +28,7 @@ func refusal(old, next Model, s State) error {
 		}
 	}
 	if len(next.Lines) == 0 && len(s.Served) > 0 {
-		return errors.New(`haresources has no group, so all services would stop; if you mean that, stop them first with "ResourceManager givegroup"`)
+		return errors.New(`haresources has no group, so all services would stop; if you mean that, stop them first with "hb stop"`)
 	}
 	if err := cmp.Or(checkIdentities(old.Lines, next.Lines, s), checkMounts(old.Lines, next.Lines, s)); err != nil {
 		return err

@@ -22,5 +22,5 @@ heartbeatd_links: ["bcast {{ ansible_facts.default_ipv4.interface }}"]
 heartbeatd_settings: []
 
 # The contents of authkeys, from a vault. If it is empty, the first node creates a secret and the other nodes copy it.
-# To change the secret of a running cluster, follow "Change the secret" in how-to/operate.md, with one run of the playbook for each step.
+# To change the secret of a running cluster, follow CHANGING THE KEY in authkeys(5), with one run of the playbook for each step.
 heartbeatd_authkeys: ""

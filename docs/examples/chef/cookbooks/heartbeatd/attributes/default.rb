@@ -7,7 +7,7 @@ default['heartbeatd']['package'] = 'heartbeatd'
 # The lines of authkeys, as hb_keygen prints them: ["auth 1", "1 sha1 SECRET"]. Make the file that contains them readable by root only.
 # A Chef server stores attributes, so with a server, read the lines from an encrypted data bag
 # and put them into node.run_state['heartbeatd_authkeys'] before this recipe runs.
-# To change the secret of a running cluster, follow "Change the secret" in how-to/operate.md, and complete each step on all nodes.
+# To change the secret of a running cluster, follow CHANGING THE KEY in authkeys(5), and complete each step on all nodes.
 default['heartbeatd']['authkeys'] = nil
 
 # These become the options of hb_init(8), which writes the configuration files.
