@@ -181,6 +181,11 @@ func (c *call) discardChanges(ctx context.Context) error {
 			standbys = append(standbys, own.Node)
 		}
 	}
+	for _, m := range g.mirrors {
+		if m.Diverged() {
+			c.Printf("%s has a split brain: %s has changed %s, and %s has changed %s.", m[0].Name(), m[0].Node, plan.Size(m[0].OutOfSync), m[1].Node, plan.Size(m[1].OutOfSync))
+		}
+	}
 	node, err := c.diskNode(g, standbys)
 	if err != nil {
 		return err

@@ -27,6 +27,7 @@ type Copy struct {
 
 	Size, OutOfSync int64 // in bytes
 	DiskSize        int64
+	Unreadable      bool
 	MountedOn       string
 	UUIDs           *metadata.UUIDs // This is nil if the disk has no readable metadata.
 }
@@ -133,6 +134,7 @@ func (c Copy) ObserveScript() string {
 drbdsetup events2 --now --statistics "$res" || :
 echo "mounted $dir"
 echo "disk-size $(blockdev --getsize64 "$disk")"
+timeout 10 dd if="$disk" of=/dev/null bs=4096 count=1 iflag=direct || echo unreadable
 uuids() { grep -E '^[0-9A-F]{16}:'; }
 echo "uuids $(drbdsetup get-gi "$minor" | uuids || timeout 10 drbdmeta "$minor" v08 ` + meta + ` get-gi | uuids)"`
 }
@@ -144,6 +146,8 @@ func (c Copy) Parse(out string) Copy {
 		switch key, rest, _ := strings.Cut(strings.TrimSpace(line), " "); key {
 		case "exists":
 			c.parseObject(rest)
+		case "unreadable":
+			c.Unreadable = true
 		case "mounted":
 			c.MountedOn = rest
 		case "disk-size":

@@ -5,14 +5,15 @@ import (
 	"path"
 	"slices"
 
-	"example.org/classicha.git/heartbeatd/internal/bringup/plan"
 	"example.org/classicha.git/heartbeatd/remote"
 )
+
+const disconnect = `drbdadm disconnect "$res" 2>/dev/null || [ "$(drbdadm cstate "$volume")" = StandAlone ]`
 
 // saveScript replaces an earlier file of the same generation, whose blocks the new one also has. That would be wrong if
 // the resync of an interrupted run had begun meanwhile. It leaves 64 MiB free for the daemons.
 const saveScript = `drbdadm secondary "$res"
-drbdadm disconnect "$res"
+` + disconnect + `
 case $(drbdadm dstate "$volume"):$(drbdadm get-gi "$volume") in
 UpToDate/*:"$generation"?:"$base"* | Outdated/*:"$generation"?:"$base"* | Consistent/*:"$generation"?:"$base"*) ;;
 *) echo "$volume has changed meanwhile; repeat the command"; exit 1 ;;
@@ -33,7 +34,7 @@ for _ in $(seq 120); do
 	case $(drbdadm cstate "$volume") in Connected | SyncTarget | PausedSyncT) exit 0 ;; StandAlone) break ;; esac
 	sleep 0.5
 done
-drbdadm disconnect "$res"
+` + disconnect + `
 echo "$res does not connect; check the replication link, see journalctl -t drbd, and repeat the command"
 exit 1`
 
@@ -58,7 +59,7 @@ func Discard(mirrors []Mirror, node, dir, group string, owners []string) ([]Step
 			return nil, err
 		}
 		if m.Diverged() {
-			saves = append(saves, save(victim, keeper, dir))
+			saves = append(saves, save(victim, dir))
 		}
 		if slices.Contains(resources, victim.Resource) {
 			continue
@@ -92,10 +93,9 @@ func mayDiscard(victim, keeper Copy, group string, runs bool) error {
 }
 
 // save leaves out the last digit of each UUID, which changes with the role.
-func save(victim, keeper Copy, dir string) Step {
+func save(victim Copy, dir string) Step {
 	generation := fmt.Sprintf("%015X", victim.UUIDs.Current>>4)
 	file := path.Join(dir, fmt.Sprintf("discarded-%s-%d-%s", victim.Resource, victim.Volume.Number, generation))
 	variables := fmt.Sprintf("file=%s number=%d generation=%s base=%015X\n", remote.Quote(file), victim.Volume.Number, generation, victim.UUIDs.Bitmap>>4)
-	return victim.step(variables+saveScript, "Save the %s that %s has changed on %s to %[2]s:%[4]s. The %s that %s has changed will be kept.",
-		plan.Size(victim.OutOfSync), victim.Node, victim.Name(), file, plan.Size(keeper.OutOfSync), keeper.Node)
+	return victim.step(variables+saveScript, "Save the changed blocks of %s on %s to %s.", victim.Name(), victim.Node, file)
 }

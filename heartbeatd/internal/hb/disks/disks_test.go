@@ -88,7 +88,7 @@ func TestRebuild(t *testing.T) {
 	}{
 		"blank":                 {want: "b> Create"},
 		"data":                  {signatures: used[:1], overwrite: "/dev/sdc", want: "refused.*--overwrite=/dev/sdb"},
-		"data, overwritten":     {signatures: used[:1], overwrite: "/dev/sdb", want: "b> ERASE"},
+		"data, overwritten":     {signatures: used[:1], overwrite: "/dev/sdb", want: "b> Create.*DATA LOSS"},
 		"killed after creation": {uuids: freshData, signatures: used[1:], want: "$"},
 		"metadata over data":    {uuids: freshData, signatures: used, want: "refused.*--overwrite"},
 		"older copy":            {uuids: pair()[1].UUIDs, signatures: used, want: "$"},
@@ -98,6 +98,7 @@ func TestRebuild(t *testing.T) {
 		"bad source":            {overwrite: "/dev/sdb", change: func(s, _ *Copy, _ *plan.Disk) { s.State = "Outdated" }, want: "refused.*last good copy"},
 		"split brain":           {uuids: divergedData, overwrite: "/dev/sdb", change: func(_, c *Copy, _ *plan.Disk) { c.State = "UpToDate" }, want: "refused.*hb disk discard"},
 		"mounted":               {overwrite: "/dev/sdb", change: func(_, _ *Copy, d *plan.Disk) { d.Users = []string{"mounted"} }, want: "refused.*in use"},
+		"still broken":          {change: func(_, c *Copy, _ *plan.Disk) { c.Unreadable = true }, want: "refused.*cannot be read"},
 		"one block too small":   {change: func(_, c *Copy, _ *plan.Disk) { c.DiskSize -= 4096 }, want: "refused.*too small"},
 		"old external metadata": {uuids: pair()[1].UUIDs, change: func(_, c *Copy, _ *plan.Disk) { c.Volume.MetaDisk = "/dev/sdc" }, want: "refused.*external"},
 		"large log":             {change: largeDisks(largeRing), want: "b> .*--al-stripe-size-kB=512 create-md"},

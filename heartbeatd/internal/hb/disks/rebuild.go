@@ -39,6 +39,8 @@ func Rebuild(target, source Copy, disk plan.Disk, overwrite []string) ([]Step, e
 		return nil, nil
 	case disk.Size == 0:
 		return nil, fmt.Errorf("%s is not a block device; attach the disk, or give its name with --disk (see lsblk)", where)
+	case target.Unreadable:
+		return nil, fmt.Errorf("%s cannot be read; exchange the disk first, or name another one with --disk", where)
 	case len(disk.Users) > 0:
 		return nil, fmt.Errorf("%s is in use: %s; release it, or choose another disk with --disk", where, strings.Join(disk.Users, ", "))
 	case target.capacity(metadata.DefaultRing) < source.Size:
@@ -47,11 +49,11 @@ func Rebuild(target, source Copy, disk plan.Disk, overwrite []string) ([]Step, e
 		return nil, fmt.Errorf("%s has external metadata, which hb does not overwrite; run drbdadm create-md %[1]s on %s, and repeat the command", target.Name(), target.Node)
 	}
 	state := plan.State{Job: &plan.Job{Disk: path, Nodes: []plan.Node{{Name: target.Node}}}, Facts: []plan.Facts{{Disk: disk}}}
-	contents, verb := state.DiskContents(0), "Create"
+	contents, loss := state.DiskContents(0), ""
 	switch {
 	case contents == "":
 	case slices.Contains(overwrite, path):
-		verb = "ERASE the disk (" + contents + ") and create"
+		loss = " DATA LOSS: " + contents + "."
 	case lineage == contained, lineage == fresh && slices.Equal(disk.Signatures, []string{"drbd"}):
 		return nil, nil
 	case lineage == diverged:
@@ -67,7 +69,7 @@ func Rebuild(target, source Copy, disk plan.Disk, overwrite []string) ([]Step, e
 		logFor = 0
 	}
 	create := plan.Slot{ResourceName: `"$volume"`}.CreateMetadataCommand(logFor, "--force")
-	return []Step{target.step(eraseScript+create, "%s the DRBD metadata of %s on %s of %s.", verb, target.Name(), path, target.Node)}, nil
+	return []Step{target.step(eraseScript+create, "Create the DRBD metadata of %s on %s of %s.%s", target.Name(), path, target.Node, loss)}, nil
 }
 
 func errUnrelated(target, source Copy) error {
