@@ -77,6 +77,9 @@ func TestInitJoin(t *testing.T) {
 		if code != want || !strings.HasPrefix(strings.ReplaceAll(out.String(), etc("serv-a", "ha.d"), "/etc/ha.d"), says) {
 			t.Errorf("exit code %d, want %d\n%s\nwant %s", code, want, out.String(), says)
 		}
+		if want == 0 && !strings.HasSuffix(out.String(), "run on serv-b: hb node add serv-a\n") {
+			t.Errorf("the node is not protected yet, but the next step is missing:\n%s", &out)
+		}
 	}
 	join(0, "/etc/ha.d/ha.cf  haresources  authkeys  drbd.conf: written for serv-a and serv-b\nConfiguration in /etc/ha.d, as serv-a would read it\n")
 	for _, f := range []string{"ha.d/ha.cf", "ha.d/haresources", "ha.d/authkeys", "drbd.conf"} {

@@ -102,7 +102,7 @@ func (c *call) diskNode(g *mirroredGroup, candidates []string) (string, error) {
 		return "", usageError("unknown node %q; the nodes are %s", c.Args[1], change.List(c.Nodes))
 	case len(candidates) == 1:
 		return candidates[0], nil
-	case allSynced(g.mirrors) && !c.has("disk"):
+	case allSynced(g.mirrors):
 		return g.mirrors[0][0].Node, nil // There is nothing to do on any node.
 	}
 	return "", usageError("%v; name the node, as in \"%s NODE\"", g.mirrors[0], c.Title)
@@ -131,6 +131,9 @@ func (c *call) growDisks(ctx context.Context) error {
 }
 
 func (c *call) replaceDisks(ctx context.Context) error {
+	if c.has("disk") && len(c.Args) < 2 {
+		return usageError("with --disk, name the node too, as in \"%s NODE\"", c.Title)
+	}
 	g, err := c.mirroredGroup(ctx)
 	if err != nil {
 		return err

@@ -70,10 +70,6 @@ func (c *call) diskSteps(list ...disks.Step) (steps []session.Step) {
 	return steps
 }
 
-// hostsOf gives package bringup access to the nodes of a job.
-func (c *call) hostsOf(job *plan.Job) *bringup.Cluster {
-	return &bringup.Cluster{Job: job, Dir: c.Dir, Out: c.Out, Exec: c.Run}
-}
 
 // rebuildSteps returns the steps that bring up the disks of a node, and those that let its peer connect.
 func (c *call) rebuildSteps(ctx context.Context, mirrors []disks.Mirror, node string) (attach, connect []session.Step, err error) {
@@ -83,7 +79,7 @@ func (c *call) rebuildSteps(ctx context.Context, mirrors []disks.Mirror, node st
 		target, source, err := m.Split(node)
 		var disk plan.Disk
 		if err == nil && !target.Attached() {
-			disk, err = c.hostsOf(&plan.Job{Nodes: []plan.Node{{Name: node}}, Disk: target.Volume.Disk}).LocalDisk(ctx)
+			disk, err = c.setupCluster(&plan.Job{Nodes: []plan.Node{{Name: node}}, Disk: target.Volume.Disk}).LocalDisk(ctx)
 		}
 		if err != nil {
 			return nil, nil, err

@@ -107,30 +107,39 @@ func (n *newcomer) contact(ctx context.Context) error {
 // checkCluster makes sure that the cluster has the host as a member, or has finished with its predecessor.
 func (n *newcomer) checkCluster(ctx context.Context) error {
 	peers := slices.DeleteFunc(n.Reached(), func(node string) bool { return node == n.name })
-	own, down := n.View(ctx, n.name)
-	if len(peers) == 0 || n.name == n.Local && down != nil {
+	if _, down := n.View(ctx, n.Local); len(peers) == 0 || n.name == n.Local && down != nil {
 		return fmt.Errorf("%s cannot add itself; run the command on a running node of the cluster, and name the new server", n.Local)
 	}
 	n.peer = peers[0]
-	v, err := n.View(ctx, n.peer)
-	if err != nil {
-		return fmt.Errorf("%w\nStart the cluster on %s first; see \"hb status\"", err, n.peer)
+	if err := n.AwaitView(ctx, n.peer, 15*time.Second, func(v cluster.View) (obstacle string, _ error) { // A reload or a failover may be in progress.
+		own, _ := n.View(ctx, n.name)
+		n.member, obstacle = membership(v, own, n.name)
+		return obstacle, nil
+	}); err != nil {
+		return err
 	}
-	alive := func(v cluster.View, name string) bool {
-		return slices.ContainsFunc(v.Nodes, func(node cluster.NodeView) bool { return node.Name == name && node.Status != "dead" })
+	if !n.member {
+		n.Without = append(n.Without, n.name)
 	}
-	switch n.member = down == nil && alive(v, n.name) && alive(own, n.peer); {
-	case n.member:
-		return nil
-	case down == nil:
-		return fmt.Errorf("heartbeat is running on %s, but not in one cluster with %s; see \"hb status\" on both", n.name, n.peer)
-	case alive(v, n.name) || change.GroupsOn(&v, n.name) > 0:
-		return fmt.Errorf("%s has not yet declared the old %s dead and taken over; see \"hb status\", and repeat the command", n.peer, n.name)
-	case slices.ContainsFunc(v.Health.Problems, func(p cluster.Problem) bool { return p.Kind == health.KindFencePending && p.Subject == n.name }):
-		return fmt.Errorf("the old %s has not been fenced; make sure that it is powered off, and run \"hb takeover --off %[1]s\"", n.name)
-	}
-	n.Without = append(n.Without, n.name)
 	return nil
+}
+
+// membership judges a node by the cluster's view and by its own, which is empty if heartbeat is not running there.
+func membership(v, own cluster.View, name string) (member bool, obstacle string) {
+	hears := func(v cluster.View, name string) bool { // After a reload, a silent node has the status init.
+		return slices.ContainsFunc(v.Nodes, func(n cluster.NodeView) bool { return n.Name == name && (n.Status == "up" || n.Status == "active") })
+	}
+	switch {
+	case hears(v, name) && hears(own, v.Node):
+		return true, ""
+	case own.Node != "":
+		return false, fmt.Sprintf(`heartbeat is running on %s, but not in one cluster with %s; see "hb status" on both`, name, v.Node)
+	case slices.ContainsFunc(v.Health.Problems, func(p cluster.Problem) bool { return p.Kind == health.KindFencePending && p.Subject == name }):
+		return false, fmt.Sprintf(`the old %s has not been fenced; make sure that it is powered off, and run "hb takeover --off %[1]s"`, name)
+	case hears(v, name) || change.GroupsOn(&v, name) > 0:
+		return false, fmt.Sprintf(`%s has not yet declared the old %s dead and taken over; see "hb status", and repeat the command`, v.Node, name)
+	}
+	return false, ""
 }
 
 func (n *newcomer) editFiles(ctx context.Context) (err error) {
@@ -143,7 +152,7 @@ func (n *newcomer) editFiles(ctx context.Context) (err error) {
 	if n.current, err = change.Current(ctx, n.Session); err != nil {
 		return err
 	}
-	hosts, err := n.hostsOf(&plan.Job{Nodes: n.pair()}).Examine(ctx)
+	hosts, err := n.setupCluster(&plan.Job{Nodes: n.pair()}).Examine(ctx)
 	if err != nil {
 		return err
 	}

@@ -45,7 +45,7 @@ func (n *newcomer) prepareSteps(ctx context.Context) ([]session.Step, error) {
 		}
 		if len(actions) > 0 {
 			steps = append(steps, session.Step{Text: "On " + n.name + ", " + strings.Join(actions, ", and ") + ".", Run: func(ctx context.Context) error {
-				return n.hostsOf(s.Job).MakeStandby(ctx, s, 1)
+				return n.setupCluster(s.Job).MakeStandby(ctx, s, 1)
 			}})
 		}
 	}
@@ -62,7 +62,7 @@ func (n *newcomer) examineGroups(ctx context.Context) (states []*plan.State, err
 	var refusals []plan.Refusal
 	for _, g := range n.conf.Resources.Groups {
 		for _, job := range bringup.JobsOf(n.conf, n.drbdConf, g, n.pair()) {
-			s, err := n.hostsOf(job).Examine(ctx)
+			s, err := n.setupCluster(job).Examine(ctx)
 			if err != nil {
 				return nil, err
 			}

@@ -44,7 +44,7 @@ func Rebuild(target, source Copy, disk plan.Disk, overwrite []string) ([]Step, e
 	case len(disk.Users) > 0:
 		return nil, fmt.Errorf("%s is in use: %s; release it, or choose another disk with --disk", where, strings.Join(disk.Users, ", "))
 	case target.capacity(metadata.DefaultRing) < source.Size:
-		return nil, fmt.Errorf("%s (%s) is too small for %s; use a disk as large as that of %s, which has %d bytes", where, plan.Size(disk.Size), target.Name(), source.Node, source.DiskSize)
+		return nil, fmt.Errorf("%s (%s) is too small for %s; it needs room for %d bytes and the metadata", where, plan.Size(disk.Size), target.Name(), source.Size)
 	case !target.internal() && lineage != fresh: // The old metadata would call the blank disk current.
 		return nil, fmt.Errorf("%s has external metadata, which hb does not overwrite; run drbdadm create-md %[1]s on %s, and repeat the command", target.Name(), target.Node)
 	}
