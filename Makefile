@@ -65,8 +65,7 @@ SYSTEM = tests/debian.sh $(SETS) -- env
 demo demo-pair: SETS = demo
 demo-drbd soak-drbd: SETS = drbd
 bench-drbd databases: SETS = drbd databases
-availability bench-rivals overload playground: SETS = machines
-life: SETS = machines mariadb-server sudo
+availability bench-rivals overload life playground: SETS = machines
 recipes: SETS = $(if $(ONLY),machines $(if $(filter nfs,$(ONLY)),kernel),recipes)
 
 all: build
