@@ -3,10 +3,12 @@ package remote
 import (
 	"fmt"
 	"strings"
+
+	"example.org/classicha.git/heartbeatd/internal/shell"
 )
 
 // Quote makes one word of the shell of s, whatever is in it.
-func Quote(s string) string { return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'" }
+func Quote(s string) string { return shell.Quote(s) }
 
 // printed is how much one printf gets: where it is no part of the shell, a command line has a limit.
 const printed = 8 << 10

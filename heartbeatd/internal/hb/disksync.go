@@ -70,7 +70,6 @@ func (c *call) diskSteps(list ...disks.Step) (steps []session.Step) {
 	return steps
 }
 
-
 // rebuildSteps returns the steps that bring up the disks of a node, and those that let its peer connect.
 func (c *call) rebuildSteps(ctx context.Context, mirrors []disks.Mirror, node string) (attach, connect []session.Step, err error) {
 	var creates []session.Step

@@ -14,7 +14,7 @@ import (
 	"example.org/classicha.git/drbdd/replica/gi"
 	"example.org/classicha.git/drbdd/wire"
 	"example.org/classicha.git/heartbeatd/internal/bringup/plan"
-	"example.org/classicha.git/heartbeatd/remote"
+	"example.org/classicha.git/heartbeatd/internal/shell"
 )
 
 // Copy is a DRBD volume on one node.
@@ -113,7 +113,7 @@ func (c Copy) lineage(peer Copy) lineage {
 // variables begins every script.
 func (c Copy) variables() string {
 	return fmt.Sprintf("res=%s volume=%s minor=%d device=%s disk=%s\n",
-		remote.Quote(c.Resource), remote.Quote(c.Name()), c.Volume.Minor, remote.Quote(c.Volume.DeviceName()), remote.Quote(c.Volume.Disk))
+		shell.Quote(c.Resource), shell.Quote(c.Name()), c.Volume.Minor, shell.Quote(c.Volume.DeviceName()), shell.Quote(c.Volume.Disk))
 }
 
 func (c Copy) step(script, format string, args ...any) Step {
@@ -128,7 +128,7 @@ const findMount = `dir=$(findmnt -fn -o TARGET -S "$device" || :) type=$(findmnt
 func (c Copy) ObserveScript() string {
 	meta := `"$disk" internal`
 	if !c.internal() {
-		meta = remote.Quote(c.Volume.MetaDisk) + " " + remote.Quote(strings.Replace(c.Volume.MetaIndex, drbd.MetaFlexible, "flex-external", 1))
+		meta = shell.Quote(c.Volume.MetaDisk) + " " + shell.Quote(strings.Replace(c.Volume.MetaIndex, drbd.MetaFlexible, "flex-external", 1))
 	}
 	return c.variables() + findMount + `exec 2>/dev/null
 drbdsetup events2 --now --statistics "$res" || :

@@ -5,7 +5,7 @@ import (
 	"path"
 	"slices"
 
-	"example.org/classicha.git/heartbeatd/remote"
+	"example.org/classicha.git/heartbeatd/internal/shell"
 )
 
 const disconnect = `drbdadm disconnect "$res" 2>/dev/null || [ "$(drbdadm cstate "$volume")" = StandAlone ]`
@@ -96,6 +96,6 @@ func mayDiscard(victim, keeper Copy, group string, runs bool) error {
 func save(victim Copy, dir string) Step {
 	generation := fmt.Sprintf("%015X", victim.UUIDs.Current>>4)
 	file := path.Join(dir, fmt.Sprintf("discarded-%s-%d-%s", victim.Resource, victim.Volume.Number, generation))
-	variables := fmt.Sprintf("file=%s number=%d generation=%s base=%015X\n", remote.Quote(file), victim.Volume.Number, generation, victim.UUIDs.Bitmap>>4)
+	variables := fmt.Sprintf("file=%s number=%d generation=%s base=%015X\n", shell.Quote(file), victim.Volume.Number, generation, victim.UUIDs.Bitmap>>4)
 	return victim.step(variables+saveScript, "Save the changed blocks of %s on %s to %s.", victim.Name(), victim.Node, file)
 }

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"example.org/classicha.git/heartbeatd/internal/bringup/plan"
-	"example.org/classicha.git/heartbeatd/remote"
+	"example.org/classicha.git/heartbeatd/internal/shell"
 )
 
 // resizeScript waits, because the kernel's DRBD answers before the peer has agreed.
@@ -50,7 +50,7 @@ func Grow(m Mirror, group string, stopped bool) (steps []Step, err error) {
 		return nil, fmt.Errorf("no node is Primary for %s; wait until %s runs, or keep it stopped with: hb stop %[2]s", m[0].Name(), group)
 	}
 	c := m[i]
-	variables := fmt.Sprintf("size=%d offline=%s\n", size, remote.Quote(fmt.Sprintf("run: hb stop %s; hb disk grow %[1]s; hb start %[1]s", group)))
+	variables := fmt.Sprintf("size=%d offline=%s\n", size, shell.Quote(fmt.Sprintf("run: hb stop %s; hb disk grow %[1]s; hb start %[1]s", group)))
 	resize, grow, caution := resizeScript, growMountedScript, ""
 	if stopped && c.MountedOn == "" {
 		resize, grow, caution = whilePrimary+resize, whilePrimary+growUnmountedScript, " It is not mounted, so it needs e2fsck if the power fails in this step."
