@@ -20,10 +20,13 @@ func (r *Runner) UnitProblems(ctx context.Context, g Group) []check.UnitProblem 
 		return nil
 	}
 	var out []check.UnitProblem
-	var mounts, own []string
+	var mounts, binds, own []string
 	for i, res := range g.Resources {
 		if dir := res.Spec().FS.Dir; dir != "" {
 			mounts = append(mounts, dir)
+			if res.Spec().FS.IsBind() {
+				binds = append(binds, dir)
+			}
 		}
 		t, err := r.locate(ctx, res, r.o.HaDir)
 		if err != nil || t.unit == "" {
@@ -56,6 +59,12 @@ func (r *Runner) UnitProblems(ctx context.Context, g Group) []check.UnitProblem 
 				disable = "systemctl disable "
 			}
 			add(disable+s, " is also started by %s, even on the standby", s)
+		}
+		if slices.ContainsFunc(res.Spec().StockData, func(dir string) bool {
+			setting, _ := u.Forbids(dir, RealPath)
+			return setting == "" && slices.Contains(binds, dir)
+		}) {
+			continue // It has its own directory on a mirror that it shares with other services.
 		}
 		for _, dir := range mounts {
 			if setting, allow := u.Forbids(dir, RealPath); setting != "" {

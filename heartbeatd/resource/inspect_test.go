@@ -46,6 +46,10 @@ func TestUnitProblems(t *testing.T) {
 	if !slices.Equal(got, want) {
 		t.Errorf("got\n%q\nwant\n%q", got, want)
 	}
+	e.unit("redis.service", loaded+"ProtectSystem=strict\nReadWritePaths=-/var/lib/redis\n")
+	if got := problems("Filesystem::/dev/drbd0::/run/data::ext4", "Filesystem::/run/data/redis::/var/lib/redis::none::bind", "redis"); got != nil {
+		t.Errorf("a service with its own bind mount has the problems %q", got)
+	}
 	e.unit("docker.service", "LoadState=loaded\nActiveState=active\nSubState=running\nTriggeredBy=docker.socket\n")
 	if got := problems("docker"); len(got) != 1 || strings.Contains(got[0], "--now") {
 		t.Errorf("the remedy must not stop a running service: %q", got)

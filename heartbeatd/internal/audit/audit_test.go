@@ -289,11 +289,11 @@ func TestCompareOwners(t *testing.T) {
 }
 
 func FuzzServiceConfigurations(f *testing.F) {
-	for _, text := range []string{pgOnSrv, "[mysqld]\n!include a\ndatadir='/x", "dir \"/a b\"\nsave \"\"", "/a\\040b \\\n*(rw)\\04"} {
+	for _, text := range []string{pgOnSrv, imapdConf, "a { root /b/$c; include d/; }", "[mysqld]\n!include a\ndatadir='/x", "dir \"/a b\"\nsave \"\"", "/a\\040b \\\n*(rw)\\04"} {
 		f.Add(text)
 	}
 	f.Fuzz(func(t *testing.T, text string) {
-		for _, parse := range []syntax{parsePostgres, parseRedis, mysqlSyntax(".x")} {
+		for _, parse := range []syntax{parsePostgres, parseRedis, parseCyrus, webSyntax("/etc"), mysqlSyntax(".x")} {
 			parse(text, func(name, value string) {
 				if len(value) > len(text) {
 					t.Errorf("%s has the value %q, which is longer than the file", name, value)

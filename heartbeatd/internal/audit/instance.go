@@ -22,7 +22,7 @@ func (h *Host) Instance(word string) Instance {
 	return Instance{Row: s.stock, Unit: s.unit, audit: a, service: s}
 }
 
-// Settings reads the configuration of MariaDB or Redis. It returns the value of each setting, and the file or unit that sets it.
+// Settings reads the configuration of MariaDB, Redis or Cyrus. It returns the value of each setting, and the file or unit that sets it.
 func (i Instance) Settings() (values, sources map[string]string) {
 	conf, _ := i.audit.settings(i.service)
 	values, sources = map[string]string{}, map[string]string{}
@@ -41,6 +41,8 @@ func (a *audit) settings(s service) (settings, error) {
 		return a.mysqlSettings(s)
 	case s.is("redis"):
 		return a.redisSettings(s)
+	case s.is("cyrus"):
+		return a.cyrusSettings(s)
 	}
 	return settings{}, errUnknownService
 }

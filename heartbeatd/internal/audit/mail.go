@@ -13,10 +13,15 @@ import (
 // cyrusPath matches the settings of imapd.conf that name data. The other databases are caches.
 var cyrusPath = regexp.MustCompile(`^(sievedir|.*partition-.*|(mboxlist|annotation|quota|userdeny)_db_path)$`)
 
+func (a *audit) cyrusSettings(s service) (conf settings, err error) {
+	err = a.load(&conf, cmp.Or(s.unit.option("-C"), "/etc/imapd.conf"), parseCyrus)
+	return conf, err
+}
+
 // cyrus returns the databases, mail partitions and Sieve scripts of Cyrus.
 func (a *audit) cyrus(s service) ([]location, error) {
-	var conf settings
-	if err := a.load(&conf, cmp.Or(s.unit.option("-C"), "/etc/imapd.conf"), parseCyrus); err != nil {
+	conf, err := a.cyrusSettings(s)
+	if err != nil {
 		return nil, err
 	}
 	list := []location{conf.location("configdirectory")}

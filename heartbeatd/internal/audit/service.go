@@ -2,6 +2,8 @@ package audit
 
 import (
 	"cmp"
+	"maps"
+	"path"
 	"slices"
 	"strings"
 
@@ -39,8 +41,26 @@ func (a *audit) service(e entry) service {
 		if s.unit = a.loaded(unit); s.unit == nil && s.stock != nil { // An alias disappears when its unit is disabled.
 			s.unit = a.loaded(strings.Replace(unit, spec.Name, s.stock.Units[0], 1))
 		}
+		s.unit = a.withEnvironmentFiles(s.unit)
 	}
 	return s
+}
+
+// withEnvironmentFiles returns a copy of a unit whose Environment includes the variables of its files, which take precedence.
+func (a *audit) withEnvironmentFiles(u Unit) Unit {
+	u = maps.Clone(u)
+	for _, file := range u.list("EnvironmentFiles") {
+		if !path.IsAbs(file) { // Each file is followed by its flags.
+			continue
+		}
+		text, _ := a.read(file)
+		for line := range strings.Lines(text) {
+			if assignment := strings.Join(splitWords(line), " "); !strings.Contains(assignment, `"`) {
+				u["Environment"] += ` "` + assignment + `"`
+			}
+		}
+	}
+	return u
 }
 
 // is reports whether the service is the one of this row, and is started as its package does it.
@@ -51,7 +71,7 @@ type Unit map[string]string
 
 // unitProperties are those that the audit reads.
 const unitProperties = "Id,LoadState,ActiveState,UnitFileState,WantedBy,RequiredBy,BoundBy,UpheldBy,TriggeredBy,ConsistsOf," +
-	"StateDirectory,Environment,ExecStart,What,Where,MainPID,FreezerState,FragmentPath,DropInPaths"
+	"StateDirectory,Environment,EnvironmentFiles,ExecStart,What,Where,MainPID,FreezerState,FragmentPath,DropInPaths"
 
 // loaded returns a unit, or nil if systemd does not run or cannot load the unit.
 func (a *audit) loaded(name string) Unit {

@@ -62,6 +62,9 @@ func cachedShow() func(string) Unit {
 			u = Unit{}
 			for line := range strings.Lines(text) {
 				property, value, _ := strings.Cut(strings.TrimSpace(line), "=")
+				if property == "EnvironmentFiles" { // It has one line for each file.
+					value = u[property] + " " + value
+				}
 				u[property] = value
 			}
 		}

@@ -84,6 +84,7 @@ var table = []Service{
 		Config:     []string{"/etc/imapd.conf", "/etc/cyrus.conf"},
 		MoreConfig: []string{"/etc/default/cyrus-imapd", "/etc/sysconfig/cyrus-imapd", "/etc/sasldb2", "/etc/sasl2/sasldb2"},
 		Monitor:    ProtocolMonitor, Process: "cyrmaster|cyrus-master",
+		Hint: `Cyrus accepts the accounts of /etc/sasldb2 on all nodes only if imapd.conf sets "servername".`,
 	},
 	{
 		Name: "dovecot", Units: []string{"dovecot"},
