@@ -90,19 +90,19 @@ func (l *life) authorize(from, to string) {
 
 func (l *life) startClient(service, command string) {
 	l.clients[service] = command
-	l.sh("client", "touch /run/"+service+"; systemd-run life-client.sh "+service+" "+command)
+	l.sh("client", "touch /root/"+service+"; systemd-run life-client.sh "+service+" "+command)
 }
 
 // awaitCommit returns the log of a client once it ends with a new commit.
 func (l *life) awaitCommit(service string) []string {
 	l.t.Helper()
 	for start := time.Now(); time.Since(start) < 90*time.Second; time.Sleep(250 * time.Millisecond) {
-		log := strings.Fields("0 " + l.sh("client", "cat /run/"+service))
+		log := strings.Fields("0 " + l.sh("client", "cat /root/"+service))
 		if id, _ := strconv.ParseInt(log[len(log)-1], 10, 64); id > start.UnixMicro() {
 			return log[1:]
 		}
 	}
-	l.t.Fatalf("%s commits nothing:\n%s", service, l.sh("client", "tail -n 5 /run/"+service+".errors"))
+	l.t.Fatalf("%s commits nothing:\n%s", service, l.sh("client", "tail -n 5 /root/"+service+".errors"))
 	return nil
 }
 
