@@ -118,7 +118,7 @@ func (b *baton) witnessTroubles(p *peer) (list []Trouble) {
 	lasts := func(since time.Time) bool { return !since.IsZero() && n.now.Sub(since) >= b.patience() }
 	switch {
 	case !b.hears():
-		add("witness_unreachable", witness, "the witness does not answer: if a node is lost now, nobody takes over")
+		add("witness_unreachable", witness, "the witness does not answer: if a node fails now, there will be no failover; check that it runs and has the current authkeys")
 	case p.together() && p.vote.names != "" && p.vote.names != witness:
 		add("witness_differs", p.name, "%s asks another witness, %s: if a node is lost now, nobody takes over", p.name, p.vote.names)
 	case p.together() && !p.vote.witness:

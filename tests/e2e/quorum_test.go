@@ -22,7 +22,7 @@ type quorumLab struct {
 	twice  chan string
 }
 
-func newQuorumLab(t *testing.T, nodes, resources, ext, groups string) *quorumLab {
+func newQuorumLab(t *testing.T, nodes, resources, ext, groups string, agents ...string) *quorumLab {
 	t.Helper()
 	t.Parallel()
 	oursOnly(t, "it knows no quorum")
@@ -31,7 +31,7 @@ func newQuorumLab(t *testing.T, nodes, resources, ext, groups string) *quorumLab
 		"ha.cf":       "logfacility local0\nkeepalive 200ms\ndeadtime 1500ms\ninitdead 4\nbcast eth0\nauto_failback on\nnode " + nodes + "\n",
 		"haresources": resources, "haext.cf": ext,
 		"witness/linux-ha/authkeys": "auth 1\n1 sha1 three\n",
-	})
+	}, agents...)
 	ctx, stop := context.WithCancel(context.Background())
 	ended := make(chan struct{})
 	go func() {

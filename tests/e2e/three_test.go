@@ -2,6 +2,7 @@ package e2e
 
 import (
 	"fmt"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -12,7 +13,7 @@ import (
 )
 
 // threeNodes is a lab of node1, node2 and node3, with the same files in each /etc/ha.d.
-func threeNodes(t *testing.T, files map[string]string) *lab.Lab {
+func threeNodes(t *testing.T, files map[string]string, agents ...string) *lab.Lab {
 	t.Helper()
 	img, err := pair.Image("ours")
 	if err != nil {
@@ -20,8 +21,12 @@ func threeNodes(t *testing.T, files map[string]string) *lab.Lab {
 	}
 	files["authkeys"] = "auth 1\n1 sha1 three\n"
 	opt := lab.Options{Logf: t.Logf, Lines: [][2]string{}, Files: files}
+	binds := map[string]string{}
+	for _, path := range agents {
+		binds[path] = "/usr/sbin/" + filepath.Base(path)
+	}
 	for i := range 3 {
-		opt.Nodes = append(opt.Nodes, lab.NodeSpec{Name: fmt.Sprintf("node%d", i+1), Host: i + 1, Image: img})
+		opt.Nodes = append(opt.Nodes, lab.NodeSpec{Name: fmt.Sprintf("node%d", i+1), Host: i + 1, Image: img, Binds: binds})
 	}
 	l, err := lab.New(opt)
 	if err != nil {

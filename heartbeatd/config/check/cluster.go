@@ -34,7 +34,7 @@ func (k *checker) media() {
 			"add a second link, such as a direct cable or a serial line")
 	}
 	if len(k.c.HA.Nodes) == 1 {
-		k.warn(config.Pos{}, "the cluster has only one node", "add a node line for the peer")
+		k.warn(config.Pos{}, "the cluster has only one node", `for failover, add a second node with "hb node add HOST"`)
 	}
 }
 
