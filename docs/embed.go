@@ -11,7 +11,7 @@ var Heartbeat embed.FS
 // Moved lists the guides that version 0.1.0 installed at the top of its documentation directory.
 var Moved = []string{
 	"bad-days.md", "coming-from.md", "differences.md", "durability.md", "everyday.md", "from-drbd9.md", "metrics.md",
-	"migration-drbd.md", "migration.md", "neighbours.md", "packages.md", "performance.md", "power.md", "security.md",
+	"migration-drbd.md", "migration.md", "neighbours.md", "packages.md", "pair.md", "performance.md", "power.md", "security.md",
 	"start-drbd.md", "start.md", "states.md", "troubleshooting.md", "two-primaries.md", "witness.md",
 }
 
