@@ -226,7 +226,6 @@ func (n *newcomer) steps(ctx context.Context) (steps []session.Step, err error) 
 	return append(steps, session.Step{Text: "Check that " + n.name + " is ready to take over.", Run: n.finish}), nil
 }
 
-// exchangeKeys includes the witness, which hb rekey needs. The cluster works without that login.
 func (n *newcomer) exchangeKeys(ctx context.Context) error {
 	for _, node := range n.Reached() {
 		if node == n.name {
@@ -237,11 +236,6 @@ func (n *newcomer) exchangeKeys(ctx context.Context) error {
 		}
 		if _, err := n.Run(ctx, n.name, session.Command("ssh", "-n", "-o", "BatchMode=yes", "-o", "ConnectTimeout=10", "--", node, "true")); err != nil {
 			n.Printf("    Warning: ssh to %s still fails on %v", node, err)
-		}
-	}
-	if host := n.conf.Ext.Quorum.Witness; host != "" && !slices.Contains(n.Without, host) {
-		if err := cmp.Or(n.Reach(ctx, host, host), n.Trust(ctx, n.name, host)); err != nil {
-			n.Printf("    Warning: %s cannot log in to the witness: %v", n.name, err)
 		}
 	}
 	return nil

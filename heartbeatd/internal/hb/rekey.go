@@ -80,7 +80,7 @@ func (c *call) rekey(ctx context.Context) error {
 	}
 	hosts := slices.Clone(c.Nodes)
 	if host := conf.Ext.Quorum.Witness; host != "" {
-		if err := c.Reach(ctx, host, host); err != nil {
+		if err := c.ReachWitness(ctx, host); err != nil {
 			return fmt.Errorf("nothing was changed, because the witness needs the new key too: %w", err)
 		}
 		hosts = append(hosts, host)

@@ -24,10 +24,10 @@ import (
 var witnessVerb = verb{
 	Name: "witness", Operands: "[USER@]HOST", Summary: "add or replace the witness (tie-breaker)",
 	Details: `A witness is a third host that decides which of two nodes continues if they lose contact.
-HOST needs the package heartbeatd, an ssh login from the node on which you run the verb, and UDP port 694. Both nodes need a watchdog device.
+HOST needs the package heartbeatd, an ssh login from one of the nodes, and UDP port 694. Both nodes need a watchdog device.
 
 This verb gives HOST the cluster's key, starts the witness there, and adds the settings to the cluster's files. The services keep running.
-It lets both nodes log in to HOST, so that "hb rekey" works from either. If the cluster has another witness, HOST replaces it.`,
+"hb rekey" needs the ssh login again. If the cluster has another witness, HOST replaces it.`,
 	Run: func(ctx context.Context, c *call) error { return c.conclude(ctx, c.addWitness(ctx)) },
 }
 
@@ -109,7 +109,10 @@ func (c *call) addWitness(ctx context.Context) error {
 
 func (c *call) checkWitness(ctx context.Context, login string, conf *config.Config) error {
 	host := conf.Ext.Quorum.Witness
-	if err := c.Reach(ctx, host, login); err != nil {
+	if err := c.ReachWitness(ctx, login); err != nil {
+		return err
+	}
+	if err := c.AwaitScripts(ctx, host); err != nil {
 		return err
 	}
 	for _, node := range c.Nodes {
@@ -136,9 +139,6 @@ cat `+remote.Quote(change.WitnessKeys(conf))+" 2>/dev/null || :")
 func (c *call) witnessSteps(next change.Files, conf *config.Config) []session.Step {
 	host := conf.Ext.Quorum.Witness
 	return []session.Step{
-		{Text: "Let " + change.List(c.Nodes) + " log in to " + host + " with ssh.", Run: func(ctx context.Context) error {
-			return cmp.Or(c.AwaitScripts(ctx, host), c.Trust(ctx, c.Nodes[0], host), c.Trust(ctx, c.Nodes[1], host))
-		}},
 		c.Script("Copy authkeys to "+host+", and start the witness there.", host,
 			session.WriteFile(change.WitnessKeys(conf), next[config.AuthkeysName])+"systemctl enable --now heartbeat-witness\nsync -f /etc"),
 		{Text: "Check that the witness answers.", Run: func(ctx context.Context) error {
@@ -149,7 +149,12 @@ func (c *call) witnessSteps(next change.Files, conf *config.Config) []session.St
 				return fmt.Sprintf("the witness does not answer; open UDP port %d on %s", conf.Ext.Quorum.Port, host), nil
 			})
 		}},
-		{Text: "Apply the new files.", Run: func(ctx context.Context) error { return change.Apply(ctx, c.Session, next, change.Options{}) }},
+		{Text: "Apply the new files.", Run: func(ctx context.Context) error {
+			if strings.Contains(c.Args[0], "@") {
+				_ = c.Remember(ctx, session.WitnessLogin, c.Args[0]) // Apply reports a disk that cannot be written.
+			}
+			return change.Apply(ctx, c.Session, next, change.Options{})
+		}},
 		{Text: "Wait until both nodes use the witness.", Run: func(ctx context.Context) error {
 			uses := func(v cluster.View) (string, error) {
 				if v.Quorum == nil || v.Quorum.Witness == nil || v.Quorum.Witness.Status != "up" {

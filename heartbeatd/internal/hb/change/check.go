@@ -25,8 +25,8 @@ func (c *Change) load(ctx context.Context) (err error) {
 			return err
 		}
 	}
-	if host := c.witness(); host != "" && c.s.Unreachable(host) != nil {
-		if err := c.s.Reach(ctx, host, host); err != nil {
+	if host := c.witness(); host != "" {
+		if err := c.s.ReachWitness(ctx, host); err != nil {
 			return fmt.Errorf("the witness needs the new authkeys: %w\nIf you have copied the file there yourself, use --without=%s", err, host)
 		}
 	}

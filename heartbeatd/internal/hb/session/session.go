@@ -43,6 +43,7 @@ type Session struct {
 	Shell *remote.Shell
 
 	hosts   map[string]string // the arguments for Shell, by name
+	relays  map[string]string // the command with which a peer reaches a host, by name
 	missing map[string]error
 	lock    *os.File
 	steps   int
@@ -182,7 +183,7 @@ func (s *Session) run(ctx context.Context, node, script string, limit time.Durat
 	if err := s.Unreachable(node); err != nil {
 		return "", err
 	}
-	out, code, err := s.Shell.Exec(ctx, s.hosts[node], script, limit)
+	out, code, err := s.Shell.Exec(ctx, s.hosts[node], s.relayed(node, script), limit)
 	if err == nil && code != 0 {
 		err = fmt.Errorf("%s: %s", node, cmp.Or(strings.TrimSpace(out), "a command failed with exit code "+strconv.Itoa(code)))
 	}
