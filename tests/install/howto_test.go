@@ -25,6 +25,8 @@ type recipe struct {
 	// continues, if set, is a page that is followed first, up to its power cut.
 	continues string
 
+	site machines.SiteOptions
+
 	// surroundings, if set, provides what the page requires outside the nodes, such as web servers.
 	surroundings func(*fresh)
 }
@@ -32,6 +34,8 @@ type recipe struct {
 var recipes = []recipe{
 	{page: "postgresql"},
 	{page: "standby-drill", continues: "postgresql"},
+	{page: "mariadb"},
+	{page: "cyrus", continues: "mariadb", site: machines.SiteOptions{SpareDisks: true}},
 	{page: "containers"},
 	{page: "load-balancer", surroundings: webServers},
 }
@@ -102,7 +106,7 @@ func TestRecipesOfTheTutorials(t *testing.T) {
 // run boots fresh machines and runs the blocks of a page on them.
 func (r recipe) run(t *testing.T, file string, blocks []manual.Block) {
 	t.Helper()
-	f := newFresh(t, freshImage(t, installedBy(blocks)...))
+	f := &fresh{machines.NewSite(t, freshImage(t, installedBy(blocks)...), r.site), t}
 	defer f.Report(r.page)
 	if r.surroundings != nil {
 		r.surroundings(f)
