@@ -140,15 +140,16 @@ func (s *storage) mirrored(m mount) {
 // promoted checks that something makes the device's resource Primary before it is
 // mounted. Without a name (drbd.conf is not known) any drbddisk will do.
 func (s *storage) promoted(m mount, r config.Mirror) {
-	if r.Alone {
+	inGroup := func(p promotion) bool {
+		return p.group == m.group && p.index < m.index && (r.Name == "" || p.of(r.Name) || p.guessed)
+	}
+	if r.Alone || slices.ContainsFunc(s.primaries, inGroup) {
 		return
 	}
 	var later, other *promotion
 	for i, p := range s.primaries {
 		fits := r.Name == "" || p.of(r.Name)
 		switch {
-		case p.group == m.group && p.index < m.index && (fits || p.guessed):
-			return
 		case p.group == m.group && p.index < m.index:
 			other = &s.primaries[i]
 		case p.group == m.group && fits:

@@ -31,7 +31,7 @@ It then stops the services, copies their data onto the mirror, verifies the copy
 The original data stays below the mount point; see THE ORIGINAL DATA in hb_init(8).
 
 The data and the service's configuration come from the only node on which the service runs, or else from the node on which you run the verb.
-That node becomes the preferred node.
+If the peer then has more data, you must choose with --from. The chosen node becomes the preferred node.
 
 After an interruption or a failure, repeat the command, or go back to the original data with "hb remove SERVICE".`,
 	Options: getopt.Table{
@@ -153,6 +153,9 @@ func (c *call) addGroup(ctx context.Context, a *addition, files change.Files, te
 		return err
 	}
 	if _, err := next.DRBD(c.Dir, c.Local); err != nil {
+		return err
+	}
+	if err := doubtSource(s); err != nil && !c.has("from") && a.Progress.UUID == "" {
 		return err
 	}
 	s.Facts[0].Foreseen = c.newFailures(next)

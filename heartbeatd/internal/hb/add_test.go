@@ -7,6 +7,7 @@ import (
 	drbd "example.org/classicha.git/drbdd/config"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/config/configtest"
+	"example.org/classicha.git/heartbeatd/internal/bringup/plan"
 	"example.org/classicha.git/heartbeatd/internal/hb/change"
 )
 
@@ -87,6 +88,21 @@ func TestAddLeavesOtherGroupsAlone(t *testing.T) {
 		_, conflict := r.existing(conf, mirrors)
 		if a, err := r.answers(mirrors, &addition{}); conflict == nil && err == nil && overlap(conf, a) == nil {
 			t.Errorf("%+v is accepted", r)
+		}
+	}
+}
+
+func TestAnEmptyDatabaseDoesNotHideTheRealOne(t *testing.T) {
+	running := []plan.ServiceFacts{{Running: []string{"mariadb.service"}}}
+	stock := plan.Facts{Services: running, Data: plan.Data{Files: 200, Bytes: 18 << 20}}
+	for doubted, peers := range map[bool][]plan.Facts{
+		false: {stock, {Data: plan.Data{Files: 203}}},
+		true:  {{Services: running, Data: plan.Data{Files: 203}}, {Services: running, Data: plan.Data{Bytes: 20 << 20}}},
+	} {
+		for _, peer := range peers {
+			if err := doubtSource(&plan.State{Job: &plan.Job{Nodes: make([]plan.Node, 2)}, Facts: []plan.Facts{stock, peer}}); (err != nil) != doubted {
+				t.Errorf("%+v: %v", peer.Data, err)
+			}
 		}
 	}
 }

@@ -44,10 +44,22 @@ func (c *call) dataSource(ctx context.Context, old *addition) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	first := slices.IndexFunc(s.Facts, func(f plan.Facts) bool {
-		return slices.ContainsFunc(f.Services, func(s plan.ServiceFacts) bool { return len(s.Running) > 0 })
-	})
-	return a.Nodes[max(first, 0)].Name, nil
+	return a.Nodes[max(slices.IndexFunc(s.Facts, runsService), 0)].Name, nil
+}
+
+func runsService(f plan.Facts) bool {
+	return slices.ContainsFunc(f.Services, func(s plan.ServiceFacts) bool { return len(s.Running) > 0 })
+}
+
+// doubtSource fails if the peer seems to have the real data. A package starts its service with an empty database on each node.
+func doubtSource(s *plan.State) error {
+	const noise = 1 << 20
+	own, peer := s.Facts[0], s.Facts[len(s.Facts)-1]
+	if runsService(own) != runsService(peer) || peer.Data.Retired || peer.Data.Files <= own.Data.Files && peer.Data.Bytes <= own.Data.Bytes+noise {
+		return nil
+	}
+	return fmt.Errorf("%s has more data in %s than %s; say whose data the cluster is to use, with --from=%[1]s or --from=%[3]s",
+		s.Job.Nodes[1].Name, s.Job.DirList(), s.Job.Nodes[0].Name)
 }
 
 // addOn lets a peer run the verb. It runs to its end there even if this process is killed.

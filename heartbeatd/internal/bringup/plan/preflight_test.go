@@ -103,7 +103,7 @@ func TestWithoutAMirror(t *testing.T) {
 	if want := []Kind{Hold, Write, Trust, Propagate, TestConfig, StopServices, Record, Start, AwaitOK, Check, Record}; !slices.Equal(kinds, want) {
 		t.Fatalf("steps %v, want %v", kinds, want)
 	}
-	if text := steps[4].Text; !strings.Contains(text, "STOP db.service on serv-a; db.service on serv-b") {
+	if text := steps[5].Text; !strings.Contains(text, "STOP db.service on serv-a; db.service on serv-b") {
 		t.Errorf("the running service is not named: %s", text)
 	}
 }
