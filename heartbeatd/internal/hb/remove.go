@@ -23,7 +23,7 @@ import (
 var removeVerb = verb{
 	Name: "remove", Operands: "GROUP|--all", Summary: "run a group, or all, without the cluster",
 	Details: `This verb stops a group, takes it out of the configuration, and starts it again as a plain service on the node on which it ran.
-The current data stays on that node's disk, which gets a line in /etc/fstab. The unit standalone-GROUP.service adds the virtual IP at each boot.
+The current data stays on that node's disk. The unit standalone-GROUP.service mounts it and adds the virtual IP at each boot.
 The other groups keep running.
 
 On the peer, the service stays disabled, and a drop-in keeps it from starting on stale data. The peer's disk keeps the data as it was

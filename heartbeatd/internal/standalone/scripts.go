@@ -3,7 +3,6 @@ package standalone
 import (
 	"cmp"
 	"fmt"
-	"slices"
 	"strings"
 
 	"example.org/classicha.git/heartbeatd/config"
@@ -22,18 +21,18 @@ put() { # FILE TEXT
 	sync "$1.new"
 	mv "$1.new" "$1"
 }
-add_mount() { # DEVICE DIR REST: an older entry for DIR becomes a comment
-	source=$1
+add_mount() { # DEVICE DIR QUOTED-DEVICE QUOTED-REST
+	source=$3
 	case $1 in /dev/[shv]d[a-z]* | /dev/xvd* | /dev/nvme*) # These names can change at a reboot.
-		uuid=$(blkid -p -s UUID -o value "$1") && [ "$1" -ef "/dev/disk/by-uuid/$uuid" ] && source=UUID=$uuid ;;
+		link=/dev/disk/by-uuid/$(blkid -p -s UUID -o value "$1") && [ "$1" -ef "$link" ] && source=$link ;;
 	esac
-	touch "$root/etc/fstab"
-	table=$(line="$source $2 $3" dir=$2 awk '
-		$0 == ENVIRON["line"] { found = 1; print; next }
-		$1 !~ /^#/ && ($2 == ENVIRON["dir"] || $2 == ENVIRON["dir"] "/") { printf "#" }
-		{ print }
-		END { if (!found) print ENVIRON["line"] }' "$root/etc/fstab")
-	put "$(readlink -f "$root/etc/fstab")" "$table"
+	case $1 in /dev/*) add "ExecStart=timeout 90 sh -c 'until [ -e \"\$\$0\" ]; do sleep 1; done' $source" ;; esac
+	add "ExecStart=sh -c 'mountpoint -q \"\$\$2\" || mount \"\$\$@\"' sh $source $4"
+	# systemd would wait for the DRBD device of an old entry.
+	if table=$(dir=$2 awk '$1 ~ "^/dev/drbd" && ($2 == ENVIRON["dir"] || $2 == ENVIRON["dir"] "/") { printf "#"; found = 1 }
+		{ print } END { exit !found }' "$root/etc/fstab" 2>/dev/null); then
+		put "$(readlink -f "$root/etc/fstab")" "$table"
+	fi
 }
 find_script() {
 	script=$root` + config.HADir + `/resource.d/$1
@@ -61,12 +60,12 @@ start() {
 units=$root/etc/systemd/system
 `
 
-const unitHead = `# Written by hb remove. You may move an address into the network configuration instead.
+// unitHead begins a unit. It mounts the disks itself, because a line of fstab works only on a host that runs udev.
+const unitHead = `# Written by hb remove. You may move the mounts to /etc/fstab, and the addresses to the network configuration.
 [Unit]
 Description=Mounts, addresses and scripts of a former cluster group
 Wants=network-online.target%[1]s
 After=network-online.target%[1]s
-RequiresMountsFor=%[2]s
 
 [Install]
 WantedBy=multi-user.target
@@ -86,17 +85,14 @@ func (s *script) call(command string, args ...string) {
 	s.WriteString("\n")
 }
 
-// unitWords quotes words for a unit file.
-func unitWords(words ...string) string {
+// execWords quotes words for a command in a unit file.
+func execWords(words ...string) string {
 	var quoted []string
 	for _, w := range words {
-		quoted = append(quoted, `"`+strings.NewReplacer(`\`, `\\`, `"`, `\"`, "%", "%%").Replace(w)+`"`)
+		quoted = append(quoted, `"`+strings.NewReplacer(`\`, `\\`, `"`, `\"`, "%", "%%", "$", "$$").Replace(w)+`"`)
 	}
 	return strings.Join(quoted, " ")
 }
-
-// execWords also prevents the expansion of variables.
-func execWords(words ...string) string { return strings.ReplaceAll(unitWords(words...), "$", "$$") }
 
 // StartScript starts the group, now and at each boot. Every unit is ordered after the previous one.
 func (g *Group) StartScript() string {
@@ -133,19 +129,12 @@ func (g *Group) StartScript() string {
 
 // writeUnit writes one unit for parts that have none of their own.
 func (s *script) writeUnit(name, previous string, parts []Part) {
-	var dirs []string
-	for _, p := range parts {
-		if p.Mount.Dir != "" {
-			dirs = append(dirs, p.Mount.Dir)
-		}
-	}
-	s.call("stops= text=" + remote.Quote(fmt.Sprintf(unitHead, previous, unitWords(dirs...))))
+	s.call("stops= text=" + remote.Quote(fmt.Sprintf(unitHead, previous)))
 	for _, p := range parts {
 		switch {
 		case p.Mount.Dir != "":
-			s.call("add_mount", fstabFields(p.Mount)...)
-			// In a container, systemd ignores the devices of fstab.
-			s.call("add", `ExecStart=sh -c 'mountpoint -q "$$0" || mount "$$0"' `+execWords(p.Mount.Dir))
+			device := catalog.DevicePath(p.Mount.Device)
+			s.call("add_mount", device, p.Mount.Dir, execWords(device), execWords(p.Mount.Dir, "-t", cmp.Or(p.Mount.Type, "auto"), "-o", cmp.Or(p.Mount.Options, "defaults")))
 		case p.Address.IsValid():
 			s.call("add_address", append([]string{p.Address.String()}, p.Command...)...)
 		default:
@@ -156,17 +145,6 @@ func (s *script) writeUnit(name, previous string, parts []Part) {
 		}
 	}
 	s.call(`put "$units"/` + remote.Quote(name) + ` "$text$stops"`)
-}
-
-// fstabFields returns the device, the mount point and the rest of a line. With nofail, a missing disk does not stop the boot.
-func fstabFields(fs catalog.FS) []string {
-	escape := strings.NewReplacer(" ", `\040`, "\t", `\011`, `\`, `\134`).Replace
-	options := slices.DeleteFunc(strings.Split(fs.Options, ","), func(o string) bool { return o == "" || o == "noauto" || o == "nofail" })
-	pass := " 0 0"
-	if fs.OwnsDevice() {
-		pass = " 0 2"
-	}
-	return []string{escape(catalog.DevicePath(fs.Device)), escape(fs.Dir), cmp.Or(fs.Type, "auto") + " " + escape(strings.Join(append(options, "nofail"), ",")) + pass}
 }
 
 // dissolveFunction erases only the magic number of the metadata. DRBD can then no longer take the disk for a current

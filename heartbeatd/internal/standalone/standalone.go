@@ -1,4 +1,4 @@
-// Package standalone turns a group into what a server without a cluster needs: lines of fstab, and systemd units for its
+// Package standalone turns a group into what a server without a cluster needs: systemd units for its mounts,
 // addresses and scripts. It only writes scripts, and runs none.
 package standalone
 

@@ -53,9 +53,11 @@ systemctl() { :; }; sync() { :; }; ip() { echo 2: eth0 inet 192.0.2.10/24 scope 
 		t.Fatalf("%v: %s", err, out)
 	}
 	for name, end := range map[string]string{
-		"fstab": "/dev/root / ext4 defaults\n#/dev/drbd0 /m/ ext4 noauto\n/dev/vg/b /m ext4 noatime,nofail 0 2\n/m/srv /srv none bind,nofail 0 0\n",
+		"fstab": "/dev/root / ext4 defaults\n#/dev/drbd0 /m/ ext4 noauto\n",
 
-		"systemd/system/standalone-db.service":                 "\"/srv\"\nExecStart=ip address replace 192.0.2.10/24 dev eth0\nExecStopPost=-ip address del 192.0.2.10/24 dev eth0\n",
+		"systemd/system/standalone-db.service": `sh "/dev/vg/b" "/m" "-t" "ext4" "-o" "noatime"
+ExecStart=sh -c 'mountpoint -q "$$2" || mount "$$@"' sh "/m/srv" "/srv" "-t" "none" "-o" "bind"` +
+			"\nExecStart=ip address replace 192.0.2.10/24 dev eth0\nExecStopPost=-ip address del 192.0.2.10/24 dev eth0\n",
 		"systemd/system/postgresql@.service.d/standalone.conf": "After=standalone-db.service\n",
 		"systemd/system/standalone-db-4.service":               "ExecStart=/etc/init.d/Own \"50%%\" start\nExecStop=/etc/init.d/Own \"50%%\" stop\n",
 	} {
