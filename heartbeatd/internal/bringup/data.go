@@ -60,6 +60,7 @@ const quietScript = createDir + `
 for pid in $(writers); do
 	fail "$(cat "/proc/$pid/comm") (PID $pid) still has a file in $dir open; stop that process"
 done
+sync -f "$dir" # After a power cut, the original is copied again.
 echo "fact fingerprint $(fingerprint)"`
 
 // mountScript closes the top directory, so that a copy below it is no easier to reach than through its bind mount.
@@ -159,7 +160,7 @@ func (c *Cluster) Revert(ctx context.Context, s *plan.State) error {
 	for n := len(s.Facts) - 1; n >= 0; n-- {
 		script, start := guardFunction, ""
 		if c.Job.Disk != "" && s.Progress.Stage >= plan.Claimed {
-			script += downScript + forEach(c.Job.Dirs(), reopenScript)
+			script += downScript + `rm -f "${scratch%/*}/$res.conf"` + "\n" + forEach(c.Job.Dirs(), reopenScript)
 			if n < len(s.Progress.Disks) && s.Progress.Disks[n] == s.Facts[n].Disk.ID && s.DiskContents(n) == "" {
 				script += `wipefs -q --all "$disk"` + "\n"
 			}

@@ -95,12 +95,18 @@ func differences(node, file string, uses []Use, running []control.Resource) (lis
 		}
 	}
 	for _, s := range running {
-		if name := s.View.Name; conf.Resource(name) == nil {
+		if name := s.View.Name; conf.Resource(name) == nil && !isBeingAdded(name) {
 			list = append(list, difference{name, fmt.Sprintf("%s is up on %s, but drbd.conf no longer has it", name, node),
 				fmt.Sprintf(`restore it, or run "drbdsetup down %s" on %s`, name, node)})
 		}
 	}
 	return list
+}
+
+// isBeingAdded reports whether hb add is still filling a mirror, for which it uses a file of its own.
+func isBeingAdded(resource string) bool {
+	info, err := os.Lstat("/run/hb_init/" + resource + ".conf")
+	return err == nil && info.Mode().IsRegular()
 }
 
 // keyTroubles reports the certificates of a node once, although all its mirrors use them.

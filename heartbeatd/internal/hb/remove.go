@@ -319,5 +319,8 @@ func (c *call) doRemoval(ctx context.Context, r *removal, steps []session.Step) 
 	for _, g := range r.Groups {
 		c.Printf("%s runs on %s without the cluster.", g.Name, r.Keeper)
 	}
+	if !r.All { // The daemons need a moment to notice that the mirror is gone. The caller prints the status.
+		_ = c.AwaitOK(ctx, 15*time.Second)
+	}
 	return nil
 }

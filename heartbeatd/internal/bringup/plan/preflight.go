@@ -170,7 +170,7 @@ func (p *preflight) software(n int) {
 	for i, s := range f.Services {
 		if s.Standalone != "" {
 			p.refuse(n, p.Job.Services[i].Word+" still gets its mounts and addresses from "+s.Standalone+", which hb remove has written",
-				fmt.Sprintf("run there: systemctl disable --now %s; grep -lF %[1]s /etc/systemd/system/*.d/standalone.conf | xargs rm", s.Standalone))
+				fmt.Sprintf("stop the service, move its data from those mounts into plain directories, and run there: systemctl disable --now %s; grep -lF %[1]s /etc/systemd/system/*.d/standalone.conf | xargs rm", s.Standalone))
 		}
 		if s.Kind == "" {
 			installed = false
