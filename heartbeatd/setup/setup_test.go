@@ -37,7 +37,7 @@ func TestFiles(t *testing.T) {
 		{"ha.cf", "\nbcast eth1\n"}, {"ha.cf", "\nrespawn hacluster /usr/libexec/heartbeat/dopd\n"},
 		{"ha.cf", "\nstonith_host serv-b fence_ipmilan ip=10.0.1.1 username=admin password=x\nstonith_host serv-a fence_ipmilan ip=10.0.1.2\n"},
 		{"haext.cf", "\nno_quorum stop 18s\nwitness gw.example.org\n"},
-		{"drbd.conf", "\n        fencing resource-and-stonith;"}, {"drbd.conf", "\n    on serv-b { address 10.0.0.2:7788; }\n"},
+		{"drbd.conf", "outdated-wfc-timeout 3;"}, {"drbd.conf", "\n        fencing resource-and-stonith;"}, {"drbd.conf", "\n    on serv-b { address 10.0.0.2:7788; }\n"},
 	} {
 		if !strings.Contains(withoutComments(text[c[0]]), c[1]) {
 			t.Errorf("%s has no %q:\n%s", c[0], c[1], text[c[0]])

@@ -156,7 +156,7 @@ func TestCheckWithoutDRBDConf(t *testing.T) {
 		{"broken", good, broken, "drbddisk::user: drbd.conf cannot be used: /etc/drbd.conf:3: no; correct the file"},
 		{"broken, no drbddisk", bad, broken, "drbd.conf cannot be used"},
 		{"empty", "node1 drbddisk\n", empty, "/etc/drbd.conf has no resource"},
-		{"unknown, two groups", "node1 drbddisk::r0 Filesystem::/dev/drbd0::/a\nnode1 drbddisk::r1 Filesystem::/dev/drbd1::/b\n", nil, ""},
+		{"not known, two groups", "node1 drbddisk::r1\n" + good, nil, ""},
 		{"not needed", "node1 10.0.0.1 Filesystem::/dev/sdb1::/mnt\n", func() config.Mirrors { panic("drbd.conf is read for nothing") }, ""},
 	} {
 		got := storageFindings(c.hares, c.mirrors)
