@@ -311,12 +311,13 @@ func lastChange(name string) time.Time {
 	return time.Time{}
 }
 
-// Subtract removes the changes that another plan has too.
-func (p *Plan) Subtract(other *Plan) {
-	known := map[string]bool{}
-	for _, d := range other.all {
-		known[manifest.Printable(d.Path)] = true
-	}
-	p.all = slices.DeleteFunc(p.all, func(d manifest.Difference) bool { return known[manifest.Printable(d.Path)] })
-	p.Changes = slices.DeleteFunc(p.Changes, func(i Item) bool { return known[i.Path] })
+// Omit removes the changes of some paths from the plan. omitted gets a path in its printable form.
+func (p *Plan) Omit(omitted func(name string) bool) {
+	p.all = slices.DeleteFunc(p.all, func(d manifest.Difference) bool { return omitted(manifest.Printable(d.Path)) })
+	p.Changes = slices.DeleteFunc(p.Changes, func(i Item) bool { return omitted(i.Path) })
+}
+
+// Has reports whether the plan changes a path, which is given in its printable form.
+func (p *Plan) Has(name string) bool {
+	return slices.ContainsFunc(p.all, func(d manifest.Difference) bool { return manifest.Printable(d.Path) == name })
 }

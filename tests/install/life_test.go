@@ -33,7 +33,7 @@ func TestLife(t *testing.T) {
 		l.hb("serv-b", "move mariadb serv-a")
 		noError(t, l.Event("serv-a is replaced"))
 		l.Machine("serv-a").AwaitBoot(t)
-	}, "mariadb")
+	}, "mariadb", "postgresql") // PostgreSQL loses its standby, so its commits wait for deadtime.
 	l.step("a replaced node", func() {
 		l.want(l.hbExits(1, "serv-b", "stop mariadb"), "Nothing was changed", "--without=serv-a")
 		l.authorize("serv-b", "serv-a")
@@ -134,9 +134,11 @@ func (l *life) withSudo() {
 	l.sh("serv-b", account+"mv /root/.ssh /root/ssh")
 	l.sh("serv-a", account+`cp /etc/hosts /root/hosts; grep -v serv-b /root/hosts >/etc/hosts
 echo '# A comment of the admin.' >>/etc/ha.d/authkeys
+rm /etc/systemd/system/mariadb.service.d/hb_init.conf
 su - admin -c 'hb apply -y'
+grep MountPoint /etc/systemd/system/mariadb.service.d/hb_init.conf
 cp /root/hosts /etc/hosts`)
-	l.sh("serv-b", "grep admin /etc/ha.d/authkeys; mv /root/ssh /root/.ssh")
+	l.sh("serv-b", "grep admin /etc/ha.d/authkeys; systemctl cat mariadb | grep MountPoint; mv /root/ssh /root/.ssh")
 }
 
 func (l *life) reboots() {

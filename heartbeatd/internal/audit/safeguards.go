@@ -120,7 +120,7 @@ func (a *audit) checkGuard(s service) {
 	if i := slices.IndexFunc(list, func(l location) bool { return !l.served && onMirror(l.dir) }); i >= 0 {
 		dir := a.resolve(list[i].dir).needs[0].dir
 		a.add(a.gapLevel(s), s.Pos,
-			fmt.Sprintf(`write the lines "[Unit]" and "ConditionPathIsMountPoint=%s" to /etc/systemd/system/%s.d/%s on all nodes, and run systemctl daemon-reload`, dir, s.unit["Id"], services.GuardName),
+			fmt.Sprintf(`run "hb apply", or write the lines "[Unit]" and "ConditionPathIsMountPoint=%s" to /etc/systemd/system/%s.d/%s on all nodes, and run systemctl daemon-reload`, dir, s.unit["Id"], services.GuardName),
 			"%s has no mount guard on %s: a package upgrade or an operator can start it on stale data while %s is not mounted", s.unit["Id"], a.Name, dir)
 	}
 }

@@ -23,7 +23,7 @@ guard() { # UNIT MOUNTPOINT...
 		for point in $(sed -n 's/%%/%/g; s/^ConditionPathIsMountPoint=//p' "$file"); do
 			if [ -e "$point/` + noteName + `" ] || mountpoint -q "$point"; then return 0; fi
 		done
-		rm "$file"
+		if [ -n "$list_guards" ]; then echo "$file"; else rm "$file"; fi
 		return
 	fi
 	text="# Written by hb_init. The data of this service is on the mirror. Without the
@@ -31,6 +31,7 @@ guard() { # UNIT MOUNTPOINT...
 [Unit]
 $(printf 'ConditionPathIsMountPoint=%s\n' "$@" | sed 's/%/%%/g')"
 	[ "$text" != "$(cat "$file" 2>/dev/null)" ] || return 0
+	[ -z "$list_guards" ] || { echo "$file"; return; }
 	mkdir -p -m 755 "${file%/*}"
 	printf '%s\n' "$text" >"$file.new"
 	chmod 644 "$file.new"
@@ -47,7 +48,7 @@ const guardServiceFunction = `guard_service() { # SCRIPT UNIT TEMPLATES MOUNTPOI
 	resolve_alias
 	[ ! -x "$hadir/resource.d/$script" ] && [ -n "$unit" ] || return 0
 	for name in $templates "$(systemctl show -p Id --value -- "$unit")"; do guard "$name" "$@"; done
-	[ "$(systemctl show -p NeedDaemonReload --value -- "$unit")" = no ] || { sync -f "$units"; systemctl daemon-reload; }
+	[ -n "$list_guards" ] || [ "$(systemctl show -p NeedDaemonReload --value -- "$unit")" = no ] || { sync -f "$units"; systemctl daemon-reload; }
 }
 `
 
@@ -65,6 +66,9 @@ func Templates(word string) (units []string) {
 	}
 	return units
 }
+
+// ListGuards, before GuardScript, makes it print the files that it would change, and change nothing.
+const ListGuards = "list_guards=yes\n"
 
 // GuardScript returns a repeatable script that brings the mount guards of a node in line with a configuration.
 // A service that has left the configuration keeps its guard, because its stale data is still there. mirrors may be nil.

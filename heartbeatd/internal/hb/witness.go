@@ -16,6 +16,7 @@ import (
 	"example.org/classicha.git/heartbeatd/internal/hb/edit"
 	"example.org/classicha.git/heartbeatd/internal/hb/session"
 	"example.org/classicha.git/heartbeatd/internal/plan"
+	"example.org/classicha.git/heartbeatd/quorum"
 	"example.org/classicha.git/heartbeatd/remote"
 	"example.org/classicha.git/heartbeatd/setup"
 	"example.org/classicha.git/heartbeatd/witness"
@@ -104,6 +105,9 @@ func (c *call) addWitness(ctx context.Context) error {
 		return err
 	}
 	change.Show(c.Session, files, next)
+	if q := nextConf.Ext.Quorum; !conf.HA.FencingConfigured() && q.Policy == quorum.Stop {
+		c.Printf("A failover will begin %.0f s after a node has failed. A shorter deadtime in ha.cf, or a fence device, reduces that.", quorum.Waits(conf.HA.Deadtime+q.Time).Seconds())
+	}
 	return c.Do(ctx, c.witnessSteps(next, nextConf))
 }
 

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"example.org/classicha.git/heartbeatd/internal/bringup"
 	"example.org/classicha.git/heartbeatd/internal/hb/session"
 	"example.org/classicha.git/heartbeatd/internal/plan"
 	"example.org/classicha.git/heartbeatd/remote"
@@ -28,6 +29,12 @@ func (c *Change) load(ctx context.Context) (err error) {
 	if host := c.witness(); host != "" {
 		if err := c.s.ReachWitness(ctx, host); err != nil {
 			return fmt.Errorf("the witness needs the new authkeys: %w\nIf you have copied the file there yourself, use --without=%s", err, host)
+		}
+	}
+	for _, n := range c.nodes {
+		if c.Options.Services == allServices {
+			out, err := c.s.Run(ctx, n.name, bringup.ListGuards+c.guardScript(next))
+			n.unguarded = err == nil && strings.HasPrefix(out, "/")
 		}
 	}
 	return c.planServices(ctx)

@@ -3,11 +3,13 @@ package change
 import (
 	"context"
 	"fmt"
+	"path"
 	"reflect"
 	"slices"
 
 	"example.org/classicha.git/heartbeatd/internal/hb/session"
 	"example.org/classicha.git/heartbeatd/internal/samefiles"
+	"example.org/classicha.git/heartbeatd/internal/services"
 	"example.org/classicha.git/heartbeatd/remote"
 )
 
@@ -37,9 +39,10 @@ func (c *Change) planServices(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
+		p.Omit(func(name string) bool { return path.Base(name) == services.GuardName }) // Each node writes its own.
 		// Only a file that was equal before has its previous version on the peer.
 		if c.Options.Services == NewServices {
-			p.Subtract(edited)
+			p.Omit(edited.Has)
 		} else if c.ServiceFiles == nil {
 			copied, _ := p.Files()
 			c.ServiceFiles, _ = edited.Files()

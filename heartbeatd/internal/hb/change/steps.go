@@ -22,7 +22,7 @@ import (
 // concerns reports whether a node has to write or load anything.
 func (c *Change) concerns(n *node) bool {
 	adjust, _ := c.mirrors(n, c.old[n.name], c.next[n.name])
-	return len(changedNames(c.old[n.name], c.next[n.name])) > 0 || len(changedNames(n.disk, c.next[n.name])) > 0 || len(adjust) > 0 || c.reloads(n)
+	return len(changedNames(c.old[n.name], c.next[n.name])) > 0 || len(changedNames(n.disk, c.next[n.name])) > 0 || len(adjust) > 0 || c.reloads(n) || n.unguarded
 }
 
 // reloads also covers a file that was only touched, and a changed parameter file.
@@ -124,10 +124,11 @@ func (c *Change) transition(from, to map[string]Files) (steps []session.Step) {
 			downs = append(downs, c.s.Script("Take the mirror "+r+" down on "+n.name+".", n.name, "r="+remote.Quote(r)+`
 ! drbdsetup status "$r" >/dev/null 2>&1 || timeout 300 drbdsetup down "$r"`))
 		}
+		if n.unguarded || old[config.HaresourcesName] != next[config.HaresourcesName] && next[next.DRBDMain()] != "" {
+			steps = append(steps, c.s.Script("Keep the services on "+n.name+" from starting without their mirrors.", n.name, c.guardScript(next)))
+		}
 		if c.reloads(n) {
-			reloads = append(reloads, c.s.Script("Reload heartbeat on "+n.name+".", n.name, c.guardScript(old, next)+reloadScript))
-		} else if script := c.guardScript(old, next); script != "" {
-			reloads = append(reloads, c.s.Script("Update the mount guards on "+n.name+".", n.name, script))
+			reloads = append(reloads, c.s.Script("Reload heartbeat on "+n.name+".", n.name, reloadScript))
 		}
 	}
 	return slices.Concat(steps, adjusts, reloads, []session.Step{{Text: "Wait until the status shows no new problem.", Run: c.verify}}, downs)
@@ -145,11 +146,11 @@ func GroupsOn(v *cluster.View, node string) (count int) {
 	return count
 }
 
-func (c *Change) guardScript(old, next Files) string {
-	conf, err := next.Config(c.s.Dir)
-	mirrors, drbdErr := next.DRBD(c.s.Dir, c.s.Local)
-	if err != nil || drbdErr != nil || old[config.HaresourcesName] == next[config.HaresourcesName] {
-		return ""
+func (c *Change) guardScript(files Files) string {
+	conf, err := files.Config(c.s.Dir)
+	mirrors, drbdErr := files.DRBD(c.s.Dir, c.s.Local)
+	if err != nil || drbdErr != nil {
+		return ":"
 	}
 	return bringup.GuardScript(conf, mirrors)
 }

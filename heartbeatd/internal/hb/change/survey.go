@@ -26,6 +26,7 @@ type node struct {
 	up         []string      // These DRBD resources are up.
 	unadjusted []string      // These run with other settings than the files have. A lone "?" means that the files have errors.
 	history    history
+	unguarded  bool   // The mount guard of a service is missing or outdated.
 	finished   string // This is the ID of the last change whose end the node has seen.
 }
 
