@@ -267,7 +267,7 @@ test-daemons:
 # runs alone, because it misses its timeouts on a busy host.
 test-system: needs
 	@tests/stages.sh \
-		'compile-system version-check apidiff vet lint | sim builds browser' \
+		'compile-system version-check apidiff vet lint life | sim builds browser' \
 		'unit | guides' \
 		'interop availability-sample | e2e-heartbeat e2e-drbd e2e-pair' \
 		'recipe-postgresql | units interop-config | upgrade' \

@@ -81,7 +81,7 @@ func (t *tool) terminal() (*terminal, error) {
 		return nil, err
 	}
 	fmt.Fprint(c, warning)
-	return &terminal{in: c, out: c, console: true, close: func() { c.Close() }}, nil
+	return &terminal{in: c, out: c, console: true, close: func() { _ = c.Close() }}, nil
 }
 
 // waiters are the calls of drbdsetup that wait, each for one volume.
@@ -201,7 +201,7 @@ func (d *dialog) speak() bool {
 		"   (These values are for resource '%s'; 0 sec -> wait forever)\n", strings.Repeat("*", 63), degr, wfc, name)
 	fmt.Fprint(d.tty.out, d.reasons()) // ours: which of them it is, and what is left of it
 	if d.tty.in == nil {
-		fmt.Fprintf(d.tty.out, killHint, d.env.PID)
+		_, _ = fmt.Fprintf(d.tty.out, killHint, d.env.PID)
 		return false
 	}
 	if d.tty.console {

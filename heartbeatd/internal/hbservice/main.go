@@ -35,11 +35,11 @@ const checkTimeout = time.Minute
 // Main is hb_service.
 func Main(args []string, confDir, runDir string, stdout, stderr io.Writer) int {
 	if len(args) == 1 && (args[0] == "-h" || args[0] == "--help") {
-		fmt.Fprint(stdout, usage)
+		_, _ = fmt.Fprint(stdout, usage)
 		return 0
 	}
 	if len(args) != 2 || args[1] == "" || !slices.Contains([]string{"check", "layout", "prepare"}, args[0]) {
-		fmt.Fprint(stderr, usage)
+		_, _ = fmt.Fprint(stderr, usage)
 		return unknown
 	}
 	host, word := audit.System("", confDir, nil), args[1]
@@ -49,7 +49,7 @@ func Main(args []string, confDir, runDir string, stdout, stderr io.Writer) int {
 		ctx, cancel := context.WithTimeout(context.Background(), checkTimeout)
 		defer cancel()
 		code, text := check(ctx, host, word, runDir, busyTime)
-		fmt.Fprintln(stdout, word, text)
+		_, _ = fmt.Fprintln(stdout, word, text)
 		return code
 	case "layout":
 		err = json.NewEncoder(stdout).Encode(host.Layout(word))
@@ -57,7 +57,7 @@ func Main(args []string, confDir, runDir string, stdout, stderr io.Writer) int {
 		err = prepare(context.Background(), host, word)
 	}
 	if err != nil {
-		fmt.Fprintf(stderr, "hb_service: %v\n", err)
+		_, _ = fmt.Fprintf(stderr, "hb_service: %v\n", err)
 		return 1
 	}
 	return 0
