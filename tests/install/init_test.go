@@ -111,7 +111,8 @@ func refuseBadInput(f *fresh) {
 	f.expect("serv-a", initCommand, 1, "serv-b: the file system of /var/lib/postgresql is full"+unchanged)
 	f.expect("serv-b", "rm /var/filler", 0, "")
 	const link = "/var/lib/postgresql/15/main/pg_tblspc/1"
-	f.expect("serv-a", "ln -s /opt "+link+"; "+initCommand+"; code=$?; rm "+link+"; exit $code", 1, "a tablespace, which leads to /opt"+unchanged)
+	f.expect("serv-a", "ln -s /opt "+link+"; "+initCommand+" -n", 0, "Copy /var/lib/postgresql, /opt of serv-a")
+	f.expect("serv-a", initCommand+" --drbd=/dev/sdb:/var/lib/postgresql; code=$?; rm "+link+"; exit $code", 1, "a tablespace, which leads to /opt"+unchanged)
 	f.expect("serv-a", initCommand, 1, "STOP postgresql.*DATA LOSS: /dev/sdb on serv-b .* ext4.*add --overwrite=/dev/sdb"+unchanged)
 	f.expect("serv-a", "test ! -e /etc/ha.d/ha.cf && systemctl is-enabled heartbeat postgresql", 0, "")
 	out := f.expect("serv-a", initPair+"wr0ng --overwrite=/dev/sdb", 1, "serv-b: .*fence_ipmilan.*usual causes.*The disks and the service are unchanged")
