@@ -52,6 +52,9 @@ func (i *initializing) warnOfGaps(a *setup.Answers) {
 	if a.Disk != "" && a.Encrypt && !i.apply {
 		i.say("Note: replication is encrypted, so the peer needs a drbdd that supports tls yes. DRBD 8.4 in the kernel does not (see --encrypt).")
 	}
+	if a.Disk != "" && len(a.Nodes) == 1 && !a.Nodes[0].Replication.IsValid() {
+		i.say("Note: the mirror will replicate over the clients' network. For a separate link, give --replication now.")
+	}
 	for _, text := range a.Unknowns() {
 		i.say("Warning: %s", text)
 	}

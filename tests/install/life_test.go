@@ -47,7 +47,7 @@ func (l *life) begin() {
 echo "listen_addresses = '*'" >conf.d/listen.conf
 echo 'host all postgres 192.0.2.100/32 trust' >>pg_hba.conf
 su - postgres -c "psql -c 'CREATE TABLE orders (id bigint); INSERT INTO orders VALUES (1)'"`)
-	l.hb("serv-a", "init --node=serv-a=192.0.2.11 --replication=serv-a=198.51.100.11 --vip=192.0.2.10/24 --service=postgresql --drbd=/dev/sdb --apply")
+	l.hb("serv-a", "init --node=serv-a=192.0.2.11 --replication=serv-a=198.51.100.11 --vip=192.0.2.10/24 --service=postgresql --disk=/dev/sdb --apply")
 	l.startClient("postgresql", "psql -qAt -v ON_ERROR_STOP=1 'host=192.0.2.10 user=postgres connect_timeout=2'")
 }
 
@@ -114,7 +114,10 @@ func (l *life) controlGroup() {
 	// The command runs on the standby as a second operator. Its failure must spare the active node.
 	l.hb("serv-a", "move mariadb serv-a")
 	l.want(l.hbExits(1, "serv-a", "rolling 'hb stop postgresql -y'"), "serv-b: hb stop: another hb command is running on serv-a", "not touched")
+	l.sh("serv-b", `sh -c 'echo $$; exec hb stop mariadb -y' | { read pid; grep -qF '[2]'; kill -9 $pid; }`)
+	l.want(l.sh("serv-a", "hb status -v | tr -s ' \n' ' '"), "began on serv-b", "has not finished")
 	l.hb("serv-b", "stop mariadb")
+	l.exits(1, "serv-a", "hb status | grep began")
 	l.exits(1, "serv-a", "pidof mariadbd || ssh serv-b pidof mariadbd")
 	l.want(l.sh("serv-a", "hb status"), "stopped on purpose")
 	l.hb("serv-a", "start mariadb")

@@ -3,7 +3,6 @@ package hb
 import (
 	"context"
 	"fmt"
-	"io"
 	"slices"
 	"strings"
 	"time"
@@ -11,6 +10,7 @@ import (
 	"example.org/classicha.git/heartbeatd/internal/bringup/plan"
 	"example.org/classicha.git/heartbeatd/internal/hb/change"
 	"example.org/classicha.git/heartbeatd/internal/hb/session"
+	"example.org/classicha.git/heartbeatd/remote"
 	"example.org/classicha.git/heartbeatd/setup"
 )
 
@@ -90,26 +90,15 @@ func (c *call) relay(ctx context.Context, node, command string) error {
 	if err != nil {
 		return err
 	}
-	setLog, done := "log="+session.Command(strings.TrimSpace(log)), make(chan error, 1)
-	go func() {
-		_, code, err := c.Shell.Exec(ctx, c.Host(node), setLog+`exec >"$log" 2>&1`+"\n"+command, 7*24*time.Hour)
+	log = strings.TrimSpace(log)
+	err = c.Follow(ctx, node, log, "", func() error {
+		_, code, err := c.Shell.Exec(ctx, c.Host(node), "exec >"+remote.Quote(log)+" 2>&1\n"+command, 7*24*time.Hour)
 		if err == nil && code != 0 {
-			err = exitCode(code)
+			return exitCode(code)
 		}
-		done <- err
-	}()
-	for lines, ended := 0, false; !ended; {
-		script := fmt.Sprintf(`tail -n +%d "$log"`, lines+1)
-		select {
-		case err = <-done:
-			script, ended = script+`; rm "$log"`, true
-		case <-time.After(time.Second):
-		}
-		if out, err := c.Run(ctx, node, setLog+script); err == nil {
-			lines += strings.Count(out, "\n")
-			_, _ = io.WriteString(c.Out, out)
-		}
-	}
+		return err
+	})
+	_, _ = c.Run(ctx, node, session.Command("rm", log))
 	if ctx.Err() != nil {
 		c.Printf("The command continues on %s.", node)
 	}

@@ -19,7 +19,7 @@ import (
 )
 
 var initVerb = verb{
-	Name: "init", Summary: "create a cluster of one or more servers", Command: "hb_init",
+	Name: "init", Summary: "create a cluster of one or more servers", Command: "hb_init", Synonyms: map[string]string{"--disk": "--drbd"},
 	Run: func(ctx context.Context, c *call) error {
 		if v, err := ctl.View(ctx, config.ControlSocket); err == nil && v.CommUp && !slices.Contains(c.Args, "--help") && !slices.Contains(c.Args, "-n") {
 			s, _ := session.Open(ctx, c.Dir, session.Options{Title: "hb init", Out: io.Discard})

@@ -86,7 +86,7 @@ func (p Program) Main(args []string) int {
 		return p.exit("hb "+v.Name, withSudo(args))
 	}
 	if v.Command != "" {
-		if code := p.Commands[v.Command](rest); code != 0 || v.Run == nil {
+		if code := p.Commands[v.Command](v.translate(rest)); code != 0 || v.Run == nil {
 			return code
 		}
 		return p.exit("hb "+v.Name, v.Run(context.Background(), &call{Session: &session.Session{Dir: p.Dir}, Args: rest}))
@@ -138,6 +138,7 @@ func (p Program) run(v verb, args []string) (err error) {
 	}
 	if err == nil {
 		err = v.Run(ctx, c)
+		c.End(ctx, err)
 	}
 	if err != nil && ctx.Err() != nil {
 		return errors.New(`interrupted; "hb status" shows the present state, and the same command continues from there`)

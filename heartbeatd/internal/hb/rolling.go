@@ -18,7 +18,6 @@ import (
 	"example.org/classicha.git/heartbeatd/internal/health"
 	"example.org/classicha.git/heartbeatd/remote"
 	"example.org/classicha.git/internal/getopt"
-	"example.org/classicha.git/internal/wording"
 )
 
 var rollingVerb = verb{
@@ -163,39 +162,21 @@ func (r *rollout) evacuate(ctx context.Context, node string) error {
 	return r.awaitRecovery(ctx)
 }
 
-// runCommand writes the output to a file and follows that, so that a lost connection cannot break a package upgrade.
+// runCommand leaves a mark on the node, so that a repeated verb does not repeat the command.
 func (r *rollout) runCommand(ctx context.Context, node string) error {
 	run := strconv.FormatInt(r.progress.Began.UnixNano(), 10)
 	if _, err := r.Change(ctx, node, "umask 077; : >"+rollingLog); err != nil {
 		return err
 	}
-	done := make(chan error, 1)
-	go func() {
+	err := r.Follow(ctx, node, rollingLog, "    "+node+": ", func() error {
 		_, err := r.Change(ctx, node, fmt.Sprintf("[ \"$(cat %s 2>/dev/null)\" != %s ] || exit 0\nDEBIAN_FRONTEND=noninteractive sh -c %s >>%s 2>&1\n%s",
 			rollingMark, run, remote.Quote(r.Args[0]), rollingLog, session.WriteFile(rollingMark, run)))
-		done <- err
-	}()
-	shown := 0
-	follow := func(final bool) {
-		out, err := r.Run(ctx, node, fmt.Sprintf("tail -c +%d %s && echo .", shown+1, rollingLog))
-		for line := range strings.Lines(strings.TrimSuffix(out, ".\n")) {
-			if err == nil && (final || strings.HasSuffix(line, "\n")) {
-				shown += len(line)
-				r.Printf("    %s: %s", node, wording.OneLine(strings.TrimSpace(line)))
-			}
-		}
+		return err
+	})
+	if err != nil {
+		return fmt.Errorf("%w\nThe remaining nodes were not touched. The output is in %s on %s. Fix the cause, and repeat the command", err, rollingLog, node)
 	}
-	for {
-		select {
-		case <-time.After(time.Second):
-			follow(false)
-		case err := <-done:
-			if follow(true); err != nil {
-				return fmt.Errorf("%w\nThe remaining nodes were not touched. The output is in %s on %s. Fix the cause, and repeat the command", err, rollingLog, node)
-			}
-			return nil
-		}
-	}
+	return nil
 }
 
 func (r *rollout) restartDaemons(ctx context.Context, node string) error {

@@ -78,6 +78,9 @@ func showStatus(ctx context.Context, c *call, read func() overview.Status) error
 	if len(s.Nodes) == 0 && s.MayImprove() && os.Geteuid() == 0 {
 		s = statusOfPeer(ctx, c.Dir, s)
 	}
+	if text := session.Unfinished(); text != "" {
+		s.Notes = append(s.Notes, text)
+	}
 	if err := cmp.Or(printStatus(c, s), unfinished); err != nil || s.Severity == health.OK {
 		return err
 	}

@@ -3,6 +3,7 @@
 package hb
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -20,7 +21,8 @@ type verb struct {
 	Options  getopt.Table
 	Access   access
 	Run      func(context.Context, *call) error
-	Command  string // If it is set, the verb is another name of this command, and Run follows a success if it is set too.
+	Synonyms map[string]string // These are further names of the options of Command.
+	Command  string            // If it is set, the verb is another name of this command, and Run follows a success if it is set too.
 }
 
 // access says what a verb gets before it runs.
@@ -87,6 +89,14 @@ func (v verb) allOptions() getopt.Table {
 		return slices.Concat(v.Options, commonOptions, help)
 	}
 	return slices.Concat(v.Options, help)
+}
+
+func (v verb) translate(args []string) (own []string) {
+	for _, arg := range args {
+		name, _, _ := strings.Cut(arg, "=")
+		own = append(own, cmp.Or(v.Synonyms[name], name)+arg[len(name):])
+	}
+	return own
 }
 
 func (v verb) usage() string { return strings.TrimSpace("hb " + v.Name + " " + v.Operands) }

@@ -47,6 +47,8 @@ func Of(v cluster.View) Status {
 	s.Headline = s.headline()
 	if len(s.Nodes) == 1 {
 		s.Notes = append(s.Notes, "There is no standby yet. To add one, run: hb node add NODE")
+	} else if s.Severity == health.OK && len(s.Nodes) == 2 && len(s.Mirrors) > 0 && !v.Fencing && v.Quorum == nil {
+		s.Notes = append(s.Notes, "Without a fence device or a witness, a network failure can cause a split brain. See: hb help witness")
 	}
 	return s
 }

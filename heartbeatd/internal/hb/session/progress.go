@@ -45,7 +45,7 @@ func (s *Session) Recall(ctx context.Context, name string, value any) (found boo
 // Remember stores a value as JSON on all nodes. nil forgets it.
 func (s *Session) Remember(ctx context.Context, name string, value any) error {
 	p, err := s.readProgress(ctx, name)
-	if err != nil || value == nil && p.Value == nil {
+	if err != nil || value == nil && p.Serial == 0 {
 		return err
 	}
 	p = progress{Version: 1, Serial: p.Serial + 1}

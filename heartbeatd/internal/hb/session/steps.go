@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/remote"
 	"example.org/classicha.git/internal/pace"
 	"example.org/classicha.git/internal/screen"
 	"example.org/classicha.git/internal/wording"
@@ -69,6 +70,9 @@ func (s *Session) Do(ctx context.Context, steps []Step) error {
 	if err := s.confirm(ctx); err != nil {
 		return err
 	}
+	if s.steps == 0 {
+		s.begin(ctx)
+	}
 	for _, step := range steps {
 		s.steps++
 		s.Printf("[%d] %s", s.steps, step.Text)
@@ -115,6 +119,28 @@ func (s *Session) confirm(ctx context.Context) error {
 	case <-ctx.Done():
 	}
 	return errors.New("the plan was not carried out")
+}
+
+// Follow calls run, and meanwhile prints the lines that appear in a file on a node. A command that writes to a file
+// survives the loss of the connection.
+func (s *Session) Follow(ctx context.Context, node, file, prefix string, run func() error) (result error) {
+	done := make(chan error, 1)
+	go func() { done <- run() }()
+	for shown, ended := 0, false; !ended; {
+		select {
+		case result = <-done:
+			ended = true
+		case <-time.After(time.Second):
+		}
+		out, err := s.Run(ctx, node, fmt.Sprintf("tail -n +%d %s && echo .", shown+1, remote.Quote(file)))
+		for line := range strings.Lines(strings.TrimSuffix(out, ".\n")) {
+			if err == nil && (ended || strings.HasSuffix(line, "\n")) {
+				shown++
+				s.Printf("%s%s", prefix, strings.TrimRight(line, "\r\n"))
+			}
+		}
+	}
+	return result
 }
 
 // Await calls check until it names nothing more to wait for, or fails. It prints that text every ten seconds.
