@@ -14,6 +14,8 @@ func TestLife(t *testing.T) {
 	l.step("a second node", func() {
 		l.authorize("serv-a", "serv-b")
 		l.hb("serv-a", "node add serv-b --replication=198.51.100.12")
+		// An interruption can leave heartbeat running, but not enabled.
+		l.sh("serv-b", "systemctl disable heartbeat; hb node add serv-b -y; systemctl is-enabled heartbeat")
 	})
 	l.step("a witness", func() {
 		l.authorize("serv-b", "witness")
@@ -27,6 +29,7 @@ func TestLife(t *testing.T) {
 	l.step("bad edits", l.badEdits)
 	l.step("an edit that fails", l.failingEdit)
 	l.step("stop, start, restart and move", l.controlGroup, "mariadb")
+	l.step("a typo in the file of a service", l.serviceTypo, "mariadb")
 	l.step("an account with sudo, and no DNS", l.withSudo)
 	l.step("rolling reboots", l.reboots, "postgresql", "mariadb")
 	l.step("a dead node", func() {
@@ -129,6 +132,14 @@ func (l *life) controlGroup() {
 	}
 	l.hb("serv-a", "move mariadb")
 	l.sh("serv-b", "pidof mariadbd")
+}
+
+func (l *life) serviceTypo() {
+	l.sh("serv-b", "echo no-such-option >>/etc/mysql/mariadb.conf.d/90-listen.cnf; hb apply -y")
+	l.want(l.hbExits(1, "serv-b", "restart mariadb"), "group mariadb has failed on serv-b", "hb undo")
+	l.Machine("serv-a").Await(l.t, "failed for good", "journalctl", "-t", "heartbeat")
+	l.sh("serv-b", "hb undo -y")
+	l.hb("serv-b", "start mariadb")
 }
 
 func (l *life) withSudo() {

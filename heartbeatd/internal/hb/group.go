@@ -29,6 +29,7 @@ and raises no alert. Its file systems are unmounted. The other groups keep runni
 var startVerb = verb{
 	Name: "start", Operands: "GROUP", Summary: "start a group that is stopped or has failed",
 	Details: `This verb removes the group's "stopped" line from haext.cf, or clears the failures that keep the group from starting.
+It restarts a group whose health check fails.
 It waits until the group runs and its health checks pass.`,
 	Run: func(ctx context.Context, c *call) error { return c.conclude(ctx, c.setStopped(ctx, false)) },
 }
@@ -157,14 +158,36 @@ func (c *call) setStopped(ctx context.Context, stopped bool) error {
 }
 
 // revive returns the steps that remove other reasons for which a group does not run.
-func (c *call) revive(v cluster.View, g cluster.GroupView) []session.Step {
+func (c *call) revive(v cluster.View, g cluster.GroupView) (steps []session.Step) {
+	failed := slices.ContainsFunc(v.Failures, func(f cluster.FailureView) bool { return f.Group == g.Key })
 	switch {
-	case slices.ContainsFunc(v.Failures, func(f cluster.FailureView) bool { return f.Group == g.Key }):
-		return []session.Step{c.Script("Clear the failures of group "+g.Label()+".", v.Node, session.Command("hb_cleanup", "--", g.Label()))}
-	case g.State == "stopped" && !g.Disabled && g.Owner != "" && (g.NotStarted == nil || strings.Contains(g.Reason, "by hand")):
-		return []session.Step{c.Script("Start group "+g.Label()+" on "+g.Owner+".", g.Owner, resourceManager("takegroup", v, g))}
+	case g.Disabled || g.Owner == "":
+	case g.State == "running" && (g.Check == cluster.CheckFailed || g.Check == cluster.CheckRetrying): // The monitor would wait for its next turn.
+		steps = append(steps, c.restartStep(v, g))
+	case g.State == "stopped" && !failed && (g.NotStarted == nil || strings.Contains(g.Reason, "by hand")):
+		steps = append(steps, c.Script("Start group "+g.Label()+" on "+g.Owner+".", g.Owner, resourceManager("takegroup", v, g)))
 	}
-	return nil
+	if failed || len(g.Absent) > 0 {
+		steps = append(steps, c.Script("Clear the failures of group "+g.Label()+".", v.Node, session.Command("hb_cleanup", "--", g.Label())))
+	}
+	return steps
+}
+
+// restartStep stops and starts in one script, so that the group does not stay down if hb is killed.
+func (c *call) restartStep(v cluster.View, g cluster.GroupView) session.Step {
+	return session.Step{Text: "Stop and start group " + g.Label() + " on " + g.Owner + ".", Run: func(ctx context.Context) error {
+		_, err := c.Change(ctx, g.Owner, resourceManager("givegroup", v, g)+resourceManager("takegroup", v, g))
+		if err == nil {
+			return nil
+		}
+		now, _ := c.View(ctx, g.Owner)
+		for _, f := range now.Failures {
+			if f.Group == g.Key && f.Node == g.Owner {
+				err = fmt.Errorf("group %s has failed on %s: %s", g.Label(), f.Node, f.Reason)
+			}
+		}
+		return fmt.Errorf("%w\nSee \"hb status\". When the cause is fixed, for example with \"hb undo\", run \"hb start %s\"", err, g.Label())
+	}}
 }
 
 // resourceManager names a group by a resource that only it has, because the command acts on all groups with that resource.
@@ -239,7 +262,5 @@ func (c *call) restart(ctx context.Context) error {
 	} else if !slices.ContainsFunc(v.Groups, func(o cluster.GroupView) bool { return sameGroup(g, o) && o.State == "running" }) {
 		return fmt.Errorf(`group %s is not running; use "hb start %[1]s"`, g.Label())
 	}
-	// One script does both, so that the group does not stay down if hb is killed.
-	return c.timed(ctx, c.Script("Stop and start group "+g.Label()+" on "+g.Owner+".", g.Owner, resourceManager("givegroup", v, g)+resourceManager("takegroup", v, g)),
-		c.awaitGroup(g.Owner, g, "is healthy", isHealthy))
+	return c.timed(ctx, c.restartStep(v, g), c.awaitGroup(g.Owner, g, "is healthy", isHealthy))
 }

@@ -223,7 +223,7 @@ func (n *newcomer) steps(ctx context.Context) (steps []session.Step, err error) 
 			return change.Apply(ctx, n.Session, n.fenced, change.Options{Services: change.NoServices})
 		}})
 	}
-	return append(steps, session.Step{Text: "Check that " + n.name + " is ready to take over.", Run: n.finish}), nil
+	return append(steps, session.Step{Text: "Make sure that " + n.name + " joins at boot and is ready to take over.", Run: n.finish}), nil
 }
 
 func (n *newcomer) exchangeKeys(ctx context.Context) error {
@@ -273,6 +273,13 @@ func (n *newcomer) start(ctx context.Context) error {
 
 // finish does not wait for OK, because the cluster may have problems that have nothing to do with the new node.
 func (n *newcomer) finish(ctx context.Context) error {
+	units := "heartbeat"
+	if len(n.mirrors) > 0 {
+		units += " drbd"
+	}
+	if _, err := n.Change(ctx, n.name, "systemctl -q enable "+units+"\nsync -f /etc"); err != nil { // It may have been started by hand.
+		return err
+	}
 	for _, node := range n.Reached() {
 		if err := n.AwaitView(ctx, node, 2*time.Minute, func(v cluster.View) (string, error) {
 			if !slices.ContainsFunc(v.Nodes, func(o cluster.NodeView) bool { return o.Name == n.name && o.Status == "active" }) ||

@@ -105,8 +105,9 @@ func (c *Change) verify(ctx context.Context) error {
 			for _, f := range v.Failures {
 				switch key := failureKey(f); {
 				case f.Node != n.name || slices.Contains(c.Known, key) || cleared[key]:
+				case c.Phase == pending && slices.Contains(problemKeys(n.view), key): // It happened while the change was interrupted.
 				case c.Phase == pending:
-					return "", fmt.Errorf("%w: group %s has failed on %s: %s", errNewProblem, f.Group, f.Node, f.Reason)
+					return "", fmt.Errorf("%w: %s: %s", errNewProblem, c.withGroupNames("group "+f.Group+" has failed on "+f.Node), f.Reason)
 				case f.Op != "stop": // The rejected files have caused the failure, so it must not keep the group from this node.
 					_, err := c.s.Change(ctx, n.name, session.Command("hb_cleanup", "--", f.Group))
 					cleared[key] = err == nil
