@@ -15,7 +15,7 @@ import (
 
 // inBin and inSbin are the commands that people type.
 var (
-	inBin  = []string{"hb", "hb_mon", "hb_check", "cl_status"}
+	inBin  = []string{"hb_mon", "hb", "hb_check", "cl_status"}
 	inSbin = []string{
 		"heartbeatd", "hb_whohas", "hb_wake", "hb_hetzner", "hb_standby", "hb_takeover", "hb_cleanup", "hb_maint", "hb_link", "hb_ra", "hb_drill", "hb_convert", "hb_init", "hb_timeline", "hb_sim", "ha_propagate", "hb_keygen", "hb_addnode", "hb_delnode",
 		"hb_setweight", "hb_setsite",

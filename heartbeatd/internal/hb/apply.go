@@ -68,7 +68,7 @@ func (c *call) conclude(ctx context.Context, err error) error {
 		return err
 	}
 	v, err := c.status(ctx)
-	for try := 0; try < 10 && err == nil && inTransition(v) && pace.Sleep(ctx, 300*time.Millisecond); try++ {
+	for try := 0; try < 10 && err == nil && v.Health.Severity != health.OK && pace.Sleep(ctx, 300*time.Millisecond); try++ {
 		v, err = c.status(ctx) // The peer's report may be on its way.
 	}
 	if err == nil {
@@ -77,10 +77,6 @@ func (c *call) conclude(ctx context.Context, err error) error {
 		c.Printf("Done. heartbeat is not running, and reads the files when it starts.")
 	}
 	return nil
-}
-
-func inTransition(v cluster.View) bool {
-	return v.Health.Severity == health.Busy || slices.ContainsFunc(v.Groups, func(g cluster.GroupView) bool { return g.Check == cluster.CheckPending })
 }
 
 func brief(s overview.Status) string {

@@ -131,6 +131,9 @@ func (c *Change) transition(from, to map[string]Files) (steps []session.Step) {
 			reloads = append(reloads, c.s.Script("Reload heartbeat on "+n.name+".", n.name, reloadScript))
 		}
 	}
+	if len(downs) > 0 { // The status reports a mirror that is up but no longer in the files.
+		c.Options.Expected = append(c.Options.Expected, kindAdjustNeeded)
+	}
 	return slices.Concat(steps, adjusts, reloads, []session.Step{{Text: "Wait until the status shows no new problem.", Run: c.verify}}, downs)
 }
 

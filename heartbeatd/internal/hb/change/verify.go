@@ -25,8 +25,10 @@ const (
 	compareTime = 15 * time.Second
 )
 
+const kindAdjustNeeded = "drbd_adjust_needed"
+
 // fixedByApply are the kinds of problems that an edit causes until it is applied.
-var fixedByApply = []string{cluster.KindDrift, "reload_needed", "drbd_adjust_needed"}
+var fixedByApply = []string{cluster.KindDrift, "reload_needed", kindAdjustNeeded}
 
 func problemKey(p cluster.Problem) string { return p.Kind + " " + p.Subject }
 
@@ -86,7 +88,7 @@ func (j *verdict) observe(problems []cluster.Problem, now time.Duration) (waitin
 
 func (c *Change) verify(ctx context.Context) error {
 	j, start := verdict{record: c.record, since: map[string]time.Duration{}}, time.Now()
-	if len(c.nodes) < len(c.next) { // A node was lost during the change, which explains new warnings.
+	if c.Phase == restoring || len(c.nodes) < len(c.next) { // New warnings then have another cause, such as the loss of a node.
 		c.Options.KeepWarnings = true
 	}
 	cleared := map[string]bool{}

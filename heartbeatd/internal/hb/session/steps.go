@@ -76,7 +76,9 @@ func (s *Session) Do(ctx context.Context, steps []Step) error {
 	for _, step := range steps {
 		s.steps++
 		s.Printf("[%d] %s", s.steps, step.Text)
-		if err := s.perform(ctx, step); err != nil {
+		if err := s.perform(ctx, step); errors.Is(err, remote.ErrCut) && !strings.Contains(err.Error(), "\n") {
+			return fmt.Errorf("%w\nThe steps before step %d are done. Repeat the command when that host is back", err, s.steps)
+		} else if err != nil {
 			return err
 		}
 	}
