@@ -82,7 +82,7 @@ func (n *Node) EditState() plan.State {
 		}
 		reloads := p.dt >= n.cfg.Deadtime+reloadMargin && !p.picture.differs(sameDeadtime)
 		switch {
-		case p.stays() && p.ours && (reloads || p.picture.at.IsZero() && p.status != StatusActive || !n.commUp):
+		case p.stays() && p.ours && (reloads || p.picture.at.IsZero() && (p.status != StatusActive || n.now.Before(p.picture.due)) || !n.commUp):
 			s.Unheard = append(s.Unheard, p.name)
 		case p.stays() && p.statusSeq > 0:
 			s.Peers = append(s.Peers, peer)

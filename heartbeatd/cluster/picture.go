@@ -40,6 +40,8 @@ type picture struct {
 
 // peerPicture is what a node of ours told.
 type peerPicture struct {
+	due time.Time // A peer that has sent no report by this time runs a release without reports.
+
 	seq    uint64    // of the message that had it
 	at     time.Time // when that came
 	runs   string    // "": its haresources is another one, the letters mean nothing here
@@ -115,6 +117,9 @@ func (n *Node) tellPicture(t string, m *message.Message) {
 // hearPicture takes what p told in a status or a report.
 func (n *Node) hearPicture(p *peer, m *message.Message) {
 	p.receiveStopped(m)
+	if p.picture.due.IsZero() || p.status != StatusActive {
+		p.picture.due = n.now.Add(2 * pictureEvery)
+	}
 	runs, same := m.Get(fieldRuns), m.Get(fieldSame)
 	if p == n.self || !p.Proved() || runs == "" && same == "" {
 		return
