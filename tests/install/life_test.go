@@ -42,6 +42,7 @@ func TestLife(t *testing.T) {
 		l.authorize("serv-b", "serv-a")
 		l.hb("serv-b", "node add serv-a")
 	})
+	l.step("MariaDB leaves", func() { l.hb("serv-b", "remove mariadb --keep=serv-a") }, "mariadb")
 	l.step("back to one server", l.end, "postgresql", "mariadb")
 }
 
@@ -118,7 +119,7 @@ func (l *life) controlGroup() {
 	l.hb("serv-a", "move mariadb serv-a")
 	l.want(l.hbExits(1, "serv-a", "rolling 'hb stop postgresql -y'"), "serv-b: hb stop: another hb command is running on serv-a", "not touched")
 	l.sh("serv-b", `sh -c 'echo $$; exec hb stop mariadb -y' | { read pid; grep -qF '[2]'; kill -9 $pid; }`)
-	l.want(l.sh("serv-a", "hb status -v | tr -s ' \n' ' '"), "began on serv-b", "has not finished")
+	l.want(l.sh("serv-a", "hb status -v | tr -s ' \n' ' '"), "WARNING", "was interrupted; it began on serv-b")
 	l.hb("serv-b", "stop mariadb")
 	l.exits(1, "serv-a", "hb status | grep began")
 	l.exits(1, "serv-a", "pidof mariadbd || ssh serv-b pidof mariadbd")
@@ -169,7 +170,6 @@ func (l *life) reboots() {
 // end leaves the data on the replaced node, which proves its copies, and boots that node alone.
 func (l *life) end() {
 	l.hb("serv-a", "move postgresql serv-a")
-	l.hb("serv-a", "move mariadb serv-a")
 	l.hb("serv-a", "remove --all")
 	noError(l.t, l.Event("serv-b loses power and serv-a loses power"))
 	noError(l.t, l.Machine("serv-a").PowerOn())

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"strconv"
 	"time"
 
@@ -27,7 +28,9 @@ var statusVerb = verb{
 effects. Each further problem gets one line. If heartbeat is not running on the local node, root gets the status of a peer.
 
 The exit code is 0 if the status is OK, and 1 if it is BUSY, WARNING or CRITICAL. hb_mon(8) explains these words and the
-kinds of problems, and has a check for monitoring systems.
+kinds of problems, and has a check for monitoring systems. For root, an interrupted verb is a warning until another verb has run.
+
+To get the status as a web page, add a line such as "metrics :9664" to haext.cf, and run "hb apply".
 
 The JSON object has the members severity, headline, node, time, groups, problems, nodes and mirrors, and may have witness,
 ping_nodes and notes. The state of a group is up, starting, stopping, stopped (on purpose), unknown, suspended, failing,
@@ -78,13 +81,27 @@ func showStatus(ctx context.Context, c *call, read func() overview.Status) error
 	if len(s.Nodes) == 0 && s.MayImprove() && os.Geteuid() == 0 {
 		s = statusOfPeer(ctx, c.Dir, s)
 	}
-	if text := session.Unfinished(); text != "" {
-		s.Notes = append(s.Notes, text)
+	if text := session.Interrupted(ctx, c.Dir); text != "" {
+		s = withInterruption(s, text)
 	}
 	if err := cmp.Or(printStatus(c, s), unfinished); err != nil || s.Severity == health.OK {
 		return err
 	}
 	return exitFailed
+}
+
+// withInterruption puts an interrupted verb first, because it explains most other problems, and their remedies would work
+// against it. A dead node that keeps a service down remains more urgent.
+func withInterruption(s overview.Status, text string) overview.Status {
+	at := 0
+	if s.Severity == health.Critical && slices.ContainsFunc(s.Nodes, func(n overview.Node) bool { return n.State == "dead" || n.State == "fenced" }) {
+		at = 1
+	} else if s.Severity != health.Critical {
+		s.Severity = health.Warning
+	}
+	s.Problems = slices.Insert(s.Problems, min(at, len(s.Problems)), overview.Problem{Severity: health.Warning, Kind: "command_interrupted", Text: text,
+		Next: []overview.Step{{Text: "Repeat that command with the same options."}}})
+	return s
 }
 
 // awaited names the worst problem, with the progress of each resync.

@@ -3,9 +3,13 @@ package session
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
+	"io"
 	"os"
 	"time"
+
+	"example.org/classicha.git/heartbeatd/remote"
 )
 
 // A verb that is killed cannot say so, and the cluster may be OK without its last steps. Each verb therefore leaves a
@@ -22,8 +26,7 @@ type note struct {
 }
 
 func (n note) String() string {
-	return fmt.Sprintf("%q began on %s at %s and has not finished. Unless it is still running, repeat it with the same options.",
-		n.Title, n.Node, n.Began.Local().Format("2006-01-02 15:04"))
+	return fmt.Sprintf("%q was interrupted; it began on %s at %s", n.Title, n.Node, n.Began.Local().Format("2006-01-02 15:04"))
 }
 
 func readNote() (n note) {
@@ -34,18 +37,31 @@ func readNote() (n note) {
 	return n
 }
 
-// Unfinished returns a sentence about the verb that has not ended, or "". Only root can find one.
-func Unfinished() string {
+// Interrupted returns a sentence about a verb that has neither ended nor is still running, or "". Only root can find one.
+func Interrupted(ctx context.Context, dir string) string {
+	ctx, cancel := context.WithTimeout(ctx, noteLimit)
+	defer cancel()
+	var n note
 	found := make(chan note, 1)
 	go func() { found <- readNote() }() // The disk may hang.
 	select {
-	case n := <-found:
-		if n.Title != "" {
-			return n.String()
-		}
+	case n = <-found:
 	case <-time.After(time.Second):
 	}
-	return ""
+	if n.Title == "" {
+		return ""
+	}
+	s, _ := Open(ctx, dir, Options{Out: io.Discard})
+	defer s.Close()
+	ctx, cancel = context.WithTimeout(context.WithoutCancel(ctx), noteLimit) // A dead peer may have used up the time.
+	defer cancel()
+	if running, _ := s.Run(ctx, n.Node, "[ ! -e "+verbLock+" ] || flock -ns "+verbLock+" true || echo yes"); running != "" {
+		return ""
+	}
+	if current, err := s.Recall(ctx, noteName, &n); err == nil && !current { // This node was away when the verb ended.
+		return ""
+	}
+	return n.String()
 }
 
 func (s *Session) writeNote(ctx context.Context, value any) {
@@ -56,15 +72,24 @@ func (s *Session) writeNote(ctx context.Context, value any) {
 
 // begin replaces the note of an earlier verb, after showing it once more.
 func (s *Session) begin(ctx context.Context) {
-	if n := readNote(); n.Title != "" && n.Title != s.Title {
-		s.Printf("Note: %s", n)
-	}
+	s.mentionNote(ctx)
 	s.writeNote(ctx, note{s.Title, s.Local, time.Now()})
+}
+
+func (s *Session) mentionNote(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, noteLimit)
+	defer cancel()
+	var n note
+	if found, _ := s.Recall(ctx, noteName, &n); found && n.Title != s.Title {
+		s.Printf("Note: %s. Repeat it if you still need it; the status will not remind you again.", n)
+	}
 }
 
 // End removes the note, unless the verb was interrupted or has refused to begin.
 func (s *Session) End(ctx context.Context, result error) {
-	if s.steps > 0 || result == nil && s.lock != nil && readNote().Title == s.Title {
-		s.writeNote(ctx, nil)
+	if s.steps == 0 && (result != nil || s.lock == nil) || errors.Is(result, remote.ErrCut) {
+		return
 	}
+	s.mentionNote(ctx)
+	s.writeNote(ctx, nil)
 }
