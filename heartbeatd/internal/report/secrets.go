@@ -109,7 +109,12 @@ func learn(nodes []Node) *redact.Set {
 	}))
 }
 
-func validText(text string) string { return strings.ToValidUTF8(text, "?") }
+// plainText makes the ASCII characters of UTF-16, and lines that end in CR, visible to the rules.
+var plainText = strings.NewReplacer("\xff\xfe", "", "\xfe\xff", "", "\ufeff", "", "\x00", "", "\u00a0", " ")
+
+func validText(text string) string {
+	return strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(strings.ToValidUTF8(plainText.Replace(text), "?"))
+}
 
 // clean returns a text without secrets. A configuration file loses the text of its comments, in which no rule can
 // recognise a password, but keeps its line numbers.
