@@ -54,7 +54,7 @@ GOTEST ?= go test
 
 # The packages that have a stage of their own. DAEMONS run the daemons, or parts of them, with real timeouts.
 SIMULATIONS = ./drbdd/replica/simworld ./heartbeatd/cluster ./heartbeatd/quorum ./tests/world ./drbdd/replica
-DAEMONS     = ./heartbeatd/daemon ./drbdd/blockdev/fuse ./heartbeatd/media ./drbdd/peer ./heartbeatd/probe ./drbdd/daemon ./tests/failover
+DAEMONS     = ./heartbeatd/daemon ./drbdd/blockdev/fuse ./heartbeatd/media ./drbdd/peer ./heartbeatd/probe ./drbdd/daemon ./tests/failover ./heartbeatd/tools ./drbdd/tools/drbdadm
 LABS        = ./tests/interop ./tests/e2e ./tests/drbd/e2e ./tests/drbd/crash ./tests/drbd/outdate ./tests/pair
 GUIDES      = ./tests/install ./tests/docs/...
 list        = $(shell '$(GO_FOUND)' list -e $1)
