@@ -23,24 +23,23 @@ func load(dir string) (loaded, config.Findings) { return loadFor(dir, options{})
 // loadFor is load for a daemon with these options. Groups may be running during a restart in
 // place, so a missing interface, serial device or host name must not end the daemon then.
 func loadFor(dir string, o options) (loaded, config.Findings) {
-	late := config.LateNothing
+	env := sysenv.Env(dir)
 	if o.restart {
-		late = config.LateDevice
+		env.Late = config.LateDevice
 	} else if booting() {
-		late = config.LateNetwork
+		env.Late = config.LateNetwork
 	}
 	if o.handover != nil {
-		return loadFrom(dir, o.handover.Config, late)
+		return loadFrom(dir, o.handover.Config, env)
 	}
-	return loadFrom(dir, o.crashed, late)
+	return loadFrom(dir, o.crashed, env)
 }
 
 // loadFrom takes the files from source, unless that is nil.
-func loadFrom(dir string, source *configSource, late config.Late) (loaded, config.Findings) {
+func loadFrom(dir string, source *configSource, env config.Env) (loaded, config.Findings) {
 	l := loaded{stamps: reload.ReadStamps(dir)}
 	var found config.Findings
-	env, files := sysenv.Env(dir), sysenv.Files(dir)
-	env.Late = late
+	files := sysenv.Files(dir)
 	l.source = source.replay(&files, &env, l.stamps)
 	l.stamps = maps.Clone(l.stamps)
 	l.Config, found = config.Load(files, env)

@@ -37,7 +37,9 @@ func (d *Daemon) previewReload(args []string) (any, error) {
 	d.reloading.Lock()
 	defer d.reloading.Unlock()
 	from := cmp.Or(strings.Join(args, " "), d.paths.Conf)
-	next, found := loadFrom(d.paths.Conf, proposedIn(from, d.source.Load().Hostname), config.LateDevice)
+	env := sysenv.Env(d.paths.Conf)
+	env.Late = config.LateDevice
+	next, found := loadFrom(d.paths.Conf, proposedIn(from, env.Hostname), env)
 	if i := slices.IndexFunc(found, func(f config.Finding) bool { return f.Refuse }); i >= 0 {
 		return plan.Preview{Refusal: found[i].Sentence()}, nil
 	}
