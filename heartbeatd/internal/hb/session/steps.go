@@ -138,11 +138,18 @@ func (s *Session) Follow(ctx context.Context, node, file, prefix string, run fun
 		for line := range strings.Lines(strings.TrimSuffix(out, ".\n")) {
 			if err == nil && (ended || strings.HasSuffix(line, "\n")) {
 				shown++
-				s.Printf("%s%s", prefix, strings.TrimRight(line, "\r\n"))
+				s.Printf("%s%s", prefix, strings.Map(printable, strings.TrimRight(line, "\r\n")))
 			}
 		}
 	}
 	return result
+}
+
+func printable(r rune) rune {
+	if wording.IsUnprintable(r) {
+		return ' '
+	}
+	return r
 }
 
 // Await calls check until it names nothing more to wait for, or fails. It prints that text every ten seconds.
