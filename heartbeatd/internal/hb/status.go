@@ -91,10 +91,10 @@ func showStatus(ctx context.Context, c *call, read func() overview.Status) error
 }
 
 // withInterruption puts an interrupted verb first, because it explains most other problems, and their remedies would work
-// against it. A dead node that keeps a service down remains more urgent.
+// against it. An outage that heartbeat reports remains more urgent.
 func withInterruption(s overview.Status, text string) overview.Status {
 	at := 0
-	if s.Severity == health.Critical && slices.ContainsFunc(s.Nodes, func(n overview.Node) bool { return n.State == "dead" || n.State == "fenced" }) {
+	if s.Severity == health.Critical && len(s.Nodes) > 0 {
 		at = 1
 	} else if s.Severity != health.Critical {
 		s.Severity = health.Warning
