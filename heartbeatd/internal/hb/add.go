@@ -63,7 +63,7 @@ func (a *addition) has(service string) bool {
 func (a *addition) service() string { return a.Job.Services[len(a.Job.Services)-1].Word }
 
 func (a *addition) unfinished() error {
-	return fmt.Errorf(`"hb add %s" is not finished; repeat that command, or give it up with "hb remove %[1]s"`, redact.Word(a.service()))
+	return session.HalfDone(fmt.Errorf(`"hb add %s" is not finished; repeat that command, or give it up with "hb remove %[1]s"`, redact.Word(a.service())))
 }
 
 // recallGroupWork reads what hb add and hb remove have left unfinished.

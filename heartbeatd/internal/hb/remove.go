@@ -72,7 +72,7 @@ func (r *removal) unfinished() error {
 	if !r.All {
 		operand = r.Groups[0].Name
 	}
-	return fmt.Errorf(`"hb remove %s" is not finished; repeat that command`, operand)
+	return session.HalfDone(fmt.Errorf(`"hb remove %s" is not finished; repeat that command`, operand))
 }
 
 // isOf reports whether the removal is that of the one group to which a word refers.

@@ -228,12 +228,12 @@ func (c *Change) fail(ctx context.Context, cause error) error {
 	}
 	for _, n := range c.nodes[1:] {
 		if _, lost := c.s.Run(ctx, n.name, ":"); lost != nil { // That says nothing about the files.
-			return fmt.Errorf("%w\nThe change is half done, because %s was lost. Repeat the command to finish it, or run \"hb undo\"; add --without=%[2]s while that node is down", cause, n.name)
+			return session.HalfDone(fmt.Errorf("%w\nThe change is half done, because %s was lost. Repeat the command to finish it, or run \"hb undo\"; add --without=%[2]s while that node is down", cause, n.name))
 		}
 	}
 	c.s.Printf("The change has failed, so the previous files are restored.")
 	if err := c.restore(ctx); err != nil {
-		return fmt.Errorf("%w\nThe previous state is not fully restored: %w\nSee \"hb status\". When the cause is fixed, repeat the command", cause, err)
+		return session.HalfDone(fmt.Errorf("%w\nThe previous state is not fully restored: %w\nSee \"hb status\". When the cause is fixed, repeat the command", cause, err))
 	}
 	return fmt.Errorf("%w\nThe previous files are in effect again. The rejected ones are in %s/new/%s", cause, c.dir(), c.s.Local)
 }

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"time"
 
 	"example.org/classicha.git/heartbeatd/remote"
@@ -55,11 +56,15 @@ func Interrupted(ctx context.Context, dir string) string {
 	defer s.Close()
 	ctx, cancel = context.WithTimeout(context.WithoutCancel(ctx), noteLimit) // A dead peer may have used up the time.
 	defer cancel()
-	if running, _ := s.Run(ctx, n.Node, "[ ! -e "+verbLock+" ] || flock -ns "+verbLock+" true || echo yes"); running != "" {
+	running, unknown := s.Run(ctx, n.Node, "[ ! -e "+verbLock+" ] || flock -ns "+verbLock+" true || echo yes")
+	if running != "" {
 		return ""
 	}
 	if current, err := s.Recall(ctx, noteName, &n); err == nil && !current { // This node was away when the verb ended.
 		return ""
+	}
+	if unknown != nil {
+		return fmt.Sprintf("%q has not finished; it may still be running on %s, which ssh cannot reach", n.Title, n.Node)
 	}
 	return n.String()
 }
@@ -85,9 +90,24 @@ func (s *Session) mentionNote(ctx context.Context) {
 	}
 }
 
-// End removes the note, unless the verb was interrupted or has refused to begin.
+// HalfDone marks the error of a verb that has left work which only its repetition completes.
+func HalfDone(err error) error { return halfDoneError{err} }
+
+type halfDoneError struct{ error }
+
+func (e halfDoneError) Unwrap() error { return e.error }
+
+// mustBeRepeated also covers every verb that has failed because it lost a node.
+func (s *Session) mustBeRepeated(ctx context.Context, result error) bool {
+	return errors.As(result, new(halfDoneError)) || errors.Is(result, remote.ErrCut) || result != nil && slices.ContainsFunc(s.Reached()[1:], func(node string) bool {
+		_, lost := s.Run(ctx, node, ":")
+		return lost != nil
+	})
+}
+
+// End removes the note, unless the verb must be repeated or has refused to begin.
 func (s *Session) End(ctx context.Context, result error) {
-	if s.steps == 0 && (result != nil || s.lock == nil) || errors.Is(result, remote.ErrCut) {
+	if s.steps == 0 && (result != nil || s.lock == nil) || s.mustBeRepeated(ctx, result) {
 		return
 	}
 	s.mentionNote(ctx)
