@@ -58,6 +58,10 @@ su - postgres -c "psql -c 'CREATE TABLE orders (id bigint); INSERT INTO orders V
 func (l *life) addMariaDB() {
 	l.sh("serv-a", `printf '[mysqld]\nbind-address = 0.0.0.0\nskip-name-resolve\n' >/etc/mysql/mariadb.conf.d/90-listen.cnf
 mariadb -e "CREATE DATABASE shop; CREATE TABLE shop.orders (id bigint); INSERT INTO shop.orders VALUES (1); GRANT ALL ON shop.* TO shop IDENTIFIED BY 'shop-secret'"`)
+	// A failed attempt leaves MariaDB stopped, so the status must not be OK.
+	l.sh("serv-a", `printf '#!/bin/sh\ncase "$*" in *-a*) exit 1 ;; esac\nexec /bin/cp "$@"\n' | install /dev/stdin /usr/local/bin/cp`)
+	l.want(l.hbExits(1, "serv-a", "add mariadb --disk=/dev/sdc --vip=192.0.2.20/24"), "is not finished")
+	l.want(l.exits(1, "serv-a", "rm /usr/local/bin/cp; hb status"), `"hb add mariadb" was interrupted`)
 	l.hb("serv-a", "add mariadb --disk=/dev/sdc --vip=192.0.2.20/24")
 	l.startClient("mariadb", "mariadb -BNn --skip-reconnect --connect-timeout=2 -h 192.0.2.20 -u shop -pshop-secret shop")
 }
@@ -158,7 +162,8 @@ cp /root/hosts /etc/hosts`)
 
 func (l *life) reboots() {
 	l.hbExits(3, "serv-a", "rolling --reboot 'touch /run/before-reboot; echo once >>/root/patched'")
-	l.Machine("serv-a").Await(l.t, "No such file", "sh", "-c", "[ -d /run/systemd/system ] && LC_ALL=C ls /run/before-reboot 2>&1; :")
+	// The test must not enter a machine that shuts down: systemd's SIGSTOP would also stop nsenter, which then blocks the reboot.
+	l.Machine("serv-b").Await(l.t, "rebooted", "ssh", "-o", "ConnectTimeout=2", "-o", "ServerAliveInterval=1", "serv-a", "[ -e /run/before-reboot ] || echo rebooted")
 	l.sh("serv-b", "hb status --wait")
 	for _, m := range l.Nodes() {
 		if out := l.sh(m.Name(), "[ ! -e /run/before-reboot ]; cat /root/patched"); out != "once\n" {
