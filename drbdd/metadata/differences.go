@@ -147,13 +147,15 @@ var recordCRC = crc32.MakeTable(crc32.Castagnoli)
 
 // Encode returns the set as Superblock.Differences stores it. If the set does not fit, exact is false, and its last
 // runs are joined: the record then covers more blocks than the set, and protects fewer.
-func (s *Differences) Encode() (record string, exact bool) {
-	b, n := appendRuns(nil, 0, s.runs, recordRoom)
+func (s *Differences) Encode() (record string, exact bool) { return s.encode(recordRoom) }
+
+func (s *Differences) encode(room int) (record string, exact bool) {
+	b, n := appendRuns(nil, 0, s.runs, room)
 	if n == len(s.runs) {
 		return string(b), true
 	}
-	b, n = appendRuns(b[:0], 0, s.runs, recordRoom-coarseRuns*maxRunBytes)
-	b, _ = appendRuns(b, s.runs[n-1].End(), joined(s.runs[n:], coarseRuns), recordRoom)
+	b, n = appendRuns(b[:0], 0, s.runs, room-coarseRuns*maxRunBytes)
+	b, _ = appendRuns(b, s.runs[n-1].End(), joined(s.runs[n:], coarseRuns), room)
 	return string(b), false
 }
 

@@ -47,6 +47,11 @@ type Superblock struct {
 	Differences string `json:"-"`
 	// Seal ties the disk to its snapshot store. DRBD has no such field, and erases it.
 	Seal Seal `json:"-"`
+	// ChecksumToken ties the disk to the checksum file of the scrub. DRBD has no such field, and erases it.
+	ChecksumToken uint64 `json:"-"`
+	// Lost and Health are records of at most 500 bytes that only drbdd has: the blocks without valid data, and the
+	// state of repairs and scrubs.
+	Lost, Health string `json:"-"`
 }
 
 // Seal is a random number in the padding of the super block, or zero.
@@ -56,7 +61,7 @@ type Seal [16]byte
 const sealOffset = 112
 
 // Append appends the 4096 bytes of s. The bytes after the last field are zero, as
-// the kernel writes them, unless there are Differences or a Seal.
+// the kernel writes them, except for the fields that only drbdd has.
 func (s *Superblock) Append(b []byte) []byte {
 	n := len(b)
 	be := binary.BigEndian
@@ -72,7 +77,8 @@ func (s *Superblock) Append(b []byte) []byte {
 	}
 	b = append(b, make([]byte, SuperSize-(len(b)-n))...)
 	copy(b[n+sealOffset:], s.Seal[:])
-	putRecord(b[n:], s.Differences)
+	be.PutUint64(b[n+tokenOffset:], s.ChecksumToken)
+	s.putRecords(b[n:])
 	return b
 }
 
@@ -107,7 +113,8 @@ func ParseSuperblock(b []byte) (Superblock, error) {
 	s.ALStripes = be.Uint32(b[88:])
 	s.ALStripeSize4k = be.Uint32(b[92:])
 	s.Seal = Seal(b[sealOffset:])
-	s.Differences = recordOf(b)
+	s.ChecksumToken = be.Uint64(b[tokenOffset:])
+	s.Differences, s.Lost, s.Health = recordOf(b), lostSector.get(b), healthSector.get(b)
 	return s, nil
 }
 

@@ -49,6 +49,7 @@ type Disk struct {
 	Buf        Buf
 	Digest     string
 	WantZeroes bool
+	Repair     bool // Write: it restores what the block should have contained, and changes nothing for applications
 }
 
 // Meta writes metadata, all writes in any order, and makes it stable as Sync

@@ -125,6 +125,8 @@ type DiskOptions struct {
 	RSDiscard   uint32 // rs-discard-granularity, bytes
 	// DiscardZeroesIfAligned takes an aligned discard for writing zeroes.
 	DiscardZeroesIfAligned bool
+	// RepairErrors is set if the operator has not set on-io-error. OnIOError then applies only to a disk that keeps failing.
+	RepairErrors bool `json:",omitempty"`
 }
 
 // DefaultDiskOptions are those of DRBD 8.4.
@@ -145,4 +147,6 @@ type Config struct {
 	RecordFailures bool
 	// EvictAfter is how long a slow peer may delay the applications: see evict.go. With 0, nothing is evicted or readmitted.
 	EvictAfter time.Duration
+	// ScrubEvery is the time from the start of one scrub to the start of the next. With 0, this node schedules none.
+	ScrubEvery time.Duration
 }

@@ -68,6 +68,9 @@ type VolumeView struct {
 	WriteOrdering byte
 
 	Delays Delays `json:",omitzero"`
+
+	Media *MediaView `json:",omitempty"` // nil unless the disk has or had bad blocks
+	Scrub ScrubView  `json:",omitzero"`
 }
 
 // Counters of /proc/drbd (drbd-cli 5.1). Those named KiB count since the volume

@@ -62,6 +62,9 @@ const (
 	CmdEnableReplicationNext Command = 0x58
 	CmdEnableReplication     Command = 0x59
 
+	// CmdMedia carries the messages about lost blocks and scrubs. Only a peer that has announced UUIDMedia gets it.
+	CmdMedia Command = 0xdd01
+
 	CmdInitialMeta Command = 0xfff1
 	CmdInitialData Command = 0xfff2
 	CmdFeatures    Command = 0xfffe
@@ -175,6 +178,7 @@ func init() {
 var (
 	initialMeta = spec{"P_INITIAL_META", "InitialMeta", MetaSocket, 0, 0, 0, noTail, nil}
 	initialData = spec{"P_INITIAL_DATA", "InitialData", DataSocket, 0, 0, 0, noTail, nil}
+	media       = spec{"P_MEDIA", "Media", DataSocket, 86, 0, 0, bytesTail, nil}
 	features    = spec{"P_CONNECTION_FEATURES", "ConnectionFeatures", DataSocket, 0, 0, featuresSize, noTail, nil}
 )
 
@@ -198,6 +202,8 @@ func (c Command) spec() *spec {
 		return &initialMeta
 	case c == CmdInitialData:
 		return &initialData
+	case c == CmdMedia:
+		return &media
 	case c == CmdFeatures:
 		return &features
 	}
