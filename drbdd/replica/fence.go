@@ -73,6 +73,17 @@ func (r *Resource) fence(cancelled func() bool, done func(ok bool)) {
 // the peer then decides on the promotion itself, and the handler's result will be ignored.
 func (v *volume) fenceOrMeet(met func(), done func(ok bool)) {
 	r, connected := v.r, false
+	if r.cs == wire.TearDown { // The handler can run only when the peer that is leaving has closed the connection.
+		again := func() { v.fenceOrMeet(met, done) }
+		r.retry(patience, func() bool {
+			if r.cs == wire.TearDown {
+				return false
+			}
+			again()
+			return true
+		}, again)
+		return
+	}
 	over := r.after(time.Hour, func() {}) // A waiter needs a timer. The shell ends a handler much earlier.
 	r.fence(func() bool { return connected }, func(ok bool) {
 		over.stop()

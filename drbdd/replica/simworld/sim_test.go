@@ -140,6 +140,7 @@ func TestRareSeeds(t *testing.T) {
 		62813:     "a Primary detaches while the peer, whose state it has not heard yet, refuses its writes",
 		63465:     "a Primary loses its disk behind a cut, under a write that the peer has acknowledged",
 		65593:     "a node dies within its forced promotion",
+		9403264:   "a forced promotion continues while the connection of a peer that leaves is still open",
 		92009379:  "a node is demoted while its handler of split brain runs, and both become the source",
 		92011616:  "invalidate-remote waits behind a detach until the peer is lost",
 		92015297:  "each node is forced while the disk of the other is away",
