@@ -138,6 +138,10 @@ func (r *Resource) command(c Command) {
 		vol(d.Vol, func(v *volume) { v.outdate(id) })
 	case Verify:
 		vol(d.Vol, func(v *volume) { v.verifyCmd(id, d) })
+	case ScrubCmd:
+		vol(d.Vol, func(v *volume) { v.scrubCmd(id, d.Stop) })
+	case RepairCmd:
+		vol(d.Vol, func(v *volume) { v.repairCmd(id, d) })
 	case Resize:
 		vol(d.Vol, func(v *volume) { v.sizing.resize(id, d) })
 	case NewCurrentUUID:

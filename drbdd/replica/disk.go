@@ -35,6 +35,9 @@ type backing struct {
 	writeThrough bool // see Attach.WriteThrough
 
 	undecided undecided
+	media     media
+	scrub     scrub
+	sums      sumCache
 
 	grown   *metadata.Layout // where the metadata belongs on the disk that has grown
 	shrunk  *Capacity        // what is left of the disk: its metadata may be cut off
@@ -79,6 +82,7 @@ func (f diskFunc) diskEnded(_ *backing, done DiskDone) { f(done) }
 // submitFor is submit for a diskUser.
 func (b *backing) submitFor(user diskUser, d Disk) {
 	v, r := b.v, b.v.r
+	user = b.media.watch(user, &d)
 	d.Vol, d.ID = v.nr, r.id()
 	b.pending++
 	v.count.Local++
@@ -109,6 +113,7 @@ func (io *diskIO) ended(done DiskDone) {
 		}
 	case Write, Discard, Zero:
 		if done.OK {
+			b.media.writeErrors = 0
 			v.count.WrittenKiB += uint64(io.size) / 1024
 		}
 		if !io.fua || !done.OK { // of a failed write a part may be in the cache
@@ -242,6 +247,7 @@ func (v *volume) closeDisk() {
 	}
 	b.failed = true
 	b.grace.stop()
+	b.sums.known = nil
 	b.taint(0, b.bm.Bits()) // what is acknowledged late says nothing of the marks of the next disk
 	v.dsk = nil
 	v.data.DiskClosed()

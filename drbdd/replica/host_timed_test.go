@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"example.org/classicha.git/drbdd/internal/chunksum"
 	"example.org/classicha.git/drbdd/metadata"
 	"example.org/classicha.git/drbdd/metadata/mdio"
 	"example.org/classicha.git/drbdd/metadata/mdio/mdiotest"
@@ -35,6 +36,7 @@ type timedSetup struct {
 	net        replica.NetOptions
 	options    replica.DiskOptions
 	evictAfter time.Duration
+	scrubEvery time.Duration
 }
 
 // timedPair runs two cores in simulated time. Unlike the simulation, it has no faults and no data: it measures speed.
@@ -56,6 +58,7 @@ type timedNode struct {
 	disk, link channel
 	sentBytes  uint64
 	dialing    bool
+	content    *content // It is nil unless the test needs data.
 }
 
 // startTimedResync returns a pair in the moment in which its full resync begins. The source is Primary.
@@ -90,11 +93,12 @@ func (p *timedPair) newNode(seed uint64) *timedNode {
 	must(err)
 	bitmap, err := store.ReadBitmap(p.size / 512)
 	must(err)
-	n := &timedNode{pair: p, core: replica.New(replica.Config{Name: "r0", EvictAfter: p.evictAfter}, seed), disk: p.disk, link: p.link}
+	n := &timedNode{pair: p, core: replica.New(replica.Config{Name: "r0", EvictAfter: p.evictAfter, ScrubEvery: p.scrubEvery}, seed), disk: p.disk, link: p.link}
 	n.tick = p.NewTimer(func() { n.step(replica.Tick{}) })
 	n.command(replica.NewMinor{})
 	n.command(replica.Attach{
-		Options: p.options, Super: store.Super, Layout: store.Layout, Bitmap: bitmap,
+		Checksums: replica.Checksums{Token: seed, Known: &chunksum.Set{}},
+		Options:   p.options, Super: store.Super, Layout: store.Layout, Bitmap: bitmap,
 		Backing: p.size / 512, Usable: p.size / 512, MaxBioSize: 1 << 20, CanDiscard: true, DiscardZeroes: true, Name: "disk",
 	})
 	p.run(time.Second)
@@ -180,6 +184,9 @@ func (n *timedNode) step(ev replica.Event) {
 
 func (n *timedNode) perform(a replica.Action) {
 	p := n.pair
+	if n.content != nil && n.content.perform(a) {
+		return
+	}
 	switch a := a.(type) {
 	case replica.Disk:
 		done := replica.DiskDone{ID: a.ID, OK: true}
@@ -218,6 +225,9 @@ func (n *timedNode) send(s replica.Send) {
 	packet := replica.Packet{Sock: s.Sock, Cmd: s.Cmd, Body: s.Body, Size: s.Size, Digest: bytes.Clone(s.Digest), Payload: bytes.Clone(s.Extra)}
 	if s.Buf != 0 {
 		packet.Buf = replica.Buf(n.pair.newID())
+		if c := n.content; c != nil {
+			c.buffers[packet.Buf] = c.buffers[s.Buf]
+		}
 	}
 	n.sentBytes += uint64(header + s.Size)
 	delay := n.link.latency // The small packets of the meta socket do not wait behind the data socket.

@@ -141,6 +141,7 @@ func (b *backing) superWith(flags metadata.Flags) MetaWrite {
 	s := b.super
 	s.Flags, s.LaSizeSect = flags, min(s.LaSizeSect, b.marked)
 	s.Differences, _ = b.undecided.blocks.Encode()
+	s.Lost, s.Health = b.media.lost.encode(), health{b.media.counts, b.scrub.progress}.encode()
 	b.v.record.writingSuper(&s)
 	return MetaWrite{Off: b.layout.Super, Data: s.Append(make([]byte, 0, metadata.SuperSize))}
 }

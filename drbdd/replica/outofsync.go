@@ -102,6 +102,7 @@ func (v *volume) cleared(x *rsBlock, ok bool) {
 // marked since it was sent.
 func (b *backing) clear(x *rsBlock) (cleared uint64) {
 	first, n := metadata.Inside(x.sector, x.size, b.v.sizing.sectors)
+	b.sums.forget(x.sector, uint64(x.size/512)) // the block may have been changed where this node could not see it
 	if !x.skipped {
 		b.undecided.copied += b.forget(first, n)
 	}

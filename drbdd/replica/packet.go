@@ -118,6 +118,8 @@ func (v *volume) dataPacket(p Packet) {
 		v.gotResyncData(p, p.Body.(wire.Data))
 	case wire.CmdRSDeallocated:
 		v.gotDeallocated(p.Body.(wire.BlockDesc))
+	case wire.CmdMedia:
+		v.gotMedia(p.Payload)
 	case wire.CmdOVRequest:
 		v.gotVerifyRequest(p.Body.(wire.BlockReq))
 	case wire.CmdOVReply:

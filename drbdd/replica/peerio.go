@@ -89,24 +89,35 @@ func (v *volume) gotDataRequest(q wire.BlockReq) {
 // readForPeer reads when nothing writes there, and answers before anything does again: what is written after the read
 // must be sent after it. Nothing is read if the disk is gone, or wanted says that it is not any more.
 func (v *volume) readForPeer(b *backing, d Disk, wanted func() bool, answer func(DiskDone)) {
+	v.readOrdered(b, d, wanted, func(done DiskDone, leave func()) {
+		end := func() {
+			answer(done)
+			leave()
+		}
+		if done.failed() {
+			b.media.readFailed(d.Sector, d.Size, end)
+		} else {
+			end()
+		}
+	})
+}
+
+// readOrdered reads after the earlier writes to the range. Later writes wait until done calls leave. If the disk is
+// gone, or wanted returns false, nothing is read and the result is empty. wanted may be nil.
+func (v *volume) readOrdered(b *backing, d Disk, wanted func() bool, done func(result DiskDone, leave func())) {
 	s := reading(d.Sector, d.Size)
-	end := func(done DiskDone) {
-		answer(done)
-		v.diskOrder.leave(s)
-	}
+	end := func(result DiskDone) { done(result, func() { v.diskOrder.leave(s) }) }
 	v.diskOrder.enter(s, func() {
 		if b.gone() || wanted != nil && !wanted() {
 			end(DiskDone{})
-			return
+		} else {
+			b.submit(d, end)
 		}
-		b.submit(d, func(done DiskDone) {
-			if !done.OK {
-				v.diskFailed(b, "READ", d.Sector, d.Size)
-			}
-			end(done)
-		})
 	})
 }
+
+// failed reports whether the action was started, and the disk has returned an error.
+func (d DiskDone) failed() bool { return !d.OK && d.ID != 0 }
 
 // reply sends data that the peer asked for, and lets the buffer go.
 func (v *volume) reply(connection scope, cmd wire.Command, sector, id uint64, size uint32, buf Buf) {

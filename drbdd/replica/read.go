@@ -17,7 +17,10 @@ func (q *appReq) read() {
 		q.localRead()
 	case remote && q.tries&2 == 0:
 		q.remoteRead()
-	case (local || remote) && q.tries == 3:
+	case local && q.tries&4 == 0: // the two disks may have different bad blocks in the range
+		q.tries = 4
+		v.dsk.media.repairThen(q.Sector, q.Size, q.start)
+	case (local || remote) && q.tries&3 == 3:
 		q.answer(EIO, 0)
 		v.logf(Error, "IO ERROR: neither local nor remote data, sector %d+%d", q.Sector, q.Size/512)
 	default:
@@ -35,8 +38,7 @@ func (q *appReq) localReadEnded(b *backing, ok bool) {
 		return
 	}
 	q.tries |= 1
-	q.v.diskFailed(b, "READ", q.Sector, q.Size)
-	q.start()
+	b.media.readFailed(q.Sector, q.Size, q.start)
 }
 
 func (q *appReq) remoteRead() {
@@ -56,6 +58,9 @@ func (v *volume) dataReply(p Packet, body wire.Data) {
 		return
 	}
 	v.r.evict.peer.Completed(p.Size)
+	if v.endsFetch(body.BlockID, body.Sector, p.Size, p.Buf) {
+		return
+	}
 	q := v.app.remoteReads[body.BlockID]
 	if q == nil || q.Sector != body.Sector || q.Size != p.Size {
 		v.r.free(p.Buf)
@@ -70,7 +75,7 @@ func (v *volume) dataReply(p Packet, body wire.Data) {
 
 // negDReply is a read that the peer could not serve.
 func (v *volume) negDReply(a wire.BlockAck) {
-	if v.r.evict.endsProbe(a.BlockID, false) {
+	if v.r.evict.endsProbe(a.BlockID, false) || v.endsFetch(a.BlockID, a.Sector, a.Size, 0) {
 		return
 	}
 	q := v.app.remoteReads[a.BlockID]

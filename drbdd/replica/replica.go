@@ -32,6 +32,7 @@ type Resource struct {
 	vols []*volume // by number
 
 	evict      eviction
+	scrubEvery time.Duration
 	records    bool     // see Config.RecordFailures
 	unrecorded int      // volumes with the hold FailureNotRecorded
 	withheld   []Action // see withhold
@@ -73,6 +74,7 @@ func New(cfg Config, seed uint64) *Resource {
 	if cfg.EvictAfter > 0 {
 		r.after(0, r.evict.sample)
 	}
+	r.scrubEvery = cfg.ScrubEvery
 	r.tl.reset()
 	if invariants.Enabled {
 		r.checker = newChecker(r)
@@ -120,6 +122,8 @@ func (r *Resource) Step(now time.Time, ev Event) []Action {
 		}
 	case Command:
 		r.command(e)
+	case SumsDone:
+		r.sumsDone(e)
 	case Capacity:
 		r.capacity(e)
 	case Tick:

@@ -47,7 +47,8 @@ type appReq struct {
 	issued    bool     // was sent to the disks, perhaps in an earlier life
 	lostThere bool     // the peer's disk failed before it was stable there
 	marked    *backing // has a mark because the peer lacks it; a resync may have cleared that since
-	tries     int      // reads: disks that failed
+	tries     int      // reads: 1 if the local disk has failed, 2 if the peer has, 4 after a repair
+	mustFail  bool     // the write has failed on a disk that stays UpToDate
 
 	spans     [2]span // memory for diskSpan and peerSpan: see newSpan
 	spansUsed uint8
@@ -347,7 +348,9 @@ func (q *appReq) localWritten(b *backing, ok bool) {
 	q.local = currency.Written
 	if !ok {
 		q.local = currency.Failed
-		q.v.diskFailed(b, "WRITE", q.Sector, q.Size)
+		if q.mustFail = b.media.survivesWriteError(q.Sector, q.Size); !q.mustFail {
+			q.v.diskFailed(b, "WRITE", q.Sector, q.Size)
+		}
 		if !b.gone() {
 			b.oos(q.Sector, q.Size) // before the peer's promise: a target of a resync reads what has no mark, and ends without any
 		}
@@ -375,6 +378,8 @@ func (q *appReq) advance() {
 	}
 	v := q.v
 	switch why := q.ackBlocker(); {
+	case why == currency.None && q.mustFail:
+		q.answerWrite(EIO)
 	case why == currency.None:
 		q.acknowledge()
 	case why.IsHold():

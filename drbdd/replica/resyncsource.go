@@ -83,6 +83,9 @@ func (x *syncRead) answer(d DiskDone) {
 		r.free(d.Buf)
 		v.sourceOver(x.block)
 		x.cancel()
+	case d.failed() && v.peer.media:
+		r.free(d.Buf)
+		x.reportUnreadable()
 	case !d.OK:
 		r.free(d.Buf)
 		v.ackBlock(x.connection, wire.CmdNegRSDReply, a)

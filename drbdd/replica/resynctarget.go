@@ -15,10 +15,11 @@ type syncTarget struct {
 	ready      bool // the start of the resync is on disk, so blocks may be overwritten
 	afterCrash bool // a Primary has crashed, so csums-after-crash-only applies
 
-	blocks []*rsBlock      // requested, and not written yet
-	pages  uint64          // of these blocks, 4 KiB each
-	next   uint64          // the bit at which the next request starts to search
-	skip   map[uint64]bool // bits that have failed and are not requested again
+	blocks []*rsBlock           // requested, and not written yet
+	pages  uint64               // of these blocks, 4 KiB each
+	next   uint64               // the bit at which the next request starts to search
+	skip   map[uint64]bool      // bits that have failed and are not requested again
+	singly metadata.Differences // ranges in which the source has a bad sector; they are requested block by block
 
 	pace *pace.Pacer
 }
@@ -127,6 +128,9 @@ func (t *syncTarget) askOn() {
 			return // wait for room, because a part of the piece could not be discarded
 		}
 		size = t.beforeOffer(bit, size)
+		if len(t.singly.Within(bit, 1)) > 0 {
+			size = min(size, metadata.BlockSize)
+		}
 		t.next = bit + (uint64(size)+4095)/4096
 		t.ask(bit*8, size)
 	}
@@ -263,6 +267,8 @@ func (t *syncTarget) write(x *rsBlock, d Disk) {
 		cmd := wire.CmdRSWriteAck
 		if !done.OK {
 			cmd = wire.CmdNegAck
+		}
+		if done.failed() {
 			v.diskFailed(b, "WRITE", d.Sector, d.Size)
 		}
 		if t.scope.active() {
@@ -275,8 +281,15 @@ func (t *syncTarget) write(x *rsBlock, d Disk) {
 			t.checkEnd()
 		}
 	}
+	start := func() {
+		if d.Op == opLose {
+			t.lose(d.Sector, d.Size, end)
+		} else {
+			b.submit(d, end)
+		}
+	}
 	v.count.Unacked++
-	v.diskOrder.enter(s, b.scope().doOr(func() { b.submit(d, end) }, func() { end(DiskDone{}) }))
+	v.diskOrder.enter(s, b.scope().doOr(start, func() { end(DiskDone{}) }))
 }
 
 // blockOver ends a block on the target: its bits are cleared, or it failed.

@@ -296,6 +296,7 @@ func (z *sizing) take(sectors uint64, set bool) (changed bool) {
 			v.logf(Info, "resync bitmap: bits=%d words=%d pages=%d", n, (n+63)/64, (n+32767)/32768)
 			changed = true
 		}
+		b.resizeMedia(sectors)
 		if b.super.LaSizeSect != sectors {
 			b.super.LaSizeSect, b.marked, changed = sectors, min(b.marked, sectors), true
 			b.sizings++

@@ -165,9 +165,11 @@ func (v *volume) gotVerifyRequest(q wire.BlockReq) {
 	v.serve()
 	o.lock(q.Sector, q.Size, func() {
 		d := Disk{Op: Read, Sector: q.Sector, Size: q.Size, Digest: alg}
-		v.readForPeer(b, d, o.scope.active, func(d DiskDone) {
-			v.served(connection)
-			r.free(d.Buf)
+		o.read(d, connection, func(d DiskDone, kept bool, leave func()) {
+			defer leave()
+			if d.failed() && !kept {
+				v.diskFailed(b, "READ", q.Sector, q.Size)
+			}
 			if !connection.active() {
 				return
 			}
@@ -201,38 +203,65 @@ func (v *volume) gotVerifyReply(q wire.BlockReq, digest []byte) {
 	alg := r.net.VerifyAlg
 	v.serve()
 	// A write of the peer that came before its answer must be on our disk.
-	s := reading(q.Sector, q.Size)
-	v.diskOrder.enter(s, func() {
-		b.submit(Disk{Op: Read, Sector: q.Sector, Size: q.Size, Digest: alg}, func(d DiskDone) {
-			v.served(connection)
-			r.free(d.Buf)
-			same := d.OK && bytes.Equal(d.Digest, digest)
-			compared := same || d.OK && !isZero(digest)
-			switch {
-			case !d.OK:
-				b.unreadable(q.Sector, q.Size)
-				a.BlockID = v.notCompared(wire.OVDiffers)
-			case !compared:
-				b.unreadableOnPeer(q.Sector, q.Size)
-				a.BlockID = v.notCompared(wire.OVDiffers)
-			case !same:
-				a.BlockID = wire.OVDiffers
-			}
-			v.ackBlock(connection, wire.CmdOVResult, a)
-			v.diskOrder.leave(s)
-			if !o.scope.active() {
+	o.read(Disk{Op: Read, Sector: q.Sector, Size: q.Size, Digest: alg}, connection, func(d DiskDone, kept bool, leave func()) {
+		same := d.OK && bytes.Equal(d.Digest, digest)
+		compared := same || d.OK && !isZero(digest)
+		switch {
+		case !d.OK && !d.failed():
+			a.BlockID = v.notCompared(wire.OVSame)
+		case kept:
+			a.BlockID = v.notCompared(wire.OVDiffers)
+		case !d.OK:
+			b.unreadable(q.Sector, q.Size)
+			a.BlockID = v.notCompared(wire.OVDiffers)
+		case !compared:
+			b.unreadableOnPeer(q.Sector, q.Size)
+			a.BlockID = v.notCompared(wire.OVDiffers)
+		case !same:
+			a.BlockID = wire.OVDiffers
+		}
+		v.ackBlock(connection, wire.CmdOVResult, a)
+		leave()
+		if !o.scope.active() {
+			return
+		}
+		o.flying--
+		v.count.Pending--
+		if compared {
+			o.record(a)
+		}
+		o.count(q.Sector, q.Size, same)
+		o.unlock(q.Sector) // what waited for it may end the verify
+		if o.scope.active() {
+			o.checkEnd()
+		}
+	})
+}
+
+// read reads a block that serve has counted, as readOrdered does. It repairs a bad block first, so that both nodes
+// compare it as usual. kept says that the block is still unreadable, and that the disk stays in use.
+func (o *verify) read(d Disk, connection scope, done func(result DiskDone, kept bool, leave func())) {
+	v, b := o.v, o.disk
+	again := func() {
+		v.readOrdered(b, d, o.scope.active, func(result DiskDone, leave func()) {
+			v.r.free(result.Buf)
+			done(result, result.failed(), leave)
+		})
+	}
+	v.readOrdered(b, d, o.scope.active, func(result DiskDone, leave func()) {
+		v.served(connection) // the repair needs the data socket
+		v.r.free(result.Buf)
+		if !result.failed() {
+			done(result, false, leave)
+			return
+		}
+		b.media.classify(d.Sector, d.Size, func(local bool) {
+			if !local {
+				done(result, false, leave)
 				return
 			}
-			o.flying--
-			v.count.Pending--
-			if compared {
-				o.record(a)
-			}
-			o.count(q.Sector, q.Size, same)
-			o.unlock(q.Sector) // what waited for it may end the verify
-			if o.scope.active() {
-				o.checkEnd()
-			}
+			leave()
+			b.media.repairThen(d.Sector, d.Size, again)
 		})
 	})
 }
@@ -371,6 +400,7 @@ func (v *volume) verifyDone() {
 	if o.source && o.stop < v.dsk.bm.Bits() {
 		v.logf(Info, "Online Verify reached sector %d", o.stop*8)
 	}
+	o.disk.scrub.verifyEnded(o)
 	found := o.found
 	if found > 0 {
 		v.logf(Alert, "Online verify found %d 4k block out of sync!", found)

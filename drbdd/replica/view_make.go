@@ -37,6 +37,7 @@ func (v *volume) view() VolumeView {
 		waiting, withoutBit := b.countUndecided()
 		w.OOS, w.Undecided = b.bm.Count()+withoutBit, waiting
 		w.Degraded, w.PeerWasOutdated = b.degraded, b.attachPdsk == wire.Outdated
+		w.Media, w.Scrub = b.media.view(), b.scrub.view()
 		w.ALSuspended = b.al.off
 		w.CanDiscard = v.noDiscards() == ""
 		if !b.opts.Flushes {

@@ -70,6 +70,9 @@ type peerInfo struct {
 	keepsUndecided bool // it has announced wire.UUIDKeepsUndecided
 	decided        bool // it has announced wire.UUIDDecided, and that resync has not started yet
 	writeThrough   bool // it has announced wire.UUIDWriteThrough
+	media          bool // it has announced wire.UUIDMedia
+
+	fetches []fetch
 }
 
 // hasBits reports whether the peer has announced out-of-sync blocks.

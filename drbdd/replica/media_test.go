@@ -1,0 +1,169 @@
+package replica_test
+
+import (
+	"bytes"
+	"reflect"
+	"slices"
+	"testing"
+	"time"
+
+	"example.org/classicha.git/drbdd/replica"
+	"example.org/classicha.git/drbdd/wire"
+)
+
+func wantEqual[T any](t *testing.T, what string, got, want T) {
+	t.Helper()
+	if !reflect.DeepEqual(got, want) {
+		t.Fatalf("%s: got %+v, want %+v", what, got, want)
+	}
+}
+
+func wantHealthy(t *testing.T, nodes ...*content) {
+	t.Helper()
+	for _, c := range nodes {
+		wantEqual(t, "disk state", c.volume().Disk, wire.UpToDate)
+		wantEqual(t, "blocks out of sync", c.volume().OOS, 0)
+		wantEqual(t, "first unreadable block", slices.Index(c.unreadable, true), -1)
+		wantEqual(t, "blocks with the original data", bytes.Count(c.blocks, []byte{1}), contentBlocks)
+	}
+}
+
+func TestBadSectorsAreRepairedByWhoeverMeetsThem(t *testing.T) {
+	for name, meet := range map[string]func(*testing.T, *content, *content){
+		"application": func(t *testing.T, a, _ *content) { wantEqual(t, "data", a.read(99, 3), []byte{1, 1, 1}) },
+		"verify":      func(_ *testing.T, a, _ *content) { a.command(replica.Verify{Stop: 2048}) },
+		"scrub":       func(t *testing.T, _, b *content) { wantEqual(t, "result", b.scrub(), replica.ScrubResult{Repaired: 2}) },
+		"backup": func(_ *testing.T, a, b *content) {
+			a.command(replica.RepairCmd{Size: 1 << 20})
+			b.command(replica.RepairCmd{Size: 1 << 20})
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			a, b := contentPair(t, nil)
+			a.unreadable[100], b.unreadable[101], a.blocks[100], b.blocks[101] = true, true, 9, 9
+			meet(t, a, b)
+			a.pair.awaitSync()
+			wantHealthy(t, a, b)
+			wantEqual(t, "counter", a.volume().Media.Rewritten+b.volume().Media.Rewritten, 2)
+		})
+	}
+}
+
+func TestBadSectorOnSyncSourceCostsOneBlock(t *testing.T) {
+	for _, policy := range []replica.OnIOError{replica.Detach, replica.PassOn} {
+		a, b := contentPair(t, func(s *timedSetup) { s.options.RepairErrors, s.options.OnIOError = false, policy })
+		clear(b.blocks)
+		a.unreadable[100] = true
+		b.command(replica.Invalidate{})
+		a.pair.awaitSync()
+		wantEqual(t, "lost blocks", b.volume().Media.Lost, []replica.Run{{First: 100, N: 1}})
+		wantEqual(t, "data on the source", a.read(100, 1), nil)
+		wantEqual(t, "result", a.scrub(), replica.ScrubResult{Unreadable: 1})
+		a.command(replica.SecondaryCmd{})
+		a.pair.run(time.Second)
+		b.command(replica.PrimaryCmd{})
+		a.pair.run(time.Second)
+		wantEqual(t, "data on the target", b.read(100, 1), nil)
+		wantEqual(t, "the next block", b.read(101, 1), []byte{1})
+		b.request(replica.Write, 100, 1)
+		wantHealthy(t, a, b)
+		wantEqual(t, "bad blocks", [2]*replica.MediaView{a.volume().Media, b.volume().Media}, [2]*replica.MediaView{})
+	}
+}
+
+func TestFailingDiskIsDetached(t *testing.T) {
+	for name, fault := range map[string]func(*content){
+		"dead":                 func(c *content) { c.unreadable = slices.Repeat([]bool{true}, contentBlocks) },
+		"no spare sector":      func(c *content) { c.readOnly = true },
+		"explicit on-io-error": func(c *content) { c.command(replica.DiskOptionsCmd{Options: replica.DefaultDiskOptions()}) },
+	} {
+		a, _ := contentPair(t, nil)
+		a.unreadable[100] = true
+		fault(a)
+		wantEqual(t, name, a.read(100, 1), []byte{1})
+		wantEqual(t, name, a.volume().Disk, wire.Diskless)
+	}
+}
+
+func TestWriteErrorOnLastDisk(t *testing.T) {
+	a, b := contentPair(t, nil)
+	b.command(replica.DetachCmd{})
+	a.pair.run(time.Second)
+	a.readOnly = true
+	for range 9 {
+		wantEqual(t, "other data", a.read(5, 1), []byte{1})
+		wantEqual(t, "write", a.request(replica.Write, 100, 2), nil)
+	}
+	wantEqual(t, "disk state", a.volume().Disk, wire.Diskless)
+}
+
+func TestRepairDoesNotUndoConcurrentWrite(t *testing.T) {
+	for delay := time.Duration(0); delay < time.Millisecond; delay += 50 * time.Microsecond {
+		a, b := contentPair(t, nil)
+		a.unreadable[100] = true
+		a.command(replica.RepairCmd{Sector: 800, Size: 4096})
+		a.pair.run(delay)
+		a.request(replica.Write, 100, 2)
+		wantEqual(t, "both copies", []byte{a.blocks[100], b.blocks[100]}, []byte{2, 2})
+	}
+}
+
+func TestScrubRepairsBothDisksInOneChunk(t *testing.T) {
+	a, b := contentPair(t, nil)
+	wantEqual(t, "first result", a.scrub(), replica.ScrubResult{})
+	for i := range 100 {
+		c, block := []*content{a, b}[i%2], (contentBlocks-30+i)%contentBlocks
+		c.blocks[block], c.unreadable[block] = 9, i%5 == 0
+	}
+	wantEqual(t, "second result", a.scrub(), replica.ScrubResult{Repaired: 100})
+	wantHealthy(t, a, b)
+}
+
+func TestScrubDoesNotGuess(t *testing.T) {
+	a, b := contentPair(t, nil)
+	a.scrub()
+	a.request(replica.Write, 100, 2)
+	b.blocks[100] = 1 // The disk has lost the write, and matches the old checksum.
+	a.blocks[200], b.blocks[200] = 7, 8
+	a.blocks[300], b.blocks[300] = 7, 7
+	wantEqual(t, "result", b.scrub(), replica.ScrubResult{Undecided: 2, Changed: 1})
+	wantEqual(t, "data", []byte{a.blocks[100], a.blocks[200], b.blocks[200]}, []byte{2, 7, 8})
+	wantEqual(t, "undecided blocks", []uint64{a.volume().Undecided, b.volume().Undecided}, []uint64{2, 2})
+}
+
+func TestScheduledScrubYieldsAndResumes(t *testing.T) {
+	a, b := contentPair(t, func(s *timedSetup) { s.scrubEvery = 20 * time.Second })
+	p := a.pair
+	p.runUntil("the scrub has started", func(v replica.VolumeView) bool { return v.Scrub.Running })
+	writer := p.startWriter(1, 0)
+	p.run(1500 * time.Millisecond) // An idle pair needs less than half of this.
+	writer.stopped = true
+	p.run(time.Millisecond)
+	before := a.volume().Scrub
+	wantEqual(t, "running", before.Running && before.Done > 0, true)
+	p.hangUps++
+	a.step(replica.Down{Cause: wire.BrokenPipe})
+	b.step(replica.Down{Cause: wire.BrokenPipe})
+	p.awaitSync()
+	p.run(time.Second)
+	after := b.volume().Scrub
+	wantEqual(t, "the same scrub has finished", after.Since.Equal(before.Since) && !after.Finished.IsZero(), true)
+	wantEqual(t, "result", after.Last, replica.ScrubResult{})
+}
+
+func FuzzMediaPacket(f *testing.F) {
+	for kind := range byte(7) {
+		f.Add(append([]byte{kind}, bytes.Repeat([]byte{kind % 2 * 255}, 1100)...))
+		f.Add([]byte{kind})
+	}
+	f.Fuzz(func(t *testing.T, payload []byte) {
+		a, b := contentPair(t, nil)
+		a.command(replica.ScrubCmd{})
+		a.pair.run(1500 * time.Microsecond)
+		for _, c := range []*content{a, b} {
+			c.step(replica.Packet{Sock: wire.DataSocket, Cmd: wire.CmdMedia, Payload: payload})
+		}
+		a.pair.run(50 * time.Millisecond)
+		wantEqual(t, "data", a.read(0, 1), []byte{1})
+	})
+}

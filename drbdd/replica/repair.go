@@ -1,0 +1,298 @@
+package replica
+
+import (
+	"slices"
+	"time"
+
+	"example.org/classicha.git/drbdd/metadata"
+	"example.org/classicha.git/drbdd/replica/state"
+	"example.org/classicha.git/drbdd/wire"
+)
+
+// repair replaces the bad blocks of a range by the peer's copy, one block after the other:
+//
+//	read --> fails --> P_DATA_REQUEST --> write --> read back
+//
+// It holds no lock while it waits for the peer. Instead it drops the peer's copy if any write has reached the block
+// since the read, because that copy may be older.
+type repair struct {
+	m         *media
+	next, end uint64 // blocks
+	done      func() // may be nil
+
+	// proof is set for a readable block that a scrub has found to be wrong. The finding holds within this scope, and
+	// until the block is written.
+	proof *scope
+
+	written bool   // a write has reached the block next
+	tries   int    // for that block
+	request uint64 // the ID of the P_DATA_REQUEST that is under way, or 0
+}
+
+// repairCounts are kept in the super block.
+type repairCounts struct {
+	Rewritten, Corrected uint64
+	Last                 int64 // nanoseconds since 1970
+}
+
+const (
+	maxQueuedRepairs = 1024 // a range that is dropped is found again by the next read or scrub
+	repairTries      = 3
+)
+
+// mirrored reports whether both disks have all data, and get every write.
+func mirrored(s state.State) bool { return s.InSync() || s.Verifying() && s.BothUpToDate() }
+
+// followMedia resumes repairs and the scrub when both disks have all data, and interrupts them when that ends.
+func (v *volume) followMedia(os, ns state.State) {
+	b := v.dsk
+	if b == nil || mirrored(os) == mirrored(ns) {
+		return
+	}
+	if !mirrored(ns) {
+		b.scrub.suspend()
+		if m := &b.media; len(m.repairs) > 0 && m.repairs[0].request != 0 {
+			m.repairs[0].request = 0
+			v.r.soon(m.repairs[0].giveUp)
+		}
+		return
+	}
+	b.scrub.resume()
+	if len(b.media.bad.Runs()) > 0 {
+		v.r.after(time.Second, b.scrub.scope.do(b.media.retryAll)) // by then the peer is UpToDate in its own view too
+	}
+}
+
+func (m *media) retryAll() {
+	for _, d := range m.bad.Runs() {
+		m.repairSoon(d.First, d.N)
+	}
+}
+
+// repairSoon queues a repair for which nothing waits.
+func (m *media) repairSoon(first, n uint64) {
+	covers := func(x *repair) bool {
+		return x != m.repairs[0] && x.proof == nil && x.next <= first && first+n <= x.end
+	}
+	if len(m.repairs) < maxQueuedRepairs && !slices.ContainsFunc(m.repairs, covers) {
+		m.queue(&repair{next: first, end: first + n})
+	}
+}
+
+// repairThen calls done when each bad block of a range has been repaired, or cannot be repaired now.
+func (m *media) repairThen(sector uint64, size uint32, done func()) {
+	first, n := metadata.Covering(sector, size)
+	m.queue(&repair{next: first, end: first + n, done: done})
+}
+
+func (v *volume) repairCmd(id uint64, d RepairCmd) {
+	if !v.usable() {
+		v.r.failed(id, errNoDisk)
+		return
+	}
+	v.dsk.media.repairThen(d.Sector, d.Size, func() { v.r.reply(id, wire.Success) })
+}
+
+func (m *media) queue(x *repair) {
+	x.m = m
+	if m.repairs = append(m.repairs, x); len(m.repairs) == 1 {
+		m.b.v.r.soon(x.start)
+	}
+}
+
+// repairing reports whether a repair of one of n blocks is queued.
+func (m *media) repairing(first, n uint64) bool {
+	return slices.ContainsFunc(m.repairs, func(x *repair) bool { return x.next < first+n && first < x.end })
+}
+
+// noteWrite tells the repairs that a write to n blocks is starting.
+func (m *media) noteWrite(first, n uint64) {
+	for _, x := range m.repairs {
+		x.written = x.written || first <= x.next && x.next < first+n
+	}
+}
+
+// start begins with the block next, or ends the repair.
+func (x *repair) start() {
+	m, b, v := x.m, x.m.b, x.m.b.v
+	sector, size := v.blockRange(x.next, 1)
+	switch {
+	case b.gone() || x.next >= x.end || size == 0:
+		if m.repairs = m.repairs[1:]; len(m.repairs) > 0 {
+			v.r.soon(m.repairs[0].start)
+		}
+		if x.done != nil {
+			x.done()
+		}
+	case x.proof != nil:
+		x.fetch()
+	default:
+		v.readOrdered(b, Disk{Op: Read, Sector: sector, Size: size}, nil, func(d DiskDone, leave func()) {
+			v.r.free(d.Buf)
+			if x.written = false; d.OK {
+				m.markGood(x.next, 1)
+				leave()
+				x.advance()
+				return
+			}
+			m.classify(sector, size, func(local bool) {
+				x.unreadable(local)
+				leave()
+			})
+		})
+	}
+}
+
+func (x *repair) advance() {
+	x.next, x.tries = x.next+1, 0
+	x.m.b.v.r.soon(x.start)
+}
+
+// unreadable continues with a block that could not be read. local is the result of classify.
+func (x *repair) unreadable(local bool) {
+	m, b, v := x.m, x.m.b, x.m.b.v
+	sector, size := v.blockRange(x.next, 1)
+	if !local {
+		x.failDisk("READ")
+		return
+	}
+	if !m.isBad(x.next, 1) {
+		v.logf(Error, "local READ IO error sector %d+%d on %s", sector, size/512, b.name)
+		m.markBad(x.next)
+		if b.opts.OnIOError == CallLocalIOError {
+			v.r.helper("local-io-error", v.nr, nil)
+		}
+	}
+	x.fetch()
+}
+
+// failDisk applies on-io-error. The out-of-sync bit lets the resync of a disk that stays attached rewrite the block.
+func (x *repair) failDisk(what string) {
+	b := x.m.b
+	sector, size := b.v.blockRange(x.next, 1)
+	if b.v.diskFailed(b, what, sector, size); !b.gone() {
+		b.oos(sector, size)
+	}
+	x.advance()
+}
+
+// peerIsCurrent reports whether the peer's copy of the block may replace the local one.
+func (x *repair) peerIsCurrent() bool {
+	b := x.m.b
+	return !b.gone() && mirrored(b.v.st) && b.v.connected() && x.next < b.bm.Bits() && !b.bm.Test(x.next) &&
+		(x.proof == nil || x.proof.active())
+}
+
+func (x *repair) fetch() {
+	v, r := x.m.b.v, x.m.b.v.r
+	sector, size := v.blockRange(x.next, 1)
+	// A kernel does not order the read after a write that it has received and not completed.
+	unordered := !r.peer.dialect.Ordered && slices.ContainsFunc(r.tl.reqs, func(q *appReq) bool {
+		return q.v == v && q.net.InFlight() && writing(q.Sector, q.Size).conflicts(reading(sector, size))
+	})
+	if !x.peerIsCurrent() || unordered {
+		x.giveUp()
+		return
+	}
+	x.request = r.id()
+	v.peer.fetches = append(v.peer.fetches, fetch{x.request, x})
+	v.send(wire.CmdDataRequest, wire.BlockReq{Sector: sector, BlockID: x.request, Size: size})
+}
+
+// fetch is a request of a repair that the peer has not answered. The repair may have stopped waiting for it.
+type fetch struct {
+	id     uint64
+	repair *repair
+}
+
+// endsFetch reports whether an answer to a read belongs to a repair, and handles it if so. data is 0 after an error.
+func (v *volume) endsFetch(id, sector uint64, size uint32, data Buf) bool {
+	i := slices.IndexFunc(v.peer.fetches, func(f fetch) bool { return f.id == id })
+	if i < 0 {
+		return false
+	}
+	x := v.peer.fetches[i].repair
+	v.peer.fetches = slices.Delete(v.peer.fetches, i, i+1)
+	if x.request != id {
+		v.r.free(data)
+		return true
+	}
+	x.request = 0
+	if wantSector, wantSize := v.blockRange(x.next, 1); data != 0 && sector == wantSector && size == wantSize {
+		x.rewrite(Disk{Op: Write, Sector: sector, Size: size, Buf: data, FUA: true, Repair: true})
+	} else {
+		v.r.free(data)
+		x.giveUp()
+	}
+	return true
+}
+
+func (x *repair) giveUp() {
+	if b := x.m.b; !b.gone() && x.m.isBad(x.next, 1) {
+		b.v.logf(Error, "the bad block at sector %d cannot be repaired now, because no UpToDate peer has delivered it", x.next*8)
+	}
+	x.advance()
+}
+
+// rewrite writes the peer's copy, unless it may have become old.
+func (x *repair) rewrite(d Disk) {
+	b, v := x.m.b, x.m.b.v
+	s, inSync := writing(d.Sector, d.Size), b.scrub.scope
+	release := func() {
+		v.r.free(d.Buf)
+		v.diskOrder.leave(s)
+	}
+	v.diskOrder.enter(s, func() {
+		if x.written || !inSync.active() || !x.peerIsCurrent() {
+			release()
+			if x.tries++; x.proof == nil && x.tries < repairTries {
+				v.r.soon(x.start)
+			} else {
+				x.advance()
+			}
+			return
+		}
+		b.writeAndReadBack(d, func(ok bool) {
+			x.rewritten(ok)
+			release()
+		})
+	})
+}
+
+func (b *backing) writeAndReadBack(d Disk, done func(ok bool)) {
+	b.submit(d, func(written DiskDone) {
+		if !written.OK || b.gone() {
+			done(false)
+			return
+		}
+		b.submit(Disk{Op: Read, Sector: d.Sector, Size: d.Size}, func(read DiskDone) {
+			b.v.r.free(read.Buf)
+			done(read.OK && !b.gone())
+		})
+	})
+}
+
+// rewritten counts a repair. A disk that cannot replace a bad sector has no spare ones left, and is given up.
+func (x *repair) rewritten(ok bool) {
+	m, b, v := x.m, x.m.b, x.m.b.v
+	switch {
+	case !ok && m.isLastGood():
+		m.markBad(x.next)
+		x.advance()
+		return
+	case !ok:
+		x.failDisk("WRITE")
+		return
+	case x.proof != nil:
+		m.counts.Corrected++
+		v.logf(Alert, "repaired the block at sector %d on %s from the peer: it did not match its checksum", x.next*8, b.name)
+	default:
+		m.counts.Rewritten++
+		v.logf(Warn, "repaired the block at sector %d on %s from the peer: it was unreadable", x.next*8, b.name)
+	}
+	m.counts.Last = v.r.now.UnixNano()
+	b.scrub.repaired++
+	v.r.changes++
+	b.superSoon()
+	x.advance()
+}

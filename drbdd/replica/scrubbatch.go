@@ -1,0 +1,84 @@
+package replica
+
+import (
+	"time"
+
+	"example.org/classicha.git/drbdd/internal/chunksum"
+)
+
+// scrubBatch is the run of chunks that the leader compares at the same time.
+type scrubBatch struct {
+	end   uint64 // the chunk after its last
+	open  int    // chunks without a result
+	began time.Time
+	busy  bool // applications have used the device meanwhile
+	found ScrubResult
+}
+
+const (
+	batchChunks = 4 // it divides chunksum.PageChunks, so a batch needs one page
+	// After a batch that met application I/O, the scrub pauses for busyFactor times as long as the batch took.
+	busyFactor    = 19
+	maxScrubPause = 2 * time.Second
+	compareRetry  = 10 * time.Millisecond
+)
+
+func (s *scrub) nextBatch() {
+	s.batch = nil
+	first := s.progress.Next
+	if first >= s.chunks() {
+		s.end(true)
+		return
+	}
+	if s.blocked() != "" {
+		return
+	}
+	end := min(first-first%batchChunks+batchChunks, s.chunks())
+	s.batch = &scrubBatch{end: end, open: int(end - first), began: s.v.r.now}
+	for chunk := first; chunk < end; chunk++ {
+		s.request(chunk, 0)
+	}
+}
+
+// inBatch calls f after a delay, unless the batch has been interrupted by then.
+func (s *scrub) inBatch(delay time.Duration, f func()) {
+	if batch := s.batch; batch != nil {
+		s.v.r.after(delay, func() {
+			if s.batch == batch {
+				f()
+			}
+		})
+	}
+}
+
+// retry requests a chunk again. The delay grows with the time for which the batch has been waiting.
+func (s *scrub) retry(chunk uint64, repairs int) {
+	if s.batch != nil {
+		s.inBatch(min(compareRetry+s.v.r.now.Sub(s.batch.began)/4, maxScrubPause), func() { s.request(chunk, repairs) })
+	}
+}
+
+// chunkDone counts a chunk that has its result, and schedules the next batch after the last one.
+func (s *scrub) chunkDone(found ScrubResult, busy bool) {
+	batch := s.batch
+	batch.found.add(found)
+	if batch.open, batch.busy = batch.open-1, batch.busy || busy; batch.open > 0 {
+		return
+	}
+	if batch.end > s.progress.Next {
+		s.progress.Next = batch.end
+		s.progress.Current.add(batch.found)
+	}
+	took := s.v.r.now.Sub(batch.began)
+	pause := time.Second*(batchChunks*chunksum.ChunkSize/1024)/time.Duration(max(1, s.b.opts.MaxRate)) - took
+	if batch.busy {
+		pause = max(pause, min(took*busyFactor, maxScrubPause))
+	}
+	s.inBatch(max(pause, time.Microsecond), s.nextBatch)
+}
+
+func (r *ScrubResult) add(more ScrubResult) {
+	r.Undecided += more.Undecided
+	r.Unreadable += more.Unreadable
+	r.Changed += more.Changed
+}

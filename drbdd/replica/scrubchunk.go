@@ -1,0 +1,267 @@
+package replica
+
+import (
+	"slices"
+	"time"
+
+	"example.org/classicha.git/drbdd/internal/chunksum"
+)
+
+// comparison compares one chunk. Each node keeps its applications from writing to the chunk until it has both reports,
+// and the messages travel in order with the writes. Both nodes therefore read the same writes, and judge alike.
+//
+//	leader                      peer
+//	lock     --- compare --->   lock, read
+//	read     <-- report -----
+//	judge    --- report ---->   judge
+//
+// Either node can cancel at any point. After that, and after a repair, the leader requests the chunk again.
+type comparison struct {
+	s       *scrub
+	head    mediaHead
+	repairs int // rounds so far, on the leader
+
+	lock        *span
+	watchdog    *timer
+	appSectors  uint64 // of the volume at the start
+	here, there *chunkReport
+}
+
+// maxWriteDelay is how long a comparison may delay a write. The write then reaches a disk that hangs by itself, so
+// that the timeouts for such a disk apply.
+const maxWriteDelay = 500 * time.Millisecond
+
+func (c *comparison) chunk() uint64 { return c.head.Sector / chunkSectors }
+
+func (c *comparison) active() bool { return slices.Contains(c.s.comparisons, c) }
+
+func (c *comparison) send(kind mediaKind, body any) {
+	head := c.head
+	head.Kind = kind
+	c.s.v.sendMedia(head, body)
+}
+
+// find returns the comparison with an ID, or nil.
+func (s *scrub) find(id uint64) *comparison {
+	for _, c := range s.comparisons {
+		if c.head.ID == id {
+			return c
+		}
+	}
+	return nil
+}
+
+// begin locks the chunk and calls locked. It returns false if the chunk cannot be compared now.
+func (c *comparison) begin(locked func()) bool {
+	s, v, first := c.s, c.s.v, c.chunk()*chunksum.Blocks
+	sector, size := v.blockRange(first, chunksum.Blocks)
+	if sector != c.head.Sector || size != c.head.Size || size == 0 || len(s.comparisons) >= batchChunks {
+		return false
+	}
+	if !mirrored(v.st) || !s.progress.running() || s.b.media.repairing(first, chunksum.Blocks) || !s.b.sums.ready(c.chunk()) {
+		return false
+	}
+	c.lock, c.appSectors = reading(sector, size), v.app.sectors
+	s.comparisons = append(s.comparisons, c)
+	c.watch()
+	v.peerOrder.enter(c.lock, func() {
+		if c.active() {
+			locked()
+		}
+	})
+	return true
+}
+
+func (c *comparison) watch() {
+	v := c.s.v
+	c.watchdog = v.r.after(maxWriteDelay, func() {
+		if c.lock.running && slices.ContainsFunc(v.peerOrder.list, c.lock.conflicts) {
+			c.cancel()
+		} else {
+			c.watch()
+		}
+	})
+}
+
+// request starts a comparison on the leader.
+func (s *scrub) request(chunk uint64, repairs int) {
+	c := &comparison{s: s, head: mediaHead{ID: s.v.r.id()}, repairs: repairs}
+	c.head.Sector, c.head.Size = s.v.blockRange(chunk*chunksum.Blocks, chunksum.Blocks)
+	if !c.begin(func() { c.send(mediaCompare, nil) }) {
+		s.retry(chunk, repairs)
+	}
+}
+
+func (s *scrub) gotCompare(head mediaHead) {
+	if c := (&comparison{s: s, head: head}); s.leads() || !c.begin(c.read) {
+		c.send(mediaCancel, nil)
+	}
+}
+
+func (s *scrub) gotReport(id uint64, report *chunkReport) {
+	if s.leads() && s.progress.running() {
+		s.progress.Current.Repaired += report.Repaired
+	}
+	switch c := s.find(id); {
+	case c == nil || c.there != nil || !c.lock.running:
+	case s.leads():
+		c.there = report
+		c.read()
+	case c.here != nil:
+		c.there = report
+		c.judge()
+	}
+}
+
+func (c *comparison) read() { c.readFrom(0, &chunkReport{}) }
+
+// readFrom hashes the blocks of the chunk from the ith on, except for those that are known to be bad.
+func (c *comparison) readFrom(i uint64, report *chunkReport) {
+	v, b, first := c.s.v, c.s.b, c.head.Sector/8
+	for ; i < chunksum.Blocks && b.media.isBad(first+i, 1); i++ {
+		report.Copy.Unreadable |= 1 << i
+	}
+	n := chunksum.Blocks - i
+	if bad := b.media.bad.Within(first+i, n); len(bad) > 0 {
+		n = bad[0].First - first - i
+	}
+	n = min(n, uint64(b.maxBio)/chunksum.BlockSize)
+	sector, size := v.blockRange(first+i, n)
+	if size == 0 {
+		c.report(report)
+		return
+	}
+	v.readOrdered(b, Disk{Op: Read, Sector: sector, Size: size, Digest: chunksum.Algorithm}, c.active, func(d DiskDone, leave func()) {
+		v.r.free(d.Buf)
+		if d.failed() {
+			c.unreadable(sector, size, leave)
+			return
+		}
+		for k := range uint64(len(d.Digest) / chunksum.SumSize) {
+			report.Copy.Hashes[i+k] = chunksum.Sum(d.Digest[k*chunksum.SumSize:])
+		}
+		if leave(); d.OK && c.active() {
+			c.readFrom(i+n, report)
+		}
+	})
+}
+
+// unreadable leaves a failed read to the repair, or to on-io-error.
+func (c *comparison) unreadable(sector uint64, size uint32, leave func()) {
+	b := c.s.b
+	b.media.classify(sector, size, func(local bool) {
+		if local {
+			b.media.repairThen(sector, size, nil)
+		} else {
+			b.unreadable(sector, size)
+		}
+		if leave(); c.active() {
+			c.cancel()
+		}
+	})
+}
+
+func (c *comparison) report(report *chunkReport) {
+	s, v := c.s, c.s.v
+	report.Copy.Stored = s.b.sums.get(c.chunk())
+	report.Repaired, s.repaired = s.repaired, 0
+	report.Busy = v.app.sectors != c.appSectors || v.count.Application > 0
+	report.OutOfSync = s.b.bm.CountRange(c.head.Sector/8, chunksum.Blocks) > 0
+	report.LastTry = c.repairs >= repairTries
+	c.here = report
+	if c.send(mediaReport, report); s.leads() {
+		s.progress.Current.Repaired += report.Repaired
+		c.judge()
+	}
+}
+
+// judge acts on the two reports.
+func (c *comparison) judge() {
+	s, here, there := c.s, c.here, c.there
+	var verdict chunksum.Verdict
+	if !here.OutOfSync && !there.OutOfSync {
+		verdict = chunksum.Judge(&here.Copy, &there.Copy)
+	}
+	if here.LastTry || there.LastTry {
+		verdict.Undecided |= (verdict.BadHere | verdict.BadThere) &^ (here.Copy.Unreadable | there.Copy.Unreadable)
+		verdict.BadHere, verdict.BadThere = 0, 0
+	}
+	found := c.apply(verdict)
+	c.release()
+	switch {
+	case !s.leads():
+	case verdict.BadHere|verdict.BadThere != 0:
+		s.retry(c.chunk(), c.repairs+1)
+	default:
+		s.chunkDone(found, here.Busy || there.Busy)
+	}
+}
+
+// apply carries out this node's part of a verdict.
+func (c *comparison) apply(verdict chunksum.Verdict) (found ScrubResult) {
+	v, b, proof := c.s.v, c.s.b, c.s.scope
+	for i := range uint64(chunksum.Blocks) {
+		block := c.head.Sector/8 + i
+		switch sector, size := v.blockRange(block, 1); {
+		case size == 0:
+		case verdict.Equal>>i&1 != 0:
+			if b.isUndecided(sector, size) {
+				b.forget(block, 1)
+			}
+		case verdict.Undecided>>i&1 != 0:
+			found.Undecided++
+			b.differs(sector, size)
+		case verdict.Unreadable>>i&1 != 0:
+			found.Unreadable++
+		case verdict.BadHere>>i&1 == 0:
+		case c.here.Copy.Unreadable>>i&1 != 0:
+			b.media.repairSoon(block, 1)
+		default:
+			b.media.queue(&repair{next: block, end: block + 1, proof: &proof})
+		}
+	}
+	c.logDifferences(verdict.Undecided)
+	if verdict.Changed {
+		found.Changed++
+		v.logf(Alert, "scrub: sector %d+%d is equal on both disks, but has changed without a write; check the files there", c.head.Sector, c.head.Size/512)
+	}
+	if verdict.Agreed != (chunksum.Sum{}) {
+		b.sums.put(c.chunk(), verdict.Agreed)
+	}
+	return found
+}
+
+// logDifferences logs each run of a mask of blocks as a verify does.
+func (c *comparison) logDifferences(blocks uint64) {
+	v := c.s.v
+	for i := uint64(0); blocks>>i != 0; i++ {
+		start := i
+		for blocks>>i&1 != 0 {
+			i++
+		}
+		if sector, size := v.blockRange(c.head.Sector/8+start, i-start); size > 0 {
+			v.logf(Error, "Out of sync: start=%d, size=%d (sectors)", sector, size/512)
+			v.r.changes++
+		}
+	}
+}
+
+func (c *comparison) cancel() {
+	c.send(mediaCancel, nil)
+	c.end()
+}
+
+// end ends a comparison without a result. c may be nil.
+func (c *comparison) end() {
+	if c != nil {
+		c.release()
+		c.s.retry(c.chunk(), c.repairs)
+	}
+}
+
+func (c *comparison) release() {
+	s := c.s
+	c.watchdog.stop()
+	s.comparisons = slices.DeleteFunc(s.comparisons, func(other *comparison) bool { return other == c })
+	s.v.r.soon(func() { s.v.peerOrder.leave(c.lock) })
+}

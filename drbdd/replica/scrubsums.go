@@ -1,0 +1,107 @@
+package replica
+
+import (
+	"slices"
+
+	"example.org/classicha.git/drbdd/internal/chunksum"
+)
+
+// chunkSectors is the size of a chunk of the scrub.
+const chunkSectors = chunksum.ChunkSize / 512
+
+// sumCache knows which chunks have a valid checksum, and holds the page of the checksum file that the scrub is using.
+// A new checksum moves from fresh through storing to known. A write removes its chunks from all three.
+type sumCache struct {
+	b       *backing
+	known   *chunksum.Set // nil if there is no file
+	sectors uint64        // of the device, which decides the size of the last chunk
+
+	page           uint64
+	sums           *chunksum.Page // nil until the page is loaded
+	fresh, storing []uint64       // chunks of the page
+	pending        uint64         // the ID of the action under way, or 0
+}
+
+// forget drops the checksums of the chunks that n sectors touch.
+func (c *sumCache) forget(sector, n uint64) {
+	if c.known == nil {
+		return
+	}
+	first, end := sector/chunkSectors, (sector+n+chunkSectors-1)/chunkSectors
+	c.known.Remove(first, end)
+	touched := func(chunk uint64) bool { return first <= chunk && chunk < end }
+	c.fresh, c.storing = slices.DeleteFunc(c.fresh, touched), slices.DeleteFunc(c.storing, touched)
+}
+
+func (c *sumCache) holds(chunk uint64) bool {
+	return c.sums != nil && c.page == chunk/chunksum.PageChunks
+}
+
+// ready reports whether a chunk can be compared now. If not, it takes the next step towards that.
+func (c *sumCache) ready(chunk uint64) bool {
+	if c.known == nil || c.holds(chunk) {
+		return true
+	}
+	if c.store(); c.pending != 0 {
+		return false
+	}
+	c.page, c.sums = chunk/chunksum.PageChunks, nil
+	for i := range uint64(chunksum.PageChunks) {
+		if v := c.b.v; c.known.Has(c.page*chunksum.PageChunks + i) {
+			c.pending = v.r.id()
+			v.r.do(LoadSums{Vol: v.nr, ID: c.pending, Page: c.page})
+			return false
+		}
+	}
+	c.sums = new(chunksum.Page)
+	return true
+}
+
+// get returns the checksum of a chunk, or zero.
+func (c *sumCache) get(chunk uint64) chunksum.Sum {
+	if !c.holds(chunk) || !c.known.Has(chunk) {
+		return chunksum.Sum{}
+	}
+	return c.sums[chunk%chunksum.PageChunks]
+}
+
+// put records the checksum on which both disks agree.
+func (c *sumCache) put(chunk uint64, sum chunksum.Sum) {
+	if c.get(chunk) == sum {
+		return
+	}
+	if c.forget(chunk*chunkSectors, 1); c.holds(chunk) {
+		c.sums[chunk%chunksum.PageChunks], c.fresh = sum, append(c.fresh, chunk)
+	}
+}
+
+// store writes the page if it has new checksums.
+func (c *sumCache) store() {
+	if c.pending != 0 || len(c.fresh) == 0 || c.b.gone() {
+		return
+	}
+	v, sums := c.b.v, *c.sums
+	c.pending, c.storing, c.fresh = v.r.id(), c.fresh, nil
+	v.r.do(StoreSums{Vol: v.nr, ID: c.pending, Page: c.page, Sums: &sums})
+}
+
+func (r *Resource) sumsDone(e SumsDone) {
+	v := r.volume(e.Vol)
+	if v == nil || v.dsk == nil || v.dsk.sums.pending != e.ID {
+		return
+	}
+	c := &v.dsk.sums
+	if !e.OK {
+		const pageSectors = chunksum.PageChunks * chunkSectors
+		c.forget(c.page*pageSectors, pageSectors)
+		c.sums = new(chunksum.Page)
+	} else if c.sums == nil {
+		c.sums = e.Sums
+	}
+	for _, chunk := range c.storing {
+		c.known.Add(chunk)
+	}
+	if c.pending, c.storing = 0, nil; !v.dsk.scrub.progress.running() {
+		c.store()
+	}
+}
