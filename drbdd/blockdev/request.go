@@ -47,6 +47,7 @@ const (
 	Trim    // with Hole: a disk may use discards that do not guarantee zeroes, and then checks the result
 	Trusted // with Trim: aligned discards are known to read as zeroes, so the check is left out
 	Repair  // Write: it restores what the block should have contained, so the old content is worthless
+	Resync  // Write, WriteZeroes: the data comes from a resync, not from an application
 )
 
 // Errors of requests are errnos, because that is what the kernel, NBD and DRBD's

@@ -32,7 +32,33 @@ type Snapshot struct {
 	Created time.Time `json:"created"`
 	Reason  string    `json:"reason"`
 	Used    int64     `json:"used_bytes"`
+
+	ID        string    `json:"id"` // no other snapshot on any node has it
+	Node      string    `json:"node,omitempty"`
+	DataState DataState `json:"data_state"`
+	DataTime  time.Time `json:"data_time,omitzero"` // when the data was last known to be current
+
+	Unreadable int64 `json:"unreadable_bytes"`
+	Suspect    int64 `json:"suspect_bytes"` // they differed from the peer's copy
+	Distrusted bool  `json:"distrusted"`    // it may be wrong anywhere
 }
+
+// DataState says whether a node had all writes when it took a snapshot.
+type DataState string
+
+// The states of a snapshot's data. They are stored.
+const (
+	DataCurrent      DataState = "current"
+	DataDisconnected DataState = "disconnected" // the peer may have had newer data
+	DataOutdated     DataState = "outdated"
+	DataUnknown      DataState = "unknown" // an earlier release took the snapshot
+)
+
+// These are Options of the commands "view", "rollback" and "rollback-plan". Each is "yes" or absent.
+const (
+	AllowStale   = "allow-stale"
+	AllowDamaged = "allow-damaged"
+)
 
 // SnapshotList is the Data of the answer to "snapshots". The oldest snapshot comes first.
 type SnapshotList struct {

@@ -79,6 +79,7 @@ func (j *rollbackJob) run(ctx context.Context) error {
 	if j.snapshot == "" {
 		return j.asPrimary(ctx, j.abandon)
 	}
+	j.snapshot = j.target.Name // The order may have its ID.
 	plan, err := j.plan(ctx, j.r)
 	if err == nil {
 		err = plan.Verify(ctx)

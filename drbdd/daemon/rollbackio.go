@@ -98,7 +98,7 @@ func (r *resource) localMarker(ctx context.Context, vol int) (*rollback.Marker, 
 	if st == nil {
 		return nil, blockdev.ErrIO
 	}
-	return readMarker(ctx, st.data)
+	return readMarker(ctx, r.backingReader(vol, st))
 }
 
 // coreView asks the core for its state. The resource's copy may be one batch of events behind.

@@ -8,6 +8,7 @@ import (
 
 	"example.org/classicha.git/drbdd/control"
 	"example.org/classicha.git/drbdd/internal/rollback"
+	"example.org/classicha.git/drbdd/internal/snapshots"
 	"example.org/classicha.git/drbdd/internal/snapstore"
 	"example.org/classicha.git/drbdd/replica"
 	"example.org/classicha.git/drbdd/wire"
@@ -18,11 +19,13 @@ type rollbackOrder struct {
 	snapshot    string // It is empty for --abandon.
 	withoutPeer bool
 	noUndo      bool
+	consent     snapshots.Consent
 	automatic   bool // drbdd resumes by itself, so it forces nothing.
 }
 
 func parseRollback(q control.Request) (rollbackOrder, error) {
 	o := rollbackOrder{withoutPeer: q.Options[control.RollbackWithoutPeer] == "yes", noUndo: q.Options[control.RollbackNoUndo] == "yes"}
+	o.consent = snapshots.ConsentOf(q)
 	switch abandon := q.Options[control.RollbackAbandon] == "yes"; {
 	case abandon && len(q.Args) == 0:
 		return o, nil
@@ -83,7 +86,7 @@ func (s *rollbackSurvey) warn(format string, args ...any) {
 // take checks an order. The caller closes the survey, also after an error.
 func (s *rollbackSurvey) take(ctx context.Context, r *resource, o rollbackOrder) error {
 	if o.snapshot != "" {
-		if err := s.open(r, o.snapshot); err != nil {
+		if err := s.open(ctx, r, o); err != nil {
 			return err
 		}
 	}
@@ -130,7 +133,7 @@ func (r *resource) localMarkers(ctx context.Context, w replica.View) (markers []
 	return markers, nil
 }
 
-func (s *rollbackSurvey) open(r *resource, name string) error {
+func (s *rollbackSurvey) open(ctx context.Context, r *resource, o rollbackOrder) error {
 	m, err := r.snapshots()
 	if err != nil {
 		return err
@@ -138,23 +141,37 @@ func (s *rollbackSurvey) open(r *resource, name string) error {
 	if s.store, err = m.Store(); err != nil {
 		return err
 	}
-	list := s.store.List()
-	i := slices.IndexFunc(list, func(x snapstore.Snapshot) bool { return x.Name == name })
-	if i < 0 {
-		return fmt.Errorf("this node has no snapshot %q; drbdadm snapshots %s lists them on each node", name, r.name)
+	if err := m.Refresh(ctx); err != nil {
+		return err
 	}
-	s.target = list[i]
+	if s.target, err = snapshots.Find(s.store, o.snapshot); err != nil {
+		return err
+	}
+	about := snapshots.Describe(s.store, s.target)[0]
+	if s.report.Warnings, err = o.consent.Check(about); err != nil {
+		return err
+	}
+	if about.Unreadable > 0 {
+		s.warn("The unreadable blocks keep their current content, so check the data afterwards.")
+	}
+	if about.Suspect > 0 && !s.undoesRepair() {
+		s.warn("The blocks that differed keep their current content, so check the data afterwards.")
+	}
 	for _, v := range s.target.Volumes {
-		reader, err := s.store.OpenReader(name, v.Number)
+		reader, err := s.store.OpenReader(s.target.Name, v.Number)
 		if err != nil {
 			return err
 		}
+		reader.AcceptSuspect = o.consent.Damaged
 		s.readers = append(s.readers, reader)
 	}
 	return nil
 }
 
-// plan lists what has changed until now.
+// undoesRepair reports whether the suspect blocks are what the operator wants back.
+func (s *rollbackSurvey) undoesRepair() bool { return s.target.Reason == snapshots.BeforeRepair }
+
+// plan lists what has changed until now. It leaves out damaged blocks if the operator has accepted them.
 func (s *rollbackSurvey) plan(ctx context.Context, r *resource) (*rollback.Plan, error) {
 	plan := &rollback.Plan{ChunkSize: s.store.Usage().ChunkSize}
 	for i, old := range s.target.Volumes {
@@ -170,6 +187,13 @@ func (s *rollbackSurvey) plan(ctx context.Context, r *resource) (*rollback.Plan,
 		changed, err := s.store.Changed(s.target.Name, "", v.nr, 0, size)
 		if err != nil {
 			return nil, err
+		}
+		if s.readers[i].AcceptSuspect {
+			damage := s.store.Damage(v.nr)[s.target.ID]
+			changed = snapstore.Ranges(changed).Without(damage.Unreadable)
+			if !s.undoesRepair() {
+				changed = snapstore.Ranges(changed).Without(damage.Suspect)
+			}
 		}
 		plan.Volumes = append(plan.Volumes, rollback.Volume{
 			Number: v.nr, Device: mirrorFile{ctx, v}, Snapshot: cancellableReader{ctx, s.readers[i]}, Changed: changed,
@@ -198,7 +222,7 @@ func (s *rollbackSurvey) checkSpace(o rollbackOrder) error {
 		return fmt.Errorf("the store may be too small for a safety snapshot, which needs up to %d MiB; back up what you need of the current data, and add --no-undo", need>>20+1)
 	}
 	if usage.Used+need > usage.Capacity {
-		s.warn("The store may fill up. It then drops other snapshots, oldest first, even with when-full=hold.")
+		s.warn("The store may fill up. It then drops other snapshots, scheduled ones first, even with when-full=hold.")
 	}
 	return nil
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/drbdd/internal/rollback"
+	"example.org/classicha.git/drbdd/internal/snapshots"
 	"example.org/classicha.git/drbdd/internal/snapstore"
 	"example.org/classicha.git/drbdd/replica"
 )
@@ -36,6 +37,7 @@ func (r *resource) resumeRollback(target snapstore.Snapshot) {
 	case err != nil: // Its disks are not all attached yet.
 	case m != nil:
 		o := rollbackOrder{snapshot: target.Name, withoutPeer: m.WithoutPeer, automatic: true}
+		o.consent = snapshots.Consent{Stale: true, Damaged: true} // The snapshot was accepted when the rollback began.
 		if o.refusal(r.coreView()) == nil {
 			_, _ = r.runRollback(o) // It logs its result.
 		}

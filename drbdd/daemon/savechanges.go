@@ -122,10 +122,10 @@ func (s *Server) copyChanges(ctx context.Context, v *volume, w replica.VolumeVie
 	if st == nil {
 		return errChanged
 	}
-	buf := make([]byte, chunk)
+	from, buf := v.r.backingReader(v.nr, st), make([]byte, chunk)
 	err = v.eachRun(ctx, func(runs []changes.Run) error {
 		for _, r := range runs {
-			if err := copyRun(ctx, out, st, r, h.Size, buf); err != nil {
+			if err := copyRun(ctx, out, from, r, h.Size, buf); err != nil {
 				return err
 			}
 		}
@@ -146,11 +146,11 @@ func (s *Server) copyChanges(ctx context.Context, v *volume, w replica.VolumeVie
 
 var errChanged = errors.New("the device was used while its changes were being saved: try again")
 
-func copyRun(ctx context.Context, out *changes.Writer, st *store, r changes.Run, size uint64, buf []byte) error {
+func copyRun(ctx context.Context, out *changes.Writer, from io.ReaderAt, r changes.Run, size uint64, buf []byte) error {
 	end := min((r.First+r.N)*metadata.BlockSize, size)
 	for at := r.First * metadata.BlockSize; at < end; {
 		p := buf[:min(chunk, end-at)]
-		if _, err := st.data.ReadAt(p, int64(at)); err != nil && err != io.EOF {
+		if _, err := from.ReadAt(p, int64(at)); err != nil && err != io.EOF {
 			return err
 		}
 		if err := errors.Join(ctx.Err(), out.Data(p)); err != nil {

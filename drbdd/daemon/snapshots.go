@@ -51,9 +51,11 @@ func (s *Server) storeIsOpen(line snapconfig.Line) bool {
 
 func (r *resource) newManager(config snapconfig.Config) *snapshots.Manager {
 	return snapshots.New(config, snapshots.Host{
-		Resource: r.name,
-		DevDir:   r.s.set.DevDir,
-		Log:      func(l replica.Level, text string) { r.s.logf(l, "drbd "+r.name, "%s", text) },
+		Resource:   r.name,
+		DevDir:     r.s.set.DevDir,
+		Log:        func(l replica.Level, text string) { r.s.logf(l, "drbd "+r.name, "%s", text) },
+		Repair:     r.repairRange,
+		ShowBlocks: func() { r.loop.call(r.showBadBlocks) },
 		HungChanged: func(hung bool) {
 			r.storeHangs.Store(hung)
 			r.s.save()
@@ -74,7 +76,12 @@ func (r *resource) showSnapshots(m *snapshots.Manager) {
 	if n := r.loop.core.Changes(); n != r.snapsSeen {
 		r.snapsSeen = n
 		m.Observe(r.loop.core.View())
+		r.later(r.showBadBlocks)
 	}
+}
+
+func (r *resource) showBadBlocks(core *replica.Resource) {
+	r.snaps.Load().ObserveBlocks(core.Undecided)
 }
 
 // wrapDisk sends all writes to a newly opened disk through the snapshot store. Without a store, it invalidates any
@@ -151,6 +158,9 @@ func (*Server) listSnapshots(_ context.Context, r *resource, _ control.Request, 
 		return errorAnswer(err)
 	}
 	store, list := m.Status()
+	if open, err := m.Store(); err == nil {
+		list = snapshots.Describe(open, open.List()...)
+	}
 	r.showProblems(&store)
 	return dataAnswer(control.SnapshotList{Resource: r.name, Store: store, Snapshots: list})
 }

@@ -201,6 +201,9 @@ func (st *store) submit(r *resource, a replica.Disk) {
 	}
 	q := pop(&r.calls)
 	q.ID, q.Off, q.Len = a.ID, int64(a.Sector)*512, int64(a.Size)
+	if a.Resync {
+		q.Flags |= blockdev.Resync
+	}
 	if a.FUA {
 		q.Flags |= blockdev.FUA
 	}

@@ -56,7 +56,7 @@ func (s *Server) viewOpen(ctx context.Context, r *resource, q control.Request, r
 	return errorAnswer(errors.New(cause))
 }
 
-func (r *resource) openView(ctx context.Context, q control.Request) (*views.View, error) {
+func (r *resource) openView(ctx context.Context, q control.Request) (_ *views.View, err error) {
 	spec, err := r.viewSpec(q)
 	if err != nil {
 		return nil, err
@@ -75,17 +75,51 @@ func (r *resource) openView(ctx context.Context, q control.Request) (*views.View
 			_ = m.Delete(s.Name)
 		}
 	}
-	if spec.Snapshot != "now" {
-		return r.views.Open(spec)
+	name := q.Args[0]
+	if name == "now" {
+		if name, err = r.takeSnapshot(ctx, "", snapshots.View); err != nil {
+			return nil, err
+		}
+		defer func() {
+			if err != nil {
+				_ = m.Delete(name) // it is gone already if Open got as far as using it
+			}
+		}()
 	}
-	if spec.Snapshot, err = r.takeSnapshot(ctx, "", snapshots.View); err != nil {
+	if err := m.Refresh(ctx); err != nil {
 		return nil, err
 	}
-	v, err := r.views.Open(spec)
-	if err != nil {
-		_ = m.Delete(spec.Snapshot) // it is gone already if Open got as far as using it
+	if err := selectSnapshots(&spec, name, snapshots.ConsentOf(q)); err != nil {
+		return nil, err
 	}
-	return v, err
+	if spec.Refusal == nil && q.Options["mount"] != "yes" { // a mount changes the device, so it yields no image
+		if err := m.MarkExported(spec.Snapshots[0]); err != nil {
+			return nil, err
+		}
+	}
+	return r.views.Open(spec)
+}
+
+// selectSnapshots finds the snapshots of a view, and checks that they may be used.
+func selectSnapshots(spec *views.Spec, name string, consent snapshots.Consent) error {
+	shown, err := snapshots.Find(spec.Store, name)
+	if err != nil {
+		return err
+	}
+	spec.Snapshots, spec.Source, spec.Salvage = []snapstore.Snapshot{shown}, snapshots.Describe(spec.Store, shown)[0], consent.Damaged
+	consent.Unreadable = true // a backup fails only if it needs such a block
+	if spec.Warnings, err = consent.Check(spec.Source); err != nil || spec.Since == "" {
+		return err
+	}
+	base, err := snapshots.Find(spec.Store, spec.Since)
+	if err != nil {
+		return fmt.Errorf("--since: %w", err)
+	}
+	spec.Snapshots = append(spec.Snapshots, base)
+	if spec.Refusal = snapshots.ProveBase(base, spec.Since); spec.Refusal != nil {
+		spec.Warnings = append(spec.Warnings, fmt.Sprintf("Only the dirty bitmap can be read, because %v.", spec.Refusal))
+	}
+	return nil
 }
 
 // viewSpec checks a request and fills in what does not depend on the store.
@@ -94,7 +128,7 @@ func (r *resource) viewSpec(q control.Request) (spec views.Spec, err error) {
 		return spec, errors.New("view needs the name of a snapshot")
 	}
 	spec = views.Spec{
-		Snapshot: q.Args[0], NBD: q.Options["nbd"] == "yes", Since: q.Options["since"], Dirs: r.s.viewDirs(),
+		NBD: q.Options["nbd"] == "yes", Since: q.Options["since"], Dirs: r.s.viewDirs(),
 		Warn: func(format string, args ...any) { r.s.logf(replica.Warn, "drbd "+r.name, format, args...) },
 		Mirrored: func(vol int) (minor, blockSize int) {
 			if v := r.volume(vol); v != nil {

@@ -50,6 +50,7 @@ type Disk struct {
 	Digest     string
 	WantZeroes bool
 	Repair     bool // Write: it restores what the block should have contained, and changes nothing for applications
+	Resync     bool // Write, Zero: the data comes from a resync
 }
 
 // Meta writes metadata, all writes in any order, and makes it stable as Sync

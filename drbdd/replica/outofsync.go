@@ -32,6 +32,16 @@ func (r *Resource) OutOfSync(vol int, from uint64, runs []Run) []Run {
 	return runs
 }
 
+// Undecided returns the blocks in which a verify has found the disks to differ, and which nothing has replaced yet.
+func (r *Resource) Undecided(vol int) (runs []Run) {
+	if v := r.volume(vol); v != nil && !v.dsk.gone() {
+		for _, d := range v.dsk.undecided.blocks.Runs() {
+			runs = append(runs, Run{d.First, d.N})
+		}
+	}
+	return runs
+}
+
 // oos marks a range as out of sync.
 func (b *backing) oos(sector uint64, size uint32) {
 	first, n := metadata.Covering(sector, size)

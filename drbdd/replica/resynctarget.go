@@ -248,6 +248,7 @@ func (v *volume) gotResyncData(p Packet, d wire.Data) {
 func (v *volume) writeSynced(d Disk) {
 	t := v.target
 	if x := t.find(d.Sector, d.Size); x != nil && v.usable() {
+		d.Resync = true
 		t.write(x, d)
 		return
 	}

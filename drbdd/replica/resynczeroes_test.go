@@ -43,7 +43,7 @@ func TestZeroesOfAResyncOnEachDisk(t *testing.T) {
 			s.run("expect 1 disk; expect 1 send P_RS_WRITE_ACK")
 			for _, r := range s.history {
 				if got, ok := r.action.(replica.Disk); ok {
-					if c.want.ID, c.want.Sector, c.want.Size = got.ID, q.Sector, q.Size; got != c.want {
+					if c.want.ID, c.want.Sector, c.want.Size, c.want.Resync = got.ID, q.Sector, q.Size, true; got != c.want {
 						t.Errorf("got %+v, want %+v", got, c.want)
 					}
 				}

@@ -115,7 +115,7 @@ func (p *Plan) Restore(ctx context.Context) error {
 
 func (p *Plan) restoreChunk(v Volume, off int64, old, current []byte) error {
 	_, err := v.Device.ReadAt(current, off)
-	if err == nil && !bytes.Equal(old, current) {
+	if err != nil || !bytes.Equal(old, current) { // A write cures a block that no disk can read.
 		_, err = v.Device.WriteAt(old, off)
 	}
 	if err != nil {

@@ -5,9 +5,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"slices"
 	"time"
 
+	"example.org/classicha.git/drbdd/control"
 	"example.org/classicha.git/drbdd/internal/snapstore"
 	"example.org/classicha.git/drbdd/metadata"
 	"example.org/classicha.git/drbdd/replica"
@@ -28,7 +30,8 @@ const (
 // cut describes the disks at one point in the order of writes.
 type cut struct {
 	disks   []*Disk
-	refusal error // why they are not consistent
+	source  snapstore.Source // set when the cut is queued
+	refusal error            // why they are not consistent
 }
 
 // overwritten reports whether a resync is overwriting the volume, or is about to.
@@ -64,6 +67,9 @@ func (m *Manager) cutOf(w replica.View) cut {
 func (m *Manager) Observe(w replica.View) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	if len(m.view.Volumes) > 0 && dataState(m.view) == control.DataCurrent {
+		m.lastCurrent = time.Now()
+	}
 	if slices.ContainsFunc(w.Volumes, overwritten) && m.cut.refusal == nil {
 		m.queueSafetyCut(safetyReason(m.view))
 	}
@@ -75,6 +81,7 @@ func (m *Manager) Observe(w replica.View) {
 	if w.Net != nil {
 		m.peerLimit.Store(int64(w.Net.Options.Timeout) * int64(w.Net.Options.KoCount))
 	}
+	m.observeInvalidation(w)
 	m.view, m.cut = w, m.cutOf(w)
 	m.observeFull()
 }
@@ -119,6 +126,9 @@ func (m *Manager) Take(ctx context.Context, name, reason string) (string, error)
 			return "", err
 		}
 	}
+	if err := m.Refresh(ctx); err != nil {
+		return "", err
+	}
 	for _, d := range m.attached() {
 		// This shortens the flush for which writes have to wait.
 		if err := d.data.Sync(); err != nil {
@@ -138,6 +148,7 @@ func (m *Manager) Take(ctx context.Context, name, reason string) (string, error)
 	m.mu.Unlock()
 	select {
 	case err := <-result:
+		m.saveWarning()
 		return taken, err
 	case <-ctx.Done():
 		return "", ctx.Err()
@@ -157,6 +168,7 @@ func sameInstant(w replica.View) error {
 // queueCut is called with mu held, so that no write of a later state comes before the cut.
 func (m *Manager) queueCut(ctx context.Context, name, reason string, done func(string, error)) {
 	c := m.cut
+	c.source = m.source()
 	m.gate.whenIdle(func(notIdle error) {
 		if err := cmp.Or(notIdle, ctx.Err()); err != nil {
 			done("", err)
@@ -176,7 +188,11 @@ func (m *Manager) create(c cut, name, reason string) (string, error) {
 		return "", errors.New("a disk was attached or detached meanwhile; try again")
 	}
 	now := time.Now()
-	name = cmp.Or(name, freeName(s.store.List(), reason, now))
+	if c.source.State == string(control.DataCurrent) {
+		c.source.DataTime = now
+	}
+	// Without the random part, both nodes would give the same name to different data.
+	name = cmp.Or(name, fmt.Sprintf("%s-%s-%08x", reason, now.UTC().Format("20060102T150405Z"), rand.Uint32()))
 	err = s.call(func() error {
 		s.sizing.Lock()
 		defer s.sizing.Unlock()
@@ -191,7 +207,7 @@ func (m *Manager) create(c cut, name, reason string) (string, error) {
 				return err
 			}
 		}
-		_, err := s.store.Create(name, reason, now)
+		_, err := s.store.Create(name, reason, now, c.source)
 		return err
 	})
 	if err != nil {
@@ -199,13 +215,4 @@ func (m *Manager) create(c cut, name, reason string) (string, error) {
 	}
 	m.taken(name, reason)
 	return name, nil
-}
-
-func freeName(list []snapstore.Snapshot, reason string, now time.Time) string {
-	base := reason + now.UTC().Format("-20060102T150405Z")
-	name := base
-	for n := 2; slices.ContainsFunc(list, func(s snapstore.Snapshot) bool { return s.Name == name }); n++ {
-		name = fmt.Sprintf("%s.%d", base, n)
-	}
-	return name
 }

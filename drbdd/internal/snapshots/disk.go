@@ -53,6 +53,9 @@ func (d *Disk) Submit(q *blockdev.Request) {
 		return
 	}
 	d.m.noticeRollback(q)
+	if q.Flags&blockdev.Repair != 0 {
+		defer d.isolateRepair(q)()
+	}
 	done := q.Done
 	q.Done = func(q *blockdev.Request, err error) {
 		q.Done = done
@@ -67,7 +70,11 @@ func (d *Disk) Submit(q *blockdev.Request) {
 // start begins a write that has passed the gate. It does not wait.
 func (d *Disk) start(q *blockdev.Request) {
 	s := d.session.Load()
-	if s.saved(d.vol, q.Off, q.Len) || !s.alive() && d.sealer.erased.Load() {
+	if q.Flags&blockdev.Resync != 0 && s.alive() && s.store.AnyHas(snapstore.Unchecked) {
+		go d.checkResync(s, q)
+		return
+	}
+	if q.Flags&blockdev.Repair != 0 && s.alive() || s.saved(d.vol, q.Off, q.Len) || !s.alive() && d.sealer.erased.Load() {
 		d.lower.Submit(q)
 		return
 	}

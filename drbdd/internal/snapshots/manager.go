@@ -25,6 +25,10 @@ type Host struct {
 	Command func(decide func() []replica.Verb)
 	// HungChanged reports whether a system call on the store hangs, which keeps the process from exiting.
 	HungChanged func(hung bool)
+	// ShowBlocks calls ObserveBlocks between two steps of the core. It may be nil.
+	ShowBlocks func()
+	// Repair reports a range that could not be read from a disk, and waits until the core has tried to repair it.
+	Repair func(vol int, off, n int64)
 }
 
 // Manager owns the snapshots of one resource. Its methods are safe for concurrent use.
@@ -46,6 +50,10 @@ type Manager struct {
 	full     fullState
 	protocol byte // of the last connection
 	health   health
+
+	lastCurrent time.Time        // when the disks last had all writes; zero if that was before drbdd started
+	reported    map[int]reported // by volume
+	updated     chan struct{}    // it is closed when the last queueUpdate has ended
 }
 
 const longestHang = 10 * time.Second
@@ -61,7 +69,7 @@ var errNoDisk = errors.New("no disk is attached; run drbdadm attach first")
 // New makes a Manager. It opens the store when the first disk is attached, and closes it with the last.
 func New(config snapconfig.Config, host Host) *Manager {
 	return &Manager{
-		config: config, host: host, gate: newGate(), disks: map[int]*Disk{}, cut: cut{refusal: errNoDisk},
+		config: config, host: host, gate: newGate(), disks: map[int]*Disk{}, reported: map[int]reported{}, cut: cut{refusal: errNoDisk},
 		openFile: func() (storeFile, error) { return openFile(config.Path, host.DevDir) },
 	}
 }
@@ -146,10 +154,13 @@ func (m *Manager) working() (*session, error) {
 	return nil, cmp.Or(m.health.failure, errNoDisk)
 }
 
-// Delete deletes a snapshot that is not in use.
+// Delete deletes a snapshot that is not in use, by its name or ID.
 func (m *Manager) Delete(name string) error {
 	s, err := m.working()
 	if err == nil {
+		if snap, err := Find(s.store, name); err == nil {
+			name = snap.Name
+		}
 		err = s.call(func() error { return s.store.Delete(name) })
 	}
 	if err == nil {

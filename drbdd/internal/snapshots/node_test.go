@@ -36,6 +36,8 @@ type node struct {
 	raw      [2]*disktest.Disk
 	wrapped  [2]*Disk
 	fault    atomic.Pointer[func() error] // runs before each write and flush of the store
+
+	onRepair func(vol int, off, n int64)
 }
 
 type faultyFile struct {
@@ -85,7 +87,7 @@ func (n *node) must(err error) {
 }
 
 func (n *node) up() {
-	n.Manager = New(snapconfig.Config{Path: n.path, Size: snapconfig.MinSize, WhenFull: snapconfig.Drop}, Host{Resource: n.resource, Log: func(replica.Level, string) {}})
+	n.Manager = New(snapconfig.Config{Path: n.path, Size: snapconfig.MinSize, WhenFull: snapconfig.Drop}, Host{Resource: n.resource, Repair: n.repair, Log: func(replica.Level, string) {}})
 	n.openFile = func() (storeFile, error) {
 		f, err := openFile(n.path, filepath.Dir(n.path))
 		if err != nil {

@@ -98,7 +98,7 @@ func (s *session) live(start func(*session) error, opened chan<- error) {
 }
 
 func (s *session) options() snapstore.Options {
-	return snapstore.Options{Dropped: s.m.dropped, Damaged: func(name string) {
+	return snapstore.Options{DropFirst: Scheduled, Dropped: s.m.dropped, Repair: s.m.host.Repair, NotCopied: s.m.notCopied, Damaged: func(name string) {
 		if s.alive() { // all reads fail once the session has ended
 			s.m.warn("snapshot %s is damaged: a chunk in %s is unreadable or has a wrong checksum; check the disk of the store", name, s.m.config.Path)
 		}

@@ -2,7 +2,6 @@ package snapshots
 
 import (
 	"errors"
-	"fmt"
 
 	"example.org/classicha.git/drbdd/blockdev"
 	"example.org/classicha.git/drbdd/internal/rollback"
@@ -28,7 +27,8 @@ func (m *Manager) noticeRollback(q *blockdev.Request) {
 func (d *Disk) refuseRollingBack() error {
 	switch marker, err := rollback.ReadMarker(d.data); {
 	case err != nil:
-		return fmt.Errorf("read volume %d: %w", d.vol, err)
+		// A bad sector must not prevent all snapshots. A rollback checks its target for a marker again.
+		go d.m.host.Repair(d.vol, 0, rollback.MarkerSize)
 	case marker != nil:
 		return errRollingBack
 	}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"example.org/classicha.git/drbdd/control"
 	"example.org/classicha.git/drbdd/internal/snapstore"
 	"example.org/classicha.git/internal/snapconfig"
 )
@@ -35,6 +36,8 @@ func (m *Manager) Run(ctx context.Context) {
 			hung = !hung
 			m.host.HungChanged(hung)
 		}
+		m.saveWarning()
+		_ = m.Refresh(ctx) // the next tick finds a failed store
 		// One tick lets a resource that is coming up get all its volumes.
 		settled := m.settled()
 		if settled && wasSettled {
@@ -57,11 +60,12 @@ func (m *Manager) checkStore() []snapstore.Snapshot {
 	return s.store.List()
 }
 
-// settled is false while the snapshots may be the only good data of this node. None of them expires then.
+// settled is false while the snapshots may be the only good data of this node, or its data is stale. None is taken or
+// expires then: copies of one old state would replace the history.
 func (m *Manager) settled() bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return m.cut.refusal == nil && sameInstant(m.view) == nil && m.full != held
+	return m.cut.refusal == nil && dataState(m.view) == control.DataCurrent && m.full != held
 }
 
 func (m *Manager) maintain(ctx context.Context, plan *schedule, list []snapstore.Snapshot, now time.Time) {

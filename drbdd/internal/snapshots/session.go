@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"example.org/classicha.git/drbdd/internal/snapstore"
@@ -26,6 +27,9 @@ type session struct {
 
 	disks  map[int]*Disk // belongs to the gate's operations
 	sizing sync.Mutex    // orders the calls of Store.Resize
+
+	reviewing  sync.Mutex  // orders the changes of unreviewed
+	unreviewed atomic.Bool // Store.Review has work left
 }
 
 var errClosed = errors.New("the snapshot store was closed")
@@ -109,6 +113,8 @@ func (o origin) ReadAt(p []byte, off int64) (int, error) {
 		return 0, context.Cause(o.s.ctx)
 	case o.d.sealer.detached.Load():
 		return 0, fmt.Errorf("volume %d: %w", o.d.vol, errDetached)
+	case err != nil && n < len(p):
+		return n, fmt.Errorf("%w: %w", snapstore.ErrUnreadable, err)
 	}
 	return n, err
 }

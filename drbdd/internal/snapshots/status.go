@@ -13,9 +13,10 @@ import (
 
 // health is what the operator has to know about the store.
 type health struct {
-	failure error  // why it cannot be used now
-	warning string // of a past loss; a manual snapshot or warningLife ends it
-	warned  time.Time
+	failure    error  // why it cannot be used now
+	warning    string // of a past loss; a manual snapshot or warningLife ends it
+	warned     time.Time
+	lastManual string // the last manual snapshot that was dropped during the warning
 
 	misassigned string // the mistake in drbdd.cf despite which the store is used
 }
@@ -39,7 +40,9 @@ func (m *Manager) storeFailed(cause error) {
 func (m *Manager) storeWorks(s *session) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.current.Store(s)
+	if m.current.Swap(s) == nil && m.health.warning == "" {
+		m.health.warning, m.health.warned = s.store.Warning()
+	}
 	m.observeFull()
 	if s.alive() {
 		m.health.failure = nil
@@ -68,6 +71,28 @@ func (m *Manager) taken(name, reason string) {
 func (m *Manager) dropped(s snapstore.Snapshot) {
 	m.drops.Add(1)
 	m.host.Log(replica.Warn, "snapshot "+s.Name+" dropped, because the store is full")
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	h := &m.health
+	if h.warning == "" || time.Since(h.warned) >= warningLife {
+		h.lastManual = ""
+	}
+	h.warning, h.warned = "the store was full, so snapshots were dropped early, most recently "+s.Name, time.Now()
+	if s.Reason == Manual {
+		h.lastManual = s.Name
+	} else if h.lastManual != "" {
+		h.warning += ", and before that " + h.lastManual
+	}
+}
+
+// saveWarning lets the warning, or its end, survive a restart.
+func (m *Manager) saveWarning() {
+	m.mu.Lock()
+	h := m.health
+	m.mu.Unlock()
+	if s := m.current.Load(); s.alive() {
+		_ = s.call(func() error { return s.store.SetWarning(h.warning, h.warned) }) // the next use of the store reports a failure
+	}
 }
 
 // hung reports whether a system call on the store still hangs, which keeps the process from exiting.
@@ -84,7 +109,7 @@ func (m *Manager) hung() bool {
 	}
 }
 
-// Status describes the store and its snapshots. It does not wait for I/O.
+// Status describes the store and its snapshots, without their damaged blocks. It does not wait for I/O.
 func (m *Manager) Status() (control.SnapshotStore, []control.Snapshot) {
 	out := control.SnapshotStore{
 		Path: m.config.Path, State: control.StoreDetached, WhenFull: string(m.config.WhenFull), Size: m.config.Size, Dropped: int(m.drops.Load()),
@@ -93,7 +118,7 @@ func (m *Manager) Status() (control.SnapshotStore, []control.Snapshot) {
 	if store, err := m.Store(); err == nil {
 		for _, s := range store.List() {
 			out.Newest = s.Time.UTC()
-			list = append(list, control.Snapshot{Name: s.Name, Created: out.Newest, Reason: s.Reason, Used: s.Bytes})
+			list = append(list, summary(s))
 		}
 		usage := store.Usage()
 		out.State, out.Size, out.Used, out.Count = control.StoreOK, usage.Capacity, usage.Used, len(list)

@@ -16,7 +16,10 @@ const (
 
 // Snapshot describes a snapshot at one moment.
 type Snapshot struct {
-	ID        uint64 // IDs ascend and are never reused in a store.
+	ID       uint64 // IDs ascend and are never reused in a store.
+	UniqueID string // No other snapshot on any node has it.
+	Source
+	Flags     Flags
 	Name      string
 	Reason    string
 	Time      time.Time
@@ -40,14 +43,14 @@ func CheckName(name string) error {
 
 // Create takes a snapshot of all attached volumes. The caller guarantees that meanwhile no write
 // is between its NeedsCopy or Preserve and its completion.
-func (s *Store) Create(name, reason string, now time.Time) (Snapshot, error) {
+func (s *Store) Create(name, reason string, now time.Time, from Source) (Snapshot, error) {
 	var snap Snapshot
 	err := s.change(func() error {
 		r := createRecord{id: s.index.lastID + 1, time: now.Round(0), name: name, reason: reason}
 		for _, vol := range slices.Sorted(maps.Keys(s.disks)) {
 			r.volumes = append(r.volumes, Volume{vol, s.disks[vol].size})
 		}
-		if err := s.admit(r); err != nil {
+		if err := s.admit(r, from); err != nil {
 			return err
 		}
 		// The snapshot reads unchanged chunks from the disks, so they must survive a crash.
@@ -56,7 +59,7 @@ func (s *Store) Create(name, reason string, now time.Time) (Snapshot, error) {
 				return fmt.Errorf("flush volume %d: %w", v.Number, err)
 			}
 		}
-		if err := s.commit(r); err != nil {
+		if err := s.commit(r, sourceRecord(from)); err != nil {
 			return err
 		}
 		s.mu.RLock()
@@ -67,16 +70,16 @@ func (s *Store) Create(name, reason string, now time.Time) (Snapshot, error) {
 	return snap, err
 }
 
-func (s *Store) admit(r createRecord) error {
+func (s *Store) admit(r createRecord, from Source) error {
 	if err := CheckName(r.name); err != nil {
 		return err
 	}
 	if _, err := s.index.byName(r.name); err == nil {
 		return fmt.Errorf("%q: %w", r.name, ErrExists)
 	}
-	catalog := r.append(nil)
+	catalog := sourceRecord(from).append(r.append(nil))
 	for _, l := range s.index.layers {
-		catalog = l.append(catalog)
+		catalog = flagsRecord{}.append(sourceRecord(l.source).append(l.append(catalog)))
 		// A newest snapshot without this volume would stop its chunks from being preserved.
 		for _, v := range l.volumes {
 			if s.disks[v.Number].disk == nil {
@@ -85,8 +88,8 @@ func (s *Store) admit(r createRecord) error {
 		}
 	}
 	switch {
-	case len(r.reason) > maxReason:
-		return fmt.Errorf("the reason for a snapshot is limited to %d bytes", maxReason)
+	case max(len(r.reason), len(from.Node), len(from.State)) > maxReason:
+		return fmt.Errorf("the reason and the node name of a snapshot are limited to %d bytes", maxReason)
 	case len(r.volumes) == 0:
 		return errors.New("no disk is attached")
 	case len(s.index.layers) >= MaxSnapshots, len(catalog) > maxCatalog:
@@ -113,7 +116,22 @@ func (s *Store) describe(l *layer) Snapshot {
 	return Snapshot{
 		ID: l.id, Name: l.name, Reason: l.reason, Time: l.time, Volumes: slices.Clone(l.volumes),
 		Bytes: int64(len(l.data)) * s.geo.chunk, Pins: l.pins, Protected: l.protected,
+		UniqueID: l.uniqueID, Source: l.source, Flags: l.flags,
 	}
+}
+
+// victim returns the snapshot that a full store drops next: the oldest of the least valuable kind. The caller holds mu.
+func (s *Store) victim() *layer {
+	value := func(l *layer) int {
+		switch {
+		case l.protected:
+			return 2
+		case l.reason != "" && l.reason == s.options.DropFirst && l.pins == 0:
+			return 0
+		}
+		return 1
+	}
+	return slices.MinFunc(s.index.layers, func(a, b *layer) int { return value(a) - value(b) })
 }
 
 // Delete removes a snapshot. It fails with ErrPinned if the snapshot is open or protected.

@@ -12,6 +12,7 @@ type Extent struct{ Off, Len int64 }
 // Changed returns the parts of the range that were written between two snapshots, which may be
 // given in either order. An empty to means now. The extents are sorted and merged, and consist of
 // whole chunks as far as the range allows. What only one of the two sizes covers counts as changed.
+// So does a block that was repaired after from, because an image of that snapshot may have its bad content.
 func (s *Store) Changed(from, to string, vol int, off, n int64) ([]Extent, error) {
 	s.mu.RLock()
 	layers, smallest, largest, err := s.between(from, to, vol)
@@ -19,6 +20,15 @@ func (s *Store) Changed(from, to string, vol int, off, n int64) ([]Extent, error
 	changed := chunkSet{}
 	for _, l := range layers {
 		w.visit(l.preserved, func(group key, mask uint64) { changed[group] |= mask })
+	}
+	if i, missing := s.index.byName(from); missing == nil && to != "" {
+		for _, l := range s.index.layers[i:] {
+			for block := range l.marks[repaired].all() {
+				if block.volume() == vol {
+					changed.add(s.geo.chunkOf(block))
+				}
+			}
+		}
 	}
 	s.mu.RUnlock()
 	if err != nil {

@@ -35,7 +35,7 @@ func TestFormatVersion1(t *testing.T) {
 		06 0001 63
 		07 0000000000000008
 		02 0000000000000001`), "")
-	h := header{geometry{1, 2, 3, 4, 5}, 6, 7, 8}
+	h := header{geometry{1, 2, 3, 4, 5}, 6, 7, 8, true}
 	if got := hex.EncodeToString(append(h.append(nil)[:headerSize-4], sampleRecords()...)); got != want {
 		t.Errorf("got\n%s, want\n%s", got, want)
 	}
@@ -44,6 +44,7 @@ func TestFormatVersion1(t *testing.T) {
 // FuzzRecords requires that a checkpoint reproduces any index that records can produce.
 func FuzzRecords(f *testing.F) {
 	f.Add(sampleRecords())
+	f.Add(append(createRecord{id: 1, name: "a"}.append(nil), version2Records()...))
 	f.Fuzz(func(t *testing.T, b []byte) {
 		x, again := newIndex(tinyGeometry(8, 8)), newIndex(tinyGeometry(8, 8))
 		if records, err := parseRecords(b); err != nil || x.apply(records) != nil {

@@ -33,6 +33,10 @@ type slotRef struct{ slot, sum uint32 }
 // layer is a snapshot with the chunks that were overwritten between it and the next snapshot.
 type layer struct {
 	createRecord
+	uniqueID  string
+	source    Source
+	flags     Flags
+	marks     [markKinds]chunkSet
 	protected bool
 	preserved chunkSet // It is the union of zero and the keys of data.
 	zero      chunkSet
@@ -61,6 +65,7 @@ type index struct {
 	zeroGroups int64
 	lastID     uint64
 	seal       []byte
+	warning    warningRecord
 }
 
 func newIndex(geo geometry) *index {
@@ -131,7 +136,9 @@ func (r createRecord) apply(x *index) bool {
 		return false
 	}
 	x.lastID = r.id
-	x.layers = append(x.layers, &layer{createRecord: r, preserved: chunkSet{}, zero: chunkSet{}, data: map[key]slotRef{}})
+	l := &layer{createRecord: r, preserved: chunkSet{}, zero: chunkSet{}, data: map[key]slotRef{}, marks: [markKinds]chunkSet{{}, {}, {}}}
+	l.identify()
+	x.layers = append(x.layers, l)
 	return true
 }
 
@@ -145,6 +152,9 @@ func (r deleteRecord) apply(x *index) bool {
 	l := x.layers[i]
 	x.layers = slices.Delete(x.layers, i, i+1)
 	x.zeroGroups -= int64(len(l.zero))
+	if i > 0 {
+		x.inheritMarks(x.layers[i-1], l)
+	}
 	for k, ref := range l.data {
 		if i == 0 || x.layers[i-1].preserved.has(k) {
 			x.slots.release(ref.slot)
@@ -220,6 +230,13 @@ func (x *index) addZero(l *layer, group key, mask uint64) {
 func (x *index) dump(emit func(record)) {
 	for _, l := range x.layers {
 		emit(l.createRecord)
+		if l.source.Node+l.source.State != "" {
+			emit(sourceRecord(l.source))
+		}
+		if l.flags != 0 {
+			emit(flagsRecord{l.id, l.flags})
+		}
+		l.dumpMarks(emit)
 		if l.protected {
 			emit(protectRecord{l.id, true})
 		}
@@ -233,6 +250,9 @@ func (x *index) dump(emit func(record)) {
 				emit(dataRecord{k, l.data[k]})
 			}
 		}
+	}
+	if x.warning.text != "" {
+		emit(x.warning)
 	}
 	emit(sealRecord(x.seal))
 	emit(lastIDRecord(x.lastID))

@@ -34,7 +34,14 @@ func createJournal(f File, geo geometry) (*journal, error) {
 func (j *journal) append(x *index, records []record) error {
 	frame := make([]byte, frameHeader, frameHeader+len(records)*entrySize)
 	for _, r := range records {
-		frame = r.append(frame)
+		start := len(frame)
+		if frame = r.append(frame); j.version1 && frame[start] >= typeSource {
+			// An earlier release would take this record for corruption, and format the store.
+			j.version1 = false
+			if err := j.syncHeader(); err != nil {
+				return err
+			}
+		}
 	}
 	if !j.fits(frame) {
 		if err := j.checkpoint(x); err != nil {

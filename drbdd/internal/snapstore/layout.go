@@ -12,7 +12,7 @@ import (
 const (
 	magic     = "DRBDDSNP"
 	tombstone = "INVALID\n"
-	version   = 1
+	version   = 2
 
 	page         = 4096
 	headerSize   = 80
@@ -88,6 +88,7 @@ type header struct {
 	generation int64 // Each checkpoint increments it. Its lowest bit selects the log area.
 	salt       int64 // It is random, so that frames left by another generation never verify.
 	committed  int64 // This many bytes of the log are known to be durable.
+	version1   bool  // The log has only records that format version 1 knows.
 }
 
 func (h *header) fields() []*int64 {
@@ -105,7 +106,11 @@ func (h *header) newerThan(o header) bool {
 
 func (h *header) append(b []byte) []byte {
 	start := len(b)
-	b = be.AppendUint32(append(b, magic...), version)
+	v := uint32(version)
+	if h.version1 {
+		v = 1
+	}
+	b = be.AppendUint32(append(b, magic...), v)
 	for _, f := range h.fields() {
 		b = be.AppendUint64(b, uint64(*f))
 	}
@@ -123,7 +128,8 @@ func parseHeader(b []byte) (header, error) {
 		return h, fmt.Errorf("%w: the header has a wrong checksum", ErrCorrupt)
 	}
 	d := decoder{rest: b[len(magic):]}
-	if v := d.number(4); v != version {
+	v := d.number(4)
+	if h.version1 = v == 1; !h.version1 && v != version {
 		return h, fmt.Errorf("%w: it has format version %d, not %d", ErrForeign, v, version)
 	}
 	for _, f := range h.fields() {

@@ -113,7 +113,7 @@ func (m *model) operate() {
 	case n < 3 && len(list) < 5:
 		name := fmt.Sprint("s", len(m.cuts))
 		m.cuts[name] = m.content()
-		_, err := m.store.Create(name, "test", time.Unix(1, 0))
+		_, err := m.store.Create(name, "test", time.Unix(1, 0), Source{})
 		must(m, err)
 	case n < 4 && len(list) > 0:
 		if victim := list[m.rng.IntN(len(list))]; victim.Protected {

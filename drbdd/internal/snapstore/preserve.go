@@ -127,8 +127,9 @@ func (s *Store) collect(keys []key, r *request) []key {
 
 // oldChunk is the content of a chunk before its first overwrite.
 type oldChunk struct {
-	key  key
-	data []byte
+	key     key
+	data    []byte
+	missing Ranges // These blocks were unreadable, and are zero in data.
 }
 
 func (s *Store) copyChunks(keys []key) error {
@@ -145,7 +146,7 @@ func (s *Store) copyChunks(keys []key) error {
 			return nil
 		}
 		if s.hasRoom(data, zero) {
-			return s.writeChunks(data, zero)
+			return s.writeChunks(data, zero, s.marksOfCopies(chunks))
 		}
 		if s.hold.Load() {
 			return ErrFull
@@ -165,8 +166,8 @@ func (s *Store) readChunks(keys []key) ([]oldChunk, error) {
 	reads.SetLimit(readDepth)
 	for i, k := range keys {
 		b := s.batch[int64(i)*s.geo.chunk:][:s.geo.chunk]
-		chunks[i] = oldChunk{k, b}
-		reads.Go(func() error { return s.disks[k.volume()].read(k.volume(), b, k.chunk()*s.geo.chunk) })
+		chunks[i] = oldChunk{key: k, data: b}
+		reads.Go(func() error { return s.readOld(&chunks[i]) })
 	}
 	return chunks, reads.Wait()
 }
@@ -203,7 +204,7 @@ func (s *Store) hasRoom(data []oldChunk, zero chunkSet) bool {
 	return groups <= s.geo.zeroGroups && s.index.slots.count+reserve+int64(len(data)) <= s.geo.slots
 }
 
-func (s *Store) writeChunks(data []oldChunk, zero chunkSet) error {
+func (s *Store) writeChunks(data []oldChunk, zero chunkSet, marks []record) error {
 	records := make([]record, 0, len(data)+len(zero))
 	for i, slot := range s.index.slots.lowestFree(len(data)) {
 		c := data[i]
@@ -215,21 +216,20 @@ func (s *Store) writeChunks(data []oldChunk, zero chunkSet) error {
 	for _, group := range slices.Sorted(maps.Keys(zero)) {
 		records = append(records, zeroRecord{group, zero[group]})
 	}
-	return s.commit(records...)
+	return s.commit(append(records, marks...)...)
 }
 
 // dropOldest drops a protected snapshot only if no other is left. A rollback never gets that
 // far: once its target is the newest snapshot, every chunk that it writes is already preserved.
 func (s *Store) dropOldest() error {
 	s.mu.RLock()
-	i := slices.IndexFunc(s.index.layers, func(l *layer) bool { return !l.protected })
-	victim := s.describe(s.index.layers[max(i, 0)])
+	victim := s.describe(s.victim())
 	s.mu.RUnlock()
 	if err := s.commit(deleteRecord(victim.ID)); err != nil {
 		return err
 	}
-	if s.dropped != nil {
-		s.dropped(victim)
+	if s.options.Dropped != nil {
+		s.options.Dropped(victim)
 	}
 	return nil
 }

@@ -1,6 +1,8 @@
 package snapstore
 
 import (
+	"cmp"
+	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -8,6 +10,9 @@ import (
 
 // Reader reads one volume of a snapshot, and pins the snapshot until Close.
 type Reader struct {
+	// AcceptSuspect returns data that may be wrong instead of ErrSuspect. Set it before the first read.
+	AcceptSuspect bool
+
 	store  *Store
 	layer  *layer
 	vol    int
@@ -55,7 +60,7 @@ func (r *Reader) Snapshot() Snapshot {
 }
 
 // ReadAt implements io.ReaderAt for any alignment. It never delays a write to the disk.
-// A damaged chunk fails with ErrCorrupt; the other chunks remain readable.
+// Damage fails with ErrCorrupt, ErrUnreadable or ErrSuspect; the rest remains readable.
 func (r *Reader) ReadAt(p []byte, off int64) (int, error) {
 	if off < 0 {
 		return 0, fmt.Errorf("read snapshot %q: negative offset", r.layer.name)
@@ -91,15 +96,17 @@ type location struct {
 	place  place
 	ref    slotRef
 	origin origin
+	damage error
 }
 
 // readChunk fills at least buf[start:end]. It reads without a lock and then looks the chunk up
 // again: a chunk is in the index before it is overwritten, so an unchanged place proves the read.
-// A chunk leaves the disk only once, so there are at most two rounds.
+// A chunk leaves the disk only once, and is repaired only once, so there are at most three rounds.
 func (r *Reader) readChunk(k key, buf []byte, start, end int64) error {
 	s := r.store
-	at, err := r.locate(k)
-	for err == nil {
+	off, repair := k.chunk()*s.geo.chunk+start, s.options.Repair
+	at, err := r.locate(k, off, end-start)
+	for err == nil && at.damage == nil {
 		var readErr error
 		switch at.place {
 		case allZero:
@@ -109,19 +116,25 @@ func (r *Reader) readChunk(k key, buf []byte, start, end int64) error {
 		case onDisk:
 			from := start / page * page
 			readErr = at.origin.read(r.vol, buf[from:roundUp(end, page)], k.chunk()*s.geo.chunk+from)
+			if errors.Is(readErr, ErrUnreadable) && repair != nil {
+				repair(r.vol, off, end-start)
+				repair = nil
+				continue
+			}
 		}
 		before := at.place
-		if at, err = r.locate(k); err == nil && at.place == before {
-			if readErr != nil && before == inSlot && s.damaged != nil {
-				s.damaged(r.layer.name)
+		if at, err = r.locate(k, off, end-start); err == nil && at.place == before {
+			if readErr != nil && before == inSlot && s.options.Damaged != nil {
+				s.options.Damaged(r.layer.name)
 			}
-			return readErr
+			return cmp.Or(at.damage, readErr)
 		}
 	}
-	return err
+	return cmp.Or(err, at.damage)
 }
 
-func (r *Reader) locate(k key) (location, error) {
+// locate finds a chunk, and the damage of a range in it.
+func (r *Reader) locate(k key, off, n int64) (location, error) {
 	r.store.mu.RLock()
 	defer r.store.mu.RUnlock()
 	layers, err := r.layers()
@@ -133,11 +146,11 @@ func (r *Reader) locate(k key) (location, error) {
 			continue
 		}
 		if ref, ok := l.data[k]; ok {
-			return location{place: inSlot, ref: ref}, nil
+			return location{place: inSlot, ref: ref, damage: r.knownDamage(l, off, n)}, nil
 		}
-		return location{place: allZero}, nil
+		return location{place: allZero, damage: r.knownDamage(l, off, n)}, nil
 	}
-	return location{place: onDisk, origin: r.store.disks[r.vol]}, nil
+	return location{place: onDisk, origin: r.store.disks[r.vol], damage: r.knownDamage(nil, off, n)}, nil
 }
 
 // layers returns the snapshot and all newer ones. The caller holds Store.mu.

@@ -20,6 +20,10 @@ const (
 	typeZero
 	typeSeal
 	typeLastID
+	typeSource // This type and the following ones need format version 2.
+	typeFlags
+	typeMark
+	typeWarning
 )
 
 // entrySize is the size of a dataRecord and of a zeroRecord.
@@ -52,8 +56,7 @@ type (
 
 func (r createRecord) append(b []byte) []byte {
 	b = be.AppendUint64(append(b, typeCreate), r.id)
-	b = be.AppendUint64(b, uint64(r.time.Unix()))
-	b = be.AppendUint32(b, uint32(r.time.Nanosecond()))
+	b = appendTime(b, r.time)
 	b = append(append(b, byte(len(r.name))), r.name...)
 	b = append(append(b, byte(len(r.reason))), r.reason...)
 	b = be.AppendUint16(b, uint16(len(r.volumes)))
@@ -92,6 +95,10 @@ func (r lastIDRecord) append(b []byte) []byte {
 	return be.AppendUint64(append(b, typeLastID), uint64(r))
 }
 
+func appendTime(b []byte, t time.Time) []byte {
+	return be.AppendUint32(be.AppendUint64(b, uint64(t.Unix())), uint32(t.Nanosecond()))
+}
+
 func parseRecords(b []byte) ([]record, error) {
 	var records []record
 	for d := (decoder{rest: b}); len(d.rest) > 0; {
@@ -114,7 +121,7 @@ type decoder struct {
 func (d *decoder) record(kind uint64) record {
 	switch kind {
 	case typeCreate:
-		r := createRecord{id: d.number(8), time: time.Unix(int64(d.number(8)), int64(d.number(4)))}
+		r := createRecord{id: d.number(8), time: d.time()}
 		r.name = string(d.take(d.number(1)))
 		r.reason = string(d.take(d.number(1)))
 		for n := d.number(2); n > 0 && !d.short; n-- {
@@ -133,9 +140,19 @@ func (d *decoder) record(kind uint64) record {
 		return sealRecord(d.take(d.number(2)))
 	case typeLastID:
 		return lastIDRecord(d.number(8))
+	case typeSource:
+		return sourceRecord{string(d.take(d.number(1))), string(d.take(d.number(1))), d.time()}
+	case typeFlags:
+		return flagsRecord{d.number(8), Flags(d.number(1))}
+	case typeMark:
+		return markRecord{d.number(8), markKind(d.number(1)), key(d.number(8)), d.number(8)}
+	case typeWarning:
+		return warningRecord{d.time(), string(d.take(d.number(2)))}
 	}
 	return nil
 }
+
+func (d *decoder) time() time.Time { return time.Unix(int64(d.number(8)), int64(d.number(4))) }
 
 func (d *decoder) take(n uint64) []byte {
 	if n > uint64(len(d.rest)) {

@@ -47,6 +47,10 @@ var (
 	ErrPinned   = errors.New("the snapshot is in use")
 	ErrDropped  = errors.New("the snapshot was dropped because the store was full")
 	ErrClosed   = errors.New("the snapshot store is closed")
+
+	// ErrUnreadable is also how a Disk reports a media error. Any other error of a Disk ends all snapshots.
+	ErrUnreadable = errors.New("a block of the backing disk was unreadable")
+	ErrSuspect    = errors.New("the data may be wrong, because the disks were found to differ")
 )
 
 // These are the limits of a store.
@@ -66,14 +70,19 @@ type Options struct {
 	Dropped func(Snapshot)
 	// Damaged is called when a Reader of the named snapshot cannot get a chunk from the file.
 	Damaged func(name string)
+	// Repair is called when a Reader cannot read a range of a disk. The Reader tries once more when it has returned.
+	Repair func(vol int, off, n int64)
+	// NotCopied is called when unreadable blocks in a range are missing from a copy. It must not wait or use the store.
+	NotCopied func(vol int, off, n int64)
+	// DropFirst is the Reason of the snapshots that a full store drops before all others.
+	DropFirst string
 }
 
 // Store is an open snapshot store.
 type Store struct {
 	file    File
 	geo     geometry
-	dropped func(Snapshot)
-	damaged func(name string)
+	options Options
 	hold    atomic.Bool
 	ending  sync.Once
 	ended   atomic.Bool // Writes to the disks no longer have to wait for the store.
@@ -81,15 +90,17 @@ type Store struct {
 	buffers sync.Pool // It holds *[]byte of one chunk, for readers.
 
 	// writer serializes changes and is held during their I/O. It is locked before mu.
-	writer sync.Mutex
-	log    *journal
-	batch  []byte
+	writer     sync.Mutex
+	log        *journal
+	batch      []byte
+	unreviewed map[key]bool // These chunks wait for Review.
 
-	// mu is never held during I/O. A change of index or disks needs both locks, so either
+	// mu is never held during I/O. A change of index, disks or bad needs both locks, so either
 	// lock is enough to read them.
 	mu    sync.RWMutex
 	index *index
 	disks map[int]origin
+	bad   map[int]BadBlocks
 	err   error
 }
 
@@ -120,7 +131,7 @@ func Open(f File, o Options) (*Store, error) {
 }
 
 func newStore(log *journal, x *index, o Options) *Store {
-	s := &Store{file: log.file, geo: x.geo, dropped: o.Dropped, damaged: o.Damaged, log: log, index: x, disks: map[int]origin{}}
+	s := &Store{file: log.file, geo: x.geo, options: o, log: log, index: x, disks: map[int]origin{}, bad: map[int]BadBlocks{}, unreviewed: map[key]bool{}}
 	s.queue.turn = make(chan struct{}, 1)
 	s.buffers.New = func() any { return new(alignedBuffer(s.geo.chunk)) }
 	return s
@@ -177,6 +188,9 @@ func (s *Store) change(f func() error) error {
 
 // commit makes the records durable, together with the slots written for them, and applies them.
 func (s *Store) commit(records ...record) error {
+	if len(records) == 0 {
+		return nil
+	}
 	err := s.log.append(s.index, records)
 	if err == nil {
 		s.mu.Lock()

@@ -35,7 +35,7 @@ func newFixture(t testing.TB, chunks int64) *fixture {
 }
 
 func (f *fixture) snapshot(name string) {
-	_, err := f.Create(name, "", time.Unix(1, 0))
+	_, err := f.Create(name, "", time.Unix(1, 0), Source{})
 	must(f, err)
 }
 
@@ -231,7 +231,7 @@ func TestZeroChunksOfAHugeDisk(t *testing.T) {
 	s, err := Format(newMedium(make([]byte, MinSize)), MinSize, Options{})
 	must(t, err)
 	must(t, s.Attach(7, zeroDisk{}, size))
-	_, err = s.Create("a", "", time.Now())
+	_, err = s.Create("a", "", time.Now(), Source{})
 	must(t, err)
 	must(t, s.Preserve(7, 70000, 1))
 	must(t, s.Preserve(7, size-n, n))
@@ -282,7 +282,7 @@ func TestLargestIndexFitsTheLog(t *testing.T) {
 func TestNames(t *testing.T) {
 	f := newFixture(t, 1)
 	for _, name := range []string{"", "a", "now", "-x", ".", "a/b", "a b", "a\n", "é", fmt.Sprintf("%065d", 0)} {
-		if _, err := f.Create(name, "", time.Now()); err == nil {
+		if _, err := f.Create(name, "", time.Now(), Source{}); err == nil {
 			t.Errorf("the name %q was accepted", name)
 		}
 	}

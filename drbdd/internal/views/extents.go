@@ -52,8 +52,9 @@ func readsZero(r io.ReaderAt, buf []byte, off int64) (bool, error) {
 }
 
 // dirtyBitmap reports the chunks of a volume that were written between two snapshots.
-func dirtyBitmap(store *snapstore.Store, since, shown snapstore.Snapshot, vol int) export.MetaContext {
-	return export.MetaContext{Name: "qemu:dirty-bitmap:" + since.Name, Extents: func(off, n int64, _ bool) (list []export.Extent, err error) {
+func (s Spec) dirtyBitmap(vol int) export.MetaContext {
+	store, shown, since := s.Store, s.Snapshots[0], s.Snapshots[1]
+	return export.MetaContext{Name: "qemu:dirty-bitmap:" + s.Since, Extents: func(off, n int64, _ bool) (list []export.Extent, err error) {
 		changed, err := store.Changed(since.Name, shown.Name, vol, off, n)
 		if err != nil {
 			return nil, err
@@ -61,6 +62,10 @@ func dirtyBitmap(store *snapstore.Store, since, shown snapstore.Snapshot, vol in
 		// After a drop, one of the names may belong to a new snapshot.
 		if err := present(store, since, shown); err != nil {
 			return nil, err
+		}
+		if s.Refusal != nil && off == 0 && len(changed) == 0 {
+			// An empty increment would read nothing, and so would succeed on the wrong base.
+			changed = []snapstore.Extent{{Len: min(n, snapstore.BlockSize)}}
 		}
 		end := off + n
 		for _, e := range changed {

@@ -28,13 +28,13 @@ func (s *Set) Open(spec Spec) (*View, error) {
 	}
 	v := &View{spec: spec, opened: time.Now().Truncate(time.Second), done: make(chan struct{})}
 	// The ID is random, so that after a restart of the daemon an old ID or path does not name another view.
-	v.Description = Description{ID: fmt.Sprintf("%08x", rand.Uint32()), Snapshot: spec.Snapshot, Since: spec.Since}
+	v.Description = Description{ID: fmt.Sprintf("%08x", rand.Uint32()), Snapshot: spec.Source.Name, Since: spec.Since, Source: spec.Source, Warnings: spec.Warnings}
 	err = v.open()
 
 	s.mu.Lock()
 	s.opening--
 	if err == nil && s.sweeps != sweeps {
-		err = fmt.Errorf("the resource was stopped while the view of %s was being opened", spec.Snapshot)
+		err = fmt.Errorf("the resource was stopped while the view of %s was being opened", v.Snapshot)
 	}
 	if err == nil {
 		s.views = append(s.views, v)

@@ -1,6 +1,10 @@
 package views
 
-import "time"
+import (
+	"time"
+
+	"example.org/classicha.git/drbdd/control"
+)
 
 // Description identifies a view and its devices. It is the output of drbdadm view --json.
 type Description struct {
@@ -8,6 +12,9 @@ type Description struct {
 	Snapshot string   `json:"snapshot"`
 	Since    string   `json:"since,omitempty"`
 	Volumes  []Device `json:"volumes"`
+
+	Source   control.Snapshot `json:"source"` // as it was when the view was opened
+	Warnings []string         `json:"warnings,omitempty"`
 }
 
 // Paths lists the devices.

@@ -11,6 +11,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"net/url"
 	"os"
 	"path/filepath"
@@ -23,6 +24,7 @@ import (
 	"example.org/classicha.git/drbdd/blockdev"
 	"example.org/classicha.git/drbdd/blockdev/export"
 	"example.org/classicha.git/drbdd/blockdev/fuse"
+	"example.org/classicha.git/drbdd/control"
 	"example.org/classicha.git/drbdd/internal/snapstore"
 	"example.org/classicha.git/drbdd/internal/viewmount"
 )
@@ -30,9 +32,13 @@ import (
 // Spec describes the view to open.
 type Spec struct {
 	Store      *snapstore.Store
-	Snapshot   string
+	Snapshots  []snapstore.Snapshot // the one that is shown, and then the one of Since
+	Source     control.Snapshot     // describes the one that is shown
+	Warnings   []string
+	Salvage    bool   // return suspect data, and zeros for what is unreadable
+	Refusal    error  // if it is set, all reads fail with it
 	NBD        bool   // a read-only NBD export instead of block devices
-	Since      string // with NBD: the other snapshot of the dirty bitmap, if any
+	Since      string // with NBD: the name of the dirty bitmap, if any
 	ScratchDir string
 	Scratch    int64 // bytes; 0 selects the default
 	Dirs       Dirs
@@ -46,13 +52,12 @@ type Spec struct {
 // View is an open view of all volumes of a snapshot.
 type View struct {
 	Description
-	spec      Spec
-	opened    time.Time
-	snapshots []snapstore.Snapshot // the one that is shown, and then the one of Spec.Since
-	readers   []*snapstore.Reader
-	scratch   *scratch
-	overlays  []*overlay
-	fronts    []blockdev.FrontEnd
+	spec     Spec
+	opened   time.Time
+	readers  []*snapstore.Reader
+	scratch  *scratch
+	overlays []*overlay
+	fronts   []blockdev.FrontEnd
 
 	ioError atomic.Pointer[error] // the first one
 	ending  sync.Once
@@ -62,14 +67,6 @@ type View struct {
 
 // open creates the devices. If it fails, release undoes what it has done.
 func (v *View) open() (err error) {
-	if err := v.use(v.Snapshot); err != nil {
-		return err
-	}
-	if v.Since != "" {
-		if err := v.use(v.Since); err != nil {
-			return fmt.Errorf("--since: %w", err)
-		}
-	}
 	if err := os.MkdirAll(v.spec.Dirs.files(), 0o700); err != nil {
 		return err
 	}
@@ -78,27 +75,17 @@ func (v *View) open() (err error) {
 			return fmt.Errorf("cannot create scratch space in %s: %w", v.spec.ScratchDir, err)
 		}
 	}
-	for _, vol := range v.snapshots[0].Volumes {
+	for _, vol := range v.spec.Snapshots[0].Volumes {
 		if err := v.openVolume(vol.Number); err != nil {
 			return fmt.Errorf("volume %d: %w", vol.Number, err)
 		}
 	}
-	return present(v.spec.Store, v.snapshots...)
-}
-
-func (v *View) use(name string) error {
-	for _, s := range v.spec.Store.List() {
-		if s.Name == name {
-			v.snapshots = append(v.snapshots, s)
-			return nil
-		}
-	}
-	return fmt.Errorf("there is no snapshot %q on this node; drbdadm snapshots lists them", name)
+	return present(v.spec.Store, v.spec.Snapshots...)
 }
 
 func (v *View) openVolume(vol int) (err error) {
 	first := len(v.readers)
-	for _, s := range v.snapshots {
+	for _, s := range v.spec.Snapshots {
 		r, err := v.spec.Store.OpenReader(s.Name, vol)
 		if err != nil {
 			return fmt.Errorf("snapshot %s: %w", s.Name, err)
@@ -107,7 +94,7 @@ func (v *View) openVolume(vol int) (err error) {
 	}
 	base := v.readers[first]
 	minor, blockSize := v.spec.Mirrored(vol)
-	o := newOverlay(base, base.Size(), blockSize, v.scratch, v.failed)
+	o := newOverlay(v.spec.content(base), base.Size(), blockSize, v.scratch, v.failed)
 	v.overlays = append(v.overlays, o)
 
 	var front blockdev.FrontEnd
@@ -116,7 +103,7 @@ func (v *View) openVolume(vol int) (err error) {
 	if v.spec.NBD {
 		file += ".sock"
 		path = "nbd+unix:///?socket=" + strings.NewReplacer("%2F", "/", "+", "%20").Replace(url.QueryEscape(file))
-		front, err = export.Listen(o, export.Options{Path: file, Name: name, Contexts: v.contexts(base, vol), Log: v.spec.Warn})
+		front, err = export.Listen(o, export.Options{Path: file, Name: name, Contexts: v.contexts(o.base, vol), Log: v.spec.Warn})
 	} else {
 		// Unlike ublk, FUSE without a keeper fails all I/O when the daemon dies, so no user is left waiting.
 		front, err = fuse.Attach(o, fuse.Options{Name: "view " + name, File: file, Node: path, PoolSize: 8 << 20, Log: v.spec.Warn})
@@ -129,10 +116,10 @@ func (v *View) openVolume(vol int) (err error) {
 	return nil
 }
 
-func (v *View) contexts(base *snapstore.Reader, vol int) []export.MetaContext {
+func (v *View) contexts(base io.ReaderAt, vol int) []export.MetaContext {
 	list := []export.MetaContext{allocation(base)}
 	if v.Since != "" {
-		list = append(list, dirtyBitmap(v.spec.Store, v.snapshots[1], v.snapshots[0], vol))
+		list = append(list, v.spec.dirtyBitmap(vol))
 	}
 	for i, c := range list {
 		list[i].Extents = func(off, n int64, first bool) ([]export.Extent, error) {
@@ -177,7 +164,7 @@ func (v *View) IOError() string {
 // Status never waits for I/O.
 func (v *View) Status() Status {
 	s := Status{Description: v.Description, Opened: v.opened, Error: v.IOError()}
-	if err := present(v.spec.Store, v.snapshots...); err != nil {
+	if err := present(v.spec.Store, v.spec.Snapshots...); err != nil {
 		s.Error = err.Error()
 	}
 	for _, o := range v.overlays {
@@ -254,7 +241,7 @@ func (v *View) release() {
 	for _, r := range v.readers {
 		_ = r.Close()
 	}
-	for _, s := range v.snapshots {
+	for _, s := range v.spec.Snapshots {
 		v.spec.Released(s)
 	}
 }

@@ -11,13 +11,16 @@ import (
 
 var rollbackCommand = &command{
 	name: "rollback", group: ours, scope: whole, operands: 1, usage: "NAME", run: (*tool).rollback,
-	options: []setupOption{{"yes", true}, {control.RollbackWithoutPeer, true}, {control.RollbackNoUndo, true}, {control.RollbackAbandon, true}},
+	options: []setupOption{
+		{"yes", true}, {control.RollbackWithoutPeer, true}, {control.RollbackNoUndo, true}, {control.RollbackAbandon, true},
+		{control.AllowStale, true}, {control.AllowDamaged, true},
+	},
 }
 
 // rollback shows what the daemon would do, asks for a confirmation, and waits for the result.
 func (t *tool) rollback(x target) (int, error) {
 	q := control.Request{Cmd: "rollback-plan", Args: t.operands, Options: map[string]string{}}
-	for _, name := range []string{control.RollbackWithoutPeer, control.RollbackNoUndo, control.RollbackAbandon} {
+	for _, name := range []string{control.RollbackWithoutPeer, control.RollbackNoUndo, control.RollbackAbandon, control.AllowStale, control.AllowDamaged} {
 		if _, ok := t.ownOption(name); ok {
 			q.Options[name] = "yes"
 		}

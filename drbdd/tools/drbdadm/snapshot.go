@@ -78,12 +78,29 @@ func (t *tool) listSnapshots(x target) (int, error) {
 		_, _ = fmt.Fprintf(t.out, "Problem: %s\n", s.Problem)
 	}
 	table := tabwriter.NewWriter(t.out, 0, 0, 2, ' ', 0)
-	_, _ = fmt.Fprintln(table, "NAME\tCREATED\tREASON\tUSED")
+	_, _ = fmt.Fprintln(table, "NAME\tCREATED\tREASON\tUSED\tDATA")
 	for _, snap := range list.Snapshots {
-		_, _ = fmt.Fprintf(table, "%s\t%s\t%s\t%s\n", snap.Name, stamp(snap.Created), snap.Reason, binarySize(snap.Used))
+		_, _ = fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\n", snap.Name, stamp(snap.Created), snap.Reason, binarySize(snap.Used), dataColumn(snap))
 	}
 	_ = table.Flush()
 	return 0, nil
+}
+
+func dataColumn(s control.Snapshot) string {
+	text := string(s.DataState)
+	if s.DataState != control.DataCurrent && !s.DataTime.IsZero() {
+		text += " since " + stamp(s.DataTime)
+	}
+	if s.Unreadable > 0 {
+		text += fmt.Sprintf(", damaged (%d KiB unreadable)", s.Unreadable>>10)
+	}
+	if s.Suspect > 0 {
+		text += fmt.Sprintf(", damaged (%d KiB suspect)", s.Suspect>>10)
+	}
+	if s.Distrusted {
+		text += ", damaged (distrusted)"
+	}
+	return text
 }
 
 func binarySize(bytes int64) string {

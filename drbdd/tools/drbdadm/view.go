@@ -17,7 +17,10 @@ import (
 var (
 	viewCommand = &command{
 		name: "view", group: ours, scope: whole, operands: 1, usage: "NAME|now", run: (*tool).view,
-		options: []setupOption{{"json", true}, {"hold", true}, {"exec", false}, {"no-mount", true}, {"scratch", false}, {"nbd", true}, {"since", false}},
+		options: []setupOption{
+			{"json", true}, {"hold", true}, {"exec", false}, {"no-mount", true}, {"scratch", false}, {"nbd", true}, {"since", false},
+			{control.AllowStale, true}, {control.AllowDamaged, true},
+		},
 	}
 	viewCloseCommand = &command{
 		name: "view-close", group: ours, scope: whole, operands: 1, usage: "ID", run: (*tool).viewClose, options: []setupOption{{"force", true}},
@@ -80,7 +83,10 @@ func (t *tool) view(x target) (int, error) {
 	if err := t.checkViewLine(); err != nil {
 		return t.viewMisuse(err)
 	}
-	q := t.viewRequest("scratch", "nbd", "since")
+	q := t.viewRequest("scratch", "nbd", "since", control.AllowStale, control.AllowDamaged)
+	if t.mountsView() {
+		q.Options["mount"] = "yes"
+	}
 	switch {
 	case t.dry:
 		_, err := fmt.Fprintf(t.out, "# would open a view of snapshot %q of %s\n", t.operands[0], x.res.Name)
@@ -94,7 +100,12 @@ func (t *tool) view(x target) (int, error) {
 	if code := t.request(x, q, &v); code != 0 {
 		return code, nil
 	}
+	t.printNotices(v.Warnings)
 	return 0, t.printView(v.Description)
+}
+
+func (t *tool) mountsView() bool {
+	return t.hasOption("exec") && !t.hasOption("nbd") && !t.hasOption("no-mount")
 }
 
 func (t *tool) printView(v views.Description) error {

@@ -11,6 +11,7 @@ import (
 	"os/signal"
 	"strconv"
 	"syscall"
+	"time"
 
 	"example.org/classicha.git/drbdd/control"
 	"example.org/classicha.git/drbdd/internal/viewmount"
@@ -44,6 +45,7 @@ func (t *tool) withView(x target, q control.Request, use viewUser) int {
 	case <-ctx.Done():
 		return t.viewFailed(x, context.Cause(ctx))
 	}
+	t.printNotices(v.Warnings)
 	code, err := use(ctx, x, v)
 	err = cmp.Or(context.Cause(ctx), err)
 	closeErr := t.closeHeldView(x, v.ID)
@@ -127,7 +129,14 @@ func (t *tool) execInView(ctx context.Context, x target, v views.Opened) (code i
 	text, _ := t.ownOption("exec")
 	cmd := exec.Command("/bin/sh", "-c", text)
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = t.in, t.out, t.err
-	env := []string{"DRBD_RESOURCE=" + x.res.Name, "DRBD_SNAPSHOT=" + v.Snapshot, "DRBD_VIEW=" + v.ID}
+	dataTime := ""
+	if !v.Source.DataTime.IsZero() {
+		dataTime = v.Source.DataTime.Format(time.RFC3339)
+	}
+	env := []string{
+		"DRBD_RESOURCE=" + x.res.Name, "DRBD_SNAPSHOT=" + v.Snapshot, "DRBD_VIEW=" + v.ID, "DRBD_SNAPSHOT_ID=" + v.Source.ID,
+		"DRBD_SNAPSHOT_NODE=" + v.Source.Node, "DRBD_DATA_STATE=" + string(v.Source.DataState), "DRBD_DATA_TIME=" + dataTime,
+	}
 	for _, d := range v.Volumes {
 		env = append(env, fmt.Sprintf("DRBD_VIEW_DEVICE_%d=%s", d.Volume, d.Path))
 	}
@@ -136,7 +145,7 @@ func (t *tool) execInView(ctx context.Context, x target, v views.Opened) (code i
 	if len(v.Volumes) == 1 {
 		only = v.Volumes[0].Path
 	}
-	if !t.hasOption("nbd") && !t.hasOption("no-mount") {
+	if t.mountsView() {
 		place, mountErr := mountView(x.res.Name, v)
 		if mountErr != nil {
 			return 0, mountErr
