@@ -87,8 +87,8 @@ func (d *Disk) free(r *blockdev.Request) error {
 	if err := cmp.Or(head, tail); err != nil || trusted && errno == 0 {
 		return err
 	}
-	wrote, err := d.clear(from, to)
-	if wrote {
+	found, err := d.clear(from, to)
+	if found {
 		d.leftData.Store(true)
 	}
 	return err
@@ -105,8 +105,9 @@ const clearStep = 1 << 20
 // clearBuffers holds the buffers of clear. A resync of an empty disk would otherwise allocate as much memory as it reads.
 var clearBuffers = sync.Pool{New: func() any { return (*[clearStep]byte)(blockdev.Aligned(clearStep)) }}
 
-// clear makes a range read as zeroes by overwriting the blocks that do not. It reports whether there were any.
-func (d *Disk) clear(from, to int64) (wrote bool, err error) {
+// clear makes a range read as zeroes by overwriting the blocks that do not. It reports whether it has read any
+// data; an unreadable sector does not show that the device ignores discards.
+func (d *Disk) clear(from, to int64) (found bool, err error) {
 	if from == to {
 		return false, nil
 	}
@@ -118,17 +119,17 @@ func (d *Disk) clear(from, to int64) (wrote bool, err error) {
 		start, end := 0, len(b) // what cannot be read is overwritten, which also repairs a bad sector
 		if d.pread(b, from) == nil {
 			start, end = nextData(b, 0, block)
+			found = found || start < end
 		} else {
 			clear(b)
 		}
 		for ; start < end; start, end = nextData(b, end, block) {
-			wrote = true
 			if err := d.writeZeroes(from+int64(start), int64(end-start)); err != nil {
-				return true, err
+				return found, err
 			}
 		}
 	}
-	return wrote, nil
+	return found, nil
 }
 
 // nextData finds the next run of blocks in b, from offset at, that begins and ends with data. It is empty if there is

@@ -188,3 +188,31 @@ func TestUnzeroedPoolIsFoundBelowOtherDevices(t *testing.T) {
 		}
 	}
 }
+
+// A range that cannot be read is overwritten, and does not count as data that a discard has left.
+func TestZeroingAnUnreadableRange(t *testing.T) {
+	const size = 2 << 20
+	for _, flags := range []blockdev.Flags{blockdev.Hole, blockdev.Hole | blockdev.Unmap | blockdev.Trim} {
+		d := mustOpen(t, loopOn(t, size), Options{})
+		d.info.DiscardZeroes = false
+		if _, err := d.WriteAt(bytes.Repeat([]byte{0xa5}, size), 0); err != nil {
+			t.Fatal(err)
+		}
+		writeOnly, err := unix.Open(d.path, unix.O_WRONLY|unix.O_DIRECT, 0)
+		if err != nil {
+			t.Fatal(err)
+		}
+		readable := d.fd
+		d.fd = writeOnly
+		zeroErr := d.carryOut(&blockdev.Request{Op: blockdev.WriteZeroes, Flags: flags, Len: size})
+		d.fd = readable
+		got := make([]byte, size)
+		_, err = d.ReadAt(got, 0)
+		if err := errors.Join(zeroErr, err, unix.Close(writeOnly), d.Close()); err != nil {
+			t.Fatal(err)
+		}
+		if zeroed := bytes.Equal(got, make([]byte, size)); !zeroed || d.DiscardLeftData() {
+			t.Errorf("flags %#x: zeroed %v, discards disabled %v", flags, zeroed, d.DiscardLeftData())
+		}
+	}
+}
