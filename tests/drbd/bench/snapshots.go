@@ -3,8 +3,11 @@
 package main
 
 import (
+	"encoding/json"
 	"fmt"
+	"time"
 
+	"example.org/classicha.git/drbdd/control"
 	"example.org/classicha.git/tests/drbd/rig"
 )
 
@@ -27,6 +30,45 @@ var firstWriteStage = stage{
 		firstWriteJob("snap-w4q32", "first 4k write to each chunk, depth 32", iops, "--rw=write:60k --bs=4k --io_size=8M --iodepth=32"),
 		firstWriteJob("snap-w1m", "first 1M write to all chunks", megabytes, writeLarge),
 	},
+}
+
+// storeResyncStage has the disk options that hb_init writes.
+var storeResyncStage = stage{
+	part: "snapshots", title: "Resync to a node with a store", size: 512 * mib, store: 576 * mib, maxRounds: 3, mirrorsOnly: true,
+	diskOptions: "resync-rate 33M; c-max-rate 300M; rs-discard-granularity 65536;", needs: []string{"mkfs.ext4"},
+	jobs: []job{{name: "snap-resync", title: "resync in which every block differs", unit: megabytes, yardstick: "no snapshot", run: resyncWithStore}},
+}
+
+// resyncWithStore runs two resyncs of new data. For the yardstick, it deletes the safety snapshot first.
+func resyncWithStore(p *pair) sample {
+	size := p.A.DeviceSize(0)
+	resync := func(prepare func()) float64 {
+		p.Must(p.disks[0].fill(size))
+		p.do(p.B, "drbdadm", "pause-sync", "r0")
+		p.invalidate()
+		p.Wait(limit, "the safety snapshot exists", func() bool { return len(p.snapshots()) == 1 })
+		prepare()
+		left, start := float64(size)-p.resynced(), time.Now()
+		p.do(p.B, "drbdadm", "resume-sync", "r0")
+		p.awaitResync()
+		return left / time.Since(start).Seconds() / 1e6
+	}
+	deleteSnapshot := func() { p.do(p.B, "drbdadm", "snapshot-delete", "r0", p.snapshots()[0].Name) }
+	s := sample{yardstick: resync(deleteSnapshot), ops: float64(size) / mib}
+	before := p.usage()
+	s.value = resync(func() {})
+	s.used = p.usage().since(before)
+	if used := p.storeUsed(); used < size {
+		p.Fatalf("%s: the store has only %d of %d bytes after the resync", p.name, used, size)
+	}
+	deleteSnapshot()
+	return s
+}
+
+func (p *pair) snapshots() []control.Snapshot {
+	var list control.SnapshotList
+	p.Must(json.Unmarshal([]byte(p.do(p.B, "drbdadm", "snapshots", "r0", "--json")), &list))
+	return list.Snapshots
 }
 
 // prepareStore makes the file system for a node's snapshot store, and returns the options for its drbdd.
