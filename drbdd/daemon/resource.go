@@ -44,6 +44,9 @@ type resource struct {
 	changes   uint64
 	snapsSeen uint64 // the changes that snaps has observed
 
+	discardCost  replica.DiscardCost // as the core knows it
+	discardsSeen uint64              // the changes that it reflects
+
 	// What was configured; guarded by mu.
 	mu            sync.Mutex
 	vols          []*volume
@@ -139,6 +142,7 @@ func (r *resource) later(ev any) { r.loop.post(ev) }
 // batchDone follows each batch of events: what was queued goes out in one call,
 // and who follows the states is told of changes.
 func (r *resource) batchDone() {
+	r.reportDiscardCost()
 	r.flush()
 	r.followCore()
 }

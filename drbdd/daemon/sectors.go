@@ -63,7 +63,7 @@ type mirror struct {
 
 func (m mirror) Info() blockdev.Info {
 	i := m.v.Info()
-	i.BlockSize = m.block
+	i.BlockSize, i.MaxRange = m.block, maxRange
 	return i
 }
 

@@ -173,5 +173,6 @@ func (*Server) deleteSnapshot(_ context.Context, r *resource, q control.Request,
 	if len(q.Args) != 1 {
 		return errorAnswer(errors.New("snapshot-delete needs the name of one snapshot"))
 	}
+	defer r.loop.post(replica.Tick{}) // an idle node must also announce its new room for discards
 	return errorAnswer(m.Delete(q.Args[0]))
 }

@@ -21,6 +21,7 @@ type volume struct {
 	nr, minor int
 	info      atomic.Pointer[blockdev.Info]
 	sectors   sectors
+	ranges    rangeQueue
 	disk      *store // nil: none; belongs to the loop
 	// What was configured, for show and for a successor; guarded by r.mu.
 	lower, meta, index string
@@ -48,6 +49,7 @@ type place struct{ path, kind string }
 func newVolume(r *resource, nr, minor int) *volume {
 	v := &volume{r: r, nr: nr, minor: minor, roleLock: make(chan struct{}, 1)}
 	v.info.Store(&blockdev.Info{BlockSize: 512})
+	v.ranges.limit, v.ranges.start = func() int64 { return v.Info().MaxRange }, v.start
 	return v
 }
 
@@ -61,10 +63,20 @@ func (v *volume) Info() blockdev.Info { return *v.info.Load() }
 func (v *volume) Submit(req *blockdev.Request) {
 	i := v.Info()
 	i.BlockSize = 512 // a device that outlived its drbdd may have smaller sectors than this one would give it
+
+	i.MaxRange = maxRange // the limit may have shrunk since the request was split
 	if err := i.Check(req); err != nil {
 		req.Complete(err)
 		return
 	}
+	if req.Op == blockdev.Discard || req.Op == blockdev.WriteZeroes {
+		v.ranges.submit(req)
+		return
+	}
+	v.start(req)
+}
+
+func (v *volume) start(req *blockdev.Request) {
 	v.sectors.passing.Add(1)
 	defer v.sectors.passing.Add(-1)
 	if d := v.sectors.whole.Load(); d != nil {
@@ -134,6 +146,9 @@ func (v *volume) refresh(w replica.VolumeView) {
 	i := blockdev.Info{
 		Size: int64(w.Size) * 512 &^ int64(block-1), BlockSize: block, MaxIO: int(w.MaxIO), MaxRange: maxRange,
 		Discard: w.CanDiscard, DiscardZeroes: false,
+	}
+	if w.DiscardPiece > 0 {
+		i.MaxRange = min(maxRange, int64(w.DiscardPiece))
 	}
 	if i == old {
 		return

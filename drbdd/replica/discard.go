@@ -99,14 +99,18 @@ func (v *volume) noDiscards() string {
 	return v.peerNoDiscards()
 }
 
-// refusesDiscard reports whether q is a discard or a hole that a disk could only carry out by writing. A request that
-// was issued before is never refused, because one disk may have carried it out already.
+// refusesDiscard reports whether q is a discard or a hole that a disk could only carry out by writing, or for which a
+// snapshot store has no room. A request that was issued before is never refused, because one disk may have carried it
+// out already.
 func (q *appReq) refusesDiscard() bool {
 	v := q.v
 	if q.Op != Discard && !q.Hole || q.issued {
 		return false
 	}
 	why := v.noDiscards()
+	if why == "" {
+		why = v.claimDiscardRoom(q.Size)
+	}
 	if why != "" && why != v.discardsRefused {
 		v.logf(Info, "discards are refused: %s", why)
 	}

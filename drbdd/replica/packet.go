@@ -56,7 +56,10 @@ func (r *Resource) dataPacket(p Packet) {
 	case wire.CmdBarrier:
 		r.gotBarrier(p.Body.(wire.Barrier))
 		return
-	case wire.CmdUnplugRemote, wire.CmdDelayProbe, wire.CmdEnableReplicationNext, wire.CmdEnableReplication:
+	case wire.CmdDelayProbe:
+		r.gotDiscardCost(p.Body.(wire.DelayProbe))
+		return
+	case wire.CmdUnplugRemote, wire.CmdEnableReplicationNext, wire.CmdEnableReplication:
 		return
 	case wire.CmdConnStChgReq:
 		r.gotStateReq(nil, p.Body.(wire.StateReq))
@@ -89,7 +92,7 @@ func (v *volume) dataPacket(p Packet) {
 	case wire.CmdSyncParam, wire.CmdSyncParam89:
 		v.gotSyncParam(p.Body.(wire.SyncParam))
 	case wire.CmdSizes:
-		v.sizing.gotSizes(p.Body.(wire.Sizes))
+		v.sizing.gotSizes(v.r.takeDiscardLimits(p.Body.(wire.Sizes)))
 	case wire.CmdUUIDs:
 		v.gotUUIDs(v.takeUUIDFlags(v.takeWriteThroughFlag(p.Body.(wire.UUIDs))))
 	case wire.CmdState:

@@ -37,6 +37,8 @@ type Resource struct {
 	unrecorded int      // volumes with the hold FailureNotRecorded
 	withheld   []Action // see withhold
 
+	discardCosts discardCosts
+
 	checker *checker // nil except in tests and simulations
 
 	// What follows is of the connection.
@@ -124,6 +126,8 @@ func (r *Resource) Step(now time.Time, ev Event) []Action {
 		r.command(e)
 	case SumsDone:
 		r.sumsDone(e)
+	case DiscardCost:
+		r.setDiscardCost(e)
 	case Capacity:
 		r.capacity(e)
 	case Tick:

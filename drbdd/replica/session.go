@@ -18,6 +18,9 @@ type session struct {
 	protocol  bool // the peer's P_PROTOCOL was accepted
 	tentative bool // the peer only tries
 
+	costSent  DiscardCost // what the peer knows of this node
+	costKnown bool        // discardCosts.peer is from this session
+
 	// blocked counts what the data socket waits for; its packets stay in queue.
 	blocked int
 	queue   []Packet
@@ -99,6 +102,7 @@ func (r *Resource) up(e Up) {
 	if e.Dialect.Version >= 87 {
 		r.do(Integrity{Send: r.net.IntegrityAlg})
 	}
+	r.announceDiscardCost()
 	r.peer.stateSent = true
 	for _, v := range r.vols {
 		v.peer = peerInfo{}

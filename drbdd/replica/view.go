@@ -46,6 +46,8 @@ type VolumeView struct {
 	PeerBlock  uint32 // bytes of a logical sector of the peer's disk, also of the last peer; 0 = not told
 	CanDiscard bool
 
+	DiscardPiece uint32 `json:"-"` // bytes that should be discarded at a time; 0 = discards are cheap on both nodes
+
 	Exposed uint64 // UUID of the data that applications have seen, also those that wait since a predecessor; 1: only the own disk is sure to have it
 	Waits   bool   // applications wait for the end of a restart
 

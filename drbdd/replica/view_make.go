@@ -49,6 +49,7 @@ func (v *volume) view() VolumeView {
 	} else {
 		w.CanDiscard = v.r.peer.up && v.noDiscards() == ""
 	}
+	w.DiscardPiece = v.r.discardCosts.discardPiece()
 	w.Progress = v.progress()
 	w.Delays = v.r.evict.delays(v)
 	return w

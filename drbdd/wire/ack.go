@@ -93,7 +93,7 @@ func (p BarrierAck) String() string {
 	return fmt.Sprintf("barrier=0x%08x set_size=%d", p.Number, p.SetSize)
 }
 
-// DelayProbe is P_DELAY_PROBE, which is obsolete and ignored.
+// DelayProbe is P_DELAY_PROBE, which is obsolete in DRBD. Between two drbdd it announces the cost of discards.
 type DelayProbe struct{ Seq, OffsetMicros uint32 }
 
 // Append appends the 8 bytes.

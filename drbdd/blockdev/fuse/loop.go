@@ -53,7 +53,7 @@ func attachLoop(file string, info blockdev.Info) (*loop, error) {
 			err = devnode.DeletePartitions(l.f, l.dev)
 		}
 		if err == nil && !info.ReadOnly { // a read-only loop device has no write cache
-			err = l.resetQueue()
+			err = l.resetQueue(info.MaxRange)
 		}
 		if err != nil {
 			l.release()

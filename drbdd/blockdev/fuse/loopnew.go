@@ -109,17 +109,23 @@ func (l *loop) remove() {
 
 // resetQueue undoes what an earlier user or a udev rule has set. Only the write cache decides whether
 // data is safe, so only that setting can fail.
-func (l *loop) resetQueue() error {
+//
+// It also limits discards to maxRange, because the loop driver passes on no other request during a discard. That limit
+// must not be changed while the device is in use (block-device 3).
+func (l *loop) resetQueue(maxRange int64) error {
 	dir := "/sys/dev/block/" + devnode.Number(l.dev) + "/queue/"
 	get := func(name string) string {
 		b, _ := os.ReadFile(dir + name)
 		return strings.TrimSpace(string(b))
 	}
 	set := func(name, value string) error { return child.Set(dir+name, value).Wait(context.Background()) }
-	if most := get("discard_max_hw_bytes"); most != get("discard_max_bytes") {
+	most, _ := strconv.ParseInt(get("discard_max_hw_bytes"), 10, 64)
+	if maxRange > 0 {
+		most = min(most, max(maxRange, 1<<20))
+	}
+	if strconv.FormatInt(most, 10) != get("discard_max_bytes") {
 		// The kernel wants a multiple of the granularity. It refuses any value after a 0, so discards then stay off.
-		n, _ := strconv.ParseUint(most, 10, 64)
-		_ = set("discard_max_bytes", strconv.FormatUint(n&^(1<<20-1), 10))
+		_ = set("discard_max_bytes", strconv.FormatInt(most&^(1<<20-1), 10))
 	}
 	if l.number < firstOwnLoop && set("max_sectors_kb", "0") != nil { // 0 is the default, since Linux 6.3
 		_ = set("max_sectors_kb", get("max_hw_sectors_kb"))

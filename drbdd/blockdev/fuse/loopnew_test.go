@@ -100,3 +100,12 @@ func TestRecycledLoopDeviceIsReset(t *testing.T) {
 	}
 	wantDefaults(t, attach(t, m, options(t)), m)
 }
+
+func TestKernelSplitsDiscards(t *testing.T) {
+	m := blocktest.NewMem(4 << 20)
+	defer m.Close()
+	m.SetInfo(func(i *blockdev.Info) { i.MaxRange = 2 << 20 })
+	if got := queueSetting(t, attach(t, m, options(t)).st.Loop, "discard_max_bytes"); got != "2097152" {
+		t.Errorf("discard_max_bytes is %s, want 2 MiB", got)
+	}
+}

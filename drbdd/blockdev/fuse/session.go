@@ -310,7 +310,7 @@ func completed(r *blockdev.Request, err error) {
 	errno := blockdev.Errno(err)
 	if errno == syscall.EOPNOTSUPP && r.Flags&blockdev.Fast != 0 {
 		s.refused.Do(func() {
-			s.log("a discard was refused: either a backing device does not support discards, or write-zeroes requests cannot be sent to the peer (data-integrity-alg is set, or the peer runs an old release). To make discards and fstrim work again, fix the cause, then run drbdadm secondary and drbdadm primary")
+			s.log("a discard was refused: a backing device does not support discards, a snapshot store has no room for them, or write-zeroes requests cannot be sent to the peer (data-integrity-alg is set, or the peer runs an old release). To make discards and fstrim work again, fix the cause, then run drbdadm secondary and drbdadm primary")
 		})
 	}
 	switch {

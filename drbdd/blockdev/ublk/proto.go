@@ -170,7 +170,11 @@ func putParams(i blockdev.Info, maxIO uint32) []byte {
 	// Discards are offered whatever the peer can do now: what it cannot is refused one by one, and works
 	// again when it can.
 	ne.PutUint32(b[44:], uint32(i.BlockSize))
-	ne.PutUint32(b[48:], mostSectors)
+	discard := int64(mostSectors)
+	if i.MaxRange > 0 { // Discards can occupy all tags, and a flush then waits until one of them ends.
+		discard = min(discard, i.MaxRange>>9)
+	}
+	ne.PutUint32(b[48:], uint32(discard))
 	ne.PutUint32(b[52:], mostSectors)
 	ne.PutUint16(b[56:], 1) // range in a discard
 	return b

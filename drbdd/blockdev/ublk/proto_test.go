@@ -42,6 +42,9 @@ func TestParams(t *testing.T) {
 	if b := putParams(blockdev.Info{BlockSize: 8192}, maxIO); b[12] != 13 || b[13] != 13 {
 		t.Errorf("sectors of 8 KiB: % x", b[12:16])
 	}
+	if b := putParams(blockdev.Info{BlockSize: 512, MaxRange: 2 << 20}, maxIO); ne.Uint32(b[48:]) != 4096 {
+		t.Errorf("a discard may have %d sectors, want 4096", ne.Uint32(b[48:]))
+	}
 	i := info{depth: 128, state: quiesced, maxIO: maxIO, dev: 9, server: 1234, flags: needed, mark: 1 << 63}
 	if got, err := parseInfo(i.put()); err != nil || got != i {
 		t.Errorf("%+v, %v, want %+v", got, err, i)

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"io"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -29,6 +30,7 @@ type Disk struct {
 	sealer *sealer
 
 	attachedConsistent bool // according to the super block
+	unreliableZeroes   bool // see replica.Attach
 
 	session atomic.Pointer[session] // the last one that accepted the seal, or nil
 	size    atomic.Int64            // bytes of the mirrored device
@@ -79,16 +81,14 @@ func (d *Disk) start(q *blockdev.Request) {
 		return
 	}
 	go func() {
-		var err error
-		if !d.changesNothing(q) {
-			err = d.save(s, q.Off, q.Len)
-		}
+		q, preserve := d.plan(s, q)
+		err := d.save(s, preserve)
 		for errors.Is(err, snapstore.ErrFull) {
 			if d.m.hold() {
 				q.Complete(nil) // it is never acknowledged, so the next resync brings it again
 				return
 			}
-			err = d.save(s, q.Off, q.Len)
+			err = d.save(s, preserve)
 		}
 		if err != nil {
 			q.Complete(err)
@@ -98,23 +98,48 @@ func (d *Disk) start(q *blockdev.Request) {
 	}()
 }
 
-// changesNothing reports whether a sync target already has the data of a write. That is true for most of a resync
-// after a crash of the Primary, which would otherwise fill the store and displace the snapshots.
-func (d *Disk) changesNothing(q *blockdev.Request) bool {
-	if q.Op != blockdev.Write || !d.syncTarget.Load() {
-		return false
+// zeroes is never changed.
+var zeroes = sync.OnceValue(func() []byte { return blockdev.Aligned(blockdev.DefaultMaxIO) })
+
+// plan returns the request to submit in place of q, and the call that saves what it overwrites. Most of an fstrim, and of
+// a resync after a crash, changes nothing, and would fill the store if it were not compared with the disk.
+//
+// The call may outlive q if the store hangs, so it must not use q or its buffer.
+func (d *Disk) plan(s *session, q *blockdev.Request) (*blockdev.Request, func() error) {
+	off, n := q.Off, q.Len
+	everything := func() error { return s.store.Preserve(d.vol, off, n) }
+	var data []byte
+	switch {
+	case q.Op != blockdev.Write:
+		if d.unreliableZeroes && (q.Op == blockdev.Discard || q.Flags&blockdev.Unmap != 0) {
+			return q, everything // once they are unmapped, the zeroes can change without a write
+		}
+	case bytes.HasPrefix(zeroes(), q.Data):
+		q = withStableZeroes(q)
+	case d.syncTarget.Load():
+		data = bytes.Clone(q.Data)
+	default:
+		return q, everything
 	}
-	old := blockdev.Aligned(len(q.Data))
-	_, err := d.data.ReadAt(old, q.Off)
-	return err == nil && bytes.Equal(old, q.Data)
+	return q, func() error { return s.store.PreserveChanges(d.vol, off, n, data) }
+}
+
+// withStableZeroes replaces a write of zeroes by one whose buffer the application cannot change.
+func withStableZeroes(q *blockdev.Request) *blockdev.Request {
+	z := &blockdev.Request{
+		ID: q.ID, Op: q.Op, Flags: q.Flags, Off: q.Off, Len: q.Len, Data: zeroes()[:q.Len],
+		Done: func(_ *blockdev.Request, err error) { q.Complete(err) },
+	}
+	z.Start()
+	return z
 }
 
 // save makes it safe to overwrite a range: either its old data is in the store, or the seal is erased.
 // An error is ErrFull, or one of the disk itself.
-func (d *Disk) save(s *session, off, n int64) error {
+func (d *Disk) save(s *session, preserve func() error) error {
 	if s.alive() {
 		stop := s.failAfter(d.delayLimit(), errSlow)
-		err := s.call(func() error { return s.store.Preserve(d.vol, off, n) })
+		err := s.call(preserve)
 		stop()
 		if err == nil || errors.Is(err, snapstore.ErrFull) {
 			return err
@@ -136,7 +161,7 @@ func (d *Disk) WriteMeta(ws []replica.MetaWrite, write func([]replica.MetaWrite)
 			continue
 		}
 		// Internal metadata moves into what was data before the device shrank.
-		err := d.save(s, w.Off, n)
+		err := d.save(s, func() error { return s.store.Preserve(d.vol, w.Off, n) })
 		if errors.Is(err, snapstore.ErrFull) {
 			s.fail(err)
 			err = d.sealer.erase()

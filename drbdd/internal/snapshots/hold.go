@@ -67,3 +67,11 @@ func (m *Manager) hold() (leaveOut bool) {
 	})
 	return leaveOut
 }
+
+// DiscardRoom returns how many more bytes of the store discards may use, and whether it holds a snapshot. It does not wait.
+func (m *Manager) DiscardRoom() (room int64, snapshots bool) {
+	if s := m.current.Load(); s.alive() {
+		return s.store.DiscardRoom()
+	}
+	return m.config.Size / 2, false
+}

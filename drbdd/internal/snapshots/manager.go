@@ -80,6 +80,7 @@ func (m *Manager) Attach(lower blockdev.Backend, data, meta Device, at *replica.
 	d := &Disk{m: m, vol: at.Vol, lower: lower, data: data, sealer: newSealer(meta, at), attachedConsistent: at.Super.Flags.Has(metadata.Consistent)}
 	d.size.Store(int64(min(at.Super.LaSizeSect, at.Usable)) * metadata.SectorSize)
 	d.extent.Store(d.size.Load())
+	d.unreliableZeroes = at.UnreliableZeroes
 	m.gate.add(d)
 	done := make(chan struct{})
 	m.gate.whenIdle(func(notIdle error) {

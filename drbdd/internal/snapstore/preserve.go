@@ -34,6 +34,7 @@ func (s *Store) SetHold(hold bool) { s.hold.Store(hold) }
 type request struct {
 	vol      int
 	off, end int64
+	read     []oldChunk // PreserveChanges passes these instead of a range.
 	done     chan error
 }
 
@@ -68,7 +69,12 @@ func (s *Store) Preserve(vol int, off, n int64) error {
 	if !s.NeedsCopy(vol, off, n) {
 		return s.Err()
 	}
-	r := &request{vol: vol, off: off, end: off + n, done: make(chan error, 1)}
+	return s.await(&request{vol: vol, off: off, end: off + n})
+}
+
+// await queues a request, and serves batches until it is done.
+func (s *Store) await(r *request) error {
+	r.done = make(chan error, 1)
 	s.queue.add(r)
 	for {
 		select {
@@ -89,17 +95,17 @@ func (s *Store) serveBatch() {
 	s.writer.Lock()
 	defer s.writer.Unlock()
 	var served []*request
-	var keys []key
-	for len(keys) < s.batchLimit() {
+	var chunks []oldChunk
+	for len(chunks) < s.batchLimit() {
 		r := s.queue.next()
 		if r == nil {
 			break
 		}
-		served, keys = append(served, r), s.collect(keys, r)
+		served, chunks = append(served, r), s.collect(chunks, r)
 	}
-	err := s.copyChunks(keys)
+	err := s.copyChunks(chunks)
 	for _, r := range served {
-		if err == nil && r.off < r.end {
+		if err == nil && (r.off < r.end || len(r.read) > 0) {
 			s.queue.add(r)
 		} else {
 			r.done <- err
@@ -109,20 +115,23 @@ func (s *Store) serveBatch() {
 
 func (s *Store) batchLimit() int { return int(min(batchBytes/s.geo.chunk, batchChunks, s.geo.slots)) }
 
-// collect moves the chunks that need a copy from r to keys, until the batch is full.
-func (s *Store) collect(keys []key, r *request) []key {
-	for len(keys) < s.batchLimit() {
-		k, needed := s.index.firstNeeded(r.vol, r.off, r.end)
-		if !needed {
+// collect moves the chunks that need a copy from r to the batch, until the batch is full.
+func (s *Store) collect(batch []oldChunk, r *request) []oldChunk {
+	for len(batch) < s.batchLimit() {
+		var c oldChunk
+		if len(r.read) > 0 {
+			c, r.read = r.read[0], r.read[1:]
+		} else if k, needed := s.index.firstNeeded(r.vol, r.off, r.end); needed {
+			c.key, r.off = k, (k.chunk()+1)*s.geo.chunk
+		} else {
 			r.off = r.end
 			break
 		}
-		if !slices.Contains(keys, k) {
-			keys = append(keys, k)
+		if !slices.ContainsFunc(batch, func(o oldChunk) bool { return o.key == c.key }) {
+			batch = append(batch, c)
 		}
-		r.off = (k.chunk() + 1) * s.geo.chunk
 	}
-	return keys
+	return batch
 }
 
 // oldChunk is the content of a chunk before its first overwrite.
@@ -132,12 +141,11 @@ type oldChunk struct {
 	missing Ranges // These blocks were unreadable, and are zero in data.
 }
 
-func (s *Store) copyChunks(keys []key) error {
+func (s *Store) copyChunks(chunks []oldChunk) error {
 	if err := s.Err(); err != nil {
 		return s.fail(err)
 	}
-	chunks, err := s.readChunks(keys)
-	if err != nil {
+	if err := s.readChunks(chunks); err != nil {
 		return s.fail(err)
 	}
 	for {
@@ -157,19 +165,23 @@ func (s *Store) copyChunks(keys []key) error {
 	}
 }
 
-func (s *Store) readChunks(keys []key) ([]oldChunk, error) {
+// readChunks reads the chunks that have no data yet.
+func (s *Store) readChunks(chunks []oldChunk) error {
 	if s.batch == nil {
 		s.batch = alignedBuffer(int64(s.batchLimit()) * s.geo.chunk)
 	}
-	chunks := make([]oldChunk, len(keys))
 	var reads errgroup.Group
 	reads.SetLimit(readDepth)
-	for i, k := range keys {
+	for i, c := range chunks {
+		if c.data != nil {
+			continue
+		}
+		k := c.key
 		b := s.batch[int64(i)*s.geo.chunk:][:s.geo.chunk]
 		chunks[i] = oldChunk{key: k, data: b}
 		reads.Go(func() error { return s.readOld(&chunks[i]) })
 	}
-	return chunks, reads.Wait()
+	return reads.Wait()
 }
 
 // classify separates the chunks that need a slot from the zero chunks. It leaves out those that

@@ -19,6 +19,8 @@ import (
 	"io"
 	"sync"
 	"sync/atomic"
+
+	"golang.org/x/sync/semaphore"
 )
 
 // File holds a store. It must accept reads and writes of any alignment.
@@ -89,6 +91,8 @@ type Store struct {
 	queue   queue
 	buffers sync.Pool // It holds *[]byte of one chunk, for readers.
 
+	comparing *semaphore.Weighted // It counts the memory of PreserveChanges.
+
 	// writer serializes changes and is held during their I/O. It is locked before mu.
 	writer     sync.Mutex
 	log        *journal
@@ -132,6 +136,7 @@ func Open(f File, o Options) (*Store, error) {
 
 func newStore(log *journal, x *index, o Options) *Store {
 	s := &Store{file: log.file, geo: x.geo, options: o, log: log, index: x, disks: map[int]origin{}, bad: map[int]BadBlocks{}, unreviewed: map[key]bool{}}
+	s.comparing = semaphore.NewWeighted(compareMemory)
 	s.queue.turn = make(chan struct{}, 1)
 	s.buffers.New = func() any { return new(alignedBuffer(s.geo.chunk)) }
 	return s
