@@ -41,7 +41,7 @@ DRBD_COMMANDS = drbdadm drbdsetup drbdsetup-84 drbdsetup-83 drbdmeta drbd-overvi
 # Tests, vet and lint build as "make" does, so that each package is compiled once, and once for all clones. No result comes from the
 # cache: it does not know of the programs that tests build and start.
 TESTS     = test check compile test-simulations test-packages test-daemons vet lint sim sim-hashes fuzz soak soak-drbd soak-databases \
-	test-system compile-system apidiff unit builds guides e2e e2e-heartbeat e2e-drbd e2e-pair pair interop interop-config units upgrade race databases \
+	test-system compile-system apidiff unit builds guides e2e e2e-heartbeat e2e-drbd e2e-pair pair interop interop-config units upgrade race databases bench-scrub \
 	kernel-subset kernel-alone kernel-peer interop-kernel availability availability-sample bench-rivals overload campaign campaign-fixed recipes recipe-postgresql life playground pacemaker demo demo-pair demo-drbd
 .PHONY: all build install install-heartbeatd install-drbdd packages clean needs skips bench bench-drbd bench-kernel $(TESTS)
 TESTFLAGS := $(shell '$(GO_FOUND)' env GOFLAGS 2>/dev/null) -trimpath -ldflags=-s -vet=off -count=1
@@ -64,7 +64,7 @@ SETS   = all
 SYSTEM = tests/debian.sh $(SETS) -- env
 demo demo-pair: SETS = demo
 demo-drbd soak-drbd: SETS = drbd
-bench-drbd databases: SETS = drbd databases
+bench-drbd bench-scrub databases: SETS = drbd databases
 availability bench-rivals overload life playground: SETS = machines
 recipes: SETS = $(if $(ONLY),machines $(if $(filter nfs,$(ONLY)),kernel),recipes)
 
@@ -146,6 +146,11 @@ CUTS = 8
 SNAPSHOTS = 3
 databases:
 	$(SYSTEM) DRBD_CUTS=$(CUTS) DRBD_SNAPSHOTS=$(SNAPSHOTS) $(GOTEST) -timeout $$((10 + $(CUTS) + $(SNAPSHOTS)))m -v -run '^Test(Databases.*|SnapshotsUnderPgbench)$$' ./tests/drbd/crash
+
+# bench-scrub: one scrub under pgbench repairs 100 damaged blocks. It prints the rates with and without a scrub.
+SCRUB_ROUNDS = 12
+bench-scrub:
+	$(SYSTEM) DRBD_SCRUB_ROUNDS=$(SCRUB_ROUNDS) $(GOTEST) -timeout $$((10 + $(SCRUB_ROUNDS)))m -v -run '^TestScrubUnderPgbench$$' ./tests/drbd/crash
 
 soak-databases:
 	$(MAKE) databases CUTS=200 SNAPSHOTS=50

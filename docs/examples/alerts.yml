@@ -85,6 +85,28 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.name }} on {{ $labels.instance }} is not connected to its peer, so new data has only one copy"
+      - alert: MirrorUnreadableBlocks
+        expr: drbd_device_unreadable_blocks > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.name }} on {{ $labels.instance }} has {{ $value }} unreadable blocks that cannot be repaired"
+      - alert: MirrorDiskRepaired
+        expr: increase(drbd_device_rewritten_blocks_total[1h]) + increase(drbd_device_corrected_blocks_total[1h]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "bad blocks of {{ $labels.name }} on {{ $labels.instance }} were repaired; replace the disk if this repeats"
+      - alert: ScrubFoundChangedData
+        expr: drbd_scrub_last_changed_chunks > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "data of {{ $labels.name }} has changed on both disks without a write; see the log of drbdd"
+      - alert: ScrubOverdue
+        expr: drbd_scrub_overdue == 1
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "the scrub of {{ $labels.name }} on {{ $labels.instance }} is overdue; run drbdadm status"
       - alert: MirrorVerifyFoundDifferences
         expr: drbd_device_verify_undecided_bytes > 0
         labels: {severity: warning}

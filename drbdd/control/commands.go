@@ -17,6 +17,7 @@ import "time"
 //	save-changes                                         Minor, Args FILE
 //	snapshot snapshots snapshot-delete                   Resource, Args [NAME]
 //	view views view-close                                Resource, Args [NAME]
+//	scrub                                                Resource
 //	rollback-plan rollback                               Resource, Args [NAME]
 //	role cstate dstate show-gi get-gi check-resize       Minor                   query
 //	show sh-status events                                Minor, Resource or All  query

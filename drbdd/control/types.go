@@ -122,6 +122,14 @@ type Volume struct {
 	Index   string            `json:"index,omitempty"`
 	Options map[string]string `json:"options,omitempty"` // disk options that were set
 	Split   Split             `json:"split,omitzero"`
+	Scrub   Scrub             `json:"scrub,omitzero"`
+}
+
+// Scrub is what the daemon adds to replica.ScrubView.
+type Scrub struct {
+	Age             time.Duration `json:"age,omitempty"` // This time has passed since the last scrub finished.
+	Overdue         bool          `json:"overdue,omitempty"`
+	ChecksumProblem string        `json:"checksum_problem,omitempty"`
 }
 
 // Split is what the daemon saw of the generations of the data, which the identifiers

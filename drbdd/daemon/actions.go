@@ -42,6 +42,10 @@ func (r *resource) act(a replica.Action) {
 		r.volumeStore(a.Vol).remember(r, a)
 	case replica.RecordFailure:
 		r.recordFailure(a)
+	case replica.LoadSums:
+		r.transferSums(a.Vol, a.ID, a.Page, nil)
+	case replica.StoreSums:
+		r.transferSums(a.Vol, a.ID, a.Page, a.Sums)
 	case replica.Readmit:
 		r.readmit(a)
 	case replica.Send:
@@ -73,6 +77,7 @@ func (r *resource) act(a replica.Action) {
 			st := v.disk
 			v.disk = nil
 			st.snaps.Detach()
+			st.sums.save()
 			r.mu.Lock()
 			v.lower, v.meta, v.index, v.options = "", "", "", nil
 			r.mu.Unlock()

@@ -108,6 +108,8 @@ func (s *Server) change(ctx context.Context, q control.Request) control.Answer {
 	switch q.Cmd {
 	case "probe":
 		return s.probe(ctx, q)
+	case "scrub":
+		return s.scrub(ctx, q)
 	case "new-resource":
 		return s.newResource(q)
 	case "connect", "net-options", "disconnect", "resource-options", "del-resource", "down", "new-minor":

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"os"
 	"os/exec"
 	"os/signal"
@@ -18,7 +17,6 @@ import (
 	"example.org/classicha.git/drbdd/replica"
 	"example.org/classicha.git/internal/getopt"
 	"example.org/classicha.git/internal/hlog"
-	"example.org/classicha.git/internal/infile"
 	"example.org/classicha.git/internal/memlock"
 	"example.org/classicha.git/internal/release"
 	"example.org/classicha.git/internal/sdnotify"
@@ -48,7 +46,8 @@ drbdd replicates the block devices that drbdadm and drbdsetup configure.
 With tls yes in drbd.conf, it encrypts the connection to the peer.
 
   -f FILE          read the settings from FILE instead of /etc/drbdd.cf
-  --SETTING=VALUE  override a setting of that file, such as evict-after; see drbdd.cf(5)
+  --SETTING=VALUE  override a setting of that file, such as evict-after
+                   or scrub; see drbdd.cf(5)
   --reexec         replace the running drbdd with this program;
                    I/O pauses briefly
   --give-up        remove a ublk device whose drbdd is gone; waiting I/O fails
@@ -61,7 +60,6 @@ const settingsFile = "/etc/drbdd.cf"
 
 // Main is the daemon.
 func Main(args []string, stdout, stderr io.Writer) int {
-	set := DefaultSettings()
 	file, given := settingsFile, false
 	var words [][2]string
 	reexec, lost := false, ""
@@ -92,21 +90,7 @@ func Main(args []string, stdout, stderr io.Writer) int {
 	if rest := p.Operands(); len(rest) > 0 {
 		return noOption(rest[0], stderr)
 	}
-	data, err := infile.Read(file, infile.Config)
-	if err == nil {
-		var warnings []string
-		warnings, err = ReadSettings(file, data, &set)
-		for _, w := range warnings {
-			_, _ = fmt.Fprintln(stderr, "drbdd:", w)
-		}
-	} else if errors.Is(err, fs.ErrNotExist) && !given {
-		err = nil
-	}
-	for _, w := range words {
-		if err == nil {
-			err = set.Set(w[0], w[1])
-		}
-	}
+	set, err := (&settingsSource{file, given, words}).load(stderr)
 	if err == nil {
 		err = errors.Join(set.tlsFiles().Check(), set.snapshots.Refusal())
 	}

@@ -40,6 +40,7 @@ type Server struct {
 	watchers  map[chan event]bool
 	saving    sync.Mutex
 	splits    splits
+	sumTasks  taskQueues
 	files     *statusFiles
 	keepState atomic.Bool // the state file stays as it is
 	memory    stateMemory
@@ -100,6 +101,7 @@ func (s *Server) Run(ctx context.Context) error {
 	}
 	ln.Close()
 	s.handOver()
+	s.saveChecksums()
 	s.stop()
 	s.files.retry()
 	s.files.proc.retire() // as /proc/drbd goes with the module
@@ -243,8 +245,10 @@ func (s *Server) minor(n int) *volume {
 func (r *resource) describe() control.Resource {
 	var w replica.View
 	var encryption control.Encryption
+	var scrubs []control.Scrub
 	r.loop.call(func(c *replica.Resource) {
 		w, encryption = c.View(), r.encryption()
+		scrubs = r.scrubStatus(w)
 		if w.Net != nil && r.sess != nil && r.sess.Congested() {
 			w.Net.Congested = true
 			for i := range w.Volumes {
@@ -268,6 +272,7 @@ func (r *resource) describe() control.Resource {
 				cv = control.Volume{Device: at.path, FrontEnd: at.kind, Disk: v.lower, Meta: v.meta, Index: v.index, Options: v.options, Split: r.s.splits.of(r.name, v.nr)}
 			}
 		}
+		cv.Scrub = scrubs[i]
 		out.Volumes = append(out.Volumes, cv)
 	}
 	return out

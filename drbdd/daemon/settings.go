@@ -41,6 +41,8 @@ type Settings struct {
 	TLSCertificate, TLSKey, TLSTrust string // PEM files for tls yes; all or none
 
 	snapshots *snapconfig.Settings
+	scrubs    *snapconfig.Scrubs
+	source    *settingsSource // nil unless Main has loaded the settings
 }
 
 // DefaultSettings are those without a drbdd.cf.
@@ -163,11 +165,18 @@ var settingTable = []setting{
 		s.snapshots, err = s.snapshots.WithSchedule(v)
 		return err
 	}},
+	{"scrub", func(s *Settings, v string) (err error) {
+		s.scrubs, err = s.scrubs.With(v)
+		return err
+	}},
 }
 
 // takesWords reports whether the value of a setting consists of several words. It also accepts misspellings, so that
 // the error is about the name.
-func takesWords(name string) bool { return strings.HasPrefix(strings.ToLower(name), "snapshot") }
+func takesWords(name string) bool {
+	name = strings.ToLower(name)
+	return strings.HasPrefix(name, "snapshot") || strings.HasPrefix(name, "scrub")
+}
 
 // Set sets one word.
 func (s *Settings) Set(word, value string) error {

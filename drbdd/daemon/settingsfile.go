@@ -1,10 +1,14 @@
 package daemon
 
 import (
+	"errors"
 	"fmt"
+	"io"
+	"io/fs"
 	"strings"
 
 	"example.org/classicha.git/internal/filetext"
+	"example.org/classicha.git/internal/infile"
 )
 
 // ReadSettings reads drbdd.cf: lines of a word and its value, # begins a comment.
@@ -51,4 +55,32 @@ func (s *Settings) statement(words []string) error {
 		return fmt.Errorf("remove the quotes or punctuation around the value of %s; write %s %s", words[0], words[0], bare)
 	}
 	return s.Set(words[0], words[1])
+}
+
+// settingsSource is where the settings of a daemon come from.
+type settingsSource struct {
+	file      string
+	required  bool        // A missing file is an error.
+	overrides [][2]string // These names and values are from the command line.
+}
+
+func (src *settingsSource) load(stderr io.Writer) (Settings, error) {
+	set := DefaultSettings()
+	set.source = src
+	data, err := infile.Read(src.file, infile.Config)
+	if err == nil {
+		var warnings []string
+		warnings, err = ReadSettings(src.file, data, &set)
+		for _, w := range warnings {
+			_, _ = fmt.Fprintln(stderr, "drbdd:", w)
+		}
+	} else if errors.Is(err, fs.ErrNotExist) && !src.required {
+		err = nil
+	}
+	for _, w := range src.overrides {
+		if err == nil {
+			err = set.Set(w[0], w[1])
+		}
+	}
+	return set, err
 }

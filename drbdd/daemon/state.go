@@ -7,7 +7,9 @@ import (
 	"io/fs"
 	"path/filepath"
 
+	"example.org/classicha.git/drbdd/config"
 	"example.org/classicha.git/drbdd/control"
+	"example.org/classicha.git/drbdd/control/options"
 	"example.org/classicha.git/drbdd/replica"
 	"example.org/classicha.git/drbdd/wire"
 	"example.org/classicha.git/internal/infile"
@@ -37,6 +39,8 @@ type savedVolume struct {
 	Exposed            uint64            `json:",omitempty"` // UUID of the data that applications saw
 	DeviceUUID         uint64            `json:",omitempty"`
 	Evicted            *evictedDisk      `json:",omitempty"`
+	// KeepsDetach is false for earlier releases, whose Options omit an explicit on-io-error detach.
+	KeepsDetach bool `json:",omitempty"`
 }
 
 func (set Settings) stateFile() string { return filepath.Join(set.RunDir, "state.json") }
@@ -59,7 +63,7 @@ func (s *Server) save() {
 		x.Suspended = r.view.Susp
 		for _, v := range r.vols {
 			y := savedVolume{Vol: v.nr, Minor: v.minor, Lower: v.lower, Meta: v.meta, Index: v.index, Options: v.options, Evicted: v.evicted.Load()}
-			y.DeviceUUID = v.deviceUUID
+			y.DeviceUUID, y.KeepsDetach = v.deviceUUID, true
 			for _, w := range r.view.Volumes {
 				if w.Vol == v.nr && (w.Role == wire.Primary || w.Waits) {
 					y.Exposed = w.Exposed
@@ -149,6 +153,16 @@ func (s *Server) restore() {
 
 // restoreDisk attaches the predecessor's disk. With evict-after, a disk that does not work now is readmitted later.
 func (s *Server) restoreDisk(v *volume, y savedVolume) {
+	if !y.KeepsDetach { // Errors are handled as before the upgrade, until drbdadm reads drbd.conf again.
+		detach := map[string]string{"on-io-error": "detach"}
+		if y.Lower != "" && y.Options["on-io-error"] == "" {
+			s.logf(replica.Notice, v, "to enable the repair of bad sectors after this upgrade, run drbdadm adjust %s", v.r.name)
+		}
+		y.Options = options.Merge(config.SectionDisk, detach, y.Options, false)
+		if y.Evicted != nil {
+			y.Evicted.Options = options.Merge(config.SectionDisk, detach, y.Evicted.Options, false)
+		}
+	}
 	if y.Lower != "" {
 		a := s.attach(s.ctx, v, control.Request{Args: []string{y.Lower, y.Meta, y.Index}, Options: y.Options})
 		if s.must(v.r.name, "attach", a); succeeded(a) {

@@ -13,6 +13,7 @@ import (
 	"example.org/classicha.git/drbdd/blockdev/align"
 	"example.org/classicha.git/drbdd/control"
 	"example.org/classicha.git/drbdd/disk"
+	"example.org/classicha.git/drbdd/internal/chunksum"
 	"example.org/classicha.git/drbdd/internal/snapshots"
 	"example.org/classicha.git/drbdd/metadata"
 	"example.org/classicha.git/drbdd/metadata/mdio"
@@ -27,6 +28,7 @@ type store struct {
 	data, meta *disk.Disk
 	io         blockdev.Backend // data, and what lets peers with smaller sectors write to it
 	snaps      *snapshots.Disk  // nil without a snapshot-store; otherwise it is also io
+	sums       *checksums       // nil without a state directory
 	index      metadata.Index
 	where      whereabouts
 	movedFrom  int64 // bytes of the disk when its metadata was put where the attach found it; 0: in its place
@@ -195,6 +197,9 @@ func (st *store) submit(r *resource, a replica.Disk) {
 		r.later(replica.DiskDone{ID: a.ID})
 		return
 	}
+	if st.sums != nil && st.sums.final {
+		return // The daemon is exiting.
+	}
 	if a.Op == replica.Read && a.Buf == 0 {
 		st.readNew(r, a)
 		return
@@ -212,6 +217,9 @@ func (st *store) submit(r *resource, a replica.Disk) {
 		q.Op = blockdev.Read
 	case replica.Write:
 		q.Op = blockdev.Write
+		if a.Repair {
+			q.Flags |= blockdev.Repair
+		}
 	case replica.Flush:
 		q.Op = blockdev.Flush
 	case replica.Discard:
@@ -272,7 +280,9 @@ func (st *store) readNew(r *resource, a replica.Disk) {
 		q.Data, q.Buf = b.B, b
 		end := func(err error) {
 			done := replica.DiskDone{ID: a.ID, OK: err == nil}
-			if err == nil && a.Digest != "" {
+			if err == nil && a.Digest == chunksum.Algorithm {
+				done.Digest = chunksum.Hashes(a.Sector*512, b.B)
+			} else if err == nil && a.Digest != "" {
 				if h, err := digest.New(a.Digest); err == nil {
 					h.Write(b.B)
 					done.Digest = h.Sum(nil)

@@ -99,6 +99,8 @@ func (j *jsonWriter) resource(r control.Resource) {
 		j.counters(deviceCounters(d))
 		j.undecided(v.Name, d)
 		eachDelay(d.Delays, j.str)
+		j.scrub(r, d)
+		j.badBlocks(d)
 		j.close('}')
 	}
 	j.close(']')

@@ -48,6 +48,18 @@ var MetricsTable = []metrics.Family{
 	{Name: "drbd_device_upperpending", Type: "gauge", Help: "application requests that are not complete yet", Labels: ofDevice},
 	{Name: "drbd_device_lowerpending", Type: "gauge", Help: "requests to the backing disk that are not complete yet", Labels: ofDevice},
 	{Name: "drbd_device_alsuspended", Type: "gauge", Help: "1: the activity log is suspended", Labels: ofDevice},
+	{Name: "drbd_device_rewritten_blocks_total", Type: "counter", Help: "unreadable 4 KiB blocks of this disk that were replaced by the peer's copy", Labels: ofDevice},
+	{Name: "drbd_device_corrected_blocks_total", Type: "counter", Help: "blocks of this disk with wrong data that were replaced by the peer's copy", Labels: ofDevice},
+	{Name: "drbd_device_unreadable_blocks", Type: "gauge", Help: "blocks of this disk that are unreadable and could not be repaired", Labels: ofDevice},
+	{Name: "drbd_scrub_overdue", Type: "gauge", Help: "1: the scheduled scrub has not finished in time", Labels: ofDevice},
+	{Name: "drbd_scrub_checksum_problem", Type: "gauge", Help: "1: the checksum file could not be read or written", Labels: ofDevice},
+	{Name: "drbd_scrub_running", Type: "gauge", Help: "1: a scrub has started and not ended", Labels: ofDevice},
+	{Name: "drbd_scrub_progress_ratio", Type: "gauge", Help: "progress of the running scrub, from 0 to 1", Labels: ofDevice},
+	{Name: "drbd_scrub_last_finished_timestamp_seconds", Type: "gauge", Help: "when the last scrub finished", Labels: ofDevice},
+	{Name: "drbd_scrub_last_repaired_blocks", Type: "gauge", Help: "blocks that the last scrub repaired on either disk", Labels: ofDevice},
+	{Name: "drbd_scrub_last_undecided_blocks", Type: "gauge", Help: "differing blocks that the last scrub left to the operator", Labels: ofDevice},
+	{Name: "drbd_scrub_last_unreadable_blocks", Type: "gauge", Help: "blocks that the last scrub could read on neither disk", Labels: ofDevice},
+	{Name: "drbd_scrub_last_changed_chunks", Type: "gauge", Help: "256 KiB chunks that the last scrub found changed on both disks without a write", Labels: ofDevice},
 	{Name: "drbd_device_verify_undecided_bytes", Type: "gauge", Help: "data that verify found to differ, and for which the operator has to choose the good copy", Labels: ofDevice},
 	{Name: "drbd_snapshot_store_problem", Type: "gauge", Help: "1: the snapshot store has failed or is full, or snapshots were lost or could not be taken", Labels: ofResource},
 	{Name: "drbd_snapshot_store_size_bytes", Type: "gauge", Help: "size of the snapshot store", Labels: ofResource},
@@ -113,6 +125,7 @@ func (m metricsWriter) resource(r control.Resource) {
 	}
 	for i, d := range v.Volumes {
 		m.device(v.Name, d)
+		m.scrub(r, d)
 		var said control.Split
 		if i < len(r.Volumes) {
 			said = r.Volumes[i].Split

@@ -15,6 +15,8 @@ import (
 func TestMetrics(t *testing.T) {
 	rs := machine()
 	rs[0].View.Volumes[0].Size = 1 << 21
+	v := &rs[0].View.Volumes[0]
+	v.HasDisk, v.Scrub.Running, v.Scrub.Finished = true, true, time.Unix(1000, 0)
 	rs[0].Certificates.Expires = time.Unix(2000, 0)
 	rs[0].Snapshots = &control.SnapshotStore{Problem: "lost", Size: 8192, Used: 4096, Count: 2, Newest: time.Unix(1000, 0)}
 	m := metricstest.Parse(t, Metrics(rs, "8.4.11", "0.1.0"), MetricsTable)

@@ -72,6 +72,9 @@ func section(w io.Writer, indent string, name string, s config.Section, set map[
 	fmt.Fprintf(w, "%s%s {\n", indent, name)
 	for _, d := range shownOptions(s, set) {
 		o := lookOption(s, d.Name, set)
+		if d.Name == "on-io-error" && set[d.Name] != "" {
+			o.isDeflt = false // An explicit detach disables the repair of bad sectors.
+		}
 		if o.isDeflt && !defaults {
 			continue
 		}

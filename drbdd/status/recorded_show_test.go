@@ -39,6 +39,7 @@ func fromShow(text string) (rs []control.Resource) {
 			host = word
 		case word == "}":
 			section = config.SectionNone
+		case word == "on-io-error" && rest == "detach": // The kernel shows it only as a default.
 		case section != config.SectionNone:
 			options[word] = strings.Trim(rest, `"`)
 		case word == "address":

@@ -92,6 +92,8 @@ func (p *statusPrinter) device(v replica.VolumeView) {
 	p.newline()
 	p.undecided(v)
 	p.delays(v)
+	p.scrub(v)
+	p.badBlocks(v)
 }
 
 // frontEnd is the kind of device that applications have, where it is not the usual one.

@@ -26,6 +26,12 @@ type Mirrors struct {
 
 func (Mirrors) event() {}
 
+// Scrub is the state of the running scrub of a mirror and the result of the last one.
+type Scrub = mirror.Scrub
+
+// BadBlocks counts the damaged 4 KiB blocks of this node's disk.
+type BadBlocks = mirror.BadBlocks
+
 // Suspension is the reason why applications wait for a mirror. It is empty while they do not.
 type Suspension = mirror.Suspension
 
@@ -52,4 +58,7 @@ const (
 	KindMirrorDifferences  = mirror.KindMirrorDifferences
 	KindMirrorUnknown      = mirror.KindMirrorUnknown
 	KindSlowCopy           = mirror.KindSlowCopy
+	KindUnreadableBlocks   = mirror.KindUnreadableBlocks
+	KindScrubChanged       = mirror.KindScrubChanged
+	KindScrubOverdue       = mirror.KindScrubOverdue
 )

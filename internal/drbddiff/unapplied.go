@@ -39,6 +39,9 @@ func Unapplied(conf *config.Config, r *config.Resource, state control.Resource) 
 			args, _ := conf.DiskArgs(r, want) // The findings are about an option that it leaves out.
 			options := slices.DeleteFunc(Parsed(config.SectionDisk, args), func(o config.Option) bool { return o.Def.Applies == config.Never })
 			maps.Copy(differs, Options(nil, options, running.Me.Volumes[i].DiskOptions))
+			if _, disable := Repairs(options, state, want.Minor); disable { // The opposite is normal after an upgrade.
+				differs["on-io-error"] = true
+			}
 		}
 	}
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(differs)), func(name string) bool { return !differs[name] })

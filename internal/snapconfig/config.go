@@ -1,4 +1,4 @@
-// Package snapconfig parses the snapshot settings of drbdd.cf. drbdd applies them, and hb_check examines them.
+// Package snapconfig parses the snapshot and scrub settings of drbdd.cf. drbdd applies them, and hb_check examines them.
 package snapconfig
 
 import (
@@ -165,12 +165,10 @@ func (s *Settings) WithSchedule(value string) (*Settings, error) {
 		if name != "every" && name != "keep" || times[name] != 0 {
 			return s, fmt.Errorf("unexpected %q; %w", word, usage)
 		}
-		const day = 86400
-		seconds := scaled(text, map[byte]int64{'s': 1, 'm': 60, 'h': 3600, 'd': day}, 3650*day)
-		if seconds == 0 {
-			return s, fmt.Errorf("%q is not a time from 1s to 3650d; write a whole number with s, m, h or d, such as %s=12h", text, name)
+		var err error
+		if times[name], err = parseTime(name, text); err != nil {
+			return s, err
 		}
-		times[name] = time.Duration(seconds) * time.Second
 	}
 	c, _ := s.Of(words[0])
 	c.Every, c.Keep = times["every"], times["keep"]
@@ -178,6 +176,15 @@ func (s *Settings) WithSchedule(value string) (*Settings, error) {
 		return s, fmt.Errorf("this schedule would keep %d snapshots; make keep from 1 to %d times as long as every", int64(n), maxScheduled)
 	}
 	return s.with(words[0], c), nil
+}
+
+func parseTime(name, text string) (time.Duration, error) {
+	const day = 86400
+	seconds := scaled(text, map[byte]int64{'s': 1, 'm': 60, 'h': 3600, 'd': day}, 3650*day)
+	if seconds == 0 {
+		return 0, fmt.Errorf("%q is not a time from 1s to 3650d; write a whole number with s, m, h or d, such as %s=12h", text, name)
+	}
+	return time.Duration(seconds) * time.Second, nil
 }
 
 func checkResource(name string) error {

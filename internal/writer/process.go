@@ -133,6 +133,7 @@ type child struct {
 type numbered struct {
 	ID uint64
 	Request
+	Length int `json:",omitempty"` // of Into
 }
 
 type reply struct {
@@ -140,6 +141,7 @@ type reply struct {
 	Op    string // of the failed system call
 	Errno syscall.Errno
 	Text  string // of an error that has no number
+	Data  []byte `json:",omitempty"`
 }
 
 func (r reply) err(path string) error {
@@ -194,7 +196,7 @@ func (c *child) submit(r Request, done func(error)) error {
 	}
 	c.lastID++
 	select {
-	case c.unsent <- numbered{c.lastID, r}:
+	case c.unsent <- numbered{c.lastID, r, len(r.Into)}:
 		c.open[c.lastID] = job{r, done}
 		return nil
 	default:
@@ -224,6 +226,7 @@ func (c *child) receive() {
 		delete(c.open, r.ID)
 		c.mu.Unlock()
 		if ok {
+			copy(j.Into, r.Data)
 			j.done(r.err(j.File.Path))
 		}
 	}

@@ -116,6 +116,8 @@ func (qs *queues) perform(r Request) error {
 	switch r.Op {
 	case opAppend, opCloseLog:
 		return qs.log(r)
+	case OpReadAt:
+		return readAt(r)
 	case opTrial:
 		return trialWrite(r.File.Path)
 	case opQuickTry:
@@ -129,6 +131,8 @@ func (qs *queues) perform(r Request) error {
 		return errOrphaned
 	case r.Op == OpWrite:
 		return r.File.Write(r.Data)
+	case r.Op == OpWriteAt:
+		return writeAt(r)
 	case r.Op == OpRemove:
 		return r.File.Remove()
 	case r.Op == OpReserve:

@@ -52,10 +52,13 @@ func serve(conn io.ReadWriter) {
 		if dec.Decode(&r) != nil {
 			break
 		}
+		r.Into = make([]byte, r.Length)
 		qs.submit(r.Request, func(err error) {
+			answer := replyTo(r.ID, err)
+			answer.Data = r.Into
 			replying.Lock()
 			defer replying.Unlock()
-			_ = enc.Encode(replyTo(r.ID, err)) // the daemon may have ended
+			_ = enc.Encode(answer) // the daemon may have ended
 		})
 	}
 	qs.orphaned.Store(true)

@@ -26,6 +26,9 @@ const (
 	OpRemove  Op = "remove"
 	OpReserve Op = "reserve"
 
+	OpReadAt  Op = "read"
+	OpWriteAt Op = "update"
+
 	opTrial    Op = "trial"
 	opQuickTry Op = "quick trial"
 	opAppend   Op = "append"
@@ -40,6 +43,10 @@ type Request struct {
 	Owner *Owner `json:",omitempty"` // of a log file
 	// RotateAt is the size at which a log file is renamed to its name plus ".1". Such a file is not kept open.
 	RotateAt int64 `json:",omitempty"`
+
+	Offset   int64  `json:",omitempty"` // OpReadAt and OpWriteAt begin at this byte.
+	KeepFree bool   `json:",omitempty"` // OpWriteAt fails instead of using the last free space.
+	Into     []byte `json:"-"`          // OpReadAt fills it, and owns it until the result arrives.
 }
 
 // Owner is the user and group that a log file is given to.

@@ -304,7 +304,7 @@ func TestDrbdSamples(t *testing.T) {
 	want := daemon.DefaultSettings()
 	want.Config, want.LogFile, want.Metrics = "/etc/drbd.conf", "/var/log/drbd.log", "127.0.0.1:9942" // these have none
 	want.TLSCertificate, want.TLSKey, want.TLSTrust = "/etc/drbd.d/host.crt", "/etc/drbd.d/host.key", "/etc/drbd.d/ca.crt"
-	if _, err := daemon.ReadSettings("drbdd.cf", []byte("snapshot-store r0 /var/lib/drbdd/r0.snap 20G\nsnapshot r0 every=1h keep=48h\n"), &want); err != nil {
+	if _, err := daemon.ReadSettings("drbdd.cf", []byte("snapshot-store r0 /var/lib/drbdd/r0.snap 20G\nsnapshot r0 every=1h keep=48h\nscrub r0 every=30d\n"), &want); err != nil {
 		t.Fatal(err)
 	}
 	if !reflect.DeepEqual(set, want) {

@@ -28,6 +28,7 @@ func SocketOptions(m map[string]string) (Socket, error) {
 // Disk are the core's options of a disk.
 func Disk(m map[string]string) (replica.DiskOptions, error) {
 	o := replica.DefaultDiskOptions()
+	o.RepairErrors = m["on-io-error"] == ""
 	return o, fill(&o, config.SectionDisk, m, diskFields)
 }
 
@@ -79,7 +80,8 @@ func setAtAttach(s config.Section, name string) bool {
 
 // Merge is the options that were set before, changed by a command: with defaults
 // those that the command does not name go back to their default. What equals its
-// default is left out, and so is what holds for one connect only.
+// default is left out, and so is what holds for one connect only. on-io-error
+// always stays, because setting it disables the repair of bad sectors.
 func Merge(s config.Section, before, change map[string]string, defaults bool) map[string]string {
 	m := map[string]string{}
 	for name, v := range before {
@@ -89,7 +91,7 @@ func Merge(s config.Section, before, change map[string]string, defaults bool) ma
 	}
 	maps.Copy(m, change)
 	maps.DeleteFunc(m, func(name, v string) bool {
-		return s == config.SectionNet && once[name] || v == defaultOf(s, name)
+		return s == config.SectionNet && once[name] || v == defaultOf(s, name) && name != "on-io-error"
 	})
 	return m
 }

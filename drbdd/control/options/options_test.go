@@ -88,7 +88,9 @@ func TestDefaultsAgree(t *testing.T) {
 				t.Errorf("net %v: %+v, %v", m, got, err)
 			}
 		case config.SectionDisk:
-			if got, err := Disk(m); err != nil || got != replica.DefaultDiskOptions() {
+			want := replica.DefaultDiskOptions()
+			want.RepairErrors = o.Name != "on-io-error"
+			if got, err := Disk(m); err != nil || got != want {
 				t.Errorf("disk %v: %+v, %v", m, got, err)
 			}
 		case config.SectionOptions:

@@ -25,7 +25,14 @@ func (d *Disk) Bad(off, n int64, read, write bool, err error) {
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.bad = append(d.bad, badRange{off, off + n, read, write, err})
+	d.bad = append(d.bad, badRange{off, off + n, read, write, err, false})
+}
+
+// BadSector makes reads of a range fail until a write covers it, after which a real disk would use a spare sector.
+func (d *Disk) BadSector(off, n int64) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.bad = append(d.bad, badRange{from: off, to: off + n, read: true, err: blockdev.ErrIO, remaps: true})
 }
 
 // Mend takes back every Bad.

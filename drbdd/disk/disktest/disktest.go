@@ -11,6 +11,7 @@ package disktest
 import (
 	"math/rand/v2"
 	"os"
+	"slices"
 	"sync"
 	"time"
 
@@ -55,6 +56,7 @@ type badRange struct {
 	from, to    int64
 	read, write bool
 	err         error
+	remaps      bool
 }
 
 // New makes a device of zeroes.
@@ -241,6 +243,9 @@ func (d *Disk) fault(r *blockdev.Request) error {
 		if r.Off < b.to && b.from < r.End() && (r.Op == blockdev.Read && b.read || r.Op.Changes() && b.write) {
 			return b.err
 		}
+	}
+	if r.Op.Changes() {
+		d.bad = slices.DeleteFunc(d.bad, func(b badRange) bool { return b.remaps && r.Off <= b.from && b.to <= r.End() })
 	}
 	return nil
 }

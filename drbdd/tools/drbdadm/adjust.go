@@ -159,7 +159,7 @@ func (t *tool) adjustVolume(x target, was *config.Volume) error {
 	}
 	size := differs["size"]
 	delete(differs, "size")
-	if len(differs) > 0 {
+	if len(differs) > 0 || t.changesRepairs(x, args) {
 		words := append([]string{"disk-options", minorOf(x.vol), "--set-defaults"}, without(args, config.AtAttach)...)
 		t.plan.later(adjustDisk, x, "disk-options", func(target) (int, error) { return t.call(t.setupCall(words...), medium) })
 	}
@@ -167,6 +167,16 @@ func (t *tool) adjustVolume(x target, was *config.Volume) error {
 		t.plan.later(adjustDisk, x, "resize", t.resize)
 	}
 	return nil
+}
+
+// changesRepairs reports whether on-io-error detach was added to the disk options or removed from them.
+func (t *tool) changesRepairs(x target, args []string) bool {
+	if t.env.Status == nil {
+		return false
+	}
+	state, _ := t.runningResource(x) // Without drbdd it is empty, and nothing differs.
+	enable, disable := drbddiff.Repairs(drbddiff.Parsed(config.SectionDisk, args), state, x.vol.Minor)
+	return enable || disable
 }
 
 // adjustNetwork: other addresses are another connection.

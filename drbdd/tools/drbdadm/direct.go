@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"example.org/classicha.git/drbdd/control"
+	"example.org/classicha.git/drbdd/wire"
 	"example.org/classicha.git/internal/getopt"
 )
 
@@ -84,6 +85,8 @@ func decodeAnswer(a control.Answer, result any) (err error) {
 		err = errors.New("the running drbdd is too old for this command; restart drbdd")
 	case a.Error != 0:
 		err = errors.New(control.ErrorText(a.Error))
+	case a.State != 0:
+		err = errors.New(wire.Result(a.State).Text())
 	case a.Usage != "":
 		err = errors.New(a.Usage)
 	case result != nil:

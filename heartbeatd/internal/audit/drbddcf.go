@@ -47,7 +47,7 @@ func (h *Host) SingleFaults(c *config.Config) config.Findings {
 	return a.found
 }
 
-// checkSnapshots reports the snapshot settings that drbdd would refuse or not use. drbdd does not read drbd.conf, so it
+// checkSnapshots reports the snapshot and scrub settings that drbdd would refuse or not use. drbdd does not read drbd.conf, so it
 // notices a misspelled resource name only if the store already belongs to a disk.
 func (a *audit) checkSnapshots() {
 	if len(a.mirrors) == 0 {
@@ -60,6 +60,7 @@ func (a *audit) checkSnapshots() {
 	var all *snapconfig.Settings
 	for _, s := range a.drbddSettings() {
 		var err error
+		unknown := config.Fail
 		resource, _, _ := strings.Cut(s.value, " ")
 		switch s.name {
 		case "snapshot-store":
@@ -69,6 +70,9 @@ func (a *audit) checkSnapshots() {
 			all, err = all.WithStore(s.value)
 		case "snapshot":
 			all, err = all.WithSchedule(s.value)
+		case "scrub":
+			unknown = config.Warn // The line is left over for a moment while a mirror is added or removed.
+			_, err = new(snapconfig.Scrubs).With(s.value)
 		default:
 			continue
 		}
@@ -77,7 +81,7 @@ func (a *audit) checkSnapshots() {
 			return
 		}
 		if !slices.ContainsFunc(a.Mirrors().List, func(m config.Mirror) bool { return m.Name == resource }) {
-			a.add(config.Fail, s.pos, "correct the name and restart drbdd", "drbd.conf on %s has no resource %q", a.Name, resource)
+			a.add(unknown, s.pos, "correct the name and restart drbdd", "drbd.conf on %s has no resource %q", a.Name, resource)
 		}
 	}
 	if err := all.Refusal(); err != nil {

@@ -13,6 +13,9 @@ func TestSnapshotSettings(t *testing.T) {
 		"invalid time":     {store + "snapshot r0 every=1hr keep=48h\n", []string{`FAIL "1hr" is not a time`}},
 		"names differ":     {store + "snapshot ro every=1h keep=48h\n", []string{`FAIL has no resource "ro"`, "FAIL snapshot ro has no store on"}},
 		"no store":         {"snapshot r0 every=1h keep=48h\n", []string{"FAIL has no store"}},
+		"scrub":            {text: "scrub r0 every=30d\n"},
+		"unknown scrub":    {"scrub ro every=30d\n", []string{`WARN has no resource "ro"`}},
+		"invalid scrub":    {"scrub r0 30d\n", []string{"FAIL would not start"}},
 		"two stores":       {store + store, []string{"WARN replaces an earlier"}},
 	} {
 		t.Run(name, func(t *testing.T) {

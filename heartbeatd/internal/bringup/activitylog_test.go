@@ -23,7 +23,7 @@ func TestMetadataIsSizedForTheDisk(t *testing.T) {
 		{100 << 30, 8 << 40, large},
 	} {
 		s := &plan.State{Job: &job, Facts: []plan.Facts{{Disk: plan.Disk{Size: c.here}}, {Disk: plan.Disk{Size: c.there}}}}
-		got := local(t, job)(`drbdadm() { case $1 in sh-ll-dev) echo "$disk" ;; sh-dev) echo "$device" ;; *) echo "$@" ;; esac; }
+		got := local(t, job)(`drbdd() { :; }; drbdadm() { case $1 in sh-ll-dev) echo "$disk" ;; sh-dev) echo "$device" ;; *) echo "$@" ;; esac; }
 ` + createMetadataScript(s))
 		if want := "-- --force " + c.want + " r0\n"; got != want {
 			t.Errorf("disks of %d and %d bytes: drbdadm %q, want %q", c.here, c.there, got, want)

@@ -160,7 +160,7 @@ func (c *Cluster) Revert(ctx context.Context, s *plan.State) error {
 	for n := len(s.Facts) - 1; n >= 0; n-- {
 		script, start := guardFunction, ""
 		if c.Job.Disk != "" && s.Progress.Stage >= plan.Claimed {
-			script += downScript + `rm -f "${scratch%/*}/$res.conf"` + "\n" + forEach(c.Job.Dirs(), reopenScript)
+			script += downScript + RemoveScrubScript(c.Job.Resource()) + `rm -f "${scratch%/*}/$res.conf"` + "\n" + forEach(c.Job.Dirs(), reopenScript)
 			if n < len(s.Progress.Disks) && s.Progress.Disks[n] == s.Facts[n].Disk.ID && s.DiskContents(n) == "" {
 				script += `wipefs -q --all "$disk"` + "\n"
 			}

@@ -43,6 +43,7 @@ func ManualSteps(job *plan.Job, systemd bool, diskSize int64) (list []Command) {
 	if job.Disk != "" {
 		add(true, "mkdir -p %s; %s   # ERASES %s", strings.Join(job.MountPoints(), " "), job.CreateMetadataCommand(diskSize), job.Disk)
 		add(true, "%s   # continue without a hung disk or link", addEviction)
+		add(true, "echo 'scrub %s %s' >>/etc/drbdd.cf   # check and repair both disks", job.Resource(), defaultScrub)
 		start("drbdd drbd", "drbd")
 		list[len(list)-1].Line += "   # waits for the peer"
 		sources := job.Mount + "/."

@@ -34,7 +34,7 @@ const sameDisk = `[ "$(drbdadm sh-ll-dev "$res") $(drbdadm sh-dev "$res")" = "$d
 
 // createMetadataScript gives all nodes the same activity log, so that equal disks have equal room for data.
 func createMetadataScript(s *plan.State) string {
-	return sameDisk + EvictionScript + s.Job.CreateMetadataCommand(s.MirrorSize(), "--force")
+	return sameDisk + EvictionScript + AddScrubScript(s.Job.Resource(), defaultScrub) + s.Job.CreateMetadataCommand(s.MirrorSize(), "--force")
 }
 
 const unmountScratch = `if mountpoint -q "$scratch"; then umount "$scratch"; fi

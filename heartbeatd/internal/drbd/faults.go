@@ -50,6 +50,20 @@ func (v *volume) readFaults(r control.Resource, i int) {
 	}
 }
 
+// readDamage takes the scrub and the bad blocks from the same status.
+func (v *volume) readDamage(r control.Resource, i int) {
+	view := r.View.Volumes[i]
+	s := view.Scrub
+	v.scrub = cluster.Scrub{Running: s.Running, Waiting: s.Blocked, Overdue: i < len(r.Volumes) && r.Volumes[i].Scrub.Overdue,
+		Finished: s.Finished.UTC(), Repaired: s.Last.Repaired, Unrepaired: s.Last.Undecided + s.Last.Unreadable, Changed: s.Last.Changed}
+	if s.Running {
+		v.scrub.Percent, v.scrub.Changed = percent(drbdstatus.ScrubPercent(s)), max(s.Last.Changed, s.Current.Changed)
+	}
+	if m := view.Media; m != nil {
+		v.badBlocks = cluster.BadBlocks{Unreadable: drbdstatus.UnreadableBlocks(view), Repaired: m.Rewritten + m.Corrected, LastRepair: m.LastRepair.UTC()}
+	}
+}
+
 // procSuspended matches the first line of a device in /proc/drbd whose first I/O flag is s (drbd-cli 5.1).
 var procSuspended = regexp.MustCompile(` ds:\S+ +(?:[ABC] +)?s\S+ *$`)
 

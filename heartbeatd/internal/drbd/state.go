@@ -40,6 +40,8 @@ type volume struct {
 	snapshotProblem  string
 	slow, evicted    string
 	waitsFor         string
+	scrub            cluster.Scrub
+	badBlocks        cluster.BadBlocks
 	encrypted        bool
 	suspended        cluster.Suspension
 	pending          int    // requests of applications
@@ -90,6 +92,7 @@ func mirrorViews(uses []Use, read func() ([]volume, error)) (list []cluster.Mirr
 			}
 			found = true
 			list = append(list, cluster.MirrorView{Group: u.group, Name: v.name(volumes), Connection: v.conn, Disk: v.disk, PeerDisk: v.peer, Percent: v.percent,
+				Scrub: v.scrub, BadBlocks: v.badBlocks,
 				Undecided: v.undecided, OutOfSync: v.differing(), SplitBrain: v.splitBrain, Suspended: v.suspended, Encrypted: v.encrypted,
 				SnapshotProblem: v.snapshotProblem, Slow: v.slow, Evicted: v.evicted, WaitsFor: v.stalledOn(), Primary: v.role == "Primary"})
 		}
@@ -157,6 +160,7 @@ func drbddVolumes(a control.Answer) (out []volume) {
 			x := volume{resource: r.View.Name, number: v.Vol, role: v.Role.String(), conn: v.Conn.String(), disk: v.Disk.String(), peer: v.Pdsk.String()}
 			x.encrypted = r.Encrypted()
 			x.readFaults(r, i)
+			x.readDamage(r, i)
 			if net := r.View.Net; net != nil {
 				x.pingTimeout = net.Options.PingTimeout
 			}

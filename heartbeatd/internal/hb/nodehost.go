@@ -102,7 +102,7 @@ func (n *newcomer) refusals(s *plan.State, copied []string) []plan.Refusal {
 	return list
 }
 
-// drbddScript sets up drbdd. Each node has its own drbdd.cf, so only the setting that hb init writes is taken over.
+// drbddScript sets up drbdd. Each node has its own drbdd.cf, so only the settings that hb init writes are taken over.
 func (n *newcomer) drbddScript(ctx context.Context) (string, error) {
 	if len(n.mirrors) == 0 {
 		return "", nil
@@ -114,6 +114,8 @@ func (n *newcomer) drbddScript(ctx context.Context) (string, error) {
 	for _, words := range edit.Find(theirs) {
 		if words[0] == "evict-after" {
 			script += bringup.EvictionScript
+		} else if words[0] == "scrub" && len(words) == 3 {
+			script += bringup.AddScrubScript(words[1], words[2])
 		} else if len(edit.Find(own, words[0])) == 0 {
 			n.Printf("Warning: /etc/drbdd.cf sets %s on %s but not on %s. That file is not copied.", words[0], n.peer, n.name)
 		}

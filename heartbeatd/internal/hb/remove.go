@@ -288,6 +288,7 @@ func (c *call) departure(r *removal) (steps []session.Step) {
 		for _, g := range r.Groups {
 			script += g.DissolveScript(node)
 			for _, v := range g.Volumes {
+				script += bringup.RemoveScrubScript(v.Resource)
 				disks = append(disks, strings.Fields(v.Disks[node])...)
 			}
 		}

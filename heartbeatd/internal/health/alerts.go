@@ -74,7 +74,8 @@ var rules = map[string]rule{
 
 // Alerter turns successive verdicts into alerts. The zero value is ready for use.
 type Alerter struct {
-	open []*episode // the oldest first
+	open    []*episode                 // the oldest first
+	repairs map[string]reportedRepairs // by mirror
 }
 
 // episode is one problem from when it appears until it is resolved.
@@ -130,7 +131,7 @@ func (a *Alerter) Step(now time.Time, v cluster.View) (alerts []cluster.Alert) {
 			a.open = slices.DeleteFunc(a.open, func(o *episode) bool { return isMirror(o.Problem) && o.Subject == e.Subject })
 		}
 	}
-	return alerts
+	return append(alerts, a.repairAlerts(now, v)...)
 }
 
 // update opens an episode for each new problem, and returns the episodes whose problem is present.

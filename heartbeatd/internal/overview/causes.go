@@ -99,6 +99,8 @@ func (f *facts) explains(cause, p cluster.Problem) bool {
 		return isOutage(p) && notStarted(f.group(p.Subject)).Reason == "maintenance" && cause.Subject == f.Node
 	case cluster.KindMirrorSplitBrain, cluster.KindSlowCopy:
 		return same && oneOf(p.Kind, cause.Kind, cluster.KindMirrorDisconnected, cluster.KindMirrorUnknown)
+	case cluster.KindUnreadableBlocks, cluster.KindScrubChanged, cluster.KindScrubOverdue:
+		return same && p.Kind == cause.Kind
 	case cluster.KindMirrorDiskFailed:
 		return same && oneOf(p.Kind, cause.Kind, cluster.KindMirrorNoData, cluster.KindSlowCopy)
 	case cluster.KindMirrorSuspended, cluster.KindMirrorNoData:

@@ -178,6 +178,12 @@ func (f *facts) nextForMirror(p cluster.Problem) []Step {
 			return []Step{{"To connect the mirror again, run on " + f.Node, "drbdadm connect " + resource}}
 		}
 		return []Step{{"Check the replication link, and run on both nodes", inspect}}
+	case cluster.KindUnreadableBlocks:
+		return []Step{{`See "Unreadable blocks" in the runbook. To list the blocks, run on ` + p.Node, inspect}}
+	case cluster.KindScrubChanged:
+		return []Step{{"Check the data at the places in the log of drbdd. To accept it, run", "drbdadm scrub " + resource}}
+	case cluster.KindScrubOverdue:
+		return []Step{{"To scrub the mirror now, run on " + p.Node, "drbdadm scrub " + resource}}
 	case cluster.KindMirrorDifferences:
 		if m.Undecided > 0 {
 			return []Step{{"To keep the copy of " + f.Node + ", run there", "drbdadm invalidate-remote --reset-bitmap=no " + word(m.Name)},

@@ -25,6 +25,7 @@ type Mirror struct {
 	Disks   []Part  `json:"disks"` // Each has the name of its node. That of the reporting node comes first.
 	Percent float64 `json:"percent,omitempty"`
 	Target  string  `json:"target,omitempty"` // A resync writes to the disk of this node.
+	Scrub   string  `json:"scrub,omitempty"`
 }
 
 // UnnamedPeer stands for the other node of a mirror in a cluster of three or more, where a View does not name it.
@@ -141,7 +142,7 @@ func (f *facts) mirrors() []Mirror {
 	list, names := make([]Mirror, len(f.Mirrors)), f.GroupNames()
 	for i, m := range f.Mirrors {
 		state, severity := f.mirrorState(m)
-		list[i] = Mirror{Part: Part{m.Name, state, severity}, Group: names.Label(m.Group), Disks: f.disks(m)}
+		list[i] = Mirror{Part: Part{m.Name, state, severity}, Group: names.Label(m.Group), Disks: f.disks(m), Scrub: m.Scrub.Summary(f.Now)}
 		if disks := list[i].Disks; strings.HasPrefix(state, "resync") {
 			list[i].Percent, list[i].Target = m.Percent, disks[0].Name
 			if m.Connection == "SyncSource" || strings.HasSuffix(m.Connection, "S") {
@@ -200,6 +201,8 @@ func (f *facts) mirrorState(m cluster.MirrorView) (state, severity string) {
 		return "resync", health.Busy
 	case !m.Whole(), m.Undecided > 0, m.OutOfSync > 0, f.has(cluster.KindMirrorDifferences, m.Name):
 		return "out of sync", health.Warning
+	case f.has(cluster.KindUnreadableBlocks, m.Name), f.has(cluster.KindScrubChanged, m.Name):
+		return "damaged", health.Warning
 	}
 	return "in sync", health.OK
 }

@@ -356,6 +356,11 @@ func mirrors(v cluster.View, o Options) []screen.Line {
 		last := r[len(r)-1]
 		out = append(out, row(" ", screen.Plain, r, w).Add(screen.Clean(last.text), last.style))
 	}
+	for _, m := range v.Mirrors {
+		if text := m.Scrub.Summary(v.Now); text != "" {
+			out = append(out, screen.Text("  "+screen.Clean(m.Name)+": "+text, screen.Dim))
+		}
+	}
 	for _, text := range decisions(v) {
 		out = append(out, screen.Line{}.Add("  "+screen.Clean(text), screen.Yellow))
 	}

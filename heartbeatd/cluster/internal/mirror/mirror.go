@@ -33,6 +33,9 @@ type MirrorView struct {
 	Slow     string `json:"slow,omitempty"`        // a part that hangs or is very slow
 	Evicted  string `json:"evicted,omitempty"`     // why drbdd has dropped a copy, which it will readmit
 	WaitsFor string `json:"waiting_for,omitempty"` // what stalled requests wait for
+
+	Scrub     Scrub     `json:"scrub,omitzero"`
+	BadBlocks BadBlocks `json:"bad_blocks,omitzero"`
 }
 
 // Whole reports whether both nodes have all data. A running verify does not change that.

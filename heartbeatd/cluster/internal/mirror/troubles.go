@@ -43,6 +43,7 @@ func (l List) Troubles(layout *model.Layout, active func(group int) bool) (list 
 	}
 	for _, m := range l {
 		list = append(list, m.slowCopy(layout.Node())...)
+		list = append(list, m.damage(layout.Node())...)
 		if m.SplitBrain {
 			list = append(list, m.trouble(KindMirrorSplitBrain, true,
 				"mirror %[1]s has a split brain: both copies have changed (run \"drbdadm split-brain %[1]s\")", m.Name))

@@ -1,0 +1,71 @@
+package daemon
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"time"
+
+	"example.org/classicha.git/drbdd/control"
+	"example.org/classicha.git/drbdd/replica"
+)
+
+// scrubEvery returns the schedule of a new resource. It reads drbdd.cf again, so that adding a mirror needs no restart.
+func (s *Server) scrubEvery(name string) time.Duration {
+	scrubs := s.set.scrubs
+	if s.set.source != nil {
+		if set, err := s.set.source.load(io.Discard); err == nil {
+			scrubs = set.scrubs
+		} else {
+			s.logf(replica.Warn, "drbd "+name, "%v; the scrub schedule stays as it was when drbdd started", err)
+		}
+	}
+	unused := slices.DeleteFunc(scrubs.Resources(), func(other string) bool { return s.resource(other) != nil })
+	if scrubs.Every(name) == 0 && len(unused) > 0 {
+		s.logf(replica.Warn, "drbd "+name, "drbdd.cf has no scrub line for this resource, but has one for a resource that is not up: %s", strings.Join(unused, ", "))
+	}
+	return scrubs.Every(name)
+}
+
+// scrub starts or cancels the scrub of each volume, and returns the first failure.
+func (s *Server) scrub(ctx context.Context, q control.Request) (first control.Answer) {
+	r := s.resource(q.Resource)
+	if r == nil {
+		return errorAnswer(fmt.Errorf("the resource is not up; run drbdadm up %s first", q.Resource))
+	}
+	for _, v := range r.volumes() {
+		if a := result(r.command(ctx, replica.ScrubCmd{Vol: v.nr, Stop: q.Options["stop"] == "yes"})); succeeded(first) {
+			first = a
+		}
+	}
+	return first
+}
+
+// scrubStatus has an element for each volume of the view. It is called in the loop.
+func (r *resource) scrubStatus(w replica.View) []control.Scrub {
+	list, now := make([]control.Scrub, len(w.Volumes)), time.Now()
+	for i, v := range w.Volumes {
+		list[i].Overdue = scrubOverdue(v.Scrub, now)
+		if !v.Scrub.Finished.IsZero() {
+			list[i].Age = max(now.Sub(v.Scrub.Finished), 0)
+		}
+		if st := r.volumeStore(v.Vol); st != nil && st.sums != nil {
+			list[i].ChecksumProblem, _ = st.sums.problem.Load().(string)
+		}
+	}
+	return list
+}
+
+// scrubOverdue allows a delay of a quarter of the interval. A scrub that makes progress gets a whole interval.
+func scrubOverdue(s replica.ScrubView, now time.Time) bool {
+	switch {
+	case s.Every == 0 || s.Since.IsZero():
+		return false
+	case s.Running && s.Blocked == "":
+		return now.Sub(s.Since) > max(s.Every, 24*time.Hour)
+	}
+	return now.Sub(cmp.Or(s.Finished, s.Since)) > s.Every+max(s.Every/4, time.Minute)
+}
