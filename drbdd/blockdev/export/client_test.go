@@ -100,7 +100,7 @@ func (c *nbdClient) handshake() error {
 		case kind == repAck:
 			return nil
 		case kind != repInfo:
-			return fmt.Errorf("GO: reply %#x", kind)
+			return fmt.Errorf("GO: reply %#x: %s", kind, data)
 		case binary.BigEndian.Uint16(data) == infoExport:
 			c.size, c.flags = int64(binary.BigEndian.Uint64(data[2:])), binary.BigEndian.Uint16(data[10:])
 		case binary.BigEndian.Uint16(data) == infoBlockSize:

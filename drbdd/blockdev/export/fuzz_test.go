@@ -28,7 +28,7 @@ func FuzzNegotiate(f *testing.F) {
 	f.Add(appendOption(hello(3), 99, []byte("?")))
 	f.Fuzz(func(t *testing.T, b []byte) {
 		c := &talk{in: bytes.NewReader(b)}
-		a, err := negotiate(c, "drbd0", []MetaContext{{Name: "base:allocation"}}, func() blockdev.Info { return blockdev.Info{Size: 1 << 30, BlockSize: 512} }, func() bool { return true })
+		a, err := negotiate(c, "drbd0", []MetaContext{{Name: "base:allocation"}}, func() blockdev.Info { return blockdev.Info{Size: 1 << 30, BlockSize: 512} }, func() error { return nil })
 		if err == nil && !a.over && c.out.Len() < 18+10 {
 			t.Errorf("granted after an answer of %d bytes", c.out.Len())
 		}

@@ -20,8 +20,8 @@ type agreed struct {
 
 // negotiate speaks the fixed newstyle handshake. name is the export's; a client may also
 // ask for the empty name, which means the default. info is asked once, at the end.
-// grant is asked just before the client is told that it may begin: false ends it.
-func negotiate(rw io.ReadWriter, name string, contexts []MetaContext, info func() blockdev.Info, grant func() bool) (agreed, error) {
+// grant is asked just before the client is told that it may begin: an error is sent to the client, and ends it.
+func negotiate(rw io.ReadWriter, name string, contexts []MetaContext, info func() blockdev.Info, grant func() error) (agreed, error) {
 	var a agreed
 	hello := binary.BigEndian.AppendUint64(nil, magicServer)
 	hello = binary.BigEndian.AppendUint64(hello, magicOption)
@@ -87,9 +87,13 @@ func negotiate(rw io.ReadWriter, name string, contexts []MetaContext, info func(
 		default:
 			reply = appendOptionReply(nil, o.number, repErrUnsup, nil)
 		}
-		if done && !a.over && !grant() {
-			a.over = true
-			return a, nil
+		if done && !a.over {
+			if err := grant(); err != nil {
+				if a.over = true; o.number != optGo {
+					return a, nil
+				}
+				reply = appendOptionReply(nil, o.number, repErrPolicy, []byte(err.Error()))
+			}
 		}
 		if _, err := rw.Write(reply); err != nil {
 			if a.over {

@@ -32,6 +32,10 @@ type Options struct {
 	HandshakeTimeout time.Duration // for the whole negotiation; 10 s by default
 	WriteTimeout     time.Duration // for a client that does not read its answers; 30 s by default
 
+	// ForBackup replaces the limits that protect a live device. There are no timeouts, MaxConns is 128 by default,
+	// buffers exist only while a client is connected, and a client that is refused gets the reason.
+	ForBackup bool
+
 	Log func(format string, args ...any) // one line for each broken connection; must not block
 }
 
@@ -63,6 +67,9 @@ func Listen(b blockdev.Backend, opt Options) (*Server, error) {
 	}
 	if opt.MaxConns <= 0 {
 		opt.MaxConns = 8
+		if opt.ForBackup {
+			opt.MaxConns = 128
+		}
 	}
 	// Less than two of the largest buffers would make a read wait for the write before it.
 	opt.PoolSize = max(opt.PoolSize, 2*blockdev.MaxBuffer)
@@ -72,11 +79,14 @@ func Listen(b blockdev.Backend, opt Options) (*Server, error) {
 	if opt.WriteTimeout <= 0 {
 		opt.WriteTimeout = 30 * time.Second
 	}
+	if opt.ForBackup {
+		opt.HandshakeTimeout, opt.WriteTimeout = 0, 0
+	}
 	if opt.Log == nil {
 		opt.Log = func(string, ...any) {}
 	}
 	s := &Server{opt: opt, backend: blockdev.Split(b), conns: map[*net.UnixConn]*client{}, idle: make(chan struct{})}
-	for range opt.MaxConns {
+	for !opt.ForBackup && len(s.pools) < opt.MaxConns {
 		p, err := blockdev.NewPool(opt.PoolSize)
 		if err != nil {
 			s.freePools()
@@ -139,48 +149,82 @@ func (s *Server) accept() {
 			continue
 		}
 		s.mu.Lock()
-		if s.closed || len(s.pools) == 0 {
+		if s.closed || len(s.conns) >= s.opt.MaxConns {
 			say := !s.closed && !s.full
 			s.full = true
 			s.mu.Unlock()
+			if s.opt.ForBackup && nc.SetDeadline(time.Now().Add(time.Second)) == nil {
+				_, _ = negotiate(nc, s.opt.Name, s.opt.Contexts, s.backend.Info, func() error {
+					return fmt.Errorf("the limit of %d connections is reached", s.opt.MaxConns)
+				})
+			}
 			nc.Close()
 			if say {
 				s.opt.Log("%s: refused a client because %d clients are already connected", s.opt.Path, s.opt.MaxConns)
 			}
 			continue
 		}
-		pool := s.pools[len(s.pools)-1]
-		s.pools = s.pools[:len(s.pools)-1]
 		cl := &client{pid: peerPID(nc)}
 		s.conns[nc] = cl
 		s.mu.Unlock()
 		s.wg.Go(func() {
-			if why := describe(s.serve(nc, cl, pool)); why != "" {
+			if why := describe(s.serve(nc, cl)); why != "" {
 				s.opt.Log("%s: connection of process %d ended: %s", s.opt.Path, cl.pid, why)
 			}
 			nc.Close()
 			s.mu.Lock()
 			delete(s.conns, nc)
-			s.pools, s.full = append(s.pools, pool), false
+			s.full = false
 			s.mu.Unlock()
 		})
 	}
 }
 
-func (s *Server) serve(nc *net.UnixConn, cl *client, pool *blockdev.Pool) error {
-	if err := nc.SetDeadline(time.Now().Add(s.opt.HandshakeTimeout)); err != nil {
+// takePool returns the buffers for one connection.
+func (s *Server) takePool() (pool *blockdev.Pool, release func(), err error) {
+	if s.opt.ForBackup {
+		pool, err = blockdev.NewPool(s.opt.PoolSize)
+		return pool, pool.Close, err
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	pool, s.pools = s.pools[len(s.pools)-1], s.pools[:len(s.pools)-1]
+	return pool, func() {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		s.pools = append(s.pools, pool)
+	}, nil
+}
+
+// deadline returns no deadline for a timeout of 0.
+func deadline(timeout time.Duration) time.Time {
+	if timeout == 0 {
+		return time.Time{}
+	}
+	return time.Now().Add(timeout)
+}
+
+func (s *Server) serve(nc *net.UnixConn, cl *client) error {
+	pool, release, err := s.takePool()
+	if err != nil {
+		return err
+	}
+	defer release()
+	if err := nc.SetDeadline(deadline(s.opt.HandshakeTimeout)); err != nil {
 		return err
 	}
 	br := bufio.NewReaderSize(nc, 32<<10)
 	a, err := negotiate(struct {
 		io.Reader
 		io.Writer
-	}{br, nc}, s.opt.Name, s.opt.Contexts, s.backend.Info, func() bool {
+	}{br, nc}, s.opt.Name, s.opt.Contexts, s.backend.Info, func() error {
 		// Before the client knows: a device that somebody may use is busy.
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		cl.active = !s.closed
-		return cl.active
+		if cl.active = !s.closed; s.closed {
+			return blockdev.ErrShutdown
+		}
+		return nil
 	})
 	if err != nil || a.over {
 		return err

@@ -3,7 +3,6 @@ package export
 import (
 	"net"
 	"sync"
-	"time"
 
 	"example.org/classicha.git/drbdd/blockdev"
 )
@@ -95,7 +94,7 @@ func (c *conn) send(vec net.Buffers) error {
 	if len(vec) == 0 {
 		return nil
 	}
-	if err := c.nc.SetWriteDeadline(time.Now().Add(c.timeout)); err != nil {
+	if err := c.nc.SetWriteDeadline(deadline(c.timeout)); err != nil {
 		return err
 	}
 	_, err := vec.WriteTo(c.nc)
