@@ -58,3 +58,14 @@ func shorten(line string) string {
 	}
 	return strings.Join(fields, " ")
 }
+
+// Holding returns the mount that holds an absolute path without symbolic links, or nil.
+func Holding(table []*Mount, path string) (top *Mount) {
+	for _, m := range table {
+		inside := strings.HasPrefix(path+"/", strings.TrimSuffix(m.Mountpoint, "/")+"/")
+		if inside && (top == nil || len(m.Mountpoint) >= len(top.Mountpoint)) {
+			top = m
+		}
+	}
+	return top
+}

@@ -33,6 +33,7 @@ type agent struct {
 }
 
 func runAgent(ctx context.Context) error {
+	layers := sandbox.InheritLayers()
 	job, err := readJob()
 	if err != nil {
 		return err
@@ -48,8 +49,9 @@ func runAgent(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	began := time.Now()
 	if a := (agent{job, runner, probe.New(runner, nil)}); a.run(ctx) {
-		send(event{Kind: finished})
+		send(event{Kind: finished, Claims: a.claims(ctx, layers, began)})
 	}
 	return nil
 }

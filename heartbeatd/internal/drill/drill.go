@@ -1,6 +1,6 @@
 // Package drill is hb_drill --standby. It starts a group on the standby, in a sandbox and on views of the group's mirrors.
 //
-//	hb_drill           Run: prints the progress, enforces the timeout
+//	hb_drill           Run: prints the progress, enforces the timeout, compares what the group used with the host
 //	  warden           first process of a PID namespace; holds the lock (see drillstate.Lock)
 //	    drbdadm view   one for each mirror; drbdd removes the view when this process ends
 //	    init           first process of the sandbox; becomes systemd if the host has it
@@ -109,6 +109,9 @@ func (s *session) run(ctx context.Context) error {
 	defer context.AfterFunc(ctx, func() { _ = output.SetReadDeadline(time.Now()) })()
 
 	for e := range events(output) {
+		if e.Kind == finished && !s.compareWithHost(ctx, e.Claims) {
+			break
+		}
 		if e.Kind != locked {
 			s.note(e)
 			continue

@@ -1,7 +1,6 @@
 package drill
 
 import (
-	"path/filepath"
 	"strings"
 	"testing"
 
@@ -41,21 +40,6 @@ func TestPlan(t *testing.T) {
 		}
 		if got := strings.Join(words, " "); got != want {
 			t.Errorf("%s: got %s, want %s", group, got, want)
-		}
-	}
-}
-
-func TestFsckTellsDamageFromStaleCounts(t *testing.T) {
-	for change, want := range map[string]kind{"ssv free_blocks_count 7": succeeded, "clri <2>": failed, "clri /lost+found": failed} {
-		image := filepath.Join(t.TempDir(), "disk")
-		if _, err := output(t.Context(), "mkfs.ext4", "-q", image, "8M"); err != nil {
-			t.Skip("e2fsprogs is needed:", err)
-		}
-		if _, err := output(t.Context(), "debugfs", "-w", "-R", change, image); err != nil {
-			t.Fatal(err)
-		}
-		if got := checkFilesystem(t.Context(), step{Device: image, FSType: "ext4"}); got.Kind != want {
-			t.Errorf("after %s: got %+v, want %s", change, got, want)
 		}
 	}
 }

@@ -3,7 +3,6 @@ package drill
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -46,32 +45,25 @@ func (s *step) mountView(volumes []volume) string {
 	return ""
 }
 
-// fsck replays the journal of a view, as a mount after a failover does, and checks the whole file system.
+// fsck checks the whole file system of a view. It repairs nothing, which would hide damage that a failover would meet.
 func fsck(ctx context.Context, device, fsType string) (printed []byte, err error) {
+	if err := replayJournal(device, fsType); err != nil {
+		return nil, fmt.Errorf("the kernel cannot mount it: %w", err)
+	}
 	if fsType == "xfs" {
-		if err := replayXFS(device); err != nil {
-			return nil, fmt.Errorf("replay the log: %w", err)
-		}
 		return exec.CommandContext(ctx, "xfs_repair", "-n", device).CombinedOutput()
-	}
-	// Only the journal and the orphan inodes are processed. Any other repair would hide damage that a failover would meet.
-	const corrected = 1
-	printed, err = exec.CommandContext(ctx, "e2fsck", "-p", "-E", "journal_only", device).CombinedOutput()
-	if exit, ok := errors.AsType[*exec.ExitError](err); ok && exit.ExitCode() == corrected {
-		err = nil
-	}
-	if err != nil {
-		return printed, err
 	}
 	return exec.CommandContext(ctx, "e2fsck", "-f", "-n", device).CombinedOutput()
 }
 
-func replayXFS(device string) error {
-	dir, err := os.MkdirTemp("/run", "xfs")
+// replayJournal leaves the recovery to the kernel, as a failover does. Some versions of e2fsck mishandle orphan_file
+// and fast_commit.
+func replayJournal(device, fsType string) error {
+	dir, err := os.MkdirTemp("/run", "replay")
 	if err != nil {
 		return err
 	}
-	if err := unix.Mount(device, dir, "xfs", 0, safeOptions["xfs"]); err != nil {
+	if err := unix.Mount(device, dir, fsType, 0, safeOptions[fsType]); err != nil {
 		return err
 	}
 	return unix.Unmount(dir, 0)

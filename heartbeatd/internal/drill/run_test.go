@@ -25,6 +25,7 @@ const crashedDisk = `mkdir "$1/resource.d" "$1/data"; cp ../../../resource.d/Fil
 truncate -s 300M disk; mkfs.$2 -q -L data disk
 unshare -m sh -ec 'mount -o loop disk data; echo row >data/table; exec 3>data/gone; echo x >&3; rm data/gone
 	sync data/table data; cp --sparse=always disk copy'
+[ -z "$3" ] || { unshare -m sh -ec 'mount -o loop copy data; umount data'; debugfs -w -R "$3" copy >&2; }
 cat >resource.d/app <<END
 #!/bin/sh
 grep -q row "$1/data/table" && echo running
@@ -42,31 +43,45 @@ func TestRunOnACrashedFileSystem(t *testing.T) {
 	if os.Geteuid() != 0 {
 		t.Skip("root is needed")
 	}
-	for _, fsType := range []string{"ext4", "xfs"} {
-		t.Run(fsType, func(t *testing.T) {
-			if _, err := output(t.Context(), "sh", "-c", "grep -w $0 /proc/filesystems && command -v mkfs.$0", fsType); err != nil {
-				t.Skip("the kernel and mkfs must support", fsType)
+	for _, test := range []struct {
+		mkfs, change, viewExit string
+		want                   drillstate.Outcome
+	}{
+		{"xfs", "", "0", drillstate.Passed},
+		{"ext4 -O orphan_file,fast_commit", "", "0", drillstate.Passed},
+		{"ext4", "ssv free_blocks_count 7", "1", drillstate.NotRun},
+		{"ext4", "clri <2>", "0", drillstate.Failed},
+		{"ext4", "clri /lost+found", "0", drillstate.Failed},
+	} {
+		t.Run(strings.Fields(test.mkfs)[0], func(t *testing.T) {
+			fsType := strings.Fields(test.mkfs)[0]
+			if _, err := output(t.Context(), "sh", "-c", "grep -w $0 /proc/filesystems && command -v mkfs.$0 && command -v ss", fsType); err != nil {
+				t.Skip("ss is needed, and the kernel and mkfs must support", fsType)
 			}
 			dir := t.TempDir()
-			loop, err := output(t.Context(), "sh", "-ec", crashedDisk, "sh", dir, fsType)
+			loop, err := output(t.Context(), "sh", "-ec", crashedDisk, "sh", dir, test.mkfs, test.change)
+			if err != nil && strings.Contains(err.Error(), "Invalid filesystem option") {
+				t.Skip("e2fsprogs 1.47 is needed")
+			}
 			if err != nil {
 				t.Fatal(err)
 			}
 			defer func() { _, _ = output(t.Context(), "losetup", "-d", loop) }()
 			t.Setenv("PATH", dir+":"+os.Getenv("PATH"))
 			t.Setenv("VIEW", loop)
-			group := fmt.Sprintf("a drbddisk::r0 Filesystem::-Ldata::%s/data app\n", dir)
-			c, _ := config.Load(configtest.Files("bcast eth0\nnode a b\n", "auth 1\n1 crc\n", group), config.Env{Hostname: "b"})
-			job := Plan(c, 0)
-			job.Lock, job.HaDir = drillstate.LockIn(dir), dir
-			for exit, want := range []drillstate.Outcome{drillstate.Passed, drillstate.NotRun} {
-				t.Setenv("VIEW_EXIT", fmt.Sprint(exit))
-				var lines []string
-				got := Run(t.Context(), job, func(context.Context) string { return "" }, func(line string) { lines = append(lines, line) })
-				if text := strings.Join(lines, "\n"); got.Outcome != want || !strings.Contains(text, "ok    fsck of /dev/drbd7") {
-					t.Errorf("when drbdadm exits with %d: got %+v, want %s\n%s", exit, got, want, text)
-				}
+			t.Setenv("VIEW_EXIT", test.viewExit)
+			got, text := drillOf(t, dir, fmt.Sprintf("drbddisk::r0 Filesystem::-Ldata::%s/data app", dir))
+			if got.Outcome != test.want || strings.Contains(text, "ok    fsck of /dev/drbd7") == (test.want == drillstate.Failed) {
+				t.Errorf("%+v: got %+v\n%s", test, got, text)
 			}
 		})
 	}
+}
+
+func drillOf(t *testing.T, dir, group string) (result drillstate.Result, printed string) {
+	c, _ := config.Load(configtest.Files("bcast eth0\nnode a b\n", "auth 1\n1 crc\n", "a "+group+"\n"), config.Env{Hostname: "b"})
+	job := Plan(c, 0)
+	job.Lock, job.HaDir = drillstate.LockIn(dir), dir
+	result = Run(t.Context(), job, func(context.Context) string { return "" }, func(line string) { printed += line + "\n" })
+	return result, printed
 }

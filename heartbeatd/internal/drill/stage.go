@@ -38,6 +38,7 @@ type event struct {
 	Kind          kind
 	Subject, Text string
 	Output        []string
+	Claims        []sandbox.Claim // of a drill that has finished
 }
 
 // send ignores an error, which means that the reader has died and this process is being killed.

@@ -17,7 +17,6 @@ func mountKernel(s Spec) error {
 		mount("proc", newRoot+"/proc", restricted, ""),
 		mount("sysfs", newRoot+"/sys", restricted|unix.MS_RDONLY, ""),
 		mount("tmpfs", newRoot+"/dev", unix.MS_NOSUID, "mode=755,size=4m"),
-		mount("tmpfs", newRoot+"/dev/shm", unix.MS_NOSUID|unix.MS_NODEV, "mode=1777"),
 		mount("devpts", newRoot+"/dev/pts", unix.MS_NOSUID|unix.MS_NOEXEC, "newinstance,ptmxmode=666,mode=620"),
 	)
 	if err != nil {

@@ -6,6 +6,7 @@ import (
 	"net"
 	"os"
 	"strconv"
+	"strings"
 
 	"github.com/vishvananda/netlink"
 	"golang.org/x/sys/unix"
@@ -24,16 +25,24 @@ type Network struct {
 	Settings   map[string][]byte // by file name
 }
 
-// bindSettings decide which addresses and ports a service can bind. A new namespace does not inherit them.
-var bindSettings = []string{"ipv4/ip_nonlocal_bind", "ipv6/ip_nonlocal_bind", "ipv6/bindv6only", "ipv4/ip_unprivileged_port_start"}
+// copiedSettings decide which addresses and ports a service can bind, and limit its IPC objects. New namespaces do not
+// inherit them.
+var copiedSettings = []string{
+	"net/ipv4/ip_nonlocal_bind", "net/ipv6/ip_nonlocal_bind", "net/ipv6/bindv6only", "net/ipv4/ip_unprivileged_port_start",
+	"kernel/shmmax", "kernel/shmall", "kernel/shmmni", "kernel/sem", "kernel/msgmax", "kernel/msgmnb", "kernel/msgmni",
+}
+
+func (n Network) copySetting(name string) {
+	if value, err := os.ReadFile("/proc/sys/" + name); err == nil {
+		n.Settings["/proc/sys/"+name] = value
+	}
+}
 
 // HostNetwork describes the network of the calling process.
 func HostNetwork() (Network, error) {
 	n := Network{Settings: map[string][]byte{}}
-	for _, name := range bindSettings {
-		if value, err := os.ReadFile("/proc/sys/net/" + name); err == nil {
-			n.Settings["/proc/sys/net/"+name] = value
-		}
+	for _, name := range copiedSettings {
+		n.copySetting(name)
 	}
 	nics, err := net.Interfaces()
 	if err != nil {
@@ -47,6 +56,7 @@ func HostNetwork() (Network, error) {
 		if err != nil {
 			return n, err
 		}
+		n.copySetting("net/ipv6/conf/" + nic.Name + "/disable_ipv6")
 		copied := Interface{Name: nic.Name}
 		for _, a := range addresses {
 			copied.Addresses = append(copied.Addresses, a.String())
@@ -57,14 +67,15 @@ func HostNetwork() (Network, error) {
 }
 
 func (n Network) create() error {
-	for file, value := range n.Settings {
-		if err := os.WriteFile(file, value, 0); err != nil {
-			return err
-		}
-	}
 	for i, nic := range n.Interfaces {
 		if err := nic.create("sandbox" + strconv.Itoa(i)); err != nil {
 			return fmt.Errorf("create a stand-in for the interface %s: %w", nic.Name, err)
+		}
+	}
+	for file, value := range n.Settings {
+		// In a container, only the settings of the network may be writable.
+		if err := os.WriteFile(file, value, 0); err != nil && strings.HasPrefix(file, "/proc/sys/net/") {
+			return err
 		}
 	}
 	return nil

@@ -6,7 +6,6 @@ import (
 	"io/fs"
 	"maps"
 	"os"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -28,6 +27,10 @@ const (
 // localTypes are the file systems that get an overlay. Reading the others could hang, or would reach another host.
 var localTypes = []string{"bcachefs", "btrfs", "erofs", "ext2", "ext3", "ext4", "f2fs", "jfs", "overlay", "ramfs", "reiserfs", "squashfs", "tmpfs", "xfs", "zfs"}
 
+func isLocal(m *mounts.Mount) bool {
+	return slices.Contains(localTypes, m.FSType) && !strings.HasPrefix(m.Source, "/dev/drbd")
+}
+
 // ownTrees are not taken from the host: the sandbox has its own, or they belong to the boot loader or to containers.
 var ownTrees = []string{"/proc", "/sys", "/dev", "/run", "/boot", "/efi", "/var/lib/docker", "/var/lib/containers", "/var/lib/nfs/rpc_pipefs"}
 
@@ -45,10 +48,7 @@ func enterRoot(s Spec, absent func(mountPoint, why string)) error {
 	for _, m := range table {
 		visible[m.Mountpoint] = m
 	}
-	if err := mount("tmpfs", staging, 0, "mode=755,size=25%"); err != nil {
-		return err
-	}
-	if err := overlay("/", 0, 0); err != nil {
+	if err := overlay("/", 0, restrictions(visible["/"])); err != nil {
 		return err
 	}
 	left := slices.Concat(ownTrees, s.Hidden)
@@ -61,10 +61,10 @@ func enterRoot(s Spec, absent func(mountPoint, why string)) error {
 			left = append(left, dir)
 		}
 	}
-	if err := copyRun(visible, s.Cgroup != ""); err != nil {
+	if err := mountKernel(s); err != nil {
 		return err
 	}
-	if err := mountKernel(s); err != nil {
+	if err := copyRuntimeDirs(visible, s.Cgroup != ""); err != nil {
 		return err
 	}
 	if err := os.Chdir(newRoot); err != nil {
@@ -85,7 +85,7 @@ func enterRoot(s Spec, absent func(mountPoint, why string)) error {
 
 // provide makes one mount of the host visible, with the restrictions that could keep a service from starting.
 func provide(m *mounts.Mount, number int) error {
-	if !slices.Contains(localTypes, m.FSType) || strings.HasPrefix(m.Source, "/dev/drbd") {
+	if !isLocal(m) {
 		return fmt.Errorf("%s (%s) is not a local file system", m.Source, m.FSType)
 	}
 	info, err := os.Stat(m.Mountpoint)
@@ -98,11 +98,18 @@ func provide(m *mounts.Mount, number int) error {
 	if !info.IsDir() {
 		return copyEntry(m.Mountpoint, newRoot+m.Mountpoint, info)
 	}
-	var flags uintptr
-	for option := range strings.SplitSeq(m.Options, ",") {
-		flags |= map[string]uintptr{"ro": unix.MS_RDONLY, "noexec": unix.MS_NOEXEC, "nosuid": unix.MS_NOSUID}[option]
+	return overlay(m.Mountpoint, number, restrictions(m))
+}
+
+// restrictions includes the state of a file system that has become read-only after an error. m may be nil.
+func restrictions(m *mounts.Mount) (flags uintptr) {
+	if m == nil {
+		return 0
 	}
-	return overlay(m.Mountpoint, number, flags)
+	for option := range strings.SplitSeq(m.Options+","+m.VFSOptions, ",") {
+		flags |= map[string]uintptr{"ro": unix.MS_RDONLY, "emergency_ro": unix.MS_RDONLY, "noexec": unix.MS_NOEXEC, "nosuid": unix.MS_NOSUID}[option]
+	}
+	return flags
 }
 
 // bindReadOnly is for a mounted file that is too large to copy.
@@ -128,6 +135,9 @@ func overlay(dir string, number int, flags uintptr) error {
 			return err
 		}
 	}
+	if err := os.Symlink(dir, upper+originSuffix); err != nil {
+		return err
+	}
 	lower := strings.NewReplacer(`\`, `\\`, ",", `\,`, ":", `\:`).Replace(dir)
 	return mount("overlay", newRoot+dir, flags|unix.MS_NODEV, "lowerdir="+lower+",upperdir="+upper+",workdir="+work)
 }
@@ -142,32 +152,8 @@ func mount(fsType, dir string, flags uintptr, options string) error {
 	return nil
 }
 
-// copyRun makes a /run that has the host's directories, which services expect from the boot, but none of its PID files,
-// locks and sockets. Units that were added or masked at run time are kept.
-func copyRun(mounted map[string]*mounts.Mount, withSystemd bool) error {
-	if err := mount("tmpfs", newRoot+"/run", unix.MS_NODEV|unix.MS_NOSUID, "mode=755,size=10%"); err != nil {
-		return err
-	}
-	return filepath.WalkDir("/run", func(path string, entry fs.DirEntry, _ error) error {
-		isUnit := withSystemd && (path == "/run/systemd" || below(path, []string{runtimeUnits}))
-		foreign := path != "/run" && mounted[path] != nil && mounted[path].FSType != "tmpfs"
-		switch {
-		case entry == nil:
-			return nil
-		case foreign, !isUnit && below(path, []string{"/run/systemd", "/run/udev", "/run/user", "/run/credentials"}):
-			if entry.IsDir() {
-				return fs.SkipDir
-			}
-		case isUnit, entry.IsDir(), entry.Type() == fs.ModeSymlink:
-			if info, err := entry.Info(); err == nil { // Otherwise it has just been removed.
-				return copyEntry(path, newRoot+path, info)
-			}
-		}
-		return nil
-	})
-}
-
-// copyEntry copies a small file, a symbolic link, or a directory without its contents. It ignores special files.
+// copyEntry copies a small file, a symbolic link, or a directory without its contents. A socket becomes one
+// that has no listener, and other special files are ignored.
 func copyEntry(from, to string, info fs.FileInfo) (err error) {
 	switch info.Mode().Type() {
 	case fs.ModeSymlink:
@@ -178,6 +164,8 @@ func copyEntry(from, to string, info fs.FileInfo) (err error) {
 		return os.Symlink(target, to)
 	case fs.ModeDir:
 		err = os.MkdirAll(to, 0o700)
+	case fs.ModeSocket:
+		err = unix.Mknod(to, unix.S_IFSOCK, 0)
 	case 0:
 		var data []byte
 		if data, err = infile.Read(from, infile.Config); err == nil {

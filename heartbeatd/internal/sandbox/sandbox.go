@@ -5,6 +5,8 @@
 // overlays that keep all changes in memory, has unconnected interfaces with the host's addresses, and boots its own systemd.
 // All of this belongs to the namespaces, so the kernel removes it when the first process ends, for whatever reason.
 //
+// What a service takes in the sandbox may not be free on the host. The payload lists it as claims, and Compare checks them.
+//
 // The sandbox contains what a service does in the ordinary course of starting. Its processes are still root and can mount
 // file systems, so it is no defence against a program that tries to break out.
 package sandbox
@@ -58,6 +60,15 @@ func Boot(s Spec, payload *exec.Cmd, absent func(mountPoint, why string)) error 
 	if err := s.Network.create(); err != nil {
 		return err
 	}
+	continuePIDs()
+	if err := mount("tmpfs", staging, 0, "mode=755,size=25%"); err != nil {
+		return err
+	}
+	layers, err := os.Open(staging)
+	if err != nil {
+		return err
+	}
+	payload.ExtraFiles = []*os.File{layers} // for InheritLayers
 	if err := enterRoot(s, absent); err != nil {
 		return err
 	}
