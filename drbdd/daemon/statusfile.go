@@ -97,6 +97,7 @@ func (f *statusFile) write() {
 // writeFile replaces a file as a whole.
 func writeFile(path string, data []byte, mode os.FileMode) error {
 	tmp := path + ".new"
+	_ = unix.Unlink(tmp) // An existing file would keep its owner and mode.
 	err := os.WriteFile(tmp, data, mode)
 	if err == nil {
 		if err = os.Rename(tmp, path); errors.Is(err, unix.EBUSY) && uncover(path) {

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"os"
 	"path/filepath"
 	"strconv"
 	"syscall"
@@ -83,7 +84,16 @@ func openStore(ring *uring.Thread, where whereabouts, meta, index string, o repl
 		st.close()
 		return nil, at, err
 	}
+	restrictDiskFile(lower)
 	return st, at, nil
+}
+
+// restrictDiskFile limits a disk that is a regular file to its owner and group, like a block device. A failure is not
+// worth stopping the mirror.
+func restrictDiskFile(path string) {
+	if info, err := os.Stat(path); err == nil && info.Mode().IsRegular() && info.Mode()&0o007 != 0 {
+		_ = os.Chmod(path, info.Mode()&^0o007)
+	}
 }
 
 // flushEarlierWrites makes stable what the disk was left with when it failed, or its daemon died: see replica.Attach.

@@ -107,7 +107,7 @@ const copyFunctions = `
 refuse() { [ -z "$backup" ] || rm -rf "$backup"; say refused; printf '%s\n' "$*"; exit 0; }
 backups() { # sets $backup to a new directory that stands for /, inside one that only root can enter
 	[ -z "$backup" ] || return 0
-	backup=$({ (umask 022 && mkdir -p "$state") && mkdir -p "$state/backup" && chmod 700 "$state/backup" && mktemp -d "$state/backup/$date.XXXX"; } 2>&1) ||
+	backup=$({ (umask 022 && mkdir -p "$state") && mkdir -p "$state/backup" && chown "$(id -u)" "$state/backup" && chmod 700 "$state/backup" && mktemp -d "$state/backup/$date.XXXX"; } 2>&1) ||
 		{ why=$backup backup=; refuse "$state/backup cannot be written on that node: ${why##*: }"; }
 	like / "$backup" || refuse "$state/backup cannot be written on that node"
 }

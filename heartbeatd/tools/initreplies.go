@@ -2,9 +2,9 @@ package tools
 
 import (
 	"encoding/json"
-	"os"
 	"path/filepath"
 
+	"example.org/classicha.git/heartbeatd/daemon/state"
 	"example.org/classicha.git/internal/infile"
 	"example.org/classicha.git/internal/redact"
 )
@@ -31,7 +31,7 @@ func (i *initializing) loadReplies() {
 // saveReplies ignores errors, because the answers are only a convenience.
 func (i *initializing) saveReplies() {
 	if data, err := json.Marshal(i.replies); err == nil && len(i.replies) > 0 && !i.preview {
-		_ = os.WriteFile(i.repliesPath(), data, 0o600)
+		_ = state.WriteDurably(i.repliesPath(), data, 0o600)
 	}
 }
 

@@ -9,6 +9,8 @@ import (
 	"syscall"
 
 	"golang.org/x/sys/unix"
+
+	"example.org/classicha.git/internal/private"
 )
 
 // sectorSize is the number of bytes that a disk writes completely or not at all.
@@ -129,6 +131,9 @@ func (f File) overwrite(name string, data []byte) error {
 	out, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|syscall.O_NOFOLLOW|syscall.O_NONBLOCK, f.Mode)
 	if err != nil {
 		return err
+	}
+	if f.Mode&0o077 == 0 {
+		_ = private.File(out) // The state must be saved even on a file system without owners.
 	}
 	if err = out.Chmod(f.Mode); err == nil {
 		_, err = out.WriteAt(data, 0)

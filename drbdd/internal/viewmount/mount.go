@@ -16,6 +16,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"example.org/classicha.git/internal/mounts"
+	"example.org/classicha.git/internal/private"
 )
 
 // maxPlaces is more than the number of views that a resource can have.
@@ -30,7 +31,7 @@ type Place struct {
 // Reserve returns root/RESOURCE, or root/RESOURCE+N while that is taken. The path is normally the same each time,
 // because restic and borg recognize unchanged files by their absolute paths.
 func Reserve(root, resource string) (*Place, error) {
-	if err := os.MkdirAll(root, 0o700); err != nil {
+	if err := private.Dir(root); err != nil {
 		return nil, err
 	}
 	root, err := filepath.EvalSymlinks(root) // as the mount table shows it

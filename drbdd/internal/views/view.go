@@ -13,7 +13,6 @@ import (
 	"fmt"
 	"io"
 	"net/url"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -27,6 +26,7 @@ import (
 	"example.org/classicha.git/drbdd/control"
 	"example.org/classicha.git/drbdd/internal/snapstore"
 	"example.org/classicha.git/drbdd/internal/viewmount"
+	"example.org/classicha.git/internal/private"
 )
 
 // Spec describes the view to open.
@@ -67,7 +67,7 @@ type View struct {
 
 // open creates the devices. If it fails, release undoes what it has done.
 func (v *View) open() (err error) {
-	if err := os.MkdirAll(v.spec.Dirs.files(), 0o700); err != nil {
+	if err := private.Dir(v.spec.Dirs.files()); err != nil {
 		return err
 	}
 	if !v.spec.NBD {
@@ -103,7 +103,7 @@ func (v *View) openVolume(vol int) (err error) {
 	if v.spec.NBD {
 		file += ".sock"
 		path = "nbd+unix:///?socket=" + strings.NewReplacer("%2F", "/", "+", "%20").Replace(url.QueryEscape(file))
-		front, err = export.Listen(o, export.Options{Path: file, Name: name, Contexts: v.contexts(o.base, vol), Log: v.spec.Warn})
+		front, err = export.Listen(o, export.Options{Path: file, ForBackup: true, Name: name, Contexts: v.contexts(o.base, vol), Log: v.spec.Warn})
 	} else {
 		// Unlike ublk, FUSE without a keeper fails all I/O when the daemon dies, so no user is left waiting.
 		front, err = fuse.Attach(o, fuse.Options{Name: "view " + name, File: file, Node: path, PoolSize: 8 << 20, Log: v.spec.Warn})

@@ -165,7 +165,7 @@ func (r *rollout) evacuate(ctx context.Context, node string) error {
 // runCommand leaves a mark on the node, so that a repeated verb does not repeat the command.
 func (r *rollout) runCommand(ctx context.Context, node string) error {
 	run := strconv.FormatInt(r.progress.Began.UnixNano(), 10)
-	if _, err := r.Change(ctx, node, "umask 077; : >"+rollingLog); err != nil {
+	if _, err := r.Change(ctx, node, "umask 077; rm -f "+rollingLog+"; : >"+rollingLog); err != nil {
 		return err
 	}
 	err := r.Follow(ctx, node, rollingLog, "    "+node+": ", func() error {

@@ -212,6 +212,8 @@ func (r *record) storeScript(more Files) string {
 umask 077
 mkdir -p %s
 cd %[2]s
+chown "$(id -u)" .
+chmod 700 .
 [ ! -d %s ] || exit 0
 ls -d [0-9]* 2>/dev/null | head -n -%d | xargs rm -rf .new
 mkdir .new

@@ -217,6 +217,6 @@ func Command(words ...string) string {
 
 // WriteFile returns a script for Change that replaces a file that only root can read, atomically and durably.
 func WriteFile(name, text string) string {
-	return "(\numask 077\nfile=" + remote.Quote(name) + "\nmkdir -p \"${file%/*}\"\n{\n" + remote.Print([]byte(text)) +
+	return "(\numask 077\nfile=" + remote.Quote(name) + "\nmkdir -p \"${file%/*}\"\nrm -f \"$file.new\"\n{\n" + remote.Print([]byte(text)) +
 		"\n} | cat >\"$file.new\"\nsync \"$file.new\"\nmv \"$file.new\" \"$file\"\nsync \"${file%/*}\"\n)\n"
 }
