@@ -33,6 +33,8 @@ func (r *resource) chooseStore(at *replica.Attach) {
 		}
 	}
 	if m := r.snaps.Load(); m != nil {
+		m = m.KeepLastStore(at)
+		r.snaps.Store(m)
 		go m.Run(r.ctx)
 		go r.resumeRollbacks()
 	}
@@ -53,6 +55,7 @@ func (r *resource) newManager(config snapconfig.Config) *snapshots.Manager {
 	return snapshots.New(config, snapshots.Host{
 		Resource:   r.name,
 		DevDir:     r.s.set.DevDir,
+		StateDir:   r.s.set.StateDir,
 		Log:        func(l replica.Level, text string) { r.s.logf(l, "drbd "+r.name, "%s", text) },
 		Repair:     r.repairRange,
 		ShowBlocks: func() { r.loop.call(r.showBadBlocks) },

@@ -1,18 +1,22 @@
 package snapshots
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strings"
 	"sync"
 	"time"
 
 	"golang.org/x/sys/unix"
 
 	"example.org/classicha.git/drbdd/internal/snapstore"
+	"example.org/classicha.git/internal/lockfile"
+	"example.org/classicha.git/internal/private"
 )
 
 // storeFile is the locked file of a store. Close waits for the I/O in flight.
@@ -21,13 +25,19 @@ type storeFile interface {
 	io.Closer
 	// Allocate empties the file and reserves its space.
 	Allocate(size int64) error
-	// Check reports a file that has been removed or replaced.
+	// Check reports a file that has been removed or replaced, and makes the store private again if it is not.
 	Check() error
+	// CheckBlank returns an error unless Allocate would destroy nothing.
+	CheckBlank(size int64) error
+	Place() place
 }
 
 type osFile struct {
 	f     *os.File
 	inUse sync.RWMutex
+	place place
+	// claim makes the file private before its first change. Until then it may be another program's file.
+	claim func() error
 }
 
 const (
@@ -37,12 +47,19 @@ const (
 
 // openFile opens or creates the file. It creates no directory but drbdd's own, because a missing one usually means that
 // a file system is not mounted.
-func openFile(path, devDir string) (storeFile, error) {
-	if err := checkPath(path, devDir); err != nil {
+func openFile(path string, host Host) (storeFile, error) {
+	if err := checkPath(path, host.DevDir); err != nil {
 		return nil, err
 	}
 	if filepath.Dir(path) == defaultDir {
 		_ = os.Mkdir(defaultDir, 0o755) // OpenFile reports what matters
+	}
+	at, err := placeOf(path)
+	if err == nil {
+		err = host.checkMounted(at)
+	}
+	if err != nil {
+		return nil, err
 	}
 	f, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o600)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -53,7 +70,7 @@ func openFile(path, devDir string) (storeFile, error) {
 	}
 	for end := time.Now().Add(lockWait); ; time.Sleep(20 * time.Millisecond) {
 		if err = unix.Flock(int(f.Fd()), unix.LOCK_EX|unix.LOCK_NB); err == nil {
-			return &osFile{f: f}, nil
+			return &osFile{f: f, place: at, claim: sync.OnceValue(func() error { return private.File(f) })}, nil
 		}
 		if time.Now().After(end) {
 			_ = f.Close()
@@ -67,10 +84,52 @@ func checkPath(path, devDir string) error {
 	if err := checkLocation(path, devDir); err != nil {
 		return err
 	}
-	if info, err := os.Stat(path); err == nil && !info.Mode().IsRegular() {
+	if info, err := os.Stat(path); err == nil && !info.Mode().IsRegular() || err != nil && isDeviceName(resolved(path)) {
 		return errors.New("it is not a regular file; name a file on a local file system")
 	}
 	return nil
+}
+
+func isDeviceName(path string) bool {
+	return strings.HasPrefix(path, "/dev/") && !strings.HasPrefix(path, "/dev/shm/")
+}
+
+func (o *osFile) Place() place { return o.place }
+
+var errNotAStore = errors.New("the file exists and is not a snapshot store; remove it or choose another path")
+
+// CheckBlank accepts what an interrupted format leaves, or an operator prepares: a file of our own that is empty, or has
+// the configured size and only zeroes. Many disk images merely start with zeroes.
+func (o *osFile) CheckBlank(size int64) error {
+	info, err := o.f.Stat()
+	if err != nil {
+		return err
+	}
+	if info.Size() != 0 && info.Size() != size || !lockfile.Trusted(lockfile.Owner(info)) {
+		return errNotAStore
+	}
+	const maxReads = 256 // The disk's writes wait meanwhile.
+	data, zeroes := make([]byte, 1<<20), make([]byte, 1<<20)
+	// Preallocated space stops counting as a hole when it is in the page cache.
+	fd := int(o.f.Fd())
+	_ = unix.Fadvise(fd, 0, 0, unix.FADV_DONTNEED)
+	_ = unix.Fadvise(fd, 0, 0, unix.FADV_RANDOM)
+	defer func() { _ = unix.Fadvise(fd, 0, 0, unix.FADV_NORMAL) }()
+	for off, reads := int64(0), 0; ; reads++ {
+		if off, err = o.f.Seek(off, unix.SEEK_DATA); errors.Is(err, unix.ENXIO) {
+			return nil
+		} else if err != nil {
+			return err
+		}
+		n, err := o.f.ReadAt(data, off)
+		if err != nil && !errors.Is(err, io.EOF) {
+			return err
+		}
+		if reads == maxReads || !bytes.Equal(data[:n], zeroes[:n]) {
+			return errNotAStore
+		}
+		off += int64(n)
+	}
 }
 
 func (o *osFile) ReadAt(p []byte, off int64) (int, error) {
@@ -82,6 +141,9 @@ func (o *osFile) ReadAt(p []byte, off int64) (int, error) {
 func (o *osFile) WriteAt(p []byte, off int64) (int, error) {
 	o.inUse.RLock()
 	defer o.inUse.RUnlock()
+	if err := o.claim(); err != nil {
+		return 0, err
+	}
 	return o.f.WriteAt(p, off)
 }
 
@@ -98,6 +160,9 @@ func (o *osFile) Close() error {
 }
 
 func (o *osFile) Allocate(size int64) error {
+	if err := o.claim(); err != nil {
+		return err
+	}
 	if err := o.f.Truncate(0); err != nil {
 		return err
 	}
@@ -131,5 +196,5 @@ func (o *osFile) Check() error {
 	if st.Nlink == 0 {
 		return errors.New("the file was removed or replaced")
 	}
-	return nil
+	return private.File(o.f)
 }

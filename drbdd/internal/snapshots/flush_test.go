@@ -10,7 +10,7 @@ import (
 
 func TestStoreFileIsFlushed(t *testing.T) {
 	flushtest.Run(t, func(r *flushtest.Recorder) {
-		f, err := openFile(r.Dir+"/store", r.Dir)
+		f, err := openFile(r.Dir+"/store", Host{DevDir: r.Dir})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -74,13 +74,7 @@ type locator struct {
 }
 
 func (l locator) belowFile(path string, depth int) string {
-	var top *mounts.Mount
-	for _, m := range l.mounts {
-		inside := strings.HasPrefix(path+"/", strings.TrimSuffix(m.Mountpoint, "/")+"/")
-		if inside && (top == nil || len(m.Mountpoint) >= len(top.Mountpoint)) {
-			top = m
-		}
-	}
+	top := mounts.Holding(l.mounts, path)
 	if top == nil {
 		return ""
 	}

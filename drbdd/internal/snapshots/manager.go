@@ -20,6 +20,7 @@ import (
 type Host struct {
 	Resource string
 	DevDir   string // has the nodes of the mirrored devices
+	StateDir string // has the record of where the store is; it may be empty
 	Log      func(replica.Level, string)
 	// Command calls decide between two steps of the core, and starts the commands that it returns before any other event.
 	Command func(decide func() []replica.Verb)
@@ -70,7 +71,7 @@ var errNoDisk = errors.New("no disk is attached; run drbdadm attach first")
 func New(config snapconfig.Config, host Host) *Manager {
 	return &Manager{
 		config: config, host: host, gate: newGate(), disks: map[int]*Disk{}, reported: map[int]reported{}, cut: cut{refusal: errNoDisk},
-		openFile: func() (storeFile, error) { return openFile(config.Path, host.DevDir) },
+		openFile: func() (storeFile, error) { return openFile(config.Path, host) },
 	}
 }
 

@@ -89,7 +89,7 @@ func (n *node) must(err error) {
 func (n *node) up() {
 	n.Manager = New(snapconfig.Config{Path: n.path, Size: snapconfig.MinSize, WhenFull: snapconfig.Drop}, Host{Resource: n.resource, Repair: n.repair, Log: func(replica.Level, string) {}})
 	n.openFile = func() (storeFile, error) {
-		f, err := openFile(n.path, filepath.Dir(n.path))
+		f, err := openFile(n.path, n.host)
 		if err != nil {
 			return nil, err
 		}

@@ -40,6 +40,9 @@ func (m *Manager) ready() (*session, error) {
 		s.fail(err)
 		return nil, m.unusable(err)
 	}
+	if s != m.current.Load() {
+		m.host.recordPlace(s.file.Place())
+	}
 	m.storeWorks(s)
 	return s, nil
 }
@@ -110,7 +113,7 @@ func (s *session) load() (err error) {
 	s.store, err = snapstore.Open(watchedFile{s}, s.options())
 	switch {
 	case errors.Is(err, snapstore.ErrBlank):
-		if err := s.watch(s.checkEmpty); err != nil {
+		if err := s.watch(func() error { return s.file.CheckBlank(m.config.Size) }); err != nil {
 			return err
 		}
 		if m.expectsStore() {
@@ -132,16 +135,6 @@ func (s *session) load() (err error) {
 		return s.format()
 	}
 	m.host.Log(replica.Notice, "the snapshot store keeps its old size; to change it, delete all snapshots and restart drbdd")
-	return nil
-}
-
-// checkEmpty protects a file that merely starts with zeroes, as many disk images do. An interrupted format leaves a
-// file that is empty or has exactly the configured size.
-func (s *session) checkEmpty() error {
-	has := func(off int64) bool { n, _ := s.file.ReadAt(make([]byte, 1), off); return n > 0 }
-	if size := s.m.config.Size; has(0) && (!has(size-1) || has(size)) {
-		return errors.New("the file exists and is not a snapshot store; remove it or choose another path")
-	}
 	return nil
 }
 

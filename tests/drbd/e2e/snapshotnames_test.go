@@ -41,7 +41,12 @@ func TestSnapshotsSurviveAMisspelledResource(t *testing.T) {
 	p.reexec(p.A, storeOption("ro", keptStore), "--snapshot='r0 every=1h keep=2h'") // it has never had a store
 	p.reports(p.A, control.StoreFailed, "snapshot r0 has no store")
 
-	p.Step("the name is corrected")
+	p.Step("the path is mistyped")
+	p.reexec(p.B, storeOption("r0", keptStore+"p"))
+	p.reports(p.B, control.StoreOK, "are in "+keptStore+", which stays in use")
+	p.overwrite(p.B, 4, 1)
+
+	p.Step("the line is corrected")
 	p.reexec(p.B, storeOption("r0", keptStore))
 	p.reports(p.B, control.StoreOK, "")
 	p.holds(p.B, "kept", sum)
