@@ -68,21 +68,21 @@ func (p storePair) list(n *rig.Node) (list control.SnapshotList) {
 }
 
 // inView runs a script whose $0 is the device of a view.
-func (p storePair) inView(n *rig.Node, name, script string) string {
+func (p storePair) inView(n *rig.Node, name, script string, options ...string) string {
 	p.Helper()
 	var view struct {
 		View    string
 		Volumes []struct{ Device string }
 	}
-	p.Must(json.Unmarshal([]byte(n.Do("drbdadm", "view", "r0", name, "--json")), &view))
+	p.Must(json.Unmarshal([]byte(shell(n, `drbdadm view r0 --json "$@" 2>/run/view.err || { cat /run/view.err; false; }`, append(options, name)...)), &view))
 	out := n.Do("sh", "-ec", script, view.Volumes[0].Device)
 	n.Do("drbdadm", "view-close", "r0", view.View)
 	return out
 }
 
-func (p storePair) holds(n *rig.Node, name string, sum [32]byte) {
+func (p storePair) holds(n *rig.Node, name string, sum [32]byte, options ...string) {
 	p.Helper()
-	if got := p.inView(n, name, "sha256sum <$0"); !strings.HasPrefix(got, fmt.Sprintf("%x", sum)) {
+	if got := p.inView(n, name, "sha256sum <$0", options...); !strings.HasPrefix(got, fmt.Sprintf("%x", sum)) {
 		p.Fatalf("snapshot %s on %s differs from the disk at its cut", name, n.Name())
 	}
 }
@@ -261,7 +261,13 @@ func TestSafetySnapshots(t *testing.T) {
 		if sum == content(p.Rig, p.B) {
 			t.Fatal("the resync has changed nothing")
 		}
-		p.holds(p.B, p.newest(p.B, reason), sum)
+		name := p.newest(p.B, reason)
+		if command[1] != "invalidate" {
+			p.holds(p.B, name, sum)
+			return
+		}
+		p.B.Fails(20, []string{"--allow-damaged"}, "drbdadm", "view", "r0", name)
+		p.holds(p.B, name, sum, "--allow-damaged")
 	}
 	corrupt := func() {
 		_, err := p.B.Disks["sda1"].WriteAt(make([]byte, 4096), 20*mib)
@@ -304,6 +310,8 @@ func TestSnapshotStoreFull(t *testing.T) {
 	if s := p.list(p.A).Store; s.Dropped != 1 || s.Count != 0 {
 		t.Errorf("the store of the Primary: %+v", s)
 	}
+	p.reports(p.A, control.StoreOK, "dropped early, most recently good")
+
 	p.Step("a resync does not displace the snapshot either")
 	p.B.Do("drbdadm", "connect", "r0")
 	p.B.Expect("StandAlone Secondary/Unknown Inconsistent/DUnknown", soon)

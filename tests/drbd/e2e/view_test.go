@@ -42,7 +42,7 @@ func expectNoViews(r *rig.Rig, n *rig.Node) {
 	const leftovers = `ls -d /dev/view-* /run/drbdd/views/* /run/.view* 2>/dev/null
 		grep -e /run/drbdd/views -e /run/drbdd/mnt /proc/self/mounts
 		grep -l '^sleep.987' /proc/[0-9]*/cmdline 2>/dev/null
-		drbdadm snapshots r0 | grep view
+		drbdadm snapshots r0 | grep ^view-
 		drbdadm views r0`
 	last := ""
 	r.Wait(soon, "nothing is left of the views", func() bool {
