@@ -40,11 +40,13 @@ func (m *Manager) invalidated(v replica.VolumeView) bool {
 // checkResync starts a write of the resync that follows an invalidation.
 func (d *Disk) checkResync(s *session, q *blockdev.Request) {
 	old := blockdev.Aligned(int(q.Len))
-	if _, err := d.data.ReadAt(old, q.Off); err == nil { // otherwise the copy marks the unreadable blocks
-		if bytes.Equal(old, q.Data) || q.Op == blockdev.WriteZeroes && bytes.Count(old, []byte{0}) == len(old) {
-			d.lower.Submit(q)
-			return
-		}
+	switch _, err := d.data.ReadAt(old, q.Off); {
+	case err != nil: // the copy marks the unreadable blocks
+	case q.Op == blockdev.WriteZeroes && bytes.Count(old, []byte{0}) == len(old): // start decides whether unmapping is safe
+	case bytes.Equal(old, q.Data):
+		d.lower.Submit(q)
+		return
+	default:
 		stop := s.failAfter(d.delayLimit(), errSlow)
 		if err := s.call(func() error { return s.store.UpdateFlags(distrust) }); err != nil {
 			s.fail(err)
