@@ -100,10 +100,10 @@ func (v *volume) gotUnreadable(sector uint64, size uint32) {
 	t.remove(x)
 	t.pace.Arrived(x.pages(), v.r.now.Sub(x.asked))
 	t.singly.Add(metadata.Difference{First: sector / 8, N: x.pages()})
-	t.next = min(t.next, sector/8)
 	v.peerOrder.leave(x.span)
 	if t.scope.active() {
 		t.askOn()
+		t.checkEnd() // The range waits for the next pass. Going back now would repeat the requests that are under way.
 	}
 }
 

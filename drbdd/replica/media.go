@@ -17,6 +17,8 @@ type media struct {
 	repairs []*repair // the first one is running
 	counts  repairCounts
 
+	partlyWritten time.Time // when a write last replaced a part of a bad block
+
 	readErrors  int // since windowStart
 	windowStart time.Time
 	writeErrors int // in a row
@@ -95,8 +97,14 @@ func (m *media) watch(user diskUser, d *Disk) diskUser {
 		return user
 	}
 	b, sector, size, lost := m.b, d.Sector, d.Size, m.lost.overlaps(d.Sector, d.Size)
-	if d.Op == Read {
+	if read := *d; d.Op == Read {
 		return diskFunc(func(done DiskDone) {
+			if lost && !b.gone() && !m.lost.overlaps(sector, size) {
+				// The block was overwritten during the read. The data may be old, and an error would count against the disk.
+				b.v.r.free(done.Buf)
+				b.submitFor(user, read)
+				return
+			}
 			done.OK = done.OK && !lost
 			user.diskEnded(b, done)
 		})
@@ -126,6 +134,7 @@ func (m *media) overwritten(sector uint64, size uint32) {
 	first, n := metadata.Covering(sector, size)
 	for _, edge := range [...]uint64{first, first + n - 1} {
 		if m.isBad(edge, 1) {
+			m.partlyWritten = m.b.v.r.now
 			m.repairSoon(edge, 1)
 		}
 	}

@@ -71,6 +71,18 @@ func TestBadSectorOnSyncSourceCostsOneBlock(t *testing.T) {
 	}
 }
 
+// The target cannot tell the answers to two equal requests apart, and would wait forever for one of them.
+func TestBadSectorsOnSyncSourceRepeatNoRequest(t *testing.T) {
+	a, b := contentPair(t, nil)
+	for block := 100; block < 2000; block += 200 {
+		a.unreadable[block] = true
+	}
+	before := b.volume().Counters.WrittenKiB
+	b.command(replica.Invalidate{})
+	a.pair.awaitSync()
+	wantEqual(t, "KiB written", b.volume().Counters.WrittenKiB-before, (contentBlocks-10)*4)
+}
+
 func TestFailingDiskIsDetached(t *testing.T) {
 	for name, fault := range map[string]func(*content){
 		"dead":                 func(c *content) { c.unreadable = slices.Repeat([]bool{true}, contentBlocks) },

@@ -176,6 +176,21 @@ func (x *repair) failDisk(what string) {
 	x.advance()
 }
 
+// mayOvertakeWrite reports whether the peer may read the block before a write that this disk already has. A kernel does
+// not order the two. It does not report when its own writes end either, so they get the time of timeout.
+func (x *repair) mayOvertakeWrite() bool {
+	v, r := x.m.b.v, x.m.b.v.r
+	if r.peer.dialect.Ordered {
+		return false
+	}
+	if v.st.Peer == wire.Primary && r.now.Sub(x.m.partlyWritten) < r.net.Timeout {
+		return true
+	}
+	return slices.ContainsFunc(r.tl.reqs, func(q *appReq) bool {
+		return q.v == v && q.net.InFlight() && writing(q.Sector, q.Size).conflicts(reading(v.blockRange(x.next, 1)))
+	})
+}
+
 // peerIsCurrent reports whether the peer's copy of the block may replace the local one.
 func (x *repair) peerIsCurrent() bool {
 	b := x.m.b
@@ -186,11 +201,7 @@ func (x *repair) peerIsCurrent() bool {
 func (x *repair) fetch() {
 	v, r := x.m.b.v, x.m.b.v.r
 	sector, size := v.blockRange(x.next, 1)
-	// A kernel does not order the read after a write that it has received and not completed.
-	unordered := !r.peer.dialect.Ordered && slices.ContainsFunc(r.tl.reqs, func(q *appReq) bool {
-		return q.v == v && q.net.InFlight() && writing(q.Sector, q.Size).conflicts(reading(sector, size))
-	})
-	if !x.peerIsCurrent() || unordered {
+	if !x.peerIsCurrent() || x.mayOvertakeWrite() {
 		x.giveUp()
 		return
 	}

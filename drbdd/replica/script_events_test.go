@@ -103,6 +103,7 @@ func (s *script) command(name string, a *args) replica.Verb {
 		"outdate": replica.Outdate{}, "verify": replica.Verify{}, "invalidate": replica.Invalidate{}, "invalidate-remote": replica.InvalidateRemote{},
 		"suspend-io": replica.SuspendIO{On: true}, "resume-io": replica.SuspendIO{}, "pause-sync": replica.PauseSync{On: true},
 		"abandon-io": replica.AbandonIO{}, "probe": replica.Probe{}, "peer-fenced": replica.PeerFenced{}, "retry-fencing": replica.RetryFencing{},
+		"repair": replica.RepairCmd{Size: 4096},
 	}[name]
 }
 
@@ -201,6 +202,9 @@ func (s *script) attach(a *args, stored *metadata.Superblock) replica.Attach {
 	}
 	if stored != nil {
 		super.UUIDs, super.Flags, super.LaSizeSect = stored.UUIDs, stored.Flags, stored.LaSizeSect
+	}
+	if a.flag("first-block-lost") {
+		super.Lost = "\x00\xff"
 	}
 	for _, block := range a.blocks("marked") {
 		c.Bitmap.Set(block, 1)
