@@ -4,7 +4,7 @@ package simworld
 // has failed, so the checkers treat the disk like one that returned an error.
 func (v *nodeVol) abandon() {
 	d := v.disk
-	d.lastErr, d.everFailed = d.n.w.Now(), true
+	d.noteError()
 	for _, io := range d.flying {
 		io.abandoned = true
 	}

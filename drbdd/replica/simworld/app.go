@@ -285,6 +285,7 @@ func (n *node) judge(v *volume, r *request, err replica.Errno, got payload) {
 	}
 	switch r.op {
 	case replica.Read:
+		v.checkNotStale(n, r, got)
 		v.readEnds(n, r, got)
 	case replica.Flush:
 		v.flushed(n, r)
@@ -300,7 +301,7 @@ func (n *node) judge(v *volume, r *request, err replica.Errno, got payload) {
 func (n *node) excuse(v *volume, r *request) {
 	w := n.w
 	x := n.vol(v.nr)
-	if x == nil {
+	if x == nil || n.checkFailedRead(r) {
 		return
 	}
 	nv := n.vols[v.nr]

@@ -25,6 +25,7 @@ func (n *node) command(do replica.Verb, then func(r replica.Reply)) {
 		return
 	}
 	w.requested.add(do)
+	n.noteCommand(do)
 	w.lastID++
 	id := w.lastID
 	n.cmds[id] = &command{do: do, at: w.Now(), then: then, gone: func() {}}
@@ -127,7 +128,7 @@ func (n *node) attach(nr int, then func(r replica.Reply)) {
 		return
 	}
 	w.checkAllMarked(w.vols[nr], "the log was applied on "+n.String())
-	v.attached = true
+	v.attached, v.disk.attachedAt = true, w.Now()
 	forgotten := v.fencedIn != 0 && v.fencedIn != n.boot // only the memory of an earlier daemon knew of it
 	w.allowSplitBrain(outdateForgotten, forgotten && s.Super.Flags.Has(metadata.WasUpToDate) && s.Super.Flags.Has(metadata.PeerOutdated))
 	v.fencedIn = 0
@@ -142,6 +143,7 @@ func (n *node) attach(nr int, then func(r replica.Reply)) {
 		Limits:     wire.QueueLimits{PhysicalBlock: 4096, LogicalBlock: max(512, w.sizes.block[n.i]), IOMin: 4096},
 		MaxBioSize: w.p.maxBio[n.i], CanDiscard: g.canDiscard[n.i], DiscardZeroes: v.disk.zeroes, Name: "sda1",
 		WriteThrough: w.p.writeThrough[n.i], Recorded: len(v.failure.uuids) > 0, Outdated: v.failure.outdates(s.Super.UUIDs.Current),
+		Checksums: n.openSums(nr, s.Super.ChecksumToken),
 	}, func(r replica.Reply) {
 		if !ok(r) {
 			w.note("%s vol %d: attach failed: %+v", n, nr, r)

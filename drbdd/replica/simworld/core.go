@@ -43,6 +43,7 @@ type Stats struct {
 	Verifies, Handlers, EIOs, Metas int
 	Renewals                        int
 	ZeroedBlocks                    int // blocks with data that a resync has zeroed without receiving them
+	Repairs, LostBlocks             int // blocks
 	Corners                         Corners
 	Virtual                         time.Duration
 	Exceptions                      *sim.Tally // a pointer, so that Stats stays comparable
@@ -105,6 +106,7 @@ func (s *Stats) Add(o Stats) {
 	s.Pauses, s.IOErrors, s.Takeovers = s.Pauses+o.Pauses, s.IOErrors+o.IOErrors, s.Takeovers+o.Takeovers
 	s.Connects, s.Resyncs, s.SplitBrains = s.Connects+o.Connects, s.Resyncs+o.Resyncs, s.SplitBrains+o.SplitBrains
 	s.Verifies, s.Handlers, s.EIOs, s.Metas = s.Verifies+o.Verifies, s.Handlers+o.Handlers, s.EIOs+o.EIOs, s.Metas+o.Metas
+	s.Repairs, s.LostBlocks = s.Repairs+o.Repairs, s.LostBlocks+o.LostBlocks
 	s.Renewals += o.Renewals
 	s.ZeroedBlocks += o.ZeroedBlocks
 	for i, n := range o.Corners {

@@ -3,6 +3,7 @@ package simworld
 import (
 	"time"
 
+	"example.org/classicha.git/drbdd/internal/chunksum"
 	"example.org/classicha.git/drbdd/replica"
 	"example.org/classicha.git/drbdd/wire"
 	"example.org/classicha.git/internal/sim"
@@ -11,6 +12,7 @@ import (
 // disk is a backing device: a store, the I/O under way, and its faults.
 type disk struct {
 	store
+	surface
 	n      *node
 	v      *volume
 	flying map[uint64]*diskIO
@@ -146,6 +148,7 @@ func (d *disk) start(a replica.Disk) {
 		late += d.flushes
 		d.n.lateFlush(d.v.nr, late)
 	}
+	d.noteDelay(late)
 	io.done = w.After(late, io.ends)
 }
 
@@ -175,10 +178,12 @@ func (d *disk) finish(io *diskIO) {
 		ok = !w.Chance(d.writeErr)
 	}
 	if !ok {
-		d.lastErr, d.everFailed = w.Now(), true
+		d.noteError()
+		d.noteFailedRead(io.a)
 		w.stats.IOErrors++
 		w.note("%s vol %d: I/O error: %s %d+%d", d.n, d.v.nr, io.a.Op, io.a.Sector, io.a.Size)
 	}
+	ok = ok && !d.hitsBadSector(io.a)
 	ev := replica.DiskDone{ID: io.a.ID, OK: ok}
 	switch io.a.Op {
 	case replica.Flush:
@@ -193,7 +198,9 @@ func (d *disk) finish(io *diskIO) {
 			} else if io.a.Buf == 0 {
 				ev.Buf = d.n.bufs.give(p, int(io.a.Size), 0)
 			}
-			if io.a.Digest != "" {
+			if io.a.Digest == chunksum.Algorithm {
+				ev.Digest = p.blockHashes(io.a.Sector)
+			} else if io.a.Digest != "" {
 				size, known := wire.DigestSize(io.a.Digest)
 				if !known {
 					w.fail("contract", "%s: unknown digest %q", d.n, io.a.Digest)
@@ -222,11 +229,14 @@ func (d *disk) land(io *diskIO, lets func() bool, fua bool) {
 			continue // the device keeps what it likes
 		}
 		after := io.after(d.g, slot, s.cur)
-		if io.a.Sparse == replica.SparseCompared && !fua && after == s.cur {
+		if io.a.Sparse == replica.SparseCompared && !fua && after == s.cur && s.damage == nil && !d.defects[d.g.used[slot]].bad() {
 			continue // the block is not written, so its zeroes may still be in the cache only
 		}
 		if io.a.Sparse == replica.SparseCompared && !io.a.Unmap {
 			w.stats.ZeroedBlocks++
+		}
+		if w.media != nil || len(d.defects) > 0 {
+			d.overwrite(io, slot, after)
 		}
 		d.put(slot, after, fua)
 	}

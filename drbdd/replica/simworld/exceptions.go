@@ -68,6 +68,12 @@ const (
 	addedStorage      exception = "addedStorage"
 )
 
+// These exceptions are under the heading "Damaged disks".
+const (
+	noReadableCopy  exception = "noReadableCopy"
+	onlyCopyCorrupt exception = "onlyCopyCorrupt"
+)
+
 // except returns applies. If that is true, the exception is counted, and the trace names it unless it was the last one named.
 func (w *world) except(e exception, applies bool) bool {
 	if applies {

@@ -27,6 +27,9 @@ func (w *world) finish() {
 		w.failOpen(a, "in sync again")
 		return
 	}
+	if w.finishMedia(); len(w.bad) > 0 {
+		return
+	}
 	w.over = true
 	a = w.primary()
 	b := a.peer()

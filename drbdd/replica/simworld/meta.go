@@ -158,6 +158,7 @@ func (m *metaDev) start(a replica.Meta) {
 	if hang := m.n.vols[m.v.nr].disk.hang; !w.calm && w.p.internal && hang > w.Now() {
 		d += hang - w.Now() // internal metadata is on the disk that hangs
 	}
+	m.n.vols[m.v.nr].disk.noteDelay(d)
 	io.done = w.After(d, func() {
 		if m.n.boot == boot {
 			m.finish(io)
@@ -179,8 +180,7 @@ func (m *metaDev) finish(io *metaIO) {
 	w := m.n.w
 	ok := !w.Chance(m.fail)
 	if !ok {
-		d := m.n.vols[m.v.nr].disk
-		d.lastErr, d.everFailed = w.Now(), true
+		m.n.vols[m.v.nr].disk.noteError()
 		w.stats.IOErrors++
 		w.note("%s vol %d: metadata I/O error", m.n, m.v.nr)
 	}

@@ -61,6 +61,8 @@ type parcel struct {
 	token uint64
 	at    time.Duration
 	fin   bool
+
+	missed *missedBlock // of CmdMedia: see followLost
 }
 
 func (p *parcel) bytes() int { return len(p.head) + p.size }
@@ -177,6 +179,12 @@ func (e *end) send(a replica.Send) {
 	default:
 		if a.Buf != 0 {
 			w.fail("contract", "%s: Send %s with a buffer", e.n, a.Cmd)
+		}
+	}
+	if a.Cmd == wire.CmdMedia {
+		x.missed = e.n.vols[a.Vol].disk.missedBy(a.Extra)
+		if w.mainline || w.media != nil && w.media.oldPeer {
+			w.fail("wire", "%s: %s for a peer that does not know it", e.n, a.Cmd)
 		}
 	}
 	if a.Vol != 0 && e.c.dialect.Version < 100 {
@@ -355,6 +363,13 @@ func (l *link) receive(x *parcel) {
 			p.Digest = rest[:plan.Digest]
 		}
 		p.Payload = rest[plan.Digest:]
+	}
+	if u, ok := body.(wire.UUIDs); ok && w.media != nil && w.media.oldPeer {
+		u.Flags &^= wire.UUIDMedia
+		p.Body = u
+	}
+	if x.missed != nil {
+		e.n.vols[p.Vol].disk.defect(x.missed.nr).missed = &x.missed.content
 	}
 	if h.Cmd == wire.CmdSizes {
 		e.n.lookAtDisk(p.Vol)

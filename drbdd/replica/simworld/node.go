@@ -63,6 +63,8 @@ type nodeVol struct {
 	meta      *metaDev
 	disk      *disk
 	failure   failureFile
+	sums      sumFile
+	lastAlone time.Duration // when it was last seen without an UpToDate peer
 	attached  bool          // an Attach was given to the core, and no CloseDisk came yet
 	lastBad   time.Duration // when it was seen not to be good
 	led       bool          // it became Primary with good data
@@ -147,6 +149,11 @@ func (n *node) step(ev replica.Event) {
 		acts = n.core.Step(n.clock.Read(w.Now()), ev)
 	}
 	n.viewGood = false
+	if w.reportedUnreadable {
+		for _, v := range n.vols {
+			v.disk.followLost()
+		}
+	}
 	look := false
 	switch ev.(type) {
 	case replica.Up, replica.Down, replica.Command:
@@ -297,6 +304,10 @@ func (n *node) carryOut(a replica.Action) {
 		}
 	case replica.RecordFailure:
 		n.recordFailure(a)
+	case replica.LoadSums:
+		n.accessSums(a.Vol, a.ID, a.Page, nil)
+	case replica.StoreSums:
+		n.accessSums(a.Vol, a.ID, a.Page, a.Sums)
 	case replica.Readmit: // The simulated operator attaches every missing disk.
 	case replica.Resized:
 		n.resized(a)
@@ -324,6 +335,7 @@ func (n *node) closeDisk(nr int) {
 	if v.awaitsIO() {
 		n.w.fail("contract", "%s: CloseDisk of volume %d while %d Disk actions are under way (Meta: %v)", n, nr, len(v.disk.flying), v.meta.fly != nil)
 	}
+	v.sums.close()
 	v.attached = false
 	v.lastBad = n.w.Now()
 }
@@ -341,6 +353,9 @@ func show(x any) string {
 			s += fmt.Sprintf(" %d+%d", m.Off, len(m.Data))
 		}
 		return s + "}"
+	case replica.DiskDone:
+		x.Digest = x.Digest[:min(len(x.Digest), 20)]
+		return fmt.Sprintf("%T%+v", x, x)
 	case replica.Log:
 		return fmt.Sprintf("log %d: %s", x.Vol, x.Text)
 	case replica.Command:

@@ -77,6 +77,7 @@ func (n *node) observe() {
 		if old.conn == wire.WFReportParams && now.conn < wire.WFReportParams {
 			n.handshakeFails()
 		}
+		n.vols[v.nr].disk.checkKept(old, now)
 		v.followSync(n, old, now)
 		v.followSource(n, old, now)
 		if now.conn == wire.VerifyS && old.conn != wire.VerifyS {

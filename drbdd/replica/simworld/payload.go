@@ -16,7 +16,8 @@ func writeOf(val uint64) uint32 { return uint32(val >> 32) }
 // payload is the content of a run of sectors; those without a cell are zero.
 type payload struct {
 	sectors uint32
-	cells   []cell // by off
+	cells   []cell       // by off
+	flaws   []flawedCell // see damage.go
 }
 
 type cell struct {
@@ -43,7 +44,7 @@ func (p payload) at(off uint32) uint64 {
 	return 0
 }
 
-func (p payload) zero() bool { return len(p.cells) == 0 }
+func (p payload) zero() bool { return len(p.cells) == 0 && len(p.flaws) == 0 }
 
 // digest stands for a digest of the content, in as many bytes as a real one has.
 func (p payload) digest(n int) []byte {
@@ -52,6 +53,9 @@ func (p payload) digest(n int) []byte {
 		h ^= uint64(c.off)*0xff51afd7ed558ccd ^ c.val
 		h *= 0xc4ceb9fe1a85ec53
 		h ^= h >> 29
+	}
+	for _, c := range p.flaws {
+		h = mix(h + mix(c.val) + uint64(c.off))
 	}
 	b := make([]byte, 0, n+8)
 	for len(b) < n {

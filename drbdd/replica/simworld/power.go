@@ -24,7 +24,11 @@ func (n *node) start() {
 	n.dial, n.end = nil, nil
 	n.viewGood, n.ready = false, false
 	n.busy, n.forcing = 0, 0
-	n.core = w.make(replica.Config{Name: "r0", Options: w.p.res, StrictOrder: w.strict}, w.Uint64())
+	cfg := replica.Config{Name: "r0", Options: w.p.res, StrictOrder: w.strict}
+	if w.media != nil {
+		cfg.ScrubEvery = w.media.scrubEvery[n.i]
+	}
+	n.core = w.make(cfg, w.Uint64())
 	w.note("%s: daemon starts (%d)", n, n.boot)
 	n.configure()
 }
@@ -135,6 +139,9 @@ func (n *node) pause(d time.Duration) {
 	w.stats.Pauses++
 	w.note("%s: stands still for %s", n, d)
 	n.paused = w.Now() + d
+	for _, v := range n.vols {
+		v.disk.noteDelay(d)
+	}
 	boot := n.boot
 	w.After(d, func() {
 		if n.boot != boot {

@@ -38,8 +38,9 @@ func (g *geometry) add(b uint64) int {
 
 // version is a content of a block that is in the cache only.
 type version struct {
-	seq uint64
-	b   block
+	seq    uint64
+	b      block
+	damage *damage
 }
 
 // slotState is a block on a disk: what is on the medium, what is in the cache.
@@ -48,6 +49,8 @@ type slotState struct {
 	stable block // what a power cut leaves at least
 	pend   []version
 	flying int // writes under way that touch it
+
+	damage, stableDamage *damage // of cur and stable
 }
 
 // store is the content of a disk with its volatile cache.
@@ -94,13 +97,13 @@ func (d *store) put(slot int, b block, stable bool) {
 	d.seq++
 	s.cur = b
 	if stable || !d.lossy {
-		s.stable, s.pend = b, s.pend[:0]
+		s.stable, s.stableDamage, s.pend = b, s.damage, s.pend[:0]
 		return
 	}
 	if len(s.pend) == 0 {
 		d.dirty = append(d.dirty, slot)
 	}
-	s.pend = append(s.pend, version{d.seq, b})
+	s.pend = append(s.pend, version{d.seq, b, s.damage})
 }
 
 // flush makes stable what was written up to seq.
@@ -113,7 +116,7 @@ func (d *store) flush(seq uint64) {
 			n++
 		}
 		if n > 0 {
-			s.stable = s.pend[n-1].b
+			s.stable, s.stableDamage = s.pend[n-1].b, s.pend[n-1].damage
 			s.pend = s.pend[:copy(s.pend, s.pend[n:])]
 		}
 		if len(s.pend) > 0 {
@@ -133,14 +136,14 @@ func (d *store) powerCut(r *sim.Rand, keep float64, lost func(slot int, before, 
 			before := s.cur
 			switch {
 			case r.Chance(keep):
-				s.stable = s.pend[n-1].b
+				s.stable, s.stableDamage = s.pend[n-1].b, s.pend[n-1].damage
 			default:
 				if k := r.Intn(n + 1); k < n {
-					s.stable = s.pend[k].b
+					s.stable, s.stableDamage = s.pend[k].b, s.pend[k].damage
 				}
 			}
 			s.pend = s.pend[:0]
-			s.cur = s.stable
+			s.cur, s.damage = s.stable, s.stableDamage
 			if s.cur != before {
 				lost(i, before, s.cur)
 			}
@@ -157,6 +160,9 @@ func (d *store) read(sector uint64, sectors uint32) payload {
 		base := d.g.used[slot] * perBlock
 		p.cells = slices.Grow(p.cells, perBlock)
 		for i := lo; i < hi; i++ {
+			if f := s.damage.at(int(i)); f.kind != healthy {
+				p.flaws = append(p.flaws, flawedCell{uint32(base + i - sector), f})
+			}
 			if v := s.cur[i]; v != 0 {
 				p.cells = append(p.cells, cell{uint32(base + i - sector), v})
 			}

@@ -270,23 +270,10 @@ func (x *corruptCore) overwritten(b *corruptBlock) {
 
 // UndecidedMutations are the rules that RunUndecided must miss when they are taken out.
 var UndecidedMutations = []Mutation{
-	{"the blocks that verify marked are forgotten at a restart", "D9", forgetUndecided},
+	{"the blocks that verify marked are forgotten at a restart", "D9", editAttach(func(a *replica.Attach) { a.Super.Differences = "" })},
 	{"the blocks that verify marked are never stored", "D9", neverStoreUndecided},
 	{"a resync skips no block that verify marked", "D9", neverSkip},
 	{"a block that verify marked stays protected on disk when it is written", "D1 D2 D3 D6", staysProtected},
-}
-
-func forgetUndecided(m *mutant) {
-	m.event = func(ev replica.Event) replica.Event {
-		if c, ok := ev.(replica.Command); ok {
-			if a, ok := c.Do.(replica.Attach); ok {
-				a.Super.Differences = ""
-				c.Do = a
-				return c
-			}
-		}
-		return ev
-	}
 }
 
 func neverStoreUndecided(m *mutant) {

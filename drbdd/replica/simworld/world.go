@@ -16,6 +16,7 @@ type world struct {
 	out   io.Writer
 	p     params
 	sizes sizes
+	media *mediaParams  // nil except in RunMedia
 	theme *theme        // nil: none
 	ring  metadata.Ring // of the activity log
 	// strict is the order in which the cores have their peers write: see order.go.
@@ -54,6 +55,8 @@ type world struct {
 	tenure     uint64 // order of the last takeover
 	tenureNode *node
 
+	reportedUnreadable bool // the source of a resync has done so, and blocks can be lost from then on
+
 	requested     requests
 	lastException exception // the one that the trace has named last
 }
@@ -85,6 +88,8 @@ type volume struct {
 	history    [2]diskHistory
 	followers  [2]follower
 	flushes    []flushed // since both were in sync, in the order of their ends
+
+	forcedInconsistent bool // the target of an unfinished resync was promoted by force after a block was lost
 }
 
 // drawn lets tests change what a seed drew.
@@ -149,7 +154,7 @@ func (w *world) addVolume(nr int) {
 		m := &metaDev{n: n, v: v, index: index, size: size, pages: map[int64][]byte{}, slots: map[uint16]uint32{}}
 		m.hot = make([]bool, v.extents)
 		d := &disk{n: n, v: v, size: v.backing, flying: map[uint64]*diskIO{}}
-		d.lossy = w.p.lossy
+		d.lossy, d.defects = w.p.lossy, map[uint64]*defect{}
 		d.zeroes = w.p.zeroes[i]
 		v.canDiscard[i] = w.p.discards[i]
 		n.vols = append(n.vols, &nodeVol{meta: m, disk: d})
