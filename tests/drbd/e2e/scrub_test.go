@@ -64,7 +64,7 @@ func TestScrubSchedule(t *testing.T) {
 	r := synced(t, rig.Options{Conf: conf("connect-int 1;", ""), Disks: crashDisks(16 * mib), Settings: []string{"scrub ro every=1s"}})
 	r.Wait(soon, "the wrong name is logged", func() bool { return r.B.Logged("is not up: ro") > 0 })
 	r.B.Do("drbdadm", "down", "r0")
-	r.A.Expect("WFConnection * *", soon)
+	r.A.Expect("WFConnection Primary/Unknown UpToDate/DUnknown", soon)
 	r.A.Fails(0, []string{"the scrub is waiting"}, "drbdadm", "scrub", "r0")
 	if r.A.Do("drbdadm", "scrub", "r0", "--stop"); r.A.Volume(0).Scrub.Running {
 		t.Error("the scrub was not stopped")
