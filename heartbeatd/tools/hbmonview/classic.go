@@ -212,6 +212,9 @@ func (c *classic) ours() {
 			state += ", encrypted"
 		}
 		c.line("%-8s %s %s", title, m.Name, state)
+		if text := m.Scrub.Summary(c.v.Now); text != "" {
+			c.line("%-8s %s %s", "", m.Name, text)
+		}
 	}
 	for _, text := range decisions(c.v) {
 		c.line("%s", text)
