@@ -42,7 +42,7 @@ DRBD_COMMANDS = drbdadm drbdsetup drbdsetup-84 drbdsetup-83 drbdmeta drbd-overvi
 # cache: it does not know of the programs that tests build and start.
 TESTS     = test check compile test-simulations test-packages test-daemons vet lint sim sim-hashes fuzz soak soak-drbd soak-databases \
 	test-system compile-system apidiff unit builds guides e2e e2e-heartbeat e2e-drbd e2e-pair pair interop interop-config units upgrade race databases bench-scrub \
-	kernel-subset kernel-alone kernel-peer interop-kernel availability availability-sample bench-rivals overload campaign campaign-fixed recipes recipe-postgresql life playground pacemaker demo demo-pair demo-drbd
+	kernel-subset kernel-alone kernel-peer interop-kernel availability availability-sample bench-rivals overload campaign campaign-fixed recipes recipe-postgresql recipe-backup life playground pacemaker demo demo-pair demo-drbd
 .PHONY: all build install install-heartbeatd install-drbdd packages clean needs skips bench bench-drbd bench-kernel $(TESTS)
 TESTFLAGS := $(shell '$(GO_FOUND)' env GOFLAGS 2>/dev/null) -trimpath -ldflags=-s -vet=off -count=1
 $(TESTS): export CGO_ENABLED = 0
@@ -283,6 +283,8 @@ compile-system: compile build
 	tests/upgrade.sh $(RELEASED) compile
 recipe-postgresql:
 	$(MAKE) recipes ONLY=postgresql
+recipe-backup:
+	$(MAKE) recipes ONLY=backup
 availability-sample:
 	$(MAKE) availability SETUP=FW FAULT=switch-18s,cords/standby,all-cables/active LIMITS=no
 campaign-fixed:

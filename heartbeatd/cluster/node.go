@@ -230,6 +230,8 @@ func (n *Node) Step(now time.Time, ev Event) []Action {
 		n.jobDone(ev)
 	case Mirrors:
 		n.mirrorsChanged(ev)
+	case BackupReport:
+		n.picture.backups = ev
 	case HostTroubles:
 		n.host.set(ev)
 	case Files:

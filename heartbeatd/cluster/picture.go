@@ -36,6 +36,8 @@ const groupLetters = "-srefk"
 type picture struct {
 	said string
 	at   time.Time // told again then, whether it has changed or not
+
+	backups BackupReport
 }
 
 // peerPicture is what a node of ours told.
@@ -61,6 +63,8 @@ type peerPicture struct {
 	left      []string // These resources kept running when its daemon was stopped in maintenance mode.
 
 	noSettings bool // it tells nothing of its haext.cf
+
+	backups BackupReport
 }
 
 // Trouble is a problem that the states of the groups do not show, such as a virtual IP that the system has dropped.
@@ -99,12 +103,12 @@ func (n *Node) tellPicture(t string, m *message.Message) {
 	n.noteServes(n.self)
 	health, fails, maint := n.services.Health(), n.services.Fails(), maintenance.Mode(n.maint).Encode(n.shutdown.keeps)
 	vips := n.virtualIPs.ToSend()
-	said := runs + ails + checks + health + fails + maint + n.carriers.Letters() + vips + n.files.Announcement() + n.holdingsWord() + n.checksWord()
+	said := runs + ails + checks + health + fails + maint + n.carriers.Letters() + vips + n.files.Announcement() + n.holdingsWord() + n.checksWord() + string(n.picture.backups)
 	if t == "status" && said == n.picture.said && n.now.Before(n.picture.at) && !n.shutdown.keeps {
 		return
 	}
 	m.Set(fieldSame, n.same())
-	for _, f := range [][2]string{{fieldRuns, runs}, {fieldAils, ails}, {fieldAbsent, n.absentField()}, {fieldKinds, kinds}, {supervise.FieldChecks, checks}, {supervise.FieldHealth, health}, {supervise.FieldFails, fails}, {fieldMaintenance, maint}, {carrier.Field, n.carriers.Letters()}, {vipmap.Field, vips}, {filecompare.Field, n.files.Announcement()}} {
+	for _, f := range [][2]string{{fieldRuns, runs}, {fieldAils, ails}, {fieldAbsent, n.absentField()}, {fieldKinds, kinds}, {supervise.FieldChecks, checks}, {supervise.FieldHealth, health}, {supervise.FieldFails, fails}, {fieldMaintenance, maint}, {carrier.Field, n.carriers.Letters()}, {vipmap.Field, vips}, {fieldBackups, string(n.picture.backups)}, {filecompare.Field, n.files.Announcement()}} {
 		if f[1] != "" { // a field without a value is rare: nobody knows what becomes of it elsewhere
 			m.Set(f[0], f[1])
 		}
@@ -131,6 +135,7 @@ func (n *Node) hearPicture(p *peer, m *message.Message) {
 	pic := &p.picture
 	pic.seq, pic.at, pic.runs = seq, n.now, runs
 	pic.ails = readTroubles(m.Get(fieldAils))
+	pic.backups = BackupReport(m.Get(fieldBackups))
 	pic.absent = strings.Fields(m.Get(fieldAbsent))
 	readKinds(m.Get(fieldKinds), pic.ails)
 	pic.tells = slices.Contains(strings.Fields(same), sameAlerts)
@@ -212,6 +217,7 @@ func (n *Node) viewPicture(v *View) {
 		}
 	}
 	n.viewLeft(v)
+	n.viewBackupReports(v)
 	n.viewHoldings(v)
 	n.viewFitness(v)
 	n.viewEvidence(v)

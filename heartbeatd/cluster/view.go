@@ -28,7 +28,8 @@ type View struct {
 	Fencing      bool   `json:"fencing"`        // a STONITH device is configured
 	Maintenance  bool   `json:"maintenance"`    // of this node; since when, and why, stands in nodes
 
-	Drills []DrillView `json:"drills,omitempty"` // set by the daemon
+	Drills  []DrillView  `json:"drills,omitempty"`  // set by the daemon
+	Backups []BackupView `json:"backups,omitempty"` // set by the daemon
 
 	Quorum *QuorumView `json:"quorum,omitempty"` // with no_quorum freeze or stop
 
@@ -80,6 +81,8 @@ type NodeView struct {
 	Alerts      bool         `json:"alerts,omitempty"`      // another node that has reported an alert line in its haext.cf
 
 	Without quorum.Right `json:"-"` // what our node may do if this one is lost; for dopd
+
+	BackupReport BackupReport `json:"-"` // It is set only for a live peer.
 }
 
 // LinkView is one medium on which a node can be heard.

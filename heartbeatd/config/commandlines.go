@@ -4,7 +4,8 @@ import "strings"
 
 // hasCommand reports whether a directive of haext.cf may end in a command or in paths, in which quotes protect a #.
 func hasCommand(directive string) bool {
-	return strings.EqualFold(directive, "monitor") || strings.EqualFold(directive, "alert") || strings.EqualFold(directive, "announce") || hasPaths(directive)
+	return strings.EqualFold(directive, "monitor") || strings.EqualFold(directive, "alert") || strings.EqualFold(directive, "announce") ||
+		strings.EqualFold(directive, "backup") || hasPaths(directive)
 }
 
 // commandCommentStart returns the offset of the first # that is not between quotes of the command, or len(line).

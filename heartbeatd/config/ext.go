@@ -36,6 +36,8 @@ type Ext struct {
 	Alerts []AlertLine
 	// Drills are the lines with the settings of hb_drill --standby.
 	Drills []DrillLine
+	// Backups are the lines that schedule a backup program.
+	Backups []BackupLine
 
 	FailbackDelay time.Duration // a home that is back gets its groups after so long
 	WaitForPeer   time.Duration // nothing is taken over from a node that was never heard, for so long after a start
@@ -85,6 +87,7 @@ var ExtDirectives = []Directive{
 	{Name: "emergency", Once: true, Syntax: "reboot|exit|log", Default: "reboot", Doc: "what to do when a resource cannot be stopped, or a failfast program ends"},
 	{Name: "metrics", Once: true, Own: true, Whole: true, Syntax: "ADDRESS:PORT", Doc: "address and port on which Prometheus metrics are served"},
 	{Name: "drill", Whole: true, Own: true, Syntax: "GROUP|all OPTION=VALUE...", Doc: "test on a schedule that the standby can start a group, as hb_drill --standby does"},
+	{Name: "backup", Whole: true, Syntax: "GROUP every=TIME [timeout=TIME] /PROGRAM [ARGUMENT...]", Doc: "run a backup program on a snapshot of the group's mirror, on one node"},
 	{Name: "failover", Once: true, Own: true, Syntax: "per-node|per-group", Default: "per-node", Doc: "with two nodes: whether all groups of a preferred node move together, or each group on its own"},
 	{Name: "failback_delay", Once: true, Syntax: "TIME", Default: "0", Doc: "with auto_failback on: how long a node must be active before its groups fail back; their DRBD disks must also be UpToDate"},
 	{Name: "wait_for_peer", Once: true, Syntax: "TIME|forever", Default: "0", Doc: "how long to wait after startup for a peer that has not been seen, before taking over its groups"},
@@ -141,6 +144,7 @@ var extLines = map[string]func(e *Ext, word, rest token, at func(token) Pos) (ar
 	"prefer":    parsePrefer,
 	"stopped":   parseStopped,
 	"drill":     parseDrill,
+	"backup":    parseBackup,
 	"same":      parseSame,
 	"per_node":  parsePerNode,
 	"group":     parseGroup,

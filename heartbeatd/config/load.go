@@ -38,6 +38,9 @@ type Config struct {
 
 	Announcements []Announcement
 
+	// Backups are the backup lines of haext.cf.
+	Backups []Backup
+
 	RunsEverywhere []string // words of haresources that haext.cf allows on all nodes
 }
 
@@ -86,6 +89,8 @@ func Load(files Files, env Env) (*Config, Findings) {
 			c.RunsEverywhere, fs = resolveRunsEverywhere(c.Ext, c.Resources)
 			all = append(all, fs...)
 			c.Announcements, fs = resolveAnnouncements(c.Ext, c.Resources, c.HA.Nodes)
+			all = append(all, fs...)
+			c.Backups, fs = resolveBackups(c.Ext, c.Resources)
 			all = append(all, fs...)
 			c.Stopped, fs = resolveStopped(c.Ext, c.Resources)
 			all = append(all, fs...)

@@ -28,7 +28,7 @@ func (e *Ext) Shared() (lines []string) {
 	for _, s := range e.Statements {
 		if d := find(ExtDirectives, s.Name); d != nil && !d.Own {
 			args := s.Args
-			if s.Name == "prefer" || s.Name == "stopped" { // The nodes may have different names for one group.
+			if s.Name == "prefer" || s.Name == "stopped" || s.Name == "backup" { // The nodes may have different names for one group.
 				args = append([]string{e.keyOf(args[0])}, args[1:]...)
 			}
 			lines = append(lines, s.Name+" "+strings.Join(args, " "))

@@ -187,7 +187,10 @@ func commandWords(s string, options []Directive) (args []string, at int, wrong, 
 		raw, arg := s[start:i], b.String()
 		name, _, named := strings.Cut(raw, "=")
 		switch {
-		case slices.Contains(shellSigns, raw) || strings.HasSuffix(raw, ";"):
+		case strings.HasSuffix(raw, ";"):
+			raw = ";" // The word before it may be a password.
+			fallthrough
+		case slices.Contains(shellSigns, raw):
 			return nil, start, fmt.Sprintf("%s has no special meaning here, because no shell reads the line", raw), "write /bin/sh -c 'COMMAND'" + quoted
 		case len(args) > 0 && named && find(options, strings.ToLower(name)) != nil && !isProgramArgument(raw):
 			return nil, start, fmt.Sprintf("%s would be an argument of %s, which takes the rest of the line", raw, args[0]), "put it before the program" + quoted

@@ -46,6 +46,9 @@ func (c *Config) Secrets() *redact.Set {
 		for _, a := range c.Ext.Alerts {
 			secrets = append(secrets, commandSecrets(strings.Join(a.words(), " "))...)
 		}
+		for _, b := range c.Ext.Backups {
+			secrets = append(secrets, b.secrets()...)
+		}
 		for _, a := range c.Ext.Announces {
 			secrets = append(secrets, commandSecrets(strings.Join(a.Program, " "))...)
 		}
@@ -82,6 +85,17 @@ func commandSecrets(line string) []string {
 	return secrets
 }
 
+// quotedAssignment matches an argument such as 'PASSPHRASE=two words'.
+var quotedAssignment = regexp.MustCompile(`'[\w-]+=[^']*'|"[\w-]+=[^"]*"`)
+
+func redactQuotedAssignment(arg string) string {
+	quote := arg[:1]
+	if name, value, _ := strings.Cut(arg[1:len(arg)-1], "="); slices.Contains(redact.Values(name, value), value) {
+		return quote + name + "=" + redact.Mark + quote
+	}
+	return arg
+}
+
 // sharedSecret matches the option of drbd.conf. Comments and line breaks may stand before its value.
 var sharedSecret = regexp.MustCompile(`(shared-secret(?:\s|#[^\n]*\n)*)("(?:[^"\\\n]|\\.)*"?|[^\s;#]+)`)
 
@@ -99,6 +113,7 @@ func RedactFile(name, text string) string {
 		case HACfName:
 			line = redactStonithLine(line)
 		case ExtName:
+			line = quotedAssignment.ReplaceAllStringFunc(line, redactQuotedAssignment)
 			line = passwordOption.ReplaceAllString(line, "${1}"+redact.Mark)
 		}
 		lines[i] = redact.Word(line)

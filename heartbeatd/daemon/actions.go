@@ -215,6 +215,7 @@ func (d *Daemon) snapshot() cluster.View {
 	v.Disks = d.mirrors.Disks()
 	d.history.See(&v)
 	d.viewDrills(&v)
+	d.viewBackups(&v)
 	d.viewAnnouncements(&v)
 	if v.Quorum != nil && v.Quorum.Witness != nil {
 		v.Quorum.Witness.Host = d.quorum.Witness

@@ -50,6 +50,7 @@ type MediumStatus struct {
 //	cleanup [RESOURCE]   as hb_cleanup, see cleanup.go
 //	maintain on [REASON...]|off   as hb_maint, see maintain.go
 //	link reset [LINK]    as hb_link, see links.go
+//	backup GROUP ACTION  as hb backup, see backups.go
 func (d *Daemon) handle(ctx context.Context, p ctl.Peer, verb string, args []string) (any, error) {
 	switch verb {
 	case "media":
@@ -72,6 +73,8 @@ func (d *Daemon) handle(ctx context.Context, p ctl.Peer, verb string, args []str
 		d.fencer.Relist()
 		d.reportFencing()
 		return nil, nil
+	case "backup":
+		return d.backupRequest(ctx, args)
 	case "cleanup":
 		return d.cleanup(ctx, args)
 	case "maintain":

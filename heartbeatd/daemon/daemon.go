@@ -143,6 +143,7 @@ type Daemon struct {
 
 	announcements []*announcement
 	drills        drills
+	backups       backups
 
 	runningSaved <-chan struct{} // see persistRunning; nil before the first write
 

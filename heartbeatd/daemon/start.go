@@ -251,6 +251,9 @@ func (d *Daemon) start(sched rt.Status) error {
 	if err := d.tolerate(d.openFIFO()); err != nil {
 		return err
 	}
+	if !d.opt.noManage {
+		d.startBackups()
+	}
 	d.clients = newClients(d)
 	d.onExit(exitEndpoints, "client API", func() { _ = d.clients.Close() })
 	if err := d.tolerate(d.listenControl(ids)); err != nil {

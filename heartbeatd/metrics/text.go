@@ -28,6 +28,7 @@ func Text(v cluster.View, agent func(word string) string) string {
 	t.Is("heartbeat_encrypted", v.Encrypted())
 	t.announcements()
 	t.drills()
+	t.backups()
 	for _, d := range v.Drift {
 		t.Add("heartbeat_config_drift", 1, d.File, d.Node)
 	}

@@ -39,7 +39,8 @@ func view() cluster.View {
 		Takeovers:    []cluster.TakeoverView{{Group: "mysql", Cause: "dead", Count: 2}},
 		Quorum:       &cluster.QuorumView{Have: true, Votes: 2, Expected: 3, Witness: &cluster.WitnessView{Status: "dead"}},
 
-		Drills: []cluster.DrillView{{Group: "mysql", Home: "serv-b", Result: "failed", Ended: time.Unix(1700000000, 0), TookMS: 2500}},
+		Backups: []cluster.BackupView{{Group: "mysql", LastGood: time.Unix(1700000000, 0), TookMS: 1500}, {Group: "new", Running: true}},
+		Drills:  []cluster.DrillView{{Group: "mysql", Home: "serv-b", Result: "failed", Ended: time.Unix(1700000000, 0), TookMS: 2500}},
 
 		Announcements: []cluster.AnnouncementView{
 			{Subject: "10.0.0.3", Method: "route", Group: "10.0.0.3", State: "announced", LastRead: time.Unix(1700000000, 0)},
@@ -93,6 +94,10 @@ func TestText(t *testing.T) {
 		{1, "heartbeat_drill_result", "group mysql preferred_node serv-b result failed"},
 		{0, "heartbeat_drill_result", "group mysql result passed"},
 		{1700000000, "heartbeat_drill_timestamp_seconds", "group mysql"},
+		{1700000000, "heartbeat_backup_last_success_timestamp_seconds", "group mysql"},
+		{0, "heartbeat_backup_last_success_timestamp_seconds", "group new"},
+		{1.5, "heartbeat_backup_duration_seconds", "group mysql"},
+		{1, "heartbeat_backup_running", "group new"},
 		{2.5, "heartbeat_drill_duration_seconds", "group mysql"},
 		{1, "heartbeat_announced", "subject 10.0.0.3 method route group 10.0.0.3"},
 		{0, "heartbeat_announced", "subject db.example.org method dns group 10.0.0.3"},

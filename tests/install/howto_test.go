@@ -24,6 +24,8 @@ type recipe struct {
 
 	// continues, if set, is a page that is followed first, up to its power cut.
 	continues string
+	// until, if set, ends that page earlier: before the first block that contains this text.
+	until string
 
 	site machines.SiteOptions
 
@@ -34,10 +36,17 @@ type recipe struct {
 var recipes = []recipe{
 	{page: "postgresql"},
 	{page: "standby-drill", continues: "postgresql"},
+	{page: "backup", continues: "postgresql", until: "hb drill", surroundings: backupHost},
 	{page: "mariadb"},
 	{page: "cyrus", continues: "mariadb", site: machines.SiteOptions{SpareDisks: true}},
 	{page: "containers"},
 	{page: "load-balancer", surroundings: webServers},
+}
+
+// backupHost lets users log in to the client, which has no host key and starts no services at boot.
+func backupHost(f *fresh) {
+	_, err := f.Machine("client").Try("sh", "-ec", "ssh-keygen -q -t ed25519 -N '' -f /etc/ssh/ssh_host_ed25519_key; systemctl start systemd-user-sessions ssh")
+	noError(f.t, err)
 }
 
 // webServers starts the two backends of the load balancer, which answer with their names.
@@ -75,7 +84,8 @@ func (r recipe) follow(t *testing.T, file string) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		r.run(t, file, append(first[:slices.IndexFunc(first, isCut)], blocks...))
+		end := slices.IndexFunc(first, func(b manual.Block) bool { return isCut(b) || r.until != "" && strings.Contains(b.Text(), r.until) })
+		r.run(t, file, append(first[:end], blocks...))
 		return
 	}
 	cut := slices.IndexFunc(blocks, isCut)

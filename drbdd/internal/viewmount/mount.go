@@ -30,7 +30,8 @@ type Place struct {
 
 // Reserve returns root/RESOURCE, or root/RESOURCE+N while that is taken. The path is normally the same each time,
 // because restic and borg recognize unchanged files by their absolute paths.
-func Reserve(root, resource string) (*Place, error) {
+// With a tag, the path is always root/RESOURCE@TAG, and Reserve fails while that is taken.
+func Reserve(root, resource, tag string) (*Place, error) {
 	if err := private.Dir(root); err != nil {
 		return nil, err
 	}
@@ -40,7 +41,9 @@ func Reserve(root, resource string) (*Place, error) {
 	}
 	for n := range maxPlaces {
 		p := &Place{Dir: filepath.Join(root, url.QueryEscape(resource))}
-		if n > 0 {
+		if tag != "" {
+			p.Dir += "@" + url.QueryEscape(tag)
+		} else if n > 0 {
 			p.Dir += fmt.Sprint("+", n)
 		}
 		if p.lock, err = os.OpenFile(p.Dir+"+lock", os.O_CREATE|os.O_RDWR, 0o600); err != nil {
@@ -53,6 +56,9 @@ func Reserve(root, resource string) (*Place, error) {
 			return p, nil
 		}
 		_ = p.lock.Close()
+		if tag != "" {
+			return nil, fmt.Errorf("another command is using %s: %w", p.Dir, err)
+		}
 	}
 	return nil, fmt.Errorf("no mount point in %s is free: %w", root, err)
 }

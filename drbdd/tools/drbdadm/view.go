@@ -19,7 +19,7 @@ var (
 		name: "view", group: ours, scope: whole, operands: 1, usage: "NAME|now", run: (*tool).view,
 		options: []setupOption{
 			{"json", true}, {"hold", true}, {"exec", false}, {"no-mount", true}, {"scratch", false}, {"nbd", true}, {"since", false},
-			{control.AllowStale, true}, {control.AllowDamaged, true},
+			{control.AllowStale, true}, {control.AllowDamaged, true}, {"mount-tag", false},
 		},
 	}
 	viewCloseCommand = &command{
@@ -38,12 +38,12 @@ func (t *tool) checkViewLine() error {
 	if len(t.operands) != 1 || t.names[0] == "all" {
 		return errors.New("give one resource, and the name of a snapshot or now")
 	}
-	for _, name := range []string{"exec", "since", "scratch"} {
+	for _, name := range []string{"exec", "since", "scratch", "mount-tag"} {
 		if value, ok := t.ownOption(name); ok && strings.TrimSpace(value) == "" {
 			return fmt.Errorf("the value of --%s is empty", name)
 		}
 	}
-	for _, pair := range [][2]string{{"since", "nbd"}, {"no-mount", "exec"}} {
+	for _, pair := range [][2]string{{"since", "nbd"}, {"no-mount", "exec"}, {"mount-tag", "exec"}} {
 		if t.hasOption(pair[0]) && !t.hasOption(pair[1]) {
 			return fmt.Errorf("--%s needs --%s", pair[0], pair[1])
 		}

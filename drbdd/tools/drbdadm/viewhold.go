@@ -146,7 +146,8 @@ func (t *tool) execInView(ctx context.Context, x target, v views.Opened) (code i
 		only = v.Volumes[0].Path
 	}
 	if t.mountsView() {
-		place, mountErr := mountView(x.res.Name, v)
+		tag, _ := t.ownOption("mount-tag")
+		place, mountErr := mountView(x.res.Name, tag, v)
 		if mountErr != nil {
 			return 0, mountErr
 		}
@@ -157,8 +158,8 @@ func (t *tool) execInView(ctx context.Context, x target, v views.Opened) (code i
 	return runTree(ctx, cmd)
 }
 
-func mountView(resource string, v views.Opened) (*viewmount.Place, error) {
-	place, err := viewmount.Reserve(v.MountDir, resource)
+func mountView(resource, tag string, v views.Opened) (*viewmount.Place, error) {
+	place, err := viewmount.Reserve(v.MountDir, resource, tag)
 	if err != nil {
 		return nil, err
 	}

@@ -33,6 +33,7 @@ func Files(files config.Files, env Env) config.Findings {
 	}
 	if c.Ext != nil {
 		k.alerts()
+		k.backups()
 	}
 	if c.Resources != nil {
 		k.file = c.Resources.File

@@ -25,6 +25,13 @@ func (k *checker) alerts() {
 	}
 }
 
+// backups checks the programs of the backup lines.
+func (k *checker) backups() {
+	for _, l := range k.c.Ext.Backups {
+		k.program(l.Program[0], l.Name.Pos, "backup", "every backup on this node would fail")
+	}
+}
+
 // monitors looks at what a monitor cannot do in this cluster, and at the programs that it runs.
 func (k *checker) monitors() {
 	for _, l := range k.c.Ext.Monitors {

@@ -84,6 +84,12 @@ func (a *audit) checkSnapshots() {
 			a.add(unknown, s.pos, "correct the name and restart drbdd", "drbd.conf on %s has no resource %q", a.Name, resource)
 		}
 	}
+	for _, b := range a.conf.Backups {
+		if c, _ := all.Of(b.Mirror); c.Path == "" && slices.ContainsFunc(a.mirrors, func(m mirror) bool { return m.Name == b.Mirror }) {
+			a.add(config.Fail, b.Name.Pos, `add a line such as "snapshot-store `+b.Mirror+" /var/lib/drbdd/"+b.Mirror+`.snap 20G" to `+drbddCF+" and restart drbdd",
+				"backup: %s has no snapshot store on %s", b.Mirror, a.Name)
+		}
+	}
 	if err := all.Refusal(); err != nil {
 		refused(config.Pos{File: drbddCF}, err)
 	} else if err := all.Check(); err != nil {

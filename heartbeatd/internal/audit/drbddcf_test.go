@@ -1,6 +1,10 @@
 package audit
 
-import "testing"
+import (
+	"testing"
+
+	"example.org/classicha.git/heartbeatd/config"
+)
 
 func TestSnapshotSettings(t *testing.T) {
 	const store = "snapshot-store r0 /var/r0.snap 20G\n"
@@ -23,6 +27,15 @@ func TestSnapshotSettings(t *testing.T) {
 			h, conf := s.host(t)
 			expect(t, h.Check(conf), c.want...)
 		})
+	}
+}
+
+func TestBackupNeedsAStore(t *testing.T) {
+	for text, want := range map[string][]string{"snapshot-store r0 /var/r0.snap 20G\n": nil, "#\n": {"FAIL backup: r0 has no snapshot store"}} {
+		s := scenario{haresources: onMirror, files: tree{"/srv/": "", drbddCF: text}}
+		h, conf := s.host(t)
+		conf.Backups = []config.Backup{{Mirror: "r0"}}
+		expect(t, h.Check(conf), want...)
 	}
 }
 

@@ -59,7 +59,7 @@ func TestRemoveTakesBackTheEditsOfAdd(t *testing.T) {
 		t.Error("the progress on one disk counts for another")
 	}
 
-	added["haext.cf"] += "stopped mariadb\nmonitor b/Filesystem\ndrill mariadb every=1d\nannounce 192.0.2.20 /bin/true\n"
+	added["haext.cf"] += "stopped mariadb\nmonitor b/Filesystem\ndrill mariadb every=1d\nbackup mariadb every=1d /bin/true\nannounce 192.0.2.20 /bin/true\n"
 	conf, mirrors = parseGroupFiles(t, added)
 	if g, err := request.existing(conf, mirrors); g == nil || err != nil {
 		t.Errorf("the added group is not recognized: %v", err)

@@ -36,7 +36,7 @@ func withoutGroup(files change.Files, conf *config.Config, group int, mirrors []
 			return words
 		}
 		switch keyword := strings.ToLower(words[0]); keyword {
-		case "group", "stopped", "prefer", "drill":
+		case "group", "stopped", "prefer", "drill", "backup":
 			if i, err := conf.Resources.GroupCalled(words[1]); err == nil && i == group {
 				return nil
 			}

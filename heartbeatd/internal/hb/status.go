@@ -33,7 +33,7 @@ kinds of problems, and has a check for monitoring systems. For root, an interrup
 To get the status as a web page, add a line such as "metrics :9664" to haext.cf, and run "hb apply".
 
 The JSON object has the members severity, headline, node, time, groups, problems, nodes and mirrors, and may have witness,
-ping_nodes and notes. The state of a group is up, starting, stopping, stopped (on purpose), unknown, suspended, failing,
+backups, ping_nodes and notes. The state of a group is up, starting, stopping, stopped (on purpose), unknown, suspended, failing,
 down or "running twice". Each problem has a severity, a kind, a subject and a text, and the lists next and effects.
 The text of a next step can be a condition for its command, so do not run the command automatically.`,
 	Options: getopt.Table{

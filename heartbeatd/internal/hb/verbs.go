@@ -60,6 +60,7 @@ func verbs() []verb {
 		rekeyVerb,
 		rollingVerb,
 
+		backupVerb,
 		reportVerb,
 
 		{Name: "check", Summary: "check the configuration and the setup", Command: "hb_check"},

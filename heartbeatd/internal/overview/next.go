@@ -151,6 +151,8 @@ func (f *facts) nextForGroup(p cluster.Problem) []Step {
 		return []Step{{"Fix the cause on " + p.Node + ", then run", "hb cleanup " + name}}
 	case oneOf(p.Kind, "carrier_lost", "address_lost") && len(f.peers()) > 0:
 		return []Step{{"Repair the network interface of " + p.Node + ", or switch over", "hb move " + name}}
+	case oneOf(p.Kind, cluster.KindBackupFailed, cluster.KindBackupOverdue):
+		return []Step{{"See the output of the backup", "hb backup --log " + name}, {"Fix the cause, then run", "hb backup " + name}}
 	case oneOf(p.Kind, "drill_failed", "drill_missed"):
 		return []Step{{"Fix the cause, then run on " + p.Node, "hb drill --standby " + name}}
 	}

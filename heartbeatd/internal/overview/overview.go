@@ -23,6 +23,7 @@ type Status struct {
 	Problems []Problem `json:"problems"` // The most urgent one comes first.
 	Nodes    []Node    `json:"nodes"`
 	Mirrors  []Mirror  `json:"mirrors"`
+	Backups  []Part    `json:"backups,omitempty"` // Each has the name of its group.
 	Witness  *Part     `json:"witness,omitempty"`
 	Pings    []Part    `json:"ping_nodes,omitempty"`
 	Notes    []string  `json:"notes,omitempty"` // These are worth knowing, but are not problems.
@@ -43,7 +44,7 @@ func Of(v cluster.View) Status {
 		return Unknown(v.Node, v.Now, NoAnswer(v.Node, hung.Text))
 	}
 	s := Status{Severity: verdict.Severity, Node: v.Node, Time: v.Now,
-		Groups: f.groups(), Problems: f.causes(), Nodes: f.nodes(), Mirrors: f.mirrors(), Witness: f.witness(), Pings: f.pings()}
+		Groups: f.groups(), Problems: f.causes(), Nodes: f.nodes(), Mirrors: f.mirrors(), Backups: f.backups(), Witness: f.witness(), Pings: f.pings()}
 	s.Headline = s.headline()
 	if len(s.Nodes) == 1 {
 		s.Notes = append(s.Notes, "There is no standby yet. To add one, run: hb node add NODE")

@@ -98,6 +98,23 @@ func (f *facts) links(n cluster.NodeView) (list []Part) {
 	return list
 }
 
+func (f *facts) backups() (list []Part) {
+	for _, g := range f.Groups {
+		b, ok := f.BackupOf(g)
+		if !ok {
+			continue
+		}
+		p := Part{Name: g.Label(), State: b.Describe(f.Now)}
+		if f.has(cluster.KindBackupFailed, g.Key) || f.has(cluster.KindBackupOverdue, g.Key) {
+			p.Severity = health.Warning
+		} else if !b.LastGood.IsZero() {
+			p.Severity = health.OK
+		}
+		list = append(list, p)
+	}
+	return list
+}
+
 func (f *facts) pings() (list []Part) {
 	for _, n := range f.Nodes {
 		if n.Type == "ping" && n.Status == "dead" {

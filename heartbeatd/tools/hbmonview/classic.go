@@ -184,6 +184,9 @@ func (c *classic) ours() {
 		if text := failback(g, c.v); text != "" {
 			c.line("Failback: %s %s", g.Label(), text)
 		}
+		if b, ok := c.v.BackupOf(g); ok {
+			c.line("Backup:  %s: %s", g.Label(), b.Describe(c.v.Now))
+		}
 		if _, text := lastDrill(c.v, g); text != "" {
 			c.line("Drill:   %s %s", g.Label(), text)
 		}

@@ -296,6 +296,9 @@ func groups(v cluster.View, o Options) []screen.Line {
 		out = append(out, checkLines(v, g, o)...)
 		out = append(out, announcementLines(v, g, o)...)
 		out = append(out, drillLines(v, g, o)...)
+		if b, ok := v.BackupOf(g); ok {
+			out = append(out, flow(screen.Text("    backup: ", screen.Plain), 9, words(b.Describe(v.Now)), 1, o.Width)...)
+		}
 		if g.Check == cluster.CheckNone && !g.Assumed {
 			out = append(out, flow(screen.Text("    ", screen.Plain), 4, words("not monitored: a failure of this group would go unnoticed"), 1, o.Width)...)
 		}

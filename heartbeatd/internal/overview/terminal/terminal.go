@@ -206,4 +206,8 @@ func (l *layout) parts(s overview.Status) {
 			row(words(m.Name+": "+m.Scrub, screen.Dim))
 		}
 	})
+	l.label = "Backups"
+	limited(l, s.Backups, maxRows, func(b overview.Part) string { return b.Severity }, func(b overview.Part) {
+		row(append(words(b.Name+":", screen.Plain), words(b.State, styles[b.Severity])...))
+	})
 }
