@@ -52,9 +52,9 @@ $(TESTS): export GOFLAGS = $(TESTFLAGS)
 # tests/stages.sh puts tests/internal/testlog here, which records the failed and the skipped tests.
 GOTEST ?= go test
 
-# The packages that have a stage of their own. DAEMONS run the daemons, or parts of them, with real timeouts.
+# The packages that have a stage of their own. DAEMONS run the daemons, or parts of them, with real timeouts; the slowest start first.
 SIMULATIONS = ./drbdd/replica/simworld ./heartbeatd/cluster ./heartbeatd/quorum ./tests/world ./drbdd/replica
-DAEMONS     = ./heartbeatd/daemon ./drbdd/blockdev/fuse ./heartbeatd/media ./drbdd/peer ./heartbeatd/probe ./drbdd/daemon ./tests/failover ./heartbeatd/tools ./drbdd/tools/drbdadm
+DAEMONS     = ./heartbeatd/daemon ./drbdd/blockdev/fuse ./heartbeatd/media ./drbdd/peer ./heartbeatd/tools ./drbdd/tools/drbdadm ./heartbeatd/probe ./drbdd/daemon ./tests/failover
 LABS        = ./tests/interop ./tests/e2e ./tests/drbd/e2e ./tests/drbd/crash ./tests/drbd/outdate ./tests/pair
 GUIDES      = ./tests/install ./tests/docs/...
 list        = $(shell '$(GO_FOUND)' list -e $1)
@@ -272,10 +272,10 @@ test-daemons:
 # runs alone, because it misses its timeouts on a busy host.
 test-system: needs
 	@tests/stages.sh \
-		'compile-system version-check apidiff vet lint life | sim builds browser' \
+		'compile-system version-check apidiff lint life | sim builds browser vet' \
 		'unit | guides' \
-		'interop availability-sample | e2e-heartbeat e2e-drbd e2e-pair' \
-		'recipe-postgresql | units interop-config | upgrade' \
+		'interop availability-sample e2e-pair | e2e-heartbeat e2e-drbd' \
+		'recipe-postgresql interop-config | units | upgrade' \
 		campaign-fixed 'kernel-alone | race' databases kernel-peer
 
 compile-system: compile build

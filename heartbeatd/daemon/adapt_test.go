@@ -89,6 +89,7 @@ func (n *testNode) runsAtLeast(name string) {
 
 // What the old file gave to the other node is not started by the first that reads the new one.
 func TestReloadOfAGroupThatMoves(t *testing.T) {
+	t.Parallel()
 	a, b, _ := bootPair(t)
 	lines := "node1 Rsc::a Rsc::a2\nnode1 Rsc::b\n"
 	a.reloadWith(lines)

@@ -38,6 +38,7 @@ func (n *testNode) manage(args ...string) (code int, out string) {
 }
 
 func TestResourceManagerAsksTheDaemon(t *testing.T) {
+	t.Parallel()
 	testkit.NeedRoot(t)
 	a, b, _ := bootPair(t)
 	if code, out := a.manage("takegroup", "Rsc::b"); code != 1 || !strings.Contains(out, "group Rsc::b is owned by node2: to switch it over, run hb_takeover") {
@@ -72,6 +73,7 @@ func (n *testNode) touch(name string) {
 // Scripts of rc.d that were copied from a machine with Heartbeat, or written for one, take over
 // by themselves. The daemon has done so, or will.
 func TestScriptsThatTakeOver(t *testing.T) {
+	t.Parallel()
 	a, b, _ := bootPair(t)
 	for _, n := range []*testNode{a, b} {
 		n.write("rc.d/status", `#!/bin/sh
@@ -113,6 +115,7 @@ echo done >>`+n.dir+`/scripts
 // A resource script makes room for its group, and asks for another one that it needs. The job
 // that it belongs to does not wait for itself.
 func TestResourceScriptsThatCallResourceManager(t *testing.T) {
+	t.Parallel()
 	testkit.NeedRoot(t)
 	a, b, _ := bootPair(t)
 	b.write("resource.d/Room", `#!/bin/sh

@@ -113,6 +113,7 @@ func TestTakeoverOfWhatWasLeft(t *testing.T) {
 }
 
 func TestMaintenanceWithoutOthers(t *testing.T) {
+	t.Parallel()
 	testkit.NeedRoot(t)
 	n := newTestNode(t, mediatest.NewHub(1), "node1")
 	n.boot(options{})
@@ -132,6 +133,7 @@ func TestMaintenanceWithoutOthers(t *testing.T) {
 // A daemon that is killed in maintenance goes on holding what somebody works on, also after a boot, and reads its files
 // again without touching anything.
 func TestMaintenanceOutlivesTheDaemon(t *testing.T) {
+	t.Parallel()
 	testkit.NeedRoot(t)
 	a, b, _ := bootPair(t)
 	a.maintain(true, "")

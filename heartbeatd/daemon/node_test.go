@@ -2,10 +2,12 @@ package daemon
 
 import (
 	"context"
+	"flag"
 	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -27,6 +29,7 @@ func TestMain(m *testing.M) {
 	if os.Getenv("HB_TEST_MAIN") != "" { // this is the command heartbeat, see main_test.go
 		os.Exit(Main(os.Args[1:], os.Stdout, os.Stderr))
 	}
+	_ = flag.Set("test.parallel", "4") // The nodes mostly wait. The command line is parsed later, and overrides this.
 	goleak.VerifyTestMain(m)
 }
 
@@ -85,6 +88,8 @@ func (n *testNode) write(name, text string, mode os.FileMode) {
 	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
 		n.t.Fatal(err)
 	}
+	syscall.ForkLock.RLock() // If another test forked while a script is open for writing, running it could fail with ETXTBSY.
+	defer syscall.ForkLock.RUnlock()
 	if err := os.WriteFile(path, []byte(text), mode); err != nil {
 		n.t.Fatal(err)
 	}

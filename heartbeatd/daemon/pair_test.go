@@ -227,6 +227,7 @@ func pingAlive(n *testNode) bool {
 
 // A loop that was held up judges by what has arrived meanwhile: nobody died.
 func TestHeldUpLoop(t *testing.T) {
+	t.Parallel()
 	a, b, _ := bootPair(t)
 	// The dead time is raised to 2.4 s after a start; on a busy machine node2 may stand still too and wait longer.
 	a.d.call(func() { time.Sleep(6 * time.Second) })
@@ -239,6 +240,7 @@ func TestHeldUpLoop(t *testing.T) {
 }
 
 func TestTestingFile(t *testing.T) {
+	t.Parallel()
 	b := newLossy(t)
 	b.until("active alone", func() bool { return b.view().Status == "active" })
 	if got := b.view().Nodes[0].Status; got != "dead" {
@@ -249,6 +251,7 @@ func TestTestingFile(t *testing.T) {
 
 // TestHeartbeatComm writes the file and reloads, and removes it again.
 func TestTestingFileIsReadAtEachReload(t *testing.T) {
+	t.Parallel()
 	a, b, _ := bootPair(t, "ping 192.0.2.1")
 	a.write("OnlyForTesting", "xmitloss=1\nrcvloss=1\nallownodes=node2;\n", 0o644)
 	a.hangup()
@@ -283,6 +286,7 @@ func newLossy(t *testing.T) *testNode {
 }
 
 func TestWatchedLinkKinds(t *testing.T) {
+	t.Parallel()
 	// A second link of another kind: its packets are text.
 	a, b, hub := bootPair(t, "serial /dev/null")
 	for _, n := range []*testNode{a, b} {

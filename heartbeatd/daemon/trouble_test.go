@@ -85,6 +85,7 @@ func TestFencing(t *testing.T) {
 }
 
 func TestFencingWithNullDevice(t *testing.T) {
+	t.Parallel()
 	a, b, _ := bootPair(t, "stonith_host * null node1 node2")
 	b.logged("Checking status of STONITH device [NULL STONITH device]")
 	a.reset()
@@ -113,6 +114,7 @@ func TestFenceTroubleReachesThePeer(t *testing.T) {
 
 // rc.d scripts run behind a takeover, with the message in their environment.
 func TestRCScripts(t *testing.T) {
+	t.Parallel()
 	a, b, _ := bootPair(t)
 	b.write("rc.d/status", "#!/bin/sh\necho \"$HA_src $HA_st $HA_OSTATUS $HA_NICEFAILBACK $HA_CURHOST $HA_deadtime\" >>"+b.dir+"/rc\n", 0o755)
 	a.reset()
