@@ -23,14 +23,13 @@ func (s *Store) PreserveChanges(vol int, off, n int64, data []byte) error {
 	for from := off; ; {
 		s.mu.RLock()
 		k, needed := s.index.firstNeeded(vol, from, w.end)
-		disk := s.disks[vol]
 		s.mu.RUnlock()
 		if !needed || s.ended.Load() {
 			return s.Err()
 		}
 		from = k.chunk() * s.geo.chunk
 		to := roundUp(min(from+compareBytes, w.end), s.geo.chunk)
-		if err := s.preserveChanged(w, disk, from, to); err != nil {
+		if err := s.preserveChanged(w, from, to); err != nil {
 			return err
 		}
 		from = to
@@ -56,7 +55,7 @@ func (w newContent) changes(old []byte, at int64) bool {
 
 // preserveChanged handles the whole chunks between from and to. It reads them without a lock. If another
 // write changes one of them meanwhile, that write has preserved it first, and this copy is not used.
-func (s *Store) preserveChanged(w newContent, disk origin, from, to int64) error {
+func (s *Store) preserveChanged(w newContent, from, to int64) error {
 	pool, size := &compareBuffers, int64(compareBytes)
 	if to-from == s.geo.chunk {
 		pool, size = &s.buffers, s.geo.chunk
@@ -66,8 +65,11 @@ func (s *Store) preserveChanged(w newContent, disk origin, from, to int64) error
 	buf := pool.Get().(*[]byte)
 	defer pool.Put(buf)
 
-	if disk.read(w.vol, (*buf)[:to-from], from) != nil {
-		return s.Preserve(w.vol, from, to-from) // It deals with unreadable chunks.
+	s.mu.RLock()
+	disk, lost := s.disks[w.vol], s.bad[w.vol].Lost.Overlaps(from, to-from)
+	s.mu.RUnlock()
+	if lost || disk.read(w.vol, (*buf)[:to-from], from) != nil {
+		return s.Preserve(w.vol, from, to-from) // It records the damage.
 	}
 	r := &request{}
 	for at := from; at < to; at += s.geo.chunk {
