@@ -144,7 +144,7 @@ func (o *osFile) WriteAt(p []byte, off int64) (int, error) {
 	if err := o.claim(); err != nil {
 		return 0, err
 	}
-	return o.f.WriteAt(p, off)
+	return writeStore(o.f, p, off)
 }
 
 func (o *osFile) Sync() error {
