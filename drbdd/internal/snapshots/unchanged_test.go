@@ -65,3 +65,15 @@ func TestOnlyChangedChunksAreSaved(t *testing.T) {
 		})
 	}
 }
+
+// The disk returns old data for a lost block, and the comparison must not copy it as if it were good.
+func TestZeroingKeepsALostBlockUnreadable(t *testing.T) {
+	n := newNode(t)
+	n.take("s")
+	store, err := n.Store()
+	n.must(err)
+	n.must(store.SetBadBlocks(0, snapstore.BadBlocks{Lost: snapstore.Ranges{{Off: block, Len: block}}}))
+	n.must(n.submit(0, block, 0)())
+	n.must(store.SetBadBlocks(0, snapstore.BadBlocks{}))
+	n.wantDamage("s", snapstore.ErrUnreadable, block)
+}
