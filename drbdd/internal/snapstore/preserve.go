@@ -218,12 +218,17 @@ func (s *Store) hasRoom(data []oldChunk, zero chunkSet) bool {
 
 func (s *Store) writeChunks(data []oldChunk, zero chunkSet, marks []record) error {
 	records := make([]record, 0, len(data)+len(zero))
-	for i, slot := range s.index.slots.lowestFree(len(data)) {
-		c := data[i]
-		if _, err := s.file.WriteAt(c.data, s.geo.slotOff(slot)); err != nil {
+	slots, run := s.index.slots.lowestFree(len(data)), s.batch[:0]
+	for i, c := range data {
+		records = append(records, dataRecord{c.key, slotRef{slots[i], checksum(c.data)}})
+		// Adjacent slots share one write. A chunk that was read into s.batch only moves towards its start.
+		if run = append(run, c.data...); i+1 < len(data) && slots[i+1] == slots[i]+1 {
+			continue
+		}
+		if _, err := s.file.WriteAt(run, s.geo.slotOff(slots[i]+1)-int64(len(run))); err != nil {
 			return s.fail(fmt.Errorf("write a chunk: %w", err))
 		}
-		records = append(records, dataRecord{c.key, slotRef{slot, checksum(c.data)}})
+		run = run[:0]
 	}
 	for _, group := range slices.Sorted(maps.Keys(zero)) {
 		records = append(records, zeroRecord{group, zero[group]})
