@@ -72,6 +72,7 @@ const (
 const (
 	noReadableCopy  exception = "noReadableCopy"
 	onlyCopyCorrupt exception = "onlyCopyCorrupt"
+	failedAgain     exception = "failedAgain"
 )
 
 // except returns applies. If that is true, the exception is counted, and the trace names it unless it was the last one named.

@@ -20,6 +20,7 @@ func RunMedia(seed uint64, f Factory, verbose io.Writer) (Stats, error) {
 	}
 	w.note("media: %+v, kernel peer: %v", *w.media, w.mainline)
 	w.scheduleMedia()
+	w.scheduleRaces()
 	return w.result()
 }
 
@@ -73,12 +74,36 @@ func (w *world) scheduleMedia() {
 			return
 		}
 		d := w.nodes[w.Intn(2)].vols[w.Intn(len(w.vols))].disk
-		if b := d.pickBlock(); w.Chance(0.55) {
+		if b := d.pickBlock(); w.Chance(0.55) && (d.v.paired || w.Chance(0.5)) {
 			d.age(b)
 		} else if d.n.vol(d.v.nr) != nil && !d.n.asleep() {
 			d.examine(b)
 		}
 		w.scheduleMedia()
+	})
+}
+
+// scheduleRaces starts repairs while the disks are mirrored, and lets requests and faults hit them.
+func (w *world) scheduleRaces() {
+	w.After(w.Between(0, w.media.pace/2), func() {
+		if w.calm {
+			return
+		}
+		w.scheduleRaces()
+		d := w.nodes[w.Intn(2)].vols[w.Intn(len(w.vols))].disk
+		if !d.v.paired || !w.p.disk.RepairErrors {
+			return
+		}
+		b := d.pickBlock()
+		d.breakBlock(b, false)
+		d.n.command(replica.RepairCmd{Vol: d.v.nr, Sector: b * perBlock, Size: 4096}, nil)
+		d.raceWith(b)
+		d.raceWith(b)
+		w.After(w.Between(0, 2*(w.p.diskMax+w.p.netMax)), func() {
+			if !w.calm && w.Chance(0.05) {
+				crowded.blows[w.Intn(len(crowded.blows))](w.nodes[w.Intn(2)], d.v.nr)
+			}
+		})
 	})
 }
 
@@ -112,11 +137,7 @@ func (d *disk) age(b uint64) {
 		d.other().breakBlock(b, false)
 	default:
 		d.breakBlock(b, w.Chance(w.media.permanent))
-		if w.Chance(0.4) && d.n.vol(d.v.nr) != nil {
-			d.n.command(replica.RepairCmd{Vol: d.v.nr, Sector: b * perBlock, Size: 4096}, nil)
-			d.raceWith(b)
-		} else if w.Chance(0.4) {
-			d.raceWith(b)
+		if w.Chance(0.5) {
 			d.raceWith(b)
 		}
 	}

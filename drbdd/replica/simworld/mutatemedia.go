@@ -11,7 +11,7 @@ import (
 // MediaMutations are the faults that RunMedia must detect.
 var MediaMutations = []Mutation{
 	{"a checksum stays valid when its chunk is written", "S1", keepChecksums},
-	{"a repair does not hold back later writes", "S1 D2 D3", repairInBackground},
+	{"a repair does not hold back later writes", "S1 D1 D2 D3 D6 D7", repairInBackground},
 	{"lost blocks are forgotten at an attach", "S2", editAttach(func(a *replica.Attach) { a.Super.Lost = "" })},
 	{"a bad sector detaches the disk", "S3", detachOnBadSector},
 	{"a read of a bad sector does not use the peer's copy", "S4 D5", ignorePeersCopy},

@@ -21,6 +21,7 @@ type defect struct {
 	unreadable uint8         // one bit for each sector
 	permanent  bool          // a write does not cure it
 	failedRead bool          // a read of it has failed since it was last written
+	untested   bool          // a repair has written it, and it has not been read back yet
 	lost       bool          // the status lists it as lost
 	ended      time.Duration // when it was last unreadable or lost
 	missed     *block        // what the peer would have sent, if it could have read the block
@@ -58,6 +59,10 @@ func (d *disk) hitsBadSector(a replica.Disk) (hit bool) {
 		if x.unreadable != 0 && x.unreadable&sectorMask(a, b) != 0 {
 			x.failedRead, hit = true, true
 		}
+	}
+	if x := d.defects[a.Sector/perBlock]; x != nil && a.Buf == 0 && a.Size <= metadata.BlockSize {
+		d.worn = d.worn || d.n.w.except(failedAgain, hit && x.untested)
+		x.untested = false
 	}
 	if w := d.n.w; hit {
 		w.note("%s vol %d: bad sector in READ %d+%d", d.n, d.v.nr, a.Sector, a.Size)
@@ -99,6 +104,7 @@ func (d *disk) overwrite(io *diskIO, slot int, after block) {
 	}
 	if io.a.Repair {
 		d.checkRepair(slot, after, next)
+		d.defect(b).untested = true
 	}
 	x := d.defects[b]
 	if d.losesWrites > 0 && !x.bad() && s.damage == nil && after != s.cur {
