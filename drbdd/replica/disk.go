@@ -200,6 +200,9 @@ func (v *volume) fail(b *backing) {
 // discardDisk stops new I/O on a disk that is Failed and leaves it once it is
 // quiet. It is called from the change of the state.
 func (v *volume) discardDisk(b *backing) {
+	if b.ioError && b.grace == nil {
+		b.noteFault("has I/O errors")
+	}
 	b.failed = true
 	r := v.r
 	r.soon(r.settled)

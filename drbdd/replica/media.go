@@ -145,6 +145,7 @@ func (m *media) overwritten(sector uint64, size uint32) {
 func (m *media) classify(sector uint64, size uint32, then func(local bool)) {
 	b, r := m.b, m.b.v.r
 	known := m.isBad(metadata.Covering(sector, size))
+	repairs := b.opts.RepairErrors || m.repairing(metadata.Covering(sector, size))
 	if r.now.Sub(m.windowStart) > time.Hour {
 		m.windowStart, m.readErrors = r.now, 0
 	}
@@ -156,9 +157,7 @@ func (m *media) classify(sector uint64, size uint32, then func(local bool)) {
 		then(false)
 	case m.lost.overlaps(sector, size):
 		then(true)
-	case known, m.repairing(metadata.Covering(sector, size)): // this error has been tolerated before
-		m.probe(0, then)
-	case m.isLastGood() && b.opts.OnIOError != Panic, b.opts.RepairErrors && m.readErrors <= readErrorsPerHour:
+	case known, m.isLastGood() && b.opts.OnIOError != Panic, repairs && m.readErrors <= readErrorsPerHour:
 		m.probe(0, then)
 	default:
 		then(false)

@@ -179,3 +179,22 @@ func FuzzMediaPacket(f *testing.F) {
 		wantEqual(t, "data", a.read(0, 1), []byte{1})
 	})
 }
+
+func TestScrubKeepsOneOfTwoWornDisks(t *testing.T) {
+	for block := 1; block < 8; block++ {
+		a, b := contentPair(t, nil)
+		a.unreadable[block], b.unreadable[69], a.readOnly, b.readOnly = true, true, true, true
+		a.command(replica.ScrubCmd{})
+		a.pair.run(30 * time.Second)
+		disks := slices.Sorted(slices.Values([]wire.DiskState{a.volume().Disk, b.volume().Disk}))
+		wantEqual(t, "disks", disks, []wire.DiskState{wire.Diskless, wire.UpToDate})
+		wantEqual(t, "other data", a.read(500, 1), []byte{1})
+	}
+}
+
+func TestScrubRepairsDespiteExplicitPolicy(t *testing.T) {
+	a, b := contentPair(t, func(s *timedSetup) { s.options.RepairErrors = false })
+	a.unreadable[1], b.unreadable[200] = true, true
+	wantEqual(t, "result", a.scrub(), replica.ScrubResult{Repaired: 2})
+	wantHealthy(t, a, b)
+}

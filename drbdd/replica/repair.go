@@ -291,6 +291,11 @@ func (x *repair) rewritten(ok bool) {
 		m.markBad(x.next)
 		x.advance()
 		return
+	case !ok && !b.gone() && (b.opts.OnIOError == Detach || b.opts.OnIOError == CallLocalIOError):
+		m.markBad(x.next)
+		b.retire(x.next * 8)
+		x.advance()
+		return
 	case !ok:
 		x.failDisk("WRITE")
 		return
@@ -306,4 +311,16 @@ func (x *repair) rewritten(ok bool) {
 	v.r.changes++
 	b.superSoon()
 	x.advance()
+}
+
+// retire detaches a disk that cannot replace a bad sector. It needs the peer's consent, because a scrub can find the
+// same fault there at the same moment, and one disk must remain.
+func (b *backing) retire(sector uint64) {
+	if b.ioError || b.unwanted {
+		return
+	}
+	b.v.logf(Error, "the block at sector %d on %s is still bad after it was rewritten. Detaching...", sector, b.name)
+	b.ioError = true
+	b.v.detachThen(false, func(rc wire.Result) { b.ioError = rc.Ok() })
+	b.unwanted = false // it is readmitted like any disk that has failed
 }

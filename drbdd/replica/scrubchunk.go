@@ -146,13 +146,13 @@ func (c *comparison) readFrom(i uint64, report *chunkReport) {
 	})
 }
 
-// unreadable leaves a failed read to the repair, or to on-io-error.
+// unreadable leaves a failed read to the repair, even with an explicit on-io-error. A scrub reads both disks at once,
+// so that policy could detach both.
 func (c *comparison) unreadable(sector uint64, size uint32, leave func()) {
 	b := c.s.b
+	b.media.repairThen(sector, size, nil)
 	b.media.classify(sector, size, func(local bool) {
-		if local {
-			b.media.repairThen(sector, size, nil)
-		} else {
+		if !local {
 			b.unreadable(sector, size)
 		}
 		if leave(); c.active() {

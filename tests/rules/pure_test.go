@@ -25,7 +25,7 @@ var pure = []string{
 	"heartbeatd/cluster/internal/linkhealth", "heartbeatd/cluster/internal/lostaddr", "heartbeatd/cluster/internal/mirror",
 	"heartbeatd/cluster/internal/model", "heartbeatd/cluster/internal/notify", "heartbeatd/cluster/internal/silence",
 	"heartbeatd/cluster/internal/stray", "heartbeatd/cluster/internal/supervise", "heartbeatd/cluster/internal/vipmap",
-	"drbdd/replica", "drbdd/replica/state", "drbdd/replica/gi", "drbdd/replica/rate", "drbdd/replica/size", "drbdd/replica/internal/actlog", "drbdd/replica/internal/currency", "drbdd/replica/internal/invariants", "drbdd/replica/internal/lag", "drbdd/replica/internal/pace", "drbdd/peer/meet", "drbdd/wire", "drbdd/wire/digest", "drbdd/metadata", "drbdd/metadata/v09", "drbdd/verbatim", "drbdd/config",
+	"drbdd/replica", "drbdd/replica/state", "drbdd/replica/gi", "drbdd/replica/rate", "drbdd/replica/size", "drbdd/replica/internal/actlog", "drbdd/replica/internal/currency", "drbdd/replica/internal/invariants", "drbdd/replica/internal/lag", "drbdd/replica/internal/pace", "drbdd/internal/chunksum", "drbdd/peer/meet", "drbdd/wire", "drbdd/wire/digest", "drbdd/metadata", "drbdd/metadata/v09", "drbdd/verbatim", "drbdd/config",
 	"internal/filetext", "internal/metrics", "internal/random", "internal/redact", "internal/sim", "internal/wording",
 }
 
