@@ -1,6 +1,8 @@
 package replica
 
 import (
+	"time"
+
 	"example.org/classicha.git/drbdd/wire"
 )
 
@@ -111,10 +113,10 @@ func (q *appReq) refusesDiscard() bool {
 	if why == "" {
 		why = v.claimDiscardRoom(q.Size)
 	}
-	if why != "" && why != v.discardsRefused {
+	if why != "" && (why != v.discardsRefused || v.r.now.Sub(v.refusalLogged) > 24*time.Hour) {
+		v.discardsRefused, v.refusalLogged = why, v.r.now
 		v.logf(Info, "discards are refused: %s", why)
 	}
-	v.discardsRefused = why
 	return why != ""
 }
 

@@ -100,3 +100,21 @@ func TestStoreHidesDiscardsFromEarlierReleases(t *testing.T) {
 		t.Errorf("a kernel gets %v and %+v", cost, limits)
 	}
 }
+
+func TestRefusalIsLoggedOnceAmongAcceptedDiscards(t *testing.T) {
+	s := startWithDisk(t, unmappingDisk, drbddPeer, wire.QueueLimits{Discard: 1, DiscardZeroes: 1})
+	s.run(promoteBesidePeer + "; forget")
+	s.step(replica.DiscardCost{Store: true, Snapshots: true, RoomMiB: 1})
+	for i, size := range []uint32{2 << 20, 4096, 2 << 20} {
+		s.refuses(replica.Request{Op: replica.Discard, Sector: uint64(i) * 4096, Size: size})
+	}
+	lines := 0
+	for _, r := range s.history {
+		if _, ok := r.action.(replica.Log); ok {
+			lines++
+		}
+	}
+	if lines != 1 {
+		t.Errorf("%d lines were logged, want 1", lines)
+	}
+}

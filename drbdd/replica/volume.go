@@ -2,6 +2,7 @@ package replica
 
 import (
 	"fmt"
+	"time"
 
 	"example.org/classicha.git/drbdd/replica/internal/currency"
 	"example.org/classicha.git/drbdd/replica/state"
@@ -19,7 +20,8 @@ type volume struct {
 	count         Counters
 	discardMyData bool // after a split brain: see discarded
 
-	discardsRefused string // why the last discard was refused, so that each cause is logged once
+	discardsRefused string // why the last discard was refused, so that each cause is logged once a day
+	refusalLogged   time.Time
 
 	dsk        *backing
 	whenClosed []func() // commands that wait for the disk to be gone
