@@ -143,7 +143,7 @@ func (t *Tracker) End(now time.Time, failure string) {
 	} else {
 		t.Failure, t.FailedAt, t.retryAt = failure, now.UnixMilli(), now.Add(min(t.Every, retryPause))
 	}
-	t.began = time.Time{}
+	t.began, t.chosenSince = time.Time{}, time.Time{} // The pause gives "hb backup" a turn between slow backups.
 }
 
 func (t *Tracker) succeeded(g Good) {

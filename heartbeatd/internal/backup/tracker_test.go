@@ -115,6 +115,18 @@ func TestHungBackupIsOverdueAndNotDoubled(t *testing.T) {
 	p.expect(1, "a")
 }
 
+func TestSlowBackupsHaveAPauseBetweenThem(t *testing.T) {
+	p := newPair(t)
+	p.hangs = true
+	p.expect(61, "b")
+	b := p.trackers[1]
+	b.End(p.now, "")
+	if b.Observe(p.now, &p.views[1]); b.Due(p.now) || b.Refusal() != nil {
+		t.Error("an operator cannot start a backup")
+	}
+	p.expect(1, "b")
+}
+
 func TestFailureLastsUntilAnyNodeSucceeds(t *testing.T) {
 	p := newPair(t)
 	p.failure = "exit status 1"

@@ -61,9 +61,13 @@ func (c *call) backup(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	switch p, err = c.followBackup(ctx, b, p); {
-	case err != nil:
+	if p, err = c.followBackup(ctx, b, p); err != nil {
 		return err
+	}
+	if b.Node != v.Node { // The result reaches this node's status with a heartbeat.
+		pace.Sleep(ctx, time.Second+time.Duration(v.KeepaliveMS)*time.Millisecond)
+	}
+	switch {
 	case p.Failure == "":
 		c.Printf("The backup of group %s has succeeded on %s.", g.Label(), b.Node)
 	case c.has("cancel"):
