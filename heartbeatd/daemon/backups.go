@@ -144,6 +144,9 @@ func (d *Daemon) endBackup(t *backup.Tracker, p job.Progress) {
 
 // backupRequest answers "backup HOME/KEY start|cancel|LINE" with the progress of the newest backup on this node.
 func (d *Daemon) backupRequest(ctx context.Context, args []string) (any, error) {
+	if slices.Contains(args, "start") {
+		d.mirrors.Refresh(ctx) // The standby may just have been disconnected.
+	}
 	v, err := d.freshView(ctx)
 	if err != nil {
 		return nil, err
