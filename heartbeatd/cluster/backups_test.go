@@ -13,7 +13,7 @@ func TestBackupReportIsShownWhileThePeerLives(t *testing.T) {
 	if got := h.run("wait 3s").machine("node2").daemon().View().Nodes[0].BackupReport; got != report {
 		t.Errorf("got %q", got)
 	}
-	if got := h.run("crash node1; wait 60s").machine("node2").daemon().View().Nodes[0].BackupReport; got != "" {
+	if got := h.run("node1 crashes; wait 60s").machine("node2").daemon().View().Nodes[0].BackupReport; got != "" {
 		t.Errorf("a dead node still reports %q", got)
 	}
 }

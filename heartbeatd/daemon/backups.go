@@ -86,7 +86,7 @@ func (d *Daemon) stepBackups(v *cluster.View) {
 			d.endBackup(t, j.Progress(0))
 		}
 		if t.Observe(now, v); t.Due(now) {
-			d.beginBackup(t)
+			_ = d.beginBackup(d.ctx, t) // After a refusal, the backup stays due.
 		}
 		troubles = append(troubles, t.Troubles(now)...)
 	}
@@ -122,11 +122,26 @@ func (d *Daemon) backupLabel(t *backup.Tracker) string {
 	return d.conf.Resources.Groups[t.Group].Label()
 }
 
-func (d *Daemon) beginBackup(t *backup.Tracker) {
+// beginBackup reads the mirrors again first, because the standby may have been disconnected since the last poll.
+func (d *Daemon) beginBackup(ctx context.Context, t *backup.Tracker) error {
+	d.mirrors.Refresh(ctx)
+	var v cluster.View
+	if err := d.command(ctx, func() error {
+		d.drain() // The new reading may still be in the queue.
+		v = d.snapshot()
+		return nil
+	}); err != nil {
+		return err
+	}
+	t.Observe(time.Now(), &v)
+	if err := t.Refusal(); err != nil {
+		return err
+	}
 	d.log.Infof("starting the backup of group %s", d.backupLabel(t))
 	t.Begin(time.Now())
 	j := job.Start(d.ctx, job.Host{Env: childEnv(d.conf, d.paths), Start: d.starter.Start, Clean: d.cleanOutput}, t.Backup, d.backupLabel(t))
 	d.backups.running[t], d.backups.last[t] = j, j
+	return nil
 }
 
 func (d *Daemon) endBackup(t *backup.Tracker, p job.Progress) {
@@ -144,9 +159,6 @@ func (d *Daemon) endBackup(t *backup.Tracker, p job.Progress) {
 
 // backupRequest answers "backup HOME/KEY start|cancel|LINE" with the progress of the newest backup on this node.
 func (d *Daemon) backupRequest(ctx context.Context, args []string) (any, error) {
-	if slices.Contains(args, "start") {
-		d.mirrors.Refresh(ctx) // The standby may just have been disconnected.
-	}
 	v, err := d.freshView(ctx)
 	if err != nil {
 		return nil, err
@@ -162,11 +174,9 @@ func (d *Daemon) backupRequest(ctx context.Context, args []string) (any, error) 
 	t := b.trackers[i]
 	switch {
 	case args[1] == "start":
-		t.Observe(time.Now(), &v)
-		if err := t.Refusal(); err != nil {
+		if err := d.beginBackup(ctx, t); err != nil {
 			return nil, err
 		}
-		d.beginBackup(t)
 	case b.last[t] == nil:
 		return nil, fmt.Errorf("no backup has run on %s since heartbeat was started or reloaded; its log has the earlier ones", t.Node)
 	case args[1] == "cancel":
