@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"time"
 
@@ -93,12 +94,16 @@ func lastBackupNode(v cluster.View, b cluster.BackupView) string {
 
 // startBackup tries for a while, because the nodes disagree for a moment after a change of roles.
 func (c *call) startBackup(ctx context.Context, viewer string, g cluster.GroupView) (b cluster.BackupView, p job.Progress, err error) {
-	const retryTime = 15 * time.Second
+	const retryTime, reportTime = 15 * time.Second, 5 * time.Second
 	since := time.Now()
 	err = c.AwaitView(ctx, viewer, 24*time.Hour, func(v cluster.View) (string, error) {
 		if b, _ = v.BackupOf(g); b.Running {
 			since = time.Now()
 			return "an earlier backup is still running on " + b.Node, nil
+		}
+		inSync := slices.ContainsFunc(v.Mirrors, func(m cluster.MirrorView) bool { return m.Group == g.Key && m.Whole() })
+		if b.Node == g.Owner && inSync && time.Since(since) < reportTime {
+			return "the standby has not yet offered to run the backup", nil
 		}
 		err := backup.ErrNoNode
 		if b.Node != "" {
