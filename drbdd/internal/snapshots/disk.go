@@ -98,6 +98,9 @@ func (d *Disk) start(q *blockdev.Request) {
 	}()
 }
 
+// resyncCopies keeps a resync from allocating as much memory as it writes.
+var resyncCopies = sync.Pool{New: func() any { return new([]byte) }}
+
 // zeroes is never changed.
 var zeroes = sync.OnceValue(func() []byte { return blockdev.Aligned(blockdev.DefaultMaxIO) })
 
@@ -108,7 +111,6 @@ var zeroes = sync.OnceValue(func() []byte { return blockdev.Aligned(blockdev.Def
 func (d *Disk) plan(s *session, q *blockdev.Request) (*blockdev.Request, func() error) {
 	off, n := q.Off, q.Len
 	everything := func() error { return s.store.Preserve(d.vol, off, n) }
-	var data []byte
 	switch {
 	case q.Op != blockdev.Write:
 		if d.unreliableZeroes && (q.Op == blockdev.Discard || q.Flags&blockdev.Unmap != 0) {
@@ -117,11 +119,19 @@ func (d *Disk) plan(s *session, q *blockdev.Request) (*blockdev.Request, func() 
 	case bytes.HasPrefix(zeroes(), q.Data):
 		q = withStableZeroes(q)
 	case d.syncTarget.Load():
-		data = bytes.Clone(q.Data)
+		data := resyncCopies.Get().(*[]byte)
+		*data = append((*data)[:0], q.Data...)
+		return q, func() error {
+			err := s.store.PreserveChanges(d.vol, off, n, *data)
+			if err == nil { // otherwise the call may be repeated
+				resyncCopies.Put(data)
+			}
+			return err
+		}
 	default:
 		return q, everything
 	}
-	return q, func() error { return s.store.PreserveChanges(d.vol, off, n, data) }
+	return q, func() error { return s.store.PreserveChanges(d.vol, off, n, nil) }
 }
 
 // withStableZeroes replaces a write of zeroes by one whose buffer the application cannot change.
