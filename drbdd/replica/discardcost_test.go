@@ -118,3 +118,21 @@ func TestRefusalIsLoggedOnceAmongAcceptedDiscards(t *testing.T) {
 		t.Errorf("%d lines were logged, want 1", lines)
 	}
 }
+
+func TestStoreDoublesTheResyncWindow(t *testing.T) {
+	window := func(peer wire.Dialect) (bytes uint32) {
+		s := startWithDisk(t, unmappingDisk, peer, wire.QueueLimits{})
+		s.step(replica.DiscardCost{Store: true})
+		s.run(`recv P_UUIDS current=0x1239 bitmap=0x1234; recv P_STATE WFConnection Primary UpToDate
+			recv P_BITMAP marked=0-4095; recv P_SYNC_UUID 0x1236; wait 9s`)
+		for _, r := range s.history {
+			if sent, _ := r.action.(replica.Send); sent.Cmd == wire.CmdRSThinReq {
+				bytes += sent.Body.(wire.BlockReq).Size
+			}
+		}
+		return bytes
+	}
+	if kernel, drbdd := window(kernelPeer), window(drbddPeer); kernel > 4<<20 || drbdd < 7<<20 {
+		t.Errorf("%d bytes are requested from a kernel and %d from drbdd, want 4 and 8 MiB", kernel, drbdd)
+	}
+}

@@ -32,7 +32,7 @@ func newSyncTarget(v *volume) *syncTarget {
 	if u := v.peer.uuids; u != nil {
 		t.afterCrash = v.data.Crashed() || u.Flags&wire.UUIDCrashedPrimary != 0
 	}
-	t.pace = pace.New(t.disk.paceOptions(), v.app.sectors)
+	t.pace = pace.New(t.paceOptions(), v.app.sectors)
 	return t
 }
 
@@ -50,8 +50,18 @@ func (t *syncTarget) requesting() bool {
 // newRate applies the speed options of the disk. t may be nil.
 func (t *syncTarget) newRate() {
 	if t != nil {
-		t.pace.Set(t.disk.paceOptions())
+		t.pace.Set(t.paceOptions())
 	}
+}
+
+// paceOptions doubles the window on a node with a snapshot store, where each block also waits for a read and for a flush
+// of the store. A kernel source would run out of buffers.
+func (t *syncTarget) paceOptions() pace.Options {
+	o := t.disk.paceOptions()
+	if r := t.v.r; r.discardCosts.own.Store && r.peer.dialect.Ordered {
+		o.MaxBuffers *= 2
+	}
+	return o
 }
 
 // paceOptions are the options that set the speed of a resync or a verify.
