@@ -275,7 +275,7 @@ test-system: needs
 		'compile-system version-check apidiff lint life | sim builds browser vet' \
 		'unit | guides' \
 		'interop availability-sample e2e-pair | e2e-heartbeat e2e-drbd' \
-		'recipe-postgresql interop-config | units | upgrade' \
+		'recipe-postgresql interop-config | units | upgrade recipe-backup' \
 		campaign-fixed 'kernel-alone | race' databases kernel-peer
 
 compile-system: compile build
