@@ -88,6 +88,7 @@ func (c *content) access(a replica.Disk) replica.DiskDone {
 		for block := first; block < end; block++ {
 			done.Digest = append(done.Digest, chunksum.Hashes(block*4096, c.blocks[block:block+1])...)
 		}
+		fallthrough
 	case a.Op == replica.Read:
 		if a.Buf == 0 {
 			done.Buf = replica.Buf(c.pair.newID())

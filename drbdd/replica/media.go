@@ -40,6 +40,7 @@ func (b *backing) loadMedia(checksums Checksums) {
 	}
 	b.super.ChecksumToken = checksums.Token
 	b.sums = sumCache{b: b, known: checksums.Known, sectors: b.super.LaSizeSect}
+	b.sums.forgetOutOfSync()
 	b.scrub = scrub{b: b, v: b.v, progress: h.Scrub}
 	if b.v.r.scrubEvery > 0 && h.Scrub.Since == 0 {
 		b.scrub.progress.Since = b.v.r.now.UnixNano()

@@ -198,3 +198,35 @@ func TestScrubRepairsDespiteExplicitPolicy(t *testing.T) {
 	wantEqual(t, "result", a.scrub(), replica.ScrubResult{Repaired: 2})
 	wantHealthy(t, a, b)
 }
+
+func TestResyncDoesNotCopyDamageOverAGoodCopy(t *testing.T) {
+	a, b := contentPair(t, nil)
+	a.scrub()
+	a.blocks[10], a.blocks[11], a.unreadable[100] = 9, 9, true
+	a.blocks[200], b.blocks[201] = 9, 8 // Neither copy of this chunk matches.
+	b.blocks[300] = 8                   // Only the target got this write before it crashed.
+	// These are the bits that the activity log of a crashed Primary would give.
+	b.step(replica.Packet{Sock: wire.DataSocket, Cmd: wire.CmdOutOfSync, Body: wire.BlockDesc{Size: 4 << 20}})
+	a.pair.hangUps++
+	a.step(replica.Down{Cause: wire.BrokenPipe})
+	b.step(replica.Down{Cause: wire.BrokenPipe})
+	a.pair.awaitSync()
+	wantEqual(t, "result", a.scrub(), replica.ScrubResult{Changed: 1})
+	wantEqual(t, "repairs", []uint64{a.volume().Media.Corrected, a.volume().Media.Rewritten}, []uint64{2, 1})
+	a.request(replica.Write, 200, 1)
+	wantHealthy(t, a, b)
+}
+
+func TestOperatorOverridesChecksums(t *testing.T) {
+	for _, choice := range []replica.Verb{replica.InvalidateRemote{}, replica.ResyncMarked{KeepLocal: true}} {
+		a, b := contentPair(t, nil)
+		a.scrub()
+		a.blocks[10] = 9
+		a.command(replica.Verify{Stop: 2048})
+		a.pair.awaitSync()
+		a.command(choice)
+		a.pair.awaitSync()
+		wantEqual(t, "result", a.scrub(), replica.ScrubResult{})
+		wantEqual(t, "both copies", []byte{a.blocks[10], b.blocks[10]}, []byte{9, 9})
+	}
+}

@@ -19,11 +19,12 @@ const (
 	mediaCompare                         // the leader of a scrub requests the report for a chunk
 	mediaReport                          // a chunkReport follows
 	mediaCancel                          // the comparison ends without a result
+	mediaMatching                        // the source of a resync requests the chunk if it has the checksum that follows
 )
 
 type mediaHead struct {
 	Kind   mediaKind
-	ID     uint64 // of a comparison
+	ID     uint64 // of a comparison or a fetch
 	Sector uint64
 	Size   uint32 // bytes
 }
@@ -91,10 +92,13 @@ func (v *volume) gotMedia(payload []byte) {
 	var head mediaHead
 	var progress scrubProgress
 	var report chunkReport
+	var sum chunksum.Sum
 	switch {
 	case !take(&head):
 	case head.Kind == mediaUnreadable:
 		v.gotUnreadable(head.Sector, head.Size)
+	case head.Kind == mediaMatching && take(&sum):
+		v.sendIfMatching(head, sum)
 	case v.dsk.gone(): // the peer ends its comparisons when it learns that
 	case head.Kind == mediaProgress && take(&progress):
 		v.dsk.scrub.gotProgress(progress)

@@ -280,6 +280,7 @@ func (w *bitmapWriter) next() bool {
 // is enough for that, so the bitmap follows in the background, and the flag is cleared when it is complete.
 func (b *backing) setAll(f func()) {
 	b.bm.SetAll()
+	b.sums.forget(0, b.bm.Bits()*8) // an operator may have changed the backing disk, and wants that copied
 	b.taint(0, b.bm.Bits())
 	b.super.Flags |= metadata.FullSync
 	b.syncSuper(f)

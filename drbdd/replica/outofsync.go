@@ -112,7 +112,9 @@ func (v *volume) cleared(x *rsBlock, ok bool) {
 // marked since it was sent.
 func (b *backing) clear(x *rsBlock) (cleared uint64) {
 	first, n := metadata.Inside(x.sector, x.size, b.v.sizing.sectors)
-	b.sums.forget(x.sector, uint64(x.size/512)) // the block may have been changed where this node could not see it
+	if b.v.source == nil { // the peer may have changed the block where this node could not see it
+		b.sums.forget(x.sector, uint64(x.size/512))
+	}
 	if !x.skipped {
 		b.undecided.copied += b.forget(first, n)
 	}

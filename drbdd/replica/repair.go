@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"example.org/classicha.git/drbdd/internal/chunksum"
 	"example.org/classicha.git/drbdd/metadata"
 	"example.org/classicha.git/drbdd/replica/state"
 	"example.org/classicha.git/drbdd/wire"
@@ -199,42 +200,49 @@ func (x *repair) peerIsCurrent() bool {
 }
 
 func (x *repair) fetch() {
-	v, r := x.m.b.v, x.m.b.v.r
+	v := x.m.b.v
 	sector, size := v.blockRange(x.next, 1)
 	if !x.peerIsCurrent() || x.mayOvertakeWrite() {
 		x.giveUp()
 		return
 	}
-	x.request = r.id()
-	v.peer.fetches = append(v.peer.fetches, fetch{x.request, x})
-	v.send(wire.CmdDataRequest, wire.BlockReq{Sector: sector, BlockID: x.request, Size: size})
+	var id uint64
+	id = v.awaitData(sector, size, func(data Buf) {
+		if x.request != id { // the repair has stopped waiting
+			v.r.free(data)
+		} else if x.request = 0; data == 0 {
+			x.giveUp()
+		} else {
+			x.rewrite(Disk{Op: Write, Sector: sector, Size: size, Buf: data, FUA: true, Repair: true})
+		}
+	})
+	x.request = id
+	v.send(wire.CmdDataRequest, wire.BlockReq{Sector: sector, BlockID: id, Size: size})
 }
 
-// fetch is a request of a repair that the peer has not answered. The repair may have stopped waiting for it.
+// fetch is a request for the peer's copy of a range that has not been answered on this connection.
 type fetch struct {
-	id     uint64
-	repair *repair
+	id, sector uint64
+	size       uint32
+	got        func(data Buf) // data is 0 after an error
 }
 
-// endsFetch reports whether an answer to a read belongs to a repair, and handles it if so. data is 0 after an error.
+// awaitData returns the ID for a new fetch.
+func (v *volume) awaitData(sector uint64, size uint32, got func(data Buf)) uint64 {
+	id := v.r.id()
+	v.peer.fetches = append(v.peer.fetches, fetch{id, sector, size, got})
+	return id
+}
+
+// endsFetch reports whether an answer to a read belongs to a fetch, and handles it if so.
 func (v *volume) endsFetch(id, sector uint64, size uint32, data Buf) bool {
-	i := slices.IndexFunc(v.peer.fetches, func(f fetch) bool { return f.id == id })
+	i := slices.IndexFunc(v.peer.fetches, func(f fetch) bool { return f.id == id && f.sector == sector && f.size == size })
 	if i < 0 {
 		return false
 	}
-	x := v.peer.fetches[i].repair
+	got := v.peer.fetches[i].got
 	v.peer.fetches = slices.Delete(v.peer.fetches, i, i+1)
-	if x.request != id {
-		v.r.free(data)
-		return true
-	}
-	x.request = 0
-	if wantSector, wantSize := v.blockRange(x.next, 1); data != 0 && sector == wantSector && size == wantSize {
-		x.rewrite(Disk{Op: Write, Sector: sector, Size: size, Buf: data, FUA: true, Repair: true})
-	} else {
-		v.r.free(data)
-		x.giveUp()
-	}
+	got(data)
 	return true
 }
 
@@ -254,7 +262,7 @@ func (x *repair) rewrite(d Disk) {
 		v.diskOrder.leave(s)
 	}
 	v.diskOrder.enter(s, func() {
-		if x.written || !inSync.active() || !x.peerIsCurrent() {
+		if x.written || !inSync.active() || !x.peerIsCurrent() || !inside(v, d.Sector, d.Size) {
 			release()
 			if x.tries++; x.proof == nil && x.tries < repairTries {
 				v.r.soon(x.start)
@@ -263,54 +271,60 @@ func (x *repair) rewrite(d Disk) {
 			}
 			return
 		}
-		b.writeAndReadBack(d, func(ok bool) {
-			x.rewritten(ok)
+		b.writeAndReadBack(d, func(hashes []byte) {
+			x.rewritten(hashes != nil)
 			release()
 		})
 	})
 }
 
-func (b *backing) writeAndReadBack(d Disk, done func(ok bool)) {
+// writeAndReadBack passes the hashes of what the disk has after a write to done, or nil after an error.
+func (b *backing) writeAndReadBack(d Disk, done func(hashes []byte)) {
 	b.submit(d, func(written DiskDone) {
 		if !written.OK || b.gone() {
-			done(false)
+			done(nil)
 			return
 		}
-		b.submit(Disk{Op: Read, Sector: d.Sector, Size: d.Size}, func(read DiskDone) {
-			b.v.r.free(read.Buf)
-			done(read.OK && !b.gone())
+		b.submit(Disk{Op: Read, Sector: d.Sector, Size: d.Size, Digest: chunksum.Algorithm}, func(read DiskDone) {
+			if b.v.r.free(read.Buf); !read.OK || b.gone() {
+				read.Digest = nil
+			}
+			done(read.Digest)
 		})
 	})
 }
 
 // rewritten counts a repair. A disk that cannot replace a bad sector has no spare ones left, and is given up.
 func (x *repair) rewritten(ok bool) {
-	m, b, v := x.m, x.m.b, x.m.b.v
+	m, b := x.m, x.m.b
 	switch {
-	case !ok && m.isLastGood():
+	case ok:
+		m.countRepair(x.next*8, x.proof != nil)
+	case m.isLastGood():
 		m.markBad(x.next)
-		x.advance()
-		return
-	case !ok && !b.gone() && (b.opts.OnIOError == Detach || b.opts.OnIOError == CallLocalIOError):
+	case !b.gone() && (b.opts.OnIOError == Detach || b.opts.OnIOError == CallLocalIOError):
 		m.markBad(x.next)
 		b.retire(x.next * 8)
-		x.advance()
-		return
-	case !ok:
+	default:
 		x.failDisk("WRITE")
 		return
-	case x.proof != nil:
+	}
+	x.advance()
+}
+
+func (m *media) countRepair(sector uint64, wasReadable bool) {
+	b, v := m.b, m.b.v
+	if wasReadable {
 		m.counts.Corrected++
-		v.logf(Alert, "repaired the block at sector %d on %s from the peer: it did not match its checksum", x.next*8, b.name)
-	default:
+		v.logf(Alert, "repaired the block at sector %d on %s from the peer: it did not match its checksum", sector, b.name)
+	} else {
 		m.counts.Rewritten++
-		v.logf(Warn, "repaired the block at sector %d on %s from the peer: it was unreadable", x.next*8, b.name)
+		v.logf(Warn, "repaired the block at sector %d on %s from the peer: it was unreadable", sector, b.name)
 	}
 	m.counts.Last = v.r.now.UnixNano()
 	b.scrub.repaired++
 	v.r.changes++
 	b.superSoon()
-	x.advance()
 }
 
 // retire detaches a disk that cannot replace a bad sector. It needs the peer's consent, because a scrub can find the

@@ -15,6 +15,7 @@ type syncSource struct {
 	fromAhead  bool   // requests of the previous resync may still arrive
 	newStorage bool   // the peer was in sync, and only gets the storage that a resize has added
 	remarked   uint64 // bits that were set since the start, which the target may not know of
+	check      sourceCheck
 }
 
 // syncRead is a block that the target of a resync has asked for: P_RS_DATA_REQUEST, P_RS_THIN_REQ, or
@@ -62,6 +63,11 @@ func (v *volume) gotResyncRequest(cmd wire.Command, q wire.BlockReq, digest []by
 			return
 		}
 	}
+	source.afterCheck(q.Sector, q.Size, x.connection.do(func() { x.read(b, d) }))
+}
+
+func (x *syncRead) read(b *backing, d Disk) {
+	v := x.v
 	v.serve()
 	v.readForPeer(b, d, func() bool {
 		if x.connection.active() {

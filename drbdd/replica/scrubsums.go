@@ -33,6 +33,20 @@ func (c *sumCache) forget(sector, n uint64) {
 	c.fresh, c.storing = slices.DeleteFunc(c.fresh, touched), slices.DeleteFunc(c.storing, touched)
 }
 
+// forgetOutOfSync drops the checksums of the chunks with an out-of-sync bit at an attach. A Primary can write before
+// its new token is on disk, and after a crash in that moment only the activity log shows it.
+func (c *sumCache) forgetOutOfSync() {
+	if c.known == nil {
+		return
+	}
+	bm := c.b.bm
+	for bit := bm.NextSet(0); bit < min(bm.Bits(), uint64(len(c.known.Words))*64*chunksum.Blocks); {
+		end := bm.NextClear(bit)
+		c.forget(bit*8, (end-bit)*8)
+		bit = bm.NextSet((end + chunksum.Blocks - 1) / chunksum.Blocks * chunksum.Blocks)
+	}
+}
+
 func (c *sumCache) holds(chunk uint64) bool {
 	return c.sums != nil && c.page == chunk/chunksum.PageChunks
 }

@@ -48,3 +48,11 @@ func (s *Sum) xor(other Sum) {
 		s[i] ^= other[i]
 	}
 }
+
+// Of returns the checksum of a chunk from the result of Hashes.
+func Of(hashes []byte) (sum Sum) {
+	for ; len(hashes) >= SumSize; hashes = hashes[SumSize:] {
+		sum.xor(Sum(hashes))
+	}
+	return sum
+}

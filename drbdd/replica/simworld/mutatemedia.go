@@ -60,9 +60,9 @@ func repairInBackground(m *mutant) {
 		case ok && d.Repair:
 			repair = d
 			in(replica.DiskDone{ID: d.ID, OK: true})
-		case ok && repair.Repair && d == replica.Disk{Vol: repair.Vol, ID: d.ID, Op: replica.Read, Sector: repair.Sector, Size: repair.Size}:
+		case ok && repair.Repair && d == replica.Disk{Vol: repair.Vol, ID: d.ID, Op: replica.Read, Sector: repair.Sector, Size: repair.Size, Digest: chunksum.Algorithm}:
 			repair = replica.Disk{}
-			in(replica.DiskDone{ID: d.ID, OK: true})
+			in(replica.DiskDone{ID: d.ID, OK: true, Digest: make([]byte, chunksum.SumSize)})
 			return
 		}
 		out(a)
