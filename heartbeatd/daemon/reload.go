@@ -1,6 +1,7 @@
 package daemon
 
 import (
+	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
@@ -35,7 +36,9 @@ func (d *Daemon) reloadNow() error {
 		d.log.Errorf("%v", err)
 	}
 	is := reload.ReadStamps(d.paths.Conf)
-	switch what := d.files.Seen(is); {
+	what := d.files.Seen(is) // As in Heartbeat, a new time stamp is enough for a reload.
+	d.seeEdits()
+	switch {
 	case slices.ContainsFunc(what, func(name string) bool { return name != config.AuthkeysName }), reload.FactsChanged(d.paths.Conf, d.conf):
 	case len(what) == 0:
 		d.log.Log(hlog.Info, "Configuration unchanged.")
@@ -155,6 +158,17 @@ func (d *Daemon) noteUnread() {
 		return // a reload is just reading them
 	}
 	defer d.reloading.Unlock()
-	d.files.Seen(reload.ReadStamps(d.paths.Conf))
+	d.seeEdits()
 	d.call(func() { d.dirty = true })
+}
+
+// seeEdits records which files await a reload. A file that differs only in its time stamp does not.
+func (d *Daemon) seeEdits() {
+	stamps, inUse := reload.ReadStamps(d.paths.Conf), d.source.Load()
+	for name, f := range proposedIn(d.paths.Conf, "").Files {
+		if old := inUse.Files[name]; f.Missing == old.Missing && f.Mode == old.Mode && bytes.Equal(f.Data, old.Data) {
+			stamps[name] = inUse.Stamps[name]
+		}
+	}
+	d.files.Seen(stamps)
 }

@@ -181,3 +181,12 @@ func TestJSONLog(t *testing.T) {
 		}
 	}
 }
+
+func TestRevertedEditNeedsNoReload(t *testing.T) {
+	a, _, _ := bootPair(t)
+	warns := func() bool { return strings.Contains(strings.Join(a.view().Warnings, ""), "changed since") }
+	a.rewrite("ha.cf", func(s string) string { return s + "hopfudge 2\n" })
+	a.until("the warning", warns)
+	a.rewrite("ha.cf", func(s string) string { return strings.TrimSuffix(s, "hopfudge 2\n") })
+	a.until("the end of the warning", func() bool { return !warns() })
+}

@@ -25,7 +25,7 @@ func (c *Change) concerns(n *node) bool {
 	return len(changedNames(c.old[n.name], c.next[n.name])) > 0 || len(changedNames(n.disk, c.next[n.name])) > 0 || len(adjust) > 0 || c.reloads(n) || n.unguarded
 }
 
-// reloads also covers a file that was only touched, and a changed parameter file.
+// reloads also covers a file that the daemon reports as changed, and a changed parameter file.
 func (c *Change) reloads(n *node) bool {
 	next := c.next[n.name]
 	names := append(changedNames(c.old[n.name], next), changedNames(n.disk, next)...)
