@@ -19,6 +19,7 @@ func (BackupReport) event() {}
 const (
 	KindBackupFailed  = "backup_failed"
 	KindBackupOverdue = "backup_overdue"
+	KindBackupSuspect = "backup_suspect"
 )
 
 // BackupView is the state of a group's backup in the whole cluster.
@@ -27,6 +28,7 @@ type BackupView struct {
 	Home     string    `json:"home"`
 	LastGood time.Time `json:"last_good,omitzero"` // The last good backup began at this time.
 	LastNode string    `json:"last_node,omitempty"`
+	Suspect  bool      `json:"suspect,omitempty"` // That backup may have wrong data.
 	TookMS   int64     `json:"took_ms,omitempty"`
 	Node     string    `json:"node,omitempty"` // This node is running a backup, or would run the next one.
 	Running  bool      `json:"running"`
@@ -36,7 +38,10 @@ type BackupView struct {
 func (b BackupView) Describe(now time.Time) string {
 	text := "no good backup yet"
 	if !b.LastGood.IsZero() {
-		text = "last good " + wording.Age(max(now.Sub(b.LastGood), 0)) + " ago on " + b.LastNode
+		when := wording.Age(max(now.Sub(b.LastGood), 0)) + " ago on " + b.LastNode
+		if text = "last good " + when; b.Suspect {
+			text = "last " + when + " may have wrong data"
+		}
 	}
 	if b.Running {
 		text += ", running on " + b.Node

@@ -180,7 +180,7 @@ func (d *Daemon) backupRequest(ctx context.Context, args []string) (any, error) 
 	case b.last[t] == nil:
 		return nil, fmt.Errorf("no backup has run on %s since heartbeat was started or reloaded; its log has the earlier ones", t.Node)
 	case args[1] == "cancel":
-		b.last[t].Cancel("an operator has canceled it")
+		b.last[t].Cancel(backup.Canceled)
 	}
 	after, _ := strconv.Atoi(args[1])
 	return b.last[t].Progress(after), nil

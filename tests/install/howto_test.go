@@ -36,17 +36,11 @@ type recipe struct {
 var recipes = []recipe{
 	{page: "postgresql"},
 	{page: "standby-drill", continues: "postgresql"},
-	{page: "backup", continues: "postgresql", until: "hb drill", surroundings: backupHost},
+	{page: "backup", continues: "postgresql", until: "hb drill"},
 	{page: "mariadb"},
 	{page: "cyrus", continues: "mariadb", site: machines.SiteOptions{SpareDisks: true}},
 	{page: "containers"},
 	{page: "load-balancer", surroundings: webServers},
-}
-
-// backupHost lets users log in to the client, which has no host key and starts no services at boot.
-func backupHost(f *fresh) {
-	_, err := f.Machine("client").Try("sh", "-ec", "ssh-keygen -q -t ed25519 -N '' -f /etc/ssh/ssh_host_ed25519_key; systemctl start systemd-user-sessions ssh")
-	noError(f.t, err)
 }
 
 // webServers starts the two backends of the load balancer, which answer with their names.

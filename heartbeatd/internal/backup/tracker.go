@@ -25,7 +25,12 @@ const (
 	retryPause = 10 * time.Minute
 	// slack allows for the difference between the clocks of the nodes.
 	slack = time.Minute
+	// longestProblem is the length at which the core would cut off the end of a text, where an error has its cause.
+	longestProblem = 200
 )
+
+// Canceled is the failure of a backup that an operator has stopped. The peer does not take such a backup over.
+const Canceled = "an operator has canceled it"
 
 // ErrNoNode means that no node can run the backup now.
 var ErrNoNode = errors.New("the group is not running, or no node with current data is available")
@@ -36,6 +41,9 @@ type Record struct {
 	Good     Good   `json:"good,omitzero"`
 	FailedAt int64  `json:"failed_ms,omitempty"`
 	Failure  string `json:"failure,omitempty"` // This node's last backup has failed, and none has succeeded since.
+
+	Corrected   uint64 `json:"corrected,omitempty"` // This many blocks with wrong data were corrected on this node's disks.
+	CorrectedAt int64  `json:"corrected_ms,omitempty"`
 }
 
 // Tracker follows the backup of one group on one node.
@@ -51,6 +59,8 @@ type Tracker struct {
 	stoppedAt   time.Time // The group was last seen to be stopped on purpose at this time.
 	began       time.Time // It is zero unless a backup is running on this node.
 	retryAt     time.Time
+	yields      bool      // It is set from a failure until retryAt, or until any node succeeds.
+	repeatAt    time.Time // A suspect backup is not repeated earlier, because a scrub can go on correcting blocks for hours.
 }
 
 // Observe takes the cluster state. It discards times that lie in the future, which would suppress backups and warnings.
@@ -63,6 +73,7 @@ func (t *Tracker) Observe(now time.Time, v *cluster.View) {
 		t.Good = Good{}
 	}
 	t.FailedAt = min(t.FailedAt, now.UnixMilli())
+	t.yields = t.yields && now.Before(t.retryAt)
 	t.firstSeen, t.rank, t.peers = cmp.Or(t.firstSeen, now), unable, nil
 	if t.Group < len(v.Groups) {
 		t.rank = rankOf(v, v.Groups[t.Group], t.Mirror)
@@ -76,10 +87,33 @@ func (t *Tracker) Observe(now time.Time, v *cluster.View) {
 			if r.good.Began > t.Good.Began && r.good.Began <= future {
 				t.succeeded(r.good)
 			}
+			if r.good.Suspect && r.good.Began == t.Good.Began {
+				t.Good.Suspect = true
+			}
 		}
 	}
+	t.observeCorrections(now, v.Mirrors)
 	if t.chosenSince = cmp.Or(t.chosenSince, now); t.chosen().node != t.Node {
 		t.chosenSince = time.Time{}
+	}
+}
+
+// observeCorrections marks a backup that may have read wrong data. The repair of an unreadable block does not count,
+// because a backup that reads such a block fails.
+func (t *Tracker) observeCorrections(now time.Time, mirrors []cluster.MirrorView) {
+	var count uint64
+	at := t.CorrectedAt
+	for _, m := range mirrors {
+		if b := m.BadBlocks; m.Resource() == t.Mirror && b.Corrected > 0 {
+			count, at = count+b.Corrected, max(at, b.LastRepair.UnixMilli())
+		}
+	}
+	if count != t.Corrected {
+		t.Corrected, t.CorrectedAt = count, at
+	}
+	t.CorrectedAt = min(t.CorrectedAt, now.UnixMilli())
+	if t.Good.Node == t.Node && t.Good.Began < t.CorrectedAt {
+		t.Good.Suspect = true
 	}
 }
 
@@ -101,11 +135,11 @@ func (t *Tracker) running() bool { return !t.began.IsZero() }
 
 // chosen returns the node that is running a backup, or else the best one. It is zero if no node is able.
 func (t *Tracker) chosen() (best report) {
-	for _, r := range append([]report{{node: t.Node, rank: t.rank, running: t.running()}}, t.peers...) {
+	for _, r := range append([]report{{node: t.Node, rank: t.rank, running: t.running(), yields: t.yields}}, t.peers...) {
 		if r.running {
 			return r
 		}
-		if r.rank > best.rank || r.rank == best.rank && r.node < best.node {
+		if r.priority() > best.priority() || r.priority() == best.priority() && r.node < best.node {
 			best = r
 		}
 	}
@@ -128,7 +162,8 @@ func (t *Tracker) Refusal() error {
 // Due reports whether this node should start a scheduled backup.
 func (t *Tracker) Due(now time.Time) bool {
 	settled := !t.chosenSince.IsZero() && now.Sub(t.chosenSince) >= settleTime
-	needed := t.Failure != "" || now.Sub(time.UnixMilli(t.Good.Began)) >= t.Every
+	peerFailed := slices.ContainsFunc(t.peers, func(r report) bool { return r.yields && r.good.Began >= t.Good.Began })
+	needed := t.Failure != "" || peerFailed || t.Good.Suspect && !now.Before(t.repeatAt) || now.Sub(time.UnixMilli(t.Good.Began)) >= t.Every
 	return settled && needed && !t.running() && !now.Before(t.retryAt)
 }
 
@@ -138,16 +173,20 @@ func (t *Tracker) Begin(now time.Time) { t.began = now }
 // End records its result. failure is empty for a good backup.
 func (t *Tracker) End(now time.Time, failure string) {
 	if failure == "" {
+		if t.Good.Suspect {
+			t.repeatAt = now.Add(retryPause)
+		}
 		t.FailedAt = 0
-		t.succeeded(Good{t.began.UnixMilli(), now.Sub(t.began).Milliseconds(), t.Node})
+		t.succeeded(Good{Began: t.began.UnixMilli(), Took: now.Sub(t.began).Milliseconds(), Node: t.Node})
 	} else {
 		t.Failure, t.FailedAt, t.retryAt = failure, now.UnixMilli(), now.Add(min(t.Every, retryPause))
+		t.yields = failure != Canceled
 	}
 	t.began, t.chosenSince = time.Time{}, time.Time{} // The pause gives "hb backup" a turn between slow backups.
 }
 
 func (t *Tracker) succeeded(g Good) {
-	if t.Good = g; g.Began+g.Took >= t.FailedAt {
+	if t.Good, t.yields = g, false; g.Began+g.Took >= t.FailedAt {
 		t.Failure, t.FailedAt = "", 0
 	}
 }
@@ -155,24 +194,27 @@ func (t *Tracker) succeeded(g Good) {
 // View returns the entry for the status.
 func (t *Tracker) View() cluster.BackupView {
 	r := t.chosen()
-	v := cluster.BackupView{Group: t.Key, Home: t.Home, LastNode: t.Good.Node, TookMS: t.Good.Took, Node: r.node, Running: r.running}
+	v := cluster.BackupView{Group: t.Key, Home: t.Home, LastNode: t.Good.Node, Suspect: t.Good.Suspect, TookMS: t.Good.Took, Node: r.node, Running: r.running}
 	if t.Good.Began > 0 {
 		v.LastGood = time.UnixMilli(t.Good.Began)
 	}
 	return v
 }
 
-// Troubles returns the problems that this node reports. Only the first node by name reports an overdue backup, so that it
-// alerts once. A node that has just started first waits for its peer, which may know of a newer backup.
+// Troubles returns the problems that this node reports. Only the first node by name reports an overdue or suspect backup,
+// so that it alerts once. A node that has just started first waits for its peer, which may know of a newer backup.
 func (t *Tracker) Troubles(now time.Time) (list []cluster.Trouble) {
 	add := func(kind, text string) {
-		list = append(list, cluster.Trouble{Kind: kind, Subject: t.Key, Text: "the backup of group " + t.Key + " " + text})
+		list = append(list, cluster.Trouble{Kind: kind, Subject: t.Key, Text: wording.Abridge("the backup of group "+t.Key+" "+text, longestProblem)})
 	}
 	if t.Failure != "" {
 		add(cluster.KindBackupFailed, "failed on "+t.Node+": "+t.Failure)
 	}
 	informed := len(t.peers) > 0 || now.Sub(t.firstSeen) >= settleTime
 	first := !slices.ContainsFunc(t.peers, func(r report) bool { return r.node < t.Node })
+	if informed && first && t.Good.Suspect {
+		add(cluster.KindBackupSuspect, "may have wrong data, as may earlier ones from "+t.Good.Node+": a scrub has since corrected that node's disk")
+	}
 	age := now.Sub(time.UnixMilli(cmp.Or(t.Good.Began, t.Since)))
 	if informed && first && min(age, now.Sub(t.stoppedAt)) > 2*t.Every+slack {
 		text := fmt.Sprintf("is overdue: there has been no good backup for %s", wording.Age(age.Truncate(time.Minute)))

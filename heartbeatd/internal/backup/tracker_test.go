@@ -16,7 +16,7 @@ type pair struct {
 	trackers [2]*Tracker
 	views    [2]cluster.View
 	silent   [2]bool // The node is down, or has no backup line.
-	failure  string
+	failure  [2]string
 	hangs    bool
 }
 
@@ -52,7 +52,7 @@ func (p *pair) expect(minutes int, want string) {
 				continue
 			}
 			if t.running() && !p.hangs {
-				t.End(p.now, p.failure)
+				t.End(p.now, p.failure[i])
 			}
 			if t.Observe(p.now, &p.views[i]); t.Due(p.now) {
 				t.Begin(p.now)
@@ -127,12 +127,55 @@ func TestSlowBackupsHaveAPauseBetweenThem(t *testing.T) {
 	p.expect(1, "b")
 }
 
-func TestFailureLastsUntilAnyNodeSucceeds(t *testing.T) {
+func TestNodesTakeTurnsAfterAFailure(t *testing.T) {
 	p := newPair(t)
-	p.failure = "exit status 1"
+	p.failure = [2]string{"no repository", "disk full"}
+	p.expect(15, "b a b a backup_failed backup_failed")
+	p.failure[0] = ""
+	p.expect(60, "b a")
+	p.expect(60, "b a")
+	p.failure[1] = ""
+	p.expect(60, "b")
+	p.failure[1] = "disk full"
+	p.trackers[1].Begin(p.now) // as by "hb backup"
+	p.expect(30, "a")
+}
+
+func TestFailureStaysOnOneNode(t *testing.T) {
+	p := newPair(t)
+	p.failure[1] = Canceled
 	p.expect(15, "b b backup_failed")
-	p.failure, p.views[0].Groups[0].Owner = "", "b"
-	p.expect(1, "a")
+	p = newPair(t)
+	p.failure[1], p.views[0].Maintenance = "disk full", true
+	p.expect(15, "b b backup_failed")
+}
+
+func (p *pair) correct(i int) {
+	b := &p.views[i].Mirrors[1].BadBlocks
+	b.Corrected, b.LastRepair = b.Corrected+1, p.now
+}
+
+func TestBackupIsRepeatedAfterItsDiskWasCorrected(t *testing.T) {
+	p := newPair(t)
+	p.expect(1, "b")
+	p.correct(0)
+	p.expect(1, "")
+	p.correct(1)
+	p.hangs = true
+	p.expect(1, "b backup_suspect")
+	p.correct(1) // during the repetition
+	p.hangs = false
+	p.expect(9, "backup_suspect")
+	if text := p.trackers[0].View().Describe(p.now); strings.Contains(text, "good") {
+		t.Errorf("the status says %q", text)
+	}
+	p.expect(2, "b")
+	p.views[1].Mirrors[1].BadBlocks.LastRepair = p.now // of an unreadable block
+	p.restart(1, p.trackers[1].Record)
+	p.expect(20, "")
+	p.views[0].Groups[0].Owner = "b"
+	p.correct(1)
+	p.expect(20, "a")
 }
 
 func TestClockThatWasAheadSuppressesNothing(t *testing.T) {
@@ -147,7 +190,7 @@ func TestClockThatWasAheadSuppressesNothing(t *testing.T) {
 }
 
 func FuzzReport(f *testing.F) {
-	f.Add(`"r1" 0 false 0 0 ""|"r0" 2 true 1700000000000 5 "b" more`)
+	f.Add(`"r1" 0 false 0 0 ""|"r0" 2 true 1700000000000 5 "b" true true more`)
 	f.Fuzz(func(t *testing.T, text string) {
 		p := newPair(t)
 		p.views[0].Nodes[1].BackupReport = cluster.BackupReport(text)

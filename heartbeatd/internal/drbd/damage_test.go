@@ -16,7 +16,7 @@ func TestDamageReachesTheMirrorView(t *testing.T) {
 	}
 	r := control.Resource{View: replica.View{Name: "r0", Volumes: []replica.VolumeView{v}}, Volumes: []control.Volume{{Scrub: control.Scrub{Overdue: true}}}}
 	m := mirrorViews([]Use{{resource: "r0"}}, func() ([]volume, error) { return drbddVolumes(control.Answer{Resources: []control.Resource{r}}), nil })[0]
-	if text := m.Scrub.Summary(now); text != "scrub at 12.5%, last scrub 1 s ago: 3 blocks repaired" || !m.Scrub.Overdue || m.BadBlocks.Repaired != 3 || m.BadBlocks.Unreadable != 4 {
+	if text := m.Scrub.Summary(now); text != "scrub at 12.5%, last scrub 1 s ago: 3 blocks repaired" || !m.Scrub.Overdue || m.BadBlocks.Repaired != 3 || m.BadBlocks.Corrected != 2 || m.BadBlocks.Unreadable != 4 {
 		t.Errorf("got %q from %+v", text, m)
 	}
 }

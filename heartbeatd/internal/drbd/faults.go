@@ -60,7 +60,7 @@ func (v *volume) readDamage(r control.Resource, i int) {
 		v.scrub.Percent, v.scrub.Changed = percent(drbdstatus.ScrubPercent(s)), max(s.Last.Changed, s.Current.Changed)
 	}
 	if m := view.Media; m != nil {
-		v.badBlocks = cluster.BadBlocks{Unreadable: drbdstatus.UnreadableBlocks(view), Repaired: m.Rewritten + m.Corrected, LastRepair: m.LastRepair.UTC()}
+		v.badBlocks = cluster.BadBlocks{Unreadable: drbdstatus.UnreadableBlocks(view), Repaired: m.Rewritten + m.Corrected, Corrected: m.Corrected, LastRepair: m.LastRepair.UTC()}
 	}
 }
 

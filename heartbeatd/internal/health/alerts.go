@@ -90,9 +90,9 @@ type episodeID struct{ kind, subject, node string }
 
 func isMirror(p cluster.Problem) bool { return strings.HasPrefix(p.Kind, "mirror_") }
 
-// idOf leaves the node out for a mirror and an overdue backup, whose problem stays the same when another node starts to report it.
+// idOf leaves the node out for a mirror and an overdue or suspect backup, whose problem stays the same when another node starts to report it.
 func idOf(p cluster.Problem) episodeID {
-	if isMirror(p) || p.Kind == cluster.KindBackupOverdue {
+	if isMirror(p) || p.Kind == cluster.KindBackupOverdue || p.Kind == cluster.KindBackupSuspect {
 		return episodeID{p.Kind, p.Subject, ""}
 	}
 	return episodeID{p.Kind, p.Subject, p.Node}

@@ -1,6 +1,7 @@
 package health
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -27,6 +28,18 @@ func TestRepairAlerts(t *testing.T) {
 		v := cluster.View{Health: &cluster.Health{}, Mirrors: []cluster.MirrorView{{Name: "r0", BadBlocks: cluster.BadBlocks{Repaired: c.blocks, LastRepair: at(c.lastRepair)}}}}
 		if got := a.Step(at(c.minute), v); len(got) != c.alerts || len(got) > 0 && got[0].Event != EventDiskRepaired {
 			t.Errorf("%s: got %+v, want %d alerts", c.name, got, c.alerts)
+		}
+	}
+}
+
+func TestOnlyACorrectionCastsDoubtOnBackups(t *testing.T) {
+	var a Alerter
+	for i, corrected := range []uint64{0, 1, 1} {
+		now := time.Unix(3600*int64(i), 0)
+		blocks := cluster.BadBlocks{Repaired: uint64(i + 1), Corrected: corrected, LastRepair: now}
+		got := a.repairAlerts(now, cluster.View{Node: "b", Mirrors: []cluster.MirrorView{{BadBlocks: blocks}}})
+		if len(got) != 1 || strings.Contains(got[0].Reason, "earlier backups from b") != (i == 1) {
+			t.Errorf("repair %d: got %+v", i, got)
 		}
 	}
 }

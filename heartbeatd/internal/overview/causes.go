@@ -26,6 +26,7 @@ var causeKinds = []string{
 	cluster.KindMirrorSplitBrain, cluster.KindMirrorDiskFailed, cluster.KindNodeDead, "heartbeat_late", cluster.KindMaintenance,
 	cluster.KindMirrorNoData, cluster.KindMirrorSuspended, cluster.KindSlowCopy, "carrier_lost", "address_lost",
 	cluster.KindStopFailed, cluster.KindGroupFailed, "stopped_by_operator", "service_failed", "reload_needed", "node_starting",
+	cluster.KindMirrorDifferences,
 }
 
 // blockerKinds say why the loss of a node is not followed by a failover. The most specific one comes first.
@@ -99,6 +100,9 @@ func (f *facts) explains(cause, p cluster.Problem) bool {
 		return isOutage(p) && notStarted(f.group(p.Subject)).Reason == "maintenance" && cause.Subject == f.Node
 	case cluster.KindMirrorSplitBrain, cluster.KindSlowCopy:
 		return same && oneOf(p.Kind, cause.Kind, cluster.KindMirrorDisconnected, cluster.KindMirrorUnknown)
+	case cluster.KindMirrorDifferences:
+		m := f.mirror(cause.Subject)
+		return m.Undecided > 0 && p.Subject == m.Group && oneOf(p.Kind, cluster.KindBackupFailed, cluster.KindBackupOverdue)
 	case cluster.KindUnreadableBlocks, cluster.KindScrubChanged, cluster.KindScrubOverdue:
 		return same && p.Kind == cause.Kind
 	case cluster.KindMirrorDiskFailed:

@@ -153,6 +153,8 @@ func (f *facts) nextForGroup(p cluster.Problem) []Step {
 		return []Step{{"Repair the network interface of " + p.Node + ", or switch over", "hb move " + name}}
 	case oneOf(p.Kind, cluster.KindBackupFailed, cluster.KindBackupOverdue):
 		return []Step{{"See the output of the backup", "hb backup --log " + name}, {"Fix the cause, then run", "hb backup " + name}}
+	case p.Kind == cluster.KindBackupSuspect:
+		return []Step{{"The cluster repeats the backup soon. To do that now, run", "hb backup " + name}}
 	case oneOf(p.Kind, "drill_failed", "drill_missed"):
 		return []Step{{"Fix the cause, then run on " + p.Node, "hb drill --standby " + name}}
 	}

@@ -85,3 +85,16 @@ func TestFailoverInProgressIsAnEffect(t *testing.T) {
 		t.Errorf("got %+v", list)
 	}
 }
+
+func TestPendingDecisionExplainsTheFailedBackupOfItsGroup(t *testing.T) {
+	v := samples.Healthy()
+	v.Mirrors[0].Undecided = 4
+	v.Troubles = []cluster.Trouble{
+		{Node: v.Node, Kind: cluster.KindBackupFailed, Subject: "drbddisk::r0", Text: "one backup failed"},
+		{Node: v.Node, Kind: cluster.KindBackupFailed, Subject: "drbddisk::r1", Text: "another backup failed"},
+		{Node: v.Node, Kind: cluster.KindMirrorDifferences, Subject: "r0", Text: "decision pending"},
+	}
+	if list := Of(v).Problems; len(list) != 2 || list[0].Kind != cluster.KindMirrorDifferences || list[1].Subject != "drbddisk::r1" {
+		t.Errorf("got %+v", list)
+	}
+}

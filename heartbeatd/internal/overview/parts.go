@@ -105,7 +105,7 @@ func (f *facts) backups() (list []Part) {
 			continue
 		}
 		p := Part{Name: g.Label(), State: b.Describe(f.Now)}
-		if f.has(cluster.KindBackupFailed, g.Key) || f.has(cluster.KindBackupOverdue, g.Key) {
+		if b.Suspect || f.has(cluster.KindBackupFailed, g.Key) || f.has(cluster.KindBackupOverdue, g.Key) {
 			p.Severity = health.Warning
 		} else if !b.LastGood.IsZero() {
 			p.Severity = health.OK

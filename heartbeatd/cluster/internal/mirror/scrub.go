@@ -21,6 +21,7 @@ const (
 type BadBlocks struct {
 	Unreadable uint64    `json:"unreadable"`
 	Repaired   uint64    `json:"repaired"`
+	Corrected  uint64    `json:"corrected,omitempty"` // These repaired blocks were readable, but had wrong data.
 	LastRepair time.Time `json:"last_repair,omitzero"`
 }
 

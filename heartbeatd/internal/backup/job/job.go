@@ -12,6 +12,7 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -104,7 +105,7 @@ func (j *Job) run(ctx context.Context, b config.Backup, group string) error {
 		Timeout: b.Timeout, Grace: grace, KillLeftovers: true, DieWithCaller: true,
 		Start: func(cmd *exec.Cmd) error {
 			cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Pdeathsig: syscall.SIGTERM} // It still leads a process group.
-			cmd.ExtraFiles = []*os.File{r} // Without a reader, SIGPIPE would end the cleanup after the daemon has gone.
+			cmd.ExtraFiles = []*os.File{r}                                                   // Without a reader, SIGPIPE would end the cleanup after the daemon has gone.
 			err := j.host.Start(cmd)
 			if err == nil {
 				j.setPID(cmd.Process.Pid)
@@ -199,11 +200,14 @@ func (j *Job) Progress(after int) Progress {
 	if p.Ended && j.err != nil {
 		p.Failure = j.err.Error()
 		if exit, ok := errors.AsType[*exec.ExitError](j.err); ok && exit.Exited() && len(j.lines) > 0 {
-			p.Failure += ": " + wording.Abridge(j.host.Clean(j.reason()), 160)
+			p.Failure += ": " + wording.Abridge(j.host.Clean(j.reason()), 500)
 		}
 	}
 	return p
 }
+
+// refusal matches drbdadm's refusal of a snapshot. That snapshot is gone, and the operator cannot add an option.
+var refusal = regexp.MustCompile(`^drbdadm: view \S+ snapshot \S+ (.*); add --allow-.*`)
 
 // reason returns the last line, or restic's error, which a few lines of advice follow.
 func (j *Job) reason() string {
@@ -212,5 +216,5 @@ func (j *Job) reason() string {
 			return line
 		}
 	}
-	return j.lines[len(j.lines)-1]
+	return refusal.ReplaceAllString(j.lines[len(j.lines)-1], "the snapshot $1")
 }

@@ -31,6 +31,7 @@ func TestResult(t *testing.T) {
 		`test "$HA_BACKUP_GROUP $HOME $HA_BACKUP_COMMAND" = "shop /root "`: "",
 		`printf %s "$0"; exit 1`:                                   `exit status 1: it's  "$x" *`,
 		`echo Fatal: hunter2 is wrong >&2; echo Try again; exit 3`: "exit status 3: Fatal: REDACTED is wrong",
+		`echo "drbdadm: view r0: snapshot view-1 may be damaged; add --allow-damaged to use it anyway"; exit 20`: "exit status 20: the snapshot may be damaged",
 		`kill -9 $$`: "signal: killed",
 	} {
 		j := start(t, time.Minute, script, `it's  "$x" *`)
