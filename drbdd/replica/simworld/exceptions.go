@@ -36,6 +36,7 @@ const (
 	splitBrainPolicy    exception = "splitBrainPolicy"
 	nothingAcknowledged exception = "nothingAcknowledged"
 	inconsistentTarget  exception = "inconsistentTarget"
+	unusedTarget        exception = "unusedTarget"
 	asyncUnnoticedSplit exception = "asyncUnnoticedSplit"
 	asyncLostDisk       exception = "asyncLostDisk"
 	resizeAfterParting  exception = "resizeAfterParting"

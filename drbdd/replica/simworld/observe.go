@@ -201,6 +201,7 @@ func (v *volume) mayOverwriteNewest(n *node, was wire.DiskState) bool {
 	otherHistory := s.br != nil && s.br != t.br
 	neverWritten := t.br.last == 0 && t.br.parent == nil
 	idle := n.app == nil || n.app.serving && x.Role != wire.Primary // its demotion is about to be answered
+	waitsForSource := n.app != nil && x.Role != wire.Primary && v.remote[n.i] && otherHistory && s.current
 	sameUUID := y != nil && x.UUIDs.Current&^1 == y.UUIDs.Current&^1
 	sourceHasData := s.br != nil || v.forced[1-n.i] || v.declared
 	bothWentOn := s.br != t.br || v.wentOn[0] && v.wentOn[1]
@@ -211,6 +212,7 @@ func (v *volume) mayOverwriteNewest(n *node, was wire.DiskState) bool {
 		w.except(forcedPromotion, t.br.forced || otherHistory && s.br.forced) ||
 		w.except(splitBrainPolicy, w.p.policies() && sourceHasData && bothWentOn) ||
 		w.except(inconsistentTarget, was == wire.Inconsistent && (idle || neverWritten)) ||
+		w.except(unusedTarget, was == wire.Inconsistent && waitsForSource) ||
 		async && w.except(asyncUnnoticedSplit, w.unruly && unnoticed) ||
 		async && w.except(asyncLostDisk, v.history[n.i].lostAsPrimary && was == wire.Outdated && n.app == nil && sameUUID)
 }

@@ -125,6 +125,7 @@ func TestRareSeeds(t *testing.T) {
 		134068501: "the peer is promoted while this node outdates itself to leave",
 		134092804: "a write of a Primary that has lost a split brain and died waits behind the winner's handler",
 		134145104: "a Primary loses its disk when the end of its resync is on record, and goes on with it when the source has gone on",
+		9501019:   "an application waits for the peer's data, and the successor attaches an Inconsistent disk of another history",
 		32764:     "a state from before the consent to a full sync comes after its beginning",
 	} {
 		if _, err := simworld.RunTwoPrimaries(seed, core, nil); err != nil {
