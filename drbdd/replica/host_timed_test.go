@@ -37,6 +37,13 @@ type timedSetup struct {
 	options    replica.DiskOptions
 	evictAfter time.Duration
 	scrubEvery time.Duration
+	unordered  bool // Each node assumes that its peer, like a kernel, may let a read overtake a write.
+}
+
+func (s timedSetup) dialect() wire.Dialect {
+	d := drbddPeer
+	d.Ordered = !s.unordered
+	return d
 }
 
 // timedPair runs two cores in simulated time. Unlike the simulation, it has no faults and no data: it measures speed.
@@ -71,8 +78,8 @@ func startTimedResync(t *testing.T, setup timedSetup) *timedPair {
 	p.run(time.Second)
 	p.source.command(replica.Connect{Options: p.net})
 	p.target.command(replica.Connect{Options: p.net})
-	p.source.step(replica.Up{Dialect: drbddPeer, Resolve: true})
-	p.target.step(replica.Up{Dialect: drbddPeer})
+	p.source.step(replica.Up{Dialect: p.dialect(), Resolve: true})
+	p.target.step(replica.Up{Dialect: p.dialect()})
 	p.runUntil("the resync has begun", func(v replica.VolumeView) bool { return v.Conn == wire.SyncTarget })
 	return p
 }
@@ -250,7 +257,7 @@ func (n *timedNode) redial() {
 	if n.dialing = n.pair.hangUps > 0; n.dialing && n.peer.dialing {
 		n.dialing, n.peer.dialing = false, false
 		n.pair.reconnects++
-		n.after(0, replica.Up{Dialect: drbddPeer, Resolve: true})
-		n.peer.after(0, replica.Up{Dialect: drbddPeer})
+		n.after(0, replica.Up{Dialect: n.pair.dialect(), Resolve: true})
+		n.peer.after(0, replica.Up{Dialect: n.pair.dialect()})
 	}
 }

@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"maps"
 	"math"
 	"time"
 
@@ -17,7 +18,7 @@ type media struct {
 	repairs []*repair // the first one is running
 	counts  repairCounts
 
-	partlyWritten time.Time // when a write last replaced a part of a bad block
+	partlyWritten map[uint64]time.Time // when a write last replaced a part of each bad block
 
 	readErrors  int // since windowStart
 	windowStart time.Time
@@ -34,7 +35,7 @@ const (
 // loadMedia reads the lost blocks, the counters and the state of the scrub from a disk that is being attached.
 func (b *backing) loadMedia(checksums Checksums) {
 	h := parseHealth(b.super.Health)
-	b.media = media{b: b, lost: parseLost(b.super.Lost), counts: h.Counts}
+	b.media = media{b: b, lost: parseLost(b.super.Lost), counts: h.Counts, partlyWritten: map[uint64]time.Time{}}
 	for _, x := range b.media.lost {
 		b.media.markBad(x.block)
 	}
@@ -135,7 +136,10 @@ func (m *media) overwritten(sector uint64, size uint32) {
 	first, n := metadata.Covering(sector, size)
 	for _, edge := range [...]uint64{first, first + n - 1} {
 		if m.isBad(edge, 1) {
-			m.partlyWritten = m.b.v.r.now
+			if r := m.b.v.r; r.net != nil {
+				maps.DeleteFunc(m.partlyWritten, func(_ uint64, at time.Time) bool { return r.now.Sub(at) >= r.net.Timeout })
+				m.partlyWritten[edge] = r.now
+			}
 			m.repairSoon(edge, 1)
 		}
 	}

@@ -120,6 +120,29 @@ func TestRepairDoesNotUndoConcurrentWrite(t *testing.T) {
 	}
 }
 
+// Each disk has a bad block in the range of the read, so only a repair can serve it.
+func TestReadSurvivesPartialWriteOfKernelPeer(t *testing.T) {
+	for written, waits := range map[uint64]bool{100: true, 500: false} {
+		t.Run(map[bool]string{true: "same block", false: "other block"}[waits], func(t *testing.T) {
+			a, b := contentPair(t, func(s *timedSetup) { s.unordered, s.net.TwoPrimaries = true, true })
+			p := a.pair
+			b.command(replica.PrimaryCmd{})
+			a.unreadable[written], b.unreadable[written] = true, true
+			wantEqual(t, "a block without a copy", a.read(written, 1), nil)
+			a.unreadable[100], b.unreadable[101], b.unreadable[written] = true, true, false
+			write, read := p.newID(), p.newID()
+			b.step(replica.Request{ID: write, Op: replica.Write, Sector: written * 8, Size: 512, Buf: replica.Buf(write)})
+			p.run(10 * time.Millisecond)
+			a.step(replica.Request{ID: read, Op: replica.Read, Sector: 800, Size: 8192, Buf: replica.Buf(read)})
+			p.run(p.net.Timeout / 2)
+			wantEqual(t, "the repair waits", a.unreadable[100], waits)
+			p.run(p.net.Timeout)
+			wantEqual(t, "block 100 is unreadable", a.unreadable[100], false)
+			wantEqual(t, "data", a.buffers[replica.Buf(read)], []byte{1, 1})
+		})
+	}
+}
+
 func TestScrubRepairsBothDisksInOneChunk(t *testing.T) {
 	a, b := contentPair(t, nil)
 	wantEqual(t, "first result", a.scrub(), replica.ScrubResult{})

@@ -19,7 +19,7 @@ func (q *appReq) read() {
 		q.remoteRead()
 	case local && q.tries&4 == 0: // the two disks may have different bad blocks in the range
 		q.tries = 4
-		v.dsk.media.repairThen(q.Sector, q.Size, q.start)
+		v.dsk.media.repairForRead(q.Sector, q.Size, q.start)
 	case (local || remote) && q.tries&3 == 3:
 		q.answer(EIO, 0)
 		v.logf(Error, "IO ERROR: neither local nor remote data, sector %d+%d", q.Sector, q.Size/512)

@@ -25,6 +25,9 @@ type repair struct {
 	// until the block is written.
 	proof *scope
 
+	// Until waitUntil, the repair waits for a write that its request might overtake. Afterwards it skips such a block.
+	waitUntil time.Time
+
 	written bool   // a write has reached the block next
 	tries   int    // for that block
 	request uint64 // the ID of the P_DATA_REQUEST that is under way, or 0
@@ -39,6 +42,7 @@ type repairCounts struct {
 const (
 	maxQueuedRepairs = 1024 // a range that is dropped is found again by the next read or scrub
 	repairTries      = 3
+	repairPoll       = 100 * time.Millisecond
 )
 
 // mirrored reports whether both disks have all data, and get every write.
@@ -84,6 +88,16 @@ func (m *media) repairSoon(first, n uint64) {
 func (m *media) repairThen(sector uint64, size uint32, done func()) {
 	first, n := metadata.Covering(sector, size)
 	m.queue(&repair{next: first, end: first + n, done: done})
+}
+
+// repairForRead is repairThen for a read that fails without the repair, so that waiting is the smaller harm.
+func (m *media) repairForRead(sector uint64, size uint32, done func()) {
+	first, n := metadata.Covering(sector, size)
+	x := &repair{next: first, end: first + n, done: done}
+	if r := m.b.v.r; r.net != nil {
+		x.waitUntil = r.now.Add(2 * r.net.Timeout)
+	}
+	m.queue(x)
 }
 
 func (v *volume) repairCmd(id uint64, d RepairCmd) {
@@ -184,7 +198,7 @@ func (x *repair) mayOvertakeWrite() bool {
 	if r.peer.dialect.Ordered {
 		return false
 	}
-	if v.st.Peer == wire.Primary && r.now.Sub(x.m.partlyWritten) < r.net.Timeout {
+	if v.st.Peer == wire.Primary && r.now.Sub(x.m.partlyWritten[x.next]) < r.net.Timeout {
 		return true
 	}
 	return slices.ContainsFunc(r.tl.reqs, func(q *appReq) bool {
@@ -203,7 +217,11 @@ func (x *repair) fetch() {
 	v := x.m.b.v
 	sector, size := v.blockRange(x.next, 1)
 	if !x.peerIsCurrent() || x.mayOvertakeWrite() {
-		x.giveUp()
+		if x.peerIsCurrent() && v.r.now.Before(x.waitUntil) {
+			v.r.after(repairPoll, x.fetch)
+		} else {
+			x.giveUp()
+		}
 		return
 	}
 	var id uint64
