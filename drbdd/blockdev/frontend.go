@@ -10,7 +10,7 @@ import (
 type FrontEnd interface {
 	// Device is the path that applications use: /dev/drbd0, or a socket.
 	Device() string
-	// Resize tells applications of a new Info.Size of the backend.
+	// Resize tells applications of a new Info.Size of the backend. It is also called when Info.MaxRange shrinks.
 	Resize() error
 	// Holders lists who has the device open now.
 	Holders() ([]Holder, error)

@@ -154,7 +154,7 @@ func (v *volume) refresh(w replica.VolumeView) {
 		return
 	}
 	v.info.Store(&i)
-	if i.Size != old.Size {
+	if i.Size != old.Size || i.MaxRange < old.MaxRange {
 		go func() {
 			v.mu.Lock()
 			defer v.mu.Unlock()

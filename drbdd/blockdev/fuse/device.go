@@ -77,6 +77,8 @@ type Device struct {
 	kept    bool // the keeper has copies
 	aborted bool
 	writing *child.Call // a writeback that has not been seen to end
+
+	limiting *child.Call // a change of the discard limit in progress
 }
 
 func (o *Options) defaults() {
@@ -192,6 +194,7 @@ func resume(b blockdev.Backend, opt Options, st []byte, files []*os.File) (*Devi
 	if err := d.recoverRequests(files[2:]); err != nil {
 		return d, err // The unanswered requests would wait for ever.
 	}
+	d.inheritLimitChange()
 	d.s.start()
 	if err := d.lp.wantDirect(); err != nil {
 		return d, fmt.Errorf("%s has been detached: %w", d.lp.path(), err)
@@ -324,13 +327,14 @@ func (d *Device) holders() ([]blockdev.Holder, error) {
 // resizeLimit bounds the wait for a new size, whose request may queue behind frozen I/O.
 const resizeLimit = 30 * time.Second
 
-// Resize tells the kernel of a new size.
+// Resize tells the kernel of a new size, and of a smaller MaxRange.
 func (d *Device) Resize() error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.lp == nil {
 		return os.ErrClosed
 	}
+	d.lowerDiscardLimit()
 	if size, err := d.lp.f.Seek(0, io.SeekEnd); err == nil && size == d.backend.Info().Size {
 		return nil
 	}
@@ -382,6 +386,7 @@ func unmount(path string) error {
 	if err != nil && !errors.Is(err, unix.EINVAL) {
 		return fmt.Errorf("unmount %s: %w", path, err)
 	}
+	_ = os.Remove(changeMarker(path))
 	if err := os.Remove(path); err != nil && !os.IsNotExist(err) {
 		return err
 	}

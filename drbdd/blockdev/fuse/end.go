@@ -114,6 +114,7 @@ func (d *Device) disconnect() {
 		d.opt.Log("%s: close /dev/fuse: %v", d.opt.Name, err)
 	}
 	awaitEnd(d.writing)
+	awaitEnd(d.limiting)
 	if d.lp != nil {
 		if err := d.lp.clear(); err != nil {
 			d.opt.Log("%s: %v", d.opt.Name, err)

@@ -110,14 +110,9 @@ func (l *loop) remove() {
 // resetQueue undoes what an earlier user or a udev rule has set. Only the write cache decides whether
 // data is safe, so only that setting can fail.
 //
-// It also limits discards to maxRange, because the loop driver passes on no other request during a discard. That limit
-// must not be changed while the device is in use (block-device 3).
+// It also limits discards to maxRange: see discardlimit.go.
 func (l *loop) resetQueue(maxRange int64) error {
-	dir := "/sys/dev/block/" + devnode.Number(l.dev) + "/queue/"
-	get := func(name string) string {
-		b, _ := os.ReadFile(dir + name)
-		return strings.TrimSpace(string(b))
-	}
+	dir, get := l.queueDir(), l.queueSetting
 	set := func(name, value string) error { return child.Set(dir+name, value).Wait(context.Background()) }
 	most, _ := strconv.ParseInt(get("discard_max_hw_bytes"), 10, 64)
 	if maxRange > 0 {
@@ -137,4 +132,11 @@ func (l *loop) resetQueue(maxRange int64) error {
 		return fmt.Errorf("the loop device is set to \"write through\" and would drop every flush (%w); on the host, run: echo write back >%swrite_cache", err, dir)
 	}
 	return nil
+}
+
+func (l *loop) queueDir() string { return "/sys/dev/block/" + devnode.Number(l.dev) + "/queue/" }
+
+func (l *loop) queueSetting(name string) string {
+	b, _ := os.ReadFile(l.queueDir() + name)
+	return strings.TrimSpace(string(b))
 }

@@ -39,6 +39,7 @@ type session struct {
 	probes  bool      // the kernel reports whether a request is unanswered: see waits
 	journal *journal  // nil unless a successor needs it
 	refused sync.Once // told that discards are
+	limit   limitGuard
 
 	reading
 	ctx    context.Context // ends when the reader shall stop
@@ -308,12 +309,18 @@ func completed(r *blockdev.Request, err error) {
 	c := r.Ctx.(*call)
 	s := c.s
 	errno := blockdev.Errno(err)
+	cannotRefuse := errno == syscall.EOPNOTSUPP && !s.limit.enter(limitRefused)
+	if cannotRefuse {
+		errno = syscall.EIO
+	}
 	if errno == syscall.EOPNOTSUPP && r.Flags&blockdev.Fast != 0 {
 		s.refused.Do(func() {
-			s.log("a discard was refused: a backing device does not support discards, a snapshot store has no room for them, or write-zeroes requests cannot be sent to the peer (data-integrity-alg is set, or the peer runs an old release). To make discards and fstrim work again, fix the cause, then run drbdadm secondary and drbdadm primary")
+			s.log("a discard was refused: a backing device does not support discards, a snapshot store has no room for them, or write-zeroes requests cannot be sent to the peer (data-integrity-alg is set, or the peer runs an old release). To make discards and fstrim work again, fix the cause, then do a switchover (hb move GROUP); without a cluster manager, run drbdadm secondary and drbdadm primary")
 		})
 	}
 	switch {
+	case cannotRefuse && mayWriteInstead(r):
+		s.submit(c.unique, blockdev.WriteZeroes, r.Flags&blockdev.Unmap, r.Off, r.Len, nil)
 	case errno != 0:
 		s.answer(&c.iov, putHeader(c.head[:], c.unique, errno, 0), nil)
 	case r.Op == blockdev.Read:

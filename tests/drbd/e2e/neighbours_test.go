@@ -18,7 +18,7 @@ func TestDiscardsAreBack(t *testing.T) {
 	discard := []string{"blkdiscard", "-l", "1M", "/dev/drbd0"}
 	r.A.Run(discard...) // a kernel that hears of a refusal here reports the next one
 	r.A.Fails(1, []string{"not supported"}, discard...)
-	if want := "To make discards and fstrim work again, fix the cause, then run drbdadm secondary and drbdadm primary"; !strings.Contains(logOf(t, r.A), want) {
+	if want := "To make discards and fstrim work again, fix the cause, then do a switchover (hb move GROUP)"; !strings.Contains(logOf(t, r.A), want) {
 		t.Errorf("the log does not say %q", want)
 	}
 	for _, n := range []*rig.Node{r.A, r.B} {
