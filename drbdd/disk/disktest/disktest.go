@@ -9,6 +9,7 @@
 package disktest
 
 import (
+	"maps"
 	"math/rand/v2"
 	"os"
 	"slices"
@@ -203,8 +204,8 @@ func (d *Disk) read(p []byte, off int64) {
 	}
 }
 
-// persist makes one version of a block its stable content.
-func (d *Disk) persist(b int, version []byte) { d.stable.write(version, int64(b)*int64(d.opt.Atomic)) }
+// persist makes data the stable content from block b on.
+func (d *Disk) persist(b int, data []byte) { d.stable.write(data, int64(b)*int64(d.opt.Atomic)) }
 
 func (d *Disk) tear(r *blockdev.Request) {
 	d.store(r, func() bool { return d.rng.IntN(2) == 0 })
@@ -220,9 +221,17 @@ func (d *Disk) settle(off, n int64) {
 	}
 }
 
+// flush writes adjacent blocks together. Punching a hole into a file for each block would make discards very slow.
 func (d *Disk) flush() {
-	for b, v := range d.cache {
-		d.persist(b, v[len(v)-1])
+	isZero := func(b int) bool { v := d.cache[b]; return allZero(v[len(v)-1]) }
+	var run []byte
+	for blocks := slices.Sorted(maps.Keys(d.cache)); len(blocks) > 0; run = run[:0] {
+		first, zero := blocks[0], isZero(blocks[0])
+		for b := first; len(blocks) > 0 && blocks[0] == b && isZero(b) == zero && len(run) < 1<<20; b++ {
+			v := d.cache[b]
+			run, blocks = append(run, v[len(v)-1]...), blocks[1:]
+		}
+		d.persist(first, run)
 	}
 	clear(d.cache)
 	d.cached = 0

@@ -36,7 +36,7 @@ func (m fileMedium) read(p []byte, off int64) {
 
 func (m fileMedium) write(p []byte, off int64) {
 	const punchHole = unix.FALLOC_FL_PUNCH_HOLE | unix.FALLOC_FL_KEEP_SIZE
-	if bytes.Count(p, []byte{0}) == len(p) && unix.Fallocate(int(m.file.Fd()), punchHole, off, int64(len(p))) == nil {
+	if allZero(p) && unix.Fallocate(int(m.file.Fd()), punchHole, off, int64(len(p))) == nil {
 		return
 	}
 	if _, err := m.file.WriteAt(p, off); err != nil {
@@ -49,3 +49,5 @@ func (m fileMedium) resize(size int64) {
 		panic(err)
 	}
 }
+
+func allZero(p []byte) bool { return bytes.Count(p, []byte{0}) == len(p) }
