@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
 	"sync"
@@ -335,7 +334,7 @@ func (d *Device) Resize() error {
 		return os.ErrClosed
 	}
 	d.lowerDiscardLimit()
-	if size, err := d.lp.f.Seek(0, io.SeekEnd); err == nil && size == d.backend.Info().Size {
+	if d.lp.size() == d.backend.Info().Size {
 		return nil
 	}
 	if err := d.s.send(invalAttr()); err != nil {

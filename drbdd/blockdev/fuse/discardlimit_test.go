@@ -3,6 +3,7 @@ package fuse
 import (
 	"errors"
 	"os"
+	"os/exec"
 	"testing"
 	"time"
 
@@ -75,4 +76,25 @@ func shrinkRange(t *testing.T, d *Device, m *blocktest.Mem, n int64) string {
 	}
 	t.Fatal("the change of the limit does not end")
 	return ""
+}
+
+func TestResizeDoesNotWaitForDiscard(t *testing.T) {
+	m := blocktest.NewMem(8 << 20)
+	defer m.Close()
+	d := attach(t, m, options(t))
+	m.Hold()
+	punch := exec.Command("fallocate", "--punch-hole", "--length=2M", d.Device())
+	if err := punch.Start(); err != nil {
+		t.Fatal(err)
+	}
+	m.WaitHeld(1)
+	rescue := time.AfterFunc(10*time.Second, func() { m.ReleaseHeld(nil) })
+	m.SetInfo(func(i *blockdev.Info) { i.MaxRange = 2 << 20 })
+	if err := d.Resize(); !rescue.Stop() || err != nil {
+		t.Errorf("Resize has waited for the discard, or has failed: %v", err)
+	}
+	m.ReleaseHeld(nil)
+	if err, got := punch.Wait(), shrinkRange(t, d, m, 2<<20); err != nil || got != "2097152" {
+		t.Errorf("the discard ended with %v, and discard_max_bytes is %s; want success and 2 MiB", err, got)
+	}
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"time"
+	"unsafe"
 
 	"golang.org/x/sys/unix"
 
@@ -158,4 +159,12 @@ func (l *loop) clear() error {
 		return fmt.Errorf("detach %s: %w", l.path(), err)
 	}
 	return nil
+}
+
+// size returns the size in bytes, or -1. Unlike lseek, it does not wait for a discard that this process has to answer.
+func (l *loop) size() (n int64) {
+	if _, _, errno := unix.Syscall(unix.SYS_IOCTL, l.f.Fd(), unix.BLKGETSIZE64, uintptr(unsafe.Pointer(&n))); errno != 0 {
+		return -1
+	}
+	return n
 }
