@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"sync/atomic"
 
+	"golang.org/x/sys/unix"
+
 	"example.org/classicha.git/drbdd/blockdev"
 	"example.org/classicha.git/drbdd/blockdev/internal/child"
 )
@@ -55,10 +57,11 @@ func (d *Device) lowerDiscardLimit() {
 	if d.limiting != nil || info.ReadOnly || info.MaxRange <= 0 {
 		return
 	}
+	path := d.lp.queueDir() + "discard_max_bytes"
 	want := max(info.MaxRange&^(1<<20-1), 1<<20)
 	if !d.s.limit.changing() { // During a change, the read would wait for the kernel's lock.
 		now, _ := strconv.ParseInt(d.lp.queueSetting("discard_max_bytes"), 10, 64)
-		if now <= want || !d.s.limit.enter(limitChanging) {
+		if now <= want || unix.Access(path, unix.W_OK) != nil || !d.s.limit.enter(limitChanging) {
 			return
 		}
 		if err := makeFile(changeMarker(d.st.File)); err != nil {
@@ -66,7 +69,7 @@ func (d *Device) lowerDiscardLimit() {
 			return
 		}
 	}
-	call := child.Set(d.lp.queueDir()+"discard_max_bytes", strconv.FormatInt(want, 10))
+	call := child.Set(path, strconv.FormatInt(want, 10))
 	d.limiting = call
 	go func() {
 		err := call.Wait(context.Background())

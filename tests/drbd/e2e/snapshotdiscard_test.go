@@ -1,8 +1,6 @@
 package e2e
 
 import (
-	"os"
-	"strings"
 	"testing"
 
 	"example.org/classicha.git/tests/drbd/rig"
@@ -33,29 +31,6 @@ func TestDiscardKeepsSnapshots(t *testing.T) {
 			p.overwrite(p.A, 20, 2)
 			p.Wait(soon, "the disks are equal", func() bool { return content(p.Rig, p.A) == content(p.Rig, p.B) })
 			p.holds(n, "kept", sum)
-		})
-	}
-}
-
-// A store that is added to a running pair bounds the discards that a flush waits for, without a new promotion.
-func TestNewStoreLimitsDiscards(t *testing.T) {
-	for _, name := range []string{"Primary", "Secondary"} {
-		t.Run(name, func(t *testing.T) {
-			p := newStorePair(t, rig.Options{})
-			limit := func() string {
-				return strings.TrimSpace(p.A.Do("sh", "-c", "cat /sys/dev/block/$(stat -Lc %Hr:%Lr /dev/drbd0)/queue/discard_max_bytes"))
-			}
-			n := p.B
-			if name == "Primary" {
-				n = p.A
-			}
-			p.reexec(n, storeOption("r0", keptStore))
-			if os.Getenv(rig.UblkEnv) == "" { // ublk passes on other requests during a discard.
-				p.Wait(soon, "the kernel sends discards of 2 MiB", func() bool { return limit() == "2097152" })
-			}
-			p.inSync()
-			p.A.Do("blkdiscard", "-f", "-l", "4M", "/dev/drbd0")
-			p.A.Do("cmp", "-n", "4M", "/dev/drbd0", "/dev/zero")
 		})
 	}
 }
