@@ -17,6 +17,7 @@ import (
 	"example.org/classicha.git/heartbeatd/internal/hb"
 	"example.org/classicha.git/heartbeatd/internal/hbservice"
 	"example.org/classicha.git/heartbeatd/internal/hetzner"
+	"example.org/classicha.git/heartbeatd/internal/vm"
 	"example.org/classicha.git/heartbeatd/rehearse/hbsim"
 	"example.org/classicha.git/heartbeatd/tools"
 	"example.org/classicha.git/heartbeatd/witness"
@@ -130,6 +131,9 @@ func heartbeat(args []string) int {
 	}
 	if len(args) > 0 && args[0] == "--compose" { // for the resource script Compose
 		return compose.Main(args[1:], os.Stdout, os.Stderr)
+	}
+	if len(args) > 0 && args[0] == "--vm" { // for the resource script VirtualMachine
+		return vm.Main(args[1:], os.Stdout, os.Stderr)
 	}
 	if len(args) > 0 && args[0] == drill.StageOption {
 		return drill.Stage(args[1:])

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"example.org/classicha.git/heartbeatd/internal/catalog"
 	"example.org/classicha.git/heartbeatd/monitor"
 )
 
@@ -130,12 +131,20 @@ func resolveMonitors(e *Ext, h *Haresources, nodes []string) ([]Monitor, Finding
 				lines = all
 			}
 			for _, l := range lines {
-				out = append(out, Monitor{Group: g, Resource: r, Rule: l.Rule, Check: l.Check, Pos: l.Pos})
+				rule := l.Rule
+				if rule.Kill == 0 && group.Resources[r].Spec().Has(catalog.Guest) {
+					rule.Kill = guestKill
+				}
+				out = append(out, Monitor{Group: g, Resource: r, Rule: rule, Check: l.Check, Pos: l.Pos})
 			}
 		}
 	}
 	return out, v.found
 }
+
+// guestKill is the default of the option kill for a guest. Without one, the stop would not learn of the failure, and
+// would save the guest with its fault.
+const guestKill = 20 * time.Second
 
 func (v *resolver) say(level Level, pos Pos, text, remedy string) {
 	v.found = append(v.found, Finding{Level: level, Refuse: level == Fail, Stage: StageResources, Pos: pos, Text: "monitor: " + text, Remedy: remedy})

@@ -3,6 +3,7 @@ package resource
 import (
 	"slices"
 	"testing"
+	"time"
 )
 
 func TestComposeObstacle(t *testing.T) {
@@ -27,4 +28,12 @@ func TestDockerStopsAfterCompose(t *testing.T) {
 	e.file("docker.service")
 	check("Compose::/srv/app", "docker.service")
 	check("Compose::/srv/app::podman")
+}
+
+func TestGuestLearnsOfItsFailedMonitor(t *testing.T) {
+	e := withSystemd(t, quick(Options{KillAfter: func(Resource) time.Duration { return 20 * time.Second }}))
+	e.script("VirtualMachine", `echo running; [ "$HA_KILL_AFTER" = 20000 ]`)
+	if res := e.r.GiveGroup(t.Context(), group("node1", "VirtualMachine::/srv/vm/web"), GroupOptions{}); !res.OK {
+		t.Errorf("the stop has not got the variable: %v", res)
+	}
 }

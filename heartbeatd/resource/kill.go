@@ -3,10 +3,15 @@ package resource
 import (
 	"context"
 	"fmt"
+	"slices"
 	"sync"
 
+	"example.org/classicha.git/heartbeatd/internal/catalog"
 	"example.org/classicha.git/internal/pace"
 )
+
+// KillVariable has the result of Options.KillAfter in milliseconds, for the stop of a guest that has failed a monitor.
+const KillVariable = "HA_KILL_AFTER"
 
 // stopOrKill runs one stop of a resource, and kills its units if that takes longer than Options.KillAfter allows.
 // systemd still decides whether they have stopped.
@@ -22,6 +27,9 @@ func (r *Runner) stopOrKill(ctx context.Context, res Resource, t target, env []s
 				r.killUnit(ctx, t.unit)
 			}
 		})
+	}
+	if res.Spec().Has(catalog.Guest) && r.o.KillAfter != nil {
+		env = append(slices.Clip(env), fmt.Sprint(KillVariable, "=", r.o.KillAfter(res).Milliseconds()))
 	}
 	return r.doScript(ctx, t, "stop", env)
 }

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"example.org/classicha.git/heartbeatd/internal/catalog"
 	"example.org/classicha.git/heartbeatd/resource/systemd"
 	"example.org/classicha.git/internal/proc"
 )
@@ -25,8 +26,8 @@ func (r *Runner) Obstacle(ctx context.Context, g Group, i int) string {
 		if unit := r.maskedUnit(ctx, t); unit != "" {
 			return fmt.Sprintf("%s is masked (run systemctl unmask %[1]s there)", unit)
 		}
-	case isCompose(res):
-		return r.composeObstacle(ctx, t)
+	case isCompose(res), res.Spec().Has(catalog.Guest):
+		return r.scriptObstacle(ctx, t)
 	case res.Spec().IsOCF():
 		return r.missingAgent(res.Spec().Agent, g.Resources[:i])
 	}

@@ -47,8 +47,10 @@ func (r *Runner) units(ctx context.Context, groups []Group) []string {
 	var units []string
 	for _, g := range groups {
 		for _, res := range g.Resources {
-			if t, err := r.locate(ctx, engineOf(res), r.o.HaDir); err == nil && t.unit != "" && !t.masked {
-				units = append(units, t.unit)
+			for _, engine := range enginesOf(res) {
+				if t, err := r.locate(ctx, engine, r.o.HaDir); err == nil && t.unit != "" && !t.masked && !slices.Contains(units, t.unit) {
+					units = append(units, t.unit)
+				}
 			}
 		}
 	}

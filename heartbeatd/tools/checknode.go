@@ -17,6 +17,9 @@ import (
 // auditTimeout bounds the audit, which reads from file systems that may be suspended.
 const auditTimeout = 30 * time.Second
 
+// guestTimeout allows for libvirt, which examines QEMU when it is first asked.
+const guestTimeout = 2 * time.Minute
+
 // thisHost returns nil if dir is a copy of another node's configuration, about which this host's state says nothing.
 func thisHost(c *config.Config, dir string) *audit.Host {
 	full, err := filepath.Abs(dir)
@@ -42,6 +45,7 @@ func nodeFindings(c *config.Config, dir string) config.Findings {
 }
 
 // ownerFindings compares the IDs of the users and groups that own files on the mirror with those of the peer.
+// It also finds out whether each of the two nodes could run the guests of the other.
 func ownerFindings(ctx context.Context, c *config.Config, dir string, shell *remote.Shell, login, peer string) config.Findings {
 	host := thisHost(c, dir)
 	if host == nil {
@@ -56,7 +60,9 @@ func ownerFindings(ctx context.Context, c *config.Config, dir string, shell *rem
 		out, _ := parts.Find("output")
 		return string(out), err
 	}}
-	return withTimeout(remote.Patience, "the comparison of file owners with "+peer, func() config.Findings { return host.CompareOwners(c, [2]audit.Node{here, there}) })
+	return append(
+		withTimeout(remote.Patience, "the comparison of file owners with "+peer, func() config.Findings { return host.CompareOwners(c, [2]audit.Node{here, there}) }),
+		withTimeout(guestTimeout, "the check of the guests on "+peer, func() config.Findings { return host.CompareGuests(ctx, c, there) })...)
 }
 
 // withTimeout abandons a check that hangs, because a read from a suspended disk cannot be interrupted.

@@ -17,7 +17,7 @@ var mayNameScripts = []string{"heartbeatd/internal/catalog", "heartbeatd/interna
 	"heartbeatd/convert", "heartbeatd/setup", "heartbeatd/ipaddr"}
 
 // scriptName matches a string that only serves to recognize a resource. Some names are ordinary words in lower case.
-var scriptName = regexp.MustCompile(`^.(OCF|IPaddr|Route|Compose|Delay|MailTo|` +
+var scriptName = regexp.MustCompile(`^.(OCF|IPaddr|Route|Compose|VirtualMachine|Delay|MailTo|` +
 	`(?i:IPaddr2|IPv6addr|IPsrcaddr|drbddisk|drbdupper|Filesystem|LVM|LVM-activate|Raid1|SendArp|portblock|WakeOnLan)).$`)
 
 // TestOnlyTheCatalogKnowsScriptNames makes features ask for a resource's Spec. A comparison with a name would miss the

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/internal/vm"
 )
 
 // Host is the node that is audited. System fills it in for the running system.
@@ -30,6 +31,8 @@ type Host struct {
 	Show func(unit string) Unit
 	// Ask runs a program of a service that prints its settings. It may be nil.
 	Ask func(program string, args ...string) (string, error)
+	// Libvirt runs the commands that examine guests. Without it, they are not examined.
+	Libvirt *vm.Node
 	// HelperDir is the directory of hb_service, if that is not where the packages install it.
 	HelperDir string
 	// Beneath returns a path to the directory that the mount on dir hides. The path is valid until done is called.
@@ -70,6 +73,7 @@ func (h *Host) Check(c *config.Config) config.Findings {
 		a.checkRedis(s)
 		a.checkMySQL(s)
 		a.checkSafeguards(s)
+		a.checkGuest(s)
 	}
 	if !h.InUse { // Provisioning tools check new files before they prepare the disks and the services.
 		for i := range a.found {

@@ -45,6 +45,8 @@ func (a *audit) locations(s service) ([]location, error) {
 		return a.exports()
 	case s.Script == catalog.Compose && len(s.Args) > 0 && a.resolve(s.Args[0]).on != nil: // The script checks the volumes itself.
 		return []location{{dir: s.Args[0], source: "its project directory"}}, nil
+	case spec.GuestDir() != "": // checkGuest looks at the disks.
+		return []location{{dir: spec.GuestDir(), source: "the guest's directory"}}, nil
 	case s.stock != nil && len(s.stock.Data) == 0:
 		return nil, nil
 	case s.custom: // A script can give the service any configuration file.

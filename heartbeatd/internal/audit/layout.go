@@ -23,6 +23,8 @@ func (h *Host) Layout(word string) services.Layout {
 	a, s := h.examine(word)
 	l := services.StockLayout(word)
 	switch {
+	case s.Spec().GuestDir() != "":
+		return services.Layout{Data: []string{s.Spec().GuestDir()}}
 	case !s.Spec().RunsProgram(), s.stock != nil && s.stock.StatusIsEnough:
 		return services.Layout{}
 	case s.stock == nil || s.custom: // The status of a script or an agent is its own check.

@@ -68,6 +68,8 @@ func (a *audit) compareGroupOwners(group int, nodes [2]Node) error {
 	for _, s := range a.services() {
 		switch {
 		case s.group != group:
+		case s.Spec().Has(catalog.Guest): // libvirt gives the files to its own accounts at each start.
+			level = config.Info
 		case s.Script == catalog.Compose: // Containers have their own accounts, and the host's names for their IDs mean nothing.
 			level = config.Info
 		case s.stock != nil && serviceAccounts[s.stock.Name] != "":

@@ -13,13 +13,14 @@ import (
 
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/daemon/rt"
+	"example.org/classicha.git/heartbeatd/internal/vm"
 	"example.org/classicha.git/internal/mounts"
 	"example.org/classicha.git/internal/proc"
 )
 
 // System returns the running system as a Host, for the configuration in confDir.
 func System(name, confDir string, mirrors func() config.Mirrors) *Host {
-	h := &Host{Name: name, ConfDir: confDir, InUse: confDir == config.HADir, Mirrors: mirrors, Attached: attached, Beneath: beneath, Ask: ask}
+	h := &Host{Name: name, ConfDir: confDir, InUse: confDir == config.HADir, Mirrors: mirrors, Attached: attached, Beneath: beneath, Ask: ask, Libvirt: new(vm.Local(name))}
 	if self, err := os.Executable(); err == nil && strings.HasSuffix(path.Dir(self), "/libexec/heartbeat") {
 		h.HelperDir = path.Dir(self)
 	}

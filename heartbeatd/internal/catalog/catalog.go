@@ -31,10 +31,12 @@ const (
 	DRBDDisk  = "drbddisk"
 	Compose   = "Compose"
 	WakeOnLan = "WakeOnLan"
+
+	VirtualMachine = "VirtualMachine"
 )
 
 // Trait is a property that does not follow from the kind.
-type Trait uint8
+type Trait uint16
 
 // The traits.
 const (
@@ -46,6 +48,7 @@ const (
 	NoProgram                         // It is a Service, but runs no program and keeps no data.
 	Program                           // It is not a Service, but a daemon or a unit that might start at boot.
 	ExportsNFS                        // It serves the directories of /etc/exports.
+	Guest                             // It runs the libvirt guest whose files are in the directory that its argument names.
 )
 
 // row describes scripts, and the units and OCF agents of the same names. Parameters have their OCF names.
@@ -59,6 +62,7 @@ type row struct {
 	data     string // This parameter is the data directory.
 	needsIP  string // This parameter is an address that the node must have.
 	unit     string // This unit of the distribution runs the same service.
+	needs    string // These units must keep running at a shutdown until the resource has stopped.
 	noDrill  string // This is why no namespace contains its work.
 }
 
@@ -69,6 +73,9 @@ const (
 	guests      = "containers and virtual machines cannot run in the drill"
 	otherHosts  = "it acts on other hosts"
 )
+
+// libvirtUnits has the target because systemd stops the scope of each guest after it.
+const libvirtUnits = "libvirtd.service virtqemud.service virtlogd.service libvirt-guests.service virt-guest-shutdown.target"
 
 var rows = []row{
 	{names: "IPaddr IPaddr2", kind: VirtualIP, traits: TakesAddress, args: "ip", subject: "ip"},
@@ -103,6 +110,7 @@ var rows = []row{
 	{names: "nfs nfs-server nfs-kernel-server nfsserver", traits: ExportsNFS, noDrill: hostKernel},
 	{names: "nfs-* nfsnotify nfslock rpc-statd iSCSITarget iSCSILogicalUnit target rtslib-fb-targetctl scst nvmet*", noDrill: hostKernel},
 	{names: Compose, args: "project engine", subject: "project", noDrill: guests},
+	{names: VirtualMachine, traits: Guest, args: "directory", subject: "directory", needs: libvirtUnits, noDrill: guests},
 	{names: "VirtualDomain", subject: "config", noDrill: guests},
 	{names: "docker docker-compose* podman* containerd lxc lxd libvirtd libvirt-guests Xen xendomains systemd-nspawn", noDrill: guests},
 	{names: "awsvip awseip aws-vpc-* azure-events* gcp-* aliyun-* openstack-* dnsupdate", noDrill: otherHosts},

@@ -38,6 +38,7 @@ type Spec struct {
 	DataParam string   // This parameter of an OCF agent is its data directory.
 	StockUnit string   // This unit of the distribution runs the same service.
 	StockData []string // The service keeps its data here unless it is configured otherwise.
+	Needs     []string // These units must keep running at a shutdown until the resource has stopped.
 	NoDrill   string   // This is why a standby drill cannot start it.
 }
 
@@ -59,6 +60,14 @@ func (s Spec) AgentName() string { return s.Agent[strings.LastIndexByte(s.Agent,
 
 // RunsProgram reports whether the resource is a program that may keep data or start at boot.
 func (s Spec) RunsProgram() bool { return s.Kind == Service && !s.Has(NoProgram) || s.Has(Program) }
+
+// GuestDir returns the directory of a Guest, and "" for any other resource.
+func (s Spec) GuestDir() string {
+	if !s.Has(Guest) || s.Params["directory"] == "" {
+		return ""
+	}
+	return path.Clean(s.Params["directory"])
+}
 
 // MirrorName returns Mirror without its volume.
 func (s Spec) MirrorName() string {
@@ -109,6 +118,9 @@ func Describe(script string, args []string, stored map[string]string) Spec {
 	}
 	r := find(script)
 	s.Name, s.Kind, s.Traits, s.StockUnit, s.NoDrill = r.names, r.kind, r.traits, r.unit, r.noDrill
+	if r.needs != "" {
+		s.Needs = strings.Fields(r.needs)
+	}
 	if s.IsOCF() {
 		s.DataParam = r.data
 	}

@@ -33,6 +33,14 @@ The original data stays below the mount point; see THE ORIGINAL DATA in hb_init(
 The data and the service's configuration come from the only node on which the service runs, or else from the node on which you run the verb.
 If the peer then has more data, you must choose with --from. The chosen node becomes the preferred node.
 
+"hb add vm NAME" makes a group of a libvirt guest:
+
+    hb add vm web --disk=/dev/sdc
+
+It shuts the guest down, and copies its disks, definition, NVRAM and TPM state onto the new mirror, which is mounted on /srv/vm/NAME.
+It removes the definition from libvirt on all nodes, so that only the cluster can start the guest. The original files stay where they are.
+See VirtualMachine in haresources(5).
+
 After an interruption or a failure, repeat the command, or go back to the original data with "hb remove SERVICE".`,
 	Options: getopt.Table{
 		{Name: "disk", Value: "DISK[:DIR,...]", Help: "mirror DISK and keep the data directories on it"},
@@ -53,17 +61,30 @@ type addition struct {
 	Progress plan.Progress
 	VIP      string
 	Secret   string
+
+	Autostart bool `json:",omitempty"` // libvirt started the guest at boot.
 }
 
 func (a *addition) has(service string) bool {
-	return a.Job != nil && slices.ContainsFunc(a.Job.Services, func(s plan.Service) bool { return s.Word == strings.TrimSuffix(service, ".service") })
+	return a.Job != nil && slices.ContainsFunc(a.Job.Services, func(s plan.Service) bool {
+		return s.Word == strings.TrimSuffix(service, ".service") || s.Word == guestWord(service)
+	})
 }
 
 // service returns a word by which the operator can refer to the addition.
 func (a *addition) service() string { return a.Job.Services[len(a.Job.Services)-1].Word }
 
 func (a *addition) unfinished() error {
-	return session.HalfDone(fmt.Errorf(`"hb add %s" is not finished; repeat that command, or give it up with "hb remove %[1]s"`, redact.Word(a.service())))
+	add, remove := a.commands()
+	return session.HalfDone(fmt.Errorf(`%q is not finished; repeat that command, or give it up with %q`, add, remove))
+}
+
+// commands returns the commands that finish the addition and that give it up.
+func (a *addition) commands() (add, remove string) {
+	if name := guestName(a.service()); name != "" {
+		return "hb add vm " + name, "hb remove " + name
+	}
+	return "hb add " + redact.Word(a.service()), "hb remove " + redact.Word(a.service())
 }
 
 // recallGroupWork reads what hb add and hb remove have left unfinished.
@@ -92,6 +113,9 @@ func (c *call) setupCluster(job *plan.Job) *bringup.Cluster {
 }
 
 func (c *call) add(ctx context.Context) error {
+	if err := c.readGuestOperands(); err != nil {
+		return err
+	}
 	old, leaving, err := c.recallGroupWork(ctx)
 	switch err := cmp.Or(c.requireEveryNode(), err); {
 	case err != nil:
@@ -133,19 +157,23 @@ func (c *call) add(ctx context.Context) error {
 	if err := overlap(conf, answers); err != nil {
 		return err
 	}
-	next := &addition{Job: answers.Job(), Progress: old.Progress, VIP: answers.Address, Secret: answers.Secret}
+	next := &addition{Job: answers.Job(), Progress: old.Progress, VIP: answers.Address, Secret: answers.Secret, Autostart: old.Autostart}
 	next.Job.Adds = true
+	guest, err := c.adoptGuest(ctx, next, old.Job != nil, conf)
+	if err != nil {
+		return err
+	}
 	for _, text := range answers.Unknowns() {
 		c.Printf("Warning: %s", redact.Text(text))
 	}
 	if dirs := answers.DataDir(); answers.Disk == "" && dirs != "" {
 		c.Printf("Warning: without --disk, each node has its own data in %s.", dirs)
 	}
-	return c.conclude(ctx, c.addGroup(ctx, next, files, answers.Addition(conf)))
+	return c.conclude(ctx, c.addGroup(ctx, next, guest, files, append(answers.Addition(conf), guest.monitor(conf)...)))
 }
 
-// addGroup examines the nodes and carries out the steps that remain. texts are to be appended to the files.
-func (c *call) addGroup(ctx context.Context, a *addition, files change.Files, texts []setup.File) (err error) {
+// addGroup examines the nodes and carries out the steps that remain. texts are to be appended to the files. guest may be nil.
+func (c *call) addGroup(ctx context.Context, a *addition, guest *guestAddition, files change.Files, texts []setup.File) (err error) {
 	next, resource := withAddition(files, texts)
 	nodes, s := c.setupCluster(a.Job), &plan.State{Job: a.Job, Progress: a.Progress}
 	c.Printf("Examining the nodes...")
@@ -159,7 +187,7 @@ func (c *call) addGroup(ctx context.Context, a *addition, files change.Files, te
 		return err
 	}
 	s.Facts[0].Foreseen = c.newFailures(next)
-	if err := plan.Refuse(s.Refusals()); err != nil {
+	if err := plan.Refuse(append(guest.examine(ctx, s), s.Refusals()...)); err != nil {
 		return err
 	}
 	change.Show(c.Session, files, next)
@@ -187,9 +215,10 @@ func (c *call) addGroup(ctx context.Context, a *addition, files change.Files, te
 			return err
 		}
 		next, _ := withAddition(files, texts)
-		return change.Apply(ctx, c.Session, next, change.Options{KeepWarnings: true, Inverse: `use "hb remove ` + redact.Word(a.service()) + `"`})
+		_, remove := a.commands()
+		return change.Apply(ctx, c.Session, next, change.Options{KeepWarnings: true, Inverse: `use "` + remove + `"`})
 	}}
-	err = c.Do(ctx, append(setupSteps(nodes, s), apply, c.finishAddition(a)))
+	err = c.Do(ctx, append(setupSteps(nodes, s, guest), apply, c.finishAddition(a)))
 	if err != nil && begun {
 		return errors.Join(err, fmt.Errorf("the service may be stopped, but no data is lost. %w", a.unfinished()))
 	}
@@ -211,7 +240,7 @@ func (c *call) newFailures(next change.Files) []plan.Refusal {
 }
 
 // setupSteps joins each step of package plan that has no text to a neighbor. The progress is stored before the first one.
-func setupSteps(nodes *bringup.Cluster, s *plan.State) (steps []session.Step) {
+func setupSteps(nodes *bringup.Cluster, s *plan.State, guest *guestAddition) (steps []session.Step) {
 	shown := func(step plan.Step) bool { return step.Text != "" }
 	rest := append([]plan.Step{{Kind: plan.Record, Stage: s.Progress.Stage}}, s.Steps()...)
 	for slices.ContainsFunc(rest, shown) {
@@ -222,13 +251,19 @@ func setupSteps(nodes *bringup.Cluster, s *plan.State) (steps []session.Step) {
 		}
 		batch := rest[:end]
 		rest = rest[end:]
-		steps = append(steps, session.Step{Text: batch[at].Text, Run: func(ctx context.Context) error {
-			for _, step := range batch {
-				if err := nodes.Perform(ctx, s, step); err != nil {
-					return err
+		main := session.Step{Text: batch[at].Text, Run: func(ctx context.Context) error { return nodes.Perform(ctx, s, batch[at]) }}
+		if guest != nil {
+			main = guest.replace(batch[at].Kind, s, main)
+		}
+		steps = append(steps, session.Step{Text: main.Text, Run: func(ctx context.Context) (err error) {
+			for i := 0; i < len(batch) && err == nil; i++ {
+				if i == at {
+					err = main.Run(ctx)
+				} else {
+					err = nodes.Perform(ctx, s, batch[i])
 				}
 			}
-			return nil
+			return err
 		}})
 	}
 	return steps
@@ -274,20 +309,29 @@ func (c *call) abandonAddition(ctx context.Context, a *addition) error {
 		return err
 	}
 	s.Progress = a.Progress
+	add, _ := a.commands()
 	for n, f := range s.Facts {
 		if a.Job.Disk != "" && a.Progress.Stage >= plan.Released && (f.Disk.Size == 0 || s.DiskContents(n) != "") && !c.has("revert") {
 			return fmt.Errorf("the cluster has tried to start %s on the mirror, so %s may have newer data than the original.\n"+
-				`To keep that data, finish "hb add %[1]s". To go back to the original data, add --revert`, redact.Word(a.service()), a.Job.Disk)
+				`To keep that data, finish %q. To go back to the original data, add --revert`, redact.Word(a.service()), a.Job.Disk, add)
 		}
 	}
 	return c.Do(ctx, []session.Step{{
-		Text: fmt.Sprintf(`Give up "hb add %s", and enable and start the service on %s with its original data.`, redact.Word(a.service()), source),
+		Text: fmt.Sprintf(`Give up %q, and enable and start the service on %s with its original data.`, add, source),
 		Run: func(ctx context.Context) error {
 			a.Progress.Stage = min(a.Progress.Stage, plan.Claimed) // The mirror must no longer count as the current copy.
 			if err := c.Remember(ctx, additionRecord, a); err != nil {
 				return err
 			}
-			if err := nodes.Revert(ctx, s); err != nil {
+			name := guestName(a.service())
+			if name != "" { // libvirt starts it again, and not the resource script.
+				s.Facts[0].Services = nil
+			}
+			err := nodes.Revert(ctx, s)
+			if err == nil && name != "" {
+				err = c.libvirt(source).Reinstate(ctx, name, a.Autostart)
+			}
+			if err != nil {
 				return err
 			}
 			return c.Remember(ctx, additionRecord, nil)

@@ -31,6 +31,9 @@ func (c *call) dataSource(ctx context.Context, old *addition) (string, error) {
 	if _, _, err := c.group(ctx); err == nil { // The cluster already has the service.
 		return c.Local, nil
 	}
+	if name := guestName(c.Args[0]); name != "" {
+		return c.guestSource(ctx, name)
+	}
 	var a setup.Answers
 	for _, node := range c.Reached() {
 		a.Nodes = append(a.Nodes, setup.Node{Name: node})

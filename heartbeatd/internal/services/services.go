@@ -126,6 +126,9 @@ var table = []Service{
 		Monitor: ProtocolMonitor, Process: "apache2|httpd|/usr/sbin/apach",
 	},
 	{
+		Units: []string{"VirtualMachine"}, StatusIsEnough: true,
+	},
+	{
 		Units: []string{"Compose"}, StatusIsEnough: true, // The script itself checks the data, the health and what the engine could start at boot.
 		Hint: "A failover of containers needs their images on the standby; \"/etc/ha.d/resource.d/Compose DIRECTORY save\" on the active node stores them with the project.",
 	},

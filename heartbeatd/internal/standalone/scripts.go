@@ -139,6 +139,9 @@ func (s *script) writeUnit(name, previous string, parts []Part) {
 			s.call("add_address", append([]string{p.Address.String()}, p.Command...)...)
 		default:
 			args := remote.Quote(execWords(p.Command[1:]...))
+			if needs := catalog.DescribeWord(p.Word).Needs; needs != nil { // The script limits its own time.
+				s.call("add", "TimeoutStopSec=infinity\n[Unit]\nAfter="+strings.Join(needs, " ")+"\n[Service]")
+			}
 			s.call("find_script", p.Command[0])
 			s.call(`add "ExecStart=$script "` + args + `" start"`)
 			s.call("stops=\"\nExecStop=$script \"" + args + `" stop$stops"`)
