@@ -31,6 +31,8 @@ type recipe struct {
 
 	// surroundings, if set, provides what the page requires outside the nodes, such as web servers.
 	surroundings func(*fresh)
+	// afterwards, if set, goes on with the machines as the page has left them.
+	afterwards func(*fresh)
 }
 
 var recipes = []recipe{
@@ -40,6 +42,7 @@ var recipes = []recipe{
 	{page: "mariadb"},
 	{page: "cyrus", continues: "mariadb", site: machines.SiteOptions{SpareDisks: true}},
 	{page: "containers"},
+	{page: "virtual-machines", surroundings: libvirtHosts},
 	{page: "load-balancer", surroundings: webServers},
 }
 
@@ -132,6 +135,9 @@ func (r recipe) run(t *testing.T, file string, blocks []manual.Block) {
 		if t.Failed() {
 			t.Fatalf("%s:%d: the page cannot be followed any further", file, b.Line)
 		}
+	}
+	if r.afterwards != nil {
+		r.afterwards(f)
 	}
 }
 

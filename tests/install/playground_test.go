@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"os/signal"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -42,7 +43,15 @@ func TestPlayground(t *testing.T) {
 	signal.Notify(signals, syscall.SIGTERM, syscall.SIGINT, syscall.SIGHUP)
 	fmt.Println("Building the packages and installing the machines. This takes a minute or two.")
 	packages := append(strings.Fields(os.Getenv("PLAYGROUND_WITH")), machines.FenceAgents(), "ipmitool", "curl", "less")
+	guest := slices.Index(packages, "libvirt") // This is not a package, but what the guide to virtual machines starts from.
+	if guest >= 0 {
+		packages = slices.Replace(packages, guest, guest+1, libvirtPackages...)
+	}
 	f := machines.NewSite(t, freshImage(t, packages...), machines.SiteOptions{Witness: true, SpareDisks: true})
+	if guest >= 0 {
+		libvirtHosts(&fresh{f, t})
+		fmt.Printf("Both nodes have the bridge br0, and serv-a runs the guest web. The client reaches it with: curl http://%s/\n", guestAddress)
+	}
 	ctx, cancel := context.WithTimeout(t.Context(), duration)
 	defer cancel()
 	fmt.Printf(playgroundHelp, machines.SiteLayout, f.Control(), machines.EventList(), time.Now().Add(duration).Format("15:04 MST"), os.Getpid())

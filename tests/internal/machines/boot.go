@@ -27,6 +27,7 @@ const bootScript = `set -e
 mount -t proc proc /proc; mount -t sysfs sysfs /sys; mount -t cgroup2 cgroup2 /sys/fs/cgroup; mount -t fusectl fusectl /sys/fs/fuse/connections
 mount -t tmpfs -o mode=755 dev /dev; mkdir /dev/pts /dev/shm
 for d in "null 1 3" "zero 1 5" "full 1 7" "random 1 8" "urandom 1 9" "tty 5 0" "fuse 10 229" "loop-control 10 237"; do set -- $d; mknod -m 666 /dev/$1 c $2 $3; done
+mkdir /dev/net; mknod -m 666 /dev/net/tun c 10 200
 [ ! -e /proc/sysrq-trigger ] || mount --bind /dev/null /proc/sysrq-trigger
 for d in $LOOPS; do mknod /dev/${d%:*} b 7 ${d#*:}; done
 mount -t devpts -o newinstance,ptmxmode=666 pts /dev/pts; ln -s pts/ptmx /dev/ptmx

@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -72,6 +73,15 @@ func (m *Machine) Try(args ...string) (string, error) {
 	cmd.WaitDelay = time.Second // Only nsenter is killed at the timeout, and its child holds the pipe.
 	out, err := cmd.CombinedOutput()
 	return string(bytes.TrimSpace(out)), err
+}
+
+// Runs reports whether the machine has power, and a process with that text in its command line. It starts no process.
+func (m *Machine) Runs(text string) bool {
+	files, _ := filepath.Glob(fmt.Sprintf("/proc/%d/root/proc/[0-9]*/cmdline", m.pid.Load()))
+	return slices.ContainsFunc(files, func(file string) bool {
+		line, _ := os.ReadFile(file)
+		return bytes.Contains(line, []byte(text))
+	})
 }
 
 // Must is like Try, but ends the test if the command fails.

@@ -1,0 +1,311 @@
+package install
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"example.org/classicha.git/tests/internal/machines"
+)
+
+const (
+	vmScript   = "/etc/ha.d/resource.d/VirtualMachine /srv/vm/web "
+	firstValue = "original"
+)
+
+// guestCases run in this order on one cluster. With one round, only the quick ones run.
+var guestCases = []struct {
+	name  string
+	quick bool
+	run   func(l *guestLab, rounds int)
+}{
+	{"switchovers", true, guestSwitchovers},
+	{"hb check", true, guestFindings},
+	{"crash", true, guestCrashes},
+	{"libvirtd", true, guestOutlastsLibvirtd},
+	{"hang", false, guestHangs},
+	{"full mirror", false, guestFillsMirror},
+	{"ignored shutdown", false, guestIgnoresShutdown},
+	{"changed disk", false, guestDiskChanges},
+	{"failed restore", false, guestRestoreFails},
+	{"virsh define", false, guestIsDefined},
+	{"host reboot", false, guestHostReboots},
+	{"second guest", false, secondGuest},
+	{"power cuts", true, guestPowerCuts},
+	{"hb remove", false, guestLeaves},
+}
+
+// TestVirtualMachines follows the guide to virtual machines, and then moves the guest and cuts its power VM_ROUNDS times each.
+func TestVirtualMachines(t *testing.T) {
+	if os.Getenv("VM_ROUNDS") == "" {
+		t.Skip("make vm runs it")
+	}
+	needSystemd(t)
+	rounds, l := envNumber(t, "VM_ROUNDS"), new(guestLab)
+	recipe{
+		page: "virtual-machines", site: machines.SiteOptions{SpareDisks: true},
+		surroundings: func(f *fresh) {
+			l.fresh = f
+			l.sh(f.Machine("serv-b"), `systemctl stop libvirtd
+				for account in tss:901 libvirt-qemu:902; do old=$(id -u ${account%:*}); usermod -u ${account#*:} ${account%:*}
+					find /var/lib /var/log /var/cache -xdev -uid $old -exec chown ${account%:*} {} +; done
+				systemctl start libvirtd`)
+			libvirtHosts(f)
+			l.watchOwners()
+			l.store(firstValue)
+		},
+		afterwards: func(f *fresh) {
+			l.verify(firstValue)
+			l.sh(f.Machine("serv-a"), `printf '%s\n' 'monitor VirtualMachine interval=2s fall=2 grace=1s restarts=100' 'stop_timeout 60s' >>/etc/ha.d/haext.cf; hb apply -y`)
+			for _, c := range guestCases {
+				if (c.quick || rounds > 1) && !t.Run(c.name, func(t *testing.T) {
+					l.fresh = &fresh{f.Site, t}
+					l.awaitOK()
+					c.run(l, rounds)
+				}) {
+					return
+				}
+			}
+		},
+	}.follow(t, filepath.Join(repo, "docs/how-to/virtual-machines.md"))
+}
+
+func (l *guestLab) move(active, standby *machines.Machine) {
+	l.t.Helper()
+	l.sh(active, "hb move web -y "+standby.Name())
+	if now, _ := l.nodes(); now != standby {
+		l.t.Fatalf("the guest runs on %s after a switchover to %s", now.Name(), standby.Name())
+	}
+}
+
+func guestSwitchovers(l *guestLab, rounds int) {
+	announced := l.announcements()
+	l.continues(func(_, _ *machines.Machine) {
+		for round := range rounds {
+			began := time.Now()
+			l.move(l.nodes())
+			l.wait("the guest's MAC address is announced", func() bool { return announced() > 0 })
+			l.t.Logf("switchover %d: %.1f s", round+1, time.Since(began).Seconds())
+			l.ask("/", "")
+			time.Sleep(time.Second) // The announcements end, and the connection carries notes on this node.
+			announced()
+		}
+	})
+	l.verify(firstValue)
+	_, standby := l.nodes()
+	l.sh(standby, "! virsh start web && ! "+vmScript+"start", "failed to get domain", "the mirror must be mounted first")
+	l.t.Logf("%d notes are acknowledged", len(l.acknowledged))
+}
+
+// guestPowerCuts cuts the power of the active node while the guest runs, just after it was restored, and while it is saved.
+func guestPowerCuts(l *guestLab, rounds int) {
+	announced := l.announcements()
+	for round := range rounds {
+		value, began := fmt.Sprintf("round %02d", round), time.Now()
+		l.reboots(func(active, standby *machines.Machine) {
+			stop := l.write()
+			switch round % 3 {
+			case 1:
+				l.sh(active, "systemd-run -q hb move web -y "+standby.Name())
+				l.wait("QEMU starts on the peer", func() bool { return standby.Runs(guestProcess) })
+				l.store(value)
+				active = standby
+			case 2:
+				l.store(value)
+				l.sh(active, "systemd-run -q hb move web -y "+standby.Name()+"; timeout 60 sh -c 'until [ -s /srv/vm/web/memory.save ]; do sleep 0.01; done'")
+			default:
+				l.store(value)
+			}
+			began = time.Now()
+			noError(l.t, active.PowerOff())
+			_ = stop(0) // The connection is dead.
+			announced()
+		})
+		if announced() == 0 {
+			l.t.Error("the guest's MAC address was not announced")
+		}
+		l.verify(value)
+		l.t.Logf("power cut %d: the status is OK after %.1f s, with all %d acknowledged notes", round+1, time.Since(began).Seconds(), len(l.acknowledged))
+	}
+}
+
+func guestFindings(l *guestLab, _ int) {
+	active, standby := l.nodes()
+	l.sh(standby, "hb check --peer=all")
+	l.sh(active, `cd /srv/vm/web; cp -p domain.xml /root/good.xml
+		ip link add br1 type bridge
+		sed -i -e "s|type='qcow2'|& cache='unsafe'|; s|>[0-9]*</memory>|>9000000000</memory>|; s|bridge='br0'|bridge='br1'|" \
+			-e "s|check='none'>|check='partial'><feature policy='require' name='avx512f'/>|" \
+			-e "s|<devices>|&<disk type='file'><source file='/var/lib/libvirt/images/web.qcow2'/><target dev='vdb'/></disk>|" domain.xml`)
+	for _, m := range l.Nodes() {
+		l.sh(m, "! hb check --peer=all",
+			"disk vdb of guest web is outside the mirror, at /var/lib/libvirt/images/web.qcow2", "disk vda of guest web has cache=unsafe",
+			"the bridge br1 of guest web is missing on "+standby.Name(), standby.Name()+" has too little memory for guest web",
+			"the CPU of "+standby.Name()+" is incompatible with guest web")
+	}
+	l.sh(active, "cd /srv/vm/web; ip link del br1; echo '<domain>' >domain.xml; hb check || :; cp -p /root/good.xml domain.xml", "/srv/vm/web/domain.xml: XML syntax error on line 2")
+	l.sh(active, "hb check --peer=all")
+}
+
+func guestCrashes(l *guestLab, _ int) {
+	l.reboots(func(active, _ *machines.Machine) { l.sh(active, "kill -KILL $(cat /run/libvirt/qemu/web.pid)") }, "guest web has crashed or powered off")
+	l.verify(firstValue)
+}
+
+// guestOutlastsLibvirtd restarts libvirtd, and then takes it away.
+func guestOutlastsLibvirtd(l *guestLab, _ int) {
+	since := time.Now()
+	l.continues(func(active, standby *machines.Machine) {
+		const sockets = " libvirtd.socket libvirtd-ro.socket libvirtd-admin.socket libvirtd"
+		l.sh(active, "for i in 1 2; do systemctl restart libvirtd; hb_mon -s; sleep 2; done")
+		l.sh(active, "systemctl stop"+sockets+"; export OCF_RESKEY_CRM_meta_timeout=1000; "+vmScript+"status || echo code $?; ! "+vmScript+"stop",
+			"code 4", "ERROR: libvirt does not answer, so the state of guest web is unknown")
+		l.sh(standby, "systemctl stop"+sockets+"; "+vmScript+"stop; systemctl start"+sockets)
+		l.sh(active, "systemctl start"+sockets)
+		l.awaitOK()
+	})
+	if strings.Contains(l.journals(since), "Restarting resources") {
+		l.t.Error("the cluster has restarted the guest")
+	}
+}
+
+func guestHangs(l *guestLab, _ int) {
+	l.reboots(func(_, _ *machines.Machine) { _, _ = l.send("/hang", "now") }, "guest web hangs", "has not shut down, so it is destroyed")
+	l.verify(firstValue)
+}
+
+const fillMirror = "cat /dev/zero >/srv/vm/web/filler || sync -f /srv/vm/web"
+
+func guestFillsMirror(l *guestLab, _ int) {
+	l.reboots(func(active, standby *machines.Machine) {
+		l.sh(active, "fallocate -l $(($(stat -f -c '%f * %S' /srv/vm/web) - 50000000)) /srv/vm/web/filler; hb check || :", "a switchover may have to reboot the guest")
+		l.move(active, standby)
+	}, "guest web was not saved", "No space left on device")
+	l.reboots(func(active, _ *machines.Machine) {
+		since := time.Now()
+		l.sh(active, fillMirror)
+		_, _ = l.send("/fill", "now")
+		l.wait("the monitor sees the I/O error", func() bool { return strings.Contains(l.journals(since), "guest web is paused (I/O error)") })
+	})
+	// The TPM does not work in a guest that has booted while swtpm could not write, but its state must be intact.
+	l.reboots(func(active, _ *machines.Machine) { l.sh(active, "rm /srv/vm/web/filler; virsh destroy web") })
+	l.verify(firstValue)
+}
+
+// guestIgnoresShutdown also shows that a guest without its agent is healthy.
+func guestIgnoresShutdown(l *guestLab, _ int) {
+	l.continues(func(active, _ *machines.Machine) {
+		l.ask("/stop-agent", "now")
+		l.sh(active, "sleep 15; hb_mon -s", "OK")
+	})
+	l.reboots(func(active, standby *machines.Machine) {
+		l.sh(active, "sed -i 's|>2</vcpu>|>1</vcpu>|' /srv/vm/web/domain.xml")
+		l.move(active, standby)
+	}, "its definition has changed", "has not shut down, so it is destroyed")
+}
+
+// guestDiskChanges writes to the disk of the saved guest, and hides that from the modification time.
+func guestDiskChanges(l *guestLab, _ int) {
+	l.continues(func(active, _ *machines.Machine) { l.sh(active, "hb stop web -y; hb start web -y") })
+	l.reboots(func(active, _ *machines.Machine) {
+		l.sh(active, `hb stop web -y; drbdadm primary r0; mount /dev/drbd0 /mnt
+			touch -r /mnt/vda.qcow2 /root/time; qemu-io -c 'write 60M 512' /mnt/vda.qcow2; touch -r /root/time /mnt/vda.qcow2
+			umount /mnt; drbdadm secondary r0; hb start web -y`)
+	}, "/srv/vm/web/vda.qcow2 has changed since the guest was saved")
+	l.verify(firstValue)
+}
+
+func guestRestoreFails(l *guestLab, _ int) {
+	l.reboots(func(active, standby *machines.Machine) {
+		l.sh(standby, `mkdir -p /etc/libvirt/hooks; printf '#!/bin/sh\n[ "$2" != restore ]\n' | install /dev/stdin /etc/libvirt/hooks/qemu; systemctl restart libvirtd`)
+		l.move(active, standby)
+		l.sh(standby, "rm /etc/libvirt/hooks/qemu; systemctl restart libvirtd")
+	}, "the saved state of guest web cannot be restored")
+	l.verify(firstValue)
+}
+
+func guestIsDefined(l *guestLab, _ int) {
+	l.continues(func(active, standby *machines.Machine) {
+		l.sh(active, "virsh define /srv/vm/web/domain.xml; virsh autostart web; ! hb check", "has its own definition of guest web")
+		active.Await(l.t, "has its own definition of guest web", "hb_mon", "-1")
+		l.move(active, standby)
+		l.sh(active, "test -s /var/lib/libvirt/web.unused.xml; ! virsh start web", "failed to get domain")
+	})
+	l.verify(firstValue)
+}
+
+func (l *guestLab) rebootNode(m *machines.Machine) {
+	l.t.Helper()
+	before := l.sh(m, "cat /proc/sys/kernel/random/boot_id; systemd-run -q --on-active=1 --timer-property=AccuracySec=1ms systemctl reboot")
+	l.wait(m.Name()+" has rebooted", func() bool {
+		now, err := m.Try("cat", "/proc/sys/kernel/random/boot_id")
+		return err == nil && now != strings.TrimSpace(before)
+	})
+	m.AwaitBoot(l.t)
+}
+
+func guestHostReboots(l *guestLab, _ int) {
+	l.continues(func(active, standby *machines.Machine) {
+		l.rebootNode(active)
+		l.awaitOK()
+		if now, _ := l.nodes(); now != standby {
+			l.t.Errorf("the guest runs on %s, which has rebooted", now.Name())
+		}
+	})
+}
+
+// otherGuest has a name that virsh would take for an ID, every other kind of disk, and no operating system.
+const otherGuest = `mkdir -p "/var/lib/libvirt/it's a pool"; cd "/var/lib/libvirt/it's a pool"
+truncate -s 10G sparse; echo volume | dd of=sparse bs=1M seek=5000 conv=notrunc status=none
+head -c 2M /dev/urandom >'$(reboot).iso'
+head -c 1M /dev/urandom >/dev/sdd
+virsh -q pool-define-as pool dir --target "$PWD"; virsh -q pool-start pool
+virsh -q define /dev/stdin <<END
+<domain type='qemu'><name>1</name><memory unit='MiB'>32</memory><os><type arch='x86_64'>hvm</type></os>
+<metadata><x:note xmlns:x='urn:example'>kept</x:note></metadata><devices>
+<disk type='volume'><driver type='raw' cache='unsafe'/><source pool='pool' volume='sparse'/><target dev='vda'/></disk>
+<disk type='block'><driver type='raw'/><source dev='/dev/sdd'/><target dev='vdb'/></disk>
+<disk type='file' device='cdrom'><source file="$PWD/\$(reboot).iso"/><target dev='hda'/></disk>
+<disk type='file' device='cdrom'><target dev='hdb'/></disk>
+</devices></domain>
+END
+virsh -q autostart 1`
+
+// secondGuest adds a guest of the standby from the active node, with refusals and interruptions on the way.
+func secondGuest(l *guestLab, _ int) {
+	const add = "hb add vm 1 --disk=/dev/sdc -y"
+	const uuid = "$(virsh -q list --all --uuid --name | awk '$2 == 1 { print $1 }')"
+	killAt := func(step string) string {
+		return add + " >/root/add.log 2>&1 & timeout 100 sh -c \"until grep -q '^\\[.*" + step + "' /root/add.log; do sleep 0.01; done\"; kill -KILL $!; cat /root/add.log"
+	}
+	l.continues(func(active, standby *machines.Machine) {
+		l.sh(standby, otherGuest)
+		l.sh(active, "! hb add vm nosuch --disk=/dev/sdc -y && ! hb add vm 'a b' --disk=/dev/sdc -y && ! hb add vm 1 -y && ! "+add,
+			"has no guest nosuch", "cannot be the name of a guest", "needs a mirror of its own", "has cache=unsafe", "/dev/sdc (512.0 MiB) is too small")
+		for range 2 {
+			for _, m := range l.Nodes() {
+				noError(l.t, m.GrowDisk("sdc", machines.Growth))
+			}
+		}
+		l.sh(standby, "virsh dumpxml "+uuid+" | sed \"s/ cache='unsafe'//\" | virsh define /dev/stdin")
+		l.sh(standby, killAt("Copy the guest"))
+		l.sh(active, "hb remove 1 -y")
+		l.sh(standby, "virsh -q list --autostart; virsh destroy "+uuid, "running")
+		l.sh(standby, killAt("Create the mount point"))
+		l.sh(active, add)
+		l.sh(standby, add, "is already in group")
+		l.sh(standby, `cd /srv/vm/1; cmp vdb.raw /dev/sdd; cmp hda.raw /var/lib/libvirt/it*/*.iso; dd if=vda.raw bs=1M skip=5000 count=1 status=none | head -n 1
+			grep x:note domain.xml; virsh -q list --transient`, "volume", "kept", "running")
+		l.sh(standby, "hb check --peer=all; hb move drbddisk::r1 -y "+active.Name()+"; hb move drbddisk::r1 -y "+standby.Name()+"; hb stop drbddisk::r1 -y")
+	})
+}
+
+func guestLeaves(l *guestLab, _ int) {
+	l.continues(func(active, _ *machines.Machine) {
+		l.sh(active, "hb remove web -y", "web runs on "+active.Name()+" without the cluster")
+		l.rebootNode(active)
+	})
+}
