@@ -35,6 +35,9 @@ type modelState struct {
 
 	waiting  bool    // the witness has restarted and cannot vote yet
 	notAlone [2]bool // what it has heard since
+
+	bucket *storeModel // If it is set, store replaces r, late, waiting and notAlone.
+	store  uint32
 }
 
 // set changes the state of a node whose disk works.
@@ -42,7 +45,10 @@ func (m *modelNode) set(next Mind) { m.Mind, m.disk = next, next }
 
 // ask gives a request to the real Baton, and reports the holder that the answer names.
 func (s *modelState) ask(x int, do Op) uint8 {
-	names := [...]string{"", "1", "2"}
+	if s.bucket != nil {
+		return s.toBucket(storeEvent{what: "request", x: x, do: do, word: s.n[x].Word})
+	}
+	names := modelNames
 	b := Baton{Holder: names[s.r]}
 	if s.waiting {
 		b = Recovering(b.Holder)
@@ -80,7 +86,10 @@ func (s *modelState) next(broken rule, add func(what string, x int, t modelState
 	c := *s
 	c.conn = !s.conn
 	add("link", 0, c)
-	for r := uint8(0); s.forgets && r < 3; r++ {
+	if s.bucket != nil {
+		s.nextInBucket(add)
+	}
+	for r := uint8(0); s.forgets && s.bucket == nil && r < 3; r++ {
 		c := *s
 		c.r, c.late, c.notAlone, c.waiting = r, [2]bool{}, [2]bool{}, broken != waitAfterRestart
 		add("the witness restarts with another file", 0, c)
@@ -91,6 +100,11 @@ func (s *modelState) next(broken rule, add func(what string, x int, t modelState
 		do := func(what string, f func(c *modelState, m *modelNode)) {
 			c := *s
 			f(&c, &c.n[x])
+			for z := range c.n {
+				if s.bucket != nil && s.n[z].up && !c.n[z].up {
+					c.toBucket(storeEvent{what: "crash", x: z})
+				}
+			}
 			add(what, x, c)
 			for z, sick := range s.sick { // The same step without the write, and the write without the step.
 				was, next := s.n[z], c.n[z].Mind
@@ -106,7 +120,9 @@ func (s *modelState) next(broken rule, add func(what string, x int, t modelState
 				}
 			}
 		}
-		do("witness link", func(c *modelState, m *modelNode) { c.w[x] = !c.w[x] })
+		if s.bucket == nil || x == 0 && *maxNum > 3 { // A request to a bucket can be postponed for ever, so only the levels need this.
+			do("witness link", func(c *modelState, m *modelNode) { c.w[x] = !c.w[x] })
+		}
 		if s.late[x] {
 			do("the baton is given back late", func(c *modelState, m *modelNode) {
 				c.late[x] = false
@@ -249,6 +265,10 @@ func (s *modelState) pack() (k uint64) {
 	mind := func(m Mind) { add(uint64(m.Word), 2); add(uint64(m.Level), 2); add(m.Number, 3) }
 	bit(true, s.conn, s.w[0], s.w[1], s.late[0], s.late[1], s.waiting, s.notAlone[0], s.notAlone[1])
 	add(uint64(s.r), 2)
+	if s.bucket != nil {
+		k = 1<<22 | uint64(s.store)
+		bit(s.conn, s.w[0])
+	}
 	for x, n := range s.n {
 		if s.sick[x] {
 			mind(n.disk)
@@ -299,6 +319,8 @@ func (w *ways) add(k, from uint64) bool {
 func explore(start modelState, broken rule, visit func(s *modelState)) (way []string, states int) {
 	limit := *maxNum
 	switch { // These faults multiply the states.
+	case start.bucket != nil: // With -num=4 and more, the nodes also agree to do without the bucket.
+		limit -= 3
 	case start.forgets:
 		limit -= 2
 	case start.sick != [2]bool{}:
