@@ -9,7 +9,7 @@
 # make check      go vet and make test
 # make soak       long random runs: simulations and fuzzing; make soak-drbd soak-databases: killed daemons and power cuts (root)
 # make campaign   random faults on machines with systemd, PostgreSQL and nginx; a client judges the status [SCHEDULES=50 SEED=1] (root)
-# make availability   the outage that each single fault causes for a PostgreSQL client [SETUP=F,W,FW FAULT=cords,disk- PAIRS=50 SWITCH=2-40] (root)
+# make availability   the outage that each single fault causes for a PostgreSQL client [SETUP=F,W,FW,B,BP FAULT=cords,disk- PAIRS=50 SWITCH=2-40] (root)
 # make recipes    the pages of docs/how-to and the Ansible and Chef examples, each on fresh machines [ONLY=postgresql] (root)
 # make playground two fresh machines and a client to try things on [WITH="postgresql haproxy" MINUTES=60] (root)
 # make e2e pair interop fuzz overload bench bench-rivals bench-drbd bench-kernel   single parts; see docs/internals/testing.md
@@ -43,7 +43,7 @@ DRBD_COMMANDS = drbdadm drbdsetup drbdsetup-84 drbdsetup-83 drbdmeta drbd-overvi
 TESTS     = test check compile test-simulations test-packages test-daemons vet lint sim sim-hashes fuzz soak soak-drbd soak-databases \
 	test-system compile-system apidiff unit builds guides e2e e2e-heartbeat e2e-drbd e2e-pair pair interop interop-config units upgrade race databases bench-scrub \
 	kernel-subset kernel-alone kernel-peer interop-kernel availability availability-sample bench-rivals overload campaign campaign-fixed recipes recipe-postgresql recipe-backup life playground pacemaker demo demo-pair demo-drbd
-.PHONY: all build install install-heartbeatd install-drbdd packages clean needs skips bench bench-drbd bench-kernel $(TESTS)
+.PHONY: all build install install-heartbeatd install-drbdd packages clean needs stores skips bench bench-drbd bench-kernel $(TESTS)
 TESTFLAGS := $(shell '$(GO_FOUND)' env GOFLAGS 2>/dev/null) -trimpath -ldflags=-s -vet=off -count=1
 $(TESTS): export CGO_ENABLED = 0
 $(TESTS): export HA_EMERGENCY = log
@@ -101,8 +101,12 @@ packages: build
 clean:
 	rm -rf bin
 
-needs:
+needs: stores
 	@$(SYSTEM) true
+
+# stores: the S3 servers for the tests of a witness in a bucket.
+stores:
+	@tests/stores.sh
 
 vet:
 	@test -z "$$(gofmt -l $$(git ls-files '*.go'))" || { echo "gofmt would change:"; gofmt -l $$(git ls-files '*.go'); exit 1; }
@@ -119,6 +123,7 @@ check: build vet test
 sim:
 	HB_SEEDS=1000 $(GOTEST) -timeout 20m -run 'TestSimulation' -v ./heartbeatd/cluster ./heartbeatd/daemon/internal/editsim
 	HB_SEEDS=1000 $(GOTEST) -timeout 20m -v ./heartbeatd/internal/arbiter
+	$(GOTEST) -timeout 20m -run Bucket ./heartbeatd/quorum -lost-object
 	$(GOTEST) -tags mutations -timeout 20m -run 'TestMutations' -v ./heartbeatd/cluster
 	RP_SEEDS=1000 $(GOTEST) -timeout 20m -run 'TestSimulation$$|TestTwoPrimaries|TestCrowded|Mutations$$' -v ./drbdd/replica/simworld
 	RP_SEEDS=300 $(GOTEST) -timeout 20m -run 'TestMainlinePeer|TestCommits|TestMedia$$|TestUndecided$$' -v ./drbdd/replica/simworld
@@ -156,7 +161,7 @@ soak-databases:
 	$(MAKE) databases CUTS=200 SNAPSHOTS=50
 
 # unit: the packages' own tests once more, with root and the distribution's programs. The slowest start first.
-unit:
+unit: stores
 	$(SYSTEM) $(GOTEST) -p 4 -timeout 15m $(filter-out $(call list,$(SIMULATIONS) $(LABS) $(GUIDES)),$(call list,./tests/scripts $(DAEMONS) ./...))
 
 # browser: the status page in Chromium. HB_LOGS=DIR saves screenshots.
@@ -195,7 +200,7 @@ campaign:
 		$(GOTEST) -timeout $$((20 + 2 * $(SCHEDULES:fixed=0)))m -v -run '^TestCampaign$$/$(ONLY)' ./tests/install
 
 # availability: the fault matrix. docs/internals/machines.md explains the options.
-availability:
+availability: $(if $(findstring B,$(or $(SETUP),B)),stores)
 	$(SYSTEM) INSTALL_SYSTEMD=1 $(foreach v,SETUP FAULT PAIRS SEED SWITCH LIMITS COMMIT,AVAILABILITY_$v='$(value $v)') \
 		$(GOTEST) -timeout 6h -v -run '^TestAvailability$$' ./tests/availability
 

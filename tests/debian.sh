@@ -109,6 +109,7 @@ enter() {
 		"$goroot" "$(realpath "$goroot/src/..")" "$GOCACHE" "$GOMODCACHE" | grep '^/.' | sort -u | while read -r dir; do
 		[ "$dir" -ef "$root$dir" ] || share "$dir"
 	done
+	[ ! -d "$cache/object-stores" ] || share "$cache/object-stores"
 	cd "$root"
 	pivot_root . mnt
 	export PATH=$goroot/bin:$system_path HOME=/root LANG=C.UTF-8 HA_EMERGENCY=log HA_TEST_SYSTEM=$root

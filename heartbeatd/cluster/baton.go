@@ -31,6 +31,10 @@ type (
 		Disk      string
 		Refused   bool
 		Duplicate string
+
+		// Only a bucket sets these.
+		Failure string        // If it is set, there is no answer, and this is the cause.
+		Took    time.Duration // The request took this long, and may have begun before the one with this ID.
 	}
 
 	// KeepMind writes the word of this node; MindKept ends it.
@@ -64,11 +68,13 @@ type baton struct {
 	askAt   time.Time // the next one
 	heard   time.Time // when it answered last
 	took    time.Duration
+	proven  time.Time // It first answered this daemon at this time.
 	holder  string
 	lost    bool // it was said that the witness does not answer
 
 	held        bool      // the witness has named this node as the holder since it became alone
 	waiting     time.Time // since when the witness says that it cannot vote yet; zero: it can
+	failure     string    // why the last request to a bucket failed
 	witnessDisk string    // what the witness says is wrong with its disk
 	apart       time.Time // since when the nodes hear each other and are not ready to ask for the vote
 
@@ -108,7 +114,9 @@ func (b *baton) lostOnlyWitness(p *peer) bool {
 	return !b.hears() && p.lastStatus.Sub(b.heard) > b.patience()/2
 }
 
-func (b *baton) patience() time.Duration { return max(b.n.cfg.Deadtime, 3*b.every()) }
+func (b *baton) patience() time.Duration {
+	return max(b.n.cfg.Deadtime, 3*b.every(), b.n.cfg.Quorum.Poll/2)
+}
 
 // every is how often the witness is looked at while all is well.
 func (b *baton) every() time.Duration { return max(b.n.cfg.Keepalive, b.n.cfg.Deadtime/4) }
@@ -189,7 +197,7 @@ func (b *baton) watchWitness(p *peer) {
 		b.lost = lost
 		a := Alert{Event: AlertWitnessBack, Reason: "the witness is reachable again"}
 		if lost {
-			a = Alert{Event: AlertWitnessLost, Reason: "the witness does not answer: if a node fails now, there will be no failover"}
+			a = Alert{Event: AlertWitnessLost, Reason: b.outage()}
 			n.log(Warn, "%s", a.Reason)
 		} else {
 			n.log(Info, "%s", a.Reason)
@@ -216,7 +224,10 @@ func (b *baton) watchWitness(p *peer) {
 	case arbiter.ReturnVote:
 		do, every = quorum.Free, batonAgain
 	}
-	if do != b.asked || n.due(b.askAt) || b.askAt.IsZero() || b.askAt.After(n.now.Add(every)) {
+	switch due := do != b.asked || n.due(b.askAt) || b.askAt.IsZero() || b.askAt.After(n.now.Add(every)); {
+	case due && b.answerHolds(p, do):
+		b.heard, b.askAt = n.now, n.now.Add(every)
+	case due:
 		n.askWitness(p, do, every)
 	}
 }
@@ -224,7 +235,7 @@ func (b *baton) watchWitness(p *peer) {
 func (b *baton) voteEvidence(p *peer) arbiter.Vote {
 	n := b.n
 	v := arbiter.Vote{
-		Now: n.now, Keepalive: n.cfg.Keepalive, Deadtime: n.cfg.Deadtime, State: b.mind, Holds: b.holder == n.cfg.Node, Maintenance: n.handsOff(),
+		Now: n.now, Keepalive: b.turnUnit(), Deadtime: n.cfg.Deadtime, State: b.mind, Holds: b.holder == n.cfg.Node, Maintenance: n.handsOff(),
 		InContact: p.together(), Agreed: b.inStep(p), Left: p.shutDown(), DeadAt: p.vote.deadAt, Urgent: b.urgent(),
 		Active: n.runsSomething(), CutOff: p.fencing.cutOff, Futile: n.futile() != "", Silent: b.unanswered > silentAfter, BackAt: b.backAt,
 		Deaf: b.unanswered > 1 && b.asked != quorum.Take,
@@ -245,10 +256,16 @@ func (n *Node) witnessSaid(ev WitnessSaid) {
 	if p == nil || ev.ID != b.askID {
 		return
 	}
+	if b.failure = ev.Failure; b.failure != "" {
+		return
+	}
 	if n.noteWitnessClone(p, ev); ev.Refused {
 		return
 	}
-	b.heard, b.took, b.holder = n.now, n.now.Sub(b.askedAt), ev.Holder
+	if b.proven.IsZero() {
+		b.proven = n.now
+	}
+	b.heard, b.took, b.holder = n.now, max(n.now.Sub(b.askedAt), ev.Took), ev.Holder
 	if b.unanswered > silentAfter {
 		b.backAt = n.now
 	}

@@ -41,7 +41,7 @@ func (n *Node) cloneTroubles() []Trouble {
 	}
 	list := mapList(n.clones.Troubles(), exportTrouble)
 	if b := &n.baton; b.clone.addr != "" && n.partner() != nil && !slices.ContainsFunc(list, func(t Trouble) bool { return t.Subject == n.cfg.Node }) {
-		list = append(list, b.clone.troubles(n.cfg.Node, b.hears())...)
+		list = append(list, b.cloneTroubles()...)
 	}
 	return list
 }

@@ -31,6 +31,7 @@ type Quorum struct {
 	Time    time.Duration // after deadtime: by then all has stopped here
 	Witness string        // of two nodes: the third machine, which has the baton; "": none
 	Mind    quorum.Mind   // what the disk has
+	Poll    time.Duration // If the witness is a bucket, an idle node sends a request only this often. Otherwise it is 0.
 
 	Unwritten *Unwritten // from the last NoteUnwritten since the machine booted
 }

@@ -117,14 +117,16 @@ func (b *baton) witnessTroubles(p *peer) (list []Trouble) {
 	}
 	lasts := func(since time.Time) bool { return !since.IsZero() && n.now.Sub(since) >= b.patience() }
 	switch {
+	case b.isBucket() && (!b.hears() || b.proven.IsZero()): // The store has yet to pass its test.
+		add("witness_unreachable", witness, "%s", b.outage())
 	case !b.hears():
-		add("witness_unreachable", witness, "the witness does not answer: if a node fails now, there will be no failover; check that it runs and has the current authkeys")
+		add("witness_unreachable", witness, "%s; check that it runs and has the current authkeys", b.outage())
 	case p.together() && p.vote.names != "" && p.vote.names != witness:
 		add("witness_differs", p.name, "%s asks another witness, %s: if a node is lost now, nobody takes over", p.name, p.vote.names)
 	case p.together() && !p.vote.witness:
 		add("witness_unreachable", p.name, "%s cannot reach the witness: if a node fails now, there will be no failover", p.name)
-	case lasts(b.waiting):
-		add("witness_cannot_vote", witness, "the witness has restarted and cannot vote until both nodes have contacted it: if a node fails now, there will be no failover")
+	case lasts(b.waiting), b.isBucket() && !b.waiting.IsZero():
+		add("witness_cannot_vote", witness, "%s and cannot vote until both nodes have contacted it: if a node fails now, there will be no failover", b.lostState())
 	case lasts(b.apart) && b.mind.Keeps() && n.peerOverratesCopy():
 		add("quorum_not_agreed", p.name, "%s may have an out-of-date copy of a mirror, so it cannot take over until DRBD has connected", p.name)
 	case lasts(b.apart):
@@ -167,7 +169,7 @@ func (b *baton) whyWaiting(p *peer) string {
 	case b.mind.Word == quorum.Out:
 		return p.name + " went on without " + b.n.cfg.Node + " and has the newer data"
 	case b.mind.MayAsk() && b.hears():
-		return "the witness has restarted and has had no contact with " + p.name + " since"
+		return b.lostState() + " and has had no contact with " + p.name + " since"
 	case b.mind.MayAsk():
 		return "neither " + p.name + " nor the witness answers"
 	}

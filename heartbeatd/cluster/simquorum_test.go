@@ -3,6 +3,7 @@ package cluster
 import (
 	"math/rand/v2"
 	"slices"
+	"testing"
 	"time"
 
 	"example.org/classicha.git/heartbeatd/fence"
@@ -26,9 +27,18 @@ type simQuorum struct {
 // quorumMutations can only be noticed here.
 var quorumMutations = []mutation{hearingIsEnough, takeAtOnce, ignoreRefusal, goOnAlone, goOnUnasked, takeLinesAtOnce, countWhoLeft, joinUnheard, stopCounts}
 
+// TestSimulationBucket covers the timing of the requests. Package quorum explores the reads and writes of the object.
+func TestSimulationBucket(t *testing.T) {
+	runSimulation(t, func(seed uint64, m mutation, tracing bool) *simWorld {
+		w := newSimWorld(seed, m, tracing)
+		w.poll = 20 * time.Second
+		return w
+	})
+}
+
 func (w *simWorld) drawQuorum() {
 	wanted := slices.Contains(quorumMutations, w.mutation) || quorumScenes[w.mutation] != nil
-	if len(w.nodes) < 2 || w.seed%5 != 2 && !wanted || w.base.AutoFailback == FailbackLegacy {
+	if len(w.nodes) < 2 || w.seed%5 != 2 && !wanted && w.poll == 0 || w.base.AutoFailback == FailbackLegacy {
 		return
 	}
 	q := &simQuorum{rng: rand.New(rand.NewPCG(w.seed, 2)), cut: make([]time.Duration, len(w.nodes))}
@@ -44,7 +54,7 @@ func (w *simWorld) drawQuorum() {
 	}
 	c.Time = 5*time.Second + time.Duration(q.rng.IntN(15))*time.Second
 	if len(w.nodes) == 2 {
-		c.Witness = "gw"
+		c.Witness, c.Poll = "gw", w.poll
 	}
 	if wanted {
 		w.base.Fencing, c.Time = false, 5*time.Second

@@ -52,8 +52,9 @@ type simWorld struct {
 
 	services *simServices
 	alerts   simAlerts
-	quorum   *simQuorum   // nil: no_quorum ignore
-	perGroup *simPerGroup // nil: no node ever has failover per-group
+	poll     time.Duration // If it is set, two nodes have a witness with the timing of a bucket.
+	quorum   *simQuorum    // nil: no_quorum ignore
+	perGroup *simPerGroup  // nil: no node ever has failover per-group
 
 	simDuel
 
@@ -157,7 +158,7 @@ func newSimWorld(seed uint64, m mutation, tracing bool) *simWorld {
 // draw makes the cluster of this seed.
 func (w *simWorld) draw() {
 	count := []int{2, 2, 2, 2, 2, 2, 3, 3, 3, 4, 5, 1}[w.Intn(12)]
-	if w.perGroup != nil {
+	if w.perGroup != nil || w.poll > 0 {
 		count = 2
 	}
 	ka := []time.Duration{100, 500, 1000, 1000}[w.Intn(4)] * time.Millisecond

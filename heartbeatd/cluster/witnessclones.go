@@ -63,14 +63,17 @@ func (n *Node) stayVisibleToWitness() {
 	}
 }
 
-// troubles reports the other machine. Unless this one is refused, that ends when the witness no longer answers.
-func (w witnessClone) troubles(node string, witnessAnswers bool) []Trouble {
-	if !w.refused && !witnessAnswers {
+// cloneTroubles reports the other machine. Unless this one is refused, that ends when the witness no longer answers.
+func (b *baton) cloneTroubles() []Trouble {
+	w, node := b.clone, b.n.cfg.Node
+	if !w.refused && !b.hears() {
 		return nil
 	}
 	outcome := "the witness refuses that machine"
 	if w.refused {
 		outcome = "the witness serves only that machine"
+	} else if b.isBucket() {
+		outcome = "it can take the vote in the bucket"
 	}
 	text := "a second machine (" + w.addr + ") uses the node name " + node + ", and " + outcome + clone.Remedy
 	return []Trouble{{Kind: clone.KindDuplicate, Subject: node, Text: text, Critical: w.refused}}

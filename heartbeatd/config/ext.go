@@ -94,7 +94,7 @@ var ExtDirectives = []Directive{
 	{Name: "prefer", Whole: true, Syntax: "GROUP NODE... [only]", Doc: "with three or more nodes: the order of failover targets after the group's preferred node"},
 	{Name: "stopped", Whole: true, Syntax: "GROUP", Doc: "stop a group, and keep it stopped on all nodes"},
 	{Name: "no_quorum", Once: true, Whole: true, Syntax: "ignore|freeze|stop [TIME]", Default: "ignore", Doc: "what a node does when it has lost quorum"},
-	{Name: "witness", Once: true, Whole: true, Syntax: "HOST[:PORT]", Doc: "a third host that runs heartbeatd --witness and acts as the tie-breaker between two nodes"},
+	{Name: "witness", Once: true, Whole: true, Syntax: "HOST[:PORT]|BUCKET...", Doc: "the tie-breaker between two nodes: a third host that runs heartbeatd --witness, or a bucket of an object store"},
 	{Name: "monitor", Whole: true, Syntax: "RESOURCE|all [OPTION=VALUE...] [CHECK]", Doc: "check a resource regularly, restart it when it fails, and fail its group over if that does not help"},
 	{Name: "runs_everywhere", Whole: true, Syntax: "RESOURCE...", Doc: "these resources may also run on a node that does not own their group"},
 	{Name: "alert", Whole: true, Syntax: "ADDRESS|/PROGRAM [ARGUMENT...]", Doc: "notify operators of changes in the cluster, by mail or through a program"},

@@ -18,6 +18,7 @@ type QuorumLines struct {
 	Witness    string        // its host; "": none
 	Port       int
 	WitnessPos Pos
+	Bucket     Bucket // If it is set, Witness is its name, s3://BUCKET/PREFIX.
 }
 
 const quorumTime = 20 * time.Second
@@ -25,8 +26,11 @@ const quorumTime = 20 * time.Second
 // WitnessPort is that of a witness, if haext.cf names no other.
 const WitnessPort = 694
 
-// WitnessAddr is HOST:PORT.
+// WitnessAddr is HOST:PORT, or the URL of a bucket's prefix.
 func (q *QuorumLines) WitnessAddr() string {
+	if q.HasBucket() {
+		return q.Bucket.Endpoint + "/" + q.Bucket.Path
+	}
 	if strings.Contains(q.Witness, ":") {
 		return fmt.Sprintf("[%s]:%d", q.Witness, q.Port)
 	}
@@ -39,7 +43,9 @@ func (q *QuorumLines) String() string {
 	if q.Policy == quorum.Stop {
 		s += fmt.Sprintf(" %dms", q.Time.Milliseconds())
 	}
-	if q.Witness != "" {
+	if q.HasBucket() {
+		s += "\nwitness " + strings.Join(q.Bucket.words(), " ")
+	} else if q.Witness != "" {
 		s += "\nwitness " + q.WitnessAddr()
 	}
 	return s + "\n"
@@ -55,7 +61,7 @@ func parseNoQuorum(e *Ext, _, rest token, at func(token) Pos) ([]string, Finding
 	if len(w) == 0 {
 		return nil, extFail(at(rest), "no_quorum: the policy is missing", write)
 	}
-	q := QuorumLines{Time: quorumTime, Pos: at(w[0]), Witness: e.Quorum.Witness, Port: e.Quorum.Port, WitnessPos: e.Quorum.WitnessPos}
+	q := QuorumLines{Time: quorumTime, Pos: at(w[0]), Witness: e.Quorum.Witness, Port: e.Quorum.Port, WitnessPos: e.Quorum.WitnessPos, Bucket: e.Quorum.Bucket}
 	word := strings.ToLower(w[0].text)
 	for q.Policy = quorum.Ignore; q.Policy.String() != word; q.Policy++ {
 		if q.Policy == quorum.Stop {
@@ -88,6 +94,9 @@ func parseNoQuorum(e *Ext, _, rest token, at func(token) Pos) ([]string, Finding
 
 func parseWitness(e *Ext, _, rest token, at func(token) Pos) ([]string, Findings) {
 	w := words(rest.text, " \t", rest.col)
+	if len(w) > 0 && IsBucket(w[0].text) {
+		return parseBucket(e, w, at)
+	}
 	if len(w) != 1 {
 		return nil, extFail(at(rest), "witness: exactly one host is required", "write witness HOST, or witness HOST:PORT")
 	}
@@ -102,9 +111,9 @@ func parseWitness(e *Ext, _, rest token, at func(token) Pos) ([]string, Findings
 	}
 	host = strings.Trim(host, "[]")
 	if host == "" || strings.ContainsAny(host, "/@,;") || strings.HasPrefix(host, "-") {
-		return nil, extFail(at(w[0]), fmt.Sprintf("witness: %q is not a valid host", w[0].text), "write a host name or IP address, as in witness gw.example.org")
+		return nil, extFail(at(w[0]), fmt.Sprintf("witness: %q is not a valid host", w[0].text), "write a host name or IP address, as in witness gw.example.org, or s3://BUCKET/PREFIX")
 	}
-	e.Quorum.Witness, e.Quorum.Port, e.Quorum.WitnessPos = host, port, at(w[0])
+	e.Quorum.Witness, e.Quorum.Port, e.Quorum.WitnessPos, e.Quorum.Bucket = host, port, at(w[0]), Bucket{}
 	return []string{w[0].text}, nil
 }
 
@@ -114,8 +123,8 @@ func checkQuorum(e *Ext, ha *HA) (fs Findings) {
 	has := q.Witness != ""
 	switch {
 	case len(ha.Nodes) == 0:
-	case has && slices.ContainsFunc(ha.Nodes, func(n string) bool { return strings.EqualFold(n, q.Witness) }):
-		return extFail(q.WitnessPos, fmt.Sprintf("witness: %s is a node of the cluster, so its vote would be lost when that node fails", q.Witness), "use a third host")
+	case has && slices.ContainsFunc(ha.Nodes, func(n string) bool { return strings.EqualFold(n, q.WitnessHost()) }):
+		return extFail(q.WitnessPos, fmt.Sprintf("witness: %s is a node of the cluster, so its vote would be lost when that node fails", q.WitnessHost()), "use a third host")
 	case has && len(ha.Nodes) > 2:
 		return extFail(line(q.WitnessPos), fmt.Sprintf("witness: %s nodes decide by majority and do not use a witness", inWords(len(ha.Nodes))), "remove the line")
 	case q.Policy == quorum.Ignore && has:

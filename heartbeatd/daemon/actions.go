@@ -79,6 +79,8 @@ func (d *Daemon) perform(actions []cluster.Action) {
 			if d.witness != nil {
 				d.witness.Identify(d.host, a.Standing, a.Lease)
 				d.witness.AskAs(a.ID, a.Do, a.Word)
+			} else if d.bucket != nil {
+				d.bucket.Ask(a)
 			}
 		case cluster.NoteUnwritten:
 			d.noteUnwritten(a.State)

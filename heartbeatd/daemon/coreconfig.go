@@ -8,6 +8,7 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/daemon/internal/reload"
+	"example.org/classicha.git/heartbeatd/internal/bucket"
 	"example.org/classicha.git/heartbeatd/monitor"
 	"example.org/classicha.git/heartbeatd/quorum"
 	"example.org/classicha.git/heartbeatd/resource"
@@ -119,6 +120,8 @@ func quorumRules(q *config.QuorumLines) cluster.Quorum {
 		return cluster.Quorum{}
 	case q.Witness == "":
 		return cluster.Quorum{Policy: q.Policy, Time: q.Time}
+	case q.HasBucket():
+		return cluster.Quorum{Policy: q.Policy, Time: q.Time, Witness: q.WitnessAddr(), Poll: bucket.Poll}
 	}
 	return cluster.Quorum{Policy: q.Policy, Time: q.Time, Witness: strings.ToLower(q.WitnessAddr())}
 }

@@ -23,6 +23,7 @@ import (
 	"example.org/classicha.git/heartbeatd/daemon/state"
 	"example.org/classicha.git/heartbeatd/daemon/watchdog"
 	"example.org/classicha.git/heartbeatd/fencer"
+	"example.org/classicha.git/heartbeatd/internal/bucket"
 	"example.org/classicha.git/heartbeatd/internal/drbd"
 	"example.org/classicha.git/heartbeatd/internal/seal"
 	"example.org/classicha.git/heartbeatd/internal/tickle"
@@ -153,10 +154,13 @@ type Daemon struct {
 	unresolved string          // the problem with the witness's name that was reported last
 	witness    *witness.Client // nil: there is none
 	asks       string          // its address
+	bucket     *bucket.Client  // It replaces witness if that is a bucket.
 	endWitness context.CancelFunc
-	keys       *message.Keys
-	generation uint64
-	host       string // see hostID
+
+	witnessHost string // The nodes contact this host.
+	keys        *message.Keys
+	generation  uint64
+	host        string // see hostID
 
 	witnessInClear bool // see reportWitnessEncryption
 }

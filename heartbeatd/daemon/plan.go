@@ -68,8 +68,12 @@ func (d *Daemon) planChange(next *config.Config, source *configSource, from stri
 	old, model := reload.Model(d.conf, found[0]), reload.Model(next, found[1])
 	old.Keys = d.fileKeys.Load()
 	if d.losesWitness(next) {
+		remedy := "check its address, and give it the new key first"
+		if next.Ext.Quorum.HasBucket() {
+			remedy = "hb_check shows the cause"
+		}
 		model.Faults = append(model.Faults, plan.Fault{ID: "witness", Text: "the witness " + next.Ext.Quorum.Witness +
-			" does not answer with the new files, so there would be no failover; check its address, and give it the new key first"})
+			" does not answer with the new files, so there would be no failover; " + remedy})
 	}
 	var p plan.Plan
 	for end := time.Now().Add(unheardWait); ; {
@@ -93,6 +97,6 @@ func (d *Daemon) losesWitness(next *config.Config) bool {
 	old := *d.conf
 	old.Keys = d.fileKeys.Load()
 	was, is := extOf(&old).Quorum, extOf(next).Quorum
-	same := was.Witness == is.Witness && old.HA.Cluster == next.HA.Cluster && reflect.DeepEqual(old.Keys, next.Keys)
+	same := was.Witness == is.Witness && was.Bucket == is.Bucket && old.HA.Cluster == next.HA.Cluster && (is.HasBucket() || reflect.DeepEqual(old.Keys, next.Keys))
 	return !same && was.Witness != "" && is.Witness != "" && !witness.Reached(next) && witness.Reached(&old)
 }

@@ -12,6 +12,7 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/daemon/state"
+	"example.org/classicha.git/heartbeatd/internal/resolve"
 	"example.org/classicha.git/heartbeatd/quorum"
 	"example.org/classicha.git/heartbeatd/witness"
 
@@ -86,9 +87,10 @@ func (d *Daemon) quorumTaken() {
 func (d *Daemon) useQuorum() (err error) {
 	q := &d.quorum
 	rules := quorumRules(q)
-	if d.witness != nil && d.asks != rules.Witness {
+	d.witnessHost = q.WitnessHost()
+	if d.endWitness != nil && (d.asks != rules.Witness || d.bucket != nil) { // The options of a bucket may have changed.
 		d.endWitness()
-		d.witness = nil
+		d.witness, d.bucket, d.endWitness = nil, nil, nil
 	}
 	if q.Policy == quorum.Ignore {
 		if d.confirmed != nil {
@@ -109,6 +111,12 @@ func (d *Daemon) useQuorum() (err error) {
 	if rules.Witness == "" || d.witness != nil {
 		return nil
 	}
+	if q.HasBucket() {
+		var ctx context.Context
+		ctx, d.endWitness = context.WithCancel(d.ctx)
+		d.useBucket(ctx)
+		return nil
+	}
 	w, err := witness.Dial(q.WitnessAddr(), d.conf.HA.Cluster, d.conf.HA.Node, d.generation, d.keys, func(id uint64, a quorum.Answer) {
 		d.post(cluster.WitnessSaid{ID: id, Holder: a.Holder, Waiting: a.Waiting, Disk: a.Disk, Refused: a.Refused, Duplicate: a.Duplicate})
 	})
@@ -124,13 +132,13 @@ func (d *Daemon) useQuorum() (err error) {
 
 // reportWitnessName tells the core when the witness's name ceases or begins to resolve. It runs in the loop.
 func (d *Daemon) reportWitnessName() {
-	problem := ""
-	if d.witness != nil {
-		problem = d.witness.NameProblem()
+	problem, host := "", d.witnessHost
+	if d.endWitness != nil {
+		problem = resolve.Default.Problem(host)
 	}
 	switch {
 	case problem == "":
-	case d.witness.HasAddress():
+	case len(resolve.Default.Known("ip", host)) > 0:
 		problem += "; known addresses are used until heartbeat stops"
 	default:
 		problem += "; no address is known, so it cannot be reached"
@@ -141,7 +149,7 @@ func (d *Daemon) reportWitnessName() {
 	d.unresolved = problem
 	report := cluster.HostTroubles{Source: "witness name"}
 	if problem != "" {
-		text := fmt.Sprintf("%s cannot resolve the witness %s: %s; repair DNS or use /etc/hosts", d.conf.HA.Node, d.quorum.Witness, problem)
+		text := fmt.Sprintf("%s cannot resolve the witness %s: %s; repair DNS or use /etc/hosts", d.conf.HA.Node, host, problem)
 		d.log.Warnf("%s", text)
 		report.List = []cluster.Trouble{{Kind: "witness_name_unresolved", Subject: d.quorum.Witness, Text: text}}
 	}

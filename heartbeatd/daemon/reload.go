@@ -130,6 +130,8 @@ func (d *Daemon) reloadKeys(is map[string]time.Time) error {
 	d.call(func() {
 		if d.keys = keys; d.witness != nil {
 			d.witness.SetKeys(keys)
+		} else if d.bucket != nil {
+			d.bucket.SetKeys(keys)
 		}
 	})
 	return nil

@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 
+	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/internal/bringup/plan"
 	"example.org/classicha.git/heartbeatd/internal/services"
 )
@@ -332,8 +333,15 @@ func (a *Answers) SetDisk(s string) error {
 	return nil
 }
 
-// SetWitness takes the name or address of a third machine.
+// SetWitness takes the name or address of a third machine, or a bucket with its options as haext.cf has them.
 func (a *Answers) SetWitness(s string) error {
+	if config.IsBucket(s) {
+		words, err := config.BucketWords(s)
+		if err == nil {
+			a.Witness = words
+		}
+		return err
+	}
 	if err := word("host name", s, "the name or address of the witness host"); err != nil {
 		return err
 	}

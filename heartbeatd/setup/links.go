@@ -15,7 +15,7 @@ func (a *Answers) ManagementHosts() (hosts []string) {
 		}
 	}
 	if ext := a.ext(); ext.Quorum.Witness != "" {
-		hosts = append(hosts, ext.Quorum.Witness)
+		hosts = append(hosts, ext.Quorum.WitnessHost())
 	}
 	return hosts
 }

@@ -2,6 +2,7 @@ package tools
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"io"
 	"os"
@@ -13,6 +14,7 @@ import (
 	"example.org/classicha.git/heartbeatd/config/check"
 	"example.org/classicha.git/heartbeatd/config/sysenv"
 	"example.org/classicha.git/heartbeatd/daemon/state"
+	"example.org/classicha.git/heartbeatd/internal/bucket"
 	"example.org/classicha.git/heartbeatd/resource"
 	"example.org/classicha.git/heartbeatd/witness"
 	"example.org/classicha.git/internal/screen"
@@ -60,6 +62,7 @@ func findings(dir string, more ...Finder) (found config.Findings, host string, e
 		return err
 	}
 	env.Witness, env.WitnessDisk = witness.Reached, witness.DiskProblem
+	env.Bucket = func(c *config.Config) error { return bucket.Check(context.Background(), c) }
 	found = check.Files(sysenv.Files(dir), env)
 	c, _ := config.Load(sysenv.Files(dir), env.Env)
 	if !found.Refused() {

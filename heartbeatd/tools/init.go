@@ -37,7 +37,7 @@ var answerOptions = []struct {
 	{getopt.Row{Name: "encrypt", Value: "yes|no", Help: "encrypt heartbeats and replication (default: yes)"}, (*setup.Answers).SetEncrypt},
 	{getopt.Row{Name: "gateway", Value: "ADDRESS", Help: "the router that the active node must reach, or none"}, (*setup.Answers).SetGateway},
 	{getopt.Row{Name: "fence", Value: "DEVICE", Help: "a fence device, as NODE=AGENT:NAME=VALUE,..."}, (*setup.Answers).AddDevice},
-	{getopt.Row{Name: "witness", Value: "HOST", Help: "a third host that acts as a tie-breaker"}, (*setup.Answers).SetWitness},
+	{getopt.Row{Name: "witness", Value: "HOST", Help: "a tie-breaker: a third host, or a bucket as in\n's3://BUCKET/PREFIX endpoint=URL secrets=FILE'"}, (*setup.Answers).SetWitness},
 	{getopt.Row{Name: "timings", Value: "normal|slow", Help: "slow tolerates pauses of a virtual machine"}, (*setup.Answers).SetTimings},
 	{getopt.Row{Name: "alert", Value: "TARGET", Help: "a mail address or program that receives alerts"}, (*setup.Answers).AddAlert},
 	{getopt.Row{Name: "group", Value: "LINE", Help: "an additional line for haresources"}, (*setup.Answers).AddGroup},
@@ -133,6 +133,8 @@ func HbInit(args []string, dir string, stdin io.Reader, stdout, stderr io.Writer
 	switch words := p.Operands(); {
 	case len(words) > 0 && i.has("fence"): // It may be the rest of a password.
 		return i.fail(initUsage, errors.New(`unexpected argument; if a fence password contains a space, quote it twice, as in --fence='...,password="a b"'`))
+	case len(words) > 0 && i.has("witness") && strings.Contains(words[0], "="):
+		return i.fail(initUsage, errors.New(`unexpected argument; quote a bucket together with its options, as in --witness='s3://BUCKET/PREFIX endpoint=URL secrets=FILE'`))
 	case len(words) > 0:
 		return i.fail(initUsage, fmt.Errorf("unexpected argument %q; name a node with --node=%[1]s=ADDRESS, or a service with --service=%[1]s", words[0]))
 	case join != "" && len(i.given) > 0:

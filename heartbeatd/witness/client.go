@@ -1,7 +1,6 @@
 package witness
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"math/rand/v2"
@@ -11,6 +10,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/internal/bucket"
 	"example.org/classicha.git/heartbeatd/internal/resolve"
 	"example.org/classicha.git/heartbeatd/internal/seal"
 	"example.org/classicha.git/heartbeatd/message"
@@ -143,16 +143,7 @@ func (c *Client) sendToAll(r quorum.Request) bool {
 }
 
 // NameProblem says why the last lookup of the witness's name failed, or returns "".
-func (c *Client) NameProblem() string {
-	dns, failed := errors.AsType[*net.DNSError](c.names.Failure("ip", c.host))
-	switch {
-	case !failed:
-		return ""
-	case dns.IsNotFound:
-		return "the name is not known"
-	}
-	return "no answer from the name server " + cmp.Or(dns.Server, "in /etc/resolv.conf")
-}
+func (c *Client) NameProblem() string { return c.names.Problem(c.host) }
 
 // HasAddress reports whether any address of the witness is known.
 func (c *Client) HasAddress() bool { return len(c.names.Known("ip", c.host)) > 0 }
@@ -192,13 +183,16 @@ func Reached(c *config.Config) bool {
 	if c.HA == nil || c.Keys == nil {
 		return true // something else is wrong
 	}
+	if c.Ext.Quorum.HasBucket() {
+		return bucket.Check(context.Background(), c) == nil
+	}
 	_, answered := look(c.Ext.Quorum.WitnessAddr(), c.HA.Cluster, c.HA.Node, c.Keys, c.Ext.Encrypt, 3*time.Second)
 	return answered
 }
 
 // DiskProblem is for --check: what the witness of a configuration says is wrong with its disk, or "".
 func DiskProblem(c *config.Config) string {
-	if c.HA == nil || c.Keys == nil {
+	if c.HA == nil || c.Keys == nil || c.Ext.Quorum.HasBucket() {
 		return ""
 	}
 	a, _ := look(c.Ext.Quorum.WitnessAddr(), c.HA.Cluster, c.HA.Node, c.Keys, c.Ext.Encrypt, 3*time.Second)

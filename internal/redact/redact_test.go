@@ -35,7 +35,7 @@ var withSecrets = []string{
 var withoutSecrets = []string{
 	"", "IPaddr2::10.0.0.1/24/eth0", "IPv6addr::2001:db8::1", "MailTo::root@example.org::subject", "systemd:getty@tty1",
 	"Filesystem:://nas/share::/mnt::cifs::credentials=/etc/cifs,user=u@example.org", "Filesystem::nas:/export::/mnt::nfs::sec=krb5",
-	"Svc::password_file=/etc/pw::passwd_script=/bin/pw::secretfile=/etc/s::ssl_key=/etc/ssl/a.key",
+	"Svc::password_file=/etc/pw::passwd_script=/bin/pw::secretfile=/etc/s::ssl_key=/etc/ssl/a.key", "witness s3://ha secrets=/etc/ha.d/bucket.secrets",
 	"Svc::passive=1::bypass=2::passno=2::keymap=de::use_token=yes::password=", "Svc::password::x", "OCF::keystone::token",
 	"http://host:8080/users/a@b", "http://[::1]:80/a@b", "ssh://root@host", "auth=md5",
 	"packets are signed with another secret: make authkeys the same", "/etc/passwd: no such file",

@@ -113,6 +113,8 @@ func (k *checker) quorum() {
 	}
 	switch {
 	case q.Policy == quorum.Ignore || q.Witness == "":
+	case q.HasBucket():
+		k.bucket()
 	case k.env.Witness != nil && !k.env.Witness(k.c):
 		k.warn(q.WitnessPos, fmt.Sprintf("witness: %q does not answer (no heartbeatd --witness on port %d?)", q.Witness, q.Port),
 			"start the witness on that host, with this cluster's authkeys in /etc/ha.d/witness/"+ha.Cluster)
@@ -120,5 +122,18 @@ func (k *checker) quorum() {
 		if problem := k.env.WitnessDisk(k.c); problem != "" {
 			k.warn(q.WitnessPos, fmt.Sprintf("witness: %q still votes, but its disk needs repair: %s", q.Witness, problem), "repair /var/lib/heartbeat on the witness")
 		}
+	}
+}
+
+func (k *checker) bucket() {
+	q := &k.c.Ext.Quorum
+	if strings.HasPrefix(q.Bucket.Endpoint, "http:") {
+		k.warn(q.WitnessPos, "witness: without TLS, a host on the way to the store could give the vote to both nodes", "use an endpoint with https://")
+	}
+	if k.env.Bucket == nil || k.c.Keys == nil {
+		return
+	}
+	if err := k.env.Bucket(k.c); err != nil {
+		k.warn(q.WitnessPos, fmt.Sprintf("witness: %s cannot be used: %v", q.Witness, err), "fix that; until then there is no failover")
 	}
 }

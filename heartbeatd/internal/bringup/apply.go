@@ -15,6 +15,7 @@ import (
 	"example.org/classicha.git/heartbeatd/config/sysenv"
 	"example.org/classicha.git/heartbeatd/internal/audit"
 	"example.org/classicha.git/heartbeatd/internal/bringup/plan"
+	"example.org/classicha.git/heartbeatd/internal/bucket"
 	"example.org/classicha.git/heartbeatd/remote"
 	"example.org/classicha.git/heartbeatd/witness"
 	"example.org/classicha.git/internal/pace"
@@ -75,7 +76,7 @@ func (c *Cluster) performOn(ctx context.Context, s *plan.State, kind plan.Kind, 
 	case plan.TestConfig:
 		return c.testConfig(ctx, n)
 	case plan.TestWitness:
-		return c.testWitness()
+		return c.testWitness(ctx)
 	case plan.Erase:
 		return c.erase(ctx, n, s.Facts[n].Disk.Size)
 	case plan.CreateMetadata:
@@ -171,8 +172,14 @@ func (c *Cluster) judgeCheck(n int, out string) error {
 }
 
 // testWitness fails on a first run, because the witness can only be given the cluster's secret once that exists.
-func (c *Cluster) testWitness() error {
+func (c *Cluster) testWitness(ctx context.Context) error {
 	conf, found := config.Load(sysenv.Files(c.Dir), sysenv.Env(c.Dir))
+	if !found.Refused() && conf.Ext.Quorum.HasBucket() {
+		if err := bucket.Check(ctx, conf); err != nil {
+			return fmt.Errorf("the witness %s cannot be used: %w\nFix the cause, and repeat the command", conf.Ext.Quorum.Witness, err)
+		}
+		return nil
+	}
 	if found.Refused() || conf.Ext.Quorum.Witness == "" || witness.Reached(conf) {
 		return nil
 	}

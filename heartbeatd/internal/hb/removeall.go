@@ -35,7 +35,7 @@ done
 rm -f hb_init.state hb_init.answers
 sync -f .
 cd ` + config.StateDir + `
-rm -f hb_peers hb_peer_addresses hb_fences hb_left hb_maintenance hb_no_quorum hb_quorum hb_promises hb_copies hb_encrypt hostcache delhostcache
+rm -f hb_peers hb_peer_addresses hb_fences hb_left hb_maintenance hb_no_quorum hb_quorum hb_bucket hb_promises hb_copies hb_encrypt hostcache delhostcache
 rm -rf changes
 sync -f .`
 
@@ -77,7 +77,9 @@ func (c *call) removeAll(ctx context.Context, old *removal) error {
 			r.DRBDFiles = append(r.DRBDFiles, name)
 		}
 	}
-	if host := conf.Ext.Quorum.Witness; host != "" {
+	if q := conf.Ext.Quorum; q.HasBucket() {
+		c.Printf("Note: the witness %s is not changed. Afterwards, delete its object, and %s on the nodes.", q.Witness, q.Bucket.Secrets)
+	} else if host := q.Witness; host != "" {
 		c.Printf("Note: the witness %s is not changed. Afterwards, delete %s there.", host, change.WitnessKeys(conf))
 	}
 	steps := []session.Step{c.guardStep(r, conf, mirrors)}

@@ -12,6 +12,7 @@ import (
 	drbd "example.org/classicha.git/drbdd/config"
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/internal/bucket"
 	"example.org/classicha.git/heartbeatd/internal/hb/change"
 	"example.org/classicha.git/heartbeatd/internal/hb/edit"
 	"example.org/classicha.git/heartbeatd/internal/hb/session"
@@ -23,12 +24,17 @@ import (
 )
 
 var witnessVerb = verb{
-	Name: "witness", Operands: "[USER@]HOST", Summary: "add or replace the witness (tie-breaker)",
-	Details: `A witness is a third host that decides which of two nodes continues if they lose contact.
-HOST needs the package heartbeatd, an ssh login from one of the nodes, and UDP port 694. Both nodes need a watchdog device.
+	Name: "witness", Operands: "HOST|BUCKET...", Summary: "add or replace the witness (tie-breaker)",
+	Details: `A witness is a third host or an S3 bucket that decides which of two nodes continues if they lose contact.
+Both nodes need a watchdog device. This verb adds the settings to the cluster's files, and replaces any other witness. The services keep running.
 
-This verb gives HOST the cluster's key, starts the witness there, and adds the settings to the cluster's files. The services keep running.
-"hb rekey" needs the ssh login again. If the cluster has another witness, HOST replaces it.`,
+HOST needs the package heartbeatd, an ssh login from one of the nodes (as root, or write USER@HOST), and UDP port 694. This verb gives HOST the cluster's key, and starts the witness there.
+"hb rekey" needs the ssh login again.
+
+A bucket is followed by the settings endpoint and secrets, and optionally region. This verb tests the store, and copies the file with the credentials to the peer.
+
+    hb witness s3://example-ha/shop endpoint=https://s3.example.org \
+      secrets=/etc/ha.d/bucket.secrets`,
 	Run: func(ctx context.Context, c *call) error { return c.conclude(ctx, c.addWitness(ctx)) },
 }
 
@@ -36,7 +42,7 @@ This verb gives HOST the cluster's key, starts the witness there, and adds the s
 func withWitness(files change.Files, conf *config.Config, mirrors *drbd.Config, host string) (change.Files, error) {
 	files = maps.Clone(files)
 	ext := files[config.ExtName]
-	if conf.Ext.Quorum.Witness != host {
+	if conf.Ext.Quorum.Witness != host { // A bucket always differs, because host includes its settings.
 		ext = edit.Set(ext, "witness "+host)
 	}
 	if files[config.ExtName] = ext; conf.Ext.Quorum.Witness != "" {
@@ -76,7 +82,17 @@ func withWitness(files change.Files, conf *config.Config, mirrors *drbd.Config, 
 func (c *call) addWitness(ctx context.Context) error {
 	login := c.Args[0]
 	host := login[strings.LastIndexByte(login, '@')+1:]
-	switch err := remote.CheckHost(login); {
+	check, steps := c.checkWitness, c.witnessSteps
+	err := remote.CheckHost(login)
+	if config.IsBucket(login) {
+		check, steps = c.checkBucket, c.bucketSteps
+		if host, err = config.BucketWords(strings.Join(c.Args, " ")); err != nil {
+			return usageError("%v", err)
+		}
+	} else if len(c.Args) > 1 {
+		return usageError("only a bucket has settings; name one host, or s3://BUCKET/PREFIX")
+	}
+	switch {
 	case err != nil || slices.Contains(c.Nodes, strings.ToLower(host)):
 		return usageError("%q cannot be the witness; name a third host", login)
 	case len(c.Nodes) != 2:
@@ -101,30 +117,61 @@ func (c *call) addWitness(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := c.checkWitness(ctx, login, nextConf); err != nil {
+	for _, node := range c.Nodes {
+		if _, err := c.Run(ctx, node, "device="+remote.Quote(nextConf.HA.Watchdog)+" host="+remote.Quote(nextConf.Ext.Quorum.WitnessHost())+`
+[ -z "$device" ] || [ -e "$device" ] || { echo "$device is missing; load the watchdog's driver, or softdog, now and at boot"; exit 1; }
+getent ahosts "$host" >/dev/null || { echo "$host cannot be resolved; add it to /etc/hosts, or use its address"; exit 1; }`); err != nil {
+			return err
+		}
+	}
+	if err := check(ctx, nextConf); err != nil {
 		return err
 	}
 	change.Show(c.Session, files, next)
 	if q := nextConf.Ext.Quorum; !conf.HA.FencingConfigured() && q.Policy == quorum.Stop {
 		c.Printf("A failover will begin %.0f s after a node has failed. A shorter deadtime in ha.cf, or a fence device, reduces that.", quorum.Waits(conf.HA.Deadtime+q.Time).Seconds())
 	}
-	return c.Do(ctx, c.witnessSteps(next, nextConf))
+	return c.Do(ctx, append(steps(next, nextConf), session.Step{Text: "Wait until both nodes use the witness.", Run: func(ctx context.Context) error {
+		return c.awaitWitness(ctx, nextConf.Ext.Quorum.Witness)
+	}}))
 }
 
-func (c *call) checkWitness(ctx context.Context, login string, conf *config.Config) error {
+func (c *call) awaitWitness(ctx context.Context, name string) error {
+	uses := func(v cluster.View) (string, error) {
+		if i := slices.IndexFunc(v.Troubles, func(t cluster.Trouble) bool {
+			return t.Kind == "witness_unreachable" || t.Kind == "witness_cannot_vote"
+		}); i >= 0 {
+			return v.Node + ": " + v.Troubles[i].Text, nil
+		}
+		if q := v.Quorum; q == nil || q.Witness == nil || q.Witness.Status != "up" || q.Witness.Host != name {
+			return v.Node + " does not reach the witness", nil
+		}
+		return "", nil
+	}
+	return cmp.Or(c.AwaitView(ctx, c.Nodes[0], time.Minute, uses), c.AwaitView(ctx, c.Nodes[1], time.Minute, uses))
+}
+
+func (c *call) checkBucket(ctx context.Context, conf *config.Config) error {
+	if err := bucket.Check(ctx, conf); err != nil {
+		return fmt.Errorf("nothing was changed, because %s cannot be used: %w", conf.Ext.Quorum.Witness, err)
+	}
+	return nil
+}
+
+// bucketSteps need not copy the credentials, because they are among the files that must be the same on both nodes.
+func (c *call) bucketSteps(next change.Files, _ *config.Config) []session.Step {
+	return []session.Step{{Text: "Copy the credentials to the peer, and apply the new files.", Run: func(ctx context.Context) error {
+		return change.Apply(ctx, c.Session, next, change.Options{})
+	}}}
+}
+
+func (c *call) checkWitness(ctx context.Context, conf *config.Config) error {
 	host := conf.Ext.Quorum.Witness
-	if err := c.ReachWitness(ctx, login); err != nil {
+	if err := c.ReachWitness(ctx, c.Args[0]); err != nil {
 		return err
 	}
 	if err := c.AwaitScripts(ctx, host); err != nil {
 		return err
-	}
-	for _, node := range c.Nodes {
-		if _, err := c.Run(ctx, node, "device="+remote.Quote(conf.HA.Watchdog)+" host="+remote.Quote(host)+`
-[ -z "$device" ] || [ -e "$device" ] || { echo "$device is missing; load the watchdog's driver, or softdog, now and at boot"; exit 1; }
-getent ahosts "$host" >/dev/null || { echo "$host cannot be resolved; add it to /etc/hosts, or use its address"; exit 1; }`); err != nil {
-			return err
-		}
 	}
 	text, err := c.Run(ctx, host, `systemctl cat heartbeat-witness >/dev/null 2>&1 || { echo "the unit heartbeat-witness is missing; install the package heartbeatd there"; exit 1; }
 ! systemctl -q is-active heartbeat || { echo "heartbeat runs there and uses the witness's port; choose a host that is not a node"; exit 1; }
@@ -158,15 +205,6 @@ func (c *call) witnessSteps(next change.Files, conf *config.Config) []session.St
 				_ = c.Remember(ctx, session.WitnessLogin, c.Args[0]) // Apply reports a disk that cannot be written.
 			}
 			return change.Apply(ctx, c.Session, next, change.Options{})
-		}},
-		{Text: "Wait until both nodes use the witness.", Run: func(ctx context.Context) error {
-			uses := func(v cluster.View) (string, error) {
-				if v.Quorum == nil || v.Quorum.Witness == nil || v.Quorum.Witness.Status != "up" {
-					return v.Node + " does not reach the witness", nil
-				}
-				return "", nil
-			}
-			return cmp.Or(c.AwaitView(ctx, c.Nodes[0], time.Minute, uses), c.AwaitView(ctx, c.Nodes[1], time.Minute, uses))
 		}},
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/internal/health"
 )
 
@@ -221,6 +222,9 @@ func (f *facts) nextForNode(p cluster.Problem) []Step {
 	case "fence_device_failed", "fence_device_unproven":
 		return []Step{{"To test the fence device, run on " + p.Node, "hb check --fence"}}
 	case "witness_unreachable":
+		if w := f.witness(); w != nil && config.IsBucket(w.Name) {
+			return []Step{{"To test the bucket, run on each node", "hb check"}}
+		}
 		return []Step{{"Check the witness host and the network. If you replace it, run", "hb witness HOST"}}
 	}
 	return nil

@@ -11,6 +11,7 @@
 package resolve
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net"
@@ -111,6 +112,18 @@ func (c *Cache) Failure(network, host string) error {
 		return e.failure
 	}
 	return nil
+}
+
+// Problem says why the last lookup of all addresses of host failed, or returns "".
+func (c *Cache) Problem(host string) string {
+	dns, failed := errors.AsType[*net.DNSError](c.Failure("ip", host))
+	switch {
+	case !failed:
+		return ""
+	case dns.IsNotFound:
+		return "the name is not known"
+	}
+	return "no answer from the name server " + cmp.Or(dns.Server, "in /etc/resolv.conf")
 }
 
 // await releases the lock while it waits for the lookup in progress.

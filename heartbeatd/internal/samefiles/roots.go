@@ -51,6 +51,9 @@ func (s *Scanner) roots(spec Spec) (roots []Root) {
 	for _, pattern := range spec.Same {
 		roots = append(roots, Root{pattern, Listed})
 	}
+	if info, err := os.Lstat(spec.Secrets); err == nil && info.Mode().IsRegular() { // A mistyped path must not copy a directory.
+		roots = append(roots, Root{spec.Secrets, Start})
+	}
 	scripts := path.Join(spec.Dir, config.ResourceDirName)
 	roots = append(roots, Root{path.Join(spec.Dir, "conf/OCF"), Start})
 	ownScript := map[string]bool{} // Thousands of resources may use one script.

@@ -23,6 +23,7 @@ type Spec struct {
 	Same      []string
 	PerNode   []string
 	Resources []Resource
+	Secrets   string // This file has the credentials of the witness's bucket.
 }
 
 // Resource is a word of haresources.
@@ -44,6 +45,7 @@ func SpecOf(c *config.Config, dir string) Spec {
 	s := Spec{Dir: path.Clean(dir)}
 	if c.Ext != nil {
 		s.Same, s.PerNode = sortedTexts(c.Ext.Same), sortedTexts(c.Ext.PerNode)
+		s.Secrets = c.Ext.Quorum.Bucket.Secrets
 	}
 	if c.Resources != nil {
 		for _, g := range c.Resources.Groups {

@@ -60,7 +60,7 @@ func (c *Change) mirrors(n *node, from, to Files) (adjust, down []string) {
 // witness returns the witness if it needs new keys.
 func (c *Change) witness() string {
 	host := c.conf.Ext.Quorum.Witness
-	if equivalent(config.AuthkeysName, c.old[c.s.Local][config.AuthkeysName], c.next[c.s.Local][config.AuthkeysName]) || slices.Contains(c.s.Without, host) {
+	if c.conf.Ext.Quorum.HasBucket() || equivalent(config.AuthkeysName, c.old[c.s.Local][config.AuthkeysName], c.next[c.s.Local][config.AuthkeysName]) || slices.Contains(c.s.Without, host) {
 		return ""
 	}
 	return host

@@ -1,0 +1,12 @@
+#!/bin/sh
+# stores.sh: installs the S3 servers for the tests from conda-forge, beside the test system. Debian has none.
+set -eu
+dir=${HA_TEST_CACHE:-/var/cache/classicha}/object-stores
+[ ! -x "$dir/bin/weed" ] || [ ! -x "$dir/bin/minio" ] || exit 0
+command -v micromamba >/dev/null || {
+	echo "tests/stores.sh: install micromamba (https://mamba.readthedocs.io), which fetches the S3 servers for these tests" >&2
+	exit 1
+}
+echo "Installing SeaweedFS and MinIO in $dir."
+[ -d "${dir%/*}" ] || install -d -m 700 "${dir%/*}"
+flock "$dir.lock" micromamba create -y -q -p "$dir" --override-channels -c conda-forge seaweedfs=4.18 minio-server=2025.01.20.14.49.07 >/dev/null
