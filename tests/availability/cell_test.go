@@ -43,9 +43,9 @@ func (c cell) String() string {
 func (c cell) exempt() bool {
 	switch c.String() {
 	case "cords/active": // The standby cannot distinguish this from its own isolation.
-		return !c.setup.hasWitness()
+		return !c.setup.hasVote()
 	case "site-active-returns/both", "site-standby-returns/both": // The missing node may have continued alone.
-		return !c.setup.hasWitness()
+		return !c.setup.hasVote()
 	case "fs-full/active": // Both copies are full.
 		return true
 	}
@@ -57,7 +57,7 @@ func (c cell) limit() time.Duration {
 	switch {
 	case c.role == active, strings.HasPrefix(c.name, "site-"):
 		return 45 * time.Second
-	case c.name == "cords" && !c.setup.hasWitness():
+	case c.name == "cords" && !c.setup.hasVote():
 		return 30 * time.Second
 	}
 	return 15 * time.Second

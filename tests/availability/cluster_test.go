@@ -14,14 +14,17 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"example.org/classicha.git/internal/s3test"
 	"example.org/classicha.git/tests/internal/machines"
 )
 
-// setup is F, W or FW.
+// setup is F, W, FW, B (a bucket) or BP (a bucket behind a proxy that loses, delays and repeats requests).
 type setup string
 
 func (s setup) hasFencing() bool { return strings.Contains(string(s), "F") }
 func (s setup) hasWitness() bool { return strings.Contains(string(s), "W") }
+func (s setup) hasBucket() bool  { return strings.Contains(string(s), "B") }
+func (s setup) hasVote() bool    { return s.hasWitness() || s.hasBucket() }
 
 // cluster is a site that runs the PostgreSQL recipe, and its client.
 type cluster struct {
@@ -29,6 +32,9 @@ type cluster struct {
 	t         *testing.T
 	client    *client
 	twoOwners atomic.Int64 // counts the ticks at which both nodes had the virtual IP
+
+	store machines.ObjectStore
+	usual s3test.Fault // The store's proxy does this while no other fault is injected.
 }
 
 const tick = 100 * time.Millisecond
@@ -51,7 +57,7 @@ WantedBy=sysinit.target
 
 func newImage(t *testing.T, debs []string, packages ...string) *machines.System {
 	t.Helper()
-	image := machines.NewServerImage(t, debs, append([]string{"postgresql", machines.FenceAgents(), "ipmitool"}, packages...)...)
+	image := machines.NewServerImage(t, debs, append([]string{"postgresql", machines.FenceAgents(), "ipmitool", "ca-certificates"}, packages...)...)
 	image.Write("/etc/systemd/system/firmware.service", firmwareUnit, 0o644)
 	image.Run("sh", "-ec", `systemctl enable firmware
 		pg_conftool set listen_addresses '*'
@@ -70,6 +76,9 @@ END`
 func newCluster(t *testing.T, image *machines.System, s setup) *cluster {
 	t.Helper()
 	c := &cluster{t: t, Site: machines.NewSite(t, image, machines.SiteOptions{DiskSize: 192 << 20, Witness: s.hasWitness()})}
+	if s.hasBucket() {
+		c.addBucket(s)
+	}
 	c.install(s)
 	c.client = startClient(t, virtualIP, dialer{c.Network, connectTimeout, answerTimeout}, commitInterval)
 	repeat(t, tick, func() {
@@ -116,6 +125,9 @@ func (s setup) initCommand() string {
 	}
 	if s.hasWitness() {
 		command += " --witness=203.0.113.101"
+	}
+	if s.hasBucket() {
+		command += " --witness='" + bucketWitness + "'"
 	}
 	return command
 }

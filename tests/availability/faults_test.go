@@ -73,6 +73,9 @@ func faults(s setup) []fault {
 	if s.hasWitness() {
 		list = append(list, fault{name: "witness-down", role: both, effect: witnessPower})
 	}
+	if s.hasBucket() {
+		list = append(list, bucketFaults()...)
+	}
 	return append(list,
 		switchOutage("switch", 18, allCables), // The network returns while a fence agent may still be trying.
 		switchOutage("switch", 30, allCables),

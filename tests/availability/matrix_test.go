@@ -9,9 +9,10 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 	"testing"
 	"time"
+
+	"golang.org/x/sync/errgroup"
 
 	"example.org/classicha.git/tests/internal/machines"
 )
@@ -32,11 +33,12 @@ func TestAvailability(t *testing.T) {
 		results, queues[c.setup] = append(results, r), append(queues[c.setup], r)
 	}
 	image := newImage(t, machines.BuildPackages(t, option("COMMIT")))
-	var labs sync.WaitGroup
+	var labs errgroup.Group
+	labs.SetLimit(3) // More labs would disturb each other's timing.
 	for s, queue := range queues {
-		labs.Go(func() { runSetup(t, image, s, queue) })
+		labs.Go(func() error { runSetup(t, image, s, queue); return nil })
 	}
-	labs.Wait()
+	must(t, labs.Wait())
 	fmt.Printf("\n%s\n", table(results))
 	for _, r := range results {
 		if verdict, passed := r.verdict(); !passed {
@@ -76,9 +78,9 @@ func number(t *testing.T, text string) int {
 func selectCells(t *testing.T) (cells []cell) {
 	t.Helper()
 	var setups []setup
-	for name := range strings.SplitSeq(cmp.Or(option("SETUP"), "F,W,FW"), ",") {
-		if !slices.Contains([]string{"F", "W", "FW"}, name) {
-			t.Fatalf("SETUP: unknown setup %q; use F, W or FW", name)
+	for name := range strings.SplitSeq(cmp.Or(option("SETUP"), "F,W,FW,B,BP"), ",") {
+		if !slices.Contains([]string{"F", "W", "FW", "B", "BP"}, name) {
+			t.Fatalf("SETUP: unknown setup %q; use F, W, FW, B or BP", name)
 		}
 		setups = append(setups, setup(name))
 	}
