@@ -260,9 +260,11 @@ func (a *Adoption) Copy(ctx context.Context, target string) error {
 	for _, c := range a.copies {
 		to := filepath.Join(target, c.name)
 		write, verify := [][]string{{"cp", "--sparse=always", c.from, to}}, []string{"cmp", c.from, to}
+		if c.flatten || c.format == "raw" { // This skips the holes, but would also skip the snapshots in a qcow2 file.
+			verify = []string{"qemu-img", "compare", "-f", c.format, "-F", c.format, c.from, to}
+		}
 		if c.flatten {
 			write = [][]string{{"qemu-img", "convert", "-f", c.format, "-O", c.format, c.from, to}}
-			verify = []string{"qemu-img", "compare", "-f", c.format, "-F", c.format, c.from, to}
 		} else if c.format != "" { // This fails if another guest writes to the disk.
 			write = slices.Insert(write, 0, []string{"qemu-img", "info", "-f", c.format, c.from})
 		}
