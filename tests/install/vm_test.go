@@ -33,8 +33,8 @@ var guestCases = []struct {
 	{"failed restore", false, guestRestoreFails},
 	{"virsh define", false, guestIsDefined},
 	{"host reboot", false, guestHostReboots},
-	{"second guest", false, secondGuest},
 	{"power cuts", true, guestPowerCuts},
+	{"second guest", false, secondGuest},
 	{"hb remove", false, guestLeaves},
 }
 
@@ -59,7 +59,7 @@ func TestVirtualMachines(t *testing.T) {
 		},
 		afterwards: func(f *fresh) {
 			l.verify(firstValue)
-			l.sh(f.Machine("serv-a"), `printf '%s\n' 'monitor VirtualMachine interval=2s fall=2 grace=1s restarts=100' 'stop_timeout 60s' >>/etc/ha.d/haext.cf; hb apply -y`)
+			l.sh(f.Machine("serv-a"), `printf '%s\n' 'monitor VirtualMachine::/srv/vm/web interval=2s fall=2 grace=1s restarts=100' 'stop_timeout 60s' >>/etc/ha.d/haext.cf; hb apply -y`)
 			for _, c := range guestCases {
 				if (c.quick || rounds > 1) && !t.Run(c.name, func(t *testing.T) {
 					l.fresh = &fresh{f.Site, t}
@@ -102,6 +102,7 @@ func guestSwitchovers(l *guestLab, rounds int) {
 
 // guestPowerCuts cuts the power of the active node while the guest runs, just after it was restored, and while it is saved.
 func guestPowerCuts(l *guestLab, rounds int) {
+	const moveInBackground = "systemd-run -q --collect --unit=move hb move web -y "
 	announced := l.announcements()
 	for round := range rounds {
 		value, began := fmt.Sprintf("round %02d", round), time.Now()
@@ -109,13 +110,13 @@ func guestPowerCuts(l *guestLab, rounds int) {
 			stop := l.write()
 			switch round % 3 {
 			case 1:
-				l.sh(active, "systemd-run -q hb move web -y "+standby.Name())
+				l.sh(active, moveInBackground+standby.Name())
 				l.wait("QEMU starts on the peer", func() bool { return standby.Runs(guestProcess) })
 				l.store(value)
 				active = standby
 			case 2:
 				l.store(value)
-				l.sh(active, "systemd-run -q hb move web -y "+standby.Name()+"; timeout 60 sh -c 'until [ -s /srv/vm/web/memory.save ]; do sleep 0.01; done'")
+				l.sh(active, moveInBackground+standby.Name()+"; timeout 60 sh -c 'until [ -s /srv/vm/web/memory.save ]; do sleep 0.01; done'")
 			default:
 				l.store(value)
 			}
@@ -126,6 +127,9 @@ func guestPowerCuts(l *guestLab, rounds int) {
 		})
 		if announced() == 0 {
 			l.t.Error("the guest's MAC address was not announced")
+		}
+		for _, m := range l.Nodes() {
+			l.sh(m, "systemctl stop move || :") // It may still wait for the switchover.
 		}
 		l.verify(value)
 		l.t.Logf("power cut %d: the status is OK after %.1f s, with all %d acknowledged notes", round+1, time.Since(began).Seconds(), len(l.acknowledged))
@@ -264,7 +268,7 @@ head -c 2M /dev/urandom >'$(reboot).iso'
 head -c 1M /dev/urandom >/dev/sdd
 virsh -q pool-define-as pool dir --target "$PWD"; virsh -q pool-start pool
 virsh -q define /dev/stdin <<END
-<domain type='qemu'><name>1</name><memory unit='MiB'>32</memory><os><type arch='x86_64'>hvm</type></os>
+<domain type='qemu'><name>1</name><memory unit='MiB'>32</memory><os><type arch='x86_64'>hvm</type></os><cpu mode='host-model'/>
 <metadata><x:note xmlns:x='urn:example'>kept</x:note></metadata><devices>
 <disk type='volume'><driver type='raw' cache='unsafe'/><source pool='pool' volume='sparse'/><target dev='vda'/></disk>
 <disk type='block'><driver type='raw'/><source dev='/dev/sdd'/><target dev='vdb'/></disk>
@@ -276,10 +280,10 @@ virsh -q autostart 1`
 
 // secondGuest adds a guest of the standby from the active node, with refusals and interruptions on the way.
 func secondGuest(l *guestLab, _ int) {
-	const add = "hb add vm 1 --disk=/dev/sdc -y"
+	const add = "hb add vm 1 --disk=/dev/sdc --overwrite=/dev/sdc -y" // An attempt that was given up leaves data there.
 	const uuid = "$(virsh -q list --all --uuid --name | awk '$2 == 1 { print $1 }')"
 	killAt := func(step string) string {
-		return add + " >/root/add.log 2>&1 & timeout 100 sh -c \"until grep -q '^\\[.*" + step + "' /root/add.log; do sleep 0.01; done\"; kill -KILL $!; cat /root/add.log"
+		return add + " >/root/add.log 2>&1 & timeout 100 sh -c \"until grep -q '^\\[.*" + step + "' /root/add.log; do sleep 0.01; done\" || cat /root/add.log; kill -KILL $!"
 	}
 	l.continues(func(active, standby *machines.Machine) {
 		l.sh(standby, otherGuest)
@@ -295,11 +299,11 @@ func secondGuest(l *guestLab, _ int) {
 		l.sh(active, "hb remove 1 -y")
 		l.sh(standby, "virsh -q list --autostart; virsh destroy "+uuid, "running")
 		l.sh(standby, killAt("Create the mount point"))
-		l.sh(active, add)
+		l.sh(active, add+" | tee /dev/stderr | grep -c Warning | grep -x 0", "Done. OK")
 		l.sh(standby, add, "is already in group")
 		l.sh(standby, `cd /srv/vm/1; cmp vdb.raw /dev/sdd; cmp hda.raw /var/lib/libvirt/it*/*.iso; dd if=vda.raw bs=1M skip=5000 count=1 status=none | head -n 1
 			grep x:note domain.xml; virsh -q list --transient`, "volume", "kept", "running")
-		l.sh(standby, "hb check --peer=all; hb move drbddisk::r1 -y "+active.Name()+"; hb move drbddisk::r1 -y "+standby.Name()+"; hb stop drbddisk::r1 -y")
+		l.sh(standby, "hb check --peer=all | grep -x 'Everything is in order'; hb move drbddisk::r1 -y "+active.Name()+"; hb move drbddisk::r1 -y "+standby.Name()+"; hb stop drbddisk::r1 -y")
 	})
 }
 
