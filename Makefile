@@ -10,6 +10,7 @@
 # make soak       long random runs: simulations and fuzzing; make soak-drbd soak-databases: killed daemons and power cuts (root)
 # make campaign   random faults on machines with systemd, PostgreSQL and nginx; a client judges the status [SCHEDULES=50 SEED=1] (root)
 # make availability   the outage that each single fault causes for a PostgreSQL client [SETUP=F,W,FW,B,BP FAULT=cords,disk- PAIRS=50 SWITCH=2-40] (root)
+# make vm         a libvirt guest through switchovers, power cuts and failures [ROUNDS=10] (root)
 # make recipes    the pages of docs/how-to and the Ansible and Chef examples, each on fresh machines [ONLY=postgresql] (root)
 # make playground two fresh machines and a client to try things on [WITH="postgresql haproxy" MINUTES=60] (root)
 # make e2e pair interop fuzz overload bench bench-rivals bench-drbd bench-kernel   single parts; see docs/internals/testing.md
@@ -42,7 +43,7 @@ DRBD_COMMANDS = drbdadm drbdsetup drbdsetup-84 drbdsetup-83 drbdmeta drbd-overvi
 # cache: it does not know of the programs that tests build and start.
 TESTS     = test check compile test-simulations test-packages test-daemons vet lint sim sim-hashes fuzz soak soak-drbd soak-databases \
 	test-system compile-system apidiff unit builds guides e2e e2e-heartbeat e2e-drbd e2e-pair pair interop interop-config units upgrade race databases bench-scrub \
-	kernel-subset kernel-alone kernel-peer interop-kernel availability availability-sample bench-rivals overload campaign campaign-fixed recipes recipe-postgresql recipe-backup life playground pacemaker demo demo-pair demo-drbd
+	kernel-subset kernel-alone kernel-peer interop-kernel availability availability-sample availability-bucket bench-rivals overload campaign campaign-fixed recipes recipe-postgresql recipe-backup recipe-bucket vm vm-sample life playground pacemaker demo demo-pair demo-drbd
 .PHONY: all build install install-heartbeatd install-drbdd packages clean needs stores skips bench bench-drbd bench-kernel $(TESTS)
 TESTFLAGS := $(shell '$(GO_FOUND)' env GOFLAGS 2>/dev/null) -trimpath -ldflags=-s -vet=off -count=1
 $(TESTS): export CGO_ENABLED = 0
@@ -65,7 +66,7 @@ SYSTEM = tests/debian.sh $(SETS) -- env
 demo demo-pair: SETS = demo
 demo-drbd soak-drbd: SETS = drbd
 bench-drbd bench-scrub databases: SETS = drbd databases
-availability bench-rivals overload life playground: SETS = machines
+availability bench-rivals overload life vm playground: SETS = machines
 recipes: SETS = $(if $(ONLY),machines $(if $(filter nfs,$(ONLY)),kernel),recipes)
 
 all: build
@@ -191,6 +192,10 @@ units:
 life:
 	$(SYSTEM) INSTALL_SYSTEMD=1 LIFE_KILL=$(KILL) $(GOTEST) -timeout 60m -v -run '^TestLife' ./tests/install
 
+# vm: the guide to virtual machines, and then faults. ROUNDS=1 runs only the quick cases.
+vm:
+	$(SYSTEM) INSTALL_SYSTEMD=1 VM_ROUNDS=$(or $(ROUNDS),10) $(GOTEST) -timeout 60m -v -run '^TestVirtualMachines$$' ./tests/install
+
 # campaign: random faults on clusters that systemd boots, judged by an outside client. SCHEDULES=fixed runs those of test-system,
 # ONLY=NAME one of them. COMMIT tests the packages of another commit.
 SEED     = 1
@@ -205,13 +210,13 @@ availability: $(if $(findstring B,$(or $(SETUP),B)),stores)
 		$(GOTEST) -timeout 6h -v -run '^TestAvailability$$' ./tests/availability
 
 # recipes: the pages of docs/how-to, and the examples for Ansible and Chef, each on machines of its own. ONLY=NAME runs one page.
-recipes:
+recipes: $(if $(filter bucket-witness,$(or $(ONLY),bucket-witness)),stores)
 	$(SYSTEM) INSTALL_SYSTEMD=1 INSTALL_RECIPES=1 $(GOTEST) -timeout 100m -v \
 		-run '$(if $(ONLY),^TestRecipes$$/^$(ONLY)$$$(if $(filter nfs,$(ONLY)),|^TestRecipeNFS$$),^Test(Recipe|Ansible|Chef))' ./tests/install
 
 # playground: the machines of the recipes, for a person. WITH names more packages of the distribution.
 MINUTES = 60
-playground:
+playground: $(if $(filter bucket,$(WITH)),stores)
 	@flock Makefile go test -c -o bin/playground.test ./tests/install
 	@exec $(SYSTEM) -C tests/install INSTALL_SYSTEMD=1 PLAYGROUND_MINUTES=$(MINUTES) PLAYGROUND_WITH='$(WITH)' \
 		../../bin/playground.test -test.run '^TestPlayground$$'
@@ -281,6 +286,7 @@ test-system: needs
 		'unit | guides' \
 		'interop availability-sample e2e-pair | e2e-heartbeat e2e-drbd' \
 		'recipe-postgresql interop-config | units | upgrade recipe-backup' \
+		'vm-sample | recipe-bucket availability-bucket' \
 		campaign-fixed 'kernel-alone | race' databases kernel-peer
 
 compile-system: compile build
@@ -290,8 +296,14 @@ recipe-postgresql:
 	$(MAKE) recipes ONLY=postgresql
 recipe-backup:
 	$(MAKE) recipes ONLY=backup
+recipe-bucket:
+	$(MAKE) recipes ONLY=bucket-witness
+vm-sample:
+	$(MAKE) vm ROUNDS=1
 availability-sample:
 	$(MAKE) availability SETUP=FW FAULT=switch-18s,cords/standby,all-cables/active LIMITS=no
+availability-bucket:
+	$(MAKE) availability SETUP=BP FAULT=cords/active LIMITS=no
 campaign-fixed:
 	$(MAKE) campaign SCHEDULES=fixed
 kernel-alone:

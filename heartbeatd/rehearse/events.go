@@ -205,7 +205,7 @@ func (w *World) happens(e Event) {
 		w.nodes[e.node].happens(e)
 	case e.subject == "witness":
 		w.tell(nil, false, "the witness %s", e.verb)
-		if w.witness = e.verb == "returns"; !w.witness {
+		if w.witness = e.verb == "returns"; !w.witness && w.s.Config.Quorum.Poll == 0 { // A bucket keeps its state.
 			w.baton = quorum.Recovering(w.baton.Holder)
 		}
 	case slices.Contains(linkVerbs, e.verb):
