@@ -53,7 +53,7 @@ func (c *Client) serve(ctx context.Context) {
 	}
 	c.mu.Lock()
 	said, replaced := cluster.WitnessSaid{ID: c.ask.ID, Holder: a.Holder, Waiting: a.Waiting, Took: time.Since(began)}, wanted.Err() != nil
-	if !replaced && len(c.wake) > 0 && c.checked == c.keys.Load() {
+	if err == nil && !replaced && len(c.wake) > 0 && c.checked == c.keys.Load() {
 		<-c.wake // This answer is also that of the repeated request.
 	}
 	c.mu.Unlock()
