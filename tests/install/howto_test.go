@@ -39,6 +39,7 @@ var recipes = []recipe{
 	{page: "postgresql"},
 	{page: "standby-drill", continues: "postgresql"},
 	{page: "backup", continues: "postgresql", until: "hb drill"},
+	{page: "bucket-witness", continues: "postgresql", until: "just before the power failure", surroundings: func(f *fresh) { f.AddObjectStore() }},
 	{page: "mariadb"},
 	{page: "cyrus", continues: "mariadb", site: machines.SiteOptions{SpareDisks: true}},
 	{page: "containers"},

@@ -47,10 +47,18 @@ func TestPlayground(t *testing.T) {
 	if guest >= 0 {
 		packages = slices.Replace(packages, guest, guest+1, libvirtPackages...)
 	}
+	bucket := slices.Index(packages, "bucket") // This stands for an object store.
+	if bucket >= 0 {
+		packages[bucket] = "ca-certificates"
+	}
 	f := machines.NewSite(t, freshImage(t, packages...), machines.SiteOptions{Witness: true, SpareDisks: true})
 	if guest >= 0 {
 		libvirtHosts(&fresh{f, t})
 		fmt.Printf("Both nodes have the bridge br0, and serv-a runs the guest web. The client reaches it with: curl http://%s/\n", guestAddress)
+	}
+	if bucket >= 0 {
+		f.AddObjectStore()
+		fmt.Printf("https://%s (%s) has the bucket and the access key of the guide.\n", machines.StoreHost, machines.StoreAddress)
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), duration)
 	defer cancel()
