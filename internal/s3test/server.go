@@ -71,7 +71,8 @@ func Start(t testing.TB, program Program, inside func(func() error) error) *Serv
 	ready := func() bool {
 		time.Sleep(200 * time.Millisecond)
 		_, _ = s.Do(http.MethodPut, "", "") // This fails if an earlier attempt has created the bucket.
-		for range 10 { // After its first writes, a new SeaweedFS hangs for some seconds while it creates volumes.
+		// After its first writes, a new SeaweedFS hangs for some seconds while it creates volumes.
+		for range 10 {
 			if _, err = s.Do(http.MethodPut, "ready", "yes"); err != nil {
 				return false
 			}
