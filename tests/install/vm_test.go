@@ -194,7 +194,10 @@ func guestFillsMirror(l *guestLab, _ int) {
 		_, _ = l.send("/fill", "now")
 		l.wait("the monitor sees the I/O error", func() bool { return strings.Contains(l.journals(since), "guest web is paused (I/O error)") })
 	})
-	// The TPM does not work in a guest that has booted while swtpm could not write, but its state must be intact.
+	l.reboots(func(active, standby *machines.Machine) { // libvirt needs some space to start a guest.
+		l.sh(active, fillMirror)
+		l.move(active, standby)
+	}, "guest web was not saved")
 	l.reboots(func(active, _ *machines.Machine) { l.sh(active, "rm /srv/vm/web/filler; virsh destroy web") })
 	l.verify(firstValue)
 }

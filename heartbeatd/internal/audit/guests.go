@@ -25,7 +25,7 @@ func (a *audit) checkGuest(s service) {
 	case guest != nil:
 		a.addProblems(s.Pos, append(guest.Problems(ctx), guest.Lacks(ctx, *a.Libvirt, 0)...))
 	}
-	a.add(config.Info, s.Pos, "", "the standby's bridges, memory and CPU are compared with the guest in %s only if root uses --peer=all", dir)
+	a.add(config.Info, s.Pos, "", "the standby's bridges, memory and CPU are compared with the guest in %s by hb check --peer=all, if root runs it", dir)
 }
 
 // CompareGuests finds out whether this node and its peer could run each other's guests, all at once.

@@ -31,6 +31,7 @@ const (
 	tpmDir         = "tpm"
 	memoryFile     = "memory.save"
 	sealFile       = "memory.json"
+	reserveFile    = "reserve"
 )
 
 // These are libvirt's directories.
@@ -53,6 +54,8 @@ const (
 	defaultLimit = 15 * time.Minute // This is the timeout of an operation that the daemon has not called.
 	answerLimit  = 30 * time.Second // This is how long libvirtd may take to answer, or to restart.
 	pollInterval = 250 * time.Millisecond
+	bootLimit    = 5 * time.Minute // This is how long a guest may take to start its agent.
+	fileLimit    = 2 * time.Second // This is how long a monitor waits for the mirror, which may be suspended.
 )
 
 // agent is one call of the resource script.
@@ -115,6 +118,9 @@ func (a *agent) file(name string) string { return filepath.Join(a.dir, name) }
 func (a *agent) startedFile() string {
 	return filepath.Join(cmp.Or(os.Getenv("HA_RSCTMP"), "/run/resource-agents"), "VirtualMachine-"+a.name+".xml")
 }
+
+// bootingFile exists from a start until the guest agent has answered.
+func (a *agent) bootingFile() string { return a.startedFile() + ".booting" }
 
 // mayExist is false only if a file is known to be missing.
 func mayExist(file string) bool {
@@ -184,10 +190,10 @@ func (a *agent) status(ctx context.Context, recurring bool) int {
 	return code
 }
 
-// health returns the OCF code for a guest that is not broken. It reads no file of the mirror, which may be suspended.
+// health returns the OCF code for a guest that is not broken.
 func (a *agent) health(ctx context.Context, d domain) (int, error) {
 	if !d.running() {
-		return exitDegraded, fmt.Errorf("guest %s is %s", a.name, d.state)
+		return exitDegraded, fmt.Errorf("guest %s is %s; if that is not intended, run virsh resume %[1]s", a.name, d.state)
 	}
 	live, err := a.dump(ctx, d.uuid)
 	if err != nil { // libvirtd may be restarting, and it has just reported that the guest runs.
@@ -195,9 +201,16 @@ func (a *agent) health(ctx context.Context, d domain) (int, error) {
 	}
 	// The channel is connected only while the agent has it open, so not before the agent starts, and not after it exits.
 	for _, target := range live.all("devices/channel/target") {
-		if target.attr("name") != "org.qemu.guest_agent.0" || target.attr("state") != "connected" {
+		if target.attr("name") != "org.qemu.guest_agent.0" {
 			continue
 		}
+		if target.attr("state") != "connected" {
+			if booting, err := os.Stat(a.bootingFile()); err == nil && time.Since(booting.ModTime()) > bootLimit {
+				return exitDegraded, fmt.Errorf("guest %s may hang at boot, because its agent has not started; check its console, or install qemu-guest-agent", a.name)
+			}
+			continue
+		}
+		_ = os.Remove(a.bootingFile())
 		_, err := a.virsh(ctx, "qemu-agent-command", "--timeout=5", d.uuid, `{"execute":"guest-ping"}`)
 		if err != nil && strings.Contains(err.Error(), "Guest agent is not responding") {
 			return exitFailed, fmt.Errorf("guest %s hangs: its guest agent does not answer", a.name)
@@ -209,7 +222,24 @@ func (a *agent) health(ctx context.Context, d domain) (int, error) {
 	if d.persistent {
 		return exitDegraded, a.definedProblem(a.dir)
 	}
+	if err := a.nextStartProblem(ctx); err != nil {
+		return exitDegraded, fmt.Errorf("a failover of guest %s would fail: %w", a.name, err)
+	}
 	return exitOK, nil
+}
+
+// nextStartProblem finds a mistake in an edit of the definition. It reports nothing if the mirror does not answer.
+func (a *agent) nextStartProblem(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, fileLimit)
+	defer cancel()
+	def, err := a.load(ctx, a.dir)
+	if err == nil {
+		err = a.obstacle(ctx, def)
+	}
+	if ctx.Err() != nil {
+		return nil //nolint:nilerr // The status reports a suspended mirror by itself.
+	}
+	return err
 }
 
 // check reports what would keep this node from starting the guest. The daemon runs it on a standby.

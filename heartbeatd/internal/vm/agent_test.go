@@ -55,6 +55,9 @@ func (m *model) execute(ctx context.Context, words ...string) (string, error) {
 	case "cat":
 		data, err := os.ReadFile(words[1])
 		return string(data), err
+	case "stat":
+		_, err := os.Stat(words[len(words)-1])
+		return "", err
 	case "test":
 		return "", errors.New("no such bridge")
 	case "sync", "systemctl":
@@ -209,6 +212,34 @@ func TestMonitor(t *testing.T) {
 			m.state, m.channel, m.faults["qemu-agent-command"] = c.state, c.channel, c.ping
 			if m.run("status"); !strings.Contains(m.output.String(), "ocf-monitor-result:"+c.want+"\n") {
 				m.t.Errorf("%+v: %s", c, &m.output)
+			}
+		})
+	}
+}
+
+func TestMonitorWarns(t *testing.T) {
+	overdue := func(m *model) { _ = os.Chtimes(m.bootingFile(), time.Time{}, time.Now().Add(-2*bootLimit)) }
+	for name, c := range map[string]struct {
+		fault func(*model)
+		want  string
+	}{
+		"broken definition": {func(m *model) { m.put(definitionFile, "<domain></domian>") }, "would fail"},
+		"wrong disk": {func(m *model) {
+			m.put(definitionFile, domainXML(disk("", "<source file='"+m.file("typo")+"'/>")))
+		}, "is missing at"},
+		"hang at boot": {overdue, "may hang at boot"},
+		"agent was stopped": {func(m *model) {
+			m.channel = "connected"
+			m.want("monitor", exitOK, "")
+			m.channel = "disconnected"
+			overdue(m)
+		}, "ocf-monitor-result:0"},
+	} {
+		withModel(t, name, func(m *model) {
+			m.t.Setenv("OCF_RESKEY_CRM_meta_interval", "5000")
+			c.fault(m)
+			if m.want("monitor", exitOK, ""); !strings.Contains(m.output.String(), c.want) {
+				m.t.Errorf("got %q, want %q", &m.output, c.want)
 			}
 		})
 	}

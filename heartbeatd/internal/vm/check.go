@@ -40,8 +40,8 @@ func (g *Guest) Memory() int64 { return g.def.memory() }
 // Problems returns the mistakes in the guest's definition and in the devices that were added while it runs.
 func (g *Guest) Problems(ctx context.Context) []Problem {
 	list := g.def.problems(g.dir)
-	if g.live != nil {
-		list = append(list, g.live.problems(g.dir)...)
+	if g.live != nil { // While a guest is being added, its disks are not in place yet.
+		list = slices.Concat(list, g.live.problems(g.dir), g.holder.missingDisks(ctx, g.def, g.dir))
 	}
 	out, _ := g.holder.Run(ctx, "stat", "-f", "-c", "%f %S", g.dir)
 	var blocks, size int64
@@ -91,6 +91,18 @@ func availableMemory(info string, hugePages bool) int64 {
 		return field("HugePages_Free") * field("Hugepagesize") << 10
 	}
 	return field("MemAvailable") << 10
+}
+
+func (n Node) missingDisks(ctx context.Context, def *definition, dir string) (list []Problem) {
+	for _, i := range def.images() {
+		if i.at == nil || i.at.name != "disk" || i.path == "" || i.at.first("source").attr("startupPolicy") == "optional" {
+			continue
+		}
+		if _, err := n.Run(ctx, "stat", "-L", "--", i.path); err != nil {
+			list = append(list, Problem{Obstacle, fmt.Sprintf("%s of guest %s is missing at %s", i.what, def.name, i.path), "correct its path in " + filepath.Join(dir, definitionFile)})
+		}
+	}
+	return list
 }
 
 func (n Node) missingNetworks(ctx context.Context, def *definition) (list []Problem) {

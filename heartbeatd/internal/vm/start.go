@@ -46,10 +46,8 @@ func (a *agent) start(ctx context.Context) error {
 		return fmt.Errorf("libvirt on %s has another guest with the name %s; rename it with virsh domrename", a.Name, a.name)
 	}
 	// A refusal comes before the saved state is touched, so that the peer can still restore it.
-	for _, p := range slices.Concat(def.problems(a.dir), a.missingNetworks(ctx, def)) {
-		if p.Severity == Obstacle {
-			return p
-		}
+	if err := a.obstacle(ctx, def); err != nil {
+		return err
 	}
 	if d.uuid != "" {
 		if err := errors.Join(a.end(ctx, d, a.limit/2), a.forget(ctx)); err != nil {
@@ -59,7 +57,9 @@ func (a *agent) start(ctx context.Context) error {
 	if err := os.MkdirAll(filepath.Dir(a.startedFile()), 0o755); err != nil { //nolint:gosec // Other resource scripts share the directory.
 		return err
 	}
-	if err := errors.Join(os.WriteFile(a.startedFile(), []byte(def.keepingTPM()), 0o600), a.mountTPM(def)); err != nil {
+	_ = os.Remove(a.file(reserveFile))
+	defer a.reserve()
+	if err := errors.Join(os.WriteFile(a.startedFile(), []byte(def.keepingTPM()), 0o600), os.WriteFile(a.bootingFile(), []byte("\n"), 0o600), a.mountTPM(def)); err != nil {
 		return err
 	}
 	// At a shutdown, systemd stops the guest's scope after this target, and so after heartbeat, but only if it is active.
@@ -68,6 +68,24 @@ func (a *agent) start(ctx context.Context) error {
 		return err
 	}
 	return a.writeThrough(def)
+}
+
+// obstacle returns the first reason why this node cannot start the guest.
+func (a *agent) obstacle(ctx context.Context, def *definition) error {
+	for _, p := range slices.Concat(def.problems(a.dir), a.missingDisks(ctx, def, a.dir), a.missingNetworks(ctx, def)) {
+		if p.Severity == Obstacle {
+			return p
+		}
+	}
+	return nil
+}
+
+// reserve keeps some space for the next start. libvirt sets attributes on each image, and fails if the file system is full.
+func (a *agent) reserve() {
+	if f, err := os.OpenFile(a.file(reserveFile), os.O_WRONLY|os.O_CREATE, 0o600); err == nil {
+		_ = unix.Fallocate(int(f.Fd()), 0, 0, 4<<20) // On a full file system, it keeps what it could get.
+		_, _ = f.Sync(), f.Close()
+	}
 }
 
 func (a *agent) restoreOrBoot(ctx context.Context, def *definition) error {
