@@ -256,6 +256,9 @@ func (n *Node) witnessSaid(ev WitnessSaid) {
 	if p == nil || ev.ID != b.askID {
 		return
 	}
+	if b.lost && ev.Failure != "" && ev.Failure != b.failure {
+		n.log(Warn, "the witness still cannot be used: %s", ev.Failure)
+	}
 	if b.failure = ev.Failure; b.failure != "" {
 		return
 	}

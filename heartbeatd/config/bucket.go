@@ -20,7 +20,7 @@ type Bucket struct {
 
 const (
 	bucketScheme = "s3://"
-	bucketSyntax = "write s3://BUCKET/PREFIX endpoint=https://HOST secrets=FILE"
+	bucketSyntax = "write s3://BUCKET/PREFIX endpoint=https://HOST secrets=/PATH"
 )
 
 var (
@@ -73,7 +73,7 @@ func parseBucket(e *Ext, w []token, at func(token) Pos) ([]string, Findings) {
 				value = ""
 			}
 		default:
-			return nil, extFail(at(t), "witness: a bucket has only the options endpoint=, secrets= and region=", bucketSyntax+", and put the credentials into FILE")
+			return nil, extFail(at(t), "witness: a bucket has only the options endpoint=, secrets= and region=", bucketSyntax+", and put the credentials into that file")
 		}
 		if *field != "" {
 			return nil, extFail(at(t), fmt.Sprintf("witness: %s= is given twice", name), "remove one of them")
@@ -114,7 +114,7 @@ func endpointOf(text string) string {
 // BucketWords checks a bucket and its options from a command line, and returns them as the arguments of witness.
 func BucketWords(text string) (string, error) {
 	if !IsBucket(text) || strings.ContainsFunc(text, func(r rune) bool { return r < ' ' || r > '~' || strings.ContainsRune(`#\"`, r) }) {
-		return "", errors.New("the bucket is not valid, or has a special character; " + bucketSyntax)
+		return "", errors.New("the bucket does not begin with s3://, or has a special character; " + bucketSyntax)
 	}
 	args, found := parseBucket(new(Ext), words(text, " ", 0), func(token) Pos { return Pos{} })
 	if len(found) > 0 {

@@ -28,7 +28,7 @@ func TestBadBucketQuotesNoValue(t *testing.T) {
 		"s3://ha endpoint=https://b/ha":        "without a bucket",
 		"s3://ha endpoint=b:99999":             "endpoint= is not valid",
 		"s3://ha secrets=hunter2":              "absolute path",
-		bucketLine + " key=hunter2":            "put the credentials into FILE",
+		bucketLine + " key=hunter2":            "put the credentials into that file",
 		bucketLine + " secrets=/hunter2":       "given twice",
 		bucketLine + "\nwitness hunter2":       "special character",
 	} {

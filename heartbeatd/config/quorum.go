@@ -100,6 +100,9 @@ func parseWitness(e *Ext, _, rest token, at func(token) Pos) ([]string, Findings
 	if len(w) != 1 {
 		return nil, extFail(at(rest), "witness: exactly one host is required", "write witness HOST, or witness HOST:PORT")
 	}
+	if strings.Contains(w[0].text, "://") {
+		return nil, extFail(at(w[0]), "witness: a URL is neither a host nor a bucket", bucketSyntax)
+	}
 	host, port := w[0].text, WitnessPort
 	if i := strings.LastIndexByte(host, ':'); i >= 0 && (strings.Count(host, ":") == 1 || host[i-1] == ']') { // else it is IPv6
 		h, p := host[:i], host[i+1:]

@@ -134,7 +134,7 @@ func HbInit(args []string, dir string, stdin io.Reader, stdout, stderr io.Writer
 	case len(words) > 0 && i.has("fence"): // It may be the rest of a password.
 		return i.fail(initUsage, errors.New(`unexpected argument; if a fence password contains a space, quote it twice, as in --fence='...,password="a b"'`))
 	case len(words) > 0 && i.has("witness") && strings.Contains(words[0], "="):
-		return i.fail(initUsage, errors.New(`unexpected argument; quote a bucket together with its options, as in --witness='s3://BUCKET/PREFIX endpoint=URL secrets=FILE'`))
+		return i.fail(initUsage, errors.New(`unexpected argument; quote a bucket together with its options, as in --witness='s3://BUCKET/PREFIX endpoint=URL secrets=/PATH'`))
 	case len(words) > 0:
 		return i.fail(initUsage, fmt.Errorf("unexpected argument %q; name a node with --node=%[1]s=ADDRESS, or a service with --service=%[1]s", words[0]))
 	case join != "" && len(i.given) > 0:

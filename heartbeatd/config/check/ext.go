@@ -135,5 +135,7 @@ func (k *checker) bucket() {
 	}
 	if err := k.env.Bucket(k.c); err != nil {
 		k.warn(q.WitnessPos, fmt.Sprintf("witness: %s cannot be used: %v", q.Witness, err), "fix that; until then there is no failover")
+	} else {
+		k.add(config.Info, q.WitnessPos, fmt.Sprintf("witness: %s accepts the credentials, and enforces the conditions of a write", q.Witness), "")
 	}
 }

@@ -54,7 +54,7 @@ type Client struct {
 	// Only Run uses the remaining fields.
 	rules    quorum.Bucket
 	lost     quorum.Version // The loss of this version has been logged.
-	checked  *message.Keys  // These were the keys at the last read.
+	checked  *message.Keys  // The object needed no new signature with these keys.
 	testedAt time.Time      // The test of the store last had a result at this time,
 	unsafe   error          // and this is that result.
 	clonedAt time.Time

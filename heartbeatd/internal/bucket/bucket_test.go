@@ -88,6 +88,14 @@ var scenarios = map[string]func(*rig){
 		b.keys.Store(keys(r.t, "auth 2\n2 sha1 second-secret\n"))
 		b.expect(take, both, "holder a")
 	},
+	"the vote survives a change of authkeys during an outage": func(r *rig) {
+		a, b := r.pair()
+		next := keys(r.t, "auth 2\n2 sha1 second-secret\n")
+		b.keys.Store(next)
+		b.expect(take, both, "holder b")
+		a.keys.Store(next)
+		a.expect(take, both, "holder b")
+	},
 	"the object of another cluster is kept": func(r *rig) {
 		r.pair()
 		before := r.do(http.MethodGet, "")

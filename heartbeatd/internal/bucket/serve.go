@@ -116,6 +116,9 @@ func (c *Client) read(ctx context.Context, ask cluster.AskWitness) (quorum.Objec
 	}
 	keys := c.keys.Load()
 	o, host, err := decode(read.Data, keys, c.opt.HA.Nodes)
+	if errors.Is(err, errUnsigned) && c.checked != nil { // The keys may have been replaced while the store was unreachable.
+		o, host, err = decode(read.Data, c.checked, c.opt.HA.Nodes)
+	}
 	// A node that has lost its peer may be the one with the wrong keys, and would then take the vote away from both.
 	mayReplace := read.ETag == "" || ask.Standing == quorum.WithPeer || ask.Word == quorum.Alone.String()
 	switch {
@@ -131,6 +134,8 @@ func (c *Client) read(ctx context.Context, ask cluster.AskWitness) (quorum.Objec
 	case o.Counter > c.rules.Seen.Counter && o.Writer == c.opt.HA.Node && host != c.opt.Host:
 		c.clonedAt = time.Now()
 	}
-	c.checked = keys
+	if !c.rules.Rewrite {
+		c.checked = keys
+	}
 	return o, read, nil
 }

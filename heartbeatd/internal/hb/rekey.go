@@ -79,7 +79,11 @@ func (c *call) rekey(ctx context.Context) error {
 		return err
 	}
 	hosts := slices.Clone(c.Nodes)
-	if host := conf.Ext.Quorum.Witness; host != "" && !conf.Ext.Quorum.HasBucket() {
+	if conf.Ext.Quorum.HasBucket() { // Its object must get the new signature.
+		if err := c.checkBucket(ctx, conf); err != nil {
+			return err
+		}
+	} else if host := conf.Ext.Quorum.Witness; host != "" {
 		if err := c.ReachWitness(ctx, host); err != nil {
 			return fmt.Errorf("nothing was changed, because the witness needs the new key too: %w", err)
 		}

@@ -84,7 +84,7 @@ func (c *call) addWitness(ctx context.Context) error {
 	host := login[strings.LastIndexByte(login, '@')+1:]
 	check, steps := c.checkWitness, c.witnessSteps
 	err := remote.CheckHost(login)
-	if config.IsBucket(login) {
+	if strings.Contains(login, "://") {
 		check, steps = c.checkBucket, c.bucketSteps
 		if host, err = config.BucketWords(strings.Join(c.Args, " ")); err != nil {
 			return usageError("%v", err)

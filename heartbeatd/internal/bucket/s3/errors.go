@@ -69,7 +69,7 @@ func unreachable(u *url.URL, err error) error {
 	case invalid.Cert != nil && invalid.Reason == x509.Expired:
 		return fmt.Errorf("the certificate of %s is not valid at the time of this node's clock; check both", host)
 	case untrusted:
-		return fmt.Errorf("the certificate of %s is not trusted: %s", host, wording.OneLine(certificate.Err.Error()))
+		return fmt.Errorf("the certificate of %s is not trusted; install ca-certificates or the store's authority (%s)", host, wording.OneLine(certificate.Err.Error()))
 	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, os.ErrDeadlineExceeded):
 		return fmt.Errorf("%s does not answer within %v; the store is unreachable or too slow", u.Host, Timeout)
 	}

@@ -7,6 +7,8 @@ import (
 	"cmp"
 	"context"
 	"crypto/sha256"
+	"crypto/tls"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"io"
@@ -21,6 +23,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/internal/resolve"
+	"example.org/classicha.git/internal/infile"
 )
 
 const (
@@ -33,7 +36,8 @@ const (
 // Store is a prefix in a bucket. Its methods may be called from any goroutine.
 type Store struct {
 	bucket  config.Bucket
-	http    *http.Transport
+	http    atomic.Pointer[http.Transport]
+	bundle  atomic.Value // This is the hash of the authorities that were read after the start.
 	secrets atomic.Pointer[credentials]
 	failed  atomic.Uint32 // Each failed connection makes the next one use another address.
 }
@@ -48,13 +52,33 @@ type Object struct {
 // New returns a Store without contacting it.
 func New(b config.Bucket) *Store {
 	s := &Store{bucket: b}
-	s.http = &http.Transport{DialContext: s.dial, DisableCompression: true, MaxIdleConnsPerHost: 1, IdleConnTimeout: time.Minute,
-		TLSHandshakeTimeout: 2 * Timeout, MaxResponseHeaderBytes: sizeLimit}
+	s.trust(nil)
 	return s
 }
 
+// trust replaces the certificate authorities. nil stands for those of the system, which Go reads only once.
+func (s *Store) trust(roots *x509.CertPool) {
+	s.http.Store(&http.Transport{DialContext: s.dial, DisableCompression: true, MaxIdleConnsPerHost: 1, IdleConnTimeout: time.Minute,
+		TLSClientConfig: &tls.Config{RootCAs: roots}, TLSHandshakeTimeout: 2 * Timeout, MaxResponseHeaderBytes: sizeLimit})
+}
+
+// bundles have the system's authorities on Debian, Red Hat and SUSE.
+var bundles = []string{"/etc/ssl/certs/ca-certificates.crt", "/etc/pki/tls/certs/ca-bundle.crt", "/etc/ssl/ca-bundle.pem"}
+
+// rereadAuthorities lets the next request use an authority that was installed after the daemon had started.
+func (s *Store) rereadAuthorities() {
+	for _, name := range bundles {
+		if data, err := infile.Read(name, 8<<20); err == nil {
+			if sum, roots := sha256.Sum256(data), x509.NewCertPool(); s.bundle.Swap(sum) != sum && roots.AppendCertsFromPEM(data) {
+				s.trust(roots)
+			}
+			return
+		}
+	}
+}
+
 // Close ends the idle connection.
-func (s *Store) Close() { s.http.CloseIdleConnections() }
+func (s *Store) Close() { s.http.Load().CloseIdleConnections() }
 
 // dial uses the last known addresses while the name server fails.
 func (s *Store) dial(ctx context.Context, network, address string) (conn net.Conn, err error) {
@@ -139,7 +163,10 @@ func (s *Store) send(ctx context.Context, method, name string, body []byte, head
 	request.Header = header
 	header.Set("User-Agent", "heartbeatd")
 	header.Set("X-Amz-Content-Sha256", fmt.Sprintf("%x", sha256.Sum256(body)))
-	response, err := s.http.RoundTrip(signer.SignV4(*request, c.id, c.key, c.token, s.region(request.URL)))
+	response, err := s.http.Load().RoundTrip(signer.SignV4(*request, c.id, c.key, c.token, s.region(request.URL)))
+	if _, untrusted := errors.AsType[*tls.CertificateVerificationError](err); untrusted {
+		s.rereadAuthorities()
+	}
 	if err != nil {
 		return nil, nil, unreachable(request.URL, err)
 	}

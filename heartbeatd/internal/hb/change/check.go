@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"example.org/classicha.git/heartbeatd/internal/bringup"
+	"example.org/classicha.git/heartbeatd/internal/bucket"
 	"example.org/classicha.git/heartbeatd/internal/hb/session"
 	"example.org/classicha.git/heartbeatd/internal/plan"
 	"example.org/classicha.git/heartbeatd/remote"
@@ -44,6 +45,11 @@ func (c *Change) load(ctx context.Context) (err error) {
 func (c *Change) check(ctx context.Context) error {
 	if err := c.load(ctx); err != nil {
 		return err
+	}
+	if q := &c.conf.Ext.Quorum; c.Undoes == "" && slices.Contains(c.ServiceFiles, q.Bucket.Secrets) { // The daemons would notice only within an hour.
+		if err := bucket.Check(ctx, c.conf); err != nil {
+			return fmt.Errorf("the witness cannot be used with the changed %s: %w", q.Bucket.Secrets, err)
+		}
 	}
 	for _, n := range c.nodes {
 		if c.services[n.name] != nil || !c.concerns(n) {
