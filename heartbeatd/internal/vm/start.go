@@ -111,7 +111,7 @@ func (a *agent) restoreOrBoot(ctx context.Context, def *definition) error {
 		a.note("INFO: guest %s was restored from its saved state", a.name)
 		ctx, cancel := context.WithTimeout(ctx, 3*time.Second)
 		defer cancel()
-		_, _ = a.virsh(ctx, "domtime", "--now", def.uuid) // The guest's clock has stood still. This needs the guest agent.
+		_, _ = a.virsh(ctx, "domtime", "--now", def.uuid) // The guest's clock was stopped. This needs the guest agent.
 		return nil
 	}
 	if _, err = a.virsh(ctx, "create", a.startedFile()); err == nil {
