@@ -154,6 +154,21 @@ func TestResyncAfterCrashOfTheSource(t *testing.T) {
 	}
 }
 
+// The repair undoes a write that was never acknowledged. An application must not see that write just before it is gone.
+func TestReadWaitsForTheRepairThatUndoesAWrite(t *testing.T) {
+	a, b := scrubbedPair(t, nil)
+	a.spoil(1)
+	a.crash(replica.NewMinor{})
+	a.command(replica.PrimaryCmd{})
+	a.pair.run(time.Second)
+	a.repairDelay = 100 * time.Millisecond
+	a.command(replica.Connect{Options: a.pair.net})
+	a.pair.runUntil("the repair writes", func(replica.VolumeView) bool { return a.repairsBegun > 0 })
+	wantEqual(t, "data", a.read(0, 3), []byte{1, 1, 1})
+	a.pair.awaitSync()
+	wantHealthy(t, a, b)
+}
+
 func TestResyncKeepsTheChecksumsOfUnchangedChunks(t *testing.T) {
 	a, b := scrubbedPair(t, nil)
 	a.crash(replica.NewMinor{})

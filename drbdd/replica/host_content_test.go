@@ -2,6 +2,7 @@ package replica_test
 
 import (
 	"bytes"
+	"cmp"
 	"slices"
 	"testing"
 	"time"
@@ -24,6 +25,12 @@ type content struct {
 	pages      map[uint64]chunksum.Page
 	results    map[uint64]replica.Errno
 	saved      map[uint64]byte // by block; nil makes saving fail
+	handlers   map[string]int  // calls, by name
+	merges     bool            // Adjacent reads that start in the same moment fail together, as in the kernel's block layer.
+	batch      []replica.Disk  // the reads that have started in this moment
+
+	repairDelay  time.Duration // The write of a repair reaches the disk this late.
+	repairsBegun int           // the number of such writes
 }
 
 // contentPair returns a Primary and a Secondary that are in sync, and have 1 in every block.
@@ -42,6 +49,7 @@ func contentPair(t *testing.T, change func(*timedSetup)) (primary, secondary *co
 		n.content = &content{
 			timedNode: n, blocks: bytes.Repeat([]byte{1}, contentBlocks), unreadable: make([]bool, contentBlocks),
 			buffers: buffers, pages: map[uint64]chunksum.Page{}, results: map[uint64]replica.Errno{}, saved: map[uint64]byte{},
+			handlers: map[string]int{},
 		}
 	}
 	return p.source.content, p.target.content
@@ -58,6 +66,17 @@ func (p *timedPair) awaitSync() {
 func (c *content) perform(a replica.Action) bool {
 	switch a := a.(type) {
 	case replica.Disk:
+		if c.merges && a.Op == replica.Read {
+			if c.batch = append(c.batch, a); len(c.batch) == 1 {
+				c.pair.After(10*time.Microsecond, c.readMerged)
+			}
+			break
+		}
+		if a.Repair && a.Op == replica.Write && c.repairDelay > 0 {
+			c.repairsBegun++
+			c.pair.After(c.repairDelay, func() { c.step(c.access(a)) })
+			break
+		}
 		c.after(c.disk.transfer(c.pair.Now(), a.Size), c.access(a))
 	case replica.LoadSums:
 		page := c.pages[a.Page]
@@ -72,6 +91,9 @@ func (c *content) perform(a replica.Action) bool {
 			}
 		}
 		c.after(time.Millisecond, replica.MetaDone{ID: a.ID, OK: c.saved != nil})
+	case replica.RunHandler:
+		c.handlers[a.Name]++
+		return false
 	case replica.Complete:
 		if c.results[a.ID] = a.Err; a.From != 0 {
 			c.buffers[replica.Buf(a.ID)] = c.buffers[a.From]
@@ -81,6 +103,25 @@ func (c *content) perform(a replica.Action) bool {
 		return false
 	}
 	return true
+}
+
+// readMerged carries out the reads of a batch, with one result for each run of adjacent ones.
+func (c *content) readMerged() {
+	slices.SortStableFunc(c.batch, func(a, b replica.Disk) int { return cmp.Compare(a.Sector, b.Sector) })
+	for len(c.batch) > 0 {
+		var results []replica.DiskDone
+		ok := true
+		for end := c.batch[0].Sector; len(c.batch) > 0 && c.batch[0].Sector == end; c.batch = c.batch[1:] {
+			done := c.access(c.batch[0])
+			results, ok, end = append(results, done), ok && done.OK, end+uint64(c.batch[0].Size/512)
+		}
+		for _, done := range results {
+			if !ok {
+				done = replica.DiskDone{ID: done.ID}
+			}
+			c.after(c.disk.latency, done)
+		}
+	}
 }
 
 func (c *content) access(a replica.Disk) replica.DiskDone {
@@ -106,12 +147,18 @@ func (c *content) access(a replica.Disk) replica.DiskDone {
 	return done
 }
 
-// request runs a request of the application, and returns its data, or nil after an error.
-func (c *content) request(op replica.Op, block uint64, data ...byte) []byte {
-	c.pair.t.Helper()
+// submit starts a request of the application, and returns its ID.
+func (c *content) submit(op replica.Op, block uint64, data ...byte) uint64 {
 	id := c.pair.newID()
 	c.buffers[replica.Buf(id)] = data
 	c.step(replica.Request{ID: id, Op: op, Sector: block * 8, Size: uint32(len(data)) * 4096, Buf: replica.Buf(id)})
+	return id
+}
+
+// request runs a request of the application, and returns its data, or nil after an error.
+func (c *content) request(op replica.Op, block uint64, data ...byte) []byte {
+	c.pair.t.Helper()
+	id := c.submit(op, block, data...)
 	c.pair.run(time.Second)
 	if err, ended := c.results[id]; !ended {
 		c.pair.t.Fatalf("the %s of block %d has not ended", op, block)

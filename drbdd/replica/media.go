@@ -18,6 +18,9 @@ type media struct {
 	repairs []*repair // the first one is running
 	counts  repairCounts
 
+	finishing   bool // The first repair is calling its done function.
+	turnHolders int  // that call, and the reads that it has started
+
 	kernelWrote chunksum.Set // the chunks that a kernel has written since it became Primary
 
 	readErrors  int // since windowStart
@@ -97,6 +100,9 @@ func (m *media) watch(user diskUser, d *Disk) diskUser {
 	}
 	if d.Op != Read && !d.Repair {
 		m.noteWrite(d)
+	}
+	if d.Op == Read && m.finishing {
+		user = m.holdTurn(user)
 	}
 	if len(m.lost) == 0 && !m.isBad(first, n) {
 		return user

@@ -49,6 +49,31 @@ func TestBadSectorsAreRepairedByWhoeverMeetsThem(t *testing.T) {
 	}
 }
 
+// The kernel merges adjacent reads, so a read also fails if its neighbour has a bad sector.
+func TestVerifyComparesTheNeighboursOfABadBlock(t *testing.T) {
+	for _, onSource := range []bool{true, false} {
+		a, b := contentPair(t, func(s *timedSetup) { s.link.bytesPerSecond = 1e12 })
+		c := map[bool]*content{true: a, false: b}[onSource]
+		c.merges, c.unreadable[100] = true, true
+		a.command(replica.Verify{Stop: 2048})
+		a.pair.awaitSync()
+		wantHealthy(t, a, b)
+		wantEqual(t, "repairs", c.volume().Media.Rewritten, 1)
+		wantEqual(t, "calls of the out-of-sync handler", a.handlers["out-of-sync"]+b.handlers["out-of-sync"], 0)
+	}
+}
+
+func TestLastDiskServesTheNeighboursOfABadBlock(t *testing.T) {
+	a, b := contentPair(t, nil)
+	b.command(replica.DetachCmd{})
+	a.pair.run(time.Second)
+	a.merges, a.unreadable[100] = true, true
+	ids := []uint64{a.submit(replica.Read, 99, 0), a.submit(replica.Read, 100, 0), a.submit(replica.Read, 101, 0)}
+	a.pair.run(time.Second)
+	wantEqual(t, "results", a.results, map[uint64]replica.Errno{ids[0]: replica.OK, ids[1]: replica.EIO, ids[2]: replica.OK})
+	wantEqual(t, "unreadable blocks", a.volume().Media.Unreadable, []replica.Run{{First: 100, N: 1}})
+}
+
 func TestBadSectorOnSyncSourceCostsOneBlock(t *testing.T) {
 	for _, policy := range []replica.OnIOError{replica.Detach, replica.PassOn} {
 		a, b := contentPair(t, func(s *timedSetup) { s.options.RepairErrors, s.options.OnIOError = false, policy })

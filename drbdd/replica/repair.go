@@ -145,12 +145,7 @@ func (x *repair) start() {
 	sector, size := v.blockRange(x.next, 1)
 	switch {
 	case b.gone() || x.next >= x.end || size == 0:
-		if m.repairs = m.repairs[1:]; len(m.repairs) > 0 {
-			v.r.soon(m.repairs[0].start)
-		}
-		if x.done != nil {
-			x.done()
-		}
+		x.finish()
 	case x.proof != nil:
 		x.fetch()
 	default:
@@ -167,6 +162,38 @@ func (x *repair) start() {
 				leave()
 			})
 		})
+	}
+}
+
+// finish calls done. The next repair waits for the reads that done starts, because the kernel merges adjacent reads:
+// a good block would fail again together with its bad neighbour, which is usually the next one in the queue.
+func (x *repair) finish() {
+	m := x.m
+	x.next, x.end = 0, 0
+	m.turnHolders, m.finishing = 1, true
+	if x.done != nil {
+		x.done()
+	}
+	m.finishing = false
+	m.releaseTurn()
+}
+
+// holdTurn returns a user that keeps the next repair waiting until its Disk action has ended.
+func (m *media) holdTurn(user diskUser) diskUser {
+	m.turnHolders++
+	return diskFunc(func(done DiskDone) {
+		user.diskEnded(m.b, done)
+		m.releaseTurn()
+	})
+}
+
+// releaseTurn removes the finished repair from the queue when nothing holds its turn any more.
+func (m *media) releaseTurn() {
+	if m.turnHolders--; m.turnHolders > 0 {
+		return
+	}
+	if m.repairs = m.repairs[1:]; len(m.repairs) > 0 {
+		m.b.v.r.soon(m.repairs[0].start)
 	}
 }
 
