@@ -87,3 +87,17 @@ func (v *volume) logUUIDs(what string) {
 	u := v.dsk.super.UUIDs
 	v.logf(Info, "%s %016X:%016X:%016X:%016X", what, u.Current, u.Bitmap, u.History0, u.History1)
 }
+
+// reconnectAsSource starts a generation and drops the connection, so that every kind of peer takes this node for the source.
+func (v *volume) reconnectAsSource(why string) {
+	b := v.dsk
+	old := b.super.UUIDs.Current
+	v.newCurrent()
+	next := b.super.UUIDs.Current
+	b.syncSuper(b.scope().do(func() {
+		if v.data.Awaits(old) {
+			v.data.Await(next) // it is the same data
+		}
+	}))
+	v.r.lose(wire.NetworkFailure, why)
+}

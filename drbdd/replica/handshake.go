@@ -266,6 +266,10 @@ func (v *volume) handshaken(in *gi.Input, d gi.Decision, ps state.State, disk wi
 	if v.outranksNine(d) {
 		return
 	}
+	if v.wroteAfterResync(d, ps) {
+		v.reconnectAsSource("this node crashed as Primary after a resync whose end the peer has missed, so it has the newer data; reconnecting")
+		return
+	}
 	if d.Conn != wire.Connected {
 		v.due.cause = v.handshakeCause(d, ps)
 	}
@@ -280,6 +284,13 @@ func (v *volume) handshaken(in *gi.Input, d gi.Decision, ps state.State, disk wi
 	}
 	v.data.HandshakeDecided(v.situation(), d.Conn, d.Compare.Result < 0 || d.Compare.Result == gi.SplitBrain)
 	v.takeState(ps, disk, d.Conn)
+}
+
+// wroteAfterResync reports whether rule 35 would overwrite acknowledged writes. That rule makes the source of a finished
+// resync the source again. But under protocols A and B, the former target can have written alone until it crashed.
+func (v *volume) wroteAfterResync(d gi.Decision, ps state.State) bool {
+	crashedAhead := v.data.Crashed() && v.r.net.Protocol != 'C' && v.st.Disk >= wire.Consistent
+	return d.Compare.Rule == 35 && crashedAhead && v.st.Conn < wire.Connected && ps.Role != wire.Primary
 }
 
 // disagreed ends a handshake that found no way to make the data equal: the disk that was just attached goes, or the

@@ -207,7 +207,8 @@ func (s *script) packetBody(cmd wire.Command, a *args) wire.Body {
 			MaxBioSize: uint32(a.number("max-bio", 1<<20)), HasLimits: s.peer.dialect.Features&wire.FeatWSame != 0, Limits: s.peer.limits,
 		}
 	case wire.CmdUUIDs:
-		return wire.UUIDs{Current: a.number("current", 0x1234), Bitmap: a.number("bitmap", 0), DirtyBits: a.number("oos", 0), Flags: flagsOf(a, uuidFlags)}
+		u := parseUUIDs(a)
+		return wire.UUIDs{Current: u.Current, Bitmap: u.Bitmap, History0: u.History0, History1: u.History1, DirtyBits: a.number("oos", 0), Flags: flagsOf(a, uuidFlags)}
 	case wire.CmdSyncUUID:
 		return wire.SyncUUID{UUID: a.parseNumber(a.next())}
 	case wire.CmdState:

@@ -27,14 +27,5 @@ func (v *volume) outranksNine(d gi.Decision) bool {
 
 // meetNineAgain makes this node the source for a DRBD 9, which begins no resync because the peer has.
 func (v *volume) meetNineAgain() {
-	b := v.dsk
-	old := b.super.UUIDs.Current
-	v.newCurrent()
-	next := b.super.UUIDs.Current
-	b.syncSuper(b.scope().do(func() {
-		if v.data.Awaits(old) {
-			v.data.Await(next) // it is the same data
-		}
-	}))
-	v.r.lose(wire.NetworkFailure, "the peer runs DRBD 9, which accepts the out-of-sync blocks only from a newer data generation; reconnecting")
+	v.reconnectAsSource("the peer runs DRBD 9, which accepts the out-of-sync blocks only from a newer data generation; reconnecting")
 }
