@@ -47,9 +47,9 @@ func (r *resource) act(a replica.Action) {
 			v.counter.record(v.counterPath(), a.Confirmation)
 		}
 	case replica.LoadSums:
-		r.transferSums(a.Vol, a.ID, a.Page, nil)
+		r.transferSums(a, nil)
 	case replica.StoreSums:
-		r.transferSums(a.Vol, a.ID, a.Page, a.Sums)
+		r.transferSums(replica.LoadSums{Vol: a.Vol, ID: a.ID, Page: a.Page}, a.Sums)
 	case replica.SaveBlocks:
 		r.saveBlocks(a)
 	case replica.Readmit:

@@ -89,9 +89,10 @@ func (c *checksums) report(verb string, err error) {
 	}
 }
 
-// transferSums starts a StoreSums action, or a LoadSums action if sums is nil.
-func (r *resource) transferSums(vol int, id, page uint64, sums *chunksum.Page) {
-	done, st := replica.SumsDone{Vol: vol, ID: id}, r.volumeStore(vol)
+// transferSums stores a page, or loads it if sums is nil.
+func (r *resource) transferSums(a replica.LoadSums, sums *chunksum.Page) {
+	page := a.Page
+	done, st := replica.SumsDone{Vol: a.Vol, ID: a.ID}, r.volumeStore(a.Vol)
 	if st == nil || st.sums == nil || st.sums.final {
 		r.later(done)
 		return
@@ -99,7 +100,9 @@ func (r *resource) transferSums(vol int, id, page uint64, sums *chunksum.Page) {
 	c := st.sums
 	r.s.sumTasks.add(c.v.minor, func() {
 		var err error
-		if sums == nil {
+		if a.Expired {
+			done.Sums, err = c.file.LoadExpired(int(page))
+		} else if sums == nil {
 			done.Sums, err = c.file.Load(int(page))
 			c.report("read", err)
 		} else if err = c.file.Store(int(page), sums); err != nil {

@@ -61,7 +61,9 @@ func (c *sumCache) resynced(sector uint64, size uint32) {
 func (c *sumCache) noteCrash(wasSynchronous bool) {
 	v, super := c.b.v, &c.b.super
 	switch {
-	case !super.Find(false, false).CrashedPrimary || super.UUIDs.Bitmap != 0:
+	case super.UUIDs.Bitmap != 0:
+	case !super.Find(false, false).CrashedPrimary: // A Secondary can have a write that its Primary lost in a crash.
+		c.others = chunksum.Unconfirmed
 	case !wasSynchronous || !super.Flags.Has(metadata.ConnectedInd) || !super.Flags.Has(metadata.WasUpToDate) || v.st.Role == wire.Primary:
 		c.others = chunksum.Unconfirmed
 	case !v.data.Waiting():

@@ -169,6 +169,26 @@ func TestReadWaitsForTheRepairThatUndoesAWrite(t *testing.T) {
 	wantHealthy(t, a, b)
 }
 
+// Both nodes have lost power. Only the checksums from before that show that the target's copy is not damaged.
+func TestResyncAfterCrashOfBothNodesSavesTheGoodCopy(t *testing.T) {
+	for _, sourceWasPrimary := range []bool{true, false} {
+		source, target := scrubbedPair(t, nil)
+		source.request(replica.Write, 5*chunksum.Blocks, 2)
+		source.pair.hangUps++
+		source.boot(7, replica.NewMinor{}, &chunksum.Set{})
+		target.boot(8, replica.NewMinor{}, &chunksum.Set{})
+		if !sourceWasPrimary {
+			source, target = target, source
+			source.command(replica.PrimaryCmd{})
+			source.pair.run(time.Second)
+		}
+		source.spoil(3)
+		target.command(replica.Connect{Options: target.pair.net})
+		source.connect()
+		wantEqual(t, "replaced and saved blocks", []int{target.spoiled(), len(target.saved), len(source.saved)}, []int{3, 3, 0})
+	}
+}
+
 func TestResyncKeepsTheChecksumsOfUnchangedChunks(t *testing.T) {
 	a, b := scrubbedPair(t, nil)
 	a.crash(replica.NewMinor{})

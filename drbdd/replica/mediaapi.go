@@ -43,6 +43,7 @@ type Checksums struct {
 type LoadSums struct {
 	Vol      int
 	ID, Page uint64
+	Expired  bool // No chunk of the page is known, and whatever the file has from before a crash is wanted.
 }
 
 // StoreSums replaces a page of the checksum file, which need not be durable until Known is saved. SumsDone answers it.

@@ -88,7 +88,8 @@ func (v *volume) gotDispute(head mediaHead, source *chunkReport) {
 	b.sums.lookUp(chunk, t.scope, func(own chunksum.Sum) {
 		rule := func(data *chunksum.Copy) {
 			report := &chunkReport{Copy: *data}
-			if report.History = b.sums.history(chunk); report.History == chunksum.Unchanged {
+			report.History = b.sums.history(chunk)
+			if report.History == chunksum.Unchanged || source.History != chunksum.Unchanged && b.sums.usesExpired(chunk) {
 				report.Copy.Stored = own
 			}
 			t.rule(chunk, source, report, func(r ruling) {
@@ -114,6 +115,7 @@ func (t *syncTarget) rule(chunk uint64, source, own *chunkReport, answer func(ru
 		answer(ruleCopy)
 		return
 	}
+	expired := own.History != chunksum.Unchanged && source.Copy.Stored == chunksum.Sum{}
 	if wrong != 0 {
 		c.disputed.Add(chunk)
 	}
@@ -130,11 +132,11 @@ func (t *syncTarget) rule(chunk uint64, source, own *chunkReport, answer func(ru
 	switch {
 	case wrong != 0 && !c.counted:
 		answer(rulePostpone)
-	case refusal == "" && !source.LastTry:
+	case refusal == "" && !source.LastTry && !expired:
 		answer(ruleRepair)
 	case wrong == 0:
 		answer(ruleCopy)
-	case source.History == chunksum.Interrupted || source.History == chunksum.Unconfirmed:
+	case expired || source.History == chunksum.Interrupted || source.History == chunksum.Unconfirmed:
 		// The difference may be a write that was in flight. Applications can come to rely on it, so both disks need it.
 		t.saveRuns(chunk, wrong, &source.Copy, func() { answer(ruleCopy) }, keep)
 	default:

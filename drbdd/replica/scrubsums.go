@@ -39,9 +39,17 @@ func chunkRange(sector, n uint64) (first, end uint64) {
 
 func (c *sumCache) has(chunk uint64) bool { return c.known != nil && c.known.Has(chunk) }
 
-// lookUp passes the checksum of a chunk, or zero, to found, unless the scope ends first.
+// usesExpired reports whether a checksum that is no longer known to be valid is of use. A chunk that still matches it is
+// not damaged, so the target of a resync after a crash saves that chunk before the source's copy replaces it.
+func (c *sumCache) usesExpired(chunk uint64) bool {
+	t, h := c.b.v.target, c.history(chunk)
+	return c.known != nil && t != nil && t.afterCrash && h != chunksum.Written && h != chunksum.GivenUp
+}
+
+// lookUp passes the checksum of a chunk, or zero, to found, unless the scope ends first. Only the history of the chunk
+// says whether that checksum is valid or expired.
 func (c *sumCache) lookUp(chunk uint64, s scope, found func(chunksum.Sum)) {
-	if !c.has(chunk) {
+	if !c.has(chunk) && !c.usesExpired(chunk) {
 		found(chunksum.Sum{})
 		return
 	}
@@ -63,6 +71,9 @@ func (c *sumCache) serveLookups() {
 			return
 		}
 		sum := c.get(x.chunk)
+		if c.usesExpired(x.chunk) {
+			sum = c.sums[x.chunk%chunksum.PageChunks]
+		}
 		r.soon(x.scope.do(func() { x.found(sum) }))
 	}
 }
@@ -105,15 +116,18 @@ func (c *sumCache) ready(chunk uint64) bool {
 		return false
 	}
 	c.page, c.sums = chunk/chunksum.PageChunks, nil
+	valid := false
 	for i := range uint64(chunksum.PageChunks) {
-		if v := c.b.v; c.known.Has(c.page*chunksum.PageChunks + i) {
-			c.pending = v.r.id()
-			v.r.do(LoadSums{Vol: v.nr, ID: c.pending, Page: c.page})
-			return false
-		}
+		valid = valid || c.known.Has(c.page*chunksum.PageChunks+i)
 	}
-	c.sums = new(chunksum.Page)
-	return true
+	if !valid && !c.usesExpired(chunk) {
+		c.sums = new(chunksum.Page)
+		return true
+	}
+	v := c.b.v
+	c.pending = v.r.id()
+	v.r.do(LoadSums{Vol: v.nr, ID: c.pending, Page: c.page, Expired: !valid})
+	return false
 }
 
 // get returns the checksum of a chunk, or zero.

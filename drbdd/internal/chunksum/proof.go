@@ -5,7 +5,7 @@ package chunksum
 // A checksum shows what a chunk once held. Only the history shows that the chunk should still hold that.
 type History uint8
 
-// The histories. The last three exist from the crash of a Primary until its disks are in sync again.
+// The histories. The last three exist from an attach until the disks are in sync again.
 const (
 	Unknown   History = iota // The node has no checksum, and does not know whether the chunk was written.
 	Unchanged                // The node has a checksum, and nothing has written the chunk since.

@@ -48,18 +48,32 @@ func (f *File) Load(page int) (*chunksum.Page, error) {
 	if page >= len(f.crcs) || f.crcs[page] == 0 {
 		return nil, ErrNoPage
 	}
-	data := make([]byte, pageSize)
-	if err := f.begin(writer.Request{Op: writer.OpReadAt})(data, pageOffset(page)); err != nil {
-		return nil, err
-	}
-	if pageCRC(data) != f.crcs[page] {
+	sums, crc, err := f.read(page)
+	if err == nil && crc != f.crcs[page] {
 		return nil, errDamaged
 	}
-	sums := new(chunksum.Page)
+	return sums, err
+}
+
+// LoadExpired returns whatever the file has in the place of a page. The checksums can be old or damaged.
+func (f *File) LoadExpired(page int) (*chunksum.Page, error) {
+	sums, _, err := f.read(page)
+	if err != nil {
+		return nil, ErrNoPage
+	}
+	return sums, nil
+}
+
+func (f *File) read(page int) (sums *chunksum.Page, crc uint32, err error) {
+	data := make([]byte, pageSize)
+	if err := f.begin(writer.Request{Op: writer.OpReadAt})(data, pageOffset(page)); err != nil {
+		return nil, 0, err
+	}
+	sums = new(chunksum.Page)
 	for i := range sums {
 		sums[i] = chunksum.Sum(data[i*chunksum.SumSize:])
 	}
-	return sums, nil
+	return sums, pageCRC(data), nil
 }
 
 // Store replaces a page. After an error, the page is not stored.

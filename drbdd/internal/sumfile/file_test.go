@@ -60,6 +60,19 @@ func TestSaveAndOpen(t *testing.T) {
 	}
 }
 
+func TestPagesOutliveACrash(t *testing.T) {
+	f, _ := open(t, t.TempDir())
+	sums := &chunksum.Page{70: {1, 2}}
+	must(t, f.Store(1, sums))
+	f, _, _ = Open(f.path, token, diskSize)
+	if got, err := f.LoadExpired(1); err != nil || *got != *sums {
+		t.Errorf("the page differs after a crash: %v", err)
+	}
+	if _, err := f.Load(1); !errors.Is(err, ErrNoPage) {
+		t.Errorf("the page counts as valid: %v", err)
+	}
+}
+
 func TestLostWriteIsDetected(t *testing.T) {
 	f, _ := open(t, t.TempDir())
 	must(t, f.Store(0, &chunksum.Page{{1}}))
