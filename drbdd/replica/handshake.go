@@ -290,7 +290,7 @@ func (v *volume) handshaken(in *gi.Input, d gi.Decision, ps state.State, disk wi
 // resync the source again. But under protocols A and B, the former target can have written alone until it crashed.
 func (v *volume) wroteAfterResync(d gi.Decision, ps state.State) bool {
 	crashedAhead := v.data.Crashed() && v.r.net.Protocol != 'C' && v.st.Disk >= wire.Consistent
-	return d.Compare.Rule == 350 && crashedAhead && v.st.Conn < wire.Connected && ps.Role != wire.Primary
+	return d.Compare.Rule == 35 && crashedAhead && v.st.Conn < wire.Connected && ps.Role != wire.Primary
 }
 
 // disagreed ends a handshake that found no way to make the data equal: the disk that was just attached goes, or the
