@@ -57,10 +57,17 @@ func upgradePackages(t *testing.T, variable string) {
 	checkRecords()
 	for _, node := range []string{"serv-a", "serv-b"} {
 		u.install(node, "downgrade", oldDebs)
+		u.expect(node, watchdogIsFed, 0, "")
 		u.expect(node, "hb_mon -1 && hb_check", 0, "^OK: .*\nVersion: "+release.Version+"\n")
 		u.restart(node, oldVersion)
 	}
 }
+
+// watchdogIsFed waits until systemd has accepted another keep-alive message from the drbdd that runs now.
+const watchdogIsFed = `show() { systemctl show --value -p "$1" drbdd; }
+	pid=$(show MainPID) fed=$(show WatchdogTimestampMonotonic)
+	for i in $(seq 100); do [ "$(show WatchdogTimestampMonotonic)" = "$fed" ] || break; sleep 0.2; done
+	[ "$(show WatchdogTimestampMonotonic)" != "$fed" ] && [ "$(show MainPID)" = "$pid" ]`
 
 // upgradePair is a pair whose packages are being replaced.
 type upgradePair struct {
