@@ -169,7 +169,7 @@ unit: stores
 .PHONY: browser
 browser:
 	@tests/tools.sh chromium=chromium
-	HA_TEST_BROWSER=1 $(GOTEST) ./heartbeatd/internal/overview/page
+	HA_TEST_BROWSER=1 $(GOTEST) ./heartbeatd/internal/status/overview/page
 
 # guides: the commands of the manual, and the Debian packages.
 guides:

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"example.org/classicha.git/heartbeatd/daemon"
-	"example.org/classicha.git/heartbeatd/internal/hb"
+	"example.org/classicha.git/heartbeatd/internal/admin/verbs"
 	"example.org/classicha.git/heartbeatd/rehearse/hbsim"
 	"example.org/classicha.git/heartbeatd/tools"
 	"example.org/classicha.git/internal/complete"
@@ -16,7 +16,7 @@ import (
 func completion() complete.Program {
 	lines := tools.Lines()
 	lines["hb_sim"] = hbsim.Line
-	lines["hb"] = func(words []string) complete.Line { return hb.Line(words, lines) }
+	lines["hb"] = func(words []string) complete.Line { return verbs.Line(words, lines) }
 	lines["heartbeatd"] = func(words []string) complete.Line {
 		if slices.Contains(words, "--check") {
 			return lines["hb_check"](words)

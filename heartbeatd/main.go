@@ -12,12 +12,12 @@ import (
 	"strings"
 
 	"example.org/classicha.git/heartbeatd/daemon"
-	"example.org/classicha.git/heartbeatd/internal/compose"
+	"example.org/classicha.git/heartbeatd/internal/admin/verbs"
+	"example.org/classicha.git/heartbeatd/internal/agents/compose"
+	"example.org/classicha.git/heartbeatd/internal/agents/hbservice"
+	"example.org/classicha.git/heartbeatd/internal/agents/hetzner"
+	"example.org/classicha.git/heartbeatd/internal/agents/vm"
 	"example.org/classicha.git/heartbeatd/internal/drill"
-	"example.org/classicha.git/heartbeatd/internal/hb"
-	"example.org/classicha.git/heartbeatd/internal/hbservice"
-	"example.org/classicha.git/heartbeatd/internal/hetzner"
-	"example.org/classicha.git/heartbeatd/internal/vm"
 	"example.org/classicha.git/heartbeatd/rehearse/hbsim"
 	"example.org/classicha.git/heartbeatd/tools"
 	"example.org/classicha.git/heartbeatd/witness"
@@ -77,7 +77,7 @@ var commands = map[string]func(args []string) int{
 // hb calls the other commands, so it cannot be in their table's initializer.
 func init() {
 	commands["hb"] = func(args []string) int {
-		return hb.Program{Dir: daemon.DefaultPaths().Conf, Commands: commands, In: os.Stdin, Out: os.Stdout, Err: os.Stderr}.Main(args)
+		return verbs.Program{Dir: daemon.DefaultPaths().Conf, Commands: commands, In: os.Stdin, Out: os.Stdout, Err: os.Stderr}.Main(args)
 	}
 }
 

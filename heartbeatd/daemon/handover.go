@@ -7,13 +7,14 @@ import (
 	"os"
 	"strconv"
 
+	"golang.org/x/sys/unix"
+
 	"example.org/classicha.git/heartbeatd/daemon/alert"
 	"example.org/classicha.git/heartbeatd/daemon/state"
-	"example.org/classicha.git/heartbeatd/internal/health"
+	"example.org/classicha.git/heartbeatd/internal/status/health"
 	"example.org/classicha.git/heartbeatd/resource"
 	"example.org/classicha.git/internal/proc"
 	"example.org/classicha.git/internal/writer"
-	"golang.org/x/sys/unix"
 )
 
 // handoverEnv names the descriptor of the memory file that holds the handover.

@@ -7,7 +7,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/daemon/state"
-	"example.org/classicha.git/heartbeatd/internal/health"
+	"example.org/classicha.git/heartbeatd/internal/status/health"
 )
 
 func TestOutageStaysCriticalThroughAReload(t *testing.T) {

@@ -6,8 +6,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/internal/overview"
-	"example.org/classicha.git/heartbeatd/internal/overview/page"
+	"example.org/classicha.git/heartbeatd/internal/status/overview"
+	"example.org/classicha.git/heartbeatd/internal/status/overview/page"
 	"example.org/classicha.git/internal/pace"
 )
 

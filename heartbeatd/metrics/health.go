@@ -1,7 +1,7 @@
 package metrics
 
 import (
-	"example.org/classicha.git/heartbeatd/internal/health"
+	"example.org/classicha.git/heartbeatd/internal/status/health"
 )
 
 // health is the verdict. Problems that differ only in their text make one sample, as Prometheus refuses duplicates.

@@ -13,7 +13,7 @@ import (
 	"strings"
 
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/internal/bringup/plan"
+	"example.org/classicha.git/heartbeatd/internal/admin/storage"
 	"example.org/classicha.git/heartbeatd/internal/services"
 )
 
@@ -41,7 +41,7 @@ type Answers struct {
 	Disk     string // the same name on both nodes; "": none
 	Mount    string
 	Binds    []string // the data directories, if there are several
-	Slot     plan.Slot
+	Slot     storage.Slot
 	Devices  []Device
 	Witness  string
 	Groups   []string // further lines of haresources

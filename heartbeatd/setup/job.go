@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"example.org/classicha.git/heartbeatd/fence"
-	"example.org/classicha.git/heartbeatd/internal/bringup/plan"
+	"example.org/classicha.git/heartbeatd/internal/admin/storage"
 	"example.org/classicha.git/heartbeatd/internal/catalog"
 )
 
@@ -16,15 +16,15 @@ func isService(word string) bool {
 }
 
 // Job returns what hb_init --apply needs to know of the answers.
-func (a *Answers) Job() *plan.Job {
-	j := &plan.Job{Slot: a.Slot, Disk: a.Disk, Mount: a.Mount, Binds: a.Binds, Gateway: a.Gateway, Witness: a.Witness != "", Fenced: len(a.Devices) > 0 || a.sets("stonith_host", "")}
+func (a *Answers) Job() *storage.Job {
+	j := &storage.Job{Slot: a.Slot, Disk: a.Disk, Mount: a.Mount, Binds: a.Binds, Gateway: a.Gateway, Witness: a.Witness != "", Fenced: len(a.Devices) > 0 || a.sets("stonith_host", "")}
 	j.TLS = a.Encrypt && a.Disk != ""
 	for _, n := range a.Nodes {
-		j.Nodes = append(j.Nodes, plan.Node{Name: n.Name, Addr: n.Addr, Replication: n.drbdAddress(), User: n.User})
+		j.Nodes = append(j.Nodes, storage.Node{Name: n.Name, Addr: n.Addr, Replication: n.drbdAddress(), User: n.User})
 	}
 	for i, word := range slices.Concat(a.Services, a.otherResources()) {
 		if isService(word) {
-			j.Services = append(j.Services, plan.Service{Word: word, OnMirror: a.Disk != "" && i < len(a.Services)})
+			j.Services = append(j.Services, storage.Service{Word: word, OnMirror: a.Disk != "" && i < len(a.Services)})
 		}
 	}
 	if !a.HasMedia() {

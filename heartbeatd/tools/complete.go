@@ -7,7 +7,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/config/sysenv"
-	"example.org/classicha.git/heartbeatd/internal/hetzner"
+	"example.org/classicha.git/heartbeatd/internal/agents/hetzner"
 	"example.org/classicha.git/heartbeatd/netaddr"
 	"example.org/classicha.git/internal/complete"
 	"example.org/classicha.git/internal/getopt"

@@ -14,7 +14,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"example.org/classicha.git/heartbeatd/internal/bringup/plan"
+	"example.org/classicha.git/heartbeatd/internal/admin/storage"
 )
 
 // TestHbInit: with all that is needed it writes into a new directory, and never over files without a word.
@@ -252,8 +252,8 @@ func FuzzInitRecord(f *testing.F) {
 		if err != nil {
 			return
 		}
-		s := plan.State{Job: r.Job, Progress: r.Progress, Facts: make([]plan.Facts, len(r.Job.Nodes))}
-		if len(s.Steps()) == 0 && r.Progress.Stage != plan.Done {
+		s := storage.State{Job: r.Job, Progress: r.Progress, Facts: make([]storage.Facts, len(r.Job.Nodes))}
+		if len(s.Steps()) == 0 && r.Progress.Stage != storage.Done {
 			t.Errorf("%s: an unfinished setup has no steps", data)
 		}
 	})

@@ -12,8 +12,8 @@ import (
 	"golang.org/x/sys/unix"
 
 	"example.org/classicha.git/heartbeatd/config/sysenv"
+	"example.org/classicha.git/heartbeatd/internal/admin/storage"
 	"example.org/classicha.git/heartbeatd/internal/bringup"
-	"example.org/classicha.git/heartbeatd/internal/bringup/plan"
 	"example.org/classicha.git/heartbeatd/setup"
 	"example.org/classicha.git/internal/redact"
 )
@@ -21,19 +21,19 @@ import (
 // This file is the dialogue around the steps of hb_init --apply.
 
 // isFirst reports that this machine is the job's first node.
-func (i *initializing) isFirst(job *plan.Job) bool {
+func (i *initializing) isFirst(job *storage.Job) bool {
 	return strings.EqualFold(sysenv.Env(i.dir).Hostname, job.Nodes[0].Name)
 }
 
 // isNode reports that this machine is one of the job's nodes.
-func (i *initializing) isNode(job *plan.Job) bool {
+func (i *initializing) isNode(job *storage.Job) bool {
 	host := sysenv.Env(i.systemDir).Hostname
-	return slices.ContainsFunc(job.Nodes, func(n plan.Node) bool { return strings.EqualFold(n.Name, host) })
+	return slices.ContainsFunc(job.Nodes, func(n storage.Node) bool { return strings.EqualFold(n.Name, host) })
 }
 
 // bringUp shows the remaining steps and performs them. files is nil if the configuration is already written.
 func (i *initializing) bringUp(r *initRecord, files []setup.File) int {
-	if r.Progress.Stage == plan.Done {
+	if r.Progress.Stage == storage.Done {
 		i.say("The setup of this cluster is complete, and nothing was changed. hb_mon -1 shows its status.")
 		return initDone
 	}
@@ -47,7 +47,7 @@ func (i *initializing) bringUp(r *initRecord, files []setup.File) int {
 	}
 	defer unlock()
 	c := i.cluster(r, files)
-	s := &plan.State{Job: r.Job, Progress: r.Progress, NewFiles: files != nil}
+	s := &storage.State{Job: r.Job, Progress: r.Progress, NewFiles: files != nil}
 	if err := i.preflight(c, s, files); err != nil {
 		i.saveReplies()
 		if bringup.Interrupted(i.ctx, err) {
@@ -55,7 +55,7 @@ func (i *initializing) bringUp(r *initRecord, files []setup.File) int {
 		}
 		code := i.fail(initNot, fmt.Errorf("%w\n%s", err, i.standing(c, s)))
 		if !i.apply && !r.begun() { // The steps were only offered, and the files are written.
-			if slices.ContainsFunc(s.Facts, func(f plan.Facts) bool { return !f.Systemd }) {
+			if slices.ContainsFunc(s.Facts, func(f storage.Facts) bool { return !f.Systemd }) {
 				i.nextSteps(r.Job)
 			}
 			return initDone
@@ -132,7 +132,7 @@ func (i *initializing) cluster(r *initRecord, files []setup.File) *bringup.Clust
 			}
 			return nil
 		},
-		Save: func(p plan.Progress) error {
+		Save: func(p storage.Progress) error {
 			r.Progress = p
 			return i.saveRecord(r)
 		},
@@ -140,7 +140,7 @@ func (i *initializing) cluster(r *initRecord, files []setup.File) *bringup.Clust
 }
 
 // preflight fills in the facts, and returns all reasons not to go on as one error.
-func (i *initializing) preflight(c *bringup.Cluster, s *plan.State, files []setup.File) (err error) {
+func (i *initializing) preflight(c *bringup.Cluster, s *storage.State, files []setup.File) (err error) {
 	i.say("Examining the nodes...")
 	if err := c.Reach(i.ctx); err != nil {
 		return err
@@ -148,15 +148,15 @@ func (i *initializing) preflight(c *bringup.Cluster, s *plan.State, files []setu
 	if s.Facts, err = c.Observe(i.ctx); err != nil {
 		return err
 	}
-	if s.Progress.Stage < plan.Released {
+	if s.Progress.Stage < storage.Released {
 		s.Facts[0].Foreseen = bringup.Foresee(i.dir, files, sysenv.Answering)
 	}
-	return plan.Refuse(s.Refusals())
+	return storage.Refuse(s.Refusals())
 }
 
-func (i *initializing) showSteps(s *plan.State, steps []plan.Step) {
+func (i *initializing) showSteps(s *storage.State, steps []storage.Step) {
 	i.say("Remaining steps:")
-	for n, step := range slices.DeleteFunc(slices.Clone(steps), func(s plan.Step) bool { return s.Text == "" }) {
+	for n, step := range slices.DeleteFunc(slices.Clone(steps), func(s storage.Step) bool { return s.Text == "" }) {
 		i.say("%3d. %s", n+1, step.Text)
 	}
 	for _, note := range slices.Concat(s.Notes(), s.Job.Hints()) {
@@ -168,7 +168,7 @@ func (i *initializing) showSteps(s *plan.State, steps []plan.Step) {
 }
 
 // confirmSteps gets the operator's consent. -y does not cover the loss of data.
-func (i *initializing) confirmSteps(s *plan.State) error {
+func (i *initializing) confirmSteps(s *storage.State) error {
 	if len(s.Losses()) > 0 && !slices.Contains(i.overwrite, s.Job.Disk) {
 		if i.yes {
 			return fmt.Errorf("%s is not empty; choose another disk, or add --overwrite=%[1]s to erase it on both nodes", s.Job.Disk)
@@ -185,7 +185,7 @@ func (i *initializing) confirmSteps(s *plan.State) error {
 }
 
 // standing says how far the setup has come, whether the services run, and how to go on.
-func (i *initializing) standing(c *bringup.Cluster, s *plan.State) string {
+func (i *initializing) standing(c *bringup.Cluster, s *storage.State) string {
 	return describeStanding(s, func() string {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(i.ctx), 30*time.Second)
 		defer cancel()
@@ -194,7 +194,7 @@ func (i *initializing) standing(c *bringup.Cluster, s *plan.State) string {
 }
 
 // describeServices returns a sentence for each service. facts are those of the first node, or nil if they are unknown.
-func describeServices(s *plan.State, facts []plan.ServiceFacts) (text string) {
+func describeServices(s *storage.State, facts []storage.ServiceFacts) (text string) {
 	for n, service := range s.Job.Services {
 		format := " %s is STOPPED on %s, and stays stopped until you continue or go back."
 		switch {
@@ -202,7 +202,7 @@ func describeServices(s *plan.State, facts []plan.ServiceFacts) (text string) {
 			format = " hb_init cannot tell whether %s is running on %s."
 		case len(facts[n].Running) > 0:
 			format = " %s is running on %s."
-		case s.Progress.Stage >= plan.Released:
+		case s.Progress.Stage >= storage.Released:
 			format = " %s is STOPPED on %s; hb_mon -1 shows whether it runs on another node."
 		}
 		text += fmt.Sprintf(format, redact.Word(service.Word), s.Job.Nodes[0].Name)
@@ -210,19 +210,19 @@ func describeServices(s *plan.State, facts []plan.ServiceFacts) (text string) {
 	return text
 }
 
-func describeStanding(s *plan.State, services func() string) string {
+func describeStanding(s *storage.State, services func() string) string {
 	const again = " To continue, repeat the command or run: hb_init --apply"
 	intact := " The original data in " + s.Job.DirList() + " is intact."
 	switch stage := s.Progress.Stage; {
-	case stage == plan.Configured && s.NewFiles:
+	case stage == storage.Configured && s.NewFiles:
 		return "No file was written, and no disk or service was changed. To continue, repeat the command."
-	case stage == plan.Configured && s.Job.Disk == "":
+	case stage == storage.Configured && s.Job.Disk == "":
 		return "The configuration is written, but the cluster has not been started." + services() + again
-	case stage == plan.Configured:
+	case stage == storage.Configured:
 		return "The configuration is written. The disks and the service are unchanged." + again
-	case stage == plan.Claimed:
+	case stage == storage.Claimed:
 		return "The mirror is not complete yet." + services() + intact + again
-	case stage < plan.Released:
+	case stage < storage.Released:
 		return "The cluster has not been started." + services() + intact + again + "\nTo go back instead, see STARTING OVER in hb_init(8)."
 	case s.Job.Disk != "":
 		return "The data is on the mirror, and will not be copied again." + services() + again
@@ -230,7 +230,7 @@ func describeStanding(s *plan.State, services func() string) string {
 	return "Only the start and the check of the cluster remain." + services() + again
 }
 
-func (i *initializing) summarize(s *plan.State) {
+func (i *initializing) summarize(s *storage.State) {
 	i.say("The cluster is running.")
 	if s.Job.Disk != "" {
 		i.say("The data is now on the mirror. The original is still in %s on %s, hidden while the mirror is mounted there;\n"+
@@ -252,7 +252,7 @@ func hasSystemd() bool {
 }
 
 // diskWarning says what the manual steps would destroy. It examines the disk only if this machine is one of the nodes.
-func (i *initializing) diskWarning(job *plan.Job) (text string, disk plan.Disk) {
+func (i *initializing) diskWarning(job *storage.Job) (text string, disk storage.Disk) {
 	text = fmt.Sprintf("WARNING: these commands ERASE %s on both nodes. First run \"lsblk -f %[1]s\" on each node, and make sure that the disk is unused and holds nothing that you need.", job.Disk)
 	host := sysenv.Env(i.dir).Hostname
 	if !i.isNode(job) {
@@ -265,7 +265,7 @@ func (i *initializing) diskWarning(job *plan.Job) (text string, disk plan.Disk) 
 	switch {
 	case err != nil || disk.Size == 0:
 		text += fmt.Sprintf("\nhb_init could not examine %s on %s.", job.Disk, host)
-		return text, plan.Disk{}
+		return text, storage.Disk{}
 	case len(disk.Users) > 0:
 		return fmt.Sprintf("WARNING: %s is in use on %s: %s.\nThe remaining commands would erase it, so they are not shown. Choose another disk, or release this one, and run hb_init again.",
 			job.Disk, host, strings.Join(disk.Users, ", ")), disk
@@ -276,7 +276,7 @@ func (i *initializing) diskWarning(job *plan.Job) (text string, disk plan.Disk) 
 }
 
 // nextSteps prints the commands that remain when only the files were written.
-func (i *initializing) nextSteps(job *plan.Job) {
+func (i *initializing) nextSteps(job *storage.Job) {
 	if i.usual() || i.isNode(job) {
 		reason := heartbeatInUse()
 		if reason == "" && job.Disk != "" {
@@ -289,7 +289,7 @@ func (i *initializing) nextSteps(job *plan.Job) {
 	}
 	first := job.Nodes[0].Name
 	systemd, warning := hasSystemd(), ""
-	var disk plan.Disk
+	var disk storage.Disk
 	if job.Disk != "" {
 		if warning, disk = i.diskWarning(job); len(disk.Users) > 0 {
 			i.say("%s", warning)

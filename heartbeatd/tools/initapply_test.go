@@ -9,8 +9,8 @@ import (
 	"testing"
 
 	"example.org/classicha.git/heartbeatd/config/sysenv"
+	"example.org/classicha.git/heartbeatd/internal/admin/storage"
 	"example.org/classicha.git/heartbeatd/internal/bringup"
-	"example.org/classicha.git/heartbeatd/internal/bringup/plan"
 	"example.org/classicha.git/heartbeatd/remote"
 	"example.org/classicha.git/heartbeatd/setup"
 )
@@ -31,7 +31,7 @@ func initHere(t *testing.T, given ...[2]string) (*initializing, *setup.Answers, 
 func TestInitForeseesDataOutsideTheMirror(t *testing.T) {
 	mount, outside := t.TempDir(), t.TempDir()
 	i, a, _ := initHere(t, [2]string{"drbd", "/dev/sdb:" + mount}, [2]string{"service", "OCF::pgsql::db::pgdata=" + mount})
-	foreseen := func() (list []plan.Refusal) {
+	foreseen := func() (list []storage.Refusal) {
 		for _, r := range bringup.Foresee(i.dir, a.Files(), nil) {
 			if !regexp.MustCompile("there is no (program|user|resource script)").MatchString(r.Problem) { // heartbeatd need not be installed.
 				list = append(list, r)
@@ -51,13 +51,13 @@ func TestInitForeseesDataOutsideTheMirror(t *testing.T) {
 }
 
 func TestInitSaysWhetherTheServiceRuns(t *testing.T) {
-	s := &plan.State{Job: &plan.Job{Nodes: []plan.Node{{Name: "serv-a"}}, Services: []plan.Service{{Word: "db"}}, Disk: "/dev/sdb"}}
-	for want, facts := range map[string][]plan.ServiceFacts{
+	s := &storage.State{Job: &storage.Job{Nodes: []storage.Node{{Name: "serv-a"}}, Services: []storage.Service{{Word: "db"}}, Disk: "/dev/sdb"}}
+	for want, facts := range map[string][]storage.ServiceFacts{
 		"db is STOPPED on serv-a":           {{Kind: "unit"}},
 		"db is running on serv-a":           {{Kind: "unit", Running: []string{"db.service"}}},
 		"cannot tell whether db is running": nil,
 	} {
-		for s.Progress.Stage = plan.Claimed; s.Progress.Stage < plan.Done; s.Progress.Stage++ {
+		for s.Progress.Stage = storage.Claimed; s.Progress.Stage < storage.Done; s.Progress.Stage++ {
 			if got := describeStanding(s, func() string { return describeServices(s, facts) }); !strings.Contains(got, want) {
 				t.Errorf("got %q, want %q", got, want)
 			}

@@ -10,7 +10,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"example.org/classicha.git/heartbeatd/internal/bringup/plan"
+	"example.org/classicha.git/heartbeatd/internal/admin/storage"
 	"example.org/classicha.git/internal/testkit"
 )
 
@@ -62,7 +62,7 @@ func TestInitSparesARunningCluster(t *testing.T) {
 func TestInitSparesAFinishedSetup(t *testing.T) {
 	i, a, out := initHere(t, [2]string{"service", "db"})
 	r := i.newRecord(a, nil)
-	r.Progress = plan.Progress{Stage: plan.Done, UUID: "00000000-0000-4000-8000-000000000000"}
+	r.Progress = storage.Progress{Stage: storage.Done, UUID: "00000000-0000-4000-8000-000000000000"}
 	succeed(t, i.saveRecord(r))
 	i.yes = true
 	if code := i.run(); code != 1 || !strings.Contains(out.String(), "already set up") {

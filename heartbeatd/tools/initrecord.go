@@ -14,7 +14,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/daemon/state"
-	"example.org/classicha.git/heartbeatd/internal/bringup/plan"
+	"example.org/classicha.git/heartbeatd/internal/admin/storage"
 	"example.org/classicha.git/heartbeatd/setup"
 	"example.org/classicha.git/internal/infile"
 )
@@ -23,8 +23,8 @@ import (
 type initRecord struct {
 	Format   int
 	Options  string // a digest of the options that describe the cluster
-	Job      *plan.Job
-	Progress plan.Progress
+	Job      *storage.Job
+	Progress storage.Progress
 }
 
 // A job with bind mounts has its own format, so that an older hb_init does not continue it without copying the data.
@@ -63,7 +63,7 @@ func parseInitRecord(data []byte) (*initRecord, error) {
 	case r.Format != initRecordFormat && r.Format != initRecordFormatBinds:
 		return nil, fmt.Errorf("it has the unknown format %d", r.Format)
 	case r.Job == nil || len(r.Job.Nodes) == 0 || r.Job.Disk != "" && (len(r.Job.Nodes) > 2 || !filepath.IsAbs(r.Job.Mount)),
-		p.Stage < plan.Configured || p.Stage > plan.Done, (p.Stage > plan.Configured || p.UUID != "") && !uuidPattern.MatchString(p.UUID):
+		p.Stage < storage.Configured || p.Stage > storage.Done, (p.Stage > storage.Configured || p.UUID != "") && !uuidPattern.MatchString(p.UUID):
 		return nil, errors.New("it is damaged")
 	}
 	return &r, nil
@@ -78,7 +78,7 @@ func (i *initializing) saveRecord(r *initRecord) error {
 }
 
 // begun reports that --apply has got further than the configuration files.
-func (r *initRecord) begun() bool { return r != nil && r.Progress.Stage > plan.Configured }
+func (r *initRecord) begun() bool { return r != nil && r.Progress.Stage > storage.Configured }
 
 // optionsDigest does not depend on the order of different options.
 func (i *initializing) optionsDigest() string {
@@ -108,7 +108,7 @@ func (i *initializing) newRecord(a *setup.Answers, old *initRecord) *initRecord 
 func (i *initializing) mayReplace(old, next *initRecord) error {
 	switch {
 	case !old.begun():
-	case old.Progress.Stage >= plan.Released:
+	case old.Progress.Stage >= storage.Released:
 		return fmt.Errorf("a cluster was already set up here, and nothing was changed. To change it, use hb add, or edit the files in %s and run hb apply.\n"+
 			"To finish or check that setup, run hb_init --apply without other options. To discard it, see STARTING OVER in hb_init(8)", i.dir)
 	case !old.Job.SameStorage(next.Job):

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/internal/vm"
+	"example.org/classicha.git/heartbeatd/internal/agents/vm"
 )
 
 // Host is the node that is audited. System fills it in for the running system.

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/internal/vm"
+	"example.org/classicha.git/heartbeatd/internal/agents/vm"
 	"example.org/classicha.git/heartbeatd/remote"
 )
 

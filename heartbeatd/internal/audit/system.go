@@ -13,7 +13,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/daemon/rt"
-	"example.org/classicha.git/heartbeatd/internal/vm"
+	"example.org/classicha.git/heartbeatd/internal/agents/vm"
 	"example.org/classicha.git/internal/mounts"
 	"example.org/classicha.git/internal/proc"
 )

@@ -5,13 +5,13 @@ import (
 	"strings"
 	"testing"
 
-	"example.org/classicha.git/heartbeatd/internal/bringup/plan"
+	"example.org/classicha.git/heartbeatd/internal/admin/storage"
 )
 
 // The metadata gets a larger activity log if the default one cannot cover the smaller of the two disks.
 func TestMetadataIsSizedForTheDisk(t *testing.T) {
 	const large = "--al-stripes=1 --al-stripe-size-kB=512 create-md"
-	job := plan.Job{Disk: "/dev/sdb"}
+	job := storage.Job{Disk: "/dev/sdb"}
 	for _, c := range []struct {
 		here, there int64
 		want        string
@@ -22,7 +22,7 @@ func TestMetadataIsSizedForTheDisk(t *testing.T) {
 		{100 << 30, 20 << 30, "create-md"},
 		{100 << 30, 8 << 40, large},
 	} {
-		s := &plan.State{Job: &job, Facts: []plan.Facts{{Disk: plan.Disk{Size: c.here}}, {Disk: plan.Disk{Size: c.there}}}}
+		s := &storage.State{Job: &job, Facts: []storage.Facts{{Disk: storage.Disk{Size: c.here}}, {Disk: storage.Disk{Size: c.there}}}}
 		got := local(t, job)(`drbdd() { :; }; drbdadm() { case $1 in sh-ll-dev) echo "$disk" ;; sh-dev) echo "$device" ;; *) echo "$@" ;; esac; }
 ` + createMetadataScript(s))
 		if want := "-- --force " + c.want + " r0\n"; got != want {

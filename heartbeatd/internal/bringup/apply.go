@@ -14,8 +14,8 @@ import (
 
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/config/sysenv"
+	"example.org/classicha.git/heartbeatd/internal/admin/storage"
 	"example.org/classicha.git/heartbeatd/internal/audit"
-	"example.org/classicha.git/heartbeatd/internal/bringup/plan"
 	"example.org/classicha.git/heartbeatd/internal/bucket"
 	"example.org/classicha.git/heartbeatd/remote"
 	"example.org/classicha.git/heartbeatd/witness"
@@ -23,7 +23,7 @@ import (
 )
 
 // Apply performs the steps and keeps s.Progress up to date. It stops at the first step that fails.
-func (c *Cluster) Apply(ctx context.Context, s *plan.State, steps []plan.Step) error {
+func (c *Cluster) Apply(ctx context.Context, s *storage.State, steps []storage.Step) error {
 	number := 0
 	for _, step := range steps {
 		if step.Text != "" {
@@ -51,11 +51,11 @@ func Interrupted(ctx context.Context, err error) bool {
 }
 
 // Perform performs one step.
-func (c *Cluster) Perform(ctx context.Context, s *plan.State, step plan.Step) error {
+func (c *Cluster) Perform(ctx context.Context, s *storage.State, step storage.Step) error {
 	switch step.Kind {
-	case plan.Record:
+	case storage.Record:
 		return c.record(s, step.Stage)
-	case plan.Start:
+	case storage.Start:
 		return c.start(ctx, s)
 	}
 	for _, n := range step.Nodes {
@@ -66,41 +66,41 @@ func (c *Cluster) Perform(ctx context.Context, s *plan.State, step plan.Step) er
 	return nil
 }
 
-func (c *Cluster) performOn(ctx context.Context, s *plan.State, kind plan.Kind, n int) (err error) {
+func (c *Cluster) performOn(ctx context.Context, s *storage.State, kind storage.Kind, n int) (err error) {
 	switch kind {
-	case plan.Write:
+	case storage.Write:
 		return c.Write()
-	case plan.Trust:
+	case storage.Trust:
 		c.trust(ctx, n)
-	case plan.Propagate:
+	case storage.Propagate:
 		return c.Propagate(c.hosts[n])
-	case plan.TestConfig:
+	case storage.TestConfig:
 		return c.testConfig(ctx, n)
-	case plan.TestWitness:
+	case storage.TestWitness:
 		return c.testWitness(ctx)
-	case plan.Erase:
+	case storage.Erase:
 		return c.erase(ctx, n, s.Facts[n].Disk.Size)
-	case plan.CreateMetadata:
+	case storage.CreateMetadata:
 		_, err = c.change(ctx, n, createMetadataScript(s))
-	case plan.AwaitSync:
+	case storage.AwaitSync:
 		return c.awaitSync(ctx)
-	case plan.Format:
+	case storage.Format:
 		_, err = c.change(ctx, n, fmt.Sprintf("uuid=%s inodes=%d", remote.Quote(s.Progress.UUID), s.Inodes())+formatScript)
-	case plan.Prepare:
+	case storage.Prepare:
 		return c.prepareServices(ctx, s.Facts[n].Services)
-	case plan.SkipSync:
+	case storage.SkipSync:
 		_, err = c.change(ctx, n, skipSyncScript(len(c.Job.Nodes)))
-	case plan.Retire:
+	case storage.Retire:
 		_, err = c.change(ctx, n, c.retireAll())
-	case plan.Reopen:
+	case storage.Reopen:
 		_, err = c.change(ctx, n, forEach(c.Job.Dirs(), reopenScript))
-	case plan.StopServices:
+	case storage.StopServices:
 		_, err = c.change(ctx, n, c.stopScript(&s.Facts[n]))
-	case plan.Copy:
+	case storage.Copy:
 		s.Progress.Original, err = c.copyData(ctx)
-	case plan.AwaitOK:
+	case storage.AwaitOK:
 		return c.awaitOK(ctx, n)
-	case plan.Check:
+	case storage.Check:
 		return c.Check(c.Hosts())
 	default:
 		_, err = c.change(ctx, n, scripts[kind])
@@ -108,7 +108,7 @@ func (c *Cluster) performOn(ctx context.Context, s *plan.State, kind plan.Kind, 
 	return err
 }
 
-func (c *Cluster) record(s *plan.State, stage plan.Stage) error {
+func (c *Cluster) record(s *storage.State, stage storage.Stage) error {
 	uuid := make([]byte, 16)
 	_, _ = rand.Read(uuid)
 	uuid[6], uuid[8] = uuid[6]&0x0f|0x40, uuid[8]&0x3f|0x80
@@ -211,7 +211,7 @@ func poll(ctx context.Context, timeout time.Duration, try func() error) error {
 
 // start starts heartbeat on all nodes. Nodes that receive no heartbeats from each other would each start the service
 // or fence the other, so a first start is taken back in that case.
-func (c *Cluster) start(ctx context.Context, s *plan.State) error {
+func (c *Cluster) start(ctx context.Context, s *storage.State) error {
 	if c.Job.Disk != "" {
 		if err := c.everywhere(ctx, "systemctl -q enable drbdd drbd 2>&1\nsystemctl start --no-block drbdd drbd"); err != nil {
 			return err
@@ -223,7 +223,7 @@ func (c *Cluster) start(ctx context.Context, s *plan.State) error {
 		return err
 	}
 	err = poll(ctx, heartbeatTimeout, func() error { return c.heartbeatsArrive(ctx) })
-	if err == nil || ctx.Err() != nil || slices.ContainsFunc(s.Facts, func(f plan.Facts) bool { return f.HeartbeatRunning }) {
+	if err == nil || ctx.Err() != nil || slices.ContainsFunc(s.Facts, func(f storage.Facts) bool { return f.HeartbeatRunning }) {
 		return err
 	}
 	return errors.Join(err, c.everywhere(ctx, "systemctl -q disable heartbeat\nsystemctl stop --no-block heartbeat"))

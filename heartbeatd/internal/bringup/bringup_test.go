@@ -11,7 +11,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"example.org/classicha.git/heartbeatd/internal/bringup/plan"
+	"example.org/classicha.git/heartbeatd/internal/admin/storage"
 )
 
 func shell(t *testing.T, dir, script string) string {
@@ -52,9 +52,9 @@ func TestCompareTrees(t *testing.T) {
 }
 
 // local runs the scripts of a job on this machine, without the lock of Cluster.change.
-func local(t *testing.T, job plan.Job) func(script string) string {
+func local(t *testing.T, job storage.Job) func(script string) string {
 	t.Helper()
-	job.Nodes = []plan.Node{{Name: "here"}}
+	job.Nodes = []storage.Node{{Name: "here"}}
 	c, scratch := &Cluster{Job: &job, Out: io.Discard}, t.TempDir()
 	return func(script string) string {
 		t.Helper()
@@ -69,7 +69,7 @@ func local(t *testing.T, job plan.Job) func(script string) string {
 // TestZeroingDoesNotTrustADiscard plays a disk that cannot punch holes, and that accepts a discard and keeps its data.
 func TestZeroingDoesNotTrustADiscard(t *testing.T) {
 	disk := filepath.Join(t.TempDir(), "disk")
-	run := local(t, plan.Job{Disk: disk})
+	run := local(t, storage.Job{Disk: disk})
 	out := run(`yes | head -c 1048576 >"$disk"
 fallocate() { return 1; }
 blkdiscard() { [ "$1" != --zeroout ] || head -c "$5" /dev/zero >"$6"; }
@@ -83,7 +83,7 @@ func TestRetireAndReopen(t *testing.T) {
 	if os.Geteuid() != 0 {
 		t.Skip("needs root")
 	}
-	run := local(t, plan.Job{Mount: t.TempDir()})
+	run := local(t, storage.Job{Mount: t.TempDir()})
 	const look = "\nstat -c %a \"$dir\"; ls \"$dir\"; fingerprint"
 	before := run(`chmod 2750 "$dir"; echo data >"$dir/file"` + look)
 	retired := run(retireScript + "\n" + retireScript + look)
@@ -118,7 +118,7 @@ func TestManualStepsWriteOnlyToANewMirror(t *testing.T) {
 	shell(t, dir, `for p in mkfs.ext4 mkdir mount cp umount; do printf '#!/bin/sh\necho ran %s\n' $p >$p; chmod +x $p; done`)
 	for state, want := range map[string]int{"Inconsistent/Inconsistent": 5, "UpToDate/UpToDate": 0, "Inconsistent/UpToDate": 0, "Inconsistent/DUnknown": 0, "": 0} {
 		script := "set +e; PATH=$PWD; drbdadm() { echo " + state + "; }\n"
-		for _, c := range ManualSteps(&plan.Job{Disk: "/dev/sdb", Mount: "/srv"}, true, 0) {
+		for _, c := range ManualSteps(&storage.Job{Disk: "/dev/sdb", Mount: "/srv"}, true, 0) {
 			if strings.Contains(c.Line, "/dev/drbd0") {
 				script += c.Line + "\n"
 			}

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"example.org/classicha.git/heartbeatd/internal/bringup/plan"
+	"example.org/classicha.git/heartbeatd/internal/admin/storage"
 	"example.org/classicha.git/heartbeatd/internal/services"
 	"example.org/classicha.git/heartbeatd/remote"
 )
@@ -15,12 +15,12 @@ import (
 const noteName = services.StaleNote
 
 // MakeStandby disables, guards and stops the services on a node, and marks its own data as stale.
-func (c *Cluster) MakeStandby(ctx context.Context, s *plan.State, n int) error {
+func (c *Cluster) MakeStandby(ctx context.Context, s *storage.State, n int) error {
 	_, err := c.change(ctx, n, c.stopScript(&s.Facts[n])+"\n"+c.retireAll())
 	return err
 }
 
-func (c *Cluster) prepareServices(ctx context.Context, list []plan.ServiceFacts) error {
+func (c *Cluster) prepareServices(ctx context.Context, list []storage.ServiceFacts) error {
 	for _, service := range list {
 		if _, err := c.change(ctx, 0, service.Prepare); err != nil {
 			return err
@@ -30,7 +30,7 @@ func (c *Cluster) prepareServices(ctx context.Context, list []plan.ServiceFacts)
 }
 
 // stopScript makes sure that the services run on this node neither now nor after a reboot.
-func (c *Cluster) stopScript(f *plan.Facts) string {
+func (c *Cluster) stopScript(f *storage.Facts) string {
 	var disable, stop []string
 	for i, s := range slices.Backward(f.Services) {
 		service := c.Job.Services[i]
@@ -116,9 +116,9 @@ func (c *Cluster) quietFingerprint(ctx context.Context) (string, error) {
 // copyOf returns the directory to which a data directory is copied.
 func (c *Cluster) copyOf(dir string) string {
 	if dir == c.Job.Mount {
-		return plan.Scratch
+		return storage.Scratch
 	}
-	return plan.Scratch + dir
+	return storage.Scratch + dir
 }
 
 func (c *Cluster) retireAll() string {
@@ -156,10 +156,10 @@ const reopenScript = `if [ -e "$dir/$note" ]; then
 fi`
 
 // Revert gives up a setup whose mirror was never in service. The first node runs the services on their original data again.
-func (c *Cluster) Revert(ctx context.Context, s *plan.State) error {
+func (c *Cluster) Revert(ctx context.Context, s *storage.State) error {
 	for n := len(s.Facts) - 1; n >= 0; n-- {
 		script, start := guardFunction, ""
-		if c.Job.Disk != "" && s.Progress.Stage >= plan.Claimed {
+		if c.Job.Disk != "" && s.Progress.Stage >= storage.Claimed {
 			script += downScript + RemoveScrubScript(c.Job.Resource()) + `rm -f "${scratch%/*}/$res.conf"` + "\n" + forEach(c.Job.Dirs(), reopenScript)
 			if n < len(s.Progress.Disks) && s.Progress.Disks[n] == s.Facts[n].Disk.ID && s.DiskContents(n) == "" {
 				script += `wipefs -q --all "$disk"` + "\n"

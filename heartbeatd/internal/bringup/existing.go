@@ -11,22 +11,22 @@ import (
 	drbd "example.org/classicha.git/drbdd/config"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/fence"
-	"example.org/classicha.git/heartbeatd/internal/bringup/plan"
+	"example.org/classicha.git/heartbeatd/internal/admin/storage"
 )
 
 // JobsOf describes a group of an existing cluster. It returns a job for each DRBD volume of the group, with the disk
 // that the last of the nodes has, or one job without a disk. mirrors may be nil.
-func JobsOf(conf *config.Config, mirrors *drbd.Config, g config.Group, nodes []plan.Node) []*plan.Job {
+func JobsOf(conf *config.Config, mirrors *drbd.Config, g config.Group, nodes []storage.Node) []*storage.Job {
 	jobs := storageOf(mirrors, g.Resources, nodes)
 	if len(jobs) == 0 {
-		jobs = []*plan.Job{{Nodes: nodes}}
+		jobs = []*storage.Job{{Nodes: nodes}}
 	}
 	for _, job := range jobs {
 		mounted := false
 		for _, r := range g.Resources {
 			mounted = mounted || path.Clean(r.Spec().FS.Dir) == job.Mount
 			if r.Spec().RunsProgram() && !slices.Contains(conf.RunsEverywhere, r.Raw) {
-				job.Services = append(job.Services, plan.Service{Word: r.Raw, OnMirror: mounted})
+				job.Services = append(job.Services, storage.Service{Word: r.Raw, OnMirror: mounted})
 			}
 		}
 		for _, m := range conf.HA.Media {
@@ -45,7 +45,7 @@ func JobsOf(conf *config.Config, mirrors *drbd.Config, g config.Group, nodes []p
 }
 
 // storageOf returns a job without services for each DRBD volume that the resources promote.
-func storageOf(mirrors *drbd.Config, resources []config.Resource, nodes []plan.Node) (jobs []*plan.Job) {
+func storageOf(mirrors *drbd.Config, resources []config.Resource, nodes []storage.Node) (jobs []*storage.Job) {
 	if mirrors == nil {
 		return nil
 	}
@@ -56,7 +56,7 @@ func storageOf(mirrors *drbd.Config, resources []config.Resource, nodes []plan.N
 		host := cmp.Or(HostOf(r, nodes[len(nodes)-1].Name), r.Hosts[0])
 		tls, set := drbd.Last(mirrors.Merged(r, drbd.SectionNet), "tls")
 		for _, v := range host.Volumes {
-			job := &plan.Job{Slot: plan.Slot{ResourceName: r.Name, Minor: v.Minor}, Nodes: slices.Clone(nodes), Disk: v.Disk, TLS: set && tls.Value != "no"}
+			job := &storage.Job{Slot: storage.Slot{ResourceName: r.Name, Minor: v.Minor}, Nodes: slices.Clone(nodes), Disk: v.Disk, TLS: set && tls.Value != "no"}
 			for n, node := range nodes {
 				if h := HostOf(r, node.Name); h != nil && h.Address != nil {
 					job.Nodes[n].Replication, _ = netip.ParseAddr(h.Address.IP)
@@ -80,7 +80,7 @@ func HostOf(r *drbd.Resource, node string) *drbd.Host {
 	return nil
 }
 
-func findMounts(job *plan.Job, v *drbd.Volume, resources []config.Resource) {
+func findMounts(job *storage.Job, v *drbd.Volume, resources []config.Resource) {
 	mirror := config.Mirror{Name: job.Resource(), Volumes: []config.MirrorVolume{{Number: v.Number, Minor: v.Minor, Device: v.DeviceName(), Disk: v.Disk}}}
 	for _, r := range resources {
 		mount := r.Spec().FS
@@ -95,7 +95,7 @@ func findMounts(job *plan.Job, v *drbd.Volume, resources []config.Resource) {
 }
 
 // FreeSlot returns a resource name, a minor and a port that no mirror has. mirrors may be nil.
-func FreeSlot(mirrors *drbd.Config) plan.Slot {
+func FreeSlot(mirrors *drbd.Config) storage.Slot {
 	names, minors, ports := map[string]bool{}, map[int]bool{}, map[string]bool{}
 	for _, r := range cmp.Or(mirrors, &drbd.Config{}).Resources {
 		names[r.Name] = true
@@ -109,7 +109,7 @@ func FreeSlot(mirrors *drbd.Config) plan.Slot {
 		}
 	}
 	for n := 0; ; n++ {
-		s := plan.Slot{ResourceName: "r" + strconv.Itoa(n), Minor: n, TCPPort: plan.FirstPort + n}
+		s := storage.Slot{ResourceName: "r" + strconv.Itoa(n), Minor: n, TCPPort: storage.FirstPort + n}
 		if !names[s.ResourceName] && !minors[n] && !ports[strconv.Itoa(s.TCPPort)] {
 			return s
 		}

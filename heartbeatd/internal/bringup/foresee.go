@@ -8,14 +8,14 @@ import (
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/config/check"
 	"example.org/classicha.git/heartbeatd/config/sysenv"
+	"example.org/classicha.git/heartbeatd/internal/admin/storage"
 	"example.org/classicha.git/heartbeatd/internal/audit"
-	"example.org/classicha.git/heartbeatd/internal/bringup/plan"
 	"example.org/classicha.git/heartbeatd/setup"
 )
 
 // Foresee returns the failures that hb_check would report on this node after the setup, as far as they can be known
 // before anything is written. files is nil if the configuration is already written. answering may be nil.
-func Foresee(dir string, files []setup.File, answering func([]check.AddressAsk, []string) []check.AddressAnswer) (list []plan.Refusal) {
+func Foresee(dir string, files []setup.File, answering func([]check.AddressAsk, []string) []check.AddressAnswer) (list []storage.Refusal) {
 	set := sysenv.Files(dir)
 	places := map[string]*config.File{config.HACfName: &set.HA, config.AuthkeysName: &set.Authkeys, config.HaresourcesName: &set.Haresources, config.ExtName: &set.Ext}
 	for _, f := range files {
@@ -35,12 +35,12 @@ func Foresee(dir string, files []setup.File, answering func([]check.AddressAsk, 
 	select {
 	case data = <-result:
 	case <-time.After(time.Minute):
-		list = append(list, plan.Refusal{Problem: "the check of the service data does not finish", Remedy: "look for a disk or a file system that hangs"})
+		list = append(list, storage.Refusal{Problem: "the check of the service data does not finish", Remedy: "look for a disk or a file system that hangs"})
 	}
 	secrets := c.Secrets()
 	for _, f := range slices.Concat(check.Files(set, env), data) {
 		if f.Level == config.Fail {
-			list = append(list, plan.Refusal{Problem: secrets.Text(f.Text), Remedy: secrets.Text(f.Remedy)})
+			list = append(list, storage.Refusal{Problem: secrets.Text(f.Text), Remedy: secrets.Text(f.Remedy)})
 		}
 	}
 	return list

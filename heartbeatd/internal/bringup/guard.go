@@ -7,7 +7,7 @@ import (
 
 	drbd "example.org/classicha.git/drbdd/config"
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/internal/bringup/plan"
+	"example.org/classicha.git/heartbeatd/internal/admin/storage"
 	"example.org/classicha.git/heartbeatd/internal/services"
 )
 
@@ -88,7 +88,7 @@ func guardCalls(conf *config.Config, mirrors *drbd.Config) (script string) {
 				continue
 			}
 			var points []string
-			for _, job := range storageOf(mirrors, g.Resources[:i], []plan.Node{{Name: g.Home}}) {
+			for _, job := range storageOf(mirrors, g.Resources[:i], []storage.Node{{Name: g.Home}}) {
 				points = append(points, job.MountPoints()...)
 			}
 			if _, seen := needs[r.Raw]; seen || slices.Contains(conf.RunsEverywhere, r.Raw) {

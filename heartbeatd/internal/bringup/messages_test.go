@@ -11,13 +11,13 @@ import (
 	"strings"
 	"testing"
 
-	"example.org/classicha.git/heartbeatd/internal/bringup/plan"
+	"example.org/classicha.git/heartbeatd/internal/admin/storage"
 	"example.org/classicha.git/heartbeatd/remote"
 )
 
 func pair() *Cluster {
-	nodes := []plan.Node{{Name: "serv-a"}, {Name: "serv-b", Addr: netip.MustParseAddr("192.0.2.12")}}
-	return &Cluster{Job: &plan.Job{Nodes: nodes, Disk: "/dev/sdb", Mount: "/srv"}, Dir: "/etc/ha.d", Out: io.Discard}
+	nodes := []storage.Node{{Name: "serv-a"}, {Name: "serv-b", Addr: netip.MustParseAddr("192.0.2.12")}}
+	return &Cluster{Job: &storage.Job{Nodes: nodes, Disk: "/dev/sdb", Mount: "/srv"}, Dir: "/etc/ha.d", Out: io.Discard}
 }
 
 func wantError(t *testing.T, err error, parts ...string) {
@@ -32,11 +32,11 @@ func wantError(t *testing.T, err error, parts ...string) {
 func TestFullFileSystemsAreObserved(t *testing.T) {
 	dir := t.TempDir()
 	for statfs, cause := range map[string]string{"9000 9000 4096 900 900": "", "9000 3 4096 900 900": "space", "9000 9000 4096 900 0": "inodes", "9000 9000 4096 0 0": ""} {
-		out := local(t, plan.Job{Mount: dir})(observeFunctions + writableFunction +
+		out := local(t, storage.Job{Mount: dir})(observeFunctions + writableFunction +
 			`stat() { if [ "$1" = -f ]; then echo ` + statfs + `; else command stat "$@"; fi; }; writable "$dir/not/yet" "$dir"`)
-		var want []plan.Unwritable
+		var want []storage.Unwritable
 		if cause != "" {
-			want = []plan.Unwritable{{Dir: dir, Cause: cause}}
+			want = []storage.Unwritable{{Dir: dir, Cause: cause}}
 		}
 		if got := parseFacts(out, 0).Unwritable; !slices.Equal(got, want) {
 			t.Errorf("%s: got %v, want %v", statfs, got, want)
@@ -48,14 +48,14 @@ func TestFullFileSystemsAreObserved(t *testing.T) {
 }
 
 func TestFailuresNameTheStep(t *testing.T) {
-	for kind := plan.Record; kind <= plan.Check; kind++ {
+	for kind := storage.Record; kind <= storage.Check; kind++ {
 		if kind.String() == "" {
 			t.Errorf("step %d has no name", kind)
 		}
 	}
-	c, steps := pair(), []plan.Step{{Kind: plan.Write, Nodes: []int{0}}}
+	c, steps := pair(), []storage.Step{{Kind: storage.Write, Nodes: []int{0}}}
 	c.Write = func() error { return errors.New("no space") }
-	wantError(t, c.Apply(t.Context(), &plan.State{}, steps), `the step "write the configuration" failed: no space`)
+	wantError(t, c.Apply(t.Context(), &storage.State{}, steps), `the step "write the configuration" failed: no space`)
 
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
@@ -63,7 +63,7 @@ func TestFailuresNameTheStep(t *testing.T) {
 		go cancel()
 		return errors.New("signal: interrupt")
 	}
-	wantError(t, c.Apply(ctx, &plan.State{}, steps), `the run was interrupted during the step "write the configuration"`)
+	wantError(t, c.Apply(ctx, &storage.State{}, steps), `the run was interrupted during the step "write the configuration"`)
 }
 
 func TestFailuresOfTheEarlyCheck(t *testing.T) {

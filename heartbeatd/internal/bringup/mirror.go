@@ -7,14 +7,14 @@ import (
 	"strings"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/internal/bringup/plan"
+	"example.org/classicha.git/heartbeatd/internal/admin/storage"
 )
 
 // scripts are the steps that need nothing but the variables of the prelude.
-var scripts = map[plan.Kind]string{
-	plan.Hold:    "systemctl -q disable heartbeat\nsync -f /etc",
-	plan.Connect: "systemctl start drbdd\n" + `drbdadm adjust "$res"`,
-	plan.Demote:  unmountScratch + `drbdadm secondary "$res"; drbdadm adjust "$res"`,
+var scripts = map[storage.Kind]string{
+	storage.Hold:    "systemctl -q disable heartbeat\nsync -f /etc",
+	storage.Connect: "systemctl start drbdd\n" + `drbdadm adjust "$res"`,
+	storage.Demote:  unmountScratch + `drbdadm secondary "$res"; drbdadm adjust "$res"`,
 }
 
 // skipSyncScript declares the zeroed disks UpToDate.
@@ -33,7 +33,7 @@ const sameDisk = `[ "$(drbdadm sh-ll-dev "$res") $(drbdadm sh-dev "$res")" = "$d
 `
 
 // createMetadataScript gives all nodes the same activity log, so that equal disks have equal room for data.
-func createMetadataScript(s *plan.State) string {
+func createMetadataScript(s *storage.State) string {
 	return sameDisk + EvictionScript + AddScrubScript(s.Job.Resource(), defaultScrub) + s.Job.CreateMetadataCommand(s.MirrorSize(), "--force")
 }
 

@@ -13,11 +13,11 @@ import (
 	"golang.org/x/net/icmp"
 	"golang.org/x/net/ipv4"
 
-	"example.org/classicha.git/heartbeatd/internal/bringup/plan"
+	"example.org/classicha.git/heartbeatd/internal/admin/storage"
 )
 
 // probeNetwork tries the gateway and the replication link from this node.
-func (c *Cluster) probeNetwork(ctx context.Context, facts []plan.Facts) {
+func (c *Cluster) probeNetwork(ctx context.Context, facts []storage.Facts) {
 	if gw := c.Job.Gateway; gw.IsValid() && !AnswersPing(gw) {
 		facts[0].Unreachable = append(facts[0].Unreachable, fmt.Sprintf("the gateway %s does not answer ping; correct --gateway, or use --gateway=none", gw))
 	}

@@ -12,14 +12,14 @@ import (
 	"strings"
 
 	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/internal/admin/storage"
 	"example.org/classicha.git/heartbeatd/internal/audit"
-	"example.org/classicha.git/heartbeatd/internal/bringup/plan"
 	"example.org/classicha.git/heartbeatd/internal/services"
 	"example.org/classicha.git/heartbeatd/remote"
 )
 
 // Observe collects the facts for a setup, and must run on the first node. It changes nothing.
-func (c *Cluster) Observe(ctx context.Context) ([]plan.Facts, error) {
+func (c *Cluster) Observe(ctx context.Context) ([]storage.Facts, error) {
 	s, err := c.Examine(ctx)
 	if err != nil {
 		return nil, err
@@ -38,9 +38,9 @@ func (c *Cluster) Observe(ctx context.Context) ([]plan.Facts, error) {
 }
 
 // Examine collects the facts that any node can get from the others. It changes nothing.
-func (c *Cluster) Examine(ctx context.Context) (*plan.State, error) {
-	var all []plan.Facts
-	var owners []plan.Owner
+func (c *Cluster) Examine(ctx context.Context) (*storage.State, error) {
+	var all []storage.Facts
+	var owners []storage.Owner
 	for n := range c.Job.Nodes {
 		out, err := c.run(ctx, n, c.observeScript(n == 0, owners))
 		if err != nil {
@@ -50,7 +50,7 @@ func (c *Cluster) Examine(ctx context.Context) (*plan.State, error) {
 		owners = all[0].Data.Owners
 	}
 	c.probeNetwork(ctx, all)
-	return &plan.State{Job: c.Job, Facts: all}, ctx.Err()
+	return &storage.State{Job: c.Job, Facts: all}, ctx.Err()
 }
 
 // Each fact is a line that starts with "fact", so that the complaints of a command cannot be taken for one.
@@ -205,7 +205,7 @@ if [ "$examine" = yes ]; then
 fi
 `
 
-func (c *Cluster) observeScript(first bool, owners []plan.Owner) string {
+func (c *Cluster) observeScript(first bool, owners []storage.Owner) string {
 	var b strings.Builder
 	line := func(format string, args ...any) { fmt.Fprintf(&b, format+"\n", args...) }
 	line("%s", observeFunctions+observeHost+writableFunction)
@@ -237,7 +237,7 @@ func (c *Cluster) observeScript(first bool, owners []plan.Owner) string {
 
 // writtenDirs returns the directories that the steps, or the daemons that they start, write to.
 func (c *Cluster) writtenDirs() []string {
-	dirs := []string{c.Dir, "/etc", "/etc/systemd/system", path.Dir(plan.Scratch), config.StateDir}
+	dirs := []string{c.Dir, "/etc", "/etc/systemd/system", path.Dir(storage.Scratch), config.StateDir}
 	if c.Job.Disk != "" {
 		dirs = append(c.Job.MountPoints(), append(dirs, "/var/lib/drbd", "/var/lock")...)
 	}
@@ -270,7 +270,7 @@ const awaitStops = `for _ in $(seq 30); do systemctl list-jobs --no-legend | gre
 `
 
 // LocalServices returns the present state of the services on this node, or nil if it cannot be observed.
-func (c *Cluster) LocalServices(ctx context.Context) []plan.ServiceFacts {
+func (c *Cluster) LocalServices(ctx context.Context) []storage.ServiceFacts {
 	out, err := c.run(ctx, 0, observeFunctions+awaitStops+c.servicesScript()+"exit 0")
 	if err != nil {
 		return nil
@@ -279,7 +279,7 @@ func (c *Cluster) LocalServices(ctx context.Context) []plan.ServiceFacts {
 }
 
 // LocalDisk returns the state of the job's disk on this node.
-func (c *Cluster) LocalDisk(ctx context.Context) (plan.Disk, error) {
+func (c *Cluster) LocalDisk(ctx context.Context) (storage.Disk, error) {
 	out, err := c.run(ctx, 0, observeFunctions+observeDisk+"exit 0")
 	return parseFacts(out, 0).Disk, err
 }
@@ -312,8 +312,8 @@ func unitOf(script string, args []string) string {
 }
 
 // parseFacts reads the output of observeScript.
-func parseFacts(out string, services int) plan.Facts {
-	f := plan.Facts{Addresses: map[string][]netip.Prefix{}, IDs: map[plan.Owner]string{}, Services: make([]plan.ServiceFacts, services)}
+func parseFacts(out string, services int) storage.Facts {
+	f := storage.Facts{Addresses: map[string][]netip.Prefix{}, IDs: map[storage.Owner]string{}, Services: make([]storage.ServiceFacts, services)}
 	flags := map[string]*bool{
 		"systemd": &f.Systemd, "mailer": &f.Mailer, "heartbeat-enabled": &f.HeartbeatEnabled, "heartbeat-running": &f.HeartbeatRunning,
 		"mirror-up": &f.Mirror.Up, "no-tls": &f.Mirror.NoTLS, "disk-dirty": &f.Disk.Dirty, "data-mirrored": &f.Data.Mirrored, "data-retired": &f.Data.Retired,
@@ -338,7 +338,7 @@ func parseFacts(out string, services int) plan.Facts {
 			f.Data.Fingerprint = strings.TrimSpace(f.Data.Fingerprint + " " + value)
 		case key == "unwritable":
 			cause, dir, _ := strings.Cut(value, " ")
-			f.Unwritable = append(f.Unwritable, plan.Unwritable{Dir: dir, Cause: cause})
+			f.Unwritable = append(f.Unwritable, storage.Unwritable{Dir: dir, Cause: cause})
 		default:
 			parseFields(&f, key, append(strings.Fields(value), "", "", "", ""))
 		}
@@ -347,9 +347,9 @@ func parseFacts(out string, services int) plan.Facts {
 }
 
 // parseFields reads a fact that has structure. w has at least four words, which may be empty.
-func parseFields(f *plan.Facts, key string, w []string) {
+func parseFields(f *storage.Facts, key string, w []string) {
 	number, _ := strconv.ParseInt(w[0], 10, 64)
-	service := new(plan.ServiceFacts)
+	service := new(storage.ServiceFacts)
 	if number >= 0 && number < int64(len(f.Services)) {
 		service = &f.Services[number]
 	}
@@ -379,18 +379,18 @@ func parseFields(f *plan.Facts, key string, w []string) {
 	case "superblock":
 		parseSuperblock(&f.Disk, w[0])
 	case "owner":
-		if o := (plan.Owner{Kind: w[0], Name: w[1], ID: w[2]}); (o.Kind == "user" || o.Kind == "group") && !slices.Contains(f.Data.Owners, o) {
+		if o := (storage.Owner{Kind: w[0], Name: w[1], ID: w[2]}); (o.Kind == "user" || o.Kind == "group") && !slices.Contains(f.Data.Owners, o) {
 			f.Data.Owners = append(f.Data.Owners, o)
 		}
 	case "id":
-		f.IDs[plan.Owner{Kind: w[0], Name: w[1], ID: w[2]}] = w[3]
+		f.IDs[storage.Owner{Kind: w[0], Name: w[1], ID: w[2]}] = w[3]
 	case "writer":
-		f.Data.Writers = append(f.Data.Writers, plan.Process{PID: w[0], Name: w[1], Cgroup: w[2]})
+		f.Data.Writers = append(f.Data.Writers, storage.Process{PID: w[0], Name: w[1], Cgroup: w[2]})
 	}
 }
 
 // parseSuperblock reads s_mnt_count, s_uuid and s_last_mounted from the first 200 bytes of an ext4 superblock.
-func parseSuperblock(d *plan.Disk, text string) {
+func parseSuperblock(d *storage.Disk, text string) {
 	const magic = 0xef53
 	b, _ := hex.DecodeString(text)
 	if len(b) < 200 || binary.LittleEndian.Uint16(b[56:]) != magic {

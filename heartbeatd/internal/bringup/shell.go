@@ -13,13 +13,13 @@ import (
 	"syscall"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/internal/bringup/plan"
+	"example.org/classicha.git/heartbeatd/internal/admin/storage"
 	"example.org/classicha.git/heartbeatd/remote"
 )
 
 // Cluster is the nodes of a job, as seen from the first.
 type Cluster struct {
-	Job   *plan.Job
+	Job   *storage.Job
 	Dir   string // of heartbeat's configuration
 	Shell *remote.Shell
 	Out   io.Writer
@@ -27,7 +27,7 @@ type Cluster struct {
 	Write     func() error            // writes the configuration files on this node
 	Propagate func(host string) error // copies them to a peer
 	Check     func(hosts []string) error
-	Save      func(plan.Progress) error
+	Save      func(storage.Progress) error
 
 	// Exec, if it is set, runs the scripts in place of Shell.
 	Exec func(ctx context.Context, node, script string) (string, error)
@@ -89,7 +89,7 @@ func (c *Cluster) prelude() string {
 export PATH LC_ALL
 cd /
 hadir=%s disk=%s dir=%s res=%s device=%s scratch=%s note=%s
-`, remote.Quote(c.Dir), remote.Quote(c.Job.Disk), remote.Quote(c.Job.Mount), remote.Quote(c.Job.Resource()), c.Job.Device(), plan.Scratch, noteName) + functions + c.privateConf()
+`, remote.Quote(c.Dir), remote.Quote(c.Job.Disk), remote.Quote(c.Job.Mount), remote.Quote(c.Job.Resource()), c.Job.Device(), storage.Scratch, noteName) + functions + c.privateConf()
 }
 
 // privateConf makes drbdadm read DRBDConf. The file is in /run, so a mirror that is half set up cannot delay a boot.

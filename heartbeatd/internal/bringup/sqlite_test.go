@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"example.org/classicha.git/heartbeatd/internal/bringup/plan"
+	"example.org/classicha.git/heartbeatd/internal/admin/storage"
 )
 
 func TestNotesNameDataThatIsNotSynced(t *testing.T) {
@@ -25,8 +25,8 @@ func TestNotesNameDataThatIsNotSynced(t *testing.T) {
 		if err := os.WriteFile(filepath.Join(dir, "db/orders"), append([]byte(c.header), make([]byte, 4096-len(c.header))...), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		job := &plan.Job{Nodes: []plan.Node{{Name: "a"}}, Disk: "/dev/sdb", Mount: dir, Services: []plan.Service{{Word: c.service, OnMirror: true}}}
-		s := &plan.State{Job: job, Facts: make([]plan.Facts, 1)}
+		job := &storage.Job{Nodes: []storage.Node{{Name: "a"}}, Disk: "/dev/sdb", Mount: dir, Services: []storage.Service{{Word: c.service, OnMirror: true}}}
+		s := &storage.State{Job: job, Facts: make([]storage.Facts, 1)}
 		var err error
 		if s.Facts[0].Data.Demand, err = survey(t.Context(), job.Dirs()); err != nil {
 			t.Fatal(err)

@@ -13,7 +13,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"example.org/classicha.git/heartbeatd/internal/bringup/plan"
+	"example.org/classicha.git/heartbeatd/internal/admin/storage"
 	"example.org/classicha.git/internal/infile"
 )
 
@@ -38,7 +38,7 @@ func isCopied(attribute string) bool {
 const blockSize = 4096
 
 // survey finds out what a copy of the directories needs. The service is still running, so files may vanish meanwhile.
-func survey(ctx context.Context, dirs []string) (d plan.Demand, err error) {
+func survey(ctx context.Context, dirs []string) (d storage.Demand, err error) {
 	const maxReported, maxDatabases = 10, 3
 	linked, buf := map[[2]uint64]bool{}, make([]byte, 64<<10)
 	headers := 0

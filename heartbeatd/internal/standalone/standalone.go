@@ -13,8 +13,8 @@ import (
 
 	drbd "example.org/classicha.git/drbdd/config"
 	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/internal/admin/storage"
 	"example.org/classicha.git/heartbeatd/internal/bringup"
-	"example.org/classicha.git/heartbeatd/internal/bringup/plan"
 	"example.org/classicha.git/heartbeatd/internal/catalog"
 	"example.org/classicha.git/internal/redact"
 )
@@ -111,21 +111,21 @@ func (g *Group) addMirrors(spec catalog.Spec, mirrors *drbd.Config, nodes []stri
 }
 
 // Job returns the services, for package bringup.
-func (g *Group) Job(nodes []string) *plan.Job {
-	job := new(plan.Job)
+func (g *Group) Job(nodes []string) *storage.Job {
+	job := new(storage.Job)
 	for _, name := range nodes {
-		job.Nodes = append(job.Nodes, plan.Node{Name: name})
+		job.Nodes = append(job.Nodes, storage.Node{Name: name})
 	}
 	for _, p := range g.Parts {
 		if p.Mount.Dir == "" && !p.Address.IsValid() {
-			job.Services = append(job.Services, plan.Service{Word: p.Word})
+			job.Services = append(job.Services, storage.Service{Word: p.Word})
 		}
 	}
 	return job
 }
 
 // SetUnits takes what a node has found out about the services of Job.
-func (g *Group) SetUnits(facts []plan.ServiceFacts) error {
+func (g *Group) SetUnits(facts []storage.ServiceFacts) error {
 	for i, service := range g.Job(nil).Services {
 		if facts[i].Kind == "" {
 			return fmt.Errorf("%s is not installed", redact.Word(service.Word))

@@ -9,7 +9,7 @@ import (
 	drbd "example.org/classicha.git/drbdd/config"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/config/configtest"
-	"example.org/classicha.git/heartbeatd/internal/bringup/plan"
+	"example.org/classicha.git/heartbeatd/internal/admin/storage"
 )
 
 func describe(resources string) (*Group, error) {
@@ -37,7 +37,7 @@ func TestGroupsThatCannotBeConverted(t *testing.T) {
 func TestStartScriptCanBeRepeated(t *testing.T) {
 	g, err := describe("drbddisk::r0 Filesystem::/dev/drbd/by-res/r0/0::/m::ext4::noatime Filesystem::/m/srv::/srv::none::bind 192.0.2.10 postgresql Own::50% MailTo::root")
 	if err == nil {
-		err = g.SetUnits([]plan.ServiceFacts{{Kind: "unit", Units: []string{"postgresql.service"}}, {Kind: "script"}})
+		err = g.SetUnits([]storage.ServiceFacts{{Kind: "unit", Units: []string{"postgresql.service"}}, {Kind: "script"}})
 	}
 	if err != nil {
 		t.Fatal(err)

@@ -4,9 +4,9 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
-	"example.org/classicha.git/heartbeatd/internal/health"
-	"example.org/classicha.git/heartbeatd/internal/overview"
-	"example.org/classicha.git/heartbeatd/internal/overview/page"
+	"example.org/classicha.git/heartbeatd/internal/status/health"
+	"example.org/classicha.git/heartbeatd/internal/status/overview"
+	"example.org/classicha.git/heartbeatd/internal/status/overview/page"
 )
 
 // PageOptions say how a page is made.

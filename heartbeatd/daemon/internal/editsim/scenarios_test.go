@@ -11,7 +11,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/daemon/internal/reload"
-	"example.org/classicha.git/heartbeatd/internal/health"
+	"example.org/classicha.git/heartbeatd/internal/status/health"
 )
 
 const (

@@ -1,0 +1,195 @@
+package change
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/internal/admin/run"
+	"example.org/classicha.git/heartbeatd/remote"
+)
+
+// Options say how a change is applied and judged.
+type Options struct {
+	// Expected lists the kinds of problems that the change may cause, such as node_dead. They are not waited for.
+	Expected []string `json:"expected,omitempty"`
+	// KeepWarnings accepts every new warning.
+	KeepWarnings bool `json:"keep_warnings,omitempty"`
+	// NoAdjust leaves the running DRBD resources to the caller.
+	NoAdjust bool `json:"no_adjust,omitempty"`
+	// Services says which files of the services are copied from the node Source. By default, these are the ones that the
+	// change adds to the configuration. The caller copies them itself if it sets NoServices.
+	Services Services `json:"services,omitempty"`
+	Source   string   `json:"source"` // The package sets it to the local node.
+	// Inverse is the advice with which hb undo refuses a change that has done more than edit files.
+	Inverse string `json:"inverse,omitempty"`
+}
+
+// Services selects files of the services.
+type Services string
+
+// These are the values of Services.
+const (
+	NewServices Services = ""
+	NoServices  Services = "none"
+	allServices Services = "all"
+)
+
+// Change is a checked change that has not been carried out yet.
+type Change struct {
+	s *run.Session
+	*survey
+	*record
+
+	conf     *config.Config
+	services map[string]*remote.Plan // by peer
+	effects  []string
+}
+
+// Current returns the files that are in effect, for a verb to edit. It first offers to finish an interrupted change, and it
+// refuses if the operator has made edits that are not applied. To leave a node out, add it to the session's Without.
+func Current(ctx context.Context, s *run.Session) (Files, error) {
+	v, m, err := settled(ctx, s)
+	if err == nil && v.history.last().unfinished() {
+		if err := resume(ctx, s, v); err != nil {
+			return nil, err
+		}
+		_, m, err = settled(ctx, s)
+	}
+	return m.next[s.Local], err
+}
+
+// settled fails if there are edits that the operator has not applied. An edit of comments is carried along.
+func settled(ctx context.Context, s *run.Session) (*survey, merged, error) {
+	v, err := examine(ctx, s)
+	if err != nil {
+		return nil, merged{}, err
+	}
+	m := v.merge()
+	if len(m.conflicts) > 0 {
+		return nil, m, m.conflicts[0].refusal()
+	}
+	for _, n := range v.nodes {
+		for name, old := range m.old[n.name] {
+			if text, edited := v.wanted(n, name); edited && (!equivalent(name, text, old) || withUcastOf(name, old, text) != withUcastOf(name, old, old)) {
+				return nil, m, fmt.Errorf(`%s on %s has an edit that is not in effect; first apply it with "hb apply", or discard it with "hb undo"`, name, n.name)
+			}
+		}
+	}
+	return v, m, nil
+}
+
+// Prepare checks new files on all nodes and changes nothing. files is an edited result of Current.
+func Prepare(ctx context.Context, s *run.Session, files Files, o Options) (*Change, error) {
+	v, m, err := settled(ctx, s)
+	if err != nil {
+		return nil, err
+	}
+	current := maps.Clone(m.next[s.Local])
+	for _, name := range changedNames(current, files) {
+		if v.perNode(name) {
+			return nil, fmt.Errorf("haext.cf lists %s under per_node, so hb cannot edit it; edit it on each node, and run \"hb apply\"", name)
+		}
+		for _, next := range m.next {
+			next[name] = adapt(name, files[name], current[name], next[name])
+		}
+	}
+	c := newChange(s, v, m, o)
+	return c, c.check(ctx)
+}
+
+// Apply prepares and carries out a change within a step of a longer plan. It does nothing if the files are in effect.
+func Apply(ctx context.Context, s *run.Session, files Files, o Options) error {
+	c, err := Prepare(ctx, s, files, o)
+	if err != nil {
+		return err
+	}
+	for _, step := range c.Steps() {
+		s.Printf("    - %s", step.Text)
+		if err := step.Run(ctx); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func newChange(s *run.Session, v *survey, m merged, o Options) *Change {
+	o.Source = s.Local
+	r := &record{Version: 1, ID: v.history.nextID(), Title: s.Title, Time: time.Now().Round(time.Second), Phase: pending, Options: o,
+		old: m.old, next: m.next, found: map[string]Files{}}
+	for _, n := range v.nodes {
+		r.found[n.name] = Files{}
+		for _, name := range changedNames(n.disk, m.next[n.name]) {
+			if n.disk[name] != m.old[n.name][name] {
+				r.found[n.name][name] = n.disk[name]
+			}
+		}
+		r.Known = append(r.Known, problemKeys(n.view)...)
+	}
+	if last := v.history.last(); last.unfinished() {
+		r.Known = last.Known
+	}
+	return &Change{s: s, survey: v, record: r}
+}
+
+// resume finishes the last change.
+func resume(ctx context.Context, s *run.Session, v *survey) error {
+	c := &Change{s: s, survey: v, record: v.history.last()}
+	s.Printf("%q was interrupted, and is finished first. It began on %s at %s.", c.Title, c.Options.Source, c.Time.Local().Format(time.DateTime))
+	c.nodes = slices.DeleteFunc(c.nodes, func(n *node) bool { return c.next[n.name] == nil })
+	if c.next[s.Local] == nil {
+		return fmt.Errorf("%s did not take part in that change; run the command on %s", s.Local, c.Options.Source)
+	}
+	if c.Phase == restoring {
+		return s.Do(ctx, []run.Step{{Text: "Restore the previous files.", Run: c.restore}})
+	}
+	if err := c.load(ctx); err != nil {
+		return err
+	}
+	c.Show()
+	return s.Do(ctx, c.Steps())
+}
+
+// Show prints the differences and their effect.
+func (c *Change) Show() {
+	type difference struct{ name, lines string }
+	var order []difference
+	nodes := map[difference][]string{}
+	for _, n := range c.nodes {
+		old, next := maps.Clone(c.old[n.name]), c.next[n.name]
+		if len(c.found[n.name]) > 0 && old != nil {
+			maps.Copy(old, c.found[n.name])
+		}
+		for _, name := range changedNames(old, next) {
+			d := difference{name, describe(name, old[name], next[name])}
+			if nodes[d] = append(nodes[d], n.name); len(nodes[d]) == 1 {
+				order = append(order, d)
+			}
+		}
+	}
+	for _, d := range order {
+		c.s.Printf("%s on %s:\n%s", d.name, List(nodes[d]), strings.TrimRight(d.lines, "\n"))
+	}
+	for _, text := range c.effects {
+		c.s.Printf("%s", text)
+	}
+}
+
+// Show prints how a verb is going to edit the files, if they cannot be checked before its first steps have run.
+func Show(s *run.Session, old, next Files) {
+	for _, name := range changedNames(old, next) {
+		s.Printf("%s:\n%s", name, strings.TrimRight(describe(name, old[name], next[name]), "\n"))
+	}
+}
+
+// List returns names as they stand in a sentence.
+func List(names []string) string {
+	if names = slices.Sorted(slices.Values(names)); len(names) < 2 {
+		return strings.Join(names, "")
+	}
+	return strings.Join(names[:len(names)-1], ", ") + " and " + names[len(names)-1]
+}

@@ -1,0 +1,157 @@
+package change
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/internal/admin/run"
+	"example.org/classicha.git/internal/wording"
+)
+
+// Edits applies what the operator has edited on any node. With overwrite, the local version wins a conflict.
+func Edits(ctx context.Context, s *run.Session, overwrite, keepWarnings bool) error {
+	v, err := examine(ctx, s)
+	if err != nil {
+		return err
+	}
+	m := v.merge()
+	switch {
+	case len(m.conflicts) > 0 && !overwrite:
+		return m.conflicts[0].refusal()
+	case v.history.last().unfinished() && len(m.edits) == 0:
+		last := v.history.last()
+		if err := resume(ctx, s, v); err != nil || last.Phase != failed || last.Title != s.Title {
+			return err
+		}
+		return fmt.Errorf("the interrupted change had failed, and the previous files are in effect again; the rejected ones are in %s/new", last.dir())
+	}
+	c := newChange(s, v, m, Options{Services: allServices, KeepWarnings: keepWarnings})
+	if err := c.check(ctx); err != nil {
+		c.effects = nil
+		c.Show()
+		return fmt.Errorf("%w\nNothing was changed. Correct the cause and run \"hb apply\" again, or discard the edit with \"hb undo\"", err)
+	}
+	for peer, p := range c.services {
+		if _, newer := p.Files(); len(newer) > 0 && !overwrite && slices.Contains(c.ServiceFiles, newer[0]) {
+			return fmt.Errorf("%s is newer on %s, so nothing was changed; run \"hb apply\" there, or \"hb apply --overwrite\" to keep the version of %s",
+				wording.OneLine(newer[0]), peer, s.Local)
+		}
+	}
+	c.Show()
+	steps := c.Steps()
+	if len(steps) > 0 {
+		return s.Do(ctx, steps)
+	}
+	s.Printf("The files are already in effect on %s.", List(s.Reached()))
+	if s.Preview || v.isRecorded(m) {
+		return nil
+	}
+	c.Phase = applied // The next edit can then be told from these files, and undone.
+	return c.store(ctx)
+}
+
+func (v *survey) isRecorded(m merged) bool {
+	return !slices.ContainsFunc(v.nodes, func(n *node) bool { return len(changedNames(v.history.last().result(n.name), m.next[n.name])) > 0 })
+}
+
+// Baseline records the files of a new cluster, so that its first edit can be undone.
+func Baseline(ctx context.Context, s *run.Session) error {
+	v, m, err := settled(ctx, s)
+	if err != nil || v.history.last().unfinished() || v.isRecorded(m) {
+		return err
+	}
+	m.next = m.old
+	c := newChange(s, v, m, Options{})
+	c.Phase = applied
+	return c.store(ctx)
+}
+
+// Undo discards the edits that are not in effect. If there are none, it takes back the last change.
+func Undo(ctx context.Context, s *run.Session) error {
+	v, err := examine(ctx, s)
+	if err != nil {
+		return err
+	}
+	m := v.merge()
+	if last := v.history.last(); last.unfinished() && len(m.edits) == 0 {
+		if last.Phase == pending && last.Undoes == "" {
+			if last.Options.Inverse != "" {
+				return fmt.Errorf("%q was interrupted, and has done more than edit files; repeat it first", last.Title)
+			}
+			last.Phase = restoring
+		}
+		return resume(ctx, s, v)
+	}
+	if edits := newChange(s, v, m, Options{Services: allServices}); len(m.edits) == 0 && edits.load(ctx) == nil && len(edits.ServiceFiles) > 0 {
+		return fmt.Errorf(`%s differs between the nodes, and hb cannot tell which version is the previous one; run "hb apply --overwrite" on the node that has the version to keep`,
+			wording.OneLine(edits.ServiceFiles[0]))
+	}
+	undoes, text, err := v.reverse(&m)
+	if err != nil {
+		return err
+	}
+	s.Printf("%s", text)
+	c := newChange(s, v, m, Options{Services: NoServices, KeepWarnings: true})
+	c.Undoes = undoes
+	if r := v.history.find(undoes); r != nil {
+		c.ServiceFiles = r.ServiceFiles
+	}
+	if err := c.check(ctx); err != nil {
+		return err
+	}
+	c.Show()
+	if err := s.Do(ctx, c.Steps()); err != nil {
+		return err
+	}
+	s.Printf("The replaced files are in %s/old.", c.dir())
+	return nil
+}
+
+// reverse sets the files that an undo leads to. It returns what that takes back, as an ID and as a sentence.
+func (v *survey) reverse(m *merged) (undoes, text string, err error) {
+	if len(m.edits) > 0 {
+		m.next = m.old
+		return handEdits, "These edits are not in effect, and are discarded: " + strings.Join(m.edits, ", ") + ".", nil
+	}
+	r := v.history.undoable()
+	if r == nil {
+		return "", "", errors.New("there is no change to undo; hb has saved no earlier files")
+	}
+	when := fmt.Sprintf("%q of %s", r.Title, r.Time.Local().Format(time.DateTime))
+	source := r.Options.Source
+	differ := func(a, b Files) bool {
+		return slices.ContainsFunc(namesOf(a, b), func(name string) bool { return !v.perNode(name) && !equivalent(name, a[name], b[name]) })
+	}
+	undoes, text, target := r.ID, "This takes back "+when+".", r.old
+	switch {
+	case differ(m.next[v.nodes[0].name], r.next[source]):
+		undoes, text, target = handEdits, "This takes back the changes that were made without hb since "+when+".", r.next
+	case r.Options.Inverse != "":
+		return "", "", fmt.Errorf("the last change was %s, which has done more than edit files; %s", when, r.Options.Inverse)
+	case len(r.ServiceFiles) == 0 && maps.EqualFunc(r.old, r.next, func(a, b Files) bool { return len(changedNames(a, b)) == 0 }):
+		return "", "", fmt.Errorf("there is no change to undo; hb has saved no files from before %s", when)
+	}
+	if undoes == r.ID { // If the change has only brought a node up to date, that node has the previous files.
+		for _, node := range slices.Sorted(maps.Keys(r.old)) {
+			if !differ(r.old[source], r.next[source]) && r.old[node][config.HACfName] != "" {
+				source = node
+			}
+		}
+	}
+	for node, next := range m.next {
+		for _, name := range namesOf(next, target[source]) {
+			if own := target[node]; own != nil && (v.perNode(name) || equivalent(name, own[name], target[source][name])) {
+				next[name] = own[name]
+			} else if !v.perNode(name) {
+				next[name] = adapt(name, target[source][name], r.next[source][name], next[name])
+			}
+		}
+	}
+	return undoes, text, nil
+}

@@ -1,0 +1,203 @@
+package change
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/internal/admin/edit"
+	"example.org/classicha.git/heartbeatd/remote"
+	"example.org/classicha.git/internal/wording"
+)
+
+// This file decides which version of each file is in effect, and which one the operator wants. It is pure.
+
+// running returns the version of a file that the node is known to use.
+func (n *node) running(name string) (text string, known bool) {
+	if isDRBD(name) {
+		return n.disk[name], len(n.up) > 0 && len(n.unadjusted) == 0
+	}
+	return n.loaded[name], n.loaded != nil
+}
+
+// recorded returns the version that the last change has left on a node.
+func (v *survey) recorded(n *node, name string) (text string, known bool) {
+	for _, r := range slices.Backward(v.history) {
+		switch files := r.result(n.name); {
+		case files == nil:
+		case n.finished != r.ID && r.explains(n, name): // The node was lost during the change.
+			return n.disk[name], true
+		default:
+			return files[name], true
+		}
+	}
+	return "", false
+}
+
+// behind reports whether the last change was finished without the node, by nodes that knew all of its changes.
+func (v *survey) behind(n *node) bool {
+	last, own := v.history.last(), n.history.last()
+	return last != nil && n.finished != last.ID && (!last.unfinished() || last.next[n.name] == nil) && (own == nil || slices.ContainsFunc(v.nodes, func(other *node) bool {
+		return other.history.last() == last && (other.history.find(own.ID) != nil || len(other.history) >= historySize && own.ID < other.history[0].ID)
+	}))
+}
+
+// inEffect returns the version of a file before the operator's edits.
+func (v *survey) inEffect(n *node, name string) string {
+	if r := v.history.last(); r.unfinished() && r.next[n.name] != nil {
+		return r.old[n.name][name]
+	}
+	running, isRunning := n.running(name)
+	recorded, isRecorded := v.recorded(n, name)
+	switch {
+	case isRecorded && !v.behind(n) && slices.ContainsFunc(v.nodes, func(other *node) bool { return other.uses(name, recorded) }):
+		return recorded // An edit is not in effect while some node still uses the previous version.
+	case isRunning:
+		return running
+	case isRecorded && recorded == n.disk[name]:
+		return recorded
+	}
+	for _, other := range v.nodes {
+		if text, known := other.running(name); known && !v.perNode(name) && !v.behind(other) {
+			return withUcastOf(name, text, n.disk[name])
+		}
+	}
+	if isRecorded {
+		return recorded
+	}
+	return n.disk[name]
+}
+
+func (n *node) uses(name, text string) bool {
+	running, known := n.running(name)
+	return known && running == text
+}
+
+func withUcastOf(name, text, own string) string {
+	if name != config.HACfName {
+		return text
+	}
+	return string(remote.KeepUcast([]byte(text), []byte(own)))
+}
+
+// adapt returns one node's new version of a file for another node. If their ucast lines differed before, each keeps its own.
+func adapt(name, text, sourceOld, targetOld string) string {
+	if withUcastOf(name, sourceOld, targetOld) == withUcastOf(name, sourceOld, sourceOld) {
+		return text
+	}
+	return withUcastOf(name, text, targetOld)
+}
+
+// wanted returns the version that a node's disk asks for, and whether the operator has edited it. What an interrupted change
+// has found or written is no edit.
+func (v *survey) wanted(n *node, name string) (text string, edited bool) {
+	text = n.disk[name]
+	if r := v.history.last(); r.unfinished() && r.explains(n, name) {
+		return r.result(n.name)[name], false
+	}
+	return text, text != v.inEffect(n, name)
+}
+
+// explains reports whether a node has a version of a file that the change has found or written.
+func (r *record) explains(n *node, name string) bool {
+	text := n.disk[name]
+	found, ok := r.found[n.name][name]
+	return r.next[n.name] != nil && (ok && text == found || text == r.old[n.name][name] || text == r.next[n.name][name])
+}
+
+// merged has the files of each node.
+type merged struct {
+	old, next map[string]Files
+	edits     []string // Each is "FILE on NODE".
+	conflicts []conflict
+}
+
+// conflict is a file that two nodes have changed differently. The merge has taken the version of the first.
+type conflict struct {
+	name  string
+	nodes [2]*node
+}
+
+func (v *survey) merge() merged {
+	m := merged{old: map[string]Files{}, next: map[string]Files{}}
+	var sets []Files
+	for _, n := range v.nodes {
+		m.old[n.name], m.next[n.name] = Files{}, Files{}
+		sets = append(sets, n.disk, n.loaded, v.history.last().result(n.name))
+	}
+	for _, name := range namesOf(sets...) {
+		for _, n := range v.nodes {
+			text, edited := v.wanted(n, name)
+			if m.old[n.name][name], m.next[n.name][name] = v.inEffect(n, name), text; edited {
+				m.edits = append(m.edits, name+" on "+n.name)
+			}
+		}
+		if !v.perNode(name) {
+			v.unify(&m, name)
+		}
+	}
+	return m
+}
+
+// unify gives all nodes the version of a file that was changed last.
+func (v *survey) unify(m *merged, name string) {
+	diverged := slices.ContainsFunc(v.nodes, func(n *node) bool { return !equivalent(name, m.old[n.name][name], m.old[v.nodes[0].name][name]) })
+	var sources, commenters []*node
+	for _, n := range v.nodes {
+		text, edited := v.wanted(n, name)
+		recorded, isRecorded := v.recorded(n, name)
+		outdated := v.behind(n) && (!isRecorded || equivalent(name, text, recorded))
+		switch {
+		case edited && !equivalent(name, text, m.old[n.name][name]), diverged && !outdated && (text != "" || isRecorded):
+			sources = append(sources, n)
+		case edited:
+			commenters = append(commenters, n)
+		}
+	}
+	if len(sources) == 0 {
+		if sources = commenters; len(sources) == 0 {
+			return
+		}
+	}
+	first := sources[0]
+	text := m.next[first.name][name]
+	for _, n := range v.nodes {
+		if slices.Contains(sources, n) {
+			if equivalent(name, m.next[n.name][name], text) {
+				continue
+			}
+			m.conflicts = append(m.conflicts, conflict{name, [2]*node{first, n}})
+		}
+		m.next[n.name][name] = adapt(name, text, m.old[first.name][name], m.next[n.name][name])
+	}
+}
+
+func (c conflict) refusal() error {
+	a, b := c.nodes[0], c.nodes[1]
+	return fmt.Errorf("%s was changed differently on %s (-) and on %s (+):\n%sNothing was changed. Put both edits into one file, and run \"hb apply --overwrite\" on the node that has it",
+		c.name, a.name, b.name, describe(c.name, a.disk[c.name], b.disk[c.name]))
+}
+
+// describe returns the lines in which two versions differ.
+func describe(name, old, next string) string {
+	changes := changedLines(name, old, next)
+	if name == config.AuthkeysName && len(changes) > 0 {
+		return "    (The keys are secret and not shown.)\n"
+	}
+	if name == config.HACfName && withUcastOf(name, old, next) != withUcastOf(name, old, old) {
+		ucast := func(text string) (lines string) {
+			for _, words := range append(edit.Find(text, "ucast"), edit.Find(text, "ucast6")...) {
+				lines += strings.Join(words, " ") + "\n"
+			}
+			return lines
+		}
+		changes = append(changes, changedLines("ucast", ucast(old), ucast(next))...)
+	}
+	var b strings.Builder
+	for _, c := range changes {
+		fmt.Fprintf(&b, "  %s %s\n", map[bool]string{false: "-", true: "+"}[c.Comes], wording.OneLine(c.Text))
+	}
+	return cmp.Or(b.String(), "    (Only comments or spacing differ.)\n")
+}

@@ -1,0 +1,121 @@
+package change
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/internal/admin/run"
+	"example.org/classicha.git/heartbeatd/internal/status/health"
+)
+
+var errNewProblem = errors.New("the status shows a new problem")
+
+// grace says how long a new problem may last, by its severity. The daemon itself limits how long a transition counts as BUSY.
+var grace = map[string]time.Duration{health.Critical: 15 * time.Second, health.Warning: 45 * time.Second, health.Busy: time.Hour}
+
+const (
+	// quietTime is how long the status must be free of new problems.
+	quietTime = time.Second
+	// compareTime is how long the nodes may take to notice that their files agree again.
+	compareTime = 15 * time.Second
+)
+
+const kindAdjustNeeded = "drbd_adjust_needed"
+
+// fixedByApply are the kinds of problems that an edit causes until it is applied.
+var fixedByApply = []string{cluster.KindDrift, "reload_needed", kindAdjustNeeded}
+
+func problemKey(p cluster.Problem) string { return p.Kind + " " + p.Subject }
+
+func failureKey(f cluster.FailureView) string {
+	return "failure " + f.Node + " " + f.Group + " " + f.Op
+}
+
+func problemKeys(v *cluster.View) (keys []string) {
+	if v == nil {
+		return nil
+	}
+	for _, p := range health.NeedOperator(*v) {
+		keys = append(keys, problemKey(p))
+	}
+	for _, f := range v.Failures {
+		keys = append(keys, failureKey(f))
+	}
+	return keys
+}
+
+// verdict judges the status during the time after a change. It is pure.
+type verdict struct {
+	*record
+	since map[string]time.Duration // when each new problem was first seen
+	noisy time.Duration            // when there was last something to wait for
+}
+
+func (j *verdict) observe(problems []cluster.Problem, now time.Duration) (waiting string, err error) {
+	for _, p := range problems {
+		key := problemKey(p)
+		switch known := slices.Contains(j.Known, key); {
+		case slices.Contains(j.Options.Expected, p.Kind):
+			continue
+		case known && slices.Contains(fixedByApply, p.Kind) || p.Kind == "mirror_resync" || !known && p.Severity == health.Warning && j.Options.KeepWarnings:
+			if now < compareTime {
+				waiting = cmp.Or(waiting, p.Text)
+			}
+			continue
+		case known && p.Severity != health.Busy:
+			continue
+		}
+		if _, seen := j.since[key+p.Severity]; !seen {
+			j.since[key+p.Severity] = now
+		}
+		if now-j.since[key+p.Severity] > grace[p.Severity] {
+			return "", fmt.Errorf("%w: %s", errNewProblem, p.Text)
+		}
+		waiting = cmp.Or(waiting, p.Text)
+	}
+	if waiting != "" {
+		j.noisy = now
+	} else if now-j.noisy < quietTime {
+		waiting = "the status has only just settled"
+	}
+	return waiting, nil
+}
+
+func (c *Change) verify(ctx context.Context) error {
+	j, start := verdict{record: c.record, since: map[string]time.Duration{}}, time.Now()
+	if c.Phase == restoring || len(c.nodes) < len(c.next) { // New warnings then have another cause, such as the loss of a node.
+		c.Options.KeepWarnings = true
+	}
+	cleared := map[string]bool{}
+	return c.s.Await(ctx, 2*time.Hour, func() (string, error) {
+		var problems []cluster.Problem
+		for _, n := range c.nodes {
+			if n.view == nil {
+				continue
+			}
+			v, err := c.s.View(ctx, n.name)
+			if err != nil {
+				problems = append(problems, cluster.Problem{Severity: health.Warning, Subject: n.name, Text: err.Error()})
+				continue
+			}
+			problems = append(problems, v.Health.Problems...)
+			for _, f := range v.Failures {
+				switch key := failureKey(f); {
+				case f.Node != n.name || slices.Contains(c.Known, key) || cleared[key]:
+				case c.Phase == pending && slices.Contains(problemKeys(n.view), key): // It happened while the change was interrupted.
+				case c.Phase == pending:
+					return "", fmt.Errorf("%w: %s: %s", errNewProblem, c.withGroupNames("group "+f.Group+" has failed on "+f.Node), f.Reason)
+				case f.Op != "stop": // The rejected files have caused the failure, so it must not keep the group from this node.
+					_, err := c.s.Change(ctx, n.name, run.Command("hb_cleanup", "--", f.Group))
+					cleared[key] = err == nil
+				}
+			}
+		}
+		return j.observe(problems, time.Since(start))
+	})
+}

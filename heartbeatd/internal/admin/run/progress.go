@@ -1,0 +1,63 @@
+package run
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+
+	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/remote"
+)
+
+// progress is the stored form of what a verb has done. The highest serial number counts, so that a node that was away cannot
+// bring an old record back.
+type progress struct {
+	Version int             `json:"version"`
+	Serial  int             `json:"serial"`
+	Value   json.RawMessage `json:"value,omitempty"`
+}
+
+func progressFile(name string) string { return config.StateDir + "/changes/progress/" + name }
+
+func (s *Session) readProgress(ctx context.Context, name string) (newest progress, err error) {
+	for _, node := range s.Reached() {
+		text, err := s.Run(ctx, node, "cat "+remote.Quote(progressFile(name))+" 2>/dev/null || :")
+		if err != nil {
+			return newest, err
+		}
+		var p progress
+		if json.Unmarshal([]byte(text), &p) == nil && p.Serial > newest.Serial {
+			newest = p
+		}
+	}
+	return newest, nil
+}
+
+// Recall reads what an interrupted run has passed to Remember, on whichever node it ran. name is a fixed word.
+func (s *Session) Recall(ctx context.Context, name string, value any) (found bool, err error) {
+	p, err := s.readProgress(ctx, name)
+	if err != nil || p.Value == nil {
+		return false, err
+	}
+	return true, json.Unmarshal(p.Value, value)
+}
+
+// Remember stores a value as JSON on all nodes. nil forgets it.
+func (s *Session) Remember(ctx context.Context, name string, value any) error {
+	p, err := s.readProgress(ctx, name)
+	if err != nil || value == nil && p.Serial == 0 {
+		return err
+	}
+	p = progress{Version: 1, Serial: p.Serial + 1}
+	if value != nil {
+		if p.Value, err = json.Marshal(value); err != nil {
+			return err
+		}
+	}
+	text, err := json.Marshal(p)
+	for _, node := range s.Reached() {
+		_, failure := s.Change(ctx, node, "mkdir -p "+config.StateDir+"\n"+WriteFile(progressFile(name), string(text)))
+		err = cmp.Or(err, failure)
+	}
+	return err
+}

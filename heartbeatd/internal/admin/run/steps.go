@@ -1,0 +1,214 @@
+package run
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/remote"
+	"example.org/classicha.git/internal/pace"
+	"example.org/classicha.git/internal/screen"
+	"example.org/classicha.git/internal/wording"
+)
+
+// ErrPreview ends a verb that was only asked for its plan. A verb returns it unchanged, and hb exits with 0.
+var ErrPreview = errors.New("only the plan was shown")
+
+// Step is one line of a plan.
+type Step struct {
+	Text string // This is a sentence in the imperative.
+	Run  func(context.Context) error
+}
+
+// Script returns a step that calls Change.
+func (s *Session) Script(text, node, script string) Step {
+	return Step{text, func(ctx context.Context) error {
+		_, err := s.Change(ctx, node, script)
+		return err
+	}}
+}
+
+// Printf prints a line.
+func (s *Session) Printf(format string, args ...any) {
+	s.output.Lock()
+	defer s.output.Unlock()
+	_, _ = fmt.Fprintf(s.Out, format+"\n", args...)
+	s.printed = time.Now()
+}
+
+// progress prints a line if nothing was printed for some time.
+func (s *Session) progress(silence time.Duration, text string) {
+	s.output.Lock()
+	due := time.Since(s.printed) >= silence
+	s.output.Unlock()
+	if due {
+		s.Printf("    %s", wording.OneLine(text))
+	}
+}
+
+func (s *Session) interactive() bool {
+	f, _ := s.In.(*os.File)
+	return screen.IsTerminal(f)
+}
+
+// Do shows the steps, asks, and carries them out.
+func (s *Session) Do(ctx context.Context, steps []Step) error {
+	if len(steps) == 0 {
+		return nil
+	}
+	s.Printf("Plan:")
+	for i, step := range steps {
+		s.Printf("%3d. %s", s.steps+i+1, step.Text)
+	}
+	if err := s.confirm(ctx); err != nil {
+		return err
+	}
+	if s.steps == 0 {
+		s.begin(ctx)
+	}
+	for _, step := range steps {
+		s.steps++
+		s.Printf("[%d] %s", s.steps, step.Text)
+		if err := s.perform(ctx, step); errors.Is(err, remote.ErrCut) && !strings.Contains(err.Error(), "\n") {
+			return fmt.Errorf("%w\nThe steps before step %d are done. Repeat the command when that host is back", err, s.steps)
+		} else if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (s *Session) perform(ctx context.Context, step Step) error {
+	done, start := make(chan error, 1), time.Now()
+	go func() { done <- step.Run(ctx) }()
+	for {
+		select {
+		case err := <-done:
+			return err
+		case <-time.After(time.Second):
+			s.progress(20*time.Second, "This step has been running for "+time.Since(start).Round(time.Second).String()+".")
+		}
+	}
+}
+
+func (s *Session) confirm(ctx context.Context) error {
+	switch {
+	case s.Preview:
+		return ErrPreview
+	case s.Yes:
+		return nil
+	case !s.interactive():
+		return errors.New("nothing was changed, because there is no terminal on which to ask; use -y to carry out the plan")
+	}
+	_, _ = io.WriteString(s.Out, "Continue? [y/N] ")
+	answer := make(chan string, 1)
+	go func() {
+		line, _ := bufio.NewReader(s.In).ReadString('\n')
+		answer <- strings.ToLower(strings.TrimSpace(line))
+	}()
+	select {
+	case a := <-answer:
+		if a == "y" || a == "yes" {
+			return nil
+		}
+	case <-ctx.Done():
+	}
+	return errors.New("the plan was not carried out")
+}
+
+// Follow calls run, and meanwhile prints the lines that appear in a file on a node. A command that writes to a file
+// survives the loss of the connection.
+func (s *Session) Follow(ctx context.Context, node, file, prefix string, run func() error) (result error) {
+	done := make(chan error, 1)
+	go func() { done <- run() }()
+	for shown, ended := 0, false; !ended; {
+		select {
+		case result = <-done:
+			ended = true
+		case <-time.After(time.Second):
+		}
+		out, err := s.Run(ctx, node, fmt.Sprintf("tail -n +%d %s && echo .", shown+1, remote.Quote(file)))
+		for line := range strings.Lines(strings.TrimSuffix(out, ".\n")) {
+			if err == nil && (ended || strings.HasSuffix(line, "\n")) {
+				shown++
+				s.Printf("%s%s", prefix, strings.Map(printable, strings.TrimRight(line, "\r\n")))
+			}
+		}
+	}
+	return result
+}
+
+func printable(r rune) rune {
+	if wording.IsUnprintable(r) {
+		return ' '
+	}
+	return r
+}
+
+// Await calls check until it names nothing more to wait for, or fails. It prints that text every ten seconds.
+func (s *Session) Await(ctx context.Context, limit time.Duration, check func() (waiting string, err error)) error {
+	for start := time.Now(); ; {
+		waiting, err := check()
+		waited := time.Since(start)
+		switch {
+		case err != nil || waiting == "":
+			return err
+		case waited > limit:
+			return fmt.Errorf("gave up after %s: %s", limit, waiting)
+		case waited > 3*time.Second:
+			s.progress(10*time.Second, "Waiting: "+waiting)
+		}
+		if !pace.Sleep(ctx, min(200*time.Millisecond+waited/20, 2*time.Second)) {
+			return ctx.Err()
+		}
+	}
+}
+
+// AwaitView is Await with the status on a node. It also waits while heartbeat does not answer there.
+func (s *Session) AwaitView(ctx context.Context, node string, limit time.Duration, check func(cluster.View) (waiting string, err error)) error {
+	return s.Await(ctx, limit, func() (string, error) {
+		v, err := s.View(ctx, node)
+		if err != nil {
+			return err.Error(), nil
+		}
+		return check(v)
+	})
+}
+
+// AwaitOK waits until the status is OK on all nodes that were reached, apart from the expected kinds of problems.
+// A resync that makes progress extends the limit.
+func (s *Session) AwaitOK(ctx context.Context, limit time.Duration, expected ...string) error {
+	for _, node := range s.Reached() {
+		synced, end := 0.0, time.Now().Add(limit)
+		err := s.Await(ctx, 7*24*time.Hour, func() (string, error) {
+			v, err := s.View(ctx, node)
+			if err == nil && !slices.ContainsFunc(v.Health.Problems, func(p cluster.Problem) bool { return !slices.Contains(expected, p.Kind) }) {
+				return "", nil
+			} else if err == nil {
+				err = errors.New(v.Health.Summary)
+			}
+			percent := 0.0
+			for _, m := range v.Mirrors {
+				percent += m.Percent
+			}
+			if percent != synced {
+				synced, end = percent, time.Now().Add(limit)
+			}
+			if time.Now().After(end) {
+				return "", fmt.Errorf("the status on %s has not become OK within %s: %w", node, limit, err)
+			}
+			return err.Error(), nil
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}

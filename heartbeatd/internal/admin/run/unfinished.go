@@ -1,0 +1,115 @@
+package run
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"slices"
+	"time"
+
+	"example.org/classicha.git/heartbeatd/remote"
+)
+
+// A verb that is killed cannot say so, and the cluster may be OK without its last steps. Each verb therefore leaves a
+// note on all nodes while it works. Writing the note may fail: a full disk must not prevent a switchover.
+
+const (
+	noteName  = "running"
+	noteLimit = 5 * time.Second
+)
+
+type note struct {
+	Title, Node string
+	Began       time.Time
+}
+
+func (n note) String() string {
+	return fmt.Sprintf("%q was interrupted; it began on %s at %s", n.Title, n.Node, n.Began.Local().Format("2006-01-02 15:04"))
+}
+
+func readNote() (n note) {
+	var p progress
+	if data, err := os.ReadFile(progressFile(noteName)); err == nil && json.Unmarshal(data, &p) == nil {
+		_ = json.Unmarshal(p.Value, &n)
+	}
+	return n
+}
+
+// Interrupted returns a sentence about a verb that has neither ended nor is still running, or "". Only root can find one.
+func Interrupted(ctx context.Context, dir string) string {
+	ctx, cancel := context.WithTimeout(ctx, noteLimit)
+	defer cancel()
+	var n note
+	found := make(chan note, 1)
+	go func() { found <- readNote() }() // The disk may hang.
+	select {
+	case n = <-found:
+	case <-time.After(time.Second):
+	}
+	if n.Title == "" {
+		return ""
+	}
+	s, _ := Open(ctx, dir, Options{Out: io.Discard})
+	defer s.Close()
+	ctx, cancel = context.WithTimeout(context.WithoutCancel(ctx), noteLimit) // A dead peer may have used up the time.
+	defer cancel()
+	running, unknown := s.Run(ctx, n.Node, "[ ! -e "+verbLock+" ] || flock -ns "+verbLock+" true || echo yes")
+	if running != "" {
+		return ""
+	}
+	if current, err := s.Recall(ctx, noteName, &n); err == nil && !current { // This node was away when the verb ended.
+		return ""
+	}
+	if unknown != nil {
+		return fmt.Sprintf("%q has not finished; it may still be running on %s, which ssh cannot reach", n.Title, n.Node)
+	}
+	return n.String()
+}
+
+func (s *Session) writeNote(ctx context.Context, value any) {
+	ctx, cancel := context.WithTimeout(ctx, noteLimit)
+	defer cancel()
+	_ = s.Remember(ctx, noteName, value)
+}
+
+// begin replaces the note of an earlier verb, after showing it once more.
+func (s *Session) begin(ctx context.Context) {
+	s.mentionNote(ctx)
+	s.writeNote(ctx, note{s.Title, s.Local, time.Now()})
+}
+
+func (s *Session) mentionNote(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, noteLimit)
+	defer cancel()
+	var n note
+	if found, _ := s.Recall(ctx, noteName, &n); found && n.Title != s.Title {
+		s.Printf("Note: %s. Repeat it if you still need it; the status will not remind you again.", n)
+	}
+}
+
+// HalfDone marks the error of a verb that has left work which only its repetition completes.
+func HalfDone(err error) error { return halfDoneError{err} }
+
+type halfDoneError struct{ error }
+
+func (e halfDoneError) Unwrap() error { return e.error }
+
+// mustBeRepeated also covers every verb that has failed because it lost a node.
+func (s *Session) mustBeRepeated(ctx context.Context, result error) bool {
+	return errors.As(result, new(halfDoneError)) || errors.Is(result, remote.ErrCut) || result != nil && slices.ContainsFunc(s.Reached()[1:], func(node string) bool {
+		_, lost := s.Run(ctx, node, ":")
+		return lost != nil
+	})
+}
+
+// End removes the note, unless the verb must be repeated or has refused to begin.
+func (s *Session) End(ctx context.Context, result error) {
+	if s.steps == 0 && (result != nil || s.lock == nil) || s.mustBeRepeated(ctx, result) {
+		return
+	}
+	s.mentionNote(ctx)
+	s.writeNote(ctx, nil)
+}

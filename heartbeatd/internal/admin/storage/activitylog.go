@@ -1,0 +1,32 @@
+package storage
+
+import "strings"
+
+// The drbd.conf of hb_init sets al-extents to its maximum, because that file must not depend on the machine that writes
+// it. The size of the activity log then follows from the disk: DRBD limits al-extents to what the metadata has room
+// for, and a log never holds more extents than the disk has.
+const (
+	// defaultLogCovers is what the 32 KiB that create-md gives the log are enough for: 6433 extents of 4 MiB.
+	defaultLogCovers = 6433 << 22
+
+	// largeLog is enough for the maximum of 65534 extents, which needs 292 KiB. It is a power of two, because the
+	// kernel's DRBD loses its place in any other ring when the transaction number wraps.
+	largeLog = "--al-stripes=1 --al-stripe-size-kB=512"
+)
+
+// CreateMetadataCommand returns the command that creates the metadata for a mirror of that many bytes. The options
+// are passed on to drbdmeta.
+func (s Slot) CreateMetadataCommand(size int64, options ...string) string {
+	if size > defaultLogCovers {
+		options = append(options, largeLog)
+	}
+	if len(options) == 0 {
+		return "drbdadm create-md " + s.Resource()
+	}
+	return "drbdadm -- " + strings.Join(options, " ") + " create-md " + s.Resource()
+}
+
+// MirrorSize returns the size of the smaller disk.
+func (s *State) MirrorSize() int64 {
+	return min(s.Facts[0].Disk.Size, s.Facts[len(s.Facts)-1].Disk.Size)
+}

@@ -1,0 +1,241 @@
+// Package disks decides how a mirror is grown, rebuilt, or brought out of a split brain. The observed copies go in, and
+// either a refusal or the remaining steps come out. Nothing is recorded, so a command can be repeated from any state.
+// The package is pure.
+package disks
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	drbd "example.org/classicha.git/drbdd/config"
+	"example.org/classicha.git/drbdd/metadata"
+	"example.org/classicha.git/drbdd/replica/gi"
+	"example.org/classicha.git/drbdd/wire"
+	"example.org/classicha.git/heartbeatd/internal/shell"
+	"example.org/classicha.git/internal/wording"
+)
+
+// Copy is a DRBD volume on one node.
+type Copy struct {
+	Node, Resource string
+	Volume         drbd.Volume
+
+	// These have the words of drbdsetup events2. They are empty while the resource is down.
+	Role, State, Connection, Replication string
+
+	Size, OutOfSync int64 // in bytes
+	DiskSize        int64
+	Unreadable      bool
+	SplitByRevert   bool // drbdd has found a split brain with a reverted disk, which the UUIDs need not show.
+	MountedOn       string
+	UUIDs           *metadata.UUIDs // This is nil if the disk has no readable metadata.
+}
+
+// Mirror has the one or two copies of a volume.
+type Mirror []Copy
+
+// Step is a script that changes a node.
+type Step struct{ Text, Node, Script string }
+
+// Name returns the volume's name for drbdadm.
+func (c Copy) Name() string {
+	if c.Volume.Implicit {
+		return c.Resource
+	}
+	return fmt.Sprintf("%s/%d", c.Resource, c.Volume.Number)
+}
+
+// Attached reports whether DRBD uses the disk.
+func (c Copy) Attached() bool { return !slices.Contains([]string{"", "Diskless", "Failed"}, c.State) }
+
+// Connected reports whether the nodes have agreed on their data.
+func (c Copy) Connected() bool { return c.Replication != "" && c.Replication != "Off" }
+
+func (c Copy) primary() bool  { return c.Role == "Primary" }
+func (c Copy) upToDate() bool { return c.State == "UpToDate" }
+func (c Copy) internal() bool { return c.Volume.MetaDisk == "internal" }
+
+// String describes the state of the copy.
+func (c Copy) String() string {
+	if c.State == "" {
+		return fmt.Sprintf("%s is down on %s", c.Name(), c.Node)
+	}
+	return fmt.Sprintf("%s is %s and %s on %s", c.Name(), c.State, c.Connection, c.Node)
+}
+
+// largeRing is the activity log that hb init gives a large disk.
+var largeRing = metadata.Ring{Stripes: 1, Stripe4k: 128}
+
+// capacity returns how much data the disk can hold beside metadata with that activity log.
+func (c Copy) capacity(ring metadata.Ring) int64 {
+	if !c.internal() {
+		return c.DiskSize &^ (metadata.BlockSize - 1)
+	}
+	layout, err := metadata.NewLayout(metadata.Internal, c.DiskSize, ring)
+	if err != nil {
+		return 0
+	}
+	return int64(layout.UsableSectors(0)) * 512
+}
+
+// lineage is how the data of a copy relates to that of its peer.
+type lineage int
+
+const (
+	unrelated lineage = iota // This includes a common ancestor so old that the bitmaps do not have the changes since.
+	fresh                    // The metadata has never described any data.
+	contained                // The peer has all that this copy has.
+	newer
+	diverged
+)
+
+func (c Copy) lineage(peer Copy) lineage {
+	switch {
+	case c.UUIDs == nil || peer.UUIDs == nil:
+		return unrelated
+	case c.UUIDs.Current&^1 == metadata.JustCreated:
+		return fresh
+	case (c.SplitByRevert || peer.SplitByRevert) && peer.UUIDs.Current&^1 != metadata.JustCreated:
+		return diverged
+	case c.UUIDs.Current|1 == peer.UUIDs.Current|1:
+		return contained
+	}
+	switch gi.Compare(gi.CompareInput{Self: *c.UUIDs, Peer: *peer.UUIDs, Version: wire.MaxVersion, Features: wire.AllFeatures}).Result {
+	case -1, -2:
+		return contained
+	case 1, 2:
+		return newer
+	case gi.SplitBrain:
+		return diverged
+	}
+	return unrelated
+}
+
+// variables begins every script.
+func (c Copy) variables() string {
+	return fmt.Sprintf("res=%s volume=%s minor=%d device=%s disk=%s\n",
+		shell.Quote(c.Resource), shell.Quote(c.Name()), c.Volume.Minor, shell.Quote(c.Volume.DeviceName()), shell.Quote(c.Volume.Disk))
+}
+
+func (c Copy) step(script, format string, args ...any) Step {
+	return Step{Text: fmt.Sprintf(format, args...), Node: c.Node, Script: c.variables() + script}
+}
+
+// findMount sets $dir and $type to those of the device's first mount.
+const findMount = `dir=$(findmnt -fn -o TARGET -S "$device" || :) type=$(findmnt -fn -o FSTYPE -S "$device" || :)
+`
+
+// ObserveScript returns a script whose output is for Parse. It needs no drbd.conf, and changes nothing.
+func (c Copy) ObserveScript() string {
+	meta := `"$disk" internal`
+	if !c.internal() {
+		meta = shell.Quote(c.Volume.MetaDisk) + " " + shell.Quote(strings.Replace(c.Volume.MetaIndex, drbd.MetaFlexible, "flex-external", 1))
+	}
+	return c.variables() + findMount + `exec 2>/dev/null
+drbdsetup events2 --now --statistics "$res" || :
+echo "mounted $dir"
+echo "disk-size $(blockdev --getsize64 "$disk")"
+timeout 10 dd if="$disk" of=/dev/null bs=4096 count=1 iflag=direct || echo unreadable
+uuids() { grep -E '^[0-9A-F]{16}:'; }
+echo "uuids $(drbdsetup get-gi "$minor" | uuids || timeout 10 drbdmeta "$minor" v08 ` + meta + ` get-gi | uuids)"`
+}
+
+// Parse returns the copy in the state that ObserveScript has printed.
+func (c Copy) Parse(out string) Copy {
+	c = Copy{Node: c.Node, Resource: c.Resource, Volume: c.Volume}
+	for line := range strings.Lines(out) {
+		switch key, rest, _ := strings.Cut(strings.TrimSpace(line), " "); key {
+		case "exists":
+			c.parseObject(rest)
+		case "unreadable":
+			c.Unreadable = true
+		case "mounted":
+			c.MountedOn = rest
+		case "disk-size":
+			c.DiskSize = number(rest)
+		case "uuids":
+			var u metadata.UUIDs
+			if _, err := fmt.Sscanf(rest, "%X:%X:%X:%X", &u.Current, &u.Bitmap, &u.History0, &u.History1); err == nil {
+				c.UUIDs = &u
+			}
+		}
+	}
+	return c
+}
+
+func (c *Copy) parseObject(line string) {
+	kind, rest, _ := strings.Cut(line, " ")
+	field := map[string]string{}
+	for word := range strings.FieldsSeq(rest) {
+		key, value, _ := strings.Cut(word, ":")
+		field[key] = value
+	}
+	if volume, has := field["volume"]; field["name"] != c.Resource || has && volume != strconv.Itoa(c.Volume.Number) {
+		return
+	}
+	switch kind {
+	case "resource":
+		c.Role = field["role"]
+	case "connection":
+		c.Connection = field["connection"]
+	case "device":
+		c.State, c.Size = field["disk"], number(field["size"])<<10
+		c.SplitByRevert = field["reverted"] != ""
+	case "peer-device":
+		c.Replication, c.OutOfSync = field["replication"], number(field["out-of-sync"])<<10
+	}
+}
+
+// number returns 0 for anything but a size.
+func number(s string) int64 {
+	n, err := strconv.ParseUint(s, 10, 53)
+	if err != nil {
+		return 0
+	}
+	return int64(n)
+}
+
+// Split returns the copy on a node and that on its peer.
+func (m Mirror) Split(node string) (own, peer Copy, err error) {
+	i := slices.IndexFunc(m, func(c Copy) bool { return c.Node == node })
+	switch {
+	case i < 0:
+		return own, peer, fmt.Errorf("%s has no copy of %s", node, m[0].Name())
+	case len(m) != 2:
+		return own, peer, fmt.Errorf("%s has the only copy of %s; add a second node with: hb node add HOST", node, m[0].Name())
+	}
+	return m[i], m[1-i], nil
+}
+
+// Synced reports whether all copies have all data.
+func (m Mirror) Synced() bool {
+	return !slices.ContainsFunc(m, func(c Copy) bool { return !c.upToDate() || c.Size != m[0].Size || len(m) > 1 && !c.Connected() })
+}
+
+// Syncing returns the copy that is the target of a resync.
+func (m Mirror) Syncing() (target Copy, ok bool) {
+	for _, c := range m {
+		if c.Replication == "SyncTarget" || c.Replication == "PausedSyncT" {
+			return c, true
+		}
+	}
+	return target, false
+}
+
+// String describes the state of the copies, or the progress of their resync.
+func (m Mirror) String() string {
+	if c, ok := m.Syncing(); ok {
+		text := fmt.Sprintf("%s on %s is %d%% synchronized, with %s to go", c.Name(), c.Node, 100-c.OutOfSync*100/max(c.Size, 1), wording.Size(c.OutOfSync))
+		if c.Replication == "PausedSyncT" {
+			text += " (paused; see drbdadm status)"
+		}
+		return text
+	}
+	var states []string
+	for _, c := range m {
+		states = append(states, c.String())
+	}
+	return strings.Join(states, ", and ")
+}

@@ -1,0 +1,170 @@
+package verbs
+
+import (
+	"context"
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+
+	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/internal/admin/change"
+	"example.org/classicha.git/heartbeatd/internal/admin/run"
+	"example.org/classicha.git/heartbeatd/internal/admin/storage"
+	"example.org/classicha.git/heartbeatd/internal/agents/vm"
+	"example.org/classicha.git/heartbeatd/internal/catalog"
+	"example.org/classicha.git/heartbeatd/setup"
+	"example.org/classicha.git/internal/wording"
+)
+
+// "hb add vm NAME" is "hb add" for the resource of that guest, with its own steps to stop the service and to copy the data.
+
+func guestWord(name string) string { return catalog.VirtualMachine + "::" + vm.Dir(name) }
+
+// guestName is the inverse of guestWord. It returns "" for any other resource.
+func guestName(word string) string {
+	if name := path.Base(word); word == guestWord(name) {
+		return name
+	}
+	return ""
+}
+
+// readGuestOperands replaces the operands "vm NAME" by the resource.
+func (c *call) readGuestOperands() error {
+	switch {
+	case c.Args[0] != "vm" || len(c.Args) == 1 && (!c.has("disk") || strings.Contains(c.value("disk"), ":/")): // A service may be called vm.
+		return nil
+	case len(c.Args) != 2:
+		return usageError(`name one guest, as in "hb add vm web --disk=/dev/sdc"; for a service that is called vm, write vm.service`)
+	case c.has("vip"):
+		return usageError("a guest takes its own addresses along, so it needs no --vip")
+	}
+	if err := vm.CheckName(c.Args[1]); err != nil {
+		return usageError("%v", err)
+	}
+	c.Title, c.Args = c.Title+" "+c.Args[1], []string{guestWord(c.Args[1])}
+	return nil
+}
+
+func (c *call) libvirt(node string) vm.Node {
+	if node == c.Local {
+		return vm.Local(node)
+	}
+	return vm.Node{Name: node, Run: func(ctx context.Context, words ...string) (string, error) {
+		return c.Run(ctx, node, run.Command(words...))
+	}}
+}
+
+// guestSource returns the node on which a guest runs, or else the only one that has it.
+func (c *call) guestSource(ctx context.Context, name string) (string, error) {
+	var having []string
+	for _, node := range c.Reached() {
+		if known, active, err := c.libvirt(node).Has(ctx, name); err != nil || active {
+			return node, err
+		} else if known {
+			having = append(having, node)
+		}
+	}
+	if len(having) > 1 {
+		return "", fmt.Errorf("guest %s is defined on %s; say whose disks the cluster is to use, with --from=NODE", name, change.List(having))
+	}
+	return append(having, c.Local)[0], nil
+}
+
+// guestAddition is the part of an addition that is special for a guest. A nil one stands for any other service.
+type guestAddition struct {
+	*vm.Adoption
+	c    *call
+	name string
+}
+
+func (c *call) adoptGuest(ctx context.Context, a *addition, resume bool, conf *config.Config) (*guestAddition, error) {
+	name := guestName(a.service())
+	switch {
+	case name == "":
+		return nil, nil
+	case a.Job.Mount != vm.Dir(name) || len(a.Job.Services) > 1:
+		return nil, usageError(`a guest needs a mirror of its own; name an empty disk without a directory, as in "hb add vm %s --disk=/dev/sdc"`, name)
+	}
+	adoption, err := c.libvirt(c.Local).Adopt(ctx, name, resume)
+	for _, peer := range c.Reached()[1:] {
+		if err == nil {
+			err = adoption.CheckPeer(ctx, c.libvirt(peer))
+		}
+	}
+	if err != nil {
+		return nil, err
+	}
+	if adoption.Defined && a.Progress.Stage >= storage.Released {
+		return nil, fmt.Errorf("guest %s has been defined again since it was copied, so its original disks may have changed.\n"+
+			`To use the mirror, shut it down and run "virsh undefine --keep-nvram --keep-tpm %[1]s". To use the original, run "hb remove %[1]s --revert"`, name)
+	}
+	a.Autostart = a.Autostart || adoption.Autostart
+	if !conf.GroupsMoveAlone() {
+		c.Printf(`Note: add "failover per-group" to haext.cf, so that each guest can move by itself.`)
+	}
+	return &guestAddition{adoption, c, name}, nil
+}
+
+// monitor returns a line for haext.cf, unless "monitor all" covers the guest.
+func (g *guestAddition) monitor(conf *config.Config) []setup.File {
+	if g == nil || slices.ContainsFunc(conf.Ext.Monitors, func(l config.MonitorLine) bool { return l.All() }) {
+		return nil
+	}
+	return []setup.File{{Name: config.ExtName, Text: "monitor " + guestWord(g.name) + "\n"}}
+}
+
+// examine completes the facts, which describe only the empty mount point, and returns why the guest could not fail over.
+func (g *guestAddition) examine(ctx context.Context, s *storage.State) (list []storage.Refusal) {
+	if g == nil || s.Progress.Stage >= storage.Released {
+		return nil
+	}
+	data := &s.Facts[0].Data
+	if data.Files > 0 {
+		list = append(list, storage.Refusal{Problem: s.Job.Mount + " is not empty, and the mirror would hide its files", Remedy: "move them elsewhere, and correct the guest's definition if it uses them"})
+	}
+	data.Demand.Bytes += g.Bytes + g.Memory()
+	if g.Defined { // The guest may have run since an earlier attempt has copied it.
+		s.Progress.Original = "unknown"
+	}
+	problems := g.Problems(ctx)
+	for _, node := range g.c.Reached() {
+		problems = append(problems, g.Lacks(ctx, g.c.libvirt(node), 0)...)
+	}
+	for _, p := range problems {
+		if p.Severity == vm.Risk {
+			g.c.Printf("Warning: %v.", p)
+		} else {
+			list = append(list, storage.Refusal{Problem: p.Text, Remedy: p.Remedy})
+		}
+	}
+	return list
+}
+
+// replace returns the step that a guest needs in place of the usual one.
+func (g *guestAddition) replace(kind storage.Kind, s *storage.State, usual run.Step) run.Step {
+	switch kind {
+	case storage.StopServices:
+		text := fmt.Sprintf("SHUT DOWN guest %s, and remove it from libvirt on %s, which ends its autostart. It is down until the cluster has started it.", g.name, change.List(g.c.Reached()))
+		return run.Step{Text: text, Run: func(ctx context.Context) error {
+			for _, node := range g.c.Reached() {
+				if err := g.c.libvirt(node).Retire(ctx, g.name); err != nil {
+					return err
+				}
+			}
+			return nil
+		}}
+	case storage.Copy:
+		text := fmt.Sprintf("Copy the guest's definition, TPM state and files (%s, %s) onto the mirror, and verify the copy.", strings.Join(g.Files(), ", "), wording.Size(g.Bytes))
+		return run.Step{Text: text, Run: func(ctx context.Context) error {
+			s.Progress.Original = s.Facts[0].Data.Fingerprint
+			if _, err := g.c.Change(ctx, g.c.Local, run.Command("mkdir", "-p", storage.Scratch)+run.Command("mount", "-t", "ext4", s.Job.Device(), storage.Scratch)); err != nil {
+				return err
+			}
+			return g.Copy(ctx, storage.Scratch)
+		}}
+	case storage.Retire:
+		usual.Text = "Create the mount point " + s.Job.Mount + ". The original files stay; delete them when the guest works."
+	}
+	return usual
+}

@@ -1,0 +1,109 @@
+package verbs
+
+import (
+	"cmp"
+	"context"
+	"io"
+	"slices"
+	"time"
+
+	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/daemon/ctl"
+	"example.org/classicha.git/heartbeatd/internal/admin/change"
+	"example.org/classicha.git/heartbeatd/internal/admin/run"
+	"example.org/classicha.git/heartbeatd/internal/status/health"
+	"example.org/classicha.git/heartbeatd/internal/status/overview"
+	"example.org/classicha.git/internal/getopt"
+	"example.org/classicha.git/internal/pace"
+)
+
+var initVerb = verb{
+	Name: "init", Summary: "create a cluster of one or more servers", Command: "hb_init", Synonyms: map[string]string{"--disk": "--drbd"},
+	Run: func(ctx context.Context, c *call) error {
+		if v, err := ctl.View(ctx, config.ControlSocket); err == nil && v.CommUp && !slices.Contains(c.Args, "--help") && !slices.Contains(c.Args, "-n") {
+			s, _ := run.Open(ctx, c.Dir, run.Options{Title: "hb init", Out: io.Discard})
+			defer s.Close()
+			if s.Lock(ctx) == nil {
+				_ = change.Baseline(ctx, s) // Without it, the first change takes the old files from the daemons.
+			}
+		}
+		return nil
+	},
+}
+
+var applyVerb = verb{
+	Name: "apply", Summary: "bring edited files into effect on all nodes",
+	Details: `Edit ha.cf, haresources, haext.cf or authkeys in /etc/ha.d, the DRBD configuration, or a file of a service on one node,
+and then run this verb. It checks the files on all nodes, and shows the differences and their effect.
+It then copies the files, tests changed fence devices, adjusts the mirrors, and reloads heartbeat, the standby first.
+It also updates a node that has missed a change. It does not read or copy /etc/drbdd.cf.
+
+If a step or a service fails, or if a new problem lasts (15 s if it is critical, 45 s otherwise), the cluster's previous files are restored.
+The rejected ones are kept in /var/lib/heartbeat/changes.
+
+The files of the services are the resource scripts, the units, and the paths under "same" in haext.cf.
+They are copied from the node on which you run the verb. A service reads them at its next start or reload.`,
+	Options: getopt.Table{
+		{Name: "overwrite", Help: "if a file was changed on several nodes, use the\nversion of the node on which you run the verb"},
+		{Name: "force", Help: "keep the files even if they cause a new warning"},
+	},
+	Run: func(ctx context.Context, c *call) error {
+		return c.conclude(ctx, change.Edits(ctx, c.Session, c.has("overwrite"), c.has("force")))
+	},
+}
+
+var undoVerb = verb{
+	Name: "undo", Summary: "go back to the previous files",
+	Details: `This verb discards the edits of the cluster's files that are not applied yet. If there are none, it takes back the last change,
+including the files of services that it has copied. Each further call goes back one more change. The replaced files are kept.
+
+It refuses to take back a verb that has done more than edit files, such as "hb add", and names the verb that does.`,
+	Run: func(ctx context.Context, c *call) error { return c.conclude(ctx, change.Undo(ctx, c.Session)) },
+}
+
+// conclude prints the status after a verb has succeeded. It returns err.
+func (c *call) conclude(ctx context.Context, err error) error {
+	if err != nil || c.Preview {
+		return err
+	}
+	v, err := c.status(ctx)
+	for try := 0; try < 10 && err == nil && v.Health.Severity != health.OK && pace.Sleep(ctx, 300*time.Millisecond); try++ {
+		v, err = c.status(ctx) // The peer's report may be on its way.
+	}
+	if err == nil {
+		c.Printf("Done. %s", brief(overview.Of(v)))
+	} else {
+		c.Printf("Done. heartbeat is not running, and reads the files when it starts.")
+	}
+	return nil
+}
+
+func brief(s overview.Status) string {
+	if len(s.Problems) == 0 {
+		return s.Severity + ": " + s.Headline
+	}
+	return s.Severity + ": " + s.Headline + ": " + s.Problems[0].Text + ` (see "hb status")`
+}
+
+// status returns the view of the first node on which heartbeat answers.
+func (c *call) status(ctx context.Context) (v cluster.View, first error) {
+	for _, node := range c.Reached() {
+		v, err := c.View(ctx, node)
+		if err == nil {
+			return v, nil
+		}
+		first = cmp.Or(first, err)
+	}
+	return v, first
+}
+
+// configuration returns the files in effect, and what they say.
+func (c *call) configuration(ctx context.Context) (change.Files, *config.Config, error) {
+	files, err := change.Current(ctx, c.Session)
+	if err != nil {
+		return nil, nil, err
+	}
+	conf, err := files.Config(c.Dir)
+	return files, conf, err
+}

@@ -1,0 +1,266 @@
+package verbs
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/internal/admin/change"
+	"example.org/classicha.git/heartbeatd/internal/admin/edit"
+	"example.org/classicha.git/heartbeatd/internal/admin/run"
+	"example.org/classicha.git/internal/redact"
+)
+
+// groupTime limits the wait for a group. A database may need long for its recovery.
+const groupTime = 30 * time.Minute
+
+var stopVerb = verb{
+	Name: "stop", Operands: "GROUP", Summary: "stop a group and keep it stopped",
+	Details: `This verb adds the line "stopped GROUP" to haext.cf on all nodes. The group then stays stopped across reloads, failovers and reboots,
+and raises no alert. Its file systems are unmounted. The other groups keep running and are still monitored.`,
+	Run: func(ctx context.Context, c *call) error { return c.conclude(ctx, c.setStopped(ctx, true)) },
+}
+
+var startVerb = verb{
+	Name: "start", Operands: "GROUP", Summary: "start a group that is stopped or has failed",
+	Details: `This verb removes the group's "stopped" line from haext.cf, or clears the failures that keep the group from starting.
+It restarts a group whose health check fails.
+It waits until the group runs and its health checks pass.`,
+	Run: func(ctx context.Context, c *call) error { return c.conclude(ctx, c.setStopped(ctx, false)) },
+}
+
+var restartVerb = verb{
+	Name: "restart", Operands: "GROUP", Summary: "stop and start a group on its node",
+	Details: `This verb stops all resources of the group and starts them again on the same node. That does not count as a failure.
+It waits until the health checks pass, and prints how long that took.`,
+	Run: func(ctx context.Context, c *call) error { return c.conclude(ctx, c.restart(ctx)) },
+}
+
+// findGroup returns the index of the group that has this name, or that is the only one with such a resource or virtual IP.
+// The groups of a view have the order of haresources.
+func findGroup(groups []cluster.GroupView, word string) (int, error) {
+	var named, having []int
+	var labels []string
+	for i, g := range groups {
+		labels = append(labels, g.Label())
+		if slices.Contains([]string{g.Label(), g.Key, g.Home + "/" + g.Key}, word) {
+			named = append(named, i)
+		}
+		if slices.ContainsFunc(g.Resources, func(r string) bool {
+			return r == word || word != "" && slices.Contains(strings.Split(r, "::"), word) || strings.Contains("::"+r, "::"+word+"/") && word != ""
+		}) {
+			having = append(having, i)
+		}
+	}
+	if len(named) == 0 {
+		named = having
+	}
+	switch len(named) {
+	case 1:
+		return named[0], nil
+	case 0:
+		return 0, usageError("unknown group %q; the groups are: %s", redact.Word(word), cmp.Or(strings.Join(labels, ", "), "none"))
+	}
+	return 0, usageError("%q belongs to several groups; the groups are: %s", redact.Word(word), strings.Join(labels, ", "))
+}
+
+// findConfiguredGroup is findGroup for haresources.
+func findConfiguredGroup(conf *config.Config, word string) (int, error) {
+	var groups []cluster.GroupView
+	hide := conf.Secrets().Text
+	for _, g := range conf.Resources.Groups {
+		view := cluster.GroupView{Key: hide(g.Key), Home: g.Home, Name: g.Name}
+		for _, r := range g.Resources {
+			view.Resources = append(view.Resources, hide(r.Raw))
+		}
+		groups = append(groups, view)
+	}
+	return findGroup(groups, hide(word))
+}
+
+// group returns the status and the group that the first operand names.
+func (c *call) group(ctx context.Context) (v cluster.View, g cluster.GroupView, err error) {
+	if v, err = c.status(ctx); err != nil {
+		return v, g, err
+	}
+	i, err := findGroup(v.Groups, c.Args[0])
+	if err != nil {
+		return v, g, err
+	}
+	return v, v.Groups[i], nil
+}
+
+func refuseMaintenance(v cluster.View) error {
+	for _, n := range v.Nodes {
+		if n.Maintenance != nil {
+			return fmt.Errorf(`%s is in maintenance mode, and neither starts nor stops anything; run "hb maint off" there first`, n.Name)
+		}
+	}
+	return nil
+}
+
+// withStopped returns haext.cf with or without the line that keeps a group stopped.
+func withStopped(text string, conf *config.Config, group int, stopped bool) string {
+	if slices.Contains(conf.Stopped, group) == stopped {
+		return text
+	}
+	if g := conf.Resources.Groups[group]; stopped {
+		if _, err := conf.Resources.GroupCalled(g.Label()); err != nil {
+			return edit.Add(text, "stopped "+g.Home+"/"+g.Key)
+		}
+		return edit.Add(text, "stopped "+g.Label())
+	}
+	for _, words := range edit.Find(text, "stopped") {
+		if i, err := conf.Resources.GroupCalled(words[len(words)-1]); err == nil && i == group {
+			text = edit.Remove(text, words...)
+		}
+	}
+	return text
+}
+
+func (c *call) setStopped(ctx context.Context, stopped bool) error {
+	files, conf, err := c.configuration(ctx)
+	if err != nil {
+		return err
+	}
+	i, err := findConfiguredGroup(conf, c.Args[0])
+	if err != nil {
+		return err
+	}
+	v, g, down := c.group(ctx)
+	if err := refuseMaintenance(v); err != nil {
+		return err
+	} else if down != nil && !stopped {
+		return down
+	}
+	files[config.ExtName] = withStopped(files[config.ExtName], conf, i, stopped)
+	edited, err := change.Prepare(ctx, c.Session, files, change.Options{KeepWarnings: true})
+	if err != nil {
+		return err
+	}
+	edited.Show()
+	steps := edited.Steps()
+	switch {
+	case down != nil:
+	case len(steps) == 0 && (stopped && g.State == "stopped" || !stopped && isHealthy(g)):
+		c.Printf("Group %s is already %s.", g.Label(), g.State)
+	case stopped:
+		steps = append(steps, c.awaitGroup(v.Node, g, "is stopped", func(g cluster.GroupView) bool { return g.Disabled && g.State == "stopped" }))
+	default:
+		steps = slices.Concat(c.revive(v, g), steps, []run.Step{c.awaitGroup(v.Node, g, "is healthy", isHealthy)})
+	}
+	return c.Do(ctx, steps)
+}
+
+// revive returns the steps that remove other reasons for which a group does not run.
+func (c *call) revive(v cluster.View, g cluster.GroupView) (steps []run.Step) {
+	failed := slices.ContainsFunc(v.Failures, func(f cluster.FailureView) bool { return f.Group == g.Key })
+	switch {
+	case g.Disabled || g.Owner == "":
+	case g.State == "running" && (g.Check == cluster.CheckFailed || g.Check == cluster.CheckRetrying): // The monitor would wait for its next turn.
+		steps = append(steps, c.restartStep(v, g))
+	case g.State == "stopped" && !failed && (g.NotStarted == nil || strings.Contains(g.Reason, "by hand")):
+		steps = append(steps, c.Script("Start group "+g.Label()+" on "+g.Owner+".", g.Owner, resourceManager("takegroup", v, g)))
+	}
+	if failed || len(g.Absent) > 0 {
+		steps = append(steps, c.Script("Clear the failures of group "+g.Label()+".", v.Node, run.Command("hb_cleanup", "--", g.Label())))
+	}
+	return steps
+}
+
+// restartStep stops and starts in one script, so that the group does not stay down if hb is killed.
+func (c *call) restartStep(v cluster.View, g cluster.GroupView) run.Step {
+	return run.Step{Text: "Stop and start group " + g.Label() + " on " + g.Owner + ".", Run: func(ctx context.Context) error {
+		_, err := c.Change(ctx, g.Owner, resourceManager("givegroup", v, g)+resourceManager("takegroup", v, g))
+		if err == nil {
+			return nil
+		}
+		now, _ := c.View(ctx, g.Owner)
+		for _, f := range now.Failures {
+			if f.Group == g.Key && f.Node == g.Owner {
+				err = fmt.Errorf("group %s has failed on %s: %s", g.Label(), f.Node, f.Reason)
+			}
+		}
+		return fmt.Errorf("%w\nSee \"hb status\". When the cause is fixed, for example with \"hb undo\", run \"hb start %s\"", err, g.Label())
+	}}
+}
+
+// resourceManager names a group by a resource that only it has, because the command acts on all groups with that resource.
+func resourceManager(action string, v cluster.View, g cluster.GroupView) string {
+	for _, word := range g.Resources {
+		if !slices.ContainsFunc(v.Groups, func(o cluster.GroupView) bool { return !sameGroup(g, o) && slices.Contains(o.Resources, word) }) {
+			return run.Command("heartbeatd", "ResourceManager", action, word)
+		}
+	}
+	return `echo 'other groups have the same resources; use "hb stop" and "hb start"'; exit 1` + "\n"
+}
+
+func sameGroup(a, b cluster.GroupView) bool { return a.Key == b.Key && a.Home == b.Home }
+
+func isHealthy(g cluster.GroupView) bool {
+	return g.State == "running" && len(g.Absent) == 0 && slices.Contains([]cluster.CheckResult{"", cluster.CheckNone, cluster.CheckPassed}, g.Check)
+}
+
+// awaitGroup waits as long as something happens to the group.
+func (c *call) awaitGroup(node string, group cluster.GroupView, goal string, reached func(cluster.GroupView) bool) run.Step {
+	const idleTime = 30 * time.Second
+	return run.Step{Text: "Wait until group " + group.Label() + " " + goal + ".", Run: func(ctx context.Context) error {
+		active := time.Now()
+		return c.AwaitView(ctx, node, groupTime, func(v cluster.View) (string, error) {
+			i := slices.IndexFunc(v.Groups, func(g cluster.GroupView) bool { return sameGroup(g, group) })
+			if i < 0 {
+				return "", fmt.Errorf("%s no longer has the group %s", node, group.Label())
+			}
+			g := v.Groups[i]
+			state := fmt.Sprintf("group %s is %s on %s", g.Label(), g.State, cmp.Or(g.Owner, "all nodes"))
+			switch {
+			case reached(g):
+				return "", nil
+			case g.State == "starting" || g.State == "stopping" || g.Check == cluster.CheckPending:
+				active = time.Now()
+			case time.Since(active) > idleTime:
+				return "", fmt.Errorf("%s: %s; see \"hb status\"", state, cmp.Or(g.Reason, v.Health.Summary))
+			}
+			return state, nil
+		})
+	}}
+}
+
+// timed carries out steps that interrupt a group, and prints how long they took.
+func (c *call) timed(ctx context.Context, steps ...run.Step) error {
+	var start time.Time
+	first := steps[0].Run
+	steps[0].Run = func(ctx context.Context) error {
+		start = time.Now()
+		return first(ctx)
+	}
+	if err := c.Do(ctx, steps); err != nil {
+		return err
+	}
+	c.Printf("It took %.1f s until the group was healthy again.", time.Since(start).Seconds())
+	return nil
+}
+
+func (c *call) restart(ctx context.Context) error {
+	v, g, err := c.group(ctx)
+	switch {
+	case err != nil:
+		return err
+	case g.Disabled || g.Owner == "":
+		return fmt.Errorf(`group %s is not running; use "hb start %[1]s"`, g.Label())
+	}
+	if err := cmp.Or(refuseMaintenance(v), c.Unreachable(g.Owner)); err != nil {
+		return err
+	}
+	if v, err = c.View(ctx, g.Owner); err != nil { // The peer's view may be a heartbeat behind.
+		return err
+	} else if !slices.ContainsFunc(v.Groups, func(o cluster.GroupView) bool { return sameGroup(g, o) && o.State == "running" }) {
+		return fmt.Errorf(`group %s is not running; use "hb start %[1]s"`, g.Label())
+	}
+	return c.timed(ctx, c.restartStep(v, g), c.awaitGroup(g.Owner, g, "is healthy", isHealthy))
+}

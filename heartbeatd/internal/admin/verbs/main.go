@@ -1,0 +1,169 @@
+package verbs
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"os/signal"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/daemon/ctl"
+	"example.org/classicha.git/heartbeatd/internal/admin/run"
+	"example.org/classicha.git/internal/getopt"
+	"example.org/classicha.git/internal/redact"
+)
+
+// Program is hb with its surroundings.
+type Program struct {
+	Dir      string // This is heartbeat's configuration directory.
+	Commands map[string]func(args []string) int
+	In       io.Reader
+	Out, Err io.Writer
+}
+
+// call is one use of a verb.
+type call struct {
+	*run.Session
+	Args    []string
+	options map[string][]string // by long name
+}
+
+func (c *call) has(option string) bool { return len(c.options[option]) > 0 }
+
+// value returns the last value of an option, or "".
+func (c *call) value(option string) (last string) {
+	for _, value := range c.options[option] {
+		last = value
+	}
+	return last
+}
+
+// exitCode is an error that sets the exit code. It prints nothing unless it is wrapped.
+type exitCode int
+
+func (exitCode) Error() string { return "" }
+
+const (
+	exitFailed exitCode = 1
+	exitUsage  exitCode = 2
+	exitUnseen exitCode = 3
+)
+
+func usageError(format string, args ...any) error {
+	return fmt.Errorf("%s%w", fmt.Sprintf(format, args...), exitUsage)
+}
+
+// Main returns the exit code.
+func (p Program) Main(args []string) int {
+	switch {
+	case len(args) == 0:
+		code := p.Main([]string{"status"})
+		_, _ = io.WriteString(p.Out, "\n"+shortIndex())
+		return code
+	case args[0] == "--ask" && len(args) > 1:
+		return p.exit("hb", p.ask(args[1], args[2:]))
+	case args[0] == "help" && len(args) > 1:
+		args = append(slices.Clone(args[1:]), "--help")
+	case args[0] == "help":
+		args = []string{"--help"}
+	}
+	v, rest, ok := lookup(args)
+	if !ok {
+		return p.exit("hb", p.help(args))
+	}
+	if v.Access != readsNode && os.Geteuid() != 0 && !slices.Contains(rest, "--help") && !slices.Contains(rest, "-h") {
+		return p.exit("hb "+v.Name, withSudo(args))
+	}
+	if v.Command != "" {
+		if code := p.Commands[v.Command](v.translate(rest)); code != 0 || v.Run == nil {
+			return code
+		}
+		return p.exit("hb "+v.Name, v.Run(context.Background(), &call{Session: &run.Session{Dir: p.Dir}, Args: rest}))
+	}
+	return p.exit("hb "+v.Name, p.run(v, rest))
+}
+
+func (p Program) exit(name string, err error) int {
+	if err == nil || errors.Is(err, run.ErrPreview) {
+		return 0
+	}
+	if err.Error() != "" {
+		_, _ = fmt.Fprintf(p.Err, "%s: %v\n", name, err)
+	}
+	code := exitFailed
+	errors.As(err, &code)
+	return int(code)
+}
+
+func (p Program) run(v verb, args []string) (err error) {
+	c, table := &call{options: map[string][]string{}}, v.allOptions()
+	line := table.Command("hb "+v.Name, v.help(), args, p.Out, p.Err)
+	for o := range line.Options {
+		row := table[slices.IndexFunc(table, func(r getopt.Row) bool { return r.Name == o.Long || o.Long == "" && r.Letter == o.Short })]
+		c.options[row.Name] = append(c.options[row.Name], o.Arg)
+	}
+	if line.Done {
+		return exitCode(line.Exit)
+	}
+	if c.Args = line.Operands(); !v.accepts(len(c.Args)) {
+		return usageError("the usage is %q; see \"hb help %s\"", v.usage(), v.Name)
+	}
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, unix.SIGTERM)
+	defer stop()
+	o := run.Options{Title: "hb " + v.Name, Preview: c.has("dry-run"), Yes: c.has("yes"), Without: c.options["without"], In: p.In, Out: p.Out}
+	if len(c.Args) > 0 && !strings.Contains(v.Operands, "COMMAND") {
+		o.Title += " " + redact.Word(c.Args[0])
+	}
+	if v.Access == readsNode {
+		c.Session = &run.Session{Options: o, Dir: p.Dir}
+		return v.Run(ctx, c)
+	}
+	// A switchover may end the operator's login, and that must not stop the verb halfway.
+	signal.Notify(make(chan os.Signal, 1), unix.SIGHUP, unix.SIGPIPE)
+	c.Session, err = run.Open(ctx, p.Dir, o)
+	defer c.Close()
+	if err == nil && v.Access == changesCluster && !o.Preview {
+		err = c.Lock(ctx)
+	}
+	if err == nil {
+		err = v.Run(ctx, c)
+		c.End(ctx, err)
+	}
+	if err != nil && ctx.Err() != nil {
+		return errors.New(`interrupted; "hb status" shows the present state, and the same command continues from there`)
+	}
+	return err
+}
+
+// withSudo replaces this process. It keeps the operator's ssh agent.
+func withSudo(args []string) error {
+	sudo, err := exec.LookPath("sudo")
+	self, selfErr := os.Executable()
+	if err != nil || selfErr != nil {
+		return errors.New("only root may run this command")
+	}
+	return syscall.Exec(sudo, append([]string{"sudo", "--preserve-env=SSH_AUTH_SOCK", self, "hb"}, args...), os.Environ())
+}
+
+// ask passes a request from hb on another node to the local daemon.
+func (p Program) ask(request string, args []string) error {
+	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
+	defer cancel()
+	var reply json.RawMessage
+	if err := ctl.Do(ctx, config.ControlSocket, &reply, request, args...); err != nil {
+		return err
+	}
+	_, err := fmt.Fprintf(p.Out, "%s\n", bytes.TrimSpace(reply))
+	return err
+}

@@ -1,0 +1,142 @@
+package verbs
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/internal/admin/change"
+	"example.org/classicha.git/heartbeatd/internal/admin/run"
+	"example.org/classicha.git/internal/getopt"
+)
+
+var moveVerb = verb{
+	Name: "move", Operands: "GROUP [NODE]", Summary: "switch a group over to another node",
+	Details: `This verb switches the group over to NODE, by default to the standby, and waits until its health checks pass there.
+It refuses a node on which the group is known not to work. Without "failover per-group" in haext.cf, two nodes move all groups
+of a preferred node together; the plan names them.`,
+	Options: getopt.Table{{Name: "force", Help: "switch over even to a node that is known to be unfit"}},
+	Run:     func(ctx context.Context, c *call) error { return c.conclude(ctx, c.move(ctx)) },
+}
+
+// moveProgress keeps a repeated command from moving the group back.
+type moveProgress struct {
+	Group, Target string
+	Began         time.Time
+}
+
+func (c *call) move(ctx context.Context) error {
+	v, g, err := c.group(ctx)
+	if err != nil {
+		return err
+	}
+	var p moveProgress
+	_, _ = c.Recall(ctx, "move", &p)
+	switch {
+	case g.Disabled:
+		return fmt.Errorf(`group %s is stopped on purpose; run "hb start %[1]s" first`, g.Label())
+	case len(c.Args) > 1:
+		p.Target = strings.ToLower(c.Args[1])
+	case p.Group == g.Key && time.Since(p.Began) < groupTime:
+		c.Printf("The switchover of group %s to %s was interrupted, and is finished now.", g.Label(), p.Target)
+	case g.Owner == "":
+		return fmt.Errorf(`group %s runs nowhere; see "hb status"`, g.Label())
+	default:
+		p.Target = bestTarget(v, g)
+	}
+	if err := cmp.Or(refuseMaintenance(v), refuseTarget(v, g, p.Target, c.has("force"))); err != nil {
+		return err
+	}
+	steps := c.switchover(v, g, p.Target)
+	request := steps[0].Run
+	steps[0].Run = func(ctx context.Context) error {
+		_ = c.Remember(ctx, "move", moveProgress{g.Key, p.Target, time.Now()}) // A full disk must not prevent a switchover.
+		return request(ctx)
+	}
+	if g.Owner == p.Target && isHealthy(g) {
+		c.Printf("Group %s runs on %s.", g.Label(), p.Target)
+	} else {
+		err = c.timed(ctx, steps...)
+	}
+	if !c.Preview {
+		_ = c.Remember(ctx, "move", nil)
+	}
+	return err
+}
+
+// bestTarget prefers a node that is fit, and then one with few groups. It returns "" in a cluster of one.
+func bestTarget(v cluster.View, g cluster.GroupView) (best string) {
+	cost := func(node string) int {
+		if refuseTarget(v, g, node, false) != nil {
+			return len(v.Groups) + 1
+		}
+		return change.GroupsOn(&v, node)
+	}
+	for _, n := range v.Nodes {
+		if n.Type != "ping" && n.Name != g.Owner && (best == "" || cost(n.Name) < cost(best)) {
+			best = n.Name
+		}
+	}
+	return best
+}
+
+func refuseTarget(v cluster.View, g cluster.GroupView, target string, force bool) error {
+	i := slices.IndexFunc(v.Nodes, func(n cluster.NodeView) bool { return n.Name == target && n.Type != "ping" })
+	switch {
+	case target == "":
+		return errors.New(`the cluster has only one node; add another with "hb node add HOST"`)
+	case i < 0:
+		return usageError("%q is not a node of this cluster", target)
+	case v.Nodes[i].Status != "active" || v.Nodes[i].Left:
+		return fmt.Errorf(`group %s cannot move, because %s is not active; see "hb status"`, g.Label(), target)
+	}
+	for _, u := range g.Unfit {
+		if u.Node == target && !force && isHealthy(g) && g.Owner != target {
+			return fmt.Errorf("group %s stays on %s: %s; use --force to switch over anyway", g.Label(), g.Owner, u.Reason)
+		}
+	}
+	return nil
+}
+
+// switchover returns the request and the wait. With two nodes it needs no ssh, because either node can make the request.
+func (c *call) switchover(v cluster.View, g cluster.GroupView, target string) []run.Step {
+	node, command, what, moved := target, []string{"hb_takeover"}, g.Home+"/"+g.Key, []string{g.Label()}
+	if len(c.Nodes) == 2 && target != c.Local && c.Unreachable(target) != nil {
+		node, command = c.Local, []string{"hb_standby"}
+	}
+	if len(c.Nodes) == 2 && v.Failover != cluster.FailoverPerGroup {
+		what = map[bool]string{true: "local", false: "foreign"}[g.Home == node]
+		for _, other := range v.Groups {
+			if other.Home == g.Home && !sameGroup(g, other) {
+				moved = append(moved, other.Label())
+			}
+		}
+	}
+	if c.has("force") {
+		command = append(command, "--force")
+	}
+	request := func(ctx context.Context) error {
+		return c.AwaitView(ctx, node, groupTime, func(v cluster.View) (string, error) {
+			if slices.ContainsFunc(v.Groups, func(o cluster.GroupView) bool { return sameGroup(g, o) && o.Owner == target }) {
+				return "", nil
+			}
+			if i := slices.IndexFunc(v.Health.Problems, func(p cluster.Problem) bool { return p.Kind == "group_moving" && p.Subject == g.Key }); i >= 0 {
+				return v.Health.Problems[i].Text, nil
+			}
+			_, err := c.Change(ctx, node, run.Command(append(command, what)...))
+			if err != nil && strings.Contains(err.Error(), "under way") {
+				return err.Error(), nil
+			}
+			return "", err
+		})
+	}
+	return []run.Step{
+		{Text: "Switch " + change.List(moved) + " over to " + target + ".", Run: request},
+		c.awaitGroup(node, g, "is healthy on "+target, func(g cluster.GroupView) bool { return g.Owner == target && isHealthy(g) }),
+	}
+}

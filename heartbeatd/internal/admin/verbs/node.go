@@ -1,0 +1,298 @@
+package verbs
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"net/netip"
+	"slices"
+	"strings"
+	"time"
+
+	drbd "example.org/classicha.git/drbdd/config"
+	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/internal/admin/change"
+	"example.org/classicha.git/heartbeatd/internal/admin/run"
+	"example.org/classicha.git/heartbeatd/internal/admin/storage"
+	"example.org/classicha.git/heartbeatd/internal/admin/storage/disks"
+	"example.org/classicha.git/heartbeatd/internal/bringup"
+	"example.org/classicha.git/heartbeatd/internal/status/health"
+	"example.org/classicha.git/heartbeatd/remote"
+	"example.org/classicha.git/heartbeatd/setup"
+	"example.org/classicha.git/internal/getopt"
+)
+
+var nodeAddVerb = verb{
+	Name: "node add", Operands: "[USER@]HOST", Summary: "add the second server, or replace a dead one",
+	Details: `Run this verb on a running node that can log in to HOST with ssh. HOST needs the packages of the cluster and of its services,
+its addresses, and an empty disk for each mirror. A replacement must have the host name of the dead node.
+
+The verb checks HOST, stops and guards its services, copies the configuration, starts heartbeat there, and waits until the mirrors are synchronized.
+The groups keep running. Afterwards the nodes can log in to each other. Any data that the services had on HOST stays there, marked as stale.
+
+When you add the second server, give --fence once for each node, or run "hb witness" afterwards. --fence replaces all devices that fence that node.
+
+    hb node add serv-b \
+      --fence=serv-a=fence_ipmilan:ip=203.0.113.11,username=U,password=P \
+      --fence=serv-b=fence_ipmilan:ip=203.0.113.12,username=U,password=P`,
+	Options: append(getopt.Table{
+		{Name: "replication", Value: "ADDRESS", Help: "the address of HOST for DRBD (default: that in\ndrbd.conf, or that in the peer's network)"},
+		{Name: "fence", Value: "DEVICE", Help: "a fence device, as NODE=AGENT:NAME=VALUE,..."},
+	}, newDiskOptions...),
+	Run: func(ctx context.Context, c *call) error { return c.conclude(ctx, c.addNode(ctx)) },
+}
+
+// newcomer is one run of hb node add.
+type newcomer struct {
+	*call
+	name, peer string
+	member     bool // Its heartbeat has joined the cluster, so only the last steps can remain.
+
+	// The fence devices come last, so that nothing can be fenced while the node is half set up.
+	current, joined, fenced change.Files
+
+	conf     *config.Config // of fenced
+	drbdConf *drbd.Config
+	mirrors  []disks.Mirror
+}
+
+func (c *call) addNode(ctx context.Context) error {
+	n := &newcomer{call: c}
+	for _, stage := range []func(context.Context) error{n.contact, n.checkCluster, n.editFiles} {
+		if err := stage(ctx); err != nil {
+			return err
+		}
+	}
+	steps, err := n.steps(ctx)
+	if err != nil {
+		return err
+	}
+	change.Show(c.Session, n.current, n.fenced)
+	if len(n.mirrors) > 0 && !n.conf.HA.FencingConfigured() && n.conf.Ext.Quorum.Witness == "" {
+		c.Printf(`Warning: a failure of all links would cause a split brain. Add --fence, or run "hb witness HOST" afterwards.`)
+	}
+	return c.Do(ctx, steps)
+}
+
+// contact logs in to the host and learns its name.
+func (n *newcomer) contact(ctx context.Context) error {
+	login := n.Args[0]
+	if err := remote.CheckHost(login); err != nil {
+		return usageError("%q is not a valid host name", login)
+	}
+	if n.name = strings.ToLower(login); n.Unreachable(n.name) == nil {
+		return nil
+	}
+	if err := n.Reach(ctx, login, login); err != nil {
+		return fmt.Errorf("%w\nIf the server is a replacement, remove its old host key with: ssh-keygen -R %s", err, login[strings.LastIndexByte(login, '@')+1:])
+	}
+	name, err := n.Run(ctx, login, "uname -n")
+	if err != nil {
+		return err
+	}
+	switch n.name = strings.ToLower(strings.TrimSpace(name)); {
+	case n.name == n.Local:
+		return fmt.Errorf("%s has the host name %s; name another server, or rename it with hostnamectl", login, n.Local)
+	case len(n.Nodes) > 1 && !slices.Contains(n.Nodes, n.name):
+		return fmt.Errorf("the nodes are %s, and %s has the host name %q; give a replacement the name of the dead node with hostnamectl", change.List(n.Nodes), login, n.name)
+	}
+	if err := cmp.Or(new(setup.Answers).AddNode(n.name+"=192.0.2.1"), n.Join(ctx, n.name, login)); err != nil { // AddNode checks the name.
+		return err
+	}
+	return n.AwaitScripts(ctx, n.name)
+}
+
+// checkCluster makes sure that the cluster has the host as a member, or has finished with its predecessor.
+func (n *newcomer) checkCluster(ctx context.Context) error {
+	peers := slices.DeleteFunc(n.Reached(), func(node string) bool { return node == n.name })
+	if _, down := n.View(ctx, n.Local); len(peers) == 0 || n.name == n.Local && down != nil {
+		return fmt.Errorf("%s cannot add itself; run the command on a running node of the cluster, and name the new server", n.Local)
+	}
+	n.peer = peers[0]
+	if err := n.AwaitView(ctx, n.peer, 15*time.Second, func(v cluster.View) (obstacle string, _ error) { // A reload or a failover may be in progress.
+		own, _ := n.View(ctx, n.name)
+		n.member, obstacle = membership(v, own, n.name)
+		return obstacle, nil
+	}); err != nil {
+		return err
+	}
+	if !n.member {
+		n.Without = append(n.Without, n.name)
+	}
+	return nil
+}
+
+// membership judges a node by the cluster's view and by its own, which is empty if heartbeat is not running there.
+func membership(v, own cluster.View, name string) (member bool, obstacle string) {
+	hears := func(v cluster.View, name string) bool { // After a reload, a silent node has the status init.
+		return slices.ContainsFunc(v.Nodes, func(n cluster.NodeView) bool { return n.Name == name && (n.Status == "up" || n.Status == "active") })
+	}
+	switch {
+	case hears(v, name) && hears(own, v.Node):
+		return true, ""
+	case own.Node != "":
+		return false, fmt.Sprintf(`heartbeat is running on %s, but not in one cluster with %s; see "hb status" on both`, name, v.Node)
+	case slices.ContainsFunc(v.Health.Problems, func(p cluster.Problem) bool { return p.Kind == health.KindFencePending && p.Subject == name }):
+		return false, fmt.Sprintf(`the old %s has not been fenced; "hb status" shows how to confirm that it is off, and whether that loses data`, name)
+	case hears(v, name) || change.GroupsOn(&v, name) > 0:
+		return false, fmt.Sprintf(`%s has not yet declared the old %s dead and taken over; see "hb status", and repeat the command`, v.Node, name)
+	}
+	return false, ""
+}
+
+func (n *newcomer) editFiles(ctx context.Context) (err error) {
+	var replication netip.Addr
+	if n.has("replication") {
+		if replication, err = netip.ParseAddr(strings.TrimPrefix(n.value("replication"), n.name+"=")); err != nil || replication.Zone() != "" {
+			return usageError("--replication needs the IP address of %s, without a prefix length", n.name)
+		}
+	}
+	if n.current, err = change.Current(ctx, n.Session); err != nil {
+		return err
+	}
+	hosts, err := n.setupCluster(&storage.Job{Nodes: n.pair()}).Examine(ctx)
+	if err != nil {
+		return err
+	}
+	peer, own := hosts.Facts[0], hosts.Facts[1]
+	if n.joined, err = withNode(n.current, n.Dir, server{peer.Hostname, peer.Addresses}, server{own.Hostname, own.Addresses}, replication); err != nil {
+		return err
+	}
+	if err := n.chooseDisks(ctx); err != nil {
+		return err
+	}
+	if n.drbdConf, err = n.joined.DRBD(n.Dir, n.Local); err != nil {
+		return err
+	}
+	if n.conf, err = n.joined.Config(n.Dir); err != nil {
+		return err
+	}
+	if n.fenced, err = withFenceDevices(n.joined, n.conf, n.drbdConf, n.options["fence"]); err != nil {
+		return err
+	}
+	n.conf, err = n.fenced.Config(n.Dir)
+	return err
+}
+
+func (n *newcomer) pair() []storage.Node { return []storage.Node{{Name: n.peer}, {Name: n.name}} }
+
+func (n *newcomer) chooseDisks(ctx context.Context) (err error) {
+	has := func(r *drbd.Resource) bool { return bringup.HostOf(r, n.name) != nil }
+	if n.mirrors, err = n.observeMirrors(ctx, n.joined, has); err != nil || !n.has("disk") {
+		return err
+	}
+	if n.joined, err = withDisks(n.joined, n.Dir, n.mirrors, n.name, n.options["disk"]); err != nil {
+		return err
+	}
+	n.mirrors, err = n.observeMirrors(ctx, n.joined, has)
+	return err
+}
+
+// steps starts heartbeat as soon as the mirrors are connected. dopd then protects them, and the node completes its
+// synchronization even if hb is interrupted.
+func (n *newcomer) steps(ctx context.Context) (steps []run.Step, err error) {
+	if !n.member {
+		steps, err = n.prepareSteps(ctx)
+	} else if !maps.Equal(n.current, n.joined) {
+		err = fmt.Errorf(`%s is already a member; change its addresses with "hb apply", and its disk with "hb disk replace"`, n.name)
+	}
+	if err != nil {
+		return nil, err
+	}
+	attach, connect, err := n.rebuildSteps(ctx, n.mirrors, n.name)
+	if err != nil {
+		return nil, err
+	}
+	steps = slices.Concat([]run.Step{{Text: "Set up ssh to and from " + n.name + ".", Run: n.exchangeKeys}}, steps, attach)
+	if !maps.Equal(n.current, n.joined) {
+		steps = append(steps, run.Step{Text: "Add " + n.name + " to the files of the running cluster.", Run: func(ctx context.Context) error {
+			return change.Apply(ctx, n.Session, n.joined, change.Options{Services: change.NoServices, KeepWarnings: true, Inverse: `go back to one server with "hb remove --all"`,
+				Expected: []string{cluster.KindNodeDead, "node_never_heard", "link_dead", "mirror_replication_lost", "mirror_resync"}})
+		}})
+	}
+	if steps = append(steps, connect...); !n.member {
+		steps = append(steps, run.Step{Text: "Start heartbeat on " + n.name + ".", Run: n.start})
+	}
+	if len(n.mirrors) > 0 {
+		steps = append(steps, n.syncStep(n.mirrors))
+	}
+	if !maps.Equal(n.joined, n.fenced) {
+		steps = append(steps, run.Step{Text: "Test the fence devices and bring them into effect.", Run: func(ctx context.Context) error {
+			return change.Apply(ctx, n.Session, n.fenced, change.Options{Services: change.NoServices})
+		}})
+	}
+	return append(steps, run.Step{Text: "Make sure that " + n.name + " joins at boot and is ready to take over.", Run: n.finish}), nil
+}
+
+func (n *newcomer) exchangeKeys(ctx context.Context) error {
+	for _, node := range n.Reached() {
+		if node == n.name {
+			continue
+		}
+		if err := cmp.Or(n.Trust(ctx, node, n.name), n.Trust(ctx, n.name, node)); err != nil {
+			return err
+		}
+		if _, err := n.Run(ctx, n.name, run.Command("ssh", "-n", "-o", "BatchMode=yes", "-o", "ConnectTimeout=10", "--", node, "true")); err != nil {
+			n.Printf("    Warning: ssh to %s still fails on %v", node, err)
+		}
+	}
+	return nil
+}
+
+// joinScript stops heartbeat before initdead if the peer is not heard, because the node would then fence that peer or
+// start its groups. One script does all of it, so that this also holds if hb is killed.
+const joinScript = `timeout 90 systemctl start heartbeat || { systemctl stop heartbeat; echo "heartbeat did not start; see journalctl -u drbd -u heartbeat"; exit 1; }
+end=$(($(date +%s) + seconds))
+until cl_status nodestatus "$peer" 2>/dev/null | grep -qxE 'up|active'; do
+	if [ "$(date +%s)" -gt "$end" ]; then
+		systemctl stop heartbeat
+		echo "heartbeats do not pass to and from $peer; allow UDP port $port in the firewalls, check the links in ha.cf, and repeat the command"
+		exit 1
+	fi
+	sleep 0.3
+done
+systemctl -q enable heartbeat
+sync -f /etc`
+
+func (n *newcomer) start(ctx context.Context) error {
+	if err := n.awaitMirrors(ctx, n.mirrors, func(m disks.Mirror) bool { return m[0].Connected() }); err != nil {
+		return err
+	}
+	script := fmt.Sprintf("peer=%s seconds=%d port=%d\n", remote.Quote(n.peer), min(n.conf.HA.Initdead/2, 30*time.Second)/time.Second, n.conf.HA.UDPPort)
+	if len(n.mirrors) > 0 {
+		script += "systemctl -q enable drbd\nsystemctl start --no-block drbd\n"
+	}
+	if _, err := n.Change(ctx, n.name, script+joinScript); err != nil {
+		return err
+	}
+	n.Without = slices.DeleteFunc(n.Without, func(node string) bool { return node == n.name })
+	return nil
+}
+
+// finish does not wait for OK, because the cluster may have problems that have nothing to do with the new node.
+func (n *newcomer) finish(ctx context.Context) error {
+	units := "heartbeat"
+	if len(n.mirrors) > 0 {
+		units += " drbd"
+	}
+	if _, err := n.Change(ctx, n.name, "systemctl -q enable "+units+"\nsync -f /etc"); err != nil { // It may have been started by hand.
+		return err
+	}
+	for _, node := range n.Reached() {
+		if err := n.AwaitView(ctx, node, 2*time.Minute, func(v cluster.View) (string, error) {
+			if !slices.ContainsFunc(v.Nodes, func(o cluster.NodeView) bool { return o.Name == n.name && o.Status == "active" }) ||
+				slices.ContainsFunc(v.Health.Problems, func(p cluster.Problem) bool { return p.Severity == health.Busy || p.Kind == cluster.KindDrift }) {
+				return v.Health.Summary, nil
+			}
+			return "", nil
+		}); err != nil {
+			return err
+		}
+	}
+	if _, err := n.Run(ctx, n.name, "! hb_check | grep -A1 '^FAIL'"); err != nil {
+		return fmt.Errorf("%s has joined, but \"hb check\" fails on %w", n.name, err)
+	}
+	return change.Baseline(ctx, n.Session)
+}

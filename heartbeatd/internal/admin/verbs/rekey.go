@@ -1,0 +1,133 @@
+package verbs
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"encoding/hex"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	drbd "example.org/classicha.git/drbdd/config"
+	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/internal/admin/change"
+	"example.org/classicha.git/heartbeatd/internal/admin/edit"
+	"example.org/classicha.git/heartbeatd/internal/admin/run"
+	"example.org/classicha.git/heartbeatd/message"
+)
+
+var rekeyVerb = verb{
+	Name: "rekey", Summary: "replace the secrets of the cluster",
+	Details: `This verb replaces the key in authkeys on all nodes and the witness, in three phases, so that no heartbeat is lost.
+It then gives each mirror a new shared-secret. The services keep running, but an encrypted mirror reconnects, and writes may wait for that.
+All nodes must be up. To change the password of a fence device, edit ha.cf and run "hb apply".`,
+	Run: func(ctx context.Context, c *call) error { return c.conclude(ctx, c.rekey(ctx)) },
+}
+
+func newSecret() string {
+	secret := make([]byte, 24)
+	_, _ = rand.Read(secret) // It never returns an error.
+	return hex.EncodeToString(secret)
+}
+
+// keyPhases returns the three versions of authkeys that lead to a single new key. They can start from any state that an
+// interrupted run has left.
+func keyPhases(text string, keys *message.Keys, secret string) (phases [3]string) {
+	free := (keys.Current + 1) % (message.MaxKeyNum + 1)
+	only := func(text string, keep func(number int) bool) string {
+		return edit.Rewrite(text, func(words []string) []string {
+			if number, err := strconv.Atoi(words[0]); err == nil && !keep(number) {
+				return nil
+			}
+			return words
+		})
+	}
+	phases[0] = edit.Add(only(text, func(number int) bool { return number != free }), fmt.Sprintf("%d sha1 %s", free, secret))
+	phases[1] = edit.Set(phases[0], fmt.Sprintf("auth %d", free))
+	phases[2] = only(phases[1], func(number int) bool { return number == free })
+	return phases
+}
+
+// requireAllActive is for a change that would lock out a node that misses it.
+func (c *call) requireAllActive(ctx context.Context) error {
+	if len(c.Without) > 0 {
+		return usageError("this verb needs all nodes, so it cannot be used with --without")
+	}
+	for _, node := range c.Nodes {
+		if _, err := c.View(ctx, node); err != nil {
+			return fmt.Errorf("%w\nNothing was changed, because this verb needs heartbeat on all nodes", err)
+		}
+	}
+	return nil
+}
+
+func (c *call) rekey(ctx context.Context) error {
+	if err := c.requireAllActive(ctx); err != nil {
+		return err
+	}
+	files, conf, err := c.configuration(ctx)
+	if err != nil {
+		return err
+	}
+	mirrors, err := files.DRBD(c.Dir, c.Local)
+	if err != nil {
+		return err
+	}
+	hosts := slices.Clone(c.Nodes)
+	if conf.Ext.Quorum.HasBucket() { // Its object must get the new signature.
+		if err := c.checkBucket(ctx, conf); err != nil {
+			return err
+		}
+	} else if host := conf.Ext.Quorum.Witness; host != "" {
+		if err := c.ReachWitness(ctx, host); err != nil {
+			return fmt.Errorf("nothing was changed, because the witness needs the new key too: %w", err)
+		}
+		hosts = append(hosts, host)
+	}
+	var steps []run.Step
+	add := func(text, name, contents string) {
+		files[name] = contents
+		next := maps.Clone(files)
+		steps = append(steps, run.Step{Text: text, Run: func(ctx context.Context) error {
+			return change.Apply(ctx, c.Session, next, change.Options{Inverse: `old secrets are not brought back, but you can run "hb rekey" again`})
+		}})
+	}
+	phases := keyPhases(files[config.AuthkeysName], conf.Keys, newSecret())
+	add("Add a new key to authkeys on "+change.List(hosts)+".", config.AuthkeysName, phases[0])
+	add("Sign with the new key.", config.AuthkeysName, phases[1])
+	add("Remove the old keys.", config.AuthkeysName, phases[2])
+	for _, r := range mirrors.Resources {
+		if _, has := drbd.Last(mirrors.Merged(r, drbd.SectionNet), "shared-secret"); !has {
+			c.Printf("The mirror %s has no shared-secret, and does not get one.", r.Name)
+			continue
+		}
+		name, err := files.FileOf(r.Name)
+		if err := cmp.Or(err, c.requireWhole(ctx, r)); err != nil {
+			return err
+		}
+		add("Give the mirror "+r.Name+" a new secret.", name, edit.SetOption(files[name], `shared-secret "`+newSecret()+`"`, "resource "+r.Name, "net"))
+	}
+	return c.Do(ctx, steps)
+}
+
+// requireWhole refuses a mirror that would not survive a reconnect: its Primary may depend on the peer's disk.
+func (c *call) requireWhole(ctx context.Context, r *drbd.Resource) error {
+	for _, h := range r.Hosts {
+		if !slices.Contains(c.Nodes, strings.ToLower(h.Name())) {
+			return fmt.Errorf("the mirror %s also runs on %s, which is not a node and would be locked out; change the secrets by hand", r.Name, h.Name())
+		}
+	}
+	return c.AwaitView(ctx, c.Local, 20*time.Second, func(v cluster.View) (string, error) {
+		for _, d := range v.Disks {
+			if name, _, _ := strings.Cut(d.Resource, "/"); name == r.Name && len(r.Hosts) > 1 && (d.Disk != "UpToDate" || d.PeerDisk != "UpToDate") {
+				return fmt.Sprintf("the mirror %s needs two current copies, but its disks are %s and %s", d.Resource, d.Disk, d.PeerDisk), nil
+			}
+		}
+		return "", nil
+	})
+}

@@ -1,0 +1,84 @@
+package verbs
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/internal/admin/change"
+	"example.org/classicha.git/heartbeatd/internal/admin/edit"
+	"example.org/classicha.git/heartbeatd/internal/services"
+)
+
+// withoutGroup returns the files without a group, its DRBD resources, and all that haext.cf says about it.
+func withoutGroup(files change.Files, conf *config.Config, group int, mirrors []string) (change.Files, error) {
+	next, line := maps.Clone(files), -1
+	next[config.HaresourcesName] = edit.Rewrite(files[config.HaresourcesName], func(words []string) []string {
+		if len(words) > 1 {
+			if line++; line == group {
+				return nil
+			}
+		}
+		return words
+	})
+	for _, resource := range mirrors {
+		name, err := files.FileOf(resource)
+		if err != nil {
+			return nil, err
+		}
+		next[name] = edit.RemoveSection(next[name], "resource "+resource)
+	}
+	own, kept := namesInHaext(conf, group)
+	goes := func(word string) bool { return own[word] && !kept[word] }
+	next[config.ExtName] = edit.Rewrite(files[config.ExtName], func(words []string) []string {
+		if len(words) < 2 {
+			return words
+		}
+		switch keyword := strings.ToLower(words[0]); keyword {
+		case "group", "stopped", "prefer", "drill", "backup":
+			if i, err := conf.Resources.GroupCalled(words[1]); err == nil && i == group {
+				return nil
+			}
+		case "monitor", "announce":
+			if goes(keyword + " " + words[1]) {
+				return nil
+			}
+		case "same", "runs_everywhere":
+			if words = slices.DeleteFunc(words, func(w string) bool { return goes(strings.TrimSuffix(w, "/")) }); len(words) == 1 {
+				return nil
+			}
+		}
+		return words
+	})
+	return next, nil
+}
+
+// namesInHaext returns how haext.cf can refer to a part of one group, and to a part of the others.
+func namesInHaext(conf *config.Config, group int) (own, others map[string]bool) {
+	names := map[bool]map[string]bool{true: {}, false: {"monitor all": true}}
+	for i, g := range conf.Resources.Groups {
+		for _, r := range g.Resources {
+			words := []string{r.Raw, r.Script, g.Home + "/" + r.Raw, g.Home + "/" + r.Script}
+			if s := services.Find(r.Raw); s != nil {
+				words = slices.Concat(words, s.Config, s.MoreConfig)
+			}
+			for _, word := range words {
+				names[i == group][word] = true
+			}
+		}
+	}
+	for _, m := range conf.Monitors {
+		for _, l := range conf.Ext.Monitors {
+			if l.Pos.Line == m.Pos.Line {
+				names[m.Group == group]["monitor "+l.Resource.Text] = true
+			}
+		}
+	}
+	for _, a := range conf.Announcements {
+		for _, target := range a.Targets {
+			names[a.GroupIndex == group]["announce "+target.Address.String()] = true
+		}
+	}
+	return names[true], names[false]
+}

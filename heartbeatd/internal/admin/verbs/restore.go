@@ -1,0 +1,262 @@
+package verbs
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"time"
+
+	drbd "example.org/classicha.git/drbdd/config"
+	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/daemon/state"
+	"example.org/classicha.git/heartbeatd/internal/admin/change"
+	"example.org/classicha.git/heartbeatd/internal/admin/run"
+	"example.org/classicha.git/heartbeatd/internal/admin/storage"
+	"example.org/classicha.git/heartbeatd/internal/bringup"
+	"example.org/classicha.git/internal/getopt"
+	"example.org/classicha.git/internal/proc"
+)
+
+const (
+	restoreDir    = config.StateDir + "/restore"
+	restoreRecord = restoreDir + "/progress.json"
+)
+
+var restoreVerb = verb{
+	Name: "restore", Operands: "COMMAND...", Summary: "restore a backup onto blank servers",
+	Details: `Run this verb on one of the new servers, which must be able to log in to the others with ssh. They need the old host names and addresses,
+the packages of the cluster and of its services, and empty disks. Make sure that the old nodes stay off.
+
+COMMAND gets a path as its last argument, and must extract that path from the backup into its working directory, with numeric owners.
+It runs first for /etc, and then for /run/drbdd/mnt/MIRROR@backup of each mirror, which the verb has created and mounted there.
+
+    hb restore /etc/backup/extract 2026-12-24
+
+The verb installs drbdd.cf and the files that "hb apply" would copy, except those that already exist in the directory of COMMAND.
+It gives the files the IDs that their owners have on the new servers, tests the fence devices, and starts the cluster.
+
+The old /etc is kept in ` + restoreDir + `. If the disks, the links or the fence devices have changed, run the verb with -n,
+edit the files there, and repeat it.`,
+	Options: getopt.Table{
+		{Name: "overwrite", Value: "DISK", Help: "erase DISK although it is not empty"},
+		{Name: "no-start", Help: "do not start the cluster until the verb is\nrepeated without this option"},
+	},
+	Run: func(ctx context.Context, c *call) error { return c.restore(ctx) },
+}
+
+// restoreProgress lets a repeated command continue. From storage.Copied on, the mirrors have the data and are not erased.
+type restoreProgress struct {
+	Command []string
+	Stage   storage.Stage
+	Disks   map[string]string // This has the ID of each disk that was erased, by "NODE DISK".
+}
+
+// restoration is one run of hb restore.
+type restoration struct {
+	*call
+	progress restoreProgress
+	program  string
+
+	files    change.Files
+	conf     *config.Config
+	drbdConf *drbd.Config
+	volumes  []*restoredVolume
+	states   []*storage.State // There is one for each job of each node, which is the second node of the job.
+}
+
+func (c *call) restore(ctx context.Context) error {
+	r := &restoration{call: c}
+	for _, stage := range []func(context.Context) error{r.begin, r.readFiles, r.joinNodes, r.findVolumes, r.examine} {
+		if err := stage(ctx); err != nil {
+			return err
+		}
+	}
+	var steps []run.Step
+	if r.progress.Stage < storage.Copied {
+		data, err := r.dataSteps()
+		if err != nil {
+			return err
+		}
+		steps = slices.Concat(r.configSteps(), data)
+	}
+	if !c.has("no-start") {
+		return c.conclude(ctx, c.Do(ctx, append(steps, run.Step{Text: "Start the cluster, and wait until it is OK.", Run: r.start})))
+	}
+	err := c.Do(ctx, steps)
+	if err == nil {
+		c.Printf("The backup is restored. To start the cluster, repeat the command without --no-start.")
+	}
+	return err
+}
+
+// begin extracts the configuration, unless an earlier run of the same command has done that.
+func (r *restoration) begin(ctx context.Context) error {
+	if len(r.Without) > 0 {
+		return usageError("--without is not possible; every node must take part in a restore")
+	}
+	program, err := exec.LookPath(r.Args[0])
+	if err != nil {
+		return usageError("%v; name the program that extracts the backup", err)
+	}
+	if r.program, err = filepath.Abs(program); err != nil {
+		return err
+	}
+	data, err := os.ReadFile(restoreRecord)
+	if err == nil {
+		err = json.Unmarshal(data, &r.progress)
+	}
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return fmt.Errorf("cannot read %s: %w", restoreRecord, err)
+	}
+	if slices.Equal(r.progress.Command, r.Args) {
+		return nil
+	}
+	if r.progress.Stage >= storage.Released {
+		return fmt.Errorf("the cluster has already been started from another backup; finish that with: hb restore %s", run.Command(r.progress.Command...))
+	}
+	if err := r.requireBlank(ctx, r.Local); err != nil {
+		return err
+	}
+	r.progress.Command = nil
+	if err := cmp.Or(os.MkdirAll(restoreDir, 0o700), r.save(min(r.progress.Stage, storage.Claimed)), os.RemoveAll(restoreDir+"/etc")); err != nil {
+		return err
+	}
+	if err := r.extract(ctx, "/etc"); err != nil {
+		return err
+	}
+	if _, err := os.Stat(filepath.Join(restoreDir, r.Dir, config.HACfName)); err != nil {
+		return fmt.Errorf("the command has not extracted the cluster's configuration: %w", err)
+	}
+	if _, err := r.Change(ctx, r.Local, run.Command("sync", "-f", restoreDir)); err != nil {
+		return err
+	}
+	r.progress.Command = r.Args
+	return r.save(r.progress.Stage)
+}
+
+// requireBlank accepts a configuration only if this restore may have installed it.
+func (r *restoration) requireBlank(ctx context.Context, node string) error {
+	file := filepath.Join(r.Dir, config.HACfName)
+	found, err := r.Run(ctx, node, run.Command("find", file, "-size", "+0")+"exit 0")
+	if found == file+"\n" && r.progress.Stage < storage.Claimed {
+		return fmt.Errorf(`%s already has %s, so it is not a blank server; to replace one node use "hb node add", and to return to earlier data see "drbdadm help rollback"`, node, file)
+	}
+	return err
+}
+
+func (r *restoration) save(stage storage.Stage) error {
+	r.progress.Stage = stage
+	data, err := json.Marshal(r.progress)
+	if err != nil {
+		return err
+	}
+	return state.WriteDurably(restoreRecord, data, 0o600)
+}
+
+func (r *restoration) extract(ctx context.Context, path string) error {
+	result := proc.Run(ctx, proc.Command{Path: r.program, Args: slices.Concat(r.Args[1:], []string{path}), Dir: restoreDir,
+		Stdout: os.Stdout, Stderr: os.Stderr, Grace: 10 * time.Second, KillLeftovers: true, DieWithCaller: true})
+	if err := result.Failure(); err != nil {
+		return fmt.Errorf("%s could not extract %s: %w", r.program, path, err)
+	}
+	return nil
+}
+
+func (r *restoration) joinNodes(ctx context.Context) error {
+	for _, node := range r.conf.HA.Nodes {
+		if r.Unreachable(node) != nil {
+			if err := r.Join(ctx, node, node); err != nil {
+				return err
+			}
+		}
+		if err := cmp.Or(r.AwaitScripts(ctx, node), r.requireBlank(ctx, node)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// examine fails with all the reasons for which the nodes could not run the groups.
+func (r *restoration) examine(ctx context.Context) error {
+	if r.progress.Stage >= storage.Released {
+		return nil
+	}
+	var refusals []storage.Refusal
+	saved := r.savedFiles()
+	for _, node := range r.Reached() {
+		for _, g := range r.conf.Resources.Groups {
+			for _, job := range bringup.JobsOf(r.conf, r.drbdConf, g, []storage.Node{{Name: r.Local}, {Name: node}}) {
+				s, err := r.setupCluster(job).Examine(ctx)
+				if err != nil {
+					return err
+				}
+				assumeInstalled(s, g, saved)
+				list := s.JoinRefusals(1)
+				if s.Facts[1].HeartbeatRunning {
+					list = append(list, storage.Refusal{Problem: node + ": heartbeat is running, so the node is in use", Remedy: `see "hb status" there`})
+				}
+				for _, refusal := range list {
+					if !slices.Contains(refusals, refusal) {
+						refusals = append(refusals, refusal)
+					}
+				}
+				r.states = append(r.states, s)
+			}
+		}
+	}
+	if err := storage.Refuse(refusals); err != nil {
+		return fmt.Errorf("%w\n%s", err, r.editAdvice())
+	}
+	return nil
+}
+
+func (r *restoration) editAdvice() string {
+	return "To change the configuration, edit the files in " + filepath.Dir(r.sourceDir()) + " on " + r.Local + ". Then repeat the command."
+}
+
+// everyNode returns a job without a disk, for the steps that concern the whole cluster.
+func (r *restoration) everyNode() (job *storage.Job, all []int) {
+	job = &storage.Job{Fenced: r.conf.HA.FencingConfigured()}
+	for n, node := range r.Reached() {
+		job.Nodes, all = append(job.Nodes, storage.Node{Name: node}), append(all, n)
+	}
+	return job, all
+}
+
+func (r *restoration) perform(ctx context.Context, s *storage.State, kind storage.Kind, nodes ...int) error {
+	c := r.setupCluster(s.Job)
+	c.Advice = r.editAdvice()
+	return c.Perform(ctx, s, storage.Step{Kind: kind, Nodes: nodes})
+}
+
+func (r *restoration) start(ctx context.Context) error {
+	job, all := r.everyNode()
+	if len(r.volumes) > 0 {
+		job.Disk = r.volumes[0].job.Disk // It makes the step start DRBD too.
+	}
+	if r.progress.Stage < storage.Released {
+		if err := r.connectMirrors(ctx, storage.AwaitSync); err != nil { // The nodes may have rebooted.
+			return err
+		}
+	}
+	if err := r.save(storage.Released); err != nil {
+		return err
+	}
+	if err := r.perform(ctx, &storage.State{Job: job}, storage.Start, all...); err != nil {
+		return err
+	}
+	// The repository may be read-only, and the restore may have filled a snapshot store.
+	if err := r.AwaitOK(ctx, recoveryTime, cluster.KindBackupFailed, cluster.KindSnapshotStore); err != nil {
+		return err
+	}
+	r.Printf("    The old /etc is still in %s. Delete it when you no longer need it, because it has secrets.", restoreDir)
+	return cmp.Or(change.Baseline(ctx, r.Session), os.Remove(restoreRecord))
+}

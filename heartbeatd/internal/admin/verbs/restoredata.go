@@ -1,0 +1,250 @@
+package verbs
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net/url"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+
+	drbd "example.org/classicha.git/drbdd/config"
+	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/internal/admin/run"
+	"example.org/classicha.git/heartbeatd/internal/admin/storage"
+	"example.org/classicha.git/heartbeatd/internal/bringup"
+	"example.org/classicha.git/heartbeatd/remote"
+)
+
+// This file creates the mirrors of a restore, and fills them.
+
+// restoredVolume is one volume of a mirror.
+type restoredVolume struct {
+	job    *storage.Job // Its nodes are those that have the mirror, this one first.
+	name   string       // as drbdadm takes it
+	index  int          // among the volumes of the mirror
+	fsType string
+	path   string // The backup has the data of the whole mirror under this path.
+	dir    string // The volume is mounted here while it is filled.
+}
+
+// findVolumes refuses a mirror without a backup, because its service would start without data.
+func (r *restoration) findVolumes(context.Context) error {
+	for _, res := range r.drbdConf.Resources {
+		refuse := func(why string) error {
+			return fmt.Errorf("the mirror %s cannot be restored, because %s\n%s", res.Name, why, r.editAdvice())
+		}
+		line := slices.IndexFunc(r.conf.Backups, func(b config.Backup) bool { return b.Mirror == res.Name })
+		own := bringup.HostOf(res, r.Local)
+		if line < 0 {
+			return refuse(`haext.cf has no backup line for it; remove it and its group from the files, and use "hb add" later`)
+		} else if own == nil {
+			return refuse("it is not defined for " + r.Local)
+		}
+		var nodes []storage.Node
+		for _, node := range r.Reached() {
+			if bringup.HostOf(res, node) != nil {
+				nodes = append(nodes, storage.Node{Name: node})
+			}
+		}
+		group := r.conf.Resources.Groups[r.conf.Backups[line].Group]
+		for i, job := range bringup.JobsOf(r.conf, r.drbdConf, group, nodes[:1]) {
+			if job.Mount == "" || own.Volumes[i].MetaDisk != drbd.MetaInternal {
+				return refuse("each volume needs internal metadata, and a Filesystem resource that names its device")
+			}
+			job.Nodes = nodes
+			v := &restoredVolume{job: job, name: res.Name, index: i, fsType: fsTypeAt(group, job.Mount), path: "/run/drbdd/mnt/" + url.QueryEscape(res.Name) + "@backup"}
+			v.dir = restoreDir + v.path
+			if number := "/" + strconv.Itoa(own.Volumes[i].Number); len(own.Volumes) > 1 {
+				v.name, v.dir = v.name+number, v.dir+number
+			}
+			r.volumes = append(r.volumes, v)
+		}
+	}
+	return nil
+}
+
+func fsTypeAt(g config.Group, dir string) string {
+	for _, word := range g.Resources {
+		if fs := word.Spec().FS; strings.TrimRight(fs.Dir, "/") == dir && slices.Contains([]string{"ext2", "ext3", "xfs"}, fs.Type) {
+			return fs.Type
+		}
+	}
+	return "ext4"
+}
+
+// disksOf returns the state of each node that has the volume.
+func (r *restoration) disksOf(v *restoredVolume) (list []*storage.State) {
+	for _, node := range v.job.Nodes {
+		own := slices.DeleteFunc(slices.Clone(r.states), func(s *storage.State) bool {
+			return s.Job.Nodes[1].Name != node.Name || s.Job.Disk == "" || s.Job.Resource() != v.job.Resource()
+		})
+		list = append(list, own[v.index])
+	}
+	return list
+}
+
+func diskKey(s *storage.State) string { return s.Job.Nodes[1].Name + " " + s.Job.Disk }
+
+// diskLoss returns what erasing the disk of a job's second node would destroy. It fails unless that is nothing, the work
+// of an earlier attempt, or allowed by overwrite.
+func diskLoss(s storage.State, erased map[string]string, overwrite []string) (string, error) {
+	s.Facts = slices.Clone(s.Facts)
+	f := &s.Facts[1]
+	if err := storage.Refuse(s.DiskRefusals(1)); err != nil {
+		return "", err
+	}
+	if i := slices.IndexFunc(f.Mirror.MountedOn, func(dir string) bool { return !strings.HasPrefix(dir, restoreDir) }); i >= 0 {
+		return "", fmt.Errorf("%s is mounted on %s on %s, so the node is in use", s.Job.Device(), f.Mirror.MountedOn[i], s.Job.Nodes[1].Name)
+	}
+	if id, known := erased[diskKey(&s)]; known && id == f.Disk.ID {
+		s.Progress = storage.Progress{Stage: storage.Claimed, UUID: f.Disk.UUID}
+		if strings.HasPrefix(f.Disk.LastMounted, restoreDir) {
+			f.Disk.LastMounted = ""
+		}
+	}
+	switch contents := s.DiskContents(1); {
+	case contents == "":
+		return "", nil
+	case slices.Contains(overwrite, s.Job.Disk):
+		return " DATA LOSS: " + contents + ".", nil
+	default:
+		return "", fmt.Errorf("%s, which may be newer than the backup; to erase it, add --overwrite=%s", contents, s.Job.Disk)
+	}
+}
+
+func (r *restoration) dataSteps() (steps []run.Step, err error) {
+	for _, v := range r.volumes {
+		states := r.disksOf(v)
+		size := states[0].Facts[1].Disk.Size
+		for _, s := range states {
+			size = min(size, s.Facts[1].Disk.Size)
+		}
+		for _, s := range states {
+			loss, err := diskLoss(*s, r.progress.Disks, r.options["overwrite"])
+			if err != nil {
+				return nil, fmt.Errorf("%w\n%s", err, r.editAdvice())
+			}
+			steps = append(steps, run.Step{Text: fmt.Sprintf("Erase %s on %s, and create the metadata of %s.%s", s.Job.Disk, s.Job.Nodes[1].Name, v.name, loss),
+				Run: func(ctx context.Context) error { return r.erase(ctx, v, s, size) }})
+		}
+	}
+	return append(steps, run.Step{Text: "Connect the mirrors, create their file systems, and extract the data.", Run: r.fillMirrors}), nil
+}
+
+func (r *restoration) erase(ctx context.Context, v *restoredVolume, s *storage.State, size int64) error {
+	if r.progress.Disks == nil {
+		r.progress.Disks = map[string]string{}
+	}
+	if err := r.unmountMirrors(ctx); err != nil {
+		return err
+	}
+	if err := r.perform(ctx, s, storage.Erase, 1); err != nil {
+		return err
+	}
+	r.progress.Disks[diskKey(s)] = s.Facts[1].Disk.ID
+	if err := r.save(storage.Claimed); err != nil {
+		return err
+	}
+	_, err := r.Change(ctx, s.Job.Nodes[1].Name, "systemctl restart drbdd\n"+storage.Slot{ResourceName: remote.Quote(v.name)}.CreateMetadataCommand(size, "--force"))
+	return err
+}
+
+func (r *restoration) unmountMirrors(ctx context.Context) error {
+	script := ""
+	for _, v := range r.volumes {
+		script += fmt.Sprintf("if mountpoint -q %s; then umount %[1]s; fi\n", remote.Quote(v.dir))
+	}
+	_, err := r.Change(ctx, r.Local, script+":")
+	return err
+}
+
+// connectMirrors brings the mirrors up, and then performs steps for each volume on this node.
+func (r *restoration) connectMirrors(ctx context.Context, then ...storage.Kind) error {
+	for _, v := range r.volumes {
+		for n := range v.job.Nodes {
+			if err := r.perform(ctx, &storage.State{Job: v.job}, storage.Connect, n); err != nil {
+				return err
+			}
+		}
+	}
+	for _, kind := range then {
+		for _, v := range r.volumes {
+			job := *v.job
+			if len(job.Nodes) > 1 {
+				job.ResourceName = v.name
+			}
+			if err := r.perform(ctx, &storage.State{Job: &job}, kind, 0); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// formatScript turns fencing off until the next adjust, as hb init does: dopd does not run yet. It leaves the file system
+// quite empty, so that a command that extracts nothing is noticed.
+const formatScript = `drbdsetup disk-options "$device" --fencing=dont-care
+drbdadm primary "$res"
+if [ "$type" = xfs ]; then mkfs.xfs -q -K "$device"; else "mkfs.$type" -q -F -b 4096 -I 256 -e remount-ro -E nodiscard "$device"; fi
+mkdir -p "$dir"
+mount -t "$type" "$device" "$dir"
+rm -fd "$dir/lost+found"`
+
+func (r *restoration) fillMirrors(ctx context.Context) error {
+	if err := r.connectMirrors(ctx, storage.SkipSync, storage.AwaitSync); err != nil {
+		return err
+	}
+	var paths []string
+	demote := ":\n"
+	for _, v := range r.volumes {
+		variables := fmt.Sprintf("res=%s device=%s type=%s dir=%s\n", remote.Quote(v.job.Resource()), v.job.Device(), v.fsType, remote.Quote(v.dir))
+		if _, err := r.Change(ctx, r.Local, variables+formatScript); err != nil {
+			return err
+		}
+		paths, demote = append(paths, v.path), demote+run.Command("drbdadm", "secondary", v.job.Resource())
+	}
+	for _, path := range slices.Compact(paths) {
+		if err := r.extract(ctx, path); err != nil {
+			return err
+		}
+	}
+	for _, v := range r.volumes {
+		if err := r.finishVolume(ctx, v); err != nil {
+			return err
+		}
+	}
+	if err := r.unmountMirrors(ctx); err != nil {
+		return err
+	}
+	if _, err := r.Change(ctx, r.Local, demote); err != nil {
+		return err
+	}
+	if err := r.connectMirrors(ctx, storage.AwaitSync); err != nil {
+		return err
+	}
+	return r.save(storage.Copied)
+}
+
+func (r *restoration) finishVolume(ctx context.Context, v *restoredVolume) error {
+	if entries, err := os.ReadDir(v.dir); len(entries) == 0 {
+		return cmp.Or(err, fmt.Errorf("the command has extracted nothing for %s; check that the backup has %s", v.name, v.path))
+	}
+	if r.disksOf(v)[0].HasUnit() {
+		owners, err := r.owners(ctx)
+		if err != nil {
+			return err
+		}
+		missing, err := owners.apply(ctx, v.dir)
+		if err != nil {
+			return err
+		}
+		for _, account := range missing {
+			r.Printf("    Warning: the %s does not exist, so its files in %s keep that ID.", account, v.job.Mount)
+		}
+	}
+	_, err := r.Change(ctx, r.Local, run.Command("sync", "-f", v.dir))
+	return err
+}

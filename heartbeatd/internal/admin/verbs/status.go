@@ -1,0 +1,145 @@
+package verbs
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"os"
+	"slices"
+	"strconv"
+	"time"
+
+	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/daemon/ctl"
+	"example.org/classicha.git/heartbeatd/internal/admin/run"
+	"example.org/classicha.git/heartbeatd/internal/status/health"
+	"example.org/classicha.git/heartbeatd/internal/status/overview"
+	"example.org/classicha.git/heartbeatd/internal/status/overview/local"
+	"example.org/classicha.git/heartbeatd/internal/status/overview/terminal"
+	"example.org/classicha.git/internal/getopt"
+	"example.org/classicha.git/internal/screen"
+)
+
+var statusVerb = verb{
+	Name: "status", Summary: "show what is up, what is wrong, and what to do", Access: readsNode,
+	Details: `The status first says whether each group is up, and where. The worst problem follows, with the next command and its
+effects. Each further problem gets one line. If heartbeat is not running on the local node, root gets the status of a peer.
+
+The exit code is 0 if the status is OK, and 1 if it is BUSY, WARNING or CRITICAL. hb_mon(8) explains these words and the
+kinds of problems, and has a check for monitoring systems. For root, an interrupted verb is a warning until another verb has run.
+
+To get the status as a web page, add a line such as "metrics :9664" to haext.cf, and run "hb apply".
+
+The JSON object has the members severity, headline, node, time, groups, problems, nodes and mirrors, and may have witness,
+backups, ping_nodes and notes. The state of a group is up, starting, stopping, stopped (on purpose), unknown, suspended, failing,
+down or "running twice". Each problem has a severity, a kind, a subject and a text, and the lists next and effects.
+The text of a next step can be a condition for its command, so do not run the command automatically.`,
+	Options: getopt.Table{
+		{Letter: 'v', Name: "verbose", Help: "show every problem in full"},
+		{Letter: 'j', Name: "json", Help: "print one line of JSON"},
+		{Letter: 'w', Name: "wait", Help: "first wait until the status is OK"},
+		{Name: "timeout", Value: "SECONDS", Help: "like --wait, with this limit [300]"},
+	},
+	Run: runStatus,
+}
+
+// peerTimeout bounds the time for which a peer that is down delays the status.
+const peerTimeout = 5 * time.Second
+
+func runStatus(ctx context.Context, c *call) error {
+	return showStatus(ctx, c, func() overview.Status {
+		v, err := ctl.View(ctx, config.ControlSocket)
+		if err == nil {
+			return overview.Of(v)
+		}
+		cause := local.Cause(err, config.ControlSocket, c.Dir)
+		return overview.Unknown(cause.Subject, time.Now(), cause)
+	})
+}
+
+func showStatus(ctx context.Context, c *call, read func() overview.Status) error {
+	seconds, err := strconv.ParseUint(cmp.Or(c.value("timeout"), "300"), 10, 31)
+	if err != nil {
+		return usageError("--timeout must be a number of seconds")
+	}
+	var s overview.Status
+	waiter := run.Session{Options: c.Options}
+	if c.has("json") {
+		waiter.Out = io.Discard
+	}
+	unfinished := waiter.Await(ctx, time.Duration(seconds)*time.Second, func() (string, error) {
+		if s = read(); !s.MayImprove() || !c.has("wait") && !c.has("timeout") {
+			return "", nil
+		}
+		return awaited(s), nil
+	})
+	if ctx.Err() != nil {
+		return exitFailed
+	}
+	if len(s.Nodes) == 0 && s.MayImprove() && os.Geteuid() == 0 {
+		s = statusOfPeer(ctx, c.Dir, s)
+	}
+	if text := run.Interrupted(ctx, c.Dir); text != "" {
+		s = withInterruption(s, text)
+	}
+	if err := cmp.Or(printStatus(c, s), unfinished); err != nil || s.Severity == health.OK {
+		return err
+	}
+	return exitFailed
+}
+
+// withInterruption puts an interrupted verb first, because it explains most other problems, and their remedies would work
+// against it. An outage that heartbeat reports remains more urgent.
+func withInterruption(s overview.Status, text string) overview.Status {
+	at := 0
+	if s.Severity == health.Critical && len(s.Nodes) > 0 {
+		at = 1
+	} else if s.Severity != health.Critical {
+		s.Severity = health.Warning
+	}
+	s.Problems = slices.Insert(s.Problems, min(at, len(s.Problems)), overview.Problem{Severity: health.Warning, Kind: "command_interrupted", Text: text,
+		Next: []overview.Step{{Text: "Repeat that command with the same options"}}})
+	return s
+}
+
+// awaited names the worst problem, with the progress of each resync.
+func awaited(s overview.Status) string {
+	text := s.Problems[0].Text
+	for _, m := range s.Mirrors {
+		if m.Target != "" {
+			text += fmt.Sprintf(" (%s: %.1f%%)", m.Name, m.Percent)
+		}
+	}
+	return text
+}
+
+// statusOfPeer completes the status of a node that has no View, if a peer answers.
+func statusOfPeer(ctx context.Context, dir string, own overview.Status) overview.Status {
+	ctx, cancel := context.WithTimeout(ctx, peerTimeout)
+	defer cancel()
+	s, _ := run.Open(ctx, dir, run.Options{Out: io.Discard})
+	defer s.Close()
+	cause := own.Problems[0]
+	cause.Subject = s.Local // The node's name may differ from the host name.
+	for _, peer := range s.Reached()[1:] {
+		if v, err := s.View(ctx, peer); err == nil {
+			return overview.FromPeer(v, cause)
+		}
+	}
+	return own
+}
+
+func printStatus(c *call, s overview.Status) error {
+	if c.has("json") {
+		return json.NewEncoder(c.Out).Encode(s)
+	}
+	layout, colour := terminal.Options{Width: 80, Full: c.has("verbose"), Zone: time.Local}, false
+	if f, _ := c.Out.(*os.File); screen.IsTerminal(f) {
+		layout.Width, _ = screen.SizeOf(f)
+		colour = os.Getenv("NO_COLOR") == "" && os.Getenv("TERM") != "dumb"
+	}
+	_, err := io.WriteString(c.Out, screen.Encode(terminal.Lines(s, layout), 0, colour))
+	return err
+}

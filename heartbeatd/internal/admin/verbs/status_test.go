@@ -1,0 +1,44 @@
+package verbs
+
+import (
+	"bytes"
+	"encoding/json"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"example.org/classicha.git/heartbeatd/internal/admin/run"
+	"example.org/classicha.git/heartbeatd/internal/status/overview"
+	"example.org/classicha.git/heartbeatd/internal/status/overview/samples"
+)
+
+func TestStatusWaitsForOK(t *testing.T) {
+	resync := overview.Of(samples.Resync())
+	for _, c := range []struct {
+		option, value string
+		first         overview.Status // The cluster is healthy after a minute.
+		ok            bool
+		took          time.Duration
+	}{
+		{"verbose", "", resync, false, 0},
+		{"wait", "", resync, true, time.Minute},
+		{"timeout", "20", resync, false, 20 * time.Second},
+		{"wait", "", overview.Unknown("a", time.Time{}, overview.NoAccess("a")), false, 0},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			var out bytes.Buffer
+			start, options := time.Now(), map[string][]string{c.option: {c.value}, "json": {""}}
+			err := showStatus(t.Context(), &call{Session: &run.Session{Options: run.Options{Out: &out}}, options: options}, func() overview.Status {
+				if time.Since(start) < time.Minute {
+					return c.first
+				}
+				return overview.Of(samples.Healthy())
+			})
+			var s overview.Status
+			took := time.Since(start).Truncate(5 * time.Second)
+			if json.Unmarshal(out.Bytes(), &s) != nil || (s.Severity == "OK") != c.ok || (err == nil) != c.ok || took != c.took {
+				t.Errorf("--%s: %v after %v: %s", c.option, err, took, &out)
+			}
+		})
+	}
+}

@@ -1,0 +1,67 @@
+package overview
+
+import "example.org/classicha.git/heartbeatd/internal/status/health"
+
+// This file has the causes for which a node has no View.
+
+const (
+	kindNoCluster = "no_cluster"
+	kindNoAccess  = "no_access"
+	kindBootWait  = "boot_waits_for_peer"
+)
+
+const startCommand = "systemctl start heartbeat"
+
+func absent(kind, node, text string, next ...Step) Problem {
+	return Problem{Severity: health.Critical, Kind: kind, Subject: node, Text: text, Next: next}
+}
+
+// NoCluster is the cause on a machine without a configuration.
+func NoCluster(node, file string) Problem {
+	p := absent(kindNoCluster, node, file+" does not exist",
+		Step{"To set up a cluster", "hb init"}, Step{"To join an existing cluster, run on one of its nodes", "hb node add " + word(node)})
+	p.Severity = health.Warning
+	return p
+}
+
+// NoAccess is the cause for a user who may not ask the daemon.
+func NoAccess(node string) Problem {
+	p := absent(kindNoAccess, node, "only root and members of the group haclient may read the status", Step{"Run", "sudo hb status"})
+	p.Severity = health.Warning
+	return p
+}
+
+// NotRunning is the cause on a node whose daemon has not been started, or has ended.
+func NotRunning(node string) Problem {
+	return absent("daemon_not_running", node, "heartbeat is not running on "+node,
+		Step{"To start it, run on " + node, startCommand}, Step{"If it does not start", "hb check"})
+}
+
+// NoAnswer is the cause on a node whose daemon exists, but gives no current View.
+func NoAnswer(node, text string) Problem {
+	return absent("daemon_hung", node, text, Step{"To see its state and its last messages, run on " + node, "systemctl status heartbeat"})
+}
+
+// NoSocket is the cause on a node whose daemon runs, but has no control socket.
+func NoSocket(node string) Problem {
+	p := absent("no_control_socket", node, "heartbeat on "+node+" is still starting, or it is the original Heartbeat", Step{"If this lasts, run", "cl_status hbstatus -v"})
+	p.Severity = health.Warning
+	return p
+}
+
+// BootWait is the cause while DRBD's boot script, which has this PID, waits for the peer.
+func BootWait(node, pid string) Problem {
+	return absent(kindBootWait, node, "heartbeat has not started on "+node+", because DRBD is waiting for the peer, which may have newer data",
+		Step{Text: "Start the peer"},
+		Step{"Or accept the loss of its last writes: make sure that it is powered off, and run on " + node, "drbdadm primary --force all && kill " + pid})
+}
+
+// Starting is the cause in a daemon that has not made its first View yet.
+func Starting() Problem {
+	return Problem{Severity: health.Busy, Kind: "node_starting", Text: "heartbeat is starting"}
+}
+
+// MayImprove reports whether there is a problem, and waiting for its end makes sense.
+func (s Status) MayImprove() bool {
+	return len(s.Problems) > 0 && !oneOf(s.Problems[0].Kind, kindNoCluster, kindNoAccess)
+}

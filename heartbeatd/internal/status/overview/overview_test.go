@@ -1,0 +1,128 @@
+package overview
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/internal/status/health"
+	"example.org/classicha.git/heartbeatd/internal/status/overview/samples"
+)
+
+// Whatever a peer reports, each problem appears once, the worst comes first, and each cause has a next step.
+func FuzzNoProblemIsLost(f *testing.F) {
+	for _, kind := range slices.Concat(causeKinds, blockerKinds) {
+		for _, subject := range []string{"serv-a", "r0", "drbddisk::r0", ""} {
+			f.Add(kind, subject, `it failed (run "hb_cleanup`, subject == "r0")
+		}
+	}
+	f.Fuzz(func(t *testing.T, kind, subject, text string, critical bool) {
+		for name, sample := range samples.All {
+			v := sample()
+			v.Troubles = append(v.Troubles, cluster.Trouble{Node: "serv-a", Kind: kind, Subject: subject, Text: text, Critical: critical})
+			s, verdict, count := new(Journal).See(v), health.Of(v), 0
+			for _, p := range s.Problems {
+				if count += 1 + len(p.Effects); len(p.Next) == 0 {
+					t.Errorf("%s: %+v has no next step", name, p)
+				}
+			}
+			if kind != "daemon_hung" && (count != len(verdict.Problems) || s.Problems[0].Severity != verdict.Severity) {
+				t.Errorf("%s: got %+v from %+v", name, s.Problems, verdict)
+			}
+		}
+	})
+}
+
+func TestRunningNodeIsNeverDeclaredOff(t *testing.T) {
+	for _, cause := range []Problem{NotRunning("serv-a"), NoAnswer("serv-a", "it hangs"), BootWait("serv-a", "12")} {
+		s := FromPeer(samples.Blocked(), cause)
+		if text := fmt.Sprint(s); strings.Contains(text, "--off") || strings.Contains(text, "--force") || s.Problems[0].Kind != cause.Kind {
+			t.Errorf("%s: %s", cause.Kind, text)
+		}
+	}
+}
+
+func TestHungDaemonShowsNoGroupAsUp(t *testing.T) {
+	v := samples.Healthy()
+	v.Troubles = []cluster.Trouble{{Node: v.Node, Kind: "daemon_hung", Subject: v.Node, Text: "it hangs", Critical: true}}
+	if s := Of(v); len(s.Groups) > 0 || s.Severity != health.Critical {
+		t.Errorf("got %+v", s)
+	}
+}
+
+func TestCommandsQuoteNames(t *testing.T) {
+	s := Of(samples.Renamed(samples.DeadNode(), "serv-a", "a'; b"))
+	if got, want := s.Problems[0].Next[0].Command, `hb node add 'a'\''; b'`; got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}
+
+func TestJournal(t *testing.T) {
+	var j Journal
+	for _, v := range []cluster.View{samples.Healthy(), samples.DeadNode(), samples.DeadNode()} {
+		j.See(v)
+	}
+	for text, want := range map[string]int{"node serv-a: fenced": 1, "group postgresql: up on serv-b": 1, "mariadb": 0} {
+		if got := strings.Count(fmt.Sprint(j.Events), text); got != want {
+			t.Errorf("%q appears %d times in %v", text, got, j.Events)
+		}
+	}
+	for range maxEvents {
+		j.See(samples.DeadNode())
+		j.See(samples.Healthy())
+	}
+	if len(j.Events) != maxEvents || j.Events[0].Text != "cluster: OK" {
+		t.Errorf("got %v", j.Events)
+	}
+}
+
+func TestFailoverInProgressIsAnEffect(t *testing.T) {
+	v := samples.DeadNode()
+	v.Groups[0].State = "starting"
+	if list := Of(v).Problems; len(list) != 1 || list[0].Next[0].Command != "hb mon" {
+		t.Errorf("got %+v", list)
+	}
+}
+
+func TestPendingDecisionExplainsTheFailedBackupOfItsGroup(t *testing.T) {
+	v := samples.Healthy()
+	v.Mirrors[0].Undecided = 4
+	v.Troubles = []cluster.Trouble{
+		{Node: v.Node, Kind: cluster.KindBackupFailed, Subject: "drbddisk::r0", Text: "one backup failed"},
+		{Node: v.Node, Kind: cluster.KindBackupFailed, Subject: "drbddisk::r1", Text: "another backup failed"},
+		{Node: v.Node, Kind: cluster.KindMirrorDifferences, Subject: "r0", Text: "decision pending"},
+	}
+	if list := Of(v).Problems; len(list) != 2 || list[0].Kind != cluster.KindMirrorDifferences || list[1].Subject != "drbddisk::r1" {
+		t.Errorf("got %+v", list)
+	}
+}
+
+func TestScrubIsOfferedBeforeACopyIsGivenUp(t *testing.T) {
+	for chunks, want := range map[uint64]string{0: "drbdadm scrub r0 --wait", 14: "drbdadm scrub r0 --wait --limit=14"} {
+		v := samples.Healthy()
+		v.Mirrors[0].Undecided, v.Mirrors[0].Scrub.OverLimit = 4, chunks
+		v.Troubles = []cluster.Trouble{{Node: v.Node, Kind: cluster.KindMirrorDifferences, Subject: "r0", Text: "decision pending"}}
+		if steps := Of(v).Problems[0].Next; steps[0].Command != want {
+			t.Errorf("got %+v, want %q first", steps, want)
+		}
+	}
+}
+
+func TestOverrideFollowsTheSafeWayAndNamesItsRisk(t *testing.T) {
+	v := samples.Blocked()
+	steps := Of(v).Problems[0].Next
+	if len(steps) != 2 || !strings.Contains(steps[0].Text, "start serv-a") ||
+		!strings.Contains(steps[1].Text, v.Groups[0].DataLoss.Text) || steps[1].Command != "hb takeover --off serv-a" {
+		t.Errorf("got %+v", steps)
+	}
+}
+
+func TestPeerThatMustStayOffIsNotToBePoweredOn(t *testing.T) {
+	v := samples.DeadNode()
+	v.Troubles = append(v.Troubles, cluster.Trouble{Node: v.Node, Kind: "witness_not_informed", Subject: "serv-a", Text: "serv-a must stay off"})
+	if steps := Of(v).Problems[0].Next; len(steps) != 1 || steps[0].Text != "serv-a must stay off" {
+		t.Errorf("got %+v", steps)
+	}
+}

@@ -1,0 +1,75 @@
+package page
+
+import (
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/internal/status/overview"
+	"example.org/classicha.git/heartbeatd/internal/status/overview/samples"
+)
+
+// layoutFaults lists the labels of the drawing that overlap or are cut off, and a page that scrolls sideways.
+const layoutFaults = `{
+	const frame = document.querySelector("svg").getBoundingClientRect();
+	const labels = [...document.querySelectorAll("svg text")].map(e => [e.textContent, e.getBoundingClientRect()]);
+	const overlap = (a, b) => a != b && a.left < b.right && b.left < a.right && a.top + 2 < b.bottom && b.top + 2 < a.bottom;
+	labels.filter(([, a]) => a.left < frame.left || a.right > frame.right || a.bottom > frame.bottom || labels.some(([, b]) => overlap(a, b)))
+		.map(([text]) => text).join() + (document.documentElement.scrollWidth > innerWidth ? " too wide" : "");
+}`
+
+func TestInChromium(t *testing.T) {
+	b := openBrowser(t)
+	var view atomic.Pointer[cluster.View] // The server fails while this is nil.
+	var frozen atomic.Bool                // The server works, but its page is an hour old.
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		v := view.Load()
+		if v == nil {
+			panic(http.ErrAbortHandler)
+		}
+		var journal overview.Journal
+		journal.See(samples.Healthy())
+		s := journal.See(*v)
+		if s.Time = time.Now(); frozen.Load() {
+			s.Time = s.Time.Add(-time.Hour)
+		}
+		text, err := HTML(s, journal.Events, Options{Renewed: time.Second})
+		if err != nil {
+			t.Error(err)
+		}
+		_, _ = w.Write(text)
+	}))
+	defer server.Close()
+
+	for name, sample := range samples.All {
+		view.Store(new(sample()))
+		b.open(server.URL + "/" + name)
+		for _, width := range []int{390, 1200} {
+			b.resize(width)
+			if faults := b.eval(layoutFaults); faults != "" {
+				t.Errorf("%s at %d px: %v", name, width, faults)
+			}
+			b.screenshot(fmt.Sprint(name, "-", width))
+		}
+	}
+
+	// The page follows the cluster, and names stay text.
+	view.Store(new(samples.Renamed(samples.Resync(), "serv-a", "<i>a</i>", "postgresql", "</title><i>", "r0", `\"><i>`)))
+	b.await(`document.querySelector("svg").textContent.includes("<i>a</i>") && document.querySelector("progress").value == 62.5 &&
+		document.title.includes("</title><i>") && !document.querySelector("i")`)
+
+	const stale = `(document.body.innerText.includes("This status is stale") && document.title.startsWith("STALE"))`
+	b.await("!" + stale)
+	view.Store(nil)
+	b.eval(`{ const now = Date.now; Date.now = () => now() + 60000 }`) // This also shows that the browser's clock may be wrong.
+	b.await(stale)
+	b.screenshot("stale")
+	view.Store(new(samples.Healthy()))
+	b.await(`document.title.startsWith("OK") && document.getElementById("problems").hidden`)
+	frozen.Store(true)
+	b.await(stale)
+}
