@@ -19,6 +19,8 @@ rm -r "$tmp/src/tests"
 	cat "$tmp/errors" >&2
 	exit 1
 }
+# A program outside the module cannot name a type of an internal package, so such a package may move.
+sed -E -i 's,[^ *]*/internal/[^ .]*\.,internal.,g; /: changed from (.*) to \1$/d' "$tmp/changes"
 if [ -s "$tmp/changes" ]; then
 	cat "$tmp/changes"
 	echo "apidiff: these changes break the API of $1; keep the old names and add new ones" >&2
