@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"example.org/classicha.git/heartbeatd/daemon"
+	"example.org/classicha.git/heartbeatd/internal/admin/host"
 	"example.org/classicha.git/heartbeatd/internal/admin/verbs"
 	"example.org/classicha.git/heartbeatd/internal/agents/compose"
 	"example.org/classicha.git/heartbeatd/internal/agents/hbservice"
@@ -21,6 +22,7 @@ import (
 	"example.org/classicha.git/heartbeatd/rehearse/hbsim"
 	"example.org/classicha.git/heartbeatd/tools"
 	"example.org/classicha.git/heartbeatd/witness"
+	"example.org/classicha.git/internal/screen"
 )
 
 // commands are the names that we can be called by. A function gets what follows the
@@ -77,7 +79,10 @@ var commands = map[string]func(args []string) int{
 // hb calls the other commands, so it cannot be in their table's initializer.
 func init() {
 	commands["hb"] = func(args []string) int {
-		return verbs.Program{Dir: daemon.DefaultPaths().Conf, Commands: commands, In: os.Stdin, Out: os.Stdout, Err: os.Stderr}.Main(args)
+		dir := daemon.DefaultPaths().Conf
+		network := host.Open(dir, screen.IsTerminal(os.Stdin))
+		defer network.Close()
+		return verbs.Program{Dir: dir, Network: network, Commands: commands, In: os.Stdin, Out: os.Stdout, Err: os.Stderr}.Main(args)
 	}
 }
 

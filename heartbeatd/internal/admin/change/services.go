@@ -31,11 +31,11 @@ func (c *Change) planServices(ctx context.Context) error {
 	}
 	before, after := remote.ScanServices(old, c.s.Dir), remote.ScanServices(c.conf, c.s.Dir)
 	for _, n := range c.nodes[1:] {
-		p, err := c.s.Shell.Plan(ctx, c.s.Host(n.name), after)
+		p, err := c.s.Shell().Plan(ctx, c.s.Host(n.name), after)
 		if err != nil {
 			return err
 		}
-		edited, err := c.s.Shell.Plan(ctx, c.s.Host(n.name), before)
+		edited, err := c.s.Shell().Plan(ctx, c.s.Host(n.name), before)
 		if err != nil {
 			return err
 		}
@@ -74,7 +74,7 @@ func (c *Change) addServices(peer string, p *remote.Plan) {
 }
 
 func (c *Change) copyServices(ctx context.Context, n *node) error {
-	copied, err := c.s.Shell.CopyAll(ctx, c.s.Host(n.name), c.s.Dir, nil, nil, nil, c.services[n.name])
+	copied, err := c.s.Shell().CopyAll(ctx, c.s.Host(n.name), c.s.Dir, nil, nil, nil, c.services[n.name])
 	if err != nil {
 		return fmt.Errorf("%s: %w", n.name, err)
 	}

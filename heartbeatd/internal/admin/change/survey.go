@@ -118,7 +118,7 @@ func readFiles(ctx context.Context, s *run.Session, node string) (files Files, e
 	var set remote.Set
 	if node == s.Local {
 		set = remote.Here(s.Dir)
-	} else if set, err = s.Shell.Read(ctx, s.Host(node), s.Dir); err != nil {
+	} else if set, err = s.Shell().Read(ctx, s.Host(node), s.Dir); err != nil {
 		return nil, err
 	}
 	files = Files{}

@@ -4,46 +4,26 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"os"
 	"strings"
 	"time"
 
-	"golang.org/x/sys/unix"
-
-	"example.org/classicha.git/internal/pace"
-)
-
-// RunDir holds the locks and the temporary files of hb on each node.
-const RunDir = "/run/hb"
-
-const (
-	verbLock = RunDir + "/lock"
-	stepLock = RunDir + "/step.lock"
+	"example.org/classicha.git/heartbeatd/internal/admin/host"
 )
 
 // Lock makes sure that no other verb changes the cluster. Each verb locks a file on its own node and then tests that file on
 // the others, so of two verbs at least one sees the other. The lock ends with the process, and never needs to be broken.
-func (s *Session) Lock(ctx context.Context) (err error) {
-	if err := os.MkdirAll(RunDir, 0o700); err != nil {
-		return err
+func (s *Session) Lock(ctx context.Context) error {
+	release, holder, err := s.Here.Lock(ctx, s.Title)
+	if release == nil {
+		return cmp.Or(err, busy(s.Local, holder))
 	}
-	if s.lock, err = os.OpenFile(verbLock, os.O_RDWR|os.O_CREATE, 0o600); err != nil {
-		return err
-	}
-	for try := 0; unix.Flock(int(s.lock.Fd()), unix.LOCK_EX|unix.LOCK_NB) != nil; try++ { // A peer's test holds it for a moment.
-		if try == 5 || !pace.Sleep(ctx, 100*time.Millisecond) {
-			holder, _ := os.ReadFile(verbLock)
-			return busy(s.Local, string(holder))
-		}
-	}
-	_ = s.lock.Truncate(0)
-	_, _ = fmt.Fprintf(s.lock, "%q, PID %d, started by %s at %s", s.Title, os.Getpid(), cmp.Or(os.Getenv("SUDO_USER"), "root"), time.Now().Format(time.TimeOnly))
+	s.release = release
 	for _, node := range s.Reached()[1:] {
-		wait := "0"
+		var wait time.Duration
 		if s.Local < node { // If two verbs start together, this one waits for the other to give up.
-			wait = "2"
+			wait = 2 * time.Second
 		}
-		holder, err := s.Run(ctx, node, fmt.Sprintf("[ ! -e %s ] || flock -s -w %s %[1]s true || { cat %[1]s; echo ' '; }", verbLock, wait))
+		holder, err := s.On(node).LockHolder(ctx, wait)
 		if err != nil || holder != "" {
 			return cmp.Or(err, busy(node, holder))
 		}
@@ -58,19 +38,19 @@ func (s *Session) Lock(ctx context.Context) (err error) {
 
 // Unlock lets a verb on another node take the place of this one.
 func (s *Session) Unlock() {
-	if s.lock != nil {
-		_ = s.lock.Close()
+	if s.release != nil {
+		s.release()
 	}
 }
 
 // AwaitScripts waits for the scripts that an interrupted verb has left running on a host. Lock does that for all nodes.
 func (s *Session) AwaitScripts(ctx context.Context, node string) error {
 	return s.Await(ctx, time.Hour, func() (string, error) {
-		running, err := s.Run(ctx, node, fmt.Sprintf("[ ! -e %s ] || flock -w 1 %[1]s true || echo yes", stepLock))
-		if running != "" {
-			running = "a step of an interrupted hb command is still running on " + node + " (it holds " + stepLock + ")"
+		running, err := s.On(node).StepRunning(ctx)
+		if !running {
+			return "", err
 		}
-		return running, err
+		return "a step of an interrupted hb command is still running on " + node + " (it holds " + host.RunDir + "/step.lock)", nil
 	})
 }
 

@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/remote"
 )
 
 // progress is the stored form of what a verb has done. The highest serial number counts, so that a node that was away cannot
@@ -21,7 +20,7 @@ func progressFile(name string) string { return config.StateDir + "/changes/progr
 
 func (s *Session) readProgress(ctx context.Context, name string) (newest progress, err error) {
 	for _, node := range s.Reached() {
-		text, err := s.Run(ctx, node, "cat "+remote.Quote(progressFile(name))+" 2>/dev/null || :")
+		text, err := s.On(node).ReadText(ctx, progressFile(name))
 		if err != nil {
 			return newest, err
 		}
@@ -56,8 +55,7 @@ func (s *Session) Remember(ctx context.Context, name string, value any) error {
 	}
 	text, err := json.Marshal(p)
 	for _, node := range s.Reached() {
-		_, failure := s.Change(ctx, node, "mkdir -p "+config.StateDir+"\n"+WriteFile(progressFile(name), string(text)))
-		err = cmp.Or(err, failure)
+		err = cmp.Or(err, s.On(node).WritePrivate(ctx, progressFile(name), string(text)))
 	}
 	return err
 }

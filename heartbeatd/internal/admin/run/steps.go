@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
-	"example.org/classicha.git/heartbeatd/remote"
+	"example.org/classicha.git/heartbeatd/internal/admin/host"
 	"example.org/classicha.git/internal/pace"
 	"example.org/classicha.git/internal/screen"
 	"example.org/classicha.git/internal/wording"
@@ -25,14 +25,6 @@ var ErrPreview = errors.New("only the plan was shown")
 type Step struct {
 	Text string // This is a sentence in the imperative.
 	Run  func(context.Context) error
-}
-
-// Script returns a step that calls Change.
-func (s *Session) Script(text, node, script string) Step {
-	return Step{text, func(ctx context.Context) error {
-		_, err := s.Change(ctx, node, script)
-		return err
-	}}
 }
 
 // Printf prints a line.
@@ -53,8 +45,9 @@ func (s *Session) progress(silence time.Duration, text string) {
 	}
 }
 
-func (s *Session) interactive() bool {
-	f, _ := s.In.(*os.File)
+// Interactive reports whether an operator can be asked.
+func (o Options) Interactive() bool {
+	f, _ := o.In.(*os.File)
 	return screen.IsTerminal(f)
 }
 
@@ -76,7 +69,7 @@ func (s *Session) Do(ctx context.Context, steps []Step) error {
 	for _, step := range steps {
 		s.steps++
 		s.Printf("[%d] %s", s.steps, step.Text)
-		if err := s.perform(ctx, step); errors.Is(err, remote.ErrCut) && !strings.Contains(err.Error(), "\n") {
+		if err := s.perform(ctx, step); errors.Is(err, host.ErrCut) && !strings.Contains(err.Error(), "\n") {
 			return fmt.Errorf("%w\nThe steps before step %d are done. Repeat the command when that host is back", err, s.steps)
 		} else if err != nil {
 			return err
@@ -104,7 +97,7 @@ func (s *Session) confirm(ctx context.Context) error {
 		return ErrPreview
 	case s.Yes:
 		return nil
-	case !s.interactive():
+	case !s.Interactive():
 		return errors.New("nothing was changed, because there is no terminal on which to ask; use -y to carry out the plan")
 	}
 	_, _ = io.WriteString(s.Out, "Continue? [y/N] ")
@@ -121,35 +114,6 @@ func (s *Session) confirm(ctx context.Context) error {
 	case <-ctx.Done():
 	}
 	return errors.New("the plan was not carried out")
-}
-
-// Follow calls run, and meanwhile prints the lines that appear in a file on a node. A command that writes to a file
-// survives the loss of the connection.
-func (s *Session) Follow(ctx context.Context, node, file, prefix string, run func() error) (result error) {
-	done := make(chan error, 1)
-	go func() { done <- run() }()
-	for shown, ended := 0, false; !ended; {
-		select {
-		case result = <-done:
-			ended = true
-		case <-time.After(time.Second):
-		}
-		out, err := s.Run(ctx, node, fmt.Sprintf("tail -n +%d %s && echo .", shown+1, remote.Quote(file)))
-		for line := range strings.Lines(strings.TrimSuffix(out, ".\n")) {
-			if err == nil && (ended || strings.HasSuffix(line, "\n")) {
-				shown++
-				s.Printf("%s%s", prefix, strings.Map(printable, strings.TrimRight(line, "\r\n")))
-			}
-		}
-	}
-	return result
-}
-
-func printable(r rune) rune {
-	if wording.IsUnprintable(r) {
-		return ' '
-	}
-	return r
 }
 
 // Await calls check until it names nothing more to wait for, or fails. It prints that text every ten seconds.

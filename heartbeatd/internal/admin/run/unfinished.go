@@ -6,11 +6,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"slices"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/remote"
+	"example.org/classicha.git/heartbeatd/internal/admin/host"
 )
 
 // A verb that is killed cannot say so, and the cluster may be OK without its last steps. Each verb therefore leaves a
@@ -30,33 +29,29 @@ func (n note) String() string {
 	return fmt.Sprintf("%q was interrupted; it began on %s at %s", n.Title, n.Node, n.Began.Local().Format("2006-01-02 15:04"))
 }
 
-func readNote() (n note) {
+// localNote gives up soon, because the disk may hang.
+func localNote(ctx context.Context, here host.Local) (n note) {
+	ctx, cancel := context.WithTimeout(ctx, time.Second)
+	defer cancel()
 	var p progress
-	if data, err := os.ReadFile(progressFile(noteName)); err == nil && json.Unmarshal(data, &p) == nil {
+	if text, err := here.ReadText(ctx, progressFile(noteName)); err == nil && json.Unmarshal([]byte(text), &p) == nil {
 		_ = json.Unmarshal(p.Value, &n)
 	}
 	return n
 }
 
 // Interrupted returns a sentence about a verb that has neither ended nor is still running, or "". Only root can find one.
-func Interrupted(ctx context.Context, dir string) string {
+func Interrupted(ctx context.Context, network host.Network, dir string) string {
 	ctx, cancel := context.WithTimeout(ctx, noteLimit)
 	defer cancel()
-	var n note
-	found := make(chan note, 1)
-	go func() { found <- readNote() }() // The disk may hang.
-	select {
-	case n = <-found:
-	case <-time.After(time.Second):
-	}
+	n := localNote(ctx, network.Local())
 	if n.Title == "" {
 		return ""
 	}
-	s, _ := Open(ctx, dir, Options{Out: io.Discard})
-	defer s.Close()
+	s, _ := Open(ctx, network, dir, Options{Out: io.Discard})
 	ctx, cancel = context.WithTimeout(context.WithoutCancel(ctx), noteLimit) // A dead peer may have used up the time.
 	defer cancel()
-	running, unknown := s.Run(ctx, n.Node, "[ ! -e "+verbLock+" ] || flock -ns "+verbLock+" true || echo yes")
+	running, unknown := s.On(n.Node).LockHolder(ctx, 0)
 	if running != "" {
 		return ""
 	}
@@ -99,15 +94,14 @@ func (e halfDoneError) Unwrap() error { return e.error }
 
 // mustBeRepeated also covers every verb that has failed because it lost a node.
 func (s *Session) mustBeRepeated(ctx context.Context, result error) bool {
-	return errors.As(result, new(halfDoneError)) || errors.Is(result, remote.ErrCut) || result != nil && slices.ContainsFunc(s.Reached()[1:], func(node string) bool {
-		_, lost := s.Run(ctx, node, ":")
-		return lost != nil
+	return errors.As(result, new(halfDoneError)) || errors.Is(result, host.ErrCut) || result != nil && slices.ContainsFunc(s.Reached()[1:], func(node string) bool {
+		return s.On(node).Ping(ctx) != nil
 	})
 }
 
 // End removes the note, unless the verb must be repeated or has refused to begin.
 func (s *Session) End(ctx context.Context, result error) {
-	if s.steps == 0 && (result != nil || s.lock == nil) || s.mustBeRepeated(ctx, result) {
+	if s.steps == 0 && (result != nil || s.release == nil) || s.mustBeRepeated(ctx, result) {
 		return
 	}
 	s.mentionNote(ctx)

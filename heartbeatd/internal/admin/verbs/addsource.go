@@ -95,7 +95,7 @@ func (c *call) relay(ctx context.Context, node, command string) error {
 	}
 	log = strings.TrimSpace(log)
 	err = c.Follow(ctx, node, log, "", func() error {
-		_, code, err := c.Shell.Exec(ctx, c.Host(node), "exec >"+remote.Quote(log)+" 2>&1\n"+command, 7*24*time.Hour)
+		_, code, err := c.Shell().Exec(ctx, c.Host(node), "exec >"+remote.Quote(log)+" 2>&1\n"+command, 7*24*time.Hour)
 		if err == nil && code != 0 {
 			return exitCode(code)
 		}

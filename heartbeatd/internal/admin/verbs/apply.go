@@ -22,8 +22,8 @@ var initVerb = verb{
 	Name: "init", Summary: "create a cluster of one or more servers", Command: "hb_init", Synonyms: map[string]string{"--disk": "--drbd"},
 	Run: func(ctx context.Context, c *call) error {
 		if v, err := ctl.View(ctx, config.ControlSocket); err == nil && v.CommUp && !slices.Contains(c.Args, "--help") && !slices.Contains(c.Args, "-n") {
-			s, _ := run.Open(ctx, c.Dir, run.Options{Title: "hb init", Out: io.Discard})
-			defer s.Close()
+			s, _ := run.Open(ctx, c.network, c.Dir, run.Options{Title: "hb init", Out: io.Discard})
+			defer s.Unlock()
 			if s.Lock(ctx) == nil {
 				_ = change.Baseline(ctx, s) // Without it, the first change takes the old files from the daemons.
 			}

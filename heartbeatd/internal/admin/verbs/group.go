@@ -3,6 +3,7 @@ package verbs
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -165,18 +166,18 @@ func (c *call) revive(v cluster.View, g cluster.GroupView) (steps []run.Step) {
 	case g.State == "running" && (g.Check == cluster.CheckFailed || g.Check == cluster.CheckRetrying): // The monitor would wait for its next turn.
 		steps = append(steps, c.restartStep(v, g))
 	case g.State == "stopped" && !failed && (g.NotStarted == nil || strings.Contains(g.Reason, "by hand")):
-		steps = append(steps, c.Script("Start group "+g.Label()+" on "+g.Owner+".", g.Owner, resourceManager("takegroup", v, g)))
+		steps = append(steps, run.Step{Text: "Start group " + g.Label() + " on " + g.Owner + ".", Run: func(ctx context.Context) error { return c.startGroup(ctx, v, g, false) }})
 	}
 	if failed || len(g.Absent) > 0 {
-		steps = append(steps, c.Script("Clear the failures of group "+g.Label()+".", v.Node, run.Command("hb_cleanup", "--", g.Label())))
+		steps = append(steps, run.Step{Text: "Clear the failures of group " + g.Label() + ".", Run: func(ctx context.Context) error { return c.On(v.Node).ClearFailures(ctx, g.Label()) }})
 	}
 	return steps
 }
 
-// restartStep stops and starts in one script, so that the group does not stay down if hb is killed.
+// restartStep stops and starts in one request, so that the group does not stay down if hb is killed.
 func (c *call) restartStep(v cluster.View, g cluster.GroupView) run.Step {
 	return run.Step{Text: "Stop and start group " + g.Label() + " on " + g.Owner + ".", Run: func(ctx context.Context) error {
-		_, err := c.Change(ctx, g.Owner, resourceManager("givegroup", v, g)+resourceManager("takegroup", v, g))
+		err := c.startGroup(ctx, v, g, true)
 		if err == nil {
 			return nil
 		}
@@ -190,14 +191,14 @@ func (c *call) restartStep(v cluster.View, g cluster.GroupView) run.Step {
 	}}
 }
 
-// resourceManager names a group by a resource that only it has, because the command acts on all groups with that resource.
-func resourceManager(action string, v cluster.View, g cluster.GroupView) string {
+// startGroup names a group by a resource that only it has, because the request acts on all groups with that resource.
+func (c *call) startGroup(ctx context.Context, v cluster.View, g cluster.GroupView, restart bool) error {
 	for _, word := range g.Resources {
 		if !slices.ContainsFunc(v.Groups, func(o cluster.GroupView) bool { return !sameGroup(g, o) && slices.Contains(o.Resources, word) }) {
-			return run.Command("heartbeatd", "ResourceManager", action, word)
+			return c.On(g.Owner).StartGroup(ctx, word, restart)
 		}
 	}
-	return `echo 'other groups have the same resources; use "hb stop" and "hb start"'; exit 1` + "\n"
+	return errors.New(`other groups have the same resources; use "hb stop" and "hb start"`)
 }
 
 func sameGroup(a, b cluster.GroupView) bool { return a.Key == b.Key && a.Home == b.Home }

@@ -19,6 +19,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/daemon/ctl"
+	"example.org/classicha.git/heartbeatd/internal/admin/host"
 	"example.org/classicha.git/heartbeatd/internal/admin/run"
 	"example.org/classicha.git/internal/getopt"
 	"example.org/classicha.git/internal/redact"
@@ -27,6 +28,7 @@ import (
 // Program is hb with its surroundings.
 type Program struct {
 	Dir      string // This is heartbeat's configuration directory.
+	Network  host.Network
 	Commands map[string]func(args []string) int
 	In       io.Reader
 	Out, Err io.Writer
@@ -36,6 +38,7 @@ type Program struct {
 type call struct {
 	*run.Session
 	Args    []string
+	network host.Network
 	options map[string][]string // by long name
 }
 
@@ -89,9 +92,14 @@ func (p Program) Main(args []string) int {
 		if code := p.Commands[v.Command](v.translate(rest)); code != 0 || v.Run == nil {
 			return code
 		}
-		return p.exit("hb "+v.Name, v.Run(context.Background(), &call{Session: &run.Session{Dir: p.Dir}, Args: rest}))
+		return p.exit("hb "+v.Name, v.Run(context.Background(), &call{Session: run.New(p.Network, p.Dir, run.Options{}), network: p.Network, Args: rest}))
 	}
-	return p.exit("hb "+v.Name, p.run(v, rest))
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, unix.SIGTERM)
+	defer stop()
+	if v.Access != readsNode { // A switchover may end the operator's login, and that must not stop the verb halfway.
+		signal.Notify(make(chan os.Signal, 1), unix.SIGHUP, unix.SIGPIPE)
+	}
+	return p.exit("hb "+v.Name, p.run(ctx, v, rest))
 }
 
 func (p Program) exit(name string, err error) int {
@@ -106,8 +114,8 @@ func (p Program) exit(name string, err error) int {
 	return int(code)
 }
 
-func (p Program) run(v verb, args []string) (err error) {
-	c, table := &call{options: map[string][]string{}}, v.allOptions()
+func (p Program) run(ctx context.Context, v verb, args []string) (err error) {
+	c, table := &call{network: p.Network, options: map[string][]string{}}, v.allOptions()
 	line := table.Command("hb "+v.Name, v.help(), args, p.Out, p.Err)
 	for o := range line.Options {
 		row := table[slices.IndexFunc(table, func(r getopt.Row) bool { return r.Name == o.Long || o.Long == "" && r.Letter == o.Short })]
@@ -119,20 +127,16 @@ func (p Program) run(v verb, args []string) (err error) {
 	if c.Args = line.Operands(); !v.accepts(len(c.Args)) {
 		return usageError("the usage is %q; see \"hb help %s\"", v.usage(), v.Name)
 	}
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, unix.SIGTERM)
-	defer stop()
 	o := run.Options{Title: "hb " + v.Name, Preview: c.has("dry-run"), Yes: c.has("yes"), Without: c.options["without"], In: p.In, Out: p.Out}
 	if len(c.Args) > 0 && !strings.Contains(v.Operands, "COMMAND") {
 		o.Title += " " + redact.Word(c.Args[0])
 	}
 	if v.Access == readsNode {
-		c.Session = &run.Session{Options: o, Dir: p.Dir}
+		c.Session = run.New(p.Network, p.Dir, o)
 		return v.Run(ctx, c)
 	}
-	// A switchover may end the operator's login, and that must not stop the verb halfway.
-	signal.Notify(make(chan os.Signal, 1), unix.SIGHUP, unix.SIGPIPE)
-	c.Session, err = run.Open(ctx, p.Dir, o)
-	defer c.Close()
+	c.Session, err = run.Open(ctx, p.Network, p.Dir, o)
+	defer c.Unlock()
 	if err == nil && v.Access == changesCluster && !o.Preview {
 		err = c.Lock(ctx)
 	}

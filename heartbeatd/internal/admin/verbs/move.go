@@ -11,6 +11,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/internal/admin/change"
+	"example.org/classicha.git/heartbeatd/internal/admin/host"
 	"example.org/classicha.git/heartbeatd/internal/admin/run"
 	"example.org/classicha.git/internal/getopt"
 )
@@ -105,20 +106,17 @@ func refuseTarget(v cluster.View, g cluster.GroupView, target string, force bool
 
 // switchover returns the request and the wait. With two nodes it needs no ssh, because either node can make the request.
 func (c *call) switchover(v cluster.View, g cluster.GroupView, target string) []run.Step {
-	node, command, what, moved := target, []string{"hb_takeover"}, g.Home+"/"+g.Key, []string{g.Label()}
+	node, switchover, moved := target, host.Switchover{Groups: g.Home + "/" + g.Key, Force: c.has("force")}, []string{g.Label()}
 	if len(c.Nodes) == 2 && target != c.Local && c.Unreachable(target) != nil {
-		node, command = c.Local, []string{"hb_standby"}
+		node, switchover.Away = c.Local, true
 	}
 	if len(c.Nodes) == 2 && v.Failover != cluster.FailoverPerGroup {
-		what = map[bool]string{true: "local", false: "foreign"}[g.Home == node]
+		switchover.Groups = map[bool]string{true: "local", false: "foreign"}[g.Home == node]
 		for _, other := range v.Groups {
 			if other.Home == g.Home && !sameGroup(g, other) {
 				moved = append(moved, other.Label())
 			}
 		}
-	}
-	if c.has("force") {
-		command = append(command, "--force")
 	}
 	request := func(ctx context.Context) error {
 		return c.AwaitView(ctx, node, groupTime, func(v cluster.View) (string, error) {
@@ -128,7 +126,7 @@ func (c *call) switchover(v cluster.View, g cluster.GroupView, target string) []
 			if i := slices.IndexFunc(v.Health.Problems, func(p cluster.Problem) bool { return p.Kind == "group_moving" && p.Subject == g.Key }); i >= 0 {
 				return v.Health.Problems[i].Text, nil
 			}
-			_, err := c.Change(ctx, node, run.Command(append(command, what)...))
+			err := c.On(node).Switchover(ctx, switchover)
 			if err != nil && strings.Contains(err.Error(), "under way") {
 				return err.Error(), nil
 			}

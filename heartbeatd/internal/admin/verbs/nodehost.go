@@ -20,7 +20,7 @@ import (
 // This file gives a new node the checks, the safeguards and the files that hb init gives a standby.
 
 func (n *newcomer) prepareSteps(ctx context.Context) ([]run.Step, error) {
-	old, err := n.Shell.Read(ctx, n.Host(n.name), n.Dir)
+	old, err := n.Shell().Read(ctx, n.Host(n.name), n.Dir)
 	if err != nil {
 		return nil, err
 	}
@@ -55,7 +55,7 @@ func (n *newcomer) prepareSteps(ctx context.Context) ([]run.Step, error) {
 
 // examineGroups fails with all the reasons for which the node could not run the groups.
 func (n *newcomer) examineGroups(ctx context.Context) (states []*storage.State, err error) {
-	services, err := n.Shell.Plan(ctx, n.Host(n.name), remote.ScanServices(n.conf, n.Dir))
+	services, err := n.Shell().Plan(ctx, n.Host(n.name), remote.ScanServices(n.conf, n.Dir))
 	if err != nil {
 		return nil, err
 	}
@@ -129,7 +129,7 @@ func (n *newcomer) copyFiles(ctx context.Context, old remote.Set) error {
 	for i, f := range files {
 		files[i].Data = []byte(n.joined[f.Name])
 	}
-	services, err := n.Shell.Plan(ctx, n.Host(n.name), scanned)
+	services, err := n.Shell().Plan(ctx, n.Host(n.name), scanned)
 	if err != nil {
 		return err
 	}
@@ -137,7 +137,7 @@ func (n *newcomer) copyFiles(ctx context.Context, old remote.Set) error {
 		n.Printf("    Warning: %s %s; %s.", item.Path, item.Text, item.Remedy)
 	}
 	differ, _ := remote.Compare(files, old)
-	if _, err := n.Shell.CopyAll(ctx, n.Host(n.name), n.Dir, files, old, differ, services); err != nil {
+	if _, err := n.Shell().CopyAll(ctx, n.Host(n.name), n.Dir, files, old, differ, services); err != nil {
 		return fmt.Errorf("%s: %w", n.name, err)
 	}
 	_, err = n.Change(ctx, n.name, bringup.GuardScript(n.conf, n.drbdConf)+"sync -f /etc")

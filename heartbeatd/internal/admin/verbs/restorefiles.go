@@ -160,7 +160,7 @@ func (r *restoration) installFiles(ctx context.Context) error {
 }
 
 func (r *restoration) installOnPeer(ctx context.Context, node string) error {
-	old, err := r.Shell.Read(ctx, r.Host(node), r.Dir)
+	old, err := r.Shell().Read(ctx, r.Host(node), r.Dir)
 	if err != nil {
 		return err
 	}

@@ -79,9 +79,9 @@ func showStatus(ctx context.Context, c *call, read func() overview.Status) error
 		return exitFailed
 	}
 	if len(s.Nodes) == 0 && s.MayImprove() && os.Geteuid() == 0 {
-		s = statusOfPeer(ctx, c.Dir, s)
+		s = c.statusOfPeer(ctx, s)
 	}
-	if text := run.Interrupted(ctx, c.Dir); text != "" {
+	if text := run.Interrupted(ctx, c.network, c.Dir); text != "" {
 		s = withInterruption(s, text)
 	}
 	if err := cmp.Or(printStatus(c, s), unfinished); err != nil || s.Severity == health.OK {
@@ -116,11 +116,10 @@ func awaited(s overview.Status) string {
 }
 
 // statusOfPeer completes the status of a node that has no View, if a peer answers.
-func statusOfPeer(ctx context.Context, dir string, own overview.Status) overview.Status {
+func (c *call) statusOfPeer(ctx context.Context, own overview.Status) overview.Status {
 	ctx, cancel := context.WithTimeout(ctx, peerTimeout)
 	defer cancel()
-	s, _ := run.Open(ctx, dir, run.Options{Out: io.Discard})
-	defer s.Close()
+	s, _ := run.Open(ctx, c.network, c.Dir, run.Options{Out: io.Discard})
 	cause := own.Problems[0]
 	cause.Subject = s.Local // The node's name may differ from the host name.
 	for _, peer := range s.Reached()[1:] {

@@ -8,12 +8,13 @@ import (
 
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/internal/admin/host"
 	"example.org/classicha.git/heartbeatd/message"
 )
 
 func hbOutput(args ...string) (string, int) {
 	var out bytes.Buffer
-	code := Program{Out: &out, Err: &out}.Main(args)
+	code := Program{Network: host.Open("/nonexistent", false), Out: &out, Err: &out}.Main(args)
 	return out.String(), code
 }
 

@@ -1,0 +1,76 @@
+package host
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"time"
+
+	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/daemon/ctl"
+)
+
+// Daemon controls heartbeat on a host.
+type Daemon interface {
+	// View returns the status as the host sees it.
+	View(ctx context.Context) (cluster.View, error)
+	// Switchover asks heartbeat to move groups. It does not wait for them.
+	Switchover(ctx context.Context, s Switchover) error
+	// StartGroup starts the groups that have a resource. With restart, it stops them first, in the same request.
+	StartGroup(ctx context.Context, resource string, restart bool) error
+	// ClearFailures makes the cluster forget the failures of a group.
+	ClearFailures(ctx context.Context, group string) error
+}
+
+// Switchover is a request to move groups.
+type Switchover struct {
+	Groups string // This is HOME/KEY, local or foreign.
+	Away   bool   // The host gives the groups to its peer. Otherwise it takes them.
+	Force  bool
+}
+
+const viewTime = 30 * time.Second
+
+func (m *machine) View(ctx context.Context) (v cluster.View, err error) {
+	ctx, cancel := context.WithTimeout(ctx, viewTime)
+	defer cancel()
+	out, err := m.read(ctx, "daemon.view")
+	if json.Unmarshal([]byte(out), &v) != nil || v.Node == "" {
+		return v, cmp.Or(err, fmt.Errorf("%s: hb_mon has printed no status", m.name))
+	}
+	return v, nil
+}
+
+func (l *local) View(ctx context.Context) (cluster.View, error) {
+	ctx, cancel := context.WithTimeout(ctx, viewTime)
+	defer cancel()
+	v, err := ctl.View(ctx, config.ControlSocket)
+	if err != nil {
+		return v, fmt.Errorf("%s: %w", l.name, err)
+	}
+	return v, nil
+}
+
+func (m *machine) Switchover(ctx context.Context, s Switchover) error {
+	function, args := "daemon.hb_takeover", []string{s.Groups}
+	if s.Away {
+		function = "daemon.hb_standby"
+	}
+	if s.Force {
+		args = []string{"--force", s.Groups}
+	}
+	return m.change(ctx, function, args...)
+}
+
+func (m *machine) StartGroup(ctx context.Context, resource string, restart bool) error {
+	if restart {
+		return m.change(ctx, "daemon.restart_group", resource)
+	}
+	return m.change(ctx, "daemon.start_group", resource)
+}
+
+func (m *machine) ClearFailures(ctx context.Context, group string) error {
+	return m.change(ctx, "daemon.hb_cleanup", "--", group)
+}

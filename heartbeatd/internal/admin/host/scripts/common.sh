@@ -1,0 +1,22 @@
+#!/bin/sh
+# These functions precede those of every other file. The caller sets $hadir and defines "input INDEX".
+
+rundir=/run/hb
+
+fail() {
+	echo "$*"
+	exit 1
+}
+
+# as_step FUNCTION ARGUMENT...: holds the lock for which the next verb waits. A daemon that the function starts does not inherit it.
+as_step() {
+	set -e
+	[ -d "$rundir" ] || mkdir -m 700 "$rundir" || [ -d "$rundir" ]
+	exec 8>>"$rundir/step.lock"
+	flock -s 8
+	(
+		exec 8>&-
+		"$@"
+	)
+	exit
+}

@@ -1,0 +1,10 @@
+#!/bin/sh
+
+view() { hb_mon -j; }
+
+start_group() { heartbeatd ResourceManager takegroup "$1"; }
+
+restart_group() {
+	heartbeatd ResourceManager givegroup "$1"
+	start_group "$1"
+}

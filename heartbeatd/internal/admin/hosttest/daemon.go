@@ -1,0 +1,265 @@
+package hosttest
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/internal/admin/host"
+	"example.org/classicha.git/heartbeatd/internal/catalog"
+)
+
+// This file models heartbeat. It uses the real parser. Groups move alone, never fail back, and start and stop at once.
+
+// Daemon is a running heartbeat.
+type Daemon struct {
+	Loaded   map[string]string // These are the files in use, by name.
+	conf     *config.Config
+	started  map[string]config.Group // by HOME/KEY
+	failures map[string]string       // This is why a group did not start, by HOME/KEY.
+}
+
+func idOf(g config.Group) string { return g.Home + "/" + g.Key }
+
+// Load starts heartbeat, or reloads it.
+func (n *Node) Load() error {
+	loaded := map[string]string{}
+	file := func(name string) config.File {
+		f := config.File{Name: path.Join(Dir, name), Mode: 0o600, Err: fs.ErrNotExist}
+		if text, exists := n.Files[f.Name]; exists {
+			f.Data, f.Err, loaded[name] = []byte(text), nil, text
+		}
+		return f
+	}
+	conf, found := config.Load(config.Files{HA: file(config.HACfName), Authkeys: file(config.AuthkeysName), Haresources: file(config.HaresourcesName), Ext: file(config.ExtName)}, n.Env())
+	if i := slices.IndexFunc(found, func(f config.Finding) bool { return f.Refuse }); i >= 0 {
+		return errors.New(found[i].Sentence())
+	}
+	n.Daemon = cmp.Or(n.Daemon, &Daemon{started: map[string]config.Group{}, failures: map[string]string{}})
+	n.Daemon.Loaded, n.Daemon.conf = loaded, conf
+	return nil
+}
+
+// StopDaemon stops heartbeat and its groups.
+func (n *Node) StopDaemon() {
+	for n.Daemon != nil && len(n.Daemon.started) > 0 {
+		n.stopGroup(sortedKeys(n.Daemon.started)[0])
+	}
+	n.Daemon = nil
+}
+
+// members returns the nodes on which heartbeat runs.
+func (w *World) members() []*Node {
+	return slices.DeleteFunc(w.sorted(), func(n *Node) bool { return n.Daemon == nil })
+}
+
+func (d *Daemon) group(id string) int {
+	return slices.IndexFunc(d.conf.Resources.Groups, func(g config.Group) bool { return idOf(g) == id })
+}
+
+// disabled reports whether any member has a stopped line for a group.
+func (w *World) disabled(id string) bool {
+	return slices.ContainsFunc(w.members(), func(n *Node) bool { return slices.Contains(n.Daemon.conf.Stopped, n.Daemon.group(id)) })
+}
+
+// ownerOf returns the node that is to run a group, or "".
+func (w *World) ownerOf(g config.Group) string {
+	id := idOf(g)
+	if w.disabled(id) {
+		return ""
+	}
+	for _, name := range append([]string{w.owners[id], g.Home}, sortedKeys(w.Nodes)...) {
+		if n := w.Nodes[name]; n != nil && n.Daemon != nil && n.Daemon.group(id) >= 0 && n.Daemon.failures[id] == "" {
+			return name
+		}
+	}
+	return ""
+}
+
+func (w *World) manageGroups() {
+	for range w.Nodes { // A group that fails to start moves on.
+		for _, n := range w.members() {
+			for id, g := range n.Daemon.started {
+				if i := n.Daemon.group(id); i < 0 || w.ownerOf(g) != n.Name || !sameResources(g, n.Daemon.conf.Resources.Groups[i]) {
+					n.stopGroup(id)
+				}
+			}
+		}
+		for _, n := range w.members() {
+			for _, g := range n.Daemon.conf.Resources.Groups {
+				if _, started := n.Daemon.started[idOf(g)]; !started && w.ownerOf(g) == n.Name {
+					w.startGroup(n, g)
+				}
+			}
+		}
+	}
+}
+
+func sameResources(a, b config.Group) bool {
+	return slices.EqualFunc(a.Resources, b.Resources, func(a, b config.Resource) bool { return a.Raw == b.Raw })
+}
+
+func unitOf(r config.Resource) string {
+	if len(r.Args) > 0 {
+		return strings.TrimSuffix(r.Script, "@") + "@" + r.Args[0] + ".service"
+	}
+	return r.Script + ".service"
+}
+
+func (w *World) startGroup(n *Node, g config.Group) {
+	id := idOf(g)
+	n.Daemon.started[id], w.owners[id] = g, n.Name
+	for _, r := range g.Resources {
+		var err error
+		switch spec := r.Spec(); {
+		case spec.Kind == catalog.Mirror:
+			err = w.promote(n, spec.Mirror)
+		case spec.Kind == catalog.Mount:
+			n.Mounts[spec.FS.Dir] = spec.FS.Device
+		case spec.RunsProgram():
+			err = n.startUnit(unitOf(r))
+		}
+		if err != nil {
+			n.stopGroup(id)
+			n.Daemon.failures[id] = err.Error()
+			return
+		}
+	}
+}
+
+func (n *Node) stopGroup(id string) {
+	for _, r := range n.Daemon.started[id].Resources {
+		switch spec := r.Spec(); {
+		case spec.Kind == catalog.Mirror && n.Mirrors[spec.Mirror] != nil:
+			n.Mirrors[spec.Mirror].Primary = false
+		case spec.Kind == catalog.Mount:
+			delete(n.Mounts, spec.FS.Dir)
+		case n.Units[unitOf(r)] != nil:
+			n.Units[unitOf(r)].Running = false
+		}
+	}
+	delete(n.Daemon.started, id)
+}
+
+// withDaemon is do for a request that needs heartbeat.
+func (h *twin) withDaemon(ctx context.Context, method string, effect func(*Daemon) error) error {
+	return h.do(ctx, method, func() error {
+		if h.Daemon == nil {
+			return fmt.Errorf("%s: heartbeat is not running", h.Name)
+		}
+		return effect(h.Daemon)
+	})
+}
+
+func (h *twin) View(ctx context.Context) (cluster.View, error) {
+	var v cluster.View
+	err := h.withDaemon(ctx, "View", func(*Daemon) error {
+		v = h.view(h.Node)
+		return nil
+	})
+	if err != nil {
+		return cluster.View{}, err
+	}
+	return v, nil
+}
+
+func (w *World) view(n *Node) cluster.View {
+	conf := n.Daemon.conf
+	v := cluster.View{Node: n.Name, Now: time.Now(), Started: time.Now().Add(-time.Hour), Status: "active", CommUp: true, Stable: true,
+		Failover: cluster.FailoverPerGroup, DeadtimeMS: conf.HA.Deadtime.Milliseconds(), KeepaliveMS: conf.HA.Keepalive.Milliseconds()}
+	for _, name := range conf.HA.Nodes {
+		node := cluster.NodeView{Name: name, Type: "normal", Status: "active", Ours: true, Stable: true}
+		if other := w.Nodes[name]; other == nil || other.Daemon == nil {
+			node.Status, node.Reset = "dead", true
+		}
+		v.Nodes = append(v.Nodes, node)
+	}
+	for _, g := range conf.Resources.Groups {
+		w.showGroup(&v, n, g)
+	}
+	for _, name := range sortedKeys(n.Mirrors) {
+		m := w.mirrorView(n, n.Mirrors[name])
+		v.Disks = append(v.Disks, cluster.DiskView{Resource: name, Disk: m.Disk, PeerDisk: m.PeerDisk, Connection: m.Connection})
+	}
+	return v
+}
+
+func (w *World) showGroup(v *cluster.View, n *Node, g config.Group) {
+	id := idOf(g)
+	view := cluster.GroupView{Key: g.Key, Home: g.Home, Name: g.Name, State: "stopped", Disabled: w.disabled(id)}
+	for _, r := range g.Resources {
+		view.Resources = append(view.Resources, r.Raw)
+		if m := n.Mirrors[r.Spec().Mirror]; m != nil {
+			mirror := w.mirrorView(n, m)
+			mirror.Group = g.Key
+			v.Mirrors = append(v.Mirrors, mirror)
+		}
+	}
+	for _, member := range w.members() {
+		if _, started := member.Daemon.started[id]; started {
+			view.Owner, view.State, view.Check = member.Name, "running", cluster.CheckPassed
+		}
+		if reason := member.Daemon.failures[id]; reason != "" {
+			v.Failures = append(v.Failures, cluster.FailureView{Node: member.Name, Group: g.Key, Op: "start", Reason: reason})
+		}
+	}
+	v.Groups = append(v.Groups, view)
+}
+
+func (w *World) mirrorView(n *Node, m *Mirror) cluster.MirrorView {
+	view := cluster.MirrorView{Name: m.Name, Connection: "WFConnection", Disk: n.diskState(m), PeerDisk: "DUnknown", Primary: m.Primary}
+	if peer, o := w.peerOf(n, m); peer != nil {
+		view.Connection, view.PeerDisk = "Connected", peer.diskState(o)
+	} else if m.StandAlone {
+		view.Connection = "StandAlone"
+	}
+	return view
+}
+
+func (h *twin) Switchover(ctx context.Context, s host.Switchover) error {
+	return h.withDaemon(ctx, "Switchover", func(d *Daemon) error {
+		i := slices.IndexFunc(h.members(), func(n *Node) bool { return (n != h.Node) == s.Away })
+		if i < 0 || d.group(s.Groups) < 0 {
+			return fmt.Errorf("%s: %s cannot be switched over", h.Name, s.Groups)
+		}
+		h.owners[s.Groups] = h.members()[i].Name
+		return nil
+	})
+}
+
+func (h *twin) StartGroup(ctx context.Context, resource string, restart bool) error {
+	return h.withDaemon(ctx, "StartGroup", func(d *Daemon) error {
+		for _, i := range d.conf.Resources.GroupsWith(resource) {
+			g := d.conf.Resources.Groups[i]
+			if restart {
+				h.stopGroup(idOf(g))
+			}
+			h.startGroup(h.Node, g)
+			if reason := d.failures[idOf(g)]; reason != "" {
+				return errors.New(reason)
+			}
+		}
+		return nil
+	})
+}
+
+func (h *twin) ClearFailures(ctx context.Context, group string) error {
+	return h.withDaemon(ctx, "ClearFailures", func(d *Daemon) error {
+		i, err := d.conf.Resources.GroupCalled(group)
+		if err != nil {
+			return err
+		}
+		for _, n := range h.members() {
+			delete(n.Daemon.failures, idOf(d.conf.Resources.Groups[i]))
+		}
+		return nil
+	})
+}

@@ -1,0 +1,118 @@
+package hosttest
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+)
+
+// This file models the services and their data.
+
+// Unit is a systemd unit.
+type Unit struct {
+	Enabled, Running bool
+	Broken           bool     // It fails to start.
+	Guard            []string // It starts only if these are mount points.
+	DataDir          string   // While it runs, it writes here. It is empty if the data does not matter.
+}
+
+// Data is the content of a directory or a file system.
+type Data struct {
+	Writes map[string]int // by unit
+	Stale  bool           // The directory has the note and the mode of a retired copy.
+}
+
+// Clone returns a copy. d may be nil.
+func (d *Data) Clone() *Data {
+	if d == nil {
+		return nil
+	}
+	return &Data{Writes: maps.Clone(d.Writes), Stale: d.Stale}
+}
+
+// startUnit does what systemctl start does.
+func (n *Node) startUnit(name string) error {
+	u := n.Units[name]
+	switch {
+	case u == nil || u.Broken:
+		return fmt.Errorf("%s does not start on %s", name, n.Name)
+	case slices.ContainsFunc(u.Guard, func(dir string) bool { return n.Mounts[dir] == "" }):
+		return fmt.Errorf("the mount guard keeps %s from starting on %s", name, n.Name)
+	}
+	u.Running = true
+	return nil
+}
+
+// dataAt returns what a program finds in a directory, and the mirror that it is on, if any.
+func (n *Node) dataAt(dir string) (*Data, *Mirror) {
+	for point, device := range n.Mounts {
+		if !strings.HasPrefix(dir+"/", point+"/") {
+			continue
+		}
+		if m := n.mirrorAt(device); m != nil {
+			return n.Disks[m.Disk].FS, m
+		}
+		return n.Disks[device].FS, nil
+	}
+	return n.Dirs[dir], nil
+}
+
+// serve lets each running service write once, and checks the invariants.
+func (w *World) serve() {
+	w.t.Helper()
+	running := map[string]string{}
+	for _, n := range w.sorted() {
+		for name, u := range n.Units {
+			if !u.Running || u.DataDir == "" {
+				continue
+			}
+			if other := running[name]; other != "" {
+				w.violated("%s runs on %s and on %s", name, other, n.Name)
+			}
+			running[name] = n.Name
+			w.write(n, name, u)
+		}
+	}
+	for name, count := range w.acknowledged {
+		if !slices.ContainsFunc(w.sorted(), func(n *Node) bool { return n.holds(name, count) }) {
+			w.violated("the last good copy of the data of %s is gone", name)
+		}
+	}
+}
+
+func (w *World) write(n *Node, name string, u *Unit) {
+	w.t.Helper()
+	data, m := n.dataAt(u.DataDir)
+	if data == nil || data.Writes[name] != w.acknowledged[name] {
+		w.violated("%s runs on %s without its newest data", name, n.Name)
+	}
+	w.acknowledged[name]++
+	if data.Writes == nil {
+		data.Writes = map[string]int{}
+	}
+	data.Writes[name]++
+	if m != nil {
+		w.written(n, m)
+	}
+}
+
+func (n *Node) holds(unit string, writes int) bool {
+	copies := slices.Collect(maps.Values(n.Dirs))
+	for _, d := range n.Disks {
+		copies = append(copies, d.FS)
+	}
+	return slices.ContainsFunc(copies, func(d *Data) bool { return d != nil && d.Writes[unit] == writes })
+}
+
+// RunsOn returns the node on which a unit runs, or "".
+func (w *World) RunsOn(unit string) string {
+	for _, n := range w.sorted() {
+		if u := n.Units[unit]; u != nil && u.Running {
+			return n.Name
+		}
+	}
+	return ""
+}
+
+func sortedKeys[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m)) }

@@ -1,0 +1,39 @@
+package hosttest
+
+import (
+	"fmt"
+	"strings"
+
+	"example.org/classicha.git/heartbeatd/config"
+)
+
+// State describes the world without what differs between two runs of a verb: its records, and the numbers of writes.
+func (w *World) State() string {
+	var b strings.Builder
+	for _, n := range w.sorted() {
+		line := func(format string, args ...any) { fmt.Fprintf(&b, n.Name+": "+format+"\n", args...) }
+		line("off=%t mounts=%v", n.Off, n.Mounts)
+		for _, name := range sortedKeys(n.Files) {
+			if !strings.HasPrefix(name, config.StateDir+"/") {
+				line("%s %q", name, n.Files[name])
+			}
+		}
+		if n.Daemon != nil {
+			line("heartbeat %q failures=%q", n.Daemon.Loaded, n.Daemon.failures)
+		}
+		for _, name := range sortedKeys(n.Units) {
+			line("%s %+v", name, *n.Units[name])
+		}
+		for _, name := range sortedKeys(n.Mirrors) {
+			line("%+v", *n.Mirrors[name])
+		}
+		for _, name := range sortedKeys(n.Disks) {
+			d := n.Disks[name]
+			line("%s size=%d filesystem=%t metadata=%t", name, d.Size, d.FS != nil, d.Generations != nil)
+		}
+		for _, name := range sortedKeys(n.Dirs) {
+			line("%s stale=%t", name, n.Dirs[name].Stale)
+		}
+	}
+	return b.String()
+}

@@ -1,0 +1,170 @@
+// Package hosttest is the twin of package host in memory: machines with files, units, disks and a model of both
+// daemons. Any request can fail, or be the last one of a killed verb. After each request, every running service writes,
+// and the world checks that no service runs twice, that none runs on stale data, and that the newest data still exists.
+//
+// Use it in a synctest bubble, so that a verb's waits take no time.
+package hosttest
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"testing"
+
+	"example.org/classicha.git/heartbeatd/internal/admin/host"
+)
+
+// World is a set of machines.
+type World struct {
+	t     testing.TB
+	Nodes map[string]*Node
+	// Trace has the requests of the last process, each as "NODE.METHOD".
+	Trace []string
+
+	owners       map[string]string // This is the node that is to run each group, by the group's HOME/KEY.
+	acknowledged map[string]int    // These are the writes of each service.
+}
+
+// Fault says what happens at one request of a process.
+type Fault struct {
+	Request int // This is an index of Trace.
+	Kind    FaultKind
+}
+
+// FaultKind is a kind of Fault.
+type FaultKind string
+
+// These are the faults. The zero value is none.
+const (
+	Fails     FaultKind = "fails"      // The request has no effect and returns an error.
+	LostReply FaultKind = "lost reply" // The request has its effect, but returns host.ErrCut.
+	Killed    FaultKind = "killed"     // The request has its effect, and is the last one of the process.
+)
+
+// FaultKinds lists the faults.
+var FaultKinds = []FaultKind{Fails, LostReply, Killed}
+
+var errKilled = errors.New("the process was killed")
+
+// process is one run of a verb. It implements host.Network.
+type process struct {
+	*World
+	node  *Node
+	fault Fault
+	kill  context.CancelFunc
+	dead  bool
+}
+
+// Run calls a verb as a process on a node.
+func (w *World) Run(node string, fault Fault, verb func(context.Context, host.Network) error) error {
+	ctx, kill := context.WithCancel(w.t.Context())
+	defer kill()
+	w.Trace = nil
+	err := verb(ctx, &process{World: w, node: w.Nodes[node], fault: fault, kill: kill})
+	w.Nodes[node].lockHolder = ""
+	w.Settle()
+	return err
+}
+
+func (p *process) Local() host.Local { return &twin{process: p, Node: p.node} }
+
+func (p *process) Absent(why error) host.Host {
+	return &twin{process: p, Node: NewNode(""), absent: why}
+}
+
+func (p *process) Close() {}
+
+func (p *process) Dial(ctx context.Context, to host.Login) (host.Host, error) {
+	n := p.Nodes[to.Target[strings.LastIndexByte(to.Target, '@')+1:]]
+	if n == nil {
+		return nil, fmt.Errorf("%s: the host name cannot be resolved", to.Target)
+	}
+	h := &twin{process: p, Node: n}
+	return h, h.do(ctx, "Dial", func() error { return nil })
+}
+
+func (p *process) Trust(ctx context.Context, from, to host.Host) error {
+	a, b := from.(*twin), to.(*twin)
+	return b.do(ctx, "Trust", func() error {
+		b.Trusts[a.Name] = true
+		return a.absent
+	})
+}
+
+// twin implements host.Local for one process and one node.
+type twin struct {
+	*process
+	*Node
+	absent error
+}
+
+// do carries out a request, unless a fault prevents it. Every method of host.Host goes through it.
+func (h *twin) do(ctx context.Context, method string, effect func() error) error {
+	switch {
+	case h.absent != nil:
+		return h.absent
+	case h.dead:
+		return errKilled
+	case ctx.Err() != nil:
+		return ctx.Err()
+	}
+	var fault FaultKind
+	if len(h.Trace) == h.fault.Request {
+		fault = h.fault.Kind
+	}
+	h.Trace = append(h.Trace, h.Name+"."+method)
+	switch {
+	case h.Off:
+		return fmt.Errorf("%s: ssh cannot connect", h.Name)
+	case fault == Fails:
+		return fmt.Errorf("%s: %s has failed", h.Name, method)
+	}
+	err := effect()
+	h.Settle()
+	switch fault {
+	case LostReply:
+		return fmt.Errorf("%s: %w", h.Name, host.ErrCut)
+	case Killed:
+		h.dead = true
+		h.kill()
+		return errKilled
+	}
+	return err
+}
+
+// get is do for a request with a result.
+func get[T any](ctx context.Context, h *twin, method string, result func() (T, error)) (T, error) {
+	var value, zero T
+	err := h.do(ctx, method, func() (err error) {
+		value, err = result()
+		return err
+	})
+	if err != nil {
+		return zero, err
+	}
+	return value, nil
+}
+
+// Settle lets the daemons and the services react to a change, and checks the invariants.
+func (w *World) Settle() {
+	w.t.Helper()
+	w.replicate()
+	w.manageGroups()
+	w.serve()
+}
+
+// sorted returns the nodes in the order of their names.
+func (w *World) sorted() (list []*Node) {
+	for _, name := range slices.Sorted(maps.Keys(w.Nodes)) {
+		list = append(list, w.Nodes[name])
+	}
+	return list
+}
+
+func (w *World) violated(format string, args ...any) {
+	w.t.Helper()
+	w.t.Fatalf("%s\nafter the requests %s", fmt.Sprintf(format, args...), strings.Join(w.Trace[max(len(w.Trace)-12, 0):], " "))
+}

@@ -1,0 +1,112 @@
+package verbs
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+
+	"example.org/classicha.git/heartbeatd/internal/admin/host"
+	"example.org/classicha.git/heartbeatd/internal/admin/hosttest"
+)
+
+// hbWith runs a verb on a node of the twin, and returns what it has printed. The words of line are separated by spaces.
+func hbWith(w *hosttest.World, node string, fault hosttest.Fault, line string) (string, error) {
+	var out strings.Builder
+	err := w.Run(node, fault, func(ctx context.Context, network host.Network) error {
+		v, args, _ := lookup(strings.Fields(line))
+		return Program{Dir: hosttest.Dir, Network: network, Out: &out, Err: &out}.run(ctx, v, args)
+	})
+	return out.String(), err
+}
+
+// hb runs a verb that must succeed.
+func hb(t *testing.T, w *hosttest.World, node, line string) string {
+	t.Helper()
+	out, err := hbWith(w, node, hosttest.Fault{}, line)
+	if err != nil {
+		t.Fatalf("hb %s on %s: %v\n%s", line, node, err, out)
+	}
+	return out
+}
+
+// refused runs a verb that must fail with a message that has want, and must leave the world as it was.
+func refused(t *testing.T, w *hosttest.World, node, line, want string) {
+	t.Helper()
+	before := w.State()
+	out, err := hbWith(w, node, hosttest.Fault{}, line)
+	if err == nil || !strings.Contains(err.Error(), want) {
+		t.Fatalf("hb %s on %s: got %v, want %q\n%s", line, node, err, want, out)
+	}
+	wantState(t, w.State(), before)
+}
+
+func wantState(t *testing.T, got, want string) {
+	t.Helper()
+	only := func(a, b string) string {
+		other := strings.Split(b, "\n")
+		return strings.Join(slices.DeleteFunc(strings.Split(a, "\n"), func(line string) bool { return slices.Contains(other, line) }), "\n")
+	}
+	if got != want {
+		t.Fatalf("the state has\n%s\nin place of\n%s", only(got, want), only(want, got))
+	}
+}
+
+// scenario is a verb in a situation.
+type scenario struct {
+	world      func(*testing.T) *hosttest.World
+	node, line string
+	check      func(*testing.T, *hosttest.World) // It judges the result.
+	// state replaces World.State, for example to hide random secrets.
+	state func(*hosttest.World) string
+}
+
+func pair(t *testing.T) *hosttest.World { return hosttest.Pair(t) }
+
+// explore runs the verb undisturbed, and then with each fault at each of its requests. Unless the disturbed verb
+// reports success, it is repeated. Every run must end in the same state.
+func (s scenario) explore(t *testing.T) {
+	if s.state == nil {
+		s.state = (*hosttest.World).State
+	}
+	var trace []string
+	var want string
+	synctest.Test(t, func(t *testing.T) {
+		w := s.world(t)
+		hb(t, w, s.node, s.line)
+		trace, want = w.Trace, s.state(w)
+		s.check(t, w)
+	})
+	for i, request := range trace {
+		if i >= 2 && request == trace[i-2] && strings.HasSuffix(request, ".View") { // The verb is only waiting.
+			continue
+		}
+		for _, kind := range hosttest.FaultKinds {
+			if t.Failed() {
+				return
+			}
+			t.Run(fmt.Sprintf("%s at %d %s", kind, i, request), func(t *testing.T) {
+				synctest.Test(t, func(t *testing.T) {
+					w := s.world(t)
+					if _, err := hbWith(w, s.node, hosttest.Fault{Request: i, Kind: kind}, s.line); err != nil || kind == hosttest.Killed {
+						hb(t, w, s.node, s.line)
+					}
+					s.check(t, w)
+					wantState(t, s.state(w), want)
+				})
+			})
+		}
+	}
+}
+
+// runs returns a check that a unit runs on a node, or nowhere if node is empty.
+func runs(unit, node string) func(*testing.T, *hosttest.World) {
+	return func(t *testing.T, w *hosttest.World) {
+		t.Helper()
+		if got := w.RunsOn(unit + ".service"); got != node {
+			t.Fatalf("%s runs on %q, want %q", unit, got, node)
+		}
+	}
+}
