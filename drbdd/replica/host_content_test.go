@@ -29,6 +29,8 @@ type content struct {
 	merges     bool            // Adjacent reads that start in the same moment fail together, as in the kernel's block layer.
 	batch      []replica.Disk  // the reads that have started in this moment
 
+	beforeRead func(replica.Disk) // It may be nil.
+
 	repairDelay  time.Duration // The write of a repair reaches the disk this late.
 	repairsBegun int           // the number of such writes
 }
@@ -127,6 +129,9 @@ func (c *content) readMerged() {
 func (c *content) access(a replica.Disk) replica.DiskDone {
 	first, end := a.Sector/8, a.Sector/8+uint64(a.Size/4096)
 	done := replica.DiskDone{ID: a.ID, OK: true}
+	if a.Op == replica.Read && c.beforeRead != nil {
+		c.beforeRead(a)
+	}
 	switch {
 	case a.Op == replica.Write && c.readOnly, a.Op == replica.Read && slices.Contains(c.unreadable[first:end], true):
 		done.OK = false

@@ -74,6 +74,21 @@ func TestLastDiskServesTheNeighboursOfABadBlock(t *testing.T) {
 	wantEqual(t, "unreadable blocks", a.volume().Media.Unreadable, []replica.Run{{First: 100, N: 1}})
 }
 
+// Each disk has another bad block in the range, both before and after the first repair.
+func TestReadSurvivesABlockThatGoesBadAfterItsRepair(t *testing.T) {
+	a, b := contentPair(t, nil)
+	a.unreadable[100] = true
+	b.beforeRead = func(d replica.Disk) { b.unreadable[101] = d.Size > 4096 }
+	reads := 0
+	a.beforeRead = func(d replica.Disk) {
+		if d.Size > 4096 {
+			reads++
+			a.unreadable[100] = a.unreadable[100] || reads == 2
+		}
+	}
+	wantEqual(t, "data", a.read(100, 2), []byte{1, 1})
+}
+
 func TestBadSectorOnSyncSourceCostsOneBlock(t *testing.T) {
 	for _, policy := range []replica.OnIOError{replica.Detach, replica.PassOn} {
 		a, b := contentPair(t, func(s *timedSetup) { s.options.RepairErrors, s.options.OnIOError = false, policy })

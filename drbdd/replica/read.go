@@ -21,13 +21,25 @@ func (q *appReq) read() {
 		q.remoteRead()
 	case local && q.tries&4 == 0: // the two disks may have different bad blocks in the range
 		q.tries = 4
-		v.dsk.media.repairForRead(q.Sector, q.Size, q.start)
+		q.repairAndRetry()
 	case (local || remote) && q.tries&3 == 3:
 		q.answer(EIO, 0)
 		v.logf(Error, "IO ERROR: neither local nor remote data, sector %d+%d", q.Sector, q.Size/512)
 	default:
 		q.noData()
 	}
+}
+
+// repairAndRetry allows another repair if this one succeeds, because a further block can go bad before the next read.
+func (q *appReq) repairAndRetry() {
+	m := &q.v.dsk.media
+	m.repairForRead(q.Sector, q.Size, func() {
+		q.repairs++
+		if q.repairs < repairTries && !m.isBad(metadata.Covering(q.Sector, q.Size)) {
+			q.tries = 0
+		}
+		q.start()
+	})
 }
 
 func (q *appReq) localRead() {

@@ -48,6 +48,7 @@ type appReq struct {
 	lostThere bool     // the peer's disk failed before it was stable there
 	marked    *backing // has a mark because the peer lacks it; a resync may have cleared that since
 	tries     int      // reads: 1 if the local disk has failed, 2 if the peer has, 4 after a repair
+	repairs   uint8    // reads: how many repairs have ended
 	mustFail  bool     // the write has failed on a disk that stays UpToDate
 
 	spans     [2]span // memory for diskSpan and peerSpan: see newSpan
