@@ -186,6 +186,7 @@ func TestResyncAfterCrashOfBothNodesSavesTheGoodCopy(t *testing.T) {
 		target.command(replica.Connect{Options: target.pair.net})
 		source.connect()
 		wantEqual(t, "replaced and saved blocks", []int{target.spoiled(), len(target.saved), len(source.saved)}, []int{3, 3, 0})
+		wantEqual(t, "chunks in the warning", target.volume().Scrub.Last.Changed, 3)
 	}
 }
 

@@ -138,10 +138,23 @@ func (t *syncTarget) rule(chunk uint64, source, own *chunkReport, answer func(ru
 		answer(ruleCopy)
 	case expired || source.History == chunksum.Interrupted || source.History == chunksum.Unconfirmed:
 		// The difference may be a write that was in flight. Applications can come to rely on it, so both disks need it.
-		t.saveRuns(chunk, wrong, &source.Copy, func() { answer(ruleCopy) }, keep)
+		t.saveRuns(chunk, wrong, &source.Copy, func() {
+			b.scrub.noteUnexplained()
+			answer(ruleCopy)
+		}, keep)
 	default:
 		keep()
 	}
+}
+
+// noteUnexplained counts a chunk as changed without a write, so that the status warns until the next scrub.
+func (s *scrub) noteUnexplained() {
+	s.progress.Last.Changed++
+	if s.progress.running() {
+		s.progress.Current.Changed++
+	}
+	s.v.r.changes++
+	s.b.superSoon()
 }
 
 // saveRuns saves a mask of blocks that the source's copy is going to replace.

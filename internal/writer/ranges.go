@@ -26,7 +26,11 @@ func readAt(r Request) error {
 }
 
 func writeAt(r Request) error {
-	f, err := os.OpenFile(r.File.Path, os.O_WRONLY|os.O_CREATE|syscall.O_NOFOLLOW|syscall.O_NONBLOCK, r.File.Mode)
+	flags := os.O_WRONLY | syscall.O_NOFOLLOW | syscall.O_NONBLOCK
+	if len(r.Data) > 0 {
+		flags |= os.O_CREATE
+	}
+	f, err := os.OpenFile(r.File.Path, flags, r.File.Mode)
 	if err != nil {
 		return err
 	}
@@ -35,6 +39,9 @@ func writeAt(r Request) error {
 	}
 	if err == nil {
 		_, err = f.WriteAt(r.Data, r.Offset)
+	}
+	if err == nil && r.Sync {
+		err = f.Sync()
 	}
 	return errors.Join(err, f.Close())
 }

@@ -46,6 +46,7 @@ type Request struct {
 
 	Offset   int64  `json:",omitempty"` // OpReadAt and OpWriteAt begin at this byte.
 	KeepFree bool   `json:",omitempty"` // OpWrite and OpWriteAt fail instead of using the last free space.
+	Sync     bool   `json:",omitempty"` // OpWriteAt also syncs the file.
 	Into     []byte `json:"-"`          // OpReadAt fills it, and owns it until the result arrives.
 }
 

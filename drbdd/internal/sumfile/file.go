@@ -90,6 +90,8 @@ func (f *File) Store(page int, sums *chunksum.Page) error {
 	}
 	f.crcs = append(f.crcs, make([]uint32, max(page+1-len(f.crcs), 0))...)
 	f.crcs[page] = pageCRC(data)
+	// The page is of use after a power cut too. Nothing waits for this, because a busy file system would cost the page.
+	writer.Submit(writer.Request{Op: writer.OpWriteAt, File: durable.File{Path: f.path, Mode: 0o600}, Sync: true})
 	return nil
 }
 

@@ -12,6 +12,8 @@ import (
 	"testing"
 	"time"
 
+	"golang.org/x/sys/unix"
+
 	"example.org/classicha.git/drbdd/internal/chunksum"
 	"example.org/classicha.git/internal/sickfs"
 	"example.org/classicha.git/internal/testkit"
@@ -70,6 +72,24 @@ func TestPagesOutliveACrash(t *testing.T) {
 	}
 	if _, err := f.Load(1); !errors.Is(err, ErrNoPage) {
 		t.Errorf("the page counts as valid: %v", err)
+	}
+}
+
+func TestStoredPageReachesTheDisk(t *testing.T) {
+	f, _ := open(t, sickfs.Ext4(t, t.TempDir()).Dir)
+	must(t, f.Store(0, &chunksum.Page{{1}}))
+	file, err := os.Open(f.path)
+	must(t, err)
+	defer func() { must(t, file.Close()) }()
+	var stat unix.Cachestat_t
+	clean := func() bool {
+		if err := unix.Cachestat(uint(file.Fd()), &unix.CachestatRange{}, &stat, 0); err != nil {
+			t.Skipf("this kernel does not count dirty pages: %v", err)
+		}
+		return stat.Dirty == 0
+	}
+	if !testkit.Poll(10*time.Second, clean) {
+		t.Errorf("%d pages are only in the cache", stat.Dirty)
 	}
 }
 

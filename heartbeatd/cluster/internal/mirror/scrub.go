@@ -71,7 +71,7 @@ func (m MirrorView) damage(node string) (list []model.Trouble) {
 			m.Name, node, wording.Count(int(n), "unreadable block", "unreadable blocks")))
 	}
 	if n := m.Scrub.Changed; n > 0 {
-		list = append(list, m.trouble(KindScrubChanged, false, "mirror %s on %s: the scrub found that %s changed on both disks without a write",
+		list = append(list, m.trouble(KindScrubChanged, false, "mirror %s on %s: %s changed on both disks without a known write",
 			m.Name, node, wording.Count(int(n), "chunk", "chunks")))
 	}
 	if m.Scrub.Overdue && m.Whole() { // A scrub needs two disks, and a missing one has its own problem.
