@@ -76,6 +76,7 @@ const (
 	noOwnChecksum   exception = "noOwnChecksum"
 	failedAgain     exception = "failedAgain"
 
+	restoredWrite      exception = "restoredWrite"
 	unseenWrite        exception = "unseenWrite"
 	kernelMayBeWriting exception = "kernelMayBeWriting"
 )

@@ -30,7 +30,7 @@ func (d *disk) checkRepair(slot int, after block, next *damage) {
 	}
 	for i, cs := range br.at(slot) {
 		if sector := b*perBlock + uint64(i); has(cs, s.cur[i]) && !has(cs, after[i]) && !d.v.underWay(br, sector, after[i]) {
-			if w.except(unseenWrite, d.v.unseen(sector, s.cur[i])) {
+			if w.except(unseenWrite, d.v.unseen(sector, s.cur[i])) || w.except(restoredWrite, d.restores(sector, s.cur[i], after[i])) {
 				br.at(slot)[i] = known(cs, after[i], 0)
 				d.v.mayReadAgain(br, sector, after[i])
 				continue
@@ -43,12 +43,25 @@ func (d *disk) checkRepair(slot int, after block, next *damage) {
 
 // unseen reports whether a sector has the value of a write that ended without an acknowledgement, and has not been read since.
 func (v *volume) unseen(sector, val uint64) bool {
+	x := v.writeOf(sector, val)
+	return x != nil && !x.acked && x.ended > 0 && v.lastRead[sector/perBlock] < x.ended
+}
+
+// restores reports whether a sector gets back a later, acknowledged write, and has not been read since this disk lost power.
+func (d *disk) restores(sector, before, after uint64) bool {
+	old, next := d.v.writeOf(sector, before), d.v.writeOf(sector, after)
+	later := next != nil && next.acked && (old == nil || old.ended > 0 && old.ended < next.issued)
+	return later && next.ended <= d.n.powerCutAt && d.v.lastRead[sector/perBlock] <= d.n.powerCutAt
+}
+
+// writeOf returns the write that gave a sector a value, or nil.
+func (v *volume) writeOf(sector, val uint64) *write {
 	for _, x := range slices.Backward(v.w.writes) {
 		if x != nil && !x.garbage && x.vol == v.nr && x.sector <= sector && sector < x.sector+uint64(x.sectors) && x.val(sector) == val {
-			return !x.acked && x.ended > 0 && v.lastRead[sector/perBlock] < x.ended
+			return x
 		}
 	}
-	return false
+	return nil
 }
 
 // missedBlock is a block that the source of a resync could not read, with its intended content.

@@ -11,6 +11,8 @@ import (
 
 // node is a machine with a daemon, disks, and perhaps the application.
 type node struct {
+	powerCutAt uint64 // the order of the last power cut
+
 	w     *world
 	i     int
 	clock sim.Clock

@@ -98,6 +98,7 @@ func (n *node) powerOff(down time.Duration) {
 		return
 	}
 	w.stats.PowerCuts++
+	n.powerCutAt = w.order
 	w.note("%s: power off", n)
 	n.exposed = nil
 	n.dies()
