@@ -58,6 +58,9 @@ func (n *Node) tracking(m *copies.Mirror) *arbiter.Tracking {
 	p, b := n.other(), &n.baton
 	t := &arbiter.Tracking{Copy: m.Copy, Now: n.now, PeerLate: n.now.Sub(p.heardAt) > n.cfg.Keepalive*3/2}
 	t.Lease, t.PeerLease = n.copies.Leases()
+	for i := range n.mirrors {
+		t.NoCopy = t.NoCopy || arbiter.NoCopy(n.mirrors[i].Disk) && n.mirrors[i].Resource() == m.Name
+	}
 	if p.shutDown() || p.isLeft() || p.fencing.declaredOff { // Without its daemon, the peer cannot continue alone.
 		t.Lease = 0
 	}

@@ -34,6 +34,9 @@ func (n *Node) overrideCommands(p *peer, loss DataLoss) (commands []string) {
 	if !n.commUp || p.stays() || n.returns(p) || n.quorate() && !p.shutDown() && n.recent(p.vote.raw) || n.fence.drbddAnswers() {
 		return nil
 	}
+	if slices.ContainsFunc(n.mirrors, func(m mirror.MirrorView) bool { return arbiter.NoCopy(m.Disk) && !n.disabledGroup(m) }) {
+		return nil // Only p has the data.
+	}
 	force := ""
 	if loss.Answer == arbiter.CertainLoss {
 		force = " --force"

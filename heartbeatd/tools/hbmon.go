@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/signal"
 	"strconv"
+	"strings"
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
@@ -250,11 +251,22 @@ func hbmonSentence(o hbmonOptions, err error) string {
 	}
 	if o.socket == config.ControlSocket {
 		if pid := local.BootWait(os.DirFS("/proc")); pid != "" {
-			return "heartbeat has not started, because DRBD is waiting for the peer, which may have newer data; start the peer, " +
-				`or accept the loss of its last writes: make sure that it is off, and run "drbdadm primary --force all" and "kill ` + pid + `"`
+			return hbmonAdvice(local.Cause(err, o.socket, config.HADir))
 		}
 	}
 	return ctl.ErrNotRunning.Error()
+}
+
+// hbmonAdvice puts a cause and its steps on one line, with each command in quotes.
+func hbmonAdvice(cause overview.Problem) string {
+	text := cause.Text + "."
+	for _, step := range cause.Next {
+		text += " " + step.Sentence()
+		if step.Command != "" {
+			text += ` "` + strings.ReplaceAll(step.Command, " && ", `" and "`) + `"`
+		}
+	}
+	return text
 }
 
 // hbmonUnknown is the status while there is no view.

@@ -103,6 +103,8 @@ type waitLimit struct {
 	why     string
 }
 
+const noCopy = "the local disk holds no usable copy, so do not force it: start the peer, or restore a backup"
+
 // limitOf chooses among the timeouts of a call of wait-connect as drbdsetup does
 // (drbd-cli 3.3): a special case never waits longer than the general one.
 func limitOf(args []string, v replica.VolumeView) waitLimit {
@@ -125,13 +127,19 @@ func limitOf(args []string, v replica.VolumeView) waitLimit {
 	wfc := of["wfc-timeout"]
 	degr := shorter(of["degr-wfc-timeout"], wfc)
 	outdated := shorter(of["outdated-wfc-timeout"], degr)
+	limit := waitLimit{wfc, "wfc-timeout", "the peer was connected when this node went down, and may have newer data"}
 	switch {
 	case v.PeerWasOutdated || v.Pdsk == wire.Outdated:
-		return waitLimit{outdated, "outdated-wfc-timeout", "the peer's disk was Outdated when this node went down"}
+		limit = waitLimit{outdated, "outdated-wfc-timeout", "the peer's disk was Outdated when this node went down"}
 	case v.Degraded:
-		return waitLimit{degr, "degr-wfc-timeout", "this node was Primary without its peer when it went down"}
+		limit = waitLimit{degr, "degr-wfc-timeout", "this node was Primary without its peer when it went down"}
 	}
-	return waitLimit{wfc, "wfc-timeout", "the peer was connected when this node went down, and may have newer data"}
+	if v.Disk == wire.Outdated {
+		limit.why = "the local disk is Outdated, so the peer has newer data"
+	} else if v.Disk == wire.Inconsistent || v.Disk == wire.Diskless || v.Disk == wire.Failed {
+		limit.why = noCopy
+	}
+	return limit
 }
 
 // line says what is waited for after so many seconds.
@@ -153,6 +161,7 @@ func (d *dialog) reasons() string {
 	lines := 0
 	for _, r := range d.here() {
 		var worst *waitLimit
+		unusable := false
 		args := d.conf.WaitArgs(r)
 		for _, vol := range r.Me.Volumes {
 			v, ok := now[vol.Minor]
@@ -160,12 +169,16 @@ func (d *dialog) reasons() string {
 				continue
 			}
 			l := limitOf(args, v)
+			unusable = unusable || l.why == noCopy
 			if worst == nil || worst.seconds != 0 && cmp.Compare(l.seconds, worst.seconds) > 0 || l.seconds == 0 {
 				worst = &l
 			}
 		}
 		if worst == nil {
 			continue
+		}
+		if unusable {
+			worst.why = noCopy
 		}
 		if lines++; lines > maxReasons {
 			b.WriteString("   ...\n")

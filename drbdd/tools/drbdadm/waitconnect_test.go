@@ -60,16 +60,16 @@ func TestWaitConnectCountsDown(t *testing.T) {
 		first    string // the first line drawn
 		last     string
 	}{
-		{"the peer was connected", true, replica.VolumeView{Conn: wire.WFConnection}, by{after: 3500 * time.Millisecond}, 0,
+		{"the peer was connected", true, replica.VolumeView{Disk: wire.Consistent, Conn: wire.WFConnection}, by{after: 3500 * time.Millisecond}, 0,
 			"r0/0: waiting for the peer, 19 s left of 20 [wfc-timeout]: the peer was connected when this node went down, and may have newer data; press Ctrl-C to stop waiting",
 			"r0/0: waiting for the peer, 17 s left of 20 [wfc-timeout]: the peer was connected when this node went down, and may have newer data; press Ctrl-C to stop waiting"},
-		{"alone before", true, replica.VolumeView{Conn: wire.WFConnection, Degraded: true}, by{after: 9500 * time.Millisecond, code: 5}, 5,
+		{"alone before", true, replica.VolumeView{Disk: wire.Consistent, Conn: wire.WFConnection, Degraded: true}, by{after: 9500 * time.Millisecond, code: 5}, 5,
 			"r0/0: waiting for the peer, 9 s left of 10 [degr-wfc-timeout]: this node was Primary without its peer when it went down; press Ctrl-C to stop waiting",
 			"r0/0: waiting for the peer, 1 s left of 10 [degr-wfc-timeout]: this node was Primary without its peer when it went down; press Ctrl-C to stop waiting"},
 		{"there already", true, replica.VolumeView{Conn: wire.Connected}, by{after: 100 * time.Millisecond}, 0, "", ""},
-		{"interrupted", true, replica.VolumeView{Conn: wire.WFConnection}, by{after: 1500 * time.Millisecond, signal: syscall.SIGINT}, 20,
+		{"interrupted", true, replica.VolumeView{Disk: wire.Consistent, Conn: wire.WFConnection}, by{after: 1500 * time.Millisecond, signal: syscall.SIGINT}, 20,
 			"r0/0: waiting for the peer, 19 s left of 20", "r0/0: waiting for the peer, 19 s left of 20"},
-		{"no terminal", false, replica.VolumeView{Conn: wire.WFConnection}, by{after: 3 * time.Second}, 0, "", ""},
+		{"no terminal", false, replica.VolumeView{Disk: wire.Consistent, Conn: wire.WFConnection}, by{after: 3 * time.Second}, 0, "", ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			b := newBench(t, dialogConf)
@@ -102,7 +102,7 @@ func TestWaitConnectCountsDown(t *testing.T) {
 		if asked++; asked < 2 {
 			return nil, control.ErrNoReply
 		}
-		return []control.Resource{{View: replica.View{Volumes: []replica.VolumeView{{Conn: wire.WFConnection}}}}}, nil
+		return []control.Resource{{View: replica.View{Volumes: []replica.VolumeView{{Disk: wire.Consistent, Conn: wire.WFConnection}}}}}, nil
 	}
 	synctest.Test(t, func(t *testing.T) {
 		if code := b.do("wait-connect r0"); code != 0 {
@@ -122,8 +122,10 @@ func TestDialogReasons(t *testing.T) {
 		v    replica.VolumeView
 		want string
 	}{
-		{"alone before", replica.VolumeView{Conn: wire.WFConnection, Degraded: true}, " - r0: 0 of 10 seconds are left [degr-wfc-timeout]:\n   this node was Primary without its peer when it went down\n"},
-		{"the peer was connected", replica.VolumeView{Conn: wire.WFConnection}, " - r0: 10 of 20 seconds are left [wfc-timeout]:\n   the peer was connected when this node went down, and may have newer data\n"},
+		{"alone before", replica.VolumeView{Disk: wire.Consistent, Conn: wire.WFConnection, Degraded: true}, " - r0: 0 of 10 seconds are left [degr-wfc-timeout]:\n   this node was Primary without its peer when it went down\n"},
+		{"the peer was connected", replica.VolumeView{Disk: wire.Consistent, Conn: wire.WFConnection}, " - r0: 10 of 20 seconds are left [wfc-timeout]:\n   the peer was connected when this node went down, and may have newer data\n"},
+		{"outdated", replica.VolumeView{Disk: wire.Outdated, Conn: wire.WFConnection}, " - r0: 10 of 20 seconds are left [wfc-timeout]:\n   the local disk is Outdated, so the peer has newer data\n"},
+		{"half synced", replica.VolumeView{Disk: wire.Inconsistent, Conn: wire.WFConnection}, " - r0: 10 of 20 seconds are left [wfc-timeout]:\n   the local disk holds no usable copy, so do not force it: start the peer, or restore a backup\n"},
 		{"connected", replica.VolumeView{Conn: wire.Connected}, ""},
 	} {
 		b := newBench(t, dialogConf)

@@ -49,6 +49,11 @@ const (
 	Unusable                 // The mirror is disconnected, and the local disk is Outdated or worse.
 )
 
+// NoCopy reports whether a disk in this DRBD state holds no usable data, not even old data. Nothing may advise forcing it.
+func NoCopy(state string) bool {
+	return state == "Inconsistent" || state == "Diskless" || state == "Failed"
+}
+
 // Copy is one node's state of the protocol of track_copies, for one mirror.
 type Copy struct {
 	Disk    Disk
@@ -138,6 +143,7 @@ type Tracking struct {
 	Electable bool          // This node has won the witness's vote in a contest, or can still request it.
 	PeerLate  bool          // This node may be unable to receive, so it must not make the peer give up its copy.
 	Yields    bool          // The peer can reach the clients and take over, and this node cannot reach them.
+	NoCopy    bool          // NoCopy is true of a local volume. This changes only the wording of an obstacle.
 }
 
 // PeerLeaseEnd returns when the peer has lost its right to be promoted, even if its clock is slow. Zero means never.
@@ -162,12 +168,20 @@ const (
 
 // NeedsForce reports whether there is an obstacle that only "drbdadm primary --force" overrides.
 func (t *Tracking) NeedsForce() bool {
-	why := t.Obstacle()
+	why := t.obstacle()
 	return why != "" && why != leaseExpired && t.Disk != PeerUpToDate
 }
 
 // Obstacle returns why this copy must not be promoted while the peer is gone, or "" if it may.
 func (t *Tracking) Obstacle() Reason {
+	why := t.obstacle()
+	if t.NoCopy && why != "" {
+		return "the local disk of RESOURCE holds no usable copy; start PEER, or restore a backup if its data is lost"
+	}
+	return why
+}
+
+func (t *Tracking) obstacle() Reason {
 	switch {
 	case t.Record == Reverted:
 		return "this node went back in time, and its copy of RESOURCE has not been compared with that of PEER since" + orForce

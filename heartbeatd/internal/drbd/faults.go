@@ -56,6 +56,8 @@ func (v *volume) readDamage(r control.Resource, i int) {
 	s := view.Scrub
 	v.scrub = cluster.Scrub{Running: s.Running, Waiting: s.Blocked, Overdue: i < len(r.Volumes) && r.Volumes[i].Scrub.Overdue,
 		Finished: s.Finished.UTC(), Repaired: s.Last.Repaired, Unrepaired: s.Last.Undecided + s.Last.Unreadable, Changed: s.Last.Changed, OverLimit: s.OverLimit}
+	whole := cluster.MirrorView{Connection: v.conn, Disk: v.disk, PeerDisk: v.peer}.Whole()
+	v.scrub.Resolved = s.Last.Undecided > 0 && s.Last.Unreadable == 0 && whole && v.undecided+v.outOfSync == 0
 	if i < len(r.Volumes) {
 		v.scrub.Checksums = uint8(100 * r.Volumes[i].Scrub.Covered / max(s.Total, 1))
 	}

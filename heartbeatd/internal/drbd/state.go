@@ -154,6 +154,23 @@ func (w *Watch) read(ctx context.Context) ([]volume, error) {
 	return kernelVolumes(text, w.o.Conf())
 }
 
+// Disks returns the state of each local disk, or nothing if DRBD does not tell.
+func Disks(ctx context.Context) (states []string) {
+	answer, err := askDrbdd(ctx)
+	for _, v := range drbddVolumes(answer) {
+		states = append(states, v.disk)
+	}
+	if control.NotRunning(err) {
+		text, _ := os.ReadFile(kernelProc)
+		for line := range strings.Lines(string(text)) {
+			if m := procVolume.FindStringSubmatch(line); m != nil {
+				states = append(states, m[4])
+			}
+		}
+	}
+	return states
+}
+
 func drbddVolumes(a control.Answer) (out []volume) {
 	for _, r := range a.Resources {
 		for i, v := range r.View.Volumes {

@@ -17,6 +17,11 @@ func decisions(v cluster.View) (lines []string) {
 				"  to keep the peer's: drbdadm invalidate --reset-bitmap=no "+m.Name,
 				"  The other copy's blocks are lost, so first check which copy is right,",
 				"  or let the checksums decide: drbdadm scrub "+m.Resource()+" --wait")
+			for _, g := range v.Groups {
+				if g.Key == m.Group && g.Owner != "" {
+					lines = append(lines, "  If the bad copy is on "+g.Owner+", first run: hb move "+g.Label())
+				}
+			}
 		}
 	}
 	return lines

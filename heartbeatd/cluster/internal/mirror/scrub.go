@@ -35,6 +35,8 @@ type Scrub struct {
 	Repaired   uint64    `json:"repaired_blocks,omitempty"`
 	Unrepaired uint64    `json:"unrepaired_blocks,omitempty"`
 	Changed    uint64    `json:"changed_chunks,omitempty"` // It includes what the running scrub has found.
+	// Resolved says that the unrepaired blocks were differences, and that the copies no longer differ.
+	Resolved bool `json:"resolved,omitempty"`
 	// OverLimit is the number of chunks that differ, if they are too many for automatic repairs.
 	OverLimit uint64 `json:"over_limit_chunks,omitempty"`
 	// Checksums is the percentage of the mirror for which this node has checksums.
@@ -51,7 +53,9 @@ func (s Scrub) Summary(now time.Time) string {
 	}
 	if !s.Finished.IsZero() {
 		result := "clean"
-		if s.Unrepaired+s.Changed > 0 {
+		if s.Resolved && s.Changed == 0 {
+			result = "differences resolved"
+		} else if s.Unrepaired+s.Changed > 0 {
 			result = "damage found"
 		} else if s.Repaired > 0 {
 			result = wording.Count(int(s.Repaired), "block", "blocks") + " repaired"

@@ -1,6 +1,11 @@
 package overview
 
-import "example.org/classicha.git/heartbeatd/internal/status/health"
+import (
+	"slices"
+
+	"example.org/classicha.git/heartbeatd/internal/arbiter"
+	"example.org/classicha.git/heartbeatd/internal/status/health"
+)
 
 // This file has the causes for which a node has no View.
 
@@ -49,11 +54,23 @@ func NoSocket(node string) Problem {
 	return p
 }
 
-// BootWait is the cause while DRBD's boot script, which has this PID, waits for the peer.
-func BootWait(node, pid string) Problem {
-	return absent(kindBootWait, node, "heartbeat has not started on "+node+", because DRBD is waiting for the peer, which may have newer data",
-		Step{Text: "Start the peer"},
-		Step{"Or accept the loss of its last writes: make sure that it is powered off, and run on " + node, "drbdadm primary --force all && kill " + pid})
+// BootWait is the cause while DRBD's boot script, which has this PID, waits for the peer. disks has the states of the
+// local disks. The command that forces them is offered only if each is known to hold a complete copy.
+func BootWait(node, pid string, disks []string) Problem {
+	text := "heartbeat has not started on " + node + ", because DRBD is waiting for the peer"
+	if i := slices.IndexFunc(disks, arbiter.NoCopy); i >= 0 {
+		return absent(kindBootWait, node, text+"; a local disk is "+disks[i]+" and holds no usable copy", Step{Text: "Start the peer"}, restoreStep)
+	}
+	if slices.Contains(disks, "Outdated") {
+		text += ", which has newer data (a local disk is Outdated)"
+	} else {
+		text += ", which may have newer data"
+	}
+	other := Step{"Or accept the loss of its last writes: make sure that it is powered off, and run on " + node, "drbdadm primary --force all && kill " + pid}
+	if len(disks) == 0 || slices.ContainsFunc(disks, func(d string) bool { return !oneOf(d, "UpToDate", "Consistent", "Outdated") }) {
+		other = Step{"It is unknown whether the local disks hold a usable copy. To see their state, run as root on " + node, "drbdadm dstate all"}
+	}
+	return absent(kindBootWait, node, text, Step{Text: "Start the peer"}, other)
 }
 
 // Starting is the cause in a daemon that has not made its first View yet.

@@ -9,6 +9,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/internal/arbiter"
 	"example.org/classicha.git/heartbeatd/internal/status/health"
 )
 
@@ -90,6 +91,8 @@ func capitalized(text string) string {
 
 const waitCommand = "hb status --wait"
 
+var restoreStep = Step{Text: "If the data of the peer is lost for good, restore a backup"}
+
 func (f *facts) next(p cluster.Problem, effects []cluster.Problem) []Step {
 	if p.Kind == cluster.KindNodeDead {
 		return f.nextAfterLoss(f.node(p.Subject), effects)
@@ -112,7 +115,15 @@ func (f *facts) next(p cluster.Problem, effects []cluster.Problem) []Step {
 // nextAfterLoss puts the end of an outage before the repair of the lost node. The effects begin with the blockers.
 func (f *facts) nextAfterLoss(n cluster.NodeView, effects []cluster.Problem) []Step {
 	misleading := func(e cluster.Problem) bool { return oneOf(e.Kind, "generation_behind", "cannot_decrypt") }
-	if n.Override != nil && !slices.ContainsFunc(effects, misleading) {
+	unusable := first(f.Mirrors, func(m cluster.MirrorView) bool {
+		return arbiter.NoCopy(m.Disk) && !m.Connected() && !f.group(m.Group).Disabled
+	})
+	switch {
+	case slices.ContainsFunc(effects, misleading):
+	case unusable.Name != "" && n.Name == f.partner():
+		return []Step{{Text: fmt.Sprintf("The disk of %s on %s is %s and holds no usable copy. Start %s, or reconnect it if it is running",
+			unusable.Name, f.Node, unusable.Disk, n.Name)}, restoreStep}
+	case n.Override != nil:
 		return f.override(n)
 	}
 	for _, e := range effects {
@@ -222,16 +233,24 @@ func (f *facts) nextForMirror(p cluster.Problem) []Step {
 				scrub = Step{"This is too much for bit rot. Unless a node was reverted or a backing disk was written directly, let the checksums decide, which can be undone",
 					fmt.Sprintf("%s --limit=%d", scrub.Command, n)}
 			}
-			return []Step{scrub,
-				{Text: `Your own choice applies to all blocks that still differ, and loses the other copy of each, even if each disk has some good ones. The node that loses its copy must be the standby; see "A verify found differences" in the runbook`},
-				{"To keep the copy of " + f.Node + ", run there", "drbdadm invalidate-remote --reset-bitmap=no " + word(m.Name)},
-				{"Or, to overwrite it with the peer's copy, run on " + f.Node, "drbdadm invalidate --reset-bitmap=no " + word(m.Name)}}
+			return append([]Step{scrub}, f.chooseCopy(m)...)
 		}
 		fallthrough
 	case cluster.KindMirrorUnknown, cluster.KindMirrorNoData, cluster.KindSlowCopy:
 		return []Step{{"For details, run on " + p.Node, inspect}}
 	}
 	return nil
+}
+
+// chooseCopy returns the steps that overwrite the differing blocks of one node. drbdd refuses that on the active node.
+func (f *facts) chooseCopy(m cluster.MirrorView) []Step {
+	steps := []Step{{Text: `Your own choice applies to all blocks that still differ, and loses the other copy of each, even if each disk has some good ones. The node that loses its copy must be the standby; see "A verify found differences" in the runbook`}}
+	if g := f.group(m.Group); g.Owner != "" {
+		steps = append(steps, Step{"If the bad copy is on " + g.Owner + ", which is active, first run", "hb move " + word(g.Label())})
+	}
+	return append(steps,
+		Step{"To keep the copy of " + f.Node + ", run there", "drbdadm invalidate-remote --reset-bitmap=no " + word(m.Name)},
+		Step{"Or, to overwrite it with the peer's copy, run on " + f.Node, "drbdadm invalidate --reset-bitmap=no " + word(m.Name)})
 }
 
 func (f *facts) nextForNode(p cluster.Problem) []Step {
@@ -250,6 +269,11 @@ func (f *facts) nextForNode(p cluster.Problem) []Step {
 		}
 	case cluster.KindLinkDead, "link_lossy", "link_not_open", cluster.KindPingDead:
 		return []Step{{"Check the cable, the switch and the firewall. To see the links", "hb link"}}
+	case cluster.KindSnapshotStore:
+		if strings.Contains(p.Text, "snapshot-ack") { // The other problems of a store need a repair.
+			return []Step{{"To see which snapshots are left, run on " + p.Node, "drbdadm snapshots " + word(p.Subject)},
+				{"To clear the warning, run there", "drbdadm snapshot-ack " + word(p.Subject)}}
+		}
 	case cluster.KindLinkFaulty:
 		return []Step{{"Repair the link, then run", "hb link reset"}}
 	case "fence_device_failed", "fence_device_unproven":

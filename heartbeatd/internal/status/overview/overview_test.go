@@ -36,7 +36,7 @@ func FuzzNoProblemIsLost(f *testing.F) {
 }
 
 func TestRunningNodeIsNeverDeclaredOff(t *testing.T) {
-	for _, cause := range []Problem{NotRunning("serv-a"), NoAnswer("serv-a", "it hangs"), BootWait("serv-a", "12")} {
+	for _, cause := range []Problem{NotRunning("serv-a"), NoAnswer("serv-a", "it hangs"), BootWait("serv-a", "12", []string{"Consistent"})} {
 		s := FromPeer(samples.Blocked(), cause)
 		if text := fmt.Sprint(s); strings.Contains(text, "--off") || strings.Contains(text, "--force") || s.Problems[0].Kind != cause.Kind {
 			t.Errorf("%s: %s", cause.Kind, text)
@@ -123,6 +123,54 @@ func TestPeerThatMustStayOffIsNotToBePoweredOn(t *testing.T) {
 	v := samples.DeadNode()
 	v.Troubles = append(v.Troubles, cluster.Trouble{Node: v.Node, Kind: "witness_not_informed", Subject: "serv-a", Text: "serv-a must stay off"})
 	if steps := Of(v).Problems[0].Next; len(steps) != 1 || steps[0].Text != "serv-a must stay off" {
+		t.Errorf("got %+v", steps)
+	}
+}
+
+func TestBootWaitForcesOnlyCompleteCopies(t *testing.T) {
+	for _, c := range []struct {
+		disks, want string
+		force       bool
+	}{
+		{"Consistent UpToDate", "may have newer data", true},
+		{"Consistent Outdated", "which has newer data", true},
+		{"Outdated Inconsistent", "no usable copy", false},
+		{"Diskless", "no usable copy", false},
+		{"Failed", "no usable copy", false},
+		{"Attaching", "unknown", false},
+		{"", "unknown", false},
+	} {
+		text := fmt.Sprint(BootWait("serv-b", "12", strings.Fields(c.disks)))
+		if !strings.Contains(text, c.want) || strings.Contains(text, "--force") != c.force || strings.Contains(text, "kill") != c.force {
+			t.Errorf("%q: %s", c.disks, text)
+		}
+	}
+}
+
+func TestDiskWithoutACopyNeedsThePeer(t *testing.T) {
+	for _, disk := range []string{"Inconsistent", "Diskless"} {
+		v := samples.Blocked()
+		v.Mirrors[0].Disk = disk
+		if text := fmt.Sprint(Of(v)); strings.Contains(text, "--off") || !strings.Contains(text, "no usable copy. Start serv-a") {
+			t.Errorf("%s: %s", disk, text)
+		}
+	}
+}
+
+func TestSwitchoverPrecedesTheChoiceOfACopy(t *testing.T) {
+	v := samples.Healthy()
+	v.Mirrors[0].Undecided = 4
+	v.Troubles = []cluster.Trouble{{Node: v.Node, Kind: cluster.KindMirrorDifferences, Subject: "r0", Text: "decision pending"}}
+	before, _, _ := strings.Cut(fmt.Sprint(Of(v).Problems[0].Next), "invalidate")
+	if !strings.Contains(before, "on serv-a, which is active, first run hb move postgresql") {
+		t.Errorf("got %s", before)
+	}
+}
+
+func TestSnapshotWarningNamesItsAcknowledgement(t *testing.T) {
+	v := samples.Healthy()
+	v.Troubles = []cluster.Trouble{{Node: "serv-a", Kind: cluster.KindSnapshotStore, Subject: "r0", Text: "2 were dropped (drbdadm snapshot-ack r0 clears this warning)"}}
+	if steps := Of(v).Problems[0].Next; steps[len(steps)-1].Command != "drbdadm snapshot-ack r0" {
 		t.Errorf("got %+v", steps)
 	}
 }

@@ -2,6 +2,7 @@
 package local
 
 import (
+	"context"
 	"errors"
 	"io/fs"
 	"os"
@@ -13,6 +14,7 @@ import (
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/daemon/ctl"
 	"example.org/classicha.git/heartbeatd/daemon/state"
+	"example.org/classicha.git/heartbeatd/internal/drbd"
 	"example.org/classicha.git/heartbeatd/internal/status/overview"
 )
 
@@ -36,7 +38,7 @@ func Cause(err error, socket, dir string) overview.Problem {
 		return overview.NoCluster(node, file)
 	}
 	if pid := BootWait(os.DirFS("/proc")); pid != "" {
-		return overview.BootWait(node, pid)
+		return overview.BootWait(node, pid, drbd.Disks(context.Background()))
 	}
 	return overview.NotRunning(node)
 }
