@@ -56,7 +56,10 @@ type Answers struct {
 	// Layout examines a service on the node that has the data. If it is nil, the stock configuration is assumed.
 	Layout func(word string) services.Layout
 
+	NoAddress bool // The operator wants no virtual IP, so the cluster may begin without a group.
+
 	Links  []string // interfaces on which the nodes can hear each other
+	Links6 []string // those of Links that have only IPv6
 	Keys   []byte   // an authkeys
 	Secret string   // for the mirror
 
@@ -180,8 +183,8 @@ func (a *Answers) SetGateway(s string) error {
 	switch {
 	case err != nil:
 		return err
-	case !ip.Is4():
-		return fmt.Errorf("%s is not an IPv4 address, which a ping node must have; use the router's IPv4 address, or none", ip)
+	case ip.Is6() && ip.IsLinkLocalUnicast():
+		return fmt.Errorf("%s is a link-local address, which cannot be a ping node; use the router's address on the clients' network, or none", ip)
 	case a.taken(ip):
 		return fmt.Errorf("%s belongs to the cluster itself; use the address of the router on the clients' network, or none", ip)
 	}
@@ -213,8 +216,12 @@ func (a *Answers) AddAlert(s string) error {
 	return nil
 }
 
-// SetAddress takes IP/MASK[/NIC].
+// SetAddress takes IP/MASK[/NIC], or "none".
 func (a *Answers) SetAddress(s string) error {
+	if s == "none" {
+		a.Address, a.NoAddress = "", true
+		return nil
+	}
 	parts := strings.Split(s, "/")
 	if len(parts) < 2 || len(parts) > 3 {
 		return fmt.Errorf("%q is not a valid virtual IP; give the address with its prefix length, as in 192.0.2.10/24 or 192.0.2.10/24/eth0", s)
@@ -354,7 +361,7 @@ func (a *Answers) SetWitness(s string) error {
 
 // Incomplete: a machine is missing, or something to serve.
 func (a *Answers) Incomplete() bool {
-	return len(a.Nodes) == 0 || a.Address == "" && len(a.Services) == 0 && a.Disk == "" && len(a.Groups) == 0
+	return len(a.Nodes) == 0 || !a.NoAddress && a.Address == "" && len(a.Services) == 0 && a.Disk == "" && len(a.Groups) == 0
 }
 
 // Check looks at what belongs together.
@@ -363,7 +370,7 @@ func (a *Answers) Check() error {
 	case len(a.Nodes) == 0:
 		return errors.New("the cluster has no node; name each one, as in --node=serv-a=192.0.2.11 --node=serv-b=192.0.2.12")
 	case a.Incomplete():
-		return errors.New("the cluster has no resource; give a virtual IP (--vip=192.0.2.10/24) or a service (--service=postgresql)")
+		return errors.New("the cluster has no resource; give a virtual IP (--vip=192.0.2.10/24) or a service (--service=postgresql), or begin without one (--vip=none)")
 	case len(a.Nodes) == 1 && (a.arbitrated() || a.Gateway.IsValid()):
 		return errors.New("a single node uses no fence device, witness or gateway; name the second node too, or add them later with hb node add and hb witness")
 	case a.Disk != "" && len(a.Nodes) > 2:

@@ -47,9 +47,9 @@ func (a *Answers) haCf() string {
 	a.timings(&t)
 	for i, l := range a.Links {
 		if i == 0 {
-			t.explained("bcast "+l, "heartbeat link; with two, one broken cable cannot split the cluster")
+			t.explained(a.medium(l), "heartbeat link; with two, one broken cable cannot split the cluster")
 		} else {
-			t.line("bcast %s", l)
+			t.line("%s", a.medium(l))
 		}
 	}
 	t.explained("auto_failback off", "no failback when the preferred node returns")
@@ -57,7 +57,7 @@ func (a *Answers) haCf() string {
 		t.line("node %s", n.Name)
 	}
 	if a.Gateway.IsValid() {
-		t.explained("ping "+a.Gateway.String(), "fail over if only the standby can reach the gateway")
+		t.explained(pingLine(a.Gateway), "fail over if only the standby can reach the gateway")
 		if !a.sets("respawn", "ipfail") {
 			t.line("respawn hacluster %s/ipfail", config.BinDir)
 		}

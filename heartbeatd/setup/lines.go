@@ -85,7 +85,7 @@ func (a *Answers) AddGroup(s string) error {
 // counts for the media below it.
 func (a *Answers) withLines(text string, ext bool) string {
 	var first, last strings.Builder
-	replaced := map[string]bool{"bcast": a.HasMedia()}
+	replaced := map[string]bool{"bcast": a.HasMedia(), "mcast6": a.HasMedia()}
 	for _, l := range a.Lines {
 		if l.Ext != ext {
 			continue

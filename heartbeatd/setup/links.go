@@ -1,9 +1,29 @@
 package setup
 
 import (
+	"fmt"
+	"net/netip"
 	"slices"
 	"strings"
+
+	"example.org/classicha.git/heartbeatd/config"
 )
+
+// medium returns the line for a heartbeat link. IPv6 has no broadcast. Its equivalent is the group of all nodes, which
+// switches forward to every port even if they filter multicast.
+func (a *Answers) medium(link string) string {
+	if !slices.Contains(a.Links6, link) {
+		return "bcast " + link
+	}
+	return fmt.Sprintf("mcast6 %s ff02::1 %d 1 1", link, a.HeartbeatPort())
+}
+
+func pingLine(gateway netip.Addr) string {
+	if gateway.Is6() {
+		return "ping6 " + gateway.String()
+	}
+	return "ping " + gateway.String()
+}
 
 // ManagementHosts returns the names or addresses of the fence devices and the witness.
 func (a *Answers) ManagementHosts() (hosts []string) {
@@ -22,5 +42,6 @@ func (a *Answers) ManagementHosts() (hosts []string) {
 
 // HeartbeatPort returns the UDP port of the heartbeats.
 func (a *Answers) HeartbeatPort() int {
-	return a.ha().UDPPort
+	ha, _ := config.ParseHA(config.HACfName, []byte(a.withLines("", false)), config.Env{})
+	return ha.UDPPort
 }

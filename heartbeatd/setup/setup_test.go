@@ -103,7 +103,7 @@ func TestMistakes(t *testing.T) {
 		{a.SetReplication("serv-c=198.51.100.11"), `unknown node "serv-c"`},
 		{a.SetReplication("serv-a=198.51.100.11/24"), `without a prefix length`},
 		{a.SetGateway("10.0.0.1"), `belongs to the cluster itself`},
-		{a.SetGateway("2001:db8::1"), `is not an IPv4 address`},
+		{a.SetGateway("fe80::1"), `is a link-local address`},
 		{a.AddAlert("root #"), `is not a valid alert target`},
 		{a.SetDisk("/dev/sdb1:/my data"), `"/my data" is not a valid path`},
 		{a.AddDevice("serv-c=fence_x:"), `unknown node "serv-c"; the nodes are serv-a`},

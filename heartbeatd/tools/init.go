@@ -30,7 +30,7 @@ var answerOptions = []struct {
 	take func(a *setup.Answers, s string) error
 }{
 	{getopt.Row{Name: "node", Value: "NAME=ADDRESS", Help: "a node; the first has the data; USER@NAME logs in with sudo"}, (*setup.Answers).AddNode},
-	{getopt.Row{Name: "vip", Value: "IP/BITS", Help: "the virtual IP, optionally followed by /INTERFACE"}, (*setup.Answers).SetAddress},
+	{getopt.Row{Name: "vip", Value: "IP/BITS", Help: "the virtual IP, optionally with /INTERFACE, or none"}, (*setup.Answers).SetAddress},
 	{getopt.Row{Name: "service", Value: "NAME", Help: "a systemd unit or resource script; repeat in start order"}, (*setup.Answers).AddService},
 	{getopt.Row{Name: "drbd", Value: "DISK[:DIR,...]", Help: "mirror DISK and keep the data directories on it"}, (*setup.Answers).SetDisk},
 	{getopt.Row{Name: "replication", Value: "NAME=ADDRESS", Help: "a node's address on the replication link"}, (*setup.Answers).SetReplication},

@@ -52,7 +52,7 @@ func TestHbInit(t *testing.T) {
 		t.Errorf("ha.cf with a password: %v %v", st, err)
 	}
 	start(2, "hb_init: the argument of -d or --join is empty; give a name, or omit the option\n", append(all, "-y", "-d", "")...)
-	start(2, "hb_init: the cluster has no resource; give a virtual IP (--vip=192.0.2.10/24) or a service (--service=postgresql)\n", pair...)
+	start(2, "hb_init: the cluster has no resource; give a virtual IP (--vip=192.0.2.10/24) or a service (--service=postgresql), or begin without one (--vip=none)\n", pair...)
 	start(2, "hb_init: the cluster has no node; name each one, as in --node=serv-a=192.0.2.11 --node=serv-b=192.0.2.12\n")
 	start(2, "hb_init: --service: \"my web\" is not a valid service name, because it is empty or contains a space or a special character; use the name of its unit or resource script, such as postgresql\n", append(pair, "--service", "my web")...)
 	start(2, "hb_init: unexpected argument \"serv-a\"; name a node with --node=serv-a=ADDRESS, or a service with --service=serv-a\n", "serv-a")
