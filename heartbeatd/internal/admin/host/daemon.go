@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"time"
 
@@ -14,7 +15,7 @@ import (
 
 // Daemon controls heartbeat on a host.
 type Daemon interface {
-	// View returns the status as the host sees it.
+	// View returns the status as the host sees it. It returns ErrNoProgram if the host has no heartbeatd.
 	View(ctx context.Context) (cluster.View, error)
 	// Switchover asks heartbeat to move groups. It does not wait for them.
 	Switchover(ctx context.Context, s Switchover) error
@@ -37,6 +38,10 @@ func (m *machine) View(ctx context.Context) (v cluster.View, err error) {
 	ctx, cancel := context.WithTimeout(ctx, viewTime)
 	defer cancel()
 	out, err := m.read(ctx, "daemon.view")
+	if errors.Is(err, ErrNoProgram) {
+		software, err := m.Software(ctx)
+		return v, cmp.Or(err, software.Lacks(m.name))
+	}
 	if json.Unmarshal([]byte(out), &v) != nil || v.Node == "" {
 		return v, cmp.Or(err, fmt.Errorf("%s: hb_mon has printed no status", m.name))
 	}

@@ -20,6 +20,7 @@ var ErrCut = remote.ErrCut
 type Host interface {
 	Machine
 	Daemon
+	Commands
 }
 
 // Local is the machine on which the verb runs.

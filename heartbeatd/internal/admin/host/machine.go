@@ -18,6 +18,8 @@ type Machine interface {
 	Ping(ctx context.Context) error
 	// NodeName returns the name that heartbeat would use there.
 	NodeName(ctx context.Context) (string, error)
+	// Software returns the cluster manager that is installed.
+	Software(ctx context.Context) (Software, error)
 	// ReadText returns a text file, or "" if it does not exist. A missing final newline may be added.
 	ReadText(ctx context.Context, path string) (string, error)
 	// WritePrivate replaces a file that only root can read, atomically and durably.

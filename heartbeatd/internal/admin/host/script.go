@@ -32,8 +32,9 @@ type machine struct {
 type request struct {
 	function string // This is FILE.FUNCTION, for a function in scripts/FILE.sh.
 	args     []string
-	inputs   []string // The function prints one of these with "input INDEX". They may contain any byte.
-	changes  bool     // The function stops at its first failing command, and the next verb waits for it.
+	inputs   []string      // The function prints one of these with "input INDEX". They may contain any byte.
+	changes  bool          // The function stops at its first failing command, and the next verb waits for it.
+	limit    time.Duration // It replaces remote.Patience for a function that changes nothing.
 }
 
 // read calls a function that changes nothing, and returns what it has printed. If it fails, that is the error.
@@ -66,7 +67,7 @@ func (m *machine) call(ctx context.Context, r request) (string, error) {
 	if r.changes {
 		return m.exec(ctx, b.String()+"as_step "+command(function, r.args...), changeTime)
 	}
-	return m.exec(ctx, b.String()+command(function, r.args...), remote.Patience)
+	return m.exec(ctx, b.String()+command(function, r.args...), cmp.Or(r.limit, remote.Patience))
 }
 
 func (m *machine) exec(ctx context.Context, script string, limit time.Duration) (string, error) {
@@ -76,6 +77,9 @@ func (m *machine) exec(ctx context.Context, script string, limit time.Duration) 
 	out, code, err := m.shell.Exec(ctx, m.target, m.relayed(script), limit)
 	if err == nil && code != 0 {
 		err = fmt.Errorf("%s: %s", m.name, cmp.Or(strings.TrimSpace(out), "a command failed with exit code "+strconv.Itoa(code)))
+	}
+	if code == 127 { // sh has not found a command.
+		err = noProgram(err.Error())
 	}
 	return out, err
 }

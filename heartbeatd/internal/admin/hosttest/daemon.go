@@ -152,6 +152,9 @@ func (n *Node) stopGroup(id string) {
 // withDaemon is do for a request that needs heartbeat.
 func (h *twin) withDaemon(ctx context.Context, method string, effect func(*Daemon) error) error {
 	return h.do(ctx, method, func() error {
+		if h.Installed.Program != host.Heartbeatd {
+			return h.Installed.Lacks(h.Name)
+		}
 		if h.Daemon == nil {
 			return fmt.Errorf("%s: heartbeat is not running", h.Name)
 		}
@@ -173,12 +176,14 @@ func (h *twin) View(ctx context.Context) (cluster.View, error) {
 
 func (w *World) view(n *Node) cluster.View {
 	conf := n.Daemon.conf
-	v := cluster.View{Node: n.Name, Now: time.Now(), Started: time.Now().Add(-time.Hour), Status: "active", CommUp: true, Stable: true,
+	v := cluster.View{Node: n.Name, Program: n.Installed.Version, Now: time.Now(), Started: time.Now().Add(-time.Hour), Status: "active", CommUp: true, Stable: true,
 		Failover: cluster.FailoverPerGroup, DeadtimeMS: conf.HA.Deadtime.Milliseconds(), KeepaliveMS: conf.HA.Keepalive.Milliseconds()}
 	for _, name := range conf.HA.Nodes {
 		node := cluster.NodeView{Name: name, Type: "normal", Status: "active", Ours: true, Stable: true}
 		if other := w.Nodes[name]; other == nil || other.Daemon == nil {
 			node.Status, node.Reset = "dead", true
+		} else {
+			node.Ours = other.Installed.Program == host.Heartbeatd
 		}
 		v.Nodes = append(v.Nodes, node)
 	}

@@ -8,6 +8,7 @@ import (
 
 	drbd "example.org/classicha.git/drbdd/config"
 	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/internal/admin/host"
 )
 
 // Dir is heartbeat's configuration directory on every node.
@@ -26,12 +27,15 @@ type Node struct {
 	Daemon  *Daemon // It is nil if heartbeat is not running.
 	Trusts  map[string]bool
 
-	lockHolder string
+	Installed host.Software
+
+	lockHolder  string
+	lastCommand string // This is the ID of the last RunCommand that has succeeded.
 }
 
 // NewNode returns a blank machine.
 func NewNode(name string) *Node {
-	return &Node{Name: name, Files: map[string]string{}, Units: map[string]*Unit{}, Disks: map[string]*Disk{}, Dirs: map[string]*Data{},
+	return &Node{Name: name, Installed: host.Own(), Files: map[string]string{}, Units: map[string]*Unit{}, Disks: map[string]*Disk{}, Dirs: map[string]*Data{},
 		Mounts: map[string]string{}, Mirrors: map[string]*Mirror{}, Trusts: map[string]bool{}}
 }
 

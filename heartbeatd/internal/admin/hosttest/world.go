@@ -23,6 +23,9 @@ type World struct {
 	Nodes map[string]*Node
 	// Trace has the requests of the last process, each as "NODE.METHOD".
 	Trace []string
+	// Hb runs hb on a node for RunVerb. Commands are the scripts that RunCommand knows.
+	Hb       func(node string, args []string) (output string, code int)
+	Commands map[string]func(*Node)
 
 	owners       map[string]string // This is the node that is to run each group, by the group's HOME/KEY.
 	acknowledged map[string]int    // These are the writes of each service.

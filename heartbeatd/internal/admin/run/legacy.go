@@ -2,13 +2,10 @@ package run
 
 import (
 	"context"
-	"fmt"
 	"strings"
-	"time"
 
 	"example.org/classicha.git/heartbeatd/internal/admin/host"
 	"example.org/classicha.git/heartbeatd/remote"
-	"example.org/classicha.git/internal/wording"
 )
 
 // This file serves the verbs that still write their own scripts. It is deleted with the last of them.
@@ -38,35 +35,6 @@ func (s *Session) Script(text, node, script string) Step {
 		_, err := s.Change(ctx, node, script)
 		return err
 	}}
-}
-
-// Follow calls run, and meanwhile prints the lines that appear in a file on a node. A command that writes to a file
-// survives the loss of the connection.
-func (s *Session) Follow(ctx context.Context, node, file, prefix string, run func() error) (result error) {
-	done := make(chan error, 1)
-	go func() { done <- run() }()
-	for shown, ended := 0, false; !ended; {
-		select {
-		case result = <-done:
-			ended = true
-		case <-time.After(time.Second):
-		}
-		out, err := s.Run(ctx, node, fmt.Sprintf("tail -n +%d %s && echo .", shown+1, remote.Quote(file)))
-		for line := range strings.Lines(strings.TrimSuffix(out, ".\n")) {
-			if err == nil && (ended || strings.HasSuffix(line, "\n")) {
-				shown++
-				s.Printf("%s%s", prefix, strings.Map(printable, strings.TrimRight(line, "\r\n")))
-			}
-		}
-	}
-	return result
-}
-
-func printable(r rune) rune {
-	if wording.IsUnprintable(r) {
-		return ' '
-	}
-	return r
 }
 
 // Command returns a line for a script, with every word quoted.

@@ -135,14 +135,27 @@ func (s *Session) Await(ctx context.Context, limit time.Duration, check func() (
 	}
 }
 
-// AwaitView is Await with the status on a node. It also waits while heartbeat does not answer there.
+// silenceLimit is how long heartbeat may fail to answer during a wait, for example because it is restarted.
+const silenceLimit = 3 * time.Minute
+
+// isPermanent reports whether a request to a node would fail in the same way if it were repeated.
+func (s *Session) isPermanent(node string, err error) bool {
+	return errors.Is(err, host.ErrNoProgram) || s.Unreachable(node) != nil
+}
+
+// AwaitView is Await with the status on a node. It also waits for a while if heartbeat does not answer there.
 func (s *Session) AwaitView(ctx context.Context, node string, limit time.Duration, check func(cluster.View) (waiting string, err error)) error {
+	answered := time.Now()
 	return s.Await(ctx, limit, func() (string, error) {
 		v, err := s.View(ctx, node)
-		if err != nil {
-			return err.Error(), nil
+		switch {
+		case err == nil:
+			answered = time.Now()
+			return check(v)
+		case s.isPermanent(node, err) || time.Since(answered) > silenceLimit:
+			return "", err
 		}
-		return check(v)
+		return err.Error(), nil
 	})
 }
 
@@ -153,6 +166,9 @@ func (s *Session) AwaitOK(ctx context.Context, limit time.Duration, expected ...
 		synced, end := 0.0, time.Now().Add(limit)
 		err := s.Await(ctx, 7*24*time.Hour, func() (string, error) {
 			v, err := s.View(ctx, node)
+			if s.isPermanent(node, err) {
+				return "", err
+			}
 			if err == nil && !slices.ContainsFunc(v.Health.Problems, func(p cluster.Problem) bool { return !slices.Contains(expected, p.Kind) }) {
 				return "", nil
 			} else if err == nil {

@@ -5,12 +5,10 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"example.org/classicha.git/heartbeatd/internal/admin/change"
 	"example.org/classicha.git/heartbeatd/internal/admin/run"
 	"example.org/classicha.git/heartbeatd/internal/admin/storage"
-	"example.org/classicha.git/heartbeatd/remote"
 	"example.org/classicha.git/heartbeatd/setup"
 )
 
@@ -67,14 +65,14 @@ func doubtSource(s *storage.State) error {
 
 // addOn lets a peer run the verb. It runs to its end there even if this process is killed.
 func (c *call) addOn(ctx context.Context, node string) error {
-	words := []string{"heartbeatd", "hb", "add", "--from=" + node}
+	words := []string{"add", "--from=" + node}
 	for _, name := range []string{"disk", "vip", "replication", "overwrite"} {
 		for _, value := range c.options[name] {
 			words = append(words, "--"+name+"="+value)
 		}
 	}
 	relay := func(ctx context.Context, mode string) error {
-		return c.relay(ctx, node, run.Command(slices.Concat(words, []string{mode, "--"}, c.Args)...))
+		return c.relay(ctx, node, slices.Concat(words, []string{mode, "--"}, c.Args))
 	}
 	c.Printf("%s has the data, so the command runs there.", node)
 	c.Unlock()
@@ -85,25 +83,4 @@ func (c *call) addOn(ctx context.Context, node string) error {
 		return err
 	}
 	return c.Do(ctx, []run.Step{{Text: "Let " + node + " carry out the steps above.", Run: func(ctx context.Context) error { return relay(ctx, "-y") }}})
-}
-
-// relay runs a command on a peer, and prints its output while it runs.
-func (c *call) relay(ctx context.Context, node, command string) error {
-	log, err := c.Run(ctx, node, "mkdir -p -m 700 "+run.RunDir+"; mktemp "+run.RunDir+"/output.XXXXXX")
-	if err != nil {
-		return err
-	}
-	log = strings.TrimSpace(log)
-	err = c.Follow(ctx, node, log, "", func() error {
-		_, code, err := c.Shell().Exec(ctx, c.Host(node), "exec >"+remote.Quote(log)+" 2>&1\n"+command, 7*24*time.Hour)
-		if err == nil && code != 0 {
-			return exitCode(code)
-		}
-		return err
-	})
-	_, _ = c.Run(ctx, node, run.Command("rm", log))
-	if ctx.Err() != nil {
-		c.Printf("The command continues on %s.", node)
-	}
-	return err
 }

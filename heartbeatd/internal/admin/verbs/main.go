@@ -150,6 +150,22 @@ func (p Program) run(ctx context.Context, v verb, args []string) (err error) {
 	return err
 }
 
+// relay runs hb with these arguments on a peer, and prints its output while it runs. It runs to its end there even if this
+// process is killed. Call Unlock first.
+func (c *call) relay(ctx context.Context, node string, args []string) error {
+	if err := c.RequireRelease(ctx, "0.2.0", "this verb", node); err != nil {
+		return err
+	}
+	code, err := c.On(node).RunVerb(ctx, args, func(line string) { c.Printf("%s", line) })
+	if ctx.Err() != nil {
+		c.Printf("The command continues on %s.", node)
+	}
+	if err == nil && code != 0 {
+		return exitCode(code)
+	}
+	return err
+}
+
 // withSudo replaces this process. It keeps the operator's ssh agent.
 func withSudo(args []string) error {
 	sudo, err := exec.LookPath("sudo")

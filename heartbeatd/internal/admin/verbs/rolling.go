@@ -12,11 +12,10 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
-	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/internal/admin/change"
+	"example.org/classicha.git/heartbeatd/internal/admin/host"
 	"example.org/classicha.git/heartbeatd/internal/admin/run"
 	"example.org/classicha.git/heartbeatd/internal/status/health"
-	"example.org/classicha.git/heartbeatd/remote"
 	"example.org/classicha.git/internal/getopt"
 )
 
@@ -38,8 +37,6 @@ const (
 	bootTime     = 20 * time.Minute
 	recoveryTime = 5 * time.Minute
 	bootIDScript = "cat /proc/sys/kernel/random/boot_id"
-	rollingMark  = config.StateDir + "/changes/progress/rolling-command"
-	rollingLog   = "/var/log/hb-rolling.log"
 )
 
 // rollingProgress is what a repeated command needs to know.
@@ -164,17 +161,9 @@ func (r *rollout) evacuate(ctx context.Context, node string) error {
 
 // runCommand leaves a mark on the node, so that a repeated verb does not repeat the command.
 func (r *rollout) runCommand(ctx context.Context, node string) error {
-	mark := strconv.FormatInt(r.progress.Began.UnixNano(), 10)
-	if _, err := r.Change(ctx, node, "umask 077; rm -f "+rollingLog+"; : >"+rollingLog); err != nil {
-		return err
-	}
-	err := r.Follow(ctx, node, rollingLog, "    "+node+": ", func() error {
-		_, err := r.Change(ctx, node, fmt.Sprintf("[ \"$(cat %s 2>/dev/null)\" != %s ] || exit 0\nDEBIAN_FRONTEND=noninteractive sh -c %s >>%s 2>&1\n%s",
-			rollingMark, mark, remote.Quote(r.Args[0]), rollingLog, run.WriteFile(rollingMark, mark)))
-		return err
-	})
+	err := r.On(node).RunCommand(ctx, strconv.FormatInt(r.progress.Began.UnixNano(), 10), r.Args[0], func(line string) { r.Printf("    %s: %s", node, line) })
 	if err != nil {
-		return fmt.Errorf("%w\nThe remaining nodes were not touched. The output is in %s on %s. Fix the cause, and repeat the command", err, rollingLog, node)
+		return fmt.Errorf("%w\nThe remaining nodes were not touched. The output is in %s on %s. Fix the cause, and repeat the command", err, host.CommandLog, node)
 	}
 	return nil
 }

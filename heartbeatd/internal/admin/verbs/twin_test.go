@@ -14,6 +14,12 @@ import (
 
 // hbWith runs a verb on a node of the twin, and returns what it has printed. The words of line are separated by spaces.
 func hbWith(w *hosttest.World, node string, fault hosttest.Fault, line string) (string, error) {
+	w.Hb = func(node string, args []string) (string, int) {
+		var message strings.Builder
+		out, err := hbWith(w, node, hosttest.Fault{}, strings.Join(args, " "))
+		code := Program{Err: &message}.exit("hb", err)
+		return out + message.String(), code
+	}
 	var out strings.Builder
 	err := w.Run(node, fault, func(ctx context.Context, network host.Network) error {
 		v, args, _ := lookup(strings.Fields(line))

@@ -22,3 +22,15 @@ lock_holder() {
 }
 
 step_running() { [ ! -e "$rundir/step.lock" ] || flock -w 1 "$rundir/step.lock" true || echo yes; }
+
+software() {
+	for program in heartbeatd /usr/libexec/heartbeat/heartbeatd; do
+		if command -v "$program" >/dev/null; then
+			"$program" --version
+			return
+		fi
+	done
+	for program in /usr/libexec/heartbeat/heartbeat /usr/lib/heartbeat/heartbeat /usr/lib64/heartbeat/heartbeat; do
+		[ ! -x "$program" ] || echo "Heartbeat $("$program" -V)"
+	done
+}
