@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/internal/admin/files"
 	"example.org/classicha.git/heartbeatd/internal/admin/run"
 	"example.org/classicha.git/heartbeatd/remote"
 )
@@ -52,7 +53,7 @@ type Change struct {
 
 // Current returns the files that are in effect, for a verb to edit. It first offers to finish an interrupted change, and it
 // refuses if the operator has made edits that are not applied. To leave a node out, add it to the session's Without.
-func Current(ctx context.Context, s *run.Session) (Files, error) {
+func Current(ctx context.Context, s *run.Session) (files.Set, error) {
 	v, m, err := settled(ctx, s)
 	if err == nil && v.history.last().unfinished() {
 		if err := resume(ctx, s, v); err != nil {
@@ -84,7 +85,7 @@ func settled(ctx context.Context, s *run.Session) (*survey, merged, error) {
 }
 
 // Prepare checks new files on all nodes and changes nothing. files is an edited result of Current.
-func Prepare(ctx context.Context, s *run.Session, files Files, o Options) (*Change, error) {
+func Prepare(ctx context.Context, s *run.Session, files files.Set, o Options) (*Change, error) {
 	v, m, err := settled(ctx, s)
 	if err != nil {
 		return nil, err
@@ -103,7 +104,7 @@ func Prepare(ctx context.Context, s *run.Session, files Files, o Options) (*Chan
 }
 
 // Apply prepares and carries out a change within a step of a longer plan. It does nothing if the files are in effect.
-func Apply(ctx context.Context, s *run.Session, files Files, o Options) error {
+func Apply(ctx context.Context, s *run.Session, files files.Set, o Options) error {
 	c, err := Prepare(ctx, s, files, o)
 	if err != nil {
 		return err
@@ -120,9 +121,9 @@ func Apply(ctx context.Context, s *run.Session, files Files, o Options) error {
 func newChange(s *run.Session, v *survey, m merged, o Options) *Change {
 	o.Source = s.Local
 	r := &record{Version: 1, ID: v.history.nextID(), Title: s.Title, Time: time.Now().Round(time.Second), Phase: pending, Options: o,
-		old: m.old, next: m.next, found: map[string]Files{}}
+		old: m.old, next: m.next, found: map[string]files.Set{}}
 	for _, n := range v.nodes {
-		r.found[n.name] = Files{}
+		r.found[n.name] = files.Set{}
 		for _, name := range changedNames(n.disk, m.next[n.name]) {
 			if n.disk[name] != m.old[n.name][name] {
 				r.found[n.name][name] = n.disk[name]
@@ -180,7 +181,7 @@ func (c *Change) Show() {
 }
 
 // Show prints how a verb is going to edit the files, if they cannot be checked before its first steps have run.
-func Show(s *run.Session, old, next Files) {
+func Show(s *run.Session, old, next files.Set) {
 	for _, name := range changedNames(old, next) {
 		s.Printf("%s:\n%s", name, strings.TrimRight(describe(name, old[name], next[name]), "\n"))
 	}

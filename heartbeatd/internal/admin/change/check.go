@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"example.org/classicha.git/heartbeatd/internal/admin/files"
 	"example.org/classicha.git/heartbeatd/internal/admin/run"
 	"example.org/classicha.git/heartbeatd/internal/bringup"
 	"example.org/classicha.git/heartbeatd/internal/bucket"
@@ -19,11 +20,11 @@ import (
 // load parses the new files and compares the files of the services.
 func (c *Change) load(ctx context.Context) (err error) {
 	next := c.next[c.s.Local]
-	if c.conf, err = next.Config(c.s.Dir); err != nil {
+	if c.conf, err = next.Config(c.s.Env()); err != nil {
 		return err
 	}
-	if slices.ContainsFunc(changedNames(c.old[c.s.Local], next), isDRBD) || slices.Contains(c.nodes[0].unadjusted, "?") {
-		if _, err := next.DRBD(c.s.Dir, c.s.Local); err != nil {
+	if slices.ContainsFunc(changedNames(c.old[c.s.Local], next), files.IsDRBD) || slices.Contains(c.nodes[0].unadjusted, "?") {
+		if _, err := next.DRBD(c.s.Env(), c.s.Local); err != nil {
 			return err
 		}
 	}
@@ -85,9 +86,9 @@ fi
 // preview lets the planner of a node judge a private copy of the files.
 func (c *Change) preview(ctx context.Context, n *node) ([]string, error) {
 	stage, etc := run.RunDir+"/stage-"+c.ID, filepath.Dir(c.s.Dir)
-	staged := Files{}
-	for _, name := range namesOf(n.disk, c.next[n.name]) {
-		if text := c.next[n.name][name]; isDRBD(name) {
+	staged := files.Set{}
+	for _, name := range files.Names(n.disk, c.next[n.name]) {
+		if text := c.next[n.name][name]; files.IsDRBD(name) {
 			staged[name] = strings.ReplaceAll(text, `"`+etc+"/drbd.d/", `"`+stage+"/drbd.d/")
 		} else {
 			staged["ha.d/"+name] = text

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/internal/admin/files"
 	"example.org/classicha.git/heartbeatd/internal/admin/run"
 	"example.org/classicha.git/internal/wording"
 )
@@ -125,8 +126,8 @@ func (v *survey) reverse(m *merged) (undoes, text string, err error) {
 	}
 	when := fmt.Sprintf("%q of %s", r.Title, r.Time.Local().Format(time.DateTime))
 	source := r.Options.Source
-	differ := func(a, b Files) bool {
-		return slices.ContainsFunc(namesOf(a, b), func(name string) bool { return !v.perNode(name) && !equivalent(name, a[name], b[name]) })
+	differ := func(a, b files.Set) bool {
+		return slices.ContainsFunc(files.Names(a, b), func(name string) bool { return !v.perNode(name) && !equivalent(name, a[name], b[name]) })
 	}
 	undoes, text, target := r.ID, "This takes back "+when+".", r.old
 	switch {
@@ -134,7 +135,7 @@ func (v *survey) reverse(m *merged) (undoes, text string, err error) {
 		undoes, text, target = handEdits, "This takes back the changes that were made without hb since "+when+".", r.next
 	case r.Options.Inverse != "":
 		return "", "", fmt.Errorf("the last change was %s, which has done more than edit files; %s", when, r.Options.Inverse)
-	case len(r.ServiceFiles) == 0 && maps.EqualFunc(r.old, r.next, func(a, b Files) bool { return len(changedNames(a, b)) == 0 }):
+	case len(r.ServiceFiles) == 0 && maps.EqualFunc(r.old, r.next, func(a, b files.Set) bool { return len(changedNames(a, b)) == 0 }):
 		return "", "", fmt.Errorf("there is no change to undo; hb has saved no files from before %s", when)
 	}
 	if undoes == r.ID { // If the change has only brought a node up to date, that node has the previous files.
@@ -145,7 +146,7 @@ func (v *survey) reverse(m *merged) (undoes, text string, err error) {
 		}
 	}
 	for node, next := range m.next {
-		for _, name := range namesOf(next, target[source]) {
+		for _, name := range files.Names(next, target[source]) {
 			if own := target[node]; own != nil && (v.perNode(name) || equivalent(name, own[name], target[source][name])) {
 				next[name] = own[name]
 			} else if !v.perNode(name) {

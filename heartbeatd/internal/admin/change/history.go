@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/internal/admin/files"
 	"example.org/classicha.git/heartbeatd/remote"
 )
 
@@ -51,8 +52,8 @@ type record struct {
 	// ServiceFiles were changed too. old/services.tar has those that existed before.
 	ServiceFiles []string `json:"service_files,omitempty"`
 
-	old, next map[string]Files
-	found     map[string]Files // These files were on disk and differed from both. They are in ID/old/NODE.found.
+	old, next map[string]files.Set
+	found     map[string]files.Set // These files were on disk and differed from both. They are in ID/old/NODE.found.
 }
 
 const (
@@ -65,7 +66,7 @@ func (r *record) dir() string { return historyDir + "/" + r.ID }
 func (r *record) unfinished() bool { return r != nil && (r.Phase == pending || r.Phase == restoring) }
 
 // result returns the files that a node has after the change. It is nil if the node did not take part.
-func (r *record) result(node string) Files {
+func (r *record) result(node string) files.Set {
 	switch {
 	case r == nil:
 		return nil
@@ -147,7 +148,7 @@ func parseHistory(archive []byte) (h history) {
 		if header.Typeflag != tar.TypeReg || !validID.MatchString(parts[0]) || !filepath.IsLocal(parts[len(parts)-1]) {
 			continue
 		}
-		r := cmp.Or(byID[parts[0]], &record{old: map[string]Files{}, next: map[string]Files{}, found: map[string]Files{}})
+		r := cmp.Or(byID[parts[0]], &record{old: map[string]files.Set{}, next: map[string]files.Set{}, found: map[string]files.Set{}})
 		byID[parts[0]] = r
 		data, _ := io.ReadAll(io.LimitReader(in, int64(len(archive))))
 		if len(parts) == 4 {
@@ -173,16 +174,16 @@ func (r *record) addFile(side, node, name, text string) {
 		set = r.next
 	}
 	if set[node] == nil {
-		set[node] = Files{}
+		set[node] = files.Set{}
 	}
 	set[node][name] = text
 }
 
 // unpackScript writes files below the working directory.
-func unpackScript(files Files) string {
+func unpackScript(set files.Set) string {
 	var b strings.Builder
-	for _, name := range namesOf(files) {
-		fmt.Fprintf(&b, "[ -d %s ] || mkdir -p %[1]s\n{\n%s\n} | cat >%s\n", remote.Quote("./"+path.Dir(name)), remote.Print([]byte(files[name])), remote.Quote(name))
+	for _, name := range files.Names(set) {
+		fmt.Fprintf(&b, "[ -d %s ] || mkdir -p %[1]s\n{\n%s\n} | cat >%s\n", remote.Quote("./"+path.Dir(name)), remote.Print([]byte(set[name])), remote.Quote(name))
 	}
 	return b.String()
 }
@@ -195,16 +196,16 @@ func (r *record) jsonIn(p phase) string {
 }
 
 // storeScript also writes change.json for each later phase, so that a full disk cannot keep a change from ending.
-func (r *record) storeScript(more Files) string {
-	files := Files{"change.json": r.jsonIn(r.Phase)}
-	maps.Copy(files, more)
+func (r *record) storeScript(more files.Set) string {
+	all := files.Set{"change.json": r.jsonIn(r.Phase)}
+	maps.Copy(all, more)
 	for _, p := range phases[slices.Index(phases, r.Phase)+1:] {
-		files[".phase-"+string(p)] = r.jsonIn(p)
+		all[".phase-"+string(p)] = r.jsonIn(p)
 	}
-	for format, sets := range map[string]map[string]Files{"old/%s/%s": r.old, "new/%s/%s": r.next, "old/%s" + foundSuffix + "/%s": r.found} {
+	for format, sets := range map[string]map[string]files.Set{"old/%s/%s": r.old, "new/%s/%s": r.next, "old/%s" + foundSuffix + "/%s": r.found} {
 		for node, set := range sets {
 			for name, text := range set {
-				files[fmt.Sprintf(format, node, name)] = text
+				all[fmt.Sprintf(format, node, name)] = text
 			}
 		}
 	}
@@ -221,7 +222,7 @@ mkdir .new
 %s)
 find .new -exec sync {} +
 mv .new %[3]s
-sync .`, config.StateDir, historyDir, r.ID, historySize-1, unpackScript(files))
+sync .`, config.StateDir, historyDir, r.ID, historySize-1, unpackScript(all))
 }
 
 func (r *record) phaseScript() string {

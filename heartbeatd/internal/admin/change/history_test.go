@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/internal/admin/files"
 	"example.org/classicha.git/heartbeatd/remote"
 )
 
@@ -26,7 +27,7 @@ func stored(t testing.TB, scripts ...string) []byte {
 
 func sampleRecord() *record {
 	return &record{Version: 1, ID: "000007-abcd", Title: "hb stop `exit 1`", Phase: pending,
-		old: map[string]Files{"a": {ext: "\xff\x00'\\"}}, next: map[string]Files{"a": {"drbd.d/$(exit 1) '.res": "%s\n"}}, found: map[string]Files{"a": {ext: ""}}}
+		old: map[string]files.Set{"a": {ext: "\xff\x00'\\"}}, next: map[string]files.Set{"a": {"drbd.d/$(exit 1) '.res": "%s\n"}}, found: map[string]files.Set{"a": {ext: ""}}}
 }
 
 func TestAChangeIsReadAsItWasStored(t *testing.T) {

@@ -8,6 +8,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/internal/admin/edit"
+	"example.org/classicha.git/heartbeatd/internal/admin/files"
 	"example.org/classicha.git/heartbeatd/remote"
 	"example.org/classicha.git/internal/wording"
 )
@@ -16,7 +17,7 @@ import (
 
 // running returns the version of a file that the node is known to use.
 func (n *node) running(name string) (text string, known bool) {
-	if isDRBD(name) {
+	if files.IsDRBD(name) {
 		return n.disk[name], len(n.up) > 0 && len(n.unadjusted) == 0
 	}
 	return n.loaded[name], n.loaded != nil
@@ -109,7 +110,7 @@ func (r *record) explains(n *node, name string) bool {
 
 // merged has the files of each node.
 type merged struct {
-	old, next map[string]Files
+	old, next map[string]files.Set
 	edits     []string // Each is "FILE on NODE".
 	conflicts []conflict
 }
@@ -121,13 +122,13 @@ type conflict struct {
 }
 
 func (v *survey) merge() merged {
-	m := merged{old: map[string]Files{}, next: map[string]Files{}}
-	var sets []Files
+	m := merged{old: map[string]files.Set{}, next: map[string]files.Set{}}
+	var sets []files.Set
 	for _, n := range v.nodes {
-		m.old[n.name], m.next[n.name] = Files{}, Files{}
+		m.old[n.name], m.next[n.name] = files.Set{}, files.Set{}
 		sets = append(sets, n.disk, n.loaded, v.history.last().result(n.name))
 	}
-	for _, name := range namesOf(sets...) {
+	for _, name := range files.Names(sets...) {
 		for _, n := range v.nodes {
 			text, edited := v.wanted(n, name)
 			if m.old[n.name][name], m.next[n.name][name] = v.inEffect(n, name), text; edited {

@@ -8,6 +8,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/internal/admin/files"
 	"example.org/classicha.git/heartbeatd/internal/status/health"
 )
 
@@ -17,18 +18,18 @@ const ext = config.ExtName
 func pair(a, b [2]string) *survey {
 	v := &survey{perNode: func(string) bool { return false }}
 	for i, texts := range [][2]string{a, b} {
-		v.nodes = append(v.nodes, &node{name: string(rune('a' + i)), loaded: Files{ext: texts[0]}, disk: Files{ext: texts[1]}})
+		v.nodes = append(v.nodes, &node{name: string(rune('a' + i)), loaded: files.Set{ext: texts[0]}, disk: files.Set{ext: texts[1]}})
 	}
 	return v
 }
 
 // did records a change of haext.cf on the nodes with those letters.
 func (v *survey) did(nodes, old, next string, p phase) *survey {
-	r := &record{Version: 1, ID: v.history.nextID(), Phase: p, Options: Options{Source: nodes[:1]}, old: map[string]Files{}, next: map[string]Files{}}
+	r := &record{Version: 1, ID: v.history.nextID(), Phase: p, Options: Options{Source: nodes[:1]}, old: map[string]files.Set{}, next: map[string]files.Set{}}
 	v.history = append(v.history, r)
 	for _, n := range v.nodes {
 		if strings.Contains(nodes, n.name) {
-			r.old[n.name], r.next[n.name] = Files{ext: old}, Files{ext: next}
+			r.old[n.name], r.next[n.name] = files.Set{ext: old}, files.Set{ext: next}
 			if n.history = append(n.history, r); !r.unfinished() {
 				n.finished = r.ID
 			}

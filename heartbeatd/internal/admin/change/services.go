@@ -7,6 +7,7 @@ import (
 	"reflect"
 	"slices"
 
+	"example.org/classicha.git/heartbeatd/internal/admin/files"
 	"example.org/classicha.git/heartbeatd/internal/admin/run"
 	"example.org/classicha.git/heartbeatd/internal/samefiles"
 	"example.org/classicha.git/heartbeatd/internal/services"
@@ -22,7 +23,7 @@ func (c *Change) planServices(ctx context.Context) error {
 	if c.Options.Services == NoServices || len(c.nodes) == 1 {
 		return nil
 	}
-	old, err := c.old[c.s.Local].Config(c.s.Dir)
+	old, err := c.old[c.s.Local].Config(c.s.Env())
 	if err != nil {
 		old = c.conf
 	}
@@ -86,16 +87,16 @@ func (c *Change) copyServices(ctx context.Context, n *node) error {
 }
 
 // saveServices returns an archive of the files that are about to be replaced.
-func (c *Change) saveServices(ctx context.Context) (Files, error) {
+func (c *Change) saveServices(ctx context.Context) (files.Set, error) {
 	if len(c.ServiceFiles) == 0 {
-		return Files{}, nil
+		return files.Set{}, nil
 	}
 	from := c.s.Local
 	if i := slices.IndexFunc(c.nodes, func(n *node) bool { return c.services[n.name] != nil }); i >= 0 {
 		from = c.nodes[i].name
 	}
 	archive, err := readBinary(ctx, c.s, from, "set -- "+run.Command(c.ServiceFiles...)+`tar -cP --acls --ignore-failed-read --no-recursion -- "$@" 2>/dev/null | base64`)
-	return Files{servicesArchive: string(archive)}, err
+	return files.Set{servicesArchive: string(archive)}, err
 }
 
 // undoServices puts back the files that the undone change has replaced, and removes those that it has added.

@@ -14,6 +14,7 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/internal/admin/edit"
+	"example.org/classicha.git/heartbeatd/internal/admin/files"
 	"example.org/classicha.git/heartbeatd/internal/admin/run"
 	"example.org/classicha.git/heartbeatd/internal/bringup"
 	"example.org/classicha.git/heartbeatd/remote"
@@ -33,21 +34,21 @@ func (c *Change) reloads(n *node) bool {
 	if n.loaded != nil {
 		names = append(names, changedNames(n.loaded, next)...)
 	}
-	return n.view != nil && (len(c.ServiceFiles) > 0 || slices.ContainsFunc(names, func(name string) bool { return !isDRBD(name) }) ||
+	return n.view != nil && (len(c.ServiceFiles) > 0 || slices.ContainsFunc(names, func(name string) bool { return !files.IsDRBD(name) }) ||
 		slices.ContainsFunc(n.view.Health.Problems, func(p cluster.Problem) bool { return p.Kind == "reload_needed" && p.Node == n.name }))
 }
 
 // mirrors returns the DRBD resources that a node must adjust, and those that it must take down. It leaves the others alone,
 // because drbdadm adjust would also attach a disk or connect a peer that was taken away on purpose.
-func (c *Change) mirrors(n *node, from, to Files) (adjust, down []string) {
-	old, _ := from.mirrorSettings(c.s.Dir, n.name)
-	next, err := to.mirrorSettings(c.s.Dir, n.name)
+func (c *Change) mirrors(n *node, from, to files.Set) (adjust, down []string) {
+	old, _ := mirrorSettings(from, c.s.Env(), n.name)
+	next, err := mirrorSettings(to, c.s.Env(), n.name)
 	if err != nil || c.Options.NoAdjust {
 		return nil, nil
 	}
-	for _, name := range namesOf(old, next) {
+	for _, name := range files.Names(old, next) {
 		differs := old[name] != next[name] || slices.Contains(n.unadjusted, name) && c.Options.Services == allServices ||
-			slices.ContainsFunc(namesOf(c.found[n.name]), isDRBD) && len(n.unadjusted) == 0
+			slices.ContainsFunc(files.Names(c.found[n.name]), files.IsDRBD) && len(n.unadjusted) == 0
 		switch {
 		case next[name] == "":
 			down = append(down, name)
@@ -101,7 +102,7 @@ func (c *Change) Steps() []run.Step {
 }
 
 // transition returns the steps from one set of files to another. Each step can be repeated.
-func (c *Change) transition(from, to map[string]Files) (steps []run.Step) {
+func (c *Change) transition(from, to map[string]files.Set) (steps []run.Step) {
 	nodes := slices.Clone(c.nodes)
 	slices.SortStableFunc(nodes, func(a, b *node) int { return GroupsOn(a.view, a.name) - GroupsOn(b.view, b.name) })
 	if host := c.witness(); host != "" {
@@ -151,9 +152,9 @@ func GroupsOn(v *cluster.View, node string) (count int) {
 	return count
 }
 
-func (c *Change) guardScript(files Files) string {
-	conf, err := files.Config(c.s.Dir)
-	mirrors, drbdErr := files.DRBD(c.s.Dir, c.s.Local)
+func (c *Change) guardScript(files files.Set) string {
+	conf, err := files.Config(c.s.Env())
+	mirrors, drbdErr := files.DRBD(c.s.Env(), c.s.Local)
 	if err != nil || drbdErr != nil {
 		return ":"
 	}
@@ -177,10 +178,10 @@ prepare() { # PATH MODE MASK
 `
 
 // write replaces the files of a node only when all new ones are on its disk.
-func (c *Change) write(ctx context.Context, n *node, next Files) error {
+func (c *Change) write(ctx context.Context, n *node, next files.Set) error {
 	var check, prepare, replace string
 	for _, name := range changedNames(n.disk, next) {
-		file, modes := remote.Quote(pathOf(c.s.Dir, name)), "644 u+r"
+		file, modes := remote.Quote(files.Path(c.s.Dir, name)), "644 u+r"
 		if name == config.AuthkeysName {
 			modes = "600 go="
 		} else if config.HasSecrets(name, next[name]) {

@@ -12,6 +12,7 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/internal/admin/edit"
+	"example.org/classicha.git/heartbeatd/internal/admin/files"
 	"example.org/classicha.git/heartbeatd/internal/admin/run"
 	"example.org/classicha.git/heartbeatd/internal/manifest"
 	"example.org/classicha.git/heartbeatd/remote"
@@ -20,9 +21,9 @@ import (
 // node is what was found on one node.
 type node struct {
 	name       string
-	disk       Files
+	disk       files.Set
 	view       *cluster.View // It is nil if heartbeat is not running.
-	loaded     Files         // These are the files that heartbeat uses. It is nil if they are unknown.
+	loaded     files.Set     // These are the files that heartbeat uses. It is nil if they are unknown.
 	up         []string      // These DRBD resources are up.
 	unadjusted []string      // These run with other settings than the files have. A lone "?" means that the files have errors.
 	history    history
@@ -51,20 +52,22 @@ func examine(ctx context.Context, s *run.Session) (*survey, error) {
 	}
 	v := &survey{}
 	for _, name := range s.Reached() {
-		n := &node{name: name, disk: Files{}}
+		n := &node{name: name, disk: files.Set{}}
 		if err := n.examine(ctx, s); err != nil {
 			return nil, err
 		}
 		v.nodes, v.history = append(v.nodes, n), v.history.with(n.history)
 	}
 	if v.history == nil && !slices.ContainsFunc(v.nodes, func(n *node) bool { return n.disk[config.HACfName] != "" || n.view != nil }) {
-		return nil, fmt.Errorf(`%s belongs to no cluster, because %s is missing; create a cluster with "hb init"`, s.Local, pathOf(s.Dir, config.HACfName))
+		return nil, fmt.Errorf(`%s belongs to no cluster, because %s is missing; create a cluster with "hb init"`, s.Local, files.Path(s.Dir, config.HACfName))
 	}
 	var own []string
 	for _, words := range edit.Find(v.nodes[0].disk[config.ExtName], "per_node") {
 		own = append(own, words[1:]...)
 	}
-	v.perNode = func(name string) bool { return isDRBD(name) && manifest.NewPatterns(own).Cover(pathOf(s.Dir, name)) }
+	v.perNode = func(name string) bool {
+		return files.IsDRBD(name) && manifest.NewPatterns(own).Cover(files.Path(s.Dir, name))
+	}
 	return v, nil
 }
 
@@ -77,7 +80,7 @@ func (n *node) examine(ctx context.Context, s *run.Session) (err error) {
 	}
 	var texts map[string][]byte
 	if out, err := s.Run(ctx, n.name, "heartbeatd hb --ask files"); err == nil && json.Unmarshal([]byte(out), &texts) == nil {
-		n.loaded = Files{}
+		n.loaded = files.Set{}
 		for name, text := range texts {
 			n.loaded[name] = string(text)
 		}
@@ -114,18 +117,18 @@ func readBinary(ctx context.Context, s *run.Session, node, script string) ([]byt
 	return data, nil
 }
 
-func readFiles(ctx context.Context, s *run.Session, node string) (files Files, err error) {
+func readFiles(ctx context.Context, s *run.Session, node string) (texts files.Set, err error) {
 	var set remote.Set
 	if node == s.Local {
 		set = remote.Here(s.Dir)
 	} else if set, err = s.Shell().Read(ctx, s.Host(node), s.Dir); err != nil {
 		return nil, err
 	}
-	files = Files{}
+	texts = files.Set{}
 	for _, f := range set {
-		files[f.Name] = string(f.Data)
+		texts[f.Name] = string(f.Data)
 	}
-	return files, set.Closed(node)
+	return texts, set.Closed(node)
 }
 
 // viewOf returns nil only if heartbeat is certainly not running. It waits for a daemon that is reloading.

@@ -15,6 +15,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/internal/admin/files"
 	"example.org/classicha.git/heartbeatd/internal/admin/host"
 	"example.org/classicha.git/heartbeatd/internal/status/health"
 )
@@ -77,6 +78,11 @@ func Open(ctx context.Context, network host.Network, dir string, o Options) (*Se
 		}
 	}
 	return s, ctx.Err()
+}
+
+// Env returns what a files.Set needs to parse and edit its files.
+func (s *Session) Env() files.Env {
+	return files.Env{Dir: s.Dir, Heartbeat: s.Here.Env(), DRBD: s.Here.DRBDEnv()}
 }
 
 // Reach makes a host that is not a node available under a name. login is [USER@]HOST.

@@ -10,6 +10,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/config/sysenv"
 	"example.org/classicha.git/heartbeatd/internal/admin/change"
+	"example.org/classicha.git/heartbeatd/internal/admin/files"
 	"example.org/classicha.git/heartbeatd/internal/admin/run"
 	"example.org/classicha.git/heartbeatd/internal/admin/storage"
 	"example.org/classicha.git/heartbeatd/internal/audit"
@@ -138,7 +139,7 @@ func (c *call) add(ctx context.Context) error {
 		return err
 	}
 	v, err := c.status(ctx)
-	mirrors, drbdErr := files.DRBD(c.Dir, c.Local)
+	mirrors, drbdErr := files.DRBD(c.Env(), c.Local)
 	if err := cmp.Or(err, drbdErr, refuseMaintenance(v)); err != nil {
 		return err
 	}
@@ -176,14 +177,14 @@ func (c *call) add(ctx context.Context) error {
 }
 
 // addGroup examines the nodes and carries out the steps that remain. texts are to be appended to the files. guest may be nil.
-func (c *call) addGroup(ctx context.Context, a *addition, guest *guestAddition, files change.Files, texts []setup.File) (err error) {
+func (c *call) addGroup(ctx context.Context, a *addition, guest *guestAddition, files files.Set, texts []setup.File) (err error) {
 	next, resource := withAddition(files, texts)
 	nodes, s := c.setupCluster(a.Job), &storage.State{Job: a.Job, Progress: a.Progress}
 	c.Printf("Examining the nodes...")
 	if s.Facts, err = nodes.Observe(ctx); err != nil {
 		return err
 	}
-	if _, err := next.DRBD(c.Dir, c.Local); err != nil {
+	if _, err := next.DRBD(c.Env(), c.Local); err != nil {
 		return err
 	}
 	if err := doubtSource(s); err != nil && !c.has("from") && a.Progress.UUID == "" {
@@ -229,7 +230,7 @@ func (c *call) addGroup(ctx context.Context, a *addition, guest *guestAddition, 
 }
 
 // newFailures returns what hb_check would fail on with the new files, and does not fail on now.
-func (c *call) newFailures(next change.Files) []storage.Refusal {
+func (c *call) newFailures(next files.Set) []storage.Refusal {
 	var files []setup.File
 	for name, text := range next {
 		files = append(files, setup.File{Name: name, Text: text})

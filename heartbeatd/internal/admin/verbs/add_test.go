@@ -7,12 +7,12 @@ import (
 	drbd "example.org/classicha.git/drbdd/config"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/config/configtest"
-	"example.org/classicha.git/heartbeatd/internal/admin/change"
+	"example.org/classicha.git/heartbeatd/internal/admin/files"
 	"example.org/classicha.git/heartbeatd/internal/admin/storage"
 )
 
-func filesWithOneGroup() change.Files {
-	return change.Files{
+func filesWithOneGroup() files.Set {
+	return files.Set{
 		"ha.cf":       "node a b\nbcast eth0\ndeadtime 20\nstonith_host a fence_x ip=bmc\nrespawn hacluster /usr/libexec/heartbeat/dopd\n",
 		"haresources": "# the database\na drbddisk::data \\\n  Filesystem::/dev/drbd0::/var/lib/postgresql::ext4 192.0.2.10/24 postgresql\n",
 		"haext.cf":    "monitor all # always\nmonitor postgresql\nsame /etc/postgresql\n",
@@ -20,12 +20,12 @@ func filesWithOneGroup() change.Files {
 	}
 }
 
-func parseGroupFiles(t *testing.T, f change.Files) (*config.Config, *drbd.Config) {
+func parseGroupFiles(t *testing.T, f files.Set) (*config.Config, *drbd.Config) {
 	t.Helper()
 	set := configtest.Files(f["ha.cf"], configtest.Auth, f["haresources"])
 	set.Ext = configtest.Present("haext.cf", f["haext.cf"], 0o600)
 	conf, found := config.Load(set, config.Env{Hostname: "a"})
-	mirrors, err := f.DRBD("/nowhere/ha.d", "a")
+	mirrors, err := f.DRBD(files.Env{Dir: "/etc/ha.d"}, "a")
 	if found.Refused() || err != nil {
 		t.Fatal(configtest.Sentences(found), err)
 	}

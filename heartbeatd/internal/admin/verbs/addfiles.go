@@ -13,6 +13,7 @@ import (
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/internal/admin/change"
 	"example.org/classicha.git/heartbeatd/internal/admin/edit"
+	"example.org/classicha.git/heartbeatd/internal/admin/files"
 	"example.org/classicha.git/heartbeatd/internal/admin/storage"
 	"example.org/classicha.git/heartbeatd/internal/bringup"
 	"example.org/classicha.git/heartbeatd/internal/catalog"
@@ -140,7 +141,7 @@ func firstMirrorAddresses(mirrors *drbd.Config, nodes []string) (pairs []string)
 }
 
 // withAddition appends the texts to a copy of the files. It also returns a drbd.conf with only the new resource, if there is one.
-func withAddition(files change.Files, texts []setup.File) (next change.Files, resource string) {
+func withAddition(files files.Set, texts []setup.File) (next files.Set, resource string) {
 	next = maps.Clone(files)
 	for _, f := range texts {
 		if f.Name == "drbd.conf" {

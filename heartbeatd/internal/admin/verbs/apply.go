@@ -11,6 +11,7 @@ import (
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/daemon/ctl"
 	"example.org/classicha.git/heartbeatd/internal/admin/change"
+	"example.org/classicha.git/heartbeatd/internal/admin/files"
 	"example.org/classicha.git/heartbeatd/internal/admin/run"
 	"example.org/classicha.git/heartbeatd/internal/status/health"
 	"example.org/classicha.git/heartbeatd/internal/status/overview"
@@ -99,11 +100,11 @@ func (c *call) status(ctx context.Context) (v cluster.View, first error) {
 }
 
 // configuration returns the files in effect, and what they say.
-func (c *call) configuration(ctx context.Context) (change.Files, *config.Config, error) {
+func (c *call) configuration(ctx context.Context) (files.Set, *config.Config, error) {
 	files, err := change.Current(ctx, c.Session)
 	if err != nil {
 		return nil, nil, err
 	}
-	conf, err := files.Config(c.Dir)
+	conf, err := files.Config(c.Env())
 	return files, conf, err
 }

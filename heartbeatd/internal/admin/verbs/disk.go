@@ -13,6 +13,7 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/internal/admin/change"
+	"example.org/classicha.git/heartbeatd/internal/admin/files"
 	"example.org/classicha.git/heartbeatd/internal/admin/run"
 	"example.org/classicha.git/heartbeatd/internal/admin/storage/disks"
 	"example.org/classicha.git/heartbeatd/internal/arbiter"
@@ -67,7 +68,7 @@ To discard the changes of the active node, run "hb stop GROUP" before and "hb st
 // mirroredGroup is the group that a disk verb was called for.
 type mirroredGroup struct {
 	config.Group
-	files   change.Files
+	files   files.Set
 	view    cluster.GroupView // This is empty if heartbeat is not running.
 	mirrors []disks.Mirror
 }
@@ -147,7 +148,7 @@ func (c *call) replaceDisks(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	next, err := withDisks(g.files, c.Dir, g.mirrors, node, c.options["disk"])
+	next, err := withDisks(g.files, c.Env(), g.mirrors, node, c.options["disk"])
 	if err != nil {
 		return err
 	}

@@ -8,7 +8,7 @@ import (
 
 	drbd "example.org/classicha.git/drbdd/config"
 	"example.org/classicha.git/heartbeatd/cluster"
-	"example.org/classicha.git/heartbeatd/internal/admin/change"
+	"example.org/classicha.git/heartbeatd/internal/admin/files"
 	"example.org/classicha.git/heartbeatd/internal/admin/run"
 	"example.org/classicha.git/heartbeatd/internal/admin/storage"
 	"example.org/classicha.git/heartbeatd/internal/admin/storage/disks"
@@ -18,8 +18,8 @@ import (
 // This file observes the mirrors for package disks, and carries out its steps.
 
 // observeMirrors returns the volumes of the selected DRBD resources.
-func (c *call) observeMirrors(ctx context.Context, files change.Files, selected func(*drbd.Resource) bool) ([]disks.Mirror, error) {
-	conf, err := files.DRBD(c.Dir, c.Local)
+func (c *call) observeMirrors(ctx context.Context, files files.Set, selected func(*drbd.Resource) bool) ([]disks.Mirror, error) {
+	conf, err := files.DRBD(c.Env(), c.Local)
 	if err != nil {
 		return nil, err
 	}

@@ -14,6 +14,7 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/internal/admin/change"
+	"example.org/classicha.git/heartbeatd/internal/admin/files"
 	"example.org/classicha.git/heartbeatd/internal/admin/run"
 	"example.org/classicha.git/heartbeatd/internal/admin/storage"
 	"example.org/classicha.git/heartbeatd/internal/admin/storage/disks"
@@ -51,7 +52,7 @@ type newcomer struct {
 	member     bool // Its heartbeat has joined the cluster, so only the last steps can remain.
 
 	// The fence devices come last, so that nothing can be fenced while the node is half set up.
-	current, joined, fenced change.Files
+	current, joined, fenced files.Set
 
 	conf     *config.Config // of fenced
 	drbdConf *drbd.Config
@@ -157,22 +158,22 @@ func (n *newcomer) editFiles(ctx context.Context) (err error) {
 		return err
 	}
 	peer, own := hosts.Facts[0], hosts.Facts[1]
-	if n.joined, err = withNode(n.current, n.Dir, server{peer.Hostname, peer.Addresses}, server{own.Hostname, own.Addresses}, replication); err != nil {
+	if n.joined, err = withNode(n.current, n.Env(), server{peer.Hostname, peer.Addresses}, server{own.Hostname, own.Addresses}, replication); err != nil {
 		return err
 	}
 	if err := n.chooseDisks(ctx); err != nil {
 		return err
 	}
-	if n.drbdConf, err = n.joined.DRBD(n.Dir, n.Local); err != nil {
+	if n.drbdConf, err = n.joined.DRBD(n.Env(), n.Local); err != nil {
 		return err
 	}
-	if n.conf, err = n.joined.Config(n.Dir); err != nil {
+	if n.conf, err = n.joined.Config(n.Env()); err != nil {
 		return err
 	}
 	if n.fenced, err = withFenceDevices(n.joined, n.conf, n.drbdConf, n.options["fence"]); err != nil {
 		return err
 	}
-	n.conf, err = n.fenced.Config(n.Dir)
+	n.conf, err = n.fenced.Config(n.Env())
 	return err
 }
 
@@ -183,7 +184,7 @@ func (n *newcomer) chooseDisks(ctx context.Context) (err error) {
 	if n.mirrors, err = n.observeMirrors(ctx, n.joined, has); err != nil || !n.has("disk") {
 		return err
 	}
-	if n.joined, err = withDisks(n.joined, n.Dir, n.mirrors, n.name, n.options["disk"]); err != nil {
+	if n.joined, err = withDisks(n.joined, n.Env(), n.mirrors, n.name, n.options["disk"]); err != nil {
 		return err
 	}
 	n.mirrors, err = n.observeMirrors(ctx, n.joined, has)

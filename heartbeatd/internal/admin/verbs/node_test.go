@@ -8,14 +8,14 @@ import (
 
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/internal/admin/change"
+	"example.org/classicha.git/heartbeatd/internal/admin/files"
 	"example.org/classicha.git/heartbeatd/internal/admin/storage/disks"
 )
 
 // repeatEdit checks that an edit adds the texts, and that a second one changes nothing.
-func repeatEdit(t *testing.T, files change.Files, edit func(change.Files) (change.Files, error), texts ...string) change.Files {
+func repeatEdit(t *testing.T, set files.Set, edit func(files.Set) (files.Set, error), texts ...string) files.Set {
 	t.Helper()
-	next, err := edit(files)
+	next, err := edit(set)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -31,12 +31,12 @@ func repeatEdit(t *testing.T, files change.Files, edit func(change.Files) (chang
 }
 
 func TestFilesForANewNode(t *testing.T) {
-	dir := t.TempDir() + "/ha.d"
+	dir := files.Env{Dir: "/etc/ha.d"}
 	host := func(name, address string) server {
 		return server{name, map[string][]netip.Prefix{"eth1": {netip.MustParsePrefix(address)}}}
 	}
 	a, b := host("a", "198.51.100.11/24"), host("B", "198.51.100.12/24")
-	files := change.Files{"ha.cf": "deadtime 10\nkeepalive 1\nucast eth1 198.51.100.11\nnode a\n", "haext.cf": "stonith_delay 9s\n", "drbd.conf": `resource r0 {
+	set := files.Set{"ha.cf": "deadtime 10\nkeepalive 1\nucast eth1 198.51.100.11\nnode a\n", "haext.cf": "stonith_delay 9s\n", "drbd.conf": `resource r0 {
     handlers { fence-peer "/usr/lib/heartbeat/drbd-peer-outdater"; }
     on a {
         address 198.51.100.11:7790;
@@ -45,12 +45,12 @@ func TestFilesForANewNode(t *testing.T) {
     }
 }
 `}
-	if _, err := withNode(files, dir, a, host("b", "192.0.2.12/24"), netip.Addr{}); err == nil {
+	if _, err := withNode(set, dir, a, host("b", "192.0.2.12/24"), netip.Addr{}); err == nil {
 		t.Error("an address in another network was chosen for the replication")
 	}
-	files = repeatEdit(t, files, func(f change.Files) (change.Files, error) { return withNode(f, dir, a, b, netip.Addr{}) },
+	set = repeatEdit(t, set, func(f files.Set) (files.Set, error) { return withNode(f, dir, a, b, netip.Addr{}) },
 		"node b\nucast eth1 198.51.100.12\n", "on B { volume 0 { device minor 0; disk /dev/sdb;", "address 198.51.100.12:7790;")
-	mirrors, err := files.DRBD(dir, "B")
+	mirrors, err := set.DRBD(dir, "B")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -59,23 +59,23 @@ func TestFilesForANewNode(t *testing.T) {
 		copies = append(copies, disks.Mirror{{Node: "b", Resource: "r0", Volume: *v}})
 	}
 	for _, bad := range []string{"/dev/sde", "r1=/dev/sde", "r0/1=sde", `r0/1=/dev/x"; }`} {
-		if _, err := withDisks(files, dir, copies, "b", []string{bad}); err == nil {
+		if _, err := withDisks(set, dir, copies, "b", []string{bad}); err == nil {
 			t.Errorf("--disk=%s was accepted", bad)
 		}
 	}
-	repeatEdit(t, files, func(f change.Files) (change.Files, error) {
+	repeatEdit(t, set, func(f files.Set) (files.Set, error) {
 		return withDisks(f, dir, copies, "b", []string{"r0/1=/dev/disk/by-path/0:1"})
 	}, `disk "/dev/disk/by-path/0:1";`, "disk /dev/sdc;")
 
-	ha, _ := config.ParseHA("ha.cf", []byte(files["ha.cf"]), config.Env{})
-	fence := func(devices ...string) func(change.Files) (change.Files, error) {
-		return func(f change.Files) (change.Files, error) {
+	ha, _ := config.ParseHA("ha.cf", []byte(set["ha.cf"]), config.Env{})
+	fence := func(devices ...string) func(files.Set) (files.Set, error) {
+		return func(f files.Set) (files.Set, error) {
 			return withFenceDevices(f, &config.Config{HA: ha, Ext: &config.Ext{}}, mirrors, devices)
 		}
 	}
-	files = repeatEdit(t, files, fence("a=fence_ipmilan:ip=old", `b=fence_ipmilan:password="x  #y"`), "failover_lease 36s", "fencing resource-and-stonith;")
-	files = repeatEdit(t, files, fence("a=fence_ipmilan:ip=new"), "stonith_host b fence_ipmilan ip=new", `"x  #y"`)
-	if strings.Contains(files["ha.cf"], "ip=old") {
+	set = repeatEdit(t, set, fence("a=fence_ipmilan:ip=old", `b=fence_ipmilan:password="x  #y"`), "failover_lease 36s", "fencing resource-and-stonith;")
+	set = repeatEdit(t, set, fence("a=fence_ipmilan:ip=new"), "stonith_host b fence_ipmilan ip=new", `"x  #y"`)
+	if strings.Contains(set["ha.cf"], "ip=old") {
 		t.Error("the old fence device remains")
 	}
 }

@@ -12,8 +12,8 @@ import (
 
 	drbd "example.org/classicha.git/drbdd/config"
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/internal/admin/change"
 	"example.org/classicha.git/heartbeatd/internal/admin/edit"
+	"example.org/classicha.git/heartbeatd/internal/admin/files"
 	"example.org/classicha.git/heartbeatd/internal/admin/storage/disks"
 	"example.org/classicha.git/heartbeatd/internal/bringup"
 	"example.org/classicha.git/heartbeatd/setup"
@@ -28,8 +28,8 @@ type server struct {
 }
 
 // withNode returns the files with a further node, or with the addresses of a replaced one. replication may be unset.
-func withNode(files change.Files, dir string, peer, node server, replication netip.Addr) (change.Files, error) {
-	mirrors, err := files.DRBD(dir, peer.name)
+func withNode(files files.Set, env files.Env, peer, node server, replication netip.Addr) (files.Set, error) {
+	mirrors, err := files.DRBD(env, peer.name)
 	if err != nil {
 		return nil, err
 	}
@@ -128,8 +128,8 @@ func drbdValue(s string) string {
 var diskOption = regexp.MustCompile(`^(?:([^/=][^=]*)=)?(/[\w./:,=+@-]+)$`)
 
 // withDisks returns the files with the disks of a node that the values of --disk name.
-func withDisks(files change.Files, dir string, mirrors []disks.Mirror, node string, values []string) (change.Files, error) {
-	conf, err := files.DRBD(dir, node)
+func withDisks(files files.Set, env files.Env, mirrors []disks.Mirror, node string, values []string) (files.Set, error) {
+	conf, err := files.DRBD(env, node)
 	if err != nil {
 		return nil, err
 	}
@@ -162,7 +162,7 @@ func withDisks(files change.Files, dir string, mirrors []disks.Mirror, node stri
 
 // withFenceDevices returns the files with the devices that the values of --fence describe. A cluster that had none also
 // gets the settings that hb init writes for them.
-func withFenceDevices(files change.Files, conf *config.Config, mirrors *drbd.Config, values []string) (change.Files, error) {
+func withFenceDevices(files files.Set, conf *config.Config, mirrors *drbd.Config, values []string) (files.Set, error) {
 	if len(values) == 0 {
 		return files, nil
 	}
@@ -197,7 +197,7 @@ func withFenceDevices(files change.Files, conf *config.Config, mirrors *drbd.Con
 }
 
 // fencedModel returns what hb init would write for these fence devices, with the cluster's nodes and timings.
-func fencedModel(files change.Files, conf *config.Config, mirrored bool, devices []string) (change.Files, error) {
+func fencedModel(current files.Set, conf *config.Config, mirrored bool, devices []string) (files.Set, error) {
 	if len(conf.HA.Nodes) != 2 {
 		return nil, fmt.Errorf(`with %d nodes, edit the stonith_host lines in ha.cf and run "hb apply"`, len(conf.HA.Nodes))
 	}
@@ -207,7 +207,7 @@ func fencedModel(files change.Files, conf *config.Config, mirrored bool, devices
 	}
 	_ = a.Set(fmt.Sprintf("deadtime %dms", conf.HA.Deadtime.Milliseconds()))
 	_ = a.Set(fmt.Sprintf("keepalive %dms", conf.HA.Keepalive.Milliseconds()))
-	for _, words := range append(edit.Find(files[config.ExtName], "stonith_delay"), edit.Find(files[config.ExtName], "track_copies")...) {
+	for _, words := range append(edit.Find(current[config.ExtName], "stonith_delay"), edit.Find(current[config.ExtName], "track_copies")...) {
 		_ = a.Set(strings.Join(words, " "))
 	}
 	for _, device := range devices {
@@ -215,7 +215,7 @@ func fencedModel(files change.Files, conf *config.Config, mirrored bool, devices
 			return nil, err
 		}
 	}
-	model := change.Files{}
+	model := files.Set{}
 	for _, f := range a.Files() {
 		model[f.Name] = f.Text
 	}

@@ -74,7 +74,7 @@ func (c *call) rekey(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	mirrors, err := files.DRBD(c.Dir, c.Local)
+	mirrors, err := files.DRBD(c.Env(), c.Local)
 	if err != nil {
 		return err
 	}

@@ -131,7 +131,7 @@ func (c *call) removeGroup(ctx context.Context, adding *addition, old *removal) 
 		return unknown
 	}
 	v, g, err := c.group(ctx)
-	mirrors, drbdErr := files.DRBD(c.Dir, c.Local)
+	mirrors, drbdErr := files.DRBD(c.Env(), c.Local)
 	if err := cmp.Or(err, drbdErr, refuseMaintenance(v), canLeaveAlone(conf, i)); err != nil {
 		return err
 	}
@@ -147,10 +147,10 @@ func (c *call) removeGroup(ctx context.Context, adding *addition, old *removal) 
 		return err
 	}
 	options := change.Options{KeepWarnings: true, Services: change.NoServices, Inverse: "the group now runs without the cluster"}
-	if _, err := next.Config(c.Dir); err != nil {
+	if _, err := next.Config(c.Env()); err != nil {
 		return fmt.Errorf("the configuration needs group %s: %w", g.Label(), err)
 	}
-	if _, err := next.DRBD(c.Dir, c.Local); err != nil {
+	if _, err := next.DRBD(c.Env(), c.Local); err != nil {
 		return fmt.Errorf("the DRBD configuration needs the mirror of group %s: %w", g.Label(), err)
 	}
 	change.Show(c.Session, files, next)

@@ -62,7 +62,7 @@ func (c *call) removeAll(ctx context.Context, old *removal) error {
 		return err
 	}
 	r := &removal{All: true, Keeper: c.keeper("", old)}
-	mirrors, err := files.DRBD(c.Dir, c.Local)
+	mirrors, err := files.DRBD(c.Env(), c.Local)
 	if err := cmp.Or(err, refuseMaintenance(v), c.acceptLostNodes(v, r, old)); err != nil {
 		return err
 	}

@@ -6,13 +6,13 @@ import (
 	"strings"
 
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/internal/admin/change"
 	"example.org/classicha.git/heartbeatd/internal/admin/edit"
+	"example.org/classicha.git/heartbeatd/internal/admin/files"
 	"example.org/classicha.git/heartbeatd/internal/services"
 )
 
 // withoutGroup returns the files without a group, its DRBD resources, and all that haext.cf says about it.
-func withoutGroup(files change.Files, conf *config.Config, group int, mirrors []string) (change.Files, error) {
+func withoutGroup(files files.Set, conf *config.Config, group int, mirrors []string) (files.Set, error) {
 	next, line := maps.Clone(files), -1
 	next[config.HaresourcesName] = edit.Rewrite(files[config.HaresourcesName], func(words []string) []string {
 		if len(words) > 1 {

@@ -18,6 +18,7 @@ import (
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/daemon/state"
 	"example.org/classicha.git/heartbeatd/internal/admin/change"
+	"example.org/classicha.git/heartbeatd/internal/admin/files"
 	"example.org/classicha.git/heartbeatd/internal/admin/run"
 	"example.org/classicha.git/heartbeatd/internal/admin/storage"
 	"example.org/classicha.git/heartbeatd/internal/bringup"
@@ -65,7 +66,7 @@ type restoration struct {
 	progress restoreProgress
 	program  string
 
-	files    change.Files
+	files    files.Set
 	conf     *config.Config
 	drbdConf *drbd.Config
 	volumes  []*restoredVolume

@@ -11,7 +11,8 @@ import (
 	"syscall"
 	"testing"
 
-	"example.org/classicha.git/heartbeatd/internal/admin/change"
+	"example.org/classicha.git/heartbeatd/config/sysenv"
+	"example.org/classicha.git/heartbeatd/internal/admin/files"
 	"example.org/classicha.git/heartbeatd/internal/admin/storage"
 	"example.org/classicha.git/internal/testkit"
 )
@@ -67,8 +68,8 @@ func TestRestoreInstallsTheSharedFiles(t *testing.T) {
 		"/etc/hostname": "new", "/etc/ha.d/resource.d/Filesystem": "new",
 	})
 	node, _ := os.Hostname()
-	conf, err := change.Files{"ha.cf": "ucast lo 127.0.0.1\nnode " + node + "\n", "authkeys": "auth 1\n1 sha1 secret\n",
-		"haresources": node + " Filesystem::/dev/sdb::/srv/shop own shop\n", "haext.cf": "same /etc/shop /etc/kit /etc/hostname\nper_node /etc/shop/id\n"}.Config(old + "/etc/ha.d")
+	conf, err := files.Set{"ha.cf": "ucast lo 127.0.0.1\nnode " + node + "\n", "authkeys": "auth 1\n1 sha1 secret\n",
+		"haresources": node + " Filesystem::/dev/sdb::/srv/shop own shop\n", "haext.cf": "same /etc/shop /etc/kit /etc/hostname\nper_node /etc/shop/id\n"}.Config(files.Env{Dir: old + "/etc/ha.d", Heartbeat: sysenv.Env(old + "/etc/ha.d")})
 	if err != nil {
 		t.Fatal(err)
 	}

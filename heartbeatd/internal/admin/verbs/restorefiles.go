@@ -10,7 +10,9 @@ import (
 	"strings"
 
 	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/config/sysenv"
 	"example.org/classicha.git/heartbeatd/internal/admin/change"
+	"example.org/classicha.git/heartbeatd/internal/admin/files"
 	"example.org/classicha.git/heartbeatd/internal/admin/run"
 	"example.org/classicha.git/heartbeatd/internal/admin/storage"
 	"example.org/classicha.git/heartbeatd/internal/bringup"
@@ -34,12 +36,12 @@ func (r *restoration) readFiles(context.Context) (err error) {
 	if err := set.Closed(r.Local); err != nil {
 		return err
 	}
-	r.files = change.Files{}
+	r.files = files.Set{}
 	for _, f := range set {
 		r.files[f.Name] = string(f.Data)
 	}
-	if r.conf, err = r.files.Config(r.sourceDir()); err == nil {
-		r.drbdConf, err = r.files.DRBD(r.Dir, r.Local)
+	if r.conf, err = r.files.Config(files.Env{Dir: r.sourceDir(), Heartbeat: sysenv.Env(r.sourceDir())}); err == nil {
+		r.drbdConf, err = r.files.DRBD(r.Env(), r.Local)
 	}
 	if err != nil {
 		return fmt.Errorf("%w\n%s", err, r.editAdvice())

@@ -14,6 +14,7 @@ import (
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/internal/admin/change"
 	"example.org/classicha.git/heartbeatd/internal/admin/edit"
+	"example.org/classicha.git/heartbeatd/internal/admin/files"
 	"example.org/classicha.git/heartbeatd/internal/admin/run"
 	"example.org/classicha.git/heartbeatd/internal/bucket"
 	"example.org/classicha.git/heartbeatd/internal/plan"
@@ -39,7 +40,7 @@ A bucket is followed by the settings endpoint and secrets, and optionally region
 }
 
 // withWitness returns the files with the settings that hb init writes for a witness. It keeps the operator's own values.
-func withWitness(files change.Files, conf *config.Config, mirrors *drbd.Config, host string) (change.Files, error) {
+func withWitness(files files.Set, conf *config.Config, mirrors *drbd.Config, host string) (files.Set, error) {
 	files = maps.Clone(files)
 	ext := files[config.ExtName]
 	if conf.Ext.Quorum.Witness != host { // A bucket always differs, because host includes its settings.
@@ -105,7 +106,7 @@ func (c *call) addWitness(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	mirrors, err := files.DRBD(c.Dir, c.Local)
+	mirrors, err := files.DRBD(c.Env(), c.Local)
 	if err != nil {
 		return err
 	}
@@ -113,7 +114,7 @@ func (c *call) addWitness(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	nextConf, err := next.Config(c.Dir)
+	nextConf, err := next.Config(c.Env())
 	if err != nil {
 		return err
 	}
@@ -159,7 +160,7 @@ func (c *call) checkBucket(ctx context.Context, conf *config.Config) error {
 }
 
 // bucketSteps need not copy the credentials, because they are among the files that must be the same on both nodes.
-func (c *call) bucketSteps(next change.Files, _ *config.Config) []run.Step {
+func (c *call) bucketSteps(next files.Set, _ *config.Config) []run.Step {
 	return []run.Step{{Text: "Copy the credentials to the peer, and apply the new files.", Run: func(ctx context.Context) error {
 		return change.Apply(ctx, c.Session, next, change.Options{})
 	}}}
@@ -187,7 +188,7 @@ cat `+remote.Quote(change.WitnessKeys(conf))+" 2>/dev/null || :")
 		host, conf.HA.Cluster, change.WitnessKeys(conf))
 }
 
-func (c *call) witnessSteps(next change.Files, conf *config.Config) []run.Step {
+func (c *call) witnessSteps(next files.Set, conf *config.Config) []run.Step {
 	host := conf.Ext.Quorum.Witness
 	return []run.Step{
 		c.Script("Copy authkeys to "+host+", and start the witness there.", host,
