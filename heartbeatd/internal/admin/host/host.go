@@ -21,6 +21,7 @@ type Host interface {
 	Machine
 	Daemon
 	Commands
+	Mirrors
 }
 
 // Local is the machine on which the verb runs.

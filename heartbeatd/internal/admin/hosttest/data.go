@@ -21,6 +21,7 @@ type Unit struct {
 type Data struct {
 	Writes map[string]int // by unit
 	Stale  bool           // The directory has the note and the mode of a retired copy.
+	Unused int64          // The file system can grow by this many bytes.
 }
 
 // Clone returns a copy. d may be nil.
@@ -28,7 +29,7 @@ func (d *Data) Clone() *Data {
 	if d == nil {
 		return nil
 	}
-	return &Data{Writes: maps.Clone(d.Writes), Stale: d.Stale}
+	return &Data{Writes: maps.Clone(d.Writes), Stale: d.Stale, Unused: d.Unused}
 }
 
 // startUnit does what systemctl start does.

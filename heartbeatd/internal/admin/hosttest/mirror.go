@@ -13,6 +13,7 @@ type Disk struct {
 	FS   *Data // It is nil if the disk has no file system.
 	// Generations is nil without DRBD metadata, and empty with new metadata. A Primary that writes alone appends one.
 	Generations []int
+	Unused      int64 // The mirror can grow by this many bytes.
 }
 
 // Mirror is a DRBD resource that is up. It has one volume.

@@ -14,12 +14,18 @@ const (
 	largeLog = "--al-stripes=1 --al-stripe-size-kB=512"
 )
 
+// MetadataOptions returns the options of drbdmeta for a mirror of that many bytes.
+func MetadataOptions(size int64) []string {
+	if size > defaultLogCovers {
+		return strings.Fields(largeLog)
+	}
+	return nil
+}
+
 // CreateMetadataCommand returns the command that creates the metadata for a mirror of that many bytes. The options
 // are passed on to drbdmeta.
 func (s Slot) CreateMetadataCommand(size int64, options ...string) string {
-	if size > defaultLogCovers {
-		options = append(options, largeLog)
-	}
+	options = append(options, MetadataOptions(size)...)
 	if len(options) == 0 {
 		return "drbdadm create-md " + s.Resource()
 	}

@@ -9,6 +9,7 @@ import (
 	drbd "example.org/classicha.git/drbdd/config"
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/internal/admin/files"
+	"example.org/classicha.git/heartbeatd/internal/admin/host"
 	"example.org/classicha.git/heartbeatd/internal/admin/run"
 	"example.org/classicha.git/heartbeatd/internal/admin/storage"
 	"example.org/classicha.git/heartbeatd/internal/admin/storage/disks"
@@ -50,11 +51,11 @@ func (c *call) observeMirrors(ctx context.Context, files files.Set, selected fun
 // observeMirror updates the copies of m.
 func (c *call) observeMirror(ctx context.Context, m disks.Mirror) error {
 	for i, own := range m {
-		out, err := c.Run(ctx, own.Node, own.ObserveScript())
+		now, err := c.On(own.Node).InspectCopy(ctx, own)
 		if err != nil {
 			return err
 		}
-		m[i] = own.Parse(out)
+		m[i] = now
 	}
 	return nil
 }
@@ -65,9 +66,35 @@ func allSynced(mirrors []disks.Mirror) bool {
 
 func (c *call) diskSteps(list ...disks.Step) (steps []run.Step) {
 	for _, s := range list {
-		steps = append(steps, c.Script(s.Text, s.Node, s.Script))
+		steps = append(steps, run.Step{Text: s.Text, Run: func(ctx context.Context) error { return performDiskStep(ctx, c.On(s.Copy.Node), s) }})
 	}
 	return steps
+}
+
+func performDiskStep(ctx context.Context, h host.Mirrors, s disks.Step) error {
+	switch own := s.Copy; s.Action {
+	case disks.Erase:
+		if err := h.ReleaseDisk(ctx, own); err != nil { // It looks again, because the operator may have taken long to agree.
+			return err
+		}
+		if err := h.WipeDisk(ctx, own.Volume.Disk); err != nil {
+			return err
+		}
+		return h.CreateMetadata(ctx, host.Mirror{Name: own.Name()}, own.Volume.Disk, s.LogSize)
+	case disks.Adjust:
+		return h.AdjustMirror(ctx, host.Mirror{Name: own.Resource})
+	case disks.Connect:
+		return h.ConnectMirror(ctx, own)
+	case disks.Resize:
+		return h.GrowMirror(ctx, own, s.Growth)
+	case disks.GrowFileSystem:
+		return h.GrowFileSystem(ctx, own, s.Growth)
+	case disks.Save:
+		return h.SaveChanges(ctx, own, s.File)
+	case disks.DiscardChanges:
+		return h.DiscardChanges(ctx, own)
+	}
+	panic("unknown action " + s.Action)
 }
 
 // rebuildSteps returns the steps that bring up the disks of a node, and those that let its peer connect.

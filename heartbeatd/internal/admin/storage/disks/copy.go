@@ -6,14 +6,12 @@ package disks
 import (
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 
 	drbd "example.org/classicha.git/drbdd/config"
 	"example.org/classicha.git/drbdd/metadata"
 	"example.org/classicha.git/drbdd/replica/gi"
 	"example.org/classicha.git/drbdd/wire"
-	"example.org/classicha.git/heartbeatd/internal/shell"
 	"example.org/classicha.git/internal/wording"
 )
 
@@ -36,8 +34,30 @@ type Copy struct {
 // Mirror has the one or two copies of a volume.
 type Mirror []Copy
 
-// Step is a script that changes a node.
-type Step struct{ Text, Node, Script string }
+// Step changes one copy.
+type Step struct {
+	Text   string
+	Action Action
+	Copy   Copy
+
+	Growth  Growth // This is for Resize and GrowFileSystem.
+	File    string // Save writes this file.
+	LogSize int64  // Erase creates the activity log for a mirror of this many bytes.
+}
+
+// Action is a kind of Step.
+type Action string
+
+// These are the actions.
+const (
+	Erase          Action = "erase" // The disk loses its contents, and gets new metadata.
+	Adjust         Action = "adjust"
+	Connect        Action = "connect"
+	Resize         Action = "resize"
+	GrowFileSystem Action = "grow file system"
+	Save           Action = "save"
+	DiscardChanges Action = "discard"
+)
 
 // Name returns the volume's name for drbdadm.
 func (c Copy) Name() string {
@@ -113,88 +133,8 @@ func (c Copy) lineage(peer Copy) lineage {
 	return unrelated
 }
 
-// variables begins every script.
-func (c Copy) variables() string {
-	return fmt.Sprintf("res=%s volume=%s minor=%d device=%s disk=%s\n",
-		shell.Quote(c.Resource), shell.Quote(c.Name()), c.Volume.Minor, shell.Quote(c.Volume.DeviceName()), shell.Quote(c.Volume.Disk))
-}
-
-func (c Copy) step(script, format string, args ...any) Step {
-	return Step{Text: fmt.Sprintf(format, args...), Node: c.Node, Script: c.variables() + script}
-}
-
-// findMount sets $dir and $type to those of the device's first mount.
-const findMount = `dir=$(findmnt -fn -o TARGET -S "$device" || :) type=$(findmnt -fn -o FSTYPE -S "$device" || :)
-`
-
-// ObserveScript returns a script whose output is for Parse. It needs no drbd.conf, and changes nothing.
-func (c Copy) ObserveScript() string {
-	meta := `"$disk" internal`
-	if !c.internal() {
-		meta = shell.Quote(c.Volume.MetaDisk) + " " + shell.Quote(strings.Replace(c.Volume.MetaIndex, drbd.MetaFlexible, "flex-external", 1))
-	}
-	return c.variables() + findMount + `exec 2>/dev/null
-drbdsetup events2 --now --statistics "$res" || :
-echo "mounted $dir"
-echo "disk-size $(blockdev --getsize64 "$disk")"
-timeout 10 dd if="$disk" of=/dev/null bs=4096 count=1 iflag=direct || echo unreadable
-uuids() { grep -E '^[0-9A-F]{16}:'; }
-echo "uuids $(drbdsetup get-gi "$minor" | uuids || timeout 10 drbdmeta "$minor" v08 ` + meta + ` get-gi | uuids)"`
-}
-
-// Parse returns the copy in the state that ObserveScript has printed.
-func (c Copy) Parse(out string) Copy {
-	c = Copy{Node: c.Node, Resource: c.Resource, Volume: c.Volume}
-	for line := range strings.Lines(out) {
-		switch key, rest, _ := strings.Cut(strings.TrimSpace(line), " "); key {
-		case "exists":
-			c.parseObject(rest)
-		case "unreadable":
-			c.Unreadable = true
-		case "mounted":
-			c.MountedOn = rest
-		case "disk-size":
-			c.DiskSize = number(rest)
-		case "uuids":
-			var u metadata.UUIDs
-			if _, err := fmt.Sscanf(rest, "%X:%X:%X:%X", &u.Current, &u.Bitmap, &u.History0, &u.History1); err == nil {
-				c.UUIDs = &u
-			}
-		}
-	}
-	return c
-}
-
-func (c *Copy) parseObject(line string) {
-	kind, rest, _ := strings.Cut(line, " ")
-	field := map[string]string{}
-	for word := range strings.FieldsSeq(rest) {
-		key, value, _ := strings.Cut(word, ":")
-		field[key] = value
-	}
-	if volume, has := field["volume"]; field["name"] != c.Resource || has && volume != strconv.Itoa(c.Volume.Number) {
-		return
-	}
-	switch kind {
-	case "resource":
-		c.Role = field["role"]
-	case "connection":
-		c.Connection = field["connection"]
-	case "device":
-		c.State, c.Size = field["disk"], number(field["size"])<<10
-		c.SplitByRevert = field["reverted"] != ""
-	case "peer-device":
-		c.Replication, c.OutOfSync = field["replication"], number(field["out-of-sync"])<<10
-	}
-}
-
-// number returns 0 for anything but a size.
-func number(s string) int64 {
-	n, err := strconv.ParseUint(s, 10, 53)
-	if err != nil {
-		return 0
-	}
-	return int64(n)
+func (c Copy) step(action Action, format string, args ...any) Step {
+	return Step{Text: fmt.Sprintf(format, args...), Action: action, Copy: c}
 }
 
 // Split returns the copy on a node and that on its peer.

@@ -6,38 +6,7 @@ import (
 	"slices"
 
 	"example.org/classicha.git/heartbeatd/internal/arbiter"
-	"example.org/classicha.git/heartbeatd/internal/shell"
 )
-
-const disconnect = `drbdadm disconnect "$res" 2>/dev/null || [ "$(drbdadm cstate "$volume")" = StandAlone ]`
-
-// saveScript replaces an earlier file of the same generation, whose blocks the new one also has. That would be wrong if
-// the resync of an interrupted run had begun meanwhile. It leaves 64 MiB free for the daemons.
-const saveScript = `drbdadm secondary "$res"
-` + disconnect + `
-case $(drbdadm dstate "$volume"):$(drbdadm get-gi "$volume") in
-UpToDate/*:"$generation"?:"$base"* | Outdated/*:"$generation"?:"$base"* | Consistent/*:"$generation"?:"$base"*) ;;
-*) echo "$volume has changed meanwhile; repeat the command"; exit 1 ;;
-esac
-kib=$(drbdsetup events2 --now --statistics "$res" | sed -n "s/^exists peer-device .* volume:$number .* out-of-sync:\([0-9]*\).*/\1/p")
-[ "$kib" != 0 ] || exit 0
-dir=$(dirname "$file")
-mkdir -p "$dir"
-rm -f "$file.new"
-[ $(($(stat -f -c '%a * %S' "$dir") / 1024)) -gt $((kib + 65536)) ] || { echo "$dir has no room for $kib KiB; choose another directory with --save"; exit 1; }
-drbdadm split-brain --save="$file.new" "$volume" >/dev/null
-mv "$file.new" "$file"
-sync "$dir"`
-
-// discardScript withdraws the permission if the peer does not connect, so that later changes are not discarded unsaved.
-const discardScript = `drbdadm connect --discard-my-data "$res"
-for _ in $(seq 120); do
-	case $(drbdadm cstate "$volume") in Connected | SyncTarget | PausedSyncT) exit 0 ;; StandAlone) break ;; esac
-	sleep 0.5
-done
-` + disconnect + `
-echo "$res does not connect; check the replication link, see journalctl -t drbd, and repeat the command"
-exit 1`
 
 // Diverged reports whether both copies have changed since they were last connected.
 func (m Mirror) Diverged() bool {
@@ -90,7 +59,7 @@ func Discard(mirrors []Mirror, node, dir, group string, owners []string) ([]Step
 		resources = append(resources, victim.Resource)
 		last := Reconnect(victim)
 		if slices.ContainsFunc(mirrors, func(o Mirror) bool { return o[0].Resource == victim.Resource && o.Diverged() }) {
-			last = victim.step(discardScript, "DISCARD the changes of %s to %s.", node, victim.Resource)
+			last = victim.step(DiscardChanges, "DISCARD the changes of %s to %s.", node, victim.Resource)
 		}
 		connects = append(connects, Reconnect(keeper), last)
 	}
@@ -115,10 +84,12 @@ func mayDiscard(victim, keeper Copy, group string, runs bool) error {
 	return nil
 }
 
-// save leaves out the last digit of each UUID, which changes with the role.
+// Generation returns a UUID without its last digit, which changes with the role.
+func Generation(uuid uint64) string { return fmt.Sprintf("%015X", uuid>>4) }
+
 func save(victim Copy, dir string) Step {
-	generation := fmt.Sprintf("%015X", victim.UUIDs.Current>>4)
-	file := path.Join(dir, fmt.Sprintf("discarded-%s-%d-%s", victim.Resource, victim.Volume.Number, generation))
-	variables := fmt.Sprintf("file=%s number=%d generation=%s base=%015X\n", shell.Quote(file), victim.Volume.Number, generation, victim.UUIDs.Bitmap>>4)
-	return victim.step(variables+saveScript, "Save the changed blocks of %s on %s to %s.", victim.Name(), victim.Node, file)
+	file := path.Join(dir, fmt.Sprintf("discarded-%s-%d-%s", victim.Resource, victim.Volume.Number, Generation(victim.UUIDs.Current)))
+	step := victim.step(Save, "Save the changed blocks of %s on %s to %s.", victim.Name(), victim.Node, file)
+	step.File = file
+	return step
 }

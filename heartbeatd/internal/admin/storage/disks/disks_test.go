@@ -1,6 +1,7 @@
 package disks
 
 import (
+	"fmt"
 	"regexp"
 	"testing"
 
@@ -9,17 +10,6 @@ import (
 	"example.org/classicha.git/heartbeatd/internal/admin/storage"
 	"example.org/classicha.git/heartbeatd/internal/arbiter"
 )
-
-const observed = `exists resource name:r0 role:Secondary suspended:no write-ordering:flush
-exists connection name:r0 peer-node-id:0 conn-name:peer connection:Connected role:Primary congested:no
-exists device name:r0 volume:0 minor:0 disk:Inconsistent size:524236 read:0
-exists device name:r0 volume:1 minor:1 disk:UpToDate size:8 read:0
-exists peer-device name:r0 peer-node-id:0 conn-name:peer volume:0 replication:SyncTarget peer-disk:UpToDate out-of-sync:131072
-exists -
-mounted /srv/my data
-disk-size 536870912
-uuids F000000000000010:0000000000000000:0000000000000020:0000000000000000:0:0:0:1:0:0:0
-`
 
 // pair returns a disconnected mirror whose Primary, a, has continued without b.
 func pair() Mirror {
@@ -38,12 +28,12 @@ var (
 	unrelatedData = &metadata.UUIDs{Current: 0x900}
 )
 
-// expect matches the steps, each as "NODE> TEXT SCRIPT", or "refused: ERROR".
+// expect matches the steps, each as "NODE> TEXT OFFLINE LOG-SIZE", or "refused: ERROR".
 func expect(t *testing.T, name string, steps []Step, err error, want string) {
 	t.Helper()
 	got := ""
 	for _, s := range steps {
-		got += s.Node + "> " + s.Text + " " + s.Script + "\n"
+		got += fmt.Sprintf("%s> %s offline=%t log=%d\n", s.Copy.Node, s.Text, s.Growth.Offline, s.LogSize)
 	}
 	if err != nil {
 		got += "refused: " + err.Error()
@@ -53,29 +43,12 @@ func expect(t *testing.T, name string, steps []Step, err error, want string) {
 	}
 }
 
-func TestParse(t *testing.T) {
+func TestProgressOfAResync(t *testing.T) {
 	m := pair()
-	m[1] = m[1].Parse(observed)
-	if c := m[1]; c.State != "Inconsistent" || c.MountedOn != "/srv/my data" || c.UUIDs.Current != 0xF000000000000010 || c.capacity(metadata.DefaultRing) != c.Size {
-		t.Errorf("%#v", c)
-	}
+	m[1].State, m[1].Replication, m[1].OutOfSync = "Inconsistent", "SyncTarget", 128<<20
 	if m.Synced() || !regexp.MustCompile(`^r0 on b is 75% synchronized, with 128`).MatchString(m.String()) {
 		t.Error(m)
 	}
-	if c := m[1].Parse("mounted \ndisk-size \nuuids \n"); c.Attached() || c.Connected() || c.UUIDs != nil {
-		t.Errorf("%#v", c)
-	}
-}
-
-func FuzzParse(f *testing.F) {
-	f.Add(observed)
-	f.Fuzz(func(t *testing.T, out string) {
-		m := pair()
-		m[0] = m[0].Parse(out)
-		if _, err := Rebuild(m[1], m[0], storage.Disk{}, nil); err == nil && m[0].State != "UpToDate" || m[0].Size < 0 {
-			t.Errorf("%v is accepted as a source", m)
-		}
-	})
 }
 
 func TestRebuild(t *testing.T) {
@@ -102,8 +75,8 @@ func TestRebuild(t *testing.T) {
 		"still broken":          {change: func(_, c *Copy, _ *storage.Disk) { c.Unreadable = true }, want: "refused.*cannot be read"},
 		"one block too small":   {change: func(_, c *Copy, _ *storage.Disk) { c.DiskSize -= 4096 }, want: "refused.*too small"},
 		"old external metadata": {uuids: pair()[1].UUIDs, change: func(_, c *Copy, _ *storage.Disk) { c.Volume.MetaDisk = "/dev/sdc" }, want: "refused.*external"},
-		"large log":             {change: largeDisks(largeRing), want: "b> .*--al-stripe-size-kB=512 create-md"},
-		"grown with small log":  {change: largeDisks(metadata.DefaultRing), want: "b> .*--force create-md"},
+		"large log":             {change: largeDisks(largeRing), want: "b> .*log=1099511627776"},
+		"grown with small log":  {change: largeDisks(metadata.DefaultRing), want: "b> .*log=0"},
 	} {
 		m, disk := pair(), storage.Disk{Size: 512 << 20, Signatures: c.signatures}
 		m[1].State, m[1].UUIDs = "Diskless", c.uuids
@@ -134,10 +107,10 @@ func TestGrow(t *testing.T) {
 	grow("one larger disk", false, "a> Let the file system")
 	expect(t, "limit", nil, m.Limit(), "refused.*/dev/sdb on b has only")
 	m[1].DiskSize = 1 << 30
-	grow("two larger disks", false, "a> Grow r0.*a> Let the file system.*xfs_growfs")
+	grow("two larger disks", false, "a> Grow r0.*a> Let the file system.*offline=false")
 	m[0].Role = "Secondary"
 	grow("in a switchover", false, "refused: no node is Primary")
-	grow("stopped", true, "a> Grow r0.*drbdadm primary.*e2fsck -f")
+	grow("stopped", true, "a> Grow r0.*offline=true.*offline=true")
 	m[1].State, m[1].Replication = "Inconsistent", "SyncTarget"
 	grow("in another resync", true, "refused")
 	m[0].Size = m[0].capacity(metadata.DefaultRing)
@@ -190,7 +163,7 @@ func TestLossOfADiscard(t *testing.T) {
 // By their UUIDs, the reverted node has the only changes, and the node with the newer data could be overwritten for free.
 func TestDiscardResolvesASplitBrainWithARevertedDisk(t *testing.T) {
 	m := pair()
-	m[0] = m[0].Parse("exists device name:r0 volume:0 minor:0 disk:Outdated reverted:local\nuuids 200:100:0:0\n")
+	m[0].Role, m[0].State, m[0].SplitByRevert = "Secondary", "Outdated", true
 	steps, err := Discard([]Mirror{m}, "a", "/var/lib/drbd", "db", nil)
 	expect(t, "the reverted node", steps, err, "a> Save the changed blocks.*a> DISCARD the changes of a")
 	if risk, _ := Loss([]Mirror{m}, "b"); risk != arbiter.CertainLoss {

@@ -10,16 +10,6 @@ import (
 	"example.org/classicha.git/internal/wording"
 )
 
-// eraseScript looks again, because the operator may have taken long to agree. drbdadm detach keeps drbdd from attaching
-// a failed disk by itself. wipefs opens the disk exclusively, and so fails if anything uses it.
-const eraseScript = `[ "$(drbdadm sh-ll-dev "$volume")" = "$disk" ] || { echo "drbd.conf does not name $disk for $volume; run hb apply"; exit 1; }
-case $(drbdsetup dstate "$minor" 2>/dev/null) in
-Diskless/* | Failed/*) drbdadm detach "$volume" ;;
-*/*) echo "$disk has been attached meanwhile; repeat the command"; exit 1 ;;
-esac
-wipefs -q --all "$disk"
-`
-
 // Rebuild returns the steps after which the target's disk can be attached and synchronized from the source. disk
 // describes that disk unless it is attached. overwrite lists the disks that the operator allows to be erased.
 func Rebuild(target, source Copy, disk storage.Disk, overwrite []string) ([]Step, error) {
@@ -65,12 +55,11 @@ func Rebuild(target, source Copy, disk storage.Disk, overwrite []string) ([]Step
 	if !target.internal() {
 		return nil, nil
 	}
-	logFor := source.DiskSize
-	if target.capacity(largeRing) < source.Size { // The source has the small log, and no larger one fits.
-		logFor = 0
+	erase := target.step(Erase, "Create the DRBD metadata of %s on %s of %s.%s", target.Name(), path, target.Node, loss)
+	if target.capacity(largeRing) >= source.Size { // Otherwise the source has the small log, and no larger one fits.
+		erase.LogSize = source.DiskSize
 	}
-	create := storage.Slot{ResourceName: `"$volume"`}.CreateMetadataCommand(logFor, "--force")
-	return []Step{target.step(eraseScript+create, "Create the DRBD metadata of %s on %s of %s.%s", target.Name(), path, target.Node, loss)}, nil
+	return []Step{erase}, nil
 }
 
 func errUnrelated(target, source Copy) error {
@@ -80,13 +69,12 @@ func errUnrelated(target, source Copy) error {
 
 // Attach returns the step that brings up the resource of a copy. All its volumes must have their metadata.
 func Attach(c Copy) Step {
-	return c.step(`! systemctl -q is-enabled drbdd 2>/dev/null || systemctl start drbdd
-drbdadm adjust "$res"`, "Attach and connect %s on %s.", c.Resource, c.Node)
+	return c.step(Adjust, "Attach and connect %s on %s.", c.Resource, c.Node)
 }
 
 // Reconnect returns the step that makes a node accept its peer again.
 func Reconnect(c Copy) Step {
-	return c.step(`[ "$(drbdadm cstate "$volume")" != StandAlone ] || drbdadm connect "$res"`, "Let %s on %s accept the connection.", c.Resource, c.Node)
+	return c.step(Connect, "Let %s on %s accept the connection.", c.Resource, c.Node)
 }
 
 // Degraded returns the nodes that lack an UpToDate copy of one of the mirrors.
