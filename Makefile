@@ -58,6 +58,8 @@ SIMULATIONS = ./drbdd/replica/simworld ./heartbeatd/cluster ./heartbeatd/quorum 
 DAEMONS     = ./heartbeatd/daemon ./drbdd/blockdev/fuse ./heartbeatd/media ./drbdd/peer ./heartbeatd/tools ./drbdd/tools/drbdadm ./heartbeatd/probe ./drbdd/daemon ./tests/failover
 LABS        = ./tests/interop ./tests/e2e ./tests/drbd/e2e ./tests/drbd/crash ./tests/drbd/outdate ./tests/pair
 GUIDES      = ./tests/install ./tests/docs/...
+# These packages compute for long, and use neither root nor a program, so one run is enough.
+PURE        = ./heartbeatd/daemon/internal/editsim ./heartbeatd/convert ./heartbeatd/rehearse ./heartbeatd/internal/arbiter
 list        = $(shell '$(GO_FOUND)' list -e $1)
 
 # Runs a command in the Debian test system, with these sets of tests/packages.txt.
@@ -121,15 +123,16 @@ lint:
 check: build vet test
 
 # sim: seeds of each simulated program, and of both in one world (soak has the long runs), and the rules that it must miss when they are taken out.
+# make test has the first 100 seeds. The timeout allows for test-system, where other stages have priority.
+SIMTEST = $(GOTEST) -timeout 60m
 sim:
-	HB_SEEDS=1000 $(GOTEST) -timeout 20m -run 'TestSimulation' -v ./heartbeatd/cluster ./heartbeatd/daemon/internal/editsim
-	HB_SEEDS=1000 $(GOTEST) -timeout 20m -v ./heartbeatd/internal/arbiter
-	$(GOTEST) -timeout 20m -run Bucket ./heartbeatd/quorum -lost-object
-	$(GOTEST) -tags mutations -timeout 20m -run 'TestMutations' -v ./heartbeatd/cluster
-	RP_SEEDS=1000 $(GOTEST) -timeout 20m -run 'TestSimulation$$|TestTwoPrimaries|TestCrowded|Mutations$$' -v ./drbdd/replica/simworld
-	RP_SEEDS=300 $(GOTEST) -timeout 20m -run 'TestMainlinePeer|TestCommits|TestReverts|TestMedia$$|TestUndecided$$' -v ./drbdd/replica/simworld
-	RP_SEEDS=100 $(GOTEST) -timeout 20m -run 'TestLargeDisk$$|TestEviction$$' -v ./drbdd/replica/simworld
-	WORLD_SEEDS=1000 $(GOTEST) -timeout 20m -v ./tests/world
+	HB_SEED=101 HB_SEEDS=900 $(SIMTEST) -run 'TestSimulation' -v ./heartbeatd/cluster ./heartbeatd/daemon/internal/editsim
+	HB_SEEDS=1000 $(SIMTEST) -v ./heartbeatd/internal/arbiter
+	$(SIMTEST) -run Bucket ./heartbeatd/quorum -lost-object
+	$(SIMTEST) -tags mutations -run 'TestMutations' -v ./heartbeatd/cluster
+	RP_SEED=101 RP_SEEDS=900 $(SIMTEST) -run 'TestSimulation$$|TestTwoPrimaries|TestCrowded|Mutations$$' -v ./drbdd/replica/simworld
+	RP_SEED=101 RP_SEEDS=200 $(SIMTEST) -run 'TestMainlinePeer|TestCommits|TestReverts|TestMedia$$|TestUndecided$$' -v ./drbdd/replica/simworld
+	WORLD_SEEDS=1000 $(SIMTEST) -v ./tests/world
 
 # sim-hashes: rewrite the committed trace hashes after an intended change (docs/internals/simulations.md).
 sim-hashes:
@@ -163,7 +166,7 @@ soak-databases:
 
 # unit: the packages' own tests once more, with root and the distribution's programs. The slowest start first.
 unit: stores
-	$(SYSTEM) $(GOTEST) -p 4 -timeout 15m $(filter-out $(call list,$(SIMULATIONS) $(LABS) $(GUIDES)),$(call list,./tests/scripts $(DAEMONS) ./...))
+	$(SYSTEM) $(GOTEST) -p 4 -timeout 15m $(filter-out $(call list,$(SIMULATIONS) $(PURE) $(LABS) $(GUIDES)),$(call list,./tests/scripts $(DAEMONS) ./...))
 
 # browser: the status page in Chromium. HB_LOGS=DIR saves screenshots.
 .PHONY: browser
@@ -173,7 +176,7 @@ browser:
 
 # guides: the commands of the manual, and the Debian packages.
 guides:
-	$(SYSTEM) $(GOTEST) -timeout 15m -skip '^TestGoInstall$$' $(GUIDES)
+	$(SYSTEM) $(GOTEST) -timeout 15m -parallel 3 -skip '^TestGoInstall$$' $(GUIDES)
 
 # builds: the documented go install. It compiles everything again, so it does not run beside daemons.
 builds:
@@ -278,18 +281,17 @@ test-packages:
 test-daemons:
 	$(GOTEST) -p 4 $(DAEMONS)
 
-# The first step computes. In the later steps, tests that mostly wait run side by side. An emulated machine with a peer
-# runs alone, because it misses its timeouts on a busy host.
+# Tests that mostly wait run side by side, and the simulations use the CPU time that they leave. An emulated machine with a
+# peer runs alone, because it misses its timeouts on a busy host.
 test-system: needs
-	@tests/stages.sh \
-		'compile-system version-check apidiff lint life | sim builds browser vet' \
+	@tests/stages.sh build '& sim' \
+		'life | compile-system version-check apidiff | lint vet builds browser' \
 		'unit | guides' \
 		'interop availability-sample e2e-pair | e2e-heartbeat e2e-drbd' \
-		'recipe-postgresql interop-config | units | upgrade recipe-backup' \
-		'vm-sample | recipe-bucket availability-bucket' \
-		campaign-fixed 'kernel-alone | race' databases kernel-peer
+		'vm-sample recipe-backup | upgrade units | recipe-bucket availability-bucket recipe-postgresql interop-config' \
+		campaign-fixed 'kernel-alone | race' databases wait kernel-peer
 
-compile-system: compile build
+compile-system: compile
 	$(SYSTEM) tests/race.sh compile
 	tests/upgrade.sh $(RELEASED) compile
 recipe-postgresql:

@@ -12,7 +12,9 @@ chmod 755 "$tmp" # Nodes run some programs as the user hacluster.
 
 go build -race -o "$tmp" ./heartbeatd ./drbdd
 mode=${1:-}
-set -- ./heartbeatd/daemon/... ./drbdd/daemon/... ./drbdd/peer/... ./drbdd/blockdev/... ./heartbeatd/media/... \
+# The simulation of edits is slow, and has no goroutines.
+# shellcheck disable=SC2046
+set -- $(go list ./heartbeatd/daemon/... | grep -v /editsim) ./drbdd/daemon/... ./drbdd/peer/... ./drbdd/blockdev/... ./heartbeatd/media/... \
 	./heartbeatd/clientapi/... ./heartbeatd/fencer ./drbdd/internal/snapshots ./drbdd/internal/snapstore ./internal/writer
 if [ "$mode" = compile ]; then
 	go list -race -export -test "$@" >/dev/null

@@ -3,6 +3,7 @@
 #
 # The steps run one after another. A step is a list of targets, or several lists separated by "|" that run side by side:
 # 'a b | c' runs a and then b, beside c. A target can call this script again; only the outermost call prints the list.
+# The step '& a b' runs in the background, and gets only the CPU time that is left over. The step 'wait' waits for it, as does the end.
 set -u
 cd "$(dirname "$0")/.." || exit
 tmp=$(mktemp -d) || exit
@@ -31,6 +32,22 @@ lane() {
 	done
 }
 
+# start_idle needs a session of its own, because Linux shares the CPUs among sessions before it looks at a process's priority.
+start_idle() {
+	# shellcheck disable=SC2016
+	setsid sh -c '{ echo 19 >/proc/self/autogroup; } 2>/dev/null; exec chrt --idle 0 "$@"' sh tests/stages.sh "$1" >"$tmp/idle.log" 2>&1 </dev/null &
+	idle=$!
+}
+
+await_idle() {
+	[ -n "$idle" ] || return 0
+	local began=$SECONDS
+	wait "$idle" || : >"$tmp/failed"
+	idle=
+	cat "$tmp/idle.log"
+	echo "== waited $((SECONDS - began)) s for the background"
+}
+
 stop_lanes() {
 	local group
 	for group in $(jobs -p); do kill -- "-$group" 2>/dev/null; done
@@ -38,17 +55,27 @@ stop_lanes() {
 }
 trap stop_lanes HUP INT TERM
 
+idle=
 for step; do
+	case $step in
+	'&'*) await_idle; start_idle "${step#&}"; continue ;;
+	wait) await_idle; continue ;;
+	esac
 	IFS='|' read -ra lanes <<<"$step"
 	if [ ${#lanes[@]} = 1 ]; then
 		for target in $step; do stage "$target"; done
 		continue
 	fi
 	set -m # Each lane gets a process group, for stop_lanes.
-	for targets in "${lanes[@]}"; do lane "$targets" & done
+	running=()
+	for targets in "${lanes[@]}"; do
+		lane "$targets" &
+		running+=($!)
+	done
 	set +m
-	wait
+	wait "${running[@]}"
 done
+await_idle
 
 if [ -e "$tmp/failed-stages" ]; then
 	echo "== All failures:"

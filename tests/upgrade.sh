@@ -17,9 +17,12 @@ older=59d8a0e86bc4598b91b7c5b17a3ee92a22fa1aeb
 
 tests/released.sh "$early" "$tmp/early-src"
 make -s -C "$tmp/early-src" install DESTDIR="$tmp/early"
+targets="install packages"
+[ "${2:-}" != compile ] || targets=build
 build() {
 	tests/released.sh "$1" "$tmp/$2-src"
-	make -s -C "$tmp/$2-src" install packages DESTDIR="$tmp/$2" FORMATS=deb PACKAGES="$tmp/$2-packages"
+	# shellcheck disable=SC2086
+	make -s -C "$tmp/$2-src" $targets DESTDIR="$tmp/$2" FORMATS=deb PACKAGES="$tmp/$2-packages"
 }
 build "$older" older
 build "$1" last
