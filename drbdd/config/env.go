@@ -1,6 +1,10 @@
 package config
 
-import "path"
+import (
+	"path"
+
+	"example.org/classicha.git/internal/filetext"
+)
 
 // Env answers what reading a configuration must know about the machine. A nil
 // function means "unknown": what depends on it is left out. Package sysenv
@@ -35,6 +39,9 @@ type Env struct {
 	SetuidPrograms []string
 	// HasProgram reports whether a program, named with its directory, can be run here.
 	HasProgram func(name string) bool
+
+	// Outline receives the statements of each file that was read to its end, with the places where they begin and end.
+	Outline func(file string, statements []*filetext.Statement)
 }
 
 func (e *Env) abs(name string) string {

@@ -118,6 +118,9 @@ type lexer struct {
 	line int
 	bol  int // offset of the line's first byte
 	err  *lexError
+
+	begin   filetext.Place // of the last token
+	outline outline
 }
 
 func newLexer(file string, src filetext.File) *lexer {
@@ -132,10 +135,13 @@ func (l *lexer) pos() Pos {
 	return p
 }
 
+func (l *lexer) place() filetext.Place { return filetext.Place{Line: l.line, Offset: l.at - l.bol} }
+
 // next is the next token. After an error it is always tokEOF.
 func (l *lexer) next() token {
 	l.skipSpace()
 	t := token{pos: l.pos()}
+	l.begin = l.place()
 	if l.err != nil || l.at >= len(l.src) {
 		return t
 	}

@@ -15,6 +15,9 @@ func (p *parser) file(name string, data []byte) {
 	p.lx = newLexer(name, p.decode(name, data))
 	for p.statement() {
 	}
+	if p.env.Outline != nil {
+		p.env.Outline(name, p.lx.outline.top.Body)
+	}
 	if outer != nil {
 		p.lx = outer
 	}

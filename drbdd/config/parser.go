@@ -84,6 +84,9 @@ func (p *parser) next() token {
 	if e := p.lx.err; e != nil {
 		p.lexFailed(e)
 	}
+	if p.env.Outline != nil {
+		p.lx.outline.add(t, p.lx.begin, p.lx.place())
+	}
 	return t
 }
 

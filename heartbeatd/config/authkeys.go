@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"strconv"
 	"strings"
 
 	"example.org/classicha.git/heartbeatd/message"
@@ -34,15 +35,21 @@ type authParser struct {
 	auth       int         // number of the latest auth line, -1 none
 	authPos    Pos
 	current    bool // the key of the auth line was read after it
+
+	statements []*filetext.Statement
+}
+
+func newAuthParser(name string) *authParser {
+	return &authParser{
+		file: plainName(name), orig: origName(name), auth: -1, lineOf: map[int]int{},
+		keys: message.Keys{ByNum: map[int]message.Key{}},
+	}
 }
 
 // ParseAuthkeys reads authkeys (heartbeat-config 4). mode is that of the file:
 // a key that others can read refuses the start. The keys are nil if refused.
 func ParseAuthkeys(name string, data []byte, mode fs.FileMode) (*message.Keys, Findings) {
-	p := &authParser{
-		file: plainName(name), orig: origName(name), auth: -1, lineOf: map[int]int{},
-		keys: message.Keys{ByNum: map[int]message.Key{}},
-	}
+	p := newAuthParser(name)
 	if mode.Perm()&0o044 != 0 {
 		p.fail(Pos{File: p.file}, fmt.Sprintf("the file has mode %03o, so other users can read the secret", mode.Perm()), "chmod 600 "+p.file,
 			"ERROR: Bad permissions on keyfile ["+p.orig+"], 600 recommended.")
@@ -120,6 +127,7 @@ func (p *authParser) readLine(l sourceLine) {
 			return
 		}
 		p.auth, p.authPos = n, pos
+		p.statements = append(p.statements, onLine(l.Line, "auth", strconv.Itoa(n)))
 		if args = args[1:]; word != "" && len(args) > 0 && args[0].text == word {
 			args = args[1:]
 		}
@@ -142,11 +150,11 @@ func (p *authParser) readLine(l sourceLine) {
 		p.fail(pos, "this line is neither a key nor an auth line", remedy, "ERROR: Auth line ["+quoted+"] is invalid.")
 		return
 	}
-	p.keyLine(args, pos)
+	p.keyLine(l, args, pos)
 }
 
 // keyLine reads NUMBER METHOD [KEY].
-func (p *authParser) keyLine(args []token, pos Pos) {
+func (p *authParser) keyLine(l sourceLine, args []token, pos Pos) {
 	num, ok := scanInt(args[0].text)
 	if !ok || num < 0 || num > message.MaxKeyNum {
 		shown := redactAuthLine(args[0].text)
@@ -193,6 +201,11 @@ func (p *authParser) keyLine(args []token, pos Pos) {
 		p.add(Finding{Level: Warn, Pos: pos, Text: fmt.Sprintf("key %d is already defined in line %d; the later line is used", num, at), Remedy: "remove one of them"})
 	}
 	p.lineOf[num] = pos.Line
+	st := onLine(l.Line, strconv.Itoa(num), word.text)
+	if secret != nil {
+		st.Words, st.End.Offset = append(st.Words, string(secret)), len(l.text) // A # is part of a secret.
+	}
+	p.statements = append(p.statements, st)
 	p.keys.ByNum[num] = message.Key{Method: method, Secret: secret}
 	if num == p.auth {
 		p.current, p.keys.Current = true, num

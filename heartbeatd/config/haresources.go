@@ -47,6 +47,8 @@ func MissingHaresources(name string, err error) Findings {
 type groupWord struct {
 	text string
 	pos  Pos
+
+	place filetext.Place // of its first byte
 }
 
 type haresParser struct {
@@ -128,7 +130,7 @@ func (p *haresParser) lines(data []byte) {
 		var line []groupWord
 		for _, w := range ws {
 			pos.Col = l.column(w.col)
-			line = append(line, groupWord{w.text, pos})
+			line = append(line, groupWord{w.text, pos, filetext.Place{Line: l.Num, Offset: w.col - 1}})
 		}
 		switch {
 		case wasOpen && len(p.logical) > 0 && !refused:

@@ -35,6 +35,7 @@ type File struct {
 type Line struct {
 	Num  int
 	Text string
+	Raw  string // the line as it is in the file, with its end; UTF-16 and line ends of CR alone are converted
 	CR   bool   // it ended in CR LF
 	End  string // "\n", empty at the end of a file without a final newline
 
@@ -190,8 +191,8 @@ func (r *reader) lines(text string) {
 	}
 	for num := 1; text != ""; num++ {
 		line, rest, ended := strings.Cut(text, "\n")
+		l := Line{Num: num, Raw: text[:len(text)-len(rest)]}
 		text = rest
-		l := Line{Num: num}
 		if ended {
 			l.End = "\n"
 		}
