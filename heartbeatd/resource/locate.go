@@ -39,6 +39,15 @@ func (r *Runner) Locate(res Resource) (string, error) {
 	return "systemctl " + t.unit, nil
 }
 
+// Resolve returns the script that is run for a resource, and the unit that does its work. Either may be empty.
+func (r *Runner) Resolve(res Resource) (script, unit string) {
+	t, _ := r.locate(context.Background(), res, r.o.HaDir)
+	if t.script {
+		return t.path, t.unit
+	}
+	return "", t.unit
+}
+
 // locate looks into resource.d, then init.d (a regular file that may be executed,
 // heartbeat-config 5), then for a unit of systemd.
 func (r *Runner) locate(ctx context.Context, res Resource, dir string) (target, error) {

@@ -3,6 +3,7 @@ package setup
 import (
 	"path"
 	"slices"
+	"strings"
 
 	"example.org/classicha.git/heartbeatd/fence"
 	"example.org/classicha.git/heartbeatd/internal/admin/storage"
@@ -25,6 +26,17 @@ func (a *Answers) Job() *storage.Job {
 	for i, word := range slices.Concat(a.Services, a.otherResources()) {
 		if isService(word) {
 			j.Services = append(j.Services, storage.Service{Word: word, OnMirror: a.Disk != "" && i < len(a.Services)})
+		}
+	}
+	for _, word := range slices.Concat(a.Services, a.otherResources()) {
+		j.Provided = append(j.Provided, a.layout(word).Config...)
+		if dir := catalog.DescribeWord(word).FS.Dir; dir != "" {
+			j.Provided = append(j.Provided, dir)
+		}
+	}
+	for _, l := range a.Lines {
+		if l.name() == "same" {
+			j.Provided = append(j.Provided, strings.Fields(l.Text)[1:]...)
 		}
 	}
 	if !a.HasMedia() {

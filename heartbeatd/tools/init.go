@@ -13,6 +13,9 @@ import (
 	"slices"
 	"strings"
 
+	"example.org/classicha.git/heartbeatd/internal/admin/host"
+	"example.org/classicha.git/heartbeatd/internal/admin/run"
+
 	"golang.org/x/sys/unix"
 
 	"example.org/classicha.git/heartbeatd/config"
@@ -89,7 +92,9 @@ type initializing struct {
 	in                 *bufio.Reader
 	stdout, stderr     io.Writer
 	ctx                context.Context
-	shell              *remote.Shell // All steps share it, so that ssh asks for a password only once.
+	session            *run.Session // All steps share it, so that ssh asks for a password only once.
+
+	logins map[string]string // ssh reaches each peer by this name.
 
 	earlier, replies map[string]string // the answers of a dialogue whose setup failed, and of this one, by question
 
@@ -128,8 +133,9 @@ func HbInit(args []string, dir string, stdin io.Reader, stdout, stderr io.Writer
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, unix.SIGTERM, unix.SIGHUP)
 	defer stop()
-	i.ctx, i.shell = ctx, remote.Open(i.person)
-	defer i.shell.Close()
+	network := host.Open(i.dir, i.person)
+	defer network.Close()
+	i.ctx, i.session = ctx, run.New(network, i.dir, run.Options{In: stdin, Out: stdout})
 	switch words := p.Operands(); {
 	case len(words) > 0 && i.has("fence"): // It may be the rest of a password.
 		return i.fail(initUsage, errors.New(`unexpected argument; if a fence password contains a space, quote it twice, as in --fence='...,password="a b"'`))
@@ -292,7 +298,9 @@ func (i *initializing) join(host string) int {
 	if err := remote.CheckHost(host); err != nil {
 		return i.fail(initUsage, err)
 	}
-	set, err := i.shell.Read(i.ctx, host, i.systemDir)
+	shell := remote.Open(i.person)
+	defer shell.Close()
+	set, err := shell.Read(i.ctx, host, i.systemDir)
 	if err != nil {
 		return i.fail(initNot, err)
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"slices"
 	"strings"
@@ -12,8 +13,8 @@ import (
 	"golang.org/x/sys/unix"
 
 	"example.org/classicha.git/heartbeatd/config/sysenv"
+	"example.org/classicha.git/heartbeatd/internal/admin/provision"
 	"example.org/classicha.git/heartbeatd/internal/admin/storage"
-	"example.org/classicha.git/heartbeatd/internal/bringup"
 	"example.org/classicha.git/heartbeatd/setup"
 	"example.org/classicha.git/internal/redact"
 )
@@ -50,7 +51,7 @@ func (i *initializing) bringUp(r *initRecord, files []setup.File) int {
 	s := &storage.State{Job: r.Job, Progress: r.Progress, NewFiles: files != nil}
 	if err := i.preflight(c, s, files); err != nil {
 		i.saveReplies()
-		if bringup.Interrupted(i.ctx, err) {
+		if provision.Interrupted(i.ctx, err) {
 			return i.fail(initNot, fmt.Errorf("the run was interrupted while the nodes were examined\n%s", i.standing(c, s)))
 		}
 		code := i.fail(initNot, fmt.Errorf("%w\n%s", err, i.standing(c, s)))
@@ -104,24 +105,25 @@ func (i *initializing) lock() (unlock func(), err error) {
 	return func() { _ = dir.Close() }, nil
 }
 
-func (i *initializing) cluster(r *initRecord, files []setup.File) *bringup.Cluster {
-	return &bringup.Cluster{
-		Job: r.Job, Dir: i.dir, Shell: i.shell, Out: i.stdout,
+func (i *initializing) cluster(r *initRecord, files []setup.File) *provision.Cluster {
+	return &provision.Cluster{
+		Job: r.Job, Session: i.session,
 		Write: func() error {
 			if err := i.writeFiles(files); err != nil {
 				return err
 			}
 			return i.saveRecord(r)
 		},
-		Propagate: func(host string) error {
-			remarks, err := copyConfiguration(i.dir, host, i.stdin)
+		Propagate: func(node string) error {
+			remarks, err := copyConfiguration(i.dir, i.logins[node], i.stdin)
 			for _, text := range remarks {
 				i.say("%s", text)
 			}
 			return err
 		},
-		Check: func(hosts []string) error {
+		Check: func() error {
 			var code int
+			hosts := slices.Sorted(maps.Values(i.logins))
 			if len(hosts) == 0 {
 				code = Check(i.dir, i.stdout, i.stderr)
 			} else {
@@ -140,18 +142,36 @@ func (i *initializing) cluster(r *initRecord, files []setup.File) *bringup.Clust
 }
 
 // preflight fills in the facts, and returns all reasons not to go on as one error.
-func (i *initializing) preflight(c *bringup.Cluster, s *storage.State, files []setup.File) (err error) {
+func (i *initializing) preflight(c *provision.Cluster, s *storage.State, files []setup.File) (err error) {
 	i.say("Examining the nodes...")
-	if err := c.Reach(i.ctx); err != nil {
+	if err := i.reach(c); err != nil {
 		return err
+	}
+	for _, node := range c.Job.Names() { // A step that an interrupted run has left behind would make the facts out of date.
+		if err := i.session.AwaitScripts(i.ctx, node); err != nil {
+			return err
+		}
 	}
 	if s.Facts, err = c.Observe(i.ctx); err != nil {
 		return err
 	}
 	if s.Progress.Stage < storage.Released {
-		s.Facts[0].Foreseen = bringup.Foresee(i.dir, files, sysenv.Answering)
+		s.Facts[0].Foreseen = i.foresee(files)
 	}
 	return storage.Refuse(s.Refusals())
+}
+
+func (i *initializing) reach(c *provision.Cluster) (err error) {
+	i.logins, err = c.Reach(i.ctx)
+	return err
+}
+
+func (i *initializing) foresee(files []setup.File) []storage.Refusal {
+	texts := map[string]string{}
+	for _, f := range files {
+		texts[f.Name] = f.Text
+	}
+	return i.session.Here.Foresee(texts)
 }
 
 func (i *initializing) showSteps(s *storage.State, steps []storage.Step) {
@@ -185,11 +205,15 @@ func (i *initializing) confirmSteps(s *storage.State) error {
 }
 
 // standing says how far the setup has come, whether the services run, and how to go on.
-func (i *initializing) standing(c *bringup.Cluster, s *storage.State) string {
+func (i *initializing) standing(c *provision.Cluster, s *storage.State) string {
 	return describeStanding(s, func() string {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(i.ctx), 30*time.Second)
 		defer cancel()
-		return describeServices(s, c.LocalServices(ctx))
+		facts, err := i.session.Here.Services(ctx, c.Targets())
+		if err != nil {
+			facts = nil
+		}
+		return describeServices(s, facts)
 	})
 }
 
@@ -258,7 +282,7 @@ func (i *initializing) diskWarning(job *storage.Job) (text string, disk storage.
 	if !i.isNode(job) {
 		return text, disk
 	}
-	disk, err := (&bringup.Cluster{Job: job, Dir: i.dir}).LocalDisk(i.ctx)
+	disk, err := i.session.Here.Disk(i.ctx, job.Disk)
 	if len(disk.Signatures) > 1 && slices.Contains(disk.Signatures, "drbd") {
 		disk.Users = append(disk.Users, "it holds the data of a DRBD mirror (see STARTING OVER in hb_init(8))")
 	}
@@ -307,7 +331,7 @@ func (i *initializing) nextSteps(job *storage.Job) {
 	if warning != "" {
 		i.say("%s", warning)
 	}
-	for _, command := range bringup.ManualSteps(job, systemd, disk.Size) {
+	for _, command := range storage.ManualSteps(job, systemd, disk.Size) {
 		where := first
 		if command.Everywhere {
 			where = "all nodes"

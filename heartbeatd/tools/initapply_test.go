@@ -8,10 +8,11 @@ import (
 	"strings"
 	"testing"
 
+	"example.org/classicha.git/heartbeatd/internal/admin/run"
+
 	"example.org/classicha.git/heartbeatd/config/sysenv"
+	"example.org/classicha.git/heartbeatd/internal/admin/host"
 	"example.org/classicha.git/heartbeatd/internal/admin/storage"
-	"example.org/classicha.git/heartbeatd/internal/bringup"
-	"example.org/classicha.git/heartbeatd/remote"
 	"example.org/classicha.git/heartbeatd/setup"
 )
 
@@ -19,7 +20,7 @@ import (
 func initHere(t *testing.T, given ...[2]string) (*initializing, *setup.Answers, *bytes.Buffer) {
 	t.Helper()
 	dir, out := t.TempDir(), new(bytes.Buffer)
-	i := &initializing{dir: dir, systemDir: dir, stdout: out, stderr: out, ctx: t.Context()}
+	i := &initializing{dir: dir, systemDir: dir, stdout: out, stderr: out, ctx: t.Context(), session: run.New(host.Open(dir, false), dir, run.Options{Out: out})}
 	i.given = append(given, [2]string{"node", sysenv.Env(dir).Hostname + "=192.0.2.11"}, [2]string{"node", "serv-b=192.0.2.12"}, [2]string{"set", "ucast lo 192.0.2.12"})
 	a, _ := i.answers()
 	if a == nil {
@@ -32,7 +33,7 @@ func TestInitForeseesDataOutsideTheMirror(t *testing.T) {
 	mount, outside := t.TempDir(), t.TempDir()
 	i, a, _ := initHere(t, [2]string{"drbd", "/dev/sdb:" + mount}, [2]string{"service", "OCF::pgsql::db::pgdata=" + mount})
 	foreseen := func() (list []storage.Refusal) {
-		for _, r := range bringup.Foresee(i.dir, a.Files(), nil) {
+		for _, r := range i.foresee(a.Files()) {
 			if !regexp.MustCompile("there is no (program|user|resource script)").MatchString(r.Problem) { // heartbeatd need not be installed.
 				list = append(list, r)
 			}
@@ -68,7 +69,6 @@ func TestInitSaysWhetherTheServiceRuns(t *testing.T) {
 func TestInitPrintsNoCommandsAfterAFailedLogin(t *testing.T) {
 	i, a, out := initHere(t, [2]string{"drbd", "/dev/sdb:/srv/data"}, [2]string{"service", "db"})
 	t.Setenv("PATH", t.TempDir()) // There is no ssh.
-	i.shell = remote.Open(false)
 	i.bringUp(i.newRecord(a, nil), nil)
 	if got := out.String(); !strings.Contains(got, "cannot log in") || strings.Contains(got, "create-md") {
 		t.Error(got)

@@ -12,7 +12,6 @@ import (
 
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/config/sysenv"
-	"example.org/classicha.git/heartbeatd/internal/bringup"
 	"example.org/classicha.git/heartbeatd/setup"
 	"example.org/classicha.git/internal/proc"
 )
@@ -27,14 +26,15 @@ func (i *initializing) detect(a *setup.Answers) {
 	a.Secret = hex.EncodeToString(secret)
 	a.NoMailer = i.usual() && !hasMailer() // With -d the files may be for other machines.
 	if a.Disk != "" && !a.Encrypt && !a.NoEncrypt && i.usual() {
-		a.Encrypt = bringup.SupportsTLS(i.ctx)
+		supports, _ := i.session.Here.Drbdd(i.ctx)
+		a.Encrypt = supports.TLS
 	}
 	if a.Links = linksOf(a.Nodes); len(a.Links) == 0 && !a.HasMedia() {
 		a.Links = []string{"eth0"}
 		i.say("Note: this machine has none of the nodes' addresses, so eth0 is a guess. Check the bcast line in ha.cf.")
 	}
 	// Without --apply, the same options must give the same files on every node and in every run.
-	if gw := gatewayOf(a); i.apply && gw.IsValid() && !a.Gateway.IsValid() && !a.NoGateway && bringup.AnswersPing(gw) {
+	if gw := gatewayOf(a); i.apply && gw.IsValid() && !a.Gateway.IsValid() && !a.NoGateway && i.session.Here.AnswersPing(gw) {
 		a.Gateway = gw
 		i.say("Note: the default gateway %s is used as the ping node (see --gateway).", gw)
 	}

@@ -11,7 +11,7 @@ import (
 	"github.com/vishvananda/netlink"
 
 	"example.org/classicha.git/heartbeatd/convert"
-	"example.org/classicha.git/heartbeatd/internal/bringup"
+	"example.org/classicha.git/heartbeatd/internal/admin/provision"
 	"example.org/classicha.git/heartbeatd/setup"
 )
 
@@ -63,12 +63,12 @@ func linksOf(nodes []setup.Node) (links []string) {
 // addManagementLinks adds the networks of the fence devices and the witness to the heartbeat links, so that a failed data
 // switch is not taken for a dead peer. It leaves out a link that does not work, which would make the setup fail.
 func (i *initializing) addManagementLinks(a *setup.Answers) {
-	c := &bringup.Cluster{Job: a.Job(), Dir: i.dir, Shell: i.shell}
+	c := &provision.Cluster{Job: a.Job(), Session: i.session}
 	if a.HasMedia() || !i.isFirst(c.Job) {
 		return
 	}
 	links := slices.DeleteFunc(linksTo(i.ctx, a.ManagementHosts()), func(link string) bool { return slices.Contains(a.Links, link) })
-	if len(links) == 0 || c.Reach(i.ctx) != nil { // The preflight reports an unreachable peer.
+	if len(links) == 0 || i.reach(c) != nil { // The preflight reports an unreachable peer.
 		return
 	}
 	for _, link := range links {

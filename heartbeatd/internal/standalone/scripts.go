@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/internal/bringup"
+	"example.org/classicha.git/heartbeatd/internal/admin/storage"
 	"example.org/classicha.git/heartbeatd/internal/catalog"
 	"example.org/classicha.git/heartbeatd/remote"
 )
@@ -109,8 +109,8 @@ func (g *Group) StartScript() string {
 			}
 			s.writeUnit(unit, previous, g.Parts[at:end])
 		case previous != "" && strings.HasSuffix(unit, ".service"): // A socket or timer that waited for a service would make a cycle.
-			for _, name := range append(bringup.Templates(p.Word), unit) {
-				s.call(`put "$units"/`+remote.Quote(name+".d/"+bringup.StandaloneDropIn), "# Written by hb remove.\n[Unit]\nWants="+previous[1:]+"\nAfter="+previous[1:])
+			for _, name := range append(storage.Templates(unit), unit) {
+				s.call(`put "$units"/`+remote.Quote(name+".d/"+storage.StandaloneDropIn), "# Written by hb remove.\n[Unit]\nWants="+previous[1:]+"\nAfter="+previous[1:])
 			}
 		}
 		units, previous, at = append(units, unit), " "+unit, end

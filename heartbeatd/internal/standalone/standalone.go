@@ -14,7 +14,6 @@ import (
 	drbd "example.org/classicha.git/drbdd/config"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/internal/admin/storage"
-	"example.org/classicha.git/heartbeatd/internal/bringup"
 	"example.org/classicha.git/heartbeatd/internal/catalog"
 	"example.org/classicha.git/internal/redact"
 )
@@ -87,7 +86,7 @@ func Describe(g config.Group, mirrors *drbd.Config, nodes []string) (*Group, err
 // addMirrors adds the volumes that a resource promotes, and returns them as the first node has them.
 func (g *Group) addMirrors(spec catalog.Spec, mirrors *drbd.Config, nodes []string) (own []config.Mirror, err error) {
 	for _, r := range cmp.Or(mirrors, &drbd.Config{}).Resources {
-		host := bringup.HostOf(r, nodes[0])
+		host := storage.HostOf(r, nodes[0])
 		if !spec.Promotes(r.Name) || host == nil {
 			continue
 		}
@@ -96,7 +95,7 @@ func (g *Group) addMirrors(spec catalog.Spec, mirrors *drbd.Config, nodes []stri
 			mirror.Volumes = append(mirror.Volumes, config.MirrorVolume{Number: v.Number, Minor: v.Minor, Device: v.DeviceName(), Disk: v.Disk})
 			volume := Volume{Resource: r.Name, Minor: v.Minor, Disks: map[string]string{}}
 			for _, node := range nodes {
-				if h := bringup.HostOf(r, node); h != nil && h.Volume(v.Number) != nil {
+				if h := storage.HostOf(r, node); h != nil && h.Volume(v.Number) != nil {
 					volume.Disks[node] = h.Volume(v.Number).Disk
 				}
 			}
@@ -110,7 +109,7 @@ func (g *Group) addMirrors(spec catalog.Spec, mirrors *drbd.Config, nodes []stri
 	return own, nil
 }
 
-// Job returns the services, for package bringup.
+// Job returns the services, for package provision.
 func (g *Group) Job(nodes []string) *storage.Job {
 	job := new(storage.Job)
 	for _, name := range nodes {
@@ -131,7 +130,7 @@ func (g *Group) SetUnits(facts []storage.ServiceFacts) error {
 			return fmt.Errorf("%s is not installed", redact.Word(service.Word))
 		}
 		for n := range g.Parts {
-			if g.Parts[n].Word == service.Word && len(facts[i].Units) > 0 {
+			if g.Parts[n].Word == service.Word && facts[i].Kind == "unit" && len(facts[i].Units) > 0 {
 				g.Parts[n].Unit = facts[i].Units[0]
 			}
 		}

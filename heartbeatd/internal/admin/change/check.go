@@ -11,7 +11,6 @@ import (
 
 	"example.org/classicha.git/heartbeatd/internal/admin/files"
 	"example.org/classicha.git/heartbeatd/internal/admin/run"
-	"example.org/classicha.git/heartbeatd/internal/bringup"
 	"example.org/classicha.git/heartbeatd/internal/bucket"
 	"example.org/classicha.git/heartbeatd/internal/plan"
 	"example.org/classicha.git/heartbeatd/remote"
@@ -35,8 +34,7 @@ func (c *Change) load(ctx context.Context) (err error) {
 	}
 	for _, n := range c.nodes {
 		if c.Options.Services == allServices {
-			out, err := c.s.Run(ctx, n.name, bringup.ListGuards+c.guardScript(next))
-			n.unguarded = err == nil && strings.HasPrefix(out, "/")
+			n.unguarded, _ = c.s.On(n.name).Unguarded(ctx, c.guards(next))
 		}
 	}
 	return c.planServices(ctx)

@@ -16,7 +16,7 @@ import (
 	"example.org/classicha.git/heartbeatd/internal/admin/edit"
 	"example.org/classicha.git/heartbeatd/internal/admin/files"
 	"example.org/classicha.git/heartbeatd/internal/admin/run"
-	"example.org/classicha.git/heartbeatd/internal/bringup"
+	"example.org/classicha.git/heartbeatd/internal/admin/storage"
 	"example.org/classicha.git/heartbeatd/remote"
 	"example.org/classicha.git/internal/wording"
 )
@@ -128,7 +128,9 @@ func (c *Change) transition(from, to map[string]files.Set) (steps []run.Step) {
 ! drbdsetup status "$r" >/dev/null 2>&1 || timeout 300 drbdsetup down "$r"`))
 		}
 		if n.unguarded || old[config.HaresourcesName] != next[config.HaresourcesName] && next[next.DRBDMain()] != "" {
-			steps = append(steps, c.s.Script("Keep the services on "+n.name+" from starting without their mirrors.", n.name, c.guardScript(next)))
+			steps = append(steps, run.Step{Text: "Keep the services on " + n.name + " from starting without their mirrors.", Run: func(ctx context.Context) error {
+				return c.s.On(n.name).Guard(ctx, c.guards(next))
+			}})
 		}
 		if c.reloads(n) {
 			reloads = append(reloads, c.s.Script("Reload heartbeat on "+n.name+".", n.name, reloadScript))
@@ -152,13 +154,13 @@ func GroupsOn(v *cluster.View, node string) (count int) {
 	return count
 }
 
-func (c *Change) guardScript(files files.Set) string {
+func (c *Change) guards(files files.Set) []storage.Guard {
 	conf, err := files.Config(c.s.Env())
 	mirrors, drbdErr := files.DRBD(c.s.Env(), c.s.Local)
 	if err != nil || drbdErr != nil {
-		return ":"
+		return nil
 	}
-	return bringup.GuardScript(conf, mirrors)
+	return storage.Guards(conf, mirrors, c.s.Here.Locate)
 }
 
 // writeFunctions keep the owner and mode of a file, and follow a link to it.

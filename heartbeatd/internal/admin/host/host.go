@@ -20,6 +20,10 @@ var ErrCut = remote.ErrCut
 type Host interface {
 	Machine
 	Daemon
+	Facts
+	Units
+	Data
+	Setup
 	Commands
 	Mirrors
 }
@@ -27,6 +31,7 @@ type Host interface {
 // Local is the machine on which the verb runs.
 type Local interface {
 	Host
+	Survey
 	// Env and DRBDEnv return what the parsers need to know about this machine.
 	Env() config.Env
 	DRBDEnv() drbd.Env

@@ -8,13 +8,13 @@ import (
 	"io/fs"
 	"path"
 	"slices"
-	"strings"
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/internal/admin/host"
 	"example.org/classicha.git/heartbeatd/internal/catalog"
+	"example.org/classicha.git/heartbeatd/resource/systemd"
 )
 
 // This file models heartbeat. It uses the real parser. Groups move alone, never fail back, and start and stop at once.
@@ -107,12 +107,7 @@ func sameResources(a, b config.Group) bool {
 	return slices.EqualFunc(a.Resources, b.Resources, func(a, b config.Resource) bool { return a.Raw == b.Raw })
 }
 
-func unitOf(r config.Resource) string {
-	if len(r.Args) > 0 {
-		return strings.TrimSuffix(r.Script, "@") + "@" + r.Args[0] + ".service"
-	}
-	return r.Script + ".service"
-}
+func unitOf(r config.Resource) string { return systemd.UnitName(r.Script, r.Args) }
 
 func (w *World) startGroup(n *Node, g config.Group) {
 	id := idOf(g)
@@ -123,6 +118,7 @@ func (w *World) startGroup(n *Node, g config.Group) {
 		case spec.Kind == catalog.Mirror:
 			err = w.promote(n, spec.Mirror)
 		case spec.Kind == catalog.Mount:
+			_ = n.mount(spec.FS.Device, spec.FS.Dir) // The twin knows only DRBD devices and disks.
 			n.Mounts[spec.FS.Dir] = spec.FS.Device
 		case spec.RunsProgram():
 			err = n.startUnit(unitOf(r))

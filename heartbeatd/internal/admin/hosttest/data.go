@@ -14,6 +14,9 @@ type Unit struct {
 	Enabled, Running bool
 	Broken           bool     // It fails to start.
 	Guard            []string // It starts only if these are mount points.
+	Paused           []string // This is a Guard that lasts until the next boot.
+	Program          string   // If it is set, it fails to start unless Files has this path.
+	Trigger          string   // This socket, timer or path unit starts it. A socket must run before it.
 	DataDir          string   // While it runs, it writes here. It is empty if the data does not matter.
 }
 
@@ -22,6 +25,10 @@ type Data struct {
 	Writes map[string]int // by unit
 	Stale  bool           // The directory has the note and the mode of a retired copy.
 	Unused int64          // The file system can grow by this many bytes.
+
+	// These are in the superblock of a file system.
+	UUID, LastMounted string
+	Mounts            int
 }
 
 // Clone returns a copy. d may be nil.
@@ -29,16 +36,18 @@ func (d *Data) Clone() *Data {
 	if d == nil {
 		return nil
 	}
-	return &Data{Writes: maps.Clone(d.Writes), Stale: d.Stale, Unused: d.Unused}
+	clone := *d
+	clone.Writes = maps.Clone(d.Writes)
+	return &clone
 }
 
 // startUnit does what systemctl start does.
 func (n *Node) startUnit(name string) error {
 	u := n.Units[name]
 	switch {
-	case u == nil || u.Broken:
+	case u == nil || u.Broken || u.Program != "" && n.Files[u.Program] == "" || strings.HasSuffix(u.Trigger, ".socket") && !n.Units[u.Trigger].Running:
 		return fmt.Errorf("%s does not start on %s", name, n.Name)
-	case slices.ContainsFunc(u.Guard, func(dir string) bool { return n.Mounts[dir] == "" }):
+	case slices.ContainsFunc(slices.Concat(u.Guard, u.Paused), func(dir string) bool { return n.Mounts[dir] == "" }):
 		return fmt.Errorf("the mount guard keeps %s from starting on %s", name, n.Name)
 	}
 	u.Running = true

@@ -2,6 +2,7 @@ package hosttest
 
 import (
 	"fmt"
+	"net/netip"
 	"path"
 	"testing"
 
@@ -11,8 +12,11 @@ import (
 // New returns a world of blank machines.
 func New(t testing.TB, names ...string) *World {
 	w := &World{t: t, Nodes: map[string]*Node{}, owners: map[string]string{}, acknowledged: map[string]int{}}
-	for _, name := range names {
+	for i, name := range names {
 		w.Nodes[name] = NewNode(name)
+		for link, network := range map[string]string{"eth0": "192.0.2", "eth1": "198.51.100"} {
+			w.Nodes[name].Links[link] = []netip.Prefix{netip.MustParsePrefix(fmt.Sprintf("%s.%d/24", network, 11+i))}
+		}
 	}
 	return w
 }
@@ -43,6 +47,7 @@ func Pair(t testing.TB) *World {
 		for i, name := range []string{"db", "web"} {
 			n.addMirroredGroup(i, name)
 		}
+		clear(n.Disabled)
 		if err := n.Load(); err != nil {
 			t.Fatal(err)
 		}

@@ -3,7 +3,9 @@ package hosttest
 import (
 	"context"
 	"io/fs"
+	"net/netip"
 	"path"
+	"strings"
 	"time"
 
 	drbd "example.org/classicha.git/drbdd/config"
@@ -27,7 +29,10 @@ type Node struct {
 	Daemon  *Daemon // It is nil if heartbeat is not running.
 	Trusts  map[string]bool
 
-	Installed host.Software
+	Installed  host.Software
+	Disabled   map[string]bool           // These of heartbeat.service, drbd.service and drbdd.service do not start at boot.
+	Links      map[string][]netip.Prefix // These are the addresses of each interface.
+	CheckFails []host.Failure
 
 	lockHolder  string
 	lastCommand string // This is the ID of the last RunCommand that has succeeded.
@@ -36,11 +41,26 @@ type Node struct {
 // NewNode returns a blank machine.
 func NewNode(name string) *Node {
 	return &Node{Name: name, Installed: host.Own(), Files: map[string]string{}, Units: map[string]*Unit{}, Disks: map[string]*Disk{}, Dirs: map[string]*Data{},
-		Mounts: map[string]string{}, Mirrors: map[string]*Mirror{}, Trusts: map[string]bool{}}
+		Mounts: map[string]string{}, Mirrors: map[string]*Mirror{}, Trusts: map[string]bool{},
+		Disabled: map[string]bool{drbdUnit: true, drbddUnit: true}, Links: map[string][]netip.Prefix{}}
 }
 
 // Env implements host.Local.
-func (n *Node) Env() config.Env { return config.Env{Hostname: n.Name} }
+func (n *Node) Env() config.Env {
+	return config.Env{
+		Hostname: n.Name,
+		Script: func(name string) (string, bool) { // Every script exists, unless its name is that of a unit in another letter case.
+			lower := strings.ToLower(name)
+			return name, name == lower || n.Units[lower+".service"] == nil
+		},
+		Scripts: func() (names []string) {
+			for _, unit := range sortedKeys(n.Units) {
+				names = append(names, strings.TrimSuffix(unit, ".service"))
+			}
+			return names
+		},
+	}
+}
 
 // DRBDEnv implements host.Local.
 func (n *Node) DRBDEnv() drbd.Env {

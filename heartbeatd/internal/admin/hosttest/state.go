@@ -12,7 +12,7 @@ func (w *World) State() string {
 	var b strings.Builder
 	for _, n := range w.sorted() {
 		line := func(format string, args ...any) { fmt.Fprintf(&b, n.Name+": "+format+"\n", args...) }
-		line("off=%t mounts=%v", n.Off, n.Mounts)
+		line("off=%t mounts=%v at boot: heartbeat=%t drbd=%t drbdd=%t", n.Off, n.Mounts, !n.Disabled[heartbeatUnit], !n.Disabled[drbdUnit], !n.Disabled[drbddUnit])
 		for _, name := range sortedKeys(n.Files) {
 			if !strings.HasPrefix(name, config.StateDir+"/") {
 				line("%s %q", name, n.Files[name])

@@ -45,6 +45,8 @@ const (
 	Fails     FaultKind = "fails"      // The request has no effect and returns an error.
 	LostReply FaultKind = "lost reply" // The request has its effect, but returns host.ErrCut.
 	Killed    FaultKind = "killed"     // The request has its effect, and is the last one of the process.
+	// PowerCut is Killed, after which the node of the process boots. It is not among FaultKinds.
+	PowerCut FaultKind = "power cut"
 )
 
 // FaultKinds lists the faults.
@@ -68,6 +70,9 @@ func (w *World) Run(node string, fault Fault, verb func(context.Context, host.Ne
 	w.Trace = nil
 	err := verb(ctx, &process{World: w, node: w.Nodes[node], fault: fault, kill: kill})
 	w.Nodes[node].lockHolder = ""
+	if fault.Kind == PowerCut && fault.Request < len(w.Trace) {
+		w.PowerCycle(node)
+	}
 	w.Settle()
 	return err
 }
@@ -130,7 +135,7 @@ func (h *twin) do(ctx context.Context, method string, effect func() error) error
 	switch fault {
 	case LostReply:
 		return fmt.Errorf("%s: %w", h.Name, host.ErrCut)
-	case Killed:
+	case Killed, PowerCut:
 		h.dead = true
 		h.kill()
 		return errKilled

@@ -6,8 +6,8 @@
 //   - heartbeat cannot start, not even at boot, until the mirror holds a verified copy.
 //   - A disk is erased only if it is empty, if the operator has agreed, or if it holds only what this setup put there.
 //   - A file system that anyone else has mounted is never erased or overwritten, whatever the record says.
-//   - The service cannot start on the original data from the moment that the copy begins. If it was made to anyway,
-//     the copy is repeated.
+//   - The service cannot start on the original data while the copy runs, but it does after a reboot. The copy is then
+//     repeated. Only a finished copy ends the use of the original for good.
 package storage
 
 import (
@@ -54,6 +54,9 @@ type Job struct {
 	Adds     bool     `json:",omitempty"` // The job adds a group to a running cluster.
 	TLS      bool     // the mirror is encrypted
 
+	Volume   int      `json:",omitempty"` // This is the number of an existing volume in its resource.
+	Provided []string `json:",omitempty"` // A node may lack these paths, because the cluster copies or mounts them.
+
 	Links    []string // interfaces that all nodes need, because heartbeats are broadcast on them
 	Gateway  netip.Addr
 	Agents   []string // fence agents
@@ -82,6 +85,22 @@ func (j *Job) Dirs() []string {
 		return j.Binds
 	}
 	return []string{j.Mount}
+}
+
+// Names returns the names of the nodes.
+func (j *Job) Names() (names []string) {
+	for _, n := range j.Nodes {
+		names = append(names, n.Name)
+	}
+	return names
+}
+
+// CopyOf returns the directory to which a data directory is copied.
+func (j *Job) CopyOf(dir string) string {
+	if dir == j.Mount {
+		return Scratch
+	}
+	return Scratch + dir
 }
 
 // DirList names the data directories in a message.
@@ -152,6 +171,8 @@ type Facts struct {
 	Addresses map[string][]netip.Prefix
 	Programs  []string // what services.Service.Programs matches
 	Mailer    bool
+	Drbdd     Drbdd
+	Lacks     []Need
 
 	HeartbeatEnabled, HeartbeatRunning bool
 
@@ -166,6 +187,9 @@ type Facts struct {
 
 	Unreachable []string // why the first node cannot use this node's replication address, or the gateway
 }
+
+// Drbdd says which settings the installed drbdd supports.
+type Drbdd struct{ TLS, Scrub, Eviction bool }
 
 // Unwritable is a directory that the steps or the cluster cannot write to.
 type Unwritable struct {
@@ -182,7 +206,13 @@ type ServiceFacts struct {
 
 	Standalone string // hb remove has written this unit for its mounts and addresses.
 
-	Prepare, PrepareText string // These are those of services.Layout, on the first node only.
+	Needs       []Need
+	PrepareText string // This is that of services.Layout, on the first node only.
+}
+
+// RunningUnits is Running without the script.
+func (s ServiceFacts) RunningUnits() []string {
+	return slices.DeleteFunc(slices.Clone(s.Running), func(name string) bool { return !slices.Contains(s.Units, name) })
 }
 
 // Disk is the backing device of the mirror.
@@ -233,5 +263,4 @@ type Mirror struct {
 	Others    []string // resources of the existing drbd.conf, or of the running daemon, other than ours
 	Up        bool
 	MountedOn []string
-	NoTLS     bool // drbdd does not support tls yes
 }

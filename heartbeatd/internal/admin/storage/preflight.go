@@ -164,7 +164,7 @@ func (p *preflight) software(n int) {
 		}
 		p.refuse(n, what+" is missing", remedy)
 	}
-	if p.Job.TLS && f.Mirror.NoTLS && !slices.Contains(f.Missing, "drbdd.service") {
+	if p.Job.TLS && !f.Drbdd.TLS && !slices.Contains(f.Missing, "drbdd.service") {
 		p.refuse(n, "drbdd is too old to encrypt replication", "upgrade the package drbdd, or run hb_init again with all its options and --encrypt=no")
 	}
 	installed := true
@@ -182,6 +182,7 @@ func (p *preflight) software(n int) {
 		p.refuse(n, fmt.Sprintf("the installed versions differ: [%s] here, [%s] on %s", strings.Join(f.Programs, " "), strings.Join(first, " "), p.Job.Nodes[0].Name),
 			"install the same major versions on every node")
 	}
+	p.needs(n)
 	if p.Job.Mail && !f.Mailer {
 		p.refuse(n, "alerts cannot be mailed, because there is neither sendmail nor mail", "install a mail transfer agent, or omit --alert")
 	}
@@ -303,7 +304,7 @@ func (p *preflight) data() {
 // HasUnit reports that a service on the mirror runs as a user of the host. The IDs of a container's files only happen to have names.
 func (s *State) HasUnit() bool {
 	for i, service := range s.Job.Services {
-		if service.OnMirror && s.Facts[0].Services[i].Kind == "unit" {
+		if f := s.Facts[0].Services[i]; service.OnMirror && (f.Kind == "unit" || len(f.Units) > 0) {
 			return true
 		}
 	}
@@ -312,13 +313,18 @@ func (s *State) HasUnit() bool {
 
 func (s *State) ownerConflicts(n int) (list []Refusal) {
 	first, peer := s.Job.Nodes[0].Name, s.Job.Nodes[n].Name
-	for _, o := range s.Facts[0].Data.Owners {
-		flag := map[string]string{"user": "-u", "group": "-g"}[o.Kind]
+	owners := slices.Clone(s.Facts[0].Data.Owners)
+	slices.SortStableFunc(owners, func(a, b Owner) int { return strings.Compare(a.Kind, b.Kind) }) // useradd would create the group with another ID.
+	for _, o := range owners {
+		flag, group := "-"+o.Kind[:1], ""
+		if o.Kind == "user" && slices.ContainsFunc(owners, func(g Owner) bool { return g.Kind == "group" && g.Name == o.Name }) {
+			group = "-g " + o.Name + " "
+		}
 		switch id := s.Facts[n].IDs[o]; id {
 		case o.ID:
 		case "":
 			list = append(list, Refusal{fmt.Sprintf("%s: the %s %s, which owns files in %s, does not exist", peer, o.Kind, o.Name, s.Job.DirList()),
-				fmt.Sprintf("run there: %sadd %s %s %s", o.Kind, flag, o.ID, o.Name)})
+				fmt.Sprintf("run there: %sadd %s %s %s%s", o.Kind, flag, o.ID, group, o.Name)})
 		default:
 			list = append(list, Refusal{fmt.Sprintf("%s: the %s %s has the ID %s, but %s on %s, so it would not own its files after a failover", peer, o.Kind, o.Name, id, o.ID, first),
 				fmt.Sprintf("stop the service on %s and run there: %smod %s %s %s; find / -xdev -%sid %s -exec ch%s -h %s {} +  (if %[4]s is taken there, choose an ID that is free on both nodes)",

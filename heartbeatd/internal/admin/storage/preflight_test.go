@@ -25,7 +25,7 @@ func TestRefusals(t *testing.T) {
 		{Configured, func(_ *world, _, b *Facts) { b.Hostname = "debian" }, "serv-b: the host calls itself debian"},
 		{Configured, func(_ *world, _, b *Facts) { b.Systemd = false }, "without --apply"},
 		{Configured, func(_ *world, _, b *Facts) { b.HeartbeatRunning = true }, "serv-b: heartbeat is running"},
-		{Configured, func(w *world, _, b *Facts) { w.job.TLS, b.Mirror.NoTLS = true, true }, "--encrypt=no"},
+		{Configured, func(w *world, _, b *Facts) { w.job.TLS, w.facts[0].Drbdd.TLS = true, true }, "--encrypt=no"},
 		{Configured, func(_ *world, _, b *Facts) { b.Missing = []string{"drbdd.service"} }, "install the package drbdd"},
 		{Configured, func(_ *world, _, b *Facts) { b.Services = []ServiceFacts{{}} }, "no usable unit for db"},
 		{Configured, func(_ *world, a, b *Facts) { a.Programs, b.Programs = []string{"15"}, []string{"16"} }, "versions differ"},

@@ -29,8 +29,10 @@ const (
 	AwaitSync
 	Reopen
 	Format
+	Pause // This is StopServices, except that the first node starts its services again at the next boot.
 	StopServices
 	Copy
+	Unchanged
 	Demote
 	Retire
 	Start
@@ -44,6 +46,7 @@ var kindNames = map[Kind]string{
 	CreateMetadata: "create the DRBD metadata", Connect: "connect the mirror", SkipSync: "skip the initial sync",
 	AwaitSync: "wait until the mirror is in sync", Reopen: "unmark the original data", Format: "create the file system",
 	StopServices: "disable and stop the services", Copy: "copy the data", Demote: "unmount the mirror", Retire: "mark the original data as stale",
+	Pause: "stop the services", Unchanged: "check that the original data is unchanged",
 	Prepare: "prepare the services", Trust: "set up ssh",
 	Start: "start the cluster", AwaitOK: "wait until hb_mon reports OK", Check: "run hb_check",
 }
@@ -153,7 +156,7 @@ func (s *steps) addition() {
 func (s *steps) prepareServices() {
 	var texts []string
 	for _, service := range s.Facts[0].Services {
-		if service.Prepare != "" {
+		if service.PrepareText != "" {
 			texts = append(texts, service.PrepareText)
 		}
 	}
@@ -189,7 +192,7 @@ func (s *steps) configure() {
 func (s *steps) moveData() {
 	all, here := s.all(), []int{0}
 	if s.Job.Disk == "" {
-		s.stopServices()
+		s.stopServices(StopServices)
 		return
 	}
 	if s.needsCopy() && s.Facts[0].Data.Retired {
@@ -199,14 +202,18 @@ func (s *steps) moveData() {
 	if s.needsCopy() {
 		s.add(Format, here, "Create an ext4 file system on the mirror.")
 	}
-	s.stopServices()
+	s.stopServices(Pause)
 	if s.needsCopy() {
 		s.add(Copy, here, "Copy %s of %s (%s) onto the mirror, and verify the copy.", s.Job.DirList(), s.names(here), s.sizeToCopy())
 		s.record(Copied)
 	}
 	s.add(Demote, here, "")
-	s.add(Retire, all, "Leave the present contents of %s in place on %s, hidden by the mount and marked as stale.", s.Job.DirList(), s.names(all))
 	s.add(AwaitSync, here, "") // The copy goes on if the replication link breaks.
+	s.add(StopServices, here, "")
+	if !s.Facts[0].Data.Mirrored {
+		s.add(Unchanged, here, "")
+	}
+	s.add(Retire, all, "Leave the present contents of %s in place on %s, hidden by the mount and marked as stale.", s.Job.DirList(), s.names(all))
 }
 
 // mirror adds the steps after which both disks are connected and UpToDate.
@@ -241,7 +248,7 @@ func (s *steps) connect() {
 	}
 }
 
-func (s *steps) stopServices() {
+func (s *steps) stopServices(kind Kind) {
 	if len(s.Job.Services) == 0 {
 		return
 	}
@@ -262,7 +269,7 @@ func (s *steps) stopServices() {
 	if len(running) > 0 {
 		text += " STOP " + strings.Join(running, "; ") + ". Clients have no service until the cluster has started it."
 	}
-	s.add(StopServices, s.all(), "%s", text)
+	s.add(kind, s.all(), "%s", text)
 }
 
 func (s *State) needsErase() bool {
@@ -272,27 +279,35 @@ func (s *State) needsErase() bool {
 
 func (s *State) needsCopy() bool {
 	return s.Job.Disk != "" && s.Progress.Stage < Released &&
-		(s.Progress.Stage < Copied || s.needsErase() || s.originalChanged() || s.Facts[0].Disk.UUID != s.Progress.UUID)
+		(s.Progress.Stage < Copied || s.needsErase() || s.originalChanged() || s.usesOriginal() || s.Facts[0].Disk.UUID != s.Progress.UUID)
 }
 
 func (s *State) originalChanged() bool {
 	return !s.Facts[0].Data.Mirrored && s.Facts[0].Data.Fingerprint != s.Progress.Original
 }
 
+// usesOriginal reports that a service runs on the original data, which it may change when it stops.
+func (s *State) usesOriginal() bool {
+	for i, service := range s.Facts[0].Services {
+		if s.Job.Services[i].OnMirror && len(service.Running) > 0 {
+			return !s.Facts[0].Data.Mirrored
+		}
+	}
+	return false
+}
+
 func (d *Disk) hasMetadata() bool { return slices.Contains(d.Signatures, "drbd") }
 
 // sizeToCopy allows for a running service, which may write all its data when it stops.
 func (s *State) sizeToCopy() string {
-	f := &s.Facts[0]
-	for i, service := range f.Services {
-		if s.Job.Services[i].OnMirror && len(service.Running) > 0 {
-			if f.Data.Files == 0 {
-				return "whatever the service writes when it stops"
-			}
-			return f.Data.size() + ", and whatever the service writes when it stops"
-		}
+	switch d := &s.Facts[0].Data; {
+	case !s.usesOriginal():
+		return d.size()
+	case d.Files == 0:
+		return "whatever the service writes when it stops"
+	default:
+		return d.size() + ", and whatever the service writes when it stops"
 	}
-	return f.Data.size()
 }
 
 func (d *Data) size() string {

@@ -174,7 +174,7 @@ func (w *world) finish(s *State, step Step, n int) {
 		f.Data.Retired = false
 	case Format:
 		w.setFileSystem(s.Progress.UUID, 0)
-	case StopServices:
+	case Pause, StopServices:
 		f.Services, f.Data.Writers, w.guarded[n] = []ServiceFacts{{Kind: "unit", Units: []string{"db.service"}}}, nil, true
 	case Copy:
 		w.mirrored, s.Progress.Original = w.original, fmt.Sprint(w.original)

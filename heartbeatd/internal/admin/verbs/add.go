@@ -8,13 +8,14 @@ import (
 	"slices"
 	"strings"
 
-	"example.org/classicha.git/heartbeatd/config/sysenv"
+	drbd "example.org/classicha.git/drbdd/config"
+	"example.org/classicha.git/heartbeatd/config"
+
 	"example.org/classicha.git/heartbeatd/internal/admin/change"
 	"example.org/classicha.git/heartbeatd/internal/admin/files"
+	"example.org/classicha.git/heartbeatd/internal/admin/provision"
 	"example.org/classicha.git/heartbeatd/internal/admin/run"
 	"example.org/classicha.git/heartbeatd/internal/admin/storage"
-	"example.org/classicha.git/heartbeatd/internal/audit"
-	"example.org/classicha.git/heartbeatd/internal/bringup"
 	"example.org/classicha.git/heartbeatd/setup"
 	"example.org/classicha.git/internal/getopt"
 	"example.org/classicha.git/internal/redact"
@@ -109,11 +110,19 @@ func (c *call) requireEveryNode() error {
 	return nil
 }
 
-// setupCluster runs the scripts of package bringup without a time limit, because they may read or copy all the data.
-func (c *call) setupCluster(job *storage.Job) *bringup.Cluster {
-	return &bringup.Cluster{Job: job, Dir: c.Dir, Out: c.Out, Exec: func(ctx context.Context, node, script string) (string, error) {
-		return c.Change(ctx, node, "set +e\n"+script)
-	}}
+func (c *call) setupCluster(job *storage.Job) *provision.Cluster {
+	return &provision.Cluster{Session: c.Session, Job: job}
+}
+
+// guard brings the mount guards of nodes in line with a configuration. mirrors may be nil.
+func (c *call) guard(ctx context.Context, conf *config.Config, mirrors *drbd.Config, nodes ...string) error {
+	guards := storage.Guards(conf, mirrors, c.Here.Locate)
+	for _, node := range nodes {
+		if err := c.On(node).Guard(ctx, guards); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 func (c *call) add(ctx context.Context) error {
@@ -144,7 +153,7 @@ func (c *call) add(ctx context.Context) error {
 		return err
 	}
 	request := groupRequest{Nodes: c.Reached(), Services: c.Args, Disk: c.value("disk"), VIP: c.value("vip"), Replication: c.options["replication"],
-		Layout: audit.System(c.Local, c.Dir, nil).Layout}
+		Layout: c.Here.Layout}
 	if g, err := request.existing(conf, mirrors); err != nil {
 		return err
 	} else if g != nil {
@@ -231,46 +240,27 @@ func (c *call) addGroup(ctx context.Context, a *addition, guest *guestAddition, 
 
 // newFailures returns what hb_check would fail on with the new files, and does not fail on now.
 func (c *call) newFailures(next files.Set) []storage.Refusal {
-	var files []setup.File
-	for name, text := range next {
-		files = append(files, setup.File{Name: name, Text: text})
-	}
-	found := bringup.Foresee(c.Dir, files, sysenv.Answering)
+	found := c.Here.Foresee(next)
 	if len(found) == 0 {
 		return nil
 	}
-	known := bringup.Foresee(c.Dir, nil, sysenv.Answering)
+	known := c.Here.Foresee(nil)
 	return slices.DeleteFunc(found, func(r storage.Refusal) bool { return slices.Contains(known, r) })
 }
 
-// setupSteps joins each step of package plan that has no text to a neighbor. The progress is stored before the first one.
-func setupSteps(nodes *bringup.Cluster, s *storage.State, guest *guestAddition) (steps []run.Step) {
-	shown := func(step storage.Step) bool { return step.Text != "" }
-	rest := append([]storage.Step{{Kind: storage.Record, Stage: s.Progress.Stage}}, s.Steps()...)
-	for slices.ContainsFunc(rest, shown) {
-		at := slices.IndexFunc(rest, shown)
-		end := at + 1
-		for end < len(rest) && !shown(rest[end]) {
-			end++
-		}
-		batch := rest[:end]
-		rest = rest[end:]
-		main := run.Step{Text: batch[at].Text, Run: func(ctx context.Context) error { return nodes.Perform(ctx, s, batch[at]) }}
-		if guest != nil {
-			main = guest.replace(batch[at].Kind, s, main)
-		}
-		steps = append(steps, run.Step{Text: main.Text, Run: func(ctx context.Context) (err error) {
-			for i := 0; i < len(batch) && err == nil; i++ {
-				if i == at {
-					err = main.Run(ctx)
-				} else {
-					err = nodes.Perform(ctx, s, batch[i])
-				}
-			}
-			return err
-		}})
+// setupSteps stores the progress before the first step.
+func setupSteps(nodes *provision.Cluster, s *storage.State, guest *guestAddition) []run.Step {
+	list := append([]storage.Step{{Kind: storage.Record, Stage: s.Progress.Stage}}, s.Steps()...)
+	if guest == nil {
+		return provision.Steps(list, func(ctx context.Context, step storage.Step) error { return nodes.Perform(ctx, s, step) })
 	}
-	return steps
+	own := func(step storage.Step) run.Step {
+		return guest.replace(step.Kind, s, run.Step{Text: step.Text, Run: func(ctx context.Context) error { return nodes.Perform(ctx, s, step) }})
+	}
+	for i, step := range list {
+		list[i].Text = own(step).Text
+	}
+	return provision.Steps(list, func(ctx context.Context, step storage.Step) error { return own(step).Run(ctx) })
 }
 
 func (c *call) finishAddition(a *addition) run.Step {
@@ -327,13 +317,13 @@ func (c *call) abandonAddition(ctx context.Context, a *addition) error {
 			if err := c.Remember(ctx, additionRecord, a); err != nil {
 				return err
 			}
-			name := guestName(a.service())
-			if name != "" { // libvirt starts it again, and not the resource script.
-				s.Facts[0].Services = nil
+			if err := nodes.Revert(ctx, s); err != nil {
+				return err
 			}
-			err := nodes.Revert(ctx, s)
-			if err == nil && name != "" {
+			if name := guestName(a.service()); name != "" { // libvirt starts it again, and not the resource script.
 				err = c.libvirt(source).Reinstate(ctx, name, a.Autostart)
+			} else {
+				err = nodes.StartAlone(ctx, s)
 			}
 			if err != nil {
 				return err

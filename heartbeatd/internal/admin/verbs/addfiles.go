@@ -15,7 +15,6 @@ import (
 	"example.org/classicha.git/heartbeatd/internal/admin/edit"
 	"example.org/classicha.git/heartbeatd/internal/admin/files"
 	"example.org/classicha.git/heartbeatd/internal/admin/storage"
-	"example.org/classicha.git/heartbeatd/internal/bringup"
 	"example.org/classicha.git/heartbeatd/internal/catalog"
 	"example.org/classicha.git/heartbeatd/internal/services"
 	"example.org/classicha.git/heartbeatd/setup"
@@ -43,7 +42,7 @@ func (r groupRequest) existing(conf *config.Config, mirrors *drbd.Config) (*conf
 			}
 		}
 		if disk != "" {
-			has := slices.ContainsFunc(bringup.JobsOf(conf, mirrors, g, []storage.Node{{Name: r.Nodes[0]}}), func(j *storage.Job) bool { return j.Disk == disk })
+			has := slices.ContainsFunc(storage.JobsOf(conf, mirrors, g, []storage.Node{{Name: r.Nodes[0]}}), func(j *storage.Job) bool { return j.Disk == disk })
 			found[has] = append(found[has], disk)
 		}
 		switch {
@@ -62,7 +61,7 @@ func (r groupRequest) existing(conf *config.Config, mirrors *drbd.Config) (*conf
 func (r groupRequest) answers(mirrors *drbd.Config, old *addition) (*setup.Answers, error) {
 	secret := make([]byte, 20)
 	_, _ = rand.Read(secret)
-	a := &setup.Answers{Layout: r.Layout, Slot: bringup.FreeSlot(mirrors), Secret: cmp.Or(old.Secret, hex.EncodeToString(secret)), Encrypt: true}
+	a := &setup.Answers{Layout: r.Layout, Slot: storage.FreeSlot(mirrors), Secret: cmp.Or(old.Secret, hex.EncodeToString(secret)), Encrypt: true}
 	for _, node := range r.Nodes {
 		a.Nodes = append(a.Nodes, setup.Node{Name: node})
 	}
@@ -133,7 +132,7 @@ func firstMirrorAddresses(mirrors *drbd.Config, nodes []string) (pairs []string)
 		return nil
 	}
 	for _, node := range nodes {
-		if h := bringup.HostOf(mirrors.Resources[0], node); h != nil && h.Address != nil {
+		if h := storage.HostOf(mirrors.Resources[0], node); h != nil && h.Address != nil {
 			pairs = append(pairs, node+"="+h.Address.IP)
 		}
 	}

@@ -144,7 +144,9 @@ func (g *guestAddition) examine(ctx context.Context, s *storage.State) (list []s
 // replace returns the step that a guest needs in place of the usual one.
 func (g *guestAddition) replace(kind storage.Kind, s *storage.State, usual run.Step) run.Step {
 	switch kind {
-	case storage.StopServices:
+	case storage.StopServices, storage.Unchanged:
+		usual.Run = func(context.Context) error { return nil }
+	case storage.Pause:
 		text := fmt.Sprintf("SHUT DOWN guest %s, and remove it from libvirt on %s, which ends its autostart. It is down until the cluster has started it.", g.name, change.List(g.c.Reached()))
 		return run.Step{Text: text, Run: func(ctx context.Context) error {
 			for _, node := range g.c.Reached() {

@@ -13,7 +13,6 @@ import (
 	"example.org/classicha.git/heartbeatd/internal/admin/run"
 	"example.org/classicha.git/heartbeatd/internal/admin/storage"
 	"example.org/classicha.git/heartbeatd/internal/admin/storage/disks"
-	"example.org/classicha.git/heartbeatd/internal/bringup"
 )
 
 // This file observes the mirrors for package disks, and carries out its steps.
@@ -32,7 +31,7 @@ func (c *call) observeMirrors(ctx context.Context, files files.Set, selected fun
 		for i := range r.Hosts[0].Volumes {
 			var m disks.Mirror
 			for _, node := range c.Nodes {
-				if h := bringup.HostOf(r, node); h != nil && i < len(h.Volumes) && h.Lower == "" && !h.Volumes[i].Diskless() {
+				if h := storage.HostOf(r, node); h != nil && i < len(h.Volumes) && h.Lower == "" && !h.Volumes[i].Diskless() {
 					m = append(m, disks.Copy{Node: node, Resource: r.Name, Volume: *h.Volumes[i]})
 				}
 			}
@@ -105,7 +104,7 @@ func (c *call) rebuildSteps(ctx context.Context, mirrors []disks.Mirror, node st
 		target, source, err := m.Split(node)
 		var disk storage.Disk
 		if err == nil && !target.Attached() {
-			disk, err = c.setupCluster(&storage.Job{Nodes: []storage.Node{{Name: node}}, Disk: target.Volume.Disk}).LocalDisk(ctx)
+			disk, err = c.On(node).Disk(ctx, target.Volume.Disk)
 		}
 		if err != nil {
 			return nil, nil, err

@@ -18,7 +18,6 @@ import (
 	"example.org/classicha.git/heartbeatd/internal/admin/run"
 	"example.org/classicha.git/heartbeatd/internal/admin/storage"
 	"example.org/classicha.git/heartbeatd/internal/admin/storage/disks"
-	"example.org/classicha.git/heartbeatd/internal/bringup"
 	"example.org/classicha.git/heartbeatd/internal/status/health"
 	"example.org/classicha.git/heartbeatd/remote"
 	"example.org/classicha.git/heartbeatd/setup"
@@ -180,7 +179,7 @@ func (n *newcomer) editFiles(ctx context.Context) (err error) {
 func (n *newcomer) pair() []storage.Node { return []storage.Node{{Name: n.peer}, {Name: n.name}} }
 
 func (n *newcomer) chooseDisks(ctx context.Context) (err error) {
-	has := func(r *drbd.Resource) bool { return bringup.HostOf(r, n.name) != nil }
+	has := func(r *drbd.Resource) bool { return storage.HostOf(r, n.name) != nil }
 	if n.mirrors, err = n.observeMirrors(ctx, n.joined, has); err != nil || !n.has("disk") {
 		return err
 	}

@@ -14,8 +14,8 @@ import (
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/internal/admin/edit"
 	"example.org/classicha.git/heartbeatd/internal/admin/files"
+	"example.org/classicha.git/heartbeatd/internal/admin/storage"
 	"example.org/classicha.git/heartbeatd/internal/admin/storage/disks"
-	"example.org/classicha.git/heartbeatd/internal/bringup"
 	"example.org/classicha.git/heartbeatd/setup"
 )
 
@@ -43,7 +43,7 @@ func withNode(files files.Set, env files.Env, peer, node server, replication net
 		if r.Me == nil || r.Me.Address == nil {
 			continue
 		}
-		own, address := bringup.HostOf(r, name), replication
+		own, address := storage.HostOf(r, name), replication
 		switch {
 		case own == nil && len(r.Hosts) > 1, own != nil && (!address.IsValid() || own.Address.IP == address.String()):
 			continue
@@ -92,7 +92,7 @@ func withUcast(ha string, s server) string {
 
 // withHostSection sets the address of a node. A new section gets what the peer's section says about the volumes.
 func withHostSection(text string, r *drbd.Resource, node string, ip netip.Addr) string {
-	own := bringup.HostOf(r, node)
+	own := storage.HostOf(r, node)
 	if own == nil {
 		own = &drbd.Host{Names: []string{node}, Address: r.Me.Address}
 		for _, v := range r.Me.Volumes {
@@ -155,7 +155,7 @@ func withDisks(files files.Set, env files.Env, mirrors []disks.Mirror, node stri
 			return nil, err
 		}
 		r := conf.Resource(own.Resource)
-		files[file] = edit.SetOption(files[file], "disk "+drbdValue(parts[2]), volumePath(r, bringup.HostOf(r, node), own.Volume)...)
+		files[file] = edit.SetOption(files[file], "disk "+drbdValue(parts[2]), volumePath(r, storage.HostOf(r, node), own.Volume)...)
 	}
 	return files, nil
 }

@@ -10,9 +10,10 @@ import (
 
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/internal/admin/edit"
+	"example.org/classicha.git/heartbeatd/internal/admin/host"
+	"example.org/classicha.git/heartbeatd/internal/admin/provision"
 	"example.org/classicha.git/heartbeatd/internal/admin/run"
 	"example.org/classicha.git/heartbeatd/internal/admin/storage"
-	"example.org/classicha.git/heartbeatd/internal/bringup"
 	"example.org/classicha.git/heartbeatd/remote"
 	"example.org/classicha.git/internal/wording"
 )
@@ -31,11 +32,20 @@ func (n *newcomer) prepareSteps(ctx context.Context) ([]run.Step, error) {
 	if err != nil {
 		return nil, err
 	}
-	script, err := n.drbddScript(ctx)
+	settings, err := n.drbddSettings(ctx)
 	if err != nil {
 		return nil, err
 	}
-	steps := []run.Step{n.Script("Keep heartbeat from starting on "+n.name+" until the node is set up.", n.name, "systemctl -q disable heartbeat\n"+script+"sync -f /etc")}
+	steps := []run.Step{{Text: "Keep heartbeat from starting on " + n.name + " until the node is set up.", Run: func(ctx context.Context) error {
+		h := n.On(n.name)
+		if err := h.Systemctl(ctx, host.Disable, "heartbeat.service"); err != nil || len(n.mirrors) == 0 {
+			return err
+		}
+		if err := h.Systemctl(ctx, host.Enable, "drbdd.service"); err != nil {
+			return err
+		}
+		return provision.AddDrbddSettings(ctx, h, settings)
+	}}}
 	for _, s := range states {
 		var actions []string
 		for _, service := range s.Job.Services {
@@ -46,7 +56,7 @@ func (n *newcomer) prepareSteps(ctx context.Context) ([]run.Step, error) {
 		}
 		if len(actions) > 0 {
 			steps = append(steps, run.Step{Text: "On " + n.name + ", " + strings.Join(actions, ", and ") + ".", Run: func(ctx context.Context) error {
-				return n.setupCluster(s.Job).MakeStandby(ctx, s, 1)
+				return n.setupCluster(s.Job).MakeStandby(ctx, 1)
 			}})
 		}
 	}
@@ -62,7 +72,7 @@ func (n *newcomer) examineGroups(ctx context.Context) (states []*storage.State, 
 	copied, _ := services.Files()
 	var refusals []storage.Refusal
 	for _, g := range n.conf.Resources.Groups {
-		for _, job := range bringup.JobsOf(n.conf, n.drbdConf, g, n.pair()) {
+		for _, job := range storage.JobsOf(n.conf, n.drbdConf, g, n.pair()) {
 			s, err := n.setupCluster(job).Examine(ctx)
 			if err != nil {
 				return nil, err
@@ -103,25 +113,19 @@ func (n *newcomer) refusals(s *storage.State, copied []string) []storage.Refusal
 	return list
 }
 
-// drbddScript sets up drbdd. Each node has its own drbdd.cf, so only the settings that hb init writes are taken over.
-func (n *newcomer) drbddScript(ctx context.Context) (string, error) {
+// drbddSettings returns those of the peer. Each node has its own drbdd.cf, so only the settings that hb init writes are taken over.
+func (n *newcomer) drbddSettings(ctx context.Context) (storage.DrbddSettings, error) {
 	if len(n.mirrors) == 0 {
 		return "", nil
 	}
-	const read = "cat /etc/drbdd.cf 2>/dev/null || :"
-	theirs, err := n.Run(ctx, n.peer, read)
-	own, ownErr := n.Run(ctx, n.name, read)
-	script := "systemctl -q enable drbdd\n"
-	for _, words := range edit.Find(theirs) {
-		if words[0] == "evict-after" {
-			script += bringup.EvictionScript
-		} else if words[0] == "scrub" && len(words) == 3 {
-			script += bringup.AddScrubScript(words[1], words[2])
-		} else if len(edit.Find(own, words[0])) == 0 {
+	theirs, err := n.On(n.peer).ReadText(ctx, storage.DrbddSettingsFile)
+	own, ownErr := n.On(n.name).ReadText(ctx, storage.DrbddSettingsFile)
+	for _, words := range storage.DrbddSettings(theirs).Statements() {
+		if words[0] != "evict-after" && words[0] != "scrub" && !storage.DrbddSettings(own).Has(words[0]) {
 			n.Printf("Warning: /etc/drbdd.cf sets %s on %s but not on %s. That file is not copied.", words[0], n.peer, n.name)
 		}
 	}
-	return script, cmp.Or(err, ownErr)
+	return storage.DrbddSettings(theirs), cmp.Or(err, ownErr)
 }
 
 func (n *newcomer) copyFiles(ctx context.Context, old remote.Set) error {
@@ -140,6 +144,8 @@ func (n *newcomer) copyFiles(ctx context.Context, old remote.Set) error {
 	if _, err := n.Shell().CopyAll(ctx, n.Host(n.name), n.Dir, files, old, differ, services); err != nil {
 		return fmt.Errorf("%s: %w", n.name, err)
 	}
-	_, err = n.Change(ctx, n.name, bringup.GuardScript(n.conf, n.drbdConf)+"sync -f /etc")
-	return err
+	if _, err := n.Change(ctx, n.name, "sync -f /etc"); err != nil {
+		return err
+	}
+	return n.guard(ctx, n.conf, n.drbdConf, n.name)
 }

@@ -14,8 +14,8 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/internal/admin/change"
+	"example.org/classicha.git/heartbeatd/internal/admin/provision"
 	"example.org/classicha.git/heartbeatd/internal/admin/run"
-	"example.org/classicha.git/heartbeatd/internal/bringup"
 	"example.org/classicha.git/heartbeatd/internal/standalone"
 	"example.org/classicha.git/internal/getopt"
 )
@@ -266,7 +266,7 @@ func (c *call) guardStep(r *removal, conf *config.Config, mirrors *drbd.Config) 
 		if err := c.advanceRemoval(ctx, r, removalPlanned); err != nil {
 			return err
 		}
-		return c.changeEach(ctx, c.Reached(), func(string) string { return bringup.GuardScript(conf, mirrors) })
+		return c.guard(ctx, conf, mirrors, c.Reached()...)
 	}}
 }
 
@@ -288,12 +288,21 @@ func (c *call) departure(r *removal) (steps []run.Step) {
 		for _, g := range r.Groups {
 			script += g.DissolveScript(node)
 			for _, v := range g.Volumes {
-				script += bringup.RemoveScrubScript(v.Resource)
 				disks = append(disks, strings.Fields(v.Disks[node])...)
 			}
 		}
 		if len(disks) > 0 {
-			steps = append(steps, c.Script("Take "+change.List(disks)+" on "+node+" out of DRBD. The data stays.", node, script))
+			steps = append(steps, run.Step{Text: "Take " + change.List(disks) + " on " + node + " out of DRBD. The data stays.", Run: func(ctx context.Context) error {
+				for _, g := range r.Groups {
+					for _, resource := range g.Resources() {
+						if err := provision.RemoveScrub(ctx, c.On(node), resource); err != nil {
+							return err
+						}
+					}
+				}
+				_, err := c.Change(ctx, node, script)
+				return err
+			}})
 		}
 	}
 	for i, g := range r.Groups {

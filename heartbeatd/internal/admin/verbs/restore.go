@@ -21,7 +21,6 @@ import (
 	"example.org/classicha.git/heartbeatd/internal/admin/files"
 	"example.org/classicha.git/heartbeatd/internal/admin/run"
 	"example.org/classicha.git/heartbeatd/internal/admin/storage"
-	"example.org/classicha.git/heartbeatd/internal/bringup"
 	"example.org/classicha.git/internal/getopt"
 	"example.org/classicha.git/internal/proc"
 )
@@ -194,7 +193,7 @@ func (r *restoration) examine(ctx context.Context) error {
 	saved := r.savedFiles()
 	for _, node := range r.Reached() {
 		for _, g := range r.conf.Resources.Groups {
-			for _, job := range bringup.JobsOf(r.conf, r.drbdConf, g, []storage.Node{{Name: r.Local}, {Name: node}}) {
+			for _, job := range storage.JobsOf(r.conf, r.drbdConf, g, []storage.Node{{Name: r.Local}, {Name: node}}) {
 				s, err := r.setupCluster(job).Examine(ctx)
 				if err != nil {
 					return err

@@ -14,7 +14,6 @@ import (
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/internal/admin/run"
 	"example.org/classicha.git/heartbeatd/internal/admin/storage"
-	"example.org/classicha.git/heartbeatd/internal/bringup"
 	"example.org/classicha.git/heartbeatd/remote"
 )
 
@@ -37,7 +36,7 @@ func (r *restoration) findVolumes(context.Context) error {
 			return fmt.Errorf("the mirror %s cannot be restored, because %s\n%s", res.Name, why, r.editAdvice())
 		}
 		line := slices.IndexFunc(r.conf.Backups, func(b config.Backup) bool { return b.Mirror == res.Name })
-		own := bringup.HostOf(res, r.Local)
+		own := storage.HostOf(res, r.Local)
 		if line < 0 {
 			return refuse(`haext.cf has no backup line for it; remove it and its group from the files, and use "hb add" later`)
 		} else if own == nil {
@@ -45,12 +44,12 @@ func (r *restoration) findVolumes(context.Context) error {
 		}
 		var nodes []storage.Node
 		for _, node := range r.Reached() {
-			if bringup.HostOf(res, node) != nil {
+			if storage.HostOf(res, node) != nil {
 				nodes = append(nodes, storage.Node{Name: node})
 			}
 		}
 		group := r.conf.Resources.Groups[r.conf.Backups[line].Group]
-		for i, job := range bringup.JobsOf(r.conf, r.drbdConf, group, nodes[:1]) {
+		for i, job := range storage.JobsOf(r.conf, r.drbdConf, group, nodes[:1]) {
 			if job.Mount == "" || own.Volumes[i].MetaDisk != drbd.MetaInternal {
 				return refuse("each volume needs internal metadata, and a Filesystem resource that names its device")
 			}

@@ -15,7 +15,6 @@ import (
 	"example.org/classicha.git/heartbeatd/internal/admin/files"
 	"example.org/classicha.git/heartbeatd/internal/admin/run"
 	"example.org/classicha.git/heartbeatd/internal/admin/storage"
-	"example.org/classicha.git/heartbeatd/internal/bringup"
 	"example.org/classicha.git/heartbeatd/internal/manifest"
 	"example.org/classicha.git/heartbeatd/internal/samefiles"
 	"example.org/classicha.git/heartbeatd/remote"
@@ -109,7 +108,7 @@ func (r *restoration) configSteps() []run.Step {
 				return err
 			}
 			for _, s := range r.states {
-				if err := r.setupCluster(s.Job).MakeStandby(ctx, s, 1); err != nil {
+				if err := r.setupCluster(s.Job).MakeStandby(ctx, 1); err != nil {
 					return err
 				}
 			}
@@ -143,7 +142,10 @@ func (r *restoration) installFiles(ctx context.Context) error {
 		return err
 	}
 	script = "replaced=" + config.StateDir + "/backup/restore\n" + script + "systemctl daemon-reload\n"
-	if _, err := r.Change(ctx, r.Local, script+bringup.GuardScript(r.conf, r.drbdConf)+"sync -f /etc"); err != nil {
+	if _, err := r.Change(ctx, r.Local, script+"sync -f /etc"); err != nil {
+		return err
+	}
+	if err := r.guard(ctx, r.conf, r.drbdConf, r.Local); err != nil {
 		return err
 	}
 	for _, node := range r.Reached() {

@@ -20,3 +20,10 @@ as_step() {
 	)
 	exit
 }
+
+# each COMMAND...: runs several calls in one request. The caller has quoted their words.
+each() { for call; do eval "$call"; done; }
+
+# This file marks a stale copy of a service's data. It is services.StaleNote.
+# shellcheck disable=SC2034
+note=STALE-COPY.hb_init

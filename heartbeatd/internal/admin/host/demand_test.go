@@ -1,4 +1,4 @@
-package bringup
+package host
 
 import (
 	"strings"
@@ -27,7 +27,7 @@ func TestAttributesOfOtherFileSystems(t *testing.T) {
 
 func TestSurveyCountsLinksOnceAndHolesNever(t *testing.T) {
 	dir := t.TempDir()
-	shell(t, dir, "echo data >file; ln file hard; truncate -s 1G sparse")
+	sh(t, dir, "echo data >file; ln file hard; truncate -s 1G sparse")
 	if d, err := survey(t.Context(), []string{dir, dir + "/missing"}); err != nil || d.Inodes != 3 || d.Bytes != 2*blockSize {
 		t.Errorf("%+v, %v", d, err)
 	}

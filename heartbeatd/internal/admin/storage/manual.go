@@ -1,10 +1,8 @@
-package bringup
+package storage
 
 import (
 	"fmt"
 	"strings"
-
-	"example.org/classicha.git/heartbeatd/internal/admin/storage"
 )
 
 // Command is a line that an operator runs on the first node, or on all nodes.
@@ -14,7 +12,7 @@ type Command struct {
 }
 
 // ManualSteps returns the commands that take the place of --apply. diskSize is 0 if it is unknown.
-func ManualSteps(job *storage.Job, systemd bool, diskSize int64) (list []Command) {
+func ManualSteps(job *Job, systemd bool, diskSize int64) (list []Command) {
 	add := func(everywhere bool, format string, args ...any) {
 		list = append(list, Command{everywhere, fmt.Sprintf(format, args...)})
 	}
@@ -42,8 +40,8 @@ func ManualSteps(job *storage.Job, systemd bool, diskSize int64) (list []Command
 	}
 	if job.Disk != "" {
 		add(true, "mkdir -p %s; %s   # ERASES %s", strings.Join(job.MountPoints(), " "), job.CreateMetadataCommand(diskSize), job.Disk)
-		add(true, "%s   # continue without a hung disk or link", addEviction)
-		add(true, "echo 'scrub %s %s' >>/etc/drbdd.cf   # check and repair both disks", job.Resource(), defaultScrub)
+		add(true, `printf '\nevict-after %s\n' >>%s   # continue without a hung disk or link`, DefaultEviction, DrbddSettingsFile)
+		add(true, "echo 'scrub %s %s' >>%s   # check and repair both disks", job.Resource(), DefaultScrub, DrbddSettingsFile)
 		start("drbdd drbd", "drbd")
 		list[len(list)-1].Line += "   # waits for the peer"
 		sources := job.Mount + "/."
@@ -53,7 +51,7 @@ func ManualSteps(job *storage.Job, systemd bool, diskSize int64) (list []Command
 		// The line may be pasted later, elsewhere or twice. Only a new mirror has no valid data on either node.
 		add(false, `if [ "$(drbdadm dstate %[1]s)" = `+blank+` ]; then drbdadm primary --force %[1]s && mkfs.ext4 %[2]s && `+
 			`mkdir -p %[4]s && mount %[2]s %[4]s && cp -a %[3]s %[4]s/ && umount %[4]s; `+
-			`else echo "STOP: %[1]s holds data or is not connected"; false; fi`, job.Resource(), job.Device(), sources, storage.Scratch)
+			`else echo "STOP: %[1]s holds data or is not connected"; false; fi`, job.Resource(), job.Device(), sources, Scratch)
 		if len(job.Nodes) == 1 {
 			add(false, "drbdadm secondary %s", job.Resource())
 		} else {

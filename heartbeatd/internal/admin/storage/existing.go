@@ -1,4 +1,4 @@
-package bringup
+package storage
 
 import (
 	"cmp"
@@ -11,24 +11,24 @@ import (
 	drbd "example.org/classicha.git/drbdd/config"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/fence"
-	"example.org/classicha.git/heartbeatd/internal/admin/storage"
 )
 
 // JobsOf describes a group of an existing cluster. It returns a job for each DRBD volume of the group, with the disk
 // that the last of the nodes has, or one job without a disk. mirrors may be nil.
-func JobsOf(conf *config.Config, mirrors *drbd.Config, g config.Group, nodes []storage.Node) []*storage.Job {
+func JobsOf(conf *config.Config, mirrors *drbd.Config, g config.Group, nodes []Node) []*Job {
 	jobs := storageOf(mirrors, g.Resources, nodes)
 	if len(jobs) == 0 {
-		jobs = []*storage.Job{{Nodes: nodes}}
+		jobs = []*Job{{Nodes: nodes}}
 	}
 	for _, job := range jobs {
 		mounted := false
 		for _, r := range g.Resources {
 			mounted = mounted || path.Clean(r.Spec().FS.Dir) == job.Mount
 			if r.Spec().RunsProgram() && !slices.Contains(conf.RunsEverywhere, r.Raw) {
-				job.Services = append(job.Services, storage.Service{Word: r.Raw, OnMirror: mounted})
+				job.Services = append(job.Services, Service{Word: r.Raw, OnMirror: mounted})
 			}
 		}
+		job.Provided = Provided(conf)
 		for _, m := range conf.HA.Media {
 			if m.Kind == "bcast" {
 				job.Links = append(job.Links, m.Link)
@@ -44,8 +44,23 @@ func JobsOf(conf *config.Config, mirrors *drbd.Config, g config.Group, nodes []s
 	return jobs
 }
 
+// Provided returns the paths that a cluster copies to its nodes, or mounts on them.
+func Provided(conf *config.Config) (paths []string) {
+	for _, w := range conf.Ext.Same {
+		paths = append(paths, w.Text)
+	}
+	for _, g := range conf.Resources.Groups {
+		for _, r := range g.Resources {
+			if dir := r.Spec().FS.Dir; dir != "" {
+				paths = append(paths, dir)
+			}
+		}
+	}
+	return paths
+}
+
 // storageOf returns a job without services for each DRBD volume that the resources promote.
-func storageOf(mirrors *drbd.Config, resources []config.Resource, nodes []storage.Node) (jobs []*storage.Job) {
+func storageOf(mirrors *drbd.Config, resources []config.Resource, nodes []Node) (jobs []*Job) {
 	if mirrors == nil {
 		return nil
 	}
@@ -56,7 +71,7 @@ func storageOf(mirrors *drbd.Config, resources []config.Resource, nodes []storag
 		host := cmp.Or(HostOf(r, nodes[len(nodes)-1].Name), r.Hosts[0])
 		tls, set := drbd.Last(mirrors.Merged(r, drbd.SectionNet), "tls")
 		for _, v := range host.Volumes {
-			job := &storage.Job{Slot: storage.Slot{ResourceName: r.Name, Minor: v.Minor}, Nodes: slices.Clone(nodes), Disk: v.Disk, TLS: set && tls.Value != "no"}
+			job := &Job{Slot: Slot{ResourceName: r.Name, Minor: v.Minor}, Volume: v.Number, Nodes: slices.Clone(nodes), Disk: v.Disk, TLS: set && tls.Value != "no"}
 			for n, node := range nodes {
 				if h := HostOf(r, node.Name); h != nil && h.Address != nil {
 					job.Nodes[n].Replication, _ = netip.ParseAddr(h.Address.IP)
@@ -80,7 +95,7 @@ func HostOf(r *drbd.Resource, node string) *drbd.Host {
 	return nil
 }
 
-func findMounts(job *storage.Job, v *drbd.Volume, resources []config.Resource) {
+func findMounts(job *Job, v *drbd.Volume, resources []config.Resource) {
 	mirror := config.Mirror{Name: job.Resource(), Volumes: []config.MirrorVolume{{Number: v.Number, Minor: v.Minor, Device: v.DeviceName(), Disk: v.Disk}}}
 	for _, r := range resources {
 		mount := r.Spec().FS
@@ -95,7 +110,7 @@ func findMounts(job *storage.Job, v *drbd.Volume, resources []config.Resource) {
 }
 
 // FreeSlot returns a resource name, a minor and a port that no mirror has. mirrors may be nil.
-func FreeSlot(mirrors *drbd.Config) storage.Slot {
+func FreeSlot(mirrors *drbd.Config) Slot {
 	names, minors, ports := map[string]bool{}, map[int]bool{}, map[string]bool{}
 	for _, r := range cmp.Or(mirrors, &drbd.Config{}).Resources {
 		names[r.Name] = true
@@ -109,7 +124,7 @@ func FreeSlot(mirrors *drbd.Config) storage.Slot {
 		}
 	}
 	for n := 0; ; n++ {
-		s := storage.Slot{ResourceName: "r" + strconv.Itoa(n), Minor: n, TCPPort: storage.FirstPort + n}
+		s := Slot{ResourceName: "r" + strconv.Itoa(n), Minor: n, TCPPort: FirstPort + n}
 		if !names[s.ResourceName] && !minors[n] && !ports[strconv.Itoa(s.TCPPort)] {
 			return s
 		}

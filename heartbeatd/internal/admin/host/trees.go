@@ -1,4 +1,4 @@
-package bringup
+package host
 
 import (
 	"bytes"

@@ -1,0 +1,92 @@
+package host
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"golang.org/x/sys/unix"
+
+	"example.org/classicha.git/heartbeatd/internal/services"
+)
+
+func sh(t *testing.T, dir, script string) string {
+	t.Helper()
+	cmd := exec.CommandContext(t.Context(), "sh", "-ec", script)
+	cmd.Dir, cmd.Env = dir, append(os.Environ(), "PATH="+os.Getenv("PATH")+":/usr/sbin:/sbin")
+	out, err := cmd.CombinedOutput()
+	if err != nil {
+		t.Fatalf("%s: %v\n%s", script, err, out)
+	}
+	return string(out)
+}
+
+func TestCompareTrees(t *testing.T) {
+	for damage, want := range map[string]string{
+		":":                                  "",
+		"mkdir lost+found":                   "",
+		"rm sub/file":                        "no such file",
+		"chmod 700 .":                        "mode",
+		"echo more >>sub/file":               "contents",
+		"ln -sfn elsewhere link":             "target",
+		"rm hard; cp -a sub/file hard":       "separate file",
+		"truncate -s 1M sparse":              "contents",
+		"cat tagged >t; cp t u; mv u tagged": "attributes",
+		"printf x | dd of=sparse bs=1 seek=2000000 conv=notrunc": "contents",
+	} {
+		dir := t.TempDir()
+		sh(t, dir, "mkdir -m 755 a; cd a; mkdir sub; echo data >sub/file; ln sub/file hard; ln -s sub link; truncate -s 3M sparse; mkfifo fifo; : >tagged")
+		if err := unix.Setxattr(dir+"/a/tagged", "user.tag", []byte("1"), 0); err != nil && want == "attributes" {
+			t.Logf("%s has no extended attributes: %v", dir, err)
+			continue
+		}
+		sh(t, dir, "cp -a a b; cd b; "+damage)
+		if err := compareTrees(t.Context(), dir+"/a", dir+"/b"); (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
+			t.Errorf("after %q: %v, want %q", damage, err, want)
+		}
+	}
+}
+
+// function runs a function of a script file in a directory, without the lock of a step. stubs are further functions.
+func function(t *testing.T, dir, file, stubs string, call string) string {
+	t.Helper()
+	common, _ := scripts.ReadFile("scripts/common.sh")
+	text, _ := scripts.ReadFile("scripts/" + file + ".sh")
+	return sh(t, dir, "sync() { :; }\n"+string(common)+string(text)+stubs+"\n"+call)
+}
+
+// TestZeroingDoesNotTrustADiscard plays a disk that cannot punch holes, and that accepts a discard and keeps its data.
+func TestZeroingDoesNotTrustADiscard(t *testing.T) {
+	dir := t.TempDir()
+	out := function(t, dir, "data", `fallocate() { return 1; }; blkdiscard() { [ "$1" != --zeroout ] || head -c "$5" /dev/zero >"$6"; }`,
+		"yes | head -c 1048576 >disk; zero disk 0 1048576")
+	if data, _ := os.ReadFile(filepath.Join(dir, "disk")); out != "\n1048576\n" || len(data) != 1<<20 || strings.Trim(string(data), "\x00") != "" {
+		t.Errorf("the disk is not zeroed; the script printed %q", out)
+	}
+}
+
+func TestRetireAndReopen(t *testing.T) {
+	if os.Geteuid() != 0 {
+		t.Skip("needs root")
+	}
+	dir := t.TempDir()
+	after := func(call string) (listing, fingerprint string) {
+		return function(t, dir, "data", "", call+"; stat -c %a data; ls data"), function(t, dir, "facts", "", "fingerprint data")
+	}
+	listing, fingerprint := after("create data; chmod 750 data; echo data >data/file")
+	if got, sum := after("retire /dev/sdb data; retire /dev/sdb data"); got != "0\n"+services.StaleNote+"\nfile\n" || sum != fingerprint {
+		t.Errorf("retired: %q with %q, want %q", got, sum, fingerprint)
+	}
+	if got, sum := after("reopen data"); got != listing || sum != fingerprint {
+		t.Errorf("reopened: %q with %q, want %q with %q", got, sum, listing, fingerprint)
+	}
+}
+
+func TestSettingsKeepTheirModeAndTheirLink(t *testing.T) {
+	out := function(t, t.TempDir(), "setup", "input() { echo new; }", "echo old >file; chmod 640 file; ln -s file link; write_settings link; stat -c %a file; cat file")
+	if out != "640\nnew\n" {
+		t.Errorf("got %q", out)
+	}
+}

@@ -1,0 +1,238 @@
+package host
+
+import (
+	"context"
+	"encoding/binary"
+	"encoding/hex"
+	"fmt"
+	"net/netip"
+	"slices"
+	"strconv"
+	"strings"
+
+	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/internal/admin/storage"
+)
+
+// Facts observes a host for package storage. Its methods change nothing.
+type Facts interface {
+	// Examine may take long, because it reads the data directories.
+	Examine(ctx context.Context, q Inquiry) (storage.Facts, error)
+	// Services returns the state of each target. It first lets systemd finish the stops that are in progress.
+	Services(ctx context.Context, targets []storage.Target) ([]storage.ServiceFacts, error)
+	// Disk is Examine for one block device.
+	Disk(ctx context.Context, path string) (storage.Disk, error)
+	// Addresses returns those of each interface that is up.
+	Addresses(ctx context.Context) (map[string][]netip.Prefix, error)
+	// Drbdd returns what the installed drbdd supports.
+	Drbdd(ctx context.Context) (storage.Drbdd, error)
+	// Fingerprint flushes directories and returns what Examine would find for them. It fails if a file there is open.
+	Fingerprint(ctx context.Context, dirs []string) (string, error)
+	// ProbeUDP succeeds if another host reports that its port is closed, which shows that no firewall is in the way.
+	ProbeUDP(ctx context.Context, to netip.AddrPort) error
+}
+
+// Inquiry says what Examine looks at.
+type Inquiry struct {
+	Job      *storage.Job
+	Targets  []storage.Target // These are the job's services.
+	Writable []string
+	Needs    []storage.Need
+	Owners   []storage.Owner
+	Original bool // The host has the data that will be copied.
+}
+
+// calls is a list of shell functions with their arguments, for "each".
+type calls []string
+
+func (c *calls) add(function string, args ...string) { *c = append(*c, command(function, args...)) }
+
+func (c *calls) addTargets(targets []storage.Target) {
+	for i, t := range targets {
+		if t.Programs != "" {
+			c.add("programs", t.Programs)
+		}
+		if t.Unit != "" {
+			c.add("unit", append([]string{strconv.Itoa(i), t.Unit, needProperties}, t.Boot...)...)
+		}
+		if t.Script != nil {
+			c.add("script", append([]string{strconv.Itoa(i)}, t.Script...)...)
+		}
+	}
+}
+
+func (q Inquiry) calls() (c calls) {
+	job := q.Job
+	c.add("host")
+	c.add("writable", q.Writable...)
+	c.add("need", job.Agents...)
+	c.add("mailers", config.MailPrograms...)
+	if job.Watchdog != "" {
+		c.add("need_path", job.Watchdog)
+	}
+	c.addTargets(q.Targets)
+	for i, need := range q.Needs {
+		c.add("lacks", strconv.Itoa(i), string(need.Kind), need.Name)
+	}
+	for _, o := range q.Owners {
+		c.add("account", strings.Replace(o.Kind, "user", "passwd", 1), o.Kind, o.Name, o.ID)
+	}
+	if job.Disk == "" {
+		return c
+	}
+	c.add("mirror", job.Resource(), job.Device())
+	c.add("disk", job.Disk)
+	if len(job.Binds) > 0 {
+		c.add("mount_point", job.Mount, job.Device())
+	}
+	for _, dir := range job.Dirs() {
+		c.add("data", dir, job.Device())
+		if q.Original {
+			c.add("original", append([]string{dir}, job.Dirs()...)...)
+		}
+	}
+	return c
+}
+
+// observe ignores the exit code of the last call. A function that cannot go on ends the request with "fail".
+func (m *machine) observe(ctx context.Context, q Inquiry, c calls) (storage.Facts, error) {
+	out, err := m.call(ctx, request{function: "facts.each", args: append(c, "true"), limit: changeTime})
+	return parseFacts(out, q), err
+}
+
+func (m *machine) Examine(ctx context.Context, q Inquiry) (storage.Facts, error) {
+	return m.observe(ctx, q, q.calls())
+}
+
+func (m *machine) Services(ctx context.Context, targets []storage.Target) ([]storage.ServiceFacts, error) {
+	c := calls{"await_stops"}
+	c.addTargets(targets)
+	f, err := m.observe(ctx, Inquiry{Targets: targets}, c)
+	return f.Services, err
+}
+
+func (m *machine) Disk(ctx context.Context, path string) (storage.Disk, error) {
+	f, err := m.observe(ctx, Inquiry{}, calls{command("disk", path)})
+	return f.Disk, err
+}
+
+func (m *machine) Addresses(ctx context.Context) (map[string][]netip.Prefix, error) {
+	f, err := m.observe(ctx, Inquiry{}, calls{"addresses"})
+	return f.Addresses, err
+}
+
+func (m *machine) Drbdd(ctx context.Context) (storage.Drbdd, error) {
+	f, err := m.observe(ctx, Inquiry{}, calls{"drbdd_features"})
+	return f.Drbdd, err
+}
+
+func (m *machine) Fingerprint(ctx context.Context, dirs []string) (string, error) {
+	f, err := m.observe(ctx, Inquiry{}, calls{command("quiet", dirs...)})
+	return f.Data.Fingerprint, err
+}
+
+func (m *machine) ProbeUDP(ctx context.Context, to netip.AddrPort) error {
+	_, err := m.read(ctx, "facts.port_is_closed", to.Addr().String(), strconv.Itoa(int(to.Port())))
+	return err
+}
+
+// parseFacts reads the output of scripts/facts.sh.
+func parseFacts(out string, q Inquiry) storage.Facts {
+	f := storage.Facts{Addresses: map[string][]netip.Prefix{}, IDs: map[storage.Owner]string{}, Services: make([]storage.ServiceFacts, len(q.Targets))}
+	flags := map[string]*bool{
+		"systemd": &f.Systemd, "mailer": &f.Mailer, "heartbeat-enabled": &f.HeartbeatEnabled, "heartbeat-running": &f.HeartbeatRunning,
+		"mirror-up": &f.Mirror.Up, "disk-dirty": &f.Disk.Dirty, "data-mirrored": &f.Data.Mirrored, "data-retired": &f.Data.Retired,
+		"feature tls yes": &f.Drbdd.TLS, "feature scrub": &f.Drbdd.Scrub, "feature evict-after": &f.Drbdd.Eviction,
+	}
+	texts := map[string]*string{"hostname": &f.Hostname, "disk-id": &f.Disk.ID}
+	lists := map[string]*[]string{
+		"missing": &f.Missing, "program": &f.Programs, "other-resource": &f.Mirror.Others, "mirror-mounted": &f.Mirror.MountedOn,
+		"disk-user": &f.Disk.Users, "signature": &f.Disk.Signatures, "outside": &f.Data.Outside, "obstacle": &f.Data.Obstacles,
+	}
+	properties := map[string][]string{} // by the index of the service
+	for line := range strings.Lines(out) {
+		rest, ok := strings.CutPrefix(strings.TrimSpace(line), "fact ")
+		key, value, _ := strings.Cut(rest, " ")
+		first, more, _ := strings.Cut(value, " ")
+		switch {
+		case !ok:
+		case flags[rest] != nil:
+			*flags[rest] = true
+		case texts[key] != nil:
+			*texts[key] = value
+		case lists[key] != nil:
+			*lists[key] = append(*lists[key], value)
+		case key == "fingerprint":
+			f.Data.Fingerprint = strings.TrimSpace(f.Data.Fingerprint + " " + value)
+		case key == "unwritable":
+			f.Unwritable = append(f.Unwritable, storage.Unwritable{Dir: more, Cause: first})
+		case key == "property":
+			properties[first] = append(properties[first], more)
+		default:
+			parseFields(&f, q, key, append(strings.Fields(value), "", "", "", ""))
+		}
+	}
+	for i, t := range q.Targets {
+		f.Services[i].Needs = parseNeeds(t.Unit, properties[strconv.Itoa(i)])
+	}
+	return f
+}
+
+// parseFields reads a fact that has structure. w has at least four words, which may be empty.
+func parseFields(f *storage.Facts, q Inquiry, key string, w []string) {
+	number := parseSize(w[0])
+	service := new(storage.ServiceFacts)
+	if number < int64(len(f.Services)) {
+		service = &f.Services[number]
+	}
+	switch key {
+	case "address":
+		if p, err := netip.ParsePrefix(w[1]); err == nil {
+			f.Addresses[w[0]] = append(f.Addresses[w[0]], p)
+		} else if a, err := netip.ParseAddr(w[1]); err == nil { // point-to-point
+			f.Addresses[w[0]] = append(f.Addresses[w[0]], netip.PrefixFrom(a, a.BitLen()))
+		}
+	case "kind":
+		service.Kind = w[1]
+	case "standalone":
+		service.Standalone = w[1]
+	case "unit":
+		service.Units = append(service.Units, w[1])
+	case "running":
+		service.Running = append(service.Running, w[1])
+	case "enabled":
+		service.Enabled = append(service.Enabled, w[1])
+	case "lacks":
+		if number < int64(len(q.Needs)) {
+			f.Lacks = append(f.Lacks, q.Needs[number])
+		}
+	case "disk-size":
+		f.Disk.Size = number
+	case "data-bytes":
+		f.Data.Bytes += number
+	case "data-files":
+		f.Data.Files += int(number)
+	case "superblock":
+		parseSuperblock(&f.Disk, w[0])
+	case "owner":
+		if o := (storage.Owner{Kind: w[0], Name: w[1], ID: w[2]}); (o.Kind == "user" || o.Kind == "group") && !slices.Contains(f.Data.Owners, o) {
+			f.Data.Owners = append(f.Data.Owners, o)
+		}
+	case "id":
+		f.IDs[storage.Owner{Kind: w[0], Name: w[1], ID: w[2]}] = w[3]
+	case "writer":
+		f.Data.Writers = append(f.Data.Writers, storage.Process{PID: w[0], Name: w[1], Cgroup: w[2]})
+	}
+}
+
+// parseSuperblock reads s_mnt_count, s_uuid and s_last_mounted from the beginning of an ext4 superblock.
+func parseSuperblock(d *storage.Disk, text string) {
+	const magic = 0xef53
+	b, _ := hex.DecodeString(text)
+	if len(b) < 344 || binary.LittleEndian.Uint16(b[56:]) != magic {
+		return
+	}
+	d.Mounts = int(binary.LittleEndian.Uint16(b[52:]))
+	d.UUID = fmt.Sprintf("%x-%x-%x-%x-%x", b[104:108], b[108:110], b[110:112], b[112:114], b[114:120])
+	d.LastMounted, _, _ = strings.Cut(string(b[136:200]), "\x00")
+}

@@ -1,0 +1,63 @@
+package host
+
+import (
+	"context"
+	"errors"
+	"net"
+	"net/netip"
+	"os"
+	"syscall"
+	"time"
+
+	"golang.org/x/net/icmp"
+	"golang.org/x/net/ipv4"
+)
+
+// PortState is what ProbeTCP has found.
+type PortState int
+
+// These are the states of a port.
+const (
+	PortFree PortState = iota // The peer answers, or the local address is missing.
+	PortInUse
+	PortBlocked
+)
+
+func (l *local) ProbeTCP(ctx context.Context, from netip.Addr, to netip.AddrPort) PortState {
+	dialer := net.Dialer{Timeout: 5 * time.Second, LocalAddr: net.TCPAddrFromAddrPort(netip.AddrPortFrom(from, 0))}
+	conn, err := dialer.DialContext(ctx, "tcp", to.String())
+	switch {
+	case err == nil:
+		_ = conn.Close()
+		return PortInUse
+	case errors.Is(err, syscall.ECONNREFUSED), errors.Is(err, syscall.EADDRNOTAVAIL):
+		return PortFree
+	}
+	return PortBlocked
+}
+
+func (l *local) AnswersPing(host netip.Addr) bool {
+	conn, err := icmp.ListenPacket("ip4:icmp", "0.0.0.0")
+	if err != nil {
+		return false
+	}
+	defer func() { _ = conn.Close() }()
+	to, buf := &net.IPAddr{IP: host.AsSlice()}, make([]byte, 1500)
+	for seq := range 3 {
+		request, _ := (&icmp.Message{Type: ipv4.ICMPTypeEcho, Body: &icmp.Echo{ID: os.Getpid() & 0xffff, Seq: seq}}).Marshal(nil)
+		if _, err := conn.WriteTo(request, to); err != nil {
+			return false
+		}
+		_ = conn.SetReadDeadline(time.Now().Add(time.Second))
+		for {
+			n, from, err := conn.ReadFrom(buf)
+			if err != nil {
+				break
+			}
+			if n > 0 && ipv4.ICMPType(buf[0]) == ipv4.ICMPTypeEchoReply && from.String() == to.String() {
+				return true
+			}
+		}
+	}
+	return false
+}

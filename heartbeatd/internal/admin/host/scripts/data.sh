@@ -1,0 +1,99 @@
+#!/bin/sh
+# shellcheck disable=SC2154 # common.sh sets the directories and the note.
+
+# zero DISK OFFSET SIZE: works for a few seconds, and prints how far it has come. It tries the methods in the order of
+# their cost. On a block device, punching a hole succeeds only if the device guarantees zeroes. A discard guarantees
+# nothing, so the range is read back. Only the last method allocates space on a thin volume.
+zero() {
+	at=$2 end=$(($(date +%s) + 10))
+	while [ "$at" -lt "$3" ] && [ "$(date +%s)" -lt "$end" ]; do
+		length=$(($3 - at > 268435456 ? 268435456 : $3 - at))
+		fallocate --punch-hole -o "$at" -l "$length" "$1" 2>/dev/null ||
+			{ blkdiscard -o "$at" -l "$length" "$1" 2>/dev/null && cmp -s -i "$at:0" -n "$length" "$1" /dev/zero; } ||
+			blkdiscard --zeroout -o "$at" -l "$length" "$1" >&2
+		at=$((at + length))
+	done
+	sync "$1"
+	printf '\n%s\n' "$at"
+}
+
+# format DEVICE TYPE UUID INODES: the last two may be empty.
+format() {
+	case $2 in
+	xfs) mkfs.xfs -q -K "$1" ;;
+	*) "mkfs.$2" ${3:+-U "$3"} ${4:+-N "$4"} -q -F -b 4096 -I 256 -e remount-ro -E nodiscard "$1" ;;
+	esac
+}
+
+# mount_on DEVICE DIRECTORY TYPE
+mount_on() {
+	mkdir -p "$2"
+	mountpoint -q "$2" || mount -t "$3" "$1" "$2"
+}
+
+unmount() { ! mountpoint -q "$1" || umount "$1"; }
+
+# create DIRECTORY...: a missing directory gets the owner of its parent, who could have created it.
+create() {
+	for dir; do
+		[ ! -d "$dir" ] || continue
+		mkdir -p "$dir"
+		chown --reference="$dir/.." "$dir"
+	done
+}
+
+# copy DEVICE MOUNT-POINT [FROM TO]...: it closes the top directory, so that a copy below it is no easier to reach than
+# through its bind mount. A single data directory replaces that mode with its own. cp ignores a failure to copy an
+# extended attribute; the comparison finds those that matter. The new mount makes that comparison read the disk.
+copy() {
+	device=$1 top=$2
+	shift 2
+	mount_on "$device" "$top" ext4
+	chmod 700 "$top"
+	while [ $# -gt 0 ]; do
+		mkdir -p "$2"
+		cp -a --sparse=auto "$1/." "$2/"
+		shift 2
+	done
+	sync -f "$top"
+	umount "$top"
+	blockdev --flushbufs "$device"
+	mount -t ext4 -o ro "$device" "$top"
+}
+
+# retire DISK DIRECTORY...: mode 000 stops a service that does not run as root, however it is started. The note records
+# the mode first, so that it is never lost.
+retire() {
+	disk=$1
+	shift
+	for dir; do
+		! mountpoint -q "$dir" || continue
+		if [ ! -e "$dir/$note" ]; then
+			text="This directory is the mount point of a DRBD mirror, and the mirror is not
+mounted here now. Any files beside this note are what $(uname -n) had on
+$(date -u '+%Y-%m-%d at %H:%M UTC'), when hb_init set up the cluster. They are STALE.
+Do not start a service on them. Delete them when you no longer need them.
+
+To leave the cluster with the CURRENT data, run \"hb remove\". That data is on
+$disk of the node that last ran the service.
+hb_init changed the mode of this directory to 000. To go back to these files,
+see STARTING OVER in hb_init(8). The original mode is restored by:
+
+chmod $(stat -c %a "$dir") $dir"
+			printf '%s\n' "$text" >"$dir/$note"
+			sync "$dir/$note"
+		fi
+		chmod 000 "$dir"
+		sync -f "$dir"
+	done
+}
+
+reopen() {
+	for dir; do
+		[ -e "$dir/$note" ] || continue
+		mode=$(sed -n 's/^chmod \([0-7]*\) .*/\1/p' "$dir/$note")
+		[ -z "$mode" ] || chmod "$mode" "$dir"
+		rm "$dir/$note"
+		sync -f "$dir"
+	done
+}

@@ -1,0 +1,214 @@
+#!/bin/sh
+# shellcheck disable=SC2154 # common.sh sets the note.
+# Each fact is a line that starts with "fact", so that the complaints of a command cannot be taken for one.
+
+fact() { printf 'fact %s\n' "$*"; }
+facts() { sed "s/^/fact $1 /"; }
+
+need() { for program; do command -v "$program" >/dev/null || fact missing "$program"; done; }
+need_unit() { systemctl -q cat "$1" >/dev/null 2>&1 || fact missing "$1"; }
+need_path() { [ -e "$1" ] || fact missing "$1"; }
+mailers() { for program; do [ ! -x "$program" ] || fact mailer; done; }
+
+addresses() { ip -o addr show up | awk '{ print $2, $4 }' | facts address; }
+
+# The other facts mean nothing without systemd.
+host() {
+	fact hostname "$(uname -n)"
+	[ -d /run/systemd/system ] || exit 0
+	fact systemd
+	need flock
+	need_unit heartbeat.service
+	! systemctl -q is-enabled heartbeat || fact heartbeat-enabled
+	case $(systemctl is-active heartbeat) in
+	active | activating | deactivating | reloading) fact heartbeat-running ;;
+	*) ! heartbeatd -s >/dev/null 2>&1 || fact heartbeat-running ;;
+	esac
+	addresses
+}
+
+# writable DIRECTORY...: reports each file system once. A directory that does not exist yet is created in its parent.
+writable() {
+	for d; do
+		while [ ! -d "$d" ]; do d=$(dirname "$d"); done
+		cause=$(stat -f -c '%b %a %S %c %d' "$d" | awk '$1 > 0 && $2 * $3 < 1048576 { print "space"; exit } $4 > 0 && $5 < 64 { print "inodes" }')
+		[ -w "$d" ] || cause=read-only
+		[ -z "$cause" ] || echo "$(stat -c %d "$d") $cause $d"
+	done | awk '!seen[$1 $2]++' | cut -d' ' -f2- | facts unwritable
+}
+
+# await_stops lets systemd finish a stop that an interrupted step has requested.
+await_stops() {
+	for _ in $(seq 30); do
+		systemctl list-jobs --no-legend 2>/dev/null | grep -q ' stop ' || break
+		sleep 0.5
+	done
+}
+
+# shellcheck disable=SC2086 # It is a pattern.
+programs() { for program in $1; do [ ! -e "$program" ] || fact program "$program"; done; }
+
+# unit INDEX UNIT PROPERTIES PATTERN...
+unit() {
+	i=$1 name=$2 properties=$3
+	shift 3
+	[ "$(systemctl show -p LoadState --value -- "$name" 2>/dev/null)" = loaded ] || return 0
+	fact kind "$i" unit
+	name=$(systemctl show -p Id --value -- "$name")
+	systemctl show -p "$properties" -- "$name" | facts "property $i"
+	grep -so '^Wants=standalone-.*' "/etc/systemd/system/$name.d/standalone.conf" | cut -d= -f2 | facts "standalone $i"
+	{
+		printf '%s\n' "$name"
+		systemctl show -p ConsistsOf -p TriggeredBy --value -- "$name" | tr ' ' '\n'
+		for pattern; do
+			systemctl list-units --all --plain --no-legend -- "$pattern" | awk '$2 == "loaded" { print $1 }'
+			find /etc/systemd/system -path '*.wants/*' -name "$pattern" -printf '%f\n'
+		done
+	} | awk 'NF && !seen[$0]++' | while read -r u; do
+		fact unit "$i" "$u"
+		case $(systemctl is-active -- "$u") in inactive | failed) ;; *) fact running "$i" "$u" ;; esac
+		[ "$(systemctl is-enabled -- "$u" 2>/dev/null)" != enabled ] || fact enabled "$i" "$u"
+	done
+}
+
+# script INDEX PATH ARGUMENT...
+script() {
+	i=$1
+	shift
+	[ -x "$1" ] || return 0
+	fact kind "$i" script
+	! timeout 30 "$@" status 2>/dev/null | grep -iv 'not running' | grep -qE '[Rr]unning|OK|partly active' || fact running "$i" "${1##*/}"
+}
+
+# has_program NAME: a script also needs its interpreter.
+has_program() {
+	file=$(command -v "$1") || return
+	case $file in /*) ;; *) return 0 ;; esac
+	[ -f "$file" ] && [ -x "$file" ] || return
+	interpreter=$(head -c 256 "$file" | awk 'NR == 1 && sub(/^#! */, "") { print ($1 ~ /\/env$/ && $2 !~ /^-|=/ ? $2 : $1) }')
+	[ -z "$interpreter" ] || command -v "$interpreter" >/dev/null
+}
+
+# lacks INDEX KIND NAME
+lacks() {
+	case $2 in
+	program) has_program "$3" ;;
+	directory) [ -d "$3" ] ;;
+	user) getent passwd "$3" ;;
+	group) getent group "$3" ;;
+	*) [ -f "$3" ] ;;
+	esac >/dev/null 2>&1 || fact lacks "$1"
+}
+
+# drbdd_features asks drbdd itself. The drbdadm of DRBD 9 accepts "tls", but may hand the file to the tools of 8.4.
+drbdd_features() {
+	drbdd --help 2>/dev/null | grep -oE 'tls yes|scrub|evict-after' | facts feature
+}
+
+# mirror RESOURCE DEVICE
+mirror() {
+	need_unit drbdd.service
+	drbdd_features
+	need mkfs.ext4 wipefs blkdiscard blockdev fallocate findmnt cmp
+	{
+		drbdadm sh-resources | tr ' ' '\n'
+		drbdsetup events2 --now | sed -n 's/^exists resource name:\([^ ]*\).*/\1/p'
+	} 2>/dev/null | sort -u | grep -vxF -e "$1" -e '' | facts other-resource
+	! drbdsetup status "$1" >/dev/null 2>&1 || fact mirror-up
+	awk -v d="$2" '$1 == d { print $2 }' /proc/mounts | facts mirror-mounted
+}
+
+disk() {
+	[ -b "$1" ] || return 0
+	size=$(blockdev --getsize64 "$1") || fail "$1 cannot be read"
+	fact disk-size "$size"
+	fact disk-id "$size" "$(lsblk -dnro WWN,SERIAL "$1" 2>/dev/null)"
+	real=$(readlink -f "$1")
+	number=$(printf '%d:%d' "0x$(stat -c %t "$real")" "0x$(stat -c %T "$real")")
+	sys=/sys/dev/block/$number
+	for d in "$sys" "$sys"/*; do # the disk and its partitions
+		[ "$d" = "$sys" ] || [ -e "$d/partition" ] || continue
+		awk -v n="$(cat "$d/dev" 2>/dev/null || echo "$number")" '$3 == n { print "mounted on", $5 }' /proc/self/mountinfo
+		for holder in "$d"/holders/*; do [ ! -e "$holder" ] || echo "held by ${holder##*/}"; done
+	done | facts disk-user
+	{
+		awk -v d="$real" '$1 == d || $1 ~ "^" d "p?[0-9]+$" && d !~ /[0-9]$/ { print "active swap space" }' /proc/swaps
+		findmnt --fstab --evaluate -rn -o SOURCE | grep -qxF -e "$real" -e "$1" && echo "listed in /etc/fstab"
+		[ "$(blockdev --getro "$1")" = 0 ] || echo "read-only"
+		find /proc/[0-9]*/fd -maxdepth 1 -lname "$real" 2>/dev/null | cut -d/ -f3 | sort -un | sed 's/^/open in PID /'
+	} | facts disk-user
+	signatures=$(wipefs --no-act --noheadings --output TYPE "$1") || fail "$1 cannot be examined"
+	echo "$signatures" | awk 'NF && !seen[$1]++ { print $1 }' | facts signature
+	for at in 0 $((size > 1048576 ? size - 1048576 : 0)); do cmp -s -n 1048576 -i "$at:0" "$1" /dev/zero || fact disk-dirty; done
+	fact superblock "$(od -An -v -tx1 -j1024 -N344 "$1" | tr -d ' \n')"
+}
+
+fingerprint() { fact fingerprint "$(find "$1" -xdev -mindepth 1 ! -name "$note" -printf '%p %s %T@\n' | sort | cksum)"; }
+
+# writers prints the PIDs of the processes that have a file in a directory open.
+writers() { find /proc/[0-9]*/fd -maxdepth 1 -lname "$1/*" 2>/dev/null | cut -d/ -f3 | sort -un; }
+
+# mount_point DIRECTORY DEVICE: sets $content to "mirror" or "own" if the directory has data.
+mount_point() {
+	content=
+	if awk -v d="$2" -v m="$1" '$1 == d && $2 == m { found = 1 } END { exit !found }' /proc/mounts; then
+		content=mirror
+	elif [ "$(readlink -m "$1")" != "$1" ]; then
+		fact obstacle "$1 leads through a symbolic link to $(readlink -m "$1")"
+	elif [ -e "$1" ] && [ ! -d "$1" ]; then
+		fact obstacle "$1 is not a directory"
+	elif { cat /proc/mounts; grep -sv '^[[:space:]]*#' /etc/fstab; } | awk -v m="$1" '$2 == m || index($2, m "/") == 1 { found = 1 } END { exit !found }'; then
+		fact obstacle "$1 is or contains the mount point of another file system"
+	elif [ -d "$1" ]; then
+		content=own
+	fi
+}
+
+# data DIRECTORY DEVICE
+data() {
+	mount_point "$1" "$2"
+	[ "$content" != mirror ] || fact data-mirrored
+	[ "$content" = own ] || return 0
+	[ ! -e "$1/$note" ] || fact data-retired
+	fact data-files "$(find "$1" -mindepth 1 ! -type d ! -name "$note" | head -n 1000 | wc -l)"
+	fact data-bytes "$(du -sxB1 "$1" | cut -f1)"
+}
+
+# original DIRECTORY ALL-DIRECTORIES...: follows data, and looks at what will be copied.
+original() {
+	dir=$1
+	shift
+	[ -z "$content" ] || find "$dir" -xdev -printf 'user %u %U\ngroup %g %G\n' | awk '$2 != $3 && !seen[$0]++' | facts owner
+	[ "$content" = own ] || return 0
+	fingerprint "$dir"
+	find "$dir" -xdev -type l -xtype d | while read -r link; do
+		for inside; do
+			case $(readlink -f "$link")/ in "$inside"/*) continue 2 ;; esac
+		done
+		fact outside "$link"
+	done | head -n 20
+	for pid in $(writers "$dir"); do
+		name=$(tr ' ' _ <"/proc/$pid/comm") cgroup=$(grep -E '^0::|name=systemd' "/proc/$pid/cgroup" | tr '\n' /)
+		[ -z "$name" ] || [ -z "$cgroup" ] || fact writer "$pid" "$name" "$cgroup" # It may have ended meanwhile.
+	done 2>/dev/null
+}
+
+# account DATABASE KIND NAME ID
+account() { fact id "$2" "$3" "$4" "$(getent "$1" "$3" | cut -d: -f3)"; }
+
+# quiet DIRECTORY...
+quiet() {
+	for dir; do
+		for pid in $(writers "$dir"); do
+			fail "$(cat "/proc/$pid/comm") (PID $pid) still has a file in $dir open; stop that process"
+		done
+		sync -f "$dir" # After a power cut, the original is copied again.
+		fingerprint "$dir"
+	done
+}
+
+# port_is_closed ADDRESS UDP-PORT: most firewalls send another answer, or none.
+port_is_closed() {
+	# shellcheck disable=SC2016
+	bash -c 'exec 3<>"/dev/udp/$0/$1" && echo >&3 && read -r -t 2 <&3' "$1" "$2" 2>&1 | grep -q 'Connection refused'
+}

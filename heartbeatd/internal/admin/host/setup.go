@@ -1,0 +1,72 @@
+package host
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"strings"
+
+	"example.org/classicha.git/heartbeatd/internal/admin/storage"
+)
+
+// Setup has the requests that only a new cluster or a new mirror needs.
+type Setup interface {
+	// WriteDrbddSettings replaces drbdd.cf, and keeps its owner and mode.
+	WriteDrbddSettings(ctx context.Context, text storage.DrbddSettings) error
+	// RequireMirror fails unless drbd.conf defines the resource of a job with its device and disk.
+	RequireMirror(ctx context.Context, job *storage.Job) error
+	// HandOverConf makes r.ConfPath a link to drbd.conf, because the handlers of a mirror read the file from which it was
+	// brought up.
+	HandOverConf(ctx context.Context, r Mirror) error
+	// RemoveConf removes r.ConfPath.
+	RemoveConf(ctx context.Context, r Mirror) error
+	// Failures returns those of hb_check. If running names nodes, it also asks the fence devices, which must report them as on.
+	Failures(ctx context.Context, running []string) ([]Failure, error)
+}
+
+// Failure is a finding of hb_check.
+type Failure struct{ Place, Text, Remedy string }
+
+func (m *machine) WriteDrbddSettings(ctx context.Context, text storage.DrbddSettings) error {
+	_, err := m.call(ctx, request{function: "setup.write_settings", args: []string{storage.DrbddSettingsFile}, inputs: []string{string(text)}, changes: true})
+	return err
+}
+
+func (m *machine) RequireMirror(ctx context.Context, job *storage.Job) error {
+	_, err := m.read(ctx, "setup.defines", job.Resource(), job.Device(), job.Disk)
+	return err
+}
+
+func (m *machine) HandOverConf(ctx context.Context, r Mirror) error {
+	return m.change(ctx, "setup.hand_over", r.ConfPath())
+}
+
+func (m *machine) RemoveConf(ctx context.Context, r Mirror) error {
+	return m.change(ctx, "setup.remove", r.ConfPath())
+}
+
+func (m *machine) Failures(ctx context.Context, running []string) (list []Failure, err error) {
+	args := []string{strings.Join(running, " ")}
+	if len(running) > 0 {
+		args = append(args, "--fence")
+	}
+	out, err := m.call(ctx, request{function: "setup.check", args: args, limit: changeTime})
+	if err != nil {
+		return nil, err
+	}
+	var result struct {
+		Findings []struct {
+			Failure
+			Level string
+		}
+	}
+	if json.Unmarshal([]byte(out), &result) != nil {
+		return nil, fmt.Errorf("%s: hb_check does not work; install the same version of heartbeatd on all nodes", m.name)
+	}
+	for _, f := range result.Findings {
+		if f.Level == "FAIL" {
+			list = append(list, f.Failure)
+		}
+	}
+	return list, nil
+}

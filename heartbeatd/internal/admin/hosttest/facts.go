@@ -1,0 +1,191 @@
+package hosttest
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"net/netip"
+	"slices"
+
+	"example.org/classicha.git/heartbeatd/internal/admin/host"
+	"example.org/classicha.git/heartbeatd/internal/admin/storage"
+	"example.org/classicha.git/heartbeatd/internal/services"
+	"example.org/classicha.git/heartbeatd/resource/systemd"
+)
+
+// This file implements host.Facts and host.Survey.
+
+func (h *twin) Examine(ctx context.Context, q host.Inquiry) (storage.Facts, error) {
+	return get(ctx, h, "Examine", func() (storage.Facts, error) {
+		f := storage.Facts{Hostname: h.Name, Systemd: true, Mailer: true, Drbdd: h.drbdd(), Addresses: maps.Clone(h.Links), Services: h.services(q.Targets),
+			HeartbeatEnabled: !h.Disabled[heartbeatUnit], HeartbeatRunning: h.Daemon != nil}
+		for _, need := range q.Needs {
+			if _, exists := h.Files[need.Name]; !exists {
+				f.Lacks = append(f.Lacks, need)
+			}
+		}
+		if q.Job.Disk != "" {
+			f.Disk, f.Mirror, f.Data = h.disk(q.Job.Disk), h.mirrorFacts(q.Job), h.dataFacts(q.Job)
+		}
+		return f, nil
+	})
+}
+
+func (n *Node) services(targets []storage.Target) []storage.ServiceFacts {
+	list := make([]storage.ServiceFacts, len(targets))
+	for i, t := range targets {
+		u, f := n.Units[t.Unit], &list[i]
+		if u == nil {
+			continue
+		}
+		f.Kind, f.Units = "unit", []string{t.Unit}
+		if n.Units[u.Trigger] != nil {
+			f.Units = append(f.Units, u.Trigger)
+		}
+		for _, name := range f.Units {
+			if n.Units[name].Running {
+				f.Running = append(f.Running, name)
+			}
+			if n.Units[name].Enabled {
+				f.Enabled = append(f.Enabled, name)
+			}
+		}
+		if u.Program != "" {
+			f.Needs = []storage.Need{{Unit: t.Unit, Kind: storage.NeedsProgram, Name: u.Program}}
+		}
+	}
+	return list
+}
+
+func (n *Node) disk(name string) (f storage.Disk) {
+	d := n.Disks[name]
+	if d == nil {
+		return f
+	}
+	f.ID, f.Size = fmt.Sprint(d.Size), d.Size
+	if dir := n.mountOf(name); dir != "" {
+		f.Users = []string{"mounted on " + dir}
+	} else if _, err := n.idleDisk(name); err != nil {
+		f.Users = []string{"open in PID 1"}
+	}
+	if d.Generations != nil {
+		f.Signatures = []string{"drbd"}
+	}
+	if d.FS != nil {
+		f.Signatures = append(f.Signatures, "ext4")
+		f.UUID, f.Mounts, f.LastMounted = d.FS.UUID, d.FS.Mounts, d.FS.LastMounted
+	}
+	f.Dirty = len(f.Signatures) > 0
+	return f
+}
+
+func (n *Node) mirrorFacts(job *storage.Job) storage.Mirror {
+	f := storage.Mirror{Up: n.Mirrors[job.Resource()] != nil, Others: slices.DeleteFunc(sortedKeys(n.Mirrors), func(name string) bool { return name == job.Resource() })}
+	if dir := n.mountOf(job.Device()); dir != "" {
+		f.MountedOn = []string{dir}
+	}
+	return f
+}
+
+func (n *Node) dataFacts(job *storage.Job) (f storage.Data) {
+	for _, dir := range job.Dirs() {
+		switch data := n.Dirs[dir]; {
+		case n.Mounts[dir] == job.Device():
+			f.Mirrored = true
+		case n.Mounts[dir] != "":
+			f.Obstacles = append(f.Obstacles, dir+" is or contains the mount point of another file system")
+		case data != nil:
+			f.Retired, f.Files, f.Fingerprint = f.Retired || data.Stale, f.Files+len(data.Writes), n.fingerprint(job.Dirs())
+		}
+	}
+	return f
+}
+
+func (n *Node) fingerprint(dirs []string) (text string) {
+	for _, dir := range dirs {
+		if data, _ := n.dataAt(dir); data != nil {
+			text += fmt.Sprint(data.Writes)
+		}
+	}
+	return text
+}
+
+func (n *Node) drbdd() storage.Drbdd {
+	current := n.Installed.AtLeast("0.2.0")
+	return storage.Drbdd{TLS: true, Scrub: current, Eviction: current}
+}
+
+func (h *twin) Services(ctx context.Context, targets []storage.Target) ([]storage.ServiceFacts, error) {
+	return get(ctx, h, "Services", func() ([]storage.ServiceFacts, error) { return h.services(targets), nil })
+}
+
+func (h *twin) Disk(ctx context.Context, path string) (storage.Disk, error) {
+	return get(ctx, h, "Disk", func() (storage.Disk, error) { return h.disk(path), nil })
+}
+
+func (h *twin) Addresses(ctx context.Context) (map[string][]netip.Prefix, error) {
+	return get(ctx, h, "Addresses", func() (map[string][]netip.Prefix, error) { return maps.Clone(h.Links), nil })
+}
+
+func (h *twin) Drbdd(ctx context.Context) (storage.Drbdd, error) {
+	return get(ctx, h, "Drbdd", func() (storage.Drbdd, error) { return h.drbdd(), nil })
+}
+
+func (h *twin) Fingerprint(ctx context.Context, dirs []string) (string, error) {
+	return get(ctx, h, "Fingerprint", func() (string, error) {
+		for name, u := range h.Units {
+			if u.Running && slices.Contains(dirs, u.DataDir) {
+				return "", fmt.Errorf("%s: %s still has a file in %s open", h.Name, name, u.DataDir)
+			}
+		}
+		return h.fingerprint(dirs), nil
+	})
+}
+
+func (h *twin) ProbeUDP(ctx context.Context, _ netip.AddrPort) error {
+	return h.do(ctx, "ProbeUDP", func() error { return nil })
+}
+
+func (h *twin) Locate(word string) storage.Target {
+	r := storage.ResourceOf(word, h.Env())
+	return storage.NewTarget(r, "", systemd.UnitName(r.Script, r.Args))
+}
+
+func (h *twin) Layout(word string) (l services.Layout) {
+	u := h.Units[h.Locate(word).Unit]
+	if u == nil {
+		return services.StockLayout(word)
+	}
+	if u.DataDir != "" {
+		l.Data = []string{u.DataDir}
+	}
+	if trigger := h.Units[u.Trigger]; trigger != nil && (trigger.Enabled || trigger.Running) {
+		l.With = []string{u.Trigger}
+	}
+	return l
+}
+
+func (h *twin) Demand(ctx context.Context, _ []string) (storage.Demand, error) {
+	return get(ctx, h, "Demand", func() (storage.Demand, error) { return storage.Demand{}, nil })
+}
+
+func (h *twin) VerifyCopy(ctx context.Context, job *storage.Job) error {
+	return h.do(ctx, "VerifyCopy", func() error {
+		if copied, _ := h.dataAt(storage.Scratch); copied == nil || !maps.Equal(copied.Writes, h.writesIn(job.Dirs())) {
+			return fmt.Errorf("%s: the copy differs from the original", h.Name)
+		}
+		return nil
+	})
+}
+
+func (h *twin) Foresee(map[string]string) []storage.Refusal { return nil }
+
+func (h *twin) AnswersPing(netip.Addr) bool { return true }
+
+func (h *twin) ProbeTCP(context.Context, netip.Addr, netip.AddrPort) host.PortState {
+	return host.PortFree
+}
+
+func (h *twin) CheckWitness(ctx context.Context) error {
+	return h.do(ctx, "CheckWitness", func() error { return nil })
+}

@@ -1,0 +1,179 @@
+package provision
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
+	drbd "example.org/classicha.git/drbdd/config"
+	"example.org/classicha.git/heartbeatd/internal/admin/host"
+	"example.org/classicha.git/heartbeatd/internal/admin/storage"
+	"example.org/classicha.git/heartbeatd/internal/admin/storage/disks"
+)
+
+// This file creates a mirror.
+
+func (c *Cluster) mirror() host.Mirror { return host.Mirror{Name: c.Job.Resource(), Conf: c.DRBDConf} }
+
+func (c *Cluster) takeDown(ctx context.Context, h host.Host) error {
+	if err := h.Unmount(ctx, storage.Scratch); err != nil {
+		return err
+	}
+	return h.TakeDownMirror(ctx, c.Job.Resource())
+}
+
+func (c *Cluster) erase(ctx context.Context, n int, size int64) error {
+	h := c.on(n)
+	err := c.takeDown(ctx, h)
+	if err == nil {
+		err = h.WipeDisk(ctx, c.Job.Disk)
+	}
+	for at, shown := int64(0), int64(0); at < size && err == nil; {
+		at, err = h.Zero(ctx, c.Job.Disk, at, size)
+		if percent := at * 100 / size; percent > shown && at < size {
+			shown = percent
+			c.Session.Printf("    %s: %d%% zeroed", c.Job.Nodes[n].Name, percent)
+		}
+	}
+	return err
+}
+
+// createMetadata gives all nodes the same activity log, so that equal disks have equal room for data.
+func (c *Cluster) createMetadata(ctx context.Context, n int, size int64) error {
+	settings := storage.DrbddSettings("").WithDefault(storage.DefaultEviction, "evict-after").WithDefault(storage.DefaultScrub, "scrub", c.Job.Resource())
+	if err := AddDrbddSettings(ctx, c.on(n), settings); err != nil {
+		return err
+	}
+	return c.on(n).CreateMetadata(ctx, c.mirror(), c.Job.Disk, size)
+}
+
+// AddDrbddSettings gives a host those evict-after and scrub lines of wanted for which it has none of its own. It leaves
+// out what an older drbdd would refuse to start with. drbdd reads a scrub line when the resource comes up, but needs a
+// restart for evict-after, which is therefore left out while a resource is up.
+func AddDrbddSettings(ctx context.Context, h host.Host, wanted storage.DrbddSettings) error {
+	supports, err := h.Drbdd(ctx)
+	if err != nil {
+		return err
+	}
+	up, err := h.MirrorsUp(ctx)
+	if err != nil {
+		return err
+	}
+	restart := supports.Eviction && len(up) == 0 && wanted.Has("evict-after")
+	err = editDrbddSettings(ctx, h, func(text storage.DrbddSettings) storage.DrbddSettings {
+		for _, words := range wanted.Statements() {
+			switch {
+			case words[0] == "evict-after" && len(words) == 2 && restart:
+				text = text.WithDefault(words[1], words[0])
+			case words[0] == "scrub" && len(words) > 2 && supports.Scrub:
+				text = text.WithDefault(strings.Join(words[2:], " "), words[:2]...)
+			}
+		}
+		return text
+	})
+	if err != nil || !restart {
+		return err
+	}
+	return h.Systemctl(ctx, host.TryRestart, "drbdd.service")
+}
+
+// RemoveScrub removes the schedule of a resource from drbdd.cf.
+func RemoveScrub(ctx context.Context, h host.Host, resource string) error {
+	return editDrbddSettings(ctx, h, func(text storage.DrbddSettings) storage.DrbddSettings { return text.Without("scrub", resource) })
+}
+
+func editDrbddSettings(ctx context.Context, h host.Host, edit func(storage.DrbddSettings) storage.DrbddSettings) error {
+	text, err := h.ReadText(ctx, storage.DrbddSettingsFile)
+	next := edit(storage.DrbddSettings(text))
+	if err != nil || string(next) == text {
+		return err
+	}
+	return h.WriteDrbddSettings(ctx, next)
+}
+
+// skipSync declares the zeroed disks UpToDate.
+func (c *Cluster) skipSync(ctx context.Context, h host.Host) error {
+	if len(c.Job.Nodes) == 1 {
+		return c.forceSource(ctx, h)
+	}
+	if err := c.awaitConnection(ctx); err != nil {
+		return err
+	}
+	return h.SkipInitialSync(ctx, c.mirror())
+}
+
+// forceSource declares the disk of a host UpToDate.
+func (c *Cluster) forceSource(ctx context.Context, h host.Host) error {
+	if err := h.Promote(ctx, c.mirror(), host.Forced); err != nil {
+		return err
+	}
+	return h.Demote(ctx, c.mirror())
+}
+
+func (c *Cluster) inspect(ctx context.Context, n int) (disks.Copy, error) {
+	resource, _, _ := strings.Cut(c.Job.Resource(), "/")
+	volume := drbd.Volume{Number: c.Job.Volume, Minor: c.Job.Minor, Disk: c.Job.Disk, MetaDisk: drbd.MetaInternal}
+	return c.on(n).InspectCopy(ctx, disks.Copy{Node: c.Job.Nodes[n].Name, Resource: resource, Volume: volume})
+}
+
+func (c *Cluster) awaitConnection(ctx context.Context) error {
+	return poll(ctx, time.Minute, func() error {
+		own, err := c.inspect(ctx, 0)
+		if err != nil || own.Connected() {
+			return err
+		}
+		return fmt.Errorf("%s: the mirror does not connect; check the replication link and the firewalls, and see journalctl -u drbdd", own.Node)
+	})
+}
+
+// awaitSync waits until all disks are UpToDate. The resync after a power cut covers only the activity log.
+func (c *Cluster) awaitSync(ctx context.Context) error {
+	var unreachable error
+	err := poll(ctx, 5*time.Minute, func() error {
+		for n := range c.Job.Nodes {
+			own, err := c.inspect(ctx, n)
+			if err != nil {
+				unreachable = err
+				return nil
+			}
+			if own.State != "UpToDate" || len(c.Job.Nodes) > 1 && own.Replication != "Established" {
+				return fmt.Errorf("%s: the mirror is %s and its disk is %s; see drbdadm status and journalctl -u drbdd", own.Node, cmp.Or(own.Connection, "down"), cmp.Or(own.State, "detached"))
+			}
+		}
+		return nil
+	})
+	return cmp.Or(unreachable, err)
+}
+
+// format leaves the host Primary without fencing. No heartbeat knows the mirror yet, so none could promote the peer.
+func (c *Cluster) format(ctx context.Context, h host.Host, s *storage.State) error {
+	return do(
+		func() error { return h.Unmount(ctx, storage.Scratch) },
+		func() error { return h.Promote(ctx, c.mirror(), host.Unfenced) },
+		func() error {
+			return h.Format(ctx, host.FileSystem{Device: c.Job.Device(), UUID: s.Progress.UUID, Inodes: s.Inodes()})
+		})
+}
+
+func (c *Cluster) demote(ctx context.Context, h host.Host) error {
+	return do(
+		func() error { return h.Unmount(ctx, storage.Scratch) },
+		func() error { return h.Demote(ctx, c.mirror()) },
+		func() error { return h.AdjustMirror(ctx, c.mirror()) })
+}
+
+// HandOver ends the use of DRBDConf. The mirror then starts at boot.
+func (c *Cluster) HandOver(ctx context.Context) error {
+	if c.DRBDConf == "" {
+		return nil
+	}
+	c.DRBDConf = ""
+	return c.everywhere(func(h host.Host) error {
+		if err := h.HandOverConf(ctx, c.mirror()); err != nil {
+			return err
+		}
+		return h.Systemctl(ctx, host.Enable, "drbdd.service", "drbd.service")
+	})
+}

@@ -1,0 +1,152 @@
+package provision
+
+import (
+	"context"
+	"crypto/rand"
+	"fmt"
+	"time"
+
+	"example.org/classicha.git/heartbeatd/internal/admin/host"
+	"example.org/classicha.git/heartbeatd/internal/admin/run"
+	"example.org/classicha.git/heartbeatd/internal/admin/storage"
+	"example.org/classicha.git/internal/pace"
+)
+
+// Steps turns steps of package storage into those of a plan. One that has no text joins the step before it, or else
+// the first one. perform is Perform, or a function that calls it.
+func Steps(list []storage.Step, perform func(context.Context, storage.Step) error) (steps []run.Step) {
+	var batches [][]storage.Step
+	shown := false
+	for _, step := range list {
+		if len(batches) == 0 || shown && step.Text != "" {
+			batches = append(batches, nil)
+		}
+		shown = shown || step.Text != ""
+		batches[len(batches)-1] = append(batches[len(batches)-1], step)
+	}
+	for _, batch := range batches {
+		text := ""
+		for _, step := range batch {
+			text += step.Text
+		}
+		steps = append(steps, run.Step{Text: text, Run: func(ctx context.Context) error {
+			for _, step := range batch {
+				if err := perform(ctx, step); err != nil {
+					return err
+				}
+			}
+			return nil
+		}})
+	}
+	return steps
+}
+
+// Apply numbers and performs the steps, and names the one that fails.
+func (c *Cluster) Apply(ctx context.Context, s *storage.State, steps []storage.Step) error {
+	number := 0
+	for _, step := range steps {
+		if step.Text != "" {
+			number++
+			c.Session.Printf("[%d] %s", number, step.Text)
+		}
+		err := c.Perform(ctx, s, step)
+		if Interrupted(ctx, err) {
+			return fmt.Errorf("the run was interrupted during the step %q", step.Kind)
+		}
+		if err != nil {
+			return fmt.Errorf("the step %q failed: %w", step.Kind, err)
+		}
+	}
+	return nil
+}
+
+// Interrupted reports whether the run was interrupted. Ctrl-C also ends the running command, whose error can arrive
+// before the context is canceled.
+func Interrupted(ctx context.Context, err error) bool {
+	if err != nil {
+		pace.Sleep(ctx, 500*time.Millisecond)
+	}
+	return ctx.Err() != nil
+}
+
+// Perform performs one step, and keeps s.Progress up to date.
+func (c *Cluster) Perform(ctx context.Context, s *storage.State, step storage.Step) error {
+	switch step.Kind {
+	case storage.Record:
+		return c.record(s, step.Stage)
+	case storage.Start:
+		return c.start(ctx, s)
+	}
+	for _, n := range step.Nodes {
+		if err := c.performOn(ctx, s, step.Kind, n); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (c *Cluster) performOn(ctx context.Context, s *storage.State, kind storage.Kind, n int) error {
+	h := c.on(n)
+	switch kind {
+	case storage.Hold:
+		return h.Systemctl(ctx, host.Disable, "heartbeat.service")
+	case storage.Write:
+		return c.Write()
+	case storage.Trust:
+		c.trust(ctx, n)
+		return nil
+	case storage.Propagate:
+		return c.Propagate(c.Job.Nodes[n].Name)
+	case storage.TestConfig:
+		return c.testConfig(ctx, n)
+	case storage.TestWitness:
+		return c.Session.Here.CheckWitness(ctx)
+	case storage.AwaitOK:
+		return c.awaitOK(ctx, n)
+	case storage.Check:
+		return c.Check()
+
+	case storage.Erase:
+		return c.erase(ctx, n, s.Facts[n].Disk.Size)
+	case storage.CreateMetadata:
+		return c.createMetadata(ctx, n, s.MirrorSize())
+	case storage.Connect:
+		return h.BringUpMirror(ctx, c.mirror())
+	case storage.SkipSync:
+		return c.skipSync(ctx, h)
+	case storage.AwaitSync:
+		return c.awaitSync(ctx)
+	case storage.Format:
+		return c.format(ctx, h, s)
+	case storage.Demote:
+		return c.demote(ctx, h)
+
+	case storage.Prepare:
+		return c.prepare(ctx, n, s.Facts[n].Services)
+	case storage.Pause:
+		return c.pause(ctx, n)
+	case storage.StopServices:
+		return c.stop(ctx, n)
+	case storage.Copy:
+		return c.copyData(ctx, s)
+	case storage.Unchanged:
+		return c.requireUnchanged(ctx, s)
+	case storage.Retire:
+		return c.retire(ctx, h)
+	case storage.Reopen:
+		return h.Reopen(ctx, c.Job.Dirs())
+	}
+	return fmt.Errorf("the step %q cannot be performed on a node", kind)
+}
+
+func (c *Cluster) record(s *storage.State, stage storage.Stage) error {
+	b := make([]byte, 16)
+	_, _ = rand.Read(b)
+	b[6], b[8] = b[6]&0x0f|0x40, b[8]&0x3f|0x80
+	next := s.Reached(stage, fmt.Sprintf("%x-%x-%x-%x-%x", b[:4], b[4:6], b[6:8], b[8:10], b[10:]))
+	if err := c.Save(next); err != nil {
+		return err
+	}
+	s.Progress = next
+	return nil
+}
