@@ -26,6 +26,7 @@ type route struct {
 	keyOf    string     // With an address, known_hosts has the host key under this name.
 	prompts  bool
 	password string // for sudo
+	rootOnly bool   // The route is refused unless sudo works without a password.
 }
 
 func (r route) account() string {
@@ -40,10 +41,20 @@ func (r route) rootShell() (command, input string) {
 	case r.account() == "root":
 		return "sh", ""
 	case r.password != "":
-		return "sudo -S -k -p '' sh", r.password + "\n"
+		return leaveHome + "sudo -S -k -p '' sh", r.password + "\n"
+	case r.rootOnly:
+		return leaveHome + "sh -c '" + trySudo + "echo " + noSudoText + " >&2'", ""
 	}
-	return `sh -c 'if sudo -n sh -c : 2>/dev/null </dev/null; then exec sudo -n sh; fi; exec sh'`, ""
+	return leaveHome + "sh -c '" + trySudo + "exec sh'", ""
 }
+
+const (
+	// The home directory may be on a mirror, and the users of a mirror are killed when its group stops.
+	leaveHome     = "cd / && exec "
+	trySudo       = "if sudo -n sh -c : 2>/dev/null </dev/null; then exec sudo -n sh; fi; "
+	noSudoText    = "hb: no sudo"
+	wrongHostText = "hb: wrong host"
+)
 
 // refusal says why ssh has certainly not started a script.
 type refusal uint8
@@ -51,22 +62,51 @@ type refusal uint8
 const (
 	notRefused refusal = iota
 	noConnection
+	noHostKey
 	noLogin
+	noSudo
+	wrongHost
 )
 
-var (
-	connectionFailed = regexp.MustCompile(`(?m)^ssh: (Could not resolve|connect to host)`)
-	loginFailed      = regexp.MustCompile(`Permission denied \(|Too many authentication|Host key verification failed|Please login as`)
-)
+var refusals = []*regexp.Regexp{
+	noConnection: regexp.MustCompile(`(?m)^ssh: (Could not resolve|connect to host)`),
+	noHostKey:    regexp.MustCompile(`Host key verification failed`),
+	noLogin:      regexp.MustCompile(`Permission denied \(|Too many authentication|Please login as`),
+	noSudo:       regexp.MustCompile(noSudoText),
+	wrongHost:    regexp.MustCompile(wrongHostText),
+}
 
 func refusalIn(output string) refusal {
-	switch {
-	case connectionFailed.MatchString(output):
-		return noConnection
-	case loginFailed.MatchString(output):
-		return noLogin
+	for r := noConnection; r <= wrongHost; r++ {
+		if refusals[r].MatchString(output) {
+			return r
+		}
 	}
 	return notRefused
+}
+
+// links are further ways to a host.
+type links struct {
+	addresses []string
+	identity  string
+}
+
+// UseLinks is KeepOpen with addresses for one host, which are also tried if its link fails later. They may belong to
+// other hosts, so a script runs there only if the script identity succeeds first.
+func (s *Shell) UseLinks(host string, addresses []string, identity string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.reuse = true
+	put(&s.links, host, links{addresses, identity})
+}
+
+func (s *Shell) linksTo(host string) links {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if l, ok := s.links[host]; ok {
+		return l
+	}
+	return links{s.addresses, ":"}
 }
 
 func (s *Shell) routeTo(host string) (route, bool) {
@@ -79,104 +119,179 @@ func (s *Shell) routeTo(host string) (route, bool) {
 func (s *Shell) remember(host string, r route) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.routes == nil {
-		s.routes = map[string]route{}
-	}
-	s.routes[host] = r
+	put(&s.routes, host, r)
 }
 
-// connect calls try until a route is not refused. If all are, it returns the first refusal.
-func (s *Shell) connect(ctx context.Context, host string, try func(route) attempt) attempt {
-	if r, ok := s.routeTo(host); ok {
-		return try(r)
+func put[K comparable, V any](m *map[K]V, key K, value V) {
+	if *m == nil {
+		*m = map[K]V{}
 	}
-	_, name, _ := strings.Cut(login(host), "@")
-	places := []route{{}}
-	for _, address := range s.addresses {
-		places = append(places, route{address: address, keyOf: name}, route{address: address})
-	}
+	(*m)[key] = value
+}
+
+// connect sends a script over the first route that is not refused. If all are, it returns the first refusal.
+func (s *Shell) connect(ctx context.Context, host, script string) attempt {
+	known, ok := s.routeTo(host)
+	logins, addresses := []route{known}, append([]string{""}, s.linksTo(host).addresses...)
 	var refused []attempt
-	unreachable := map[string]bool{}
-	for _, place := range places {
-		for r := range s.logins(ctx, host) {
-			if unreachable[place.address] || r.prompts && place.address != "" && !unreachable[""] {
-				break
+	if ok {
+		a := s.try(ctx, host, known, script)
+		if a.refusal != noConnection {
+			return a
+		}
+		refused, addresses = []attempt{a}, slices.DeleteFunc(addresses, func(a string) bool { return a == known.address })
+	}
+	own := s.configured(ctx, route{login: host})
+	if !ok {
+		logins = s.logins(ctx, host, own)
+	}
+	for _, address := range addresses {
+		denied := map[route]bool{} // fail2ban counts each failed login.
+		for _, r := range logins {
+			plain := route{login: r.login, caller: r.caller, prompts: r.prompts}
+			if denied[plain] || r.prompts && address != "" && refused[0].refusal != noConnection {
+				continue
 			}
-			r.address, r.keyOf = place.address, place.keyOf
-			a := try(r)
-			if a.complete {
-				s.remember(host, r)
-			}
+			r.address = address
+			a := s.tryKeyNames(ctx, host, r, own.keyNames, script)
 			if a.refusal == notRefused {
 				return a
 			}
-			refused, unreachable[place.address] = append(refused, a), a.refusal == noConnection
+			denied[plain] = a.refusal != noSudo
+			if a.refusal != noSudo {
+				refused = append(refused, a)
+			}
+			if a.refusal == noConnection || a.refusal == wrongHost {
+				break
+			}
 		}
 	}
 	return refused[0]
 }
 
-// logins yields root, the account that ssh is configured to use, and that of the operator who has called sudo. It asks for a
-// password only if no key works.
-func (s *Shell) logins(ctx context.Context, host string) func(yield func(route) bool) {
-	return func(yield func(route) bool) {
-		list := []route{{login: login(host)}}
-		if !yield(list[0]) {
-			return
-		}
-		callers := []*user.User{nil}
-		if u, err := user.Lookup(os.Getenv("SUDO_USER")); err == nil && u.Uid != "0" && os.Geteuid() == 0 {
-			callers = append(callers, u)
-		}
-		for _, caller := range callers {
-			r := route{login: host, caller: caller}
-			if !strings.Contains(host, "@") {
-				r.login = s.configuredAccount(ctx, r) + "@" + host
-			}
-			if r != list[0] {
-				if list = append(list, r); !yield(r) {
-					return
-				}
-			}
-		}
-		for _, r := range slices.Backward(list) {
-			if r.prompts = true; !s.ask || !yield(r) {
-				return
+// tryKeyNames looks for the host key of an address under the names of the host, and then under the address itself.
+func (s *Shell) tryKeyNames(ctx context.Context, host string, r route, names []string, script string) attempt {
+	if r.address != "" {
+		for _, r.keyOf = range names {
+			if a := s.try(ctx, host, r, script); a.refusal != noHostKey {
+				return a
 			}
 		}
 	}
+	r.keyOf = ""
+	return s.try(ctx, host, r, script)
 }
 
-func (s *Shell) configuredAccount(ctx context.Context, r route) string {
-	out, _ := s.ssh(ctx, r, "-G", "--", r.login).Output()
-	for line := range strings.Lines(string(out)) {
-		if account, ok := strings.CutPrefix(line, "user "); ok {
-			return strings.TrimSpace(account)
+func (s *Shell) try(ctx context.Context, host string, r route, script string) attempt {
+	command, input := r.rootShell()
+	if r.address != "" {
+		input += "(\n" + s.linksTo(host).identity + "\n) </dev/null || { echo " + wrongHostText + " >&2; exit 1; }\n"
+	}
+	a := execute(s.ssh(ctx, r, "--", r.login, command), input, script)
+	if a.complete {
+		s.remember(host, r)
+	}
+	if a.complete || a.refusal == noSudo || a.refusal == wrongHost {
+		s.mu.Lock()
+		put(&s.opened, r, true)
+		s.mu.Unlock()
+	}
+	return a
+}
+
+// logins returns root, the account that ssh is configured to use, and that of the operator who has called sudo. An
+// account comes before root if the configuration names it, or if root has no key to offer. Passwords come last.
+func (s *Shell) logins(ctx context.Context, host string, own sshConfig) (list []route) {
+	plain := []route{{login: login(host)}}
+	as := func(c sshConfig, caller *user.User) route {
+		r := route{login: host, caller: caller}
+		if !strings.Contains(host, "@") {
+			r.login = c.account + "@" + host
+		}
+		if !slices.Contains(plain, r) {
+			plain = append(plain, r)
+		}
+		return r
+	}
+	r := as(own, nil)
+	if me, err := user.Current(); err == nil && r != plain[0] && own.account != me.Username {
+		r.rootOnly = !s.asksSudo.Load()
+		list = append(list, r)
+	}
+	if u, err := user.Lookup(os.Getenv("SUDO_USER")); err == nil && u.Uid != "0" && os.Geteuid() == 0 {
+		r := as(s.configured(ctx, route{login: host, caller: u}), u)
+		if !own.hasKey {
+			list = append(list, r)
 		}
 	}
-	return "root"
+	list = append(list, plain...)
+	for _, r := range slices.Backward(plain) {
+		r.prompts = true
+		if s.ask {
+			list = append(list, r)
+		}
+	}
+	return list
+}
+
+// sshConfig is what the configuration of ssh says about a host.
+type sshConfig struct {
+	account, port string
+	keyNames      []string // known_hosts may have the host key under these names.
+	hasKey        bool     // ssh has a private key or an agent.
+}
+
+func (s *Shell) configured(ctx context.Context, r route) sshConfig {
+	_, name, _ := strings.Cut(login(r.login), "@")
+	c, hostname := sshConfig{account: "root", port: "22", hasKey: os.Getenv("SSH_AUTH_SOCK") != ""}, name
+	out, _ := s.ssh(ctx, r, "-G", "--", r.login).Output()
+	for line := range strings.Lines(string(out)) {
+		switch key, value, _ := strings.Cut(strings.TrimSpace(line), " "); key {
+		case "user":
+			c.account = value
+		case "port":
+			c.port = value
+		case "hostname":
+			hostname = value
+		case "identityfile":
+			if me, err := user.Current(); err == nil && strings.HasPrefix(value, "~/") {
+				value = me.HomeDir + value[1:]
+			}
+			_, err := os.Stat(value)
+			c.hasKey = c.hasKey || err == nil || strings.ContainsAny(value, "%$") // ssh expands these later.
+		}
+	}
+	if c.port != "22" {
+		c.keyNames = []string{"[" + hostname + "]:" + c.port}
+	}
+	c.keyNames = slices.Compact(append(c.keyNames, hostname, name))
+	return c
 }
 
 func (s *Shell) ssh(ctx context.Context, r route, args ...string) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, "ssh", "-T")
 	options := []string{"ConnectTimeout=10", "ServerAliveInterval=5", "ServerAliveCountMax=3"}
-	uid := os.Geteuid()
+	cmd.Dir = "/"
+	uid, persist := os.Geteuid(), "60"
 	if r.caller != nil {
 		uid, _ = strconv.Atoi(r.caller.Uid)
 		gid, _ := strconv.Atoi(r.caller.Gid)
-		cmd.Dir, cmd.SysProcAttr = "/", &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: uint32(uid), Gid: uint32(gid)}}
+		cmd.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: uint32(uid), Gid: uint32(gid)}}
+	}
+	if r.caller != nil || r.account() != "root" && strings.Contains(r.login, "@") {
+		persist = "2h" // The keys may be in a home directory that a switchover takes away.
 	}
 	if !r.prompts {
 		options = append(options, "BatchMode=yes")
 	}
 	if r.address != "" {
-		options = append(options, "HostName="+r.address)
+		options = append(options, "HostName="+strings.ReplaceAll(r.address, "%", "%%"))
 	}
 	if r.keyOf != "" {
 		options = append(options, "HostKeyAlias="+r.keyOf)
 	}
 	if dir := s.socketDir(uid); dir != "" { // The name of a socket must be short.
-		options = append(options, "ControlMaster=auto", "ControlPersist=60", fmt.Sprintf("ControlPath=%s/%.8x", dir, sha256.Sum256([]byte(r.login))))
+		options = append(options, "ControlMaster=auto", "ControlPersist="+persist, fmt.Sprintf("ControlPath=%s/%.8x", dir, sha256.Sum256([]byte(r.login+" "+r.address))))
 	}
 	for _, o := range options {
 		cmd.Args = append(cmd.Args, "-o", o)
@@ -194,10 +309,7 @@ func (s *Shell) socketDir(uid int) string {
 			break
 		}
 		if dir, err := os.MkdirTemp(parent, "hb-ssh-"); err == nil && os.Chown(dir, uid, -1) == nil {
-			if s.sockets == nil {
-				s.sockets = map[int]string{}
-			}
-			s.sockets[uid] = dir
+			put(&s.sockets, uid, dir)
 		}
 	}
 	return s.sockets[uid]
@@ -205,11 +317,22 @@ func (s *Shell) socketDir(uid int) string {
 
 // BecomeRoot logs in to host and makes sure that scripts run as root. On a terminal, it asks for the password of sudo.
 func (s *Shell) BecomeRoot(ctx context.Context, host string) error {
+	s.asksSudo.Store(s.ask)
 	uid, _, err := s.Exec(ctx, host, "id -u", Patience)
 	if err != nil || uid == "0\n" {
 		return err
 	}
 	r, _ := s.routeTo(host)
+	err = s.askSudo(ctx, host, r)
+	if err != nil && s.ask && r.login != login(host) { // The account may have come before root.
+		if s.try(ctx, host, route{login: login(host), address: r.address, keyOf: r.keyOf}, ":").complete {
+			return nil
+		}
+	}
+	return err
+}
+
+func (s *Shell) askSudo(ctx context.Context, host string, r route) error {
 	if !s.ask {
 		return fmt.Errorf("%s cannot use sudo without a password; run the command on a terminal, or allow that with NOPASSWD in sudoers", r.login)
 	}

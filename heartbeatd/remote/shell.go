@@ -20,6 +20,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 )
@@ -35,7 +36,11 @@ type Shell struct {
 	ask   bool // for passwords: a person is there
 	reuse bool // Connections stay open, so that a password is asked once.
 
+	asksSudo atomic.Bool // The caller asks for the password of sudo if an account needs one.
+
 	mu        sync.Mutex
+	links     map[string]links // by host
+	opened    map[route]bool   // These have had a connection.
 	routes    map[string]route // by host, once a script has run there
 	addresses []string
 	sockets   map[int]string // the directories of open connections, by the local account that runs ssh
@@ -52,7 +57,7 @@ func (s *Shell) KeepOpen(addresses []string) { s.reuse, s.addresses = true, addr
 
 // Close ends the connections.
 func (s *Shell) Close() {
-	for _, r := range s.routes {
+	for r := range s.opened {
 		if s.reuse {
 			ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 			_ = s.ssh(ctx, r, "-O", "exit", "--", r.login).Run()
@@ -135,10 +140,7 @@ func (s *Shell) run(ctx context.Context, host, script string, limit time.Duratio
 	}
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	a := s.connect(ctx, host, func(r route) attempt {
-		command, input := r.rootShell()
-		return execute(s.ssh(ctx, r, "--", r.login, command), input, script)
-	})
+	a := s.connect(ctx, host, script)
 	if a.complete {
 		return a.parts, nil
 	}
@@ -194,7 +196,7 @@ func runHere(ctx context.Context, script string, limit time.Duration) (Parts, er
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, "sh")
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
+	cmd.Dir, cmd.SysProcAttr = "/", &syscall.SysProcAttr{Setsid: true}
 	a := execute(cmd, "", script)
 	if !a.complete {
 		return nil, fmt.Errorf("a command on this node did not finish: %w", cmp.Or(ctx.Err(), a.err))

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 )
 
@@ -13,8 +14,8 @@ type Machine struct {
 	Host string // This is the argument for the Shell. It is empty for this machine.
 }
 
-// Trust lets root on one machine log in to another with a key, unless that works already. It uses the account by which
-// the Shell has reached them, and reads the host keys over the connections that are already authenticated.
+// Trust lets root on one machine log in to another with a key, unless that works already. It uses the account and the port by
+// which the Shell has reached them, and reads the host keys over the connections that are already authenticated.
 func (s *Shell) Trust(ctx context.Context, from, to Machine) error {
 	if err := CheckHost(to.Name); err != nil {
 		return err
@@ -30,7 +31,12 @@ func (s *Shell) Trust(ctx context.Context, from, to Machine) error {
 		}
 		return strings.TrimSpace(out), err
 	}
-	key, err := run(from, `if ssh -n -o BatchMode=yes -o ConnectTimeout=5 -- "$name" true >/dev/null 2>&1; then exit; fi
+	// fail2ban counts a probe that fails, so none is made without a key, or as root where the Shell has used another account.
+	probe := "has_key"
+	if from.Host == "" && r.account() != "root" {
+		probe += ` && ! configured user root`
+	}
+	key, err := run(from, `if `+probe+` && ssh -n -o BatchMode=yes -o ConnectTimeout=5 -- "$name" true >/dev/null 2>&1; then exit; fi
 enter root
 [ -s id_ed25519 ] || { rm -f id_ed25519; ssh-keygen -q -t ed25519 -N '' -f id_ed25519; sync -f .; }
 ssh-keygen -y -P '' -f id_ed25519 2>/dev/null || cat id_ed25519.pub`)
@@ -43,12 +49,18 @@ cut -d' ' -f1,2 /etc/ssh/ssh_host_*_key.pub`)
 	if err != nil {
 		return err
 	}
-	_, err = run(from, `enter root
+	port := s.configured(ctx, r).port
+	if to.Host == "" { // The Shell has not used this machine's port, which may differ from the peer's.
+		listening, _ := run(to, `sshd -T 2>/dev/null | sed -n 's/^listenaddress .*://p'`)
+		if ports := strings.Fields(listening); len(ports) > 0 && !slices.Contains(ports, port) {
+			port = ports[0]
+		}
+	}
+	_, err = run(from, "port="+Quote(port)+`
+enter root
 printf '%s\n' `+Quote(hostKeys)+` | while read -r key; do append known_hosts "$name $key"; done
-if [ "$account" != root ] && ssh -G -- "$name" 2>/dev/null | grep -qx 'user root'; then
-	printf '\nHost %s\n    User %s\n' "$name" "$account" >>config
-	sync config
-fi`)
+if [ "$account" != root ] && configured user root; then configure User "$account"; fi
+if [ "$port" != 22 ] && configured port 22; then configure Port "$port"; fi`)
 	return err
 }
 
@@ -59,6 +71,21 @@ enter() { # ACCOUNT
 	cd "$(getent passwd "$1" | cut -d: -f6)"
 	mkdir -p .ssh
 	cd .ssh
+}
+has_key() {
+	[ -n "${SSH_AUTH_SOCK:-}" ] || ssh -G -- "$name" 2>/dev/null | sed -n 's/^identityfile //p' | (
+		cd "$(getent passwd root | cut -d: -f6)"
+		while read -r file; do
+			case $file in *[%$]*) exit 0 ;; esac
+			[ ! -e "${file#"~/"}" ] || exit 0
+		done
+		exit 1
+	)
+}
+configured() { ssh -G -- "$name" 2>/dev/null | grep -qx "$1 $2"; }
+configure() {
+	printf '\nHost %s\n    %s %s\n' "$name" "$1" "$2" >>config
+	sync config
 }
 append() { # FILE LINE
 	if grep -qsxF -- "$2" "$1"; then return; fi

@@ -18,7 +18,7 @@ const standIn = `#!/bin/sh
 while [ "$1" != -- ]; do
 	case $1 in
 	-o) shift ;;
-	-O) exit 0 ;;
+	-O | -G) exit 0 ;;
 	-*) ;;
 	*) echo "unexpected $1" >&2; exit 255 ;;
 	esac
