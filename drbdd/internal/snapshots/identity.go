@@ -57,7 +57,7 @@ func ProveBase(base snapstore.Snapshot, name string) error {
 	case base.Reason == Manual && version1: // its views were not recorded, and its chain has to survive the upgrade
 	default:
 		return fmt.Errorf("the increment is refused: this node has no record of a copy of its snapshot %s, so your image may be of another snapshot with that name; "+
-			"make a full copy, or give --since the ID of the snapshot that was copied", name)
+			"make a full copy, or give --since the ID of the snapshot that was copied; that is %s if the copy was made from this snapshot on this node", name, base.UniqueID)
 	}
 	return nil
 }

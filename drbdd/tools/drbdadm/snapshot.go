@@ -86,9 +86,9 @@ func (t *tool) listSnapshots(x target) (int, error) {
 		_, _ = fmt.Fprintf(t.out, "Problem: %s\n", s.Problem)
 	}
 	table := tabwriter.NewWriter(t.out, 0, 0, 2, ' ', 0)
-	_, _ = fmt.Fprintln(table, "NAME\tCREATED\tREASON\tUSED\tDATA")
+	_, _ = fmt.Fprintln(table, "NAME\tCREATED\tREASON\tUSED\tDATA\tID")
 	for _, snap := range list.Snapshots {
-		_, _ = fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\n", snap.Name, stamp(snap.Created), snap.Reason, binarySize(snap.Used), dataColumn(snap))
+		_, _ = fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\t%s\n", snap.Name, stamp(snap.Created), snap.Reason, binarySize(snap.Used), dataColumn(snap), snap.ID)
 	}
 	_ = table.Flush()
 	return 0, nil
