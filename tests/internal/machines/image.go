@@ -59,7 +59,7 @@ func (s *System) configureServices() {
 	}
 	s.Write("/var/lib/dpkg/status", strings.Join(paragraphs, "\n\n"), 0o644)
 	for _, kind := range []string{"auth", "account", "password", "session", "session-noninteractive"} {
-		s.Write("/etc/pam.d/common-"+kind, kind+" required pam_permit.so\n", 0o644) // adduser needs these files.
+		s.Write("/etc/pam.d/common-"+kind, strings.TrimSuffix(kind, "-noninteractive")+" required pam_permit.so\n", 0o644) // adduser needs these files.
 	}
 	s.Run("dpkg", "--configure", "-a")
 }
