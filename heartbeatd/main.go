@@ -82,7 +82,8 @@ func init() {
 		dir := daemon.DefaultPaths().Conf
 		network := host.Open(dir, screen.IsTerminal(os.Stdin))
 		defer network.Close()
-		return verbs.Program{Dir: dir, Network: network, Commands: commands, In: os.Stdin, Out: os.Stdout, Err: os.Stderr}.Main(args)
+		return verbs.Program{Dir: dir, Network: network, Commands: commands, PlanSwitchover: tools.PlanSwitchover,
+			Terminal: screen.IsTerminal(os.Stdin), In: os.Stdin, Out: os.Stdout, Err: os.Stderr}.Main(args)
 	}
 }
 

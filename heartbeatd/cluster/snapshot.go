@@ -55,6 +55,14 @@ func (n *Node) View() View {
 	return v
 }
 
+// MarkFenced sets NodeView.Fenced in a View of this node.
+func (n *Node) MarkFenced(v *View) {
+	for i, node := range v.Nodes {
+		p := n.byName[node.Name]
+		v.Nodes[i].Fenced = p != nil && p.declaredDead() && (p.fencedHere() || p.runsNothing() && !p.shutDown() && (v.Fencing || v.Quorum != nil))
+	}
+}
+
 func (n *Node) nodeView(p *peer) NodeView {
 	nv := NodeView{Name: p.name, Type: "normal", Status: p.status.String(), Ours: p.ours, Weight: 100,
 		Holds: "unknown", LastMS: -1, Stable: p.res.stable, Left: p.shutDown(), Reset: n.fence.resetInThisDeath(p), Alerts: p.picture.tells}

@@ -76,6 +76,9 @@ type NodeView struct {
 	Left   bool       `json:"left,omitempty"`  // it stopped gracefully
 	Reset  bool       `json:"reset,omitempty"` // it is dead and was reset some seconds ago (STONITH)
 
+	// Fenced says that the node is dead and runs nothing, because it was fenced or has lost quorum. The daemon sets it.
+	Fenced bool `json:"fenced,omitempty"`
+
 	Maintenance *Maintenance `json:"maintenance,omitempty"` // hb_maint on
 	FencedBy    string       `json:"fenced_by,omitempty"`   // the node that is fencing it now
 	Alerts      bool         `json:"alerts,omitempty"`      // another node that has reported an alert line in its haext.cf

@@ -212,6 +212,7 @@ func (d *Daemon) nextPublish() time.Time {
 func (d *Daemon) snapshot() cluster.View {
 	v := d.node.View()
 	v.Version, v.Program = version, release.Version
+	d.node.MarkFenced(&v)
 	if d.fencer != nil {
 		v.ShowFencing(d.fencer.View())
 	}

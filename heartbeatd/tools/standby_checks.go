@@ -35,6 +35,10 @@ func (s switchover) check(what string, stderr io.Writer) error {
 	if err != nil {
 		return nil //nolint:nilerr // The FIFO may still work, and its error is the clearer one.
 	}
+	return s.judge(v, what, stderr)
+}
+
+func (s switchover) judge(v cluster.View, what string, stderr io.Writer) error {
 	if why := s.refusal(v, what); why != "" {
 		return errors.New(why)
 	}

@@ -10,6 +10,7 @@ import (
 
 	drbd "example.org/classicha.git/drbdd/config"
 	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/internal/status/overview"
 	"example.org/classicha.git/heartbeatd/remote"
 )
 
@@ -25,6 +26,8 @@ type Host interface {
 	Data
 	Setup
 	Commands
+	Upkeep
+	Reports
 	Mirrors
 }
 
@@ -35,6 +38,14 @@ type Local interface {
 	// Env and DRBDEnv return what the parsers need to know about this machine.
 	Env() config.Env
 	DRBDEnv() drbd.Env
+	// IsRoot reports whether this process runs as root.
+	IsRoot() bool
+	// Status returns the status for people. Without a View, it says why there is none.
+	Status(ctx context.Context) overview.Status
+	// NewFileName returns the absolute path of a file that the operator has named, and that must not exist yet.
+	NewFileName(ctx context.Context, name string) (string, error)
+	// WriteForOperator creates a private file that belongs to the account that has called sudo.
+	WriteForOperator(ctx context.Context, path string, data []byte) error
 	// PeerAddresses returns the known addresses of the peers, so that the verbs work without DNS.
 	PeerAddresses() []string
 	// Lock takes the lock of the verbs on this machine until release is called or the process ends. If another process
@@ -46,7 +57,7 @@ type Local interface {
 type Login struct {
 	Name      string   // Messages use this name.
 	Target    string   // This is [USER@]HOST.
-	Addresses []string // These are tried if Target cannot be reached. The caller must check which host has answered.
+	Addresses []string // These are tried if Target cannot be reached. One is used if the node Name answers there.
 	Via       Host     // If it is set, that host makes the connection with its own keys.
 }
 

@@ -33,10 +33,9 @@ func (l *local) PeerAddresses() (list []string) {
 	data, _ := os.ReadFile(filepath.Join(config.StateDir, "hb_peer_addresses"))
 	_ = json.Unmarshal(data, &list)
 	for _, r := range sysenv.Replications(l.dir) {
-		if r.Peer.IsValid() && !slices.Contains(list, r.Peer.String()) {
-			list = append(list, r.Peer.String())
-		}
+		list = append(slices.DeleteFunc(list, func(a string) bool { return a == r.Peer.String() }), r.Peer.String())
 	}
+	slices.Reverse(list) // The first ones are the oldest, and each dead address costs seconds.
 	return list
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"strings"
 
+	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/config/sysenv"
 	"example.org/classicha.git/heartbeatd/remote"
 )
@@ -34,7 +35,11 @@ func (n network) Dial(ctx context.Context, to Login) (Host, error) {
 			`sh -c '[ $(id -u) = 0 ] || exec sudo -n sh; exec sh'`)
 		return m, m.Ping(ctx)
 	}
-	m.shell.KeepOpen(to.Addresses)
+	identity, err := m.script(request{function: "machine.is_node", args: []string{config.NodeinfoName, to.Name}})
+	if err != nil {
+		return nil, err
+	}
+	m.shell.UseLinks(to.Target, to.Addresses, identity)
 	return m, m.shell.BecomeRoot(ctx, to.Target)
 }
 

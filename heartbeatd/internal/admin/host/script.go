@@ -49,6 +49,17 @@ func (m *machine) change(ctx context.Context, function string, args ...string) e
 }
 
 func (m *machine) call(ctx context.Context, r request) (string, error) {
+	script, err := m.script(r)
+	if err != nil {
+		return "", err
+	}
+	if r.changes {
+		return m.exec(ctx, script, changeTime)
+	}
+	return m.exec(ctx, script, cmp.Or(r.limit, remote.Patience))
+}
+
+func (m *machine) script(r request) (string, error) {
 	file, function, _ := strings.Cut(r.function, ".")
 	var b strings.Builder
 	b.WriteString("hadir=" + remote.Quote(m.dir) + "\n")
@@ -65,9 +76,9 @@ func (m *machine) call(ctx context.Context, r request) (string, error) {
 	}
 	b.WriteString("esac; }\n")
 	if r.changes {
-		return m.exec(ctx, b.String()+"as_step "+command(function, r.args...), changeTime)
+		b.WriteString("as_step ")
 	}
-	return m.exec(ctx, b.String()+command(function, r.args...), cmp.Or(r.limit, remote.Patience))
+	return b.String() + command(function, r.args...), nil
 }
 
 func (m *machine) exec(ctx context.Context, script string, limit time.Duration) (string, error) {

@@ -177,7 +177,7 @@ func (w *World) view(n *Node) cluster.View {
 	for _, name := range conf.HA.Nodes {
 		node := cluster.NodeView{Name: name, Type: "normal", Status: "active", Ours: true, Stable: true}
 		if other := w.Nodes[name]; other == nil || other.Daemon == nil {
-			node.Status, node.Reset = "dead", true
+			node.Status, node.Reset, node.Fenced = "dead", true, other != nil && other.Fenced
 		} else {
 			node.Ours = other.Installed.Program == host.Heartbeatd
 		}
@@ -186,6 +186,8 @@ func (w *World) view(n *Node) cluster.View {
 	for _, g := range conf.Resources.Groups {
 		w.showGroup(&v, n, g)
 	}
+	w.showBackups(&v, n)
+	w.showDrift(&v, n)
 	for _, name := range sortedKeys(n.Mirrors) {
 		m := w.mirrorView(n, n.Mirrors[name])
 		v.Disks = append(v.Disks, cluster.DiskView{Resource: name, Disk: m.Disk, PeerDisk: m.PeerDisk, Connection: m.Connection})
@@ -230,6 +232,9 @@ func (h *twin) Switchover(ctx context.Context, s host.Switchover) error {
 		i := slices.IndexFunc(h.members(), func(n *Node) bool { return (n != h.Node) == s.Away })
 		if i < 0 || d.group(s.Groups) < 0 {
 			return fmt.Errorf("%s: %s cannot be switched over", h.Name, s.Groups)
+		}
+		if unfit := h.view(h.Node).Groups[d.group(s.Groups)].Unfit; len(unfit) > 0 && !s.Force {
+			return fmt.Errorf("%s: %s; use --force to switch over anyway", h.Name, unfit[0].Reason)
 		}
 		h.owners[s.Groups] = h.members()[i].Name
 		return nil

@@ -33,6 +33,8 @@ type Node struct {
 	Disabled   map[string]bool           // These of heartbeat.service, drbd.service and drbdd.service do not start at boot.
 	Links      map[string][]netip.Prefix // These are the addresses of each interface.
 	CheckFails []host.Failure
+	Fenced     bool // The cluster has fenced it.
+	Upkeep
 
 	lockHolder  string
 	lastCommand string // This is the ID of the last RunCommand that has succeeded.

@@ -13,6 +13,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"example.org/classicha.git/heartbeatd/internal/admin/host"
 )
@@ -23,6 +24,8 @@ type World struct {
 	Nodes map[string]*Node
 	// Trace has the requests of the last process, each as "NODE.METHOD".
 	Trace []string
+	// Compared lists the files whose difference heartbeat reports.
+	Compared []string
 	// Hb runs hb on a node for RunVerb. Commands are the scripts that RunCommand knows.
 	Hb       func(node string, args []string) (output string, code int)
 	Commands map[string]func(*Node)
@@ -73,6 +76,7 @@ func (w *World) Run(node string, fault Fault, verb func(context.Context, host.Ne
 	if fault.Kind == PowerCut && fault.Request < len(w.Trace) {
 		w.PowerCycle(node)
 	}
+	w.advanceReboots(time.Now().Add(rebootDelay + bootTime))
 	w.Settle()
 	return err
 }
@@ -119,6 +123,7 @@ func (h *twin) do(ctx context.Context, method string, effect func() error) error
 	case ctx.Err() != nil:
 		return ctx.Err()
 	}
+	h.advanceReboots(time.Now())
 	var fault FaultKind
 	if len(h.Trace) == h.fault.Request {
 		fault = h.fault.Kind

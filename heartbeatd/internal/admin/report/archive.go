@@ -32,8 +32,8 @@ func Write(w io.Writer, dir string, now time.Time, nodes []Node) (err error) {
 	summary := readme
 	for _, n := range nodes {
 		for _, p := range n.Parts {
-			if class, name := split(p); class == "config" || class == "text" {
-				add(class, n.Name+path.Clean("/"+name), string(p.Text))
+			if p.Class == "config" || p.Class == "text" {
+				add(p.Class, n.Name+path.Clean("/"+p.Name), p.Text)
 			}
 		}
 		summary += n.Result() + "\n"

@@ -7,13 +7,12 @@ import (
 	"errors"
 	"io"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/remote"
+	"example.org/classicha.git/heartbeatd/internal/admin/host"
 )
 
 func must(t *testing.T, err error) {
@@ -41,16 +40,17 @@ func unpacked(t *testing.T, nodes ...Node) string {
 	}
 }
 
-// runScript runs a script that can read files, but only echoes the commands that would examine this machine.
-func runScript(script string) (string, error) {
-	out, err := exec.Command("sh", "-c", `timeout() { shift 3; case $1 in tail) "$@" ;; *) echo "$1" ;; esac; }; `+script).Output()
-	return string(out), err
+// stubCommands lets the scripts read files, but only echoes the commands that would examine this machine.
+func stubCommands(t *testing.T) {
+	dir := t.TempDir()
+	must(t, os.WriteFile(dir+"/timeout", []byte("#!/bin/sh\nshift 3; case $1 in tail) \"$@\" ;; *) echo \"$*\" ;; esac\n"), 0o700))
+	t.Setenv("PATH", dir+":"+os.Getenv("PATH"))
 }
 
 // Every secret of this test contains "Zq".
 func TestReportHasNoSecret(t *testing.T) {
 	const log = `serv-b at 203.0.113.12 has a bad status
-bare: Zq-key-1 Zq-key-2 Zq-old-key Zq-named Zq-positional Zq-retired Zq-device Zq-mirror Zq-old-mirror Zq-unquoted
+bare: Zq-key-1 Zq-key-2 Zq-old-key Zq-named Zq-positional Zq-retired Zq-device Zq-mirror Zq-old-mirror Zq-unquoted Zq-included
 bare: Zq-mount Zq-webhook Zq-query Zq-login Zq-option Zq-cloud Zq-tsig+a== Zq-respawn Zq345678901234567890 Zq two Zq
 unknown: password=Zq1 https://example.org/hook/Zq2 https://Zq3@example.org shared-secret "Zq4"; --shared-secret=Zq5
 tls-keys:shared-secret
@@ -77,7 +77,8 @@ monitor db /bin/check -pZq-option
 announce 192.0.2.10 dns key=ROOT/tsig
 `,
 		"etc/ha.d/hetzner.token":        "Zq-cloud\n",
-		"etc/drbd.conf":                 "resource r0 { net { shared-secret # Zq\n \"Zq-mirror\"; } }\n",
+		"etc/drbd.conf":                 "resource r0 { net { shared-secret # Zq\n \"Zq-mirror\"; } }\ninclude \"drbd.d/*\";\n",
+		"etc/drbd.d/r2.cfg":             "resource r2 { net { shared-secret \"Zq-included\"; } }\n",
 		"etc/drbd.d/r 1.res":            "resource r1 { net { shared-secret Zq-unquoted; } }\n",
 		"state/changes/1/old/authkeys":  "1 sha1 Zq-old-key\n",
 		"state/changes/1/new/drbd.conf": `shared-secret "Zq-old-mirror";`,
@@ -89,17 +90,18 @@ announce 192.0.2.10 dns key=ROOT/tsig
 		must(t, os.MkdirAll(filepath.Dir(name), 0o700))
 		must(t, os.WriteFile(name, []byte(strings.ReplaceAll(text, "ROOT", root)), 0o600))
 	}
-	source := Source{Conf: root + "/etc/ha.d", State: root + "/state", Days: 1}
-	text := unpacked(t, source.Collect("serv-a", runScript),
-		Node{Name: "serv-b", Parts: remote.Parts{{Name: "text ../../log", Text: []byte(log)}}, Err: remote.ErrCut},
-		source.Collect("serv-c", func(string) (string, error) { return "Zq-ke", errors.New("Zq-ke") }))
+	stubCommands(t)
+	source, network := Source{State: root + "/state", Days: 1}, host.Open(root+"/etc/ha.d", false)
+	text := unpacked(t, source.Collect(t.Context(), "serv-a", network.Local()),
+		Node{Name: "serv-b", Parts: []host.Part{{Class: "text", Name: "../../log", Text: log}}, Err: host.ErrCut},
+		source.Collect(t.Context(), "serv-c", network.Absent(errors.New("it is off"))))
 	for line := range strings.Lines(text) {
 		if strings.Contains(line, "Zq") || strings.Contains(line, "authkeys") || strings.Contains(line, "/changes/") {
 			t.Errorf("the report has %q", line)
 		}
 	}
 	for _, want := range []string{"deadtime 10 #\n", "lanplus=1", `{"key":"web","home":"a"} {"home":"a","key":"db"}`,
-		"resource r1", "$x/log\nserv-b at 203.0.113.12 has a bad status", "== report/serv-b/log",
+		"resource r1", "resource r2", "--since=-1d _TRANSPORT=kernel", "hb_timeline --since=1d", "$x/log\nserv-b at 203.0.113.12 has a bad status", "== report/serv-b/log",
 		"== report/serv-a/journal.txt", "serv-a is included", "serv-b is incomplete", "serv-c is missing"} {
 		if !strings.Contains(text, want) {
 			t.Errorf("%q is missing in %s", want, text)
@@ -111,7 +113,7 @@ func FuzzKeyIsHiddenBesideAnyText(f *testing.F) {
 	f.Add("stonith_host * x 'a\xff\nshared-secret\n-p\n://")
 	f.Fuzz(func(t *testing.T, text string) {
 		const key = "Zq-0123456789"
-		secrets := learn([]Node{{Parts: remote.Parts{{Name: "private authkeys", Text: []byte("1 sha1 " + key)}, {Name: "config ha.cf", Text: []byte(text)}}}})
+		secrets := learn([]Node{{Parts: []host.Part{{Class: "private", Name: "authkeys", Text: "1 sha1 " + key}, {Class: "config", Name: "ha.cf", Text: text}}}})
 		for _, class := range []string{"config", "text"} {
 			if got := clean(secrets, class, text+key); strings.Contains(got, key) {
 				t.Errorf("%s: got %q", class, got)

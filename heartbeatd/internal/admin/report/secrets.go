@@ -23,9 +23,9 @@ var (
 	keyLine  = regexp.MustCompile(`(?m)^[# \t]*\d+[ \t]*[A-Za-z]\S*[ \t]+(.*\S)`)
 )
 
-// mask hides the secrets that their context reveals. It applies the rules of every file, because a log can quote any
+// Mask hides the secrets that their context reveals. It applies the rules of every file, because a log can quote any
 // of them, and a command line can stand in any of them.
-func mask(text string) string {
+func Mask(text string) string {
 	lines := strings.Split(text, "\n")
 	for i, line := range lines {
 		if at := strings.Index(line, "stonith_host"); at > 0 {
@@ -39,7 +39,7 @@ func mask(text string) string {
 	return urlPath.ReplaceAllString(urlUser.ReplaceAllString(text, "${1}"+redact.Mark+"@"), "${1}"+redact.Mark)
 }
 
-// hidden returns what mask has replaced in a line.
+// hidden returns what Mask has replaced in a line.
 func hidden(line, masked string) []string {
 	if line == masked {
 		return nil
@@ -55,7 +55,7 @@ func hidden(line, masked string) []string {
 
 // secretsOfConfig returns the secrets of a configuration file, including those of lines that are commented out.
 func secretsOfConfig(text string) []string {
-	found, masked := redact.Find(text), strings.Split(mask(text), "\n")
+	found, masked := redact.Find(text), strings.Split(Mask(text), "\n")
 	for i, line := range strings.Split(text, "\n") {
 		values := hidden(line, masked[min(i, len(masked)-1)])
 		if strings.Contains(line, "://") {
@@ -99,8 +99,7 @@ func learn(nodes []Node) *redact.Set {
 	for _, n := range nodes {
 		names = append(names, n.Name)
 		for _, p := range n.Parts {
-			class, name := split(p)
-			secrets = append(secrets, secretsOf(class, name, validText(string(p.Text)))...)
+			secrets = append(secrets, secretsOf(p.Class, p.Name, validText(p.Text))...)
 		}
 	}
 	return redact.New(names, slices.DeleteFunc(secrets, func(s string) bool {
@@ -121,12 +120,12 @@ func validText(text string) string {
 func clean(secrets *redact.Set, class, text string) string {
 	text = validText(text)
 	if class == "config" {
-		return comment.ReplaceAllString(secrets.Output(mask(text)), "#")
+		return comment.ReplaceAllString(secrets.Output(Mask(text)), "#")
 	}
 	// The key of a group is its first resource, and no secret. It has another name while the rules are applied.
 	lines := strings.Split(secrets.Output(groupKey.ReplaceAllString(text, `${1}"first resource"${2}${3}`)), "\n")
 	for i, line := range lines {
-		lines[i] = strings.ReplaceAll(mask(line), `"first resource":`, `"key":`)
+		lines[i] = strings.ReplaceAll(Mask(line), `"first resource":`, `"key":`)
 	}
 	return strings.Join(lines, "\n")
 }

@@ -22,12 +22,14 @@ import (
 
 // Options are those that all verbs have.
 type Options struct {
-	Title   string // This is the verb with its operands. Options are left out, because they may contain passwords.
-	Preview bool
-	Yes     bool
-	Without []string // These hosts are not contacted.
-	In      io.Reader
-	Out     io.Writer
+	Title    string // This is the verb with its operands. Options are left out, because they may contain passwords.
+	Command  string // This command repeats the verb. Its secrets are redacted.
+	Terminal bool   // An operator can be asked, even if In is no terminal.
+	Preview  bool
+	Yes      bool
+	Without  []string // These hosts are not contacted.
+	In       io.Reader
+	Out      io.Writer
 }
 
 // Session is one run of a verb.
@@ -74,7 +76,7 @@ func Open(ctx context.Context, network host.Network, dir string, o Options) (*Se
 	}
 	for _, node := range s.Nodes {
 		if node != s.Local && !slices.Contains(o.Without, node) {
-			s.missing[node] = s.join(ctx, host.Login{Name: node, Target: node, Addresses: s.Here.PeerAddresses()})
+			s.missing[node] = s.Rejoin(ctx, node)
 		}
 	}
 	return s, ctx.Err()
@@ -104,6 +106,27 @@ func (s *Session) dial(ctx context.Context, to host.Login) error {
 // Join is Reach for a node. It checks the host's name, and adds it to Nodes.
 func (s *Session) Join(ctx context.Context, node, login string) error {
 	return s.join(ctx, host.Login{Name: node, Target: login})
+}
+
+// Rejoin is Join for a member of the cluster. It tries all of its links.
+func (s *Session) Rejoin(ctx context.Context, node string) error {
+	return s.join(ctx, host.Login{Name: node, Target: node, Addresses: s.Here.PeerAddresses()})
+}
+
+// LeaveOutFenced adds the nodes to Without that cannot be reached and that the cluster has fenced.
+func (s *Session) LeaveOutFenced(ctx context.Context) {
+	if s.RequireAll() == nil {
+		return
+	}
+	for _, viewer := range s.Reached() {
+		v, _ := s.On(viewer).View(ctx)
+		for _, n := range v.Nodes {
+			if n.Fenced && s.missing[n.Name] != nil && !slices.Contains(s.Without, n.Name) {
+				s.Printf(`%s has been fenced and cannot be reached, so it is left out. If it misses a change of files, run "hb apply" when it is back.`, n.Name)
+				s.Without = append(s.Without, n.Name)
+			}
+		}
+	}
 }
 
 func (s *Session) join(ctx context.Context, to host.Login) error {

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"slices"
 	"strings"
 	"time"
@@ -14,7 +13,6 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/internal/admin/host"
 	"example.org/classicha.git/internal/pace"
-	"example.org/classicha.git/internal/screen"
 	"example.org/classicha.git/internal/wording"
 )
 
@@ -46,9 +44,15 @@ func (s *Session) progress(silence time.Duration, text string) {
 }
 
 // Interactive reports whether an operator can be asked.
-func (o Options) Interactive() bool {
-	f, _ := o.In.(*os.File)
-	return screen.IsTerminal(f)
+func (o Options) Interactive() bool { return o.Terminal || host.IsTerminal(o.In) }
+
+// Announce is Do for a verb that has one step, and that a script may call without -y. The caller carries the step out.
+func (s *Session) Announce(ctx context.Context, step string) error {
+	if !s.Preview && !s.Interactive() {
+		return nil
+	}
+	s.Printf("Plan:\n%3d. %s", 1, step)
+	return s.confirm(ctx)
 }
 
 // Do shows the steps, asks, and carries them out.
@@ -138,9 +142,9 @@ func (s *Session) Await(ctx context.Context, limit time.Duration, check func() (
 // silenceLimit is how long heartbeat may fail to answer during a wait, for example because it is restarted.
 const silenceLimit = 3 * time.Minute
 
-// isPermanent reports whether a request to a node would fail in the same way if it were repeated.
-func (s *Session) isPermanent(node string, err error) bool {
-	return errors.Is(err, host.ErrNoProgram) || s.Unreachable(node) != nil
+// IsPermanent reports whether a request to a node would fail in the same way if it were repeated.
+func (s *Session) IsPermanent(node string, err error) bool {
+	return errors.Is(err, host.ErrNoProgram) || node != "" && s.Unreachable(node) != nil
 }
 
 // AwaitView is Await with the status on a node. It also waits for a while if heartbeat does not answer there.
@@ -152,7 +156,7 @@ func (s *Session) AwaitView(ctx context.Context, node string, limit time.Duratio
 		case err == nil:
 			answered = time.Now()
 			return check(v)
-		case s.isPermanent(node, err) || time.Since(answered) > silenceLimit:
+		case s.IsPermanent(node, err) || time.Since(answered) > silenceLimit:
 			return "", err
 		}
 		return err.Error(), nil
@@ -166,7 +170,7 @@ func (s *Session) AwaitOK(ctx context.Context, limit time.Duration, expected ...
 		synced, end := 0.0, time.Now().Add(limit)
 		err := s.Await(ctx, 7*24*time.Hour, func() (string, error) {
 			v, err := s.View(ctx, node)
-			if s.isPermanent(node, err) {
+			if s.IsPermanent(node, err) {
 				return "", err
 			}
 			if err == nil && !slices.ContainsFunc(v.Health.Problems, func(p cluster.Problem) bool { return !slices.Contains(expected, p.Kind) }) {

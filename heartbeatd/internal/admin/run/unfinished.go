@@ -23,6 +23,7 @@ const (
 type note struct {
 	Title, Node string
 	Began       time.Time
+	Command     string `json:",omitempty"` // The notes of 0.2.0 lack it.
 }
 
 func (n note) String() string {
@@ -40,28 +41,42 @@ func localNote(ctx context.Context, here host.Local) (n note) {
 	return n
 }
 
-// Interrupted returns a sentence about a verb that has neither ended nor is still running, or "". Only root can find one.
-func Interrupted(ctx context.Context, network host.Network, dir string) string {
+// Interruption is a verb that has neither ended nor is still running.
+type Interruption struct {
+	Text          string // It is empty if there is no such verb.
+	Node, Command string // Command repeats the verb. It may be unknown.
+}
+
+// Interrupted returns the interrupted verb. Only root can find one.
+func Interrupted(ctx context.Context, network host.Network, dir string) (i Interruption) {
 	ctx, cancel := context.WithTimeout(ctx, noteLimit)
 	defer cancel()
 	n := localNote(ctx, network.Local())
 	if n.Title == "" {
-		return ""
+		return i
 	}
 	s, _ := Open(ctx, network, dir, Options{Out: io.Discard})
 	ctx, cancel = context.WithTimeout(context.WithoutCancel(ctx), noteLimit) // A dead peer may have used up the time.
 	defer cancel()
 	running, unknown := s.On(n.Node).LockHolder(ctx, 0)
 	if running != "" {
-		return ""
+		return i
 	}
 	if current, err := s.Recall(ctx, noteName, &n); err == nil && !current { // This node was away when the verb ended.
-		return ""
+		return i
 	}
+	i = Interruption{n.String(), n.Node, n.Command}
 	if unknown != nil {
-		return fmt.Sprintf("%q has not finished; it may still be running on %s, which ssh cannot reach", n.Title, n.Node)
+		i.Text = fmt.Sprintf("%q has not finished; it may still be running on %s, which ssh cannot reach", n.Title, n.Node)
 	}
-	return n.String()
+	return i
+}
+
+// IsRepetition reports whether the last verb had the same title and was interrupted. Call it before the first step.
+func (s *Session) IsRepetition(ctx context.Context) bool {
+	var n note
+	found, _ := s.Recall(ctx, noteName, &n)
+	return found && n.Title == s.Title
 }
 
 func (s *Session) writeNote(ctx context.Context, value any) {
@@ -73,7 +88,7 @@ func (s *Session) writeNote(ctx context.Context, value any) {
 // begin replaces the note of an earlier verb, after showing it once more.
 func (s *Session) begin(ctx context.Context) {
 	s.mentionNote(ctx)
-	s.writeNote(ctx, note{s.Title, s.Local, time.Now()})
+	s.writeNote(ctx, note{s.Title, s.Local, time.Now(), s.Command})
 }
 
 func (s *Session) mentionNote(ctx context.Context) {

@@ -72,6 +72,9 @@ func (c *call) conclude(ctx context.Context, err error) error {
 	for try := 0; try < 10 && err == nil && v.Health.Severity != health.OK && pace.Sleep(ctx, 300*time.Millisecond); try++ {
 		v, err = c.status(ctx) // The peer's report may be on its way.
 	}
+	if ctx.Err() != nil {
+		return ctx.Err()
+	}
 	if err == nil {
 		c.Printf("Done. %s", brief(overview.Of(v)))
 	} else {

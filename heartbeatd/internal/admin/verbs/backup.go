@@ -3,7 +3,6 @@ package verbs
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -11,7 +10,6 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
-	"example.org/classicha.git/heartbeatd/internal/admin/run"
 	"example.org/classicha.git/heartbeatd/internal/backup"
 	"example.org/classicha.git/heartbeatd/internal/backup/job"
 	"example.org/classicha.git/internal/getopt"
@@ -19,7 +17,7 @@ import (
 )
 
 var backupVerb = verb{
-	Name: "backup", Operands: "GROUP", Summary: "run the backup of a group now", Access: readsCluster,
+	Name: "backup", Operands: "GROUP", Summary: "run the backup of a group now", Access: actsUnlocked,
 	Details: `This verb runs the program of the group's "backup" line in haext.cf, on the node that would run the next scheduled backup.
 It shows the output, and fails if the backup fails. The result counts like that of a scheduled backup.
 If a backup is already running, the verb waits for it and then starts another. The backup continues if you interrupt the verb.`,
@@ -52,11 +50,17 @@ func (c *call) backup(ctx context.Context) error {
 		c.Printf("No backup of group %s is running.", g.Label())
 		return nil
 	case c.has("cancel"):
+		if err := c.Announce(ctx, "Stop the backup of group "+g.Label()+" on "+b.Node+", which counts as a failure."); err != nil {
+			return err
+		}
 		p, err = c.askBackup(ctx, b, "cancel")
 	case c.has("log"):
 		b.Node = lastBackupNode(v, b)
 		p, err = c.askBackup(ctx, b, "0")
 	default:
+		if err := c.Announce(ctx, "Run the backup of group "+g.Label()+" on "+cmp.Or(b.Node, "a node that has its data")+"."); err != nil {
+			return err
+		}
 		b, p, err = c.startBackup(ctx, v.Node, g)
 	}
 	if err != nil {
@@ -109,7 +113,7 @@ func (c *call) startBackup(ctx context.Context, viewer string, g cluster.GroupVi
 		if b.Node != "" {
 			p, err = c.askBackup(ctx, b, "start")
 		}
-		if err != nil && time.Since(since) < retryTime {
+		if err != nil && !c.IsPermanent(b.Node, err) && time.Since(since) < retryTime {
 			return err.Error(), nil
 		}
 		return "", err
@@ -144,9 +148,5 @@ func (c *call) askBackup(ctx context.Context, b cluster.BackupView, action strin
 	if err := c.Unreachable(b.Node); err != nil {
 		return p, fmt.Errorf("%s is responsible for the backup, so run this command there: %w", b.Node, err)
 	}
-	out, err := c.Run(ctx, b.Node, run.Command("heartbeatd", "hb", "--ask", "backup", b.Home+"/"+b.Group, action))
-	if err == nil {
-		err = json.Unmarshal([]byte(out), &p)
-	}
-	return p, err
+	return c.On(b.Node).Backup(ctx, b.Home+"/"+b.Group, action)
 }

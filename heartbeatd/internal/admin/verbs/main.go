@@ -1,25 +1,16 @@
 package verbs
 
 import (
-	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
-	"os"
-	"os/exec"
-	"os/signal"
+	"regexp"
 	"slices"
 	"strings"
-	"syscall"
-	"time"
 
-	"golang.org/x/sys/unix"
-
-	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/daemon/ctl"
 	"example.org/classicha.git/heartbeatd/internal/admin/host"
+	"example.org/classicha.git/heartbeatd/internal/admin/report"
 	"example.org/classicha.git/heartbeatd/internal/admin/run"
 	"example.org/classicha.git/internal/getopt"
 	"example.org/classicha.git/internal/redact"
@@ -30,8 +21,11 @@ type Program struct {
 	Dir      string // This is heartbeat's configuration directory.
 	Network  host.Network
 	Commands map[string]func(args []string) int
-	In       io.Reader
-	Out, Err io.Writer
+	// PlanSwitchover says what hb_standby or hb_takeover would do.
+	PlanSwitchover func(command string, args []string, stderr io.Writer) (string, error)
+	Terminal       bool // An operator can be asked.
+	In             io.Reader
+	Out, Err       io.Writer
 }
 
 // call is one use of a verb.
@@ -75,7 +69,7 @@ func (p Program) Main(args []string) int {
 		_, _ = io.WriteString(p.Out, "\n"+shortIndex())
 		return code
 	case args[0] == "--ask" && len(args) > 1:
-		return p.exit("hb", p.ask(args[1], args[2:]))
+		return p.exit("hb", host.ServeAsk(p.Out, args[1], args[2:]))
 	case args[0] == "help" && len(args) > 1:
 		args = append(slices.Clone(args[1:]), "--help")
 	case args[0] == "help":
@@ -85,8 +79,11 @@ func (p Program) Main(args []string) int {
 	if !ok {
 		return p.exit("hb", p.help(args))
 	}
-	if v.Access != readsNode && os.Geteuid() != 0 && !slices.Contains(rest, "--help") && !slices.Contains(rest, "-h") {
-		return p.exit("hb "+v.Name, withSudo(args))
+	if v.Access != readsNode && !p.Network.Local().IsRoot() && !slices.Contains(rest, "--help") && !slices.Contains(rest, "-h") {
+		return p.exit("hb "+v.Name, host.WithSudo(args))
+	}
+	if v.Plan != nil {
+		return p.exit("hb "+v.Name, p.alias(context.Background(), v, rest))
 	}
 	if v.Command != "" {
 		if code := p.Commands[v.Command](v.translate(rest)); code != 0 || v.Run == nil {
@@ -94,11 +91,17 @@ func (p Program) Main(args []string) int {
 		}
 		return p.exit("hb "+v.Name, v.Run(context.Background(), &call{Session: run.New(p.Network, p.Dir, run.Options{}), network: p.Network, Args: rest}))
 	}
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, unix.SIGTERM)
-	defer stop()
-	if v.Access != readsNode { // A switchover may end the operator's login, and that must not stop the verb halfway.
-		signal.Notify(make(chan os.Signal, 1), unix.SIGHUP, unix.SIGPIPE)
+	if v.Access != changesCluster {
+		ctx, stop := host.Interruptible()
+		defer stop()
+		return p.exit("hb "+v.Name, p.run(ctx, v, rest))
 	}
+	ctx, finish, err := host.Detach(p.Dir)
+	if err != nil {
+		return p.exit("hb "+v.Name, err)
+	}
+	defer finish()
+	p.Out, p.Err = host.Lasting(p.Out), host.Lasting(p.Err)
 	return p.exit("hb "+v.Name, p.run(ctx, v, rest))
 }
 
@@ -114,7 +117,8 @@ func (p Program) exit(name string, err error) int {
 	return int(code)
 }
 
-func (p Program) run(ctx context.Context, v verb, args []string) (err error) {
+// parse reads a command line. The call has no session yet.
+func (p Program) parse(v verb, args []string) (*call, run.Options, error) {
 	c, table := &call{network: p.Network, options: map[string][]string{}}, v.allOptions()
 	line := table.Command("hb "+v.Name, v.help(), args, p.Out, p.Err)
 	for o := range line.Options {
@@ -122,14 +126,56 @@ func (p Program) run(ctx context.Context, v verb, args []string) (err error) {
 		c.options[row.Name] = append(c.options[row.Name], o.Arg)
 	}
 	if line.Done {
-		return exitCode(line.Exit)
+		return nil, run.Options{}, exitCode(line.Exit)
 	}
-	if c.Args = line.Operands(); !v.accepts(len(c.Args)) {
-		return usageError("the usage is %q; see \"hb help %s\"", v.usage(), v.Name)
+	c.Args = line.Operands()
+	if !v.accepts(len(c.Args)) {
+		return nil, run.Options{}, usageError("the usage is %q; see \"hb help %s\"", v.usage(), v.Name)
 	}
-	o := run.Options{Title: "hb " + v.Name, Preview: c.has("dry-run"), Yes: c.has("yes"), Without: c.options["without"], In: p.In, Out: p.Out}
+	o := run.Options{Title: "hb " + v.Name, Command: v.repetition(c), Preview: c.has("dry-run"), Yes: c.has("yes"), Without: c.options["without"],
+		Terminal: p.Terminal, In: p.In, Out: p.Out}
 	if len(c.Args) > 0 && !strings.Contains(v.Operands, "COMMAND") {
 		o.Title += " " + redact.Word(c.Args[0])
+	}
+	return c, o, nil
+}
+
+// repetition returns the command line without -y and without secrets.
+func (v verb) repetition(c *call) string {
+	words := []string{"hb", v.Name}
+	for _, o := range slices.Concat(v.Options, commonOptions[2:]) {
+		for _, value := range c.options[o.Name] {
+			if o.Value == "" {
+				words = append(words, "--"+o.Name)
+			} else {
+				words = append(words, "--"+o.Name+"="+quoted(value))
+			}
+		}
+	}
+	if slices.ContainsFunc(c.Args, isOption) {
+		words = append(words, "--")
+	}
+	for _, arg := range c.Args {
+		words = append(words, quoted(arg))
+	}
+	return strings.Join(words, " ")
+}
+
+var plainWord = regexp.MustCompile(`^[\w.:/@=+,-]+$`)
+
+// quoted returns a word for a shell, without the secrets that can be recognised.
+func quoted(word string) string {
+	word = report.Mask(word)
+	if plainWord.MatchString(word) {
+		return word
+	}
+	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
+}
+
+func (p Program) run(ctx context.Context, v verb, args []string) error {
+	c, o, err := p.parse(v, args)
+	if err != nil {
+		return err
 	}
 	if v.Access == readsNode {
 		c.Session = run.New(p.Network, p.Dir, o)
@@ -137,6 +183,9 @@ func (p Program) run(ctx context.Context, v verb, args []string) (err error) {
 	}
 	c.Session, err = run.Open(ctx, p.Network, p.Dir, o)
 	defer c.Unlock()
+	if err == nil && slices.Contains(worksWithoutFencedNodes, v.Name) {
+		c.LeaveOutFenced(ctx)
+	}
 	if err == nil && v.Access == changesCluster && !o.Preview {
 		err = c.Lock(ctx)
 	}
@@ -163,27 +212,5 @@ func (c *call) relay(ctx context.Context, node string, args []string) error {
 	if err == nil && code != 0 {
 		return exitCode(code)
 	}
-	return err
-}
-
-// withSudo replaces this process. It keeps the operator's ssh agent.
-func withSudo(args []string) error {
-	sudo, err := exec.LookPath("sudo")
-	self, selfErr := os.Executable()
-	if err != nil || selfErr != nil {
-		return errors.New("only root may run this command")
-	}
-	return syscall.Exec(sudo, append([]string{"sudo", "--preserve-env=SSH_AUTH_SOCK", self, "hb"}, args...), os.Environ())
-}
-
-// ask passes a request from hb on another node to the local daemon.
-func (p Program) ask(request string, args []string) error {
-	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
-	defer cancel()
-	var reply json.RawMessage
-	if err := ctl.Do(ctx, config.ControlSocket, &reply, request, args...); err != nil {
-		return err
-	}
-	_, err := fmt.Fprintf(p.Out, "%s\n", bytes.TrimSpace(reply))
 	return err
 }

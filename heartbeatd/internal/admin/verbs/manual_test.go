@@ -41,7 +41,7 @@ func roffOptions(table getopt.Table) (text string) {
 func roffVerbs() string {
 	own, others := "", ".SS Other commands\nThese verbs are other names of commands that have their own pages.\n"
 	for _, v := range verbs() {
-		if v.Command != "" {
+		if v.Details == "" {
 			others += fmt.Sprintf(".TP\n.B hb %s\n.BR %s (8):\n%s", v.Name, v.Command, roff(v.Summary+"."))
 			continue
 		}
@@ -58,7 +58,7 @@ func roffVerbs() string {
 		}
 		own += roffOptions(v.Options)
 	}
-	return own + others + ".SH OPTIONS\nEvery verb that changes the cluster has these options, except those under \"Other commands\".\n" + roffOptions(verb{}.allOptions())
+	return own + others + ".SH OPTIONS\nEvery verb that changes the cluster has these options.\nThe verbs that take no lock lack \\fB\\-\\-without\\fR.\n" + roffOptions(verb{}.allOptions())
 }
 
 func TestManualHasTheVerbs(t *testing.T) {

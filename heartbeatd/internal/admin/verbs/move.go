@@ -21,8 +21,14 @@ var moveVerb = verb{
 	Details: `This verb switches the group over to NODE, by default to the standby, and waits until its health checks pass there.
 It refuses a node on which the group is known not to work. Without "failover per-group" in haext.cf, two nodes move all groups
 of a preferred node together; the plan names them.`,
-	Options: getopt.Table{{Name: "force", Help: "switch over even to a node that is known to be unfit"}},
-	Run:     func(ctx context.Context, c *call) error { return c.conclude(ctx, c.move(ctx)) },
+	Options: getopt.Table{forceOption},
+	Run: func(ctx context.Context, c *call) error {
+		err := c.conclude(ctx, c.move(ctx))
+		if err == nil && !c.Preview { // Until the result has been printed, a repetition must not move the group back.
+			_ = c.Remember(ctx, "move", nil)
+		}
+		return err
+	},
 }
 
 // moveProgress keeps a repeated command from moving the group back.
@@ -43,7 +49,7 @@ func (c *call) move(ctx context.Context) error {
 		return fmt.Errorf(`group %s is stopped on purpose; run "hb start %[1]s" first`, g.Label())
 	case len(c.Args) > 1:
 		p.Target = strings.ToLower(c.Args[1])
-	case p.Group == g.Key && time.Since(p.Began) < groupTime:
+	case p.Group == g.Key && (time.Since(p.Began) < groupTime || c.IsRepetition(ctx)):
 		c.Printf("The switchover of group %s to %s was interrupted, and is finished now.", g.Label(), p.Target)
 	case g.Owner == "":
 		return fmt.Errorf(`group %s runs nowhere; see "hb status"`, g.Label())
@@ -53,18 +59,22 @@ func (c *call) move(ctx context.Context) error {
 	if err := cmp.Or(refuseMaintenance(v), refuseTarget(v, g, p.Target, c.has("force"))); err != nil {
 		return err
 	}
-	steps := c.switchover(v, g, p.Target)
-	request := steps[0].Run
+	if len(c.Args) == 1 {
+		c.Command += " " + p.Target
+	}
+	steps := c.switchover(v, g, p.Target, func(cluster.View, cluster.GroupView) bool { return c.has("force") })
+	request, requested := steps[0].Run, false
 	steps[0].Run = func(ctx context.Context) error {
+		requested = true
 		_ = c.Remember(ctx, "move", moveProgress{g.Key, p.Target, time.Now()}) // A full disk must not prevent a switchover.
 		return request(ctx)
 	}
 	if g.Owner == p.Target && isHealthy(g) {
 		c.Printf("Group %s runs on %s.", g.Label(), p.Target)
-	} else {
-		err = c.timed(ctx, steps...)
+		return nil
 	}
-	if !c.Preview {
+	err = c.timed(ctx, steps...)
+	if err != nil && requested && !errors.Is(err, host.ErrCut) { // The operator may now want to move the group back.
 		_ = c.Remember(ctx, "move", nil)
 	}
 	return err
@@ -104,14 +114,19 @@ func refuseTarget(v cluster.View, g cluster.GroupView, target string, force bool
 	return nil
 }
 
-// switchover returns the request and the wait. With two nodes it needs no ssh, because either node can make the request.
-func (c *call) switchover(v cluster.View, g cluster.GroupView, target string) []run.Step {
-	node, switchover, moved := target, host.Switchover{Groups: g.Home + "/" + g.Key, Force: c.has("force")}, []string{g.Label()}
-	if len(c.Nodes) == 2 && target != c.Local && c.Unreachable(target) != nil {
+// switchover returns the request and the wait. With two nodes, either can make the request, so the target needs neither
+// ssh nor heartbeatd. force is asked with the newest status of the node that makes the request.
+func (c *call) switchover(v cluster.View, g cluster.GroupView, target string, force func(cluster.View, cluster.GroupView) bool) []run.Step {
+	node, switchover, moved := target, host.Switchover{Groups: g.Home + "/" + g.Key}, []string{g.Label()}
+	classic := slices.ContainsFunc(v.Nodes, func(n cluster.NodeView) bool { return n.Name == target && !n.Ours })
+	if len(c.Nodes) == 2 && target != c.Local && (classic || c.Unreachable(target) != nil) {
 		node, switchover.Away = c.Local, true
 	}
 	if len(c.Nodes) == 2 && v.Failover != cluster.FailoverPerGroup {
-		switchover.Groups = map[bool]string{true: "local", false: "foreign"}[g.Home == node]
+		switchover.Groups = "foreign"
+		if g.Home == node {
+			switchover.Groups = "local"
+		}
 		for _, other := range v.Groups {
 			if other.Home == g.Home && !sameGroup(g, other) {
 				moved = append(moved, other.Label())
@@ -119,18 +134,31 @@ func (c *call) switchover(v cluster.View, g cluster.GroupView, target string) []
 		}
 	}
 	request := func(ctx context.Context) error {
+		var refusal error
 		return c.AwaitView(ctx, node, groupTime, func(v cluster.View) (string, error) {
-			if slices.ContainsFunc(v.Groups, func(o cluster.GroupView) bool { return sameGroup(g, o) && o.Owner == target }) {
+			now := g
+			if i := slices.IndexFunc(v.Groups, func(o cluster.GroupView) bool { return sameGroup(g, o) }); i >= 0 {
+				now = v.Groups[i]
+			}
+			if now.Owner == target {
 				return "", nil
 			}
 			if i := slices.IndexFunc(v.Health.Problems, func(p cluster.Problem) bool { return p.Kind == "group_moving" && p.Subject == g.Key }); i >= 0 {
 				return v.Health.Problems[i].Text, nil
 			}
-			err := c.On(node).Switchover(ctx, switchover)
-			if err != nil && strings.Contains(err.Error(), "under way") {
-				return err.Error(), nil
+			forced := force(v, now) && host.Software{Program: host.Heartbeatd, Version: v.Program}.AtLeast("0.2.0") // Earlier releases refuse no node.
+			if refusal != nil && forced == switchover.Force {
+				return "", refusal
 			}
-			return "", err
+			switchover.Force = forced
+			err := c.On(node).Switchover(ctx, switchover)
+			switch {
+			case err == nil:
+				return "", nil
+			case !errors.Is(err, host.ErrCut) && !strings.Contains(err.Error(), "under way"):
+				refusal = err // Its reason may be newer than v.
+			}
+			return err.Error(), nil
 		})
 	}
 	return []run.Step{

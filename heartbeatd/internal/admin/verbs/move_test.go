@@ -1,8 +1,18 @@
 package verbs
 
 import (
+	"context"
+	"errors"
+	"io"
+	"slices"
+	"strings"
 	"testing"
 	"testing/synctest"
+	"time"
+
+	"example.org/classicha.git/heartbeatd/internal/admin/host"
+	"example.org/classicha.git/heartbeatd/internal/admin/hosttest"
+	"example.org/classicha.git/heartbeatd/internal/admin/run"
 )
 
 func TestMove(t *testing.T) {
@@ -19,4 +29,66 @@ func TestMoveRefusesADeadNode(t *testing.T) {
 
 func TestRestart(t *testing.T) {
 	scenario{world: pair, node: "b", line: "restart db -y", check: runs("db", "a")}.explore(t)
+}
+
+// The verb cannot know whether its last line has been read, but it has no other reason to move the group back.
+func TestMoveWithoutANodeEndsOnTheSameNode(t *testing.T) {
+	scenario{world: pair, node: "a", line: "move web -y", check: runs("web", "b"), done: "Done."}.explore(t)
+}
+
+func TestStatusNamesTheCommandThatFinishesAMove(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := pair(t)
+		killAt(t, pair, w, "a", "move web --force -y", "b.Switchover")
+		time.Sleep(24 * time.Hour)
+		out, _ := hbWith(w, "b", hosttest.Fault{}, "status")
+		if !strings.Contains(out, "To finish it, run on a:\n") || !strings.Contains(out, " hb move --force web b\n") {
+			t.Errorf("the status is\n%s", out)
+		}
+		hb(t, w, "b", "move web -y")
+		runs("web", "b")(t, w)
+		hb(t, w, "a", "status")
+		hb(t, w, "b", "move web -y")
+		runs("web", "a")(t, w)
+	})
+}
+
+// killAt kills a verb after the first such request. It finds that request in another world of the same kind.
+func killAt(t *testing.T, world func(*testing.T) *hosttest.World, w *hosttest.World, node, line, request string) {
+	t.Helper()
+	other := world(t)
+	hb(t, other, node, line)
+	if _, err := hbWith(w, node, hosttest.Fault{Request: slices.Index(other.Trace, request), Kind: hosttest.Killed}, line); err == nil {
+		t.Fatalf("hb %s was not killed at %s", line, request)
+	}
+}
+
+func TestVerbsBesideHeartbeat(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := pair(t)
+		w.Nodes["b"].Installed = host.Software{Program: host.Heartbeat, Version: "3.0.6"}
+		hb(t, w, "a", "move web -y")
+		runs("web", "b")(t, w)
+		for _, line := range []string{"restart web -y", "rolling -y", "rekey -y"} {
+			refused(t, w, "a", line, "b has Heartbeat 3.0.6")
+		}
+		hb(t, w, "a", "move web -y")
+		runs("web", "a")(t, w)
+	})
+}
+
+func TestAPermanentErrorIsNotWaitedFor(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := pair(t)
+		w.Nodes["b"].Installed = host.Software{}
+		_ = w.Run("a", hosttest.Fault{}, func(ctx context.Context, network host.Network) error {
+			s, _ := run.Open(ctx, network, hosttest.Dir, run.Options{Out: io.Discard})
+			w.Trace = nil
+			err := s.AwaitView(ctx, "b", time.Hour, nil)
+			if !errors.Is(err, host.ErrNoProgram) || len(w.Trace) != 1 {
+				t.Errorf("%v after %d requests", err, len(w.Trace))
+			}
+			return err
+		})
+	})
 }

@@ -60,7 +60,7 @@ func (c *call) requireAllActive(ctx context.Context) error {
 	}
 	for _, node := range c.Nodes {
 		if _, err := c.View(ctx, node); err != nil {
-			return fmt.Errorf("%w\nNothing was changed, because this verb needs heartbeat on all nodes", err)
+			return fmt.Errorf("%w\nNothing was changed, because this verb needs a running heartbeatd on all nodes", err)
 		}
 	}
 	return nil

@@ -4,14 +4,10 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"fmt"
-	"os"
-	"path/filepath"
 	"strconv"
 	"time"
 
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/daemon/state"
 	"example.org/classicha.git/heartbeatd/internal/admin/report"
 	"example.org/classicha.git/internal/getopt"
 )
@@ -38,21 +34,15 @@ func runReport(ctx context.Context, c *call) error {
 	}
 	now := time.Now()
 	name := now.Format("hb-report-20060102-150405")
-	file, err := filepath.Abs(cmp.Or(cmp.Or(c.Args...), name+".tar.gz"))
+	file, err := c.Here.NewFileName(ctx, cmp.Or(cmp.Or(c.Args...), name+".tar.gz"))
 	if err != nil {
 		return err
 	}
-	if _, err := os.Lstat(file); err == nil {
-		return fmt.Errorf("%s already exists; choose another name", file)
-	}
-	if _, err := os.Stat(filepath.Dir(file)); err != nil {
-		return err
-	}
-	source := report.Source{Conf: c.Dir, State: config.StateDir, Days: days}
+	source := report.Source{State: config.StateDir, Days: days}
 	var nodes []report.Node
 	c.Printf("Collecting the status, the configuration and the logs.")
 	for _, node := range c.Nodes {
-		n := source.Collect(node, func(script string) (string, error) { return c.Run(ctx, node, script) })
+		n := source.Collect(ctx, node, c.On(node))
 		c.Printf("%s", n.Result())
 		nodes = append(nodes, n)
 	}
@@ -60,12 +50,9 @@ func runReport(ctx context.Context, c *call) error {
 	if err := cmp.Or(report.Write(&archive, name, now, nodes), ctx.Err()); err != nil {
 		return err
 	}
-	if err := state.WriteDurably(file, archive.Bytes(), 0o600); err != nil {
+	if err := c.Here.WriteForOperator(ctx, file, archive.Bytes()); err != nil {
 		return err
 	}
 	c.Printf("The report is %s.", file)
-	if operator, err := strconv.Atoi(os.Getenv("SUDO_UID")); err == nil {
-		return os.Lchown(file, operator, -1)
-	}
 	return nil
 }

@@ -24,20 +24,29 @@ var rollingVerb = verb{
 	Details: `For each node, the standby first, this verb switches the groups away, runs COMMAND with sh as root and without input,
 restarts heartbeatd and drbdd if their programs have been replaced, and waits until the status is OK. It stops at the first failure.
 If you repeat the same command within a day, it skips what is done. The groups are not moved back.
+Files that COMMAND changes differ between the nodes until the last one is done, and that does not hold the groups back.
 
     hb rolling --reboot 'apt-get update && apt-get -y upgrade'
 
 With --reboot, the node on which you run the verb comes last, so run it on the active node to get only one switchover.
 The verb cannot see that node return, and exits with 3. Confirm the result with "hb status --wait" on another node.`,
 	Options: getopt.Table{{Name: "reboot", Help: "also reboot each node"}},
-	Run:     func(ctx context.Context, c *call) error { return c.conclude(ctx, c.rolling(ctx)) },
+	Run: func(ctx context.Context, c *call) error {
+		err := c.conclude(ctx, c.rolling(ctx))
+		if err == nil && !c.Preview { // Until the result has been printed, a repetition must not begin again.
+			c.forgetRolling(ctx)
+		}
+		return err
+	},
 }
 
 const (
 	bootTime     = 20 * time.Minute
 	recoveryTime = 5 * time.Minute
-	bootIDScript = "cat /proc/sys/kernel/random/boot_id"
 )
+
+// halfUpgraded are the kinds of problems that a command causes by changing files on one node after the other.
+var halfUpgraded = []string{cluster.KindDrift, "reload_needed", "drbd_adjust_needed"}
 
 // rollingProgress is what a repeated command needs to know.
 type rollingProgress struct {
@@ -61,17 +70,23 @@ func (c *call) rolling(ctx context.Context) error {
 		return errors.New(`the cluster has only one node, so the services cannot be moved away; use "hb maint on" while you patch it`)
 	}
 	r, task := &rollout{call: c}, fmt.Sprintf("%.8x", sha256.Sum256(fmt.Append(nil, c.Args, c.has("reboot"))))
-	if _, err := c.Recall(ctx, "rolling", &r.progress); err != nil {
+	unfinished, err := c.Recall(ctx, "rolling", &r.progress)
+	if err != nil {
 		return err
 	}
-	if r.progress.Task == task && time.Since(r.progress.Began) < 24*time.Hour {
+	unfinished = unfinished && time.Since(r.progress.Began) < 24*time.Hour
+	if r.progress.Task == task && unfinished {
 		c.Printf("This continues the run of %s.", r.progress.Began.Local().Format(time.DateTime))
 	} else {
 		r.progress = rollingProgress{Task: task, Began: time.Now(), Boots: map[string]string{}}
 		if err := c.requireAllActive(ctx); err != nil {
 			return err
 		}
-		if err := c.AwaitOK(ctx, 15*time.Second); err != nil {
+		var expected []string
+		if unfinished { // The operator may have corrected the command.
+			expected = halfUpgraded
+		}
+		if err := c.AwaitOK(ctx, 15*time.Second, expected...); err != nil {
 			return fmt.Errorf("nothing was changed, because %w", err)
 		}
 	}
@@ -83,10 +98,13 @@ func (c *call) rolling(ctx context.Context) error {
 	for _, node := range r.order(v) {
 		steps = append(steps, r.stepsFor(node)...)
 	}
-	if err := c.Do(ctx, steps); err != nil || c.Preview {
-		return err
+	return c.Do(ctx, steps)
+}
+
+func (c *call) forgetRolling(ctx context.Context) {
+	if err := c.Remember(ctx, "rolling", nil); err != nil && ctx.Err() == nil {
+		c.Printf("The record of this run could not be removed, so the next run of the same command may skip all nodes: %v", err)
 	}
-	return c.Remember(ctx, "rolling", nil)
 }
 
 // order returns the nodes that are left to do.
@@ -149,7 +167,8 @@ func (r *rollout) evacuate(ctx context.Context, node string) error {
 		if g.Owner != node || g.Disabled {
 			continue
 		}
-		for _, step := range r.switchover(v, g, bestTarget(v, g)) {
+		target := bestTarget(v, g)
+		for _, step := range r.switchover(v, g, target, func(v cluster.View, g cluster.GroupView) bool { return onlyFilesDiffer(v, g, target) }) {
 			r.Printf("    - %s", step.Text)
 			if err := step.Run(ctx); err != nil {
 				return err
@@ -157,6 +176,17 @@ func (r *rollout) evacuate(ctx context.Context, node string) error {
 		}
 	}
 	return r.awaitRecovery(ctx)
+}
+
+// onlyFilesDiffer reports whether a node counts as unfit for a group for no other reason than that. The status names only
+// one reason, and a forced request also accepts a loss of data, so no other problem may be known.
+func onlyFilesDiffer(v cluster.View, g cluster.GroupView, node string) bool {
+	i := slices.IndexFunc(g.Unfit, func(u cluster.UnfitView) bool { return u.Node == node })
+	return i >= 0 && g.DataLoss.Text == "" &&
+		slices.ContainsFunc(v.Troubles, func(t cluster.Trouble) bool { return t.Kind == cluster.KindDrift && t.Text == g.Unfit[i].Reason }) &&
+		!slices.ContainsFunc(v.Health.Problems, func(p cluster.Problem) bool {
+			return p.Severity != health.Busy && !slices.Contains(halfUpgraded, p.Kind)
+		})
 }
 
 // runCommand leaves a mark on the node, so that a repeated verb does not repeat the command.
@@ -172,69 +202,77 @@ func (r *rollout) restartDaemons(ctx context.Context, node string) error {
 	if err := r.evacuate(ctx, node); err != nil { // A group may have come back while the command ran.
 		return err
 	}
-	out, err := r.Change(ctx, node, `for unit in drbdd heartbeat; do
-	case $(readlink "/proc/$(systemctl show -p MainPID --value $unit 2>/dev/null)/exe") in
-	*' (deleted)') systemctl daemon-reload; systemctl restart $unit; echo "$unit was restarted." ;;
-	esac
-done
-if hb_mon -1 2>/dev/null | grep -A3 '^Restart pending'; then exit 1; fi`)
-	if err == nil && out != "" {
-		r.Printf("    %s", strings.Join(strings.Fields(out), " "))
+	units, err := r.On(node).ReplacedDaemons(ctx)
+	if err == nil && slices.Contains(units, "drbdd") {
+		err = r.awaitRedundancy(ctx, node)
 	}
-	return err
-}
-
-// bootID returns "" while a node is down.
-func (r *rollout) bootID(ctx context.Context, node string) string {
-	if r.Unreachable(node) != nil {
-		_ = r.Join(ctx, node, node)
+	if err == nil {
+		err = r.On(node).RestartDaemons(ctx, units)
 	}
-	id, _ := r.Run(ctx, node, bootIDScript)
-	return id
+	if err != nil {
+		return err
+	}
+	for _, unit := range units {
+		r.Printf("    %s was restarted.", unit)
+	}
+	return nil
 }
-
-// rebootScript can be repeated. The delay lets the caller get its answer. heartbeat stops at once, so that neither the
-// status nor another verb counts on this node meanwhile.
-const rebootScript = `[ ! -e ` + run.RunDir + `/rebooting ] || exit 0
-if [ -d /run/systemd/system ]; then systemd-run -q --on-active=4 --timer-property=AccuracySec=100ms systemctl reboot
-else setsid sh -c 'sleep 4; reboot' >/dev/null 2>&1 & fi
-touch ` + run.RunDir + `/rebooting
-timeout 2 systemctl stop heartbeat || :`
 
 func (r *rollout) reboot(ctx context.Context, node string) error {
 	if r.progress.Boots[node] == "" {
 		if err := r.evacuate(ctx, node); err != nil {
 			return err
 		}
-		id, err := r.Run(ctx, node, bootIDScript)
-		if r.progress.Boots[node] = id; err != nil {
+		id, err := r.On(node).BootID(ctx)
+		if err != nil {
 			return err
 		}
+		r.progress.Boots[node] = id
 		if err := r.save(ctx); err != nil {
 			return err
 		}
 	}
-	if _, err := r.Run(ctx, node, "[ ! -e "+run.RunDir+"/rebooting ]"); err == nil && r.bootID(ctx, node) == r.progress.Boots[node] {
-		if err := r.awaitRedundancy(ctx, node); err != nil {
-			return err
-		}
-		if _, err := r.Change(ctx, node, rebootScript); err != nil {
-			return err
-		}
-	}
-	if node == r.Local && r.bootID(ctx, node) == r.progress.Boots[node] {
-		if len(r.progress.Done) < len(r.Nodes)-1 {
-			return fmt.Errorf("%s is rebooting; repeat the command when it is back%w", node, exitUnseen)
-		}
-		r.Printf("The other nodes are done, and %s reboots now. To see it return, run \"hb status --wait\" on %s.", node, r.progress.Done[0])
-		return cmp.Or[error](r.Remember(ctx, "rolling", nil), exitUnseen)
-	}
 	return r.Await(ctx, bootTime, func() (string, error) {
-		if id := r.bootID(ctx, node); id == "" || id == r.progress.Boots[node] {
-			return node + " is rebooting", nil
+		if r.Unreachable(node) != nil {
+			_ = r.Rejoin(ctx, node)
 		}
-		return "", nil
+		rebooting, err := r.On(node).Rebooting(ctx) // This comes first, because the node may boot between the two requests.
+		id := ""
+		if err == nil {
+			id, err = r.On(node).BootID(ctx)
+		}
+		switch {
+		case err != nil:
+			return node + " is rebooting", nil
+		case id != strings.TrimSpace(r.progress.Boots[node]): // 0.2.0 stored the ID with a newline.
+			return "", nil
+		case !rebooting:
+			if err := r.requestReboot(ctx, node); err != nil {
+				return "", err
+			}
+		}
+		if node == r.Local {
+			return "", r.endUnseen(ctx)
+		}
+		return node + " is rebooting", nil
 	})
+}
+
+func (r *rollout) requestReboot(ctx context.Context, node string) error {
+	if err := r.awaitRedundancy(ctx, node); err != nil {
+		return err
+	}
+	return r.On(node).Reboot(ctx)
+}
+
+// endUnseen ends the verb because its own node reboots.
+func (r *rollout) endUnseen(ctx context.Context) error {
+	if len(r.progress.Done) < len(r.Nodes)-1 {
+		return fmt.Errorf("%s is rebooting; repeat the command when it is back%w", r.Local, exitUnseen)
+	}
+	r.Printf("The other nodes are done, and %s reboots now. To see it return, run \"hb status --wait\" on %s.", r.Local, r.progress.Done[0])
+	r.forgetRolling(ctx)
+	return exitUnseen
 }
 
 // awaitRedundancy makes sure that the services do not depend on a node, as they do if it has the only good disk.
@@ -262,5 +300,5 @@ func (r *rollout) finish(ctx context.Context, node string) error {
 
 // awaitRecovery accepts that an upgrade has changed files on some nodes only.
 func (r *rollout) awaitRecovery(ctx context.Context) error {
-	return r.AwaitOK(ctx, recoveryTime, cluster.KindDrift)
+	return r.AwaitOK(ctx, recoveryTime, halfUpgraded...)
 }

@@ -6,19 +6,18 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
-	"os"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/daemon/ctl"
+	"example.org/classicha.git/heartbeatd/internal/admin/host"
 	"example.org/classicha.git/heartbeatd/internal/admin/run"
 	"example.org/classicha.git/heartbeatd/internal/status/health"
 	"example.org/classicha.git/heartbeatd/internal/status/overview"
-	"example.org/classicha.git/heartbeatd/internal/status/overview/local"
 	"example.org/classicha.git/heartbeatd/internal/status/overview/terminal"
 	"example.org/classicha.git/internal/getopt"
+	"example.org/classicha.git/internal/redact"
 	"example.org/classicha.git/internal/screen"
 )
 
@@ -49,14 +48,7 @@ The text of a next step can be a condition for its command, so do not run the co
 const peerTimeout = 5 * time.Second
 
 func runStatus(ctx context.Context, c *call) error {
-	return showStatus(ctx, c, func() overview.Status {
-		v, err := ctl.View(ctx, config.ControlSocket)
-		if err == nil {
-			return overview.Of(v)
-		}
-		cause := local.Cause(err, config.ControlSocket, c.Dir)
-		return overview.Unknown(cause.Subject, time.Now(), cause)
-	})
+	return showStatus(ctx, c, func() overview.Status { return c.Here.Status(ctx) })
 }
 
 func showStatus(ctx context.Context, c *call, read func() overview.Status) error {
@@ -78,11 +70,11 @@ func showStatus(ctx context.Context, c *call, read func() overview.Status) error
 	if ctx.Err() != nil {
 		return exitFailed
 	}
-	if len(s.Nodes) == 0 && s.MayImprove() && os.Geteuid() == 0 {
+	if len(s.Nodes) == 0 && s.MayImprove() && c.Here.IsRoot() {
 		s = c.statusOfPeer(ctx, s)
 	}
-	if text := run.Interrupted(ctx, c.network, c.Dir); text != "" {
-		s = withInterruption(s, text)
+	if i := run.Interrupted(ctx, c.network, c.Dir); i.Text != "" {
+		s = withInterruption(s, i)
 	}
 	if err := cmp.Or(printStatus(c, s), unfinished); err != nil || s.Severity == health.OK {
 		return err
@@ -92,15 +84,22 @@ func showStatus(ctx context.Context, c *call, read func() overview.Status) error
 
 // withInterruption puts an interrupted verb first, because it explains most other problems, and their remedies would work
 // against it. An outage that heartbeat reports remains more urgent.
-func withInterruption(s overview.Status, text string) overview.Status {
+func withInterruption(s overview.Status, i run.Interruption) overview.Status {
 	at := 0
 	if s.Severity == health.Critical && len(s.Nodes) > 0 {
 		at = 1
 	} else if s.Severity != health.Critical {
 		s.Severity = health.Warning
 	}
-	s.Problems = slices.Insert(s.Problems, min(at, len(s.Problems)), overview.Problem{Severity: health.Warning, Kind: "command_interrupted", Text: text,
-		Next: []overview.Step{{Text: "Repeat that command with the same options"}}})
+	next := overview.Step{Text: "To finish it, run on " + i.Node, Command: i.Command}
+	switch {
+	case i.Command == "":
+		next.Text = "Repeat that command with the same options"
+	case strings.Contains(i.Command, redact.Mark):
+		next.Text += ", with the secrets in place of " + redact.Mark
+	}
+	s.Problems = slices.Insert(s.Problems, min(at, len(s.Problems)),
+		overview.Problem{Severity: health.Warning, Kind: "command_interrupted", Text: i.Text, Next: []overview.Step{next}})
 	return s
 }
 
@@ -134,11 +133,8 @@ func printStatus(c *call, s overview.Status) error {
 	if c.has("json") {
 		return json.NewEncoder(c.Out).Encode(s)
 	}
-	layout, colour := terminal.Options{Width: 80, Full: c.has("verbose"), Zone: time.Local}, false
-	if f, _ := c.Out.(*os.File); screen.IsTerminal(f) {
-		layout.Width, _ = screen.SizeOf(f)
-		colour = os.Getenv("NO_COLOR") == "" && os.Getenv("TERM") != "dumb"
-	}
+	width, colour := host.Display(c.Out)
+	layout := terminal.Options{Width: width, Full: c.has("verbose"), Zone: time.Local}
 	_, err := io.WriteString(c.Out, screen.Encode(terminal.Lines(s, layout), 0, colour))
 	return err
 }

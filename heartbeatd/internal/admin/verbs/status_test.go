@@ -29,7 +29,7 @@ func TestStatusWaitsForOK(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			var out bytes.Buffer
 			start, options := time.Now(), map[string][]string{c.option: {c.value}, "json": {""}}
-			err := showStatus(t.Context(), &call{Session: &run.Session{Options: run.Options{Out: &out}}, options: options, network: host.Open(t.TempDir(), false)}, func() overview.Status {
+			err := showStatus(t.Context(), &call{Session: run.New(host.Open(t.TempDir(), false), "", run.Options{Out: &out}), options: options, network: host.Open(t.TempDir(), false)}, func() overview.Status {
 				if time.Since(start) < time.Minute {
 					return c.first
 				}

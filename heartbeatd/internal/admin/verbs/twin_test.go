@@ -2,11 +2,13 @@ package verbs
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"example.org/classicha.git/heartbeatd/internal/admin/host"
 	"example.org/classicha.git/heartbeatd/internal/admin/hosttest"
@@ -25,6 +27,9 @@ func hbWith(w *hosttest.World, node string, fault hosttest.Fault, line string) (
 		v, args, _ := lookup(strings.Fields(line))
 		return Program{Dir: hosttest.Dir, Network: network, Out: &out, Err: &out}.run(ctx, v, args)
 	})
+	if errors.Is(err, exitUnseen) && err.Error() == "" { // The verb has succeeded as far as it can see.
+		err = nil
+	}
 	return out.String(), err
 }
 
@@ -67,6 +72,8 @@ type scenario struct {
 	check      func(*testing.T, *hosttest.World) // It judges the result.
 	// state replaces World.State, for example to hide random secrets.
 	state func(*hosttest.World) string
+	// done is what a verb prints when it has finished, if its next run does something else. It is then not repeated.
+	done string
 }
 
 func pair(t *testing.T) *hosttest.World { return hosttest.Pair(t) }
@@ -96,7 +103,9 @@ func (s scenario) explore(t *testing.T) {
 			t.Run(fmt.Sprintf("%s at %d %s", kind, i, request), func(t *testing.T) {
 				synctest.Test(t, func(t *testing.T) {
 					w := s.world(t)
-					if _, err := hbWith(w, s.node, hosttest.Fault{Request: i, Kind: kind}, s.line); err != nil || kind == hosttest.Killed {
+					out, err := hbWith(w, s.node, hosttest.Fault{Request: i, Kind: kind}, s.line)
+					if finished := s.done != "" && strings.Contains(out, s.done); !finished && (err != nil || kind == hosttest.Killed) {
+						time.Sleep(time.Second)
 						hb(t, w, s.node, s.line)
 					}
 					s.check(t, w)

@@ -23,6 +23,10 @@ type verb struct {
 	Run      func(context.Context, *call) error
 	Synonyms map[string]string // These are further names of the options of Command.
 	Command  string            // If it is set, the verb is another name of this command, and Run follows a success if it is set too.
+
+	// Plan says in one sentence what Command is about to do, or returns "" if it changes nothing.
+	Plan      func(Program, verb, *call) (string, error)
+	Confirmed string // Command gets this option when the plan has been accepted.
 }
 
 // access says what a verb gets before it runs.
@@ -32,6 +36,8 @@ const (
 	changesCluster access = iota // It runs as root with a locked session, and has -n, -y and --without.
 	readsCluster                 // It runs as root with a session.
 	readsNode                    // It runs as the caller, and its session has only Dir, In, Out and Printf.
+	actsUnlocked                 // It is like readsCluster, but has -n and -y, and asks on a terminal.
+	actsAtOnce                   // It is like actsUnlocked, but is a Command with a Plan, and contacts no other node.
 )
 
 // verbs returns the table in the order of the help.
@@ -65,19 +71,23 @@ func verbs() []verb {
 		reportVerb,
 
 		{Name: "check", Summary: "check the configuration and the setup", Command: "hb_check"},
-		{Name: "drill", Summary: "rehearse a failover on the standby", Command: "hb_drill"},
+		drillVerb,
 		{Name: "mon", Summary: "watch the status and its details", Command: "hb_mon", Access: readsNode},
 		{Name: "timeline", Summary: "show what has happened", Command: "hb_timeline"},
-		{Name: "cleanup", Summary: "forget failures and try again", Command: "hb_cleanup"},
-		{Name: "maint", Summary: "turn maintenance mode on or off", Command: "hb_maint"},
-		{Name: "standby", Summary: "switch all groups over to the peer", Command: "hb_standby"},
-		{Name: "takeover", Summary: "take groups over, also from a dead node", Command: "hb_takeover"},
-		{Name: "link", Summary: "show the quality of the heartbeat links", Command: "hb_link"},
+		cleanupVerb,
+		maintVerb,
+		standbyVerb,
+		takeoverVerb,
+		linkVerb,
 		{Name: "sim", Summary: "predict the effect of a failure", Command: "hb_sim", Access: readsNode},
 		{Name: "ra", Summary: "list and describe the resource agents", Command: "hb_ra", Access: readsNode},
 		{Name: "convert", Summary: "convert the configuration of another product", Command: "hb_convert", Access: readsNode},
 	}
 }
+
+// worksWithoutFencedNodes has the verbs that leave such a node out by themselves. The others need --without, because a
+// node that returns with its old files could start a service that they have taken out of the cluster.
+var worksWithoutFencedNodes = []string{"apply", "undo", "stop", "start"}
 
 var commonOptions = getopt.Table{
 	{Letter: 'n', Name: "dry-run", Help: "show the plan and change nothing"},
@@ -87,8 +97,11 @@ var commonOptions = getopt.Table{
 
 func (v verb) allOptions() getopt.Table {
 	help := getopt.Table{{Letter: 'h', Name: "help", Help: "show this help"}}
-	if v.Access == changesCluster {
+	switch v.Access {
+	case changesCluster:
 		return slices.Concat(v.Options, commonOptions, help)
+	case actsUnlocked, actsAtOnce:
+		return slices.Concat(v.Options, commonOptions[:2], help)
 	}
 	return slices.Concat(v.Options, help)
 }
@@ -130,6 +143,9 @@ func Line(words []string, commands map[string]func([]string) complete.Line) (l c
 	case v.Command != "":
 		own := commands[v.Command](rest)
 		l.Options = own.Options
+		if v.Plan != nil {
+			l.Options = v.allOptions()
+		}
 		for _, way := range own.Ways {
 			l.Ways = append(l.Ways, v.Name+" "+way)
 		}

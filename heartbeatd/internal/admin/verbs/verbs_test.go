@@ -21,7 +21,7 @@ func hbOutput(args ...string) (string, int) {
 func TestEveryVerbHasHelpThatFitsATerminal(t *testing.T) {
 	all, _ := hbOutput("help")
 	for _, v := range verbs() {
-		if v.Command != "" {
+		if v.Details == "" {
 			continue
 		}
 		out, code := hbOutput(strings.Fields("help " + v.Name)...)

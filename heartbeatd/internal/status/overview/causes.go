@@ -26,7 +26,7 @@ var causeKinds = []string{
 	cluster.KindMirrorSplitBrain, cluster.KindMirrorDiskFailed, cluster.KindNodeDead, "heartbeat_late", cluster.KindMaintenance,
 	cluster.KindMirrorNoData, cluster.KindMirrorSuspended, cluster.KindSlowCopy, "carrier_lost", "address_lost",
 	cluster.KindStopFailed, cluster.KindGroupFailed, "stopped_by_operator", "service_failed", "reload_needed", "node_starting",
-	cluster.KindMirrorDifferences,
+	cluster.KindMirrorDifferences, "standby_no_carrier",
 }
 
 // blockerKinds say why the loss of a node is not followed by a failover. The most specific one comes first.
@@ -115,10 +115,19 @@ func (f *facts) explains(cause, p cluster.Problem) bool {
 	case "node_starting":
 		return len(f.awaitedNodes()) > 0 &&
 			(isOutage(p) || oneOf(p.Kind, cause.Kind, cluster.KindStraysUnchecked, cluster.KindMirrorDisconnected, "transition_stalled"))
+	case "standby_no_carrier":
+		return p.Kind == cluster.KindLinkDead && oneOf(cause.Node, p.Node, p.Subject) && f.onlyDeadLink(cause.Subject)
 	case "reload_needed":
 		return p.Kind == cause.Kind || p.Kind == cluster.KindDrift && p.Subject != "files"
 	}
 	return false
+}
+
+// onlyDeadLink reports whether no link with another name is down.
+func (f *facts) onlyDeadLink(name string) bool {
+	return !slices.ContainsFunc(f.Nodes, func(n cluster.NodeView) bool {
+		return n.Type != "ping" && slices.ContainsFunc(n.Links, func(l cluster.LinkView) bool { return l.Status != "up" && l.Name != name })
+	})
 }
 
 // followsLoss reports whether p is to be expected while a node is not heard.

@@ -267,7 +267,7 @@ func (f *facts) nextForNode(p cluster.Problem) []Step {
 		if !strings.Contains(p.Text, "per_node") { // Copying would not be enough.
 			return []Step{{"On the node that has the correct files, run", "hb apply"}}
 		}
-	case cluster.KindLinkDead, "link_lossy", "link_not_open", cluster.KindPingDead:
+	case cluster.KindLinkDead, "standby_no_carrier", "link_lossy", "link_not_open", cluster.KindPingDead:
 		return []Step{{"Check the cable, the switch and the firewall. To see the links", "hb link"}}
 	case cluster.KindSnapshotStore:
 		if strings.Contains(p.Text, "snapshot-ack") { // The other problems of a store need a repair.

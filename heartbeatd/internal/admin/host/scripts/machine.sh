@@ -3,6 +3,8 @@
 
 node_name() { head -n 1 "$hadir/$1" 2>/dev/null | grep . || uname -n; }
 
+is_node() { node_name "$1" | grep -qixF -- "$2"; }
+
 read_text() { [ ! -e "$1" ] || cat "$1"; }
 
 # write_private PATH STATE-DIRECTORY: the state directory itself must stay readable.
