@@ -1,16 +1,15 @@
 package setup
 
 import (
-	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/internal/admin/design"
 )
 
 // Addition returns the text that each file of an existing cluster needs at its end for one more group. Of the answers,
-// it uses only the nodes and the group. The mirror gets the settings that a new cluster with this ha.cf would get.
+// it uses only the nodes and the group. It includes the settings that the cluster needs because of that group.
 func (a *Answers) Addition(conf *config.Config) []File {
 	var names, same []string
 	for _, g := range conf.Resources.Groups {
@@ -22,21 +21,29 @@ func (a *Answers) Addition(conf *config.Config) []File {
 	var ext text
 	a.nameGroups(&ext, names)
 	a.serviceLines(&ext, same)
+	before := design.Of(conf, nil, "")
+	after := before
+	after.Clients = before.Clients || a.Address != "" || len(conf.Resources.Groups) > 0
+	if a.Disk != "" {
+		after.Mirrors = append(slices.Clone(before.Mirrors), a.Slot.Resource())
+	}
+	difference := design.Diff(before, after)
+	var ha text
+	for _, c := range difference.Changes {
+		switch {
+		case c.Have != "":
+		case c.File == config.HACfName:
+			ha.line("%s", c.Line())
+		case c.File == config.ExtName:
+			ext.line("%s", c.Line())
+		}
+	}
 	files := []File{{config.HaresourcesName, a.haresources()}, {config.ExtName, ext.String()}}
-	if a.Disk == "" {
-		return files
+	if ha.Len() > 0 {
+		files = append(files, File{config.HACfName, ha.String()})
 	}
-	like := *a
-	like.Witness, like.Slow = conf.Ext.Quorum.Witness, conf.HA.Deadtime >= 20*time.Second
-	like.Lines = []Line{
-		{Text: fmt.Sprint("deadtime ", seconds(conf.HA.Deadtime)), Once: true},
-		{Text: fmt.Sprint("stonith_delay ", seconds(conf.Ext.StonithDelay)), Once: true, Ext: true},
+	if a.Disk != "" {
+		files = append(files, File{design.DRBDConf, a.drbdResource(difference.Settings)})
 	}
-	for _, d := range conf.HA.Stonith {
-		like.Devices = append(like.Devices, Device{Type: d.Type})
-	}
-	if !slices.ContainsFunc(conf.HA.Respawn, func(r config.RespawnSpec) bool { return r.Builtin == "dopd" }) {
-		files = append(files, File{config.HACfName, "respawn hacluster " + config.BinDir + "/dopd\n"})
-	}
-	return append(files, File{"drbd.conf", like.drbdResource()})
+	return files
 }

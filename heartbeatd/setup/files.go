@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/internal/admin/design"
 	"example.org/classicha.git/heartbeatd/internal/seal"
 	"example.org/classicha.git/heartbeatd/internal/services"
 )
@@ -39,12 +40,20 @@ func (t *text) line(format string, args ...any) { fmt.Fprintf(&t.Builder, format
 // explained writes a line with a comment.
 func (t *text) explained(line, comment string) { t.line("%-27s # %s", line, comment) }
 
-const watchdog = "/dev/watchdog"
+// write writes those of the named settings that the cluster needs.
+func (t *text) write(settings design.Settings, names ...string) {
+	for _, name := range names {
+		if s := settings.Get(design.Directive(name)); s.Value != "" {
+			t.line("%s", s.Line())
+		}
+	}
+}
 
 func (a *Answers) haCf() string {
 	var t text
 	t.line("logfacility local0")
-	a.timings(&t)
+	settings := a.settings()
+	t.write(settings, "keepalive", "warntime", "deadtime", "initdead")
 	for i, l := range a.Links {
 		if i == 0 {
 			t.explained(a.medium(l), "heartbeat link; with two, one broken cable cannot split the cluster")
@@ -62,30 +71,12 @@ func (a *Answers) haCf() string {
 			t.line("respawn hacluster %s/ipfail", config.BinDir)
 		}
 	}
-	if a.Witness != "" {
-		t.line("watchdog " + watchdog)
-	}
-	if a.Disk != "" {
-		t.line("respawn hacluster %s/dopd", config.BinDir)
-	}
+	t.write(settings, "watchdog", "respawn")
 	if len(a.Devices) > 0 && a.Devices[0].Node != "" && len(a.Nodes) == 2 {
 		t.line("# Each fence device follows the name of the node that USES it to fence its peer.")
 	}
 	for _, d := range a.Devices {
-		user, params := "*", d.Params
-		switch {
-		case d.Node == "":
-		case len(a.Nodes) == 2: // the other one uses it
-			user = a.Nodes[0].Name
-			if d.Node == user {
-				user = a.Nodes[1].Name
-			}
-		case strings.HasPrefix(d.Type, "fence_"):
-			params = append([]string{"pcmk_host_list=" + d.Node}, params...)
-		default:
-			params = append([]string{"hostname=" + d.Node}, params...)
-		}
-		t.line("stonith_host %s %s", user, strings.Join(append([]string{d.Type}, params...), " "))
+		t.line("%s", design.FenceLine(a.Names(), d.Node, d.Type, d.Params))
 	}
 	return t.String()
 }
@@ -198,17 +189,13 @@ func (a *Answers) encryption(t *text) {
 func (a *Answers) haext() string {
 	var t text
 	a.nameGroups(&t, nil)
-	t.explained("monitor all", "restart a failed resource; fail over if that does not help, or if the client link is lost")
-	if len(a.Nodes) <= 2 && !a.sets("auto_failback", "legacy") {
-		t.explained("failover per-group", "a failed group moves alone; the other groups stay where they are")
-	}
+	settings := a.settings()
+	t.write(settings, "monitor", "failover")
 	a.serviceLines(&t, nil)
-	if a.Address != "" || len(a.Groups) > 0 {
-		t.explained("reset_clients always", "after a failover, waiting clients get a TCP reset and can reconnect")
-	}
+	t.write(settings, "reset_clients")
 	a.encryption(&t)
 	a.alerts(&t)
-	a.arbitration(&t)
+	t.write(settings, "stonith_delay", "stonith_check", "stonith_sequence", "no_quorum", "witness", "track_copies", "no_quorum_pause", "failover_lease")
 	return t.String()
 }
 

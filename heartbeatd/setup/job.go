@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"example.org/classicha.git/heartbeatd/fence"
+	"example.org/classicha.git/heartbeatd/internal/admin/design"
 	"example.org/classicha.git/heartbeatd/internal/admin/storage"
 	"example.org/classicha.git/heartbeatd/internal/catalog"
 )
@@ -48,7 +49,7 @@ func (a *Answers) Job() *storage.Job {
 		}
 	}
 	if a.Witness != "" && !a.sets("watchdog", "") {
-		j.Watchdog = watchdog
+		j.Watchdog = design.Watchdog
 	}
 	j.Mail = !a.NoMailer && slices.ContainsFunc(a.Alerts, func(target string) bool { return !path.IsAbs(target) })
 	return j

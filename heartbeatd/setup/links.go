@@ -1,21 +1,17 @@
 package setup
 
 import (
-	"fmt"
 	"net/netip"
 	"slices"
 	"strings"
 
 	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/internal/admin/design"
 )
 
-// medium returns the line for a heartbeat link. IPv6 has no broadcast. Its equivalent is the group of all nodes, which
-// switches forward to every port even if they filter multicast.
+// medium returns the line for a heartbeat link.
 func (a *Answers) medium(link string) string {
-	if !slices.Contains(a.Links6, link) {
-		return "bcast " + link
-	}
-	return fmt.Sprintf("mcast6 %s ff02::1 %d 1 1", link, a.HeartbeatPort())
+	return design.LinkLine(link, slices.Contains(a.Links6, link), a.HeartbeatPort())
 }
 
 func pingLine(gateway netip.Addr) string {

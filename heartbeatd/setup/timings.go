@@ -7,12 +7,13 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/fence"
+	"example.org/classicha.git/heartbeatd/internal/admin/design"
 
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/quorum"
 )
 
-// This file chooses deadtime, and derives the other timeouts and the expected outage from it.
+// This file takes the choice of timings, and derives the expected outage.
 
 // SetTimings takes normal or slow.
 func (a *Answers) SetTimings(s string) error {
@@ -21,29 +22,6 @@ func (a *Answers) SetTimings(s string) error {
 	}
 	a.Slow = s == "slow"
 	return nil
-}
-
-// timings are short where a wrong verdict is both unlikely and harmless. If the operator has set one of them, the others
-// keep the values that fit most settings.
-func (a *Answers) timings(t *text) {
-	keepalive, warntime, deadtime, initdead := "1", "5", "10", "60"
-	switch {
-	case a.Slow:
-		warntime, deadtime = "10", "20"
-	case !a.arbitrated(), a.sets("deadtime", ""), a.sets("keepalive", ""), a.sets("warntime", ""):
-	default:
-		keepalive, warntime, deadtime = "0.5", "3", "5"
-		if a.linkCount() > 1 {
-			warntime, deadtime = "1.5", "3"
-		}
-		if a.Witness != "" {
-			initdead = "25"
-		}
-	}
-	t.explained("keepalive "+keepalive, "seconds between heartbeats")
-	t.explained("warntime "+warntime, "log a warning if a heartbeat is this late")
-	t.explained("deadtime "+deadtime, "declare the peer dead after this many seconds without a heartbeat")
-	t.explained("initdead "+initdead, "how long to wait for the peer at startup")
 }
 
 // linkCount returns the number of interfaces and serial ports that carry heartbeats.
@@ -77,10 +55,7 @@ func (a *Answers) ext() *config.Ext {
 func seconds(d time.Duration) int { return int((d + time.Second - 1) / time.Second) }
 
 // StopSeconds returns the stop time of no_quorum. It leaves the scripts 15 s, and one more pause that deadtime tolerates.
-func StopSeconds(deadtime time.Duration) int { return 15 + min(seconds(deadtime), 60) }
-
-// drbdSeconds returns DRBD's timeout, within the range in which a commit may wait for a retransmission.
-func (a *Answers) drbdSeconds() int { return min(max(seconds(a.ha().Deadtime/2), 3), 30) }
+func StopSeconds(deadtime time.Duration) int { return design.StopSeconds(deadtime) }
 
 // ExpectedOutage returns a sentence about the time until a failover begins.
 func (a *Answers) ExpectedOutage() string {

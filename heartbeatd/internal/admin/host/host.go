@@ -25,6 +25,8 @@ type Host interface {
 	Units
 	Data
 	Setup
+	Links
+	Witness
 	Commands
 	Upkeep
 	Reports
@@ -35,6 +37,7 @@ type Host interface {
 type Local interface {
 	Host
 	Survey
+	WitnessClient
 	// Env and DRBDEnv return what the parsers need to know about this machine.
 	Env() config.Env
 	DRBDEnv() drbd.Env

@@ -183,6 +183,7 @@ func (w *World) view(n *Node) cluster.View {
 		}
 		v.Nodes = append(v.Nodes, node)
 	}
+	w.showWitness(&v, conf)
 	for _, g := range conf.Resources.Groups {
 		w.showGroup(&v, n, g)
 	}

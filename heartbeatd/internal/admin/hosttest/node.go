@@ -32,6 +32,7 @@ type Node struct {
 	Installed  host.Software
 	Disabled   map[string]bool           // These of heartbeat.service, drbd.service and drbdd.service do not start at boot.
 	Links      map[string][]netip.Prefix // These are the addresses of each interface.
+	Filtered   []string                  // A firewall drops the heartbeats that arrive on these interfaces.
 	CheckFails []host.Failure
 	Fenced     bool // The cluster has fenced it.
 	Upkeep

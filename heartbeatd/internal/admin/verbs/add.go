@@ -203,6 +203,9 @@ func (c *call) addGroup(ctx context.Context, a *addition, guest *guestAddition, 
 	if err := storage.Refuse(append(guest.examine(ctx, s), s.Refusals()...)); err != nil {
 		return err
 	}
+	if next, err = c.withSettings(files, next); err != nil {
+		return err
+	}
 	change.Show(c.Session, files, next)
 	for _, note := range slices.Concat(s.Notes(), a.Job.Hints()) {
 		c.Printf("Note: %s", note)

@@ -166,10 +166,7 @@ func (n *newcomer) editFiles(ctx context.Context) (err error) {
 	if n.drbdConf, err = n.joined.DRBD(n.Env(), n.Local); err != nil {
 		return err
 	}
-	if n.conf, err = n.joined.Config(n.Env()); err != nil {
-		return err
-	}
-	if n.fenced, err = withFenceDevices(n.joined, n.conf, n.drbdConf, n.options["fence"]); err != nil {
+	if n.fenced, err = n.withFencing(ctx, n.joined); err != nil {
 		return err
 	}
 	n.conf, err = n.fenced.Config(n.Env())

@@ -7,7 +7,6 @@ import (
 	"testing"
 
 	"example.org/classicha.git/heartbeatd/cluster"
-	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/internal/admin/files"
 	"example.org/classicha.git/heartbeatd/internal/admin/storage/disks"
 )
@@ -66,18 +65,6 @@ func TestFilesForANewNode(t *testing.T) {
 	repeatEdit(t, set, func(f files.Set) (files.Set, error) {
 		return withDisks(f, dir, copies, "b", []string{"r0/1=/dev/disk/by-path/0:1"})
 	}, `disk "/dev/disk/by-path/0:1";`, "disk /dev/sdc;")
-
-	ha, _ := config.ParseHA("ha.cf", []byte(set["ha.cf"]), config.Env{})
-	fence := func(devices ...string) func(files.Set) (files.Set, error) {
-		return func(f files.Set) (files.Set, error) {
-			return withFenceDevices(f, &config.Config{HA: ha, Ext: &config.Ext{}}, mirrors, devices)
-		}
-	}
-	set = repeatEdit(t, set, fence("a=fence_ipmilan:ip=old", `b=fence_ipmilan:password="x  #y"`), "failover_lease 36s", "fencing resource-and-stonith;")
-	set = repeatEdit(t, set, fence("a=fence_ipmilan:ip=new"), "stonith_host b fence_ipmilan ip=new", `"x  #y"`)
-	if strings.Contains(set["ha.cf"], "ip=old") {
-		t.Error("the old fence device remains")
-	}
 }
 
 func TestMembership(t *testing.T) {

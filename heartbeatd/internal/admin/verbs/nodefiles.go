@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"maps"
 	"net/netip"
-	"reflect"
 	"regexp"
 	"slices"
 	"strconv"
@@ -16,7 +15,6 @@ import (
 	"example.org/classicha.git/heartbeatd/internal/admin/files"
 	"example.org/classicha.git/heartbeatd/internal/admin/storage"
 	"example.org/classicha.git/heartbeatd/internal/admin/storage/disks"
-	"example.org/classicha.git/heartbeatd/setup"
 )
 
 // This file edits the configuration for a new node or disk. An edit changes nothing when it is repeated.
@@ -158,76 +156,4 @@ func withDisks(files files.Set, env files.Env, mirrors []disks.Mirror, node stri
 		files[file] = edit.SetOption(files[file], "disk "+drbdValue(parts[2]), volumePath(r, storage.HostOf(r, node), own.Volume)...)
 	}
 	return files, nil
-}
-
-// withFenceDevices returns the files with the devices that the values of --fence describe. A cluster that had none also
-// gets the settings that hb init writes for them.
-func withFenceDevices(files files.Set, conf *config.Config, mirrors *drbd.Config, values []string) (files.Set, error) {
-	if len(values) == 0 {
-		return files, nil
-	}
-	outdated := slices.DeleteFunc(slices.Clone(mirrors.Resources), func(r *drbd.Resource) bool {
-		handler, _ := mirrors.Handler(r, "fence-peer")
-		return !strings.Contains(handler, "drbd-peer-outdater")
-	})
-	model, err := fencedModel(files, conf, len(outdated) > 0, values)
-	if err != nil {
-		return nil, usageError("--fence: %v", err)
-	}
-	files = maps.Clone(files)
-	hadNone := len(edit.Find(files[config.HACfName], "stonith_host"))+len(edit.Find(files[config.HACfName], "stonith")) == 0
-	for _, user := range append([]string{"*"}, conf.HA.Nodes...) {
-		ha, want := files[config.HACfName], edit.Find(model[config.HACfName], "stonith_host", user)
-		if len(want) > 0 && !reflect.DeepEqual(want, edit.Find(ha, "stonith_host", user)) {
-			files[config.HACfName] = copyLines(edit.Remove(ha, "stonith_host", user), model[config.HACfName], edit.Add, "stonith_host "+user+" ")
-		}
-	}
-	if !hadNone {
-		return files, nil
-	}
-	files[config.ExtName] = copyLines(files[config.ExtName], model[config.ExtName], edit.Default, "stonith_", "track_copies", "failover_lease")
-	for _, r := range outdated {
-		file, err := files.FileOf(r.Name)
-		if err != nil {
-			return nil, err
-		}
-		files[file] = edit.SetOption(files[file], "fencing resource-and-stonith", "resource "+r.Name, "disk")
-	}
-	return files, nil
-}
-
-// fencedModel returns what hb init would write for these fence devices, with the cluster's nodes and timings.
-func fencedModel(current files.Set, conf *config.Config, mirrored bool, devices []string) (files.Set, error) {
-	if len(conf.HA.Nodes) != 2 {
-		return nil, fmt.Errorf(`with %d nodes, edit the stonith_host lines in ha.cf and run "hb apply"`, len(conf.HA.Nodes))
-	}
-	a := setup.Answers{Nodes: []setup.Node{{Name: conf.HA.Nodes[0]}, {Name: conf.HA.Nodes[1]}}, Witness: conf.Ext.Quorum.Witness}
-	if mirrored {
-		a.Disk = "any"
-	}
-	_ = a.Set(fmt.Sprintf("deadtime %dms", conf.HA.Deadtime.Milliseconds()))
-	_ = a.Set(fmt.Sprintf("keepalive %dms", conf.HA.Keepalive.Milliseconds()))
-	for _, words := range append(edit.Find(current[config.ExtName], "stonith_delay"), edit.Find(current[config.ExtName], "track_copies")...) {
-		_ = a.Set(strings.Join(words, " "))
-	}
-	for _, device := range devices {
-		if err := a.AddDevice(device); err != nil {
-			return nil, err
-		}
-	}
-	model := files.Set{}
-	for _, f := range a.Files() {
-		model[f.Name] = f.Text
-	}
-	return model, nil
-}
-
-// copyLines adds the lines of model that begin with one of the prefixes.
-func copyLines(text, model string, add func(text, line string) string, prefixes ...string) string {
-	for line := range strings.SplitSeq(model, "\n") {
-		if slices.ContainsFunc(prefixes, func(p string) bool { return strings.HasPrefix(line, p) }) {
-			text = add(text, line)
-		}
-	}
-	return text
 }

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"maps"
+	"path"
 	"slices"
 	"strings"
 	"time"
@@ -13,21 +13,21 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/internal/admin/change"
-	"example.org/classicha.git/heartbeatd/internal/admin/edit"
+	"example.org/classicha.git/heartbeatd/internal/admin/design"
 	"example.org/classicha.git/heartbeatd/internal/admin/files"
+	"example.org/classicha.git/heartbeatd/internal/admin/host"
 	"example.org/classicha.git/heartbeatd/internal/admin/run"
-	"example.org/classicha.git/heartbeatd/internal/bucket"
 	"example.org/classicha.git/heartbeatd/internal/plan"
 	"example.org/classicha.git/heartbeatd/quorum"
-	"example.org/classicha.git/heartbeatd/remote"
 	"example.org/classicha.git/heartbeatd/setup"
-	"example.org/classicha.git/heartbeatd/witness"
+	"example.org/classicha.git/internal/getopt"
 )
 
 var witnessVerb = verb{
-	Name: "witness", Operands: "HOST|BUCKET...", Summary: "add or replace the witness (tie-breaker)",
+	Name: "witness", Operands: "HOST|BUCKET...|--remove", Summary: "add, replace or remove the witness",
 	Details: `A witness is a third host or an S3 bucket that decides which of two nodes continues if they lose contact.
-Both nodes need a watchdog device. This verb adds the settings to the cluster's files, and replaces any other witness. The services keep running.
+Both nodes need a watchdog device. This verb replaces any other witness, and gives the cluster the settings of "hb init --witness", including the shorter timings.
+It keeps and names each value that you have changed. The services keep running.
 
 HOST needs the package heartbeatd, an ssh login from one of the nodes (as root, or write USER@HOST), and UDP port 694. This verb gives HOST the cluster's key, and starts the witness there.
 "hb rekey" needs the ssh login again.
@@ -35,106 +35,122 @@ HOST needs the package heartbeatd, an ssh login from one of the nodes (as root, 
 A bucket is followed by the settings endpoint and secrets, and optionally region. This verb tests the store, and copies the file with the credentials to the peer.
 
     hb witness s3://example-ha/shop endpoint=https://s3.example.org \
-      secrets=/etc/ha.d/bucket.secrets`,
-	Run: func(ctx context.Context, c *call) error { return c.conclude(ctx, c.addWitness(ctx)) },
+      secrets=/etc/ha.d/bucket.secrets
+
+With --remove, the nodes first go back to the timings that are safe without a witness, and then stop using it. The witness may be down.
+Both nodes must be active, and the mirrors in sync. The watchdog line stays.`,
+	Options: getopt.Table{{Name: "remove", Help: "stop using the witness"}},
+	Run:     func(ctx context.Context, c *call) error { return c.conclude(ctx, c.witness(ctx)) },
 }
 
-// withWitness returns the files with the settings that hb init writes for a witness. It keeps the operator's own values.
-func withWitness(files files.Set, conf *config.Config, mirrors *drbd.Config, host string) (files.Set, error) {
-	files = maps.Clone(files)
-	ext := files[config.ExtName]
-	if conf.Ext.Quorum.Witness != host { // A bucket always differs, because host includes its settings.
-		ext = edit.Set(ext, "witness "+host)
-	}
-	if files[config.ExtName] = ext; conf.Ext.Quorum.Witness != "" {
-		return files, nil
-	}
-	ext = edit.Default(edit.Remove(edit.Remove(ext, "failover_lease"), "no_quorum", "ignore"), fmt.Sprintf("no_quorum stop %ds", setup.StopSeconds(conf.HA.Deadtime)))
-	files[config.HACfName] = edit.Default(files[config.HACfName], "watchdog /dev/watchdog")
-	for _, r := range mirrors.Resources {
-		if !slices.ContainsFunc(conf.Resources.Groups, func(g config.Group) bool {
-			return slices.ContainsFunc(g.Resources, func(word config.Resource) bool { return word.Spec().Promotes(r.Name) })
-		}) {
-			continue
-		}
-		name, err := files.FileOf(r.Name)
+func (c *call) witness(ctx context.Context) error {
+	switch {
+	case c.has("remove") == (len(c.Args) > 0):
+		return usageError("name a host or a bucket, or give --remove")
+	case c.has("remove"):
+		return c.removeWitness(ctx)
+	case strings.Contains(c.Args[0], "://"):
+		words, err := config.BucketWords(strings.Join(c.Args, " "))
 		if err != nil {
-			return nil, err
-		}
-		if handler, _ := mirrors.Handler(r, "fence-peer"); !strings.Contains(handler, "drbd-peer-outdater") {
-			return nil, fmt.Errorf("the mirror %s would not follow the witness's vote; first set up its fence-peer handler as dopd(8) describes", r.Name)
-		}
-		section := "resource " + r.Name
-		text := edit.SetOption(files[name], "fencing resource-and-stonith", section, "disk")
-		if ext = edit.Default(ext, "track_copies yes"); len(edit.Find(ext, "track_copies", "yes")) > 0 {
-			for _, option := range []string{"wfc-timeout", "degr-wfc-timeout", "outdated-wfc-timeout"} {
-				text = edit.SetOption(text, option+" 3", section, "startup")
-			}
-			if len(edit.Find(ext, "no_quorum", "stop")) > 0 {
-				ext = edit.Default(ext, "no_quorum_pause yes")
-			}
-		}
-		files[name] = text
-	}
-	files[config.ExtName] = ext
-	return files, nil
-}
-
-func (c *call) addWitness(ctx context.Context) error {
-	login := c.Args[0]
-	host := login[strings.LastIndexByte(login, '@')+1:]
-	check, steps := c.checkWitness, c.witnessSteps
-	err := remote.CheckHost(login)
-	if strings.Contains(login, "://") {
-		check, steps = c.checkBucket, c.bucketSteps
-		if host, err = config.BucketWords(strings.Join(c.Args, " ")); err != nil {
 			return usageError("%v", err)
 		}
-	} else if len(c.Args) > 1 {
+		return c.addWitness(ctx, words)
+	case len(c.Args) > 1:
 		return usageError("only a bucket has settings; name one host, or s3://BUCKET/PREFIX")
 	}
-	switch {
-	case err != nil || slices.Contains(c.Nodes, strings.ToLower(host)):
+	login := c.Args[0]
+	name := login[strings.LastIndexByte(login, '@')+1:]
+	if host.CheckLogin(login) != nil || slices.Contains(c.Nodes, strings.ToLower(name)) {
 		return usageError("%q cannot be the witness; name a third host", login)
-	case len(c.Nodes) != 2:
+	}
+	return c.addWitness(ctx, name)
+}
+
+// describe returns the files in effect, and what the cluster has. It needs heartbeat on all nodes.
+func (c *call) describe(ctx context.Context) (set files.Set, conf *config.Config, mirrors *drbd.Config, err error) {
+	if err = c.requireAllActive(ctx); err != nil {
+		return nil, nil, nil, err
+	}
+	if set, conf, err = c.configuration(ctx); err != nil {
+		return nil, nil, nil, err
+	}
+	mirrors, err = set.DRBD(c.Env(), c.Local)
+	return set, conf, mirrors, err
+}
+
+// addWitness takes the value of the witness line. It compares with a cluster that has no witness even if this one has,
+// so that a repetition finishes an interrupted run.
+func (c *call) addWitness(ctx context.Context, value string) error {
+	if len(c.Nodes) != 2 {
 		return fmt.Errorf("a witness is for a cluster of two nodes, and this one has %d", len(c.Nodes))
 	}
-	if err := c.requireAllActive(ctx); err != nil {
-		return err
-	}
-	files, conf, err := c.configuration(ctx)
+	current, conf, mirrors, err := c.describe(ctx)
 	if err != nil {
 		return err
 	}
-	mirrors, err := files.DRBD(c.Env(), c.Local)
-	if err != nil {
-		return err
+	before := design.Of(conf, mirrors, "").Reset("fencing", "failover_lease")
+	if conf.Ext.Quorum.Policy == quorum.Ignore {
+		before = before.Reset("no_quorum")
 	}
-	next, err := withWitness(files, conf, mirrors, host)
-	if err != nil {
-		return err
+	if mirror := before.WithoutDopd(); mirror != "" {
+		return fmt.Errorf(`the mirror %s would not follow the witness's vote; first run "hb tune", or set up its fence-peer handler as dopd(8) describes`, mirror)
 	}
-	nextConf, err := next.Config(c.Env())
-	if err != nil {
-		return err
-	}
-	for _, node := range c.Nodes {
-		if _, err := c.Run(ctx, node, "device="+remote.Quote(nextConf.HA.Watchdog)+" host="+remote.Quote(nextConf.Ext.Quorum.WitnessHost())+`
-[ -z "$device" ] || [ -e "$device" ] || { echo "$device is missing; load the watchdog's driver, or softdog, now and at boot"; exit 1; }
-getent ahosts "$host" >/dev/null || { echo "$host cannot be resolved; add it to /etc/hosts, or use its address"; exit 1; }`); err != nil {
+	if len(before.Mirrors) > 0 {
+		if err := c.requireNewSettings(ctx); err != nil {
 			return err
 		}
 	}
-	if err := check(ctx, nextConf); err != nil {
+	linked, err := c.withManagementLinks(ctx, current, conf.HA, (&setup.Answers{Witness: value}).ManagementHosts())
+	if err != nil {
 		return err
 	}
-	change.Show(c.Session, files, next)
-	if q := nextConf.Ext.Quorum; !conf.HA.FencingConfigured() && q.Policy == quorum.Stop {
-		c.Printf("A failover will begin %.0f s after a node has failed. A shorter deadtime in ha.cf, or a fence device, reduces that.", quorum.Waits(conf.HA.Deadtime+q.Time).Seconds())
+	after, err := design.Read(linked, c.Env())
+	if err != nil {
+		return err
 	}
-	return c.Do(ctx, append(steps(next, nextConf), run.Step{Text: "Wait until both nodes use the witness.", Run: func(ctx context.Context) error {
-		return c.awaitWitness(ctx, nextConf.Ext.Quorum.Witness)
-	}}))
+	before.Witness, after.Witness = "", value
+	d := design.Diff(before, after)
+	stages, err := c.stages(linked, d)
+	if err != nil {
+		return err
+	}
+	final := stages[design.Rely]
+	if conf, err = final.Config(c.Env()); err != nil {
+		return err
+	}
+	if err := c.checkNodesForWitness(ctx, conf); err != nil {
+		return err
+	}
+	steps, err := c.prepareWitness(ctx, conf, final[config.AuthkeysName])
+	if err != nil {
+		return err
+	}
+	change.Show(c.Session, current, final)
+	c.nameKept(d)
+	q := conf.Ext.Quorum
+	if !conf.HA.FencingConfigured() && q.Policy == quorum.Stop {
+		c.Printf("A failover will begin %.0f s after a node has failed. A fence device reduces that.", quorum.Waits(conf.HA.Deadtime+q.Time).Seconds())
+	}
+	if q.HasBucket() { // The credentials are among the files that must be the same on both nodes, and may be all that differs.
+		steps = c.applyStep("Copy the credentials to the peer, and apply the new files.", nil, stages[design.Protect])
+	} else {
+		steps = append(steps, c.applyStep("Apply the new files.", current, stages[design.Protect])...)
+	}
+	steps = append(steps, run.Step{Text: "Wait until both nodes use the witness.", Run: func(ctx context.Context) error { return c.awaitWitness(ctx, q.Witness) }})
+	return c.Do(ctx, append(steps, c.applyStep("Apply the timings that the witness makes safe.", stages[design.Protect], final)...))
+}
+
+func (c *call) checkNodesForWitness(ctx context.Context, conf *config.Config) error {
+	device, name := conf.HA.Watchdog, conf.Ext.Quorum.WitnessHost()
+	for _, node := range c.Nodes {
+		if exists, err := c.On(node).HasDevice(ctx, device); err != nil || device != "" && !exists {
+			return cmp.Or(err, fmt.Errorf("%s: %s is missing; load the watchdog's driver, or softdog, now and at boot", node, device))
+		}
+		if found, err := c.On(node).Resolves(ctx, name); !found {
+			return cmp.Or(err, fmt.Errorf("%s: %s cannot be resolved; add it to /etc/hosts, or use its address", node, name))
+		}
+	}
+	return nil
 }
 
 func (c *call) awaitWitness(ctx context.Context, name string) error {
@@ -153,30 +169,59 @@ func (c *call) awaitWitness(ctx context.Context, name string) error {
 }
 
 func (c *call) checkBucket(ctx context.Context, conf *config.Config) error {
-	if err := bucket.Check(ctx, conf); err != nil {
+	if err := c.Here.CheckBucket(ctx, conf); err != nil {
 		return fmt.Errorf("nothing was changed, because %s cannot be used: %w", conf.Ext.Quorum.Witness, err)
 	}
 	return nil
 }
 
-// bucketSteps need not copy the credentials, because they are among the files that must be the same on both nodes.
-func (c *call) bucketSteps(next files.Set, _ *config.Config) []run.Step {
-	return []run.Step{{Text: "Copy the credentials to the peer, and apply the new files.", Run: func(ctx context.Context) error {
-		return change.Apply(ctx, c.Session, next, change.Options{})
-	}}}
+// prepareWitness checks the witness, and returns the steps that start it. A bucket needs none.
+func (c *call) prepareWitness(ctx context.Context, conf *config.Config, authkeys string) ([]run.Step, error) {
+	if conf.Ext.Quorum.HasBucket() {
+		return nil, c.checkBucket(ctx, conf)
+	}
+	login, name := c.Args[0], conf.Ext.Quorum.Witness
+	if err := c.ReachWitness(ctx, login); err != nil {
+		return nil, err
+	}
+	if err := c.checkWitnessHost(ctx, name, conf); err != nil {
+		return nil, err
+	}
+	start := func(ctx context.Context) error {
+		if strings.Contains(login, "@") {
+			if err := c.Remember(ctx, run.WitnessLogin, login); err != nil {
+				return err
+			}
+		}
+		if err := c.On(name).WritePrivate(ctx, change.WitnessKeys(conf), authkeys); err != nil {
+			return err
+		}
+		return c.On(name).StartWitness(ctx)
+	}
+	check := func(ctx context.Context) error {
+		return c.Await(ctx, 20*time.Second, func() (string, error) {
+			if answers, err := c.Here.WitnessAnswers(ctx, conf); answers || err != nil {
+				return "", err
+			}
+			return fmt.Sprintf("the witness does not answer; open UDP port %d on %s", conf.Ext.Quorum.Port, name), nil
+		})
+	}
+	return []run.Step{{Text: "Copy authkeys to " + name + ", and start the witness there.", Run: start}, {Text: "Check that the witness answers.", Run: check}}, nil
 }
 
-func (c *call) checkWitness(ctx context.Context, conf *config.Config) error {
-	host := conf.Ext.Quorum.Witness
-	if err := c.ReachWitness(ctx, c.Args[0]); err != nil {
+func (c *call) checkWitnessHost(ctx context.Context, name string, conf *config.Config) error {
+	if err := c.AwaitScripts(ctx, name); err != nil {
 		return err
 	}
-	if err := c.AwaitScripts(ctx, host); err != nil {
+	switch state, err := c.On(name).WitnessState(ctx); {
+	case err != nil:
 		return err
+	case !state.Installed:
+		return fmt.Errorf("%s: the unit heartbeat-witness is missing; install the package heartbeatd there", name)
+	case state.IsNode:
+		return fmt.Errorf("%s: heartbeat runs there and uses the witness's port; choose a host that is not a node", name)
 	}
-	text, err := c.Run(ctx, host, `systemctl cat heartbeat-witness >/dev/null 2>&1 || { echo "the unit heartbeat-witness is missing; install the package heartbeatd there"; exit 1; }
-! systemctl -q is-active heartbeat || { echo "heartbeat runs there and uses the witness's port; choose a host that is not a node"; exit 1; }
-cat `+remote.Quote(change.WitnessKeys(conf))+" 2>/dev/null || :")
+	text, err := c.On(name).ReadText(ctx, change.WitnessKeys(conf))
 	if err != nil || text == "" {
 		return err
 	}
@@ -185,27 +230,59 @@ cat `+remote.Quote(change.WitnessKeys(conf))+" 2>/dev/null || :")
 		return nil
 	}
 	return fmt.Errorf(`%s has other keys for a cluster with the name %s; set another name with "cluster NAME" in ha.cf, or remove %s there if no cluster uses it`,
-		host, conf.HA.Cluster, change.WitnessKeys(conf))
+		name, conf.HA.Cluster, change.WitnessKeys(conf))
 }
 
-func (c *call) witnessSteps(next files.Set, conf *config.Config) []run.Step {
-	host := conf.Ext.Quorum.Witness
-	return []run.Step{
-		c.Script("Copy authkeys to "+host+", and start the witness there.", host,
-			run.WriteFile(change.WitnessKeys(conf), next[config.AuthkeysName])+"systemctl enable --now heartbeat-witness\nsync -f /etc"),
-		{Text: "Check that the witness answers.", Run: func(ctx context.Context) error {
-			return c.Await(ctx, 20*time.Second, func() (string, error) {
-				if witness.Reached(conf) {
-					return "", nil
-				}
-				return fmt.Sprintf("the witness does not answer; open UDP port %d on %s", conf.Ext.Quorum.Port, host), nil
-			})
-		}},
-		{Text: "Apply the new files.", Run: func(ctx context.Context) error {
-			if strings.Contains(c.Args[0], "@") {
-				_ = c.Remember(ctx, run.WitnessLogin, c.Args[0]) // Apply reports a disk that cannot be written.
-			}
-			return change.Apply(ctx, c.Session, next, change.Options{})
-		}},
+// removeWitness also replaces those of the operator's values that are only safe with a witness.
+func (c *call) removeWitness(ctx context.Context) error {
+	current, conf, mirrors, err := c.describe(ctx)
+	if err != nil {
+		return err
 	}
+	q := conf.Ext.Quorum
+	if q.Witness == "" {
+		c.Printf("The cluster has no witness.")
+		return nil
+	}
+	before := design.Of(conf, mirrors, "").Reset(append([]string{"no_quorum", "no_quorum_pause"}, design.BootWaits...)...)
+	after := before
+	after.Witness = ""
+	d := design.Diff(before, after)
+	stages, err := c.stages(current, d)
+	if err != nil {
+		return err
+	}
+	if err := c.requireInSync(ctx, before.Mirrors); err != nil {
+		return err
+	}
+	change.Show(c.Session, current, stages[design.Rely])
+	c.nameKept(d)
+	if !conf.HA.FencingConfigured() {
+		c.Printf("Warning: without a witness or a fence device, a failure of all links causes a split brain.")
+	}
+	err = c.Do(ctx, slices.Concat(
+		c.applyStep("Apply the timings that are safe without a witness.", current, stages[design.Prepare]),
+		c.applyStep("Let both nodes do without the witness's vote.", stages[design.Prepare], stages[design.Protect]),
+		[]run.Step{{Text: "Wait until neither node uses the witness.", Run: c.awaitNoQuorum}},
+		c.applyStep("Remove the witness from the files.", stages[design.Protect], stages[design.Rely])))
+	if err == nil && q.HasBucket() {
+		c.Printf("You can now delete %s on both nodes, and the cluster's object in %s.", q.Bucket.Secrets, q.Witness)
+	} else if err == nil {
+		c.Printf("%s still has the cluster's key. If that host exists, delete %s there.", q.Witness, path.Dir(change.WitnessKeys(conf)))
+	}
+	return err
+}
+
+func (c *call) awaitNoQuorum(ctx context.Context) error {
+	for _, node := range c.Nodes {
+		if err := c.AwaitView(ctx, node, time.Minute, func(v cluster.View) (string, error) {
+			if v.Quorum != nil {
+				return node + " still uses the witness", nil
+			}
+			return "", nil
+		}); err != nil {
+			return err
+		}
+	}
+	return nil
 }

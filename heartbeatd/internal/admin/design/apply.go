@@ -1,0 +1,67 @@
+package design
+
+import (
+	"slices"
+	"strings"
+
+	"example.org/classicha.git/heartbeatd/internal/admin/files"
+)
+
+// Read is Of for a set of files, without drbdd.cf.
+func Read(set files.Set, env files.Env) (Cluster, error) {
+	conf, err := set.Config(env)
+	if err != nil {
+		return Cluster{}, err
+	}
+	mirrors, err := set.DRBD(env, env.Heartbeat.Hostname)
+	if err != nil {
+		return Cluster{}, err
+	}
+	return Of(conf, mirrors, ""), nil
+}
+
+// Follow returns next with the settings that follow from what it has gained or lost since old.
+func Follow(old, next files.Set, env files.Env) (files.Set, Difference, error) {
+	before, err := Read(old, env)
+	if err != nil {
+		return nil, Difference{}, err
+	}
+	after, err := Read(next, env)
+	if err != nil {
+		return nil, Difference{}, err
+	}
+	before.Present = after.Present
+	d := Diff(before, after)
+	next, err = Apply(next, env, d.Changes)
+	return next, d, err
+}
+
+// Apply returns a copy of the files with the changes.
+func Apply(set files.Set, env files.Env, changes []Change) (files.Set, error) {
+	e := set.Edit(env)
+	for _, c := range changes {
+		switch {
+		case c.File == DRBDConf:
+			e.SetOption(c.Mirror, c.Section, c.Name, c.Value)
+		case c.Value == "":
+			e.Remove(c.File, c.Name)
+		case c.Have == "":
+			e.Add(c.File, c.Line())
+		default:
+			e.Set(c.File, c.Line())
+		}
+	}
+	next, err := e.Done()
+	if err != nil || !slices.ContainsFunc(changes, func(c Change) bool { return c.Name == BootWaits[0] }) {
+		return next, err
+	}
+	for name, text := range next {
+		next[name] = bootComments.Replace(text)
+	}
+	return next, nil
+}
+
+// bootComments corrects the only comment of hb init that depends on its value.
+var bootComments = strings.NewReplacer(
+	"3;                # "+waitsAtBoot, "3;                # "+asksAtBoot,
+	"0;                # "+asksAtBoot, "0;                # "+waitsAtBoot)

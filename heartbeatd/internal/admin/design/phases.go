@@ -1,0 +1,58 @@
+package design
+
+import (
+	"slices"
+	"time"
+)
+
+// Stage is a part of a Difference that must be in effect on all nodes before the next part begins.
+//
+// The nodes reload one after the other, so they are up to one stage apart. The daemons make that safe within a stage: each
+// node is declared dead by the deadtime that it has announced, and its peer waits for the stop time that it has promised.
+type Stage int
+
+// These are the stages in their order.
+const (
+	Prepare Stage = iota // The cluster stops relying on a protection that will go, and gets what a new one needs.
+	Protect              // Protections come and go.
+	Rely                 // The cluster relies on the new protections, and loses the lines that have no effect any more.
+	PerNode              // drbdd.cf is last, because evict-after needs track_copies.
+)
+
+// Stage returns the changes of one stage.
+func (d Difference) Stage(s Stage) []Change {
+	return slices.DeleteFunc(slices.Clone(d.Changes), func(c Change) bool { return d.stageOf(c) != s })
+}
+
+func (d Difference) stageOf(c Change) Stage {
+	next := d.present.clone()
+	for _, other := range d.Changes {
+		next[other.Key] = other.Value
+	}
+	timings, losesWitness := Rely, d.present[witnessKey] != "" && next[witnessKey] == ""
+	if next.time("deadtime") > d.present.time("deadtime") {
+		timings = Prepare
+	}
+	switch {
+	case c.File == DrbddCF:
+		return PerNode
+	case c.Name == "respawn":
+		return Prepare
+	case c.Name == "keepalive" && d.present.time("keepalive") > time.Second: // A peer that answers rarely would look dead.
+		return Prepare
+	case slices.Contains(timingNames, c.Name), slices.Contains(timeoutNames, c.Name), c.Name == "initdead":
+		return timings
+	case c.Name == "failover_lease" && c.Value != "" && !c.Off(): // The parser compares it with the timings and stonith_delay.
+		if c.Time() > duration(c.Have) {
+			return Prepare
+		}
+		return Rely
+	case slices.Contains(BootWaits, c.Name) && losesWitness:
+		return Prepare
+	case slices.Contains(BootWaits, c.Name) && c.Value == bootWait, c.Name == "failover_lease" && c.Value != "":
+		return Rely
+	case losesWitness && c.Name != "no_quorum" && c.Name != "no_quorum_pause": // The witness line shows that the removal is not finished.
+		return Rely
+	}
+	return Protect
+}

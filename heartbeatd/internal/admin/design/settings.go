@@ -1,0 +1,306 @@
+package design
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"example.org/classicha.git/heartbeatd/config"
+)
+
+// Setting is one line that a cluster should have.
+type Setting struct {
+	Key
+	Value  string
+	Reason string // This says what the line does. It is the comment in the file.
+	Cost   string // This says what happens with the cluster's present value.
+}
+
+// Line returns the line for ha.cf, haext.cf or drbdd.cf.
+func (s Setting) Line() string {
+	if slices.Contains([]string{"witness", "watchdog", "respawn"}, s.Name) { // hb init has never commented on these.
+		return s.Statement(s.Value)
+	}
+	return fmt.Sprintf("%-27s # %s", s.Statement(s.Value), s.Reason)
+}
+
+// Settings are the lines that a cluster should have.
+type Settings []Setting
+
+// Get returns a setting. Its Value is empty if the cluster does not need it.
+func (list Settings) Get(k Key) Setting {
+	if i := slices.IndexFunc(list, func(s Setting) bool { return s.Key == k }); i >= 0 {
+		return list[i]
+	}
+	return Setting{Key: k}
+}
+
+// Time returns the last word of a value as a time.
+func (s Setting) Time() time.Duration {
+	return duration(s.Value[strings.LastIndexByte(s.Value, ' ')+1:])
+}
+
+// These values are the same in every cluster that has them.
+const (
+	Watchdog   = "/dev/watchdog"
+	EvictAfter = "6"
+	Scrub      = "every=30d"
+
+	dopd     = "hacluster " + config.BinDir + "/dopd"
+	outdater = "drbd-peer-outdater"
+	suspend  = "resource-and-stonith"
+	bootWait = "3"
+)
+
+// Settings returns the lines that the cluster should have. The operator's value of a setting does not change that
+// setting, but it changes those that depend on it.
+func (c Cluster) Settings() Settings {
+	b := &builder{Cluster: c, effective: c.Own.clone()}
+	policy, chosen := c.Own[Directive("no_quorum")]
+	b.votes = c.Witness != "" && (!chosen || policy != "" && policy != "ignore")
+	b.arbitrated = b.votes || len(c.Devices) > 0
+	b.timings()
+	b.groups()
+	b.fenceDevices()
+	b.witness()
+	b.mirrors()
+	return b.list
+}
+
+type builder struct {
+	Cluster
+	votes      bool // The witness is used.
+	arbitrated bool // A wrong verdict on the peer cannot create a second owner.
+	effective  Values
+	list       Settings
+}
+
+// set returns the value that is in effect, which may be the operator's.
+func (b *builder) set(k Key, value, reason, cost string) string {
+	b.list = append(b.list, Setting{k, value, reason, cost})
+	if !b.Own.has(k) {
+		b.effective[k] = value
+	}
+	return b.effective[k]
+}
+
+func seconds(d time.Duration) int { return int((d + time.Second - 1) / time.Second) }
+
+// timings are the values of timingNames.
+type timings [3]string
+
+var (
+	plainTimings    = timings{"1", "5", "10"}
+	slowTimings     = timings{"1", "10", "20"}
+	oneLinkTimings  = timings{"0.5", "3", "5"}
+	twoLinksTimings = timings{"0.5", "1.5", "3"}
+)
+
+func (t timings) are(v Values) bool {
+	for i, name := range timingNames {
+		if k := Directive(name); !k.same(t[i], v[k]) {
+			return false
+		}
+	}
+	return true
+}
+
+// timings are short where a wrong verdict is both unlikely and harmless. If the operator has set one of them, the others
+// get the values that fit most settings.
+func (b *builder) timings() {
+	general := plainTimings
+	if b.Slow {
+		general = slowTimings
+	}
+	best := general
+	switch {
+	case b.Slow || !b.arbitrated:
+	case b.Links > 1:
+		best = twoLinksTimings
+	default:
+		best = oneLinkTimings
+	}
+	cost := "the timings do not fit each other"
+	if have, want := b.Present.time("deadtime"), duration(best[2]); have > want {
+		cost = fmt.Sprintf("a failed node is noticed after %g s instead of %g s", have.Seconds(), want.Seconds())
+	} else if have < want {
+		cost = fmt.Sprintf("a node that pauses for %g s is taken for dead", have.Seconds())
+	}
+	reasons := timings{"seconds between heartbeats", "log a warning if a heartbeat is this late", "declare the peer dead after this many seconds without a heartbeat"}
+	keys := Directive("deadtime").family()
+	for i, k := range keys {
+		value := best[i]
+		if slices.ContainsFunc(keys, b.Own.has) && !b.Own.has(k) {
+			value = general[i]
+		}
+		b.set(k, value, reasons[i], cost)
+	}
+
+	initdead, cost := "60", "a peer that boots slowly is taken for dead"
+	if b.votes && best != general && best.are(b.effective) {
+		initdead = "25"
+	} else if deadtime := b.effective.time("deadtime"); deadtime > time.Minute {
+		initdead = strconv.Itoa(2 * seconds(deadtime))
+	}
+	if have := b.Present.time("initdead"); have > duration(initdead) {
+		cost = fmt.Sprintf("a node that boots alone waits %g s instead of %s s", have.Seconds(), initdead)
+	}
+	b.set(Directive("initdead"), initdead, "how long to wait for the peer at startup", cost)
+}
+
+func (b *builder) groups() {
+	b.set(Directive("monitor"), "all", "restart a failed resource; fail over if that does not help, or if the client link is lost",
+		"if a resource without a monitor fails, the cluster neither restarts nor moves it")
+	if b.Nodes <= 2 && !b.Legacy {
+		b.set(Directive("failover"), "per-group", "a failed group moves alone; the other groups stay where they are",
+			"a failed group takes the other groups of its preferred node along")
+	}
+	if b.Clients {
+		b.set(Directive("reset_clients"), "always", "after a failover, waiting clients get a TCP reset and can reconnect",
+			"after a failover, clients that wait for an answer hang until their own timeout")
+	}
+}
+
+func (b *builder) fenceDevices() {
+	if len(b.Devices) == 0 {
+		return
+	}
+	cost := "the nodes may fence each other at the same time"
+	if b.Present.time("stonith_delay") > 5*time.Second {
+		cost = "a node that hangs is fenced later than necessary"
+	}
+	b.set(Directive("stonith_delay"), "5s", "the standby waits before fencing, so the active node wins a fencing race", cost)
+	b.set(Directive("stonith_check"), "1m", "how often each fence device is tested", "a broken fence device may go unnoticed until it is needed")
+	b.set(Directive("stonith_sequence"), "status-off-on", "a network outage starts no race, and a failover does not wait for the power-on",
+		"if the network fails and returns, the nodes may power each other off, and a failover waits for the power-on")
+}
+
+// StopSeconds returns the stop time of no_quorum. It leaves the scripts 15 s, and one more pause that deadtime tolerates.
+func StopSeconds(deadtime time.Duration) int { return 15 + min(seconds(deadtime), 60) }
+
+func (b *builder) witness() {
+	if b.Witness == "" {
+		return
+	}
+	k, stop, cost := Directive("no_quorum"), StopSeconds(b.effective.time("deadtime")), "a node that has lost quorum has less time to stop its services before it reboots"
+	switch have := b.Present[k]; {
+	case have == "freeze":
+		cost = "a failover needs a fence device or the operator"
+	case !strings.HasPrefix(have, "stop"):
+		cost = "the witness is not used"
+	case have == "stop" || seconds(Setting{Value: have}.Time()) > stop:
+		cost = "a failover without fencing begins later than necessary"
+	}
+	policy := b.set(k, fmt.Sprintf("stop %ds", stop), "a node that has lost its peer and the witness's vote stops its services in this time", cost)
+	b.set(witnessKey, b.Witness, "the tie-breaker", "nothing decides between two nodes that have lost contact")
+	if !b.votes {
+		return
+	}
+	b.set(Directive("watchdog"), Watchdog, "reboot a node that hangs", "a node that hangs may still run its services after the peer has taken over")
+	if len(b.Mirrors) > 0 && strings.HasPrefix(policy, "stop") {
+		b.set(Directive("no_quorum_pause"), "yes", "pause the services during a network outage, instead of rebooting", "if the whole network fails, the active node reboots")
+	}
+}
+
+const staleCopyCost = "if the replication link fails, writes do not wait until dopd has recorded that the standby's copy is stale"
+
+func (b *builder) mirrors() {
+	if len(b.Mirrors) == 0 {
+		return
+	}
+	hasDopd := b.set(Directive("respawn"), dopd, "dopd answers DRBD's fence-peer handler", staleCopyCost) != ""
+	tracks := b.arbitrated && b.Nodes <= 2
+	if tracks {
+		tracks = b.set(Directive("track_copies"), "yes", "the active node can continue without the standby's disk and drbdd",
+			"if the standby's disk or drbdd hangs, writes on the active node stay suspended") == "yes"
+	}
+	anySuspends := false
+	for _, mirror := range b.Mirrors {
+		suspends := b.fencing(mirror, hasDopd)
+		anySuspends = anySuspends || suspends
+		b.bootWaits(mirror, b.votes && tracks && suspends)
+		b.timeouts(mirror)
+		b.set(scrubKey(mirror), Scrub, "check and repair both disks", "a bad sector is found only when it is read, and by then the other copy may be bad too")
+	}
+	if b.Witness == "" && tracks && anySuspends && !b.Slow && !slices.ContainsFunc(b.Devices, mayFenceGuest) {
+		ha := &config.HA{Deadtime: b.effective.time("deadtime"), Keepalive: b.effective.time("keepalive")}
+		lease := config.AdvisedLease(ha, &config.Ext{StonithDelay: b.effective.time("stonith_delay")})
+		cost := "if the standby loses power together with its fence device, writes on the active node stay suspended"
+		if b.Present.time("failover_lease") > 0 {
+			cost = "the lease does not fit the timings, so writes resume late or a slow fence device prevents the failover"
+		}
+		b.set(Directive("failover_lease"), fmt.Sprintf("%ds", lease/time.Second), "the standby must fence in this time; then the active node continues even if it cannot fence", cost)
+	}
+	b.set(evictKey, EvictAfter, "continue without a hung disk or link", "if either disk hangs or is very slow, or the replication link is very slow, writes wait for it")
+}
+
+// mayFenceGuest reports whether a device is not known to be a BMC or a PDU. The clock of a paused virtual machine may
+// stop, and its lease would then end too late.
+func mayFenceGuest(device string) bool {
+	hardware := []string{"ipmilan", "redfish", "idrac", "drac", "ilo", "imm", "amt", "apc", "eaton", "raritan", "wti"}
+	return !slices.ContainsFunc(hardware, func(name string) bool { return strings.HasPrefix(device, "fence_"+name) })
+}
+
+// fencing reports whether the mirror suspends its writes until dopd answers. If the peer has failed, dopd can answer only
+// after deadtime, stonith_delay and the fence operation. An earlier timeout would leave writes suspended.
+func (b *builder) fencing(mirror string, hasDopd bool) (suspends bool) {
+	const fenceTime, least = 15 * time.Second, 30 * time.Second
+	wait := max(b.effective.time("deadtime")+b.effective.time("stonith_delay")+fenceTime, least)
+	k, cost := Option(mirror, "fence-peer"), staleCopyCost
+	if strings.Contains(b.Present[k], outdater) {
+		cost = "writes stay suspended if the handler gives up before the peer is fenced"
+	}
+	handler := b.set(k, fmt.Sprintf("%s/%s -t %d", config.BinDir, outdater, wait/time.Second), "ask dopd when replication breaks", cost)
+	if !hasDopd || !strings.Contains(handler, outdater) {
+		return false
+	}
+	k, policy, cost := Option(mirror, "fencing"), "resource-only", staleCopyCost
+	if b.arbitrated {
+		policy = suspend
+	} else if b.Present[k] == suspend {
+		cost = "writes are suspended when replication breaks, although nothing can fence the peer"
+	}
+	return b.set(k, policy, "when replication breaks, dopd outdates or fences the peer", cost) == suspend
+}
+
+const (
+	waitsAtBoot = "at boot, wait for the peer, which may have newer data"
+	asksAtBoot  = "at boot, heartbeat asks the witness whether this copy is current"
+)
+
+// bootWaits are short only if a node that boots alone can find out whether its copy is current.
+func (b *builder) bootWaits(mirror string, knows bool) {
+	values, reason := []string{"0", "120", "120"}, waitsAtBoot
+	if knows {
+		values, reason = []string{bootWait, bootWait, bootWait}, asksAtBoot
+	}
+	for i, name := range BootWaits {
+		k, cost := Option(mirror, name), "if only one node returns from a power cut of both, it waits for its peer"
+		if have, want := duration(b.Present[k]), duration(values[i]); have > 0 && (want == 0 || have < want) {
+			cost = "a node that boots alone does not wait for its peer, and may serve old data"
+		} else if !knows {
+			cost = "a node that reboots while its peer is down waits for that peer"
+		}
+		b.set(k, values[i], reason, cost)
+		if !knows {
+			reason = "but not for long if the peer was already missing"
+		}
+	}
+}
+
+// timeouts keeps DRBD's timeout within the range in which a commit may wait for a retransmission.
+func (b *builder) timeouts(mirror string) {
+	limit := min(max(seconds(b.effective.time("deadtime")/2), 3), 30)
+	k, cost := Option(mirror, "timeout"), "a short loss of packets disconnects the mirror"
+	if have, _ := strconv.Atoi(k.inEffect(b.Present[k])); have >= 10*limit {
+		cost = "if the standby or the replication link fails, writes wait longer than necessary"
+	}
+	b.set(k, strconv.Itoa(10*limit), "in tenths of a second; see also evict-after in drbdd.cf(5)", cost)
+	b.set(Option(mirror, "ping-int"), strconv.Itoa(limit+1), "a silent peer is dropped after this many seconds", cost)
+	b.set(Option(mirror, "connect-int"), strconv.Itoa(limit+1), "seconds between attempts to connect", cost)
+	if b.Slow {
+		b.set(Option(mirror, "ping-timeout"), "30", "in tenths of a second", "a short pause of the peer disconnects the mirror")
+	}
+}

@@ -1,0 +1,31 @@
+package setup
+
+import (
+	"strings"
+
+	"example.org/classicha.git/heartbeatd/internal/admin/design"
+)
+
+// arbitrated reports whether the answers name a fence device or a witness.
+func (a *Answers) arbitrated() bool { return len(a.Devices) > 0 || a.Witness != "" }
+
+// settings returns the settings of the cluster that the answers describe. The lines of --set are the operator's values.
+func (a *Answers) settings() design.Settings {
+	c := design.Cluster{Nodes: len(a.Nodes), Links: a.linkCount(), Witness: a.Witness, Slow: a.Slow, Own: design.Values{},
+		Clients: a.Address != "" || len(a.Groups) > 0, Legacy: a.sets("auto_failback", "legacy")}
+	for _, d := range a.Devices {
+		c.Devices = append(c.Devices, d.Type)
+	}
+	if a.Disk != "" {
+		c.Mirrors = []string{a.Slot.Resource()}
+	}
+	for _, l := range a.Lines {
+		text, _, _ := strings.Cut(l.Text, "#")
+		if words := strings.Fields(strings.ToLower(text)); l.Once {
+			c.Own[design.Directive(l.name())] = strings.Join(words[1:], " ")
+		} else if l.name() == "stonith_host" && len(words) > 2 {
+			c.Devices = append(c.Devices, words[2])
+		}
+	}
+	return c.Settings()
+}
