@@ -31,6 +31,15 @@ func (r Resource) Spec() catalog.Spec {
 	return catalog.Describe(r.Script, r.Args, nil)
 }
 
+// ParseResource parses one word of haresources as the daemon would, which also corrects its letter case.
+func ParseResource(word string, env Env) Resource {
+	h, _ := ParseHaresources(HaresourcesName, []byte("node "+word+"\n"), []string{"node"}, env)
+	if len(h.Groups) == 0 || len(h.Groups[0].Resources) == 0 {
+		return Resource{Raw: word}
+	}
+	return h.Groups[0].Resources[0]
+}
+
 func takesAddress(script string) bool {
 	return catalog.Describe(script, nil, nil).Has(catalog.TakesAddress)
 }

@@ -253,6 +253,7 @@ func (d *Daemon) start(sched rt.Status) error {
 	}
 	if !d.opt.noManage {
 		d.startBackups()
+		go d.watchStopNote() // The daemon's end does not wait for it, since the state directory may hang.
 	}
 	d.clients = newClients(d)
 	d.onExit(exitEndpoints, "client API", func() { _ = d.clients.Close() })

@@ -89,7 +89,7 @@ echo Alias=bind9.service >named.service; cd ..; touch init.d/old resource.d/own;
 		"app.socket::a": "app@a.socket", "app::a/b": "app@a-b.service", "bind9": "named.service",
 		"old": "/init.d/old old.service", "own::x": "/resource.d/own x", "absent": "/resource.d/absent absent.service",
 	} {
-		target := locate(storage.ResourceOf(word, env), resource.Options{HaDir: dir, InitDir: dir + "/init.d", UnitDirs: []string{dir + "/units"}, SystemdDir: dir + "/none"})
+		target := locate(config.ParseResource(word, env), resource.Options{HaDir: dir, InitDir: dir + "/init.d", UnitDirs: []string{dir + "/units"}, SystemdDir: dir + "/none"})
 		if got := strings.TrimPrefix(strings.TrimSpace(strings.Join(append(target.Script, target.Unit), " ")), dir); got != want {
 			t.Errorf("%s is %q, want %q", word, got, want)
 		}

@@ -43,7 +43,7 @@ type Survey interface {
 }
 
 func (l *local) Locate(word string) storage.Target {
-	return locate(storage.ResourceOf(word, l.Env()), resource.Options{HaDir: l.dir, InitDir: systemd.InitDir, UnitDirs: systemd.Dirs})
+	return locate(config.ParseResource(word, l.Env()), resource.Options{HaDir: l.dir, InitDir: systemd.InitDir, UnitDirs: systemd.Dirs})
 }
 
 func locate(r config.Resource, o resource.Options) storage.Target {

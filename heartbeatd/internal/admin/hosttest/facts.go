@@ -7,6 +7,7 @@ import (
 	"net/netip"
 	"slices"
 
+	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/internal/admin/host"
 	"example.org/classicha.git/heartbeatd/internal/admin/storage"
 	"example.org/classicha.git/heartbeatd/internal/services"
@@ -147,7 +148,7 @@ func (h *twin) ProbeUDP(ctx context.Context, _ netip.AddrPort) error {
 }
 
 func (h *twin) Locate(word string) storage.Target {
-	r := storage.ResourceOf(word, h.Env())
+	r := config.ParseResource(word, h.Env())
 	return storage.NewTarget(r, "", systemd.UnitName(r.Script, r.Args))
 }
 

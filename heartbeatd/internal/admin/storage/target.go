@@ -20,15 +20,6 @@ type Target struct {
 	Programs string   // This pattern must match the same paths on all nodes.
 }
 
-// ResourceOf parses a word as the daemon would, which also corrects its letter case.
-func ResourceOf(word string, env config.Env) config.Resource {
-	h, _ := config.ParseHaresources(config.HaresourcesName, []byte("node "+word+"\n"), []string{"node"}, env)
-	if len(h.Groups) == 0 || len(h.Groups[0].Resources) == 0 {
-		return config.Resource{Raw: word}
-	}
-	return h.Groups[0].Resources[0]
-}
-
 // NewTarget adds what is known about a stock service. script and unit may be empty.
 func NewTarget(r config.Resource, script, unit string) Target {
 	t := Target{Unit: unit}

@@ -1,0 +1,19 @@
+package run
+
+import (
+	"context"
+	"strings"
+
+	"example.org/classicha.git/heartbeatd/internal/status/stopnote"
+)
+
+// NoteStop precedes the stop of a service that no group will then run. If the verb ends before ForgetStop, the daemons
+// report the service as down. It fills in Verb and Node.
+func (s *Session) NoteStop(ctx context.Context, n stopnote.Note) error {
+	words := strings.Fields(s.Title)
+	n.Verb, n.Node = strings.Join(words[:min(len(words), 2)], " "), s.Local
+	return s.Remember(ctx, stopnote.Record, n)
+}
+
+// ForgetStop follows the start of that service, by the cluster or without it.
+func (s *Session) ForgetStop(ctx context.Context) error { return s.Remember(ctx, stopnote.Record, nil) }
