@@ -141,7 +141,6 @@ func TestResyncAfterCrashOfTheSource(t *testing.T) {
 			a.request(replica.Write, 1, 9)
 			a.boot(7, replica.NewMinor{}, &chunksum.Set{})
 		}, outcome{onSource: 1, onTarget: 1}},
-		"target cannot save": {'A', 3, func(a *content) { a.peer.content.saved = nil; rebooted(a) }, outcome{onSource: 3, undecided: 3}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			a, b := scrubbedPair(t, func(s *timedSetup) { s.net.Protocol = c.protocol })
@@ -167,6 +166,20 @@ func TestReadWaitsForTheRepairThatUndoesAWrite(t *testing.T) {
 	wantEqual(t, "data", a.read(0, 3), []byte{1, 1, 1})
 	a.pair.awaitSync()
 	wantHealthy(t, a, b)
+}
+
+// The difference may be a write that only one disk has, so the target must not become UpToDate with it.
+func TestResyncWaitsUntilTheTargetCanSaveItsCopy(t *testing.T) {
+	a, b := scrubbedPair(t, func(s *timedSetup) { s.net.Protocol = 'A' })
+	a.spoil(3)
+	b.saved = nil
+	a.crash(replica.NewMinor{})
+	a.command(replica.Connect{Options: a.pair.net})
+	a.pair.run(time.Minute)
+	wantEqual(t, "disk and replaced blocks", []any{b.volume().Disk, b.spoiled()}, []any{wire.Inconsistent, 0})
+	b.saved = map[uint64]byte{}
+	a.pair.run(time.Minute)
+	wantEqual(t, "disk, replaced and saved blocks", []any{b.volume().Disk, b.spoiled(), len(b.saved)}, []any{wire.UpToDate, 3, 3})
 }
 
 // Both nodes have lost power. Only the checksums from before that show that the target's copy is not damaged.

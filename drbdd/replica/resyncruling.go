@@ -2,6 +2,7 @@ package replica
 
 import (
 	"slices"
+	"time"
 
 	"example.org/classicha.git/drbdd/internal/chunksum"
 	"example.org/classicha.git/drbdd/metadata"
@@ -22,8 +23,11 @@ const (
 type targetCheck struct {
 	confirmed chunksum.Set // The resync does not change what these chunks should contain, so they keep their checksums.
 	disputed  chunksum.Set
-	counted   bool // Every chunk has been requested once, so disputed is complete.
+	counted   bool      // Every chunk has been requested once, so disputed is complete.
+	nextSave  time.Time // After a failure, no block is saved before this time.
 }
+
+const saveRetry = 10 * time.Second
 
 // disputes reports whether a request touches a disputed chunk.
 func (c *targetCheck) disputes(x *rsBlock) bool {
@@ -123,12 +127,6 @@ func (t *syncTarget) rule(chunk uint64, source, own *chunkReport, answer func(ru
 		Unreadable: wrong == 0, Source: chunksum.Matching, Own: source.History, Peer: own.History,
 		Differing: c.disputed.Count(), Limit: chunksum.DefaultLimit,
 	}.Refusal()
-	keep := func() {
-		if b.sums.history(chunk) == own.History { // Otherwise a write has arrived, and the source ignores the ruling too.
-			b.keepBoth(chunk, wrong)
-		}
-		answer(ruleKeep)
-	}
 	switch {
 	case wrong != 0 && !c.counted:
 		answer(rulePostpone)
@@ -138,13 +136,31 @@ func (t *syncTarget) rule(chunk uint64, source, own *chunkReport, answer func(ru
 		answer(ruleCopy)
 	case expired || source.History == chunksum.Interrupted || source.History == chunksum.Unconfirmed:
 		// The difference may be a write that was in flight. Applications can come to rely on it, so both disks need it.
-		t.saveRuns(chunk, wrong, &source.Copy, func() {
-			b.scrub.noteUnexplained()
-			answer(ruleCopy)
-		}, keep)
+		t.saveAndCopy(chunk, wrong, &source.Copy, answer)
 	default:
-		keep()
+		if b.sums.history(chunk) == own.History { // Otherwise a write has arrived, and the source ignores the ruling too.
+			b.keepBoth(chunk, wrong)
+		}
+		answer(ruleKeep)
 	}
+}
+
+// saveAndCopy lets the source replace a mask of blocks once they are saved. Until that succeeds, the resync does not
+// end: two UpToDate disks must not differ in a write on which applications may rely.
+func (t *syncTarget) saveAndCopy(chunk, blocks uint64, source *chunksum.Copy, answer func(ruling)) {
+	r := t.v.r
+	if r.now.Before(t.check.nextSave) {
+		r.after(time.Second, t.scope.do(func() { answer(rulePostpone) }))
+		return
+	}
+	t.saveRuns(chunk, blocks, source, func() {
+		t.disk.scrub.noteUnexplained()
+		answer(ruleCopy)
+	}, func() {
+		t.v.logf(Alert, "resync: it cannot finish until the chunk at sector %d has been saved; make room in the state directory of drbdd", chunk*chunkSectors)
+		t.check.nextSave = r.now.Add(saveRetry)
+		answer(rulePostpone)
+	})
 }
 
 // noteUnexplained counts a chunk as changed without a write, so that the status warns until the next scrub.
