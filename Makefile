@@ -192,8 +192,9 @@ units:
 	$(SYSTEM) INSTALL_SYSTEMD=1 $(GOTEST) -count=1 -timeout 20m -v -run 'TestUnits|TestServices$$|TestMonitoredServices$$|TestMachines$$' ./tests/install
 
 # life: a cluster from one server to two and back, with the verbs of hb. KILL=yes kills each verb in each step and repeats it.
+# UPDATE=yes rewrites the golden files of the plans and their results.
 life:
-	$(SYSTEM) INSTALL_SYSTEMD=1 LIFE_KILL=$(KILL) $(GOTEST) -timeout 60m -v -run '^TestLife' ./tests/install
+	$(SYSTEM) INSTALL_SYSTEMD=1 LIFE_KILL=$(KILL) $(GOTEST) -timeout 60m -v -run '^TestLife' ./tests/install $(if $(UPDATE),-update)
 
 # vm: the guide to virtual machines, and then faults. ROUNDS=1 runs only the quick cases.
 vm:

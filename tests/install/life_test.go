@@ -124,7 +124,7 @@ func (l *life) controlGroup() {
 	l.want(l.hbExits(1, "serv-a", "rolling 'hb stop postgresql -y'"), "serv-b: hb stop: another hb command is running on serv-a", "not touched")
 	l.sh("serv-b", `sh -c 'echo $$; exec hb stop mariadb -y' | { read pid; grep -qF '[2]'; kill -9 $pid; }`)
 	l.want(l.sh("serv-a", "hb status -v | tr -s ' \n' ' '"), "WARNING", "was interrupted; it began on serv-b")
-	l.hb("serv-b", "stop mariadb")
+	l.sh("serv-b", "hb stop mariadb -y") // Its plan depends on the moment of the kill, so it is not recorded.
 	l.exits(1, "serv-a", "hb status | grep began")
 	l.exits(1, "serv-a", "pidof mariadbd || ssh serv-b pidof mariadbd")
 	l.want(l.sh("serv-a", "hb status"), "stopped on purpose")

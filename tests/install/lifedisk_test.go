@@ -19,12 +19,17 @@ func (l *life) growDisk() {
 	}
 	before := size()
 	online, _ := unix.PrctlRetInt(unix.PR_CAPBSET_READ, unix.CAP_SYS_RESOURCE, 0, 0, 0)
-	l.step("a larger disk", func() {
+	name := "a larger disk"
+	if online == 1 {
+		name = "a larger disk and file system"
+	}
+	l.step(name, func() {
 		noError(l.t, l.Event("the disk of serv-a grows"))
 		l.want(l.hbExits(1, "serv-b", "disk grow postgresql"), "/dev/sdb on serv-b has only")
 		noError(l.t, l.Event("the disk of serv-b grows"))
 		if online == 1 {
 			l.hb("serv-b", "disk grow postgresql")
+			l.plans = "" // CI lacks this capability, so it could not keep these plans up to date.
 		} else {
 			l.want(l.hbExits(1, "serv-b", "disk grow postgresql"), "hb stop postgresql")
 		}

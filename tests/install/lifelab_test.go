@@ -19,6 +19,8 @@ type life struct {
 	*machines.Site
 	t       *testing.T
 	clients map[string]string // the command of each service's client
+	plans   string            // of the verbs in this step
+	files   serverFiles       // as they were before this step
 }
 
 // longestPause is how long a commit may wait in a step that must not interrupt its service.
@@ -31,7 +33,8 @@ func newLife(t *testing.T) *life {
 		noError(t, err)
 		image.Write("/usr/local/bin/"+name, string(text), 0o755)
 	}
-	l := &life{machines.NewSite(t, image, machines.SiteOptions{Witness: true, SpareDisks: true}), t, map[string]string{}}
+	l := &life{Site: machines.NewSite(t, image, machines.SiteOptions{Witness: true, SpareDisks: true}), t: t, clients: map[string]string{}}
+	l.files = l.readFiles()
 	t.Cleanup(func() { l.Report("life") })
 	return l
 }
@@ -51,6 +54,8 @@ func (l *life) sh(machine, script string) string {
 	return l.exits(0, machine, script)
 }
 
+func killing() bool { return os.Getenv("LIFE_KILL") != "" }
+
 // hb runs a verb that must succeed. With LIFE_KILL, it is killed in each of its steps and run again.
 func (l *life) hb(node, args string) string {
 	l.t.Helper()
@@ -60,10 +65,11 @@ func (l *life) hb(node, args string) string {
 func (l *life) hbExits(code int, node, args string) string {
 	l.t.Helper()
 	command := "hb " + args + " -y"
-	if os.Getenv("LIFE_KILL") != "" && code != 1 {
+	if killing() && code != 1 {
 		command = "life-kill.sh " + command
 	}
 	out := l.exits(code, node, command)
+	l.recordPlan(node, args, out)
 	l.t.Logf("%s# hb %s (killed %d times)", node, args, strings.Count(out, "--- killed"))
 	if os.Getenv("HB_LOGS") != "" {
 		l.t.Log(out)
@@ -125,6 +131,7 @@ func (l *life) step(name string, run func(), interrupted ...string) {
 		report += fmt.Sprintf("; %s paused %.1f s and has all %d rows", service, pause.Seconds(), l.checkRows(service, log))
 	}
 	l.t.Log(report)
+	l.compareGolden(name)
 	for _, m := range l.Nodes() {
 		if resets := m.Resets(); len(resets) > 0 {
 			l.t.Fatalf("%s was reset: %v", m.Name(), resets)
