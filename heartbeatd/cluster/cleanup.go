@@ -16,7 +16,7 @@ type (
 	// Cleanup is hb_cleanup: failures and marks are forgotten, here and on the other nodes.
 	Cleanup struct {
 		ID       uint64
-		Resource string // a word of haresources, its script's name, or the name of a group; "" is all
+		Resource string // a word of haresources, its script's name, or any other word for a group; "" is all
 	}
 
 	// CleanupDone answers a Cleanup.
@@ -34,12 +34,28 @@ func (Cleanup) event()      {}
 func (CleanupDone) action() {}
 
 func (n *Node) cleanup(ev Cleanup) {
-	words := n.cfg.resourcesMeant(n.cfg.Secrets.Resolve(ev.Resource))
+	words := n.cfg.cleanupWords(n.cfg.Secrets.Resolve(ev.Resource))
 	done := CleanupDone{ID: ev.ID, Unknown: len(words) == 0}
 	for _, word := range words {
 		done.Forgotten = append(done.Forgotten, mapList(n.forgetEverywhere(word), exportForgotten)...)
 	}
 	n.do(done)
+}
+
+// cleanupWords returns the resources that the operand of hb_cleanup stands for. A resource or a script stands only for
+// itself, unless it is also the name of a group. Any other word for a group stands for all of its resources.
+func (c *Config) cleanupWords(typed string) (words []string) {
+	meant := func(resource string) bool { return model.Means(typed, resource) }
+	if typed == "" || slices.ContainsFunc(c.Groups, func(g Group) bool { return slices.ContainsFunc(g.Resources, meant) }) {
+		words = []string{typed}
+	}
+	views := mapList(c.Groups, func(g Group) GroupView {
+		return GroupView{Name: g.Name, Home: g.Home, Key: g.Key, Resources: g.Resources}
+	})
+	if i, err := FindGroup(views, typed); err == nil && (words == nil || c.Groups[i].Name == typed) {
+		words = append(words, slices.DeleteFunc(slices.Clone(c.Groups[i].Resources), meant)...)
+	}
+	return words
 }
 
 // forgetEverywhere drops the failures of a resource here, and asks the other nodes to do the same.

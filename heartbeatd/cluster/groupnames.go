@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"example.org/classicha.git/heartbeatd/cluster/internal/model"
+	"example.org/classicha.git/heartbeatd/config"
 )
 
 // This file puts the names that haext.cf gives to groups into texts for operators. The core, the wire and the state files
@@ -113,19 +114,10 @@ func (v *View) NameGroups() {
 	}
 }
 
-// resourcesMeant returns the words that an argument of hb_cleanup stands for: the resources of the group with that name,
-// and the argument itself if it is a resource or empty.
-func (c *Config) resourcesMeant(typed string) (words []string) {
-	for _, g := range c.Groups {
-		if slices.ContainsFunc(g.Resources, func(r string) bool { return model.Means(typed, r) }) {
-			words = []string{typed}
-		}
-	}
-	if typed == "" {
-		return []string{typed}
-	}
-	if i := slices.IndexFunc(c.Groups, func(g Group) bool { return g.Name == typed }); i >= 0 {
-		words = append(words, slices.DeleteFunc(slices.Clone(c.Groups[i].Resources), func(r string) bool { return model.Means(typed, r) })...)
-	}
-	return words
+// FindGroup is config.FindGroup for the groups of a view.
+func FindGroup(views []GroupView, word string) (int, error) {
+	return config.FindGroup(mapList(views, func(g GroupView) config.Group {
+		resources := mapList(g.Resources, func(word string) config.Resource { return config.Resource{Raw: word} })
+		return config.Group{Name: g.Name, Home: g.Home, Key: g.Key, Resources: resources}
+	}), word)
 }

@@ -32,11 +32,13 @@ func TestGroupNamesInTexts(t *testing.T) {
 }
 
 func TestCleanupTakesGroupName(t *testing.T) {
-	c := Config{Groups: []Group{{Name: "db", Resources: []string{"drbddisk::r0", "pg"}}, {Name: "web", Resources: []string{"10.0.0.3", "web"}}}}
+	c := Config{Groups: []Group{{Name: "db", Resources: []string{"drbddisk::r0", "pg"}}, {Name: "web", Resources: []string{"10.0.0.3", "web"}},
+		{Resources: []string{"10.0.0.4/24", "mail"}}}}
 	for typed, want := range map[string][]string{
-		"db": {"drbddisk::r0", "pg"}, "web": {"web", "10.0.0.3"}, "drbddisk::r0": {"drbddisk::r0"}, "": {""}, "nothing": nil,
+		"db": {"drbddisk::r0", "pg"}, "web": {"web", "10.0.0.3"}, "drbddisk::r0": {"drbddisk::r0"}, "": {""}, "nothing": nil, "r0": {"drbddisk::r0", "pg"},
+		"10.0.0.3": {"10.0.0.3"}, "10.0.0.4": {"10.0.0.4/24", "mail"},
 	} {
-		if got := c.resourcesMeant(typed); !slices.Equal(got, want) {
+		if got := c.cleanupWords(typed); !slices.Equal(got, want) {
 			t.Errorf("hb_cleanup %s means %q, want %q", typed, got, want)
 		}
 	}

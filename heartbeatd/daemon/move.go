@@ -15,7 +15,7 @@ func (d *Daemon) moveGroup(ctx context.Context, args []string) error {
 	if d.conf.Resources == nil {
 		return errors.New("heartbeat manages no groups")
 	}
-	group, err := d.conf.Resources.GroupCalled(d.secrets.Resolve(args[1]))
+	group, err := d.conf.FindGroup(d.secrets.Resolve(args[1]))
 	if err != nil {
 		return errors.New(d.secrets.Text(err.Error()))
 	}

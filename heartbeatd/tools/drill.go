@@ -38,7 +38,7 @@ var drillOptions = getopt.Table{
 var drillUsageText = `usage: hb_drill [--url=URL | --tcp=[HOST:]PORT] [--wait=TIME] [--back] [-y] [GROUP]
        hb_drill --standby [--forget] [GROUP]
 Tests a switchover. Run it on the standby: this node takes a group over from the peer and reports the outage.
-Without -y, hb_drill only checks that the cluster is ready. GROUP is a group's name in haext.cf, or its first resource.
+Without -y, hb_drill only checks that the cluster is ready. GROUP is a group's name, or a resource or virtual IP that only it has.
 With --standby, nothing moves: this node starts and checks an isolated copy of the group on a snapshot of its data.
 
 ` + drillOptions.Help(24) + `
@@ -158,14 +158,14 @@ func (d *drill) prepare(v cluster.View) bool {
 		return false
 	}
 	d.group = publicName(d.group)
-	i := slices.IndexFunc(v.Groups, func(g cluster.GroupView) bool { return isCalled(g, d.group) })
+	i, err := cluster.FindGroup(v.Groups, d.group)
 	switch {
 	case d.group == "" && len(v.Groups) == 1:
 		i = 0
-	case i < 0 && d.group == "":
+	case d.group == "":
 		return no("name the group to switch over; the groups are %s", groupLabels(&v))
-	case i < 0:
-		return no("unknown group %q; the groups are %s", d.group, groupLabels(&v))
+	case err != nil:
+		return no("%v", err)
 	}
 	g := v.Groups[i]
 	d.group = g.Label()

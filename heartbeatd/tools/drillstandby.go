@@ -86,10 +86,7 @@ func (d *drill) standbyGroup(v cluster.View, c *config.Config) (int, error) {
 	case d.group == "":
 		return 0, fmt.Errorf("name the group; the groups are %s", groupLabels(&v))
 	}
-	if i := slices.IndexFunc(v.Groups, func(g cluster.GroupView) bool { return g.Home+"/"+g.Key == d.group }); i >= 0 {
-		return i, nil
-	}
-	return c.Resources.GroupCalled(secrets.Resolve(d.group))
+	return c.FindGroup(d.group)
 }
 
 func (d *drill) standbyObstacle(ctx context.Context, group int) string {

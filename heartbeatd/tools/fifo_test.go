@@ -45,7 +45,7 @@ func fifoReader(t *testing.T) (read func() string) {
 // heartbeat-behaviour 4, and the texts of the original scripts.
 func TestFIFOCommands(t *testing.T) {
 	read := fifoReader(t)
-	const groupUsage = " GROUP   (a group's name in haext.cf, or its first resource)\n    --force moves groups even to a node that is known to be unfit\n"
+	const groupUsage = " GROUP   (a group's name, or a resource or virtual IP that only it has)\n    --force moves groups even to a node that is known to be unfit\n"
 	const standbyUsage = "/usr/share/heartbeat/hb_standby [all|foreign|local|failback]\n/usr/share/heartbeat/hb_standby" + groupUsage
 	const takeoverUsage = "/usr/share/heartbeat/hb_takeover [all|foreign|local|failback]\n/usr/share/heartbeat/hb_takeover" + groupUsage +
 		"/usr/share/heartbeat/hb_takeover --off NODE   (declares that the unreachable NODE is powered off)\n    --force takes over even if that loses acknowledged writes\n"

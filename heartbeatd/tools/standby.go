@@ -129,7 +129,7 @@ func classArgument(name string, args []string, stdout, stderr io.Writer) (class 
 	}
 	fmt.Fprintln(stdout, "usage:")
 	_, _ = fmt.Fprintf(stderr, "%s [%s]\n", prog, strings.Join(holdClasses, "|"))
-	_, _ = fmt.Fprintf(stderr, "%s GROUP   (a group's name in haext.cf, or its first resource)\n    --force moves groups even to a node that is known to be unfit\n", prog)
+	_, _ = fmt.Fprintf(stderr, "%s GROUP   (a group's name, or a resource or virtual IP that only it has)\n    --force moves groups even to a node that is known to be unfit\n", prog)
 	if name == "hb_takeover" {
 		_, _ = fmt.Fprintf(stderr, "%s --off NODE   (declares that the unreachable NODE is powered off)\n    --force takes over even if that loses acknowledged writes\n", prog)
 	}

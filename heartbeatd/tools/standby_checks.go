@@ -57,10 +57,14 @@ func (s switchover) judge(v cluster.View, what string, stderr io.Writer) error {
 
 // meant returns the groups that a class or a name selects.
 func (s switchover) meant(v cluster.View, what string) []cluster.GroupView {
-	return slices.DeleteFunc(slices.Clone(v.Groups), func(g cluster.GroupView) bool {
-		if !slices.Contains(holdClasses, what) {
-			return !isCalled(g, what)
+	if !slices.Contains(holdClasses, what) {
+		i, err := cluster.FindGroup(v.Groups, what)
+		if err != nil {
+			return nil
 		}
+		return []cluster.GroupView{v.Groups[i]}
+	}
+	return slices.DeleteFunc(slices.Clone(v.Groups), func(g cluster.GroupView) bool {
 		all := what == "all" || what == "failback" && s.toThisNode
 		return !all && (what == "local") != (g.Home == v.Node)
 	})

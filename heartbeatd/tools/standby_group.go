@@ -3,7 +3,6 @@ package tools
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"os"
 	"slices"
@@ -13,6 +12,7 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/daemon/ctl"
+	"example.org/classicha.git/internal/redact"
 )
 
 // namesGroup reports whether the arguments of hb_standby or hb_takeover are meant as the name of a group.
@@ -29,13 +29,15 @@ func moveGroup(request switchover, word string, stdout, stderr io.Writer) int {
 	if errors.Is(err, context.DeadlineExceeded) || errors.Is(err, os.ErrDeadlineExceeded) {
 		return fail(stderr, command, errors.New("heartbeat does not answer on this node; it may be hung, see hb_mon on the peer"))
 	}
-	if err == nil && !hasGroup(&v, publicName(word)) {
-		err = fmt.Errorf("unknown group %q; the groups are %s", publicName(word), groupLabels(&v))
+	group := 0
+	if err == nil {
+		group, err = cluster.FindGroup(v.Groups, publicName(word))
 	}
 	if err != nil {
 		classArgument(command, []string{publicName(word)}, stdout, stderr)
 		return fail(stderr, command, err)
 	}
+	word = plainestWord(v.Groups, group, word)
 	if err := request.check(publicName(word), stderr); err != nil {
 		return fail(stderr, command, err)
 	}
@@ -56,13 +58,15 @@ func requestMove(ctx context.Context, socket, group string, here bool) error {
 	return ctl.Do(ctx, socket, nil, "move", direction, group)
 }
 
-// isCalled reports whether a word is the name of a group, its key, or NODE/KEY.
-func isCalled(g cluster.GroupView, word string) bool {
-	return g.Key == word || g.Label() == word || g.Home+"/"+g.Key == word
-}
-
-func hasGroup(v *cluster.View, word string) bool {
-	return slices.ContainsFunc(v.Groups, func(g cluster.GroupView) bool { return isCalled(g, word) })
+// plainestWord prefers the words for a group that a running daemon of an older release knows too.
+func plainestWord(groups []cluster.GroupView, group int, typed string) string {
+	g := groups[group]
+	for _, word := range []string{g.Name, g.Key, g.Home + "/" + g.Key} {
+		if i, err := cluster.FindGroup(groups, word); err == nil && i == group && !strings.Contains(word, redact.Mark) {
+			return word
+		}
+	}
+	return typed
 }
 
 func groupLabels(v *cluster.View) string {

@@ -20,7 +20,7 @@ var pure = []string{
 	"heartbeatd/internal/backup", "heartbeatd/internal/announce", "heartbeatd/internal/announce/tsigkey", "heartbeatd/internal/seal",
 	"heartbeatd/cluster/internal/transport", "heartbeatd/cluster/internal/holdings", "heartbeatd/internal/plan",
 	"heartbeatd/cluster/internal/drbdhint", "heartbeatd/cluster/internal/encryption", "heartbeatd/cluster/internal/maintenance",
-	"heartbeatd/internal/admin/design", "heartbeatd/internal/admin/files", "heartbeatd/internal/admin/edit",
+	"heartbeatd/internal/admin/design", "heartbeatd/internal/admin/files",
 	"heartbeatd/cluster/internal/apiclient", "heartbeatd/cluster/internal/carrier", "heartbeatd/cluster/internal/clone",
 	"heartbeatd/cluster/internal/failedops", "heartbeatd/cluster/internal/filecompare", "heartbeatd/cluster/internal/ipfail",
 	"heartbeatd/cluster/internal/linkhealth", "heartbeatd/cluster/internal/lostaddr", "heartbeatd/cluster/internal/mirror",

@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/internal/admin/edit"
 	"example.org/classicha.git/heartbeatd/internal/admin/files"
 	"example.org/classicha.git/heartbeatd/remote"
 	"example.org/classicha.git/internal/wording"
@@ -189,7 +188,7 @@ func describe(name, old, next string) string {
 	}
 	if name == config.HACfName && withUcastOf(name, old, next) != withUcastOf(name, old, old) {
 		ucast := func(text string) (lines string) {
-			for _, words := range append(edit.Find(text, "ucast"), edit.Find(text, "ucast6")...) {
+			for _, words := range append(files.Find(name, text, "ucast"), files.Find(name, text, "ucast6")...) {
 				lines += strings.Join(words, " ") + "\n"
 			}
 			return lines

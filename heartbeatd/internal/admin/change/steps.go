@@ -13,7 +13,6 @@ import (
 
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/internal/admin/edit"
 	"example.org/classicha.git/heartbeatd/internal/admin/files"
 	"example.org/classicha.git/heartbeatd/internal/admin/run"
 	"example.org/classicha.git/heartbeatd/internal/admin/storage"
@@ -114,8 +113,8 @@ func (c *Change) transition(from, to map[string]files.Set) (steps []run.Step) {
 		if names := changedNames(n.disk, next); len(names) > 0 {
 			steps = append(steps, run.Step{Text: "Write " + List(names) + " on " + n.name + ".", Run: func(ctx context.Context) error { return c.write(ctx, n, next) }})
 		}
-		if fences := edit.Find(next[config.HACfName], "stonith_host"); c.Phase == pending && !c.Options.KeepWarnings && len(fences) > 0 &&
-			!reflect.DeepEqual(fences, edit.Find(old[config.HACfName], "stonith_host")) {
+		if fences := next.Find(config.HACfName, "stonith_host"); c.Phase == pending && !c.Options.KeepWarnings && len(fences) > 0 &&
+			!reflect.DeepEqual(fences, old.Find(config.HACfName, "stonith_host")) {
 			test := "if HA_RUNNING_NODES=" + remote.Quote(strings.Join(c.s.Reached(), " ")) + " hb_check --fence | grep '^FAIL.*fence'; then exit 1; fi"
 			steps = append(steps, c.s.Script("Test the fence devices from "+n.name+".", n.name, test))
 		}

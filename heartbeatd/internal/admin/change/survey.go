@@ -11,7 +11,6 @@ import (
 
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/internal/admin/edit"
 	"example.org/classicha.git/heartbeatd/internal/admin/files"
 	"example.org/classicha.git/heartbeatd/internal/admin/run"
 	"example.org/classicha.git/heartbeatd/internal/manifest"
@@ -62,7 +61,7 @@ func examine(ctx context.Context, s *run.Session) (*survey, error) {
 		return nil, fmt.Errorf(`%s belongs to no cluster, because %s is missing; create a cluster with "hb init"`, s.Local, files.Path(s.Dir, config.HACfName))
 	}
 	var own []string
-	for _, words := range edit.Find(v.nodes[0].disk[config.ExtName], "per_node") {
+	for _, words := range v.nodes[0].disk.Find(config.ExtName, "per_node") {
 		own = append(own, words[1:]...)
 	}
 	v.perNode = func(name string) bool {

@@ -5,7 +5,6 @@ package files
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"io/fs"
 	"maps"
 	"path"
@@ -15,7 +14,6 @@ import (
 
 	drbd "example.org/classicha.git/drbdd/config"
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/internal/admin/edit"
 )
 
 // Set has the texts of a node's configuration by name: ha.cf, haresources, authkeys, haext.cf, drbd.conf, drbd.d/r0.res.
@@ -166,14 +164,4 @@ func absolute(dir, file string) string {
 func matches(pattern, file string) bool {
 	ok, _ := path.Match(strings.ReplaceAll(pattern, "[!", "[^"), file)
 	return ok && strings.Count(file, "/.") <= strings.Count(pattern, "/.")
-}
-
-// FileOf returns the name of the file that defines a DRBD resource.
-func (s Set) FileOf(resource string) (string, error) {
-	for _, name := range Names(s) {
-		if IsDRBD(name) && edit.HasSection(s[name], "resource "+resource) {
-			return name, nil
-		}
-	}
-	return "", fmt.Errorf("the DRBD resource %s is not defined in drbd.conf or drbd.d/*.res; move it there", resource)
 }

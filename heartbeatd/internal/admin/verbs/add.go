@@ -187,13 +187,13 @@ func (c *call) add(ctx context.Context) error {
 
 // addGroup examines the nodes and carries out the steps that remain. texts are to be appended to the files. guest may be nil.
 func (c *call) addGroup(ctx context.Context, a *addition, guest *guestAddition, files files.Set, texts []setup.File) (err error) {
-	next, resource := withAddition(files, texts)
+	next, resource, err := withAddition(files, c.Env(), texts)
+	if err != nil {
+		return err
+	}
 	nodes, s := c.setupCluster(a.Job), &storage.State{Job: a.Job, Progress: a.Progress}
 	c.Printf("Examining the nodes...")
 	if s.Facts, err = nodes.Observe(ctx); err != nil {
-		return err
-	}
-	if _, err := next.DRBD(c.Env(), c.Local); err != nil {
 		return err
 	}
 	if err := doubtSource(s); err != nil && !c.has("from") && a.Progress.UUID == "" {
@@ -230,7 +230,10 @@ func (c *call) addGroup(ctx context.Context, a *addition, guest *guestAddition, 
 		if err != nil {
 			return err
 		}
-		next, _ := withAddition(files, texts)
+		next, _, err := withAddition(files, c.Env(), texts)
+		if err != nil {
+			return err
+		}
 		_, remove := a.commands()
 		return change.Apply(ctx, c.Session, next, change.Options{KeepWarnings: true, Inverse: `use "` + remove + `"`})
 	}}

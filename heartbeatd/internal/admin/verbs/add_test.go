@@ -40,7 +40,10 @@ func TestRemoveTakesBackTheEditsOfAdd(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	added, _ := withAddition(files, a.Addition(conf))
+	added, _, err := withAddition(files, plainEnv, a.Addition(conf))
+	if err != nil {
+		t.Fatal(err)
+	}
 	for _, want := range []string{
 		"\nb drbddisk::r2 Filesystem::/dev/drbd2::/var/lib/mysql::ext4 192.0.2.20/24 mariadb\n", "\ngroup mariadb drbddisk::r2", "\nsame /etc/mysql",
 		"on b { address 198.51.100.12:7790; }", "fencing resource-and-stonith;", "outdater -t 35", "#tls yes;",
@@ -64,7 +67,7 @@ func TestRemoveTakesBackTheEditsOfAdd(t *testing.T) {
 	if g, err := request.existing(conf, mirrors); g == nil || err != nil {
 		t.Errorf("the added group is not recognized: %v", err)
 	}
-	removed, err := withoutGroup(added, conf, 1, []string{"r2"})
+	removed, err := withoutGroup(added, plainEnv, conf, 1, []string{"r2"})
 	for name, want := range files {
 		if strings.TrimSpace(removed[name]) != strings.TrimSpace(want) {
 			t.Errorf("%s: %v\n%s", name, err, removed[name])

@@ -5,14 +5,12 @@ import (
 	"crypto/rand"
 	"encoding/hex"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
 	drbd "example.org/classicha.git/drbdd/config"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/internal/admin/change"
-	"example.org/classicha.git/heartbeatd/internal/admin/edit"
 	"example.org/classicha.git/heartbeatd/internal/admin/files"
 	"example.org/classicha.git/heartbeatd/internal/admin/storage"
 	"example.org/classicha.git/heartbeatd/internal/catalog"
@@ -140,19 +138,23 @@ func firstMirrorAddresses(mirrors *drbd.Config, nodes []string) (pairs []string)
 }
 
 // withAddition appends the texts to a copy of the files. It also returns a drbd.conf with only the new resource, if there is one.
-func withAddition(files files.Set, texts []setup.File) (next files.Set, resource string) {
-	next = maps.Clone(files)
+func withAddition(set files.Set, env files.Env, texts []setup.File) (next files.Set, resource string, err error) {
+	e := set.Edit(env)
 	for _, f := range texts {
-		if f.Name == "drbd.conf" {
-			resource = setup.DRBDGlobal + f.Text
-			next[files.DRBDMain()] = edit.Insert(cmp.Or(files[files.DRBDMain()], setup.DRBDGlobal), strings.TrimSpace(f.Text))
+		if f.Name != "drbd.conf" {
+			for line := range strings.Lines(f.Text) {
+				e.Add(f.Name, strings.TrimSpace(line))
+			}
 			continue
 		}
-		for line := range strings.Lines(f.Text) {
-			next[f.Name] = edit.Add(next[f.Name], strings.TrimSpace(line))
+		resource = setup.DRBDGlobal + f.Text
+		if set[set.DRBDMain()] == "" {
+			e.AddResource(setup.DRBDGlobal)
 		}
+		e.AddResource(strings.TrimSpace(f.Text))
 	}
-	return next, resource
+	next, err = e.Done()
+	return next, resource, err
 }
 
 // overlap returns why the steps for the new group would stop a service or hide data of an existing one.

@@ -12,9 +12,8 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/internal/admin/change"
-	"example.org/classicha.git/heartbeatd/internal/admin/edit"
+	"example.org/classicha.git/heartbeatd/internal/admin/files"
 	"example.org/classicha.git/heartbeatd/internal/admin/run"
-	"example.org/classicha.git/internal/redact"
 )
 
 // groupTime limits the wait for a group. A database may need long for its recovery.
@@ -42,46 +41,21 @@ It waits until the health checks pass, and prints how long that took.`,
 	Run: func(ctx context.Context, c *call) error { return c.conclude(ctx, c.restart(ctx)) },
 }
 
-// findGroup returns the index of the group that has this name, or that is the only one with such a resource or virtual IP.
-// The groups of a view have the order of haresources.
+// findGroup returns the index of the group that an operand means. The groups of a view have the order of haresources.
 func findGroup(groups []cluster.GroupView, word string) (int, error) {
-	var named, having []int
-	var labels []string
-	for i, g := range groups {
-		labels = append(labels, g.Label())
-		if slices.Contains([]string{g.Label(), g.Key, g.Home + "/" + g.Key}, word) {
-			named = append(named, i)
-		}
-		if slices.ContainsFunc(g.Resources, func(r string) bool {
-			return r == word || word != "" && slices.Contains(strings.Split(r, "::"), word) || strings.Contains("::"+r, "::"+word+"/") && word != ""
-		}) {
-			having = append(having, i)
-		}
-	}
-	if len(named) == 0 {
-		named = having
-	}
-	switch len(named) {
-	case 1:
-		return named[0], nil
-	case 0:
-		return 0, usageError("unknown group %q; the groups are: %s", redact.Word(word), cmp.Or(strings.Join(labels, ", "), "none"))
-	}
-	return 0, usageError("%q belongs to several groups; the groups are: %s", redact.Word(word), strings.Join(labels, ", "))
+	return groupOperand(cluster.FindGroup(groups, word))
 }
 
 // findConfiguredGroup is findGroup for haresources.
 func findConfiguredGroup(conf *config.Config, word string) (int, error) {
-	var groups []cluster.GroupView
-	hide := conf.Secrets().Text
-	for _, g := range conf.Resources.Groups {
-		view := cluster.GroupView{Key: hide(g.Key), Home: g.Home, Name: g.Name}
-		for _, r := range g.Resources {
-			view.Resources = append(view.Resources, hide(r.Raw))
-		}
-		groups = append(groups, view)
+	return groupOperand(conf.FindGroup(word))
+}
+
+func groupOperand(group int, err error) (int, error) {
+	if err != nil {
+		return 0, usageError("%v", err)
 	}
-	return findGroup(groups, hide(word))
+	return group, nil
 }
 
 // group returns the status and the group that the first operand names.
@@ -105,23 +79,29 @@ func refuseMaintenance(v cluster.View) error {
 	return nil
 }
 
-// withStopped returns haext.cf with or without the line that keeps a group stopped.
-func withStopped(text string, conf *config.Config, group int, stopped bool) string {
-	if slices.Contains(conf.Stopped, group) == stopped {
-		return text
+// withStopped returns the files with or without the line of haext.cf that keeps a group stopped.
+func withStopped(set files.Set, env files.Env, conf *config.Config, group int, stopped bool) (files.Set, error) {
+	e, g := set.Edit(env), conf.Resources.Groups[group]
+	means := func(word string) bool {
+		i, err := conf.Resources.GroupCalled(word)
+		return err == nil && i == group
 	}
-	if g := conf.Resources.Groups[group]; stopped {
-		if _, err := conf.Resources.GroupCalled(g.Label()); err != nil {
-			return edit.Add(text, "stopped "+g.Home+"/"+g.Key)
+	switch {
+	case slices.Contains(conf.Stopped, group) == stopped:
+	case !stopped:
+		for _, w := range conf.Ext.Stopped {
+			if means(w.Text) {
+				e.Remove(config.ExtName, "stopped", w.Text)
+			}
 		}
-		return edit.Add(text, "stopped "+g.Label())
+	case means(g.Label()):
+		e.Add(config.ExtName, "stopped "+g.Label())
+	case means(g.Home + "/" + g.Key):
+		e.Add(config.ExtName, "stopped "+g.Home+"/"+g.Key)
+	default:
+		return nil, fmt.Errorf("%s: another group has the same node and first resource; start each line with a different resource", g.Pos)
 	}
-	for _, words := range edit.Find(text, "stopped") {
-		if i, err := conf.Resources.GroupCalled(words[len(words)-1]); err == nil && i == group {
-			text = edit.Remove(text, words...)
-		}
-	}
-	return text
+	return e.Done()
 }
 
 func (c *call) setStopped(ctx context.Context, stopped bool) error {
@@ -139,7 +119,10 @@ func (c *call) setStopped(ctx context.Context, stopped bool) error {
 	} else if down != nil && !stopped {
 		return down
 	}
-	files[config.ExtName] = withStopped(files[config.ExtName], conf, i, stopped)
+	files, err = withStopped(files, c.Env(), conf, i, stopped)
+	if err != nil {
+		return err
+	}
 	edited, err := change.Prepare(ctx, c.Session, files, change.Options{KeepWarnings: true})
 	if err != nil {
 		return err

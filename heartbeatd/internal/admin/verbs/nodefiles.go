@@ -6,12 +6,10 @@ import (
 	"net/netip"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 
 	drbd "example.org/classicha.git/drbdd/config"
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/internal/admin/edit"
 	"example.org/classicha.git/heartbeatd/internal/admin/files"
 	"example.org/classicha.git/heartbeatd/internal/admin/storage"
 	"example.org/classicha.git/heartbeatd/internal/admin/storage/disks"
@@ -26,17 +24,17 @@ type server struct {
 }
 
 // withNode returns the files with a further node, or with the addresses of a replaced one. replication may be unset.
-func withNode(files files.Set, env files.Env, peer, node server, replication netip.Addr) (files.Set, error) {
-	mirrors, err := files.DRBD(env, peer.name)
+func withNode(set files.Set, env files.Env, peer, node server, replication netip.Addr) (files.Set, error) {
+	mirrors, err := set.DRBD(env, peer.name)
 	if err != nil {
 		return nil, err
 	}
-	files = maps.Clone(files)
-	ha, name := files[config.HACfName], strings.ToLower(node.name)
-	if !slices.Contains(slices.Concat(edit.Find(strings.ToLower(ha), "node")...), name) {
-		ha = edit.Add(ha, "node "+name)
+	e, name := set.Edit(env), strings.ToLower(node.name)
+	if !hasNode(set[config.HACfName], name) {
+		e.Add(config.HACfName, "node "+name)
 	}
-	files[config.HACfName] = withUcast(withUcast(ha, peer), node)
+	addUcast(e, peer)
+	addUcast(e, node)
 	for _, r := range mirrors.Resources {
 		if r.Me == nil || r.Me.Address == nil {
 			continue
@@ -53,13 +51,21 @@ func withNode(files files.Set, env files.Env, peer, node server, replication net
 		if address.Is6() != (r.Me.Address.Family == "ipv6") || address.String() == r.Me.Address.IP {
 			return nil, usageError("%s cannot be the peer of %s; give the address of %s on the replication link", address, r.Me.Address.IP, name)
 		}
-		file, err := files.FileOf(r.Name)
-		if err != nil {
-			return nil, err
+		end := drbd.Address{Family: r.Me.Address.Family, IP: address.String(), Port: r.Me.Address.Port}
+		if own == nil {
+			e.AddHost(r.Name, peer.name, node.name, end)
+			continue
 		}
-		files[file] = withHostSection(files[file], r, node.name, address)
+		end.Port = own.Address.Port
+		e.SetAddress(r.Name, name, end)
 	}
-	return files, nil
+	return e.Done()
+}
+
+// hasNode reports whether ha.cf names a node, which is given in lower case.
+func hasNode(ha, name string) bool {
+	parsed, _ := config.ParseHA(config.HACfName, []byte(ha), config.Env{})
+	return slices.Contains(parsed.Nodes, name)
 }
 
 // neighborOf returns the server's address in the network of ip, if it has exactly one.
@@ -72,66 +78,26 @@ func (s server) neighborOf(ip string) netip.Addr {
 	return found[0].Addr()
 }
 
-// withUcast makes each unicast link reach a server. A node ignores the line with its own address.
-func withUcast(ha string, s server) string {
+// addUcast makes each unicast link reach a server. A node ignores the line with its own address.
+func addUcast(e *files.Editor, s server) {
 	for _, kind := range []string{"ucast", "ucast6"} {
 		for _, link := range slices.Sorted(maps.Keys(s.addresses)) {
 			own := slices.DeleteFunc(slices.Clone(s.addresses[link]), func(p netip.Prefix) bool { return p.Addr().Is6() != (kind == "ucast6") })
 			listed := func(word string) bool {
 				return strings.EqualFold(word, s.name) || slices.ContainsFunc(own, func(p netip.Prefix) bool { return p.Addr().String() == word })
 			}
-			if words := slices.Concat(edit.Find(ha, kind, link)...); len(words) > 0 && len(own) > 0 && !slices.ContainsFunc(words, listed) {
-				ha = edit.Add(ha, kind+" "+link+" "+own[0].Addr().String())
+			if words := slices.Concat(e.Find(config.HACfName, kind, link)...); len(words) > 0 && len(own) > 0 && !slices.ContainsFunc(words, listed) {
+				e.Add(config.HACfName, kind+" "+link+" "+own[0].Addr().String())
 			}
 		}
 	}
-	return ha
-}
-
-// withHostSection sets the address of a node. A new section gets what the peer's section says about the volumes.
-func withHostSection(text string, r *drbd.Resource, node string, ip netip.Addr) string {
-	own := storage.HostOf(r, node)
-	if own == nil {
-		own = &drbd.Host{Names: []string{node}, Address: r.Me.Address}
-		for _, v := range r.Me.Volumes {
-			for _, keyword := range []string{"device", "disk", "meta-disk", "flexible-meta-disk"} {
-				if value := edit.Option(text, keyword, volumePath(r, r.Me, *v)...); value != "" {
-					text = edit.SetOption(text, keyword+" "+drbdValue(value), volumePath(r, own, *v)...)
-				}
-			}
-		}
-	}
-	address := ip.String()
-	if ip.Is6() {
-		address = "ipv6 [" + address + "]"
-	}
-	return edit.SetOption(text, "address "+address+":"+own.Address.Port, volumePath(r, own, drbd.Volume{Implicit: true})...)
-}
-
-func volumePath(r *drbd.Resource, h *drbd.Host, v drbd.Volume) []string {
-	path := []string{"resource " + r.Name, "on " + strings.Join(h.Names, " ")}
-	if v.Implicit {
-		return path
-	}
-	return append(path, "volume "+strconv.Itoa(v.Number))
-}
-
-func drbdValue(s string) string {
-	if strings.ContainsAny(s, ":,=+@") {
-		return `"` + s + `"`
-	}
-	return s
 }
 
 var diskOption = regexp.MustCompile(`^(?:([^/=][^=]*)=)?(/[\w./:,=+@-]+)$`)
 
 // withDisks returns the files with the disks of a node that the values of --disk name.
-func withDisks(files files.Set, env files.Env, mirrors []disks.Mirror, node string, values []string) (files.Set, error) {
-	conf, err := files.DRBD(env, node)
-	if err != nil {
-		return nil, err
-	}
-	files = maps.Clone(files)
+func withDisks(set files.Set, env files.Env, mirrors []disks.Mirror, node string, values []string) (files.Set, error) {
+	e := set.Edit(env)
 	copies := slices.DeleteFunc(slices.Concat(mirrors...), func(c disks.Copy) bool { return c.Node != node })
 	var names []string
 	for _, c := range copies {
@@ -148,12 +114,7 @@ func withDisks(files files.Set, env files.Env, mirrors []disks.Mirror, node stri
 		} else if own.Attached() {
 			return nil, fmt.Errorf(`%s is still attached on %s; if the peer's disk is UpToDate, first run "drbdadm detach %s" on %[2]s`, own.Volume.Disk, node, own.Name())
 		}
-		file, err := files.FileOf(own.Resource)
-		if err != nil {
-			return nil, err
-		}
-		r := conf.Resource(own.Resource)
-		files[file] = edit.SetOption(files[file], "disk "+drbdValue(parts[2]), volumePath(r, storage.HostOf(r, node), own.Volume)...)
+		e.SetDisk(own.Resource, node, own.Volume.Number, parts[2])
 	}
-	return files, nil
+	return e.Done()
 }

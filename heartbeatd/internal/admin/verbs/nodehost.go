@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/internal/admin/edit"
 	"example.org/classicha.git/heartbeatd/internal/admin/host"
 	"example.org/classicha.git/heartbeatd/internal/admin/provision"
 	"example.org/classicha.git/heartbeatd/internal/admin/run"
@@ -25,7 +24,7 @@ func (n *newcomer) prepareSteps(ctx context.Context) ([]run.Step, error) {
 	if err != nil {
 		return nil, err
 	}
-	if f := old.Find(config.HACfName); f != nil && !slices.Contains(slices.Concat(edit.Find(strings.ToLower(string(f.Data)), "node")...), n.peer) {
+	if f := old.Find(config.HACfName); f != nil && !hasNode(string(f.Data), n.peer) {
 		return nil, fmt.Errorf("%s has the configuration of another cluster; if that is no longer needed, remove %s there", n.name, f.Path)
 	}
 	states, err := n.examineGroups(ctx)

@@ -16,7 +16,7 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/internal/admin/change"
-	"example.org/classicha.git/heartbeatd/internal/admin/edit"
+	"example.org/classicha.git/heartbeatd/internal/admin/files"
 	"example.org/classicha.git/heartbeatd/internal/admin/run"
 	"example.org/classicha.git/heartbeatd/message"
 )
@@ -37,20 +37,30 @@ func newSecret() string {
 
 // keyPhases returns the three versions of authkeys that lead to a single new key. They can start from any state that an
 // interrupted run has left.
-func keyPhases(text string, keys *message.Keys, secret string) (phases [3]string) {
-	free := (keys.Current + 1) % (message.MaxKeyNum + 1)
-	only := func(text string, keep func(number int) bool) string {
-		return edit.Rewrite(text, func(words []string) []string {
-			if number, err := strconv.Atoi(words[0]); err == nil && !keep(number) {
-				return nil
+func keyPhases(set files.Set, env files.Env, keys *message.Keys, secret string) (phases [3]string, err error) {
+	e, free := set.Edit(env), strconv.Itoa((keys.Current+1)%(message.MaxKeyNum+1))
+	for i, phase := range []func(){
+		func() {
+			e.Set(config.AuthkeysName, "auth "+strconv.Itoa(keys.Current)) // An ignored auth line must not select the new key.
+			e.Remove(config.AuthkeysName, free)
+			e.Add(config.AuthkeysName, free+" sha1 "+secret)
+		},
+		func() { e.Set(config.AuthkeysName, "auth "+free) },
+		func() {
+			for number := range keys.ByNum {
+				if old := strconv.Itoa(number); old != free {
+					e.Remove(config.AuthkeysName, old)
+				}
 			}
-			return words
-		})
+		},
+	} {
+		phase()
+		if set, err = e.Done(); err != nil {
+			return phases, err
+		}
+		phases[i] = set[config.AuthkeysName]
 	}
-	phases[0] = edit.Add(only(text, func(number int) bool { return number != free }), fmt.Sprintf("%d sha1 %s", free, secret))
-	phases[1] = edit.Set(phases[0], fmt.Sprintf("auth %d", free))
-	phases[2] = only(phases[1], func(number int) bool { return number == free })
-	return phases
+	return phases, nil
 }
 
 // requireAllActive is for a change that would lock out a node that misses it.
@@ -90,27 +100,33 @@ func (c *call) rekey(ctx context.Context) error {
 		hosts = append(hosts, host)
 	}
 	var steps []run.Step
-	add := func(text, name, contents string) {
-		files[name] = contents
+	step := func(text string) {
 		next := maps.Clone(files)
 		steps = append(steps, run.Step{Text: text, Run: func(ctx context.Context) error {
 			return change.Apply(ctx, c.Session, next, change.Options{Inverse: `old secrets are not brought back, but you can run "hb rekey" again`})
 		}})
 	}
-	phases := keyPhases(files[config.AuthkeysName], conf.Keys, newSecret())
-	add("Add a new key to authkeys on "+change.List(hosts)+".", config.AuthkeysName, phases[0])
-	add("Sign with the new key.", config.AuthkeysName, phases[1])
-	add("Remove the old keys.", config.AuthkeysName, phases[2])
+	phases, err := keyPhases(files, c.Env(), conf.Keys, newSecret())
+	if err != nil {
+		return err
+	}
+	for i, text := range []string{"Add a new key to authkeys on " + change.List(hosts) + ".", "Sign with the new key.", "Remove the old keys."} {
+		files[config.AuthkeysName] = phases[i]
+		step(text)
+	}
 	for _, r := range mirrors.Resources {
 		if _, has := drbd.Last(mirrors.Merged(r, drbd.SectionNet), "shared-secret"); !has {
 			c.Printf("The mirror %s has no shared-secret, and does not get one.", r.Name)
 			continue
 		}
-		name, err := files.FileOf(r.Name)
+		e := files.Edit(c.Env())
+		e.SetOption(r.Name, drbd.SectionNet, "shared-secret", newSecret())
+		next, err := e.Done()
 		if err := cmp.Or(err, c.requireWhole(ctx, r)); err != nil {
 			return err
 		}
-		add("Give the mirror "+r.Name+" a new secret.", name, edit.SetOption(files[name], `shared-secret "`+newSecret()+`"`, "resource "+r.Name, "net"))
+		files = next
+		step("Give the mirror " + r.Name + " a new secret.")
 	}
 	return c.Do(ctx, steps)
 }

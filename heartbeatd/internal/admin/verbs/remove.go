@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -142,7 +141,7 @@ func (c *call) removeGroup(ctx context.Context, adding *addition, old *removal) 
 	if err := c.describeRemoval(ctx, r, conf, mirrors, conf.Resources.Groups[i:i+1]); err != nil {
 		return err
 	}
-	next, err := withoutGroup(files, conf, i, r.Groups[0].Resources())
+	next, err := withoutGroup(files, c.Env(), conf, i, r.Groups[0].Resources())
 	if err != nil {
 		return err
 	}
@@ -154,8 +153,10 @@ func (c *call) removeGroup(ctx context.Context, adding *addition, old *removal) 
 		return fmt.Errorf("the DRBD configuration needs the mirror of group %s: %w", g.Label(), err)
 	}
 	change.Show(c.Session, files, next)
-	stopped := maps.Clone(files)
-	stopped[config.ExtName] = withStopped(files[config.ExtName], conf, i, true)
+	stopped, err := withStopped(files, c.Env(), conf, i, true)
+	if err != nil {
+		return err
+	}
 	return c.doRemoval(ctx, r, append([]run.Step{
 		c.guardStep(r, conf, mirrors),
 		{Text: "STOP group " + g.Label() + ". Its clients have no service until the last step.", Run: func(ctx context.Context) error {

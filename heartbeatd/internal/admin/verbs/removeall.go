@@ -12,6 +12,7 @@ import (
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/config/sysenv"
 	"example.org/classicha.git/heartbeatd/internal/admin/change"
+	"example.org/classicha.git/heartbeatd/internal/admin/files"
 	"example.org/classicha.git/heartbeatd/internal/admin/run"
 	"example.org/classicha.git/heartbeatd/internal/standalone"
 )
@@ -57,12 +58,12 @@ func (c *call) removeAll(ctx context.Context, old *removal) error {
 	case !old.All:
 		old = &removal{}
 	}
-	files, conf, err := c.configuration(ctx)
+	set, conf, err := c.configuration(ctx)
 	if err != nil {
 		return err
 	}
 	r := &removal{All: true, Keeper: c.keeper("", old)}
-	mirrors, err := files.DRBD(c.Env(), c.Local)
+	mirrors, err := set.DRBD(c.Env(), c.Local)
 	if err := cmp.Or(err, refuseMaintenance(v), c.acceptLostNodes(v, r, old)); err != nil {
 		return err
 	}
@@ -73,9 +74,7 @@ func (c *call) removeAll(ctx context.Context, old *removal) error {
 		if !slices.ContainsFunc(r.Groups, func(g *standalone.Group) bool { return slices.Contains(g.Resources(), m.Name) }) {
 			return fmt.Errorf(`no group uses the DRBD resource %s, which would stop too; first delete it from the files, and run "hb apply"`, m.Name)
 		}
-		if name, err := files.FileOf(m.Name); err == nil {
-			r.DRBDFiles = append(r.DRBDFiles, name)
-		}
+		r.DRBDFiles = append(r.DRBDFiles, files.Name(c.Dir, m.Pos.File))
 	}
 	if q := conf.Ext.Quorum; q.HasBucket() {
 		c.Printf("Note: the witness %s is not changed. Afterwards, delete its object, and %s on the nodes.", q.Witness, q.Bucket.Secrets)

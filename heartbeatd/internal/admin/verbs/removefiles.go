@@ -1,41 +1,28 @@
 package verbs
 
 import (
-	"maps"
 	"slices"
 	"strings"
 
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/internal/admin/edit"
 	"example.org/classicha.git/heartbeatd/internal/admin/files"
 	"example.org/classicha.git/heartbeatd/internal/services"
 )
 
 // withoutGroup returns the files without a group, its DRBD resources, and all that haext.cf says about it.
-func withoutGroup(files files.Set, conf *config.Config, group int, mirrors []string) (files.Set, error) {
-	next, line := maps.Clone(files), -1
-	next[config.HaresourcesName] = edit.Rewrite(files[config.HaresourcesName], func(words []string) []string {
-		if len(words) > 1 {
-			if line++; line == group {
-				return nil
-			}
-		}
-		return words
-	})
+func withoutGroup(set files.Set, env files.Env, conf *config.Config, group int, mirrors []string) (files.Set, error) {
+	e := set.Edit(env)
+	e.RemoveGroup(conf.Resources.Groups[group])
 	for _, resource := range mirrors {
-		name, err := files.FileOf(resource)
-		if err != nil {
-			return nil, err
-		}
-		next[name] = edit.RemoveSection(next[name], "resource "+resource)
+		e.RemoveResource(resource)
 	}
 	own, kept := namesInHaext(conf, group)
 	goes := func(word string) bool { return own[word] && !kept[word] }
-	next[config.ExtName] = edit.Rewrite(files[config.ExtName], func(words []string) []string {
+	e.Rewrite(config.ExtName, func(words []string) []string {
 		if len(words) < 2 {
 			return words
 		}
-		switch keyword := strings.ToLower(words[0]); keyword {
+		switch keyword := words[0]; keyword {
 		case "group", "stopped", "prefer", "drill", "backup":
 			if i, err := conf.Resources.GroupCalled(words[1]); err == nil && i == group {
 				return nil
@@ -51,7 +38,7 @@ func withoutGroup(files files.Set, conf *config.Config, group int, mirrors []str
 		}
 		return words
 	})
-	return next, nil
+	return e.Done()
 }
 
 // namesInHaext returns how haext.cf can refer to a part of one group, and to a part of the others.

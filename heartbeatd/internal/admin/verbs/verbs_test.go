@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/internal/admin/files"
 	"example.org/classicha.git/heartbeatd/internal/admin/host"
 	"example.org/classicha.git/heartbeatd/message"
 )
@@ -40,18 +40,6 @@ func TestEveryVerbHasHelpThatFitsATerminal(t *testing.T) {
 	}
 }
 
-func TestGroupsAreFoundByWhatOnlyTheyHave(t *testing.T) {
-	groups := []cluster.GroupView{
-		{Key: "drbddisk::r0", Name: "db", Resources: []string{"drbddisk::r0", "192.0.2.10/24", "postgresql", "MailTo::root"}},
-		{Key: "IPaddr2::192.0.2.1/24", Resources: []string{"IPaddr2::192.0.2.1/24", "db", "MailTo::root"}},
-	}
-	for word, want := range map[string]int{"db": 0, "r0": 0, "postgresql": 0, "192.0.2.10": 0, "192.0.2.1": 1, "MailTo": -1, "post": -1, "": -1} {
-		if got, err := findGroup(groups, word); (err != nil) != (want < 0) || err == nil && got != want {
-			t.Errorf("%q: %d, %v; want %d", word, got, err, want)
-		}
-	}
-}
-
 // Two nodes are at most one phase apart, and each must accept the key with which the other signs.
 func TestKeyPhasesNeverLockANodeOut(t *testing.T) {
 	parse := func(text string) *message.Keys {
@@ -61,9 +49,13 @@ func TestKeyPhasesNeverLockANodeOut(t *testing.T) {
 		}
 		return keys
 	}
-	for _, text := range []string{"auth 1\n1 sha1 a#b", "auth 15\n15 crc\n", "auth 1\n1 sha1 old\n2 sha1 interrupted\n", "auth 2\n1 md5 old\n2 sha1 interrupted\n"} {
+	for _, text := range []string{"auth 1\n1 sha1 a#b", "auth 15\n15 crc\n", "auth1\r\n1sha1 old\\\r\n", "auth 1\n1 sha1 old\nauth 2\n", "auth 1\n1 sha1 old\n2 sha1 interrupted\n", "auth 2\n1 md5 old\n2 sha1 interrupted\n"} {
 		keys := parse("# ours\n" + text)
-		for _, phase := range keyPhases("# ours\n"+text, keys, "new") {
+		phases, err := keyPhases(files.Set{config.AuthkeysName: "# ours\n" + text}, plainEnv, keys, "new")
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, phase := range phases {
 			next := parse(phase)
 			for _, number := range []int{keys.Current, next.Current} {
 				if !reflect.DeepEqual(keys.ByNum[number], next.ByNum[number]) {

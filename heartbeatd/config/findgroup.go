@@ -1,0 +1,95 @@
+package config
+
+import (
+	"cmp"
+	"fmt"
+	"net/netip"
+	"slices"
+	"strings"
+
+	"example.org/classicha.git/heartbeatd/internal/catalog"
+	"example.org/classicha.git/internal/redact"
+)
+
+// FindGroup returns the index of the group that the operand GROUP of any command means. In this order, that is a group's
+// name, its key, NODE/KEY, a resource, script or virtual IP, or an argument that identifies a resource. Only one group
+// may have it. Of each group, only Name, Home, Key and the resources' Raw are used.
+//
+// The directives of haext.cf use GroupCalled, because every release in a cluster must read them alike.
+func FindGroup(groups []Group, word string) (int, error) {
+	home, key, _ := strings.Cut(word, "/")
+	qualified := slices.IndexFunc(groups, func(g Group) bool { return strings.EqualFold(g.Home, home) && g.Key == key })
+	has := func(is func(resource, word string) bool) func(int) bool {
+		return func(i int) bool {
+			return slices.ContainsFunc(groups[i].Resources, func(r Resource) bool { return is(r.Raw, word) })
+		}
+	}
+	for _, meant := range []func(int) bool{
+		func(i int) bool { return groups[i].Name == word },
+		func(i int) bool { return groups[i].Key == word },
+		func(i int) bool { return i == qualified },
+		has(isResource),
+		has(identifiesResource),
+	} {
+		found, choices := 0, []string(nil)
+		for i, g := range groups {
+			if word != "" && meant(i) {
+				found, choices = i, append(choices, cmp.Or(g.Name, g.Home+"/"+g.Key))
+			}
+		}
+		if len(choices) == 1 {
+			return found, nil
+		}
+		if len(choices) > 1 {
+			return 0, fmt.Errorf("%q belongs to several groups; write %s", redact.Word(word), strings.Join(choices, " or "))
+		}
+	}
+	var labels []string
+	for _, g := range groups {
+		labels = append(labels, g.Label())
+	}
+	if len(labels) == 0 {
+		return 0, fmt.Errorf("unknown group %q; there are no groups", redact.Word(word))
+	}
+	return 0, fmt.Errorf("unknown group %q; the groups are %s", redact.Word(word), strings.Join(labels, ", "))
+}
+
+// FindGroup is the function FindGroup for haresources. The word may have its secrets hidden, and the error always has.
+func (c *Config) FindGroup(word string) (int, error) {
+	var groups []Group
+	hide := c.Secrets().Text
+	for _, g := range c.Resources.Groups {
+		public := Group{Name: g.Name, Home: g.Home, Key: hide(g.Key)}
+		for _, r := range g.Resources {
+			public.Resources = append(public.Resources, Resource{Raw: hide(r.Raw)})
+		}
+		groups = append(groups, public)
+	}
+	return FindGroup(groups, hide(word))
+}
+
+// isResource reports whether a word is a whole resource, its script, or its virtual IP in any notation.
+func isResource(resource, word string) bool {
+	script, _, _ := strings.Cut(resource, "::")
+	spec := catalog.DescribeWord(resource)
+	if word == resource || word == spec.Name || word == script && !isIPv6Word(resource) {
+		return true
+	}
+	address, _, _ := strings.Cut(word, "/")
+	ip, err := netip.ParseAddr(address)
+	return err == nil && (ip == spec.VIP.IP && word == address || strings.Contains("::"+resource+"/", "::"+word+"/"))
+}
+
+// identifiesResource reports whether a word is an argument that says which thing a resource is, such as the DRBD
+// resource, the guest or the mount point. The type of a file system, or the subject of a mail, is only a setting. Nothing
+// is known about an operator's own script, so each of its arguments counts.
+func identifiesResource(resource, word string) bool {
+	script, args, _ := splitResource(resource)
+	for i, arg := range args {
+		identifies := i == 0 || strings.HasPrefix(arg, "/") || !slices.Contains(knownScripts, script)
+		if identifies && strings.HasPrefix(arg+"/", word+"/") {
+			return true
+		}
+	}
+	return false
+}
