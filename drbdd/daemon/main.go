@@ -27,6 +27,7 @@ import (
 func Options() getopt.Table {
 	t := getopt.Table{
 		{Letter: 'f', Value: "FILE", Help: "read FILE instead of /etc/drbdd.cf"},
+		{Name: "check", Help: "check the settings and exit"},
 		{Name: "reexec", Help: "replace the running drbdd with this program; I/O pauses briefly"},
 		{Name: "give-up", Value: "DEVICE", Help: "remove a ublk device (drbd0, ublkb0) whose drbdd is gone; waiting I/O fails"},
 		{Letter: 'V', Name: "version", Help: "print the DRBD version that drbdd implements and its own version"},
@@ -39,6 +40,7 @@ func Options() getopt.Table {
 }
 
 const usage = `usage: drbdd [-f FILE] [--SETTING=VALUE ...] [--reexec]
+       drbdd [-f FILE] --check
        drbdd --give-up=DEVICE
        drbdd --install | --uninstall
 
@@ -48,6 +50,7 @@ With tls yes in drbd.conf, it encrypts the connection to the peer.
   -f FILE          read the settings from FILE instead of /etc/drbdd.cf
   --SETTING=VALUE  override a setting of that file, such as evict-after
                    or scrub; see drbdd.cf(5)
+  --check          check the settings and exit
   --reexec         replace the running drbdd with this program;
                    I/O pauses briefly
   --give-up        remove a ublk device whose drbdd is gone; waiting I/O fails
@@ -62,7 +65,7 @@ const settingsFile = "/etc/drbdd.cf"
 func Main(args []string, stdout, stderr io.Writer) int {
 	file, given := settingsFile, false
 	var words [][2]string
-	reexec, lost := false, ""
+	reexec, check, lost := false, false, ""
 	p := Options().Parse("drbdd", args)
 	for o, ok := p.Next(); ok; o, ok = p.Next() {
 		word, value, isWord := strings.Cut(strings.TrimPrefix(o.Word, "--"), "=")
@@ -75,6 +78,8 @@ func Main(args []string, stdout, stderr io.Writer) int {
 			return 0
 		case o.Long == "reexec" && o.Err == nil:
 			reexec = true
+		case o.Long == "check" && o.Err == nil:
+			check = true
 		case o.Short == 'f' && o.Err == nil:
 			file, given = o.Arg, true
 		case o.Long == "give-up" && o.Err == nil:
@@ -90,9 +95,16 @@ func Main(args []string, stdout, stderr io.Writer) int {
 	if rest := p.Operands(); len(rest) > 0 {
 		return noOption(rest[0], stderr)
 	}
-	set, err := (&settingsSource{file, given, words}).load(stderr)
+	set, err := (&settingsSource{file: file, required: given, overrides: words}).load(stderr)
 	if err == nil {
 		err = errors.Join(set.tlsFiles().Check(), set.snapshots.Refusal())
+	}
+	facility, known := hlog.ParseFacility(set.Facility)
+	if err == nil && !known && lost == "" {
+		err = fmt.Errorf("unknown logfacility %q; use a syslog facility such as daemon or local0, or none", set.Facility)
+	}
+	if err == nil && check {
+		return 0
 	}
 	if err == nil && lost != "" {
 		if err = giveUp(set, lost); err == nil {
@@ -103,7 +115,7 @@ func Main(args []string, stdout, stderr io.Writer) int {
 		fmt.Fprintln(stderr, "drbdd:", err)
 		return 1
 	}
-	return run(set, reexec, stderr)
+	return run(set, facility, reexec, stderr)
 }
 
 func noOption(word string, stderr io.Writer) int {
@@ -113,12 +125,7 @@ func noOption(word string, stderr io.Writer) int {
 
 func ownVersion() string { return release.Line("drbdd", "DRBD "+Version) }
 
-func run(set Settings, reexec bool, stderr io.Writer) int {
-	facility, ok := hlog.ParseFacility(set.Facility)
-	if !ok {
-		_, _ = fmt.Fprintf(stderr, "drbdd: unknown logfacility %q; use a syslog facility such as daemon or local0, or none\n", set.Facility)
-		return 1
-	}
+func run(set Settings, facility hlog.Facility, reexec bool, stderr io.Writer) int {
 	writerErr := writer.Start((*exec.Cmd).Start)
 	defer writer.Abandon(logFlush)
 	log := hlog.New(hlog.Options{Entity: "drbd"}, hlog.Config{Facility: facility, LogFile: set.LogFile, Stderr: terminal(stderr), Owner: "root"})
@@ -133,6 +140,7 @@ func run(set Settings, reexec bool, stderr io.Writer) int {
 		return 1
 	}
 	defer s.writePID("")
+	s.publishSettings("", "")
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, syscall.SIGINT)
 	defer stop()
 	if systemd := sdnotify.FromEnv(); systemd != "" {

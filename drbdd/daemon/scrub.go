@@ -24,6 +24,7 @@ func (s *Server) scrubEvery(name string) time.Duration {
 	if s.set.source != nil {
 		if set, err := s.set.source.load(io.Discard); err == nil {
 			scrubs = set.scrubs
+			s.publishSettings("scrub "+name, set.lines)
 		} else {
 			s.logf(replica.Warn, "drbd "+name, "%v; the scrub schedule stays as it was when drbdd started", err)
 		}

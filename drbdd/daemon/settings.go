@@ -43,6 +43,7 @@ type Settings struct {
 	snapshots *snapconfig.Settings
 	scrubs    *snapconfig.Scrubs
 	source    *settingsSource // nil unless Main has loaded the settings
+	lines     string          // the text of drbdd.cf
 }
 
 // DefaultSettings are those without a drbdd.cf.

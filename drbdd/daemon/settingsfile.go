@@ -5,8 +5,13 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"os"
+	"path/filepath"
+	"strconv"
 	"strings"
+	"sync"
 
+	"example.org/classicha.git/internal/drbddcf"
 	"example.org/classicha.git/internal/filetext"
 	"example.org/classicha.git/internal/infile"
 )
@@ -62,6 +67,9 @@ type settingsSource struct {
 	file      string
 	required  bool        // A missing file is an error.
 	overrides [][2]string // These names and values are from the command line.
+
+	publishing sync.Mutex
+	inUse      drbddcf.Settings
 }
 
 func (src *settingsSource) load(stderr io.Writer) (Settings, error) {
@@ -71,6 +79,7 @@ func (src *settingsSource) load(stderr io.Writer) (Settings, error) {
 	if err == nil {
 		var warnings []string
 		warnings, err = ReadSettings(src.file, data, &set)
+		set.lines = string(data)
 		for _, w := range warnings {
 			_, _ = fmt.Fprintln(stderr, "drbdd:", w)
 		}
@@ -83,4 +92,20 @@ func (src *settingsSource) load(stderr io.Writer) (Settings, error) {
 		}
 	}
 	return set, err
+}
+
+// publishSettings writes the lines of drbdd.cf that are in use to the run directory, where hb_check and hb compare them
+// with the file. If key is not empty, that setting now has the value of the file text. A failure only disables the comparison.
+func (s *Server) publishSettings(key, text string) {
+	s.set.source.publishing.Lock()
+	defer s.set.source.publishing.Unlock()
+	if s.set.source.inUse == nil {
+		s.set.source.inUse = drbddcf.Read(s.set.lines)
+	}
+	s.set.source.inUse[key] = drbddcf.Read(text)[key]
+	file := filepath.Join(s.set.RunDir, drbddcf.Name)
+	if os.WriteFile(file+".new", []byte(s.set.source.inUse.Publish(strconv.Itoa(os.Getpid()))), 0o644) != nil || os.Rename(file+".new", file) != nil {
+		_ = os.Remove(file)
+		_ = os.Remove(file + ".new")
+	}
 }

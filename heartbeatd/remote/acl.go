@@ -68,6 +68,9 @@ func modeWithoutACL(name string, mode fs.FileMode) fs.FileMode {
 // aclArgument returns the ACLs of a path for setfacl --set, quoted and with names. It is an empty word if the path has none.
 // It also adds the checks that the peer can set them.
 func (p *Plan) aclArgument(s *planScript, name string) string {
+	if saved, ok := p.contents[name]; ok {
+		return Quote(saved.ACL)
+	}
 	var words []string
 	for _, kind := range [][2]string{{accessACL, ""}, {defaultACL, "d:"}} {
 		for _, e := range readACL(name, kind[0]) {

@@ -63,11 +63,34 @@ const patiencePerFile = 200 * time.Millisecond
 
 // CopyAll is Copy, and carries out plan in the same transaction. plan may be nil.
 func (s *Shell) CopyAll(ctx context.Context, host, dir string, here, old Set, differ []Difference, plan *Plan) (Copied, error) {
-	more, err := plan.script()
+	return s.Update(ctx, host, Update{Dir: dir, Files: here, Old: old, Differ: differ, Plan: plan, Again: "run ha_propagate again"})
+}
+
+// Update is a transaction that replaces files of a node. The first five fields are the arguments of CopyAll.
+type Update struct {
+	Dir        string
+	Files, Old Set
+	Differ     []Difference
+	Plan       *Plan
+
+	// Exact writes Files as they are, without a check of their contents. A file that exists keeps its owner and mode, unless
+	// that would expose its secrets. A file of Differ that Files lacks is removed.
+	Exact bool
+	// NoBackup keeps no old version of Files.
+	NoBackup bool
+	// Lock is a file on which the script holds a shared lock, if it is set.
+	Lock string
+	// Again is the advice for a file that was changed after the comparison.
+	Again string
+}
+
+// Update carries out a transaction on host, or on this machine if host is empty.
+func (s *Shell) Update(ctx context.Context, host string, u Update) (Copied, error) {
+	more, err := u.Plan.script(u.Again)
 	if err != nil {
 		return Copied{}, err
 	}
-	parts, err := s.run(ctx, host, copyScript(dir, here, old, differ, plan, more), Patience+time.Duration(len(more.steps))*patiencePerFile)
+	parts, err := s.runOn(ctx, host, u.script(more), Patience+time.Duration(len(more.steps))*patiencePerFile)
 	text := func(name string) string {
 		b, _ := parts.Find(name)
 		return strings.TrimSpace(string(b))
@@ -99,6 +122,13 @@ func (s *Shell) CopyAll(ctx context.Context, host, dir string, here, old Set, di
 	return c, nil
 }
 
+func (s *Shell) runOn(ctx context.Context, host, script string, limit time.Duration) (Parts, error) {
+	if host == "" {
+		return runHere(ctx, script, limit)
+	}
+	return s.run(ctx, host, script, limit)
+}
+
 // Mended tells whether Copy does something about the difference.
 func (d Difference) Mended() bool { return !d.Only || d.Name == config.ExtName }
 
@@ -123,9 +153,7 @@ real() { readlink -f "$1" 2>/dev/null || printf '%s\n' "$1"; }
 same() { # NAME PATH SUM: still the file that was compared
 	at=$(real "$2")
 	if [ -e "$at.$date" ]; then sleep 1; date=$(date +%Y%m%d-%H%M%S); fi
-	now=
-	[ ! -f "$2" ] || now=$(cksum <"$2")
-	[ "$now" = "$3" ] || refuse "$1 was changed on that node after the comparison; run ha_propagate again"
+	[ "$({ [ ! -f "$2" ] || cat "$2"; } | sha256sum)" = "$3  -" ] || refuse "$1 was changed on that node after the comparison; $again"
 }
 limit() { # FILE MODE GROUP: prints the mode of FILE without the permissions that the source lacks
 	mode=$((0$(stat -c %a "$1") & 0$2))
@@ -133,9 +161,17 @@ limit() { # FILE MODE GROUP: prints the mode of FILE without the permissions tha
 	printf '%03o\n' "$mode"
 }
 fresh() { at=$(real "$1"); new=${at%/*}/.ha_propagate-$$-${at##*/}; }
+begin() { # PATH
+	fresh "$1"
+	(umask 022 && mkdir -p "${at%/*}/") || refuse "the directory of $1 cannot be created on that node"
+}
+ready_as_before() { # NAME PATH MODE MASK: only a new file gets MODE
+	begin "$2"
+	if [ -f "$at" ]; then cp -a --attributes-only "$at" "$new"; else install -m "$3" /dev/null "$new"; fi &&
+		chmod "$4" "$new" && cat "$stage/$1" >"$new" && sync "$new" || refuse "$1 cannot be written on that node; is the file system full?"
+}
 ready() { # NAME PATH MODE GROUP: the new file is private until it has its final mode
-	mkdir -p "$(dirname "$(real "$2")")" || refuse "the directory of $2 cannot be created on that node"
-	fresh "$2"
+	begin "$2"
 	true >"$new" && acl "$new" ''
 	if [ -f "$at" ]; then
 		cat "$stage/$1" >"$new" && chown "$(stat -c %u:%g "$at")" "$new" && chmod "$(limit "$at" "$3" "$4")" "$new"
@@ -178,51 +214,63 @@ fail() { # STEP WHY
 }
 `
 
-// copyScript compares again, writes, checks, and only then replaces.
-func copyScript(dir string, here, old Set, differ []Difference, plan *Plan, more planScript) string {
+// script compares again, writes, checks, and only then replaces.
+func (u Update) script(more planScript) string {
 	var same, write, ready, guard, clean []string
-	steps, includes := more.steps, samefiles.DRBDPatterns(filepath.Dir(dir))
+	dir, plan, steps := u.Dir, u.Plan, more.steps
 	drbd := false
-	for _, d := range differ {
+	if u.NoBackup {
+		ready = []string{`backup=$stage/.old; mkdir "$backup"`}
+	}
+	for _, d := range u.Differ {
 		if !d.Mended() {
 			continue
 		}
-		f, o := here.Find(d.Name), old.Find(d.Name)
-		if o == nil {
+		f, o := u.Files.Find(d.Name), u.Old.Find(d.Name)
+		existed := o != nil
+		if !existed {
 			o = &File{Path: f.Path}
 		}
 		name, path, prefix := Quote(d.Name), Quote(o.Path), "''"
-		if o.Sum != "" && manifest.NewPatterns(includes).Cover(o.Path+".20000101-000000") { // DRBD would read the backup.
+		if u.NoBackup || existed && drbdReads(dir, o.Path+".20000101-000000") {
 			ready, prefix = append(ready, "backups"), `"$backup"`
 		}
-		same = append(same, fmt.Sprintf("same %s %s %s", name, path, Quote(o.Sum)))
+		same = append(same, fmt.Sprintf("same %s %s %s", name, path, sha256Hex(o.Data)))
 		clean = append(clean, fmt.Sprintf(`fresh %s; rm -f "$new"`, path))
 		turn := step{d.Name, fmt.Sprintf("turn %s %s %s", name, path, prefix), "back " + path + " " + prefix}
 		if f == nil {
 			write = append(write, `rm -f "$stage"/`+name)
 			turn.do += " away"
-			steps = append(steps, turn)
+			steps, guard = append(steps, turn), append(guard, "rm -f "+path) // It may have been a link.
 			continue
 		}
 		data, mode := f.Data, f.Mode&fs.ModePerm
-		switch d.Name {
-		case config.AuthkeysName:
+		if d.Name == config.AuthkeysName {
 			mode = 0o600
-		case config.HACfName:
-			data = KeepUcast(f.Data, o.Data)
+		}
+		if u.Exact {
+			write = append(write, `mkdir -p "$stage"/`+Quote(filepath.Dir(d.Name)))
+			ready = append(ready, "ready_as_before "+name+" "+path+" "+exactModes(*f))
+		} else {
+			data = f.For(*o)
+			access := fmt.Sprintf("%s %03o %s", path, mode, Quote(groupName(f.GID)))
+			ready, guard = append(ready, "ready "+name+" "+access), append(guard, "guard "+access)
 		}
 		drbd = drbd || strings.HasPrefix(d.Name, "drbd")
 		write = append(write, fmt.Sprintf("{\n%s\n} >\"$stage\"/%s || refuse \"$dir cannot be written on that node; is the file system full?\"", Print(data), name))
-		access := fmt.Sprintf("%s %03o %s", path, mode, Quote(groupName(f.GID)))
-		ready, guard = append(ready, "ready "+name+" "+access), append(guard, "guard "+access)
 		steps = append(steps, turn)
+		guard = append(guard, "fresh "+path+`; sync "${at%/*}/" 2>/dev/null`)
 	}
 	etc := Quote(filepath.Dir(dir))
 	var before, after []string
-	if len(same) > 0 {
+	if len(same) > 0 && !u.Exact {
+		write = slices.Insert(write, 0, // The check sees a whole directory.
+			"for f in nodeinfo "+strings.Join(names, " ")+`; do [ ! -f "$dir/$f" ] || cp -p "$dir/$f" "$stage/"; done`,
+			"cp -p "+etc+`/drbd*.conf "$stage/" 2>/dev/null; cp -p `+etc+`/drbd.d/* "$stage/drbd.d/" 2>/dev/null`)
 		before, after = []string{checkThere}, []string{notesThere}
 	}
 	switch dump := "drbdadm -c %s/" + samefiles.DRBDMainFile(filepath.Dir(dir)) + " dump"; {
+	case u.Exact:
 	case plan.includesMore() && (drbd || plan.changesDRBD()): // The stage lacks these files, so only the real ones can be checked.
 		steps = append(steps, step{"", "! command -v drbdadm >/dev/null || " + fmt.Sprintf(dump, etc) + " >/dev/null", ":"})
 	case drbd:
@@ -231,6 +279,8 @@ func copyScript(dir string, here, old Set, differ []Difference, plan *Plan, more
 	return strings.Join(slices.Concat([]string{
 		"umask 077",
 		"dir=" + Quote(dir),
+		"again=" + Quote(u.Again) + " lock=" + Quote(u.Lock),
+		`[ -z "$lock" ] || ! { mkdir -p "${lock%/*}" && true >>"$lock"; } 2>/dev/null || { exec 8>>"$lock"; flock -s 8; }`,
 		"state=" + Quote(samefiles.Spec{Dir: dir}.System(config.StateDir)),
 		"stage=$dir/.ha_propagate-$$",
 		"date=$(date +%Y%m%d-%H%M%S) backup=",
@@ -239,17 +289,30 @@ func copyScript(dir string, here, old Set, differ []Difference, plan *Plan, more
 		"trap clean EXIT",
 		"trap 'exit 1' HUP INT TERM",
 		`why=$(mkdir "$stage" "$stage/drbd.d" 2>&1) || refuse "$dir cannot be written on that node: ${why##*: }"`,
-	}, same, more.verify, []string{ // the check sees a whole directory
-		"for f in nodeinfo " + strings.Join(names, " ") + `; do [ ! -f "$dir/$f" ] || cp -p "$dir/$f" "$stage/"; done`,
-		"cp -p " + etc + `/drbd*.conf "$stage/" 2>/dev/null; cp -p ` + etc + `/drbd.d/* "$stage/drbd.d/" 2>/dev/null`,
-	}, write, before, ready, more.prepare, []string{
-		`[ -z "$backup" ] || find "$backup" -type f -exec sync {} +`,
+	}, same, more.verify, write, before, ready, more.prepare, []string{
+		`[ -z "$backup" ] || [ "$backup" = "$stage/.old" ] || find "$backup" -type f -exec sync {} +`,
 	}, same, more.verify, []string{
 		"trap '' HUP INT TERM PIPE", // from here on it ends one way or the other
 	}, stepLines(steps), guard, []string{
 		`say backup; printf '%s\n' "$backup"`,
 		`say done; echo "$date"`,
 	}, more.after, after), "\n")
+}
+
+// drbdReads reports whether this node's drbd.conf would include a file.
+func drbdReads(dir, file string) bool {
+	return manifest.NewPatterns(samefiles.DRBDPatterns(filepath.Dir(dir))).Cover(file)
+}
+
+// exactModes returns the last arguments of ready_as_before.
+func exactModes(f File) string {
+	switch {
+	case f.Name == config.AuthkeysName:
+		return "600 go="
+	case config.HasSecrets(f.Name, string(f.Data)):
+		return "600 o="
+	}
+	return "644 u+r"
 }
 
 // stepLines carry out the steps. If one of them fails, those before it are taken back in reverse order.

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"net"
 	"os"
 	"path/filepath"
 	"slices"
@@ -26,6 +27,8 @@ type File struct {
 	GID  int         // of a file here
 	Sum  string      // of a file there: what cksum said before it was read
 	Err  error       // it exists, and cannot be read
+
+	Devices []string // of ha.cf: the network interfaces, serial ports and watchdogs of its node
 }
 
 // Set is all configuration files that a node has, of those that should be the same on all.
@@ -73,6 +76,9 @@ func Here(dir string) (s Set) {
 			return
 		}
 		f.Err = err
+		if name == config.HACfName {
+			f.Devices = devicesHere()
+		}
 		s = append(s, f)
 	}
 	for _, n := range names {
@@ -93,6 +99,21 @@ func Here(dir string) (s Set) {
 	return s
 }
 
+// devicePatterns match the device files that ha.cf can name.
+const devicePatterns = "/dev/tty[A-Z]* /dev/serial/by-*/* /dev/watchdog*"
+
+func devicesHere() (list []string) {
+	interfaces, _ := net.Interfaces()
+	for _, i := range interfaces {
+		list = append(list, i.Name)
+	}
+	for pattern := range strings.FieldsSeq(devicePatterns) {
+		found, _ := filepath.Glob(pattern)
+		list = append(list, found...)
+	}
+	return list
+}
+
 // readScript shows the same files of another node.
 func readScript(dir string) string {
 	var b strings.Builder
@@ -106,6 +127,7 @@ func readScript(dir string) string {
 	say "file $1"; cat "$2"
 }
 `)
+	b.WriteString("say devices; sed -n 's/:.*//p' /proc/net/dev; for d in " + devicePatterns + `; do [ ! -e "$d" ] || echo "$d"; done` + "\n")
 	fmt.Fprintf(&b, "[ -d %s ] || say missing\n", Quote(dir))
 	for _, n := range names {
 		fmt.Fprintf(&b, "show %s %s\n", n, Quote(filepath.Join(dir, n)))
@@ -144,6 +166,10 @@ func there(parts Parts, dir string) (s Set) {
 			_, acl := parts.Find("acl " + name)
 			s = append(s, File{Name: name, Path: path(name), Data: p.Text, Mode: fs.FileMode(mode).Perm(), ACL: acl, Sum: strings.TrimSpace(string(sum))})
 		}
+	}
+	if ha := s.Find(config.HACfName); ha != nil {
+		devices, _ := parts.Find("devices")
+		ha.Devices = strings.Fields(string(devices))
 	}
 	return s
 }

@@ -39,6 +39,9 @@ func ScanServices(c *config.Config, dir string) *Services {
 // Changed reports whether the files are no longer what ScanServices has found.
 func (s *Services) Changed() bool { return !s.scanner.Scan(s.tree.Spec).Equal(s.tree) }
 
+// Manifest describes the files.
+func (s *Services) Manifest() *manifest.Manifest { return s.tree.Manifest() }
+
 // Shared returns set without the DRBD files that haext.cf lists under per_node.
 func (s *Services) Shared(set Set) Set {
 	perNode := manifest.NewPatterns(s.tree.Spec.PerNode)
@@ -68,6 +71,7 @@ type Plan struct {
 	services *Services
 	theirs   *listing
 	all      []manifest.Difference // of Changes, with everything below a directory
+	contents map[string]Content    // If it is set, these are written in place of this node's files.
 }
 
 // Item is a statement about one path.
@@ -294,11 +298,25 @@ func (p *Plan) Files() (all, newer []string) {
 			continue
 		}
 		all = append(all, d.Path)
-		if d.Theirs != nil && (d.Ours == nil || d.Ours.Sum != d.Theirs.Sum) && p.theirs.details[d.Path].changed.After(lastChange(d.Path)) {
+		if p.theirs.lastChange(d.Path).After(lastChange(d.Path)) {
 			newer = append(newer, d.Path)
 		}
 	}
 	return all, newer
+}
+
+// Differences returns what the plan changes, with everything below a directory.
+func (p *Plan) Differences() []manifest.Difference { return p.all }
+
+// lastChange is the function of that name for the peer. It returns the zero time if the listing does not tell.
+func (l *listing) lastChange(name string) time.Time {
+	for ; len(name) > 1; name = path.Dir(name) {
+		if version := l.details[name].version; version != "" {
+			seconds, _ := time.ParseDuration(version[strings.LastIndexByte(version, ' ')+1:] + "s")
+			return time.Unix(0, 0).Add(seconds)
+		}
+	}
+	return time.Time{}
 }
 
 // lastChange returns when a file was changed, or the latest time at which it may have been removed.

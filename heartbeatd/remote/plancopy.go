@@ -1,6 +1,7 @@
 package remote
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"os"
@@ -20,7 +21,7 @@ import (
 const planFunctions = `
 unchanged() { # PATH VERSION NAME
 	now=$(find "$1" -maxdepth 0 -type d -printf d -o -printf '` + versionFormat + `' 2>/dev/null)
-	[ "$now" = "$2" ] || refuse "$3 was changed on that node after the comparison; run ha_propagate again"
+	[ "$now" = "$2" ] || refuse "$3 was changed on that node after the comparison; $again"
 }
 account() { # DATABASE KIND NAME FILE
 	case $3 in *[!0-9]*) ;; *) return ;; esac
@@ -76,7 +77,7 @@ type planScript struct {
 }
 
 // script reads the files that are copied. It fails if one of them has changed since the scan.
-func (p *Plan) script() (s planScript, err error) {
+func (p *Plan) script(again string) (s planScript, err error) {
 	if p == nil {
 		return s, nil
 	}
@@ -100,7 +101,7 @@ func (p *Plan) script() (s planScript, err error) {
 			p.addParents(&s, path.Dir(d.Path), changed, made)
 		}
 		if err := p.addCreation(&s, i, d, changed); err != nil {
-			return s, err
+			return s, &Refusal{Why: err.Error() + "; " + again}
 		}
 	}
 	if slices.ContainsFunc(p.all, func(d manifest.Difference) bool { return p.systemdReads(d.Path) }) {
@@ -188,7 +189,7 @@ func (p *Plan) addParents(s *planScript, dir string, changed map[string]manifest
 func (p *Plan) addCreation(s *planScript, number int, d manifest.Difference, changed map[string]manifest.Difference) error {
 	e, name := d.Ours, Quote(d.Path)
 	owner, wasDir := e.User+":"+e.Group, d.Theirs != nil && d.Theirs.Kind == manifest.Dir
-	s.after = append(s.after, "relabel "+name)
+	s.after = append(s.after, "relabel "+name, "sync "+Quote(path.Dir(d.Path))+" 2>/dev/null")
 	acl := "''"
 	if e.Kind != manifest.Link {
 		acl = p.aclArgument(s, d.Path)
@@ -201,7 +202,7 @@ func (p *Plan) addCreation(s *planScript, number int, d manifest.Difference, cha
 		s.steps = append(s.steps, step{d.Path, directoryLine(d.Path, owner, e.Mode, acl), undo})
 		return nil
 	}
-	write, err := writeLine(e)
+	write, err := p.writeLine(e)
 	if err != nil {
 		return err
 	}
@@ -225,16 +226,22 @@ func (p *Plan) addCreation(s *planScript, number int, d manifest.Difference, cha
 }
 
 // writeLine returns the command that makes a file or a link as $stage/.next.
-func writeLine(e *manifest.Entry) (string, error) {
-	data, err := samefiles.ReadFile(e.Path)
-	line := "{\n" + Print(data) + "\n} >\"$stage/.next\""
-	if e.Kind == manifest.Link {
+func (p *Plan) writeLine(e *manifest.Entry) (string, error) {
+	var err error
+	saved, isSaved := p.contents[e.Path]
+	data := saved.Data
+	if !isSaved && e.Kind == manifest.Link {
 		var target string
 		target, err = os.Readlink(e.Path)
-		data, line = []byte(target), "ln -s -- "+Quote(target)+` "$stage/.next"`
+		data = []byte(target)
+	} else if !isSaved {
+		data, err = samefiles.ReadFile(e.Path)
 	}
-	if err != nil || sha256Hex(data) != e.Sum {
-		return "", &Refusal{Why: manifest.Printable(e.Path) + " was changed on this node after the comparison; run ha_propagate again"}
+	switch {
+	case err != nil || sha256Hex(data) != e.Sum:
+		return "", errors.New(manifest.Printable(e.Path) + " was changed on this node after the comparison")
+	case e.Kind == manifest.Link:
+		return "ln -s -- " + Quote(string(data)) + ` "$stage/.next"`, nil
 	}
-	return line, nil
+	return "{\n" + Print(data) + "\n} >\"$stage/.next\"", nil
 }

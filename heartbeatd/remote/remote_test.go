@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"example.org/classicha.git/heartbeatd/internal/samefiles"
 )
 
 // TestPrint: each shell of this machine prints every byte, and quotes every name.
@@ -44,7 +46,7 @@ func TestDiff(t *testing.T) {
 	} {
 		var got []string
 		rest := strings.Fields(c.a)
-		for _, ch := range diff(strings.Fields(c.a), strings.Fields(c.b)) {
+		for _, ch := range samefiles.Changes("haresources", strings.ReplaceAll(c.a, " ", "\n"), strings.ReplaceAll(c.b, " ", "\n")) {
 			if ch.Comes {
 				got = append(got, "+"+ch.Text)
 				continue

@@ -39,6 +39,7 @@ func nodeFindings(c *config.Config, dir string) config.Findings {
 		found := append(host.Check(c), host.SingleFaults(c)...)
 		if host.InUse {
 			found = append(found, drbd.Unapplied(context.Background(), c)...)
+			found = append(found, drbd.CheckSettings(context.Background(), c, found)...)
 		}
 		return found
 	})

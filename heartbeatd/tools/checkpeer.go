@@ -11,6 +11,8 @@ import (
 	"strings"
 	"time"
 
+	"example.org/classicha.git/internal/wording"
+
 	"golang.org/x/sys/unix"
 
 	"example.org/classicha.git/heartbeatd/cluster"
@@ -167,16 +169,16 @@ func fileFindings(here, there *remote.Facts, host, name string) (fs config.Findi
 // firstChange tells the first difference, and how many lines follow it.
 func firstChange(changes []remote.Change, here, there string) string {
 	c, told := changes[0], 1
-	text := fmt.Sprintf("%s has %q", there, changeText(c)[1:])
+	text := fmt.Sprintf("%s has %q", there, wording.OneLine(c.Text))
 	switch {
 	case c.Comes:
-		text = fmt.Sprintf("%s lacks %q", there, changeText(c)[1:])
+		text = fmt.Sprintf("%s lacks %q", there, wording.OneLine(c.Text))
 	case len(changes) > 1 && changes[1].Comes && changes[1].Text == c.Text && strings.Contains(c.Text, redact.Mark):
 		told = 2
-		text = fmt.Sprintf("%s and %s have different secrets in the line %s", there, here, changeText(c)[1:])
+		text = fmt.Sprintf("%s and %s have different secrets in the line %s", there, here, wording.OneLine(c.Text))
 	case len(changes) > 1 && changes[1].Comes:
 		told = 2
-		text += fmt.Sprintf(", but %s has %q", here, changeText(changes[1])[1:])
+		text += fmt.Sprintf(", but %s has %q", here, wording.OneLine(changes[1].Text))
 	default:
 		text += ", but " + here + " does not"
 	}

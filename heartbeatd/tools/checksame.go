@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/internal/admin/verbs"
 	"example.org/classicha.git/heartbeatd/remote"
 	"example.org/classicha.git/internal/wording"
 )
@@ -36,11 +37,7 @@ func serviceFileFindings(ctx context.Context, shell *remote.Shell, services *rem
 		add(config.Info, item.Path+" "+item.Text, "")
 	}
 	if plan.Equal > 0 {
-		add(config.OK, fmt.Sprintf("%s on %s", equalServiceFiles(plan), host), "")
+		add(config.OK, fmt.Sprintf("%s on %s", verbs.EqualServiceFiles(plan.Equal), host), "")
 	}
 	return fs
-}
-
-func equalServiceFiles(plan *remote.Plan) string {
-	return wording.Count(plan.Equal, "file of the services is", "files of the services are") + " the same"
 }

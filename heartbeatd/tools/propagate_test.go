@@ -185,7 +185,7 @@ FAIL  ha.cf:6:1    this host is named "serv-x" (nodeinfo), which is not one of t
 func TestPropagateChangedMeanwhile(t *testing.T) {
 	for _, c := range []struct{ host, call, says, stays string }{
 		{"serv-a", "1", "haresources was changed on this node after the comparison, so nothing was changed on edited", ""},
-		{"serv-b", "4", "edited: nothing was changed: haresources was changed on that node after the comparison", "serv-b 10.0.0.4\n"},
+		{"serv-b", "5", "edited: nothing was changed: haresources was changed on that node after the comparison", "serv-b 10.0.0.4\n"},
 	} {
 		etc := aPair(t)
 		write(t, etc("serv-a", "ha.d", "haresources"), "serv-a 10.0.0.3\n")

@@ -36,6 +36,8 @@ type Service struct {
 	// It must pass with any working configuration. For an instance, InstanceArgs is added, with %I replaced as systemd does.
 	// ProtocolMonitor gets the resource as its argument.
 	Monitor, InstanceArgs string
+	// TestsFiles is set if the service can test its configuration without starting. hb apply has the command for each Name.
+	TestsFiles bool
 	// BeforeVIP is set if clients must not reach the service while it starts or stops.
 	BeforeVIP bool
 	// Hint is what an administrator usually has to change before clients can use the virtual IP.
@@ -50,7 +52,7 @@ const ProtocolMonitor = "interval=10s timeout=10s kill=10s codes=nagios " + Help
 
 var table = []Service{
 	{
-		Name: "postgresql", Units: []string{"postgresql"},
+		Name: "postgresql", TestsFiles: true, Units: []string{"postgresql"},
 		Data: []string{"/var/lib/postgresql"},
 		// The umbrella unit starts every instance whose start.conf says "auto", and an instance can be enabled by itself.
 		Boot:     []string{"postgresql.service", "postgresql@*.service"},
@@ -64,7 +66,7 @@ var table = []Service{
 		Hint:         "PostgreSQL accepts clients at the virtual IP only if listen_addresses and pg_hba.conf allow them.",
 	},
 	{
-		Name: "mariadb", Units: []string{"mariadb", "mysql", "mysqld"},
+		Name: "mariadb", TestsFiles: true, Units: []string{"mariadb", "mysql", "mysqld"},
 		Data:   []string{"/var/lib/mysql"},
 		Boot:   []string{"mariadb.socket", "mariadb-extra.socket"},
 		Config: []string{"/etc/mysql"}, MoreConfig: []string{"/etc/my.cnf", "/etc/my.cnf.d"},
@@ -87,14 +89,14 @@ var table = []Service{
 		Hint: `Cyrus accepts the accounts of /etc/sasldb2 on all nodes only if imapd.conf sets "servername".`,
 	},
 	{
-		Name: "dovecot", Units: []string{"dovecot"},
+		Name: "dovecot", TestsFiles: true, Units: []string{"dovecot"},
 		Data:    []string{"/var/mail", "/home"},
 		Config:  []string{"/etc/dovecot"},
 		Monitor: ProtocolMonitor, Process: "dovecot",
 		Hint: "Each Unix account that has mail must exist on all nodes, with the same IDs and password.",
 	},
 	{
-		Name: "samba", Units: []string{"smbd", "smb"}, With: []string{"nmbd", "nmb", "winbind"},
+		Name: "samba", TestsFiles: true, Units: []string{"smbd", "smb"}, With: []string{"nmbd", "nmb", "winbind"},
 		Data:   []string{"/var/lib/samba"},
 		Config: []string{"/etc/samba"}, MoreConfig: []string{"/etc/default/samba", "/etc/sysconfig/samba"},
 		Monitor: ProtocolMonitor, Process: "smbd",
@@ -113,14 +115,14 @@ var table = []Service{
 		Hint:      "NFS clients keep their locks through a failover only with the settings in /usr/share/doc/heartbeatd/how-to/nfs.md.",
 	},
 	{
-		Name: "nginx", Units: []string{"nginx"},
+		Name: "nginx", TestsFiles: true, Units: []string{"nginx"},
 		Data:    []string{"/var/www"},
 		Config:  []string{"/etc/nginx"},
 		Monitor: ProtocolMonitor, Process: "nginx",
 	},
-	{Name: "haproxy", Units: []string{"haproxy"}, Config: []string{"/etc/haproxy"}},
+	{Name: "haproxy", TestsFiles: true, Units: []string{"haproxy"}, Config: []string{"/etc/haproxy"}},
 	{
-		Name: "apache", Units: []string{"apache2", "httpd"},
+		Name: "apache", TestsFiles: true, Units: []string{"apache2", "httpd"},
 		Data:   []string{"/var/www"},
 		Config: []string{"/etc/apache2"}, MoreConfig: []string{"/etc/httpd/conf", "/etc/httpd/conf.d", "/etc/httpd/conf.modules.d"},
 		Monitor: ProtocolMonitor, Process: "apache2|httpd|/usr/sbin/apach",

@@ -8,10 +8,12 @@ import (
 	"strings"
 	"time"
 
+	"example.org/classicha.git/heartbeatd/internal/admin/host"
+	"example.org/classicha.git/heartbeatd/internal/samefiles"
+
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/internal/admin/files"
 	"example.org/classicha.git/heartbeatd/internal/admin/run"
-	"example.org/classicha.git/heartbeatd/remote"
 )
 
 // Options say how a change is applied and judged.
@@ -47,12 +49,16 @@ type Change struct {
 	*record
 
 	conf     *config.Config
-	services map[string]*remote.Plan // by peer
+	scan     *host.Scan                // These are the local files of the services. It is nil if they do not matter.
+	services map[string]*host.Services // by peer
+	saving   saving
+	tests    []serviceTest
 	effects  []string
 }
 
 // Current returns the files that are in effect, for a verb to edit. It first offers to finish an interrupted change, and it
-// refuses if the operator has made edits that are not applied. To leave a node out, add it to the session's Without.
+// refuses if the operator has made edits that are not applied. The result includes drbdd.cf; each node keeps the settings
+// of that file in which it differs from the local node. To leave a node out, add it to the session's Without.
 func Current(ctx context.Context, s *run.Session) (files.Set, error) {
 	v, m, err := settled(ctx, s)
 	if err == nil && v.history.last().unfinished() {
@@ -76,31 +82,82 @@ func settled(ctx context.Context, s *run.Session) (*survey, merged, error) {
 	}
 	for _, n := range v.nodes {
 		for name, old := range m.old[n.name] {
-			if text, edited := v.wanted(n, name); edited && (!equivalent(name, text, old) || withUcastOf(name, old, text) != withUcastOf(name, old, old)) {
-				return nil, m, fmt.Errorf(`%s on %s has an edit that is not in effect; first apply it with "hb apply", or discard it with "hb undo"`, name, n.name)
+			if text, edited := v.wanted(n, name); edited && name != drbddCF && len(samefiles.Changes(name, old, text)) > 0 {
+				return nil, m, notInEffect(name, n)
 			}
+		}
+	}
+	if v.editsDrbdd() && !v.history.last().changes(drbddCF) { // No reload applies that edit, so it can wait for hb apply.
+		for _, n := range v.nodes {
+			text := m.old[n.name][drbddCF]
+			if n.Drbdd == nil { // It may well be in effect.
+				text = n.disk[drbddCF]
+			}
+			n.setAside = n.disk[drbddCF] != text
+			n.disk[drbddCF], m.old[n.name][drbddCF], m.next[n.name][drbddCF] = text, text, text
 		}
 	}
 	return v, m, nil
 }
 
-// Prepare checks new files on all nodes and changes nothing. files is an edited result of Current.
-func Prepare(ctx context.Context, s *run.Session, files files.Set, o Options) (*Change, error) {
+func notInEffect(name string, n *node) error {
+	return fmt.Errorf(`%s on %s has an edit that is not in effect; first apply it with "hb apply", or discard it with "hb undo"`, name, n.name)
+}
+
+// edited returns the change from the files in effect to an edited result of Current.
+func edited(ctx context.Context, s *run.Session, set files.Set, o Options) (*Change, error) {
 	v, m, err := settled(ctx, s)
 	if err != nil {
 		return nil, err
 	}
 	current := maps.Clone(m.next[s.Local])
-	for _, name := range changedNames(current, files) {
-		if v.perNode(name) {
+	for _, name := range changedNames(current, set) {
+		if _, has := set[name]; name == drbddCF && !has {
+			continue
+		}
+		if v.perNode(name) && name != drbddCF {
 			return nil, fmt.Errorf("haext.cf lists %s under per_node, so hb cannot edit it; edit it on each node, and run \"hb apply\"", name)
 		}
-		for _, next := range m.next {
-			next[name] = adapt(name, files[name], current[name], next[name])
+		for _, n := range v.nodes {
+			if name == drbddCF && n.setAside {
+				return nil, notInEffect(name, n)
+			}
+			own := m.next[n.name][name]
+			m.next[n.name][name] = adapt(name, version{current[name], set[name], v.nodes[0].devices}, version{own, own, n.devices})
+		}
+		m.next[s.Local][name] = set[name]
+	}
+	return newChange(s, v, m, o), nil
+}
+
+// Prepare checks new files on all nodes and changes nothing. set is an edited result of Current.
+func Prepare(ctx context.Context, s *run.Session, set files.Set, o Options) (*Change, error) {
+	c, err := edited(ctx, s, set, o)
+	if err != nil {
+		return nil, err
+	}
+	return c, c.check(ctx)
+}
+
+// Check is for a verb that can apply its files only after other steps. It fails if a daemon on any node would refuse them,
+// for example because it is older. Unlike Prepare, it accepts that their disks, mount points and scripts do not exist yet.
+func Check(ctx context.Context, s *run.Session, set files.Set) error {
+	c, err := edited(ctx, s, set, Options{NoAdjust: true})
+	if err != nil {
+		return err
+	}
+	if err := c.parse(); err != nil {
+		return err
+	}
+	for _, n := range c.nodes {
+		if err := c.checkDrbdd(ctx, n); err != nil {
+			return err
+		}
+		if _, err := c.ask(ctx, n, false); err != nil {
+			return err
 		}
 	}
-	c := newChange(s, v, m, o)
-	return c, c.check(ctx)
+	return nil
 }
 
 // Apply prepares and carries out a change within a step of a longer plan. It does nothing if the files are in effect.
@@ -120,7 +177,7 @@ func Apply(ctx context.Context, s *run.Session, files files.Set, o Options) erro
 
 func newChange(s *run.Session, v *survey, m merged, o Options) *Change {
 	o.Source = s.Local
-	r := &record{Version: 1, ID: v.history.nextID(), Title: s.Title, Time: time.Now().Round(time.Second), Phase: pending, Options: o,
+	r := &record{Version: 1, ID: v.history.nextID(), Title: s.Title, Time: time.Now().Round(time.Second), Phase: pending, Options: o, Further: true,
 		old: m.old, next: m.next, found: map[string]files.Set{}}
 	for _, n := range v.nodes {
 		r.found[n.name] = files.Set{}
@@ -173,7 +230,7 @@ func (c *Change) Show() {
 		}
 	}
 	for _, d := range order {
-		c.s.Printf("%s on %s:\n%s", d.name, List(nodes[d]), strings.TrimRight(d.lines, "\n"))
+		c.s.Printf("%s on %s:\n%s", shown(c.s.Dir, []string{d.name})[0], List(nodes[d]), strings.TrimRight(d.lines, "\n"))
 	}
 	for _, text := range c.effects {
 		c.s.Printf("%s", text)

@@ -2,39 +2,43 @@ package change
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"path/filepath"
 	"slices"
 	"strings"
 
 	"example.org/classicha.git/heartbeatd/internal/admin/files"
-	"example.org/classicha.git/heartbeatd/internal/admin/run"
-	"example.org/classicha.git/heartbeatd/internal/bucket"
-	"example.org/classicha.git/heartbeatd/internal/plan"
-	"example.org/classicha.git/heartbeatd/remote"
+	"example.org/classicha.git/heartbeatd/internal/admin/host"
+	"example.org/classicha.git/heartbeatd/internal/manifest"
 )
 
-// load parses the new files and compares the files of the services.
-func (c *Change) load(ctx context.Context) (err error) {
-	next := c.next[c.s.Local]
-	if c.conf, err = next.Config(c.s.Env()); err != nil {
+// parse reads the new files with this program's parsers.
+func (c *Change) parse() (err error) {
+	c.conf, err = c.next[c.s.Local].Config(c.s.Env())
+	if err == nil && c.touchesDRBD(c.nodes[0]) {
+		_, err = c.next[c.s.Local].DRBD(c.s.Env(), c.s.Local)
+	}
+	return err
+}
+
+func (c *Change) touchesDRBD(n *node) bool {
+	return slices.ContainsFunc(changedNames(c.old[n.name], c.next[n.name]), readByDrbdadm) || slices.Contains(n.Unadjusted, "?") && !c.onlyStops()
+}
+
+// load finds out what the steps need to know.
+func (c *Change) load(ctx context.Context) error {
+	if err := c.parse(); err != nil {
 		return err
 	}
-	if slices.ContainsFunc(changedNames(c.old[c.s.Local], next), files.IsDRBD) || slices.Contains(c.nodes[0].unadjusted, "?") {
-		if _, err := next.DRBD(c.s.Env(), c.s.Local); err != nil {
-			return err
+	if witness := c.witness(); witness != "" {
+		if err := c.s.ReachWitness(ctx, witness); err != nil {
+			return fmt.Errorf("the witness needs the new authkeys: %w\nIf you have copied the file there yourself, use --without=%s", err, witness)
 		}
 	}
-	if host := c.witness(); host != "" {
-		if err := c.s.ReachWitness(ctx, host); err != nil {
-			return fmt.Errorf("the witness needs the new authkeys: %w\nIf you have copied the file there yourself, use --without=%s", err, host)
-		}
-	}
-	for _, n := range c.nodes {
-		if c.Options.Services == allServices {
-			n.unguarded, _ = c.s.On(n.name).Unguarded(ctx, c.guards(next))
+	if c.Options.Services == allServices {
+		guards := c.guards(c.next[c.s.Local])
+		for _, n := range c.nodes {
+			n.unguarded, _ = c.s.On(n.name).Unguarded(ctx, guards)
 		}
 	}
 	return c.planServices(ctx)
@@ -45,16 +49,21 @@ func (c *Change) check(ctx context.Context) error {
 	if err := c.load(ctx); err != nil {
 		return err
 	}
-	if q := &c.conf.Ext.Quorum; c.Undoes == "" && slices.Contains(c.ServiceFiles, q.Bucket.Secrets) { // The daemons would notice only within an hour.
-		if err := bucket.Check(ctx, c.conf); err != nil {
-			return fmt.Errorf("the witness cannot be used with the changed %s: %w", q.Bucket.Secrets, err)
+	if secrets := c.conf.Ext.Quorum.Bucket.Secrets; c.Undoes == "" && slices.Contains(c.ServiceFiles, secrets) { // The daemons would notice only within an hour.
+		if err := c.s.Here.CheckBucket(ctx, c.conf); err != nil {
+			return fmt.Errorf("the witness cannot be used with the changed %s: %w", secrets, err)
 		}
 	}
+	c.planDrbdd()
 	for _, n := range c.nodes {
-		if c.services[n.name] != nil || !c.concerns(n) {
-			continue // A new resource may need the files that are still to be copied.
+		if err := c.checkDrbdd(ctx, n); err != nil {
+			return err
 		}
-		steps, err := c.preview(ctx, n)
+		stopped := n.view == nil // Only a check tells whether it would start again.
+		if stopped && c.onlyStops() || !c.concerns(n) && (!stopped || c.Options.Services != allServices) {
+			continue
+		}
+		steps, err := c.ask(ctx, n, !c.lacksFiles(n))
 		if err != nil {
 			return err
 		}
@@ -62,7 +71,22 @@ func (c *Change) check(ctx context.Context) error {
 			c.effects = append(c.effects, c.withGroupNames(fmt.Sprintf("On %s, heartbeat will %s.", n.name, strings.Join(steps, ", "))))
 		}
 	}
-	return nil
+	for _, t := range c.tests {
+		if t.node != c.s.Local {
+			continue
+		}
+		if err := c.testService(ctx, t); err != nil {
+			return err
+		}
+	}
+	return c.planRebinds(ctx)
+}
+
+// lacksFiles reports whether the node's planner could miss a script or a parameter that is still to be copied.
+func (c *Change) lacksFiles(n *node) bool {
+	return c.services[n.name] != nil && slices.ContainsFunc(c.services[n.name].Differences, func(d manifest.Difference) bool {
+		return d.Theirs == nil || d.Ours != nil && d.Ours.Mode != d.Theirs.Mode || strings.HasPrefix(d.Path, c.s.Dir+"/")
+	})
 }
 
 func (c *Change) withGroupNames(text string) string {
@@ -74,55 +98,83 @@ func (c *Change) withGroupNames(text string) string {
 	return text
 }
 
-// keepsDisk fails if drbdadm adjust would take a disk or a device away from the resource $r.
-const keepsDisk = `if drbdadm $conf -d adjust "$r" | grep -qE ' (detach|del-minor|down) '; then
-	echo "the DRBD resource $r would lose its disk or its device; use \"hb disk replace\" to move a mirror to another disk"
-	exit 1
-fi
-`
-
-// preview lets the planner of a node judge a private copy of the files.
-func (c *Change) preview(ctx context.Context, n *node) ([]string, error) {
-	stage, etc := run.RunDir+"/stage-"+c.ID, filepath.Dir(c.s.Dir)
-	staged := files.Set{}
-	for _, name := range files.Names(n.disk, c.next[n.name]) {
-		if text := c.next[n.name][name]; files.IsDRBD(name) {
-			staged[name] = strings.ReplaceAll(text, `"`+etc+"/drbd.d/", `"`+stage+"/drbd.d/")
-		} else {
-			staged["ha.d/"+name] = text
+// ask lets the daemons of a node judge a private copy of its new files. With plan, it returns what a reload would do.
+func (c *Change) ask(ctx context.Context, n *node, plan bool) ([]string, error) {
+	next, on := c.next[n.name], c.s.On(n.name)
+	if adjust, _ := c.mirrors(n, c.old[n.name], next); len(adjust) > 0 || c.touchesDRBD(n) {
+		if err := errors.Join(c.checkDRBD(ctx, n, next, adjust), c.checkAddresses(n)); err != nil {
+			return nil, err
 		}
 	}
-	script := fmt.Sprintf(`set -e
-umask 077
-trap 'rm -rf %s' EXIT
-mkdir -p %[1]s/ha.d
-cd %[1]s
-cp -rL %s/drbd* . 2>/dev/null || :
-cp %s/nodeinfo ha.d 2>/dev/null || :
-%sfind . -maxdepth 1 -empty -name 'drbd*.conf' -delete
-conf='-c %[1]s/%[5]s'
-`, stage, remote.Quote(etc), remote.Quote(c.s.Dir), unpackScript(staged), c.next[n.name].DRBDMain())
-	adjust, _ := c.mirrors(n, c.old[n.name], c.next[n.name])
-	for _, r := range adjust {
-		script += "r=" + remote.Quote(r) + "\n" + keepsDisk
+	if !plan || n.Loaded == nil {
+		return nil, c.checkHeartbeat(ctx, n)
 	}
-	if n.loaded != nil {
-		script += "heartbeatd hb --ask plan " + stage + "/ha.d"
-	} else {
-		script += `found=$(heartbeatd --check -C "$PWD/ha.d" 2>&1) || :
-case $found in *"would not start"*) printf '%s\n' "$found" | grep -A1 '^FAIL'; exit 1 ;; esac
-echo {}`
+	preview, err := on.PlanReload(ctx, next)
+	if preview.Refusal != "" {
+		return nil, c.refusal(ctx, n, preview.Refusal)
 	}
-	var p plan.Preview
-	out, err := c.s.Run(ctx, n.name, script)
-	if out = strings.TrimSpace(out); err == nil {
-		err = json.Unmarshal([]byte(out[strings.LastIndexByte(out, '\n')+1:]), &p)
+	return preview.Steps, err
+}
+
+func (c *Change) checkDRBD(ctx context.Context, n *node, set files.Set, adjust []string) error {
+	if settings, err := set.MirrorSettings(c.s.Env(), n.name); len(settings) == 0 {
+		return err
 	}
-	if p.Refusal != "" {
-		err = fmt.Errorf("%s refuses the change: %s", n.name, p.Refusal)
+	harmed, err := c.s.On(n.name).CheckDRBD(ctx, set, adjust)
+	if err == nil && len(harmed) > 0 {
+		return fmt.Errorf(`%s: the DRBD resource %s would lose its disk or its device; use "hb disk replace" to move a mirror to another disk`, n.name, harmed[0])
 	}
-	if err != nil {
-		return nil, errors.New(strings.ReplaceAll(err.Error(), stage, etc))
+	return err
+}
+
+func (c *Change) checkDrbdd(ctx context.Context, n *node) error {
+	text := c.next[n.name][drbddCF]
+	if text == "" || text == c.old[n.name][drbddCF] && c.Options.Services != allServices {
+		return nil
 	}
-	return p.Steps, nil
+	why, err := c.s.On(n.name).CheckDrbdd(ctx, text)
+	if err != nil || why == "" {
+		return err
+	}
+	return c.refusal(ctx, n, "drbdd would not start: "+why)
+}
+
+func failures(found host.Findings) []host.Finding {
+	return slices.DeleteFunc(found.Findings, func(f host.Finding) bool { return f.Level != "FAIL" })
+}
+
+// checkHeartbeat fails if heartbeat would not start with the new files. A running daemon reloads without a device that it
+// needs for a start, so then only new failures count.
+func (c *Change) checkHeartbeat(ctx context.Context, n *node) error {
+	found, err := c.s.On(n.name).CheckHeartbeat(ctx, c.next[n.name])
+	if err != nil || found.Starts {
+		return err
+	}
+	var before host.Findings
+	if n.view != nil {
+		before, err = c.s.On(n.name).CheckHeartbeat(ctx, c.old[n.name])
+	}
+	why := ""
+	for _, f := range failures(found) {
+		if !slices.ContainsFunc(before.Findings, func(old host.Finding) bool { return old.Text == f.Text }) {
+			why += "\n    " + f.String()
+		}
+	}
+	if err != nil || why == "" {
+		return err
+	}
+	return c.refusal(ctx, n, "heartbeat would not start:"+why)
+}
+
+// refusal names the release of a peer if that may be the cause.
+func (c *Change) refusal(ctx context.Context, n *node, why string) error {
+	err := fmt.Errorf("%s refuses the change: %s", n.name, why)
+	software, unknown := c.s.On(n.name).Software(ctx)
+	if n.view != nil && n.view.Program != "" && software.AtLeast(n.view.Program) {
+		software.Version = n.view.Program
+	}
+	if own := host.Own(); unknown == nil && !software.AtLeast(own.Version) {
+		return fmt.Errorf("%w\n%s runs %s, and this command is %s. If that is the cause, upgrade %[2]s first", err, n.name, software, own)
+	}
+	return err
 }

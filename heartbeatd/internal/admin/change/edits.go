@@ -9,10 +9,11 @@ import (
 	"strings"
 	"time"
 
+	"example.org/classicha.git/heartbeatd/internal/manifest"
+
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/internal/admin/files"
 	"example.org/classicha.git/heartbeatd/internal/admin/run"
-	"example.org/classicha.git/internal/wording"
 )
 
 // Edits applies what the operator has edited on any node. With overwrite, the local version wins a conflict.
@@ -33,16 +34,14 @@ func Edits(ctx context.Context, s *run.Session, overwrite, keepWarnings bool) er
 		return fmt.Errorf("the interrupted change had failed, and the previous files are in effect again; the rejected ones are in %s/new", last.dir())
 	}
 	c := newChange(s, v, m, Options{Services: allServices, KeepWarnings: keepWarnings})
-	if err := c.check(ctx); err != nil {
+	err = c.check(ctx)
+	if refusal := c.changedOnPeer(); refusal != nil && !overwrite {
+		return refusal
+	}
+	if err != nil {
 		c.effects = nil
 		c.Show()
 		return fmt.Errorf("%w\nNothing was changed. Correct the cause and run \"hb apply\" again, or discard the edit with \"hb undo\"", err)
-	}
-	for peer, p := range c.services {
-		if _, newer := p.Files(); len(newer) > 0 && !overwrite && slices.Contains(c.ServiceFiles, newer[0]) {
-			return fmt.Errorf("%s is newer on %s, so nothing was changed; run \"hb apply\" there, or \"hb apply --overwrite\" to keep the version of %s",
-				wording.OneLine(newer[0]), peer, s.Local)
-		}
 	}
 	c.Show()
 	steps := c.Steps()
@@ -50,7 +49,11 @@ func Edits(ctx context.Context, s *run.Session, overwrite, keepWarnings bool) er
 		return s.Do(ctx, steps)
 	}
 	s.Printf("The files are already in effect on %s.", List(s.Reached()))
-	if s.Preview || v.isRecorded(m) {
+	if s.Preview {
+		return nil
+	}
+	c.remember(ctx)
+	if v.isRecorded(m) {
 		return nil
 	}
 	c.Phase = applied // The next edit can then be told from these files, and undone.
@@ -64,11 +67,18 @@ func (v *survey) isRecorded(m merged) bool {
 // Baseline records the files of a new cluster, so that its first edit can be undone.
 func Baseline(ctx context.Context, s *run.Session) error {
 	v, m, err := settled(ctx, s)
-	if err != nil || v.history.last().unfinished() || v.isRecorded(m) {
+	if err != nil || v.history.last().unfinished() {
 		return err
 	}
+	recorded := v.isRecorded(m)
 	m.next = m.old
 	c := newChange(s, v, m, Options{})
+	if c.parse() == nil {
+		c.remember(ctx)
+	}
+	if recorded {
+		return nil
+	}
 	c.Phase = applied
 	return c.store(ctx)
 }
@@ -89,9 +99,12 @@ func Undo(ctx context.Context, s *run.Session) error {
 		}
 		return resume(ctx, s, v)
 	}
-	if edits := newChange(s, v, m, Options{Services: allServices}); len(m.edits) == 0 && edits.load(ctx) == nil && len(edits.ServiceFiles) > 0 {
-		return fmt.Errorf(`%s differs between the nodes, and hb cannot tell which version is the previous one; run "hb apply --overwrite" on the node that has the version to keep`,
-			wording.OneLine(edits.ServiceFiles[0]))
+	paths, previous, err := newChange(s, v, merged{old: m.old, next: m.old}, Options{Services: allServices}).editedServices(ctx)
+	if err != nil && len(m.edits) == 0 {
+		return err
+	}
+	for _, name := range paths {
+		m.edits = append(m.edits, manifest.Printable(name))
 	}
 	undoes, text, err := v.reverse(&m)
 	if err != nil {
@@ -101,8 +114,16 @@ func Undo(ctx context.Context, s *run.Session) error {
 	c := newChange(s, v, m, Options{Services: NoServices, KeepWarnings: true})
 	c.Undoes = undoes
 	if r := v.history.find(undoes); r != nil {
-		c.ServiceFiles = r.ServiceFiles
+		c.ServiceFiles, c.ServiceDirs = r.ServiceFiles, r.ServiceDirs
+	} else {
+		c.ServiceFiles, c.saving.wanted = paths, previous
 	}
+	if undoes != handEdits && len(c.servicePaths()) > 0 {
+		if _, err := c.archive(ctx, undoes, servicesArchive); err != nil {
+			return fmt.Errorf("%w\nNothing was changed. Edit the files, and run \"hb apply\"", err)
+		}
+	}
+	c.saveOnAll()
 	if err := c.check(ctx); err != nil {
 		return err
 	}
@@ -127,7 +148,9 @@ func (v *survey) reverse(m *merged) (undoes, text string, err error) {
 	when := fmt.Sprintf("%q of %s", r.Title, r.Time.Local().Format(time.DateTime))
 	source := r.Options.Source
 	differ := func(a, b files.Set) bool {
-		return slices.ContainsFunc(files.Names(a, b), func(name string) bool { return !v.perNode(name) && !equivalent(name, a[name], b[name]) })
+		return slices.ContainsFunc(files.Names(a, b), func(name string) bool {
+			return r.covers(name) && !v.perNode(name) && !equivalent(name, a[name], b[name])
+		})
 	}
 	undoes, text, target := r.ID, "This takes back "+when+".", r.old
 	switch {
@@ -135,7 +158,7 @@ func (v *survey) reverse(m *merged) (undoes, text string, err error) {
 		undoes, text, target = handEdits, "This takes back the changes that were made without hb since "+when+".", r.next
 	case r.Options.Inverse != "":
 		return "", "", fmt.Errorf("the last change was %s, which has done more than edit files; %s", when, r.Options.Inverse)
-	case len(r.ServiceFiles) == 0 && maps.EqualFunc(r.old, r.next, func(a, b files.Set) bool { return len(changedNames(a, b)) == 0 }):
+	case len(r.servicePaths()) == 0 && maps.EqualFunc(r.old, r.next, func(a, b files.Set) bool { return len(changedNames(a, b)) == 0 }):
 		return "", "", fmt.Errorf("there is no change to undo; hb has saved no files from before %s", when)
 	}
 	if undoes == r.ID { // If the change has only brought a node up to date, that node has the previous files.
@@ -147,10 +170,12 @@ func (v *survey) reverse(m *merged) (undoes, text string, err error) {
 	}
 	for node, next := range m.next {
 		for _, name := range files.Names(next, target[source]) {
-			if own := target[node]; own != nil && (v.perNode(name) || equivalent(name, own[name], target[source][name])) {
+			switch own := target[node]; {
+			case !r.covers(name), name == drbddCF && (undoes != r.ID || r.old[source][name] == r.next[source][name] && r.old[node][name] == r.next[node][name]):
+			case own != nil && (v.perNode(name) || equivalent(name, own[name], target[source][name])):
 				next[name] = own[name]
-			} else if !v.perNode(name) {
-				next[name] = adapt(name, target[source][name], r.next[source][name], next[name])
+			case !v.perNode(name):
+				next[name] = adapt(name, version{old: r.next[source][name], now: target[source][name]}, version{old: next[name], now: next[name]})
 			}
 		}
 	}

@@ -5,50 +5,96 @@
 package change
 
 import (
-	"fmt"
+	"context"
+	"maps"
 	"slices"
+	"strings"
 
-	drbd "example.org/classicha.git/drbdd/config"
 	"example.org/classicha.git/heartbeatd/internal/admin/files"
-	"example.org/classicha.git/heartbeatd/remote"
+	"example.org/classicha.git/heartbeatd/internal/admin/host"
+	"example.org/classicha.git/heartbeatd/internal/admin/run"
+	"example.org/classicha.git/heartbeatd/internal/samefiles"
+	"example.org/classicha.git/internal/drbddcf"
 )
+
+// drbddCF is part of every files.Set of this package. All of its settings may differ between the nodes.
+const drbddCF = drbddcf.Name
 
 func changedNames(old, next files.Set) []string {
 	return slices.DeleteFunc(files.Names(old, next), func(name string) bool { return old[name] == next[name] })
 }
 
-// changedLines ignores comments and spacing, and hides secrets.
-func changedLines(name, old, next string) []remote.Change {
-	differ, _ := remote.Compare(remote.Set{{Name: name, Data: []byte(next)}}, remote.Set{{Name: name, Data: []byte(old)}})
-	if len(differ) == 0 {
-		return nil
-	}
-	return differ[0].Changes
+// readByDrbdadm reports whether a file is drbd.conf or one that it includes.
+func readByDrbdadm(name string) bool { return files.IsDRBD(name) && name != drbddCF }
+
+// isFurther reports whether a file is one of those that 0.2.0 did not handle.
+func isFurther(name string) bool {
+	return files.IsDRBD(name) && !slices.Contains(samefiles.DRBDMainFiles(), name) &&
+		(strings.Count(name, "/") != 1 || !strings.HasPrefix(name, "drbd.d/") || !strings.HasSuffix(name, ".res") && !strings.HasSuffix(name, ".conf"))
 }
 
-// equivalent also ignores ucast lines, in which each node may name the other.
-func equivalent(name, a, b string) bool { return a == b || len(changedLines(name, a, b)) == 0 }
+// withOwnLines returns a version of a file for a node that has own. The lines that may differ stay as they are there.
+func withOwnLines(name, text, own string) string {
+	return samefiles.WithSlots(name, text, own, samefiles.OwnSlots(name, text, own))
+}
 
-// mirrorSettings returns, for each resource of a node, a text that changes with any of its settings.
-func mirrorSettings(f files.Set, env files.Env, node string) (map[string]string, error) {
-	c, err := f.DRBD(env, node)
-	settings := map[string]string{}
-	for _, r := range c.Resources {
-		if r.Me == nil || r.Stacked {
-			continue
+// equivalent ignores comments, spacing, and the lines that may differ between the nodes.
+func equivalent(name, a, b string) bool {
+	return len(samefiles.Changes(name, withOwnLines(name, a, b), b)) == 0
+}
+
+// statementsOf returns the words of the lines that have a keyword.
+func statementsOf(set files.Set, name, keyword string) (list [][]string) {
+	for _, line := range samefiles.Statements(name, set[name]) {
+		if words := strings.Fields(line); strings.EqualFold(words[0], keyword) {
+			list = append(list, words)
 		}
-		text := fmt.Sprint(c.NetArgs(r), c.ResourceArgs(r), c.Protocol(r))
-		for _, o := range c.Merged(r, drbd.SectionNet) {
-			text += fmt.Sprintln(o.Name, o.Value)
-		}
-		for _, h := range r.Hosts {
-			text += fmt.Sprintln(h.Names, h.Address)
-		}
-		for _, v := range r.Me.Volumes {
-			args, _ := c.DiskArgs(r, v)
-			text += fmt.Sprintln(v.Number, v.Minor, v.Disk, v.MetaDisk, args)
-		}
-		settings[r.Name] = text
 	}
-	return settings, err
+	return list
+}
+
+func textsOf(set host.Set) files.Set {
+	texts := files.Set{}
+	for _, f := range set {
+		texts[f.Name] = string(f.Data)
+	}
+	return texts
+}
+
+// Read returns the files that are on a node's disk, whether they are in effect or not.
+func Read(ctx context.Context, s *run.Session, name string) (files.Set, error) {
+	n := &node{name: name}
+	err := n.read(ctx, s, nil)
+	return n.disk, err
+}
+
+// read sets n.disk. It follows the includes of DRBD, and also reads the files that another version has.
+func (n *node) read(ctx context.Context, s *run.Session, other files.Set) error {
+	missed := func(set files.Set) (list []string) {
+		for _, pattern := range set.Includes(s.Env()) {
+			if isFurther(files.Name(s.Dir, pattern)) && !slices.Contains(n.patterns, pattern) {
+				list = append(list, pattern)
+			}
+		}
+		return list
+	}
+	more := append(missed(other), files.Path(s.Dir, drbddCF))
+	for name := range other {
+		if isFurther(name) {
+			more = append(more, files.Path(s.Dir, name))
+		}
+	}
+	for ; len(more) > 0; more = missed(n.disk) {
+		n.patterns = slices.Compact(slices.Sorted(slices.Values(slices.Concat(n.patterns, more))))
+		set, err := s.On(n.name).ReadConfig(ctx, n.patterns...)
+		if err != nil {
+			return err
+		}
+		n.disk = files.Set{drbddCF: ""}
+		maps.Copy(n.disk, textsOf(set))
+		for _, f := range set {
+			n.devices = append(n.devices, f.Devices...)
+		}
+	}
+	return nil
 }

@@ -1,15 +1,11 @@
 package change
 
 import (
-	"archive/tar"
-	"bytes"
 	"cmp"
 	"crypto/rand"
 	"encoding/json"
 	"fmt"
-	"io"
 	"maps"
-	"path"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -17,15 +13,11 @@ import (
 	"strings"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/internal/admin/files"
-	"example.org/classicha.git/heartbeatd/remote"
+	"example.org/classicha.git/heartbeatd/internal/admin/host"
 )
 
-const (
-	historyDir  = config.StateDir + "/changes"
-	historySize = 20
-)
+const historySize = 20
 
 // phase says how far a change has come. It only advances, in the order of phases.
 type phase string
@@ -52,6 +44,13 @@ type record struct {
 	// ServiceFiles were changed too. old/services.tar has those that existed before.
 	ServiceFiles []string `json:"service_files,omitempty"`
 
+	// 0.2.0 neither writes nor reads the following.
+	ServiceDirs []string            `json:"service_dirs,omitempty"` // These are like ServiceFiles, but a directory on some node.
+	Saved       map[string][]string `json:"saved,omitempty"`        // A rollback restores these paths of each node from old/NODE.tar.
+	Further     bool                `json:"further,omitempty"`      // The further files of each node are in NODE.more, if it has any.
+	Drbdd       []string            `json:"drbdd,omitempty"`        // drbdd is restarted on these nodes.
+	Rebinds     bool                `json:"rebinds,omitempty"`      // A service listened on a virtual IP that the change removes.
+
 	old, next map[string]files.Set
 	found     map[string]files.Set // These files were on disk and differed from both. They are in ID/old/NODE.found.
 }
@@ -59,11 +58,34 @@ type record struct {
 const (
 	handEdits   = "edits"
 	foundSuffix = ".found"
+	moreSuffix  = ".more"
 )
 
-func (r *record) dir() string { return historyDir + "/" + r.ID }
+func (r *record) dir() string { return host.HistoryDir + "/" + r.ID }
 
 func (r *record) unfinished() bool { return r != nil && (r.Phase == pending || r.Phase == restoring) }
+
+// covers reports whether the record knows if a file existed.
+func (r *record) covers(name string) bool { return r.Further || !isFurther(name) }
+
+// changes reports whether the change is unfinished and concerns a file.
+func (r *record) changes(name string) bool {
+	return r.unfinished() && slices.ContainsFunc(slices.Collect(maps.Keys(r.next)), func(node string) bool { return r.old[node][name] != r.next[node][name] })
+}
+
+// adoptFurther lets a change that 0.2.0 has left unfinished keep the files that it knew nothing of.
+func (r *record) adoptFurther(nodes []*node) {
+	if !r.unfinished() || r.Further {
+		return
+	}
+	for _, n := range nodes {
+		for name, text := range n.disk {
+			if isFurther(name) && r.old[n.name] != nil && r.next[n.name] != nil {
+				r.old[n.name][name], r.next[n.name][name] = text, text
+			}
+		}
+	}
+}
 
 // result returns the files that a node has after the change. It is nil if the node did not take part.
 func (r *record) result(node string) files.Set {
@@ -113,7 +135,9 @@ func (h history) with(other history) history {
 		known.Phase = phases[max(slices.Index(phases, known.Phase), slices.Index(phases, r.Phase))]
 		other[i] = known
 	}
-	slices.SortFunc(h, func(a, b *record) int { return strings.Compare(a.ID, b.ID) })
+	slices.SortFunc(h, func(a, b *record) int { // Without tar, 0.2.0 gave all changes the same number.
+		return cmp.Or(strings.Compare(a.ID[:6], b.ID[:6]), a.Time.Compare(b.Time), strings.Compare(a.ID, b.ID))
+	})
 	return h
 }
 
@@ -132,28 +156,21 @@ func (h history) undoable() *record {
 	return nil
 }
 
-const readHistoryScript = "cd " + historyDir + " 2>/dev/null && tar -c --exclude='*.tar' [0-9]* 2>/dev/null | base64; :"
-
 var validID = regexp.MustCompile(`^\d{6}-\w+$`)
 
-// parseHistory reads a tar archive of the history. It skips a change that is damaged or has a later format.
-func parseHistory(archive []byte) (h history) {
+// parseHistory takes the files of the history by their relative names. It skips a change that is damaged or has a later format.
+func parseHistory(stored map[string]string) (h history) {
 	byID := map[string]*record{}
-	for in := tar.NewReader(bytes.NewReader(archive)); ; {
-		header, err := in.Next()
-		if err != nil {
-			break
-		}
-		parts := strings.SplitN(header.Name, "/", 4)
-		if header.Typeflag != tar.TypeReg || !validID.MatchString(parts[0]) || !filepath.IsLocal(parts[len(parts)-1]) {
+	for name, text := range stored {
+		parts := strings.SplitN(name, "/", 4)
+		if !validID.MatchString(parts[0]) || !filepath.IsLocal(parts[len(parts)-1]) {
 			continue
 		}
 		r := cmp.Or(byID[parts[0]], &record{old: map[string]files.Set{}, next: map[string]files.Set{}, found: map[string]files.Set{}})
 		byID[parts[0]] = r
-		data, _ := io.ReadAll(io.LimitReader(in, int64(len(archive))))
 		if len(parts) == 4 {
-			r.addFile(parts[1], parts[2], parts[3], string(data))
-		} else if header.Name == parts[0]+"/change.json" && json.Unmarshal(data, r) != nil {
+			r.addFile(parts[1], parts[2], parts[3], text)
+		} else if name == parts[0]+"/"+host.ChangeFile && json.Unmarshal([]byte(text), r) != nil {
 			r.Version = 0
 		}
 	}
@@ -162,12 +179,12 @@ func parseHistory(archive []byte) (h history) {
 			h = append(h, r)
 		}
 	}
-	return h
+	return history(nil).with(h)
 }
 
 func (r *record) addFile(side, node, name, text string) {
 	set := r.old
-	node, isFound := strings.CutSuffix(node, foundSuffix)
+	node, isFound := strings.CutSuffix(strings.TrimSuffix(node, moreSuffix), foundSuffix)
 	if isFound {
 		set = r.found
 	} else if side == "new" {
@@ -179,15 +196,6 @@ func (r *record) addFile(side, node, name, text string) {
 	set[node][name] = text
 }
 
-// unpackScript writes files below the working directory.
-func unpackScript(set files.Set) string {
-	var b strings.Builder
-	for _, name := range files.Names(set) {
-		fmt.Fprintf(&b, "[ -d %s ] || mkdir -p %[1]s\n{\n%s\n} | cat >%s\n", remote.Quote("./"+path.Dir(name)), remote.Print([]byte(set[name])), remote.Quote(name))
-	}
-	return b.String()
-}
-
 func (r *record) jsonIn(p phase) string {
 	copied := *r
 	copied.Phase = p
@@ -195,36 +203,25 @@ func (r *record) jsonIn(p phase) string {
 	return string(text) + "\n"
 }
 
-// storeScript also writes change.json for each later phase, so that a full disk cannot keep a change from ending.
-func (r *record) storeScript(more files.Set) string {
-	all := files.Set{"change.json": r.jsonIn(r.Phase)}
-	maps.Copy(all, more)
+func phaseFile(p phase) string { return ".phase-" + string(p) }
+
+// texts returns the files of the record. It has change.json for each later phase too, so that a full disk cannot keep a
+// change from ending.
+func (r *record) texts() map[string]string {
+	all := map[string]string{host.ChangeFile: r.jsonIn(r.Phase)}
 	for _, p := range phases[slices.Index(phases, r.Phase)+1:] {
-		all[".phase-"+string(p)] = r.jsonIn(p)
+		all[phaseFile(p)] = r.jsonIn(p)
 	}
-	for format, sets := range map[string]map[string]files.Set{"old/%s/%s": r.old, "new/%s/%s": r.next, "old/%s" + foundSuffix + "/%s": r.found} {
+	for format, sets := range map[string]map[string]files.Set{"old/%s": r.old, "new/%s": r.next, "old/%s" + foundSuffix: r.found} {
 		for node, set := range sets {
 			for name, text := range set {
-				all[fmt.Sprintf(format, node, name)] = text
+				if dir := fmt.Sprintf(format, node); !isFurther(name) {
+					all[dir+"/"+name] = text
+				} else if text != "" || strings.HasSuffix(dir, foundSuffix) {
+					all[dir+moreSuffix+"/"+name] = text
+				}
 			}
 		}
 	}
-	return fmt.Sprintf(`mkdir -p %s
-umask 077
-mkdir -p %s
-cd %[2]s
-chown "$(id -u)" .
-chmod 700 .
-[ ! -d %s ] || exit 0
-ls -d [0-9]* 2>/dev/null | head -n -%d | xargs rm -rf .new
-mkdir .new
-(cd .new
-%s)
-find .new -exec sync {} +
-mv .new %[3]s
-sync .`, config.StateDir, historyDir, r.ID, historySize-1, unpackScript(all))
-}
-
-func (r *record) phaseScript() string {
-	return fmt.Sprintf("cd %s 2>/dev/null || exit 0\n[ ! -e .phase-%s ] || mv .phase-%[2]s change.json\nsync .", r.dir(), r.Phase)
+	return all
 }

@@ -1,50 +1,97 @@
 package change
 
 import (
-	"encoding/base64"
+	"os"
+	"os/exec"
+	"path/filepath"
 	"reflect"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/internal/admin/files"
-	"example.org/classicha.git/heartbeatd/remote"
+	"example.org/classicha.git/heartbeatd/internal/admin/host"
+	"example.org/classicha.git/heartbeatd/internal/manifest"
+	"example.org/classicha.git/internal/testkit"
 )
 
-// stored runs the scripts of a node in a temporary directory, and returns the archive that the node would send.
-func stored(t testing.TB, scripts ...string) []byte {
-	t.Helper()
-	script := strings.ReplaceAll("set -e\n("+strings.Join(scripts, "\n)\n(")+"\n)\n"+readHistoryScript, config.StateDir, t.TempDir())
-	out, code, err := remote.Open(false).Exec(t.Context(), "", script, time.Minute)
-	archive, decodeErr := base64.StdEncoding.DecodeString(out)
-	if code != 0 || err != nil || decodeErr != nil {
-		t.Fatal(out, err, decodeErr)
-	}
-	return archive
+func sampleRecord() *record {
+	return &record{Version: 1, ID: "000007-abcd", Title: "hb stop `exit 1`", Phase: pending, Further: true,
+		old:   map[string]files.Set{"a": {ext: "\xff\x00'\\", drbddCF: "mlock no\n"}},
+		next:  map[string]files.Set{"a": {"drbd.d/$(exit 1) '.res": "%s\n", "drbd.include/opt/r0.cfg": "#"}},
+		found: map[string]files.Set{"a": {ext: "", drbddCF: ""}}}
 }
 
-func sampleRecord() *record {
-	return &record{Version: 1, ID: "000007-abcd", Title: "hb stop `exit 1`", Phase: pending,
-		old: map[string]files.Set{"a": {ext: "\xff\x00'\\"}}, next: map[string]files.Set{"a": {"drbd.d/$(exit 1) '.res": "%s\n"}}, found: map[string]files.Set{"a": {ext: ""}}}
+func stored(records ...*record) map[string]string {
+	all := map[string]string{}
+	for _, r := range records {
+		for name, text := range r.texts() {
+			all[r.ID+"/"+name] = text
+		}
+	}
+	return all
 }
 
 func TestAChangeIsReadAsItWasStored(t *testing.T) {
 	r := sampleRecord()
-	store := r.storeScript(nil)
-	r.Phase = applied
-	if h := parseHistory(stored(t, store, r.phaseScript(), store, r.phaseScript())); len(h) != 1 || !reflect.DeepEqual(h[0], r) {
+	if h := parseHistory(stored(r)); len(h) != 1 || !reflect.DeepEqual(h[0], r) {
 		t.Errorf("read %+v, want %+v", h.last(), r)
+	}
+	if _, has := r.texts()["old/a/"+drbddCF]; has {
+		t.Error("0.2.0 would take drbdd.cf for a file that was removed")
+	}
+}
+
+func TestChangesWithOneNumberAreOrderedByTime(t *testing.T) {
+	first, second := sampleRecord(), sampleRecord()
+	first.ID, second.ID, second.Time = "000001-zzzz", "000001-aaaa", time.Unix(1e9, 0)
+	if last := parseHistory(stored(first, second)).last(); last.ID != second.ID {
+		t.Errorf("the last change is %s", last.ID)
 	}
 }
 
 func FuzzHistory(f *testing.F) {
-	f.Add(stored(f, sampleRecord().storeScript(nil)))
-	f.Fuzz(func(t *testing.T, archive []byte) {
-		for _, r := range history(nil).with(parseHistory(archive)) {
+	f.Add("000007-abcd", sampleRecord().jsonIn(applied))
+	f.Fuzz(func(t *testing.T, id, text string) {
+		for _, r := range parseHistory(map[string]string{id + "/change.json": text, id + "/new/a/ha.cf": ""}) {
 			if !validID.MatchString(r.ID) || !slices.Contains(phases, r.Phase) {
 				t.Errorf("%q and %q would be used in a script", r.ID, r.Phase)
+			}
+		}
+	})
+}
+
+// 0.2.0 writes and reads the archives with GNU tar.
+func TestArchivesAreThoseOfTar(t *testing.T) {
+	testkit.NeedPrograms(t, "tar")
+	dir := t.TempDir()
+	paths := []string{dir + "/conf.d", dir + "/conf.d/a b", dir + "/link"}
+	want := []host.Content{
+		{Path: paths[0], Kind: manifest.Dir, Mode: 0o750, Data: []byte{}},
+		{Path: paths[1], Kind: manifest.File, Mode: 0o640, Data: []byte("\x00\xff")},
+		{Path: paths[2], Kind: manifest.Link, Mode: 0o777, Data: []byte("conf.d/a b")},
+	}
+	archive := filepath.Join(dir, "services.tar")
+	if err := os.WriteFile(archive, []byte(pack(want, paths)), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	out, err := exec.CommandContext(t.Context(), "sh", slices.Concat([]string{"-ec", `tar -xpPf "$0" --acls; tar -cP --acls --no-recursion -- "$@"`, archive}, paths)...).Output()
+	got, unpackErr := unpack(string(out))
+	for i := range got {
+		got[i].User, got[i].Group, got[i].ACL = "", "", ""
+	}
+	if err != nil || unpackErr != nil || !reflect.DeepEqual(got, want) {
+		t.Errorf("%v, %v: got %+v", err, unpackErr, got)
+	}
+}
+
+func FuzzArchive(f *testing.F) {
+	f.Add(pack([]host.Content{{Path: "/a", Kind: manifest.File, ACL: "user::rw-,default:other::---"}}, []string{"/a"}))
+	f.Fuzz(func(t *testing.T, archive string) {
+		contents, _ := unpack(archive)
+		for _, c := range contents {
+			if !filepath.IsAbs(c.Path) {
+				t.Errorf("%q would be restored", c.Path)
 			}
 		}
 	})

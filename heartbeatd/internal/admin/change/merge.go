@@ -6,9 +6,10 @@ import (
 	"slices"
 	"strings"
 
+	"example.org/classicha.git/heartbeatd/internal/samefiles"
+
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/internal/admin/files"
-	"example.org/classicha.git/heartbeatd/remote"
 	"example.org/classicha.git/internal/wording"
 )
 
@@ -17,16 +18,16 @@ import (
 // running returns the version of a file that the node is known to use.
 func (n *node) running(name string) (text string, known bool) {
 	if files.IsDRBD(name) {
-		return n.disk[name], len(n.up) > 0 && len(n.unadjusted) == 0
+		return n.disk[name], len(n.Up) > 0 && len(n.Unadjusted) == 0
 	}
-	return n.loaded[name], n.loaded != nil
+	return n.Loaded[name], n.Loaded != nil
 }
 
 // recorded returns the version that the last change has left on a node.
 func (v *survey) recorded(n *node, name string) (text string, known bool) {
 	for _, r := range slices.Backward(v.history) {
 		switch files := r.result(n.name); {
-		case files == nil:
+		case files == nil || !r.covers(name):
 		case n.finished != r.ID && r.explains(n, name): // The node was lost during the change.
 			return n.disk[name], true
 		default:
@@ -52,6 +53,8 @@ func (v *survey) inEffect(n *node, name string) string {
 	running, isRunning := n.running(name)
 	recorded, isRecorded := v.recorded(n, name)
 	switch {
+	case name == drbddCF:
+		return n.drbddInEffect(recorded, isRecorded)
 	case isRecorded && !v.behind(n) && slices.ContainsFunc(v.nodes, func(other *node) bool { return other.uses(name, recorded) }):
 		return recorded // An edit is not in effect while some node still uses the previous version.
 	case isRunning:
@@ -61,7 +64,7 @@ func (v *survey) inEffect(n *node, name string) string {
 	}
 	for _, other := range v.nodes {
 		if text, known := other.running(name); known && !v.perNode(name) && !v.behind(other) {
-			return withUcastOf(name, text, n.disk[name])
+			return withOwnLines(name, text, n.disk[name])
 		}
 	}
 	if isRecorded {
@@ -75,19 +78,44 @@ func (n *node) uses(name, text string) bool {
 	return known && running == text
 }
 
-func withUcastOf(name, text, own string) string {
-	if name != config.HACfName {
-		return text
-	}
-	return string(remote.KeepUcast([]byte(text), []byte(own)))
+// version is a file of a node before and after an edit.
+type version struct {
+	old, now string
+	devices  []string
 }
 
-// adapt returns one node's new version of a file for another node. If their ucast lines differed before, each keeps its own.
-func adapt(name, text, sourceOld, targetOld string) string {
-	if withUcastOf(name, sourceOld, targetOld) == withUcastOf(name, sourceOld, sourceOld) {
-		return text
+// carry returns the target's file with the source's edits of the lines that may differ. The target gets such an edit only
+// if the nodes had the same lines, it has not edited them itself, and the new ones would work there.
+func carry(name string, source, target version) string {
+	return samefiles.WithSlots(name, target.now, source.now, slices.DeleteFunc(samefiles.OwnSlots(name, source.now, target.now), func(slot string) bool {
+		return !samefiles.SameSlot(name, source.old, target.old, slot) || !samefiles.SameSlot(name, target.old, target.now, slot) ||
+			!samefiles.Portable(name, source.now, slot, source.devices, target.devices)
+	}))
+}
+
+// adapt returns the source's new version of a file for the target.
+func adapt(name string, source, target version) string {
+	own := carry(name, source, target)
+	if name == drbddCF && source.old != target.old { // The comments are the node's own too.
+		return own
 	}
-	return withUcastOf(name, text, targetOld)
+	return withOwnLines(name, source.now, own)
+}
+
+// versions returns how two nodes have changed a file. For a target that has missed changes, those count as edits.
+func (v *survey) versions(m *merged, name string, source, target *node) (from, to version) {
+	from = version{m.old[source.name][name], m.next[source.name][name], source.devices}
+	to = version{m.old[target.name][name], m.next[target.name][name], target.devices}
+	if !v.behind(target) || v.behind(source) {
+		return from, to
+	}
+	for _, r := range v.history { // This finds the first change that the target has missed.
+		if last := target.history.last(); (last == nil || r.ID > last.ID || r == last && target.finished != r.ID) && r.old[source.name] != nil && r.covers(name) {
+			from.old = r.old[source.name][name]
+			break
+		}
+	}
+	return from, to
 }
 
 // wanted returns the version that a node's disk asks for, and whether the operator has edited it. What an interrupted change
@@ -125,7 +153,7 @@ func (v *survey) merge() merged {
 	var sets []files.Set
 	for _, n := range v.nodes {
 		m.old[n.name], m.next[n.name] = files.Set{}, files.Set{}
-		sets = append(sets, n.disk, n.loaded, v.history.last().result(n.name))
+		sets = append(sets, n.disk, n.Loaded, v.history.last().result(n.name))
 	}
 	for _, name := range files.Names(sets...) {
 		for _, n := range v.nodes {
@@ -157,43 +185,50 @@ func (v *survey) unify(m *merged, name string) {
 		}
 	}
 	if len(sources) == 0 {
-		if sources = commenters; len(sources) == 0 {
-			return
-		}
+		sources = commenters
 	}
-	first := sources[0]
-	text := m.next[first.name][name]
+	result := map[*node]string{}
 	for _, n := range v.nodes {
-		if slices.Contains(sources, n) {
-			if equivalent(name, m.next[n.name][name], text) {
-				continue
-			}
-			m.conflicts = append(m.conflicts, conflict{name, [2]*node{first, n}})
-		}
-		m.next[n.name][name] = adapt(name, text, m.old[first.name][name], m.next[n.name][name])
+		result[n] = v.unified(m, name, n, sources)
 	}
+	for n, text := range result {
+		m.next[n.name][name] = text
+	}
+}
+
+// unified returns a node's new version of a file. The first source decides about the lines that all nodes must have.
+func (v *survey) unified(m *merged, name string, n *node, sources []*node) string {
+	text := m.next[n.name][name]
+	for _, other := range v.nodes {
+		from, to := v.versions(m, name, other, n)
+		to.now = text
+		text = carry(name, from, to)
+	}
+	if len(sources) == 0 {
+		return text
+	}
+	from, to := v.versions(m, name, sources[0], n)
+	if slices.Contains(sources, n) {
+		if equivalent(name, from.now, to.now) {
+			return text
+		}
+		m.conflicts = append(m.conflicts, conflict{name, [2]*node{sources[0], n}})
+	}
+	to.now = text
+	return adapt(name, from, to)
 }
 
 func (c conflict) refusal() error {
 	a, b := c.nodes[0], c.nodes[1]
 	return fmt.Errorf("%s was changed differently on %s (-) and on %s (+):\n%sNothing was changed. Put both edits into one file, and run \"hb apply --overwrite\" on the node that has it",
-		c.name, a.name, b.name, describe(c.name, a.disk[c.name], b.disk[c.name]))
+		c.name, a.name, b.name, describe(c.name, a.disk[c.name], withOwnLines(c.name, b.disk[c.name], a.disk[c.name])))
 }
 
 // describe returns the lines in which two versions differ.
 func describe(name, old, next string) string {
-	changes := changedLines(name, old, next)
+	changes := samefiles.Changes(name, old, next)
 	if name == config.AuthkeysName && len(changes) > 0 {
 		return "    (The keys are secret and not shown.)\n"
-	}
-	if name == config.HACfName && withUcastOf(name, old, next) != withUcastOf(name, old, old) {
-		ucast := func(text string) (lines string) {
-			for _, words := range append(files.Find(name, text, "ucast"), files.Find(name, text, "ucast6")...) {
-				lines += strings.Join(words, " ") + "\n"
-			}
-			return lines
-		}
-		changes = append(changes, changedLines("ucast", ucast(old), ucast(next))...)
 	}
 	var b strings.Builder
 	for _, c := range changes {

@@ -9,6 +9,7 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/internal/admin/files"
+	"example.org/classicha.git/heartbeatd/internal/admin/host"
 	"example.org/classicha.git/heartbeatd/internal/status/health"
 )
 
@@ -18,7 +19,7 @@ const ext = config.ExtName
 func pair(a, b [2]string) *survey {
 	v := &survey{perNode: func(string) bool { return false }}
 	for i, texts := range [][2]string{a, b} {
-		v.nodes = append(v.nodes, &node{name: string(rune('a' + i)), loaded: files.Set{ext: texts[0]}, disk: files.Set{ext: texts[1]}})
+		v.nodes = append(v.nodes, &node{name: string(rune('a' + i)), InUse: host.InUse{Loaded: files.Set{ext: texts[0]}}, disk: files.Set{ext: texts[1]}})
 	}
 	return v
 }
@@ -60,7 +61,7 @@ func TestMergeChoosesTheVersionThatTheOperatorMeans(t *testing.T) {
 		{"different files in use, and no history", pair(has{"1", "1"}, has{"2", "2"}), "conflict"},
 		{"reloaded by hand on the peer", pair(has{"1", "1"}, has{"2", "2"}).did("ab", "0", "1", applied), "2"},
 		{"an edit after a change by hand", pair(has{"2", "2"}, has{"2", "3"}).did("ab", "0", "1", applied), "3"},
-		{"edited where heartbeat is stopped", pair(has{"", "2"}, has{"1", "1"}).and(func(a *node) { a.loaded = nil }), "2"},
+		{"edited where heartbeat is stopped", pair(has{"", "2"}, has{"1", "1"}).and(func(a *node) { a.Loaded = nil }), "2"},
 		{"this node has missed a change", pair(has{"1", "1"}, has{"2", "2"}).did("ab", "0", "1", applied).did("b", "1", "2", applied), "2"},
 		{"this node has missed a removal", pair(has{"1", "1"}, has{"", ""}).did("ab", "0", "1", applied).did("b", "1", "", applied), ""},
 		{"an edit of an outdated file", pair(has{"1", "3"}, has{"2", "2"}).did("ab", "0", "1", applied).did("b", "1", "2", applied), "conflict"},
@@ -84,10 +85,10 @@ func TestMergeChoosesTheVersionThatTheOperatorMeans(t *testing.T) {
 
 func TestUcastLinesAreCopiedOnlyIfTheyWereShared(t *testing.T) {
 	const toA, toB, more = "ucast eth1 10.0.0.1\n", "ucast eth1 10.0.0.2\n", "ucast eth2 10.0.1.2\n"
-	if got := adapt(config.HACfName, "deadtime 5\n"+toB, toB, toA); got != "deadtime 5\n"+toA {
+	if got := adapt(config.HACfName, version{old: toB, now: "deadtime 5\n" + toB}, version{old: toA, now: toA}); got != "deadtime 5\n"+toA {
 		t.Errorf("the peer has lost its own line: %q", got)
 	}
-	if got := adapt(config.HACfName, toA+toB+more, toA+toB, toA+toB); got != toA+toB+more {
+	if got := adapt(config.HACfName, version{old: toA + toB, now: toA + toB + more}, version{old: toA + toB, now: toA + toB}); got != toA+toB+more {
 		t.Errorf("the peer lacks the new link: %q", got)
 	}
 	if got := describe(config.HACfName, toB, toB+more); got != "  + "+more {
@@ -117,7 +118,7 @@ func TestUndoGoesBackOneChangeAtATime(t *testing.T) {
 		}
 		v.did("ab", m.old["a"][ext], want, applied).history.last().Undoes = undoes
 		for _, n := range v.nodes {
-			n.loaded[ext], n.disk[ext] = want, want
+			n.Loaded[ext], n.disk[ext] = want, want
 		}
 	}
 	m := v.merge()

@@ -6,50 +6,65 @@ import (
 	"path"
 	"reflect"
 	"slices"
+	"strings"
 
 	"example.org/classicha.git/heartbeatd/internal/admin/files"
-	"example.org/classicha.git/heartbeatd/internal/admin/run"
+	"example.org/classicha.git/heartbeatd/internal/admin/host"
+	"example.org/classicha.git/heartbeatd/internal/manifest"
 	"example.org/classicha.git/heartbeatd/internal/samefiles"
 	"example.org/classicha.git/heartbeatd/internal/services"
-	"example.org/classicha.git/heartbeatd/remote"
 )
 
-// This file handles the files of the services: resource scripts, units, and the paths under "same".
+// This file copies the files of the services: resource scripts, units, and the paths under "same".
 
-const servicesArchive = "old/services.tar"
+func (r *record) servicePaths() []string { return slices.Concat(r.ServiceFiles, r.ServiceDirs) }
 
-func (c *Change) planServices(ctx context.Context) error {
-	c.services = map[string]*remote.Plan{}
-	if c.Options.Services == NoServices || len(c.nodes) == 1 {
+// inScope returns a function that reports whether a scan has looked for a path.
+func inScope(m *manifest.Manifest) func(name string) bool {
+	roots, excluded := manifest.NewPatterns(m.Roots), manifest.NewPatterns(m.Excluded)
+	return func(name string) bool { return roots.Cover(name) && !excluded.Cover(name) }
+}
+
+// notOfServices reports whether another step writes a path.
+func (c *Change) notOfServices(name string) bool {
+	_, inSet := c.next[c.s.Local][files.Name(c.s.Dir, name)]
+	return inSet || path.Base(name) == services.GuardName
+}
+
+func (c *Change) planServices(ctx context.Context) (err error) {
+	c.services = map[string]*host.Services{}
+	if c.Options.Services == NoServices || c.Options.Services == NewServices && len(c.nodes) == 1 {
 		return nil
 	}
 	old, err := c.old[c.s.Local].Config(c.s.Env())
-	if err != nil {
-		old = c.conf
-	}
-	if c.Options.Services == NewServices && reflect.DeepEqual(samefiles.SpecOf(old, c.s.Dir), samefiles.SpecOf(c.conf, c.s.Dir)) {
+	sameScope := err != nil || reflect.DeepEqual(samefiles.SpecOf(old, c.s.Dir), samefiles.SpecOf(c.conf, c.s.Dir))
+	if c.Options.Services == NewServices && sameScope {
 		return nil
 	}
-	before, after := remote.ScanServices(old, c.s.Dir), remote.ScanServices(c.conf, c.s.Dir)
+	c.scan, err = c.s.Here.ScanServices(ctx, c.conf)
+	before := c.scan
+	if err == nil && !sameScope {
+		before, err = c.s.Here.ScanServices(ctx, old)
+	}
+	if err == nil && c.Options.Services == allServices {
+		err = c.recall(ctx)
+	}
+	if err != nil {
+		return err
+	}
+	wasCompared := inScope(before.Manifest)
 	for _, n := range c.nodes[1:] {
-		p, err := c.s.Shell().Plan(ctx, c.s.Host(n.name), after)
+		p, err := c.s.On(n.name).CompareServices(ctx, c.scan)
 		if err != nil {
 			return err
 		}
-		edited, err := c.s.Shell().Plan(ctx, c.s.Host(n.name), before)
-		if err != nil {
-			return err
-		}
-		p.Omit(func(name string) bool { return path.Base(name) == services.GuardName }) // Each node writes its own.
-		// Only a file that was equal before has its previous version on the peer.
-		if c.Options.Services == NewServices {
-			p.Omit(edited.Has)
-		} else if c.ServiceFiles == nil {
-			copied, _ := p.Files()
-			c.ServiceFiles, _ = edited.Files()
-			c.ServiceFiles = slices.DeleteFunc(c.ServiceFiles, func(name string) bool { return !slices.Contains(copied, name) })
-		}
+		p.Omit(func(name string) bool {
+			return c.notOfServices(name) || c.Options.Services == NewServices && wasCompared(name)
+		})
 		c.addServices(n.name, p)
+		if c.history.find(c.ID) == nil {
+			c.planSaving(n, p, wasCompared)
+		}
 	}
 	if len(c.services) > 0 && c.Options.Source != c.s.Local {
 		return fmt.Errorf(`files of the services have yet to be copied from %s; run "hb apply" there, or "hb undo"`, c.Options.Source)
@@ -57,10 +72,11 @@ func (c *Change) planServices(ctx context.Context) error {
 	if len(c.ServiceFiles) > 0 {
 		c.effects = append(c.effects, `A running service reads its new files when you reload it, or with "hb restart GROUP".`)
 	}
+	c.planTests()
 	return nil
 }
 
-func (c *Change) addServices(peer string, p *remote.Plan) {
+func (c *Change) addServices(peer string, p *host.Services) {
 	for _, item := range p.Changes {
 		c.services[peer] = p
 		if item.Removal {
@@ -75,39 +91,50 @@ func (c *Change) addServices(peer string, p *remote.Plan) {
 }
 
 func (c *Change) copyServices(ctx context.Context, n *node) error {
-	copied, err := c.s.Shell().CopyAll(ctx, c.s.Host(n.name), c.s.Dir, nil, nil, nil, c.services[n.name])
-	if err != nil {
-		return fmt.Errorf("%s: %w", n.name, err)
-	}
-	if copied.ReloadError != "" {
+	copied, err := c.s.On(n.name).CopyConfig(ctx, host.Copy{Services: c.services[n.name]})
+	switch {
+	case err != nil:
+		return onNode(n.name, err)
+	case copied.ReloadError != "":
 		return fmt.Errorf("%s: systemctl daemon-reload has failed: %s", n.name, copied.ReloadError)
+	case c.lacksFiles(n):
+		_, err = c.ask(ctx, n, true)
 	}
-	_, err = c.preview(ctx, n)
 	return err
 }
 
-// saveServices returns an archive of the files that are about to be replaced.
-func (c *Change) saveServices(ctx context.Context) (files.Set, error) {
-	if len(c.ServiceFiles) == 0 {
-		return files.Set{}, nil
+// serviceTest is a service that can test its files. Only the node that runs it has the mounts and addresses that they name.
+type serviceTest struct{ service, node string }
+
+func (c *Change) planTests() {
+	if c.Options.Services != allServices || c.Options.KeepWarnings {
+		return
 	}
-	from := c.s.Local
-	if i := slices.IndexFunc(c.nodes, func(n *node) bool { return c.services[n.name] != nil }); i >= 0 {
-		from = c.nodes[i].name
+	edited := slices.Concat(c.servicePaths(), c.editedHere())
+	for _, n := range c.nodes {
+		if n.view == nil {
+			continue
+		}
+		for _, g := range n.view.Groups {
+			for _, word := range g.Resources {
+				known := services.Find(word)
+				if known == nil || g.Owner != n.name || g.State != "running" {
+					continue
+				}
+				t, reads := serviceTest{known.Name, n.name}, manifest.NewPatterns(slices.Concat(known.Config, known.MoreConfig))
+				if known.TestsFiles && slices.ContainsFunc(edited, reads.Cover) && !slices.Contains(c.tests, t) {
+					c.tests = append(c.tests, t)
+				}
+			}
+		}
 	}
-	archive, err := readBinary(ctx, c.s, from, "set -- "+run.Command(c.ServiceFiles...)+`tar -cP --acls --ignore-failed-read --no-recursion -- "$@" 2>/dev/null | base64`)
-	return files.Set{servicesArchive: string(archive)}, err
 }
 
-// undoServices puts back the files that the undone change has replaced, and removes those that it has added.
-func (c *Change) undoServices(ctx context.Context) error {
-	i := max(slices.IndexFunc(c.nodes, func(n *node) bool { return n.history.find(c.Undoes) != nil }), 0)
-	archive, err := c.s.Run(ctx, c.nodes[i].name, run.Command("base64", historyDir+"/"+c.Undoes+"/"+servicesArchive))
-	if err != nil {
+func (c *Change) testService(ctx context.Context, t serviceTest) error {
+	complaint, err := c.s.On(t.node).CheckService(ctx, t.service)
+	newAddress := len(changedNames(c.old[t.node], c.next[t.node])) > 0 && strings.Contains(complaint, "Cannot assign requested address")
+	if err != nil || complaint == "" || newAddress { // nginx binds its addresses when it has accepted everything else.
 		return err
 	}
-	return c.onAll(ctx, "archive() { printf %s "+remote.Quote(archive)+" | base64 -d; }\nset -- "+run.Command(c.ServiceFiles...)+`archive | tar -xpP --acls
-for file; do archive | tar -tP -- "$file" >/dev/null 2>&1 || rm -f "$file"; done
-sync -f /etc
-[ ! -d /run/systemd/system ] || systemctl daemon-reload`)
+	return fmt.Errorf("%s on %s refuses its files, which --force would copy anyway:\n    %s", t.service, t.node, strings.ReplaceAll(complaint, "\n", "\n    "))
 }

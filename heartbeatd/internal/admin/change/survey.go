@@ -2,32 +2,32 @@ package change
 
 import (
 	"context"
-	"encoding/base64"
-	"encoding/json"
+	"errors"
 	"fmt"
+	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/internal/admin/files"
+	"example.org/classicha.git/heartbeatd/internal/admin/host"
 	"example.org/classicha.git/heartbeatd/internal/admin/run"
 	"example.org/classicha.git/heartbeatd/internal/manifest"
-	"example.org/classicha.git/heartbeatd/remote"
 )
 
 // node is what was found on one node.
 type node struct {
-	name       string
-	disk       files.Set
-	view       *cluster.View // It is nil if heartbeat is not running.
-	loaded     files.Set     // These are the files that heartbeat uses. It is nil if they are unknown.
-	up         []string      // These DRBD resources are up.
-	unadjusted []string      // These run with other settings than the files have. A lone "?" means that the files have errors.
-	history    history
-	unguarded  bool   // The mount guard of a service is missing or outdated.
-	finished   string // This is the ID of the last change whose end the node has seen.
+	host.InUse
+	name      string
+	disk      files.Set
+	patterns  []string      // These further files were looked for.
+	devices   []string      // These are the interfaces and ports that ha.cf can name.
+	view      *cluster.View // It is nil if heartbeat is not running.
+	history   history
+	setAside  bool   // drbdd.cf has an edit that this change leaves alone. disk has the version in effect.
+	unguarded bool   // The mount guard of a service is missing or outdated.
+	finished  string // This is the ID of the last change whose end the node has seen.
 }
 
 // survey is what was found on all nodes, the local one first.
@@ -37,111 +37,93 @@ type survey struct {
 	perNode func(name string) bool
 }
 
-const mirrorScript = `command -v drbdadm >/dev/null || exit 0
-running=$(timeout 20 drbdsetup show all 2>/dev/null | sed -n 's/^resource "\{0,1\}\([^ "]*\).*/\1/p')
-[ -z "$running" ] || drbdadm dump >/dev/null 2>&1 || echo 'unadjusted ?'
-for r in $running; do
-	echo "up $r"
-	! timeout 20 drbdadm -d adjust "$r" 2>/dev/null | grep -qvE ' (connect|attach|apply-al)( |$)' || echo "unadjusted $r"
-done`
-
 func examine(ctx context.Context, s *run.Session) (*survey, error) {
 	if err := s.RequireAll(); err != nil {
 		return nil, err
 	}
 	v := &survey{}
 	for _, name := range s.Reached() {
-		n := &node{name: name, disk: files.Set{}}
+		n := &node{name: name}
 		if err := n.examine(ctx, s); err != nil {
 			return nil, err
 		}
 		v.nodes, v.history = append(v.nodes, n), v.history.with(n.history)
 	}
+	if err := v.readFiles(ctx, s); err != nil {
+		return nil, err
+	}
 	if v.history == nil && !slices.ContainsFunc(v.nodes, func(n *node) bool { return n.disk[config.HACfName] != "" || n.view != nil }) {
 		return nil, fmt.Errorf(`%s belongs to no cluster, because %s is missing; create a cluster with "hb init"`, s.Local, files.Path(s.Dir, config.HACfName))
 	}
-	var own []string
-	for _, words := range v.nodes[0].disk.Find(config.ExtName, "per_node") {
-		own = append(own, words[1:]...)
-	}
-	v.perNode = func(name string) bool {
-		return files.IsDRBD(name) && manifest.NewPatterns(own).Cover(files.Path(s.Dir, name))
-	}
+	v.perNode = perNode(v.nodes[0].disk, s.Dir)
+	v.history.last().adoptFurther(v.nodes)
 	return v, nil
 }
 
-func (n *node) examine(ctx context.Context, s *run.Session) (err error) {
-	if n.disk, err = readFiles(ctx, s, n.name); err != nil {
-		return err
+// perNode returns a function that reports whether haext.cf exempts a file of DRBD from being copied.
+func perNode(set files.Set, dir string) func(name string) bool {
+	var own []string
+	for _, words := range statementsOf(set, config.ExtName, "per_node") {
+		own = append(own, words[1:]...)
 	}
-	if n.view, err = viewOf(ctx, s, n.name); err != nil {
-		return err
+	return func(name string) bool {
+		return files.IsDRBD(name) && manifest.NewPatterns(own).Cover(files.Path(dir, name))
 	}
-	var texts map[string][]byte
-	if out, err := s.Run(ctx, n.name, "heartbeatd hb --ask files"); err == nil && json.Unmarshal([]byte(out), &texts) == nil {
-		n.loaded = files.Set{}
-		for name, text := range texts {
-			n.loaded[name] = string(text)
+}
+
+// readFiles looks for the same files on all nodes. Otherwise a file that one node does not include would seem to be missing.
+func (v *survey) readFiles(ctx context.Context, s *run.Session) error {
+	known := files.Set{}
+	if r := v.history.last(); r != nil {
+		maps.Copy(known, r.old[r.Options.Source])
+		maps.Copy(known, r.next[r.Options.Source])
+	}
+	for _, n := range v.nodes {
+		if err := n.read(ctx, s, known); err != nil {
+			return err
 		}
 	}
-	mirrors, err := s.Run(ctx, n.name, mirrorScript)
-	if err != nil {
-		return err
+	var all []string
+	for _, n := range v.nodes {
+		all = append(all, n.patterns...)
 	}
-	for line := range strings.Lines(mirrors) {
-		switch kind, name, _ := strings.Cut(strings.TrimSpace(line), " "); kind {
-		case "up":
-			n.up = append(n.up, name)
-		case "unadjusted":
-			n.unadjusted = append(n.unadjusted, name)
+	for _, n := range v.nodes {
+		if !slices.ContainsFunc(all, func(pattern string) bool { return !slices.Contains(n.patterns, pattern) }) {
+			continue
+		}
+		n.patterns = all
+		if err := n.read(ctx, s, nil); err != nil {
+			return err
 		}
 	}
-	archive, err := readBinary(ctx, s, n.name, readHistoryScript)
-	if n.history = parseHistory(archive); n.history != nil && !n.history.last().unfinished() {
+	return nil
+}
+
+func (n *node) examine(ctx context.Context, s *run.Session) error {
+	if err := n.observe(ctx, s); err != nil {
+		return err
+	}
+	stored, err := s.On(n.name).ReadHistory(ctx)
+	n.history = parseHistory(stored)
+	if n.history != nil && !n.history.last().unfinished() {
 		n.finished = n.history.last().ID
 	}
 	return err
 }
 
-// readBinary runs a script that prints base64.
-func readBinary(ctx context.Context, s *run.Session, node, script string) ([]byte, error) {
-	out, err := s.Run(ctx, node, script)
-	if err != nil {
-		return nil, err
-	}
-	data, err := base64.StdEncoding.DecodeString(out)
-	if err != nil {
-		return nil, fmt.Errorf("%s: the saved files in %s cannot be read", node, historyDir)
-	}
-	return data, nil
-}
-
-func readFiles(ctx context.Context, s *run.Session, node string) (texts files.Set, err error) {
-	var set remote.Set
-	if node == s.Local {
-		set = remote.Here(s.Dir)
-	} else if set, err = s.Shell().Read(ctx, s.Host(node), s.Dir); err != nil {
-		return nil, err
-	}
-	texts = files.Set{}
-	for _, f := range set {
-		texts[f.Name] = string(f.Data)
-	}
-	return texts, set.Closed(node)
-}
-
-// viewOf returns nil only if heartbeat is certainly not running. It waits for a daemon that is reloading.
-func viewOf(ctx context.Context, s *run.Session, node string) (view *cluster.View, err error) {
-	err = s.Await(ctx, 15*time.Second, func() (string, error) {
-		if v, err := s.View(ctx, node); err == nil {
-			view = &v
-			return "", nil
+// observe leaves n.view nil only if heartbeat is certainly not running. It waits for a daemon that is reloading.
+func (n *node) observe(ctx context.Context, s *run.Session) error {
+	return s.Await(ctx, 15*time.Second, func() (waiting string, err error) {
+		view, silent := s.View(ctx, n.name)
+		if errors.Is(silent, host.ErrNoProgram) {
+			return "", fmt.Errorf("%w\nNothing was changed. Install heartbeatd there, or copy the files with ha_propagate", silent)
 		}
-		running, err := s.Run(ctx, node, "! kill -0 $(cat "+config.PIDFile+" 2>/dev/null) 2>/dev/null || echo yes")
-		if running != "" {
-			running = "heartbeat on " + node + " does not answer; restart it if it hangs, or use ha_propagate if it is Heartbeat 3.0.6"
+		n.InUse, err = s.On(n.name).InUse(ctx)
+		if silent == nil {
+			n.view = &view
+		} else if n.Heartbeat {
+			waiting = "heartbeat on " + n.name + " does not answer; restart it if it hangs, or use ha_propagate if it is Heartbeat 3.0.6"
 		}
-		return running, err
+		return waiting, err
 	})
-	return view, err
 }

@@ -6,10 +6,13 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
+	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/internal/samefiles"
+
 	"example.org/classicha.git/heartbeatd/cluster"
-	"example.org/classicha.git/heartbeatd/internal/admin/run"
 	"example.org/classicha.git/heartbeatd/internal/status/health"
 )
 
@@ -36,6 +39,9 @@ func failureKey(f cluster.FailureView) string {
 	return "failure " + f.Node + " " + f.Group + " " + f.Op
 }
 
+// downKey stands for all problems of a group that is down after a failure. They change whenever a node tries again.
+func downKey(group string) string { return "down " + group }
+
 func problemKeys(v *cluster.View) (keys []string) {
 	if v == nil {
 		return nil
@@ -45,6 +51,9 @@ func problemKeys(v *cluster.View) (keys []string) {
 	}
 	for _, f := range v.Failures {
 		keys = append(keys, failureKey(f))
+		if slices.ContainsFunc(v.Groups, func(g cluster.GroupView) bool { return g.Key == f.Group && !g.Disabled && g.State != "running" }) {
+			keys = append(keys, downKey(f.Group))
+		}
 	}
 	return keys
 }
@@ -52,8 +61,9 @@ func problemKeys(v *cluster.View) (keys []string) {
 // verdict judges the status during the time after a change. It is pure.
 type verdict struct {
 	*record
-	since map[string]time.Duration // when each new problem was first seen
-	noisy time.Duration            // when there was last something to wait for
+	onlyStops bool                     // No problem takes such a change back: the operator needs it most when a group fails.
+	since     map[string]time.Duration // when each new problem was first seen
+	noisy     time.Duration            // when there was last something to wait for
 }
 
 func (j *verdict) observe(problems []cluster.Problem, now time.Duration) (waiting string, err error) {
@@ -67,7 +77,7 @@ func (j *verdict) observe(problems []cluster.Problem, now time.Duration) (waitin
 				waiting = cmp.Or(waiting, p.Text)
 			}
 			continue
-		case known && p.Severity != health.Busy:
+		case (known || j.onlyStops || slices.Contains(j.Known, downKey(p.Subject))) && p.Severity != health.Busy:
 			continue
 		}
 		if _, seen := j.since[key+p.Severity]; !seen {
@@ -86,8 +96,23 @@ func (j *verdict) observe(problems []cluster.Problem, now time.Duration) (waitin
 	return waiting, nil
 }
 
+// onlyStops reports whether the change does nothing but add stopped lines.
+func (r *record) onlyStops() bool {
+	old, next := r.old[r.Options.Source], r.next[r.Options.Source]
+	stops := false
+	for _, name := range changedNames(old, next) {
+		for _, line := range samefiles.Changes(name, old[name], next[name]) {
+			stops = name == config.ExtName && line.Comes && strings.HasPrefix(line.Text, "stopped ")
+			if !stops {
+				return false
+			}
+		}
+	}
+	return stops && r.Phase == pending && len(r.servicePaths()) == 0
+}
+
 func (c *Change) verify(ctx context.Context) error {
-	j, start := verdict{record: c.record, since: map[string]time.Duration{}}, time.Now()
+	j, start := verdict{record: c.record, onlyStops: c.onlyStops(), since: map[string]time.Duration{}}, time.Now()
 	if c.Phase == restoring || len(c.nodes) < len(c.next) { // New warnings then have another cause, such as the loss of a node.
 		c.Options.KeepWarnings = true
 	}
@@ -107,12 +132,12 @@ func (c *Change) verify(ctx context.Context) error {
 			for _, f := range v.Failures {
 				switch key := failureKey(f); {
 				case f.Node != n.name || slices.Contains(c.Known, key) || cleared[key]:
+				case j.onlyStops || slices.Contains(c.Known, downKey(f.Group)):
 				case c.Phase == pending && slices.Contains(problemKeys(n.view), key): // It happened while the change was interrupted.
 				case c.Phase == pending:
 					return "", fmt.Errorf("%w: %s: %s", errNewProblem, c.withGroupNames("group "+f.Group+" has failed on "+f.Node), f.Reason)
 				case f.Op != "stop": // The rejected files have caused the failure, so it must not keep the group from this node.
-					_, err := c.s.Change(ctx, n.name, run.Command("hb_cleanup", "--", f.Group))
-					cleared[key] = err == nil
+					cleared[key] = c.s.On(n.name).ClearFailures(ctx, f.Group) == nil
 				}
 			}
 		}

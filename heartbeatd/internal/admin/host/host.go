@@ -21,6 +21,8 @@ var ErrCut = remote.ErrCut
 type Host interface {
 	Machine
 	Daemon
+	Configuration
+	Readers
 	Facts
 	Units
 	Data
@@ -38,6 +40,7 @@ type Local interface {
 	Host
 	Survey
 	WitnessClient
+	Scanner
 	// Env and DRBDEnv return what the parsers need to know about this machine.
 	Env() config.Env
 	DRBDEnv() drbd.Env

@@ -103,8 +103,11 @@ func (w *World) manageGroups() {
 	}
 }
 
+// sameResources ignores a replaced virtual IP, for which no service is restarted.
 func sameResources(a, b config.Group) bool {
-	return slices.EqualFunc(a.Resources, b.Resources, func(a, b config.Resource) bool { return a.Raw == b.Raw })
+	return slices.EqualFunc(a.Resources, b.Resources, func(a, b config.Resource) bool {
+		return a.Raw == b.Raw || a.Spec().Kind == catalog.VirtualIP && b.Spec().Kind == catalog.VirtualIP
+	})
 }
 
 func unitOf(r config.Resource) string { return systemd.UnitName(r.Script, r.Args) }
@@ -211,7 +214,7 @@ func (w *World) showGroup(v *cluster.View, n *Node, g config.Group) {
 		if _, started := member.Daemon.started[id]; started {
 			view.Owner, view.State, view.Check = member.Name, "running", cluster.CheckPassed
 		}
-		if reason := member.Daemon.failures[id]; reason != "" {
+		if reason := member.Daemon.failures[id]; reason != "" && !slices.Contains(member.FailsAtReload, id) {
 			v.Failures = append(v.Failures, cluster.FailureView{Node: member.Name, Group: g.Key, Op: "start", Reason: reason})
 		}
 	}

@@ -50,6 +50,9 @@ func (n *Node) startUnit(name string) error {
 	case slices.ContainsFunc(slices.Concat(u.Guard, u.Paused), func(dir string) bool { return n.Mounts[dir] == "" }):
 		return fmt.Errorf("the mount guard keeps %s from starting on %s", name, n.Name)
 	}
+	if err := n.readServiceConf(name); err != nil {
+		return err
+	}
 	u.Running = true
 	return nil
 }

@@ -48,6 +48,7 @@ func Pair(t testing.TB) *World {
 			n.addMirroredGroup(i, name)
 		}
 		clear(n.Disabled)
+		n.MarkAdjusted(sortedKeys(n.Mirrors)...)
 		if err := n.Load(); err != nil {
 			t.Fatal(err)
 		}

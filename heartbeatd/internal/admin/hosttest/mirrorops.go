@@ -128,6 +128,7 @@ func (n *Node) adjust(r host.Mirror) error {
 	}
 	primary := n.Mirrors[r.Name] != nil && n.Mirrors[r.Name].Primary
 	n.Mirrors[r.Name] = &Mirror{Name: r.Name, Device: v.DeviceName(), Disk: v.Disk, Primary: primary}
+	n.MarkAdjusted(r.Name)
 	return nil
 }
 

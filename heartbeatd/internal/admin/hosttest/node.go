@@ -36,6 +36,7 @@ type Node struct {
 	CheckFails []host.Failure
 	Fenced     bool // The cluster has fenced it.
 	Upkeep
+	Readers
 
 	lockHolder  string
 	lastCommand string // This is the ID of the last RunCommand that has succeeded.
@@ -43,7 +44,7 @@ type Node struct {
 
 // NewNode returns a blank machine.
 func NewNode(name string) *Node {
-	return &Node{Name: name, Installed: host.Own(), Files: map[string]string{}, Units: map[string]*Unit{}, Disks: map[string]*Disk{}, Dirs: map[string]*Data{},
+	return &Node{Name: name, Installed: host.Own(), Readers: newReaders(), Files: map[string]string{}, Units: map[string]*Unit{}, Disks: map[string]*Disk{}, Dirs: map[string]*Data{},
 		Mounts: map[string]string{}, Mirrors: map[string]*Mirror{}, Trusts: map[string]bool{},
 		Disabled: map[string]bool{drbdUnit: true, drbddUnit: true}, Links: map[string][]netip.Prefix{}}
 }

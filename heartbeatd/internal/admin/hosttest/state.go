@@ -21,6 +21,7 @@ func (w *World) State() string {
 		if n.Daemon != nil {
 			line("heartbeat %q failures=%q", n.Daemon.Loaded, n.Daemon.failures)
 		}
+		line("unadjusted=%q", n.Unadjusted())
 		for _, name := range sortedKeys(n.Units) {
 			line("%s %+v", name, *n.Units[name])
 		}

@@ -104,7 +104,23 @@ func withStopped(set files.Set, env files.Env, conf *config.Config, group int, s
 	return e.Done()
 }
 
+// refuseHeartbeat fails if a live node would ignore a stopped line, and take the group over.
+func (c *call) refuseHeartbeat(ctx context.Context) error {
+	v, _ := c.status(ctx)
+	for _, n := range v.Nodes {
+		if n.Type != "ping" && n.Status == "active" && !n.Ours {
+			return fmt.Errorf(`%s runs Heartbeat 3.0.6, which cannot keep a group stopped, so nothing was changed; upgrade that node, or stop heartbeat there and add --without=%[1]s`, n.Name)
+		}
+	}
+	return nil
+}
+
 func (c *call) setStopped(ctx context.Context, stopped bool) error {
+	if stopped {
+		if err := c.refuseHeartbeat(ctx); err != nil {
+			return err
+		}
+	}
 	files, conf, err := c.configuration(ctx)
 	if err != nil {
 		return err

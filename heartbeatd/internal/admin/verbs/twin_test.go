@@ -74,6 +74,8 @@ type scenario struct {
 	state func(*hosttest.World) string
 	// done is what a verb prints when it has finished, if its next run does something else. It is then not repeated.
 	done string
+	// again prepares the repetition, for example by making an edit that was rolled back. If it returns false, there is none.
+	again func(*hosttest.World) bool
 }
 
 func pair(t *testing.T) *hosttest.World { return hosttest.Pair(t) }
@@ -104,7 +106,7 @@ func (s scenario) explore(t *testing.T) {
 				synctest.Test(t, func(t *testing.T) {
 					w := s.world(t)
 					out, err := hbWith(w, s.node, hosttest.Fault{Request: i, Kind: kind}, s.line)
-					if finished := s.done != "" && strings.Contains(out, s.done); !finished && (err != nil || kind == hosttest.Killed) {
+					if finished := s.done != "" && strings.Contains(out, s.done); !finished && (err != nil || kind == hosttest.Killed) && (s.again == nil || s.again(w)) {
 						time.Sleep(time.Second)
 						hb(t, w, s.node, s.line)
 					}

@@ -1,0 +1,163 @@
+package change
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"reflect"
+	"slices"
+
+	"example.org/classicha.git/heartbeatd/internal/manifest"
+	"example.org/classicha.git/heartbeatd/internal/samefiles"
+
+	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/internal/admin/files"
+	"example.org/classicha.git/heartbeatd/internal/admin/host"
+	"example.org/classicha.git/heartbeatd/internal/admin/run"
+)
+
+// This file writes files without bringing them into effect: for a node that is being set up, and for ha_propagate. It uses
+// the same transaction as a Change, and keeps a dated backup of each replaced file in place of a record.
+
+// Write gives a node these files, and removes those whose text is empty. Its other files stay. Copied.Kept names the backups.
+func Write(ctx context.Context, s *run.Session, name string, set files.Set) (host.Copied, error) {
+	n := &node{name: name}
+	if err := n.read(ctx, s, set); err != nil {
+		return host.Copied{}, err
+	}
+	old := files.Set{}
+	for name := range set {
+		old[name] = n.disk[name]
+	}
+	if len(changedNames(old, set)) == 0 {
+		return host.Copied{}, nil
+	}
+	copied, err := s.On(name).WriteConfig(ctx, old, set, true)
+	return copied, onNode(name, err)
+}
+
+// Push gives a peer the local files of the cluster and of its services, except drbdd.cf. The texts in replacing, which may be
+// nil, take the place of local ones. The remarks name the files that cannot be made equal, and the directory of the backups.
+func Push(ctx context.Context, s *run.Session, peer string, replacing files.Set) (remarks []string, err error) {
+	set, err := s.Here.ReadConfig(ctx)
+	if err != nil {
+		return nil, err
+	}
+	for i, f := range set {
+		if text, replaced := replacing[f.Name]; replaced {
+			set[i].Data = []byte(text)
+		}
+	}
+	conf, err := textsOf(set).Config(s.Env())
+	if err != nil {
+		return nil, fmt.Errorf("nothing was copied, because heartbeat would not start with this node's files: %w", err)
+	}
+	source, err := newSource(ctx, s, conf, set)
+	if err != nil {
+		return nil, err
+	}
+	c, err := source.Compare(ctx, peer)
+	if err != nil {
+		return nil, err
+	}
+	for _, item := range c.Services.Skipped {
+		remarks = append(remarks, peer+": "+item.Path+"  "+item.Text+"; "+item.Remedy)
+	}
+	if !c.Needed() {
+		return remarks, nil
+	}
+	copied, err := s.On(peer).CopyConfig(ctx, c.Copy)
+	if copied.Backup != "" {
+		remarks = append(remarks, peer+": "+BackupRemark(copied))
+	}
+	if copied.ReloadError != "" {
+		err = fmt.Errorf("the files were copied, but systemctl daemon-reload has failed: %s", copied.ReloadError)
+	}
+	return remarks, onNode(peer, err)
+}
+
+// BackupRemark says where the replaced files of the services are.
+func BackupRemark(c host.Copied) string {
+	return "the files that were replaced or removed are in " + c.Backup + "; see RESTORING in ha_propagate(8)"
+}
+
+// Source is the local node's side of a copy.
+type Source struct {
+	Scan *host.Scan
+
+	s     *run.Session
+	files host.Set
+}
+
+// ReadSource examines the local node. conf is its configuration, which may have errors.
+func ReadSource(ctx context.Context, s *run.Session, conf *config.Config) (*Source, error) {
+	set, err := s.Here.ReadConfig(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return newSource(ctx, s, conf, set)
+}
+
+func newSource(ctx context.Context, s *run.Session, conf *config.Config, set host.Set) (*Source, error) {
+	scan, err := s.Here.ScanServices(ctx, conf)
+	if err != nil {
+		return nil, err
+	}
+	source := &Source{Scan: scan, s: s}
+	source.files = source.shared(set)
+	return source, nil
+}
+
+// shared leaves out the files of DRBD that are listed under per_node.
+func (src *Source) shared(set host.Set) host.Set {
+	own := manifest.NewPatterns(samefiles.SpecOf(src.Scan.Conf, src.s.Dir).PerNode)
+	return slices.DeleteFunc(set, func(f host.File) bool { return files.IsDRBD(f.Name) && own.Cover(f.Path) })
+}
+
+// Changed returns the name of a local file that is no longer what ReadSource has found, or "".
+func (src *Source) Changed(ctx context.Context) (string, error) {
+	now, err := ReadSource(ctx, src.s, src.Scan.Conf)
+	if err != nil {
+		return "", err
+	}
+	for _, f := range slices.Concat(src.files, now.files) {
+		if a, b := src.files.Find(f.Name), now.files.Find(f.Name); a == nil || b == nil || !bytes.Equal(a.Data, b.Data) {
+			return f.Name, nil
+		}
+	}
+	if !reflect.DeepEqual(src.Scan.Manifest, now.Scan.Manifest) {
+		return "a file of the services", nil
+	}
+	return "", nil
+}
+
+// Copy is what a peer lacks of a Source.
+type Copy struct {
+	host.Copy
+	Peer  string
+	Agree []string
+
+	s *run.Session
+}
+
+// Compare changes nothing.
+func (src *Source) Compare(ctx context.Context, peer string) (*Copy, error) {
+	old, err := src.s.On(peer).ReadConfig(ctx)
+	if err != nil {
+		return nil, err
+	}
+	c := &Copy{Copy: host.Copy{Files: src.files, Old: src.shared(old)}, Peer: peer, s: src.s}
+	c.Differ, c.Agree = host.Compare(c.Files, c.Old)
+	c.Services, err = src.s.On(peer).CompareServices(ctx, src.Scan)
+	return c, err
+}
+
+// Needed reports whether Run would change anything.
+func (c *Copy) Needed() bool {
+	return slices.ContainsFunc(c.Differ, host.Difference.Mended) || len(c.Services.Changes) > 0
+}
+
+// Run carries out the copy in one transaction.
+func (c *Copy) Run(ctx context.Context) (host.Copied, error) {
+	return c.s.On(c.Peer).CopyConfig(ctx, c.Copy)
+}

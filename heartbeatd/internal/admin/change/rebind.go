@@ -1,0 +1,168 @@
+package change
+
+import (
+	"context"
+	"fmt"
+	"net/netip"
+	"slices"
+	"strings"
+	"time"
+
+	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/internal/admin/files"
+	"example.org/classicha.git/heartbeatd/internal/admin/run"
+	"example.org/classicha.git/heartbeatd/internal/manifest"
+)
+
+// This file handles changed addresses. heartbeat replaces a virtual IP and leaves the services running, so one that has bound
+// the old address would stay there.
+
+// rebind is a group that keeps a service and loses a virtual IP.
+type rebind struct {
+	group    config.Group // This is its new version.
+	index    int
+	resource string // Only this group has it.
+	lost     []netip.Addr
+}
+
+func virtualIPs(groups ...config.Group) (list []netip.Addr) {
+	for _, g := range groups {
+		for _, r := range g.Resources {
+			if ip := r.Spec().VIP.IP; ip.IsValid() {
+				list = append(list, ip)
+			}
+		}
+	}
+	return list
+}
+
+func (c *Change) rebinds(from, to files.Set) (list []rebind) {
+	if from[config.HaresourcesName] == to[config.HaresourcesName] {
+		return nil
+	}
+	old, err := from.Config(c.s.Env())
+	next, nextErr := to.Config(c.s.Env())
+	if err != nil || nextErr != nil {
+		return nil
+	}
+	kept := virtualIPs(next.Resources.Groups...)
+	for _, g := range old.Resources.Groups {
+		lost := slices.DeleteFunc(virtualIPs(g), func(ip netip.Addr) bool { return slices.Contains(kept, ip) })
+		for _, r := range g.Resources {
+			if heirs := next.Resources.GroupsWith(r.Raw); len(lost) > 0 && r.Spec().RunsProgram() && len(heirs) == 1 {
+				list = append(list, rebind{next.Resources.Groups[heirs[0]], heirs[0], r.Raw, lost})
+				break
+			}
+		}
+	}
+	return list
+}
+
+func (r rebind) boundBy(listeners []netip.Addr) bool {
+	return slices.ContainsFunc(r.lost, func(ip netip.Addr) bool { return slices.Contains(listeners, ip) })
+}
+
+// planRebinds refuses if a file of the services still names an address that a service has bound and would lose.
+func (c *Change) planRebinds(ctx context.Context) error {
+	var lost []netip.Addr
+	for _, r := range c.rebinds(c.old[c.s.Local], c.next[c.s.Local]) {
+		if slices.ContainsFunc(c.nodes, func(n *node) bool { return r.boundBy(n.Listeners) }) {
+			c.Rebinds, lost = true, append(lost, r.lost...)
+		}
+	}
+	if !c.Rebinds || c.scan == nil || c.Options.KeepWarnings {
+		return nil
+	}
+	var paths []string
+	for _, e := range c.scan.Entries {
+		if e.Kind == manifest.File {
+			paths = append(paths, e.Path)
+		}
+	}
+	contents, err := c.s.Here.SaveFiles(ctx, paths)
+	for _, f := range contents {
+		if ip := firstNamed(string(f.Data), lost); ip.IsValid() {
+			return fmt.Errorf("a service listens on %s, and %s still names that address; change it there too, or use --force if it does not matter", ip, manifest.Printable(f.Path))
+		}
+	}
+	return err
+}
+
+// firstNamed returns the first of the addresses that a text has outside its comments.
+func firstNamed(text string, addresses []netip.Addr) netip.Addr {
+	for line := range strings.Lines(text) {
+		line, _, _ = strings.Cut(line, "#")
+		for _, ip := range addresses {
+			digits := "0123456789."
+			if ip.Is6() {
+				digits = "0123456789abcdefABCDEF:"
+			}
+			for word := range strings.FieldsFuncSeq(line, func(r rune) bool { return !strings.ContainsRune(digits, r) }) {
+				if named, _ := netip.ParseAddr(word); named == ip {
+					return ip
+				}
+			}
+		}
+	}
+	return netip.Addr{}
+}
+
+func (c *Change) rebindSteps(from, to map[string]files.Set) (steps []run.Step) {
+	if !c.Rebinds {
+		return nil
+	}
+	for _, r := range c.rebinds(from[c.s.Local], to[c.s.Local]) {
+		steps = append(steps, run.Step{Text: fmt.Sprintf("Restart group %s if a service still listens on %s.", r.group.Label(), r.lost[0]), Run: func(ctx context.Context) error {
+			for _, n := range c.nodes {
+				if err := c.restartIfBound(ctx, n, r); err != nil {
+					return err
+				}
+			}
+			return nil
+		}})
+	}
+	return steps
+}
+
+func (c *Change) restartIfBound(ctx context.Context, n *node, r rebind) error {
+	if n.view == nil {
+		return nil
+	}
+	runs := false
+	err := c.s.AwaitView(ctx, n.name, 30*time.Minute, func(v cluster.View) (string, error) {
+		if r.index >= len(v.Groups) {
+			return "", nil
+		}
+		g := v.Groups[r.index]
+		runs = g.Owner == n.name && g.State == "running"
+		if g.State == "starting" || g.State == "stopping" {
+			return "group " + g.Label() + " is " + g.State, nil
+		}
+		return "", nil
+	})
+	if err != nil || !runs {
+		return err
+	}
+	use, err := c.s.On(n.name).InUse(ctx)
+	if err != nil || !r.boundBy(use.Listeners) {
+		return err
+	}
+	return c.s.On(n.name).StartGroup(ctx, r.resource, true)
+}
+
+// checkAddresses refuses a new address of a mirror that its node does not have. DRBD would give up its connection for it.
+func (c *Change) checkAddresses(n *node) error {
+	old, _ := c.old[n.name].DRBD(c.s.Env(), n.name)
+	next, _ := c.next[n.name].DRBD(c.s.Env(), n.name)
+	for _, r := range next.Resources {
+		was := old.Resource(r.Name)
+		if r.Me == nil || r.Stacked || was == nil || was.Me == nil || was.Me.Address == nil || r.Me.Address == nil || was.Me.Address.IP == r.Me.Address.IP {
+			continue
+		}
+		if ip, err := netip.ParseAddr(r.Me.Address.IP); err == nil && !ip.IsLoopback() && n.Addresses != nil && !slices.Contains(n.Addresses, ip.WithZone("")) {
+			return fmt.Errorf("%s does not have the address %s, which the mirror %s is to use; add it to an interface first", n.name, ip, r.Name)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,218 @@
+package hosttest
+
+import (
+	"context"
+	"fmt"
+	"net/netip"
+	"slices"
+	"strings"
+	"sync"
+
+	drbdd "example.org/classicha.git/drbdd/daemon"
+	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/internal/admin/files"
+	"example.org/classicha.git/heartbeatd/internal/admin/host"
+	"example.org/classicha.git/heartbeatd/internal/plan"
+)
+
+// This file implements host.Readers with the real parsers.
+//
+// The unit NAME.service reads /etc/NAME/NAME.conf when it starts. It fails if the file has the word "typo", and binds the
+// address after the word "listen". Its own test of the file finds only the word "invalid".
+
+const drbddCF = "/etc/drbdd.cf"
+
+// Readers is what the programs of a node have read.
+type Readers struct {
+	Devices   []string // These are the interfaces and ports that ha.cf can name.
+	DrbddUses *string  // This is the drbdd.cf in use. If it is nil, drbdd does not tell.
+	// FailsAtReload has groups, by HOME/KEY, whose failure the node reports only from its next reload on.
+	FailsAtReload []string
+	BMCSecret     string // If it is set, the node's fence devices answer only to this password.
+
+	adjusted  map[string]string // These are the settings of each mirror, where they are known.
+	listeners map[string]netip.Addr
+}
+
+func newReaders() Readers {
+	return Readers{adjusted: map[string]string{}, listeners: map[string]netip.Addr{}}
+}
+
+func (n *Node) filesEnv() files.Env {
+	return files.Env{Dir: Dir, Heartbeat: n.Env(), DRBD: n.DRBDEnv()}
+}
+
+// parsedMirrors saves much of the time of a scenario. Its key is the node's name and the files that DRBD could read.
+var parsedMirrors sync.Map
+
+func (n *Node) mirrorSettings() (map[string]string, error) {
+	set, key := files.Set{}, n.Name
+	for _, name := range sortedKeys(n.Files) {
+		if !strings.HasPrefix(name, config.StateDir) && !strings.HasPrefix(name, Dir) {
+			set[files.Name(Dir, name)] = n.Files[name]
+			key += "\x00" + name + "\x00" + n.Files[name]
+		}
+	}
+	if settings, ok := parsedMirrors.Load(key); ok {
+		return settings.(map[string]string), nil
+	}
+	settings, err := set.MirrorSettings(n.filesEnv(), n.Name)
+	if err == nil {
+		parsedMirrors.Store(key, settings)
+	}
+	return settings, err
+}
+
+// MarkAdjusted lets mirrors run with the settings that the files have now.
+func (n *Node) MarkAdjusted(resources ...string) {
+	settings, _ := n.mirrorSettings()
+	for _, name := range resources {
+		n.adjusted[name] = settings[name]
+	}
+}
+
+// Unadjusted returns the mirrors that run with other settings than the files have.
+func (n *Node) Unadjusted() (names []string) {
+	if len(n.Mirrors) == 0 {
+		return nil
+	}
+	settings, err := n.mirrorSettings()
+	if err != nil {
+		return []string{"?"}
+	}
+	return slices.DeleteFunc(sortedKeys(n.Mirrors), func(name string) bool {
+		return n.adjusted[name] == "" || settings[name] == "" || n.adjusted[name] == settings[name]
+	})
+}
+
+func (n *Node) serviceConf(name string) string { return n.Files["/etc/"+name+"/"+name+".conf"] }
+
+// readServiceConf is the part of a unit's start that reads its file.
+func (n *Node) readServiceConf(unit string) error {
+	text := n.serviceConf(strings.TrimSuffix(unit, ".service"))
+	_, address, binds := strings.Cut(text, "listen ")
+	n.listeners[unit], _ = netip.ParseAddr(strings.TrimSpace(address))
+	if strings.Contains(text, "typo") || binds && (n.Daemon == nil || !strings.Contains(n.Daemon.Loaded[config.HaresourcesName], n.listeners[unit].String()+"/")) {
+		return fmt.Errorf("%s does not start with its file on %s", unit, n.Name)
+	}
+	return nil
+}
+
+// ListensOn returns the address that a running unit has bound.
+func (n *Node) ListensOn(unit string) netip.Addr {
+	if u := n.Units[unit]; u == nil || !u.Running {
+		return netip.Addr{}
+	}
+	return n.listeners[unit]
+}
+
+func (h *twin) InUse(ctx context.Context) (host.InUse, error) {
+	return get(ctx, h, "InUse", func() (host.InUse, error) {
+		u := host.InUse{Heartbeat: h.Daemon != nil, Up: sortedKeys(h.Mirrors), Unadjusted: h.Unadjusted(), Drbdd: h.DrbddUses, DrbddUnit: h.DrbddUses != nil}
+		for _, link := range sortedKeys(h.Links) {
+			for _, prefix := range h.Links[link] {
+				u.Addresses = append(u.Addresses, prefix.Addr())
+			}
+		}
+		if h.Daemon != nil && h.Installed.AtLeast("0.2.0") {
+			u.Loaded = h.Daemon.Loaded
+		}
+		for _, unit := range sortedKeys(h.listeners) {
+			u.Listeners = append(u.Listeners, h.ListensOn(unit))
+		}
+		return u, nil
+	})
+}
+
+// refusal returns why heartbeat does not accept files. 0.1.0 lacks an option of monitor.
+func (n *Node) refusal(set files.Set) string {
+	conf, err := set.Config(n.filesEnv())
+	if err != nil {
+		return err.Error()
+	}
+	if !n.Installed.AtLeast("0.2.0") && strings.Contains(set[config.ExtName], "kill=") {
+		return `monitor: unknown option "kill"`
+	}
+	for _, s := range conf.HA.Statements {
+		if n.Devices != nil && (s.Name == "bcast" || s.Name == "serial") && !slices.Contains(n.Devices, s.Args[0]) {
+			return s.Name + ": " + s.Args[0] + " does not exist"
+		}
+	}
+	return ""
+}
+
+func (h *twin) PlanReload(ctx context.Context, set files.Set) (plan.Preview, error) {
+	return get(ctx, h, "PlanReload", func() (plan.Preview, error) { return plan.Preview{Refusal: h.refusal(set)}, nil })
+}
+
+func (h *twin) CheckHeartbeat(ctx context.Context, set files.Set) (host.Findings, error) {
+	return get(ctx, h, "CheckHeartbeat", func() (host.Findings, error) {
+		if why := h.refusal(set); why != "" {
+			return host.Findings{Findings: []host.Finding{{Level: "FAIL", Text: why}}}, nil
+		}
+		return host.Findings{Starts: true}, nil
+	})
+}
+
+func (h *twin) CheckDRBD(ctx context.Context, set files.Set, adjust []string) ([]string, error) {
+	return get(ctx, h, "CheckDRBD", func() (harmed []string, _ error) {
+		conf, err := set.DRBD(h.filesEnv(), h.Name)
+		for _, name := range adjust {
+			if m, r := h.Mirrors[name], conf.Resource(name); m != nil && !m.Diskless && r != nil && r.Me.Volumes[0].Disk != m.Disk {
+				harmed = append(harmed, name)
+			}
+		}
+		return harmed, err
+	})
+}
+
+func drbddRefusal(text string) string {
+	settings := drbdd.DefaultSettings()
+	if _, err := drbdd.ReadSettings(drbddCF, []byte(text), &settings); err != nil {
+		return err.Error()
+	}
+	return ""
+}
+
+func (h *twin) CheckDrbdd(ctx context.Context, text string) (string, error) {
+	return get(ctx, h, "CheckDrbdd", func() (string, error) { return drbddRefusal(text), nil })
+}
+
+func (h *twin) CheckService(ctx context.Context, name string) (string, error) {
+	return get(ctx, h, "CheckService", func() (string, error) {
+		if strings.Contains(h.serviceConf(name), "invalid") {
+			return name + ".conf has an invalid line", nil
+		}
+		return "", nil
+	})
+}
+
+func (h *twin) TestFenceDevices(ctx context.Context, _ []string) (host.Findings, error) {
+	return get(ctx, h, "TestFenceDevices", func() (host.Findings, error) {
+		found := host.Findings{Starts: true}
+		for i, line := range strings.Split(h.Files[files.Path(Dir, config.HACfName)], "\n") {
+			if strings.HasPrefix(line, "stonith_host") && !strings.Contains(line, h.BMCSecret) {
+				found.Findings = append(found.Findings, host.Finding{Level: "FAIL", Place: fmt.Sprintf("%s/ha.cf:%d:1", Dir, i+1), Text: "the BMC refuses the password"})
+			}
+		}
+		return found, nil
+	})
+}
+
+func (h *twin) Reload(ctx context.Context) error {
+	return h.withDaemon(ctx, "Reload", func(*Daemon) error {
+		h.FailsAtReload = nil
+		return h.Load()
+	})
+}
+
+func (h *twin) ReloadDrbdd(ctx context.Context) error {
+	return h.do(ctx, "ReloadDrbdd", func() error {
+		text := h.Files[drbddCF]
+		if why := drbddRefusal(text); why != "" {
+			h.violated("drbdd on %s was restarted with a file that it refuses: %s", h.Name, why)
+		}
+		h.DrbddUses = &text
+		return nil
+	})
+}

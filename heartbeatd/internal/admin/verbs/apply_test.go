@@ -1,0 +1,394 @@
+package verbs
+
+import (
+	"context"
+	"maps"
+	"net/netip"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+
+	"example.org/classicha.git/heartbeatd/internal/admin/change"
+	"example.org/classicha.git/heartbeatd/internal/admin/host"
+	"example.org/classicha.git/heartbeatd/internal/admin/hosttest"
+	"example.org/classicha.git/heartbeatd/internal/admin/run"
+)
+
+const (
+	haCF        = hosttest.Dir + "/ha.cf"
+	haextCF     = hosttest.Dir + "/haext.cf"
+	haResources = hosttest.Dir + "/haresources"
+	drbdConf    = "/etc/drbd.conf"
+	drbddCF     = "/etc/drbdd.cf"
+	webConf     = "/etc/web/web.conf"
+)
+
+// rewrite replaces a text in a file of each node whose name is a letter of nodes. An empty old text appends.
+func rewrite(w *hosttest.World, nodes, file, old, next string) {
+	for _, name := range nodes {
+		texts := w.Nodes[string(name)].Files
+		if old == "" {
+			texts[file] += next
+		} else {
+			texts[file] = strings.ReplaceAll(texts[file], old, next)
+		}
+	}
+}
+
+// takeEffect lets the daemons use the files as they are, as if the cluster had always had them.
+func takeEffect(t *testing.T, w *hosttest.World) {
+	t.Helper()
+	for _, n := range w.Nodes {
+		settings := n.Files[drbddCF]
+		n.DrbddUses = &settings
+		n.MarkAdjusted("r0", "r1")
+		if err := n.Load(); err != nil {
+			t.Fatal(err)
+		}
+	}
+	w.Settle()
+}
+
+func wantText(t *testing.T, w *hosttest.World, nodes, file, text string, has bool) {
+	t.Helper()
+	for _, name := range nodes {
+		if got := w.Nodes[string(name)].Files[file]; strings.Contains(got, text) != has {
+			t.Fatalf("%s on %c: %q is there: %t, want %t\n%s", file, name, text, !has, has, got)
+		}
+	}
+}
+
+// prepared returns a world like that of build, which it calls only once. Only the files and the daemons are the same.
+func prepared(build func(*testing.T) *hosttest.World) func(*testing.T) *hosttest.World {
+	var model *hosttest.World
+	return func(t *testing.T) *hosttest.World {
+		if model == nil {
+			model = build(t)
+		}
+		w := pair(t)
+		for name, n := range w.Nodes {
+			n.StopDaemon()
+			n.Files = maps.Clone(model.Nodes[name].Files)
+		}
+		takeEffect(t, w)
+		return w
+	}
+}
+
+// servicePair is a pair whose web server has files, and binds its virtual IP.
+var servicePair = prepared(func(t *testing.T) *hosttest.World {
+	w := pair(t)
+	rewrite(w, "ab", haextCF, "", "same /etc/web\n")
+	rewrite(w, "ab", webConf, "", "listen 192.0.2.20\n")
+	rewrite(w, "ab", "/etc/web/access", "", "allow contractor\n")
+	takeEffect(t, w)
+	hb(t, w, "a", "apply -y")
+	return w
+})
+
+func inBubble(t *testing.T, world func(*testing.T) *hosttest.World, test func(*testing.T, *hosttest.World)) {
+	synctest.Test(t, func(t *testing.T) { test(t, world(t)) })
+}
+
+// editEverything changes a virtual IP with the service that binds it, a mirror, and drbdd.cf.
+func editEverything(w *hosttest.World) bool {
+	rewrite(w, "a", haResources, "192.0.2.20/", "192.0.2.21/")
+	rewrite(w, "a", webConf, "192.0.2.20", "192.0.2.21")
+	rewrite(w, "a", drbdConf, `"first"; }`, `"first"; ko-count 9; }`)
+	w.Nodes["a"].Files[drbddCF], w.Nodes["a"].Files["/etc/web/new"] = "evict-after 6\n", "new\n"
+	delete(w.Nodes["a"].Files, "/etc/web/access")
+	return true
+}
+
+func TestApply(t *testing.T) {
+	scenario{node: "a", line: "apply -y",
+		world: func(t *testing.T) *hosttest.World {
+			w := servicePair(t)
+			editEverything(w)
+			return w
+		},
+		again: func(w *hosttest.World) bool {
+			if strings.Contains(w.Nodes["a"].Files[haResources], "192.0.2.21") && w.Nodes["a"].Files["/etc/web/new"] != "" {
+				return true
+			}
+			return editEverything(w) // It was rolled back.
+		},
+		check: func(t *testing.T, w *hosttest.World) {
+			wantText(t, w, "ab", webConf, "192.0.2.21", true)
+			wantText(t, w, "ab", drbdConf, "ko-count", true)
+			a, b := w.Nodes["a"], w.Nodes["b"]
+			if at := a.ListensOn("web.service"); at.String() != "192.0.2.21" || *a.DrbddUses != "evict-after 6\n" || *b.DrbddUses != *a.DrbddUses || len(b.Unadjusted()) > 0 {
+				t.Fatalf("web listens on %s, and drbdd uses %q and %q", at, *a.DrbddUses, *b.DrbddUses)
+			}
+		},
+	}.explore(t)
+}
+
+func TestApplyRollsEverythingBack(t *testing.T) {
+	inBubble(t, servicePair, func(t *testing.T, w *hosttest.World) {
+		before := w.State()
+		editEverything(w)
+		rewrite(w, "a", webConf, "listen", "typo listen")
+		_, err := hbWith(w, "a", hosttest.Fault{}, "apply -y")
+		if err == nil || !strings.Contains(err.Error(), "The previous files are in effect again") {
+			t.Fatal(err)
+		}
+		hb(t, w, "a", "move web a -y") // It has failed over.
+		wantState(t, w.State(), before)
+		dir := err.Error()[strings.LastIndexByte(err.Error(), ' ')+1:]
+		wantText(t, w, "a", dir+webConf, "typo", true)
+		if used := *w.Nodes["b"].DrbddUses; used != "" {
+			t.Errorf("drbdd on b uses %q", used)
+		}
+	})
+}
+
+func TestUndo(t *testing.T) {
+	var before string
+	scenario{node: "b", line: "undo -y",
+		world: prepared(func(t *testing.T) *hosttest.World {
+			w := servicePair(t)
+			before = w.State()
+			rewrite(w, "a", haextCF, "", "arp_repeat 30s\n")
+			w.Nodes["a"].Files["/etc/web/new"] = "new\n"
+			delete(w.Nodes["a"].Files, "/etc/web/access")
+			hb(t, w, "a", "apply -y")
+			return w
+		}),
+		again: func(w *hosttest.World) bool { return w.State() != before }, // Another undo would go back further.
+		check: func(t *testing.T, w *hosttest.World) { wantState(t, w.State(), before) },
+	}.explore(t)
+}
+
+func TestApplyRefusesWhatItCanKnow(t *testing.T) {
+	for want, edit := range map[string]func(*hosttest.World){
+		`drbdd would not start: /etc/drbdd.cf:1:1: "6s" is neither`: func(w *hosttest.World) { rewrite(w, "ab", drbddCF, "", "evict-after 6s\n") },
+		webConf + " still names that address":                       func(w *hosttest.World) { rewrite(w, "a", haResources, ".20/", ".21/") },
+		"/etc/web/access was removed on b":                          func(w *hosttest.World) { delete(w.Nodes["b"].Files, "/etc/web/access") },
+		"/etc/web/more is newer on b":                               func(w *hosttest.World) { rewrite(w, "b", "/etc/web/more", "", "x") },
+		"b does not have the address 198.51.100.22": func(w *hosttest.World) {
+			w.Nodes["b"].Links["eth1"] = []netip.Prefix{netip.MustParsePrefix("198.51.100.12/24")}
+			rewrite(w, "a", drbdConf, "100.12:", "100.22:")
+		},
+		"b runs heartbeatd 0.1.0": func(w *hosttest.World) {
+			w.Nodes["b"].Installed.Version = "0.1.0"
+			rewrite(w, "a", haextCF, "", "monitor web kill=10s /bin/true\n")
+		},
+		"serial: /dev/ttyS9 does not exist": func(w *hosttest.World) {
+			for _, n := range w.Nodes {
+				n.StopDaemon()
+				n.Devices, n.Files[host.HistoryDir+"/services.json"] = []string{"eth0", "eth1"}, ""
+			}
+			rewrite(w, "ab", haCF, "", "serial /dev/ttyS9\n")
+		},
+	} {
+		inBubble(t, servicePair, func(t *testing.T, w *hosttest.World) {
+			edit(w)
+			refused(t, w, "a", "apply -y", want)
+		})
+	}
+}
+
+func TestUndoDiscardsAnEditOfAService(t *testing.T) {
+	inBubble(t, servicePair, func(t *testing.T, w *hosttest.World) {
+		before := w.State()
+		editEverything(w)
+		rewrite(w, "b", "/etc/web/more", "", "x")
+		hb(t, w, "a", "undo -y")
+		wantState(t, w.State(), before)
+	})
+}
+
+func TestApplyLetsAServiceTestItsFiles(t *testing.T) {
+	const conf = "/etc/nginx/nginx.conf"
+	for node, want := range map[string]string{"a": "Nothing was changed", "b": "The previous files are in effect again"} {
+		inBubble(t, pair, func(t *testing.T, w *hosttest.World) {
+			for _, n := range w.Nodes {
+				n.Units["nginx.service"] = &hosttest.Unit{}
+			}
+			rewrite(w, "ab", haResources, "", "a nginx\n")
+			rewrite(w, "ab", haextCF, "", "same /etc/nginx\n")
+			rewrite(w, "ab", conf, "", "good\n")
+			takeEffect(t, w)
+			rewrite(w, node, conf, "", "invalid\n")
+			if _, err := hbWith(w, node, hosttest.Fault{}, "apply -y"); err == nil || !strings.Contains(err.Error(), "nginx on a refuses its files") || !strings.Contains(err.Error(), want) {
+				t.Fatal(err)
+			}
+			wantText(t, w, "b", conf, "invalid", false)
+		})
+	}
+}
+
+func TestApplyFollowsEveryIncludeOfDRBD(t *testing.T) {
+	for pattern, file := range map[string]string{"drbd.d/*.cfg": "/etc/drbd.d/basic.cfg", "/opt/mirrors/*": "/opt/mirrors/all"} {
+		inBubble(t, pair, func(t *testing.T, w *hosttest.World) {
+			for _, n := range w.Nodes {
+				n.Files[file], n.Files[drbdConf] = n.Files[drbdConf], `include "`+pattern+"\";\n"
+			}
+			takeEffect(t, w)
+			before := w.State()
+			rewrite(w, "a", file, `"first"; }`, `"first"; ko-count 9 }`)
+			refused(t, w, "a", "apply -y", file)
+			hb(t, w, "b", "undo -y")
+			wantState(t, w.State(), before)
+			rewrite(w, "a", file, `"first"; }`, `"first"; ko-count 9; }`)
+			if out := hb(t, w, "a", "apply -y"); !strings.Contains(out, "+ net {") || len(w.Nodes["b"].Unadjusted()) > 0 {
+				t.Fatal(out)
+			}
+			wantText(t, w, "b", file, "ko-count", true)
+		})
+	}
+}
+
+func TestNodesKeepTheLinesThatDescribeThem(t *testing.T) {
+	for _, c := range []struct{ file, a, b string }{
+		{haCF, "bcast eno2\n", "bcast enp3s0\n"},
+		{haCF, "mcast eno2 239.0.0.1 694 1 0\nwatchdog /dev/watchdog\n", "mcast enp3s0 239.0.0.1 694 1 0\n"},
+		{haCF, "serial /dev/ttyS0\n", "serial /dev/ttyUSB0\n"},
+		{haCF, "stonith_host a fence_ipmilan ip=192.0.2.102 password=x\n", "stonith_host b fence_ipmilan ip=192.0.2.101 password=y\n"},
+		{haextCF, "metrics 192.0.2.11:9664\nlogformat json\n", "metrics 192.0.2.12:9664\n"},
+		{drbddCF, "buffers 64\n", "snapshot-store r0 /var/r0.snap 1G\n"},
+	} {
+		inBubble(t, pair, func(t *testing.T, w *hosttest.World) {
+			rewrite(w, "a", c.file, "", c.a)
+			rewrite(w, "b", c.file, "", c.b)
+			takeEffect(t, w)
+			hb(t, w, "a", "stop web -y")
+			rewrite(w, "b", haCF, "warntime 5", "warntime 4")
+			rewrite(w, "b", drbddCF, "", "poll 0\n")
+			hb(t, w, "a", "apply -y")
+			wantText(t, w, "ab", haCF, "warntime 4", true)
+			wantText(t, w, "ab", drbddCF, "poll 0", true)
+			hb(t, w, "a", "undo -y")
+			wantText(t, w, "a", c.file, c.a, true)
+			wantText(t, w, "b", c.file, c.b, true)
+			wantText(t, w, "b", c.file, c.a, false)
+		})
+	}
+}
+
+func TestANewLineIsCopiedOnlyIfItFitsThePeer(t *testing.T) {
+	inBubble(t, pair, func(t *testing.T, w *hosttest.World) {
+		w.Nodes["a"].Devices, w.Nodes["b"].Devices = []string{"eth0", "eth1", "eno2"}, []string{"eth0", "eth1"}
+		rewrite(w, "a", haCF, "eth1", "eno2")
+		rewrite(w, "a", haextCF, "", "metrics 192.0.2.11:9664\nlogformat json\n")
+		hb(t, w, "a", "apply -y")
+		wantText(t, w, "b", haCF, "eth1", true)
+		wantText(t, w, "b", haextCF, "metrics", false)
+		wantText(t, w, "b", haextCF, "logformat", true)
+		rewrite(w, "b", haextCF, "", "metrics 192.0.2.12:9664\n")
+		hb(t, w, "b", "apply -y")
+		wantText(t, w, "a", haextCF, "192.0.2.11:9664", true)
+	})
+}
+
+func TestANodeThatWasAwayGetsTheLinesThatItHasMissed(t *testing.T) {
+	inBubble(t, servicePair, func(t *testing.T, w *hosttest.World) {
+		rewrite(w, "a", haCF, "bcast eth1", "bcast eth2")
+		rewrite(w, "a", drbddCF, "", "poll 0\n")
+		hb(t, w, "a", "apply -y --without=b")
+		hb(t, w, "b", "apply -y")
+		wantText(t, w, "ab", haCF, "bcast eth2", true)
+		wantText(t, w, "ab", drbddCF, "poll 0", true)
+	})
+}
+
+func TestOtherVerbsLeaveAnEditOfDrbddCFAlone(t *testing.T) {
+	inBubble(t, servicePair, func(t *testing.T, w *hosttest.World) {
+		rewrite(w, "a", drbddCF, "", "poll 0\n")
+		hb(t, w, "a", "stop db -y")
+		wantText(t, w, "b", drbddCF, "poll", false)
+		hb(t, w, "a", "apply -y")
+		wantText(t, w, "ab", drbddCF, "poll", true)
+	})
+}
+
+func TestDrbddIsNotRestartedBesideTheOnlyGoodCopy(t *testing.T) {
+	inBubble(t, servicePair, func(t *testing.T, w *hosttest.World) {
+		w.Nodes["b"].Mirrors["r0"].Diskless = true
+		rewrite(w, "a", drbddCF, "", "poll 0\n")
+		if out := hb(t, w, "a", "apply -y"); slices.ContainsFunc(w.Trace, func(r string) bool { return strings.HasSuffix(r, "ReloadDrbdd") }) || !strings.Contains(out, "when all mirrors are in sync") {
+			t.Fatal(out)
+		}
+		w.Nodes["b"].Mirrors["r0"].Diskless = false
+		if hb(t, w, "a", "apply -y"); *w.Nodes["a"].DrbddUses != "poll 0\n" {
+			t.Fatal("drbdd was not restarted")
+		}
+	})
+}
+
+func TestApplyChangesTheAddressOfANode(t *testing.T) {
+	inBubble(t, pair, func(t *testing.T, w *hosttest.World) {
+		rewrite(w, "ab", haCF, "bcast eth1\n", "ucast eth1 198.51.100.11\nucast eth1 198.51.100.12\n")
+		takeEffect(t, w)
+		w.Nodes["b"].Links["eth1"] = []netip.Prefix{netip.MustParsePrefix("198.51.100.22/24")}
+		rewrite(w, "b", haCF, "100.12", "100.22")
+		rewrite(w, "b", drbdConf, "100.12", "100.22")
+		hb(t, w, "b", "apply -y")
+		wantText(t, w, "ab", drbdConf, "100.12", false)
+		if a := w.Nodes["a"]; len(a.Unadjusted()) > 0 || len(w.Nodes["b"].Unadjusted()) > 0 || !strings.Contains(a.Daemon.Loaded["ha.cf"], "100.22") {
+			t.Fatal(w.State())
+		}
+	})
+}
+
+func TestApplyTestsANewPasswordOfABMC(t *testing.T) {
+	inBubble(t, pair, func(t *testing.T, w *hosttest.World) {
+		rewrite(w, "ab", haCF, "", "stonith_host * fence_ipmilan pcmk_host_list=a ip=192.0.2.101 password=first\nstonith_host * fence_ipmilan pcmk_host_list=b ip=192.0.2.102 password=first\n")
+		takeEffect(t, w)
+		w.Nodes["a"].BMCSecret, w.Nodes["b"].BMCSecret = "second", "second"
+		rewrite(w, "a", haCF, "=first", "=secnod")
+		if out, err := hbWith(w, "a", hosttest.Fault{}, "apply -y"); err == nil || !strings.Contains(err.Error(), "refuses the password") || strings.Contains(out, "secnod") {
+			t.Fatal(out, err)
+		}
+		wantText(t, w, "ab", haCF, "secnod", false)
+		rewrite(w, "a", haCF, "=first", "=second")
+		hb(t, w, "a", "apply -y")
+		wantText(t, w, "ab", haCF, "=first", false)
+	})
+}
+
+// storeOldChange leaves the record of an edit of haext.cf and web.conf as 0.2.0 wrote it on a host without tar.
+func storeOldChange(w *hosttest.World, phase string) {
+	const dir = host.HistoryDir + "/000009-abcd/"
+	for _, n := range w.Nodes {
+		n.Files[dir+"change.json"] = `{"version":1,"id":"000009-abcd","title":"hb apply","phase":"` + phase + `","options":{"services":"all","source":"a"},"service_files":["` + webConf + `"]}`
+		n.Files[dir+".phase-applied"] = strings.Replace(n.Files[dir+"change.json"], phase, "applied", 1)
+		n.Files[dir+"old/services.tar"] = ""
+		for _, name := range []string{"ha.d/ha.cf", "ha.d/haresources", "ha.d/authkeys", "ha.d/haext.cf", "drbd.conf"} {
+			for _, side := range []string{"old/a/", "old/b/", "new/a/", "new/b/"} {
+				n.Files[dir+side+strings.TrimPrefix(name, "ha.d/")] = n.Files["/etc/"+name]
+			}
+		}
+		n.Files[dir+"new/a/haext.cf"] += "arp_repeat 30s\n"
+		n.Files[dir+"new/b/haext.cf"] += "arp_repeat 30s\n"
+	}
+}
+
+func TestAChangeOfTheLastReleaseIsFinishedAndLosesNoFile(t *testing.T) {
+	inBubble(t, servicePair, func(t *testing.T, w *hosttest.World) {
+		rewrite(w, "a", drbddCF, "", "buffers 64\n")
+		takeEffect(t, w)
+		storeOldChange(w, "pending")
+		hb(t, w, "b", "apply -y")
+		wantText(t, w, "ab", haextCF, "arp_repeat", true)
+		wantText(t, w, "a", drbddCF, "buffers", true)
+		refused(t, w, "a", "undo -y", "services.tar is missing or damaged")
+	})
+}
+
+func TestCheckAsksAnOlderPeerBeforeTheFirstStep(t *testing.T) {
+	inBubble(t, pair, func(t *testing.T, w *hosttest.World) {
+		w.Nodes["b"].Installed.Version = "0.1.0"
+		err := w.Run("a", hosttest.Fault{}, func(ctx context.Context, network host.Network) error {
+			s, _ := run.Open(ctx, network, hosttest.Dir, run.Options{})
+			set, _ := change.Current(ctx, s)
+			set["haext.cf"] += "monitor web kill=10s /bin/true\n"
+			return change.Check(ctx, s, set)
+		})
+		if err == nil || !strings.Contains(err.Error(), "upgrade b first") {
+			t.Fatal(err)
+		}
+	})
+}

@@ -1,0 +1,66 @@
+package verbs
+
+import (
+	"context"
+	"strings"
+	"testing"
+
+	"example.org/classicha.git/heartbeatd/internal/admin/change"
+	"example.org/classicha.git/heartbeatd/internal/admin/host"
+	"example.org/classicha.git/heartbeatd/internal/admin/hosttest"
+	"example.org/classicha.git/heartbeatd/internal/admin/run"
+)
+
+// propagateTo runs ha_propagate on a. confirm is called while it asks.
+func propagateTo(w *hosttest.World, fault hosttest.Fault, confirm func(context.Context, host.Network)) (output string, code int) {
+	var out strings.Builder
+	_ = w.Run("a", fault, func(ctx context.Context, network host.Network) error {
+		s := run.New(network, hosttest.Dir, run.Options{Title: "ha_propagate", Out: &out})
+		set, err := change.Read(ctx, s, "a")
+		conf, _ := set.Config(s.Env())
+		if code = 1; err == nil {
+			code = Propagation{Session: s, Conf: conf, Hosts: []string{"b"}, Err: &out, Confirm: func(string) bool {
+				confirm(ctx, network)
+				return true
+			}}.Main(ctx)
+		}
+		return nil
+	})
+	return out.String(), code
+}
+
+func TestPropagateBesideHeartbeat(t *testing.T) {
+	attempt := func(fault hosttest.Fault) (requests int) {
+		inBubble(t, servicePair, func(t *testing.T, w *hosttest.World) {
+			w.Nodes["b"].Installed = host.Software{Program: host.Heartbeat, Version: "3.0.6"}
+			w.Nodes["a"].Devices, w.Nodes["b"].Devices = []string{"eth0", "eth1"}, []string{"eth0", "enp3s0"}
+			rewrite(w, "b", haCF, "eth1", "enp3s0")
+			rewrite(w, "a", haCF, "warntime 5", "warntime 4")
+			rewrite(w, "a", webConf, "", "# new\n")
+			_, code := propagateTo(w, fault, func(context.Context, host.Network) {})
+			requests = len(w.Trace)
+			if out, again := propagateTo(w, hosttest.Fault{}, func(context.Context, host.Network) {}); again != 0 || code == 0 && !strings.Contains(out, "ha.cf (except for its bcast lines), ") {
+				t.Fatalf("after %v: exit codes %d and %d\n%s", fault, code, again, out)
+			}
+			wantText(t, w, "b", haCF, "warntime 4\ndeadtime 10\ninitdead 60\nbcast eth0\nbcast enp3s0\n", true)
+			wantText(t, w, "b", webConf, "# new", true)
+		})
+		return requests
+	}
+	for i := range attempt(hosttest.Fault{}) {
+		for _, kind := range hosttest.FaultKinds {
+			attempt(hosttest.Fault{Request: i, Kind: kind})
+		}
+	}
+}
+
+func TestPropagateHasTheLockOfTheVerbs(t *testing.T) {
+	inBubble(t, pair, func(t *testing.T, w *hosttest.World) {
+		rewrite(w, "a", haCF, "warntime 5", "warntime 4")
+		holder := ""
+		propagateTo(w, hosttest.Fault{}, func(ctx context.Context, network host.Network) { holder, _ = network.Local().LockHolder(ctx, 0) })
+		if holder != "ha_propagate" {
+			t.Errorf("the lock belongs to %q", holder)
+		}
+	})
+}
