@@ -98,6 +98,9 @@ func TestFencingWithNullDevice(t *testing.T) {
 	if !b.view().Fencing {
 		t.Error("the view says that there is no fencing")
 	}
+	if nodes := b.view().Nodes; !nodes[0].Fenced || nodes[1].Fenced {
+		t.Errorf("only node1 has been fenced: %+v", nodes)
+	}
 }
 
 // A node that cannot fence its peer is a warning on both nodes.

@@ -31,6 +31,13 @@ const Patience = 2 * time.Minute
 // ErrCut is a connection that ended before the script did: it may have done its work, or not.
 var ErrCut = errors.New("the connection was lost")
 
+// ErrNoLogin means that a host answers, but that its key is unknown or it has refused all accounts.
+var ErrNoLogin = errors.New("the login has failed")
+
+type loginError struct{ error }
+
+func (loginError) Unwrap() error { return ErrNoLogin }
+
 // Shell runs scripts on other nodes, as root there.
 type Shell struct {
 	ask   bool // for passwords: a person is there
@@ -144,7 +151,11 @@ func (s *Shell) run(ctx context.Context, host, script string, limit time.Duratio
 	if a.complete {
 		return a.parts, nil
 	}
-	return a.parts, trouble(ctx, host, a.err, a.stderr, len(a.parts) > 0)
+	err := trouble(ctx, host, a.err, a.stderr, len(a.parts) > 0)
+	if a.refusal == noHostKey || a.refusal == noLogin {
+		err = loginError{err}
+	}
+	return a.parts, err
 }
 
 // attempt is the result of sending a script to a shell.

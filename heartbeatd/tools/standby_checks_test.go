@@ -1,6 +1,8 @@
 package tools
 
 import (
+	"fmt"
+	"io"
 	"slices"
 	"strings"
 	"testing"
@@ -64,6 +66,27 @@ func TestSwitchoverToAnUnfitNodeNeedsForce(t *testing.T) {
 		request, args := newSwitchover("hb_standby", strings.Fields(line))
 		if got := request.refusal(v, args[0]); (got == "") != (want == "") || !strings.Contains(got, want) {
 			t.Errorf("hb_standby %s: got %q, want %q", line, got, want)
+		}
+	}
+}
+
+func TestPlanNamesTheGroupsThatMove(t *testing.T) {
+	for _, c := range []struct{ command, args, failover, want string }{
+		{"hb_standby", "", cluster.FailoverPerGroup, "Switch db, web over from a to its peer."},
+		{"hb_standby", "web", cluster.FailoverPerGroup, "Switch web over from a"},
+		{"hb_standby", "web", cluster.FailoverPerNode, "Switch db, web over from a"},
+		{"hb_standby", "foreign", cluster.FailoverPerNode, "No group would move"},
+		{"hb_standby", "wbe", cluster.FailoverPerNode, "unknown group"},
+		{"hb_takeover", "", cluster.FailoverPerGroup, "use --force"},
+		{"hb_takeover", "--force", cluster.FailoverPerGroup, "Switch mail over to a."},
+		{"hb_takeover", "--off b", cluster.FailoverPerGroup, "both nodes run the services"},
+	} {
+		v := settledPair()
+		v.Failover, v.Groups = c.failover, []cluster.GroupView{{Key: "db", Home: "a", Owner: "a"}, {Key: "web", Home: "a", Owner: "a"},
+			{Key: "mail", Home: "b", Owner: "b", Unfit: []cluster.UnfitView{{Node: "a"}}}}
+		request, args := newSwitchover(c.command, strings.Fields(c.args))
+		if plan, err := request.plan(*v, args, io.Discard); !strings.Contains(fmt.Sprint(plan, err), c.want) {
+			t.Errorf("%+v: %q, %v", c, plan, err)
 		}
 	}
 }

@@ -57,6 +57,10 @@ func TestBaseOfAnIncrement(t *testing.T) {
 	if second := n.find("monday"); ProveBase(second, "monday") == nil || second.UniqueID == first.UniqueID {
 		t.Error("a reused name passes for the snapshot that was copied")
 	}
+	old := snapstore.Snapshot{Name: "scheduled-1", Reason: Scheduled, UniqueID: "0123abcd"} // Version 1 has no state.
+	if err := ProveBase(old, old.Name); err == nil || !strings.Contains(err.Error(), old.UniqueID) || ProveBase(old, old.UniqueID) != nil {
+		t.Errorf("the refusal must name the ID that is accepted: %v", err)
+	}
 	names := map[string]bool{}
 	for range 3 {
 		name, err := n.Take(t.Context(), "", Scheduled)

@@ -17,6 +17,9 @@ import (
 // ErrCut means that the connection ended during a request, which may or may not have been carried out.
 var ErrCut = remote.ErrCut
 
+// ErrNoLogin means that a host answers, but refuses the login.
+var ErrNoLogin = remote.ErrNoLogin
+
 // Host is a node, a witness, or a server that is about to become one. Each subject has its own file and script.
 type Host interface {
 	Machine

@@ -25,7 +25,7 @@ type Upkeep struct {
 }
 
 // A node answers for a moment after Reboot, and is then off until it has booted.
-const rebootDelay, bootTime = 4 * time.Second, 10 * time.Second
+const rebootDelay, bootTime = time.Second / 2, time.Second / 2
 
 // advanceReboots lets the reboots proceed as far as they have come at a time.
 func (w *World) advanceReboots(now time.Time) {

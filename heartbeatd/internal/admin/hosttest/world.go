@@ -9,7 +9,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -171,9 +170,11 @@ func (w *World) Settle() {
 
 // sorted returns the nodes in the order of their names.
 func (w *World) sorted() (list []*Node) {
-	for _, name := range slices.Sorted(maps.Keys(w.Nodes)) {
-		list = append(list, w.Nodes[name])
+	list = make([]*Node, 0, len(w.Nodes))
+	for _, n := range w.Nodes {
+		list = append(list, n)
 	}
+	slices.SortFunc(list, func(a, b *Node) int { return strings.Compare(a.Name, b.Name) })
 	return list
 }
 

@@ -5,6 +5,7 @@ package run
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"path/filepath"
@@ -113,7 +114,8 @@ func (s *Session) Rejoin(ctx context.Context, node string) error {
 	return s.join(ctx, host.Login{Name: node, Target: node, Addresses: s.Here.PeerAddresses()})
 }
 
-// LeaveOutFenced adds the nodes to Without that cannot be reached and that the cluster has fenced.
+// LeaveOutFenced adds the nodes to Without that the cluster has fenced and that do not answer. One that refuses the login
+// is up again, so the operator must decide.
 func (s *Session) LeaveOutFenced(ctx context.Context) {
 	if s.RequireAll() == nil {
 		return
@@ -121,7 +123,7 @@ func (s *Session) LeaveOutFenced(ctx context.Context) {
 	for _, viewer := range s.Reached() {
 		v, _ := s.On(viewer).View(ctx)
 		for _, n := range v.Nodes {
-			if n.Fenced && s.missing[n.Name] != nil && !slices.Contains(s.Without, n.Name) {
+			if n.Fenced && s.missing[n.Name] != nil && !errors.Is(s.missing[n.Name], host.ErrNoLogin) && !slices.Contains(s.Without, n.Name) {
 				s.Printf(`%s has been fenced and cannot be reached, so it is left out. If it misses a change of files, run "hb apply" when it is back.`, n.Name)
 				s.Without = append(s.Without, n.Name)
 			}

@@ -174,3 +174,12 @@ func TestSnapshotWarningNamesItsAcknowledgement(t *testing.T) {
 		t.Errorf("got %+v", steps)
 	}
 }
+
+func TestAPulledCableExplainsItsDeadLink(t *testing.T) {
+	v := samples.Healthy()
+	v.Nodes[0].Links[0].Status = "dead"
+	v.Troubles = []cluster.Trouble{{Node: "serv-a", Kind: "standby_no_carrier", Subject: "eth0", Text: "interface eth0 of serv-a is down"}}
+	if s := Of(v); len(s.Problems) != 1 || s.Problems[0].Kind != "standby_no_carrier" || len(s.Problems[0].Effects) != 1 {
+		t.Errorf("got %+v", s.Problems)
+	}
+}

@@ -202,7 +202,7 @@ func (l *layout) parts(s overview.Status) {
 	l.label = "Mirrors"
 	limited(l, s.Mirrors, maxRows, func(m overview.Mirror) string { return m.Severity }, func(m overview.Mirror) {
 		row(states(screen.Text(m.Name+" of "+m.Group+": ", screen.Plain).Add(m.Progress(), styles[m.Severity]), m.Disks...))
-		if m.Scrub != "" && (l.Full || len(s.Problems) == 0 && len(s.Mirrors) <= maxRows/2) {
+		if m.Scrub != "" && (l.Full || !l.shortened && s.Severity != health.Critical && len(s.Mirrors) <= maxRows/2) {
 			row(words(m.Name+": "+m.Scrub, screen.Dim))
 		}
 	})

@@ -42,3 +42,14 @@ func TestManyProblemsAreShortenedUnlessFull(t *testing.T) {
 		t.Errorf("short:\n%s\nfull:\n%s", short, full)
 	}
 }
+
+func TestAScrubLineGivesWayToProblems(t *testing.T) {
+	shown := func(v cluster.View, full bool) bool {
+		s := overview.Of(v)
+		s.Mirrors[0].Scrub = "last scrub"
+		return strings.Contains(screen.Encode(Lines(s, Options{Width: 80, Full: full}), 0, false), "last scrub")
+	}
+	if !shown(samples.Healthy(), false) || shown(samples.Blocked(), false) || !shown(samples.Blocked(), true) {
+		t.Error("a critical status must have the line only with -v, and a healthy one always")
+	}
+}
