@@ -69,6 +69,8 @@ type drill struct {
 	port           string // of --tcp without a host, until the group is known
 	wait           time.Duration
 	stdout, stderr io.Writer
+
+	moving cluster.GroupView // This is the group as it was before the switchover. Its label may not be unique.
 }
 
 // HbDrill is hb_drill. args is without the program's name. It returns the exit code.
@@ -168,7 +170,7 @@ func (d *drill) prepare(v cluster.View) bool {
 		return no("%v", err)
 	}
 	g := v.Groups[i]
-	d.group = g.Label()
+	d.group, d.moving = g.Label(), g
 	switch {
 	case g.Owner == v.Node:
 		return no("%s already runs on this node; run hb_drill on the standby, which then takes the group over", g.Label())
@@ -337,7 +339,9 @@ func (d *drill) move(here bool) (away string, err error) {
 			return "", err
 		}
 		v, err := ctl.View(d.ctx, d.socket)
-		i := slices.IndexFunc(v.Groups, func(g cluster.GroupView) bool { return g.Label() == d.group })
+		i := slices.IndexFunc(v.Groups, func(g cluster.GroupView) bool {
+			return g.Home == d.moving.Home && slices.Equal(g.Resources, d.moving.Resources)
+		})
 		switch {
 		case err != nil || i < 0: // the daemon is busy
 		case len(announceProblems(v, announce.KindPending)) > 0: // The outage lasts until the traffic has followed.

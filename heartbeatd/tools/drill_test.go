@@ -42,7 +42,8 @@ func TestDrillLooksFirst(t *testing.T) {
 	}{
 		{func(*cluster.View) {}, "", 0, "serv-a -> serv-b: 10.0.0.1 web\nThe checks found nothing that would prevent a switchover. Run hb_drill -y to perform it.\n"},
 		{func(v *cluster.View) { v.Groups[0].Resources = []string{"web"} }, "--tcp 80", 1, "FAIL  --tcp=80: 10.0.0.1 has no virtual IP; use --tcp=HOST:80\n"},
-		{func(*cluster.View) {}, "web", 1, "FAIL  unknown group \"web\"; the groups are 10.0.0.1\n"},
+		{func(*cluster.View) {}, "mail", 1, "FAIL  unknown group \"mail\"; the groups are 10.0.0.1\n"},
+		{func(v *cluster.View) { v.Groups[0].State = "failed" }, "web", 1, "FAIL  10.0.0.1 is not running: its state is failed\n"},
 		{func(v *cluster.View) { v.Groups[0].Owner = "serv-b" }, "", 1, "FAIL  10.0.0.1 already runs on this node; run hb_drill on the standby, which then takes the group over\n"},
 		{func(v *cluster.View) { v.Groups[0].State = "failed" }, "10.0.0.1", 1, "FAIL  10.0.0.1 is not running: its state is failed\n"},
 		{func(v *cluster.View) {
