@@ -53,9 +53,13 @@ func build(t *testing.T) {
 			return
 		}
 		made.dir, made.stage = filepath.Join(dir, "packages"), filepath.Join(dir, "stage")
+		formats := ""
+		if onlyDebs() {
+			formats = " FORMATS=deb"
+		}
 		// The guide's own command, but elsewhere.
 		for _, c := range []struct{ text, flags string }{
-			{strings.Join(commands(t, "build"), "\n"), "-s -- PACKAGES=" + made.dir},
+			{strings.Join(commands(t, "build"), "\n"), "-s -- PACKAGES=" + made.dir + formats},
 			{"make -o build install", "-s -- DESTDIR=" + made.stage},
 		} {
 			cmd := exec.Command("flock", "Makefile", "sh", "-e", "-c", c.text) // Several playgrounds may share bin/.
@@ -71,9 +75,15 @@ func build(t *testing.T) {
 	}
 }
 
+// onlyDebs saves the time for the .rpm files in the stages that boot machines.
+func onlyDebs() bool { return os.Getenv("INSTALL_SYSTEMD") != "" }
+
 // pack finds the one package of a name.
 func pack(t *testing.T, name, format string) string {
 	t.Helper()
+	if format != "deb" && onlyDebs() {
+		t.Skip("make guides runs it")
+	}
 	build(t)
 	found, _ := filepath.Glob(filepath.Join(made.dir, name+"?[0-9]*."+format))
 	if len(found) != 1 {
