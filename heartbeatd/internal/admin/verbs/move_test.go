@@ -69,8 +69,8 @@ func TestVerbsBesideHeartbeat(t *testing.T) {
 		w.Nodes["b"].Installed = host.Software{Program: host.Heartbeat, Version: "3.0.6"}
 		hb(t, w, "a", "move web -y")
 		runs("web", "b")(t, w)
-		for _, line := range []string{"restart web -y", "rolling -y", "rekey -y"} {
-			refused(t, w, "a", line, "b has Heartbeat 3.0.6")
+		for _, line := range []string{"restart web -y", "rolling -y", "rekey -y", "stop web -y", "apply -y"} {
+			refused(t, w, "a", line, "Heartbeat 3.0.6")
 		}
 		hb(t, w, "a", "move web -y")
 		runs("web", "a")(t, w)
@@ -90,5 +90,21 @@ func TestAPermanentErrorIsNotWaitedFor(t *testing.T) {
 			}
 			return err
 		})
+	})
+}
+
+func TestAFencedNodeIsLeftOutWhereThatIsSafe(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := pair(t)
+		b := w.Nodes["b"]
+		b.StopDaemon()
+		b.Off = true
+		refused(t, w, "a", "stop web -y", "--without=b")
+		b.Fenced = true
+		refused(t, w, "a", "remove web -y", "Nothing was changed")
+		hb(t, w, "a", "stop web -y")
+		runs("web", "")(t, w)
+		hb(t, w, "a", "start web -y")
+		runs("web", "a")(t, w)
 	})
 }
