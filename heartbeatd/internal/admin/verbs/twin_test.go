@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -74,6 +75,8 @@ type scenario struct {
 	state func(*hosttest.World) string
 	// done is what a verb prints when it has finished, if its next run does something else. It is then not repeated.
 	done string
+	// thinned is for a verb that repeats what another scenario explores. Only every nth run is made, unless HB_EXPLORE is "all".
+	thinned int
 	// again prepares the repetition, for example by making an edit that was rolled back. If it returns false, there is none.
 	again func(*hosttest.World) bool
 }
@@ -98,7 +101,10 @@ func (s scenario) explore(t *testing.T) {
 		if i >= 2 && request == trace[i-2] && strings.HasSuffix(request, ".View") { // The verb is only waiting.
 			continue
 		}
-		for _, kind := range hosttest.FaultKinds {
+		for k, kind := range hosttest.FaultKinds {
+			if s.thinned > 0 && (i*len(hosttest.FaultKinds)+k)%s.thinned != 0 && os.Getenv("HB_EXPLORE") != "all" {
+				continue
+			}
 			if t.Failed() {
 				return
 			}
