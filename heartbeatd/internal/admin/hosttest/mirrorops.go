@@ -104,6 +104,13 @@ func (d *Disk) room() int64 {
 
 func (d *Disk) mirrorSize() int64 { return d.room() - d.Unused }
 
+// Enlarge changes the size of a disk, but not that of its mirror.
+func (d *Disk) Enlarge(size int64) {
+	used := d.mirrorSize()
+	d.Size = size
+	d.Unused = d.room() - used
+}
+
 // volumeOf returns what drbdadm finds for a resource.
 func (n *Node) volumeOf(r host.Mirror) (*drbd.Volume, error) {
 	name, _, _ := strings.Cut(r.Name, "/")
