@@ -3,12 +3,10 @@ package remote
 import (
 	"fmt"
 	"strings"
-
-	"example.org/classicha.git/heartbeatd/internal/shell"
 )
 
 // Quote makes one word of the shell of s, whatever is in it.
-func Quote(s string) string { return shell.Quote(s) }
+func Quote(s string) string { return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'" }
 
 // printed is how much one printf gets: where it is no part of the shell, a command line has a limit.
 const printed = 8 << 10

@@ -16,7 +16,7 @@ import (
 var pure = []string{
 	"heartbeatd/cluster/internal/member", "heartbeatd/cluster/internal/copies", "heartbeatd/cluster/internal/statecount", "heartbeatd/internal/arbiter",
 	"heartbeatd/cluster", "heartbeatd/message", "heartbeatd/config", "heartbeatd/config/check", "heartbeatd/monitor", "heartbeatd/metrics", "heartbeatd/fence", "heartbeatd/outdate", "heartbeatd/quorum", "heartbeatd/rehearse", "heartbeatd/timeline", "heartbeatd/setup", "heartbeatd/convert", "heartbeatd/ipaddr", "heartbeatd/internal/catalog", "heartbeatd/internal/inventory",
-	"heartbeatd/internal/status/health", "heartbeatd/internal/status/overview", "heartbeatd/internal/status/stopnote", "heartbeatd/internal/manifest", "heartbeatd/internal/admin/storage", "heartbeatd/internal/admin/storage/disks", "heartbeatd/internal/shell", "heartbeatd/internal/services", "heartbeatd/internal/published",
+	"heartbeatd/internal/status/health", "heartbeatd/internal/status/overview", "heartbeatd/internal/status/stopnote", "heartbeatd/internal/manifest", "heartbeatd/internal/admin/storage", "heartbeatd/internal/admin/storage/disks", "heartbeatd/internal/services", "heartbeatd/internal/published",
 	"heartbeatd/internal/backup", "heartbeatd/internal/announce", "heartbeatd/internal/announce/tsigkey", "heartbeatd/internal/seal",
 	"heartbeatd/cluster/internal/transport", "heartbeatd/cluster/internal/holdings", "heartbeatd/internal/plan",
 	"heartbeatd/cluster/internal/drbdhint", "heartbeatd/cluster/internal/encryption", "heartbeatd/cluster/internal/maintenance",

@@ -194,6 +194,8 @@ func parseFields(f *storage.Facts, q Inquiry, key string, w []string) {
 		}
 	case "kind":
 		service.Kind = w[1]
+	case "static":
+		service.Static = true
 	case "standalone":
 		service.Standalone = w[1]
 	case "unit":

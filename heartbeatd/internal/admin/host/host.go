@@ -36,6 +36,7 @@ type Host interface {
 	Upkeep
 	Reports
 	Mirrors
+	Standalone
 }
 
 // Local is the machine on which the verb runs.

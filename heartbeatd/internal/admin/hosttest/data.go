@@ -5,6 +5,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"example.org/classicha.git/heartbeatd/internal/catalog"
 )
 
 // This file models the services and their data.
@@ -18,6 +20,9 @@ type Unit struct {
 	Program          string   // If it is set, it fails to start unless Files has this path.
 	Trigger          string   // This socket, timer or path unit starts it. A socket must run before it.
 	DataDir          string   // While it runs, it writes here. It is empty if the data does not matter.
+
+	Static bool         // It has no Install section.
+	Mounts []catalog.FS // hb remove has written it, and it mounts these.
 }
 
 // Data is the content of a directory or a file system.
@@ -44,6 +49,11 @@ func (d *Data) Clone() *Data {
 // startUnit does what systemctl start does.
 func (n *Node) startUnit(name string) error {
 	u := n.Units[name]
+	if u != nil {
+		if err := n.startWanted(name); err != nil {
+			return err
+		}
+	}
 	switch {
 	case u == nil || u.Broken || u.Program != "" && n.Files[u.Program] == "" || strings.HasSuffix(u.Trigger, ".socket") && !n.Units[u.Trigger].Running:
 		return fmt.Errorf("%s does not start on %s", name, n.Name)

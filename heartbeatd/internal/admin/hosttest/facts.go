@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"net/netip"
+	"path"
 	"slices"
 
 	"example.org/classicha.git/heartbeatd/config"
@@ -39,7 +40,7 @@ func (n *Node) services(targets []storage.Target) []storage.ServiceFacts {
 		if u == nil {
 			continue
 		}
-		f.Kind, f.Units = "unit", []string{t.Unit}
+		f.Kind, f.Units, f.Static = "unit", []string{t.Unit}, u.Static
 		if n.Units[u.Trigger] != nil {
 			f.Units = append(f.Units, u.Trigger)
 		}
@@ -149,6 +150,9 @@ func (h *twin) ProbeUDP(ctx context.Context, _ netip.AddrPort) error {
 
 func (h *twin) Locate(word string) storage.Target {
 	r := config.ParseResource(word, h.Env())
+	if r.Spec().VIP.IP.IsValid() {
+		return storage.NewTarget(r, path.Join(Dir, config.ResourceDirName, r.Script), "")
+	}
 	return storage.NewTarget(r, "", systemd.UnitName(r.Script, r.Args))
 }
 

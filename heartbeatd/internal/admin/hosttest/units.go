@@ -3,6 +3,7 @@ package hosttest
 import (
 	"context"
 	"fmt"
+	"net/netip"
 	"slices"
 
 	"example.org/classicha.git/heartbeatd/internal/admin/host"
@@ -77,7 +78,15 @@ func (n *Node) controlCluster(action host.UnitAction, name string) error {
 }
 
 func (h *twin) RunResource(ctx context.Context, t storage.Target, _ string) error {
-	return h.do(ctx, "RunResource", func() error { return fmt.Errorf("%s: there is no script %s", h.Name, t.Script) })
+	return h.do(ctx, "RunResource", func() error {
+		for _, arg := range t.Script {
+			if address, err := netip.ParsePrefix(arg); err == nil {
+				h.Links["eth0"] = append(slices.DeleteFunc(h.Links["eth0"], func(p netip.Prefix) bool { return p == address }), address)
+				return nil
+			}
+		}
+		return fmt.Errorf("%s: there is no script %s", h.Name, t.Script)
+	})
 }
 
 func (h *twin) PrepareService(ctx context.Context, _ string) error {

@@ -23,6 +23,8 @@ type World struct {
 	Nodes map[string]*Node
 	// Trace has the requests of the last process, each as "NODE.METHOD".
 	Trace []string
+	// After, if it is set, is called when a request has had its effect. It may change the world.
+	After func(request string)
 	// Compared lists the files whose difference heartbeat reports.
 	Compared []string
 	// Hb runs hb on a node for RunVerb. Commands are the scripts that RunCommand knows.
@@ -135,6 +137,9 @@ func (h *twin) do(ctx context.Context, method string, effect func() error) error
 		return fmt.Errorf("%s: %s has failed", h.Name, method)
 	}
 	err := effect()
+	if h.After != nil {
+		h.After(h.Name + "." + method)
+	}
 	h.Settle()
 	switch fault {
 	case LostReply:

@@ -84,7 +84,11 @@ func (s *Session) Do(ctx context.Context, steps []Step) error {
 
 func (s *Session) perform(ctx context.Context, step Step) error {
 	done, start := make(chan error, 1), time.Now()
-	go func() { done <- step.Run(ctx) }()
+	go func() {
+		err := errors.New("the step has ended without a result") // A test that fails inside a step ends its goroutine.
+		defer func() { done <- err }()
+		err = step.Run(ctx)
+	}()
 	for {
 		select {
 		case err := <-done:

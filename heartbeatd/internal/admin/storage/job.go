@@ -203,6 +203,7 @@ type ServiceFacts struct {
 	Units   []string // its own unit first, then those that belong to it or start it
 	Running []string // units, or the script
 	Enabled []string
+	Static  bool // Its own unit has no Install section.
 
 	Standalone string // hb remove has written this unit for its mounts and addresses.
 

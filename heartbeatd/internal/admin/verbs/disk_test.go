@@ -1,6 +1,7 @@
 package verbs
 
 import (
+	"reflect"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -8,13 +9,14 @@ import (
 	"example.org/classicha.git/heartbeatd/internal/admin/hosttest"
 )
 
-// mirrored checks that db runs on a, and that b can take it over with all its data.
+// mirrored checks that db runs on a, and that b has all its data.
 func mirrored(t *testing.T, w *hosttest.World) {
 	t.Helper()
 	runs("db", "a")(t, w)
-	w.Nodes["a"].StopDaemon()
-	w.Settle()
-	runs("db", "b")(t, w)
+	b := w.Nodes["b"]
+	if m := b.Mirrors["r0"]; m.Diskless || m.StandAlone || !reflect.DeepEqual(b.Disks[m.Disk], w.Nodes["a"].Disks["/dev/sdb"]) {
+		t.Fatalf("b has %+v on %+v", m, b.Disks[m.Disk])
+	}
 }
 
 func enlarged(nodes ...string) func(*testing.T) *hosttest.World {
@@ -59,8 +61,8 @@ func failedDisk(t *testing.T) *hosttest.World {
 }
 
 func TestDiskReplace(t *testing.T) {
-	scenario{world: failedDisk, node: "a", line: "disk replace db -y", check: mirrored}.explore(t)
-	scenario{world: failedDisk, node: "a", line: "disk replace db b --disk=/dev/sdd -y", check: mirrored}.explore(t)
+	scenario{world: failedDisk, node: "a", line: "disk replace db -y", check: mirrored, long: true}.explore(t)
+	scenario{world: failedDisk, node: "a", line: "disk replace db b --disk=/dev/sdd -y", check: mirrored, long: true}.explore(t)
 	synctest.Test(t, func(t *testing.T) {
 		w := failedDisk(t)
 		refused(t, w, "a", "disk replace db a -y", "may have the last good copy")

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -13,9 +14,10 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/internal/admin/change"
-	"example.org/classicha.git/heartbeatd/internal/admin/provision"
 	"example.org/classicha.git/heartbeatd/internal/admin/run"
-	"example.org/classicha.git/heartbeatd/internal/standalone"
+	"example.org/classicha.git/heartbeatd/internal/admin/storage"
+	"example.org/classicha.git/heartbeatd/internal/admin/storage/disks"
+	"example.org/classicha.git/heartbeatd/internal/status/stopnote"
 	"example.org/classicha.git/internal/getopt"
 )
 
@@ -32,11 +34,15 @@ With --all, the cluster ends, and the node on which you run the verb keeps all g
 heartbeat and DRBD are disabled, their files are renamed to FILE.DATE, and the packages can be purged.
 If the peer is lost for good, add --without. That peer must then never be started again, because it would fence this node or serve stale data.
 
+If the verb is killed or a node loses power, the unit hb-resume.service finishes the removal as soon as the nodes are back.
+If a step fails before the disks leave the mirror, the cluster runs the groups again.
+
 For a service whose "hb add" is not finished, the verb goes back to the original data.`,
 	Options: getopt.Table{
 		{Name: "all", Help: "remove all groups, and go back to one server"},
 		{Name: "keep", Value: "NODE", Help: "the node that keeps the services"},
 		{Name: "revert", Help: "give up a failed \"hb add\" even if the service\nmay have written to the mirror"},
+		{Name: "resume", Help: "only finish a removal that was interrupted"},
 	},
 	Run: func(ctx context.Context, c *call) error { return c.remove(ctx) },
 }
@@ -59,8 +65,13 @@ type removal struct {
 	Stage     removalStage
 	All       bool
 	Keeper    string
-	Groups    []*standalone.Group
+	Groups    []*storage.Standalone
 	DRBDFiles []string // With All, these files define the mirrors.
+
+	WasStopped bool `json:",omitempty"` // The operator had stopped the groups, so a failed removal leaves them stopped.
+	NotRunning bool `json:",omitempty"` // A service has failed to start on the keeper.
+
+	begun bool // This process may have stopped the groups.
 }
 
 // committed reports whether the removal must be finished before its resource names can be used again.
@@ -89,11 +100,23 @@ func (r *removal) isOf(word string) bool {
 
 func (c *call) remove(ctx context.Context) error {
 	adding, old, err := c.recallGroupWork(ctx)
+	if err == nil && c.has("resume") {
+		switch {
+		case len(c.Args) > 0 || c.has("all"):
+			return usageError("--resume takes neither a group nor --all")
+		case len(old.Groups) == 0 && !old.All, old.Stage == removalDone, adding.Job != nil && !old.isOf(adding.service()):
+			return c.endResume(ctx, "No removal is to be finished.", c.disarmResume)
+		case old.All:
+			c.options["all"] = []string{""}
+		default:
+			c.Args = []string{old.Groups[0].Name}
+		}
+	}
 	switch keep := strings.ToLower(c.value("keep")); {
-	case c.has("all") == (len(c.Args) > 0):
-		return usageError("name one group, or give --all")
 	case err != nil:
 		return err
+	case c.has("all") == (len(c.Args) > 0):
+		return usageError("name one group, or give --all")
 	case c.has("keep") && !slices.Contains(c.Nodes, keep):
 		return usageError("--keep: unknown node %q; the nodes are %s", keep, change.List(c.Nodes))
 	case adding.Job != nil && c.has("all"):
@@ -111,6 +134,15 @@ func (c *call) remove(ctx context.Context) error {
 	return c.conclude(ctx, c.removeGroup(ctx, &adding, &old))
 }
 
+// endResume is the end of --resume if nothing is to be removed.
+func (c *call) endResume(ctx context.Context, reason string, cleanUp func(context.Context) error) error {
+	c.Printf("%s", reason)
+	if c.Preview {
+		return run.ErrPreview
+	}
+	return cleanUp(ctx)
+}
+
 func (c *call) removeGroup(ctx context.Context, adding *addition, old *removal) error {
 	files, conf, err := c.configuration(ctx)
 	if err != nil {
@@ -118,11 +150,15 @@ func (c *call) removeGroup(ctx context.Context, adding *addition, old *removal) 
 	}
 	i, unknown := findConfiguredGroup(conf, c.Args[0])
 	switch {
+	case unknown == nil && c.has("resume") && !slices.Contains(conf.Stopped, i):
+		return c.endResume(ctx, "Group "+old.Groups[0].Name+" is not stopped, so it stays in the cluster.", c.forgetRemoval)
 	case unknown == nil:
 	case adding.has(c.Args[0]):
 		return c.abandonAddition(ctx, adding)
 	case old.committed():
-		return c.doRemoval(ctx, old, c.departure(old))
+		return c.continueRemoval(ctx, old, append(c.dissolveSteps(old), c.startSteps(old)...))
+	case old.NotRunning && old.isOf(c.Args[0]):
+		return c.doRemoval(ctx, old, c.startSteps(old))
 	case old.Stage == removalDone && old.isOf(c.Args[0]):
 		c.Printf("Group %s has already left the cluster, and belongs to %s.", old.Groups[0].Name, old.Keeper)
 		return nil
@@ -134,12 +170,15 @@ func (c *call) removeGroup(ctx context.Context, adding *addition, old *removal) 
 	if err := cmp.Or(err, drbdErr, refuseMaintenance(v), canLeaveAlone(conf, i)); err != nil {
 		return err
 	}
-	if !old.isOf(c.Args[0]) || g.State == "running" {
-		old = &removal{}
+	if !old.isOf(c.Args[0]) || old.Stage == removalDone || g.State == "running" && !g.Disabled {
+		old = &removal{WasStopped: g.Disabled}
 	}
-	r := &removal{Keeper: c.keeper(g.Owner, old)}
+	r := &removal{Keeper: c.keeper(g.Owner, old), WasStopped: old.WasStopped}
 	if err := c.describeRemoval(ctx, r, conf, mirrors, conf.Resources.Groups[i:i+1]); err != nil {
 		return err
+	}
+	if adding.Job != nil && !r.isOf(adding.service()) { // There is only one note about a stopped service.
+		return adding.unfinished()
 	}
 	next, err := withoutGroup(files, c.Env(), conf, i, r.Groups[0].Resources())
 	if err != nil {
@@ -152,12 +191,15 @@ func (c *call) removeGroup(ctx context.Context, adding *addition, old *removal) 
 	if _, err := next.DRBD(c.Env(), c.Local); err != nil {
 		return fmt.Errorf("the DRBD configuration needs the mirror of group %s: %w", g.Label(), err)
 	}
+	if _, err := change.Prepare(ctx, c.Session, next, options); err != nil { // The nodes must not refuse after the stop.
+		return err
+	}
 	change.Show(c.Session, files, next)
 	stopped, err := withStopped(files, c.Env(), conf, i, true)
 	if err != nil {
 		return err
 	}
-	return c.doRemoval(ctx, r, append([]run.Step{
+	return c.doRemoval(ctx, r, slices.Concat([]run.Step{
 		c.guardStep(r, conf, mirrors),
 		{Text: "STOP group " + g.Label() + ". Its clients have no service until the last step.", Run: func(ctx context.Context) error {
 			if adding.Job != nil && r.isOf(adding.service()) {
@@ -172,7 +214,7 @@ func (c *call) removeGroup(ctx context.Context, adding *addition, old *removal) 
 		}},
 		c.verifyStep(r),
 		{Text: "Apply the files without the group.", Run: func(ctx context.Context) error { return change.Apply(ctx, c.Session, next, options) }},
-	}, c.departure(r)...))
+	}, c.dissolveSteps(r), c.startSteps(r)))
 }
 
 // canLeaveAlone returns why the other groups could not continue without one.
@@ -205,22 +247,23 @@ func (c *call) leavers(r *removal) []string {
 // describeRemoval fills in the groups, and checks that the keeper can run them.
 func (c *call) describeRemoval(ctx context.Context, r *removal, conf *config.Config, mirrors *drbd.Config, groups []config.Group) error {
 	for _, group := range groups {
-		g, err := standalone.Describe(group, mirrors, append([]string{r.Keeper}, c.leavers(r)...))
+		nodes := append([]string{r.Keeper}, c.leavers(r)...)
+		g, err := storage.NewStandalone(group, mirrors, nodes)
 		if err != nil {
 			return err
 		}
-		s, err := c.setupCluster(g.Job([]string{r.Keeper})).Examine(ctx)
-		switch {
-		case err != nil:
+		s, err := c.setupCluster(g.Job(nodes)).Examine(ctx)
+		if err != nil {
 			return err
-		case !s.Facts[0].Systemd:
-			return fmt.Errorf("%s does not run systemd; see LEAVING BY HAND in hb_init(8)", r.Keeper)
-		case len(s.Facts[0].Unwritable) > 0:
-			return fmt.Errorf("%s on %s is full or read-only", s.Facts[0].Unwritable[0].Dir, r.Keeper)
 		}
-		if err := g.SetUnits(s.Facts[0].Services); err != nil {
-			return fmt.Errorf("%s: %w", r.Keeper, err)
+		if err := g.SetUnits(s); err != nil {
+			return err
 		}
+		triggers, _, err := loadedUnits(ctx, c.On(r.Keeper), g.SoleTriggers(s.Facts[0].Services))
+		if err != nil {
+			return err
+		}
+		g.AddTriggers(triggers)
 		for _, note := range g.Notes() {
 			c.Printf("Note: %s", note)
 		}
@@ -239,15 +282,15 @@ func (c *call) awaitCurrentCopy(ctx context.Context, r *removal, stopped bool) e
 	return c.Await(ctx, 15*time.Second, func() (string, error) {
 		for _, g := range r.Groups {
 			for _, v := range g.Volumes {
-				states := map[string]string{}
-				for node := range v.Disks {
-					out, err := c.Run(ctx, node, v.StateScript())
-					if err != nil {
-						return "", err
-					}
-					states[node] = strings.TrimSpace(out)
+				var m disks.Mirror
+				for _, node := range slices.Sorted(maps.Keys(v.Disks)) {
+					volume := drbd.Volume{Number: v.Number, Implicit: v.Number == 0, Minor: v.Minor, Disk: v.Disks[node], MetaDisk: drbd.MetaInternal}
+					m = append(m, disks.Copy{Node: node, Resource: v.Resource, Volume: volume})
 				}
-				if problem := v.CheckCurrent(r.Keeper, states, stopped); problem != nil {
+				if err := c.observeMirror(ctx, m); err != nil {
+					return "", err
+				}
+				if problem := m.Current(r.Keeper, stopped); problem != nil {
 					return problem.Error(), nil
 				}
 			}
@@ -264,74 +307,123 @@ func (c *call) advanceRemoval(ctx context.Context, r *removal, stage removalStag
 // guardStep covers a cluster that was set up by hand, and so has no mount guards yet.
 func (c *call) guardStep(r *removal, conf *config.Config, mirrors *drbd.Config) run.Step {
 	return run.Step{Text: "Make sure that no service can start without its data.", Run: func(ctx context.Context) error {
+		if err := c.guard(ctx, conf, mirrors, c.Reached()...); err != nil {
+			return err
+		}
+		r.begun = true
 		if err := c.advanceRemoval(ctx, r, removalPlanned); err != nil {
 			return err
 		}
-		return c.guard(ctx, conf, mirrors, c.Reached()...)
+		return c.beginOutage(ctx, r)
 	}}
+}
+
+// beginOutage makes sure that the groups neither stay down nor go unnoticed if this process ends.
+func (c *call) beginOutage(ctx context.Context, r *removal) error {
+	args := []string{"remove", "--resume", "-y"}
+	for _, node := range c.Without {
+		args = append(args, "--without="+node)
+	}
+	if err := c.Here.ArmResume(ctx, args); err != nil || r.All { // No daemon will be left to read a note.
+		return err
+	}
+	g := r.Groups[0]
+	return c.NoteStop(ctx, stopnote.Note{Name: g.Name, Resources: g.Watched(), Host: r.Keeper, Finish: "hb remove " + g.Name})
+}
+
+func (c *call) disarmResume(ctx context.Context) error {
+	for _, node := range c.Reached() {
+		if err := c.On(node).DisarmResume(ctx); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (c *call) endOutage(ctx context.Context) error {
+	if err := c.ForgetStop(ctx); err != nil {
+		return err
+	}
+	return c.disarmResume(ctx)
+}
+
+// continueRemoval carries out the steps that an earlier run has left. That run may have been on another node.
+func (c *call) continueRemoval(ctx context.Context, r *removal, steps []run.Step) error {
+	first := steps[0].Run
+	steps[0].Run = func(ctx context.Context) error {
+		if r.Stage == removalVerified && !r.NotRunning {
+			if err := c.beginOutage(ctx, r); err != nil {
+				return err
+			}
+		}
+		return first(ctx)
+	}
+	return c.doRemoval(ctx, r, steps)
+}
+
+func (c *call) forgetRemoval(ctx context.Context) error {
+	if err := c.endOutage(ctx); err != nil {
+		return err
+	}
+	return c.Remember(ctx, removalRecord, nil)
 }
 
 func (c *call) verifyStep(r *removal) run.Step {
 	return run.Step{Text: "Check that " + r.Keeper + " has the current data.", Run: func(ctx context.Context) error {
 		if err := c.awaitCurrentCopy(ctx, r, true); err != nil {
-			return errors.Join(err, r.unfinished())
+			return err
 		}
 		return c.advanceRemoval(ctx, r, removalVerified)
 	}}
 }
 
-// departure returns the steps for groups that the cluster no longer runs. The keeper's disks leave the mirror last, so
-// that the peer's copy is never the only one that DRBD would accept.
-func (c *call) departure(r *removal) (steps []run.Step) {
-	for _, node := range append(c.leavers(r), r.Keeper) {
-		var disks []string
-		script := ""
-		for _, g := range r.Groups {
-			script += g.DissolveScript(node)
-			for _, v := range g.Volumes {
-				disks = append(disks, strings.Fields(v.Disks[node])...)
-			}
-		}
-		if len(disks) > 0 {
-			steps = append(steps, run.Step{Text: "Take " + change.List(disks) + " on " + node + " out of DRBD. The data stays.", Run: func(ctx context.Context) error {
-				for _, g := range r.Groups {
-					for _, resource := range g.Resources() {
-						if err := provision.RemoveScrub(ctx, c.On(node), resource); err != nil {
-							return err
-						}
-					}
-				}
-				_, err := c.Change(ctx, node, script)
-				return err
-			}})
-		}
-	}
-	for i, g := range r.Groups {
-		steps = append(steps, run.Step{Text: "On " + r.Keeper + ", now and at each boot: " + g.Summary() + ".", Run: func(ctx context.Context) error {
-			switch _, err := c.Change(ctx, r.Keeper, g.StartScript()); {
-			case err != nil || i < len(r.Groups)-1:
-				return err
-			case r.All:
-				return c.advanceRemoval(ctx, r, removalStarted)
-			}
-			return c.advanceRemoval(ctx, r, removalDone)
-		}})
-	}
-	return steps
-}
-
 func (c *call) doRemoval(ctx context.Context, r *removal, steps []run.Step) error {
 	err := c.Do(ctx, steps)
-	if err != nil && r.committed() {
-		return errors.Join(err, fmt.Errorf("%s has the current data. %w", r.Keeper, r.unfinished()))
-	} else if err != nil {
-		return err
-	}
-	for _, g := range r.Groups {
-		c.Printf("%s runs on %s without the cluster.", g.Name, r.Keeper)
-	}
-	if !r.All { // The daemons need a moment to notice that the mirror is gone. The caller prints the status.
+	if err == nil && !r.All { // The daemons need a moment to notice that the mirror is gone. The caller prints the status.
 		_ = c.AwaitOK(ctx, 15*time.Second)
 	}
-	return nil
+	if err == nil || errors.Is(err, errNotRunning) || errors.Is(err, run.ErrPreview) || !r.begun && !r.committed() {
+		return err
+	}
+	if r.begun && !lostContact(ctx, err) {
+		returned, failure := c.returnToCluster(ctx, r)
+		if returned {
+			return fmt.Errorf("%w\nThe removal was given up, and the cluster keeps its groups; see \"hb status\"", err)
+		}
+		err = errors.Join(err, failure)
+	}
+	if r.committed() {
+		return errors.Join(err, fmt.Errorf("%s has the current data. %w", r.Keeper, r.unfinished()))
+	}
+	return errors.Join(err, r.unfinished())
+}
+
+// returnToCluster gives up a removal that has failed, unless the groups have left the cluster.
+func (c *call) returnToCluster(ctx context.Context, r *removal) (returned bool, err error) {
+	if r.All {
+		if r.committed() {
+			return false, nil
+		}
+		err = c.restartCluster(ctx, r)
+	} else {
+		c.Yes = true // The operator is not asked again for a change that was interrupted.
+		files, conf, failure := c.configuration(ctx)
+		if failure != nil {
+			return false, failure
+		}
+		i, unknown := findConfiguredGroup(conf, c.Args[0])
+		if unknown != nil {
+			return false, nil
+		}
+		if err := c.advanceRemoval(ctx, r, removalPlanned); err != nil { // The group may write again.
+			return false, err
+		}
+		if files, err = withStopped(files, c.Env(), conf, i, r.WasStopped); err == nil {
+			err = change.Apply(ctx, c.Session, files, change.Options{KeepWarnings: true})
+		}
+	}
+	if err == nil {
+		err = c.forgetRemoval(ctx)
+	}
+	return err == nil, err
 }

@@ -5,40 +5,16 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
 	"slices"
 
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/config/sysenv"
 	"example.org/classicha.git/heartbeatd/internal/admin/change"
 	"example.org/classicha.git/heartbeatd/internal/admin/files"
+	"example.org/classicha.git/heartbeatd/internal/admin/host"
 	"example.org/classicha.git/heartbeatd/internal/admin/run"
-	"example.org/classicha.git/heartbeatd/internal/standalone"
+	"example.org/classicha.git/heartbeatd/internal/admin/storage"
 )
-
-const endHeartbeatScript = `systemctl -q disable heartbeat
-sync -f /etc
-systemctl stop heartbeat
-! heartbeatd -s >/dev/null 2>&1 || heartbeatd -k`
-
-const endDRBDScript = `systemctl -q cat drbd >/dev/null 2>&1 || exit 0
-systemctl -q disable --now drbd
-! systemctl -q cat drbdd >/dev/null 2>&1 || systemctl -q disable --now drbdd
-sync -f /etc`
-
-// retireFilesScript gets the DRBD files as its arguments. The record of the removal is in "changes", which therefore goes last.
-const retireFilesScript = `date=$(date +%Y%m%d-%H%M%S)
-for file in "$@" haresources haext.cf authkeys ha.cf; do
-	case $file in drbd*) file=../$file ;; esac
-	[ ! -e "$file" ] || mv "$file" "$file.$date"
-done
-rm -f hb_init.state hb_init.answers
-sync -f .
-cd ` + config.StateDir + `
-rm -f hb_peers hb_peer_addresses hb_fences hb_left hb_maintenance hb_no_quorum hb_quorum hb_bucket hb_promises hb_copies hb_counter hb_encrypt hostcache delhostcache
-rm -rf changes
-sync -f .`
 
 func (c *call) removeAll(ctx context.Context, old *removal) error {
 	for _, node := range c.Nodes {
@@ -47,22 +23,27 @@ func (c *call) removeAll(ctx context.Context, old *removal) error {
 		}
 	}
 	v, down := c.status(ctx)
+	haCf, err := c.Here.ReadText(ctx, files.Path(c.Dir, config.HACfName))
 	switch {
+	case err != nil:
+		return err
 	case down != nil && old.committed():
-		return c.doRemoval(ctx, old, c.dissolution(old))
-	case down != nil && errors.Is(sysenv.Files(c.Dir).HA.Err, fs.ErrNotExist):
+		return c.continueRemoval(ctx, old, c.dissolution(old))
+	case down != nil && haCf == "":
 		c.Printf("%s belongs to no cluster.", c.Local)
 		return nil
 	case old.committed() && !slices.ContainsFunc(v.Disks, func(d cluster.DiskView) bool { return d.Disk == "UpToDate" }):
 		return fmt.Errorf("heartbeat was started again on %s; stop it there. %w", v.Node, old.unfinished())
+	case c.has("resume") && !slices.ContainsFunc(c.Reached(), func(node string) bool { return !c.answers(ctx, node) }):
+		return c.endResume(ctx, "heartbeat is running, so the cluster stays.", c.disarmResume)
 	case !old.All:
-		old = &removal{}
+		old = &removal{WasStopped: down != nil}
 	}
 	set, conf, err := c.configuration(ctx)
 	if err != nil {
 		return err
 	}
-	r := &removal{All: true, Keeper: c.keeper("", old)}
+	r := &removal{All: true, Keeper: c.keeper("", old), WasStopped: old.WasStopped && down != nil}
 	mirrors, err := set.DRBD(c.Env(), c.Local)
 	if err := cmp.Or(err, refuseMaintenance(v), c.acceptLostNodes(v, r, old)); err != nil {
 		return err
@@ -71,7 +52,7 @@ func (c *call) removeAll(ctx context.Context, old *removal) error {
 		return err
 	}
 	for _, m := range mirrors.Resources {
-		if !slices.ContainsFunc(r.Groups, func(g *standalone.Group) bool { return slices.Contains(g.Resources(), m.Name) }) {
+		if !slices.ContainsFunc(r.Groups, func(g *storage.Standalone) bool { return slices.Contains(g.Resources(), m.Name) }) {
 			return fmt.Errorf(`no group uses the DRBD resource %s, which would stop too; first delete it from the files, and run "hb apply"`, m.Name)
 		}
 		r.DRBDFiles = append(r.DRBDFiles, files.Name(c.Dir, m.Pos.File))
@@ -83,10 +64,25 @@ func (c *call) removeAll(ctx context.Context, old *removal) error {
 	}
 	steps := []run.Step{c.guardStep(r, conf, mirrors)}
 	for _, node := range c.leavers(r) {
-		steps = append(steps, c.Script("Stop and disable heartbeat on "+node+".", node, endHeartbeatScript))
+		steps = append(steps, run.Step{Text: "Stop and disable heartbeat on " + node + ".", Run: c.On(node).EndHeartbeat})
 	}
-	steps = append(steps, c.Script("Stop and disable heartbeat on "+r.Keeper+". This STOPS all services.", r.Keeper, endHeartbeatScript), c.verifyStep(r))
+	steps = append(steps, run.Step{Text: "Stop and disable heartbeat on " + r.Keeper + ". This STOPS all services.", Run: c.On(r.Keeper).EndHeartbeat}, c.verifyStep(r))
 	return c.doRemoval(ctx, r, append(steps, c.dissolution(r)...))
+}
+
+func (c *call) answers(ctx context.Context, node string) bool {
+	_, err := c.View(ctx, node)
+	return err == nil
+}
+
+// restartCluster takes EndHeartbeat back.
+func (c *call) restartCluster(ctx context.Context, r *removal) (err error) {
+	for _, node := range append([]string{r.Keeper}, c.leavers(r)...) {
+		if !r.WasStopped {
+			err = errors.Join(err, c.On(node).Systemctl(ctx, host.Enable, "heartbeat.service"), c.On(node).Systemctl(ctx, host.BeginStart, "heartbeat.service"))
+		}
+	}
+	return err
 }
 
 // acceptLostNodes allows --without only if the cluster itself has decided that the keeper has the current data.
@@ -109,16 +105,25 @@ func (c *call) acceptLostNodes(v cluster.View, r, old *removal) error {
 // dissolution returns the steps that follow the end of heartbeat.
 func (c *call) dissolution(r *removal) (steps []run.Step) {
 	nodes := append(c.Reached()[1:], c.Local) // The local ha.cf is needed to find the peers again.
-	everywhere := func(text, script string) run.Step {
+	everywhere := func(text string, request func(host.Host, context.Context) error) run.Step {
 		return run.Step{Text: text + " on " + change.List(nodes) + ".", Run: func(ctx context.Context) error {
-			return c.changeEach(ctx, nodes, func(string) string { return script })
+			for _, node := range nodes {
+				if err := request(c.On(node), ctx); err != nil {
+					return err
+				}
+			}
+			return nil
 		}}
 	}
 	if r.Stage < removalStarted {
-		if slices.ContainsFunc(r.Groups, func(g *standalone.Group) bool { return len(g.Volumes) > 0 }) {
-			steps = append(steps, everywhere("Stop and disable DRBD", endDRBDScript))
+		if slices.ContainsFunc(r.Groups, func(g *storage.Standalone) bool { return len(g.Volumes) > 0 }) {
+			steps = append(steps, everywhere("Stop and disable DRBD", host.Host.EndDRBD))
 		}
-		steps = append(steps, c.departure(r)...)
+		steps = slices.Concat(steps, c.dissolveSteps(r), c.startSteps(r))
 	}
-	return append(steps, everywhere("Rename the cluster's files to FILE.DATE", run.Command("cd", c.Dir)+"set -- "+run.Command(r.DRBDFiles...)+retireFilesScript))
+	var paths []string
+	for _, name := range r.DRBDFiles {
+		paths = append(paths, files.Path(c.Dir, name))
+	}
+	return append(steps, everywhere("Rename the cluster's files to FILE.DATE", func(h host.Host, ctx context.Context) error { return h.RetireCluster(ctx, paths) }))
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -79,7 +80,11 @@ type scenario struct {
 	thinned int
 	// again prepares the repetition, for example by making an edit that was rolled back. If it returns false, there is none.
 	again func(*hosttest.World) bool
+	// long leaves out the faults of a request that only reads, except for a failure at its first use.
+	long bool
 }
+
+var onlyReads = regexp.MustCompile(`\.(Read|View|Inspect|Examine|Services|Dial|NodeName|Ping|LockHolder|StepRunning|Software|Unguarded|MirrorsUp|Addresses|StableName|InUse|CheckDRBD|PlanReload|Disk$)`)
 
 func pair(t *testing.T) *hosttest.World { return hosttest.Pair(t) }
 
@@ -107,6 +112,9 @@ func (s scenario) explore(t *testing.T) {
 			}
 			if t.Failed() {
 				return
+			}
+			if s.long && onlyReads.MatchString(request) && (kind != hosttest.Fails || slices.Index(trace, request) < i) {
+				continue
 			}
 			t.Run(fmt.Sprintf("%s at %d %s", kind, i, request), func(t *testing.T) {
 				synctest.Test(t, func(t *testing.T) {

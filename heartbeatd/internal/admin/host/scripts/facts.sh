@@ -55,6 +55,7 @@ unit() {
 	[ "$(systemctl show -p LoadState --value -- "$name" 2>/dev/null)" = loaded ] || return 0
 	fact kind "$i" unit
 	name=$(systemctl show -p Id --value -- "$name")
+	[ "$(systemctl is-enabled -- "$name" 2>/dev/null)" != static ] || fact static "$i"
 	systemctl show -p "$properties" -- "$name" | facts "property $i"
 	grep -so '^Wants=standalone-.*' "/etc/systemd/system/$name.d/standalone.conf" | cut -d= -f2 | facts "standalone $i"
 	{

@@ -170,3 +170,24 @@ func TestDiscardResolvesASplitBrainWithARevertedDisk(t *testing.T) {
 		t.Errorf("the loss of discarding the newer copy is %s", risk)
 	}
 }
+
+func TestOnlyACurrentCopyIsKept(t *testing.T) {
+	for _, c := range []struct {
+		replication, keeper, peer, peerRole string
+		want                                bool
+	}{
+		{"Established", "UpToDate", "UpToDate", "Secondary", true},
+		{"Established", "UpToDate", "Diskless", "Secondary", true},
+		{"Off", "UpToDate", "Outdated", "Secondary", true},
+		{"Established", "UpToDate", "UpToDate", "Primary", false},
+		{"Established", "Diskless", "UpToDate", "Secondary", false},
+		{"Off", "UpToDate", "UpToDate", "Secondary", false},
+		{"Off", "UpToDate", "", "", false},
+		{"", "", "", "", false},
+	} {
+		m := Mirror{{Node: "a", State: c.keeper, Replication: c.replication}, {Node: "b", State: c.peer, Role: c.peerRole}}
+		if err := m.Current("a", true); (err == nil) != c.want {
+			t.Errorf("%+v: %v", c, err)
+		}
+	}
+}
