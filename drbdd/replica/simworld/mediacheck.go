@@ -190,7 +190,7 @@ func (n *node) checkFailedRead(r *request) (damaged bool) {
 			return true
 		}
 	}
-	if damaged && w.except(kernelMayBeWriting, w.mainline && n.kernelWrote(r) && peer.disk.hasBadBlock(first, count, r.at)) {
+	if damaged && w.except(kernelMayBeWriting, w.mainline && (n.kernelWrote(r) || n.peer().kernelWrote(r)) && peer.disk.hasBadBlock(first, count, r.at)) {
 		return true
 	}
 	if damaged && !w.except(failedDisk, max(own.disk.lastErr, peer.disk.lastErr) >= r.at) && !w.except(diskWasAway, x.Disk != wire.UpToDate || own.lastBad >= r.at) {
