@@ -1,8 +1,10 @@
 package verbs
 
 import (
+	"path"
 	"strings"
 	"testing"
+	"testing/synctest"
 
 	"example.org/classicha.git/heartbeatd/internal/admin/files"
 	"example.org/classicha.git/heartbeatd/setup"
@@ -44,5 +46,24 @@ func TestStopNeverNamesAnotherGroup(t *testing.T) {
 		if next["haext.cf"] != want || (err != nil) != (want == "") {
 			t.Errorf("group %d: %q, %v; want %q", group, next["haext.cf"], err, want)
 		}
+	}
+}
+
+func TestRekeyEditsTheFileThatDRBDIncludes(t *testing.T) {
+	for _, file := range []string{"/etc/drbd.d/mirrors.res", "/opt/site/mirrors.res"} {
+		synctest.Test(t, func(t *testing.T) {
+			const unused = "/etc/drbd.d/mirrors-old.conf"
+			w := pair(t)
+			old := w.Nodes["a"].Files["/etc/drbd.conf"]
+			for _, n := range w.Nodes {
+				n.Files["/etc/drbd.conf"], n.Files[file], n.Files[unused] = `include "`+path.Dir(file)+`/*.res";`+"\n", old, old
+			}
+			hb(t, w, "a", "rekey -y")
+			for _, n := range w.Nodes {
+				if text := n.Files[file]; strings.Count(text, "shared-secret") != 2 || strings.Contains(text, `"first"`) || n.Files[unused] != old {
+					t.Errorf("%s has\n%s\nand in the unused file\n%s", n.Name, text, n.Files[unused])
+				}
+			}
+		})
 	}
 }
