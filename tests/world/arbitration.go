@@ -30,15 +30,15 @@ type arbitration struct {
 
 // arbitrate adds the settings of hb_init.
 func (w *World) arbitrate() {
-	b := &w.base
-	b.TrackCopies = true
+	b, ext := &w.base, withWitness().ext
+	b.TrackCopies = ext.TrackCopies
 	if w.c.Stonith {
-		b.FenceDelay, b.FenceInSteps = 5*second, true
+		b.FenceDelay, b.FenceInSteps = ext.StonithDelay, ext.FenceInSteps
 	}
 	if w.c.Witness {
-		b.Quorum, b.PauseWithoutQuorum = cluster.Quorum{Policy: quorum.Stop, Time: 18 * second, Witness: "witness"}, true
+		b.Quorum, b.PauseWithoutQuorum = cluster.Quorum{Policy: ext.Quorum.Policy, Time: ext.Quorum.Time, Witness: ext.Quorum.Witness}, ext.PauseWithoutQuorum
 	} else {
-		b.FailoverLease = 23 * second
+		b.FailoverLease = withoutWitness().ext.FailoverLease
 	}
 }
 

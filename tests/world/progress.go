@@ -18,8 +18,9 @@ const settleTime = 20 * second
 func Arbitrated(setup string, seed uint64) Config {
 	c := defaults()
 	c.Seed, c.Arbitrated, c.Stonith, c.Witness = seed, true, setup != "W", setup != "F"
-	c.Fencing, c.PerGroup, c.HandlerTime = replica.ResourceAndStonith, true, 30*second
-	c.Deadtime, c.Initdead, c.WFC = 3*second, 25*second, 3*second
+	s := withWitness() // Every setup boots as quickly as one with a witness, so that it is complete at settleTime.
+	c.Fencing, c.PerGroup, c.HandlerTime = replica.ResourceAndStonith, s.ext.PerGroup, s.handler
+	c.Keepalive, c.Deadtime, c.Initdead, c.WFC = s.ha.Keepalive, s.ha.Deadtime, s.ha.Initdead, s.bootWait
 	return c
 }
 
