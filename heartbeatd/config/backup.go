@@ -55,7 +55,19 @@ func parseBackup(e *Ext, _, rest token, at func(token) Pos) ([]string, Findings)
 	}
 	l.Program, l.Timeout = program, cmp.Or(l.Timeout, defaultBackupTimeout)
 	e.Backups = append(e.Backups, l)
-	return append(args, l.programWords()...), nil
+	return append(args, l.programWords()...), monthMeant(w[1:start], at)
+}
+
+// monthMeant reports a schedule such as every=1M, which is read as minutes. It does not keep the daemon from starting,
+// because earlier releases have accepted the line.
+func monthMeant(options []token, at func(token) Pos) (found Findings) {
+	for _, option := range options {
+		if name, value, _ := strings.Cut(option.text, "="); strings.EqualFold(name, "every") && strings.HasSuffix(value, "M") {
+			found = append(found, Finding{Level: Fail, Stage: StageExt, Pos: at(option), Text: "backup: " + value + " is read as minutes, and there is no unit for months",
+				Remedy: "write every=" + strings.ToLower(value) + " for minutes, or every=30d for a month"})
+		}
+	}
+	return found
 }
 
 // set applies one option, and returns what is wrong with it.

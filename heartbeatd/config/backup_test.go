@@ -27,6 +27,16 @@ func TestBackupLine(t *testing.T) {
 	}
 }
 
+func TestScheduleInMonthsIsReported(t *testing.T) {
+	for line, want := range map[string]bool{"backup shop every=1M /x": true, "backup shop EVERY=90M /x": true, "backup shop every=1m timeout=5M /x every=1M": false, "backup shop every=1H /x": false} {
+		_, found := loadBackups(line)
+		reported := slices.ContainsFunc(found, func(f config.Finding) bool { return f.Level == config.Fail && strings.Contains(f.Text, "months") })
+		if reported != want || want && found.Refused() {
+			t.Errorf("%s: %s", line, configtest.Sentences(found))
+		}
+	}
+}
+
 var wrongBackups = map[string]string{
 	"backup":                                           "are required",
 	"backup shop every=1h restic backup .":             "absolute path",
