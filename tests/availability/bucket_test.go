@@ -18,7 +18,7 @@ const (
 	bucketObject  = "shop/linux-ha.witness"
 )
 
-// addBucket starts the store, and gives its credentials to the node that runs hb_init.
+// addBucket starts the store, and gives its credentials to the node that runs the verbs.
 func (c *cluster) addBucket(s setup) {
 	c.store = c.AddObjectStore()
 	if s == "BP" {

@@ -18,12 +18,14 @@ import (
 	"example.org/classicha.git/tests/internal/machines"
 )
 
-// setup is F, W, FW, B (a bucket) or BP (a bucket behind a proxy that loses, delays and repeats requests).
+// setup is F, W, FW, B (a bucket), BP (a bucket behind a proxy that loses, delays and repeats requests), or WT (W, created
+// with olderRelease, upgraded, and tuned).
 type setup string
 
 func (s setup) hasFencing() bool { return strings.Contains(string(s), "F") }
 func (s setup) hasWitness() bool { return strings.Contains(string(s), "W") }
 func (s setup) hasBucket() bool  { return strings.Contains(string(s), "B") }
+func (s setup) isTuned() bool    { return strings.Contains(string(s), "T") }
 func (s setup) hasVote() bool    { return s.hasWitness() || s.hasBucket() }
 
 // cluster is a site that runs the PostgreSQL recipe, and its client.
@@ -100,19 +102,75 @@ func (c *cluster) run(machine, script string) {
 	}
 }
 
-// install follows docs/how-to/postgresql.md, and changes nothing that hb_init writes.
+// install follows docs/how-to/postgresql.md, and changes nothing that the verbs write.
 func (c *cluster) install(s setup) {
 	c.run("serv-a", createDatabase)
 	c.run("serv-a", "ssh-keygen -q -t ed25519 -N '' -f /root/.ssh/id_ed25519")
 	c.run("client", "ssh serv-a cat .ssh/id_ed25519.pub | ssh serv-b tee -a .ssh/authorized_keys")
 	c.run("serv-a", "ssh -o StrictHostKeyChecking=accept-new serv-b hostname")
+	if s.isTuned() {
+		c.installAndTune(s)
+		return
+	}
+	if shell(c.Machine("serv-a"), "command -v hb") != nil { // COMMIT names a release without the verbs.
+		c.installAtOnce(s)
+		return
+	}
+	c.run("serv-a", s.initCommand())
 	if s.hasWitness() {
-		c.run("serv-a", s.initCommand()+" || test -e /etc/ha.d/authkeys") // hb_init stops, because the witness lacks the secret.
+		c.run("client", "ssh serv-a cat .ssh/id_ed25519.pub | ssh witness tee -a .ssh/authorized_keys")
+		c.run("serv-a", "ssh -o StrictHostKeyChecking=accept-new "+witnessAddress+" hostname")
+		c.run("serv-a", "hb witness -y "+witnessAddress)
+	}
+	if s.hasBucket() {
+		c.run("serv-a", "hb witness -y "+bucketWitness)
+	}
+}
+
+const witnessAddress = "203.0.113.101"
+
+// installAtOnce names the witness in the options of hb_init.
+func (c *cluster) installAtOnce(s setup) {
+	command := s.initCommand()
+	if s.hasWitness() {
+		command += " --witness=" + witnessAddress
+		c.run("serv-a", command+" || test -e /etc/ha.d/authkeys") // hb_init stops, because the witness lacks the secret.
 		c.run("witness", `install -d -m 700 /etc/ha.d/witness/linux-ha
 			scp serv-a:/etc/ha.d/authkeys /etc/ha.d/witness/linux-ha/authkeys
 			systemctl enable --now heartbeat-witness`)
 	}
-	c.run("serv-a", s.initCommand())
+	c.run("serv-a", command)
+}
+
+// olderRelease is the last build of 0.1.0.
+const olderRelease = "59d8a0e86bc4598b91b7c5b17a3ee92a22fa1aeb"
+
+// addPackages puts packages into a directory of the image.
+func addPackages(t *testing.T, image *machines.System, dir string, debs []string) {
+	t.Helper()
+	image.Run("mkdir", "-p", dir)
+	for _, deb := range debs {
+		data, err := os.ReadFile(deb)
+		must(t, err)
+		image.Write(path.Join(dir, path.Base(deb)), string(data), 0o644)
+	}
+}
+
+// installAndTune creates the cluster with olderRelease, and upgrades it as docs/how-to/install.md says.
+func (c *cluster) installAndTune(s setup) {
+	const awaitOK = "\ntimeout 120 sh -c 'until " + isOK + " && drbdadm dstate r0 | grep -q UpToDate/UpToDate; do sleep 1; done'"
+	for _, node := range c.Nodes() {
+		c.run(node.Name(), "apt-get -qy --allow-downgrades install /var/tmp/older/*.deb")
+	}
+	c.installAtOnce(s)
+	for _, node := range []string{"serv-b", "serv-a"} {
+		c.run(node, "apt-get -qy install /var/tmp/current/*.deb"+awaitOK)
+		if node == "serv-a" {
+			c.run(node, "hb_standby\ntimeout 120 sh -c 'until drbdadm role r0 | grep -q Secondary/Primary; do sleep 1; done'"+awaitOK)
+		}
+		c.run(node, "systemctl restart drbdd\nsystemctl restart heartbeat"+awaitOK)
+	}
+	c.run("serv-a", "hb tune -y\nhb tune -y | grep 'nothing to change'\n! hb check --peer=all | grep 'hb tune'")
 }
 
 func (s setup) initCommand() string {
@@ -122,12 +180,6 @@ func (s setup) initCommand() string {
 	if s.hasFencing() {
 		const device = "=fence_ipmilan:username=admin,password=bmc-secret,lanplus=1,cipher=3,ip="
 		command += " --fence=serv-a" + device + "203.0.113.11 --fence=serv-b" + device + "203.0.113.12"
-	}
-	if s.hasWitness() {
-		command += " --witness=203.0.113.101"
-	}
-	if s.hasBucket() {
-		command += " --witness='" + bucketWitness + "'"
 	}
 	return command
 }

@@ -1,4 +1,4 @@
-// Package availability measures what each single fault costs a client of a PostgreSQL cluster that hb_init has set up.
+// Package availability measures what each single fault costs a client of a PostgreSQL cluster that was set up as the guides say.
 //
 // A cell of the matrix is one fault in one setup: fence devices (F), a witness (W), or both (FW). The verdict depends
 // on the client's commits and on the machines, and never on what the daemons report. "make availability" runs the

@@ -32,7 +32,12 @@ func TestAvailability(t *testing.T) {
 		r := &result{cell: c}
 		results, queues[c.setup] = append(results, r), append(queues[c.setup], r)
 	}
-	image := newImage(t, machines.BuildPackages(t, option("COMMIT")))
+	debs := machines.BuildPackages(t, option("COMMIT"))
+	image := newImage(t, debs)
+	if len(queues["WT"]) > 0 {
+		addPackages(t, image, "/var/tmp/older", machines.BuildPackages(t, olderRelease))
+		addPackages(t, image, "/var/tmp/current", debs)
+	}
 	var labs errgroup.Group
 	labs.SetLimit(3) // More labs would disturb each other's timing.
 	for s, queue := range queues {
@@ -78,9 +83,9 @@ func number(t *testing.T, text string) int {
 func selectCells(t *testing.T) (cells []cell) {
 	t.Helper()
 	var setups []setup
-	for name := range strings.SplitSeq(cmp.Or(option("SETUP"), "F,W,FW,B,BP"), ",") {
-		if !slices.Contains([]string{"F", "W", "FW", "B", "BP"}, name) {
-			t.Fatalf("SETUP: unknown setup %q; use F, W, FW, B or BP", name)
+	for name := range strings.SplitSeq(cmp.Or(option("SETUP"), "F,W,FW,B,BP,WT"), ",") {
+		if !slices.Contains([]string{"F", "W", "FW", "B", "BP", "WT"}, name) {
+			t.Fatalf("SETUP: unknown setup %q; use F, W, FW, B, BP or WT", name)
 		}
 		setups = append(setups, setup(name))
 	}
