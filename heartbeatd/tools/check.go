@@ -82,7 +82,7 @@ func findings(dir string, more ...Finder) (found config.Findings, host string, e
 	found = check.Files(sysenv.Files(dir), env)
 	c, _ := config.Load(sysenv.Files(dir), env.Env)
 	if !found.Refused() {
-		found = append(found, nodeFindings(c, dir)...)
+		found = append(withSettingsAdvice(found, c, dir), nodeFindings(c, dir)...)
 		for _, find := range more {
 			found = append(found, find(c, found)...)
 		}

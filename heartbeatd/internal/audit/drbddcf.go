@@ -28,25 +28,6 @@ func (a *audit) drbddSettings() (list []drbddSetting) {
 	return list
 }
 
-// SingleFaults returns advice about the faults that this host's drbdd.cf does not protect against.
-func (h *Host) SingleFaults(c *config.Config) config.Findings {
-	if c.Resources == nil {
-		return nil
-	}
-	a, evicts := &audit{Host: h, conf: c, groups: c.Resources.Groups}, false
-	a.findMirrors()
-	for _, s := range a.drbddSettings() {
-		if s.name == "evict-after" {
-			evicts = s.value != "0"
-		}
-	}
-	if len(a.mirrors) > 0 && !evicts {
-		a.add(config.Info, config.Pos{File: config.FaultsTopic}, `with drbdd, add "evict-after 6" to `+drbddCF+" and restart drbdd",
-			"if either disk hangs or is very slow, or the replication link is very slow, writes on %s wait for it", a.Name)
-	}
-	return a.found
-}
-
 // checkSnapshots reports the snapshot and scrub settings that drbdd would refuse or not use. drbdd does not read drbd.conf, so it
 // notices a misspelled resource name only if the store already belongs to a disk.
 func (a *audit) checkSnapshots() {

@@ -38,15 +38,3 @@ func TestBackupNeedsAStore(t *testing.T) {
 		expect(t, h.Check(conf), want...)
 	}
 }
-
-func TestEvictionAdvice(t *testing.T) {
-	for text, want := range map[string][]string{
-		"evict-after 6\n":                nil,
-		"#evict-after 6\n":               {"INFO very slow"},
-		"evict-after 6\nevict-after 0\n": {"INFO very slow"},
-	} {
-		s := scenario{haresources: onMirror, files: tree{"/srv/": "", drbddCF: text}}
-		h, conf := s.host(t)
-		expect(t, h.SingleFaults(conf), want...)
-	}
-}

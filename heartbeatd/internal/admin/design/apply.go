@@ -5,9 +5,10 @@ import (
 	"strings"
 
 	"example.org/classicha.git/heartbeatd/internal/admin/files"
+	"example.org/classicha.git/heartbeatd/internal/admin/storage"
 )
 
-// Read is Of for a set of files, without drbdd.cf.
+// Read is Of for a set of files.
 func Read(set files.Set, env files.Env) (Cluster, error) {
 	conf, err := set.Config(env)
 	if err != nil {
@@ -17,7 +18,7 @@ func Read(set files.Set, env files.Env) (Cluster, error) {
 	if err != nil {
 		return Cluster{}, err
 	}
-	return Of(conf, mirrors, ""), nil
+	return Of(conf, mirrors, set[DrbddCF]), nil
 }
 
 // Follow returns next with the settings that follow from what it has gained or lost since old.
@@ -38,9 +39,12 @@ func Follow(old, next files.Set, env files.Env) (files.Set, Difference, error) {
 
 // Apply returns a copy of the files with the changes.
 func Apply(set files.Set, env files.Env, changes []Change) (files.Set, error) {
-	e := set.Edit(env)
+	e, drbddCF := set.Edit(env), storage.DrbddSettings(set[DrbddCF])
 	for _, c := range changes {
 		switch {
+		case c.File == DrbddCF:
+			key := strings.Fields(c.Statement(""))
+			drbddCF = drbddCF.Without(key...).WithDefault(c.Value, key...)
 		case c.File == DRBDConf:
 			e.SetOption(c.Mirror, c.Section, c.Name, c.Value)
 		case c.Value == "":
@@ -52,11 +56,16 @@ func Apply(set files.Set, env files.Env, changes []Change) (files.Set, error) {
 		}
 	}
 	next, err := e.Done()
-	if err != nil || !slices.ContainsFunc(changes, func(c Change) bool { return c.Name == BootWaits[0] }) {
-		return next, err
+	if err != nil {
+		return nil, err
 	}
-	for name, text := range next {
-		next[name] = bootComments.Replace(text)
+	if drbddCF != "" {
+		next[DrbddCF] = string(drbddCF)
+	}
+	if slices.ContainsFunc(changes, func(c Change) bool { return c.Name == BootWaits[0] }) {
+		for name, text := range next {
+			next[name] = bootComments.Replace(text)
+		}
 	}
 	return next, nil
 }

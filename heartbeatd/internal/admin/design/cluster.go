@@ -30,6 +30,7 @@ type Cluster struct {
 	Clients bool     // The cluster has a virtual IP or several groups.
 	Legacy  bool     // It has auto_failback legacy.
 	Slow    bool     // It has the timings of hb init --timings=slow.
+	NoDrbdd bool     // The mirrors may run on the kernel's DRBD, so drbdd.cf gets no settings.
 
 	Present Values // This is what the files say.
 	Own     Values // These are the operator's values. An empty one means that the operator wants no such line.

@@ -62,7 +62,7 @@ func read(t *testing.T, set files.Set) design.Cluster {
 // its peer, which may be a stage behind, or no longer, if the peer is a stage ahead.
 func inStages(t *testing.T, set files.Set, d design.Difference) files.Set {
 	t.Helper()
-	for stage := range design.PerNode {
+	for stage := range design.Stages {
 		next, err := design.Apply(set, env, d.Stage(stage))
 		must(t, err)
 		was, is := read(t, set), read(t, next)
@@ -98,7 +98,7 @@ func wantSettings(t *testing.T, got, want files.Set, except ...string) {
 	all := maps.Clone(g)
 	maps.Copy(all, w)
 	for k := range all {
-		if g[k] != w[k] && !slices.Contains(except, k.Name) {
+		if g[k] != w[k] && k.File != design.DrbddCF && !slices.Contains(except, k.Name) {
 			t.Errorf("%s is %q, want %q", k.Name, g[k], w[k])
 		}
 	}
@@ -192,8 +192,8 @@ func TestTuneReachesTheSettingsOfANewCluster(t *testing.T) {
 		"witness": older("watchdog /dev/watchdog\n", "no_quorum stop 20s\nwitness w\n"),
 	} {
 		d := read(t, set).Tune()
-		if len(d.Kept) > 0 || len(d.Stage(design.PerNode)) != 2 {
-			t.Errorf("%s: %q are kept, and drbdd.cf gets %v", protection, names(d.Kept), d.Stage(design.PerNode))
+		if len(d.Kept) > 0 || len(d.Stage(design.Drbdd)) != 2 {
+			t.Errorf("%s: %q are kept, and drbdd.cf gets %v", protection, names(d.Kept), d.Stage(design.Drbdd))
 		}
 		wantSettings(t, inStages(t, set, d), initialized(t, protection, "mirror"))
 	}
@@ -268,11 +268,22 @@ func FuzzOf(f *testing.F) {
 	})
 }
 
-func BenchmarkTune(b *testing.B) {
-	set := older(devices, "")
-	conf, _ := set.Config(env)
-	mirrors, _ := set.DRBD(env, "a")
-	for b.Loop() {
-		design.Of(conf, mirrors, "").Tune()
+func TestAdvice(t *testing.T) {
+	advice := func(set files.Set) (text string) {
+		for _, f := range read(t, set).Advice("a") {
+			text += f.Sentence() + "\n"
+		}
+		return text
+	}
+	got := advice(older(devices, "stonith_delay 5s\nstonith_check 1d\n"))
+	for _, want := range []string{"deadtime 3", "reset_clients always", "scrub r0 every=30d", "evict-after 6", "track_copies yes", "failover_lease 23s", "stonith_sequence"} {
+		if !strings.Contains(got, want) {
+			t.Errorf("%q is missing in:\n%s", want, got)
+		}
+	}
+	set := initialized(t, "witness", "mirror", "deadtime 12", "no_quorum_pause no")
+	set["drbdd.cf"] = "evict-after 9\nscrub r0 every=7d\n"
+	if got := advice(set); strings.Count(got, "\n") != 1 || !strings.Contains(got, "hb tune --reset=no_quorum_pause") {
+		t.Errorf("the advice about the operator's values is:\n%s", got)
 	}
 }

@@ -72,8 +72,8 @@ func (c Cluster) difference(chosen func(Key) bool) Difference {
 	return d
 }
 
-// Off reports whether the present value has the same effect as a missing line.
-func (c Change) Off() bool { return c.same(c.Have, "") }
+// off reports whether the present value has the same effect as a missing line.
+func (c Change) off() bool { return c.same(c.Have, "") }
 
 // Topic is a list of changes that have the same cost.
 type Topic []Change

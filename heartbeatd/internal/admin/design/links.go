@@ -34,6 +34,24 @@ func Links(ha *config.HA) (links []string, standard bool) {
 	return links, standard
 }
 
+// ManagementHosts returns the names or addresses of the fence devices of all nodes, and of the witness.
+func ManagementHosts(ha *config.HA, ext *config.Ext) (hosts []string) {
+	for _, s := range ha.Statements {
+		if s.Name != "stonith_host" {
+			continue
+		}
+		for _, word := range fence.Words(strings.Join(s.Args, " ")) {
+			if name, value, _ := strings.Cut(word.Text, "="); name == "ip" || name == "ipaddr" {
+				hosts = append(hosts, value)
+			}
+		}
+	}
+	if ext.Quorum.Witness != "" {
+		hosts = append(hosts, ext.Quorum.WitnessHost())
+	}
+	return hosts
+}
+
 // FenceLine returns the line of ha.cf for a device that fences the node target, or any node if target is empty.
 func FenceLine(nodes []string, target, agent string, params []string) string {
 	words := []string{"stonith_host", "*", agent}

@@ -8,8 +8,8 @@ import (
 
 	drbd "example.org/classicha.git/drbdd/config"
 	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/internal/admin/storage"
 	"example.org/classicha.git/heartbeatd/internal/catalog"
-	"example.org/classicha.git/internal/filetext"
 )
 
 // Of describes a cluster from its parsed files and the text of one node's drbdd.cf. If mirrors is nil, the mirrors are
@@ -18,9 +18,8 @@ func Of(conf *config.Config, mirrors *drbd.Config, drbddCF string) Cluster {
 	c := Cluster{Nodes: len(conf.HA.Nodes), Legacy: conf.HA.AutoFailback == config.FailbackLegacy, Present: Values{}, Own: Values{}}
 	c.readHeartbeat(conf)
 	c.readGroups(conf, mirrors)
-	for _, l := range filetext.Read([]byte(drbddCF), filetext.Words).Lines {
-		line, _, _ := strings.Cut(l.Text, "#")
-		if words := strings.Fields(line); len(words) > 1 && words[0] == evictKey.Name {
+	for _, words := range storage.DrbddSettings(drbddCF).Statements() {
+		if len(words) > 1 && words[0] == evictKey.Name {
 			c.Present[evictKey] = words[1]
 		} else if len(words) > 2 && words[0] == "scrub" {
 			c.Present[scrubKey(words[1])] = words[2]

@@ -16,7 +16,8 @@ const (
 	Prepare Stage = iota // The cluster stops relying on a protection that will go, and gets what a new one needs.
 	Protect              // Protections come and go.
 	Rely                 // The cluster relies on the new protections, and loses the lines that have no effect any more.
-	PerNode              // drbdd.cf is last, because evict-after needs track_copies.
+	Drbdd                // drbdd.cf is last, because evict-after needs track_copies.
+	Stages               // This is their number.
 )
 
 // Stage returns the changes of one stage.
@@ -35,14 +36,14 @@ func (d Difference) stageOf(c Change) Stage {
 	}
 	switch {
 	case c.File == DrbddCF:
-		return PerNode
+		return Drbdd
 	case c.Name == "respawn":
 		return Prepare
 	case c.Name == "keepalive" && d.present.time("keepalive") > time.Second: // A peer that answers rarely would look dead.
 		return Prepare
 	case slices.Contains(timingNames, c.Name), slices.Contains(timeoutNames, c.Name), c.Name == "initdead":
 		return timings
-	case c.Name == "failover_lease" && c.Value != "" && !c.Off(): // The parser compares it with the timings and stonith_delay.
+	case c.Name == "failover_lease" && c.Value != "" && !c.off(): // The parser compares it with the timings and stonith_delay.
 		if c.Time() > duration(c.Have) {
 			return Prepare
 		}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/internal/admin/storage"
 )
 
 // Setting is one line that a cluster should have.
@@ -18,7 +19,7 @@ type Setting struct {
 	Cost   string // This says what happens with the cluster's present value.
 }
 
-// Line returns the line for ha.cf, haext.cf or drbdd.cf.
+// Line returns the line for ha.cf or haext.cf.
 func (s Setting) Line() string {
 	if slices.Contains([]string{"witness", "watchdog", "respawn"}, s.Name) { // hb init has never commented on these.
 		return s.Statement(s.Value)
@@ -44,9 +45,7 @@ func (s Setting) Time() time.Duration {
 
 // These values are the same in every cluster that has them.
 const (
-	Watchdog   = "/dev/watchdog"
-	EvictAfter = "6"
-	Scrub      = "every=30d"
+	Watchdog = "/dev/watchdog"
 
 	dopd     = "hacluster " + config.BinDir + "/dopd"
 	outdater = "drbd-peer-outdater"
@@ -66,6 +65,7 @@ func (c Cluster) Settings() Settings {
 	b.fenceDevices()
 	b.witness()
 	b.mirrors()
+	b.drbdd()
 	return b.list
 }
 
@@ -222,7 +222,6 @@ func (b *builder) mirrors() {
 		anySuspends = anySuspends || suspends
 		b.bootWaits(mirror, b.votes && tracks && suspends)
 		b.timeouts(mirror)
-		b.set(scrubKey(mirror), Scrub, "check and repair both disks", "a bad sector is found only when it is read, and by then the other copy may be bad too")
 	}
 	if b.Witness == "" && tracks && anySuspends && !b.Slow && !slices.ContainsFunc(b.Devices, mayFenceGuest) {
 		ha := &config.HA{Deadtime: b.effective.time("deadtime"), Keepalive: b.effective.time("keepalive")}
@@ -233,7 +232,16 @@ func (b *builder) mirrors() {
 		}
 		b.set(Directive("failover_lease"), fmt.Sprintf("%ds", lease/time.Second), "the standby must fence in this time; then the active node continues even if it cannot fence", cost)
 	}
-	b.set(evictKey, EvictAfter, "continue without a hung disk or link", "if either disk hangs or is very slow, or the replication link is very slow, writes wait for it")
+}
+
+func (b *builder) drbdd() {
+	if len(b.Mirrors) == 0 || b.NoDrbdd {
+		return
+	}
+	b.set(evictKey, storage.DefaultEviction, "continue without a hung disk or link", "if either disk hangs or is very slow, or the replication link is very slow, writes wait for it")
+	for _, mirror := range b.Mirrors {
+		b.set(scrubKey(mirror), storage.DefaultScrub, "check and repair both disks", "a bad sector is found only when it is read, and by then the other copy may be bad too")
+	}
 }
 
 // mayFenceGuest reports whether a device is not known to be a BMC or a PDU. The clock of a paused virtual machine may

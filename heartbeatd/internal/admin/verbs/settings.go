@@ -36,8 +36,8 @@ func (c *call) nameKept(d design.Difference) {
 }
 
 // stages returns the files after each stage of a difference. All of them can be parsed.
-func (c *call) stages(set files.Set, d design.Difference) (after [design.PerNode]files.Set, err error) {
-	for stage := range design.PerNode {
+func (c *call) stages(set files.Set, d design.Difference) (after [design.Stages]files.Set, err error) {
+	for stage := range design.Stages {
 		if set, err = design.Apply(set, c.Env(), d.Stage(stage)); err != nil {
 			return after, err
 		}

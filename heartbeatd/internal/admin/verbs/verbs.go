@@ -63,6 +63,7 @@ func verbs() []verb {
 		diskDiscardVerb,
 
 		witnessVerb,
+		tuneVerb,
 		rekeyVerb,
 		rollingVerb,
 

@@ -19,7 +19,6 @@ import (
 	"example.org/classicha.git/heartbeatd/internal/admin/run"
 	"example.org/classicha.git/heartbeatd/internal/plan"
 	"example.org/classicha.git/heartbeatd/quorum"
-	"example.org/classicha.git/heartbeatd/setup"
 	"example.org/classicha.git/internal/getopt"
 )
 
@@ -78,8 +77,27 @@ func (c *call) describe(ctx context.Context) (set files.Set, conf *config.Config
 	return set, conf, mirrors, err
 }
 
-// addWitness takes the value of the witness line. It compares with a cluster that has no witness even if this one has,
-// so that a repetition finishes an interrupted run.
+// witnessDifference returns the files with any further link, and the changes for a witness with this value. It compares with a
+// cluster that has no witness even if this one has, so that a repetition finishes an interrupted run.
+func (c *call) witnessDifference(ctx context.Context, set files.Set, conf *config.Config, mirrors *drbd.Config, value string) (files.Set, design.Difference, error) {
+	before := design.Of(conf, mirrors, "").Reset("fencing", "failover_lease")
+	if conf.Ext.Quorum.Policy == quorum.Ignore {
+		before = before.Reset("no_quorum")
+	}
+	if mirror := before.WithoutDopd(); mirror != "" {
+		return nil, design.Difference{}, fmt.Errorf(`the mirror %s would not follow the witness's vote; first run "hb tune", or set up its fence-peer handler as dopd(8) describes`, mirror)
+	}
+	ext, _ := config.ParseExt(config.ExtName, []byte("witness "+value))
+	set, err := c.withManagementLinks(ctx, set, conf.HA, []string{ext.Quorum.WitnessHost()})
+	if err != nil {
+		return nil, design.Difference{}, err
+	}
+	after, err := design.Read(set, c.Env())
+	before.Witness, after.Witness = "", value
+	return set, design.Diff(before, after), err
+}
+
+// addWitness takes the value of the witness line.
 func (c *call) addWitness(ctx context.Context, value string) error {
 	if len(c.Nodes) != 2 {
 		return fmt.Errorf("a witness is for a cluster of two nodes, and this one has %d", len(c.Nodes))
@@ -88,28 +106,15 @@ func (c *call) addWitness(ctx context.Context, value string) error {
 	if err != nil {
 		return err
 	}
-	before := design.Of(conf, mirrors, "").Reset("fencing", "failover_lease")
-	if conf.Ext.Quorum.Policy == quorum.Ignore {
-		before = before.Reset("no_quorum")
-	}
-	if mirror := before.WithoutDopd(); mirror != "" {
-		return fmt.Errorf(`the mirror %s would not follow the witness's vote; first run "hb tune", or set up its fence-peer handler as dopd(8) describes`, mirror)
-	}
-	if len(before.Mirrors) > 0 {
+	if len(mirrors.Resources) > 0 {
 		if err := c.requireNewSettings(ctx); err != nil {
 			return err
 		}
 	}
-	linked, err := c.withManagementLinks(ctx, current, conf.HA, (&setup.Answers{Witness: value}).ManagementHosts())
+	linked, d, err := c.witnessDifference(ctx, current, conf, mirrors, value)
 	if err != nil {
 		return err
 	}
-	after, err := design.Read(linked, c.Env())
-	if err != nil {
-		return err
-	}
-	before.Witness, after.Witness = "", value
-	d := design.Diff(before, after)
 	stages, err := c.stages(linked, d)
 	if err != nil {
 		return err

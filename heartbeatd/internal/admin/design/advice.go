@@ -1,0 +1,32 @@
+package design
+
+import (
+	"fmt"
+	"slices"
+
+	"example.org/classicha.git/heartbeatd/config"
+)
+
+// Advice returns the findings of hb check about the settings of two nodes with a mirror, a fence device or a witness.
+// Of the operator's values, it mentions only those that turn a protection off. node is where drbdd.cf was read.
+func (c Cluster) Advice(node string) (found config.Findings) {
+	if c.Nodes != 2 || len(c.Mirrors)+len(c.Devices) == 0 && c.Witness == "" {
+		return nil
+	}
+	add := func(t Topic, command string) {
+		text := t.Cost()
+		if t[0].File == DrbddCF {
+			text = fmt.Sprintf("on %s: %s", node, text)
+		}
+		found = append(found, config.Finding{Level: config.Info, Stage: config.StageCheck, Pos: config.Pos{File: config.FaultsTopic},
+			Text: text, Remedy: fmt.Sprintf("run %q to get %s", command, t.Wanted())})
+	}
+	d := c.Tune()
+	for _, t := range Topics(d.Changes) {
+		add(t, "hb tune")
+	}
+	for _, t := range Topics(slices.DeleteFunc(d.Kept, func(c Change) bool { return c.Have == "" || !c.off() || len(c.family()) > 1 })) {
+		add(t, "hb tune --reset="+t[0].Name)
+	}
+	return found
+}
