@@ -74,7 +74,7 @@ type Update struct {
 	Plan       *Plan
 
 	// Exact writes Files as they are, without a check of their contents. A file that exists keeps its owner and mode, unless
-	// that would expose its secrets. A file of Differ that Files lacks is removed.
+	// that would expose its secrets, or the file has a Mode. A file of Differ that Files lacks is removed.
 	Exact bool
 	// NoBackup keeps no old version of Files.
 	NoBackup bool
@@ -307,6 +307,8 @@ func drbdReads(dir, file string) bool {
 // exactModes returns the last arguments of ready_as_before.
 func exactModes(f File) string {
 	switch {
+	case f.Mode != 0:
+		return fmt.Sprintf("%03o %03[1]o", uint32(f.Mode))
 	case f.Name == config.AuthkeysName:
 		return "600 go="
 	case config.HasSecrets(f.Name, string(f.Data)):

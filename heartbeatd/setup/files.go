@@ -66,9 +66,9 @@ func (a *Answers) haCf() string {
 		t.line("node %s", n.Name)
 	}
 	if a.Gateway.IsValid() {
-		t.explained(pingLine(a.Gateway), "fail over if only the standby can reach the gateway")
+		t.line("%s", design.PingLine(a.Gateway))
 		if !a.sets("respawn", "ipfail") {
-			t.line("respawn hacluster %s/ipfail", config.BinDir)
+			t.line("%s", design.IPFailLine)
 		}
 	}
 	t.write(settings, "watchdog", "respawn")

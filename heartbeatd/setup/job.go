@@ -40,9 +40,6 @@ func (a *Answers) Job() *storage.Job {
 			j.Provided = append(j.Provided, strings.Fields(l.Text)[1:]...)
 		}
 	}
-	if !a.HasMedia() {
-		j.Links = a.Links
-	}
 	for _, d := range a.Devices {
 		if fence.Agent(d.Type) && !slices.Contains(j.Agents, d.Type) {
 			j.Agents = append(j.Agents, d.Type)

@@ -1,7 +1,6 @@
 package setup
 
 import (
-	"net/netip"
 	"slices"
 	"strings"
 
@@ -12,13 +11,6 @@ import (
 // medium returns the line for a heartbeat link.
 func (a *Answers) medium(link string) string {
 	return design.LinkLine(link, slices.Contains(a.Links6, link), a.HeartbeatPort())
-}
-
-func pingLine(gateway netip.Addr) string {
-	if gateway.Is6() {
-		return "ping6 " + gateway.String()
-	}
-	return "ping " + gateway.String()
 }
 
 // ManagementHosts returns the names or addresses of the fence devices and the witness.

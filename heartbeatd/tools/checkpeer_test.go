@@ -152,9 +152,4 @@ func TestDifferentSecretsAreCalledSo(t *testing.T) {
 	if got := fileFindings(a, b, "serv-b", "serv-b"); len(got) != 1 || !strings.Contains(got[0].Text, "have different secrets") {
 		t.Errorf("hb_check: %+v", got)
 	}
-	var out bytes.Buffer
-	differ, _ := remote.Compare(a.Files, b.Files)
-	if printDifference(&out, "serv-b", differ[0]); !strings.Contains(out.String(), "has a different secret") {
-		t.Errorf("ha_propagate: %s", &out)
-	}
 }

@@ -7,6 +7,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/config/sysenv"
+	"example.org/classicha.git/heartbeatd/internal/admin/verbs"
 	"example.org/classicha.git/heartbeatd/internal/agents/hetzner"
 	"example.org/classicha.git/heartbeatd/netaddr"
 	"example.org/classicha.git/internal/complete"
@@ -30,7 +31,7 @@ func Lines() map[string]func([]string) complete.Line {
 		"hb_keygen":    line(keygenOptions),
 		"ha_propagate": line(propagateOptions, "NODE..."),
 		"hb_timeline":  line(timelineOptions, "FILE..."),
-		"hb_init":      line(allInitOptions()),
+		"hb_init":      line(verbs.InitOptions()),
 		"hb_drill":     line(drillOptions, "GROUP"),
 		"hb_convert":   line(convertOptions, "FILE..."),
 		"hb_ra":        line(raOptions, "list "+strings.Join(raClasses, "|"), "info AGENT", "managed"),

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"net/netip"
 	"os"
 	"path/filepath"
 	"slices"
@@ -13,6 +14,7 @@ import (
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/config/sysenv"
 	"example.org/classicha.git/heartbeatd/convert"
+	"example.org/classicha.git/heartbeatd/internal/admin/host"
 	"example.org/classicha.git/internal/getopt"
 	"example.org/classicha.git/internal/infile"
 	"example.org/classicha.git/internal/redact"
@@ -93,7 +95,13 @@ func HbConvert(args []string, m convert.Machine, stdin io.Reader, stdout, stderr
 
 // ThisMachine is what hb_convert knows of the machine on which it runs. dir is the directory of the configuration.
 func ThisMachine(dir string) convert.Machine {
-	return convert.Machine{Name: sysenv.Env(dir).Hostname, Links: usableLinks()}
+	m := convert.Machine{Name: sysenv.Env(dir).Hostname}
+	for _, link := range host.Open(dir, false).Local().Surroundings().Interfaces {
+		if slices.ContainsFunc(link.Addresses, func(p netip.Prefix) bool { return p.Addr().Is4() }) {
+			m.Links = append(m.Links, convert.Interface{Name: link.Name, Nets: link.Addresses})
+		}
+	}
+	return m
 }
 
 // mostSource is far beyond any configuration.

@@ -13,8 +13,6 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
-
-	"example.org/classicha.git/heartbeatd/internal/admin/storage"
 )
 
 // TestHbInit: with all that is needed it writes into a new directory, and never over files without a word.
@@ -242,19 +240,4 @@ func TestInitDoesNotEchoAPassword(t *testing.T) {
 	if rest, _ := io.ReadAll(screen); code != 0 || bytes.Contains(rest, []byte("s3cr3t")) || !bytes.Contains(rest, []byte("written for")) {
 		t.Errorf("exit code %d\n%s", code, rest)
 	}
-}
-
-func FuzzInitRecord(f *testing.F) {
-	f.Add([]byte(`{"Format":1,"Job":{"Nodes":[{"Name":"a"},{"Name":"b"}],"Disk":"/dev/sdb","Mount":"/srv"},"Progress":{"Stage":2,"UUID":"00000000-0000-4000-8000-000000000000"}}`))
-	f.Add([]byte(`{"Format":1,"Job":null}`))
-	f.Fuzz(func(t *testing.T, data []byte) {
-		r, err := parseInitRecord(data)
-		if err != nil {
-			return
-		}
-		s := storage.State{Job: r.Job, Progress: r.Progress, Facts: make([]storage.Facts, len(r.Job.Nodes))}
-		if len(s.Steps()) == 0 && r.Progress.Stage != storage.Done {
-			t.Errorf("%s: an unfinished setup has no steps", data)
-		}
-	})
 }

@@ -10,7 +10,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"example.org/classicha.git/heartbeatd/internal/admin/storage"
+	"example.org/classicha.git/heartbeatd/internal/admin/host"
 	"example.org/classicha.git/internal/testkit"
 )
 
@@ -21,7 +21,7 @@ func playHeartbeat(t *testing.T, bin string) {
 	succeed(t, cmd.Start())
 	t.Cleanup(func() { _ = cmd.Wait() })
 	write(t, os.Getenv("HA_PIDFILE"), strconv.Itoa(cmd.Process.Pid))
-	testkit.Eventually(t, "the process has its name", func() bool { return heartbeatInUse() != "" })
+	testkit.Eventually(t, "the process has its name", func() bool { return host.Open(bin, false).Local().HeartbeatRuns() })
 }
 
 func playMirror(t *testing.T, bin string) {
@@ -55,17 +55,5 @@ func TestInitSparesARunningCluster(t *testing.T) {
 				}
 			}
 		})
-	}
-}
-
-// The cluster may run on the peer while this node is stopped.
-func TestInitSparesAFinishedSetup(t *testing.T) {
-	i, a, out := initHere(t, [2]string{"service", "db"})
-	r := i.newRecord(a, nil)
-	r.Progress = storage.Progress{Stage: storage.Done, UUID: "00000000-0000-4000-8000-000000000000"}
-	succeed(t, i.saveRecord(r))
-	i.yes = true
-	if code := i.run(); code != 1 || !strings.Contains(out.String(), "already set up") {
-		t.Errorf("exit code %d\n%s", code, out)
 	}
 }

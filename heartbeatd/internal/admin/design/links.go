@@ -2,6 +2,7 @@ package design
 
 import (
 	"fmt"
+	"net/netip"
 	"slices"
 	"strings"
 
@@ -17,6 +18,18 @@ func LinkLine(link string, ipv6 bool, port int) string {
 	}
 	return "bcast " + link
 }
+
+// PingLine returns the line of ha.cf for a gateway. It has an effect only together with IPFailLine.
+func PingLine(gateway netip.Addr) string {
+	line := "ping " + gateway.String()
+	if gateway.Is6() {
+		line = "ping6 " + gateway.String()
+	}
+	return fmt.Sprintf("%-27s # fail over if only the standby can reach the gateway", line)
+}
+
+// IPFailLine makes the groups follow the node that reaches more ping nodes.
+const IPFailLine = "respawn hacluster " + config.BinDir + "/ipfail"
 
 // Links returns the interfaces and serial ports that carry heartbeats. standard is false if a line differs from those
 // of LinkLine, which means that the operator has chosen the links.

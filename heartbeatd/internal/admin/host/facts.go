@@ -28,8 +28,6 @@ type Facts interface {
 	Drbdd(ctx context.Context) (storage.Drbdd, error)
 	// Fingerprint flushes directories and returns what Examine would find for them. It fails if a file there is open.
 	Fingerprint(ctx context.Context, dirs []string) (string, error)
-	// ProbeUDP succeeds if another host reports that its port is closed, which shows that no firewall is in the way.
-	ProbeUDP(ctx context.Context, to netip.AddrPort) error
 }
 
 // Inquiry says what Examine looks at.
@@ -129,11 +127,6 @@ func (m *machine) Drbdd(ctx context.Context) (storage.Drbdd, error) {
 func (m *machine) Fingerprint(ctx context.Context, dirs []string) (string, error) {
 	f, err := m.observe(ctx, Inquiry{}, calls{command("quiet", dirs...)})
 	return f.Data.Fingerprint, err
-}
-
-func (m *machine) ProbeUDP(ctx context.Context, to netip.AddrPort) error {
-	_, err := m.read(ctx, "facts.port_is_closed", to.Addr().String(), strconv.Itoa(int(to.Port())))
-	return err
 }
 
 // parseFacts reads the output of scripts/facts.sh.

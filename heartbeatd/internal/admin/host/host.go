@@ -37,12 +37,15 @@ type Host interface {
 	Reports
 	Mirrors
 	Standalone
+	Joining
 }
 
 // Local is the machine on which the verb runs.
 type Local interface {
 	Host
 	Survey
+	Site
+	Backups
 	WitnessClient
 	Scanner
 	// Env and DRBDEnv return what the parsers need to know about this machine.

@@ -11,6 +11,7 @@ import (
 
 	"golang.org/x/net/icmp"
 	"golang.org/x/net/ipv4"
+	"golang.org/x/net/ipv6"
 )
 
 // PortState is what ProbeTCP has found.
@@ -37,14 +38,18 @@ func (l *local) ProbeTCP(ctx context.Context, from netip.Addr, to netip.AddrPort
 }
 
 func (l *local) AnswersPing(host netip.Addr) bool {
-	conn, err := icmp.ListenPacket("ip4:icmp", "0.0.0.0")
+	network, local, echo, reply := "ip4:icmp", "0.0.0.0", icmp.Type(ipv4.ICMPTypeEcho), byte(ipv4.ICMPTypeEchoReply)
+	if host.Is6() {
+		network, local, echo, reply = "ip6:ipv6-icmp", "::", ipv6.ICMPTypeEchoRequest, byte(ipv6.ICMPTypeEchoReply)
+	}
+	conn, err := icmp.ListenPacket(network, local)
 	if err != nil {
 		return false
 	}
 	defer func() { _ = conn.Close() }()
 	to, buf := &net.IPAddr{IP: host.AsSlice()}, make([]byte, 1500)
 	for seq := range 3 {
-		request, _ := (&icmp.Message{Type: ipv4.ICMPTypeEcho, Body: &icmp.Echo{ID: os.Getpid() & 0xffff, Seq: seq}}).Marshal(nil)
+		request, _ := (&icmp.Message{Type: echo, Body: &icmp.Echo{ID: os.Getpid() & 0xffff, Seq: seq}}).Marshal(nil)
 		if _, err := conn.WriteTo(request, to); err != nil {
 			return false
 		}
@@ -54,7 +59,7 @@ func (l *local) AnswersPing(host netip.Addr) bool {
 			if err != nil {
 				break
 			}
-			if n > 0 && ipv4.ICMPType(buf[0]) == ipv4.ICMPTypeEchoReply && from.String() == to.String() {
+			if n > 0 && buf[0] == reply && from.String() == to.String() {
 				return true
 			}
 		}

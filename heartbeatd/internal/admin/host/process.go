@@ -66,3 +66,19 @@ func ServeAsk(out io.Writer, request string, args []string) error {
 	_, err := fmt.Fprintf(out, "%s\n", bytes.TrimSpace(reply))
 	return err
 }
+
+// HideInput turns the echo of a terminal off. It does nothing with any other reader.
+func HideInput(in io.Reader) (restore func()) {
+	if !IsTerminal(in) {
+		return func() {}
+	}
+	fd := int(in.(*os.File).Fd())
+	normal, err := unix.IoctlGetTermios(fd, unix.TCGETS)
+	if err != nil {
+		return func() {}
+	}
+	silent := *normal
+	silent.Lflag &^= unix.ECHO
+	_ = unix.IoctlSetTermios(fd, unix.TCSETS, &silent)
+	return func() { _ = unix.IoctlSetTermios(fd, unix.TCSETS, normal) }
+}

@@ -144,10 +144,6 @@ func (h *twin) Fingerprint(ctx context.Context, dirs []string) (string, error) {
 	})
 }
 
-func (h *twin) ProbeUDP(ctx context.Context, _ netip.AddrPort) error {
-	return h.do(ctx, "ProbeUDP", func() error { return nil })
-}
-
 func (h *twin) Locate(word string) storage.Target {
 	r := config.ParseResource(word, h.Env())
 	if r.Spec().VIP.IP.IsValid() {

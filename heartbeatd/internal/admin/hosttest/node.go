@@ -33,6 +33,7 @@ type Node struct {
 	Disabled   map[string]bool           // These of heartbeat.service, drbd.service and drbdd.service do not start at boot.
 	Links      map[string][]netip.Prefix // These are the addresses of each interface.
 	Filtered   []string                  // A firewall drops the heartbeats that arrive on these interfaces.
+	Gateways   []netip.Addr
 	CheckFails []host.Failure
 	Fenced     bool // The cluster has fenced it.
 	Upkeep

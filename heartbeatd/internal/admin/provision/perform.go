@@ -41,21 +41,14 @@ func Steps(list []storage.Step, perform func(context.Context, storage.Step) erro
 	return steps
 }
 
-// Apply numbers and performs the steps, and names the one that fails.
-func (c *Cluster) Apply(ctx context.Context, s *storage.State, steps []storage.Step) error {
-	number := 0
-	for _, step := range steps {
-		if step.Text != "" {
-			number++
-			c.Session.Printf("[%d] %s", number, step.Text)
-		}
-		err := c.Perform(ctx, s, step)
-		if Interrupted(ctx, err) {
-			return fmt.Errorf("the run was interrupted during the step %q", step.Kind)
-		}
-		if err != nil {
-			return fmt.Errorf("the step %q failed: %w", step.Kind, err)
-		}
+// PerformNamed is Perform for hb init. It names a step that fails by its kind, because its
+// number changes from one run to the next.
+func (c *Cluster) PerformNamed(ctx context.Context, s *storage.State, step storage.Step) error {
+	switch err := c.Perform(ctx, s, step); {
+	case Interrupted(ctx, err):
+		return fmt.Errorf("the run was interrupted during the step %q", step.Kind)
+	case err != nil:
+		return fmt.Errorf("the step %q failed: %w", step.Kind, err)
 	}
 	return nil
 }

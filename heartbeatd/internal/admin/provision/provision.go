@@ -3,12 +3,10 @@
 package provision
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"net/netip"
 	"path"
-	"slices"
 
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/internal/admin/host"
@@ -140,58 +138,4 @@ func (c *Cluster) probeNetwork(ctx context.Context, facts []storage.Facts) {
 			fmt.Sprintf("%s cannot be reached from %s; check the replication link, and allow TCP port %d in the firewalls of both nodes", to, from, to.Port()))
 	case host.PortFree:
 	}
-}
-
-// keyAdvice does without ssh-copy-id, which needs the password login that Debian denies to root.
-const keyAdvice = `If %[1]s has no ssh key for %[2]s yet:
-  1. On %[1]s, unless the file exists: ssh-keygen -t ed25519 -N '' -f /root/.ssh/id_ed25519
-  2. On your workstation: ssh root@%[1]s cat .ssh/id_ed25519.pub | ssh root@%[2]s 'mkdir -p -m 700 .ssh; cat >>.ssh/authorized_keys'
-     Or append that public key to /root/.ssh/authorized_keys on the console of %[2]s.
-  3. On %[1]s, to accept the host key: ssh root@%[2]s true
-If root may not log in, do this for an account that has sudo without a password, and use --node=USER@%[2]s=ADDRESS.`
-
-// Reach logs in to the peers of a new cluster, by name or else by address. It returns the logins that have worked.
-func (c *Cluster) Reach(ctx context.Context) (logins map[string]string, err error) {
-	logins = map[string]string{}
-	for _, n := range c.Job.Nodes[1:] {
-		user := ""
-		if n.User != "" {
-			user = n.User + "@"
-		}
-		logins[n.Name] = user + n.Name
-		byName := c.Session.Reach(ctx, n.Name, logins[n.Name])
-		if byName == nil {
-			continue
-		}
-		logins[n.Name] = user + n.Addr.String()
-		if byAddress := c.Session.Reach(ctx, n.Name, logins[n.Name]); byAddress != nil {
-			return nil, fmt.Errorf("cannot log in to %s as %s with ssh\n  by name: %w\n  by address: %w\n%s",
-				n.Name, cmp.Or(n.User, "root"), byName, byAddress, fmt.Sprintf(keyAdvice, c.Job.Nodes[0].Name, n.Name))
-		}
-	}
-	return logins, nil
-}
-
-// CheckLink returns why the nodes cannot exchange heartbeats on an interface, or nil if they can. heartbeat must not be running.
-func (c *Cluster) CheckLink(ctx context.Context, link string, port int) error {
-	var addresses []netip.Prefix
-	for n, node := range c.Job.Nodes {
-		all, err := c.on(n).Addresses(ctx)
-		if err != nil {
-			return err
-		}
-		own := all[link]
-		i := slices.IndexFunc(own, func(p netip.Prefix) bool { return p.Addr().Is4() })
-		if i < 0 || n > 0 && (own[i].Masked() != addresses[0].Masked() || own[i] == addresses[0]) {
-			return fmt.Errorf("%s has no %s in the same IPv4 network", node.Name, link)
-		}
-		addresses = append(addresses, own[i])
-	}
-	for from, node := range c.Job.Nodes {
-		to := addresses[(from+1)%len(addresses)].Addr()
-		if c.on(from).ProbeUDP(ctx, netip.AddrPortFrom(to, uint16(port))) != nil {
-			return fmt.Errorf("%s gets no answer from UDP port %d of %s", node.Name, port, to)
-		}
-	}
-	return nil
 }

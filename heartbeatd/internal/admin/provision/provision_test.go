@@ -41,10 +41,10 @@ func TestFailuresNameTheStep(t *testing.T) {
 			t.Errorf("step %d has no name", kind)
 		}
 	}
-	steps := []storage.Step{{Kind: storage.Write, Nodes: []int{0}}}
+	step := storage.Step{Kind: storage.Write, Nodes: []int{0}}
 	onPair(t, func(ctx context.Context, _ *hosttest.World, c *Cluster) error {
 		c.Write = func() error { return errors.New("no space") }
-		return c.Apply(ctx, &storage.State{}, steps)
+		return c.PerformNamed(ctx, &storage.State{}, step)
 	}, `the step "write the configuration" failed: no space`)
 	onPair(t, func(ctx context.Context, _ *hosttest.World, c *Cluster) error {
 		ctx, cancel := context.WithCancel(ctx)
@@ -53,7 +53,7 @@ func TestFailuresNameTheStep(t *testing.T) {
 			go cancel()
 			return errors.New("signal: interrupt")
 		}
-		return c.Apply(ctx, &storage.State{}, steps)
+		return c.PerformNamed(ctx, &storage.State{}, step)
 	}, `the run was interrupted during the step "write the configuration"`)
 }
 
@@ -65,18 +65,10 @@ func TestFailuresOfTheEarlyCheck(t *testing.T) {
 	} {
 		onPair(t, func(ctx context.Context, w *hosttest.World, c *Cluster) error {
 			w.Nodes["b"].CheckFails = []host.Failure{{Text: text, Remedy: "repair it"}}
-			if _, err := c.Reach(ctx); err != nil {
+			if err := c.Session.Reach(ctx, "b", "b"); err != nil {
 				t.Fatal(err)
 			}
 			return c.testConfig(ctx, 1)
 		}, parts...)
 	}
-}
-
-func TestAdviceForARefusedLogin(t *testing.T) {
-	onPair(t, func(ctx context.Context, w *hosttest.World, c *Cluster) error {
-		w.Nodes["b"].Off = true
-		_, err := c.Reach(ctx)
-		return err
-	}, "by address", "ssh-keygen", "ssh root@a cat .ssh/id_ed25519.pub | ssh root@b ")
 }

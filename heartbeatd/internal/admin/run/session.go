@@ -3,6 +3,7 @@
 package run
 
 import (
+	"bufio"
 	"cmp"
 	"context"
 	"errors"
@@ -46,6 +47,7 @@ type Session struct {
 	missing map[string]error
 	release func() // It is set while this verb has the lock.
 	steps   int
+	input   *bufio.Reader
 
 	output  sync.Mutex
 	printed time.Time
@@ -205,6 +207,12 @@ func (s *Session) RequireRelease(ctx context.Context, version, what string, host
 // Trust lets root on one host log in to another.
 func (s *Session) Trust(ctx context.Context, from, to string) error {
 	return s.network.Trust(ctx, s.On(from), s.On(to))
+}
+
+// TestLogin fails unless root on one host can log in to another by its name.
+func (s *Session) TestLogin(ctx context.Context, from, to string) error {
+	_, err := s.network.Dial(ctx, host.Login{Name: from, Target: to, Via: s.On(from)})
+	return err
 }
 
 // View returns the status as a node sees it. Its Health is always set.

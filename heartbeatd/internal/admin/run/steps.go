@@ -1,11 +1,9 @@
 package run
 
 import (
-	"bufio"
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"slices"
 	"strings"
 	"time"
@@ -70,6 +68,11 @@ func (s *Session) Do(ctx context.Context, steps []Step) error {
 	if s.steps == 0 {
 		s.begin(ctx)
 	}
+	return s.Perform(ctx, steps)
+}
+
+// Perform carries out steps that the operator has agreed to. Unlike Do, it leaves no note of an interruption.
+func (s *Session) Perform(ctx context.Context, steps []Step) error {
 	for _, step := range steps {
 		s.steps++
 		s.Printf("[%d] %s", s.steps, step.Text)
@@ -108,18 +111,8 @@ func (s *Session) confirm(ctx context.Context) error {
 	case !s.Interactive():
 		return errors.New("nothing was changed, because there is no terminal on which to ask; use -y to carry out the plan")
 	}
-	_, _ = io.WriteString(s.Out, "Continue? [y/N] ")
-	answer := make(chan string, 1)
-	go func() {
-		line, _ := bufio.NewReader(s.In).ReadString('\n')
-		answer <- strings.ToLower(strings.TrimSpace(line))
-	}()
-	select {
-	case a := <-answer:
-		if a == "y" || a == "yes" {
-			return nil
-		}
-	case <-ctx.Done():
+	if s.Agrees(ctx, "Continue?") {
+		return nil
 	}
 	return errors.New("the plan was not carried out")
 }

@@ -29,11 +29,6 @@ func JobsOf(conf *config.Config, mirrors *drbd.Config, g config.Group, nodes []N
 			}
 		}
 		job.Provided = Provided(conf)
-		for _, m := range conf.HA.Media {
-			if m.Kind == "bcast" {
-				job.Links = append(job.Links, m.Link)
-			}
-		}
 		for _, d := range conf.HA.Stonith {
 			if fence.Agent(d.Type) && !slices.Contains(job.Agents, d.Type) {
 				job.Agents = append(job.Agents, d.Type)

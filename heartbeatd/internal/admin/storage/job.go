@@ -57,7 +57,6 @@ type Job struct {
 	Volume   int      `json:",omitempty"` // This is the number of an existing volume in its resource.
 	Provided []string `json:",omitempty"` // A node may lack these paths, because the cluster copies or mounts them.
 
-	Links    []string // interfaces that all nodes need, because heartbeats are broadcast on them
 	Gateway  netip.Addr
 	Agents   []string // fence agents
 	Fenced   bool

@@ -200,16 +200,6 @@ func (p *preflight) network(n int) {
 		p.refuse(n, "no interface has the replication address "+node.Replication.String(), "correct --replication, or configure the address permanently")
 		return
 	}
-	for _, link := range p.Job.Links {
-		networks := LinkAddresses(p.Facts[0].Addresses[link])
-		family, remedy := "IPv4", `name the heartbeat links yourself, as in --set="bcast eth0", or with one --set="ucast eth0 ADDRESS" for each node`
-		if len(networks) > 0 && networks[0].Addr().Is6() {
-			family, remedy = "IPv6", `name the heartbeat links yourself, with one --set="ucast6 eth0 ADDRESS" for each node`
-		}
-		if !slices.ContainsFunc(f.Addresses[link], func(own netip.Prefix) bool { return slices.ContainsFunc(networks, own.Overlaps) }) {
-			p.refuse(n, fmt.Sprintf("heartbeats are broadcast on %s, but this node has no %[1]s in the same %s network as %s", link, family, p.Job.Nodes[0].Name), remedy)
-		}
-	}
 	for _, why := range f.Unreachable {
 		problem, remedy, _ := strings.Cut(why, "; ")
 		p.refuse(n, problem, remedy)

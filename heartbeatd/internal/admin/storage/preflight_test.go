@@ -31,7 +31,6 @@ func TestRefusals(t *testing.T) {
 		{Configured, func(_ *world, a, b *Facts) { a.Programs, b.Programs = []string{"15"}, []string{"16"} }, "versions differ"},
 		{Configured, func(w *world, a, _ *Facts) { w.job.Mail, a.Mailer = true, true }, "serv-b: alerts cannot be mailed"},
 		{Configured, func(w *world, _, _ *Facts) { w.job.Nodes[1].Replication = netip.MustParseAddr("198.51.100.12") }, "replication address 198.51.100.12"},
-		{Configured, func(_ *world, _, b *Facts) { b.Addresses = map[string][]netip.Prefix{"ens3": b.Addresses["eth0"]} }, "has no eth0"},
 		{Configured, func(_ *world, _, b *Facts) { b.Unreachable = []string{"no route; plug it in"} }, "serv-b: no route plug it in"},
 		{Configured, func(_ *world, _, b *Facts) { b.Disk = Disk{} }, "is not a block device"},
 		{Configured, func(_ *world, _, b *Facts) { b.Disk.Users = []string{"mounted on /mnt"} }, "is in use: mounted on /mnt"},

@@ -24,7 +24,7 @@ type world struct {
 
 func newWorld(t *testing.T) *world {
 	t.Helper()
-	w := &world{t: t, original: 1, job: &Job{Disk: "/dev/sdb", Mount: "/srv", Links: []string{"eth0"}, Services: []Service{{"db", true}}}}
+	w := &world{t: t, original: 1, job: &Job{Disk: "/dev/sdb", Mount: "/srv", Services: []Service{{"db", true}}}}
 	owner := Owner{"user", "db", "104"}
 	for i, name := range []string{"serv-a", "serv-b"} {
 		addr := netip.MustParsePrefix(fmt.Sprintf("192.0.2.1%d/24", i+1))

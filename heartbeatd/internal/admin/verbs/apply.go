@@ -3,35 +3,17 @@ package verbs
 import (
 	"cmp"
 	"context"
-	"io"
-	"slices"
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/daemon/ctl"
 	"example.org/classicha.git/heartbeatd/internal/admin/change"
 	"example.org/classicha.git/heartbeatd/internal/admin/files"
-	"example.org/classicha.git/heartbeatd/internal/admin/run"
 	"example.org/classicha.git/heartbeatd/internal/status/health"
 	"example.org/classicha.git/heartbeatd/internal/status/overview"
 	"example.org/classicha.git/internal/getopt"
 	"example.org/classicha.git/internal/pace"
 )
-
-var initVerb = verb{
-	Name: "init", Summary: "create a cluster of one or more servers", Command: "hb_init", Synonyms: map[string]string{"--disk": "--drbd"},
-	Run: func(ctx context.Context, c *call) error {
-		if v, err := ctl.View(ctx, config.ControlSocket); err == nil && v.CommUp && !slices.Contains(c.Args, "--help") && !slices.Contains(c.Args, "-n") {
-			s, _ := run.Open(ctx, c.network, c.Dir, run.Options{Title: "hb init", Out: io.Discard})
-			defer s.Unlock()
-			if s.Lock(ctx) == nil {
-				_ = change.Baseline(ctx, s) // Without it, the first change takes the old files from the daemons.
-			}
-		}
-		return nil
-	},
-}
 
 var applyVerb = verb{
 	Name: "apply", Summary: "bring edited files into effect on all nodes",

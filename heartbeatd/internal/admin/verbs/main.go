@@ -86,10 +86,7 @@ func (p Program) Main(args []string) int {
 		return p.exit("hb "+v.Name, p.alias(context.Background(), v, rest))
 	}
 	if v.Command != "" {
-		if code := p.Commands[v.Command](v.translate(rest)); code != 0 || v.Run == nil {
-			return code
-		}
-		return p.exit("hb "+v.Name, v.Run(context.Background(), &call{Session: run.New(p.Network, p.Dir, run.Options{}), network: p.Network, Args: rest}))
+		return p.Commands[v.Command](v.translate(rest))
 	}
 	if v.Access != changesCluster {
 		ctx, stop := host.Interruptible()

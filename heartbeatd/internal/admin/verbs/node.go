@@ -3,6 +3,7 @@ package verbs
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"net/netip"
@@ -14,12 +15,13 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/internal/admin/change"
+	"example.org/classicha.git/heartbeatd/internal/admin/design"
 	"example.org/classicha.git/heartbeatd/internal/admin/files"
+	"example.org/classicha.git/heartbeatd/internal/admin/host"
 	"example.org/classicha.git/heartbeatd/internal/admin/run"
 	"example.org/classicha.git/heartbeatd/internal/admin/storage"
 	"example.org/classicha.git/heartbeatd/internal/admin/storage/disks"
 	"example.org/classicha.git/heartbeatd/internal/status/health"
-	"example.org/classicha.git/heartbeatd/remote"
 	"example.org/classicha.git/heartbeatd/setup"
 	"example.org/classicha.git/internal/getopt"
 )
@@ -29,7 +31,9 @@ var nodeAddVerb = verb{
 	Details: `Run this verb on a running node that can log in to HOST with ssh. HOST needs the packages of the cluster and of its services,
 its addresses, and an empty disk for each mirror. A replacement must have the host name of the dead node.
 
-The verb checks HOST, stops and guards its services, copies the configuration, starts heartbeat there, and waits until the mirrors are synchronized.
+If HOST has other names for its interfaces, it gets heartbeat links with the names of those that are on the same networks.
+
+The verb checks that HOST has what the units need, and that its programs accept the files. It then stops and guards its services, copies the configuration, starts heartbeat there, and waits until the mirrors are synchronized.
 The groups keep running. Afterwards the nodes can log in to each other. Any data that the services had on HOST stays there, marked as stale.
 
 When you add the second server, give --fence once for each node, or run "hb witness" afterwards. --fence replaces all devices that fence that node.
@@ -39,6 +43,7 @@ When you add the second server, give --fence once for each node, or run "hb witn
       --fence=serv-b=fence_ipmilan:ip=203.0.113.12,username=U,password=P`,
 	Options: append(getopt.Table{
 		{Name: "replication", Value: "ADDRESS", Help: "the address of HOST for DRBD (default: that in\ndrbd.conf, or that in the peer's network)"},
+		{Name: "gateway", Value: "ADDRESS", Help: "with the second server, the router that the active\nnode must reach, or none (default: as for hb init)"},
 		{Name: "fence", Value: "DEVICE", Help: "a fence device, as NODE=AGENT:NAME=VALUE,..."},
 	}, newDiskOptions...),
 	Run: func(ctx context.Context, c *call) error { return c.conclude(ctx, c.addNode(ctx)) },
@@ -60,7 +65,7 @@ type newcomer struct {
 
 func (c *call) addNode(ctx context.Context) error {
 	n := &newcomer{call: c}
-	for _, stage := range []func(context.Context) error{n.contact, n.checkCluster, n.editFiles} {
+	for _, stage := range []func(context.Context) error{n.contact, n.checkSoftware, n.checkCluster, n.editFiles} {
 		if err := stage(ctx); err != nil {
 			return err
 		}
@@ -79,7 +84,7 @@ func (c *call) addNode(ctx context.Context) error {
 // contact logs in to the host and learns its name.
 func (n *newcomer) contact(ctx context.Context) error {
 	login := n.Args[0]
-	if err := remote.CheckHost(login); err != nil {
+	if err := host.CheckLogin(login); err != nil {
 		return usageError("%q is not a valid host name", login)
 	}
 	if n.name = strings.ToLower(login); n.Unreachable(n.name) == nil {
@@ -88,11 +93,11 @@ func (n *newcomer) contact(ctx context.Context) error {
 	if err := n.Reach(ctx, login, login); err != nil {
 		return fmt.Errorf("%w\nIf the server is a replacement, remove its old host key with: ssh-keygen -R %s", err, login[strings.LastIndexByte(login, '@')+1:])
 	}
-	name, err := n.Run(ctx, login, "uname -n")
+	name, err := n.On(login).NodeName(ctx)
 	if err != nil {
 		return err
 	}
-	switch n.name = strings.ToLower(strings.TrimSpace(name)); {
+	switch n.name = strings.ToLower(name); {
 	case n.name == n.Local:
 		return fmt.Errorf("%s has the host name %s; name another server, or rename it with hostnamectl", login, n.Local)
 	case len(n.Nodes) > 1 && !slices.Contains(n.Nodes, n.name):
@@ -152,12 +157,19 @@ func (n *newcomer) editFiles(ctx context.Context) (err error) {
 	if n.current, err = change.Current(ctx, n.Session); err != nil {
 		return err
 	}
-	hosts, err := n.setupCluster(&storage.Job{Nodes: n.pair()}).Examine(ctx)
+	conf, err := n.current.Config(n.Env())
 	if err != nil {
 		return err
 	}
-	peer, own := hosts.Facts[0], hosts.Facts[1]
-	if n.joined, err = withNode(n.current, n.Env(), server{peer.Hostname, peer.Addresses}, server{own.Hostname, own.Addresses}, replication); err != nil {
+	peer, err := n.server(ctx, n.peer, conf.HA)
+	own, ownErr := n.server(ctx, n.name, conf.HA)
+	if err := cmp.Or(err, ownErr); err != nil {
+		return err
+	}
+	if n.joined, err = withNode(n.current, n.Env(), peer, own, replication); err != nil {
+		return err
+	}
+	if err := n.addGateway(conf.HA, own); err != nil {
 		return err
 	}
 	if err := n.chooseDisks(ctx); err != nil {
@@ -170,6 +182,40 @@ func (n *newcomer) editFiles(ctx context.Context) (err error) {
 		return err
 	}
 	n.conf, err = n.fenced.Config(n.Env())
+	return err
+}
+
+// addGateway gives a cluster that gets its second node the ping node that hb init would have chosen.
+func (n *newcomer) addGateway(ha *config.HA, own server) (err error) {
+	var a setup.Answers
+	if n.has("gateway") {
+		if err := a.SetGateway(n.value("gateway")); err != nil {
+			return usageError("--gateway: %v", err)
+		}
+	}
+	pings := slices.DeleteFunc(slices.Clone(ha.Media), func(m config.MediaSpec) bool { return !strings.HasPrefix(m.Kind, "ping") })
+	switch given := a.Gateway.IsValid(); {
+	case a.NoGateway, slices.ContainsFunc(pings, func(m config.MediaSpec) bool { return !given || m.Addr == a.Gateway }), !given && len(ha.Nodes) > 1:
+		return nil
+	case len(ha.Nodes) > 1:
+		return usageError(`--gateway is for the second server; to change the ping node, edit ha.cf and run "hb apply"`)
+	case given && !n.Here.AnswersPing(a.Gateway):
+		return fmt.Errorf("the gateway %s does not answer ping; correct --gateway, or use --gateway=none", a.Gateway)
+	case !given:
+		gateways := n.Here.Surroundings().Gateways
+		i := slices.IndexFunc(gateways, own.sharesLinkWith)
+		if i < 0 || !n.Here.AnswersPing(gateways[i]) {
+			return nil
+		}
+		a.Gateway = gateways[i]
+		n.Printf(defaultGatewayNote, a.Gateway)
+	}
+	e := n.joined.Edit(n.Env())
+	e.Add(config.HACfName, design.PingLine(a.Gateway))
+	if !slices.ContainsFunc(ha.Respawn, func(r config.RespawnSpec) bool { return r.Builtin == "ipfail" }) {
+		e.Add(config.HACfName, design.IPFailLine)
+	}
+	n.joined, err = e.Done()
 	return err
 }
 
@@ -202,7 +248,7 @@ func (n *newcomer) steps(ctx context.Context) (steps []run.Step, err error) {
 	if err != nil {
 		return nil, err
 	}
-	steps = slices.Concat([]run.Step{{Text: "Set up ssh to and from " + n.name + ".", Run: n.exchangeKeys}}, steps, attach)
+	steps = slices.Concat([]run.Step{{Text: "Set up ssh to and from " + n.name + ".", Run: func(ctx context.Context) error { return n.exchangeKeys(ctx, n.name) }}}, steps, attach)
 	if !maps.Equal(n.current, n.joined) {
 		steps = append(steps, run.Step{Text: "Add " + n.name + " to the files of the running cluster.", Run: func(ctx context.Context) error {
 			return change.Apply(ctx, n.Session, n.joined, change.Options{Services: change.NoServices, KeepWarnings: true, Inverse: `go back to one server with "hb remove --all"`,
@@ -223,58 +269,49 @@ func (n *newcomer) steps(ctx context.Context) (steps []run.Step, err error) {
 	return append(steps, run.Step{Text: "Make sure that " + n.name + " joins at boot and is ready to take over.", Run: n.finish}), nil
 }
 
-func (n *newcomer) exchangeKeys(ctx context.Context) error {
-	for _, node := range n.Reached() {
-		if node == n.name {
+// exchangeKeys lets a new node and the others log in to each other.
+func (c *call) exchangeKeys(ctx context.Context, name string) error {
+	for _, node := range c.Reached() {
+		if node == name {
 			continue
 		}
-		if err := cmp.Or(n.Trust(ctx, node, n.name), n.Trust(ctx, n.name, node)); err != nil {
+		if err := cmp.Or(c.Trust(ctx, node, name), c.Trust(ctx, name, node)); err != nil {
 			return err
 		}
-		if _, err := n.Run(ctx, n.name, run.Command("ssh", "-n", "-o", "BatchMode=yes", "-o", "ConnectTimeout=10", "--", node, "true")); err != nil {
-			n.Printf("    Warning: ssh to %s still fails on %v", node, err)
+		if err := c.TestLogin(ctx, name, node); err != nil {
+			c.Printf("    Warning: ssh to %s still fails on %v", node, err)
 		}
 	}
 	return nil
 }
 
-// joinScript stops heartbeat before initdead if the peer is not heard, because the node would then fence that peer or
-// start its groups. One script does all of it, so that this also holds if hb is killed.
-const joinScript = `timeout 90 systemctl start heartbeat || { systemctl stop heartbeat; echo "heartbeat did not start; see journalctl -u drbd -u heartbeat"; exit 1; }
-end=$(($(date +%s) + seconds))
-until cl_status nodestatus "$peer" 2>/dev/null | grep -qxE 'up|active'; do
-	if [ "$(date +%s)" -gt "$end" ]; then
-		systemctl stop heartbeat
-		echo "heartbeats do not pass to and from $peer; allow UDP port $port in the firewalls, check the links in ha.cf, and repeat the command"
-		exit 1
-	fi
-	sleep 0.3
-done
-systemctl -q enable heartbeat
-sync -f /etc`
-
 func (n *newcomer) start(ctx context.Context) error {
 	if err := n.awaitMirrors(ctx, n.mirrors, func(m disks.Mirror) bool { return m[0].Connected() }); err != nil {
 		return err
 	}
-	script := fmt.Sprintf("peer=%s seconds=%d port=%d\n", remote.Quote(n.peer), min(n.conf.HA.Initdead/2, 30*time.Second)/time.Second, n.conf.HA.UDPPort)
-	if len(n.mirrors) > 0 {
-		script += "systemctl -q enable drbd\nsystemctl start --no-block drbd\n"
+	h := n.On(n.name)
+	for _, action := range []host.UnitAction{host.Enable, host.BeginStart} {
+		if err := h.Systemctl(ctx, action, n.mirrorUnits()...); err != nil {
+			return err
+		}
 	}
-	if _, err := n.Change(ctx, n.name, script+joinScript); err != nil {
+	if err := h.JoinCluster(ctx, n.peer, min(n.conf.HA.Initdead/2, 30*time.Second), n.conf.HA.UDPPort); err != nil {
 		return err
 	}
 	n.Without = slices.DeleteFunc(n.Without, func(node string) bool { return node == n.name })
 	return nil
 }
 
+func (n *newcomer) mirrorUnits() []string {
+	if len(n.mirrors) == 0 {
+		return nil
+	}
+	return []string{"drbd.service"}
+}
+
 // finish does not wait for OK, because the cluster may have problems that have nothing to do with the new node.
 func (n *newcomer) finish(ctx context.Context) error {
-	units := "heartbeat"
-	if len(n.mirrors) > 0 {
-		units += " drbd"
-	}
-	if _, err := n.Change(ctx, n.name, "systemctl -q enable "+units+"\nsync -f /etc"); err != nil { // It may have been started by hand.
+	if err := n.On(n.name).Systemctl(ctx, host.Enable, append(n.mirrorUnits(), "heartbeat.service")...); err != nil { // It may have been started by hand.
 		return err
 	}
 	for _, node := range n.Reached() {
@@ -288,8 +325,12 @@ func (n *newcomer) finish(ctx context.Context) error {
 			return err
 		}
 	}
-	if _, err := n.Run(ctx, n.name, "! hb_check | grep -A1 '^FAIL'"); err != nil {
-		return fmt.Errorf("%s has joined, but \"hb check\" fails on %w", n.name, err)
+	failures, err := n.On(n.name).Failures(ctx, nil)
+	for _, f := range failures {
+		err = errors.Join(err, fmt.Errorf("%s: %s\n    -> %s", f.Place, f.Text, f.Remedy))
+	}
+	if err != nil {
+		return fmt.Errorf("%s has joined, but \"hb check\" fails there:\n%w", n.name, err)
 	}
 	return change.Baseline(ctx, n.Session)
 }

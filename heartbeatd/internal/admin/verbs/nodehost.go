@@ -4,32 +4,41 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"path"
 	"slices"
 	"strings"
 
 	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/internal/admin/change"
+	"example.org/classicha.git/heartbeatd/internal/admin/files"
 	"example.org/classicha.git/heartbeatd/internal/admin/host"
 	"example.org/classicha.git/heartbeatd/internal/admin/provision"
 	"example.org/classicha.git/heartbeatd/internal/admin/run"
 	"example.org/classicha.git/heartbeatd/internal/admin/storage"
-	"example.org/classicha.git/heartbeatd/remote"
 	"example.org/classicha.git/internal/wording"
 )
 
 // This file gives a new node the checks, the safeguards and the files that hb init gives a standby.
 
 func (n *newcomer) prepareSteps(ctx context.Context) ([]run.Step, error) {
-	old, err := n.Shell().Read(ctx, n.Host(n.name), n.Dir)
+	own, refusals, err := n.filesFor(ctx, n.name, n.joined)
 	if err != nil {
 		return nil, err
 	}
-	if f := old.Find(config.HACfName); f != nil && !hasNode(string(f.Data), n.peer) {
-		return nil, fmt.Errorf("%s has the configuration of another cluster; if that is no longer needed, remove %s there", n.name, f.Path)
+	states, more, err := n.examineGroups(ctx)
+	if err == nil {
+		err = storage.Refuse(append(refusals, more...))
 	}
-	states, err := n.examineGroups(ctx)
+	if err == nil {
+		err = n.checkFiles(ctx, own)
+	}
 	if err != nil {
 		return nil, err
+	}
+	if own[config.HACfName] != n.joined[config.HACfName] {
+		n.Printf("%s has other names for its interfaces, so it gets its own links.", n.name)
+		change.Show(n.Session, n.joined, own)
 	}
 	settings, err := n.drbddSettings(ctx)
 	if err != nil {
@@ -59,32 +68,124 @@ func (n *newcomer) prepareSteps(ctx context.Context) ([]run.Step, error) {
 			}})
 		}
 	}
-	return append(steps, run.Step{Text: "Copy the files of the cluster and of its services to " + n.name + ".", Run: func(ctx context.Context) error { return n.copyFiles(ctx, old) }}), nil
+	return append(steps, run.Step{Text: "Copy the files of the cluster and of its services to " + n.name + ".", Run: func(ctx context.Context) error {
+		if err := n.push(ctx, n.name, own); err != nil {
+			return err
+		}
+		return n.guard(ctx, n.conf, n.drbdConf, n.name)
+	}}), nil
 }
 
-// examineGroups fails with all the reasons for which the node could not run the groups.
-func (n *newcomer) examineGroups(ctx context.Context) (states []*storage.State, err error) {
-	services, err := n.Shell().Plan(ctx, n.Host(n.name), remote.ScanServices(n.conf, n.Dir))
-	if err != nil {
-		return nil, err
+// push copies the local files of the cluster and of its services to a blank node. The texts of own replace the local ones.
+func (c *call) push(ctx context.Context, node string, own files.Set) error {
+	remarks, err := change.Push(ctx, c.Session, node, own)
+	for _, text := range remarks {
+		c.Printf("    %s", text)
 	}
-	copied, _ := services.Files()
-	var refusals []storage.Refusal
-	for _, g := range n.conf.Resources.Groups {
+	return err
+}
+
+// checkSoftware accepts another release, because checkFiles asks its own programs about the files.
+func (n *newcomer) checkSoftware(ctx context.Context) error {
+	software, err := n.On(n.name).Software(ctx)
+	switch {
+	case err != nil:
+		return err
+	case software.Program != host.Heartbeatd:
+		return fmt.Errorf("nothing was changed, because %s has %s; install %s there", n.name, software, host.Own())
+	case software != host.Own():
+		n.Printf("Warning: %s has %s, and %s has %s.", n.name, software, n.Local, host.Own())
+	}
+	return nil
+}
+
+// checkFiles lets the new node judge the files that it will get, now and with the fence devices.
+func (n *newcomer) checkFiles(ctx context.Context, own files.Set) error {
+	h := n.On(n.name)
+	ours, err := n.Here.ReadConfig(ctx)
+	theirs, theirErr := h.ReadConfig(ctx)
+	if err := cmp.Or(err, theirErr); err != nil {
+		return err
+	}
+	fenced, _, err := n.filesFor(ctx, n.name, n.fenced)
+	if err != nil {
+		return err
+	}
+	ha, old := ours.Find(config.HACfName), theirs.Find(config.HACfName)
+	if old != nil {
+		if c, _ := config.ParseHA(old.Path, old.Data, config.Env{}); !slices.Contains(c.Nodes, n.peer) {
+			return fmt.Errorf("%s has the configuration of another cluster; if that is no longer needed, remove %s there", n.name, old.Path)
+		}
+	}
+	for _, set := range slices.CompactFunc([]files.Set{own, fenced}, maps.Equal) {
+		set = maps.Clone(set)
+		if ha != nil && old != nil { // The node keeps the lines that describe its own devices.
+			ha.Data = []byte(set[config.HACfName])
+			set[config.HACfName] = string(ha.For(*old))
+		}
+		found, err := h.CheckHeartbeat(ctx, set)
+		if err == nil && !found.Starts {
+			return fmt.Errorf("nothing was changed, because heartbeat would not start on %s with the cluster's files:%s\n"+
+				"If it has an older release, upgrade it. If a device has another name there, copy ha.cf to it and correct that line", n.name, failureLines(found))
+		}
+		if err == nil && len(n.mirrors) > 0 {
+			_, err = h.CheckDRBD(ctx, set, nil)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func failureLines(found host.Findings) (text string) {
+	for _, f := range found.Findings {
+		if f.Level == config.Fail.String() {
+			text += "\n  " + f.String()
+		}
+	}
+	return text
+}
+
+// examineGroups returns all the reasons for which the node could not run the groups.
+func (n *newcomer) examineGroups(ctx context.Context) (states []*storage.State, refusals []storage.Refusal, err error) {
+	scan, err := n.Here.ScanServices(ctx, n.conf)
+	if err != nil {
+		return nil, nil, err
+	}
+	services, err := n.On(n.name).CompareServices(ctx, scan)
+	if err != nil {
+		return nil, nil, err
+	}
+	var copied []string
+	for _, d := range services.Differences {
+		if d.Ours != nil {
+			copied = append(copied, d.Path)
+		}
+	}
+	groups := n.conf.Resources.Groups
+	if len(groups) == 0 { // The node must still have the packages and the devices.
+		groups = []config.Group{{}}
+	}
+	for _, g := range groups {
 		for _, job := range storage.JobsOf(n.conf, n.drbdConf, g, n.pair()) {
 			s, err := n.setupCluster(job).Examine(ctx)
 			if err != nil {
-				return nil, err
+				return nil, nil, err
 			}
-			for _, r := range n.refusals(s, copied) {
-				if !slices.Contains(refusals, r) {
-					refusals = append(refusals, r)
-				}
-			}
-			states = append(states, s)
+			states, refusals = append(states, s), appendNew(refusals, n.refusals(s, copied))
 		}
 	}
-	return states, storage.Refuse(refusals)
+	return states, refusals, nil
+}
+
+func appendNew(list, more []storage.Refusal) []storage.Refusal {
+	for _, r := range more {
+		if !slices.Contains(list, r) {
+			list = append(list, r)
+		}
+	}
+	return list
 }
 
 // refusals accepts a missing resource script or unit that is among the files to be copied.
@@ -125,26 +226,4 @@ func (n *newcomer) drbddSettings(ctx context.Context) (storage.DrbddSettings, er
 		}
 	}
 	return storage.DrbddSettings(theirs), cmp.Or(err, ownErr)
-}
-
-func (n *newcomer) copyFiles(ctx context.Context, old remote.Set) error {
-	files, scanned := remote.Here(n.Dir), remote.ScanServices(n.conf, n.Dir)
-	for i, f := range files {
-		files[i].Data = []byte(n.joined[f.Name])
-	}
-	services, err := n.Shell().Plan(ctx, n.Host(n.name), scanned)
-	if err != nil {
-		return err
-	}
-	for _, item := range services.Skipped {
-		n.Printf("    Warning: %s %s; %s.", item.Path, item.Text, item.Remedy)
-	}
-	differ, _ := remote.Compare(files, old)
-	if _, err := n.Shell().CopyAll(ctx, n.Host(n.name), n.Dir, files, old, differ, services); err != nil {
-		return fmt.Errorf("%s: %w", n.name, err)
-	}
-	if _, err := n.Change(ctx, n.name, "sync -f /etc"); err != nil {
-		return err
-	}
-	return n.guard(ctx, n.conf, n.drbdConf, n.name)
 }

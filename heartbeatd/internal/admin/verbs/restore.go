@@ -4,25 +4,20 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
-	"io/fs"
-	"os"
-	"os/exec"
-	"path/filepath"
+	"path"
 	"slices"
-	"time"
+	"strings"
 
 	drbd "example.org/classicha.git/drbdd/config"
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/daemon/state"
 	"example.org/classicha.git/heartbeatd/internal/admin/change"
 	"example.org/classicha.git/heartbeatd/internal/admin/files"
 	"example.org/classicha.git/heartbeatd/internal/admin/run"
 	"example.org/classicha.git/heartbeatd/internal/admin/storage"
+	"example.org/classicha.git/heartbeatd/internal/samefiles"
 	"example.org/classicha.git/internal/getopt"
-	"example.org/classicha.git/internal/proc"
 )
 
 const (
@@ -65,16 +60,18 @@ type restoration struct {
 	progress restoreProgress
 	program  string
 
-	files    files.Set
-	conf     *config.Config
-	drbdConf *drbd.Config
-	volumes  []*restoredVolume
-	states   []*storage.State // There is one for each job of each node, which is the second node of the job.
+	files         files.Set
+	conf          *config.Config
+	drbdConf      *drbd.Config
+	saved         map[string]samefiles.File // These are the files of the services in the backup.
+	users, groups accounts
+	volumes       []*restoredVolume
+	states        []*storage.State // There is one for each job of each node, which is the second node of the job.
 }
 
 func (c *call) restore(ctx context.Context) error {
 	r := &restoration{call: c}
-	for _, stage := range []func(context.Context) error{r.begin, r.readFiles, r.joinNodes, r.findVolumes, r.examine} {
+	for _, stage := range []func(context.Context) error{r.begin, r.readFiles, r.joinNodes, r.findVolumes, r.readAccounts, r.examine} {
 		if err := stage(ctx); err != nil {
 			return err
 		}
@@ -98,74 +95,68 @@ func (c *call) restore(ctx context.Context) error {
 }
 
 // begin extracts the configuration, unless an earlier run of the same command has done that.
-func (r *restoration) begin(ctx context.Context) error {
+func (r *restoration) begin(ctx context.Context) (err error) {
 	if len(r.Without) > 0 {
 		return usageError("--without is not possible; every node must take part in a restore")
 	}
-	program, err := exec.LookPath(r.Args[0])
-	if err != nil {
+	if r.program, err = r.Here.FindProgram(r.Args[0]); err != nil {
 		return usageError("%v; name the program that extracts the backup", err)
 	}
-	if r.program, err = filepath.Abs(program); err != nil {
-		return err
+	text, err := r.Here.ReadText(ctx, restoreRecord)
+	if err == nil && text != "" {
+		err = json.Unmarshal([]byte(text), &r.progress)
 	}
-	data, err := os.ReadFile(restoreRecord)
-	if err == nil {
-		err = json.Unmarshal(data, &r.progress)
-	}
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if err != nil {
 		return fmt.Errorf("cannot read %s: %w", restoreRecord, err)
 	}
 	if slices.Equal(r.progress.Command, r.Args) {
 		return nil
 	}
 	if r.progress.Stage >= storage.Released {
-		return fmt.Errorf("the cluster has already been started from another backup; finish that with: hb restore %s", run.Command(r.progress.Command...))
+		return fmt.Errorf("the cluster has already been started from another backup; finish that with: hb restore %s", strings.Join(r.progress.Command, " "))
 	}
 	if err := r.requireBlank(ctx, r.Local); err != nil {
 		return err
 	}
 	r.progress.Command = nil
-	if err := cmp.Or(os.MkdirAll(restoreDir, 0o700), r.save(min(r.progress.Stage, storage.Claimed)), os.RemoveAll(restoreDir+"/etc")); err != nil {
+	if err := r.save(ctx, min(r.progress.Stage, storage.Claimed)); err != nil {
+		return err
+	}
+	if err := r.Here.RemoveTree(ctx, restoreDir+"/etc"); err != nil {
 		return err
 	}
 	if err := r.extract(ctx, "/etc"); err != nil {
 		return err
 	}
-	if _, err := os.Stat(filepath.Join(restoreDir, r.Dir, config.HACfName)); err != nil {
-		return fmt.Errorf("the command has not extracted the cluster's configuration: %w", err)
-	}
-	if _, err := r.Change(ctx, r.Local, run.Command("sync", "-f", restoreDir)); err != nil {
-		return err
+	if file := path.Join(restoreDir, r.Dir, config.HACfName); !r.Here.Exists(file) {
+		return fmt.Errorf("the command has not extracted the cluster's configuration: %s is missing", file)
 	}
 	r.progress.Command = r.Args
-	return r.save(r.progress.Stage)
+	return r.save(ctx, r.progress.Stage)
 }
 
 // requireBlank accepts a configuration only if this restore may have installed it.
 func (r *restoration) requireBlank(ctx context.Context, node string) error {
-	file := filepath.Join(r.Dir, config.HACfName)
-	found, err := r.Run(ctx, node, run.Command("find", file, "-size", "+0")+"exit 0")
-	if found == file+"\n" && r.progress.Stage < storage.Claimed {
+	file := path.Join(r.Dir, config.HACfName)
+	text, err := r.On(node).ReadText(ctx, file)
+	if err == nil && text != "" && r.progress.Stage < storage.Claimed {
 		return fmt.Errorf(`%s already has %s, so it is not a blank server; to replace one node use "hb node add", and to return to earlier data see "drbdadm help rollback"`, node, file)
 	}
 	return err
 }
 
-func (r *restoration) save(stage storage.Stage) error {
+func (r *restoration) save(ctx context.Context, stage storage.Stage) error {
 	r.progress.Stage = stage
 	data, err := json.Marshal(r.progress)
 	if err != nil {
 		return err
 	}
-	return state.WriteDurably(restoreRecord, data, 0o600)
+	return r.Here.WritePrivate(ctx, restoreRecord, string(data))
 }
 
-func (r *restoration) extract(ctx context.Context, path string) error {
-	result := proc.Run(ctx, proc.Command{Path: r.program, Args: slices.Concat(r.Args[1:], []string{path}), Dir: restoreDir,
-		Stdout: os.Stdout, Stderr: os.Stderr, Grace: 10 * time.Second, KillLeftovers: true, DieWithCaller: true})
-	if err := result.Failure(); err != nil {
-		return fmt.Errorf("%s could not extract %s: %w", r.program, path, err)
+func (r *restoration) extract(ctx context.Context, dir string) error {
+	if err := r.Here.Extract(ctx, slices.Concat([]string{r.program}, r.Args[1:], []string{dir}), restoreDir); err != nil {
+		return fmt.Errorf("%s could not extract %s: %w", r.program, dir, err)
 	}
 	return nil
 }
@@ -190,25 +181,25 @@ func (r *restoration) examine(ctx context.Context) error {
 		return nil
 	}
 	var refusals []storage.Refusal
-	saved := r.savedFiles()
+	r.states = nil
 	for _, node := range r.Reached() {
+		_, list, err := r.filesFor(ctx, node, r.files)
+		if err != nil {
+			return err
+		}
+		refusals = append(refusals, list...)
 		for _, g := range r.conf.Resources.Groups {
 			for _, job := range storage.JobsOf(r.conf, r.drbdConf, g, []storage.Node{{Name: r.Local}, {Name: node}}) {
 				s, err := r.setupCluster(job).Examine(ctx)
 				if err != nil {
 					return err
 				}
-				assumeInstalled(s, g, saved)
+				assumeInstalled(s, g, r.saved)
 				list := s.JoinRefusals(1)
 				if s.Facts[1].HeartbeatRunning {
 					list = append(list, storage.Refusal{Problem: node + ": heartbeat is running, so the node is in use", Remedy: `see "hb status" there`})
 				}
-				for _, refusal := range list {
-					if !slices.Contains(refusals, refusal) {
-						refusals = append(refusals, refusal)
-					}
-				}
-				r.states = append(r.states, s)
+				r.states, refusals = append(r.states, s), appendNew(refusals, list)
 			}
 		}
 	}
@@ -219,7 +210,7 @@ func (r *restoration) examine(ctx context.Context) error {
 }
 
 func (r *restoration) editAdvice() string {
-	return "To change the configuration, edit the files in " + filepath.Dir(r.sourceDir()) + " on " + r.Local + ". Then repeat the command."
+	return "To change the configuration, edit the files in " + path.Dir(r.sourceRoot()+r.Dir) + " on " + r.Local + ". Then repeat the command."
 }
 
 // everyNode returns a job without a disk, for the steps that concern the whole cluster.
@@ -247,7 +238,7 @@ func (r *restoration) start(ctx context.Context) error {
 			return err
 		}
 	}
-	if err := r.save(storage.Released); err != nil {
+	if err := r.save(ctx, storage.Released); err != nil {
 		return err
 	}
 	if err := r.perform(ctx, &storage.State{Job: job}, storage.Start, all...); err != nil {
@@ -258,5 +249,8 @@ func (r *restoration) start(ctx context.Context) error {
 		return err
 	}
 	r.Printf("    The old /etc is still in %s. Delete it when you no longer need it, because it has secrets.", restoreDir)
-	return cmp.Or(change.Baseline(ctx, r.Session), os.Remove(restoreRecord))
+	if err := change.Baseline(ctx, r.Session); err != nil {
+		return err
+	}
+	return r.Here.RemoveTree(ctx, restoreRecord)
 }

@@ -1,20 +1,20 @@
 package verbs
 
 import (
-	"errors"
 	"fmt"
+	"maps"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
-	"syscall"
 	"testing"
+	"testing/synctest"
 
 	"example.org/classicha.git/heartbeatd/config/sysenv"
 	"example.org/classicha.git/heartbeatd/internal/admin/files"
+	"example.org/classicha.git/heartbeatd/internal/admin/host"
+	"example.org/classicha.git/heartbeatd/internal/admin/hosttest"
 	"example.org/classicha.git/heartbeatd/internal/admin/storage"
-	"example.org/classicha.git/internal/testkit"
 )
 
 func writeTree(t *testing.T, root string, files map[string]string) {
@@ -73,14 +73,20 @@ func TestRestoreInstallsTheSharedFiles(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	saved, present := sharedFiles(conf, old, "/etc/ha.d"), sharedFiles(conf, live, "/etc/ha.d")
-	script, err := installScript(saved, present, "/etc/kit", ownerMap{})
-	if err != nil {
+	here := host.Open("/etc/ha.d", false).Local()
+	saved, _ := here.SharedFiles(t.Context(), conf, old)
+	present, _ := here.SharedFiles(t.Context(), conf, live)
+	list := placements(saved, present, "/etc/kit")
+	for i, p := range list {
+		list[i] = host.Placement{Source: strings.Replace(p.Source, restoreDir, old, 1), Path: live + p.Path}
+	}
+	bin := t.TempDir() // The systemd of this machine is left alone.
+	if err := os.Symlink("/bin/true", bin+"/systemctl"); err != nil {
 		t.Fatal(err)
 	}
-	script = strings.NewReplacer(" '/etc/", " '"+live+"/etc/", " /etc/", " "+live+"/etc/").Replace(script)
-	if out, err := exec.Command("sh", "-ec", "replaced="+live+"/replaced\n"+script).CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
+	t.Setenv("PATH", bin+":"+os.Getenv("PATH"))
+	if err := here.Install(t.Context(), list, host.Owners{}, live+"/replaced"); err != nil {
+		t.Fatal(err)
 	}
 	for name, want := range map[string]string{
 		"/etc/shop/it's.conf": "old", "/etc/shop/id": "new", "/etc/shop/stock/a": "", "/etc/kit/restic": "new", "/etc/kit/extract": "new", "/etc/kit/run": "old",
@@ -94,36 +100,51 @@ func TestRestoreInstallsTheSharedFiles(t *testing.T) {
 }
 
 func TestRestoreFollowsTheNamesOfOwners(t *testing.T) {
-	testkit.NeedRoot(t)
-	const saved, swapped = "a:x:101:1:\nb:x:102:1:\ngone:x:103:1:\n", "a:x:102:1:\nb:x:101:1:\n"
-	root := t.TempDir()
-	for name, id := range map[string]int{"a": 101, "b": 102, "gone": 103, "nameless": 104} {
-		writeTree(t, root, map[string]string{"/" + name: ""})
-		if err := errors.Join(os.Chown(root+"/"+name, id, 0), os.Chmod(root+"/"+name, 0o755|os.ModeSetuid), os.Link(root+"/"+name, root+"/"+name+"2")); err != nil {
-			t.Fatal(err)
-		}
+	swapped := map[string]int{"a": 102, "b": 101}
+	users := accounts{kind: "user", saved: map[int]string{101: "a", 102: "b", 103: "gone"}, nodes: []map[string]int{swapped, swapped}}
+	missing, err := users.check([]int{101, 102, 103, 104})
+	if err != nil || !slices.Equal(missing, []string{"user gone (103)"}) || !maps.Equal(users.newIDs(), map[int]int{101: 102, 102: 101}) {
+		t.Errorf("got %q, %v and %v", missing, err, users.newIDs())
 	}
-	missing, err := ownerMap{users: newIDMap("user", saved, swapped, swapped)}.apply(t.Context(), root)
-	if err != nil || !slices.Equal(missing, []string{"user gone (103)"}) {
-		t.Fatalf("got %q, %v", missing, err)
-	}
-	for name, want := range map[string]uint32{"a": 102, "b": 101, "gone": 103, "nameless": 104} {
-		if info, _ := os.Stat(root + "/" + name); info.Sys().(*syscall.Stat_t).Uid != want || info.Mode()&os.ModeSetuid == 0 {
-			t.Errorf("%s has %v and the owner %d, want %d", name, info.Mode(), info.Sys().(*syscall.Stat_t).Uid, want)
-		}
-	}
-	if _, err := (ownerMap{users: newIDMap("user", saved, swapped, saved)}).apply(t.Context(), root); !strings.Contains(fmt.Sprint(err), "same ID on all nodes") {
+	users.nodes[1] = map[string]int{"a": 101, "b": 102}
+	if _, err := users.check([]int{101}); !strings.Contains(fmt.Sprint(err), "same ID on all nodes") {
 		t.Errorf("nodes with different IDs: %v", err)
 	}
 }
 
-func FuzzParseAccounts(f *testing.F) {
-	f.Add("root:x:0:0::/root:/bin/sh\n+:::\nbig:x:99999999999:1:\nminus:x:-1:1:\n")
-	f.Fuzz(func(t *testing.T, text string) {
-		for name, id := range parseAccounts(text) {
-			if id < 0 || !strings.Contains(text, name+":") {
-				t.Errorf("%q has the ID %d", name, id)
-			}
+// lostCluster returns blank nodes, and the backup of their predecessors on the machine vault.
+func lostCluster(t *testing.T) *hosttest.World {
+	w := mirroredPair(t)
+	a, vault := w.Nodes["a"], hosttest.NewNode("vault")
+	vault.Files = maps.Clone(a.Files)
+	vault.Files[hosttest.Dir+"/haext.cf"] += "backup db every=1d /etc/backup/run\nsame /etc/db.conf\n"
+	vault.Files["/etc/passwd"], vault.Files["/etc/group"], vault.Files["/etc/db.conf"] = "db:x:100:100:\n", "db:x:100:\n", "saved"
+	vault.Dirs["/run/drbdd/mnt/r0@backup"] = a.Disks["/dev/sdb"].FS.Clone()
+	w.Nodes["vault"] = vault
+	w.Replace("a")
+	w.Replace("b")
+	return w
+}
+
+func TestRestore(t *testing.T) {
+	scenario{world: lostCluster, node: "a", line: "restore extract vault -y", thinned: 13, done: "The old /etc is still in", check: func(t *testing.T, w *hosttest.World) {
+		runs("db", "a")(t, w)
+		if b := w.Nodes["b"]; b.Files["/etc/db.conf"] != "saved" || len(b.Units["db.service"].Guard) == 0 || b.Daemon == nil {
+			t.Fatalf("b is not ready:\n%s", w.State())
 		}
+	}}.explore(t)
+}
+
+func TestRestoreDoesNotStartWithoutData(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := lostCluster(t)
+		dirs := w.Nodes["vault"].Dirs
+		dirs["/elsewhere"] = dirs["/run/drbdd/mnt/r0@backup"]
+		delete(dirs, "/run/drbdd/mnt/r0@backup")
+		if _, err := hbWith(w, "a", hosttest.Fault{}, "restore extract vault -y"); !strings.Contains(fmt.Sprint(err), "has extracted nothing for r0") {
+			t.Error(err)
+		}
+		w.PowerCycle("a")
+		runs("db", "")(t, w)
 	})
 }

@@ -5,16 +5,15 @@ import (
 	"context"
 	"fmt"
 	"net/url"
-	"os"
 	"slices"
 	"strconv"
 	"strings"
 
 	drbd "example.org/classicha.git/drbdd/config"
 	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/internal/admin/host"
 	"example.org/classicha.git/heartbeatd/internal/admin/run"
 	"example.org/classicha.git/heartbeatd/internal/admin/storage"
-	"example.org/classicha.git/heartbeatd/remote"
 )
 
 // This file creates the mirrors of a restore, and fills them.
@@ -144,20 +143,27 @@ func (r *restoration) erase(ctx context.Context, v *restoredVolume, s *storage.S
 		return err
 	}
 	r.progress.Disks[diskKey(s)] = s.Facts[1].Disk.ID
-	if err := r.save(storage.Claimed); err != nil {
+	if err := r.save(ctx, storage.Claimed); err != nil {
 		return err
 	}
-	_, err := r.Change(ctx, s.Job.Nodes[1].Name, "systemctl restart drbdd\n"+storage.Slot{ResourceName: remote.Quote(v.name)}.CreateMetadataCommand(size, "--force"))
-	return err
+	h := r.On(s.Job.Nodes[1].Name)
+	if err := h.Systemctl(ctx, host.TryRestart, "drbdd.service"); err != nil { // It has not read the drbdd.cf of the backup yet.
+		return err
+	}
+	return h.CreateMetadata(ctx, host.Mirror{Name: v.name}, s.Job.Disk, size)
 }
 
 func (r *restoration) unmountMirrors(ctx context.Context) error {
-	script := ""
+	return r.eachVolume(func(v *restoredVolume) error { return r.Here.Unmount(ctx, v.dir) })
+}
+
+func (r *restoration) eachVolume(do func(*restoredVolume) error) error {
 	for _, v := range r.volumes {
-		script += fmt.Sprintf("if mountpoint -q %s; then umount %[1]s; fi\n", remote.Quote(v.dir))
+		if err := do(v); err != nil {
+			return err
+		}
 	}
-	_, err := r.Change(ctx, r.Local, script+":")
-	return err
+	return nil
 }
 
 // connectMirrors brings the mirrors up, and then performs steps for each volume on this node.
@@ -183,67 +189,68 @@ func (r *restoration) connectMirrors(ctx context.Context, then ...storage.Kind) 
 	return nil
 }
 
-// formatScript turns fencing off until the next adjust, as hb init does: dopd does not run yet. It leaves the file system
-// quite empty, so that a command that extracts nothing is noticed.
-const formatScript = `drbdsetup disk-options "$device" --fencing=dont-care
-drbdadm primary "$res"
-if [ "$type" = xfs ]; then mkfs.xfs -q -K "$device"; else "mkfs.$type" -q -F -b 4096 -I 256 -e remount-ro -E nodiscard "$device"; fi
-mkdir -p "$dir"
-mount -t "$type" "$device" "$dir"
-rm -fd "$dir/lost+found"`
+// format leaves the file system quite empty, so that a command that extracts nothing is noticed.
+func (r *restoration) format(ctx context.Context, v *restoredVolume) error {
+	fs := host.FileSystem{Device: v.job.Device(), Type: v.fsType}
+	if err := r.Here.Promote(ctx, host.Mirror{Name: v.job.Resource()}, host.Unfenced); err != nil {
+		return err
+	}
+	if err := r.Here.Format(ctx, fs); err != nil {
+		return err
+	}
+	if err := r.Here.Mount(ctx, fs, v.dir); err != nil {
+		return err
+	}
+	return r.Here.RemoveTree(ctx, v.dir+"/lost+found")
+}
 
 func (r *restoration) fillMirrors(ctx context.Context) error {
 	if err := r.connectMirrors(ctx, storage.SkipSync, storage.AwaitSync); err != nil {
 		return err
 	}
-	var paths []string
-	demote := ":\n"
-	for _, v := range r.volumes {
-		variables := fmt.Sprintf("res=%s device=%s type=%s dir=%s\n", remote.Quote(v.job.Resource()), v.job.Device(), v.fsType, remote.Quote(v.dir))
-		if _, err := r.Change(ctx, r.Local, variables+formatScript); err != nil {
-			return err
-		}
-		paths, demote = append(paths, v.path), demote+run.Command("drbdadm", "secondary", v.job.Resource())
+	if err := r.eachVolume(func(v *restoredVolume) error { return r.format(ctx, v) }); err != nil {
+		return err
 	}
-	for _, path := range slices.Compact(paths) {
-		if err := r.extract(ctx, path); err != nil {
+	for _, v := range r.volumes {
+		if v.index > 0 { // One path has all volumes of a mirror.
+			continue
+		}
+		if err := r.extract(ctx, v.path); err != nil {
 			return err
 		}
 	}
-	for _, v := range r.volumes {
-		if err := r.finishVolume(ctx, v); err != nil {
-			return err
-		}
+	if err := r.eachVolume(func(v *restoredVolume) error { return r.finishVolume(ctx, v) }); err != nil {
+		return err
 	}
 	if err := r.unmountMirrors(ctx); err != nil {
 		return err
 	}
-	if _, err := r.Change(ctx, r.Local, demote); err != nil {
+	if err := r.eachVolume(func(v *restoredVolume) error { return r.Here.Demote(ctx, host.Mirror{Name: v.job.Resource()}) }); err != nil {
 		return err
 	}
 	if err := r.connectMirrors(ctx, storage.AwaitSync); err != nil {
 		return err
 	}
-	return r.save(storage.Copied)
+	return r.save(ctx, storage.Copied)
 }
 
 func (r *restoration) finishVolume(ctx context.Context, v *restoredVolume) error {
-	if entries, err := os.ReadDir(v.dir); len(entries) == 0 {
-		return cmp.Or(err, fmt.Errorf("the command has extracted nothing for %s; check that the backup has %s", v.name, v.path))
+	users, groups, err := r.Here.OwnersIn(ctx, v.dir)
+	switch {
+	case err != nil:
+		return err
+	case len(users) == 0:
+		return fmt.Errorf("the command has extracted nothing for %s; check that the backup has %s", v.name, v.path)
+	case !r.disksOf(v)[0].HasUnit():
+		return nil
 	}
-	if r.disksOf(v)[0].HasUnit() {
-		owners, err := r.owners(ctx)
-		if err != nil {
-			return err
-		}
-		missing, err := owners.apply(ctx, v.dir)
-		if err != nil {
-			return err
-		}
-		for _, account := range missing {
-			r.Printf("    Warning: the %s does not exist, so its files in %s keep that ID.", account, v.job.Mount)
-		}
+	missingUsers, err := r.users.check(users)
+	missingGroups, groupErr := r.groups.check(groups)
+	if err := cmp.Or(err, groupErr); err != nil {
+		return err
 	}
-	_, err := r.Change(ctx, r.Local, run.Command("sync", "-f", v.dir))
-	return err
+	for _, account := range append(missingUsers, missingGroups...) {
+		r.Printf("    Warning: the %s does not exist, so its files in %s keep that ID.", account, v.job.Mount)
+	}
+	return r.Here.ChangeOwners(ctx, v.dir, r.owners())
 }

@@ -4,73 +4,49 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"os"
 	"path"
 	"slices"
 	"strings"
 
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/config/sysenv"
 	"example.org/classicha.git/heartbeatd/internal/admin/change"
 	"example.org/classicha.git/heartbeatd/internal/admin/files"
+	"example.org/classicha.git/heartbeatd/internal/admin/host"
 	"example.org/classicha.git/heartbeatd/internal/admin/run"
 	"example.org/classicha.git/heartbeatd/internal/admin/storage"
 	"example.org/classicha.git/heartbeatd/internal/manifest"
 	"example.org/classicha.git/heartbeatd/internal/samefiles"
-	"example.org/classicha.git/heartbeatd/remote"
 )
 
 // This file installs the configuration of a backup.
 
-// sourceDir is the directory of the ha.cf that counts. The installed files count once the data is restored.
-func (r *restoration) sourceDir() string {
+// sourceRoot precedes the paths of the files that count. The installed files count once the data is restored.
+func (r *restoration) sourceRoot() string {
 	if r.progress.Stage >= storage.Copied {
-		return r.Dir
+		return ""
 	}
-	return restoreDir + r.Dir
+	return restoreDir
 }
 
-func (r *restoration) readFiles(context.Context) (err error) {
-	set := remote.Here(r.sourceDir())
-	if err := set.Closed(r.Local); err != nil {
+func (r *restoration) readFiles(ctx context.Context) error {
+	set, err := r.Here.ReadBackup(ctx, r.sourceRoot())
+	if err != nil {
 		return err
 	}
 	r.files = files.Set{}
 	for _, f := range set {
 		r.files[f.Name] = string(f.Data)
 	}
-	if r.conf, err = r.files.Config(files.Env{Dir: r.sourceDir(), Heartbeat: sysenv.Env(r.sourceDir())}); err == nil {
+	env := r.Env()
+	env.Dir = r.sourceRoot() + r.Dir
+	if r.conf, err = r.files.Config(env); err == nil {
 		r.drbdConf, err = r.files.DRBD(r.Env(), r.Local)
 	}
 	if err != nil {
 		return fmt.Errorf("%w\n%s", err, r.editAdvice())
 	}
-	return nil
-}
-
-func (r *restoration) savedFiles() map[string]samefiles.File {
-	return sharedFiles(r.conf, restoreDir, r.Dir)
-}
-
-// sharedFiles returns the files below root that must be equal on all nodes, by their paths without root.
-func sharedFiles(conf *config.Config, root, dir string) map[string]samefiles.File {
-	spec := samefiles.SpecOf(conf, root+dir)
-	for _, list := range [][]string{spec.Same, spec.PerNode} {
-		for i := range list {
-			list[i] = root + list[i]
-		}
-	}
-	if spec.Secrets != "" {
-		spec.Secrets = root + spec.Secrets
-	}
-	files := map[string]samefiles.File{}
-	for name, f := range (&samefiles.Scanner{Verbatim: true}).Scan(spec).Files {
-		shipped := spec.Ships(name) // The scripts of an old release must not replace the installed ones.
-		if name, inside := strings.CutPrefix(name, root); inside && !shipped {
-			files[name] = f
-		}
-	}
-	return files
+	r.saved, err = r.Here.SharedFiles(ctx, r.conf, restoreDir)
+	return err
 }
 
 // assumeInstalled accepts a missing resource script or unit that the backup has. hb check examines the OCF agents.
@@ -112,10 +88,13 @@ func (r *restoration) configSteps() []run.Step {
 					return err
 				}
 			}
-			return r.save(storage.Claimed)
+			return r.save(ctx, storage.Claimed)
 		}},
 		{Text: "Install the configuration of the backup on " + nodes + ".", Run: r.installFiles},
 		{Text: "Check the configuration, and ask each fence device for its status. No node is fenced.", Run: func(ctx context.Context) error {
+			if err := r.examine(ctx); err != nil { // What the units of the backup need is known only now.
+				return err
+			}
 			return r.perform(ctx, whole, storage.TestConfig, all...)
 		}},
 	}
@@ -128,51 +107,45 @@ func (r *restoration) configSteps() []run.Step {
 }
 
 func (r *restoration) installFiles(ctx context.Context) error {
-	owners, err := r.owners(ctx)
+	r.warnOfGaps(r.saved)
+	present, err := r.Here.SharedFiles(ctx, r.conf, "")
 	if err != nil {
 		return err
 	}
-	saved := r.savedFiles()
-	r.warnOfGaps(saved)
-	for _, f := range remote.Here(r.sourceDir()) {
-		saved[strings.TrimPrefix(f.Path, restoreDir)] = samefiles.File{Entry: manifest.Entry{Path: f.Path, Kind: manifest.File}}
+	saved := maps.Clone(r.saved)
+	for name := range r.files {
+		saved[files.Path(r.Dir, name)] = samefiles.File{Entry: manifest.Entry{Kind: manifest.File}}
 	}
-	script, err := installScript(saved, sharedFiles(r.conf, "", r.Dir), path.Dir(r.program), owners)
+	if err := r.Here.Install(ctx, placements(saved, present, path.Dir(r.program)), r.owners(), config.StateDir+"/backup/restore"); err != nil {
+		return err
+	}
+	settings, err := r.Here.ReadText(ctx, restoreDir+storage.DrbddSettingsFile)
 	if err != nil {
-		return err
-	}
-	script = "replaced=" + config.StateDir + "/backup/restore\n" + script + "systemctl daemon-reload\n"
-	if _, err := r.Change(ctx, r.Local, script+"sync -f /etc"); err != nil {
-		return err
-	}
-	if err := r.guard(ctx, r.conf, r.drbdConf, r.Local); err != nil {
 		return err
 	}
 	for _, node := range r.Reached() {
-		if text, err := os.ReadFile(restoreDir + "/etc/drbdd.cf"); err == nil {
-			if _, err := r.Change(ctx, node, run.WriteFile("/etc/drbdd.cf", string(text))+"chmod 644 /etc/drbdd.cf"); err != nil {
-				return err
-			}
+		if settings != "" {
+			err = r.On(node).WriteDrbddSettings(ctx, storage.DrbddSettings(settings))
 		}
-		if node != r.Local {
-			if err := r.installOnPeer(ctx, node); err != nil {
-				return err
-			}
+		if err == nil && node != r.Local {
+			err = r.installOnPeer(ctx, node)
+		}
+		if err != nil {
+			return err
 		}
 	}
-	return nil
+	return r.guard(ctx, r.conf, r.drbdConf, r.Reached()...)
 }
 
 func (r *restoration) installOnPeer(ctx context.Context, node string) error {
-	old, err := r.Shell().Read(ctx, r.Host(node), r.Dir)
+	if err := r.exchangeKeys(ctx, node); err != nil {
+		return err
+	}
+	own, _, err := r.filesFor(ctx, node, r.files)
 	if err != nil {
 		return err
 	}
-	n := &newcomer{call: r.call, name: node, joined: r.files, conf: r.conf, drbdConf: r.drbdConf}
-	if err := n.exchangeKeys(ctx); err != nil {
-		return err
-	}
-	return n.copyFiles(ctx, old)
+	return r.push(ctx, node, own)
 }
 
 func (r *restoration) warnOfGaps(saved map[string]samefiles.File) {
@@ -191,44 +164,25 @@ func (r *restoration) warnOfGaps(saved map[string]samefiles.File) {
 	}
 }
 
-const installFunctions = `mkdir -p -m 700 "${replaced%/*}" "$replaced"
-displace() { # PATH
-	[ -e "$1" ] || [ -L "$1" ] || return 0
-	mkdir -p "$replaced${1%/*}"
-	mv -T --backup=numbered "$1" "$replaced$1"
-}
-put_file() { displace "$2"; mkdir -p "${2%/*}"; cp -aT "$1" "$2"; chown -h "$3" "$2"; } # SOURCE PATH OWNER
-put_directory() { [ -d "$2" ] || { displace "$2"; mkdir -p "$2"; }; chown "$3" "$2"; chmod --reference="$1" "$2"; }
-`
-
-// installScript makes the present files equal to the saved ones, and moves what it replaces to $replaced. The files in
-// the directory kit stay, because they open the repository now, which may have moved since the backup.
-func installScript(saved, present map[string]samefiles.File, kit string, owners ownerMap) (string, error) {
-	script := installFunctions
+// placements make the present files equal to the saved ones. The files in the directory kit stay, because they open the
+// repository now, which may have moved since the backup.
+func placements(saved, present map[string]samefiles.File, kit string) (list []host.Placement) {
 	inKit := func(name string) bool {
 		return kit != "/etc" && samefiles.Below(name, kit) && present[name].Origin == samefiles.Listed
 	}
 	for _, name := range slices.Sorted(maps.Keys(present)) { // A new package may have added files that the service would read.
 		_, has := saved[name]
 		if parent := saved[path.Dir(name)]; !has && parent.Kind == manifest.Dir && parent.Origin == samefiles.Listed && present[name].Kind != manifest.Ignored && !inKit(name) {
-			script += run.Command("displace", name)
+			list = append(list, host.Placement{Path: name})
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(saved)) {
-		f, function := saved[name], "put_file"
+		f := saved[name]
 		_, exists := present[name]
-		switch {
-		case f.Kind == manifest.Ignored, f.Kind == manifest.Unknown, exists && (inKit(name) || f.Origin == samefiles.Installed):
-			continue
-		case f.Kind == manifest.Dir:
-			function = "put_directory"
+		stays := exists && (inKit(name) || f.Origin == samefiles.Installed)
+		if f.Kind != manifest.Ignored && f.Kind != manifest.Unknown && !stays {
+			list = append(list, host.Placement{Source: restoreDir + name, Path: name})
 		}
-		info, err := os.Lstat(f.Path)
-		if err != nil {
-			return "", err
-		}
-		uid, gid := owners.of(info)
-		script += run.Command(function, f.Path, name, fmt.Sprintf("%d:%d", uid, gid))
 	}
-	return script, nil
+	return list
 }

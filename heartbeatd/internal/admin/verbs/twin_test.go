@@ -27,6 +27,9 @@ func hbWith(w *hosttest.World, node string, fault hosttest.Fault, line string) (
 	var out strings.Builder
 	err := w.Run(node, fault, func(ctx context.Context, network host.Network) error {
 		v, args, _ := lookup(strings.Fields(line))
+		if v.Name == initVerb.Name {
+			return initOn(ctx, Program{Dir: hosttest.Dir, Network: network, Out: &out, Err: &out}, v.translate(args))
+		}
 		return Program{Dir: hosttest.Dir, Network: network, Out: &out, Err: &out}.run(ctx, v, args)
 	})
 	if errors.Is(err, exitUnseen) && err.Error() == "" { // The verb has succeeded as far as it can see.

@@ -22,7 +22,7 @@ type verb struct {
 	Access   access
 	Run      func(context.Context, *call) error
 	Synonyms map[string]string // These are further names of the options of Command.
-	Command  string            // If it is set, the verb is another name of this command, and Run follows a success if it is set too.
+	Command  string            // If it is set, the verb is another name of this command.
 
 	// Plan says in one sentence what Command is about to do, or returns "" if it changes nothing.
 	Plan      func(Program, verb, *call) (string, error)

@@ -11,6 +11,10 @@ fail() {
 # as_step FUNCTION ARGUMENT...: holds the lock for which the next verb waits. A daemon that the function starts does not inherit it.
 as_step() {
 	set -e
+	if [ ! -w "${rundir%/*}" ]; then # Without root, hb init can still write its files.
+		"$@"
+		exit
+	fi
 	[ -d "$rundir" ] || mkdir -m 700 "$rundir" || [ -d "$rundir" ]
 	exec 8>>"$rundir/step.lock"
 	flock -s 8

@@ -207,9 +207,3 @@ quiet() {
 		fingerprint "$dir"
 	done
 }
-
-# port_is_closed ADDRESS UDP-PORT: most firewalls send another answer, or none.
-port_is_closed() {
-	# shellcheck disable=SC2016
-	bash -c 'exec 3<>"/dev/udp/$0/$1" && echo >&3 && read -r -t 2 <&3' "$1" "$2" 2>&1 | grep -q 'Connection refused'
-}

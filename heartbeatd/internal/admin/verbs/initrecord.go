@@ -1,22 +1,19 @@
-package tools
+package verbs
 
 import (
+	"context"
 	"crypto/sha256"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io/fs"
-	"os"
-	"path/filepath"
+	"path"
 	"regexp"
 	"slices"
 	"strings"
 
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/daemon/state"
 	"example.org/classicha.git/heartbeatd/internal/admin/storage"
 	"example.org/classicha.git/heartbeatd/setup"
-	"example.org/classicha.git/internal/infile"
 )
 
 // initRecord lets hb_init continue a setup. It is saved after the configuration files that belong to it.
@@ -33,17 +30,17 @@ const (
 	initRecordFormatBinds = 2
 )
 
-func (i *initializing) recordPath() string { return filepath.Join(i.dir, "hb_init.state") }
+func (i *initializing) recordPath() string { return path.Join(i.target, "hb_init.state") }
 
 // loadRecord returns nil if there is no record.
-func (i *initializing) loadRecord() (*initRecord, error) {
-	data, err := infile.Read(i.recordPath(), infile.Config)
-	if !i.usual() || errors.Is(err, fs.ErrNotExist) {
+func (i *initializing) loadRecord(ctx context.Context) (*initRecord, error) {
+	if !i.usual() || !i.Here.Exists(i.recordPath()) {
 		return nil, nil
 	}
+	text, err := i.Here.ReadText(ctx, i.recordPath())
 	var r *initRecord
 	if err == nil {
-		r, err = parseInitRecord(data)
+		r, err = parseInitRecord([]byte(text))
 	}
 	if err != nil {
 		return nil, fmt.Errorf("cannot read %s: %w; remove the file to begin a new setup, which will not erase a mirror that holds a file system", i.recordPath(), err)
@@ -62,19 +59,19 @@ func parseInitRecord(data []byte) (*initRecord, error) {
 	switch {
 	case r.Format != initRecordFormat && r.Format != initRecordFormatBinds:
 		return nil, fmt.Errorf("it has the unknown format %d", r.Format)
-	case r.Job == nil || len(r.Job.Nodes) == 0 || r.Job.Disk != "" && (len(r.Job.Nodes) > 2 || !filepath.IsAbs(r.Job.Mount)),
+	case r.Job == nil || len(r.Job.Nodes) == 0 || r.Job.Disk != "" && (len(r.Job.Nodes) > 2 || !path.IsAbs(r.Job.Mount)),
 		p.Stage < storage.Configured || p.Stage > storage.Done, (p.Stage > storage.Configured || p.UUID != "") && !uuidPattern.MatchString(p.UUID):
 		return nil, errors.New("it is damaged")
 	}
 	return &r, nil
 }
 
-func (i *initializing) saveRecord(r *initRecord) error {
+func (i *initializing) saveRecord(ctx context.Context, r *initRecord) error {
 	data, err := json.MarshalIndent(r, "", "\t")
 	if err != nil {
 		return err
 	}
-	return state.WriteDurably(i.recordPath(), append(data, '\n'), 0o600)
+	return i.Here.WritePrivate(ctx, i.recordPath(), string(data)+"\n")
 }
 
 // begun reports that --apply has got further than the configuration files.
@@ -89,8 +86,7 @@ func (i *initializing) optionsDigest() string {
 
 // continues reports whether this call is about the recorded setup, whose files are then used as they are.
 func (i *initializing) continues(r *initRecord) bool {
-	_, err := os.Stat(i.place(config.HACfName))
-	return r != nil && err == nil && (len(i.given) == 0 || r.Options == i.optionsDigest())
+	return r != nil && i.Here.Exists(i.place(config.HACfName)) && (len(i.given) == 0 || r.Options == i.optionsDigest())
 }
 
 func (i *initializing) newRecord(a *setup.Answers, old *initRecord) *initRecord {
@@ -110,7 +106,7 @@ func (i *initializing) mayReplace(old, next *initRecord) error {
 	case !old.begun():
 	case old.Progress.Stage >= storage.Released:
 		return fmt.Errorf("a cluster was already set up here, and nothing was changed. To change it, use hb add, or edit the files in %s and run hb apply.\n"+
-			"To finish or check that setup, run hb_init --apply without other options. To discard it, see STARTING OVER in hb_init(8)", i.dir)
+			"To finish or check that setup, run hb_init --apply without other options. To discard it, see STARTING OVER in hb_init(8)", i.target)
 	case !old.Job.SameStorage(next.Job):
 		return fmt.Errorf("an unfinished setup uses other nodes, or another disk or mount point (%s:%s), and nothing was changed.\n"+
 			"To finish it, run hb_init --apply without other options. To discard it, see STARTING OVER in hb_init(8)", old.Job.Disk, old.Job.DirList())
@@ -121,15 +117,20 @@ func (i *initializing) mayReplace(old, next *initRecord) error {
 var sharedSecret = regexp.MustCompile(`shared-secret "([0-9a-f]+)"`)
 
 // keepSecrets takes over the secrets of an earlier run, which the peer or the witness may already have.
-func (i *initializing) keepSecrets(a *setup.Answers, old *initRecord) {
+func (i *initializing) keepSecrets(ctx context.Context, a *setup.Answers, old *initRecord) error {
 	if old == nil {
-		return
+		return nil
 	}
-	if keys, err := infile.Read(i.place(config.AuthkeysName), infile.Config); err == nil {
-		a.Keys = keys
+	keys, err := i.Here.ReadText(ctx, i.place(config.AuthkeysName))
+	if err != nil {
+		return err
 	}
-	conf, _ := infile.Read(i.place("drbd.conf"), infile.Config)
-	if m := sharedSecret.FindSubmatch(conf); m != nil {
-		a.Secret = string(m[1])
+	if keys != "" {
+		a.Keys = []byte(keys)
 	}
+	conf, err := i.Here.ReadText(ctx, i.place("drbd.conf"))
+	if m := sharedSecret.FindStringSubmatch(conf); m != nil {
+		a.Secret = m[1]
+	}
+	return err
 }

@@ -1,4 +1,4 @@
-package tools
+package verbs
 
 import (
 	"bytes"
@@ -8,32 +8,33 @@ import (
 	"strings"
 	"testing"
 
-	"example.org/classicha.git/heartbeatd/internal/admin/run"
-
-	"example.org/classicha.git/heartbeatd/config/sysenv"
 	"example.org/classicha.git/heartbeatd/internal/admin/host"
 	"example.org/classicha.git/heartbeatd/internal/admin/storage"
 	"example.org/classicha.git/heartbeatd/setup"
 )
 
-// initHere returns a call of hb_init and its job, for which this machine is the first node.
-func initHere(t *testing.T, given ...[2]string) (*initializing, *setup.Answers, *bytes.Buffer) {
+// initHere returns a run of hb init and its answers, for which this machine is the first node.
+func initHere(t *testing.T, args ...string) (*initializing, *setup.Answers, *bytes.Buffer) {
 	t.Helper()
 	dir, out := t.TempDir(), new(bytes.Buffer)
-	i := &initializing{dir: dir, systemDir: dir, stdout: out, stderr: out, ctx: t.Context(), session: run.New(host.Open(dir, false), dir, run.Options{Out: out})}
-	i.given = append(given, [2]string{"node", sysenv.Env(dir).Hostname + "=192.0.2.11"}, [2]string{"node", "serv-b=192.0.2.12"}, [2]string{"set", "ucast lo 192.0.2.12"})
-	a, _ := i.answers()
-	if a == nil {
-		t.Fatal(out)
+	network := host.Open(dir, false)
+	args = append(args, "--node="+network.Local().Env().Hostname+"=192.0.2.11", "--node=serv-b=192.0.2.12", "--set=ucast lo 192.0.2.12")
+	i, err := Program{Dir: dir, Network: network, Out: out, Err: out}.parseInit(args, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	a, err := i.answers(t.Context())
+	if err != nil {
+		t.Fatal(err)
 	}
 	return i, a, out
 }
 
 func TestInitForeseesDataOutsideTheMirror(t *testing.T) {
 	mount, outside := t.TempDir(), t.TempDir()
-	i, a, _ := initHere(t, [2]string{"drbd", "/dev/sdb:" + mount}, [2]string{"service", "OCF::pgsql::db::pgdata=" + mount})
+	i, a, _ := initHere(t, "--drbd=/dev/sdb:"+mount, "--service=OCF::pgsql::db::pgdata="+mount)
 	foreseen := func() (list []storage.Refusal) {
-		for _, r := range i.foresee(a.Files()) {
+		for _, r := range i.Here.Foresee(initFiles(a.Files()).set()) {
 			if !regexp.MustCompile("there is no (program|user|resource script)").MatchString(r.Problem) { // heartbeatd need not be installed.
 				list = append(list, r)
 			}
@@ -66,15 +67,6 @@ func TestInitSaysWhetherTheServiceRuns(t *testing.T) {
 	}
 }
 
-func TestInitPrintsNoCommandsAfterAFailedLogin(t *testing.T) {
-	i, a, out := initHere(t, [2]string{"drbd", "/dev/sdb:/srv/data"}, [2]string{"service", "db"})
-	t.Setenv("PATH", t.TempDir()) // There is no ssh.
-	i.bringUp(i.newRecord(a, nil), nil)
-	if got := out.String(); !strings.Contains(got, "cannot log in") || strings.Contains(got, "create-md") {
-		t.Error(got)
-	}
-}
-
 func TestInitPrintsNoCommandsForADiskInUse(t *testing.T) {
 	if os.Geteuid() != 0 {
 		t.Skip("needs root")
@@ -85,8 +77,8 @@ func TestInitPrintsNoCommandsForADiskInUse(t *testing.T) {
 	}
 	disk := strings.TrimSpace(string(name))
 	defer func() { _ = exec.CommandContext(t.Context(), "losetup", "-d", disk).Run() }()
-	i, a, out := initHere(t, [2]string{"drbd", disk + ":/srv/data"}, [2]string{"service", "db"})
-	if warning, _ := i.diskWarning(a.Job()); !strings.Contains(warning, disk) || !strings.Contains(warning, "NOT EMPTY") && !strings.Contains(warning, "open in PID") { // udev may be probing it.
+	i, a, out := initHere(t, "--drbd="+disk+":/srv/data", "--service=db")
+	if warning, _ := i.diskWarning(t.Context(), a.Job()); !strings.Contains(warning, disk) || !strings.Contains(warning, "NOT EMPTY") && !strings.Contains(warning, "open in PID") { // udev may be probing it.
 		t.Error(warning)
 	}
 	user, err := os.Open(disk)
@@ -94,8 +86,23 @@ func TestInitPrintsNoCommandsForADiskInUse(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer func() { _ = user.Close() }()
-	i.nextSteps(a.Job())
+	i.nextSteps(t.Context(), a.Job())
 	if got := out.String(); !strings.Contains(got, disk+" is in use") || strings.Contains(got, "create-md") {
 		t.Error(got)
 	}
+}
+
+func FuzzInitRecord(f *testing.F) {
+	f.Add([]byte(`{"Format":1,"Job":{"Nodes":[{"Name":"a"},{"Name":"b"}],"Disk":"/dev/sdb","Mount":"/srv"},"Progress":{"Stage":2,"UUID":"00000000-0000-4000-8000-000000000000"}}`))
+	f.Add([]byte(`{"Format":1,"Job":null}`))
+	f.Fuzz(func(t *testing.T, data []byte) {
+		r, err := parseInitRecord(data)
+		if err != nil {
+			return
+		}
+		s := storage.State{Job: r.Job, Progress: r.Progress, Facts: make([]storage.Facts, len(r.Job.Nodes))}
+		if len(s.Steps()) == 0 && r.Progress.Stage != storage.Done {
+			t.Errorf("%s: an unfinished setup has no steps", data)
+		}
+	})
 }

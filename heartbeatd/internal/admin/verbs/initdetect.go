@@ -1,0 +1,155 @@
+package verbs
+
+import (
+	"context"
+	"fmt"
+	"net/netip"
+	"slices"
+	"strings"
+
+	"example.org/classicha.git/heartbeatd/internal/admin/host"
+	"example.org/classicha.git/heartbeatd/internal/admin/storage"
+	"example.org/classicha.git/heartbeatd/setup"
+)
+
+// This file chooses the defaults of hb init from what this machine has.
+
+const defaultGatewayNote = "Note: the default gateway %s is used as the ping node (see --gateway)."
+
+// detect completes the answers with new secrets and with what this machine knows.
+func (i *initializing) detect(ctx context.Context, a *setup.Answers) error {
+	const digits = 40 // A secret that is longer than a digest of sha1 signs no better.
+	a.Keys, a.Secret = []byte("auth 1\n1 sha1 "+newSecret()[:digits]+"\n"), newSecret()[:digits]
+	a.NoMailer = i.usual() && !i.site.Mailer // With -d the files may be for other machines.
+	if a.Disk != "" && !a.Encrypt && !a.NoEncrypt && i.usual() {
+		supports, err := i.Here.Drbdd(ctx)
+		if err != nil {
+			return err
+		}
+		a.Encrypt = supports.TLS
+	}
+	for _, link := range heartbeatLinks(i.site.Interfaces, a.Nodes) {
+		addLink(a, link.Name, link.Addresses[0].Addr())
+	}
+	if len(a.Links) == 0 && !a.HasMedia() {
+		addLink(a, "eth0", a.Nodes[0].Addr)
+		directive := "bcast"
+		if len(a.Links6) > 0 {
+			directive = "mcast6"
+		}
+		i.Printf("Note: this machine has none of the nodes' addresses, so eth0 is a guess. Check the %s line in ha.cf.", directive)
+	}
+	if !i.apply { // The same options must then give the same files on every node and in every run.
+		return nil
+	}
+	if gateway := i.gatewayOf(a); gateway.IsValid() && !a.Gateway.IsValid() && !a.NoGateway && i.Here.AnswersPing(gateway) {
+		a.Gateway = gateway
+		i.Printf(defaultGatewayNote, gateway)
+	}
+	return i.addManagementLinks(ctx, a)
+}
+
+// addLink takes an interface and an address on its network.
+func addLink(a *setup.Answers, name string, address netip.Addr) {
+	a.Links = append(a.Links, name)
+	if address.Is6() {
+		a.Links6 = append(a.Links6, name)
+	}
+}
+
+// heartbeatLinks returns the interfaces with this machine's addresses, and without a replication address also the others.
+// Each has only its storage.LinkAddresses. It returns none if this machine is not one of the nodes.
+func heartbeatLinks(all []host.Interface, nodes []setup.Node) (links []host.Interface) {
+	named := func(p netip.Prefix) bool {
+		return slices.ContainsFunc(nodes, func(n setup.Node) bool { return n.Addr == p.Addr() || n.Replication == p.Addr() })
+	}
+	var others []host.Interface
+	for _, link := range all {
+		usable := host.Interface{Name: link.Name, Addresses: storage.LinkAddresses(link.Addresses)}
+		switch {
+		case len(usable.Addresses) == 0:
+		case slices.ContainsFunc(link.Addresses, named):
+			links = append(links, usable)
+		case usable.Addresses[0].Addr().Is4() || nodes[0].Addr.Is6(): // An interface may get an IPv6 address without being in use.
+			others = append(others, usable)
+		}
+	}
+	if len(links) != 1 && (len(links) == 0 || nodes[0].Replication.IsValid()) {
+		return links
+	}
+	return append(links, others...)
+}
+
+func (i *initializing) addManagementLinks(ctx context.Context, a *setup.Answers) error {
+	job := a.Job()
+	if a.HasMedia() || i.Local != job.Nodes[0].Name || len(a.ManagementHosts()) == 0 {
+		return nil
+	}
+	if err := i.reach(ctx, job); err != nil {
+		i.saveReplies(ctx)
+		return fmt.Errorf("%w\n%s", err, nothingWritten)
+	}
+	links, err := i.ManagementLinks(ctx, a.Names(), a.ManagementHosts(), a.Links, a.HeartbeatPort())
+	for _, link := range links {
+		addLink(a, link.Name, link.Addresses[0])
+	}
+	return err
+}
+
+// ownNetworks returns this machine's addresses: those on the network of a default gateway, and then the others.
+func (i *initializing) ownNetworks() []netip.Prefix {
+	var all []netip.Prefix
+	for _, link := range i.site.Interfaces {
+		all = append(all, slices.DeleteFunc(slices.Clone(link.Addresses), func(p netip.Prefix) bool { return p.Addr().Is6() && p.Addr().IsLinkLocalUnicast() })...)
+	}
+	rank := func(p netip.Prefix) int { // IPv4 comes first.
+		if slices.ContainsFunc(i.site.Gateways, p.Contains) {
+			return p.Addr().BitLen()
+		}
+		return p.Addr().BitLen() + 1
+	}
+	slices.SortStableFunc(all, func(a, b netip.Prefix) int { return rank(a) - rank(b) })
+	return all
+}
+
+// gatewayOf returns the default gateway if it can be the ping node: it is on the network of this node's address.
+func (i *initializing) gatewayOf(a *setup.Answers) netip.Addr {
+	for _, p := range i.ownNetworks() {
+		isNode := slices.ContainsFunc(a.Nodes, func(n setup.Node) bool { return n.Addr == p.Addr() })
+		n, trial := slices.IndexFunc(i.site.Gateways, p.Contains), *a
+		if isNode && n >= 0 && len(a.Nodes) == 2 && trial.SetGateway(i.site.Gateways[n].String()) == nil {
+			return trial.Gateway
+		}
+	}
+	return netip.Addr{}
+}
+
+// otherAddress returns this machine's address on a second network. It returns addr if there is none, or if addr is not ours.
+func (i *initializing) otherAddress(addr netip.Addr) netip.Addr {
+	own := i.ownNetworks()
+	other := slices.IndexFunc(own, func(p netip.Prefix) bool { return p.Addr().Is4() == addr.Is4() && !p.Contains(addr) })
+	if other < 0 || !slices.ContainsFunc(own, func(p netip.Prefix) bool { return p.Addr() == addr }) {
+		return addr
+	}
+	return own[other].Addr()
+}
+
+// warnOfGaps names the protection that the cluster will lack.
+func (i *initializing) warnOfGaps(a *setup.Answers) {
+	if targets := a.Undeliverable(); len(targets) > 0 {
+		i.Printf("Warning: alerts CANNOT be mailed to %s, because this machine has neither sendmail nor mail. The line is commented out in haext.cf;\n"+
+			"enable it after installing a mail transfer agent on all nodes.", strings.Join(targets, " and "))
+	}
+	if a.Disk != "" && a.Encrypt && !i.apply {
+		i.Printf("Note: replication is encrypted, so the peer needs a drbdd that supports tls yes. DRBD 8.4 in the kernel does not (see --encrypt).")
+	}
+	if a.Disk != "" && len(a.Nodes) == 1 && !a.Nodes[0].Replication.IsValid() {
+		i.Printf("Note: the mirror will replicate over the clients' network. For a separate link, give --replication now.")
+	}
+	for _, text := range a.Unknowns() {
+		i.Printf("Warning: %s", text)
+	}
+	if a.Disk != "" && len(a.Nodes) > 1 && !a.Job().Fenced && a.Witness == "" {
+		i.Printf("Warning: with neither a fence device nor a witness, both nodes write to their disks if all links between them fail (split brain).")
+	}
+}

@@ -1,0 +1,86 @@
+package verbs
+
+import (
+	"net/netip"
+	"strings"
+	"testing"
+	"testing/synctest"
+
+	"example.org/classicha.git/heartbeatd/internal/admin/host"
+	"example.org/classicha.git/heartbeatd/internal/admin/hosttest"
+)
+
+func TestNodeAdd(t *testing.T) {
+	scenario{world: after(servers, initA+initDB), node: "a", line: "node add b -y" + initFences, thinned: 29, state: withoutRandom, check: paired}.explore(t)
+}
+
+func replacedStandby(t *testing.T) *hosttest.World {
+	w := pair(t)
+	w.Replace("b")
+	w.Settle()
+	return w
+}
+
+func TestNodeAddReplaces(t *testing.T) {
+	scenario{world: replacedStandby, node: "a", line: "node add b -y", thinned: 13, check: paired}.explore(t)
+}
+
+func TestNodeAddRefusesBeforeItsFirstStep(t *testing.T) {
+	for want, prepare := range map[string]func(a, b *hosttest.Node){
+		"the program /usr/local/bin/db or its interpreter is missing": func(a, _ *hosttest.Node) {
+			a.Units["db.service"].Program, a.Files["/usr/local/bin/db"] = "/usr/local/bin/db", ""
+		},
+		"b has Heartbeat 3.0.6; install heartbeatd": func(_, b *hosttest.Node) { b.Installed = host.Software{Program: host.Heartbeat, Version: "3.0.6"} },
+		"a sends heartbeats on eth0":                func(_, b *hosttest.Node) { delete(b.Links, "eth0") },
+		"configuration of another cluster":          func(_, b *hosttest.Node) { b.Files[hosttest.Dir+"/ha.cf"] = "node b c\n" },
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			w := replacedStandby(t)
+			prepare(w.Nodes["a"], w.Nodes["b"])
+			refused(t, w, "a", "node add b -y", want)
+		})
+	}
+}
+
+// renamed returns a world in which the second node has other names for eth0 and eth1.
+func renamed(world func(*testing.T) *hosttest.World, first, second string) func(*testing.T) *hosttest.World {
+	return func(t *testing.T) *hosttest.World {
+		w := world(t)
+		b := w.Nodes["b"]
+		b.Links = map[string][]netip.Prefix{first: b.Links["eth0"], second: b.Links["eth1"]}
+		return w
+	}
+}
+
+func TestNodesWithOtherInterfaceNames(t *testing.T) {
+	unicast := func(t *testing.T) *hosttest.World {
+		w := after(servers, initA+initDB)(t)
+		a, file := w.Nodes["a"], hosttest.Dir+"/ha.cf"
+		a.Files[file] = strings.Replace(a.Files[file], "bcast eth1", "ucast eth1 198.51.100.11", 1)
+		hb(t, w, "a", "apply -y")
+		return w
+	}
+	for name, c := range map[string]struct {
+		world      func(*testing.T) *hosttest.World
+		line, want string
+	}{
+		"init":        {renamed(servers, "eno1", "enp3s0"), initA + initB + initDB, "\nbcast enp3s0\n"},
+		"second node": {renamed(after(servers, initA+initDB), "eno1", "enp3s0"), "node add b -y" + initFences, "\nbcast enp3s0\n"},
+		"replacement": {renamed(replacedStandby, "eno1", "enp3s0"), "node add b -y", "\nbcast eno1\nbcast enp3s0\n"},
+		"swapped":     {renamed(unicast, "eth1", "eth0"), "node add b -y", "\nucast eth0 198.51.100.11\n"},
+		"restore":     {renamed(lostCluster, "eno1", "enp3s0"), "restore extract vault -y", "\nbcast enp3s0\n"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				w := c.world(t)
+				hb(t, w, "a", c.line)
+				hb(t, w, "b", "stop db -y")
+				hb(t, w, "a", "start db -y")
+				if got := w.Nodes["b"].Files[hosttest.Dir+"/ha.cf"]; !strings.Contains(got, c.want) {
+					t.Fatalf("%q is missing:\n%s", c.want, got)
+				}
+				failsOver(t, w)
+			})
+		})
+	}
+}
