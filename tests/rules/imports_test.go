@@ -92,3 +92,29 @@ func importChain(imports map[string][]string, from, target string) []string {
 	}
 	return search(from)
 }
+
+const adminDir = "heartbeatd/internal/admin"
+
+// TestOnlyHostImportsRemote keeps every request of a verb behind the interface that has a twin in memory.
+func TestOnlyHostImportsRemote(t *testing.T) {
+	var importers []string
+	for dir, imports := range productImports(t) {
+		if strings.HasPrefix(dir, adminDir+"/") && slices.Contains(imports, "heartbeatd/remote") {
+			importers = append(importers, dir)
+		}
+	}
+	if !slices.Equal(importers, []string{adminDir + "/host"}) {
+		t.Errorf("remote is imported by %q; within admin, only host may import it", importers)
+	}
+}
+
+// TestDaemonDoesNotImportAdmin: what the daemon and the verbs both need belongs in a package below them.
+func TestDaemonDoesNotImportAdmin(t *testing.T) {
+	imports := productImports(t)
+	if chain := importChain(imports, "heartbeatd/daemon", adminDir); chain != nil {
+		t.Errorf("the daemon depends on the verbs: %s", strings.Join(chain, " imports "))
+	}
+	if importChain(imports, "heartbeatd", adminDir) == nil {
+		t.Error("heartbeatd does not seem to import the verbs: is the path right?")
+	}
+}
