@@ -25,7 +25,8 @@ var removeVerb = verb{
 	Name: "remove", Operands: "GROUP|--all", Summary: "run a group, or all, without the cluster",
 	Details: `This verb stops a group, takes it out of the configuration, and starts it again as a plain service on the node on which it ran.
 The current data stays on that node's disk. The unit standalone-GROUP.service mounts it and adds the virtual IP at each boot.
-The other groups keep running.
+A socket, timer or path unit of the group waits for that unit. The other groups keep running.
+If a service does not start, the verb fails; fix the cause, and repeat it.
 
 On the peer, the service stays disabled, and a drop-in keeps it from starting on stale data. The peer's disk keeps the data as it was
 at the removal. Neither disk is part of a mirror any longer.
@@ -34,7 +35,8 @@ With --all, the cluster ends, and the node on which you run the verb keeps all g
 heartbeat and DRBD are disabled, their files are renamed to FILE.DATE, and the packages can be purged.
 If the peer is lost for good, add --without. That peer must then never be started again, because it would fence this node or serve stale data.
 
-If the verb is killed or a node loses power, the unit hb-resume.service finishes the removal as soon as the nodes are back.
+If the verb is killed or a node loses power, the unit hb-resume.service finishes the removal when the nodes are back.
+It tries for about an hour after each boot. Until then the status is CRITICAL; with --all, no heartbeat is left to send an alert.
 If a step fails before the disks leave the mirror, the cluster runs the groups again.
 
 For a service whose "hb add" is not finished, the verb goes back to the original data.`,

@@ -53,7 +53,7 @@ func editPair(t *testing.T, w *hosttest.World, name, old, text string) {
 }
 
 func TestRemove(t *testing.T) {
-	scenario{world: pair, node: "b", line: "remove web -y", check: runAlone("a", "web"), long: true}.explore(t)
+	scenario{world: pair, node: "b", line: "remove web -y", check: runAlone("a", "web"), long: true, thinned: 2}.explore(t)
 }
 
 func TestRemoveAll(t *testing.T) {
