@@ -93,7 +93,7 @@ func (l *life) sameFiles() func() {
 func (l *life) badEdits() {
 	restored := l.sameFiles()
 	l.sh("serv-a", "sed -i 's/ postgresql/ postgresq/' /etc/ha.d/haresources")
-	l.want(l.hbExits(1, "serv-b", "apply"), "postgresq", "Nothing was changed")
+	l.want(l.exits(1, "serv-b", "hb apply -y"), "postgresq", "Nothing was changed")
 	l.want(l.hbExits(1, "serv-b", "stop mariadb"), "haresources on serv-a has an edit")
 	l.hb("serv-b", "undo")
 	restored()
@@ -140,7 +140,9 @@ func (l *life) controlGroup() {
 }
 
 func (l *life) serviceTypo() {
-	l.sh("serv-b", "echo no-such-option >>/etc/mysql/mariadb.conf.d/90-listen.cnf; hb apply -y")
+	l.sh("serv-b", "echo no-such-option >>/etc/mysql/mariadb.conf.d/90-listen.cnf")
+	l.want(l.exits(1, "serv-b", "hb apply -y"), "mariadb on serv-b refuses its files")
+	l.sh("serv-b", "hb apply -y --force")
 	l.want(l.hbExits(1, "serv-b", "restart mariadb"), "group mariadb has failed on serv-b", "hb undo")
 	l.Machine("serv-a").Await(l.t, "failed for good", "journalctl", "-t", "heartbeat")
 	l.sh("serv-b", "hb undo -y")

@@ -54,6 +54,7 @@ type Change struct {
 	saving   saving
 	tests    []serviceTest
 	effects  []string
+	settings map[string]mirrorSettings // See settingsOf.
 }
 
 // Current returns the files that are in effect, for a verb to edit. It first offers to finish an interrupted change, and it

@@ -117,7 +117,7 @@ func (c *Change) ask(ctx context.Context, n *node, plan bool) ([]string, error) 
 }
 
 func (c *Change) checkDRBD(ctx context.Context, n *node, set files.Set, adjust []string) error {
-	if settings, err := set.MirrorSettings(c.s.Env(), n.name); len(settings) == 0 {
+	if settings, err := c.settingsOf(set, n); len(settings) == 0 {
 		return err
 	}
 	harmed, err := c.s.On(n.name).CheckDRBD(ctx, set, adjust)

@@ -48,8 +48,8 @@ func (v *survey) editsDrbdd() bool {
 
 // staying returns the mirrors that are up, and that the change neither adds nor removes.
 func (c *Change) staying(n *node) []string {
-	old, _ := c.old[n.name].MirrorSettings(c.s.Env(), n.name)
-	next, _ := c.next[n.name].MirrorSettings(c.s.Env(), n.name)
+	old, _ := c.settingsOf(c.old[n.name], n)
+	next, _ := c.settingsOf(c.next[n.name], n)
 	return slices.DeleteFunc(slices.Clone(n.Up), func(r string) bool { return old[r] == "" || next[r] == "" })
 }
 

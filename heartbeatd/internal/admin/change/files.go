@@ -43,16 +43,6 @@ func equivalent(name, a, b string) bool {
 	return len(samefiles.Changes(name, withOwnLines(name, a, b), b)) == 0
 }
 
-// statementsOf returns the words of the lines that have a keyword.
-func statementsOf(set files.Set, name, keyword string) (list [][]string) {
-	for _, line := range samefiles.Statements(name, set[name]) {
-		if words := strings.Fields(line); strings.EqualFold(words[0], keyword) {
-			list = append(list, words)
-		}
-	}
-	return list
-}
-
 func textsOf(set host.Set) files.Set {
 	texts := files.Set{}
 	for _, f := range set {
@@ -71,6 +61,9 @@ func Read(ctx context.Context, s *run.Session, name string) (files.Set, error) {
 // read sets n.disk. It follows the includes of DRBD, and also reads the files that another version has.
 func (n *node) read(ctx context.Context, s *run.Session, other files.Set) error {
 	missed := func(set files.Set) (list []string) {
+		if !strings.Contains(set[set.DRBDMain()], "include") {
+			return nil
+		}
 		for _, pattern := range set.Includes(s.Env()) {
 			if isFurther(files.Name(s.Dir, pattern)) && !slices.Contains(n.patterns, pattern) {
 				list = append(list, pattern)

@@ -59,15 +59,15 @@ func (c *Change) rebinds(from, to files.Set) (list []rebind) {
 	return list
 }
 
-func (r rebind) boundBy(listeners []netip.Addr) bool {
-	return slices.ContainsFunc(r.lost, func(ip netip.Addr) bool { return slices.Contains(listeners, ip) })
+func listensOn(listeners, addresses []netip.Addr) bool {
+	return slices.ContainsFunc(addresses, func(ip netip.Addr) bool { return slices.Contains(listeners, ip) })
 }
 
 // planRebinds refuses if a file of the services still names an address that a service has bound and would lose.
 func (c *Change) planRebinds(ctx context.Context) error {
 	var lost []netip.Addr
 	for _, r := range c.rebinds(c.old[c.s.Local], c.next[c.s.Local]) {
-		if slices.ContainsFunc(c.nodes, func(n *node) bool { return r.boundBy(n.Listeners) }) {
+		if slices.ContainsFunc(c.nodes, func(n *node) bool { return listensOn(n.Listeners, r.lost) }) {
 			c.Rebinds, lost = true, append(lost, r.lost...)
 		}
 	}
@@ -113,7 +113,11 @@ func (c *Change) rebindSteps(from, to map[string]files.Set) (steps []run.Step) {
 		return nil
 	}
 	for _, r := range c.rebinds(from[c.s.Local], to[c.s.Local]) {
-		steps = append(steps, run.Step{Text: fmt.Sprintf("Restart group %s if a service still listens on %s.", r.group.Label(), r.lost[0]), Run: func(ctx context.Context) error {
+		text := fmt.Sprintf("Restart group %s if a service still listens on %s.", r.group.Label(), r.lost[0])
+		if c.Phase == restoring {
+			text = "Restart group " + r.group.Label() + " unless it listens on its previous address."
+		}
+		steps = append(steps, run.Step{Text: text, Run: func(ctx context.Context) error {
 			for _, n := range c.nodes {
 				if err := c.restartIfBound(ctx, n, r); err != nil {
 					return err
@@ -145,10 +149,15 @@ func (c *Change) restartIfBound(ctx context.Context, n *node, r rebind) error {
 		return err
 	}
 	use, err := c.s.On(n.name).InUse(ctx)
-	if err != nil || !r.boundBy(use.Listeners) {
+	// During a rollback, a failover may have started the service with one file old and another one new.
+	missing := c.Phase == restoring && !listensOn(use.Listeners, virtualIPs(r.group))
+	if err != nil || !listensOn(use.Listeners, r.lost) && !missing {
 		return err
 	}
-	return c.s.On(n.name).StartGroup(ctx, r.resource, true)
+	if err := c.s.On(n.name).StartGroup(ctx, r.resource, true); err != nil {
+		return fmt.Errorf("group %s does not start with its new address: %w", r.group.Label(), err)
+	}
+	return nil
 }
 
 // checkAddresses refuses a new address of a mirror that its node does not have. DRBD would give up its connection for it.

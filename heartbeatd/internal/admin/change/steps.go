@@ -46,8 +46,8 @@ func (c *Change) mirrors(n *node, from, to files.Set) (adjust, down []string) {
 	if c.Options.NoAdjust || !found && len(n.Unadjusted) == 0 && !slices.ContainsFunc(changedNames(from, to), readByDrbdadm) {
 		return nil, nil
 	}
-	old, _ := from.MirrorSettings(c.s.Env(), n.name)
-	next, err := to.MirrorSettings(c.s.Env(), n.name)
+	old, _ := c.settingsOf(from, n)
+	next, err := c.settingsOf(to, n)
 	if err != nil {
 		return nil, nil
 	}
@@ -61,6 +61,30 @@ func (c *Change) mirrors(n *node, from, to files.Set) (adjust, down []string) {
 		}
 	}
 	return adjust, down
+}
+
+type mirrorSettings struct {
+	byResource map[string]string
+	err        error
+}
+
+// settingsOf parses each version of DRBD's files once.
+func (c *Change) settingsOf(set files.Set, n *node) (map[string]string, error) {
+	key := n.name
+	for _, name := range files.Names(set) {
+		if readByDrbdadm(name) {
+			key += "\x00" + name + "\x00" + set[name]
+		}
+	}
+	if c.settings == nil {
+		c.settings = map[string]mirrorSettings{}
+	}
+	s, parsed := c.settings[key]
+	if !parsed {
+		s.byResource, s.err = set.MirrorSettings(c.s.Env(), n.name)
+		c.settings[key] = s
+	}
+	return s.byResource, s.err
 }
 
 // witness returns the witness if it needs new keys.

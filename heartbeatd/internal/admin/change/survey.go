@@ -63,7 +63,7 @@ func examine(ctx context.Context, s *run.Session) (*survey, error) {
 // perNode returns a function that reports whether haext.cf exempts a file of DRBD from being copied.
 func perNode(set files.Set, dir string) func(name string) bool {
 	var own []string
-	for _, words := range statementsOf(set, config.ExtName, "per_node") {
+	for _, words := range set.Find(config.ExtName, "per_node") {
 		own = append(own, words[1:]...)
 	}
 	return func(name string) bool {

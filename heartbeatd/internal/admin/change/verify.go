@@ -39,7 +39,7 @@ func failureKey(f cluster.FailureView) string {
 	return "failure " + f.Node + " " + f.Group + " " + f.Op
 }
 
-// downKey stands for all problems of a group that is down after a failure. They change whenever a node tries again.
+// downKey stands for all problems of a group that is already failing. They change whenever a node tries again.
 func downKey(group string) string { return "down " + group }
 
 func problemKeys(v *cluster.View) (keys []string) {
@@ -51,8 +51,11 @@ func problemKeys(v *cluster.View) (keys []string) {
 	}
 	for _, f := range v.Failures {
 		keys = append(keys, failureKey(f))
-		if slices.ContainsFunc(v.Groups, func(g cluster.GroupView) bool { return g.Key == f.Group && !g.Disabled && g.State != "running" }) {
-			keys = append(keys, downKey(f.Group))
+	}
+	for _, g := range v.Groups {
+		failed := slices.ContainsFunc(v.Failures, func(f cluster.FailureView) bool { return f.Group == g.Key })
+		if !g.Disabled && (g.Check == cluster.CheckFailed || failed && g.State != "running") {
+			keys = append(keys, downKey(g.Key))
 		}
 	}
 	return keys

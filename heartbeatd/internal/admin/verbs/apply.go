@@ -17,19 +17,25 @@ import (
 
 var applyVerb = verb{
 	Name: "apply", Summary: "bring edited files into effect on all nodes",
-	Details: `Edit ha.cf, haresources, haext.cf or authkeys in /etc/ha.d, the DRBD configuration, or a file of a service on one node,
+	Details: `Edit ha.cf, haresources, haext.cf or authkeys in /etc/ha.d, drbd.conf or a file that it includes, drbdd.cf, or a file of a service on one node,
 and then run this verb. It checks the files on all nodes, and shows the differences and their effect.
-It then copies the files, tests changed fence devices, adjusts the mirrors, and reloads heartbeat, the standby first.
-It also updates a node that has missed a change. It does not read or copy /etc/drbdd.cf.
+It then copies the files, tests changed fence devices, restarts drbdd if it needs that, adjusts the mirrors, and reloads heartbeat, the standby first.
+It restarts a group whose service listens on a virtual IP that was replaced. It also updates a node that has missed a change.
 
-If a step or a service fails, or if a new problem lasts (15 s if it is critical, 45 s otherwise), the cluster's previous files are restored.
+Some lines may differ between the nodes: links, watchdog, metrics, logformat, announce, all settings of drbdd.cf,
+and stonith_host if each node has only the devices for its peer. An edit of such a line is copied only if the nodes had the same line before,
+and if it names no device, listening address or certificate of one node. Otherwise, edit it on each node.
+
+If a step or a service fails, or if a new problem lasts (15 s if it is critical, 45 s otherwise), the previous files are restored.
 The rejected ones are kept in /var/lib/heartbeat/changes.
 
 The files of the services are the resource scripts, the units, and the paths under "same" in haext.cf.
-They are copied from the node on which you run the verb. A service reads them at its next start or reload.`,
+They are copied from the node on which you run the verb, which refuses if a peer has a later change. A service reads them at its next start or reload.
+PostgreSQL on Debian, MariaDB, nginx, Apache, HAProxy, Dovecot and Samba test them first, on the node where they run.
+Their previous version is the peer's, so an edit that was made on every node cannot be taken back.`,
 	Options: getopt.Table{
 		{Name: "overwrite", Help: "if a file was changed on several nodes, use the\nversion of the node on which you run the verb"},
-		{Name: "force", Help: "keep the files even if they cause a new warning"},
+		{Name: "force", Help: "keep the files even if they cause a new warning,\nand do not test the files of the services"},
 	},
 	Run: func(ctx context.Context, c *call) error {
 		return c.conclude(ctx, change.Edits(ctx, c.Session, c.has("overwrite"), c.has("force")))
@@ -38,7 +44,7 @@ They are copied from the node on which you run the verb. A service reads them at
 
 var undoVerb = verb{
 	Name: "undo", Summary: "go back to the previous files",
-	Details: `This verb discards the edits of the cluster's files that are not applied yet. If there are none, it takes back the last change,
+	Details: `This verb discards the edits that are not applied yet. If there are none, it takes back the last change,
 including the files of services that it has copied. Each further call goes back one more change. The replaced files are kept.
 
 It refuses to take back a verb that has done more than edit files, such as "hb add", and names the verb that does.`,

@@ -91,38 +91,55 @@ func inBubble(t *testing.T, world func(*testing.T) *hosttest.World, test func(*t
 	synctest.Test(t, func(t *testing.T) { test(t, world(t)) })
 }
 
-// editEverything changes a virtual IP with the service that binds it, a mirror, and drbdd.cf.
-func editEverything(w *hosttest.World) bool {
+// editWeb changes a virtual IP with the service that binds it.
+func editWeb(w *hosttest.World) bool {
 	rewrite(w, "a", haResources, "192.0.2.20/", "192.0.2.21/")
 	rewrite(w, "a", webConf, "192.0.2.20", "192.0.2.21")
-	rewrite(w, "a", drbdConf, `"first"; }`, `"first"; ko-count 9; }`)
-	w.Nodes["a"].Files[drbddCF], w.Nodes["a"].Files["/etc/web/new"] = "evict-after 6\n", "new\n"
+	w.Nodes["a"].Files["/etc/web/new"] = "new\n"
 	delete(w.Nodes["a"].Files, "/etc/web/access")
 	return true
 }
 
+// editEverything also changes the mirrors and drbdd.cf.
+func editEverything(w *hosttest.World) {
+	editWeb(w)
+	rewrite(w, "a", drbdConf, `"first"; }`, `"first"; ko-count 9; }`)
+	rewrite(w, "a", drbddCF, "", "evict-after 6\n")
+}
+
 func TestApply(t *testing.T) {
-	scenario{node: "a", line: "apply -y",
+	scenario{node: "a", line: "apply -y", again: editWeb,
 		world: func(t *testing.T) *hosttest.World {
 			w := servicePair(t)
-			editEverything(w)
+			editWeb(w)
 			return w
-		},
-		again: func(w *hosttest.World) bool {
-			if strings.Contains(w.Nodes["a"].Files[haResources], "192.0.2.21") && w.Nodes["a"].Files["/etc/web/new"] != "" {
-				return true
-			}
-			return editEverything(w) // It was rolled back.
 		},
 		check: func(t *testing.T, w *hosttest.World) {
 			wantText(t, w, "ab", webConf, "192.0.2.21", true)
-			wantText(t, w, "ab", drbdConf, "ko-count", true)
-			a, b := w.Nodes["a"], w.Nodes["b"]
-			if at := a.ListensOn("web.service"); at.String() != "192.0.2.21" || *a.DrbddUses != "evict-after 6\n" || *b.DrbddUses != *a.DrbddUses || len(b.Unadjusted()) > 0 {
-				t.Fatalf("web listens on %s, and drbdd uses %q and %q", at, *a.DrbddUses, *b.DrbddUses)
+			if at := w.Nodes["a"].ListensOn("web.service"); at.String() != "192.0.2.21" {
+				t.Fatalf("web listens on %s", at)
 			}
 		},
 	}.explore(t)
+}
+
+func TestApplyAndUndoReachBothDaemons(t *testing.T) {
+	inBubble(t, servicePair, func(t *testing.T, w *hosttest.World) {
+		before := w.State()
+		editEverything(w)
+		hb(t, w, "a", "apply -y")
+		wantText(t, w, "ab", drbdConf, "ko-count", true)
+		for _, n := range w.Nodes {
+			if *n.DrbddUses != "evict-after 6\n" || len(n.Unadjusted()) > 0 {
+				t.Fatalf("drbdd on %s uses %q, and %q are not adjusted", n.Name, *n.DrbddUses, n.Unadjusted())
+			}
+		}
+		hb(t, w, "b", "undo -y")
+		wantState(t, w.State(), before)
+		if a := w.Nodes["a"]; *a.DrbddUses != "" || a.ListensOn("web.service").String() != "192.0.2.20" {
+			t.Errorf("drbdd uses %q, and web listens on %s", *a.DrbddUses, a.ListensOn("web.service"))
+		}
+	})
 }
 
 func TestApplyRollsEverythingBack(t *testing.T) {
@@ -140,6 +157,22 @@ func TestApplyRollsEverythingBack(t *testing.T) {
 		wantText(t, w, "a", dir+webConf, "typo", true)
 		if used := *w.Nodes["b"].DrbddUses; used != "" {
 			t.Errorf("drbdd on b uses %q", used)
+		}
+	})
+}
+
+// The group fails over while the files are restored, and may start there without its address.
+func TestARollbackRestartsAServiceThatLacksItsAddress(t *testing.T) {
+	inBubble(t, servicePair, func(t *testing.T, w *hosttest.World) {
+		editWeb(w)
+		hb(t, w, "a", "apply -y")
+		restart := slices.Index(w.Trace, "a.StartGroup")
+		w = servicePair(t)
+		editWeb(w)
+		w.Nodes["a"].Files[webConf] = "no address\n"
+		_, _ = hbWith(w, "a", hosttest.Fault{Request: restart, Kind: hosttest.LostReply}, "apply -y")
+		if at := w.Nodes["a"].ListensOn("web.service"); at.String() != "192.0.2.20" || !slices.Contains(w.Trace, "a.RestoreFiles") {
+			t.Errorf("web listens on %s after %q", at, w.Trace)
 		}
 	})
 }

@@ -22,7 +22,8 @@ const groupTime = 30 * time.Minute
 var stopVerb = verb{
 	Name: "stop", Operands: "GROUP", Summary: "stop a group and keep it stopped",
 	Details: `This verb adds the line "stopped GROUP" to haext.cf on all nodes. The group then stays stopped across reloads, failovers and reboots,
-and raises no alert. Its file systems are unmounted. The other groups keep running and are still monitored.`,
+and raises no alert. Its file systems are unmounted. The other groups keep running and are still monitored.
+It also stops a group that keeps failing. It refuses while a node runs Heartbeat 3.0.6, which would take the group over.`,
 	Run: func(ctx context.Context, c *call) error { return c.conclude(ctx, c.setStopped(ctx, true)) },
 }
 

@@ -137,7 +137,7 @@ check_service() {
 	postgresql) # With -C as its first option, postgres reads the file and runs as root.
 		for conf in /etc/postgresql/*/*/postgresql.conf; do
 			version=${conf#/etc/postgresql/}
-			complaint "/usr/lib/postgresql/${version%%/*}/bin/postgres" -C port "--config-file=$conf"
+			complaint "/usr/lib/postgresql/${version%%/*}/bin/postgres" -C port -D "${conf%/*}"
 		done
 		;;
 	esac
