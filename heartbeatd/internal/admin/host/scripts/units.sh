@@ -27,10 +27,9 @@ start_and_watch() {
 	done
 	sleep 2
 	for unit; do
-		case $(systemctl show -p ActiveState -p ConditionResult -p Type -- "$unit" | sort | tr '\n' ' ') in
-		ActiveState=active* | ActiveState=reloading* | "ActiveState=inactive ConditionResult=yes Type=oneshot ") ;;
-		*) fail "$unit does not start; see journalctl -u $unit" ;;
-		esac
+		systemctl -q is-active -- "$unit" ||
+			[ "$(systemctl show -p ActiveState -p ConditionResult -p Type -- "$unit" | sort | tr '\n' ' ')" = "ActiveState=inactive ConditionResult=yes Type=oneshot " ] ||
+			fail "$unit does not start; see journalctl -u $unit"
 		for part in $(systemctl show -p ConsistsOf --value -- "$unit"); do
 			! systemctl -q is-failed -- "$part" || fail "$part does not start; see journalctl -u $part"
 		done
