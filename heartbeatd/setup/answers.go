@@ -65,6 +65,8 @@ type Answers struct {
 
 	Encrypt   bool // the mirror uses TLS
 	NoEncrypt bool // the operator wants none, so support for it is not detected
+
+	namedDirs bool // the operator has named the data directories
 }
 
 // odd are characters that a file of heartbeat or a shell would not leave alone.
@@ -271,7 +273,9 @@ func (a *Answers) layout(word string) services.Layout {
 // Unknowns returns a warning for each service whose data, configuration or health check is unknown.
 func (a *Answers) Unknowns() (list []string) {
 	for _, word := range a.Services {
-		if text := a.layout(word).Unknown; text != "" {
+		gaps := a.layout(word).Gaps
+		gaps.Data = gaps.Data && !a.namedDirs
+		if text := gaps.Explain(word); text != "" {
 			list = append(list, text)
 		}
 	}
@@ -309,6 +313,9 @@ var systemDirs = []string{
 // SetDisk takes DISK:DIR[,DIR]..., or DISK alone if DataDir knows the directories.
 func (a *Answers) SetDisk(s string) error {
 	disk, mount := s, a.DataDir()
+	if mount == "" && path.IsAbs(s) && len(a.Services) > 0 && (!strings.Contains(s, ":") || strings.HasPrefix(s, "/dev/disk/") && !strings.Contains(s, ":/")) {
+		return fmt.Errorf("the data directories of %s are unknown; name them after the disk, as in %s:/srv/data", a.Services[len(a.Services)-1], s)
+	}
 	if i := strings.Index(s, ":/"); i >= 0 { // The names in /dev/disk/by-path contain colons.
 		disk, mount = s[:i], s[i+1:]
 	} else if strings.Contains(s, ":") && !strings.HasPrefix(s, "/dev/disk/") {
@@ -332,6 +339,7 @@ func (a *Answers) SetDisk(s string) error {
 		}
 		dirs = append(dirs, dir)
 	}
+	a.namedDirs = disk != s
 	if dirs = outermost(dirs); len(dirs) == 1 {
 		a.Disk, a.Mount, a.Binds = disk, dirs[0], nil
 	} else {

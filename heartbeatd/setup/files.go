@@ -132,7 +132,7 @@ func serviceName(words []string) string {
 	if len(words) == 0 {
 		return ""
 	}
-	script, argument, _ := strings.Cut(words[0], "::")
+	script, argument, _ := strings.Cut(words[max(slices.IndexFunc(words, func(word string) bool { return !services.IsTrigger(word) }), 0)], "::")
 	name, _, _ := strings.Cut(script, "@")
 	if path.IsAbs(argument) { // Compose::/srv/app
 		name = path.Base(argument)

@@ -58,7 +58,7 @@ su - postgres -c "psql -c 'CREATE TABLE orders (id bigint); INSERT INTO orders V
 func (l *life) addMariaDB() {
 	l.sh("serv-a", `printf '[mysqld]\nbind-address = 0.0.0.0\nskip-name-resolve\n' >/etc/mysql/mariadb.conf.d/90-listen.cnf
 mariadb -e "CREATE DATABASE shop; CREATE TABLE shop.orders (id bigint); INSERT INTO shop.orders VALUES (1); GRANT ALL ON shop.* TO shop IDENTIFIED BY 'shop-secret'"`)
-	// A failed attempt leaves MariaDB stopped, so the status must not be OK.
+	// A failed copy starts MariaDB again, and the status reminds of the unfinished verb.
 	l.sh("serv-a", `printf '#!/bin/sh\ncase "$*" in *-a*) exit 1 ;; esac\nexec /bin/cp "$@"\n' | install /dev/stdin /usr/local/bin/cp`)
 	l.want(l.hbExits(1, "serv-a", "add mariadb --disk=/dev/sdc --vip=192.0.2.20/24"), "is not finished")
 	l.want(l.exits(1, "serv-a", "rm /usr/local/bin/cp; hb status"), `"hb add mariadb" was interrupted`)

@@ -13,8 +13,8 @@ import (
 
 // examine looks at a service that need not be in haresources yet.
 func (h *Host) examine(word string) (*audit, service) {
-	a, parts := &audit{Host: h}, strings.Split(word, "::")
-	return a, a.service(entry{Resource: config.Resource{Script: parts[0], Args: parts[1:], Raw: word}})
+	a := &audit{Host: h}
+	return a, a.service(entry{Resource: config.ParseResource(word, config.Env{})})
 }
 
 // Layout examines how the service behind a word of haresources is set up on the host.
@@ -25,14 +25,14 @@ func (h *Host) Layout(word string) services.Layout {
 	switch {
 	case s.Spec().GuestDir() != "":
 		return services.Layout{Data: []string{s.Spec().GuestDir()}}
-	case !s.Spec().RunsProgram(), s.stock != nil && s.stock.StatusIsEnough:
+	case !s.Spec().RunsProgram(), services.IsTrigger(word), s.stock != nil && s.stock.StatusIsEnough:
 		return services.Layout{}
 	case s.stock == nil || s.custom: // The status of a script or an agent is its own check.
 		gaps := services.Gaps{Data: s.Spec().DataParam == "", Config: len(l.Config) == 0, Check: !s.custom}
-		l.Monitor, l.Unknown = "", gaps.Explain(word)
+		l.Monitor, l.With, l.Gaps, l.Unknown = "", a.triggers(s), gaps, gaps.Explain(word)
 		return l
 	}
-	l.Monitor, l.With = a.monitor(s), a.with(s)
+	l.Monitor, l.With = a.monitor(s), append(a.with(s), a.triggers(s)...)
 	gaps := services.Gaps{Check: l.Monitor == ""}
 	if paths := a.configPaths(s); len(paths) > 0 || s.unit != nil {
 		// A stock path that is missing beside others, such as /etc/exports.d, may be created later.
@@ -47,7 +47,7 @@ func (h *Host) Layout(word string) services.Layout {
 	if l.PrepareText = a.preparation(s); l.PrepareText != "" {
 		l.Prepare = services.PrepareScript(word)
 	}
-	l.Unknown = gaps.Explain(word)
+	l.Gaps, l.Unknown = gaps, gaps.Explain(word)
 	return l
 }
 
@@ -139,4 +139,12 @@ func (a *audit) with(s service) (words []string) {
 		}
 	}
 	return words
+}
+
+// triggers returns the socket, timer and path units that start a service now or after a boot. It may not work without them.
+func (a *audit) triggers(s service) []string {
+	return slices.DeleteFunc(s.unit.list("TriggeredBy"), func(name string) bool {
+		u := a.loaded(name)
+		return !services.IsTrigger(name) || u["ActiveState"] != "active" && !u.enabled()
+	})
 }

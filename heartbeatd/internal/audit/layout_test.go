@@ -131,3 +131,13 @@ func FuzzPrintedSettings(f *testing.F) {
 		}
 	})
 }
+
+func TestLayoutHasTheUnitsThatStartAService(t *testing.T) {
+	h, _ := scenario{haresources: onMirror, units: map[string]Unit{
+		"notes.service": {"TriggeredBy": "notes.socket notes.timer notes.path"},
+		"notes.socket":  {"ActiveState": "active"}, "notes.timer": {"UnitFileState": "enabled"}, "notes.path": {"ActiveState": "inactive"},
+	}}.host(t)
+	if got := strings.Join(h.Layout("notes").With, " "); got != "notes.socket notes.timer" || h.Layout("notes.socket").Unknown != "" {
+		t.Errorf("got %q, and the warning %q", got, h.Layout("notes.socket").Unknown)
+	}
+}

@@ -93,16 +93,20 @@ func (a *audit) compareGroupOwners(group int, nodes [2]Node) error {
 				"%s is mounted on neither %s nor %s, so the owners of its files were not compared", dir, nodes[0].Name, nodes[1].Name)
 		}
 	}
-	for _, database := range []string{"passwd", "group"} {
+	var groups [2]accounts
+	for _, database := range []string{"group", "passwd"} { // useradd would create the group with another ID.
 		known, names, err := lookUp(nodes, database, slices.Concat(found[database], essential))
 		if err != nil {
 			return err
 		}
+		if database == "group" {
+			groups = known
+		}
 		for _, name := range names {
 			if slices.Contains(essential, name) {
-				a.compareAccount(config.Fail, nodes, database, name, known, dirs)
+				a.compareAccount(config.Fail, nodes, database, name, known, groups, dirs)
 			} else {
-				a.compareAccount(level, nodes, database, name, known, dirs)
+				a.compareAccount(level, nodes, database, name, known, groups, dirs)
 			}
 		}
 	}
@@ -138,7 +142,7 @@ func lookUp(nodes [2]Node, database string, keys []string) (known [2]accounts, n
 	return known, keys, nil
 }
 
-func (a *audit) compareAccount(level config.Level, nodes [2]Node, database, name string, known [2]accounts, dirs []string) {
+func (a *audit) compareAccount(level config.Level, nodes [2]Node, database, name string, known, groups [2]accounts, dirs []string) {
 	kind, label, create, change := "user", "UID", "useradd -u", "usermod -u"
 	if database == "group" {
 		kind, label, create, change = "group", "GID", "groupadd -g", "groupmod -g"
@@ -151,8 +155,11 @@ func (a *audit) compareAccount(level config.Level, nodes [2]Node, database, name
 		if here == "" {
 			has, lacks = 1, 0
 		}
-		id := known[has][name]
-		a.add(level, ownersPos, fmt.Sprintf("on %s, run %s %s %s", nodes[lacks].Name, create, id, name),
+		id, group := known[has][name], ""
+		if database == "passwd" && groups[has][name] != "" { // useradd fails if that group exists and is not named.
+			group = "-g " + name + " "
+		}
+		a.add(level, ownersPos, fmt.Sprintf("on %s, run %s %s %s%s", nodes[lacks].Name, create, id, group, name),
 			"the %s %s (%s %s) owns files in %s, but exists only on %s", kind, name, label, id, where, nodes[has].Name)
 	default:
 		a.add(level, ownersPos, fmt.Sprintf("give %s the same %s on both nodes (%s), and chown its files on the local disks and on the mirror to match", name, label, change),

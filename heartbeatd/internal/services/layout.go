@@ -1,6 +1,7 @@
 package services
 
 import (
+	"path"
 	"slices"
 	"strings"
 )
@@ -19,6 +20,7 @@ type Layout struct {
 	Monitor string   `json:"monitor"` // the options and the check of its monitor line
 	With    []string `json:"with"`    // further resources that use the data, and belong before it in its group
 	Unknown string   `json:"unknown"` // sentences about what is not known, if anything
+	Gaps    Gaps     `json:"-"`       // Unknown explains these.
 
 	// Prepare is a repeatable script that must run before the service is stopped and copied to a mirror.
 	// PrepareText describes it for a plan. Both are empty if there is nothing to do.
@@ -30,9 +32,19 @@ type Layout struct {
 func StockLayout(resource string) Layout {
 	s := Find(resource)
 	if s == nil {
-		return Layout{Unknown: Gaps{Data: true, Config: true, Check: true}.Explain(resource)}
+		gaps := Gaps{Data: !IsTrigger(resource), Config: !IsTrigger(resource), Check: !IsTrigger(resource)}
+		return Layout{Unknown: gaps.Explain(resource), Gaps: gaps}
 	}
 	return Layout{Data: slices.Clone(s.Data), Config: slices.Clone(s.Config), Monitor: s.MonitorOf(resource)}
+}
+
+// NeedsRelease2 reports whether the monitor has an option or a program that came with version 0.2.0.
+func (l Layout) NeedsRelease2() bool { return strings.Contains(l.Monitor, " kill=") }
+
+// IsTrigger reports whether a resource is a unit that starts a service: a socket, a timer or a path unit.
+func IsTrigger(resource string) bool {
+	unit, _, _ := strings.Cut(resource, "::")
+	return slices.Contains([]string{".socket", ".timer", ".path"}, path.Ext(unit))
 }
 
 // LayoutScript returns a script that prints the Layout of a resource as JSON.

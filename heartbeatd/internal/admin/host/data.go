@@ -16,7 +16,7 @@ type Data interface {
 	Zero(ctx context.Context, disk string, from, size int64) (int64, error)
 	// Format creates a file system.
 	Format(ctx context.Context, fs FileSystem) error
-	// Mount creates the directory. It does nothing if that is a mount point.
+	// Mount creates the directory. It does nothing if that is a mount point. Without a device, it uses /etc/fstab.
 	Mount(ctx context.Context, fs FileSystem, dir string) error
 	// Unmount does nothing unless the directory is a mount point.
 	Unmount(ctx context.Context, dir string) error

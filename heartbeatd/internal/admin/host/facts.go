@@ -80,11 +80,14 @@ func (q Inquiry) calls() (c calls) {
 	}
 	c.add("mirror", job.Resource(), job.Device())
 	c.add("disk", job.Disk)
+	hasVolume := func(dir string) string {
+		return strconv.FormatBool(q.Original && slices.Contains(job.Former.MountPoints(), dir))
+	}
 	if len(job.Binds) > 0 {
-		c.add("mount_point", job.Mount, job.Device())
+		c.add("mount_point", job.Mount, job.Device(), hasVolume(job.Mount))
 	}
 	for _, dir := range job.Dirs() {
-		c.add("data", dir, job.Device())
+		c.add("data", dir, job.Device(), hasVolume(dir))
 		if q.Original {
 			c.add("original", append([]string{dir}, job.Dirs()...)...)
 		}
@@ -135,6 +138,7 @@ func parseFacts(out string, q Inquiry) storage.Facts {
 	flags := map[string]*bool{
 		"systemd": &f.Systemd, "mailer": &f.Mailer, "heartbeat-enabled": &f.HeartbeatEnabled, "heartbeat-running": &f.HeartbeatRunning,
 		"mirror-up": &f.Mirror.Up, "disk-dirty": &f.Disk.Dirty, "data-mirrored": &f.Data.Mirrored, "data-retired": &f.Data.Retired,
+		"data-unmounted":  &f.Data.Unmounted,
 		"feature tls yes": &f.Drbdd.TLS, "feature scrub": &f.Drbdd.Scrub, "feature evict-after": &f.Drbdd.Eviction,
 	}
 	texts := map[string]*string{"hostname": &f.Hostname, "disk-id": &f.Disk.ID}
@@ -220,13 +224,20 @@ func parseFields(f *storage.Facts, q Inquiry, key string, w []string) {
 	}
 }
 
-// parseSuperblock reads s_mnt_count, s_uuid and s_last_mounted from the beginning of an ext4 superblock.
+// parseSuperblock reads the beginning of an ext4 superblock.
 func parseSuperblock(d *storage.Disk, text string) {
 	const magic = 0xef53
 	b, _ := hex.DecodeString(text)
 	if len(b) < 344 || binary.LittleEndian.Uint16(b[56:]) != magic {
 		return
 	}
+	const has64Bits = 0x80
+	word := func(at int) int64 { return int64(binary.LittleEndian.Uint32(b[at:])) }
+	blocks := word(4)
+	if word(96)&has64Bits != 0 {
+		blocks |= word(336) & 0xffff << 32
+	}
+	d.FileSystem, d.MountTime = min(blocks, 1<<46)<<(10+min(word(24), 6)), word(44)
 	d.Mounts = int(binary.LittleEndian.Uint16(b[52:]))
 	d.UUID = fmt.Sprintf("%x-%x-%x-%x-%x", b[104:108], b[108:110], b[110:112], b[112:114], b[114:120])
 	d.LastMounted, _, _ = strings.Cut(string(b[136:200]), "\x00")

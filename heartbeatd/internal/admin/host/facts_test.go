@@ -14,7 +14,7 @@ import (
 func TestSuperblockOfMkfs(t *testing.T) {
 	const uuid = "01234567-89ab-4def-8123-456789abcdef"
 	text := sh(t, t.TempDir(), "mkfs.ext4 -q -U "+uuid+" -M /srv image 4M >/dev/null; tune2fs -C 3 image >/dev/null; od -An -v -tx1 -j1024 -N344 image | tr -d ' \n'")
-	if d := parseFacts("fact superblock "+text, Inquiry{}).Disk; d.UUID != uuid || d.LastMounted != "/srv" || d.Mounts != 3 {
+	if d := parseFacts("fact superblock "+text, Inquiry{}).Disk; d.UUID != uuid || d.LastMounted != "/srv" || d.Mounts != 3 || d.FileSystem != 4<<20 {
 		t.Errorf("%+v", d)
 	}
 }
@@ -107,7 +107,7 @@ func TestGuards(t *testing.T) {
 	paused := storage.Guard{Unit: "a", Mounts: stale.Mounts, UntilReboot: true}
 	for i, c := range []struct{ got, want string }{
 		{after("preview", stale), "changed\n"},
-		{after("each", paused), "changed\nrun/a.d/hb_init.conf\n"},
+		{after("each", paused), "changed\nrun/a.d/paused-hb_init.conf\n"},
 		{after("each", stale, plain), "changed\nchanged\nchanged\netc/a.d/hb_init.conf\netc/b.d/hb_init.conf\n"},
 		{after("preview", stale, plain), "etc/a.d/hb_init.conf\netc/b.d/hb_init.conf\n"},
 		{after("each", storage.Guard{Unit: "a"}, storage.Guard{Unit: "b"}), "changed\netc/a.d/hb_init.conf\n"}, // A guard stays over a stale copy.

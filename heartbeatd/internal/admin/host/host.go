@@ -30,6 +30,7 @@ type Host interface {
 	Units
 	Data
 	Setup
+	Guests
 	Links
 	Witness
 	Commands

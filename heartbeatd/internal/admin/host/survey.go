@@ -27,6 +27,11 @@ type Survey interface {
 	Locate(word string) storage.Target
 	// Layout examines how a service is set up.
 	Layout(word string) services.Layout
+	// Outside returns the mounts, and the files of hb remove. disk may be empty.
+	Outside(ctx context.Context, disk string) (storage.Outside, error)
+	// AdoptGuest examines a guest, and checks that the peers have no other one of that name. With resume, an earlier
+	// attempt may have retired it.
+	AdoptGuest(ctx context.Context, name string, resume bool, peers []Host) (*Adoption, error)
 	// Demand returns what a copy of the directories needs.
 	Demand(ctx context.Context, dirs []string) (storage.Demand, error)
 	// VerifyCopy compares what CopyData has written with the original.

@@ -14,6 +14,8 @@ import (
 type Units interface {
 	// Systemctl does nothing without units.
 	Systemctl(ctx context.Context, action UnitAction, units ...string) error
+	// UninstallUnits undoes InstallUnits. It stops the units, but not those that only have a drop-in.
+	UninstallUnits(ctx context.Context, files []storage.UnitFile) error
 	// RunResource calls the script of a target with "start" or "stop".
 	RunResource(ctx context.Context, t storage.Target, action string) error
 	// PrepareService does what services.Layout describes in PrepareText.

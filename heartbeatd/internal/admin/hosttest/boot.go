@@ -18,12 +18,17 @@ func (w *World) PowerCycle(name string) {
 		u.Running, u.Paused = false, nil
 	}
 	w.Settle()
+	for dir, device := range n.fstab() {
+		_ = n.mount(device, dir)
+	}
 	if !n.Disabled[drbdUnit] {
 		n.startMirrors()
 	}
-	for _, name := range sortedKeys(n.Units) {
-		if n.Units[name].Enabled {
-			_ = n.startUnit(name)
+	for range 2 { // A service may need its socket.
+		for _, name := range sortedKeys(n.Units) {
+			if n.Units[name].Enabled && !n.Units[name].Running {
+				_ = n.startUnit(name)
+			}
 		}
 	}
 	if !n.Disabled[heartbeatUnit] {

@@ -76,6 +76,9 @@ func (w *World) ownerOf(g config.Group) string {
 	if w.disabled(id) {
 		return ""
 	}
+	if home := w.Nodes[g.Home]; w.owners[id] == "" && home != nil && home.Daemon != nil && home.Daemon.group(id) < 0 {
+		return "" // A new group waits until its preferred node has loaded it.
+	}
 	for _, name := range append([]string{w.owners[id], g.Home}, sortedKeys(w.Nodes)...) {
 		if n := w.Nodes[name]; n != nil && n.Daemon != nil && n.Daemon.group(id) >= 0 && n.Daemon.failures[id] == "" {
 			return name

@@ -7,10 +7,12 @@ import (
 	"net/netip"
 	"path"
 	"slices"
+	"strings"
 
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/internal/admin/host"
 	"example.org/classicha.git/heartbeatd/internal/admin/storage"
+	"example.org/classicha.git/heartbeatd/internal/catalog"
 	"example.org/classicha.git/heartbeatd/internal/services"
 	"example.org/classicha.git/heartbeatd/resource/systemd"
 )
@@ -27,7 +29,7 @@ func (h *twin) Examine(ctx context.Context, q host.Inquiry) (storage.Facts, erro
 			}
 		}
 		if q.Job.Disk != "" {
-			f.Disk, f.Mirror, f.Data = h.disk(q.Job.Disk), h.mirrorFacts(q.Job), h.dataFacts(q.Job)
+			f.Disk, f.Mirror, f.Data = h.disk(q.Job.Disk), h.mirrorFacts(q.Job), h.dataFacts(q.Job, q.Original)
 		}
 		return f, nil
 	})
@@ -51,6 +53,9 @@ func (n *Node) services(targets []storage.Target) []storage.ServiceFacts {
 			if n.Units[name].Enabled {
 				f.Enabled = append(f.Enabled, name)
 			}
+		}
+		if _, rest, found := strings.Cut(n.Files[path.Join(host.UnitDir, t.Unit+".d", storage.StandaloneDropIn)], "Wants=standalone-"); found {
+			f.Standalone = "standalone-" + strings.Fields(rest)[0]
 		}
 		if u.Program != "" {
 			f.Needs = []storage.Need{{Unit: t.Unit, Kind: storage.NeedsProgram, Name: u.Program}}
@@ -76,6 +81,7 @@ func (n *Node) disk(name string) (f storage.Disk) {
 	if d.FS != nil {
 		f.Signatures = append(f.Signatures, "ext4")
 		f.UUID, f.Mounts, f.LastMounted = d.FS.UUID, d.FS.Mounts, d.FS.LastMounted
+		f.MountTime, f.FileSystem = d.FS.MountTime, d.mirrorSize()-d.FS.Unused
 	}
 	f.Dirty = len(f.Signatures) > 0
 	return f
@@ -89,12 +95,15 @@ func (n *Node) mirrorFacts(job *storage.Job) storage.Mirror {
 	return f
 }
 
-func (n *Node) dataFacts(job *storage.Job) (f storage.Data) {
+func (n *Node) dataFacts(job *storage.Job, original bool) (f storage.Data) {
 	for _, dir := range job.Dirs() {
-		switch data := n.Dirs[dir]; {
+		hasVolume := original && slices.Contains(job.Former.MountPoints(), dir)
+		switch data, _ := n.dataAt(dir); {
 		case n.Mounts[dir] == job.Device():
 			f.Mirrored = true
-		case n.Mounts[dir] != "":
+		case n.Mounts[dir] == "" && hasVolume:
+			f.Unmounted = true
+		case n.Mounts[dir] != "" && !hasVolume:
 			f.Obstacles = append(f.Obstacles, dir+" is or contains the mount point of another file system")
 		case data != nil:
 			f.Retired, f.Files, f.Fingerprint = f.Retired || data.Stale, f.Files+len(data.Writes), n.fingerprint(job.Dirs())
@@ -153,8 +162,11 @@ func (h *twin) Locate(word string) storage.Target {
 }
 
 func (h *twin) Layout(word string) (l services.Layout) {
+	if dir := catalog.DescribeWord(word).GuestDir(); dir != "" {
+		return services.Layout{Data: []string{dir}}
+	}
 	u := h.Units[h.Locate(word).Unit]
-	if u == nil {
+	if u == nil || services.Find(word) != nil {
 		return services.StockLayout(word)
 	}
 	if u.DataDir != "" {

@@ -62,7 +62,7 @@ func (n *Node) addMirroredGroup(i int, name string) {
 	n.Files[path.Join(Dir, config.HaresourcesName)] += fmt.Sprintf("a drbddisk::%s Filesystem::%s::%s::ext4 192.0.2.%d/24 %s\n", resource, device, dir, 10+10*i, name)
 	n.Files[path.Join(Dir, config.ExtName)] += "group " + name + " drbddisk::" + resource + "\n"
 	n.Files["/etc/drbd.conf"] += fmt.Sprintf(pairResource, i, disk, 7788+i)
-	n.Disks[disk] = &Disk{Size: 1 << 30, FS: &Data{}, Generations: []int{0}}
+	n.Disks[disk] = &Disk{Size: 1 << 30, FS: &Data{UUID: name}, Generations: []int{0}}
 	n.Mirrors[resource] = &Mirror{Name: resource, Device: device, Disk: disk}
 	n.Dirs[dir] = &Data{Stale: true}
 	n.Units[name+".service"] = &Unit{DataDir: dir, Guard: []string{dir}}

@@ -39,8 +39,9 @@ type Node struct {
 	Upkeep
 	Readers
 
-	lockHolder  string
-	lastCommand string // This is the ID of the last RunCommand that has succeeded.
+	unitsWritten int64 // This is the Unix time of the last InstallUnits.
+	lockHolder   string
+	lastCommand  string // This is the ID of the last RunCommand that has succeeded.
 }
 
 // NewNode returns a blank machine.

@@ -1,9 +1,11 @@
 package hosttest
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
+	"time"
 
 	"example.org/classicha.git/heartbeatd/internal/admin/host"
 	"example.org/classicha.git/heartbeatd/internal/admin/storage"
@@ -55,12 +57,12 @@ func (n *Node) mount(device, dir string) error {
 		return fmt.Errorf("%s: %s cannot be mounted", n.Name, device)
 	}
 	n.Mounts[dir], d.FS.LastMounted = device, dir
-	d.FS.Mounts++
+	d.FS.Mounts, d.FS.MountTime = d.FS.Mounts+1, time.Now().Unix()
 	return nil
 }
 
 func (h *twin) Mount(ctx context.Context, fs host.FileSystem, dir string) error {
-	return h.do(ctx, "Mount", func() error { return h.mount(fs.Device, dir) })
+	return h.do(ctx, "Mount", func() error { return h.mount(cmp.Or(fs.Device, h.fstab()[dir]), dir) })
 }
 
 func (h *twin) Unmount(ctx context.Context, dir string) error {

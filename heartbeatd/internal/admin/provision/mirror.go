@@ -24,6 +24,7 @@ func (c *Cluster) takeDown(ctx context.Context, h host.Host) error {
 	return h.TakeDownMirror(ctx, c.Job.Resource())
 }
 
+// erase zeroes that many bytes.
 func (c *Cluster) erase(ctx context.Context, n int, size int64) error {
 	h := c.on(n)
 	err := c.takeDown(ctx, h)
@@ -106,6 +107,11 @@ func (c *Cluster) skipSync(ctx context.Context, h host.Host) error {
 
 // forceSource declares the disk of a host UpToDate.
 func (c *Cluster) forceSource(ctx context.Context, h host.Host) error {
+	if len(c.Job.Nodes) > 1 {
+		if err := c.awaitConnection(ctx); err != nil {
+			return err
+		}
+	}
 	if err := h.Promote(ctx, c.mirror(), host.Forced); err != nil {
 		return err
 	}

@@ -101,8 +101,14 @@ func (c *Cluster) performOn(ctx context.Context, s *storage.State, kind storage.
 
 	case storage.Erase:
 		return c.erase(ctx, n, s.Facts[n].Disk.Size)
+	case storage.Wipe:
+		return c.erase(ctx, n, 0)
+	case storage.Release:
+		return c.release(ctx)
+	case storage.ForceSource:
+		return c.forceSource(ctx, h)
 	case storage.CreateMetadata:
-		return c.createMetadata(ctx, n, s.MirrorSize())
+		return c.createMetadata(ctx, n, s.LogSize())
 	case storage.Connect:
 		return h.BringUpMirror(ctx, c.mirror())
 	case storage.SkipSync:

@@ -79,7 +79,9 @@ func (c *Cluster) Observe(ctx context.Context) ([]storage.Facts, error) {
 				first.Services[i].PrepareText = c.Session.Here.Layout(service.Word).PrepareText
 			}
 		}
-		first.Data.Demand, err = c.Session.Here.Demand(ctx, c.Job.Dirs())
+		if !c.Job.InPlace() {
+			first.Data.Demand, err = c.Session.Here.Demand(ctx, c.Job.Dirs())
+		}
 	}
 	return s.Facts, err
 }

@@ -90,7 +90,11 @@ func (c *Cluster) stop(ctx context.Context, n int) error {
 }
 
 func (c *Cluster) guardAndStop(ctx context.Context, h host.Host, list []storage.ServiceFacts, untilReboot bool) error {
-	if err := h.Guard(ctx, c.guards(c.Job.MountPoints(), untilReboot)); err != nil {
+	mounts := c.Job.MountPoints()
+	if untilReboot { // The original data may itself be on a mount point.
+		mounts = []string{storage.Scratch + ".never"}
+	}
+	if err := h.Guard(ctx, c.guards(mounts, untilReboot)); err != nil {
 		return err
 	}
 	for i, service := range slices.Backward(list) {
@@ -156,24 +160,31 @@ func (c *Cluster) Revert(ctx context.Context, s *storage.State) error {
 				return err
 			}
 		}
+		if len(c.Job.Former.MountPoints()) > 0 { // The plain directories never had the current data.
+			continue
+		}
+		if s.Progress.Stage >= storage.Claimed { // Otherwise a note is that of an earlier setup.
+			if err := c.on(n).Reopen(ctx, c.Job.Dirs()); err != nil {
+				return err
+			}
+		}
 		if err := c.on(n).Guard(ctx, c.guards(nil, false)); err != nil {
 			return err
 		}
 	}
-	return nil
+	if c.Job.Former == nil {
+		return nil
+	}
+	return c.restoreFormer(ctx)
 }
 
 func (c *Cluster) dropMirror(ctx context.Context, s *storage.State, n int) error {
 	h := c.on(n)
-	err := do(
+	return do(
 		func() error { return c.takeDown(ctx, h) },
 		func() error { return RemoveScrub(ctx, h, c.Job.Resource()) },
 		func() error { return h.RemoveConf(ctx, c.mirror()) },
-		func() error { return h.Reopen(ctx, c.Job.Dirs()) })
-	if err != nil || n >= len(s.Progress.Disks) || s.Progress.Disks[n] != s.Facts[n].Disk.ID || s.DiskContents(n) != "" {
-		return err
-	}
-	return h.WipeDisk(ctx, c.Job.Disk)
+		func() error { return c.dropDisk(ctx, s, n) })
 }
 
 // StartAlone enables and starts the services on the first node, without the cluster.

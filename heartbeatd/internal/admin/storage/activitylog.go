@@ -1,6 +1,10 @@
 package storage
 
-import "strings"
+import (
+	"strings"
+
+	"example.org/classicha.git/drbdd/metadata"
+)
 
 // The drbd.conf of hb_init sets al-extents to its maximum, because that file must not depend on the machine that writes
 // it. The size of the activity log then follows from the disk: DRBD limits al-extents to what the metadata has room
@@ -13,6 +17,8 @@ const (
 	// kernel's DRBD loses its place in any other ring when the transaction number wraps.
 	largeLog = "--al-stripes=1 --al-stripe-size-kB=512"
 )
+
+var largeRing = metadata.Ring{Stripes: 1, Stripe4k: 128} // This is largeLog.
 
 // MetadataOptions returns the options of drbdmeta for a mirror of that many bytes.
 func MetadataOptions(size int64) []string {

@@ -54,6 +54,7 @@ type Job struct {
 	Adds     bool     `json:",omitempty"` // The job adds a group to a running cluster.
 	TLS      bool     // the mirror is encrypted
 
+	Former   *Former  `json:",omitempty"`
 	Volume   int      `json:",omitempty"` // This is the number of an existing volume in its resource.
 	Provided []string `json:",omitempty"` // A node may lack these paths, because the cluster copies or mounts them.
 
@@ -226,12 +227,15 @@ type Disk struct {
 	// From the ext4 superblock, if there is one.
 	UUID, LastMounted string
 	Mounts            int
+	MountTime         int64 // This is the Unix time of the last mount.
+	FileSystem        int64 // This is its size.
 }
 
 // Data describes all data directories together.
 type Data struct {
 	Obstacles   []string // Each names a mount point, and why nothing can be mounted there.
 	Mirrored    bool     // the mirror is mounted there
+	Unmounted   bool     // A volume of Job.Former is not mounted.
 	Retired     bool     // it has the note that marks a stale copy
 	Files       int
 	Bytes       int64

@@ -61,7 +61,9 @@ func (s *State) Refusals() []Refusal {
 	for n := range s.Facts {
 		p.software(n)
 		p.network(n)
-		if s.Job.Disk != "" {
+		if s.Job.InPlace() && n == 0 {
+			p.keptDisk()
+		} else if s.Job.Disk != "" {
 			p.storage(n)
 		}
 		p.writable(n)
@@ -169,7 +171,9 @@ func (p *preflight) software(n int) {
 	}
 	installed := true
 	for i, s := range f.Services {
-		if s.Standalone != "" {
+		if s.Standalone != "" && n > 0 && p.Job.Adds {
+			p.refuse(n, "hb remove has left "+p.Job.Services[i].Word+" on this node, so it has the current data", "use --from="+p.Job.Nodes[n].Name)
+		} else if s.Standalone != "" && p.Job.Former == nil {
 			p.refuse(n, p.Job.Services[i].Word+" still gets its mounts and addresses from "+s.Standalone+", which hb remove has written",
 				fmt.Sprintf("stop the service, move its data from those mounts into plain directories, and run there: systemctl disable --now %s; grep -lF %[1]s /etc/systemd/system/*.d/standalone.conf | xargs rm", s.Standalone))
 		}
@@ -259,6 +263,7 @@ func (p *preflight) mountPoints(n int) {
 func (s *State) foreign(d *Disk) []string {
 	ours := d.UUID != "" && d.UUID == s.Progress.UUID
 	untouched := ours && d.Mounts <= 1 && (d.LastMounted == "" || d.LastMounted == Scratch) // The copy mounts it once.
+	untouched = untouched || s.isOldCopy(d)
 	return slices.DeleteFunc(slices.Clone(d.Signatures), func(sig string) bool { return sig == "drbd" || sig == "ext4" && untouched })
 }
 
@@ -267,7 +272,10 @@ const wrongWay = 16 << 20
 
 func (p *preflight) data() {
 	here, mount := &p.Facts[0].Data, p.Job.DirList()
-	if !p.needsCopy() {
+	if here.Unmounted && !p.Job.InPlace() {
+		p.refuse(0, "the volume with the data of "+mount+" is not mounted", "mount it again")
+	}
+	if !p.needsCopy() && !p.Job.InPlace() {
 		return
 	}
 	if here.Retired && p.Progress.Stage < Copied {
@@ -282,7 +290,7 @@ func (p *preflight) data() {
 	if len(p.Facts) == 1 {
 		return
 	}
-	if there := &p.Facts[1].Data; !there.Retired && (there.Bytes > here.Bytes+wrongWay || here.Files == 0 && there.Files > 0) {
+	if there := &p.Facts[1].Data; !there.Retired && !here.Unmounted && (there.Bytes > here.Bytes+wrongWay || here.Files == 0 && there.Files > 0) {
 		p.refuse(1, fmt.Sprintf("%s holds more data (%s) than on %s (%s), but the mirror would hide it", mount, there.size(), p.Job.Nodes[0].Name, here.size()),
 			"name the node that has the data (first for hb_init, with --from for hb add), or move the unwanted data away")
 	}
@@ -357,12 +365,17 @@ func (s *State) Losses() (list []string) {
 // DiskContents says what the disk of a node holds, apart from what this setup has put there. It returns "" for nothing.
 func (s *State) DiskContents(n int) string {
 	d := &s.Facts[n].Disk
+	if s.Job.InPlace() && n == 0 || s.isOldCopy(d) {
+		return ""
+	}
 	held := s.foreign(d)
 	if s.Progress.Stage < Claimed {
 		held = d.Signatures
 	}
 	where := fmt.Sprintf("%s on %s (%s)", s.Job.Disk, s.Job.Nodes[n].Name, wording.Size(d.Size))
 	switch {
+	case s.Job.InPlace() && d.UUID == s.Job.Former.UUID && d.UUID != "":
+		return where + " holds a copy of the data that was mounted after hb remove, and may have changes"
 	case len(held) > 0:
 		return where + " holds " + describe(held)
 	case d.Dirty && s.Progress.Stage < Claimed:

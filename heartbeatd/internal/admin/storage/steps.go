@@ -23,6 +23,9 @@ const (
 	TestConfig
 	TestWitness
 	Erase
+	Wipe // This is Erase for a disk that gets a full sync.
+	Release
+	ForceSource
 	CreateMetadata
 	Connect
 	SkipSync
@@ -46,6 +49,7 @@ var kindNames = map[Kind]string{
 	CreateMetadata: "create the DRBD metadata", Connect: "connect the mirror", SkipSync: "skip the initial sync",
 	AwaitSync: "wait until the mirror is in sync", Reopen: "unmark the original data", Format: "create the file system",
 	StopServices: "disable and stop the services", Copy: "copy the data", Demote: "unmount the mirror", Retire: "mark the original data as stale",
+	Wipe: "erase the peer's disk", Release: "unmount the former volume", ForceSource: "start the initial sync",
 	Pause: "stop the services", Unchanged: "check that the original data is unchanged",
 	Prepare: "prepare the services", Trust: "set up ssh",
 	Start: "start the cluster", AwaitOK: "wait until hb_mon reports OK", Check: "run hb_check",
@@ -142,8 +146,15 @@ func (s *State) Steps() []Step {
 
 // addition adds the steps after which the group can be put into the files of the running cluster.
 func (s *steps) addition() {
-	switch {
-	case s.Progress.Stage < Released:
+	switch begun := s.Progress.Stage >= Released; {
+	case s.Job.InPlace() && !begun:
+		s.mirrorInPlace()
+		s.record(Released)
+		return
+	case s.Job.InPlace():
+		s.connect()
+		return
+	case !begun:
 		s.prepareServices()
 		s.moveData()
 		s.record(Released)
@@ -151,7 +162,14 @@ func (s *steps) addition() {
 		s.connect()
 		s.add(AwaitSync, []int{0}, "")
 	}
+	s.release() // A change of the original can be noticed only while its volume is mounted.
+	if s.hasVolume() {
+		s.add(Retire, s.all(), "")
+	}
 }
+
+// hasVolume reports that the original data is on a volume of its own.
+func (s *State) hasVolume() bool { return len(s.Job.Former.MountPoints()) > 0 }
 
 func (s *steps) prepareServices() {
 	var texts []string
@@ -212,6 +230,9 @@ func (s *steps) moveData() {
 	s.add(StopServices, here, "")
 	if !s.Facts[0].Data.Mirrored {
 		s.add(Unchanged, here, "")
+	}
+	if s.hasVolume() {
+		return
 	}
 	s.add(Retire, all, "Leave the present contents of %s in place on %s, hidden by the mount and marked as stale.", s.Job.DirList(), s.names(all))
 }
@@ -278,12 +299,13 @@ func (s *State) needsErase() bool {
 }
 
 func (s *State) needsCopy() bool {
-	return s.Job.Disk != "" && s.Progress.Stage < Released &&
+	return s.Job.Disk != "" && s.Progress.Stage < Released && !s.Job.InPlace() &&
 		(s.Progress.Stage < Copied || s.needsErase() || s.originalChanged() || s.usesOriginal() || s.Facts[0].Disk.UUID != s.Progress.UUID)
 }
 
 func (s *State) originalChanged() bool {
-	return !s.Facts[0].Data.Mirrored && s.Facts[0].Data.Fingerprint != s.Progress.Original
+	d := &s.Facts[0].Data
+	return !d.Mirrored && !d.Unmounted && !s.Job.InPlace() && d.Fingerprint != s.Progress.Original
 }
 
 // usesOriginal reports that a service runs on the original data, which it may change when it stops.

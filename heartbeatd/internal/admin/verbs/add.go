@@ -3,7 +3,6 @@ package verbs
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -16,7 +15,6 @@ import (
 	"example.org/classicha.git/heartbeatd/internal/admin/provision"
 	"example.org/classicha.git/heartbeatd/internal/admin/run"
 	"example.org/classicha.git/heartbeatd/internal/admin/storage"
-	"example.org/classicha.git/heartbeatd/setup"
 	"example.org/classicha.git/internal/getopt"
 	"example.org/classicha.git/internal/redact"
 )
@@ -24,7 +22,7 @@ import (
 var addVerb = verb{
 	Name: "add", Operands: "SERVICE...", Summary: "add a service, its mirror and its virtual IP",
 	Details: `This verb makes a new group of the services, which start in the given order. Install them on all nodes first.
-The other groups keep running.
+A socket, timer or path unit that starts a service joins the group. The other groups keep running.
 
     hb add mariadb --disk=/dev/sdc --vip=192.0.2.20/24
 
@@ -38,6 +36,10 @@ it needs PRAGMA synchronous=EXTRA, or journal_mode=WAL with synchronous=FULL.
 The data and the service's configuration come from the only node on which the service runs, or else from the node on which you run the verb.
 If the peer then has more data, you must choose with --from. The chosen node becomes the preferred node.
 
+After "hb remove", name the same disk again. Its file system stays, and the peer's disk gets a full sync.
+The directories and the virtual IP default to the earlier ones. The peer's disk needs --overwrite if it was mounted since.
+Data on a volume from /etc/fstab is copied, unless DISK is that volume and has room for DRBD's metadata behind its ext4 file system.
+
 "hb add vm NAME" makes a group of a libvirt guest:
 
     hb add vm web --disk=/dev/sdc
@@ -46,13 +48,16 @@ It shuts the guest down, and copies its disks, definition, NVRAM and TPM state o
 It removes the definition from libvirt on all nodes, so that only the cluster can start the guest. The original files stay where they are.
 See VirtualMachine in haresources(5).
 
-After an interruption or a failure, repeat the command, or go back to the original data with "hb remove SERVICE".`,
+If the copy fails or the node reboots during it, the service starts again on its original data. After the copy, the unit hb-resume.service
+finishes an interrupted run. While the service stays down, the status is CRITICAL.
+Repeat the command, or go back to the original data with "hb remove SERVICE".`,
 	Options: getopt.Table{
 		{Name: "disk", Value: "DISK[:DIR,...]", Help: "mirror DISK and keep the data directories on it"},
 		{Name: "vip", Value: "IP/BITS", Help: "the virtual IP, optionally with /INTERFACE"},
 		{Name: "from", Value: "NODE", Help: "the node that has the data"},
 		{Name: "replication", Value: "NODE=IP", Help: "a node's address for the mirror\n(default: that of the first mirror)"},
 		{Name: "overwrite", Value: "DISK", Help: "erase DISK although it is not empty"},
+		{Name: "resume", Help: "only finish an addition that was interrupted"},
 	},
 	Run: func(ctx context.Context, c *call) error { return c.add(ctx) },
 }
@@ -68,6 +73,16 @@ type addition struct {
 	Secret   string
 
 	Autostart bool `json:",omitempty"` // libvirt started the guest at boot.
+
+	finished bool // This process has removed the record.
+}
+
+// guest returns the name of a guest that comes from libvirt, or "". After hb remove, its resource script runs a guest.
+func (a *addition) guest() string {
+	if a.Job.Former != nil && len(a.Job.Former.Files) > 0 {
+		return ""
+	}
+	return guestName(a.service())
 }
 
 func (a *addition) has(service string) bool {
@@ -133,48 +148,96 @@ func (c *call) add(ctx context.Context) error {
 	switch err := cmp.Or(c.requireEveryNode(), err); {
 	case err != nil:
 		return err
+	case c.has("resume") && (!old.has(c.Args[0]) || old.Job.Nodes[0].Name != c.Local):
+		return c.endResume(ctx, "No addition is to be finished.", c.Here.DisarmResume)
 	case leaving.committed():
 		return leaving.unfinished()
 	case old.Job != nil && !old.has(c.Args[0]):
 		return old.unfinished()
 	}
-	if source, err := c.dataSource(ctx, &old); err != nil {
+	source, err := c.dataSource(ctx, &old)
+	if err != nil {
 		return err
-	} else if source != c.Local {
+	}
+	if source != c.Local {
 		return c.addOn(ctx, source)
 	}
-	files, conf, err := c.configuration(ctx)
+	return c.addHere(ctx, &old)
+}
+
+// addHere is the verb on the node that has the data.
+func (c *call) addHere(ctx context.Context, old *addition) error {
+	current, conf, err := c.configuration(ctx)
 	if err != nil {
 		return err
 	}
 	v, err := c.status(ctx)
-	mirrors, drbdErr := files.DRBD(c.Env(), c.Local)
+	mirrors, drbdErr := current.DRBD(c.Env(), c.Local)
 	if err := cmp.Or(err, drbdErr, refuseMaintenance(v)); err != nil {
 		return err
 	}
 	request := groupRequest{Nodes: c.Reached(), Services: c.Args, Disk: c.value("disk"), VIP: c.value("vip"), Replication: c.options["replication"],
 		Layout: c.Here.Layout}
-	if g, err := request.existing(conf, mirrors); err != nil {
+	g, err := request.existing(conf, mirrors)
+	if err != nil {
 		return err
-	} else if g != nil {
+	}
+	if g != nil {
 		c.Printf("%s is already in group %s.", redact.Word(c.Args[0]), redact.Word(g.Label()))
 		if old.Job == nil {
 			return nil
 		}
-		return c.conclude(ctx, c.Do(ctx, []run.Step{c.finishAddition(&old)}))
+		return c.conclude(ctx, c.Do(ctx, c.finishAddition(old)))
 	}
-	answers, err := request.answers(mirrors, &old)
+	a, err := c.newAdding(ctx, request, old, conf, mirrors)
 	if err != nil {
 		return err
+	}
+	c.Printf("Examining the nodes...")
+	if a.state.Facts, err = a.nodes.Observe(ctx); err != nil {
+		return err
+	}
+	if c.has("resume") && runsService(a.state.Facts[0]) {
+		return c.endResume(ctx, "The service has been started again, so it is not stopped a second time.", c.Here.DisarmResume)
+	}
+	if err := a.check(ctx, current); err != nil {
+		return err
+	}
+	return c.conclude(ctx, a.carryOut(ctx))
+}
+
+// newAdding turns the request into a job.
+func (c *call) newAdding(ctx context.Context, request groupRequest, old *addition, conf *config.Config, mirrors *drbd.Config) (_ *adding, err error) {
+	var former *storage.Former
+	if old.Job != nil {
+		former = old.Job.Former
+	} else if former, err = c.findFormer(ctx, &request); err != nil {
+		return nil, err
+	}
+	answers, err := request.answers(mirrors, old)
+	if err != nil {
+		return nil, err
 	}
 	if err := overlap(conf, answers); err != nil {
-		return err
+		return nil, err
 	}
-	next := &addition{Job: answers.Job(), Progress: old.Progress, VIP: answers.Address, Secret: answers.Secret, Autostart: old.Autostart}
-	next.Job.Adds = true
-	guest, err := c.adoptGuest(ctx, next, old.Job != nil, conf)
-	if err != nil {
-		return err
+	job := answers.Job()
+	job.Adds, job.Former, job.Provided = true, former, append(job.Provided, storage.Provided(conf)...)
+	if former != nil {
+		if err := former.Fits(job); err != nil {
+			return nil, err
+		}
+	}
+	record := &addition{Job: job, Progress: old.Progress, VIP: answers.Address, Secret: answers.Secret, Autostart: old.Autostart}
+	a := &adding{call: c, record: record, nodes: c.setupCluster(job), state: &storage.State{Job: job, Progress: old.Progress},
+		texts: append(answers.Addition(conf), guestMonitor(record.service(), conf)...)}
+	if guestName(record.service()) != "" || slices.ContainsFunc(job.Services, func(s storage.Service) bool { return c.Here.Layout(s.Word).NeedsRelease2() }) {
+		if err := c.requireNewSettings(ctx); err != nil {
+			return nil, err
+		}
+	}
+	if a.guest, err = c.adoptGuest(ctx, record, old.Job != nil, conf); err != nil {
+		return nil, err
 	}
 	for _, text := range answers.Unknowns() {
 		c.Printf("Warning: %s", redact.Text(text))
@@ -182,66 +245,45 @@ func (c *call) add(ctx context.Context) error {
 	if dirs := answers.DataDir(); answers.Disk == "" && dirs != "" {
 		c.Printf("Warning: without --disk, each node has its own data in %s.", dirs)
 	}
-	return c.conclude(ctx, c.addGroup(ctx, next, guest, files, append(answers.Addition(conf), guest.monitor(conf)...)))
+	return a, nil
 }
 
-// addGroup examines the nodes and carries out the steps that remain. texts are to be appended to the files. guest may be nil.
-func (c *call) addGroup(ctx context.Context, a *addition, guest *guestAddition, files files.Set, texts []setup.File) (err error) {
-	next, resource, err := withAddition(files, c.Env(), texts)
+// check returns all that can be known to fail before the first step, and shows what the plan does not say.
+func (a *adding) check(ctx context.Context, current files.Set) error {
+	s, disk := a.state, a.record.Job.Disk
+	next, resource, err := withAddition(current, a.Env(), a.texts)
 	if err != nil {
 		return err
 	}
-	nodes, s := c.setupCluster(a.Job), &storage.State{Job: a.Job, Progress: a.Progress}
-	c.Printf("Examining the nodes...")
-	if s.Facts, err = nodes.Observe(ctx); err != nil {
+	a.nodes.DRBDConf = resource
+	if err := doubtSource(s); err != nil && !a.has("from") && s.Progress.UUID == "" {
 		return err
 	}
-	if err := doubtSource(s); err != nil && !c.has("from") && a.Progress.UUID == "" {
+	s.Facts[0].Foreseen = a.newFailures(next)
+	if err := storage.Refuse(append(a.guest.examine(ctx, s), s.Refusals()...)); err != nil {
 		return err
 	}
-	s.Facts[0].Foreseen = c.newFailures(next)
-	if err := storage.Refuse(append(guest.examine(ctx, s), s.Refusals()...)); err != nil {
+	if next, err = a.withSettings(current, next); err != nil {
 		return err
 	}
-	if next, err = c.withSettings(files, next); err != nil {
+	if _, err := change.Prepare(ctx, a.Session, next, a.record.changeOptions()); err != nil {
 		return err
 	}
-	change.Show(c.Session, files, next)
-	for _, note := range slices.Concat(s.Notes(), a.Job.Hints()) {
-		c.Printf("Note: %s", note)
+	change.Show(a.Session, current, next)
+	for _, note := range slices.Concat(s.Notes(), s.Job.Hints()) {
+		a.Printf("Note: %s", note)
 	}
 	for _, loss := range s.Losses() {
-		c.Printf("DATA LOSS: %s, which would be erased.", loss)
+		a.Printf("DATA LOSS: %s, which would be erased.", loss)
 	}
-	if len(s.Losses()) > 0 && !slices.Contains(c.options["overwrite"], a.Job.Disk) {
-		return fmt.Errorf("%s is not empty, and nothing was changed; choose another disk, or add --overwrite=%[1]s to erase it on %s", a.Job.Disk, change.List(c.Nodes))
+	erased := a.Nodes
+	if s.Job.InPlace() {
+		erased = a.Reached()[1:]
 	}
-	begun := false
-	nodes.DRBDConf, nodes.Save = resource, func(p storage.Progress) error {
-		a.Progress, begun = p, true
-		return c.Remember(ctx, additionRecord, a)
+	if len(s.Losses()) > 0 && !slices.Contains(a.options["overwrite"], disk) {
+		return fmt.Errorf("%s is not empty, and nothing was changed; choose another disk, or add --overwrite=%[1]s to erase it on %s", disk, change.List(erased))
 	}
-	apply := run.Step{Text: "Apply the new files on " + change.List(c.Nodes) + ", which starts the group.", Run: func(ctx context.Context) error {
-		if err := cmp.Or(nodes.Save(s.Progress), nodes.HandOver(ctx)); err != nil {
-			return err
-		}
-		// The copy may have taken hours, in which the operator may have edited the files.
-		files, err := change.Current(ctx, c.Session)
-		if err != nil {
-			return err
-		}
-		next, _, err := withAddition(files, c.Env(), texts)
-		if err != nil {
-			return err
-		}
-		_, remove := a.commands()
-		return change.Apply(ctx, c.Session, next, change.Options{KeepWarnings: true, Inverse: `use "` + remove + `"`})
-	}}
-	err = c.Do(ctx, append(setupSteps(nodes, s, guest), apply, c.finishAddition(a)))
-	if err != nil && begun {
-		return errors.Join(err, fmt.Errorf("the service may be stopped, but no data is lost. %w", a.unfinished()))
-	}
-	return err
+	return nil
 }
 
 // newFailures returns what hb_check would fail on with the new files, and does not fail on now.
@@ -252,89 +294,4 @@ func (c *call) newFailures(next files.Set) []storage.Refusal {
 	}
 	known := c.Here.Foresee(nil)
 	return slices.DeleteFunc(found, func(r storage.Refusal) bool { return slices.Contains(known, r) })
-}
-
-// setupSteps stores the progress before the first step.
-func setupSteps(nodes *provision.Cluster, s *storage.State, guest *guestAddition) []run.Step {
-	list := append([]storage.Step{{Kind: storage.Record, Stage: s.Progress.Stage}}, s.Steps()...)
-	if guest == nil {
-		return provision.Steps(list, func(ctx context.Context, step storage.Step) error { return nodes.Perform(ctx, s, step) })
-	}
-	own := func(step storage.Step) run.Step {
-		return guest.replace(step.Kind, s, run.Step{Text: step.Text, Run: func(ctx context.Context) error { return nodes.Perform(ctx, s, step) }})
-	}
-	for i, step := range list {
-		list[i].Text = own(step).Text
-	}
-	return provision.Steps(list, func(ctx context.Context, step storage.Step) error { return own(step).Run(ctx) })
-}
-
-func (c *call) finishAddition(a *addition) run.Step {
-	return run.Step{Text: "Wait until " + redact.Word(a.service()) + " is healthy.", Run: func(ctx context.Context) error {
-		v, err := c.status(ctx)
-		if err != nil {
-			return err
-		}
-		i, err := findGroup(v.Groups, redact.Word(a.service()))
-		if err != nil {
-			return err
-		}
-		if err := c.awaitGroup(v.Node, v.Groups[i], "is healthy", isHealthy).Run(ctx); err != nil {
-			return err
-		}
-		if a.Job.Disk != "" { // The unit takes the cluster's first mirror down at a shutdown.
-			if err := c.changeEach(ctx, c.Reached(), func(string) string { return "systemctl start --no-block drbd" }); err != nil {
-				return err
-			}
-		}
-		return c.Remember(ctx, additionRecord, nil)
-	}}
-}
-
-// changeEach runs a script on the nodes in their order, and stops at the first failure.
-func (c *call) changeEach(ctx context.Context, nodes []string, script func(node string) string) error {
-	for _, node := range nodes {
-		if _, err := c.Change(ctx, node, script(node)); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// abandonAddition is hb remove for a service that has not reached the configuration.
-func (c *call) abandonAddition(ctx context.Context, a *addition) error {
-	nodes, source := c.setupCluster(a.Job), a.Job.Nodes[0].Name
-	s, err := nodes.Examine(ctx)
-	if err != nil {
-		return err
-	}
-	s.Progress = a.Progress
-	add, _ := a.commands()
-	for n, f := range s.Facts {
-		if a.Job.Disk != "" && a.Progress.Stage >= storage.Released && (f.Disk.Size == 0 || s.DiskContents(n) != "") && !c.has("revert") {
-			return fmt.Errorf("the cluster has tried to start %s on the mirror, so %s may have newer data than the original.\n"+
-				`To keep that data, finish %q. To go back to the original data, add --revert`, redact.Word(a.service()), a.Job.Disk, add)
-		}
-	}
-	return c.Do(ctx, []run.Step{{
-		Text: fmt.Sprintf(`Give up %q, and enable and start the service on %s with its original data.`, add, source),
-		Run: func(ctx context.Context) error {
-			a.Progress.Stage = min(a.Progress.Stage, storage.Claimed) // The mirror must no longer count as the current copy.
-			if err := c.Remember(ctx, additionRecord, a); err != nil {
-				return err
-			}
-			if err := nodes.Revert(ctx, s); err != nil {
-				return err
-			}
-			if name := guestName(a.service()); name != "" { // libvirt starts it again, and not the resource script.
-				err = c.libvirt(source).Reinstate(ctx, name, a.Autostart)
-			} else {
-				err = nodes.StartAlone(ctx, s)
-			}
-			if err != nil {
-				return err
-			}
-			return c.Remember(ctx, additionRecord, nil)
-		},
-	}})
 }

@@ -45,7 +45,12 @@ func (c *call) dataSource(ctx context.Context, old *addition) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return a.Nodes[max(slices.IndexFunc(s.Facts, runsService), 0)].Name, nil
+	return a.Nodes[max(slices.IndexFunc(s.Facts, runsService), slices.IndexFunc(s.Facts, keptService), 0)].Name, nil
+}
+
+// keptService reports that hb remove has left the service on a node.
+func keptService(f storage.Facts) bool {
+	return slices.ContainsFunc(f.Services, func(s storage.ServiceFacts) bool { return s.Standalone != "" })
 }
 
 func runsService(f storage.Facts) bool {

@@ -9,7 +9,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/internal/admin/change"
-	"example.org/classicha.git/heartbeatd/internal/admin/run"
+	"example.org/classicha.git/heartbeatd/internal/admin/host"
 	"example.org/classicha.git/heartbeatd/internal/admin/storage"
 	"example.org/classicha.git/heartbeatd/internal/agents/vm"
 	"example.org/classicha.git/heartbeatd/internal/catalog"
@@ -46,20 +46,11 @@ func (c *call) readGuestOperands() error {
 	return nil
 }
 
-func (c *call) libvirt(node string) vm.Node {
-	if node == c.Local {
-		return vm.Local(node)
-	}
-	return vm.Node{Name: node, Run: func(ctx context.Context, words ...string) (string, error) {
-		return c.Run(ctx, node, run.Command(words...))
-	}}
-}
-
 // guestSource returns the node on which a guest runs, or else the only one that has it.
 func (c *call) guestSource(ctx context.Context, name string) (string, error) {
 	var having []string
 	for _, node := range c.Reached() {
-		if known, active, err := c.libvirt(node).Has(ctx, name); err != nil || active {
+		if known, active, err := c.On(node).HasGuest(ctx, name); err != nil || active {
 			return node, err
 		} else if known {
 			having = append(having, node)
@@ -73,25 +64,25 @@ func (c *call) guestSource(ctx context.Context, name string) (string, error) {
 
 // guestAddition is the part of an addition that is special for a guest. A nil one stands for any other service.
 type guestAddition struct {
-	*vm.Adoption
-	c    *call
-	name string
+	*host.Adoption
+	c      *call
+	name   string
+	paused bool // This process has shut the guest down, and libvirt still has it.
 }
 
 func (c *call) adoptGuest(ctx context.Context, a *addition, resume bool, conf *config.Config) (*guestAddition, error) {
-	name := guestName(a.service())
+	name := a.guest()
 	switch {
 	case name == "":
 		return nil, nil
 	case a.Job.Mount != vm.Dir(name) || len(a.Job.Services) > 1:
 		return nil, usageError(`a guest needs a mirror of its own; name an empty disk without a directory, as in "hb add vm %s --disk=/dev/sdc"`, name)
 	}
-	adoption, err := c.libvirt(c.Local).Adopt(ctx, name, resume)
-	for _, peer := range c.Reached()[1:] {
-		if err == nil {
-			err = adoption.CheckPeer(ctx, c.libvirt(peer))
-		}
+	var peers []host.Host
+	for _, node := range c.Reached()[1:] {
+		peers = append(peers, c.On(node))
 	}
+	adoption, err := c.Here.AdoptGuest(ctx, name, resume, peers)
 	if err != nil {
 		return nil, err
 	}
@@ -103,15 +94,15 @@ func (c *call) adoptGuest(ctx context.Context, a *addition, resume bool, conf *c
 	if !conf.GroupsMoveAlone() {
 		c.Printf(`Note: add "failover per-group" to haext.cf, so that each guest can move by itself.`)
 	}
-	return &guestAddition{adoption, c, name}, nil
+	return &guestAddition{Adoption: adoption, c: c, name: name}, nil
 }
 
-// monitor returns a line for haext.cf, unless "monitor all" covers the guest.
-func (g *guestAddition) monitor(conf *config.Config) []setup.File {
-	if g == nil || slices.ContainsFunc(conf.Ext.Monitors, func(l config.MonitorLine) bool { return l.All() }) {
+// guestMonitor returns a line for haext.cf, unless "monitor all" covers the guest.
+func guestMonitor(word string, conf *config.Config) []setup.File {
+	if guestName(word) == "" || slices.ContainsFunc(conf.Ext.Monitors, func(l config.MonitorLine) bool { return l.All() }) {
 		return nil
 	}
-	return []setup.File{{Name: config.ExtName, Text: "monitor " + guestWord(g.name) + "\n"}}
+	return []setup.File{{Name: config.ExtName, Text: "monitor " + word + "\n"}}
 }
 
 // examine completes the facts, which describe only the empty mount point, and returns why the guest could not fail over.
@@ -123,15 +114,11 @@ func (g *guestAddition) examine(ctx context.Context, s *storage.State) (list []s
 	if data.Files > 0 {
 		list = append(list, storage.Refusal{Problem: s.Job.Mount + " is not empty, and the mirror would hide its files", Remedy: "move them elsewhere, and correct the guest's definition if it uses them"})
 	}
-	data.Demand.Bytes += g.Bytes + g.Memory()
+	data.Demand.Bytes += g.Bytes + g.Memory
 	if g.Defined { // The guest may have run since an earlier attempt has copied it.
 		s.Progress.Original = "unknown"
 	}
-	problems := g.Problems(ctx)
-	for _, node := range g.c.Reached() {
-		problems = append(problems, g.Lacks(ctx, g.c.libvirt(node), 0)...)
-	}
-	for _, p := range problems {
+	for _, p := range g.Problems(ctx) {
 		if p.Severity == vm.Risk {
 			g.c.Printf("Warning: %v.", p)
 		} else {
@@ -141,32 +128,62 @@ func (g *guestAddition) examine(ctx context.Context, s *storage.State) (list []s
 	return list
 }
 
-// replace returns the step that a guest needs in place of the usual one.
-func (g *guestAddition) replace(kind storage.Kind, s *storage.State, usual run.Step) run.Step {
-	switch kind {
-	case storage.StopServices, storage.Unchanged:
-		usual.Run = func(context.Context) error { return nil }
-	case storage.Pause:
-		text := fmt.Sprintf("SHUT DOWN guest %s, and remove it from libvirt on %s, which ends its autostart. It is down until the cluster has started it.", g.name, change.List(g.c.Reached()))
-		return run.Step{Text: text, Run: func(ctx context.Context) error {
-			for _, node := range g.c.Reached() {
-				if err := g.c.libvirt(node).Retire(ctx, g.name); err != nil {
-					return err
-				}
-			}
-			return nil
-		}}
-	case storage.Copy:
-		text := fmt.Sprintf("Copy the guest's definition, TPM state and files (%s, %s) onto the mirror, and verify the copy.", strings.Join(g.Files(), ", "), wording.Size(g.Bytes))
-		return run.Step{Text: text, Run: func(ctx context.Context) error {
-			s.Progress.Original = s.Facts[0].Data.Fingerprint
-			if _, err := g.c.Change(ctx, g.c.Local, run.Command("mkdir", "-p", storage.Scratch)+run.Command("mount", "-t", "ext4", s.Job.Device(), storage.Scratch)); err != nil {
-				return err
-			}
-			return g.Copy(ctx, storage.Scratch)
-		}}
-	case storage.Retire:
-		usual.Text = "Create the mount point " + s.Job.Mount + ". The original files stay; delete them when the guest works."
+// describe replaces the texts of the steps.
+func (g *guestAddition) describe(steps []storage.Step, job *storage.Job) {
+	if g == nil {
+		return
 	}
-	return usual
+	for i, step := range steps {
+		switch step.Kind {
+		case storage.Pause:
+			steps[i].Text = fmt.Sprintf("SHUT DOWN guest %s, and remove it from libvirt on %s, which ends its autostart. It is down until the cluster has started it.", g.name, change.List(g.c.Reached()))
+		case storage.Copy:
+			steps[i].Text = fmt.Sprintf("Copy the guest's definition, TPM state and files (%s, %s) onto the mirror, and verify the copy.", strings.Join(g.Files, ", "), wording.Size(g.Bytes))
+		case storage.Retire:
+			steps[i].Text = "Create the mount point " + job.Mount + ". The original files stay; delete them when the guest works."
+		}
+	}
+}
+
+// perform reports whether a guest needs its own step, and carries that out. The local libvirt keeps the guest until the
+// copy is complete, so that it starts again after a power cut.
+func (g *guestAddition) perform(ctx context.Context, kind storage.Kind, s *storage.State) (own bool, err error) {
+	if g == nil {
+		return false, nil
+	}
+	here := g.c.Here
+	switch kind {
+	case storage.Pause:
+		for _, peer := range g.c.Reached()[1:] {
+			if err := g.c.On(peer).RetireGuest(ctx, g.name); err != nil {
+				return true, err
+			}
+		}
+		if _, g.paused, err = here.HasGuest(ctx, g.name); err != nil {
+			return true, err
+		}
+		return true, here.ShutDownGuest(ctx, g.name)
+	case storage.Copy:
+		s.Progress.Original = s.Facts[0].Data.Fingerprint
+		if err := here.Mount(ctx, host.FileSystem{Device: s.Job.Device()}, storage.Scratch); err != nil {
+			return true, err
+		}
+		return true, g.Copy(ctx)
+	case storage.StopServices:
+		if err := g.Unchanged(ctx); err != nil {
+			return true, err
+		}
+		g.paused = false
+		return true, here.RetireGuest(ctx, g.name)
+	}
+	return kind == storage.Unchanged, nil
+}
+
+// resume is provision.Cluster.Resume for a guest.
+func (g *guestAddition) resume(ctx context.Context) (bool, error) {
+	if !g.paused {
+		return false, nil
+	}
+	err := g.c.Here.ReinstateGuest(ctx, g.name, g.Autostart)
+	return err == nil, err
 }

@@ -32,7 +32,7 @@ func TestEveryMonitorOfAGuestHasKill(t *testing.T) {
 	files := filesWithOneGroup()
 	files["haresources"], files["haext.cf"] = "a "+guestWord("web")+"\n", ""
 	conf, _ := parseGroupFiles(t, files)
-	files, _, _ = withAddition(files, plainEnv, (&guestAddition{name: "web"}).monitor(conf))
+	files, _, _ = withAddition(files, plainEnv, guestMonitor(guestWord("web"), conf))
 	files["haext.cf"] += "monitor VirtualMachine tcp:192.0.2.50:80\n"
 	conf, _ = parseGroupFiles(t, files)
 	if len(conf.Monitors) != 2 || conf.Monitors[0].Rule.Kill == 0 || conf.Monitors[1].Rule.Kill == 0 {

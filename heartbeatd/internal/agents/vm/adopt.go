@@ -48,6 +48,7 @@ type Adoption struct {
 	Autostart bool  // libvirt starts the guest at boot.
 	Bytes     int64 // This is the size of the copies.
 	copies    []fileCopy
+	stamp     string // This was the state of the files when Copy began.
 }
 
 // fileCopy is one file of the guest's directory.
@@ -218,8 +219,8 @@ func (a *Adoption) Files() (list []string) {
 // shutdownLimit is how long "hb add vm" waits for a guest.
 const shutdownLimit = 5 * time.Minute
 
-// Retire shuts a guest down and removes its definition from libvirt. It never destroys the guest.
-func (n Node) Retire(ctx context.Context, name string) error {
+// ShutDown never destroys the guest.
+func (n Node) ShutDown(ctx context.Context, name string) error {
 	d, err := n.find(ctx, name)
 	if err != nil || d.uuid == "" {
 		return err
@@ -227,7 +228,47 @@ func (n Node) Retire(ctx context.Context, name string) error {
 	if d = n.shutDown(ctx, name, d, shutdownLimit); d.active() {
 		return fmt.Errorf("guest %s has not shut down, and is %s; shut it down yourself", name, d.state)
 	}
+	return nil
+}
+
+// Retire shuts a guest down and removes its definition from libvirt.
+func (n Node) Retire(ctx context.Context, name string) error {
+	if err := n.ShutDown(ctx, name); err != nil {
+		return err
+	}
+	d, err := n.find(ctx, name)
+	if err != nil || d.uuid == "" {
+		return err
+	}
 	return n.undefine(ctx, d.uuid, originalFile(name))
+}
+
+// currentStamp changes with each write to the original files. A block device has no time of its last write, but the
+// kernel counts the sectors.
+func (a *Adoption) currentStamp() (stamp string) {
+	const sectorsWritten = 6
+	for _, c := range a.copies {
+		var st unix.Stat_t
+		if err := unix.Stat(c.from, &st); err != nil || st.Mode&unix.S_IFMT != unix.S_IFBLK {
+			stamp += fmt.Sprintln(st.Size, st.Mtim)
+			continue
+		}
+		device := uint64(st.Rdev) //nolint:unconvert // Its type depends on the architecture.
+		counters, _ := os.ReadFile(fmt.Sprintf("/sys/dev/block/%d:%d/stat", unix.Major(device), unix.Minor(device)))
+		if fields := strings.Fields(string(counters)); len(fields) > sectorsWritten {
+			stamp += fields[sectorsWritten] + "\n"
+		}
+	}
+	return stamp
+}
+
+// Unchanged fails if the guest has been started since Copy began.
+func (a *Adoption) Unchanged(ctx context.Context) error {
+	d, err := a.holder.find(ctx, a.def.name)
+	if err == nil && (d.active() || a.stamp != "" && a.stamp != a.currentStamp()) {
+		return fmt.Errorf("guest %s has been started since the copy began, so the copy is stale", a.def.name)
+	}
+	return err
 }
 
 // Reinstate undoes Retire, and starts the guest on its original files.
@@ -247,7 +288,7 @@ func (n Node) Reinstate(ctx context.Context, name string, autostart bool) error 
 	return err
 }
 
-// Copy fills the new file system at target with the files of the retired guest, and verifies them.
+// Copy fills the new file system at target with the files of the stopped guest, and verifies them.
 func (a *Adoption) Copy(ctx context.Context, target string) error {
 	run := func(commands ...[]string) error {
 		for _, words := range commands {
@@ -257,6 +298,10 @@ func (a *Adoption) Copy(ctx context.Context, target string) error {
 		}
 		return nil
 	}
+	for _, c := range a.copies { // Writes that are still cached would change the stamp.
+		_ = run([]string{"sync", c.from}) // A read-only medium refuses that.
+	}
+	a.stamp = a.currentStamp()
 	for _, c := range a.copies {
 		to := filepath.Join(target, c.name)
 		write, verify := [][]string{{"cp", "--sparse=always", c.from, to}}, []string{"cmp", c.from, to}

@@ -50,6 +50,18 @@ func Addresses() []Spelling {
 		Spelling{Name: "bare", Word: "192.0.2.10/24/eth0"}, Spelling{Name: "script", Word: "IPaddr2::192.0.2.10/24/eth0:web"})
 }
 
+// Service is one way to write a unit.
+type Service struct{ Word, Unit string }
+
+// Services returns the ways to write a plain unit, an instance of a template, and a unit of another kind.
+func Services() []Service {
+	return []Service{
+		{"mailer", "mailer.service"}, {"mailer.service", "mailer.service"}, {"Mailer", "mailer.service"},
+		{"worker@a", "worker@a.service"}, {"worker::a", "worker@a.service"}, {"worker@::a", "worker@a.service"},
+		{"worker::a/b", "worker@a-b.service"}, {"app.socket::a", "app@a.socket"},
+	}
+}
+
 func agent(name string, params ...string) []Spelling {
 	each := func(format string) (text string) {
 		for pair := range slices.Chunk(params, 2) {

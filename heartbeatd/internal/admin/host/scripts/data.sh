@@ -28,7 +28,8 @@ format() {
 # mount_on DEVICE DIRECTORY TYPE
 mount_on() {
 	mkdir -p "$2"
-	mountpoint -q "$2" || mount -t "$3" "$1" "$2"
+	if mountpoint -q "$2"; then return; fi
+	if [ -n "$1" ]; then mount -t "$3" "$1" "$2"; else mount "$2"; fi
 }
 
 unmount() { ! mountpoint -q "$1" || umount "$1"; }

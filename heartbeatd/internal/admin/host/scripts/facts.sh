@@ -149,7 +149,7 @@ fingerprint() { fact fingerprint "$(find "$1" -xdev -mindepth 1 ! -name "$note" 
 # writers prints the PIDs of the processes that have a file in a directory open.
 writers() { find /proc/[0-9]*/fd -maxdepth 1 -lname "$1/*" 2>/dev/null | cut -d/ -f3 | sort -un; }
 
-# mount_point DIRECTORY DEVICE: sets $content to "mirror" or "own" if the directory has data.
+# mount_point DIRECTORY DEVICE HAS-VOLUME: sets $content to "mirror" or "own" if the directory has data.
 mount_point() {
 	content=
 	if awk -v d="$2" -v m="$1" '$1 == d && $2 == m { found = 1 } END { exit !found }' /proc/mounts; then
@@ -158,16 +158,18 @@ mount_point() {
 		fact obstacle "$1 leads through a symbolic link to $(readlink -m "$1")"
 	elif [ -e "$1" ] && [ ! -d "$1" ]; then
 		fact obstacle "$1 is not a directory"
-	elif { cat /proc/mounts; grep -sv '^[[:space:]]*#' /etc/fstab; } | awk -v m="$1" '$2 == m || index($2, m "/") == 1 { found = 1 } END { exit !found }'; then
+	elif { cat /proc/mounts; grep -sv '^[[:space:]]*#' /etc/fstab; } | awk -v m="$1" -v v="$3" '$2 == m && v != "true" || index($2, m "/") == 1 { found = 1 } END { exit !found }'; then
 		fact obstacle "$1 is or contains the mount point of another file system"
+	elif [ "$3" = true ] && ! mountpoint -q "$1"; then
+		fact data-unmounted
 	elif [ -d "$1" ]; then
 		content=own
 	fi
 }
 
-# data DIRECTORY DEVICE
+# data DIRECTORY DEVICE HAS-VOLUME
 data() {
-	mount_point "$1" "$2"
+	mount_point "$@"
 	[ "$content" != mirror ] || fact data-mirrored
 	[ "$content" = own ] || return 0
 	[ ! -e "$1/$note" ] || fact data-retired

@@ -43,6 +43,13 @@ run_script() {
 	"$@" >"$output" 2>&1 || fail "${1##*/} has failed with exit code $?: $(cat "$output")"
 }
 
+# end_unit DIRECTORY UNIT
+end_unit() {
+	[ -e "$1/$2" ] || return 0
+	systemctl -q disable -- "$2"
+	systemctl stop -- "$2"
+}
+
 # prepare_service RESOURCE
 prepare_service() { PATH=$PATH:/usr/libexec/heartbeat:/usr/local/libexec/heartbeat heartbeatd hb_service prepare "$1"; }
 
@@ -86,10 +93,10 @@ guard() {
 	[ -d "$runtime" ] && [ "$(systemctl show -p LoadState --value -- "$unit")" != not-found ] || return 0
 	for name in $templates "$(systemctl show -p Id --value -- "$unit")"; do
 		if [ "$until_reboot" = true ]; then
-			write_guard "$runtime/$name.d/$drop_in" "$@"
+			write_guard "$runtime/$name.d/paused-$drop_in" "$@"
 		else
 			write_guard "$persistent/$name.d/$drop_in" "$@"
-			remove_guard "$runtime/$name.d/$drop_in"
+			remove_guard "$runtime/$name.d/paused-$drop_in"
 		fi
 	done
 	[ -z "$dry_run" ] || return 0
