@@ -42,7 +42,11 @@ func TestLife(t *testing.T) {
 		l.authorize("serv-b", "serv-a")
 		l.hb("serv-b", "node add serv-a")
 	})
+	l.step("another virtual IP", l.changeAddress, "mariadb")
 	l.step("MariaDB leaves", func() { l.hb("serv-b", "remove mariadb --keep=serv-a") }, "mariadb")
+	l.step("MariaDB returns", func() { l.hb("serv-a", "add mariadb --disk=/dev/sdc") }, "mariadb")
+	l.step("the witness leaves", func() { l.hb("serv-a", "witness --remove") })
+	l.step("older settings", l.tune)
 	l.step("back to one server", l.end, "postgresql", "mariadb")
 }
 
@@ -59,7 +63,7 @@ func (l *life) addMariaDB() {
 	l.sh("serv-a", `printf '[mysqld]\nbind-address = 0.0.0.0\nskip-name-resolve\n' >/etc/mysql/mariadb.conf.d/90-listen.cnf
 mariadb -e "CREATE DATABASE shop; CREATE TABLE shop.orders (id bigint); INSERT INTO shop.orders VALUES (1); GRANT ALL ON shop.* TO shop IDENTIFIED BY 'shop-secret'"`)
 	// A failed copy starts MariaDB again, and the status reminds of the unfinished verb.
-	l.sh("serv-a", `printf '#!/bin/sh\ncase "$*" in *-a*) exit 1 ;; esac\nexec /bin/cp "$@"\n' | install /dev/stdin /usr/local/bin/cp`)
+	l.sh("serv-a", `printf '#!/bin/sh\ncase "$*" in *--sparse*) exit 1 ;; esac\nexec /bin/cp "$@"\n' | install /dev/stdin /usr/local/bin/cp`)
 	l.want(l.hbExits(1, "serv-a", "add mariadb --disk=/dev/sdc --vip=192.0.2.20/24"), "is not finished")
 	l.want(l.exits(1, "serv-a", "rm /usr/local/bin/cp; hb status"), `"hb add mariadb" was interrupted`)
 	l.hb("serv-a", "add mariadb --disk=/dev/sdc --vip=192.0.2.20/24")
@@ -160,6 +164,22 @@ su - admin -c 'hb apply -y'
 grep MountPoint /etc/systemd/system/mariadb.service.d/hb_init.conf
 cp /root/hosts /etc/hosts`)
 	l.sh("serv-b", "grep admin /etc/ha.d/authkeys; systemctl cat mariadb | grep MountPoint; mv /root/ssh /root/.ssh")
+}
+
+// changeAddress lets MariaDB bind its virtual IP, so that only a restart can make it answer on another one.
+func (l *life) changeAddress() {
+	const files = " /etc/ha.d/haresources /etc/mysql/mariadb.conf.d/90-listen.cnf"
+	l.sh("serv-b", "sed -i s/0.0.0.0/192.0.2.20/"+files+"; hb apply -y; hb restart mariadb -y; sed -i s/192.0.2.20/192.0.2.21/"+files)
+	l.hb("serv-b", "apply")
+	l.sh("client", "echo 'SELECT 1;' | "+strings.Replace(l.clients["mariadb"], "192.0.2.20", "192.0.2.21", 1))
+	l.hb("serv-b", "undo")
+}
+
+// tune gives back a protection that a cluster of an older release lacks.
+func (l *life) tune() {
+	l.sh("serv-a", "sed -i /^reset_clients/d /etc/ha.d/haext.cf; hb apply -y")
+	l.hb("serv-b", "tune")
+	l.sh("serv-a", "grep '^reset_clients always' /etc/ha.d/haext.cf")
 }
 
 func (l *life) reboots() {
