@@ -42,7 +42,7 @@ func (h *twin) Format(ctx context.Context, fs host.FileSystem) error {
 		if err != nil || h.mountOf(fs.Device) != "" {
 			return fmt.Errorf("%s: %s cannot be formatted", h.Name, fs.Device)
 		}
-		d.FS = &Data{UUID: fs.UUID}
+		d.FS = &Data{UUID: cmp.Or(fs.UUID, "chosen by mkfs")}
 		return nil
 	})
 }
