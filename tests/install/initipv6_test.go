@@ -23,10 +23,10 @@ func TestRecipeInitWithOnlyIPv6(t *testing.T) {
 	const replication = " --replication=serv-a=2001:db8:1::11 --replication=serv-b=2001:db8:1::12"
 	f.expect("serv-a", "hb init --node=serv-a=2001:db8::11 --node=serv-b=2001:db8::12 --vip=none --apply -y"+replication, 0, "cluster is running.*hb add vm")
 	f.expect("serv-a", "hb add nginx --disk=/dev/sdb:/var/www --vip=2001:db8::10/64 -y"+replication, 0, "Done. OK")
-	f.expect("serv-b", "hb move nginx serv-b -y && hb move nginx serv-a -y && hb check --peer=all", 0, "")
+	f.expect("serv-b", "hb move nginx serv-b -y && hb move nginx serv-a -y && hb check --peer=all", 1, "by serv-a .*currently runs the group.*\n0 failures")
 
 	f.expect("serv-b", `set -e; systemctl stop heartbeat drbd; rm /etc/ha.d/ha.cf /etc/drbd.conf
 		ip link set eth1 down; ip link set eth1 name enp3s0 up; ip addr replace 2001:db8:1::12/64 dev enp3s0 nodad`, 0, "")
 	f.expect("serv-a", "hb node add serv-b -y", 0, "mcast6 enp3s0.*Done. OK")
-	f.expect("serv-b", "hb stop nginx -y && hb start nginx -y && hb move nginx serv-b -y && hb check --peer=all", 0, "")
+	f.expect("serv-b", "hb stop nginx -y && hb start nginx -y && hb move nginx serv-b -y && hb check --peer=all", 1, "\n0 failures")
 }

@@ -26,6 +26,9 @@ func addressesOf(nodes []string) map[string][]netip.Addr {
 	for _, n := range nodes {
 		wg.Go(func() {
 			addrs, _ := net.DefaultResolver.LookupNetIP(ctx, "ip4", n)
+			if len(addrs) == 0 {
+				addrs, _ = net.DefaultResolver.LookupNetIP(ctx, "ip6", n)
+			}
 			mu.Lock()
 			defer mu.Unlock()
 			out[n] = nil
