@@ -161,3 +161,18 @@ func (c *Copy) Needed() bool {
 func (c *Copy) Run(ctx context.Context) (host.Copied, error) {
 	return c.s.On(c.Peer).CopyConfig(ctx, c.Copy)
 }
+
+// Forget removes the history of a node that is set up again; its peers have a copy. The next change would otherwise take
+// each difference between the node's new files and its recorded ones for an edit.
+func Forget(ctx context.Context, s *run.Session, name string) error {
+	stored, err := s.On(name).ReadHistory(ctx)
+	if err != nil {
+		return err
+	}
+	for _, r := range parseHistory(stored) {
+		if err := s.On(name).DropChange(ctx, r.ID); err != nil {
+			return err
+		}
+	}
+	return nil
+}

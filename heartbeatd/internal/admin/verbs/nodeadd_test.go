@@ -60,6 +60,16 @@ func TestNodesWithOtherInterfaceNames(t *testing.T) {
 		hb(t, w, "a", "apply -y")
 		return w
 	}
+	replaced := func(t *testing.T) *hosttest.World { // Unlike replacedStandby, this cluster has a history of changes.
+		w := after(mirroredPair, "stop db -y", "start db -y")(t)
+		w.Replace("b")
+		return w
+	}
+	newCards := func(t *testing.T) *hosttest.World {
+		w := mirroredPair(t)
+		w.Nodes["b"].StopDaemon()
+		return w
+	}
 	for name, c := range map[string]struct {
 		world      func(*testing.T) *hosttest.World
 		line, want string
@@ -67,6 +77,8 @@ func TestNodesWithOtherInterfaceNames(t *testing.T) {
 		"init":        {renamed(servers, "eno1", "enp3s0"), initA + initB + initDB, "\nbcast enp3s0\n"},
 		"second node": {renamed(after(servers, initA+initDB), "eno1", "enp3s0"), "node add b -y" + initFences, "\nbcast enp3s0\n"},
 		"replacement": {renamed(replacedStandby, "eno1", "enp3s0"), "node add b -y", "\nbcast eno1\nbcast enp3s0\n"},
+		"history":     {renamed(replaced, "eno1", "enp3s0"), "node add b -y", "\nbcast enp3s0\n"},
+		"new cards":   {renamed(newCards, "eno1", "enp3s0"), "node add b -y", "\nbcast enp3s0\n"},
 		"swapped":     {renamed(unicast, "eth1", "eth0"), "node add b -y", "\nucast eth0 198.51.100.11\n"},
 		"restore":     {renamed(lostCluster, "eno1", "enp3s0"), "restore extract vault -y", "\nbcast enp3s0\n"},
 	} {

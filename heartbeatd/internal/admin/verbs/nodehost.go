@@ -69,6 +69,9 @@ func (n *newcomer) prepareSteps(ctx context.Context) ([]run.Step, error) {
 		}
 	}
 	return append(steps, run.Step{Text: "Copy the files of the cluster and of its services to " + n.name + ".", Run: func(ctx context.Context) error {
+		if err := change.Forget(ctx, n.Session, n.name); err != nil {
+			return err
+		}
 		if err := n.push(ctx, n.name, own); err != nil {
 			return err
 		}
