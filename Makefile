@@ -58,8 +58,8 @@ SIMULATIONS = ./drbdd/replica/simworld ./heartbeatd/cluster ./heartbeatd/quorum 
 DAEMONS     = ./heartbeatd/daemon ./drbdd/blockdev/fuse ./heartbeatd/media ./drbdd/peer ./heartbeatd/tools ./drbdd/tools/drbdadm ./heartbeatd/probe ./drbdd/daemon ./tests/failover
 LABS        = ./tests/interop ./tests/e2e ./tests/drbd/e2e ./tests/drbd/crash ./tests/drbd/outdate ./tests/pair
 GUIDES      = ./tests/install ./tests/docs/...
-# These packages compute for long, and use neither root nor a program, so one run is enough.
-PURE        = ./heartbeatd/daemon/internal/editsim ./heartbeatd/convert ./heartbeatd/rehearse ./heartbeatd/internal/arbiter
+# These packages compute for long, and need nothing from the test system, so one run is enough.
+PURE        = ./heartbeatd/daemon/internal/editsim ./heartbeatd/convert ./heartbeatd/rehearse ./heartbeatd/internal/arbiter ./heartbeatd/internal/admin/verbs
 list        = $(shell '$(GO_FOUND)' list -e $1)
 
 # Runs a command in the Debian test system, with these sets of tests/packages.txt.

@@ -120,7 +120,7 @@ func TestOptionsOfDrbdd(t *testing.T) {
 			t.Errorf("the usage does not have %s", o)
 		}
 	}
-	compare(t, "drbdd.8", []string{"-f", "--SETTING", "--reexec", "--give-up", "--install", "--uninstall", "--restart-advice", "--complete", "-V", "--version", "-h", "--help"},
+	compare(t, "drbdd.8", []string{"-f", "--SETTING", "--reexec", "--give-up", "--install", "--uninstall", "--check", "--restart-advice", "--complete", "-V", "--version", "-h", "--help"},
 		slices.DeleteFunc(tags(page(t, "drbdd.8"), "OPTIONS"), func(w string) bool { return !strings.HasPrefix(w, "-") }))
 	if out := say(t, "drbdd", "--bogus"); !strings.Contains(out, "is not an option") {
 		t.Errorf("--bogus: %q", out)
