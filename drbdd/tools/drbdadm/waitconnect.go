@@ -134,9 +134,10 @@ func limitOf(args []string, v replica.VolumeView) waitLimit {
 	case v.Degraded:
 		limit = waitLimit{degr, "degr-wfc-timeout", "this node was Primary without its peer when it went down"}
 	}
-	if v.Disk == wire.Outdated {
+	switch v.Disk {
+	case wire.Outdated:
 		limit.why = "the local disk is Outdated, so the peer has newer data"
-	} else if v.Disk == wire.Inconsistent || v.Disk == wire.Diskless || v.Disk == wire.Failed {
+	case wire.Inconsistent, wire.Diskless, wire.Failed:
 		limit.why = noCopy
 	}
 	return limit
