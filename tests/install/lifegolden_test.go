@@ -26,19 +26,19 @@ var (
 	planLine = regexp.MustCompile(`(?m)^ *\d+\. .*\n`)
 )
 
-// variable lists what differs between two runs, or between the releases of Debian.
+// variable lists what differs between two runs, or between the releases of Debian. Random text comes before the times, which it can resemble.
 var variable = []struct {
 	pattern *regexp.Regexp
 	name    string
 }{
+	{regexp.MustCompile(`("Original": )"[\d ]+"`), "${1}CHECKSUM"},
 	{regexp.MustCompile(`[0-9a-f]{32,}`), "SECRET"},
-	{regexp.MustCompile(`20\d\d-?\d\d-?\d\d([-T _]?\d\d:?\d\d(:?\d\d)?Z?)?`), "TIME"},
 	{regexp.MustCompile(`[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}`), "UUID"},
+	{regexp.MustCompile(`(discarded-r\d-\d-)\w+`), "${1}UUID"},
+	{regexp.MustCompile(`20\d\d-?\d\d-?\d\d([-T _]?\d\d:?\d\d(:?\d\d)?Z?)?`), "TIME"},
 	{regexp.MustCompile(`(postgresql[/@])\d+`), "${1}VERSION"},
 	{regexp.MustCompile(`\d+\.\d [KMG]iB`), "SIZE"},
-	{regexp.MustCompile(`(discarded-r\d-\d-)\w+`), "${1}UUID"},
 	{regexp.MustCompile(`(?m)^(auth )\d+$|^\d+( sha1 )`), "${1}KEY${2}"}, // Each repetition of hb rekey may take a new number.
-	{regexp.MustCompile(`("Original": )"[\d ]+"`), "${1}CHECKSUM"},
 }
 
 func normalize(text string) string {
