@@ -15,9 +15,12 @@ func RunEviction(seed uint64, f Factory, verbose io.Writer) (Stats, error) {
 	run := [...]func(uint64, Factory, io.Writer) (Stats, error){runHanging, RunCrowded, runHanging, runHanging, RunTwoPrimaries}[seed%5]
 	return run(seed, func(cfg replica.Config, dice uint64) Core {
 		cfg.RecordFailures, cfg.EvictAfter = true, time.Duration(seed%4)*500*time.Millisecond
-		return f(cfg, dice)
+		return evictingCore{f(cfg, dice)}
 	}, verbose)
 }
+
+// evictingCore marks a core of RunEviction.
+type evictingCore struct{ Core }
 
 // runHanging is RunStats with disks that often hang.
 func runHanging(seed uint64, f Factory, verbose io.Writer) (Stats, error) {

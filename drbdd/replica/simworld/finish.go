@@ -23,7 +23,7 @@ func (w *world) finish() {
 	}
 	a := last.n
 	w.hush()
-	if !w.until(w.Now()+5*time.Minute, w.good) {
+	if !w.until(w.Now()+5*time.Minute, func() bool { return w.good() && !w.mayStillEvict() }) {
 		w.failOpen(a, "in sync again")
 		return
 	}
@@ -75,6 +75,19 @@ func (w *world) primary() *node {
 		return w.nodes[0]
 	}
 	return w.nodes[1]
+}
+
+// mayStillEvict reports whether I/O that has hung since the faults can still cost a disk, which the operator must attach again.
+func (w *world) mayStillEvict() bool {
+	for _, n := range w.nodes {
+		_, evicts := n.core.(evictingCore)
+		for _, v := range n.vols {
+			if evicts && (len(v.disk.flying) > 0 || v.meta.fly != nil) {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // failOpen tells what is not answered.
