@@ -35,7 +35,7 @@ func Compare(here, there Set) (differ []Difference, agree []string) {
 			continue
 		}
 		name, text := f.Name, f.For(*o)
-		changes := samefiles.Changes(f.Name, string(o.Data), string(text))
+		changes := samefiles.ChangesBeside(f.Name, string(o.Data), string(f.Data), f.ownSlots(*o))
 		if len(samefiles.Changes(f.Name, string(text), string(f.Data))) > 0 {
 			name += " (except for its " + strings.Join(f.ownSlots(*o), " and ") + " lines)"
 		}

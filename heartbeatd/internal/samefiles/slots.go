@@ -148,3 +148,8 @@ func WithSlots(name, text, other string, slots []string) string {
 	}
 	return text
 }
+
+// ChangesBeside is Changes without the lines of these slots, whose places may differ too.
+func ChangesBeside(name, old, next string, slots []string) []Change {
+	return Changes(name, WithSlots(name, old, "", slots), WithSlots(name, next, "", slots))
+}

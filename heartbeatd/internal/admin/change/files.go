@@ -40,7 +40,7 @@ func withOwnLines(name, text, own string) string {
 
 // equivalent ignores comments, spacing, and the lines that may differ between the nodes.
 func equivalent(name, a, b string) bool {
-	return len(samefiles.Changes(name, withOwnLines(name, a, b), b)) == 0
+	return len(samefiles.ChangesBeside(name, a, b, samefiles.OwnSlots(name, a, b))) == 0
 }
 
 func textsOf(set host.Set) files.Set {
