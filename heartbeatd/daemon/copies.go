@@ -9,7 +9,6 @@ import (
 	"example.org/classicha.git/heartbeatd/daemon/state"
 	"example.org/classicha.git/internal/durable"
 	"example.org/classicha.git/internal/hlog"
-	"example.org/classicha.git/internal/writer"
 )
 
 // copiesFile is the content of hb_copies.
@@ -35,26 +34,12 @@ func (d *Daemon) recallCopies() cluster.CopyRecords {
 }
 
 func (d *Daemon) storeCopies(records cluster.CopyRecords) {
-	d.spawn(func() {
-		text, err := json.Marshal(copiesFile{copiesVersion, records})
-		if err == nil {
-			err = writer.Write(d.paths.copies(), append(text, '\n'))
-		}
-		if err != nil {
-			d.often.Log("hb_copies", hlog.Error, err.Error())
-		}
-		d.post(cluster.CopiesStored{OK: err == nil})
-	})
+	text, _ := json.Marshal(copiesFile{copiesVersion, records}) // The records have no type that JSON cannot encode.
+	d.store(d.paths.copies(), append(text, '\n'), hlog.Error, func(ok bool) cluster.Event { return cluster.CopiesStored{OK: ok} })
 }
 
 func (p Paths) counter() durable.File { return state.SmallFile(filepath.Join(p.State, "hb_counter")) }
 
 func (d *Daemon) storeCounter(value uint64) {
-	d.spawn(func() {
-		err := writer.Write(d.paths.counter(), fmt.Appendf(nil, "%d\n", value))
-		if err != nil {
-			d.often.Log("hb_counter", hlog.Warn, err.Error())
-		}
-		d.post(cluster.CounterStored{OK: err == nil})
-	})
+	d.store(d.paths.counter(), fmt.Appendf(nil, "%d\n", value), hlog.Warn, func(ok bool) cluster.Event { return cluster.CounterStored{OK: ok} })
 }

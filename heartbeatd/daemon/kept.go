@@ -1,12 +1,14 @@
 package daemon
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
 	"os"
 	"path/filepath"
 	"time"
 
+	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/daemon/state"
 	"example.org/classicha.git/heartbeatd/fencer"
 	"example.org/classicha.git/internal/durable"
@@ -70,7 +72,24 @@ func (d *Daemon) persist(f durable.File, what string, data []byte) {
 	d.logUnsaved(what, writer.Keep(writer.Request{Op: writer.OpWrite, File: f, Data: data}))
 }
 
-// discard removes a state file in the same way.
+// store writes a state file for the core, and posts the outcome. The daemon's end does not wait for the outcome: during a
+// reload, a node that is silent for the writer's timeout would have to stop its groups (no_quorum stop).
+func (d *Daemon) store(f durable.File, data []byte, level hlog.Level, outcome func(ok bool) cluster.Event) {
+	d.spawn(func() {
+		ctx, cancel := context.WithTimeout(d.ctx, writer.Timeout)
+		defer cancel()
+		err := writer.Do(ctx, writer.Request{Op: writer.OpWrite, File: f, Data: data})
+		if d.ctx.Err() != nil {
+			return
+		}
+		if err != nil {
+			d.often.Log(f.Path, level, err.Error())
+		}
+		d.post(outcome(err == nil))
+	})
+}
+
+// discard removes a state file in the same way as persist writes one.
 func (d *Daemon) discard(f durable.File) {
 	d.logUnsaved("the removal of "+f.Path, writer.Keep(writer.Request{Op: writer.OpRemove, File: f}))
 }

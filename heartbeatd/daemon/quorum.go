@@ -16,9 +16,10 @@ import (
 	"example.org/classicha.git/heartbeatd/quorum"
 	"example.org/classicha.git/heartbeatd/witness"
 
+	"golang.org/x/sys/unix"
+
 	"example.org/classicha.git/internal/hlog"
 	"example.org/classicha.git/internal/writer"
-	"golang.org/x/sys/unix"
 )
 
 // This file is the disk and the network for no_quorum.
@@ -158,12 +159,8 @@ func (d *Daemon) reportWitnessName() {
 
 // keepMind writes the word behind the loop's back. The core has one written at a time.
 func (d *Daemon) keepMind(a cluster.KeepMind) {
-	d.spawn(func() {
-		err := writer.Write(state.SmallFile(d.paths.mind()), []byte(a.Mind.String()+"\n"))
-		if err != nil {
-			d.often.Log("hb_quorum", hlog.Error, err.Error())
-		}
-		d.post(cluster.MindKept{ID: a.ID, OK: err == nil})
+	d.store(state.SmallFile(d.paths.mind()), []byte(a.Mind.String()+"\n"), hlog.Error, func(ok bool) cluster.Event {
+		return cluster.MindKept{ID: a.ID, OK: ok}
 	})
 }
 

@@ -1,6 +1,7 @@
 package daemon
 
 import (
+	"context"
 	"fmt"
 	"net"
 	"os"
@@ -18,6 +19,7 @@ import (
 	"example.org/classicha.git/heartbeatd/media/mediatest"
 	"example.org/classicha.git/internal/hlog"
 	"example.org/classicha.git/internal/sickfs"
+	"example.org/classicha.git/internal/writer"
 )
 
 // loggingScript logs as the library of the OCF agents does, and fails if it cannot.
@@ -269,4 +271,27 @@ func FuzzHandover(f *testing.F) {
 			t.Errorf("the source has %d files, want 4", len(source.Files))
 		}
 	})
+}
+
+// A reload that waits for a write keeps the node silent for so long that no_quorum stops its groups.
+func TestTheEndDoesNotWaitForAFrozenDisk(t *testing.T) {
+	t.Parallel()
+	disk := sickfs.Ext4(t, t.TempDir())
+	var log strings.Builder
+	d := &Daemon{paths: Paths{State: disk.Dir}, inbox: make(chan cluster.Event, inboxSize), done: make(chan struct{})}
+	d.log = hlog.New(hlog.Options{Entity: "heartbeat"}, hlog.Config{Stderr: &log, Facility: hlog.NoFacility})
+	d.often = hlog.NewLimiter(d.log, repeatErrorsEvery)
+	d.ctx, d.stop = context.WithCancel(t.Context())
+	d.registerOwnCleanup()
+	disk.Freeze()
+	defer writer.Settle(writer.Timeout)
+	defer disk.Thaw()
+	d.keepMind(cluster.KeepMind{})
+	d.storeCopies(nil)
+	d.storeCounter(1)
+	d.finish()
+	d.log.Close()
+	if log.Len() > 0 {
+		t.Errorf("the cleanup has waited until these writes timed out:\n%s", &log)
+	}
 }
