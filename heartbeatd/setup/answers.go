@@ -56,8 +56,6 @@ type Answers struct {
 	// Layout examines a service on the node that has the data. If it is nil, the stock configuration is assumed.
 	Layout func(word string) services.Layout
 
-	NoAddress bool // The operator wants no virtual IP, so the cluster may begin without a group.
-
 	Links  []string // interfaces on which the nodes can hear each other
 	Links6 []string // those of Links that have only IPv6
 	Keys   []byte   // an authkeys
@@ -66,7 +64,8 @@ type Answers struct {
 	Encrypt   bool // the mirror uses TLS
 	NoEncrypt bool // the operator wants none, so support for it is not detected
 
-	namedDirs bool // the operator has named the data directories
+	namedDirs bool // The operator has named the data directories.
+	noAddress bool // The operator wants no virtual IP, so the cluster may begin without a group.
 }
 
 // odd are characters that a file of heartbeat or a shell would not leave alone.
@@ -221,7 +220,7 @@ func (a *Answers) AddAlert(s string) error {
 // SetAddress takes IP/MASK[/NIC], or "none".
 func (a *Answers) SetAddress(s string) error {
 	if s == "none" {
-		a.Address, a.NoAddress = "", true
+		a.Address, a.noAddress = "", true
 		return nil
 	}
 	parts := strings.Split(s, "/")
@@ -369,7 +368,7 @@ func (a *Answers) SetWitness(s string) error {
 
 // Incomplete: a machine is missing, or something to serve.
 func (a *Answers) Incomplete() bool {
-	return len(a.Nodes) == 0 || !a.NoAddress && a.Address == "" && len(a.Services) == 0 && a.Disk == "" && len(a.Groups) == 0
+	return len(a.Nodes) == 0 || !a.noAddress && a.Address == "" && len(a.Services) == 0 && a.Disk == "" && len(a.Groups) == 0
 }
 
 // Check looks at what belongs together.

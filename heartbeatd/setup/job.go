@@ -3,7 +3,6 @@ package setup
 import (
 	"path"
 	"slices"
-	"strings"
 
 	"example.org/classicha.git/heartbeatd/fence"
 	"example.org/classicha.git/heartbeatd/internal/admin/design"
@@ -29,15 +28,10 @@ func (a *Answers) Job() *storage.Job {
 			j.Services = append(j.Services, storage.Service{Word: word, OnMirror: a.Disk != "" && i < len(a.Services)})
 		}
 	}
-	for _, word := range slices.Concat(a.Services, a.otherResources()) {
+	for _, word := range a.Services {
 		j.Provided = append(j.Provided, a.layout(word).Config...)
 		if dir := catalog.DescribeWord(word).FS.Dir; dir != "" {
 			j.Provided = append(j.Provided, dir)
-		}
-	}
-	for _, l := range a.Lines {
-		if l.name() == "same" {
-			j.Provided = append(j.Provided, strings.Fields(l.Text)[1:]...)
 		}
 	}
 	for _, d := range a.Devices {

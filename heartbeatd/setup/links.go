@@ -2,7 +2,6 @@ package setup
 
 import (
 	"slices"
-	"strings"
 
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/internal/admin/design"
@@ -14,22 +13,13 @@ func (a *Answers) medium(link string) string {
 }
 
 // ManagementHosts returns the names or addresses of the fence devices and the witness.
-func (a *Answers) ManagementHosts() (hosts []string) {
-	for _, d := range a.Devices {
-		for _, p := range d.Params {
-			if name, value, _ := strings.Cut(p, "="); slices.Contains([]string{"ip", "ipaddr"}, name) {
-				hosts = append(hosts, value)
-			}
-		}
-	}
-	if ext := a.ext(); ext.Quorum.Witness != "" {
-		hosts = append(hosts, ext.Quorum.WitnessHost())
-	}
-	return hosts
-}
+func (a *Answers) ManagementHosts() []string { return design.ManagementHosts(a.ha(), a.ext()) }
 
 // HeartbeatPort returns the UDP port of the heartbeats.
-func (a *Answers) HeartbeatPort() int {
+func (a *Answers) HeartbeatPort() int { return a.ownHA().UDPPort }
+
+// ownHA parses only the lines of --set.
+func (a *Answers) ownHA() *config.HA {
 	ha, _ := config.ParseHA(config.HACfName, []byte(a.withLines("", false)), config.Env{})
-	return ha.UDPPort
+	return ha
 }

@@ -3,7 +3,6 @@ package setup
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"example.org/classicha.git/heartbeatd/fence"
@@ -29,15 +28,7 @@ func (a *Answers) linkCount() int {
 	if !a.HasMedia() {
 		return len(a.Links)
 	}
-	links := map[string]bool{}
-	for _, l := range a.Lines {
-		text, _, _ := strings.Cut(l.Text, "#")
-		for i, word := range strings.Fields(text) {
-			if l.Medium && (i == 1 || i > 1 && (l.name() == "bcast" || l.name() == "serial")) {
-				links[word] = true
-			}
-		}
-	}
+	links, _ := design.Links(a.ownHA())
 	return len(links)
 }
 

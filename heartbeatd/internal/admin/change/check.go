@@ -139,10 +139,6 @@ func (c *Change) checkDrbdd(ctx context.Context, n *node) error {
 	return c.refusal(ctx, n, "drbdd would not start: "+why)
 }
 
-func failures(found host.Findings) []host.Finding {
-	return slices.DeleteFunc(found.Findings, func(f host.Finding) bool { return f.Level != "FAIL" })
-}
-
 // checkHeartbeat fails if heartbeat would not start with the new files. A running daemon reloads without a device that it
 // needs for a start, so then only new failures count.
 func (c *Change) checkHeartbeat(ctx context.Context, n *node) error {
@@ -155,7 +151,7 @@ func (c *Change) checkHeartbeat(ctx context.Context, n *node) error {
 		before, err = c.s.On(n.name).CheckHeartbeat(ctx, c.old[n.name])
 	}
 	why := ""
-	for _, f := range failures(found) {
+	for _, f := range found.Failures() {
 		if !slices.ContainsFunc(before.Findings, func(old host.Finding) bool { return old.Text == f.Text }) {
 			why += "\n    " + f.String()
 		}

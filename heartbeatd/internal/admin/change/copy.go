@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+	"maps"
 	"reflect"
 	"slices"
 
@@ -43,9 +44,13 @@ func Push(ctx context.Context, s *run.Session, peer string, replacing files.Set)
 	if err != nil {
 		return nil, err
 	}
+	interfaces, err := s.On(peer).Addresses(ctx)
+	if err != nil {
+		return nil, err
+	}
 	for i, f := range set {
-		if text, replaced := replacing[f.Name]; replaced {
-			set[i].Data = []byte(text)
+		if text, replaced := replacing[f.Name]; replaced { // The text names the peer's interfaces, so the peer must not keep its old links.
+			set[i].Data, set[i].Devices = []byte(text), slices.AppendSeq(slices.Clone(f.Devices), maps.Keys(interfaces))
 		}
 	}
 	conf, err := textsOf(set).Config(s.Env())

@@ -220,8 +220,8 @@ func fenceLines(set files.Set) (numbers []int) {
 
 // testFenceDevices fails for the findings that are about a device's line, or about all of ha.cf.
 func (c *Change) testFenceDevices(ctx context.Context, n *node) error {
-	found, err := c.s.On(n.name).TestFenceDevices(ctx, c.s.Reached())
-	for _, f := range failures(found) {
+	found, err := c.s.On(n.name).Check(ctx, c.s.Reached())
+	for _, f := range found.Failures() {
 		file, position, _ := strings.Cut(path.Base(f.Place), ":")
 		line, _ := strconv.Atoi(strings.Split(position, ":")[0])
 		if file == config.HACfName && (line == 0 || slices.Contains(fenceLines(c.next[n.name]), line)) {

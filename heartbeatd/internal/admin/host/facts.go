@@ -141,7 +141,7 @@ func parseFacts(out string, q Inquiry) storage.Facts {
 		"data-unmounted":  &f.Data.Unmounted,
 		"feature tls yes": &f.Drbdd.TLS, "feature scrub": &f.Drbdd.Scrub, "feature evict-after": &f.Drbdd.Eviction,
 	}
-	texts := map[string]*string{"hostname": &f.Hostname, "disk-id": &f.Disk.ID}
+	texts := map[string]*string{"hostname": &f.Hostname, "login-keys": &f.LoginKeys, "disk-id": &f.Disk.ID}
 	lists := map[string]*[]string{
 		"missing": &f.Missing, "program": &f.Programs, "other-resource": &f.Mirror.Others, "mirror-mounted": &f.Mirror.MountedOn,
 		"disk-user": &f.Disk.Users, "signature": &f.Disk.Signatures, "outside": &f.Data.Outside, "obstacle": &f.Data.Obstacles,

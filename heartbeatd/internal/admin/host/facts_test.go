@@ -8,6 +8,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/internal/admin/storage"
+	"example.org/classicha.git/heartbeatd/internal/inventory/spellings"
 	"example.org/classicha.git/heartbeatd/resource"
 )
 
@@ -84,11 +85,11 @@ func TestAServiceIsWhatTheDaemonWouldStart(t *testing.T) {
 	sh(t, dir, `mkdir units init.d resource.d; cd units; touch worker@.service mailer.service app@.socket app@.service old.service own.service
 echo Alias=bind9.service >named.service; cd ..; touch init.d/old resource.d/own; chmod +x init.d/* resource.d/*`)
 	env := config.Env{Script: func(name string) (string, bool) { return name, name != "Mailer" }, Scripts: func() []string { return []string{"mailer"} }}
-	for word, want := range map[string]string{
-		"worker@::a": "worker@a.service", "worker::a": "worker@a.service", "worker@a": "worker@a.service", "Mailer": "mailer.service",
-		"app.socket::a": "app@a.socket", "app::a/b": "app@a-b.service", "bind9": "named.service",
-		"old": "/init.d/old old.service", "own::x": "/resource.d/own x", "absent": "/resource.d/absent absent.service",
-	} {
+	rows := map[string]string{"bind9": "named.service", "old": "/init.d/old old.service", "own::x": "/resource.d/own x", "absent": "/resource.d/absent absent.service"}
+	for _, s := range spellings.Services() { // The columns of the verbs rely on the twin's Locate giving the same units.
+		rows[s.Word] = s.Unit
+	}
+	for word, want := range rows {
 		target := locate(config.ParseResource(word, env), resource.Options{HaDir: dir, InitDir: dir + "/init.d", UnitDirs: []string{dir + "/units"}, SystemdDir: dir + "/none"})
 		if got := strings.TrimPrefix(strings.TrimSpace(strings.Join(append(target.Script, target.Unit), " ")), dir); got != want {
 			t.Errorf("%s is %q, want %q", word, got, want)
@@ -115,5 +116,14 @@ func TestGuards(t *testing.T) {
 		if c.got != c.want {
 			t.Errorf("step %d: got %q, want %q", i, c.got, c.want)
 		}
+	}
+}
+
+func TestTheKeysOfTheLoginAreObserved(t *testing.T) {
+	dir := t.TempDir()
+	sh(t, dir, "mkdir -p home/.ssh; ln -s home link; echo key >home/.ssh/authorized_keys")
+	out := function(t, dir, "facts", `SUDO_USER=admin; getent() { echo "$2:x:1:1::$PWD/link:"; }`, "login_keys")
+	if got := parseFacts(out, Inquiry{}).LoginKeys; got != dir+"/home/.ssh/authorized_keys" {
+		t.Errorf("got %q", got)
 	}
 }

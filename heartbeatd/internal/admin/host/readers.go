@@ -9,6 +9,7 @@ import (
 	"net/netip"
 	"path"
 	"regexp"
+	"slices"
 	"strings"
 
 	"example.org/classicha.git/heartbeatd/config"
@@ -32,8 +33,9 @@ type Readers interface {
 	// CheckService lets a row of package services test its installed files. It returns the complaint, or "" if there is
 	// none or the service has no such test.
 	CheckService(ctx context.Context, name string) (complaint string, err error)
-	// TestFenceDevices runs hb_check --fence. No device may report one of the running nodes as off.
-	TestFenceDevices(ctx context.Context, running []string) (Findings, error)
+	// Check runs hb_check on the installed files. If running names nodes, it also tests the fence devices, of which none
+	// may report one of those nodes as off.
+	Check(ctx context.Context, running []string) (Findings, error)
 
 	// Reload makes heartbeat read its files.
 	Reload(ctx context.Context) error
@@ -57,6 +59,11 @@ type InUse struct {
 type Findings struct {
 	Starts   bool
 	Findings []Finding
+}
+
+// Failures returns the findings of the level FAIL.
+func (f Findings) Failures() []Finding {
+	return slices.DeleteFunc(slices.Clone(f.Findings), func(f Finding) bool { return f.Level != config.Fail.String() })
 }
 
 // Finding is a line of hb_check.
@@ -181,8 +188,8 @@ func (m *machine) CheckService(ctx context.Context, name string) (string, error)
 	return strings.TrimSpace(out), err
 }
 
-func (m *machine) TestFenceDevices(ctx context.Context, running []string) (f Findings, err error) {
-	out, err := m.call(ctx, request{function: "configuration.test_fence_devices", args: []string{strings.Join(running, " ")}, changes: true})
+func (m *machine) Check(ctx context.Context, running []string) (f Findings, err error) {
+	out, err := m.call(ctx, request{function: "configuration.check_installed", args: []string{strings.Join(running, " ")}, changes: true})
 	err = m.lastJSON(out, err, &f)
 	return f, err
 }

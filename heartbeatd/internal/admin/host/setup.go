@@ -2,9 +2,6 @@ package host
 
 import (
 	"context"
-	"encoding/json"
-	"fmt"
-	"strings"
 
 	"example.org/classicha.git/heartbeatd/internal/admin/storage"
 )
@@ -20,12 +17,7 @@ type Setup interface {
 	HandOverConf(ctx context.Context, r Mirror) error
 	// RemoveConf removes r.ConfPath.
 	RemoveConf(ctx context.Context, r Mirror) error
-	// Failures returns those of hb_check. If running names nodes, it also asks the fence devices, which must report them as on.
-	Failures(ctx context.Context, running []string) ([]Failure, error)
 }
-
-// Failure is a finding of hb_check.
-type Failure struct{ Place, Text, Remedy string }
 
 func (m *machine) WriteDrbddSettings(ctx context.Context, text storage.DrbddSettings) error {
 	_, err := m.call(ctx, request{function: "setup.write_settings", args: []string{storage.DrbddSettingsFile}, inputs: []string{string(text)}, changes: true})
@@ -43,30 +35,4 @@ func (m *machine) HandOverConf(ctx context.Context, r Mirror) error {
 
 func (m *machine) RemoveConf(ctx context.Context, r Mirror) error {
 	return m.change(ctx, "setup.remove", r.ConfPath())
-}
-
-func (m *machine) Failures(ctx context.Context, running []string) (list []Failure, err error) {
-	args := []string{strings.Join(running, " ")}
-	if len(running) > 0 {
-		args = append(args, "--fence")
-	}
-	out, err := m.call(ctx, request{function: "setup.check", args: args, limit: changeTime})
-	if err != nil {
-		return nil, err
-	}
-	var result struct {
-		Findings []struct {
-			Failure
-			Level string
-		}
-	}
-	if json.Unmarshal([]byte(out), &result) != nil {
-		return nil, fmt.Errorf("%s: hb_check does not work; install the same version of heartbeatd on all nodes", m.name)
-	}
-	for _, f := range result.Findings {
-		if f.Level == "FAIL" {
-			list = append(list, f.Failure)
-		}
-	}
-	return list, nil
 }

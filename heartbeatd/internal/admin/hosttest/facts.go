@@ -22,7 +22,7 @@ import (
 func (h *twin) Examine(ctx context.Context, q host.Inquiry) (storage.Facts, error) {
 	return get(ctx, h, "Examine", func() (storage.Facts, error) {
 		f := storage.Facts{Hostname: h.Name, Systemd: true, Mailer: true, Drbdd: h.drbdd(), Addresses: maps.Clone(h.Links), Services: h.services(q.Targets),
-			HeartbeatEnabled: !h.Disabled[heartbeatUnit], HeartbeatRunning: h.Daemon != nil}
+			HeartbeatEnabled: !h.Disabled[heartbeatUnit], HeartbeatRunning: h.Daemon != nil, LoginKeys: h.loginKeys}
 		for _, need := range q.Needs {
 			if _, exists := h.Files[need.Name]; !exists {
 				f.Lacks = append(f.Lacks, need)

@@ -34,7 +34,7 @@ type Node struct {
 	Links      map[string][]netip.Prefix // These are the addresses of each interface.
 	Filtered   []string                  // A firewall drops the heartbeats that arrive on these interfaces.
 	Gateways   []netip.Addr
-	CheckFails []host.Failure
+	CheckFails []host.Finding
 	Fenced     bool // The cluster has fenced it.
 	Upkeep
 	Readers

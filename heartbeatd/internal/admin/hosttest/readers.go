@@ -187,11 +187,11 @@ func (h *twin) CheckService(ctx context.Context, name string) (string, error) {
 	})
 }
 
-func (h *twin) TestFenceDevices(ctx context.Context, _ []string) (host.Findings, error) {
-	return get(ctx, h, "TestFenceDevices", func() (host.Findings, error) {
-		found := host.Findings{Starts: true}
+func (h *twin) Check(ctx context.Context, running []string) (host.Findings, error) {
+	return get(ctx, h, "Check", func() (host.Findings, error) {
+		found := host.Findings{Starts: true, Findings: slices.Clone(h.CheckFails)}
 		for i, line := range strings.Split(h.Files[files.Path(Dir, config.HACfName)], "\n") {
-			if strings.HasPrefix(line, "stonith_host") && !strings.Contains(line, h.BMCSecret) {
+			if len(running) > 0 && strings.HasPrefix(line, "stonith_host") && !strings.Contains(line, h.BMCSecret) {
 				found.Findings = append(found.Findings, host.Finding{Level: "FAIL", Place: fmt.Sprintf("%s/ha.cf:%d:1", Dir, i+1), Text: "the BMC refuses the password"})
 			}
 		}

@@ -152,7 +152,3 @@ func (h *twin) HandOverConf(ctx context.Context, _ host.Mirror) error {
 func (h *twin) RemoveConf(ctx context.Context, _ host.Mirror) error {
 	return h.do(ctx, "RemoveConf", func() error { return nil })
 }
-
-func (h *twin) Failures(ctx context.Context, _ []string) ([]host.Failure, error) {
-	return get(ctx, h, "Failures", func() ([]host.Failure, error) { return h.CheckFails, nil })
-}

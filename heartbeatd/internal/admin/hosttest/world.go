@@ -96,6 +96,9 @@ func (p *process) Dial(ctx context.Context, to host.Login) (host.Host, error) {
 		return nil, fmt.Errorf("%s: the host name cannot be resolved", to.Target)
 	}
 	h := &twin{process: p, Node: n}
+	if account, _, named := strings.Cut(to.Target, "@"); named {
+		h.loginKeys = "/home/" + account + "/.ssh/authorized_keys"
+	}
 	return h, h.do(ctx, "Dial", func() error { return nil })
 }
 
@@ -111,7 +114,8 @@ func (p *process) Trust(ctx context.Context, from, to host.Host) error {
 type twin struct {
 	*process
 	*Node
-	absent error
+	absent    error
+	loginKeys string // It is empty for root.
 }
 
 // do carries out a request, unless a fault prevents it. Every method of host.Host goes through it.

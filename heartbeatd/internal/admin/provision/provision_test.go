@@ -64,7 +64,7 @@ func TestFailuresOfTheEarlyCheck(t *testing.T) {
 		"fence device fence_ipmilan does not work": {"password", "cipher", "corrected --fence", "/etc/ha.d/ha.cf on a", "hb_init --apply"},
 	} {
 		onPair(t, func(ctx context.Context, w *hosttest.World, c *Cluster) error {
-			w.Nodes["b"].CheckFails = []host.Failure{{Text: text, Remedy: "repair it"}}
+			w.Nodes["b"].CheckFails = []host.Finding{{Level: "FAIL", Text: text, Remedy: "repair it"}}
 			if err := c.Session.Reach(ctx, "b", "b"); err != nil {
 				t.Fatal(err)
 			}

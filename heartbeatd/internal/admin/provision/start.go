@@ -40,9 +40,9 @@ func (c *Cluster) testConfig(ctx context.Context, n int) error {
 	if c.Job.Fenced {
 		running = c.Job.Names() // All have been reached.
 	}
-	failures, err := c.on(n).Failures(ctx, running)
+	found, err := c.on(n).Check(ctx, running)
 	if err == nil {
-		err = c.judge(n, failures)
+		err = c.judge(n, found.Failures())
 	}
 	if err != nil || c.Job.Disk == "" {
 		return err
@@ -55,7 +55,7 @@ Repeat the command with a corrected --fence option or password; the dialogue rem
 Or correct the stonith_host line in %s on %s, and run there: hb_init --apply`
 
 // judge turns the failures of hb_check into an error. Only the missing mirror is expected.
-func (c *Cluster) judge(n int, failures []host.Failure) error {
+func (c *Cluster) judge(n int, failures []host.Finding) error {
 	var lines []string
 	first, dir := c.Job.Nodes[0].Name, c.Session.Dir
 	advice := fmt.Sprintf("Fix the cause. To change the configuration, repeat the command with corrected options, or edit the files in %s on %s.", dir, first)

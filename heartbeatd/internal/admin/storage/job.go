@@ -56,7 +56,7 @@ type Job struct {
 
 	Former   *Former  `json:",omitempty"`
 	Volume   int      `json:",omitempty"` // This is the number of an existing volume in its resource.
-	Provided []string `json:",omitempty"` // A node may lack these paths, because the cluster copies or mounts them.
+	Provided []string `json:"-"`          // A node may lack these paths, because the cluster copies or mounts them. They follow from the files.
 
 	Gateway  netip.Addr
 	Agents   []string // fence agents
@@ -173,6 +173,7 @@ type Facts struct {
 	Mailer    bool
 	Drbdd     Drbdd
 	Lacks     []Need
+	LoginKeys string // This is the authorized_keys file of the account that has logged in, if it has one.
 
 	HeartbeatEnabled, HeartbeatRunning bool
 

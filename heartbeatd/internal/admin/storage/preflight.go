@@ -253,6 +253,10 @@ func (p *preflight) storage(n int) {
 }
 
 func (p *preflight) mountPoints(n int) {
+	if keys := p.Facts[n].LoginKeys; keys != "" && p.Job.Nodes[n].Name != p.Job.Nodes[0].Name && Within(keys, p.Job.Dirs()...) {
+		p.refuse(n, "hb logs in with a key in "+keys+", which a standby cannot read once that directory is mirrored",
+			"on all nodes, move the home of that account out of "+p.Job.DirList()+" with usermod -m -d, or let root log in with a key")
+	}
 	for _, obstacle := range p.Facts[n].Data.Obstacles {
 		p.refuse(n, obstacle,
 			"the mount point must be a plain directory; put the data into one and remove any entry for it from /etc/fstab, or name another directory")

@@ -133,6 +133,15 @@ func (i *initializing) preflight(ctx context.Context, c *provision.Cluster, s *s
 			return err
 		}
 	}
+	set := list.set()
+	if list == nil { // The operator may have edited the files.
+		if set, err = change.Read(ctx, i.Session, i.Local); err != nil {
+			return err
+		}
+	}
+	if conf, err := set.Config(i.Env()); err == nil { // Foresee reports the errors.
+		s.Job.Provided = storage.Provided(conf)
+	}
 	if s.Facts, err = c.Observe(ctx); err != nil {
 		return err
 	}
@@ -140,27 +149,16 @@ func (i *initializing) preflight(ctx context.Context, c *provision.Cluster, s *s
 		return storage.Refuse(s.Refusals())
 	}
 	s.Facts[0].Foreseen = i.Here.Foresee(list.set())
-	refusals, err := i.adaptToPeers(ctx, list)
-	return cmp.Or(storage.Refuse(append(s.Refusals(), refusals...)), err)
-}
-
-// adaptToPeers sets peerFiles.
-func (i *initializing) adaptToPeers(ctx context.Context, list initFiles) (all []storage.Refusal, err error) {
-	set := list.set()
-	if list == nil {
-		if set, err = change.Read(ctx, i.Session, i.Local); err != nil {
-			return nil, err
-		}
-	}
+	refusals := s.Refusals()
 	i.peerFiles = map[string]files.Set{}
 	for _, node := range i.Nodes[1:] {
-		own, refusals, err := i.filesFor(ctx, node, set)
+		own, more, err := i.filesFor(ctx, node, set)
 		if err != nil {
-			return nil, err
+			return cmp.Or(storage.Refuse(refusals), err)
 		}
-		i.peerFiles[node], all = files.Set{config.HACfName: own[config.HACfName]}, append(all, refusals...)
+		i.peerFiles[node], refusals = files.Set{config.HACfName: own[config.HACfName]}, append(refusals, more...)
 	}
-	return all, nil
+	return storage.Refuse(refusals)
 }
 
 func (i *initializing) showSteps(s *storage.State, steps []storage.Step) {

@@ -70,7 +70,7 @@ func (i *initializing) ask(ctx context.Context, a *setup.Answers, option string)
 	case "node":
 		return i.askNodes(ctx, a)
 	case "vip":
-		a.NoAddress = true // The operator has been asked, so the cluster may begin without a group.
+		_ = a.SetAddress("none") // The operator has been asked, so the cluster may begin without a group.
 		return i.prompt(ctx, a, "Virtual IP with its prefix length, such as 192.0.2.10/24", "none", a.SetAddress)
 	case "service":
 		return i.prompt(ctx, a, "Services (systemd units or resource scripts) in start order, such as postgresql", "none", eachWord(a.AddService))

@@ -219,8 +219,6 @@ func (n *newcomer) addGateway(ha *config.HA, own server) (err error) {
 	return err
 }
 
-func (n *newcomer) pair() []storage.Node { return []storage.Node{{Name: n.peer}, {Name: n.name}} }
-
 func (n *newcomer) chooseDisks(ctx context.Context) (err error) {
 	has := func(r *drbd.Resource) bool { return storage.HostOf(r, n.name) != nil }
 	if n.mirrors, err = n.observeMirrors(ctx, n.joined, has); err != nil || !n.has("disk") {
@@ -325,8 +323,8 @@ func (n *newcomer) finish(ctx context.Context) error {
 			return err
 		}
 	}
-	failures, err := n.On(n.name).Failures(ctx, nil)
-	for _, f := range failures {
+	found, err := n.On(n.name).Check(ctx, nil)
+	for _, f := range found.Failures() {
 		err = errors.Join(err, fmt.Errorf("%s: %s\n    -> %s", f.Place, f.Text, f.Remedy))
 	}
 	if err != nil {

@@ -1,6 +1,9 @@
 package verbs
 
 import (
+	"cmp"
+	"errors"
+	"fmt"
 	"net/netip"
 	"strings"
 	"testing"
@@ -8,6 +11,9 @@ import (
 
 	"example.org/classicha.git/heartbeatd/internal/admin/host"
 	"example.org/classicha.git/heartbeatd/internal/admin/hosttest"
+	"example.org/classicha.git/heartbeatd/internal/admin/run"
+	"example.org/classicha.git/heartbeatd/internal/inventory/spellings"
+	"example.org/classicha.git/heartbeatd/resource/systemd"
 )
 
 func TestNodeAdd(t *testing.T) {
@@ -48,6 +54,7 @@ func renamed(world func(*testing.T) *hosttest.World, first, second string) func(
 		w := world(t)
 		b := w.Nodes["b"]
 		b.Links = map[string][]netip.Prefix{first: b.Links["eth0"], second: b.Links["eth1"]}
+		w.Nodes["a"].Devices, b.Devices = []string{"eth0", "eth1"}, []string{first, second}
 		return w
 	}
 }
@@ -95,4 +102,56 @@ func TestNodesWithOtherInterfaceNames(t *testing.T) {
 			})
 		})
 	}
+}
+
+// TestSpellingsOfAUnitThatIsCopied is the column of hb node add for a server that gets the unit file from the verb.
+func TestSpellingsOfAUnitThatIsCopied(t *testing.T) {
+	preview := func(s spellings.Service, file string) (err error) {
+		synctest.Test(t, func(t *testing.T) {
+			w := hosttest.New(t, "a", "b")
+			a := w.Nodes["a"]
+			a.Units[s.Unit], a.Files[file] = &hosttest.Unit{}, "text"
+			hb(t, w, "a", initA+" --vip=none")
+			a.Files[hosttest.Dir+"/haresources"] = "a " + s.Word + "\n"
+			a.Files[hosttest.Dir+"/haext.cf"] += "same " + file + "\n"
+			hb(t, w, "a", "apply -y")
+			_, err = hbWith(w, "a", hosttest.Fault{}, "node add b -n")
+		})
+		return err
+	}
+	for _, s := range spellings.Services() {
+		if err := preview(s, "/etc/systemd/system/"+cmp.Or(systemd.Template(s.Unit), s.Unit)); !errors.Is(err, run.ErrPreview) {
+			t.Errorf("%s: %v", s.Word, err)
+		}
+	}
+	if err := preview(spellings.Services()[0], "/etc/default/mailer"); !strings.Contains(fmt.Sprint(err), "no usable unit for mailer") {
+		t.Errorf("a file of settings was taken for the service: %v", err)
+	}
+}
+
+func TestAPeerWithOtherInterfaceNamesGetsCorrectedLinks(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := renamed(servers, "eno1", "enp3s0")(t)
+		b, file := w.Nodes["b"], hosttest.Dir+"/ha.cf"
+		b.Files[file] = "bcast eno1\nnode a\nnode b\n" // An earlier attempt has written it.
+		hb(t, w, "a", initA+initB+initDB)
+		if !strings.Contains(b.Files[file], "\nbcast enp3s0\n") {
+			t.Fatal(b.Files[file])
+		}
+	})
+}
+
+// TestTheLoginMustNotDependOnTheMirror covers a mirrored /home, which the standby cannot read.
+func TestTheLoginMustNotDependOnTheMirror(t *testing.T) {
+	const home, want = " --service=db --disk=/dev/sdb:/home", "/home/admin/.ssh/authorized_keys"
+	synctest.Test(t, func(t *testing.T) {
+		w := hosttest.New(t, "a", "b")
+		for _, n := range w.Nodes {
+			n.Units["db.service"], n.Dirs["/home"], n.Disks["/dev/sdb"] = &hosttest.Unit{DataDir: "/home"}, &hosttest.Data{}, &hosttest.Disk{Size: 1 << 30}
+		}
+		refused(t, w, "a", initA+strings.Replace(initB, "=b=", "=admin@b=", 1)+home, want)
+		hb(t, w, "a", initA+home)
+		refused(t, w, "a", "node add admin@b -y", want)
+	})
+	synctest.Test(t, func(t *testing.T) { hb(t, servers(t), "a", initA+strings.Replace(initB, "=b=", "=admin@b=", 1)+initDB) })
 }

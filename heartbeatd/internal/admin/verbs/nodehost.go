@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	drbd "example.org/classicha.git/drbdd/config"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/internal/admin/change"
 	"example.org/classicha.git/heartbeatd/internal/admin/files"
@@ -16,6 +17,8 @@ import (
 	"example.org/classicha.git/heartbeatd/internal/admin/provision"
 	"example.org/classicha.git/heartbeatd/internal/admin/run"
 	"example.org/classicha.git/heartbeatd/internal/admin/storage"
+	"example.org/classicha.git/heartbeatd/internal/samefiles"
+	"example.org/classicha.git/heartbeatd/resource/systemd"
 	"example.org/classicha.git/internal/wording"
 )
 
@@ -142,10 +145,8 @@ func (n *newcomer) checkFiles(ctx context.Context, own files.Set) error {
 }
 
 func failureLines(found host.Findings) (text string) {
-	for _, f := range found.Findings {
-		if f.Level == config.Fail.String() {
-			text += "\n  " + f.String()
-		}
+	for _, f := range found.Failures() {
+		text += "\n  " + f.String()
 	}
 	return text
 }
@@ -166,20 +167,57 @@ func (n *newcomer) examineGroups(ctx context.Context) (states []*storage.State, 
 			copied = append(copied, d.Path)
 		}
 	}
-	groups := n.conf.Resources.Groups
+	if states, err = n.examineBlank(ctx, n.conf, n.drbdConf, n.peer, n.name, copied); err != nil {
+		return nil, nil, err
+	}
+	for _, s := range states {
+		refusals = appendNew(refusals, n.refusals(s))
+	}
+	return states, refusals, nil
+}
+
+// examineBlank returns a state for each job of the cluster, whose second node is the blank one. That node will get the
+// files in provided.
+func (c *call) examineBlank(ctx context.Context, conf *config.Config, mirrors *drbd.Config, first, blank string, provided []string) (states []*storage.State, err error) {
+	groups := conf.Resources.Groups
 	if len(groups) == 0 { // The node must still have the packages and the devices.
 		groups = []config.Group{{}}
 	}
 	for _, g := range groups {
-		for _, job := range storage.JobsOf(n.conf, n.drbdConf, g, n.pair()) {
-			s, err := n.setupCluster(job).Examine(ctx)
+		for _, job := range storage.JobsOf(conf, mirrors, g, []storage.Node{{Name: first}, {Name: blank}}) {
+			nodes := c.setupCluster(job)
+			s, err := nodes.Examine(ctx)
 			if err != nil {
-				return nil, nil, err
+				return nil, err
 			}
-			states, refusals = append(states, s), appendNew(refusals, n.refusals(s, copied))
+			for i, t := range nodes.Targets() {
+				kind := kindAmong(provided, config.ParseResource(job.Services[i].Word, c.Here.Env()), t.Unit)
+				for _, f := range s.Facts {
+					f.Services[i].Kind = cmp.Or(f.Services[i].Kind, kind)
+				}
+			}
+			states = append(states, s)
 		}
 	}
-	return states, refusals, nil
+	return states, nil
+}
+
+// kindAmong returns the kind that a service has once these files are installed, or "". The letter case does not count,
+// because a node can correct it only when it has the file.
+func kindAmong(paths []string, r config.Resource, unit string) (kind string) {
+	if r.Spec().IsOCF() { // hb check examines the agent.
+		return "script"
+	}
+	for _, file := range paths {
+		is := func(name string) bool { return strings.EqualFold(path.Base(file), name) }
+		switch dir := path.Dir(file); {
+		case is(unit), is(systemd.Template(unit)):
+			return "unit"
+		case is(r.Script) && (path.Base(dir) == config.ResourceDirName || dir == samefiles.InitDir), is(r.Script + ".container"):
+			kind = "script"
+		}
+	}
+	return kind
 }
 
 func appendNew(list, more []storage.Refusal) []storage.Refusal {
@@ -191,16 +229,10 @@ func appendNew(list, more []storage.Refusal) []storage.Refusal {
 	return list
 }
 
-// refusals accepts a missing resource script or unit that is among the files to be copied.
-func (n *newcomer) refusals(s *storage.State, copied []string) []storage.Refusal {
+func (n *newcomer) refusals(s *storage.State) []storage.Refusal {
 	f := &s.Facts[1]
-	for i, service := range s.Job.Services {
-		name, _, _ := strings.Cut(service.Word, "::")
-		template, _, _ := strings.Cut(name, "@")
-		provides := func(file string) bool {
-			return slices.Contains([]string{name, name + ".service", template + "@.service"}, path.Base(file))
-		}
-		if s.Facts[0].Services[i].Kind == "" || slices.ContainsFunc(copied, provides) { // The first case is an OCF agent, which hb check examines.
+	for i, service := range s.Facts[0].Services {
+		if service.Kind == "" { // A service that the peer lacks too must not prevent the repair of the cluster.
 			f.Services[i].Kind = cmp.Or(f.Services[i].Kind, "script")
 		}
 	}

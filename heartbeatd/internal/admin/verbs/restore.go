@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"path"
 	"slices"
 	"strings"
@@ -187,21 +188,17 @@ func (r *restoration) examine(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		refusals = append(refusals, list...)
-		for _, g := range r.conf.Resources.Groups {
-			for _, job := range storage.JobsOf(r.conf, r.drbdConf, g, []storage.Node{{Name: r.Local}, {Name: node}}) {
-				s, err := r.setupCluster(job).Examine(ctx)
-				if err != nil {
-					return err
-				}
-				assumeInstalled(s, g, r.saved)
-				list := s.JoinRefusals(1)
-				if s.Facts[1].HeartbeatRunning {
-					list = append(list, storage.Refusal{Problem: node + ": heartbeat is running, so the node is in use", Remedy: `see "hb status" there`})
-				}
-				r.states, refusals = append(r.states, s), appendNew(refusals, list)
+		states, err := r.examineBlank(ctx, r.conf, r.drbdConf, r.Local, node, slices.Collect(maps.Keys(r.saved)))
+		if err != nil {
+			return err
+		}
+		for _, s := range states {
+			list = append(list, s.JoinRefusals(1)...)
+			if s.Facts[1].HeartbeatRunning {
+				list = append(list, storage.Refusal{Problem: node + ": heartbeat is running, so the node is in use", Remedy: `see "hb status" there`})
 			}
 		}
+		r.states, refusals = append(r.states, states...), appendNew(refusals, list)
 	}
 	if err := storage.Refuse(refusals); err != nil {
 		return fmt.Errorf("%w\n%s", err, r.editAdvice())

@@ -6,7 +6,6 @@ import (
 	"maps"
 	"path"
 	"slices"
-	"strings"
 
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/internal/admin/change"
@@ -47,32 +46,6 @@ func (r *restoration) readFiles(ctx context.Context) error {
 	}
 	r.saved, err = r.Here.SharedFiles(ctx, r.conf, restoreDir)
 	return err
-}
-
-// assumeInstalled accepts a missing resource script or unit that the backup has. hb check examines the OCF agents.
-func assumeInstalled(s *storage.State, g config.Group, saved map[string]samefiles.File) {
-	for i, service := range s.Job.Services {
-		name, _, _ := strings.Cut(service.Word, "::")
-		template, _, _ := strings.Cut(name, "@")
-		kind := ""
-		if slices.ContainsFunc(g.Resources, func(r config.Resource) bool { return r.Raw == service.Word && r.Spec().IsOCF() }) {
-			kind = "script"
-		}
-		for file := range saved {
-			switch base := path.Base(file); {
-			case saved[file].Origin == samefiles.Listed:
-			case base == template+".service", base == template+"@.service":
-				kind = "unit"
-			case kind == "" && (base == name || base == name+".container"):
-				kind = "script"
-			}
-		}
-		for n := range s.Facts {
-			if f := &s.Facts[n].Services[i]; f.Kind == "" {
-				f.Kind = kind
-			}
-		}
-	}
 }
 
 func (r *restoration) configSteps() []run.Step {

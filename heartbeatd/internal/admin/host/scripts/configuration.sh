@@ -143,7 +143,7 @@ check_service() {
 	esac
 }
 
-test_fence_devices() { HA_RUNNING_NODES=$1 heartbeatd --check --fence -j || :; }
+check_installed() { HA_RUNNING_NODES=$1 heartbeatd --check ${1:+--fence} -j || :; }
 
 reload() {
 	said=$(timeout 300 heartbeatd heartbeat -r 2>&1) || fail "$(printf '%s\n' "${said:-heartbeat does not answer}" | grep -v 'info: ')"

@@ -12,6 +12,11 @@ mailers() { for program; do [ ! -x "$program" ] || fact mailer; done; }
 
 addresses() { ip -o addr show up | awk '{ print $2, $4 }' | facts address; }
 
+login_keys() {
+	keys=$(getent passwd "${SUDO_USER:-root}" | cut -d: -f6)/.ssh/authorized_keys
+	[ ! -s "$keys" ] || fact login-keys "$(readlink -f "$keys")"
+}
+
 # The other facts mean nothing without systemd.
 host() {
 	fact hostname "$(uname -n)"
@@ -24,6 +29,7 @@ host() {
 	active | activating | deactivating | reloading) fact heartbeat-running ;;
 	*) ! heartbeatd -s >/dev/null 2>&1 || fact heartbeat-running ;;
 	esac
+	login_keys
 	addresses
 }
 

@@ -23,10 +23,3 @@ hand_over() {
 }
 
 remove() { rm -f "$1"; }
-
-# check RUNNING-NODES OPTION...
-check() {
-	nodes=$1
-	shift
-	HA_RUNNING_NODES=$nodes hb_check -j "$@" 2>/dev/null || :
-}
