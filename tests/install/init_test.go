@@ -3,6 +3,7 @@ package install
 import (
 	"fmt"
 	"regexp"
+	"strings"
 	"testing"
 	"time"
 
@@ -161,4 +162,26 @@ func TestRecipeInitWithoutMirror(t *testing.T) {
 	f.expect("serv-a", "hb_init --apply -y", 0, "0 failures.*cluster is running")
 	f.expect("serv-b", "hb_drill -y --tcp 80", 0, "")
 	f.expect("client", `for _ in {1..100}; do for n in serv-a serv-b; do ssh $n journalctl -t heartbeat-alert; done | grep 'moved: ' && exit; sleep 0.2; done; exit 1`, 0, "")
+}
+
+// TestRecipeInitWithMirroredHome runs the verbs from a directory on the mirror, on nodes with different interface names.
+func TestRecipeInitWithMirroredHome(t *testing.T) {
+	needRecipes(t)
+	needSystemd(t)
+	f := newFresh(t, freshImage(t, "nginx", "sudo"))
+	f.allowSSH()
+	const options = " --replication=serv-a=198.51.100.11 --replication=serv-b=198.51.100.12 --service=nginx --drbd=/dev/sdb:/home"
+	for _, name := range []string{"serv-a", "serv-b"} {
+		f.expect(name, `set -e; useradd -m -u 2000 -p '*' ops; echo 'ops ALL=NOPASSWD: ALL' >/etc/sudoers.d/ops
+			install -d -o ops /home/ops/.ssh; install -o ops /root/.ssh/authorized_keys /home/ops/.ssh/`, 0, "")
+	}
+	f.expect("serv-b", "ip link set eth1 down; ip link set eth1 name enp3s0 up; ip addr replace 198.51.100.12/24 brd + dev enp3s0", 0, "")
+	f.expect("serv-a", strings.Replace(initNodes, "=serv-b", "=ops@serv-b", 1)+options, 1, "key in /home/ops/.ssh/authorized_keys.*No file was written")
+	f.expect("serv-a", "cd /home/ops; "+initNodes+options, 0, "cluster is running")
+	f.expect("serv-b", "grep ^bcast /etc/ha.d/ha.cf", 0, "eth0.*enp3s0")
+
+	// The switchover kills the subshell, and takes the output file away.
+	const fromHome = "(cd /home/ops; hb %s -y >out 2>&1; :); while ! flock -n /run/hb/lock true; do sleep 0.2; done; "
+	f.expect("serv-a", fmt.Sprintf(fromHome, "move nginx serv-b")+"cat /var/log/hb.log; hb status", 0, "Done. OK")
+	f.expect("serv-b", fmt.Sprintf(fromHome, "remove --all")+"cat /var/log/hb.log; systemctl is-active nginx && ls /home/ops/out", 0, "")
 }
