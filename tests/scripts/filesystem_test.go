@@ -173,6 +173,22 @@ func TestFilesystemByLabel(t *testing.T) {
 	}
 }
 
+// Since util-linux 2.40, blkid finds the label on the backing disk too. Either order of the two devices is tried.
+func TestFilesystemByLabelPrefersTheMirror(t *testing.T) {
+	devices, dir := []string{disk(t, "hatwice"), disk(t, "hatwice")}, t.TempDir()+"/m"
+	for _, mirror := range devices {
+		const node = "/dev/drbd997"
+		command(t, "mknod", node, "b", "7", strings.TrimPrefix(mirror, "/dev/loop"))
+		run(t, "Filesystem", "LABEL=hatwice", dir, "ext4", "start")
+		got, _ := execOut("findmnt", "-no", "MAJ:MIN", dir)
+		run(t, "Filesystem", "LABEL=hatwice", dir, "ext4", "stop")
+		command(t, "rm", node)
+		if want := "7:" + strings.TrimPrefix(mirror, "/dev/loop"); strings.TrimSpace(got) != want || mounted(dir)() {
+			t.Errorf("the script has mounted device %q, want %s, and none after the stop", got, want)
+		}
+	}
+}
+
 func TestFilesystemOfMemoryAndBindMounts(t *testing.T) {
 	dir := t.TempDir()
 	cycle(t, mounted(dir+"/t"), "Filesystem", "none", dir+"/t", "tmpfs", "size=1m")
