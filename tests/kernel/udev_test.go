@@ -85,6 +85,7 @@ func testUdevInGuest(t *testing.T, program string) {
 	}
 	t.Run("views", testViewsAreNotProbed)
 	t.Run("other loop devices", testOtherLoopDevices)
+	t.Run("backing disk", testBackingDiskIsRecognized)
 	// This comes last: with a systemd running, LVM's rule would ask it to activate volume groups.
 	systemctl := startSystemd(t)
 	for _, frontEnd := range frontEnds {
@@ -180,6 +181,23 @@ func testOtherLoopDevices(t *testing.T) {
 			t.Errorf("%s: udev has ignored an ordinary loop device: %v %s", c.name, err, out)
 		}
 		script(t, c.release+"\nudevadm settle; losetup -d $1; udevadm settle", device)
+	}
+}
+
+// testBackingDiskIsRecognized gives udev a disk whose super block has one of drbdd's additional fields.
+func testBackingDiskIsRecognized(t *testing.T) {
+	for _, c := range udevContents {
+		if c.name != "LVM" && c.name != "ext4" {
+			continue
+		}
+		device := script(t, `{ cat /run/$1.img; tail -c 40K /run/disk; } >/run/backing.img
+			printf x | dd of=/run/backing.img bs=1 seek=$((40 * 1024 * 1024 - 4096 + 112)) conv=notrunc status=none
+			losetup -f --show /run/backing.img; udevadm settle`, c.name)
+		if out, err := tryScript(c.active, device); err == nil {
+			t.Errorf("%s: udev has acted on the contents of a backing disk: %s", c.name, out)
+			_, _ = tryScript(c.release)
+		}
+		script(t, "udevadm info $1 | grep ID_FS_TYPE=drbd; losetup -d $1; udevadm settle", device)
 	}
 }
 
