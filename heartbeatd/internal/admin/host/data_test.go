@@ -90,3 +90,19 @@ func TestSettingsKeepTheirModeAndTheirLink(t *testing.T) {
 		t.Errorf("got %q", out)
 	}
 }
+
+// The stand-in for wipefs sees nothing, as that of util-linux 2.40 does on a disk that drbdd has written.
+func TestMetadataIsFoundAndErasedWithoutWipefs(t *testing.T) {
+	dir, disk := t.TempDir(), make([]byte, 2*4096+512)
+	copy(disk[4096+59:], "x\x83\x74\x02\x6cy")
+	if err := os.WriteFile(filepath.Join(dir, "disk"), disk, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	const stubs = `wipefs() { :; }; udevadm() { :; }; rm() { :; }; blockdev() { stat -c %s "$2"; }
+dd() { command dd $(echo "$@" | sed s/iflag=direct//); }`
+	function(t, dir, "standalone", stubs, "has_metadata disk; forget_mirror 0 disk; ! has_metadata disk")
+	copy(disk[4096+60:], make([]byte, 4))
+	if data, _ := os.ReadFile(filepath.Join(dir, "disk")); string(data) != string(disk) {
+		t.Error("exactly the magic number must be erased")
+	}
+}

@@ -28,6 +28,19 @@ as_step() {
 # each COMMAND...: runs several calls in one request. The caller has quoted their words.
 each() { for call; do eval "$call"; done; }
 
+# has_metadata DISK: looks for the magic number of DRBD's super block, and sets $block to its place. Since util-linux 2.40,
+# wipefs and blkid overlook a super block that has drbdd's additional fields.
+has_metadata() {
+	block=$(($(blockdev --getsize64 "$1") / 4096 - 1))
+	dd if="$1" bs=4096 skip="$block" count=1 iflag=direct 2>/dev/null | od -An -tx1 -j60 -N4 2>/dev/null | grep -q '83 74 02 6[bcd]'
+}
+
+# erase_signatures DISK OPTION...: wipefs comes first, because it fails if the disk is in use.
+erase_signatures() {
+	wipefs -q --all "$@"
+	! has_metadata "$1" || dd if=/dev/zero of="$1" bs=4 seek=$((block * 1024 + 15)) count=1 conv=notrunc,fsync status=none
+}
+
 # This file marks a stale copy of a service's data. It is services.StaleNote.
 # shellcheck disable=SC2034
 note=STALE-COPY.hb_init

@@ -145,6 +145,8 @@ disk() {
 		find /proc/[0-9]*/fd -maxdepth 1 -lname "$real" 2>/dev/null | cut -d/ -f3 | sort -un | sed 's/^/open in PID /'
 	} | facts disk-user
 	signatures=$(wipefs --no-act --noheadings --output TYPE "$1") || fail "$1 cannot be examined"
+	! has_metadata "$1" || signatures="drbd
+$signatures"
 	echo "$signatures" | awk 'NF && !seen[$1]++ { print $1 }' | facts signature
 	for at in 0 $((size > 1048576 ? size - 1048576 : 0)); do cmp -s -n 1048576 -i "$at:0" "$1" /dev/zero || fact disk-dirty; done
 	fact superblock "$(od -An -v -tx1 -j1024 -N344 "$1" | tr -d ' \n')"

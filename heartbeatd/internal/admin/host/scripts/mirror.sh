@@ -83,8 +83,7 @@ create_metadata() {
 	adm -- --force "$@" create-md "$volume"
 }
 
-# wipefs opens the disk exclusively.
-wipe() { wipefs -q --all "$1"; }
+wipe() { erase_signatures "$1"; }
 
 # release_disk VOLUME MINOR DISK
 release_disk() {

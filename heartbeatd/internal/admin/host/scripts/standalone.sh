@@ -3,8 +3,8 @@
 
 # forget_mirror MINOR DISK
 forget_mirror() {
-	if wipefs --no-act --noheadings --output TYPE "$2" 2>/dev/null | grep -qw drbd; then
-		wipefs -q --all --types drbd "$2"
+	if has_metadata "$2"; then
+		erase_signatures "$2" --types drbd
 		udevadm settle --timeout=10 2>/dev/null || :
 	fi
 	for kind in lkbd failed sums counter; do rm -f "/var/lib/drbd/drbd-minor-$1.$kind"; done
