@@ -44,7 +44,10 @@ func TestLife(t *testing.T) {
 	})
 	l.step("another virtual IP", l.changeAddress, "mariadb")
 	l.step("MariaDB leaves", func() { l.hb("serv-b", "remove mariadb --keep=serv-a") }, "mariadb")
-	l.step("MariaDB returns", func() { l.hb("serv-a", "add mariadb --disk=/dev/sdc") }, "mariadb")
+	l.step("MariaDB returns", func() {
+		l.want(l.exits(1, "serv-a", "hb add mariadb --disk=/dev/sdc -y"), "/dev/sdc on serv-b", "hb add --overwrite=/dev/sdc --disk=/dev/sdc mariadb")
+		l.hb("serv-a", "add mariadb --disk=/dev/sdc --overwrite=/dev/sdc")
+	}, "mariadb")
 	l.step("the witness leaves", func() { l.hb("serv-a", "witness --remove") })
 	l.step("older settings", l.tune)
 	l.step("back to one server", l.end, "postgresql", "mariadb")

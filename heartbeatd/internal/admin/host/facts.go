@@ -237,7 +237,7 @@ func parseSuperblock(d *storage.Disk, text string) {
 	if word(96)&has64Bits != 0 {
 		blocks |= word(336) & 0xffff << 32
 	}
-	d.FileSystem, d.MountTime = min(blocks, 1<<46)<<(10+min(word(24), 6)), word(44)
+	d.FileSystem = min(blocks, 1<<46) << (10 + min(word(24), 6))
 	d.Mounts = int(binary.LittleEndian.Uint16(b[52:]))
 	d.UUID = fmt.Sprintf("%x-%x-%x-%x-%x", b[104:108], b[108:110], b[110:112], b[112:114], b[114:120])
 	d.LastMounted, _, _ = strings.Cut(string(b[136:200]), "\x00")

@@ -2,8 +2,6 @@ package host
 
 import (
 	"context"
-	"errors"
-	"os"
 	"path/filepath"
 	"strings"
 
@@ -15,17 +13,15 @@ import (
 )
 
 func (l *local) Outside(ctx context.Context, disk string) (storage.Outside, error) {
-	o := storage.Outside{Written: map[string]int64{}}
+	var o storage.Outside
 	units, _ := filepath.Glob(UnitDir + "/standalone-*.service")
 	dropIns, _ := filepath.Glob(UnitDir + "/*.d/" + storage.StandaloneDropIn)
 	for _, file := range append(units, dropIns...) {
 		text, err := infile.Read(file, infile.Config)
-		info, statErr := os.Stat(file)
-		if err := errors.Join(err, statErr); err != nil {
+		if err != nil {
 			return o, err
 		}
-		name := strings.TrimPrefix(file, UnitDir+"/")
-		o.Files, o.Written[name] = append(o.Files, storage.UnitFile{Name: name, Text: string(text)}), info.ModTime().Unix()
+		o.Files = append(o.Files, storage.UnitFile{Name: strings.TrimPrefix(file, UnitDir+"/"), Text: string(text)})
 	}
 	table, err := mounts.Read(mounts.Self)
 	if err != nil {

@@ -34,7 +34,6 @@ type Data struct {
 	// These are in the superblock of a file system.
 	UUID, LastMounted string
 	Mounts            int
-	MountTime         int64
 }
 
 // Clone returns a copy. d may be nil.

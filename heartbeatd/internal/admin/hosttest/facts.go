@@ -81,7 +81,7 @@ func (n *Node) disk(name string) (f storage.Disk) {
 	if d.FS != nil {
 		f.Signatures = append(f.Signatures, "ext4")
 		f.UUID, f.Mounts, f.LastMounted = d.FS.UUID, d.FS.Mounts, d.FS.LastMounted
-		f.MountTime, f.FileSystem = d.FS.MountTime, d.mirrorSize()-d.FS.Unused
+		f.FileSystem = d.mirrorSize() - d.FS.Unused
 	}
 	f.Dirty = len(f.Signatures) > 0
 	return f

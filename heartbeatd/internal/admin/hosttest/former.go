@@ -11,7 +11,7 @@ import (
 
 func (h *twin) Outside(ctx context.Context, disk string) (storage.Outside, error) {
 	return get(ctx, h, "Outside", func() (storage.Outside, error) {
-		o := storage.Outside{Written: map[string]int64{}, Fstab: h.Files[host.Fstab]}
+		o := storage.Outside{Fstab: h.Files[host.Fstab]}
 		for _, file := range sortedKeys(h.Files) {
 			name := strings.TrimPrefix(file, host.UnitDir+"/")
 			if strings.HasPrefix(name, "standalone-") || path.Base(name) == storage.StandaloneDropIn {
@@ -19,7 +19,7 @@ func (h *twin) Outside(ctx context.Context, disk string) (storage.Outside, error
 				if u := h.Units[name]; u != nil {
 					f.Mounts = u.Mounts
 				}
-				o.Files, o.Written[name] = append(o.Files, f), h.unitsWritten
+				o.Files = append(o.Files, f)
 			}
 		}
 		for _, dir := range sortedKeys(h.Mounts) {

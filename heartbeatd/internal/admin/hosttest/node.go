@@ -39,9 +39,8 @@ type Node struct {
 	Upkeep
 	Readers
 
-	unitsWritten int64 // This is the Unix time of the last InstallUnits.
-	lockHolder   string
-	lastCommand  string // This is the ID of the last RunCommand that has succeeded.
+	lockHolder  string
+	lastCommand string // This is the ID of the last RunCommand that has succeeded.
 }
 
 // NewNode returns a blank machine.

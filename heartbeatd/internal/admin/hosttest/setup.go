@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"time"
 
 	"example.org/classicha.git/heartbeatd/internal/admin/host"
 	"example.org/classicha.git/heartbeatd/internal/admin/storage"
@@ -57,7 +56,7 @@ func (n *Node) mount(device, dir string) error {
 		return fmt.Errorf("%s: %s cannot be mounted", n.Name, device)
 	}
 	n.Mounts[dir], d.FS.LastMounted = device, dir
-	d.FS.Mounts, d.FS.MountTime = d.FS.Mounts+1, time.Now().Unix()
+	d.FS.Mounts++
 	return nil
 }
 

@@ -7,7 +7,6 @@ import (
 	"path"
 	"slices"
 	"strings"
-	"time"
 
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/internal/admin/host"
@@ -45,7 +44,6 @@ func (h *twin) WriteFstab(ctx context.Context, text string) error {
 
 func (h *twin) InstallUnits(ctx context.Context, files []storage.UnitFile, units []string) error {
 	return h.do(ctx, "InstallUnits", func() error {
-		h.unitsWritten = time.Now().Unix()
 		for _, f := range files {
 			h.Files[path.Join(host.UnitDir, f.Name)] = f.Text
 			if !strings.Contains(f.Name, "/") && h.Units[f.Name] == nil {

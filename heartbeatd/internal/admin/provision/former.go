@@ -63,14 +63,15 @@ func (c *Cluster) restoreFormer(ctx context.Context) error {
 	return nil
 }
 
-// dropDisk erases what the setup has put on the disk of a node, unless that disk has anything else.
+// dropDisk erases what the setup has put on the disk of a node, unless that disk has anything else. A file system that
+// was to stay in place is kept on both nodes.
 func (c *Cluster) dropDisk(ctx context.Context, s *storage.State, n int) error {
 	switch disk := s.Facts[n].Disk; {
 	case n >= len(s.Progress.Disks) || s.Progress.Disks[n] != disk.ID:
 		return nil
-	case c.Job.InPlace() && n == 0 && disk.UUID == c.Job.Former.UUID:
+	case c.Job.InPlace() && (disk.UUID == c.Job.Former.UUID || disk.UUID == ""):
 		return c.on(n).ForgetMirror(ctx, c.Job.Minor, c.Job.Disk)
-	case c.Job.InPlace() && (n == 0 || s.Facts[0].Disk.UUID != c.Job.Former.UUID || !slices.Contains(disk.Signatures, "drbd")), s.DiskContents(n) != "":
+	case c.Job.InPlace() || s.DiskContents(n) != "":
 		return nil
 	}
 	return c.on(n).WipeDisk(ctx, c.Job.Disk)

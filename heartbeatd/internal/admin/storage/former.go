@@ -21,7 +21,6 @@ type Former struct {
 	// InPlace says that the job's disk is that volume. Its file system becomes that of the mirror, and nothing is copied.
 	InPlace bool   `json:",omitempty"`
 	UUID    string `json:",omitempty"` // This is the file system that stays in place.
-	Removed int64  `json:",omitempty"` // hb remove wrote the files at this Unix time.
 }
 
 // Mount is a mounted file system.
@@ -33,10 +32,9 @@ type Mount struct {
 
 // Outside is what a node has set up beside the cluster.
 type Outside struct {
-	Files   []UnitFile       // hb remove has written these.
-	Written map[string]int64 // This is the Unix time of each file.
-	Mounts  []Mount
-	Fstab   string
+	Files  []UnitFile // hb remove has written these.
+	Mounts []Mount
+	Fstab  string
 }
 
 // Owner returns the unit that a file defines or changes.
@@ -85,9 +83,6 @@ func (o Outside) Former(targets []Target, dirs []string, vip string) (*Former, e
 		if err := requireNamed(file, targets); err != nil {
 			return nil, err
 		}
-		if file.IsUnit() && (f.Removed == 0 || o.Written[file.Name] < f.Removed) {
-			f.Removed = o.Written[file.Name]
-		}
 		missing += strings.Count(file.Text, "|| mount ")
 	}
 	for _, m := range o.Mounts {
@@ -99,6 +94,9 @@ func (o Outside) Former(targets []Target, dirs []string, vip string) (*Former, e
 			missing--
 		case line == "" || !slices.Contains(dirs, m.Dir) || !strings.HasPrefix(m.Source, "/dev/") || catalog.IsDRBDDevice(m.Source):
 			continue
+		}
+		if slices.ContainsFunc(o.Mounts, func(other Mount) bool { return other.Dir == m.Dir && other.Source != m.Source }) {
+			return nil, fmt.Errorf("%s has several mounts, of which one hides another; unmount those that do not have the current data (see findmnt %[1]s)", m.Dir)
 		}
 		if line != "" {
 			f.Fstab = append(f.Fstab, line)

@@ -99,11 +99,14 @@ func (p *preflight) keptDisk() {
 	p.mountPoints(0)
 }
 
-// isOldCopy reports whether a disk has the file system that stays in place, and provably nothing that the first node's
-// disk lacks: it was not mounted since hb remove, or this setup has made it a sync target.
-func (s *State) isOldCopy(d *Disk) bool {
-	if !s.Job.InPlace() || d.UUID == "" || d.UUID != s.Job.Former.UUID || d.Mounts > s.Facts[0].Disk.Mounts {
-		return false
-	}
-	return d.MountTime <= s.Job.Former.Removed || s.Progress.Stage >= Claimed && d.hasMetadata()
+// isSyncTarget reports whether a disk has only what the first node has sent to it. The preflight accepts no disk that
+// has a file system beside DRBD metadata, so such a disk has got both after this setup erased it.
+func (s *State) isSyncTarget(d *Disk) bool {
+	return s.Progress.Stage >= Claimed && d.hasMetadata() && s.isCopy(d) && d.Mounts <= s.Facts[0].Disk.Mounts
+}
+
+// isCopy reports whether a disk has some version of the file system that stays in place. Nothing on the disk proves that
+// it is an older one, so only the operator can give it up.
+func (s *State) isCopy(d *Disk) bool {
+	return s.Job.InPlace() && d.UUID != "" && d.UUID == s.Job.Former.UUID
 }

@@ -228,7 +228,6 @@ type Disk struct {
 	// From the ext4 superblock, if there is one.
 	UUID, LastMounted string
 	Mounts            int
-	MountTime         int64 // This is the Unix time of the last mount.
 	FileSystem        int64 // This is its size.
 }
 

@@ -107,6 +107,10 @@ func (s *State) DiskRefusals(n int) []Refusal {
 
 // released refuses to start the cluster if the service has also run on the original data since the copy.
 func (p *preflight) released() {
+	if p.Job.Adds && p.Job.Disk != "" && p.usesOriginal() { // It may write at any moment, or when it stops.
+		p.refuse(0, "the service runs on the original data in "+p.Job.DirList()+" again, which has already been copied", "stop it, and repeat the command")
+		return
+	}
 	if p.Job.Disk == "" || !p.originalChanged() || !p.Job.Adds && slices.ContainsFunc(p.Facts, func(f Facts) bool { return f.HeartbeatRunning }) {
 		return
 	}
@@ -267,8 +271,7 @@ func (p *preflight) mountPoints(n int) {
 func (s *State) foreign(d *Disk) []string {
 	ours := d.UUID != "" && d.UUID == s.Progress.UUID
 	untouched := ours && d.Mounts <= 1 && (d.LastMounted == "" || d.LastMounted == Scratch) // The copy mounts it once.
-	untouched = untouched || s.isOldCopy(d)
-	return slices.DeleteFunc(slices.Clone(d.Signatures), func(sig string) bool { return sig == "drbd" || sig == "ext4" && untouched })
+	return slices.DeleteFunc(slices.Clone(d.Signatures), func(sig string) bool { return sig == "drbd" || sig == "ext4" && (untouched || s.isSyncTarget(d)) })
 }
 
 // wrongWay is how much more data the peer may have before hb_init suspects that it runs on the wrong node.
@@ -369,7 +372,7 @@ func (s *State) Losses() (list []string) {
 // DiskContents says what the disk of a node holds, apart from what this setup has put there. It returns "" for nothing.
 func (s *State) DiskContents(n int) string {
 	d := &s.Facts[n].Disk
-	if s.Job.InPlace() && n == 0 || s.isOldCopy(d) {
+	if s.Job.InPlace() && n == 0 {
 		return ""
 	}
 	held := s.foreign(d)
@@ -378,8 +381,8 @@ func (s *State) DiskContents(n int) string {
 	}
 	where := fmt.Sprintf("%s on %s (%s)", s.Job.Disk, s.Job.Nodes[n].Name, wording.Size(d.Size))
 	switch {
-	case s.Job.InPlace() && d.UUID == s.Job.Former.UUID && d.UUID != "":
-		return where + " holds a copy of the data that was mounted after hb remove, and may have changes"
+	case len(held) > 0 && s.isCopy(d):
+		return where + " holds another copy of the file system, with any changes that were made there since hb remove"
 	case len(held) > 0:
 		return where + " holds " + describe(held)
 	case d.Dirty && s.Progress.Stage < Claimed:

@@ -36,8 +36,8 @@ it needs PRAGMA synchronous=EXTRA, or journal_mode=WAL with synchronous=FULL.
 The data and the service's configuration come from the only node on which the service runs, or else from the node on which you run the verb.
 If the peer then has more data, you must choose with --from. The chosen node becomes the preferred node.
 
-After "hb remove", name the same disk again. Its file system stays, and the peer's disk gets a full sync.
-The directories and the virtual IP default to the earlier ones. The peer's disk needs --overwrite if it was mounted since.
+After "hb remove", name the same disk again. Its file system stays, and the directories and the virtual IP default to the earlier ones.
+A full sync replaces the old copy on the peer's disk. That needs --overwrite, because the verb cannot know whether that copy was changed.
 Data on a volume from /etc/fstab is copied, unless DISK is that volume and has room for DRBD's metadata behind its ext4 file system.
 
 "hb add vm NAME" makes a group of a libvirt guest:
@@ -273,17 +273,15 @@ func (a *adding) check(ctx context.Context, current files.Set) error {
 	for _, note := range slices.Concat(s.Notes(), s.Job.Hints()) {
 		a.Printf("Note: %s", note)
 	}
-	for _, loss := range s.Losses() {
+	losses := s.Losses()
+	for _, loss := range losses {
 		a.Printf("DATA LOSS: %s, which would be erased.", loss)
 	}
-	erased := a.Nodes
-	if s.Job.InPlace() {
-		erased = a.Reached()[1:]
+	if len(losses) == 0 || slices.Contains(a.options["overwrite"], disk) {
+		return nil
 	}
-	if len(s.Losses()) > 0 && !slices.Contains(a.options["overwrite"], disk) {
-		return fmt.Errorf("%s is not empty, and nothing was changed; choose another disk, or add --overwrite=%[1]s to erase it on %s", disk, change.List(erased))
-	}
-	return nil
+	return fmt.Errorf("nothing was changed, because %s.\nSave what you still need from there, or choose another disk. To erase it, run:\n    hb add --overwrite=%s%s",
+		strings.Join(losses, ", and "), quoted(disk), strings.TrimPrefix(a.Command, "hb add"))
 }
 
 // newFailures returns what hb_check would fail on with the new files, and does not fail on now.

@@ -14,6 +14,7 @@ import (
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/internal/admin/host"
 	"example.org/classicha.git/heartbeatd/internal/admin/hosttest"
+	"example.org/classicha.git/heartbeatd/internal/admin/storage"
 	"example.org/classicha.git/heartbeatd/internal/inventory/spellings"
 	"example.org/classicha.git/heartbeatd/internal/status/stopnote"
 )
@@ -94,7 +95,7 @@ var addCases = map[string]addCase{
 	"copy":     {withNotes, addNotes, notesUnit, "notes", 2},
 	"volume":   {withNotesOnAVolume, addNotes, notesUnit, "notes", 6},
 	"guest":    {withGuest, "add vm vm1 --disk=/dev/sdd -y", hosttest.GuestUnit("vm1"), "vm1", 6},
-	"in place": {withoutWeb, "add web --disk=/dev/sdc -y", "web.service", "web", 3},
+	"in place": {withoutWeb, "add web --disk=/dev/sdc --overwrite=/dev/sdc -y", "web.service", "web", 3},
 }
 
 var everyRequest = flag.Bool("every-request", false, "disturb hb add at every request, which takes some minutes")
@@ -238,8 +239,8 @@ func TestAddRefusesBeforeItActs(t *testing.T) {
 		{withNotes, func(_, _ *hosttest.Node) {}, "add other --disk=/dev/sdd -y", "the data directories of other are unknown"},
 		{withNotesOnAVolume, func(_, b *hosttest.Node) { b.Disks["/dev/sde"] = &hosttest.Disk{Size: 1 << 30} }, "add notes --disk=/dev/sde -y", "no room for the DRBD metadata"},
 		{withoutWeb, func(_, _ *hosttest.Node) {}, "add web -y", "add --disk=/dev/sdc:/srv/web"},
-		{withoutWeb, func(_, b *hosttest.Node) { b.Disks["/dev/sdc"].FS.MountTime = time.Now().Unix() }, "add web --disk=/dev/sdc -y", "--overwrite=/dev/sdc to erase it on b"},
-		{withoutWeb, func(_, b *hosttest.Node) { b.Disks["/dev/sdc"].FS.UUID = "other" }, "add web --disk=/dev/sdc -y", "--overwrite=/dev/sdc to erase it on b"},
+		{withoutWeb, func(_, _ *hosttest.Node) {}, "add web --disk=/dev/sdc -y", "/dev/sdc on b (1.0 GiB) holds another copy of the file system"},
+		{withoutWeb, func(_, b *hosttest.Node) { b.Disks["/dev/sdc"].FS.UUID = "other" }, "add web --disk=/dev/sdc -y", "run:\n    hb add --overwrite=/dev/sdc --disk=/dev/sdc web"},
 		{withoutWeb, func(a, _ *hosttest.Node) { a.Units["web.service"].Running = false; delete(a.Mounts, "/srv/web") },
 			"add web --disk=/dev/sdc --overwrite=/dev/sdc -y", "the volume with the current data is not mounted"},
 	} {
@@ -255,7 +256,7 @@ func TestAddAgainKeepsTheAddress(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := withoutWeb(t)
 		refused(t, w, "b", "add web --disk=/dev/sdc --from=b --overwrite=/dev/sdc -y", "use --from=a")
-		hb(t, w, "b", "add web --disk=/dev/sdc -y")
+		hb(t, w, "b", "add web --disk=/dev/sdc --overwrite=/dev/sdc -y")
 		if got := w.Nodes["b"].Files[hosttest.Dir+"/haresources"]; !strings.Contains(got, "::/srv/web::ext4 192.0.2.20/24 web\n") || strings.Contains(w.State(), "standalone") {
 			t.Errorf("%s%s", got, w.State())
 		}
@@ -300,5 +301,22 @@ func TestSpellings(t *testing.T) {
 				want("hb remove", "a")
 			})
 		})
+	}
+}
+
+// The guard of a service that has a volume does not keep it from starting on the original.
+func TestAddDoesNotReleaseAnOriginalThatIsInUse(t *testing.T) {
+	s := storage.State{Job: &storage.Job{Adds: true, Disk: "/dev/sdd", Mount: notesDir, Nodes: []storage.Node{{Name: "a"}}, Services: []storage.Service{{Word: "notes", OnMirror: true}}},
+		Progress: storage.Progress{Stage: storage.Released}, Facts: []storage.Facts{{Services: []storage.ServiceFacts{{Running: []string{notesUnit}}}}}}
+	if got := fmt.Sprint(s.Refusals()); !strings.Contains(got, "runs on the original data") {
+		t.Errorf("the refusals are %s", got)
+	}
+}
+
+func TestAddDoesNotMirrorAHiddenVolume(t *testing.T) {
+	o := storage.Outside{Fstab: "/dev/sde /srv ext4 defaults\n",
+		Mounts: []storage.Mount{{Source: "/dev/sde", Dir: "/srv", Root: "/", OnDisk: true}, {Source: "/dev/sdf", Dir: "/srv", Root: "/"}}}
+	if f, err := o.Former(nil, []string{"/srv"}, ""); err == nil {
+		t.Errorf("the service has its data on /dev/sdf, but the plan is %+v", f)
 	}
 }
