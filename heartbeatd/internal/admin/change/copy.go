@@ -15,6 +15,7 @@ import (
 	"example.org/classicha.git/heartbeatd/internal/admin/files"
 	"example.org/classicha.git/heartbeatd/internal/admin/host"
 	"example.org/classicha.git/heartbeatd/internal/admin/run"
+	"example.org/classicha.git/heartbeatd/internal/admin/storage"
 )
 
 // This file writes files without bringing them into effect: for a node that is being set up, and for ha_propagate. It uses
@@ -35,6 +36,18 @@ func Write(ctx context.Context, s *run.Session, name string, set files.Set) (hos
 	}
 	copied, err := s.On(name).WriteConfig(ctx, old, set, true)
 	return copied, onNode(name, err)
+}
+
+// EditDrbdd changes the drbdd.cf of a node for a mirror that is down. That cannot wait for a Change, because drbdd reads
+// the lines of a mirror when it comes up, and a new mirror is up before it is in the cluster's files.
+func EditDrbdd(ctx context.Context, s *run.Session, name string, edit func(storage.DrbddSettings) storage.DrbddSettings) error {
+	text, err := s.On(name).ReadText(ctx, files.Path(s.Dir, drbddCF))
+	next := string(edit(storage.DrbddSettings(text)))
+	if err != nil || next == text {
+		return err
+	}
+	_, err = s.On(name).WriteConfig(ctx, files.Set{drbddCF: text}, files.Set{drbddCF: next}, false)
+	return onNode(name, err)
 }
 
 // Push gives a peer the local files of the cluster and of its services, except drbdd.cf. The texts in replacing, which may be

@@ -8,8 +8,6 @@ import (
 
 // Setup has the requests that only a new cluster or a new mirror needs.
 type Setup interface {
-	// WriteDrbddSettings replaces drbdd.cf, and keeps its owner and mode.
-	WriteDrbddSettings(ctx context.Context, text storage.DrbddSettings) error
 	// RequireMirror fails unless drbd.conf defines the resource of a job with its device and disk.
 	RequireMirror(ctx context.Context, job *storage.Job) error
 	// HandOverConf makes r.ConfPath a link to drbd.conf, because the handlers of a mirror read the file from which it was
@@ -17,11 +15,6 @@ type Setup interface {
 	HandOverConf(ctx context.Context, r Mirror) error
 	// RemoveConf removes r.ConfPath.
 	RemoveConf(ctx context.Context, r Mirror) error
-}
-
-func (m *machine) WriteDrbddSettings(ctx context.Context, text storage.DrbddSettings) error {
-	_, err := m.call(ctx, request{function: "setup.write_settings", args: []string{storage.DrbddSettingsFile}, inputs: []string{string(text)}, changes: true})
-	return err
 }
 
 func (m *machine) RequireMirror(ctx context.Context, job *storage.Job) error {

@@ -128,13 +128,6 @@ func (h *twin) Reopen(ctx context.Context, dirs []string) error {
 	return h.mark(ctx, "Reopen", dirs, false)
 }
 
-func (h *twin) WriteDrbddSettings(ctx context.Context, text storage.DrbddSettings) error {
-	return h.do(ctx, "WriteDrbddSettings", func() error {
-		h.Files[storage.DrbddSettingsFile] = string(text)
-		return nil
-	})
-}
-
 func (h *twin) RequireMirror(ctx context.Context, job *storage.Job) error {
 	return h.do(ctx, "RequireMirror", func() error {
 		if v, err := h.volumeOf(host.Mirror{Name: job.Resource()}); err != nil || v.Disk != job.Disk || v.DeviceName() != job.Device() {

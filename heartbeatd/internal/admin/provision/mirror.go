@@ -8,7 +8,9 @@ import (
 	"time"
 
 	drbd "example.org/classicha.git/drbdd/config"
+	"example.org/classicha.git/heartbeatd/internal/admin/change"
 	"example.org/classicha.git/heartbeatd/internal/admin/host"
+	"example.org/classicha.git/heartbeatd/internal/admin/run"
 	"example.org/classicha.git/heartbeatd/internal/admin/storage"
 	"example.org/classicha.git/heartbeatd/internal/admin/storage/disks"
 )
@@ -44,7 +46,7 @@ func (c *Cluster) erase(ctx context.Context, n int, size int64) error {
 // createMetadata gives all nodes the same activity log, so that equal disks have equal room for data.
 func (c *Cluster) createMetadata(ctx context.Context, n int, size int64) error {
 	settings := storage.DrbddSettings("").WithDefault(storage.DefaultEviction, "evict-after").WithDefault(storage.DefaultScrub, "scrub", c.Job.Resource())
-	if err := AddDrbddSettings(ctx, c.on(n), settings); err != nil {
+	if err := AddDrbddSettings(ctx, c.Session, c.Job.Nodes[n].Name, settings); err != nil {
 		return err
 	}
 	return c.on(n).CreateMetadata(ctx, c.mirror(), c.Job.Disk, size)
@@ -53,7 +55,8 @@ func (c *Cluster) createMetadata(ctx context.Context, n int, size int64) error {
 // AddDrbddSettings gives a host those evict-after and scrub lines of wanted for which it has none of its own. It leaves
 // out what an older drbdd would refuse to start with. drbdd reads a scrub line when the resource comes up, but needs a
 // restart for evict-after, which is therefore left out while a resource is up.
-func AddDrbddSettings(ctx context.Context, h host.Host, wanted storage.DrbddSettings) error {
+func AddDrbddSettings(ctx context.Context, s *run.Session, node string, wanted storage.DrbddSettings) error {
+	h := s.On(node)
 	supports, err := h.Drbdd(ctx)
 	if err != nil {
 		return err
@@ -63,7 +66,7 @@ func AddDrbddSettings(ctx context.Context, h host.Host, wanted storage.DrbddSett
 		return err
 	}
 	restart := supports.Eviction && len(up) == 0 && wanted.Has("evict-after")
-	err = editDrbddSettings(ctx, h, func(text storage.DrbddSettings) storage.DrbddSettings {
+	err = change.EditDrbdd(ctx, s, node, func(text storage.DrbddSettings) storage.DrbddSettings {
 		for _, words := range wanted.Statements() {
 			switch {
 			case words[0] == "evict-after" && len(words) == 2 && restart:
@@ -81,17 +84,8 @@ func AddDrbddSettings(ctx context.Context, h host.Host, wanted storage.DrbddSett
 }
 
 // RemoveScrub removes the schedule of a resource from drbdd.cf.
-func RemoveScrub(ctx context.Context, h host.Host, resource string) error {
-	return editDrbddSettings(ctx, h, func(text storage.DrbddSettings) storage.DrbddSettings { return text.Without("scrub", resource) })
-}
-
-func editDrbddSettings(ctx context.Context, h host.Host, edit func(storage.DrbddSettings) storage.DrbddSettings) error {
-	text, err := h.ReadText(ctx, storage.DrbddSettingsFile)
-	next := edit(storage.DrbddSettings(text))
-	if err != nil || string(next) == text {
-		return err
-	}
-	return h.WriteDrbddSettings(ctx, next)
+func RemoveScrub(ctx context.Context, s *run.Session, node, resource string) error {
+	return change.EditDrbdd(ctx, s, node, func(text storage.DrbddSettings) storage.DrbddSettings { return text.Without("scrub", resource) })
 }
 
 // skipSync declares the zeroed disks UpToDate.

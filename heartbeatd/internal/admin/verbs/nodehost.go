@@ -55,7 +55,7 @@ func (n *newcomer) prepareSteps(ctx context.Context) ([]run.Step, error) {
 		if err := h.Systemctl(ctx, host.Enable, "drbdd.service"); err != nil {
 			return err
 		}
-		return provision.AddDrbddSettings(ctx, h, settings)
+		return provision.AddDrbddSettings(ctx, n.Session, n.name, settings)
 	}}}
 	for _, s := range states {
 		var actions []string

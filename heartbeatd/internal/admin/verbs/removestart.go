@@ -51,7 +51,7 @@ func (c *call) dissolveSteps(r *removal) (steps []run.Step) {
 				if err := h.ForgetMirror(ctx, v.Minor, v.Disks[node]); err != nil {
 					return err
 				}
-				if err := provision.RemoveScrub(ctx, h, v.Resource); err != nil {
+				if err := provision.RemoveScrub(ctx, c.Session, node, v.Resource); err != nil {
 					return err
 				}
 			}

@@ -98,7 +98,7 @@ func (r *restoration) installFiles(ctx context.Context) error {
 	}
 	for _, node := range r.Reached() {
 		if settings != "" {
-			err = r.On(node).WriteDrbddSettings(ctx, storage.DrbddSettings(settings))
+			err = change.EditDrbdd(ctx, r.Session, node, func(storage.DrbddSettings) storage.DrbddSettings { return storage.DrbddSettings(settings) })
 		}
 		if err == nil && node != r.Local {
 			err = r.installOnPeer(ctx, node)

@@ -1,16 +1,5 @@
 #!/bin/sh
 
-# write_settings PATH: keeps the owner and the mode of the file, and follows a link to it.
-write_settings() {
-	file=$(readlink -m "$1")
-	rm -f "$file.new"
-	[ ! -e "$file" ] || cp -a --attributes-only "$file" "$file.new"
-	input 0 | cat >"$file.new"
-	sync "$file.new"
-	mv "$file.new" "$file"
-	sync "${file%/*}"
-}
-
 # defines RESOURCE DEVICE DISK
 defines() {
 	[ "$(drbdadm sh-ll-dev "$1") $(drbdadm sh-dev "$1")" = "$3 $2" ] ||
