@@ -9,6 +9,7 @@ import (
 	"context"
 
 	drbd "example.org/classicha.git/drbdd/config"
+	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/internal/status/overview"
 	"example.org/classicha.git/heartbeatd/remote"
@@ -60,6 +61,8 @@ type Local interface {
 	NewFileName(ctx context.Context, name string) (string, error)
 	// WriteForOperator creates a private file that belongs to the account that has called sudo.
 	WriteForOperator(ctx context.Context, path string, data []byte) error
+	// Alert delivers an alert to the receivers in haext.cf, in place of the daemon. It fails unless all have got it.
+	Alert(ctx context.Context, a cluster.Alert) error
 	// PeerAddresses returns the known addresses of the peers, so that the verbs work without DNS.
 	PeerAddresses() []string
 	// Lock takes the lock of the verbs on this machine until release is called or the process ends. If another process

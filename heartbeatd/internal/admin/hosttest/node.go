@@ -9,6 +9,7 @@ import (
 	"time"
 
 	drbd "example.org/classicha.git/drbdd/config"
+	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/internal/admin/host"
 )
@@ -35,7 +36,8 @@ type Node struct {
 	Filtered   []string                  // A firewall drops the heartbeats that arrive on these interfaces.
 	Gateways   []netip.Addr
 	CheckFails []host.Finding
-	Fenced     bool // The cluster has fenced it.
+	Fenced     bool            // The cluster has fenced it.
+	Alerts     []cluster.Alert // A verb has sent these.
 	Upkeep
 	Readers
 

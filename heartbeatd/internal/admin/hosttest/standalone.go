@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/internal/admin/host"
 	"example.org/classicha.git/heartbeatd/internal/admin/storage"
@@ -116,6 +117,13 @@ func (h *twin) ArmResume(ctx context.Context, args []string) error {
 func (h *twin) DisarmResume(ctx context.Context) error {
 	return h.do(ctx, "DisarmResume", func() error {
 		delete(h.Files, ResumeFile)
+		return nil
+	})
+}
+
+func (h *twin) Alert(ctx context.Context, a cluster.Alert) error {
+	return h.do(ctx, "Alert", func() error {
+		h.Alerts = append(h.Alerts, a)
 		return nil
 	})
 }

@@ -14,6 +14,7 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/internal/admin/change"
+	"example.org/classicha.git/heartbeatd/internal/admin/host"
 	"example.org/classicha.git/heartbeatd/internal/admin/run"
 	"example.org/classicha.git/heartbeatd/internal/admin/storage"
 	"example.org/classicha.git/heartbeatd/internal/admin/storage/disks"
@@ -36,7 +37,8 @@ heartbeat and DRBD are disabled, their files are renamed to FILE.DATE, and the p
 If the peer is lost for good, add --without. That peer must then never be started again, because it would fence this node or serve stale data.
 
 If the verb is killed or a node loses power, the unit hb-resume.service finishes the removal when the nodes are back.
-It tries for about an hour after each boot. Until then the status is CRITICAL; with --all, no heartbeat is left to send an alert.
+It tries for about an hour after each boot. Until then the status is CRITICAL, and an alert goes out. With --all, no heartbeat may be left,
+so the unit runs on every node, and sends the alert itself when an attempt has failed.
 If a step fails before the disks leave the mirror, the cluster runs the groups again.
 
 For a service whose "hb add" is not finished, the verb goes back to the original data.`,
@@ -72,6 +74,8 @@ type removal struct {
 
 	WasStopped bool `json:",omitempty"` // The operator had stopped the groups, so a failed removal leaves them stopped.
 	NotRunning bool `json:",omitempty"` // A service has failed to start on the keeper.
+
+	Began time.Time `json:",omitzero"` // With All, this tells one removal from another.
 
 	begun bool // This process may have stopped the groups.
 }
@@ -127,6 +131,8 @@ func (c *call) remove(ctx context.Context) error {
 		return old.unfinished()
 	case old.committed() && cmp.Or(keep, old.Keeper) != old.Keeper:
 		return fmt.Errorf("%w with --keep=%s", old.unfinished(), old.Keeper)
+	case c.has("all") && c.has("resume") && !c.Preview:
+		return c.alertOfOutage(ctx, &old, c.removeAll(ctx, &old))
 	case c.has("all"):
 		return c.removeAll(ctx, &old)
 	}
@@ -279,26 +285,63 @@ func (c *call) describeRemoval(ctx context.Context, r *removal, conf *config.Con
 	return c.awaitCurrentCopy(ctx, r, false)
 }
 
+// mirrors returns the volumes of the groups, which have not been observed yet.
+func (r *removal) mirrors() (list []disks.Mirror) {
+	for _, g := range r.Groups {
+		for _, v := range g.Volumes {
+			var m disks.Mirror
+			for _, node := range slices.Sorted(maps.Keys(v.Disks)) {
+				volume := drbd.Volume{Number: v.Number, Implicit: v.Number == 0, Minor: v.Minor, Disk: v.Disks[node], MetaDisk: drbd.MetaInternal}
+				m = append(m, disks.Copy{Node: node, Resource: v.Resource, Volume: volume})
+			}
+			list = append(list, m)
+		}
+	}
+	return list
+}
+
 // awaitCurrentCopy gives the mirrors a moment to connect, as they must after a reboot.
 func (c *call) awaitCurrentCopy(ctx context.Context, r *removal, stopped bool) error {
 	return c.Await(ctx, 15*time.Second, func() (string, error) {
-		for _, g := range r.Groups {
-			for _, v := range g.Volumes {
-				var m disks.Mirror
-				for _, node := range slices.Sorted(maps.Keys(v.Disks)) {
-					volume := drbd.Volume{Number: v.Number, Implicit: v.Number == 0, Minor: v.Minor, Disk: v.Disks[node], MetaDisk: drbd.MetaInternal}
-					m = append(m, disks.Copy{Node: node, Resource: v.Resource, Volume: volume})
-				}
-				if err := c.observeMirror(ctx, m); err != nil {
-					return "", err
-				}
-				if problem := m.Current(r.Keeper, stopped); problem != nil {
-					return problem.Error(), nil
-				}
+		for _, m := range r.mirrors() {
+			if err := c.observeMirror(ctx, m); err != nil {
+				return "", err
+			}
+			if problem := m.Current(r.Keeper, stopped); problem != nil {
+				return problem.Error(), nil
 			}
 		}
 		return "", nil
 	})
+}
+
+// requireNoTakeover fails if the operator has brought a group up on the peer since an earlier run verified the keeper's
+// copy. That is the obvious thing to do while the keeper is down.
+func (c *call) requireNoTakeover(ctx context.Context, r *removal) error {
+	for _, m := range r.mirrors() {
+		m = slices.DeleteFunc(m, func(own disks.Copy) bool { return !slices.Contains(c.Reached(), own.Node) })
+		if len(m) < 2 {
+			continue
+		}
+		if err := c.observeMirror(ctx, m); err != nil {
+			return err
+		}
+		_, peer, err := m.Split(r.Keeper)
+		var disk storage.Disk
+		if err == nil && !peer.Unreadable {
+			disk, err = c.On(peer.Node).Disk(ctx, peer.Volume.Disk)
+		}
+		switch {
+		case err != nil:
+			return err
+		case m.Ahead(r.Keeper):
+			return fmt.Errorf("%s has written to %s since the removal began; let the mirror synchronize, and repeat the command", peer.Node, peer.Name())
+		case peer.MountedOn != "" || slices.ContainsFunc(disk.Users, func(user string) bool { return strings.HasPrefix(user, "mounted on ") }):
+			return fmt.Errorf("%s has mounted its copy of %s, so it may run the service and have newer data than %s; "+
+				"stop the service there, copy its changes, unmount the copy, and repeat the command", peer.Node, peer.Name(), r.Keeper)
+		}
+	}
+	return nil
 }
 
 func (c *call) advanceRemoval(ctx context.Context, r *removal, stage removalStage) error {
@@ -326,20 +369,28 @@ func (c *call) beginOutage(ctx context.Context, r *removal) error {
 	for _, node := range c.Without {
 		args = append(args, "--without="+node)
 	}
-	if err := c.Here.ArmResume(ctx, args); err != nil || r.All { // No daemon will be left to read a note.
+	if r.All { // No daemon will be left to read a note, so each node must notice by itself if this one stays down.
+		return c.onReached(func(h host.Host) error { return h.ArmResume(ctx, args) })
+	}
+	if err := c.Here.ArmResume(ctx, args); err != nil {
 		return err
 	}
 	g := r.Groups[0]
 	return c.NoteStop(ctx, stopnote.Note{Name: g.Name, Resources: g.Watched(), Host: r.Keeper, Finish: "hb remove " + g.Name})
 }
 
-func (c *call) disarmResume(ctx context.Context) error {
+// onReached stops at the first failure.
+func (c *call) onReached(request func(host.Host) error) error {
 	for _, node := range c.Reached() {
-		if err := c.On(node).DisarmResume(ctx); err != nil {
+		if err := request(c.On(node)); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+func (c *call) disarmResume(ctx context.Context) error {
+	return c.onReached(func(h host.Host) error { return h.DisarmResume(ctx) })
 }
 
 func (c *call) endOutage(ctx context.Context) error {
@@ -351,6 +402,11 @@ func (c *call) endOutage(ctx context.Context) error {
 
 // continueRemoval carries out the steps that an earlier run has left. That run may have been on another node.
 func (c *call) continueRemoval(ctx context.Context, r *removal, steps []run.Step) error {
+	if r.Stage == removalVerified {
+		if err := c.requireNoTakeover(ctx, r); err != nil {
+			return run.HalfDone(err)
+		}
+	}
 	first := steps[0].Run
 	steps[0].Run = func(ctx context.Context) error {
 		if r.Stage == removalVerified && !r.NotRunning {

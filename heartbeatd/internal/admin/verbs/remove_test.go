@@ -2,6 +2,7 @@ package verbs
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -227,4 +228,51 @@ func TestRemoveFinishesTheWorkOfAnOlderRelease(t *testing.T) {
 			t.Error("systemd would wait for the DRBD device")
 		}
 	})
+}
+
+// killAfter runs a verb until one of its requests has had its effect.
+func killAfter(t *testing.T, request, node, line string) *hosttest.World {
+	w := pair(t)
+	hb(t, w, node, line)
+	fault := hosttest.Fault{Request: slices.Index(w.Trace, request), Kind: hosttest.Killed}
+	w = pair(t)
+	_, _ = hbWith(w, node, fault, line)
+	return w
+}
+
+func TestAnInterruptedRemoveAllSendsOneAlert(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := killAfter(t, "a.EndHeartbeat", "a", "remove --all -y")
+		a, b := w.Nodes["a"], w.Nodes["b"]
+		a.Off = true
+		if b.Files[hosttest.ResumeFile] == "" {
+			t.Fatal("nothing runs on b that could notice the outage")
+		}
+		for range 2 {
+			if _, err := hbWith(w, "b", hosttest.Fault{}, b.Files[hosttest.ResumeFile]); err == nil || len(b.Alerts) != 1 || b.Alerts[0].Severity != "CRITICAL" {
+				t.Fatalf("the attempt has ended with %v and the alerts %+v", err, b.Alerts)
+			}
+		}
+		a.Off = false
+		hb(t, w, "b", b.Files[hosttest.ResumeFile])
+		runAlone("a", "db", "web")(t, w)
+	})
+}
+
+func TestRemoveDoesNotContinueAfterATakeover(t *testing.T) {
+	for want, takeOver := range map[string]func(b *hosttest.Node){
+		"heartbeat was started again on b": func(b *hosttest.Node) { _ = b.Load() },
+		"b has written to r1":              func(b *hosttest.Node) { d := b.Disks["/dev/sdc"]; d.Generations = append(d.Generations, 1) },
+		"b has mounted its copy of r1":     func(b *hosttest.Node) { b.Mounts["/srv/web"] = "/dev/sdc" },
+	} {
+		t.Run(want, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				w := killAfter(t, "a.EndDRBD", "a", "remove --all -y")
+				takeOver(w.Nodes["b"])
+				if _, err := hbWith(w, "a", hosttest.Fault{}, w.Nodes["a"].Files[hosttest.ResumeFile]); err == nil || !strings.Contains(err.Error(), want) || w.RunsOn("web.service") != "" {
+					t.Fatalf("web runs on %q after %v", w.RunsOn("web.service"), err)
+				}
+			})
+		})
+	}
 }

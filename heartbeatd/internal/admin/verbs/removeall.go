@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
@@ -14,6 +15,9 @@ import (
 	"example.org/classicha.git/heartbeatd/internal/admin/host"
 	"example.org/classicha.git/heartbeatd/internal/admin/run"
 	"example.org/classicha.git/heartbeatd/internal/admin/storage"
+	"example.org/classicha.git/heartbeatd/internal/status/health"
+	"example.org/classicha.git/heartbeatd/internal/status/stopnote"
+	"example.org/classicha.git/internal/redact"
 )
 
 func (c *call) removeAll(ctx context.Context, old *removal) error {
@@ -27,6 +31,8 @@ func (c *call) removeAll(ctx context.Context, old *removal) error {
 	switch {
 	case err != nil:
 		return err
+	case down != nil && old.committed() && c.runsHeartbeat(ctx) != "":
+		return fmt.Errorf("heartbeat was started again on %s; start it on %s too, and wait until the mirrors are in sync. %w", c.runsHeartbeat(ctx), c.Local, old.unfinished())
 	case down != nil && old.committed():
 		return c.continueRemoval(ctx, old, c.dissolution(old))
 	case down != nil && haCf == "":
@@ -35,7 +41,7 @@ func (c *call) removeAll(ctx context.Context, old *removal) error {
 	case old.committed() && !slices.ContainsFunc(v.Disks, func(d cluster.DiskView) bool { return d.Disk == "UpToDate" }):
 		return fmt.Errorf("heartbeat was started again on %s; stop it there. %w", v.Node, old.unfinished())
 	case c.has("resume") && !slices.ContainsFunc(c.Reached(), func(node string) bool { return !c.answers(ctx, node) }):
-		return c.endResume(ctx, "heartbeat is running, so the cluster stays.", c.disarmResume)
+		return c.endResume(ctx, "heartbeat is running, so the cluster stays.", c.forgetRemoval)
 	case !old.All:
 		old = &removal{WasStopped: down != nil}
 	}
@@ -43,7 +49,7 @@ func (c *call) removeAll(ctx context.Context, old *removal) error {
 	if err != nil {
 		return err
 	}
-	r := &removal{All: true, Keeper: c.keeper("", old), WasStopped: old.WasStopped && down != nil}
+	r := &removal{All: true, Began: cmp.Or(old.Began, time.Now()), Keeper: c.keeper("", old), WasStopped: old.WasStopped && down != nil}
 	mirrors, err := set.DRBD(c.Env(), c.Local)
 	if err := cmp.Or(err, refuseMaintenance(v), c.acceptLostNodes(v, r, old)); err != nil {
 		return err
@@ -73,6 +79,36 @@ func (c *call) removeAll(ctx context.Context, old *removal) error {
 func (c *call) answers(ctx context.Context, node string) bool {
 	_, err := c.View(ctx, node)
 	return err == nil
+}
+
+// runsHeartbeat returns a node on which heartbeat answers, or "".
+func (c *call) runsHeartbeat(ctx context.Context) string {
+	for _, node := range c.Reached() {
+		if c.answers(ctx, node) {
+			return node
+		}
+	}
+	return ""
+}
+
+// alertRecord names the last removal about which an alert has been sent.
+const alertRecord = "alerted"
+
+// alertOfOutage reports, once, that hb-resume.service has failed while no daemon is left to notice that. It returns the failure.
+func (c *call) alertOfOutage(ctx context.Context, r *removal, failure error) error {
+	if failure == nil || ctx.Err() != nil || r.Stage >= removalStarted || c.runsHeartbeat(ctx) != "" {
+		return failure
+	}
+	var alerted time.Time
+	if found, _ := c.Recall(ctx, alertRecord, &alerted); found && alerted.Equal(r.Began) {
+		return failure
+	}
+	err := c.Here.Alert(ctx, cluster.Alert{Event: health.EventProblem, Node: c.Local, Kind: stopnote.Kind, Severity: string(health.Critical),
+		Reason: `services are down, because "hb remove --all" has stopped them and cannot finish (fix the cause, and repeat that command): ` + redact.Text(failure.Error())})
+	if err == nil {
+		err = c.Remember(ctx, alertRecord, r.Began)
+	}
+	return errors.Join(failure, err)
 }
 
 // restartCluster takes EndHeartbeat back.

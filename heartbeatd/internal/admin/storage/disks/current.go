@@ -26,3 +26,9 @@ func (m Mirror) Current(node string, stopped bool) error {
 	}
 	return nil
 }
+
+// Ahead reports whether the peer of a node has written data that the node lacks. The mirror may be down.
+func (m Mirror) Ahead(node string) bool {
+	own, peer, err := m.Split(node)
+	return err == nil && slices.Contains([]lineage{newer, diverged}, peer.lineage(own))
+}
