@@ -106,8 +106,10 @@ func TestSafeguards(t *testing.T) {
 		{"mysql", "monitor all\n", "/srv", []string{"WARN hb_service check mysql", "WARN same /etc/mysql"}},
 		{"mysql", "", "/srv", []string{"INFO no health check", "INFO same /etc/mysql"}},
 		{"app", "monitor all\n", "", []string{"INFO all data of app", "WARN no health check is known", "INFO configuration files of app"}},
+		{"notes", "same /etc/notes\nmonitor notes /bin/check\n", "/srv", []string{"INFO all data of notes"}},
+		{"notes", "same /etc/notes\nmonitor notes /bin/check\n", "/other", []string{"INFO all data of notes", "WARN notes.service has no mount guard"}},
 	} {
-		h, _ := scenario{haresources: onMirror, mounted: active, units: map[string]Unit{"mariadb.service": {"DropInPaths": "/etc/guard"}},
+		h, _ := scenario{haresources: onMirror, mounted: active, units: map[string]Unit{"mariadb.service": {"DropInPaths": "/etc/guard"}, "notes.service": {"DropInPaths": "/etc/guard"}},
 			files: tree{"/etc/mysql/my.cnf": "[mysqld]\ndatadir=/srv", "/etc/guard": "[Unit]\nConditionPathIsMountPoint=" + c.guard}}.host(t)
 		var files config.Files
 		files.HA.Data, files.Haresources.Data, files.Ext.Data = []byte("bcast eth0\nnode serv-a serv-b\n"), []byte(onMirror+c.word+"\n"), []byte(c.haext)

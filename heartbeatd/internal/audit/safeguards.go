@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/internal/catalog"
 	"example.org/classicha.git/heartbeatd/internal/services"
 	"example.org/classicha.git/heartbeatd/monitor"
 	"example.org/classicha.git/heartbeatd/resource/systemd"
@@ -30,6 +31,7 @@ func (a *audit) checkSafeguards(s service) {
 	}
 	if s.stock == nil {
 		a.checkUnknown(s)
+		a.checkGuard(s)
 		return
 	}
 	level := a.gapLevel(s)
@@ -116,11 +118,29 @@ func (a *audit) checkGuard(s service) {
 	if !a.InUse || s.unit == nil || slices.ContainsFunc(a.guards(s.unit), onMirror) {
 		return
 	}
+	dir := a.presumedDataDir(s)
 	list, _ := a.locations(s)
-	if i := slices.IndexFunc(list, func(l location) bool { return !l.served && onMirror(l.dir) }); i >= 0 {
-		dir := a.resolve(list[i].dir).needs[0].dir
+	if i := slices.IndexFunc(list, func(l location) bool { return !l.served && onMirror(l.dir) }); i >= 0 && s.stock != nil {
+		dir = a.resolve(list[i].dir).needs[0].dir
+	}
+	if dir != "" {
 		a.add(a.gapLevel(s), s.Pos,
 			fmt.Sprintf(`run "hb apply", or write the lines "[Unit]" and "ConditionPathIsMountPoint=%s" to /etc/systemd/system/%s.d/%s on all nodes, and run systemctl daemon-reload`, dir, s.unit["Id"], services.GuardName),
 			"%s has no mount guard on %s: a package upgrade or an operator can start it on stale data while %s is not mounted", s.unit["Id"], a.Name, dir)
 	}
+}
+
+// presumedDataDir returns the mirror that is mounted before a service which is not in the table, or "". hb apply guards
+// such a service too, unless it must be able to run without that group.
+func (a *audit) presumedDataDir(s service) string {
+	elsewhere := func(o entry) bool { return o.Raw == s.Raw && o.group != s.group }
+	if s.stock != nil || slices.Contains(a.conf.RunsEverywhere, s.Raw) || slices.ContainsFunc(a.entries(), elsewhere) {
+		return ""
+	}
+	for _, f := range a.filesystems {
+		if f.group == s.group && f.index < s.index && catalog.IsDRBDDevice(f.device) {
+			return f.dir
+		}
+	}
+	return ""
 }
