@@ -4,9 +4,10 @@ declare -A seen
 step='^(\[[0-9/]+\]|    -) (.*)'
 for _ in {1..80}; do
 	exec 3< <(exec "$@" 2>&1)
-	pid=$!
+	pid=$! busy=
 	while IFS= read -r line <&3; do
 		echo "$line"
+		[[ $line != *"another hb command is running"* ]] || busy=yes
 		if [[ $line =~ $step && -z ${seen[${BASH_REMATCH[2]}]} ]]; then
 			seen[${BASH_REMATCH[2]}]=yes
 			sleep "0.0$((RANDOM % 5))"
@@ -16,6 +17,10 @@ for _ in {1..80}; do
 	done
 	wait $pid 2>/dev/null
 	code=$?
+	if [ -n "$busy" ]; then # hb-resume.service has the lock.
+		sleep 3
+		continue
+	fi
 	[ $code = 137 ] || exit $code
 	echo "--- killed"
 done

@@ -70,7 +70,6 @@ type Promotion string
 
 // These are the promotions.
 const (
-	Plain  Promotion = "plain"
 	Forced Promotion = "forced" // It declares the disk UpToDate.
 	// Unfenced turns fencing off until the next AdjustMirror. While dopd does not run, the loss of the peer would
 	// otherwise suspend I/O for ever.

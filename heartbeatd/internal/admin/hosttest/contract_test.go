@@ -194,7 +194,7 @@ func (c contract) newMirror() {
 	c.ok(c.b.BringUpMirror(c.ctx, mirror))
 	for _, h := range c.both() {
 		c.await(h, "Secondary Inconsistent Connected")
-		c.refuses("promote an Inconsistent disk", h.Promote(c.ctx, mirror, host.Plain))
+		c.refuses("promote an Inconsistent disk", h.Promote(c.ctx, mirror, host.Unfenced))
 		c.refuses("wipe an attached disk", h.WipeDisk(c.ctx, disk))
 		c.refuses("create metadata on an attached disk", h.CreateMetadata(c.ctx, mirror, disk, 128<<20))
 		up, err := h.MirrorsUp(c.ctx)
@@ -209,8 +209,8 @@ func (c contract) newMirror() {
 func (c contract) copyData() {
 	fs, job := host.FileSystem{Device: device, UUID: fsUUID}, &storage.Job{Disk: disk, Mount: dataDir}
 	c.refuses("format a Secondary", c.a.Format(c.ctx, fs))
-	c.ok(c.a.Promote(c.ctx, mirror, host.Plain))
-	c.ok(c.a.Promote(c.ctx, mirror, host.Plain))
+	c.ok(c.a.Promote(c.ctx, mirror, host.Unfenced))
+	c.ok(c.a.Promote(c.ctx, mirror, host.Unfenced))
 	c.refuses("become the second Primary", c.b.Promote(c.ctx, mirror, host.Forced))
 	c.refuses("mount a device without a file system", c.a.Mount(c.ctx, fs, dataDir))
 	c.ok(c.a.Format(c.ctx, fs))

@@ -101,10 +101,8 @@ func (c *Cluster) skipSync(ctx context.Context, h host.Host) error {
 
 // forceSource declares the disk of a host UpToDate.
 func (c *Cluster) forceSource(ctx context.Context, h host.Host) error {
-	if len(c.Job.Nodes) > 1 {
-		if err := c.awaitConnection(ctx); err != nil {
-			return err
-		}
+	if err := c.awaitConnection(ctx); err != nil {
+		return err
 	}
 	if err := h.Promote(ctx, c.mirror(), host.Forced); err != nil {
 		return err
@@ -118,33 +116,31 @@ func (c *Cluster) inspect(ctx context.Context, n int) (disks.Copy, error) {
 	return c.on(n).InspectCopy(ctx, disks.Copy{Node: c.Job.Nodes[n].Name, Resource: resource, Volume: volume})
 }
 
+// awaitConnection returns at once for a single node.
 func (c *Cluster) awaitConnection(ctx context.Context) error {
-	return poll(ctx, time.Minute, func() error {
+	return c.Session.Await(ctx, time.Minute, func() (string, error) {
 		own, err := c.inspect(ctx, 0)
-		if err != nil || own.Connected() {
-			return err
+		if err != nil || own.Connected() || len(c.Job.Nodes) == 1 {
+			return "", err
 		}
-		return fmt.Errorf("%s: the mirror does not connect; check the replication link and the firewalls, and see journalctl -u drbdd", own.Node)
+		return own.Node + ": the mirror does not connect; check the replication link and the firewalls, and see journalctl -u drbdd", nil
 	})
 }
 
 // awaitSync waits until all disks are UpToDate. The resync after a power cut covers only the activity log.
 func (c *Cluster) awaitSync(ctx context.Context) error {
-	var unreachable error
-	err := poll(ctx, 5*time.Minute, func() error {
+	return c.Session.Await(ctx, 5*time.Minute, func() (string, error) {
 		for n := range c.Job.Nodes {
 			own, err := c.inspect(ctx, n)
 			if err != nil {
-				unreachable = err
-				return nil
+				return "", err
 			}
 			if own.State != "UpToDate" || len(c.Job.Nodes) > 1 && own.Replication != "Established" {
-				return fmt.Errorf("%s: the mirror is %s and its disk is %s; see drbdadm status and journalctl -u drbdd", own.Node, cmp.Or(own.Connection, "down"), cmp.Or(own.State, "detached"))
+				return fmt.Sprintf("%s: the mirror is %s and its disk is %s; see drbdadm status and journalctl -u drbdd", own.Node, cmp.Or(own.Connection, "down"), cmp.Or(own.State, "detached")), nil
 			}
 		}
-		return nil
+		return "", nil
 	})
-	return cmp.Or(unreachable, err)
 }
 
 // format leaves the host Primary without fencing. No heartbeat knows the mirror yet, so none could promote the peer.

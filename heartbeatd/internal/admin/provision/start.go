@@ -16,7 +16,6 @@ import (
 	"example.org/classicha.git/heartbeatd/internal/admin/storage"
 	"example.org/classicha.git/heartbeatd/internal/audit"
 	"example.org/classicha.git/heartbeatd/internal/status/health"
-	"example.org/classicha.git/internal/pace"
 )
 
 // This file has the steps that only a new cluster needs.
@@ -83,15 +82,6 @@ const (
 	statusTimeout    = 3 * time.Minute
 )
 
-// poll calls try until it succeeds, and returns its last error after the timeout.
-func poll(ctx context.Context, timeout time.Duration, try func() error) error {
-	for deadline := time.Now().Add(timeout); ; {
-		if err := try(); err == nil || time.Now().After(deadline) || !pace.Sleep(ctx, 500*time.Millisecond) {
-			return err
-		}
-	}
-}
-
 // start starts heartbeat on all nodes. Nodes that receive no heartbeats from each other would each start the service
 // or fence the other, so a first start is taken back in that case.
 func (c *Cluster) start(ctx context.Context, s *storage.State) error {
@@ -112,7 +102,7 @@ func (c *Cluster) start(ctx context.Context, s *storage.State) error {
 			return fmt.Errorf("%w\n%s: heartbeat did not start; see journalctl -u drbd -u heartbeat", err, node.Name)
 		}
 	}
-	err := poll(ctx, heartbeatTimeout, func() error { return c.heartbeatsArrive(ctx) })
+	err := c.Session.Await(ctx, heartbeatTimeout, func() (string, error) { return c.missingHeartbeats(ctx), nil })
 	if err == nil || ctx.Err() != nil || slices.ContainsFunc(s.Facts, func(f storage.Facts) bool { return f.HeartbeatRunning }) {
 		return err
 	}
@@ -129,37 +119,33 @@ func (c *Cluster) systemctl(ctx context.Context, first, then host.UnitAction, un
 	})
 }
 
-// heartbeatsArrive asks every node, because a firewall may block only one direction.
-func (c *Cluster) heartbeatsArrive(ctx context.Context) error {
+// missingHeartbeats asks every node, because a firewall may block only one direction.
+func (c *Cluster) missingHeartbeats(ctx context.Context) string {
 	for n, node := range c.Job.Nodes {
 		v, err := c.on(n).View(ctx)
 		if err != nil {
-			return err
+			return err.Error()
 		}
 		for _, peer := range c.Job.Names() {
 			heard := func(o cluster.NodeView) bool { return o.Name == peer && (o.Status == "up" || o.Status == "active") }
 			if peer != node.Name && !slices.ContainsFunc(v.Nodes, heard) {
-				return fmt.Errorf("%s: heartbeats do not pass between this node and %s; allow UDP port 694 in the firewalls of all nodes. "+
+				return fmt.Sprintf("%s: heartbeats do not pass between this node and %s; allow UDP port 694 in the firewalls of all nodes. "+
 					"If the network drops broadcasts, replace bcast with ucast in ha.cf and run ha_propagate", node.Name, peer)
 			}
 		}
 	}
-	return nil
+	return ""
 }
 
 func (c *Cluster) awaitOK(ctx context.Context, n int) error {
 	name := c.Job.Nodes[n].Name
-	err := poll(ctx, statusTimeout, func() error {
-		v, err := c.Session.View(ctx, name)
-		if err != nil {
-			return err
-		}
+	err := c.Session.AwaitView(ctx, name, statusTimeout, func(v cluster.View) (string, error) {
 		status := fmt.Sprintf("%s: %s: %s", name, v.Health.Severity, v.Health.Summary)
 		if v.Health.Severity != health.OK {
-			return errors.New(status)
+			return status, nil
 		}
 		c.Session.Printf("    %s", status)
-		return nil
+		return "", nil
 	})
 	if err != nil {
 		return fmt.Errorf("%w\nSee hb_mon -1 and journalctl -u heartbeat", err)

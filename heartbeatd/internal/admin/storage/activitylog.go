@@ -18,7 +18,17 @@ const (
 	largeLog = "--al-stripes=1 --al-stripe-size-kB=512"
 )
 
-var largeRing = metadata.Ring{Stripes: 1, Stripe4k: 128} // This is largeLog.
+// LargeRing is largeLog.
+var LargeRing = metadata.Ring{Stripes: 1, Stripe4k: 128}
+
+// Room returns how much data a disk holds beside internal metadata with that activity log.
+func Room(disk int64, ring metadata.Ring) int64 {
+	layout, err := metadata.NewLayout(metadata.Internal, disk, ring)
+	if err != nil {
+		return 0
+	}
+	return int64(layout.UsableSectors(0)) * metadata.SectorSize
+}
 
 // MetadataOptions returns the options of drbdmeta for a mirror of that many bytes.
 func MetadataOptions(size int64) []string {
@@ -28,10 +38,9 @@ func MetadataOptions(size int64) []string {
 	return nil
 }
 
-// CreateMetadataCommand returns the command that creates the metadata for a mirror of that many bytes. The options
-// are passed on to drbdmeta.
-func (s Slot) CreateMetadataCommand(size int64, options ...string) string {
-	options = append(options, MetadataOptions(size)...)
+// createMetadataCommand returns the command that creates the metadata for a mirror of that many bytes.
+func (s Slot) createMetadataCommand(size int64) string {
+	options := MetadataOptions(size)
 	if len(options) == 0 {
 		return "drbdadm create-md " + s.Resource()
 	}

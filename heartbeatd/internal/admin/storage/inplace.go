@@ -53,15 +53,10 @@ func (s *steps) release() {
 
 // room returns what a disk holds beside the metadata, with the activity log for a mirror of that many bytes.
 func room(disk, mirror int64) int64 {
-	ring := metadata.DefaultRing
 	if mirror > defaultLogCovers {
-		ring = largeRing
+		return Room(disk, LargeRing)
 	}
-	layout, err := metadata.NewLayout(metadata.Internal, disk, ring)
-	if err != nil {
-		return 0
-	}
-	return int64(layout.UsableSectors(0)) * metadata.SectorSize
+	return Room(disk, metadata.DefaultRing)
 }
 
 // LogSize returns the size of the mirror for which the activity log is made. A file system that stays in place may leave

@@ -39,7 +39,7 @@ func ManualSteps(job *Job, systemd bool, diskSize int64) (list []Command) {
 		}
 	}
 	if job.Disk != "" {
-		add(true, "mkdir -p %s; %s   # ERASES %s", strings.Join(job.MountPoints(), " "), job.CreateMetadataCommand(diskSize), job.Disk)
+		add(true, "mkdir -p %s; %s   # ERASES %s", strings.Join(job.MountPoints(), " "), job.createMetadataCommand(diskSize), job.Disk)
 		add(true, `printf '\nevict-after %s\n' >>%s   # continue without a hung disk or link`, DefaultEviction, DrbddSettingsFile)
 		add(true, "echo 'scrub %s %s' >>%s   # check and repair both disks", job.Resource(), DefaultScrub, DrbddSettingsFile)
 		start("drbdd drbd", "drbd")

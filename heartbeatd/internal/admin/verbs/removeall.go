@@ -103,7 +103,7 @@ func (c *call) alertOfOutage(ctx context.Context, r *removal, failure error) err
 	if found, _ := c.Recall(ctx, alertRecord, &alerted); found && alerted.Equal(r.Began) {
 		return failure
 	}
-	err := c.Here.Alert(ctx, cluster.Alert{Event: health.EventProblem, Node: c.Local, Kind: stopnote.Kind, Severity: string(health.Critical),
+	err := c.Here.Alert(ctx, cluster.Alert{Event: health.EventProblem, Node: c.Local, Kind: stopnote.Kind, Severity: health.Critical,
 		Reason: `services are down, because "hb remove --all" has stopped them and cannot finish (fix the cause, and repeat that command): ` + redact.Text(failure.Error())})
 	if err == nil {
 		err = c.Remember(ctx, alertRecord, r.Began)

@@ -52,8 +52,6 @@ reconnect() { [ "$(adm cstate "$2")" != StandAlone ] || adm connect "$1"; }
 
 disconnect() { adm disconnect "$1" 2>/dev/null || [ "$(adm cstate "$2")" = StandAlone ]; }
 
-promote_plain() { adm primary "$1"; }
-
 promote_forced() { adm primary --force "$1"; }
 
 promote_unfenced() {

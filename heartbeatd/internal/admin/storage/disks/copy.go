@@ -12,6 +12,7 @@ import (
 	"example.org/classicha.git/drbdd/metadata"
 	"example.org/classicha.git/drbdd/replica/gi"
 	"example.org/classicha.git/drbdd/wire"
+	"example.org/classicha.git/heartbeatd/internal/admin/storage"
 	"example.org/classicha.git/internal/wording"
 )
 
@@ -85,19 +86,12 @@ func (c Copy) String() string {
 	return fmt.Sprintf("%s is %s and %s on %s", c.Name(), c.State, c.Connection, c.Node)
 }
 
-// largeRing is the activity log that hb init gives a large disk.
-var largeRing = metadata.Ring{Stripes: 1, Stripe4k: 128}
-
 // capacity returns how much data the disk can hold beside metadata with that activity log.
 func (c Copy) capacity(ring metadata.Ring) int64 {
 	if !c.internal() {
 		return c.DiskSize &^ (metadata.BlockSize - 1)
 	}
-	layout, err := metadata.NewLayout(metadata.Internal, c.DiskSize, ring)
-	if err != nil {
-		return 0
-	}
-	return int64(layout.UsableSectors(0)) * 512
+	return storage.Room(c.DiskSize, ring)
 }
 
 // lineage is how the data of a copy relates to that of its peer.

@@ -75,7 +75,7 @@ func TestRebuild(t *testing.T) {
 		"still broken":          {change: func(_, c *Copy, _ *storage.Disk) { c.Unreadable = true }, want: "refused.*cannot be read"},
 		"one block too small":   {change: func(_, c *Copy, _ *storage.Disk) { c.DiskSize -= 4096 }, want: "refused.*too small"},
 		"old external metadata": {uuids: pair()[1].UUIDs, change: func(_, c *Copy, _ *storage.Disk) { c.Volume.MetaDisk = "/dev/sdc" }, want: "refused.*external"},
-		"large log":             {change: largeDisks(largeRing), want: "b> .*log=1099511627776"},
+		"large log":             {change: largeDisks(storage.LargeRing), want: "b> .*log=1099511627776"},
 		"grown with small log":  {change: largeDisks(metadata.DefaultRing), want: "b> .*log=0"},
 	} {
 		m, disk := pair(), storage.Disk{Size: 512 << 20, Signatures: c.signatures}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"example.org/classicha.git/heartbeatd/internal/admin/storage"
 	"example.org/classicha.git/internal/wording"
 )
 
@@ -45,7 +46,9 @@ func Grow(m Mirror, group string, stopped bool) (steps []Step, err error) {
 }
 
 // room returns a size that all disks can hold, whichever activity log they have.
-func (m Mirror) room() int64 { return min(m[0].capacity(largeRing), m[len(m)-1].capacity(largeRing)) }
+func (m Mirror) room() int64 {
+	return min(m[0].capacity(storage.LargeRing), m[len(m)-1].capacity(storage.LargeRing))
+}
 
 // CanGrow reports whether all disks have unused space.
 func (m Mirror) CanGrow() bool { return m.room() > m[0].Size }

@@ -56,7 +56,7 @@ func Rebuild(target, source Copy, disk storage.Disk, overwrite []string) ([]Step
 		return nil, nil
 	}
 	erase := target.step(Erase, "Create the DRBD metadata of %s on %s of %s.%s", target.Name(), path, target.Node, loss)
-	if target.capacity(largeRing) >= source.Size { // Otherwise the source has the small log, and no larger one fits.
+	if target.capacity(storage.LargeRing) >= source.Size { // Otherwise the source has the small log, and no larger one fits.
 		erase.LogSize = source.DiskSize
 	}
 	return []Step{erase}, nil
