@@ -3,6 +3,8 @@ package cluster
 import (
 	"slices"
 
+	"example.org/classicha.git/heartbeatd/config"
+
 	"example.org/classicha.git/heartbeatd/cluster/internal/model"
 	"example.org/classicha.git/heartbeatd/message"
 )
@@ -49,10 +51,11 @@ func (c *Config) cleanupWords(typed string) (words []string) {
 	if typed == "" || slices.ContainsFunc(c.Groups, func(g Group) bool { return slices.ContainsFunc(g.Resources, meant) }) {
 		words = []string{typed}
 	}
-	views := mapList(c.Groups, func(g Group) GroupView {
-		return GroupView{Name: g.Name, Home: g.Home, Key: g.Key, Resources: g.Resources}
+	groups := mapList(c.Groups, func(g Group) config.Group {
+		resources := mapList(g.Resources, func(word string) config.Resource { return config.Resource{Raw: word} })
+		return config.Group{Name: g.Name, Home: g.Home, Key: g.Key, Resources: resources}
 	})
-	if i, err := FindGroup(views, typed); err == nil && (words == nil || c.Groups[i].Name == typed) {
+	if i, err := config.FindGroup(groups, typed); err == nil && (words == nil || c.Groups[i].Name == typed) {
 		words = append(words, slices.DeleteFunc(slices.Clone(c.Groups[i].Resources), meant)...)
 	}
 	return words

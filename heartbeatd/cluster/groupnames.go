@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"example.org/classicha.git/heartbeatd/cluster/internal/model"
-	"example.org/classicha.git/heartbeatd/config"
 )
 
 // This file puts the names that haext.cf gives to groups into texts for operators. The core, the wire and the state files
@@ -112,12 +111,4 @@ func (v *View) NameGroups() {
 			apply(&h.Problems[i].Detail)
 		}
 	}
-}
-
-// FindGroup is config.FindGroup for the groups of a view.
-func FindGroup(views []GroupView, word string) (int, error) {
-	return config.FindGroup(mapList(views, func(g GroupView) config.Group {
-		resources := mapList(g.Resources, func(word string) config.Resource { return config.Resource{Raw: word} })
-		return config.Group{Name: g.Name, Home: g.Home, Key: g.Key, Resources: resources}
-	}), word)
 }

@@ -12,13 +12,12 @@ import (
 )
 
 // FindGroup returns the index of the group that the operand GROUP of any command means. In this order, that is a group's
-// name, its key, NODE/KEY, a resource, script or virtual IP, or an argument that identifies a resource. Only one group
+// name, its key, NODE/KEY, a resource, script or virtual IP, or any argument of a resource. Only one group
 // may have it. Of each group, only Name, Home, Key and the resources' Raw are used.
 //
 // The directives of haext.cf use GroupCalled, because every release in a cluster must read them alike.
 func FindGroup(groups []Group, word string) (int, error) {
 	home, key, _ := strings.Cut(word, "/")
-	qualified := slices.IndexFunc(groups, func(g Group) bool { return strings.EqualFold(g.Home, home) && g.Key == key })
 	has := func(is func(resource, word string) bool) func(int) bool {
 		return func(i int) bool {
 			return slices.ContainsFunc(groups[i].Resources, func(r Resource) bool { return is(r.Raw, word) })
@@ -27,14 +26,14 @@ func FindGroup(groups []Group, word string) (int, error) {
 	for _, meant := range []func(int) bool{
 		func(i int) bool { return groups[i].Name == word },
 		func(i int) bool { return groups[i].Key == word },
-		func(i int) bool { return i == qualified },
+		func(i int) bool { return strings.EqualFold(groups[i].Home, home) && groups[i].Key == key },
 		has(isResource),
-		has(identifiesResource),
+		has(hasArgument),
 	} {
 		found, choices := 0, []string(nil)
 		for i, g := range groups {
 			if word != "" && meant(i) {
-				found, choices = i, append(choices, cmp.Or(g.Name, g.Home+"/"+g.Key))
+				found, choices = i, append(choices, distinctWord(groups, g))
 			}
 		}
 		if len(choices) == 1 {
@@ -80,16 +79,18 @@ func isResource(resource, word string) bool {
 	return err == nil && (ip == spec.VIP.IP && word == address || strings.Contains("::"+resource+"/", "::"+word+"/"))
 }
 
-// identifiesResource reports whether a word is an argument that says which thing a resource is, such as the DRBD
-// resource, the guest or the mount point. The type of a file system, or the subject of a mail, is only a setting. Nothing
-// is known about an operator's own script, so each of its arguments counts.
-func identifiesResource(resource, word string) bool {
-	script, args, _ := splitResource(resource)
-	for i, arg := range args {
-		identifies := i == 0 || strings.HasPrefix(arg, "/") || !slices.Contains(knownScripts, script)
-		if identifies && strings.HasPrefix(arg+"/", word+"/") {
-			return true
+// hasArgument reports whether a word is an argument of a resource, or the part of one before a slash.
+func hasArgument(resource, word string) bool {
+	return slices.Contains(strings.Split(resource, "::"), word) || strings.Contains("::"+resource, "::"+word+"/")
+}
+
+// distinctWord returns a word that means g and no other of the groups, if there is one.
+func distinctWord(groups []Group, g Group) string {
+	twins := slices.DeleteFunc(slices.Clone(groups), func(o Group) bool { return o.Home != g.Home || o.Key != g.Key })
+	for _, r := range g.Resources {
+		if len(twins) > 1 && len((&Haresources{Groups: groups}).GroupsWith(r.Raw)) == 1 {
+			return r.Raw
 		}
 	}
-	return false
+	return cmp.Or(g.Name, g.Home+"/"+g.Key)
 }

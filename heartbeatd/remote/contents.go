@@ -14,25 +14,6 @@ import (
 
 // This file saves files of the services, and plans how to put them back.
 
-// Content is a file, link or directory as it was saved.
-type Content struct {
-	Path        string
-	Kind        manifest.Kind
-	Mode        uint32
-	User, Group string
-	ACL         string // as setfacl --set takes it; empty if there is none
-	Data        []byte // of a link, its target
-}
-
-// Entry describes the content as a scan would.
-func (c Content) Entry() *manifest.Entry {
-	e := &manifest.Entry{Path: c.Path, Kind: c.Kind, Mode: c.Mode, User: c.User, Group: c.Group}
-	if c.Kind != manifest.Dir {
-		e.Sum = sha256Hex(c.Data)
-	}
-	return e
-}
-
 const contentFunction = `content() {
 	[ -e "$1" ] || [ -L "$1" ] || return 0
 	say entry; find "$1" -maxdepth 0 -printf '%p\0%y\0%m\0%u\0%g\0%l\0` + versionFormat + `'
@@ -43,12 +24,12 @@ const contentFunction = `content() {
 `
 
 // Contents reads those of the absolute paths that exist on host, or on this machine if host is empty.
-func (s *Shell) Contents(ctx context.Context, host string, paths []string) ([]Content, error) {
+func (s *Shell) Contents(ctx context.Context, host string, paths []string) ([]manifest.Content, error) {
 	list, _, err := s.contents(ctx, host, paths)
 	return list, err
 }
 
-func (s *Shell) contents(ctx context.Context, host string, paths []string) ([]Content, map[string]detail, error) {
+func (s *Shell) contents(ctx context.Context, host string, paths []string) ([]manifest.Content, map[string]detail, error) {
 	script := contentFunction
 	for _, name := range paths {
 		script += "content " + Quote(name) + "\n"
@@ -60,14 +41,14 @@ func (s *Shell) contents(ctx context.Context, host string, paths []string) ([]Co
 	return parseContents(parts)
 }
 
-func parseContents(parts Parts) (list []Content, details map[string]detail, err error) {
+func parseContents(parts Parts) (list []manifest.Content, details map[string]detail, err error) {
 	details = map[string]detail{}
 	var leaves samefiles.Mounts
 	for _, p := range parts {
 		switch f, last := strings.Split(string(p.Text), "\x00"), len(list)-1; {
 		case p.Name == "entry" && len(f) == 7 && len(f[1]) == 1 && strings.Contains("fdl", f[1]):
 			mode, _ := strconv.ParseUint(f[2], 8, 12)
-			list = append(list, Content{Path: f[0], Kind: manifest.Kind(f[1][0]), Mode: uint32(mode), User: f[3], Group: f[4], Data: []byte(f[5])})
+			list = append(list, manifest.Content{Path: f[0], Kind: manifest.Kind(f[1][0]), Mode: uint32(mode), User: f[3], Group: f[4], Data: []byte(f[5])})
 			details[f[0]] = detail{version: f[6]}
 			if f[1] != "d" {
 				leaves = append(leaves, f[0])
@@ -81,14 +62,14 @@ func parseContents(parts Parts) (list []Content, details map[string]detail, err 
 		}
 	}
 	// A path below a link is another file.
-	return slices.DeleteFunc(list, func(c Content) bool {
+	return slices.DeleteFunc(list, func(c manifest.Content) bool {
 		return slices.ContainsFunc(leaves, func(leaf string) bool { return strings.HasPrefix(c.Path, leaf+"/") })
 	}), details, nil
 }
 
 // Restoring returns the plan that gives host these contents, and removes the other paths. dir is heartbeat's directory.
-func (s *Shell) Restoring(ctx context.Context, host, dir string, paths []string, contents []Content) (*Plan, error) {
-	p := &Plan{services: &Services{scanner: &samefiles.Scanner{}, tree: &samefiles.Tree{Spec: samefiles.Spec{Dir: dir}}}, contents: map[string]Content{}}
+func (s *Shell) Restoring(ctx context.Context, host, dir string, paths []string, contents []manifest.Content) (*Plan, error) {
+	p := &Plan{services: &Services{scanner: &samefiles.Scanner{}, tree: &samefiles.Tree{Spec: samefiles.Spec{Dir: dir}}}, contents: map[string]manifest.Content{}}
 	for _, c := range contents {
 		p.contents[c.Path] = c
 	}
@@ -103,7 +84,7 @@ func (s *Shell) Restoring(ctx context.Context, host, dir string, paths []string,
 		if c, wanted := p.contents[name]; wanted {
 			d.Ours = c.Entry()
 		}
-		if i := slices.IndexFunc(present, func(c Content) bool { return c.Path == name }); i >= 0 {
+		if i := slices.IndexFunc(present, func(c manifest.Content) bool { return c.Path == name }); i >= 0 {
 			d.Theirs = present[i].Entry()
 		}
 		if (d.Ours == nil) != (d.Theirs == nil) || d.Ours != nil && *d.Ours != *d.Theirs {

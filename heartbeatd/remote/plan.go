@@ -9,7 +9,6 @@ import (
 	"path"
 	"slices"
 	"strings"
-	"syscall"
 	"time"
 
 	"example.org/classicha.git/heartbeatd/config"
@@ -70,8 +69,8 @@ type Plan struct {
 
 	services *Services
 	theirs   *listing
-	all      []manifest.Difference // of Changes, with everything below a directory
-	contents map[string]Content    // If it is set, these are written in place of this node's files.
+	all      []manifest.Difference       // of Changes, with everything below a directory
+	contents map[string]manifest.Content // If it is set, these are written in place of this node's files.
 }
 
 // Item is a statement about one path.
@@ -298,7 +297,7 @@ func (p *Plan) Files() (all, newer []string) {
 			continue
 		}
 		all = append(all, d.Path)
-		if p.theirs.lastChange(d.Path).After(lastChange(d.Path)) {
+		if p.theirs.lastChange(d.Path).After(samefiles.LastChange(d.Path)) {
 			newer = append(newer, d.Path)
 		}
 	}
@@ -308,22 +307,12 @@ func (p *Plan) Files() (all, newer []string) {
 // Differences returns what the plan changes, with everything below a directory.
 func (p *Plan) Differences() []manifest.Difference { return p.all }
 
-// lastChange is the function of that name for the peer. It returns the zero time if the listing does not tell.
+// lastChange is samefiles.LastChange for the peer. It returns the zero time if the listing does not tell.
 func (l *listing) lastChange(name string) time.Time {
 	for ; len(name) > 1; name = path.Dir(name) {
 		if version := l.details[name].version; version != "" {
 			seconds, _ := time.ParseDuration(version[strings.LastIndexByte(version, ' ')+1:] + "s")
 			return time.Unix(0, 0).Add(seconds)
-		}
-	}
-	return time.Time{}
-}
-
-// lastChange returns when a file was changed, or the latest time at which it may have been removed.
-func lastChange(name string) time.Time {
-	for ; len(name) > 1; name = path.Dir(name) {
-		if info, err := os.Lstat(name); err == nil {
-			return time.Unix(info.Sys().(*syscall.Stat_t).Ctim.Unix())
 		}
 	}
 	return time.Time{}

@@ -12,6 +12,8 @@ import (
 	"strings"
 	"time"
 
+	"example.org/classicha.git/heartbeatd/internal/status/overview"
+
 	"golang.org/x/sys/unix"
 
 	"example.org/classicha.git/heartbeatd/cluster"
@@ -160,7 +162,7 @@ func (d *drill) prepare(v cluster.View) bool {
 		return false
 	}
 	d.group = publicName(d.group)
-	i, err := cluster.FindGroup(v.Groups, d.group)
+	i, err := overview.FindGroup(v.Groups, d.group)
 	switch {
 	case d.group == "" && len(v.Groups) == 1:
 		i = 0

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 
+	"example.org/classicha.git/heartbeatd/internal/status/overview"
+
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/internal/announce"
@@ -58,7 +60,7 @@ func (s switchover) judge(v cluster.View, what string, stderr io.Writer) error {
 // meant returns the groups that a class or a name selects.
 func (s switchover) meant(v cluster.View, what string) []cluster.GroupView {
 	if !slices.Contains(holdClasses, what) {
-		i, err := cluster.FindGroup(v.Groups, what)
+		i, err := overview.FindGroup(v.Groups, what)
 		if err != nil {
 			return nil
 		}

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"time"
 
+	"example.org/classicha.git/heartbeatd/internal/status/overview"
+
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/daemon/ctl"
@@ -31,7 +33,7 @@ func moveGroup(request switchover, word string, stdout, stderr io.Writer) int {
 	}
 	group := 0
 	if err == nil {
-		group, err = cluster.FindGroup(v.Groups, publicName(word))
+		group, err = overview.FindGroup(v.Groups, publicName(word))
 	}
 	if err != nil {
 		classArgument(command, []string{publicName(word)}, stdout, stderr)
@@ -62,7 +64,7 @@ func requestMove(ctx context.Context, socket, group string, here bool) error {
 func plainestWord(groups []cluster.GroupView, group int, typed string) string {
 	g := groups[group]
 	for _, word := range []string{g.Name, g.Key, g.Home + "/" + g.Key} {
-		if i, err := cluster.FindGroup(groups, word); err == nil && i == group && !strings.Contains(word, redact.Mark) {
+		if i, err := overview.FindGroup(groups, word); err == nil && i == group && !strings.Contains(word, redact.Mark) {
 			return word
 		}
 	}

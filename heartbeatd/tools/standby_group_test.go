@@ -3,6 +3,8 @@ package tools
 import (
 	"testing"
 
+	"example.org/classicha.git/heartbeatd/internal/status/overview"
+
 	"example.org/classicha.git/heartbeatd/cluster"
 )
 
@@ -15,7 +17,7 @@ func TestASwitchoverByVirtualIPNamesTheGroupToTheDaemon(t *testing.T) {
 		{Home: "b", Key: "Delay", Resources: []string{"Delay", "192.0.2.4/24"}},
 	}}
 	for typed, want := range map[string]string{"192.0.2.1": "db", "192.0.2.2": "a/Delay", "192.0.2.3": "b/Delay", "192.0.2.4": "192.0.2.4"} {
-		group, err := cluster.FindGroup(v.Groups, typed)
+		group, err := overview.FindGroup(v.Groups, typed)
 		if got := plainestWord(v.Groups, group, typed); err != nil || got != want {
 			t.Errorf("%s: got %q, %v; want %q", typed, got, err, want)
 		}

@@ -69,6 +69,13 @@ func Unapplied(ctx context.Context, c *config.Config) (found config.Findings) {
 	return append(found, withoutRepairs(c.HA.Node, drbdenv.MainFile(), answer.Resources)...)
 }
 
+// Outdated returns the findings about mirrors that lack a protection until they are adjusted. They cause no warning,
+// because every upgraded node has them.
+func Outdated(ctx context.Context, node string) config.Findings {
+	answer, _ := askDrbdd(ctx)
+	return withoutRepairs(node, drbdenv.MainFile(), answer.Resources)
+}
+
 // withoutRepairs finds the mirrors that still have the on-io-error with which drbdd 0.1.0 attached them.
 func withoutRepairs(node, file string, running []control.Resource) (found config.Findings) {
 	if len(running) == 0 {

@@ -34,6 +34,8 @@ func slotOf(name, line string) string {
 		return key
 	case name == config.ExtName && key == "announce" && len(words) > 1:
 		return key + " " + words[1]
+	case name == config.ExtName && key == "group" && len(words) > 2:
+		return key + " " + words[2]
 	case name == drbddcf.Name && strings.HasPrefix(key, "tls-"):
 		return "tls"
 	case name == drbddcf.Name: // A schedule needs its store.
@@ -77,7 +79,7 @@ func OwnSlots(name, a, b string) (slots []string) {
 			return true
 		case slot == Stonith:
 			return !fenceApart(a, b)
-		case name == drbddcf.Name || slices.Contains([]string{"watchdog", "metrics", "logformat"}, slot):
+		case name == drbddcf.Name || slices.Contains([]string{"watchdog", "metrics", "logformat", "group"}, strings.Fields(slot)[0]):
 			return false
 		default: // Every node needs a link or an announcement that one node has.
 			return len(ours) == 0 || len(theirs) == 0

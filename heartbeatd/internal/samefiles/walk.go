@@ -265,3 +265,13 @@ func ReadFile(name string) ([]byte, error) {
 	}
 	return data, err
 }
+
+// LastChange returns when a file was changed, or the latest time at which it may have been removed.
+func LastChange(name string) time.Time {
+	for ; len(name) > 1; name = path.Dir(name) {
+		if info, err := os.Lstat(name); err == nil {
+			return time.Unix(info.Sys().(*syscall.Stat_t).Ctim.Unix())
+		}
+	}
+	return time.Time{}
+}

@@ -7,6 +7,10 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"sync"
+	"time"
+
+	"example.org/classicha.git/heartbeatd/internal/samefiles"
 
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/internal/admin/host"
@@ -14,10 +18,19 @@ import (
 	"example.org/classicha.git/heartbeatd/internal/manifest"
 )
 
-// This file tells which node has changed a file of the services. The time of a file does not show a removal, and a
-// directory has only the time of its last change.
+// This file tells which node has changed a file of the services, and what the file was before. The time of a file does not
+// show a removal, and a directory has only the time of its last change.
 
-const baselineFile = host.HistoryDir + "/services.json"
+const (
+	baselineFile = host.HistoryDir + "/services.json"
+	// baselineArchive has the contents that baselineFile describes. It may be missing or outdated.
+	baselineArchive = host.HistoryDir + "/services.tar"
+	largestBaseline = 8 << 20
+
+	// editTime is how long a change that all nodes have counts as an edit that has yet to be applied. After that time, the
+	// services may well be using it, as they do a renewed certificate.
+	editTime = 24 * time.Hour
+)
 
 // baseline describes the files of the services when hb last left them equal on all nodes. Its zero value knows no file.
 type baseline struct {
@@ -33,9 +46,14 @@ func digestOf(e *manifest.Entry) string {
 	return fmt.Sprintf("%.8x", sha256.Sum256(fmt.Appendln(nil, e.Kind, e.Sum, e.Mode, e.User, e.Group)))
 }
 
+// knows returns a function that reports whether the baseline covers a path.
+func (b baseline) knows() func(name string) bool {
+	return inScope(&manifest.Manifest{Roots: b.Roots, Excluded: b.Excluded})
+}
+
 // unchanged returns a function that reports whether the baseline knows a path, and has this entry for it.
 func (b baseline) unchanged() func(name string, e *manifest.Entry) bool {
-	known := inScope(&manifest.Manifest{Roots: b.Roots, Excluded: b.Excluded})
+	known := b.knows()
 	return func(name string, e *manifest.Entry) bool {
 		return known(name) && b.Digests[manifest.Printable(name)] == digestOf(e)
 	}
@@ -49,14 +67,8 @@ func (c *Change) recall(ctx context.Context) error {
 	return err
 }
 
-func (c *Change) remember(ctx context.Context) {
-	if len(c.nodes) == len(c.s.Nodes) {
-		Remember(ctx, c.s, c.conf, c.scan)
-	}
-}
-
 // Remember records that all nodes of the session have the local files of the services. scan may be nil. If that fails, the
-// next hb apply may ask for --overwrite without need.
+// next hb apply may ask for --overwrite without need, or say that it does not know a previous version.
 func Remember(ctx context.Context, s *run.Session, conf *config.Config, scan *host.Scan) {
 	if scan == nil {
 		scan, _ = s.Here.ScanServices(ctx, conf)
@@ -64,14 +76,33 @@ func Remember(ctx context.Context, s *run.Session, conf *config.Config, scan *ho
 	if scan == nil {
 		return
 	}
-	b := baseline{scan.Roots, scan.Excluded, map[string]string{}}
+	b := baseline{scan.Roots, unexamined(scan.Manifest), map[string]string{}}
+	var paths []string
 	for _, e := range scan.Entries {
 		b.Digests[manifest.Printable(e.Path)] = digestOf(&e)
+		if tarTypes[e.Kind] != 0 && !isInstalled(e.Path, &e) {
+			paths = append(paths, e.Path)
+		}
 	}
 	text, _ := json.Marshal(b)
+	archive := sync.OnceValue(func() string {
+		contents, _ := s.Here.SaveFiles(ctx, paths)
+		return pack(contents, paths)
+	})
 	for _, node := range s.Reached() {
+		if old, _ := s.On(node).ReadText(ctx, baselineFile); old == string(text)+"\n" {
+			continue
+		}
+		if len(archive()) <= largestBaseline {
+			_ = s.On(node).WritePrivate(ctx, baselineArchive, archive())
+		}
 		_ = s.On(node).WritePrivate(ctx, baselineFile, string(text)+"\n")
 	}
+}
+
+// isInstalled reports whether a package or the system changes a file, and not the operator. e may be nil.
+func isInstalled(name string, e *manifest.Entry) bool {
+	return e != nil && e.Stock || !samefiles.Below(name, "/usr/local") && manifest.NewPatterns([]string{"/usr", "/lib", "/run", samefiles.InitDir}).Cover(name)
 }
 
 // editedHere returns the local files that have changed since the baseline.
@@ -80,7 +111,7 @@ func (c *Change) editedHere() (paths []string) {
 		return nil
 	}
 	b := c.saving.baseline
-	was, is := inScope(&manifest.Manifest{Roots: b.Roots, Excluded: b.Excluded}), inScope(c.scan.Manifest)
+	was, is := b.knows(), inScope(c.scan.Manifest)
 	gone := maps.Clone(b.Digests)
 	for _, e := range c.scan.Entries {
 		name := manifest.Printable(e.Path)
@@ -90,7 +121,45 @@ func (c *Change) editedHere() (paths []string) {
 		delete(gone, name)
 	}
 	paths = append(paths, slices.Sorted(maps.Keys(gone))...)
-	return slices.DeleteFunc(paths, func(name string) bool { return !is(name) || c.notOfServices(name) })
+	return slices.DeleteFunc(paths, func(name string) bool {
+		return !was(name) || !is(name) || c.notOfServices(name) || isInstalled(name, c.scan.Find(name))
+	})
+}
+
+// planCommonEdits takes the edits into the change that all nodes already have. Only the baseline has their previous version.
+func (c *Change) planCommonEdits(ctx context.Context) error {
+	last := c.history.undoable()
+	paths := slices.DeleteFunc(c.editedHere(), func(name string) bool {
+		differs := slices.ContainsFunc(c.nodes, func(n *node) bool { return slices.Contains(c.Saved[n.name], name) })
+		appliedByOlder := last != nil && !last.Further && slices.Contains(last.ServiceFiles, name) // 0.2.0 keeps no baseline.
+		return differs || appliedByOlder || time.Since(c.scan.LastChange(name)) > editTime
+	})
+	if len(paths) == 0 {
+		return nil
+	}
+	texts, err := c.s.Here.ReadFiles(ctx, baselineArchive)
+	contents, _ := unpack(texts[baselineArchive])
+	for _, name := range paths {
+		var previous *manifest.Entry
+		i := slices.IndexFunc(contents, func(f host.Content) bool { return f.Path == name })
+		if i >= 0 {
+			previous = contents[i].Entry()
+		}
+		switch digest := c.saving.baseline.Digests[name]; {
+		case digest != "" && digest != digestOf(previous):
+			c.saving.unknown = append(c.saving.unknown, name)
+			continue
+		case digest == "":
+			previous = nil
+		default:
+			c.saving.earlier = append(c.saving.earlier, contents[i])
+		}
+		c.saving.common = append(c.saving.common, name)
+		c.addServicePath(name, previous, c.scan.Find(name))
+		c.saveOnAll(name)
+		c.effects = append(c.effects, name+" has changed since hb last saved it. If the change fails, the saved version is restored.")
+	}
+	return err
 }
 
 // changedOnPeer returns a refusal if the copy would take back what was done on a peer. If the baseline does not decide that,
@@ -103,7 +172,7 @@ func (c *Change) changedOnPeer() error {
 			continue
 		}
 		for _, d := range p.Differences {
-			if !slices.Contains(c.servicePaths(), d.Path) || !unchanged(d.Path, d.Ours) && !slices.Contains(p.Newer, d.Path) {
+			if !slices.Contains(c.servicePaths(), d.Path) || (c.behind(n) || !unchanged(d.Path, d.Ours)) && !slices.Contains(p.Newer, d.Path) {
 				continue
 			}
 			what := "is newer"
@@ -117,7 +186,7 @@ func (c *Change) changedOnPeer() error {
 	return nil
 }
 
-// editedServices returns the files that differ between the nodes, and the versions that they had before.
+// editedServices returns the files that have an edit, and the versions that they had before.
 func (c *Change) editedServices(ctx context.Context) (paths []string, previous []host.Content, err error) {
 	if c.parse() != nil {
 		return nil, nil, nil
@@ -125,6 +194,10 @@ func (c *Change) editedServices(ctx context.Context) (paths []string, previous [
 	if err := c.planServices(ctx); err != nil {
 		return nil, nil, err
 	}
+	if len(c.saving.unknown) > 0 {
+		return nil, nil, fmt.Errorf(`%s has been edited, and hb has no copy of its previous version; correct it by hand, or keep it with "hb apply"`, c.saving.unknown[0])
+	}
+	paths, previous = c.saving.common, c.saving.earlier
 	unchanged, holders := c.saving.baseline.unchanged(), map[string][]string{}
 	for _, n := range c.nodes {
 		if c.services[n.name] == nil {
@@ -135,7 +208,7 @@ func (c *Change) editedServices(ctx context.Context) (paths []string, previous [
 			switch {
 			case slices.Contains(paths, d.Path):
 				continue
-			case unchanged(d.Path, d.Ours):
+			case unchanged(d.Path, d.Ours) && !c.behind(n):
 				holder = c.s.Local
 			case c.behind(n) || !unchanged(d.Path, d.Theirs):
 				return nil, nil, fmt.Errorf(`%s differs between the nodes, and hb cannot tell which version is the previous one; run "hb apply --overwrite" on the node that has the version to keep`,

@@ -41,7 +41,7 @@ func Edits(ctx context.Context, s *run.Session, overwrite, keepWarnings bool) er
 	if err != nil {
 		c.effects = nil
 		c.Show()
-		return fmt.Errorf("%w\nNothing was changed. Correct the cause and run \"hb apply\" again, or discard the edit with \"hb undo\"", err)
+		return fmt.Errorf("%w\nNothing was changed. Correct the cause and run \"hb apply\" again, or discard the edit with \"hb undo\"%s", err, c.unrestored())
 	}
 	c.Show()
 	steps := c.Steps()
@@ -52,16 +52,19 @@ func Edits(ctx context.Context, s *run.Session, overwrite, keepWarnings bool) er
 	if s.Preview {
 		return nil
 	}
-	c.remember(ctx)
-	if v.isRecorded(m) {
-		return nil
-	}
-	c.Phase = applied // The next edit can then be told from these files, and undone.
-	return c.store(ctx)
+	return c.recordAsApplied(ctx)
 }
 
-func (v *survey) isRecorded(m merged) bool {
-	return !slices.ContainsFunc(v.nodes, func(n *node) bool { return len(changedNames(v.history.last().result(n.name), m.next[n.name])) > 0 })
+// recordAsApplied stores files that are in effect, so that the next edit can be told from them, and undone.
+func (c *Change) recordAsApplied(ctx context.Context) error {
+	if c.conf != nil && len(c.nodes) == len(c.s.Nodes) { // Without a record, nothing would show that a node has missed an edit.
+		Remember(ctx, c.s, c.conf, c.scan)
+	}
+	if !slices.ContainsFunc(c.nodes, func(n *node) bool { return len(changedNames(c.history.last().result(n.name), c.next[n.name])) > 0 }) {
+		return nil
+	}
+	c.Phase = applied
+	return c.store(ctx)
 }
 
 // Baseline records the files of a new cluster, so that its first edit can be undone.
@@ -70,17 +73,12 @@ func Baseline(ctx context.Context, s *run.Session) error {
 	if err != nil || v.history.last().unfinished() {
 		return err
 	}
-	recorded := v.isRecorded(m)
 	m.next = m.old
 	c := newChange(s, v, m, Options{})
-	if c.parse() == nil {
-		c.remember(ctx)
+	if c.parse() != nil {
+		c.conf = nil
 	}
-	if recorded {
-		return nil
-	}
-	c.Phase = applied
-	return c.store(ctx)
+	return c.recordAsApplied(ctx)
 }
 
 // Undo discards the edits that are not in effect. If there are none, it takes back the last change.
@@ -123,7 +121,7 @@ func Undo(ctx context.Context, s *run.Session) error {
 			return fmt.Errorf("%w\nNothing was changed. Edit the files, and run \"hb apply\"", err)
 		}
 	}
-	c.saveOnAll()
+	c.saveOnAll(c.servicePaths()...)
 	if err := c.check(ctx); err != nil {
 		return err
 	}

@@ -176,6 +176,7 @@ func parseHistory(stored map[string]string) (h history) {
 	}
 	for _, id := range slices.Sorted(maps.Keys(byID)) {
 		if r := byID[id]; r.Version == 1 && r.ID == id && slices.Contains(phases, r.Phase) && len(r.next) > 0 {
+			r.Options.Inverse = strings.TrimPrefix(r.Options.Inverse, needsNewerRelease)
 			h = append(h, r)
 		}
 	}
@@ -196,9 +197,30 @@ func (r *record) addFile(side, node, name, text string) {
 	set[node][name] = text
 }
 
+// needsNewerRelease is stored as Options.Inverse. 0.2.0 skips the further files of a record, so it would take back only a
+// part of the change. With this text, it refuses.
+const needsNewerRelease = `it has changed files that this release does not know, so run "hb undo" on a node with heartbeatd 0.3.0 or later`
+
+func (r *record) changesFurther() bool {
+	return slices.ContainsFunc(slices.Collect(maps.Keys(r.next)), func(node string) bool {
+		return slices.ContainsFunc(changedNames(r.old[node], r.next[node]), isFurther)
+	})
+}
+
+// storedName returns where a record has a file of a node. dir is old/NODE, new/NODE or old/NODE.found.
+func storedName(dir, name string) string {
+	if isFurther(name) {
+		dir += moreSuffix // 0.2.0 takes this for another node, and so never writes the file.
+	}
+	return dir + "/" + name
+}
+
 func (r *record) jsonIn(p phase) string {
 	copied := *r
 	copied.Phase = p
+	if r.Options.Inverse == "" && r.changesFurther() {
+		copied.Options.Inverse = needsNewerRelease
+	}
 	text, _ := json.MarshalIndent(copied, "", " ")
 	return string(text) + "\n"
 }
@@ -215,10 +237,8 @@ func (r *record) texts() map[string]string {
 	for format, sets := range map[string]map[string]files.Set{"old/%s": r.old, "new/%s": r.next, "old/%s" + foundSuffix: r.found} {
 		for node, set := range sets {
 			for name, text := range set {
-				if dir := fmt.Sprintf(format, node); !isFurther(name) {
-					all[dir+"/"+name] = text
-				} else if text != "" || strings.HasSuffix(dir, foundSuffix) {
-					all[dir+moreSuffix+"/"+name] = text
+				if dir := fmt.Sprintf(format, node); !isFurther(name) || text != "" || strings.HasSuffix(dir, foundSuffix) {
+					all[storedName(dir, name)] = text
 				}
 			}
 		}

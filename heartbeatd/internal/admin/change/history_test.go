@@ -1,11 +1,13 @@
 package change
 
 import (
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"reflect"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -37,8 +39,23 @@ func TestAChangeIsReadAsItWasStored(t *testing.T) {
 	if h := parseHistory(stored(r)); len(h) != 1 || !reflect.DeepEqual(h[0], r) {
 		t.Errorf("read %+v, want %+v", h.last(), r)
 	}
-	if _, has := r.texts()["old/a/"+drbddCF]; has {
-		t.Error("0.2.0 would take drbdd.cf for a file that was removed")
+}
+
+// 0.2.0 writes each file that a record has for a node below /etc, and refuses to undo a change that has an inverse.
+func TestTheLastReleaseCannotUndoAPartOfAChange(t *testing.T) {
+	r := sampleRecord()
+	for name := range r.texts() {
+		if parts := strings.SplitN(name, "/", 3); len(parts) == 3 && isFurther(parts[2]) && strings.TrimSuffix(parts[1], foundSuffix) == "a" {
+			t.Errorf("0.2.0 would use %s", name)
+		}
+	}
+	if !strings.Contains(r.jsonIn(applied), `"inverse"`) {
+		t.Error("0.2.0 would take back haext.cf, but not drbdd.cf and the included file")
+	}
+	r.old["a"] = maps.Clone(r.next["a"])
+	r.old["a"][ext] = "monitor all\n"
+	if strings.Contains(r.jsonIn(applied), `"inverse"`) {
+		t.Error("0.2.0 would refuse to undo an edit of haext.cf")
 	}
 }
 

@@ -32,6 +32,11 @@ type saving struct {
 	baseline baseline
 	previous string         // This peer has the previous version of what was edited on the local node.
 	wanted   []host.Content // See wantedArchive.
+	pending  bool           // A file differs between the nodes, and the change leaves it alone.
+
+	common  []string       // All nodes have the same edit of these files.
+	earlier []host.Content // These are the previous versions of those that existed.
+	unknown []string       // These are like common, but their previous version is unknown.
 }
 
 // planSaving notes what a rollback and an undo must restore. Only a file that was compared before has its previous version on
@@ -44,31 +49,39 @@ func (c *Change) planSaving(n *node, p *host.Services, wasCompared func(string) 
 			continue
 		}
 		c.saving.previous = n.name
-		if d.Ours != nil && d.Ours.Kind == manifest.Dir || d.Theirs != nil && d.Theirs.Kind == manifest.Dir {
-			c.ServiceDirs = append(c.ServiceDirs, d.Path)
-		} else {
-			c.ServiceFiles = append(c.ServiceFiles, d.Path)
-		}
+		c.addServicePath(d.Path, d.Ours, d.Theirs)
 		if !c.behind(n) && !unchanged(d.Path, d.Ours) {
 			c.save(c.s.Local, d.Path)
 		}
 	}
 }
 
-func (r *record) save(node string, paths ...string) {
+func (r *record) addServicePath(name string, versions ...*manifest.Entry) {
+	if slices.ContainsFunc(versions, func(e *manifest.Entry) bool { return e != nil && e.Kind == manifest.Dir }) {
+		r.ServiceDirs = append(r.ServiceDirs, name)
+	} else {
+		r.ServiceFiles = append(r.ServiceFiles, name)
+	}
+}
+
+func (r *record) save(node, name string) {
 	if r.Saved == nil {
 		r.Saved = map[string][]string{}
 	}
-	r.Saved[node] = append(r.Saved[node], paths...)
+	r.Saved[node] = append(r.Saved[node], name)
 }
 
-// saveOnAll is planSaving for an undo.
-func (c *Change) saveOnAll() {
+func (c *Change) saveOnAll(paths ...string) {
 	for _, n := range c.nodes {
-		if paths := c.servicePaths(); len(paths) > 0 {
-			c.save(n.name, paths...)
+		for _, name := range paths {
+			c.save(n.name, name)
 		}
 	}
+}
+
+// beforeCommonEdits returns a node's files as they were before the edits that all nodes have.
+func (s saving) beforeCommonEdits(contents []host.Content) []host.Content {
+	return append(slices.DeleteFunc(slices.Clone(contents), func(f host.Content) bool { return slices.Contains(s.common, f.Path) }), s.earlier...)
 }
 
 // saveServices returns the files of the record that hold files of the services.
@@ -88,9 +101,9 @@ func (c *Change) saveServices(ctx context.Context) (map[string]string, error) {
 		if err != nil {
 			return nil, onNode(n.name, err)
 		}
-		saved[n.name], texts["old/"+n.name+".tar"] = contents, pack(contents, c.Saved[n.name])
+		saved[n.name], texts["old/"+n.name+".tar"] = contents, pack(c.saving.beforeCommonEdits(contents), c.Saved[n.name])
 	}
-	previous := saved[cmp.Or(c.saving.previous, c.s.Local)]
+	previous := c.saving.beforeCommonEdits(saved[cmp.Or(c.saving.previous, c.s.Local)])
 	texts[servicesArchive] = pack(previous, c.servicePaths())
 	if c.Undoes == handEdits {
 		texts[wantedArchive] = pack(c.saving.wanted, c.servicePaths())
@@ -172,13 +185,19 @@ func (c *Change) restoreServices() (steps []run.Step) {
 	return steps
 }
 
-// unrestored returns a sentence about the edits that a rollback has left, because no node had the previous version.
+// unrestored returns a sentence about the edits that neither a rollback nor an undo takes back, or "".
 func (c *Change) unrestored() string {
+	if c.scan == nil || c.Options.Services != allServices {
+		return ""
+	}
+	if c.saving.baseline.Digests == nil && len(c.conf.Ext.Same) > 0 {
+		return ".\nhb has not saved the files of the services yet, so an edit of them that every node has stays as it is"
+	}
 	left := slices.DeleteFunc(c.editedHere(), func(name string) bool { return slices.Contains(c.Saved[c.s.Local], name) })
 	if len(left) == 0 {
 		return ""
 	}
-	return ".\nNo node had an earlier version of " + List(left[:min(len(left), 5)]) + ", so that edit stays"
+	return ".\nhb does not know the previous version of " + List(left[:min(len(left), 5)]) + ", so that edit stays until you correct it"
 }
 
 const (

@@ -21,8 +21,19 @@ func (r *record) servicePaths() []string { return slices.Concat(r.ServiceFiles, 
 
 // inScope returns a function that reports whether a scan has looked for a path.
 func inScope(m *manifest.Manifest) func(name string) bool {
-	roots, excluded := manifest.NewPatterns(m.Roots), manifest.NewPatterns(m.Excluded)
+	roots, excluded := manifest.NewPatterns(m.Roots), manifest.NewPatterns(unexamined(m))
 	return func(name string) bool { return roots.Cover(name) && !excluded.Cover(name) }
+}
+
+// unexamined returns the patterns of the paths of which a scan does not know whether they exist.
+func unexamined(m *manifest.Manifest) []string {
+	patterns := slices.Clone(m.Excluded)
+	for _, e := range m.Entries {
+		if e.Kind == manifest.Ignored || e.Kind == manifest.Unknown {
+			patterns = append(patterns, e.Path)
+		}
+	}
+	return patterns
 }
 
 // notOfServices reports whether another step writes a path.
@@ -33,7 +44,7 @@ func (c *Change) notOfServices(name string) bool {
 
 func (c *Change) planServices(ctx context.Context) (err error) {
 	c.services = map[string]*host.Services{}
-	if c.Options.Services == NoServices || c.Options.Services == NewServices && len(c.nodes) == 1 {
+	if c.Options.Services == NoServices {
 		return nil
 	}
 	old, err := c.old[c.s.Local].Config(c.s.Env())
@@ -46,7 +57,7 @@ func (c *Change) planServices(ctx context.Context) (err error) {
 	if err == nil && !sameScope {
 		before, err = c.s.Here.ScanServices(ctx, old)
 	}
-	if err == nil && c.Options.Services == allServices {
+	if err == nil {
 		err = c.recall(ctx)
 	}
 	if err != nil {
@@ -59,11 +70,18 @@ func (c *Change) planServices(ctx context.Context) (err error) {
 			return err
 		}
 		p.Omit(func(name string) bool {
-			return c.notOfServices(name) || c.Options.Services == NewServices && wasCompared(name)
+			waits := !c.notOfServices(name) && c.Options.Services == NewServices && wasCompared(name)
+			c.saving.pending = c.saving.pending || waits
+			return waits || c.notOfServices(name)
 		})
 		c.addServices(n.name, p)
 		if c.history.find(c.ID) == nil {
 			c.planSaving(n, p, wasCompared)
+		}
+	}
+	if c.history.find(c.ID) == nil && c.Options.Services == allServices {
+		if err := c.planCommonEdits(ctx); err != nil {
+			return err
 		}
 	}
 	if len(c.services) > 0 && c.Options.Source != c.s.Local {

@@ -128,8 +128,8 @@ func (c *Change) Steps() []run.Step {
 			} else if i < len(steps)-1 {
 				return nil
 			}
-			if c.Options.Services == allServices || c.Undoes != "" {
-				c.remember(ctx)
+			if c.Options.Services == allServices || c.Undoes != "" || c.scan != nil && !c.saving.pending && len(c.editedHere()) == 0 {
+				Remember(ctx, c.s, c.conf, c.scan)
 			}
 			return c.advance(ctx, applied)
 		}
@@ -314,6 +314,9 @@ func (c *Change) restore(ctx context.Context) (first error) {
 		first = cmp.Or(first, err)
 		return err != nil
 	})
+	if len(c.nodes) == 0 {
+		return first
+	}
 	if c.conf == nil {
 		c.Options.Services = NoServices
 		if err := c.load(ctx); err != nil {
@@ -348,11 +351,11 @@ func (c *Change) reread(ctx context.Context, n *node) error {
 		if n.disk[name] == next[name] {
 			continue
 		}
-		dir := c.dir() + "/old/" + n.name + foundSuffix
-		if err := c.s.On(n.name).WritePrivate(ctx, dir+"/"+name, n.disk[name]); err != nil {
+		file := storedName(c.dir()+"/old/"+n.name+foundSuffix, name)
+		if err := c.s.On(n.name).WritePrivate(ctx, file, n.disk[name]); err != nil {
 			return err
 		}
-		c.s.Printf("    The latest edit of %s is in %s on %s.", name, dir, n.name)
+		c.s.Printf("    The latest edit of %s is in %s on %s.", name, strings.TrimSuffix(file, "/"+name), n.name)
 	}
 	return nil
 }

@@ -30,8 +30,8 @@ const (
 
 const kindAdjustNeeded = "drbd_adjust_needed"
 
-// fixedByApply are the kinds of problems that an edit causes until it is applied.
-var fixedByApply = []string{cluster.KindDrift, "reload_needed", kindAdjustNeeded}
+// FixedByApply are the kinds of problems that an edit causes until it is applied on all nodes.
+var FixedByApply = []string{cluster.KindDrift, "reload_needed", kindAdjustNeeded}
 
 func problemKey(p cluster.Problem) string { return p.Kind + " " + p.Subject }
 
@@ -75,7 +75,7 @@ func (j *verdict) observe(problems []cluster.Problem, now time.Duration) (waitin
 		switch known := slices.Contains(j.Known, key); {
 		case slices.Contains(j.Options.Expected, p.Kind):
 			continue
-		case known && slices.Contains(fixedByApply, p.Kind) || p.Kind == "mirror_resync" || !known && p.Severity == health.Warning && j.Options.KeepWarnings:
+		case known && slices.Contains(FixedByApply, p.Kind) || p.Kind == "mirror_resync" || !known && p.Severity == health.Warning && j.Options.KeepWarnings:
 			if now < compareTime {
 				waiting = cmp.Or(waiting, p.Text)
 			}

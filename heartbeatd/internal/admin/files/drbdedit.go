@@ -47,31 +47,6 @@ func (e *Editor) SetOption(resource string, section drbd.Section, name, value st
 	})
 }
 
-// DefaultOption is SetOption, unless the resource or the section common sets the option.
-func (e *Editor) DefaultOption(resource string, section drbd.Section, name, value string) {
-	set := false
-	e.editResource(resource, func(d *mirrorDraft, r *drbd.Resource) { _, set = drbd.Last(d.conf.Merged(r, section), name) })
-	if !set {
-		e.SetOption(resource, section, name, value)
-	}
-}
-
-// RemoveOption removes an option from one resource, or from "common".
-func (e *Editor) RemoveOption(resource string, section drbd.Section, name string) {
-	e.editResource(resource, func(d *mirrorDraft, r *drbd.Resource) {
-		d.removeOptions(r, section.String()+" "+name, func(string) bool { return true })
-	})
-}
-
-func (d *mirrorDraft) removeOptions(r *drbd.Resource, name string, goes func(value string) bool) {
-	for key, o := range options(r) {
-		if key.name == name && goes(o.Value) {
-			d.replace(o.Pos.File, d.at(o.Pos), "")
-			delete(d.want, key)
-		}
-	}
-}
-
 // AddResource appends the text of a resource to DRBD's main file, which it creates if there is none.
 func (e *Editor) AddResource(text string) {
 	e.editDRBD(func(d *mirrorDraft) {
@@ -99,8 +74,11 @@ func (e *Editor) RemoveResource(resource string) {
 		d.replace(r.Pos.File, d.section(r), "")
 		maps.DeleteFunc(d.want, func(key fact, _ string) bool { return key.resource == resource })
 		for _, other := range withCommon(d.conf) {
-			if other != r {
-				d.removeOptions(other, "disk resync-after", func(value string) bool { return strings.HasPrefix(value+"/", resource+"/") })
+			for key, o := range options(other) {
+				if other != r && key.name == "disk resync-after" && strings.HasPrefix(o.Value+"/", resource+"/") {
+					d.replace(o.Pos.File, d.at(o.Pos), "")
+					delete(d.want, key)
+				}
 			}
 		}
 	})

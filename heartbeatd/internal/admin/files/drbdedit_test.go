@@ -48,11 +48,6 @@ func TestDRBDEditsKeepEverythingElse(t *testing.T) {
 		{setOption(drbd.SectionNet, "tls", "yes"), []string{"} # ours", "tls yes; } # ours"}},
 		{setOption(drbd.SectionStartup, "wfc-timeout", "3"), []string{"\n}\n", "\n    startup { wfc-timeout 3; }\n}\n"}},
 		{setOption(drbd.SectionDisk, "resync-rate", "1M"), []string{"rate 10M;", "", "# why\n", "# why\n        resync-rate 1M;\n"}},
-		{func(e *Editor) { e.RemoveOption("r0", drbd.SectionDisk, "fencing") }, []string{"fencing resource-only;", ""}},
-		{func(e *Editor) {
-			e.DefaultOption("r0", drbd.SectionDisk, "resync-rate", "1M")
-			e.DefaultOption("r0", drbd.SectionNet, "ko-count", "2")
-		}, []string{"} # ours", "ko-count 2; } # ours"}},
 		{func(e *Editor) { e.SetDisk("r0", "ALPHA", 0, "/dev/a:1") }, []string{"7788; ", `7788; disk "/dev/a:1"; `}},
 		{func(e *Editor) { e.SetAddress("r0", "alpha", otherEnd) }, []string{"10.0.0.1:7788", "10.9.9.9:7999"}},
 		{func(e *Editor) { e.AddHost("r0", "alpha", "b", otherEnd) }, []string{"\n}\n", "\n    on b { address 10.9.9.9:7999; }\n}\n"}},

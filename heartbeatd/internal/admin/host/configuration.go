@@ -10,6 +10,9 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
+
+	"example.org/classicha.git/heartbeatd/internal/samefiles"
 
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/internal/admin/files"
@@ -66,7 +69,7 @@ type (
 	Line       = remote.Change
 	Item       = remote.Item
 	Copied     = remote.Copied
-	Content    = remote.Content
+	Content    = manifest.Content
 	Refusal    = remote.Refusal
 )
 
@@ -89,7 +92,8 @@ type Copy struct {
 // Scan describes the files of the services on the local machine.
 type Scan struct {
 	*manifest.Manifest
-	Conf *config.Config
+	Conf       *config.Config
+	LastChange func(path string) time.Time // See samefiles.LastChange.
 
 	services *remote.Services
 }
@@ -168,7 +172,7 @@ func (m *machine) update(ctx context.Context, u remote.Update) (Copied, error) {
 
 func (l *local) ScanServices(_ context.Context, conf *config.Config) (*Scan, error) {
 	services := remote.ScanServices(conf, l.dir)
-	return &Scan{Manifest: services.Manifest(), Conf: conf, services: services}, nil
+	return &Scan{Manifest: services.Manifest(), Conf: conf, LastChange: samefiles.LastChange, services: services}, nil
 }
 
 func (m *machine) CompareServices(ctx context.Context, scan *Scan) (*Services, error) {

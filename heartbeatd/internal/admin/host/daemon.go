@@ -27,7 +27,7 @@ type Daemon interface {
 
 // Switchover is a request to move groups.
 type Switchover struct {
-	Groups string // This is HOME/KEY, local or foreign.
+	Groups string // This is a word for one group, local or foreign.
 	Away   bool   // The host gives the groups to its peer. Otherwise it takes them.
 	Force  bool
 }

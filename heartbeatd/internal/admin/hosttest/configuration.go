@@ -7,6 +7,7 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"time"
 
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/internal/admin/files"
@@ -15,7 +16,7 @@ import (
 	"example.org/classicha.git/heartbeatd/internal/samefiles"
 )
 
-// This file implements host.Configuration. Files have neither owners nor times, and there are no directories.
+// This file implements host.Configuration. Files have no owners, and there are no directories.
 
 func (n *Node) matching(patterns ...string) map[string]string {
 	found := map[string]string{}
@@ -116,7 +117,9 @@ func (n *Node) scan(conf *config.Config) *manifest.Manifest {
 }
 
 func (h *twin) ScanServices(ctx context.Context, conf *config.Config) (*host.Scan, error) {
-	return get(ctx, h, "ScanServices", func() (*host.Scan, error) { return &host.Scan{Manifest: h.scan(conf), Conf: conf}, nil })
+	return get(ctx, h, "ScanServices", func() (*host.Scan, error) {
+		return &host.Scan{Manifest: h.scan(conf), Conf: conf, LastChange: func(name string) time.Time { return time.Now().Add(-h.Ages[name]) }}, nil
+	})
 }
 
 func (h *twin) CompareServices(ctx context.Context, scan *host.Scan) (*host.Services, error) {

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	drbdd "example.org/classicha.git/drbdd/daemon"
 	"example.org/classicha.git/heartbeatd/config"
@@ -28,7 +29,8 @@ type Readers struct {
 	DrbddUses *string  // This is the drbdd.cf in use. If it is nil, drbdd does not tell.
 	// FailsAtReload has groups, by HOME/KEY, whose failure the node reports only from its next reload on.
 	FailsAtReload []string
-	BMCSecret     string // If it is set, the node's fence devices answer only to this password.
+	Ages          map[string]time.Duration // This is how long ago a file was changed. By default, that is now.
+	BMCSecret     string                   // If it is set, the node's fence devices answer only to this password.
 
 	adjusted  map[string]string // These are the settings of each mirror, where they are known.
 	listeners map[string]netip.Addr

@@ -82,7 +82,31 @@ func Open(ctx context.Context, network host.Network, dir string, o Options) (*Se
 			s.missing[node] = s.Rejoin(ctx, node)
 		}
 	}
+	s.explainMissing(ctx)
 	return s, ctx.Err()
+}
+
+// errFenced marks a node that the cluster has fenced and that does not answer.
+var errFenced = errors.New("has been fenced and cannot be reached")
+
+// explainMissing adds the cluster's verdict to the reason why a node cannot be reached. One that refuses the login is up
+// again, whatever the cluster believes.
+func (s *Session) explainMissing(ctx context.Context) {
+	for node, cause := range s.missing {
+		if cause == nil || errors.Is(cause, host.ErrNoLogin) {
+			continue
+		}
+		for _, viewer := range s.Reached() {
+			v, _ := s.On(viewer).View(ctx)
+			switch i := slices.IndexFunc(v.Nodes, func(n cluster.NodeView) bool { return n.Name == node }); {
+			case i < 0 || errors.Is(s.missing[node], errFenced):
+			case v.Nodes[i].Fenced:
+				s.missing[node] = fmt.Errorf(`%s %w; start it, or replace it with "hb node add %[1]s"`, node, errFenced)
+			case v.Nodes[i].Status == "dead": // The daemon also forgets a fence operation when it restarts.
+				s.missing[node] = fmt.Errorf("%w\nheartbeat on %s reports %s as dead, but has no proof that it is off", cause, viewer, node)
+			}
+		}
+	}
 }
 
 // Env returns what a files.Set needs to parse and edit its files.
@@ -116,19 +140,12 @@ func (s *Session) Rejoin(ctx context.Context, node string) error {
 	return s.join(ctx, host.Login{Name: node, Target: node, Addresses: s.Here.PeerAddresses()})
 }
 
-// LeaveOutFenced adds the nodes to Without that the cluster has fenced and that do not answer. One that refuses the login
-// is up again, so the operator must decide.
-func (s *Session) LeaveOutFenced(ctx context.Context) {
-	if s.RequireAll() == nil {
-		return
-	}
-	for _, viewer := range s.Reached() {
-		v, _ := s.On(viewer).View(ctx)
-		for _, n := range v.Nodes {
-			if n.Fenced && s.missing[n.Name] != nil && !errors.Is(s.missing[n.Name], host.ErrNoLogin) && !slices.Contains(s.Without, n.Name) {
-				s.Printf(`%s has been fenced and cannot be reached, so it is left out. If it misses a change of files, run "hb apply" when it is back.`, n.Name)
-				s.Without = append(s.Without, n.Name)
-			}
+// LeaveOutFenced adds the nodes to Without that the cluster has fenced and that do not answer.
+func (s *Session) LeaveOutFenced() {
+	for _, node := range s.Nodes {
+		if errors.Is(s.missing[node], errFenced) {
+			s.Printf(`%s %v, so it is left out. If it misses a change of files, run "hb apply" when it is back.`, node, errFenced)
+			s.Without = append(s.Without, node)
 		}
 	}
 }

@@ -106,3 +106,17 @@ func TestWithoutAMirror(t *testing.T) {
 		t.Errorf("the running service is not named: %s", text)
 	}
 }
+
+func TestAUnitOfTwoServicesIsStoppedOnce(t *testing.T) {
+	w := newWorld(t)
+	w.job.Disk, w.job.Mount = "", ""
+	w.job.Services = append(w.job.Services, Service{Word: "db.socket"})
+	for i := range w.facts {
+		f := &w.facts[i]
+		f.Services[0].Running = []string{"db.service", "db.socket"}
+		f.Services = append(f.Services, ServiceFacts{Kind: "unit", Units: []string{"db.socket"}, Running: []string{"db.socket"}})
+	}
+	if text := w.observe().Steps()[5].Text; !strings.Contains(text, "STOP db.service, db.socket on serv-a;") {
+		t.Error(text)
+	}
+}

@@ -280,7 +280,7 @@ func (s *steps) stopServices(kind Kind) {
 	for i, f := range s.Facts {
 		var units []string
 		for _, service := range f.Services {
-			units = append(units, service.Running...)
+			units = append(units, slices.DeleteFunc(slices.Clone(service.Running), func(unit string) bool { return slices.Contains(units, unit) })...)
 		}
 		if len(units) > 0 {
 			running = append(running, strings.Join(units, ", ")+" on "+s.Job.Nodes[i].Name)

@@ -16,13 +16,13 @@ import (
 )
 
 var applyVerb = verb{
-	Name: "apply", Summary: "bring edited files into effect on all nodes",
+	Name: "apply", Summary: "bring edited files into effect on all nodes", SkipsFenced: true,
 	Details: `Edit ha.cf, haresources, haext.cf or authkeys in /etc/ha.d, drbd.conf or a file that it includes, drbdd.cf, or a file of a service on one node,
 and then run this verb. It checks the files on all nodes, and shows the differences and their effect.
 It then copies the files, tests changed fence devices, restarts drbdd if it needs that, adjusts the mirrors, and reloads heartbeat, the standby first.
 It restarts a group whose service listens on a virtual IP that was replaced. It also updates a node that has missed a change.
 
-Some lines may differ between the nodes: links, watchdog, metrics, logformat, announce, all settings of drbdd.cf,
+Some lines may differ between the nodes: links, watchdog, metrics, logformat, group, announce, all settings of drbdd.cf,
 and stonith_host if each node has only the devices for its peer. An edit of such a line is copied only if the nodes had the same line before,
 and if it names no device, listening address or certificate of one node. Otherwise, edit it on each node.
 
@@ -32,7 +32,9 @@ The rejected ones are kept in /var/lib/heartbeat/changes.
 The files of the services are the resource scripts, the units, and the paths under "same" in haext.cf.
 They are copied from the node on which you run the verb, which refuses if a peer has a later change. A service reads them at its next start or reload.
 PostgreSQL on Debian, MariaDB, nginx, Apache, HAProxy, Dovecot and Samba test them first, on the node where they run.
-Their previous version is the peer's, so an edit that was made on every node cannot be taken back.`,
+
+A rollback and "hb undo" take the previous version of such a file from the peer. If all nodes have the edit, or there is only one node,
+they use the copy that hb made after its last change. That excludes packaged programs and units, an edit that is older than a day, and files of more than 8 MiB in total.`,
 	Options: getopt.Table{
 		{Name: "overwrite", Help: "if a file was changed on several nodes, use the\nversion of the node on which you run the verb"},
 		{Name: "force", Help: "keep the files even if they cause a new warning,\nand do not test the files of the services"},
@@ -43,7 +45,7 @@ Their previous version is the peer's, so an edit that was made on every node can
 }
 
 var undoVerb = verb{
-	Name: "undo", Summary: "go back to the previous files",
+	Name: "undo", Summary: "go back to the previous files", SkipsFenced: true,
 	Details: `This verb discards the edits that are not applied yet. If there are none, it takes back the last change,
 including the files of services that it has copied. Each further call goes back one more change. The replaced files are kept.
 

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"example.org/classicha.git/heartbeatd/internal/admin/change"
 	"example.org/classicha.git/heartbeatd/internal/admin/host"
@@ -233,6 +234,82 @@ func TestUndoDiscardsAnEditOfAService(t *testing.T) {
 	})
 }
 
+// single turns a pair into a cluster of the node a.
+func single(t *testing.T) *hosttest.World {
+	w := servicePair(t)
+	w.Nodes["b"].StopDaemon()
+	delete(w.Nodes, "b")
+	rewrite(w, "a", haCF, "node b\n", "")
+	takeEffect(t, w)
+	hb(t, w, "a", "apply -y")
+	return w
+}
+
+func TestAnEditThatAllNodesHaveIsTakenBack(t *testing.T) {
+	for nodes, world := range map[string]func(*testing.T) *hosttest.World{"ab": servicePair, "a": single} {
+		inBubble(t, world, func(t *testing.T, w *hosttest.World) {
+			before := w.State()
+			edit := func(listen string) {
+				rewrite(w, nodes, webConf, "listen 192.0.2.20", listen)
+				rewrite(w, nodes, "/etc/web/new", "", "new\n")
+				for _, n := range w.Nodes {
+					delete(n.Files, "/etc/web/access")
+				}
+			}
+			edit("typo")
+			hb(t, w, "a", "undo -y")
+			wantState(t, w.State(), before)
+
+			edit("better listen 192.0.2.20")
+			hb(t, w, "a", "apply -y")
+			hb(t, w, "a", "undo -y")
+			wantState(t, w.State(), before)
+
+			edit("typo listen 192.0.2.21")
+			rewrite(w, "a", haResources, ".20/", ".21/")
+			_, err := hbWith(w, "a", hosttest.Fault{}, "apply -y")
+			if err == nil || !strings.HasSuffix(err.Error(), "/new/a.services") {
+				t.Fatal(err)
+			}
+			wantText(t, w, nodes, webConf, "typo", false)
+			wantText(t, w, nodes, "/etc/web/access", "contractor", true)
+			wantText(t, w, "a", err.Error()[strings.LastIndexByte(err.Error(), ' ')+1:]+webConf, "typo", true)
+		})
+	}
+}
+
+func TestARollbackNamesWhatItCannotRestore(t *testing.T) {
+	const access = "/etc/web/access"
+	for _, c := range []struct {
+		prepare func(*hosttest.Node)
+		want    string
+	}{
+		{func(a *hosttest.Node) { a.Ages = map[string]time.Duration{access: 48 * time.Hour} }, "previous version of " + access},
+		{func(a *hosttest.Node) { delete(a.Files, host.HistoryDir+"/services.tar") }, "previous version of " + access},
+		{func(a *hosttest.Node) { delete(a.Files, host.HistoryDir+"/services.json") }, "has not saved the files of the services yet"},
+	} {
+		inBubble(t, servicePair, func(t *testing.T, w *hosttest.World) {
+			c.prepare(w.Nodes["a"])
+			rewrite(w, "ab", access, "", "allow all\n")
+			rewrite(w, "a", haResources, "", "a missing\n")
+			if _, err := hbWith(w, "a", hosttest.Fault{}, "apply -y"); err == nil || !strings.Contains(err.Error(), c.want) {
+				t.Fatalf("got %v, want %q", err, c.want)
+			}
+			wantText(t, w, "ab", access, "allow all", true)
+		})
+	}
+}
+
+func TestAnEditBesideAFencedNodeReachesItLater(t *testing.T) {
+	inBubble(t, servicePair, func(t *testing.T, w *hosttest.World) {
+		rewrite(w, "a", "/etc/web/access", "", "allow all\n")
+		hb(t, w, "a", "apply -y --without=b")
+		refused(t, w, "a", "undo -y", "cannot tell which version")
+		hb(t, w, "a", "apply -y")
+		wantText(t, w, "ab", "/etc/web/access", "allow all", true)
+	})
+}
+
 func TestApplyLetsAServiceTestItsFiles(t *testing.T) {
 	const conf = "/etc/nginx/nginx.conf"
 	for node, want := range map[string]string{"a": "Nothing was changed", "b": "The previous files are in effect again"} {
@@ -299,6 +376,21 @@ func TestNodesKeepTheLinesThatDescribeThem(t *testing.T) {
 			wantText(t, w, "b", c.file, c.a, false)
 		})
 	}
+}
+
+func TestNodesKeepTheirNamesForAGroup(t *testing.T) {
+	inBubble(t, pair, func(t *testing.T, w *hosttest.World) {
+		rewrite(w, "b", haextCF, "group web", "group www")
+		takeEffect(t, w)
+		hb(t, w, "a", "stop web -y")
+		runs("web", "")(t, w)
+		hb(t, w, "b", "start www -y")
+		rewrite(w, "a", haextCF, "group db", "group shop")
+		hb(t, w, "a", "apply -y")
+		wantText(t, w, "ab", haextCF, "group shop", true)
+		wantText(t, w, "a", haextCF, "group web", true)
+		wantText(t, w, "b", haextCF, "group www", true)
+	})
 }
 
 func TestANewLineIsCopiedOnlyIfItFitsThePeer(t *testing.T) {

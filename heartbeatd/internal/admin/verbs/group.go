@@ -9,6 +9,8 @@ import (
 	"strings"
 	"time"
 
+	"example.org/classicha.git/heartbeatd/internal/status/overview"
+
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/internal/admin/change"
@@ -20,7 +22,7 @@ import (
 const groupTime = 30 * time.Minute
 
 var stopVerb = verb{
-	Name: "stop", Operands: "GROUP", Summary: "stop a group and keep it stopped",
+	Name: "stop", Operands: "GROUP", Summary: "stop a group and keep it stopped", SkipsFenced: true,
 	Details: `This verb adds the line "stopped GROUP" to haext.cf on all nodes. The group then stays stopped across reloads, failovers and reboots,
 and raises no alert. Its file systems are unmounted. The other groups keep running and are still monitored.
 It also stops a group that keeps failing. It refuses while a node runs Heartbeat 3.0.6, which would take the group over.`,
@@ -28,7 +30,7 @@ It also stops a group that keeps failing. It refuses while a node runs Heartbeat
 }
 
 var startVerb = verb{
-	Name: "start", Operands: "GROUP", Summary: "start a group that is stopped or has failed",
+	Name: "start", Operands: "GROUP", Summary: "start a group that is stopped or has failed", SkipsFenced: true,
 	Details: `This verb removes the group's "stopped" line from haext.cf, or clears the failures that keep the group from starting.
 It restarts a group whose health check fails.
 It waits until the group runs and its health checks pass.`,
@@ -42,9 +44,9 @@ It waits until the health checks pass, and prints how long that took.`,
 	Run: func(ctx context.Context, c *call) error { return c.conclude(ctx, c.restart(ctx)) },
 }
 
-// findGroup returns the index of the group that an operand means. The groups of a view have the order of haresources.
+// findGroup returns the index of the group that an operand means.
 func findGroup(groups []cluster.GroupView, word string) (int, error) {
-	return groupOperand(cluster.FindGroup(groups, word))
+	return groupOperand(overview.FindGroup(groups, word))
 }
 
 // findConfiguredGroup is findGroup for haresources.
@@ -136,6 +138,11 @@ func (c *call) setStopped(ctx context.Context, stopped bool) error {
 	} else if down != nil && !stopped {
 		return down
 	}
+	if stopped {
+		if err := c.dropLocalName(ctx, &conf.Resources.Groups[i]); err != nil {
+			return err
+		}
+	}
 	files, err = withStopped(files, c.Env(), conf, i, stopped)
 	if err != nil {
 		return err
@@ -156,6 +163,20 @@ func (c *call) setStopped(ctx context.Context, stopped bool) error {
 		steps = slices.Concat(c.revive(v, g), steps, []run.Step{c.awaitGroup(v.Node, g, "is healthy", isHealthy)})
 	}
 	return c.Do(ctx, steps)
+}
+
+// dropLocalName removes the name of a group unless all nodes have it, so that a new line of haext.cf has the group's key.
+func (c *call) dropLocalName(ctx context.Context, g *config.Group) error {
+	for _, peer := range c.Reached()[1:] {
+		text, err := c.On(peer).ReadText(ctx, files.Path(c.Dir, config.ExtName))
+		if err != nil {
+			return err
+		}
+		if !slices.ContainsFunc(files.Find(config.ExtName, text, "group", g.Name), func(line []string) bool { return strings.HasSuffix(line[2], g.Key) }) {
+			g.Name = ""
+		}
+	}
+	return nil
 }
 
 // revive returns the steps that remove other reasons for which a group does not run.
@@ -193,15 +214,33 @@ func (c *call) restartStep(v cluster.View, g cluster.GroupView) run.Step {
 
 // startGroup names a group by a resource that only it has, because the request acts on all groups with that resource.
 func (c *call) startGroup(ctx context.Context, v cluster.View, g cluster.GroupView, restart bool) error {
-	for _, word := range g.Resources {
-		if !slices.ContainsFunc(v.Groups, func(o cluster.GroupView) bool { return !sameGroup(g, o) && slices.Contains(o.Resources, word) }) {
-			return c.On(g.Owner).StartGroup(ctx, word, restart)
-		}
+	word := ownResource(v, g)
+	if word == "" {
+		return errors.New(`other groups have the same resources; use "hb stop" and "hb start"`)
 	}
-	return errors.New(`other groups have the same resources; use "hb stop" and "hb start"`)
+	return c.On(g.Owner).StartGroup(ctx, word, restart)
 }
 
-func sameGroup(a, b cluster.GroupView) bool { return a.Key == b.Key && a.Home == b.Home }
+// ownResource returns a resource that no other group has, or "".
+func ownResource(v cluster.View, g cluster.GroupView) string {
+	for _, word := range g.Resources {
+		if len(slices.DeleteFunc(slices.Clone(v.Groups), func(o cluster.GroupView) bool { return !slices.Contains(o.Resources, word) })) == 1 {
+			return word
+		}
+	}
+	return ""
+}
+
+// groupIn returns a group as another view shows it. That node may have other resources for it, so these count only if
+// several groups have the same preferred node and key.
+func groupIn(v cluster.View, g cluster.GroupView) (same cluster.GroupView, found bool) {
+	for _, o := range v.Groups {
+		if o.Home == g.Home && o.Key == g.Key && (!found || slices.Equal(o.Resources, g.Resources)) {
+			same, found = o, true
+		}
+	}
+	return same, found
+}
 
 func isHealthy(g cluster.GroupView) bool {
 	return g.State == "running" && len(g.Absent) == 0 && slices.Contains([]cluster.CheckResult{"", cluster.CheckNone, cluster.CheckPassed}, g.Check)
@@ -213,11 +252,10 @@ func (c *call) awaitGroup(node string, group cluster.GroupView, goal string, rea
 	return run.Step{Text: "Wait until group " + group.Label() + " " + goal + ".", Run: func(ctx context.Context) error {
 		active := time.Now()
 		return c.AwaitView(ctx, node, groupTime, func(v cluster.View) (string, error) {
-			i := slices.IndexFunc(v.Groups, func(g cluster.GroupView) bool { return sameGroup(g, group) })
-			if i < 0 {
+			g, found := groupIn(v, group)
+			if !found {
 				return "", fmt.Errorf("%s no longer has the group %s", node, group.Label())
 			}
-			g := v.Groups[i]
 			state := fmt.Sprintf("group %s is %s on %s", g.Label(), g.State, cmp.Or(g.Owner, "all nodes"))
 			switch {
 			case reached(g):
@@ -260,7 +298,8 @@ func (c *call) restart(ctx context.Context) error {
 	}
 	if v, err = c.View(ctx, g.Owner); err != nil { // The peer's view may be a heartbeat behind.
 		return err
-	} else if !slices.ContainsFunc(v.Groups, func(o cluster.GroupView) bool { return sameGroup(g, o) && o.State == "running" }) {
+	}
+	if now, _ := groupIn(v, g); now.State != "running" {
 		return fmt.Errorf(`group %s is not running; use "hb start %[1]s"`, g.Label())
 	}
 	return c.timed(ctx, c.restartStep(v, g), c.awaitGroup(g.Owner, g, "is healthy", isHealthy))

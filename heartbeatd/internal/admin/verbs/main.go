@@ -180,8 +180,8 @@ func (p Program) run(ctx context.Context, v verb, args []string) error {
 	}
 	c.Session, err = run.Open(ctx, p.Network, p.Dir, o)
 	defer c.Unlock()
-	if err == nil && slices.Contains(worksWithoutFencedNodes, v.Name) {
-		c.LeaveOutFenced(ctx)
+	if err == nil && v.SkipsFenced {
+		c.LeaveOutFenced()
 	}
 	if err == nil && v.Access == changesCluster && !o.Preview {
 		err = c.Lock(ctx)

@@ -35,6 +35,7 @@ of a preferred node together; the plan names them.`,
 type moveProgress struct {
 	Group, Target string
 	Began         time.Time
+	Resources     []string `json:",omitempty"` // Several groups may have the key Group. The records of 0.2.0 lack this.
 }
 
 func (c *call) move(ctx context.Context) error {
@@ -49,7 +50,7 @@ func (c *call) move(ctx context.Context) error {
 		return fmt.Errorf(`group %s is stopped on purpose; run "hb start %[1]s" first`, g.Label())
 	case len(c.Args) > 1:
 		p.Target = strings.ToLower(c.Args[1])
-	case p.Group == g.Key && (time.Since(p.Began) < groupTime || c.IsRepetition(ctx)):
+	case p.Group == g.Key && (p.Resources == nil || slices.Equal(p.Resources, g.Resources)) && (time.Since(p.Began) < groupTime || c.IsRepetition(ctx)):
 		c.Printf("The switchover of group %s to %s was interrupted, and is finished now.", g.Label(), p.Target)
 	case g.Owner == "":
 		return fmt.Errorf(`group %s runs nowhere; see "hb status"`, g.Label())
@@ -66,7 +67,7 @@ func (c *call) move(ctx context.Context) error {
 	request, requested := steps[0].Run, false
 	steps[0].Run = func(ctx context.Context) error {
 		requested = true
-		_ = c.Remember(ctx, "move", moveProgress{g.Key, p.Target, time.Now()}) // A full disk must not prevent a switchover.
+		_ = c.Remember(ctx, "move", moveProgress{g.Key, p.Target, time.Now(), g.Resources}) // A full disk must not prevent a switchover.
 		return request(ctx)
 	}
 	if g.Owner == p.Target && isHealthy(g) {
@@ -118,6 +119,9 @@ func refuseTarget(v cluster.View, g cluster.GroupView, target string, force bool
 // ssh nor heartbeatd. force is asked with the newest status of the node that makes the request.
 func (c *call) switchover(v cluster.View, g cluster.GroupView, target string, force func(cluster.View, cluster.GroupView) bool) []run.Step {
 	node, switchover, moved := target, host.Switchover{Groups: g.Home + "/" + g.Key}, []string{g.Label()}
+	if _, shared := findGroup(v.Groups, switchover.Groups); shared != nil {
+		switchover.Groups = cmp.Or(ownResource(v, g), switchover.Groups)
+	}
 	classic := slices.ContainsFunc(v.Nodes, func(n cluster.NodeView) bool { return n.Name == target && !n.Ours })
 	if len(c.Nodes) == 2 && target != c.Local && (classic || c.Unreachable(target) != nil) {
 		node, switchover.Away = c.Local, true
@@ -128,7 +132,7 @@ func (c *call) switchover(v cluster.View, g cluster.GroupView, target string, fo
 			switchover.Groups = "local"
 		}
 		for _, other := range v.Groups {
-			if other.Home == g.Home && !sameGroup(g, other) {
+			if other.Home == g.Home && !slices.Equal(other.Resources, g.Resources) {
 				moved = append(moved, other.Label())
 			}
 		}
@@ -136,10 +140,7 @@ func (c *call) switchover(v cluster.View, g cluster.GroupView, target string, fo
 	request := func(ctx context.Context) error {
 		var refusal error
 		return c.AwaitView(ctx, node, groupTime, func(v cluster.View) (string, error) {
-			now := g
-			if i := slices.IndexFunc(v.Groups, func(o cluster.GroupView) bool { return sameGroup(g, o) }); i >= 0 {
-				now = v.Groups[i]
-			}
+			now, _ := groupIn(v, g)
 			if now.Owner == target {
 				return "", nil
 			}

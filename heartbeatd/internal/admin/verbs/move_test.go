@@ -10,6 +10,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"example.org/classicha.git/heartbeatd/cluster"
+
 	"example.org/classicha.git/heartbeatd/internal/admin/host"
 	"example.org/classicha.git/heartbeatd/internal/admin/hosttest"
 	"example.org/classicha.git/heartbeatd/internal/admin/run"
@@ -93,18 +95,46 @@ func TestAPermanentErrorIsNotWaitedFor(t *testing.T) {
 	})
 }
 
-func TestAFencedNodeIsLeftOutWhereThatIsSafe(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		w := pair(t)
+func TestEveryVerbBesideAFencedNode(t *testing.T) {
+	inBubble(t, pairAndWitnessHost, func(t *testing.T, w *hosttest.World) {
 		b := w.Nodes["b"]
+		killAt(t, pair, w, "a", "rolling -y", "b.ReplacedDaemons")
 		b.StopDaemon()
 		b.Off = true
-		refused(t, w, "a", "stop web -y", "--without=b")
+		refused(t, w, "a", "stop web -y", "has no proof that it is off\nNothing was changed. If b is down, repeat the command with --without=b")
 		b.Fenced = true
-		refused(t, w, "a", "remove web -y", "Nothing was changed")
+		for _, line := range []string{"add notes --vip=192.0.2.30/24", "remove web", "remove --all", "disk grow db", "disk replace db", "disk discard db",
+			"witness w", "witness --remove", "tune", "rekey", "rolling", "rolling --reboot"} {
+			refused(t, w, "a", line+" -y", `b has been fenced and cannot be reached; start it, or replace it with "hb node add b"`)
+		}
+		refused(t, w, "a", "move web -y", "b is not active")
+		hb(t, w, "a", "restart web -y")
 		hb(t, w, "a", "stop web -y")
 		runs("web", "")(t, w)
 		hb(t, w, "a", "start web -y")
+		rewrite(w, "a", haextCF, "", "arp_repeat 30s\n")
+		hb(t, w, "a", "apply -y")
+		hb(t, w, "a", "undo -y")
 		runs("web", "a")(t, w)
+	})
+}
+
+// The twin's daemon cannot tell such groups apart, so this test ends with the request.
+func TestMoveTellsGroupsWithOneKeyApart(t *testing.T) {
+	group := func(unit, owner string) cluster.GroupView {
+		return cluster.GroupView{Home: "a", Key: "Delay", Resources: []string{"Delay", unit}, Owner: owner}
+	}
+	v := cluster.View{Groups: []cluster.GroupView{group("db", "b"), group("web", "a")}, Failover: cluster.FailoverPerGroup}
+	if g, _ := groupIn(v, group("web", "")); g.Owner != "a" {
+		t.Errorf("web is taken for %q", g.Resources)
+	}
+	inBubble(t, pair, func(t *testing.T, w *hosttest.World) {
+		err := w.Run("a", hosttest.Fault{}, func(ctx context.Context, network host.Network) error {
+			s, _ := run.Open(ctx, network, hosttest.Dir, run.Options{Out: io.Discard})
+			return (&call{Session: s}).switchover(v, v.Groups[1], "b", func(cluster.View, cluster.GroupView) bool { return false })[0].Run(ctx)
+		})
+		if err == nil || !strings.Contains(err.Error(), ": web cannot be switched over") {
+			t.Errorf("the request has not named web: %v", err)
+		}
 	})
 }

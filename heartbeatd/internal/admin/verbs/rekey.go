@@ -1,7 +1,6 @@
 package verbs
 
 import (
-	"cmp"
 	"context"
 	"crypto/rand"
 	"encoding/hex"
@@ -10,10 +9,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	drbd "example.org/classicha.git/drbdd/config"
-	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/internal/admin/change"
 	"example.org/classicha.git/heartbeatd/internal/admin/files"
@@ -77,14 +74,7 @@ func (c *call) requireAllActive(ctx context.Context) error {
 }
 
 func (c *call) rekey(ctx context.Context) error {
-	if err := c.requireAllActive(ctx); err != nil {
-		return err
-	}
-	files, conf, err := c.configuration(ctx)
-	if err != nil {
-		return err
-	}
-	mirrors, err := files.DRBD(c.Env(), c.Local)
+	files, conf, mirrors, err := c.describe(ctx)
 	if err != nil {
 		return err
 	}
@@ -114,6 +104,7 @@ func (c *call) rekey(ctx context.Context) error {
 		files[config.AuthkeysName] = phases[i]
 		step(text)
 	}
+	var reconnecting []string
 	for _, r := range mirrors.Resources {
 		if _, has := drbd.Last(mirrors.Merged(r, drbd.SectionNet), "shared-secret"); !has {
 			c.Printf("The mirror %s has no shared-secret, and does not get one.", r.Name)
@@ -121,29 +112,25 @@ func (c *call) rekey(ctx context.Context) error {
 		}
 		e := files.Edit(c.Env())
 		e.SetOption(r.Name, drbd.SectionNet, "shared-secret", newSecret())
-		next, err := e.Done()
-		if err := cmp.Or(err, c.requireWhole(ctx, r)); err != nil {
+		if files, err = e.Done(); err != nil {
 			return err
 		}
-		files = next
+		if i := slices.IndexFunc(r.Hosts, func(h *drbd.Host) bool { return !slices.Contains(c.Nodes, strings.ToLower(h.Name())) }); i >= 0 {
+			return fmt.Errorf("the mirror %s also runs on %s, which is not a node and would be locked out; change the secrets by hand", r.Name, r.Hosts[i].Name())
+		}
+		if len(r.Hosts) > 1 {
+			reconnecting = append(reconnecting, r.Name)
+		}
 		step("Give the mirror " + r.Name + " a new secret.")
 	}
-	return c.Do(ctx, steps)
-}
-
-// requireWhole refuses a mirror that would not survive a reconnect: its Primary may depend on the peer's disk.
-func (c *call) requireWhole(ctx context.Context, r *drbd.Resource) error {
-	for _, h := range r.Hosts {
-		if !slices.Contains(c.Nodes, strings.ToLower(h.Name())) {
-			return fmt.Errorf("the mirror %s also runs on %s, which is not a node and would be locked out; change the secrets by hand", r.Name, h.Name())
+	if len(reconnecting) > 0 { // A Primary may depend on the peer's disk.
+		if err := c.requireInSync(ctx, reconnecting); err != nil {
+			return err
 		}
 	}
-	return c.AwaitView(ctx, c.Local, 20*time.Second, func(v cluster.View) (string, error) {
-		for _, d := range v.Disks {
-			if name, _, _ := strings.Cut(d.Resource, "/"); name == r.Name && len(r.Hosts) > 1 && (d.Disk != "UpToDate" || d.PeerDisk != "UpToDate") {
-				return fmt.Sprintf("the mirror %s needs two current copies, but its disks are %s and %s", d.Resource, d.Disk, d.PeerDisk), nil
-			}
-		}
-		return "", nil
-	})
+	files[config.AuthkeysName] = phases[0] // The daemons accept the later phases only in their order.
+	if _, err := change.Prepare(ctx, c.Session, files, change.Options{}); err != nil {
+		return err
+	}
+	return c.Do(ctx, steps)
 }

@@ -42,3 +42,11 @@ func TestRekeyRefusesAMirrorWithOneCopy(t *testing.T) {
 		refused(t, w, "a", "rekey -y", "needs two current copies")
 	})
 }
+
+func TestALaterChangeIsCheckedBeforeTheFirstStep(t *testing.T) {
+	inBubble(t, pairAndWitnessHost, func(t *testing.T, w *hosttest.World) {
+		replaceOnPair(t, w, "monitor all\n", "monitor all\nper_node "+drbdConf+"\n")
+		refused(t, w, "a", "rekey -y", "so hb cannot edit it")
+		refused(t, w, "a", "witness w -y", "so hb cannot edit it")
+	})
+}

@@ -1,7 +1,6 @@
 package verbs
 
 import (
-	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -45,9 +44,6 @@ const (
 	recoveryTime = 5 * time.Minute
 )
 
-// halfUpgraded are the kinds of problems that a command causes by changing files on one node after the other.
-var halfUpgraded = []string{cluster.KindDrift, "reload_needed", "drbd_adjust_needed"}
-
 // rollingProgress is what a repeated command needs to know.
 type rollingProgress struct {
 	Task  string // This is a digest of the command and the options.
@@ -63,9 +59,6 @@ type rollout struct {
 }
 
 func (c *call) rolling(ctx context.Context) error {
-	if len(c.Without) > 0 {
-		return usageError("this verb needs all nodes, so it cannot be used with --without")
-	}
 	if len(c.Nodes) == 1 {
 		return errors.New(`the cluster has only one node, so the services cannot be moved away; use "hb maint on" while you patch it`)
 	}
@@ -76,6 +69,11 @@ func (c *call) rolling(ctx context.Context) error {
 	}
 	unfinished = unfinished && time.Since(r.progress.Began) < 24*time.Hour
 	if r.progress.Task == task && unfinished {
+		for _, node := range c.Nodes { // Only a node that is rebooting is waited for.
+			if err := c.Unreachable(node); err != nil && (r.progress.Boots[node] == "" || slices.Contains(r.progress.Done, node) || len(c.Without) > 0) {
+				return fmt.Errorf("%w\nNothing was changed, because this verb needs all nodes", err)
+			}
+		}
 		c.Printf("This continues the run of %s.", r.progress.Began.Local().Format(time.DateTime))
 	} else {
 		r.progress = rollingProgress{Task: task, Began: time.Now(), Boots: map[string]string{}}
@@ -84,7 +82,7 @@ func (c *call) rolling(ctx context.Context) error {
 		}
 		var expected []string
 		if unfinished { // The operator may have corrected the command.
-			expected = halfUpgraded
+			expected = change.FixedByApply
 		}
 		if err := c.AwaitOK(ctx, 15*time.Second, expected...); err != nil {
 			return fmt.Errorf("nothing was changed, because %w", err)
@@ -150,7 +148,7 @@ func (r *rollout) stepsFor(node string) (steps []run.Step) {
 func (r *rollout) save(ctx context.Context) error { return r.Remember(ctx, "rolling", r.progress) }
 
 func (r *rollout) evacuate(ctx context.Context, node string) error {
-	if err := cmp.Or(r.Unreachable(node), r.save(ctx)); err != nil {
+	if err := r.save(ctx); err != nil {
 		return err
 	}
 	v, err := r.status(ctx)
@@ -185,7 +183,7 @@ func onlyFilesDiffer(v cluster.View, g cluster.GroupView, node string) bool {
 	return i >= 0 && g.DataLoss.Text == "" &&
 		slices.ContainsFunc(v.Troubles, func(t cluster.Trouble) bool { return t.Kind == cluster.KindDrift && t.Text == g.Unfit[i].Reason }) &&
 		!slices.ContainsFunc(v.Health.Problems, func(p cluster.Problem) bool {
-			return p.Severity != health.Busy && !slices.Contains(halfUpgraded, p.Kind)
+			return p.Severity != health.Busy && !slices.Contains(change.FixedByApply, p.Kind)
 		})
 }
 
@@ -300,5 +298,5 @@ func (r *rollout) finish(ctx context.Context, node string) error {
 
 // awaitRecovery accepts that an upgrade has changed files on some nodes only.
 func (r *rollout) awaitRecovery(ctx context.Context) error {
-	return r.AwaitOK(ctx, recoveryTime, halfUpgraded...)
+	return r.AwaitOK(ctx, recoveryTime, change.FixedByApply...)
 }

@@ -24,6 +24,10 @@ type verb struct {
 	Synonyms map[string]string // These are further names of the options of Command.
 	Command  string            // If it is set, the verb is another name of this command.
 
+	// SkipsFenced is for a verb that edits files, and whose work a node can catch up on. After any other one, a node that
+	// returns with its old files could start a service that has left the cluster, or be locked out.
+	SkipsFenced bool
+
 	// Plan says in one sentence what Command is about to do, or returns "" if it changes nothing.
 	Plan      func(Program, verb, *call) (string, error)
 	Confirmed string // Command gets this option when the plan has been accepted.
@@ -85,10 +89,6 @@ func verbs() []verb {
 		{Name: "convert", Summary: "convert the configuration of another product", Command: "hb_convert", Access: readsNode},
 	}
 }
-
-// worksWithoutFencedNodes has the verbs that leave such a node out by themselves. The others need --without, because a
-// node that returns with its old files could start a service that they have taken out of the cluster.
-var worksWithoutFencedNodes = []string{"apply", "undo", "stop", "start"}
 
 var commonOptions = getopt.Table{
 	{Letter: 'n', Name: "dry-run", Help: "show the plan and change nothing"},

@@ -130,6 +130,9 @@ func (c *call) addWitness(ctx context.Context, value string) error {
 	if err != nil {
 		return err
 	}
+	if _, err := change.Prepare(ctx, c.Session, final, change.Options{}); err != nil {
+		return err
+	}
 	change.Show(c.Session, current, final)
 	c.nameKept(d)
 	q := conf.Ext.Quorum
@@ -141,7 +144,7 @@ func (c *call) addWitness(ctx context.Context, value string) error {
 	} else {
 		steps = append(steps, c.applyStep("Apply the new files.", current, stages[design.Protect])...)
 	}
-	steps = append(steps, run.Step{Text: "Wait until both nodes use the witness.", Run: func(ctx context.Context) error { return c.awaitWitness(ctx, q.Witness) }})
+	steps = append(steps, c.awaitOnAll("Wait until both nodes use the witness.", func(v cluster.View) string { return lacksWitness(v, q.Witness) }))
 	return c.Do(ctx, append(steps, c.applyStep("Apply the timings that the witness makes safe.", stages[design.Protect], final)...))
 }
 
@@ -158,19 +161,35 @@ func (c *call) checkNodesForWitness(ctx context.Context, conf *config.Config) er
 	return nil
 }
 
-func (c *call) awaitWitness(ctx context.Context, name string) error {
-	uses := func(v cluster.View) (string, error) {
-		if i := slices.IndexFunc(v.Troubles, func(t cluster.Trouble) bool {
-			return t.Kind == "witness_unreachable" || t.Kind == "witness_cannot_vote"
-		}); i >= 0 {
-			return v.Node + ": " + v.Troubles[i].Text, nil
+// awaitOnAll returns a step that waits until no node's status gives a reason to wait.
+func (c *call) awaitOnAll(text string, reason func(cluster.View) string) run.Step {
+	return run.Step{Text: text, Run: func(ctx context.Context) error {
+		for _, node := range c.Nodes {
+			if err := c.AwaitView(ctx, node, time.Minute, func(v cluster.View) (string, error) { return reason(v), nil }); err != nil {
+				return err
+			}
 		}
-		if q := v.Quorum; q == nil || q.Witness == nil || q.Witness.Status != "up" || q.Witness.Host != name {
-			return v.Node + " does not reach the witness", nil
+		return nil
+	}}
+}
+
+func lacksWitness(v cluster.View, name string) string {
+	for _, t := range v.Troubles {
+		if t.Kind == "witness_unreachable" || t.Kind == "witness_cannot_vote" {
+			return v.Node + ": " + t.Text
 		}
-		return "", nil
 	}
-	return cmp.Or(c.AwaitView(ctx, c.Nodes[0], time.Minute, uses), c.AwaitView(ctx, c.Nodes[1], time.Minute, uses))
+	if q := v.Quorum; q == nil || q.Witness == nil || q.Witness.Status != "up" || q.Witness.Host != name {
+		return v.Node + " does not reach the witness"
+	}
+	return ""
+}
+
+func usesWitness(v cluster.View) string {
+	if v.Quorum != nil {
+		return v.Node + " still uses the witness"
+	}
+	return ""
 }
 
 func (c *call) checkBucket(ctx context.Context, conf *config.Config) error {
@@ -268,7 +287,7 @@ func (c *call) removeWitness(ctx context.Context) error {
 	err = c.Do(ctx, slices.Concat(
 		c.applyStep("Apply the timings that are safe without a witness.", current, stages[design.Prepare]),
 		c.applyStep("Let both nodes do without the witness's vote.", stages[design.Prepare], stages[design.Protect]),
-		[]run.Step{{Text: "Wait until neither node uses the witness.", Run: c.awaitNoQuorum}},
+		[]run.Step{c.awaitOnAll("Wait until neither node uses the witness.", usesWitness)},
 		c.applyStep("Remove the witness from the files.", stages[design.Protect], stages[design.Rely])))
 	if err == nil && q.HasBucket() {
 		c.Printf("You can now delete %s on both nodes, and the cluster's object in %s.", q.Bucket.Secrets, q.Witness)
@@ -276,18 +295,4 @@ func (c *call) removeWitness(ctx context.Context) error {
 		c.Printf("%s still has the cluster's key. If that host exists, delete %s there.", q.Witness, path.Dir(change.WitnessKeys(conf)))
 	}
 	return err
-}
-
-func (c *call) awaitNoQuorum(ctx context.Context) error {
-	for _, node := range c.Nodes {
-		if err := c.AwaitView(ctx, node, time.Minute, func(v cluster.View) (string, error) {
-			if v.Quorum != nil {
-				return node + " still uses the witness", nil
-			}
-			return "", nil
-		}); err != nil {
-			return err
-		}
-	}
-	return nil
 }
