@@ -11,8 +11,6 @@ import (
 	"strings"
 	"time"
 
-	"example.org/classicha.git/internal/wording"
-
 	"golang.org/x/sys/unix"
 
 	"example.org/classicha.git/heartbeatd/cluster"
@@ -21,6 +19,7 @@ import (
 	"example.org/classicha.git/heartbeatd/internal/audit"
 	"example.org/classicha.git/heartbeatd/remote"
 	"example.org/classicha.git/internal/redact"
+	"example.org/classicha.git/internal/wording"
 )
 
 // clockOff is how far clocks may be apart: logs are still read in the right order.

@@ -16,7 +16,6 @@ import (
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/config/sysenv"
 	"example.org/classicha.git/heartbeatd/daemon/ctl"
-	"example.org/classicha.git/heartbeatd/internal/admin/change"
 	"example.org/classicha.git/heartbeatd/internal/admin/host"
 	"example.org/classicha.git/heartbeatd/internal/admin/run"
 	"example.org/classicha.git/heartbeatd/internal/admin/verbs"
@@ -75,17 +74,6 @@ func HaPropagate(args []string, dir string, stdin io.Reader, stdout, stderr io.W
 		Conf:    c, Found: found, Reload: reload, Hosts: hosts, Err: stderr,
 		Confirm: func(question string) bool { return confirm(ctx, stdin, stdout, question) },
 	}.Main(ctx)
-}
-
-// copyConfiguration is ha_propagate -y HOST for hb_init.
-func copyConfiguration(dir, peer string, stdin io.Reader) (remarks []string, err error) {
-	ctx, network := context.Background(), host.Open(dir, isPerson(stdin))
-	defer network.Close()
-	s := run.New(network, dir, run.Options{})
-	if err := s.Reach(ctx, peer, peer); err != nil {
-		return nil, err
-	}
-	return change.Push(ctx, s, peer, nil)
 }
 
 // previewReload asks the local daemon what it would do with the files in dir. Without an answer, the reload of each node

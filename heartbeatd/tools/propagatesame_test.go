@@ -15,6 +15,9 @@ import (
 
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/config/sysenv"
+	"example.org/classicha.git/heartbeatd/internal/admin/change"
+	"example.org/classicha.git/heartbeatd/internal/admin/host"
+	"example.org/classicha.git/heartbeatd/internal/admin/run"
 	"example.org/classicha.git/internal/testkit"
 	resourced "example.org/classicha.git/resource.d"
 )
@@ -233,7 +236,13 @@ serv-b  /etc/absent  exists only on serv-b and is not removed; install or copy i
 serv-b  /etc/mirror/conf  is not compared, because it is on a file system that moves with a group
 serv-b  /etc/typo  is listed under same, but exists on neither node
 `+allAgree, "-y")
-	if remarks, err := copyConfiguration(etc("serv-a", "ha.d"), "serv-b", strings.NewReader("")); err != nil || len(remarks) != 2 {
+	network := host.Open(etc("serv-a", "ha.d"), false)
+	defer network.Close()
+	s := run.New(network, etc("serv-a", "ha.d"), run.Options{})
+	if err := s.Reach(t.Context(), "serv-b", "serv-b"); err != nil {
+		t.Fatal(err)
+	}
+	if remarks, err := change.Push(t.Context(), s, "serv-b", nil); err != nil || len(remarks) != 2 {
 		t.Errorf("hb_init gets the remarks %q and the error %v", remarks, err)
 	}
 	if d := cmp.Diff(before, treeOf(t, etc("serv-b"))); d != "" {

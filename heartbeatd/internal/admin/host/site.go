@@ -1,6 +1,7 @@
 package host
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -36,7 +37,8 @@ type Site interface {
 	Exists(path string) bool
 	// SameFile reports whether two paths lead to one file.
 	SameFile(a, b string) bool
-	// PlaceConfig is WriteConfig with backups, for files that have their own paths and modes. It creates the directory dir.
+	// PlaceConfig is WriteConfig with backups, for files that have their own paths and modes. It creates the directory dir,
+	// and leaves a file alone that already has its contents and its mode.
 	PlaceConfig(ctx context.Context, dir string, set Set) error
 }
 
@@ -125,7 +127,7 @@ func (l *local) SameFile(a, b string) bool {
 }
 
 func (l *local) PlaceConfig(ctx context.Context, dir string, set Set) (err error) {
-	u := remote.Update{Files: slices.Clone(set), Exact: true, Lock: RunDir + "/step.lock", Again: "repeat the command"}
+	u := remote.Update{Exact: true, Lock: RunDir + "/step.lock", Again: "repeat the command"}
 	if u.Dir, err = filepath.Abs(dir); err != nil {
 		return err
 	}
@@ -137,7 +139,9 @@ func (l *local) PlaceConfig(ctx context.Context, dir string, set Set) (err error
 		if old.Data, err = infile.Read(f.Path, infile.Config); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}
-		u.Old, u.Differ = append(u.Old, old), append(u.Differ, Difference{Name: f.Name})
+		if info, err := os.Stat(f.Path); err != nil || info.Mode() != f.Mode || !bytes.Equal(old.Data, f.Data) {
+			u.Files, u.Old, u.Differ = append(u.Files, f), append(u.Old, old), append(u.Differ, Difference{Name: f.Name})
+		}
 	}
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return err

@@ -6,12 +6,14 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"path"
 	"regexp"
 	"slices"
 	"strings"
 
 	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/internal/admin/files"
 	"example.org/classicha.git/heartbeatd/internal/admin/storage"
 	"example.org/classicha.git/heartbeatd/setup"
 )
@@ -116,21 +118,26 @@ func (i *initializing) mayReplace(old, next *initRecord) error {
 
 var sharedSecret = regexp.MustCompile(`shared-secret "([0-9a-f]+)"`)
 
-// keepSecrets takes over the secrets of an earlier run, which the peer or the witness may already have.
+// keepSecrets takes over the secrets of an earlier run, which the peer or the witness may already have. A run that has
+// ended before it saved its record is recognized by its files.
 func (i *initializing) keepSecrets(ctx context.Context, a *setup.Answers, old *initRecord) error {
-	if old == nil {
-		return nil
+	found := files.Set{}
+	for _, f := range a.Files() {
+		text, err := i.Here.ReadText(ctx, i.place(f.Name))
+		if err != nil {
+			return err
+		}
+		found[f.Name] = text
 	}
-	keys, err := i.Here.ReadText(ctx, i.place(config.AuthkeysName))
-	if err != nil {
-		return err
+	earlier := *a
+	if keys := found[config.AuthkeysName]; keys != "" {
+		earlier.Keys = []byte(keys)
 	}
-	if keys != "" {
-		a.Keys = []byte(keys)
+	if m := sharedSecret.FindStringSubmatch(found["drbd.conf"]); m != nil {
+		earlier.Secret = m[1]
 	}
-	conf, err := i.Here.ReadText(ctx, i.place("drbd.conf"))
-	if m := sharedSecret.FindStringSubmatch(conf); m != nil {
-		a.Secret = m[1]
+	if old != nil || maps.Equal(found, initFiles(earlier.Files()).set()) {
+		*a = earlier
 	}
-	return err
+	return nil
 }

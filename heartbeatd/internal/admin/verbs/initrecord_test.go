@@ -68,3 +68,20 @@ func TestAContinuedInitGoesByTheFiles(t *testing.T) {
 		}
 	})
 }
+
+// TestInitRecognizesItsFilesWithoutARecord stands for a kill between the files and the record.
+func TestInitRecognizesItsFilesWithoutARecord(t *testing.T) {
+	for more, same := range map[string]bool{"": true, " --timings=slow": false} {
+		synctest.Test(t, func(t *testing.T) {
+			w := servers(t)
+			hb(t, w, "a", strings.Replace(initA, "--apply", "", 1)+initB+initDB)
+			own := w.Nodes["a"].Files
+			delete(own, hosttest.Dir+"/hb_init.state")
+			keys, mirror := own[hosttest.Dir+"/authkeys"], own["/etc/drbd.conf"]
+			hb(t, w, "a", initA+initB+initDB+more)
+			if own = w.Nodes["a"].Files; (own[hosttest.Dir+"/authkeys"] == keys) != same || (own["/etc/drbd.conf"] == mirror) != same {
+				t.Errorf("with %q, the secrets must be kept: %v", more, same)
+			}
+		})
+	}
+}
