@@ -4,7 +4,6 @@ import (
 	"io"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"time"
 
@@ -21,22 +20,18 @@ import (
 
 const stopNoteEvery = 3 * time.Second
 
-// watchStopNote reports a service that an interrupted verb has left stopped. The finding must last for two rounds,
-// because a service that starts at boot may take a moment.
+// watchStopNote reports a service that an interrupted verb has left stopped.
 func (d *Daemon) watchStopNote() {
-	var seen, reported []cluster.Trouble
+	var watch stopnote.Watch
 	for pace.Sleep(d.ctx, stopNoteEvery) {
 		v := d.view.Load()
 		if v == nil {
 			continue
 		}
 		data, _ := infile.Read(filepath.Join(d.paths.State, stopnote.File), infile.Config)
-		list := stopnote.Parse(data).Troubles(v, notedMachine{d})
-		if (list == nil || slices.Equal(list, seen)) && !slices.Equal(list, reported) {
-			reported = list
+		if list, changed := watch.Next(stopnote.Parse(data), v, notedMachine{d}); changed {
 			d.post(cluster.HostTroubles{Source: "stopped by hb", List: list})
 		}
-		seen = list
 	}
 }
 

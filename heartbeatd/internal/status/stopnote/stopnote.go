@@ -80,3 +80,25 @@ func (n *Note) down(v *cluster.View, m Machine, word string) bool {
 	})
 	return !managed && (v.Node != n.Host || !m.Runs(word))
 }
+
+// Watch follows the note over the rounds of a daemon.
+type Watch struct{ seen, reported []cluster.Trouble }
+
+// Next returns the report after a round. A finding must last for two rounds, because a service that starts at boot may take
+// a moment. A repetition of the verb does not end the report, because the service is still down and the attempt may fail.
+func (w *Watch) Next(n *Note, v *cluster.View, m Machine) (list []cluster.Trouble, changed bool) {
+	if w.reported != nil {
+		m = withoutVerb{m}
+	}
+	list = n.Troubles(v, m)
+	changed = (list == nil || slices.Equal(list, w.seen)) && !slices.Equal(list, w.reported)
+	w.seen = list
+	if changed {
+		w.reported = list
+	}
+	return w.reported, changed
+}
+
+type withoutVerb struct{ Machine }
+
+func (withoutVerb) VerbRuns(string) bool { return false }
