@@ -105,8 +105,8 @@ func notInEffect(name string, n *node) error {
 	return fmt.Errorf(`%s on %s has an edit that is not in effect; first apply it with "hb apply", or discard it with "hb undo"`, name, n.name)
 }
 
-// edited returns the change from the files in effect to an edited result of Current.
-func edited(ctx context.Context, s *run.Session, set files.Set, o Options) (*Change, error) {
+// Prepare checks new files on all nodes and changes nothing. set is an edited result of Current.
+func Prepare(ctx context.Context, s *run.Session, set files.Set, o Options) (*Change, error) {
 	v, m, err := settled(ctx, s)
 	if err != nil {
 		return nil, err
@@ -128,37 +128,8 @@ func edited(ctx context.Context, s *run.Session, set files.Set, o Options) (*Cha
 		}
 		m.next[s.Local][name] = set[name]
 	}
-	return newChange(s, v, m, o), nil
-}
-
-// Prepare checks new files on all nodes and changes nothing. set is an edited result of Current.
-func Prepare(ctx context.Context, s *run.Session, set files.Set, o Options) (*Change, error) {
-	c, err := edited(ctx, s, set, o)
-	if err != nil {
-		return nil, err
-	}
+	c := newChange(s, v, m, o)
 	return c, c.check(ctx)
-}
-
-// Check is for a verb that can apply its files only after other steps. It fails if a daemon on any node would refuse them,
-// for example because it is older. Unlike Prepare, it accepts that their disks, mount points and scripts do not exist yet.
-func Check(ctx context.Context, s *run.Session, set files.Set) error {
-	c, err := edited(ctx, s, set, Options{NoAdjust: true})
-	if err != nil {
-		return err
-	}
-	if err := c.parse(); err != nil {
-		return err
-	}
-	for _, n := range c.nodes {
-		if err := c.checkDrbdd(ctx, n); err != nil {
-			return err
-		}
-		if _, err := c.ask(ctx, n, false); err != nil {
-			return err
-		}
-	}
-	return nil
 }
 
 // Apply prepares and carries out a change within a step of a longer plan. It does nothing if the files are in effect.

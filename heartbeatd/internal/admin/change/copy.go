@@ -21,23 +21,6 @@ import (
 // This file writes files without bringing them into effect: for a node that is being set up, and for ha_propagate. It uses
 // the same transaction as a Change, and keeps a dated backup of each replaced file in place of a record.
 
-// Write gives a node these files, and removes those whose text is empty. Its other files stay. Copied.Kept names the backups.
-func Write(ctx context.Context, s *run.Session, name string, set files.Set) (host.Copied, error) {
-	n := &node{name: name}
-	if err := n.read(ctx, s, set); err != nil {
-		return host.Copied{}, err
-	}
-	old := files.Set{}
-	for name := range set {
-		old[name] = n.disk[name]
-	}
-	if len(changedNames(old, set)) == 0 {
-		return host.Copied{}, nil
-	}
-	copied, err := s.On(name).WriteConfig(ctx, old, set, true)
-	return copied, onNode(name, err)
-}
-
 // EditDrbdd changes the drbdd.cf of a node for a mirror that is down. That cannot wait for a Change, because drbdd reads
 // the lines of a mirror when it comes up, and a new mirror is up before it is in the cluster's files.
 func EditDrbdd(ctx context.Context, s *run.Session, name string, edit func(storage.DrbddSettings) storage.DrbddSettings) error {
@@ -46,8 +29,7 @@ func EditDrbdd(ctx context.Context, s *run.Session, name string, edit func(stora
 	if err != nil || next == text {
 		return err
 	}
-	_, err = s.On(name).WriteConfig(ctx, files.Set{drbddCF: text}, files.Set{drbddCF: next}, false)
-	return onNode(name, err)
+	return onNode(name, s.On(name).WriteConfig(ctx, files.Set{drbddCF: text}, files.Set{drbddCF: next}))
 }
 
 // Push gives a peer the local files of the cluster and of its services, except drbdd.cf. The texts in replacing, which may be
@@ -154,8 +136,6 @@ type Copy struct {
 	host.Copy
 	Peer  string
 	Agree []string
-
-	s *run.Session
 }
 
 // Compare changes nothing.
@@ -164,20 +144,15 @@ func (src *Source) Compare(ctx context.Context, peer string) (*Copy, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := &Copy{Copy: host.Copy{Files: src.files, Old: src.shared(old)}, Peer: peer, s: src.s}
+	c := &Copy{Copy: host.Copy{Files: src.files, Old: src.shared(old)}, Peer: peer}
 	c.Differ, c.Agree = host.Compare(c.Files, c.Old)
 	c.Services, err = src.s.On(peer).CompareServices(ctx, src.Scan)
 	return c, err
 }
 
-// Needed reports whether Run would change anything.
+// Needed reports whether CopyConfig would change anything.
 func (c *Copy) Needed() bool {
 	return slices.ContainsFunc(c.Differ, host.Difference.Mended) || len(c.Services.Changes) > 0
-}
-
-// Run carries out the copy in one transaction.
-func (c *Copy) Run(ctx context.Context) (host.Copied, error) {
-	return c.s.On(c.Peer).CopyConfig(ctx, c.Copy)
 }
 
 // Forget removes the history of a node that is set up again; its peers have a copy. The next change would otherwise take

@@ -27,12 +27,6 @@ func changedNames(old, next files.Set) []string {
 // readByDrbdadm reports whether a file is drbd.conf or one that it includes.
 func readByDrbdadm(name string) bool { return files.IsDRBD(name) && name != drbddCF }
 
-// isFurther reports whether a file is one of those that 0.2.0 did not handle.
-func isFurther(name string) bool {
-	return files.IsDRBD(name) && !slices.Contains(samefiles.DRBDMainFiles(), name) &&
-		(strings.Count(name, "/") != 1 || !strings.HasPrefix(name, "drbd.d/") || !strings.HasSuffix(name, ".res") && !strings.HasSuffix(name, ".conf"))
-}
-
 // withOwnLines returns a version of a file for a node that has own. The lines that may differ stay as they are there.
 func withOwnLines(name, text, own string) string {
 	return samefiles.WithSlots(name, text, own, samefiles.OwnSlots(name, text, own))
@@ -65,7 +59,7 @@ func (n *node) read(ctx context.Context, s *run.Session, other files.Set) error 
 			return nil
 		}
 		for _, pattern := range set.Includes(s.Env()) {
-			if isFurther(files.Name(s.Dir, pattern)) && !slices.Contains(n.patterns, pattern) {
+			if files.IsFurther(files.Name(s.Dir, pattern)) && !slices.Contains(n.patterns, pattern) {
 				list = append(list, pattern)
 			}
 		}
@@ -73,7 +67,7 @@ func (n *node) read(ctx context.Context, s *run.Session, other files.Set) error 
 	}
 	more := append(missed(other), files.Path(s.Dir, drbddCF))
 	for name := range other {
-		if isFurther(name) {
+		if files.IsFurther(name) {
 			more = append(more, files.Path(s.Dir, name))
 		}
 	}

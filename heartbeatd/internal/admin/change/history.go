@@ -66,7 +66,7 @@ func (r *record) dir() string { return host.HistoryDir + "/" + r.ID }
 func (r *record) unfinished() bool { return r != nil && (r.Phase == pending || r.Phase == restoring) }
 
 // covers reports whether the record knows if a file existed.
-func (r *record) covers(name string) bool { return r.Further || !isFurther(name) }
+func (r *record) covers(name string) bool { return r.Further || !files.IsFurther(name) }
 
 // changes reports whether the change is unfinished and concerns a file.
 func (r *record) changes(name string) bool {
@@ -80,7 +80,7 @@ func (r *record) adoptFurther(nodes []*node) {
 	}
 	for _, n := range nodes {
 		for name, text := range n.disk {
-			if isFurther(name) && r.old[n.name] != nil && r.next[n.name] != nil {
+			if files.IsFurther(name) && r.old[n.name] != nil && r.next[n.name] != nil {
 				r.old[n.name][name], r.next[n.name][name] = text, text
 			}
 		}
@@ -203,13 +203,13 @@ const needsNewerRelease = `it has changed files that this release does not know,
 
 func (r *record) changesFurther() bool {
 	return slices.ContainsFunc(slices.Collect(maps.Keys(r.next)), func(node string) bool {
-		return slices.ContainsFunc(changedNames(r.old[node], r.next[node]), isFurther)
+		return slices.ContainsFunc(changedNames(r.old[node], r.next[node]), files.IsFurther)
 	})
 }
 
 // storedName returns where a record has a file of a node. dir is old/NODE, new/NODE or old/NODE.found.
 func storedName(dir, name string) string {
-	if isFurther(name) {
+	if files.IsFurther(name) {
 		dir += moreSuffix // 0.2.0 takes this for another node, and so never writes the file.
 	}
 	return dir + "/" + name
@@ -237,7 +237,7 @@ func (r *record) texts() map[string]string {
 	for format, sets := range map[string]map[string]files.Set{"old/%s": r.old, "new/%s": r.next, "old/%s" + foundSuffix: r.found} {
 		for node, set := range sets {
 			for name, text := range set {
-				if dir := fmt.Sprintf(format, node); !isFurther(name) || text != "" || strings.HasSuffix(dir, foundSuffix) {
+				if dir := fmt.Sprintf(format, node); !files.IsFurther(name) || text != "" || strings.HasSuffix(dir, foundSuffix) {
 					all[storedName(dir, name)] = text
 				}
 			}

@@ -45,7 +45,7 @@ func TestAChangeIsReadAsItWasStored(t *testing.T) {
 func TestTheLastReleaseCannotUndoAPartOfAChange(t *testing.T) {
 	r := sampleRecord()
 	for name := range r.texts() {
-		if parts := strings.SplitN(name, "/", 3); len(parts) == 3 && isFurther(parts[2]) && strings.TrimSuffix(parts[1], foundSuffix) == "a" {
+		if parts := strings.SplitN(name, "/", 3); len(parts) == 3 && files.IsFurther(parts[2]) && strings.TrimSuffix(parts[1], foundSuffix) == "a" {
 			t.Errorf("0.2.0 would use %s", name)
 		}
 	}

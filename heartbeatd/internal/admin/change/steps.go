@@ -154,8 +154,7 @@ func (c *Change) transition(from, to map[string]files.Set) (steps []run.Step) {
 		}
 		if names := changedNames(n.disk, next); len(names) > 0 {
 			add(&steps, "Write "+List(shown(c.s.Dir, names))+" on "+n.name+".", func(ctx context.Context) error {
-				_, err := on.WriteConfig(ctx, n.disk, next, false)
-				return onNode(n.name, err)
+				return onNode(n.name, on.WriteConfig(ctx, n.disk, next))
 			})
 		}
 		if c.Phase == pending && !c.Options.KeepWarnings && len(fenceLines(next)) > 0 && !samefiles.SameSlot(config.HACfName, old[config.HACfName], next[config.HACfName], samefiles.Stonith) {
@@ -297,7 +296,7 @@ func (c *Change) fail(ctx context.Context, cause error) error {
 func (c *Change) rejected() string {
 	dir := c.dir() + "/new/" + c.s.Local
 	dirs := []string{dir}
-	if slices.ContainsFunc(changedNames(c.old[c.s.Local], c.next[c.s.Local]), isFurther) {
+	if slices.ContainsFunc(changedNames(c.old[c.s.Local], c.next[c.s.Local]), files.IsFurther) {
 		dirs = append(dirs, dir+moreSuffix)
 	}
 	if len(c.Saved[c.s.Local]) > 0 {

@@ -26,8 +26,8 @@ type Configuration interface {
 	// ReadConfig returns heartbeat's files, DRBD's usual ones, and those that match more, which are absolute patterns.
 	ReadConfig(ctx context.Context, more ...string) (Set, error)
 	// WriteConfig writes the files of next that differ from old, and removes the empty ones. It fails if one of them is
-	// no longer as in old. With backup, it keeps each replaced file under a dated name.
-	WriteConfig(ctx context.Context, old, next files.Set, backup bool) (Copied, error)
+	// no longer as in old.
+	WriteConfig(ctx context.Context, old, next files.Set) error
 	// CopyConfig gives a peer files of the local machine, if its programs accept them. It keeps backups.
 	CopyConfig(ctx context.Context, c Copy) (Copied, error)
 
@@ -143,8 +143,8 @@ func (m *machine) ReadConfig(ctx context.Context, more ...string) (set Set, err 
 	return set, err
 }
 
-func (m *machine) WriteConfig(ctx context.Context, old, next files.Set, backup bool) (Copied, error) {
-	u := remote.Update{Exact: true, NoBackup: !backup}
+func (m *machine) WriteConfig(ctx context.Context, old, next files.Set) error {
+	u := remote.Update{Exact: true, NoBackup: true}
 	for _, name := range files.Names(old, next) {
 		if old[name] == next[name] {
 			continue
@@ -155,7 +155,8 @@ func (m *machine) WriteConfig(ctx context.Context, old, next files.Set, backup b
 			u.Files = append(u.Files, File{Name: name, Data: []byte(next[name])})
 		}
 	}
-	return m.update(ctx, u)
+	_, err := m.update(ctx, u)
+	return err
 }
 
 func (m *machine) CopyConfig(ctx context.Context, c Copy) (Copied, error) {

@@ -56,7 +56,7 @@ func TestWriteConfigKeepsModesAndRefusesAnEditedFile(t *testing.T) {
 	sh("echo old >ha.d/ha.cf; chmod 640 ha.d/ha.cf; echo x >ha.d/haext.cf")
 	old := files.Set{"ha.cf": "old\n", "haext.cf": "x\n"}
 	included := files.Name(m.dir, etc+"/mirrors/r0")
-	if _, err := m.WriteConfig(t.Context(), old, files.Set{"ha.cf": "new", included: `net { shared-secret "s"; }`}, false); err != nil {
+	if err := m.WriteConfig(t.Context(), old, files.Set{"ha.cf": "new", included: `net { shared-secret "s"; }`}); err != nil {
 		t.Fatal(err)
 	}
 	if got := sh("stat -c '%n %a' mirrors mirrors/*; ls -A ha.d; stat -c %a ha.d/ha.cf"); got != "mirrors 755\nmirrors/r0 600\nha.cf\n640\n" {
@@ -65,7 +65,7 @@ func TestWriteConfigKeepsModesAndRefusesAnEditedFile(t *testing.T) {
 	if set, err := m.ReadConfig(t.Context(), etc+"/mirr[o]rs/*"); err != nil || set.Find(included) == nil {
 		t.Errorf("%v: %+v", err, set)
 	}
-	if _, err := m.WriteConfig(t.Context(), old, files.Set{"ha.cf": "other"}, false); err == nil || sh("cat ha.d/ha.cf") != "new" {
+	if err := m.WriteConfig(t.Context(), old, files.Set{"ha.cf": "other"}); err == nil || sh("cat ha.d/ha.cf") != "new" {
 		t.Errorf("an edit was overwritten: %v", err)
 	}
 }

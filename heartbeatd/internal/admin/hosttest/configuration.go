@@ -49,8 +49,8 @@ func changedMeanwhile(name string) error {
 	return &host.Refusal{Why: name + " was changed on that node after the comparison"}
 }
 
-func (h *twin) WriteConfig(ctx context.Context, old, next files.Set, _ bool) (host.Copied, error) {
-	return host.Copied{}, h.do(ctx, "WriteConfig", func() error {
+func (h *twin) WriteConfig(ctx context.Context, old, next files.Set) error {
+	return h.do(ctx, "WriteConfig", func() error {
 		names := slices.DeleteFunc(files.Names(old, next), func(name string) bool { return old[name] == next[name] })
 		for _, name := range names {
 			if h.Files[files.Path(Dir, name)] != old[name] {

@@ -510,7 +510,8 @@ func TestCheckAsksAnOlderPeerBeforeTheFirstStep(t *testing.T) {
 			s, _ := run.Open(ctx, network, hosttest.Dir, run.Options{})
 			set, _ := change.Current(ctx, s)
 			set["haext.cf"] += "monitor web kill=10s /bin/true\n"
-			return change.Check(ctx, s, set)
+			_, err := change.Prepare(ctx, s, set, change.Options{})
+			return err
 		})
 		if err == nil || !strings.Contains(err.Error(), "upgrade b first") {
 			t.Fatal(err)

@@ -98,7 +98,7 @@ func TestAPermanentErrorIsNotWaitedFor(t *testing.T) {
 func TestEveryVerbBesideAFencedNode(t *testing.T) {
 	inBubble(t, pairAndWitnessHost, func(t *testing.T, w *hosttest.World) {
 		b := w.Nodes["b"]
-		killAt(t, pair, w, "a", "rolling -y", "b.ReplacedDaemons")
+		killAt(t, pair, w, "a", "rolling -y", "b.Switchover")
 		b.StopDaemon()
 		b.Off = true
 		refused(t, w, "a", "stop web -y", "has no proof that it is off\nNothing was changed. If b is down, repeat the command with --without=b")

@@ -197,7 +197,7 @@ func (p *Propagation) copy(ctx context.Context, source *change.Source, copies []
 			return fmt.Errorf("%s was changed on this node after the comparison, so nothing was changed on %s; %s", name, rest, again)
 		}
 		c.Again = again
-		copied, err := c.Run(ctx)
+		copied, err := p.On(c.Peer).CopyConfig(ctx, c.Copy)
 		if err != nil {
 			p.copyFailed(c.Peer, err)
 			continue

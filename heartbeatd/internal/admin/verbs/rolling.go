@@ -193,6 +193,12 @@ func (r *rollout) runCommand(ctx context.Context, node string) error {
 	if err != nil {
 		return fmt.Errorf("%w\nThe remaining nodes were not touched. The output is in %s on %s. Fix the cause, and repeat the command", err, host.CommandLog, node)
 	}
+	if len(r.progress.Done) == len(r.Nodes)-1 { // A later rollback must not take what the command has changed for an edit.
+		set, _ := change.Read(ctx, r.Session, r.Local)
+		if conf, err := set.Config(r.Env()); err == nil {
+			change.Remember(ctx, r.Session, conf, nil)
+		}
+	}
 	return nil
 }
 

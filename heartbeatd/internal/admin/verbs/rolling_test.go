@@ -93,3 +93,11 @@ func TestRollingAcceptsACorrectedCommand(t *testing.T) {
 		upgraded(0)(t, w)
 	})
 }
+
+func TestUndoLeavesWhatRollingHasChanged(t *testing.T) {
+	inBubble(t, servicePair, func(t *testing.T, w *hosttest.World) {
+		w.Commands = map[string]func(*hosttest.Node){"upgrade": func(n *hosttest.Node) { n.Files["/etc/web/access"] = "upgraded\n" }}
+		hb(t, w, "a", "rolling upgrade -y")
+		refused(t, w, "a", "undo -y", "no change to undo")
+	})
+}
