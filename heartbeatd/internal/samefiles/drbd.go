@@ -20,7 +20,11 @@ var (
 // DRBDStatements returns the lines of a DRBD configuration file without comments, and with one space between words.
 func DRBDStatements(text string) (lines []string) {
 	for line := range strings.Lines(text) {
-		words := slices.DeleteFunc(drbdToken.FindAllString(line, -1), func(w string) bool { return w[0] == '#' })
+		code, _, _ := strings.Cut(line, "#")
+		words := strings.FieldsFunc(code, func(r rune) bool { return r == ' ' || r == '\t' || r == '\n' || r == '\f' || r == '\r' })
+		if strings.Contains(code, `"`) { // Quotes can enclose spaces and #.
+			words = slices.DeleteFunc(drbdToken.FindAllString(line, -1), func(w string) bool { return w[0] == '#' })
+		}
 		if len(words) > 0 {
 			lines = append(lines, strings.Join(words, " "))
 		}

@@ -22,14 +22,15 @@ const (
 
 // Stage returns the changes of one stage.
 func (d Difference) Stage(s Stage) []Change {
-	return slices.DeleteFunc(slices.Clone(d.Changes), func(c Change) bool { return d.stageOf(c) != s })
+	next := d.present.clone()
+	for _, c := range d.Changes {
+		next[c.Key] = c.Value
+	}
+	return slices.DeleteFunc(slices.Clone(d.Changes), func(c Change) bool { return d.stageOf(c, next) != s })
 }
 
-func (d Difference) stageOf(c Change) Stage {
-	next := d.present.clone()
-	for _, other := range d.Changes {
-		next[other.Key] = other.Value
-	}
+// stageOf takes the values that the cluster has after all changes.
+func (d Difference) stageOf(c Change, next Values) Stage {
 	timings, losesWitness := Rely, d.present[witnessKey] != "" && next[witnessKey] == ""
 	if next.time("deadtime") > d.present.time("deadtime") {
 		timings = Prepare

@@ -204,11 +204,9 @@ func (e *Editor) editDRBD(change func(*mirrorDraft)) {
 	if e.err != nil {
 		return
 	}
-	d := &mirrorDraft{set: e.set, env: e.env, outlines: map[string][]*filetext.Statement{}, sources: map[string]*source{}}
+	d := &mirrorDraft{set: e.set, env: e.env, sources: map[string]*source{}}
 	d.env.DRBD.Terminal = false // The result must not depend on how the verb was started.
-	reading := d.env
-	reading.DRBD.Outline = func(file string, statements []*filetext.Statement) { d.outlines[file] = statements }
-	d.conf, e.err = e.set.DRBD(reading, d.env.DRBD.Hostname)
+	d.drbdFiles, e.err = e.set.readDRBD(d.env, d.env.DRBD.Hostname)
 	if e.err != nil {
 		return
 	}
@@ -244,12 +242,11 @@ func (e *Editor) editDRBD(change func(*mirrorDraft)) {
 
 // mirrorDraft is an edit of DRBD's files. Its maps have the files by their paths, as the parser's positions do.
 type mirrorDraft struct {
-	set      Set
-	env      Env
-	conf     *drbd.Config
-	outlines map[string][]*filetext.Statement
-	sources  map[string]*source
-	want     map[fact]string
+	set Set
+	env Env
+	drbdFiles
+	sources map[string]*source
+	want    map[fact]string
 }
 
 func (d *mirrorDraft) source(file string) *source {

@@ -47,11 +47,15 @@ const byHand = `correct what "hb check" reports about this file, or make the cha
 
 // Find returns the words of the statements of ha.cf, haext.cf or authkeys that begin with prefix. A keyword is spelled
 // as in the parser's table, whichever synonym or forgiven mistake the text has. Quotes stay in their word.
-func Find(name, text string, prefix ...string) (found [][]string) {
+func Find(name, text string, prefix ...string) [][]string {
 	list, _ := config.Statements(name, []byte(text), nil, config.Env{})
+	return withPrefix(list, prefix)
+}
+
+func withPrefix(list []*filetext.Statement, prefix []string) (found [][]string) {
 	for _, st := range list {
 		if begins(st.Words, prefix) {
-			found = append(found, st.Words)
+			found = append(found, slices.Clone(st.Words))
 		}
 	}
 	return found
@@ -61,7 +65,10 @@ func Find(name, text string, prefix ...string) (found [][]string) {
 func (s Set) Find(name string, prefix ...string) [][]string { return Find(name, s[name], prefix...) }
 
 // Find is the function Find for a file with the edits so far.
-func (e *Editor) Find(name string, prefix ...string) [][]string { return e.set.Find(name, prefix...) }
+func (e *Editor) Find(name string, prefix ...string) [][]string {
+	list, _ := e.statements(name, e.set[name])
+	return withPrefix(list, prefix)
+}
 
 func begins(words, prefix []string) bool {
 	return len(words) >= len(prefix) && slices.Equal(words[:len(prefix)], prefix)
@@ -76,11 +83,19 @@ type draft struct {
 }
 
 func (e *Editor) statements(name, text string) ([]*filetext.Statement, config.Findings) {
-	var nodes []string
-	if name == config.HaresourcesName {
-		nodes = e.nodes()
+	type result struct {
+		list  []*filetext.Statement
+		found config.Findings
 	}
-	return config.Statements(name, []byte(text), nodes, e.env.Heartbeat)
+	r, _ := parsed(e.env, "Statements "+name, Set{"": text, config.HACfName: e.set[config.HACfName]}, func() (result, error) {
+		var nodes []string
+		if name == config.HaresourcesName {
+			nodes = e.nodes()
+		}
+		list, found := config.Statements(name, []byte(text), nodes, e.env.Heartbeat)
+		return result{list, found}, nil
+	})
+	return r.list, r.found
 }
 
 func (e *Editor) nodes() []string {

@@ -8,6 +8,10 @@ import (
 
 // MirrorSettings returns, for each resource of a node, a text that changes with any of its settings.
 func (s Set) MirrorSettings(env Env, node string) (map[string]string, error) {
+	return parsed(env, "MirrorSettings "+node, s, func() (map[string]string, error) { return s.mirrorSettings(env, node) })
+}
+
+func (s Set) mirrorSettings(env Env, node string) (map[string]string, error) {
 	c, err := s.DRBD(env, node)
 	settings := map[string]string{}
 	for _, r := range c.Resources {

@@ -14,6 +14,7 @@ import (
 
 	drbd "example.org/classicha.git/drbdd/config"
 	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/internal/filetext"
 )
 
 // Set has the texts of a node's configuration by name: ha.cf, haresources, authkeys, haext.cf, drbd.conf, drbd.d/r0.res.
@@ -25,6 +26,7 @@ type Env struct {
 	Dir       string // This is heartbeat's directory. DRBD's main file is in its parent.
 	Heartbeat config.Env
 	DRBD      drbd.Env
+	Memo      Memo // It may be nil.
 }
 
 // elsewhere precedes the path of an included file that is not below /etc/drbd*. Every name can thus be stored below a
@@ -65,6 +67,10 @@ func Names(sets ...Set) []string {
 
 // Config parses heartbeat's files as the local node would. It returns the configuration even with an error.
 func (s Set) Config(env Env) (*config.Config, error) {
+	return parsed(env, "Config", s, func() (*config.Config, error) { return s.load(env) })
+}
+
+func (s Set) load(env Env) (*config.Config, error) {
 	file := func(name string) config.File {
 		out := config.File{Name: Path(env.Dir, name), Data: []byte(s[name]), Mode: 0o600}
 		if s[name] == "" && name != config.HaresourcesName {
@@ -106,18 +112,36 @@ func IsFurther(name string) bool {
 // Any other included file than drbd.d/*.res and *.conf is read from the local machine if the set lacks its name. Give
 // it an empty text to say that it does not exist.
 func (s Set) DRBD(env Env, node string) (*drbd.Config, error) {
-	c, found := s.parseDRBD(env, node, func(string) {})
-	if bad := found.AtLeast(drbd.Error); len(bad) > 0 {
-		return &drbd.Config{}, errors.New(bad[0].Sentence())
-	}
-	return cmp.Or(c, &drbd.Config{}), nil
+	read, err := s.readDRBD(env, node)
+	return read.conf, err
+}
+
+// drbdFiles are parsed files. outlines has their statements by path.
+type drbdFiles struct {
+	conf     *drbd.Config
+	outlines map[string][]*filetext.Statement
+}
+
+func (s Set) readDRBD(env Env, node string) (drbdFiles, error) {
+	return parsed(env, "DRBD "+node, s, func() (drbdFiles, error) {
+		outlines := map[string][]*filetext.Statement{}
+		env.DRBD.Outline = func(file string, statements []*filetext.Statement) { outlines[file] = statements }
+		c, found := s.parseDRBD(env, node, func(string) {})
+		if bad := found.AtLeast(drbd.Error); len(bad) > 0 {
+			return drbdFiles{conf: &drbd.Config{}}, errors.New(bad[0].Sentence())
+		}
+		return drbdFiles{cmp.Or(c, &drbd.Config{}), outlines}, nil
+	})
 }
 
 // Includes returns the absolute patterns of the include statements that DRBD follows in the set's own files. To read a
 // node's files, add those that match, and repeat until no pattern is new. Statements after a syntax error are missed.
 func (s Set) Includes(env Env) (patterns []string) {
 	env.DRBD = drbd.Env{Hostname: env.DRBD.Hostname}
-	s.parseDRBD(env, env.DRBD.Hostname, func(pattern string) { patterns = append(patterns, pattern) })
+	patterns, _ = parsed(env, "Includes", s, func() (found []string, _ error) {
+		s.parseDRBD(env, env.DRBD.Hostname, func(pattern string) { found = append(found, pattern) })
+		return found, nil
+	})
 	return patterns
 }
 

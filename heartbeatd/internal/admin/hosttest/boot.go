@@ -39,7 +39,7 @@ func (w *World) PowerCycle(name string) {
 
 // startMirrors brings up the resources of drbd.conf that are down.
 func (n *Node) startMirrors() {
-	conf, _ := drbd.Parse("/etc/drbd.conf", []byte(n.Files["/etc/drbd.conf"]), n.DRBDEnv())
+	conf := n.parseDRBD(n.Files["/etc/drbd.conf"])
 	for _, r := range cmp.Or(conf, &drbd.Config{}).Resources {
 		if n.Mirrors[r.Name] == nil {
 			_ = n.adjust(host.Mirror{Name: r.Name})

@@ -20,9 +20,15 @@ import (
 
 func (n *Node) matching(patterns ...string) map[string]string {
 	found := map[string]string{}
-	for name, text := range n.Files {
-		if slices.ContainsFunc(patterns, func(pattern string) bool { ok, _ := path.Match(pattern, name); return ok }) {
-			found[name] = text
+	for _, pattern := range patterns {
+		fixed := pattern[:strings.IndexAny(pattern+"*", `*?[\`)]
+		for name, text := range n.Files {
+			if !strings.HasPrefix(name, fixed) {
+				continue
+			}
+			if match, _ := path.Match(pattern, name); match {
+				found[name] = text
+			}
 		}
 	}
 	return found

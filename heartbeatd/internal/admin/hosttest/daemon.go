@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"path"
 	"slices"
 	"time"
@@ -23,8 +24,9 @@ import (
 type Daemon struct {
 	Loaded   map[string]string // These are the files in use, by name.
 	conf     *config.Config
-	started  map[string]config.Group // by HOME/KEY
-	failures map[string]string       // This is why a group did not start, by HOME/KEY.
+	ids      []string                 // These are HOME/KEY of the groups of conf.
+	started  map[string]*config.Group // by HOME/KEY
+	failures map[string]string        // This is why a group did not start, by HOME/KEY.
 }
 
 func idOf(g config.Group) string { return g.Home + "/" + g.Key }
@@ -39,12 +41,22 @@ func (n *Node) Load() error {
 		}
 		return f
 	}
-	conf, found := config.Load(config.Files{HA: file(config.HACfName), Authkeys: file(config.AuthkeysName), Haresources: file(config.HaresourcesName), Ext: file(config.ExtName)}, n.Env())
-	if i := slices.IndexFunc(found, func(f config.Finding) bool { return f.Refuse }); i >= 0 {
-		return errors.New(found[i].Sentence())
+	set := config.Files{HA: file(config.HACfName), Authkeys: file(config.AuthkeysName), Haresources: file(config.HaresourcesName), Ext: file(config.ExtName)}
+	conf, err := parseOnce(n, "heartbeat", loaded, func() (*config.Config, error) {
+		conf, found := config.Load(set, n.Env())
+		if i := slices.IndexFunc(found, func(f config.Finding) bool { return f.Refuse }); i >= 0 {
+			return nil, errors.New(found[i].Sentence())
+		}
+		return conf, nil
+	})
+	if err != nil {
+		return err
 	}
-	n.Daemon = cmp.Or(n.Daemon, &Daemon{started: map[string]config.Group{}, failures: map[string]string{}})
-	n.Daemon.Loaded, n.Daemon.conf = loaded, conf
+	n.Daemon = cmp.Or(n.Daemon, &Daemon{started: map[string]*config.Group{}, failures: map[string]string{}})
+	n.Daemon.Loaded, n.Daemon.conf, n.Daemon.ids = loaded, conf, nil
+	for _, g := range conf.Resources.Groups {
+		n.Daemon.ids = append(n.Daemon.ids, idOf(g))
+	}
 	return nil
 }
 
@@ -56,58 +68,70 @@ func (n *Node) StopDaemon() {
 	n.Daemon = nil
 }
 
-// members returns the nodes on which heartbeat runs.
+// members returns the nodes on which heartbeat runs. The caller must not change the list.
 func (w *World) members() []*Node {
-	return slices.DeleteFunc(w.sorted(), func(n *Node) bool { return n.Daemon == nil })
+	nodes, stopped := w.sorted(), func(n *Node) bool { return n.Daemon == nil }
+	if slices.ContainsFunc(nodes, stopped) {
+		return slices.DeleteFunc(slices.Clone(nodes), stopped)
+	}
+	return nodes
 }
 
-func (d *Daemon) group(id string) int {
-	return slices.IndexFunc(d.conf.Resources.Groups, func(g config.Group) bool { return idOf(g) == id })
-}
+func (d *Daemon) group(id string) int { return slices.Index(d.ids, id) }
 
 // disabled reports whether any member has a stopped line for a group.
-func (w *World) disabled(id string) bool {
-	return slices.ContainsFunc(w.members(), func(n *Node) bool { return slices.Contains(n.Daemon.conf.Stopped, n.Daemon.group(id)) })
+func disabled(members []*Node, id string) bool {
+	return slices.ContainsFunc(members, func(n *Node) bool { return slices.Contains(n.Daemon.conf.Stopped, n.Daemon.group(id)) })
 }
 
-// ownerOf returns the node that is to run a group, or "".
-func (w *World) ownerOf(g config.Group) string {
-	id := idOf(g)
-	if w.disabled(id) {
-		return ""
+// ownerOf returns the node that is to run a group, or nil.
+func (w *World) ownerOf(members []*Node, id, homeName string) *Node {
+	if disabled(members, id) {
+		return nil
 	}
-	if home := w.Nodes[g.Home]; w.owners[id] == "" && home != nil && home.Daemon != nil && home.Daemon.group(id) < 0 {
-		return "" // A new group waits until its preferred node has loaded it.
+	owner, home := w.owners[id], w.Nodes[homeName]
+	if owner == "" && home != nil && home.Daemon != nil && home.Daemon.group(id) < 0 {
+		return nil // A new group waits until its preferred node has loaded it.
 	}
-	for _, name := range append([]string{w.owners[id], g.Home}, sortedKeys(w.Nodes)...) {
-		if n := w.Nodes[name]; n != nil && n.Daemon != nil && n.Daemon.group(id) >= 0 && n.Daemon.failures[id] == "" {
-			return name
+	for _, n := range append(append(make([]*Node, 0, 8), w.Nodes[owner], home), members...) {
+		if n != nil && n.Daemon != nil && n.Daemon.group(id) >= 0 && n.Daemon.failures[id] == "" {
+			return n
 		}
 	}
-	return ""
+	return nil
 }
 
 func (w *World) manageGroups() {
-	for range w.Nodes { // A group that fails to start moves on.
-		for _, n := range w.members() {
+	members := w.members()
+	maps.DeleteFunc(w.owners, func(id, _ string) bool { // A daemon keeps nothing about a group that has left its files.
+		return len(members) > 0 && !slices.ContainsFunc(members, func(n *Node) bool { return n.Daemon.group(id) >= 0 })
+	})
+	for range len(w.Nodes) { // A group that fails to start moves on.
+		changed := false
+		for _, n := range members {
 			for id, g := range n.Daemon.started {
-				if i := n.Daemon.group(id); i < 0 || w.ownerOf(g) != n.Name || !sameResources(g, n.Daemon.conf.Resources.Groups[i]) {
+				if i := n.Daemon.group(id); i < 0 || w.ownerOf(members, id, g.Home) != n || !sameResources(g, &n.Daemon.conf.Resources.Groups[i]) {
 					n.stopGroup(id)
+					changed = true
 				}
 			}
 		}
-		for _, n := range w.members() {
-			for _, g := range n.Daemon.conf.Resources.Groups {
-				if _, started := n.Daemon.started[idOf(g)]; !started && w.ownerOf(g) == n.Name {
-					w.startGroup(n, g)
+		for _, n := range members {
+			for i, id := range n.Daemon.ids {
+				if g := &n.Daemon.conf.Resources.Groups[i]; n.Daemon.started[id] == nil && w.ownerOf(members, id, g.Home) == n {
+					w.startGroup(n, *g)
+					changed = true
 				}
 			}
+		}
+		if !changed {
+			return
 		}
 	}
 }
 
 // sameResources ignores a replaced virtual IP, for which no service is restarted.
-func sameResources(a, b config.Group) bool {
+func sameResources(a, b *config.Group) bool {
 	return slices.EqualFunc(a.Resources, b.Resources, func(a, b config.Resource) bool {
 		return a.Raw == b.Raw || a.Spec().Kind == catalog.VirtualIP && b.Spec().Kind == catalog.VirtualIP
 	})
@@ -117,7 +141,7 @@ func unitOf(r config.Resource) string { return systemd.UnitName(r.Script, r.Args
 
 func (w *World) startGroup(n *Node, g config.Group) {
 	id := idOf(g)
-	n.Daemon.started[id], w.owners[id] = g, n.Name
+	n.Daemon.started[id], w.owners[id] = &g, n.Name
 	for _, r := range g.Resources {
 		var err error
 		switch spec := r.Spec(); {
@@ -138,7 +162,7 @@ func (w *World) startGroup(n *Node, g config.Group) {
 }
 
 func (n *Node) stopGroup(id string) {
-	for _, r := range n.Daemon.started[id].Resources {
+	for _, r := range cmp.Or(n.Daemon.started[id], &config.Group{}).Resources {
 		switch spec := r.Spec(); {
 		case spec.Kind == catalog.Mirror && n.Mirrors[spec.Mirror] != nil:
 			n.Mirrors[spec.Mirror].Primary = false
@@ -204,7 +228,7 @@ func (w *World) view(n *Node) cluster.View {
 
 func (w *World) showGroup(v *cluster.View, n *Node, g config.Group) {
 	id := idOf(g)
-	view := cluster.GroupView{Key: g.Key, Home: g.Home, Name: g.Name, State: "stopped", Disabled: w.disabled(id)}
+	view := cluster.GroupView{Key: g.Key, Home: g.Home, Name: g.Name, State: "stopped", Disabled: disabled(w.members(), id)}
 	for _, r := range g.Resources {
 		view.Resources = append(view.Resources, r.Raw)
 		if m := n.Mirrors[r.Spec().Mirror]; m != nil {

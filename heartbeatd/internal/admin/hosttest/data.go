@@ -70,7 +70,7 @@ func (n *Node) startUnit(name string) error {
 // dataAt returns what a program finds in a directory, and the mirror that it is on, if any.
 func (n *Node) dataAt(dir string) (*Data, *Mirror) {
 	for point, device := range n.Mounts {
-		if !strings.HasPrefix(dir+"/", point+"/") {
+		if rest, below := strings.CutPrefix(dir, point); !below || rest != "" && rest[0] != '/' {
 			continue
 		}
 		if m := n.mirrorAt(device); m != nil {
@@ -83,7 +83,6 @@ func (n *Node) dataAt(dir string) (*Data, *Mirror) {
 
 // serve lets each running service write once, and checks the invariants.
 func (w *World) serve() {
-	w.t.Helper()
 	running := map[string]string{}
 	for _, n := range w.sorted() {
 		for name, u := range n.Units {
@@ -97,15 +96,14 @@ func (w *World) serve() {
 			w.write(n, name, u)
 		}
 	}
-	for name, count := range w.acknowledged {
-		if !slices.ContainsFunc(w.sorted(), func(n *Node) bool { return n.holds(name, count) }) {
+	for name, count := range w.acknowledged { // A service that runs has just found its data.
+		if running[name] == "" && !slices.ContainsFunc(w.sorted(), func(n *Node) bool { return n.holds(name, count) }) {
 			w.violated("the last good copy of the data of %s is gone", name)
 		}
 	}
 }
 
 func (w *World) write(n *Node, name string, u *Unit) {
-	w.t.Helper()
 	data, m := n.dataAt(u.DataDir)
 	if data == nil || data.Writes[name] != w.acknowledged[name] {
 		w.violated("%s runs on %s without its newest data", name, n.Name)
@@ -120,12 +118,27 @@ func (w *World) write(n *Node, name string, u *Unit) {
 	}
 }
 
-func (n *Node) holds(unit string, writes int) bool {
-	copies := slices.Collect(maps.Values(n.Dirs))
+// copies yields the content of each directory and file system.
+func (n *Node) copies(yield func(*Data) bool) {
 	for _, d := range n.Disks {
-		copies = append(copies, d.FS)
+		if d.FS != nil && !yield(d.FS) {
+			return
+		}
 	}
-	return slices.ContainsFunc(copies, func(d *Data) bool { return d != nil && d.Writes[unit] == writes })
+	for _, d := range n.Dirs {
+		if d != nil && !yield(d) {
+			return
+		}
+	}
+}
+
+func (n *Node) holds(unit string, writes int) bool {
+	for d := range n.copies {
+		if d.Writes[unit] == writes {
+			return true
+		}
+	}
+	return false
 }
 
 // RunsOn returns the node on which a unit runs, or "".
@@ -138,4 +151,8 @@ func (w *World) RunsOn(unit string) string {
 	return ""
 }
 
-func sortedKeys[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m)) }
+func sortedKeys[V any](m map[string]V) []string {
+	keys := slices.AppendSeq(slices.Grow([]string(nil), len(m)), maps.Keys(m))
+	slices.Sort(keys)
+	return keys
+}

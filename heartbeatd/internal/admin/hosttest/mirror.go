@@ -2,6 +2,7 @@ package hosttest
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 )
 
@@ -11,7 +12,7 @@ import (
 type Disk struct {
 	Size int64
 	FS   *Data // It is nil if the disk has no file system.
-	// Generations is nil without DRBD metadata, and empty with new metadata. A Primary that writes alone appends one.
+	// Generations is nil without DRBD metadata, and empty with new metadata. A Primary appends one when it begins to write alone.
 	Generations []int
 	Unused      int64 // The mirror can grow by this many bytes.
 }
@@ -68,20 +69,40 @@ func (w *World) replicate() {
 			case !slices.Equal(source.Generations[:common], target.Generations[:common]):
 				m.StandAlone, o.StandAlone = true, true
 			case len(source.Generations) > common, m.Primary:
-				target.FS, target.Generations = source.FS.Clone(), slices.Clone(source.Generations)
+				target.receive(source.FS)
+				target.Generations = slices.Clone(source.Generations)
 			}
 		}
 	}
 }
 
-// written replicates a write, or starts a generation if the peer does not get it.
+// receive gives the disk a copy of a file system. It allocates nothing in the usual case, which follows each request.
+func (d *Disk) receive(fs *Data) {
+	if fs == nil || d.FS == nil || len(fs.Writes) == 0 || d.FS.Writes == nil || fs == d.FS {
+		d.FS = fs.Clone()
+		return
+	}
+	writes := d.FS.Writes
+	*d.FS = *fs
+	d.FS.Writes = writes
+	clear(writes)
+	maps.Copy(writes, fs.Writes)
+}
+
+// written replicates a write, or starts a generation if a peer that does not get it has the current one.
 func (w *World) written(n *Node, m *Mirror) {
 	disk := n.Disks[m.Disk]
 	if peer, o := w.peerOf(n, m); peer != nil && !o.Diskless {
-		peer.Disks[o.Disk].FS = disk.FS.Clone()
+		peer.Disks[o.Disk].receive(disk.FS)
 		return
 	}
-	disk.Generations = append(disk.Generations, slices.Index(w.sorted(), n))
+	for _, peer := range w.sorted() {
+		for _, other := range peer.Disks {
+			if peer != n && sharedGenerations(disk, other) == len(disk.Generations) {
+				disk.Generations = append(disk.Generations, slices.Index(w.sorted(), n))
+			}
+		}
+	}
 }
 
 // promote does what drbdadm primary does.

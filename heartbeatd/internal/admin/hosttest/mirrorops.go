@@ -114,7 +114,7 @@ func (d *Disk) Enlarge(size int64) {
 // volumeOf returns what drbdadm finds for a resource.
 func (n *Node) volumeOf(r host.Mirror) (*drbd.Volume, error) {
 	name, _, _ := strings.Cut(r.Name, "/")
-	conf, _ := drbd.Parse("/etc/drbd.conf", []byte(cmp.Or(r.Conf, n.Files["/etc/drbd.conf"])), n.DRBDEnv())
+	conf := n.parseDRBD(cmp.Or(r.Conf, n.Files["/etc/drbd.conf"]))
 	if conf != nil && conf.Resource(name) != nil {
 		for _, section := range conf.Resource(name).Hosts {
 			if slices.Contains(section.Names, n.Name) && len(section.Volumes) > 0 {

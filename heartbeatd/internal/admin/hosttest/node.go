@@ -52,7 +52,7 @@ func NewNode(name string) *Node {
 		Disabled: map[string]bool{drbdUnit: true, drbddUnit: true}, Links: map[string][]netip.Prefix{}}
 }
 
-// Env implements host.Local.
+// Env implements host.Local. envDigest must cover what it and DRBDEnv read.
 func (n *Node) Env() config.Env {
 	return config.Env{
 		Hostname: n.Name,

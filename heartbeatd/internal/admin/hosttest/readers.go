@@ -6,7 +6,6 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	drbdd "example.org/classicha.git/drbdd/daemon"
@@ -41,28 +40,19 @@ func newReaders() Readers {
 }
 
 func (n *Node) filesEnv() files.Env {
-	return files.Env{Dir: Dir, Heartbeat: n.Env(), DRBD: n.DRBDEnv()}
+	return files.Env{Dir: Dir, Heartbeat: n.Env(), DRBD: n.DRBDEnv(), Memo: n}
 }
 
-// parsedMirrors saves much of the time of a scenario. Its key is the node's name and the files that DRBD could read.
-var parsedMirrors sync.Map
-
 func (n *Node) mirrorSettings() (map[string]string, error) {
-	set, key := files.Set{}, n.Name
-	for _, name := range sortedKeys(n.Files) {
-		if !strings.HasPrefix(name, config.StateDir) && !strings.HasPrefix(name, Dir) {
-			set[files.Name(Dir, name)] = n.Files[name]
-			key += "\x00" + name + "\x00" + n.Files[name]
+	return parseOnce(n, "settings", nil, func() (map[string]string, error) {
+		set := files.Set{}
+		for name, text := range n.Files {
+			if !strings.HasPrefix(name, config.StateDir) && !strings.HasPrefix(name, Dir) {
+				set[files.Name(Dir, name)] = text
+			}
 		}
-	}
-	if settings, ok := parsedMirrors.Load(key); ok {
-		return settings.(map[string]string), nil
-	}
-	settings, err := set.MirrorSettings(n.filesEnv(), n.Name)
-	if err == nil {
-		parsedMirrors.Store(key, settings)
-	}
-	return settings, err
+		return set.MirrorSettings(n.filesEnv(), n.Name)
+	})
 }
 
 // MarkAdjusted lets mirrors run with the settings that the files have now.

@@ -146,7 +146,7 @@ func (w *World) resumeDaemon(n *Node, loaded string) {
 	n.Files = onDisk
 	for _, g := range n.Daemon.conf.Resources.Groups {
 		if n.Units[g.Name+".service"].Running {
-			n.Daemon.started[idOf(g)], w.owners[idOf(g)] = g, n.Name
+			n.Daemon.started[idOf(g)], w.owners[idOf(g)] = &g, n.Name
 		}
 	}
 }

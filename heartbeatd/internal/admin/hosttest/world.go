@@ -9,6 +9,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -25,12 +26,15 @@ type World struct {
 	Trace []string
 	// After, if it is set, is called when a request has had its effect. It may change the world.
 	After func(request string)
+	// Observe, if it is set, is called after each request of the next process, when the world has settled.
+	Observe func()
 	// Compared lists the files whose difference heartbeat reports.
 	Compared []string
 	// Hb runs hb on a node for RunVerb. Commands are the scripts that RunCommand knows.
 	Hb       func(node string, args []string) (output string, code int)
 	Commands map[string]func(*Node)
 
+	order        []*Node           // See sorted.
 	owners       map[string]string // This is the node that is to run each group, by the group's HOME/KEY.
 	acknowledged map[string]int    // These are the writes of each service.
 }
@@ -56,15 +60,19 @@ const (
 // FaultKinds lists the faults.
 var FaultKinds = []FaultKind{Fails, LostReply, Killed}
 
+// Kills reports whether the request with this fault is the last one of its process.
+func (k FaultKind) Kills() bool { return k == Killed || k == PowerCut }
+
 var errKilled = errors.New("the process was killed")
 
 // process is one run of a verb. It implements host.Network.
 type process struct {
 	*World
-	node  *Node
-	fault Fault
-	kill  context.CancelFunc
-	dead  bool
+	node    *Node
+	fault   Fault
+	kill    context.CancelFunc
+	dead    bool
+	observe func()
 }
 
 // Run calls a verb as a process on a node.
@@ -72,7 +80,9 @@ func (w *World) Run(node string, fault Fault, verb func(context.Context, host.Ne
 	ctx, kill := context.WithCancel(w.t.Context())
 	defer kill()
 	w.Trace = nil
-	err := verb(ctx, &process{World: w, node: w.Nodes[node], fault: fault, kill: kill})
+	p := &process{World: w, node: w.Nodes[node], fault: fault, kill: kill, observe: w.Observe}
+	w.Observe = nil
+	err := verb(ctx, p)
 	w.Nodes[node].lockHolder = ""
 	if fault.Kind == PowerCut && fault.Request < len(w.Trace) {
 		w.PowerCycle(node)
@@ -133,22 +143,28 @@ func (h *twin) do(ctx context.Context, method string, effect func() error) error
 	if len(h.Trace) == h.fault.Request {
 		fault = h.fault.Kind
 	}
-	h.Trace = append(h.Trace, h.Name+"."+method)
+	request := h.Name + "." + method
+	h.Trace = append(h.Trace, request)
+	var err error
 	switch {
 	case h.Off:
-		return fmt.Errorf("%s: ssh cannot connect", h.Name)
+		err = fmt.Errorf("%s: ssh cannot connect", h.Name)
 	case fault == Fails:
-		return fmt.Errorf("%s: %s has failed", h.Name, method)
+		err = fmt.Errorf("%s: %s has failed", h.Name, method)
+	default:
+		err = effect()
+		if h.After != nil {
+			h.After(request)
+		}
+		h.Settle()
+		if fault == LostReply {
+			err = fmt.Errorf("%s: %w", h.Name, host.ErrCut)
+		}
 	}
-	err := effect()
-	if h.After != nil {
-		h.After(h.Name + "." + method)
+	if h.observe != nil {
+		h.observe()
 	}
-	h.Settle()
-	switch fault {
-	case LostReply:
-		return fmt.Errorf("%s: %w", h.Name, host.ErrCut)
-	case Killed, PowerCut:
+	if fault.Kills() {
 		h.dead = true
 		h.kill()
 		return errKilled
@@ -171,20 +187,17 @@ func get[T any](ctx context.Context, h *twin, method string, result func() (T, e
 
 // Settle lets the daemons and the services react to a change, and checks the invariants.
 func (w *World) Settle() {
-	w.t.Helper()
 	w.replicate()
 	w.manageGroups()
 	w.serve()
 }
 
-// sorted returns the nodes in the order of their names.
-func (w *World) sorted() (list []*Node) {
-	list = make([]*Node, 0, len(w.Nodes))
-	for _, n := range w.Nodes {
-		list = append(list, n)
+// sorted returns the nodes in the order of their names. The caller must not change the list.
+func (w *World) sorted() []*Node {
+	if len(w.order) != len(w.Nodes) || slices.ContainsFunc(w.order, func(n *Node) bool { return w.Nodes[n.Name] != n }) {
+		w.order = slices.SortedFunc(maps.Values(w.Nodes), func(a, b *Node) int { return strings.Compare(a.Name, b.Name) })
 	}
-	slices.SortFunc(list, func(a, b *Node) int { return strings.Compare(a.Name, b.Name) })
-	return list
+	return w.order
 }
 
 func (w *World) violated(format string, args ...any) {

@@ -111,7 +111,8 @@ func (s *Session) explainMissing(ctx context.Context) {
 
 // Env returns what a files.Set needs to parse and edit its files.
 func (s *Session) Env() files.Env {
-	return files.Env{Dir: s.Dir, Heartbeat: s.Here.Env(), DRBD: s.Here.DRBDEnv()}
+	memo, _ := s.Here.(files.Memo)
+	return files.Env{Dir: s.Dir, Heartbeat: s.Here.Env(), DRBD: s.Here.DRBDEnv(), Memo: memo}
 }
 
 // Reach makes a host that is not a node available under a name. login is [USER@]HOST.

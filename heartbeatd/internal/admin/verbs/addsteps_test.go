@@ -1,7 +1,6 @@
 package verbs
 
 import (
-	"flag"
 	"fmt"
 	"regexp"
 	"slices"
@@ -88,69 +87,24 @@ func inCluster(unit, group string) func(*testing.T, *hosttest.World) {
 type addCase struct {
 	world             func(*testing.T) *hosttest.World
 	line, unit, group string
-	stride            int // The cases share most of their steps.
+	variant           bool
 }
 
 var addCases = map[string]addCase{
-	"copy":     {withNotes, addNotes, notesUnit, "notes", 2},
-	"volume":   {withNotesOnAVolume, addNotes, notesUnit, "notes", 6},
-	"guest":    {withGuest, "add vm vm1 --disk=/dev/sdd -y", hosttest.GuestUnit("vm1"), "vm1", 6},
-	"in place": {withoutWeb, "add web --disk=/dev/sdc --overwrite=/dev/sdc -y", "web.service", "web", 3},
+	"copy":     {withNotes, addNotes, notesUnit, "notes", false},
+	"volume":   {withNotesOnAVolume, addNotes, notesUnit, "notes", true},
+	"guest":    {withGuest, "add vm vm1 --disk=/dev/sdd -y", hosttest.GuestUnit("vm1"), "vm1", false},
+	"in place": {withoutWeb, "add web --disk=/dev/sdc --overwrite=/dev/sdc -y", "web.service", "web", true},
 }
 
-var everyRequest = flag.Bool("every-request", false, "disturb hb add at every request, which takes some minutes")
-
-var changesNoService = regexp.MustCompile(`\.(View|Read\w*|Ping|Dial|NodeName|Lock\w*|StepRunning|Software|Services|Examine|Inspect\w*|Check\w*|Plan\w*|InUse|Scan\w*|Compare\w*|Drbdd|MirrorsUp|WritePrivate)$`)
-
-// afterFaults calls f for the world that a fault has left. hb add makes 200 requests, so it takes only every nth of
-// those that change a node, and cycles through the kinds. Package change has its own tests for the new files.
-func (c addCase) afterFaults(t *testing.T, n int, kinds []hosttest.FaultKind, f func(t *testing.T, w *hosttest.World)) {
-	var trace []string
-	synctest.Test(t, func(t *testing.T) {
-		w := c.world(t)
-		hb(t, w, "a", c.line)
-		trace = w.Trace
-	})
-	var faults []hosttest.Fault
-	changes := 0
-	for i, request := range trace {
-		if *everyRequest {
-			for _, kind := range kinds {
-				faults = append(faults, hosttest.Fault{Request: i, Kind: kind})
-			}
-		} else if !changesNoService.MatchString(request) && i <= slices.Index(trace, "b.HandOverConf") {
-			if changes++; changes%n == 0 || request == "a.HandOverConf" {
-				faults = append(faults, hosttest.Fault{Request: i, Kind: kinds[len(faults)%len(kinds)]})
-			}
-		}
-	}
-	for _, fault := range faults {
-		t.Run(fmt.Sprint(fault, " ", trace[fault.Request]), func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
-				w := c.world(t)
-				_, _ = hbWith(w, "a", fault, c.line)
-				time.Sleep(time.Second)
-				f(t, w)
-			})
-		})
-		if t.Failed() {
-			return
-		}
-	}
+func (c addCase) scenario() scenario {
+	return scenario{world: c.world, node: "a", line: c.line, variant: c.variant, check: inCluster(c.unit, c.group),
+		state: func(w *hosttest.World) string { return mirrorSecret.ReplaceAllString(w.State(), "SECRET") }}
 }
 
 func TestAdd(t *testing.T) {
 	for name, c := range addCases {
-		t.Run(name, func(t *testing.T) {
-			var want string
-			end := func(t *testing.T, w *hosttest.World) string {
-				hb(t, w, "a", c.line)
-				inCluster(c.unit, c.group)(t, w)
-				return mirrorSecret.ReplaceAllString(w.State(), "SECRET")
-			}
-			synctest.Test(t, func(t *testing.T) { want = end(t, c.world(t)) })
-			c.afterFaults(t, 3*c.stride, hosttest.FaultKinds, func(t *testing.T, w *hosttest.World) { wantState(t, end(t, w), want) })
-		})
+		t.Run(name, c.scenario().explore)
 	}
 }
 
@@ -164,7 +118,7 @@ func TestAddAfterAPowerCut(t *testing.T) {
 	for name, c := range addCases {
 		t.Run(name, func(t *testing.T) {
 			resumed := 0
-			c.afterFaults(t, c.stride, []hosttest.FaultKind{hosttest.PowerCut}, func(t *testing.T, w *hosttest.World) {
+			c.scenario().disturb(t, powerCuts, func(t *testing.T, w *hosttest.World, _ bool) {
 				if a := w.Nodes["a"]; w.RunsOn(c.unit) == "" {
 					note := stopnote.Parse([]byte(a.Files[config.StateDir+"/"+stopnote.File]))
 					if len(note.Troubles(&cluster.View{Node: "a"}, stoppedMachine{})) == 0 || a.Files[hosttest.ResumeFile] == "" {
@@ -187,7 +141,8 @@ func TestAddAfterAPowerCut(t *testing.T) {
 func TestGivingAnAdditionUp(t *testing.T) {
 	for name, c := range addCases {
 		t.Run(name, func(t *testing.T) {
-			c.afterFaults(t, 9, []hosttest.FaultKind{hosttest.Killed}, func(t *testing.T, w *hosttest.World) {
+			c.variant = true
+			c.scenario().disturb(t, []hosttest.FaultKind{hosttest.Killed}, func(t *testing.T, w *hosttest.World, _ bool) {
 				a := w.Nodes["a"]
 				if !strings.Contains(a.Files[config.StateDir+"/changes/progress/add"], "Job") || slices.Contains(w.Trace, "b.HandOverConf") {
 					return // The verb has not begun, or the group may be in the files.

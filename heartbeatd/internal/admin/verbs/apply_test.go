@@ -2,7 +2,6 @@ package verbs
 
 import (
 	"context"
-	"maps"
 	"net/netip"
 	"slices"
 	"strings"
@@ -60,33 +59,20 @@ func wantText(t *testing.T, w *hosttest.World, nodes, file, text string, has boo
 	}
 }
 
-// prepared returns a world like that of build, which it calls only once. Only the files and the daemons are the same.
-func prepared(build func(*testing.T) *hosttest.World) func(*testing.T) *hosttest.World {
-	var model *hosttest.World
-	return func(t *testing.T) *hosttest.World {
-		if model == nil {
-			model = build(t)
-		}
-		w := pair(t)
-		for name, n := range w.Nodes {
-			n.StopDaemon()
-			n.Files = maps.Clone(model.Nodes[name].Files)
-		}
-		takeEffect(t, w)
-		return w
-	}
-}
-
 // servicePair is a pair whose web server has files, and binds its virtual IP.
-var servicePair = prepared(func(t *testing.T) *hosttest.World {
+func servicePair(t *testing.T) *hosttest.World {
 	w := pair(t)
 	rewrite(w, "ab", haextCF, "", "same /etc/web\n")
 	rewrite(w, "ab", webConf, "", "listen 192.0.2.20\n")
 	rewrite(w, "ab", "/etc/web/access", "", "allow contractor\n")
 	takeEffect(t, w)
 	hb(t, w, "a", "apply -y")
+	for _, n := range w.Nodes { // The web server reads its file.
+		n.StopDaemon()
+	}
+	takeEffect(t, w)
 	return w
-})
+}
 
 func inBubble(t *testing.T, world func(*testing.T) *hosttest.World, test func(*testing.T, *hosttest.World)) {
 	synctest.Test(t, func(t *testing.T) { test(t, world(t)) })
@@ -181,7 +167,7 @@ func TestARollbackRestartsAServiceThatLacksItsAddress(t *testing.T) {
 func TestUndo(t *testing.T) {
 	var before string
 	scenario{node: "b", line: "undo -y",
-		world: prepared(func(t *testing.T) *hosttest.World {
+		world: func(t *testing.T) *hosttest.World {
 			w := servicePair(t)
 			before = w.State()
 			rewrite(w, "a", haextCF, "", "arp_repeat 30s\n")
@@ -189,7 +175,7 @@ func TestUndo(t *testing.T) {
 			delete(w.Nodes["a"].Files, "/etc/web/access")
 			hb(t, w, "a", "apply -y")
 			return w
-		}),
+		},
 		again: func(w *hosttest.World) bool { return w.State() != before }, // Another undo would go back further.
 		check: func(t *testing.T, w *hosttest.World) { wantState(t, w.State(), before) },
 	}.explore(t)

@@ -78,7 +78,7 @@ func failsOver(t *testing.T, w *hosttest.World) {
 }
 
 func TestInitOneNode(t *testing.T) {
-	scenario{world: servers, node: "a", line: initA + initDB, thinned: 2, state: withoutRandom, check: func(t *testing.T, w *hosttest.World) {
+	scenario{world: servers, node: "a", line: initA + initDB, variant: true, state: withoutRandom, check: func(t *testing.T, w *hosttest.World) {
 		w.PowerCycle("a")
 		runs("db", "a")(t, w)
 		if w.Nodes["a"].Mounts["/srv/db"] != "/dev/drbd0" {
@@ -88,7 +88,7 @@ func TestInitOneNode(t *testing.T) {
 }
 
 func TestInitTwoNodes(t *testing.T) {
-	scenario{world: servers, node: "a", line: initA + initB + initDB + initFences, thinned: 5, state: withoutRandom, check: paired}.explore(t)
+	scenario{world: servers, node: "a", line: initA + initB + initDB + initFences, state: withoutRandom, check: paired}.explore(t)
 }
 
 func TestInitRefusals(t *testing.T) {

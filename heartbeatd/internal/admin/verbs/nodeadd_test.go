@@ -17,7 +17,7 @@ import (
 )
 
 func TestNodeAdd(t *testing.T) {
-	scenario{world: after(servers, initA+initDB), node: "a", line: "node add b -y" + initFences, thinned: 29, state: withoutRandom, check: paired}.explore(t)
+	scenario{world: after(servers, initA+initDB), node: "a", line: "node add b -y" + initFences, state: withoutRandom, check: paired}.explore(t)
 }
 
 func replacedStandby(t *testing.T) *hosttest.World {
@@ -28,7 +28,7 @@ func replacedStandby(t *testing.T) *hosttest.World {
 }
 
 func TestNodeAddReplaces(t *testing.T) {
-	scenario{world: replacedStandby, node: "a", line: "node add b -y", thinned: 13, check: paired}.explore(t)
+	scenario{world: replacedStandby, node: "a", line: "node add b -y", variant: true, check: paired}.explore(t)
 }
 
 func TestNodeAddRefusesBeforeItsFirstStep(t *testing.T) {

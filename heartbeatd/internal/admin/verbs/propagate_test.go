@@ -2,6 +2,8 @@ package verbs
 
 import (
 	"context"
+	"fmt"
+	"io"
 	"strings"
 	"testing"
 
@@ -30,28 +32,30 @@ func propagateTo(w *hosttest.World, fault hosttest.Fault, confirm func(context.C
 }
 
 func TestPropagateBesideHeartbeat(t *testing.T) {
-	attempt := func(fault hosttest.Fault) (requests int) {
-		inBubble(t, servicePair, func(t *testing.T, w *hosttest.World) {
+	scenario{
+		world: func(t *testing.T) *hosttest.World {
+			w := servicePair(t)
 			w.Nodes["b"].Installed = host.Software{Program: host.Heartbeat, Version: "3.0.6"}
 			w.Nodes["a"].Devices, w.Nodes["b"].Devices = []string{"eth0", "eth1"}, []string{"eth0", "enp3s0"}
 			rewrite(w, "b", haCF, "eth1", "enp3s0")
 			rewrite(w, "a", haCF, "warntime 5", "warntime 4")
 			rewrite(w, "a", webConf, "", "# new\n")
-			_, code := propagateTo(w, fault, func(context.Context, host.Network) {})
-			requests = len(w.Trace)
-			if out, again := propagateTo(w, hosttest.Fault{}, func(context.Context, host.Network) {}); again != 0 || code == 0 && !strings.Contains(out, "ha.cf (except for its bcast lines), ") {
-				t.Fatalf("after %v: exit codes %d and %d\n%s", fault, code, again, out)
+			return w
+		},
+		command: func(w *hosttest.World, fault hosttest.Fault, _ io.Writer) error {
+			if out, code := propagateTo(w, fault, func(context.Context, host.Network) {}); code != 0 {
+				return fmt.Errorf("exit code %d:\n%s", code, out)
 			}
+			return nil
+		},
+		check: func(t *testing.T, w *hosttest.World) {
 			wantText(t, w, "b", haCF, "warntime 4\ndeadtime 10\ninitdead 60\nbcast eth0\nbcast enp3s0\n", true)
 			wantText(t, w, "b", webConf, "# new", true)
-		})
-		return requests
-	}
-	for i := range attempt(hosttest.Fault{}) {
-		for _, kind := range hosttest.FaultKinds {
-			attempt(hosttest.Fault{Request: i, Kind: kind})
-		}
-	}
+			if out, code := propagateTo(w, hosttest.Fault{}, func(context.Context, host.Network) {}); code != 0 || !strings.Contains(out, "ha.cf (except for its bcast lines), ") {
+				t.Fatalf("another run has the exit code %d:\n%s", code, out)
+			}
+		},
+	}.explore(t)
 }
 
 func TestPropagateHasTheLockOfTheVerbs(t *testing.T) {

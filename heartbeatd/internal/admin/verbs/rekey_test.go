@@ -22,7 +22,7 @@ func oneSecret(t *testing.T) *hosttest.World {
 
 func TestRekey(t *testing.T) {
 	random := regexp.MustCompile(`auth \d+|\d+ sha1 [0-9a-f]{48}|[0-9a-f]{48}`)
-	scenario{world: oneSecret, node: "a", line: "rekey -y", thinned: 23, // Its steps are four changes, like that of hb apply.
+	scenario{world: oneSecret, node: "a", line: "rekey -y",
 		state: func(w *hosttest.World) string { return random.ReplaceAllString(w.State(), "NEW") },
 		check: func(t *testing.T, w *hosttest.World) {
 			a, b := w.Nodes["a"], w.Nodes["b"]

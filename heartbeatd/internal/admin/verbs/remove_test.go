@@ -1,7 +1,6 @@
 package verbs
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -54,11 +53,11 @@ func editPair(t *testing.T, w *hosttest.World, name, old, text string) {
 }
 
 func TestRemove(t *testing.T) {
-	scenario{world: pair, node: "b", line: "remove web -y", check: runAlone("a", "web"), long: true, thinned: 2}.explore(t)
+	scenario{world: pair, node: "b", line: "remove web -y", check: runAlone("a", "web")}.explore(t)
 }
 
 func TestRemoveAll(t *testing.T) {
-	scenario{world: pair, node: "b", line: "remove --all -y", check: runAlone("b", "db", "web"), long: true}.explore(t)
+	scenario{world: pair, node: "b", line: "remove --all -y", check: runAlone("b", "db", "web")}.explore(t)
 }
 
 // idleMachine runs neither a verb nor a service.
@@ -69,33 +68,20 @@ func (idleMachine) Runs(string) bool     { return false }
 
 func TestAServiceReturnsAfterAPowerCutInRemove(t *testing.T) {
 	for _, line := range []string{"remove web -y", "remove --all -y"} {
-		var trace []string
-		synctest.Test(t, func(t *testing.T) {
-			w := pair(t)
-			hb(t, w, "a", line)
-			trace = w.Trace
-		})
-		for i, request := range trace {
-			if t.Failed() || onlyReads.MatchString(request) {
-				continue
-			}
-			t.Run(fmt.Sprint(line, " at ", i, " ", request), func(t *testing.T) {
-				synctest.Test(t, func(t *testing.T) {
-					w := pair(t)
-					a := w.Nodes["a"]
-					_, _ = hbWith(w, "a", hosttest.Fault{Request: i, Kind: hosttest.PowerCut}, line)
-					if w.RunsOn("web.service") == "" && !strings.Contains(line, "--all") && stopNoteOn(a).Troubles(&cluster.View{Node: "a"}, idleMachine{}) == nil {
-						t.Fatal("web is down, and the daemon does not report it")
-					}
-					if resume := a.Files[hosttest.ResumeFile]; resume != "" {
-						hb(t, w, "a", resume)
-					}
-					if w.RunsOn("web.service") == "" || w.RunsOn("db.service") == "" || a.Files[hosttest.ResumeFile] != "" {
-						t.Fatalf("a service is down, or the removal has not ended:\n%s", w.State())
-					}
-				})
+		t.Run(line, func(t *testing.T) {
+			scenario{world: pair, node: "a", line: line}.disturb(t, powerCuts, func(t *testing.T, w *hosttest.World, _ bool) {
+				a := w.Nodes["a"]
+				if w.RunsOn("web.service") == "" && !strings.Contains(line, "--all") && stopNoteOn(a).Troubles(&cluster.View{Node: "a"}, idleMachine{}) == nil {
+					t.Fatal("web is down, and the daemon does not report it")
+				}
+				if resume := a.Files[hosttest.ResumeFile]; resume != "" {
+					hb(t, w, "a", resume)
+				}
+				if w.RunsOn("web.service") == "" || w.RunsOn("db.service") == "" || a.Files[hosttest.ResumeFile] != "" {
+					t.Fatalf("a service is down, or the removal has not ended:\n%s", w.State())
+				}
 			})
-		}
+		})
 	}
 }
 

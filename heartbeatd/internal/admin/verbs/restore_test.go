@@ -127,7 +127,7 @@ func lostCluster(t *testing.T) *hosttest.World {
 }
 
 func TestRestore(t *testing.T) {
-	scenario{world: lostCluster, node: "a", line: "restore extract vault -y", thinned: 13, state: withoutRandom, done: "The old /etc is still in", check: func(t *testing.T, w *hosttest.World) {
+	scenario{world: lostCluster, node: "a", line: "restore extract vault -y", state: withoutRandom, done: "The old /etc is still in", check: func(t *testing.T, w *hosttest.World) {
 		runs("db", "a")(t, w)
 		if b := w.Nodes["b"]; b.Files["/etc/db.conf"] != "saved" || len(b.Units["db.service"].Guard) == 0 || b.Daemon == nil {
 			t.Fatalf("b is not ready:\n%s", w.State())

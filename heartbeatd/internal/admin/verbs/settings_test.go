@@ -211,37 +211,6 @@ func uses(lines ...string) func(*testing.T, *hosttest.World) {
 	}
 }
 
-// exploreStages is explore, and also stops the verb before each of its later changes. The scenarios of hb apply cover the
-// requests within a change.
-func (s scenario) exploreStages(t *testing.T) {
-	s.explore(t)
-	var trace []string
-	synctest.Test(t, func(t *testing.T) {
-		w := s.world(t)
-		hb(t, w, s.node, s.line)
-		trace = w.Trace
-	})
-	store := s.node + ".StoreChange"
-	stops := 0
-	for i, request := range trace {
-		if request != store || i == slices.Index(trace, store) {
-			continue
-		}
-		stops++
-		synctest.Test(t, func(t *testing.T) {
-			w := s.world(t)
-			if _, err := hbWith(w, s.node, hosttest.Fault{Request: i - 1, Kind: hosttest.Killed}, s.line); err == nil {
-				t.Fatal("the verb was not stopped")
-			}
-			hb(t, w, s.node, s.line)
-			s.check(t, w)
-		})
-	}
-	if stops == 0 {
-		t.Error("the verb has made only one change")
-	}
-}
-
 func pairAndWitnessHost(t *testing.T) *hosttest.World {
 	w := pair(t)
 	addManagementNetwork(w)
@@ -255,13 +224,13 @@ func witnessed(t *testing.T) *hosttest.World {
 }
 
 func TestWitness(t *testing.T) {
-	scenario{world: pairAndWitnessHost, node: "b", line: "witness w -y", thinned: 89,
-		check: uses("witness w", "bcast eth2", "deadtime 3", "initdead 25", "no_quorum stop 18s", "track_copies yes", "timeout 30;", " wfc-timeout 3;")}.exploreStages(t)
+	scenario{world: pairAndWitnessHost, node: "b", line: "witness w -y",
+		check: uses("witness w", "bcast eth2", "deadtime 3", "initdead 25", "no_quorum stop 18s", "track_copies yes", "timeout 30;", " wfc-timeout 3;")}.explore(t)
 }
 
 func TestWitnessRemoval(t *testing.T) {
-	scenario{world: witnessed, node: "a", line: "witness --remove -y", thinned: 149,
-		check: uses("!witness w", "!no_quorum", "!track_copies", "deadtime 10", " wfc-timeout 0;", "resource-only", "watchdog")}.exploreStages(t)
+	scenario{world: witnessed, node: "a", line: "witness --remove -y",
+		check: uses("!witness w", "!no_quorum", "!track_copies", "deadtime 10", " wfc-timeout 0;", "resource-only", "watchdog")}.explore(t)
 }
 
 func TestWitnessSituations(t *testing.T) {
@@ -303,8 +272,8 @@ func upgradedPair(t *testing.T) *hosttest.World {
 }
 
 func TestTune(t *testing.T) {
-	scenario{world: upgradedPair, node: "a", line: "tune -y", thinned: 199, check: uses("deadtime 3", "bcast eth2", "stonith_check 1m", "reset_clients always", "track_copies yes",
-		"failover_lease 23s", "resource-and-stonith", "evict-after 6", "scrub r1 every=30d")}.exploreStages(t)
+	scenario{world: upgradedPair, node: "a", line: "tune -y", check: uses("deadtime 3", "bcast eth2", "stonith_check 1m", "reset_clients always", "track_copies yes",
+		"failover_lease 23s", "resource-and-stonith", "evict-after 6", "scrub r1 every=30d")}.explore(t)
 }
 
 func TestTuneSituations(t *testing.T) {
