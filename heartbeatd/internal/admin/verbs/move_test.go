@@ -101,6 +101,7 @@ func TestEveryVerbBesideAFencedNode(t *testing.T) {
 		killAt(t, pair, w, "a", "rolling -y", "b.Switchover")
 		b.StopDaemon()
 		b.Off = true
+		w.Settle()
 		refused(t, w, "a", "stop web -y", "has no proof that it is off\nNothing was changed. If b is down, repeat the command with --without=b")
 		b.Fenced = true
 		for _, line := range []string{"add notes --vip=192.0.2.30/24", "remove web", "remove --all", "disk grow db", "disk replace db", "disk discard db",
