@@ -139,7 +139,7 @@ func (c *call) setStopped(ctx context.Context, stopped bool) error {
 		return down
 	}
 	if stopped {
-		if err := c.dropLocalName(ctx, &conf.Resources.Groups[i]); err != nil {
+		if conf, err = c.withoutLocalName(ctx, conf, i); err != nil {
 			return err
 		}
 	}
@@ -165,18 +165,21 @@ func (c *call) setStopped(ctx context.Context, stopped bool) error {
 	return c.Do(ctx, steps)
 }
 
-// dropLocalName removes the name of a group unless all nodes have it, so that a new line of haext.cf has the group's key.
-func (c *call) dropLocalName(ctx context.Context, g *config.Group) error {
+// withoutLocalName removes the name of a group unless all nodes have it, so that a new line of haext.cf has the group's key.
+func (c *call) withoutLocalName(ctx context.Context, conf *config.Config, group int) (*config.Config, error) {
+	next, resources := *conf, *conf.Resources
+	next.Resources, resources.Groups = &resources, slices.Clone(resources.Groups)
+	g := &resources.Groups[group]
 	for _, peer := range c.Reached()[1:] {
 		text, err := c.On(peer).ReadText(ctx, files.Path(c.Dir, config.ExtName))
 		if err != nil {
-			return err
+			return nil, err
 		}
 		if !slices.ContainsFunc(files.Find(config.ExtName, text, "group", g.Name), func(line []string) bool { return strings.HasSuffix(line[2], g.Key) }) {
 			g.Name = ""
 		}
 	}
-	return nil
+	return &next, nil
 }
 
 // revive returns the steps that remove other reasons for which a group does not run.
