@@ -228,7 +228,10 @@ func (c *call) abandonAddition(ctx context.Context, a *addition) error {
 			if err != nil {
 				return err
 			}
-			return c.forgetAddition(ctx, a)
+			if err := c.forgetAddition(ctx, a); err != nil { // The record may be gone, so the note must stay.
+				return run.HalfDone(err)
+			}
+			return nil
 		},
 	}})
 }

@@ -170,6 +170,9 @@ func (c *call) removeGroup(ctx context.Context, adding *addition, old *removal) 
 	case old.Stage == removalDone && old.isOf(c.Args[0]):
 		c.Printf("Group %s has already left the cluster, and belongs to %s.", old.Groups[0].Name, old.Keeper)
 		return nil
+	case c.IsRepetition(ctx): // abandonAddition was interrupted after it had removed its record.
+		c.Printf("%s is no longer being added, and is not in the cluster.", quoted(c.Args[0]))
+		return nil
 	default:
 		return unknown
 	}
