@@ -157,6 +157,21 @@ func TestGivingAnAdditionUp(t *testing.T) {
 	}
 }
 
+func TestGivingUpCanBeInterrupted(t *testing.T) {
+	scenario{node: "a", line: "remove notes -y", done: "Done.",
+		world: func(t *testing.T) *hosttest.World {
+			w := withNotes(t)
+			killAt(t, withNotes, w, "a", addNotes, "a.Retire")
+			return w
+		},
+		check: func(t *testing.T, w *hosttest.World) {
+			runs("notes", "a")(t, w)
+			w.PowerCycle("a")
+			runs("notes", "a")(t, w)
+		},
+	}.explore(t)
+}
+
 func TestAFailedCopyStartsTheServiceAgain(t *testing.T) {
 	for name, request := range map[string]string{"copy": "a.CopyData", "volume": "a.VerifyCopy", "guest": "a.CopyGuest"} {
 		synctest.Test(t, func(t *testing.T) {

@@ -1,6 +1,7 @@
 package verbs
 
 import (
+	"context"
 	"fmt"
 	"io"
 	"os"
@@ -13,7 +14,9 @@ import (
 	"testing/synctest"
 	"time"
 
+	"example.org/classicha.git/heartbeatd/internal/admin/host"
 	"example.org/classicha.git/heartbeatd/internal/admin/hosttest"
+	"example.org/classicha.git/heartbeatd/internal/admin/run"
 )
 
 // This file disturbs a verb at each of its requests. Lost replies, and all faults of a variant, are only
@@ -78,6 +81,7 @@ func (s scenario) explore(t *testing.T) {
 			if err := s.run(w, hosttest.Fault{}, &out); err != nil {
 				t.Fatalf("the repetition has failed: %v\n%s", err, &out)
 			}
+			wantNoInterruption(t, w)
 		}
 		if !known {
 			want, known = s.state(w), true
@@ -85,6 +89,19 @@ func (s scenario) explore(t *testing.T) {
 		wantState(t, s.state(w), want)
 		s.check(t, w)
 	})
+}
+
+// wantNoInterruption asks each node whether a verb is unfinished, as hb status does.
+func wantNoInterruption(t *testing.T, w *hosttest.World) {
+	t.Helper()
+	for node := range w.Nodes {
+		_ = w.Run(node, hosttest.Fault{}, func(ctx context.Context, network host.Network) error {
+			if i := run.Interrupted(ctx, network, hosttest.Dir); i.Text != "" {
+				t.Errorf("%s still reports: %s", node, i.Text)
+			}
+			return nil
+		})
+	}
 }
 
 var powerCuts = []hosttest.FaultKind{hosttest.PowerCut}
