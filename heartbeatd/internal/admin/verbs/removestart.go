@@ -133,7 +133,7 @@ func (c *call) startAlone(ctx context.Context, h host.Host, g *storage.Standalon
 			return err
 		}
 		if len(found[0].Running) == 0 {
-			return fmt.Errorf("the script of %s reports that it is stopped; see journalctl -u 'standalone-*'", redact.Word(p.Word))
+			return fmt.Errorf("the script of %s reports that it is stopped; see journalctl -u 'standalone-*', and restart that unit", redact.Word(p.Word))
 		}
 	}
 	return nil
