@@ -53,13 +53,13 @@ func TestTheHistoryNeedsNoTar(t *testing.T) {
 
 func TestWriteConfigKeepsModesAndRefusesAnEditedFile(t *testing.T) {
 	m, etc, sh := inTemporaryRoot(t)
-	sh("echo old >ha.d/ha.cf; chmod 640 ha.d/ha.cf; echo x >ha.d/haext.cf")
+	sh("echo old >linked; chmod 640 linked; ln -s ../linked ha.d/ha.cf; echo x >ha.d/haext.cf")
 	old := files.Set{"ha.cf": "old\n", "haext.cf": "x\n"}
 	included := files.Name(m.dir, etc+"/mirrors/r0")
 	if err := m.WriteConfig(t.Context(), old, files.Set{"ha.cf": "new", included: `net { shared-secret "s"; }`}); err != nil {
 		t.Fatal(err)
 	}
-	if got := sh("stat -c '%n %a' mirrors mirrors/*; ls -A ha.d; stat -c %a ha.d/ha.cf"); got != "mirrors 755\nmirrors/r0 600\nha.cf\n640\n" {
+	if got := sh("stat -c '%n %a' mirrors mirrors/*; ls -A ha.d; stat -c %a linked; cat linked"); got != "mirrors 755\nmirrors/r0 600\nha.cf\n640\nnew" {
 		t.Error(got)
 	}
 	if set, err := m.ReadConfig(t.Context(), etc+"/mirr[o]rs/*"); err != nil || set.Find(included) == nil {

@@ -84,13 +84,6 @@ func TestRetireAndReopen(t *testing.T) {
 	}
 }
 
-func TestSettingsKeepTheirModeAndTheirLink(t *testing.T) {
-	out := function(t, t.TempDir(), "setup", "input() { echo new; }", "echo old >file; chmod 640 file; ln -s file link; write_settings link; stat -c %a file; cat file")
-	if out != "640\nnew\n" {
-		t.Errorf("got %q", out)
-	}
-}
-
 // The stand-in for wipefs sees nothing, as that of util-linux 2.40 does on a disk that drbdd has written.
 func TestMetadataIsFoundAndErasedWithoutWipefs(t *testing.T) {
 	dir, disk := t.TempDir(), make([]byte, 2*4096+512)
