@@ -161,7 +161,7 @@ func newChange(s *run.Session, v *survey, m merged, o Options) *Change {
 		r.Known = append(r.Known, problemKeys(n.view)...)
 	}
 	if last := v.history.last(); last.unfinished() {
-		r.Known = last.Known
+		r.Known, r.Rebinds = last.Known, last.Rebinds
 	}
 	return &Change{s: s, survey: v, record: r}
 }

@@ -55,6 +55,22 @@ func Edits(ctx context.Context, s *run.Session, overwrite, keepWarnings bool) er
 	return c.recordAsApplied(ctx)
 }
 
+// Resume finishes an interrupted change, unless the operator has edited the files since.
+func Resume(ctx context.Context, s *run.Session) error {
+	v, err := examine(ctx, s)
+	if err != nil {
+		return err
+	}
+	if v.history.last().unfinished() && len(v.merge().edits) == 0 {
+		return resume(ctx, s, v)
+	}
+	s.Printf("No change is to be finished, or the files have been edited since.")
+	if s.Preview {
+		return run.ErrPreview
+	}
+	return s.Here.DisarmResume(ctx)
+}
+
 // recordAsApplied stores files that are in effect, so that the next edit can be told from them, and undone.
 func (c *Change) recordAsApplied(ctx context.Context) error {
 	if c.conf != nil && len(c.nodes) == len(c.s.Nodes) { // Without a record, nothing would show that a node has missed an edit.

@@ -11,8 +11,10 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/internal/admin/files"
+	"example.org/classicha.git/heartbeatd/internal/admin/host"
 	"example.org/classicha.git/heartbeatd/internal/admin/run"
 	"example.org/classicha.git/heartbeatd/internal/manifest"
+	"example.org/classicha.git/heartbeatd/internal/status/stopnote"
 )
 
 // This file handles changed addresses. heartbeat replaces a virtual IP and leaves the services running, so one that has bound
@@ -108,11 +110,23 @@ func firstNamed(text string, addresses []netip.Addr) netip.Addr {
 	return netip.Addr{}
 }
 
-func (c *Change) rebindSteps(from, to map[string]files.Set) (steps []run.Step) {
+// withRebinds puts the restarts between the reloads and the last step. In that time no client reaches the service, and no
+// monitor notices it. So if the verb ends there, the daemons must report it, and hb-resume.service finishes the change.
+func (c *Change) withRebinds(steps []run.Step, last run.Step, from, to map[string]files.Set) []run.Step {
 	if !c.Rebinds {
-		return nil
+		return append(steps, last)
 	}
-	for _, r := range c.rebinds(from[c.s.Local], to[c.s.Local]) {
+	list := c.rebinds(from[c.s.Local], to[c.s.Local])
+	if len(list) > 0 && len(steps) > 0 {
+		note := stopnote.Note{Name: list[0].group.Label(), Lost: list[0].lost[0].String(), Finish: "hb apply", GiveUp: "hb undo"}
+		steps[0] = steps[0].After(func(ctx context.Context) error {
+			if err := c.s.Here.ArmResume(ctx, []string{"apply", "--resume", "-y"}); err != nil {
+				return err
+			}
+			return c.s.NoteStop(ctx, note)
+		})
+	}
+	for _, r := range list {
 		text := fmt.Sprintf("Restart group %s if a service still listens on %s.", r.group.Label(), r.lost[0])
 		if c.Phase == restoring {
 			text = "Restart group " + r.group.Label() + " unless it listens on its previous address."
@@ -126,7 +140,12 @@ func (c *Change) rebindSteps(from, to map[string]files.Set) (steps []run.Step) {
 			return nil
 		}})
 	}
-	return steps
+	return append(steps, last.After(func(ctx context.Context) error {
+		if err := c.s.ForgetStop(ctx); err != nil {
+			return err
+		}
+		return c.onAll(func(h host.Host) error { return h.DisarmResume(ctx) })
+	}))
 }
 
 func (c *Change) restartIfBound(ctx context.Context, n *node, r rebind) error {

@@ -185,7 +185,8 @@ func (c *Change) transition(from, to map[string]files.Set) (steps []run.Step) {
 	if len(downs) > 0 { // The status reports a mirror that is up but no longer in the files.
 		c.Options.Expected = append(c.Options.Expected, kindAdjustNeeded)
 	}
-	return slices.Concat(steps, restarts, adjusts, reloads, c.rebindSteps(from, to), []run.Step{{Text: "Wait until the status shows no new problem.", Run: c.verify}}, downs)
+	verify := run.Step{Text: "Wait until the status shows no new problem.", Run: c.verify}
+	return slices.Concat(steps, restarts, adjusts, c.withRebinds(reloads, verify, from, to), downs)
 }
 
 // shown returns the names of files for the operator.

@@ -13,7 +13,11 @@ import (
 // Lock makes sure that no other verb changes the cluster. Each verb locks a file on its own node and then tests that file on
 // the others, so of two verbs at least one sees the other. The lock ends with the process, and never needs to be broken.
 func (s *Session) Lock(ctx context.Context) error {
-	release, holder, err := s.Here.Lock(ctx, s.Title)
+	title := s.Title
+	if s.Resumes { // The daemon must not take it for the operator's verb, during which a stopped service is no problem.
+		title = host.ResumeUnit + ": " + title
+	}
+	release, holder, err := s.Here.Lock(ctx, title)
 	if release == nil {
 		return cmp.Or(err, busy(s.Local, holder))
 	}

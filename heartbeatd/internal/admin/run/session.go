@@ -27,6 +27,7 @@ type Options struct {
 	Title    string // This is the verb with its operands. Options are left out, because they may contain passwords.
 	Command  string // This command repeats the verb. Its secrets are redacted.
 	Terminal bool   // An operator can be asked, even if In is no terminal.
+	Resumes  bool   // hb-resume.service runs the verb.
 	Preview  bool
 	Yes      bool
 	Without  []string // These hosts are not contacted.

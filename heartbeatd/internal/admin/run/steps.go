@@ -23,6 +23,16 @@ type Step struct {
 	Run  func(context.Context) error
 }
 
+// After returns the step with a preparation that the plan does not show.
+func (s Step) After(prepare func(context.Context) error) Step {
+	return Step{s.Text, func(ctx context.Context) error {
+		if err := prepare(ctx); err != nil {
+			return err
+		}
+		return s.Run(ctx)
+	}}
+}
+
 // Printf prints a line.
 func (s *Session) Printf(format string, args ...any) {
 	s.output.Lock()

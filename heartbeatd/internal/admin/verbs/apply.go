@@ -20,7 +20,8 @@ var applyVerb = verb{
 	Details: `Edit ha.cf, haresources, haext.cf or authkeys in /etc/ha.d, drbd.conf or a file that it includes, drbdd.cf, or a file of a service on one node,
 and then run this verb. It checks the files on all nodes, and shows the differences and their effect.
 It then copies the files, tests changed fence devices, restarts drbdd if it needs that, adjusts the mirrors, and reloads heartbeat, the standby first.
-It restarts a group whose service listens on a virtual IP that was replaced. It also updates a node that has missed a change.
+It restarts a group whose service listens on a virtual IP that was replaced; if the verb is interrupted before that, the status is CRITICAL
+until the unit hb-resume.service has finished the change. It also updates a node that has missed a change.
 
 Some lines may differ between the nodes: links, watchdog, metrics, logformat, group, announce, all settings of drbdd.cf,
 and stonith_host if each node has only the devices for its peer. An edit of such a line is copied only if the nodes had the same line before,
@@ -38,8 +39,12 @@ they use the copy that hb made after its last change. That excludes packaged pro
 	Options: getopt.Table{
 		{Name: "overwrite", Help: "if a file was changed on several nodes, use the\nversion of the node on which you run the verb"},
 		{Name: "force", Help: "keep the files even if they cause a new warning,\nand do not test the files of the services"},
+		{Name: "resume", Help: "only finish a change that was interrupted"},
 	},
 	Run: func(ctx context.Context, c *call) error {
+		if c.has("resume") {
+			return c.conclude(ctx, change.Resume(ctx, c.Session))
+		}
 		return c.conclude(ctx, change.Edits(ctx, c.Session, c.has("overwrite"), c.has("force")))
 	},
 }

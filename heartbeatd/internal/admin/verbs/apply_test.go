@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/internal/admin/change"
 	"example.org/classicha.git/heartbeatd/internal/admin/host"
 	"example.org/classicha.git/heartbeatd/internal/admin/hosttest"
@@ -108,6 +109,26 @@ func TestApply(t *testing.T) {
 			}
 		},
 	}.explore(t)
+}
+
+func TestAnInterruptedChangeOfAVirtualIPIsReportedAndFinished(t *testing.T) {
+	inBubble(t, servicePair, func(t *testing.T, w *hosttest.World) {
+		editWeb(w)
+		hb(t, w, "a", "apply -y")
+		want, restart := w.State(), slices.Index(w.Trace, "a.StartGroup")
+		w = servicePair(t)
+		editWeb(w)
+		_, _ = hbWith(w, "a", hosttest.Fault{Request: restart - 1, Kind: hosttest.Killed}, "apply -y")
+		aIsDead := cluster.View{Node: "b", Nodes: []cluster.NodeView{{Name: "a", Status: "dead"}}}
+		if list := stopNoteOn(w.Nodes["b"]).Troubles(&aIsDead, nil); len(list) != 1 || !list[0].Critical || !strings.Contains(list[0].Text, "192.0.2.20") {
+			t.Fatalf("b reports %+v, want that web listens on its old address", list)
+		}
+		hb(t, w, "a", w.Nodes["a"].Files[hosttest.ResumeFile])
+		wantState(t, w.State(), want)
+		if note := stopNoteOn(w.Nodes["b"]); note != nil {
+			t.Errorf("the note is left: %+v", note)
+		}
+	})
 }
 
 func TestApplyAndUndoReachBothDaemons(t *testing.T) {

@@ -130,7 +130,7 @@ func (p Program) parse(v verb, args []string) (*call, run.Options, error) {
 		return nil, run.Options{}, usageError("the usage is %q; see \"hb help %s\"", v.usage(), v.Name)
 	}
 	o := run.Options{Title: "hb " + v.Name, Command: v.repetition(c), Preview: c.has("dry-run"), Yes: c.has("yes"), Without: c.options["without"],
-		Terminal: p.Terminal, In: p.In, Out: p.Out}
+		Resumes: c.has("resume"), Terminal: p.Terminal, In: p.In, Out: p.Out}
 	if len(c.Args) > 0 && !strings.Contains(v.Operands, "COMMAND") {
 		o.Title += " " + redact.Word(c.Args[0])
 	}

@@ -28,6 +28,8 @@ type Note struct {
 	Name      string   // Messages use this name of the service.
 	Resources []string // The service works if all of these run.
 	Host      string   // They run on this node outside the cluster.
+	// Lost is set instead if the service has not been stopped, but listens on this virtual IP, which the verb takes away.
+	Lost string `json:",omitempty"`
 
 	Finish string // This command continues the verb.
 	GiveUp string // This one, if it is set, goes back.
@@ -55,14 +57,23 @@ type Machine interface {
 
 // Troubles returns what a node reports. The node of the verb reports, or its peers while it is dead. n may be nil.
 func (n *Note) Troubles(v *cluster.View, m Machine) []cluster.Trouble {
-	if n == nil || !n.abandoned(v, m) || !slices.ContainsFunc(n.Resources, func(word string) bool { return n.down(v, m, word) }) {
+	if n == nil || !n.abandoned(v, m) {
+		return nil
+	}
+	var cause string
+	switch {
+	case n.Lost != "":
+		cause = fmt.Sprintf("may still listen on %s instead of its virtual IP, because %q", n.Lost, n.Finish)
+	case slices.ContainsFunc(n.Resources, func(word string) bool { return n.down(v, m, word) }):
+		cause = fmt.Sprintf("is down, because %q has stopped it and", n.Finish)
+	default:
 		return nil
 	}
 	remedy := "repeat that command"
 	if n.GiveUp != "" {
 		remedy += fmt.Sprintf(", or go back with %q", n.GiveUp)
 	}
-	text := fmt.Sprintf("%s is down, because %q has stopped it and has not finished (%s)", n.Name, n.Finish, remedy)
+	text := fmt.Sprintf("%s %s has not finished (%s)", n.Name, cause, remedy)
 	return []cluster.Trouble{{Kind: Kind, Subject: n.Name, Critical: true, Text: text}}
 }
 
