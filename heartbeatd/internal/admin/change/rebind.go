@@ -174,7 +174,7 @@ func (c *Change) restartIfBound(ctx context.Context, n *node, r rebind) error {
 		return err
 	}
 	if err := c.s.On(n.name).StartGroup(ctx, r.resource, true); err != nil {
-		return fmt.Errorf("group %s does not start with its new address: %w", r.group.Label(), err)
+		return fmt.Errorf("group %s does not start with its new address (the reason is in the log of heartbeat on %s): %w", r.group.Label(), n.name, err)
 	}
 	return nil
 }

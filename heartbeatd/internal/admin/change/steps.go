@@ -290,7 +290,21 @@ func (c *Change) fail(ctx context.Context, cause error) error {
 	if err := c.restore(ctx); err != nil {
 		return run.HalfDone(fmt.Errorf("%w\nThe previous state is not fully restored: %w\nSee \"hb status\". When the cause is fixed, repeat the command", cause, err))
 	}
-	return fmt.Errorf("%w\nThe previous files are in effect again. The rejected ones are in %s%s", cause, c.rejected(), c.unrestored())
+	return fmt.Errorf("%w%s\nThe previous files are in effect again. The rejected ones are in %s%s", cause, c.moves(ctx), c.rejected(), c.unrestored())
+}
+
+// moves has a line for each group that has failed over during the change. A rollback does not stop it again to move it back.
+func (c *Change) moves(ctx context.Context) (lines string) {
+	n := c.nodes[0]
+	now, _ := c.s.View(ctx, n.name)
+	for _, was := range cmp.Or(n.view, &cluster.View{}).Groups {
+		for _, g := range now.Groups {
+			if g.Label() == was.Label() && g.State == "running" && was.State == "running" && g.Owner != was.Owner {
+				lines += fmt.Sprintf("\nGroup %s has failed over to %s; \"hb move %[1]s %[3]s\" moves it back.", g.Label(), g.Owner, was.Owner)
+			}
+		}
+	}
+	return lines
 }
 
 // rejected names the directories of the record that have the local node's rejected files.

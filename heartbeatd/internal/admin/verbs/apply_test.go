@@ -156,10 +156,10 @@ func TestApplyRollsEverythingBack(t *testing.T) {
 		editEverything(w)
 		rewrite(w, "a", webConf, "listen", "typo listen")
 		_, err := hbWith(w, "a", hosttest.Fault{}, "apply -y")
-		if err == nil || !strings.Contains(err.Error(), "The previous files are in effect again") {
+		if err == nil || !strings.Contains(err.Error(), "\"hb move web a\" moves it back.\nThe previous files are in effect again") {
 			t.Fatal(err)
 		}
-		hb(t, w, "a", "move web a -y") // It has failed over.
+		hb(t, w, "a", "move web a -y")
 		wantState(t, w.State(), before)
 		dir := err.Error()[strings.LastIndexByte(err.Error(), ' ')+1:]
 		wantText(t, w, "a", dir+webConf, "typo", true)

@@ -206,7 +206,11 @@ func (c *call) removeGroup(ctx context.Context, adding *addition, old *removal) 
 		return err
 	}
 	change.Show(c.Session, files, next)
-	stopped, err := withStopped(files, c.Env(), conf, i, true)
+	shared, err := c.withoutLocalName(ctx, conf, i)
+	if err != nil {
+		return err
+	}
+	stopped, err := withStopped(files, c.Env(), shared, i, true)
 	if err != nil {
 		return err
 	}

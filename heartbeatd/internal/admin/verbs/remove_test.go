@@ -1,15 +1,18 @@
 package verbs
 
 import (
+	"context"
 	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/internal/admin/host"
 	"example.org/classicha.git/heartbeatd/internal/admin/hosttest"
+	"example.org/classicha.git/heartbeatd/internal/admin/storage"
 	"example.org/classicha.git/heartbeatd/internal/status/stopnote"
 )
 
@@ -261,4 +264,33 @@ func TestRemoveDoesNotContinueAfterATakeover(t *testing.T) {
 			})
 		})
 	}
+}
+
+// scriptHost has one script, whose service lives for a time after each start.
+type scriptHost struct {
+	host.Host
+	lifetime time.Duration
+	until    time.Time
+}
+
+func (h *scriptHost) RunResource(context.Context, storage.Target, string) error {
+	h.until = time.Now().Add(h.lifetime)
+	return nil
+}
+
+func (h *scriptHost) Services(context.Context, []storage.Target) ([]storage.ServiceFacts, error) {
+	if time.Now().Before(h.until) {
+		return []storage.ServiceFacts{{Running: []string{"script"}}}, nil
+	}
+	return []storage.ServiceFacts{{}}, nil
+}
+
+func TestRemoveStartsAScriptThatItsUnitHasLeftStopped(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		for lifetime, want := range map[time.Duration]bool{time.Hour: true, time.Second: false} {
+			if runs, err := ensureScriptRuns(t.Context(), &scriptHost{lifetime: lifetime}, storage.Target{}); runs != want || err != nil {
+				t.Errorf("a service that lives for %v: got %t and %v, want %t", lifetime, runs, err, want)
+			}
+		}
+	})
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"example.org/classicha.git/heartbeatd/internal/admin/change"
 	"example.org/classicha.git/heartbeatd/internal/admin/host"
@@ -13,6 +14,7 @@ import (
 	"example.org/classicha.git/heartbeatd/internal/admin/run"
 	"example.org/classicha.git/heartbeatd/internal/admin/storage"
 	"example.org/classicha.git/heartbeatd/internal/catalog"
+	"example.org/classicha.git/internal/pace"
 	"example.org/classicha.git/internal/redact"
 )
 
@@ -128,15 +130,30 @@ func (c *call) startAlone(ctx context.Context, h host.Host, g *storage.Standalon
 		if !p.HasStatus {
 			continue
 		}
-		found, err := h.Services(ctx, []storage.Target{site.Locate(p.Word)})
-		if err != nil {
+		if runs, err := ensureScriptRuns(ctx, h, site.Locate(p.Word)); err != nil {
 			return err
-		}
-		if len(found[0].Running) == 0 {
-			return fmt.Errorf("the script of %s reports that it is stopped; see journalctl -u 'standalone-*', and restart that unit", redact.Word(p.Word))
+		} else if !runs {
+			return fmt.Errorf("the script of %s reports that it is stopped; see journalctl -u 'standalone-*'", redact.Word(p.Word))
 		}
 	}
 	return nil
+}
+
+// ensureScriptRuns starts a script that its unit has left stopped. That unit stays active when the service dies, so
+// systemd does not start it when the verb is repeated.
+func ensureScriptRuns(ctx context.Context, h host.Host, script storage.Target) (bool, error) {
+	runs := func() (bool, error) {
+		found, err := h.Services(ctx, []storage.Target{script})
+		return err == nil && len(found[0].Running) > 0, err
+	}
+	if ok, err := runs(); ok || err != nil {
+		return ok, err
+	}
+	if err := h.RunResource(ctx, script, "start"); err != nil {
+		return false, err
+	}
+	pace.Sleep(ctx, 2*time.Second) // A service that cannot work often ends at once.
+	return runs()
 }
 
 // prepareSite lets the resource scripts add the addresses, because they choose the interface and announce the address.
