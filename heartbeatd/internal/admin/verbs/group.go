@@ -155,7 +155,7 @@ func (c *call) setStopped(ctx context.Context, stopped bool) error {
 	steps := edited.Steps()
 	switch {
 	case down != nil:
-	case len(steps) == 0 && (stopped && g.State == "stopped" || !stopped && isHealthy(g)):
+	case len(steps) == 0 && (stopped && g.State == "stopped" || !stopped && isHealthy(g) && !c.IsRepetition(ctx)):
 		c.Printf("Group %s is already %s.", g.Label(), g.State)
 	case stopped:
 		steps = append(steps, c.awaitGroup(v.Node, g, "is stopped", func(g cluster.GroupView) bool { return g.Disabled && g.State == "stopped" }))

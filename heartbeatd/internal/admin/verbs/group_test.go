@@ -2,8 +2,10 @@ package verbs
 
 import (
 	"slices"
+	"strings"
 	"testing"
 
+	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/internal/admin/host"
 	"example.org/classicha.git/heartbeatd/internal/admin/hosttest"
 )
@@ -19,6 +21,23 @@ func TestStart(t *testing.T) {
 		takeEffect(t, w)
 		return w
 	}}.explore(t)
+}
+
+// hb start restarts a failing group and then clears its failures. If it is killed between the two, the group is healthy.
+func TestARepeatedStartClearsTheFailures(t *testing.T) {
+	inBubble(t, pair, func(t *testing.T, w *hosttest.World) {
+		on := w.Nodes[w.RunsOn("web.service")]
+		on.Units["web.service"].Broken = true
+		_, _ = hbWith(w, "a", hosttest.Fault{}, "restart web -y")
+		on.Units["web.service"].Broken = false
+		if out := hb(t, w, "a", "start web -y"); !strings.Contains(out, "already running") {
+			t.Fatalf("a first hb start must leave the failures of a healthy group:\n%s", out)
+		}
+		w.Nodes["a"].Files[config.StateDir+"/changes/progress/running"] = `{"version":1,"serial":99,"value":{"Title":"hb start web","Node":"a"}}`
+		if out := hb(t, w, "a", "start web -y"); !slices.Contains(w.Trace, "a.ClearFailures") {
+			t.Errorf("the failure is left:\n%s", out)
+		}
+	})
 }
 
 // A group that fails is tried again and again, so its failures look new after any change.
