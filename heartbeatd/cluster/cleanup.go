@@ -3,9 +3,8 @@ package cluster
 import (
 	"slices"
 
-	"example.org/classicha.git/heartbeatd/config"
-
 	"example.org/classicha.git/heartbeatd/cluster/internal/model"
+	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/message"
 )
 

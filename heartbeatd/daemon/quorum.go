@@ -9,15 +9,14 @@ import (
 	"os"
 	"time"
 
+	"golang.org/x/sys/unix"
+
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/daemon/state"
 	"example.org/classicha.git/heartbeatd/internal/resolve"
 	"example.org/classicha.git/heartbeatd/quorum"
 	"example.org/classicha.git/heartbeatd/witness"
-
-	"golang.org/x/sys/unix"
-
 	"example.org/classicha.git/internal/hlog"
 	"example.org/classicha.git/internal/writer"
 )

@@ -5,10 +5,9 @@ import (
 	"slices"
 	"time"
 
+	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/fence"
 	"example.org/classicha.git/heartbeatd/internal/admin/design"
-
-	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/quorum"
 )
 

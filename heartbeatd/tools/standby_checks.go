@@ -8,11 +8,10 @@ import (
 	"slices"
 	"strings"
 
-	"example.org/classicha.git/heartbeatd/internal/status/overview"
-
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/internal/announce"
+	"example.org/classicha.git/heartbeatd/internal/status/overview"
 )
 
 // switchover is a request of hb_standby or hb_takeover.

@@ -3,9 +3,8 @@ package tools
 import (
 	"testing"
 
-	"example.org/classicha.git/heartbeatd/internal/status/overview"
-
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/internal/status/overview"
 )
 
 // After a package upgrade, the daemon that runs may know only names, keys and NODE/KEY.

@@ -10,12 +10,11 @@ import (
 	"sync"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/internal/samefiles"
-
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/internal/admin/host"
 	"example.org/classicha.git/heartbeatd/internal/admin/run"
 	"example.org/classicha.git/heartbeatd/internal/manifest"
+	"example.org/classicha.git/heartbeatd/internal/samefiles"
 )
 
 // This file tells which node has changed a file of the services, and what the file was before. The time of a file does not

@@ -8,14 +8,13 @@ import (
 	"reflect"
 	"slices"
 
-	"example.org/classicha.git/heartbeatd/internal/manifest"
-	"example.org/classicha.git/heartbeatd/internal/samefiles"
-
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/internal/admin/files"
 	"example.org/classicha.git/heartbeatd/internal/admin/host"
 	"example.org/classicha.git/heartbeatd/internal/admin/run"
 	"example.org/classicha.git/heartbeatd/internal/admin/storage"
+	"example.org/classicha.git/heartbeatd/internal/manifest"
+	"example.org/classicha.git/heartbeatd/internal/samefiles"
 )
 
 // This file writes files without bringing them into effect: for a node that is being set up, and for ha_propagate. It uses

@@ -12,11 +12,10 @@ import (
 	"strings"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/internal/samefiles"
-
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/internal/admin/files"
 	"example.org/classicha.git/heartbeatd/internal/manifest"
+	"example.org/classicha.git/heartbeatd/internal/samefiles"
 	"example.org/classicha.git/heartbeatd/remote"
 )
 

@@ -6,11 +6,10 @@ import (
 	"strings"
 	"time"
 
-	"example.org/classicha.git/heartbeatd/internal/drbd"
-
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/daemon/ctl"
 	"example.org/classicha.git/heartbeatd/internal/backup/job"
+	"example.org/classicha.git/heartbeatd/internal/drbd"
 	"example.org/classicha.git/heartbeatd/internal/status/overview"
 	cause "example.org/classicha.git/heartbeatd/internal/status/overview/local"
 )

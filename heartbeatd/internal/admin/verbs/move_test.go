@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
-
 	"example.org/classicha.git/heartbeatd/internal/admin/host"
 	"example.org/classicha.git/heartbeatd/internal/admin/hosttest"
 	"example.org/classicha.git/heartbeatd/internal/admin/run"
