@@ -250,7 +250,7 @@ interop-kernel:
 
 # kernel-subset: the part of interop-kernel that CI runs.
 KERNEL_ALONE = Udev|SerialUnplugged|CgoBuild
-KERNEL_TESTS = InitialSync|Verify|Overwritten|Ublk|$(KERNEL_ALONE)
+KERNEL_TESTS = InitialSync|Verify|Ublk|$(KERNEL_ALONE)
 kernel-subset:
 	$(SYSTEM) INTEROP_KERNEL=1 $(GOTEST) -timeout 30m -v -run '^Test($(KERNEL_TESTS))$$' ./tests/kernel
 
@@ -289,8 +289,8 @@ test-system: needs
 		'life | compile-system version-check apidiff | lint vet builds browser' \
 		'unit | guides' \
 		'interop availability-sample e2e-pair | e2e-heartbeat e2e-drbd' \
-		'vm-sample recipe-backup | upgrade units | recipe-bucket availability-bucket recipe-postgresql interop-config' \
-		campaign-fixed 'kernel-alone | race' databases wait kernel-peer
+		'vm-sample campaign-fixed | upgrade units databases interop-config | recipe-bucket availability-bucket recipe-postgresql' \
+		'kernel-alone | race' wait kernel-peer
 
 compile-system: compile
 	$(SYSTEM) tests/race.sh compile

@@ -47,9 +47,6 @@ func IsTrigger(resource string) bool {
 	return slices.Contains([]string{".socket", ".timer", ".path"}, path.Ext(unit))
 }
 
-// LayoutScript returns a script that prints the Layout of a resource as JSON.
-func LayoutScript(resource string) string { return helperScript("layout", resource) }
-
 // PrepareScript returns the script for Layout.Prepare.
 func PrepareScript(resource string) string { return helperScript("prepare", resource) }
 
