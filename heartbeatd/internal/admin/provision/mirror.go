@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -130,7 +131,7 @@ func (c *Cluster) awaitConnection(ctx context.Context) error {
 // awaitSync waits until all disks are UpToDate. The resync after a power cut covers only the activity log.
 func (c *Cluster) awaitSync(ctx context.Context) error {
 	return c.Session.Await(ctx, 5*time.Minute, func() (string, error) {
-		for n := range c.Job.Nodes {
+		for n := range slices.Backward(c.Job.Nodes) { // The peer comes first, so that its loss ends the wait.
 			own, err := c.inspect(ctx, n)
 			if err != nil {
 				return "", err

@@ -72,3 +72,18 @@ func TestFailuresOfTheEarlyCheck(t *testing.T) {
 		}, parts...)
 	}
 }
+
+// TestALostPeerEndsTheWaitForTheMirror matters because the service is stopped during that wait.
+func TestALostPeerEndsTheWaitForTheMirror(t *testing.T) {
+	onPair(t, func(ctx context.Context, w *hosttest.World, c *Cluster) error {
+		if err := c.Session.Reach(ctx, "b", "b"); err != nil {
+			t.Fatal(err)
+		}
+		w.Nodes["b"].Off = true
+		err := c.awaitSync(ctx)
+		if err != nil && strings.Contains(err.Error(), "gave up") {
+			t.Errorf("the loss was not noticed: %v", err)
+		}
+		return err
+	}, "b")
+}
