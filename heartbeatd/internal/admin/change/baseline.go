@@ -58,12 +58,13 @@ func (b baseline) unchanged() func(name string, e *manifest.Entry) bool {
 	}
 }
 
-func (c *Change) recall(ctx context.Context) error {
-	text, err := c.s.Here.ReadText(ctx, baselineFile)
-	if json.Unmarshal([]byte(text), &c.saving.baseline) != nil {
-		c.saving.baseline = baseline{}
+// baselineOn returns the zero value for a node that has none.
+func (c *Change) baselineOn(ctx context.Context, node string) (b baseline, err error) {
+	text, err := c.s.On(node).ReadText(ctx, baselineFile)
+	if json.Unmarshal([]byte(text), &b) != nil {
+		return baseline{}, err
 	}
-	return err
+	return b, err
 }
 
 // Remember records that all nodes of the session have the local files of the services. scan may be nil. If that fails, the
@@ -126,7 +127,13 @@ func (c *Change) editedHere() (paths []string) {
 }
 
 // planCommonEdits takes the edits into the change that all nodes already have. Only the baseline has their previous version.
+//
+// The services may already use such an edit. A change of the cluster's files therefore leaves it out, unless it replaces a
+// virtual IP, which the edit may name.
 func (c *Change) planCommonEdits(ctx context.Context) error {
+	if old, next := c.old[c.s.Local], c.next[c.s.Local]; len(changedNames(old, next)) > 0 && len(c.rebinds(old, next)) == 0 {
+		return nil
+	}
 	last := c.history.undoable()
 	paths := slices.DeleteFunc(c.editedHere(), func(name string) bool {
 		differs := slices.ContainsFunc(c.nodes, func(n *node) bool { return slices.Contains(c.Saved[n.name], name) })
@@ -135,6 +142,10 @@ func (c *Change) planCommonEdits(ctx context.Context) error {
 	})
 	if len(paths) == 0 {
 		return nil
+	}
+	paths, err := c.confirmedByPeers(ctx, paths)
+	if err != nil {
+		return err
 	}
 	texts, err := c.s.Here.ReadFiles(ctx, baselineArchive)
 	contents, _ := unpack(texts[baselineArchive])
@@ -159,6 +170,26 @@ func (c *Change) planCommonEdits(ctx context.Context) error {
 		c.effects = append(c.effects, name+" has changed since hb last saved it. If the change fails, the saved version is restored.")
 	}
 	return err
+}
+
+// confirmedByPeers returns the paths of which no peer has another version in its baseline. The local baseline is outdated
+// if this node was away at the end of a change.
+func (c *Change) confirmedByPeers(ctx context.Context, paths []string) ([]string, error) {
+	for _, n := range c.nodes[1:] {
+		theirs, err := c.baselineOn(ctx, n.name)
+		if err != nil {
+			return nil, err
+		}
+		known, applied := theirs.knows(), theirs.unchanged()
+		paths = slices.DeleteFunc(paths, func(name string) bool {
+			disputed := known(name) && theirs.Digests[name] != c.saving.baseline.Digests[name]
+			if disputed && !applied(name, c.scan.Find(name)) {
+				c.saving.unknown = append(c.saving.unknown, name)
+			}
+			return disputed
+		})
+	}
+	return paths, nil
 }
 
 // changedOnPeer returns a refusal if the copy would take back what was done on a peer. If the baseline does not decide that,

@@ -169,7 +169,11 @@ func newChange(s *run.Session, v *survey, m merged, o Options) *Change {
 // resume finishes the last change.
 func resume(ctx context.Context, s *run.Session, v *survey) error {
 	c := &Change{s: s, survey: v, record: v.history.last()}
-	s.Printf("%q was interrupted, and is finished first. It began on %s at %s.", c.Title, c.Options.Source, c.Time.Local().Format(time.DateTime))
+	outcome := "finished first"
+	if c.Phase == restoring {
+		outcome = "taken back"
+	}
+	s.Printf("%q was interrupted, and is %s. It began on %s at %s.", c.Title, outcome, c.Options.Source, c.Time.Local().Format(time.DateTime))
 	c.nodes = slices.DeleteFunc(c.nodes, func(n *node) bool { return c.next[n.name] == nil })
 	if c.next[s.Local] == nil {
 		return fmt.Errorf("%s did not take part in that change; run the command on %s", s.Local, c.Options.Source)

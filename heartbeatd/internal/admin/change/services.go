@@ -58,7 +58,7 @@ func (c *Change) planServices(ctx context.Context) (err error) {
 		before, err = c.s.Here.ScanServices(ctx, old)
 	}
 	if err == nil {
-		err = c.recall(ctx)
+		c.saving.baseline, err = c.baselineOn(ctx, c.s.Local)
 	}
 	if err != nil {
 		return err

@@ -35,7 +35,8 @@ They are copied from the node on which you run the verb, which refuses if a peer
 PostgreSQL on Debian, MariaDB, nginx, Apache, HAProxy, Dovecot and Samba test them first, on the node where they run.
 
 A rollback and "hb undo" take the previous version of such a file from the peer. If all nodes have the edit, or there is only one node,
-they use the copy that hb made after its last change. That excludes packaged programs and units, an edit that is older than a day, and files of more than 8 MiB in total.`,
+they use the copy that hb made after its last change. That excludes packaged programs and units, an edit that is older than a day, and files of more than 8 MiB in total.
+A change of the cluster's own files does not include such an edit, unless it replaces a virtual IP.`,
 	Options: getopt.Table{
 		{Name: "overwrite", Help: "if a file was changed on several nodes, use the\nversion of the node on which you run the verb"},
 		{Name: "force", Help: "keep the files even if they cause a new warning,\nand do not test the files of the services"},

@@ -2,6 +2,7 @@ package verbs
 
 import (
 	"context"
+	"maps"
 	"net/netip"
 	"slices"
 	"strings"
@@ -281,6 +282,45 @@ func TestAnEditThatAllNodesHaveIsTakenBack(t *testing.T) {
 			wantText(t, w, nodes, webConf, "typo", false)
 			wantText(t, w, nodes, "/etc/web/access", "contractor", true)
 			wantText(t, w, "a", err.Error()[strings.LastIndexByte(err.Error(), ' ')+1:]+webConf, "typo", true)
+		})
+	}
+}
+
+func TestUndoKeepsAServicesFileThatIsInUse(t *testing.T) {
+	const access, first = "/etc/web/access", "allow all\n"
+	missOneChange := func(t *testing.T, w *hosttest.World) {
+		a := w.Nodes["a"]
+		stale := maps.Clone(a.Files)
+		rewrite(w, "b", access, "", first)
+		hb(t, w, "b", "apply -y")
+		for _, name := range []string{"/services.json", "/services.tar"} { // a has lost power before it could save these.
+			a.Files[host.HistoryDir+name] = stale[host.HistoryDir+name]
+		}
+	}
+	for name, prepare := range map[string]func(*testing.T, *hosttest.World){
+		"the peer has applied it": missOneChange,
+		"it was edited again": func(t *testing.T, w *hosttest.World) {
+			missOneChange(t, w)
+			rewrite(w, "ab", access, "", "allow more\n")
+		},
+		"another tool has written it, and the change is about something else": func(t *testing.T, w *hosttest.World) {
+			rewrite(w, "ab", access, "", first)
+			rewrite(w, "a", haextCF, "", "arp_repeat 30s\n")
+			hb(t, w, "a", "apply -y")
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inBubble(t, servicePair, func(t *testing.T, w *hosttest.World) {
+				prepare(t, w)
+				out, _ := hbWith(w, "a", hosttest.Fault{}, "apply -n")
+				if strings.Contains(out, "the saved version is restored") {
+					t.Errorf("a rollback would bring back an outdated file:\n%s", out)
+				}
+				if name != "the peer has applied it" { // There, hb undo rightly takes back the peer's change.
+					_, _ = hbWith(w, "a", hosttest.Fault{}, "undo -y")
+				}
+				wantText(t, w, "ab", access, first, true)
+			})
 		})
 	}
 }

@@ -206,6 +206,11 @@ func (i *initializing) run(ctx context.Context) error {
 	case i.apply && !i.Yes && !i.Interactive() && !i.Preview:
 		return usageError("there is no terminal to ask for confirmation; add -y")
 	}
+	if i.apply { // A step of a run that was killed may still be writing the files.
+		if err := i.AwaitScripts(ctx, i.Local); err != nil {
+			return err
+		}
+	}
 	old, err := i.loadRecord(ctx)
 	i.loadReplies(ctx)
 	switch {
