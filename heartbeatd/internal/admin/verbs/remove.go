@@ -39,6 +39,7 @@ If the peer is lost for good, add --without. That peer must then never be starte
 If the verb is killed or a node loses power, the unit hb-resume.service finishes the removal when the nodes are back.
 It tries for about an hour after each boot. Until then the status is CRITICAL, and an alert goes out. With --all, no heartbeat may be left,
 so the unit runs on every node, and sends the alert itself when an attempt has failed.
+If the peer is lost after the group has left the files, repeat the verb on the node that keeps the group.
 If a step fails before the disks leave the mirror, the cluster runs the groups again.
 
 For a service whose "hb add" is not finished, the verb goes back to the original data.`,
@@ -136,10 +137,19 @@ func (c *call) remove(ctx context.Context) error {
 	case c.has("all"):
 		return c.removeAll(ctx, &old)
 	}
-	if err := c.requireEveryNode(); err != nil {
+	if err := c.requireNodesFor(&old); err != nil {
 		return err
 	}
 	return c.conclude(ctx, c.removeGroup(ctx, &adding, &old))
+}
+
+// requireNodesFor lets the keeper finish a removal without its peer. From that stage on, all nodes keep the group stopped.
+func (c *call) requireNodesFor(r *removal) error {
+	if !r.committed() || c.Unreachable(r.Keeper) != nil {
+		return c.requireEveryNode()
+	}
+	c.LeaveOutFenced()
+	return c.RequireAll()
 }
 
 // endResume is the end of --resume if nothing is to be removed.
@@ -175,6 +185,9 @@ func (c *call) removeGroup(ctx context.Context, adding *addition, old *removal) 
 		return nil
 	default:
 		return unknown
+	}
+	if err := c.requireEveryNode(); err != nil {
+		return fmt.Errorf(`%w; "hb start %s" runs the group in the cluster again`, err, quoted(c.Args[0]))
 	}
 	v, g, err := c.group(ctx)
 	mirrors, drbdErr := files.DRBD(c.Env(), c.Local)

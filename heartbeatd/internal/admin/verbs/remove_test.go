@@ -63,6 +63,34 @@ func TestRemoveAll(t *testing.T) {
 	scenario{world: pair, node: "b", line: "remove --all -y", check: runAlone("b", "db", "web")}.explore(t)
 }
 
+// The verb runs on the standby, which dies at each of its requests.
+func TestTheKeeperRunsTheServiceAfterThePeerIsLostInRemove(t *testing.T) {
+	scenario{world: pair, node: "b", line: "remove web -y"}.disturb(t, powerCuts, func(t *testing.T, w *hosttest.World, _ bool) {
+		b := w.Nodes["b"]
+		b.StopDaemon()
+		b.Off, b.Fenced = true, true
+		w.Settle()
+		out, err := hbWith(w, "a", hosttest.Fault{}, "remove web -y")
+		if err != nil && w.RunsOn("web.service") == "" {
+			hb(t, w, "a", "start web -y")
+		}
+		if w.RunsOn("web.service") != "a" {
+			t.Fatalf("web does not run on a: %v\n%s", err, out)
+		}
+		b.Off, b.Fenced = false, false
+		w.PowerCycle("b")
+		if err != nil {
+			hb(t, w, "a", "apply -y --overwrite") // b may have missed hb start.
+		}
+		if resume := b.Files[hosttest.ResumeFile]; resume != "" {
+			hb(t, w, "b", resume)
+		}
+		if w.RunsOn("web.service") == "" {
+			t.Fatal("web is down after the peer has returned")
+		}
+	})
+}
+
 // idleMachine runs neither a verb nor a service.
 type idleMachine struct{}
 

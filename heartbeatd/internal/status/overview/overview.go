@@ -10,6 +10,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/internal/status/health"
+	"example.org/classicha.git/heartbeatd/internal/status/stopnote"
 	"example.org/classicha.git/internal/wording"
 )
 
@@ -87,6 +88,9 @@ func FromPeer(v cluster.View, cause Problem) Status {
 
 // headline names the groups that are in the most alarming state.
 func (s Status) headline() string {
+	if i := slices.IndexFunc(s.Problems, func(p Problem) bool { return p.Kind == stopnote.Kind }); i >= 0 { // No group's state shows this.
+		return s.Problems[i].Subject + " is unavailable after an interrupted command"
+	}
 	for _, state := range states {
 		var names []string
 		for _, g := range s.Groups {

@@ -183,3 +183,10 @@ func TestAPulledCableExplainsItsDeadLink(t *testing.T) {
 		t.Errorf("got %+v", s.Problems)
 	}
 }
+
+func TestHeadlineNamesAServiceThatAVerbHasLeftStopped(t *testing.T) {
+	v := cluster.View{Node: "a", Status: "active", Troubles: []cluster.Trouble{{Kind: "service_left_stopped", Subject: "notes", Critical: true, Text: "notes is down"}}}
+	if got, want := Of(v).Headline, "notes is unavailable after an interrupted command"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
