@@ -19,6 +19,7 @@ for _ in {1..80}; do
 	code=$?
 	if [ -n "$busy" ]; then # hb-resume.service has the lock.
 		sleep 3
+		[[ $2 != undo || $(flock -s /run/hb/lock true; hb status) == *interrupted* ]] || exit 0 # It has finished the verb.
 		continue
 	fi
 	[ $code = 137 ] || exit $code

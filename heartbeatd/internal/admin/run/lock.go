@@ -59,5 +59,9 @@ func (s *Session) AwaitScripts(ctx context.Context, node string) error {
 }
 
 func busy(node, holder string) error {
-	return fmt.Errorf("another hb command is running on %s (%s); nothing was changed, so repeat your command when it has ended", node, strings.TrimSpace(holder))
+	advice := "repeat your command when it has ended"
+	if strings.HasPrefix(holder, `"`+host.ResumeUnit) { // A second hb undo would go back further.
+		advice = `let it finish the interrupted command, and then see "hb status"`
+	}
+	return fmt.Errorf("another hb command is running on %s (%s); nothing was changed, so %s", node, strings.TrimSpace(holder), advice)
 }
