@@ -111,7 +111,7 @@ func firstNamed(text string, addresses []netip.Addr) netip.Addr {
 }
 
 // withRebinds puts the restarts between the reloads and the last step. In that time no client reaches the service, and no
-// monitor notices it. So if the verb ends there, the daemons must report it, and hb-resume.service finishes the change.
+// monitor notices it. So if the verb ends there, the daemons must report it, and hb-resume.service on any node finishes the change.
 func (c *Change) withRebinds(steps []run.Step, last run.Step, from, to map[string]files.Set) []run.Step {
 	if !c.Rebinds {
 		return append(steps, last)
@@ -120,7 +120,7 @@ func (c *Change) withRebinds(steps []run.Step, last run.Step, from, to map[strin
 	if len(list) > 0 && len(steps) > 0 {
 		note := stopnote.Note{Name: list[0].group.Label(), Lost: list[0].lost[0].String(), Finish: "hb apply", GiveUp: "hb undo"}
 		steps[0] = steps[0].After(func(ctx context.Context) error {
-			if err := c.s.Here.ArmResume(ctx, []string{"apply", "--resume", "-y"}); err != nil {
+			if err := c.onAll(func(h host.Host) error { return h.ArmResume(ctx, []string{"apply", "--resume", "-y"}) }); err != nil {
 				return err
 			}
 			return c.s.NoteStop(ctx, note)

@@ -37,6 +37,7 @@ func (s *Session) Lock(ctx context.Context) error {
 			return err
 		}
 	}
+	s.shareStopNote(ctx)
 	return nil
 }
 

@@ -18,23 +18,28 @@ type progress struct {
 
 func progressFile(name string) string { return config.StateDir + "/changes/progress/" + name }
 
-func (s *Session) readProgress(ctx context.Context, name string) (newest progress, err error) {
-	for _, node := range s.Reached() {
+// readProgress also reports whether a node is behind the newest record.
+func (s *Session) readProgress(ctx context.Context, name string) (newest progress, behind bool, err error) {
+	for i, node := range s.Reached() {
 		text, err := s.On(node).ReadText(ctx, progressFile(name))
 		if err != nil {
-			return newest, err
+			return newest, false, err
 		}
 		var p progress
-		if json.Unmarshal([]byte(text), &p) == nil && p.Serial > newest.Serial {
+		if json.Unmarshal([]byte(text), &p) != nil {
+			p = progress{}
+		}
+		behind = behind || i > 0 && p.Serial != newest.Serial
+		if p.Serial > newest.Serial {
 			newest = p
 		}
 	}
-	return newest, nil
+	return newest, behind, nil
 }
 
 // Recall reads what an interrupted run has passed to Remember, on whichever node it ran. name is a fixed word.
 func (s *Session) Recall(ctx context.Context, name string, value any) (found bool, err error) {
-	p, err := s.readProgress(ctx, name)
+	p, _, err := s.readProgress(ctx, name)
 	if err != nil || p.Value == nil {
 		return false, err
 	}
@@ -43,7 +48,7 @@ func (s *Session) Recall(ctx context.Context, name string, value any) (found boo
 
 // Remember stores a value as JSON on all nodes. nil forgets it.
 func (s *Session) Remember(ctx context.Context, name string, value any) error {
-	p, err := s.readProgress(ctx, name)
+	p, _, err := s.readProgress(ctx, name)
 	if err != nil || value == nil && p.Serial == 0 {
 		return err
 	}
@@ -53,6 +58,10 @@ func (s *Session) Remember(ctx context.Context, name string, value any) error {
 			return err
 		}
 	}
+	return s.writeProgress(ctx, name, p)
+}
+
+func (s *Session) writeProgress(ctx context.Context, name string, p progress) error {
 	text, err := json.Marshal(p)
 	for _, node := range s.Reached() {
 		err = cmp.Or(err, s.On(node).WritePrivate(ctx, progressFile(name), string(text)))

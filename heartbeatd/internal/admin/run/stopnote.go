@@ -17,3 +17,13 @@ func (s *Session) NoteStop(ctx context.Context, n stopnote.Note) error {
 
 // ForgetStop follows the start of that service, by the cluster or without it.
 func (s *Session) ForgetStop(ctx context.Context) error { return s.Remember(ctx, stopnote.Record, nil) }
+
+// shareStopNote updates a node that was away when the note was removed. Its daemon reads only the local copy.
+func (s *Session) shareStopNote(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, noteLimit)
+	defer cancel()
+	newest, behind, err := s.readProgress(ctx, stopnote.Record)
+	if err == nil && behind {
+		_ = s.writeProgress(ctx, stopnote.Record, newest)
+	}
+}

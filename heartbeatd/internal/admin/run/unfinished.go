@@ -45,6 +45,7 @@ func localNote(ctx context.Context, here host.Local) (n note) {
 type Interruption struct {
 	Text          string // It is empty if there is no such verb.
 	Node, Command string // Command repeats the verb. It may be unknown.
+	Unreachable   bool   // ssh cannot reach Node.
 }
 
 // Interrupted returns the interrupted verb. Only root can find one.
@@ -65,7 +66,7 @@ func Interrupted(ctx context.Context, network host.Network, dir string) (i Inter
 	if current, err := s.Recall(ctx, noteName, &n); err == nil && !current { // This node was away when the verb ended.
 		return i
 	}
-	i = Interruption{n.String(), n.Node, n.Command}
+	i = Interruption{n.String(), n.Node, n.Command, unknown != nil}
 	if unknown != nil {
 		i.Text = fmt.Sprintf("%q has not finished; it may still be running on %s, which ssh cannot reach", n.Title, n.Node)
 	}

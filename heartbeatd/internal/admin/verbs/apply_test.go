@@ -132,6 +132,36 @@ func TestAnInterruptedChangeOfAVirtualIPIsReportedAndFinished(t *testing.T) {
 	})
 }
 
+func TestTheSurvivorFinishesAChangeOfAVirtualIP(t *testing.T) {
+	inBubble(t, servicePair, func(t *testing.T, w *hosttest.World) {
+		editWeb(w)
+		hb(t, w, "a", "move web b -y")
+		hb(t, w, "a", "apply -y")
+		restart := slices.Index(w.Trace, "b.StartGroup")
+		w = servicePair(t)
+		editWeb(w)
+		hb(t, w, "a", "move web b -y")
+		_, _ = hbWith(w, "a", hosttest.Fault{Request: restart - 1, Kind: hosttest.Killed}, "apply -y")
+		a, b := w.Nodes["a"], w.Nodes["b"]
+		a.StopDaemon()
+		a.Off, a.Fenced = true, true
+		w.Settle()
+		if b.Files[hosttest.ResumeFile] == "" {
+			t.Fatal("only the dead node would finish the change")
+		}
+		hb(t, w, "b", b.Files[hosttest.ResumeFile])
+		if at := b.ListensOn("web.service"); at.String() != "192.0.2.21" {
+			t.Errorf("web listens on %s", at)
+		}
+		a.Off, a.Fenced = false, false
+		w.PowerCycle("a")
+		hb(t, w, "a", a.Files[hosttest.ResumeFile])
+		if note := stopNoteOn(a); note != nil {
+			t.Errorf("the node that has returned still reports %+v", note)
+		}
+	})
+}
+
 func TestApplyAndUndoReachBothDaemons(t *testing.T) {
 	inBubble(t, servicePair, func(t *testing.T, w *hosttest.World) {
 		before := w.State()

@@ -92,6 +92,9 @@ func withInterruption(s overview.Status, i run.Interruption) overview.Status {
 		s.Severity = health.Warning
 	}
 	next := overview.Step{Text: "To finish it, run on " + i.Node, Command: i.Command}
+	if i.Unreachable {
+		next.Text += ", or here if that node is down"
+	}
 	switch {
 	case i.Command == "":
 		next.Text = "Repeat that command with the same options"
