@@ -120,7 +120,7 @@ func (c *Change) withRebinds(steps []run.Step, last run.Step, from, to map[strin
 	if len(list) > 0 && len(steps) > 0 {
 		note := stopnote.Note{Name: list[0].group.Label(), Lost: list[0].lost[0].String(), Finish: "hb apply", GiveUp: "hb undo"}
 		steps[0] = steps[0].After(func(ctx context.Context) error {
-			if err := c.onAll(func(h host.Host) error { return h.ArmResume(ctx, []string{"apply", "--resume", "-y"}) }); err != nil {
+			if err := c.armResume(ctx); err != nil {
 				return err
 			}
 			return c.s.NoteStop(ctx, note)
@@ -146,6 +146,10 @@ func (c *Change) withRebinds(steps []run.Step, last run.Step, from, to map[strin
 		}
 		return c.onAll(func(h host.Host) error { return h.DisarmResume(ctx) })
 	}))
+}
+
+func (c *Change) armResume(ctx context.Context) error {
+	return c.onAll(func(h host.Host) error { return h.ArmResume(ctx, []string{"apply", "--resume", "-y"}) })
 }
 
 func (c *Change) restartIfBound(ctx context.Context, n *node, r rebind) error {

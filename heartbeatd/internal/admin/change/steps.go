@@ -121,6 +121,9 @@ func (c *Change) Steps() []run.Step {
 		}
 	}
 	steps = append(steps, c.transition(c.old, c.next)...)
+	if c.Rebinds { // Until the reload, a service whose file names the new virtual IP cannot start after a failover.
+		steps[0] = steps[0].After(c.armResume)
+	}
 	for i, step := range steps {
 		steps[i].Run = func(ctx context.Context) error {
 			if err := step.Run(ctx); err != nil {

@@ -132,6 +132,16 @@ func TestAnInterruptedChangeOfAVirtualIPIsReportedAndFinished(t *testing.T) {
 	})
 }
 
+func TestThePeerIsReadyToResumeBeforeItGetsANewAddress(t *testing.T) {
+	inBubble(t, servicePair, func(t *testing.T, w *hosttest.World) {
+		editWeb(w)
+		hb(t, w, "a", "apply -y")
+		if armed := slices.Index(w.Trace, "b.ArmResume"); armed < 0 || armed > slices.Index(w.Trace, "b.CopyConfig") {
+			t.Errorf("if a dies after the copy, web cannot start on b, and nothing finishes the change: %q", w.Trace)
+		}
+	})
+}
+
 func TestTheSurvivorFinishesAChangeOfAVirtualIP(t *testing.T) {
 	inBubble(t, servicePair, func(t *testing.T, w *hosttest.World) {
 		editWeb(w)
