@@ -15,6 +15,7 @@ import (
 	"example.org/classicha.git/heartbeatd/message"
 	"example.org/classicha.git/heartbeatd/outdate"
 	"example.org/classicha.git/internal/hlog"
+	"example.org/classicha.git/internal/testkit"
 
 	"go.uber.org/goleak"
 )
@@ -154,9 +155,8 @@ func TestHangingCommand(t *testing.T) {
 	if got := ask(t, filepath.Join(dir, "node1"), outdate.Request{Peer: "node2", Resource: "r0"}); got != 20 {
 		t.Errorf("%d, want 20", got)
 	}
-	if !l.logged("killed after 300ms") {
-		t.Errorf("log:\n%s", strings.Join(l.lines, "\n"))
-	}
+	// The answer has its own timer, and may come first.
+	testkit.Eventually(t, "the kill is logged", func() bool { return l.logged("killed after 300ms") })
 	pid, _ := os.ReadFile(filepath.Join(dir, "pid"))
 	for i := 0; ; i++ {
 		if _, err := os.Stat("/proc/" + strings.TrimSpace(string(pid))); err != nil {
