@@ -18,6 +18,7 @@ import (
 // The directives of haext.cf use GroupCalled, because every release in a cluster must read them alike.
 func FindGroup(groups []Group, word string) (int, error) {
 	home, key, _ := strings.Cut(word, "/")
+	qualified := slices.IndexFunc(groups, func(g Group) bool { return strings.EqualFold(g.Home, home) && g.Key == key })
 	has := func(is func(resource, word string) bool) func(int) bool {
 		return func(i int) bool {
 			return slices.ContainsFunc(groups[i].Resources, func(r Resource) bool { return is(r.Raw, word) })
@@ -26,7 +27,7 @@ func FindGroup(groups []Group, word string) (int, error) {
 	for _, meant := range []func(int) bool{
 		func(i int) bool { return groups[i].Name == word },
 		func(i int) bool { return groups[i].Key == word },
-		func(i int) bool { return strings.EqualFold(groups[i].Home, home) && groups[i].Key == key },
+		func(i int) bool { return i == qualified },
 		has(isResource),
 		has(hasArgument),
 	} {

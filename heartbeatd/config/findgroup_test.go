@@ -24,8 +24,9 @@ b Sleep two
 		1:  "IPaddr2::192.0.2.1/24 192.0.2.1 2001:db8::5 2001:DB8:0::5 2001:db8::5/64 shop Own::conf::shop",
 		2:  "a/Delay Own::postgresql",
 		3:  "b/Delay fd00::1:7",
+		4:  "one b/Sleep",
 		5:  "two",
-		-1: "eth0 24 post a 192.0.2.10/25 Delay MailTo root Own Sleep b/Sleep",
+		-1: "eth0 24 post a 192.0.2.10/25 Delay MailTo root Own Sleep",
 	} {
 		for _, word := range strings.Fields(words) {
 			got, err := c.FindGroup(word)
@@ -37,7 +38,7 @@ b Sleep two
 			}
 		}
 	}
-	for word, want := range map[string]string{"": "the groups are db, IPaddr2::192.0.2.1/24", "Delay": "write a/Delay or b/Delay", "b/Sleep": "write one or two"} {
+	for word, want := range map[string]string{"": "the groups are db, IPaddr2::192.0.2.1/24", "Delay": "write a/Delay or b/Delay", "Sleep": "write one or two"} {
 		if _, err := c.FindGroup(word); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: got %v, want %q", word, err, want)
 		}

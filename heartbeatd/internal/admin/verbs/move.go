@@ -119,7 +119,7 @@ func refuseTarget(v cluster.View, g cluster.GroupView, target string, force bool
 // ssh nor heartbeatd. force is asked with the newest status of the node that makes the request.
 func (c *call) switchover(v cluster.View, g cluster.GroupView, target string, force func(cluster.View, cluster.GroupView) bool) []run.Step {
 	node, switchover, moved := target, host.Switchover{Groups: g.Home + "/" + g.Key}, []string{g.Label()}
-	if _, shared := findGroup(v.Groups, switchover.Groups); shared != nil {
+	if i, err := findGroup(v.Groups, switchover.Groups); err != nil || !slices.Equal(v.Groups[i].Resources, g.Resources) { // It means the first of several.
 		switchover.Groups = cmp.Or(ownResource(v, g), switchover.Groups)
 	}
 	classic := slices.ContainsFunc(v.Nodes, func(n cluster.NodeView) bool { return n.Name == target && !n.Ours })
