@@ -289,8 +289,8 @@ test-system: needs
 		'life | compile-system version-check apidiff | lint vet builds browser' \
 		'unit | guides' \
 		'interop availability-sample e2e-pair | e2e-heartbeat e2e-drbd' \
-		'vm-sample campaign-fixed | upgrade units databases interop-config | recipe-bucket availability-bucket recipe-postgresql' \
-		'kernel-alone | race' wait kernel-peer
+		'vm-sample interop-config | upgrade units databases | recipe-bucket availability-bucket recipe-postgresql' \
+		campaign-fixed 'kernel-alone | race' wait kernel-peer
 
 compile-system: compile
 	$(SYSTEM) tests/race.sh compile
