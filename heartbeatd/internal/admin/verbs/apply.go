@@ -20,7 +20,7 @@ var applyVerb = verb{
 	Details: `Edit ha.cf, haresources, haext.cf or authkeys in /etc/ha.d, drbd.conf or a file that it includes, drbdd.cf, or a file of a service on one node,
 and then run this verb. It checks the files on all nodes, and shows the differences and their effect.
 It then copies the files, tests changed fence devices, restarts drbdd if it needs that, adjusts the mirrors, and reloads heartbeat, the standby first.
-It restarts a group whose service listens on a virtual IP that was replaced; if the verb is interrupted before that, the status is CRITICAL
+It restarts a group whose service listens on a virtual IP that was replaced; if the verb is interrupted between the reload and that restart, the status is CRITICAL
 until the unit hb-resume.service has finished the change. It also updates a node that has missed a change.
 
 Some lines may differ between the nodes: links, watchdog, metrics, logformat, group, announce, all settings of drbdd.cf,
