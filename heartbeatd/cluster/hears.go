@@ -183,7 +183,8 @@ func (e *quorumEvidence) hearVote(p *peer, m *message.Message) bool {
 
 // returns: a dead node has begun a new run, and had no time yet to tell that it hears this one. Until then it counts as lost.
 func (n *Node) returns(p *peer) bool {
-	accepted := p.declaredGen != p.Generation() && p.vote.run == p.Generation()
+	reportedFirst := p.declaredDead() && !p.vote.deadAt.IsZero() && p.vote.since.After(p.vote.deadAt) // See hearResets.
+	accepted := (p.declaredGen != p.Generation() || reportedFirst) && p.vote.run == p.Generation()
 	return n.quorate() && (accepted && n.quorum.fresh(p.vote.since) || n.quorum.fresh(n.clones.RebootedAt(p.index)))
 }
 

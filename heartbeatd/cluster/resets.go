@@ -198,6 +198,7 @@ func (k *many) hearResets(m *message.Message) {
 		// It had a run that we never heard. A reset that we know of was not for that one.
 		p.SetGeneration(gen)
 		p.declaredGen = gen
+		p.formerSeq, p.statusSeq, p.reportSeq, p.picture.seq = 0, 0, 0, 0 // Otherwise its messages would be dropped as older ones.
 		if p.runsNothing() {
 			p.Apply(member.OtherIncarnation)
 			k.soon()
