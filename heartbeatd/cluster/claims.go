@@ -28,12 +28,17 @@ func (k *many) ready(p *peer) bool {
 	return p.ready() && p.takesUnowned() && p.res.many.failed != nil
 }
 
-// canRun reports whether the configuration lets p run group i, and its start has not failed there. p must be ready.
+// canRun reports whether the configuration lets p run group i, and p has not reported that it cannot start it. p must be ready.
 func (k *many) canRun(p *peer, i int) bool {
 	if p == k.n.self {
-		return k.permits(i) && k.n.here[i].state != GroupFailed
+		return k.permits(i) && !k.cannotStart(i)
 	}
 	return k.n.allowed(p, i) && !k.lacks(p, i) && !p.res.many.failed[i]
+}
+
+// cannotStart reports whether this node is no candidate for group i, because its start has failed or would fail.
+func (k *many) cannotStart(i int) bool {
+	return k.n.here[i].state == GroupFailed || k.n.cededMirror(i) != nil
 }
 
 // gaveUp reports whether p, which may be this node, has released group i on purpose.

@@ -62,6 +62,7 @@ func (n *Node) reportCopies(status *message.Message) {
 	}
 	if n.self.givesWay {
 		status.Set(fieldGivesWay, "1")
+		n.picture.flaggedAt = n.now
 	}
 }
 
@@ -79,6 +80,7 @@ func (n *Node) tracking(m *copies.Mirror) *arbiter.Tracking {
 	if n.partner() != nil && n.votes() && !n.witness.State().Keeps() { // The peer may be able to get the vote.
 		t.PeerLease = 0
 	}
+	t.WaiveLeases(n.picture.flaggedAt, p.givesWay)
 	for i := range n.mirrors {
 		t.NoCopy = t.NoCopy || arbiter.NoCopy(n.mirrors[i].Disk) && n.mirrors[i].Resource() == m.Name
 	}
@@ -125,6 +127,7 @@ func (n *Node) copyTimers() {
 		n.claimCopy(m)
 	}
 	n.evacuate()
+	n.cedeGroups()
 	n.clearRepairedStarts()
 	if records, due := n.copies.NextWrite(n.now); due {
 		n.do(StoreCopies{Records: records})

@@ -135,8 +135,10 @@ var clusterCommands = map[string]func(h *harness, a args){
 		}
 		h.wait(a.optionalDuration())
 	},
-	"wait":  func(h *harness, a args) { h.wait(a.duration()) },
-	"allow": func(h *harness, a args) { h.allowed[a.oneOf(0, "two-owners", "emergency")] = true },
+	"wait": func(h *harness, a args) { h.wait(a.duration()) },
+	"allow": func(h *harness, a args) {
+		h.allowed[a.oneOf(0, "two-owners", "emergency", "surviving-an-emergency")] = true
+	},
 	"cut": func(h *harness, a args) {
 		var c struct{ From, To, Link string }
 		if a.fill(&c); len(a.words) > 0 {
@@ -289,7 +291,9 @@ var nodeCommands = map[string]func(m *machine, a args){
 	"mirror": func(m *machine, a args) {
 		mirror := cluster.MirrorView{Group: a.word(0), Name: "r0", Connection: "Connected", Disk: "UpToDate", PeerDisk: "UpToDate"}
 		a.fill(&mirror)
-		m.reply(cluster.Mirrors{List: []cluster.MirrorView{mirror}})
+		others := slices.DeleteFunc(slices.Clone(m.mirrors), func(o cluster.MirrorView) bool { return o.Name == mirror.Name })
+		m.mirrors = append(others, mirror)
+		m.reply(cluster.Mirrors{List: m.mirrors})
 	},
 	"ping-timeout": func(m *machine, a args) { m.reply(cluster.Mirrors{PingTimeout: a.duration()}) },
 	"carrier": func(m *machine, a args) {

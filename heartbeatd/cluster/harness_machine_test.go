@@ -15,6 +15,8 @@ import (
 
 // machine is a host with a real node or a scripted peer. It does for a real node what the daemon does.
 type machine struct {
+	mirrors []cluster.MirrorView
+
 	h        *harness
 	name     string // differs from files.Node only for a clone
 	address  netip.Addr
@@ -198,6 +200,9 @@ func (m *machine) carryOut(action cluster.Action) {
 			m.h.failf("%s sends an alert without a sentence: %+v", m.name, a)
 		}
 	case cluster.Emergency:
+		if m.h.allowed["surviving-an-emergency"] {
+			break
+		}
 		if !m.h.allowed["emergency"] {
 			m.h.failf("%s reboots in an emergency: %s", m.name, a.Reason)
 		}

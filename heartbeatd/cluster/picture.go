@@ -39,6 +39,7 @@ type picture struct {
 	news statusNews
 
 	gaveWayAt time.Time // This node last decided to give way at this time.
+	flaggedAt time.Time // Its last status with fieldGivesWay was sent at this time.
 
 	backups BackupReport
 	proofs  ProofReport

@@ -44,7 +44,7 @@ type groupReport struct {
 
 func (k *many) groupReport(i int) groupReport {
 	g := &k.groups[i]
-	return groupReport{held: g.held, took: g.held && g.took, away: g.away, failed: k.n.here[i].state == GroupFailed, claimed: g.claim != 0, offered: g.offered}
+	return groupReport{held: g.held, took: g.held && g.took, away: g.away, failed: k.cannotStart(i), claimed: g.claim != 0, offered: g.offered}
 }
 
 // hasNews reports whether the last report is out of date. A shutdown reports for itself, because it must not release a

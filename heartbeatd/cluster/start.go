@@ -18,7 +18,7 @@ import (
 //	stopped         a live node has "stopped GROUP" (stopped.go)  it is deferred
 //	joining         communication is not up                       it is deferred
 //	placement       "prefer ... only" excludes this node          it is deferred
-//	copy            the peer is gone, and may have newer data     it is deferred
+//	copy            the peer may have newer data, out of reach    it is deferred
 //	quorum          no_quorum does not let this node act          the queue waits
 //	peer            a peer may still run the group                it is deferred
 //	resource        a peer has a resource in another line         the start ends before that resource
@@ -103,8 +103,10 @@ func (t *startGate) lineBlocker(g int) blocker {
 		return blocker{reason: blockedByJoining}
 	case !n.policy.permits(g):
 		return blocker{reason: blockedByPlacement}
-	case n.copyObstacle(g) != "":
+	case n.copyObstacle(g) != "", n.cededMirror(g) != nil:
 		return blocker{reason: blockedByCopy, peer: n.other()}
+	case n.awaitsCopyReport(g):
+		return blocker{reason: blockedByMissingReport, peer: n.other()}
 	}
 	for _, p := range n.others {
 		awaited := len(n.peers) == 2 && n.cfg.PerGroup && n.peerWait.awaits(p) && n.allowed(p, g) // This applies after a reload too.

@@ -106,6 +106,9 @@ var remedies = map[blockReason]string{
 // explainAs calls this node self.
 func (t *startGate) explainAs(self string, g int, b blocker) model.Trouble {
 	if b.reason == blockedByCopy {
+		if m := t.n.cededMirror(g); m != nil && t.n.copyObstacle(g) == "" {
+			return model.Trouble{Text: arbiter.Ceded.On(self).AboutMirror(b.peer.name, m.Name)}
+		}
 		return t.n.explainCopy(self, g)
 	}
 	return model.Trouble{Text: t.fact(self, g, b)}.Advise(problem.AfterSemicolon, remedies[b.reason])

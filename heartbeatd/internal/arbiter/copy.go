@@ -35,6 +35,8 @@ func (r Record) Bars() bool { return r == Stale || r == Reverted }
 type Report struct {
 	Lead   Lead
 	Barred bool // The sender will not be promoted alone, even after a reboot, until the receiver reports Level.
+
+	Reverted bool // The sender is barred, and went back in time. Its Lead may be from before that.
 }
 
 // Disk sums up the local state of a DRBD resource.
@@ -106,6 +108,10 @@ func (c *Copy) Receive(now time.Time, r Report, echoOf time.Time) {
 	}
 	switch {
 	case c.Record == Reverted: // The peer reports what it knew of the copy before the revert.
+	case r.Reverted && c.Disk == PeerBehind: // Both copies seem to be ahead, but only this one has an unbroken history.
+		if c.Record == Stale {
+			c.Record = Unrecorded
+		}
 	case r.Lead == Ahead:
 		c.Record = Stale
 	case r.Lead == Level && !echoOf.IsZero():
@@ -138,6 +144,18 @@ func (c *Copy) Acknowledged() bool {
 // Settled reports whether the peer's record can be relied on. Until then, this node must keep the witness's vote.
 func (c *Copy) Settled() bool { return c.Lead == Level || c.Acknowledged() }
 
+// Cedes reports whether this node leaves the mirror's group to a live peer, because it could not promote the mirror.
+func (c *Copy) Cedes() bool {
+	usable := c.Primary || c.Disk == PeerUpToDate || c.Disk == PeerBehind
+	return c.Record == Reverted || c.Record == Stale && !usable
+}
+
+// Uninformed reports whether neither DRBD nor a status of the peer has shown what happened while this node was down.
+func (c *Copy) Uninformed() bool { return c.Disk == NeverMet && c.HeardAt.IsZero() }
+
+// Ceded is the obstacle of a stale copy for which Cedes is true.
+const Ceded Reason = "the local copy of RESOURCE is out of date, and the mirror does not reach that of PEER"
+
 // Tracking is the evidence of track_copies about one mirror.
 type Tracking struct {
 	Copy
@@ -158,6 +176,17 @@ func (t *Tracking) PeerLeaseEnd() time.Time {
 		return time.Time{}
 	}
 	return t.GrantedAt.Add(quorum.Waits(t.PeerLease))
+}
+
+// WaiveLeases applies the promise of a node that gives way: it will not continue alone at the end of its peer's lease.
+// The promise binds this node until the peer has answered a status that was sent after gaveWay.
+func (t *Tracking) WaiveLeases(gaveWay time.Time, peerGivesWay bool) {
+	if peerGivesWay && t.Peer.Lead == Level {
+		t.Lease = 0
+	}
+	if !gaveWay.IsZero() && !t.EchoOf.After(gaveWay) {
+		t.PeerLease = 0
+	}
 }
 
 // Claims reports whether this node has lost replication, and wants to continue as the Primary or to succeed it.

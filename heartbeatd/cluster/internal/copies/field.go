@@ -2,6 +2,7 @@ package copies
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -37,7 +38,8 @@ type field struct {
 }
 
 func (f field) String() string {
-	b := fmt.Appendf(nil, "%x %x %x %x %x %d", f.sent.generation, int64(f.sent.uptime), f.echo.generation, int64(f.echo.uptime), int64(f.lease), bit(f.canServe)|bit(f.hasDisks)<<1)
+	reverted := slices.ContainsFunc(f.entries, func(e entry) bool { return e.Reverted })
+	b := fmt.Appendf(nil, "%x %x %x %x %x %d", f.sent.generation, int64(f.sent.uptime), f.echo.generation, int64(f.echo.uptime), int64(f.lease), bit(f.canServe)|bit(f.hasDisks)<<1|bit(reverted)<<2)
 	for _, e := range f.entries {
 		b = fmt.Appendf(b, " %c%d%s", leadLetters[e.Lead], bit(e.Barred), e.name)
 	}
@@ -69,7 +71,8 @@ func parseField(text string) (field, bool) {
 		if lead < 0 || len(w) < 3 {
 			return field{}, false
 		}
-		f.entries = append(f.entries, entry{w[2:], arbiter.Report{Lead: arbiter.Lead(lead), Barred: w[1] == '1'}})
+		barred := w[1] == '1'
+		f.entries = append(f.entries, entry{w[2:], arbiter.Report{Lead: arbiter.Lead(lead), Barred: barred, Reverted: barred && n[5]&4 != 0}})
 	}
 	return f, true
 }
