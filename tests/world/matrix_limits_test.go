@@ -160,9 +160,6 @@ func (c cell) limit(w *World) time.Duration {
 		w.except("ownerIsUnknown", s.either(switching) && s[standby].has(dead))) {
 		return 0
 	}
-	if w.except("leaseEndsFirst", c.has(bmc) && before[standby].has(noManagement) && s[active].has(noSystemDisk)) {
-		return 0
-	}
 	if w.except("unmeasuredFenceTime", s.racesBlindly()) {
 		w.healthy = [2]bool{}
 		return 0

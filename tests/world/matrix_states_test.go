@@ -57,6 +57,15 @@ var states = []state{
 		w.awaitService(a)
 		w.wait(checkInterval)
 	}},
+	{name: "preferred-node-stale", active: noReplication, standby: noReplication | stale, reach: func(w *World, a, b *machine) {
+		w.inflict("break", a, forever)
+		w.awaitService(b)
+		w.inflict("cut replication", a, forever)
+		a.broken = false
+		a.on()
+		w.await("the return of "+a.name, func() bool { return a.heart.core != nil && a.heart.core.View().Stable && w.vote.Holder == "" })
+		w.wait(checkInterval)
+	}},
 	{name: "standby-clients-down", standby: noClients, reach: func(w *World, _, b *machine) { w.loseLink("cut eth", b, eth) }},
 	{name: "active-management-down", active: noManagement, reach: func(w *World, a, _ *machine) {
 		w.loseLink("cut management", a, serial)
