@@ -21,9 +21,10 @@ import (
 
 // setup is F, W, FW, B (a bucket), BP (a bucket behind a proxy that loses, delays and repeats requests), or WT (W, created
 // with olderRelease, upgraded, and tuned). WOA and WOS are W with mixedRelease on the active node or on the standby.
+// FC is F with method=cycle.
 type setup string
 
-var allSetups = []setup{"F", "W", "FW", "B", "BP", "WT", "WOA", "WOS"}
+var allSetups = []setup{"F", "W", "FW", "B", "BP", "WT", "WOA", "WOS", "FC"}
 
 func (s setup) hasFencing() bool { return strings.Contains(string(s), "F") }
 func (s setup) hasWitness() bool { return strings.Contains(string(s), "W") }
@@ -163,7 +164,7 @@ func (c *cluster) installAtOnce(s setup) {
 
 const (
 	olderRelease = "59d8a0e86bc4598b91b7c5b17a3ee92a22fa1aeb" // the last build of 0.1.0
-	mixedRelease = "72f5c8ee2c342fc51059e0f18c4a4b03f7a03732" // 0.2.0
+	mixedRelease = "7f2e1ecb036b7a0bb9d80373597f0a2b811c7c0b" // 0.3.0
 )
 
 // firstRelease returns the commit whose packages create the cluster, or "" for the packages under test.
@@ -230,6 +231,9 @@ func (s setup) initCommand() string {
 		--drbd=/dev/sdb:/var/lib/postgresql --service=postgresql --apply -y --vip=` + virtualIP + "/24"
 	if s.hasFencing() {
 		command += fenceOptions
+	}
+	if s == "FC" {
+		command = strings.ReplaceAll(command, "lanplus=1", "lanplus=1,method=cycle")
 	}
 	return command
 }

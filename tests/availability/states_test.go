@@ -2,6 +2,7 @@ package availability
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"testing"
 	"time"
@@ -46,7 +47,7 @@ var sample = map[setup][]string{
 	"W": {"active-disk-gone:replication-cable/both", "after-isolation:cords/active", "evicted:cords/standby", "rolling:cords/active"},
 	"FW": {
 		"maintenance:power/standby", "witness-down:power/standby", "active-bmc-down:all-cables/active", "resync:power/active",
-		"after-link:site-standby-returns/both",
+		"after-link:site-standby-returns/both", "preferred-stale:power/active",
 	},
 }
 
@@ -79,6 +80,9 @@ func states(s setup) []state {
 	if s.hasWitness() {
 		list = append(list, state{name: "witness-down", role: both, effect: witnessPower, lacks: theVote, reached: noticed})
 	}
+	if s.hasVote() {
+		list = append(list, state{name: "preferred-stale", role: both, effect: staleOnPreferred, lacks: aCopy, reached: peerBehind})
+	}
 	if s.hasBucket() {
 		list = append(list, state{name: "witness-down", role: both, effect: storeFault(s3test.Silent, "does not answer within"), lacks: theVote})
 	}
@@ -90,6 +94,24 @@ func states(s setup) []state {
 			state{name: "standby-bmc-down", role: standby, effect: bmc, lacks: aBMC})
 	}
 	return list
+}
+
+// staleOnPreferred leaves the service on serv-b, and serv-a with a disk that only heartbeatd knows to be out of date.
+func staleOnPreferred(c *cluster, _ *machines.Machine, on bool) error {
+	a, b := c.Machine("serv-a"), c.Machine("serv-b")
+	if !on {
+		return cables(machines.ReplicationNet)(c, a, false)
+	}
+	c.setSlowBoot(false)
+	if err := errors.Join(cords(c, a, true), cables(machines.ReplicationNet)(c, a, true)); err != nil {
+		return err
+	}
+	return errors.Join(
+		testkit.Wait(time.Minute, "serv-b serves alone", func() bool {
+			return b.HasAddress(virtualIP) && shell(b, "drbdadm dstate r0 | grep UpToDate/Outdated") == nil
+		}),
+		cords(c, a, false),
+		testkit.Wait(time.Minute, "serv-a is back", func() bool { return shell(a, "grep stale /var/lib/heartbeat/hb_copies") == nil }))
 }
 
 // rolling starts hb rolling, and returns when it patches the standby. The switchover is due three seconds later.
@@ -134,7 +156,7 @@ func (t *trial) enter(s state) {
 	if repaired {
 		t.repairs, t.damaged = nil, nil
 	}
-	if s.failsOver {
+	if s.failsOver || s.lacks == aCopy && t.hasMoved() {
 		t.wasActive = t.peer(t.wasActive)
 	}
 }
