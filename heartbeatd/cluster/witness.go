@@ -155,6 +155,9 @@ func (f witnessFacts) Candidate() arbiter.Candidate {
 		Active: n.runsSomething(), CutOff: n.other().fencing.cutOff || n.lacksData(), Futile: n.futile() != "", Maintenance: n.handsOff(),
 		LastCall: n.lastCall(), Blocked: n.claimUnanswered(),
 	}
+	if p := n.other(); p.wasHeard() && !p.vote.confirmed.After(n.started.Add(raisedFor)) {
+		c.PeerLag = max(n.cfg.Deadtime+raisedBy-max(p.dt, n.cfg.Deadtime), 0)
+	}
 	if c.Maintenance && len(n.mirrors) > 0 { // The operator may have moved the services by hand.
 		c.Active = n.hasPrimary()
 	}

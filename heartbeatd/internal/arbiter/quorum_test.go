@@ -95,6 +95,7 @@ func TestVoteDecide(t *testing.T) {
 		{"it receives nothing", func(v *e) { v.Deaf = true }, SeekWitness},
 		{"the standby", func(v *e) { v.Active = false }, AwaitTurn},
 		{"the standby's turn", func(v *e) { v.Active, v.Now = false, inSeconds(2) }, RequestVote},
+		{"a standby that has just started", func(v *e) { v.Active, v.Now, v.PeerLag = false, inSeconds(3), 2*time.Second }, AwaitTurn},
 		{"the standby in maintenance mode", func(v *e) { v.Active, v.Now, v.Maintenance = false, inSeconds(2), true }, WatchWitness},
 		{"the standby during an outage", func(v *e) { v.Active, v.Silent = false, true }, SeekWitness},
 		{"the standby after an outage", func(v *e) { v.Active, v.Now, v.BackAt = false, inSeconds(9), inSeconds(7) }, AwaitTurn},

@@ -18,6 +18,8 @@ type Candidate struct {
 	// more than deadtime, but the stop time does not grow.
 	LastCall time.Time
 	Blocked  bool // Writes are suspended because a live peer does not bar itself.
+
+	PeerLag time.Duration // This node has just started and has announced a longer deadtime, so the peer may notice the loss this much later.
 }
 
 // Vote is the evidence for the next request to the witness.
@@ -100,10 +102,10 @@ func (v Vote) turn() time.Time {
 	case v.Active:
 		return after(4)
 	case v.CutOff:
-		return later(after(6), v.BackAt.Add(v.Deadtime))
+		return later(after(6).Add(v.PeerLag), v.BackAt.Add(v.Deadtime))
 	}
 	// When the network returns, the active node needs a moment to reach the witness or this node.
-	return later(after(2), v.BackAt.Add(v.Deadtime))
+	return later(after(2).Add(v.PeerLag), v.BackAt.Add(v.Deadtime))
 }
 
 // Ballot is the evidence after the witness has answered a request for its vote.
