@@ -18,14 +18,15 @@ var hangLimits = map[Suspension]time.Duration{
 
 // Device tracks whether the devices of one group hang or are lost.
 type Device struct {
-	promoted  map[string]bool // The DRBD resources that have been Primary on this node.
-	lost      string
-	noData    string // This mirror had no usable copy on either node, and has not regained one.
-	repaired  string
-	lastCopy  bool // A Primary has lost the disk with the only current data.
-	restarted bool // The group has been restarted since then.
-	hung      MirrorView
-	since     time.Time // The hang began at this time.
+	promoted   map[string]bool // The DRBD resources that have been Primary on this node.
+	lost       string
+	noData     string // This mirror had no usable copy on either node, and has not regained one.
+	noDataDisk string // This is the state of its local disk.
+	repaired   string
+	lastCopy   bool // A Primary has lost the disk with the only current data.
+	restarted  bool // The group has been restarted since then.
+	hung       MirrorView
+	since      time.Time // The hang began at this time.
 }
 
 // Update takes the new state of the group's mirrors.
@@ -60,7 +61,9 @@ func (d *Device) Update(now time.Time, mirrors List) {
 func (d *Device) followData(m MirrorView) {
 	switch usable := m.Disk == "UpToDate" || m.PeerDisk == "UpToDate"; {
 	case !usable && arbiter.NoCopy(m.Disk) && m.Suspended == "":
-		d.noData, d.repaired = m.Name, ""
+		d.noData, d.noDataDisk, d.repaired = m.Name, m.Disk, ""
+	case !usable && d.noData == m.Name && m.Disk == "Consistent" && d.noDataDisk != m.Disk: // Only a promotion shows whether it is usable.
+		d.noDataDisk, d.repaired = m.Disk, m.Resource()
 	case usable && d.noData == m.Name:
 		d.noData, d.repaired = "", m.Resource()
 	}
