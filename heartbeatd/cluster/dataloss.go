@@ -1,9 +1,11 @@
 package cluster
 
 import (
+	"slices"
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster/internal/copies"
+	"example.org/classicha.git/heartbeatd/cluster/internal/mirror"
 	"example.org/classicha.git/heartbeatd/internal/arbiter"
 )
 
@@ -58,6 +60,7 @@ func (n *Node) viewDataLoss(v *View) {
 func (n *Node) dataLoss(g int, resource string) DataLoss {
 	volumes, q := n.mirrors.OfResource(resource), n.quorum.evidence()
 	s := arbiter.Survivor{Disk: copies.DiskOf(volumes), Primary: volumes.Primary(), Guarded: n.cfg.Fencing}
+	s.Connected = !slices.ContainsFunc(volumes, func(m mirror.MirrorView) bool { return !m.Connected() })
 	if q.Enforced {
 		s.Guarded = q.MayContinue()
 	}

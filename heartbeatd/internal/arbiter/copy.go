@@ -238,7 +238,7 @@ func (t *Tracking) obstacle() Reason {
 	switch {
 	case t.Record == Reverted:
 		return "this node went back in time, and its copy of RESOURCE has not been compared with that of PEER since" + orForce
-	case t.Primary, t.Disk == PeerBehind:
+	case t.Primary, t.Disk == PeerBehind && t.Record != Stale:
 	case t.Record == Stale, t.Disk == Unusable:
 		return "the local copy of RESOURCE is out of date" + orForce
 	case t.Disk == NeverMet && (t.Record != Current || !t.Electable):

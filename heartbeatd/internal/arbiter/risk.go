@@ -32,6 +32,7 @@ type Survivor struct {
 	Record  Record
 	Changes PeerChanges
 
+	Connected bool // DRBD sees the peer's disk now. Otherwise PeerBehind may be from before the peer's forced promotion.
 	Overtaken bool // The peer has the witness's vote, or runs the group.
 	Guarded   bool // The peer cannot have taken over while this node was running: it lacks quorum, or must fence first.
 	Elected   bool // The witness's vote was still free when this node requested it.
@@ -44,7 +45,7 @@ func (s Survivor) Decide() Decision[Risk] {
 	switch {
 	case s.Changes == Diverged:
 		return because(CertainLoss, "PEER has changed RESOURCE in a split brain")
-	case s.Changes == Unchanged, s.Disk == PeerUpToDate, s.Disk == PeerBehind && s.Record != Reverted:
+	case s.Changes == Unchanged, s.Disk == PeerUpToDate, s.Disk == PeerBehind && s.Connected:
 		return because(NoLoss, "")
 	case s.Record == Stale:
 		return because(CertainLoss, "the local copy of RESOURCE is out of date")
@@ -54,7 +55,7 @@ func (s Survivor) Decide() Decision[Risk] {
 		return because(CertainLoss, "PEER has continued with RESOURCE alone")
 	case s.Record == Reverted: // The disk may not have been reverted with the records.
 		return because(UnknownLoss, "this node went back in time, and its copy of RESOURCE may be as old as the snapshot")
-	case s.Primary && s.Disk == PeerUnknown && s.Guarded:
+	case s.Disk == PeerBehind, s.Primary && s.Disk == PeerUnknown && s.Guarded:
 		return because(NoLoss, "")
 	case s.Record == Current && (s.Elected && s.Disk != DiskUnknown || s.Leased && s.Disk == PeerUnknown):
 		return because(NoLoss, "")

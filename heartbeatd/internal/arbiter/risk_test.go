@@ -33,3 +33,22 @@ func TestOnlyProofRulesOutALoss(t *testing.T) {
 		}
 	}
 }
+
+// Only a look at the peer's present copy outranks evidence that this one is old.
+func TestEvidenceOfOldDataAlwaysWins(t *testing.T) {
+	records := []arbiter.Record{arbiter.Unrecorded, arbiter.Current, arbiter.Stale, arbiter.Reverted}
+	for disk := range arbiter.Unusable + 1 {
+		for changes := range arbiter.Diverged + 1 {
+			for bits := range 1 << 8 {
+				s := arbiter.Survivor{Disk: disk, Changes: changes, Record: records[bits>>6], Primary: bits&1 != 0, Connected: bits&2 != 0,
+					Overtaken: bits&4 != 0, Guarded: bits&8 != 0, Elected: bits&16 != 0, Leased: bits&32 != 0}
+				seen := changes == arbiter.Unchanged || disk == arbiter.PeerUpToDate || disk == arbiter.PeerBehind && s.Connected
+				old := changes == arbiter.Diverged || !seen && (s.Overtaken || s.Record == arbiter.Stale || disk == arbiter.Unusable)
+				got := s.Decide().Verdict
+				if old != (got == arbiter.CertainLoss) || got == arbiter.NoLoss && !seen && s.Record == arbiter.Reverted {
+					t.Fatalf("%+v: got %s", s, got)
+				}
+			}
+		}
+	}
+}
