@@ -24,10 +24,20 @@ type Confirmation struct {
 	Counter uint64 // nanoseconds since 1970, or more if that is needed to make it grow
 }
 
-// Behind reports whether the disk has an earlier state than it has confirmed to the peer.
+// Behind reports whether the disk is from before the peer's last confirmation. Disks that share no number may belong to
+// different mirrors, and are left to the UUIDs.
 func (c *Confirmations) Behind(peer *Confirmations) bool {
-	clones := c.Own.Disk == peer.Own.Disk // the metadata was copied with the data
-	return c.Own.Disk != 0 && c.Own.Disk == peer.Peer.Disk && !clones && c.Own.Counter < peer.Peer.Counter
+	switch {
+	case c.Own.Disk == 0 || peer.Peer.Disk == 0:
+		return false
+	case c.Own.Disk == peer.Own.Disk: // It is an image of the peer's disk.
+		return c.Own.Counter < peer.Own.Counter
+	case c.Own.Disk == peer.Peer.Disk:
+		return c.Own.Counter < peer.Peer.Counter
+	case c.Peer.Disk == peer.Own.Disk: // The peer has confirmed to another disk too, whose counter continues this one.
+		return c.Own.Counter < peer.Peer.Counter && c.Peer.Counter < peer.Own.Counter
+	}
+	return c.Peer.Disk == peer.Peer.Disk && c.Peer.Counter < peer.Peer.Counter // It is an image of the peer's former disk.
 }
 
 // ContainedIn reports whether the peer has received all that was written to this disk, whose current UUID is given.

@@ -5,11 +5,31 @@ import (
 	"testing"
 )
 
-func TestOnlyTheSameDiskCanBeBehind(t *testing.T) {
+func TestALowerCounterIsBehind(t *testing.T) {
 	peer := Confirmations{Own: Confirmation{Disk: 2, Counter: 9}, Peer: Confirmation{Disk: 1, Counter: 9}}
 	for own, want := range map[Confirmation]bool{{1, 8}: true, {1, 9}: false, {1, 10}: false, {3, 8}: false, {}: false} {
 		if got := (&Confirmations{Own: own}).Behind(&peer); got != want {
 			t.Errorf("%+v is behind: got %v, want %v", own, got, want)
+		}
+	}
+}
+
+func TestImagesOfOtherDisksAreBehind(t *testing.T) {
+	survivor := Confirmations{Own: Confirmation{2, 90}, Peer: Confirmation{1, 50}}
+	for name, c := range map[string]struct {
+		own, peer Confirmation
+		want      bool
+	}{
+		"an image of the survivor":        {Confirmation{2, 80}, Confirmation{1, 40}, true},
+		"an image of its former disk":     {Confirmation{4, 80}, Confirmation{1, 40}, true},
+		"an image of a replaced disk":     {Confirmation{3, 40}, Confirmation{2, 80}, true},
+		"a new disk whose round was lost": {Confirmation{3, 51}, Confirmation{2, 89}, false},
+		"a disk of another mirror":        {Confirmation{5, 40}, Confirmation{6, 40}, false},
+	} {
+		disk, invalidated := Confirmations{Own: c.own, Peer: c.peer}, survivor
+		invalidated.Invalidate(0)
+		if got := disk.Behind(&survivor); got != c.want || survivor.Behind(&disk) || disk.Behind(&invalidated) {
+			t.Errorf("%s: behind is %t, the reverse %t, and after invalidate %t", name, got, survivor.Behind(&disk), disk.Behind(&invalidated))
 		}
 	}
 }

@@ -96,6 +96,9 @@ func (c *confirmer) advance(kind wire.ConfirmKind) {
 	}
 	b, v := c.b, c.b.v
 	own, peer := &b.super.Confirmations.Own, v.peer.confirmations
+	if own.Disk != 0 && own.Disk == peer.Own.Disk && (v.st.SyncSource() || !v.st.SyncTarget() && !v.r.peer.resolve) {
+		return // Of two clones, one keeps the number, so that the image is recognized if it is used again. The other begins.
+	}
 	if own.Disk == 0 || own.Disk == peer.Own.Disk {
 		own.Disk = v.r.randomUUID()
 	}

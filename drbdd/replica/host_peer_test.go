@@ -135,6 +135,9 @@ func (s *script) recv(a *args) {
 	case wire.CmdConfirm:
 		p, kind := packet(cmd, nil), lookup(a, confirmKinds, a.next())
 		record := parseConfirmations(a, a.number("disk", peerDisk), ownDisk)
+		if a.flag("clone") {
+			record.Own.Disk, record.Peer.Disk = ownDisk, peerDisk
+		}
 		p.Payload = record.Append([]byte{byte(kind)})
 		s.post(p)
 	case wire.CmdBitmap:

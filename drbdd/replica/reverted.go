@@ -11,13 +11,37 @@ import (
 
 // This file decides whether a disk was reverted to an earlier state, from the counters of confirm.go, and what follows.
 
-// reversion judges a disk by its confirmations and by what it has told in P_UUIDS. Both nodes compute the same.
-func reversion(disk, other *metadata.Confirmations, u wire.UUIDs, primary bool) gi.Reversion {
-	wroteAlone := u.Bitmap != 0 && (u.DirtyBits > 0 || primary)
+// announced is what a node has sent about its disk for a handshake.
+type announced struct {
+	*metadata.Confirmations
+	uuids     wire.UUIDs
+	primary   bool
+	continued bool // It has been attached since its last confirmation.
+}
+
+func (a announced) hasWritesBeyond(other announced) bool {
+	wroteAlone := a.uuids.Bitmap != 0 && (a.uuids.DirtyBits > 0 || a.primary)
+	return wroteAlone && !a.ContainedIn(other.Confirmations, a.uuids.Current)
+}
+
+// reversion judges a disk. Both nodes compute the same.
+func reversion(disk, other announced) gi.Reversion {
+	behind, written := disk.Behind(other.Confirmations), disk.hasWritesBeyond(other)
+	// An image that was taken after the last confirmation has the same counter as its original.
+	if disk.Own == other.Own && disk.Peer.Disk != 0 && other.Peer.Disk != 0 {
+		switch {
+		case disk.continued != other.continued:
+			behind = other.continued
+		case written && other.hasWritesBeyond(disk):
+			return gi.Cloned
+		default:
+			behind = other.hasWritesBeyond(disk)
+		}
+	}
 	switch {
-	case !disk.Behind(other):
+	case !behind:
 		return gi.NotReverted
-	case wroteAlone && !disk.ContainedIn(other, u.Current):
+	case written:
 		return gi.RevertedAndWritten
 	}
 	return gi.Reverted
@@ -30,9 +54,14 @@ func (v *volume) findReverted(in *gi.Input, ps state.State) {
 		return
 	}
 	told := wire.UUIDs{Current: in.Self.Current, Bitmap: in.Self.Bitmap, DirtyBits: in.CommBits}
-	in.SelfReverted = reversion(own, peer, told, in.SelfPrimary && in.Disk != wire.Negotiating)
-	in.PeerReverted = reversion(peer, own, in.Peer, in.PeerPrimary && ps.Disk != wire.Negotiating)
+	ours := announced{own, told, in.SelfPrimary && in.Disk != wire.Negotiating, v.dsk.confirmer.advanced}
+	theirs := announced{peer, in.Peer, in.PeerPrimary && ps.Disk != wire.Negotiating, !v.peer.reattached}
+	in.SelfReverted, in.PeerReverted = reversion(ours, theirs), reversion(theirs, ours)
 	v.peer.disputed = in.SelfReverted != gi.NotReverted || in.PeerReverted != gi.NotReverted
+	if in.SelfReverted == gi.Cloned {
+		v.logf(Warn, "One disk is an image of the other, and nothing shows which one is the original")
+		return
+	}
 	if in.SelfReverted != gi.NotReverted {
 		v.logReverted("This node's", own.Own, peer.Peer)
 	}
@@ -43,6 +72,10 @@ func (v *volume) findReverted(in *gi.Input, ps state.State) {
 
 func (v *volume) logReverted(whose string, has, confirmed metadata.Confirmation) {
 	when := func(c metadata.Confirmation) string { return time.Unix(0, int64(c.Counter)).UTC().Format(time.RFC3339) }
+	if has.Disk != confirmed.Disk {
+		v.logf(Warn, "%s disk was reverted to an earlier state: it is an image of the other node's disk or of a replaced one, from %s or later", whose, when(has))
+		return
+	}
 	v.logf(Warn, "%s disk was reverted to an earlier state: its last confirmation is from %s, but it has sent one from %s", whose, when(has), when(confirmed))
 }
 
@@ -68,7 +101,7 @@ func (v *volume) noteReverted(in *gi.Input, d gi.Decision) {
 		b.splitByRevert(in)
 	}
 	switch {
-	case in.SelfReverted != gi.NotReverted && d.Conn != wire.WFBitMapS:
+	case in.SelfReverted != gi.NotReverted && in.SelfReverted != gi.Cloned && d.Conn != wire.WFBitMapS:
 		v.data.Reverted(true)
 		b.deriveFlags()
 		v.superSoon()

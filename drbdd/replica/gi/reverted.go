@@ -10,6 +10,7 @@ const (
 	NotReverted        Reversion = iota
 	Reverted                     // the peer has received everything that was written to it
 	RevertedAndWritten           // it may have writes that the peer never received
+	Cloned                       // one of the disks is an image of the other, and either may have the later writes
 )
 
 // RevertedSplit reports whether a disk was reverted, and each disk may have writes that the other lacks.

@@ -82,7 +82,7 @@ func (n *node) checkRevertAlarm(line replica.Log) {
 
 const revertRecords = 12
 
-// revertStory is the life of a pair in which one node is set back to a snapshot.
+// revertStory is the life of a pair in which one node is set back to a snapshot of either node.
 type revertStory struct {
 	p       *Pair
 	w       *world
@@ -157,16 +157,20 @@ func (s *revertStory) run() {
 	s.await("the first sync", p.SkipSync)
 	s.promote(w.Intn(2))
 	victim := w.nodes[w.Intn(2)]
+	original := victim
+	if w.Chance(0.3) { // The node is rebuilt from an image of its peer.
+		original = victim.peer()
+	}
 	var snapshot machineSnapshot
 	taken := false
-	w.After(w.Between(time.Second, 15*time.Second), func() { snapshot, taken = victim.snapshot(), true })
+	w.After(w.Between(time.Second, 15*time.Second), func() { snapshot, taken = original.snapshot(), true })
 	for more := w.Intn(4); len(w.bad) == 0 && (!taken || more > 0); s.episode() {
 		if taken {
 			more--
 		}
 	}
 	s.write(s.primary, &s.newest)
-	if victim.i == s.primary || w.Chance(0.5) { // A Primary's last second is not protected.
+	if victim.i == s.primary || original != victim || w.Chance(0.5) { // A Primary's last second is not protected.
 		s.wait(2 * time.Second)
 	}
 	if w.Chance(0.3) {
@@ -175,6 +179,9 @@ func (s *revertStory) run() {
 	p.PowerOff(victim.i)
 	s.setBack = w.Now() - snapshot.at
 	kind := w.Intn(3)
+	if original != victim {
+		kind = max(kind, 1)
+	}
 	if kind != 0 {
 		victim.revertDisk(snapshot)
 	}

@@ -139,7 +139,7 @@ func (s *split) foundReverted() {
 	reverted, newer := this, s.peer
 	switch s.v.Reverted {
 	case "both":
-		s.line("%s: SPLIT BRAIN: both disks were reverted to earlier states, and each may have writes that the other lacks.", s.name)
+		s.line("%s: SPLIT BRAIN: both disks were reverted to earlier states or one is an image of the other, and each may have writes that the other lacks.", s.name)
 		s.line("  Run drbdadm connect --discard-my-data %s on the node whose data is to be overwritten, and drbdadm connect %[1]s on its peer.", s.res)
 		return
 	case "peer":
