@@ -130,7 +130,7 @@ clean:
 needs:
 	@$(SYSTEM) true
 
-# stores: the S3 servers for the tests of a witness in a bucket.
+# stores: the S3 servers for the tests of a witness in a bucket, and a current restic.
 stores:
 	@tests/stores.sh
 
@@ -213,7 +213,7 @@ browser:
 	HA_TEST_BROWSER=1 $(GOTEST) ./heartbeatd/internal/status/overview/page
 
 # guides: the commands of the manual, and the Debian packages.
-guides:
+guides: stores
 	$(SYSTEM) $(GOTEST) -timeout 15m -parallel 3 -skip '^TestGoInstall$$' $(GUIDES)
 
 # builds: the documented go install. It compiles everything again, so it does not run beside daemons.
