@@ -147,29 +147,37 @@ func (c *Change) planCommonEdits(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	texts, err := c.s.Here.ReadFiles(ctx, baselineArchive)
-	contents, _ := unpack(texts[baselineArchive])
+	saved, err := c.baselineContents(ctx)
 	for _, name := range paths {
-		var previous *manifest.Entry
-		i := slices.IndexFunc(contents, func(f host.Content) bool { return f.Path == name })
-		if i >= 0 {
-			previous = contents[i].Entry()
-		}
-		switch digest := c.saving.baseline.Digests[name]; {
-		case digest != "" && digest != digestOf(previous):
+		contents, known := saved(name)
+		if !known {
 			c.saving.unknown = append(c.saving.unknown, name)
 			continue
-		case digest == "":
-			previous = nil
-		default:
-			c.saving.earlier = append(c.saving.earlier, contents[i])
 		}
+		var previous *manifest.Entry
+		if len(contents) > 0 {
+			previous = contents[0].Entry()
+		}
+		c.saving.earlier = append(c.saving.earlier, contents...)
 		c.saving.common = append(c.saving.common, name)
 		c.addServicePath(name, previous, c.scan.Find(name))
 		c.saveOnAll(name)
 		c.effects = append(c.effects, name+" has changed since hb last saved it. If the change fails, the saved version is restored.")
 	}
 	return err
+}
+
+// baselineContents returns a function that looks up a file in the local baseline. It finds none if the file did not exist.
+func (c *Change) baselineContents(ctx context.Context) (func(name string) (found []host.Content, known bool), error) {
+	texts, err := c.s.Here.ReadFiles(ctx, baselineArchive)
+	contents, _ := unpack(texts[baselineArchive])
+	unchanged := c.saving.baseline.unchanged()
+	return func(name string) ([]host.Content, bool) {
+		if i := slices.IndexFunc(contents, func(f host.Content) bool { return f.Path == name && unchanged(name, f.Entry()) }); i >= 0 {
+			return contents[i : i+1], true
+		}
+		return nil, unchanged(name, nil)
+	}, err
 }
 
 // confirmedByPeers returns the paths of which no peer has another version in its baseline. The local baseline is outdated
@@ -240,7 +248,7 @@ func (c *Change) editedServices(ctx context.Context) (paths []string, previous [
 				continue
 			case unchanged(d.Path, d.Ours) && !c.behind(n):
 				holder = c.s.Local
-			case c.behind(n) || !unchanged(d.Path, d.Theirs):
+			case !unchanged(d.Path, d.Theirs):
 				return nil, nil, fmt.Errorf(`%s differs between the nodes, and hb cannot tell which version is the previous one; run "hb apply --overwrite" on the node that has the version to keep`,
 					manifest.Printable(d.Path))
 			}

@@ -159,9 +159,12 @@ func newChange(s *run.Session, v *survey, m merged, o Options) *Change {
 			}
 		}
 		r.Known = append(r.Known, problemKeys(n.view)...)
+		if v.behind(n) {
+			r.Away = append(r.Away, n.name)
+		}
 	}
 	if last := v.history.last(); last.unfinished() {
-		r.Known, r.Rebinds = last.Known, last.Rebinds
+		r.Known, r.Rebinds, r.Bound = last.Known, last.Rebinds, last.Bound
 	}
 	return &Change{s: s, survey: v, record: r}
 }
@@ -177,6 +180,9 @@ func resume(ctx context.Context, s *run.Session, v *survey) error {
 	c.nodes = slices.DeleteFunc(c.nodes, func(n *node) bool { return c.next[n.name] == nil })
 	if c.next[s.Local] == nil {
 		return fmt.Errorf("%s did not take part in that change; run the command on %s", s.Local, c.Options.Source)
+	}
+	if err := c.refuseMaintenance(); err != nil {
+		return err
 	}
 	if c.Phase == restoring {
 		return s.Do(ctx, []run.Step{{Text: "Restore the previous files.", Run: c.restore}})

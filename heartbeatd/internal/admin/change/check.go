@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/internal/admin/files"
 	"example.org/classicha.git/heartbeatd/internal/admin/host"
 	"example.org/classicha.git/heartbeatd/internal/manifest"
@@ -79,7 +80,22 @@ func (c *Change) check(ctx context.Context) error {
 			return err
 		}
 	}
-	return c.planRebinds(ctx)
+	if err := c.planRebinds(ctx); err != nil {
+		return err
+	}
+	return c.refuseMaintenance()
+}
+
+// refuseMaintenance refuses a change of resources that a node would defer, because it could be neither verified nor taken
+// back. With KeepWarnings, such a change may wait for the end of the mode, unless a service must be restarted.
+func (c *Change) refuseMaintenance() error {
+	const name = config.HaresourcesName
+	for _, n := range c.nodes {
+		if n.view != nil && n.view.Maintenance && !equivalent(name, c.old[n.name][name], c.next[n.name][name]) && (c.Rebinds || !c.Options.KeepWarnings) {
+			return fmt.Errorf(`%s is in maintenance mode, so a change of %s cannot be verified; run "hb maint off" there first`, n.name, name)
+		}
+	}
+	return nil
 }
 
 // lacksFiles reports whether the node's planner could miss a script or a parameter that is still to be copied.

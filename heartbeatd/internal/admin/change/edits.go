@@ -1,6 +1,7 @@
 package change
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -160,7 +161,7 @@ func (v *survey) reverse(m *merged) (undoes, text string, err error) {
 		return "", "", errors.New("there is no change to undo; hb has saved no earlier files")
 	}
 	when := fmt.Sprintf("%q of %s", r.Title, r.Time.Local().Format(time.DateTime))
-	source := r.Options.Source
+	source := cmp.Or(append(r.informed(), r.Options.Source)...)
 	differ := func(a, b files.Set) bool {
 		return slices.ContainsFunc(files.Names(a, b), func(name string) bool {
 			return r.covers(name) && !v.perNode(name) && !equivalent(name, a[name], b[name])
@@ -175,8 +176,8 @@ func (v *survey) reverse(m *merged) (undoes, text string, err error) {
 	case len(r.servicePaths()) == 0 && maps.EqualFunc(r.old, r.next, func(a, b files.Set) bool { return len(changedNames(a, b)) == 0 }):
 		return "", "", fmt.Errorf("there is no change to undo; hb has saved no files from before %s", when)
 	}
-	if undoes == r.ID { // If the change has only brought a node up to date, that node has the previous files.
-		for _, node := range slices.Sorted(maps.Keys(r.old)) {
+	if undoes == r.ID { // If the source had loaded its edit before the change, only a peer has the previous files.
+		for _, node := range r.informed() {
 			if !differ(r.old[source], r.next[source]) && r.old[node][config.HACfName] != "" {
 				source = node
 			}
@@ -186,7 +187,7 @@ func (v *survey) reverse(m *merged) (undoes, text string, err error) {
 		for _, name := range files.Names(next, target[source]) {
 			switch own := target[node]; {
 			case !r.covers(name), name == drbddCF && (undoes != r.ID || r.old[source][name] == r.next[source][name] && r.old[node][name] == r.next[node][name]):
-			case own != nil && (v.perNode(name) || equivalent(name, own[name], target[source][name])):
+			case own != nil && (v.perNode(name) || !slices.Contains(r.Away, node) && equivalent(name, own[name], target[source][name])):
 				next[name] = own[name]
 			case !v.perNode(name):
 				next[name] = adapt(name, version{old: r.next[source][name], now: target[source][name]}, version{old: next[name], now: next[name]})

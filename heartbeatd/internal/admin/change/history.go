@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"net/netip"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -50,6 +51,10 @@ type record struct {
 	Further     bool                `json:"further,omitempty"`      // The further files of each node are in NODE.more, if it has any.
 	Drbdd       []string            `json:"drbdd,omitempty"`        // drbdd is restarted on these nodes.
 	Rebinds     bool                `json:"rebinds,omitempty"`      // A service listened on a virtual IP that the change removes.
+
+	// 0.3.0 neither writes nor reads the following.
+	Bound []netip.Addr `json:"bound,omitempty"` // These are the virtual IPs that the groups of those services lose.
+	Away  []string     `json:"away,omitempty"`  // These nodes had missed a change, so their old files are not the previous version.
 
 	old, next map[string]files.Set
 	found     map[string]files.Set // These files were on disk and differed from both. They are in ID/old/NODE.found.
@@ -96,6 +101,18 @@ func (r *record) result(node string) files.Set {
 		return r.old[node]
 	}
 	return r.next[node]
+}
+
+// informed returns the nodes that had the previous version, the source first.
+func (r *record) informed() []string {
+	nodes := append([]string{r.Options.Source}, slices.Sorted(maps.Keys(r.old))...)
+	return slices.DeleteFunc(nodes, func(node string) bool { return slices.Contains(r.Away, node) })
+}
+
+// onlyCatchesUp reports whether the change has only given a node what it had missed.
+func (r *record) onlyCatchesUp() bool {
+	return len(r.Away) > 0 && r.Undoes == "" && len(r.servicePaths()) == 0 &&
+		!slices.ContainsFunc(r.informed(), func(node string) bool { return len(changedNames(r.old[node], r.next[node])) > 0 })
 }
 
 // history is sorted, with the newest change last.
@@ -146,7 +163,7 @@ func (h history) undoable() *record {
 	undone := map[string]bool{}
 	for _, r := range slices.Backward(h) {
 		switch {
-		case r.Phase != applied || undone[r.ID]:
+		case r.Phase != applied || undone[r.ID] || r.onlyCatchesUp():
 		case r.Undoes != "":
 			undone[r.Undoes] = true
 		default:

@@ -40,6 +40,9 @@ func (v *survey) recorded(n *node, name string) (text string, known bool) {
 // behind reports whether the last change was finished without the node, by nodes that knew all of its changes.
 func (v *survey) behind(n *node) bool {
 	last, own := v.history.last(), n.history.last()
+	if last != nil && last.Phase == failed && slices.Contains(last.Away, n.name) { // The rollback has restored its old files.
+		return true
+	}
 	return last != nil && n.finished != last.ID && (!last.unfinished() || last.next[n.name] == nil) && (own == nil || slices.ContainsFunc(v.nodes, func(other *node) bool {
 		return other.history.last() == last && (other.history.find(own.ID) != nil || len(other.history) >= historySize && own.ID < other.history[0].ID)
 	}))

@@ -73,6 +73,7 @@ func (c *Change) planRebinds(ctx context.Context) error {
 			c.Rebinds, lost = true, append(lost, r.lost...)
 		}
 	}
+	c.Bound = append(c.Bound, lost...)
 	if !c.Rebinds || c.scan == nil || c.Options.KeepWarnings {
 		return nil
 	}
@@ -172,8 +173,9 @@ func (c *Change) restartIfBound(ctx context.Context, n *node, r rebind) error {
 		return err
 	}
 	use, err := c.s.On(n.name).InUse(ctx)
-	// During a rollback, a failover may have started the service with one file old and another one new.
-	missing := c.Phase == restoring && !listensOn(use.Listeners, virtualIPs(r.group))
+	// A failover may have started the service with one file old and another one new, and then it listens on neither address.
+	binds := c.Bound == nil || listensOn(c.Bound, append(virtualIPs(r.group), r.lost...))
+	missing := binds && !listensOn(use.Listeners, virtualIPs(r.group))
 	if err != nil || !listensOn(use.Listeners, r.lost) && !missing {
 		return err
 	}

@@ -33,6 +33,7 @@ type saving struct {
 	previous string         // This peer has the previous version of what was edited on the local node.
 	wanted   []host.Content // See wantedArchive.
 	pending  bool           // A file differs between the nodes, and the change leaves it alone.
+	missed   []string       // A peer that was away has an older version of these files than the previous one.
 
 	common  []string       // All nodes have the same edit of these files.
 	earlier []host.Content // These are the previous versions of those that existed.
@@ -50,7 +51,9 @@ func (c *Change) planSaving(n *node, p *host.Services, wasCompared func(string) 
 		}
 		c.saving.previous = n.name
 		c.addServicePath(d.Path, d.Ours, d.Theirs)
-		if !c.behind(n) && !unchanged(d.Path, d.Ours) {
+		if c.behind(n) && !unchanged(d.Path, d.Theirs) {
+			c.saving.missed = append(c.saving.missed, d.Path)
+		} else if !unchanged(d.Path, d.Ours) {
 			c.save(c.s.Local, d.Path)
 		}
 	}
@@ -93,6 +96,9 @@ func (c *Change) saveServices(ctx context.Context) (map[string]string, error) {
 	if c.history.find(c.ID) != nil {
 		return c.storedArchives(ctx)
 	}
+	if err := c.saveMissed(ctx); err != nil {
+		return nil, err
+	}
 	for _, n := range c.nodes {
 		if len(c.Saved[n.name]) == 0 {
 			continue
@@ -117,6 +123,30 @@ func (c *Change) saveServices(ctx context.Context) (map[string]string, error) {
 		}
 	}
 	return texts, nil
+}
+
+// saveMissed takes the previous version of the missed files from the baseline. Without one, the local version stays.
+func (c *Change) saveMissed(ctx context.Context) error {
+	if len(c.saving.missed) == 0 {
+		return nil
+	}
+	previous, err := c.baselineContents(ctx)
+	var unknown []string
+	for _, name := range c.saving.missed {
+		if contents, known := previous(name); known {
+			c.saving.earlier = append(c.saving.earlier, contents...)
+			c.save(c.s.Local, name)
+		} else {
+			unknown = append(unknown, name)
+		}
+	}
+	c.saving.common = append(c.saving.common, c.saving.missed...)
+	if err != nil || len(unknown) == 0 {
+		return err
+	}
+	local, err := c.s.Here.SaveFiles(ctx, unknown)
+	c.saving.earlier = append(c.saving.earlier, local...)
+	return err
 }
 
 // storedArchives is for the nodes that an interrupted change has not reached. The files may have been replaced since.

@@ -149,7 +149,10 @@ func (c *Change) planTests() {
 }
 
 func (c *Change) testService(ctx context.Context, t serviceTest) error {
-	complaint, err := c.s.On(t.node).CheckService(ctx, t.service)
+	complaint, untested, err := c.s.On(t.node).CheckService(ctx, t.service)
+	for _, file := range untested {
+		c.s.Printf("Warning: %s on %s could not be asked to test %s, so a mistake in it shows only at the next start.", t.service, t.node, manifest.Printable(file))
+	}
 	newAddress := len(changedNames(c.old[t.node], c.next[t.node])) > 0 && strings.Contains(complaint, "Cannot assign requested address")
 	if err != nil || complaint == "" || newAddress { // nginx binds its addresses when it has accepted everything else.
 		return err

@@ -12,6 +12,7 @@ import (
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/internal/samefiles"
 	"example.org/classicha.git/heartbeatd/internal/status/problem"
+	"example.org/classicha.git/heartbeatd/internal/status/stopnote"
 
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/internal/status/health"
@@ -74,7 +75,7 @@ func (j *verdict) observe(problems []cluster.Problem, now time.Duration) (waitin
 	for _, p := range problems {
 		key := problemKey(p)
 		switch known := slices.Contains(j.Known, key); {
-		case slices.Contains(j.Options.Expected, p.Kind), problem.Of(p.Kind).Is(problem.Advisory):
+		case slices.Contains(j.Options.Expected, p.Kind), problem.Of(p.Kind).Is(problem.Advisory), p.Kind == stopnote.Kind: // A verb has left that note itself.
 			continue
 		case known && slices.Contains(FixedByApply, p.Kind) || p.Kind == "mirror_resync" || !known && p.Severity == health.Warning && j.Options.KeepWarnings:
 			if now < compareTime {

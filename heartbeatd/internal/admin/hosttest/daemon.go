@@ -204,13 +204,16 @@ func (h *twin) View(ctx context.Context) (cluster.View, error) {
 func (w *World) view(n *Node) cluster.View {
 	conf := n.Daemon.conf
 	v := cluster.View{Node: n.Name, Program: n.Installed.Version, Now: time.Now(), Started: time.Now().Add(-time.Hour), Status: "active", CommUp: true, Stable: true,
-		Failover: cluster.FailoverPerGroup, DeadtimeMS: conf.HA.Deadtime.Milliseconds(), KeepaliveMS: conf.HA.Keepalive.Milliseconds()}
+		Maintenance: n.Maintenance, Failover: cluster.FailoverPerGroup, DeadtimeMS: conf.HA.Deadtime.Milliseconds(), KeepaliveMS: conf.HA.Keepalive.Milliseconds()}
 	for _, name := range conf.HA.Nodes {
 		node := cluster.NodeView{Name: name, Type: "normal", Status: "active", Ours: true, Stable: true}
 		if other := w.Nodes[name]; other == nil || other.Daemon == nil {
 			node.Status, node.Reset, node.Fenced = "dead", true, other != nil && other.Fenced
 		} else {
 			node.Ours = other.Installed.Program == host.Heartbeatd
+			if other.Maintenance {
+				node.Maintenance = &cluster.Maintenance{Since: v.Started}
+			}
 		}
 		v.Nodes = append(v.Nodes, node)
 	}

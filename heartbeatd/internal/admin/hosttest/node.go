@@ -30,16 +30,17 @@ type Node struct {
 	Daemon  *Daemon // It is nil if heartbeat is not running.
 	Trusts  map[string]bool
 
-	Installed  host.Software
-	Disabled   map[string]bool           // These of heartbeat.service, drbd.service and drbdd.service do not start at boot.
-	Links      map[string][]netip.Prefix // These are the addresses of each interface.
-	Filtered   []string                  // A firewall drops the heartbeats that arrive on these interfaces.
-	Gateways   []netip.Addr
-	CheckFails []host.Finding
-	Fenced     bool            // The cluster has fenced it.
-	Alerts     []cluster.Alert // A verb has sent these.
-	BMCs       []BMC
-	Drilled    string // The last fence drill has passed for this node.
+	Installed   host.Software
+	Disabled    map[string]bool           // These of heartbeat.service, drbd.service and drbdd.service do not start at boot.
+	Links       map[string][]netip.Prefix // These are the addresses of each interface.
+	Filtered    []string                  // A firewall drops the heartbeats that arrive on these interfaces.
+	Gateways    []netip.Addr
+	CheckFails  []host.Finding
+	Fenced      bool            // The cluster has fenced it.
+	Maintenance bool            // The status reports maintenance mode.
+	Alerts      []cluster.Alert // A verb has sent these.
+	BMCs        []BMC
+	Drilled     string // The last fence drill has passed for this node.
 	Upkeep
 	Readers
 

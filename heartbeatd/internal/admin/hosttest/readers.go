@@ -20,6 +20,7 @@ import (
 //
 // The unit NAME.service reads /etc/NAME/NAME.conf when it starts. It fails if the file has the word "typo", and binds the
 // address after the word "listen". Its own test of the file finds only the word "invalid".
+// With the word "optional", it skips an address that the node lacks, as PostgreSQL does.
 
 const drbddCF = "/etc/drbdd.cf"
 
@@ -87,7 +88,11 @@ func (n *Node) readServiceConf(unit string) error {
 	text := n.serviceConf(strings.TrimSuffix(unit, ".service"))
 	_, address, binds := strings.Cut(text, "listen ")
 	n.listeners[unit], _ = netip.ParseAddr(strings.TrimSpace(address))
-	if strings.Contains(text, "typo") || binds && (n.Daemon == nil || !strings.Contains(n.Daemon.Loaded[config.HaresourcesName], n.listeners[unit].String()+"/")) {
+	missing := binds && (n.Daemon == nil || !strings.Contains(n.Daemon.Loaded[config.HaresourcesName], n.listeners[unit].String()+"/"))
+	if missing && strings.Contains(text, "optional") {
+		n.listeners[unit], missing = netip.Addr{}, false
+	}
+	if strings.Contains(text, "typo") || missing {
 		return fmt.Errorf("%s does not start with its file on %s", unit, n.Name)
 	}
 	return nil
@@ -173,13 +178,14 @@ func (h *twin) CheckDrbdd(ctx context.Context, text string) (string, error) {
 	return get(ctx, h, "CheckDrbdd", func() (string, error) { return drbddRefusal(text), nil })
 }
 
-func (h *twin) CheckService(ctx context.Context, name string) (string, error) {
-	return get(ctx, h, "CheckService", func() (string, error) {
+func (h *twin) CheckService(ctx context.Context, name string) (complaint string, untested []string, err error) {
+	complaint, err = get(ctx, h, "CheckService", func() (string, error) {
 		if strings.Contains(h.serviceConf(name), "invalid") {
 			return name + ".conf has an invalid line", nil
 		}
 		return "", nil
 	})
+	return complaint, nil, err
 }
 
 func (h *twin) Check(ctx context.Context, running []string) (host.Findings, error) {

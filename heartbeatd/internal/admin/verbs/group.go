@@ -75,7 +75,7 @@ func (c *call) group(ctx context.Context) (v cluster.View, g cluster.GroupView, 
 
 func refuseMaintenance(v cluster.View) error {
 	for _, n := range v.Nodes {
-		if n.Maintenance != nil {
+		if n.Maintenance != nil && (n.Status != "dead" || n.Maintenance.Left) {
 			return fmt.Errorf(`%s is in maintenance mode, and neither starts nor stops anything; run "hb maint off" there first`, n.Name)
 		}
 	}

@@ -13,6 +13,7 @@ import (
 	"example.org/classicha.git/heartbeatd/internal/admin/change"
 	"example.org/classicha.git/heartbeatd/internal/admin/host"
 	"example.org/classicha.git/heartbeatd/internal/admin/run"
+	"example.org/classicha.git/heartbeatd/internal/arbiter"
 	"example.org/classicha.git/internal/getopt"
 )
 
@@ -106,6 +107,15 @@ func refuseTarget(v cluster.View, g cluster.GroupView, target string, force bool
 		return usageError("%q is not a node of this cluster", target)
 	case v.Nodes[i].Status != "active" || v.Nodes[i].Left:
 		return fmt.Errorf(`group %s cannot move, because %s is not active; see "hb status"`, g.Label(), target)
+	}
+	for _, m := range v.Mirrors {
+		disk := m.PeerDisk
+		if target == v.Node {
+			disk = m.Disk
+		}
+		if m.Group == g.Key && g.Owner != target && !m.Connected() && (disk == "Outdated" || arbiter.NoCopy(disk)) { // No --force promotes it.
+			return fmt.Errorf(`group %s cannot move, because the mirror %s is not connected and its disk on %s is %s; see "hb status"`, g.Label(), m.Name, target, disk)
+		}
 	}
 	for _, u := range g.Unfit {
 		if u.Node == target && !force && isHealthy(g) && g.Owner != target {

@@ -126,6 +126,40 @@ complaint() {
 	said=$(timeout 60 "$@" 2>&1 >/dev/null) || printf '%s\n' "${said:-$1 has failed}" | tail -n 10
 }
 
+# With -C as its first option, postgres reads its settings and runs as root.
+pg_setting() { timeout 60 "$pg/bin/postgres" -C "$1" -D "$instance" 2>/dev/null; }
+
+# as_owner COMMAND... runs in the data directory, as the server does.
+as_owner() (cd "$data" && timeout 20 runuser -u "$(stat -c %U .)" -- "$@" </dev/null)
+
+# check_postgresql DIR tests what the start of an instance reads. Only a running server can parse pg_hba.conf.
+check_postgresql() {
+	instance=$1 pg=/usr/lib/postgresql/$(basename "${1%/*}")
+	[ -x "$pg/bin/postgres" ] || return 0
+	if ! pg_setting port >/dev/null; then
+		complaint "$pg/bin/postgres" -C port -D "$instance"
+		return 0
+	fi
+	data=$(pg_setting data_directory) hba=$(pg_setting hba_file)
+	if [ ! -s "$data/postmaster.pid" ] || ! as_owner true; then
+		echo "untested $hba"
+		return 0
+	fi
+	[ "$(pg_setting ssl)" != on ] || for name in ssl_cert_file ssl_key_file ssl_ca_file ssl_crl_file ssl_dh_params_file; do
+		file=$(pg_setting $name)
+		[ -z "$file" ] || as_owner test -r "$file" || echo "$name: the server cannot read $file"
+	done
+	# shellcheck disable=SC2016 # PostgreSQL expands $libdir.
+	[ "$(pg_setting dynamic_library_path)" != '$libdir' ] || for name in $(pg_setting shared_preload_libraries | tr ',"' '  '); do
+		(cd "$pg/lib" && file=${name#'$libdir/'} && { [ -f "$file" ] || [ -f "$file.so" ]; }) || echo "shared_preload_libraries: $name is not installed"
+	done
+	as_owner grep -q '^[[:space:]]*[^#[:space:]]' "$hba" 2>/dev/null || echo "$hba has no entries, or the server cannot read it"
+	said=$(as_owner "$pg/bin/psql" -XAtw -h "$(sed -n 5p "$data/postmaster.pid")" -p "$(sed -n 4p "$data/postmaster.pid")" -v ON_ERROR_STOP=1 -c 'SHOW hba_file' \
+		-c "SELECT format('%s:%s: %s', current_setting('hba_file'), line_number, error) FROM pg_hba_file_rules WHERE type IS NULL" postgres 2>/dev/null) || said=
+	if [ "$(printf '%s\n' "$said" | sed 1q)" = "$hba" ]; then printf '%s\n' "$said" | sed 1d; else echo "untested $hba"; fi
+}
+
+# check_service NAME ETC prints complaints, and "untested FILE" for each file that it cannot test.
 check_service() {
 	case $1 in
 	nginx) complaint nginx -t -q ;;
@@ -134,12 +168,7 @@ check_service() {
 	dovecot) complaint doveconf -n ;;
 	samba) complaint testparm -s ;;
 	mariadb) complaint mariadbd --help --verbose ;;
-	postgresql) # With -C as its first option, postgres reads the file and runs as root.
-		for conf in /etc/postgresql/*/*/postgresql.conf; do
-			version=${conf#/etc/postgresql/}
-			complaint "/usr/lib/postgresql/${version%%/*}/bin/postgres" -C port -D "${conf%/*}"
-		done
-		;;
+	postgresql) for conf in "$2"/postgresql/*/*/postgresql.conf; do check_postgresql "${conf%/*}"; done ;;
 	esac
 }
 
