@@ -21,7 +21,14 @@ if [ -z "$lint" ]; then
 	[ -x "$lint" ] || { command -v micromamba >/dev/null && micromamba create -y -q -p "$dir" -c conda-forge "golangci-lint=$version" >/dev/null; } ||
 		GOFLAGS='' GOBIN="$dir/bin" go install "github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v$version"
 fi
+
+# A cached finding keeps the path of the clone in which it was made, and would not count as new code in another clone.
+failed_in=${XDG_CACHE_HOME:-$HOME/.cache}/classicha-lint-failed
+[ ! -e "$failed_in" ] || [ "$(cat "$failed_in")" = "$PWD" ] || "$lint" cache clean
+mkdir -p "${failed_in%/*}"
+echo "$PWD" >"$failed_in"
 "$lint" run ./...
+rm "$failed_in"
 
 git diff --name-only --diff-filter=A "$since" | while read -r file; do
 	if head -n 1 "$file" | grep -q '^#!.*sh$'; then echo "$file"; fi
