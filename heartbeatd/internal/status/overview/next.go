@@ -158,7 +158,7 @@ func (f *facts) nextAfterLoss(n cluster.NodeView, effects []cluster.Problem, usu
 	case n.PoweredOn:
 		return f.awaitBoot(n)
 	case unusable.Name != "" && n.Name == f.partner():
-		return []Step{{Text: fmt.Sprintf("The disk of %s on %s is %s and holds no usable copy. Start %s, or reconnect it if it is running",
+		return []Step{{Text: fmt.Sprintf("The disk of %s on %s is %s and holds no usable copy. Start %s, reconnect it, or reset it if it hangs",
 			unusable.Name, f.Node, unusable.Disk, n.Name)}, restoreStep}
 	case n.Override != nil:
 		return f.override(n)
@@ -189,7 +189,7 @@ func (f *facts) nextAfterLoss(n cluster.NodeView, effects []cluster.Problem, usu
 
 // override offers the safe way first, and then the commands that continue without the lost node n, with their risk.
 func (f *facts) override(n cluster.NodeView) []Step {
-	steps := []Step{{Text: "The safe way is to start " + n.Name + ", or to reconnect it if it is running"}}
+	steps := []Step{{Text: "The safe way is to start " + n.Name + ", reconnect it, or reset it if it hangs"}}
 	if n.Left || n.Maintenance != nil && n.Maintenance.Left {
 		steps[0] = Step{"The safe way is to run on " + n.Name, startCommand, n.Name}
 	}
