@@ -259,7 +259,7 @@ func (v *volume) writeEnds(n *node, r *request, done bool) {
 		return
 	}
 	r.w.acked = true
-	if w.p.net.TwoPrimaries && r.br != v.served(n) {
+	if r.br != v.served(n) && (w.p.net.TwoPrimaries || w.except(failedWrite, r.again)) {
 		v.mayHave(r.br, r) // it was begun on the other disk
 	}
 	r.br = v.served(n)
