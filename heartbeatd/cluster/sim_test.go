@@ -457,7 +457,7 @@ func (w *simWorld) firstError() error {
 // noticedAt is where the search for rare faults begins. When the simulation has changed it may find nothing there, and goes
 // on from the first seed; the log has the new number.
 var noticedAt = map[mutation]uint64{
-	deafIsAlone: 153, ignoreInitdead: 158, stuckIsReleased: 191, startWhatMoved: 147, believeAnyFence: 1017, forgetPromises: 34,
+	deafIsAlone: 153, ignoreInitdead: 158, stuckIsReleased: 191, startWhatMoved: 147, forgetPromises: 34,
 	watchdogAsUsual: 34, tellTwice: 802, restoreWhatLeft: 102, believeOldNumbers: 834, believeRecordings: 31,
 	believeOldRuns: 7, ignoreIsStable: 61, believeUnsigned: 1354, anywhere: 43, judgeOnce: 156, takeoverWithoutDeadtime: 51,
 	hearingIsEnough: 34, ignoreRefusal: 24, joinUnheard: 102, goOnAlone: 34, leaveToFirst: 56, forgetStuck: 252, shootWhoReturns: 107,
@@ -476,7 +476,6 @@ func TestMutations(t *testing.T) {
 		believeOldNumbers:       "believing old sequence numbers",
 		ignoreOwnPauses:         "blaming the others for own pauses",
 		ignoreInitdead:          "no initdead",
-		believeAnyFence:         "taking the answer of another reset",
 		anyBoard:                "resetting with any board",
 		stuckIsReleased:         "taking a failed release for one that worked",
 		restoreWhatLeft:         "putting back addresses of groups that were given up",

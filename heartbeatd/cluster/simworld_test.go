@@ -196,10 +196,7 @@ func (w *simWorld) draw() {
 		c.Ipfail = c.AutoFailback != FailbackLegacy
 		c.Ping = []PingNode{{Name: "10.0.0.254"}, {Name: "gateways", Kind: "ping_group"}}[:1+w.Intn(2)]
 	}
-	switch w.mutation { // where it can be noticed, to find it soon
-	case believeAnyFence:
-		c.Fencing = true
-	case ignoreIsStable:
+	if w.mutation == ignoreIsStable { // Only a failback shows it.
 		c.AutoFailback = FailbackOn
 	}
 	w.base = c
@@ -723,11 +720,7 @@ func (n *simNode) fence(target string, id uint64) {
 			}
 		}
 		late := time.Duration(0)
-		often := 0.3
-		if w.mutation == believeAnyFence {
-			often = 0.8
-		}
-		if !w.heldBack && w.Chance(often) {
+		if !w.heldBack && w.Chance(0.3) {
 			late = w.Between(time.Second, 40*time.Second) // an agent that waits for the machine to boot, a person
 		}
 		late = min(late, max(0, w.chaos+10*time.Second-w.Now()))

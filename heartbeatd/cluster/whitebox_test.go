@@ -35,3 +35,10 @@ func CheckStartThatWaited(t *testing.T, standby func() *Node, mutated bool) {
 		}
 	}
 }
+
+// BelieveAnyFence lets the node take the result of any fence agent for that of its pending operation.
+func BelieveAnyFence(t *testing.T, n *Node) {
+	t.Helper()
+	needMutations(t)
+	n.broken = believeAnyFence
+}
