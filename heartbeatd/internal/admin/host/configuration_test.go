@@ -19,6 +19,13 @@ func inTemporaryRoot(t *testing.T) (m *machine, etc string, sh func(script strin
 	if err := os.MkdirAll(etc+"/ha.d", 0o755); err != nil {
 		t.Fatal(err)
 	}
+	if !IsRoot() { // A backup copies the owners of / and of the other parent directories, which only root can do.
+		bin := t.TempDir()
+		if err := os.Symlink("/bin/true", bin+"/chown"); err != nil {
+			t.Fatal(err)
+		}
+		t.Setenv("PATH", bin+":"+os.Getenv("PATH"))
+	}
 	return machineOf(Open(etc+"/ha.d", false).Local()), etc, func(script string) string {
 		t.Helper()
 		cmd := exec.CommandContext(t.Context(), "sh", "-ec", script)
