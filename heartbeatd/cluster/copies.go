@@ -202,6 +202,9 @@ func (n *Node) copyReason(g int) (why arbiter.Reason, resource string) {
 		if uses && (!m.Peer.Barred || m.Record.Bars()) && slices.ContainsFunc(n.mirrors, uncompared) {
 			return arbiter.Uncompared, m.Name
 		}
+		if uses && p.stays() && !reverted && m.Cedes() && m.Disk == arbiter.PeerBehind && m.Peer.Barred {
+			return arbiter.Contested, m.Name
+		}
 		// A peer without the vote keeps serving beside a barred node, and its DRBD can return before its heartbeats.
 		reliedOn := m.Record == arbiter.Stale && n.votes() && !p.shutDown() && !p.isLeft()
 		if uses && (!p.stays() || reverted) && (m.Disk != arbiter.PeerUpToDate || reliedOn) {

@@ -15,6 +15,7 @@ const (
 	LeadUnknown Lead = iota // The mirror has not been connected since this daemon started.
 	Level                   // The peer has every write that this node has acknowledged.
 	Ahead                   // This node may acknowledge writes that the peer lacks.
+	Withdrawn               // Both nodes were Ahead and have recorded that, and this one is Secondary. It is sent as LeadUnknown.
 )
 
 // Record is what a node has learned from its peer about its own copy. The values are stored in hb_copies.
@@ -34,9 +35,7 @@ func (r Record) Bars() bool { return r == Stale || r == Reverted }
 // Report is the part of a heartbeat that is about one mirror.
 type Report struct {
 	Lead   Lead
-	Barred bool // The sender will not be promoted alone, even after a reboot, until the receiver reports Level.
-
-	Reverted bool // The sender is barred, and went back in time. Its Lead may be from before that.
+	Barred bool // The sender will not be promoted alone, even after a reboot, until the receiver reports Level or withdraws its claim.
 }
 
 // Disk sums up the local state of a DRBD resource.
@@ -84,7 +83,16 @@ func (c *Copy) Observe(now time.Time, disk Disk, primary bool) {
 	if disk == PeerUpToDate {
 		c.Lead, c.AheadAt, c.GrantedAt = Level, time.Time{}, later(c.GrantedAt, c.HeardAt)
 	}
-	if disk == PeerBehind {
+	c.reviewClaim(now)
+}
+
+// reviewClaim lets a barred Secondary withdraw its claim once the peer has recorded it. Of two copies that both seem to be
+// ahead, only the one that is in use then loses its bar.
+func (c *Copy) reviewClaim(now time.Time) {
+	switch {
+	case c.Record.Bars() && !c.Primary && (c.Lead == Withdrawn || c.Acknowledged()):
+		c.Lead = Withdrawn
+	case c.Disk == PeerBehind, c.Lead == Withdrawn:
 		c.Claim(now)
 	}
 }
@@ -108,15 +116,14 @@ func (c *Copy) Receive(now time.Time, r Report, echoOf time.Time) {
 	}
 	switch {
 	case c.Record == Reverted: // The peer reports what it knew of the copy before the revert.
-	case r.Reverted && c.Disk == PeerBehind: // Both copies seem to be ahead, but only this one has an unbroken history.
-		if c.Record == Stale {
-			c.Record = Unrecorded
-		}
+	case c.Record == Stale && c.Primary && c.Disk == PeerBehind && c.Acknowledged() && r.Lead == LeadUnknown:
+		c.Record = Unrecorded
 	case r.Lead == Ahead:
 		c.Record = Stale
 	case r.Lead == Level && !echoOf.IsZero():
 		c.Record, c.LeasedAt = Current, echoOf
 	}
+	c.reviewClaim(now)
 }
 
 // Fenced notes that the peer is off.
@@ -142,12 +149,11 @@ func (c *Copy) Acknowledged() bool {
 }
 
 // Settled reports whether the peer's record can be relied on. Until then, this node must keep the witness's vote.
-func (c *Copy) Settled() bool { return c.Lead == Level || c.Acknowledged() }
+func (c *Copy) Settled() bool { return c.Lead == Level || c.Lead == Withdrawn || c.Acknowledged() }
 
 // Cedes reports whether this node leaves the mirror's group to a live peer, because it could not promote the mirror.
 func (c *Copy) Cedes() bool {
-	usable := c.Primary || c.Disk == PeerUpToDate || c.Disk == PeerBehind
-	return c.Record == Reverted || c.Record == Stale && !usable
+	return c.Record == Reverted || c.Record == Stale && !c.Primary && c.Disk != PeerUpToDate
 }
 
 // Uninformed reports whether neither DRBD nor a status of the peer has shown what happened while this node was down.
@@ -198,6 +204,7 @@ const (
 	forceRemedy  = `start PEER, or make sure that it is powered off and accept the loss of its last writes with "drbdadm primary --force RESOURCE"`
 	leaseRemedy  = `start PEER, or make sure that it is powered off and accept the loss of such writes with "hb_takeover --off PEER"`
 	attachRemedy = `attach it, or accept the loss of its last writes with "drbdadm primary --force RESOURCE"`
+	chooseRemedy = `connect the mirror, or run "drbdadm primary --force RESOURCE" on the node whose data is to be kept`
 	orForce      = "; " + forceRemedy
 
 	leaseExpired Reason = "PEER was not fenced within failover_lease, and may have written to RESOURCE alone; " + leaseRemedy
@@ -206,12 +213,15 @@ const (
 // Uncompared is the obstacle of a node that has booted beside a peer without a disk, unless that peer is barred.
 const Uncompared Reason = "the missing disk of PEER may have newer data of RESOURCE; " + attachRemedy
 
+// Contested is the obstacle of a copy that was written alone, as the peer's was.
+const Contested Reason = "both this node and PEER may have written to RESOURCE alone; " + chooseRemedy
+
 // NoUsableCopy is the obstacle of a node for whose disk NoCopy is true.
 const NoUsableCopy Reason = "the local disk holds no usable copy of RESOURCE; start PEER, or restore a backup if its data is lost"
 
 // Parts separates an obstacle from its remedy, if that is one of those which can lose data.
 func (r Reason) Parts() (fact, remedy Reason) {
-	for _, risky := range []string{forceRemedy, leaseRemedy, attachRemedy} {
+	for _, risky := range []string{forceRemedy, leaseRemedy, attachRemedy, chooseRemedy} {
 		if before, found := strings.CutSuffix(string(r), "; "+risky); found {
 			return Reason(before), Reason(risky)
 		}

@@ -39,7 +39,7 @@ func TestCedes(t *testing.T) {
 		{arbiter.Copy{Record: arbiter.Stale, Disk: arbiter.Unusable}, true},
 		{arbiter.Copy{Record: arbiter.Stale, Disk: arbiter.DiskUnknown}, true},
 		{arbiter.Copy{Record: arbiter.Stale, Disk: arbiter.PeerUpToDate}, false},
-		{arbiter.Copy{Record: arbiter.Stale, Disk: arbiter.PeerBehind}, false},
+		{arbiter.Copy{Record: arbiter.Stale, Disk: arbiter.PeerBehind}, true},
 		{arbiter.Copy{Record: arbiter.Stale, Disk: arbiter.PeerUnknown, Primary: true}, false},
 		{arbiter.Copy{Record: arbiter.Reverted, Disk: arbiter.PeerBehind}, true},
 	} {
@@ -49,16 +49,24 @@ func TestCedes(t *testing.T) {
 	}
 }
 
-// A peer that has lost only its state directory counts as reverted too, and may have the newest data.
-func TestRevertedPeerBarsOnlyACopyWithoutWritesOfItsOwn(t *testing.T) {
-	now := time.Unix(100, 0)
-	for disk, want := range map[arbiter.Disk]bool{arbiter.PeerBehind: false, arbiter.NeverMet: true, arbiter.PeerUnknown: true} {
-		c := arbiter.Copy{Record: arbiter.Current}
-		c.Observe(now, disk, false)
-		c.Receive(now, arbiter.Report{Lead: arbiter.Ahead}, time.Time{})
-		c.Receive(now, arbiter.Report{Lead: arbiter.Ahead, Barred: true, Reverted: true}, now)
-		if c.Record.Bars() != want {
-			t.Errorf("disk %d: the record is %q", disk, c.Record)
+func TestOfTwoCopiesThatAreAheadOnlyASinglePrimaryIsNotBarred(t *testing.T) {
+	for _, primary := range [][2]bool{{false, false}, {true, false}, {false, true}, {true, true}} {
+		now := time.Unix(100, 0)
+		var pair [2]arbiter.Copy
+		for i := range pair {
+			pair[i].Observe(now, arbiter.PeerBehind, primary[i])
+		}
+		for turn := range 12 {
+			now = now.Add(time.Second)
+			from, to := turn%2, 1-turn%2
+			r := arbiter.Report{Lead: pair[from].Lead, Barred: pair[from].Record.Bars()}
+			if r.Lead == arbiter.Withdrawn {
+				r.Lead = arbiter.LeadUnknown
+			}
+			pair[to].Receive(now, r, now)
+			if free := primary[to] && !primary[from]; turn >= 6 && pair[to].Record.Bars() == free {
+				t.Errorf("Primary %v, turn %d: copy %d has the record %q", primary, turn, to, pair[to].Record)
+			}
 		}
 	}
 }

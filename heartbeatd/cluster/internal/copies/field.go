@@ -2,7 +2,6 @@ package copies
 
 import (
 	"fmt"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -14,7 +13,7 @@ import (
 const Field = "hbd_copies"
 
 const (
-	leadLetters = "ula"
+	leadLetters = "ulau"
 	maxMirrors  = 1024
 )
 
@@ -38,8 +37,7 @@ type field struct {
 }
 
 func (f field) String() string {
-	reverted := slices.ContainsFunc(f.entries, func(e entry) bool { return e.Reverted })
-	b := fmt.Appendf(nil, "%x %x %x %x %x %d", f.sent.generation, int64(f.sent.uptime), f.echo.generation, int64(f.echo.uptime), int64(f.lease), bit(f.canServe)|bit(f.hasDisks)<<1|bit(reverted)<<2)
+	b := fmt.Appendf(nil, "%x %x %x %x %x %d", f.sent.generation, int64(f.sent.uptime), f.echo.generation, int64(f.echo.uptime), int64(f.lease), bit(f.canServe)|bit(f.hasDisks)<<1)
 	for _, e := range f.entries {
 		b = fmt.Appendf(b, " %c%d%s", leadLetters[e.Lead], bit(e.Barred), e.name)
 	}
@@ -71,8 +69,7 @@ func parseField(text string) (field, bool) {
 		if lead < 0 || len(w) < 3 {
 			return field{}, false
 		}
-		barred := w[1] == '1'
-		f.entries = append(f.entries, entry{w[2:], arbiter.Report{Lead: arbiter.Lead(lead), Barred: barred, Reverted: barred && n[5]&4 != 0}})
+		f.entries = append(f.entries, entry{w[2:], arbiter.Report{Lead: arbiter.Lead(lead), Barred: w[1] == '1'}})
 	}
 	return f, true
 }

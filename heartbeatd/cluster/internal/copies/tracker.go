@@ -153,7 +153,7 @@ func (t *Tracker) entries() (list []entry) {
 		// With a lease the record need not be on disk, because the next incarnation starts without a lease.
 		barred := m.Record.Bars() && (t.stored[m.Name].Bars() || t.lease > 0 && !t.fallback)
 		if len(strings.Fields(m.Name)) == 1 {
-			list = append(list, entry{m.Name, arbiter.Report{Lead: m.Lead, Barred: barred, Reverted: barred && m.Record == arbiter.Reverted}})
+			list = append(list, entry{m.Name, arbiter.Report{Lead: m.Lead, Barred: barred}})
 		}
 	}
 	return list
