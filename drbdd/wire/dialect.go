@@ -57,6 +57,8 @@ type Dialect struct {
 	Ordered bool
 	// Confirms says that both sides have announced Features.Confirms.
 	Confirms bool
+	// Images says that both sides have announced Features.Images.
+	Images bool
 	// Digest is the number of bytes of the data-integrity digest in this direction,
 	// 0 = none.
 	Digest int
@@ -76,6 +78,7 @@ func Agree(own, peer Features) (Dialect, error) {
 	return Dialect{
 		Version: int(min(own.Max, peer.Max)), Features: own.Flags & peer.Flags,
 		Nine: peer.Max > MaxVersion, Ordered: own.Ordered && peer.Ordered, Confirms: own.Confirms && peer.Confirms,
+		Images: own.Images && peer.Images,
 	}, nil
 }
 
@@ -125,8 +128,14 @@ const (
 	confirmsOffset = featuresSize - len(orderedMark) - len(confirmsMark)
 )
 
+// imagesMark precedes confirmsMark in the packet of a node that announces Features.Images.
+const (
+	imagesMark   = "drbdd:i1"
+	imagesOffset = confirmsOffset - len(imagesMark)
+)
+
 // Features is P_CONNECTION_FEATURES. Its reserved fields are zero when sent and
-// ignored when received, but for orderedMark and confirmsMark.
+// ignored when received, but for the three marks.
 type Features struct {
 	Min, Max uint32 // protocol versions
 	Flags    Feature
@@ -134,11 +143,13 @@ type Features struct {
 	Ordered bool
 	// Confirms says that the node understands CmdConfirm.
 	Confirms bool
+	// Images says that the node recognizes an image of the other node's disk, or of a replaced disk.
+	Images bool
 }
 
 // OwnFeatures is our announcement with those flags.
 func OwnFeatures(f Feature) Features {
-	return Features{Min: MinVersion, Max: MaxVersion, Flags: f, Ordered: true, Confirms: true}
+	return Features{Min: MinVersion, Max: MaxVersion, Flags: f, Ordered: true, Confirms: true, Images: true}
 }
 
 // Append appends the 72 bytes.
@@ -154,6 +165,9 @@ func (f Features) Append(b []byte) []byte {
 	if f.Confirms {
 		copy(b[len(b)-featuresSize+confirmsOffset:], confirmsMark)
 	}
+	if f.Images {
+		copy(b[len(b)-featuresSize+imagesOffset:], imagesMark)
+	}
 	return b
 }
 
@@ -165,7 +179,8 @@ func ParseFeatures(_ Dialect, b []byte) (Features, error) {
 	be := binary.BigEndian
 	ordered := string(b[featuresSize-len(orderedMark):]) == orderedMark
 	confirms := string(b[confirmsOffset:][:len(confirmsMark)]) == confirmsMark
-	return Features{Min: be.Uint32(b), Flags: Feature(be.Uint32(b[4:])), Max: be.Uint32(b[8:]), Ordered: ordered, Confirms: confirms}, nil
+	images := string(b[imagesOffset:][:len(imagesMark)]) == imagesMark
+	return Features{Min: be.Uint32(b), Flags: Feature(be.Uint32(b[4:])), Max: be.Uint32(b[8:]), Ordered: ordered, Confirms: confirms, Images: images}, nil
 }
 
 func (f Features) String() string {

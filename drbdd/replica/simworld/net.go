@@ -124,7 +124,7 @@ func (w *world) connect() {
 	if err != nil {
 		panic(err)
 	}
-	d.Confirms = !w.olderPeer
+	d.Confirms, d.Images = !w.olderPeer, true
 	if !w.calm && w.outside == nil && w.Chance(0.01) {
 		n := w.nodes[w.Intn(2)]
 		n.dial = nil
