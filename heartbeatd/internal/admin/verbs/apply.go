@@ -22,6 +22,7 @@ and then run this verb. It checks the files on all nodes, and shows the differen
 It then copies the files, tests changed fence devices, restarts drbdd if it needs that, adjusts the mirrors, and reloads heartbeat, the standby first.
 It restarts a group whose service listens on a virtual IP that was replaced; if the verb is interrupted between the reload and that restart, the status is CRITICAL
 until the unit hb-resume.service has finished the change. It also updates a node that has missed a change.
+In maintenance mode it refuses an edit of haresources, which it could not verify. --force overrides that unless a service would have to be restarted.
 
 Some lines may differ between the nodes: links, watchdog, metrics, logformat, group, announce, all settings of drbdd.cf,
 and stonith_host if each node has only the devices for its peer. An edit of such a line is copied only if the nodes had the same line before,

@@ -20,7 +20,8 @@ import (
 var moveVerb = verb{
 	Name: "move", Operands: "GROUP [NODE]", Summary: "switch a group over to another node",
 	Details: `This verb switches the group over to NODE, by default to the standby, and waits until its health checks pass there.
-It refuses a node on which the group is known not to work. Without "failover per-group" in haext.cf, two nodes move all groups
+It refuses a node on which the group is known not to work, and with --force too if its disk is disconnected and has no current copy.
+Without "failover per-group" in haext.cf, two nodes move all groups
 of a preferred node together; the plan names them.`,
 	Options: getopt.Table{forceOption},
 	Run: func(ctx context.Context, c *call) error {
