@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -157,6 +158,9 @@ func (st *store) read(at *replica.Attach) error {
 	md, err := mdio.Attach(st.meta, st.index, size)
 	if err == nil && md.Super.NeedApplyAL() {
 		_, err = md.ApplyAL()
+	}
+	if err == nil {
+		err = md.UseRecordBlock(rand.Uint64())
 	}
 	var small *metadata.TooSmallError
 	switch {

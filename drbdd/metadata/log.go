@@ -19,6 +19,7 @@ type Log struct {
 	next  uint32 // number of the next transaction
 	at    uint32 // its place in the ring; next modulo the ring's size would jump when next wraps
 	start int    // first slot of the next context
+	spare uint32 // blocks at the end of the ring that get no transaction
 }
 
 // NewLog makes an empty log with that many slots, on a ring that was initialized.
@@ -34,6 +35,22 @@ func NewLog(ring Ring, extents int) (*Log, error) {
 		l.slots[i] = ALFree
 	}
 	return l, nil
+}
+
+// MaxExtents is the largest number of slots that the log of this disk can have.
+func (s *Superblock) MaxExtents() int {
+	return Ring{Stripes: 1, Stripe4k: s.Ring().Blocks() - s.recordBlocks()}.MaxExtents()
+}
+
+func (s *Superblock) recordBlocks() uint32 { return uint32(min(s.RecordTag, 1)) }
+
+// NewLogFor is NewLog for a disk that may have a record block. It limits the slots to s.MaxExtents.
+func NewLogFor(s *Superblock, extents int) (*Log, error) {
+	l, err := NewLog(s.Ring(), min(extents, s.MaxExtents()))
+	if err == nil {
+		l.spare = s.recordBlocks()
+	}
+	return l, err
 }
 
 // Extent returns what slot i holds, ALFree for nothing.
@@ -81,7 +98,9 @@ func (l *Log) transaction(dst []byte, updates []SlotUpdate) (block []byte, offse
 		l.slots[u.Slot] = u.Extent
 	}
 	l.next++
-	l.at = (l.at + 1) % l.ring.Blocks()
+	if l.at++; l.at+l.spare == l.ring.Blocks() {
+		l.at, l.next = 0, l.next+l.spare // drbdmeta expects the numbers to follow the places.
+	}
 	if l.start += ALContextSlots; l.start >= len(l.slots) {
 		l.start = 0
 	}

@@ -54,9 +54,11 @@ type Superblock struct {
 	Lost, Health string `json:"-"`
 	// Confirmations show that a disk was reverted. DRBD has no such field, and erases it.
 	Confirmations Confirmations `json:"-"`
+	// RecordTag is a random number that ties the super block to its record block, or 0 if it has none. DRBD erases it.
+	RecordTag uint64 `json:"-"`
 }
 
-// Seal is a random number in the padding of the super block, or zero.
+// Seal is a random number in the super block or the record block, or zero.
 type Seal [16]byte
 
 // sealOffset is in the first sector, so that a power cut cannot tear the seal.
@@ -78,6 +80,9 @@ func (s *Superblock) Append(b []byte) []byte {
 		b = be.AppendUint32(b, v)
 	}
 	b = append(b, make([]byte, SuperSize-(len(b)-n))...)
+	if be.PutUint64(b[n+tagOffset:], s.RecordTag); s.RecordTag != 0 {
+		s = s.withoutRecordBlock()
+	}
 	copy(b[n+sealOffset:], s.Seal[:])
 	be.PutUint64(b[n+tokenOffset:], s.ChecksumToken)
 	s.putRecords(b[n:])
@@ -114,6 +119,7 @@ func ParseSuperblock(b []byte) (Superblock, error) {
 	s.LaPeerMaxBioSize = be.Uint32(b[84:])
 	s.ALStripes = be.Uint32(b[88:])
 	s.ALStripeSize4k = be.Uint32(b[92:])
+	s.RecordTag = be.Uint64(b[tagOffset:])
 	s.Seal = Seal(b[sealOffset:])
 	s.ChecksumToken = be.Uint64(b[tokenOffset:])
 	s.Differences, s.Lost, s.Health = recordOf(b), lostSector.get(b), healthSector.get(b)

@@ -236,7 +236,7 @@ func (v *volume) leaveFailed(b *backing) {
 	}
 	b.deriveFlags()
 	b.super.Flags |= b.recorded & metadata.PrimaryInd // the marks that replace the activity log were not written
-	b.writeMeta([]MetaWrite{b.superWrite()})
+	b.writeMeta(b.superWrite())
 	if b.grace != nil {
 		b.startGrace()
 	}

@@ -51,3 +51,10 @@ func FuzzMediaRecords(f *testing.F) {
 		}
 	})
 }
+
+func TestHealthFitsIntoTheRecordBlock(t *testing.T) {
+	s := metadata.Superblock{Magic: metadata.MagicClean, RecordTag: 1, Health: health{Synchronous: true}.encode()}
+	if got, err := metadata.ParseSuperblock(s.Append(nil)); err != nil || got.Health != "" {
+		t.Errorf("a record of %d bytes stays in the super block, so libblkid ignores the disk (%v)", len(s.Health), err)
+	}
+}

@@ -125,8 +125,8 @@ func (b *backing) startMeta(sync MetaSync, ws []MetaWrite) {
 	r.do(Meta{Vol: v.nr, ID: id, Writes: ws, Sync: sync})
 }
 
-// superWrite is the super block as it stands now.
-func (b *backing) superWrite() MetaWrite {
+// superWrite is the super block as it stands now, and its record block. They need no order.
+func (b *backing) superWrite() []MetaWrite {
 	b.superDirty = false
 	flags := b.super.Flags
 	if b.moving { // a disk that is given up meanwhile
@@ -137,13 +137,20 @@ func (b *backing) superWrite() MetaWrite {
 
 // superWith is the super block with other flags. It knows of new storage when the marks of that are on
 // disk: what else writes it may come first.
-func (b *backing) superWith(flags metadata.Flags) MetaWrite {
+func (b *backing) superWith(flags metadata.Flags) []MetaWrite {
 	s := b.super
 	s.Flags, s.LaSizeSect = flags, min(s.LaSizeSect, b.marked)
 	s.Differences, _ = b.undecided.blocks.Encode()
 	s.Lost, s.Health = b.media.lost.encode(), b.health().encode()
 	b.v.record.writingSuper(&s)
-	return MetaWrite{Off: b.layout.Super, Data: s.Append(make([]byte, 0, metadata.SuperSize))}
+	if b.moving {
+		s.RecordTag = 0 // It holds the records itself until the log has moved.
+	}
+	ws := []MetaWrite{{Off: b.layout.Super, Data: s.Append(make([]byte, 0, metadata.SuperSize))}}
+	if s.RecordTag != 0 {
+		ws = append(ws, MetaWrite{Off: b.layout.RecordBlockOffset(), Data: s.RecordBlock()})
+	}
+	return ws
 }
 
 // syncSuper writes the super block and calls f when it is stable. Jobs that did
@@ -172,7 +179,7 @@ func (b *backing) syncSuper(f func()) {
 		}
 		over, led = true, b.super.Flags.Has(metadata.PrimaryInd)
 		b.recorded = b.super.Flags
-		b.writeMeta([]MetaWrite{b.superWrite()})
+		b.writeMeta(b.superWrite())
 		return true
 	}
 	b.push(j)

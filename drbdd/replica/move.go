@@ -81,7 +81,7 @@ func (m *moving) announce() bool {
 // writeSuper writes the super block at its new place.
 func (m *moving) writeSuper(flags metadata.Flags) {
 	m.b.recorded = flags
-	m.b.writeMeta([]MetaWrite{m.b.superWith(flags)})
+	m.b.writeMeta(m.b.superWith(flags))
 }
 
 func (m *moving) settle() bool {
@@ -119,6 +119,10 @@ func (m *moving) writeLog() bool {
 		blank := metadata.InitTransaction().Append(nil)
 		for off := int64(0); off < m.to.ALSize; off += metadata.ALBlockSize {
 			m.log = append(m.log, MetaWrite{Off: m.to.AL + off, Data: blank})
+		}
+		if s := b.super; s.RecordTag != 0 {
+			s.Health = b.health().encode()
+			m.log[len(m.log)-1].Data = s.RecordBlock()
 		}
 		m.hot = b.al.Restart()
 		b.writeMeta(m.log)

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"example.org/classicha.git/drbdd/disk"
+	"example.org/classicha.git/drbdd/metadata"
 	"example.org/classicha.git/drbdd/replica"
 	"example.org/classicha.git/internal/flushtest"
 )
@@ -30,6 +31,6 @@ func TestOriginAndSealAreFlushed(t *testing.T) {
 		}
 		defer func() { _ = d.Close() }()
 		r.Expect("Sync of the origin", origin{d: &Disk{data: d}}.Sync, "fdatasync disk")
-		r.Expect("erasing the seal", newSealer(d, &replica.Attach{}).erase, "pwrite disk", "fdatasync disk")
+		r.Expect("erasing the seal", newSealer(d, &replica.Attach{Super: metadata.Superblock{Magic: metadata.MagicClean}}).erase, "pwrite disk", "fdatasync disk")
 	})
 }

@@ -72,6 +72,9 @@ func newNode(t *testing.T) *node {
 		n.must(err)
 		md.Super.LaSizeSect = dataSize / 512
 		n.must(md.WriteSuper(md.Super))
+		if i == 0 { // The other volume keeps its seal in the super block.
+			n.must(md.UseRecordBlock(1))
+		}
 		t.Cleanup(func() { _ = n.raw[i].Close() })
 	}
 	t.Cleanup(n.down)
@@ -111,6 +114,9 @@ func (n *node) attach(vol int) {
 	at := replica.Attach{Vol: vol, Super: md.Super, Layout: md.Layout, Usable: dataSize / 512}
 	n.wrapped[vol] = n.Attach(raw, raw, raw, &at)
 	_ = n.writeMeta(vol, md.Layout.Super, at.Super.Append(nil))
+	if at.Super.RecordTag != 0 {
+		_ = n.writeMeta(vol, md.Layout.RecordBlockOffset(), at.Super.RecordBlock())
+	}
 }
 
 func (n *node) writeMeta(vol int, off int64, data []byte) error {

@@ -4,6 +4,7 @@ import (
 	"crypto/rand"
 	"errors"
 	"maps"
+	"slices"
 	"sync"
 	"sync/atomic"
 
@@ -22,22 +23,26 @@ func newSeal() (s metadata.Seal) {
 
 var errDetached = errors.New("the disk is detached")
 
-// sealer keeps the seal in the super block, which the core also writes.
+// sealer keeps the seal in the super block or the record block, which the core also writes.
 type sealer struct {
 	dev Device
-	// marker is the seal that the core believes the disk to have. It identifies super blocks among the core's writes.
+	// marker is the seal that the core believes the disk to have. It identifies that block among the core's writes.
 	marker   metadata.Seal
 	detached atomic.Bool // drbdmeta may be using the metadata
 	erased   atomic.Bool // it is durable that the disk has no seal
 
 	mu     sync.Mutex // held during I/O
 	seal   metadata.Seal
-	supers map[int64]metadata.Superblock // by offset; there are two while the metadata moves
+	blocks map[int64][]byte // with the marker, by offset; there are two while the metadata moves
 }
 
 func newSealer(dev Device, at *replica.Attach) *sealer {
-	s := &sealer{dev: dev, marker: newSeal(), seal: at.Super.Seal, supers: map[int64]metadata.Superblock{at.Layout.Super: at.Super}}
-	at.Super.Seal = s.marker
+	s := &sealer{dev: dev, marker: newSeal(), seal: at.Super.Seal, blocks: map[int64][]byte{}}
+	if at.Super.Seal = s.marker; at.Super.RecordTag == 0 {
+		s.blocks[at.Layout.Super] = at.Super.Append(nil)
+	} else {
+		s.blocks[at.Layout.RecordBlockOffset()] = at.Super.RecordBlock()
+	}
 	return s
 }
 
@@ -63,28 +68,26 @@ func (s *sealer) set(seal metadata.Seal) (err error) {
 		return errDetached
 	}
 	s.seal = seal
-	for off, super := range s.supers {
+	for off, block := range s.blocks {
 		if off+metadata.SuperSize > s.dev.Info().Size {
 			continue // the disk has shrunk
 		}
-		super.Seal = seal
-		if _, err := s.dev.WriteAt(super.Append(nil), off); err != nil {
+		if _, err := s.dev.WriteAt(metadata.ReplaceSeal(block, s.marker, seal), off); err != nil {
 			return err
 		}
 	}
 	return s.dev.Sync()
 }
 
-// stamp puts the seal into the super blocks among ws, and calls write.
+// stamp puts the seal into the blocks of ws that have the marker, and calls write.
 func (s *sealer) stamp(ws []replica.MetaWrite, write func([]replica.MetaWrite) error) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, w := range ws {
-		maps.DeleteFunc(s.supers, func(off int64, _ metadata.Superblock) bool { return w.Off <= off && off < w.Off+int64(len(w.Data)) })
-		if super, err := metadata.ParseSuperblock(w.Data); err == nil && super.Seal == s.marker {
-			super.Seal = s.seal
-			s.supers[w.Off] = super
-			copy(w.Data, super.Append(nil))
+		maps.DeleteFunc(s.blocks, func(off int64, _ []byte) bool { return w.Off <= off && off < w.Off+int64(len(w.Data)) })
+		if sealed := metadata.ReplaceSeal(w.Data, s.marker, s.seal); sealed != nil {
+			s.blocks[w.Off] = slices.Clone(w.Data)
+			copy(w.Data, sealed)
 		}
 	}
 	return write(ws)

@@ -78,7 +78,8 @@ func Open(dev Device, x metadata.Index, size int64) (s *Store, truncated uint64,
 	if n := l.UsableSectors(metadata.MaxSectors); sb.LaSizeSect > n {
 		truncated, sb.LaSizeSect = sb.LaSizeSect, n
 	}
-	return &Store{Dev: dev, Layout: l, Super: sb}, truncated, nil
+	s, err = withRecords(dev, l, sb)
+	return s, truncated, err
 }
 
 // Attach finds metadata as the kernel does: the super block's own offsets count
@@ -92,7 +93,7 @@ func Attach(dev Device, x metadata.Index, size int64) (*Store, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Store{Dev: dev, Layout: l, Super: sb}, nil
+	return withRecords(dev, l, sb)
 }
 
 // CreateBitmapBytes is how much of the bitmap create-md zeroes on a metadata device
@@ -114,6 +115,9 @@ func (s *Store) ZeroBitmap(n int64) error {
 
 // WriteSuper writes sb and makes it stable.
 func (s *Store) WriteSuper(sb metadata.Superblock) error {
+	if err := s.writeRecordBlock(&sb); err != nil {
+		return err
+	}
 	if _, err := s.Dev.WriteAt(sb.Append(nil), s.Layout.Super); err != nil {
 		return fmt.Errorf("write super block: %w", err)
 	}
@@ -132,15 +136,19 @@ func (s *Store) Wipe() error {
 	return s.sync()
 }
 
-// InitLog fills the activity log with initialized blocks.
+// InitLog fills the activity log with initialized blocks. It keeps the record block.
 func (s *Store) InitLog() error {
 	block := metadata.InitTransaction().Append(nil)
 	buf := make([]byte, 0, min(s.Layout.ALSize, chunk))
 	for len(buf) < cap(buf) {
 		buf = append(buf, block...)
 	}
-	for off := int64(0); off < s.Layout.ALSize; off += chunk {
-		if _, err := s.Dev.WriteAt(buf[:min(chunk, s.Layout.ALSize-off)], s.Layout.AL+off); err != nil {
+	size := s.Layout.ALSize
+	if s.Super.RecordTag != 0 {
+		size -= metadata.ALBlockSize
+	}
+	for off := int64(0); off < size; off += chunk {
+		if _, err := s.Dev.WriteAt(buf[:min(chunk, size-off)], s.Layout.AL+off); err != nil {
 			return fmt.Errorf("initialize activity log: %w", err)
 		}
 	}

@@ -45,7 +45,7 @@ func Move(dev Device, oldSize, newSize int64, record func(size, also int64) erro
 	overlap := old.Layout.Super >= l.BM
 	if overlap {
 		first := sb
-		first.Flags = first.Flags.Unreliable()
+		first.Flags, first.RecordTag = first.Flags.Unreliable(), 0 // It holds the records itself until the log has moved.
 		if err := s.WriteSuper(first); err != nil {
 			return nil, err
 		}

@@ -1,7 +1,6 @@
 package audit
 
 import (
-	"encoding/binary"
 	"fmt"
 	"os"
 	"os/exec"
@@ -37,10 +36,10 @@ func (files tree) write(t *testing.T, root string) {
 	}
 }
 
-func disk(magic uint32) string {
-	b := make([]byte, 3*metadata.SuperSize)
-	binary.BigEndian.PutUint32(b[2*metadata.SuperSize+magicOffset:], magic)
-	return string(b)
+func disk(magic uint32) string { return diskWith(metadata.Superblock{Magic: magic}) }
+
+func diskWith(s metadata.Superblock) string {
+	return string(s.Append(make([]byte, 2*metadata.SuperSize)))
 }
 
 const (
@@ -209,6 +208,8 @@ func TestDisks(t *testing.T) {
 	run(t, []scenario{
 		{"no metadata", onMirror, tree{"/dev/sdb": disk(0)}, nil, nil, []string{"FAIL /dev/sdb has no DRBD metadata on serv-a"}},
 		{"tiny disk", onMirror, tree{"/dev/sdb": "x"}, nil, nil, []string{"FAIL has no DRBD metadata"}},
+		{"snapshots of 0.3.0", onMirror, tree{"/dev/sdb": diskWith(metadata.Superblock{Magic: metadata.MagicClean, Seal: metadata.Seal{1}})}, nil, nil, []string{"INFO util-linux 2.40"}},
+		{"new snapshots", onMirror, tree{"/dev/sdb": diskWith(metadata.Superblock{Magic: metadata.MagicClean, Seal: metadata.Seal{1}, RecordTag: 1})}, nil, nil, nil},
 		{"DRBD 9", onMirror, tree{"/dev/sdb": disk(metadata.MagicV09)}, nil, nil, nil},
 		{"data on the standby", onMirror, tree{"/srv/15/main/PG_VERSION": "15"}, nil, nil, []string{"WARN will hide files on the local disk of serv-a, such as 15/main/PG_VERSION"}},
 		{"data under the mount", onMirror, tree{"/srv/new": "x", "/beneath/srv/old": "x"}, active, nil, []string{"WARN hides files on the local disk of serv-a, such as old"}},

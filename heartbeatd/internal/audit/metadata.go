@@ -1,7 +1,6 @@
 package audit
 
 import (
-	"encoding/binary"
 	"errors"
 	"io"
 	"io/fs"
@@ -31,11 +30,14 @@ func (a *audit) checkMetadata() {
 			}
 		}
 		for _, area := range m.Metadata {
-			found, err := hasMetadata(a.Root+a.device(area.Device), area.Index)
+			super, err := readSuper(a.Root+a.device(area.Device), area.Index)
 			switch {
 			case errors.Is(err, fs.ErrNotExist):
 				missing(area.Device)
-			case found || a.Attached(m.Name): // The metadata of an attached disk that has grown is not yet at its end.
+			case super != nil && super.Seal != (metadata.Seal{}) && slices.Contains(m.Disks, area.Device):
+				a.add(config.Info, m.by.Pos, "never mount it directly, or convert it; see LIMITS in drbdd(8)",
+					"%s on %s keeps the metadata format of 0.3.0 for its snapshots, so util-linux 2.40 and later takes it for a plain file system", area.Device, a.Name)
+			case super != nil || a.Attached(m.Name): // The metadata of an attached disk that has grown is not yet at its end.
 			case err != nil:
 				a.add(config.Info, m.by.Pos, rootHint(err), "cannot tell whether %s has DRBD metadata on %s: %v", area.Device, a.Name, wording.Pathless(err))
 			default:
@@ -46,35 +48,35 @@ func (a *audit) checkMetadata() {
 	}
 }
 
-// magicOffset is the position of the magic number in a superblock of the formats v08 and v09.
-const magicOffset = 60
-
-// hasMetadata looks for a superblock of DRBD 8 or 9. index is that of drbdmeta.
-func hasMetadata(device, index string) (bool, error) {
+// readSuper returns a superblock of DRBD 8 or 9, or nil. Of the latter it has only the magic number. index is that of drbdmeta.
+func readSuper(device, index string) (*metadata.Superblock, error) {
 	x, err := metadata.ParseIndex(index)
 	if err != nil {
-		return false, err
+		return nil, err
 	}
 	f, err := os.OpenFile(device, os.O_RDONLY|unix.O_NONBLOCK, 0)
 	if err != nil {
-		return false, err
+		return nil, err
 	}
 	defer func() { _ = f.Close() }()
 	size, err := f.Seek(0, io.SeekEnd)
 	if err != nil {
-		return false, err
+		return nil, err
 	}
 	offset := x.SuperOffset(size)
 	if offset < 0 || offset+metadata.SuperSize > size {
-		return false, nil
+		return nil, nil
 	}
 	// DRBD writes around the page cache, which may still hold an older block.
 	_ = unix.Fadvise(int(f.Fd()), offset, metadata.SuperSize, unix.FADV_DONTNEED)
-	var magic [4]byte
-	if _, err := f.ReadAt(magic[:], offset+magicOffset); err != nil {
-		return false, err
+	block := make([]byte, metadata.SuperSize)
+	if _, err := f.ReadAt(block, offset); err != nil {
+		return nil, err
 	}
-	return slices.Contains([]uint32{metadata.MagicClean, metadata.MagicUnclean, metadata.MagicV09}, binary.BigEndian.Uint32(magic[:])), nil
+	if s, err := metadata.ParseSuperblock(block); err == nil || errors.Is(err, metadata.ErrV09) {
+		return &s, nil
+	}
+	return nil, nil
 }
 
 // rootHint is the remedy for an error that kept the audit from looking.

@@ -48,14 +48,14 @@ type waiter struct {
 	run func()
 }
 
-// New returns an empty log with that many slots. The log calls schedule when it needs a transaction, and the caller
+// New returns an empty log with up to that many slots. The log calls schedule when it needs a transaction, and the caller
 // then calls Plan as soon as it can write metadata.
-func New(ring metadata.Ring, slots int, schedule func()) (Log, error) {
-	disk, err := metadata.NewLog(ring, slots)
+func New(super *metadata.Superblock, slots int, schedule func()) (Log, error) {
+	disk, err := metadata.NewLogFor(super, slots)
 	if err != nil {
 		return Log{}, err
 	}
-	return Log{disk: disk, table: newTable(slots), schedule: schedule}, nil
+	return Log{disk: disk, table: newTable(disk.Slots()), schedule: schedule}, nil
 }
 
 // Hold calls run when all extents of r are hot, which may be at once, and keeps them hot until Drop.

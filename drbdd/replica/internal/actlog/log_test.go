@@ -26,7 +26,7 @@ func newBench(t *testing.T, ring metadata.Ring, slots int) *bench {
 	t.Helper()
 	b := &bench{t: t, sectors: 1 << 40, area: bytes.Repeat(metadata.InitTransaction().Append(nil), int(ring.Blocks()))}
 	var err error
-	b.Log, err = New(ring, slots, func() {
+	b.Log, err = New(&metadata.Superblock{ALStripes: ring.Stripes, ALStripeSize4k: ring.Stripe4k}, slots, func() {
 		if b.scheduled {
 			t.Fatal("a second transaction is scheduled before the first has ended")
 		}
