@@ -15,6 +15,9 @@ func (m *metaDev) reload() {
 		m.n.w.fail("D3", "%s vol %d: no super block: %v", m.n, m.v.nr, err)
 		return
 	}
+	if sb.RecordTag != 0 && !sb.LoadRecordBlock(m.pages[m.layout.RecordBlockOffset()]) {
+		m.n.w.fail("contract", "%s vol %d: the record block was overwritten", m.n, m.v.nr)
+	}
 	m.flags, m.current, m.agreed = sb.Flags, sb.UUIDs.Current, sb.LaSizeSect
 	area := make([]byte, m.layout.ALSize)
 	m.ReadAt(area, m.layout.AL)
@@ -41,6 +44,9 @@ func (m *metaDev) foresee(io *metaIO) {
 	}
 	for off, b := range io.pages {
 		if off < m.layout.AL || off >= m.layout.AL+m.layout.ALSize {
+			continue
+		}
+		if io.super != nil && off == m.layout.RecordBlockOffset() && io.super.LoadRecordBlock(b) {
 			continue
 		}
 		if io.hot != nil {

@@ -114,6 +114,11 @@ func (m *metaDev) attach() (*mdio.Store, *metadata.Bitmap, error) {
 			return nil, nil, fmt.Errorf("apply activity log: %w", err)
 		}
 	}
+	if id := s.Super.DeviceUUID; id%4 != 0 { // The others stand for disks that have kept a snapshot store of 0.3.0.
+		if err := s.UseRecordBlock(id ^ uint64(m.n.w.Now())); err != nil {
+			return nil, nil, err
+		}
+	}
 	bm, err := s.ReadBitmap(s.Layout.UsableSectors(m.n.vols[m.v.nr].disk.size))
 	if err != nil {
 		return nil, nil, err

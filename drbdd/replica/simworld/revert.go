@@ -109,6 +109,7 @@ func (n *node) snapshot() (s machineSnapshot) {
 	}
 	s.pages, s.failure = maps.Clone(v.meta.pages), v.failure
 	super, _ := metadata.ParseSuperblock(s.pages[v.meta.layout.Super])
+	super.LoadRecordBlock(s.pages[v.meta.layout.RecordBlockOffset()])
 	s.degraded = super.UUIDs.Bitmap != 0 && super.Confirmations.Settled&^1 != super.UUIDs.Current&^1
 	return s
 }

@@ -187,7 +187,7 @@ func (x *corruptCore) markDue() {
 
 // checkReadable checks that the list of blocks can be parsed, if m writes the super block.
 func (x *corruptCore) checkReadable(m replica.Meta) {
-	if len(m.Writes) != 1 {
+	if len(m.Writes) == 0 {
 		return
 	}
 	if s, err := metadata.ParseSuperblock(m.Writes[0].Data); err == nil {
@@ -278,7 +278,7 @@ var UndecidedMutations = []Mutation{
 
 func neverStoreUndecided(m *mutant) {
 	m.action = func(a replica.Action, out func(replica.Action), _ func(replica.Event)) {
-		if w, ok := a.(replica.Meta); ok && len(w.Writes) == 1 {
+		if w, ok := a.(replica.Meta); ok && len(w.Writes) > 0 {
 			if s, err := metadata.ParseSuperblock(w.Writes[0].Data); err == nil {
 				s.Differences = ""
 				w.Writes[0].Data = s.Append(nil)
@@ -304,7 +304,7 @@ func neverSkip(m *mutant) {
 func staysProtected(m *mutant) {
 	ever := map[int]*metadata.Differences{}
 	m.action = func(a replica.Action, out func(replica.Action), _ func(replica.Event)) {
-		if w, ok := a.(replica.Meta); ok && len(w.Writes) == 1 {
+		if w, ok := a.(replica.Meta); ok && len(w.Writes) > 0 {
 			if s, err := metadata.ParseSuperblock(w.Writes[0].Data); err == nil {
 				if ever[w.Vol] == nil {
 					ever[w.Vol] = &metadata.Differences{}
