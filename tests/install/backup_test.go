@@ -10,8 +10,9 @@ import (
 )
 
 const (
-	earlierDay = "2020-02-10"
-	dayMarker  = "/var/lib/postgresql/backup-time"
+	earlierDay  = "2020-02-10"
+	dayMarker   = "/var/lib/postgresql/backup-time"
+	sparseImage = "/var/lib/postgresql/image"
 )
 
 // restoreEarlierDay adds old backups before the nodes are lost, and lets the guide restore one of them onto machines on
@@ -19,6 +20,7 @@ const (
 func restoreEarlierDay(f *fresh, b manual.Block) manual.Block {
 	switch text := b.Text(); {
 	case strings.Contains(b.After, "is replaced"):
+		demandingData(f)
 		backupsAroundMidnight(f)
 	case strings.Contains(text, "ipmitool restic"):
 		for _, m := range f.Nodes() {
@@ -28,9 +30,23 @@ func restoreEarlierDay(f *fresh, b manual.Block) manual.Block {
 		}
 	case strings.Contains(text, "hb restore"):
 		f.expect("serv-a", "hb restore -y /etc/backup/extract 2020-02-09", 1, "could not extract /etc")
+		refuseToFillHoles(f)
 		b.Lines = strings.Split(strings.Replace(strings.TrimSpace(text), "extract complete", "extract "+earlierDay, 1), "\n")
 	}
 	return b
+}
+
+// demandingData makes one backup with a sparse file that is longer than the disk, under the tag "sparse".
+func demandingData(f *fresh) {
+	f.expect("serv-a", "truncate -s 1G "+sparseImage+"; sync -f "+sparseImage+"; drbdadm wait-sync r0; hb check; true", 0, "a restore of r0 .* holes of sparse files")
+	f.expect("serv-a", `set -e; hb backup postgresql; /etc/backup/restic unlock --remove-all
+		/etc/backup/restic tag --add sparse latest; rm `+sparseImage+`; sync -f /var/lib/postgresql; hb backup postgresql`, 0, "")
+}
+
+// refuseToFillHoles previews the restore of that backup, which needs a restic that has --sparse.
+func refuseToFillHoles(f *fresh) {
+	f.expect("serv-a", `sed 's/ $sparse$//' /etc/backup/extract | install /dev/stdin /root/filling; hb restore -n /root/filling sparse`, 1, "fills the holes")
+	f.expect("serv-a", "! restic help restore | grep -q -e --sparse || hb restore -n /etc/backup/extract sparse", 0, "")
 }
 
 // guideBlock returns the commands of the block of the backup guide that contains text.

@@ -63,6 +63,7 @@ func (h *Host) Check(c *config.Config) config.Findings {
 	a.checkMetadata()
 	a.checkTLS(time.Now())
 	a.checkSnapshots()
+	a.checkBackups()
 	for _, f := range a.filesystems {
 		a.checkHiddenData(f)
 	}

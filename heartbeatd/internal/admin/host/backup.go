@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/internal/backup/demand"
 	"example.org/classicha.git/heartbeatd/internal/samefiles"
 	"example.org/classicha.git/heartbeatd/remote"
 	"example.org/classicha.git/internal/proc"
@@ -27,6 +28,8 @@ type Backups interface {
 	FindProgram(name string) (string, error)
 	// Extract runs the operator's command in root, with its output on the terminal, and flushes the file system of root.
 	Extract(ctx context.Context, command []string, root string) error
+	// Measure returns what a copy of a file or a directory needs, which is nothing if it is missing.
+	Measure(ctx context.Context, path string) (demand.Files, error)
 	// RemoveTree removes a file or a directory, if it exists.
 	RemoveTree(ctx context.Context, path string) error
 	// ReadBackup is ReadConfig below root.
@@ -83,12 +86,19 @@ func (l *local) FindProgram(name string) (string, error) {
 }
 
 func (l *local) Extract(ctx context.Context, command []string, root string) error {
+	if err := os.MkdirAll(root, 0o700); err != nil {
+		return err
+	}
 	result := proc.Run(ctx, proc.Command{Path: command[0], Args: command[1:], Dir: root,
 		Stdout: os.Stdout, Stderr: os.Stderr, Grace: 10 * time.Second, KillLeftovers: true, DieWithCaller: true})
 	if err := result.Failure(); err != nil {
 		return err
 	}
 	return l.change(ctx, "backup.flush", root)
+}
+
+func (l *local) Measure(ctx context.Context, path string) (demand.Files, error) {
+	return demand.Walk(ctx, path, nil)
 }
 
 func (l *local) RemoveTree(_ context.Context, path string) error { return os.RemoveAll(path) }

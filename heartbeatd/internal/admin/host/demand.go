@@ -3,9 +3,7 @@ package host
 import (
 	"context"
 	"fmt"
-	"io/fs"
 	"path"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -14,6 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"example.org/classicha.git/heartbeatd/internal/admin/storage"
+	"example.org/classicha.git/heartbeatd/internal/backup/demand"
 	"example.org/classicha.git/internal/infile"
 )
 
@@ -35,27 +34,20 @@ func isCopied(attribute string) bool {
 	})
 }
 
-const blockSize = 4096
+const blockSize = demand.BlockSize
 
 // survey finds out what a copy of the directories needs. The service is still running, so files may vanish meanwhile.
 func survey(ctx context.Context, dirs []string) (d storage.Demand, err error) {
 	const maxReported, maxDatabases = 10, 3
-	linked, buf := map[[2]uint64]bool{}, make([]byte, 64<<10)
+	buf := make([]byte, 64<<10)
 	headers := 0
 	add := func(name string, st *unix.Stat_t) {
-		if id := [2]uint64{st.Dev, st.Ino}; linked[id] {
-			return
-		} else if st.Nlink > 1 {
-			linked[id] = true
-		}
 		if mayBeSQLite(st) && headers < maxHeaders && len(d.SQLite) < maxDatabases {
 			headers++
 			if hasRollbackJournal(name) {
 				d.SQLite = append(d.SQLite, name)
 			}
 		}
-		d.Inodes++
-		d.Bytes += (dataBytes(name, st) + blockSize - 1) / blockSize * blockSize
 		attrs, _ := attributes(name, buf)
 		space, problem := attributeSpace(attrs)
 		d.Bytes += space
@@ -64,45 +56,13 @@ func survey(ctx context.Context, dirs []string) (d storage.Demand, err error) {
 		}
 	}
 	for _, dir := range dirs {
-		clear(linked) // Each directory is copied by itself.
-		err = filepath.WalkDir(dir, func(name string, _ fs.DirEntry, _ error) error {
-			var st unix.Stat_t
-			if unix.Lstat(name, &st) == nil {
-				add(name, &st)
-			}
-			return ctx.Err()
-		})
-	}
-	return d, err
-}
-
-// dataBytes returns the size of a file without its holes. Its number of blocks would be too low if it is compressed.
-func dataBytes(name string, st *unix.Stat_t) (sum int64) {
-	const inlineLink = 60
-	switch kind := st.Mode & unix.S_IFMT; {
-	case kind == unix.S_IFDIR:
-		return max(st.Size, 1)
-	case kind == unix.S_IFLNK && st.Size < inlineLink:
-		return 0
-	case kind != unix.S_IFREG || st.Blocks*512 >= st.Size:
-		return st.Size
-	}
-	fd, err := unix.Open(name, unix.O_RDONLY|unix.O_NOFOLLOW|unix.O_NONBLOCK|unix.O_CLOEXEC, 0)
-	if err != nil {
-		return st.Blocks * 512
-	}
-	defer func() { _ = unix.Close(fd) }()
-	for end := int64(0); end < st.Size; {
-		start, err := unix.Seek(fd, end, unix.SEEK_DATA)
+		found, err := demand.Walk(ctx, dir, add)
 		if err != nil {
-			break
+			return d, err
 		}
-		if end, err = unix.Seek(fd, start, unix.SEEK_HOLE); err != nil || end <= start {
-			break
-		}
-		sum += end - start
+		d.Inodes, d.Bytes = d.Inodes+found.Inodes, d.Bytes+found.Bytes
 	}
-	return sum
+	return d, nil
 }
 
 // attributeSpace returns the space that ext4 needs for the extended attributes of a file, or why it cannot store them.

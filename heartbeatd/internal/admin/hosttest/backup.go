@@ -9,6 +9,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/internal/admin/host"
+	"example.org/classicha.git/heartbeatd/internal/backup/demand"
 	"example.org/classicha.git/heartbeatd/internal/samefiles"
 )
 
@@ -47,6 +48,16 @@ func (h *twin) Extract(ctx context.Context, command []string, root string) error
 			h.written(h.Node, m)
 		}
 		return nil
+	})
+}
+
+// Measure takes a file with the text "hole" for a sparse one.
+func (h *twin) Measure(ctx context.Context, name string) (demand.Files, error) {
+	return get(ctx, h, "Measure", func() (demand.Files, error) {
+		if h.Files[name] == "hole" {
+			return demand.Files{Holes: 1 << 20}, nil
+		}
+		return demand.Files{Bytes: int64(len(h.Files[name]))}, nil
 	})
 }
 

@@ -34,6 +34,8 @@ type Data struct {
 	// These are in the superblock of a file system.
 	UUID, LastMounted string
 	Mounts            int
+	Type              string
+	Inodes            int64 // It is 0 if mkfs has chosen the number.
 }
 
 // Clone returns a copy. d may be nil.

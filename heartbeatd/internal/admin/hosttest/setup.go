@@ -42,7 +42,7 @@ func (h *twin) Format(ctx context.Context, fs host.FileSystem) error {
 		if err != nil || h.mountOf(fs.Device) != "" {
 			return fmt.Errorf("%s: %s cannot be formatted", h.Name, fs.Device)
 		}
-		d.FS = &Data{UUID: cmp.Or(fs.UUID, "chosen by mkfs")}
+		d.FS = &Data{UUID: cmp.Or(fs.UUID, "chosen by mkfs"), Type: fs.Type, Inodes: fs.Inodes}
 		return nil
 	})
 }

@@ -1,5 +1,10 @@
 package storage
 
+import (
+	"example.org/classicha.git/drbdd/metadata"
+	"example.org/classicha.git/heartbeatd/internal/backup/demand"
+)
+
 const inodeSize = 256
 
 // defaultInodes returns how many inodes the stock mke2fs.conf gives a file system of that size.
@@ -31,3 +36,33 @@ func (s *State) neededBytes() int64 {
 
 // capacity is how much data safely fits beside the metadata, the inodes, the journal and the blocks reserved for root.
 func capacity(disk int64) int64 { return disk/10*9 - 8<<20 }
+
+// journalSize returns the bytes of the journal that mke2fs gives a file system of that size.
+func journalSize(size int64) int64 {
+	for _, row := range []struct{ below, mib int64 }{{128 << 20, 4}, {1 << 30, 16}, {2 << 30, 32}, {16 << 30, 64}, {32 << 30, 128}, {64 << 30, 256}, {128 << 30, 512}} {
+		if size < row.below {
+			return row.mib << 20
+		}
+	}
+	return 1 << 30
+}
+
+// FitBackup returns the inodes of a file system for a restored volume, or 0 for the default, and the bytes that are then
+// left on the disk at best. Where space is short, it creates no more inodes than the old file system had.
+func FitBackup(v demand.Volume, fsType string, disk int64) (inodes, free int64) {
+	room := Room(disk, metadata.DefaultRing)
+	if fsType == "xfs" { // It allocates inodes on demand.
+		return 0, room - v.Bytes - v.Inodes*inodeSize
+	}
+	inodes = max(defaultInodes(room), 2*v.Inodes)
+	if v.Bytes+inodes*inodeSize > capacity(disk) && v.MaxInodes > v.Inodes {
+		inodes = min(inodes, v.MaxInodes)
+	}
+	if free = room - v.Bytes - inodes*inodeSize; fsType != "ext2" {
+		free -= journalSize(room)
+	}
+	if inodes == defaultInodes(room) {
+		return 0, free
+	}
+	return inodes, free
+}

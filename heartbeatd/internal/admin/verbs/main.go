@@ -12,6 +12,7 @@ import (
 	"example.org/classicha.git/heartbeatd/internal/admin/host"
 	"example.org/classicha.git/heartbeatd/internal/admin/report"
 	"example.org/classicha.git/heartbeatd/internal/admin/run"
+	"example.org/classicha.git/heartbeatd/internal/backup/demand"
 	"example.org/classicha.git/internal/getopt"
 	"example.org/classicha.git/internal/redact"
 )
@@ -70,6 +71,8 @@ func (p Program) Main(args []string) int {
 		return code
 	case args[0] == "--ask" && len(args) > 1:
 		return p.exit("hb", host.ServeAsk(p.Out, args[1], args[2:]))
+	case args[0] == "--record-demand" && len(args) > 2:
+		return p.exit("hb", demand.Store(context.Background(), p.Dir, args[1], args[2:]))
 	case args[0] == "help" && len(args) > 1:
 		args = append(slices.Clone(args[1:]), "--help")
 	case args[0] == "help":

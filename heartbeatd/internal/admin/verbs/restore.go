@@ -36,6 +36,7 @@ It runs first for /etc, and then for /run/drbdd/mnt/MIRROR@backup of each mirror
 
     hb restore /etc/backup/extract 2026-12-24
 
+Before it writes to a disk, the verb refuses if the backup says that its data would not fit.
 The verb installs drbdd.cf and the files that "hb apply" would copy, except those that already exist in the directory of COMMAND.
 It gives the files the IDs that their owners have on the new servers, tests the fence devices, and starts the cluster.
 
@@ -79,7 +80,7 @@ func (c *call) restore(ctx context.Context) error {
 	}
 	var steps []run.Step
 	if r.progress.Stage < storage.Copied {
-		data, err := r.dataSteps()
+		data, err := r.dataSteps(ctx)
 		if err != nil {
 			return err
 		}
@@ -126,7 +127,7 @@ func (r *restoration) begin(ctx context.Context) (err error) {
 	if err := r.Here.RemoveTree(ctx, restoreDir+"/etc"); err != nil {
 		return err
 	}
-	if err := r.extract(ctx, "/etc"); err != nil {
+	if err := r.extract(ctx, "/etc", restoreDir); err != nil {
 		return err
 	}
 	if file := path.Join(restoreDir, r.Dir, config.HACfName); !r.Here.Exists(file) {
@@ -155,8 +156,8 @@ func (r *restoration) save(ctx context.Context, stage storage.Stage) error {
 	return r.Here.WritePrivate(ctx, restoreRecord, string(data))
 }
 
-func (r *restoration) extract(ctx context.Context, dir string) error {
-	if err := r.Here.Extract(ctx, slices.Concat([]string{r.program}, r.Args[1:], []string{dir}), restoreDir); err != nil {
+func (r *restoration) extract(ctx context.Context, dir, root string) error {
+	if err := r.Here.Extract(ctx, slices.Concat([]string{r.program}, r.Args[1:], []string{dir}), root); err != nil {
 		return fmt.Errorf("%s could not extract %s: %w", r.program, dir, err)
 	}
 	return nil

@@ -24,6 +24,7 @@ type restoredVolume struct {
 	name   string       // as drbdadm takes it
 	index  int          // among the volumes of the mirror
 	fsType string
+	inodes int64
 	path   string // The backup has the data of the whole mirror under this path.
 	dir    string // The volume is mounted here while it is filled.
 }
@@ -66,11 +67,11 @@ func (r *restoration) findVolumes(context.Context) error {
 
 func fsTypeAt(g config.Group, dir string) string {
 	for _, word := range g.Resources {
-		if fs := word.Spec().FS; strings.TrimRight(fs.Dir, "/") == dir && slices.Contains([]string{"ext2", "ext3", "xfs"}, fs.Type) {
+		if fs := word.Spec().FS; strings.TrimRight(fs.Dir, "/") == dir && slices.Contains([]string{"ext2", "ext3", "ext4", "xfs"}, fs.Type) {
 			return fs.Type
 		}
 	}
-	return "ext4"
+	return ""
 }
 
 // disksOf returns the state of each node that has the volume.
@@ -113,7 +114,7 @@ func diskLoss(s storage.State, erased map[string]string, overwrite []string) (st
 	}
 }
 
-func (r *restoration) dataSteps() (steps []run.Step, err error) {
+func (r *restoration) dataSteps(ctx context.Context) (steps []run.Step, err error) {
 	for _, v := range r.volumes {
 		states := r.disksOf(v)
 		size := states[0].Facts[1].Disk.Size
@@ -127,6 +128,9 @@ func (r *restoration) dataSteps() (steps []run.Step, err error) {
 			}
 			steps = append(steps, run.Step{Text: fmt.Sprintf("Erase %s on %s, and create the metadata of %s.%s", s.Job.Disk, s.Job.Nodes[1].Name, v.name, loss),
 				Run: func(ctx context.Context) error { return r.erase(ctx, v, s, size) }})
+		}
+		if err := r.fitVolume(ctx, v, size); err != nil {
+			return nil, err
 		}
 	}
 	return append(steps, run.Step{Text: "Connect the mirrors, create their file systems, and extract the data.", Run: r.fillMirrors}), nil
@@ -191,7 +195,7 @@ func (r *restoration) connectMirrors(ctx context.Context, then ...storage.Kind) 
 
 // format leaves the file system quite empty, so that a command that extracts nothing is noticed.
 func (r *restoration) format(ctx context.Context, v *restoredVolume) error {
-	fs := host.FileSystem{Device: v.job.Device(), Type: v.fsType}
+	fs := host.FileSystem{Device: v.job.Device(), Type: v.fsType, Inodes: v.inodes}
 	if err := r.Here.Promote(ctx, host.Mirror{Name: v.job.Resource()}, host.Unfenced); err != nil {
 		return err
 	}
@@ -215,7 +219,7 @@ func (r *restoration) fillMirrors(ctx context.Context) error {
 		if v.index > 0 { // One path has all volumes of a mirror.
 			continue
 		}
-		if err := r.extract(ctx, v.path); err != nil {
+		if err := r.extract(ctx, v.path, restoreDir); err != nil {
 			return err
 		}
 	}

@@ -37,9 +37,13 @@ const (
 	bytesPerPause = 8 << 10
 )
 
-// script takes the command from the environment, which other users cannot read.
+// script takes the command from the environment, which other users cannot read. A backup without a record of its demand is
+// better than none.
 const script = `PATH=$PATH:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
-exec drbdadm view "$0" now --mount-tag backup --exec 'eval "unset HA_BACKUP_COMMAND; exec nice $HA_BACKUP_COMMAND"'`
+exec drbdadm view "$0" now --mount-tag backup --exec '
+if [ -n "$DRBD_VIEW_DEVICE" ]; then set .; else set -- *; fi
+nice heartbeatd hb --record-demand "$DRBD_RESOURCE" "$@"
+eval "unset HA_BACKUP_COMMAND; exec nice $HA_BACKUP_COMMAND"'`
 
 // Host is what a Job needs from the daemon.
 type Host struct {

@@ -21,6 +21,9 @@ func start(t *testing.T, timeout time.Duration, script ...string) *Job {
 	if err := os.WriteFile(dir+"/drbdadm", []byte("#!/bin/sh\nshift $(($# - 1))\nexec sh -c \"$1\"\n"), 0o700); err != nil {
 		t.Fatal(err)
 	}
+	if err := os.Symlink("/bin/false", dir+"/heartbeatd"); err != nil {
+		t.Fatal(err)
+	}
 	host := Host{Env: []string{"PATH=" + dir}, Start: (*exec.Cmd).Start, Clean: strings.NewReplacer("hunter2", "REDACTED").Replace}
 	line := config.BackupLine{Timeout: timeout, Program: append([]string{"/bin/sh", "-c"}, script...)}
 	return Start(t.Context(), host, config.Backup{BackupLine: line, Mirror: "r0"}, "shop")
