@@ -13,8 +13,8 @@ import (
 
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/daemon/ctl"
-	"example.org/classicha.git/heartbeatd/daemon/internal/reload"
 	"example.org/classicha.git/heartbeatd/daemon/internal/scripts"
+	"example.org/classicha.git/heartbeatd/internal/reload"
 	"example.org/classicha.git/heartbeatd/media/mediatest"
 	"example.org/classicha.git/heartbeatd/monitor"
 	"example.org/classicha.git/internal/testkit"

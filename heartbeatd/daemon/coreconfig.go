@@ -7,10 +7,10 @@ import (
 
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
-	"example.org/classicha.git/heartbeatd/daemon/internal/reload"
 	"example.org/classicha.git/heartbeatd/internal/arbiter"
 	"example.org/classicha.git/heartbeatd/internal/bucket"
 	"example.org/classicha.git/heartbeatd/internal/catalog"
+	"example.org/classicha.git/heartbeatd/internal/reload"
 	"example.org/classicha.git/heartbeatd/monitor"
 	"example.org/classicha.git/heartbeatd/quorum"
 	"example.org/classicha.git/heartbeatd/resource"

@@ -11,10 +11,10 @@ import (
 	"slices"
 
 	"example.org/classicha.git/heartbeatd/cluster"
-	"example.org/classicha.git/heartbeatd/daemon/internal/reload"
 	"example.org/classicha.git/heartbeatd/daemon/internal/scripts"
 	"example.org/classicha.git/heartbeatd/daemon/state"
 	"example.org/classicha.git/heartbeatd/internal/plan"
+	"example.org/classicha.git/heartbeatd/internal/reload"
 	"example.org/classicha.git/heartbeatd/resource"
 	"example.org/classicha.git/internal/redact"
 	"example.org/classicha.git/internal/writer"

@@ -6,7 +6,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/config/sysenv"
-	"example.org/classicha.git/heartbeatd/daemon/internal/reload"
+	"example.org/classicha.git/heartbeatd/internal/reload"
 )
 
 // loaded is a configuration with the times at which its files had been changed.

@@ -10,9 +10,9 @@ import (
 
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/config/sysenv"
-	"example.org/classicha.git/heartbeatd/daemon/internal/reload"
 	"example.org/classicha.git/heartbeatd/internal/audit"
 	"example.org/classicha.git/heartbeatd/internal/plan"
+	"example.org/classicha.git/heartbeatd/internal/reload"
 	"example.org/classicha.git/heartbeatd/resource"
 	"example.org/classicha.git/heartbeatd/witness"
 )

@@ -14,8 +14,8 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/config/sysenv"
-	"example.org/classicha.git/heartbeatd/daemon/internal/reload"
 	"example.org/classicha.git/heartbeatd/daemon/watch"
+	"example.org/classicha.git/heartbeatd/internal/reload"
 	"example.org/classicha.git/heartbeatd/internal/seal"
 	"example.org/classicha.git/internal/hlog"
 )

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
-	"example.org/classicha.git/heartbeatd/daemon/internal/reload"
+	"example.org/classicha.git/heartbeatd/internal/reload"
 	"example.org/classicha.git/heartbeatd/internal/status/health"
 )
 

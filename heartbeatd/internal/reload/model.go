@@ -10,7 +10,6 @@ import (
 
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/config/sysenv"
-	"example.org/classicha.git/heartbeatd/daemon/internal/addresses"
 	"example.org/classicha.git/heartbeatd/internal/nic"
 	"example.org/classicha.git/heartbeatd/internal/plan"
 	"example.org/classicha.git/heartbeatd/resource"
@@ -40,7 +39,11 @@ func Lines(c *config.Config) (lines []plan.Line) {
 func Model(c *config.Config, found config.Findings) plan.Model {
 	m := plan.Model{Lines: Lines(c), Nodes: c.HA.Nodes, Keys: c.Keys}
 	for i := range m.Lines {
-		m.VIPs = append(m.VIPs, addresses.Of(resource.FromConfig(c.Resources.Groups[i]))...)
+		for _, r := range resource.FromConfig(c.Resources.Groups[i]).Resources {
+			if ip := r.Spec().VIP.IP; ip.IsValid() {
+				m.VIPs = append(m.VIPs, ip)
+			}
+		}
 	}
 	for _, l := range c.HA.Media {
 		if !strings.HasPrefix(l.Kind, "ping") {
