@@ -130,8 +130,13 @@ func (h *twin) ScanServices(ctx context.Context, conf *config.Config) (*host.Sca
 
 func (h *twin) CompareServices(ctx context.Context, scan *host.Scan) (*host.Services, error) {
 	return get(ctx, h, "CompareServices", func() (*host.Services, error) {
-		s := &host.Services{Differences: manifest.Compare(scan.Manifest, h.scan(scan.Conf))}
-		for _, d := range s.Differences {
+		s := &host.Services{}
+		for _, d := range manifest.Compare(scan.Manifest, h.scan(scan.Conf)) {
+			if slices.Contains(h.node.Packaged, d.Path) {
+				s.Skipped = append(s.Skipped, host.Item{Path: d.Path, Text: "belongs to a package", Remedy: "install the same version"})
+				continue
+			}
+			s.Differences = append(s.Differences, d)
 			s.Changes = append(s.Changes, host.Item{Path: d.Path, Text: "differs (" + d.Aspect(h.node.Name, h.Name) + ")", Removal: d.Ours == nil})
 		}
 		return s, nil

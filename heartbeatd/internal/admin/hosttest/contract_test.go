@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	drbd "example.org/classicha.git/drbdd/config"
 	"example.org/classicha.git/heartbeatd/internal/admin/host"
@@ -45,6 +44,7 @@ func TestContract(t *testing.T) {
 		c.newMirror()
 		c.copyData()
 		c.guardedService()
+		c.runningCluster()
 		c.dissolve()
 		return nil
 	}
@@ -157,19 +157,13 @@ func (c contract) inspect(h host.Host) disks.Copy {
 	return found
 }
 
-// await compares the role, the disk state, the connection and the mount point. Only real machines need the time.
+// await compares the role, the disk state, the connection and the mount point.
 func (c contract) await(h host.Host, want string) {
 	c.t.Helper()
-	for end := time.Now().Add(time.Minute); ; time.Sleep(100 * time.Millisecond) {
+	c.eventually(want, func() string {
 		found := c.inspect(h)
-		got := strings.Join(strings.Fields(found.Role+" "+found.State+" "+found.Connection+" "+found.MountedOn), " ")
-		if got == want {
-			return
-		}
-		if !*onMachines || time.Now().After(end) {
-			c.t.Fatalf("the copy is %q, want %q", got, want)
-		}
-	}
+		return strings.Join(strings.Fields(found.Role+" "+found.State+" "+found.Connection+" "+found.MountedOn), " ")
+	})
 }
 
 func (c contract) disk(h host.Host) string {

@@ -9,17 +9,16 @@ import (
 	"maps"
 	"path"
 	"slices"
-	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/internal/admin/host"
 	"example.org/classicha.git/heartbeatd/internal/catalog"
-	"example.org/classicha.git/heartbeatd/internal/status/proof"
+	"example.org/classicha.git/heartbeatd/internal/status/stopnote"
 	"example.org/classicha.git/heartbeatd/resource/systemd"
 )
 
-// This file models heartbeat. It uses the real parser. Groups move alone, never fail back, and start and stop at once.
+// This file models heartbeat. It uses the real parser and planner. Groups never fail back, and start and stop at once.
 
 // Daemon is a running heartbeat.
 type Daemon struct {
@@ -28,6 +27,8 @@ type Daemon struct {
 	ids      []string                 // These are HOME/KEY of the groups of conf.
 	started  map[string]*config.Group // by HOME/KEY
 	failures map[string]string        // This is why a group did not start, by HOME/KEY.
+	watch    stopnote.Watch
+	noted    []cluster.Trouble
 }
 
 func idOf(g config.Group) string { return g.Home + "/" + g.Key }
@@ -87,6 +88,9 @@ func disabled(members []*Node, id string) bool {
 
 // ownerOf returns the node that is to run a group, or nil.
 func (w *World) ownerOf(members []*Node, id, homeName string) *Node {
+	if n := w.Nodes[w.owners[id]]; n != nil && n.Maintenance && n.Daemon != nil && n.Daemon.started[id] != nil {
+		return n
+	}
 	if disabled(members, id) {
 		return nil
 	}
@@ -95,7 +99,7 @@ func (w *World) ownerOf(members []*Node, id, homeName string) *Node {
 		return nil // A new group waits until its preferred node has loaded it.
 	}
 	for _, n := range append(append(make([]*Node, 0, 8), w.Nodes[owner], home), members...) {
-		if n != nil && n.Daemon != nil && n.Daemon.group(id) >= 0 && n.Daemon.failures[id] == "" {
+		if n != nil && n.Daemon != nil && !n.Maintenance && n.Daemon.group(id) >= 0 && n.Daemon.failures[id] == "" {
 			return n
 		}
 	}
@@ -111,8 +115,13 @@ func (w *World) manageGroups() {
 		changed := false
 		for _, n := range members {
 			for id, g := range n.Daemon.started {
-				if i := n.Daemon.group(id); i < 0 || w.ownerOf(members, id, g.Home) != n || !sameResources(g, &n.Daemon.conf.Resources.Groups[i]) {
+				switch i := n.Daemon.group(id); {
+				case n.Maintenance:
+				case i < 0 || w.ownerOf(members, id, g.Home) != n:
 					n.stopGroup(id)
+					changed = true
+				case !sameResources(g, &n.Daemon.conf.Resources.Groups[i]):
+					w.editGroup(n, *g, n.Daemon.conf.Resources.Groups[i])
 					changed = true
 				}
 			}
@@ -131,19 +140,18 @@ func (w *World) manageGroups() {
 	}
 }
 
-// sameResources ignores a replaced virtual IP, for which no service is restarted.
 func sameResources(a, b *config.Group) bool {
-	return slices.EqualFunc(a.Resources, b.Resources, func(a, b config.Resource) bool {
-		return a.Raw == b.Raw || a.Spec().Kind == catalog.VirtualIP && b.Spec().Kind == catalog.VirtualIP
-	})
+	return slices.EqualFunc(a.Resources, b.Resources, func(a, b config.Resource) bool { return a.Raw == b.Raw })
 }
 
 func unitOf(r config.Resource) string { return systemd.UnitName(r.Script, r.Args) }
 
-func (w *World) startGroup(n *Node, g config.Group) {
+func (w *World) startGroup(n *Node, g config.Group) { w.startResources(n, g, g.Resources) }
+
+func (w *World) startResources(n *Node, g config.Group, list []config.Resource) {
 	id := idOf(g)
 	n.Daemon.started[id], w.owners[id] = &g, n.Name
-	for _, r := range g.Resources {
+	for _, r := range list {
 		var err error
 		switch spec := r.Spec(); {
 		case spec.Kind == catalog.Mirror:
@@ -163,7 +171,12 @@ func (w *World) startGroup(n *Node, g config.Group) {
 }
 
 func (n *Node) stopGroup(id string) {
-	for _, r := range cmp.Or(n.Daemon.started[id], &config.Group{}).Resources {
+	n.stopResources(cmp.Or(n.Daemon.started[id], &config.Group{}).Resources)
+	delete(n.Daemon.started, id)
+}
+
+func (n *Node) stopResources(list []config.Resource) {
+	for _, r := range list {
 		switch spec := r.Spec(); {
 		case spec.Kind == catalog.Mirror && n.Mirrors[spec.Mirror] != nil:
 			n.Mirrors[spec.Mirror].Primary = false
@@ -173,7 +186,6 @@ func (n *Node) stopGroup(id string) {
 			n.Units[unitOf(r)].Running = false
 		}
 	}
-	delete(n.Daemon.started, id)
 }
 
 // withDaemon is do for a request that needs heartbeat.
@@ -189,96 +201,42 @@ func (h *twin) withDaemon(ctx context.Context, method string, effect func(*Daemo
 	})
 }
 
-func (h *twin) View(ctx context.Context) (cluster.View, error) {
-	var v cluster.View
-	err := h.withDaemon(ctx, "View", func(*Daemon) error {
-		v = h.view(h.Node)
-		return nil
-	})
-	if err != nil {
-		return cluster.View{}, err
-	}
-	return v, nil
-}
-
-func (w *World) view(n *Node) cluster.View {
-	conf := n.Daemon.conf
-	v := cluster.View{Node: n.Name, Program: n.Installed.Version, Now: time.Now(), Started: time.Now().Add(-time.Hour), Status: "active", CommUp: true, Stable: true,
-		Maintenance: n.Maintenance, Failover: cluster.FailoverPerGroup, DeadtimeMS: conf.HA.Deadtime.Milliseconds(), KeepaliveMS: conf.HA.Keepalive.Milliseconds()}
-	for _, name := range conf.HA.Nodes {
-		node := cluster.NodeView{Name: name, Type: "normal", Status: "active", Ours: true, Stable: true}
-		if other := w.Nodes[name]; other == nil || other.Daemon == nil {
-			node.Status, node.Reset, node.Fenced = "dead", true, other != nil && other.Fenced
-		} else {
-			node.Ours = other.Installed.Program == host.Heartbeatd
-			if other.Maintenance {
-				node.Maintenance = &cluster.Maintenance{Since: v.Started}
-			}
-		}
-		v.Nodes = append(v.Nodes, node)
-	}
-	w.showWitness(&v, conf)
-	for _, g := range conf.Resources.Groups {
-		w.showGroup(&v, n, g)
-	}
-	w.showBackups(&v, n)
-	w.showDrift(&v, n)
-	for _, name := range sortedKeys(n.Mirrors) {
-		m := w.mirrorView(n, n.Mirrors[name])
-		v.Disks = append(v.Disks, cluster.DiskView{Resource: name, Disk: m.Disk, PeerDisk: m.PeerDisk, Connection: m.Connection})
-	}
-	return v
-}
-
-func (w *World) showGroup(v *cluster.View, n *Node, g config.Group) {
-	id := idOf(g)
-	view := cluster.GroupView{Key: g.Key, Home: g.Home, Name: g.Name, State: "stopped", Disabled: disabled(w.members(), id)}
-	for _, r := range g.Resources {
-		view.Resources = append(view.Resources, r.Raw)
-		if m := n.Mirrors[r.Spec().Mirror]; m != nil {
-			mirror := w.mirrorView(n, m)
-			mirror.Group = g.Key
-			v.Mirrors = append(v.Mirrors, mirror)
-		}
-	}
-	for _, member := range w.members() {
-		if _, started := member.Daemon.started[id]; started {
-			view.Owner, view.State, view.Check = member.Name, "running", cluster.CheckPassed
-			view.Proofs = member.Proofs
-			local := func(r config.Resource) bool { return slices.Contains(member.OnlyLocalhost, r.Raw) }
-			if member.Daemon.conf.Ext.Proofs && slices.ContainsFunc(g.Resources, local) {
-				v.Troubles = append(v.Troubles, cluster.Trouble{Node: member.Name, Kind: proof.KindNotListening, Subject: g.Key, Text: "it listens only on localhost"})
-			}
-		}
-		if reason := member.Daemon.failures[id]; reason != "" && !slices.Contains(member.FailsAtReload, id) {
-			v.Failures = append(v.Failures, cluster.FailureView{Node: member.Name, Group: g.Key, Op: "start", Reason: reason})
-		}
-	}
-	v.Groups = append(v.Groups, view)
-}
-
-func (w *World) mirrorView(n *Node, m *Mirror) cluster.MirrorView {
-	view := cluster.MirrorView{Name: m.Name, Connection: "WFConnection", Disk: n.diskState(m), PeerDisk: "DUnknown", Primary: m.Primary}
-	if peer, o := w.peerOf(n, m); peer != nil {
-		view.Connection, view.PeerDisk = "Connected", peer.diskState(o)
-	} else if m.StandAlone {
-		view.Connection = "StandAlone"
-	}
-	return view
-}
-
 func (h *twin) Switchover(ctx context.Context, s host.Switchover) error {
 	return h.withDaemon(ctx, "Switchover", func(d *Daemon) error {
 		i := slices.IndexFunc(h.members(), func(n *Node) bool { return (n != h.Node) == s.Away })
-		if i < 0 || d.group(s.Groups) < 0 {
+		groups := h.selected(s.Groups)
+		if i < 0 || len(groups) == 0 || slices.ContainsFunc(h.members(), func(n *Node) bool { return n.Maintenance }) {
 			return fmt.Errorf("%s: %s cannot be switched over", h.Name, s.Groups)
 		}
-		if unfit := h.view(h.Node).Groups[d.group(s.Groups)].Unfit; len(unfit) > 0 && !s.Force {
-			return fmt.Errorf("%s: %s; use --force to switch over anyway", h.Name, unfit[0].Reason)
+		for _, g := range groups {
+			if unfit := h.view(h.Node).Groups[g].Unfit; len(unfit) > 0 && !s.Force {
+				return fmt.Errorf("%s: %s; use --force to switch over anyway", h.Name, unfit[0].Reason)
+			}
 		}
-		h.owners[s.Groups] = h.members()[i].Name
+		for _, g := range groups {
+			h.owners[d.ids[g]] = h.members()[i].Name
+		}
 		return nil
 	})
+}
+
+// selected returns the groups that a word of hb_takeover means.
+func (h *twin) selected(word string) (list []int) {
+	for i, g := range h.Daemon.conf.Resources.Groups {
+		if word == "local" && g.Home == h.Name || word == "foreign" && g.Home != h.Name || word == idOf(g) && h.failover(h.Node) == cluster.FailoverPerGroup {
+			list = append(list, i)
+		}
+	}
+	return list
+}
+
+// failover returns the policy of a node. Two nodes place each group on its own only if both can and want to.
+func (w *World) failover(n *Node) string {
+	objects := func(m *Node) bool { return !m.Installed.AtLeast("0.2.0") || !m.Daemon.conf.Ext.PerGroup }
+	if len(n.Daemon.conf.HA.Nodes) <= 2 && slices.ContainsFunc(w.members(), objects) {
+		return cluster.FailoverPerNode
+	}
+	return cluster.FailoverPerGroup
 }
 
 func (h *twin) StartGroup(ctx context.Context, resource string, restart bool) error {

@@ -1,12 +1,14 @@
 package hosttest
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
+	"time"
 )
 
-// This file models DRBD. A resync takes no time.
+// This file models DRBD.
 
 // Disk is a block device.
 type Disk struct {
@@ -15,6 +17,8 @@ type Disk struct {
 	// Generations is nil without DRBD metadata, and empty with new metadata. A Primary appends one when it begins to write alone.
 	Generations []int
 	Unused      int64 // The mirror can grow by this many bytes.
+	// Behind is Outdated or Inconsistent from the time that DRBD learns of newer data until the end of the resync.
+	Behind string
 }
 
 // Mirror is a DRBD resource that is up. It has one volume.
@@ -23,6 +27,8 @@ type Mirror struct {
 	Primary            bool
 	Diskless           bool
 	StandAlone         bool
+
+	resyncEnd time.Time // It is zero unless this is the target of a resync.
 }
 
 func (n *Node) mirrorAt(device string) *Mirror {
@@ -52,7 +58,30 @@ func (n *Node) diskState(m *Mirror) string {
 	case len(n.Disks[m.Disk].Generations) == 0:
 		return "Inconsistent"
 	}
-	return "UpToDate"
+	return cmp.Or(n.Disks[m.Disk].Behind, "UpToDate")
+}
+
+// resyncState returns the word of DRBD for a connected mirror, or "" if no resync runs.
+func resyncState(m, peer *Mirror) string {
+	switch {
+	case !m.resyncEnd.IsZero():
+		return "SyncTarget"
+	case !peer.resyncEnd.IsZero():
+		return "SyncSource"
+	}
+	return ""
+}
+
+// resync begins or continues the resync to a disk, and reports whether it has ended.
+func (w *World) resync(m *Mirror, target *Disk) bool {
+	if m.resyncEnd.IsZero() {
+		m.resyncEnd, target.Behind = time.Now().Add(w.ResyncTime), "Inconsistent"
+	}
+	if time.Now().Before(m.resyncEnd) {
+		return false
+	}
+	m.resyncEnd, target.Behind = time.Time{}, ""
+	return true
 }
 
 // replicate copies the newer disk of each connected mirror to the older one. A split brain ends the connection.
@@ -61,6 +90,7 @@ func (w *World) replicate() {
 		for _, m := range n.Mirrors {
 			peer, o := w.peerOf(n, m)
 			if peer == nil || m.Diskless || o.Diskless {
+				m.resyncEnd = time.Time{}
 				continue
 			}
 			source, target := n.Disks[m.Disk], peer.Disks[o.Disk]
@@ -68,6 +98,7 @@ func (w *World) replicate() {
 			switch {
 			case !slices.Equal(source.Generations[:common], target.Generations[:common]):
 				m.StandAlone, o.StandAlone = true, true
+			case (len(source.Generations) > common || target.Behind != "" && n.diskState(m) == "UpToDate") && !w.resync(o, target):
 			case len(source.Generations) > common, m.Primary:
 				target.receive(source.FS)
 				target.Generations = slices.Clone(source.Generations)
@@ -93,10 +124,17 @@ func (d *Disk) receive(fs *Data) {
 func (w *World) written(n *Node, m *Mirror) {
 	disk := n.Disks[m.Disk]
 	if peer, o := w.peerOf(n, m); peer != nil && !o.Diskless {
-		peer.Disks[o.Disk].receive(disk.FS)
+		if o.resyncEnd.IsZero() {
+			peer.Disks[o.Disk].receive(disk.FS)
+		}
 		return
 	}
 	for _, peer := range w.sorted() {
+		if o := peer.Mirrors[m.Name]; !w.NoOutdater && peer != n && o != nil && !o.Primary && n.Daemon != nil && peer.Daemon != nil && peer.diskState(o) == "UpToDate" {
+			if other := peer.Disks[o.Disk]; sharedGenerations(disk, other) == len(other.Generations) { // dopd outdates no disk that has writes of its own.
+				other.Behind = "Outdated"
+			}
+		}
 		for _, other := range peer.Disks {
 			if peer != n && sharedGenerations(disk, other) == len(disk.Generations) {
 				disk.Generations = append(disk.Generations, slices.Index(w.sorted(), n))

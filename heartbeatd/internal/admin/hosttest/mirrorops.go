@@ -41,8 +41,8 @@ func (h *twin) inspect(c disks.Copy) disks.Copy {
 	if !m.Diskless {
 		c.Size = h.Disks[m.Disk].mirrorSize()
 	}
-	if peer, _ := h.peerOf(h.Node, m); peer != nil {
-		c.Connection, c.Replication = "Connected", "Established"
+	if peer, o := h.peerOf(h.Node, m); peer != nil {
+		c.Connection, c.Replication = "Connected", cmp.Or(resyncState(m, o), "Established")
 	} else if m.StandAlone {
 		c.Connection = "StandAlone"
 	}
@@ -178,8 +178,10 @@ func (h *twin) ConnectMirror(ctx context.Context, c disks.Copy) error {
 
 func (h *twin) Promote(ctx context.Context, r host.Mirror, how host.Promotion) error {
 	return h.withMirror(ctx, "Promote", r.Name, func(m *Mirror) error {
-		if how == host.Forced && h.diskState(m) == "Inconsistent" {
-			h.Disks[m.Disk].Generations = []int{0}
+		if d := h.Disks[m.Disk]; how == host.Forced && !m.Diskless {
+			if d.Behind = ""; len(d.Generations) == 0 {
+				d.Generations = []int{0}
+			}
 		}
 		return h.promote(h.Node, r.Name)
 	})
@@ -234,7 +236,7 @@ func (h *twin) CreateMetadata(ctx context.Context, volume host.Mirror, disk stri
 	return h.do(ctx, "CreateMetadata", func() error {
 		d, err := h.namedDisk(volume, disk)
 		if err == nil {
-			d.Generations = []int{}
+			d.Generations, d.Behind = []int{}, ""
 		}
 		return err
 	})

@@ -37,7 +37,7 @@ type Node struct {
 	Gateways    []netip.Addr
 	CheckFails  []host.Finding
 	Fenced      bool            // The cluster has fenced it.
-	Maintenance bool            // The status reports maintenance mode.
+	Maintenance bool            // heartbeat starts and stops nothing, and defers the edits of a reload.
 	Alerts      []cluster.Alert // A verb has sent these.
 	BMCs        []BMC
 	Drilled     string // The last fence drill has passed for this node.

@@ -13,14 +13,13 @@ import (
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/internal/admin/files"
 	"example.org/classicha.git/heartbeatd/internal/admin/host"
-	"example.org/classicha.git/heartbeatd/internal/plan"
 )
 
 // This file implements host.Readers with the real parsers.
 //
 // The unit NAME.service reads /etc/NAME/NAME.conf when it starts. It fails if the file has the word "typo", and binds the
 // address after the word "listen". Its own test of the file finds only the word "invalid".
-// With the word "optional", it skips an address that the node lacks, as PostgreSQL does.
+// With the word "optional", it skips an address that the node lacks, as PostgreSQL does. With "ignored", it binds none.
 
 const drbddCF = "/etc/drbdd.cf"
 
@@ -30,6 +29,7 @@ type Readers struct {
 	DrbddUses *string  // This is the drbdd.cf in use. If it is nil, drbdd does not tell.
 	// FailsAtReload has groups, by HOME/KEY, whose failure the node reports only from its next reload on.
 	FailsAtReload []string
+	Packaged      []string                 // These files belong to a package, so they are not copied.
 	OnlyLocalhost []string                 // These services do not listen on a virtual IP.
 	Proofs        []cluster.ProofView      // Each group that runs here has these.
 	Ages          map[string]time.Duration // This is how long ago a file was changed. By default, that is now.
@@ -89,7 +89,7 @@ func (n *Node) readServiceConf(unit string) error {
 	_, address, binds := strings.Cut(text, "listen ")
 	n.listeners[unit], _ = netip.ParseAddr(strings.TrimSpace(address))
 	missing := binds && (n.Daemon == nil || !strings.Contains(n.Daemon.Loaded[config.HaresourcesName], n.listeners[unit].String()+"/"))
-	if missing && strings.Contains(text, "optional") {
+	if missing && strings.Contains(text, "optional") || strings.Contains(text, "ignored") {
 		n.listeners[unit], missing = netip.Addr{}, false
 	}
 	if strings.Contains(text, "typo") || missing {
@@ -139,10 +139,6 @@ func (n *Node) refusal(set files.Set) string {
 		}
 	}
 	return ""
-}
-
-func (h *twin) PlanReload(ctx context.Context, set files.Set) (plan.Preview, error) {
-	return get(ctx, h, "PlanReload", func() (plan.Preview, error) { return plan.Preview{Refusal: h.refusal(set)}, nil })
 }
 
 func (h *twin) CheckHeartbeat(ctx context.Context, set files.Set) (host.Findings, error) {
@@ -197,13 +193,6 @@ func (h *twin) Check(ctx context.Context, running []string) (host.Findings, erro
 			}
 		}
 		return found, nil
-	})
-}
-
-func (h *twin) Reload(ctx context.Context) error {
-	return h.withDaemon(ctx, "Reload", func(*Daemon) error {
-		h.FailsAtReload = nil
-		return h.Load()
 	})
 }
 

@@ -28,6 +28,10 @@ type World struct {
 	After func(request string)
 	// Observe, if it is set, is called after each request of the next process, when the world has settled.
 	Observe func()
+	// ResyncTime is how long the target of a resync stays Inconsistent.
+	ResyncTime time.Duration
+	// NoOutdater leaves the disk of a disconnected standby UpToDate, as in a cluster without dopd.
+	NoOutdater bool
 	// Compared lists the files whose difference heartbeat reports.
 	Compared []string
 	// Hb runs hb on a node for RunVerb. Commands are the scripts that RunCommand knows.
@@ -89,6 +93,8 @@ func (w *World) Run(node string, fault Fault, verb func(context.Context, host.Ne
 	}
 	w.advanceReboots(time.Now().Add(rebootDelay + bootTime))
 	w.Settle()
+	w.readNotes() // An operator takes longer than the two rounds that a finding needs.
+	w.readNotes()
 	return err
 }
 

@@ -122,10 +122,13 @@ func TestRemoveKeepsOnlyCurrentData(t *testing.T) {
 			w := pair(t)
 			w.Nodes["b"].Mirrors["r1"].StandAlone = true
 			w.Settle()
+			refused(t, w, "a", line, "r1 is Outdated")
+			w.NoOutdater, w.Nodes["b"].Disks["/dev/sdc"].Behind = true, ""
 			refused(t, w, "a", line, "a may have data that b lacks")
 		})
 		synctest.Test(t, func(t *testing.T) { // The link fails after the plan was accepted.
 			w := pair(t)
+			w.NoOutdater = true
 			w.After = func(request string) {
 				if request == "b.EndHeartbeat" || request == "a.ArmResume" && !strings.Contains(line, "--all") {
 					w.Nodes["b"].Mirrors["r1"].StandAlone = true
