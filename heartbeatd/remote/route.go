@@ -271,6 +271,9 @@ func (s *Shell) configured(ctx context.Context, r route) sshConfig {
 func (s *Shell) ssh(ctx context.Context, r route, args ...string) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, "ssh", "-T")
 	options := []string{"ConnectTimeout=10", "ServerAliveInterval=5", "ServerAliveCountMax=3"}
+	if r.address != "" {
+		options[0] = "ConnectTimeout=3" // A dead host costs this time on each of its heartbeat links.
+	}
 	cmd.Dir = "/"
 	uid, persist := os.Geteuid(), "60"
 	if r.caller != nil {
