@@ -30,6 +30,8 @@ type Options struct {
 	Source   string   `json:"source"` // The package sets it to the local node.
 	// Inverse is the advice with which hb undo refuses a change that has done more than edit files.
 	Inverse string `json:"inverse,omitempty"`
+	// Prelude marks a change that does only harm without the rest of its verb. If it is interrupted, other verbs take it back.
+	Prelude bool `json:"prelude,omitempty"`
 }
 
 // Services selects files of the services.
@@ -164,7 +166,10 @@ func newChange(s *run.Session, v *survey, m merged, o Options) *Change {
 		}
 	}
 	if last := v.history.last(); last.unfinished() {
-		r.Known, r.Rebinds, r.Bound = last.Known, last.Rebinds, last.Bound
+		if len(v.nodes) >= len(last.next) { // Otherwise the loss of a node has caused the present problems.
+			r.Known = nil
+		}
+		r.Known, r.Rebinds, r.Bound = append(r.Known, last.Known...), last.Rebinds, last.Bound
 	}
 	return &Change{s: s, survey: v, record: r}
 }

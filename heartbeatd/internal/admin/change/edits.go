@@ -24,15 +24,20 @@ func Edits(ctx context.Context, s *run.Session, overwrite, keepWarnings bool) er
 		return err
 	}
 	m := v.merge()
-	switch {
+	stops := func(sets map[string]files.Set) int { return len(sets[s.Local].Find(config.ExtName, "stopped")) }
+	switch last := v.history.last(); {
 	case len(m.conflicts) > 0 && !overwrite:
 		return m.conflicts[0].refusal()
-	case v.history.last().unfinished() && len(m.edits) == 0:
-		last := v.history.last()
-		if err := resume(ctx, s, v); err != nil || last.Phase != failed || last.Title != s.Title {
+	case last.unfinished() && len(m.edits) == 0:
+		switch err := resume(ctx, s, v); {
+		case err == nil && last.Title != s.Title: // The operator may have edited a file of a service.
+			return Edits(ctx, s, overwrite, keepWarnings)
+		case err != nil || last.Phase != failed:
 			return err
 		}
 		return fmt.Errorf("the interrupted change had failed, and the previous files are in effect again; the rejected ones are in %s/new", last.dir())
+	case last.unfinished() && last.Options.Prelude && stops(m.next) > stops(last.old):
+		return fmt.Errorf(`%q was interrupted, and these files would stop its group; delete its "stopped" line from haext.cf, and repeat the command`, last.Title)
 	}
 	c := newChange(s, v, m, Options{Services: allServices, KeepWarnings: keepWarnings})
 	err = c.check(ctx)

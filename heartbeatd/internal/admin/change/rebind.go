@@ -20,6 +20,9 @@ import (
 // This file handles changed addresses. heartbeat replaces a virtual IP and leaves the services running, so one that has bound
 // the old address would stay there.
 
+// listenTime is how long a restarted service may take to bind its address.
+const listenTime = time.Minute
+
 // rebind is a group that keeps a service and loses a virtual IP.
 type rebind struct {
 	group    config.Group // This is its new version.
@@ -74,8 +77,17 @@ func (c *Change) planRebinds(ctx context.Context) error {
 		}
 	}
 	c.Bound = append(c.Bound, lost...)
-	if !c.Rebinds || c.scan == nil || c.Options.KeepWarnings {
-		return nil
+	ip, file, err := c.namedByService(ctx, lost)
+	if ip.IsValid() {
+		return fmt.Errorf("a service listens on %s, and %s still names that address; change it there too, or use --force if it does not matter", ip, file)
+	}
+	return err
+}
+
+// namedByService returns one of the addresses that a file of the services has. It finds none for a change that is forced.
+func (c *Change) namedByService(ctx context.Context, addresses []netip.Addr) (ip netip.Addr, file string, err error) {
+	if len(addresses) == 0 || c.scan == nil || c.Options.KeepWarnings {
+		return ip, "", nil
 	}
 	var paths []string
 	for _, e := range c.scan.Entries {
@@ -85,11 +97,11 @@ func (c *Change) planRebinds(ctx context.Context) error {
 	}
 	contents, err := c.s.Here.SaveFiles(ctx, paths)
 	for _, f := range contents {
-		if ip := firstNamed(string(f.Data), lost); ip.IsValid() {
-			return fmt.Errorf("a service listens on %s, and %s still names that address; change it there too, or use --force if it does not matter", ip, manifest.Printable(f.Path))
+		if ip = firstNamed(string(f.Data), addresses); ip.IsValid() {
+			return ip, manifest.Printable(f.Path), nil
 		}
 	}
-	return err
+	return ip, "", err
 }
 
 // firstNamed returns the first of the addresses that a text has outside its comments.
@@ -182,7 +194,19 @@ func (c *Change) restartIfBound(ctx context.Context, n *node, r rebind) error {
 	if err := c.s.On(n.name).StartGroup(ctx, r.resource, true); err != nil {
 		return fmt.Errorf("group %s does not start with its new address (the reason is in the log of heartbeat on %s): %w", r.group.Label(), n.name, err)
 	}
-	return nil
+	if c.Phase == restoring {
+		return nil
+	}
+	ip, file, err := c.namedByService(ctx, virtualIPs(r.group))
+	if !ip.IsValid() {
+		return err
+	}
+	return c.s.Await(ctx, listenTime, func() (string, error) {
+		if use, err := c.s.On(n.name).InUse(ctx); err != nil || listensOn(use.Listeners, virtualIPs(r.group)) {
+			return "", err
+		}
+		return fmt.Sprintf("nothing on %s listens on %s, which %s names; use --force if the service needs longer", n.name, ip, file), nil
+	})
 }
 
 // checkAddresses refuses a new address of a mirror that its node does not have. DRBD would give up its connection for it.

@@ -286,7 +286,7 @@ func (c *Change) fail(ctx context.Context, cause error) error {
 	}
 	for _, n := range c.nodes[1:] {
 		if c.s.On(n.name).Ping(ctx) != nil { // That says nothing about the files.
-			return run.HalfDone(fmt.Errorf("%w\nThe change is half done, because %s was lost. Repeat the command to finish it, or run \"hb undo\"; add --without=%[2]s while that node is down", cause, n.name))
+			return run.HalfDone(fmt.Errorf("%w\nThe change is half done, because %s was lost. %s", cause, n.name, c.adviceWithout(n.name)))
 		}
 	}
 	c.s.Printf("The change has failed, so the previous files are restored.")
@@ -294,6 +294,17 @@ func (c *Change) fail(ctx context.Context, cause error) error {
 		return run.HalfDone(fmt.Errorf("%w\nThe previous state is not fully restored: %w\nSee \"hb status\". When the cause is fixed, repeat the command", cause, err))
 	}
 	return fmt.Errorf("%w%s\nThe previous files are in effect again. The rejected ones are in %s%s", cause, c.moves(ctx), c.rejected(), c.unrestored())
+}
+
+// adviceWithout names only what works while a node is down. A verb that does more than edit files may need all nodes.
+func (c *Change) adviceWithout(node string) string {
+	switch {
+	case c.Options.Inverse != "":
+		return "Repeat the command to finish it"
+	case c.Options.Prelude:
+		return `Repeat the command when that node is back, or give it up with "hb undo --without=` + node + `"`
+	}
+	return `Repeat the command to finish it, or run "hb undo"; add --without=` + node + " while that node is down"
 }
 
 // moves has a line for each group that has failed over during the change. A rollback does not stop it again to move it back.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
@@ -56,7 +57,11 @@ func examine(ctx context.Context, s *run.Session) (*survey, error) {
 		return nil, fmt.Errorf(`%s belongs to no cluster, because %s is missing; create a cluster with "hb init"`, s.Local, files.Path(s.Dir, config.HACfName))
 	}
 	v.perNode = perNode(v.nodes[0].disk, s.Dir)
-	v.history.last().adoptFurther(v.nodes)
+	last := v.history.last()
+	last.adoptFurther(v.nodes)
+	if last.unfinished() && last.Options.Prelude && !strings.HasPrefix(last.Title+" ", s.Title+" ") {
+		last.Phase = restoring
+	}
 	return v, nil
 }
 

@@ -123,3 +123,76 @@ func TestADeadNodeNeedNotEndMaintenanceMode(t *testing.T) {
 		}
 	}
 }
+
+// losePeerAt cuts the power of b after a request of a verb on a, and returns the verb's error.
+func losePeerAt(w *hosttest.World, request, line string) error {
+	w.After = func(done string) {
+		if b := w.Nodes["b"]; done == request {
+			b.StopDaemon()
+			b.Off, b.Fenced = true, true
+		}
+	}
+	_, err := hbWith(w, "a", hosttest.Fault{}, line)
+	w.After = nil
+	return err
+}
+
+func TestOnlyItsOwnVerbFinishesTheStopOfARemoval(t *testing.T) {
+	for _, file := range []string{webAccess, haextCF} {
+		inBubble(t, servicePair, func(t *testing.T, w *hosttest.World) {
+			_ = losePeerAt(w, "b.WriteConfig", "remove db -y")
+			runs("db", "a")(t, w)
+			rewrite(w, "a", file, "", "arp_repeat 30s\n")
+			if file == haextCF {
+				refused(t, w, "a", "apply -y", `delete its "stopped" line`)
+				rewrite(w, "a", file, "stopped db\n", "")
+			}
+			hb(t, w, "a", "apply -y")
+			w.Nodes["b"].Off, w.Nodes["b"].Fenced = false, false
+			w.PowerCycle("b")
+			hb(t, w, "a", "apply -y")
+			runs("db", "a")(t, w)
+			wantText(t, w, "ab", file, "arp_repeat", true)
+			wantText(t, w, "ab", haextCF, "stopped", false)
+		})
+	}
+}
+
+func TestTheAdviceOfAnInterruptedRemovalWorks(t *testing.T) {
+	inBubble(t, servicePair, func(t *testing.T, w *hosttest.World) {
+		const advice = "undo --without=b"
+		if err := losePeerAt(w, "b.WriteConfig", "remove db -y"); err == nil || strings.Count(err.Error(), "--without") != 1 || !strings.Contains(err.Error(), advice) {
+			t.Fatal(err)
+		}
+		hb(t, w, "a", advice+" -y")
+		runs("db", "a")(t, w)
+		wantText(t, w, "a", haextCF, "stopped", false)
+	})
+}
+
+func TestAChangeFailsUnlessTheServiceListensWhereItsFileSays(t *testing.T) {
+	inBubble(t, servicePair, func(t *testing.T, w *hosttest.World) {
+		editWeb(w)
+		rewrite(w, "a", webConf, "listen", "ignored listen")
+		if _, err := hbWith(w, "a", hosttest.Fault{}, "apply -y"); err == nil || !strings.Contains(err.Error(), "192.0.2.21") {
+			t.Errorf("got %v", err)
+		}
+		if at := w.Nodes["a"].ListensOn("web.service"); at.String() != "192.0.2.20" {
+			t.Errorf("web listens on %s", at)
+		}
+		rewrite(w, "a", haResources, "192.0.2.20/", "192.0.2.21/")
+		rewrite(w, "a", webConf, "listen 192.0.2.20", "any address")
+		hb(t, w, "a", "apply -y")
+	})
+}
+
+func TestNodeAddNamesAPackagedFileAndDoesNotWaitForIt(t *testing.T) {
+	inBubble(t, replacedStandby, func(t *testing.T, w *hosttest.World) {
+		const unit = "/etc/systemd/system/db.service"
+		a, b := w.Nodes["a"], w.Nodes["b"]
+		a.Files[unit], b.Files[unit], a.Packaged, w.Compared = "[Service]\n", "[Service]\nNice=1\n", []string{unit}, []string{unit}
+		if before, _, _ := strings.Cut(hb(t, w, "a", "node add b -y"), "Plan:"); !strings.Contains(before, "install the same version") {
+			t.Errorf("the plan does not name the file:\n%s", before)
+		}
+	})
+}

@@ -114,7 +114,10 @@ func refuseTarget(v cluster.View, g cluster.GroupView, target string, force bool
 		if target == v.Node {
 			disk = m.Disk
 		}
-		if m.Group == g.Key && g.Owner != target && !m.Connected() && (disk == "Outdated" || arbiter.NoCopy(disk)) { // No --force promotes it.
+		moves := m.Group == g.Key || v.Failover == cluster.FailoverPerNode && slices.ContainsFunc(v.Groups, func(o cluster.GroupView) bool {
+			return o.Key == m.Group && o.Home == g.Home && !o.Disabled
+		})
+		if moves && g.Owner != target && !m.Connected() && (disk == "Outdated" || arbiter.NoCopy(disk)) { // No --force promotes it.
 			return fmt.Errorf(`group %s cannot move, because the mirror %s is not connected and its disk on %s is %s; see "hb status"`, g.Label(), m.Name, target, disk)
 		}
 	}

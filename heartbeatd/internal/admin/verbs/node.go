@@ -312,10 +312,13 @@ func (n *newcomer) finish(ctx context.Context) error {
 	if err := n.On(n.name).Systemctl(ctx, host.Enable, append(n.mirrorUnits(), "heartbeat.service")...); err != nil { // It may have been started by hand.
 		return err
 	}
+	compared := time.Now().Add(30 * time.Second) // A difference that outlasts this is in a file that cannot be copied.
 	for _, node := range n.Reached() {
 		if err := n.AwaitView(ctx, node, 2*time.Minute, func(v cluster.View) (string, error) {
 			if !slices.ContainsFunc(v.Nodes, func(o cluster.NodeView) bool { return o.Name == n.name && o.Status == "active" }) ||
-				slices.ContainsFunc(v.Health.Problems, func(p cluster.Problem) bool { return p.Severity == health.Busy || p.Kind == cluster.KindDrift }) {
+				slices.ContainsFunc(v.Health.Problems, func(p cluster.Problem) bool {
+					return p.Severity == health.Busy || p.Kind == cluster.KindDrift && time.Now().Before(compared)
+				}) {
 				return v.Health.Summary, nil
 			}
 			return "", nil

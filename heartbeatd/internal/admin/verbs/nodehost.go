@@ -36,6 +36,9 @@ func (n *newcomer) prepareSteps(ctx context.Context) ([]run.Step, error) {
 	if err == nil {
 		err = n.checkFiles(ctx, own)
 	}
+	if err == nil {
+		err = n.warnOfUncopied(ctx)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -80,6 +83,22 @@ func (n *newcomer) prepareSteps(ctx context.Context) ([]run.Step, error) {
 		}
 		return n.guard(ctx, n.conf, n.drbdConf, n.name)
 	}}), nil
+}
+
+// warnOfUncopied names the files of the services that will still differ when the node has joined.
+func (n *newcomer) warnOfUncopied(ctx context.Context) error {
+	scan, err := n.Here.ScanServices(ctx, n.conf)
+	if err != nil {
+		return err
+	}
+	compared, err := n.On(n.name).CompareServices(ctx, scan)
+	if err != nil {
+		return err
+	}
+	for _, item := range compared.Skipped {
+		n.Printf("Warning: %s %s; %s.", item.Path, item.Text, item.Remedy)
+	}
+	return nil
 }
 
 // push copies the local files of the cluster and of its services to a blank node. The texts of own replace the local ones.

@@ -235,7 +235,7 @@ func (c *call) removeGroup(ctx context.Context, adding *addition, old *removal) 
 					return err
 				}
 			}
-			if err := change.Apply(ctx, c.Session, stopped, change.Options{KeepWarnings: true}); err != nil {
+			if err := change.Apply(ctx, c.Session, stopped, change.Options{KeepWarnings: true, Prelude: true}); err != nil {
 				return err
 			}
 			return c.awaitGroup(v.Node, g, "is stopped", func(g cluster.GroupView) bool { return g.Disabled && g.State == "stopped" }).Run(ctx)
