@@ -49,7 +49,7 @@ DRBD_COMMANDS = drbdadm drbdsetup drbdsetup-84 drbdsetup-83 drbdmeta drbd-overvi
 GATE    = 'version-check vet apidiff lint compile-gate | needs' unit sim-arbiter 'e2e-pair | lab-sample release-sample'
 PREPARE = 'stores needs compile-system'
 LONG    = 'sim-cluster builds | sim-verbs sim-world sim-replica' \
-	'interop interop-config | e2e-drbd' 'e2e-heartbeat | unit-tools' 'guides databases | life' \
+	'interop interop-config | e2e-drbd' 'e2e-heartbeat | unit-tools' 'guides databases changes | life' \
 	'upgrade upgrade-previous | units recipe-postgresql' \
 	'availability-sample availability-bucket | recipe-backup recipe-bucket' \
 	browser e2e-busy race campaign-sample vm-sample kernel-alone kernel-peer
@@ -88,7 +88,7 @@ SYSTEM = tests/debian.sh $(SETS) -- env
 demo demo-pair: SETS = demo
 demo-drbd soak-drbd: SETS = drbd
 bench-drbd bench-scrub databases: SETS = drbd databases
-availability campaign bench-rivals overload life harmless vm playground: SETS = machines
+availability campaign bench-rivals overload life changes harmless vm playground: SETS = machines
 recipes: SETS = $(if $(ONLY),machines $(if $(filter nfs,$(ONLY)),kernel),recipes)
 
 all: build
@@ -233,6 +233,9 @@ units:
 # UPDATE=yes rewrites the golden files of the plans and their results.
 life:
 	$(SYSTEM) INSTALL_SYSTEMD=1 LIFE_KILL=$(KILL) $(GOTEST) -timeout 60m -v -run '^TestLife' ./tests/install $(if $(UPDATE),-update)
+
+changes:
+	$(SYSTEM) INSTALL_SYSTEMD=1 INSTALL_CHANGES=1 $(GOTEST) -timeout 30m -v -run '^TestChanges$$' ./tests/install
 
 # harmless: the health checks neither fail nor disturb real servers. Debian has no MySQL, so MYSQL names an installation below /tmp.
 CHECKS = 1000
