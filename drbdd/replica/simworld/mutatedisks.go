@@ -36,7 +36,7 @@ func (m *mutant) keepSuper(while func(replica.VolumeView) bool) {
 			return
 		}
 		super := func(w replica.MetaWrite) bool { return w.Off == m.vol(x.Vol).layout.Super }
-		if x.Writes = slices.DeleteFunc(slices.Clone(x.Writes), super); len(x.Writes) == 0 {
+		if slices.ContainsFunc(x.Writes, super) { // Its record block is dropped too.
 			in(replica.MetaDone{ID: x.ID, OK: true})
 			return
 		}
