@@ -1,9 +1,6 @@
 package storage
 
-import (
-	"example.org/classicha.git/drbdd/metadata"
-	"example.org/classicha.git/heartbeatd/internal/backup/demand"
-)
+import "example.org/classicha.git/drbdd/metadata"
 
 const inodeSize = 256
 
@@ -49,14 +46,14 @@ func journalSize(size int64) int64 {
 
 // FitBackup returns the inodes of a file system for a restored volume, or 0 for the default, and the bytes that are then
 // left on the disk at best. Where space is short, it creates no more inodes than the old file system had.
-func FitBackup(v demand.Volume, fsType string, disk int64) (inodes, free int64) {
+func FitBackup(v Demand, oldInodes int64, fsType string, disk int64) (inodes, free int64) {
 	room := Room(disk, metadata.DefaultRing)
 	if fsType == "xfs" { // It allocates inodes on demand.
 		return 0, room - v.Bytes - v.Inodes*inodeSize
 	}
 	inodes = max(defaultInodes(room), 2*v.Inodes)
-	if v.Bytes+inodes*inodeSize > capacity(disk) && v.MaxInodes > v.Inodes {
-		inodes = min(inodes, v.MaxInodes)
+	if v.Bytes+inodes*inodeSize > capacity(disk) && oldInodes > v.Inodes {
+		inodes = min(inodes, oldInodes)
 	}
 	if free = room - v.Bytes - inodes*inodeSize; fsType != "ext2" {
 		free -= journalSize(room)

@@ -30,7 +30,7 @@ func (r *restoration) fitVolume(ctx context.Context, v *restoredVolume, size int
 	needs, recorded := record.Volumes[cmp.Or(number, ".")]
 	var free int64
 	v.fsType = cmp.Or(v.fsType, needs.Type, "ext4")
-	v.inodes, free = storage.FitBackup(needs, v.fsType, size)
+	v.inodes, free = storage.FitBackup(storage.Demand{Bytes: needs.Bytes, Inodes: needs.Inodes}, needs.MaxInodes, v.fsType, size)
 	switch {
 	case !recorded || needs.Holes <= free:
 		return nil
