@@ -1,6 +1,7 @@
 package drbdsetup
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -97,10 +98,20 @@ func wait(t *tool, c *call) error {
 // errWaited ends a wait by its timeout.
 var errWaited = errors.New("waited long enough")
 
+// errSettled ends wait-sync when no resync has followed a new connection within settleTime. A Primary starts one just after
+// connecting if its peer was restarted before it had confirmed the latest writes.
+var errSettled = errors.New("no resync has followed")
+
+const settleTime = 500 * time.Millisecond
+
 func (t *tool) wait(c *call, w timeouts) error {
 	ctx, cancel := context.WithCancelCause(context.Background())
 	defer cancel(nil)
 	var timer *time.Timer
+	settle, before := time.AfterFunc(time.Hour, func() { cancel(errSettled) }), wire.Connected
+	settle.Stop()
+	defer settle.Stop()
+	var settled time.Time
 	started, warned, vanished := false, false, false
 	err := t.follow(ctx, c, func(a control.Answer) bool {
 		if a.Helper != nil {
@@ -123,6 +134,15 @@ func (t *tool) wait(c *call, w timeouts) error {
 			}
 		}
 		done, alone := waited(c.req.Cmd, v.Conn)
+		switch {
+		case v.Conn != wire.Connected:
+			settle.Stop()
+			before, settled = v.Conn, time.Time{}
+		case c.req.Cmd == "wait-sync" && before < wire.Connected:
+			settled = cmp.Or(settled, time.Now().Add(settleTime))
+			settle.Reset(time.Until(settled))
+			return true
+		}
 		if alone && w.afterSB {
 			if !warned {
 				warned = true
@@ -137,6 +157,8 @@ func (t *tool) wait(c *call, w timeouts) error {
 	}
 	var f *failure
 	switch {
+	case errors.Is(context.Cause(ctx), errSettled), ctx.Err() != nil && !settled.IsZero():
+		return nil
 	case errors.Is(context.Cause(ctx), errWaited):
 		return &failure{exit: exitTimeout}
 	case vanished && c.req.Minor < 0:

@@ -34,6 +34,8 @@ func TestWaits(t *testing.T) {
 		{"split brain, but wait", "wait-connect 0 --wait-after-sb", states(wire.StandAlone, wire.StandAlone, wire.WFConnection, wire.Connected), result{0, "", waitsAnyway}},
 		{"split brain, do not", "wait-connect 0 --wait-after-sb=no", states(wire.StandAlone), result{}},
 		{"resync ends", "wait-sync 0", states(wire.WFConnection, wire.SyncTarget, wire.PausedSyncT, wire.Connected), result{}},
+		{"no resync follows", "0 wait-sync -t 1 -d 1 -o 1", states(wire.WFConnection, wire.Connected, wire.Connected), result{}},
+		{"resync follows the connection", "0 wait-sync -t 2 -d 2 -o 2", states(wire.WFConnection, wire.Connected, wire.Connected, wire.WFBitMapT), result{exit: 5}},
 		{"sync of none", "wait-sync 0", states(wire.StandAlone), result{}},
 		{"8.3", "0 wait-connect", states(wire.Connected), result{}},
 		{"0.7", "/dev/drbd0 wait_connect", states(wire.Connected), result{}},
