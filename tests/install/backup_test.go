@@ -45,6 +45,7 @@ func demandingData(f *fresh) {
 
 // refuseToFillHoles previews the restore of that backup, which needs a restic that has --sparse.
 func refuseToFillHoles(f *fresh) {
+	f.expect("serv-a", "ssh -o StrictHostKeyChecking=accept-new serv-b true", 0, "")
 	f.expect("serv-a", `sed 's/ $sparse$//' /etc/backup/extract | install /dev/stdin /root/filling; hb restore -n /root/filling sparse`, 1, "fills the holes")
 	f.expect("serv-a", "! restic help restore | grep -q -e --sparse || hb restore -n /etc/backup/extract sparse", 0, "")
 }
