@@ -10,7 +10,7 @@ import (
 // an initialized one. All its content is in the first sector, so a power cut cannot tear it.
 
 // tagOffset is the place of RecordTag in the super block. libblkid ignores these bytes, and DRBD zeroes them.
-const tagOffset = 96
+const tagOffset = 48
 
 const recordBlockMagic = "drbdd:r2"
 

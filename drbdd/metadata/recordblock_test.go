@@ -16,7 +16,7 @@ func TestRecordBlockKeepsThePaddingEmpty(t *testing.T) {
 	for _, health := range []int{0, healthRoom, healthRoom + 1} {
 		s := taggedSuper(health)
 		super, block := s.Append(nil), s.RecordBlock()
-		if empty := len(bytes.Trim(super[104:], "\x00")) == 0; empty != (health <= healthRoom) {
+		if empty := len(bytes.Trim(super[100:], "\x00")) == 0; empty != (health <= healthRoom) {
 			t.Errorf("health of %d bytes: the padding is empty: %t", health, empty)
 		}
 		if len(bytes.Trim(block[SectorSize:], "\x00")) > 0 {
