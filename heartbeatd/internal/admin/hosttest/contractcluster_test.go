@@ -25,9 +25,7 @@ func (c contract) runningCluster() {
 	for _, h := range c.both() {
 		c.ok(h.WritePrivate(c.ctx, "/etc/drbd.conf", "global { usage-count no; }\n"+mirror.Conf))
 		c.ok(h.WriteConfig(c.ctx, nil, set))
-		c.ok(h.Reload(c.ctx))
-		_, err := h.View(c.ctx)
-		c.refuses("start heartbeat for a reload", err)
+		c.refuses("reload a heartbeat that is not running", h.Reload(c.ctx))
 		c.ok(h.Systemctl(c.ctx, host.BeginStart, heartbeatUnit))
 	}
 	c.awaitGroup("per-node running serv-a")

@@ -8,7 +8,6 @@ import (
 
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/internal/admin/files"
-	"example.org/classicha.git/heartbeatd/internal/admin/host"
 	"example.org/classicha.git/heartbeatd/internal/plan"
 	"example.org/classicha.git/heartbeatd/internal/reload"
 )
@@ -25,13 +24,7 @@ func (h *twin) PlanReload(ctx context.Context, set files.Set) (plan.Preview, err
 }
 
 func (h *twin) Reload(ctx context.Context) error {
-	return h.do(ctx, "Reload", func() error {
-		switch {
-		case h.Installed.Program != host.Heartbeatd:
-			return h.Installed.Lacks(h.Name)
-		case h.Daemon == nil:
-			return nil
-		}
+	return h.withDaemon(ctx, "Reload", func(*Daemon) error {
 		set := files.Set{}
 		for _, f := range h.readConfig() {
 			set[f.Name] = string(f.Data)

@@ -175,6 +175,7 @@ check_service() {
 check_installed() { HA_RUNNING_NODES=$1 heartbeatd --check ${1:+--fence} -j || :; }
 
 reload() {
+	heartbeatd heartbeat -s >/dev/null 2>&1 || fail "heartbeat is not running" # -r would start it outside its unit.
 	said=$(timeout 300 heartbeatd heartbeat -r 2>&1) || fail "$(printf '%s\n' "${said:-heartbeat does not answer}" | grep -v 'info: ')"
 }
 
