@@ -22,6 +22,7 @@ import (
 	"example.org/classicha.git/internal/emergency"
 	"example.org/classicha.git/internal/hlog"
 	"example.org/classicha.git/internal/testkit"
+	"example.org/classicha.git/internal/writer"
 )
 
 // testServer is a daemon with exports for devices, which needs no rights.
@@ -43,6 +44,7 @@ func testServer(t *testing.T) *Server {
 			}
 		}
 		s.stop()
+		writer.Settle(writer.Timeout) // A pending request would create a file while the state directory is removed.
 		if t.Failed() {
 			b, _ := os.ReadFile(dir + "/log")
 			t.Logf("%s", b)
