@@ -9,20 +9,23 @@ import (
 // This file applies arbiter.Copy.Cedes. Without it, a preferred node with a stale copy would hold a group that only its
 // peer can start.
 
-// cededMirror returns a mirror because of which this node leaves group g to its live peer, or nil.
+// cededMirror returns a mirror because of which this node leaves group g to its live peer, or nil. A contested group is only
+// left where it already runs, because a barred peer before 0.4.0 would start it.
 func (n *Node) cededMirror(g int) *copies.Mirror {
 	for _, m := range n.tracked() {
-		if m.Cedes() && m.Group == n.cfg.Groups[g].Key && n.other().stays() && !n.here[g].state.runs() {
+		p := n.other()
+		if m.Cedes() && m.Group == n.cfg.Groups[g].Key && p.stays() && !n.here[g].state.runs() && (!m.IsContested() || n.stateThere(p, g).runs()) {
 			return m
 		}
 	}
 	return nil
 }
 
-// awaitsCopyReport reports whether the peer's next status may show that a copy of group g is stale.
+// awaitsCopyReport reports whether the next status of the peer or the first one of DRBD may show that a copy of group g is stale.
 func (n *Node) awaitsCopyReport(g int) bool {
 	return slices.ContainsFunc(n.tracked(), func(m *copies.Mirror) bool {
-		return m.Uninformed() && m.Group == n.cfg.Groups[g].Key && n.other().stays() && n.other().ours
+		unplaced := m.Record.Bars() && !n.copies.Observed() // It may belong to any group.
+		return (unplaced || m.Uninformed() && m.Group == n.cfg.Groups[g].Key) && n.other().stays() && n.other().ours
 	})
 }
 

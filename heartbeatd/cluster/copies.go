@@ -202,7 +202,7 @@ func (n *Node) copyReason(g int) (why arbiter.Reason, resource string) {
 		if uses && (!m.Peer.Barred || m.Record.Bars()) && slices.ContainsFunc(n.mirrors, uncompared) {
 			return arbiter.Uncompared, m.Name
 		}
-		if uses && p.stays() && !reverted && m.Cedes() && m.Disk == arbiter.PeerBehind && m.Peer.Barred {
+		if uses && p.stays() && m.IsContested() {
 			return arbiter.Contested, m.Name
 		}
 		// A peer without the vote keeps serving beside a barred node, and its DRBD can return before its heartbeats.

@@ -283,7 +283,15 @@ var nodeCommands = map[string]func(m *machine, a args){
 
 	// What the daemon observes.
 	"wants-check": func(m *machine, _ args) { m.reply(cluster.Answered{}) },
-	"no-network":  func(m *machine, _ args) { m.reply(cluster.NoNetwork{}) },
+	"replaces": func(m *machine, a args) {
+		field, old, replacement := a.word(0), a.word(1), a.word(2)
+		m.edit = func(msg *message.Message) {
+			if text, has := msg.Lookup(field); has {
+				msg.Set(field, strings.ReplaceAll(text, old, replacement))
+			}
+		}
+	},
+	"no-network": func(m *machine, _ args) { m.reply(cluster.NoNetwork{}) },
 	"ping-reply": func(m *machine, a args) {
 		reply := message.New("t", "NS_st", "st", "ping", "info", "ping", "src", a.word(0), "ts", "1")
 		m.reply(cluster.Packet{Link: cmp.Or(a.named("link")["link"], a.word(0)), Frame: reply.AppendNetstring(nil, m.cfg.Keys, true)})

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
+	"example.org/classicha.git/heartbeatd/message"
 	"example.org/classicha.git/heartbeatd/monitor"
 	"example.org/classicha.git/heartbeatd/quorum"
 )
@@ -24,7 +25,8 @@ type machine struct {
 	snapshot cluster.Config  // an earlier value of files
 	running  map[string]bool // groups, by key, from the beginning of their start to the end of their stop
 	sent     [][]byte
-	peer     *scriptedPeer // nil for a real node
+	peer     *scriptedPeer          // nil for a real node
+	edit     func(*message.Message) // It imitates the messages of another release.
 
 	node       *cluster.Node // nil while the daemon is not running
 	cfg        cluster.Config

@@ -173,6 +173,10 @@ func (h *harness) send(from *machine, frame []byte) {
 	if err != nil {
 		h.failf("%s sends a bad frame: %v", from.name, err)
 	}
+	if from.edit != nil {
+		from.edit(msg)
+		frame = msg.AppendNetstring(nil, from.files.Keys, true)
+	}
 	f := from.note(messageFact(msg))
 	from.sent = append(from.sent, frame)
 	transmit := func() { h.broadcast(from, frame, msg) }

@@ -156,6 +156,11 @@ func (c *Copy) Cedes() bool {
 	return c.Record == Reverted || c.Record == Stale && !c.Primary && c.Disk != PeerUpToDate
 }
 
+// IsContested reports whether this stale copy may have writes of its own, and the peer's copy is barred too.
+func (c *Copy) IsContested() bool {
+	return c.Record == Stale && !c.Primary && c.Disk == PeerBehind && c.Peer.Barred
+}
+
 // Uninformed reports whether neither DRBD nor a status of the peer has shown what happened while this node was down.
 func (c *Copy) Uninformed() bool { return c.Disk == NeverMet && c.HeardAt.IsZero() }
 
