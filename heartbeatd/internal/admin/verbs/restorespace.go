@@ -38,22 +38,26 @@ func (r *restoration) fitVolume(ctx context.Context, v *restoredVolume, size int
 		return fmt.Errorf("the backup of %s has %s in %d files, which do not fit onto a disk of %s; use larger disks\n%s",
 			v.name, wording.Size(needs.Bytes), needs.Inodes, wording.Size(size), anyway)
 	}
-	if fills, err := r.fillsHoles(ctx); err != nil || !fills {
+	switch probe, err := r.extractProbe(ctx); {
+	case err != nil, probe.Holes > probe.Bytes:
 		return err
+	case probe.Bytes == 0:
+		return fmt.Errorf("%s fits only if %s keeps the holes of sparse files, and the backup lacks %s, which tests that\n%s",
+			v.name, r.program, path.Join(r.Dir, demand.Probe), anyway)
 	}
 	return fmt.Errorf("%s fills the holes of sparse files, so %s would need %s on a disk of %s; extract with --sparse (restic has it since 0.15), or use larger disks\n%s",
 		r.program, v.name, wording.Size(needs.Bytes+needs.Holes), wording.Size(size), anyway)
 }
 
-// fillsHoles extracts /etc again, because the operator may have changed the command after a refusal.
-func (r *restoration) fillsHoles(ctx context.Context) (bool, error) {
+// extractProbe extracts /etc again, because the operator may have changed the command after a refusal.
+func (r *restoration) extractProbe(ctx context.Context) (demand.Files, error) {
 	const root = restoreDir + "/probe"
 	if err := r.Here.RemoveTree(ctx, root); err != nil {
-		return false, err
+		return demand.Files{}, err
 	}
 	if err := r.extract(ctx, "/etc", root); err != nil {
-		return false, err
+		return demand.Files{}, err
 	}
 	probe, err := r.Here.Measure(ctx, path.Join(root, r.Dir, demand.Probe))
-	return probe.Bytes > probe.Holes, cmp.Or(err, r.Here.RemoveTree(ctx, root))
+	return probe, cmp.Or(err, r.Here.RemoveTree(ctx, root))
 }

@@ -51,6 +51,8 @@ func TestRestoreNeedsACommandThatKeepsHoles(t *testing.T) {
 		const image = `"bytes":8000000,"holes":2000000000,"inodes":3`
 		recordDemand(w, image, "filled")
 		refused(t, w, "a", restoreLine, "--sparse")
+		delete(w.Nodes["vault"].Files, path.Join(hosttest.Dir, demand.Probe))
+		refused(t, w, "a", restoreLine, "the backup lacks")
 		recordDemand(w, image, "hole")
 		hb(t, w, "a", restoreLine)
 		runs("db", "a")(t, w)
