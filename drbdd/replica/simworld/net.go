@@ -124,7 +124,7 @@ func (w *world) connect() {
 	if err != nil {
 		panic(err)
 	}
-	d.Confirms, d.Images = !w.olderPeer, true
+	d.Confirms, d.Images = !w.olderPeer, w.seed%8 != 0 // Those seeds have a peer of 0.3.0, and revert no disk.
 	if !w.calm && w.outside == nil && w.Chance(0.01) {
 		n := w.nodes[w.Intn(2)]
 		n.dial = nil
