@@ -92,6 +92,7 @@ func (s *Superblock) Append(b []byte) []byte {
 // ParseSuperblock reads a super block. It checks the magic number only; whether
 // the offsets fit is up to Layout.Matches and CheckAttach. The error is
 // ErrNoMetadata, ErrV07 or ErrV09 (the latter two also are ErrNoMetadata).
+// If RecordTag is set, LoadRecordBlock adds the records that are stored outside the super block.
 func ParseSuperblock(b []byte) (Superblock, error) {
 	var s Superblock
 	if len(b) < SuperSize {
