@@ -48,8 +48,9 @@ func (n *Node) Readiness(v *View, g int) arbiter.Readiness {
 			r.Fit++
 		}
 	}
+	fenceDecides := n.votes() && n.partner() != nil && n.witness.State().Keeps() && n.quorum.loss(n.other()).CanFence()
 	if q := v.Quorum; n.votes() {
-		r.LacksVote = 2*(q.Votes-1) <= q.Expected || n.partner() != nil && n.witness.State().Word != quorum.Both
+		r.LacksVote = 2*(q.Votes-1) <= q.Expected && !fenceDecides || n.partner() != nil && n.witness.State().Word != quorum.Both
 	}
 	if owner == n.self {
 		moves := n.monitored(g) && !n.cfg.FailedStay && n.cfg.AutoFailback != FailbackLegacy
@@ -58,7 +59,7 @@ func (n *Node) Readiness(v *View, g int) arbiter.Readiness {
 	}
 	r.LosesData, r.NeedsFence = group.DataLoss.Text != "", n.cfg.Fencing
 	if n.votes() {
-		r.NeedsFence = n.quorum.stoppedBy(owner).IsZero()
+		r.NeedsFence = fenceDecides || n.quorum.stoppedBy(owner).IsZero()
 	}
 	for _, d := range v.FenceDevices {
 		if d.For == owner.name && d.State == FenceProven && d.Proven.After(r.FenceAnswer) {

@@ -21,6 +21,9 @@ func TestReadinessPredictsTheFailover(t *testing.T) {
 		{"fencing", "fence-device fails", time.Hour, arbiter.NoFence},
 		{witness, "wait 1s", time.Hour, arbiter.NoGap},
 		{witness, "node2 witness unreachable", 0, arbiter.NoVote},
+		{witness + " fencing", "fence-device works; node1 witness unreachable; node2 witness unreachable", 0, arbiter.NoGap},
+		{witness + " fencing", "fence-device works; node2 witness unreachable", 0, arbiter.NoGap},
+		{witness + " fencing", "fence-device fails; node1 witness unreachable; node2 witness unreachable", time.Hour, arbiter.NoFence},
 		{"witness=gw no_quorum=freeze", "wait 1s", time.Hour, arbiter.NoFence},
 	} {
 		h := newHarness(t).run("cluster node1 node2 %s; groups a=node1; boot 1m; runs a=node1; %s; wait 1m", c.options, c.fault)
