@@ -46,11 +46,13 @@ func (h *Host) StartFiles(word string) (list []needs.Need) {
 		add(needs.Directory, path.Dir(conf.values["logfile"].value))
 	case s.is("mariadb"):
 		addFiles("ssl_cert", "ssl_key", "ssl_ca", "file_key_management_filename")
-	case s.is("nginx"):
-		file := nginxFile(s)
-		_ = a.load(&conf, file, webSyntax(path.Dir(file), nginxStartDirective))
+	case s.is("nginx"), s.is("apache"):
+		base, file := a.webFile(s)
+		_ = a.load(&conf, file, func(text string, set func(name, value string), include func(pattern string)) {
+			webSyntax(base, webStartDirective)(optionalSection.ReplaceAllString(text, ""), set, include)
+		})
 		for _, name := range slices.Sorted(maps.Keys(conf.values)) {
-			if strings.HasSuffix(conf.values[name].value, "_log") {
+			if strings.HasSuffix(strings.ToLower(conf.values[name].value), "log") {
 				add(needs.Directory, path.Dir(name))
 			} else {
 				add(needs.File, name)
@@ -60,4 +62,9 @@ func (h *Host) StartFiles(word string) (list []needs.Need) {
 	return list
 }
 
-var nginxStartDirective = regexp.MustCompile(`(?:^|[;{}])\s*(include|ssl_certificate|ssl_certificate_key|ssl_dhparam|error_log|access_log)\s+("[^"]*"|'[^']*'|[^;\s]+)`)
+var (
+	webStartDirective = regexp.MustCompile(`(?i)(?:^|[;{}])\s*(include(?:optional)?|ssl_certificate(?:_key)?|ssl_dhparam|ssl(?:ca)?certificate(?:key|chain)?file|` +
+		`(?:error_?|access_|custom)log)\s+("[^"]*"|'[^']*'|[^;\s]+)`)
+	// Apache may skip these sections, so it can start without the files that they name.
+	optionalSection = regexp.MustCompile(`(?ism)^\s*(?:<IfFile.*?</IfFile>|<IfDefine.*?</IfDefine>|<IfModule\s+!.*?</IfModule>|<Macro.*?</Macro>)`)
+)

@@ -16,10 +16,14 @@ func TestFilesThatAStartNeeds(t *testing.T) {
 		"/etc/mysql/my.cnf":                        "[client]\nssl-ca = /unused\n[mysqld]\nssl-key = /key\n",
 		"/etc/nginx/nginx.conf":                    "error_log /var/log/nginx/error.log warn; access_log off; include site;\n",
 		"/etc/nginx/site":                          "server { ssl_certificate \"/my cert\"; } # ssl_dhparam /unused;\n",
+		"/etc/apache2/apache2.conf":                "ErrorLog ${APACHE_LOG_DIR}/error.log\nIncludeOptional sites-enabled/*.conf\n",
+		"/etc/apache2/sites-enabled/a.conf":        "<VirtualHost *:443>\n sslcertificatefile /cert\n CustomLog /logs/a combined\n ErrorLog \"|/bin/logger\"\n</VirtualHost>\n",
+		"/etc/apache2/sites-enabled/b.conf":        "<IfFile /unused>\nSSLCertificateFile /unused\n</IfFile>\n",
 	}.write(t, host.Root)
 	for word, want := range map[string]string{
 		"postgresql": "file /etc/ssl/key", "postgresql@15-plain": "", "redis-server": "directory /var/log/redis",
 		"redis-server@tls": "file /key", "mariadb": "file /key", "nginx": "file /my cert directory /var/log/nginx", "notes": "",
+		"apache2": "file /cert directory /logs",
 	} {
 		var got []string
 		for _, need := range host.StartFiles(word) {

@@ -12,14 +12,7 @@ import (
 // webRoots returns the document roots of Apache or nginx. It reads their files, because apachectl -S omits the roots of
 // virtual hosts, and nginx -T creates files.
 func (a *audit) webRoots(s service) (list []location, err error) {
-	file := nginxFile(s)
-	base := path.Dir(file)
-	if s.is("apache") {
-		base = strings.TrimSuffix("/etc/apache2-"+s.instance, "-")
-		if file = base + "/apache2.conf"; !a.exists(file) {
-			base, file = "/etc/httpd", "/etc/httpd/conf/"+cmp.Or(s.instance, "httpd")+".conf"
-		}
-	}
+	base, file := a.webFile(s)
 	if !a.exists(file) {
 		return nil, nil
 	}
@@ -29,6 +22,17 @@ func (a *audit) webRoots(s service) (list []location, err error) {
 		list = append(list, location{dir: dir, source: conf.values[dir].value + " in " + conf.values[dir].file, served: true})
 	}
 	return list, err
+}
+
+// webFile returns the directory of relative paths, and the main configuration file.
+func (a *audit) webFile(s service) (base, file string) {
+	if !s.is("apache") {
+		return path.Dir(nginxFile(s)), nginxFile(s)
+	}
+	if base = strings.TrimSuffix("/etc/apache2-"+s.instance, "-"); a.exists(base + "/apache2.conf") {
+		return base, base + "/apache2.conf"
+	}
+	return "/etc/httpd", "/etc/httpd/conf/" + cmp.Or(s.instance, "httpd") + ".conf"
 }
 
 func nginxFile(s service) string { return cmp.Or(s.unit.option("-c"), "/etc/nginx/nginx.conf") }
