@@ -19,10 +19,9 @@ func stoppedInstance(units []systemd.Unit) (stopped systemd.Unit, ok bool) {
 	}
 	mainRuns := slices.ContainsFunc(parts, func(u systemd.Unit) bool { return u.Running() && services.IsMainInstance(u.ID) })
 	for _, u := range parts {
-		// A stop that bypasses systemd leaves the unit failed too, but with the exit code of its ExecStop.
-		switch crashed := u.Killed || slices.Contains([]string{"signal", "core-dump", "oom-kill"}, u.Result); {
+		switch {
 		case u.Running(), u.Done():
-		case crashed, services.IsMainInstance(u.ID) && !mainRuns:
+		case u.EndedBySignal(), services.IsMainInstance(u.ID) && !mainRuns:
 			return stopped, false
 		default:
 			stopped, ok = u, true

@@ -48,3 +48,13 @@ func (r *Runner) refreshInstances(ctx context.Context, u systemd.Unit) bool {
 func wantedInstances(u systemd.Unit) []string {
 	return slices.DeleteFunc(slices.Sorted(slices.Values(u.Wants)), func(name string) bool { return !strings.HasPrefix(name, "postgresql@") })
 }
+
+// onlyAnInstanceCrashed reports whether a resource consists of independent servers, of which one was killed and another runs.
+func (r *Runner) onlyAnInstanceCrashed(ctx context.Context, res Resource) bool {
+	t, err := r.locate(ctx, res, r.o.HaDir)
+	if row := services.Find(t.unit); err != nil || row == nil || !row.Instances {
+		return false
+	}
+	u, parts, err := r.look(ctx, t.unit)
+	return err == nil && u.Running() && slices.ContainsFunc(parts, systemd.Unit.Running) && slices.ContainsFunc(parts, systemd.Unit.EndedBySignal)
+}

@@ -28,7 +28,10 @@ func (r *Runner) RestartGroup(ctx context.Context, g Group, from int, o GroupOpt
 }
 
 func (r *Runner) restart(ctx context.Context, part Group, env []string, out *GroupResult) {
-	for _, res := range slices.Backward(part.Resources) {
+	for i, res := range slices.Backward(part.Resources) {
+		if i == 0 && r.onlyAnInstanceCrashed(ctx, res) {
+			break // The start leaves the other instances alone.
+		}
 		if run := r.stopAgain(context.WithoutCancel(ctx), res, env); !run.OK() { // half a stop helps nobody
 			out.Failed, out.Result, out.StopFailed = res, run, true
 			return

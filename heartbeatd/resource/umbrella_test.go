@@ -1,6 +1,8 @@
 package resource
 
 import (
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -71,6 +73,24 @@ func TestInstanceWithoutItsUmbrellaIsPartlyActive(t *testing.T) {
 		e.unit("web@a.service", "LoadState=loaded\nActiveState="+state+"\n")
 		if running, out, err := e.r.Status(t.Context(), ParseWord("web")); running || err != nil || strings.Contains(out, PartlyActive) != (state == "active") {
 			t.Errorf("the instance is %s: %t %q %v", state, running, out, err)
+		}
+	}
+}
+
+func TestRestartSparesTheInstancesThatHaveNotCrashed(t *testing.T) {
+	const main, reports = "postgresql@15-main.service", "postgresql@15-reports.service"
+	for state, wantStop := range map[string]bool{"failed\nResult=signal": false, "inactive": true, "active": true} {
+		e := withSystemd(t, Options{})
+		e.file("postgresql.service")
+		e.unit("postgresql.service", strings.ReplaceAll(umbrella, "part.service", main+" "+reports)+"ActiveState=active\n")
+		e.unit(main, "LoadState=loaded\nActiveState=active\n")
+		e.unit(reports, "LoadState=loaded\nActiveState="+state+"\n")
+		stopped := filepath.Join(t.TempDir(), "stopped")
+		e.write("systemd/postgresql.service.stop", "state $u inactive; : >"+stopped)
+		e.write("systemd/postgresql.service.start", "state $u active; state "+reports+" active")
+		result := e.r.RestartGroup(t.Context(), Group{Resources: []Resource{ParseWord("postgresql")}}, 0, GroupOptions{})
+		if _, err := os.Stat(stopped); !result.OK || result.Started != 1 || (err == nil) != wantStop {
+			t.Errorf("%q: stopped %t, result %+v", state, err == nil, result)
 		}
 	}
 }

@@ -51,6 +51,7 @@ pg_createcluster $v reports -p 5433 -o max_connections=4 --start-conf=manual -- 
 	run("echo auto >/etc/postgresql/$v/reports/start.conf; kill -9 $(pid main)")
 	await("0 postgresql answers in all 2 instances", "check")
 	works()
+	first := run("pid main")
 	run("kill -9 $(pid reports)")
 	await("-reports.service is", "grep 'has failed: ' /var/log/ha-log")
 	await("0 postgresql answers in all 2 instances", "check")
@@ -58,7 +59,6 @@ pg_createcluster $v reports -p 5433 -o max_connections=4 --start-conf=manual -- 
 	failures := strings.Count(readLog(t, b, "ha-log"), "has failed: ")
 	run("truncate -s 0 /var/log/postgresql/*-main.log")
 
-	first := run("pid main")
 	for _, c := range []struct{ action, question, answer, undo string }{
 		{"pg_conftool $v main set port 5440", "check", "0 postgresql answers", "pg_conftool $v main set port 5432"},
 		{"kill -STOP $(pid reports)", "hb_mon -j", "has an instance that is suspended", ""},

@@ -196,6 +196,12 @@ func (u Unit) Skipped() bool {
 // Crashed reports that the process has ended, and that systemd waits to start it again.
 func (u Unit) Crashed() bool { return strings.HasPrefix(u.Sub, "auto-restart") }
 
+// EndedBySignal reports that the unit does not run because its process was killed. A stop that bypasses systemd leaves the
+// unit failed too, but with the exit code of its ExecStop.
+func (u Unit) EndedBySignal() bool {
+	return !u.Running() && (u.Killed || slices.Contains([]string{"signal", "core-dump", "oom-kill"}, u.Result))
+}
+
 // Commanded reports that systemd is stopping or starting the unit on request, and not because of Restart=.
 func (u Unit) Commanded() bool {
 	return u.Job && !u.Running() && !u.Crashed() && (u.Active != "activating" || !u.autoRestarted)
