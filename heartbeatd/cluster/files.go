@@ -21,6 +21,7 @@ func (Files) event() {}
 
 // NewFiles makes the event from an encoded manifest for each key of authkeys. A peer may sign with any of these keys, and
 // this node signs with current. The work is done here so that it does not delay the caller of Step.
+// Without a manifest, it reports that the first scan has begun.
 func NewFiles(current int, encoded map[int]string) Files {
 	return Files{filecompare.Decode(current, encoded)}
 }
@@ -30,6 +31,7 @@ func (n *Node) viewFiles(v *View) {
 		if !p.alive() {
 			continue
 		}
+		v.Nodes[p.index].FilesPending = n.files.Pending(p.index)
 		for _, t := range mapList(n.files.Troubles(p.index), exportTrouble) {
 			if !slices.Contains(v.Troubles, t) {
 				v.addTrouble(t)

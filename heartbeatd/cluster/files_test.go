@@ -8,6 +8,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/internal/manifest"
+	"example.org/classicha.git/heartbeatd/internal/status/health"
 )
 
 // scanned reports a directory of 300 files to a node, whose manifest needs several pieces. change may alter it.
@@ -106,5 +107,24 @@ func TestLinkThatDanglesOnOneNode(t *testing.T) {
 	for node, peer := range map[string]string{"node1": "node2", "node2": "node1"} {
 		h.wantTroubles(node, "config_drift: files are not the same on "+node+" and "+peer+": /etc/app/000 (a link to a file that is missing on node2); "+
 			"list the link's target under same or per_node in haext.cf, and run ha_propagate on the node that has the correct files")
+	}
+}
+
+func TestFilesOfAReturningNodeAreNotTakenForEqual(t *testing.T) {
+	for _, policy := range []string{"", "per_group"} {
+		h := newHarness(t).run("cluster node1 node2 auto_failback=on %s; groups a=node2; boot 30s", policy)
+		h.scanned("node1", nil)
+		h.run("node2 stops; wait 10s; node2 boots")
+		h.machine("node2").step(cluster.NewFiles(1, nil))
+		h.run("wait 5s; shows node1 peer node2 files_pending=true; shows node2 peer node1 files_pending=true; runs a=node1")
+		h.scanned("node2", func(m *manifest.Manifest) { m.Entries[7].Sum = "old" })
+		h.run("wait 5s; shows node1 peer node2 files_pending=true; shows no trouble config_drift; runs a=node1")
+		v := h.machine("node1").daemon().View()
+		if got := health.Of(v).Severity; got != health.Busy || len(v.Groups[0].Unfit) != 1 {
+			t.Errorf("the status is %s, and the unfit nodes are %v", got, v.Groups[0].Unfit)
+		}
+		h.run("wait 10s; shows no peer files_pending=true; shows trouble config_drift; runs a=node1")
+		h.scanned("node2", nil)
+		h.run("wait 20s; runs a=node2")
 	}
 }

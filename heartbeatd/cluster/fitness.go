@@ -48,6 +48,9 @@ func (n *Node) troublesOf(p *peer) []Trouble {
 	}
 	if p != n.self {
 		list = append(slices.Clip(list), mapList(n.files.Troubles(p.index), exportTrouble)...)
+		if n.files.Pending(p.index) {
+			list = append(list, Trouble{Kind: KindDrift, Text: "the files of " + n.cfg.Node + " and " + p.name + " are still being compared"})
+		}
 	}
 	return list
 }

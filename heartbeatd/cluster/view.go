@@ -88,6 +88,9 @@ type NodeView struct {
 	// PoweredOn says that the local node has powered this silent node on, and waits for it to boot.
 	PoweredOn bool `json:"powered_on,omitempty"`
 
+	// FilesPending says that the node's files have not been compared with the local ones since either daemon started.
+	FilesPending bool `json:"files_pending,omitempty"`
+
 	// Override is set while this node is lost, and a group or a mirror waits for it.
 	Override *Override `json:"override,omitempty"`
 

@@ -24,6 +24,7 @@ const (
 
 // watchFiles scans until the daemon ends. It replaces a child that has failed, but only when that child has ended.
 func (d *Daemon) watchFiles() {
+	d.post(cluster.NewFiles(d.fileKeys.Load().Current, nil))
 	r := samefiles.Request{Spec: samefiles.SpecOf(d.conf, d.paths.Conf)}
 	r.Program, _ = os.Executable()
 	for d.ctx.Err() == nil {

@@ -30,6 +30,8 @@ const (
 	fieldSize   = "hbd_size"
 	fieldPiece  = "hbd_piece"
 
+	unscanned = "pending" // is announced until the first scan has ended
+
 	retry = 5 * time.Second // a request without an answer is repeated after this time
 )
 
@@ -47,8 +49,12 @@ type sealed struct {
 }
 
 // Decode takes an encoded manifest for each key. A peer may sign with any of these keys, and this node signs with current.
+// Without a manifest, the result stands for a first scan that has not ended.
 func Decode(current int, encoded map[int]string) Manifests {
 	all := Manifests{current, map[int]sealed{}}
+	if len(encoded) == 0 {
+		all.byKey[current] = sealed{id: unscanned}
+	}
 	for key, text := range encoded {
 		m, err := manifest.Decode(text)
 		if err != nil {
@@ -109,6 +115,7 @@ type peer struct {
 	serving sealed // what the peer is fetching; it stays the same although our files change meanwhile
 
 	findings []finding
+	compared bool // The files were found equal, or a finding was reported.
 }
 
 // New returns a Comparer without a manifest. Every message goes out on all media, so with a serial line the pieces must
@@ -130,18 +137,27 @@ func (c *Comparer) Set(ours Manifests) {
 	}
 }
 
-// Announcement returns the value of Field. It is empty before the first scan.
+// Announcement returns the value of Field. It is empty if this node does not scan.
 func (c *Comparer) Announcement() string { return c.ours.byKey[c.ours.current].id }
 
 // Receive takes a peer's announcement.
 func (c *Comparer) Receive(node int, id string) {
 	switch p := &c.peers[node]; {
-	case id == "":
-		*p = peer{}
+	case id == "", id == unscanned:
+		*p = peer{announced: id}
 	case id != p.announced:
 		p.announced = id
 		c.update(node)
 	}
+}
+
+// Pending reports whether the first comparison with a node has no result yet. The node may have missed a change.
+func (c *Comparer) Pending(node int) bool {
+	p, own := &c.peers[node], c.Announcement()
+	if p.compared || p.announced == "" || own == "" {
+		return false
+	}
+	return p.announced == unscanned || own == unscanned || c.ours.comparableWith(p.announced).manifest != nil
 }
 
 // PeerRestarted discards what the previous incarnation of a node has sent.
@@ -191,7 +207,7 @@ func (c *Comparer) Requested(from int, m *message.Message) {
 		return
 	}
 	offset, err := strconv.Atoi(m.Get(fieldOffset))
-	if err != nil || c.Announcement() == "" {
+	if err != nil || c.ours.byKey[c.ours.current].manifest == nil {
 		return
 	}
 	p := &c.peers[from]

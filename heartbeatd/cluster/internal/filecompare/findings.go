@@ -72,7 +72,7 @@ func (c *Comparer) compare(node int) {
 	if len(list) == 0 && slices.ContainsFunc(p.findings, func(x finding) bool { return x.reported }) {
 		c.out.Logf(model.Info, "the compared files are the same on %s and %s again", c.Node(), name)
 	}
-	p.findings = list
+	p.findings, p.compared = list, p.compared || len(list) == 0
 }
 
 // report logs the findings that have settled. It needs no timer of its own: every heartbeat leads here.
@@ -80,7 +80,7 @@ func (c *Comparer) report(node int) {
 	var changed []string
 	for i := range c.peers[node].findings {
 		if x := &c.peers[node].findings[i]; !x.reported && c.cluster.Alive(node) && model.Due(c.cluster.Now(), x.since.Add(Settle)) {
-			x.reported = true
+			x.reported, c.peers[node].compared = true, true
 			if !slices.Contains(changed, x.unknownOn) {
 				changed = append(changed, x.unknownOn)
 			}

@@ -32,8 +32,8 @@ type History struct {
 
 // condition is something that is normal for a moment and a problem if it lasts.
 type condition struct {
-	what  conditionKind
-	group string
+	what    conditionKind
+	subject string
 }
 
 type conditionKind uint8
@@ -44,7 +44,8 @@ const (
 	neverAvailable // since this daemon started
 	runsTwice
 	restarting
-	unproved // while no other problem is known
+	unproved   // while no other problem is known
+	uncompared // of a node
 )
 
 var unsettled = condition{what: inTransition}
@@ -68,6 +69,9 @@ func (h History) Observe(now time.Time, v cluster.View) History {
 		note(never, down && (v.Status == "init" || v.Status == "up" || h.holds(never)))
 		note(condition{unproved, g.Key}, lacksProof(g) && !h.explained)
 		note(condition{runsTwice, g.Key}, len(g.AlsoOn) > 0)
+	}
+	for _, n := range v.Nodes {
+		note(condition{uncompared, n.Name}, n.FilesPending)
 	}
 	for _, c := range v.Checks {
 		note(condition{restarting, c.Group}, c.State == monitor.Restarting.String())

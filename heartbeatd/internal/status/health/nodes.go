@@ -31,6 +31,11 @@ func (j *judge) nodes() {
 		case j.late(n):
 			j.add(ifOnlyCause, kindNodeLate, n.Name, n.Name,
 				fmt.Sprintf("no heartbeat has come from %s for %s", n.Name, wording.Age(time.Duration(n.LastMS)*time.Millisecond)))
+		case n.FilesPending:
+			f := j.add(ifOnlyCause, "config_pending", n.Name, j.v.Node, "the files of "+j.v.Node+" and "+n.Name+" are still being compared")
+			if j.history.age(condition{uncompared, n.Name}) > compareLimit {
+				f.Severity = Warning
+			}
 		}
 		if m := n.Maintenance; m != nil && !m.Left {
 			text := n.Name + " is in maintenance for " + wording.Age(j.v.Now.Sub(m.Since))
@@ -47,6 +52,9 @@ func (j *judge) nodes() {
 		}
 	}
 }
+
+// compareLimit is long, because a serial line transfers a list of files slowly.
+const compareLimit = 5 * time.Minute
 
 const kindNodeLate = "heartbeat_late"
 

@@ -53,7 +53,7 @@ var (
 		{When: AwaitsNode, Traits: Outage},
 	}
 	startOfNode = []Effect{
-		effect(Always, "transition"),
+		effect(Always, "transition", "config_pending"),
 		{When: Joining, Traits: Outage, Kinds: []string{"node_starting", "strays_unchecked", "mirror_replication_lost", "transition_stalled"}},
 	}
 	failureOfGroup = []Effect{{When: SameSubject, Traits: Outage | Symptom, Kinds: []string{"last_start_failed", "group_barred"}}}

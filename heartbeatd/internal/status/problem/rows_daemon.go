@@ -18,6 +18,11 @@ var daemon = []Row{
 		Manual: "A file that must be equal on all nodes cannot be read, so it is unknown whether it differs.",
 	},
 	{
+		Kind: "config_pending", Severity: Busy, Traits: OwnWords, Runbook: "the-configuration-is-not-applied",
+		Next:   []Step{wait},
+		Manual: "After a start or reload, the files of a node have not been compared yet. It becomes a warning after 5 minutes.",
+	},
+	{
 		Kind: "reload_needed", Severity: Warning, Rank: 150, Traits: OwnWords | Relayed | LeftByVerb, Runbook: "the-configuration-is-not-applied",
 		Causes: []Effect{effect(Always, "reload_needed"), effect(ClusterFile, "config_drift")},
 		Next:   []Step{applyThere},
