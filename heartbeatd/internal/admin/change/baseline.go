@@ -246,6 +246,8 @@ func (c *Change) editedServices(ctx context.Context) (paths []string, previous [
 			switch {
 			case slices.Contains(paths, d.Path):
 				continue
+			case c.behind(c.nodes[0]): // The local baseline is outdated.
+				return nil, nil, fmt.Errorf(`%s has missed a change; first run "hb apply" on %s`, c.s.Local, n.name)
 			case unchanged(d.Path, d.Ours) && !c.behind(n):
 				holder = c.s.Local
 			case !unchanged(d.Path, d.Theirs):

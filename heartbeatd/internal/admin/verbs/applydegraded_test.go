@@ -71,6 +71,16 @@ func TestWhatANodeHasMissedIsNotTakenBack(t *testing.T) {
 	}
 }
 
+func TestUndoDoesNotTakeAMissedChangeForAnEdit(t *testing.T) {
+	for node, want := range map[string]string{"a": "cannot tell which version", "b": `b has missed a change; first run "hb apply" on a`} {
+		inBubble(t, returnedPair, func(t *testing.T, w *hosttest.World) {
+			refused(t, w, node, "undo -y", want)
+			hb(t, w, "a", "apply -y")
+			wantText(t, w, "ab", webAccess, "staff", true)
+		})
+	}
+}
+
 func TestUndoSkipsAChangeThatOnlyUpdatedANode(t *testing.T) {
 	for _, node := range []string{"a", "b"} {
 		inBubble(t, servicePair, func(t *testing.T, w *hosttest.World) {
