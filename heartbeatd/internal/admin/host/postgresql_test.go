@@ -1,9 +1,11 @@
 package host
 
 import (
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -31,6 +33,7 @@ func TestCheckOfPostgreSQLCoversItsStart(t *testing.T) {
 	for edit, want := range map[string]string{
 		"echo 'host shop shop 192.0.2.77 scram-sha-256' >>pg_hba.conf":       "invalid IP mask",
 		"echo 'hostssl shop shop 192.0.2.77/32 scram-sha-256' >>pg_hba.conf": "",
+		`echo "unix_socket_directories='$dir, /missing'" >>postgresql.conf`:  "/missing",
 		": >pg_hba.conf":                  "no entries",
 		"echo 'ssl=on' >>postgresql.conf": "server.crt",
 		"echo 'prot=1' >>postgresql.conf": "prot",
@@ -40,7 +43,8 @@ func TestCheckOfPostgreSQLCoversItsStart(t *testing.T) {
 		sh(prelude + "cd $dir; " + edit)
 		complaint, untested, err := m.CheckService(t.Context(), "postgresql")
 		starts := sh(prelude+"ctl restart >/dev/null 2>&1 || echo fails; cp *.conf $dir; ctl restart >/dev/null 2>&1") == ""
-		if err != nil || len(untested) > 0 || !strings.Contains(complaint, want) || starts != (complaint == "") {
+		if err != nil || want == "" && slices.Contains(untested, "port") != strings.Contains(edit, "port=") || strings.Contains(fmt.Sprint(untested), "pg_hba") ||
+			!strings.Contains(complaint, want) || starts != (complaint == "") {
 			t.Errorf("%s: got %q, %q and %v; the server starts: %t", edit, complaint, untested, err, starts)
 		}
 	}

@@ -133,6 +133,7 @@ pg_setting() { timeout 60 "$pg/bin/postgres" -C "$1" -D "$instance" 2>/dev/null;
 as_owner() (cd "$data" && timeout 20 runuser -u "$(stat -c %U .)" -- "$@" </dev/null)
 
 # check_postgresql DIR tests what the start of an instance reads. Only a running server can parse pg_hba.conf.
+# pg_file_settings has an error for each changed setting that needs a restart.
 check_postgresql() {
 	instance=$1 pg=/usr/lib/postgresql/$(basename "${1%/*}")
 	[ -x "$pg/bin/postgres" ] || return 0
@@ -153,13 +154,17 @@ check_postgresql() {
 	[ "$(pg_setting dynamic_library_path)" != '$libdir' ] || for name in $(pg_setting shared_preload_libraries | tr ',"' '  '); do
 		(cd "$pg/lib" && file=${name#'$libdir/'} && { [ -f "$file" ] || [ -f "$file.so" ]; }) || echo "shared_preload_libraries: $name is not installed"
 	done
+	pg_setting unix_socket_directories | tr , '\n' | tr -d '"' | while read -r dir; do
+		case $dir in /*) as_owner test -w "$dir/." || echo "unix_socket_directories: the server cannot write to $dir" ;; esac
+	done
 	as_owner grep -q '^[[:space:]]*[^#[:space:]]' "$hba" 2>/dev/null || echo "$hba has no entries, or the server cannot read it"
 	said=$(as_owner "$pg/bin/psql" -XAtw -h "$(sed -n 5p "$data/postmaster.pid")" -p "$(sed -n 4p "$data/postmaster.pid")" -v ON_ERROR_STOP=1 -c 'SHOW hba_file' \
+		-c "SELECT DISTINCT 'untested ' || name FROM pg_file_settings WHERE error IS NOT NULL AND name IS NOT NULL" \
 		-c "SELECT format('%s:%s: %s', current_setting('hba_file'), line_number, error) FROM pg_hba_file_rules WHERE type IS NULL" postgres 2>/dev/null) || said=
 	if [ "$(printf '%s\n' "$said" | sed 1q)" = "$hba" ]; then printf '%s\n' "$said" | sed 1d; else echo "untested $hba"; fi
 }
 
-# check_service NAME ETC prints complaints, and "untested FILE" for each file that it cannot test.
+# check_service NAME ETC prints complaints, and "untested NAME" for each file or setting that it cannot test.
 check_service() {
 	case $1 in
 	nginx) complaint nginx -t -q ;;
