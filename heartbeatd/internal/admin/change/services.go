@@ -6,7 +6,6 @@ import (
 	"path"
 	"reflect"
 	"slices"
-	"strings"
 
 	"example.org/classicha.git/heartbeatd/internal/admin/files"
 	"example.org/classicha.git/heartbeatd/internal/admin/host"
@@ -119,43 +118,4 @@ func (c *Change) copyServices(ctx context.Context, n *node) error {
 		_, err = c.ask(ctx, n, true)
 	}
 	return err
-}
-
-// serviceTest is a service that can test its files. Only the node that runs it has the mounts and addresses that they name.
-type serviceTest struct{ service, node string }
-
-func (c *Change) planTests() {
-	if c.Options.Services != allServices || c.Options.KeepWarnings {
-		return
-	}
-	edited := slices.Concat(c.servicePaths(), c.editedHere())
-	for _, n := range c.nodes {
-		if n.view == nil {
-			continue
-		}
-		for _, g := range n.view.Groups {
-			for _, word := range g.Resources {
-				known := services.Find(word)
-				if known == nil || g.Owner != n.name || g.State != "running" {
-					continue
-				}
-				t, reads := serviceTest{known.Name, n.name}, manifest.NewPatterns(slices.Concat(known.Config, known.MoreConfig))
-				if known.TestsFiles && slices.ContainsFunc(edited, reads.Cover) && !slices.Contains(c.tests, t) {
-					c.tests = append(c.tests, t)
-				}
-			}
-		}
-	}
-}
-
-func (c *Change) testService(ctx context.Context, t serviceTest) error {
-	complaint, untested, err := c.s.On(t.node).CheckService(ctx, t.service)
-	for _, file := range untested {
-		c.s.Printf("Warning: %s on %s could not be asked to test %s, so a mistake in it shows only at the next start.", t.service, t.node, manifest.Printable(file))
-	}
-	newAddress := len(changedNames(c.old[t.node], c.next[t.node])) > 0 && strings.Contains(complaint, "Cannot assign requested address")
-	if err != nil || complaint == "" || newAddress { // nginx binds its addresses when it has accepted everything else.
-		return err
-	}
-	return fmt.Errorf("%s on %s refuses its files, which --force would copy anyway:\n    %s", t.service, t.node, strings.ReplaceAll(complaint, "\n", "\n    "))
 }

@@ -397,22 +397,28 @@ func TestAnEditBesideAFencedNodeReachesItLater(t *testing.T) {
 	})
 }
 
+const nginxConf = "/etc/nginx/nginx.conf"
+
+func nginxPair(t *testing.T) *hosttest.World {
+	w := pair(t)
+	for _, n := range w.Nodes {
+		n.Units["nginx.service"] = &hosttest.Unit{}
+	}
+	rewrite(w, "ab", haResources, "", "a nginx\n")
+	rewrite(w, "ab", haextCF, "", "same /etc/nginx\n")
+	rewrite(w, "ab", nginxConf, "", "good\n")
+	takeEffect(t, w)
+	return w
+}
+
 func TestApplyLetsAServiceTestItsFiles(t *testing.T) {
-	const conf = "/etc/nginx/nginx.conf"
 	for node, want := range map[string]string{"a": "Nothing was changed", "b": "The previous files are in effect again"} {
-		inBubble(t, pair, func(t *testing.T, w *hosttest.World) {
-			for _, n := range w.Nodes {
-				n.Units["nginx.service"] = &hosttest.Unit{}
-			}
-			rewrite(w, "ab", haResources, "", "a nginx\n")
-			rewrite(w, "ab", haextCF, "", "same /etc/nginx\n")
-			rewrite(w, "ab", conf, "", "good\n")
-			takeEffect(t, w)
-			rewrite(w, node, conf, "", "invalid\n")
+		inBubble(t, nginxPair, func(t *testing.T, w *hosttest.World) {
+			rewrite(w, node, nginxConf, "", "invalid\n")
 			if _, err := hbWith(w, node, hosttest.Fault{}, "apply -y"); err == nil || !strings.Contains(err.Error(), "nginx on a refuses its files") || !strings.Contains(err.Error(), want) {
 				t.Fatal(err)
 			}
-			wantText(t, w, "b", conf, "invalid", false)
+			wantText(t, w, "b", nginxConf, "invalid", false)
 		})
 	}
 }

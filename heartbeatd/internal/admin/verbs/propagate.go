@@ -82,6 +82,11 @@ func (p *Propagation) propagate(ctx context.Context) error {
 			return err
 		}
 	}
+	for _, c := range copies {
+		if err := c.TestServices(ctx, p.Session, p.Local); err != nil {
+			return fmt.Errorf("nothing was copied, because %w", err)
+		}
+	}
 	if !p.Yes && !p.Confirm("Make these changes on "+strings.Join(peers, " and ")+"?") {
 		return errors.New("nothing was changed")
 	}
@@ -203,6 +208,9 @@ func (p *Propagation) copy(ctx context.Context, source *change.Source, copies []
 			continue
 		}
 		p.report(c, copied)
+		if err := c.TestServices(ctx, p.Session, c.Peer); err != nil {
+			p.complain("%v\nThe files were copied, so the service would not start again. Correct them and %s", err, again)
+		}
 		cluster, services = cluster || slices.ContainsFunc(c.Differ, host.Difference.Mended), services || len(c.Services.Changes) > 0
 	}
 	if cluster {

@@ -68,3 +68,21 @@ func TestPropagateHasTheLockOfTheVerbs(t *testing.T) {
 		}
 	})
 }
+
+func TestPropagateLetsAServiceTestItsFiles(t *testing.T) {
+	for _, owner := range []string{"a", "b"} {
+		inBubble(t, nginxPair, func(t *testing.T, w *hosttest.World) {
+			hb(t, w, "a", "move nginx "+owner+" -y")
+			rewrite(w, "a", nginxConf, "", "invalid\n")
+			ignore := func(context.Context, host.Network) {}
+			if out, code := propagateTo(w, hosttest.Fault{}, ignore); code != 1 || !strings.Contains(out, "nginx on "+owner+" refuses its files") {
+				t.Errorf("exit code %d: %s", code, out)
+			}
+			wantText(t, w, "b", nginxConf, "invalid", owner == "b")
+			w.Nodes["a"].Files[nginxConf] = "better\n"
+			if out, code := propagateTo(w, hosttest.Fault{}, ignore); code != 0 {
+				t.Errorf("exit code %d after the repair: %s", code, out)
+			}
+		})
+	}
+}
