@@ -402,7 +402,7 @@ bench-rivals:
 
 # overload: no false failover during MINUTES of CPU, memory and disk overload with packet loss.
 overload:
-	$(SYSTEM) INSTALL_SYSTEMD=1 AVAILABILITY_MINUTES=$(MINUTES) AVAILABILITY_SETUP=$(SETUP) \
+	$(SYSTEM) INSTALL_SYSTEMD=1 AVAILABILITY_MINUTES=$(MINUTES) AVAILABILITY_SETUP=$(SETUP) AVAILABILITY_COMMIT=$(COMMIT) \
 		$(GOTEST) -timeout $$((30 + $(MINUTES)))m -v -run '^TestOverload$$' ./tests/availability
 
 # bench-drbd: drbdd beside the raw disk. BENCH holds options, such as BENCH='-jobs w4q1,files'; BENCH=-h lists them.

@@ -32,7 +32,7 @@ func TestOverload(t *testing.T) {
 		t.Skip("make overload runs it")
 	}
 	machines.Require(t)
-	c := newCluster(t, newImage(t, machines.BuildPackages(t, "")), setup(cmp.Or(option("SETUP"), "FW")))
+	c := newCluster(t, newImage(t, machines.BuildPackages(t, option("COMMIT"))), setup(cmp.Or(option("SETUP"), "FW")))
 	defer c.Report("overload")
 	c.printIdleCost()
 	owners, start := c.owners(), time.Now()
