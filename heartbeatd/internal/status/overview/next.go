@@ -114,7 +114,7 @@ func (f *facts) next(p cluster.Problem, effects []cluster.Problem) []Step {
 			return f.stepsOf("stopped_by_operator", p)
 		}
 	case "carrier_lost", "address_lost":
-		if len(f.peers()) == 0 {
+		if !f.hasFitStandby(f.group(p.Subject)) {
 			return f.wait("Repair the network interface of " + p.Node)
 		}
 	case "node_starting":
@@ -134,6 +134,12 @@ func (f *facts) next(p cluster.Problem, effects []cluster.Problem) []Step {
 		}
 	}
 	return usual
+}
+
+func (f *facts) hasFitStandby(g cluster.GroupView) bool {
+	return slices.ContainsFunc(f.Nodes, func(n cluster.NodeView) bool {
+		return n.Status == "active" && !n.Left && n.Name != g.Owner && !slices.ContainsFunc(g.Unfit, func(u cluster.UnfitView) bool { return u.Node == n.Name })
+	})
 }
 
 func (f *facts) wait(sentence string) []Step {

@@ -249,3 +249,14 @@ func TestOutageDuringInitdeadIsCritical(t *testing.T) {
 		}
 	}
 }
+
+func TestNoSwitchoverIsAdvisedToAnUnfitNode(t *testing.T) {
+	for want, unfit := range map[string][]cluster.UnfitView{"hb move mariadb": nil, waitCommand: {{Node: "serv-a", Reason: "its disk is Outdated"}}} {
+		v := samples.Healthy()
+		v.Groups[1].Unfit = unfit
+		v.Troubles = []cluster.Trouble{{Node: v.Node, Kind: "carrier_lost", Subject: v.Groups[1].Key, Text: "no carrier"}}
+		if steps := Of(v).Problems[0].Next; steps[0].Command != want {
+			t.Errorf("got %+v, want %q", steps, want)
+		}
+	}
+}

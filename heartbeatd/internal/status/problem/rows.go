@@ -34,7 +34,7 @@ var (
 	inspectMirror   = Step{Text: "For details, run on {node}", Command: "drbdadm status {resource}", On: "{node}"}
 	applyThere      = Step{Text: "To review and apply the files, run on {node}", Command: "hb apply", On: "{node}"}
 	applyCorrect    = Step{Text: "On the node that has the correct files, run", Command: "hb apply"}
-	sameSettings    = Step{Text: "Install the same release on all nodes. On the node that has the correct files, then run", Command: "hb apply"}
+	sameSettings    = Step{Text: "If the releases differ, upgrade the older node first. Run on the node that has the correct files", Command: "hb apply"}
 	asRoot          = Step{Text: "To see the command that finishes it, run as root", Command: "hb status -v"}
 )
 
