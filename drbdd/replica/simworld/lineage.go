@@ -399,6 +399,11 @@ func (v *volume) promoted(n *node, force bool) {
 		v.fork(src, secondPrimary, false)
 		w.allowSplitBrain(managerPromotesBoth, true)
 		return
+	case src == n.i && x.Disk <= wire.Failed:
+		// Nothing can be read, so open writes stay undecided. The peer's disk becomes older only with an acknowledged write.
+		v.checkContent(src, "promoted", nil)
+		v.merge(src)
+		return
 	default:
 		v.checkContent(src, "promoted", nil)
 		v.rebase(src)
