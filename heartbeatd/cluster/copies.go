@@ -195,7 +195,7 @@ func (n *Node) explainCopy(self string, g int) model.Trouble {
 func (n *Node) copyReason(g int) (why arbiter.Reason, resource string) {
 	for _, m := range n.tracked() {
 		p, reverted := n.other(), m.Record == arbiter.Reverted
-		uses := m.Group == n.cfg.Groups[g].Key || reverted && !n.copies.Observed()
+		uses := m.Group == n.cfg.Groups[g].Key || m.Record.Bars() && !n.copies.Observed()
 		uncompared := func(v mirror.MirrorView) bool {
 			return v.Disk == "Consistent" && (v.PeerDisk == "Diskless" || v.PeerDisk == "Failed") && v.Resource() == m.Name
 		}
