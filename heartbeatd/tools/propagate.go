@@ -27,10 +27,11 @@ import (
 var propagateOptions = getopt.Table{
 	{Letter: 'n', Name: "compare", Help: "show the differences and change nothing"},
 	{Letter: 'y', Name: "yes", Help: "copy without asking for confirmation"},
+	{Name: "force", Help: "do not let the services test their files"},
 	{Letter: 'h', Name: "help", Help: "show this help"},
 }
 
-var propagateUsageText = `usage: ha_propagate [-n] [-y] [HOST...]
+var propagateUsageText = `usage: ha_propagate [-n] [-y] [--force] [HOST...]
 Copies this node's configuration to the other nodes, using ssh as root: ha.cf, haresources, authkeys,
 haext.cf, the DRBD configuration, the scripts and units of the resources, and the paths that haext.cf
 lists under "same". It shows the differences and asks before it changes anything, and it keeps a
@@ -43,7 +44,7 @@ Exit code: 0 the nodes have the same files; 1 a file differs (-n) or was not cop
 // HaPropagate is ha_propagate [-n] [-y] [HOST...]. dir is the directory of the configuration, here and there. It returns
 // the exit code.
 func HaPropagate(args []string, dir string, stdin io.Reader, stdout, stderr io.Writer) int {
-	compare, yes := false, false
+	compare, yes, force := false, false, false
 	p := propagateOptions.Command("ha_propagate", propagateUsageText, args, stdout, stderr)
 	for o := range p.Options {
 		switch o.Short {
@@ -51,6 +52,8 @@ func HaPropagate(args []string, dir string, stdin io.Reader, stdout, stderr io.W
 			compare = true
 		case 'y':
 			yes = true
+		default:
+			force = true
 		}
 	}
 	if p.Done {
@@ -71,7 +74,7 @@ func HaPropagate(args []string, dir string, stdin io.Reader, stdout, stderr io.W
 	defer network.Close()
 	return verbs.Propagation{
 		Session: run.New(network, dir, run.Options{Title: "ha_propagate", Preview: compare, Yes: yes, Out: stdout}),
-		Conf:    c, Found: found, Reload: reload, Hosts: hosts, Err: stderr,
+		Conf:    c, Found: found, Reload: reload, Hosts: hosts, Force: force, Err: stderr,
 		Confirm: func(question string) bool { return confirm(ctx, stdin, stdout, question) },
 	}.Main(ctx)
 }

@@ -41,7 +41,7 @@ func (t serviceTest) run(ctx context.Context, s *run.Session, clusterChanges boo
 	if err != nil || complaint == "" || clusterChanges && strings.Contains(complaint, "Cannot assign requested address") {
 		return err
 	}
-	return fmt.Errorf("%s on %s refuses its files, which \"hb apply --force\" would accept:\n    %s", t.service, t.node, strings.ReplaceAll(complaint, "\n", "\n    "))
+	return fmt.Errorf("%s on %s refuses its files (--force skips this test):\n    %s", t.service, t.node, strings.ReplaceAll(complaint, "\n", "\n    "))
 }
 
 func (c *Change) planTests() {
@@ -60,17 +60,42 @@ func (c *Change) testService(ctx context.Context, t serviceTest) error {
 	return t.run(ctx, c.s, len(changedNames(c.old[t.node], c.next[t.node])) > 0)
 }
 
-// TestServices lets the services that heartbeatd runs on a node test the files that the copy changes.
-func (c *Copy) TestServices(ctx context.Context, s *run.Session, node string) error {
-	var edited []string
-	for _, item := range c.Services.Changes {
-		edited = append(edited, item.Path)
+func (c *Copy) edited() (paths []string) {
+	for _, d := range c.Services.Differences {
+		paths = append(paths, d.Path)
 	}
-	if len(edited) == 0 {
+	return paths
+}
+
+func (c *Copy) tests(ctx context.Context, s *run.Session, node string) []serviceTest {
+	if c.Untested || len(c.Services.Differences) == 0 {
 		return nil
 	}
 	v, _ := s.On(node).View(ctx) // A copy needs no daemon.
-	for _, t := range testsOn(node, &v, edited) {
+	return testsOn(node, &v, c.edited())
+}
+
+// PreparePeerTest precedes the copy. Its result follows the copy, and restores the files of the services if the peer refuses them.
+func (c *Copy) PreparePeerTest(ctx context.Context, s *run.Session) (test func() error, err error) {
+	if len(c.tests(ctx, s, c.Peer)) == 0 {
+		return func() error { return nil }, nil
+	}
+	previous, err := s.On(c.Peer).SaveFiles(ctx, c.edited())
+	return func() error {
+		refusal := c.TestServices(ctx, s, c.Peer)
+		if refusal == nil {
+			return nil
+		}
+		if err := s.On(c.Peer).RestoreFiles(context.WithoutCancel(ctx), c.edited(), previous); err != nil {
+			return fmt.Errorf("%w\nThe previous files of the services could not be restored on %s: %w", refusal, c.Peer, err)
+		}
+		return fmt.Errorf("%w\nThe previous files of the services are restored on %s", refusal, c.Peer)
+	}, err
+}
+
+// TestServices lets the services that heartbeatd runs on a node test the files that the copy changes.
+func (c *Copy) TestServices(ctx context.Context, s *run.Session, node string) error {
+	for _, t := range c.tests(ctx, s, node) {
 		if err := t.run(ctx, s, len(c.Differ) > 0); err != nil {
 			return err
 		}

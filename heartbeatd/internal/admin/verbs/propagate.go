@@ -25,6 +25,7 @@ type Propagation struct {
 	Found        config.Findings // These are the errors of Conf.
 	Reload       plan.Preview    // This is what the local daemon would do with Conf.
 	Hosts        []string        // Each is [USER@]HOST.
+	Force        bool            // It skips the tests of the services.
 	Confirm      func(question string) bool
 	Err          io.Writer
 
@@ -83,6 +84,7 @@ func (p *Propagation) propagate(ctx context.Context) error {
 		}
 	}
 	for _, c := range copies {
+		c.Untested = p.Force
 		if err := c.TestServices(ctx, p.Session, p.Local); err != nil {
 			return fmt.Errorf("nothing was copied, because %w", err)
 		}
@@ -202,16 +204,20 @@ func (p *Propagation) copy(ctx context.Context, source *change.Source, copies []
 			return fmt.Errorf("%s was changed on this node after the comparison, so nothing was changed on %s; %s", name, rest, again)
 		}
 		c.Again = again
-		copied, err := p.On(c.Peer).CopyConfig(ctx, c.Copy)
+		var copied host.Copied
+		test, err := c.PreparePeerTest(ctx, p.Session)
+		if err == nil {
+			copied, err = p.On(c.Peer).CopyConfig(ctx, c.Copy)
+		}
 		if err != nil {
 			p.copyFailed(c.Peer, err)
 			continue
 		}
 		p.report(c, copied)
-		if err := c.TestServices(ctx, p.Session, c.Peer); err != nil {
-			p.complain("%v\nThe files were copied, so the service would not start again. Correct them and %s", err, again)
+		if err = test(); err != nil {
+			p.complain("%v. Correct the files on this node and %s", err, again)
 		}
-		cluster, services = cluster || slices.ContainsFunc(c.Differ, host.Difference.Mended), services || len(c.Services.Changes) > 0
+		cluster, services = cluster || slices.ContainsFunc(c.Differ, host.Difference.Mended), services || err == nil && len(c.Services.Changes) > 0
 	}
 	if cluster {
 		p.Printf(`To apply the cluster's files, run "systemctl reload heartbeat" (or "heartbeat -r") on each node.`)

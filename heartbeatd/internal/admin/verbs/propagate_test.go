@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"testing"
 
@@ -14,14 +15,14 @@ import (
 )
 
 // propagateTo runs ha_propagate on a. confirm is called while it asks.
-func propagateTo(w *hosttest.World, fault hosttest.Fault, confirm func(context.Context, host.Network)) (output string, code int) {
+func propagateTo(w *hosttest.World, fault hosttest.Fault, confirm func(context.Context, host.Network), options ...string) (output string, code int) {
 	var out strings.Builder
 	_ = w.Run("a", fault, func(ctx context.Context, network host.Network) error {
 		s := run.New(network, hosttest.Dir, run.Options{Title: "ha_propagate", Out: &out})
 		set, err := change.Read(ctx, s, "a")
 		conf, _ := set.Config(s.Env())
 		if code = 1; err == nil {
-			code = Propagation{Session: s, Conf: conf, Hosts: []string{"b"}, Err: &out, Confirm: func(string) bool {
+			code = Propagation{Session: s, Conf: conf, Hosts: []string{"b"}, Force: slices.Contains(options, "--force"), Err: &out, Confirm: func(string) bool {
 				confirm(ctx, network)
 				return true
 			}}.Main(ctx)
@@ -75,10 +76,16 @@ func TestPropagateLetsAServiceTestItsFiles(t *testing.T) {
 			hb(t, w, "a", "move nginx "+owner+" -y")
 			rewrite(w, "a", nginxConf, "", "invalid\n")
 			ignore := func(context.Context, host.Network) {}
-			if out, code := propagateTo(w, hosttest.Fault{}, ignore); code != 1 || !strings.Contains(out, "nginx on "+owner+" refuses its files") {
-				t.Errorf("exit code %d: %s", code, out)
+			for range 2 {
+				if out, code := propagateTo(w, hosttest.Fault{}, ignore); code != 1 || !strings.Contains(out, "nginx on "+owner+" refuses its files") {
+					t.Errorf("exit code %d: %s", code, out)
+				}
+				wantText(t, w, "b", nginxConf, "invalid", false)
 			}
-			wantText(t, w, "b", nginxConf, "invalid", owner == "b")
+			if out, code := propagateTo(w, hosttest.Fault{}, ignore, "--force"); code != 0 {
+				t.Errorf("exit code %d with --force: %s", code, out)
+			}
+			wantText(t, w, "b", nginxConf, "invalid", true)
 			w.Nodes["a"].Files[nginxConf] = "better\n"
 			if out, code := propagateTo(w, hosttest.Fault{}, ignore); code != 0 {
 				t.Errorf("exit code %d after the repair: %s", code, out)
