@@ -37,6 +37,9 @@ func (h *Host) StartFiles(word string) (list []needs.Need) {
 				addFiles("ssl_cert_file", "ssl_key_file", "ssl_ca_file")
 			}
 			addFiles("hba_file")
+			for dir := range strings.SplitSeq(conf.values["unix_socket_directories"].value, ",") {
+				add(needs.Directory, strings.Trim(dir, `" `))
+			}
 		}
 	case s.is("redis"):
 		if cmp.Or(conf.values["tls-port"].value, "0") != "0" {
@@ -49,12 +52,19 @@ func (h *Host) StartFiles(word string) (list []needs.Need) {
 	case s.is("nginx"), s.is("apache"):
 		base, file := a.webFile(s)
 		_ = a.load(&conf, file, func(text string, set func(name, value string), include func(pattern string)) {
+			text = moduleSection.ReplaceAllStringFunc(text, func(section string) string {
+				load := moduleSection.FindStringSubmatch(section)[1] + ".load"
+				if a.exists(base+"/mods-available/"+load) && !a.exists(base+"/mods-enabled/"+load) {
+					return ""
+				}
+				return section
+			})
 			webSyntax(base, webStartDirective)(optionalSection.ReplaceAllString(text, ""), set, include)
 		})
 		for _, name := range slices.Sorted(maps.Keys(conf.values)) {
 			if strings.HasSuffix(strings.ToLower(conf.values[name].value), "log") {
 				add(needs.Directory, path.Dir(name))
-			} else {
+			} else if !generatedKey.MatchString(name) {
 				add(needs.File, name)
 			}
 		}
@@ -67,4 +77,7 @@ var (
 		`(?:error_?|access_|custom)log)\s+("[^"]*"|'[^']*'|[^;\s]+)`)
 	// Apache may skip these sections, so it can start without the files that they name.
 	optionalSection = regexp.MustCompile(`(?ism)^\s*(?:<IfFile.*?</IfFile>|<IfDefine.*?</IfDefine>|<IfModule\s+!.*?</IfModule>|<Macro.*?</Macro>)`)
+	moduleSection   = regexp.MustCompile(`(?ism)^\s*<IfModule\s+(?:mod_)?(\w+)(?:\.c|_module)\s*>.*?</IfModule>`)
+	// httpd-init.service creates these files before the first start.
+	generatedKey = regexp.MustCompile(`^/etc/pki/tls/\w+/localhost\.(crt|key)$`)
 )

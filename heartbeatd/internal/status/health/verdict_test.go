@@ -67,6 +67,8 @@ func TestVerdict(t *testing.T) {
 		{"links just after a reload", func(v *cluster.View) { v.Status, v.Nodes[1].Status, v.Nodes[1].Links[0].Status = "up", "init", "dead" }, 0,
 			Busy, "node_starting", "1 of 2 nodes"},
 		{"silent peer", func(v *cluster.View) { v.Nodes[1].LastMS = 6000 }, 0, Warning, "heartbeat_late", "no heartbeat has come from b for 6 s"},
+		{"files are being compared", func(v *cluster.View) { v.Nodes[1].FilesPending = true }, time.Minute, Busy, "config_pending", "the files of a and b"},
+		{"endless comparison", func(v *cluster.View) { v.Nodes[1].FilesPending = true }, 6 * time.Minute, Warning, "config_pending", "the files of a and b"},
 		{"endless transition", func(v *cluster.View) { v.Stable = false }, 2 * time.Minute, Warning, "transition_stalled", "the cluster has been in transition"},
 		{"a warning in a transition", func(v *cluster.View) { v.Stable, v.Warnings = false, []string{"odd"} }, 0, Warning, "other transition", "odd; 2 of 2"},
 		{"a dead node counts once", func(v *cluster.View) {
