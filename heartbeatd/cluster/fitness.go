@@ -74,6 +74,9 @@ func (n *Node) judgeFitness(p *peer, troubles []Trouble, groups []int) (worst fi
 				note(n.judgeMirror(p, g, m))
 			}
 		}
+		for _, m := range n.unassigned {
+			note(n.judgeUnassigned(p, g, m))
+		}
 		for _, t := range troubles {
 			concerns := func() bool {
 				return t.Subject == group.Key || t.Subject == oneField(group.Key) || slices.Contains(group.Announced, t.Subject)

@@ -303,6 +303,11 @@ var nodeCommands = map[string]func(m *machine, a args){
 		m.mirrors = append(others, mirror)
 		m.reply(cluster.Mirrors{List: m.mirrors})
 	},
+	"unassigned-mirror": func(m *machine, a args) {
+		mirror := cluster.MirrorView{Name: "own", Connection: "Connected", Disk: "UpToDate", PeerDisk: "UpToDate"}
+		a.fill(&mirror)
+		m.reply(cluster.Mirrors{List: m.mirrors, Unassigned: []cluster.MirrorView{mirror}})
+	},
 	"ping-timeout": func(m *machine, a args) { m.reply(cluster.Mirrors{PingTimeout: a.duration()}) },
 	"carrier": func(m *machine, a args) {
 		v := a.named("lost", "announced", "links", "replication")

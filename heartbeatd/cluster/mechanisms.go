@@ -44,6 +44,7 @@ type mechanisms struct {
 	ipfail     *ipfail.Client
 	clients    *apiclient.Registry
 	mirrors    mirror.List
+	unassigned mirror.List
 	copies     *copies.Tracker // nil without track_copies
 	host       hostTroubles
 	holdings   *holdings.Exchange
@@ -136,7 +137,7 @@ func (n *Node) ails() []Trouble {
 		n.carriers.Troubles(), n.addresses.Troubles(n.carriers.GroupUnreachable),
 		mapList(n.cloneTroubles(), importTrouble), n.clones.RestoredTroubles(),
 		n.strays.Troubles(), mapList(n.interruptedTroubles(), importTrouble), n.absentTroubles(), n.failedOps.StopTroubles(),
-		n.services.Troubles(), mapList(n.host.all(), importTrouble), n.mirrors.Troubles(n.layout, facts{n}.MayRun),
+		n.services.Troubles(), mapList(n.host.all(), importTrouble), slices.Concat(n.mirrors, n.unassigned).Troubles(n.layout, facts{n}.MayRun),
 		n.strays.ObstacleTroubles(), n.failedOps.StartTroubles(), n.encryption.Troubles(),
 	), exportTrouble)
 }

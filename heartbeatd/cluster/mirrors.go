@@ -6,7 +6,7 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster/internal/mirror"
 )
 
-// MirrorView is a volume of a DRBD resource that a group uses (drbddisk), as this node sees it.
+// MirrorView is a volume of a DRBD resource, as this node sees it.
 type MirrorView mirror.MirrorView
 
 // Connected reports whether the mirror has a connection to its peer.
@@ -21,6 +21,7 @@ func (m MirrorView) AwaitsFencing() bool { return mirror.MirrorView(m).AwaitsFen
 // Mirrors reports the state of the mirrors when it has changed.
 type Mirrors struct {
 	List        []MirrorView
+	Unassigned  []MirrorView  // No group names these, but a script of any group may promote them.
 	PingTimeout time.Duration // the longest ping-timeout of drbdd's resources; zero if it is not known
 }
 

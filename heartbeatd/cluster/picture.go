@@ -239,10 +239,10 @@ func (n *Node) viewPicture(v *View) {
 	n.viewEvidence(v)
 	n.viewUnchecked(v)
 	n.viewVirtualIPs(v)
-	v.Mirrors = mapList(n.mirrors, exportMirror)
+	v.Mirrors = mapList(slices.Concat(n.mirrors, n.unassigned), exportMirror)
 	v.Checks = mapList(n.services.View(), exportCheck)
 	unreported := func(g int) bool { return v.Groups[g].Assumed || v.Groups[g].Owner == "" }
-	for _, t := range append(n.ails(), mapList(n.mirrors.Of(n.layout, unreported).LostRedundancy(n.layout), exportTrouble)...) {
+	for _, t := range append(n.ails(), mapList(append(n.mirrors.Of(n.layout, unreported), n.unreportedUnassigned()...).LostRedundancy(n.layout), exportTrouble)...) {
 		t = n.withAdvice(v, t)
 		t.Node = n.cfg.Node
 		v.Troubles = append(v.Troubles, t)

@@ -10,7 +10,7 @@ func (MayContinue) action() {}
 // mirrorsChanged applies a new state of the mirrors. A fence that waited only for DRBD to lose its peer begins at once.
 func (n *Node) mirrorsChanged(ev Mirrors) {
 	n.noteReplication()
-	n.mirrors = mapList(ev.List, importMirror)
+	n.mirrors, n.unassigned = mapList(ev.List, importMirror), mapList(ev.Unassigned, importMirror)
 	if n.copies != nil {
 		n.copies.Observe(n.now, n.mirrors)
 	}

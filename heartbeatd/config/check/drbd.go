@@ -180,6 +180,9 @@ func (s *storage) promoted(m mount, r config.Mirror) {
 			}
 		}
 		s.fail(m.r, text, remedy)
+	case slices.ContainsFunc(s.c.Resources.Groups[m.group].Resources[:m.index], func(r config.Resource) bool { return r.Spec().Kind == catalog.Service }):
+		s.warn(m.r.Pos, fmt.Sprintf("%s: cannot tell whether an earlier script promotes the DRBD resource %s, so a failover does not check its data", m.r.Raw, name),
+			"write "+word+" before that script")
 	default:
 		s.fail(m.r, fmt.Sprintf("%s: nothing in this group promotes the DRBD resource %s, and a Secondary cannot be mounted", m.r.Raw, name), "write "+word+" before the file system")
 	}

@@ -65,6 +65,7 @@ func TestCheckStorage(t *testing.T) {
 		{"in groups of two nodes", "node1 drbddisk::user\nnode2 10.0.0.1 drbddisk\n", []string{"FAIL haresources:2:16: drbddisk: the group in line 1, which prefers another node, also has drbddisk::user"}},
 
 		{"no drbddisk", "node1" + fs0 + "\n", []string{"nothing in this group promotes the DRBD resource user, and a Secondary cannot be mounted; write drbddisk::user before the file system"}},
+		{"a script before it", "node1 apache2" + fs0 + "\n", []string{"WARN haresources:1:15: Filesystem::/dev/drbd0::/mnt::ext4: cannot tell whether an earlier script promotes"}},
 		{"no drbdupper", "node1 Filesystem::/dev/drbd10::/mnt\n", []string{"write drbdupper::upper before the file system"}},
 		{"drbddisk behind", "node1" + fs0 + " drbddisk::user\n", []string{"drbddisk::user is listed after the file system, but a Secondary cannot be mounted; write drbddisk::user before the file system"}},
 		{"drbddisk of another", "node1 drbddisk::mail" + fs0 + "\n", []string{"but this group promotes mail; write drbddisk::user, or the device /dev/drbd1"}},

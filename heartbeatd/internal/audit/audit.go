@@ -60,6 +60,7 @@ func (h *Host) Check(c *config.Config) config.Findings {
 	a.checkOwnUnits()
 	a.checkFstab()
 	a.checkMountUnits()
+	a.checkUnassigned()
 	a.checkMetadata()
 	a.checkTLS(time.Now())
 	a.checkSnapshots()

@@ -65,7 +65,7 @@ func (s scenario) host(t *testing.T) (*Host, *config.Config) {
 	h.Attached = func(string) bool { return false }
 	h.Beneath = func(dir string) (string, func(), error) { return h.Root + "/beneath" + dir, func() {}, nil }
 	h.Mirrors = func() config.Mirrors {
-		return config.Mirrors{List: []config.Mirror{{Name: "r0", Here: true, Devices: []string{"/dev/drbd0"}, Disks: []string{"/dev/sdb"},
+		return config.Mirrors{List: []config.Mirror{{Name: "r0", Here: strings.Contains(s.haresources, "drbd"), Devices: []string{"/dev/drbd0"}, Disks: []string{"/dev/sdb"},
 			Volumes:  []config.MirrorVolume{{Device: "/dev/drbd0", Disk: "/dev/sdb"}},
 			Metadata: []config.MetadataArea{{Device: "/dev/sdb", Index: "internal"}}}}}
 	}
@@ -359,4 +359,11 @@ func TestForeseeData(t *testing.T) {
 	h, c := scenario{haresources: onMirror + "postgresql",
 		files: tree{pgConf: pgOnSrv, "/srv/pg/pg_wal": "-> /wal", "/srv/pg/pg_tblspc/1": "-> /fast", "/srv/pg/pg_tblspc/2": "-> /srv/space"}}.host(t)
 	expect(t, h.ForeseeData(c), "FAIL a tablespace, which leads to /fast", "FAIL the write-ahead log, which leads to /wal")
+}
+
+func TestMirrorThatNoGroupNames(t *testing.T) {
+	host, conf := scenario{"own script", "serv-a my-drbd", nil, nil, nil, nil}.host(t)
+	if found := host.Check(conf); len(found) != 1 || !strings.Contains(found[0].Remedy, "write drbddisk::r0 before that script") {
+		t.Errorf("got %v", found)
+	}
 }

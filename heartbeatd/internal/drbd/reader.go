@@ -1,6 +1,7 @@
 package drbd
 
 import (
+	"slices"
 	"time"
 
 	"example.org/classicha.git/drbdd/control"
@@ -10,6 +11,7 @@ import (
 // Reader turns readings of DRBD into reports for the core. It is the part of a Watch that does no I/O.
 type Reader struct {
 	uses        []Use
+	promoted    []Use // No group names these volumes, which were Primary when DRBD last answered.
 	stalls      stallWatch
 	pingTimeout time.Duration
 	closely     int // So many readings follow each other quickly.
@@ -38,9 +40,31 @@ func (r *Reader) report(now time.Time, volumes []volume, err error) (cluster.Mir
 	stalling := r.stalls.mark(now, volumes)
 	r.pingTimeout = longestPingTimeout(volumes)
 	report := cluster.Mirrors{List: mirrorViews(r.uses, func() ([]volume, error) { return volumes, err }), PingTimeout: r.pingTimeout}
+	report.Unassigned = r.unassigned(volumes, err)
 	if r.closely > 0 {
 		r.closely--
 		return report, mirrorClose
 	}
 	return report, interval(report, stalling)
+}
+
+// unassigned returns the volumes that no group names. A Primary among them stays listed while DRBD does not answer.
+func (r *Reader) unassigned(volumes []volume, err error) []cluster.MirrorView {
+	uses := r.promoted
+	if err == nil {
+		uses, r.promoted = nil, nil
+	}
+	for _, v := range volumes {
+		if !slices.ContainsFunc(r.uses, func(u Use) bool { return u.has(v) }) {
+			u := Use{resource: v.name(volumes)}
+			if uses = append(uses, u); v.role == "Primary" {
+				r.promoted = append(r.promoted, u)
+			}
+		}
+	}
+	list := mirrorViews(uses, func() ([]volume, error) { return volumes, err })
+	for i := range list {
+		list[i].Primary = list[i].Primary || err != nil
+	}
+	return list
 }

@@ -102,14 +102,17 @@ func withoutRepairs(node, file string, running []control.Resource) (found config
 }
 
 func differences(node, file string, uses []Use, running []control.Resource) (list []difference) {
-	if len(uses) == 0 || len(running) == 0 {
-		return nil
+	if _, err := os.Stat(kernelProc); len(running) == 0 && (len(uses) > 0 || err == nil) {
+		return nil // The groups report that their mirrors are down, or the kernel has the mirrors.
 	}
 	if _, err := os.Stat(file); err != nil { // The resources were set up from another file.
 		return nil
 	}
 	conf, found := drbdenv.Load(file, nil, drbdenv.System())
 	if len(found.AtLeast(drbdconf.Error)) > 0 {
+		if len(running) == 0 {
+			return nil // This node may not use DRBD.
+		}
 		return []difference{{file, fmt.Sprintf("%s on %s has errors, so drbdadm cannot manage the mirrors", file, node), `"drbdadm dump" shows them`}}
 	}
 	add := func(name, text string) {

@@ -134,7 +134,7 @@ func askDrbdd(ctx context.Context) (control.Answer, error) {
 // read asks drbdd, or the kernel's DRBD if drbdd does not run.
 func (w *Watch) read(ctx context.Context) ([]volume, error) {
 	answer, err := askDrbdd(ctx)
-	if len(w.uses) > 0 && (err == nil || control.NotRunning(err)) {
+	if err == nil || control.NotRunning(err) {
 		select {
 		case w.readings <- answer.Resources:
 		default: // No comparison is due.

@@ -5,6 +5,7 @@ import (
 	"reflect"
 	"strings"
 	"testing"
+	"time"
 
 	"example.org/classicha.git/drbdd/control"
 	"example.org/classicha.git/drbdd/replica"
@@ -100,5 +101,20 @@ func TestIsPrimary(t *testing.T) {
 		if got := w.IsPrimary(resource.ParseWord(word)); got != want {
 			t.Errorf("%s: got %v, want %v", word, got, want)
 		}
+	}
+}
+
+func TestMirrorsThatNoGroupNames(t *testing.T) {
+	reader := Reader{uses: Uses(groupOf("drbddisk::r0/0"))}
+	volumes, err := kernelVolumes([]byte(procText), procConf)
+	got, _ := reader.report(time.Time{}, volumes, err)
+	if want := (cluster.MirrorView{Name: "r0/1", Connection: "Connected", Disk: "UpToDate", PeerDisk: "UpToDate", Primary: true}); len(got.Unassigned) != 1 || got.Unassigned[0] != want {
+		t.Errorf("got %+v, want %+v", got.Unassigned, want)
+	}
+	if got, _ = reader.Unanswered(time.Time{}, false); len(got.Unassigned) != 1 || got.Unassigned[0].Suspended != cluster.SuspendedNoDaemon || !got.Unassigned[0].Primary {
+		t.Errorf("without drbdd: %+v", got.Unassigned)
+	}
+	if got, _ = reader.Answered(time.Time{}, control.Answer{}); got.Unassigned != nil {
+		t.Errorf("after its removal: %+v", got.Unassigned)
 	}
 }

@@ -49,7 +49,7 @@ func NewWatch(o Options) *Watch {
 	return w
 }
 
-// Run reports the mirrors of the groups to the core whenever they change, until ctx ends.
+// Run reports the mirrors to the core whenever they change, until ctx ends.
 func (w *Watch) Run(ctx context.Context) {
 	go w.watchSettings(ctx)
 	reported := cluster.Mirrors{PingTimeout: -1} // The first report is sent even if it is empty.
@@ -59,6 +59,7 @@ func (w *Watch) Run(ctx context.Context) {
 		waiting = append(waiting, w.lookRequests()...)
 		volumes, err := w.read(ctx)
 		now, wait := reader.report(time.Now(), volumes, err)
+		now.Unassigned = slices.DeleteFunc(now.Unassigned, func(m cluster.MirrorView) bool { return isBeingAdded(m.Resource()) })
 		if old := w.volumes.Swap(&volumes); !slices.Equal(diskViews(*old), diskViews(volumes)) {
 			w.o.DisksChanged()
 		}
@@ -98,7 +99,7 @@ func interval(last cluster.Mirrors, stalling bool) time.Duration {
 	switch {
 	case stalling:
 		return mirrorStall
-	case slices.ContainsFunc(last.List, watched):
+	case slices.ContainsFunc(last.List, watched), slices.ContainsFunc(last.Unassigned, watched):
 		return mirrorSoon
 	}
 	return mirrorEvery

@@ -11,9 +11,9 @@ import (
 	"example.org/classicha.git/heartbeatd/internal/arbiter"
 )
 
-// MirrorView is a volume of a DRBD resource that a group uses (drbddisk), as this node sees it.
+// MirrorView is a volume of a DRBD resource, as this node sees it.
 type MirrorView struct {
-	Group      string  `json:"group"` // its key
+	Group      string  `json:"group"` // its key, or "" if no group names the mirror
 	Name       string  `json:"name"`  // r0, or r0/1 with several volumes
 	Connection string  `json:"connection"`
 	Disk       string  `json:"disk"`
@@ -70,10 +70,14 @@ func (m MirrorView) onNodes(layout *model.Layout) string {
 }
 
 func (m MirrorView) describe(disks string) string {
-	if m.Problem != "" {
-		return fmt.Sprintf("mirror %s of group %s: %s", m.Name, m.Group, m.Problem)
+	text := "mirror " + m.Name
+	if m.Group != "" {
+		text += " of group " + m.Group
 	}
-	text := fmt.Sprintf("mirror %s of group %s: %s", m.Name, m.Group, m.Connection)
+	if m.Problem != "" {
+		return text + ": " + m.Problem
+	}
+	text += ": " + m.Connection
 	if m.Percent > 0 {
 		text += fmt.Sprintf(" %.1f %%", m.Percent)
 	}

@@ -38,10 +38,13 @@ const (
 )
 
 // Troubles returns the problems that this node reports to its peers. The active node of a group reports the state of its
-// mirrors. A split brain is reported by any node, because the handshake may have shown it to only one of them.
+// mirrors, and the Primary that of a mirror without a group.
+// A split brain is reported by any node, because the handshake may have shown it to only one of them.
 func (l List) Troubles(layout *model.Layout, active func(group int) bool) (list []model.Trouble) {
-	for _, m := range l.Of(layout, active) {
-		list = append(append(list, m.outage(layout.Node())...), m.lostRedundancy(layout)...)
+	for _, m := range l {
+		if g := layout.GroupIndex(m.Group); g >= 0 && active(g) || m.Group == "" && m.Primary {
+			list = append(append(list, m.outage(layout.Node())...), m.lostRedundancy(layout)...)
+		}
 	}
 	for _, m := range l {
 		list = append(list, m.slowCopy(layout.Node())...)

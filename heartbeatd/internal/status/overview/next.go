@@ -157,7 +157,7 @@ func hasTrait(list []cluster.Problem, trait problem.Trait) bool {
 // nextAfterLoss puts the end of an outage before the repair of the lost node. The effects begin with the blockers.
 func (f *facts) nextAfterLoss(n cluster.NodeView, effects []cluster.Problem, usual []Step) []Step {
 	unusable := first(f.Mirrors, func(m cluster.MirrorView) bool {
-		return arbiter.NoCopy(m.Disk) && !m.Connected() && !f.group(m.Group).Disabled
+		return m.Group != "" && arbiter.NoCopy(m.Disk) && !m.Connected() && !f.group(m.Group).Disabled
 	})
 	switch {
 	case hasTrait(effects, problem.Misjudged):
@@ -226,7 +226,7 @@ func (f *facts) nextForDisk(m cluster.MirrorView, usual []Step) (steps []Step) {
 	for _, node := range failed {
 		steps = append(steps, Step{"If the disk of " + node + " works again, run there", "drbdadm attach " + word(m.Name), node})
 	}
-	if len(failed) != 1 || !oneOf("UpToDate", m.Disk, m.PeerDisk) {
+	if len(failed) != 1 || m.Group == "" || !oneOf("UpToDate", m.Disk, m.PeerDisk) {
 		return append(usual, steps...)
 	}
 	return append(steps, Step{"If the disk of " + failed[0] + " does not recover, replace it and run",

@@ -262,7 +262,7 @@ func (l *layout) parts(s overview.Status) {
 	}
 	l.label = "Mirrors"
 	rows(l, s.Mirrors, noGoodParts, func(m overview.Mirror) string { return m.Severity }, func(m overview.Mirror) {
-		row(states(screen.Text(m.Name+" of "+m.Group+": ", screen.Plain).Add(m.Progress(), styles[m.Severity]), m.Disks...))
+		row(states(screen.Text(m.Name+" of "+cmp.Or(m.Group, "no known group")+": ", screen.Plain).Add(m.Progress(), styles[m.Severity]), m.Disks...))
 		if m.Scrub != "" && (l.Full || !l.shortened && s.Severity != health.Critical && len(s.Mirrors) <= maxRows/2) {
 			row(words(m.Name+": "+m.Scrub, screen.Dim))
 		}
