@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"strings"
 	"sync"
 	"time"
 
@@ -62,7 +61,6 @@ func (s *Server) attachFront(ctx context.Context, v *volume) (blockdev.FrontEnd,
 		if f, err := s.goesOnWith(ctx, v); f != nil || err != nil {
 			return f, err
 		}
-		s.clearLinks(v)
 	}
 	for i, kind := range kinds {
 		f, err := s.makeFront(v, kind)
@@ -205,30 +203,6 @@ func (s *Server) reserve(v *volume) {
 	}
 	if err := devnode.Reserve(s.node(v), s.warn(v)); err != nil {
 		s.logf(replica.Warn, v, "%v: while this node is Secondary, writing to that path would create a regular file", err)
-	}
-}
-
-// clearLinks moves aside what is in the place of the links that udev makes when the device appears
-// (65-drbdd.rules): it leaves alone what is no link, and a mount by that name would take the wrong thing.
-func (s *Server) clearLinks(v *volume) {
-	v.r.mu.Lock()
-	lower := v.lower
-	v.r.mu.Unlock()
-	dir := filepath.Join(s.set.DevDir, "drbd")
-	names := []string{filepath.Join(dir, "by-res", v.r.name, fmt.Sprint(v.nr))}
-	if st, err := os.Lstat(filepath.Dir(names[0])); err == nil && !st.IsDir() { // a directory has the links of several volumes
-		names = []string{filepath.Dir(names[0])}
-	}
-	if disk, ok := strings.CutPrefix(filepath.Clean(lower), "/dev/"); ok {
-		names = append(names, filepath.Join(dir, "by-disk", disk))
-	}
-	for _, n := range names {
-		if st, err := os.Lstat(n); err != nil || st.Mode().Type() == os.ModeSymlink {
-			continue
-		}
-		if err := devnode.MoveAside(n, s.warn(v)); err != nil {
-			s.logf(replica.Warn, v, "%v", err)
-		}
 	}
 }
 

@@ -122,7 +122,7 @@ func startPrimary(t *testing.T, frontEnd string, settings ...string) {
 func testNothingIsActivated(t *testing.T) {
 	t.Helper()
 	for _, c := range udevContents {
-		script(t, "dd if=/dev/zero of=$1 bs=1M count=2 conv=fsync; set -- $(realpath /dev/drbd/by-res/r0); "+c.create, "/dev/drbd0")
+		script(t, "dd if=/dev/zero of=$1 bs=1M count=2 conv=fsync; set -- $(udevadm info -rq name /dev/drbd/by-res/r0); "+c.create, "/dev/drbd0")
 		script(t, "udevadm settle; drbdsetup secondary 0")
 		expectDiskNode(t)
 		// Keep the contents for testOtherLoopDevices, without the metadata at the end of the disk.
@@ -148,7 +148,7 @@ func testViewsAreNotProbed(t *testing.T) {
 		if c.name != "LVM" && c.name != "ext4" {
 			continue
 		}
-		script(t, "dd if=/dev/zero of=$1 bs=1M count=2 conv=fsync; set -- $(realpath /dev/drbd/by-res/r0); "+c.create, "/dev/drbd0")
+		script(t, "dd if=/dev/zero of=$1 bs=1M count=2 conv=fsync; set -- $(udevadm info -rq name /dev/drbd/by-res/r0); "+c.create, "/dev/drbd0")
 		view := script(t, "drbdadm view r0 now")
 		script(t, "blkid -p $1; udevadm settle; udevadm trigger --settle -c add $1", view)
 		if out, err := tryScript(c.active, view); err == nil {
@@ -162,7 +162,7 @@ func testViewsAreNotProbed(t *testing.T) {
 // testPartitionIsNotProbed adds a partition by hand, as partx and partprobe do.
 func testPartitionIsNotProbed(t *testing.T) {
 	t.Helper()
-	device := script(t, "realpath /dev/drbd/by-res/r0")
+	device := script(t, "udevadm info -rq name /dev/drbd/by-res/r0")
 	script(t, "addpart $1 1 2048 16384; mkfs.ext4 -q -E nodiscard -L partition ${1}p1; udevadm trigger --settle ${1}p1", device)
 	if _, err := os.Lstat("/dev/disk/by-label/partition"); err == nil {
 		t.Error("udev has probed a partition of the device")

@@ -348,7 +348,7 @@ func TestDrbdUdevRules(t *testing.T) {
 	text := read(root+"/etc/udev/59-drbdd-no-probe.rules") + read(root+"/etc/udev/65-drbdd.rules")
 	for _, want := range []string{
 		`ATTR{loop/backing_file}=="` + daemon.DefaultSettings().RunDir + `/drbd*"`, `TEST=="` + daemon.DefaultSettings().RunDir + `/%k"`, `OPTIONS:="nowatch"`,
-		`SYMLINK+="drbd/by-res/$env{RESOURCE}"`, `LABEL="drbdd_end"`,
+		`ENV{SYSTEMD_ALIAS}+="/dev/drbd/by-res/$env{RESOURCE}"`, `LABEL="drbdd_end"`,
 	} {
 		if !strings.Contains(text, want) {
 			t.Errorf("the udev rules have no line %s", want)

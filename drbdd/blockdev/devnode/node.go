@@ -27,9 +27,10 @@ func Reserve(node string, log func(format string, args ...any)) error {
 	return replace(node, unix.Mkdev(reservedMajor, 0), "/dev/loop0")
 }
 
-// Unreserve removes the node of Reserve.
+// Unreserve removes the node of Reserve, and its links.
 func Unreserve(node string) {
 	if Is(node, unix.Mkdev(reservedMajor, 0)) {
+		_ = SetLinks(node, nil, nil)
 		_ = os.Remove(node)
 	}
 }

@@ -108,7 +108,7 @@ func init() {
 		{name: "up", scope: asGiven, run: (*tool).up, needPeer: true, checkIP: true, loud: true},
 		{name: "resource-options", scope: whole, run: simpleResource("resource-options", short), options: resOptions},
 		{name: "down", scope: whole, run: simpleResource("down", medium)},
-		{name: "primary", run: simple("primary", medium), options: forceOption},
+		{name: "primary", run: (*tool).primary, options: forceOption},
 		{name: "secondary", run: simple("secondary", medium)},
 		{name: "invalidate", run: (*tool).invalidate, options: resetOption, secretOptions: true},
 		{name: "invalidate-remote", run: simple("invalidate-remote", medium), options: resetOption, secretOptions: true, checkIP: true},
@@ -169,6 +169,7 @@ func init() {
 		&command{name: "new-current-uuid", group: expert, scope: oneVolume, run: simple("new-current-uuid", short), options: clearOption},
 		&command{name: "check-resize", group: expert, run: (*tool).checkResize},
 
+		&command{name: "sh-links", group: unlisted, run: (*tool).link, byDaemon: true},
 		&command{name: "proc", group: ours, names: ignored, all: (*tool).proc, options: []setupOption{{"style", false}}},
 		&command{name: "wait-sync", group: ours, run: (*tool).waitSync},
 		&command{name: "syncer", group: ours, run: (*tool).syncer},

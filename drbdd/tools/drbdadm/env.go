@@ -27,6 +27,8 @@ type Env struct {
 	// StateDir has links from what was configured to its file; ProcFile the text of
 	// /proc/drbd, which the daemon writes.
 	StateDir, ProcFile string
+	// DevDir has the device nodes. If it is empty, no links to them are made.
+	DevDir string
 	// Socket is the control socket of the daemon.
 	Socket string
 	// Executable is our own program, "" if unknown: drbdsetup may lie beside it.
@@ -71,7 +73,7 @@ func System() Env {
 	}
 	return Env{
 		Config: sysenv.System(), Pretending: os.Getenv(sysenv.NodeVariable) != "",
-		ConfigFiles: sysenv.MainFiles, StateDir: stateDir, ProcFile: procFile, Executable: self, Socket: control.Path(),
+		ConfigFiles: sysenv.MainFiles, StateDir: stateDir, DevDir: "/dev", ProcFile: procFile, Executable: self, Socket: control.Path(),
 		LookPath: exec.LookPath, NotSetuid: sysenv.NotSetuid, Readlink: os.Readlink, Start: startProcess, Status: askDaemon, SaveChanges: saveChanges,
 		IsTerminal: isTerminal, Width: width, Console: openConsole,
 		Random: rand.Uint64, PID: os.Getpid(), Note: control.HelperNote(),

@@ -62,15 +62,8 @@ func (t *tool) shUdev(x target) (int, error) {
 		fmt.Fprint(t.err, "volume not specified\n")
 		return int(exitUsage), nil
 	}
-	resource := x.res.Name
-	if !x.vol.Implicit || t.conf.Global.UdevAlwaysUseVNR {
-		resource = fmt.Sprintf("%s/%d", resource, x.vol.Number)
-	}
-	device := fmt.Sprintf("drbd%d", x.vol.Minor)
-	if x.vol.Device != "" {
-		device = strings.TrimPrefix(x.vol.Device, "/dev/")
-	}
-	fmt.Fprintf(t.out, "RESOURCE=%s\nDEVICE=%s\nDISK=%s\n", resource, device, strings.TrimPrefix(x.vol.Disk, "/dev/"))
+	resource, device, disk := t.udevNames(x)
+	_, _ = fmt.Fprintf(t.out, "RESOURCE=%s\nDEVICE=%s\nDISK=%s\n", resource, device, disk)
 	return 0, nil
 }
 

@@ -46,6 +46,7 @@ func (t *tool) newMinor(x target) (int, error) {
 	code, err := t.call(t.plainCall("new-minor", x.res.Name, minorOf(x.vol), fmt.Sprint(x.vol.Number)), short)
 	if code == 0 && err == nil {
 		t.register("drbd-minor-" + minorOf(x.vol))
+		return t.link(x)
 	}
 	return code, err
 }

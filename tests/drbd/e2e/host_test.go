@@ -49,22 +49,22 @@ func TestCopyToASecondary(t *testing.T) {
 	t.Parallel()
 	r := synced(t, rig.Options{})
 	r.B.Fails(1, []string{"No such device or address"}, "dd", "if=/dev/zero", "of=/dev/drbd0", "bs=1M", "count=3")
-	r.B.Do("test", "-b", "/dev/drbd0")
-	r.Step("an image is moved there, and copied to the names that udev gives a Primary's device")
-	r.B.Do("sh", "-c", "echo image >/run/image; mv /run/image /dev/drbd0; mkdir -p /dev/drbd/by-res /dev/drbd/by-disk/sda1; echo image >/dev/drbd/by-res/r0")
+	r.B.Do("test", "-b", "/dev/drbd0", "-a", "-b", "/dev/drbd/by-res/r0", "-a", "-b", "/dev/drbd/by-disk/sda1")
+	r.Step("an image is moved there, and to the other names of the device")
+	r.B.Do("sh", "-c", "echo image >/run/image; mv /run/image /dev/drbd0; rm -r /dev/drbd; mkdir -p /dev/drbd/by-res /dev/drbd/by-disk/sda1; echo image >/dev/drbd/by-res/r0")
 	r.A.Do("drbdadm", "secondary", "r0")
-	r.B.Do("drbdadm", "primary", "r0")
-	r.B.Do("dd", "if=/dev/zero", "of=/dev/drbd0", "bs=4k", "count=1", "oflag=direct")
+	said := r.B.Do("drbdadm", "primary", "r0")
+	r.B.Do("dd", "if=/dev/zero", "of=/dev/drbd/by-res/r0", "bs=4k", "count=1", "oflag=direct")
 	for _, aside := range []string{"/dev/drbd0", "/dev/drbd/by-res/r0", "/dev/drbd/by-disk/sda1"} {
 		r.B.Do("ls", aside+".aside1")
-		if log := logOf(t, r.B); !strings.Contains(log, aside+" was a") {
+		if log := logOf(t, r.B); !strings.Contains(log+said, aside+" was a") {
 			t.Errorf("%s was moved silently", aside)
 		}
 	}
 	r.B.Do("grep", "-q", "image", "/dev/drbd0.aside1", "/dev/drbd/by-res/r0.aside1")
 	r.Step("down: nothing of ours is left")
 	r.B.Do("drbdadm", "down", "r0")
-	r.B.Fails(1, nil, "test", "-e", "/dev/drbd0")
+	r.B.Fails(1, nil, "test", "-e", "/dev/drbd0", "-o", "-L", "/dev/drbd/by-res/r0")
 }
 
 // TestHandlerThatWentWithDrbdUtils: a snapshot program that is not there any more costs no sync, and the log names it.
