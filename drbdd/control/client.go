@@ -67,6 +67,11 @@ func talk(ctx context.Context, socket string, req Request, each func(Answer) boo
 	defer cancel()
 	var d net.Dialer
 	conn, err := d.DialContext(dctx, "unix", socket)
+	if errors.Is(err, os.ErrPermission) && IsQuery(req.Cmd) {
+		if _, missing := os.Stat(socket + publicSuffix); missing == nil {
+			conn, err = d.DialContext(dctx, "unix", socket+publicSuffix)
+		}
+	}
 	if err != nil {
 		return unreachable(socket, err)
 	}

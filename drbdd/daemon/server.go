@@ -94,6 +94,10 @@ func (s *Server) Run(ctx context.Context) error {
 	s.cleanViews()
 	s.restore()
 	go s.serveMetrics(ctx)
+	public, failure := control.ServePublic(s.set.Socket, s.handle)
+	if failure != nil {
+		s.logf(replica.Warn, "drbd", "only root can query drbdd: %v", failure)
+	}
 	served := make(chan error, 1)
 	go func() { served <- control.Serve(ln, s.handle) }()
 	select {
@@ -101,6 +105,9 @@ func (s *Server) Run(ctx context.Context) error {
 	case err = <-served:
 	}
 	ln.Close()
+	if public != nil {
+		_ = public.Close()
+	}
 	s.handOver()
 	s.saveChecksums()
 	s.stop()

@@ -37,6 +37,8 @@ srcversion: CLASSICHA
 `
 
 const drbdShStatus = `_conf_res_name=user
+_stacked_on=
+_stacked_on_minor=
 _conf_volume=0
 _minor=0
 _res_name=user
@@ -80,6 +82,7 @@ sh-nop) [ ! -e /run/dr/broken ] || { echo "/etc/drbd.conf:3: Parse error" >&2; e
 "adjust-with-progress all") : >/run/dr/up/user; exit $(cat /run/dr/adjust 2>/dev/null);;
 "-S adjust-with-progress all") : >/run/dr/up/upper;;
 "-S sh-resources"|"--stacked sh-resources") [ ! -e /run/dr/stacked ] || echo upper;;
+proc) exec /run/dr/drbdsetup status;;
 sh-status) cat /run/dr/sh-status;;
 "proc --style 8.4") cat /run/dr/proc;;
 esac
@@ -103,7 +106,7 @@ func TestDrbdInitScript(t *testing.T) {
 			t.Errorf("%s called\n%q\nwant\n%q", verb, got, wantCalls)
 		}
 	}
-	check("status", "drbd not loaded\n", 3, "")
+	check("status", "drbd not loaded\n", 3, "drbdadm proc")
 	check("dance", "Usage: /etc/init.d/drbd {start|stop|status|reload|restart|force-reload}\n", 1, "")
 
 	put(t, "/run/dr/broken", "")
@@ -153,7 +156,7 @@ func TestDrbdInitScript(t *testing.T) {
 	// A broken drbd.conf does not keep it from stopping.
 	put(t, "/run/dr/broken", "")
 	check("stop", "Stopping all DRBD resources: .\n", 0, append([]string{"drbdadm sh-nop", "drbdadm --stacked sh-resources"}, downs...)...)
-	check("status", "drbd not loaded\n", 3, "")
+	check("status", "drbd not loaded\n", 3, "drbdadm proc")
 	check("stop", "Stopping all DRBD resources: .\n", 0, "drbdadm sh-nop")
 	if _, err := os.Stat("/var/lock/subsys/drbd"); err == nil {
 		t.Error("the lock file of the subsystem is still there")

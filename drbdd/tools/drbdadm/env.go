@@ -2,6 +2,7 @@ package drbdadm
 
 import (
 	"context"
+	"errors"
 	"io"
 	"math/rand/v2"
 	"os"
@@ -82,6 +83,9 @@ func System() Env {
 
 func askDaemon(ctx context.Context) ([]control.Resource, error) {
 	a, err := control.Call(ctx, control.Path(), control.Request{Cmd: "status", All: true, Minor: -1})
+	if err == nil && a.Usage != "" {
+		err = errors.New(a.Usage)
+	}
 	return a.Resources, err
 }
 
