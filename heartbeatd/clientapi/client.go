@@ -51,10 +51,9 @@ const signoffTime = 300 * time.Millisecond
 // Dial signs on. id is the client's name; empty means a casual client. All
 // that is done with the Client must end before deadline.
 func Dial(path, id string, deadline time.Time) (*Client, error) {
-	path = cmp.Or(path, DefaultPath)
-	uc, err := net.DialUnix("unix", nil, &net.UnixAddr{Name: path, Net: "unix"})
+	uc, err := connect(cmp.Or(path, DefaultPath), id == "")
 	if err != nil {
-		return nil, ErrNoDaemon
+		return nil, err
 	}
 	uc.SetDeadline(deadline)
 	c := &Client{uc: uc, r: bufio.NewReader(uc), id: id, deadline: deadline}

@@ -25,6 +25,8 @@ type conn struct {
 	cred unix.Ucred
 	q    *queue
 
+	public bool // It came through the socket for all users.
+
 	name   string // "" until signed on
 	casual bool
 	gone   chan struct{} // closed when the server has forgotten the connection
@@ -67,7 +69,7 @@ func (c *conn) allowWrite() {
 	}
 }
 
-func (c *conn) wants(class uint32) bool { return c.filter&class != 0 }
+func (c *conn) wants(class uint32) bool { return !c.public && c.filter&class != 0 }
 
 // notify sends the signal that the client asked for, after messages were written.
 func (c *conn) notify() {
@@ -95,9 +97,12 @@ func (c *conn) write() {
 
 // read handles the client's messages until the connection ends.
 func (c *conn) read() {
+	if c.public {
+		defer time.AfterFunc(publicLifetime, func() { c.drop("timeout") }).Stop()
+	}
 	reason := c.end(c.serve(), drainTimeout)
 	// The name is free only after the backend knows: joined and left alternate.
-	if c.name != "" && c.s.ctx.Err() == nil {
+	if c.name != "" && !c.public && c.s.ctx.Err() == nil {
 		c.s.backend.ClientLeft(c.name, reason)
 	}
 	c.s.forget(c)
@@ -172,12 +177,14 @@ func (c *conn) reply(m *message.Message) {
 }
 
 func (c *conn) logf(level, format string, args ...any) {
-	c.s.opt.Log(level, fmt.Sprintf(format, args...))
+	if !c.public { // Any user could fill the log.
+		c.s.opt.Log(level, fmt.Sprintf(format, args...))
+	}
 }
 
 // dump logs a message that was refused, as the original does.
 func (c *conn) dump(m *message.Message) {
 	for _, line := range m.Dump() {
-		c.s.opt.Log("ERROR", line)
+		c.logf("ERROR", "%s", line)
 	}
 }

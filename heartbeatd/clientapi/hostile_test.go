@@ -121,14 +121,19 @@ func TestManyConnections(t *testing.T) {
 	}
 	// Wait for the server to have taken them all, then one more is refused.
 	deadline := time.Now().Add(waitTime)
-	for w.s.conns.Load() < maxConns && time.Now().Before(deadline) {
+	open := func() int {
+		w.s.mu.Lock()
+		defer w.s.mu.Unlock()
+		return len(w.s.all)
+	}
+	for open() < maxConns && time.Now().Before(deadline) {
 		time.Sleep(time.Millisecond)
 	}
 	w.dial().wantEOF("one connection too many")
 	for _, r := range held {
 		r.Close()
 	}
-	for w.s.conns.Load() > 0 && time.Now().Before(deadline) {
+	for open() > 0 && time.Now().Before(deadline) {
 		time.Sleep(time.Millisecond)
 	}
 	w.signon("foo")

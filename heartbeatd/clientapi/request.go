@@ -55,8 +55,11 @@ func (c *conn) request(m *message.Message) (reason string) {
 		return ""
 	}
 	resp := message.New("t", "hbapi-resp", "reqtype", kind)
+	if c.public {
+		<-c.s.publicTurn
+	}
 	h, known := handlers[kind]
-	if !known {
+	if !known || c.public && strings.HasPrefix(kind, "set") {
 		c.logf("ERROR", "Unknown API request")
 		none := badRequest("")
 		c.refuse(m, kind, &none)

@@ -10,7 +10,6 @@ import (
 	"slices"
 	"strconv"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"example.org/classicha.git/heartbeatd/message"
@@ -22,6 +21,7 @@ type Options struct {
 	Path        string // of the socket; DefaultPath if empty
 	Rules       []Rule // the first rule of a name counts
 	LogFacility int    // number told to clients at signon: facility << 3, local0 is 128
+	PublicGID   int    // Unless it is 0, all users may read the status as members of this group.
 	// Log takes a line and its level word (ERROR, WARN, info). It must not block.
 	Log func(level, text string)
 }
@@ -46,7 +46,8 @@ type Server struct {
 	ctx     context.Context // ends when Close begins
 	cancel  context.CancelFunc
 	wg      sync.WaitGroup
-	conns   atomic.Int64
+
+	publicTurn <-chan time.Time // It paces the requests of the public socket.
 
 	mu      sync.Mutex
 	all     map[*conn]bool   // every connection
@@ -76,6 +77,9 @@ func (s *Server) Listen() error {
 	}
 	s.ln = ln
 	s.wg.Go(s.accept)
+	if s.opt.PublicGID != 0 {
+		s.listenPublic()
+	}
 	return nil
 }
 
@@ -98,33 +102,23 @@ func (s *Server) Close() error {
 }
 
 func (s *Server) accept() {
-	unixsock.Accept(s.ctx, s.ln, s.start, func(err error) { s.opt.Log("WARN", "client API: accept: "+err.Error()) })
+	unixsock.Accept(s.ctx, s.ln, func(uc *net.UnixConn) { s.start(uc, false) }, func(err error) { s.opt.Log("WARN", "client API: accept: "+err.Error()) })
 }
 
-func (s *Server) start(uc *net.UnixConn) {
+func (s *Server) start(uc *net.UnixConn, public bool) {
 	cred, err := unixsock.Peer(uc)
 	if err != nil {
 		uc.Close()
 		return
 	}
-	limit := int64(maxConns)
-	if cred.Uid == 0 {
-		limit += rootConns
-	}
-	if s.conns.Load() >= limit {
-		s.opt.Log("WARN", fmt.Sprintf("client API: %d connections are open; one of uid %d refused", limit, cred.Uid))
-		uc.Close()
-		return
-	}
-	c := &conn{s: s, uc: uc, cred: cred, q: newQueue(), filter: FilterKeep, gone: make(chan struct{})}
+	c := &conn{s: s, uc: uc, cred: cred, public: public, q: newQueue(), filter: FilterKeep, gone: make(chan struct{})}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.ctx.Err() != nil {
+	if s.ctx.Err() != nil || !s.hasRoom(c) {
 		uc.Close()
 		return
 	}
 	s.all[c] = true
-	s.conns.Add(1)
 	s.wg.Go(c.read)
 	s.wg.Go(c.write)
 }
@@ -227,7 +221,6 @@ func (s *Server) forget(c *conn) {
 	if c.name != "" && s.clients[c.name] == c {
 		delete(s.clients, c.name)
 	}
-	s.conns.Add(-1)
 	close(c.gone)
 }
 

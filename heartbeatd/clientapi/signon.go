@@ -17,6 +17,9 @@ func (c *conn) signon(m *message.Message) (reason string) {
 		return "bad message"
 	}
 	name := m.Get("from_id")
+	if c.public {
+		<-c.s.publicTurn
+	}
 	info := c.mayJoin(m, name)
 	if info == "" && !c.s.register(name, c) {
 		c.logf("WARN", "duplicate client add request [%s] [%d]", name, c.cred.Pid)
@@ -44,7 +47,9 @@ func (c *conn) signon(m *message.Message) (reason string) {
 	c.name = name
 	c.casual = name == pidName(c.cred.Pid)
 	c.uc.SetReadDeadline(time.Time{}) // a client may be silent for ever
-	c.s.backend.ClientJoined(name, int(c.cred.Pid), c.casual)
+	if !c.public {
+		c.s.backend.ClientJoined(name, int(c.cred.Pid), c.casual)
+	}
 	return ""
 }
 
@@ -72,6 +77,9 @@ func (c *conn) mayJoin(m *message.Message, name string) (info string) {
 	switch {
 	case !ok:
 		info = "no default client auth"
+	case c.public && name != pidName(c.cred.Pid):
+		info = "this socket accepts no client name"
+	case c.public && r.allows(c.cred.Uid, uint32(c.s.opt.PublicGID)):
 	case !r.allows(c.cred.Uid, c.cred.Gid):
 		info = "client failed authorization"
 	}

@@ -11,6 +11,7 @@ import (
 	"example.org/classicha.git/heartbeatd/clientapi"
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/daemon/state"
 	"example.org/classicha.git/heartbeatd/message"
 	"example.org/classicha.git/internal/hlog"
 )
@@ -23,7 +24,7 @@ var _ clientapi.Backend = backend{}
 
 func newClients(d *Daemon) *clientapi.Server {
 	opt := clientapi.Options{
-		Path: d.paths.register(), LogFacility: d.conf.HA.Log.FacilityCode,
+		Path: d.paths.register(), LogFacility: d.conf.HA.Log.FacilityCode, PublicGID: state.ClusterIDs().GID,
 		Log: func(level, text string) {
 			l, _ := hlog.ParseLevel(level)
 			d.log.Log(l, text)

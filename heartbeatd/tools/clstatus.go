@@ -1,13 +1,17 @@
 package tools
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
 	"os"
+	"syscall"
 	"time"
 
 	"example.org/classicha.git/heartbeatd/clientapi"
+	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/daemon/state"
 	"example.org/classicha.git/internal/getopt"
 )
 
@@ -126,6 +130,7 @@ func ClStatus(args []string, stdout, stderr io.Writer) int {
 	}
 	c, err := clientapi.Dial(os.Getenv("HA_REGISTER"), "", time.Now().Add(clTimeLimit))
 	s.note(err)
+	err = signonFailure(err)
 	if c != nil {
 		s.c = c
 		defer c.Close()
@@ -150,6 +155,21 @@ func ClStatus(args []string, stdout, stderr io.Writer) int {
 		return clTimeout
 	}
 	return code
+}
+
+// signonFailure uses the PID file to tell a daemon that this user cannot ask from one that does not run.
+func signonFailure(err error) error {
+	denied := errors.Is(err, os.ErrPermission) || errors.Is(err, syscall.EAGAIN)
+	if err == nil || errors.Is(err, clientapi.ErrNoDaemon) && !denied {
+		return err
+	}
+	switch _, daemon := state.CheckPID(cmp.Or(os.Getenv("HA_PIDFILE"), config.PIDFile)); {
+	case daemon == state.Running:
+		return &clientapi.Refused{Request: "signon", Info: err.Error()}
+	case denied:
+		return clientapi.ErrNoDaemon
+	}
+	return err
 }
 
 // options reads the options; the complaints begin with the sub-command, which

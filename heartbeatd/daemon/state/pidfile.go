@@ -53,6 +53,9 @@ func CheckPID(path string) (pid int, s PIDState) {
 	if err != nil || pid <= 0 {
 		return 0, NoPIDFile
 	}
+	if state, _ := proc.Stat(pid); state == "" && errors.Is(syscall.Kill(pid, 0), syscall.EPERM) { // /proc is mounted with hidepid.
+		return pid, Running
+	}
 	if !isDaemon(pid) || !mayHaveWritten(pid, path) {
 		return pid, StalePID
 	}
