@@ -211,5 +211,5 @@ func (s *clStatus) error(format string, args ...any) {
 		host = "localhost"
 	}
 	fmt.Fprintf(s.stderr, "%s %s cl_status: [%d]: ERROR: %s\n",
-		time.Now().Format("Jan _2 15:04:05"), host, os.Getpid(), fmt.Sprintf(format, args...))
+		time.Now().Format("Jan 02 15:04:05"), host, os.Getpid(), fmt.Sprintf(format, args...))
 }

@@ -72,7 +72,7 @@ func SendArp(args []string, stdout, stderr io.Writer) int {
 	log := func(level hlog.Level, format string, v ...any) {
 		host, _ := os.Hostname()
 		fmt.Fprintf(stderr, "%s %s send_arp: [%d]: %s: %s\n",
-			time.Now().Format("Jan _2 15:04:05"), host, os.Getpid(), level, fmt.Sprintf(format, v...))
+			time.Now().Format("Jan 02 15:04:05"), host, os.Getpid(), level, fmt.Sprintf(format, v...))
 	}
 	ctx, cancel := signal.NotifyContext(context.Background(), syscall.SIGTERM, syscall.SIGINT)
 	defer cancel()

@@ -39,7 +39,7 @@ func TestFormsOfTheOriginal(t *testing.T) {
 		want string
 	}{
 		{"logfile, syslogmsgfmt true", logFileStyle(syslogFmt), rec(Info, "TEXT"), "Nov 21 00:25:43 node1 heartbeat: [48]: info: TEXT\n"},
-		{"day padded with a blank", logFileStyle(syslogFmt), early, "Mar  5 04:07:09 node1 heartbeat: [48]: info: TEXT\n"},
+		{"day padded with a zero", logFileStyle(syslogFmt), early, "Mar 05 04:07:09 node1 heartbeat: [48]: info: TEXT\n"},
 		{"logfile, syslogmsgfmt false", logFileStyle(classic), rec(Info, "TEXT"), "heartbeat[48]: 2026/11/21_00:25:43 info: TEXT\n"},
 		{"debugfile, debug line", debugFileStyle(syslogFmt), rec(Debug, "TEXT"), "Nov 21 00:25:43 node1 heartbeat: [48]: debug: TEXT\n"},
 		{"script in logfile", logFileStyle(syslogFmt), script(harc, "info: TEXT"), "2026/11/21_00:25:43  harc(default)[52]:    info: TEXT\n"},

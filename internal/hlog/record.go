@@ -27,7 +27,8 @@ type record struct {
 
 // Layouts of the time stamps. The months are English whatever the locale.
 const (
-	stampSyslog  = "Jan _2 15:04:05"     // Nov 21 00:25:43, day padded with a blank
+	stampSyslog  = "Jan _2 15:04:05" // Nov 21 00:25:43, day padded with a blank
+	stampFile    = "Jan 02 15:04:05"
 	stampClassic = "2006/01/02_15:04:05" // 2026/11/21_00:25:43
 )
 
@@ -42,7 +43,7 @@ func ScriptTag(name, instance string, pid int) string {
 //
 //	Nov 21 00:25:43 node1 heartbeat: [48]: info: TEXT
 func (r *record) appendSyslogStyle(b []byte, host string) []byte {
-	b = r.at.AppendFormat(b, stampSyslog)
+	b = r.at.AppendFormat(b, stampFile)
 	b = append(b, ' ')
 	if host != "" {
 		b = append(append(b, host...), ' ')
