@@ -1,17 +1,21 @@
 package timeline
 
 import (
+	"cmp"
 	"regexp"
 	"slices"
 	"time"
 )
 
-// echoes are pairs of lines that two nodes log at the same moment: the first about the second one's node.
-var echoes = []struct{ here, there *regexp.Regexp }{
-	{regexp.MustCompile(`^Status update for node (\S+): status (active|up)$`), regexp.MustCompile(`^Local status now set to: '(active|up)'$`)},
-	{regexp.MustCompile(`^(\S+) wants to go standby \[(\S+)\]$`), regexp.MustCompile(`^\S+ wants to go standby \[(\S+)\]$`)},
-	{regexp.MustCompile(`^Received shutdown notice from '(\S+)'\.()$`), regexp.MustCompile(`^All HA resources relinquished\.()$`)},
-}
+// Both nodes log these events at the same moment: the node that causes one, and its peer.
+var (
+	ownStatus  = regexp.MustCompile(`^Local status now set to: '(active|up)'$`)
+	peerStatus = regexp.MustCompile(`^Status update for node (\S+): status (active|up)$`)
+	switchover = regexp.MustCompile(`^\S+ wants to go standby \[\S+\]$`)
+	peerStops  = regexp.MustCompile(`^Received shutdown notice from '(\S+)'\.$`)
+)
+
+const ownStop = "All HA resources relinquished."
 
 // sameClock is how far apart lines of one moment may stand: most logs have whole seconds.
 const sameClock = 2 * time.Second
@@ -19,68 +23,96 @@ const sameClock = 2 * time.Second
 // enough is how many lines of a kind are compared with each: the last ones.
 const enough = 100
 
-// Ahead is how much the clock of node was ahead of that of ref: most pairs of lines agree on it. ok is false if there are none.
+// sightings holds the times at which one node has logged each shared event.
+type sightings map[string][]time.Time
+
+func sightingsByNode(records []Record) map[string]sightings {
+	all, states := map[string]sightings{}, map[string]map[string]string{}
+	for _, r := range records {
+		if all[r.Node] == nil {
+			all[r.Node], states[r.Node] = sightings{}, map[string]string{}
+		}
+		if event := sharedEvent(r, states[r.Node]); event != "" {
+			times := append(all[r.Node][event], r.At)
+			all[r.Node][event] = times[max(0, len(times)-enough):]
+		}
+	}
+	return all
+}
+
+// sharedEvent has the same result for the lines of both nodes, or "". peers holds the last status that r.Node has seen of each.
+func sharedEvent(r Record, peers map[string]string) string {
+	if m := ownStatus.FindStringSubmatch(r.Text); m != nil {
+		if m[1] == "up" {
+			clear(peers)
+		}
+		return r.Node + " " + m[1]
+	}
+	if m := peerStatus.FindStringSubmatch(r.Text); m != nil {
+		before := peers[m[1]]
+		// Without the earlier status, the peer may have been active for long.
+		if peers[m[1]] = m[2]; before == "up" && m[2] == "active" {
+			return m[1] + " active"
+		}
+	}
+	switch m := peerStops.FindStringSubmatch(r.Text); {
+	case m != nil:
+		return m[1] + " stops"
+	case r.Text == ownStop:
+		return r.Node + " stops"
+	case switchover.MatchString(r.Text):
+		return r.Text
+	}
+	return ""
+}
+
+// ahead needs two separate moments that agree on an offset, and none that shows equal clocks. A single pair of lines may belong
+// to two events.
+func (s sightings) ahead(ref sightings) (best time.Duration, ok bool) {
+	type pair struct {
+		at     time.Time
+		offset time.Duration
+	}
+	var pairs []pair
+	for event, times := range s {
+		for _, there := range times {
+			for _, here := range ref[event] {
+				if there.Sub(here).Abs() < sameClock {
+					return there.Sub(here), true
+				}
+				pairs = append(pairs, pair{here, there.Sub(here)})
+			}
+		}
+	}
+	slices.SortFunc(pairs, func(a, b pair) int { return cmp.Or(cmp.Compare(a.offset, b.offset), a.at.Compare(b.at)) })
+	votes, end := 0, 0
+	for i, first := range pairs {
+		for end < len(pairs) && pairs[end].offset-first.offset <= sameClock {
+			end++
+		}
+		switch middle := pairs[(i+end-1)/2].offset; {
+		case end-i > votes:
+			best, votes = middle, end-i
+			ok = slices.ContainsFunc(pairs[i:end], func(p pair) bool { return p.at.Sub(first.at).Abs() > 2*sameClock })
+		case end-i == votes && middle-best > sameClock:
+			ok = false
+		}
+	}
+	return best, ok
+}
+
+// Ahead is how much the clock of node was ahead of that of ref. ok is false unless the logs show that clearly.
 func Ahead(records []Record, ref, node string) (d time.Duration, ok bool) {
-	var all []time.Duration
-	for _, e := range echoes {
-		words := map[string][]time.Time{}
-		for _, r := range records {
-			if r.Node != node {
-				continue
-			}
-			if m := e.there.FindStringSubmatch(r.Text); m != nil {
-				words[m[1]] = append(words[m[1]], r.At)
-			}
-		}
-		compared := 0
-		for _, r := range slices.Backward(records) {
-			if r.Node != ref || compared == enough*enough {
-				continue
-			}
-			m := e.here.FindStringSubmatch(r.Text)
-			if m == nil || m[1] != node {
-				continue
-			}
-			compared++
-			times := words[m[2]]
-			for _, at := range times[max(0, len(times)-enough):] {
-				all = append(all, at.Sub(r.At))
-			}
-		}
-	}
-	if len(all) == 0 {
-		return 0, false
-	}
-	slices.Sort(all)
-	best, votes, j := time.Duration(0), 0, 0
-	for i := range all {
-		for j < len(all) && all[j]-all[i] <= sameClock {
-			j++
-		}
-		middle := all[(i+j-1)/2]
-		if j-i > votes || j-i == votes && middle.Abs() < best.Abs() {
-			best, votes = middle, j-i
-		}
-	}
-	return best, true
+	all := sightingsByNode(records)
+	return all[node].ahead(all[ref])
 }
 
 // Align sets the records of all nodes to the clock of ref, and sorts them. It returns by how much others were ahead, where that
 // can be seen.
 func Align(records []Record, ref string) map[string]time.Duration {
-	ahead := map[string]time.Duration{}
-	about := map[string][]Record{} // for each node, its own echoes and those of ref about it
-	for _, r := range records {
-		for _, e := range echoes {
-			if r.Node != ref && e.there.MatchString(r.Text) {
-				about[r.Node] = append(about[r.Node], r)
-			} else if m := e.here.FindStringSubmatch(r.Text); m != nil && r.Node == ref && m[1] != ref {
-				about[m[1]] = append(about[m[1]], r)
-			}
-		}
-	}
-	for node, lines := range about {
-		if d, ok := Ahead(lines, ref, node); ok && d.Abs() >= sameClock {
+	ahead, all := map[string]time.Duration{}, sightingsByNode(records)
+	for node, seen := range all {
+		if d, ok := seen.ahead(all[ref]); ok && d.Abs() >= sameClock {
 			ahead[node] = d
 		}
 	}

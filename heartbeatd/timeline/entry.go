@@ -96,13 +96,8 @@ func PartOf(text string) Part {
 		return Cause
 	case is(running):
 		return Script
-	case is(ended, heard, notable):
+	case is(ended, heard, notable, ownStatus, peerStatus, switchover, peerStops), text == ownStop:
 		return Detail
-	}
-	for _, e := range echoes {
-		if is(e.here, e.there) {
-			return Detail
-		}
 	}
 	return Idle
 }

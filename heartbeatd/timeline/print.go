@@ -15,7 +15,12 @@ func Print(w io.Writer, all []*Episode) (err error) {
 			_, err = fmt.Fprintf(w, format+"\n", args...)
 		}
 	}
+	year := 0
 	for _, e := range all {
+		if e.At.Year() != year && all[0].At.Year() != all[len(all)-1].At.Year() {
+			year = e.At.Year()
+			say("In %d:", year)
+		}
 		cause := e.Cause
 		if cause == "" {
 			cause = "services are started"

@@ -31,6 +31,7 @@ var (
 	// "harc(default)[52]:	2026/12/18_14:55:02 info: TEXT", in the debug file, and "heartbeat[48]: ..." with syslogmsgfmt off
 	debugLine = regexp.MustCompile(`^([^ :]+):\s+([0-9]{4}/[0-9]{2}/[0-9]{2}_[0-9:]{8}) (.*)$`)
 
+	yearlessLine  = regexp.MustCompile(`^(?:<[0-9]+>)?[A-Z][a-z]{2} `)
 	processNumber = regexp.MustCompile(`\[([0-9]+)\]:? *`)
 	levelWord     = regexp.MustCompile(`^(?:EMERG|ALERT|CRIT|ERROR|WARN|WARNING|notice|info|INFO|debug|DEBUG): +`)
 )
@@ -83,12 +84,7 @@ func stamp(s string, now time.Time, loc *time.Location) (at time.Time, fine bool
 	if err != nil {
 		return at, false, err
 	}
-	for year := now.In(loc).Year(); ; year-- {
-		t := time.Date(year, at.Month(), at.Day(), at.Hour(), at.Minute(), at.Second(), 0, loc)
-		if t.Day() == at.Day() && !t.After(now.Add(24*time.Hour)) {
-			return t, false, nil
-		}
-	}
+	return lastBefore(at, now.Add(24*time.Hour)), false, nil
 }
 
 // parseJSON reads what heartbeatd writes with logformat json, and into its record.

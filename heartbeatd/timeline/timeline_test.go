@@ -142,12 +142,7 @@ func FuzzEpisodes(f *testing.F) {
 	f.Add(`{"time":"2026-12-18T14:55:02Z","host":"node1","text":"node b: is dead","number":17,"why":true,"before":{"groups":[{"key":"web"}]}}`)
 	f.Add("{}\nFeb 30 99:99:99 a b: c\nRunning /x/resource.d/ start")
 	f.Fuzz(func(t *testing.T, text string) {
-		var all []Record
-		for line := range strings.Lines(text) {
-			if r, ok := Parse(line, now, time.UTC); ok {
-				all = append(all, r)
-			}
-		}
+		all := ParseFile(strings.Split(text, "\n"), now, time.UTC)
 		if n := len(all); len(Merge(slices.Clone(all), all)) != n {
 			t.Error("a file that is read twice has more lines")
 		}

@@ -148,10 +148,9 @@ func (l *Logs) read(in io.Reader, name, node string, loc *time.Location) error {
 		return err
 	}
 	found := make([]timeline.Record, 0, len(s.lines))
-	count, now := map[string]int{}, time.Now()
-	for _, line := range s.lines {
-		switch rec, ok := timeline.Parse(line, now, loc); {
-		case !ok:
+	count := map[string]int{}
+	for _, rec := range timeline.ParseFile(s.lines, time.Now(), loc) {
+		switch {
 		case rec.At.Before(l.Since):
 			s.dropped = false // The dropped lines are even older.
 		default:
