@@ -6,13 +6,32 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 )
 
 // Scrubs holds the scrub interval of each resource. It is immutable, and nil is the empty value.
-type Scrubs struct{ every map[string]time.Duration }
+type Scrubs struct {
+	earlier  *Scrubs
+	resource string
+	every    time.Duration
 
-func (s *Scrubs) all() map[string]time.Duration { return cmp.Or(s, &Scrubs{}).every }
+	once  sync.Once // The map is built at its first use, so that reading a file takes linear time.
+	table map[string]time.Duration
+}
+
+func (s *Scrubs) all() map[string]time.Duration {
+	if s == nil {
+		return nil
+	}
+	s.once.Do(func() {
+		s.table = map[string]time.Duration{}
+		for line := s; line != nil && line.resource != ""; line = line.earlier {
+			s.table[line.resource] = cmp.Or(s.table[line.resource], line.every)
+		}
+	})
+	return s.table
+}
 
 // Every returns 0 for a resource without a schedule.
 func (s *Scrubs) Every(resource string) time.Duration { return s.all()[resource] }
@@ -30,8 +49,5 @@ func (s *Scrubs) With(value string) (*Scrubs, error) {
 	if err := cmp.Or(checkResource(words[0]), err); err != nil {
 		return s, err
 	}
-	next := &Scrubs{map[string]time.Duration{}}
-	maps.Copy(next.every, s.all())
-	next.every[words[0]] = every
-	return next, nil
+	return &Scrubs{earlier: s, resource: words[0], every: every}, nil
 }

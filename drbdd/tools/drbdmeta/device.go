@@ -129,14 +129,14 @@ func (t *tool) measure(d *device) int {
 		return t.fail(20, fmt.Sprintf("fstat(%s) failed: %s", d.name, strerror(err)))
 	}
 	d.block = st.Mode()&os.ModeDevice != 0 && st.Mode()&os.ModeCharDevice == 0
-	if !d.block && !t.opt.force {
+	if !d.block && !st.Mode().IsRegular() && !t.opt.force {
 		return t.fail(20, fmt.Sprintf("'%s' is not a block device!", d.name))
 	}
 	n, err := unix.IoctlGetInt(int(d.f.Fd()), unix.BLKSSZGET)
 	if err == nil {
 		d.align = int64(n)
 		t.say(2, "hard_sect_size is %d Byte", n)
-	} else {
+	} else if d.block || t.opt.force {
 		fmt.Fprintln(t.err, "ioctl(md_fd, BLKSSZGET) returned -1, assuming hard_sect_size is 512 Byte")
 	}
 	if d.block {

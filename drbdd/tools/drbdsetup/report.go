@@ -66,6 +66,8 @@ func (t *tool) noAnswer(cmd, object string, err error) error {
 	case control.NotRunning(err) && doneWithout[cmd]:
 		t.note("drbdsetup: " + err.Error() + "\n")
 		return nil
+	case control.NotRunning(err):
+		return fmt.Errorf(`%w; start it with "systemctl start drbdd" or "/etc/init.d/drbd start"`, err)
 	}
 	return err
 }

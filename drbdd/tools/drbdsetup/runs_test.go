@@ -196,7 +196,11 @@ func TestNoDaemon(t *testing.T) {
 		"wait-connect 0": 20, "new-resource r0": 20, "check-resize 0": 20, "0 syncer -r 1M": 20,
 	} {
 		got := runTool(t, append([]string{"drbdsetup"}, strings.Fields(line)...)...)
-		if want := (result{exit, "", why}); got != want {
+		want := result{exit, "", why}
+		if exit != 0 {
+			want = result{exit, "", strings.TrimSpace(why) + `; start it with "systemctl start drbdd" or "/etc/init.d/drbd start"` + "\n"}
+		}
+		if got != want {
 			t.Errorf("%s: got %+v, want %+v", line, got, want)
 		}
 	}

@@ -81,3 +81,12 @@ func TestHandlerThatWentWithDrbdUtils(t *testing.T) {
 		t.Errorf("the log of %s does not say %q", r.B.Name(), want)
 	}
 }
+
+func TestRegularFileAsBackingDisk(t *testing.T) {
+	need(t)
+	t.Parallel()
+	r := rig.New(t, rig.Options{Disks: rig.FileDisks(mib), Conf: strings.ReplaceAll(conf("", ""), "/dev/sda1", "/var/lib/drbd/image")})
+	r.A.Start()
+	r.A.Do("sh", "-ec", `truncate -s 16M /var/lib/drbd/image; drbdadm create-md r0; drbdadm up r0; drbdadm primary --force r0
+		echo written | dd of=/dev/drbd0 conv=fsync; drbdadm down r0; drbdadm up r0; drbdadm primary r0; head -c 8 /dev/drbd0 | grep written`)
+}
