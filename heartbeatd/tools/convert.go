@@ -27,7 +27,7 @@ var convertOptions = getopt.Table{
 	{Letter: 'h', Name: "help", Help: "this text"},
 }
 
-var convertUsageText = `usage: hb_convert [-d DIR] [-t ` + strings.Join(convert.Kinds, "|") + `] [--node=NAME]... FILE...
+var convertUsageText = `usage: hb convert [-d DIR] [-t ` + strings.Join(convert.Kinds, "|") + `] [--node=NAME]... FILE...
 Makes ha.cf, haresources and haext.cf from the configuration of another cluster program, and prints them.
 FILE is the output of "crm configure show" or "pcs config", a script with lines "pcs resource create",
 keepalived.conf or corosync.conf; - is standard input. Several files become one cluster.

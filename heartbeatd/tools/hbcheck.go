@@ -23,7 +23,7 @@ var checkOptions = getopt.Table{
 	{Letter: 'h', Name: "help", Help: "show this help"},
 }
 
-var checkUsageText = `usage: hb_check [--fence] [--peer HOST|all] [--scripts [-y]] [-j] [-C DIR]
+var checkUsageText = `usage: hb check [--fence] [--peer HOST|all] [--scripts [-y]] [-j] [-C DIR]
        heartbeatd --check ...
 
 Checks the configuration in DIR (default ` + config.HADir + `) and this node's setup, and reports problems.

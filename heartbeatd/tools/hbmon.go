@@ -49,7 +49,7 @@ var hbmonTable = getopt.Table{
 	{Letter: 'r', Hidden: true}, {Letter: 'f', Hidden: true}, {Letter: 'n', Hidden: true}, {Letter: 'A', Hidden: true},
 }
 
-var hbmonUsageText = `usage: hb_mon [-1 [-v] | -s | -j [-w] | --metrics | --html=FILE [-w]] [-c] [-i SECONDS] [-C WHEN]
+var hbmonUsageText = `usage: hb mon [-1 [-v] | -s | -j [-w] | --metrics | --html=FILE [-w]] [-c] [-i SECONDS] [-C WHEN]
 Shows the cluster status as this node sees it: nodes, links, resource groups and problems.
 
 ` + hbmonTable.Help(24) + `  -r -f -n -A           ignored; accepted for compatibility with crm_mon

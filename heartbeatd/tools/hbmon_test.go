@@ -155,7 +155,7 @@ func TestHbMonUsage(t *testing.T) {
 		}
 	}
 	var out, errs bytes.Buffer
-	if code := HbMon([]string{"-h"}, nil, &out, &errs); code != 0 || !strings.HasPrefix(out.String(), "usage: hb_mon") || errs.Len() != 0 {
+	if code := HbMon([]string{"-h"}, nil, &out, &errs); code != 0 || !strings.HasPrefix(out.String(), "usage: hb mon") || errs.Len() != 0 {
 		t.Errorf("-h: exit %d %q", code, errs.String())
 	}
 }

@@ -22,9 +22,9 @@ import (
 
 var raOptions = getopt.Table{{Letter: 'h', Name: "help", Help: "show this help"}}
 
-var raUsageText = `usage: hb_ra list [resource.d|lsb|systemd|ocf|stonith]
-       hb_ra info [CLASS:]NAME
-       hb_ra managed
+var raUsageText = `usage: hb ra list [resource.d|lsb|systemd|ocf|stonith]
+       hb ra info [CLASS:]NAME
+       hb ra managed
 Shows the resource agents, init scripts, systemd units and fence devices that are available on this machine.
 list prints their names, info explains how to configure one of them, and managed prints the services in haresources.
 

@@ -26,7 +26,7 @@ var timelineOptions = getopt.Table{
 	{Letter: 'h', Name: "help", Help: "show this help"},
 }
 
-var timelineUsageText = `usage: hb_timeline [-s SINCE] [--peer HOST|all] [FILE...]
+var timelineUsageText = `usage: hb timeline [-s SINCE] [--peer HOST|all] [FILE...]
 Summarizes the cluster's logs: which node or service failed, what was stopped and started where, and how long each
 outage lasted. Without FILE, it reads the daemon's event record, the logs named in ha.cf, and the syslog files.
 It reads logs of heartbeatd and of Heartbeat 3.0.6. If FILE is -, it reads standard input.

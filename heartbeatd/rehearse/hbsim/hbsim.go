@@ -31,8 +31,8 @@ var options = getopt.Table{
 	{Letter: 'h', Name: "help", Help: "show this help"},
 }
 
-var usageText = `usage: hb_sim [-C DIR] [-j] EVENT...
-       hb_sim [-C DIR] [-j] --replay=NUMBER
+var usageText = `usage: hb sim [-C DIR] [-j] EVENT...
+       hb sim [-C DIR] [-j] --replay=NUMBER
 Simulates how the cluster would react to failures, using the configuration in DIR (` + config.HADir + `).
 It starts, stops and changes nothing. Initially all nodes are up, and each group runs on its preferred node.
 

@@ -57,12 +57,12 @@ func InitOptions() (all getopt.Table) {
 	}...)
 }
 
-var initUsageText = `usage: hb_init [OPTION]...
-       hb_init --join=HOST [-y] [-d DIR]
+var initUsageText = `usage: hb init [OPTION]...
+       hb init --join=HOST [-y] [-d DIR]
 Sets up a new cluster. Run it as root on the node that has the data; it reaches the peer with ssh.
 It writes ha.cf, haresources, authkeys, haext.cf and drbd.conf. With --apply it also creates the mirror,
 copies the service's data onto it and starts the cluster. Without options it asks questions.
-If a run was interrupted, repeat the command or run hb_init --apply.
+If a run was interrupted, repeat the command or run hb init --apply.
 
 ` + InitOptions().Help(32) + `
 It never replaces the files of a running cluster. Any other existing file is kept as FILE.DATE.
