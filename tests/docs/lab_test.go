@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"example.org/classicha.git/tests/drbd/rig"
 	"example.org/classicha.git/tests/lab"
 	"example.org/classicha.git/tests/lab/manual"
 	"example.org/classicha.git/tests/lab/pair"
@@ -17,6 +18,7 @@ import (
 func TestMain(m *testing.M) {
 	code := m.Run()
 	pair.Cleanup()
+	rig.Cleanup()
 	os.Exit(code)
 }
 

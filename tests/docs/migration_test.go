@@ -18,19 +18,7 @@ import (
 // which they are done at once, or "node1 then node2": all of them on one node first.
 func TestMigrationGuide(t *testing.T) {
 	t.Parallel()
-	if why := pair.Missing([2]string{"real", "real"}); why != "" {
-		t.Skip(why)
-	}
-	all := blocks(t, "how-to/migrate-heartbeat.md")
-	if all[0].Where != "build" {
-		t.Fatalf("the guide begins with the block of line %d, want one to build with", all[0].Line)
-	}
-	src := copySources(t)
-	runHere(t, src, all[0])
-	program, err := os.ReadFile(filepath.Join(src, "heartbeatd.tgz"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	all, program := buildForMigration(t)
 
 	const vip = "192.168.77.100"
 	p := pair.New(t, pair.Config{
@@ -107,4 +95,23 @@ func longest(shots []lab.Shot) (gap time.Duration) {
 		last = s.Done
 	}
 	return gap
+}
+
+// buildForMigration returns the blocks of the guide, and the archive that the first one builds.
+func buildForMigration(t *testing.T) ([]manual.Block, []byte) {
+	t.Helper()
+	if why := pair.Missing([2]string{"real", "real"}); why != "" {
+		t.Skip(why)
+	}
+	all := blocks(t, "how-to/migrate-heartbeat.md")
+	if all[0].Where != "build" {
+		t.Fatalf("the guide begins with the block of line %d, want one to build with", all[0].Line)
+	}
+	src := copySources(t)
+	runHere(t, src, all[0])
+	program, err := os.ReadFile(filepath.Join(src, "heartbeatd.tgz"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return all, program
 }

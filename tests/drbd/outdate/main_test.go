@@ -15,7 +15,6 @@ import (
 	"fmt"
 	"net/netip"
 	"os"
-	"os/exec"
 	"os/user"
 	"path/filepath"
 	"slices"
@@ -138,29 +137,18 @@ func newCluster(t *testing.T, roles [2]string, fencing, resources string) *clust
 
 func (c *cluster) nodes() []*rig.Node { return []*rig.Node{c.A, c.B} }
 
-// realImage has the machine's Heartbeat and our DRBD.
+// realImage has the set-user-ID programs that the real dopd needs.
 func realImage(c *cluster) *lab.Image {
-	ours, err := rig.Programs(rig.Ours)
-	c.Must(err)
-	dir, remove, err := lab.Scratch("outdate-")
-	c.Must(err)
-	c.Cleanup(remove)
-	sbin := filepath.Join(dir, "usr/sbin")
-	for _, args := range [][]string{{"mkdir", "-p", sbin, dir + "/etc", dir + "/var/lib"}, {"cp", "-a", ours + "/.", sbin}, {"cp", "-a", "/etc/ha.d", dir + "/etc"}, {"cp", "-a", "/var/lib/heartbeat", dir + "/var/lib"}} {
-		out, err := exec.Command(args[0], args[1:]...).CombinedOutput()
-		if err != nil {
-			c.Fatalf("%q: %v\n%s", args, err, out)
-		}
-	}
+	image := c.HeartbeatImage()
 	group, err := user.LookupGroup("haclient")
 	c.Must(err)
 	gid, _ := strconv.Atoi(group.Gid)
 	for _, p := range []string{"drbdsetup-84", "drbdmeta"} {
-		p = filepath.Join(sbin, p)
+		p = filepath.Join(image.Root, "usr/sbin", p)
 		c.Must(os.Chown(p, 0, gid))
 		c.Must(os.Chmod(p, 0o750|os.ModeSetuid))
 	}
-	return &lab.Image{Name: "real Heartbeat", Root: dir}
+	return image
 }
 
 // cut cuts the replication network.

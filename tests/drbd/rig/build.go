@@ -131,3 +131,20 @@ func Cleanup() {
 	}
 	built.remove = nil
 }
+
+// HeartbeatImage returns an image with the machine's Heartbeat and our DRBD.
+func (r *Rig) HeartbeatImage() *lab.Image {
+	ours, err := Programs(Ours)
+	r.Must(err)
+	dir, remove, err := lab.Scratch("heartbeat-")
+	r.Must(err)
+	r.Cleanup(remove)
+	sbin := filepath.Join(dir, "usr/sbin")
+	for _, args := range [][]string{{"mkdir", "-p", sbin, dir + "/etc", dir + "/var/lib"}, {"cp", "-a", ours + "/.", sbin}, {"cp", "-a", "/etc/ha.d", dir + "/etc"}, {"cp", "-a", "/var/lib/heartbeat", dir + "/var/lib"}} {
+		out, err := exec.Command(args[0], args[1:]...).CombinedOutput()
+		if err != nil {
+			r.Fatalf("%q: %v\n%s", args, err, out)
+		}
+	}
+	return &lab.Image{Name: "real Heartbeat", Root: dir}
+}
