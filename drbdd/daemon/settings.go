@@ -181,6 +181,14 @@ func takesWords(name string) bool {
 
 // Set sets one word.
 func (s *Settings) Set(word, value string) error {
+	s.unshare()
+	return s.set(word, value)
+}
+
+// unshare keeps the following changes from reaching earlier copies of s.
+func (s *Settings) unshare() { s.snapshots, s.scrubs = s.snapshots.Clone(), s.scrubs.Clone() }
+
+func (s *Settings) set(word, value string) error {
 	for _, t := range settingTable {
 		if t.name == word {
 			return t.set(s, value)

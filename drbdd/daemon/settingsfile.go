@@ -27,6 +27,7 @@ func ReadSettings(name string, data []byte, s *Settings) (warnings []string, err
 	if f.Unreadable {
 		return nil, fmt.Errorf("%s", warnings[0])
 	}
+	s.unshare()
 	for _, l := range f.Lines {
 		text, _, _ := strings.Cut(l.Text, "#")
 		words := strings.Fields(text)
@@ -51,7 +52,7 @@ func (s *Settings) statement(words []string) error {
 		return fmt.Errorf("separate the setting from its value with a space; write %s %s", word, strings.TrimSpace(value))
 	}
 	if takesWords(words[0]) {
-		return s.Set(words[0], strings.Join(words[1:], " "))
+		return s.set(words[0], strings.Join(words[1:], " "))
 	}
 	if len(words) != 2 {
 		return fmt.Errorf("%q takes one value, got %d; write one setting and its value per line, and start comments with #", words[0], len(words)-1)
@@ -59,7 +60,7 @@ func (s *Settings) statement(words []string) error {
 	if bare := strings.Trim(words[1], around); bare != words[1] {
 		return fmt.Errorf("remove the quotes or punctuation around the value of %s; write %s %s", words[0], words[0], bare)
 	}
-	return s.Set(words[0], words[1])
+	return s.set(words[0], words[1])
 }
 
 // settingsSource is where the settings of a daemon come from.

@@ -29,10 +29,11 @@ type Config struct {
 	Every, Keep time.Duration // zero without a schedule
 }
 
-// Settings holds the Config of each resource. It is immutable, and nil is the empty value.
+// Settings holds the Config of each resource. The With methods change it, and nil is the empty value.
 type Settings struct {
 	resources map[string]Config
-	lines     []Line // The last line comes first.
+	owners    map[string]string // This is the resource of each store.
+	lines     []Line
 }
 
 // Line is a snapshot-store line.
@@ -52,7 +53,7 @@ func (s *Settings) Candidates(resource string) (lines []Line) {
 	if ok {
 		lines = append(lines, Line{resource, own})
 	}
-	for _, line := range s.lines {
+	for _, line := range slices.Backward(s.lines) {
 		if !slices.ContainsFunc(lines, func(l Line) bool { return l.Path == line.Path }) {
 			line.Every, line.Keep = own.Every, own.Keep
 			lines = append(lines, line)
@@ -75,13 +76,20 @@ func (s *Settings) all() map[string]Config {
 }
 
 func (s *Settings) with(resource string, c Config) *Settings {
-	next := &Settings{resources: map[string]Config{}}
-	if s != nil {
-		next.lines = s.lines
+	if s.all() == nil {
+		s = &Settings{resources: map[string]Config{}, owners: map[string]string{}}
 	}
-	maps.Copy(next.resources, s.all())
-	next.resources[resource] = c
-	return next
+	delete(s.owners, s.resources[resource].Path)
+	s.resources[resource], s.owners[c.Path] = c, resource
+	return s
+}
+
+// Clone returns an independent copy.
+func (s *Settings) Clone() *Settings {
+	if s == nil {
+		return nil
+	}
+	return &Settings{maps.Clone(s.resources), maps.Clone(s.owners), slices.Clone(s.lines)}
 }
 
 // Check reports a schedule whose resource has no store. The two lines may come in any order.
@@ -128,8 +136,8 @@ func (s *Settings) WithStore(value string) (*Settings, error) {
 	if !filepath.IsAbs(c.Path) {
 		return s, fmt.Errorf("%q is not an absolute path; write the store as in /var/lib/drbdd/%s.snap", words[1], resource)
 	}
-	for name, other := range s.all() {
-		if name != resource && other.Path == c.Path {
+	if s != nil {
+		if name := s.owners[c.Path]; name != "" && name != resource {
 			return s, fmt.Errorf("%s is already the store of %s; give each resource its own file", c.Path, name)
 		}
 	}
@@ -145,7 +153,7 @@ func (s *Settings) WithStore(value string) (*Settings, error) {
 		return s, fmt.Errorf("unknown option %q; write when-full=drop or when-full=hold", option)
 	}
 	next := s.with(resource, c)
-	next.lines = append([]Line{{resource, c}}, next.lines...)
+	next.lines = append(next.lines, Line{resource, c})
 	return next, nil
 }
 

@@ -6,32 +6,13 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 )
 
-// Scrubs holds the scrub interval of each resource. It is immutable, and nil is the empty value.
-type Scrubs struct {
-	earlier  *Scrubs
-	resource string
-	every    time.Duration
+// Scrubs holds the scrub interval of each resource. With changes it, and nil is the empty value.
+type Scrubs struct{ every map[string]time.Duration }
 
-	once  sync.Once // The map is built at its first use, so that reading a file takes linear time.
-	table map[string]time.Duration
-}
-
-func (s *Scrubs) all() map[string]time.Duration {
-	if s == nil {
-		return nil
-	}
-	s.once.Do(func() {
-		s.table = map[string]time.Duration{}
-		for line := s; line != nil && line.resource != ""; line = line.earlier {
-			s.table[line.resource] = cmp.Or(s.table[line.resource], line.every)
-		}
-	})
-	return s.table
-}
+func (s *Scrubs) all() map[string]time.Duration { return cmp.Or(s, &Scrubs{}).every }
 
 // Every returns 0 for a resource without a schedule.
 func (s *Scrubs) Every(resource string) time.Duration { return s.all()[resource] }
@@ -49,5 +30,17 @@ func (s *Scrubs) With(value string) (*Scrubs, error) {
 	if err := cmp.Or(checkResource(words[0]), err); err != nil {
 		return s, err
 	}
-	return &Scrubs{earlier: s, resource: words[0], every: every}, nil
+	if s.all() == nil {
+		s = &Scrubs{map[string]time.Duration{}}
+	}
+	s.every[words[0]] = every
+	return s, nil
+}
+
+// Clone returns an independent copy.
+func (s *Scrubs) Clone() *Scrubs {
+	if s == nil {
+		return nil
+	}
+	return &Scrubs{maps.Clone(s.every)}
 }
