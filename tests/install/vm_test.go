@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"example.org/classicha.git/internal/testkit"
 	"example.org/classicha.git/tests/internal/machines"
 )
 
@@ -28,6 +29,7 @@ var guestCases = []struct {
 	{"libvirtd", true, guestOutlastsLibvirtd},
 	{"hang", false, guestHangs},
 	{"blocked agent", false, guestHangsDuringCommand},
+	{"failed boot", false, guestFailsToBoot},
 	{"full mirror", false, guestFillsMirror},
 	{"ignored shutdown", false, guestIgnoresShutdown},
 	{"changed disk", false, guestDiskChanges},
@@ -254,6 +256,22 @@ func guestHangsDuringCommand(l *guestLab, _ int) {
 		l.sh(active, `timeout 3 virsh qemu-agent-command --block web '{"execute":' || :`)
 		_, _ = l.send("/hang", "now")
 		active.Await(l.t, "health of guest web is unknown", "sh", "-c", "hb_mon -s || :")
+		l.sh(active, "virsh destroy web")
+	})
+}
+
+// guestFailsToBoot resets a guest whose agent has answered, and keeps it from reading its disk.
+func guestFailsToBoot(l *guestLab, _ int) {
+	l.reboots(func(active, _ *machines.Machine) {
+		active.Await(l.t, `"return"`, "virsh", "qemu-agent-command", "web", `{"execute":"guest-ping"}`)
+		l.sh(active, "sleep 5; virsh blkdeviotune web vda --read-bytes-sec 1 --live; virsh reset web")
+		began := time.Now()
+		noError(l.t, testkit.Wait(6*time.Minute, "the warning", func() bool {
+			time.Sleep(2 * time.Second)
+			status, _ := active.Try("sh", "-c", "hb_mon -s || :")
+			return strings.Contains(status, "guest web may hang at boot")
+		}))
+		l.t.Logf("the status warns after %.0f s", time.Since(began).Seconds())
 		l.sh(active, "virsh destroy web")
 	})
 }
