@@ -42,6 +42,7 @@ type MediumStatus struct {
 //	move here|away GROUP   as hb_takeover GROUP and hb_standby GROUP
 //	reload            as SIGHUP, but a refusal is the reply
 //	refresh           the state of the mirrors is read again
+//	obstacles         why this standby could not start a group now, by its key
 //	plan [DIR]        what a reload would do, with the files in DIR if that is given
 //	files             the files in use, by name
 //	takegroup, givegroup KEY MARK CALLER   as ResourceManager, see byhand.go
@@ -123,6 +124,8 @@ func (d *Daemon) handle(ctx context.Context, p ctl.Peer, verb string, args []str
 	case "refresh":
 		d.mirrors.Refresh(ctx)
 		return nil, d.command(ctx, func() error { return nil }) // The loop takes the new state before the next request.
+	case "obstacles":
+		return public(d.secrets, d.obstacles(ctx)), nil
 	case "plan":
 		return d.previewReload(args)
 	case "files":

@@ -110,6 +110,20 @@ func (d *Daemon) obstacle(ctx context.Context, at cluster.ResourceAt) string {
 	return d.proofs.host.Lacks(ctx, d.groups[at.Group].Resources[at.Resource])
 }
 
+// obstacles returns what the next probe of this standby will report about each group.
+func (d *Daemon) obstacles(ctx context.Context) map[string]string {
+	found, v := map[string]string{}, d.view.Load()
+	for _, w := range d.watched {
+		if v == nil || v.Groups[w.Group].Owner == "" || v.Groups[w.Group].Owner == v.Node {
+			continue
+		}
+		if why := d.obstacle(ctx, cluster.ResourceAt{Group: w.Group, Resource: w.Resource}); why != "" {
+			found[v.Groups[w.Group].Key] = why
+		}
+	}
+	return found
+}
+
 // answeredByAnother describes a unit that does not run although its check has passed, or returns "". A monitor line
 // with a check replaces "monitor all", so nothing else may be asking for the status of that unit.
 func (d *Daemon) answeredByAnother(ctx context.Context, w *watched, q probe.Question, a monitor.Answer) string {

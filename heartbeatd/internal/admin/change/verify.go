@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -116,10 +117,29 @@ func (r *record) onlyStops() bool {
 	return stops && r.Phase == pending && len(r.servicePaths()) == 0
 }
 
+// verifyStandbys asks for what the status would show only after the next probe of each standby.
+func (c *Change) verifyStandbys(ctx context.Context) error {
+	if c.Options.KeepWarnings || c.Undoes != "" || len(c.servicePaths()) == 0 {
+		return nil
+	}
+	for _, n := range c.nodes {
+		found, _ := c.s.On(n.name).Obstacles(ctx) // Without an answer, the status decides.
+		for _, group := range slices.Sorted(maps.Keys(found)) {
+			if !slices.Contains(c.Known, problemKey(cluster.Problem{Kind: "standby_cannot_start", Subject: group})) {
+				return fmt.Errorf("%w: a failover to %s would not work: %s", errNewProblem, n.name, found[group])
+			}
+		}
+	}
+	return nil
+}
+
 func (c *Change) verify(ctx context.Context) error {
 	j, start := verdict{record: c.record, onlyStops: c.onlyStops(), since: map[string]time.Duration{}}, time.Now()
 	if c.Phase == restoring || len(c.nodes) < len(c.next) { // New warnings then have another cause, such as the loss of a node.
 		c.Options.KeepWarnings = true
+	}
+	if err := c.verifyStandbys(ctx); err != nil {
+		return err
 	}
 	cleared := map[string]bool{}
 	return c.s.Await(ctx, 2*time.Hour, func() (string, error) {

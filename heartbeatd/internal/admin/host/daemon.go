@@ -21,6 +21,8 @@ type Daemon interface {
 	Switchover(ctx context.Context, s Switchover) error
 	// StartGroup starts the groups that have a resource. With restart, it stops them first, in the same request.
 	StartGroup(ctx context.Context, resource string, restart bool) error
+	// Obstacles returns why a standby could not start each group now. It fails before 0.4.0.
+	Obstacles(ctx context.Context) (map[string]string, error)
 	// ClearFailures makes the cluster forget the failures of a group.
 	ClearFailures(ctx context.Context, group string) error
 	// NoteFenceDrill stores whether a drill has proved that a node can be fenced.
@@ -80,4 +82,10 @@ func (m *machine) StartGroup(ctx context.Context, resource string, restart bool)
 
 func (m *machine) ClearFailures(ctx context.Context, group string) error {
 	return m.change(ctx, "daemon.hb_cleanup", "--", group)
+}
+
+func (m *machine) Obstacles(ctx context.Context) (found map[string]string, err error) {
+	out, err := m.read(ctx, "daemon.obstacles")
+	err = m.lastJSON(out, err, &found)
+	return found, err
 }

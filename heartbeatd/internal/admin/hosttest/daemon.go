@@ -267,3 +267,7 @@ func (h *twin) ClearFailures(ctx context.Context, group string) error {
 		return nil
 	})
 }
+
+func (h *twin) Obstacles(ctx context.Context) (map[string]string, error) {
+	return get(ctx, h, "Obstacles", func() (map[string]string, error) { return h.CannotStart, nil })
+}

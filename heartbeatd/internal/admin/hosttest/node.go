@@ -36,9 +36,10 @@ type Node struct {
 	Filtered    []string                  // A firewall drops the heartbeats that arrive on these interfaces.
 	Gateways    []netip.Addr
 	CheckFails  []host.Finding
-	Fenced      bool            // The cluster has fenced it.
-	Maintenance bool            // heartbeat starts and stops nothing, and defers the edits of a reload.
-	Alerts      []cluster.Alert // A verb has sent these.
+	CannotStart map[string]string // This is the result of Obstacles.
+	Fenced      bool              // The cluster has fenced it.
+	Maintenance bool              // heartbeat starts and stops nothing, and defers the edits of a reload.
+	Alerts      []cluster.Alert   // A verb has sent these.
 	BMCs        []BMC
 	Drilled     string // The last fence drill has passed for this node.
 	Upkeep

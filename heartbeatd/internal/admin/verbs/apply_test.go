@@ -611,3 +611,16 @@ func TestCheckAsksAnOlderPeerBeforeTheFirstStep(t *testing.T) {
 		}
 	})
 }
+
+func TestApplyTakesBackWhatTheStandbyCouldNotStart(t *testing.T) {
+	inBubble(t, servicePair, func(t *testing.T, w *hosttest.World) {
+		rewrite(w, "a", webConf, "", "# new\n")
+		w.Nodes["b"].CannotStart = map[string]string{"web": "web needs the directory /new"}
+		if out, err := hbWith(w, "a", hosttest.Fault{}, "apply -y"); err == nil || !strings.Contains(err.Error(), "a failover to b would not work: web needs") {
+			t.Fatal(out, err)
+		}
+		wantText(t, w, "ab", webConf, "# new", false)
+		rewrite(w, "a", webConf, "", "# new\n")
+		hb(t, w, "a", "apply --force -y")
+	})
+}

@@ -10,3 +10,5 @@ restart_group() {
 }
 
 fence_drill() { heartbeatd hb --ask fence-drill "$1" "$2"; }
+
+obstacles() { heartbeatd hb --ask obstacles; }
