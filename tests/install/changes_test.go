@@ -44,6 +44,11 @@ const (
 func (c changes) badAccessRule() {
 	c.want(c.exits(1, "serv-a", "echo 'host shop shop 192.0.2.77 scram-sha-256' >>"+accessFile+"; hb apply -y"), "pg_hba.conf", "Nothing was changed")
 	c.sh("serv-a", "hb undo -y; ! grep 192.0.2.77 "+accessFile)
+	c.want(c.exits(1, "serv-a", `install -d -o postgres /srv/sockets; echo "unix_socket_directories = '/run/postgresql,/srv/sockets'" >>$(ls `+listenFile+"); hb apply -y"),
+		"a failover to serv-b would not work", "/srv/sockets")
+	c.sh("serv-b", "! grep /srv/sockets "+listenFile+" && gpasswd -d postgres ssl-cert")
+	c.awaitSuccess("serv-a", "hb_mon -s | grep 'its user cannot read'")
+	c.sh("serv-b", "gpasswd -a postgres ssl-cert; hb status --wait")
 }
 
 func (c changes) inMaintenance() {

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 
+	"golang.org/x/sys/unix"
+
 	"example.org/classicha.git/heartbeatd/internal/needs"
 )
 
@@ -17,9 +19,10 @@ import (
 func (h *Host) StartFiles(word string) (list []needs.Need) {
 	a, s := h.examine(word)
 	conf, _ := a.settings(s)
+	var owner unix.Stat_t // PostgreSQL opens its files as the user that owns the instance.
 	add := func(kind needs.Kind, name string) {
 		if path.IsAbs(name) && !strings.Contains(name, "$") && (kind != needs.Directory || s.unit["LogsDirectory"] == "") {
-			list = append(list, needs.Need{Unit: s.name(), Kind: kind, Name: name})
+			list = append(list, needs.Need{Unit: s.name(), Kind: kind, Name: name, UID: owner.Uid, GID: owner.Gid})
 		}
 	}
 	addFiles := func(names ...string) {
@@ -31,7 +34,8 @@ func (h *Host) StartFiles(word string) (list []needs.Need) {
 	case s.is("postgresql"):
 		dirs, _ := a.clusters(s)
 		for _, dir := range dirs {
-			conf = settings{}
+			conf, owner = settings{}, unix.Stat_t{}
+			_ = unix.Stat(a.Root+dir+"/postgresql.conf", &owner)
 			_ = a.load(&conf, dir+"/postgresql.conf", parsePostgres)
 			if slices.Contains([]string{"on", "true", "yes", "1"}, strings.ToLower(conf.values["ssl"].value)) {
 				addFiles("ssl_cert_file", "ssl_key_file", "ssl_ca_file")

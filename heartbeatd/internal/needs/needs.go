@@ -13,6 +13,8 @@ type Need struct {
 	Unit string
 	Kind Kind
 	Name string
+
+	UID, GID uint32 // Unless it is root, this user must be able to read a File, or to write in a Directory.
 }
 
 // Kind says how a node is asked for a Need. Messages use the word too.

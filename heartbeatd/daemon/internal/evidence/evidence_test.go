@@ -91,7 +91,18 @@ func TestWhatAStandbyLacks(t *testing.T) {
 	must(t, os.WriteFile(dir+"/plain", nil, 0o644))
 	must(t, os.Symlink("mirror/app", dir+"/current"))
 	must(t, os.Symlink("/absent", dir+"/dangling"))
+	program, err := os.ReadFile("/bin/true")
+	must(t, err)
+	must(t, os.WriteFile(dir+"/unlinked", []byte(strings.ReplaceAll(string(program), "libc.so", "libq.so")), 0o755))
+	if got := missingLibrary(t.Context(), dir+"/unlinked"); !strings.Contains(got, "library libq.so") {
+		t.Errorf("got %q for a missing library", got)
+	}
+	if got := missing(t.Context(), needs.Need{Kind: needs.Directory, Name: "/etc", UID: 65534, GID: 65534}, nil); os.Geteuid() == 0 && !strings.Contains(got, "cannot write") {
+		t.Errorf("got %q for a directory of root", got)
+	}
 	for need, want := range map[needs.Need]string{
+		{Kind: needs.File, Name: "/etc/passwd", UID: 65534, GID: 65534}:                          "",
+		{Kind: needs.Program, Name: "/usr/bin/env"}:                                              "",
 		{Kind: needs.Program, Name: dir + "/good"}:                                               "",
 		{Kind: needs.Program, Name: "sh"}:                                                        "",
 		{Kind: needs.Program, Name: dir + "/mirror/run"}:                                         "",

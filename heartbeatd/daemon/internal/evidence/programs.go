@@ -100,16 +100,46 @@ func missing(ctx context.Context, need needs.Need, provided []string) string {
 	case leadsInto(need.Name, provided), need.Kind == needs.Argument && !scriptArgument.MatchString(need.Name):
 		return ""
 	case need.Kind == needs.Program:
-		return missingProgram(need.Name, provided)
+		lack := missingProgram(need.Name, provided)
+		if lack == "" && needs.Within(need.Name, "/usr/bin", "/usr/sbin", "/usr/lib") { // Other programs may have a library path of their own.
+			lack = missingLibrary(ctx, need.Name)
+		}
+		return lack
 	default:
 		if _, err := os.Stat(need.Name); !errors.Is(err, fs.ErrNotExist) {
-			return ""
+			return missingAccess(ctx, need)
 		}
 		if need.Kind == needs.Argument {
 			what = "program " + need.Name
 		}
 	}
 	return what + ", which is missing"
+}
+
+var unresolvedLibrary = regexp.MustCompile(`(\S+) => not found`)
+
+func missingLibrary(ctx context.Context, program string) string {
+	libraries, _ := proc.Output(ctx, systemdLimit, "ldd", program)
+	if m := unresolvedLibrary.FindStringSubmatch(libraries); m != nil {
+		return "library " + m[1] + ", which is missing"
+	}
+	return ""
+}
+
+func missingAccess(ctx context.Context, need needs.Need) string {
+	if need.UID == 0 {
+		return ""
+	}
+	access := "read"
+	if need.Kind == needs.Directory {
+		access = "write"
+	}
+	denied, _ := proc.Output(ctx, systemdLimit, "setpriv", fmt.Sprint("--reuid=", need.UID), fmt.Sprint("--regid=", need.GID), "--init-groups",
+		"sh", "-c", `test "$0" "$1" || echo denied`, "-"+access[:1], need.Name)
+	if strings.TrimSpace(denied) != "denied" {
+		return ""
+	}
+	return fmt.Sprintf("%s %s, which its user cannot %s", need.Kind, need.Name, access)
 }
 
 // missingProgram also follows the first line of a script to its interpreter.

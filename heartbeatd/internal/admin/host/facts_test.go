@@ -34,12 +34,12 @@ DynamicUser=no
 StateDirectory=notes`
 
 func TestNeedsOfAUnit(t *testing.T) {
-	const all = "[{u program /usr/bin/python3} {u argument /opt/notes.py} {u argument /etc/notes.conf} {u file /etc/notes.env}"
+	const all = "[{u program /usr/bin/python3 0 0} {u argument /opt/notes.py 0 0} {u argument /etc/notes.conf 0 0} {u file /etc/notes.env 0 0}"
 	for edit, want := range map[[2]string]string{
-		{"", ""}: all + " {u directory /opt/notes} {u user notes}]",
-		{"Directory=/opt/notes", "Directory=!/opt/notes"}:    all + " {u user notes}]",
-		{"Directory=/opt/notes", "Directory=/var/lib/notes"}: all + " {u user notes}]",
-		{"DynamicUser=no", "DynamicUser=yes"}:                all + " {u directory /opt/notes}]",
+		{"", ""}: all + " {u directory /opt/notes 0 0} {u user notes 0 0}]",
+		{"Directory=/opt/notes", "Directory=!/opt/notes"}:    all + " {u user notes 0 0}]",
+		{"Directory=/opt/notes", "Directory=/var/lib/notes"}: all + " {u user notes 0 0}]",
+		{"DynamicUser=no", "DynamicUser=yes"}:                all + " {u directory /opt/notes 0 0}]",
 		{"RootDirectory=", "RootDirectory=/jail"}:            "[]",
 	} {
 		if got := fmt.Sprint(needs.Parse("u", strings.Split(strings.Replace(shown, edit[0], edit[1], 1), "\n"))); got != want {

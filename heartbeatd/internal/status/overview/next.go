@@ -109,6 +109,10 @@ func (f *facts) next(p cluster.Problem, effects []cluster.Problem) []Step {
 		return append(listenSteps(f.group(p.Subject)), usual...)
 	case "service_degraded":
 		return append(usual, instanceSteps(f.group(p.Subject), p.Node)...)
+	case "start_failed":
+		if f.group(p.Subject).State == "running" {
+			return f.stepsOf("last_start_failed", p)
+		}
 	case "group_runs_nowhere":
 		if oneOf(notStarted(f.group(p.Subject)).Reason, "stopped", "start_failed") {
 			return f.stepsOf("stopped_by_operator", p)

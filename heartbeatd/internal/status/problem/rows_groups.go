@@ -182,7 +182,7 @@ is run, or heartbeat is stopped on that node.`,
 	},
 	{
 		Kind: "standby_cannot_start", Severity: Warning, Traits: Foresight, Runbook: "a-group-does-not-start-or-stop",
-		Next: []Step{{Text: "Install or unmask the service on {node}. To wait for the next check", Command: "hb status --wait"}},
+		Next: []Step{{Text: "Provide on {node} what the service needs, or unmask it. To wait for the next check", Command: "hb status --wait"}},
 		Manual: `The unit, script or OCF agent of a monitored resource is masked, missing or not executable on the standby.
 The problem is reported until the cause is fixed.`,
 	},
