@@ -91,6 +91,9 @@ func TestMigrationKeepsOwnParts(t *testing.T) {
 	serves(r.B)
 	r.B.Do("grep", "new", "/run/mail/new")
 
+	r.B.Do("chmod", "600", "/etc/drbd.conf")
+	wantAnswers(t, r.B, map[string]string{"drbd-overview": `0:r0/0 +\w+ +Primary`, "/etc/ha.d/resource.d/drbddisk r0 status": "running.*exit [04]"})
+
 	r.Step("the daemons have no public sockets, as in an earlier release")
 	r.B.Do("rm", "/run/heartbeat-status", "/run/drbdd/ctl-status")
 	r.B.Fails(4, []string{"permission denied"}, strings.Fields(asOther+"/etc/init.d/drbd status")...)

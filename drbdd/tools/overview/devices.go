@@ -73,7 +73,7 @@ func (d devices) names(text string) {
 			x := d.at(minor)
 			x.name = b.name
 			switch {
-			case b.confVolume != "" && b.volume != "":
+			case b.volume != "":
 				x.name += "/" + b.volume
 			case b.confVolume != "":
 				x.name += "/" + b.confVolume

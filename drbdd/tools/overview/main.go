@@ -69,6 +69,9 @@ func Main(args []string, stdout, stderr io.Writer, env Env) int {
 	}
 	d := devices{}
 	d.names(string(env.output("drbdadm", "sh-status")))
+	if len(d) == 0 && file == ProcFile { // This user may be unable to read drbd.conf.
+		d.names(string(env.output("drbdsetup", "sh-status", "all")))
+	}
 	d.proc(string(text))
 	d.uses(env)
 	fmt.Fprint(stdout, d.table())
