@@ -111,7 +111,7 @@ func TestRealCreate(t *testing.T) {
 		{args: plain + "create-md", img: made},
 		{args: plain + "-v create-md", img: made},
 		{args: plain + "-v create-md", img: on(200<<20, made)},
-		{args: "MINOR v08 DISK internal create-md", img: made},
+		{args: "MINOR v08 DISK internal create-md", img: made, differs: acceptsFile},
 		{args: plain + "create-md --al-stripes 2", img: made},
 		{args: plain + "create-md --al-stripes 4", img: func(m *image) { m.make(metadata.Internal, four, nil) }},
 		{args: plain + "create-md", img: func(m *image) { m.make(metadata.Internal, four, nil) }},

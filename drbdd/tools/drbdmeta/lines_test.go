@@ -24,9 +24,9 @@ func TestRealLines(t *testing.T) {
 		{args: "MINOR v08 DISK internal"},
 		{args: "MINOR v08 DISK bad get-gi"},
 		{args: "MINOR v08 DISK 256 get-gi"},
-		{args: "MINOR v08 DISK 0x1 get-gi"},
+		{args: "MINOR v08 DISK 0x1 get-gi", differs: acceptsFile},
 		{args: "MINOR v08 DISK internal bogus"},
-		{args: "MINOR v08 DISK internal get-gi"},
+		{args: "MINOR v08 DISK internal get-gi", differs: acceptsFile},
 		{args: "MINOR v08 nofile internal get-gi"},
 		{args: "--force MINOR v08 /tmp internal get-gi"},
 		{args: "--force MINOR v08 /dev/null internal get-gi"},
@@ -93,7 +93,7 @@ func TestRealLines(t *testing.T) {
 		{args: plain + "wipe-md", img: made},
 		{args: plain + "wipe-md"},
 		{args: "--force MINOR v08 DISK 0 wipe-md", img: func(m *image) { m.make(0, metadata.DefaultRing, nil) }},
-		{args: "MINOR v08 DISK internal wipe-md", img: made},
+		{args: "MINOR v08 DISK internal wipe-md", img: made, differs: acceptsFile},
 
 		// The device "-" has neither lock nor check.
 		{args: "--force - v08 DISK internal get-gi", img: made, dstate: "UpToDate/UpToDate\\n"},

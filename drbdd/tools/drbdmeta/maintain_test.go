@@ -171,7 +171,7 @@ func TestRealDumpRestore(t *testing.T) {
 		{args: plain + "restore-md nofile"},
 		{args: restore, img: text(logOnly(metadata.DefaultRing))},
 		{args: restore, img: text(made)},
-		{args: "MINOR v08 DISK internal restore-md dump", img: text(made)},
+		{args: "MINOR v08 DISK internal restore-md dump", img: text(made), differs: acceptsFile},
 		{args: restore + " more words", img: text(logOnly(metadata.DefaultRing), "la-size-sect 0", "la-size-sect 16000", "bm {\n", "bm {\n"+bits)},
 		{args: restore, img: text(logOnly(metadata.DefaultRing), "la-size-sect 0", "la-size-sect 16000", "bm {\n", "bm {\n    12 times 0xFFFFFFFFFFFFFFFF;\n")},
 		{args: restore, img: text(made, "v08", "v09")},

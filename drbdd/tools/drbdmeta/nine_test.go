@@ -84,7 +84,7 @@ func TestRealNine(t *testing.T) {
 		{args: "--force MINOR v09 DISK 1 create-md 2", img: on(300<<20, nil)},
 		{args: nine + "create-md 1", img: one},
 		{args: nine + "create-md 1 -s 2", img: one},
-		{args: "MINOR v09 DISK internal create-md 1", img: one},
+		{args: "MINOR v09 DISK internal create-md 1", img: one, differs: acceptsFile},
 		{args: nine + "create-md"},
 		{args: nine + "create-md 0"},
 		{args: nine + "create-md 32"},

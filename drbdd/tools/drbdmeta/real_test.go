@@ -231,10 +231,20 @@ func (b *bench) compare(rows []row) {
 	}
 }
 
+// acceptsFile marks the rows in which only the original refuses DISK. Without --force, ours must still overwrite nothing.
+const acceptsFile = "a regular file can be a backing disk"
+
 func judge(t *testing.T, r row, theirs, ours result) {
 	t.Helper()
 	if os.Getuid() != 0 {
 		theirs.state, ours.state = "", ""
+	}
+	if r.differs == acceptsFile {
+		const refusal = "is not a block device"
+		if !strings.Contains(theirs.err, refusal) || strings.Contains(ours.err, refusal) || ours.code == 0 || !maps.Equal(theirs.image, ours.image) {
+			t.Errorf("real: %s\nours: %s", theirs.show(), ours.show())
+		}
+		return
 	}
 	if r.mask != nil {
 		for _, x := range []*result{&theirs, &ours} {
