@@ -85,7 +85,10 @@ func (c changes) addressWithPowerCut() {
 	c.sh("serv-b", "hb undo -y; hb status --wait; hb move postgresql serv-a -y; hb move mariadb serv-a -y")
 }
 
+// removalWithPowerCut begins while the disarmed hb-resume.service of an earlier verb is still waiting.
 func (c changes) removalWithPowerCut() {
+	c.sh("serv-a", `unit=/etc/systemd/system/hb-resume.service; printf '[Service]\nExecStart=/bin/sleep 900\n' >$unit
+		systemctl daemon-reload; systemctl restart hb-resume; rm $unit; systemctl daemon-reload`)
 	c.cutPowerAt("remove mariadb", "Write drbd.conf", "serv-b")
 	c.awaitSuccess("serv-a", "systemctl is-active standalone-mariadb")
 }

@@ -72,9 +72,12 @@ retire_cluster() {
 # arm and disarm take DIRECTORY UNIT. disarm does not stop the unit, which may be its caller, and which ends by itself.
 arm() {
 	[ -d /run/systemd/system ] || return 0
+	before=$(cat "$1/$2" 2>/dev/null) || :
 	put 0 "$1/$2"
 	start_at_boot "$2"
-	systemctl start --no-block -- "$2"
+	action=restart # The unit may still be waiting with the arguments of an earlier verb.
+	if [ "$before" = "$(cat "$1/$2")" ] || grep -q "/$2\$" /proc/self/cgroup; then action=start; fi
+	systemctl "$action" --no-block -- "$2"
 }
 
 disarm() {
