@@ -70,8 +70,8 @@ func TestRaceReachesEveryAddress(t *testing.T) {
 	r := newRig(t, newAmazon())
 	port := r.conf.Ext.Quorum.Bucket.Endpoint[strings.LastIndex(r.conf.Ext.Quorum.Bucket.Endpoint, ":"):]
 	addrs := []netip.Addr{netip.MustParseAddr("127.0.0.1")}
-	for range 6 {
-		addrs = append(addrs, addrs[len(addrs)-1].Next())
+	for i := range byte(6) { // Other tests use 127.0.0.2, so the port may be taken there.
+		addrs = append(addrs, netip.AddrFrom4([4]byte{127, 83, 3, i + 1}))
 	}
 	for _, a := range addrs[1:6] { // Nothing listens at the last address.
 		front := httptest.NewUnstartedServer(r.Proxy)
