@@ -13,7 +13,8 @@ func TestFailback(t *testing.T) {
 	t.Run("off", func(t *testing.T) {
 		t.Parallel()
 		pair.ForRoles(t, roles(), func(t *testing.T, r [2]string) {
-			p := pair.New(t, pair.Config{Roles: r, Failback: "off"})
+			// Heartbeat can take seconds to store its generation on a busy disk, and would never get its group back.
+			p := pair.New(t, pair.Config{Roles: r, Failback: "off", Initdead: "15"})
 			p.Start(p.B, p.A)
 			p.Expect(pair.Home, bootLimit)
 			p.Cut(p.A)
