@@ -139,6 +139,10 @@ func testNothingIsActivated(t *testing.T) {
 	script(t, `for link in by-res/r0 by-disk/loop99; do [ $(stat -Lc %r /dev/drbd/$link) = $(stat -c %r /dev/drbd0) ]; done`)
 	// "mount LABEL=" and the Filesystem script still find the device, because libblkid scans where udev has no link.
 	script(t, `[ $(stat -Lc %r "$(blkid -L guest)") = $(stat -c %r /dev/drbd0) ]`)
+	// With another dev-dir, udev makes the links. An earlier release has left such links too, and udev removes them with the next event.
+	script(t, `loop=$(udevadm info -rq name /dev/drbd0); mv /dev/drbd0 /dev/elsewhere; rm -r /dev/drbd
+		udevadm trigger --settle $loop; found=$(readlink -f /dev/drbd/by-res/r0); mv /dev/elsewhere /dev/drbd0; [ $found = $loop ]
+		udevadm trigger --settle $loop; [ $(readlink -f /dev/drbd/by-res/r0) = /dev/drbd0 ]`)
 }
 
 // testViewsAreNotProbed opens views of a volume group and of a file system.

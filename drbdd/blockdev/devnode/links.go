@@ -8,12 +8,12 @@ import (
 	"slices"
 )
 
-// SetLinks makes names, which are relative to the directory of a node, its only symbolic links in the places where DRBD has
-// them. Unlike the links of udev, they exist at once, and on a Secondary too.
+// SetLinks makes names, which are relative to the directory of a node, its symbolic links, and removes those of
+// earlier calls. Unlike the links of udev, they exist at once, and on a Secondary too.
 func SetLinks(node string, names []string, log func(format string, args ...any)) (err error) {
 	dir := filepath.Dir(node)
 	roots, _ := filepath.Glob(filepath.Join(dir, "drbd_*"))
-	for _, root := range append(roots, filepath.Join(dir, "drbd")) {
+	for _, root := range append(roots, filepath.Join(dir, "drbd/by-res"), filepath.Join(dir, "drbd/by-disk")) {
 		_ = filepath.WalkDir(root, func(path string, _ fs.DirEntry, _ error) error {
 			if isLink(path, node) && !slices.ContainsFunc(names, func(name string) bool { return filepath.Join(dir, name) == path }) {
 				for path != dir && os.Remove(path) == nil { // An empty directory would be in the way of a later link.
@@ -31,7 +31,11 @@ func SetLinks(node string, names []string, log func(format string, args ...any))
 	return err
 }
 
+// linkTarget spells a link beside the node with "./", which distinguishes it from a link that the operator has made.
 func linkTarget(path, node string) string {
+	if filepath.Dir(path) == filepath.Dir(node) {
+		return "./" + filepath.Base(node)
+	}
 	target, _ := filepath.Rel(filepath.Dir(path), node)
 	return target
 }
