@@ -135,8 +135,6 @@ type Copy struct {
 	host.Copy
 	Peer  string
 	Agree []string
-
-	Untested bool // No service is asked to test the files.
 }
 
 // Compare changes nothing.

@@ -68,7 +68,7 @@ func (c *Copy) edited() (paths []string) {
 }
 
 func (c *Copy) tests(ctx context.Context, s *run.Session, node string) []serviceTest {
-	if c.Untested || len(c.Services.Differences) == 0 {
+	if len(c.Services.Differences) == 0 {
 		return nil
 	}
 	v, _ := s.On(node).View(ctx) // A copy needs no daemon.

@@ -84,7 +84,9 @@ func (p *Propagation) propagate(ctx context.Context) error {
 		}
 	}
 	for _, c := range copies {
-		c.Untested = p.Force
+		if p.Force {
+			break
+		}
 		if err := c.TestServices(ctx, p.Session, p.Local); err != nil {
 			return fmt.Errorf("nothing was copied, because %w", err)
 		}
@@ -189,7 +191,7 @@ func changeText(c host.Line) string {
 	return "-" + text
 }
 
-// copy goes on with the next node when one does not take the files.
+// copy goes on with the next node when one does not take the files, but not when a service refuses them.
 func (p *Propagation) copy(ctx context.Context, source *change.Source, copies []*change.Copy, peers []string) error {
 	const again = "run ha_propagate again"
 	cluster, services := false, false // These kinds of files were copied.
@@ -205,7 +207,11 @@ func (p *Propagation) copy(ctx context.Context, source *change.Source, copies []
 		}
 		c.Again = again
 		var copied host.Copied
-		test, err := c.PreparePeerTest(ctx, p.Session)
+		var err error
+		test := func() error { return nil }
+		if !p.Force {
+			test, err = c.PreparePeerTest(ctx, p.Session)
+		}
 		if err == nil {
 			copied, err = p.On(c.Peer).CopyConfig(ctx, c.Copy)
 		}
@@ -214,10 +220,15 @@ func (p *Propagation) copy(ctx context.Context, source *change.Source, copies []
 			continue
 		}
 		p.report(c, copied)
+		cluster = cluster || slices.ContainsFunc(c.Differ, host.Difference.Mended)
 		if err = test(); err != nil {
 			p.complain("%v. Correct the files on this node and %s", err, again)
+			if cluster {
+				p.complain("the cluster's files were copied; reload them only after that")
+			}
+			return nil
 		}
-		cluster, services = cluster || slices.ContainsFunc(c.Differ, host.Difference.Mended), services || err == nil && len(c.Services.Changes) > 0
+		services = services || len(c.Services.Changes) > 0
 	}
 	if cluster {
 		p.Printf(`To apply the cluster's files, run "systemctl reload heartbeat" (or "heartbeat -r") on each node.`)

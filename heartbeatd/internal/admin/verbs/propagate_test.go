@@ -75,9 +75,10 @@ func TestPropagateLetsAServiceTestItsFiles(t *testing.T) {
 		inBubble(t, nginxPair, func(t *testing.T, w *hosttest.World) {
 			hb(t, w, "a", "move nginx "+owner+" -y")
 			rewrite(w, "a", nginxConf, "", "invalid\n")
+			rewrite(w, "a", haCF, "warntime 5", "warntime 4")
 			ignore := func(context.Context, host.Network) {}
 			for range 2 {
-				if out, code := propagateTo(w, hosttest.Fault{}, ignore); code != 1 || !strings.Contains(out, "nginx on "+owner+" refuses its files") {
+				if out, code := propagateTo(w, hosttest.Fault{}, ignore); code != 1 || !strings.Contains(out, "nginx on "+owner+" refuses its files") || strings.Contains(out, "reload heartbeat") {
 					t.Errorf("exit code %d: %s", code, out)
 				}
 				wantText(t, w, "b", nginxConf, "invalid", false)
