@@ -268,6 +268,7 @@ func guestFailsToBoot(l *guestLab, _ int) {
 		began := time.Now()
 		noError(l.t, testkit.Wait(6*time.Minute, "the warning", func() bool {
 			time.Sleep(2 * time.Second)
+			l.sh(active, "virsh dumpxml web | grep guest_agent", "state='disconnected'")
 			status, _ := active.Try("sh", "-c", "hb_mon -s || :")
 			return strings.Contains(status, "guest web may hang at boot")
 		}))

@@ -48,12 +48,12 @@ func main() {
 	boot()
 	disk, err := os.OpenFile("/dev/vda", os.O_RDWR, 0)
 	check(err)
+	n := &notes{disk: disk}
+	n.load() // As in a real guest, the agent does not start without the disk.
 	ports, _ := filepath.Glob("/dev/vport*")
 	agent := exec.Command("/sbin/qemu-ga", "--statedir=/run", "--pidfile=/run/qemu-ga.pid", "--path="+strings.Join(ports, "")) //nolint:noctx // It runs as long as the guest.
 	check(agent.Start())
 
-	n := &notes{disk: disk}
-	n.load()
 	for pattern, handler := range map[string]func(body []byte) (string, error){
 		"GET /{$}": func([]byte) (string, error) {
 			return read("/proc/sys/kernel/random/boot_id") + " " + read("/proc/uptime"), nil
