@@ -16,6 +16,7 @@
 # Test for longer, or measure (root)
 #   make availability     the outage of each fault [SETUP=F,W FAULT=cords,disk- STATE=sample LABS=4]
 #   make campaign         random administration and faults [SCHEDULES=50 SEED=1]
+#   make docs             rewrite the generated parts of the manual
 #   make recipes          the pages of docs/how-to, each on fresh machines [ONLY=postgresql]
 #   make interop-kernel   drbdd beside the kernel's DRBD, in virtual machines
 #   make bench            also bench-drbd, bench-kernel, bench-rivals, bench-scrub
@@ -50,7 +51,7 @@ GATE    = 'version-check vet apidiff lint compile-gate | needs' unit sim-arbiter
 PREPARE = 'stores needs compile-system'
 LONG    = 'sim-cluster builds | sim-verbs sim-world sim-replica' \
 	'interop interop-config | e2e-drbd' 'e2e-heartbeat | unit-tools' 'guides databases changes | life' \
-	'upgrade upgrade-previous | units recipe-postgresql' \
+	'upgrade upgrade-previous recipe-postgresql | units recipe-runbook' \
 	'availability-sample availability-bucket | recipe-backup recipe-bucket' \
 	browser e2e-busy race campaign-sample vm-sample kernel-alone kernel-peer
 
@@ -58,7 +59,7 @@ LONG    = 'sim-cluster builds | sim-verbs sim-world sim-replica' \
 # cache: it does not know of the programs that tests build and start.
 TESTS = $(filter-out |,$(subst ',,$(GATE) $(PREPARE) $(LONG))) gate test-system skips test check compile test-packages test-daemons \
 	sim sim-hashes sim-fresh fuzz soak soak-drbd soak-databases e2e pair bench-scrub kernel-subset interop-kernel availability \
-	bench-rivals overload campaign recipes vm harmless playground pacemaker demo demo-pair demo-drbd test-simulations
+	docs bench-rivals overload campaign recipes vm harmless playground pacemaker demo demo-pair demo-drbd test-simulations
 .PHONY: all help build install install-heartbeatd install-drbdd packages clean stores test-status bench bench-drbd bench-kernel $(TESTS)
 TESTFLAGS := $(shell '$(GO_FOUND)' env GOFLAGS 2>/dev/null) -trimpath -ldflags=-s -vet=off -count=1
 $(TESTS): export CGO_ENABLED = 0
@@ -263,6 +264,11 @@ recipes: $(if $(filter bucket-witness,$(or $(ONLY),bucket-witness)),stores)
 	$(SYSTEM) INSTALL_SYSTEMD=1 INSTALL_RECIPES=1 $(GOTEST) -timeout 100m -v \
 		-run '$(if $(ONLY),^TestRecipes$$/^$(ONLY)$$$(if $(filter nfs,$(ONLY)),|^TestRecipeNFS$$),^Test(Recipe|Ansible|Chef))' ./tests/install
 
+# docs: rewrite the generated parts of the manual. The second command reads what the first has written.
+docs:
+	HA_WRITE_DOCS=1 $(GOTEST) -run '^TestGenerated' ./heartbeatd/internal/status/problem ./heartbeatd/internal/status/overview ./heartbeatd/internal/admin/verbs
+	HA_WRITE_DOCS=1 $(GOTEST) -run '^TestGenerated' ./tests/docs
+
 # playground: the machines of the recipes, for a person. WITH names more packages of the distribution.
 MINUTES = 60
 playground: $(if $(filter bucket,$(WITH)),stores)
@@ -359,6 +365,8 @@ compile-system: compile
 	$(call releases,$(PREVIOUS)) true
 recipe-postgresql:
 	$(MAKE) recipes ONLY=postgresql
+recipe-runbook:
+	$(MAKE) recipes ONLY=runbook
 recipe-backup:
 	$(MAKE) recipes ONLY=backup
 recipe-bucket:

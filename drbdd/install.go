@@ -47,7 +47,7 @@ func files(to install.Places) (l install.List) {
 
 	l.Docs(doc, etc.Drbd, "drbd.conf", "drbdd.cf", "drbd.d/*") // samples
 	l.Docs(doc, docs.Drbd, "*.md", "examples/*.yml")
-	l.DocTrees(doc, docs.Drbd, "tutorial", "how-to", "recovery", "reference")
+	l.DocTrees(doc, docs.Drbd, docs.Trees...)
 	l.Retired(doc, docs.Moved...)
 	l.Man(to.Prefix+"/share/man", docs.Drbd, "58")
 	return l
@@ -86,11 +86,11 @@ func next(old bool) string {
 		return ""
 	}
 	if _, err := os.Stat("/proc/drbd"); err == nil {
-		return "Next: the kernel's DRBD module is loaded. To migrate its resources, see /usr/share/doc/drbdd/how-to/migrate-drbd8.md\n"
+		return "Next: the kernel's DRBD module is loaded. To migrate its resources, see /usr/share/doc/drbdd/compat/migrate-drbd8.md\n"
 	}
 	text := "Next:\n"
 	if _, err := os.Stat("/etc/drbd.conf"); err != nil {
-		text = "Next: write /etc/drbd.conf; samples and the guide tutorial/first-mirror.md are in /usr/share/doc/drbdd. Then run:\n"
+		text = "Next: write /etc/drbd.conf; samples and the guide compat/first-mirror.md are in /usr/share/doc/drbdd. Then run:\n"
 	}
 	return text + "  drbdadm dump\n  " + reload + start + "\n"
 }

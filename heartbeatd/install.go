@@ -57,7 +57,7 @@ func files(to install.Places) (l install.List) {
 
 	l.Docs(doc, etc.Heartbeat, "ha.d/samples/*")
 	l.Docs(doc, docs.Heartbeat, "*.md", "examples/*.yml")
-	l.DocTrees(doc, docs.Heartbeat, "tutorial", "how-to", "recovery", "reference", "examples/ansible", "examples/chef")
+	l.DocTrees(doc, docs.Heartbeat, docs.Trees...)
 	l.Retired(doc, docs.Moved...)
 	l.Man(to.Prefix+"/share/man", docs.Heartbeat, "158")
 	return l
@@ -78,7 +78,7 @@ func next(old bool) string {
 	}
 	text := "Next:\n"
 	if _, err := os.Stat(paths.Conf + "/ha.cf"); err != nil {
-		text = "Next: write ha.cf, haresources and authkeys in " + paths.Conf + "; hb_init does this for you, and /usr/share/doc/heartbeatd/tutorial/first-cluster.md explains it. Then run:\n"
+		text = "Next: write ha.cf, haresources and authkeys in " + paths.Conf + "; hb init does this for you, and /usr/share/doc/heartbeatd/README.md explains it. Then run:\n"
 	}
 	return text + "  heartbeatd --check\n  " + start + "\n"
 }

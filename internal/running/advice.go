@@ -18,7 +18,7 @@ type Restart struct {
 // Switchover is the step of the advice that moves the groups to the peer.
 const Switchover = "run hb_standby"
 
-// Advice says how to restart the daemon without harm. The table in docs/how-to/install.md must agree with it.
+// Advice says how to restart the daemon without harm. The table in docs/reference/packages.md must agree with it.
 func (r Restart) Advice() string {
 	const moveGroups = "if this node runs groups, " + Switchover + " and wait until the peer runs them all; then "
 	run := fmt.Sprintf("run %q", r.command())

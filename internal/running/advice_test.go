@@ -37,7 +37,7 @@ func TestManualAndPackagesAgreeWithTheAdvice(t *testing.T) {
 	}
 	for _, daemon := range []string{"heartbeatd", "drbdd"} {
 		for _, systemd := range []bool{true, false} {
-			expect("docs/how-to/install.md", "`"+Restart{Daemon: daemon, Systemd: systemd}.command()+"`")
+			expect("docs/reference/packages.md", "`"+Restart{Daemon: daemon, Systemd: systemd}.command()+"`")
 		}
 	}
 	for _, script := range []string{"deb.postinst", "rpm.post"} {

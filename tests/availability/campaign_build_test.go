@@ -58,7 +58,7 @@ const (
 echo "stonith_host serv-a $device pcmk_host_list=serv-b ip=203.0.113.12
 stonith_host serv-b $device pcmk_host_list=serv-a ip=203.0.113.11" >>/etc/ha.d/ha.cf
 chmod 600 /etc/ha.d/ha.cf; ssh serv-b chmod 600 /etc/ha.d/ha.cf; hb apply -y; hb status --wait; hb tune -y`
-	// The cluster cannot know the protocol or the files of one's own service, so docs/how-to/operate.md asks for these lines.
+	// The cluster cannot know the protocol or the files of one's own service, so docs/how-to/own-service.md asks for these lines.
 	describeNotes = `for line in 'monitor notes interval=5s timeout=3s kill=5s http://127.0.0.1:8081/' 'same /etc/notes.conf'; do
 	grep -qxF "$line" /etc/ha.d/haext.cf || echo "$line" >>/etc/ha.d/haext.cf
 done; hb apply -y`

@@ -23,7 +23,7 @@ func TestComingFrom(t *testing.T) {
 		words = append(words, d.Name)
 	}
 	found := 0
-	for row := range strings.Lines(guides(t)["how-to/migrate-pacemaker-keepalived.md"]) {
+	for row := range strings.Lines(guides(t)["compat/migrate-pacemaker-keepalived.md"]) {
 		cells := strings.Split(row, " | ")
 		if len(cells) != 2 {
 			continue

@@ -11,27 +11,27 @@ import (
 	"example.org/classicha.git/drbdd/status"
 	heartbeatd "example.org/classicha.git/heartbeatd/metrics"
 	"example.org/classicha.git/internal/metrics"
+	"example.org/classicha.git/internal/testkit"
 )
 
-// TestMetricsPage: the guide has a row for each metric, and no other.
-func TestMetricsPage(t *testing.T) {
-	text := guides(t)["reference/metrics.md"]
-	want := map[string]bool{}
-	for _, f := range slices.Concat(heartbeatd.Table, status.MetricsTable) {
-		name := f.Name
-		if len(f.Labels) > 0 {
-			name += "{" + strings.Join(f.Labels, ",") + "}"
+const metricsIntro = `# Metrics
+
+[Monitoring](../how-to/monitoring.md#metrics) explains how to turn them on. Samples have no timestamps, and a metric without a value is omitted.
+Each node reports its own view. The cluster has no coordinator, so the status "dc" always refers to the node that is scraped.
+`
+
+func TestGeneratedMetrics(t *testing.T) {
+	table := func(daemon string, families []metrics.Family) string {
+		text := []byte("\n## " + daemon + "\n\n| name | type | meaning |\n|---|---|---|\n")
+		for _, f := range families {
+			if len(f.Labels) > 0 {
+				f.Name += "{" + strings.Join(f.Labels, ",") + "}"
+			}
+			text = fmt.Appendf(text, "| `%s` | %s | %s |\n", f.Name, f.Type, f.Help)
 		}
-		row := fmt.Sprintf("| `%s` | %s | %s |", name, f.Type, f.Help)
-		if want[row] = true; !strings.Contains(text, row+"\n") {
-			t.Errorf("reference/metrics.md lacks\n%s", row)
-		}
+		return string(text)
 	}
-	for _, row := range regexp.MustCompile("(?m)^\\| `.*$").FindAllString(text, -1) {
-		if !want[row] {
-			t.Errorf("reference/metrics.md has\n%s", row)
-		}
-	}
+	testkit.Generated(t, docsDir+"/reference/metrics.md", generatedNotice+metricsIntro+table("heartbeatd", heartbeatd.Table)+table("drbdd", status.MetricsTable))
 }
 
 // TestAlertRules: what the rules ask for is served, with the labels that they name.

@@ -12,7 +12,7 @@ import (
 	"example.org/classicha.git/tests/lab/pair"
 )
 
-// TestMigrationGuide does what docs/how-to/migrate-heartbeat.md says with a real pair, while a client
+// TestMigrationGuide does what docs/compat/migrate-heartbeat.md says with a real pair, while a client
 // fetches from the service address: real+real -> ours+real -> ours+ours -> real+ours ->
 // real+real. The info strings of the blocks say where they belong: "build", the nodes on
 // which they are done at once, or "node1 then node2": all of them on one node first.
@@ -103,7 +103,7 @@ func buildForMigration(t *testing.T) ([]manual.Block, []byte) {
 	if why := pair.Missing([2]string{"real", "real"}); why != "" {
 		t.Skip(why)
 	}
-	all := blocks(t, "how-to/migrate-heartbeat.md")
+	all := blocks(t, "compat/migrate-heartbeat.md")
 	if all[0].Where != "build" {
 		t.Fatalf("the guide begins with the block of line %d, want one to build with", all[0].Line)
 	}

@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-// TestDRBDMigrationGuide does what docs/how-to/migrate-drbd8.md says as far as it needs no
+// TestDRBDMigrationGuide does what docs/compat/migrate-drbd8.md says as far as it needs no
 // kernel with DRBD: it builds the archive, and works on a disk that the drbdmeta of
 // drbd-utils has made, as a Secondary would have left it.
 func TestDRBDMigrationGuide(t *testing.T) {
@@ -56,7 +56,7 @@ func TestDRBDMigrationGuide(t *testing.T) {
 
 	src := copySources(t)
 	there := strings.NewReplacer("/dev/sdb", img, "/root/", dir+"/")
-	for _, b := range blocks(t, "how-to/migrate-drbd8.md") {
+	for _, b := range blocks(t, "compat/migrate-drbd8.md") {
 		switch b.Where {
 		case "build":
 			runHere(t, src, b)

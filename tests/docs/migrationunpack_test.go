@@ -41,7 +41,7 @@ func TestMigrationKeepsDirectoryModes(t *testing.T) {
 				return string(out)
 			}
 			sh(unpackFixture)
-			sh(relativeUnpackCommand(t, guides(t)["how-to/"+guide]),
+			sh(relativeUnpackCommand(t, guides(t)["compat/"+guide]),
 				"TAR_OPTIONS=--blocking-factor=1 --checkpoint=1 --checkpoint-action=exec="+filepath.Join(dir, "modes"))
 			if got, want := sh("test -s seen; ./modes; sort -u seen"), "751 root\n751 root/etc\n751 root/usr/sbin\n"; got != want {
 				t.Errorf("the existing directories had the modes\n%swant only\n%s", got, want)

@@ -140,7 +140,7 @@ func rendered(macro string, args []string, line string) string {
 
 var (
 	fontEscape = regexp.MustCompile(`\\f(.|\[[^]]*\]|\(..)`)
-	escapes    = strings.NewReplacer(`\-`, "-", `\(aq`, "'", `\e`, `\`, `\~`, " ", `\&`, "")
+	escapes    = strings.NewReplacer(`\-`, "-", `\(aq`, "'", `\e`, `\`, `\~`, " ", `\&`, "", `\(dq`, `"`, `\(lC`, "{", `\c`, "", `\ `, " ")
 )
 
 func plain(s string) string { return escapes.Replace(fontEscape.ReplaceAllString(s, "")) }

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	embedded "example.org/classicha.git/docs"
 )
 
 func guides(t *testing.T) map[string]string {
@@ -27,6 +29,15 @@ func guides(t *testing.T) map[string]string {
 	return out
 }
 
+func read(t *testing.T, file string) string {
+	t.Helper()
+	data, err := os.ReadFile(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(data)
+}
+
 // TestLinks: a link of a guide or of the README leads to a file, and to a heading in it.
 func TestLinks(t *testing.T) {
 	link := regexp.MustCompile(`\]\(([^)#:]*)(?:#([^):]*))?\)`)
@@ -36,6 +47,10 @@ func TestLinks(t *testing.T) {
 		t.Fatal(err)
 	}
 	texts["../README.md"] = string(readme)
+	specs, _ := fs.Glob(os.DirFS(docsDir), "specs/*.md")
+	for _, name := range specs {
+		texts[name] = read(t, docsDir+"/"+name)
+	}
 	for name, text := range texts {
 		for _, m := range link.FindAllStringSubmatch(text, -1) {
 			to := filepath.Join(docsDir, filepath.Dir(name), m[1])
@@ -45,6 +60,9 @@ func TestLinks(t *testing.T) {
 			if _, err := os.Stat(to); err != nil {
 				t.Errorf("%s: %v", name, err)
 				continue
+			}
+			if top, _, below := strings.Cut(strings.TrimPrefix(to, docsDir+"/"), "/"); top == "man" || below && !slices.Contains(embedded.Trees, top) {
+				t.Errorf("%s: %s is not installed with the manual", name, m[1])
 			}
 			if m[2] == "" {
 				continue
@@ -101,13 +119,13 @@ func TestMachinesAreShown(t *testing.T) {
 	}
 }
 
-// TestHandshakeRules: troubleshooting says what each number in uuid_compare()=1 by rule 50 means.
+// TestHandshakeRules: the manual says what each number in uuid_compare()=1 by rule 50 means.
 func TestHandshakeRules(t *testing.T) {
 	code, err := os.ReadFile("../../drbdd/replica/gi/compare.go")
 	if err != nil {
 		t.Fatal(err)
 	}
-	text := guides(t)["recovery/troubleshooting.md"]
+	text := read(t, docsDir+"/specs/resync-rules.md")
 	rules := regexp.MustCompile(`(?:Rule: |return .*, )([0-9]{2,3})[)}]`).FindAllStringSubmatch(string(code), -1)
 	for _, m := range rules {
 		if !regexp.MustCompile(`\brule ` + m[1] + `\b`).MatchString(text) {
@@ -123,7 +141,7 @@ func TestHandshakeRules(t *testing.T) {
 func TestPathsInTheSources(t *testing.T) {
 	file := regexp.MustCompile("`([a-zA-Z0-9_/.]+(?:\\.go|\\.md|/))`")
 	for name, text := range guides(t) {
-		if name != "reference/differences.md" && name != "architecture.md" && name != "internals/testing.md" {
+		if name != "CONTRIBUTING.md" && name != "internals/design.md" && name != "architecture.md" && name != "internals/testing.md" {
 			continue
 		}
 		found := 0

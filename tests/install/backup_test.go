@@ -50,13 +50,13 @@ func refuseToFillHoles(f *fresh) {
 	f.expect("serv-a", "! restic help restore | grep -q -e --sparse || hb restore -n /etc/backup/extract sparse", 0, "")
 }
 
-// guideBlock returns the commands of the block of the backup guide that contains text.
-func guideBlock(f *fresh, text string) string {
-	blocks, err := manual.Read(filepath.Join(repo, "docs/how-to/backup.md"), "sh", "text")
+// guideBlock returns the commands of the block of a page that contains text.
+func guideBlock(f *fresh, page, text string) string {
+	blocks, err := manual.Read(filepath.Join(repo, "docs", page), "sh", "text")
 	noError(f.t, err)
 	i := slices.IndexFunc(blocks, func(b manual.Block) bool { return strings.Contains(b.Text(), text) })
 	if i < 0 {
-		f.t.Fatalf("the backup guide has no block with %q", text)
+		f.t.Fatalf("%s has no block with %q", page, text)
 	}
 	return blocks[i].Text()
 }
@@ -84,8 +84,8 @@ func backupsAroundMidnight(f *fresh) {
 	// This is the script of 0.2.0.
 	f.expect("serv-a", `drbdadm view r0 now --mount-tag backup --exec '/etc/backup/restic backup --host shop --tag data --force . >/var/log/backup-data.log &&
 		/etc/backup/restic backup --host shop --tag config /etc /var/log/backup-data.log'`, 0, "")
-	f.expect("serv-a", "set -e\n"+guideBlock(f, "--keep-daily"), 0, "")
-	f.expect("serv-a", "set -e; mkdir /root/old; cd /root/old; cat >/root/extract-old <<'END'\n"+guideBlock(f, "backup-data.log")+`END
+	f.expect("serv-a", "set -e\n"+guideBlock(f, "how-to/backup.md", "--keep-daily"), 0, "")
+	f.expect("serv-a", "set -e; mkdir /root/old; cd /root/old; cat >/root/extract-old <<'END'\n"+guideBlock(f, "upgrade-notes.md", "backup-data.log")+`END
 		for path in /etc /run/drbdd/mnt/r0@backup; do sh -e /root/extract-old latest $path; done
 		test -s etc/ha.d/ha.cf; stat -c %U run/drbdd/mnt/r0@backup; cat run/drbdd/mnt/r0@backup/backup-time`, 0, "postgres\n2020-02-11 00:50:00\n$")
 }

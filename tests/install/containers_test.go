@@ -2,7 +2,6 @@ package install
 
 import (
 	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 
@@ -97,16 +96,14 @@ END
 func TestRecipeDocker(t *testing.T) {
 	needRecipes(t)
 	needSystemd(t)
-	page, err := os.ReadFile(filepath.Join(repo, "docs/how-to/containers.md"))
-	if err != nil {
-		t.Fatal(err)
+	docker := strings.NewReplacer("podman podman-compose aardvark-dns", "docker.io docker-compose", "podman", "docker")
+	blocks := readParts(t, containerParts...)
+	for _, b := range blocks {
+		for i, line := range b.Lines {
+			b.Lines[i] = docker.Replace(line)
+		}
 	}
-	text := strings.NewReplacer("podman podman-compose aardvark-dns", "docker.io docker-compose", "podman", "docker").Replace(string(page))
-	file := filepath.Join(t.TempDir(), "docker.md")
-	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	recipe{page: "docker"}.follow(t, file)
+	recipe{page: "docker"}.run(t, blocks)
 }
 
 // TestRecipeEngines runs the resource Compose by hand with the real engines. INSTALL_COMPOSE may name the program of

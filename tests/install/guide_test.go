@@ -9,12 +9,14 @@ import (
 	"example.org/classicha.git/tests/internal/machines"
 )
 
-// commands are the blocks of docs/how-to/install.md that begin with "```sh WHERE".
+// commands are the blocks of the pages about the packages that begin with "```sh WHERE".
 func commands(t *testing.T, where string) (out []string) {
 	t.Helper()
-	data, err := os.ReadFile(filepath.Join(repo, "docs/how-to/install.md"))
-	if err != nil {
-		t.Fatal(err)
+	var data []byte
+	for _, page := range []string{"how-to/install.md", "reference/packages.md", "upgrade-notes.md"} {
+		text, err := os.ReadFile(filepath.Join(repo, "docs", page))
+		noError(t, err)
+		data = append(data, text...)
 	}
 	for _, part := range strings.Split(string(data), "\n```sh "+where+"\n")[1:] {
 		text, _, closed := strings.Cut(part, "\n```\n")

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -15,17 +16,13 @@ import (
 	"example.org/classicha.git/tests/lab/manual"
 )
 
-// recipe is a page of docs/how-to that runs on fresh machines (see machines.SiteLayout). The page's markup is that of
+// recipe is a sequence of guides that runs on fresh machines (see machines.SiteLayout). The page's markup is that of
 // package manual; the machines are serv-a, serv-b and client, and "after" names one of the events.
 //
 // The machines get the packages that the page installs with "apt-get install", and nothing else is done to them.
 type recipe struct {
-	page string // without .md
-
-	// continues, if set, is a page that is followed first, up to its power cut.
-	continues string
-	// until, if set, ends that page earlier: before the first block that contains this text.
-	until string
+	page  string   // the name of the test
+	parts []string // See readParts.
 
 	site machines.SiteOptions
 
@@ -37,17 +34,50 @@ type recipe struct {
 	afterwards func(*fresh)
 }
 
+const (
+	prepared = "install#Set up ssh#Install the fence agent"
+	database = "postgresql#Prepare the database#Create the cluster"
+	store    = "snapshots#Set up the store"
+)
+
+var (
+	containerParts = []string{prepared, "containers#Install the engine", "test/containers#Image", "containers#Prepare the project#Create the cluster",
+		"test/containers#Failover", "containers#Change the project"}
+	guestParts = []string{prepared, "virtual-machines#Create the cluster", "test/virtual-machines#Before", "virtual-machines#Add the guest",
+		"test/virtual-machines#Switchover and power cut", "virtual-machines#Change the guest"}
+)
+
 var recipes = []recipe{
-	{page: "postgresql"},
-	{page: "standby-drill", continues: "postgresql"},
-	{page: "backup", continues: "postgresql", until: "hb drill", before: restoreEarlierDay, afterwards: earlierDayIsRestored},
-	{page: "bucket-witness", continues: "postgresql", until: "just before the power failure",
+	{page: "postgresql", parts: []string{prepared, "postgresql"}},
+	{page: "runbook", parts: []string{prepared, "install#Open the firewall", database, "witness#Use a third host", "own-service", "operate", "../recovery/runbook"},
+		site: machines.SiteOptions{Witness: true, SpareDisks: true}, before: causeFault, afterwards: dataHasSurvived},
+	{page: "monitoring", parts: []string{prepared, database + "#Test a switchover", store, "test/monitoring#Load", "monitoring", "test/monitoring#Find a missing file"},
+		surroundings: webhook},
+	{page: "backup", parts: []string{prepared, database, store, "test/backup#sshd", "backup#Prepare the repository#Set up the backup#Remove old backups",
+		"test/backup#Test both nodes", "backup#Restore the whole cluster", "install#Set up ssh", "backup#Run the restore", "test/backup#Restored"},
+		before: restoreEarlierDay, afterwards: earlierDayIsRestored},
+	{page: "bucket-witness", parts: []string{prepared, database + "#Test a switchover", "witness#Use a bucket", "test/bucket"},
 		surroundings: func(f *fresh) { f.AddObjectStore() }, afterwards: bucketKeyIsTested},
-	{page: "mariadb"},
-	{page: "cyrus", continues: "mariadb", site: machines.SiteOptions{SpareDisks: true}},
-	{page: "containers"},
-	{page: "virtual-machines", surroundings: libvirtHosts},
-	{page: "load-balancer", surroundings: webServers},
+	{page: "mariadb", parts: []string{prepared, "mariadb", "test/mariadb"}},
+	{page: "cyrus", parts: []string{prepared, "mariadb#Create the cluster", "cyrus", "test/cyrus"}, site: machines.SiteOptions{SpareDisks: true}},
+	{page: "containers", parts: containerParts},
+	{page: "virtual-machines", parts: guestParts, surroundings: libvirtHosts},
+	{page: "load-balancer", parts: []string{"install#Set up ssh", "load-balancer", "test/load-balancer"}, surroundings: webServers},
+}
+
+// webhook receives the alerts of the guide to monitoring.
+func webhook(f *fresh) {
+	var received atomic.Bool
+	f.AddWebServer("192.0.2.31", http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		if strings.Contains(r.FormValue("text"), "maintenance") {
+			received.Store(true)
+		}
+	}))
+	f.t.Cleanup(func() {
+		if !received.Load() {
+			f.t.Error("the webhook has received no alert about maintenance mode")
+		}
+	})
 }
 
 // webServers starts the two backends of the load balancer, which answer with their names.
@@ -64,7 +94,7 @@ func TestRecipes(t *testing.T) {
 	for _, r := range recipes {
 		t.Run(r.page, func(t *testing.T) {
 			needSystemd(t)
-			r.follow(t, filepath.Join(repo, "docs/how-to", r.page+".md"))
+			r.run(t, readParts(t, r.parts...))
 		})
 	}
 }
@@ -72,28 +102,51 @@ func TestRecipes(t *testing.T) {
 // blockLimit is how long a block may take, or may wait for its output.
 const blockLimit = 4 * time.Minute
 
-// follow boots fresh machines and does what a page says.
-func (r recipe) follow(t *testing.T, file string) {
+// readParts returns the blocks of pages. A part is a page of docs/how-to, or with "test/" one of testdata/guides, which has
+// checks that a reader does not need. Each "#HEADING" after it selects the blocks directly below that heading.
+func readParts(t *testing.T, parts ...string) (blocks []manual.Block) {
 	t.Helper()
-	blocks, err := manual.Read(file, "sh", "log")
-	if err != nil {
-		t.Fatal(err)
-	}
-	isCut := func(b manual.Block) bool { return strings.Contains(b.After, machines.PowerCut) }
-	if r.continues != "" {
-		first, err := manual.Read(filepath.Join(filepath.Dir(file), r.continues+".md"), "sh", "log")
-		if err != nil {
-			t.Fatal(err)
+	for _, part := range parts {
+		words := strings.Split(part, "#")
+		file := filepath.Join(repo, "docs/how-to", words[0]+".md")
+		if name, ok := strings.CutPrefix(words[0], "test/"); ok {
+			file = "testdata/guides/" + name + ".md"
 		}
-		end := slices.IndexFunc(first, func(b manual.Block) bool { return isCut(b) || r.until != "" && strings.Contains(b.Text(), r.until) })
-		r.run(t, file, append(first[:end], blocks...))
-		return
+		all, err := manual.Read(file, "sh", "log")
+		noError(t, err)
+		if len(words) == 1 {
+			blocks = append(blocks, all...)
+		}
+		for _, heading := range words[1:] {
+			section := slices.DeleteFunc(slices.Clone(all), func(b manual.Block) bool { return b.Heading != heading })
+			if len(section) == 0 {
+				t.Fatalf("%s has no commands under %q", file, heading)
+			}
+			blocks = append(blocks, section...)
+		}
 	}
-	cut := slices.IndexFunc(blocks, isCut)
-	if cut < 0 || !slices.ContainsFunc(blocks[cut:], func(b manual.Block) bool { return slices.Contains(b.Nodes, "client") && len(b.Shown) > 0 }) {
-		t.Fatalf("%s must show what the client reads after a node %s", file, machines.PowerCut)
+	return blocks
+}
+
+// A recipe that selects sections must not leave one untested.
+func TestEveryBlockHasARecipe(t *testing.T) {
+	var run []manual.Block
+	pages := map[string]bool{}
+	for _, r := range recipes {
+		run = append(run, readParts(t, r.parts...)...)
+		for _, part := range r.parts {
+			pages[strings.Split(part, "#")[0]] = true
+		}
 	}
-	r.run(t, file, blocks)
+	delete(pages, "install")   // TestGuide runs the rest.
+	delete(pages, "snapshots") // TestSnapshotGuide runs the rest.
+	for page := range pages {
+		for _, b := range readParts(t, page) {
+			if !slices.ContainsFunc(run, func(r manual.Block) bool { return r.Line == b.Line && r.Text() == b.Text() }) {
+				t.Errorf("%s: no recipe runs line %d", page, b.Line)
+			}
+		}
+	}
 }
 
 // TestRecipesOfTheTutorials follows the tutorials on machines with systemd, which have the packages installed.
@@ -104,18 +157,18 @@ func TestRecipesOfTheTutorials(t *testing.T) {
 	for _, page := range []string{"first-cluster", "first-mirror"} {
 		t.Run(page, func(t *testing.T) {
 			needSystemd(t)
-			file := filepath.Join(repo, "docs/tutorial", page+".md")
+			file := filepath.Join(repo, "docs/compat", page+".md")
 			blocks, err := manual.Read(file, "sh")
 			if err != nil {
 				t.Fatal(err)
 			}
-			recipe{page: page}.run(t, file, slices.DeleteFunc(blocks, func(b manual.Block) bool { return b.Lines[0] == "make" }))
+			recipe{page: page}.run(t, slices.DeleteFunc(blocks, func(b manual.Block) bool { return b.Lines[0] == "make" }))
 		})
 	}
 }
 
 // run boots fresh machines and runs the blocks of a page on them.
-func (r recipe) run(t *testing.T, file string, blocks []manual.Block) {
+func (r recipe) run(t *testing.T, blocks []manual.Block) {
 	t.Helper()
 	f := &fresh{machines.NewSite(t, freshImage(t, installedBy(blocks)...), r.site), t}
 	defer f.Report(r.page)
@@ -125,7 +178,7 @@ func (r recipe) run(t *testing.T, file string, blocks []manual.Block) {
 	since := time.Now()
 	for _, b := range blocks {
 		if len(b.Nodes) == 0 || slices.ContainsFunc(b.Nodes, func(name string) bool { return f.Machine(name) == nil }) {
-			t.Fatalf("%s:%d: the block must name serv-a, serv-b or client; a block of the kind text is not run", file, b.Line)
+			t.Fatalf("%s, line %d: the block must name serv-a, serv-b or client; a block of the kind text is not run", b.Heading, b.Line)
 		}
 		if r.before != nil {
 			b = r.before(f, b)
@@ -137,10 +190,13 @@ func (r recipe) run(t *testing.T, file string, blocks []manual.Block) {
 		var running sync.WaitGroup
 		for _, name := range b.Nodes {
 			running.Go(func() { f.do(b, name, since) })
+			if b.Where == "serv-b serv-a" { // The standby must finish first.
+				running.Wait()
+			}
 		}
 		running.Wait()
 		if t.Failed() {
-			t.Fatalf("%s:%d: the page cannot be followed any further", file, b.Line)
+			t.Fatalf("%s, line %d: the page cannot be followed any further", b.Heading, b.Line)
 		}
 	}
 	if r.afterwards != nil {

@@ -60,14 +60,16 @@ func (l *life) replaceDisk() {
 	l.Machine("serv-b").Await(l.t, "moved back", "sh", "-c", "hb move postgresql serv-a -y && echo moved back")
 }
 
-// discardChanges resolves a split brain that an operator has forced on the standby.
-func (l *life) discardChanges() {
-	l.sh("serv-b", `drbdadm disconnect r0
+const forceSplitBrain = `drbdadm disconnect r0
 drbdsetup disk-options 0 --fencing=dont-care
 drbdadm primary --force r0
 echo written-on-serv-b | dd of=/dev/drbd0 conv=fsync,notrunc
 drbdadm secondary r0
-drbdadm adjust r0`)
+drbdadm adjust r0`
+
+// discardChanges resolves a split brain that an operator has forced on the standby.
+func (l *life) discardChanges() {
+	l.sh("serv-b", forceSplitBrain)
 	l.Machine("serv-b").Await(l.t, "SPLIT BRAIN", "sh", "-c", "drbdadm split-brain r0; :")
 	l.want(l.hbExits(1, "serv-b", "disk discard postgresql serv-a"), "serv-a runs postgresql")
 	l.want(l.hbExits(1, "serv-a", "disk discard postgresql"), "add --force")

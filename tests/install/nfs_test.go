@@ -16,10 +16,7 @@ import (
 func TestRecipeNFS(t *testing.T) {
 	needRecipes(t)
 	machines.RequireDebian(t)
-	blocks, err := manual.Read(filepath.Join(repo, "docs/how-to/nfs.md"), "sh")
-	if err != nil {
-		t.Fatal(err)
-	}
+	blocks := readParts(t, "install#Install the fence agent", "nfs", "test/nfs")
 	g := newGuests(t, blocks)
 	defer g.report("nfs")
 	for _, b := range blocks {

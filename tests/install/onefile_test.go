@@ -19,7 +19,7 @@ func bring(t *testing.T, s *machines.System, name string) {
 	s.Write("/root/"+name, string(data), 0o755)
 }
 
-// TestOneFile does what docs/how-to/install.md says of one copied file, on a machine that has the
+// TestOneFile does what docs/reference/packages.md says of one copied file, on a machine that has the
 // originals: it says what it kept and what to type next, and that works.
 func TestOneFile(t *testing.T) {
 	t.Parallel()

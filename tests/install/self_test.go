@@ -165,7 +165,7 @@ func TestTree(t *testing.T) {
 			t.Errorf("%s is not installed: docs/embed.go", at)
 		}
 	}
-	for _, p := range []string{"usr/share/doc/heartbeatd/tutorial/first-cluster.md", "usr/share/doc/heartbeatd/ha.cf", "usr/share/doc/drbdd/tutorial/first-mirror.md", "usr/share/doc/drbdd/drbdd.cf"} {
+	for _, p := range []string{"usr/share/doc/heartbeatd/compat/first-cluster.md", "usr/share/doc/heartbeatd/ha.cf", "usr/share/doc/drbdd/compat/first-mirror.md", "usr/share/doc/drbdd/drbdd.cf"} {
 		if files[p] == "" {
 			t.Errorf("%s is not installed", p)
 		}

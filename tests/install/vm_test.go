@@ -3,7 +3,6 @@ package install
 import (
 	"fmt"
 	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -74,7 +73,7 @@ func TestVirtualMachines(t *testing.T) {
 				}
 			}
 		},
-	}.follow(t, filepath.Join(repo, "docs/how-to/virtual-machines.md"))
+	}.run(t, readParts(t, guestParts...))
 }
 
 func (l *guestLab) move(active, standby *machines.Machine) {

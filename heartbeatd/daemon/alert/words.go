@@ -11,6 +11,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/internal/status/problem"
 )
 
 // This file is an alert as a program reads it: in variables of ours, and in those of Pacemaker's agents.
@@ -101,7 +102,10 @@ func letter(program, address, node string, a told) (args []string, input string)
 			fmt.Fprintf(&b, "%-9s %s\n", f[0], f[1])
 		}
 	}
-	b.WriteString("\nRun \"hb_mon\" to see the current cluster status.\n")
+	if a.Kind != "" {
+		fmt.Fprintf(&b, "runbook   %s#%s\n", problem.RunbookFile, problem.Of(a.Kind).Runbook)
+	}
+	b.WriteString("\nRun \"hb status\" to see the current cluster status.\n")
 	if filepath.Base(program) != "sendmail" {
 		return []string{"-s", subject, address}, b.String()
 	}

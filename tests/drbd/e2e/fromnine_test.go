@@ -9,7 +9,7 @@ import (
 	"example.org/classicha.git/tests/lab/manual"
 )
 
-// TestFromNine follows docs/how-to/migrate-drbd9.md on both machines. DRBD 9 is there as its tools, and as the disks that it leaves.
+// TestFromNine follows docs/compat/migrate-drbd9.md on both machines. DRBD 9 is there as its tools, and as the disks that it leaves.
 func TestFromNine(t *testing.T) {
 	need(t, "drbdadm")
 	t.Parallel()
@@ -21,7 +21,7 @@ func TestFromNine(t *testing.T) {
 		return string(data)
 	}
 	block := func(kind string) string {
-		_, rest, found := strings.Cut(read("../../../docs/how-to/migrate-drbd9.md"), "```"+kind+"\n")
+		_, rest, found := strings.Cut(read("../../../docs/compat/migrate-drbd9.md"), "```"+kind+"\n")
 		if !found {
 			t.Fatalf("the page has no block %q", kind)
 		}

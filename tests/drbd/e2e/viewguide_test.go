@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 
@@ -11,7 +12,7 @@ import (
 	"example.org/classicha.git/tests/lab/manual"
 )
 
-// TestSnapshotGuide runs the commands of docs/how-to/snapshots.md. The machines have a smaller store than the guide's,
+// TestSnapshotGuide runs the commands of docs/how-to/snapshots.md and docs/compat/views.md. The machines have a smaller store than the guide's,
 // other directories, and no systemd.
 func TestSnapshotGuide(t *testing.T) {
 	need(t, "mkfs.ext4", "restic", "qemu-img", "qemu-io", "nbdinfo", "nbdcopy")
@@ -19,8 +20,11 @@ func TestSnapshotGuide(t *testing.T) {
 	r := synced(t, rig.Options{Conf: conf("connect-int 1;", ""), Etc: map[string]string{"/etc/restic.password": "test\n"}})
 	blocks, err := manual.Read("../../../docs/how-to/snapshots.md", "sh")
 	r.Must(err)
+	more, err := manual.Read("../../../docs/compat/views.md", "sh")
+	r.Must(err)
+	blocks = slices.Concat(blocks[:2], more[:2], blocks[2:], more[2:]) // The backups precede the loss of the file.
 	backup := t.TempDir()
-	local := strings.NewReplacer(" 20G", " 48M", "/backup", backup, "/var/lib/drbdd", "/run/store", "/srv/data", "/run/data",
+	local := strings.NewReplacer(" 256M", " 48M", "/backup", backup, "/var/lib/drbdd", "/run/store", "/srv/data", "/run/data",
 		"export RESTIC_", "export RESTIC_CACHE_DIR=/run/cache RESTIC_",
 		// This reports how much the script has read.
 		"increment monday'", "increment monday && drbdadm views r0 --json >/run/views.json'")

@@ -85,10 +85,10 @@ type cluster struct {
 	root string
 }
 
-// fromGuide is the first block of a kind in docs/how-to/other-tools.md.
+// fromGuide is the first block of a kind in docs/compat/other-tools.md.
 func fromGuide(t *testing.T, kind string) string {
 	t.Helper()
-	page, err := os.ReadFile("../../../docs/how-to/other-tools.md")
+	page, err := os.ReadFile("../../../docs/compat/other-tools.md")
 	_, rest, found := strings.Cut(string(page), "```"+kind+"\n")
 	if !found {
 		t.Fatalf("the guide has no block %q: %v", kind, err)

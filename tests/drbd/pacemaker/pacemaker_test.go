@@ -12,7 +12,7 @@ const (
 	constraint = "drbd-fence-by-handler-r0-mirror-clone"
 )
 
-// TestPacemaker takes the cluster of docs/how-to/other-tools.md through its days, under the name that existing clusters have
+// TestPacemaker takes the cluster of docs/compat/other-tools.md through its days, under the name that existing clusters have
 // for the agent.
 func TestPacemaker(t *testing.T) {
 	c := newCluster(t)

@@ -22,14 +22,15 @@ import (
 
 // Block is a fenced block with the lines of the "prints" block that follows it.
 type Block struct {
-	Line  int
-	Kind  string   // sh, log, text ...
-	Where string   // the rest of the info string, without "watch"
-	Nodes []string // its words up to "after"
-	After string
-	Watch bool
-	Lines []string
-	Shown []string
+	Line    int
+	Heading string   // the last one before the block
+	Kind    string   // sh, log, text ...
+	Where   string   // the rest of the info string, without "watch"
+	Nodes   []string // its words up to "after"
+	After   string
+	Watch   bool
+	Lines   []string
+	Shown   []string
 }
 
 // Text is what stands in the block.
@@ -43,10 +44,12 @@ func Read(file string, kinds ...string) ([]Block, error) {
 	}
 	var out []Block
 	var open *Block
+	heading := ""
 	for i, line := range strings.Split(string(data), "\n") {
 		switch info, fence := strings.CutPrefix(line, "```"); {
 		case fence && open == nil:
 			open = begin(i+1, info)
+			open.Heading = heading
 		case fence && open.Kind == "prints":
 			if len(out) == 0 {
 				return nil, fmt.Errorf("%s:%d: what prints this?", file, open.Line)
@@ -58,6 +61,8 @@ func Read(file string, kinds ...string) ([]Block, error) {
 			open = nil
 		case open != nil:
 			open.Lines = append(open.Lines, line)
+		case strings.HasPrefix(line, "#"):
+			heading = strings.TrimLeft(line, "# ")
 		}
 	}
 	if open != nil {

@@ -1,8 +1,6 @@
 package verbs
 
 import (
-	"errors"
-	"flag"
 	"fmt"
 	"os"
 	"regexp"
@@ -10,9 +8,8 @@ import (
 	"testing"
 
 	"example.org/classicha.git/internal/getopt"
+	"example.org/classicha.git/internal/testkit"
 )
-
-var update = flag.Bool("update", false, "write hb(8) from the table of verbs")
 
 const (
 	manualPage = "../../../../docs/man/hb.8"
@@ -61,20 +58,12 @@ func roffVerbs() string {
 	return own + others + ".SH OPTIONS\nEvery verb that changes the cluster has these options.\nThe verbs that take no lock lack \\fB\\-\\-without\\fR.\n" + roffOptions(verb{}.allOptions())
 }
 
-func TestManualHasTheVerbs(t *testing.T) {
+func TestGeneratedManual(t *testing.T) {
 	page, err := os.ReadFile(manualPage)
 	if err != nil {
 		t.Fatal(err)
 	}
 	head, _, _ := strings.Cut(string(page), verbsStart)
 	_, tail, _ := strings.Cut(string(page), verbsEnd)
-	want := head + verbsStart + roffVerbs() + verbsEnd + tail
-	if *update {
-		err = os.WriteFile(manualPage, []byte(want), 0o644)
-	} else if want != string(page) {
-		err = errors.New("hb(8) differs from the table of verbs; run: go test ./heartbeatd/internal/admin/verbs -run Manual -update")
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
+	testkit.Generated(t, manualPage, head+verbsStart+roffVerbs()+verbsEnd+tail)
 }

@@ -66,6 +66,9 @@ func (f *facts) fold(cause cluster.Problem, effects []cluster.Problem) Problem {
 		return cmp.Or(compareRanks(problem.Of(a.Kind).Blocker, problem.Of(b.Kind).Blocker), health.Rank(b.Severity)-health.Rank(a.Severity))
 	})
 	p := f.show(cause)
+	if len(effects) > 0 && problem.Of(effects[0].Kind).Blocker > 0 { // The outage comes before the repair of the lost node.
+		p.Runbook = problem.Of(effects[0].Kind).Runbook
+	}
 	p.Next = f.next(cause, effects)
 	for _, e := range effects {
 		p.Severity = worse(p.Severity, e.Severity)

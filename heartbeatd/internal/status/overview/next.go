@@ -263,7 +263,7 @@ func (f *facts) scrub(m cluster.MirrorView) Step {
 
 // chooseCopy returns the steps that overwrite the differing blocks of one node. drbdd refuses that on the active node.
 func (f *facts) chooseCopy(m cluster.MirrorView) []Step {
-	steps := []Step{{Text: `Your own choice applies to all blocks that still differ, and loses the other copy of each, even if each disk has some good ones. The node that loses its copy must be the standby; see "A verify found differences" in the runbook`}}
+	steps := []Step{{Text: `Your own choice applies to all blocks that still differ, and loses the other copy of each, even if each disk has some good ones. The node that loses its copy must be the standby; see "The disks differ" in the runbook`}}
 	if g := f.group(m.Group); g.Owner != "" {
 		steps = append(steps, Step{"If the bad copy is on " + g.Owner + ", which is active, first run", "hb move " + word(g.Label()), f.Node})
 	}

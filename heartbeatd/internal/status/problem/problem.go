@@ -1,7 +1,7 @@
 // Package problem has one row for each kind of problem. The verdict, the status, the alerts, the metrics, the page and
 // PROBLEM KINDS of hb_mon(8) all read this table. The package is pure.
 //
-// To add a kind, add its row, and run the tests of this package with -rewrite to update the manual.
+// docs/CONTRIBUTING.md shows how to add a kind.
 package problem
 
 // These are the severities, as they are printed.
@@ -10,6 +10,9 @@ const (
 	Warning  = "WARNING"
 	Critical = "CRITICAL"
 )
+
+// RunbookFile is where the packages install the runbook.
+const RunbookFile = "/usr/share/doc/heartbeatd/recovery/runbook.md"
 
 // Row describes one kind of problem.
 type Row struct {

@@ -1,7 +1,6 @@
 package problem
 
 import (
-	"flag"
 	"fmt"
 	"io/fs"
 	"os"
@@ -9,9 +8,9 @@ import (
 	"regexp"
 	"strings"
 	"testing"
-)
 
-var rewrite = flag.Bool("rewrite", false, "write PROBLEM KINDS of hb_mon(8)")
+	"example.org/classicha.git/internal/testkit"
+)
 
 const root = "../../../../"
 
@@ -24,7 +23,7 @@ func read(t *testing.T, name string) string {
 	return string(data)
 }
 
-func TestManualIsCurrent(t *testing.T) {
+func TestGeneratedProblemKinds(t *testing.T) {
 	const file = root + "docs/man/hb_mon.8"
 	old := read(t, file)
 	head, rest, _ := strings.Cut(old, ".SS "+sections[0].title+"\n")
@@ -37,26 +36,47 @@ func TestManualIsCurrent(t *testing.T) {
 		}
 	}
 	text = append(text, ".SH "+tail...)
-	if *rewrite {
-		if err := os.WriteFile(file, text, 0o644); err != nil {
-			t.Fatal(err)
-		}
-	} else if string(text) != old {
-		t.Error("PROBLEM KINDS of hb_mon(8) differs from the table; run this test with -rewrite")
+	testkit.Generated(t, file, string(text))
+}
+
+// Each kind has a complete entry in the runbook, and each entry lists exactly its kinds.
+func TestGeneratedRunbookKinds(t *testing.T) {
+	const file = root + "docs/recovery/runbook.md"
+	kinds := map[string][]string{}
+	for _, r := range All() {
+		kinds[r.Runbook] = append(kinds[r.Runbook], "`"+r.Kind+"`")
 	}
+	list := regexp.MustCompile(`(?m)^Kinds:.*$`)
+	complete := regexp.MustCompile(`(?s)\*\*Symptom.*\*\*Effect.*\*\*Check.*\*\*Fix`)
+	entries := strings.Split(read(t, file), "\n## ")
+	for i, entry := range entries {
+		if !list.MatchString(entry) {
+			continue
+		}
+		title, _, _ := strings.Cut(entry, "\n")
+		anchor := strings.ReplaceAll(strings.ToLower(title), " ", "-")
+		if len(kinds[anchor]) == 0 || !complete.MatchString(entry) {
+			t.Errorf("%q lacks a kind, a symptom, an effect, a check or a fix", title)
+		}
+		if len("Runbook  "+RunbookFile+"#"+anchor) > 80 {
+			t.Errorf("%q is too long for a line of the status", title)
+		}
+		entries[i] = list.ReplaceAllString(entry, "Kinds: "+strings.Join(kinds[anchor], ", "))
+		delete(kinds, anchor)
+	}
+	if len(kinds) > 0 {
+		t.Errorf("the runbook lacks these entries, or their line \"Kinds:\": %v", kinds)
+	}
+	testkit.Generated(t, file, strings.Join(entries, "\n## "))
 }
 
 func TestRowsAreComplete(t *testing.T) {
-	runbook := strings.NewReplacer(" ", "-", ",", "", "'", "").Replace(strings.ToLower(read(t, root+"docs/recovery/runbook.md")))
 	if len(byKind) != len(All()) {
 		t.Error("a kind has two rows")
 	}
 	for _, r := range All() {
 		if r.Severity == "" || r.Manual == "" || len(r.Next) == 0 {
 			t.Errorf("%s lacks a severity, a description or a next step", r.Kind)
-		}
-		if !strings.Contains(runbook, "##-"+r.Runbook+"\n") {
-			t.Errorf("%s: the runbook has no anchor %q", r.Kind, r.Runbook)
 		}
 		for _, e := range r.Causes {
 			for _, kind := range e.Kinds {

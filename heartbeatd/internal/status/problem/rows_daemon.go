@@ -2,28 +2,28 @@ package problem
 
 var daemon = []Row{
 	{
-		Kind: "maintenance", Severity: Warning, Alert: Silent, Rank: 50, Traits: OwnWords | ShownByPart | LeftByVerb, Runbook: "a-group-does-not-start-or-stop",
+		Kind: "maintenance", Severity: Warning, Alert: Silent, Rank: 50, Traits: OwnWords | ShownByPart | LeftByVerb, Runbook: "the-cluster-is-busy",
 		Causes: []Effect{{When: InMaintenance, Traits: Outage}},
 		Next:   []Step{{Text: "When the work is done, run on {subject}", Command: "hb maint off", On: "{subject}"}},
 		Manual: `A node is in maintenance mode; see \fBhb_maint\fR(8).`,
 	},
 	{
-		Kind: "config_drift", Severity: Warning, Alert: Silent, Traits: OwnWords | Obstacle | LeftByVerb, Runbook: "the-configuration-is-not-applied",
+		Kind: "config_drift", Severity: Warning, Alert: Silent, Traits: OwnWords | Obstacle | LeftByVerb, Runbook: "files-are-not-applied",
 		Next:   []Step{remedy, applyCorrect},
 		Manual: `A configuration file differs between the nodes: one of the cluster's files, or a file of the services (see \fBhaext.cf\fR(5)).`,
 	},
 	{
-		Kind: "config_unchecked", Severity: Warning, Traits: OwnWords, Runbook: "the-configuration-is-not-applied",
+		Kind: "config_unchecked", Severity: Warning, Traits: OwnWords, Runbook: "files-are-not-applied",
 		Next:   []Step{{Text: "Make the file readable on {node}, or list it under per_node in haext.cf and run", Command: "hb apply"}},
 		Manual: "A file that must be equal on all nodes cannot be read, so it is unknown whether it differs.",
 	},
 	{
-		Kind: "config_pending", Severity: Busy, Traits: OwnWords, Runbook: "the-configuration-is-not-applied",
+		Kind: "config_pending", Severity: Busy, Traits: OwnWords, Runbook: "the-cluster-is-busy",
 		Next:   []Step{wait},
 		Manual: "After a start or reload, the files of a node have not been compared yet. It becomes a warning after 5 minutes.",
 	},
 	{
-		Kind: "reload_needed", Severity: Warning, Rank: 150, Traits: OwnWords | Relayed | LeftByVerb, Runbook: "the-configuration-is-not-applied",
+		Kind: "reload_needed", Severity: Warning, Rank: 150, Traits: OwnWords | Relayed | LeftByVerb, Runbook: "files-are-not-applied",
 		Causes: []Effect{effect(Always, "reload_needed"), effect(ClusterFile, "config_drift")},
 		Next:   []Step{applyThere},
 		Manual: "A configuration file has changed since the daemon of the named node loaded it.",
@@ -34,33 +34,33 @@ var daemon = []Row{
 		Manual: `A verb of \fBhb\fR was interrupted, and no verb has run since.`,
 	},
 	{
-		Kind: "state_unwritable", Severity: Warning, Alert: ByEveryNode, Traits: OwnWords | Obstacle, Runbook: "a-node-has-another-problem",
+		Kind: "state_unwritable", Severity: Warning, Alert: ByEveryNode, Traits: OwnWords | Obstacle, Runbook: "other-problems",
 		Next:   []Step{{Text: "Make {subject} writable on {node}, or free space there. To wait for the result", Command: "hb status --wait"}},
 		Manual: "A node cannot write its state files.",
 	},
 	{
-		Kind: "alert_undeliverable", Severity: Warning, Alert: ByEveryNode, Runbook: "a-node-has-another-problem",
+		Kind: "alert_undeliverable", Severity: Warning, Alert: ByEveryNode, Runbook: "other-problems",
 		Next: []Step{{Text: "Repair the delivery on {node}. The warning ends with the next retry or alert. To cause an alert, run there", Command: "hb maint on && hb maint off", On: "{node}"}},
 		Manual: `A node's alert program or mail program is missing, or its last delivery has failed.
 Its peers send the alerts for its problems.`,
 	},
 	{
-		Kind: "operation_hung", Severity: Critical, Traits: OwnWords | Obstacle, Runbook: "a-service-hangs",
+		Kind: "operation_hung", Severity: Critical, Traits: OwnWords | Obstacle, Runbook: "a-service-has-failed",
 		Next:   []Step{{Text: "Repair what it waits for on {node}, or reboot that node"}, timeline},
 		Manual: "A resource script or fence agent hangs.",
 	},
 	{
-		Kind: "transition_stalled", Severity: Warning, Traits: OwnWords, Runbook: "a-group-does-not-start-or-stop",
+		Kind: "transition_stalled", Severity: Warning, Traits: OwnWords, Runbook: "a-group-does-not-run",
 		Next:   []Step{timeline},
 		Manual: "A transition of the cluster does not finish.",
 	},
 	{
-		Kind: "daemon_hung", Severity: Critical, Traits: OwnWords | Obstacle, Runbook: "a-node-has-another-problem",
+		Kind: "daemon_hung", Severity: Critical, Traits: OwnWords | Obstacle, Runbook: "heartbeat-is-not-running",
 		Next:   []Step{{Text: "To see its state and its last messages, run on {subject}", Command: "systemctl status heartbeat", On: "{subject}"}},
 		Manual: "heartbeatd itself does not respond.",
 	},
 	{
-		Kind: "no_cluster", Severity: Warning, Traits: OwnWords, Runbook: "the-configuration-is-not-applied",
+		Kind: "no_cluster", Severity: Warning, Traits: OwnWords, Runbook: "other-problems",
 		Next: []Step{
 			{Text: "To set up a cluster", Command: "hb init"},
 			{Text: "To join an existing cluster, run on one of its nodes", Command: "hb node add {subject}"},
@@ -69,12 +69,12 @@ Its peers send the alerts for its problems.`,
 This kind and the next four say why the local daemon gives no status.`,
 	},
 	{
-		Kind: "no_access", Severity: Warning, Traits: OwnWords, Runbook: "a-node-has-another-problem",
+		Kind: "no_access", Severity: Warning, Traits: OwnWords, Runbook: "other-problems",
 		Next:   []Step{{Text: "Run", Command: "sudo hb status"}},
 		Manual: "The user may not read the status.",
 	},
 	{
-		Kind: "daemon_not_running", Severity: Critical, Traits: OwnWords | LeftByVerb, Runbook: "a-node-has-another-problem",
+		Kind: "daemon_not_running", Severity: Critical, Traits: OwnWords | LeftByVerb, Runbook: "heartbeat-is-not-running",
 		Next: []Step{
 			{Text: "To start it, run on {subject}", Command: "systemctl start heartbeat", On: "{subject}"},
 			{Text: "If it does not start", Command: "hb check", On: "{subject}"},
@@ -82,7 +82,7 @@ This kind and the next four say why the local daemon gives no status.`,
 		Manual: "heartbeat is not running.",
 	},
 	{
-		Kind: "no_control_socket", Severity: Warning, Traits: OwnWords, Runbook: "a-node-has-another-problem",
+		Kind: "no_control_socket", Severity: Warning, Traits: OwnWords, Runbook: "heartbeat-is-not-running",
 		Next:   []Step{{Text: "If this lasts, run", Command: "cl_status hbstatus -v", On: "{subject}"}},
 		Manual: "heartbeat is still starting, or it is the original Heartbeat.",
 	},
@@ -92,7 +92,7 @@ This kind and the next four say why the local daemon gives no status.`,
 		Manual: "heartbeat has not started, because the boot script of DRBD waits for the peer.",
 	},
 	{
-		Kind: "group_moving", Severity: Busy, Traits: OwnWords | Outage, Runbook: "a-group-does-not-start-or-stop",
+		Kind: "group_moving", Severity: Busy, Traits: OwnWords | Outage, Runbook: "the-cluster-is-busy",
 		Causes: transition,
 		Next:   []Step{wait},
 		Manual: "A group is being started, stopped or switched over.",
@@ -104,24 +104,24 @@ This kind and the next four say why the local daemon gives no status.`,
 		Manual: "heartbeat is starting on a node.",
 	},
 	{
-		Kind: "node_stopping", Severity: Busy, Traits: OwnWords, Runbook: "a-group-does-not-start-or-stop",
+		Kind: "node_stopping", Severity: Busy, Traits: OwnWords, Runbook: "the-cluster-is-busy",
 		Causes: transition,
 		Next:   []Step{wait},
 		Manual: "heartbeat is stopping on the local node.",
 	},
 	{
-		Kind: "transition", Severity: Busy, Traits: OwnWords, Runbook: "a-group-does-not-start-or-stop",
+		Kind: "transition", Severity: Busy, Traits: OwnWords, Runbook: "the-cluster-is-busy",
 		Next:   []Step{wait},
 		Manual: "The nodes are negotiating which of them runs each group.",
 	},
 	{
-		Kind: "more_problems", Severity: Warning, Traits: OwnWords, Runbook: "a-node-has-another-problem",
+		Kind: "more_problems", Severity: Warning, Traits: OwnWords, Runbook: "other-problems",
 		Next: []Step{{Text: "To see them, run on {node}", Command: "hb status -v", On: "{node}"}},
 		Manual: `A peer has more problems than the 8 that it sends to the other nodes.
 Run \fBhb_mon\fR on that peer to see them all.`,
 	},
 	{
-		Kind: "other", Severity: Warning, Runbook: "a-node-has-another-problem",
+		Kind: "other", Severity: Warning, Runbook: "other-problems",
 		Next:   []Step{remedy, {Text: "To check the nodes and their configuration", Command: "hb check --peer=all"}},
 		Manual: "The problem has no kind, for example because it comes from a node with heartbeatd 0.1.0.",
 	},

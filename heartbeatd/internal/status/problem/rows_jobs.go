@@ -2,12 +2,12 @@ package problem
 
 var drills = []Row{
 	{
-		Kind: "drill_failed", Severity: Warning, Runbook: "a-group-does-not-start-or-stop",
+		Kind: "drill_failed", Severity: Warning, Runbook: "the-standby-is-not-ready",
 		Next:   []Step{drillAgain},
 		Manual: "The node's last standby drill has failed, so a failover to the node would probably fail too.",
 	},
 	{
-		Kind: "drill_missed", Severity: Warning, Runbook: "a-group-does-not-start-or-stop",
+		Kind: "drill_missed", Severity: Warning, Runbook: "the-standby-is-not-ready",
 		Next:   []Step{drillAgain},
 		Manual: "A scheduled drill could not run, or is late by more than an hour plus its timeout, or the stored result cannot be read.",
 	},
@@ -15,17 +15,17 @@ var drills = []Row{
 
 var backups = []Row{
 	{
-		Kind: "backup_failed", Severity: Warning, Runbook: "a-backup-has-failed-or-is-overdue",
+		Kind: "backup_failed", Severity: Warning, Runbook: "a-backup-has-failed",
 		Next:   []Step{backupLog, backupAgain},
 		Manual: "The node's last backup has failed, timed out or been canceled, and none has succeeded since.",
 	},
 	{
-		Kind: "backup_suspect", Severity: Warning, Traits: OwnWords | Shared, Runbook: "a-backup-has-failed-or-is-overdue",
+		Kind: "backup_suspect", Severity: Warning, Traits: OwnWords | Shared, Runbook: "a-backup-has-failed",
 		Next:   []Step{{Text: "The cluster repeats the backup soon. To do that now, run", Command: "hb backup {group}"}},
 		Manual: "The last backup may have wrong data, because the disk that it read has since been corrected, or found to differ from the peer's.",
 	},
 	{
-		Kind: "backup_overdue", Severity: Warning, Traits: OwnWords | Shared, Runbook: "a-backup-has-failed-or-is-overdue",
+		Kind: "backup_overdue", Severity: Warning, Traits: OwnWords | Shared, Runbook: "a-backup-has-failed",
 		Next:   []Step{backupLog, backupAgain},
 		Manual: "The last good backup is older than two intervals plus one minute.",
 	},
@@ -33,27 +33,27 @@ var backups = []Row{
 
 var announcements = []Row{
 	{
-		Kind: "announce_pending", Severity: Busy, Traits: OwnWords, Runbook: "the-client-link-is-down",
+		Kind: "announce_pending", Severity: Busy, Traits: OwnWords, Runbook: "the-cluster-is-busy",
 		Next:   []Step{wait},
 		Manual: "The traffic is being directed to the active node.",
 	},
 	{
-		Kind: "announce_failed", Severity: Critical, Runbook: "the-client-link-is-down",
+		Kind: "announce_failed", Severity: Critical, Runbook: "clients-cannot-connect",
 		Next:   []Step{repairAnnounce},
 		Manual: "The traffic does not go to the active node, or that node cannot find out where it goes.",
 	},
 	{
-		Kind: "announce_partial", Severity: Warning, Runbook: "the-client-link-is-down",
+		Kind: "announce_partial", Severity: Warning, Runbook: "clients-cannot-connect",
 		Next:   []Step{{Text: "Remove the other record of {subject}, or add an announce line for it and run", Command: "hb apply"}},
 		Manual: `A DNS name also has an A or AAAA record that no \fBannounce\fR line manages, so some clients do not follow a failover.`,
 	},
 	{
-		Kind: "announce_stale", Severity: Critical, Runbook: "the-client-link-is-down",
+		Kind: "announce_stale", Severity: Critical, Runbook: "clients-cannot-connect",
 		Next:   []Step{repairAnnounce},
 		Manual: "A node that does not run the group cannot remove its route.",
 	},
 	{
-		Kind: "announce_unreadable", Severity: Warning, Traits: Obstacle, Runbook: "the-client-link-is-down",
+		Kind: "announce_unreadable", Severity: Warning, Traits: Obstacle, Runbook: "clients-cannot-connect",
 		Next:   []Step{repairAnnounce},
 		Manual: "A node cannot read where the traffic goes, so the traffic would probably not follow a failover.",
 	},

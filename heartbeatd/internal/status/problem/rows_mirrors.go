@@ -2,7 +2,7 @@ package problem
 
 var mirrors = []Row{
 	{
-		Kind: "mirror_io_suspended", Severity: Critical, Alert: OwnEvent, Rank: 70, Traits: OwnWords | OfMirror, Runbook: "the-replication-link-is-down",
+		Kind: "mirror_io_suspended", Severity: Critical, Alert: OwnEvent, Rank: 70, Traits: OwnWords | OfMirror, Runbook: "replication-is-down",
 		Causes: outageOfMirror,
 		Next:   []Step{remedy, inspectMirror},
 		Manual: "I/O on a mirror is suspended.",
@@ -29,17 +29,17 @@ var mirrors = []Row{
 		Manual: "A disk of a mirror has failed or is detached.",
 	},
 	{
-		Kind: "mirror_replication_lost", Severity: Warning, Alert: OwnEvent, Traits: OwnWords | OfMirror | ShownByPart, Runbook: "the-replication-link-is-down",
+		Kind: "mirror_replication_lost", Severity: Warning, Alert: OwnEvent, Traits: OwnWords | OfMirror | ShownByPart, Runbook: "replication-is-down",
 		Next:   []Step{{Text: "Check the replication link, and run on both nodes", Command: "drbdadm status {resource}"}},
 		Manual: "A mirror is not connected to its peer.",
 	},
 	{
-		Kind: "mirror_resync", Severity: Warning, Traits: OwnWords | OfMirror | ShownByPart | LeftByVerb, Runbook: "a-full-resync",
+		Kind: "mirror_resync", Severity: Warning, Traits: OwnWords | OfMirror | ShownByPart | LeftByVerb, Runbook: "a-resync-is-running",
 		Next:   []Step{wait},
 		Manual: "A mirror has only one current copy until its resync ends.",
 	},
 	{
-		Kind: "mirror_verify_differences", Severity: Warning, Alert: OwnEvent, Rank: 170, Traits: OwnWords | OfMirror, Runbook: "a-verify-found-differences",
+		Kind: "mirror_verify_differences", Severity: Warning, Alert: OwnEvent, Rank: 170, Traits: OwnWords | OfMirror, Runbook: "the-disks-differ",
 		Causes: []Effect{effect(GroupOfUndecided, "backup_failed", "backup_overdue")},
 		Next: []Step{
 			inspectMirror,
@@ -48,12 +48,12 @@ var mirrors = []Row{
 		Manual: "A verify has found differences between the two copies.",
 	},
 	{
-		Kind: "mirror_unknown", Severity: Warning, Traits: OwnWords | OfMirror, Runbook: "the-replication-link-is-down",
+		Kind: "mirror_unknown", Severity: Warning, Traits: OwnWords | OfMirror, Runbook: "replication-is-down",
 		Next:   []Step{inspectMirror, {Text: "If the mirror is down, run there", Command: "drbdadm up {resource}", On: "{node}"}},
 		Manual: "The state of a mirror cannot be read.",
 	},
 	{
-		Kind: "mirrors_not_reported", Severity: Warning, Traits: OwnWords, Runbook: "the-replication-link-is-down",
+		Kind: "mirrors_not_reported", Severity: Warning, Traits: OwnWords, Runbook: "replication-is-down",
 		Next:   []Step{{Text: "Watch the mirrors with the tools of DRBD on {node}", Command: "drbdadm status", On: "{node}"}},
 		Manual: "No mirror's state can be read, for example because the kernel has DRBD 9.",
 	},
@@ -64,13 +64,13 @@ var mirrors = []Row{
 		Manual: "A disk has unreadable blocks for which no good copy is available.",
 	},
 	{
-		Kind: "scrub_data_changed", Severity: Warning, Traits: OwnWords, Runbook: "a-verify-found-differences",
+		Kind: "scrub_data_changed", Severity: Warning, Traits: OwnWords, Runbook: "the-disks-differ",
 		Causes: []Effect{effect(SameSubject, "scrub_data_changed")},
 		Next:   []Step{{Text: "Check the data at the places in the log of drbdd. To accept it, run", Command: "drbdadm scrub {resource}", On: "{node}"}},
 		Manual: "Data has changed on both disks without a known write. A scrub has found that, or a resync after a crash has saved and replaced a copy that matched its checksum.",
 	},
 	{
-		Kind: "scrub_overdue", Severity: Warning, Traits: OwnWords, Runbook: "a-verify-found-differences",
+		Kind: "scrub_overdue", Severity: Warning, Traits: OwnWords, Runbook: "the-disks-differ",
 		Causes: []Effect{effect(SameSubject, "scrub_overdue")},
 		Next:   []Step{{Text: "To scrub the mirror now, run on {node}", Command: "drbdadm scrub {resource}", On: "{node}"}},
 		Manual: `The mirror is in sync, but no scrub has finished in time; see \fBscrub\fR in \fBdrbdd.cf\fR(5).`,
@@ -90,7 +90,7 @@ var mirrors = []Row{
 		Manual: `A node's snapshot store has failed or is full, or snapshots were lost or could not be taken; see SNAPSHOTS in \fBdrbdd\fR(8).`,
 	},
 	{
-		Kind: "drbd_adjust_needed", Severity: Warning, Traits: OwnWords | LeftByVerb, Runbook: "the-configuration-is-not-applied",
+		Kind: "drbd_adjust_needed", Severity: Warning, Traits: OwnWords | LeftByVerb, Runbook: "files-are-not-applied",
 		Next: []Step{applyThere},
 		Manual: `A node's
 .I drbd.conf
@@ -100,12 +100,12 @@ applies the file.
 The kernel's DRBD is not compared.`,
 	},
 	{
-		Kind: "tls_certificate_expiring", Severity: Warning, Traits: OwnWords, Runbook: "the-replication-link-is-down",
+		Kind: "tls_certificate_expiring", Severity: Warning, Traits: OwnWords, Runbook: "replication-is-down",
 		Next:   []Step{{Text: "Renew the certificate of drbdd on {node}. To wait for the result", Command: "hb status --wait"}},
 		Manual: "A certificate of drbdd expires within 30 days.",
 	},
 	{
-		Kind: "tls_keys_unusable", Severity: Warning, Traits: OwnWords, Runbook: "the-replication-link-is-down",
+		Kind: "tls_keys_unusable", Severity: Warning, Traits: OwnWords, Runbook: "replication-is-down",
 		Next: []Step{{Text: "Repair the certificate, key or trust store on {node}. To wait for the result", Command: "hb status --wait"}},
 		Manual: `The certificate, key or trust store of drbdd cannot be used.
 The present connection continues, but the next one would fail.`,

@@ -24,7 +24,7 @@ var nodes = []Row{
 		Manual: "A node sends packets, but has not proved its identity.",
 	},
 	{
-		Kind: "peer_restarted", Severity: Warning, Traits: OwnWords, Runbook: "a-group-does-not-start-or-stop",
+		Kind: "peer_restarted", Severity: Warning, Traits: OwnWords, Runbook: "a-service-runs-twice",
 		Next:   []Step{wait},
 		Manual: "A node was restarted without stopping its groups, so they may still run there.",
 	},
@@ -34,12 +34,12 @@ var nodes = []Row{
 		Manual: `The local node does not start groups, because \fBwait_for_peer\fR makes it wait for another node.`,
 	},
 	{
-		Kind: "duplicate_node", Severity: Warning, Traits: OwnWords | Obstacle, Runbook: "a-node-was-reverted-to-a-snapshot",
+		Kind: "duplicate_node", Severity: Warning, Traits: OwnWords | Obstacle, Runbook: "a-node-was-reverted",
 		Next:   []Step{{Text: "Shut down the second machine, or rename it. If heartbeat has withdrawn on {subject}, then run there", Command: "systemctl restart heartbeat", On: "{subject}"}},
 		Manual: "Two hosts use the same node name.",
 	},
 	{
-		Kind: "generation_behind", Severity: Warning, Blocker: 10, Traits: OwnWords | Misjudged, Runbook: "a-node-was-reverted-to-a-snapshot",
+		Kind: "generation_behind", Severity: Warning, Blocker: 10, Traits: OwnWords | Misjudged, Runbook: "a-node-was-reverted",
 		Next: []Step{{Text: "Stop heartbeat on {subject}, raise its generation as the problem says, and run there", Command: "systemctl start heartbeat", On: "{subject}"}},
 		Manual: `A node is ignored because its generation is lower than one that it has used before, as after a restore from a backup.
 The problem's text explains the repair.`,
@@ -71,12 +71,12 @@ Both nodes show the problems of a link, even if only one direction fails.`,
 		Manual: "A ping node does not answer one of the nodes.",
 	},
 	{
-		Kind: "per_group_not_enforced", Severity: Warning, Traits: OwnWords | LeftByVerb, Runbook: "the-configuration-is-not-applied",
+		Kind: "per_group_not_enforced", Severity: Warning, Traits: OwnWords | LeftByVerb, Runbook: "files-are-not-applied",
 		Next:   []Step{sameSettings},
 		Manual: `The nodes do not agree on \fBfailover per\-group\fR; see \fBhaext.cf\fR(5).`,
 	},
 	{
-		Kind: "per_group_ending", Severity: Warning, Traits: OwnWords, Runbook: "the-configuration-is-not-applied",
+		Kind: "per_group_ending", Severity: Warning, Traits: OwnWords, Runbook: "files-are-not-applied",
 		Next:   []Step{{Text: "Bring the groups of each preferred node together", Command: "hb move GROUP"}},
 		Manual: `\fBfailover per\-group\fR was removed, but stays in effect while the groups of a preferred node run on different nodes.`,
 	},

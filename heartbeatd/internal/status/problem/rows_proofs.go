@@ -10,17 +10,17 @@ var (
 
 var proofs = []Row{
 	{
-		Kind: "proof_pending", Severity: Busy, Traits: OwnWords | ShownByPart, Runbook: "a-proof-is-missing",
+		Kind: "proof_pending", Severity: Busy, Traits: OwnWords | ShownByPart, Runbook: "the-cluster-is-busy",
 		Next:   []Step{wait},
 		Manual: "A proof of a group is being made, as after a start or a reload.",
 	},
 	{
-		Kind: "proof_missing", Severity: Warning, Traits: OwnWords | Advisory | Symptom, Runbook: "a-proof-is-missing",
+		Kind: "proof_missing", Severity: Warning, Traits: OwnWords | Advisory | Symptom, Runbook: "the-standby-is-not-ready",
 		Next:   []Step{showProofs},
 		Manual: "A proof is too old, or could not be made.",
 	},
 	{
-		Kind: "failover_not_ready", Severity: Warning, Traits: OwnWords | Advisory, Runbook: "a-proof-is-missing",
+		Kind: "failover_not_ready", Severity: Warning, Traits: OwnWords | Advisory, Runbook: "the-standby-is-not-ready",
 		Next: []Step{{Text: "If the group has failed on the standby before, fix the cause and run", Command: "hb cleanup {group}"},
 			{Text: "Otherwise check the fence devices and the witness, and run on each node", Command: "hb check --fence"}},
 		Manual: "A group would not survive the fault that the text names, and no other problem explains that.",
@@ -33,7 +33,7 @@ var proofs = []Row{
 		Manual: "No service of a group listens on its virtual IP, or a port that was open there since the last reload is now open only elsewhere.",
 	},
 	{
-		Kind: "port_not_accepting", Severity: Warning, Rank: 145, Traits: OwnWords | Symptom | Unreached, Runbook: "a-service-hangs",
+		Kind: "port_not_accepting", Severity: Warning, Rank: 145, Traits: OwnWords | Symptom | Unreached, Runbook: "a-service-has-failed",
 		Causes: []Effect{effect(SameSubject, "port_unreachable")},
 		Next:   []Step{{Text: "Unless the service is only overloaded, run", Command: "hb restart {group}"}},
 		Manual: "The queue of waiting connections at a port has not become shorter for 20 s, or a signal has stopped the service.",
@@ -51,7 +51,7 @@ var proofs = []Row{
 		Manual: "The firewall of the standby blocks a port that the firewall of the active node admits.",
 	},
 	{
-		Kind: "port_taken_on_standby", Severity: Warning, Traits: Foresight | OwnWords | Advisory, Runbook: "a-group-does-not-start-or-stop",
+		Kind: "port_taken_on_standby", Severity: Warning, Traits: Foresight | OwnWords | Advisory, Runbook: "the-standby-is-not-ready",
 		Next:   []Step{{Text: "Stop that program, or give it another port. To find it, run on {node}", Command: "ss -ltnp", On: "{node}"}},
 		Manual: "A program that does not belong to the group listens on one of its ports, on all addresses of the standby.",
 	},
@@ -70,19 +70,19 @@ var proofs = []Row{
 		Manual: "A file system has no free blocks or inodes.\nThe group's services are neither restarted nor moved until it has some.",
 	},
 	{
-		Kind: "storage_frozen", Severity: Critical, Rank: 105, Traits: OwnWords, Runbook: "a-file-system-accepts-no-writes",
+		Kind: "storage_frozen", Severity: Critical, Rank: 105, Traits: OwnWords, Runbook: "writes-hang-or-fail",
 		Causes: cannotStore,
 		Next:   []Step{{Text: "Unless a snapshot or a backup still needs the freeze, run on {node}", Command: "fsfreeze --unfreeze {subject}", On: "{node}"}},
 		Manual: "A file system has been frozen for 10 s.\nThe group's services are neither restarted nor moved until it is thawed.",
 	},
 	{
-		Kind: "storage_slow", Severity: Warning, Rank: 114, Traits: OwnWords, Runbook: "a-file-system-accepts-no-writes",
+		Kind: "storage_slow", Severity: Warning, Rank: 114, Traits: OwnWords, Runbook: "writes-hang-or-fail",
 		Causes: cannotStore,
 		Next:   []Step{{Text: "Check the disks and the load of both nodes. To see the mirrors, run on {node}", Command: "drbdadm status", On: "{node}"}},
 		Manual: "A small write has not completed within 25 s.",
 	},
 	{
-		Kind: "storage_write_failed", Severity: Critical, Rank: 113, Traits: OwnWords, Runbook: "a-file-system-accepts-no-writes",
+		Kind: "storage_write_failed", Severity: Critical, Rank: 113, Traits: OwnWords, Runbook: "writes-hang-or-fail",
 		Causes: cannotStore,
 		Next:   []Step{{Text: "Read the kernel log of {node}. To mount the file system again, run", Command: "hb restart {group}"}},
 		Manual: "A small write has failed for another reason than a lack of space.",

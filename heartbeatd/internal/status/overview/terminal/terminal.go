@@ -11,6 +11,7 @@ import (
 
 	"example.org/classicha.git/heartbeatd/internal/status/health"
 	"example.org/classicha.git/heartbeatd/internal/status/overview"
+	"example.org/classicha.git/heartbeatd/internal/status/problem"
 	"example.org/classicha.git/internal/screen"
 )
 
@@ -227,6 +228,10 @@ func (l *layout) explain(p overview.Problem) {
 		if step.Command != "" {
 			l.lines = append(l.lines, l.start().Add("  "+step.Command, screen.Bold))
 		}
+	}
+	if p.Runbook != "" && p.Severity != health.Busy {
+		l.label = "Runbook"
+		l.wrap(problem.RunbookFile+"#"+p.Runbook, screen.Plain)
 	}
 	l.label = "Effects"
 	limited(l, p.Effects, l.limit(fewEffects, maxEffects), inOrder, func(e overview.Problem) { l.item(e.Text, screen.Plain) })

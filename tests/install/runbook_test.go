@@ -1,0 +1,28 @@
+package install
+
+import (
+	"example.org/classicha.git/tests/lab/manual"
+)
+
+// causeFault causes the faults of the runbook that are more than an event of the hardware.
+func causeFault(f *fresh, b manual.Block) manual.Block {
+	switch b.After {
+	case "the witness is down and serv-b loses all power":
+		f.expect("serv-a", "hb status --wait", 0, "")
+		noError(f.t, f.Event("witness loses power"))
+		f.Machine("serv-a").Await(f.t, "the-witness-is-down", "sh", "-c", "hb status; :")
+		f.expect("serv-a", "sleep 10", 0, "") // The nodes agree to do without it.
+		b.After = "the BMC of serv-b fails and serv-b loses power"
+	case "a dump has filled the mirror":
+		f.expect("serv-a", "cat /dev/zero >/var/lib/postgresql/old-dump.sql", 1, "No space left")
+		b.After = ""
+	case "serv-b was promoted by force":
+		f.expect("serv-b", "set -e; "+forceSplitBrain, 0, "")
+		b.After = ""
+	}
+	return b
+}
+
+func dataHasSurvived(f *fresh) {
+	f.expect("serv-b", `su - postgres -c "psql shop -c 'SELECT item FROM orders'"; curl -sS http://192.0.2.21:8080/`, 0, "before the cluster existed.*my first note")
+}
