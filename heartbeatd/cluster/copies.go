@@ -123,6 +123,7 @@ func (n *Node) copyTimers() {
 	if n.copies == nil {
 		return
 	}
+	n.copies.Forget(n.now, n.unassigned)
 	for _, m := range n.tracked() {
 		n.claimCopy(m)
 	}

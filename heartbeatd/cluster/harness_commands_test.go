@@ -306,7 +306,13 @@ var nodeCommands = map[string]func(m *machine, a args){
 	"unassigned-mirror": func(m *machine, a args) {
 		mirror := cluster.MirrorView{Name: "own", Connection: "Connected", Disk: "UpToDate", PeerDisk: "UpToDate"}
 		a.fill(&mirror)
+		m.mirrors = slices.DeleteFunc(slices.Clone(m.mirrors), func(o cluster.MirrorView) bool { return o.Name == mirror.Name })
 		m.reply(cluster.Mirrors{List: m.mirrors, Unassigned: []cluster.MirrorView{mirror}})
+	},
+	"tracks": func(m *machine, a args) {
+		if tracked := m.node.MirrorEvidence(a.word(0)).Tracking != nil; tracked != (a.word(1) == "yes") {
+			m.h.failf("track_copies decides about %s on %s: %v", a.word(0), m.name, tracked)
+		}
 	},
 	"ping-timeout": func(m *machine, a args) { m.reply(cluster.Mirrors{PingTimeout: a.duration()}) },
 	"carrier": func(m *machine, a args) {

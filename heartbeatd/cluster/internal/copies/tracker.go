@@ -105,6 +105,22 @@ func (t *Tracker) Observe(now time.Time, list mirror.List) {
 	}
 }
 
+// Forget drops each mirror that has left its group on both nodes, once its copies are equal. Nothing would update its record
+// any more, and the fence-peer handler would act on that record. A peer that still tracks the mirror reports a Lead.
+func (t *Tracker) Forget(now time.Time, unassigned mirror.List) {
+	if len(unassigned) == 0 || !t.answered() || t.writing != nil {
+		return
+	}
+	before := len(t.Mirrors)
+	t.Mirrors = slices.DeleteFunc(t.Mirrors, func(m *Mirror) bool {
+		volumes := unassigned.OfResource(m.Name)
+		return len(volumes) > 0 && volumes.InSync() && m.Peer.Lead == arbiter.LeadUnknown
+	})
+	if len(t.Mirrors) < before {
+		t.retryAt = now
+	}
+}
+
 // Observed reports whether the groups of the mirrors are known.
 func (t *Tracker) Observed() bool { return t.observed }
 
