@@ -27,6 +27,11 @@ func (t *tool) adjust(x target) (int, error) {
 	if err := t.adjustParts(x, running); err != nil {
 		return 0, err
 	}
+	for _, vol := range x.res.Me.Volumes { // A device may have a new name.
+		if running.Me != nil && slices.ContainsFunc(running.Me.Volumes, func(v *config.Volume) bool { return v.Number == vol.Number && v.Minor == vol.Minor }) {
+			_, _ = t.link(target{res: x.res, vol: vol})
+		}
+	}
 	args := t.conf.ResourceArgs(x.res)
 	if len(drbddiff.Options(t.chatter(), drbddiff.Parsed(config.SectionOptions, args), running.Options)) > 0 {
 		words := append([]string{"resource-options", x.res.Name, "--set-defaults"}, args...)

@@ -62,6 +62,7 @@ func TestCopyToASecondary(t *testing.T) {
 		}
 	}
 	r.B.Do("grep", "-q", "image", "/dev/drbd0.aside1", "/dev/drbd/by-res/r0.aside1")
+	r.B.Do("sh", "-c", "rm /dev/drbd/by-res/r0 && drbdadm adjust r0 && test -b /dev/drbd/by-res/r0")
 	r.Step("down: nothing of ours is left")
 	r.B.Do("drbdadm", "down", "r0")
 	r.B.Fails(1, nil, "test", "-e", "/dev/drbd0", "-o", "-L", "/dev/drbd/by-res/r0")
