@@ -99,6 +99,10 @@ func TestUnits(t *testing.T) {
 
 	b.Must(t, "sh", "-c", "(for i in $(seq 150); do echo $i >>/srv/log && sync /srv/log; sleep 0.02; done; touch /srv/all) </dev/null >/tmp/err 2>&1 &")
 	b.Await(t, "it writes", "sh", "-c", "[ $(wc -l </srv/log) -lt 20 ] || echo it writes")
+	b.Must(t, "sh", "-c", "systemctl stop drbdd; rm -r /dev/drbd; /etc/init.d/drbd status; [ $? = 3 ]")
+	b.Must(t, "systemctl", "start", "drbdd")
+	b.Await(t, "Primary", "drbdadm", "role", "user")
+	b.Must(t, "test", "-b", "/dev/drbd/by-res/user")
 	b.Must(t, "systemctl", "restart", "drbdd")
 	b.Await(t, "Primary", "drbdadm", "role", "user")
 	b.Must(t, "systemctl", "kill", "-s", "KILL", "--kill-who=main", "drbdd")
