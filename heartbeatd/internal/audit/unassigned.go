@@ -15,7 +15,7 @@ func (a *audit) checkUnassigned() {
 	}
 	for _, m := range a.Mirrors().List {
 		if m.Here && !m.Alone && !m.Stacked && !slices.ContainsFunc(a.mirrors, func(used mirror) bool { return used.Name == m.Name }) {
-			a.add(config.Warn, config.Pos{File: entries[0].Pos.File}, "if a script promotes it, write drbddisk::"+m.Name+" before that script; otherwise remove it from drbd.conf",
+			a.add(config.Warn, config.Pos{File: entries[0].Pos.File}, "if a script promotes it, write drbddisk::"+m.Name+" before that script, and run hb tune; otherwise remove it from drbd.conf",
 				"no group names the DRBD resource %s, so a failover does not check its data, and it can keep groups from moving while it is degraded", m.Name)
 		}
 	}
