@@ -113,7 +113,7 @@ func TestUnits(t *testing.T) {
 		t.Errorf("the application wrote %d lines of 150\n%s", strings.Count(log, "\n")+1, out)
 	}
 	log := b.Must(t, "cat", "/var/log/drbdd.log")
-	if n := strings.Count(log, "role( Primary -> Secondary )"); n != 2 || strings.Contains(log, "exiting while still Primary") {
+	if n := strings.Count(log, "role( Primary -> Secondary )"); n != 3 || strings.Contains(log, "exiting while still Primary") {
 		t.Errorf("the restart was no handing over:\n%s", log)
 	}
 
@@ -127,7 +127,7 @@ func TestUnits(t *testing.T) {
 		}
 		last = at
 	}
-	if log := readLog(t, b, "drbdd.log"); strings.Count(log, "role( Primary -> Secondary )") != 3 || strings.Contains(log, "exiting while still Primary") {
+	if log := readLog(t, b, "drbdd.log"); strings.Count(log, "role( Primary -> Secondary )") != 4 || strings.Contains(log, "exiting while still Primary") {
 		t.Errorf("drbdd ended before heartbeat had released its resource:\n%s", log)
 	}
 }
