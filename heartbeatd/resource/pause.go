@@ -49,7 +49,7 @@ func (r *Runner) planPause(ctx context.Context, g Group) (p pausePlan, err error
 	return p, nil
 }
 
-// CheckPause returns the reason why PauseGroup may fail on this host, or nil. The group need not run.
+// CheckPause returns the reason why PauseGroup may fail on this host, or nil. The answer is the same whether the group runs or not.
 func (r *Runner) CheckPause(ctx context.Context, g Group) error {
 	p, err := r.planPause(ctx, g)
 	if err != nil {

@@ -47,6 +47,7 @@ type Answers struct {
 	Groups   []string // further lines of haresources
 	Lines    []Line
 	Slow     bool // --timings=slow
+	Pausable bool // All groups have a mirror and can be paused, so a short stop time is enough.
 
 	Gateway   netip.Addr // the ping node; not valid: none
 	NoGateway bool       // the operator wants none, so none is detected

@@ -11,7 +11,7 @@ func (a *Answers) arbitrated() bool { return len(a.Devices) > 0 || a.Witness != 
 
 // settings returns the settings of the cluster that the answers describe. The lines of --set are the operator's values.
 func (a *Answers) settings() design.Settings {
-	c := design.Cluster{Nodes: len(a.Nodes), Links: a.linkCount(), Witness: a.Witness, Slow: a.Slow, Own: design.Values{},
+	c := design.Cluster{Nodes: len(a.Nodes), Links: a.linkCount(), Witness: a.Witness, Slow: a.Slow, Pausable: a.Pausable, Own: design.Values{},
 		Clients: a.Address != "" || len(a.Groups) > 0, Legacy: a.sets("auto_failback", "legacy")}
 	for _, d := range a.Devices {
 		c.Devices = append(c.Devices, d.Type)

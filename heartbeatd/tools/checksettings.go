@@ -1,6 +1,7 @@
 package tools
 
 import (
+	"context"
 	"slices"
 
 	drbd "example.org/classicha.git/drbdd/config"
@@ -8,12 +9,14 @@ import (
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/config/sysenv"
 	"example.org/classicha.git/heartbeatd/internal/admin/design"
+	"example.org/classicha.git/heartbeatd/internal/admin/host"
 	"example.org/classicha.git/heartbeatd/internal/admin/storage"
+	"example.org/classicha.git/heartbeatd/internal/pausable"
 	"example.org/classicha.git/internal/infile"
 )
 
 // withSettingsAdvice adds what hb tune would change. That replaces a more general advice about the same fault.
-func withSettingsAdvice(found config.Findings, c *config.Config, dir string) config.Findings {
+func withSettingsAdvice(found config.Findings, c *config.Config, dir string, watchdog storage.Watchdog) config.Findings {
 	if c.HA == nil || c.Resources == nil {
 		return found
 	}
@@ -24,9 +27,24 @@ func withSettingsAdvice(found config.Findings, c *config.Config, dir string) con
 	drbddCF, _ := infile.Read(storage.DrbddSettingsFile, infile.Config) // The file is optional.
 	cluster := design.Of(c, mirrors, string(drbddCF))
 	cluster.NoDrbdd = !sysenv.IsForThisHost(dir)
+	if !sysenv.IsForThisHost(dir) {
+		cluster = cluster.AssumePausable()
+	} else if cluster.Witness != "" {
+		cluster.Pausable = design.Pausable(c, pausable.Groups(context.Background(), c, dir), watchdog)
+	}
 	advice := cluster.Advice(c.HA.Node)
 	found = slices.DeleteFunc(found, func(f config.Finding) bool {
 		return slices.ContainsFunc(advice, func(a config.Finding) bool { return a.Text == f.Text })
 	})
 	return append(found, advice...)
+}
+
+// examineWatchdog returns nothing if the device cannot be examined. The daemon then reports whether it has opened it.
+func examineWatchdog(c *config.Config, dir string) (w storage.Watchdog) {
+	if c.HA != nil && c.HA.Watchdog != "" && sysenv.IsForThisHost(dir) {
+		network := host.Open(dir, false)
+		defer network.Close()
+		w, _ = network.Local().Watchdog(context.Background(), c.HA.Watchdog)
+	}
+	return w
 }

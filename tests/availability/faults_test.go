@@ -77,6 +77,7 @@ func faults(s setup) []fault {
 		}
 	}
 	if s.hasWitness() {
+		list = append(list, shortOutages()...)
 		list = append(list, fault{name: "witness-down", role: both, effect: witnessPower},
 			fault{name: "rack", role: standby, effect: together(power, witnessPower)}) // The standby's BMC keeps its power.
 	}
@@ -287,6 +288,14 @@ func fill(c *cluster, m *machines.Machine, on bool) error {
 		return fmt.Errorf("%w: %s", errNoTarget, out)
 	}
 	return nil
+}
+
+// shortOutages end before, during and after the pause and the stop time.
+func shortOutages() (list []fault) {
+	for _, seconds := range []int{4, 7, 10, 13} {
+		list = append(list, switchOutage("switch", seconds, allCables))
+	}
+	return list
 }
 
 func switchOutage(name string, seconds int, segments []machines.Segment) fault {

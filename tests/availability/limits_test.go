@@ -66,6 +66,8 @@ func (c cell) exempt() bool {
 // limit returns the longest acceptable outage.
 func (c cell) limit() time.Duration {
 	switch {
+	case c.role == active && c.state.name == "" && (c.setup == "W" || c.setup == "FW") && !c.is("postgres-stop"):
+		return 25 * time.Second
 	case c.role == active, strings.HasPrefix(c.name, "site-"):
 		return 45 * time.Second
 	case c.needsLease():

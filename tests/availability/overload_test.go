@@ -26,24 +26,25 @@ done
 load 'for _ in $(seq $((25 * $(nproc)))); do setsid sh -c "while :; do :; done" & done; wait'`
 
 // TestOverload fails if an overloaded node is declared dead or reset, if the service is moved or restarted,
-// or if a proof of the status gives a false warning.
+// or if a proof of the status gives a false warning. With a witness, outages of the whole network follow under the same load.
 func TestOverload(t *testing.T) {
 	if option("MINUTES") == "" {
 		t.Skip("make overload runs it")
 	}
 	machines.Require(t)
-	c := newCluster(t, newImage(t, machines.BuildPackages(t, option("COMMIT"))), setup(cmp.Or(option("SETUP"), "FW")))
+	s, minutes := setup(cmp.Or(option("SETUP"), "FW")), number(t, option("MINUTES"))
+	c := newCluster(t, newImage(t, machines.BuildPackages(t, option("COMMIT"))), s)
 	defer c.Report("overload")
-	c.printIdleCost()
+	if minutes > 1 {
+		c.printIdleCost()
+	}
 	owners, start := c.owners(), time.Now()
-	loss := drop("bridge", "forward", "numgen random mod 100 < 5")
-	must(t, loss(c, nil, true))
 	for _, m := range c.Nodes() {
 		m.LimitMemory(t, nodeMemory)
-		c.run(m.Name(), overloadScript)
 	}
+	c.overload(true)
 	samples := map[string]int{}
-	for minute := range number(t, option("MINUTES")) {
+	for minute := range minutes {
 		c.sampleStatus(time.Minute, samples)
 		fmt.Printf("minute %d: the longest time without a commit was %.1f s\n", minute+1, c.client.outage(time.Now().Add(-time.Minute)).Seconds())
 		fmt.Printf("minute %d: the samples of the status so far had %v\n", minute+1, samples)
@@ -51,10 +52,7 @@ func TestOverload(t *testing.T) {
 			t.Fatalf("the virtual IP has moved, or a node was reset: %v", resets)
 		}
 	}
-	must(t, loss(c, nil, false))
-	for _, m := range c.Nodes() {
-		c.run(m.Name(), "systemctl stop overload.slice")
-	}
+	c.overload(false)
 	journal := c.journals(start)
 	for _, text := range []string{"serv-a: is dead", "serv-b: is dead", "Restarting resources", "Releasing resource group"} {
 		if n := strings.Count(journal, text); n > 0 {
@@ -63,7 +61,48 @@ func TestOverload(t *testing.T) {
 	}
 	t.Logf("%d late heartbeats, %d disconnects of the mirror", strings.Count(journal, "Late heartbeat: Node serv"), strings.Count(journal, "peer( Secondary -> Unknown )"))
 	must(t, c.restore())
+	if s.hasWitness() {
+		for _, seconds := range []time.Duration{4, 7, 10, 13, 30} {
+			c.surviveOutage(seconds * time.Second)
+		}
+	}
 	c.checkCommits()
+}
+
+func (c *cluster) overload(on bool) {
+	must(c.t, drop("bridge", "forward", "numgen random mod 100 < 5")(c, nil, on))
+	script := "systemctl stop overload.slice"
+	if on {
+		script = overloadScript
+	}
+	must(c.t, c.onBoth(func(m *machines.Machine) error { _, err := m.Try("sh", "-ec", script); return err }))
+}
+
+var pauseLines = regexp.MustCompile(`paused in \d+ ms|continues because`)
+
+// surviveOutage fails if an outage of the whole network resets an overloaded node or moves the service. The load begins
+// anew, because it soon makes the standby's copy stale, and the active node would then continue without a pause.
+func (c *cluster) surviveOutage(length time.Duration) {
+	owners, began := c.owners(), time.Now()
+	c.overload(true)
+	time.Sleep(2 * steady)
+	// The kernel ends the outage, because this process may be late by seconds.
+	must(c.t, c.Shell(fmt.Sprintf(`nft 'add table bridge outage; delete table bridge outage; add table bridge outage;
+		add set bridge outage lost { type ether_type; flags timeout; elements = { ip timeout %v }; };
+		add chain bridge outage lose { type filter hook prerouting priority 0; }; add rule bridge outage lose ether type @lost drop'`, length)))
+	time.Sleep(length + steady)
+	back := testkit.Poll(time.Minute, func() bool { return slices.Equal(c.owners(), owners) })
+	if resets := slices.Concat(c.Nodes()[0].Resets(), c.Nodes()[1].Resets()); !back || len(resets) > 0 {
+		c.t.Fatalf("an outage of %v has moved the service or reset a node: %v", length, resets)
+	}
+	c.overload(false)
+	journal := c.journals(began)
+	fmt.Printf("an outage of %v has reset no node: %q\n", length, pauseLines.FindAllString(journal, -1))
+	if !strings.Contains(journal, ": is dead") {
+		c.t.Errorf("no node has noticed the outage of %v", length)
+	}
+	must(c.t, readmit(c, nil, false))
+	must(c.t, c.restore())
 }
 
 // printIdleCost prints the CPU time that both daemons and their children use without a client.

@@ -28,6 +28,7 @@ type Config struct {
 	Setup    string        // One of Setups gives the cluster the settings of hb init.
 	BMCTime  time.Duration // A BMC answers within this time.
 	Witness  bool
+	StopTime [2]time.Duration // If it is not 0, it replaces a node's stop time of no_quorum.
 	Progress Progress
 	Timed    bool // Outages are measured, so every write is durable and nothing is slow without a fault.
 

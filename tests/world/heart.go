@@ -1,6 +1,7 @@
 package world
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -104,6 +105,7 @@ func (h *heart) begin(saved cluster.Saved) {
 	h.again, h.began = false, w.Now()
 	c := w.base
 	c.Node, c.Generation, c.Known = h.m.name, h.gen, maps.Clone(h.known)
+	c.Quorum.Time = cmp.Or(w.c.StopTime[h.m.i], c.Quorum.Time)
 	c.UUID[0] = byte(h.m.i + 1)
 	if h.inMaintenance() {
 		saved = h.heldInMaintenance()

@@ -173,8 +173,8 @@ func (c cell) limit(w *World) time.Duration {
 		limit = 26 * second // The standby's lease has to end.
 	case undisturbed:
 		limit = 10 * second
-	case c.has(witness):
-		limit = 35 * second // The peer's stop time may have to end.
+	case c.setup == "B":
+		limit = 35 * second // The peer's long stop time may have to end.
 	default:
 		limit = 25 * second
 	}

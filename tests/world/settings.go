@@ -40,7 +40,7 @@ var settingsOfInit = sync.OnceValue(func() map[string]*settings {
 })
 
 func filesOfInit(name string) map[string]config.File {
-	a := &setup.Answers{Links: []string{eth, direct, "eth2"}, NoEncrypt: true, Keys: []byte("auth 1\n1 sha1 0123456789abcdef0123456789abcdef\n")}
+	a := &setup.Answers{Links: []string{eth, direct, "eth2"}, NoEncrypt: true, Pausable: true, Keys: []byte("auth 1\n1 sha1 0123456789abcdef0123456789abcdef\n")}
 	err := errors.Join(a.AddNode("serv-a=192.0.2.11"), a.AddNode("serv-b=192.0.2.12"), a.SetAddress("192.0.2.10/24"), a.SetGateway("192.0.2.1"),
 		a.AddService("postgresql"), a.SetDisk("/dev/sdb:/var/lib/postgresql"))
 	if strings.Contains(name, "F") {

@@ -23,7 +23,9 @@ type Env struct {
 	Witness func(c *config.Config) bool
 	// WitnessDisk asks it what is wrong with its disk; "" means nothing.
 	WitnessDisk func(c *config.Config) string
-	// Bucket replaces both for a witness in a bucket, and reports why it cannot be used.
+	// WatchdogInUse says which other program has the watchdog open; "" means none.
+	WatchdogInUse func(device string) (problem, remedy string)
+	// Bucket replaces Witness and WitnessDisk for a witness in a bucket, and reports why it cannot be used.
 	Bucket func(c *config.Config) error
 
 	// Answering finds out which addresses are in use on the network by other

@@ -13,10 +13,16 @@ import (
 // watchdogTimeout checks that the watchdog can reset this machine before the other nodes take over (no_quorum stop).
 // Opening the device would arm it, so the check reads what the driver publishes in /sys/class/watchdog.
 func (k *checker) watchdogTimeout() {
+	q, device := &k.c.Ext.Quorum, k.c.HA.Watchdog
+	if k.env.WatchdogInUse != nil {
+		if problem, remedy := k.env.WatchdogInUse(device); problem != "" {
+			k.add(config.Fail, q.Pos, "no_quorum stop: "+problem+", so heartbeat cannot open it", remedy)
+			return
+		}
+	}
 	if k.env.ReadFile == nil {
 		return
 	}
-	q, device := &k.c.Ext.Quorum, k.c.HA.Watchdog
 	dir := "/sys/" + path.Dir(config.NoWayOutFile(device))
 	read := func(name string) string {
 		b, _ := k.env.ReadFile(dir + "/" + name)

@@ -95,6 +95,9 @@ func Open(path string, deadtime time.Duration, log Logger) *Device {
 	fd, err := unix.Open(path, unix.O_WRONLY|unix.O_CLOEXEC|unix.O_NONBLOCK|unix.O_NOCTTY, 0)
 	if err != nil {
 		log.Log(hlog.Error, fmt.Sprintf("Cannot open watchdog device: %s", path))
+		if err == unix.EBUSY {
+			log.Log(hlog.Error, fmt.Sprintf(`Another program has %s open; "hb check" names it`, path))
+		}
 		return nil
 	}
 	d := &Device{path: path, fd: fd, log: log}

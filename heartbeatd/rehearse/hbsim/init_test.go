@@ -18,7 +18,7 @@ import (
 // filesOfInit writes the files of hb init for the lab's machines. The setup has F for fence devices and W for a witness.
 func filesOfInit(t *testing.T, kind string, services ...string) string {
 	t.Helper()
-	a := &setup.Answers{Services: services, Secret: "only-for-this-test"}
+	a := &setup.Answers{Services: services, Pausable: len(services) == 0, Secret: "only-for-this-test"}
 	err := errors.Join(a.AddNode("serv-a=192.0.2.11"), a.AddNode("serv-b=192.0.2.12"), a.SetAddress("192.0.2.10/24/eth0"), a.SetGateway("192.0.2.1"),
 		a.SetReplication("serv-a=198.51.100.11"), a.SetReplication("serv-b=198.51.100.12"), a.SetDisk("/dev/sdb:/srv"),
 		a.Set("bcast eth0"), a.Set("ucast eth1 198.51.100.11"), a.Set("ucast eth1 198.51.100.12")) // This host has no eth1 to look at.
@@ -76,8 +76,8 @@ func TestPredictionsAgreeWithLab(t *testing.T) {
 		{"F", "serv-b unplugged", outcome{"serv-a", 25.4, ""}},
 		{"F", "all cables cut on serv-a", outcome{"serv-b", 13.7, "serv-a is fenced"}},
 		{"F", "eth1 cut wait 20s serv-a dies wait 1ms eth1 restored", outcome{"serv-a", 70, ""}}, // This time is not measured: it has the assumed boot of a minute.
-		{"W", "serv-a unplugged", outcome{"serv-b", 24.2, ""}},
-		{"W", "all cables cut on serv-a wait 15s all cables restored", outcome{"serv-b", 24.5, "serv-a pauses, serv-a resets itself"}},
+		{"W", "serv-a unplugged", outcome{"serv-b", 10.2, ""}},
+		{"W", "all cables cut on serv-a wait 15s all cables restored", outcome{"serv-b", 10.2, "serv-a pauses, serv-a resets itself"}},
 		{"W", "eth1 cut", outcome{"serv-a", 5.5, ""}},
 		{"W", outage, outcome{"serv-a", 31.2, "serv-a pauses"}},
 		{"W", "serv-b dies wait 1ms witness dies", outcome{"", 0, "serv-a pauses"}},

@@ -2,15 +2,14 @@ package hbsim
 
 import (
 	"context"
-	"os"
 	"time"
 
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/config/sysenv"
 	"example.org/classicha.git/heartbeatd/daemon"
 	"example.org/classicha.git/heartbeatd/daemon/watchdog"
+	"example.org/classicha.git/heartbeatd/internal/pausable"
 	"example.org/classicha.git/heartbeatd/rehearse"
-	"example.org/classicha.git/heartbeatd/resource"
 	"example.org/classicha.git/heartbeatd/timeline"
 )
 
@@ -24,26 +23,9 @@ func setting(c *config.Config, dir string, past []*timeline.Episode) rehearse.Se
 		s.Watchdog = time.Duration(watchdog.Timeout(c.HA.Deadtime)) * time.Second
 	}
 	if s.Config.PauseWithoutQuorum {
-		s.Pausable = pausable(c, dir)
+		s.Pausable = pausable.Groups(context.Background(), c, dir)
 	}
 	return s
-}
-
-// pausable returns the groups that could be paused on this host.
-func pausable(c *config.Config, dir string) (groups []int) {
-	runner, err := resource.New(resource.Options{HaDir: dir, Node: c.HA.Node, Env: os.Environ()})
-	if err != nil {
-		return nil
-	}
-	defer func() { _ = runner.Close() }()
-	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
-	defer cancel()
-	for i, g := range c.Resources.Groups {
-		if runner.CheckPause(ctx, resource.FromConfig(g)) == nil {
-			groups = append(groups, i)
-		}
-	}
-	return groups
 }
 
 func replicationLink(ha *config.HA, m config.Mirror) string {

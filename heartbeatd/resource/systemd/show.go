@@ -165,7 +165,7 @@ func (u Unit) Stopped() bool {
 
 // NeedsProcess reports that the unit is a service that does its work only while it has a process.
 func (u Unit) NeedsProcess() bool {
-	return strings.HasSuffix(u.ID, ".service") && u.Load == "loaded" && (!u.remains || u.Sub == "running")
+	return strings.HasSuffix(u.ID, ".service") && u.Load == "loaded" && !u.remains
 }
 
 // Moving: it is on its way from one state to another.

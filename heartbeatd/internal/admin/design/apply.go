@@ -21,13 +21,13 @@ func Read(set files.Set, env files.Env) (Cluster, error) {
 	return Of(conf, mirrors, set[DrbddCF]), nil
 }
 
-// Follow returns next with the settings that follow from what it has gained or lost since old.
-func Follow(old, next files.Set, env files.Env) (files.Set, Difference, error) {
-	before, err := Read(old, env)
+// Follow returns next with the settings that follow from what it has gained or lost since old. read describes each of them.
+func Follow(old, next files.Set, env files.Env, read func(files.Set, files.Env) (Cluster, error)) (files.Set, Difference, error) {
+	before, err := read(old, env)
 	if err != nil {
 		return nil, Difference{}, err
 	}
-	after, err := Read(next, env)
+	after, err := read(next, env)
 	if err != nil {
 		return nil, Difference{}, err
 	}

@@ -31,6 +31,8 @@ type Cluster struct {
 	Legacy  bool     // It has auto_failback legacy.
 	Slow    bool     // It has the timings of hb init --timings=slow.
 	NoDrbdd bool     // The mirrors may run on the kernel's DRBD, so drbdd.cf gets no settings.
+	// Pausable says that all groups are known to be pausable, and that the watchdogs are fast enough. Files cannot show that.
+	Pausable bool
 
 	NewChecks []NewCheck
 

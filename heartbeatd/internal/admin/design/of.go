@@ -117,7 +117,9 @@ func (c Cluster) written() (list []Values) {
 				for _, links := range slices.Compact([]int{1, c.Links}) {
 					stage := c
 					stage.Devices, stage.Witness, stage.Own, stage.Links = devices, witness, own, links
-					list = append(list, stage.Settings().values())
+					for _, stage.Pausable = range slices.Compact([]bool{false, witness != ""}) {
+						list = append(list, stage.Settings().values())
+					}
 				}
 			}
 		}
@@ -130,7 +132,7 @@ func (c Cluster) olderRelease() Values {
 	v := (Cluster{Mirrors: c.Mirrors}).Settings().values()
 	v[Directive("stonith_check")] = "1d"
 	if c.Witness != "" {
-		v[Directive("no_quorum")] = "stop 20s"
+		v[noQuorumKey] = "stop 20s"
 	}
 	return v
 }

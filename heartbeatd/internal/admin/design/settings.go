@@ -61,7 +61,7 @@ const (
 // setting, but it changes those that depend on it.
 func (c Cluster) Settings() Settings {
 	b := &builder{Cluster: c, effective: c.Own.clone()}
-	policy, chosen := c.Own[Directive("no_quorum")]
+	policy, chosen := c.Own[noQuorumKey]
 	b.votes = c.Witness != "" && (!chosen || policy != "" && policy != "ignore")
 	b.arbitrated = b.votes || len(c.Devices) > 0
 	b.timings()
@@ -69,6 +69,7 @@ func (c Cluster) Settings() Settings {
 	b.fenceDevices()
 	b.witness()
 	b.mirrors()
+	b.shortenStopTime()
 	b.drbdd()
 	b.checks()
 	return b.list
@@ -184,23 +185,12 @@ func (b *builder) fenceDevices() {
 		"if the network fails and returns, the nodes may power each other off, and a failover waits for the power-on")
 }
 
-// StopSeconds returns the stop time of no_quorum. It leaves the scripts 15 s, and one more pause that deadtime tolerates.
-func StopSeconds(deadtime time.Duration) int { return 15 + min(seconds(deadtime), 60) }
-
 func (b *builder) witness() {
 	if b.Witness == "" {
 		return
 	}
-	k, stop, cost := Directive("no_quorum"), StopSeconds(b.effective.time("deadtime")), "a node that has lost quorum has less time to stop its services before it reboots"
-	switch have := b.Present[k]; {
-	case have == "freeze":
-		cost = "a failover needs a fence device or the operator"
-	case !strings.HasPrefix(have, "stop"):
-		cost = "the witness is not used"
-	case have == "stop" || seconds(Setting{Value: have}.Time()) > stop:
-		cost = "a failover without fencing begins later than necessary"
-	}
-	policy := b.set(k, fmt.Sprintf("stop %ds", stop), "a node that has lost its peer and the witness's vote stops its services in this time", cost)
+	s := b.noQuorum(StopSeconds(b.effective.time("deadtime")))
+	policy := b.set(s.Key, s.Value, s.Reason, s.Cost)
 	b.set(witnessKey, b.Witness, "the tie-breaker", "nothing decides between two nodes that have lost contact")
 	if !b.votes {
 		return

@@ -6,9 +6,11 @@ import (
 	"encoding/hex"
 	"fmt"
 	"net/netip"
+	"path"
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/internal/admin/storage"
@@ -27,6 +29,8 @@ type Facts interface {
 	Addresses(ctx context.Context) (map[string][]netip.Prefix, error)
 	// Drbdd returns what the installed drbdd supports.
 	Drbdd(ctx context.Context) (storage.Drbdd, error)
+	// Watchdog examines a watchdog device without opening it, which would arm it.
+	Watchdog(ctx context.Context, device string) (storage.Watchdog, error)
 	// Fingerprint flushes directories and returns what Examine would find for them. It fails if a file there is open.
 	Fingerprint(ctx context.Context, dirs []string) (string, error)
 }
@@ -67,7 +71,7 @@ func (q Inquiry) calls() (c calls) {
 	c.add("need", job.Agents...)
 	c.add("mailers", config.MailPrograms...)
 	if job.Watchdog != "" {
-		c.add("need_path", job.Watchdog)
+		c = append(c, watchdogCall(job.Watchdog))
 	}
 	c.addTargets(q.Targets)
 	for i, need := range q.Needs {
@@ -128,6 +132,15 @@ func (m *machine) Drbdd(ctx context.Context) (storage.Drbdd, error) {
 	return f.Drbdd, err
 }
 
+func watchdogCall(device string) string {
+	return command("watchdog", device, "/sys/"+path.Dir(config.NoWayOutFile(device)))
+}
+
+func (m *machine) Watchdog(ctx context.Context, device string) (storage.Watchdog, error) {
+	f, err := m.observe(ctx, Inquiry{}, calls{watchdogCall(device)})
+	return f.Watchdog, err
+}
+
 func (m *machine) Fingerprint(ctx context.Context, dirs []string) (string, error) {
 	f, err := m.observe(ctx, Inquiry{}, calls{command("quiet", dirs...)})
 	return f.Data.Fingerprint, err
@@ -139,10 +152,10 @@ func parseFacts(out string, q Inquiry) storage.Facts {
 	flags := map[string]*bool{
 		"systemd": &f.Systemd, "mailer": &f.Mailer, "heartbeat-enabled": &f.HeartbeatEnabled, "heartbeat-running": &f.HeartbeatRunning,
 		"mirror-up": &f.Mirror.Up, "disk-dirty": &f.Disk.Dirty, "data-mirrored": &f.Data.Mirrored, "data-retired": &f.Data.Retired,
-		"data-unmounted":  &f.Data.Unmounted,
+		"data-unmounted":  &f.Data.Unmounted, "watchdog-missing": &f.Watchdog.Missing,
 		"feature tls yes": &f.Drbdd.TLS, "feature scrub": &f.Drbdd.Scrub, "feature evict-after": &f.Drbdd.Eviction,
 	}
-	texts := map[string]*string{"hostname": &f.Hostname, "login-keys": &f.LoginKeys, "disk-id": &f.Disk.ID}
+	texts := map[string]*string{"hostname": &f.Hostname, "login-keys": &f.LoginKeys, "disk-id": &f.Disk.ID, "watchdog-holder": &f.Watchdog.Holder}
 	lists := map[string]*[]string{
 		"missing": &f.Missing, "program": &f.Programs, "other-resource": &f.Mirror.Others, "mirror-mounted": &f.Mirror.MountedOn,
 		"disk-user": &f.Disk.Users, "signature": &f.Disk.Signatures, "outside": &f.Data.Outside, "obstacle": &f.Data.Obstacles,
@@ -208,6 +221,10 @@ func parseFields(f *storage.Facts, q Inquiry, key string, w []string) {
 		}
 	case "disk-size":
 		f.Disk.Size = number
+	case "watchdog-least":
+		f.Watchdog.Least = time.Duration(number) * time.Second
+	case "watchdog-running":
+		f.Watchdog.Running = time.Duration(number) * time.Second
 	case "data-bytes":
 		f.Data.Bytes += number
 	case "data-files":

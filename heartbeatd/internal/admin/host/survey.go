@@ -14,6 +14,7 @@ import (
 	"example.org/classicha.git/heartbeatd/internal/admin/storage"
 	"example.org/classicha.git/heartbeatd/internal/audit"
 	"example.org/classicha.git/heartbeatd/internal/bucket"
+	"example.org/classicha.git/heartbeatd/internal/pausable"
 	"example.org/classicha.git/heartbeatd/internal/services"
 	"example.org/classicha.git/heartbeatd/resource"
 	"example.org/classicha.git/heartbeatd/resource/systemd"
@@ -27,6 +28,8 @@ type Survey interface {
 	Locate(word string) storage.Target
 	// Layout examines how a service is set up.
 	Layout(word string) services.Layout
+	// PausableGroups returns the indexes of the groups that no_quorum_pause could pause.
+	PausableGroups(ctx context.Context, conf *config.Config) []int
 	// Outside returns the mounts, and the files of hb remove. disk may be empty.
 	Outside(ctx context.Context, disk string) (storage.Outside, error)
 	// AdoptGuest examines a guest, and checks that the peers have no other one of that name. With resume, an earlier
@@ -75,6 +78,10 @@ func locate(r config.Resource, o resource.Options) storage.Target {
 
 func (l *local) Layout(word string) services.Layout {
 	return audit.System(l.name, l.dir, nil).Layout(word)
+}
+
+func (l *local) PausableGroups(ctx context.Context, conf *config.Config) []int {
+	return pausable.Groups(ctx, conf, l.dir)
 }
 
 func (l *local) Demand(ctx context.Context, dirs []string) (storage.Demand, error) {

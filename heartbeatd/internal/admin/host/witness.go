@@ -15,8 +15,6 @@ type Witness interface {
 	WitnessState(ctx context.Context) (WitnessState, error)
 	// StartWitness starts the unit heartbeat-witness, now and at boot.
 	StartWitness(ctx context.Context) error
-	// HasDevice reports whether a device node exists.
-	HasDevice(ctx context.Context, path string) (bool, error)
 	// Resolves reports whether the host finds an address for a name.
 	Resolves(ctx context.Context, name string) (bool, error)
 }
@@ -42,11 +40,6 @@ func (m *machine) WitnessState(ctx context.Context) (WitnessState, error) {
 
 func (m *machine) StartWitness(ctx context.Context) error {
 	return m.change(ctx, "witness.start_witness")
-}
-
-func (m *machine) HasDevice(ctx context.Context, path string) (bool, error) {
-	out, err := m.read(ctx, "witness.has_device", path)
-	return err == nil && out != "", err
 }
 
 func (m *machine) Resolves(ctx context.Context, name string) (bool, error) {

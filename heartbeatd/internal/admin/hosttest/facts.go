@@ -154,6 +154,24 @@ func (h *twin) Fingerprint(ctx context.Context, dirs []string) (string, error) {
 	})
 }
 
+func (h *twin) Watchdog(ctx context.Context, device string) (storage.Watchdog, error) {
+	return get(ctx, h, "Watchdog", func() (storage.Watchdog, error) {
+		w := h.WatchdogDriver
+		w.Missing = h.Files[device] == ""
+		return w, nil
+	})
+}
+
+// PausableGroups can freeze each service, but no socket or timer.
+func (h *twin) PausableGroups(_ context.Context, conf *config.Config) (groups []int) {
+	for i, g := range conf.Resources.Groups {
+		if !slices.ContainsFunc(g.Resources, func(r config.Resource) bool { return services.IsTrigger(r.Raw) }) {
+			groups = append(groups, i)
+		}
+	}
+	return groups
+}
+
 func (h *twin) Locate(word string) storage.Target {
 	r := config.ParseResource(word, h.Env())
 	if r.Spec().VIP.IP.IsValid() {

@@ -12,6 +12,7 @@ import (
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/internal/admin/host"
+	"example.org/classicha.git/heartbeatd/internal/admin/storage"
 )
 
 // Dir is heartbeat's configuration directory on every node.
@@ -29,6 +30,8 @@ type Node struct {
 	Mirrors map[string]*Mirror
 	Daemon  *Daemon // It is nil if heartbeat is not running.
 	Trusts  map[string]bool
+
+	WatchdogDriver storage.Watchdog // Files says whether the device exists.
 
 	Installed   host.Software
 	Disabled    map[string]bool           // These of heartbeat.service, drbd.service and drbdd.service do not start at boot.

@@ -66,10 +66,6 @@ func (h *twin) StartWitness(ctx context.Context) error {
 	})
 }
 
-func (h *twin) HasDevice(ctx context.Context, path string) (bool, error) {
-	return get(ctx, h, "HasDevice", func() (bool, error) { return h.Files[path] != "", nil })
-}
-
 // Resolves knows the machines, and each name with a dot.
 func (h *twin) Resolves(ctx context.Context, name string) (bool, error) {
 	return get(ctx, h, "Resolves", func() (bool, error) { return h.Nodes[name] != nil || strings.Contains(name, "."), nil })

@@ -168,11 +168,12 @@ func (s *State) Reached(stage Stage, uuid string) Progress {
 type Facts struct {
 	Hostname  string
 	Systemd   bool
-	Missing   []string // programs, units and devices that the job needs
+	Missing   []string // programs and units that the job needs
 	Addresses map[string][]netip.Prefix
 	Programs  []string // what services.Service.Programs matches
 	Mailer    bool
 	Drbdd     Drbdd
+	Watchdog  Watchdog
 	Lacks     []needs.Need
 	LoginKeys string // This is the authorized_keys file of the account that has logged in, if it has one.
 

@@ -162,14 +162,15 @@ func (p *preflight) software(n int) {
 	for _, what := range f.Missing {
 		remedy := remedies[what]
 		switch {
-		case what == p.Job.Watchdog:
-			remedy = "a cluster with a witness needs a watchdog; load the driver, or softdog if the host has no watchdog, now and at boot"
 		case slices.Contains(p.Job.Agents, what):
 			remedy = "install the agent's package, such as fence-agents-ipmilan (on Debian 12, fence-agents has all agents), or correct --fence"
 		case remedy == "":
 			remedy = "install the package that provides it"
 		}
 		p.refuse(n, what+" is missing", remedy)
+	}
+	if problem, remedy := f.Watchdog.Obstacle(p.Job.Watchdog); problem != "" {
+		p.refuse(n, problem, remedy)
 	}
 	if p.Job.TLS && !f.Drbdd.TLS && !slices.Contains(f.Missing, "drbdd.service") {
 		p.refuse(n, "drbdd is too old to encrypt replication", "upgrade the package drbdd, or run hb_init again with all its options and --encrypt=no")

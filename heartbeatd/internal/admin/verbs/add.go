@@ -10,6 +10,7 @@ import (
 	drbd "example.org/classicha.git/drbdd/config"
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/internal/admin/change"
+	"example.org/classicha.git/heartbeatd/internal/admin/design"
 	"example.org/classicha.git/heartbeatd/internal/admin/files"
 	"example.org/classicha.git/heartbeatd/internal/admin/provision"
 	"example.org/classicha.git/heartbeatd/internal/admin/run"
@@ -268,8 +269,17 @@ func (a *adding) check(ctx context.Context, current files.Set) error {
 	if err := storage.Refuse(append(a.guest.examine(ctx, s), s.Refusals()...)); err != nil {
 		return err
 	}
-	if next, err = a.withSettings(current, next); err != nil {
+	next, d, err := a.withGroupSettings(ctx, current, next)
+	if err != nil {
 		return err
+	}
+	a.nameKept(d)
+	if longer := d.LongerStopTime(); len(longer) > 0 {
+		raised, err := design.Apply(current, a.Env(), longer)
+		if err != nil {
+			return err
+		}
+		a.first = a.applyStep("Raise the stop time of no_quorum, because the new group has no mirror or cannot be paused. A failover without fencing then takes longer.", current, raised)
 	}
 	if next, err = a.withProofs(ctx, next); err != nil {
 		return err

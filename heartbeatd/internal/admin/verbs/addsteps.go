@@ -11,7 +11,6 @@ import (
 
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/internal/admin/change"
-	"example.org/classicha.git/heartbeatd/internal/admin/design"
 	"example.org/classicha.git/heartbeatd/internal/admin/host"
 	"example.org/classicha.git/heartbeatd/internal/admin/provision"
 	"example.org/classicha.git/heartbeatd/internal/admin/run"
@@ -35,6 +34,7 @@ type adding struct {
 	state  *storage.State
 	guest  *guestAddition // It is nil for any other service.
 	texts  []setup.File   // These are appended to the files.
+	first  []run.Step // These steps prepare the cluster while the service still runs.
 	begun  bool
 }
 
@@ -57,7 +57,7 @@ func (a *adding) carryOut(ctx context.Context) error {
 	if steps[0].Text == "" { // Only the record precedes the files.
 		steps = nil
 	}
-	err := a.Do(ctx, slices.Concat(steps, []run.Step{apply}, a.finishAddition(a.record)))
+	err := a.Do(ctx, slices.Concat(a.first, steps, []run.Step{apply}, a.finishAddition(a.record)))
 	if err == nil || !a.begun || a.record.finished {
 		return err
 	}
@@ -112,7 +112,7 @@ func (a *adding) apply(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if next, _, err = design.Follow(current, next, a.Env()); err != nil {
+	if next, _, err = a.withGroupSettings(ctx, current, next); err != nil {
 		return err
 	}
 	if next, err = a.withProofs(ctx, next); err != nil {

@@ -47,7 +47,11 @@ A change of the cluster's own files does not include such an edit, unless it rep
 		if c.has("resume") {
 			return c.conclude(ctx, change.Resume(ctx, c.Session))
 		}
-		return c.conclude(ctx, change.Edits(ctx, c.Session, c.has("overwrite"), c.has("force")))
+		err := change.Edits(ctx, c.Session, c.has("overwrite"), c.has("force"))
+		if err == nil && !c.Preview {
+			c.warnOfStopTime(ctx)
+		}
+		return c.conclude(ctx, err)
 	},
 }
 

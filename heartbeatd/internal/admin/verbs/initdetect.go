@@ -39,6 +39,9 @@ func (i *initializing) detect(ctx context.Context, a *setup.Answers) error {
 		}
 		i.Printf("Note: this machine has none of the nodes' addresses, so eth0 is a guess. Check the %s line in ha.cf.", directive)
 	}
+	if err := i.detectPausable(ctx, a); err != nil {
+		return err
+	}
 	if !i.apply { // The same options must then give the same files on every node and in every run.
 		return nil
 	}
@@ -47,6 +50,16 @@ func (i *initializing) detect(ctx context.Context, a *setup.Answers) error {
 		i.Printf(defaultGatewayNote, gateway)
 	}
 	return i.addManagementLinks(ctx, a)
+}
+
+func (i *initializing) detectPausable(ctx context.Context, a *setup.Answers) (err error) {
+	if a.Witness == "" || !i.usual() { // With -d the files may be for other machines.
+		return nil
+	}
+	if conf, found := initFiles(a.Files()).load(a.Nodes[0].Name); !found.Refused() {
+		a.Pausable, err = i.pausableOn(ctx, conf, []string{i.Local})
+	}
+	return err
 }
 
 // addLink takes an interface and an address on its network.

@@ -32,14 +32,18 @@ func (list initFiles) set() files.Set {
 
 // understood reads the files as heartbeat would, on any machine.
 func (list initFiles) understood(node string) error {
-	set := list.set()
-	file := func(name string) config.File { return config.File{Name: name, Data: []byte(set[name]), Mode: 0o600} }
-	_, found := config.Load(config.Files{HA: file(config.HACfName), Authkeys: file(config.AuthkeysName), Haresources: file(config.HaresourcesName), Ext: file(config.ExtName)},
-		config.Env{Hostname: node})
+	_, found := list.load(node)
 	if n := slices.IndexFunc(found, func(f config.Finding) bool { return f.Refuse || f.Level == config.Fail }); n >= 0 {
 		return errors.New(found[n].Sentence())
 	}
 	return nil
+}
+
+func (list initFiles) load(node string) (*config.Config, config.Findings) {
+	set := list.set()
+	file := func(name string) config.File { return config.File{Name: name, Data: []byte(set[name]), Mode: 0o600} }
+	return config.Load(config.Files{HA: file(config.HACfName), Authkeys: file(config.AuthkeysName), Haresources: file(config.HaresourcesName), Ext: file(config.ExtName)},
+		config.Env{Hostname: node})
 }
 
 // place is where a file is written. With -d, those of DRBD are in that directory too.

@@ -1,7 +1,9 @@
 package verbs
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"slices"
 	"time"
 
@@ -15,8 +17,8 @@ import (
 	"example.org/classicha.git/internal/redact"
 )
 
-// lacksProofs returns a node whose heartbeatd would refuse the line "proofs", or "".
-func (c *call) lacksProofs(ctx context.Context) (string, error) {
+// olderNode returns a node whose heartbeatd knows neither the line "proofs" nor the fast pause, or "".
+func (c *call) olderNode(ctx context.Context) (string, error) {
 	const version = "0.4.0"
 	for _, node := range c.Nodes {
 		installed, err := c.On(node).Software(ctx)
@@ -24,8 +26,8 @@ func (c *call) lacksProofs(ctx context.Context) (string, error) {
 			return "", err
 		}
 		v, err := c.View(ctx, node)
-		if err != nil {
-			return "", err
+		if errors.Is(err, host.ErrCut) || ctx.Err() != nil { // A node without a status will start the installed release.
+			return "", cmp.Or(err, ctx.Err())
 		}
 		if running := (host.Software{Program: host.Heartbeatd, Version: v.Program}); !installed.AtLeast(version) || v.Program != "" && !running.AtLeast(version) {
 			return node, nil
@@ -44,7 +46,7 @@ func (c *call) withProofs(ctx context.Context, set files.Set) (files.Set, error)
 	if len(changes) == 0 {
 		return set, nil
 	}
-	if old, err := c.lacksProofs(ctx); old != "" || err != nil {
+	if old, err := c.olderNode(ctx); old != "" || err != nil {
 		return set, err
 	}
 	return design.Apply(set, c.Env(), changes)

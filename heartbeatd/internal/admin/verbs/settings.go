@@ -20,14 +20,6 @@ import (
 	"example.org/classicha.git/internal/redact"
 )
 
-// withSettings is for a verb that has edited what the cluster has: its nodes, links, fence devices, mirrors or groups.
-// It returns next with the settings that follow from that, and names the operator's values that it keeps.
-func (c *call) withSettings(old, next files.Set) (files.Set, error) {
-	next, d, err := design.Follow(old, next, c.Env())
-	c.nameKept(d)
-	return next, err
-}
-
 func (c *call) nameKept(d design.Difference) {
 	for _, t := range design.Topics(d.Kept) {
 		c.Printf("%s", redact.Text("Your setting is kept: "+t.Present()+".\n    Cost: "+t.Cost()+".\n    "+
@@ -98,7 +90,9 @@ func (c *call) withFencing(ctx context.Context, set files.Set) (files.Set, error
 	if next, err = c.withManagementLinks(ctx, next, conf.HA, a.ManagementHosts()); err != nil {
 		return nil, err
 	}
-	return c.withSettings(set, next)
+	next, d, err := design.Follow(set, next, c.Env(), design.Read)
+	c.nameKept(d)
+	return next, err
 }
 
 // withDevices returns the files with the lines for the devices, in place of those for the same nodes.

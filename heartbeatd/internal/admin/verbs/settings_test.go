@@ -52,6 +52,7 @@ func filesOfInit(verbs []string) (files.Set, error) {
 	if len(a.ManagementHosts()) > 0 {
 		a.Links = append(a.Links, "eth2")
 	}
+	a.Pausable = a.Disk != ""
 	set := files.Set{}
 	for _, f := range a.Files() {
 		set[f.Name] = f.Text
@@ -81,7 +82,11 @@ func (c *call) editAs(ctx context.Context, verb string, set files.Set) (files.Se
 		}
 		err = errors.Join(err, a.SetDisk("/dev/sdb:/srv"), a.SetAddress("192.0.2.10/24"))
 		next, _, editErr := withAddition(set, c.Env(), a.Addition(conf))
-		return next, cmp.Or(err, editErr)
+		if err := cmp.Or(err, editErr); err != nil {
+			return nil, err
+		}
+		next, _, err = c.withGroupSettings(ctx, set, next)
+		return next, err
 	}
 	c.options = nil
 	if verb == "fenced node" {
@@ -225,7 +230,7 @@ func witnessed(t *testing.T) *hosttest.World {
 
 func TestWitness(t *testing.T) {
 	scenario{world: pairAndWitnessHost, node: "b", line: "witness w -y",
-		check: uses("witness w", "bcast eth2", "deadtime 3", "initdead 25", "no_quorum stop 18s", "track_copies yes", "timeout 30;", " wfc-timeout 3;")}.explore(t)
+		check: uses("witness w", "bcast eth2", "deadtime 3", "initdead 25", "no_quorum stop 5s", "track_copies yes", "timeout 30;", " wfc-timeout 3;")}.explore(t)
 }
 
 func TestWitnessRemoval(t *testing.T) {

@@ -75,11 +75,15 @@ func (c *call) tune(ctx context.Context) error {
 	if cluster.NewChecks, err = c.usableChecks(ctx, cluster.NewChecks); err != nil {
 		return err
 	}
-	if old, err := c.lacksProofs(ctx); err != nil {
+	if old, err := c.olderNode(ctx); err != nil {
 		return err
 	} else if old != "" {
 		c.Printf("Note: the proofs stay off until you upgrade %s.", old)
 		cluster = cluster.Keep(design.Proofs)
+	} else if cluster.Witness != "" {
+		if cluster.Pausable, err = c.pausableOn(ctx, conf, c.Nodes); err != nil {
+			return err
+		}
 	}
 	d := cluster.Tune()
 	stages, err := c.stages(linked, d)

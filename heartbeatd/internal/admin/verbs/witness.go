@@ -93,6 +93,9 @@ func (c *call) witnessDifference(ctx context.Context, set files.Set, conf *confi
 		return nil, design.Difference{}, err
 	}
 	after, err := design.Read(set, c.Env())
+	if err == nil {
+		after.Pausable, err = c.pausable(ctx, conf)
+	}
 	before.Witness, after.Witness = "", value
 	return set, design.Diff(before, after), err
 }
@@ -151,8 +154,9 @@ func (c *call) addWitness(ctx context.Context, value string) error {
 func (c *call) checkNodesForWitness(ctx context.Context, conf *config.Config) error {
 	device, name := conf.HA.Watchdog, conf.Ext.Quorum.WitnessHost()
 	for _, node := range c.Nodes {
-		if exists, err := c.On(node).HasDevice(ctx, device); err != nil || device != "" && !exists {
-			return cmp.Or(err, fmt.Errorf("%s: %s is missing; load the watchdog's driver, or softdog, now and at boot", node, device))
+		watchdog, err := c.On(node).Watchdog(ctx, device)
+		if problem, remedy := watchdog.Obstacle(device); err != nil || device != "" && problem != "" {
+			return cmp.Or(err, fmt.Errorf("%s: %s; %s", node, problem, remedy))
 		}
 		if found, err := c.On(node).Resolves(ctx, name); !found {
 			return cmp.Or(err, fmt.Errorf("%s: %s cannot be resolved; add it to /etc/hosts, or use its address", node, name))

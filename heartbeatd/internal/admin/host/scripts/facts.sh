@@ -7,10 +7,21 @@ facts() { sed "s/^/fact $1 /"; }
 
 need() { for program; do command -v "$program" >/dev/null || fact missing "$program"; done; }
 need_unit() { systemctl -q cat "$1" >/dev/null 2>&1 || fact missing "$1"; }
-need_path() { [ -e "$1" ] || fact missing "$1"; }
 mailers() { for program; do [ ! -x "$program" ] || fact mailer; done; }
 
 addresses() { ip -o addr show up | awk '{ print $2, $4 }' | facts address; }
+
+# watchdog DEVICE SYSFS-DIRECTORY: /dev/watchdog and /dev/watchdog0 are the same device.
+watchdog() {
+	[ -e "$1" ] || fact watchdog-missing
+	[ ! -r "$2/min_timeout" ] || facts watchdog-least <"$2/min_timeout"
+	! grep -qsx active "$2/state" || facts watchdog-running <"$2/timeout"
+	device=$(readlink -f "$1") || return 0
+	case $device in /dev/watchdog) other=${device}0 ;; /dev/watchdog0) other=${device%0} ;; *) other=$device ;; esac
+	find /proc/[0-9]*/fd -maxdepth 1 \( -lname "$device" -o -lname "$other" \) 2>/dev/null | while read -r fd; do
+		grep -sv '^heartbeat' "${fd%/fd/*}/comm" || :
+	done | facts watchdog-holder
+}
 
 login_keys() {
 	keys=$(getent passwd "${SUDO_USER:-root}" | cut -d: -f6)/.ssh/authorized_keys

@@ -10,6 +10,4 @@ start_witness() {
 	sync -f /etc
 }
 
-has_device() { [ ! -e "$1" ] || echo yes; }
-
 resolves() { ! getent ahosts "$1" >/dev/null 2>&1 || echo yes; }

@@ -1,0 +1,63 @@
+package verbs
+
+import (
+	"cmp"
+	"context"
+
+	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/internal/admin/design"
+	"example.org/classicha.git/heartbeatd/internal/admin/files"
+	"example.org/classicha.git/heartbeatd/internal/admin/storage"
+)
+
+// pausable returns design.Cluster.Pausable for a running cluster. An older release needs too long for a pause.
+func (c *call) pausable(ctx context.Context, conf *config.Config) (bool, error) {
+	if old, err := c.olderNode(ctx); old != "" || err != nil {
+		return false, err
+	}
+	return c.pausableOn(ctx, conf, c.Nodes)
+}
+
+// pausableOn examines the units only on this node, because hb check compares them with those of the peer.
+func (c *call) pausableOn(ctx context.Context, conf *config.Config, nodes []string) (bool, error) {
+	var watchdogs []storage.Watchdog
+	for _, node := range nodes {
+		w, err := c.On(node).Watchdog(ctx, cmp.Or(conf.HA.Watchdog, design.Watchdog))
+		if err != nil {
+			return false, err
+		}
+		watchdogs = append(watchdogs, w)
+	}
+	return design.Pausable(conf, c.Here.PausableGroups(ctx, conf), watchdogs...), ctx.Err()
+}
+
+// examine is design.Read with what only the nodes know.
+func (c *call) examine(ctx context.Context, set files.Set) (design.Cluster, error) {
+	cluster, err := design.Read(set, c.Env())
+	if err != nil || cluster.Witness == "" {
+		return cluster, err
+	}
+	conf, err := set.Config(c.Env())
+	if err == nil {
+		cluster.Pausable, err = c.pausable(ctx, conf)
+	}
+	return cluster, err
+}
+
+// warnOfStopTime follows an edit by hand, which may have added a group that cannot be paused.
+func (c *call) warnOfStopTime(ctx context.Context) {
+	set, _, err := c.configuration(ctx)
+	if err != nil {
+		return
+	}
+	if cluster, err := c.examine(ctx, set); err == nil {
+		for _, t := range design.Topics(cluster.Tune().LongerStopTime()) {
+			c.Printf(`Warning: with %s, %s. Run "hb tune" to get %s.`, t.Present(), t.Cost(), t.Wanted())
+		}
+	}
+}
+
+// withGroupSettings returns next with the settings that follow from its new group.
+func (c *call) withGroupSettings(ctx context.Context, old, next files.Set) (files.Set, design.Difference, error) {
+	return design.Follow(old, next, c.Env(), func(set files.Set, _ files.Env) (design.Cluster, error) { return c.examine(ctx, set) })
+}
