@@ -106,9 +106,11 @@ func (t *Tracker) Observe(now time.Time, list mirror.List) {
 }
 
 // Forget drops each mirror that has left its group on both nodes, once its copies are equal. Nothing would update its record
-// any more, and the fence-peer handler would act on that record. A peer that still tracks the mirror reports a Lead.
+// any more, and the fence-peer handler would act on that record. A peer that still tracks the mirror reports a Lead,
+// but only once it has read the state of its disks.
 func (t *Tracker) Forget(now time.Time, unassigned mirror.List) {
-	if len(unassigned) == 0 || !t.answered() || t.writing != nil {
+	const readsDisksWithin = 15 * time.Second
+	if len(unassigned) == 0 || !t.answered() || t.writing != nil || t.peer.sent.uptime < readsDisksWithin || !t.PeerHasDisks() {
 		return
 	}
 	before := len(t.Mirrors)
