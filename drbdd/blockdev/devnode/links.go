@@ -31,13 +31,10 @@ func SetLinks(node string, names []string, log func(format string, args ...any))
 	return err
 }
 
-// linkTarget spells a link beside the node with "./", which distinguishes it from a link that the operator has made.
+// linkTarget begins each link with "./", which distinguishes it from a link that the operator has made.
 func linkTarget(path, node string) string {
-	if filepath.Dir(path) == filepath.Dir(node) {
-		return "./" + filepath.Base(node)
-	}
 	target, _ := filepath.Rel(filepath.Dir(path), node)
-	return target
+	return "./" + target
 }
 
 func isLink(path, node string) bool {
