@@ -141,7 +141,7 @@ func TestHandshakeRules(t *testing.T) {
 func TestPathsInTheSources(t *testing.T) {
 	file := regexp.MustCompile("`([a-zA-Z0-9_/.]+(?:\\.go|\\.md|/))`")
 	for name, text := range guides(t) {
-		if name != "CONTRIBUTING.md" && name != "internals/design.md" && name != "architecture.md" && name != "internals/testing.md" {
+		if !slices.Contains([]string{"CONTRIBUTING.md", "internals/design.md", "architecture.md", "internals/testing.md", "compat/differences.md"}, name) {
 			continue
 		}
 		found := 0
@@ -161,7 +161,7 @@ func TestPathsInTheSources(t *testing.T) {
 				t.Errorf("%s: there is no %s", name, m[1])
 			}
 		}
-		if found < 10 {
+		if found == 0 || found < 10 && !strings.HasPrefix(name, "compat/") {
 			t.Errorf("%s: %d paths found", name, found)
 		}
 	}

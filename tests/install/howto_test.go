@@ -48,7 +48,7 @@ var (
 )
 
 var recipes = []recipe{
-	{page: "postgresql", parts: []string{prepared, "postgresql"}},
+	{page: "postgresql", parts: []string{prepared, "postgresql", "test/postgresql"}},
 	{page: "runbook", parts: []string{prepared, "install#Open the firewall", database, "witness#Use a third host", "own-service", "operate", "../recovery/runbook"},
 		site: machines.SiteOptions{Witness: true, SpareDisks: true}, before: causeFault, afterwards: dataHasSurvived},
 	{page: "monitoring", parts: []string{prepared, database + "#Test a switchover", store, "test/monitoring#Load", "monitoring", "test/monitoring#Find a missing file"},
@@ -145,6 +145,19 @@ func TestEveryBlockHasARecipe(t *testing.T) {
 			if !slices.ContainsFunc(run, func(r manual.Block) bool { return r.Line == b.Line && r.Text() == b.Text() }) {
 				t.Errorf("%s: no recipe runs line %d", page, b.Line)
 			}
+		}
+	}
+}
+
+func TestEachServiceIsReadAfterAPowerCut(t *testing.T) {
+	for _, r := range recipes {
+		if slices.Contains(r.parts, store) || r.page == "runbook" { // These add a task to the database.
+			continue
+		}
+		blocks := readParts(t, r.parts...)
+		cut := slices.IndexFunc(blocks, func(b manual.Block) bool { return strings.Contains(b.After, machines.PowerCut) })
+		if cut < 0 || !slices.ContainsFunc(blocks[cut:], func(b manual.Block) bool { return slices.Contains(b.Nodes, "client") && len(b.Shown) > 0 }) {
+			t.Errorf("%s must show what the client reads after a node %s", r.page, machines.PowerCut)
 		}
 	}
 }
