@@ -168,7 +168,7 @@ begin() { # PATH
 ready_as_before() { # NAME PATH MODE MASK: only a new file gets MODE
 	begin "$2"
 	if [ -f "$at" ]; then cp -a --attributes-only "$at" "$new"; else install -m "$3" /dev/null "$new"; fi &&
-		chmod "$4" "$new" && cat "$stage/$1" >"$new" && sync "$new" || refuse "$1 cannot be written on that node; is the file system full?"
+		chmod "$4" "$new" && cat "$stage/$1" >"$new" && sync -d "$new" || refuse "$1 cannot be written on that node; is the file system full?"
 }
 ready() { # NAME PATH MODE GROUP: the new file is private until it has its final mode
 	begin "$2"
@@ -182,7 +182,7 @@ ready() { # NAME PATH MODE GROUP: the new file is private until it has its final
 			chmod "$(printf %o $((0$3 & (0707 | (0$3 & 7) << 3))))" "$new"
 		fi
 	fi || { refuse "$1 cannot be written on that node; is the file system full?"; }
-	sync "$new" 2>/dev/null
+	sync -d "$new" 2>/dev/null
 }
 turn() { # NAME PATH PREFIX [away]: the old one gets its date or goes below PREFIX, and the new one gets its place
 	fresh "$2"
@@ -259,7 +259,7 @@ func (u Update) script(more planScript) string {
 		drbd = drbd || strings.HasPrefix(d.Name, "drbd")
 		write = append(write, fmt.Sprintf("{\n%s\n} >\"$stage\"/%s || refuse \"$dir cannot be written on that node; is the file system full?\"", Print(data), name))
 		steps = append(steps, turn)
-		guard = append(guard, "fresh "+path+`; sync "${at%/*}/" 2>/dev/null`)
+		guard = append(guard, "fresh "+path+`; sync -f "${at%/*}/" 2>/dev/null`)
 	}
 	etc := Quote(filepath.Dir(dir))
 	var before, after []string
@@ -290,7 +290,7 @@ func (u Update) script(more planScript) string {
 		"trap 'exit 1' HUP INT TERM",
 		`why=$(mkdir "$stage" "$stage/drbd.d" 2>&1) || refuse "$dir cannot be written on that node: ${why##*: }"`,
 	}, same, more.verify, write, before, ready, more.prepare, []string{
-		`[ -z "$backup" ] || [ "$backup" = "$stage/.old" ] || find "$backup" -type f -exec sync {} +`,
+		`[ -z "$backup" ] || [ "$backup" = "$stage/.old" ] || find "$backup" -type f -exec sync -d {} +`,
 	}, same, more.verify, []string{
 		"trap '' HUP INT TERM PIPE", // from here on it ends one way or the other
 	}, stepLines(steps), guard, []string{

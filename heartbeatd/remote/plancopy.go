@@ -44,7 +44,7 @@ prepared() { # OWNER MODE SUM DIRECTORY NUMBER NAME ACL: sets $ready
 	while [ ! -d "$near/" ]; do near=${near%/*}; done
 	ready=$near/.ha_propagate-$$-$5
 	why=$({ chown -h "$1" "$stage/.next" && { [ -L "$stage/.next" ] || chmod 600 "$stage/.next"; } && mv -fT "$stage/.next" "$ready" &&
-		{ [ -L "$ready" ] || { acl "$ready" "$7" && chmod "$2" "$ready" && sync "$ready"; }; }; } 2>&1) ||
+		{ [ -L "$ready" ] || { acl "$ready" "$7" && chmod "$2" "$ready" && sync -d "$ready"; }; }; } 2>&1) ||
 		{ rm -f "$ready"; refuse "$6 cannot be written on that node: ${why##*: }"; }
 }
 keep() { # PATH NAME
@@ -189,7 +189,7 @@ func (p *Plan) addParents(s *planScript, dir string, changed map[string]manifest
 func (p *Plan) addCreation(s *planScript, number int, d manifest.Difference, changed map[string]manifest.Difference) error {
 	e, name := d.Ours, Quote(d.Path)
 	owner, wasDir := e.User+":"+e.Group, d.Theirs != nil && d.Theirs.Kind == manifest.Dir
-	s.after = append(s.after, "relabel "+name, "sync "+Quote(path.Dir(d.Path))+" 2>/dev/null")
+	s.after = append(s.after, "relabel "+name, "sync -f "+Quote(path.Dir(d.Path))+" 2>/dev/null")
 	acl := "''"
 	if e.Kind != manifest.Link {
 		acl = p.aclArgument(s, d.Path)

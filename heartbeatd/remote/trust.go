@@ -85,12 +85,12 @@ has_key() {
 configured() { ssh -G -- "$name" 2>/dev/null | grep -qx "$1 $2"; }
 configure() {
 	printf '\nHost %s\n    %s %s\n' "$name" "$1" "$2" >>config
-	sync config
+	sync -d config
 }
 append() { # FILE LINE
 	if grep -qsxF -- "$2" "$1"; then return; fi
 	[ ! -s "$1" ] || [ -z "$(tail -c 1 "$1")" ] || echo >>"$1"
 	printf '%s\n' "$2" >>"$1"
-	sync "$1" .
+	sync -f "$1"
 }
 `

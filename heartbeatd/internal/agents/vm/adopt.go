@@ -299,7 +299,7 @@ func (a *Adoption) Copy(ctx context.Context, target string) error {
 		return nil
 	}
 	for _, c := range a.copies { // Writes that are still cached would change the stamp.
-		_ = run([]string{"sync", c.from}) // A read-only medium refuses that.
+		_ = run([]string{"sync", "-d", c.from}) // A read-only medium refuses that.
 	}
 	a.stamp = a.currentStamp()
 	for _, c := range a.copies {

@@ -111,7 +111,7 @@ var errNoDefinition = errors.New("the definition cannot be read")
 // undefine saves libvirt's own definition of a guest in a file and removes it, so that neither an operator, nor autostart,
 // nor libvirt-guests can start the guest. A running guest continues. The NVRAM and the TPM state stay.
 func (n Node) undefine(ctx context.Context, uuid, file string) error {
-	script := `umask 077; file=$1; shift; "$@" >"$file.new"; sync "$file.new"; mv "$file.new" "$file"; sync "${file%/*}"`
+	script := `umask 077; file=$1; shift; "$@" >"$file.new"; sync -d "$file.new"; mv "$file.new" "$file"; sync -f "${file%/*}"`
 	words := append([]string{"sh", "-ec", script, "sh", file}, virshCommand...)
 	if _, err := n.Run(ctx, append(words, "dumpxml", "--inactive", "--security-info", uuid)...); err != nil {
 		return err

@@ -23,5 +23,5 @@ run_command() {
 	umask 077
 	mkdir -p "${2%/*}"
 	printf %s "$3" >"$2"
-	sync "$2" "${2%/*}"
+	sync -f "$2"
 }

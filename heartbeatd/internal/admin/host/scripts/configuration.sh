@@ -48,16 +48,16 @@ store_change() {
 	rm -rf .new
 	printf '%s\n' [0-9]* | head -n "-$3" | while read -r old; do rm -rf "$old"; done
 	unpack .new
-	find .new -exec sync {} +
+	sync -f .new
 	mv .new "$2"
-	sync .
+	sync -f .
 }
 
 # advance_change DIRECTORY FROM TO
 advance_change() {
 	[ -e "$1/$2" ] || return 0
 	mv "$1/$2" "$1/$3"
-	sync "$1"
+	sync -f "$1"
 }
 
 drop_change() { rm -rf "${1:?}/${2:?}" "$1/.new"; }

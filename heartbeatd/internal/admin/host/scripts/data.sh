@@ -13,7 +13,7 @@ zero() {
 			blkdiscard --zeroout -o "$at" -l "$length" "$1" >&2
 		at=$((at + length))
 	done
-	sync "$1"
+	sync -d "$1"
 	printf '\n%s\n' "$at"
 }
 
@@ -82,7 +82,7 @@ see STARTING OVER in hb_init(8). The original mode is restored by:
 
 chmod $(stat -c %a "$dir") $dir"
 			printf '%s\n' "$text" >"$dir/$note"
-			sync "$dir/$note"
+			sync -d "$dir/$note"
 		fi
 		chmod 000 "$dir"
 		sync -f "$dir"

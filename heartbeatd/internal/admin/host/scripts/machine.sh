@@ -14,9 +14,9 @@ write_private() {
 	mkdir -p "${1%/*}"
 	rm -f "$1.new"
 	input 0 | cat >"$1.new"
-	sync "$1.new"
+	sync -d "$1.new"
 	mv "$1.new" "$1"
-	sync "${1%/*}"
+	sync -f "${1%/*}"
 }
 
 lock_holder() {

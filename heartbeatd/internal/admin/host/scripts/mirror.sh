@@ -149,7 +149,7 @@ save_changes() {
 	[ $(($(stat -f -c '%a * %S' "$dir") / 1024)) -gt $((kib + 65536)) ] || fail "$dir has no room for $kib KiB; choose another directory with --save"
 	adm split-brain --save="$6.new" "$2" >/dev/null
 	mv "$6.new" "$6"
-	sync "$dir"
+	sync -f "$dir"
 }
 
 # discard_changes RESOURCE VOLUME: a permission that stayed would discard later changes unsaved.

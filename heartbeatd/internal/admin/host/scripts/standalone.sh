@@ -26,7 +26,7 @@ put() {
 	rm -f "$file.new"
 	[ ! -e "$file" ] || cp -a --attributes-only "$file" "$file.new"
 	input "$1" | cat >"$file.new"
-	sync "$file.new"
+	sync -d "$file.new"
 	mv "$file.new" "$file"
 }
 

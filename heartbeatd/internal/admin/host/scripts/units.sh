@@ -81,7 +81,7 @@ $(printf 'ConditionPathIsMountPoint=%s\n' "$@" | sed 's/%/%%/g')"
 	[ "$text" != "$(cat "$file" 2>/dev/null)" ] && acts || return 0
 	mkdir -p "${file%/*}"
 	printf '%s\n' "$text" >"$file.new"
-	sync "$file.new"
+	sync -d "$file.new"
 	mv "$file.new" "$file"
 }
 
