@@ -63,7 +63,7 @@ func (a *audit) dataDirs(s service) (dirs []string, incomplete bool) {
 			continue
 		}
 		dir := a.resolve(l.dir).path
-		for _, stock := range s.stock.Data { // The whole stock directory also covers what is added to it later.
+		for _, stock := range slices.Concat(s.stock.Data, s.stock.MoreData) { // The whole stock directory also covers what is added to it later.
 			if stock = a.resolve(stock).path; within(dir, stock) && stock != "/home" {
 				dir = stock
 			}

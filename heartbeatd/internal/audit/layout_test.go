@@ -41,7 +41,7 @@ func TestLayout(t *testing.T) {
 		{"Samba", "smbd", tree{"/etc/samba/": ""}, nil, testparm, "/var/lib/samba /data/team", "/etc/samba"},
 		{"nginx", "nginx", tree{"/etc/nginx/nginx.conf": "http { include sites/*; }", "/etc/nginx/sites/a": "server { root /data/$host; }\n# root /old;"}, nil, "", "/data", "/etc/nginx"},
 		{"Apache on RHEL", "httpd", tree{"/etc/httpd/conf/httpd.conf": "IncludeOptional conf.d/*.conf", "/etc/httpd/conf.d/a.conf": `DocumentRoot "/var/www/html"`}, nil, "", "/var/www", "/etc/httpd/conf /etc/httpd/conf.d"},
-		{"PostgreSQL on RHEL", "postgresql", nil, Unit{"Environment": "PGDATA=/var/lib/pgsql/data"}, "", "/var/lib/pgsql/data", ""},
+		{"PostgreSQL on RHEL", "postgresql", nil, Unit{"Environment": "PGDATA=/var/lib/pgsql/data"}, "", "/var/lib/pgsql", ""},
 		{"PGDG", "postgresql-16", nil, Unit{"Environment": "PGDATA=/data/16"}, "", "/data/16", ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {

@@ -18,6 +18,8 @@ type Service struct {
 
 	// Data are the directories in which the stock configuration keeps data. The first is the default mount point.
 	Data []string
+	// MoreData are like Data, but only other distributions have them.
+	MoreData []string
 	// Boot are further units that start the service, and so must not be enabled. They may be patterns.
 	Boot []string
 	// Config are the files and directories that must be the same on all nodes.
@@ -32,6 +34,8 @@ type Service struct {
 	StatusIsEnough bool
 	// Programs is a pattern that must match the same paths on all nodes, because the data format depends on the version.
 	Programs string
+	// PlainProgram replaces Programs where all versions have one path. It prints its version with --version.
+	PlainProgram string
 	// Monitor is the options and the check of a monitor line that is run in addition to the status.
 	// It must pass with any working configuration. The check of Helper gets the resource as its argument.
 	Monitor string
@@ -75,11 +79,12 @@ const helperCheck = Helper + " check"
 var table = []Service{
 	{
 		Name: "postgresql", TestsFiles: true, Units: []string{"postgresql"},
-		Data: []string{"/var/lib/postgresql"},
+		Data: []string{"/var/lib/postgresql"}, MoreData: []string{"/var/lib/pgsql"},
 		// The umbrella unit starts every instance whose start.conf says "auto", and an instance can be enabled by itself.
 		Boot:         []string{"postgresql.service", "postgresql@*.service"},
 		Config:       []string{"/etc/postgresql"},
 		Programs:     "/usr/lib/postgresql/*/bin/postgres",
+		PlainProgram: "/usr/bin/postgres",
 		Monitor:      "interval=5s kill=10s codes=nagios " + helperCheck,
 		FormerCheck:  asPostgres + "/usr/bin/pg_isready",
 		Instances:    true,
@@ -176,7 +181,7 @@ func Find(resource string) *Service {
 	if version, ok := strings.CutPrefix(name, "postgresql-"); ok && version != "" && strings.Trim(version, "0123456789.") == "" {
 		s := *Find("postgresql")
 		s.Units, s.Data, s.Boot, s.Config = []string{name}, []string{"/var/lib/pgsql/" + version}, nil, nil
-		s.Programs = "/usr/pgsql-" + version + "/bin/postgres"
+		s.Programs, s.PlainProgram, s.MoreData = "/usr/pgsql-"+version+"/bin/postgres", "", nil
 		return &s
 	}
 	return nil

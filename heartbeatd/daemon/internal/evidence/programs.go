@@ -71,6 +71,9 @@ func versionedPrograms(row *services.Service, units []string) (list []needs.Need
 	if row == nil || row.Programs == "" {
 		return nil
 	}
+	if installed, _ := filepath.Glob(row.PlainProgram); len(installed) > 0 { // The unit names it, without a wrapper.
+		return nil
+	}
 	for _, unit := range units {
 		program := row.Programs
 		if _, instance, ok := strings.Cut(unit, "@"); ok {

@@ -53,7 +53,7 @@ func (c *calls) add(function string, args ...string) { *c = append(*c, command(f
 func (c *calls) addTargets(targets []storage.Target) {
 	for i, t := range targets {
 		if t.Programs != "" {
-			c.add("programs", t.Programs)
+			c.add("programs", t.Programs, t.PlainProgram)
 		}
 		if t.Unit != "" {
 			c.add("unit", append([]string{strconv.Itoa(i), t.Unit, needs.Properties}, t.Boot...)...)

@@ -17,7 +17,7 @@ type Target struct {
 	Unit   string   // With a script, this unit could start the same service beside the cluster.
 
 	Boot     []string // These patterns match further units that start the service.
-	Programs string   // This pattern must match the same paths on all nodes.
+	Programs, PlainProgram string   // This pattern must match the same paths on all nodes.
 }
 
 // NewTarget adds what is known about a stock service. script and unit may be empty.
@@ -27,7 +27,7 @@ func NewTarget(r config.Resource, script, unit string) Target {
 		t.Script = append([]string{script}, r.Args...)
 	}
 	if known := cmp.Or(services.Find(unit), services.Find(r.Script)); known != nil {
-		t.Boot, t.Programs = known.Boot, known.Programs
+		t.Boot, t.Programs, t.PlainProgram = known.Boot, known.Programs, known.PlainProgram
 	}
 	return t
 }

@@ -51,11 +51,18 @@ copy() {
 	shift 2
 	mount_on "$device" "$top" ext4
 	chmod 700 "$top"
+	adopt=yes
+	[ -d "$top/lost+found" ] && [ ! -e "${1:-}/lost+found" ] || adopt= # The original's own is copied and compared.
 	while [ $# -gt 0 ]; do
 		mkdir -p "$2"
 		cp -a --sparse=auto "$1/." "$2/"
 		shift 2
 	done
+	# A service that reads its whole directory, as pg_basebackup does, fails on a lost+found that belongs to root.
+	if [ -n "$adopt" ]; then
+		chown --reference="$top" "$top/lost+found"
+		chcon --reference="$top" "$top/lost+found" 2>/dev/null || :
+	fi
 	sync -f "$top"
 	umount "$top"
 	blockdev --flushbufs "$device"

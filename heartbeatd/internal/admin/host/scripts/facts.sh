@@ -63,7 +63,11 @@ await_stops() {
 }
 
 # shellcheck disable=SC2086 # It is a pattern.
-programs() { for program in $1; do [ ! -e "$program" ] || fact program "$program"; done; }
+# programs PATTERN PROGRAM: the paths of the pattern contain the major version, and the program prints it.
+programs() {
+	for program in $1; do [ ! -e "$program" ] || fact program "$program"; done
+	[ ! -x "$2" ] || fact program "$2 $("$2" --version | grep -o '[0-9][0-9]*' | head -n 1)"
+}
 
 # unit INDEX UNIT PROPERTIES PATTERN...
 unit() {
