@@ -86,6 +86,9 @@ func (n Node) Adopt(ctx context.Context, name string, resume bool) (*Adoption, e
 
 // checkRetirable refuses a guest of which libvirt keeps more than the definition.
 func (n Node) checkRetirable(ctx context.Context, name string, d domain) error {
+	if help, _ := n.virsh(ctx, "help", "undefine"); help != "" && !strings.Contains(help, "--keep-tpm") {
+		return fmt.Errorf("libvirt on %s is too old, because virsh undefine lacks --keep-tpm; install version 9.0 or later", n.Name)
+	}
 	for _, kind := range []struct{ option, what, remedy string }{
 		{"--with-snapshot", "snapshots", "delete them with virsh snapshot-delete"},
 		{"--with-checkpoint", "checkpoints", "delete them with virsh checkpoint-delete"},

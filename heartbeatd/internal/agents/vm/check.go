@@ -75,9 +75,9 @@ func (g *Guest) Lacks(ctx context.Context, n Node, reserved int64) []Problem {
 	if _, err := n.virsh(ctx, append([]string{"domcapabilities"}, options...)...); err != nil {
 		return []Problem{{Defect, fmt.Sprintf("libvirt on %s cannot run guest %s: %v", n.Name, def.name, err), "install the same versions of libvirt and QEMU on all nodes, and start libvirtd"}}
 	}
-	list := slices.Concat(n.missingNetworks(ctx, def), n.missingPrograms(ctx, cmp.Or(g.live, def)), g.cpuProblems(ctx, n, options))
+	list := slices.Concat(n.missingNetworks(ctx, def), n.missingPrograms(ctx, cmp.Or(g.live, def)), g.missingParts(ctx, n), g.cpuProblems(ctx, n, options))
 	if n.Name == g.holder.Name {
-		return list
+		return append(list, n.behindNAT(ctx, def)...)
 	}
 	info, _ := n.Run(ctx, "cat", "/proc/meminfo")
 	if free := availableMemory(info, def.first("memoryBacking/hugepages") != nil); info != "" && free < reserved+g.Memory() {

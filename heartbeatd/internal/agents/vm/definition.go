@@ -102,7 +102,7 @@ type Severity uint8
 
 // The severities.
 const (
-	Risk     Severity = iota // A switchover may reboot the guest.
+	Risk     Severity = iota // A switchover may reboot the guest, or the operator must judge.
 	Defect                   // A failover may fail or lose data.
 	Obstacle                 // The guest is not started.
 )
@@ -154,7 +154,7 @@ func (d *definition) problems(dir string) (list []Problem) {
 			list = append(list, Problem{Defect, fmt.Sprintf("guest %s uses %s, which cannot fail over", d.name, part.what), "remove " + part.path + " from its definition"})
 		}
 	}
-	return list
+	return append(list, d.hostOnly()...)
 }
 
 // within reports whether a path lies below dir, also after its symbolic links are resolved.
