@@ -11,14 +11,22 @@ import (
 	"net/netip"
 	"slices"
 	"sync"
+	"time"
 
 	"golang.org/x/sync/errgroup"
+
+	"example.org/classicha.git/internal/pace"
 )
 
 // ErrUnsafe is the cause of an error that shows that the store could give the vote to both nodes.
 var ErrUnsafe = errors.New("the store ignores the conditions of a write")
 
+var errNoEffect = errors.New("a correct conditional write has no effect, or a read does not show it; use another store")
+
 const (
+	// ratePause outlasts the limit of Cloudflare R2, which is one write a second for each object.
+	ratePause = 1100 * time.Millisecond
+
 	tries = 3
 	// FullTest is the number of rounds that reaches all of the 16 addresses that a name can have here.
 	FullTest = 8
@@ -52,9 +60,25 @@ func (s *Store) Test(ctx context.Context, prefix string, rounds int) (*Test, err
 	if _, err := s.reload(); err != nil {
 		return t, err
 	}
+	err := t.runAll(ctx, prefix, rounds)
+	if !errors.Is(err, errNoEffect) {
+		return t, err
+	}
+	// The other spelling of If-Match is used only if it passes the whole test, including the late answers.
+	s.bare.Store(!s.bare.Load())
+	other := &Test{store: s}
+	if errors.Join(other.runAll(ctx, prefix, rounds), other.Finish(ctx), ctx.Err()) == nil {
+		return t, nil
+	}
+	s.bare.Store(!s.bare.Load())
+	return t, err
+}
+
+func (t *Test) runAll(ctx context.Context, prefix string, rounds int) error {
+	s := t.store
 	missing := prefix + rand.Text()
 	if err := s.mustRefuse(ctx, missing, `"00000000000000000000000000000000"`, "If-Match succeeds although the object is missing"); err != nil {
-		return t, err
+		return err
 	}
 	addrs := s.reachable(ctx)
 	first := mathrand.N(len(addrs)) //nolint:gosec // This only spreads short tests over the addresses.
@@ -77,10 +101,10 @@ func (s *Store) Test(ctx context.Context, prefix string, rounds int) (*Test, err
 	err := group.Wait()
 	for _, result := range results {
 		if errors.Is(result, ErrUnsafe) {
-			return t, result
+			return result
 		}
 	}
-	return t, err
+	return err
 }
 
 // Finish waits for the remaining answers, and removes the temporary objects. Its error is that of a late second success.
@@ -97,10 +121,13 @@ func (t *Test) run(ctx context.Context, r *round, alsoAlone bool) error {
 	}
 	etag, err := r.change(ctx, "", "If-None-Match succeeds for several concurrent writes")
 	if err == nil && alsoAlone {
-		err = t.store.mustRefuse(ctx, r.name, "", "If-None-Match succeeds although the object exists")
+		err = withinRate(ctx, func() error { return t.store.mustRefuse(ctx, r.name, "", "If-None-Match succeeds although the object exists") })
 	}
 	if err == nil {
-		_, err = r.change(ctx, etag, "If-Match succeeds for several concurrent writes")
+		err = withinRate(ctx, func() error {
+			_, err := r.change(ctx, etag, "If-Match succeeds for several concurrent writes")
+			return err
+		})
 	}
 	if err == nil && !slices.ContainsFunc(r.races, func(race *race) bool { return race.pending > 0 }) {
 		return r.finish(ctx)
@@ -108,6 +135,15 @@ func (t *Test) run(ctx context.Context, r *round, alsoAlone bool) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.open = append(t.open, r)
+	return err
+}
+
+// withinRate repeats a further write to an object once, if it has come too soon for the store.
+func withinRate(ctx context.Context, write func() error) error {
+	err := write()
+	if r, ok := errors.AsType[*Refusal](err); ok && isRateLimit(r.status, r.Code) && pace.Sleep(ctx, ratePause) {
+		return write()
+	}
 	return err
 }
 
@@ -133,7 +169,7 @@ func (r *round) change(ctx context.Context, etag, violation string) (string, err
 	case race.succeeded == 0 && race.pending > 0:
 		return "", fmt.Errorf("a write gets no answer within %v; the store is too slow", Timeout)
 	}
-	return "", errors.New("a correct conditional write has no effect, or a read does not show it; use another store")
+	return "", errNoEffect
 }
 
 // finish removes the object last, because a waiting writer could otherwise create it again.

@@ -49,7 +49,7 @@ func (s *Store) refusal(status int, body []byte) error {
 		cause = "the bucket does not exist; create it"
 	case status == http.StatusForbidden:
 		cause = "access is denied; check the credentials in " + s.bucket.Secrets + ", and their rights to list the bucket and to get and put objects"
-	case status == http.StatusTooManyRequests, code == "SlowDown", code == "SlowDownRead", code == "SlowDownWrite":
+	case isRateLimit(status, code):
 		cause = "the store limits the rate of requests"
 	case status == http.StatusConflict:
 		cause = "the store reports conflicting writes"
@@ -57,6 +57,10 @@ func (s *Store) refusal(status int, body []byte) error {
 		cause = "the store does not support conditional writes; use another store"
 	}
 	return &Refusal{reply.Code, status, cause + " (" + answer + ")"}
+}
+
+func isRateLimit(status int, code string) bool {
+	return status == http.StatusTooManyRequests || code == "SlowDown" || code == "SlowDownRead" || code == "SlowDownWrite"
 }
 
 // unreachable leaves out ports and times, so that a repeated failure has the same text.

@@ -58,6 +58,7 @@ func (s *Store) startRace(ctx context.Context, addrs []netip.Addr, name, etag st
 		w := &Store{bucket: s.bucket, timeout: lateLimit, only: addr}
 		w.beforeLastByte = func() { once.Do(func() { arrived <- nil }); <-release }
 		w.failed.Store(s.failed.Load())
+		w.bare.Store(s.bare.Load())
 		w.secrets.Store(s.secrets.Load())
 		w.trust(s.http.Load().TLSClientConfig.RootCAs)
 		go func() { // It ends within lateLimit, and collect waits for its result.

@@ -16,6 +16,7 @@ import (
 	"net/http"
 	"net/netip"
 	"net/url"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -42,6 +43,7 @@ type Store struct {
 	bundle  atomic.Value // This is the hash of the authorities that were read after the start.
 	secrets atomic.Pointer[credentials]
 	failed  atomic.Uint32 // Each failed connection makes the next one use another address.
+	bare    atomic.Bool   // If-Match has the ETag without its quotes, as Ceph's gateway needs it. Test finds that out.
 
 	// These are set for a writer in a race.
 	only           netip.Addr // If it is valid, no other address is used.
@@ -127,6 +129,9 @@ func (s *Store) Get(ctx context.Context, name string) (Object, error) {
 // an error, the write may have succeeded or may still do so.
 func (s *Store) Put(ctx context.Context, name, etag string, data []byte) (bool, error) {
 	header := http.Header{"If-Match": {etag}}
+	if bare := strings.Trim(etag, `"`); s.bare.Load() && bare != "" {
+		header.Set("If-Match", bare)
+	}
 	if etag == "" {
 		header = http.Header{"If-None-Match": {"*"}}
 	}
