@@ -199,6 +199,29 @@ update-rc.d meter disable; /etc/init.d/heartbeat start`)
 	}
 }
 
+// addFenceAgent installs an agent that reports a running node, and notes each other call in /fenced.
+func addFenceAgent(m machine) {
+	m.Write("/usr/sbin/fence_note", "#!/bin/sh\n! timeout 1 cat | grep -E '^action=(off|reboot)' || touch /fenced\n", 0o755)
+}
+
+func TestAnsibleStartsNoFencingNodeAlone(t *testing.T) {
+	p := newPlaybook(t)
+	addFenceAgent(p.a)
+	addFenceAgent(p.b)
+	options := []string{"-e", "heartbeatd_package=" + pack(t, "heartbeatd", "deb"), "-e", `{"heartbeatd_fence": ["serv-a=fence_note:ip=a", "serv-b=fence_note:ip=b"]}`}
+	p.run(t, append(options, "--limit", "serv-a")...)
+	if p.a.try("heartbeatd", "-s").Code == 0 {
+		t.Fatal("heartbeat runs before the peer is installed")
+	}
+	p.run(t, options...)
+	p.isCluster(t)
+	p.a.Want(false, "/fenced")
+	p.b.Want(false, "/fenced")
+	if changed := p.run(t, options...); len(changed) > 0 {
+		t.Errorf("a repetition has changed %q", changed)
+	}
+}
+
 // upgrade makes the next version of the package, with another program.
 func upgrade(t *testing.T, file string) string {
 	t.Helper()

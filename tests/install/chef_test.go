@@ -87,6 +87,12 @@ func TestChef(t *testing.T) {
 		converge(s.a, "--why-run")
 		s.a.Want(false, "/usr/sbin/hb_init", "/etc/ha.d")
 	}
+	addFenceAgent(s.a)
+	answers["fence"] = []string{"serv-a=fence_note:ip=a", "serv-b=fence_note:ip=b"}
+	if out, _ := converge(s.a); !strings.Contains(out, "could fence its peer") || s.a.try("heartbeatd", "-s").Code == 0 {
+		t.Fatalf("a node that can fence was started alone:\n%s", out)
+	}
+	delete(answers, "fence")
 	for _, m := range s.both() {
 		converge(m)
 	}

@@ -17,4 +17,4 @@
       retries: 30
       delay: 3
       changed_when: false
-      when: not ansible_check_mode
+      when: not ansible_check_mode and heartbeatd_start | length > 0

@@ -3,3 +3,4 @@
   ansible.builtin.service:
     name: heartbeat
     state: reloaded
+  when: heartbeatd_view.rc | default(1) == 0 # Ansible would start a service that is not running.

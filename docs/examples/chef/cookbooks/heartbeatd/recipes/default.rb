@@ -17,6 +17,12 @@ else
   package answers['package']
 end
 
+# A node with a fence device powers off a peer that stays silent for initdead, and Chef cannot know whether the peer is ready.
+# So the first start is yours: when Chef has run on all nodes, run "systemctl enable --now heartbeat" on all of them at once.
+fences = !answers['fence'].empty? || answers['settings'].any?(/^\s*stonith(_host)?\s/i)
+waits = fences && !::File.exist?('/var/lib/heartbeat/hb_generation')
+warn 'heartbeatd: not started, because it could fence its peer; when Chef has run on all nodes, start heartbeat on all of them at once' if waits
+
 # With --why-run, a new machine has no hb_init to run.
 installed = proc { ::File.exist?('/usr/sbin/hb_init') }
 written = nil
@@ -27,7 +33,7 @@ written = nil
     mode(name == 'ha.cf' && !answers['fence'].empty? ? '0600' : '0644')
     sensitive !answers['fence'].empty? # the fence devices have passwords
     only_if(&installed)
-    notifies :reload, 'service[heartbeat]'
+    notifies :reload, 'service[heartbeat]' unless waits
   end
 end
 
@@ -36,7 +42,7 @@ file '/etc/ha.d/authkeys' do
   mode '0600'
   sensitive true
   only_if(&installed)
-  notifies :reload, 'service[heartbeat]'
+  notifies :reload, 'service[heartbeat]' unless waits
 end
 
 # A service that heartbeat manages must not also start at boot.
@@ -59,6 +65,6 @@ end
 # A reload keeps the services running. If a file has an error, heartbeat keeps the old configuration.
 service 'heartbeat' do
   supports status: true, reload: true
-  action %i(enable start)
+  action(waits ? :disable : %i(enable start))
   only_if(&installed)
 end
