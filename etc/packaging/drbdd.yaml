@@ -27,7 +27,8 @@ overrides:
       postremove: ../scripts/deb.postrm
   rpm:
     # Names of packages differ between the distributions; what is meant belongs to each base system.
-    depends: [/bin/sh]
+    # On the RHEL family, chkconfig has the link /etc/init.d, and the helper that systemctl needs for a unit with an init script.
+    depends: [/bin/sh, (chkconfig if system-release)]
     recommends: [util-linux]
     suggests: [heartbeatd]
     provides: [drbd-utils]

@@ -33,7 +33,8 @@ overrides:
   rpm:
     # Names of packages differ between the distributions (iproute or iproute2, shadow-utils or shadow);
     # a name that a distribution lacks is no obstacle as a recommendation.
-    depends: [/bin/sh]
+    # On the RHEL family, chkconfig has the link /etc/init.d, and the helper that systemctl needs for a unit with an init script.
+    depends: [/bin/sh, (chkconfig if system-release)]
     recommends: [iproute, iproute2, shadow-utils, shadow, util-linux, psmisc]
     suggests: [drbdd]
     provides: [heartbeat]
@@ -45,5 +46,5 @@ overrides:
       postremove: ../scripts/rpm.postun
 
 rpm:
-  summary: services that move to the living node
+  summary: failover daemon, compatible with Heartbeat 3.0.6
   buildhost: localhost

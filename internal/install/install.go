@@ -99,6 +99,9 @@ func (w *work) makeDir(dir string) error {
 	if _, err := os.Stat(dir); err == nil {
 		return nil // what it is, the first file in it will tell
 	}
+	if etc, ok := strings.CutSuffix(dir, "/init.d"); ok && exists(etc+"/redhat-release") { // rpm could not replace a directory by the link later.
+		return fmt.Errorf(`%s is missing, and belongs to another package: first run "dnf install chkconfig"`, dir)
+	}
 	if up := filepath.Dir(dir); up != dir {
 		if err := w.makeDir(up); err != nil {
 			return err

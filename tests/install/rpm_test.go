@@ -31,7 +31,7 @@ func TestRpm(t *testing.T) {
 		}
 		// Fedora and openSUSE have other names for the same packages.
 		for need := range strings.Lines(ask("rpm", "-qp", "--nosignature", "--requires", rpm)) {
-			if need = strings.TrimSpace(need); need != "/bin/sh" && !strings.HasPrefix(need, "rpmlib(") && !strings.HasPrefix(need, "config(") {
+			if need = strings.TrimSpace(need); need != "/bin/sh" && need != "(chkconfig if system-release)" && !strings.HasPrefix(need, "rpmlib(") && !strings.HasPrefix(need, "config(") {
 				t.Errorf("%s needs %s, which not every distribution has by that name", name, need)
 			}
 		}
