@@ -40,6 +40,8 @@ func files(to install.Places) (l install.List) {
 	l.Files(to.Sysconf+"/init.d", etc.Drbd, "init.d/*")
 	l.Files(to.Sysconf+"/logrotate.d", etc.Drbd, "logrotate.d/*")
 	l.Files(to.Sysconf+"/needrestart/conf.d", etc.Drbd, "needrestart/*")
+	l.Files(to.Prefix+"/lib/firewalld/services", etc.Drbd, "firewalld/*")
+	l.Files(to.Sysconf+"/ufw/applications.d", etc.Drbd, "ufw/*")
 	l.Files(to.Unit, etc.Drbd, "systemd/*")
 	l.Files(to.Udev, etc.Drbd, "udev/*")
 	l.Defaults(to.Sysconf+"/default", etc.Drbd, "default/*")

@@ -5,10 +5,10 @@ import "embed"
 
 // Heartbeat is for heartbeatd --install.
 //
-//go:embed default/heartbeat ha.d init.d/heartbeat logrotate.d/heartbeat needrestart/heartbeatd.conf systemd/heartbeat*.service
+//go:embed default/heartbeat ha.d init.d/heartbeat logrotate.d/heartbeat needrestart/heartbeatd.conf firewalld/heartbeatd.xml ufw/heartbeatd systemd/heartbeat*.service
 var Heartbeat embed.FS
 
 // Drbd is for drbdd --install.
 //
-//go:embed default/drbdd drbd drbd.conf drbd.d drbdd.cf init.d/drbd logrotate.d/drbdd needrestart/drbdd.conf ocf systemd/drbd*.service udev
+//go:embed default/drbdd drbd drbd.conf drbd.d drbdd.cf init.d/drbd logrotate.d/drbdd needrestart/drbdd.conf firewalld/drbdd.xml ufw/drbdd ocf systemd/drbd*.service udev
 var Drbd embed.FS

@@ -49,6 +49,8 @@ func files(to install.Places) (l install.List) {
 	l.Files(to.Sysconf+"/init.d", etc.Heartbeat, "init.d/*")
 	l.Files(to.Sysconf+"/logrotate.d", etc.Heartbeat, "logrotate.d/*")
 	l.Files(to.Sysconf+"/needrestart/conf.d", etc.Heartbeat, "needrestart/*")
+	l.Files(to.Prefix+"/lib/firewalld/services", etc.Heartbeat, "firewalld/*")
+	l.Files(to.Sysconf+"/ufw/applications.d", etc.Heartbeat, "ufw/*")
 	l.Files(to.Unit, etc.Heartbeat, "systemd/*")
 	l.Defaults(to.Sysconf+"/default", etc.Heartbeat, "default/*")
 	l.Dirs("/var/lib/heartbeat")

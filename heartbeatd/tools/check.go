@@ -14,9 +14,9 @@ import (
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/config/check"
 	"example.org/classicha.git/heartbeatd/config/sysenv"
-	"example.org/classicha.git/heartbeatd/internal/admin/storage"
 	"example.org/classicha.git/heartbeatd/daemon/ctl"
 	"example.org/classicha.git/heartbeatd/daemon/state"
+	"example.org/classicha.git/heartbeatd/internal/admin/storage"
 	"example.org/classicha.git/heartbeatd/internal/bucket"
 	"example.org/classicha.git/heartbeatd/resource"
 	"example.org/classicha.git/heartbeatd/witness"
@@ -82,7 +82,9 @@ func findings(dir string, more ...Finder) (found config.Findings, host string, e
 	env.Bucket = func(c *config.Config) error { return checkBucket(dir, c) }
 	c, _ := config.Load(sysenv.Files(dir), env.Env)
 	watchdog := examineWatchdog(c, dir)
-	env.WatchdogInUse = func(device string) (problem, remedy string) { return storage.Watchdog{Holder: watchdog.Holder}.Obstacle(device) }
+	env.WatchdogInUse = func(device string) (problem, remedy string) {
+		return storage.Watchdog{Holder: watchdog.Holder}.Obstacle(device)
+	}
 	found = check.Files(sysenv.Files(dir), env)
 	if !found.Refused() {
 		found = append(withSettingsAdvice(found, c, dir, watchdog), nodeFindings(c, dir)...)

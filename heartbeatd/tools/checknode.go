@@ -38,6 +38,7 @@ func nodeFindings(c *config.Config, dir string) config.Findings {
 	return withTimeout(auditTimeout, "the checks of the disks, units and service data of "+host.Name, func() config.Findings {
 		found := host.Check(c)
 		if host.InUse {
+			found = append(found, firewallFindings(c, dir)...)
 			found = append(found, drbd.Unapplied(context.Background(), c)...)
 			found = append(found, drbd.CheckSettings(context.Background(), c, found)...)
 		}

@@ -9,7 +9,6 @@ import (
 	"example.org/classicha.git/heartbeatd/config"
 	"example.org/classicha.git/heartbeatd/config/sysenv"
 	"example.org/classicha.git/heartbeatd/internal/admin/design"
-	"example.org/classicha.git/heartbeatd/internal/admin/host"
 	"example.org/classicha.git/heartbeatd/internal/admin/storage"
 	"example.org/classicha.git/heartbeatd/internal/pausable"
 	"example.org/classicha.git/internal/infile"
@@ -20,12 +19,8 @@ func withSettingsAdvice(found config.Findings, c *config.Config, dir string, wat
 	if c.HA == nil || c.Resources == nil {
 		return found
 	}
-	mirrors := &drbd.Config{}
-	if m := sysenv.Mirrors(dir); !m.Missing && m.Problem == "" {
-		mirrors, _ = drbdenv.Load(m.File, nil, drbdenv.System())
-	}
 	drbddCF, _ := infile.Read(storage.DrbddSettingsFile, infile.Config) // The file is optional.
-	cluster := design.Of(c, mirrors, string(drbddCF))
+	cluster := design.Of(c, mirrorsIn(dir), string(drbddCF))
 	cluster.NoDrbdd = !sysenv.IsForThisHost(dir)
 	if !sysenv.IsForThisHost(dir) {
 		cluster = cluster.AssumePausable()
@@ -39,12 +34,11 @@ func withSettingsAdvice(found config.Findings, c *config.Config, dir string, wat
 	return append(found, advice...)
 }
 
-// examineWatchdog returns nothing if the device cannot be examined. The daemon then reports whether it has opened it.
-func examineWatchdog(c *config.Config, dir string) (w storage.Watchdog) {
-	if c.HA != nil && c.HA.Watchdog != "" && sysenv.IsForThisHost(dir) {
-		network := host.Open(dir, false)
-		defer network.Close()
-		w, _ = network.Local().Watchdog(context.Background(), c.HA.Watchdog)
+// mirrorsIn returns an empty configuration if drbd.conf is missing or has an error.
+func mirrorsIn(dir string) *drbd.Config {
+	mirrors := &drbd.Config{}
+	if m := sysenv.Mirrors(dir); !m.Missing && m.Problem == "" {
+		mirrors, _ = drbdenv.Load(m.File, nil, drbdenv.System())
 	}
-	return w
+	return mirrors
 }

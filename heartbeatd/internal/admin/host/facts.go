@@ -31,6 +31,8 @@ type Facts interface {
 	Drbdd(ctx context.Context) (storage.Drbdd, error)
 	// Watchdog examines a watchdog device without opening it, which would arm it.
 	Watchdog(ctx context.Context, device string) (storage.Watchdog, error)
+	// Firewall examines firewalld or ufw.
+	Firewall(ctx context.Context) (storage.Firewall, error)
 	// Fingerprint flushes directories and returns what Examine would find for them. It fails if a file there is open.
 	Fingerprint(ctx context.Context, dirs []string) (string, error)
 }
@@ -67,6 +69,7 @@ func (c *calls) addTargets(targets []storage.Target) {
 func (q Inquiry) calls() (c calls) {
 	job := q.Job
 	c.add("host")
+	c.add("firewall")
 	c.add("writable", q.Writable...)
 	c.add("need", job.Agents...)
 	c.add("mailers", config.MailPrograms...)
@@ -141,6 +144,11 @@ func (m *machine) Watchdog(ctx context.Context, device string) (storage.Watchdog
 	return f.Watchdog, err
 }
 
+func (m *machine) Firewall(ctx context.Context) (storage.Firewall, error) {
+	f, err := m.observe(ctx, Inquiry{}, calls{"firewall"})
+	return f.Firewall, err
+}
+
 func (m *machine) Fingerprint(ctx context.Context, dirs []string) (string, error) {
 	f, err := m.observe(ctx, Inquiry{}, calls{command("quiet", dirs...)})
 	return f.Data.Fingerprint, err
@@ -152,13 +160,15 @@ func parseFacts(out string, q Inquiry) storage.Facts {
 	flags := map[string]*bool{
 		"systemd": &f.Systemd, "mailer": &f.Mailer, "heartbeat-enabled": &f.HeartbeatEnabled, "heartbeat-running": &f.HeartbeatRunning,
 		"mirror-up": &f.Mirror.Up, "disk-dirty": &f.Disk.Dirty, "data-mirrored": &f.Data.Mirrored, "data-retired": &f.Data.Retired,
-		"data-unmounted":  &f.Data.Unmounted, "watchdog-missing": &f.Watchdog.Missing,
+		"data-unmounted": &f.Data.Unmounted, "watchdog-missing": &f.Watchdog.Missing,
 		"feature tls yes": &f.Drbdd.TLS, "feature scrub": &f.Drbdd.Scrub, "feature evict-after": &f.Drbdd.Eviction,
 	}
-	texts := map[string]*string{"hostname": &f.Hostname, "login-keys": &f.LoginKeys, "disk-id": &f.Disk.ID, "watchdog-holder": &f.Watchdog.Holder}
+	texts := map[string]*string{"hostname": &f.Hostname, "login-keys": &f.LoginKeys, "disk-id": &f.Disk.ID, "watchdog-holder": &f.Watchdog.Holder,
+		"firewall": &f.Firewall.Name}
 	lists := map[string]*[]string{
 		"missing": &f.Missing, "program": &f.Programs, "other-resource": &f.Mirror.Others, "mirror-mounted": &f.Mirror.MountedOn,
 		"disk-user": &f.Disk.Users, "signature": &f.Disk.Signatures, "outside": &f.Data.Outside, "obstacle": &f.Data.Obstacles,
+		"admits": &f.Firewall.Admits,
 	}
 	properties := map[string][]string{} // by the index of the service
 	for line := range strings.Lines(out) {

@@ -23,7 +23,7 @@ import (
 func (h *twin) Examine(ctx context.Context, q host.Inquiry) (storage.Facts, error) {
 	return get(ctx, h, "Examine", func() (storage.Facts, error) {
 		f := storage.Facts{Hostname: h.Name, Systemd: true, Mailer: true, Drbdd: h.drbdd(), Addresses: maps.Clone(h.Links), Services: h.services(q.Targets),
-			HeartbeatEnabled: !h.Disabled[heartbeatUnit], HeartbeatRunning: h.Daemon != nil, LoginKeys: h.loginKeys}
+			HeartbeatEnabled: !h.Disabled[heartbeatUnit], HeartbeatRunning: h.Daemon != nil, LoginKeys: h.loginKeys, Firewall: h.FirewallRules}
 		for _, need := range q.Needs {
 			if _, exists := h.Files[need.Name]; !exists {
 				f.Lacks = append(f.Lacks, need)
@@ -160,6 +160,10 @@ func (h *twin) Watchdog(ctx context.Context, device string) (storage.Watchdog, e
 		w.Missing = h.Files[device] == ""
 		return w, nil
 	})
+}
+
+func (h *twin) Firewall(ctx context.Context) (storage.Firewall, error) {
+	return get(ctx, h, "Firewall", func() (storage.Firewall, error) { return h.FirewallRules, nil })
 }
 
 // PausableGroups can freeze each service, but no socket or timer.

@@ -32,6 +32,7 @@ type Node struct {
 	Trusts  map[string]bool
 
 	WatchdogDriver storage.Watchdog // Files says whether the device exists.
+	FirewallRules  storage.Firewall
 
 	Installed   host.Software
 	Disabled    map[string]bool           // These of heartbeat.service, drbd.service and drbdd.service do not start at boot.

@@ -28,7 +28,7 @@ func JobsOf(conf *config.Config, mirrors *drbd.Config, g config.Group, nodes []N
 				job.Services = append(job.Services, Service{Word: r.Raw, OnMirror: mounted})
 			}
 		}
-		job.Provided = Provided(conf)
+		job.Provided, job.HeartbeatPorts = Provided(conf), HeartbeatPorts(conf.HA)
 		for _, d := range conf.HA.Stonith {
 			if fence.Agent(d.Type) && !slices.Contains(job.Agents, d.Type) {
 				job.Agents = append(job.Agents, d.Type)

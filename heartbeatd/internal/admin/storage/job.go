@@ -59,6 +59,8 @@ type Job struct {
 	Volume   int      `json:",omitempty"` // This is the number of an existing volume in its resource.
 	Provided []string `json:"-"`          // A node may lack these paths, because the cluster copies or mounts them. They follow from the files.
 
+	HeartbeatPorts []Port `json:"-"` // These follow from the files too.
+
 	Gateway  netip.Addr
 	Agents   []string // fence agents
 	Fenced   bool
@@ -174,6 +176,7 @@ type Facts struct {
 	Mailer    bool
 	Drbdd     Drbdd
 	Watchdog  Watchdog
+	Firewall  Firewall
 	Lacks     []needs.Need
 	LoginKeys string // This is the authorized_keys file of the account that has logged in, if it has one.
 

@@ -199,6 +199,7 @@ func (p *preflight) software(n int) {
 }
 
 func (p *preflight) network(n int) {
+	p.firewall(n)
 	f, node := &p.Facts[n], p.Job.Nodes[n]
 	has := func(addr netip.Addr) bool {
 		return !addr.IsValid() || slices.ContainsFunc(slices.Concat(slices.Collect(maps.Values(f.Addresses))...), func(p netip.Prefix) bool { return p.Addr() == addr })

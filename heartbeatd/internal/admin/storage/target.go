@@ -16,7 +16,7 @@ type Target struct {
 	Script []string // This is the path and the arguments of a script that does its work itself.
 	Unit   string   // With a script, this unit could start the same service beside the cluster.
 
-	Boot     []string // These patterns match further units that start the service.
+	Boot                   []string // These patterns match further units that start the service.
 	Programs, PlainProgram string   // This pattern must match the same paths on all nodes.
 }
 

@@ -34,7 +34,7 @@ type adding struct {
 	state  *storage.State
 	guest  *guestAddition // It is nil for any other service.
 	texts  []setup.File   // These are appended to the files.
-	first  []run.Step // These steps prepare the cluster while the service still runs.
+	first  []run.Step     // These steps prepare the cluster while the service still runs.
 	begun  bool
 }
 

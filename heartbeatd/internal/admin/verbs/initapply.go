@@ -141,7 +141,7 @@ func (i *initializing) preflight(ctx context.Context, c *provision.Cluster, s *s
 		}
 	}
 	if conf, err := set.Config(i.Env()); err == nil { // Foresee reports the errors.
-		s.Job.Provided = storage.Provided(conf)
+		s.Job.Provided, s.Job.HeartbeatPorts = storage.Provided(conf), storage.HeartbeatPorts(conf.HA)
 	}
 	if s.Facts, err = c.Observe(ctx); err != nil {
 		return err

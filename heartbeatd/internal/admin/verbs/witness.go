@@ -17,6 +17,7 @@ import (
 	"example.org/classicha.git/heartbeatd/internal/admin/files"
 	"example.org/classicha.git/heartbeatd/internal/admin/host"
 	"example.org/classicha.git/heartbeatd/internal/admin/run"
+	"example.org/classicha.git/heartbeatd/internal/admin/storage"
 	"example.org/classicha.git/heartbeatd/internal/plan"
 	"example.org/classicha.git/heartbeatd/quorum"
 	"example.org/classicha.git/internal/getopt"
@@ -248,6 +249,10 @@ func (c *call) checkWitnessHost(ctx context.Context, name string, conf *config.C
 		return fmt.Errorf("%s: the unit heartbeat-witness is missing; install the package heartbeatd there", name)
 	case state.IsNode:
 		return fmt.Errorf("%s: heartbeat runs there and uses the witness's port; choose a host that is not a node", name)
+	}
+	firewall, err := c.On(name).Firewall(ctx)
+	if problem, remedy := firewall.Obstacle(storage.Port{Number: conf.Ext.Quorum.Port, Protocol: "udp"}); err != nil || problem != "" {
+		return cmp.Or(err, fmt.Errorf("%s: %s; %s", name, problem, remedy))
 	}
 	text, err := c.On(name).ReadText(ctx, change.WitnessKeys(conf))
 	if err != nil || text == "" {

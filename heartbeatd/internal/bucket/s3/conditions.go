@@ -121,7 +121,9 @@ func (t *Test) run(ctx context.Context, r *round, alsoAlone bool) error {
 	}
 	etag, err := r.change(ctx, "", "If-None-Match succeeds for several concurrent writes")
 	if err == nil && alsoAlone {
-		err = withinRate(ctx, func() error { return t.store.mustRefuse(ctx, r.name, "", "If-None-Match succeeds although the object exists") })
+		err = withinRate(ctx, func() error {
+			return t.store.mustRefuse(ctx, r.name, "", "If-None-Match succeeds although the object exists")
+		})
 	}
 	if err == nil {
 		err = withinRate(ctx, func() error {

@@ -23,6 +23,44 @@ watchdog() {
 	done | facts watchdog-holder
 }
 
+firewall() {
+	[ "$(id -u)" = 0 ] || return 0
+	if command -v firewall-cmd >/dev/null && zones=$(LC_ALL=C timeout 20 firewall-cmd --list-all-zones 2>/dev/null); then
+		fact firewall firewalld
+		firewalld_admits "$zones" | facts admits
+	elif command -v ufw >/dev/null && iptables -w 5 -S INPUT 2>/dev/null | grep -q ufw-before-input; then
+		fact firewall ufw
+		{ iptables -w 5 -S && ip6tables -w 5 -S; } 2>/dev/null | ufw_admits | facts admits
+	fi
+}
+
+# firewalld_admits ZONES: a rich rule, a direct rule or a policy of the operator may admit anything.
+firewalld_admits() {
+	rules=$(echo "$1" | awk -v zone="$(firewall-cmd --get-default-zone)" '/^[^ \t]/ { used = ($1 == zone || /active/) && $1 !~ /^(docker|libvirt)/ } used')
+	if echo "$rules" | grep -qE 'target: ACCEPT|rule .*accept|(protocols|source-ports): .*(tcp|udp)' ||
+		grep -qsi 'accept\|<port\|<service' /etc/firewalld/direct.xml /etc/firewalld/policies/*.xml; then
+		echo any
+	fi
+	{
+		echo "$rules"
+		for service in $(echo "$rules" | sed -n 's/^ *services://p'); do
+			case $service in ssh | dhcpv6-client | cockpit) ;; *) firewall-cmd --info-service="$service" || echo 'ports: any' ;; esac
+		done
+	} | sed -n 's/^ *includes: *[a-z].*/any/p; s/^ *ports://p' | xargs -rn 1
+}
+
+# ufw_admits reads the rules of iptables, which include the profiles and before.rules.
+ufw_admits() {
+	awk '/^-P INPUT ACCEPT/ && NR == 1 { print "any" }
+		$2 ~ /^(INPUT|ufw6?-(user|before|after)-input)$/ && /-j (ACCEPT|ufw6?-user-limit-accept)/ && !/-i lo |ESTABLISHED|icmp/ {
+			ports = ""
+			for (i = 3; i < NF; i++) { if ($i == "-p") protocol = $(i + 1); if ($i ~ /^--dports?$/) ports = $(i + 1) }
+			gsub(":", "-", ports)
+			gsub(",", "/" protocol "\n", ports)
+			print ports == "" ? "any" : ports "/" protocol
+		}'
+}
+
 login_keys() {
 	keys=$(getent passwd "${SUDO_USER:-root}" | cut -d: -f6)/.ssh/authorized_keys
 	[ ! -s "$keys" ] || fact login-keys "$(readlink -f "$keys")"

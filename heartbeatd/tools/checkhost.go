@@ -1,0 +1,42 @@
+package tools
+
+import (
+	"context"
+	"strconv"
+
+	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/config/sysenv"
+	"example.org/classicha.git/heartbeatd/internal/admin/host"
+	"example.org/classicha.git/heartbeatd/internal/admin/storage"
+)
+
+// This file has the checks that hb check shares with the verbs that set a node up.
+
+// examineWatchdog returns nothing if the device cannot be examined. The daemon then reports whether it has opened it.
+func examineWatchdog(c *config.Config, dir string) (w storage.Watchdog) {
+	if c.HA != nil && c.HA.Watchdog != "" && sysenv.IsForThisHost(dir) {
+		network := host.Open(dir, false)
+		defer network.Close()
+		w, _ = network.Local().Watchdog(context.Background(), c.HA.Watchdog)
+	}
+	return w
+}
+
+func firewallFindings(c *config.Config, dir string) config.Findings {
+	ports := storage.HeartbeatPorts(c.HA)
+	if mirrors := mirrorsIn(dir); mirrors != nil {
+		for _, r := range mirrors.Resources {
+			if r.Me != nil && r.Me.Address != nil && r.Peer != nil {
+				number, _ := strconv.Atoi(r.Me.Address.Port)
+				ports = append(ports, storage.Port{Number: number, Protocol: "tcp"})
+			}
+		}
+	}
+	network := host.Open(dir, false)
+	defer network.Close()
+	firewall, _ := network.Local().Firewall(context.Background()) // The status still shows a link that is blocked.
+	if problem, remedy := firewall.Obstacle(ports...); problem != "" {
+		return pairFinding(config.Warn, "firewall", "on "+c.HA.Node+", "+problem, remedy)
+	}
+	return nil
+}
