@@ -24,6 +24,7 @@ type Node struct {
 
 	Replication netip.Addr // for DRBD; not valid: Addr
 	User        string     // for ssh; "": root
+	Disk        string     // This name of Answers.Disk survives a reboot. It may be empty.
 }
 
 // Device resets a machine.

@@ -37,7 +37,11 @@ func (a *Answers) drbdResource(settings design.Settings) string {
 		if n.drbdAddress().Is6() {
 			addr = "ipv6 [" + addr + "]"
 		}
-		fmt.Fprintf(&on, "    on %s { address %s:%d; }\n", n.Name, addr, a.Slot.Port())
+		disk := ""
+		if n.Disk != "" {
+			disk = "disk " + drbdWord(n.Disk) + "; "
+		}
+		fmt.Fprintf(&on, "    on %s { %saddress %s:%d; }\n", n.Name, disk, addr, a.Slot.Port())
 	}
 	return fmt.Sprintf(`resource %s {
     startup {

@@ -164,7 +164,7 @@ func parseFacts(out string, q Inquiry) storage.Facts {
 		"feature tls yes": &f.Drbdd.TLS, "feature scrub": &f.Drbdd.Scrub, "feature evict-after": &f.Drbdd.Eviction,
 	}
 	texts := map[string]*string{"hostname": &f.Hostname, "login-keys": &f.LoginKeys, "disk-id": &f.Disk.ID, "watchdog-holder": &f.Watchdog.Holder,
-		"firewall": &f.Firewall.Name}
+		"disk-stable": &f.Disk.Stable, "firewall": &f.Firewall.Name}
 	lists := map[string]*[]string{
 		"missing": &f.Missing, "program": &f.Programs, "other-resource": &f.Mirror.Others, "mirror-mounted": &f.Mirror.MountedOn,
 		"disk-user": &f.Disk.Users, "signature": &f.Disk.Signatures, "outside": &f.Data.Outside, "obstacle": &f.Data.Obstacles,

@@ -70,7 +70,7 @@ func (n *Node) disk(name string) (f storage.Disk) {
 	if d == nil {
 		return f
 	}
-	f.ID, f.Size = fmt.Sprint(d.Size), d.Size
+	f.ID, f.Size, f.Stable = fmt.Sprint(d.Size), d.Size, d.Stable
 	if dir := n.mountOf(name); dir != "" {
 		f.Users = []string{"mounted on " + dir}
 	} else if _, err := n.idleDisk(name); err != nil {

@@ -19,6 +19,7 @@ type Disk struct {
 	Unused      int64 // The mirror can grow by this many bytes.
 	// Behind is Outdated or Inconsistent from the time that DRBD learns of newer data until the end of the resync.
 	Behind string
+	Stable string // Node.Disks has the same disk under this name too.
 }
 
 // Mirror is a DRBD resource that is up. It has one volume.

@@ -226,10 +226,14 @@ func (n *Node) idleDisk(name string) (*Disk, error) {
 
 // namedDisk is idleDisk for the disk that a volume must have.
 func (n *Node) namedDisk(volume host.Mirror, name string) (*Disk, error) {
-	if v, err := n.volumeOf(volume); err != nil || v.Disk != name {
+	if v, err := n.volumeOf(volume); err != nil || !n.sameDisk(v.Disk, name) {
 		return nil, fmt.Errorf("%s: drbd.conf does not name %s for %s", n.Name, name, volume.Name)
 	}
 	return n.idleDisk(name)
+}
+
+func (n *Node) sameDisk(a, b string) bool {
+	return a == b || n.Disks[a] != nil && n.Disks[a] == n.Disks[b]
 }
 
 func (h *twin) CreateMetadata(ctx context.Context, volume host.Mirror, disk string, _ int64) error {

@@ -131,7 +131,7 @@ func (h *twin) Reopen(ctx context.Context, dirs []string) error {
 
 func (h *twin) RequireMirror(ctx context.Context, job *storage.Job) error {
 	return h.do(ctx, "RequireMirror", func() error {
-		if v, err := h.volumeOf(host.Mirror{Name: job.Resource()}); err != nil || v.Disk != job.Disk || v.DeviceName() != job.Device() {
+		if v, err := h.volumeOf(host.Mirror{Name: job.Resource()}); err != nil || !h.sameDisk(v.Disk, job.Disk) || v.DeviceName() != job.Device() {
 			return fmt.Errorf("%s: drbd.conf does not define %s on %s as the resource %s", h.Name, job.Device(), job.Disk, job.Resource())
 		}
 		return nil

@@ -23,7 +23,7 @@ type Port struct {
 
 // HeartbeatPorts returns the port of the heartbeats, unless they use only serial lines or ports of their own.
 func HeartbeatPorts(ha *config.HA) []Port {
-	if len(ha.Nodes) < 2 || !slices.ContainsFunc(ha.Media, func(m config.MediumSpec) bool { return m.Port == ha.UDPPort && strings.Contains(m.Kind, "cast") }) {
+	if len(ha.Nodes) < 2 || !slices.ContainsFunc(ha.Media, func(m config.MediaSpec) bool { return m.Port == ha.UDPPort && strings.Contains(m.Kind, "cast") }) {
 		return nil
 	}
 	return []Port{{ha.UDPPort, "udp"}}

@@ -225,6 +225,7 @@ func (s ServiceFacts) RunningUnits() []string {
 // Disk is the backing device of the mirror.
 type Disk struct {
 	ID         string   // its size and serial number, as far as it has one
+	Stable     string   // a name that survives a reboot, if the given one may not
 	Size       int64    // 0 if it is not a block device
 	Users      []string // mounts, holders and the like
 	Signatures []string // as wipefs names them

@@ -227,6 +227,9 @@ func (c *call) newAdding(ctx context.Context, request groupRequest, old *additio
 	if err := overlap(conf, answers); err != nil {
 		return nil, err
 	}
+	if err := c.nameDisks(ctx, answers); err != nil {
+		return nil, err
+	}
 	job := answers.Job()
 	job.Adds, job.Former, job.Provided = true, former, append(job.Provided, storage.Provided(conf)...)
 	if former != nil {

@@ -40,7 +40,9 @@ func (r groupRequest) existing(conf *config.Config, mirrors *drbd.Config) (*conf
 			}
 		}
 		if disk != "" {
-			has := slices.ContainsFunc(storage.JobsOf(conf, mirrors, g, []storage.Node{{Name: r.Nodes[0]}}), func(j *storage.Job) bool { return j.Disk == disk })
+			has := slices.ContainsFunc(storage.JobsOf(conf, mirrors, g, []storage.Node{{Name: r.Nodes[0]}}), func(j *storage.Job) bool {
+				return j.Disk == disk || strings.HasPrefix(j.Disk, "/dev/disk/") && len(found[true]) > 0 && defaultDisk(mirrors, j.Resource(), j.Volume) == disk
+			})
 			found[has] = append(found[has], disk)
 		}
 		switch {

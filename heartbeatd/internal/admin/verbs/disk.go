@@ -148,7 +148,7 @@ func (c *call) replaceDisks(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	next, err := withDisks(g.files, c.Env(), g.mirrors, node, c.options["disk"])
+	next, err := c.withChosenDisks(ctx, g.files, g.mirrors, node)
 	if err != nil {
 		return err
 	}

@@ -42,6 +42,11 @@ func (i *initializing) detect(ctx context.Context, a *setup.Answers) error {
 	if err := i.detectPausable(ctx, a); err != nil {
 		return err
 	}
+	if a.Disk != "" && (i.apply || i.offers() && i.Here.IsRoot() && i.site.Systemd) && i.Local == a.Nodes[0].Name && i.reach(ctx, a.Job()) == nil { // The preflight reports a failed login.
+		if err := i.nameDisks(ctx, a); err != nil {
+			return err
+		}
+	}
 	if !i.apply { // The same options must then give the same files on every node and in every run.
 		return nil
 	}

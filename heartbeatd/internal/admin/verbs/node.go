@@ -221,10 +221,11 @@ func (n *newcomer) addGateway(ha *config.HA, own server) (err error) {
 
 func (n *newcomer) chooseDisks(ctx context.Context) (err error) {
 	has := func(r *drbd.Resource) bool { return storage.HostOf(r, n.name) != nil }
-	if n.mirrors, err = n.observeMirrors(ctx, n.joined, has); err != nil || !n.has("disk") {
+	if n.mirrors, err = n.observeMirrors(ctx, n.joined, has); err != nil {
 		return err
 	}
-	if n.joined, err = withDisks(n.joined, n.Env(), n.mirrors, n.name, n.options["disk"]); err != nil {
+	before := n.joined
+	if n.joined, err = n.withChosenDisks(ctx, before, n.mirrors, n.name); err != nil || maps.Equal(before, n.joined) {
 		return err
 	}
 	n.mirrors, err = n.observeMirrors(ctx, n.joined, has)

@@ -73,7 +73,7 @@ type restoration struct {
 
 func (c *call) restore(ctx context.Context) error {
 	r := &restoration{call: c}
-	for _, stage := range []func(context.Context) error{r.begin, r.readFiles, r.joinNodes, r.findVolumes, r.readAccounts, r.examine} {
+	for _, stage := range []func(context.Context) error{r.begin, r.readFiles, r.joinNodes, r.renameDisks, r.findVolumes, r.readAccounts, r.examine} {
 		if err := stage(ctx); err != nil {
 			return err
 		}

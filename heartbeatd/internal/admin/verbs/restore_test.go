@@ -113,8 +113,9 @@ func TestRestoreFollowsTheNamesOfOwners(t *testing.T) {
 }
 
 // lostCluster returns blank nodes, and the backup of their predecessors on the machine vault.
-func lostCluster(t *testing.T) *hosttest.World {
-	w := mirroredPair(t)
+func lostCluster(t *testing.T) *hosttest.World { return lose(mirroredPair(t)) }
+
+func lose(w *hosttest.World) *hosttest.World {
 	a, vault := w.Nodes["a"], hosttest.NewNode("vault")
 	vault.Files = maps.Clone(a.Files)
 	vault.Files[hosttest.Dir+"/haext.cf"] += "backup db every=1d /etc/backup/run\nsame /etc/db.conf\n"

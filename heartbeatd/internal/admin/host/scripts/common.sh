@@ -28,6 +28,8 @@ as_step() {
 # each COMMAND...: runs several calls in one request. The caller has quoted their words.
 each() { for call; do eval "$call"; done; }
 
+same_file() { [ -n "$1" ] && [ "$(readlink -m "$1")" = "$(readlink -m "$2")" ]; }
+
 # has_metadata DISK: looks for the magic number of DRBD's super block, and sets $block to its place. Since util-linux 2.40,
 # wipefs and blkid overlook a super block that has drbdd's additional fields.
 has_metadata() {

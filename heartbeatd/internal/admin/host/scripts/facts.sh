@@ -178,12 +178,25 @@ mirror() {
 	awk -v d="$2" '$1 == d { print $2 }' /proc/mounts | facts mirror-mounted
 }
 
+# stable_name DISK DEVICE DIRECTORY: the kernel numbers these disks in the order in which they answer. Disks that share a
+# serial number also share its link, so they are named by their slot.
+stable_name() {
+	case $1 in /dev/*/*) return ;; /dev/sd* | /dev/vd* | /dev/nvme* | /dev/mmcblk* | /dev/md12[0-7] | /dev/dm-*) ;; *) return ;; esac
+	ids=$3/by-id
+	[ -z "$(lsblk -dnro SERIAL 2>/dev/null | sort | uniq -d)" ] || ids=/none
+	for link in "$3"/by-id/dm-name-* "$3"/by-id/md-uuid-* "$ids"/wwn-* "$ids"/nvme-eui.* "$ids"/* "$3"/by-path/*; do
+		case $link in */lvm-pv-uuid-* | *[!A-Za-z0-9_./:+@-]*) continue ;; esac # The first kind ends when the disk is erased.
+		[ "$(readlink -f "$link")" != "$2" ] || { fact disk-stable "$link" && return; }
+	done
+}
+
 disk() {
 	[ -b "$1" ] || return 0
 	size=$(blockdev --getsize64 "$1") || fail "$1 cannot be read"
 	fact disk-size "$size"
 	fact disk-id "$size" "$(lsblk -dnro WWN,SERIAL "$1" 2>/dev/null)"
 	real=$(readlink -f "$1")
+	stable_name "$1" "$real" /dev/disk
 	number=$(printf '%d:%d' "0x$(stat -c %t "$real")" "0x$(stat -c %T "$real")")
 	sys=/sys/dev/block/$number
 	for d in "$sys" "$sys"/*; do # the disk and its partitions

@@ -71,7 +71,7 @@ demote() {
 skip_initial_sync() { adm -- --clear-bitmap new-current-uuid "$1"; }
 
 # The file may have been edited after the operator agreed to erase the disk.
-same_disk() { [ "$(adm sh-ll-dev "$1")" = "$2" ] || fail "drbd.conf does not name $2 for $1; correct the file, and run hb apply if the cluster is running"; }
+same_disk() { same_file "$(adm sh-ll-dev "$1")" "$2" || fail "drbd.conf does not name $2 for $1; correct the file, and run hb apply if the cluster is running"; }
 
 # create_metadata VOLUME DISK OPTION...
 create_metadata() {
