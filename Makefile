@@ -2,6 +2,7 @@
 #   make                  both programs and their links, in bin/ [VERSION=]
 #   make install          install both [DESTDIR= PREFIX=/usr SYSCONFDIR=/etc]; also install-heartbeatd, install-drbdd
 #   make packages         a .deb and an .rpm of each, in bin/packages [PACKAGES=DIR VERSION= FORMATS=deb]
+#   make release          signed packages, archives and repositories, in bin/release: KEY= URL= MAINTAINER= [RELEASE=DIR]
 # Try (root)
 #   make demo             a two-node cluster on this machine: power cut, failover, failback
 #   make demo-drbd        a mirror: initial sync, switchover, killed daemon, power cut
@@ -18,6 +19,8 @@
 #   make campaign         random administration and faults [SCHEDULES=50 SEED=1]
 #   make docs             rewrite the generated parts of the manual
 #   make recipes          the pages of docs/how-to, each on fresh machines [ONLY=postgresql]
+#   make hosts            the release, Enterprise Linux, ufw and arm64 [ONLY=Release]
+#   make soak-cluster     the daemons must not grow under constant administration [MINUTES=60]
 #   make interop-kernel   drbdd beside the kernel's DRBD, in virtual machines
 #   make bench            also bench-drbd, bench-kernel, bench-rivals, bench-scrub
 # Targets that need root run in a cached Debian system [DEBIAN=13]. docs/internals/testing.md describes all targets.
@@ -59,8 +62,8 @@ LONG    = 'sim-cluster builds | sim-verbs sim-world sim-replica' \
 # cache: it does not know of the programs that tests build and start.
 TESTS = $(filter-out |,$(subst ',,$(GATE) $(PREPARE) $(LONG))) gate test-system skips test check compile test-packages test-daemons \
 	sim sim-hashes sim-fresh fuzz soak soak-drbd soak-databases e2e pair bench-scrub kernel-subset interop-kernel availability \
-	docs bench-rivals overload campaign recipes vm harmless playground pacemaker demo demo-pair demo-drbd test-simulations
-.PHONY: all help build install install-heartbeatd install-drbdd packages clean stores test-status bench bench-drbd bench-kernel $(TESTS)
+	docs hosts soak-cluster bench-rivals overload campaign recipes vm harmless playground pacemaker demo demo-pair demo-drbd test-simulations
+.PHONY: all help build install install-heartbeatd install-drbdd packages release clean stores test-status bench bench-drbd bench-kernel $(TESTS)
 TESTFLAGS := $(shell '$(GO_FOUND)' env GOFLAGS 2>/dev/null) -trimpath -ldflags=-s -vet=off -count=1
 $(TESTS): export CGO_ENABLED = 0
 $(TESTS): export HA_EMERGENCY = log
@@ -89,7 +92,8 @@ SYSTEM = tests/debian.sh $(SETS) -- env
 demo demo-pair: SETS = demo
 demo-drbd soak-drbd: SETS = drbd
 bench-drbd bench-scrub databases: SETS = drbd databases
-availability campaign bench-rivals overload life changes harmless vm playground: SETS = machines
+availability campaign bench-rivals overload soak-cluster life changes harmless vm playground: SETS = machines
+hosts: SETS = hosts
 recipes: SETS = $(if $(ONLY),machines $(if $(filter nfs,$(ONLY)),kernel),recipes)
 
 all: build
@@ -124,6 +128,10 @@ NFPM     = env -u GOOS -u GOARCH go run github.com/goreleaser/nfpm/v2/cmd/nfpm@v
 
 packages: build
 	@NFPM='$(NFPM)' FORMATS='$(FORMATS)' MAKE='$(MAKE)' etc/packaging/build.sh '$(VERSION)' '$(PACKAGES)' heartbeatd drbdd
+
+RELEASE = bin/release
+release:
+	@etc/packaging/release.sh '$(VERSION)' '$(RELEASE)'
 
 clean:
 	rm -rf bin
@@ -263,6 +271,14 @@ availability: $(if $(findstring B,$(or $(SETUP),B)),stores)
 recipes: $(if $(filter bucket-witness,$(or $(ONLY),bucket-witness)),stores)
 	$(SYSTEM) INSTALL_SYSTEMD=1 INSTALL_RECIPES=1 $(GOTEST) -timeout 100m -v \
 		-run '$(if $(ONLY),^TestRecipes$$/^$(ONLY)$$$(if $(filter nfs,$(ONLY)),|^TestRecipeNFS$$),^Test(Recipe|Ansible|Chef))' ./tests/install
+
+# hosts: the signed release, and hosts that are not a plain Debian on amd64.
+hosts:
+	$(SYSTEM) INSTALL_SYSTEMD=1 INSTALL_RECIPES=1 $(GOTEST) -timeout 90m -parallel 1 -v -run '^TestHosts($(value ONLY))' ./tests/install
+
+# soak-cluster: switchovers, reconnects, scrubs, backups and reloads beside a client for MINUTES.
+soak-cluster:
+	$(SYSTEM) INSTALL_SYSTEMD=1 AVAILABILITY_MINUTES=$(MINUTES) $(GOTEST) -timeout $$((20 + $(MINUTES)))m -v -run '^TestSoak$$' ./tests/availability
 
 # docs: rewrite the generated parts of the manual. The second command reads what the first has written.
 docs:

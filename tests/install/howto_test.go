@@ -25,6 +25,8 @@ type recipe struct {
 	parts []string // See readParts.
 
 	site machines.SiteOptions
+	// image, if set, replaces Debian with the packages that the page installs.
+	image func(*testing.T) *machines.System
 
 	// surroundings, if set, provides what the page requires outside the nodes, such as web servers.
 	surroundings func(*fresh)
@@ -183,7 +185,10 @@ func TestRecipesOfTheTutorials(t *testing.T) {
 // run boots fresh machines and runs the blocks of a page on them.
 func (r recipe) run(t *testing.T, blocks []manual.Block) {
 	t.Helper()
-	f := &fresh{machines.NewSite(t, freshImage(t, installedBy(blocks)...), r.site), t}
+	if r.image == nil {
+		r.image = func(t *testing.T) *machines.System { return freshImage(t, installedBy(blocks)...) }
+	}
+	f := &fresh{machines.NewSite(t, r.image(t), r.site), t}
 	defer f.Report(r.page)
 	if r.surroundings != nil {
 		r.surroundings(f)
