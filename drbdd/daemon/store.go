@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"runtime"
 	"strconv"
 	"syscall"
 	"time"
@@ -178,6 +179,10 @@ func (st *store) read(at *replica.Attach) error {
 	at.Usable = md.Layout.UsableSectors(at.Backing)
 	if at.Options.Size != 0 && at.Usable < at.Options.Size {
 		return &storeError{code: control.ErrDiskTooSmall}
+	}
+	const sectorsOf1TiB = 1 << 31
+	if at.Usable >= sectorsOf1TiB {
+		runtime.GC() // The bitmap of an earlier attach is garbage by now, and its space is needed again.
 	}
 	if at.Bitmap, err = md.ReadBitmap(at.Usable); err != nil {
 		return &storeError{code: control.ErrMetaIO}

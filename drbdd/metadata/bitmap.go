@@ -26,13 +26,21 @@ type Bitmap struct {
 
 // NewBitmap makes a bitmap of n clear bits, none to be written. It fails for
 // devices above 1 PiB.
-func NewBitmap(n uint64) (*Bitmap, error) {
+func NewBitmap(n uint64) (*Bitmap, error) { return newBitmap(n, nil) }
+
+// newBitmap takes over old, whose bits are not counted yet. A large disk needs hundreds of MiB, so its space is reused.
+func newBitmap(n uint64, old []uint64) (*Bitmap, error) {
 	if n > maxBits {
 		return nil, fmt.Errorf("a bitmap of %d bits is larger than the limit of %d", n, maxBits)
 	}
 	words := (n + 63) / 64
 	blocks := (n + blockBits - 1) / blockBits
-	return &Bitmap{n: n, words: make([]uint64, words), count: make([]uint16, blocks), dirty: make([]uint64, (blocks+63)/64)}, nil
+	if words > uint64(cap(old)) {
+		old = append(make([]uint64, 0, words), old...)
+	} else if kept := uint64(len(old)); words > kept {
+		clear(old[kept:words])
+	}
+	return &Bitmap{n: n, words: old[:words], count: make([]uint16, blocks), dirty: make([]uint64, (blocks+63)/64)}, nil
 }
 
 // Bits returns the number of bits.
@@ -203,11 +211,10 @@ func (b *Bitmap) CountExtent(extent uint32) uint64 {
 // Resize changes the number of bits; new ones are set or clear. Everything counts
 // as changed, since the bitmap moves on disk.
 func (b *Bitmap) Resize(n uint64, set bool) error {
-	c, err := NewBitmap(n)
+	c, err := newBitmap(n, b.words)
 	if err != nil {
 		return err
 	}
-	copy(c.words, b.words)
 	c.recount(0, len(c.count))
 	if set && n > b.n {
 		c.Set(b.n, n-b.n)
