@@ -98,7 +98,7 @@ func (s *shutdown) evidence() arbiter.Stop {
 	n := s.n
 	e := arbiter.Stop{
 		Quorum: n.quorum.evidence(), Now: n.now, Begin: s.stopBegin(), Limit: s.stopLimit(), Keepalive: n.cfg.Keepalive,
-		Stopping: s.phase != running, Pause: n.pause.stage, CanPause: n.canPause(),
+		Stopping: s.phase != running, Pause: n.pause.stage, CanPause: n.canPause(), Busy: n.tooBusyToPause(),
 		Blocking: !n.pause.connectedAt.IsZero() && n.due(n.pause.connectedAt.Add(n.cfg.Deadtime)),
 	}
 	if p := n.partner(); p != nil {

@@ -40,12 +40,16 @@ type pause struct {
 
 // canPause returns arbiter.Stop.CanPause.
 func (n *Node) canPause() bool {
-	unsettled := slices.ContainsFunc(n.here, func(h groupHere) bool { return h.state.runs() && h.state != GroupRunning })
-	if !n.cfg.PauseWithoutQuorum || unsettled || len(n.jobs.running) > 0 || n.pause.failedAt.After(n.shutdown.lastConfirmed()) {
+	if !n.cfg.PauseWithoutQuorum || n.pause.failedAt.After(n.shutdown.lastConfirmed()) {
 		return false
 	}
 	mirrors := n.mirrors.Of(n.layout, facts{n}.MayRun)
 	return len(mirrors) > 0 && !slices.ContainsFunc(mirrors, acceptsWrites)
+}
+
+// tooBusyToPause returns arbiter.Stop.Busy.
+func (n *Node) tooBusyToPause() bool {
+	return len(n.jobs.running) > 0 || slices.ContainsFunc(n.here, func(h groupHere) bool { return h.state.runs() && h.state != GroupRunning })
 }
 
 // acceptsWrites reports whether a process outside the paused groups could still change the mirror.

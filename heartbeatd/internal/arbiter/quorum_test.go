@@ -164,6 +164,8 @@ func TestStopDecide(t *testing.T) {
 		{"with the vote", func(s *e) { s.State, s.Limit = stateAlone, present }, NoChange},
 		{"the peer cannot take over", func(s *e) { s.PeerBarred = true }, ExtendStopTime},
 		{"it has the vote all the same", func(s *e) { s.PeerBarred, s.State = true, stateOut }, StopGroups},
+		{"a job may still end", func(s *e) { s.Busy, s.Begin = true, inSeconds(-0.5) }, NoChange},
+		{"it takes too long", func(s *e) { s.Busy = true }, StopGroups},
 		{"no pause is possible", func(s *e) { s.CanPause = false }, StopGroups},
 		{"the state is not confirmed", func(s *e) { s.Confirmed = false }, StopGroups},
 		{"the vote is lost", func(s *e) { s.Begin, s.State, s.PeerDead = inSeconds(1), stateOut, true }, StopGroups},

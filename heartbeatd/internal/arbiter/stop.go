@@ -31,7 +31,8 @@ type Stop struct {
 	PeerBarred bool // The peer has recorded that its copies are stale, so it can start none of the groups that run here.
 
 	Pause    Pause
-	CanPause bool // Nothing prevents a pause, and each mirror is suspended or has no data.
+	CanPause bool // Only a job could prevent a pause, and each mirror is suspended or has no data.
+	Busy     bool // A job runs, or has left a group half started.
 	// Confirmed says that the peer has heard the present State. Otherwise a delayed message with an earlier Out could
 	// let the peer take part again after a failover, and this node would never learn that it has lost.
 	Confirmed bool
@@ -51,9 +52,13 @@ const (
 	ExtendStopTime
 )
 
+// jobGrace is how long a pause waits for a job. A stop cannot be taken back, and would wait for that job too.
+const jobGrace = time.Second
+
 // Decide returns what the node must do now.
 func (s Stop) Decide() Decision[StopVerdict] {
 	lost := s.Witness && s.State.Word == quorum.Out
+	mayPause := s.Now.After(s.Begin) && s.CanPause && s.Confirmed && !lost
 	switch {
 	case s.Pause == Overtaken, s.Pause != NotPaused && (lost || s.PeerAlone || s.Stopping):
 		return because(ResetMachine, "this node has no quorum, and cannot stop its paused groups while their mirror is suspended")
@@ -65,7 +70,8 @@ func (s Stop) Decide() Decision[StopVerdict] {
 	case s.Stopping, s.Pause == Pausing:
 	case s.Now.After(s.Begin) && s.PeerBarred && !lost && !s.PeerAlone:
 		return because(ExtendStopTime, "this node is cut off from the cluster, but continues because PEER has no current copy and cannot take over")
-	case s.Now.After(s.Begin) && s.CanPause && s.Confirmed && !lost:
+	case mayPause && s.Busy && s.Now.Before(s.Begin.Add(jobGrace)):
+	case mayPause && !s.Busy:
 		return because(PauseGroups, "this node is cut off from the cluster: its groups are paused until it reaches PEER or gets the vote of the witness (no_quorum_pause)")
 	case s.Now.After(s.Begin), lost && s.PeerDead:
 		return because(StopGroups, "this node is cut off from the cluster: stopping all resources (no_quorum stop)")
