@@ -143,7 +143,7 @@ func (c *Client) record(a Answer) {
 	if c.firstAnswer.IsZero() {
 		c.firstAnswer = now
 	}
-	if c.unanswered > silentAfter {
+	if c.unanswered > silentAfter || c.unanswered == silentAfter && !c.Reachable() { // A node sends nothing while it awaits its turn.
 		c.backAt = now
 	}
 	c.lastAnswer, c.latency, c.unanswered = now, max(now.Sub(c.sentAt), a.Took), 0
