@@ -19,6 +19,7 @@ type fenceControl struct {
 type fenceTarget struct {
 	fencing.Target
 	fencedAt  time.Time // when this node fenced it in its current death; zero: it did not
+	heardAt   time.Time // If it is after fencedAt, the first status since then arrived at this time.
 	fencedGen uint64    // the incarnation that was fenced; 0: it was never heard
 	targets   []string  // the nodes that it is fencing, according to its last status
 

@@ -15,7 +15,11 @@ func (f *fenceControl) outlived(p *peer) bool {
 	if !p.fencedHere() || n.mutated(believeDevices) {
 		return true
 	}
-	if n.now.Sub(p.fencing.fencedAt) < inFlight || !p.Proved() {
+	if !p.fencing.heardAt.After(p.fencing.fencedAt) {
+		p.fencing.heardAt = n.now
+	}
+	// Delayed or replayed heartbeats arrive in one burst, whereas a running node goes on sending.
+	if n.now.Sub(p.fencing.fencedAt) < inFlight || n.now.Sub(p.fencing.heardAt) < n.cfg.Keepalive/2 || !p.Proved() {
 		return false
 	}
 	n.log(Crit, "the fence device reported that node %s was fenced, but the node is still running: the device is unreliable and is tried last from now on", p.name)
