@@ -158,6 +158,12 @@ func (f witnessFacts) Candidate() arbiter.Candidate {
 	if p := n.other(); p.wasHeard() && !p.vote.confirmed.After(n.started.Add(raisedFor)) {
 		c.PeerLag = max(n.cfg.Deadtime+raisedBy-max(p.dt, n.cfg.Deadtime), 0)
 	}
+	if p := n.other(); p.picture.runs != "" && (p.failed() || n.due(c.LastCall)) {
+		for g := range n.here {
+			c.PeerActive = c.PeerActive || n.stateThere(p, g) == GroupRunning
+		}
+		c.Pauses = c.PeerActive && (n.pause.stage != arbiter.NotPaused || n.canPause())
+	}
 	if c.Maintenance && len(n.mirrors) > 0 { // The operator may have moved the services by hand.
 		c.Active = n.hasPrimary()
 	}

@@ -9,11 +9,13 @@ import (
 // Candidate says how much a node needs the witness's vote, and what it could do with it.
 type Candidate struct {
 	Active      bool // This node runs a group.
+	PeerActive  bool // The peer is dead or late, and ran a group when it was last heard.
 	CutOff      bool // This node lost its clients together with the peer, or needs the peer's disk.
 	Futile      bool // This node could serve no group.
 	Maintenance bool
 
 	StopAt time.Time // An active node must begin to stop at this time. It is zero if it need not.
+	Pauses bool      // It would only pause at that time, or has done so. This is set only together with PeerActive.
 	// LastCall is when an active node stops waiting for a peer that is late but not dead. After a reload the peer has
 	// more than deadtime, but the stop time does not grow.
 	LastCall time.Time
@@ -65,6 +67,8 @@ func (v Vote) Decide() Decision[VoteVerdict] {
 	// Continuing alone does not manage resources, so maintenance mode allows it.
 	contested := v.peerGone() && v.State.MayAsk() && (!v.Maintenance || v.Active)
 	switch {
+	case v.Active && v.PeerActive && (contested || v.urgent()) && v.Now.Before(v.awaitsPeerUntil()):
+		return because(AwaitTurn, "").until(v.awaitsPeerUntil())
 	case v.urgent():
 		return v.request()
 	case v.DeadAt.IsZero() && v.Agreed && v.Holds:
@@ -74,12 +78,22 @@ func (v Vote) Decide() Decision[VoteVerdict] {
 	case !contested, v.Futile && !v.Left:
 		return because(WatchWitness, "")
 	case v.Left:
-	case v.Silent && !v.Active:
+	case v.Silent && (!v.Active || v.PeerActive):
 		return because(SeekWitness, "")
 	case v.Now.Before(v.turn()):
 		return because(AwaitTurn, "").until(v.turn())
 	}
 	return v.request()
+}
+
+// awaitsPeerUntil gives an active peer time to return after an outage of the network, because that peer would reset itself
+// if it lost the vote. The wait must not make this node stop its own groups.
+func (v Vote) awaitsPeerUntil() time.Time {
+	end, last := v.BackAt.Add(v.Deadtime), v.StopAt.Add(-v.Keepalive)
+	if !v.Pauses && !v.StopAt.IsZero() && last.Before(end) {
+		return last
+	}
+	return end
 }
 
 // request waits for any answer first. A node that can send but not receive would win a vote that it never learns of.

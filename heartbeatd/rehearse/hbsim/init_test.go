@@ -94,6 +94,20 @@ func TestPredictionsAgreeWithLab(t *testing.T) {
 	}
 }
 
+func TestOutageResetsNoNodeIfBothRunGroups(t *testing.T) {
+	dir := filesOfInit(t, "W")
+	const groups = "serv-a drbddisk::r0 192.0.2.10/24/eth0\nserv-b drbddisk::r1 192.0.2.20/24/eth0\n"
+	if err := os.WriteFile(filepath.Join(dir, "haresources"), []byte(groups), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	for _, seconds := range []int{4, 6, 13} {
+		got, story := predict(dir, "all cables cut wait "+strconv.Itoa(seconds)+"s all cables restored")
+		if strings.Contains(got.harm, "reset") || strings.Contains(got.harm, "fails") {
+			t.Errorf("after %d s, %s:\n%s", seconds, got.harm, story)
+		}
+	}
+}
+
 func TestGroupThatCannotBePausedNeedsStopTime(t *testing.T) {
 	got, story := predict(filesOfInit(t, "W", "not-a-systemd-service"), "all cables cut on serv-a")
 	if got.owner != "serv-b" || got.outage < 23 || got.harm != "serv-a resets itself" {
