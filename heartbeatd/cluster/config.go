@@ -106,6 +106,7 @@ type Config struct {
 
 	FenceInSteps       bool          // stonith_sequence status-off-on: the shell answers ProbeFence
 	PauseWithoutQuorum bool          // no_quorum_pause: the shell answers PauseGroups
+	WatchdogTimeout    time.Duration // The driver has granted this timeout. It is 0 if it is unknown.
 	TrackCopies        bool          // track_copies: the shell answers StoreCopies
 	FailoverLease      time.Duration // failover_lease; it needs TrackCopies, and excludes a witness
 	FallbackLease      time.Duration // With a witness and fence devices, this lease applies while the witness is not in use.

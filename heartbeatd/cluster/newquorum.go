@@ -29,6 +29,9 @@ func (e *quorumEvidence) promise() Quorum {
 			q.Policy = quorum.Freeze
 		}
 	}
+	if slow := e.n.cfg.WatchdogTimeout; slow > e.n.within() { // The node may hang just before it would reset itself.
+		q.Time += slow
+	}
 	return q
 }
 

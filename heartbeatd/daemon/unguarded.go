@@ -11,9 +11,9 @@ import (
 // reportWatchdog tells the core when the watchdog ceases or begins to do what no_quorum stop needs: the other nodes take
 // over in the belief that a node which hangs has been reset. It runs in the loop, between two steps of the core.
 func (d *Daemon) reportWatchdog() {
-	reason := ""
+	reason, limit := "", d.conf.HA.Deadtime+d.quorum.Time
 	if d.quorum.Policy == quorum.Stop {
-		reason = d.watchdog.Unguarded(d.conf.HA.Deadtime + d.quorum.Time)
+		reason = d.watchdog.Unguarded(limit)
 	}
 	if reason == d.unguarded || d.ending != nil {
 		return
@@ -21,8 +21,11 @@ func (d *Daemon) reportWatchdog() {
 	d.unguarded = reason
 	report := cluster.HostTroubles{Source: "watchdog"}
 	if reason != "" {
-		node := d.conf.HA.Node
-		text := fmt.Sprintf("no_quorum stop: %s on %s: if that node hangs, its services may run twice", reason, node)
+		node, effect := d.conf.HA.Node, "if that node hangs, its services may run twice"
+		if d.watchdog.Granted() > limit { // The core has added that timeout to the time that it announces.
+			effect = "a failover without fencing has to wait for that watchdog too"
+		}
+		text := fmt.Sprintf("no_quorum stop: %s on %s: %s", reason, node, effect)
 		d.log.Warnf("%s", text)
 		t := problem.Trouble{Kind: "watchdog_unguarded", Subject: node, Text: text}.Advise(problem.AfterSemicolon, "run hb_check for the fix")
 		report.List = []cluster.Trouble{cluster.Trouble(t)}

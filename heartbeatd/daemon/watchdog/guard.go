@@ -5,6 +5,14 @@ import (
 	"time"
 )
 
+// Granted returns the usual timeout as the driver reports it, or 0.
+func (d *Device) Granted() time.Duration {
+	if d == nil {
+		return 0
+	}
+	return time.Duration(d.granted) * time.Second
+}
+
 // Unguarded says why a machine that hangs would not surely be reset within limit, or returns "". A device that was
 // disarmed for a stop of the daemon has no problem.
 func (d *Device) Unguarded(limit time.Duration) string {
@@ -17,7 +25,7 @@ func (d *Device) Unguarded(limit time.Duration) string {
 		return "the watchdog refused its timeout and reports none"
 	case d.granted == 0:
 		return "the watchdog does not report its timeout"
-	case time.Duration(d.granted)*time.Second > limit:
+	case d.Granted() > limit:
 		return fmt.Sprintf("the watchdog needs %d s, but only %d s are allowed", d.granted, limit/time.Second)
 	case d.refused:
 		return fmt.Sprintf("the watchdog refused its timeout and keeps %d s", d.granted)
