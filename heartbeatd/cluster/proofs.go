@@ -26,6 +26,7 @@ type ProofView struct {
 	Text  string    `json:"text"`             // It never contains the output of a program.
 
 	Mounts []string `json:"mounts,omitempty"` // The proof storage tests these file systems.
+	Ports  []uint16 `json:"ports,omitempty"`  // The proof reachable tests these TCP ports.
 }
 
 // CheckedAt returns the time since which all monitors of group g have passed a check on this node.

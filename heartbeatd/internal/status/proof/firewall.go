@@ -23,19 +23,20 @@ type Firewall struct {
 
 func (t *Tracker) firewallTargets(now time.Time, v *cluster.View, g int) (list []Target) {
 	owner := v.Groups[g].Owner
-	var expects time.Duration
-	if owner != v.Node {
-		expects = afterPass + 3*time.Second
-	}
 	for _, n := range v.Nodes {
 		if n.Name == v.Node || owner != v.Node && owner != n.Name {
 			continue
 		}
 		e := t.entryOf(now, n.Name, g)
 		for _, port := range e.ports {
-			if e.address.IsValid() && port.Addr() == t.Groups[g].VIPs[0] && !slices.Contains(t.Exclude, e.address.String()) {
-				list = append(list, Target{Group: g, Port: port, Peer: e.address, Expects: expects})
+			if !e.address.IsValid() || port.Addr() != t.Groups[g].VIPs[0] || slices.Contains(t.Exclude, e.address.String()) {
+				continue
 			}
+			// The standby waits in a probe of its own, because the owner tests a port only after the standby has reported it.
+			if owner != v.Node && !slices.Contains(t.Exclude, t.own[g].address.String()) {
+				list = append(list, Target{Group: g, Port: port, Peer: e.address, Expects: afterPass + 3*time.Second})
+			}
+			list = append(list, Target{Group: g, Port: port, Peer: e.address})
 		}
 	}
 	return list
@@ -49,11 +50,10 @@ func (f Firewall) judge(t *Tracker, p *Probe) finding {
 		return finding{KindBlockedOnStandby, text, acceptTime}
 	}
 	switch isOwner := p.owner == t.node; {
-	case f.Admits && !isOwner:
+	case f.Admits && f.Missed:
+		return blocked(f.Own)
+	case f.Admits && !isOwner && p.Expects == 0:
 		p.ports = []netip.AddrPort{p.Port}
-		if f.Missed && !slices.Contains(t.Exclude, f.Own.String()) {
-			return blocked(f.Own)
-		}
 	case !f.Admits && isOwner:
 		return blocked(p.Peer)
 	}

@@ -276,8 +276,8 @@ func TestOnlyAFirewallThatIsStricterOnTheStandbyWarns(t *testing.T) {
 	p.run(10)
 	for _, blocks := range []map[string]bool{{addressOf["a"]: true, addressOf["b"]: true}, {addressOf["a"]: true}, nil} {
 		p.blocks = blocks
-		if worst := p.run(60); worst != health.OK {
-			t.Errorf("with %v, the status was %s", blocks, worst)
+		if first, later := p.run(15), p.run(45); first != health.OK && first != health.Busy || later != health.OK { // A new test is BUSY.
+			t.Errorf("with %v, the status was %s and then %s", blocks, first, later)
 		}
 	}
 	p.blocks = map[string]bool{addressOf["b"]: true}
@@ -292,6 +292,24 @@ func TestOnlyAFirewallThatIsStricterOnTheStandbyWarns(t *testing.T) {
 	p.resets = true
 	p.run(40)
 	p.want(t, health.Warning, "blocks port 5432 at the standby's address 192.0.2.2")
+}
+
+func TestOKNeedsAPassedTestOfTheStandbysFirewall(t *testing.T) {
+	for _, resets := range []bool{false, true} {
+		p, l := newPair(proof.Plan{Enabled: true}, 1), listening("0.0.0.0:5432")
+		l.Own = netip.MustParseAddr(addressOf["a"])
+		p.listeners, p.resets, p.blocks = l, resets, map[string]bool{addressOf["b"]: !resets}
+		for second := range 40 {
+			p.run(1)
+			if p.nodes[0].view.Health.Severity == health.OK || p.nodes[1].view.Health.Severity == health.OK {
+				t.Fatalf("the status is OK after %d s; the firewall sends resets: %v", second, resets)
+			}
+		}
+		p.want(t, health.Warning, "blocks port 5432")
+		if !slices.ContainsFunc(p.nodes[1].view.Groups[0].Proofs, func(v cluster.ProofView) bool { return slices.Equal(v.Ports, []uint16{5432}) }) {
+			t.Errorf("no proof has the port: %+v", p.nodes[1].view.Groups[0].Proofs)
+		}
+	}
 }
 
 // The standby is reloaded first, and still receives the port from the active node.

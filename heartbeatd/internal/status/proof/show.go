@@ -21,9 +21,14 @@ func (t *Tracker) Show(now time.Time, v *cluster.View) {
 			if !m.at.IsZero() {
 				view.AgeMS = new(max(now.Sub(m.at), 0).Milliseconds())
 			}
-			if proof == storage {
+			switch proof {
+			case storage:
 				for _, fs := range t.Groups[g].Mounts {
 					view.Mounts = append(view.Mounts, fs.Dir)
+				}
+			case reachable:
+				for _, at := range t.entryOf(now, v.Groups[g].Owner, g).ports {
+					view.Ports = slices.Compact(append(view.Ports, at.Port()))
 				}
 			}
 			v.Groups[g].Proofs = append(v.Groups[g].Proofs, view)

@@ -203,6 +203,8 @@ func (t *Tracker) ownEntry(now time.Time, v *cluster.View, g int, core Core) ent
 	e.marks[failover] = mark{Passed, at}
 	if e.gap != arbiter.NoGap {
 		e.marks[failover].state = Failed
+	} else if slices.ContainsFunc(t.probes[g], func(p *Probe) bool { return p.Peer.IsValid() && p.passedAt.IsZero() }) {
+		e.marks[failover] = mark{state: Missing}
 	}
 	return e
 }
