@@ -35,6 +35,10 @@ func firewallFindings(c *config.Config, dir string) config.Findings {
 	network := host.Open(dir, false)
 	defer network.Close()
 	firewall, _ := network.Local().Firewall(context.Background()) // The status still shows a link that is blocked.
+	if firewall.Name != "" {
+		v, _ := network.Local().View(context.Background()) // Only a running daemon knows the ports of the services.
+		ports = append(ports, storage.ServicePorts(v.Groups)...)
+	}
 	if problem, remedy := firewall.Obstacle(ports...); problem != "" {
 		return pairFinding(config.Warn, "firewall", "on "+c.HA.Node+", "+problem, remedy)
 	}

@@ -142,8 +142,8 @@ func (l *local) CheckWitness(ctx context.Context) error {
 	if found.Refused() || conf.Ext.Quorum.Witness == "" || witness.Reached(conf) {
 		return nil
 	}
-	return fmt.Errorf(`the witness %s does not answer, or does not have this cluster's secret yet. Install heartbeatd there and run there:
-  install -d -m 700 /etc/ha.d/witness/%s
+	return fmt.Errorf(`the witness %s does not answer, or does not have this cluster's secret yet. Install heartbeatd there, allow UDP port %[5]d in its firewall, and run there:
+  install -d -m 700 /etc/ha.d/witness/%[2]s
   scp %s:%s/authkeys /etc/ha.d/witness/%[2]s/authkeys
-  systemctl enable --now heartbeat-witness`, conf.Ext.Quorum.Witness, conf.HA.Cluster, l.name, l.dir)
+  systemctl enable --now heartbeat-witness`, conf.Ext.Quorum.Witness, conf.HA.Cluster, l.name, l.dir, conf.Ext.Quorum.Port)
 }

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/config"
 )
 
@@ -27,6 +28,20 @@ func HeartbeatPorts(ha *config.HA) []Port {
 		return nil
 	}
 	return []Port{{ha.UDPPort, "udp"}}
+}
+
+// ServicePorts returns the ports at which the groups wait for their clients.
+func ServicePorts(groups []cluster.GroupView) (ports []Port) {
+	for _, g := range groups {
+		for _, proof := range g.Proofs {
+			for _, number := range proof.Ports {
+				if p := (Port{int(number), "tcp"}); !slices.Contains(ports, p) {
+					ports = append(ports, p)
+				}
+			}
+		}
+	}
+	return ports
 }
 
 func (p Port) isIn(rule string) bool {

@@ -12,6 +12,7 @@ import (
 	"example.org/classicha.git/heartbeatd/internal/admin/files"
 	"example.org/classicha.git/heartbeatd/internal/admin/host"
 	"example.org/classicha.git/heartbeatd/internal/admin/run"
+	"example.org/classicha.git/heartbeatd/internal/admin/storage"
 	"example.org/classicha.git/heartbeatd/internal/status/overview"
 	"example.org/classicha.git/heartbeatd/internal/status/proof"
 	"example.org/classicha.git/internal/redact"
@@ -56,11 +57,13 @@ func (c *call) withProofs(ctx context.Context, set files.Set) (files.Set, error)
 // the service. That is no failure, because a script may configure the service next. An empty service stands for all groups.
 func reportListening(ctx context.Context, s *run.Session, service string) {
 	var left string
+	var ports []storage.Port
 	err := s.AwaitView(ctx, s.Local, time.Minute, func(v cluster.View) (string, error) {
 		groups := v.Groups
 		if i, err := findGroup(groups, redact.Word(service)); err == nil {
 			groups = groups[i : i+1]
 		}
+		ports = storage.ServicePorts(groups)
 		for _, g := range groups {
 			if left = notListening(v, g.Key); left != "" {
 				return "", nil
@@ -78,6 +81,15 @@ func reportListening(ctx context.Context, s *run.Session, service string) {
 	}
 	if left != "" {
 		s.Printf("Warning: %s", left)
+	}
+	if len(ports) == 0 {
+		return
+	}
+	for _, node := range s.Reached() {
+		firewall, _ := s.On(node).Firewall(ctx) // The status still shows a port that is blocked.
+		if problem, remedy := firewall.Obstacle(ports...); problem != "" {
+			s.Printf("Warning: on %s, %s, which clients need; %s", node, problem, remedy)
+		}
 	}
 }
 

@@ -4,7 +4,10 @@ import (
 	"strings"
 	"testing"
 
+	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/internal/admin/hosttest"
+	"example.org/classicha.git/heartbeatd/internal/admin/storage"
+	"example.org/classicha.git/heartbeatd/internal/status/proof"
 )
 
 const addNotesWithVIP = "add notes --disk=/dev/sdd:" + notesDir + " --vip=192.0.2.30/24 -y"
@@ -21,6 +24,16 @@ func TestAddWarnsUntilTheServiceListensOnItsVirtualIP(t *testing.T) {
 		w.Nodes["a"].OnlyLocalhost = nil
 		if out := hb(t, w, "a", addNotesWithVIP); strings.Contains(out, "left to do") {
 			t.Errorf("the service listens, but the verb has printed:\n%s", out)
+		}
+	})
+}
+
+func TestAddNamesTheCommandThatOpensTheServicesPort(t *testing.T) {
+	inBubble(t, withNotes, func(t *testing.T, w *hosttest.World) {
+		w.Nodes["a"].Proofs = []cluster.ProofView{{Name: proof.Reachable, State: proof.Passed, Ports: []uint16{80, 443}}}
+		w.Nodes["b"].FirewallRules = storage.Firewall{Name: "ufw", Admits: []string{"694/udp", "7788-7799/tcp", "80/tcp"}}
+		if out := hb(t, w, "a", addNotesWithVIP); !strings.Contains(out, "Warning: on b, ufw blocks port 443/tcp, which clients need; run there: ufw allow 443/tcp\n") {
+			t.Errorf("the verb has printed:\n%s", out)
 		}
 	})
 }
