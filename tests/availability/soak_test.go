@@ -25,6 +25,11 @@ const gaugeScript = `gauges() {
 gauges heartbeat '/var/lib/heartbeat /run/heartbeat /run/resource-agents'
 gauges drbdd '/var/lib/drbd /run/drbdd'`
 
+// processScript shows which process of drbdd has the memory.
+const processScript = `for pid in $(cat /sys/fs/cgroup/system.slice/drbdd.service/cgroup.procs); do
+	awk '/^(Name|RssAnon|RssShmem|Threads):/ { printf "%s%s ", $1, $2 }' /proc/$pid/status 2>/dev/null || :
+done`
+
 // noise is the growth from one quarter of a run to the next that means nothing.
 var noise = map[string]int{"memory-KiB": 1024, "threads": 2, "descriptors": 1, "files": 1, "files-KiB": 64}
 
@@ -66,6 +71,7 @@ func TestSoak(t *testing.T) {
 		for _, m := range c.Nodes() {
 			words := strings.Fields(m.Must(t, "sh", "-c", gaugeScript))
 			fmt.Printf("minute %.1f, %s: %s\n", time.Since(began).Minutes(), m.Name(), strings.Join(words, " "))
+			fmt.Printf("    %s\n", m.Must(t, "sh", "-c", processScript))
 			for pair := range slices.Chunk(words, 2) {
 				series[m.Name()+" "+pair[0]] = append(series[m.Name()+" "+pair[0]], number(t, pair[1]))
 			}
