@@ -377,6 +377,7 @@ virsh -q define /dev/stdin <<END
 <disk type='block'><driver type='raw'/><source dev='/dev/sdd'/><target dev='vdb'/></disk>
 <disk type='file' device='cdrom'><source file="$PWD/\$(reboot).iso"/><target dev='hda'/></disk>
 <disk type='file' device='cdrom'><target dev='hdb'/></disk>
+<graphics type='vnc' autoport='yes' listen='$(ip -o -4 address | grep -om 1 '192\.0\.2\.1[12]')'/>
 </devices></domain>
 END
 virsh -q autostart 1`
@@ -391,13 +392,13 @@ func secondGuest(l *guestLab, _ int) {
 	l.continues(func(active, standby *machines.Machine) {
 		l.sh(standby, otherGuest)
 		l.sh(active, "! hb add vm nosuch --disk=/dev/sdc -y && ! hb add vm 'a b' --disk=/dev/sdc -y && ! hb add vm 1 -y && ! "+add,
-			"has no guest nosuch", "cannot be the name of a guest", "needs a mirror of its own", "has cache=unsafe", "/dev/sdc (512.0 MiB) is too small")
+			"has no guest nosuch", "cannot be the name of a guest", "needs a mirror of its own", "has cache=unsafe", "for its console", "/dev/sdc (512.0 MiB) is too small")
 		for range 2 {
 			for _, m := range l.Nodes() {
 				noError(l.t, m.GrowDisk("sdc", machines.Growth))
 			}
 		}
-		l.sh(standby, "virsh dumpxml "+uuid+" | sed \"s/ cache='unsafe'//\" | virsh define /dev/stdin")
+		l.sh(standby, "virsh dumpxml "+uuid+" | sed \"s/ cache='unsafe'//; /<graphics/,/<.graphics>/d\" | virsh define /dev/stdin")
 		l.sh(standby, killAt("Copy the guest"))
 		l.sh(active, "hb remove 1 -y")
 		l.sh(standby, "virsh -q list --autostart; virsh destroy "+uuid, "running")
