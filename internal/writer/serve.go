@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"os/signal"
+	"runtime"
 	"strconv"
 	"sync"
 	"syscall"
@@ -27,6 +28,7 @@ func init() {
 	// It must outlive the daemon when a whole service or session is signalled, or the daemon's last writes are lost.
 	signal.Ignore(syscall.SIGTERM, syscall.SIGINT, syscall.SIGHUP, syscall.SIGPIPE)
 	leaveRealTime()
+	runtime.GC() // The periodic collections begin only after the first one, which an idle process would not reach for hours.
 	serve(os.Stdin)
 	syscall.Exit(0)
 }
