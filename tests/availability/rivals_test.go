@@ -136,7 +136,7 @@ func (c *contest) compete(t *testing.T, debs []string) {
 	must(t, c.onBoth(func(m *machines.Machine) error { return shell(m, "sync -f /var") }))
 	runs := number(t, option("RUNS"))
 	if strings.HasSuffix(c.stack.name, "-tuned") {
-		runs = runs/2 + 1 // Their short polling intervals have fewer phases to cover.
+		runs = max(min(runs, 3), runs/2+1) // Their short polling intervals have fewer phases to cover.
 	}
 	for _, event := range events {
 		for run := range runs {
@@ -186,6 +186,8 @@ func (c *contest) measureEvent(event string, phase float64) {
 	if event == activeCords && testkit.Wait(cordsLimit-time.Since(start), "the service", back) != nil {
 		c.record(event, cordsLimit)
 		c.restorePower()
+		must(c.t, testkit.Wait(3*time.Minute, "the service after the return of the BMC", back))
+		c.restorePower() // A pending fence operation may have powered the node off again.
 		c.stack.awaitReady(c.cluster)
 		c.checkCommits()
 		return
