@@ -76,8 +76,8 @@ func TestPredictionsAgreeWithLab(t *testing.T) {
 		{"F", "serv-b unplugged", outcome{"serv-a", 25.4, ""}},
 		{"F", "all cables cut on serv-a", outcome{"serv-b", 13.7, "serv-a is fenced"}},
 		{"F", "eth1 cut wait 20s serv-a dies wait 1ms eth1 restored", outcome{"serv-a", 70, ""}}, // This time is not measured: it has the assumed boot of a minute.
-		{"W", "serv-a unplugged", outcome{"serv-b", 10.2, ""}},
-		{"W", "all cables cut on serv-a wait 15s all cables restored", outcome{"serv-b", 10.2, "serv-a pauses, serv-a resets itself"}},
+		{"W", "serv-a unplugged", outcome{"serv-b", 9.2, ""}},
+		{"W", "all cables cut on serv-a wait 15s all cables restored", outcome{"serv-b", 9.5, "serv-a pauses, serv-a resets itself"}},
 		{"W", "eth1 cut", outcome{"serv-a", 5.5, ""}},
 		{"W", outage, outcome{"serv-a", 31.2, "serv-a pauses"}},
 		{"W", "serv-b dies wait 1ms witness dies", outcome{"", 0, "serv-a pauses"}},
