@@ -101,6 +101,9 @@ func (p *Pool) shrink() {
 	}
 	if !x.busy {
 		var pages []int32
+		if p.file == nil { // A huge page covers two blocks, so the kernel may have given memory to a cold one.
+			pages, x.cold = x.cold, nil
+		}
 		for need := max(reserve, (x.peak+1<<maxOrder-1)>>maxOrder); x.ready > need && p.free[maxOrder] >= 0; x.ready-- {
 			i := p.free[maxOrder]
 			p.unlink(i, maxOrder)

@@ -78,3 +78,21 @@ func TestPoolGrowsAndShrinks(t *testing.T) {
 	}
 	b.Release()
 }
+
+func TestShrinkReleasesWhatAHugePageHasFilled(t *testing.T) {
+	p, err := NewPool(16 << 20)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer p.Close()
+	used := p.TryGet(MaxBuffer)
+	defer used.Release()
+	used.B[0] = 7
+	if err := populate(p.block(p.extent.cold[0])); err != nil {
+		t.Fatal(err)
+	}
+	p.shrink()
+	if n := p.present(t); n != reserve<<maxOrder || used.B[0] != 7 || len(p.extent.cold) != 16-reserve {
+		t.Errorf("%d pages are present, %d blocks are cold, and the buffer in use has %d", n, len(p.extent.cold), used.B[0])
+	}
+}
