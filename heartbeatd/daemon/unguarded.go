@@ -2,6 +2,7 @@ package daemon
 
 import (
 	"fmt"
+	"time"
 
 	"example.org/classicha.git/heartbeatd/cluster"
 	"example.org/classicha.git/heartbeatd/internal/status/problem"
@@ -11,8 +12,9 @@ import (
 // reportWatchdog tells the core when the watchdog ceases or begins to do what no_quorum stop needs: the other nodes take
 // over in the belief that a node which hangs has been reset. It runs in the loop, between two steps of the core.
 func (d *Daemon) reportWatchdog() {
-	reason, limit := "", d.conf.HA.Deadtime+d.quorum.Time
+	reason, limit := "", time.Duration(0)
 	if d.quorum.Policy == quorum.Stop {
+		limit = d.conf.HA.Deadtime + d.quorum.Time
 		reason = d.watchdog.Unguarded(limit)
 	}
 	if reason == d.unguarded || d.ending != nil {
