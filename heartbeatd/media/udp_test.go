@@ -34,6 +34,8 @@ func addresses(t testing.TB, a, b *nstest.Space) {
 	}
 	a.Addr(t, "eth0", "fd00:77::1/64")
 	b.Addr(t, "eth0", "fd00:77::2/64")
+	a.AwaitLocal(t, "fd00:77::1")
+	b.AwaitLocal(t, "fd00:77::2")
 }
 
 // udpSpecs are the UDP media of node n (1 or 2) on eth0.

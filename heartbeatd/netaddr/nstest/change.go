@@ -37,6 +37,18 @@ func (s *Space) ready(t testing.TB, dev string) {
 	t.Fatalf("%s got no link-local address within 5 s", dev)
 }
 
+// AwaitLocal waits until an IPv6 address has its local route, which the kernel adds in the background. If the interface
+// goes down meanwhile with keep_addr_on_down, the route never appears and the address receives nothing.
+func (s *Space) AwaitLocal(t testing.TB, ip string) {
+	t.Helper()
+	for end := time.Now().Add(5 * time.Second); time.Now().Before(end); time.Sleep(time.Millisecond) {
+		if routes, err := s.nl.RouteGet(net.ParseIP(ip)); err == nil && len(routes) > 0 && routes[0].Type == unix.RTN_LOCAL {
+			return
+		}
+	}
+	t.Fatalf("%s got no local route within 5 s", ip)
+}
+
 // Up and Down switch an interface on and off.
 func (s *Space) Up(t testing.TB, dev string) {
 	t.Helper()
