@@ -106,7 +106,7 @@ type Config struct {
 
 	FenceInSteps       bool          // stonith_sequence status-off-on: the shell answers ProbeFence
 	PauseWithoutQuorum bool          // no_quorum_pause: the shell answers PauseGroups
-	WatchdogTimeout    time.Duration // The driver has granted this timeout. It is 0 if it is unknown.
+	FixedWatchdog      time.Duration // The watchdog's driver takes no shorter timeout. It is 0 if no such limit is known.
 	TrackCopies        bool          // track_copies: the shell answers StoreCopies
 	FailoverLease      time.Duration // failover_lease; it needs TrackCopies, and excludes a witness
 	FallbackLease      time.Duration // With a witness and fence devices, this lease applies while the witness is not in use.

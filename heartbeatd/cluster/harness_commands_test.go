@@ -36,7 +36,7 @@ var options = map[string]func(m *machine) any{
 	"no_quorum":       func(m *machine) any { return &m.files.Quorum.Policy },
 	"stop_time":       func(m *machine) any { return &m.files.Quorum.Time },
 	"witness":         func(m *machine) any { return &m.files.Quorum.Witness },
-	"watchdog":        func(m *machine) any { return &m.files.WatchdogTimeout },
+	"watchdog":        func(m *machine) any { return &m.files.FixedWatchdog },
 	"witness_poll":    func(m *machine) any { return &m.files.Quorum.Poll },
 	"vote":            func(m *machine) any { return &m.files.Quorum.Mind.Word },
 	"alerts":          func(m *machine) any { return &m.files.Alerts },

@@ -23,14 +23,17 @@ func (q Quorum) SameLines(o Quorum) bool {
 // promise is what the others may rely on if this node is lost now: it stops everything, and in which time.
 func (e *quorumEvidence) promise() Quorum {
 	q := e.n.cfg.Quorum
+	shortest := q.Time
 	if next := e.n.cfg.NextQuorum; next != nil {
-		q.Time = max(q.Time, next.Time)
+		q.Time, shortest = max(q.Time, next.Time), min(q.Time, next.Time)
 		if next.Policy != quorum.Stop {
 			q.Policy = quorum.Freeze
 		}
 	}
-	if slow := e.n.cfg.WatchdogTimeout; slow > e.n.within() { // The node may hang just before it would reset itself.
-		q.Time += slow
+	// A node that is cut off feeds its watchdog until it notices the loss, which can be a few heartbeats after deadtime. If
+	// a fixed timeout then ends too late, the node goes on feeding it, and may hang just before it would reset itself.
+	if fixed := e.n.cfg.FixedWatchdog; fixed > shortest-e.n.cfg.Deadtime {
+		q.Time += fixed
 	}
 	return q
 }

@@ -206,7 +206,7 @@ func (d *Daemon) start(sched rt.Status) error {
 	}
 	if ha.Watchdog != "" {
 		d.watchdog = watchdog.Open(ha.Watchdog, ha.Deadtime, d.log)
-		core.WatchdogTimeout = d.watchdog.Granted()
+		core.FixedWatchdog = d.watchdog.Fixed()
 		d.onExit(exitWatchdog, "watchdog", func() {
 			if !d.restartsInPlace() { // After a restart in place, the next incarnation feeds the watchdog.
 				d.watchdog.Leave()

@@ -24,7 +24,7 @@ func (d *Daemon) reportWatchdog() {
 	report := cluster.HostTroubles{Source: "watchdog"}
 	if reason != "" {
 		node, effect := d.conf.HA.Node, "if that node hangs, its services may run twice"
-		if d.watchdog.Granted() > limit { // The core has added that timeout to the time that it announces.
+		if d.watchdog.Fixed() > limit { // The core has added that timeout to the time that it announces.
 			effect = "a failover without fencing has to wait for that watchdog too"
 		}
 		text := fmt.Sprintf("no_quorum stop: %s on %s: %s", reason, node, effect)

@@ -5,9 +5,9 @@ import (
 	"time"
 )
 
-// Granted returns the usual timeout as the driver reports it, or 0.
-func (d *Device) Granted() time.Duration {
-	if d == nil {
+// Fixed returns the timeout of a driver that has refused or raised the usual one, and otherwise 0.
+func (d *Device) Fixed() time.Duration {
+	if d == nil || !d.refused && d.granted <= d.usual {
 		return 0
 	}
 	return time.Duration(d.granted) * time.Second
@@ -25,7 +25,7 @@ func (d *Device) Unguarded(limit time.Duration) string {
 		return "the watchdog refused its timeout and reports none"
 	case d.granted == 0:
 		return "the watchdog does not report its timeout"
-	case d.Granted() > limit:
+	case d.Fixed() > limit:
 		return fmt.Sprintf("the watchdog needs %d s, but only %d s are allowed", d.granted, limit/time.Second)
 	case d.refused:
 		return fmt.Sprintf("the watchdog refused its timeout and keeps %d s", d.granted)
