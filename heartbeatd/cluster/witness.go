@@ -160,9 +160,13 @@ func (f witnessFacts) Candidate() arbiter.Candidate {
 	}
 	if p := n.other(); p.picture.runs != "" && (p.failed() || n.due(c.LastCall)) {
 		for g := range n.here {
-			c.PeerActive = c.PeerActive || n.stateThere(p, g) == GroupRunning
+			if n.stateThere(p, g) == GroupRunning {
+				c.Rivalry = arbiter.RivalUntilStop
+			}
 		}
-		c.Pauses = c.PeerActive && (n.pause.stage != arbiter.NotPaused || n.canPause())
+		if c.Rivalry != arbiter.NoRival && (n.pause.stage != arbiter.NotPaused || n.canPause()) {
+			c.Rivalry = arbiter.RivalWhilePaused
+		}
 	}
 	if c.Maintenance && len(n.mirrors) > 0 { // The operator may have moved the services by hand.
 		c.Active = n.hasPrimary()

@@ -6,16 +6,25 @@ import (
 	"example.org/classicha.git/heartbeatd/quorum"
 )
 
+// Rivalry says whether a peer that is dead or late ran a group when it was last heard, and how long this node can wait for it.
+type Rivalry uint8
+
+// These are the states.
+const (
+	NoRival          Rivalry = iota
+	RivalUntilStop           // This node would stop its groups at StopAt.
+	RivalWhilePaused         // This node would only pause at StopAt, or has done so.
+)
+
 // Candidate says how much a node needs the witness's vote, and what it could do with it.
 type Candidate struct {
 	Active      bool // This node runs a group.
-	PeerActive  bool // The peer is dead or late, and ran a group when it was last heard.
 	CutOff      bool // This node lost its clients together with the peer, or needs the peer's disk.
 	Futile      bool // This node could serve no group.
 	Maintenance bool
+	Rivalry     Rivalry
 
 	StopAt time.Time // An active node must begin to stop at this time. It is zero if it need not.
-	Pauses bool      // It would only pause at that time, or has done so. This is set only together with PeerActive.
 	// LastCall is when an active node stops waiting for a peer that is late but not dead. After a reload the peer has
 	// more than deadtime, but the stop time does not grow.
 	LastCall time.Time
@@ -67,7 +76,7 @@ func (v Vote) Decide() Decision[VoteVerdict] {
 	// Continuing alone does not manage resources, so maintenance mode allows it.
 	contested := v.peerGone() && v.State.MayAsk() && (!v.Maintenance || v.Active)
 	switch {
-	case v.Active && v.PeerActive && (contested || v.urgent()) && v.Now.Before(v.awaitsPeerUntil()):
+	case v.Active && v.Rivalry != NoRival && (contested || v.urgent()) && v.Now.Before(v.awaitsPeerUntil()):
 		return because(AwaitTurn, "").until(v.awaitsPeerUntil())
 	case v.urgent():
 		return v.request()
@@ -78,7 +87,7 @@ func (v Vote) Decide() Decision[VoteVerdict] {
 	case !contested, v.Futile && !v.Left:
 		return because(WatchWitness, "")
 	case v.Left:
-	case v.Silent && (!v.Active || v.PeerActive):
+	case v.Silent && (!v.Active || v.Rivalry != NoRival):
 		return because(SeekWitness, "")
 	case v.Now.Before(v.turn()):
 		return because(AwaitTurn, "").until(v.turn())
@@ -90,7 +99,7 @@ func (v Vote) Decide() Decision[VoteVerdict] {
 // if it lost the vote. The wait must not make this node stop its own groups.
 func (v Vote) awaitsPeerUntil() time.Time {
 	end, last := v.BackAt.Add(v.Deadtime), v.StopAt.Add(-v.Keepalive)
-	if !v.Pauses && !v.StopAt.IsZero() && last.Before(end) {
+	if v.Rivalry == RivalUntilStop && !v.StopAt.IsZero() && last.Before(end) {
 		return last
 	}
 	return end
