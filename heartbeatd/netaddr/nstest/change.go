@@ -6,6 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"example.org/classicha.git/internal/testkit"
+
 	"github.com/vishvananda/netlink"
 	"golang.org/x/sys/unix"
 )
@@ -41,12 +43,10 @@ func (s *Space) ready(t testing.TB, dev string) {
 // goes down meanwhile with keep_addr_on_down, the route never appears and the address receives nothing.
 func (s *Space) AwaitLocal(t testing.TB, ip string) {
 	t.Helper()
-	for end := time.Now().Add(5 * time.Second); time.Now().Before(end); time.Sleep(time.Millisecond) {
-		if routes, err := s.nl.RouteGet(net.ParseIP(ip)); err == nil && len(routes) > 0 && routes[0].Type == unix.RTN_LOCAL {
-			return
-		}
-	}
-	t.Fatalf("%s got no local route within 5 s", ip)
+	testkit.Eventually(t, "the local route of "+ip, func() bool {
+		routes, err := s.nl.RouteGet(net.ParseIP(ip))
+		return err == nil && len(routes) > 0 && routes[0].Type == unix.RTN_LOCAL
+	})
 }
 
 // Up and Down switch an interface on and off.
