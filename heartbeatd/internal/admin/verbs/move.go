@@ -20,6 +20,7 @@ import (
 var moveVerb = verb{
 	Name: "move", Operands: "GROUP [NODE]", Summary: "switch a group over to another node",
 	Details: `This verb switches the group over to NODE, by default to the standby, and waits until its health checks pass there.
+After an interrupted "hb move", the default is that command's target, so that a repetition does not move the group back.
 It refuses a node on which the group is known not to work, and with --force too if its disk is disconnected and has no current copy.
 Without "failover per-group" in haext.cf, two nodes move all groups
 of a preferred node together; the plan names them.`,
@@ -53,7 +54,10 @@ func (c *call) move(ctx context.Context) error {
 	case len(c.Args) > 1:
 		p.Target = strings.ToLower(c.Args[1])
 	case p.Group == g.Key && (p.Resources == nil || slices.Equal(p.Resources, g.Resources)) && (time.Since(p.Began) < groupTime || c.IsRepetition(ctx)):
-		c.Printf("The switchover of group %s to %s was interrupted, and is finished now.", g.Label(), p.Target)
+		c.Printf(`The last "hb move" of group %s was interrupted, so %s is still the target.`, g.Label(), p.Target)
+		if other := bestTarget(v, g); g.Owner == p.Target && other != "" {
+			c.Printf(`The group is already there. To move it to %s, run "hb move %s %[1]s".`, other, c.Args[0])
+		}
 	case g.Owner == "":
 		return fmt.Errorf(`group %s runs nowhere; see "hb status"`, g.Label())
 	default:

@@ -46,7 +46,9 @@ func TestStatusNamesTheCommandThatFinishesAMove(t *testing.T) {
 		if !strings.Contains(out, "To finish it, run on a:\n") || !strings.Contains(out, " hb move --force web b\n") {
 			t.Errorf("the status is\n%s", out)
 		}
-		hb(t, w, "b", "move web -y")
+		if out := hb(t, w, "b", "move web -y"); !strings.Contains(out, `To move it to a, run "hb move web a"`) {
+			t.Errorf("the verb has moved nothing, and printed\n%s", out)
+		}
 		runs("web", "b")(t, w)
 		hb(t, w, "a", "status")
 		hb(t, w, "b", "move web -y")

@@ -1,6 +1,13 @@
 #!/bin/sh
 
-view() { hb_mon -j; }
+# view: without a daemon, hb_mon may advise how to continue without the peer, which is the node that is asking.
+view() {
+	code=0
+	out=$(hb_mon -j 2>&1) || code=$?
+	[ "$code" != 1 ] || fail 'heartbeat is not running or does not answer; "hb status" on that node shows why'
+	printf '%s\n' "$out"
+	return "$code"
+}
 
 start_group() { heartbeatd ResourceManager takegroup "$1"; }
 
