@@ -3,6 +3,7 @@ package cluster
 import (
 	"slices"
 
+	"example.org/classicha.git/heartbeatd/internal/arbiter"
 	"example.org/classicha.git/heartbeatd/quorum"
 )
 
@@ -30,11 +31,7 @@ func (e *quorumEvidence) promise() Quorum {
 			q.Policy = quorum.Freeze
 		}
 	}
-	// A node that is cut off feeds its watchdog until it notices the loss, which can be a few heartbeats after deadtime. If
-	// a fixed timeout then ends too late, the node goes on feeding it, and may hang just before it would reset itself.
-	if fixed := e.n.cfg.FixedWatchdog; fixed > shortest-e.n.cfg.Deadtime {
-		q.Time += fixed
-	}
+	q.Time += arbiter.WatchdogWait(e.n.cfg.FixedWatchdog, shortest)
 	return q
 }
 

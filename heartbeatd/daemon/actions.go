@@ -31,7 +31,7 @@ func (d *Daemon) perform(actions []cluster.Action) {
 			}
 			continue
 		case cluster.Alive:
-			d.watchdog.PetWithin(a.Within)
+			d.feedWatchdog(a.Within)
 			d.service.Alive(time.Now())
 			d.noteConfirmed()
 			d.noteTimeLeft(a.Within)

@@ -206,7 +206,6 @@ func (d *Daemon) start(sched rt.Status) error {
 	}
 	if ha.Watchdog != "" {
 		d.watchdog = watchdog.Open(ha.Watchdog, ha.Deadtime, d.log)
-		core.FixedWatchdog = d.watchdog.Fixed()
 		d.onExit(exitWatchdog, "watchdog", func() {
 			if !d.restartsInPlace() { // After a restart in place, the next incarnation feeds the watchdog.
 				d.watchdog.Leave()
@@ -228,6 +227,7 @@ func (d *Daemon) start(sched rt.Status) error {
 	if err := d.tolerate(d.startQuorum(&core)); err != nil {
 		return err
 	}
+	core.FixedWatchdog = d.measureWatchdog()
 	d.abortDrill()
 	saved := d.saved(core)
 	if d.ledger = *scripts.NewLedger(reload.Lines(d.conf), saved, d.scripts.Leftovers); len(saved.Groups) > 0 {

@@ -185,13 +185,13 @@ func (m *machine) reboots() {
 	})
 }
 
-// feedWatchdog restarts the timer, which counts whole seconds. With less than one left, the last timer runs out.
+// feedWatchdog restarts the timer, which counts whole seconds. With less than two left, the last timer runs out.
 func (m *machine) feedWatchdog(within time.Duration) {
 	timeout := m.w.s.Watchdog
 	if within > 0 {
 		timeout = min(timeout, within.Truncate(time.Second))
 	}
-	if timeout == 0 {
+	if timeout == 0 || within > 0 && within < 2*time.Second {
 		return
 	}
 	m.watchdog.Cancel()

@@ -1,16 +1,36 @@
 package watchdog
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 )
 
-// Fixed returns the timeout of a driver that has refused or raised the usual one, and otherwise 0.
+// Shortest is the shortest timeout that is requested from a measured driver. With less, Measure itself could reset a busy machine.
+const Shortest = 2 * time.Second
+
+// Measure finds the driver's shortest timeout, so that PetWithin never exceeds its limit. Finding it only when it is needed
+// would be too late, because a driver that raises a timeout also restarts its timer with it.
+func (d *Device) Measure() {
+	if !d.Armed() || d.granted == 0 {
+		return
+	}
+	d.least = d.granted
+	for seconds := int(Shortest / time.Second); seconds < d.granted; seconds++ {
+		if d.setTimeout(seconds) == nil {
+			d.least = d.seconds
+			break
+		}
+	}
+	_ = d.setTimeout(d.usual) // Unguarded reports a refusal.
+}
+
+// Fixed returns the timeout that Measure has found, or 0.
 func (d *Device) Fixed() time.Duration {
-	if d == nil || !d.refused && d.granted <= d.usual {
+	if d == nil {
 		return 0
 	}
-	return time.Duration(d.granted) * time.Second
+	return time.Duration(d.least) * time.Second
 }
 
 // Unguarded says why a machine that hangs would not surely be reset within limit, or returns "". A device that was
@@ -25,8 +45,8 @@ func (d *Device) Unguarded(limit time.Duration) string {
 		return "the watchdog refused its timeout and reports none"
 	case d.granted == 0:
 		return "the watchdog does not report its timeout"
-	case d.Fixed() > limit:
-		return fmt.Sprintf("the watchdog needs %d s, but only %d s are allowed", d.granted, limit/time.Second)
+	case time.Duration(cmp.Or(d.least, d.granted))*time.Second > limit:
+		return fmt.Sprintf("the watchdog needs %d s, but only %d s are allowed", cmp.Or(d.least, d.granted), limit/time.Second)
 	case d.refused:
 		return fmt.Sprintf("the watchdog refused its timeout and keeps %d s", d.granted)
 	}

@@ -106,16 +106,3 @@ func TestASlowDriverIsNotFedPastTheDeadline(t *testing.T) {
 		}
 	})
 }
-
-func TestOnlyARefusedOrRaisedTimeoutIsFixed(t *testing.T) {
-	for want, driver := range map[time.Duration]func(uint, int) (int, error){
-		0: between(1, 60), 3 * time.Second: fixedAt(3), 7 * time.Second: between(7, 60),
-	} {
-		fakeDriver(t, driver)
-		d := Open(deviceFile(t), 3*time.Second, new(lines))
-		d.Disarm()
-		if got := d.Fixed(); got != want {
-			t.Errorf("got %v, want %v", got, want)
-		}
-	}
-}

@@ -41,6 +41,7 @@ type Device struct {
 	// Timeouts in seconds. A driver may round or refuse a request, and 0 means that it does not report its timeout.
 	usual, granted int // what is requested in normal operation, and what the driver made of that
 	asked, seconds int // the same for the last request
+	least          int // the result of Measure
 
 	expires  time.Time // when the machine resets without another Pet
 	deadline time.Time // of the last PetWithin
@@ -110,6 +111,9 @@ func Open(path string, deadtime time.Duration, log Logger) *Device {
 		log.Log(hlog.Info, fmt.Sprintf("Set watchdog timer to %d seconds.", sec))
 	}
 	if d.granted != 0 && d.granted != sec {
+		if d.refused {
+			d.usual, d.asked = d.granted, d.granted // Otherwise a shortened timeout would never be restored.
+		}
 		log.Log(hlog.Warn, fmt.Sprintf("The driver of %s uses a timeout of %d seconds instead", path, d.granted))
 	}
 	if d.noWayOut = noWayOut(path); d.noWayOut {
@@ -143,7 +147,7 @@ func (d *Device) Pet() {
 }
 
 // PetWithin is Pet for a machine that has to be reset within a time if nothing more comes; 0 is the usual one. A driver
-// that does not take so short a time keeps the one that it has.
+// that does not take so short a time keeps the one that it has. After Measure, it is then not fed.
 func (d *Device) PetWithin(within time.Duration) {
 	if !d.Armed() {
 		return
@@ -152,10 +156,10 @@ func (d *Device) PetWithin(within time.Duration) {
 	if within > 0 {
 		seconds = min(seconds, int(within/time.Second))
 	}
-	if seconds == 0 {
+	if seconds == 0 || within > 0 && within < d.Fixed() {
 		return // the last one runs out
 	}
-	// A driver that cannot go as short is no longer fed once the deadline has stopped moving and its timer ends in time.
+	// Without Measure, a driver that cannot go as short is no longer fed once the deadline has stopped moving and its timer ends in time.
 	// Setting a timeout would restart that timer, too.
 	deadline := time.Now().Add(within)
 	fixed := deadline.Sub(d.deadline).Abs() < sameDeadline
@@ -169,6 +173,9 @@ func (d *Device) PetWithin(within time.Duration) {
 		if err != nil && within > 0 && fixed && time.Duration(d.seconds)*time.Second > within && !d.expires.After(deadline) {
 			return // The driver has reached its minimum.
 		}
+	}
+	for within > 0 && d.least > 0 && d.asked > d.least && time.Duration(d.seconds)*time.Second > within {
+		_ = d.setTimeout(d.asked - 1) // The driver has rounded up.
 	}
 	d.Pet()
 }

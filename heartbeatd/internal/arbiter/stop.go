@@ -103,3 +103,13 @@ func (s Stop) Watchdog() time.Duration {
 	}
 	return 0
 }
+
+// WatchdogWait returns how much longer than the stop time the peers wait for a watchdog with this shortest timeout. The
+// watchdog is fed only while it would expire before they take over. Without the longer wait, a slow one would go unfed on
+// a healthy node, whose last confirmed heartbeat can be deadtime old.
+func WatchdogWait(shortest, stopTime time.Duration) time.Duration {
+	if shortest < stopTime {
+		return 0
+	}
+	return shortest
+}
