@@ -146,7 +146,7 @@ func (h *heart) feedWatchdog(within time.Duration) {
 	if within > 0 {
 		timeout = min(timeout, within.Truncate(second))
 	}
-	if w.init == nil || !w.init.watchdog || timeout == 0 {
+	if w.init == nil || !w.init.watchdog || within > 0 && within < watchdog.Shortest {
 		return
 	}
 	h.watchdog++
