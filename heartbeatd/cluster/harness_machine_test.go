@@ -35,6 +35,7 @@ type machine struct {
 	asker      quorum.Asker
 	pausedTill time.Time
 	lateBy     time.Duration // Every Tick comes this much too late.
+	afterStep  func()
 
 	job         *cluster.Run
 	startedAt   time.Time // of the last start of a group
@@ -153,6 +154,9 @@ func (m *machine) step(ev cluster.Event) {
 		}
 		m.carryOut(a)
 		m.persist(a)
+	}
+	if m.afterStep != nil {
+		m.afterStep()
 	}
 }
 

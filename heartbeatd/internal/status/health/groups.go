@@ -55,7 +55,7 @@ func (j *judge) secondOwner(g cluster.GroupView) {
 		return
 	}
 	m, severity := byCount, Busy
-	if j.history.age(condition{runsTwice, g.Key}) > 2*time.Duration(j.v.KeepaliveMS)*time.Millisecond {
+	if j.history.age(condition{runsTwice, g.Key}) > j.reportTime() {
 		m, severity = byText, Critical
 	}
 	j.add(m, cluster.KindGroupTwice, g.Key, j.v.Node,
@@ -114,7 +114,9 @@ func (j *judge) stopped(g cluster.GroupView) {
 			fmt.Sprintf("the state of group %s is unknown: %s has the vote of the witness and may run it, but %s cannot reach %s", g.Label(), peer, j.v.Node, peer))
 		return
 	}
-	inTransition := !j.v.Stable || j.v.Shutdown || g.NotStarted != nil && g.NotStarted.Reason == cluster.ReasonResuming
+	gap := condition{betweenOwners, g.Key}
+	changesOwner := j.history.holds(gap) && j.history.age(gap) <= j.reportTime()
+	inTransition := changesOwner || !j.v.Stable || j.v.Shutdown || g.NotStarted != nil && g.NotStarted.Reason == cluster.ReasonResuming
 	if inTransition && !j.history.nowhere[g.Key] && j.history.age(condition{unavailable, g.Key}) <= outageLimit {
 		j.moving(g, "waiting to be started")
 		return
@@ -124,6 +126,16 @@ func (j *judge) stopped(g cluster.GroupView) {
 		text = fmt.Sprintf("group %s is not known to run anywhere (%s may still run it)", g.Label(), peer)
 	}
 	j.add(byText, kindGroupStopped, g.Key, j.v.Node, text)
+}
+
+// awaitsPeer reports whether only a message of a live peer may be missing, as between the stop and the start of a switchover.
+func awaitsPeer(g cluster.GroupView) bool {
+	return g.NotStarted != nil && slices.Contains([]string{"pending", "peer_holds", "peer_not_reported"}, g.NotStarted.Reason)
+}
+
+// reportTime is how long a peer may take to report a change.
+func (j *judge) reportTime() time.Duration {
+	return 2 * time.Duration(j.v.KeepaliveMS) * time.Millisecond
 }
 
 // unfencedOwner returns the silent peer that may still run group g because it has not been fenced, or else "".

@@ -43,6 +43,7 @@ const (
 	unavailable
 	neverAvailable // since this daemon started
 	runsTwice
+	betweenOwners
 	restarting
 	unproved   // while no other problem is known
 	uncompared // of a node
@@ -69,6 +70,7 @@ func (h History) Observe(now time.Time, v cluster.View) History {
 		note(never, down && (v.Status == "init" || v.Status == "up" || h.holds(never)))
 		note(condition{unproved, g.Key}, lacksProof(g) && !h.explained)
 		note(condition{runsTwice, g.Key}, len(g.AlsoOn) > 0)
+		note(condition{betweenOwners, g.Key}, awaitsPeer(g))
 	}
 	for _, n := range v.Nodes {
 		note(condition{uncompared, n.Name}, n.FilesPending)

@@ -25,6 +25,21 @@ func TestAGroupOnAnUnfencedPeerIsNotSaidToRunNowhere(t *testing.T) {
 	}
 }
 
+func TestAGroupMayBeBetweenOwnersForTwoHeartbeats(t *testing.T) {
+	for reason, first := range map[string]string{"pending": Busy, "peer_holds": Busy, "stopped": Critical, "copy_not_current": Critical} {
+		v := healthy()
+		v.KeepaliveMS, v.Groups[0].State, v.Groups[0].NotStarted = 500, "stopped", &cluster.NotStartedView{Reason: reason}
+		var h History
+		for second, want := range []string{first, first, Critical, Critical} {
+			h = h.Observe(time.Unix(int64(second), 0), v)
+			verdict := Judge(v, h)
+			if h = h.After(verdict); verdict.Severity != want {
+				t.Errorf("%s after %d s: got %s, want %s", reason, second, verdict.Severity, want)
+			}
+		}
+	}
+}
+
 func TestRestartIsShownWithItsDuration(t *testing.T) {
 	const text = "db fails on b: no response"
 	view := func(state string) cluster.View {
