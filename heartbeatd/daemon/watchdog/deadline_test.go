@@ -114,3 +114,12 @@ func TestLateConfirmationsDoNotDelayTheReset(t *testing.T) {
 		}
 	})
 }
+
+func TestARefusalIsStillReportedAfterMeasuring(t *testing.T) {
+	eachDriver(t, func(t *testing.T, w *timer) {
+		_, refusal := timeoutIoctl(w.fd, unix.WDIOC_SETTIMEOUT, Timeout(3*time.Second))
+		if got := w.Unguarded(time.Minute); (got != "") != (refusal != nil) {
+			t.Errorf("the driver answers %v, and the report is %q", refusal, got)
+		}
+	})
+}

@@ -42,6 +42,7 @@ type Device struct {
 	usual, granted int // what is requested in normal operation, and what the driver made of that
 	asked, seconds int // the same for the last request
 	least          int // the result of Measure
+	wanted         int // what deadtime needs; usual differs if the driver has refused that
 
 	expires  time.Time // when the machine resets without another Pet
 	deadline time.Time // of the last PetWithin
@@ -72,7 +73,7 @@ func (d *Device) setTimeout(seconds int) (err error) {
 		d.seconds, _ = timeoutIoctl(d.fd, unix.WDIOC_GETTIMEOUT, 0)
 	}
 	if seconds == d.usual {
-		d.granted, d.refused = d.seconds, err != nil
+		d.granted, d.refused = d.seconds, err != nil || d.usual != d.wanted
 	}
 	return err
 }
@@ -104,7 +105,7 @@ func Open(path string, deadtime time.Duration, log Logger) *Device {
 	d := &Device{path: path, fd: fd, log: log}
 	log.Log(hlog.Info, fmt.Sprintf("Using watchdog device: %s", path))
 	sec := Timeout(deadtime)
-	d.usual = sec
+	d.usual, d.wanted = sec, sec
 	if err := d.setTimeout(sec); err != nil {
 		log.Log(hlog.Error, fmt.Sprintf("WDIOC_SETTIMEOUT: Failed to set watchdog timer to %d seconds.", sec))
 	} else {
