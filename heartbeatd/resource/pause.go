@@ -5,11 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"path"
+	"regexp"
 	"slices"
 	"strings"
 
 	"example.org/classicha.git/heartbeatd/internal/catalog"
 	"example.org/classicha.git/heartbeatd/internal/freezer"
+	"example.org/classicha.git/heartbeatd/resource/systemd"
 )
 
 // A pause has about a second, also on a busy host, so it normally starts no program.
@@ -49,24 +51,46 @@ func (r *Runner) planPause(ctx context.Context, g Group) (p pausePlan, err error
 	return p, nil
 }
 
-// CheckPause returns the reason why PauseGroup may fail on this host, or nil. The answer is the same whether the group runs or not.
+// CheckPause returns the reason why PauseGroup may fail on this host, or nil. The group need not run, but only a
+// running service shows that a script has moved its processes to another cgroup.
 func (r *Runner) CheckPause(ctx context.Context, g Group) error {
 	p, err := r.planPause(ctx, g)
 	if err != nil {
 		return err
 	}
+	var units []systemd.Unit
 	for _, name := range p.units {
 		unit, parts, err := r.look(ctx, name)
 		if err != nil {
 			return err
 		}
-		for _, u := range append(parts, unit) {
-			if !isUmbrella(u) && !u.NeedsProcess() {
-				return fmt.Errorf("%s can be active without a process that could be frozen", u.ID)
-			}
+		units = append(append(units, parts...), unit)
+	}
+	units = slices.DeleteFunc(units, isUmbrella)
+	for _, u := range units {
+		if err := r.checkPauseSettings(ctx, u); err != nil {
+			return err
 		}
 	}
-	return nil
+	running, err := r.withProcesses(units, func(u systemd.Unit) bool { return u.Sub != "running" })
+	if err == nil {
+		_, err = r.cgroupsOf(ctx, running, nil)
+	}
+	return err
+}
+
+// leavesCgroup matches the properties of a unit that open a login session or create a cgroup elsewhere.
+var leavesCgroup = regexp.MustCompile(`(?m)^(PAMName=).|^ExecStart=.*(?:bin/|[ =;&])(su|sudo|runuser|lxc-start|lxc-execute|systemd-run|machinectl|cgexec) `)
+
+func (r *Runner) checkPauseSettings(ctx context.Context, u systemd.Unit) error {
+	if !u.NeedsProcess() {
+		return fmt.Errorf("%s can be active without a process that could be frozen", u.ID)
+	}
+	properties, err := r.systemctl(ctx, "show", "--no-pager", "-p", "PAMName,ExecStart", "--", u.ID)
+	if m := leavesCgroup.FindStringSubmatch(properties); m != nil {
+		return fmt.Errorf("%s uses %s, which can move its processes out of its cgroup", u.ID, m[1]+m[2])
+	}
+	return err
 }
 
 // PauseGroup makes a group harmless without stopping it: it removes the virtual IPs, and freezes the systemd services,

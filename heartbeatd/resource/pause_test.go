@@ -1,6 +1,7 @@
 package resource
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -39,8 +40,8 @@ func withFreezer(t *testing.T) *env {
 	e.r.o.Env = append(e.r.o.Env, "HA_RSCTMP="+e.dir)
 	e.file("db.service")
 	e.unit("db.service", "LoadState=loaded\nActiveState=active\nSubState=exited\nRemainAfterExit=yes\nWants=db@a.service\nConsistsOf=db@a.service\n")
-	e.unit("db@a.service", "LoadState=loaded\nActiveState=active\nSubState=running\nControlGroup=/db@a.service\n")
-	e.cgroup("db@a.service", 0)
+	e.unit("db@a.service", runningDB)
+	e.cgroup("db@a.service", e.process("db-server"))
 	return e
 }
 
@@ -97,13 +98,19 @@ func TestCheckPause(t *testing.T) {
 	e := withFreezer(t)
 	e.unit("firewall.service", "LoadState=loaded\nActiveState=inactive\nRemainAfterExit=yes\n")
 	e.unit("web.socket", "LoadState=loaded\nActiveState=inactive\n")
+	for name, property := range map[string]string{
+		"pam": "PAMName=login", "lxc": "ExecStart={ path=/usr/bin/lxc-start ; argv[]=/usr/bin/lxc-start -F }",
+		"su": "ExecStart={ path=/bin/sh ; argv[]=/bin/sh -c cd /srv;su - app }", "plain": "PAMName=\nExecStart={ path=/bin/sum }",
+	} {
+		e.unit(name+".service", "LoadState=loaded\nActiveState=inactive\n"+property+"\n")
+	}
 	pausable := func(word string) bool {
 		return e.r.CheckPause(t.Context(), group("node1", "drbddisk::r0", "Filesystem::/dev/drbd0::/srv::ext4", word)) == nil
 	}
 	for word, want := range map[string]bool{
 		"db": true, "web": true, "MailTo::root": true, "Compose::/srv/app": true, "VirtualMachine::/srv/web": true,
 		"Filesystem::/srv/mail::/var/mail::none::bind": true, "Filesystem::/srv2::/var/mail::none::bind": false,
-		"firewall": false, "web.socket": false, "missing": false,
+		"firewall": false, "web.socket": false, "missing": false, "pam": false, "lxc": false, "su": false, "plain": true,
 	} {
 		if got := pausable(word); got != want {
 			t.Errorf("%s: pausable is %v", word, got)
@@ -135,7 +142,8 @@ func TestPauseFreezesContainers(t *testing.T) {
 	e.write(freezer.ProjectFile("", "/srv/app"), id("2"))
 	e.pauseFreezes("Compose::/srv/app/", other)
 
-	e.cgroup("db@a.service", os.Getpid()) // The test stands for conmon.
+	const procs = "cgroup/db@a.service/cgroup.procs"
+	e.write(procs, read(t, e.dir+"/"+procs)+fmt.Sprintln(os.Getpid())) // The test stands for conmon.
 	e.pauseFreezes("db", "db@a.service", podman)
 
 	e.write("bin/docker", "#!/bin/sh\n[ $5 = shop ] && echo "+id("1"))
@@ -161,4 +169,52 @@ func TestPausedGuestIsResumedFromTheLedger(t *testing.T) {
 		t.Fatal(err)
 	}
 	e.awaitState(pid, "S")
+}
+
+const runningDB = "LoadState=loaded\nActiveState=active\nSubState=running\nControlGroup=/db@a.service\n"
+
+func TestPauseFailsUnlessTheServiceIsFrozen(t *testing.T) {
+	for name, c := range map[string]struct {
+		word     string
+		pausable bool
+		prepare  func(*env)
+	}{
+		"empty cgroup":         {"db", false, func(e *env) { e.cgroup("db@a.service", 0) }},
+		"main process outside": {"db", false, func(e *env) { e.unit("db@a.service", fmt.Sprintf("%sMainPID=%d\n", runningDB, e.process("main"))) }},
+		"child outside":        {"db", false, func(e *env) { e.cgroup("db@a.service", os.Getpid()) }},
+		"write without effect": {"db", true, func(e *env) {
+			file := e.dir + "/cgroup/db@a.service/cgroup.freeze"
+			if err := errors.Join(os.Remove(file), os.Symlink(os.DevNull, file)); err != nil {
+				e.t.Fatal(err)
+			}
+		}},
+		"no PID file":    {"VirtualMachine::/srv/web", true, func(*env) {}},
+		"stale PID file": {"VirtualMachine::/srv/web", true, func(e *env) { e.write("web.pid", "99999999") }},
+		"no container":   {"Compose::/srv/app", true, func(*env) {}},
+		"other containers": {"Compose::/srv/app", true, func(e *env) {
+			e.cgroup(strings.Repeat("1", 64), 0)
+			e.write(freezer.ProjectFile("", "/srv/app"), strings.Repeat("2", 64))
+		}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			e, g := withFreezer(t), group("node1", c.word)
+			c.prepare(e)
+			if err := e.r.CheckPause(t.Context(), g); (err == nil) != c.pausable {
+				t.Errorf("the check has returned %v", err)
+			}
+			resume, err := e.r.PauseGroup(t.Context(), g, GroupOptions{})
+			if err == nil {
+				t.Error("the pause has succeeded")
+			}
+			if err := resume(); err != nil || freezer.Ledger(e.r.o.FrozenDir).Frozen() != nil {
+				t.Errorf("the resume is incomplete: %v", err)
+			}
+		})
+	}
+}
+
+func TestPauseAfterARestartOfTheService(t *testing.T) {
+	e := withFreezer(t)
+	e.unit("db@a.service", runningDB+"MainPID=99999999\n")
+	e.pauseFreezes("db", "db@a.service")
 }

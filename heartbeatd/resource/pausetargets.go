@@ -17,16 +17,19 @@ import (
 // dockerLimit is how long a pause waits for the names of Docker's containers.
 var dockerLimit = 300 * time.Millisecond
 
-// freezerTargets returns what must be frozen to halt all processes of a group.
+// freezerTargets returns what must be frozen to halt all processes of a group. It fails if one would keep running.
 func (r *Runner) freezerTargets(ctx context.Context, p pausePlan) (targets []freezer.Target, err error) {
+	var services []systemd.Unit
 	for _, unit := range p.units {
-		cgroups, err := r.cgroupsOfUnit(ctx, unit)
+		running, err := r.servicesOf(ctx, unit)
 		if err != nil {
 			return nil, err
 		}
-		targets = append(targets, cgroups...)
+		services = append(services, running...)
 	}
-	targets = append(targets, r.containersOf(ctx, targets, p.projects)...)
+	if targets, err = r.cgroupsOf(ctx, services, p.projects); err != nil {
+		return nil, err
+	}
 	for _, name := range p.guests {
 		qemu, err := r.host.Guest(name)
 		if err != nil {
@@ -41,57 +44,82 @@ func isUmbrella(u systemd.Unit) bool {
 	return len(u.Parts()) > 0 && u.Sub != "running"
 }
 
-// cgroupsOfUnit asks systemd only if the last start or monitor has not seen the unit running in cgroups that still exist.
-func (r *Runner) cgroupsOfUnit(ctx context.Context, name string) ([]freezer.Target, error) {
+// servicesOf asks systemd only if the last start or monitor has not seen the unit running in cgroups that still have processes.
+func (r *Runner) servicesOf(ctx context.Context, name string) ([]systemd.Unit, error) {
 	if units := r.lastSeen(name); units != nil {
-		if cgroups, err := r.cgroupsOf(units, systemd.Unit.Done); err == nil {
-			return cgroups, nil
+		if services, err := r.withProcesses(units, systemd.Unit.Done); err == nil {
+			return services, nil
 		}
 	}
 	unit, parts, err := r.look(ctx, name)
 	if err != nil {
 		return nil, err
 	}
-	return r.cgroupsOf(append(parts, unit), systemd.Unit.Stopped)
+	return r.withProcesses(append(parts, unit), systemd.Unit.Stopped)
 }
 
-func (r *Runner) cgroupsOf(units []systemd.Unit, idle func(systemd.Unit) bool) (cgroups []freezer.Target, err error) {
+// withProcesses returns the units that must be frozen. It fails if one of them has no process in its cgroup.
+func (r *Runner) withProcesses(units []systemd.Unit, idle func(systemd.Unit) bool) (services []systemd.Unit, err error) {
 	for _, u := range units {
 		cgroup, exists := r.host.Cgroup(u.Cgroup)
 		switch {
 		case idle(u), isUmbrella(u) && u.Running():
-		case exists && strings.HasSuffix(u.Cgroup, ".service") && u.Sub != "exited" && !u.Crashed():
-			cgroups = append(cgroups, cgroup)
+		case exists && strings.HasSuffix(u.Cgroup, ".service") && u.Sub != "exited" && !u.Crashed() && len(cgroup.Processes()) > 0:
+			services = append(services, u)
 		default:
 			return nil, fmt.Errorf("%s has no process that could be frozen", u.ID)
 		}
 	}
-	return cgroups, nil
+	return services, nil
+}
+
+// cgroupsOf returns the cgroups of running services, of their containers and of Compose projects.
+func (r *Runner) cgroupsOf(ctx context.Context, services []systemd.Unit, projects []string) (cgroups []freezer.Target, err error) {
+	var mainPIDs []int
+	for _, u := range services {
+		cgroup, _ := r.host.Cgroup(u.Cgroup)
+		cgroups, mainPIDs = append(cgroups, cgroup), append(mainPIDs, u.MainPID)
+	}
+	containers, err := r.containersOf(ctx, cgroups, projects)
+	if err != nil {
+		return nil, err
+	}
+	cgroups = append(cgroups, containers...)
+	return cgroups, r.host.CheckContained(cgroups, mainPIDs)
 }
 
 // containersOf returns the containers of services and of Compose projects. If it is unknown which containers those
 // are, it returns all that might be: the only other safe choice is to reset the host.
-func (r *Runner) containersOf(ctx context.Context, services []freezer.Target, projects []string) (targets []freezer.Target) {
+func (r *Runner) containersOf(ctx context.Context, services []freezer.Target, projects []string) (targets []freezer.Target, err error) {
 	all := r.host.Containers()
-	if len(all) == 0 {
-		return nil
+	hasCgroup := func(id string) bool {
+		return slices.ContainsFunc(all, func(c freezer.Container) bool { return c.ID == id })
 	}
 	var pids []int
 	for _, s := range services {
 		pids = append(pids, s.Processes()...)
 	}
 	ids, dockerKnown := r.dockerIDs(ctx, freezer.DockerCommands(pids))
+	for _, id := range ids {
+		if dockerKnown && !hasCgroup(id) {
+			return nil, fmt.Errorf("container %.12s has no cgroup that could be frozen", id)
+		}
+	}
 	projectsKnown := true
 	for _, project := range projects {
 		list, err := os.ReadFile(freezer.ProjectFile(cmp.Or(proc.Getenv(r.o.Env, "HA_RSCTMP"), "/run/resource-agents"), project))
-		ids, projectsKnown = append(ids, strings.Fields(string(list))...), projectsKnown && err == nil
+		own := strings.Fields(string(list)) // Some of these may have done their work and exited.
+		if len(all) == 0 || err == nil && !slices.ContainsFunc(own, hasCgroup) {
+			return nil, fmt.Errorf("the Compose project %s has no container that could be frozen", project)
+		}
+		ids, projectsKnown = append(ids, own...), projectsKnown && err == nil
 	}
 	for _, c := range all {
 		if slices.Contains(ids, c.ID) || !projectsKnown || c.Docker && !dockerKnown || c.ChildOf(pids) {
 			targets = append(targets, c.Target)
 		}
 	}
-	return targets
+	return targets, nil
 }
 
 // dockerIDs returns the containers of the commands "docker run --name NAME" and "docker start -a NAME", and whether

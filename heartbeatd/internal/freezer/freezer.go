@@ -32,7 +32,11 @@ func (l Ledger) Freeze(t Target) error {
 	if l != "" && os.MkdirAll(string(l), 0o700) == nil {
 		_ = os.Symlink(string(t), l.link(t))
 	}
-	return t.set("1", unix.SIGSTOP)
+	err := t.set("1", unix.SIGSTOP)
+	if err == nil && t.thawed() {
+		return fmt.Errorf("the freeze of %s has not taken effect", t)
+	}
+	return err
 }
 
 // Thaw lets targets continue.

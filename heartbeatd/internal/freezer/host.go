@@ -2,7 +2,6 @@ package freezer
 
 import (
 	"crypto/sha256"
-	"errors"
 	"fmt"
 	"io/fs"
 	"os"
@@ -43,20 +42,18 @@ func (h Host) Cgroup(name string) (Target, bool) {
 	return Target(dir), err == nil && dir != h.Cgroups
 }
 
-// Guest returns the QEMU process of a libvirt guest, if it runs. Whether it has a cgroup of its own depends on qemu.conf.
+// Guest returns the QEMU process of a libvirt guest. Whether it has a cgroup of its own depends on qemu.conf.
 func (h Host) Guest(name string) ([]Target, error) {
 	file := filepath.Join(h.Guests, name+".pid")
 	text, err := os.ReadFile(filepath.Clean(file))
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil, nil
-	} else if err != nil {
-		return nil, err
+	if err != nil {
+		return nil, fmt.Errorf("guest %s has no process that could be frozen: %w", name, err)
 	}
 	pid, err := strconv.Atoi(strings.TrimSpace(string(text)))
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", file, err)
 	}
-	if program := procFile(pid, "comm"); program != "" && !strings.Contains(program, "qemu") && !strings.Contains(program, "kvm") {
+	if program := procFile(pid, "comm"); !strings.Contains(program, "qemu") && !strings.Contains(program, "kvm") {
 		return nil, fmt.Errorf("process %d of %s is not QEMU", pid, file)
 	}
 	return []Target{Target(fmt.Sprint("/proc/", pid))}, nil
@@ -103,11 +100,7 @@ func (t Target) Processes() (pids []int) {
 			return nil
 		}
 		text, _ := os.ReadFile(filepath.Clean(file))
-		for word := range strings.FieldsSeq(string(text)) {
-			if pid, _ := strconv.Atoi(word); pid > 0 {
-				pids = append(pids, pid)
-			}
-		}
+		pids = append(pids, parsePIDs(string(text))...)
 		return nil
 	})
 	return pids
