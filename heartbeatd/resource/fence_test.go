@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/fence"
+	"example.org/classicha.git/internal/testkit"
 )
 
 // params are NAME=VALUE words.
@@ -80,6 +81,7 @@ func TestFenceFailures(t *testing.T) {
 
 // Waits for a person: ends when told to, and that is no success.
 func TestFenceMeatwareWaits(t *testing.T) {
+	testkit.NeedRoot(t) // The plugin creates its FIFO in /var/run.
 	if _, err := findProgram("stonith"); err != nil {
 		t.Skip("cluster-glue's stonith is not installed")
 	}
