@@ -107,12 +107,14 @@ func (r *Runner) PauseGroup(ctx context.Context, g Group, o GroupOptions) (resum
 	for _, t := range targets {
 		err = errors.Join(err, ledger.Freeze(t))
 	}
+	release := r.host.Hold(ctx, targets, func(text string) { r.log(entityRM, "WARN", text) })
 	for _, res := range scripted {
 		if run := r.ensureAddressGone(res, r.stopAgain(ctx, res, r.env(r.o.HaDir, o.Env))); !run.OK() {
 			err = errors.Join(err, fmt.Errorf("the stop of %s has failed", res.Word))
 		}
 	}
 	return func() error {
+		release()
 		err := ledger.Thaw(targets)
 		for _, res := range p.virtualIPs {
 			err = errors.Join(err, r.StartAgain(ctx, res, o))

@@ -218,3 +218,18 @@ func TestPauseAfterARestartOfTheService(t *testing.T) {
 	e.unit("db@a.service", runningDB+"MainPID=99999999\n")
 	e.pauseFreezes("db", "db@a.service")
 }
+
+// systemd 252 thaws the cgroup of a unit before each start, stop and reload.
+func TestPauseOutlastsAThawBySystemd(t *testing.T) {
+	const file = "cgroup/db@a.service/cgroup.freeze"
+	e := withFreezer(t)
+	frozen := func() bool { return read(t, e.dir+"/"+file) == "1" }
+	resume, err := e.r.PauseGroup(t.Context(), group("node1", "db"), GroupOptions{})
+	e.write(file, "0")
+	if err := errors.Join(err, testkit.Wait(10*time.Second, "the second freeze", frozen), resume()); err != nil {
+		t.Fatal(err)
+	}
+	if testkit.Wait(300*time.Millisecond, "a late freeze", frozen) == nil {
+		t.Error("the resumed service was frozen")
+	}
+}

@@ -19,6 +19,8 @@ import (
 // Target is the directory of a cgroup, or that of a process in /proc.
 type Target string
 
+func (t Target) isProcess() bool { return filepath.Dir(string(t)) == "/proc" }
+
 // Ledger is a directory in /run with a symbolic link to each frozen target, for the daemon that follows a killed one.
 // The empty Ledger records nothing.
 type Ledger string
@@ -64,8 +66,8 @@ func (l Ledger) Frozen() (targets []Target) {
 
 // set succeeds if the target has ended.
 func (t Target) set(freeze string, signal unix.Signal) (err error) {
-	if dir, name := filepath.Split(string(t)); dir == "/proc/" {
-		err = signalThreads(name, signal)
+	if t.isProcess() {
+		err = signalThreads(filepath.Base(string(t)), signal)
 	} else {
 		err = os.WriteFile(filepath.Join(string(t), freezeFile), []byte(freeze), 0)
 	}

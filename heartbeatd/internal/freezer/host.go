@@ -21,11 +21,12 @@ type Host struct {
 	Cgroups string // This is the mount point of cgroup v2. It is empty if there is no freezer.
 	Unified bool   // There is no cgroup v1, which a container engine would use instead.
 	Guests  string // libvirt keeps the PID files of QEMU here.
+	Systemd int    // This is the PID of systemd.
 }
 
 // Local returns this host. The freezer needs Linux 5.2, and the root cgroup has none.
 func Local() Host {
-	h := Host{Guests: "/run/libvirt/qemu"}
+	h := Host{Guests: "/run/libvirt/qemu", Systemd: 1}
 	for i, root := range []string{"/sys/fs/cgroup", "/sys/fs/cgroup/unified"} {
 		if f, err := os.OpenFile(filepath.Join(root, "system.slice", freezeFile), os.O_WRONLY, 0); err == nil { //nolint:gosec // The paths are constant.
 			_ = f.Close()
