@@ -86,11 +86,11 @@ func (d *Daemon) powerOn(node string, id uint64) {
 	d.spawn(func() { d.post(cluster.FenceDone{Node: node, ID: id, OK: d.fencer.PowerOn(d.ctx, node)}) })
 }
 
-// notePoweredOn tells the fencer about the nodes that are back although their power-on has failed.
+// notePoweredOn tells the fencer about the nodes that are back although it has not powered them on.
 func (d *Daemon) notePoweredOn(v *cluster.View) {
 	for _, t := range v.Troubles {
 		back := func(n cluster.NodeView) bool { return n.Name == t.Subject && n.Status == cluster.StatusActive.String() }
-		if t.Kind == fencer.PowerOnFailed && t.Node == v.Node && slices.ContainsFunc(v.Nodes, back) {
+		if (t.Kind == fencer.PowerOnFailed || t.Kind == fencer.NodeLeftOff) && t.Node == v.Node && slices.ContainsFunc(v.Nodes, back) {
 			d.spawn(func() { d.fencer.Returned(t.Subject) })
 		}
 	}

@@ -60,6 +60,7 @@ type Fencer struct {
 	used        map[string][]int            // the devices that reset a node last
 	answered    map[string][]int            // the devices that answered the last Probe of a node
 	foundOff    map[string]bool             // by node: the result of the last Probe, until the next Fence
+	poweredOff  map[string]bool             // by powerKey: the device has cut the power, and the node has not run since
 	statusTimes map[string][2]time.Duration // by timeKey: the last two successful tests took this long
 	switches    map[string]*powerSwitch     // by node
 	stop        context.CancelFunc          // interrupts the current round
@@ -77,7 +78,7 @@ func New(c *config.Config, runner Devices, log Log, file string, changed func())
 	}
 	f := &Fencer{members: c.HA.Members(), all: ext.StonithAll, every: interval(ext), retry: retryInterval(ext), runner: runner, log: log, file: file, changed: changed,
 		steps: ext.FenceInSteps, offOn: !ext.FenceByReboot && ext.StonithDelay > 0, drillKeys: drillKeys(c.HA),
-		foundOff: map[string]bool{}, statusTimes: map[string][2]time.Duration{},
+		foundOff: map[string]bool{}, poweredOff: map[string]bool{}, statusTimes: map[string][2]time.Duration{},
 		answered: map[string][]int{}, used: map[string][]int{}, unlisted: map[string]bool{}, configured: c.HA.FencingConfigured(),
 		status: func() *cluster.View { return nil }, deadtime: c.HA.Deadtime, retest: map[string]time.Time{},
 		switches: map[string]*powerSwitch{}, busy: make(chan struct{}, 1), relist: make(chan struct{}, 1), recheck: make(chan struct{}, 1)}

@@ -61,7 +61,15 @@ func (f *Fencer) tryPowerOn(ctx context.Context, node string, devices []fence.De
 	f.mu.Unlock()
 	defer s.gate.Unlock()
 	for _, d := range devices {
-		if res := f.runner.FencePower(ctx, d, node, true); res.OK() || ctx.Err() == nil {
+		if f.mayResume(d, node) { // The node has run since the power-off, so nothing is left to do.
+			calls = append(calls, call{d: d})
+			continue
+		}
+		res := f.runner.FencePower(ctx, d, node, true)
+		if res.OK() {
+			f.setPoweredOff(node, false, d)
+		}
+		if res.OK() || ctx.Err() == nil {
 			calls = append(calls, call{d, res})
 		}
 	}
@@ -69,6 +77,7 @@ func (f *Fencer) tryPowerOn(ctx context.Context, node string, devices []fence.De
 }
 
 // PowerOn makes one attempt to switch on a node that Probe has found off. It leaves out the devices with action=off.
+// It fails for a node that may be suspended.
 func (f *Fencer) PowerOn(ctx context.Context, node string) (ok bool) {
 	f.stopAsking()
 	defer f.resumeAsking()
@@ -81,6 +90,10 @@ func (f *Fencer) PowerOn(ctx context.Context, node string) (ok bool) {
 	}
 	delete(f.foundOff, node)
 	f.mu.Unlock()
+	if slices.ContainsFunc(devices, func(d fence.Device) bool { return f.mayResume(d, node) }) {
+		f.noteSuspended(node)
+		return false
+	}
 	calls := f.tryPowerOn(ctx, node, devices)
 	return len(calls) > 0 && !slices.ContainsFunc(calls, func(c call) bool { return !c.res.OK() })
 }
@@ -145,16 +158,19 @@ func (f *Fencer) resumePowerOn(ctx context.Context) {
 	var nodes sync.WaitGroup
 	for _, node := range f.members.Nodes {
 		if devices, p := f.leftOff(node); time.Since(p.Off).Abs() < powerOnLimit {
+			f.setPoweredOff(node, true, devices...)
 			nodes.Go(func() { f.powerOn(ctx, node, devices, p.Off) })
 		}
 	}
 	nodes.Wait()
 }
 
-// Returned ends the warning about a node that could not be powered on.
+// Returned ends the warning about a node that was not powered on.
 func (f *Fencer) Returned(node string) {
-	if devices, p := f.leftOff(node); p.overdue() {
+	if devices, p := f.leftOff(node); p.overdue() || f.isLeftSuspended(node) {
+		f.setPoweredOff(node, false, devices...)
 		f.change(func(proofs map[string]proof) {
+			delete(proofs, suspendedKey(node))
 			for _, d := range devices {
 				delete(proofs, powerKey(d, node))
 			}

@@ -46,6 +46,9 @@ func (a *attempt) finish(restore context.Context) {
 	}
 	defer f.resumeAsking()
 	defer restoring.Wait()
+	if len(a.keptOff) > 0 {
+		f.noteSuspended(node)
+	}
 	a.noteTime()
 	for _, c := range a.calls {
 		f.note(c.d, node, c.res)
@@ -58,6 +61,7 @@ func (a *attempt) finish(restore context.Context) {
 
 func (a *attempt) reset(ctx context.Context) (ok bool, result string) {
 	f := a.f
+	defer func() { f.setPoweredOff(a.node, true, a.switchedOff...) }()
 	if a.run(ctx) {
 		return true, "OK"
 	}
@@ -89,6 +93,7 @@ type attempt struct {
 	took           time.Duration // The successful call needed this long to cut the power. It is zero if that is unknown.
 
 	switchedOff []fence.Device // These must power the node on afterwards.
+	keptOff     []fence.Device // These must not, because the node may be suspended.
 
 	listed      map[int]bool // devices whose list was requested during this attempt
 	failedLists []call
@@ -200,13 +205,15 @@ func (a *attempt) run(ctx context.Context) bool {
 // other it would notice nothing.
 func (a *attempt) cycle(ctx context.Context, devices []fence.Device, supplies []int) bool {
 	var off []int
+	suspended := map[int]bool{}
 	began := time.Now()
 	for _, i := range supplies {
 		a.tried[i] = true
+		suspended[i] = a.askSuspended(ctx, devices[i])
 		res := a.f.runner.FencePower(ctx, devices[i], a.node, false)
 		a.record(ctx, devices[i], res)
 		if !res.OK() {
-			if ctx.Err() != nil && !devices[i].StaysOff() {
+			if ctx.Err() != nil && !devices[i].StaysOff() && !suspended[i] {
 				a.switchedOff = append(a.switchedOff, devices[i])
 			}
 			a.result = word(devices[i], res)
@@ -223,6 +230,8 @@ func (a *attempt) cycle(ctx context.Context, devices []fence.Device, supplies []
 			continue
 		}
 		switch {
+		case suspended[i]:
+			a.keptOff = append(a.keptOff, devices[i])
 		case a.f.steps:
 			a.switchedOff = append(a.switchedOff, devices[i])
 		case a.f.runner.FencePower(ctx, devices[i], a.node, true).OK():

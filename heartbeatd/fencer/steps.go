@@ -85,6 +85,13 @@ func wantsReboot(d fence.Device) bool {
 // fence calls one device, and notes whether the node must be powered on afterwards. That is also so after an abort,
 // because the agent may have been ended between its off and its on.
 func (a *attempt) fence(ctx context.Context, d fence.Device) resource.Result {
+	if suspended := a.askSuspended(ctx, d); suspended {
+		res := a.f.runner.FencePower(ctx, d, a.node, false)
+		if res.OK() {
+			a.keptOff = append(a.keptOff, d)
+		}
+		return res
+	}
 	if switchable(d) && !d.Cycles() && (a.f.steps || a.f.offOn && d.Able.Status && !wantsReboot(d)) {
 		return a.switchOff(ctx, d)
 	}

@@ -70,7 +70,9 @@ func (f *Fencer) Troubles() (list []cluster.Trouble) {
 		add("fence_no_device", g.Node, "%s cannot fence %s: %s", self, g.Node, g.Why)
 	}
 	for _, node := range f.members.Nodes {
-		if _, p := f.leftOff(node); p.overdue() {
+		if f.isLeftSuspended(node) {
+			add(NodeLeftOff, node, "%s", suspendedText(node))
+		} else if _, p := f.leftOff(node); p.overdue() {
 			add(PowerOnFailed, node, "%s was fenced, and its power-on is retried for only 5 minutes; power it on by hand (%s)", node, cmp.Or(p.Why, "heartbeat was stopped"))
 		}
 	}

@@ -24,6 +24,12 @@ This is CRITICAL if the device has reported a running node as off or fenced, and
 The warning ends when the node returns.`,
 	},
 	{
+		Kind: "node_left_off", Severity: Warning, Traits: OwnWords, Runbook: "a-node-is-dead",
+		Next: []Step{{Text: "Do not resume {subject}. Power it off in the hypervisor, discard any saved state, and start it. To wait for its return", Command: "hb status --wait"}},
+		Manual: `A node is not powered on, because its fence agent cannot distinguish a suspended virtual machine from one that is off.
+The warning ends when the node returns.`,
+	},
+	{
 		Kind: "node_being_fenced", Severity: Warning, Traits: OwnWords, Runbook: "a-node-is-dead",
 		Next:   []Step{wait},
 		Manual: "Another node is fencing a node.",
