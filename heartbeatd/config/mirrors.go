@@ -42,6 +42,8 @@ type Mirror struct {
 	TwoPrimaries bool
 	// Freezes says that its option fencing lets writes wait for the handler fence-peer (resource-and-stonith).
 	Freezes bool
+	// Unfenced says that no fence-peer handler is called: there is none, or all volumes have fencing dont-care.
+	Unfenced bool
 	// Outdater says that its handler fence-peer is drbd-peer-outdater.
 	Outdater bool
 	// FenceHandler is its handler fence-peer if that cannot fence anybody in a cluster of Heartbeat: its program is not

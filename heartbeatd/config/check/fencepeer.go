@@ -8,32 +8,51 @@ import (
 	"time"
 
 	"example.org/classicha.git/heartbeatd/config"
+	"example.org/classicha.git/heartbeatd/internal/catalog"
 	"example.org/classicha.git/heartbeatd/quorum"
 )
 
-// outdaters checks that somebody serves the drbd-peer-outdater of drbd.conf: without dopd
-// it calls every peer unreachable, and the Primary goes on beside a Secondary that may
-// take over with old data.
-func (s *storage) outdaters() {
-	if len(s.primaries) == 0 {
-		return // drbd.conf is not read for nothing
-	}
-	m, ok := s.conf()
-	if !ok || s.c.HA == nil {
+// staleCopies warns of each mirror whose standby is not outdated when replication breaks, and can therefore be promoted
+// with old data. Without dopd, drbd-peer-outdater reports every peer as unreachable.
+func (s *storage) staleCopies() {
+	if s.c.HA == nil {
 		return
 	}
-	if slices.ContainsFunc(s.c.HA.Respawn, func(r config.RespawnSpec) bool { return path.Base(r.Path) == "dopd" }) {
+	hasDopd := slices.ContainsFunc(s.c.HA.Respawn, func(r config.RespawnSpec) bool { return path.Base(r.Path) == "dopd" })
+	if hasDopd {
 		s.outdaterFits()
-		return
 	}
-	for _, p := range s.primaries {
-		i := slices.IndexFunc(m.List, func(r config.Mirror) bool { return r.Outdater && r.Here && p.of(r.Name) })
-		if i >= 0 {
-			s.warn(p.r.Pos, fmt.Sprintf("%s: fence-peer of the resource %s in %s is drbd-peer-outdater, but ha.cf does not start dopd: nothing would mark the peer's data as outdated",
-				p.r.Raw, m.List[i].Name, m.File), "add respawn hacluster "+config.BinDir+"/dopd to ha.cf, on both nodes")
-			return
+	for _, p := range s.mirrorsInUse() {
+		var cause, remedy string
+		switch {
+		case p.Unfenced && !p.Stacked: // A failover of a stacked resource uses the copies of the lower one.
+			cause = "has no fence-peer handler, or has fencing dont-care"
+			remedy = `run "hb tune --reset=fencing", or set both options as dopd(8) describes`
+		case p.Outdater && !hasDopd:
+			cause = "uses drbd-peer-outdater, but ha.cf does not start dopd"
+			remedy = "add respawn hacluster " + config.BinDir + "/dopd to ha.cf, on both nodes"
+		default:
+			continue
+		}
+		s.warn(p.by.Pos, fmt.Sprintf("%s: a stale copy can be promoted after the replication link has failed, so acknowledged writes can be lost: the resource %s in %s %s",
+			p.by.Raw, p.Name, s.mirrors.File, cause), remedy)
+	}
+}
+
+// mirrorsInUse adds to primariesHere the mirrors that a group mounts, and that something else promotes.
+func (s *storage) mirrorsInUse() []primary {
+	list, _ := s.primariesHere()
+	for _, m := range s.mounts {
+		if !catalog.IsDRBDDevice(m.dev) {
+			continue
+		}
+		conf, _ := s.conf() // An unusable file has no devices.
+		r, _, _ := conf.ByDevice(m.dev)
+		if r.Here && !slices.ContainsFunc(list, func(p primary) bool { return p.Name == r.Name }) {
+			list = append(list, primary{r, m.r})
 		}
 	}
+	return list
 }
 
 // takesToAnswer is what dopd needs besides deadtime and the reset.

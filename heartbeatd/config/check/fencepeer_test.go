@@ -17,8 +17,8 @@ func TestCheckOutdater(t *testing.T) {
 		m.List[0].Outdater = true
 		return m
 	}
-	const want = "WARN /etc/ha.d/haresources:1:7: drbddisk::user: fence-peer of the resource user in /etc/drbd.conf is drbd-peer-outdater, but ha.cf does not start dopd: " +
-		"nothing would mark the peer's data as outdated; add respawn hacluster "
+	const want = "WARN /etc/ha.d/haresources:1:7: drbddisk::user: a stale copy can be promoted after the replication link has failed, so acknowledged writes can be lost: " +
+		"the resource user in /etc/drbd.conf uses drbd-peer-outdater, but ha.cf does not start dopd; add respawn hacluster "
 	for hares, warned := range map[string]bool{
 		"node1 drbddisk::user\n": true, "node1 drbddisk\n": true, "node1 drbddisk::mail\n": false, "node1 10.0.0.1\n": false,
 	} {
@@ -35,7 +35,7 @@ func TestCheckOutdater(t *testing.T) {
 	env.Mirrors = outdated
 	env.Script = func(string) (string, bool) { return "x", true }
 	for _, f := range check.Files(configtest.Files(configtest.GoodHA+"respawn hacluster /usr/lib/heartbeat/dopd\n", "auth 1\n1 sha1 x\n", "node1 drbddisk::user\n"), env) {
-		if strings.Contains(f.Text, "fence-peer") {
+		if strings.Contains(f.Text, "stale copy") {
 			t.Errorf("with dopd: %s", f.Sentence())
 		}
 	}

@@ -60,7 +60,7 @@ func (k *checker) storage() {
 			}
 		}
 	}
-	s.outdaters()
+	s.staleCopies()
 	s.peerSections()
 	s.fenceHandlers()
 	s.primariesAsk()

@@ -102,11 +102,16 @@ func mirror(conf *drbd.Config, r *drbd.Resource) config.Mirror {
 	if two, ok := drbd.Last(conf.Merged(r, drbd.SectionNet), "allow-two-primaries"); ok {
 		out.TwoPrimaries = two.Value != "no"
 	}
-	if f, ok := drbd.Last(conf.Merged(r, drbd.SectionDisk), "fencing"); ok {
-		out.Freezes = f.Value == "resource-and-stonith"
-		if f.Value != "dont-care" && strangeFence(handler) {
-			out.FenceHandler = handler
-		}
+	hasPolicy := func(policy string) bool { // The strictest policy of its volumes applies to the whole resource.
+		return slices.ContainsFunc(h.Volumes, func(v *drbd.Volume) bool {
+			f, _ := drbd.Last(conf.DiskOptions(r, v), "fencing")
+			return f.Value == policy
+		})
+	}
+	out.Freezes = hasPolicy("resource-and-stonith")
+	out.Unfenced = strings.TrimSpace(handler) == "" || !out.Freezes && !hasPolicy("resource-only")
+	if !out.Unfenced && strangeFence(handler) {
+		out.FenceHandler = handler
 	}
 	if wait, ok := drbd.Last(conf.Merged(r, drbd.SectionStartup), "wfc-timeout"); ok {
 		out.BootTimeout = wait.Value != "0"

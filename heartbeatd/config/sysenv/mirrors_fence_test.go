@@ -5,19 +5,6 @@ import (
 	"testing"
 )
 
-// A handler drbd-peer-outdater in drbd.conf wants dopd in ha.cf.
-func TestOutdaterWithoutDopd(t *testing.T) {
-	etc, had := articleTree(t, "serv-a drbddisk::user\n")
-	if got := storage(had); len(got) != 0 {
-		t.Errorf("without a handler: %q", got)
-	}
-	conf := seed(t, etc+"/drbd.conf")
-	put(t, etc+"/drbd.conf", strings.Replace(conf, "resource user {", "resource user {\n  handlers { fence-peer \"/usr/lib/heartbeat/drbd-peer-outdater -t 20\"; }", 1), 0o644)
-	if got := storage(had); len(got) != 1 || !strings.Contains(got[0], "ha.cf does not start dopd") {
-		t.Errorf("with the handler: %q", got)
-	}
-}
-
 // A fence-peer that asks Pacemaker, or went with drbd-utils, fails when it is needed: the check says so before.
 func TestFencePeerOfAnotherManager(t *testing.T) {
 	etc, had := articleTree(t, "serv-a drbddisk::user\n")
@@ -42,6 +29,36 @@ func TestFencePeerOfAnotherManager(t *testing.T) {
 		got := storage(had)
 		if said := strings.Contains(strings.Join(got, "\n"), "cannot fence a peer in this cluster"); said != c.want {
 			t.Errorf("%q with fencing %s: %q", c.handler, c.fencing, got)
+		}
+	}
+}
+
+func TestUnprotectedMirrorWarnsOfLostWrites(t *testing.T) {
+	const (
+		outdater = `handlers { fence-peer "/usr/lib/heartbeat/drbd-peer-outdater"; }`
+		own      = `handlers { fence-peer "exit 7"; }`
+		fencing  = "disk { fencing resource-only; }"
+	)
+	for _, word := range []string{"drbddisk::user", "drbddisk::user/0", "drbddisk", "drbddisk::all", "Filesystem::/dev/drbd/by-res/user/0::/mnt::ext4"} {
+		etc, had := articleTree(t, "serv-a "+word+"\n")
+		for _, c := range []struct {
+			resource, volume string
+			want             int
+		}{
+			{"", "", 1},
+			{fencing, "", 1},
+			{own, "", 1},
+			{outdater, "", 1},
+			{outdater + fencing, "", 1},
+			{own, "disk { fencing dont-care; }", 1},
+			{own + fencing, "", 0},
+			{own, fencing, 0},
+		} {
+			put(t, etc+"/drbd.conf", "resource user { "+c.resource+" volume 0 { device /dev/drbd0; disk /dev/sdb; meta-disk internal; "+c.volume+
+				" } on serv-a { address 192.0.2.1:7788; } on serv-b { address 192.0.2.2:7788; } }", 0o644)
+			if got := strings.Join(allStorage(had), "\n"); strings.Count(got, "acknowledged writes can be lost") != c.want {
+				t.Errorf("%s with %+v: %s", word, c, got)
+			}
 		}
 	}
 }

@@ -38,8 +38,13 @@ func articleTree(t *testing.T, haresources string) (etc, had string) {
 	return etc, had
 }
 
-// storage are the findings above OK that name DRBD or a mount point.
+// storage leaves out the warning about a stale copy, which the article's drbd.conf always gets.
 func storage(had string) []string {
+	return slices.DeleteFunc(allStorage(had), func(s string) bool { return strings.Contains(s, "a stale copy") })
+}
+
+// allStorage returns the findings above OK that name DRBD or a mount point.
+func allStorage(had string) []string {
 	var out []string
 	for _, f := range check.Files(sysenv.Files(had), sysenv.CheckEnv(had)) {
 		s := f.Sentence()
