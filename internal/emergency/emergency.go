@@ -60,7 +60,7 @@ type Actor struct {
 	Log     Logger
 	// Flush brings the log to the disk before the end; nil does nothing. It must be bounded.
 	Flush func()
-	// Reboot takes the machine down; nil runs /sbin/reboot -nf, failing that /sbin/init 6, failing that asks the kernel.
+	// Reboot takes the machine down; nil uses SysRq, failing that runs /sbin/reboot -nf, failing that /sbin/init 6, failing that asks the kernel.
 	Reboot func() error
 	// Kill ends this process without any clean-up; nil is SIGKILL to ourselves.
 	Kill func()
@@ -78,11 +78,18 @@ func (a *Actor) Act(reason string) {
 		a.Log.Log(hlog.Emerg, fmt.Sprintf("%s: %s exits now, and the machine stays up (HA_EMERGENCY=exit)", reason, program))
 		a.flush()
 	default: // the zero value too
-		a.Log.Log(hlog.Emerg, fmt.Sprintf("%s: rebooting the machine", reason))
-		a.flush()
+		announce := func() {
+			a.Log.Log(hlog.Emerg, fmt.Sprintf("%s: rebooting the machine", reason))
+			a.flush()
+		}
 		reboot := a.Reboot
 		if reboot == nil {
 			reboot = rebootMachine
+		}
+		if a.Reboot == nil && ownsMachine() {
+			resetAtOnce(sysrqTrigger, announce)
+		} else {
+			announce()
 		}
 		if err := reboot(); err != nil {
 			a.Log.Log(hlog.Emerg, fmt.Sprintf("Unable to force reboot: %v", err))
